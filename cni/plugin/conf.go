@@ -29,6 +29,7 @@ type Conf struct {
 	NodeName    string // "": the node name in the token, or the host's name
 	LockFile    string
 	StateDir    string // "": the folder of the embedded store, or DefaultStateDir
+	ReadyFile   string // an ADD is refused until this file exists; "": none
 	Datastore   Datastore
 
 	// NeedGateway: the main plugin requires a gateway.

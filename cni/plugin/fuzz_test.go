@@ -22,7 +22,7 @@ func FuzzConf(f *testing.F) {
 	for _, s := range []string{
 		conf(""),
 		conf(`"families":["IPv4","IPv6"],"ipv4Pools":["a","10.0.0.0/8"],"mask":"block","routes":[{"dst":"0.0.0.0/0","gw":"10.0.0.1"}]`),
-		conf(`"dns":{"nameservers":["10.0.0.10"],"search":["a"]},"socket":"/s","agentBinary":"/a","nodeName":"n","lockFile":"/l","stateDir":"/v"`),
+		conf(`"dns":{"nameservers":["10.0.0.10"],"search":["a"]},"socket":"/s","agentBinary":"/a","nodeName":"n","lockFile":"/l","stateDir":"/v","readyFile":"/r"`),
 		conf(`"datastore":{"type":"bolt","path":"/d","kubeconfig":"/k"},"colour":"red"`),
 		`{"type":"bridge","isGateway":true,"runtimeConfig":{"ips":["10.0.0.5/8","fe80::1%eth0"]},"ipam":{"type":"allod"}}`,
 		`{"ipam":[]}`,

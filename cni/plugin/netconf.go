@@ -221,6 +221,7 @@ func (c *Conf) parseIPAM(raw json.RawMessage) error {
 		"nodeName":    keepError(&c.badNode, value(&c.NodeName, nodeName)),
 		"lockFile":    value(&c.LockFile, absolutePath),
 		"stateDir":    value(&c.StateDir, absolutePath),
+		"readyFile":   value(&c.ReadyFile, absolutePath),
 		"datastore":   keepError(&c.badStore, c.Datastore.parse),
 	}, "type")
 }

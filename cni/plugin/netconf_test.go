@@ -212,6 +212,7 @@ func TestConfErrorsNameTheField(t *testing.T) {
 		"dns options":             {conf(`"dns":{"options":["a\nb"]}`), "ipam.dns.options[0]: "},
 		"socket relative":         {conf(`"socket":"run/x"`), `ipam.socket: "run/x" is not an absolute path`},
 		"socket too long":         {conf(`"socket":"/` + strings.Repeat("x", 107) + `"`), "ipam.socket: longer than the 107 bytes"},
+		"readyFile relative":      {conf(`"readyFile":"ready"`), "ipam.readyFile: "},
 		"agentBinary relative":    {conf(`"agentBinary":"allod-agent"`), "ipam.agentBinary: "},
 		"lockFile empty":          {conf(`"lockFile":""`), "ipam.lockFile: "},
 		"stateDir relative":       {conf(`"stateDir":"state"`), `ipam.stateDir: "state" is not an absolute path`},

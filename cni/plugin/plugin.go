@@ -115,6 +115,9 @@ func (p Plugin) add(ctx context.Context, call call) (types.Result, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := c.checkReady(); err != nil {
+		return nil, err
+	}
 	var reply agentapi.AddReply
 	err = p.with(ctx, c, requestTimeout, func(ctx context.Context, b agentapi.Backend) error {
 		var err error
