@@ -63,6 +63,9 @@ export ALLOD_BIN := $(abspath $(BIN))
 
 SUMMARY  := $(TOOLS)/test-summary
 TIER     := go run ./test/tier -summary $(SUMMARY)
+# RUN=regexp selects tests and specs by name. Neither make nor the shell may expand the pattern.
+unexport RUN
+SELECT   := $(if $(value RUN),-list -run '$(subst ','\'',$(value RUN))')
 FUZZTIME ?= 20s
 CHECKS   ?= 10000
 COUNT    ?= 5
@@ -169,17 +172,17 @@ test-fault: ## the library against every fault at every write (tests named *Faul
 	@$(TIER) -name fault -run Fault ./ipam/...
 
 .PHONY: test-netns
-test-netns: build cni-plugins ## the built plugin under the reference plugins in network namespaces, and a real containerd (root)
+test-netns: build cni-plugins ## the built plugin under the reference plugins in network namespaces, and a real containerd; RUN=regexp selects (root)
 	$(need-cc)
 	$(need-containerd)
 	@[ "$$(id -u)" = 0 ] || { echo "test-netns makes network namespaces: run it as root" >&2; exit 1; }
-	@$(TIER) -name netns $(NETNS_PKGS)
+	@$(TIER) -name netns $(SELECT) $(NETNS_PKGS)
 
 .PHONY: test-kube
-test-kube: build cni-plugins etcd kube-apiserver kubectl ## CRDs, store and direct mode on a real API server that the tests start (root)
+test-kube: build cni-plugins etcd kube-apiserver kubectl ## CRDs, store and direct mode on a real API server that the tests start; RUN=regexp selects (root)
 	$(need-cc)
 	@[ "$$(id -u)" = 0 ] || { echo "test-kube makes network namespaces: run it as root" >&2; exit 1; }
-	@$(TIER) -name kube $(KUBE_PKGS)
+	@$(TIER) -name kube $(SELECT) $(KUBE_PKGS)
 
 .PHONY: arch
 arch: ## import direction, forbidden calls, sizes, comments, dependency lists, size of bin/allod

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -20,6 +21,8 @@ const (
 	leastForAgain = 5 * time.Minute
 )
 
+var dataRace = regexp.MustCompile(`WARNING: DATA RACE|race detected during execution of test`)
+
 // finals are messages after which a failed test does not run again, because the fault can be
 // very rare. Tests that judge addresses use the words "breaks INV-n": an address was given out
 // twice (INV-1), freed while in use (INV-2) or leaked (INV-3).
@@ -27,8 +30,8 @@ var finals = []struct {
 	what string
 	says *regexp.Regexp
 }{
-	{"a data race", regexp.MustCompile(`WARNING: DATA RACE|race detected during execution of test`)},
-	{"a panic", regexp.MustCompile(`(?m)^\s*(panic|fatal error): |goroutine \d+ [^\n]*\[running|Observed a panic`)},
+	{"a data race", dataRace},
+	{"a panic", regexp.MustCompile(`(?m)^\s*(panic|fatal error): |goroutine \d+ [^\n]*\[running|Observed a panic|\[PANICKED\]`)},
 	{"an address given twice, freed in use or leaked", regexp.MustCompile(`breaks INV-[123]\b`)},
 }
 
@@ -56,7 +59,9 @@ func secondChances(ctx context.Context, s selection, t Tally, limit time.Duratio
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	for _, f := range failed {
-		if passesAgain(ctx, s.only(f.Package, f.Test), f, out) {
+		alone := s.only(f.Package, cmp.Or(f.Suite, f.Test))
+		alone.focus = focus(t.Specs, func(o Spec) bool { return o.Package == f.Package && o.Name == f.Test })
+		if passesAgain(ctx, alone, f, out) {
 			t = t.forgive(f)
 		}
 	}

@@ -11,7 +11,6 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 )
 
@@ -20,7 +19,10 @@ type selection struct {
 	run, skip string        // patterns of go test; "" = none
 	count     int           // 0 = once, or not at all if go test has a cached result
 	timeout   time.Duration // of a package
-	packages  []string      // then the flags for the test binaries
+	packages  []string
+	flags     []string // for the test binaries
+	focus     []string // patterns of -ginkgo.focus; none = every spec
+	list      bool     // print the name and result of each test
 }
 
 // args returns the arguments of go test.
@@ -35,17 +37,17 @@ func (s selection) args() []string {
 	if s.count != 0 {
 		args = append(args, "-count="+strconv.Itoa(s.count))
 	}
-	return append(args, s.packages...)
+	args = slices.Concat(args, s.packages, s.flags)
+	for _, pattern := range s.focus {
+		args = append(args, "-ginkgo.focus="+pattern)
+	}
+	return args
 }
 
 // only returns a selection of one top-level test with all its subtests, which run once.
 func (s selection) only(pkg, test string) selection {
 	s.run, s.count = "^"+regexp.QuoteMeta(test)+"$", 1
-	flags := slices.IndexFunc(s.packages, func(arg string) bool { return strings.HasPrefix(arg, "-") })
-	if flags < 0 {
-		flags = len(s.packages)
-	}
-	s.packages = append([]string{pkg}, s.packages[flags:]...)
+	s.packages = []string{pkg}
 	return s
 }
 
@@ -63,7 +65,7 @@ func goTest(ctx context.Context, s selection, out io.Writer) (Tally, error) {
 	if err := cmd.Start(); err != nil {
 		return Tally{}, fmt.Errorf("start go test: %w", err)
 	}
-	tally, readErr := Read(stdout, out)
+	tally, readErr := Read(stdout, out, s.list)
 	if err := cmd.Wait(); err != nil {
 		return tally, fmt.Errorf("go test: %w", err)
 	}

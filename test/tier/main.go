@@ -2,7 +2,8 @@
 
 // Command tier runs one tier of the tests with `go test -json` and counts the tests that ran. A
 // tier fails if a test fails or is skipped, if a package does not build, or if no test ran. A
-// failed test may run again, alone, up to two times (see again.go).
+// failed test may run again, alone, up to two times (see again.go). A Ginkgo spec counts as a
+// test (see specs.go).
 //
 //	go run ./test/tier -name unit -skip Fault ./ipam/...
 //	go run ./test/tier -table .tools/test-summary
@@ -18,6 +19,8 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"slices"
+	"strings"
 	"syscall"
 	"time"
 )
@@ -38,7 +41,8 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	name := flags.String("name", "", "name of the tier; packages follow the flags, then flags for the test binaries")
 	summary := flags.String("summary", "", "file to which the result is appended")
 	table := flags.String("table", "", "print this summary file as a table, run nothing; fails if it has too many flaky tests")
-	flags.StringVar(&s.run, "run", "", "as of go test")
+	flags.StringVar(&s.run, "run", "", "as of go test; also selects Ginkgo specs by name")
+	flags.BoolVar(&s.list, "list", false, "print the name and result of each test")
 	flags.StringVar(&s.skip, "skip", "", "as of go test")
 	flags.IntVar(&s.count, "count", 0, "as of go test")
 	flags.DurationVar(&s.timeout, "timeout", 30*time.Minute, "as of go test; a busy machine needs more than its 10 minutes")
@@ -53,12 +57,19 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 		return printTable(out, lines)
 	}
 	s.packages = flags.Args()
+	if i := slices.IndexFunc(s.packages, func(arg string) bool { return strings.HasPrefix(arg, "-") }); i >= 0 {
+		s.packages, s.flags = s.packages[:i], s.packages[i:]
+	}
 	if *name == "" || len(s.packages) == 0 {
-		return errors.New("usage: tier -name NAME [-summary FILE] [-run, -skip, -count, -timeout] PACKAGES [FLAGS OF THE TESTS]")
+		return errors.New("usage: tier -name NAME [-summary FILE] [-list, -run, -skip, -count, -timeout] PACKAGES [FLAGS OF THE TESTS]")
 	}
 
 	start := time.Now()
-	tally, goErr := goTest(ctx, s, out)
+	runs, err := plan(ctx, s)
+	if err != nil {
+		return err
+	}
+	tally, goErr := runAll(ctx, runs, out)
 	tally = secondChances(ctx, s, tally, max(time.Since(start)/2, leastForAgain), out)
 	took := time.Since(start)
 	if *summary != "" {
@@ -69,5 +80,8 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	printFlaky(out, tally.Flaky)
 	fmt.Fprintf(out, "\n%s: %d tests and %d subtests in %d packages, %.1f min\n", *name, tally.Tests(), tally.Subtests, tally.Packages, took.Minutes())
 	fmt.Fprintf(out, "%s: %s\n", *name, tally)
+	if s.run != "" && goErr == nil && tally.Tests() == 0 && len(tally.SkippedTests) == 0 {
+		return fmt.Errorf("no test or spec matches %q", s.run)
+	}
 	return tally.Verdict(goErr)
 }

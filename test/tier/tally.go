@@ -27,33 +27,46 @@ type Event struct {
 	Key, Value  string // of attr, see testing.T.Attr
 }
 
-// figures is the attribute for measurements and counts of a test. It is shown also if the test
-// passes.
-const figures = "figures"
-
-// Tally is the result of a tier. Top-level tests, examples and fuzz seeds count as tests;
-// subtests count only in Subtests.
+// Tally is the result of a tier. Top-level tests, specs, examples and fuzz seeds count as
+// tests; subtests count only in Subtests.
 type Tally struct {
 	Passed, Skipped int
 	Failures        []Failure
 	Flaky           []Failure // the first failure of each flaky test; a flaky test counts as passed
 	Subtests        int
+	Specs           []Spec   // the selected specs
 	SkippedTests    []string // with subtests
 	Packages        int      // packages in which a test ran
-	Broken          []string // packages that failed without a failed test: in the build, in TestMain, or by a race after the last test
+	Broken          []string // packages that failed without a failed test: in the build, in TestMain or BeforeSuite, or by a race after the last test
 }
 
-// Failure is a top-level test that failed.
+// Failure is a top-level test or a spec that failed.
 type Failure struct {
 	Package, Test string
 	Output        string // of the test and its failed subtests, with the seed of -shuffle
 	Final         string // the reason why the test does not run again; "" = it may
+	Suite         string // of a spec: the Go test that runs it
+	Blocked       int    // of a spec: the number of later specs of its Ordered container that did not run
 }
 
 func (f Failure) sameTest(o Failure) bool { return f.Package == o.Package && f.Test == o.Test }
 
 // Tests returns the number of top-level tests that ran.
 func (t Tally) Tests() int { return t.Passed + len(t.Failures) + t.Skipped }
+
+// plus returns the sum of two first runs.
+func (t Tally) plus(o Tally) Tally {
+	return Tally{
+		Passed:       t.Passed + o.Passed,
+		Skipped:      t.Skipped + o.Skipped,
+		Subtests:     t.Subtests + o.Subtests,
+		Packages:     t.Packages + o.Packages,
+		Failures:     slices.Concat(t.Failures, o.Failures),
+		Specs:        slices.Concat(t.Specs, o.Specs),
+		SkippedTests: slices.Concat(t.SkippedTests, o.SkippedTests),
+		Broken:       slices.Concat(t.Broken, o.Broken),
+	}
+}
 
 // failedTests returns the first failure of each test, because -count repeats tests.
 func (t Tally) failedTests() (tests []Failure) {
@@ -87,7 +100,11 @@ func (t Tally) hopeless() string {
 // forgive returns the tally with the failed test as a flaky test.
 func (t Tally) forgive(f Failure) Tally {
 	left := slices.DeleteFunc(slices.Clone(t.Failures), f.sameTest)
-	t.Passed += len(t.Failures) - len(left)
+	for _, o := range t.Failures {
+		if f.sameTest(o) {
+			t.Passed += 1 + o.Blocked // the blocked specs passed in the further run
+		}
+	}
 	t.Failures, t.Flaky = left, append(slices.Clone(t.Flaky), f)
 	return t
 }
@@ -127,9 +144,9 @@ func (t Tally) Verdict(goErr error) error {
 
 // Read counts the events of one `go test -json` run. It writes a line for each package to out,
 // and the output of each failed or skipped test. It passes on lines that are not JSON. The
-// error comes from events.
-func Read(events io.Reader, out io.Writer) (Tally, error) {
-	r := reader{out: out, packages: map[string]*packageRun{}}
+// error comes from events. With list, Read also writes a line for each test.
+func Read(events io.Reader, out io.Writer, list bool) (Tally, error) {
+	r := reader{out: out, listing: list, packages: map[string]*packageRun{}}
 	lines := bufio.NewReader(events)
 	for {
 		line, err := lines.ReadBytes('\n')
@@ -154,6 +171,7 @@ func Read(events io.Reader, out io.Writer) (Tally, error) {
 // reader is the state between two lines.
 type reader struct {
 	out      io.Writer
+	listing  bool
 	tally    Tally
 	packages map[string]*packageRun
 }
@@ -165,6 +183,14 @@ type packageRun struct {
 	output   map[string]*strings.Builder
 	ran      bool
 	failures []Failure
+	suite    *suiteRun // nil outside the Go test of a suite
+	broken   bool      // the suite failed outside its specs
+}
+
+func (r *reader) list(result, pkg, test string) {
+	if r.listing {
+		fmt.Fprintf(r.out, "%-5s %s %s\n", result, pkg, test)
+	}
 }
 
 func (r *reader) add(e Event) {
@@ -184,10 +210,14 @@ func (r *reader) add(e Event) {
 	case "run":
 		p.open = append(p.open, e.Test)
 	case "attr":
-		if e.Key == figures {
-			fmt.Fprintf(r.out, "      %s: %s\n", e.Test, e.Value)
-		}
+		r.attribute(p, e)
 	case "output":
+		if p.suite != nil {
+			if strings.HasPrefix(e.Output, "=== ATTR ") {
+				return
+			}
+			p.suite.output.WriteString(e.Output)
+		}
 		p.write(e.Test, e.Output)
 	case "pass", "fail", "skip":
 		if e.Test == "" {
@@ -199,8 +229,13 @@ func (r *reader) add(e Event) {
 }
 
 func (r *reader) endTest(p *packageRun, e Event) {
-	p.ran = true
 	p.open = slices.DeleteFunc(p.open, func(t string) bool { return t == e.Test })
+	if p.suite != nil && p.suite.test == e.Test {
+		r.endSuite(p, e)
+		return
+	}
+	p.ran = true
+	r.list(e.Action, e.Package, e.Test)
 	top, _, sub := strings.Cut(e.Test, "/")
 	switch {
 	case sub:
@@ -235,11 +270,11 @@ func (r *reader) endPackage(p *packageRun, e Event) {
 	if p.ran {
 		r.tally.Packages++
 	}
+	if p.broken || e.Action == "fail" && len(p.failures) == 0 {
+		r.tally.Broken = append(r.tally.Broken, e.Package)
+	}
 	switch e.Action {
 	case "fail":
-		if len(p.failures) == 0 {
-			r.tally.Broken = append(r.tally.Broken, e.Package)
-		}
 		fmt.Fprint(r.out, p.said(""))
 		fmt.Fprintf(r.out, "FAIL  %s  %.1fs\n", e.Package, e.Elapsed)
 	case "pass":

@@ -66,7 +66,7 @@ func TestRead(t *testing.T) {
 				t.Fatal(err)
 			}
 			var out strings.Builder
-			got, err := Read(bytes.NewReader(recorded), &out)
+			got, err := Read(bytes.NewReader(recorded), &out, false)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -123,7 +123,7 @@ func TestReadCut(t *testing.T) {
 	}
 	at := bytes.Index(recorded, []byte(`"Action":"run","Package":"example.org/rec/good","Test":"TestB"`))
 	end := at + bytes.IndexByte(recorded[at:], '\n') + 1
-	got, err := Read(bytes.NewReader(recorded[:end]), &strings.Builder{})
+	got, err := Read(bytes.NewReader(recorded[:end]), &strings.Builder{}, false)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -134,7 +134,7 @@ func TestReadCut(t *testing.T) {
 
 func TestReadPassesOnWhatIsNoEvent(t *testing.T) {
 	var out strings.Builder
-	if _, err := Read(strings.NewReader("go: downloading x\n{\"Action\":\"start\",\"Package\":\"a\"}\n{\"Action\":\"pass\",\"Package\":\"a\"}"), &out); err != nil {
+	if _, err := Read(strings.NewReader("go: downloading x\n{\"Action\":\"start\",\"Package\":\"a\"}\n{\"Action\":\"pass\",\"Package\":\"a\"}"), &out, false); err != nil {
 		t.Fatal(err)
 	}
 	if out.String() != "go: downloading x\n" {
@@ -201,7 +201,7 @@ func TestReadShowsFigures(t *testing.T) {
 {"Action":"pass","Package":"a"}
 `
 	var out strings.Builder
-	if _, err := Read(strings.NewReader(events), &out); err != nil {
+	if _, err := Read(strings.NewReader(events), &out, false); err != nil {
 		t.Fatal(err)
 	}
 	if !strings.Contains(out.String(), "TestX: 3 of 4\n") || strings.Contains(out.String(), "hidden") {
