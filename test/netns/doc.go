@@ -4,6 +4,6 @@
 // reference main plugins inside network namespaces, or executed directly. It needs root and the
 // reference plugins; `make test-netns` provides both.
 //
-// The tests know the product only from outside. They compare its store with their own record of
+// The specs know the product only from outside. They compare its store with their own record of
 // the answers of plugin processes.
 package netns

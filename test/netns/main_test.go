@@ -3,42 +3,30 @@
 package netns
 
 import (
-	"context"
-	"errors"
-	"fmt"
-	"os"
 	"testing"
 
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/fixture/suite"
 )
 
-// TestMain prepares these once for all tests.
+func TestNetns(t *testing.T) { suite.Run(t, "netns") }
+
+// BeforeSuite prepares these once for all specs.
 var (
-	workspace  *fixture.Workspace
-	moduleRoot string
-	binDir     string // allod and allod-agent
-	cniDir     string // the reference plugins
+	workspace *fixture.Workspace
+	binDir    string // allod and allod-agent
+	cniDir    string // the reference plugins
 )
 
-func TestMain(m *testing.M) {
-	code, err := prepare(m)
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "netns:", err)
-		os.Exit(1)
-	}
-	os.Exit(code)
-}
-
-func prepare(m *testing.M) (code int, err error) {
-	programs, remove, err := fixture.FindPrograms(context.Background(), "test-netns", "ptp", "bridge", "macvlan", "host-local")
-	defer remove()
-	if err != nil {
-		return 0, err
-	}
-	moduleRoot, binDir, cniDir = programs.Root, programs.Bin, programs.Plugins
-	if workspace, err = fixture.OpenWorkspace(); err != nil {
-		return 0, err
-	}
-	defer func() { err = errors.Join(err, workspace.Close()) }()
-	return m.Run(), nil
-}
+var _ = BeforeSuite(func(ctx SpecContext) {
+	programs, remove, err := fixture.FindPrograms(ctx, "test-netns", "ptp", "bridge", "macvlan", "host-local")
+	DeferCleanup(remove)
+	Expect(err).NotTo(HaveOccurred())
+	binDir, cniDir = programs.Bin, programs.Plugins
+	workspace, err = fixture.OpenWorkspace()
+	Expect(err).NotTo(HaveOccurred())
+	DeferCleanup(workspace.Close)
+})

@@ -5,11 +5,11 @@ package netns
 import (
 	"net/netip"
 	"strings"
-	"testing"
 
 	"github.com/containernetworking/cni/libcni"
 	types100 "github.com/containernetworking/cni/pkg/types/100"
-	"github.com/google/go-cmp/cmp"
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
 
 	"github.com/allod/allod/test/fixture"
 )
@@ -77,21 +77,24 @@ var masks = []mask{
 	{"block", blockMaskManifest, map[bool]int{true: 26, false: 122}},
 }
 
-// TestMainPlugins attaches two pods through each main plugin. It checks the result, the pod's
-// addresses and routes in the kernel, traffic, CHECK, and that nothing is left after DEL.
-func TestMainPlugins(t *testing.T) {
+var _ = Describe("the main plugin", func() {
+	// Each spec attaches two pods through a main plugin. It checks the result, the pod's addresses
+	// and routes in the kernel, traffic, CHECK, and that nothing is left after DEL.
 	for _, m := range mainPlugins {
 		for _, k := range masks {
 			for _, families := range [][]string{{"IPv4"}, {"IPv6"}, {"IPv4", "IPv6"}} {
-				t.Run(m.name+" mask "+k.name+" "+strings.Join(families, "+"), func(t *testing.T) {
-					t.Parallel()
-					c := mainCase{rig: newRig(t, k.manifest), node: newNode(t), main: m, mask: k, families: families}
-					c.run(t)
+				var labels Labels
+				if k.name == "block" && len(families) == 2 { // once for each main plugin
+					labels = Label(withDAD)
+				}
+				It(m.name+" connects two pods with mask "+k.name+" "+strings.Join(families, "+"), labels, func() {
+					c := mainCase{rig: newRig(k.manifest), node: newNode(), main: m, mask: k, families: families}
+					c.run()
 				})
 			}
 		}
 	}
-}
+})
 
 type mainCase struct {
 	*rig
@@ -110,47 +113,36 @@ type member struct {
 	result  *types100.Result
 }
 
-func (c *mainCase) run(t *testing.T) {
+func (c *mainCase) run() {
 	c.list = c.network("k8s-pod-network", c.main.conf, object{"families": c.families, "mask": c.mask.name})
 	if c.main.shared {
-		c.router = newNetns(t, workspace, name(t, "router"))
-		if err := fixture.Cable(c.node.net, "up0", c.router, "eth0"); err != nil {
-			t.Fatal(err)
-		}
-		if err := c.node.net.Segment(segment, "up0"); err != nil {
-			t.Fatal(err)
-		}
+		c.router = newNetns(workspace, "router")
+		Expect(fixture.Cable(c.node.net, "up0", c.router, "eth0")).To(Succeed())
+		Expect(c.node.net.Segment(segment, "up0")).To(Succeed())
 	}
-	pods := []member{c.attach(t, "web-0"), c.attach(t, "web-1")}
-	if t.Failed() {
-		return
-	}
+	pods := []member{c.attach("web-0"), c.attach("web-1")}
 	c.counts(2*len(c.families), 0)
 	for i, p := range pods {
 		for _, a := range resultAddrs(pods[1-i].result) {
-			ping(t, p.ns, a)
+			Expect(resultAddrs(p.result)).NotTo(ContainElement(a), "two pods have one address: breaks INV-1")
+			ping(p.ns, a)
 		}
 		for _, ip := range p.result.IPs {
 			if c.main.shared {
-				c.routerAddr(t, ip)
+				c.routerAddr(ip)
 			}
-			ping(t, p.ns, prefixOf(ip).gateway)
+			ping(p.ns, prefixOf(ip).gateway)
 		}
-		if err := c.node.Check(t.Context(), c.list, p.sandbox); err != nil {
-			t.Error(err)
-		}
+		Expect(c.node.Check(c.ctx, c.list, p.sandbox)).To(Succeed())
 	}
 	for range 2 { // the second DEL finds nothing and succeeds (INV-10)
 		for _, p := range pods {
-			if err := c.node.Del(t.Context(), c.list, p.sandbox); err != nil {
-				t.Error(err)
-			}
+			Expect(c.node.Del(c.ctx, c.list, p.sandbox)).To(Succeed())
 		}
 	}
 	for _, p := range pods {
-		if _, err := p.ns.Addrs("eth0"); err == nil {
-			t.Errorf("%s still has eth0 after DEL", p.ns.Name)
-		}
+		_, err := p.ns.Addrs("eth0")
+		Expect(err).To(HaveOccurred(), "%s still has eth0 after DEL", p.ns.Name)
 	}
 	c.counts(0, 0)
 	c.clean()
@@ -158,14 +150,13 @@ func (c *mainCase) run(t *testing.T) {
 
 // attach adds a pod. It compares the result and the kernel's state with the values that the
 // pool and the mask demand.
-func (c *mainCase) attach(t *testing.T, podName string) member {
-	t.Helper()
-	m := member{sandbox: pod(podName), ns: newNetns(t, workspace, name(t, podName))}
+func (c *mainCase) attach(podName string) member {
+	GinkgoHelper()
+	m := member{sandbox: pod(podName), ns: newNetns(workspace, podName)}
 	m.sandbox.Netns = m.ns.Path
 	var err error
-	if m.result, err = c.node.Add(t.Context(), c.list, m.sandbox); err != nil {
-		t.Fatal(err)
-	}
+	m.result, err = c.node.Add(c.ctx, c.list, m.sandbox)
+	Expect(err).NotTo(HaveOccurred())
 	var families []string
 	var want []netip.Prefix
 	wantRoutes := map[netip.Prefix]netip.Addr{}
@@ -173,59 +164,42 @@ func (c *mainCase) attach(t *testing.T, podName string) member {
 		p := prefixOf(ip)
 		families = append(families, map[bool]string{true: "IPv4", false: "IPv6"}[p.prefix.Addr().Is4()])
 		want = append(want, p.prefix)
-		if bits := c.mask.bits[p.prefix.Addr().Is4()]; p.prefix.Bits() != bits {
-			t.Errorf("%s: the mask is /%d, want /%d", p.prefix, p.prefix.Bits(), bits)
-		}
+		Expect(p.prefix.Bits()).To(Equal(c.mask.bits[p.prefix.Addr().Is4()]), "the mask of %s", p.prefix)
 		// In one manifest the gateway is the first address after the pool's network address. In
 		// the other it is the first address of the block.
 		gateway := p.prefix.Masked().Addr()
 		if c.mask.name == "pool" {
 			gateway = gateway.Next()
 		}
-		if p.gateway != gateway || p.gateway == p.prefix.Addr() {
-			t.Errorf("%s: the gateway is %s, want %s", p.prefix, p.gateway, gateway)
-		}
+		Expect(p.gateway).To(Equal(gateway), "the gateway of %s", p.prefix)
+		Expect(p.prefix.Addr()).NotTo(Equal(gateway), "the pod has the gateway's address")
 		wantRoutes[fixture.DefaultRoute(p.prefix.Addr().Is4())] = gateway
 	}
-	if diff := cmp.Diff(c.families, families); diff != "" {
-		t.Errorf("families of the result (-want +got):\n%s", diff)
-	}
-	c.kernel(t, m.ns, want, wantRoutes)
+	Expect(families).To(Equal(c.families))
+	c.kernel(m.ns, want, wantRoutes)
 	return m
 }
 
 // kernel compares the addresses and routes of the pod's interface with the result.
-func (c *mainCase) kernel(t *testing.T, ns *fixture.Netns, want []netip.Prefix, wantRoutes map[netip.Prefix]netip.Addr) {
-	t.Helper()
-	got, err := ns.Addrs("eth0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if diff := cmp.Diff(want, got, cmp.Comparer(func(a, b netip.Prefix) bool { return a == b })); diff != "" {
-		t.Errorf("addresses of eth0 (-want +got):\n%s", diff)
-	}
+func (c *mainCase) kernel(ns *fixture.Netns, want []netip.Prefix, wantRoutes map[netip.Prefix]netip.Addr) {
+	GinkgoHelper()
+	Expect(ns.Addrs("eth0")).To(Equal(want), "addresses of eth0")
 	routes, err := ns.Routes("eth0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	Expect(err).NotTo(HaveOccurred())
 	gotRoutes := map[netip.Prefix]netip.Addr{}
 	for _, r := range routes {
 		if r.Dst.Bits() == 0 {
 			gotRoutes[r.Dst] = r.Via
 		}
 	}
-	if diff := cmp.Diff(wantRoutes, gotRoutes, cmp.Comparer(func(a, b netip.Addr) bool { return a == b })); diff != "" {
-		t.Errorf("default routes (-want +got):\n%s", diff)
-	}
+	Expect(gotRoutes).To(Equal(wantRoutes), "default routes")
 }
 
 // routerAddr gives the router the gateway address from the pod's result.
-func (c *mainCase) routerAddr(t *testing.T, ip *types100.IPConfig) {
-	t.Helper()
+func (c *mainCase) routerAddr(ip *types100.IPConfig) {
+	GinkgoHelper()
 	p := prefixOf(ip)
-	if err := c.router.AddAddr("eth0", netip.PrefixFrom(p.gateway, p.prefix.Bits())); err != nil {
-		t.Fatal(err)
-	}
+	Expect(c.router.AddAddr("eth0", netip.PrefixFrom(p.gateway, p.prefix.Bits()))).To(Succeed())
 }
 
 type ipConfig struct {

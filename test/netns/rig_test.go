@@ -7,14 +7,17 @@ import (
 	"encoding/json"
 	"errors"
 	"net/netip"
+	"os"
 	"path/filepath"
+	"slices"
 	"strings"
-	"testing"
 	"time"
 
 	"github.com/containernetworking/cni/libcni"
 	"github.com/containernetworking/cni/pkg/types"
 	types100 "github.com/containernetworking/cni/pkg/types/100"
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
 
 	"github.com/allod/allod/test/fixture"
 )
@@ -24,32 +27,23 @@ type object = fixture.Object
 
 // rig has the embedded store of one host, and the binaries that use it.
 type rig struct {
-	t      *testing.T
+	ctx    context.Context // ends with the spec
 	dir    string
 	agent  fixture.Agent
 	plugin fixture.Plugin
 }
 
 // newRig applies a manifest to a new store.
-func newRig(t *testing.T, manifest string) *rig {
-	t.Helper()
-	dir := t.TempDir()
+func newRig(manifest string) *rig {
+	GinkgoHelper()
+	dir := GinkgoT().TempDir()
 	r := &rig{
-		t: t, dir: dir,
+		ctx: GinkgoT().Context(), dir: dir,
 		agent:  fixture.Agent{Binary: filepath.Join(binDir, "allod-agent"), Store: filepath.Join(dir, "ipam.db")},
 		plugin: fixture.Plugin{Binary: filepath.Join(binDir, "allod")},
 	}
-	if err := r.agent.Apply(t.Context(), manifest); err != nil {
-		t.Fatal(err)
-	}
+	Expect(r.agent.Apply(r.ctx, manifest)).To(Succeed())
 	return r
-}
-
-// in returns the same rig for a subtest.
-func (r *rig) in(t *testing.T) *rig {
-	sub := *r
-	sub.t = t
-	return &sub
 }
 
 // ipam returns the ipam object for this rig's store with the fields of more; nil removes a
@@ -69,116 +63,95 @@ func (r *rig) ipam(more object) object {
 // the main plugin is ipvlan in mode l3, which needs no gateway and can use every address of a
 // pool, and the version is CNI 1.1.0.
 func (r *rig) conf(ipam, top object) []byte {
-	return mustJSON(r.t, fixture.Merge(object{
+	return mustJSON(fixture.Merge(object{
 		"cniVersion": "1.1.0", "name": "k8s-pod-network", "type": "ipvlan", "mode": "l3", "ipam": r.ipam(ipam),
 	}, top))
 }
 
 // network returns a configuration list of one main plugin with allod as its IPAM plugin.
 func (r *rig) network(name string, main, ipam object) *libcni.NetworkConfigList {
-	r.t.Helper()
+	GinkgoHelper()
 	main = fixture.Merge(main, object{"ipam": r.ipam(ipam)})
-	list, err := fixture.Network(mustJSON(r.t, object{"cniVersion": "1.1.0", "name": name, "plugins": []object{main}}))
-	if err != nil {
-		r.t.Fatal(err)
-	}
+	list, err := fixture.Network(mustJSON(object{"cniVersion": "1.1.0", "name": name, "plugins": []object{main}}))
+	Expect(err).NotTo(HaveOccurred())
 	return list
 }
 
 // call executes allod, and repeats the call while there was no time for it.
 func (r *rig) call(verb string, conf []byte, s fixture.Sandbox) fixture.Answer {
-	r.t.Helper()
-	a, err := r.plugin.RunInTime(r.t.Context(), fixture.Call{Verb: verb, Sandbox: s, Config: conf}, r.dir)
-	if err != nil {
-		r.t.Fatal(err)
-	}
+	GinkgoHelper()
+	a, err := r.plugin.RunInTime(r.ctx, fixture.Call{Verb: verb, Sandbox: s, Config: conf}, r.dir)
+	Expect(err).NotTo(HaveOccurred())
 	return a
 }
 
 // add executes an ADD that must succeed.
 func (r *rig) add(conf []byte, s fixture.Sandbox) fixture.Result {
-	r.t.Helper()
+	GinkgoHelper()
 	a := r.call("ADD", conf, s)
 	res, err := a.Result()
-	if err != nil {
-		r.t.Fatalf("ADD %s: %v\nstderr: %s", s.Pod, err, a.Stderr)
-	}
-	if len(res.IPs) == 0 {
-		r.t.Fatalf("ADD %s: no address in %s", s.Pod, a.Stdout)
-	}
+	Expect(err).NotTo(HaveOccurred(), "ADD %s\nstderr: %s", s.Pod, a.Stderr)
+	Expect(res.IPs).NotTo(BeEmpty(), "ADD %s: %s", s.Pod, a.Stdout)
 	return res
 }
 
 // ok executes a verb that must succeed.
 func (r *rig) ok(verb string, conf []byte, s fixture.Sandbox) {
-	r.t.Helper()
-	if a := r.call(verb, conf, s); a.Err() != nil {
-		r.t.Fatalf("%s %s %s: %v\nstderr: %s", verb, s.Pod, s.IfName, a.Err(), a.Stderr)
-	}
+	GinkgoHelper()
+	a := r.call(verb, conf, s)
+	Expect(a.Err()).To(Succeed(), "%s %s %s\nstderr: %s", verb, s.Pod, s.IfName, a.Stderr)
 }
 
 // refused executes a verb that must fail with the CNI error code. The message or the details
 // must contain every one of words.
 func (r *rig) refused(verb string, conf []byte, s fixture.Sandbox, code uint, words ...string) *types.Error {
-	r.t.Helper()
-	a := r.call(verb, conf, s)
-	var e *types.Error
-	if !errors.As(a.Err(), &e) {
-		r.t.Fatalf("%s %s: want an error result with code %d, got exit %d: %v\nstdout: %s", verb, s.Pod, code, a.Exit, a.Err(), a.Stdout)
-	}
-	if e.Code != code {
-		r.t.Errorf("%s %s: code %d, want %d: %v", verb, s.Pod, e.Code, code, e)
-	}
-	text := e.Msg + "\n" + e.Details
+	GinkgoHelper()
+	e := errorResult(r.call(verb, conf, s))
+	Expect(e.Code).To(Equal(code), "%s %s: %v", verb, s.Pod, e)
 	for _, w := range words {
-		if !strings.Contains(text, w) {
-			r.t.Errorf("%s %s: the error does not say %q:\n%s", verb, s.Pod, w, text)
-		}
+		Expect(e.Msg+"\n"+e.Details).To(ContainSubstring(w), "the error of %s %s", verb, s.Pod)
 	}
+	return e
+}
+
+// errorResult returns the CNI error of an answer that must be a failure.
+func errorResult(a fixture.Answer) *types.Error {
+	GinkgoHelper()
+	var e *types.Error
+	Expect(errors.As(a.Err(), &e)).To(BeTrue(), "want an error result, got exit %d: %v\n%s%s", a.Exit, a.Err(), a.Stdout, a.Stderr)
 	return e
 }
 
 // settle executes the DELs for which a busy machine had no time. Each call of the plugin also
 // executes the queued DELs.
 func (r *rig) settle() {
-	r.t.Helper()
-	fixture.Await(r.t, "no DEL waits for time", func() bool {
+	GinkgoHelper()
+	fixture.Await(GinkgoTB(), "no DEL waits for time", func() bool {
 		if !fixture.LateDels(r.dir, "") {
 			return true
 		}
-		if _, err := r.plugin.Run(r.t.Context(), fixture.Call{Verb: "DEL", Sandbox: pod("nobody"), Config: r.conf(nil, nil)}); err != nil {
-			r.t.Fatal(err)
-		}
+		_, err := r.plugin.Run(r.ctx, fixture.Call{Verb: "DEL", Sandbox: pod("nobody"), Config: r.conf(nil, nil)})
+		Expect(err).NotTo(HaveOccurred())
 		return false
 	}, nil)
 }
 
 // counts compares the numbers of allocated and cooling addresses in the store.
 func (r *rig) counts(allocated, cooling int) {
-	r.t.Helper()
+	GinkgoHelper()
 	r.settle()
-	got, err := r.agent.Usage(r.t.Context())
-	if err != nil {
-		r.t.Fatal(err)
-	}
-	if got.Allocated > allocated {
-		r.t.Errorf("%d addresses too many are allocated: breaks INV-3", got.Allocated-allocated)
-	}
-	if got.Allocated != allocated || got.Cooling != cooling {
-		r.t.Errorf("the store has %d allocated and %d cooling, want %d and %d", got.Allocated, got.Cooling, allocated, cooling)
-	}
+	got, err := r.agent.Usage(r.ctx)
+	Expect(err).NotTo(HaveOccurred())
+	Expect(got.Allocated).To(BeNumerically("<=", allocated), "too many addresses are allocated: breaks INV-3")
+	Expect(got).To(Equal(fixture.Usage{Allocated: allocated, Cooling: cooling}))
 }
 
 // clean runs `allod-agent check`, which must find no problem.
 func (r *rig) clean() {
-	r.t.Helper()
-	out, err := r.agent.Run(r.t.Context(), "", "check")
-	if err != nil {
-		r.t.Fatal(err)
-	}
-	if out.Exit != 0 {
-		r.t.Errorf("allod-agent check: exit %d\n%s%s", out.Exit, out.Stdout, out.Stderr)
-	}
+	GinkgoHelper()
+	out, err := r.agent.Run(r.ctx, "", "check")
+	Expect(err).NotTo(HaveOccurred())
+	Expect(out.Exit).To(BeZero(), "allod-agent check:\n%s%s", out.Stdout, out.Stderr)
 }
 
 // pod returns a sandbox with an identity made from its name.
@@ -197,46 +170,44 @@ func uid(name string) string {
 // node is a node's namespace with its container runtime.
 type node struct {
 	*fixture.Runtime
-	t   *testing.T
 	net *fixture.Netns
 	log *fixture.Log
 }
 
-// newNode makes a node that is removed after the test. The standard error of the plugins is
-// shown if the test fails.
-func newNode(t *testing.T) *node {
-	t.Helper()
-	n := &node{t: t, net: newNetns(t, workspace, name(t, "node")), log: &fixture.Log{}}
-	n.Runtime = fixture.NewRuntime(n.net, []string{binDir, cniDir}, t.TempDir(), n.log)
-	t.Cleanup(func() {
-		if t.Failed() {
-			t.Logf("stderr of the plugins:\n%s", n.log)
-		}
-	})
+// newNode makes a node that is removed after the spec. The standard error of the plugins is
+// shown if the spec fails.
+func newNode() *node {
+	GinkgoHelper()
+	n := &node{net: newNetns(workspace, "node"), log: &fixture.Log{}}
+	n.Runtime = fixture.NewRuntime(n.net, []string{binDir, cniDir}, GinkgoT().TempDir(), n.log)
+	DeferCleanup(func() { GinkgoWriter.Printf("stderr of the plugins:\n%s", n.log) })
 	return n
 }
 
-// name returns a name for a namespace, made from the name of the test.
-func name(t *testing.T, what string) string { return fixture.Digest(t.Name())[:12] + "-" + what }
+// withDAD labels the specs that keep duplicate address detection of IPv6. Other specs turn it
+// off, because a main plugin waits up to two seconds for it on each interface.
+const withDAD = "DAD"
 
-func newNetns(t *testing.T, w *fixture.Workspace, name string) *fixture.Netns {
-	t.Helper()
-	n, err := w.NewNetns(name)
-	if err != nil {
-		t.Fatal(err)
+// newNetns makes a namespace that is removed after the spec.
+func newNetns(w *fixture.Workspace, name string) *fixture.Netns {
+	GinkgoHelper()
+	n, err := w.NewNetns(fixture.Digest(CurrentSpecReport().FullText())[:12] + "-" + name)
+	Expect(err).NotTo(HaveOccurred())
+	DeferCleanup(func() { _ = n.Delete() }) // a spec may have deleted it
+	if !slices.Contains(CurrentSpecReport().Labels(), withDAD) {
+		Expect(n.Do(func() error {
+			return os.WriteFile("/proc/sys/net/ipv6/conf/default/accept_dad", []byte("0"), 0o600)
+		})).To(Succeed())
 	}
-	t.Cleanup(func() { _ = n.Delete() }) // a test may have deleted it
 	return n
 }
 
-// ping fails the test unless the address answers.
-func ping(t *testing.T, from *fixture.Netns, to netip.Addr) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+// ping fails the spec unless the address answers.
+func ping(from *fixture.Netns, to netip.Addr) {
+	GinkgoHelper()
+	ctx, cancel := context.WithTimeout(GinkgoT().Context(), 2*time.Minute)
 	defer cancel()
-	if _, err := fixture.Ping(ctx, from, to); err != nil {
-		t.Error(err)
-	}
+	Expect(fixture.Ping(ctx, from, to)).Error().NotTo(HaveOccurred())
 }
 
 // resultAddrs lists the addresses of a main plugin's result.
@@ -249,11 +220,9 @@ func resultAddrs(res *types100.Result) []netip.Addr {
 	return out
 }
 
-func mustJSON(t *testing.T, v any) []byte {
-	t.Helper()
+func mustJSON(v any) []byte {
+	GinkgoHelper()
 	data, err := json.Marshal(v)
-	if err != nil {
-		t.Fatal(err)
-	}
+	Expect(err).NotTo(HaveOccurred())
 	return data
 }
