@@ -48,7 +48,7 @@ func (s *Server) kubeconfig(path, url, token string) error {
 
 // Kubectl runs kubectl as the cluster's administrator and returns its output.
 func (s *Server) Kubectl(ctx context.Context, args ...string) (string, error) {
-	kubectl, err := program("KUBECTL", "kubectl")
+	kubectl, err := Program("KUBECTL", "kubectl")
 	if err != nil {
 		return "", err
 	}

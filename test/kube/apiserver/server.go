@@ -45,13 +45,13 @@ const startTimeout = 2 * time.Minute // a start takes 4 s; CI's machine may be b
 
 // Start runs etcd and kube-apiserver with their data and logs in dir, which must exist, and
 // returns when the API server is ready. Each server has its own ports. The caller stops it; if
-// the test is killed, the server ends too.
-func Start(ctx context.Context, dir string) (*Server, error) {
-	etcd, err := program("ETCD", "etcd")
+// the test is killed, the server ends too. flags replace or add to those of kube-apiserver.
+func Start(ctx context.Context, dir string, flags ...string) (*Server, error) {
+	etcd, err := Program("ETCD", "etcd")
 	if err != nil {
 		return nil, err
 	}
-	api, err := program("KUBE_APISERVER", "kube-apiserver")
+	api, err := Program("KUBE_APISERVER", "kube-apiserver")
 	if err != nil {
 		return nil, err
 	}
@@ -62,26 +62,26 @@ func Start(ctx context.Context, dir string) (*Server, error) {
 		return nil, err
 	}
 	s := &Server{dir: run, adminToken: rand.Text()}
-	if err := s.start(ctx, etcd, api); err != nil {
+	if err := s.start(ctx, etcd, api, flags); err != nil {
 		s.Stop()
 		return nil, fmt.Errorf("start an API server in %s: %w", run, err)
 	}
 	return s, nil
 }
 
-// program returns the path of a program from the environment that the Makefile sets.
-func program(variable, target string) (string, error) {
+// Program returns the path of a program from the environment that the Makefile sets.
+func Program(variable, target string) (string, error) {
 	path := os.Getenv(variable)
 	if path == "" {
-		return "", fmt.Errorf("%s is not set to a built %s: run `make test-kube`, or build it with `make etcd kube-apiserver kubectl` and set it", variable, target)
+		return "", fmt.Errorf("%s is not set to a built %s: run `make test-kube`, or build it with `make etcd kube-apiserver kubectl kube-proxy` and set it", variable, target)
 	}
 	if _, err := os.Stat(path); err != nil {
-		return "", fmt.Errorf("%s: %w: run `make etcd kube-apiserver kubectl`", variable, err)
+		return "", fmt.Errorf("%s: %w: run `make etcd kube-apiserver kubectl kube-proxy`", variable, err)
 	}
 	return path, nil
 }
 
-func (s *Server) start(ctx context.Context, etcd, api string) error {
+func (s *Server) start(ctx context.Context, etcd, api string, flags []string) error {
 	for i := range s.ports {
 		var err error
 		if s.ports[i], err = newPort(); err != nil {
@@ -112,6 +112,7 @@ func (s *Server) start(ctx context.Context, etcd, api string) error {
 		"--enable-admission-plugins=NodeRestriction", "--service-cluster-ip-range=10.96.0.0/16",
 		"--endpoint-reconciler-type=none", "--profiling=false",
 	}
+	s.args = append(s.args, flags...)
 	if err := s.launchAPI(); err != nil {
 		return err
 	}
