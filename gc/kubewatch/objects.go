@@ -30,6 +30,8 @@ type Source[K comparable, V any] struct {
 	// counts as gone".
 	Otherwise string
 	Log       *slog.Logger
+	// Changed, unless nil, is called after each change of the objects. It must not block.
+	Changed func()
 }
 
 // Objects are the trimmed copies of the objects of a [Source]. They are empty before Run, Fill or
@@ -47,6 +49,9 @@ type Objects[K comparable, V any] struct {
 
 // New returns the objects of a source. It does not call the API server.
 func New[K comparable, V any](of Source[K, V]) *Objects[K, V] {
+	if of.Changed == nil {
+		of.Changed = func() {}
+	}
 	return &Objects[K, V]{of: of, synced: make(chan struct{}), gone: make(chan struct{}, 1)}
 }
 
@@ -105,6 +110,7 @@ func (w *Objects[K, V]) Gone() <-chan struct{} { return w.gone }
 
 // replace must not be called concurrently.
 func (w *Objects[K, V]) replace(items map[K]V) {
+	defer w.of.Changed()
 	for k := range w.items { // only the caller of replace writes items
 		if _, still := items[k]; !still {
 			w.tell()

@@ -118,8 +118,9 @@ func (s store[K, V]) Add(o any) error {
 		return err
 	}
 	s.mu.Lock()
-	defer s.mu.Unlock()
 	s.items[e.key] = e.value
+	s.mu.Unlock()
+	s.of.Changed()
 	return nil
 }
 
@@ -136,6 +137,7 @@ func (s store[K, V]) Delete(o any) error {
 	delete(s.items, e.key)
 	s.mu.Unlock()
 	s.tell()
+	s.of.Changed()
 	return nil
 }
 

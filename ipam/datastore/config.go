@@ -15,6 +15,8 @@ const MaxIPCooldown = 1200 * time.Second
 // grace period, and short enough to be added to a time.
 const longestGrace = 100 * 365 * 24 * time.Hour
 
+const maxVNI, maxPort = 1<<24 - 1, 1<<16 - 1
+
 // Validate returns an error for every rule that c breaks, joined. Each error begins with the
 // path of the field in an IPAMConfiguration.
 func (c Config) Validate() error {
@@ -30,6 +32,9 @@ func (c Config) Validate() error {
 		{"kubeVirtVMAddressPersistence", f.KubeVirtVMAddressPersistence},
 		{"ipCooldownSeconds", f.IPCooldown},
 		{"leakGracePeriod", f.LeakGracePeriod},
+		{"nodeNetwork", f.NodeNetwork},
+		{"vxlanVNI", f.VXLANVNI},
+		{"vxlanPort", f.VXLANPort},
 	} {
 		if of.fault != "" {
 			errs = append(errs, fmt.Errorf("spec.%s: %s", of.field, of.fault))
@@ -51,6 +56,15 @@ func (c Config) faults() ConfigFaults {
 	}
 	if c.LeakGracePeriod < 0 {
 		f.LeakGracePeriod = fmt.Sprintf("%v is negative; 0s turns the collection of leaked addresses off", c.LeakGracePeriod)
+	}
+	if n := c.NodeNetwork; n != "" && n != NetworkEnabled && n != NetworkDisabled {
+		f.NodeNetwork = fmt.Sprintf("%q is neither %s nor %s", n, NetworkEnabled, NetworkDisabled)
+	}
+	if c.VXLANVNI < 0 || c.VXLANVNI > maxVNI {
+		f.VXLANVNI = fmt.Sprintf("%d is outside 1 to %d; 0 means %d", c.VXLANVNI, maxVNI, DefaultVXLANVNI)
+	}
+	if c.VXLANPort < 0 || c.VXLANPort > maxPort {
+		f.VXLANPort = fmt.Sprintf("%d is outside 1 to %d; 0 means %d", c.VXLANPort, maxPort, DefaultVXLANPort)
 	}
 	return f
 }

@@ -187,6 +187,9 @@ type Config struct {
 	KubeVirtVMAddressPersistence bool
 	IPCooldown                   time.Duration // 0 to 1200 s, whole seconds
 	LeakGracePeriod              time.Duration
+	NodeNetwork                  NodeNetwork
+	VXLANVNI                     int // 0 means DefaultVXLANVNI
+	VXLANPort                    int // 0 means DefaultVXLANPort
 	// Faults is empty if the configuration may be written. A stored configuration that
 	// breaks a rule is returned with its faults, see [Config.Safe].
 	Faults ConfigFaults
@@ -197,7 +200,24 @@ type Config struct {
 type ConfigFaults struct {
 	StrictAffinity, AutoAllocateBlocks, MaxBlocksPerHost      string
 	KubeVirtVMAddressPersistence, IPCooldown, LeakGracePeriod string
+	NodeNetwork, VXLANVNI, VXLANPort                          string
 }
+
+// NodeNetwork says whether the node agents build the tunnels and the NAT that pools ask for. With
+// the zero value no agent begins, and no agent removes anything.
+type NodeNetwork string
+
+// The values of NodeNetwork, besides the zero value.
+const (
+	NetworkEnabled  NodeNetwork = "Enabled"
+	NetworkDisabled NodeNetwork = "Disabled"
+)
+
+// The VXLAN settings if none are configured. Calico uses VNI 4096, and Flannel VNI 1.
+const (
+	DefaultVXLANVNI  = 4097
+	DefaultVXLANPort = 4789
+)
 
 // DefaultMaxBlocksPerHost is the limit if none is configured.
 const DefaultMaxBlocksPerHost = 20

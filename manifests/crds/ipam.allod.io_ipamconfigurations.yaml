@@ -103,10 +103,34 @@ spec:
                 x-kubernetes-validations:
                 - message: is negative; 0 means 20
                   rule: self >= 0
+              nodeNetwork:
+                description: |-
+                  NodeNetwork says whether the node agents build the tunnels and the NAT that pools ask for.
+                  Enabled builds them, and Disabled removes them. Without a value no node begins, and nothing
+                  is removed.
+                maxLength: 64
+                type: string
+                x-kubernetes-validations:
+                - messageExpression: '''"'' + self + ''" is neither Enabled nor Disabled'''
+                  rule: self in ['', 'Enabled', 'Disabled']
               strictAffinity:
                 description: StrictAffinity forbids nodes to borrow addresses from
                   blocks of other nodes.
                 type: boolean
+              vxlanPort:
+                description: VXLANPort is the UDP port of VXLAN packets. 0, the default,
+                  means 4789.
+                type: integer
+                x-kubernetes-validations:
+                - message: is outside 1 to 65535; 0 means 4789
+                  rule: self >= 0 && self <= 65535
+              vxlanVNI:
+                description: VXLANVNI is the network identifier in VXLAN packets.
+                  0, the default, means 4097.
+                type: integer
+                x-kubernetes-validations:
+                - message: is outside 1 to 16777215; 0 means 4097
+                  rule: self >= 0 && self <= 16777215
             type: object
             x-kubernetes-validations:
             - fieldPath: .autoAllocateBlocks

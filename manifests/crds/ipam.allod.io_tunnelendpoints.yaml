@@ -31,6 +31,12 @@ spec:
     - jsonPath: .spec.wireguardTunnelAddress
       name: WireGuard
       type: string
+    - jsonPath: .status.conditions[?(@.type=="Ready")].status
+      name: Ready
+      type: string
+    - jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      name: Reason
+      type: string
     - jsonPath: .spec.vtepMAC
       name: MAC
       priority: 1
@@ -108,6 +114,13 @@ spec:
                 x-kubernetes-validations:
                 - messageExpression: '''"'' + self + ''" is no IPv4 address'''
                   rule: self == '' || (isIP(self) && ip(self).family() == 4)
+              mtu:
+                description: MTU is the size of the largest packet of a pod that the
+                  node's tunnel carries in one piece.
+                type: integer
+                x-kubernetes-validations:
+                - message: is outside 0 to 65535
+                  rule: self >= 0 && self <= 65535
               nodeUID:
                 description: |-
                   NodeUID is the UID of the Node object for which the addresses were assigned. If a node of
@@ -197,6 +210,74 @@ spec:
                   rule: self == '' || (isIP(self) && ip(self).family() == 6)
             required:
             - nodeUID
+            type: object
+          status:
+            description: |-
+              TunnelEndpointStatus is the agent's report on the network of its node. The status is no
+              subresource, so that one write changes spec and status.
+            properties:
+              conditions:
+                description: |-
+                  Conditions: Ready is true if the agent knows no fault. Each other condition is a problem,
+                  and exists only as long as the problem.
+                items:
+                  description: Condition contains details for one aspect of the current
+                    state of this API Resource.
+                  properties:
+                    lastTransitionTime:
+                      description: |-
+                        lastTransitionTime is the last time the condition transitioned from one status to another.
+                        This should be when the underlying condition changed.  If that is not known, then using the time when the API field changed is acceptable.
+                      format: date-time
+                      type: string
+                    message:
+                      description: |-
+                        message is a human readable message indicating details about the transition.
+                        This may be an empty string.
+                      maxLength: 32768
+                      type: string
+                    observedGeneration:
+                      description: |-
+                        observedGeneration represents the .metadata.generation that the condition was set based upon.
+                        For instance, if .metadata.generation is currently 12, but the .status.conditions[x].observedGeneration is 9, the condition is out of date
+                        with respect to the current state of the instance.
+                      format: int64
+                      minimum: 0
+                      type: integer
+                    reason:
+                      description: |-
+                        reason contains a programmatic identifier indicating the reason for the condition's last transition.
+                        Producers of specific condition types may define expected values and meanings for this field,
+                        and whether the values are considered a guaranteed API.
+                        The value should be a CamelCase string.
+                        This field may not be empty.
+                      maxLength: 1024
+                      minLength: 1
+                      pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
+                      type: string
+                    status:
+                      description: status of the condition, one of True, False, Unknown.
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
+                      type: string
+                    type:
+                      description: type of condition in CamelCase or in foo.example.com/CamelCase.
+                      maxLength: 316
+                      pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
+                      type: string
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
+                  type: object
+                type: array
+                x-kubernetes-list-map-keys:
+                - type
+                x-kubernetes-list-type: map
             type: object
         required:
         - spec

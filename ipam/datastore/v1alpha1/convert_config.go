@@ -93,6 +93,7 @@ func FromConfig(c datastore.Config) *IPAMConfiguration {
 		StrictAffinity: s.StrictAffinity, AutoAllocateBlocks: s.AutoAllocateBlocks, MaxBlocksPerHost: s.MaxBlocksPerHost,
 		KubeVirtVMAddressPersistence: Persistence(s.KubeVirtVMAddressPersistence),
 		IPCooldownSeconds:            s.IPCooldownSeconds, LeakGracePeriod: s.LeakGracePeriod,
+		NodeNetwork: s.NodeNetwork, VXLANVNI: s.VXLANVNI, VXLANPort: s.VXLANPort,
 	}}
 }
 
@@ -104,6 +105,7 @@ func (o *IPAMConfiguration) Config() (datastore.Config, error) {
 		StrictAffinity: s.StrictAffinity, AutoAllocateBlocks: s.AutoAllocateBlocks, MaxBlocksPerHost: s.MaxBlocksPerHost,
 		KubeVirtVMAddressPersistence: string(s.KubeVirtVMAddressPersistence),
 		IPCooldownSeconds:            s.IPCooldownSeconds, LeakGracePeriod: s.LeakGracePeriod,
+		NodeNetwork: s.NodeNetwork, VXLANVNI: s.VXLANVNI, VXLANPort: s.VXLANPort,
 	}}).Config()
 }
 

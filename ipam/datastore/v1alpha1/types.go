@@ -258,6 +258,24 @@ type IPAMConfigurationSpec struct {
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:XValidation:rule=`self.matches('^([-+]?0|[-+]?(([0-9]+([.][0-9]*)?|[.][0-9]+)(ns|us|µs|μs|ms|s|m|h))+)?$') && (self == '' || duration(self) >= duration('0s'))`,message=`is no duration such as 15m, or longer than 2562047h`,messageExpression=`self.matches('^-[0-9.]') ? self + ' is negative; 0s turns the collection of leaked addresses off' : '"' + self + '" is no duration such as 15m'`
 	LeakGracePeriod string `json:"leakGracePeriod,omitempty"`
+	// NodeNetwork says whether the node agents build the tunnels and the NAT that pools ask for.
+	// Enabled builds them, and Disabled removes them. Without a value no node begins, and nothing
+	// is removed.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=64
+	// +kubebuilder:validation:XValidation:rule=`self in ['', 'Enabled', 'Disabled']`,messageExpression=`'"' + self + '" is neither Enabled nor Disabled'`
+	NodeNetwork string `json:"nodeNetwork,omitempty"`
+	// VXLANVNI is the network identifier in VXLAN packets. 0, the default, means 4097.
+	//
+	// +optional
+	// +kubebuilder:validation:XValidation:rule=`self >= 0 && self <= 16777215`,message=`is outside 1 to 16777215; 0 means 4097`
+	VXLANVNI int `json:"vxlanVNI,omitempty"`
+	// VXLANPort is the UDP port of VXLAN packets. 0, the default, means 4789.
+	//
+	// +optional
+	// +kubebuilder:validation:XValidation:rule=`self >= 0 && self <= 65535`,message=`is outside 1 to 65535; 0 means 4789`
+	VXLANPort int `json:"vxlanPort,omitempty"`
 }
 
 // Persistence says whether VMs keep their addresses over a restart.

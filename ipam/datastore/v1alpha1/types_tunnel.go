@@ -5,6 +5,7 @@ package v1alpha1
 import (
 	"errors"
 	"fmt"
+	"math"
 	"net/netip"
 	"regexp"
 	"strconv"
@@ -22,13 +23,32 @@ import (
 // +kubebuilder:printcolumn:name=VXLAN,type=string,JSONPath=`.spec.vxlanTunnelAddress`
 // +kubebuilder:printcolumn:name=IPIP,type=string,JSONPath=`.spec.ipipTunnelAddress`
 // +kubebuilder:printcolumn:name=WireGuard,type=string,JSONPath=`.spec.wireguardTunnelAddress`
+// +kubebuilder:printcolumn:name=Ready,type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].status`
+// +kubebuilder:printcolumn:name=Reason,type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`
 // +kubebuilder:printcolumn:name=MAC,type=string,JSONPath=`.spec.vtepMAC`,priority=1
 // +kubebuilder:printcolumn:name=Age,type=date,JSONPath=`.metadata.creationTimestamp`
 type TunnelEndpoint struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 	Spec              TunnelEndpointSpec `json:"spec"`
+	// +optional
+	Status TunnelEndpointStatus `json:"status,omitzero"`
 }
+
+// TunnelEndpointStatus is the agent's report on the network of its node. The status is no
+// subresource, so that one write changes spec and status.
+type TunnelEndpointStatus struct {
+	// Conditions: Ready is true if the agent knows no fault. Each other condition is a problem,
+	// and exists only as long as the problem.
+	//
+	// +optional
+	// +listType=map
+	// +listMapKey=type
+	Conditions []metav1.Condition `json:"conditions,omitempty"`
+}
+
+// ConditionReady is the condition of a TunnelEndpoint that sums up the others.
+const ConditionReady = "Ready"
 
 // TunnelEndpointSpec has the addresses of the node's tunnels. The fields of a tunnel that is
 // off are empty. An address is named like the type of the allocation that holds it.
@@ -105,6 +125,11 @@ type TunnelEndpointSpec struct {
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:XValidation:rule=`self.matches('^([A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=)?$')`,messageExpression=`'"' + self + '" is no WireGuard public key: 32 bytes in base64'`
 	WireGuardV6PublicKey string `json:"wireguardV6PublicKey,omitempty"`
+	// MTU is the size of the largest packet of a pod that the node's tunnel carries in one piece.
+	//
+	// +optional
+	// +kubebuilder:validation:XValidation:rule=`self >= 0 && self <= 65535`,message=`is outside 0 to 65535`
+	MTU int `json:"mtu,omitempty"`
 	// HostRoutes are the addresses in use on this node from blocks of other nodes. If several
 	// nodes name an address, the highest sequence counts.
 	//
@@ -139,6 +164,9 @@ func (o *TunnelEndpoint) Validate() error {
 	s := o.Spec
 	errs := []error{
 		ValidateName(o.Name), tooLong("nodeUID", s.NodeUID, maxNodeUID), tooMany("hostRoutes", len(s.HostRoutes), maxHostRoutes),
+	}
+	if s.MTU < 0 || s.MTU > math.MaxUint16 {
+		errs = append(errs, fmt.Errorf("spec.mtu: %d is outside 0 to %d", s.MTU, math.MaxUint16))
 	}
 	if s.NodeUID == "" {
 		errs = append(errs, errors.New("spec.nodeUID: missing"))

@@ -20,8 +20,9 @@ type blockEntry = datastore.Entry[netip.Prefix, block.Block]
 // blocks is the cache of the blocks in which the node has its affinity or an allocation.
 type blocks struct {
 	datastore.Table[netip.Prefix, block.Block]
-	node   string
-	forgot func(was blockEntry)
+	node    string
+	forgot  func(was blockEntry)
+	changed func()
 
 	turn chan struct{} // holds a token while one list asks the store for all others
 
@@ -228,6 +229,7 @@ func (t *blocks) addWritten(e blockEntry) {
 }
 
 func (t *blocks) add(e blockEntry, late func(cachedBlock) bool) {
+	defer t.changed()
 	t.mu.Lock()
 	m, ok := t.cached[e.Key]
 	if ok && late(m) {

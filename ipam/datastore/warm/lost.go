@@ -13,6 +13,7 @@ func (m cachedBlock) showsLoss() bool { return !m.shared || m.maybeRestored }
 
 // addDeleted caches that a block does not exist, or that the node no longer uses it.
 func (t *blocks) addDeleted(cidr netip.Prefix, began uint64) {
+	defer t.changed()
 	t.mu.Lock()
 	m, ok := t.cached[cidr]
 	if !ok || m.at > began {

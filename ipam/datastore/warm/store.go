@@ -28,6 +28,9 @@ type Options struct {
 	// other processes of the node from writing until leave is called, and calls Invalidate if
 	// one of them has written. Other callers of the tables must have done the same themselves.
 	Join func(ctx context.Context) (leave func(), err error)
+	// Changed, unless nil, is called after a watch has yielded a change, and after a block was
+	// read or written. Changed must not block.
+	Changed func()
 }
 
 // Store is a store with the cache of one node. Methods are safe for concurrent use.
@@ -40,15 +43,19 @@ type Store struct {
 	reservations *watched[string, pool.Reservation]
 	config       *watched[string, datastore.Config]
 	resynced     chan struct{} // holds a token after a watch has started again
+	changed      func()
 	join         func(context.Context) (leave func(), err error)
 }
 
 // New returns s with a cache for node. It makes no call; see Run.
 func New(s datastore.Store, node string, o Options) *Store {
+	if o.Changed == nil {
+		o.Changed = ignore
+	}
 	w := &Store{
 		log: o.Log,
 		blocks: &blocks{
-			Table: s.Blocks, node: node, forgot: o.Forgot,
+			Table: s.Blocks, node: node, forgot: o.Forgot, changed: o.Changed,
 			turn: make(chan struct{}, 1), cached: make(map[netip.Prefix]cachedBlock), updating: make(map[netip.Prefix]int),
 		},
 		affinities:   newWatched(s.Affinities, compareAffinities),
@@ -56,6 +63,7 @@ func New(s datastore.Store, node string, o Options) *Store {
 		reservations: newWatched(s.Reservations, cmp.Compare[string]),
 		config:       newWatched(s.Config, cmp.Compare[string]),
 		resynced:     make(chan struct{}, 1),
+		changed:      o.Changed,
 		join:         o.Join,
 	}
 	if w.log == nil {
@@ -94,6 +102,20 @@ func (s *Store) Store() datastore.Store { return s.tables }
 // Known returns a block from the cache; false if the store has to be asked.
 func (s *Store) Known(cidr netip.Prefix) (datastore.Entry[netip.Prefix, block.Block], bool) {
 	return s.blocks.cachedOne(cidr)
+}
+
+// LastSeen returns the node's blocks as they were last read or written, in no order. It never asks
+// the store, so another writer may have changed a block since.
+func (s *Store) LastSeen() []datastore.Entry[netip.Prefix, block.Block] {
+	s.blocks.mu.Lock()
+	defer s.blocks.mu.Unlock()
+	var out []blockEntry
+	for _, m := range s.blocks.cached {
+		if !m.unused {
+			out = append(out, m.entry)
+		}
+	}
+	return out
 }
 
 // ReadAt returns the start of the last list that compared the node's blocks with the cache. All
@@ -231,5 +253,6 @@ func watchTable[K comparable, V any](ctx context.Context, s *Store, what string,
 		if t.apply(c) {
 			s.onResync()
 		}
+		s.changed()
 	})
 }

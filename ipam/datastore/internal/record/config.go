@@ -242,6 +242,9 @@ type ConfigSpec struct {
 	KubeVirtVMAddressPersistence string `json:"kubeVirtVMAddressPersistence,omitempty"`
 	IPCooldownSeconds            int    `json:"ipCooldownSeconds,omitempty"`
 	LeakGracePeriod              string `json:"leakGracePeriod,omitempty"`
+	NodeNetwork                  string `json:"nodeNetwork,omitempty"`
+	VXLANVNI                     int    `json:"vxlanVNI,omitempty"`
+	VXLANPort                    int    `json:"vxlanPort,omitempty"`
 }
 
 // The values of KubeVirtVMAddressPersistence. Enabled is the default.
@@ -264,6 +267,7 @@ func FromConfig(c datastore.Config) *Config {
 			KubeVirtVMAddressPersistence: persistence,
 			IPCooldownSeconds:            int(c.IPCooldown / time.Second),
 			LeakGracePeriod:              c.LeakGracePeriod.String(),
+			NodeNetwork:                  string(c.NodeNetwork), VXLANVNI: c.VXLANVNI, VXLANPort: c.VXLANPort,
 		},
 	}
 }
@@ -281,6 +285,7 @@ func (o *Config) config(f datastore.ConfigFaults) datastore.Config {
 	c.Faults = f
 	s := o.Spec
 	c.StrictAffinity, c.MaxBlocksPerHost = s.StrictAffinity, s.MaxBlocksPerHost
+	c.NodeNetwork, c.VXLANVNI, c.VXLANPort = datastore.NodeNetwork(s.NodeNetwork), s.VXLANVNI, s.VXLANPort
 	if s.AutoAllocateBlocks != nil {
 		c.AutoAllocateBlocks = *s.AutoAllocateBlocks
 	}
@@ -332,6 +337,9 @@ func decodeConfig(raw []byte) (string, datastore.Config, Object, error) {
 		{"kubeVirtVMAddressPersistence", "no text", &o.Spec.KubeVirtVMAddressPersistence, &f.KubeVirtVMAddressPersistence},
 		{"ipCooldownSeconds", "no number of seconds", &o.Spec.IPCooldownSeconds, &f.IPCooldown},
 		{"leakGracePeriod", "no text", &o.Spec.LeakGracePeriod, &f.LeakGracePeriod},
+		{"nodeNetwork", "no text", &o.Spec.NodeNetwork, &f.NodeNetwork},
+		{"vxlanVNI", "no number", &o.Spec.VXLANVNI, &f.VXLANVNI},
+		{"vxlanPort", "no number", &o.Spec.VXLANPort, &f.VXLANPort},
 	} {
 		if text, ok := fields[field.name]; ok && json.Unmarshal(text, field.value) != nil {
 			*field.fault = fmt.Sprintf("%s is %s", text, field.want)
