@@ -90,6 +90,10 @@ linters:
       - path: ^(agent/config/|cni/plugin/call\.go$)
         linters: [forbidigo]
         text: os\.(Getenv|LookupEnv)
+      # This file repeats interrupted dumps itself, and never returns a part of one.
+      - path: ^tunnel/kernel/dump\.go$
+        linters: [forbidigo]
+        text: netlinksafe
       - path: (^test/|_test\.go$)
         linters: [forbidigo]
         text: context\.|os\.|fmt\.

@@ -51,8 +51,8 @@ var layers = []layer{
 	{pkg: "gc", own: append([]string{"ipam", "ipam/datastore/follow"}, domain...), libs: []string{"github.com/prometheus/client_golang/prometheus", "golang.org/x/sync/errgroup", "golang.org/x/time/rate", "k8s.io/utils/clock"}},
 	{pkg: "gc/snapshot", own: append([]string{"ipam", "ipam/datastore/codec", "ipam/datastore/kv", "ipam/datastore/memstore", "ipam/datastore/v1alpha1"}, domain...), libs: []string{"k8s.io/apimachinery/...", "k8s.io/utils/clock"}},
 	{pkg: "gc/snapshot/snapshottest", own: append([]string{"gc", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1"}, domain...)},
-	{pkg: "gc/audit", own: append([]string{"ipam", "gc", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1"}, domain...)},
-	{pkg: "gc/kubefacts", own: append([]string{"gc", "gc/kubewatch", "ipam"}, domain...), libs: []string{"k8s.io/api/...", "k8s.io/apimachinery/...", "k8s.io/client-go/...", "k8s.io/utils/..."}},
+	{pkg: "gc/audit", own: append([]string{"ipam", "gc", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1", "tunnel"}, domain...)},
+	{pkg: "gc/kubefacts", own: append([]string{"gc", "gc/kubewatch", "ipam", "tunnel"}, domain...), libs: []string{"k8s.io/api/...", "k8s.io/apimachinery/...", "k8s.io/client-go/...", "k8s.io/utils/..."}},
 
 	{pkg: "cni/agentapi"},
 	{pkg: "cni/plugin", own: []string{"cni/agentapi"}, libs: []string{"github.com/containernetworking/cni/...", "go4.org/netipx"}},
@@ -60,18 +60,22 @@ var layers = []layer{
 	{pkg: "cni/direct", own: append([]string{"cni/agentapi", "cni/direct/delqueue", "cni/plugin", "ipam", "ipam/datastore/boltstore", "ipam/datastore/filelock", "ipam/datastore/kv"}, domain...)},
 	{pkg: "cni/allod", own: []string{"cni/agentapi", "cni/direct", "cni/plugin"}, libs: []string{"github.com/containernetworking/cni/...", "golang.org/x/sys/unix"}},
 
+	{pkg: "tunnel", own: append([]string{"ipam/datastore/v1alpha1"}, domain...), libs: []string{"go4.org/netipx", "k8s.io/apimachinery/..."}},
+	{pkg: "tunnel/tunneltest", own: append([]string{"tunnel"}, domain...)},
+	{pkg: "tunnel/kernel", own: []string{"ipam/pool", "tunnel"}, libs: []string{"github.com/google/nftables/...", "github.com/mdlayher/netlink", "github.com/vishvananda/netlink/...", "go4.org/netipx", "golang.org/x/sys/unix"}},
+
 	{pkg: "install", libs: []string{"github.com/google/renameio/v2"}},
-	{pkg: "agent/...", own: []string{"agent/...", "cni/agentapi", "cni/direct/...", "cni/plugin", "gc/...", "install", "ipam/..."}, libs: anyLib},
+	{pkg: "agent/...", own: []string{"agent/...", "cni/agentapi", "cni/direct/...", "cni/plugin", "gc/...", "install", "ipam/...", "tunnel/..."}, libs: anyLib},
 	{pkg: "test/kube/facts", own: []string{"test/...", "agent/kube"}, libs: anyLib}, // they test that package
 	{pkg: "test/kube/kubelet", own: []string{"test/...", "ipam/...", "agent/node/sweep"}, libs: anyLib},
 	{pkg: "test/cri", own: []string{"test/...", "ipam/...", "agent/node/sweep"}, libs: anyLib},
-	{pkg: "test/...", own: []string{"test/...", "cni/...", "gc/...", "ipam/..."}, libs: anyLib},
+	{pkg: "test/...", own: []string{"test/...", "cni/...", "gc/...", "ipam/...", "tunnel/..."}, libs: anyLib},
 }
 
 var domain = []string{"ipam/datastore", "ipam/block", "ipam/pool"}
 
 // testOwn are the additional permitted imports of tests below cni and ipam.
-var testOwn = []string{"ipam/...", "cni/...", "gc/...", "test/fixture"}
+var testOwn = []string{"ipam/...", "cni/...", "gc/...", "tunnel/...", "test/fixture"}
 
 // notInBinary has the packages that must not be in a binary.
 var notInBinary = map[string][]string{

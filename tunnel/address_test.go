@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package tunnel_test
+
+import (
+	"testing"
+
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/tunnel"
+	"github.com/allod/allod/tunnel/tunneltest"
+)
+
+func TestChooseAddress(t *testing.T) {
+	type choice = tunnel.AddressChoice
+	old := addr("10.64.0.2")
+	for name, tt := range map[string]struct {
+		change func(*input)
+		want   choice
+	}{
+		"an address stays":                        {func(*input) {}, choice{Use: old}},
+		"also while its pool waits for admission": {func(in *input) { in.Pools[0].Generation++ }, choice{Use: old}},
+		"none yet": {func(in *input) { in.Held = nil }, choice{TakeFrom: []string{"v4", "w"}}},
+		"a manual pool comes last": {
+			func(in *input) { in.Held, in.Pools[0].Spec.AssignmentMode = nil, pool.Manual }, choice{TakeFrom: []string{"w", "v4"}},
+		},
+		"a selector applies": {
+			func(in *input) { in.Held, in.Pools[0].Spec.NodeSelector = nil, "zone=a" }, choice{TakeFrom: []string{"w"}},
+		},
+		"an address of another program is not used": {func(in *input) { in.Held[0].Active.IfName = "" }, choice{TakeFrom: []string{"v4", "w"}}},
+		"another Node object (cases T23, T30)":      {func(in *input) { in.UID = "new" }, choice{Confirm: old}},
+		"a disabled pool serves until another does": {func(in *input) { in.Pools[0].Spec.Disabled = true }, choice{Use: old, TakeFrom: []string{"w"}}},
+		"the other pool has served": {
+			func(in *input) {
+				in.Pools[0].Spec.Disabled, in.Held = true, append(in.Held, tunneltest.TunnelAddress(in.Node, "172.16.0.1", 0))
+			},
+			choice{Use: addr("172.16.0.1")},
+		},
+		"a deleted pool serves until another does": {func(in *input) { in.Pools[0].Deleting = true }, choice{Use: old, TakeFrom: []string{"w"}}},
+		"the last pool is deleted, with pods": {
+			func(in *input) {
+				in.Pools[0].Deleting, in.Pools, in.Held = true, in.Pools[:1], append(in.Held, tunneltest.PodAddress("10.64.0.9", 1))
+			},
+			choice{Use: old},
+		},
+		"the last pool is deleted, without pods": {func(in *input) { in.Pools[0].Deleting, in.Pools = true, in.Pools[:1] }, choice{}},
+		"no pool has a tunnel":                   {func(in *input) { in.Pools[0].Spec.VXLANMode, in.Pools = pool.Never, in.Pools[:1] }, choice{}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			in := newInput()
+			in.Pools = append(in.Pools, tunneltest.Pool("w", "172.16.0.0/24"))
+			tt.change(in)
+			pools, _ := in.PodPools(in.Node)
+			wantSame(t, "IPv4", pools.ChooseAddress(in.Node, pool.V4), tt.want)
+			wantSame(t, "IPv6, which no pool wants (case T56)", pools.ChooseAddress(in.Node, pool.V6), choice{})
+		})
+	}
+}

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package tunnel
+
+import (
+	"net/netip"
+	"reflect"
+	"slices"
+
+	"github.com/allod/allod/ipam/pool"
+)
+
+// Change is one write to the kernel. Old is nil for a new object, and New is nil for a removal.
+type Change struct{ Old, New Object }
+
+// Object returns New, or the object to remove.
+func (c Change) Object() Object {
+	if c.New != nil {
+		return c.New
+	}
+	return c.Old
+}
+
+func (c Change) String() string {
+	switch {
+	case c.Old == nil:
+		return "add " + c.New.String()
+	case c.New == nil:
+		return "remove " + c.Old.String()
+	}
+	return "change " + c.New.String()
+}
+
+// Diff returns the changes that turn have into want. Objects that fit are left alone (case T20).
+// An object is written after the objects that it needs. Removals come last, in the opposite order.
+// So a process that dies between two changes has cut no path.
+func Diff(have, want State) []Change {
+	type onLink struct {
+		link string
+		addr netip.Addr
+		mac  MAC
+	}
+	type routeKey struct {
+		dst    netip.Prefix
+		metric uint32
+		tos    int
+	}
+	sysctls := compare(have.Sysctls, want.Sysctls, same, func(s Sysctl) string { return s.Path })
+	kinds := []difference{
+		compare(have.Links, want.Links, same, func(l Link) string { return l.Name }),
+		{writes: sysctls.writes},
+		compare(have.Addresses, want.Addresses, same, func(a Address) onLink { return onLink{link: a.Link, addr: a.Prefix.Addr()} }),
+		compare(have.FDB, want.FDB, same, func(e FDBEntry) onLink { return onLink{link: e.Link, mac: e.MAC} }),
+		compare(have.Neighbours, want.Neighbours, same, func(n Neighbour) onLink { return onLink{link: n.Link, addr: n.Addr} }),
+		compare(have.Routes, want.Routes, same, func(r Route) routeKey { return routeKey{r.Dst, r.Metric, r.TOS} }),
+		compare(have.Tables, want.Tables, deepEqual, func(t Table) pool.Family { return t.Family }),
+		compare(have.Firewalls, want.Firewalls, deepEqual, func(f Firewall) pool.Family { return f.Family }),
+	}
+	var changes []Change
+	for _, d := range kinds {
+		changes = append(changes, d.writes...)
+	}
+	for _, d := range slices.Backward(kinds) {
+		changes = append(changes, d.removals...)
+	}
+	return changes
+}
+
+// difference has the changes for the objects of one kind.
+type difference struct{ writes, removals []Change }
+
+func same[T comparable](a, b T) bool { return a == b }
+func deepEqual[T any](a, b T) bool   { return reflect.DeepEqual(a, b) }
+
+// compare matches objects by the key under which the kernel replaces them. Keys are unique in want.
+// Of several present objects with one key, the object that fits stays (case T9).
+func compare[T Object, K comparable](have, want []T, equal func(a, b T) bool, key func(T) K) (d difference) {
+	if slices.EqualFunc(have, want, equal) {
+		return d
+	}
+	index := make(map[K]int, len(want))
+	for i, w := range want {
+		index[key(w)] = i
+	}
+	present := make([]*T, len(want))
+	for j := range have {
+		surplus := &have[j]
+		if i, ok := index[key(*surplus)]; ok && (present[i] == nil || equal(*surplus, want[i])) {
+			present[i], surplus = surplus, present[i]
+		}
+		if surplus != nil {
+			d.removals = append(d.removals, Change{Old: *surplus})
+		}
+	}
+	for i, w := range want {
+		if present[i] == nil {
+			d.writes = append(d.writes, Change{New: w})
+		} else if !equal(*present[i], w) {
+			d.writes = append(d.writes, Change{Old: *present[i], New: w})
+		}
+	}
+	return d
+}

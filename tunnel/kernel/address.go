@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kernel
+
+import (
+	"errors"
+	"net/netip"
+
+	"github.com/vishvananda/netlink"
+	"go4.org/netipx"
+	"golang.org/x/sys/unix"
+
+	"github.com/allod/allod/tunnel"
+)
+
+// readAddresses returns all addresses on Allod's links (cases T12, T13), but not the link-local one
+// that the kernel makes.
+func (k *Kernel) readAddresses() (have []tunnel.Address, err error) {
+	all, err := k.dumpAddresses()
+	for _, a := range all {
+		link, prefix := k.linkName(a.LinkIndex), prefixOf(a)
+		if link == "" || prefix.Addr().Is6() && prefix.Addr().IsLinkLocalUnicast() {
+			continue
+		}
+		const flags = unix.IFA_F_PERMANENT | unix.IFA_F_DEPRECATED | unix.IFA_F_DADFAILED
+		have = append(have, tunnel.Address{
+			Link: link, Prefix: prefix, Altered: a.Flags&flags != unix.IFA_F_PERMANENT || a.Scope != unix.RT_SCOPE_UNIVERSE || a.Peer != nil,
+		})
+	}
+	return have, err
+}
+
+func prefixOf(a netlink.Addr) netip.Prefix {
+	bits, _ := a.Mask.Size()
+	return netip.PrefixFrom(addrOf(a.IP), bits)
+}
+
+func (k *Kernel) putAddress(old *tunnel.Address, a tunnel.Address) error {
+	link, err := k.link(a.Link)
+	if err == nil && old != nil { // the kernel changes neither length nor scope in place
+		err = ignoreMissing(k.removeAddress(*old))
+	}
+	if err != nil {
+		return err
+	}
+	addr := &netlink.Addr{IPNet: netipx.PrefixIPNet(a.Prefix)}
+	if a.Prefix.Addr().Is6() {
+		addr.Flags = unix.IFA_F_NODAD // case T64
+	}
+	return k.nl.AddrReplace(link, addr)
+}
+
+// removeAddress looks the address up, because the kernel also compares its peer.
+func (k *Kernel) removeAddress(a tunnel.Address) error {
+	link, err := k.link(a.Link)
+	if err != nil {
+		return err
+	}
+	all, err := k.dumpAddresses()
+	for _, present := range all {
+		if present.LinkIndex == link.Index && prefixOf(present) == a.Prefix {
+			err = errors.Join(err, k.nl.AddrDel(link, &netlink.Addr{IPNet: present.IPNet, Peer: present.Peer}))
+		}
+	}
+	return err
+}

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kernel
+
+import (
+	"errors"
+	"syscall"
+
+	"github.com/vishvananda/netlink"
+	"github.com/vishvananda/netlink/nl"
+	"golang.org/x/sys/unix"
+)
+
+// maxDumps limits the attempts of a dump. Each pod that starts or ends can interrupt one.
+const maxDumps = 20
+
+// whole repeats a dump that a change has interrupted. It never returns a part of a dump (INV-14),
+// as the package netlinksafe of the CNI plugins does in the end.
+func whole[T any](dump func() ([]T, error)) ([]T, error) {
+	for attempt := 1; ; attempt++ {
+		all, err := dump()
+		switch {
+		case err == nil:
+			return all, nil
+		case !errors.Is(err, netlink.ErrDumpInterrupted) || attempt == maxDumps:
+			return nil, err
+		}
+	}
+}
+
+func (k *Kernel) dumpLinks() ([]netlink.Link, error) { return whole(k.nl.LinkList) }
+
+func (k *Kernel) dumpAddresses() ([]netlink.Addr, error) {
+	return whole(func() ([]netlink.Addr, error) { return k.nl.AddrList(nil, netlink.FAMILY_ALL) })
+}
+
+// dumpRoutes returns the routes of the main table with a protocol, each converted.
+func dumpRoutes[T any](k *Kernel, family int, protocol netlink.RouteProtocol, convert func(*netlink.Route) T) ([]T, error) {
+	return whole(func() (all []T, err error) {
+		var r netlink.Route // one variable, so that one route escapes to the heap and not each
+		err = k.strict.RouteListFilteredIter(family, &netlink.Route{Protocol: protocol}, netlink.RT_FILTER_PROTOCOL, func(next netlink.Route) bool {
+			r = next
+			all = append(all, convert(&r))
+			return true
+		})
+		return all, err
+	})
+}
+
+// neighbourMessage is a neighbour or an FDB entry.
+type neighbourMessage struct {
+	link      string
+	permanent bool
+	attrs     []syscall.NetlinkRouteAttr
+}
+
+// dumpNeighbours calls convert for the entries on Allod's links. The library's own dump drops the
+// port and the interface of an FDB entry.
+func dumpNeighbours[T any](k *Kernel, family uint8, convert func(neighbourMessage) (T, bool)) ([]T, error) {
+	if len(k.index) == 0 {
+		return nil, nil
+	}
+	return whole(func() (all []T, err error) {
+		req := nl.NewNetlinkRequest(unix.RTM_GETNEIGH, unix.NLM_F_DUMP)
+		req.AddData(&netlink.Ndmsg{Family: family})
+		var parseErr error
+		err = req.ExecuteIter(unix.NETLINK_ROUTE, unix.RTM_NEWNEIGH, func(b []byte) bool {
+			// struct ndmsg: family, padding, index of the link, state, flags, type
+			m := neighbourMessage{link: k.linkName(int(nl.NativeEndian().Uint32(b[4:]))), permanent: nl.NativeEndian().Uint16(b[8:])&unix.NUD_PERMANENT != 0}
+			if ofBridge := family == unix.AF_BRIDGE && b[10]&unix.NTF_SELF == 0; m.link == "" || ofBridge {
+				return true
+			}
+			m.attrs, parseErr = nl.ParseRouteAttr(b[unix.SizeofNdMsg:])
+			if entry, ok := convert(m); ok {
+				all = append(all, entry)
+			}
+			return parseErr == nil
+		})
+		return all, errors.Join(err, parseErr)
+	})
+}
+
+// attr returns the value of an attribute, or nil.
+func (m neighbourMessage) attr(kind uint16) []byte {
+	for _, a := range m.attrs {
+		if a.Attr.Type == kind {
+			return a.Value
+		}
+	}
+	return nil
+}

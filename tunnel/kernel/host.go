@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kernel
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"github.com/google/nftables"
+	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
+
+	"github.com/allod/allod/tunnel"
+)
+
+// Underlay finds the interface of a node with these InternalIPs. It needs no privilege.
+func Underlay(addrs []netip.Addr) (tunnel.Underlay, error) {
+	k, err := Open(SysctlDir)
+	if err != nil {
+		return tunnel.Underlay{}, err
+	}
+	defer k.Close()
+	return k.underlay(tunnel.PairOf(addrs...))
+}
+
+func (k *Kernel) underlay(addrs tunnel.Pair) (tunnel.Underlay, error) {
+	u := tunnel.Underlay{Addrs: addrs}
+	all, err := k.dumpAddresses()
+	if err != nil {
+		return u, fmt.Errorf("read addresses: %w", err)
+	}
+	i := slices.IndexFunc(all, func(a netlink.Addr) bool { return addrOf(a.IP) == addrs.First() })
+	if i < 0 {
+		return u, nil
+	}
+	nic, err := k.nl.LinkByIndex(all[i].LinkIndex)
+	if err != nil {
+		return u, fmt.Errorf("read the interface with address %s: %w", addrs.First(), err)
+	}
+	if u.NIC = nic.Attrs().Name; nic.Attrs().Index != loopback { // the MTU of lo says nothing about the cables
+		u.MTU = nic.Attrs().MTU
+	}
+	return u, nil
+}
+
+// Host returns the facts of the machine with these InternalIPs.
+func (k *Kernel) Host(addrs tunnel.Pair) (h tunnel.Host, err error) {
+	if h.Underlay, err = k.underlay(addrs); err != nil {
+		return h, err
+	}
+	if h.Advertised, err = k.advertised(h.NIC); err != nil {
+		return h, err
+	}
+	// The higher of both values counts.
+	h.StrictRPFilter = max(k.sysctl("ipv4/conf/all/rp_filter"), k.sysctl("ipv4/conf/"+h.NIC+"/rp_filter")) == "1"
+	findFirewalls(&h)
+	return h, nil
+}
+
+// advertised returns the interfaces with accept_ra 1, of nic and those with a route from a router
+// advertisement. The interfaces of pods are left out: a pod must not become the node's router.
+func (k *Kernel) advertised(nic string) ([]string, error) {
+	indexes, err := dumpRoutes(k, unix.AF_INET6, unix.RTPROT_RA, func(r *netlink.Route) int { return r.LinkIndex })
+	if err != nil {
+		return nil, fmt.Errorf("read routes: %w", err)
+	}
+	names := []string{nic}
+	for _, index := range slices.Compact(indexes) {
+		if l, err := k.nl.LinkByIndex(index); err == nil && l.Type() != "veth" && !slices.Contains(names, l.Attrs().Name) {
+			names = append(names, l.Attrs().Name)
+		}
+	}
+	return slices.DeleteFunc(names, func(name string) bool { return k.sysctl("ipv6/conf/"+name+"/accept_ra") != "1" }), nil
+}
+
+// findFirewalls takes a chain or table that cannot be read as missing, see readRules.
+func findFirewalls(h *tunnel.Host) {
+	const ufwChain, firewalldChain = "ufw-user-input", "INPUT_ZONES"
+	conn, err := nftables.New(nftables.AsLasting())
+	if err != nil {
+		return
+	}
+	defer func() { _ = conn.CloseLasting() }()
+	_, err = conn.ListTableOfFamily("firewalld", nftables.TableFamilyINet)
+	h.Firewalld = err == nil
+	for _, f := range tunnel.Families() {
+		forward, legacy := forwardChain(f), readLegacy(f)
+		if c, err := conn.ListChain(forward.Table, forward.Name); err == nil && c.Policy != nil && *c.Policy == nftables.ChainPolicyDrop {
+			h.ForwardDrops = append(h.ForwardDrops, f)
+		}
+		hasChain := func(name string) bool {
+			_, err := conn.ListChain(forward.Table, name)
+			return err == nil || legacy.mentions(name)
+		}
+		h.UFW, h.Firewalld = h.UFW || hasChain(ufwChain), h.Firewalld || hasChain(firewalldChain)
+		if legacy.forwardDrops && !legacy.mentions(tunnel.TableName) && !h.UFW { // ufw has commands of its own
+			h.LegacyDrops = append(h.LegacyDrops, f)
+		}
+	}
+}

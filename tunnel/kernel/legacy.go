@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kernel
+
+import (
+	"bytes"
+	"encoding/binary"
+	"os"
+	"slices"
+	"strings"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/allod/allod/ipam/pool"
+)
+
+// legacyTable is the table "filter" of iptables-legacy. Allod only reads it: a write needs the lock
+// file of the iptables program.
+type legacyTable struct {
+	entries      []byte // the rules as the kernel stores them
+	forwardDrops bool   // by policy
+}
+
+// mentions reports whether a comment, or the name of a chain or an interface, contains text.
+func (t legacyTable) mentions(text string) bool { return bytes.Contains(t.entries, []byte(text)) }
+
+// The layout of linux/netfilter_ipv4/ip_tables.h and its twin for IPv6, in bytes.
+const (
+	getInfo, getEntries = 64, 65 // socket options
+
+	infoSize, infoForwardPolicy, infoTableSize = 84, 64, 80 // struct ipt_getinfo
+	entriesTableSize, entriesStart             = 32, 40     // struct ipt_get_entries
+	entrySize4, entrySize6, targetSize         = 112, 168, 32
+
+	verdictDrop = -1
+)
+
+// readLegacy returns the zero legacyTable if the table does not exist or cannot be read.
+func readLegacy(f pool.Family) legacyTable {
+	names, domain, level, entrySize := "ip_tables_names", unix.AF_INET, unix.SOL_IP, entrySize4
+	if f == pool.V6 {
+		names, domain, level, entrySize = "ip6_tables_names", unix.AF_INET6, unix.SOL_IPV6, entrySize6
+	}
+	// A question about a missing table would create the table.
+	if text, _ := os.ReadFile("/proc/thread-self/net/" + names); !slices.Contains(strings.Fields(string(text)), "filter") {
+		return legacyTable{}
+	}
+	fd, err := unix.Socket(domain, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
+	if err != nil {
+		return legacyTable{}
+	}
+	defer func() { _ = unix.Close(fd) }()
+	ask := func(option int, b []byte) bool {
+		copy(b, "filter")
+		size := uint32(len(b))
+		//nolint:gosec // package unix has no function for an option that is input and output
+		_, _, errno := unix.Syscall6(unix.SYS_GETSOCKOPT, uintptr(fd), uintptr(level), uintptr(option), uintptr(unsafe.Pointer(&b[0])), uintptr(unsafe.Pointer(&size)), 0)
+		return errno == 0
+	}
+	order, info := binary.NativeEndian, make([]byte, infoSize)
+	if !ask(getInfo, info) {
+		return legacyTable{}
+	}
+	size := order.Uint32(info[infoTableSize:])
+	answer := make([]byte, entriesStart+size)
+	order.PutUint32(answer[entriesTableSize:], size)
+	entries, verdict := answer[entriesStart:], int(order.Uint32(info[infoForwardPolicy:]))+entrySize+targetSize
+	if !ask(getEntries, answer) || verdict+4 > len(entries) {
+		return legacyTable{}
+	}
+	return legacyTable{entries: entries, forwardDrops: int32(order.Uint32(entries[verdict:])) == verdictDrop}
+}

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kernel
+
+import (
+	"errors"
+	"fmt"
+	"net/netip"
+	"reflect"
+	"slices"
+
+	"github.com/google/nftables"
+	"github.com/google/nftables/expr"
+	"github.com/mdlayher/netlink"
+	"go4.org/netipx"
+	"golang.org/x/sys/unix"
+
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/tunnel"
+)
+
+// rule is an nftables rule. All expressions use register 1.
+type rule = []expr.Any
+
+func tableOf(f pool.Family, name string) *nftables.Table {
+	if f == pool.V4 {
+		return &nftables.Table{Family: nftables.TableFamilyIPv4, Name: name}
+	}
+	return &nftables.Table{Family: nftables.TableFamilyIPv6, Name: name}
+}
+
+// readRules returns Allod's tables and its rules in the FORWARD chains. Rules that cannot be read
+// count as missing, so that a kernel without nftables still gets its routes. A write then tells the
+// reason.
+func readRules(want tunnel.State) (tables []tunnel.Table, firewalls []tunnel.Firewall) {
+	conn, err := nftables.New(nftables.AsLasting())
+	if err != nil {
+		return nil, nil
+	}
+	defer func() { _ = conn.CloseLasting() }()
+	for _, f := range tunnel.Families() {
+		if t, ok := readTable(conn, f, want.Tables); ok {
+			tables = append(tables, t)
+		}
+		if fw, ok := readFirewall(conn, f, want.Firewalls); ok {
+			firewalls = append(firewalls, fw)
+		}
+	}
+	return tables, firewalls
+}
+
+// socketBuffer has room for the rules of thousands of pools. A transaction is one message, and the
+// kernel answers each of its rules. The default size fails at about a hundred rules.
+const socketBuffer = 32 << 20
+
+// transact applies the changes of fill at once. Each transaction has a connection of its own,
+// because a connection keeps its first error.
+func transact(fill func(*nftables.Conn) error) error {
+	conn, err := nftables.New(nftables.WithSockOptions(func(c *netlink.Conn) error {
+		return errors.Join(c.SetReadBuffer(socketBuffer), c.SetWriteBuffer(socketBuffer))
+	}))
+	if err == nil {
+		err = fill(conn)
+	}
+	if err == nil {
+		err = conn.Flush()
+	}
+	if errno, ok := errors.AsType[unix.Errno](err); ok { // the library joins an error for each rule
+		return fmt.Errorf("nftables: %w", errno)
+	}
+	return err
+}
+
+// sameRules compares present rules with wanted ones. Counters do not matter.
+func sameRules(have []*nftables.Rule, want []rule) bool {
+	return slices.EqualFunc(have, want, func(h *nftables.Rule, w rule) bool {
+		return slices.EqualFunc(h.Exprs, w, func(a, b expr.Any) bool {
+			_, counts := a.(*expr.Counter)
+			return counts && reflect.TypeOf(a) == reflect.TypeOf(b) || reflect.DeepEqual(a, b)
+		})
+	})
+}
+
+// side is one of the two addresses of a packet.
+type side uint32
+
+const (
+	source side = iota
+	destination
+)
+
+// load loads the address. like is any address of the packet's family.
+func (s side) load(like netip.Addr) *expr.Payload {
+	offset, size := uint32(12), uint32(4)
+	if like.Is6() {
+		offset, size = 8, 16
+	}
+	return &expr.Payload{DestRegister: 1, Base: expr.PayloadBaseNetworkHeader, Offset: offset + uint32(s)*size, Len: size}
+}
+
+// in matches packets whose address is in p. It uses no set, because iptables cannot list a chain
+// with sets.
+func (s side) in(p netip.Prefix) rule {
+	mask := netipx.PrefixIPNet(p).Mask
+	return rule{
+		s.load(p.Addr()),
+		&expr.Bitwise{SourceRegister: 1, DestRegister: 1, Len: uint32(len(mask)), Mask: mask, Xor: make([]byte, len(mask))},
+		equals(p.Addr().AsSlice()),
+	}
+}
+
+func equals(data []byte) *expr.Cmp { return &expr.Cmp{Op: expr.CmpOpEq, Register: 1, Data: data} }

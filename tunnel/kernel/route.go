@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kernel
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/vishvananda/netlink"
+	"go4.org/netipx"
+	"golang.org/x/sys/unix"
+
+	"github.com/allod/allod/tunnel"
+)
+
+// readRoutes returns the routes with Allod's protocol, of both families (cases T11, T70).
+func (k *Kernel) readRoutes() ([]tunnel.Route, error) {
+	v4, err4 := dumpRoutes(k, unix.AF_INET, tunnel.Protocol, k.routeOf)
+	v6, err6 := dumpRoutes(k, unix.AF_INET6, tunnel.Protocol, k.routeOf)
+	return append(v4, v6...), errors.Join(err4, err6)
+}
+
+func (k *Kernel) routeOf(r *netlink.Route) tunnel.Route {
+	out := tunnel.Route{Metric: uint32(r.Priority), TOS: r.Tos}
+	out.Dst, _ = netipx.FromStdIPNet(r.Dst)
+	if r.Type == unix.RTN_BLACKHOLE {
+		return out
+	}
+	out.Link, out.Via, out.Src, out.MTU = k.linkName(r.LinkIndex), addrOf(r.Gw), addrOf(r.Src), r.MTU
+	out.Altered = r.Type != unix.RTN_UNICAST || out.Link == "" || !out.Via.IsValid() || r.Encap != nil || r.MTULock ||
+		r.AdvMSS|r.Hoplimit|r.Window|r.InitCwnd|r.InitRwnd|r.RtoMin != 0
+	return out
+}
+
+// selector returns the fields by which the kernel finds r.
+func selector(r tunnel.Route) *netlink.Route {
+	return &netlink.Route{Dst: netipx.PrefixIPNet(r.Dst), Priority: int(r.Metric), Tos: r.TOS, Protocol: tunnel.Protocol, Gw: r.Via.AsSlice()}
+}
+
+func (k *Kernel) putRoute(old *tunnel.Route, r tunnel.Route) error {
+	route := selector(r)
+	if r.Link == "" {
+		route.Type = unix.RTN_BLACKHOLE
+	} else {
+		link, err := k.link(r.Link)
+		if err != nil {
+			return err
+		}
+		route.LinkIndex, route.Src, route.MTU = link.Index, r.Src.AsSlice(), r.MTU
+		if r.Via.Is4() { // the IPv6 gateway is link-local
+			route.SetFlag(netlink.FLAG_ONLINK)
+		}
+	}
+	if old != nil {
+		return k.nl.RouteReplace(route)
+	}
+	err := k.nl.RouteAdd(route) // RouteReplace would overwrite a foreign route
+	if !errors.Is(err, unix.EEXIST) {
+		return err
+	}
+	// "ip route change" resets the protocol. With Allod's link and metric the route is Allod's.
+	edited := &netlink.Route{Dst: route.Dst, Priority: route.Priority, Type: route.Type, LinkIndex: route.LinkIndex, Scope: netlink.SCOPE_NOWHERE}
+	if r.Link == "" && r.Dst.Addr().Is6() {
+		edited.LinkIndex = loopback // for IPv6 the kernel ignores the type, and blackholes are on this link
+	}
+	if k.nl.RouteDel(edited) != nil {
+		return fmt.Errorf("another program has a route with this destination and metric %d; delete that route, or change its metric", r.Metric)
+	}
+	return k.nl.RouteAdd(route)
+}
+
+// loopback is the index of the link lo in every namespace.
+const loopback = 1
+
+func (k *Kernel) removeRoute(r tunnel.Route) error {
+	route := selector(r)
+	route.Scope = netlink.SCOPE_NOWHERE // any scope
+	return k.nl.RouteDel(route)
+}

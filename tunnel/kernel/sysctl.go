@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kernel
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/allod/allod/tunnel"
+)
+
+// SysctlDir is the usual folder of the network's sysctls. Container runtimes mount it read-only.
+const SysctlDir = "/proc/sys/net"
+
+// sysctl returns "" for a sysctl that cannot be read. A write then tells the reason.
+func (k *Kernel) sysctl(path string) string {
+	text, _ := os.ReadFile(filepath.Join(k.sysctlDir, path))
+	return strings.TrimSpace(string(text))
+}
+
+func (k *Kernel) readSysctls(want []tunnel.Sysctl) (have []tunnel.Sysctl) {
+	for _, s := range want {
+		have = append(have, tunnel.Sysctl{Path: s.Path, Value: k.sysctl(s.Path)})
+	}
+	return have
+}
+
+func (k *Kernel) writeSysctl(s tunnel.Sysctl) error {
+	if k.sysctl(s.Path) == s.Value { // a write of "all" would reset the value of every interface
+		return nil
+	}
+	f, err := os.OpenFile(filepath.Join(k.sysctlDir, s.Path), os.O_WRONLY, 0)
+	if err == nil {
+		_, err = f.WriteString(s.Value)
+		err = errors.Join(err, f.Close())
+	}
+	switch {
+	case err == nil:
+		return nil
+	case isAny(err, unix.EROFS, fs.ErrPermission) || k.sysctl("ipv4/ip_forward") == "":
+		return fmt.Errorf("%w; sysctl-dir must name a writable mount of the host's %s, as in the manifests", err, SysctlDir)
+	case strings.HasPrefix(s.Path, "ipv6/") && k.sysctl("ipv6/conf/all/forwarding") == "":
+		return fmt.Errorf("%w: IPv6; boot the node without ipv6.disable=1", tunnel.ErrUnsupported)
+	case errors.Is(err, fs.ErrNotExist):
+		return tunnel.ErrNoLink
+	}
+	return err
+}

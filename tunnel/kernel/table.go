@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kernel
+
+import (
+	"encoding/binary"
+	"fmt"
+	"reflect"
+	"slices"
+
+	"github.com/google/nftables"
+	"github.com/google/nftables/expr"
+	"golang.org/x/sys/unix"
+
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/tunnel"
+)
+
+// afterKubeProxy is the priority of the masquerade. kube-proxy, at 100, must see a packet first to
+// clear its mark (case T39).
+const afterKubeProxy = 110
+
+type chain struct {
+	*nftables.Chain
+	rules []rule
+}
+
+// chainsOf returns the content of t.
+func chainsOf(t tunnel.Table) (chains []chain) {
+	add := func(name string, kind nftables.ChainType, hook *nftables.ChainHook, priority nftables.ChainPriority, rules []rule) {
+		if len(rules) > 0 {
+			chains = append(chains, chain{&nftables.Chain{
+				Table: tableOf(t.Family, tunnel.TableName), Name: name, Type: kind, Hooknum: hook, Priority: &priority, Policy: new(nftables.ChainPolicyAccept),
+			}, rules})
+		}
+	}
+	add("postrouting", nftables.ChainTypeNAT, nftables.ChainHookPostrouting, afterKubeProxy, masqueradeRules(t))
+	add("prerouting", nftables.ChainTypeFilter, nftables.ChainHookPrerouting, *nftables.ChainPriorityRaw, notrackRules(t))
+	add("output", nftables.ChainTypeFilter, nftables.ChainHookOutput, *nftables.ChainPriorityRaw, notrackRules(t))
+	return chains
+}
+
+func masqueradeRules(t tunnel.Table) (rules []rule) {
+	masquerade := &expr.Masq{FullyRandom: t.RandomPorts}
+	if t.Source.IsValid() {
+		name := make([]byte, unix.IFNAMSIZ)
+		copy(name, t.Link)
+		rules = append(rules, rule{ // oifname LINK fib saddr type local ip saddr != SOURCE masquerade
+			&expr.Meta{Key: expr.MetaKeyOIFNAME, Register: 1}, equals(name),
+			&expr.Fib{Register: 1, FlagSADDR: true, ResultADDRTYPE: true}, equals(binary.NativeEndian.AppendUint32(nil, unix.RTN_LOCAL)),
+			source.load(t.Source), &expr.Cmp{Op: expr.CmpOpNeq, Register: 1, Data: t.Source.AsSlice()},
+			masquerade,
+		})
+	}
+	for _, p := range t.Exempt {
+		rules = append(rules, append(destination.in(p), &expr.Verdict{Kind: expr.VerdictAccept}))
+	}
+	for _, p := range t.Masquerade {
+		rules = append(rules, append(source.in(p), masquerade))
+	}
+	return rules
+}
+
+// notrackRules match the VXLAN header as well as the port. A masqueraded connection can get the same
+// port by chance, and its answers must be tracked (case T36).
+func notrackRules(t tunnel.Table) []rule {
+	if t.Port == 0 {
+		return nil
+	}
+	udp := func(offset, size uint32) *expr.Payload {
+		return &expr.Payload{DestRegister: 1, Base: expr.PayloadBaseTransportHeader, Offset: offset, Len: size}
+	}
+	return []rule{{
+		&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: 1}, equals([]byte{unix.IPPROTO_UDP}),
+		udp(2, 2), equals(binary.BigEndian.AppendUint16(nil, uint16(t.Port))),
+		udp(8, 8), equals(binary.BigEndian.AppendUint32([]byte{0x08, 0, 0, 0}, uint32(t.VNI)<<8)),
+		&expr.Notrack{},
+	}}
+}
+
+func readTable(conn *nftables.Conn, f pool.Family, want []tunnel.Table) (t tunnel.Table, exists bool) {
+	table, err := conn.ListTableOfFamily(tunnel.TableName, tableOf(f, "").Family)
+	if err != nil {
+		return t, false
+	}
+	for _, w := range want {
+		if w.Family == f && table.Flags == 0 && hasChains(conn, table, chainsOf(w)) {
+			return w, true
+		}
+	}
+	return tunnel.Table{Family: f, Altered: true}, true
+}
+
+// hasChains reports whether the table has exactly these chains. It lists no chains, because
+// kube-proxy can have a hundred thousand.
+func hasChains(conn *nftables.Conn, table *nftables.Table, want []chain) bool {
+	// Use counts the objects of the table. The library reads it in the wrong byte order.
+	objects := binary.BigEndian.Uint32(binary.NativeEndian.AppendUint32(nil, table.Use))
+	return int(objects) == len(want) && !slices.ContainsFunc(want, func(w chain) bool {
+		c, err := conn.ListChain(table, w.Name)
+		if err != nil || !reflect.DeepEqual(c, w.Chain) {
+			return true
+		}
+		rules, err := conn.GetRules(table, c)
+		return err != nil || !sameRules(rules, w.rules)
+	})
+}
+
+// putTable replaces the whole table. No packet meets a state in between, and connections keep their
+// translation.
+func putTable(old *tunnel.Table, t tunnel.Table) error {
+	err := transact(func(conn *nftables.Conn) error {
+		table := tableOf(t.Family, tunnel.TableName)
+		if old == nil {
+			conn.AddTable(table) // the table may exist all the same, if a read has failed
+		}
+		conn.DelTable(table)
+		conn.AddTable(table)
+		for _, c := range chainsOf(t) {
+			conn.AddChain(c.Chain)
+			for _, r := range c.rules {
+				conn.AddRule(&nftables.Rule{Table: table, Chain: c.Chain, Exprs: r})
+			}
+		}
+		return nil
+	})
+	if isAny(err, unix.ENOENT, unix.EOPNOTSUPP, unix.EPROTONOSUPPORT, unix.EAFNOSUPPORT) {
+		return fmt.Errorf("%w: %w; the node needs the modules nf_tables, nft_chain_nat, nft_masq, nft_ct and nft_fib_ipv%d", tunnel.ErrUnsupported, err, t.Family)
+	}
+	return err
+}
+
+func removeTable(t tunnel.Table) error {
+	return transact(func(conn *nftables.Conn) error {
+		conn.DelTable(tableOf(t.Family, tunnel.TableName))
+		return nil
+	})
+}

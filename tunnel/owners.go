@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package tunnel
+
+import (
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+)
+
+// owners says which node gets the packets for a prefix.
+type owners map[netip.Prefix]owner
+
+type owner struct {
+	node string
+	seq  uint64
+}
+
+// offer makes o the owner of dst, unless dst has a newer owner. The order of offers does not matter
+// (case T22).
+func (m owners) offer(dst netip.Prefix, o owner) {
+	if had, ok := m[dst]; !ok || o.seq > had.seq || o.seq == had.seq && o.node < had.node {
+		m[dst] = o
+	}
+}
+
+// blockOwners returns the nodes of the tunnelled blocks. Only confirmed affinities count (INV-6).
+func blockOwners(affinities []Affinity, pools Pools) owners {
+	m := make(owners, len(affinities))
+	for _, a := range affinities {
+		if _, ok := pools.tunnelled(a.Key.CIDR); ok && a.Value.State == datastore.Confirmed && a.Key.Owner.Type == block.HostAffinity {
+			m.offer(a.Key.CIDR, owner{a.Key.Owner.Name, a.Value.BlockSeq})
+		}
+	}
+	return m
+}
+
+// offerHostRoutes offers the host routes of e. A node cannot ask for addresses outside the pools.
+func (m owners) offerHostRoutes(e *Endpoint, pools Pools) {
+	for _, r := range e.HostRoutes {
+		if _, ok := pools.tunnelled(single(r.Addr)); ok {
+			m.offer(single(r.Addr), owner{e.Node, r.Seq})
+		}
+	}
+}
+
+// maxHostRoutes is the limit of the CRD.
+const maxHostRoutes = 4096
+
+// publishHostRoutes gives the node's endpoint a host route for each address that other nodes would
+// send elsewhere. These are borrowed addresses, tunnel addresses too (case T24). And they are
+// addresses that an earlier borrower still asks for: its agent may be dead (case T26).
+func (d *Desired) publishHostRoutes(held []Allocation) {
+	e := &d.Endpoint
+	for _, a := range held {
+		_, tunnelled := d.pools.tunnelled(a.Block)
+		_, contested := d.hosts[single(a.Addr)]
+		if tunnelled && (contested || d.blocks[a.Block].node != e.Node) {
+			e.HostRoutes = append(e.HostRoutes, HostRoute{a.Addr, a.Seq})
+		}
+	}
+	slices.SortFunc(e.HostRoutes, func(a, b HostRoute) int { return a.Addr.Compare(b.Addr) })
+	e.HostRoutes = slices.CompactFunc(e.HostRoutes, func(a, b HostRoute) bool { return a.Addr == b.Addr })
+	if len(e.HostRoutes) > maxHostRoutes {
+		e.HostRoutes = e.HostRoutes[:maxHostRoutes]
+		e.Report(Problemf(TooManyHostRoutes, "the node has borrowed more than %d addresses, and other nodes do not reach the rest; add a pool, or raise maxBlocksPerHost", maxHostRoutes))
+	}
+	d.hosts.offerHostRoutes(e, d.pools)
+}
+
+// Covers reports whether the plan has everything for a new address of the node in a block.
+func (d *Desired) Covers(a netip.Addr, in netip.Prefix) bool {
+	if _, tunnelled := d.pools.tunnelled(in); !tunnelled || d.Links == nil {
+		return slices.ContainsFunc(d.admitted, in.Overlaps)
+	}
+	if o, ok := d.hosts[single(a)]; ok {
+		return o.node == d.Endpoint.Node
+	}
+	return d.blocks[in].node == d.Endpoint.Node
+}

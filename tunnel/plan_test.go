@@ -1,0 +1,239 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package tunnel_test
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/tunnel"
+	"github.com/allod/allod/tunnel/tunneltest"
+)
+
+var (
+	addr   = netip.MustParseAddr
+	prefix = netip.MustParsePrefix
+)
+
+func wantSame(t *testing.T, what string, got, want any) {
+	t.Helper()
+	if d := cmp.Diff(want, got, cmpopts.EquateEmpty(), cmpopts.EquateComparable(netip.Addr{}, netip.Prefix{})); d != "" {
+		t.Errorf("%s (-want +got):\n%s", what, d)
+	}
+}
+
+func texts[T fmt.Stringer](all []T) (out []string) {
+	for _, v := range all {
+		out = append(out, v.String())
+	}
+	return out
+}
+
+func reasons(problems []tunnel.Problem) (out []tunnel.Reason) {
+	for _, p := range problems {
+		out = append(out, p.Reason)
+	}
+	return out
+}
+
+// input is node 0 in an IPv4 cluster of three nodes.
+type input struct {
+	tunnel.Cluster
+	tunnel.Node
+}
+
+func newInput() *input {
+	in := &input{tunneltest.Cluster(3), tunneltest.Node(0)}
+	in.Pools = in.Pools[:1]
+	return in
+}
+
+func (in *input) plan() *tunnel.Desired { return tunnel.Plan(in.Cluster, in.Node) }
+
+func (in *input) hostRoute(node int, a string, seq uint64) {
+	in.Endpoints[node].HostRoutes = append(in.Endpoints[node].HostRoutes, tunnel.HostRoute{Addr: addr(a), Seq: seq})
+}
+
+func TestRoutes(t *testing.T) {
+	const own, one, two = "blackhole 10.64.0.0/26", "route 10.64.1.0/26 via 192.0.2.12", "route 10.64.2.0/26 via 192.0.2.13"
+	for name, tt := range map[string]struct {
+		change      func(*input)
+		routes      []string
+		published   []tunnel.HostRoute
+		unreachable int
+	}{
+		"each block leads to its node": {change: func(*input) {}, routes: []string{own, one, two}},
+		"only confirmed affinities count (INV-6)": {
+			change: func(in *input) {
+				in.Affinities[2].Value.State, in.Affinities[4].Value.State = datastore.Pending, datastore.PendingDeletion
+			},
+			routes: []string{own},
+		},
+		"a block with two affinities leads to the newer (case T22)": {
+			change: func(in *input) {
+				in.Affinities = slices.Insert(in.Affinities, 0, tunneltest.Affinity("node-2", "10.64.1.0/26", 2))
+			},
+			routes: []string{own, "route 10.64.1.0/26 via 192.0.2.13", two},
+		},
+		"a node without an endpoint": {
+			change: func(in *input) { in.Endpoints = in.Endpoints[:2] }, routes: []string{own, one}, unreachable: 1,
+		},
+		"a peer without a tunnel address": {
+			change: func(in *input) { in.Endpoints[1].Tunnel = tunnel.Pair{} }, routes: []string{own, one, two},
+		},
+		"a peer with this node's address (case T15)": {
+			change: func(in *input) { in.Endpoints[1].Underlay = in.Host.Addrs }, routes: []string{own, two}, unreachable: 1,
+		},
+		"of two endpoints with one address the newer counts (case T68)": {
+			change: func(in *input) { in.Endpoints[1].Underlay = in.Endpoints[2].Underlay }, routes: []string{own, two}, unreachable: 1,
+		},
+		"of two endpoints with one MAC address the newer counts": {
+			change: func(in *input) { in.Endpoints[1].MAC = in.Endpoints[2].MAC }, routes: []string{own, two}, unreachable: 1,
+		},
+		"a peer on an underlay of the other family": {
+			change: func(in *input) { in.Endpoints[1].Underlay.V4 = netip.Addr{} }, routes: []string{own, two}, unreachable: 1,
+		},
+		"the owner of a block routes a borrowed address (case T25)": {
+			change: func(in *input) { in.hostRoute(1, "10.64.0.9", 5) },
+			routes: []string{"route 10.64.0.9/32 via 192.0.2.12", own, one, two},
+		},
+		"the newest borrower wins (case T26)": {
+			change: func(in *input) { in.hostRoute(1, "10.64.0.9", 6); in.hostRoute(2, "10.64.0.9", 5) },
+			routes: []string{"route 10.64.0.9/32 via 192.0.2.12", own, one, two},
+		},
+		"the owner of a block overrules an earlier borrower (case T26)": {
+			change: func(in *input) {
+				in.hostRoute(1, "10.64.0.9", 5)
+				in.Held = append(in.Held, tunneltest.PodAddress("10.64.0.9", 6))
+			},
+			routes: []string{own, one, two}, published: []tunnel.HostRoute{{Addr: addr("10.64.0.9"), Seq: 6}},
+		},
+		"a borrowed tunnel address is published (case T24)": {
+			change: func(in *input) { in.Held[0] = tunneltest.TunnelAddress(in.Node, "10.64.1.9", 3) },
+			routes: []string{own, one, two}, published: []tunnel.HostRoute{{Addr: addr("10.64.1.9"), Seq: 3}},
+		},
+		"nobody attracts addresses outside the pools": {
+			change: func(in *input) {
+				in.hostRoute(1, "192.0.2.1", 1)
+				in.Affinities = append(in.Affinities, tunneltest.Affinity("node-1", "10.0.0.0/8", 1))
+			},
+			routes: []string{own, one, two},
+		},
+		"a pool that is being retired keeps its routes": {
+			change: func(in *input) {
+				in.Pools[0].Deleting, in.Pools[0].Spec.Disabled, in.Pools[0].Status.Allocatable = true, true, false
+			},
+			routes: []string{own, one, two},
+		},
+		"a pool with NAT alone": {change: func(in *input) { in.Pools[0].Spec.VXLANMode = pool.Never }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			in := newInput()
+			tt.change(in)
+			d := in.plan()
+			wantSame(t, "routes", texts(d.Routes), tt.routes)
+			wantSame(t, "published host routes", d.Endpoint.HostRoutes, tt.published)
+			wantSame(t, "unreachable nodes", d.Unreachable, tt.unreachable)
+		})
+	}
+}
+
+func TestProblems(t *testing.T) {
+	for name, tt := range map[string]struct {
+		change    func(*input)
+		want      tunnel.Reason
+		link, nat bool
+	}{
+		"this node is in the pool":             {change: func(in *input) { in.Host.Addrs.V4 = addr("10.70.0.1") }, want: tunnel.PoolRefused},
+		"a peer is in the pool (case T53)":     {change: func(in *input) { in.Endpoints[1].Underlay.V4 = addr("10.70.0.1") }, want: tunnel.PoolRefused},
+		"the pool is in the range of Services": {change: func(in *input) { in.Services = []pool.Occupied{{CIDR: prefix("10.0.0.0/8")}} }, want: tunnel.PoolRefused},
+		"IPIP": {
+			change: func(in *input) { in.Pools[0].Spec.VXLANMode, in.Pools[0].Spec.IPIPMode = pool.Never, pool.Always },
+			want:   tunnel.PoolRefused, nat: true,
+		},
+		"no InternalIP":     {change: func(in *input) { in.Host.Underlay = tunnel.Underlay{} }, want: tunnel.NoUnderlay, nat: true},
+		"no tunnel address": {change: func(in *input) { in.Held = nil }, want: tunnel.NoTunnelAddress, link: true, nat: true},
+		"no room for IPv6": {
+			change: func(in *input) { in.Cluster, in.Host.MTU = tunneltest.Cluster(3), 1300 },
+			want:   tunnel.MTUTooSmall, link: true, nat: true,
+		},
+		"too many borrowed addresses": {
+			change: func(in *input) {
+				for a := addr("10.70.0.0"); len(in.Held) < 5000; a = a.Next() {
+					in.Held = append(in.Held, tunneltest.PodAddress(a.String(), 1))
+				}
+			},
+			want: tunnel.TooManyHostRoutes, link: true, nat: true,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			in := newInput()
+			tt.change(in)
+			d := in.plan()
+			wantSame(t, "problems", reasons(d.Endpoint.Problems), []tunnel.Reason{tt.want})
+			wantSame(t, "link, routes, NAT", []bool{len(d.Links) > 0, len(d.Routes) > 0, len(d.Tables) > 0}, []bool{tt.link, tt.link, tt.nat})
+			if err := stored(d.Endpoint).Validate(); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+}
+
+// Case T37: packets to addresses of LoadBalancers are masqueraded. So are packets to a pool on the
+// nodes' own segment.
+func TestMasquerade(t *testing.T) {
+	in := newInput()
+	for _, cidr := range []string{"172.16.0.0/24", "172.17.0.0/24", "192.0.2.0/24"} {
+		p := tunneltest.Pool(cidr, cidr)
+		p.Spec.VXLANMode, p.Spec.NATOutgoing = pool.Never, false
+		in.Pools = append(in.Pools, p)
+	}
+	in.Pools[2].Spec.AllowedUses = []pool.Use{pool.UseLoadBalancer}
+	in.Pools = append(in.Pools, pool.Pool{Name: "not-admitted", Spec: tunneltest.Pool("", "172.18.0.0/24").Spec})
+	d := in.plan()
+	wantSame(t, "problems", d.Endpoint.Problems, []tunnel.Problem{})
+	wantSame(t, "sources", texts(d.Tables[0].Masquerade), []string{"10.64.0.0/10"})
+	wantSame(t, "exempt", texts(d.Tables[0].Exempt), []string{"10.64.0.0/10", "172.16.0.0/24", "224.0.0.0/4"})
+}
+
+// Cases T4, T10, T72. The fixed address must not change, or an upgrade would cut off each node.
+func TestMACAddresses(t *testing.T) {
+	c := tunneltest.Cluster(5000)
+	wantSame(t, "MAC address of node-0", c.Endpoints[0].MAC.String(), "66:14:a5:40:5e:e9")
+	v6 := tunneltest.Node(0)
+	v6.Host.Addrs.V4 = netip.Addr{}
+	tunneltest.Join(&c, v6)
+	seen := map[tunnel.MAC]bool{}
+	for _, e := range c.Endpoints {
+		seen[e.MAC] = true
+	}
+	wantSame(t, "different addresses", len(seen), 5001)
+}
+
+func TestCovers(t *testing.T) {
+	in := newInput()
+	in.hostRoute(1, "10.64.0.9", 5)
+	in.Held = append(in.Held, tunneltest.PodAddress("10.64.1.9", 1))
+	in.Pools = append(in.Pools, tunneltest.Pool("routed", "172.16.0.0/24"))
+	in.Pools[1].Spec.VXLANMode = pool.Never
+	for a, want := range map[string]bool{
+		"10.64.0.8": true, "10.64.1.9": true, "172.16.0.1": true,
+		"10.64.0.9": false, "10.64.1.8": false, "10.64.9.1": false, "172.17.0.1": false,
+	} {
+		wantSame(t, a, in.plan().Covers(addr(a), tunneltest.PodAddress(a, 1).Block), want)
+	}
+}
+
+func BenchmarkPlan(b *testing.B) {
+	c, n := tunneltest.Cluster(5001), tunneltest.Node(0)
+	for b.Loop() {
+		tunnel.Plan(c, n)
+	}
+}

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package tunnel
+
+import "fmt"
+
+// Problem is a fault of a node's network, or a warning. The node's TunnelEndpoint has it as a
+// condition.
+type Problem struct {
+	Reason Reason
+	// Message says what is wrong and what to do. It has no times and no counts, because every
+	// node receives each change.
+	Message string
+}
+
+// Reason is the type of a Problem's condition. The texts never change.
+type Reason string
+
+// The reasons.
+const (
+	KernelFeatureMissing Reason = "KernelFeatureMissing" // the kernel lacks VXLAN or a part of nftables
+	KernelRefused        Reason = "KernelRefused"        // any other error of the kernel
+	NoUnderlay           Reason = "NoUnderlay"           // the Node has no InternalIP, or no interface has the address
+	NoTunnelAddress      Reason = "NoTunnelAddress"      // no pool can give the node a tunnel address
+	PoolRefused          Reason = "PoolRefused"          // a pool does not get the tunnel or NAT that it asks for
+	MTUTooSmall          Reason = "MTUTooSmall"          // for IPv6
+	TooManyHostRoutes    Reason = "TooManyHostRoutes"
+	NotEnabled           Reason = "NotEnabled"        // the configuration has lost nodeNetwork
+	ForwardingBlocked    Reason = "ForwardingBlocked" // iptables-legacy drops the pods' packets
+	HostFirewall         Reason = "HostFirewall"      // firewalld or ufw runs
+)
+
+// Problemf returns a Problem with a formatted message.
+func Problemf(r Reason, format string, args ...any) Problem {
+	return Problem{r, fmt.Sprintf(format, args...)}
+}
+
+// IsFault reports whether p is more than a warning. Allod cannot tell whether a host's firewall
+// lets the packets pass.
+func (p Problem) IsFault() bool { return p.Reason != HostFirewall }
+
+func (p Problem) String() string { return string(p.Reason) + ": " + p.Message }

@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package tunnel
+
+import (
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+)
+
+// Kernel reads and writes the objects of Allod on one node.
+type Kernel interface {
+	// Read returns the present objects. want says which sysctls to read, and which rules to
+	// expect: other rules are reported as Altered.
+	Read(want State) (State, error)
+	// Write makes one change. The removal of a missing object is no error.
+	Write(c Change) error
+}
+
+// Errors of a Kernel.
+var (
+	ErrUnsupported = errors.New("the kernel lacks a feature")
+	ErrNoLink      = errors.New("its link does not exist")
+)
+
+// Reconciler keeps a Kernel in the wanted State. It is not safe for concurrent use.
+type Reconciler struct {
+	Kernel Kernel
+
+	have  State // as last read or written
+	read  bool  // the last read has succeeded
+	exact bool  // have is the last wanted State
+}
+
+// Outcome says what a Reconciler has done.
+type Outcome struct {
+	Written  []Change
+	Repaired []Change // the written changes that undid the work of another program
+	// Failed has the first error of each kind of object. One error does not stop the other changes
+	// (case T14).
+	Failed []error
+}
+
+// Problems returns the failures as problems.
+func (o Outcome) Problems() (all []Problem) {
+	for _, err := range o.Failed {
+		reason := KernelRefused
+		if errors.Is(err, ErrUnsupported) {
+			reason = KernelFeatureMissing // case T59
+		}
+		all = append(all, Problem{reason, err.Error()})
+	}
+	return all
+}
+
+// Update writes the difference between the last State and want. It reads the kernel only at the
+// first call, after an error, and if a link or an address changes.
+func (r *Reconciler) Update(want State) Outcome {
+	var o Outcome
+	if !r.shortcut(want, &o) {
+		r.converge(want, &o)
+	}
+	return o
+}
+
+// Resync is Update, and also repairs the changes of other programs (cases T2, T63).
+func (r *Reconciler) Resync(want State) Outcome {
+	var o Outcome
+	exact := r.shortcut(want, &o)
+	planned := len(o.Written)
+	if r.converge(want, &o); exact {
+		o.Repaired = o.Written[planned:]
+	}
+	return o
+}
+
+// MayUse reports whether a link may have the address. A tunnel address must not be released before
+// it has left the link (INV-1).
+func (r *Reconciler) MayUse(a netip.Addr) bool {
+	return !r.read || slices.ContainsFunc(r.have.Addresses, func(on Address) bool { return on.Prefix.Addr() == a })
+}
+
+// shortcut tries to reach want without a read, and reports whether it did.
+func (r *Reconciler) shortcut(want State, o *Outcome) bool {
+	if !r.exact {
+		return false
+	}
+	changes := Diff(r.have, want)
+	if slices.ContainsFunc(changes, hasSideEffects) {
+		return false
+	}
+	if r.write(changes, false, o); o.Failed != nil {
+		return false
+	}
+	r.have = want
+	return true
+}
+
+// hasSideEffects reports whether the kernel may drop other objects because of c. A new MAC address
+// flushes the neighbours, and a removed address takes its routes along.
+func hasSideEffects(c Change) bool {
+	k := c.Object().Kind()
+	return k == KindLink || k == KindAddress
+}
+
+// maxRounds: one round for the changes, one for their side effects, one for a write that failed.
+const maxRounds = 3
+
+// converge reads and writes until a read finds no difference.
+func (r *Reconciler) converge(want State, o *Outcome) {
+	r.exact = false
+	for round := 1; ; round++ {
+		have, err := r.Kernel.Read(want)
+		if r.read = err == nil; !r.read {
+			o.Failed = []error{err}
+			return
+		}
+		r.have = have
+		changes := Diff(have, want)
+		switch {
+		case len(changes) == 0:
+			r.have, r.exact, o.Failed = want, true, nil
+			return
+		case round <= maxRounds:
+			r.write(changes, round == maxRounds, o)
+		case o.Failed == nil:
+			o.Failed = []error{fmt.Errorf("%s: the change does not last; look for a program that undoes it, such as NetworkManager", changes[0])}
+			return
+		default:
+			return
+		}
+	}
+}
+
+// write makes the changes. After an error it removes nothing, because an old object may still carry
+// the packets. In the last round it does: a lasting error must not keep outdated routes for ever.
+func (r *Reconciler) write(changes []Change, last bool, o *Outcome) {
+	o.Failed = nil
+	failed := map[Kind]bool{}
+	for _, c := range changes {
+		if c.New == nil && o.Failed != nil && !last {
+			return
+		}
+		switch kind, err := c.Object().Kind(), r.Kernel.Write(c); {
+		case err == nil:
+			o.Written = append(o.Written, c)
+		case failed[kind], failed[KindLink] && errors.Is(err, ErrNoLink):
+		default:
+			failed[kind] = true
+			o.Failed = append(o.Failed, fmt.Errorf("%s: %w", c, err))
+		}
+	}
+}

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package tunneltest invents clusters for the tests of package tunnel and of its kernel.
+package tunneltest
+
+import (
+	"encoding/binary"
+	"fmt"
+	"net/netip"
+	"time"
+
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/tunnel"
+)
+
+// Pool returns an admitted pool with VXLAN and NAT.
+func Pool(name, cidr string) pool.Pool {
+	return pool.Pool{
+		Name:   name,
+		Spec:   pool.Spec{CIDR: netip.MustParsePrefix(cidr), VXLANMode: pool.Always, NATOutgoing: true}.WithDefaults(),
+		Status: pool.Status{Finalizer: true, Allocatable: true, Reason: pool.ReasonOK},
+	}
+}
+
+// Cluster returns a dual-stack cluster with the pools 10.64.0.0/10 and fd00:64::/100, and with the
+// nodes 0 to nodes-1.
+func Cluster(nodes int) tunnel.Cluster {
+	c := tunnel.Cluster{Pools: []pool.Pool{Pool("v4", "10.64.0.0/10"), Pool("v6", "fd00:64::/100")}}
+	for i := range nodes {
+		Join(&c, Node(i))
+	}
+	return c
+}
+
+// Node returns node-i. It has the underlay addresses 192.0.2.11+i and 2001:db8:1::11+i, the blocks
+// 10.64.i.0/26 and fd00:64::i00/122, and ordinal 2 of each block as tunnel address.
+func Node(i int) tunnel.Node {
+	n := tunnel.Node{
+		Name: fmt.Sprint("node-", i), UID: fmt.Sprint("uid-", i), Labels: map[string]string{},
+		Host:    tunnel.Host{Underlay: tunnel.Underlay{Addrs: tunnel.PairOf(add("192.0.2.11", i), add("2001:db8:1::11", i)), NIC: "eth0", MTU: 1500}},
+		Options: tunnel.Options{ChecksumOffload: true, RandomPorts: true},
+	}
+	for _, first := range []string{"10.64.0.2", "fd00:64::2"} {
+		n.Held = append(n.Held, TunnelAddress(n, add(first, i<<8).String(), 1))
+	}
+	return n
+}
+
+// Join gives n the blocks of its addresses, and publishes its endpoint as the newest one.
+func Join(c *tunnel.Cluster, n tunnel.Node) {
+	alone := tunnel.Cluster{Pools: c.Pools}
+	for _, a := range n.Held {
+		alone.Affinities = append(alone.Affinities, Affinity(n.Name, a.Block.String(), 1))
+	}
+	e := tunnel.Plan(alone, n).Endpoint
+	e.Created = time.Unix(int64(len(c.Endpoints)), 0)
+	c.Affinities, c.Endpoints = append(c.Affinities, alone.Affinities...), append(c.Endpoints, e)
+}
+
+// Affinity returns a confirmed affinity.
+func Affinity(node, cidr string, seq uint64) tunnel.Affinity {
+	return tunnel.Affinity{
+		Key:   datastore.AffinityKey{Owner: block.Host(node), CIDR: netip.MustParsePrefix(cidr)},
+		Value: datastore.Affinity{State: datastore.Confirmed, BlockSeq: seq},
+	}
+}
+
+// PodAddress returns the allocation of a pod, in a block of 64 addresses.
+func PodAddress(addr string, seq uint64) tunnel.Allocation {
+	a := netip.MustParseAddr(addr)
+	return tunnel.Allocation{Addr: a, Block: netip.PrefixFrom(a, a.BitLen()-6).Masked(), Slot: block.Slot{Type: block.Workload, Seq: seq}}
+}
+
+// TunnelAddress returns the allocation of a tunnel address of n.
+func TunnelAddress(n tunnel.Node, addr string, seq uint64) tunnel.Allocation {
+	a := PodAddress(addr, seq)
+	a.Type, a.Active = tunnel.AddressType(pool.FamilyOf(a.Addr)), n.AddressOwner()
+	return a
+}
+
+func add(addr string, n int) netip.Addr {
+	b := netip.MustParseAddr(addr).As16()
+	binary.BigEndian.PutUint32(b[12:], binary.BigEndian.Uint32(b[12:])+uint32(n))
+	return netip.AddrFrom16(b).Unmap()
+}
