@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -53,6 +54,7 @@ type Node struct {
 	ConfDir          string // folder of the network configurations; it need not exist
 	DirectKubeconfig string // kubeconfig of direct mode that the agent renews; "": none
 	DirectAccount    string // account of direct mode: NAMESPACE/NAME; NAME alone: in the namespace of the agent's account
+	Network          Network
 	Process
 
 	set sources
@@ -60,7 +62,7 @@ type Node struct {
 
 // settings returns all settings, in the order of the documentation.
 func (n *Node) settings() []setting {
-	return append([]setting{
+	return slices.Concat([]setting{
 		{"node-name", "", field[string]{&n.Name, nodeName}, "name of this node's Node object; required"},
 		{"pod-uid", "", field[string]{&n.PodUID, asIs}, "UID of the agent's own pod, by which the agent recognises the container runtime of this node's pods; default: any running pod with an address from Allod"},
 		{"kubeconfig", "", field[string]{&n.Kubeconfig, input}, "kubeconfig for the API server; default: the account of the agent's pod"},
@@ -71,7 +73,7 @@ func (n *Node) settings() []setting {
 		{flagConfDir, DefaultConfDir, field[string]{&n.ConfDir, absolute}, "folder of the runtime's network configurations, where the agent reads the name of the pods' network"},
 		{"direct-kubeconfig", "", field[string]{&n.DirectKubeconfig, optionalPath}, "kubeconfig that the agent keeps valid for direct mode; default: none"},
 		{flagDirectAccount, DefaultDirectAccount, field[string]{&n.DirectAccount, account}, usageDirectAccount},
-	}, n.Process.settings(DefaultHTTPAddress)...)
+	}, n.Network.settings(), n.Process.settings(DefaultHTTPAddress))
 }
 
 // AddFlags gives cmd the node agent's flags.

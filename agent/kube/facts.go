@@ -68,14 +68,19 @@ func partial(m *metav1.PartialObjectMetadata) Meta { return metaOf(m) }
 func watch[O metav1.Object, V any](resource string, server *cache.ListWatch, trim func(O) V, log *slog.Logger) *kubewatch.Objects[string, V] {
 	return kubewatch.New(kubewatch.Source[string, V]{
 		Resource: resource, Server: server, Otherwise: "until they are, each is read when it is needed", Log: log,
-		Trim: func(o metav1.Object) (key string, v V, ok bool) {
-			object, ok := o.(O)
-			if !ok {
-				return "", v, false
-			}
-			return cache.MetaObjectToName(o).String(), trim(object), true
-		},
+		Trim: byName(trim),
 	})
+}
+
+// byName returns the Trim of a watch that keeps objects of type O by namespace/name.
+func byName[O metav1.Object, V any](trim func(O) V) func(metav1.Object) (string, V, bool) {
+	return func(o metav1.Object) (key string, v V, ok bool) {
+		object, ok := o.(O)
+		if !ok {
+			return "", v, false
+		}
+		return cache.MetaObjectToName(o).String(), trim(object), true
+	}
 }
 
 // metadataOf lists and watches the metadata of objects, without spec and status.

@@ -18,4 +18,7 @@ var agentAccess = []kube.Access{
 	{Resource: "pods", Verbs: []string{"get", "list", "watch"}},
 	{Resource: "namespaces", Verbs: []string{"get", "list", "watch"}},
 	{Resource: "nodes", Verbs: []string{"get", "list", "watch"}},
+	// Only the network between nodes needs the rest.
+	{Group: v1alpha1.Group, Resource: v1alpha1.Resource(v1alpha1.KindTunnelEndpoint).Resource, Verbs: []string{"get", "list", "watch", "create", "update", "delete"}, Optional: true},
+	kube.ServicesAccess,
 }

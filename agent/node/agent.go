@@ -18,6 +18,7 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/network"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
@@ -51,6 +52,7 @@ type Agent struct {
 	queue   *delqueue.Queue
 	backend *backend
 	adopter *adopter
+	network *network.Network
 	sweeper *sweep.Sweeper // nil: no runtime is asked
 	rights  *kube.Rights
 	token   *kube.NodeToken // nil: the agent does not renew direct mode's token
@@ -71,7 +73,7 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 	if a.facts, err = kube.NewFacts(a.cfg, o.Name, log); err != nil {
 		return nil, err
 	}
-	a.memory = warm.New(store.Store(), o.Name, warm.Options{Log: log, Forgot: a.forgot, Join: a.join})
+	a.memory = warm.New(store.Store(), o.Name, warm.Options{Log: log, Forgot: a.forgot, Join: a.join, Changed: func() { a.network.Hurry() }})
 	a.lib = ipam.New(a.memory.Store(), ipam.Options{
 		Clock: store, Log: log, CleanupTimeout: cleanupTimeout, Retried: a.metrics.Retried,
 		Warm: &ipam.Warm{Gather: gather, Known: a.memory.Known, Batch: a.metrics.Wrote},
@@ -90,6 +92,14 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 	if err := a.compare(a.lib, node); err != nil {
 		return nil, err
 	}
+	if a.network, err = network.New(network.Agent{
+		Node: o.Name, Settings: o.Network, API: a.cfg, Cache: a.memory, IPAM: a.lib, Join: a.join,
+		Compared: func(ctx context.Context) error { return a.backend.ready.wait(ctx, readyTimeout) },
+		Metrics:  network.NewMetrics(a.registry), Log: log,
+	}); err != nil {
+		return nil, err
+	}
+	a.backend.connected = a.network.Await
 	if o.DirectKubeconfig != "" {
 		if a.token, err = kube.NewNodeToken(a.cfg, kube.Credential{Node: o.Name, Account: o.DirectAccount, Kubeconfig: o.DirectKubeconfig}, log); err != nil {
 			return nil, err
@@ -275,7 +285,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	defer web.Close()
 	g, ctx := errgroup.WithContext(ctx)
 	for _, part := range []func(context.Context) error{
-		a.memory.Run, a.facts.Run, a.rights.Run, a.adopter.run,
+		a.memory.Run, a.facts.Run, a.rights.Run, a.adopter.run, a.network.Run,
 		func(ctx context.Context) error { return a.queue.Run(ctx, a.backend.replay) },
 		func(ctx context.Context) error { return agentapi.Serve(ctx, plugin, a.backend, a.log) },
 		func(ctx context.Context) error { return a.web().Serve(ctx, web) },
@@ -303,6 +313,7 @@ func (a *Agent) web() obs.Server {
 		{Name: "credential", Run: a.rights.Credential},
 		{Name: "api-server", Warns: true, Run: func(ctx context.Context) error { return kube.Reach(ctx, a.cfg) }},
 		{Name: "pools", Warns: true, Run: a.pools},
+		{Name: "network", Warns: true, Run: a.network.Check},
 		{Name: "del-queue", Warns: true, Run: func(context.Context) error { return queueState(a.queue) }},
 	}}
 }

@@ -40,6 +40,8 @@ type backend struct {
 	ready   *gate
 	metrics *obs.Metrics
 	log     *slog.Logger
+	// connected, unless nil, waits until the node's network serves new addresses.
+	connected func(context.Context, []agentapi.Address)
 
 	mu  sync.Mutex // guards gen
 	gen uint64     // generation of the host lock at which the cache was last valid
@@ -103,6 +105,9 @@ func (s *backend) Add(ctx context.Context, r agentapi.AddRequest) (reply agentap
 		return reply, err
 	}
 	s.ended.forget(r.Attachment, r.Pod.UID)
+	if s.connected != nil {
+		s.connected(ctx, reply.Addresses)
+	}
 	return reply, nil
 }
 

@@ -1,6 +1,6 @@
 # The permissions of the node agent (the DaemonSet). The agent watches pools, reservations, the
 # configuration, the affinities of all nodes, the pods of its node, and namespaces. It writes blocks
-# and affinities.
+# and affinities. For the network between nodes it watches the endpoints of all nodes, and writes its own.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -27,6 +27,12 @@ rules:
 - apiGroups: [""]
   resources: [pods, namespaces, nodes]
   verbs: [get, list, watch]
+- apiGroups: [ipam.allod.io]
+  resources: [tunnelendpoints]
+  verbs: [get, list, watch, create, update, delete]
+- apiGroups: [networking.k8s.io]
+  resources: [servicecidrs]
+  verbs: [list]                                       # a pool with addresses of Services gets no tunnel
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

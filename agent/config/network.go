@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package config
+
+import (
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/allod/allod/tunnel"
+	"github.com/allod/allod/tunnel/kernel"
+)
+
+// Network has the settings of one node for the network between nodes. Settings on which all nodes
+// must agree are in the IPAMConfiguration.
+type Network struct {
+	tunnel.Options
+	ReadyFile string // "": none
+	SysctlDir string
+	Resync    time.Duration
+}
+
+func (n *Network) settings() []setting {
+	return []setting{
+		{"mtu", "0", field[int]{&n.MTU, MTU}, "MTU of the tunnel; 0: that of the interface with the node's address, less the VXLAN header"},
+		{"vxlan-checksum-offload", "true", field[bool]{&n.ChecksumOffload, yesOrNo}, "leave checksums of tunnelled packets to the network card; set it to false if ping works between nodes and TCP does not"},
+		{"nat-random-ports", "true", field[bool]{&n.RandomPorts, yesOrNo}, "give masqueraded connections a random source port"},
+		{"network-resync", "10s", field[time.Duration]{&n.Resync, resync}, "time between two comparisons of the kernel's links, routes and rules with the plan, 100ms to 1h"},
+		{"sysctl-dir", kernel.SysctlDir, field[string]{&n.SysctlDir, absolute}, "folder in which the agent can write the host's " + kernel.SysctlDir},
+		{"ready-file", "", field[string]{&n.ReadyFile, optionalPath}, "file to create when the node's network is set up, for ipam.readyFile of the network configuration; default: none"},
+	}
+}
+
+// MTU parses the MTU of pods. 0 stands for an MTU that Allod finds by itself.
+func MTU(text string) (int, error) {
+	n, err := strconv.Atoi(text)
+	if err != nil || n != 0 && (n < tunnel.MinMTU || n > tunnel.MaxMTU) {
+		return 0, fmt.Errorf("%q: want a number from %d to %d, or 0 to follow the node's interface", text, tunnel.MinMTU, tunnel.MaxMTU)
+	}
+	return n, nil
+}
+
+func resync(text string) (time.Duration, error) {
+	d, err := time.ParseDuration(text)
+	if err != nil || d < 100*time.Millisecond || d > time.Hour {
+		return 0, fmt.Errorf("%q: want a duration from 100ms to 1h, such as 10s", text)
+	}
+	return d, nil
+}

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kube
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/serializer"
+	"k8s.io/client-go/gentype"
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/cache"
+
+	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/tunnel"
+)
+
+// Endpoints are the TunnelEndpoints of a cluster, by node. Run watches them, and Fill reads them
+// once. The methods are safe for concurrent use.
+type Endpoints struct {
+	*kubewatch.Objects[string, tunnel.Endpoint]
+	client *gentype.Client[*v1alpha1.TunnelEndpoint]
+}
+
+const endpointsResource = "tunnelendpoints"
+
+// NewEndpoints makes no call. changed, unless nil, is called after each change.
+func NewEndpoints(cfg *rest.Config, changed func(), log *slog.Logger) (*Endpoints, error) {
+	scheme := runtime.NewScheme()
+	if err := v1alpha1.AddToScheme(scheme); err != nil {
+		return nil, err
+	}
+	c := rest.CopyConfig(cfg)
+	c.APIPath, c.GroupVersion = "/apis", &v1alpha1.GroupVersion
+	c.AcceptContentTypes, c.ContentType = runtime.ContentTypeJSON, runtime.ContentTypeJSON
+	c.NegotiatedSerializer = serializer.NewCodecFactory(scheme).WithoutConversion()
+	api, err := rest.RESTClientFor(c)
+	if err != nil {
+		return nil, fmt.Errorf("client of the API server %s: %w", Redact(cfg.Host), err)
+	}
+	return &Endpoints{
+		client: gentype.NewClient(endpointsResource, api, runtime.NewParameterCodec(scheme), "", func() *v1alpha1.TunnelEndpoint { return new(v1alpha1.TunnelEndpoint) }),
+		Objects: kubewatch.New(kubewatch.Source[string, tunnel.Endpoint]{
+			Resource: endpointsResource, Server: cache.NewFilteredListWatchFromClient(api, endpointsResource, "", func(*metav1.ListOptions) {}),
+			Trim:      byName(tunnel.EndpointOf),
+			Latest:    true, // a stale list would take routes away (case T21)
+			Otherwise: "until they are, the routes to other nodes stay as they are", Log: log, Changed: changed,
+		}),
+	}, nil
+}
+
+// Publish stores want, unless it is stored already. It reports whether it wrote.
+func (e *Endpoints) Publish(ctx context.Context, want tunnel.Endpoint) (wrote bool, err error) {
+	if seen, _, _ := e.Get(want.Node); seen.Equal(want) {
+		return false, nil
+	}
+	o, err := e.client.Get(ctx, want.Node, metav1.GetOptions{})
+	switch {
+	case apierrors.IsNotFound(err):
+		o = new(v1alpha1.TunnelEndpoint)
+		want.WriteTo(o, time.Now())
+		_, err = e.client.Create(ctx, o, metav1.CreateOptions{})
+	case err != nil:
+	case tunnel.EndpointOf(o).Equal(want): // the watch lags
+		return false, nil
+	default:
+		want.WriteTo(o, time.Now())
+		_, err = e.client.Update(ctx, o, metav1.UpdateOptions{})
+	}
+	if err != nil {
+		return false, fmt.Errorf("publish TunnelEndpoint %s: %w", want.Node, kubewatch.Advised(err, "the verbs get, create and update on "+endpointsResource))
+	}
+	return true, nil
+}
+
+// Withdraw deletes the endpoint of a node, if it exists.
+func (e *Endpoints) Withdraw(ctx context.Context, node string) error {
+	o, err := e.client.Get(ctx, node, metav1.GetOptions{})
+	if err == nil {
+		err = e.client.Delete(ctx, node, metav1.DeleteOptions{Preconditions: &metav1.Preconditions{UID: &o.UID, ResourceVersion: &o.ResourceVersion}})
+	}
+	if err != nil && !apierrors.IsNotFound(err) {
+		return fmt.Errorf("delete TunnelEndpoint %s: %w", node, kubewatch.Advised(err, "the verbs get and delete on "+endpointsResource))
+	}
+	return nil
+}

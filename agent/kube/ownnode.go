@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kube
+
+import (
+	"log/slog"
+	"net/netip"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/fields"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/cache"
+
+	"github.com/allod/allod/gc/kubewatch"
+)
+
+// OwnNode is the part of a Node that its tunnel depends on.
+type OwnNode struct {
+	Meta
+	InternalIPs []netip.Addr
+}
+
+// WatchOwnNode returns a watch of one Node with its status, which Facts does not read. It makes no
+// call. changed is called after each change.
+func WatchOwnNode(cfg *rest.Config, name string, changed func(), log *slog.Logger) (*kubewatch.Objects[string, OwnNode], error) {
+	client, err := coreClient(cfg, runtime.ContentTypeProtobuf)
+	if err != nil {
+		return nil, err
+	}
+	return kubewatch.New(kubewatch.Source[string, OwnNode]{
+		Resource: "nodes", Server: cache.NewListWatchFromClient(client, "nodes", "", fields.OneTermEqualSelector("metadata.name", name)),
+		Trim: byName(ownNode), Latest: true,
+		Otherwise: "until they are, the tunnel keeps the last known address of this node", Log: log, Changed: changed,
+	}), nil
+}
+
+func ownNode(n *corev1.Node) OwnNode {
+	own := OwnNode{Meta: metaOf(n)}
+	for _, a := range n.Status.Addresses {
+		if addr, err := netip.ParseAddr(a.Address); err == nil && a.Type == corev1.NodeInternalIP {
+			own.InternalIPs = append(own.InternalIPs, addr.Unmap())
+		}
+	}
+	return own
+}

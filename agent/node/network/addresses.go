@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package network
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"reflect"
+	"time"
+
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/tunnel"
+)
+
+// longestPause is the longest time between two attempts to get an address.
+const longestPause = time.Minute
+
+// addresses carries out the choices of tunnel.Pools.ChooseAddress in the store.
+type addresses struct {
+	agent  Agent
+	failed map[pool.Family]failure
+}
+
+// failure is the last attempt to get an address. The search of a full pool reads many blocks, so
+// the same attempt is repeated after growing pauses (case T66).
+type failure struct {
+	choice tunnel.AddressChoice
+	err    error
+	at     time.Time
+	pause  time.Duration
+}
+
+// held returns all allocations of the node, as last seen.
+func (a *addresses) held() (all []tunnel.Allocation) {
+	for _, e := range a.agent.Cache.LastSeen() {
+		for _, h := range ipam.HoldingsIn(e, a.agent.Node) {
+			all = append(all, tunnel.Allocation{Addr: h.Addr, Block: h.Block, BlockUID: h.BlockUID, Slot: h.Slot})
+		}
+	}
+	return all
+}
+
+// take gets the tunnel addresses that the node lacks, and reports whether it got one. The families
+// succeed and fail each by itself.
+func (a *addresses) take(ctx context.Context, pools tunnel.Pools, node tunnel.Node) (took bool, err error) {
+	before := a.failed
+	a.failed = map[pool.Family]failure{}
+	for _, f := range tunnel.Families() {
+		choice, last := pools.ChooseAddress(node, f), before[f]
+		if !choice.Confirm.IsValid() && choice.TakeFrom == nil {
+			continue
+		}
+		if !reflect.DeepEqual(choice, last.choice) || time.Since(last.at) >= last.pause {
+			last = failure{choice, a.assign(ctx, node, f, choice), time.Now(), min(2*last.pause+gather, longestPause)}
+		}
+		if last.err == nil {
+			took = true
+			continue
+		}
+		a.failed[f], err = last, errors.Join(err, fmt.Errorf("assign the %s tunnel address: %w", f, last.err))
+	}
+	return took, err
+}
+
+func (a *addresses) assign(ctx context.Context, node tunnel.Node, f pool.Family, choice tunnel.AddressChoice) error {
+	kind := tunnel.AddressType(f)
+	r := ipam.AssignRequest{AutoAssignRequest: ipam.AutoAssignRequest{
+		Handle: ipam.TunnelHandle(kind, node.Name), Type: kind, Owner: node.AddressOwner(),
+		Host: pool.Node{Name: node.Name, Labels: node.Labels}, Use: pool.UseTunnel,
+		Segment: true, // pods have the pool's mask, so they cannot answer its first and last address
+	}}
+	switch {
+	case choice.Confirm.IsValid():
+		r.Addrs = []netip.Addr{choice.Confirm}
+	case f == pool.V4:
+		r.Num4, r.Pools4 = 1, choice.TakeFrom
+	default:
+		r.Num6, r.Pools6 = 1, choice.TakeFrom
+	}
+	return a.locked(ctx, func(ctx context.Context) error {
+		got, err := a.agent.IPAM.Assign(ctx, r)
+		for _, assigned := range got.All() {
+			a.agent.Log.InfoContext(ctx, "tunnel address assigned", "addr", assigned.Addr, "pool", assigned.Pool.Name)
+		}
+		return err
+	})
+}
+
+// releaseSurplus releases the tunnel addresses that the node has not chosen, unless a link may
+// still have them.
+func (a *addresses) releaseSurplus(ctx context.Context, pools tunnel.Pools, node tunnel.Node, mayUse func(netip.Addr) bool) error {
+	var rs []ipam.Release
+	for _, h := range node.Held {
+		if !h.IsTunnelAddress() || mayUse(h.Addr) {
+			continue
+		}
+		if c := pools.ChooseAddress(node, pool.FamilyOf(h.Addr)); h.Addr != c.Use && h.Addr != c.Confirm {
+			rs = append(rs, releaseOf(h))
+		}
+	}
+	if rs == nil {
+		return nil
+	}
+	return a.locked(ctx, func(ctx context.Context) error { return a.release(ctx, rs) })
+}
+
+// releaseAll releases every tunnel address of the node.
+func (a *addresses) releaseAll(ctx context.Context) error {
+	return a.locked(ctx, func(ctx context.Context) error {
+		// No later pass looks again, so the cache must know the outcome of every write (INV-3).
+		if _, err := a.agent.Cache.Store().Blocks.List(ctx, datastore.Query{Node: a.agent.Node, MayBeStale: true}); err != nil {
+			return fmt.Errorf("read this node's blocks: %w", err)
+		}
+		var rs []ipam.Release
+		for _, h := range a.held() {
+			if h.IsTunnelAddress() {
+				rs = append(rs, releaseOf(h))
+			}
+		}
+		return a.release(ctx, rs)
+	})
+}
+
+// releaseOf names the allocation as it was seen (INV-8).
+func releaseOf(h tunnel.Allocation) ipam.Release {
+	return ipam.Release{Block: h.Block, Release: block.Release{Addr: h.Addr, Seq: h.Seq, Handle: h.Handle, BlockUID: h.BlockUID}}
+}
+
+func (a *addresses) release(ctx context.Context, rs []ipam.Release) error {
+	if _, err := a.agent.IPAM.ReleaseIPs(ctx, rs); err != nil {
+		return fmt.Errorf("release tunnel addresses: %w", err)
+	}
+	for _, r := range rs {
+		a.agent.Log.InfoContext(ctx, "tunnel address released", "addr", r.Addr)
+	}
+	return nil
+}
+
+// locked calls do under the host lock, with a time limit.
+func (a *addresses) locked(ctx context.Context, do func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	leave, err := a.agent.Join(ctx)
+	if err != nil {
+		return err
+	}
+	defer leave()
+	return do(ctx)
+}

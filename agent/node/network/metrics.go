@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package network
+
+import (
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/allod/allod/tunnel"
+)
+
+// Metrics are the metrics of a node's network, listed in docs/metrics.md. Methods are safe for
+// concurrent use.
+type Metrics struct {
+	peers             *prometheus.GaugeVec
+	problems, missing prometheus.Gauge
+	drift             *prometheus.CounterVec
+	duration          prometheus.Histogram
+}
+
+// NewMetrics registers the metrics. Call it once for a registry.
+func NewMetrics(registry *prometheus.Registry) *Metrics {
+	m := &Metrics{
+		peers: prometheus.NewGaugeVec(prometheus.GaugeOpts{
+			Name: "ipam_tunnel_peers", Help: "Other nodes that this node has a tunnel to (routed), and nodes with addresses to which it has none (unreachable).",
+		}, []string{"result"}),
+		problems: prometheus.NewGauge(prometheus.GaugeOpts{
+			Name: "ipam_tunnel_problems", Help: "Faults of this node's network: the conditions of its TunnelEndpoint, and one for a pass that failed.",
+		}),
+		missing: prometheus.NewGauge(prometheus.GaugeOpts{
+			Name: "ipam_tunnel_kernel_feature_missing", Help: "1 if the node's kernel lacks VXLAN, IPv6 or a part of nftables that the pools need.",
+		}),
+		drift: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "ipam_tunnel_drift_repaired_total", Help: "Objects in the kernel that another program had changed and that the agent repaired, by kind.",
+		}, []string{"op"}),
+		duration: prometheus.NewHistogram(prometheus.HistogramOpts{
+			Name: "ipam_tunnel_sync_duration_seconds", Help: "Time to bring the kernel in line with the plan.",
+			Buckets: prometheus.ExponentialBuckets(.001, 4, 8),
+		}),
+	}
+	registry.MustRegister(m.peers, m.problems, m.missing, m.drift, m.duration)
+	for _, k := range tunnel.Kinds() { // all series start at 0. Otherwise rate() would miss the first event
+		m.drift.WithLabelValues(string(k))
+	}
+	m.Passed(nil, nil)
+	return m
+}
+
+// Synced counts one run of the reconciler.
+func (m *Metrics) Synced(o tunnel.Outcome, took time.Duration) {
+	m.duration.Observe(took.Seconds())
+	for _, c := range o.Repaired {
+		m.drift.WithLabelValues(string(c.Object().Kind())).Inc()
+	}
+}
+
+// Passed sets the gauges after a pass. plan is nil if the node has no network.
+func (m *Metrics) Passed(plan *tunnel.Desired, err error) {
+	if plan == nil {
+		plan = new(tunnel.Desired)
+	}
+	var faults, missing float64
+	if err != nil {
+		faults++
+	}
+	for _, p := range plan.Endpoint.Problems {
+		if p.IsFault() {
+			faults++
+		}
+		if p.Reason == tunnel.KernelFeatureMissing {
+			missing = 1
+		}
+	}
+	m.peers.WithLabelValues("routed").Set(float64(plan.Peers))
+	m.peers.WithLabelValues("unreachable").Set(float64(plan.Unreachable))
+	m.problems.Set(faults)
+	m.missing.Set(missing)
+}

@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package network connects the node of an agent to the other nodes. It gathers the input of
+// tunnel.Plan, keeps the node's tunnel addresses, has the kernel follow the plan, and publishes the
+// node's TunnelEndpoint. [Network.build] tells a pass from top to bottom.
+//
+// Until the IPAMConfiguration has a nodeNetwork, the package calls neither kernel nor API server.
+package network
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+	"k8s.io/client-go/rest"
+
+	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/datastore/warm"
+	"github.com/allod/allod/tunnel"
+	"github.com/allod/allod/tunnel/kernel"
+)
+
+const (
+	// gather is the least time between two passes. Every node receives each write of an endpoint,
+	// so the changes of this time share one.
+	gather = 100 * time.Millisecond
+	// settle is the time between the change of a link and the resync for it. udev rewrites the
+	// sysctls of a new link within this time (case T45).
+	settle = 500 * time.Millisecond
+	// callTimeout limits each step that waits for the API server, because the kernel's turn waits too.
+	callTimeout = 10 * time.Second
+)
+
+// Agent has the parts of the node agent that a Network uses.
+type Agent struct {
+	Node     string
+	Settings config.Network
+	API      *rest.Config
+	Cache    *warm.Store // its Options.Changed must call [Network.Hurry]
+	IPAM     *ipam.Client
+	// Compared waits until the cache is complete, and the store has all addresses that are in use
+	// on the node. After a few seconds it returns the reason why this is not so.
+	Compared func(context.Context) error
+	// Join takes the host lock, shared.
+	Join    func(context.Context) (leave func(), err error)
+	Metrics *Metrics
+	Log     *slog.Logger
+}
+
+// Network is the network of one node. Its exported methods are safe for concurrent use.
+type Network struct {
+	agent        Agent
+	wake, relink chan struct{} // hold a token after an object or a link has changed
+	last         atomic.Pointer[report]
+
+	// Only passes use the rest.
+	sources    *sources
+	addresses  addresses
+	kernel     *kernel.Kernel // nil until a pass needs it
+	reconciler tunnel.Reconciler
+	host       tunnel.Host // as of the last resync
+	mode       mode        // of the last pass
+}
+
+// New returns a Network. It makes no call; Run does.
+func New(a Agent) (*Network, error) {
+	n := &Network{agent: a, addresses: addresses{agent: a}, wake: make(chan struct{}, 1), relink: make(chan struct{}, 1)}
+	n.last.Store(&report{err: errors.New("the first pass has not ended yet"), outdated: make(chan struct{})})
+	var err error
+	n.sources, err = newSources(a, n.Hurry)
+	return n, err
+}
+
+// Hurry asks for a pass. It does not block.
+func (n *Network) Hurry() { signal(n.wake) }
+
+func signal(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default: // a token is waiting already
+	}
+}
+
+// Run makes passes until ctx ends. No error ends it (cases T12, T59), and at its end the kernel
+// stays as it is (case T19).
+func (n *Network) Run(ctx context.Context) error {
+	var g errgroup.Group
+	for _, watch := range []func(context.Context){n.sources.endpoints.Run, n.sources.self.Run, n.watchLinks} {
+		g.Go(func() error {
+			select {
+			case <-n.sources.needed:
+				watch(ctx)
+			case <-ctx.Done():
+			}
+			return nil
+		})
+	}
+	n.loop(ctx)
+	if n.kernel != nil {
+		n.kernel.Close()
+	}
+	return g.Wait()
+}
+
+// loop makes a pass after each change, and a resync at intervals. Events only hurry: a resync alone
+// would do.
+func (n *Network) loop(ctx context.Context) {
+	var due time.Time // of the next resync
+	hasten := func(d time.Duration) {
+		if d < time.Until(due) {
+			due = time.Now().Add(d)
+		}
+	}
+	for pause := gather; ; {
+		resync := !time.Now().Before(due)
+		r := n.pass(ctx, resync)
+		if ctx.Err() != nil {
+			return
+		}
+		n.announce(ctx, r)
+		if resync {
+			due = time.Now().Add(n.agent.Settings.Resync)
+		}
+		if pause = min(2*pause, n.agent.Settings.Resync); r.err != nil {
+			hasten(pause/2 + rand.N(pause))
+		} else {
+			pause = gather
+		}
+		gathered := time.After(gather)
+		select {
+		case <-n.wake:
+		case <-n.relink:
+			hasten(settle)
+		case <-time.After(time.Until(due)):
+		case <-ctx.Done():
+		}
+		select {
+		case <-gathered:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// watchLinks asks for a resync when the tunnel's link or the node's interface changes.
+func (n *Network) watchLinks(ctx context.Context) {
+	err := kernel.WatchLinks(ctx, func(name string) {
+		switch name {
+		case "", tunnel.VXLANLink, tunnel.VXLANV6Link, n.last.Load().nic:
+			signal(n.relink)
+		}
+	})
+	if err != nil {
+		n.agent.Log.WarnContext(ctx, "links are not watched: only the timed resync repairs them", "err", err)
+	}
+}
+
+// openGate creates the file for which ADDs wait after a boot. A connection that begins before the
+// masquerade rule exists never gets an answer.
+func (n *Network) openGate() error {
+	path := n.agent.Settings.ReadyFile
+	if _, err := os.Stat(path); path == "" || err == nil {
+		return nil
+	}
+	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, nil, 0o600)); err != nil {
+		return fmt.Errorf("create ready-file, without which no pod starts on this node: %w", err)
+	}
+	return nil
+}

@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package network
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/tunnel"
+	"github.com/allod/allod/tunnel/kernel"
+)
+
+// mode says what a pass does.
+type mode uint8
+
+const (
+	idle mode = iota
+	building
+	removing
+	removed // like idle, after a complete removal
+)
+
+// next returns the mode of the next pass. Only Disabled ends a network. A manifest that lacks
+// nodeNetwork can remove the field by mistake, and must not cut off all pods.
+func (m mode) next(setting datastore.NodeNetwork, held []tunnel.Allocation) mode {
+	switch {
+	case setting == datastore.NetworkEnabled:
+		return building
+	case setting == datastore.NetworkDisabled && m != removed:
+		return removing
+	case m == idle && slices.ContainsFunc(held, tunnel.Allocation.IsTunnelAddress):
+		return building
+	}
+	return m
+}
+
+// pass brings the node's network in line with the cluster. Only a resync reads the kernel.
+func (n *Network) pass(ctx context.Context, resync bool) *report {
+	if err := n.agent.Compared(ctx); err != nil { // INV-14, case T18
+		return n.last.Load().after(err)
+	}
+	config, err := n.sources.config(ctx)
+	if err != nil {
+		return n.last.Load().after(err)
+	}
+	switch n.mode = n.mode.next(config.NodeNetwork, n.addresses.held()); n.mode {
+	case building:
+		return n.build(ctx, config, resync)
+	case removing:
+		return &report{err: errors.Join(n.remove(ctx), n.openGate())}
+	default:
+		return &report{err: n.openGate()}
+	}
+}
+
+// build takes the tunnel addresses, writes the kernel, publishes the endpoint, and releases the
+// tunnel addresses that are no longer used. Every start and every change takes this one path (case
+// T65).
+func (n *Network) build(ctx context.Context, config datastore.Config, resync bool) *report {
+	c, node, err := n.look(ctx, config, resync)
+	if err != nil {
+		return n.last.Load().after(err)
+	}
+	pools, _ := c.PodPools(node)
+	took, errTake := n.addresses.take(ctx, pools, node)
+	if took { // the node has another allocation, and perhaps another block
+		if c, node, err = n.look(ctx, config, false); err != nil {
+			return n.last.Load().after(err)
+		}
+	}
+
+	plan := tunnel.Plan(c, node)
+	plan.Endpoint.Report(n.write(ctx, plan.State, resync).Problems()...)
+	if config.NodeNetwork != datastore.NetworkEnabled {
+		plan.Endpoint.Report(tunnel.Problemf(tunnel.NotEnabled, "the IPAMConfiguration has no nodeNetwork: this node keeps its network, but new nodes get none; set the field to Enabled or Disabled"))
+	}
+	errGate := n.openGate()
+
+	if err = n.sources.publish(ctx, plan.Endpoint); err == nil {
+		err = n.addresses.releaseSurplus(ctx, pools, node, n.reconciler.MayUse)
+	}
+	return &report{plan: plan, nic: n.host.NIC, err: errors.Join(errTake, errGate, err)}
+}
+
+// look returns the input of the plan.
+func (n *Network) look(ctx context.Context, config datastore.Config, resync bool) (c tunnel.Cluster, node tunnel.Node, err error) {
+	if err := errors.Join(n.openKernel(), n.sources.complete(ctx, resync)); err != nil {
+		return c, node, err
+	}
+	// Allocations before affinities: an address in a new block must not look borrowed.
+	node = tunnel.Node{Name: n.agent.Node, Held: n.addresses.held(), Options: n.agent.Settings.Options}
+	if c, err = n.sources.cluster(ctx, config); err != nil {
+		return c, node, err
+	}
+	self, err := n.sources.node()
+	if err != nil {
+		return c, node, err
+	}
+	// While the address or its interface is missing, the link stays as it was published.
+	published, _, _ := n.sources.endpoints.Get(node.Name)
+	addrs := tunnel.PairOf(self.InternalIPs...)
+	if addrs == (tunnel.Pair{}) {
+		addrs = published.Underlay
+	}
+	if resync || addrs != n.host.Addrs {
+		host, err := n.kernel.Host(addrs)
+		if err != nil {
+			return c, node, err
+		}
+		n.host = host
+	}
+	if n.host.NIC == "" && node.MTU == 0 {
+		node.MTU = published.MTU
+	}
+	node.UID, node.Labels, node.Host = self.UID, self.Labels, n.host
+	return c, node, nil
+}
+
+// remove undoes build: first the kernel, then the endpoint, last the addresses.
+func (n *Network) remove(ctx context.Context) error {
+	if err := n.openKernel(); err != nil {
+		return err
+	}
+	if err := errors.Join(n.write(ctx, tunnel.State{}, true).Failed...); err != nil {
+		return err
+	}
+	if err := n.sources.withdraw(ctx); err != nil {
+		return err
+	}
+	if err := n.addresses.releaseAll(ctx); err != nil {
+		return err
+	}
+	n.mode, n.host = removed, tunnel.Host{}
+	return nil
+}
+
+func (n *Network) openKernel() (err error) {
+	if n.kernel == nil {
+		n.kernel, err = kernel.Open(n.agent.Settings.SysctlDir)
+		n.reconciler.Kernel = n.kernel
+	}
+	return err
+}
+
+// write has the kernel follow want.
+func (n *Network) write(ctx context.Context, want tunnel.State, resync bool) tunnel.Outcome {
+	began, sync := time.Now(), n.reconciler.Update
+	if resync {
+		sync = n.reconciler.Resync
+	}
+	o := sync(want)
+	n.agent.Metrics.Synced(o, time.Since(began))
+	for _, c := range o.Written {
+		n.agent.Log.DebugContext(ctx, "written to the kernel", "change", c)
+	}
+	if len(o.Repaired) > 0 {
+		n.agent.Log.WarnContext(ctx, "another program had changed the node's network; the agent has repaired it", "changes", len(o.Repaired), "first", o.Repaired[0].String())
+	}
+	return o
+}

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package network
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/tunnel"
+)
+
+// report is the result of a pass. It does not change after announce.
+type report struct {
+	plan     *tunnel.Desired // the last one that was carried out; nil: the node has no network
+	nic      string
+	err      error         // why the pass has to be repeated
+	outdated chan struct{} // closed when the next pass has ended
+}
+
+// after returns the report of a pass that ended with err before it had a plan.
+func (r *report) after(err error) *report { return &report{plan: r.plan, nic: r.nic, err: err} }
+
+func (r *report) problems() []tunnel.Problem {
+	if r.plan == nil {
+		return nil
+	}
+	return r.plan.Endpoint.Problems
+}
+
+// announce makes r the last report, and logs the news in it.
+func (n *Network) announce(ctx context.Context, r *report) {
+	if n.mode != idle || r.err == nil { // an agent without a network has no problem with it
+		n.agent.Metrics.Passed(r.plan, r.err)
+	}
+	r.outdated = make(chan struct{})
+	before := n.last.Swap(r)
+	close(before.outdated)
+	log := n.agent.Log
+	if r.err != nil && (before.err == nil || before.err.Error() != r.err.Error()) {
+		log.WarnContext(ctx, "the node's network is not up to date; the agent tries again", "err", r.err)
+	}
+	for _, p := range r.problems() {
+		if !slices.Contains(before.problems(), p) {
+			log.WarnContext(ctx, "the node's network has a problem", "err", p.String())
+		}
+	}
+	if len(r.problems()) == 0 && len(before.problems()) > 0 {
+		log.InfoContext(ctx, "the node's network has no problem any more")
+	}
+}
+
+// Check returns the faults that the last pass has met.
+func (n *Network) Check(context.Context) error {
+	r := n.last.Load()
+	errs := []error{r.err}
+	for _, p := range r.problems() {
+		if p.IsFault() {
+			errs = append(errs, errors.New(p.String()))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// awaitTimeout limits Await. An ADD has this time left of its ten seconds.
+const awaitTimeout = 2 * time.Second
+
+// Await waits until the node's network serves new addresses of a pod: the rules for a new pool
+// exist, and a borrowed address is published. For other addresses it returns at once. It also
+// returns after awaitTimeout, because the addresses are valid and a later pass catches up.
+func (n *Network) Await(ctx context.Context, addrs []agentapi.Address) {
+	ctx, cancel := context.WithTimeout(ctx, awaitTimeout)
+	defer cancel()
+	for r := n.last.Load(); !n.covers(ctx, r, addrs); r = n.last.Load() {
+		select {
+		case <-r.outdated:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (n *Network) covers(ctx context.Context, r *report, addrs []agentapi.Address) bool {
+	if r.plan == nil {
+		config, _ := n.sources.config(ctx) // without an answer there is nothing to wait for
+		return config.NodeNetwork != datastore.NetworkEnabled
+	}
+	return !slices.ContainsFunc(addrs, func(a agentapi.Address) bool { return !r.plan.Covers(a.Addr, a.Block) })
+}

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package network
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/tunnel"
+)
+
+// servicesEvery is the time between two reads of the Services' ranges.
+const servicesEvery = 10 * time.Minute
+
+// sources are the objects of the API server from which a plan is made. After the first complete
+// read they answer from memory, so the kernel is also repaired while the API server is away.
+type sources struct {
+	agent     Agent
+	endpoints *kube.Endpoints
+	self      *kubewatch.Objects[string, kube.OwnNode]
+	needed    chan struct{} // closed when the watches are to start
+	need      sync.Once
+
+	services    *kube.Services
+	ranges      []pool.Occupied
+	rangesAsked time.Time // zero until the first answer
+}
+
+func newSources(a Agent, changed func()) (*sources, error) {
+	s := &sources{agent: a, needed: make(chan struct{})}
+	var errs [3]error
+	s.endpoints, errs[0] = kube.NewEndpoints(a.API, changed, a.Log)
+	s.self, errs[1] = kube.WatchOwnNode(a.API, a.Node, changed, a.Log)
+	s.services, errs[2] = kube.NewServices(a.API)
+	return s, errors.Join(errs[:]...)
+}
+
+// complete returns nil if all objects have been read (INV-14).
+func (s *sources) complete(ctx context.Context, resync bool) error {
+	s.need.Do(func() { close(s.needed) })
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	for _, wait := range []func(context.Context) error{s.endpoints.Wait, s.self.Wait, s.readServices} {
+		if err := wait(ctx); err != nil {
+			return err
+		}
+	}
+	if resync {
+		// This reads the node's blocks if direct mode has written. After an error the blocks count
+		// as they were last seen.
+		_ = s.agent.Cache.WaitSynced(ctx)
+	}
+	return nil
+}
+
+func (s *sources) readServices(ctx context.Context) error {
+	if time.Since(s.rangesAsked) < servicesEvery {
+		return nil
+	}
+	switch ranges, err := s.services.Occupied(ctx); {
+	case err == nil || apierrors.IsForbidden(err): // the check of the agent's rights reports a missing one
+		s.ranges = ranges
+	case s.rangesAsked.IsZero():
+		return err
+	}
+	s.rangesAsked = time.Now()
+	return nil
+}
+
+// cached selects all objects of a table from the cache.
+var cached = datastore.Query{MayBeStale: true}
+
+// config is safe for concurrent use.
+func (s *sources) config(ctx context.Context) (datastore.Config, error) {
+	all, err := s.agent.Cache.Store().Config.List(ctx, cached)
+	for _, e := range all {
+		if e.Key == datastore.DefaultConfig {
+			return e.Value, nil
+		}
+	}
+	return datastore.ConfigDefaults(), err
+}
+
+func (s *sources) cluster(ctx context.Context, config datastore.Config) (tunnel.Cluster, error) {
+	c := tunnel.Cluster{Config: config, Endpoints: s.endpoints.All(), Services: s.ranges}
+	if config.Faults.VXLANVNI != "" || config.Faults.VXLANPort != "" {
+		return c, fmt.Errorf("correct the IPAMConfiguration: %w", config.Validate())
+	}
+	store := s.agent.Cache.Store()
+	pools, err := store.Pools.List(ctx, cached)
+	if err != nil {
+		return c, err
+	}
+	for _, e := range pools {
+		c.Pools = append(c.Pools, e.Value)
+	}
+	c.Affinities, err = store.Affinities.List(ctx, cached)
+	return c, err
+}
+
+func (s *sources) node() (kube.OwnNode, error) {
+	self, exists, _ := s.self.Get(s.agent.Node)
+	if !exists {
+		return self, fmt.Errorf("the Node %s does not exist; restart the kubelet to register it again", s.agent.Node)
+	}
+	return self, nil
+}
+
+func (s *sources) publish(ctx context.Context, e tunnel.Endpoint) error {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	wrote, err := s.endpoints.Publish(ctx, e)
+	if wrote {
+		s.agent.Log.InfoContext(ctx, "TunnelEndpoint published", "underlay", e.Underlay.All(), "addr", e.Tunnel.All(), "mtu", e.MTU, "hostRoutes", len(e.HostRoutes))
+	}
+	return err
+}
+
+func (s *sources) withdraw(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	return s.endpoints.Withdraw(ctx, s.agent.Node)
+}
