@@ -13,6 +13,8 @@ import (
 type Network struct {
 	Families   []string // IPv4, IPv6 or both
 	Kubeconfig string   // of direct mode; "": the plugin's default path
+	ReadyFile  string   // pods wait for this file; "": none
+	MTU        int      // of pods; 0: the kernel's default
 	// OneHost is for a host without a cluster. Packets to the outside then get the host's address,
 	// because other machines have no route to the containers. The only cniVersion is 1.0.0: it is
 	// the latest version of Debian 12's plugins, and a runtime does not ask plugins for their
@@ -31,12 +33,14 @@ type (
 	member struct {
 		Type         string          `json:"type"`
 		IPMasq       bool            `json:"ipMasq,omitempty"`
+		MTU          int             `json:"mtu,omitempty"`
 		Capabilities map[string]bool `json:"capabilities,omitempty"`
 		IPAM         *ipam           `json:"ipam,omitempty"`
 	}
 	ipam struct {
 		Type      string     `json:"type"`
 		Families  []string   `json:"families"`
+		ReadyFile string     `json:"readyFile,omitempty"`
 		Datastore *datastore `json:"datastore,omitempty"`
 	}
 	datastore struct {
@@ -47,7 +51,7 @@ type (
 
 // Render returns the text of the file.
 func (n Network) Render() ([]byte, error) {
-	addresses := &ipam{Type: Plugin, Families: n.Families}
+	addresses := &ipam{Type: Plugin, Families: n.Families, ReadyFile: n.ReadyFile}
 	if n.Kubeconfig != "" {
 		addresses.Datastore = &datastore{Type: "kubernetes", Kubeconfig: n.Kubeconfig}
 	}
@@ -61,7 +65,7 @@ func (n Network) Render() ([]byte, error) {
 		Name:       "k8s-pod-network",
 		CNIVersion: "1.0.0", CNIVersions: versions,
 		Plugins: []member{
-			{Type: "ptp", IPMasq: n.OneHost, IPAM: addresses},
+			{Type: "ptp", IPMasq: n.OneHost, MTU: n.MTU, IPAM: addresses},
 			{Type: "portmap", Capabilities: map[string]bool{"portMappings": true}},
 		},
 	}, "", "  ")

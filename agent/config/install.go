@@ -6,11 +6,15 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/allod/allod/tunnel"
 )
 
 // The folders that container runtimes read by default, and the file for the operator's network
@@ -48,6 +52,11 @@ type Install struct {
 	BootUnit   bool   // install only the systemd unit
 
 	DirectAccount string // see Node.DirectAccount
+
+	// For the network between nodes.
+	ReadyFile     string       // see Network.ReadyFile
+	NodeAddresses []netip.Addr // the InternalIPs of the Node
+	MTU           int          // of pods; 0: it follows from NodeAddresses
 }
 
 const (
@@ -60,6 +69,10 @@ const (
 	flagNode     = "node-name"
 	flagFrom     = "from"
 	flagBootUnit = "boot-unit"
+
+	flagReadyFile     = "ready-file"
+	flagNodeAddresses = "node-addresses"
+	flagMTU           = "mtu"
 )
 
 // installEnv has the environment variable of each flag.
@@ -73,6 +86,9 @@ var installEnv = [][2]string{
 	{flagNode, "ALLOD_NODE_NAME"},
 	{FlagKubeconfig, EnvKubeconfig},
 	{flagDirectAccount, "ALLOD_DIRECT_ACCOUNT"},
+	{flagReadyFile, "ALLOD_READY_FILE"},
+	{flagNodeAddresses, "ALLOD_NODE_ADDRESSES"},
+	{flagMTU, "ALLOD_MTU"},
 }
 
 // AddHostFlags gives cmd the flags for folders of this host, and --dry-run.
@@ -95,10 +111,25 @@ func (s *Install) AddFlags(cmd *cobra.Command) {
 	fs.StringVar(&s.Node, flagNode, "", "name of this host's Node object (env ALLOD_NODE_NAME)")
 	fs.StringVar(&s.Kubeconfig, FlagKubeconfig, "", "kubeconfig of an account that may create the node's token (env "+EnvKubeconfig+"); default: the account of this process's pod")
 	fs.StringVar(&s.DirectAccount, flagDirectAccount, DefaultDirectAccount, usageDirectAccount+" (env ALLOD_DIRECT_ACCOUNT)")
+	fs.Func(flagReadyFile, "`file` that the node agent creates when the node's network is set up; with the default network configuration pods wait for it (env ALLOD_READY_FILE)", field[string]{&s.ReadyFile, optionalPath}.Set)
+	fs.Func(flagNodeAddresses, "InternalIP `addresses` of the node, with commas; with the default network configuration pods get the MTU of their interface, less the VXLAN header (env ALLOD_NODE_ADDRESSES)", field[[]netip.Addr]{&s.NodeAddresses, nodeAddresses}.Set)
+	fs.Func(flagMTU, "MTU of pods in `bytes`, for the default network configuration; it wins over --"+flagNodeAddresses+" (env ALLOD_MTU)", field[int]{&s.MTU, MTU}.Set)
 	fs.BoolVar(&s.BootUnit, flagBootUnit, false, "write only the systemd unit that runs \"release --stopped\" at boot (one host, embedded store)")
-	for _, other := range []string{flagFrom, flagConflist, flagFamilies, flagReplace, flagNode, FlagKubeconfig, flagDirectAccount} {
+	for _, other := range []string{flagFrom, flagConflist, flagFamilies, flagReplace, flagNode, FlagKubeconfig, flagDirectAccount, flagReadyFile, flagNodeAddresses, flagMTU} {
 		cmd.MarkFlagsMutuallyExclusive(flagBootUnit, other)
 	}
+}
+
+// nodeAddresses parses a list in the form that the downward API gives status.hostIPs.
+func nodeAddresses(text string) (addrs []netip.Addr, err error) {
+	for _, word := range strings.Fields(strings.ReplaceAll(text, ",", " ")) {
+		a, err := netip.ParseAddr(word)
+		if err != nil {
+			return nil, fmt.Errorf("%q: want an address, such as 192.0.2.10", word)
+		}
+		addrs = append(addrs, a.Unmap())
+	}
+	return addrs, nil
 }
 
 // Load takes the values of flags that cmd's command line did not set from the environment, and
@@ -167,6 +198,9 @@ func (s *Install) Validate() error {
 			errs = append(errs, fmt.Errorf("--%s is for one host with the embedded store: on a cluster the node agent releases what stopped", flagBootUnit))
 		}
 		return errors.Join(errs...)
+	}
+	if s.MTU != 0 && s.MTU < tunnel.MinMTU6 && slices.Contains(s.Families, "IPv6") {
+		errs = append(errs, fmt.Errorf("--%s: %d; IPv6 needs at least %d", flagMTU, s.MTU, tunnel.MinMTU6))
 	}
 	if s.Replace && s.Conflist == NoNetwork {
 		errs = append(errs, fmt.Errorf("--%s and --%s %s contradict each other: there would be no network", flagReplace, flagConflist, NoNetwork))

@@ -3,9 +3,11 @@
 package config
 
 import (
+	"net/netip"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 	"github.com/spf13/cobra"
 )
 
@@ -34,6 +36,13 @@ func TestInstallLoad(t *testing.T) {
 			args: []string{"--cni-bin-dir=/f", "--families=IPv6", "--replace=false"},
 			env:  map[string]string{"ALLOD_CNI_BIN_DIR": "e", "ALLOD_FAMILIES": "IPv5", "ALLOD_REPLACE": "true"},
 			want: with(func(s *Install) { s.BinDir, s.Families = "/f", []string{"IPv6"} }),
+		},
+		"network between nodes": {
+			env: map[string]string{"ALLOD_READY_FILE": "/r", "ALLOD_NODE_ADDRESSES": "192.0.2.1,2001:db8::1", "ALLOD_MTU": "1200"},
+			want: with(func(s *Install) {
+				s.ReadyFile, s.MTU = "/r", 1200
+				s.NodeAddresses = []netip.Addr{netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("2001:db8::1")}
+			}),
 		},
 		"every error at once": {
 			args: []string{"--cni-bin-dir=bin", "--families=IPv4,IPv4", "--kubeconfig=/k", "--direct-account=/a"}, env: map[string]string{"ALLOD_REPLACE": "perhaps"},
@@ -65,7 +74,7 @@ func TestInstallLoad(t *testing.T) {
 			if err := cmd.ExecuteContext(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			if diff := cmp.Diff(tt.want, got); diff != "" {
+			if diff := cmp.Diff(tt.want, got, cmpopts.EquateComparable(netip.Addr{})); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
 			if diff := cmp.Diff(tt.err, text); diff != "" {

@@ -33,32 +33,46 @@ func (r *run) network() ([]byte, error) {
 		}
 		return nil, nil
 	}
-	kubeconfig := r.options.Path(install.Kubeconfig)
-	var text []byte
-	var err error
-	if file := r.settings.Conflist; file != "" {
-		if text, err = os.ReadFile(file); err == nil {
-			text, _, err = transform.Bytes(unicode.BOMOverride(transform.Nop), text) // runtimes do not accept a byte order mark
-		}
-		if err != nil {
-			return nil, fmt.Errorf("network configuration: %w", err)
-		}
-		named, err := checkNetwork(text)
-		if err != nil {
-			return nil, fmt.Errorf("network configuration %s: %w", file, err)
-		}
-		if r.settings.Cluster() && named != kubeconfig {
-			r.options.Warn("direct mode will read the kubeconfig %s, but %s is installed: set ipam.datastore.kubeconfig in %s", named, kubeconfig, file)
-		}
-	} else {
-		n := install.Network{Families: r.settings.Families, OneHost: !r.settings.Cluster()}
-		if r.settings.Cluster() && kubeconfig != plugin.DefaultKubeconfig {
-			n.Kubeconfig = kubeconfig
-		}
-		if text, err = n.Render(); err != nil {
-			return nil, err
-		}
+	mtu, err := r.podMTU()
+	if err != nil {
+		return nil, err
 	}
+	if r.settings.Conflist != "" {
+		return r.ownNetwork(mtu)
+	}
+	return r.defaultNetwork(mtu)
+}
+
+func (r *run) defaultNetwork(mtu int) ([]byte, error) {
+	s := r.settings
+	if mtu == 0 && s.ReadyFile != "" { // a cloud controller may give the Node its addresses later
+		r.options.Warn("the node's addresses are not known, so the MTU of pods leaves no room for a tunnel: set ALLOD_MTU (--mtu), or install again with ALLOD_NODE_ADDRESSES (--node-addresses)")
+	}
+	n := install.Network{Families: s.Families, OneHost: !s.Cluster(), ReadyFile: s.ReadyFile, MTU: mtu}
+	if kubeconfig := r.options.Path(install.Kubeconfig); s.Cluster() && kubeconfig != plugin.DefaultKubeconfig {
+		n.Kubeconfig = kubeconfig
+	}
+	return n.Render()
+}
+
+// ownNetwork reads and checks the operator's network configuration. It adds no key.
+func (r *run) ownNetwork(mtu int) ([]byte, error) {
+	file := r.settings.Conflist
+	text, err := os.ReadFile(file)
+	if err == nil {
+		text, _, err = transform.Bytes(unicode.BOMOverride(transform.Nop), text) // runtimes do not accept a byte order mark
+	}
+	if err != nil {
+		return nil, fmt.Errorf("network configuration: %w", err)
+	}
+	named, err := checkNetwork(text)
+	if err != nil {
+		return nil, fmt.Errorf("network configuration %s: %w", file, err)
+	}
+	if kubeconfig := r.options.Path(install.Kubeconfig); r.settings.Cluster() && named != kubeconfig {
+		r.options.Warn("direct mode will read the kubeconfig %s, but %s is installed: set ipam.datastore.kubeconfig in %s", named, kubeconfig, file)
+	}
+	r.tellLacking(text, mtu)
 	return text, nil
 }
 

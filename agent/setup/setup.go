@@ -7,13 +7,17 @@ package setup
 import (
 	"context"
 	"fmt"
+	"net/netip"
 	"os"
 	"path/filepath"
 
 	"github.com/spf13/cobra"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/install"
+	"github.com/allod/allod/tunnel"
+	"github.com/allod/allod/tunnel/kernel"
 )
 
 // Commands returns both commands. version is the version of this program.
@@ -69,8 +73,9 @@ func uninstallCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "uninstall",
 		Short: "Take Allod off this host, and put back the files that it replaced",
-		Long: `Take Allod off this host: first the network configuration, then the credential of
-direct mode, last the binaries. The files that install replaced or renamed are put back.
+		Long: `Take Allod off this host: first the links, routes and rules of the network between
+nodes, then the network configuration and the credential of direct mode, last the
+binaries. The files that install replaced or renamed are put back.
 
 On a cluster, first remove the DaemonSet, which would install again, and drain the node:
 without the binaries its pods cannot end. On one host, first remove the containers that have
@@ -80,15 +85,7 @@ addresses; uninstall warns if some exist. The folder /var/lib/allod stays.`,
 			if err := s.Load(cmd); err != nil {
 				return config.UsageError{Err: err}
 			}
-			r := newRun(cmd, s)
-			if err := r.warnInUse(cmd.Context()); err != nil {
-				return err
-			}
-			if err := install.Uninstall(cmd.Context(), r.options); err != nil {
-				return err
-			}
-			r.ifSilent("nothing that \"allod-agent install\" wrote is in %s and %s", s.BinDir, s.ConfDir)
-			return nil
+			return newRun(cmd, s).uninstall(cmd.Context())
 		},
 	}
 	s.AddHostFlags(cmd)
@@ -106,10 +103,18 @@ type run struct {
 	note func(format string, args ...any)
 	// packaged has the folders in which distributions install the reference plugins.
 	packaged []string
+	// runDir is Allod's folder for files that end with a boot.
+	runDir string
+
+	underlay    func([]netip.Addr) (tunnel.Underlay, error)
+	clearKernel func(dryRun bool) ([]tunnel.Change, error)
 }
 
 func newRun(cmd *cobra.Command, s config.Install) *run {
-	r := &run{settings: s, packaged: []string{"/usr/lib/cni", "/usr/libexec/cni"}}
+	r := &run{
+		settings: s, packaged: []string{"/usr/lib/cni", "/usr/libexec/cni"}, runDir: filepath.Dir(plugin.DefaultSocket),
+		underlay: kernel.Underlay, clearKernel: kernel.Remove,
+	}
 	r.note = func(format string, args ...any) { fmt.Fprintf(cmd.ErrOrStderr(), "note: "+format+"\n", args...) }
 	r.options = install.Options{
 		Host: install.Host{BinDir: s.BinDir, ConfDir: s.ConfDir, UnitDir: s.UnitDir}, Replace: s.Replace, DryRun: s.DryRun,

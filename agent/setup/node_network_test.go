@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package setup
+
+import (
+	"net/netip"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+
+	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/tunnel"
+)
+
+// runOn returns a run on an empty host whose network card has the MTU nic, and the run's output.
+func runOn(t *testing.T, nic int, s config.Install) (*run, *strings.Builder) {
+	t.Helper()
+	cmd, out := &cobra.Command{}, &strings.Builder{}
+	cmd.SetOut(out)
+	cmd.SetErr(out)
+	s.BinDir, s.ConfDir, s.UnitDir, s.Datastore = t.TempDir(), t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "ipam.db")
+	r := newRun(cmd, s)
+	r.runDir = t.TempDir()
+	r.underlay = func(addrs []netip.Addr) (tunnel.Underlay, error) {
+		return tunnel.Underlay{Addrs: tunnel.PairOf(addrs...), NIC: "eth0", MTU: nic}, nil
+	}
+	r.clearKernel = func(bool) ([]tunnel.Change, error) { return nil, nil }
+	return r, out
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// saidOnly reports whether out is one line with the text, or is empty like the text.
+func saidOnly(out *strings.Builder, text string) bool {
+	return strings.Contains(out.String(), text) && strings.Count(out.String(), "\n") == min(len(text), 1)
+}
+
+// Case T40.
+func TestMTUAndReadyFile(t *testing.T) {
+	v4, v6 := []netip.Addr{netip.MustParseAddr("192.0.2.1")}, []netip.Addr{netip.MustParseAddr("2001:db8::1")}
+	for name, tt := range map[string]struct {
+		settings  config.Install
+		nic, want int
+		said      string
+	}{
+		"no setting":         {config.Install{}, 1500, 0, ""},
+		"IPv4 underlay":      {config.Install{NodeAddresses: v4, ReadyFile: "/ready"}, 9000, 8950, ""},
+		"IPv6 underlay":      {config.Install{NodeAddresses: v6}, 1500, 1430, ""},
+		"the setting wins":   {config.Install{NodeAddresses: v4, MTU: 1350}, 1500, 1350, ""},
+		"no network card":    {config.Install{NodeAddresses: v4}, 0, 1450, "warning: no network card has the node's address 192.0.2.1"},
+		"no address yet":     {config.Install{ReadyFile: "/ready"}, 1500, 0, "warning: the node's addresses are not known"},
+		"small":              {config.Install{NodeAddresses: v4}, 1280, 1230, ""},
+		"too small for IPv6": {config.Install{NodeAddresses: v4, Families: []string{"IPv6"}}, 1280, 1280, "carries only 1230: if you use the tunnel, raise the MTU of eth0\n"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r, out := runOn(t, tt.nic, tt.settings)
+			text, err := r.network()
+			must(t, err)
+			_, err = checkNetwork(text)
+			must(t, err)
+			if ptp := servedIn(text)[0]; ptp.MTU != tt.want || ptp.IPAM.ReadyFile != tt.settings.ReadyFile || !saidOnly(out, tt.said) {
+				t.Errorf("want the MTU %d and the message %q:\n%s%s", tt.want, tt.said, text, out)
+			}
+		})
+	}
+}
+
+// The operator's configuration is installed unchanged.
+func TestOwnNetworkLacks(t *testing.T) {
+	for main, said := range map[string]string{
+		`"ptp","mtu":1400,"ipam":{"type":"allod","readyFile":"/ready"}`:    "",
+		`"macvlan","ipam":{"type":"allod"}`:                                "",
+		`"ptp","mtu":1450,"ipam":{"type":"allod"}`:                         `note: if you use nodeNetwork, add "readyFile": "/ready" to ipam`,
+		`"ptp","ipam":{"type":"allod","readyFile":"/ready"}`:               `note: if you use nodeNetwork, set "mtu": 1450 for ptp`,
+		`"bridge","mtu":1451,"ipam":{"type":"allod","readyFile":"/ready"}`: `set "mtu": 1450 for bridge`,
+		`"macvlan","ipam":{"type":"allod","readyFile":"/other"}`:           "warning: pods will wait for /other, but the node agent creates /ready",
+	} {
+		file, own := filepath.Join(t.TempDir(), "own"), `{"name":"n","plugins":[{"type":`+main+`},{"type":"portmap"}]}`
+		must(t, os.WriteFile(file, []byte(own), 0o600))
+		r, out := runOn(t, 1500, config.Install{Conflist: file, ReadyFile: "/ready", MTU: 1450})
+		if text, err := r.network(); err != nil || string(text) != own || !saidOnly(out, said) {
+			t.Errorf("%s: %v; want the message %q:\n%s\n%s", main, err, said, text, out)
+		}
+	}
+}

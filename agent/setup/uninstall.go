@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package setup
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/allod/allod/install"
+	"github.com/allod/allod/tunnel"
+)
+
+// uninstall removes the installed files last. This program is one of them, and must still exist for
+// a second run after an error.
+func (r *run) uninstall(ctx context.Context) error {
+	if err := r.warnInUse(ctx); err != nil {
+		return err
+	}
+	if err := r.removeReadyFile(); err != nil {
+		return err
+	}
+	if err := r.removeNodeNetwork(); err != nil {
+		return err
+	}
+	if err := install.Uninstall(ctx, r.options); err != nil {
+		return err
+	}
+	r.ifSilent("nothing that \"allod-agent install\" wrote is in %s and %s", r.settings.BinDir, r.settings.ConfDir)
+	return nil
+}
+
+// removeReadyFile makes pods wait again if Allod is installed once more before the next boot. A
+// ready file outside Allod's folder may belong to another program, and stays.
+func (r *run) removeReadyFile() error {
+	text, _ := os.ReadFile(r.options.Path(install.Conflist)) // without a configuration no ready file is known
+	for _, p := range servedIn(text) {
+		file := p.IPAM.ReadyFile
+		if filepath.Dir(file) != r.runDir || !exists(file) {
+			continue
+		}
+		if !r.settings.DryRun {
+			if err := os.Remove(file); err != nil {
+				return fmt.Errorf("ready file: %w", err)
+			}
+		}
+		r.sayRemoved(file)
+	}
+	return nil
+}
+
+// removeNodeNetwork removes the agent's links, routes and rules (case T57). A large cluster has
+// thousands of routes, so they share one line.
+func (r *run) removeNodeNetwork() error {
+	changes, err := r.clearKernel(r.settings.DryRun)
+	routes := 0
+	for _, c := range changes {
+		switch o := c.Object(); o.Kind() {
+		case tunnel.KindRoute:
+			routes++
+		case tunnel.KindAddress, tunnel.KindFDB, tunnel.KindNeighbour: // parts of the link
+		default:
+			r.sayRemoved(o.String())
+		}
+	}
+	if routes > 0 {
+		r.sayRemoved(fmt.Sprintf("routes of protocol %d: %d", tunnel.Protocol, routes))
+	}
+	if err != nil {
+		return fmt.Errorf("network between nodes: %w; Allod stays installed: make sure that its agent has ended, and run the command again", err)
+	}
+	return nil
+}
+
+func (r *run) sayRemoved(what string) {
+	if r.settings.DryRun {
+		r.options.Say("would remove %s", what)
+	} else {
+		r.options.Say("removed %s", what)
+	}
+}
