@@ -1,5 +1,5 @@
 # The node agent on every node: `install` installs the plugin on the host, then `node` serves its
-# requests.
+# requests. With default-pool.yaml it also connects the node to the other nodes.
 #
 # Settings go into an optional ConfigMap "allod" in this namespace. Its keys ALLOD_… are the
 # environment of both containers. Its key network.conflist is the network configuration of all nodes.
@@ -41,6 +41,10 @@ spec:
           valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
         - name: ALLOD_DIRECT_ACCOUNT          # service account in this namespace
           value: allod-node
+        - name: ALLOD_READY_FILE              # after a boot, pods wait for this file
+          value: /run/allod/network-ready
+        - name: ALLOD_NODE_ADDRESSES          # the MTU of pods follows from their interface
+          valueFrom: { fieldRef: { fieldPath: status.hostIPs } }
         resources:
           requests: { cpu: 10m, memory: 32Mi }
         securityContext:
@@ -67,6 +71,10 @@ spec:
           value: /etc/cni/net.d/allod.d/kubeconfig
         - name: ALLOD_DIRECT_ACCOUNT          # service account in this namespace
           value: allod-node
+        - name: ALLOD_READY_FILE              # the same file as above
+          value: /run/allod/network-ready
+        - name: ALLOD_SYSCTL_DIR              # a container's own /proc/sys is read-only
+          value: /host/proc/sys/net
         readinessProbe:
           httpGet: { host: 127.0.0.1, port: 12464, path: /readyz }
           initialDelaySeconds: 1             # without the delay, every start causes a warning event
@@ -76,7 +84,7 @@ spec:
         securityContext:
           allowPrivilegeEscalation: false
           readOnlyRootFilesystem: true
-          capabilities: { drop: [ALL] }
+          capabilities: { drop: [ALL], add: [NET_ADMIN] }    # for links, routes, rules and sysctls
         volumeMounts:
         - { name: run, mountPath: /run/allod }
         - { name: state, mountPath: /var/lib/allod }
@@ -87,6 +95,7 @@ spec:
         - { name: cni-conf, mountPath: /etc/cni/net.d, readOnly: true }
         - { name: k3s, mountPath: /run/k3s/containerd, readOnly: true, mountPropagation: HostToContainer }
         - { name: crio, mountPath: /run/crio, readOnly: true, mountPropagation: HostToContainer }
+        - { name: sysctls, mountPath: /host/proc/sys/net }
       volumes:
       - { name: run, hostPath: { path: /run/allod, type: DirectoryOrCreate } }
       - { name: state, hostPath: { path: /var/lib/allod, type: DirectoryOrCreate } }
@@ -97,3 +106,4 @@ spec:
       - { name: settings, configMap: { name: allod, optional: true } }
       - { name: k3s, hostPath: { path: /run/k3s/containerd, type: DirectoryOrCreate } }
       - { name: crio, hostPath: { path: /run/crio, type: DirectoryOrCreate } }
+      - { name: sysctls, hostPath: { path: /proc/sys/net, type: Directory } }

@@ -1,4 +1,5 @@
 # The addresses of a cluster's pods, for the default network of the DaemonSet (ptp, IPv4).
+# Your own network must route them: this pool has no tunnel and no NAT, unlike ../default-pool.yaml.
 # Choose a range that nothing else on your network uses.
 apiVersion: ipam.allod.io/v1alpha1
 kind: IPPool

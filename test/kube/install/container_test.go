@@ -54,8 +54,17 @@ func (c container) command(t *testing.T) *exec.Cmd {
 	must(t, err)
 	cmd := exec.CommandContext(t.Context(), self)
 	cmd.Env = []string{containerVariable + "=" + string(spec)}
-	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNS}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNS | ownNetwork(c.Args)}
 	return cmd
+}
+
+// ownNetwork returns the flag of clone that keeps an uninstall away from the machine's links and
+// routes. Other commands need the machine's network to reach the API server.
+func ownNetwork(args []string) uintptr {
+	if slices.Contains(args, "uninstall") {
+		return syscall.CLONE_NEWNET
+	}
+	return 0
 }
 
 // run executes the container and returns its output.
@@ -68,7 +77,7 @@ func (c container) run(t *testing.T, stdin string) (stdout, stderr string, err e
 	return out.String(), errs.String(), err
 }
 
-var capabilities = map[string]uintptr{"DAC_OVERRIDE": unix.CAP_DAC_OVERRIDE}
+var capabilities = map[string]uintptr{"DAC_OVERRIDE": unix.CAP_DAC_OVERRIDE, "NET_ADMIN": unix.CAP_NET_ADMIN}
 
 // becomeContainer replaces this process by the container that spec describes. The process has
 // its own mount namespace.

@@ -32,6 +32,7 @@ const (
 	conflist   = "/etc/cni/net.d/10-allod.conflist"
 	plugin     = "/opt/cni/bin/allod"
 	agent      = "/opt/cni/bin/allod-agent"
+	readyFile  = "/run/allod/network-ready"
 )
 
 // unpacked returns a node whose CNI plugins belong to an ordinary user, as after unpacking many
@@ -75,8 +76,8 @@ func (n *node) files(paths ...string) map[string]string {
 }
 
 // From an empty node to a pod's address and back, with the manifests and every default. The
-// init container installs the plugin, the runtime executes it, direct mode serves it with the
-// installed credential, and uninstall leaves nothing.
+// init container installs the plugin, and the runtime executes it. Once the agent has run, direct
+// mode serves the plugin with the installed credential. uninstall leaves nothing.
 func TestFromNodeToPod(t *testing.T) {
 	n := unpacked(t, "node-new")
 	n.folder("/etc/cni/net.d")
@@ -102,6 +103,10 @@ func TestFromNodeToPod(t *testing.T) {
 
 	n.admin("kind: IPPool\nmetadata: {name: installed}\nspec: {cidr: 10.77.0.0/24, gateway: 10.77.0.1}\n")
 	s := n.workload("web")
+	if err := n.cni("ADD", s).Err(); err == nil || !strings.Contains(err.Error(), readyFile+" does not exist") {
+		t.Errorf("ADD before the first start of the agent: %v", err)
+	}
+	n.agent(n.awaitReadyFile)
 	res, err := n.cni("ADD", s).Result()
 	if err != nil || len(res.IPs) != 1 || !strings.HasPrefix(res.IPs[0].Address.String(), "10.77.0.") {
 		t.Fatalf("ADD: %v, %v", res, err)
@@ -114,6 +119,14 @@ func TestFromNodeToPod(t *testing.T) {
 	if diff := cmp.Diff(before, n.files("/opt", "/etc")); diff != "" {
 		t.Errorf("after uninstall (-before +after):\n%s", diff)
 	}
+}
+
+func (n *node) awaitReadyFile() {
+	n.t.Helper()
+	fixture.Await(n.t, "the agent has created "+readyFile, func() bool {
+		_, err := os.Stat(n.path(readyFile))
+		return err == nil
+	}, nil)
 }
 
 // admin applies an object of Allod as an administrator.

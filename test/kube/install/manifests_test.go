@@ -52,14 +52,15 @@ func kustomization() (k kustomized, err error) {
 }
 
 // kustomization.yaml lists every manifest, and TestMain has applied them strictly. The
-// manifests for monitoring are not in it, because many clusters lack their kinds.
+// manifests for monitoring are not in it, because many clusters lack their kinds. Nor is the
+// default pool, because an upgrade must start no tunnel.
 func TestKustomizationIsComplete(t *testing.T) {
 	var want []string
 	err := filepath.WalkDir(manifest(""), func(path string, d fs.DirEntry, err error) error {
 		if err == nil && d.IsDir() && (d.Name() == "samples" || d.Name() == "monitoring") {
 			return filepath.SkipDir
 		}
-		if err == nil && !d.IsDir() && d.Name() != "kustomization.yaml" {
+		if err == nil && !d.IsDir() && d.Name() != "kustomization.yaml" && d.Name() != "default-pool.yaml" {
 			want = append(want, path)
 		}
 		return err
@@ -149,8 +150,12 @@ func TestPrivileges(t *testing.T) {
 			t.Error("it sees the processes of the host")
 		}
 	}
+	needs := map[string][]corev1.Capability{"install": {"DAC_OVERRIDE"}, "agent": {"NET_ADMIN"}}
 	for _, c := range containers(t) {
 		s := c.SecurityContext
+		if !slices.Equal(s.Capabilities.Add, needs[c.Name]) {
+			t.Errorf("%s has the capabilities %s, want %s", c.Name, s.Capabilities.Add, needs[c.Name])
+		}
 		if s.Privileged != nil || *s.AllowPrivilegeEscalation || !*s.ReadOnlyRootFilesystem || !slices.Equal(s.Capabilities.Drop, []corev1.Capability{"ALL"}) {
 			t.Errorf("%s: %+v", c.Name, s)
 		}

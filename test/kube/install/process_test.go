@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"syscall"
 	"testing"
 	"time"
 
@@ -26,6 +27,7 @@ func (n *node) command(from, verb string) *exec.Cmd {
 	}
 	cmd := exec.CommandContext(n.t.Context(), filepath.Join(from, "allod-agent"), args...)
 	cmd.Env = []string{}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: ownNetwork(args)}
 	return cmd
 }
 

@@ -105,6 +105,7 @@ func TestOwnNamespaceAndNames(t *testing.T) {
 		t.Errorf("direct mode is %s", got)
 	}
 	n.admin("kind: IPPool\nmetadata: {name: site}\nspec: {cidr: 10.90.0.0/24, gateway: 10.90.0.1}\n")
+	n.agent(n.awaitReadyFile)
 	s := n.workload("site")
 	for _, verb := range []string{"ADD", "DEL"} {
 		must(t, n.cni(verb, s).Err())

@@ -1,0 +1,25 @@
+# A pod network for a new cluster: pods reach other nodes through a VXLAN tunnel, and the outside with their node's
+# address (docs/networking.md). Apply this file after the kustomization, which defines its kinds.
+#
+# Choose a range that your nodes, your Services and the rest of your network do not use. Change all three addresses.
+# If your own network routes the pods' addresses, apply samples/pools.yaml instead.
+apiVersion: ipam.allod.io/v1alpha1
+kind: IPAMConfiguration
+metadata: { name: default }
+spec: { nodeNetwork: Enabled }
+---
+# Pods have the prefix length of the pool, so they take its last address for the broadcast address.
+# The reservation comes before the pool, because nodes take their tunnel addresses as soon as the pool exists.
+apiVersion: ipam.allod.io/v1alpha1
+kind: IPReservation
+metadata: { name: default-v4-broadcast }
+spec: { reservedCIDRs: [10.64.255.255/32] }
+---
+apiVersion: ipam.allod.io/v1alpha1
+kind: IPPool
+metadata: { name: default-v4 }
+spec:
+  cidr: 10.64.0.0/16
+  gateway: 10.64.0.1
+  vxlanMode: Always
+  natOutgoing: true
