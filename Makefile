@@ -39,9 +39,10 @@ WHERE_MOD := github.com/k8snetworkplumbingwg/whereabouts
 WHERE_VER := $(call modver,test/tools/whereabouts/go.mod,$(WHERE_MOD))
 
 CNI_BIN  := $(TOOLS)/cniplugins-$(CNI_VER)/bin
-# The tests of ./test/kube start these three, and name what builds them if they are not there.
+# The tests of ./test/kube start these four, and name what builds them if they are not there.
 export ETCD := $(TOOLS)/etcd-$(ETCD_VER)/bin/etcd
 export KUBE_APISERVER := $(TOOLS)/kubernetes-$(KUBE_VER)/bin/kube-apiserver
+export KUBE_PROXY := $(TOOLS)/kubernetes-$(KUBE_VER)/bin/kube-proxy
 export KUBECTL := $(TOOLS)/kubernetes-$(KUBE_VER)/bin/kubectl
 # Only test/kube/kubelet starts these. The other tests take Debian's containerd.
 export KUBELET := $(TOOLS)/kubernetes-$(KUBE_VER)/bin/kubelet
@@ -90,6 +91,8 @@ define need
 endef
 # The race detector needs a C compiler and libc's headers.
 need-cc = $(call need,gcc -E -include stdlib.h -x c /dev/null,gcc libc6-dev)
+# Tests build networks with these programs. Allod itself needs none of them.
+need-net = $(call need,PATH=$$PATH:/usr/sbin:/sbin hash ip nft iptables-nft ethtool,iproute2 nftables iptables ethtool)
 
 # A container runtime for the tests, which start it themselves: the package must not.
 define need-containerd
@@ -129,8 +132,9 @@ build: ## bin/allod (CNI IPAM plugin) and bin/allod-agent, static
 	$(GO_BUILD) -ldflags "$(LDFLAGS)" -o $(BIN)/allod-agent ./agent/allod-agent
 
 .PHONY: demo
-demo: build cni-plugins ## 3 pods through ptp + allod, pings, clean-up (root; PLANT=1 plants a leftover: must fail)
-	go run ./test/demo
+demo: build cni-plugins etcd kube-apiserver ## pods on two nodes reach each other and the outside (root); must fail with PLANT=1 (a leftover) or NO_AGENT=1
+	$(need-net)
+	CGO_ENABLED=0 go run -trimpath ./test/demo
 
 .PHONY: generate
 generate: $(CRDGEN) ## rewrite what is generated: deep copies, manifests/crds, the dependency lists
@@ -174,13 +178,15 @@ test-fault: ## the library against every fault at every write (tests named *Faul
 .PHONY: test-netns
 test-netns: build cni-plugins ## the built plugin under the reference plugins in network namespaces, and a real containerd; RUN=regexp selects (root)
 	$(need-cc)
+	$(need-net)
 	$(need-containerd)
 	@[ "$$(id -u)" = 0 ] || { echo "test-netns makes network namespaces: run it as root" >&2; exit 1; }
 	@$(TIER) -name netns $(SELECT) $(NETNS_PKGS)
 
 .PHONY: test-kube
-test-kube: build cni-plugins etcd kube-apiserver kubectl ## CRDs, store and direct mode on a real API server that the tests start; RUN=regexp selects (root)
+test-kube: build cni-plugins etcd kube-apiserver kubectl kube-proxy ## CRDs, store, agents and the pod network on a real API server that the tests start; RUN=regexp selects (root)
 	$(need-cc)
+	$(need-net)
 	@[ "$$(id -u)" = 0 ] || { echo "test-kube makes network namespaces: run it as root" >&2; exit 1; }
 	@$(TIER) -name kube $(SELECT) $(KUBE_PKGS)
 
@@ -228,18 +234,20 @@ soak: build cni-plugins etcd kube-apiserver ## all CNI verbs at random for SOAK 
 	go test ./test/kube/node -run '^TestAgentSoak$$' -count=1 -v -timeout 0 -soak=$(SOAK)
 
 .PHONY: kubelet-test
-kubelet-test: build cni-plugins etcd kube-apiserver kubelet containerd ## the manifests on a node with a real kubelet and containerd, which are killed (root)
+kubelet-test: build cni-plugins etcd kube-apiserver kubectl kubelet containerd ## the manifests on nodes with a real kubelet and containerd, which are killed; RUN=regexp selects (root)
 	$(need-cc)
+	$(need-net)
 	$(call need,runc --version,runc)
-	@$(TIER) -name kubelet -timeout 60m ./test/kube/kubelet
+	@$(TIER) -name kubelet -timeout 60m $(SELECT) ./test/kube/kubelet
 
 .PHONY: hammer
 hammer: build etcd kube-apiserver ## 300 nodes of 30 pods come and go beside two collectors, the leading one killed twice (root)
 	go test ./test/kube/collector -run '^TestHammer$$' -count=1 -v -timeout 0 -hammer.nodes=300 -hammer.pods=30
 
 .PHONY: nightly
-nightly: verify lint build cni-plugins kube-apiserver kubectl etcd promrules ## long forms: COUNT (5) shuffled runs, CHECKS (10000) rapid checks, 5 min a fuzz target
+nightly: verify lint build cni-plugins kube-apiserver kubectl kube-proxy etcd promrules ## long forms: COUNT (5) shuffled runs, CHECKS (10000) rapid checks, 5 min a fuzz target
 	$(need-cc)
+	$(need-net)
 	@for dir in cniplugins containerd controllergen etcd kubernetes promrules whereabouts; do (cd test/tools/$$dir && go mod tidy -diff); done
 	@$(TIER) -name repeat -count=$(COUNT) -timeout 60m $$(go list ./... | grep -v '/kubelet$$')
 	@pkgs=$$(go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' ./... | awk '/pgregory.net\/rapid/ { print $$1 }'); \
@@ -253,7 +261,7 @@ nightly: verify lint build cni-plugins kube-apiserver kubectl etcd promrules ## 
 ##@ Tools (each built once)
 
 .PHONY: tools
-tools: cni-plugins etcd kube-apiserver kubectl promrules ## all that the tests run beside our own binaries
+tools: cni-plugins etcd kube-apiserver kubectl kube-proxy promrules ## all that the tests run beside our own binaries
 
 .PHONY: cni-plugins
 cni-plugins: $(addprefix $(CNI_BIN)/,$(notdir $(CNI_PKGS))) ## the reference CNI plugins, 25 s
@@ -266,6 +274,9 @@ kube-apiserver: $(KUBE_APISERVER) ## kube-apiserver, 6-10 min of two cores and 2
 
 .PHONY: kubectl
 kubectl: $(KUBECTL) ## kubectl, a minute after kube-apiserver
+
+.PHONY: kube-proxy
+kube-proxy: $(KUBE_PROXY) ## kube-proxy, half a minute after kube-apiserver
 
 .PHONY: kubelet
 kubelet: $(KUBELET) ## the kubelet of `make kubelet-test`, 4 min of two cores
@@ -300,7 +311,7 @@ $(WHEREABOUTS):
 # Without these they call themselves v0.0.0-master, and the API server refuses clients by version.
 KUBE_V := -X k8s.io/component-base/version
 KUBE_N := $(subst ., ,$(patsubst v%,%,$(KUBE_VER)))
-$(KUBE_APISERVER) $(KUBECTL) $(KUBELET):
+$(KUBE_APISERVER) $(KUBE_PROXY) $(KUBECTL) $(KUBELET):
 	$(call build-once,-C test/tools/kubernetes -p 2,k8s.io/kubernetes/cmd/$(@F),\
 	  $(KUBE_V).gitVersion=$(KUBE_VER) $(KUBE_V).gitMajor=$(word 1,$(KUBE_N)) $(KUBE_V).gitMinor=$(word 2,$(KUBE_N)) \
 	  $(KUBE_V).gitTreeState=clean $(KUBE_V).buildDate=2026-01-01T00:00:00Z)

@@ -1,22 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Command demo shows the main task of Allod on this machine. Three pods, each a network
-// namespace, get their addresses through the reference plugin ptp and allod, reach each other,
-// and leave nothing behind. `make demo` runs it.
+// Command demo shows the main task of Allod on this machine. Pods on two nodes get their addresses
+// through the reference plugin ptp and allod, reach each other and the outside, and leave nothing
+// behind. `make demo` runs it.
 //
-// The demonstration uses its own network namespaces and a temporary store. The exit status is
-// not zero after any fault, above all if an address is left at the end. PLANT=1 skips the DEL
-// of one pod, to show that a leftover is found.
+// Nodes and pods are network namespaces, and the API server is temporary. The exit status is not
+// zero after any fault, above all if an address is left at the end. Two variables make the
+// demonstration fail: PLANT=1 skips the DEL of one pod, and NO_AGENT=1 leaves out the agent of one
+// node.
 package main
 
 import (
 	"context"
-	"errors"
-	"flag"
 	"fmt"
 	"os"
 	"os/signal"
-	"path/filepath"
 	"syscall"
 
 	"github.com/allod/allod/test/fixture"
@@ -31,8 +29,8 @@ func mainCode() int {
 	defer stop()
 	err := run(ctx)
 	switch {
-	case errors.Is(err, context.Canceled):
-		fmt.Fprintln(os.Stderr, "\ndemo: interrupted; namespaces and store are removed")
+	case ctx.Err() != nil:
+		fmt.Fprintln(os.Stderr, "\ndemo: interrupted; namespaces and cluster are removed")
 		return 130
 	case err != nil:
 		fmt.Fprintln(os.Stderr, "\ndemo:", err)
@@ -41,41 +39,12 @@ func mainCode() int {
 	return 0
 }
 
-type options struct {
-	bin     string // folder of allod and allod-agent
-	plugins string // folder of the reference plugins
-	plant   bool
-}
-
-func run(ctx context.Context) (err error) {
-	var o options
-	flag.StringVar(&o.bin, "bin", "bin", "folder of allod and allod-agent (`make build`)")
-	flag.StringVar(&o.plugins, "plugins", os.Getenv("CNI_PATH"), "folder of the reference plugins (`make cni-plugins`); default: CNI_PATH")
-	flag.BoolVar(&o.plant, "plant", os.Getenv("PLANT") == "1", "skip one pod's DEL, to show that a leftover is found; also by PLANT=1")
-	flag.Parse()
-	if o.bin, err = filepath.Abs(o.bin); err != nil {
-		return err
-	}
-	if os.Geteuid() != 0 {
-		return errors.New("making network namespaces needs root: run `sudo make demo`")
-	}
-	if o.plugins == "" {
-		return errors.New("CNI_PATH is not set to the reference plugins: run `make demo`, which builds them once")
-	}
-	if err := errors.Join(
-		fixture.NeedFiles(o.bin, "make build", "allod", "allod-agent"),
-		fixture.NeedFiles(o.plugins, "make cni-plugins", "ptp"),
-	); err != nil {
-		return err
-	}
-	w, err := fixture.OpenWorkspace()
+func run(ctx context.Context) error {
+	programs, remove, err := fixture.FindPrograms(ctx, "demo", "ptp")
+	defer remove()
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, w.Close()) }()
-	d, err := newDemo(w, o)
-	if err != nil {
-		return err
-	}
+	d := demo{programs: programs, plant: os.Getenv("PLANT") == "1", noAgent: os.Getenv("NO_AGENT") == "1"}
 	return d.run(ctx)
 }

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package lab
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"syscall"
+
+	"github.com/allod/allod/test/fixture"
+)
+
+// Daemon is a node agent or the collector. It can start again after its end.
+type Daemon struct {
+	*fixture.Mode        // the latest process; nil before the first Start
+	CallLog       string // file with the calls of all its processes to the API server
+
+	start   func(flags []string) (*fixture.Mode, error)
+	earlier string // the log of the earlier processes
+}
+
+func (l *Lab) newDaemon(place fixture.Place, dir, mode string, args ...string) *Daemon {
+	d := &Daemon{CallLog: filepath.Join(dir, mode+".calls")}
+	d.start = func(flags []string) (*fixture.Mode, error) {
+		return fixture.StartModeIn(place, l.Operator.Binary, []string{"ALLOD_CALL_LOG=" + d.CallLog},
+			mode, slices.Concat(args, []string{"--http-address", "127.0.0.1:0"}, flags)...)
+	}
+	l.atClose(d.Kill)
+	return d
+}
+
+// Start starts a process with further flags, and returns when it listens. A process that still
+// runs is killed first.
+func (d *Daemon) Start(flags ...string) error {
+	d.Kill()
+	next, err := d.start(flags)
+	if err == nil {
+		d.earlier, d.Mode = d.Log(), next
+	}
+	return err
+}
+
+// Stop ends the process as a kubelet does, and waits for its end. The exit code must be 0.
+func (d *Daemon) Stop() error {
+	if code := d.End(syscall.SIGTERM); code != 0 {
+		return fmt.Errorf("allod-agent: exit %d after SIGTERM:\n%s", code, d.Mode.Log())
+	}
+	return nil
+}
+
+// Kill ends the process at once, if one runs.
+func (d *Daemon) Kill() {
+	if d.Mode != nil {
+		d.End(syscall.SIGKILL)
+	}
+}
+
+// Log returns the log of all processes so far.
+func (d *Daemon) Log() string {
+	if d.Mode == nil {
+		return ""
+	}
+	return d.earlier + d.Mode.Log()
+}

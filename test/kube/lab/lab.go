@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package lab
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	authenticationv1 "k8s.io/api/authentication/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/dynamic"
+	"k8s.io/client-go/kubernetes"
+
+	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/kube/apiserver"
+)
+
+// Namespace is the namespace of all pods and Services.
+const Namespace = metav1.NamespaceDefault
+
+// serviceRanges are the addresses of Services, whatever the families of the lab.
+const serviceRanges = "10.96.0.0/16,fd00:96::/112"
+
+// Options describe a lab.
+type Options struct {
+	fixture.Programs
+	Families []fixture.Family // of nodes, pods, Services and the outside; none means both
+}
+
+// Lab is a cluster. A process can have one lab at a time, because the lab takes its workspace.
+type Lab struct {
+	Options
+	*fixture.Underlay
+	Server    *apiserver.Server
+	Core      kubernetes.Interface // as the administrator
+	Kinds     dynamic.Interface    // the same for Allod's kinds
+	Operator  fixture.Agent        // the commands of allod-agent, with the role allod-operator
+	Collector *Daemon
+	Nodes     []*Node
+
+	work    *fixture.Workspace
+	closers []func()
+	pods    int // the number of pods so far, for unique names
+}
+
+// Start returns a cluster with Allod's kinds, accounts and collector, and without nodes or pools.
+func Start(ctx context.Context, o Options) (*Lab, error) {
+	if len(o.Families) == 0 {
+		o.Families = fixture.DualStack
+	}
+	work, err := fixture.OpenWorkspace()
+	if err != nil {
+		return nil, err
+	}
+	l := &Lab{Options: o, work: work}
+	if err := l.start(ctx); err != nil {
+		return nil, errors.Join(err, l.Close())
+	}
+	return l, nil
+}
+
+func (l *Lab) start(ctx context.Context) (err error) {
+	if l.Underlay, err = l.work.NewUnderlay(ctx, "underlay"); err != nil {
+		return err
+	}
+	l.Outside.IPs = slices.DeleteFunc(l.Outside.IPs, func(a netip.Addr) bool { return !slices.Contains(l.Families, fixture.FamilyOf(a)) })
+	if _, err := l.echo(l.Outside); err != nil {
+		return err
+	}
+	if l.Server, err = apiserver.Start(ctx, l.work.Dir, "--service-cluster-ip-range="+serviceRanges); err != nil {
+		return err
+	}
+	l.atClose(l.Server.Stop)
+	if l.Core, err = kubernetes.NewForConfig(l.Server.Config()); err != nil {
+		return err
+	}
+	if l.Kinds, err = dynamic.NewForConfig(l.Server.Config()); err != nil {
+		return err
+	}
+	if err := l.install(ctx); err != nil {
+		return err
+	}
+	l.Operator.Binary = filepath.Join(l.Bin, "allod-agent")
+	if l.Operator.Kubeconfig, err = l.kubeconfig(ctx, "operator"); err != nil {
+		return err
+	}
+	kubeconfig, err := l.kubeconfig(ctx, "allod-gc")
+	if err != nil {
+		return err
+	}
+	l.Collector = l.newDaemon(fixture.Here, l.work.Dir, "gc", "--kubeconfig", kubeconfig)
+	return l.Collector.Start()
+}
+
+// accounts are the pods' account, which a controller would make, and an operator's.
+const accounts = `
+apiVersion: v1
+kind: ServiceAccount
+metadata: {name: default}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata: {name: operator, namespace: kube-system}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata: {name: operator}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: allod-operator}
+subjects: [{kind: ServiceAccount, name: operator, namespace: kube-system}]
+`
+
+func (l *Lab) install(ctx context.Context) error {
+	for _, folder := range []string{"crds", "rbac"} {
+		files, err := filepath.Glob(filepath.Join(l.Root, "manifests", folder, "*.yaml"))
+		if err != nil {
+			return err
+		}
+		if err := l.Server.ApplyFile(ctx, files...); err != nil {
+			return err
+		}
+	}
+	return l.Server.Apply(ctx, []byte(accounts))
+}
+
+// kubeconfig writes a kubeconfig for an account of kube-system, and returns its path.
+func (l *Lab) kubeconfig(ctx context.Context, account string) (string, error) {
+	token, err := l.Core.CoreV1().ServiceAccounts(metav1.NamespaceSystem).CreateToken(ctx, account, &authenticationv1.TokenRequest{}, metav1.CreateOptions{})
+	if err != nil {
+		return "", fmt.Errorf("token of %s: %w", account, err)
+	}
+	path := filepath.Join(l.work.Dir, account+".kubeconfig")
+	return path, l.Server.Kubeconfig(path, token.Status.Token)
+}
+
+// echo makes a station answer probes, until stop or Close.
+func (l *Lab) echo(s fixture.Station) (stop func(), err error) {
+	if stop, err = s.Echo(s.IPs...); err == nil {
+		l.atClose(stop)
+	}
+	return stop, err
+}
+
+func (l *Lab) atClose(fn func()) { l.closers = append(l.closers, fn) }
+
+// Close ends all processes, and removes all namespaces and files.
+func (l *Lab) Close() error {
+	for _, fn := range slices.Backward(l.closers) {
+		fn()
+	}
+	return l.work.Close()
+}
+
+// Describe returns the logs and the state of the network, to explain a failure.
+func (l *Lab) Describe(ctx context.Context) string {
+	var text strings.Builder
+	add := func(out string, err error) {
+		if err != nil {
+			out = err.Error()
+		}
+		fmt.Fprintln(&text, out)
+	}
+	fmt.Fprintf(&text, "== collector\n%s\n== tunnels and underlay\n", l.Collector.Log())
+	add(l.Operator.Must(ctx, "", "show", "tunnels"))
+	add(l.Drops(ctx))
+	for _, n := range l.Nodes {
+		fmt.Fprintf(&text, "== %s\n%s%s\n", n.Name, n.Agent.Log(), &n.pluginLog)
+		if n.proxy != nil {
+			fmt.Fprintln(&text, n.proxy.LastLines(10))
+		}
+		add(n.Run(ctx, `ip -brief address; ip -4 route; ip -6 route; ip neighbour; nft list ruleset 2>&1 | sed -n '/^table .* allod/,/^}/p'`))
+	}
+	return text.String()
+}

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package lab
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/netip"
+	"strings"
+
+	"github.com/containernetworking/cni/libcni"
+	"github.com/containernetworking/cni/pkg/types"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/allod/allod/test/fixture"
+)
+
+// Pod is a namespace that ptp and allod have attached to a node, with a Pod object. The pod answers
+// probes at its IPs.
+type Pod struct {
+	fixture.Station
+	Node *Node
+
+	sandbox  fixture.Sandbox
+	network  *libcni.NetworkConfigList
+	stopEcho func()
+}
+
+// AddPod starts a pod with an address of each family of the lab, or with static addresses. Like a
+// kubelet, AddPod repeats an ADD after "try again later", unless the node is not Open.
+func (n *Node) AddPod(ctx context.Context, name string, static ...netip.Addr) (*Pod, error) {
+	p, err := n.newPod(ctx, name)
+	if err != nil {
+		return nil, fmt.Errorf("pod %s on %s: %w", name, n.Name, err)
+	}
+	var texts []string
+	for _, a := range static {
+		texts = append(texts, a.String())
+	}
+	p.sandbox.IP = strings.Join(texts, ",")
+	if err := p.attach(ctx); err != nil {
+		return nil, errors.Join(fmt.Errorf("pod %s on %s: %w", name, n.Name, err), p.Delete(ctx))
+	}
+	if p.IPs, err = ipsOf(p.Netns, "eth0"); err != nil {
+		return nil, err
+	}
+	p.stopEcho, err = n.lab.echo(p.Station)
+	return p, err
+}
+
+func (n *Node) newPod(ctx context.Context, name string) (*Pod, error) {
+	object, err := n.lab.Core.CoreV1().Pods(Namespace).Create(ctx, &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{Name: name},
+		Spec:       corev1.PodSpec{NodeName: n.Name, Containers: []corev1.Container{{Name: "echo", Image: "none"}}},
+	}, metav1.CreateOptions{})
+	if err != nil {
+		return nil, err
+	}
+	n.lab.pods++
+	id := fmt.Sprintf("%s-%d", name, n.lab.pods)
+	p := &Pod{Node: n, stopEcho: func() {}}
+	if p.Netns, err = n.lab.work.NewNetns(id); err != nil {
+		return nil, err
+	}
+	p.Name = name
+	p.sandbox = fixture.Sandbox{ContainerID: id, Netns: p.Path, Namespace: Namespace, Pod: name, UID: string(object.UID)}
+	if p.network, err = n.network(); err != nil {
+		return nil, err
+	}
+	return p, p.SkipDAD(ctx)
+}
+
+// network returns the network configuration of the node.
+func (n *Node) network() (*libcni.NetworkConfigList, error) {
+	text, err := json.Marshal(fixture.Object{"cniVersion": "1.1.0", "name": "pods", "plugins": []fixture.Object{{
+		"type": "ptp", "mtu": n.MTU,
+		"ipam": fixture.Object{
+			"type": "allod", "families": n.lab.Families, "readyFile": n.path(readyFile),
+			"socket": n.path(socketFile), "lockFile": n.path(lockFile), "stateDir": n.path(stateDir),
+			"datastore": fixture.Object{"type": "kubernetes", "kubeconfig": n.path(directAccount)},
+		},
+	}}})
+	if err != nil {
+		return nil, err
+	}
+	return fixture.Network(text)
+}
+
+func (p *Pod) attach(ctx context.Context) error {
+	var final error
+	late := fixture.Retry(ctx, func(ctx context.Context) error {
+		_, err := p.Node.runtime.Add(ctx, p.network, p.sandbox)
+		if e, ok := errors.AsType[*types.Error](err); ok && e.Code == types.ErrTryAgainLater && p.Node.Open() {
+			return err
+		}
+		final = err
+		return nil
+	})
+	return errors.Join(late, final)
+}
+
+// Check sends a CHECK.
+func (p *Pod) Check(ctx context.Context) error {
+	return p.Node.runtime.Check(ctx, p.network, p.sandbox)
+}
+
+// Delete sends a DEL, and deletes the namespace and the Pod object. On a busy machine the release
+// of the addresses can come later.
+func (p *Pod) Delete(ctx context.Context) error {
+	p.stopEcho()
+	if err := p.Node.runtime.Del(ctx, p.network, p.sandbox); err != nil {
+		return err
+	}
+	return errors.Join(p.Netns.Delete(), p.Node.lab.Core.CoreV1().Pods(Namespace).Delete(ctx, p.Name, *metav1.NewDeleteOptions(0)))
+}

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package network
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/kube/lab"
+)
+
+// cluster is a lab whose errors fail the spec.
+type cluster struct{ *lab.Lab }
+
+// running is the lab of the present spec, or nil.
+var running *lab.Lab
+
+var _ = JustAfterEach(func(ctx SpecContext) {
+	if running != nil && CurrentSpecReport().Failed() {
+		GinkgoWriter.Println(running.Describe(ctx))
+	}
+})
+
+// emptyCluster starts a cluster without pools and nodes. No family means both. The start takes some
+// seconds, so let the specs of an Ordered container share a cluster from BeforeAll.
+func emptyCluster(ctx context.Context, families ...fixture.Family) cluster {
+	GinkgoHelper()
+	l := must(lab.Start(ctx, lab.Options{Programs: programs, Families: families}))
+	running = l
+	DeferCleanup(func() error {
+		running = nil
+		return l.Close()
+	})
+	return cluster{l}
+}
+
+// podRanges are the pools of newCluster, "v4" and "v6".
+var podRanges = map[fixture.Family]netip.Prefix{
+	fixture.IPv4: netip.MustParsePrefix("10.64.0.0/16"),
+	fixture.IPv6: netip.MustParsePrefix("fd00:64::/112"),
+}
+
+// newCluster is emptyCluster with the node network enabled, and with a pool for each family.
+func newCluster(ctx context.Context, families ...fixture.Family) cluster {
+	GinkgoHelper()
+	c := emptyCluster(ctx, families...)
+	manifest := configuration("nodeNetwork: Enabled")
+	for _, f := range c.Families {
+		manifest += ipPool(string(f[len("IP"):]), podRanges[f].String(), tunnelled)
+	}
+	c.apply(ctx, manifest)
+	return c
+}
+
+// tunnelled has the fields of the default pool.
+const tunnelled = "vxlanMode: Always, natOutgoing: true"
+
+// ipPool returns the manifest of a pool with further fields. The second address is the gateway.
+func ipPool(name, cidr, fields string) string {
+	gateway := netip.MustParsePrefix(cidr).Addr().Next()
+	return manifestOf(v1alpha1.KindPool, name, fmt.Sprintf("cidr: %q, gateway: %q, %s", cidr, gateway, fields))
+}
+
+func configuration(fields string) string {
+	return manifestOf(v1alpha1.KindConfiguration, "default", fields)
+}
+
+func manifestOf(kind, name, spec string) string {
+	return fmt.Sprintf("---\napiVersion: ipam.allod.io/v1alpha1\nkind: %s\nmetadata: {name: %s}\nspec: {%s}\n", kind, name, spec)
+}
+
+// apply runs `allod-agent apply`, which also admits pools.
+func (c cluster) apply(ctx context.Context, manifest string) {
+	GinkgoHelper()
+	Expect(c.Operator.Apply(ctx, manifest)).To(Succeed())
+}
+
+// run runs a command of allod-agent and returns its output.
+func (c cluster) run(ctx context.Context, args ...string) string {
+	GinkgoHelper()
+	return must(c.Operator.Must(ctx, "", args...))
+}
+
+// node adds a node and starts its agent with further flags.
+func (c cluster) node(ctx context.Context, name string, flags ...string) *lab.Node {
+	GinkgoHelper()
+	n := must(c.AddNode(ctx, name))
+	Expect(n.StartAgent(ctx, flags...)).To(Succeed())
+	return n
+}
+
+// awaitCondition waits until a condition of the node's TunnelEndpoint is true.
+func awaitCondition(ctx context.Context, n *lab.Node, condition string) {
+	GinkgoHelper()
+	Eventually(ctx, n.Endpoint).Should(Satisfy(func(e *v1alpha1.TunnelEndpoint) bool {
+		return meta.IsStatusConditionTrue(e.Status.Conditions, condition)
+	}), "condition %s of %s", condition, n.Name)
+}
