@@ -3,6 +3,8 @@
 package tunnel
 
 import (
+	"cmp"
+	"maps"
 	"net/netip"
 	"slices"
 
@@ -23,6 +25,17 @@ type owner struct {
 func (m owners) offer(dst netip.Prefix, o owner) {
 	if had, ok := m[dst]; !ok || o.seq > had.seq || o.seq == had.seq && o.node < had.node {
 		m[dst] = o
+	}
+}
+
+// sorted yields the prefixes in address order, so that equal inputs give equal plans.
+func (m owners) sorted(yield func(netip.Prefix, owner) bool) {
+	all := slices.AppendSeq(make([]netip.Prefix, 0, len(m)), maps.Keys(m))
+	slices.SortFunc(all, func(a, b netip.Prefix) int { return cmp.Or(a.Addr().Compare(b.Addr()), a.Bits()-b.Bits()) })
+	for _, dst := range all {
+		if !yield(dst, m[dst]) {
+			return
+		}
 	}
 }
 

@@ -128,6 +128,7 @@ func (d *Desired) planPeers(link Link, c Cluster, n Node) map[string]*Endpoint {
 	all, _ := Peers(c.Endpoints)
 	reached := make(map[string]*Endpoint, len(all))
 	families := slices.DeleteFunc(Families(), func(f pool.Family) bool { return !d.pools.NeedTunnel(f) })
+	d.FDB, d.Neighbours = make([]FDBEntry, 0, len(all)), make([]Neighbour, 0, len(all)*len(families))
 	d.blocks, d.hosts = blockOwners(c.Affinities, d.pools), owners{}
 	for _, peer := range all {
 		if peer.Node == n.Name {
@@ -164,7 +165,13 @@ func (d *Desired) planRoutes(link Link, peers map[string]*Endpoint) {
 		}
 		d.Routes = append(d.Routes, Route{Dst: dst, Metric: Metric, Link: link.Name, Via: peer.gateway(f), Src: d.Endpoint.Tunnel.Of(f), MTU: mtu})
 	}
-	for dst, o := range d.blocks {
+	// Host routes come first: a new blackhole or block must not catch a borrowed address.
+	for dst, o := range d.hosts.sorted {
+		if o.node != d.Endpoint.Node { // the main plugin writes the routes to local pods
+			route(dst, o.node)
+		}
+	}
+	for dst, o := range d.blocks.sorted {
 		// A block can be a single address, and another node can have borrowed the address.
 		if _, borrowed := d.hosts[dst]; o.node == d.Endpoint.Node {
 			d.Routes = append(d.Routes, Route{Dst: dst, Metric: BlackholeMetric})
@@ -172,15 +179,6 @@ func (d *Desired) planRoutes(link Link, peers map[string]*Endpoint) {
 			route(dst, o.node)
 		}
 	}
-	for dst, o := range d.hosts {
-		if o.node != d.Endpoint.Node { // the main plugin writes the routes to local pods
-			route(dst, o.node)
-		}
-	}
-	// Longer prefixes come first: a new blackhole or block must not catch a borrowed address.
-	slices.SortFunc(d.Routes, func(a, b Route) int {
-		return cmp.Or(cmp.Compare(b.Dst.Bits(), a.Dst.Bits()), a.Dst.Addr().Compare(b.Dst.Addr()), cmp.Compare(a.Metric, b.Metric))
-	})
 	d.Peers, d.Unreachable = len(peers), len(unreachable)
 }
 

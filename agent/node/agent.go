@@ -311,6 +311,7 @@ func (a *Agent) web() obs.Server {
 		{Name: "memory", Run: func(ctx context.Context) error { return a.backend.ready.wait(ctx, time.Millisecond) }},
 		{Name: "rights", Run: func(context.Context) error { return a.rights.State() }},
 		{Name: "credential", Run: a.rights.Credential},
+		{Name: "ready-file", Run: a.network.CheckGate},
 		{Name: "api-server", Warns: true, Run: func(ctx context.Context) error { return kube.Reach(ctx, a.cfg) }},
 		{Name: "pools", Warns: true, Run: a.pools},
 		{Name: "network", Warns: true, Run: a.network.Check},

@@ -85,9 +85,15 @@ func (k *Kernel) putLink(old *tunnel.Link, l tunnel.Link) (err error) {
 			err = k.createLink(l)
 		}
 	}
+	if err != nil {
+		return explainLink(err, l)
+	}
+	return setChecksumOffload(l.Name, l.ChecksumOffload)
+}
+
+// explainLink adds cause and remedy to the kernel's error for a link.
+func explainLink(err error, l tunnel.Link) error {
 	switch {
-	case err == nil:
-		return setChecksumOffload(l.Name, l.ChecksumOffload)
 	case errors.Is(err, unix.EOPNOTSUPP):
 		return fmt.Errorf("%w: VXLAN (%w); run \"modprobe vxlan\" on the node, or install a kernel with that module", tunnel.ErrUnsupported, err)
 	case errors.Is(err, unix.EEXIST):

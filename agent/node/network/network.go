@@ -10,11 +10,8 @@ package network
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"math/rand/v2"
-	"os"
-	"path/filepath"
 	"sync/atomic"
 	"time"
 
@@ -35,6 +32,8 @@ const (
 	// settle is the time between the change of a link and the resync for it. udev rewrites the
 	// sysctls of a new link within this time (case T45).
 	settle = 500 * time.Millisecond
+	// longestRetry is the longest time between a pass that failed and the next one.
+	longestRetry = 10 * time.Second
 	// callTimeout limits each step that waits for the API server, because the kernel's turn waits too.
 	callTimeout = 10 * time.Second
 )
@@ -68,6 +67,7 @@ type Network struct {
 	reconciler tunnel.Reconciler
 	host       tunnel.Host // as of the last resync
 	mode       mode        // of the last pass
+	due        time.Time   // of the next resync
 }
 
 // New returns a Network. It makes no call; Run does.
@@ -113,40 +113,45 @@ func (n *Network) Run(ctx context.Context) error {
 // loop makes a pass after each change, and a resync at intervals. Events only hurry: a resync alone
 // would do.
 func (n *Network) loop(ctx context.Context) {
-	var due time.Time // of the next resync
-	hasten := func(d time.Duration) {
-		if d < time.Until(due) {
-			due = time.Now().Add(d)
-		}
-	}
-	for pause := gather; ; {
-		resync := !time.Now().Before(due)
+	for retry := gather; ctx.Err() == nil; n.rest(ctx) {
+		resync := !time.Now().Before(n.due)
 		r := n.pass(ctx, resync)
 		if ctx.Err() != nil {
 			return
 		}
 		n.announce(ctx, r)
 		if resync {
-			due = time.Now().Add(n.agent.Settings.Resync)
+			n.due = time.Now().Add(n.agent.Settings.Resync)
 		}
-		if pause = min(2*pause, n.agent.Settings.Resync); r.err != nil {
-			hasten(pause/2 + rand.N(pause))
+		if retry = min(2*retry, longestRetry); r.err != nil {
+			n.resyncWithin(retry/2 + rand.N(retry))
 		} else {
-			pause = gather
+			retry = gather
 		}
-		gathered := time.After(gather)
+	}
+}
+
+// rest returns when the next pass is due, or ctx has ended.
+func (n *Network) rest(ctx context.Context) {
+	gathered := time.After(gather)
+	for {
 		select {
-		case <-n.wake:
 		case <-n.relink:
-			hasten(settle)
-		case <-time.After(time.Until(due)):
-		case <-ctx.Done():
-		}
-		select {
-		case <-gathered:
+			n.resyncWithin(settle)
+			continue
+		case <-n.wake:
+		case <-time.After(time.Until(n.due)):
 		case <-ctx.Done():
 			return
 		}
+		<-gathered
+		return
+	}
+}
+
+func (n *Network) resyncWithin(d time.Duration) {
+	if d < time.Until(n.due) {
+		n.due = time.Now().Add(d)
 	}
 }
 
@@ -161,17 +166,4 @@ func (n *Network) watchLinks(ctx context.Context) {
 	if err != nil {
 		n.agent.Log.WarnContext(ctx, "links are not watched: only the timed resync repairs them", "err", err)
 	}
-}
-
-// openGate creates the file for which ADDs wait after a boot. A connection that begins before the
-// masquerade rule exists never gets an answer.
-func (n *Network) openGate() error {
-	path := n.agent.Settings.ReadyFile
-	if _, err := os.Stat(path); path == "" || err == nil {
-		return nil
-	}
-	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, nil, 0o600)); err != nil {
-		return fmt.Errorf("create ready-file, without which no pod starts on this node: %w", err)
-	}
-	return nil
 }

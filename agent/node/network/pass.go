@@ -40,7 +40,9 @@ func (m mode) next(setting datastore.NodeNetwork, held []tunnel.Allocation) mode
 // pass brings the node's network in line with the cluster. Only a resync reads the kernel.
 func (n *Network) pass(ctx context.Context, resync bool) *report {
 	if err := n.agent.Compared(ctx); err != nil { // INV-14, case T18
-		return n.last.Load().after(err)
+		r := n.last.Load().after(err)
+		r.uninformed = true
+		return r
 	}
 	config, err := n.sources.config(ctx)
 	if err != nil {

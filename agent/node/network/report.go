@@ -15,10 +15,11 @@ import (
 
 // report is the result of a pass. It does not change after announce.
 type report struct {
-	plan     *tunnel.Desired // the last one that was carried out; nil: the node has no network
-	nic      string
-	err      error         // why the pass has to be repeated
-	outdated chan struct{} // closed when the next pass has ended
+	plan       *tunnel.Desired // the last one that was carried out; nil: the node has no network
+	nic        string
+	err        error         // why the pass has to be repeated
+	uninformed bool          // err is that of Agent.Compared
+	outdated   chan struct{} // closed when the next pass has ended
 }
 
 // after returns the report of a pass that ended with err before it had a plan.
@@ -33,12 +34,13 @@ func (r *report) problems() []tunnel.Problem {
 
 // announce makes r the last report, and logs the news in it.
 func (n *Network) announce(ctx context.Context, r *report) {
-	if n.mode != idle || r.err == nil { // an agent without a network has no problem with it
-		n.agent.Metrics.Passed(r.plan, r.err)
-	}
 	r.outdated = make(chan struct{})
 	before := n.last.Swap(r)
 	close(before.outdated)
+	if r.plan == nil && r.uninformed {
+		return // the node may need no network, and the agent itself reports why it is not ready
+	}
+	n.agent.Metrics.Passed(r.plan, r.err)
 	log := n.agent.Log
 	if r.err != nil && (before.err == nil || before.err.Error() != r.err.Error()) {
 		log.WarnContext(ctx, "the node's network is not up to date; the agent tries again", "err", r.err)

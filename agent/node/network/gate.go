@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package network
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+)
+
+// openGate creates the file for which ADDs wait after a boot. A connection that begins before the
+// masquerade rule exists never gets an answer.
+func (n *Network) openGate() error {
+	if n.gateIsOpen() {
+		return nil
+	}
+	path := n.agent.Settings.ReadyFile
+	err := os.MkdirAll(filepath.Dir(path), 0o700)
+	if err == nil {
+		err = os.WriteFile(path, nil, 0o600)
+	}
+	if err != nil {
+		return fmt.Errorf("create ready-file, without which no pod starts on this node: %w", err)
+	}
+	return nil
+}
+
+func (n *Network) gateIsOpen() bool {
+	_, err := os.Stat(n.agent.Settings.ReadyFile)
+	return err == nil || n.agent.Settings.ReadyFile == ""
+}
+
+// CheckGate returns an error while ADDs wait for the ready file.
+func (n *Network) CheckGate(context.Context) error {
+	if n.gateIsOpen() {
+		return nil
+	}
+	return errors.Join(fmt.Errorf("no pod starts until the agent has created %s", n.agent.Settings.ReadyFile), n.last.Load().err)
+}

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package network
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"k8s.io/client-go/rest"
+
+	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/ipam/datastore/warm"
+	"github.com/allod/allod/tunnel"
+	"github.com/allod/allod/tunnel/tunneltest"
+)
+
+// idleNetwork returns the Network of a cluster without nodeNetwork. test/kube/network has the tests
+// with a kernel and an API server.
+func idleNetwork(t *testing.T, readyFile string, compared func(context.Context) error) *Network {
+	t.Helper()
+	n, err := New(Agent{
+		Node: "node-0", Settings: config.Network{ReadyFile: readyFile, Resync: time.Hour}, API: &rest.Config{},
+		Cache: warm.New(memstore.New(memstore.Options{}).Store(), "node-0", warm.Options{}), Compared: compared,
+		Metrics: NewMetrics(prometheus.NewRegistry()), Log: slog.New(slog.DiscardHandler),
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return n
+}
+
+func TestGate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var compared atomic.Bool
+		obstacle := filepath.Join(t.TempDir(), "run")
+		if err := os.WriteFile(obstacle, nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		n := idleNetwork(t, filepath.Join(obstacle, "ready"), func(context.Context) error {
+			if !compared.Load() {
+				return errors.New("still reading")
+			}
+			return nil
+		})
+		go func() { _ = n.Run(t.Context()) }()
+		check := func() error {
+			<-time.After(time.Minute)
+			return n.CheckGate(t.Context())
+		}
+		if err := check(); err == nil || !strings.Contains(err.Error(), "still reading") {
+			t.Errorf("before the comparison: %v", err)
+		}
+		compared.Store(true)
+		if err := check(); err == nil || !strings.Contains(err.Error(), "not a directory") {
+			t.Errorf("while the file cannot be created: %v", err)
+		}
+		if err := errors.Join(os.Remove(obstacle), check(), n.Check(t.Context())); err != nil {
+			t.Errorf("at last: %v", err)
+		}
+	})
+}
+
+func TestChangesShareAPass(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var passes atomic.Int32
+		n := idleNetwork(t, "", func(context.Context) error { passes.Add(1); return nil })
+		go func() { _ = n.Run(t.Context()) }()
+		for range 950 {
+			<-time.After(time.Millisecond)
+			n.Hurry()
+		}
+		<-time.After(time.Minute)
+		if got := passes.Load(); got < 11 || got > 12 {
+			t.Errorf("%d passes, want the first one and ten or eleven for a second of changes", got)
+		}
+	})
+}
+
+func TestAwait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n, c, node := idleNetwork(t, "", nil), tunneltest.Cluster(2), tunneltest.Node(0)
+		wantWait := func(what, addr string, want time.Duration) {
+			a, began := tunneltest.PodAddress(addr, 1), time.Now()
+			n.Await(t.Context(), []agentapi.Address{{Addr: a.Addr, Block: a.Block}})
+			if got := time.Since(began); got != want {
+				t.Errorf("%s: waited for %v on the test's clock, want %v", what, got, want)
+			}
+		}
+		pass := func() { n.announce(t.Context(), &report{plan: tunnel.Plan(c, node)}) }
+		wantWait("without a network", "10.64.1.9", 0)
+		pass()
+		wantWait("an address of the node's block", "10.64.0.9", 0)
+		wantWait("a borrowed address without a pass", "10.64.1.9", awaitTimeout)
+		node.Held = append(node.Held, tunneltest.PodAddress("10.64.1.9", 1))
+		time.AfterFunc(time.Second, pass)
+		wantWait("a borrowed address", "10.64.1.9", time.Second)
+	})
+}
