@@ -81,6 +81,8 @@ type Snapshot struct {
 	Nodes  []NodeUse // by pool and node
 	// Suspects are all candidates and leaks, also those that the Plan has no room for.
 	Suspects []Leak
+	// NodeNetwork: the node agents build the tunnels and the NAT that pools ask for.
+	NodeNetwork bool
 }
 
 // PoolUse is the use of one pool.

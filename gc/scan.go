@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -337,7 +338,7 @@ func (p *pass) each(fn func(heldIn)) {
 }
 
 func (p *pass) snapshot() Snapshot {
-	s := Snapshot{At: p.now, Policy: p.policy, Suspects: p.suspects}
+	s := Snapshot{At: p.now, Policy: p.policy, Suspects: p.suspects, NodeNetwork: p.state.Config().NodeNetwork == datastore.NetworkEnabled}
 	for i, q := range p.pools {
 		s.Pools = append(s.Pools, PoolUse{Pool: q, Unassignable: p.unassignable[i], Usage: p.tallies[i].Usage(), Blocks: p.blocks[i]})
 	}

@@ -5,7 +5,6 @@ package collector
 import (
 	"context"
 	"log/slog"
-	"net/netip"
 	"time"
 
 	"github.com/allod/allod/gc/kubefacts"
@@ -49,9 +48,7 @@ func (o *occupants) all(ctx context.Context, now time.Time) []pool.Occupied {
 	}
 	all := append([]pool.Occupied{}, o.last...) // not nil, even if no node has an address
 	for _, n := range nodes {
-		for _, a := range n.Addrs {
-			all = append(all, pool.Occupied{CIDR: netip.PrefixFrom(a, a.BitLen()), By: "node " + n.Name})
-		}
+		all = append(all, n.Occupied()...)
 	}
 	return all
 }

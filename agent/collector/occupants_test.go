@@ -30,7 +30,7 @@ func TestOccupants(t *testing.T) {
 		{"the same, and no Services are told", []kubefacts.Node{{Name: "virtual"}}, nil, []pool.Occupied{}},
 		{
 			"both",
-			[]kubefacts.Node{{Name: "a", Addrs: []netip.Addr{netip.MustParseAddr("10.0.0.5")}}},
+			[]kubefacts.Node{{Name: "a", Addrs: []netip.Addr{netip.MustParseAddr("10.0.0.5")}, Internal: []netip.Addr{netip.MustParseAddr("10.0.0.5")}}},
 			services,
 			append(services[:1:1], pool.Occupied{CIDR: netip.MustParsePrefix("10.0.0.5/32"), By: "node a"}),
 		},

@@ -134,7 +134,7 @@ func (r *reporter) run(ctx context.Context) error {
 		occupied := r.occupied(ctx, s.At)
 		for _, p := range s.Pools {
 			t := before[p.Pool.UID]
-			later = !r.status(ctx, &t, p.Pool, statusOf(p, s.Pools, occupied), s.At) || later
+			later = !r.status(ctx, &t, p.Pool, statusOf(p, s, occupied), s.At) || later
 			r.leaks(ctx, &t, p.Pool, s.At)
 			now[p.Pool.UID] = t
 		}

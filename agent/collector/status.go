@@ -11,6 +11,7 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/tunnel"
 )
 
 // Reasons of the conditions.
@@ -23,18 +24,18 @@ const (
 	reasonCluster   = "ClusterAddresses"
 )
 
-// statusOf returns the status of p. all has all pools. occupied has the addresses of the cluster's
+// statusOf returns the status of p, a pool of all. occupied has the addresses of the cluster's
 // nodes and Services. If occupied is nil, these addresses are not known, and the status lacks the
 // condition OverlapsCluster.
-func statusOf(p gc.PoolUse, all []gc.PoolUse, occupied []pool.Occupied) v1alpha1.IPPoolStatus {
+func statusOf(p gc.PoolUse, all gc.Snapshot, occupied []pool.Occupied) v1alpha1.IPPoolStatus {
 	u := p.Usage
 	s := v1alpha1.IPPoolStatus{
 		Capacity: u.Capacity.String(), Allocated: u.Allocated.String(), Cooling: u.Cooling.String(),
 		Reserved: u.Reserved.String(), Available: u.Available.String(),
-		Conditions: []metav1.Condition{exhausted(p), overlapping(p.Pool, all)},
+		Conditions: []metav1.Condition{exhausted(p), overlapping(p.Pool, all.Pools)},
 	}
 	if occupied != nil {
-		s.Conditions = append(s.Conditions, overlapsCluster(p, occupied))
+		s.Conditions = append(s.Conditions, overlapsCluster(p, occupied, all.NodeNetwork))
 	}
 	return s
 }
@@ -82,7 +83,10 @@ func overlapping(p pool.Pool, all []gc.PoolUse) metav1.Condition {
 
 // overlapsCluster returns the condition OverlapsCluster. Its message has no number of nodes,
 // because each new or deleted node would cause a write.
-func overlapsCluster(p gc.PoolUse, occupied []pool.Occupied) metav1.Condition {
+func overlapsCluster(p gc.PoolUse, occupied []pool.Occupied, nodeNetwork bool) metav1.Condition {
+	if why := tunnel.Refusal(p.Pool, occupied); why != "" && nodeNetwork {
+		return condition(p.Pool, v1alpha1.ConditionOverlapsCluster, true, string(tunnel.PoolRefused), why)
+	}
 	var who []string
 	for _, o := range p.Pool.Collisions(p.Unassignable, occupied) {
 		who = append(who, o.String())

@@ -48,7 +48,7 @@ func TestStatusOf(t *testing.T) {
 		"it is overlapped":   {wide[3], wide, "65536 0 0 0 65536 Exhausted=False/AddressesLeft Overlapping=True/CIDROverlap", "with wide (10.0.0.0/8);"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := statusOf(tt.p, tt.all, nil)
+			s := statusOf(tt.p, gc.Snapshot{Pools: tt.all}, nil)
 			got, says := fmt.Sprint(s.Capacity, " ", s.Allocated, " ", s.Cooling, " ", s.Reserved, " ", s.Available), ""
 			for _, c := range s.Conditions {
 				got += fmt.Sprintf(" %s=%s/%s", c.Type, c.Status, c.Reason)
@@ -83,12 +83,37 @@ func TestOverlapsCluster(t *testing.T) {
 			"reserve these addresses with an IPReservation, or use another range"},
 	} {
 		got := ""
-		for _, c := range statusOf(use("a", tt.cidr, 0, 0), nil, tt.occupied).Conditions {
+		for _, c := range statusOf(use("a", tt.cidr, 0, 0), gc.Snapshot{}, tt.occupied).Conditions {
 			if c.Type == v1alpha1.ConditionOverlapsCluster {
 				got = fmt.Sprint(c.Status, " ", c.Reason, " ", c.Message)
 			}
 		}
 		if got != tt.want {
+			t.Errorf("%s: %s\nwant %s", name, got, tt.want)
+		}
+	}
+}
+
+// Case T53: a reservation keeps a node's address from pods, but does not give the pool its tunnel.
+func TestOverlapsClusterWithNodeNetwork(t *testing.T) {
+	const refused = "True PoolRefused pool a (10.0.0.0/24) contains 10.0.0.7 of node b, so it gets no tunnel and no NAT"
+	addr := netip.MustParsePrefix("10.0.0.7/32")
+	for name, tt := range map[string]struct {
+		vxlan               pool.TunnelMode
+		nat, off, secondary bool
+		want                string
+	}{
+		"VXLAN":               {vxlan: pool.Always, want: refused},
+		"NAT":                 {nat: true, want: refused},
+		"neither":             {want: "False"},
+		"the network is off":  {vxlan: pool.Always, off: true, want: "False"},
+		"a secondary address": {vxlan: pool.Always, secondary: true, want: "False"},
+	} {
+		p := use("a", "10.0.0.0/24", 0, 0)
+		p.Pool.Spec.VXLANMode, p.Pool.Spec.NATOutgoing = tt.vxlan, tt.nat
+		p.Unassignable = pool.NewUnassignable(p.Pool, []pool.Reservation{{CIDRs: []netip.Prefix{addr}}})
+		c := overlapsCluster(p, []pool.Occupied{{CIDR: addr, By: "node b", Secondary: tt.secondary}}, !tt.off)
+		if got := fmt.Sprint(c.Status, " ", c.Reason, " ", c.Message); !strings.HasPrefix(got, tt.want) {
 			t.Errorf("%s: %s\nwant %s", name, got, tt.want)
 		}
 	}

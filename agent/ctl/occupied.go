@@ -17,7 +17,7 @@ import (
 func occupied(ctx context.Context, st store, o owners) ([]pool.Occupied, error) {
 	var out []pool.Occupied
 	add := func(a netip.Addr, by string) {
-		out = append(out, pool.Occupied{CIDR: netip.PrefixFrom(a, a.BitLen()), By: by})
+		out = append(out, pool.Occupied{CIDR: netip.PrefixFrom(a, a.BitLen()), By: by, Secondary: true})
 	}
 	c, ok := st.(*cluster)
 	if !ok {
@@ -29,9 +29,7 @@ func occupied(ctx context.Context, st store, o owners) ([]pool.Occupied, error) 
 	}
 	if all, known := o.known.(*kubefacts.Facts); known { // otherwise the account may not read nodes
 		for _, n := range all.Nodes() {
-			for _, a := range n.Addrs {
-				add(a, "node "+n.Name)
-			}
+			out = append(out, n.Occupied()...)
 		}
 	}
 	for p := range o.Used() {
@@ -41,6 +39,12 @@ func occupied(ctx context.Context, st store, o owners) ([]pool.Occupied, error) 
 			}
 		}
 	}
+	services, err := c.services(ctx)
+	return append(out, services...), err
+}
+
+// services returns the addresses of the cluster's Services, as far as the account may read them.
+func (c *cluster) services(ctx context.Context) ([]pool.Occupied, error) {
 	services, err := kube.NewServices(c.cfg)
 	if err != nil {
 		return nil, err
@@ -49,5 +53,5 @@ func occupied(ctx context.Context, st store, o owners) ([]pool.Occupied, error) 
 	if err != nil && !lacksRight(err) { // without the right the pool's condition OverlapsCluster still reports them
 		return nil, c.failed(err)
 	}
-	return append(out, of...), nil
+	return of, nil
 }

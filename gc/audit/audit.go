@@ -103,6 +103,7 @@ func (a *audit) pools(occupied []pool.Occupied) {
 			a.poolNotAllocatable(p, standings[p.Name])
 		}
 		a.poolSplit(p)
+		a.poolRefused(p, occupied)
 		a.hostAddressInPool(p, occupied)
 	}
 }

@@ -44,6 +44,7 @@ const (
 	HostAddressInPool   Code = "HostAddressInPool"
 	PoolInvalid         Code = "PoolInvalid"
 	PoolNotAllocatable  Code = "PoolNotAllocatable"
+	PoolRefused         Code = "PoolRefused"
 	PoolStatusOutdated  Code = "PoolStatusOutdated"
 	PoolTerminating     Code = "PoolTerminating"
 	PoolUnprotected     Code = "PoolUnprotected"
@@ -188,6 +189,11 @@ var kinds = map[Code]advice{
 		severity: SeverityProblem,
 		why:      "the pool hands out nothing",
 		action:   "change or remove what it conflicts with; nothing of the pool is lost meanwhile",
+	},
+	PoolRefused: {
+		severity: SeverityProblem,
+		why:      "routes to the pool's blocks would catch packets for a node or a Service, so its pods get no tunnel and no NAT",
+		action:   "move the pods to a pool with another range; a reservation does not help. If your own network routes the pool, set its vxlanMode to Never and natOutgoing to false",
 	},
 	PoolStatusOutdated: {
 		severity: SeverityProblem,

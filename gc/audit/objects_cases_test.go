@@ -130,6 +130,25 @@ var objectCases = []struct {
 		},
 	},
 	{
+		name:  "the reserved address of a node in a pool with VXLAN (case T53)",
+		plant: func(_ *testing.T, s *stage) { s.tunnelAroundNode(datastore.NetworkEnabled) },
+		want: []finding{{
+			PoolRefused, "pool default-v4",
+			"pool default-v4 (10.64.0.0/16) contains 10.64.2.9 of node node-a, so it gets no tunnel and no NAT; give the pool or the other side another range",
+		}},
+	},
+	{
+		name:  "a pool with VXLAN around a node, without nodeNetwork",
+		plant: func(_ *testing.T, s *stage) { s.tunnelAroundNode("") },
+	},
+	{
+		name: "a pool with VXLAN around the only host",
+		plant: func(_ *testing.T, s *stage) {
+			s.tunnelAroundNode(datastore.NetworkEnabled)
+			s.Embedded = true
+		},
+	},
+	{
 		name:  "pool of a block is gone",
 		plant: func(_ *testing.T, s *stage) { s.Pools = nil },
 		want:  []finding{{PoolMissing, blockA, `its pool "default-v4" does not exist; 1 of its addresses is allocated`}},
@@ -369,4 +388,13 @@ func parts(t *testing.T, p pool.Pool) []pool.Pool {
 		t.Fatal(err)
 	}
 	return out
+}
+
+// tunnelAroundNode gives the pool VXLAN, and a node a reserved address of the pool.
+func (s *stage) tunnelAroundNode(network datastore.NodeNetwork) {
+	addr := netip.MustParsePrefix("10.64.2.9/32")
+	s.Config = new(datastore.ConfigDefaults())
+	s.Config.NodeNetwork, s.Pools[0].Spec.VXLANMode = network, pool.Always
+	s.Reservations = []pool.Reservation{{Name: "r", CIDRs: []netip.Prefix{addr}}}
+	s.Occupied = []pool.Occupied{{CIDR: addr, By: "node node-a"}}
 }

@@ -117,7 +117,7 @@ func (f *Facts) Node(name string) gc.Presence {
 	n, is, current := f.nodes.Get(name)
 	switch {
 	case is:
-		return n.is
+		return n.Is
 	case name != "" && current:
 		return gc.Absent
 	}

@@ -3,20 +3,49 @@
 package kubefacts
 
 import (
+	"context"
+	"log/slog"
 	"net/netip"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/tunnel"
 )
 
-// Node has the fields of a node that the collector needs.
+// Node has the fields of a node that the collector and the operator's commands need.
 type Node struct {
-	Name  string
-	Addrs []netip.Addr // of type InternalIP or ExternalIP
-	is    gc.Presence
+	Name, UID string
+	Addrs     []netip.Addr // of type InternalIP or ExternalIP
+	Internal  []netip.Addr // of type InternalIP
+	Is        gc.Presence  // Present if the node is Ready
+}
+
+// Occupied returns the addresses of the node.
+func (n Node) Occupied() []pool.Occupied {
+	underlay := tunnel.PairOf(n.Internal...)
+	out := make([]pool.Occupied, len(n.Addrs))
+	for i, a := range n.Addrs {
+		out[i] = pool.Occupied{CIDR: netip.PrefixFrom(a, a.BitLen()), By: "node " + n.Name, Secondary: a != underlay.Of(pool.FamilyOf(a))}
+	}
+	return out
+}
+
+// ListNodes reads the present nodes, in no order. After each page progress gets the number of nodes
+// read so far.
+func ListNodes(ctx context.Context, cfg *rest.Config, progress func(n int)) ([]Node, error) {
+	f, err := New(cfg, slog.New(slog.DiscardHandler))
+	if err != nil {
+		return nil, err
+	}
+	if err := f.nodes.Fill(ctx, progress); err != nil {
+		return nil, err
+	}
+	return f.Nodes(), nil
 }
 
 // Nodes returns the nodes as they were seen last, in no order.
@@ -29,13 +58,16 @@ func trimNode(o metav1.Object) (string, Node, bool) {
 	if !ok {
 		return "", Node{}, false
 	}
-	n := Node{Name: strings.Clone(whole.Name), is: nodePresence(whole)}
+	n := Node{Name: strings.Clone(whole.Name), UID: strings.Clone(string(whole.UID)), Is: nodePresence(whole)}
 	for _, at := range whole.Status.Addresses {
 		if at.Type != corev1.NodeInternalIP && at.Type != corev1.NodeExternalIP {
 			continue
 		}
 		if a, err := netip.ParseAddr(at.Address); err == nil {
 			n.Addrs = append(n.Addrs, a.Unmap())
+			if at.Type == corev1.NodeInternalIP {
+				n.Internal = append(n.Internal, a.Unmap())
+			}
 		}
 	}
 	return n.Name, n, true

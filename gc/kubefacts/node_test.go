@@ -5,6 +5,7 @@ package kubefacts
 import (
 	"log/slog"
 	"net/netip"
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -91,5 +92,22 @@ func TestNodeAddresses(t *testing.T) {
 	}
 	if d := cmp.Diff(want, got, cmpopts.EquateComparable(netip.Addr{})); d != "" {
 		t.Errorf("-want +got:\n%s", d)
+	}
+}
+
+// Agents publish the first InternalIP of each family, so only these addresses take a pool's tunnel away.
+func TestOccupiedMarksSecondaryAddresses(t *testing.T) {
+	_, n, _ := trimNode(&corev1.Node{Status: corev1.NodeStatus{Addresses: []corev1.NodeAddress{
+		{Type: corev1.NodeExternalIP, Address: "198.51.100.1"},
+		{Type: corev1.NodeInternalIP, Address: "192.0.2.1"},
+		{Type: corev1.NodeInternalIP, Address: "192.0.2.2"},
+		{Type: corev1.NodeInternalIP, Address: "fd00::1"},
+	}}})
+	var got []bool
+	for _, o := range n.Occupied() {
+		got = append(got, o.Secondary)
+	}
+	if want := []bool{true, false, true, false}; !slices.Equal(got, want) {
+		t.Errorf("secondary: %v, want %v", got, want)
 	}
 }

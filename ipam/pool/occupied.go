@@ -13,6 +13,9 @@ import (
 type Occupied struct {
 	CIDR netip.Prefix
 	By   string // for people: "node node-a"
+	// Secondary marks a further address of a node, beside its first InternalIP of each family. No
+	// tunnel ends there, and the agents of other nodes do not know the address.
+	Secondary bool
 }
 
 // String returns a text such as "10.0.0.5 of node node-a".

@@ -9,7 +9,7 @@ import (
 )
 
 func TestCollisions(t *testing.T) {
-	occupied := func(cidr, by string) Occupied { return Occupied{netip.MustParsePrefix(cidr), by} }
+	occupied := func(cidr, by string) Occupied { return Occupied{CIDR: netip.MustParsePrefix(cidr), By: by} }
 	others := []Occupied{
 		occupied("10.0.0.9/32", "node b"), occupied("10.0.0.5/32", "node a"), occupied("10.0.0.5/32", "node a"),
 		occupied("10.96.0.0/16", "the Services"), occupied("fd00::5/128", "node a"),

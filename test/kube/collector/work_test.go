@@ -20,6 +20,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/ipam"
@@ -164,6 +165,11 @@ func (c *cluster) lan(t *testing.T) {
 	c.apply(t, v1alpha1.KindReservation, "machines", "reservedCIDRs: [10.5.0.7/32]")
 	c.apply(t, v1alpha1.KindPool, "lan", "cidr: 10.5.0.0/24, assignmentMode: Manual, natOutgoing: true") // the collector handles it at once
 	c.awaitConditions(t, "lan", "Allocatable=True OK", "Exhausted=False AddressesLeft", "Overlapping=False NoOverlap", "OverlapsCluster=False NoOverlap")
+	// With the nodes' network the reservation is not enough (case T53).
+	_, err = c.raw.Resource(v1alpha1.Resource(v1alpha1.KindConfiguration)).Patch(t.Context(), "default", types.MergePatchType,
+		[]byte(`{"spec":{"nodeNetwork":"Enabled"}}`), metav1.PatchOptions{})
+	must(t, err)
+	c.awaitConditions(t, "lan", "Allocatable=True OK", "Exhausted=False AddressesLeft", "Overlapping=False NoOverlap", "OverlapsCluster=True PoolRefused")
 	c.remove(t, v1alpha1.KindPool, "lan")
 	c.remove(t, v1alpha1.KindPool, "services")
 }
