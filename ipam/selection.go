@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -35,7 +36,8 @@ func (a *assigner) selected(w want) pool.Selection {
 	reserved := a.r.reserved(w.family)
 	return pool.Select(a.v.pools, pool.Request{
 		Family: w.family, Requested: w.pools, Network: a.r.Owner.Network, Use: cmp.Or(a.r.Use, pool.UseWorkload), Node: a.r.Host, Namespace: a.r.Namespace,
-		NeedGateway: a.r.NeedGateway, BlockMask: a.r.BlockMask,
+		NeedGateway: a.r.NeedGateway, BlockMask: a.r.BlockMask, Segment: a.r.Segment,
+		NodeNetwork:   a.v.config.NodeNetwork == datastore.NetworkEnabled && !a.c.sole, // a sole host has no tunnels
 		ReservedStart: reserved.StartOfBlock, ReservedEnd: reserved.EndOfBlock,
 	})
 }

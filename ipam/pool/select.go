@@ -36,6 +36,8 @@ type Request struct {
 	Namespace   Namespace
 	NeedGateway bool // the main plugin cannot work without a gateway
 	BlockMask   bool // addresses are given with the mask of their block
+	Segment     bool // the interface is on a layer-2 segment: the pool, or with BlockMask the block
+	NodeNetwork bool // the node agents build the tunnels that pools ask for
 	// ReservedStart and ReservedEnd count the ordinals that the node keeps for itself at both ends
 	// of each block. A block needs more ordinals than that.
 	ReservedStart, ReservedEnd int
@@ -62,9 +64,9 @@ type Selection struct {
 // The first of these checks that fails is the reason for skipping a pool: family; not being
 // deleted; not disabled; admitted for its generation; no overlap with a pool that goes first,
 // decided again over the pools given, because a new pool may not have been judged yet (case D10);
-// assignmentMode; allowedUses; gateway; room in a block beside the ordinals that the node reserves;
-// nodeSelector; namespaceSelector. The checks that need labels come last: the caller may have to
-// look the labels up, see [Selection].
+// assignmentMode; allowedUses; gateway; no tunnels below a shared segment; room in a block beside
+// the ordinals that the node reserves; nodeSelector; namespaceSelector. The checks that need labels
+// come last: the caller may have to look the labels up, see [Selection].
 func Select(pools []Pool, r Request) Selection {
 	winner := overlapWinners(pools, nil)
 	byName := make([]int, len(pools))
@@ -235,6 +237,9 @@ func unroutable(p Pool, r Request) string {
 		return "it has no gateway, and the main plugin needs one; set spec.gateway"
 	case r.BlockMask && p.Spec.Gateway.Addr.IsValid():
 		return `mask "block" needs spec.gateway "first": a fixed gateway is outside most blocks`
+	case r.NodeNetwork && r.Use == UseWorkload && r.Segment && !r.BlockMask && (p.Spec.VXLANMode == Always || p.Spec.VXLANMode == CrossSubnet):
+		return fmt.Sprintf(`its blocks are routed through tunnels (spec.vxlanMode %s), but with mask "pool" a pod looks for all pods on its own segment; `+
+			`use the main plugin ptp, a bridge with mask "block", or a pool with spec.vxlanMode Never`, p.Spec.VXLANMode)
 	}
 	return tooSmall(p, r)
 }

@@ -58,6 +58,11 @@ func requested(ss ...string) func(*Request) { return func(r *Request) { r.Reques
 
 func use(u Use) func(*Request) { return func(r *Request) { r.Use = u } }
 
+func vxlan(m TunnelMode) func(*Pool) { return spec(func(s *Spec) { s.VXLANMode = m }) }
+
+// bridged puts the interface on a segment, in a cluster whose agents build tunnels.
+func bridged(r *Request) { r.Segment, r.NodeNetwork = true, true }
+
 // succeeds makes a part of a pool that was split.
 func succeeds(p *Pool) { p.Succeeds = "the UID of another" }
 
@@ -125,6 +130,14 @@ func TestSelect(t *testing.T) {
 		{"default uses: Tunnel", onePool(), request(use(UseTunnel)), []string{"a"}, nil},
 		{"default uses: not LoadBalancer", onePool(), request(use(UseLoadBalancer)), nil, []string{"a: it is not for the use LoadBalancer (spec.allowedUses [Workload Tunnel])"}},
 		{"another use, requested", onePool(uses(UseTunnel)), request(requested("a")), nil, []string{"a: it is not for the use Workload"}},
+
+		{"segment and VXLAN", onePool(vxlan(Always)), request(bridged), nil, []string{"a: its blocks are routed through tunnels (spec.vxlanMode Always)"}},
+		{"segment and CrossSubnet, requested", onePool(vxlan(CrossSubnet)), request(bridged, requested("a")), nil, []string{"a: its blocks are routed through tunnels (spec.vxlanMode CrossSubnet)"}},
+		{"segment without VXLAN", onePool(), request(bridged), []string{"a"}, nil},
+		{"VXLAN without a segment", onePool(vxlan(Always)), request(func(r *Request) { r.NodeNetwork = true }), []string{"a"}, nil},
+		{"segment and VXLAN that nobody builds", onePool(vxlan(Always)), request(func(r *Request) { r.Segment = true }), []string{"a"}, nil},
+		{"segment of one block and VXLAN", onePool(vxlan(Always)), request(bridged, func(r *Request) { r.BlockMask = true }), []string{"a"}, nil},
+		{"segment and VXLAN, for a tunnel address", onePool(vxlan(Always)), request(bridged, use(UseTunnel)), []string{"a"}, nil},
 
 		{"node selected", onePool(selectors("zone=a", "")), request(), []string{"a"}, nil},
 		{"node not selected", onePool(selectors("zone=b", "")), request(), nil, []string{`a: spec.nodeSelector "zone=b" does not select node node-a`}},
