@@ -53,6 +53,8 @@ func fields(t *testing.T, open Open) {
 			// read as its default.
 			{StrictAffinity: true, MaxBlocksPerHost: 1000, IPCooldown: 20 * time.Minute, LeakGracePeriod: 0},
 			{AutoAllocateBlocks: true, LeakGracePeriod: 1500 * time.Millisecond},
+			{AutoAllocateBlocks: true, NodeNetwork: datastore.NetworkEnabled, VXLANVNI: 1<<24 - 1, VXLANPort: 8472},
+			{AutoAllocateBlocks: true, NodeNetwork: datastore.NetworkDisabled},
 		},
 	}, "Faults") // a configuration with faults must not be written
 	kept(t, s.Pools, givenPool, map[string][]pool.Pool{"p": poolSamples()},

@@ -228,6 +228,9 @@ func TestConfigRoundTrip(t *testing.T) {
 			KubeVirtVMAddressPersistence: rapid.Bool().Draw(t, "vm"),
 			IPCooldown:                   time.Duration(rapid.IntRange(-5000, 5000).Draw(t, "cooldown")) * time.Second,
 			LeakGracePeriod:              time.Duration(rapid.Int64().Draw(t, "grace")),
+			NodeNetwork:                  rapid.SampledFrom([]datastore.NodeNetwork{"", datastore.NetworkEnabled, datastore.NetworkDisabled}).Draw(t, "network"),
+			VXLANVNI:                     rapid.Int().Draw(t, "vni"),
+			VXLANPort:                    rapid.Int().Draw(t, "port"),
 		}
 		got, err := rejson(t, FromConfig(c)).Config()
 		if err != nil || got != c {
@@ -383,6 +386,10 @@ func TestConfigRules(t *testing.T) {
 		"grace off":                   {IPAMConfigurationSpec{LeakGracePeriod: "0s"}, ""},
 		"grace negative":              {IPAMConfigurationSpec{LeakGracePeriod: "-1s"}, "spec.leakGracePeriod"},
 		"grace without a unit":        {IPAMConfigurationSpec{LeakGracePeriod: "15"}, "spec.leakGracePeriod"},
+		"largest VNI and port":        {IPAMConfigurationSpec{NodeNetwork: "Enabled", VXLANVNI: 1<<24 - 1, VXLANPort: 65535}, ""},
+		"network of another case":     {IPAMConfigurationSpec{NodeNetwork: "enabled"}, "spec.nodeNetwork"},
+		"VNI too large":               {IPAMConfigurationSpec{VXLANVNI: 1 << 24}, "spec.vxlanVNI"},
+		"port too large":              {IPAMConfigurationSpec{VXLANPort: 65536}, "spec.vxlanPort"},
 		"persistence of another case": {IPAMConfigurationSpec{KubeVirtVMAddressPersistence: "enabled"}, "spec.kubeVirtVMAddressPersistence"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -74,6 +74,7 @@ spec:
   vxlanV6TunnelAddress: fd00:80::42
   vtepMAC: 66:3e:0a:50:03:13
   wireguardPublicKey: mK2e0bq1bV0m6R2yV4G1C8k3r8aQZsT9wJxH5uYdL0Q=
+  mtu: 1450
   hostRoutes: [{addr: 10.80.9.4, sequence: "1796026530250000009"}]
 `
 	for _, tt := range []struct{ name, from, to, want string }{
@@ -86,6 +87,7 @@ spec:
 		{"a zone", "fd00:80::42", `"fe80::1%eth0"`, "spec.vxlanV6TunnelAddress"},
 		{"capitals in a MAC", "66:3e", "66:3E", "spec.vtepMAC"},
 		{"a key of 31 bytes", "mK2e0b", "mK2e", "spec.wireguardPublicKey"},
+		{"an MTU of 17 bits", "1450", "65536", "spec.mtu"},
 		{"a route to a CIDR", "10.80.9.4", "10.80.9.0/24", `spec.hostRoutes[0].addr: "10.80.9.0/24" is no address`},
 		{"a sequence of 65 bits", "1796026530250000009", "18446744073709551616", "spec.hostRoutes[0].sequence"},
 		{"a route twice", "hostRoutes: [", `hostRoutes: [{addr: 10.80.9.4, sequence: "1"}, `, "spec.hostRoutes[1]: Duplicate value"},

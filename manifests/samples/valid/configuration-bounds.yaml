@@ -1,4 +1,4 @@
-# The longest cooldown, and no collection of leaked addresses.
+# The longest cooldown, the largest VNI and port, and no collection of leaked addresses.
 apiVersion: ipam.allod.io/v1alpha1
 kind: IPAMConfiguration
 metadata:
@@ -7,3 +7,5 @@ spec:
   maxBlocksPerHost: 0
   ipCooldownSeconds: 1200
   leakGracePeriod: 0s
+  vxlanVNI: 16777215
+  vxlanPort: 65535

@@ -10,3 +10,6 @@ spec:
   kubeVirtVMAddressPersistence: Disabled
   ipCooldownSeconds: 30
   leakGracePeriod: 1h30m
+  nodeNetwork: Enabled
+  vxlanVNI: 42
+  vxlanPort: 8472

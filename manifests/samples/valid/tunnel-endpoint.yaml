@@ -16,8 +16,16 @@ spec:
   vtepV6MAC: 66:3e:0a:50:03:14
   wireguardPublicKey: mK2e0bq1bV0m6R2yV4G1C8k3r8aQZsT9wJxH5uYdL0Q=
   wireguardV6PublicKey: mK2e0bq1bV0m6R2yV4G1C8k3r8aQZsT9wJxH5uYdL0Q=
+  mtu: 1450
   hostRoutes:
   - addr: 10.80.9.4
     sequence: "1796026530250000009"
   - addr: fd00:80::9:4
     sequence: "1796026530250000010"
+status:
+  conditions:
+  - type: Ready
+    status: "True"
+    reason: OK
+    message: ""
+    lastTransitionTime: "2026-12-01T10:00:00Z"

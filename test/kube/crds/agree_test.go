@@ -71,6 +71,9 @@ var fields = map[string]map[string][]any{
 		"maxBlocksPerHost":             {int64(0), int64(1), int64(-1), int64(math.MaxInt64), int64(math.MinInt64)},
 		"kubeVirtVMAddressPersistence": {"", "Enabled", "Disabled", "enabled", long},
 		"ipCooldownSeconds":            {int64(math.MinInt64), int64(math.MaxInt64), int64(0), int64(1200), int64(1201), int64(-1), int64(1) << 40},
+		"nodeNetwork":                  {"", "Enabled", "Disabled", "enabled", long},
+		"vxlanVNI":                     {int64(0), int64(1), int64(16777215), int64(16777216), int64(-1), int64(math.MaxInt64)},
+		"vxlanPort":                    {int64(0), int64(1), int64(65535), int64(65536), int64(-1), int64(math.MaxInt64)},
 		"leakGracePeriod": {
 			"", "0", "0s", "-0s", "+5m", "15m", "1h30m", "1.5h", ".5h", "5.m", "1m-5s", "-1ns", "15", "m", "1d", "5µs", "1h 5m", "-1m", "-0.5s",
 			"9999999h", "2562047h47m16.854775807s", "2562047h47m16.854775808s", "2562048h", "-9999999h", "-2562047h47m16.854775808s", nines(19) + "ns", nines(63) + "h", nines(64) + "h",
@@ -83,6 +86,7 @@ var fields = map[string]map[string][]any{
 		"vxlanV6TunnelAddress": {"", "192.0.2.7", "fd00::1", "fe80::1%eth0", "FD00::1"},
 		"vtepMAC":              {"", "66:3e:0a:50:03:13", "66:3E:0A:50:03:13", "66:3e:0a:50:03"},
 		"wireguardPublicKey":   {"", "mK2e0bq1bV0m6R2yV4G1C8k3r8aQZsT9wJxH5uYdL0Q=", "mK2e0bq1bV0m6R2yV4G1C8k3r8aQZsT9wJxH5uYdL0R=", "mK2e"},
+		"mtu":                  {int64(0), int64(1), int64(65535), int64(65536), int64(-1), int64(math.MaxInt64)},
 		"hostRoutes": {
 			[]any{},
 			[]any{map[string]any{"addr": "10.0.0.1", "sequence": "18446744073709551615"}},
@@ -182,6 +186,8 @@ func TestStoredNumbersAreRead(t *testing.T) {
 		{v1alpha1.KindPool, "p", `"cidr":"10.64.0.0/16","blockSize":%s`},
 		{v1alpha1.KindConfiguration, "default", `"maxBlocksPerHost":%s`},
 		{v1alpha1.KindConfiguration, "default", `"ipCooldownSeconds":%s`},
+		{v1alpha1.KindConfiguration, "default", `"vxlanVNI":%s`},
+		{v1alpha1.KindConfiguration, "default", `"vxlanPort":%s`},
 		{v1alpha1.KindBlock, "10-64-0-0-26", block + `,"format":%s`},
 		{v1alpha1.KindBlock, "10-64-0-0-26", block + `,"format":1,"sequence":%s`},
 		{v1alpha1.KindBlock, "10-64-0-0-26", block + `,"format":1,"later":%s`},

@@ -36,3 +36,6 @@ spec:
   kubeVirtVMAddressPersistence: Disabled
   ipCooldownSeconds: 30
   leakGracePeriod: 1h
+  nodeNetwork: Enabled
+  vxlanVNI: 42
+  vxlanPort: 8472
