@@ -46,7 +46,11 @@ func (s *splitting) findGateways(ctx context.Context, parts []pool.Pool) error {
 			return err
 		}
 		if !part.Spec.Gateway.Addr.IsValid() {
-			return fmt.Errorf("%w: %w, and no other address there is free: reserve that one (IPReservation), delete the pod, and split then", ErrInvalid, g)
+			advice := "reserve that one (IPReservation), delete the pod, and split then"
+			if RulesOf(g.Holder.Type).Owner == OwnerNode { // a node keeps its tunnel address
+				advice = "reserve the address of a pod in the part (IPReservation), delete the pod, and name that address as the gateway"
+			}
+			return fmt.Errorf("%w: %w, and no other address there is free: %s", ErrInvalid, g, advice)
 		}
 	}
 	return nil

@@ -20,6 +20,7 @@ import (
 	"github.com/allod/allod/ipam/datastore/kubestore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/tunnel"
 )
 
 // askAgain is the time between two looks at a pool that is being deleted.
@@ -89,6 +90,9 @@ func (s Snapshot) removable(r ref) error {
 			blocks = append(blocks, b.Block)
 		}
 	}
+	if err := onlyTunnelsLeft(p, blocks); err != nil {
+		return err
+	}
 	if !p.Deleting {
 		return poolUnused(p, blocks, s.At, cfg.IPCooldown)
 	}
@@ -98,6 +102,35 @@ func (s Snapshot) removable(r ref) error {
 			"(see \"allod-agent show --addresses\"): wait until its pods are gone, then delete it again", allocated, are(allocated), cooling)
 	}
 	return err
+}
+
+// onlyTunnelsLeft returns an error if the agents' tunnel addresses, and no other allocations, keep p.
+// The usual advice, to wait for the pool's pods, would not help.
+func onlyTunnelsLeft(p pool.Pool, blocks []block.Block) error {
+	var left []string
+	for _, b := range blocks {
+		for addr, slot := range b.All() {
+			if slot.State != block.Allocated {
+				continue
+			}
+			if !(tunnel.Allocation{Addr: addr, Slot: slot}).IsTunnelAddress() {
+				return nil
+			}
+			left = append(left, fmt.Sprintf("%s of node %s", addr, printable(slot.Active.Node)))
+		}
+	}
+	if len(left) == 0 {
+		return nil
+	}
+	advice := "apply it with disabled: true and add another pool with vxlanMode, or set its vxlanMode to Never"
+	switch {
+	case p.Deleting, p.Spec.VXLANMode == pool.Never:
+		advice = "wait a moment"
+	case p.Spec.Disabled:
+		advice = "add another pool with vxlanMode that serves these nodes, or set its vxlanMode to Never"
+	}
+	return fmt.Errorf("only tunnel addresses are left in it (%s): %s; when the node agents have released them, delete it again. "+
+		"For a node whose agent is gone: \"allod-agent release --force ADDRESS\"", firstFew(left), advice)
 }
 
 // rehearseDelete asks the API server for a dry run of the deletion, unless the pool is marked as deleted

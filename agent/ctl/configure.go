@@ -3,6 +3,7 @@
 package ctl
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -79,6 +80,31 @@ var settings = []setting{
 		func(c datastore.Config) string { return persistence(c.KubeVirtVMAddressPersistence).String() },
 		func(c *datastore.Config) *string { return &c.Faults.KubeVirtVMAddressPersistence },
 	},
+	{
+		"node-network", "nodeNetwork",
+		func(to *datastore.Config, from datastore.Config) { to.NodeNetwork = from.NodeNetwork },
+		func(c datastore.Config) string { return cmp.Or(string(c.NodeNetwork), "unset") },
+		func(c *datastore.Config) *string { return &c.Faults.NodeNetwork },
+	},
+	{
+		"vxlan-vni", "vxlanVNI",
+		func(to *datastore.Config, from datastore.Config) { to.VXLANVNI = from.VXLANVNI },
+		func(c datastore.Config) string { return strconv.Itoa(c.VXLANVNI) },
+		func(c *datastore.Config) *string { return &c.Faults.VXLANVNI },
+	},
+	{
+		"vxlan-port", "vxlanPort",
+		func(to *datastore.Config, from datastore.Config) { to.VXLANPort = from.VXLANPort },
+		func(c datastore.Config) string { return strconv.Itoa(c.VXLANPort) },
+		func(c *datastore.Config) *string { return &c.Faults.VXLANPort },
+	},
+}
+
+// noteNoCluster tells the operator of an embedded store that nothing reads the network settings of c.
+func noteNoCluster(w io.Writer, st store, c datastore.Config) {
+	if _, isCluster := st.(*cluster); !isCluster && (c.NodeNetwork != "" || c.VXLANVNI != 0 || c.VXLANPort != 0) {
+		fmt.Fprintln(w, "note: nodeNetwork, vxlanVNI and vxlanPort have no effect without a cluster")
+	}
 }
 
 // persistence is a flag with the values of the field: Enabled and Disabled.
@@ -117,11 +143,15 @@ they are. Each change is printed with the old and the new value. New values coun
 the next pod on; no address that is in use changes. A new cooldown also holds for addresses
 that were released before.
 
+--node-network, --vxlan-vni and --vxlan-port act at once on all nodes of a cluster, and
+so on running pods (docs/networking.md). Without a cluster they have no effect.
+
 What the settings mean, and which go together, is in docs/configuration.md.
 "allod-agent show --configuration" prints the present values.`,
 		Example: `  allod-agent configure --ip-cooldown 60s
   allod-agent configure --strict-affinity --max-blocks-per-host 4 --dry-run
-  allod-agent configure --strict-affinity=false`,
+  allod-agent configure --strict-affinity=false
+  allod-agent configure --node-network Enabled`,
 		Args: noArgs("configure takes its settings as flags"),
 	}
 	fs := cmd.Flags()
@@ -132,6 +162,9 @@ What the settings mean, and which go together, is in docs/configuration.md.
 	fs.DurationVar(&want.LeakGracePeriod, settings[4].flag, 0, "how long an owner must be gone before its address is collected; 0s turns that off")
 	fs.Var((*persistence)(&want.KubeVirtVMAddressPersistence), settings[5].flag, "whether virtual machines keep their addresses over a restart; no effect yet")
 	fs.Lookup(settings[5].flag).DefValue = "" // without the flag nothing changes, so the help must show no default; it shows no other zero value
+	fs.StringVar((*string)(&want.NodeNetwork), settings[6].flag, "", "`Enabled|Disabled`: the node agents build, or remove, the tunnels and the NAT that pools ask for")
+	fs.IntVar(&want.VXLANVNI, settings[7].flag, 0, "network identifier in VXLAN packets; 0 is the default of 4097")
+	fs.IntVar(&want.VXLANPort, settings[8].flag, 0, "UDP port of VXLAN packets; 0 is the default of 4789")
 	fs.BoolVar(&dryRun, "dry-run", false, "only print what would change")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		var given []setting
@@ -176,6 +209,7 @@ func runConfigure(cmd *cobra.Command, ds config.Datastore, given []setting, want
 	case err != nil:
 		return err
 	}
+	noteNoCluster(cmd.ErrOrStderr(), st, want)
 	return reportConfigured(cmd.OutOrStdout(), before, after, dryRun)
 }
 

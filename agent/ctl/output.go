@@ -138,6 +138,15 @@ func words(preposition, noun string) string {
 	return preposition + noun
 }
 
+// firstFew lists the first names, and counts the rest.
+func firstFew(names []string) string {
+	const most = 5
+	if len(names) > most {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+	}
+	return strings.Join(names, ", ")
+}
+
 func oneLine(err error) string { return strings.ReplaceAll(err.Error(), "\n", "; ") }
 
 func count(n int, what string) string { return count2(n, what, what+"s") }

@@ -22,7 +22,7 @@ type showOptions struct {
 	out                      format
 	pools, blocks, addresses bool
 	borrowed, configuration  bool
-	reservations             bool
+	reservations, tunnels    bool
 	ip                       string
 	node, namespace          string
 }
@@ -30,10 +30,10 @@ type showOptions struct {
 func showCommand() *cobra.Command {
 	var o showOptions
 	cmd := &cobra.Command{
-		Use:   "show",
-		Short: "Show pools, blocks, addresses, reservations or settings",
+		Use:   "show [tunnels]",
+		Short: "Show pools, blocks, addresses, reservations, tunnels or settings",
 		Long: `Show pools and how full they are (the default), blocks, addresses and who has them,
-reservations or settings. show never changes the datastore.
+reservations, tunnels or settings. show never changes the datastore.
 
 TOTAL is the sum of IN USE, COOLING, RESERVED and FREE. An address whose cooldown has
 passed counts as free. With bolt all figures are of one moment; on Kubernetes those of
@@ -51,6 +51,12 @@ the host itself has is given to none of its containers.
 --reservations tells how many addresses of each pool a reservation covers. Those IN USE were
 given out before the reservation was made, or as static addresses.
 
+"show tunnels", or --tunnels, lists the nodes of a cluster with their tunnels, and then what
+is wrong and what to do. BLOCKS and HOST ROUTES count the blocks and the single addresses
+that other nodes route to the node. STATE is Ready, or the node's first problem. The view
+sends no packet: it has the last report of each agent, also of an agent that has stopped.
+More: docs/networking.md.
+
 FREE does not say whether a pool hands out addresses. Its STATUS does:
 
 ` + statusHelp(),
@@ -60,8 +66,9 @@ FREE does not say whether a pool hands out addresses. Its STATUS does:
   allod-agent show --addresses --node node-a -n shop
   allod-agent show --ip 10.64.0.70
   allod-agent show --reservations
+  allod-agent show tunnels --node node-a
   allod-agent show --configuration`,
-		Args: noArgs("show takes flags: --pools, --blocks, --addresses, --borrowed, --reservations, --configuration or --ip"),
+		Args: showArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd) },
 	}
 	fs := cmd.Flags()
@@ -70,15 +77,24 @@ FREE does not say whether a pool hands out addresses. Its STATUS does:
 	fs.BoolVar(&o.addresses, "addresses", false, "one line for each address that is allocated or cooling")
 	fs.BoolVar(&o.borrowed, "borrowed", false, "one line for each address that a node has from another node's block")
 	fs.BoolVar(&o.reservations, "reservations", false, "one line for each reservation and pool: how many addresses it covers, and how many of them are in use")
+	fs.BoolVar(&o.tunnels, "tunnels", false, "one line for each node and its tunnel, then the problems of the nodes' network")
 	fs.BoolVar(&o.configuration, "configuration", false, "one line for each setting of the IPAMConfiguration, with its default")
 	fs.StringVar(&o.ip, "ip", "", "tell about this one address, also when it is free (who-has tells more)")
-	fs.StringVar(&o.node, "node", "", "only addresses that are used on this node, with --addresses or --borrowed")
+	fs.StringVar(&o.node, "node", "", "only addresses that are used on this node, with --addresses or --borrowed; only this node, with --tunnels")
 	fs.StringVarP(&o.namespace, "namespace", "n", "", "only addresses of this namespace, with --addresses or --borrowed")
-	cmd.MarkFlagsMutuallyExclusive("pools", "blocks", "addresses", "borrowed", "reservations", "configuration")
-	cmd.MarkFlagsMutuallyExclusive("pools", "blocks", "ip", "borrowed", "reservations", "configuration")
+	cmd.MarkFlagsMutuallyExclusive("pools", "blocks", "addresses", "borrowed", "reservations", "tunnels", "configuration")
+	cmd.MarkFlagsMutuallyExclusive("pools", "blocks", "ip", "borrowed", "reservations", "tunnels", "configuration")
 	o.out.addFlag(cmd)
 	withDatastore(cmd, &o.ds)
 	return cmd
+}
+
+// showArgs takes the argument "tunnels" for the flag --tunnels, and refuses other arguments.
+func showArgs(cmd *cobra.Command, args []string) error {
+	if len(args) > 0 && args[0] == "tunnels" {
+		return errors.Join(cmd.Flags().Set("tunnels", "true"), noArgs("name a node with --node")(cmd, args[1:]))
+	}
+	return noArgs("show takes flags: --pools, --blocks, --addresses, --borrowed, --reservations, --tunnels, --configuration or --ip")(cmd, args)
 }
 
 func (o *showOptions) run(cmd *cobra.Command) error {
@@ -89,10 +105,10 @@ func (o *showOptions) run(cmd *cobra.Command) error {
 			return UsageError{Err: fmt.Errorf("--ip: %w", err)}
 		}
 	}
-	if (o.node != "" || o.namespace != "") && (!o.addresses && !o.borrowed || ip.IsValid()) {
-		return UsageError{Err: errors.New("--node and --namespace are for --addresses and --borrowed")}
+	if (o.node != "" && !o.tunnels || o.namespace != "") && (!o.addresses && !o.borrowed || ip.IsValid()) {
+		return UsageError{Err: errors.New("--node and --namespace are for --addresses and --borrowed; --node is also for --tunnels")}
 	}
-	_, s, err := readNow(cmd, o.ds)
+	st, s, err := readNow(cmd, o.ds)
 	if err != nil {
 		return err
 	}
@@ -106,8 +122,11 @@ func (o *showOptions) run(cmd *cobra.Command) error {
 		err = o.writeBorrowed(w, o.chosen(s.borrowedRows()))
 	case o.reservations:
 		err = o.writeReservations(w, s.reservationRows())
+	case o.tunnels:
+		err = o.showTunnels(cmd, st, s)
 	case o.configuration:
 		err = o.writeConfiguration(w, s)
+		noteNoCluster(cmd.ErrOrStderr(), st, s.Settings())
 	case o.blocks:
 		err = o.writeBlocks(w, s.blockRows())
 	default:
@@ -150,16 +169,9 @@ func incomplete(s Snapshot) error {
 
 // warnPoolless names the blocks that the table of pools does not count.
 func warnPoolless(w io.Writer, blocks []string) {
-	const most = 5
-	if len(blocks) == 0 {
-		return
+	if len(blocks) > 0 {
+		fmt.Fprintf(w, "warning: blocks that count in no pool: %s (see check)\n", firstFew(blocks))
 	}
-	more := ""
-	if len(blocks) > most {
-		more = fmt.Sprintf(" and %d more", len(blocks)-most)
-		blocks = blocks[:most]
-	}
-	fmt.Fprintf(w, "warning: blocks that count in no pool: %s%s (see check)\n", strings.Join(blocks, ", "), more)
 }
 
 // noteEnds names the pools that are full for some networks, see endsOnly.

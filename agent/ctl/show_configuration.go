@@ -38,5 +38,7 @@ func (o *showOptions) writeConfiguration(w io.Writer, s Snapshot) error {
 // effective returns c with the default in place of each value that stands for it.
 func effective(c datastore.Config) datastore.Config {
 	c.MaxBlocksPerHost = cmp.Or(c.MaxBlocksPerHost, datastore.DefaultMaxBlocksPerHost)
+	c.VXLANVNI = cmp.Or(c.VXLANVNI, datastore.DefaultVXLANVNI)
+	c.VXLANPort = cmp.Or(c.VXLANPort, datastore.DefaultVXLANPort)
 	return c
 }

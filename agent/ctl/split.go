@@ -133,7 +133,11 @@ func reportSplit(out, errOut io.Writer, r ipam.SplitRequest, got ipam.Split) err
 		return fmt.Errorf("write output (what was split is): %w", err)
 	}
 	for _, g := range got.GatewaysInUse {
-		fmt.Fprintf(errOut, "warning: %v, which got it meanwhile: delete that pod, or give the pool another gateway\n", g)
+		advice := "give the pool another gateway"
+		if ipam.RulesOf(g.Holder.Type).Owner != ipam.OwnerNode {
+			advice = "delete that pod, or " + advice
+		}
+		fmt.Fprintf(errOut, "warning: %v, which got it meanwhile: %s\n", g, advice)
 	}
 	fmt.Fprintf(errOut, "note: where annotations of pods and namespaces, or ipv4Pools and ipv6Pools of networks, name pool %s or its CIDR, name the new pools\n", r.Pool)
 	if slices.ContainsFunc(got.Parts, pool.Pool.HasGateway) {

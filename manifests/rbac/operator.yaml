@@ -24,6 +24,9 @@ rules:
 - apiGroups: [ipam.allod.io]
   resources: [ipamhandles]
   verbs: [list]
+- apiGroups: [ipam.allod.io]
+  resources: [tunnelendpoints]
+  verbs: [list]                                       # show tunnels
 # To find the owner of an address. Without these permissions the commands report that the owner is unknown, and
 # release an address only with --force.
 - apiGroups: [""]

@@ -23,6 +23,7 @@ import (
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/fixture/suite"
 	"github.com/allod/allod/test/kube/apiserver"
 )
 
@@ -45,6 +46,8 @@ func TestMain(m *testing.M) {
 	_ = os.RemoveAll(dir) // in the folder for temporary files
 	os.Exit(code)
 }
+
+func TestSpecs(t *testing.T) { suite.Run(t, "ctl") }
 
 func prepare(ctx context.Context, s *apiserver.Server, dir string) error {
 	var err error
@@ -70,25 +73,25 @@ func prepare(ctx context.Context, s *apiserver.Server, dir string) error {
 
 // operator runs commands on the emptied API server.
 type operator struct {
-	t          *testing.T
+	t          testing.TB
 	kubeconfig string
 }
 
 // administrator is an operator with every right.
-func administrator(t *testing.T) *operator {
+func administrator(t testing.TB) *operator {
 	t.Helper()
 	empty(t)
 	return with(t, server.AdminToken())
 }
 
-func with(t *testing.T, token string) *operator {
+func with(t testing.TB, token string) *operator {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "kubeconfig")
 	must(t, server.Kubeconfig(path, token))
 	return &operator{t, path}
 }
 
-func must(t *testing.T, err error) {
+func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
@@ -97,7 +100,7 @@ func must(t *testing.T, err error) {
 
 // result is the result of a command.
 type result struct {
-	t        *testing.T
+	t        testing.TB
 	code     int
 	out, err string
 }
@@ -148,12 +151,12 @@ func (r result) lacks(texts ...string) result {
 }
 
 // empty deletes every record, also records with finalizers, and all pods and nodes.
-func empty(t *testing.T) {
+func empty(t testing.TB) {
 	t.Helper()
 	nobody(t)
 	for _, kind := range []string{
 		v1alpha1.KindPool, v1alpha1.KindReservation, v1alpha1.KindConfiguration,
-		v1alpha1.KindBlock, v1alpha1.KindAffinity, v1alpha1.KindHandle,
+		v1alpha1.KindBlock, v1alpha1.KindAffinity, v1alpha1.KindHandle, v1alpha1.KindTunnelEndpoint,
 	} {
 		all := raw.Resource(v1alpha1.Resource(kind))
 		must(t, all.DeleteCollection(t.Context(), metav1.DeleteOptions{}, metav1.ListOptions{}))
@@ -174,7 +177,7 @@ func object(t *testing.T, kind, name string) *unstructured.Unstructured {
 }
 
 // patch changes an object as `kubectl patch --type merge` does.
-func patch(t *testing.T, kind, name, merge string) {
+func patch(t testing.TB, kind, name, merge string) {
 	t.Helper()
 	_, err := raw.Resource(v1alpha1.Resource(kind)).Patch(t.Context(), name, types.MergePatchType, []byte(merge), metav1.PatchOptions{})
 	must(t, err)
@@ -182,7 +185,7 @@ func patch(t *testing.T, kind, name, merge string) {
 
 // library returns the administrator's library. Its stale lists contain at least the result of
 // the last command.
-func library(t *testing.T) (*ipam.Client, *kubestore.Store) {
+func library(t testing.TB) (*ipam.Client, *kubestore.Store) {
 	t.Helper()
 	must(t, server.AwaitCaches(t.Context(),
 		v1alpha1.Resource(v1alpha1.KindPool), v1alpha1.Resource(v1alpha1.KindReservation), v1alpha1.Resource(v1alpha1.KindConfiguration)))

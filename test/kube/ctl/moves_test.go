@@ -26,7 +26,7 @@ import (
 )
 
 // node makes a Node object for one test. Its kubelet reports this machine ID.
-func node(t *testing.T, name, machine string, ready bool) {
+func node(t testing.TB, name, machine string, ready bool) {
 	t.Helper()
 	core, err := kubernetes.NewForConfig(server.Config())
 	must(t, err)
@@ -42,7 +42,7 @@ func node(t *testing.T, name, machine string, ready bool) {
 	must(t, err)
 }
 
-func dropNode(t *testing.T, name string) {
+func dropNode(t testing.TB, name string) {
 	t.Helper()
 	core, err := kubernetes.NewForConfig(server.Config())
 	must(t, err)

@@ -24,7 +24,7 @@ var (
 	everything = metav1.ListOptions{}
 )
 
-func core(t *testing.T) *kubernetes.Clientset {
+func core(t testing.TB) *kubernetes.Clientset {
 	t.Helper()
 	cfg := server.Config()
 	cfg.QPS = -1
@@ -34,14 +34,14 @@ func core(t *testing.T) *kubernetes.Clientset {
 }
 
 // nobody deletes all pods and nodes.
-func nobody(t *testing.T) {
+func nobody(t testing.TB) {
 	t.Helper()
 	c := core(t)
 	must(t, c.CoreV1().Pods(namespace).DeleteCollection(t.Context(), deleteNow, everything))
 	must(t, c.CoreV1().Nodes().DeleteCollection(t.Context(), deleteNow, everything))
 }
 
-func there(t *testing.T, err error) {
+func there(t testing.TB, err error) {
 	t.Helper()
 	if err != nil && !apierrors.IsAlreadyExists(err) {
 		t.Fatal(err)
@@ -50,7 +50,7 @@ func there(t *testing.T, err error) {
 
 // start makes a pod on a node, with any missing namespace, account and node. It returns the
 // owner of its addresses.
-func start(t *testing.T, node, name string, change ...func(*corev1.Pod)) block.Owner {
+func start(t testing.TB, node, name string, change ...func(*corev1.Pod)) block.Owner {
 	t.Helper()
 	c := core(t).CoreV1()
 	_, err := c.Namespaces().Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}}, metav1.CreateOptions{})
@@ -78,7 +78,7 @@ func start(t *testing.T, node, name string, change ...func(*corev1.Pod)) block.O
 }
 
 // add gives n addresses to a pod's sandbox, as an ADD does.
-func add(t *testing.T, o block.Owner, n int) []ipam.Assignment {
+func add(t testing.TB, o block.Owner, n int) []ipam.Assignment {
 	t.Helper()
 	c, _ := library(t)
 	got, err := c.Attach(t.Context(), ipam.AttachRequest{AutoAssignRequest: ipam.AutoAssignRequest{
@@ -89,7 +89,7 @@ func add(t *testing.T, o block.Owner, n int) []ipam.Assignment {
 }
 
 // del releases them, as a DEL does.
-func del(t *testing.T, o block.Owner) {
+func del(t testing.TB, o block.Owner) {
 	t.Helper()
 	c, _ := library(t)
 	_, err := c.Detach(t.Context(), ipam.DetachRequest{Attachment: o.Attachment(), Node: o.Node})

@@ -27,7 +27,7 @@ import (
 
 // account makes a service account with a ClusterRole of these rules, and returns an operator
 // with its token.
-func account(t *testing.T, name string, rules []rbacv1.PolicyRule) *operator {
+func account(t testing.TB, name string, rules []rbacv1.PolicyRule) *operator {
 	t.Helper()
 	core, err := kubernetes.NewForConfig(server.Config())
 	must(t, err)
@@ -55,7 +55,7 @@ func account(t *testing.T, name string, rules []rbacv1.PolicyRule) *operator {
 }
 
 // granted returns the rules of manifests/rbac/operator.yaml.
-func granted(t *testing.T) (rules []rbacv1.PolicyRule) {
+func granted(t testing.TB) (rules []rbacv1.PolicyRule) {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(moduleRoot, "manifests", "rbac", "operator.yaml"))
 	must(t, err)
@@ -83,6 +83,7 @@ func TestRoleOfOperators(t *testing.T) {
 	got := attach(t, "node-a", "web", 1).V4[0]
 	o.apply(changed).ends(0, "configured") // labels the block anew
 	o.run("", "show").ends(0)
+	o.run("", "show", "tunnels").ends(0)
 	o.run("", "check").ends(0)
 	o.run("", "who-has", got.Addr.String()).ends(0)
 	o.run("", "explain", "pod", "shop/web").ends(0)

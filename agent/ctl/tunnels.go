@@ -1,0 +1,203 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ctl
+
+import (
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/tunnel"
+)
+
+// The problems that no agent reports about its own node. Scripts may rely on these codes.
+const (
+	networkOff       tunnel.Reason = "NetworkOff"
+	noTunnelledPool  tunnel.Reason = "NoTunnelledPool"
+	nodeMissing      tunnel.Reason = "NodeMissing"
+	nodeNotReady     tunnel.Reason = "NodeNotReady"
+	noEndpoint       tunnel.Reason = "NoEndpoint"
+	endpointOutdated tunnel.Reason = "EndpointOutdated"
+	endpointRefused  tunnel.Reason = "EndpointRefused"
+	underlayFamily   tunnel.Reason = "UnderlayFamily"
+)
+
+const seeAgent = "check that allod-agent runs on the node, and read its log"
+
+// tunnelFacts are the input of "show tunnels".
+type tunnelFacts struct {
+	tunnel.Cluster
+	nodes   []kubefacts.Node
+	unknown string // why the Nodes were not read; "" if they were
+}
+
+// tunnelView has the facts by node name, and the decisions of package tunnel on them (INV-13).
+type tunnelView struct {
+	tunnelFacts
+	node     map[string]kubefacts.Node
+	endpoint map[string]tunnel.Endpoint
+	blocks   map[string][]netip.Prefix
+	refused  map[string]string
+	family   pool.Family // of the underlay of most peers
+	wanted   bool        // a pool gets the tunnel
+	// running: agents keep the network up. They also do so after the configuration has lost nodeNetwork.
+	running bool
+}
+
+func (f tunnelFacts) view() tunnelView {
+	pools, _ := f.PodPools(tunnel.Node{}) // the endpoints report the refused pools
+	peers, refused := tunnel.Peers(f.Endpoints)
+	v := tunnelView{
+		tunnelFacts: f, node: map[string]kubefacts.Node{}, endpoint: map[string]tunnel.Endpoint{},
+		refused: refused, family: pool.V4, wanted: slices.ContainsFunc(tunnel.Families(), pools.NeedTunnel),
+		running: f.Config.NodeNetwork == datastore.NetworkEnabled || f.Config.NodeNetwork != datastore.NetworkDisabled && len(f.Endpoints) > 0,
+	}
+	if v.running {
+		v.blocks = pools.BlocksByNode(f.Affinities)
+	}
+	for _, n := range f.nodes {
+		v.node[n.Name] = n
+	}
+	for _, e := range f.Endpoints {
+		v.endpoint[e.Node] = e
+	}
+	byFamily := map[pool.Family]int{}
+	for _, e := range peers {
+		byFamily[pool.FamilyOf(e.Underlay.First())]++
+	}
+	if byFamily[pool.V6] > byFamily[pool.V4] {
+		v.family = pool.V6
+	}
+	return v
+}
+
+// list returns a row for each name that has a Node, an endpoint or a tunnelled block. A problem that
+// several nodes have is listed once.
+func (f tunnelFacts) list() TunnelList {
+	v := f.view()
+	l := TunnelList{Tunnels: []TunnelRow{}, Problems: v.clusterProblems(), Unknown: f.unknown}
+	names := slices.Concat(slices.Collect(maps.Keys(v.node)), slices.Collect(maps.Keys(v.endpoint)), slices.Collect(maps.Keys(v.blocks)))
+	slices.Sort(names)
+	listed := map[tunnel.Problem]int{} // index in l.Problems
+	for _, name := range slices.Compact(names) {
+		problems := v.nodeProblems(name)
+		l.Tunnels = append(l.Tunnels, v.row(name, problems))
+		for _, p := range problems {
+			i, ok := listed[p]
+			if !ok {
+				i, l.Problems = len(l.Problems), append(l.Problems, tunnelProblem(p.Reason, p.IsFault(), p.Message))
+				listed[p] = i
+			}
+			l.Problems[i].Nodes = append(l.Problems[i].Nodes, name)
+		}
+	}
+	return l
+}
+
+func tunnelProblem(code tunnel.Reason, fault bool, message string) TunnelProblem {
+	p := TunnelProblem{Code: code, Severity: audit.SeverityNotice, Message: message}
+	if fault {
+		p.Severity = audit.SeverityProblem
+	}
+	return p
+}
+
+func (v tunnelView) row(name string, problems []tunnel.Problem) TunnelRow {
+	e := v.endpoint[name]
+	r := TunnelRow{Node: name, Addresses: texts(e.Tunnel.All()), MTU: e.MTU, Blocks: texts(v.blocks[name]), HostRoutes: []string{}, State: "Off"}
+	if a := e.Underlay.First(); a.IsValid() {
+		r.Underlay = a.String()
+	}
+	for _, route := range e.HostRoutes {
+		r.HostRoutes = append(r.HostRoutes, route.Addr.String())
+	}
+	if e.MAC != (tunnel.MAC{}) {
+		r.MAC, r.State = e.MAC.String(), "Ready"
+	}
+	if i := slices.IndexFunc(problems, tunnel.Problem.IsFault); i >= 0 {
+		r.State = string(problems[i].Reason)
+	}
+	return r
+}
+
+// texts never returns nil, so that JSON has a list.
+func texts[T fmt.Stringer](values []T) []string {
+	out := make([]string, len(values))
+	for i, v := range values {
+		out[i] = v.String()
+	}
+	return out
+}
+
+func (v tunnelView) clusterProblems() []TunnelProblem {
+	const enable = `; if Allod is to connect the nodes, run "allod-agent configure --node-network Enabled"`
+	var p TunnelProblem
+	switch err := v.Config.Validate(); {
+	case err != nil:
+		p = tunnelProblem(tunnel.Reason(audit.ConfigurationFaulty), true, oneLine(err)+`; correct it with "allod-agent configure"`)
+	case v.Config.NodeNetwork == datastore.NetworkDisabled:
+		p = tunnelProblem(networkOff, false, "nodeNetwork is Disabled, so the nodes get no tunnel and no NAT"+enable)
+	case v.Config.NodeNetwork == "":
+		p = tunnelProblem(networkOff, v.running, "nodeNetwork is not set, so no node begins a tunnel or NAT"+enable)
+	case !v.wanted:
+		p = tunnelProblem(noTunnelledPool, false, `no pool gets a tunnel; set vxlanMode in a pool, or see with "allod-agent check" why such a pool is not admitted or is refused`)
+	default:
+		return []TunnelProblem{}
+	}
+	return []TunnelProblem{p}
+}
+
+// nodeProblems returns the problems of one node. A cause comes before its effects.
+func (v tunnelView) nodeProblems(name string) (problems []tunnel.Problem) {
+	add := func(r tunnel.Reason, format string, args ...any) {
+		problems = append(problems, tunnel.Problemf(r, format, args...))
+	}
+	n, exists := v.node[name]
+	e, published := v.endpoint[name]
+	switch gone := !exists && v.unknown == ""; {
+	case !published && (!v.running || !v.wanted):
+		return nil
+	case gone && !published:
+		add(nodeMissing, `the Node does not exist, so no route leads to its blocks; the collector releases them, and "allod-agent check" says whether a collector runs`)
+		return problems
+	case gone:
+		add(nodeMissing, `the Node does not exist, and other nodes still use its TunnelEndpoint; if Kubernetes does not remove the endpoint, run "kubectl delete tunnelendpoint NAME"`)
+	case exists && n.Is != gc.Present:
+		add(nodeNotReady, `the Node is not Ready, so its pods may not answer and its report may be old; "kubectl describe node NAME" says why`)
+	}
+	if !published {
+		add(noEndpoint, "the node has no TunnelEndpoint, so other nodes do not reach its pods; %s", seeAgent)
+		return problems
+	}
+	if why := v.outdated(e); why != "" {
+		add(endpointOutdated, "%s; %s", why, seeAgent)
+	}
+	if why := v.refused[name]; why != "" {
+		add(endpointRefused, "other nodes send nothing to the node: %s", why)
+	} else if f := pool.FamilyOf(e.Underlay.First()); e.MAC != (tunnel.MAC{}) && f != v.family {
+		add(underlayFamily, "the node's tunnel runs over %s, so it does not reach the nodes with tunnels over %s; give all nodes an IPv4 InternalIP, or none (kubelet --node-ip)", f, v.family)
+	}
+	return append(problems, e.Problems...)
+}
+
+// outdated returns why a working agent would have changed e, or "".
+func (v tunnelView) outdated(e tunnel.Endpoint) string {
+	n, exists := v.node[e.Node]
+	switch underlay := tunnel.PairOf(n.Internal...).First(); {
+	case !v.running:
+		return "nodeNetwork is Disabled, and the node has not removed its TunnelEndpoint"
+	case exists && n.UID != e.NodeUID:
+		return "the TunnelEndpoint belongs to an earlier Node of this name, so packets may go to the wrong machine"
+	case underlay.IsValid() && underlay != e.Underlay.First():
+		return fmt.Sprintf("the TunnelEndpoint lacks the Node's InternalIP %s, so packets may go to the wrong machine", underlay)
+	case v.wanted && e.MAC == (tunnel.MAC{}) && !slices.ContainsFunc(e.Problems, tunnel.Problem.IsFault):
+		return "a pool asks for a tunnel and the TunnelEndpoint has none, so other nodes do not reach the node's pods"
+	}
+	return ""
+}

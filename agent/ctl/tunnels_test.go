@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ctl
+
+import (
+	"fmt"
+	"net/netip"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/tunnel"
+)
+
+// soundTunnels returns a cluster with the nodes a, b, c and so on. Each node has one block.
+func soundTunnels(nodes byte) tunnelFacts {
+	spec := pool.Spec{CIDR: netip.MustParsePrefix("10.64.0.0/16"), VXLANMode: pool.Always}.WithDefaults()
+	f := tunnelFacts{Cluster: tunnel.Cluster{Config: datastore.ConfigDefaults(), Pools: pool.Admit([]pool.Pool{{Name: "v4", Spec: spec}}, nil)}}
+	f.Config.NodeNetwork = datastore.NetworkEnabled
+	for i := range nodes {
+		name, underlay, first := string(rune('a'+i)), netip.AddrFrom4([4]byte{192, 0, 2, i + 1}), netip.AddrFrom4([4]byte{10, 64, i, 0})
+		f.nodes = append(f.nodes, kubefacts.Node{Name: name, UID: name, Internal: []netip.Addr{underlay}, Is: gc.Present})
+		f.Endpoints = append(f.Endpoints, tunnel.Endpoint{
+			Node: name, NodeUID: name, Created: time.Unix(int64(i), 0),
+			Underlay: tunnel.PairOf(underlay), Tunnel: tunnel.PairOf(first.Next()), MAC: tunnel.MAC{0x66, 5: i}, MTU: 1450,
+		})
+		f.Affinities = append(f.Affinities, tunnel.Affinity{
+			Key:   datastore.AffinityKey{Owner: block.Host(name), CIDR: netip.PrefixFrom(first, 26)},
+			Value: datastore.Affinity{State: datastore.Confirmed},
+		})
+	}
+	return f
+}
+
+// move gives node i another address, in its Node and in its endpoint.
+func (f *tunnelFacts) move(i int, addr string) {
+	f.nodes[i].Internal[0] = netip.MustParseAddr(addr)
+	f.Endpoints[i].Underlay = tunnel.PairOf(f.nodes[i].Internal...)
+}
+
+func summary(l TunnelList) string {
+	var states []string
+	for _, r := range l.Tunnels {
+		states = append(states, r.State)
+	}
+	text := strings.Join(states, " ")
+	for _, p := range l.Problems {
+		text += fmt.Sprintf("; %s %s %v", p.Severity, p.Code, p.Nodes)
+	}
+	return text
+}
+
+func TestTunnelProblems(t *testing.T) {
+	const outdated = "EndpointOutdated Ready Ready; problem EndpointOutdated [a]"
+	for _, tt := range []struct {
+		name       string
+		plant      func(f *tunnelFacts)
+		want, says string
+	}{
+		{
+			"only a warning", func(f *tunnelFacts) { f.Endpoints[0].Report(tunnel.Problemf(tunnel.HostFirewall, "ufw runs")) },
+			"Ready Ready Ready; notice HostFirewall [a]", "ufw runs",
+		},
+		{
+			"a condition (case T59)", func(f *tunnelFacts) {
+				f.Endpoints[0].MAC = tunnel.MAC{}
+				f.Endpoints[0].Report(tunnel.Problemf(tunnel.KernelFeatureMissing, "load vxlan"))
+			},
+			"KernelFeatureMissing Ready Ready; problem KernelFeatureMissing [a]", "load vxlan",
+		},
+		{
+			"no endpoints", func(f *tunnelFacts) { f.Endpoints = f.Endpoints[2:] },
+			"NoEndpoint NoEndpoint Ready; problem NoEndpoint [a b]", "allod-agent runs",
+		},
+		{
+			"an endpoint without a Node", func(f *tunnelFacts) { f.nodes = f.nodes[1:] },
+			"NodeMissing Ready Ready; problem NodeMissing [a]", "kubectl delete tunnelendpoint",
+		},
+		{
+			"a block without a Node", func(f *tunnelFacts) { f.nodes, f.Endpoints = f.nodes[1:], f.Endpoints[1:] },
+			"NodeMissing Ready Ready; problem NodeMissing [a]", "the collector releases",
+		},
+		{
+			"a pending affinity without a Node", func(f *tunnelFacts) {
+				f.nodes, f.Endpoints = f.nodes[1:], f.Endpoints[1:]
+				f.Affinities[0].Value.State = datastore.Pending
+			},
+			"Ready Ready", "",
+		},
+		{
+			"Nodes cannot be read", func(f *tunnelFacts) { f.nodes, f.unknown, f.Endpoints = nil, "forbidden", f.Endpoints[1:] },
+			"NoEndpoint Ready Ready; problem NoEndpoint [a]", "not compared: forbidden",
+		},
+		{
+			"not Ready", func(f *tunnelFacts) { f.nodes[0].Is = gc.Silent },
+			"NodeNotReady Ready Ready; problem NodeNotReady [a]", "kubectl describe node",
+		},
+		{
+			"another UID (case T23)", func(f *tunnelFacts) { f.nodes[0].UID = "new" },
+			outdated, "an earlier Node",
+		},
+		{
+			"another InternalIP", func(f *tunnelFacts) { f.nodes[0].Internal[0] = netip.MustParseAddr("192.0.2.9") },
+			outdated, "InternalIP 192.0.2.9",
+		},
+		{
+			"no link", func(f *tunnelFacts) { f.Endpoints[0].MAC = tunnel.MAC{} },
+			outdated, "asks for a tunnel",
+		},
+		{
+			"one address twice (case T68)", func(f *tunnelFacts) { f.move(1, "192.0.2.1") },
+			"EndpointRefused Ready Ready; problem EndpointRefused [a]", "newer endpoint of node b",
+		},
+		{
+			"one node on IPv6", func(f *tunnelFacts) { f.move(0, "fd00::1") },
+			"UnderlayFamily Ready Ready; problem UnderlayFamily [a]", "runs over IPv6",
+		},
+		{
+			"one node on IPv4", func(f *tunnelFacts) {
+				f.move(0, "fd00::1")
+				f.move(1, "fd00::2")
+			},
+			"Ready Ready UnderlayFamily; problem UnderlayFamily [c]", "runs over IPv4",
+		},
+		{
+			"never enabled", func(f *tunnelFacts) { f.Config.NodeNetwork, f.Endpoints = "", nil },
+			"Off Off Off; notice NetworkOff []", "--node-network Enabled",
+		},
+		{
+			"the setting was lost", func(f *tunnelFacts) { f.Config.NodeNetwork, f.Endpoints = "", f.Endpoints[1:] },
+			"NoEndpoint Ready Ready; problem NetworkOff []; problem NoEndpoint [a]", "is not set",
+		},
+		{
+			"disabled", func(f *tunnelFacts) { f.Config.NodeNetwork, f.Endpoints = datastore.NetworkDisabled, f.Endpoints[:1] },
+			"EndpointOutdated Off Off; notice NetworkOff []; problem EndpointOutdated [a]", "has not removed",
+		},
+		{
+			"no pool with VXLAN", func(f *tunnelFacts) { f.Pools[0].Spec.VXLANMode, f.Endpoints = pool.Never, nil },
+			"Off Off Off; notice NoTunnelledPool []", "set vxlanMode",
+		},
+		{
+			"a faulty configuration", func(f *tunnelFacts) { f.Config.VXLANPort = -1 },
+			"Ready Ready Ready; problem ConfigurationFaulty []", "spec.vxlanPort",
+		},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			f := soundTunnels(3)
+			tt.plant(&f)
+			var table strings.Builder
+			f.list().table(&table)
+			if got := summary(f.list()); got != tt.want || !strings.Contains(table.String(), tt.says) {
+				t.Errorf("%s\nwant %s, and %q in\n%s", got, tt.want, tt.says, &table)
+			}
+		})
+	}
+}
+
+// The table names a shared problem once, and passes no control character of an endpoint on.
+func TestTunnelTable(t *testing.T) {
+	f := soundTunnels(8)
+	f.Endpoints = f.Endpoints[:2]
+	f.Endpoints[0].Tunnel.V6 = netip.MustParseAddr("fd00:64::1")
+	f.Endpoints[0].HostRoutes = []tunnel.HostRoute{{Addr: netip.MustParseAddr("10.64.1.9")}}
+	f.Endpoints[1].Report(tunnel.Problemf("Odd\a", "one\ntwo\x1b[2J"))
+	var got strings.Builder
+	f.list().table(&got)
+	const want = `NODE   UNDERLAY    TUNNEL ADDRESSES       MTU    BLOCKS   HOST ROUTES   STATE
+a      192.0.2.1   10.64.0.1,fd00:64::1   1450   1        1             Ready
+b      192.0.2.2   10.64.1.1              1450   1        0             Odd?
+c      -           -                      -      1        0             NoEndpoint
+d      -           -                      -      1        0             NoEndpoint
+e      -           -                      -      1        0             NoEndpoint
+f      -           -                      -      1        0             NoEndpoint
+g      -           -                      -      1        0             NoEndpoint
+h      -           -                      -      1        0             NoEndpoint
+
+problem Odd?: node b
+  one?two?[2J
+
+problem NoEndpoint: nodes c, d, e, f, g and 1 more
+  the node has no TunnelEndpoint, so other nodes do not reach its pods; check that allod-agent runs on the node, and read its log
+`
+	if d := cmp.Diff(want, got.String()); d != "" {
+		t.Errorf("(-want +got):\n%s", d)
+	}
+	f.Config.NodeNetwork = ""
+	if got, want := summary(f.list().only("h")), "NoEndpoint; problem NetworkOff []; problem NoEndpoint [h]"; got != want {
+		t.Errorf("only node h: %s\nwant %s", got, want)
+	}
+}

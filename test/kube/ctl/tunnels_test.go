@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ctl
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/netip"
+	"slices"
+	"testing"
+	"time"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+	corev1 "k8s.io/api/core/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/test/kube/apiserver"
+	"github.com/allod/allod/tunnel"
+)
+
+// Each pool is one block, so that the addresses are known.
+const (
+	overlay4 = "cidr: 10.64.0.0/28, gateway: 10.64.0.0, vxlanMode: Always"
+	overlay6 = "cidr: 'fd00:64::/124', vxlanMode: Always"
+)
+
+// join makes a Node with the InternalIP 192.0.2.n. Like the node's agent, join then takes the tunnel
+// addresses and publishes the endpoint.
+func join(t testing.TB, name string, n byte) tunnel.Endpoint {
+	t.Helper()
+	underlay, object := netip.AddrFrom4([4]byte{192, 0, 2, n}), apiserver.Node(name)
+	object.Status.Addresses = []corev1.NodeAddress{{Type: corev1.NodeInternalIP, Address: underlay.String()}}
+	object, err := core(t).CoreV1().Nodes().Create(t.Context(), object, metav1.CreateOptions{})
+	must(t, err)
+	self := tunnel.Node{Name: name, UID: string(object.UID)}
+	e := tunnel.Endpoint{
+		Node: name, NodeUID: self.UID, Underlay: tunnel.PairOf(underlay), MAC: tunnel.MAC{0x66, 5: n}, MTU: 1450,
+		Tunnel: tunnel.PairOf(takeTunnelAddress(t, self, pool.V4), takeTunnelAddress(t, self, pool.V6)),
+	}
+	publish(t, e)
+	return e
+}
+
+func takeTunnelAddress(t testing.TB, n tunnel.Node, f pool.Family) netip.Addr {
+	t.Helper()
+	r := ipam.AutoAssignRequest{Num4: 1, Host: pool.Node{Name: n.Name}, Use: pool.UseTunnel, Segment: true, Type: tunnel.AddressType(f), Owner: n.AddressOwner()}
+	r.Handle = ipam.TunnelHandle(r.Type, n.Name)
+	if f == pool.V6 {
+		r.Num4, r.Num6 = 0, 1
+	}
+	c, _ := library(t)
+	got, err := c.Assign(t.Context(), ipam.AssignRequest{AutoAssignRequest: r})
+	must(t, err)
+	return got.All()[0].Addr
+}
+
+func publish(t testing.TB, e tunnel.Endpoint) {
+	t.Helper()
+	o := v1alpha1.TunnelEndpoint{TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.APIVersion, Kind: v1alpha1.KindTunnelEndpoint}}
+	e.WriteTo(&o, time.Now())
+	text, err := json.Marshal(o)
+	must(t, err)
+	must(t, server.Apply(t.Context(), text))
+}
+
+var _ = Describe("A cluster with tunnels:", func() {
+	var (
+		t testing.TB
+		o *operator
+		a tunnel.Endpoint
+	)
+	BeforeEach(func() {
+		t = GinkgoTB()
+		o = administrator(t)
+		o.apply(poolManifest("v4", overlay4) + poolManifest("v6", overlay6)).ends(0)
+		o.run("", "configure", "--node-network", "Enabled").ends(0, "nodeNetwork: unset -> Enabled").lacks("no effect")
+		a = join(t, "node-a", 1)
+	})
+
+	It("show tunnels lists nodes and conditions, and writes nothing", func() {
+		b := join(t, "node-b", 2)
+		b.HostRoutes = []tunnel.HostRoute{{Addr: b.Tunnel.V4, Seq: 1}}
+		b.Report(tunnel.Problemf(tunnel.KernelRefused, "one\ntwo\x1b[2J"))
+		publish(t, b)
+		watched, calls := o.through(nil)
+		Expect(watched.run("", "show", "tunnels").ends(0).out).To(Equal(
+			`NODE     UNDERLAY    TUNNEL ADDRESSES       MTU    BLOCKS   HOST ROUTES   STATE
+node-a   192.0.2.1   10.64.0.1,fd00:64::1   1450   2        0             Ready
+node-b   192.0.2.2   10.64.0.2,fd00:64::2   1450   0        1             KernelRefused
+
+problem KernelRefused: node node-b
+  one?two?[2J
+`))
+		_, writes := calls.take()
+		Expect(writes).To(BeEmpty(), "INV-12")
+
+		const onlyA = `{"problems": [], "tunnels": [{"node": "node-a", "underlay": "192.0.2.1", "addresses": ["10.64.0.1", "fd00:64::1"], ` +
+			`"mac": "66:00:00:00:00:01", "mtu": 1450, "blocks": ["10.64.0.0/28", "fd00:64::/124"], "hostRoutes": [], "state": "Ready"}]}`
+		Expect(o.run("", "show", "--tunnels", "--node", "node-a", "-o", "json").ends(0).out).To(MatchJSON(onlyA))
+		Expect(o.run("", "show", "tunnels", "--node", "node-a", "-o", "yaml").ends(0).out).To(MatchYAML(onlyA))
+		o.run("", "show", "tunnels", "--node", "node-x").ends(1, `node "node-x" is not known`)
+	})
+
+	It("show tunnels compares the endpoints with the Nodes (case T23)", func() {
+		node(t, "node-b", "machine-2", true)
+		dropNode(t, "node-a")
+		o.run("", "show", "tunnels").ends(0, "problem NodeMissing: node node-a", "problem NoEndpoint: node node-b")
+		node(t, "node-a", "machine-1", false)
+		o.run("", "show", "tunnels").ends(0, "problem NodeNotReady: node node-a", "belongs to an earlier Node").lacks("NodeMissing")
+	})
+
+	It("show tunnels names a missing permission", func() {
+		without := func(resource string) *operator {
+			return account(t, "no-"+resource, slices.DeleteFunc(granted(t), func(r rbacv1.PolicyRule) bool { return slices.Contains(r.Resources, resource) }))
+		}
+		without("nodes").run("", "show", "tunnels").ends(0, "node-a", "needs the verb list on nodes").lacks("NodeMissing")
+		without("tunnelendpoints").run("", "show", "tunnels").ends(1, "needs the verb list on tunnelendpoints")
+	})
+
+	It("check reports a pool around the reserved address of a node (case T53)", func() {
+		o.apply(poolManifest("lan", "cidr: 192.0.2.0/24, natOutgoing: true") + manifest(v1alpha1.KindReservation, "nodes", "reservedCIDRs: [192.0.2.0/28]")).ends(0)
+		o.run("", "check").ends(3, "PoolRefused", "contains 192.0.2.1 of node node-a, so it gets no tunnel and no NAT")
+		o.run("", "configure", "--node-network", "Disabled").ends(0)
+		o.run("", "check").ends(0)
+	})
+
+	It("check, who-has and release keep a tunnel address as long as its node exists", func() {
+		o.run("", "check").ends(0).lacks("LeakedAddress")
+		Expect(o.run("", "show", "--addresses", "--node", "node-a").ends(0).out).To(And(
+			MatchRegexp(`10.64.0.1 +allocated +vxlan-tunnel-addr-node-a +- +allod-vxlan +node-a +v4`),
+			MatchRegexp(`fd00:64::1 +allocated +vxlan-v6-tunnel-addr-node-a +- +allod-vxlan +node-a +v6`)))
+		for _, addr := range a.Tunnel.All() {
+			o.run("", "who-has", addr.String()).ends(0, "kept: its node exists")
+			o.run("", "release", addr.String()).ends(1, "nothing was changed")
+		}
+		dropNode(t, "node-a")
+		o.run("", "check").ends(0, "LeakedAddress", "vxlan-tunnel-addr-node-a", "vxlan-v6-tunnel-addr-node-a")
+		o.run("", "who-has", "10.64.0.1").ends(0, "its node is gone")
+		o.run("", "release", "10.64.0.1", "fd00:64::1").ends(0, "released")
+	})
+
+	It("rename-node gives the tunnel addresses to the new Node", func() {
+		node(t, "node-z", "machine-1", true)
+		dropNode(t, "node-a")
+		o.run("", "migrate", "rename-node", "node-a", "node-z").ends(0, "2 blocks, 2 claims and 2 addresses")
+		z, err := core(t).CoreV1().Nodes().Get(t.Context(), "node-z", metav1.GetOptions{})
+		must(t, err)
+		c, _ := library(t)
+		self := tunnel.Node{Name: z.Name, UID: string(z.UID)}
+		Expect(c.HostHoldings(t.Context(), z.Name)).To(And(HaveLen(2), HaveEach(HaveField("Active", self.AddressOwner()))))
+		Expect(tunnel.PairOf(takeTunnelAddress(t, self, pool.V4), takeTunnelAddress(t, self, pool.V6))).To(Equal(a.Tunnel))
+		o.run("", "check").ends(0).lacks("LeakedAddress")
+	})
+
+	It("split makes no tunnel address a gateway", func() {
+		o.apply(poolManifest("small", "cidr: 10.65.0.0/30, blockSize: 31, gateway: 10.65.0.0, vxlanMode: Always")).ends(0)
+		pod, kind := start(t, "node-b", "web"), tunnel.AddressType(pool.V4)
+		c, _ := library(t)
+		_, err := c.AssignIP(t.Context(), ipam.AssignIPRequest{Addr: netip.MustParseAddr("10.65.0.2"), AutoAssignRequest: ipam.AutoAssignRequest{
+			Host: pool.Node{Name: pod.Node}, Use: pool.UseTunnel, Type: kind, Handle: ipam.TunnelHandle(kind, pod.Node), Owner: tunnel.Node{Name: pod.Node}.AddressOwner(),
+		}})
+		must(t, err)
+		Expect(add(t, pod, 1)[0].Addr.String()).To(Equal("10.65.0.3"))
+		o.run("", "split", "ippool/small", "--into", "2").ends(1, "vxlan-tunnel-addr-node-b", "reserve the address of a pod in the part")
+		o.apply(manifest(v1alpha1.KindReservation, "gateway", "reservedCIDRs: [10.65.0.3/32]")).ends(0)
+		del(t, pod)
+		o.run("", "split", "ippool/small", "--into", "2", "--gateway", "10.65.0.3").ends(0, "10.65.0.2/31   10.65.0.3")
+		o.run("", "who-has", "10.65.0.2").ends(0, "small-1", "kept: its node exists")
+		o.run("", "show", "tunnels", "--node", "node-b", "-o", "json").ends(0, "10.65.0.2/31")
+		o.run("", "check").ends(0)
+	})
+
+	It("delete says how to get the last tunnel addresses out of a pool", func() {
+		pod := start(t, "node-a", "web")
+		add(t, pod, 1)
+		o.run("", "delete", "ippool/v4").ends(1, "wait until its pods are gone").lacks("only tunnel")
+		del(t, pod)
+		left := fmt.Sprintf("only tunnel addresses are left in it (%s of node node-a): ", a.Tunnel.V4)
+		o.run("", "delete", "ippool/v4").ends(1, left+"apply it with disabled: true and add another pool", "vxlanMode to Never", "release --force")
+		o.apply(poolManifest("v4", overlay4+", disabled: true")).ends(0)
+		o.run("", "delete", "ippool/v4").ends(1, left+"add another pool")
+		must(t, raw.Resource(v1alpha1.Resource(v1alpha1.KindPool)).Delete(t.Context(), "v4", metav1.DeleteOptions{}))
+		o.run("", "delete", "ippool/v4").ends(1, left+"wait a moment")
+		o.run("", "release", "--force", a.Tunnel.V4.String()).ends(0)
+		o.run("", "delete", "ippool/v4").ends(0, "ippool/v4 deleted")
+	})
+})
