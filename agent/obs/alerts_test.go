@@ -16,6 +16,7 @@ import (
 
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/tunnel"
 )
 
 // cluster is a recording of two nodes. Each has a node agent and a replica of the collector.
@@ -55,6 +56,18 @@ func (c *cluster) roll() {
 	c.pass(time.Minute)
 	c.a = c.agent("a", "agent-3", true)
 	c.a.queue, c.a.conflicts, c.a.adds, c.a.expires = was.queue, was.conflicts, was.adds, was.expires
+	c.a.plan = was.plan
+}
+
+// loseRoutes makes the agent of node a repair routes, once in ten minutes.
+func (c *cluster) loseRoutes(routes, times int) {
+	for range times {
+		c.pass(5 * time.Minute)
+		c.a.repairs = routes
+		c.pass(time.Minute)
+		c.a.repairs = 0
+		c.pass(4 * time.Minute)
+	}
 }
 
 // alertCases have events on a cluster, the alerts that fire at the end, and the alerts that fired
@@ -204,6 +217,39 @@ var alertCases = []struct {
 		c.a.expires = c.now.Add(30 * time.Minute)
 		c.pass(25 * time.Minute)
 	}, fires: []string{"AllodDirectModeCredential"}},
+	{name: "a node joins, its first passes fail, and its firewall runs", do: func(c *cluster) {
+		c.a.plan.Unreachable = 1
+		c.b.plan.Endpoint.Problems = []tunnel.Problem{{Reason: tunnel.KernelFeatureMissing}, {Reason: tunnel.NoTunnelAddress}}
+		c.pass(3 * time.Minute)
+		c.a.plan = tunnel.Desired{Peers: 1}
+		c.b.plan.Endpoint.Problems = []tunnel.Problem{{Reason: tunnel.HostFirewall}}
+		c.pass(30 * time.Minute)
+	}},
+	{name: "no node reaches a third one", do: func(c *cluster) {
+		c.a.plan.Unreachable, c.b.plan.Unreachable = 1, 1
+		c.pass(20 * time.Minute)
+	}, fires: []string{"AllodNodesUnreachable"}},
+	{name: "a kernel lacks VXLAN, and the agent is replaced (case T59)", do: func(c *cluster) {
+		c.a.plan.Endpoint.Problems = []tunnel.Problem{{Reason: tunnel.KernelFeatureMissing}}
+		c.pass(12 * time.Minute)
+		c.roll()
+		c.pass(12 * time.Minute)
+	}, fires: []string{"AllodKernelFeatureMissing"}},
+	{name: "a node has no tunnel address, and the agent is replaced", do: func(c *cluster) {
+		c.a.plan.Endpoint.Problems = []tunnel.Problem{{Reason: tunnel.NoTunnelAddress}}
+		c.pass(10 * time.Minute)
+		c.roll()
+		c.pass(10 * time.Minute)
+	}, fires: []string{"AllodNodeNetworkProblem"}},
+	{name: "the network of a node restarts twice, and loses 5,000 routes", do: func(c *cluster) {
+		c.loseRoutes(5000, 2)
+		c.pass(time.Hour)
+	}},
+	{name: "a program removes a route every ten minutes (case T61)", do: func(c *cluster) {
+		c.loseRoutes(1, 3)
+		c.roll()
+		c.loseRoutes(1, 3)
+	}, fires: []string{"AllodNodeNetworkDrifts"}},
 }
 
 // Each alert of manifests/monitoring fires when it should and at no other time. The rules run in

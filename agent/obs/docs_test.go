@@ -17,6 +17,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"sigs.k8s.io/yaml"
 
+	"github.com/allod/allod/agent/node/network"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -27,6 +28,7 @@ var update = flag.Bool("update", false, "rewrite the generated parts of docs/met
 func modes(t *testing.T) map[string]*prometheus.Registry {
 	t.Helper()
 	_, node := used(t)
+	network.NewMetrics(node)
 	collector, m := prometheus.NewRegistry(), gc.NewMetrics()
 	p := NewProcess(collector, "v1")
 	p.calls.WithLabelValues("get", "pods")

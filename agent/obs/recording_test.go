@@ -20,8 +20,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
+	"github.com/allod/allod/agent/node/network"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/tunnel"
 )
 
 // scrapeEvery is Prometheus's default. Most installations scrape more often.
@@ -182,6 +184,8 @@ type simAgent struct {
 	queue     DelQueue
 	adds      map[Result]int // in a minute
 	took      time.Duration
+	plan      tunnel.Desired
+	repairs   int // of routes, in a minute
 }
 
 // agent starts a node agent in a pod of this name, in place of the node's present agent. A new pod
@@ -196,7 +200,10 @@ func (r *recording) agent(node, pod string, direct bool) *simAgent {
 	if direct {
 		a.WatchToken(func() time.Time { return a.expires })
 	}
+	tunnels := network.NewMetrics(registry)
 	r.targets[node+":12464"] = target{pod: pod, process: registry, each: func() {
+		tunnels.Synced(tunnel.Outcome{Repaired: slices.Repeat([]tunnel.Change{{New: tunnel.Route{}}}, a.repairs)}, time.Millisecond)
+		tunnels.Passed(&a.plan, nil)
 		for result, n := range a.adds {
 			for range n {
 				a.Assigned(result, a.took)

@@ -116,3 +116,34 @@ spec:
       annotations:
         summary: 'The credential of direct mode on {{ $labels.instance }} expires, or is missing'
         description: 'Its allod-agent cannot renew the credential. The log of the agent has the cause. Without the credential, no pod of the node starts during an update of the agent.'
+  - name: allod-network
+    rules:
+    - alert: AllodNodesUnreachable
+      expr: max(max_over_time(ipam_tunnel_peers{result="unreachable"}[5m])) > 0    # one alert, though all nodes see the fault
+      for: 15m
+      labels: { severity: critical }
+      annotations:
+        summary: 'A node has no tunnel to {{ $value }} other nodes that have pod addresses'
+        description: 'Pods of these nodes do not reach each other. To find the nodes and the cause: kubectl allod show tunnels'
+    - alert: AllodKernelFeatureMissing
+      expr: max by (namespace, instance) (max_over_time(ipam_tunnel_kernel_feature_missing[5m])) > 0
+      for: 10m
+      labels: { severity: critical }
+      annotations:
+        summary: 'The kernel of {{ $labels.instance }} lacks a feature that tunnels or NAT need'
+        description: 'kubectl allod show tunnels names the feature. Load its module, or install a kernel that has it. The agent needs no restart.'
+    - alert: AllodNodeNetworkProblem
+      expr: |
+        max by (namespace, instance) (max_over_time(ipam_tunnel_problems[5m]) - max_over_time(ipam_tunnel_kernel_feature_missing[5m])) > 0
+      for: 15m
+      labels: { severity: warning }
+      annotations:
+        summary: 'The agent on {{ $labels.instance }} cannot build the whole network of its node'
+        description: 'kubectl allod show tunnels says what is wrong and what to do. If it shows no problem, the log of the agent has the cause.'
+    - alert: AllodNodeNetworkDrifts
+      expr: sum by (namespace, instance, op) (increase(ipam_tunnel_drift_repaired_total[15m])) > 0
+      for: 40m    # one or two repairs do not count, however many objects they had
+      labels: { severity: warning }
+      annotations:
+        summary: 'Another program on {{ $labels.instance }} changes the network of Allod again and again: {{ $labels.op }}'
+        description: 'Packets may be lost until each repair. The log of the agent names the objects. Tell NetworkManager, systemd-networkd or the firewall to leave them alone: docs/networking.md'
