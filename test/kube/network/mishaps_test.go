@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package network
+
+import (
+	"fmt"
+	"net/netip"
+	"path/filepath"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/kube/lab"
+)
+
+var _ = Describe("after a mishap", Ordered, func() {
+	var (
+		p     pair
+		third *lab.Node
+	)
+	BeforeAll(func(ctx SpecContext) {
+		p = newCluster(ctx, fixture.IPv4).pair(ctx)
+		third = p.node(ctx, "node-c", "--network-resync=1h")
+		p.across().works(ctx)
+	})
+	// inBlockOfA returns a free address in the block of node-a.
+	inBlockOfA := func(ordinal byte) netip.Addr {
+		b := p.podA.IPs[0].As4()
+		b[3] = b[3]&^63 | ordinal
+		return netip.AddrFrom4(b)
+	}
+
+	It("a deleted link returns without a timed resync (case T1)", func(ctx SpecContext) {
+		must(third.Run(ctx, "ip link del allod-vxlan"))
+		between(third.Netns, p.podA.IPs).works(ctx)
+	})
+
+	It("a deleted or edited endpoint returns", func(ctx SpecContext) {
+		awaitCondition(ctx, third, "Ready")
+		want := HaveField("Spec", must(third.Endpoint(ctx)).Spec)
+		p.kubectl(ctx, "delete", "tunnelendpoint", "node-c", "--wait=false")
+		Eventually(ctx, third.Endpoint).Should(want)
+		p.kubectl(ctx, "patch", "tunnelendpoint", "node-c", "--type=merge", "-p", `{"spec":{"vtepMAC":"02:00:00:00:00:01"}}`)
+		Eventually(ctx, third.Endpoint).Should(want)
+	})
+
+	It("the host route of a borrowed address ends with its pod", func(ctx SpecContext) {
+		borrower := must(third.AddPod(ctx, "borrower", inBlockOfA(40)))
+		between(p.podB.Netns, borrower.IPs).works(ctx)
+		Expect(borrower.Delete(ctx)).To(Succeed())
+		Eventually(ctx, output(p.b, "ip route show "+borrower.IPs[0].String())).Should(BeEmpty())
+	})
+
+	It("an address that a dead agent still asks for reaches its next pod (case T26)", func(ctx SpecContext) {
+		borrower := must(third.AddPod(ctx, "borrower", inBlockOfA(41)))
+		between(p.podB.Netns, borrower.IPs).works(ctx)
+		third.Agent.Kill()
+		Expect(borrower.Delete(ctx)).To(Succeed())
+		next := must(p.a.AddPod(ctx, "next", borrower.IPs...))
+		between(p.podB.Netns, next.IPs).works(ctx)
+		Expect(must(third.Endpoint(ctx)).Spec.HostRoutes).To(HaveLen(1))
+	})
+
+	It("an address that direct mode has borrowed is reached when the agent is back", func(ctx SpecContext) {
+		borrower := must(third.AddPod(ctx, "direct", inBlockOfA(42)))
+		Expect(third.StartAgent(ctx)).To(Succeed())
+		between(p.podB.Netns, borrower.IPs).works(ctx)
+		Eventually(ctx, p.a.Endpoint).Should(HaveField("Spec.HostRoutes", BeEmpty()))
+		Expect(borrower.Delete(ctx)).To(Succeed())
+	})
+
+	It("a node that left while the agent was down loses its routes and its address (case T11)", func(ctx SpecContext) {
+		entries := output(p.a, "ip route; ip neighbour show dev allod-vxlan; bridge fdb show dev allod-vxlan")
+		Expect(entries(ctx)).To(ContainSubstring(third.IPs[0].String()))
+		p.a.Agent.Kill()
+		third.Agent.Kill()
+		Expect(third.Unregister(ctx)).To(Succeed())
+		p.kubectl(ctx, "delete", "tunnelendpoint", "node-c")
+		Expect(p.a.StartAgent(ctx, eager)).To(Succeed())
+		Expect(entries(ctx)).NotTo(ContainSubstring(third.IPs[0].String()))
+		Eventually(ctx, p.recordedTunnelIPs(third)).Should(BeEmpty(), "breaks INV-3")
+	})
+
+	It("a node that returns gives up a tunnel address that a pod has got meanwhile (cases T13, T30)", func(ctx SpecContext) {
+		heir := must(p.b.AddPod(ctx, "heir", must(third.TunnelIPs())...))
+		Expect(third.Register(ctx)).To(Succeed())
+		Expect(third.StartAgent(ctx)).To(Succeed())
+		Expect(third.TunnelIPs()).NotTo(ContainElement(heir.IPs[0]), "breaks INV-1")
+		between(third.Netns, heir.IPs).works(ctx)
+	})
+
+	It("a Node that is registered anew keeps its tunnel address under the new UID (case T23)", func(ctx SpecContext) {
+		before, t := must(p.a.Endpoint(ctx)).Spec, startTraffic(ctx, p.across())
+		p.a.Agent.Kill()
+		Expect(p.a.Unregister(ctx)).To(Succeed())
+		Expect(p.a.Register(ctx)).To(Succeed())
+		Expect(p.a.StartAgent(ctx, eager)).To(Succeed())
+		Eventually(ctx, p.a.Endpoint).Should(And(HaveField("Spec.NodeUID", Not(Equal(before.NodeUID))), HaveField("Spec.VXLANTunnelAddress", before.VXLANTunnelAddress)))
+		t.lostNothing(ctx)
+	})
+
+	It("the peers follow a node to its new address (cases T8, T17)", func(ctx SpecContext) {
+		must(p.b.Run(ctx, fmt.Sprintf("ip address del %s/24 dev eth0; ip address add 192.0.2.77/24 dev eth0", p.b.IPs[0])))
+		awaitCondition(ctx, p.b, "NoUnderlay")
+		p.kubectl(ctx, "patch", "node", "node-b", "--subresource=status", "--type=merge", "-p", `{"status":{"addresses":[{"type":"InternalIP","address":"192.0.2.77"}]}}`)
+		p.across().works(ctx)
+		awaitCondition(ctx, p.b, "Ready")
+	})
+
+	It("an agent that cannot read the endpoints removes nothing (INV-14, case T18)", func(ctx SpecContext) {
+		t := startTraffic(ctx, p.across())
+		p.kubectl(ctx, "patch", "clusterrole", "allod-agent", "--type=json", "-p",
+			`[{"op":"test","path":"/rules/5/resources","value":["tunnelendpoints"]},{"op":"remove","path":"/rules/5"}]`)
+		Expect(p.Server.AwaitRoles(ctx)).To(Succeed())
+		Expect(p.a.Agent.Start(eager)).To(Succeed())
+		Eventually(ctx, page(p.a, "/readyz?verbose")).Should(ContainSubstring("tunnelendpoints are not known yet"))
+		t.lostNothing(ctx)
+		Expect(p.Server.ApplyFile(ctx, filepath.Join(p.Root, "manifests", "rbac", "agent.yaml"))).To(Succeed())
+		Expect(p.a.StartAgent(ctx, eager)).To(Succeed())
+	})
+
+	It("without the API server routes stay and are repaired, and its return removes none (cases T2, T21)", func(ctx SpecContext) {
+		awaitPasses(ctx, p.a)
+		p.Server.Kill()
+		must(p.a.Run(ctx, "ip route flush proto 108"))
+		t := startTraffic(ctx, p.across())
+		Eventually(ctx, metric(p.a, `ipam_tunnel_drift_repaired_total{op="route"}`)).Should(BeNumerically(">", 0))
+		Expect(p.b.Agent.Start(eager)).To(Succeed())
+		Expect(p.Server.Restart(ctx)).To(Succeed())
+		awaitPasses(ctx, p.b)
+		between(p.node(ctx, "node-d").Netns, p.podA.IPs).works(ctx)
+		t.lostNothing(ctx)
+	})
+
+	It("a node is reached again after a restored backup has lost its block and its endpoint", func(ctx SpecContext) {
+		young := must(p.AddNode(ctx, "node-e"))
+		Expect(p.Server.Backup(ctx)).To(Succeed())
+		Expect(young.StartAgent(ctx)).To(Succeed())
+		pod := must(young.AddPod(ctx, "young"))
+		between(p.podA.Netns, pod.IPs).works(ctx)
+		Expect(p.Server.Restore(ctx)).To(Succeed())
+		Eventually(ctx, func(g Gomega) {
+			g.Expect(p.recordedTunnelIPs(young)(ctx)).To(And(HaveLen(1), Equal(must(young.TunnelIPs()))))
+		}).Should(Succeed())
+		awaitCondition(ctx, young, "Ready")
+		between(p.podA.Netns, pod.IPs).works(ctx)
+		between(young.Netns, p.podA.IPs).works(ctx)
+	})
+})
