@@ -7,19 +7,22 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
 
-var caseRow = regexp.MustCompile(`(?m)^\| ([RDSEC][0-9]+) \|`)
+var caseRow = regexp.MustCompile(`(?m)^\| ((?:[RDSECT][0-9]+(?:, )?)+) \|`)
 
 // untested returns the cases in the document that are in none of the texts.
 func untested(document string, texts []string) []string {
-	all := strings.Join(texts, "\n")
+	named := regexp.MustCompile(`\b[A-Z][0-9]+\b`).FindAllString(strings.Join(texts, "\n"), -1)
 	var missing []string
 	for _, m := range caseRow.FindAllStringSubmatch(document, -1) {
-		if !regexp.MustCompile(`\b` + m[1] + `\b`).MatchString(all) {
-			missing = append(missing, m[1])
+		for c := range strings.SplitSeq(m[1], ", ") {
+			if !slices.Contains(named, c) {
+				missing = append(missing, c)
+			}
 		}
 	}
 	return missing
@@ -53,7 +56,7 @@ func TestCasesAreTested(t *testing.T) {
 }
 
 func TestUntestedFindsAGap(t *testing.T) {
-	got := untested("| R1 | x |\n| R11 | y |\n", []string{"// case R11"})
+	got := untested("| R12, R1 | x |\n| R11 | y |\n", []string{"// cases R11, R12"})
 	if len(got) != 1 || got[0] != "R1" {
 		t.Errorf("got %v, want R1", got)
 	}
