@@ -50,6 +50,15 @@ func blockOwners(affinities []Affinity, pools Pools) owners {
 	return m
 }
 
+// BlocksByNode returns the blocks that a [Plan] routes to each node, sorted.
+func (ps Pools) BlocksByNode(affinities []Affinity) map[string][]netip.Prefix {
+	byNode := map[string][]netip.Prefix{}
+	for cidr, o := range blockOwners(affinities, ps).sorted {
+		byNode[o.node] = append(byNode[o.node], cidr)
+	}
+	return byNode
+}
+
 // offerHostRoutes offers the host routes of e. A node cannot ask for addresses outside the pools.
 func (m owners) offerHostRoutes(e *Endpoint, pools Pools) {
 	for _, r := range e.HostRoutes {
