@@ -74,8 +74,8 @@ func TestAway(t *testing.T) {
 			ended := maps.Clone(c.known)
 			if tt.agent {
 				now := metav1.DeleteOptions{GracePeriodSeconds: new(int64)}
-				must(t, c.core.CoreV1().Pods(metav1.NamespaceSystem).Delete(t.Context(), "allod-agent", now))
-				await(t, "the agent is gone", func() error { return c.ended("allod-agent") })
+				must(t, c.core.CoreV1().Pods(metav1.NamespaceSystem).Delete(t.Context(), c.agentPod(), now))
+				await(t, "the agent is gone", func() error { return c.ended(c.agentPod()) })
 			}
 			c.remove("a", "b")
 			c.awaitHeard("a", "b")
@@ -119,13 +119,13 @@ func TestReplacedAgent(t *testing.T) {
 			return errors.Join(err, c.ended(name))
 		})
 	}
-	must(t, c.core.CoreV1().Pods(metav1.NamespaceSystem).Delete(t.Context(), "allod-agent", metav1.DeleteOptions{}))
+	must(t, c.core.CoreV1().Pods(metav1.NamespaceSystem).Delete(t.Context(), c.agentPod(), metav1.DeleteOptions{}))
 	c.remove(before...)
 	c.run(after...)
-	c.awaitGoneIn(metav1.NamespaceSystem, "allod-agent")
+	c.awaitGoneIn(metav1.NamespaceSystem, c.agentPod())
 	c.startAgent()
 	c.awaitRunning(metav1.NamespaceDefault, after...)
-	c.awaitRunning(metav1.NamespaceSystem, "allod-agent")
+	c.awaitRunning(metav1.NamespaceSystem, c.agentPod())
 	c.awaitGone(before...)
 	c.awaitAgreement()
 

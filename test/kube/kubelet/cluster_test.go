@@ -48,10 +48,11 @@ metadata: { name: v6 }
 spec: { cidr: "fd00:64::/112", gateway: "fd00:64::1" }
 `
 
-// cluster is an API server with one node on which Allod runs.
+// cluster is an API server and one of its nodes.
 type cluster struct {
 	*host
 
+	t      testing.TB
 	server *apiserver.Server
 	core   kubernetes.Interface
 	store  *kubestore.Store
@@ -60,17 +61,26 @@ type cluster struct {
 }
 
 // newCluster starts a cluster and installs Allod with the manifests, as an operator does.
-func newCluster(t *testing.T) *cluster {
+func newCluster(t testing.TB) *cluster {
 	t.Helper()
 	return newClusterOn(t, "/run/containerd")
 }
 
 // newClusterOn is newCluster with the socket of the runtime in another folder.
-func newClusterOn(t *testing.T, run string) *cluster {
+func newClusterOn(t testing.TB, run string) *cluster {
 	t.Helper()
-	c := &cluster{server: apiserver.New(t), ledger: &fixture.Ledger{}, known: map[string]fixture.Sandbox{}}
+	c := newControlPlane(t)
 	must(t, c.server.ApplyFile(t.Context(), resources(t)...))
 	must(t, c.server.Apply(t.Context(), []byte(settings)))
+	c = c.join(alone(t), run)
+	c.install()
+	return c
+}
+
+// newControlPlane starts a cluster without a node and without Allod.
+func newControlPlane(t testing.TB) *cluster {
+	t.Helper()
+	c := &cluster{t: t, server: apiserver.New(t), ledger: &fixture.Ledger{}}
 	var err error
 	c.core, err = kubernetes.NewForConfig(c.server.Config())
 	must(t, err)
@@ -78,20 +88,27 @@ func newClusterOn(t *testing.T, run string) *cluster {
 	must(t, err)
 	t.Cleanup(c.store.Close)
 	c.controllers(t)
-	c.host = newHost(t, c.server, run)
-	files := map[string][]byte{}
-	for _, name := range []string{"allod", "allod-agent"} {
-		files[name], err = os.ReadFile(filepath.Join(programs.Bin, name))
-		must(t, err)
-	}
-	must(t, c.runtime.LoadImage(t.Context(), image, files, "/allod-agent"))
-	t.Cleanup(c.logs)
-	c.install()
 	return c
 }
 
+// join starts a node that has Allod's image, and returns the cluster with this node.
+func (c *cluster) join(net fixture.Station, run string) *cluster {
+	c.t.Helper()
+	n := *c
+	n.host, n.known = newHost(c.t, c.server, net, run), map[string]fixture.Sandbox{}
+	files := map[string][]byte{}
+	for _, name := range []string{"allod", "allod-agent"} {
+		var err error
+		files[name], err = os.ReadFile(filepath.Join(programs.Bin, name))
+		must(c.t, err)
+	}
+	must(c.t, n.runtime.LoadImage(c.t.Context(), image, files, "/allod-agent"))
+	c.t.Cleanup(n.logs)
+	return &n
+}
+
 // resources returns the files in kustomization.yaml.
-func resources(t *testing.T) []string {
+func resources(t testing.TB) []string {
 	t.Helper()
 	manifests := filepath.Join(programs.Root, "manifests")
 	text, err := os.ReadFile(filepath.Join(manifests, "kustomization.yaml"))
@@ -107,7 +124,7 @@ func resources(t *testing.T) []string {
 }
 
 // controllers does the work of the controllers of Kubernetes in a new cluster.
-func (c *cluster) controllers(t *testing.T) {
+func (c *cluster) controllers(t testing.TB) {
 	t.Helper()
 	for _, ns := range []string{metav1.NamespaceDefault, metav1.NamespaceSystem} {
 		account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: "default"}}
@@ -128,7 +145,7 @@ func (c *cluster) install() {
 	must(c.t, err)
 	c.create("allod-gc", metav1.NamespaceSystem, gc.Spec.Template)
 	await(c.t, "the node is ready", func() error {
-		n, err := c.core.CoreV1().Nodes().Get(c.t.Context(), nodeName, metav1.GetOptions{})
+		n, err := c.core.CoreV1().Nodes().Get(c.t.Context(), c.net.Name, metav1.GetOptions{})
 		if err != nil {
 			return err
 		}
@@ -139,22 +156,25 @@ func (c *cluster) install() {
 		}
 		return nil
 	})
-	c.awaitRunning(metav1.NamespaceSystem, "allod-agent", "allod-gc")
+	c.awaitRunning(metav1.NamespaceSystem, c.agentPod(), "allod-gc")
 }
+
+// agentPod returns the name of the DaemonSet's pod on the node.
+func (c *cluster) agentPod() string { return "allod-agent-" + c.net.Name }
 
 // startAgent makes the pod of the DaemonSet.
 func (c *cluster) startAgent() {
 	c.t.Helper()
 	ds, err := c.core.AppsV1().DaemonSets(metav1.NamespaceSystem).Get(c.t.Context(), "allod-agent", metav1.GetOptions{})
 	must(c.t, err)
-	c.create("allod-agent", metav1.NamespaceSystem, ds.Spec.Template)
+	c.create(c.agentPod(), metav1.NamespaceSystem, ds.Spec.Template)
 }
 
 // create makes a pod of a template on the node.
 func (c *cluster) create(name, namespace string, template corev1.PodTemplateSpec) {
 	c.t.Helper()
 	p := &corev1.Pod{ObjectMeta: *template.ObjectMeta.DeepCopy(), Spec: *template.Spec.DeepCopy()}
-	p.Name, p.Spec.NodeName = name, nodeName
+	p.Name, p.Spec.NodeName = name, c.net.Name
 	for _, containers := range [][]corev1.Container{p.Spec.InitContainers, p.Spec.Containers} {
 		for i := range containers {
 			if containers[i].Image == "allod" {

@@ -6,6 +6,7 @@ import (
 	"context"
 	_ "embed"
 	"errors"
+	"fmt"
 	"net/netip"
 	"net/url"
 	"os"
@@ -25,6 +26,7 @@ const (
 	staticDir = "/var/lib/kubelet/manifests"
 	confDir   = "/etc/cni/net.d"
 	binDir    = "/opt/cni/bin"
+	readyFile = "/run/allod/network-ready"
 )
 
 //go:embed kubelet.yaml
@@ -51,23 +53,40 @@ END
 
 // host is a machine with a containerd and a kubelet.
 type host struct {
-	t       *testing.T
-	net     *fixture.Netns
+	t       testing.TB
+	net     fixture.Station // its name is the name of the node
 	runtime *containerd.Server
 	kubelet *fixture.Process
 }
 
+// newNetns makes a namespace, and removes it after the test.
+func newNetns(t testing.TB, name string) *fixture.Netns {
+	t.Helper()
+	n, err := workspace.NewNetns(name)
+	must(t, err)
+	t.Cleanup(func() { must(t, n.Delete()) })
+	return n
+}
+
+// alone returns the network of a node whose cable leads nowhere.
+func alone(t testing.TB) fixture.Station {
+	t.Helper()
+	s := fixture.Station{Netns: newNetns(t, nodeName)}
+	must(t, fixture.Cable(s.Netns, "eth0", newNetns(t, "wire"), "eth0"))
+	for _, p := range []netip.Prefix{netip.MustParsePrefix("192.0.2.10/24"), netip.MustParsePrefix("2001:db8::10/64")} {
+		must(t, s.AddAddr("eth0", p))
+		s.IPs = append(s.IPs, p.Addr())
+	}
+	return s
+}
+
 // newHost starts a machine whose kubelet joins the cluster, and removes it after the test. run
 // is the folder of the runtime's socket.
-func newHost(t *testing.T, s *apiserver.Server, run string) *host {
+func newHost(t testing.TB, s *apiserver.Server, net fixture.Station, run string) *host {
 	t.Helper()
-	h := &host{t: t}
-	var err error
-	h.net, err = workspace.NewNetns(nodeName)
-	must(t, err)
-	t.Cleanup(func() { must(t, h.net.Delete()) })
+	h := &host{t: t, net: net}
 	h.connect(s)
-	h.runtime = containerd.New(t, workspace, containerd.Config{Node: h.net, Bin: containerdBin, CNIConf: confDir, CNIBin: binDir, Run: run, Own: []string{
+	h.runtime = containerd.New(t, workspace, containerd.Config{Node: net.Netns, Bin: containerdBin, CNIConf: confDir, CNIBin: binDir, Run: run, Own: []string{
 		confDir, binDir, "/run/allod", "/var/lib/allod", "/var/lib/kubelet", "/var/log/pods", "/var/log/containers",
 		"/run/crio", "/run/k3s", // so that the machine's own runtimes are not used
 	}})
@@ -87,7 +106,7 @@ func newHost(t *testing.T, s *apiserver.Server, run string) *host {
 	t.Cleanup(func() {
 		h.kubelet.Kill()
 		text, err := os.ReadFile(h.runtime.LogFile())
-		must(t, errors.Join(err, os.WriteFile(filepath.Join(t.ArtifactDir(), "containerd.log"), text, 0o600)))
+		must(t, errors.Join(err, os.WriteFile(filepath.Join(t.ArtifactDir(), "containerd-"+net.Name+".log"), text, 0o600)))
 		if t.Failed() {
 			t.Logf("kubelet:\n%s\ncontainerd:\n%s", h.kubelet.LastLines(40), h.runtime.Log())
 		}
@@ -100,16 +119,10 @@ func (h *host) path(elem ...string) string {
 	return filepath.Join(append([]string{h.runtime.Root()}, elem...)...)
 }
 
-// connect gives the host an address, and connects it to the API server. The server has two
-// addresses there: its own, and the address of the Service, as with kube-proxy.
+// connect connects the host to the API server. The server has two addresses there: its own, and
+// the address of the Service, as with kube-proxy.
 func (h *host) connect(s *apiserver.Server) {
 	h.t.Helper()
-	wire, err := workspace.NewNetns("wire")
-	must(h.t, err)
-	h.t.Cleanup(func() { must(h.t, wire.Delete()) })
-	must(h.t, fixture.Cable(h.net, "eth0", wire, "eth0"))
-	must(h.t, h.net.AddAddr("eth0", netip.MustParsePrefix("192.0.2.10/24")))
-	must(h.t, h.net.AddAddr("eth0", netip.MustParsePrefix("2001:db8::10/64")))
 	must(h.t, h.net.AddAddr("lo", netip.MustParsePrefix("10.96.0.1/32")))
 	u, err := url.Parse(s.Config().Host)
 	must(h.t, err)
@@ -128,7 +141,7 @@ func (h *host) credential(s *apiserver.Server) {
 	c, err := clientcmd.LoadFromFile(path)
 	must(h.t, err)
 	for _, who := range c.AuthInfos {
-		who.Impersonate, who.ImpersonateGroups = "system:node:"+nodeName, []string{"system:nodes"}
+		who.Impersonate, who.ImpersonateGroups = "system:node:"+h.net.Name, []string{"system:nodes"}
 	}
 	must(h.t, clientcmd.WriteToFile(*c, path))
 }
@@ -137,8 +150,8 @@ func (h *host) startKubelet() {
 	h.t.Helper()
 	// The host sees the kubelet's binary at its path on the machine.
 	cmd := h.runtime.Command(h.t.Context(), kubeletBinary, "--config=/var/lib/kubelet/config.yaml", "--kubeconfig=/var/lib/kubelet/kubeconfig",
-		"--hostname-override="+nodeName, "--node-ip=192.0.2.10,2001:db8::10", "--cgroup-root="+h.runtime.Cgroup, "--v=2")
-	log, err := os.CreateTemp(h.t.ArtifactDir(), "kubelet-*.log")
+		"--hostname-override="+h.net.Name, fmt.Sprintf("--node-ip=%s,%s", h.net.IP(fixture.IPv4), h.net.IP(fixture.IPv6)), "--cgroup-root="+h.runtime.Cgroup, "--v=2")
+	log, err := os.CreateTemp(h.t.ArtifactDir(), "kubelet-"+h.net.Name+"-*.log")
 	must(h.t, err)
 	must(h.t, log.Close())
 	h.kubelet, err = fixture.Launch(cmd, log.Name())

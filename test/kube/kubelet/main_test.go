@@ -55,7 +55,7 @@ func run(m *testing.M) (code int, err error) {
 	return m.Run(), nil
 }
 
-func must(t *testing.T, err error) {
+func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
@@ -66,7 +66,7 @@ func must(t *testing.T, err error) {
 const patience = 3 * time.Minute
 
 // await waits until is returns nil.
-func await(t *testing.T, what string, is func() error) {
+func await(t testing.TB, what string, is func() error) {
 	t.Helper()
 	for end := time.Now().Add(patience); ; {
 		err := is()

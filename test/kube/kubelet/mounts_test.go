@@ -20,10 +20,9 @@ import (
 // restartAgent replaces the agent's pod, as a DaemonSet does.
 func (c *cluster) restartAgent() {
 	c.t.Helper()
-	must(c.t, c.core.CoreV1().Pods(metav1.NamespaceSystem).Delete(c.t.Context(), "allod-agent", metav1.DeleteOptions{}))
-	c.awaitGoneIn(metav1.NamespaceSystem, "allod-agent")
+	c.stopAgent()
 	c.startAgent()
-	c.awaitRunning(metav1.NamespaceSystem, "allod-agent")
+	c.awaitRunning(metav1.NamespaceSystem, c.agentPod())
 }
 
 // metrics returns the metrics of the node's agent.

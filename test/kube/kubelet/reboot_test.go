@@ -4,6 +4,7 @@ package kubelet
 
 import (
 	"fmt"
+	"os"
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -14,8 +15,9 @@ const afterBoot = `set -eu
 rm -rf /run/allod/*
 cut -d ' ' -f 5 /proc/self/mountinfo | grep '^/var/lib/kubelet/pods/' | sort -r | xargs -r -n 1 umount`
 
-// Case R1: a reboot. No DEL was sent, and pods start before the agent does. In the end each pod
-// has the addresses in its status, and no address from before the reboot is left.
+// Case R1: a reboot. No DEL was sent, and the kubelet starts all pods at once. Their ADDs fail until
+// the agent has created the ready file. In the end each pod has the addresses in its status, and no
+// address from before the reboot is left.
 func TestReboot(t *testing.T) {
 	c := newCluster(t)
 	c.run("a", "b", "c")
@@ -45,6 +47,9 @@ func TestReboot(t *testing.T) {
 		}
 		return nil
 	})
+	if _, err := os.Stat(c.path(readyFile)); err != nil {
+		t.Errorf("pods have started before the agent: %v", err)
+	}
 	c.awaitAgreement()
 	for _, name := range names {
 		await(t, name+" tells of what it has", func() error {

@@ -69,7 +69,7 @@ func (c *cluster) sweeps() {
 	runtime, err := sweep.NewRuntime(c.runtime.Socket)
 	must(c.t, err)
 	defer runtime.Close()
-	agent, err := c.pod(metav1.NamespaceSystem, "allod-agent")
+	agent, err := c.pod(metav1.NamespaceSystem, c.agentPod())
 	must(c.t, err)
 	s := sweep.Sweeper{
 		Runtimes: []*sweep.Runtime{runtime}, Node: nodeName, OwnPod: string(agent.UID), Release: lib.ReleaseIPs, Log: slog.New(slog.NewTextHandler(c.t.Output(), nil)),
