@@ -170,7 +170,7 @@ func (s Sysctl) String() string    { return fmt.Sprintf("sysctl net/%s=%s", s.Pa
 func (a Address) String() string   { return fmt.Sprintf("address %s on %s", a.Prefix, a.Link) }
 func (e FDBEntry) String() string  { return fmt.Sprintf("FDB entry %s to %s", e.MAC, e.Dst) }
 func (n Neighbour) String() string { return fmt.Sprintf("neighbour %s at %s", n.Addr, n.MAC) }
-func (t Table) String() string { return fmt.Sprintf("nftables table %s for %s", TableName, t.Family) }
+func (t Table) String() string     { return fmt.Sprintf("nftables table %s for %s", TableName, t.Family) }
 
 func (f Firewall) String() string { return fmt.Sprintf("rules in the FORWARD chain for %s", f.Family) }
 
