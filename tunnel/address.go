@@ -107,9 +107,9 @@ func (ps Pools) selectForTunnel(n Node, f pool.Family) pool.Selection {
 
 // noAddress returns the problem of a node that needs a tunnel address and has none.
 func (ps Pools) noAddress(n Node, f pool.Family) Problem {
-	why := "The pools with vxlanMode gave none: they are full, or the agent's log has the error"
+	why := "The pools with vxlanMode gave none: the agent's log says why; most often they have no address or no block left"
 	if s := ps.selectForTunnel(n, f); len(s.Pools) == 0 && len(s.Skipped) > 0 {
 		why = "Pool " + s.Skipped[0].Pool + " gives none: " + s.Skipped[0].Reason
 	}
-	return Problemf(NoTunnelAddress, "the node has no %s tunnel address, so the host and its NodePorts may not reach pods of other nodes. %s. Free an address, or add a pool with vxlanMode and the use Tunnel", f, why)
+	return Problemf(NoTunnelAddress, "the node has no %s tunnel address, so the host and its NodePorts may not reach pods of other nodes. %s. Add a pool with vxlanMode and the use Tunnel", f, why)
 }

@@ -5,6 +5,7 @@ package tunnel
 import (
 	"cmp"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -39,14 +40,16 @@ func (u Underlay) PodMTU() int {
 // Host has the facts of a machine that Allod does not own, and on which the plan depends.
 type Host struct {
 	Underlay
-	StrictRPFilter bool // on NIC
+	StrictRPFilter bool           // on NIC
+	Subnets        []netip.Prefix // the host's addresses with their prefix lengths, without single addresses
 	// Advertised are interfaces that follow router advertisements only while the host does not
 	// forward.
 	Advertised []string
 	// ForwardDrops and LegacyDrops have the families whose FORWARD chain drops by policy, in
-	// iptables-nft and in iptables-legacy. A legacy table with a rule for Allod does not count.
+	// iptables-nft and in iptables-legacy.
 	ForwardDrops, LegacyDrops []pool.Family
-	Firewalld, UFW            bool // their chains exist
+	LegacyAccepted            []netip.Prefix // the ranges that a rule of iptables-legacy has in its LegacyComment
+	Firewalld, UFW            bool           // their chains exist
 }
 
 // sysctls returns the settings for a family. link is "" if the tunnel does not carry the family.
@@ -75,15 +78,32 @@ func (h Host) sysctls(f pool.Family, link string) (all []Sysctl) {
 	return all
 }
 
+// hiddenSubnets warns of networks of the host that overlap a tunnelled pool. The pods' own bridge
+// has the pool's gateway, and is no such network.
+func (h Host) hiddenSubnets(pools Pools) (problems []Problem) {
+	for _, subnet := range h.Subnets {
+		for _, p := range pools {
+			if asksForVXLAN(p) && p.Spec.CIDR.Overlaps(subnet) && p.GatewayOf(subnet) != subnet.Addr() {
+				problems = append(problems, Problemf(SubnetInPool, "pool %s overlaps the node's network %s, so packets for machines there may take the tunnel; use a pool with another range", p.Name, subnet.Masked()))
+			}
+		}
+	}
+	return problems
+}
+
+// LegacyComment, followed by a range, marks the operator's rules for the range in iptables-legacy.
+const LegacyComment = "allod:"
+
 // firewalls returns the problems for firewalls whose rules Allod does not write (case T62).
 func (h Host) firewalls(pools Pools, port int) (problems []Problem) {
 	var legacy, firewalld, ufw []string
 	for _, f := range Families() {
 		iptables := map[pool.Family]string{pool.V4: "iptables-legacy", pool.V6: "ip6tables-legacy"}[f]
 		for _, cidr := range pools.ranges(f, asksForNetwork) {
-			if slices.Contains(h.LegacyDrops, f) {
+			covers := func(p netip.Prefix) bool { return p.Bits() <= cidr.Bits() && p.Overlaps(cidr) }
+			if slices.Contains(h.LegacyDrops, f) && !slices.ContainsFunc(h.LegacyAccepted, covers) {
 				for _, side := range []string{"-s", "-d"} {
-					legacy = append(legacy, fmt.Sprintf("%s -A FORWARD %s %s -m comment --comment %s -j ACCEPT", iptables, side, cidr, TableName))
+					legacy = append(legacy, fmt.Sprintf("%s -A FORWARD %s %s -m comment --comment %s -j ACCEPT", iptables, side, cidr, LegacyComment+cidr.String()))
 				}
 			}
 			firewalld = append(firewalld, fmt.Sprintf("firewall-cmd --permanent --zone=trusted --add-source=%s", cidr))
@@ -93,11 +113,13 @@ func (h Host) firewalls(pools Pools, port int) (problems []Problem) {
 	if legacy != nil {
 		problems = append(problems, Problemf(ForwardingBlocked, "iptables-legacy drops forwarded packets. Run on the node, at every boot: %s", strings.Join(legacy, "; ")))
 	}
+	const advice = "may drop the pods' packets. These commands let the packets pass, also to every port of the host; put the range of your nodes for NODES: "
 	if h.Firewalld && firewalld != nil {
-		problems = append(problems, Problemf(HostFirewall, "firewalld may drop the pods' packets. Unless you have done so, run on the node: %s; firewall-cmd --permanent --add-port=%d/udp; firewall-cmd --reload", strings.Join(firewalld, "; "), port))
+		problems = append(problems, Problemf(HostFirewall, "firewalld "+advice+"%s; firewall-cmd --permanent --add-rich-rule='rule family=ipv%d source address=NODES port port=%d protocol=udp accept'; firewall-cmd --reload",
+			strings.Join(firewalld, "; "), pool.FamilyOf(h.Addrs.First()), port))
 	}
 	if h.UFW && ufw != nil {
-		problems = append(problems, Problemf(HostFirewall, "ufw may drop the pods' packets. Unless you have done so, run on the node: %s; ufw allow %d/udp", strings.Join(ufw, "; "), port))
+		problems = append(problems, Problemf(HostFirewall, "ufw "+advice+"%s; ufw allow from NODES to any port %d proto udp", strings.Join(ufw, "; "), port))
 	}
 	return problems
 }

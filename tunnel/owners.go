@@ -10,6 +10,7 @@ import (
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
 )
 
 // owners says which node gets the packets for a prefix.
@@ -90,12 +91,18 @@ func (d *Desired) publishHostRoutes(held []Allocation) {
 		e.Report(Problemf(TooManyHostRoutes, "the node has borrowed more than %d addresses, and other nodes do not reach the rest; add a pool, or raise maxBlocksPerHost", maxHostRoutes))
 	}
 	d.hosts.offerHostRoutes(e, d.pools)
+	for _, r := range e.HostRoutes {
+		if o := d.hosts[single(r.Addr)]; o.node != e.Node {
+			d.Outranked = append(d.Outranked, HostRoute{r.Addr, o.seq})
+			e.Report(Problemf(AddressOutranked, "node %s gets the packets for %s, an address of this node; if that node's agent is gone, delete its TunnelEndpoint", o.node, r.Addr))
+		}
+	}
 }
 
 // Covers reports whether the plan has everything for a new address of the node in a block.
 func (d *Desired) Covers(a netip.Addr, in netip.Prefix) bool {
 	if _, tunnelled := d.pools.tunnelled(in); !tunnelled || d.Links == nil {
-		return slices.ContainsFunc(d.admitted, in.Overlaps)
+		return pool.OfBlock(d.live, "", in) >= 0
 	}
 	if o, ok := d.hosts[single(a)]; ok {
 		return o.node == d.Endpoint.Node

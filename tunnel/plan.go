@@ -47,8 +47,11 @@ type Desired struct {
 	// Peers counts the nodes that this node reaches. Unreachable counts the nodes with a block or
 	// a host route that it does not reach.
 	Peers, Unreachable int
+	// Outranked has the host routes of other nodes that win an address of this node. Most likely
+	// the address was released behind the node's back, so the node should read its blocks again.
+	Outranked []HostRoute
 
-	admitted      []netip.Prefix // all pools that may have given addresses
+	live          []pool.Pool
 	pools         Pools
 	blocks, hosts owners
 }
@@ -60,15 +63,11 @@ func Families() []pool.Family { return []pool.Family{pool.V4, pool.V6} }
 // a tunnel or for NAT, the State is empty.
 func Plan(c Cluster, n Node) *Desired {
 	pools, problems := c.PodPools(n)
-	d := &Desired{pools: pools, Endpoint: Endpoint{Node: n.Name, NodeUID: n.UID, Underlay: n.Host.Addrs}}
+	d := &Desired{live: c.livePools(), pools: pools, Endpoint: Endpoint{Node: n.Name, NodeUID: n.UID, Underlay: n.Host.Addrs}}
 	d.Endpoint.Report(problems...)
-	for _, p := range c.Pools {
-		if p.Status.Finalizer {
-			d.admitted = append(d.admitted, p.Spec.CIDR)
-		}
-	}
 	link := d.planLink(c, n)
 	if link.Name != "" {
+		d.Endpoint.Report(n.Host.hiddenSubnets(pools)...)
 		d.planAddresses(link, n)
 		d.planRoutes(link, d.planPeers(link, c, n))
 	}
@@ -100,6 +99,9 @@ func (d *Desired) planLink(c Cluster, n Node) Link {
 	if l.Local.Is6() {
 		l.Name = VXLANV6Link
 	}
+	if n.Host.MTU != 0 && l.MTU > n.Host.PodMTU() {
+		d.Endpoint.Report(Problemf(MTUTooLarge, "the setting mtu is %d, and interface %s has room for %d, so large packets travel in fragments; lower or remove ALLOD_MTU", l.MTU, n.Host.NIC, n.Host.PodMTU()))
+	}
 	if l.MTU < MinMTU6 && d.pools.NeedTunnel(pool.V6) {
 		d.Endpoint.Report(Problemf(MTUTooSmall, "the tunnel has room for %d bytes, and IPv6 needs %d, so large packets travel in fragments; raise the MTU of the node's interface, or the setting mtu", l.MTU, MinMTU6))
 		l.MTU = MinMTU6
@@ -125,7 +127,10 @@ func (d *Desired) planAddresses(link Link, n Node) {
 // planPeers plans FDB entries and neighbours, and decides which node gets which packets. It returns
 // the peers that the node reaches, by name.
 func (d *Desired) planPeers(link Link, c Cluster, n Node) map[string]*Endpoint {
-	all, _ := Peers(c.Endpoints)
+	all, refused := Peers(c.Endpoints)
+	if p, ok := refused[n.Name]; ok {
+		d.Endpoint.Report(p)
+	}
 	reached := make(map[string]*Endpoint, len(all))
 	families := slices.DeleteFunc(Families(), func(f pool.Family) bool { return !d.pools.NeedTunnel(f) })
 	d.FDB, d.Neighbours = make([]FDBEntry, 0, len(all)), make([]Neighbour, 0, len(all)*len(families))

@@ -132,6 +132,15 @@ func TestRoutes(t *testing.T) {
 			},
 			routes: []string{own, one, two},
 		},
+		"a pool in use keeps its routes without finalizer and status": {
+			change: func(in *input) { in.Pools[0].Status = pool.Status{} }, routes: []string{own, one, two},
+		},
+		"a node that lacks its address displaces no other": {
+			change: func(in *input) {
+				in.Endpoints[2].Underlay, in.Endpoints[2].Problems = in.Endpoints[1].Underlay, []tunnel.Problem{{Reason: tunnel.NoUnderlay}}
+			},
+			routes: []string{own, one}, unreachable: 1,
+		},
 		"a pool with NAT alone": {change: func(in *input) { in.Pools[0].Spec.VXLANMode = pool.Never }},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -158,8 +167,13 @@ func TestProblems(t *testing.T) {
 			change: func(in *input) { in.Pools[0].Spec.VXLANMode, in.Pools[0].Spec.IPIPMode = pool.Never, pool.Always },
 			want:   tunnel.PoolRefused, nat: true,
 		},
-		"no InternalIP":     {change: func(in *input) { in.Host.Underlay = tunnel.Underlay{} }, want: tunnel.NoUnderlay, nat: true},
-		"no tunnel address": {change: func(in *input) { in.Held = nil }, want: tunnel.NoTunnelAddress, link: true, nat: true},
+		"no InternalIP":               {change: func(in *input) { in.Host.Underlay = tunnel.Underlay{} }, want: tunnel.NoUnderlay, nat: true},
+		"no tunnel address":           {change: func(in *input) { in.Held = nil }, want: tunnel.NoTunnelAddress, link: true, nat: true},
+		"an MTU beyond the interface": {change: func(in *input) { in.MTU = 1500 }, want: tunnel.MTUTooLarge, link: true, nat: true},
+		"a newer node has this node's address": {
+			change: func(in *input) { in.Endpoints[1].Underlay = in.Host.Addrs }, want: tunnel.EndpointRefused, link: true, nat: true,
+		},
+		"another node wins an address": {change: func(in *input) { in.hostRoute(1, "10.64.0.2", 9) }, want: tunnel.AddressOutranked, link: true, nat: true},
 		"no room for IPv6": {
 			change: func(in *input) { in.Cluster, in.Host.MTU = tunneltest.Cluster(3), 1300 },
 			want:   tunnel.MTUTooSmall, link: true, nat: true,

@@ -20,7 +20,7 @@ func Refusal(p pool.Pool, occupied []pool.Occupied) string {
 	if !found || !asksForNetwork(p) {
 		return ""
 	}
-	return fmt.Sprintf("pool %s (%s) contains %s, so it gets no tunnel and no NAT; give the pool or the other side another range", p.Name, p.Spec.CIDR, o)
+	return fmt.Sprintf("pool %s (%s) contains %s, so it gets no tunnel and no NAT; if that Node or ServiceCIDR is new, delete it, and otherwise use a pool with another range", p.Name, p.Spec.CIDR, o)
 }
 
 // firstInside returns the lowest occupied range that overlaps p.
@@ -46,9 +46,8 @@ type Pools []pool.Pool
 // pools whose request is not served.
 func (c Cluster) PodPools(n Node) (pools Pools, problems []Problem) {
 	occupied := c.occupied(n)
-	for _, p := range c.Pools {
-		admitted := p.Status.Finalizer && p.Status.Reason != pool.ReasonCIDROverlap
-		if !admitted || slices.Contains(p.Spec.AllowedUses, pool.UseLoadBalancer) { // case T37
+	for _, p := range c.livePools() {
+		if slices.Contains(p.Spec.AllowedUses, pool.UseLoadBalancer) { // case T37
 			continue
 		}
 		if isOn(p.Spec.IPIPMode) {
@@ -61,6 +60,21 @@ func (c Cluster) PodPools(n Node) (pools Pools, problems []Problem) {
 		}
 	}
 	return pools, problems
+}
+
+// livePools returns the pools that may have given addresses. The finalizer alone cannot tell:
+// "kubectl replace" removes it from a pool in use.
+func (c Cluster) livePools() (live []pool.Pool) {
+	for i, p := range c.Pools {
+		isOfPool := func(a Affinity) bool {
+			return a.Key.CIDR.Overlaps(p.Spec.CIDR) && pool.OfBlock(c.Pools, a.Value.Pool, a.Key.CIDR) == i
+		}
+		granted := p.Status.Finalizer && p.Status.Reason != "" && p.Status.Reason != pool.ReasonCIDROverlap
+		if p.Status.Allocatable || granted || slices.ContainsFunc(c.Affinities, isOfPool) {
+			live = append(live, p)
+		}
+	}
+	return live
 }
 
 // occupied returns the addresses of Services and nodes.

@@ -24,6 +24,10 @@ const (
 	NoTunnelAddress      Reason = "NoTunnelAddress"      // no pool can give the node a tunnel address
 	PoolRefused          Reason = "PoolRefused"          // a pool does not get the tunnel or NAT that it asks for
 	MTUTooSmall          Reason = "MTUTooSmall"          // for IPv6
+	MTUTooLarge          Reason = "MTUTooLarge"          // for the node's interface
+	EndpointRefused      Reason = "EndpointRefused"      // see Peers
+	AddressOutranked     Reason = "AddressOutranked"     // see Desired.Outranked
+	SubnetInPool         Reason = "SubnetInPool"         // routes to blocks can hide a network of the host
 	TooManyHostRoutes    Reason = "TooManyHostRoutes"
 	NotEnabled           Reason = "NotEnabled"        // the configuration has lost nodeNetwork
 	ForwardingBlocked    Reason = "ForwardingBlocked" // iptables-legacy drops the pods' packets
@@ -36,7 +40,7 @@ func Problemf(r Reason, format string, args ...any) Problem {
 }
 
 // IsFault reports whether p is more than a warning. Allod cannot tell whether a host's firewall
-// lets the packets pass.
-func (p Problem) IsFault() bool { return p.Reason != HostFirewall }
+// lets the packets pass, or whether machines use the hidden part of a subnet.
+func (p Problem) IsFault() bool { return p.Reason != HostFirewall && p.Reason != SubnetInPool }
 
 func (p Problem) String() string { return string(p.Reason) + ": " + p.Message }

@@ -81,6 +81,13 @@ func (r *Reconciler) MayUse(a netip.Addr) bool {
 	return !r.read || slices.ContainsFunc(r.have.Addresses, func(on Address) bool { return on.Prefix.Addr() == a })
 }
 
+// Masquerades reports whether the kernel has all masquerade rules of want.
+func (r *Reconciler) Masquerades(want State) bool {
+	return !slices.ContainsFunc(want.Tables, func(w Table) bool {
+		return len(w.Masquerade) > 0 && !slices.ContainsFunc(r.have.Tables, func(t Table) bool { return deepEqual(t, w) })
+	})
+}
+
 // shortcut tries to reach want without a read, and reports whether it did.
 func (r *Reconciler) shortcut(want State, o *Outcome) bool {
 	if !r.exact {

@@ -200,7 +200,7 @@ func (s *Install) Validate() error {
 		return errors.Join(errs...)
 	}
 	if s.MTU != 0 && s.MTU < tunnel.MinMTU6 && slices.Contains(s.Families, "IPv6") {
-		errs = append(errs, fmt.Errorf("--%s: %d; IPv6 needs at least %d", flagMTU, s.MTU, tunnel.MinMTU6))
+		errs = append(errs, fmt.Errorf("--%s (ALLOD_MTU): %d; IPv6 needs at least %d: raise the value, or give pods only IPv4", flagMTU, s.MTU, tunnel.MinMTU6))
 	}
 	if s.Replace && s.Conflist == NoNetwork {
 		errs = append(errs, fmt.Errorf("--%s and --%s %s contradict each other: there would be no network", flagReplace, flagConflist, NoNetwork))

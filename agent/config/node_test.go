@@ -9,10 +9,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"github.com/spf13/cobra"
+
+	"github.com/allod/allod/tunnel"
 )
 
 // defaults returns the settings of a node agent that is started with its node's name alone.
@@ -20,6 +23,7 @@ func defaults() Node {
 	return Node{
 		Name: "a", Socket: "/run/allod/agent.sock", LockFile: "/run/allod/host.lock", StateDir: "/var/lib/allod", ConfDir: DefaultConfDir,
 		DirectAccount: DefaultDirectAccount,
+		Network:       Network{Options: tunnel.Options{ChecksumOffload: true, RandomPorts: true}, SysctlDir: "/proc/sys/net", Resync: 10 * time.Second},
 		Process:       Process{HTTPAddress: DefaultHTTPAddress, LogFormat: FormatText},
 	}
 }
@@ -69,11 +73,13 @@ func TestNodeLoad(t *testing.T) {
 		"brackets serve both": {args: []string{"--node-name=a", "--http-address=[10.0.0.1]:1"}, want: func(n *Node) { n.HTTPAddress = "[10.0.0.1]:1" }},
 		"everything": {
 			file: "node-name: n.example\npod-uid: u\nkubeconfig: /k\nsocket: /s\nlock-file: /l\nstate-dir: /d/\ncri-socket: off\ncni-conf-dir: /c\n" +
+				"mtu: 1350\nvxlan-checksum-offload: false\nnat-random-ports: false\nnetwork-resync: 1m\nsysctl-dir: /net\nready-file: /r\n" +
 				"direct-kubeconfig: /e\ndirect-account: lab-node\nhttp-address: ':0'\npprof: true\nlog-level: warn\nlog-format: json\n",
 			want: func(n *Node) {
 				*n = Node{
 					Name: "n.example", PodUID: "u", Kubeconfig: "/k", Socket: "/s", LockFile: "/l", StateDir: "/d", CRISocket: Off,
 					ConfDir: "/c", DirectKubeconfig: "/e", DirectAccount: "lab-node",
+					Network: Network{Options: tunnel.Options{MTU: 1350}, ReadyFile: "/r", SysctlDir: "/net", Resync: time.Minute},
 					Process: Process{HTTPAddress: ":0", Pprof: true, LogLevel: slog.LevelWarn, LogFormat: FormatJSON},
 				}
 			},
@@ -123,6 +129,10 @@ func TestNodeLoadErrors(t *testing.T) {
 		"two documents":       {args: []string{"--node-name=a"}, file: "pprof: true\n---\npprof: false", want: []string{"f: want one document"}},
 		"no port":             {args: []string{"--node-name=a", "--http-address=:http"}, want: []string{`--http-address: ":http": "http" is no port`}},
 		"no account":          {args: []string{"--node-name=a", "--direct-account=lab/a/b"}, want: []string{`--direct-account: "lab/a/b": want NAMESPACE/NAME, or NAME`}},
+		"the network": {
+			args: []string{"--node-name=a", "--mtu=100", "--network-resync=0s"},
+			want: []string{`--mtu: "100": want a number from 576`, `--network-resync: "0s": want a duration from 100ms`},
+		},
 		"one lock for two": {
 			args: []string{"--node-name=a", "--socket=/x"}, file: "lock-file: /x.lock",
 			want: []string{"f:1: lock-file: this is the lock of the socket; name a file of its own"},

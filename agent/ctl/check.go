@@ -28,7 +28,8 @@ On Kubernetes check also compares the datastore with the pods and nodes that exi
 reports addresses that nobody owns any more, addresses that pods use without owning
 them, and blocks of nodes that are gone. While a collector runs (it holds the Lease
 allod-gc), what it puts right by itself is a notice. While none runs, check says so, and
-a leaked address is a problem once it is older than leakGracePeriod.
+a leaked address is a problem once it is older than leakGracePeriod. check does not judge
+the network between nodes: "allod-agent show tunnels" does.
 
 On Kubernetes objects are read one after the other, and can change meanwhile. So check
 looks again two seconds later, and reports only contradictions that are still there.

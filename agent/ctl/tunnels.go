@@ -24,7 +24,6 @@ const (
 	nodeNotReady     tunnel.Reason = "NodeNotReady"
 	noEndpoint       tunnel.Reason = "NoEndpoint"
 	endpointOutdated tunnel.Reason = "EndpointOutdated"
-	endpointRefused  tunnel.Reason = "EndpointRefused"
 	underlayFamily   tunnel.Reason = "UnderlayFamily"
 )
 
@@ -40,10 +39,11 @@ type tunnelFacts struct {
 // tunnelView has the facts by node name, and the decisions of package tunnel on them (INV-13).
 type tunnelView struct {
 	tunnelFacts
+	pools    tunnel.Pools
 	node     map[string]kubefacts.Node
 	endpoint map[string]tunnel.Endpoint
 	blocks   map[string][]netip.Prefix
-	refused  map[string]string
+	refused  map[string]tunnel.Problem
 	family   pool.Family // of the underlay of most peers
 	wanted   bool        // a pool gets the tunnel
 	// running: agents keep the network up. They also do so after the configuration has lost nodeNetwork.
@@ -54,7 +54,7 @@ func (f tunnelFacts) view() tunnelView {
 	pools, _ := f.PodPools(tunnel.Node{}) // the endpoints report the refused pools
 	peers, refused := tunnel.Peers(f.Endpoints)
 	v := tunnelView{
-		tunnelFacts: f, node: map[string]kubefacts.Node{}, endpoint: map[string]tunnel.Endpoint{},
+		tunnelFacts: f, pools: pools, node: map[string]kubefacts.Node{}, endpoint: map[string]tunnel.Endpoint{},
 		refused: refused, family: pool.V4, wanted: slices.ContainsFunc(tunnel.Families(), pools.NeedTunnel),
 		running: f.Config.NodeNetwork == datastore.NetworkEnabled || f.Config.NodeNetwork != datastore.NetworkDisabled && len(f.Endpoints) > 0,
 	}
@@ -146,7 +146,7 @@ func (v tunnelView) clusterProblems() []TunnelProblem {
 	case v.Config.NodeNetwork == "":
 		p = tunnelProblem(networkOff, v.running, "nodeNetwork is not set, so no node begins a tunnel or NAT"+enable)
 	case !v.wanted:
-		p = tunnelProblem(noTunnelledPool, false, `no pool gets a tunnel; set vxlanMode in a pool, or see with "allod-agent check" why such a pool is not admitted or is refused`)
+		p = tunnelProblem(noTunnelledPool, false, `no pool gets a tunnel; a pool needs vxlanMode, and the collector must have admitted it: "allod-agent check" says why a pool is not admitted, or is refused`)
 	default:
 		return []TunnelProblem{}
 	}
@@ -167,19 +167,25 @@ func (v tunnelView) nodeProblems(name string) (problems []tunnel.Problem) {
 		add(nodeMissing, `the Node does not exist, so no route leads to its blocks; the collector releases them, and "allod-agent check" says whether a collector runs`)
 		return problems
 	case gone:
-		add(nodeMissing, `the Node does not exist, and other nodes still use its TunnelEndpoint; if Kubernetes does not remove the endpoint, run "kubectl delete tunnelendpoint NAME"`)
+		add(nodeMissing, `the Node does not exist, and other nodes still use its TunnelEndpoint; if Kubernetes does not remove the endpoint, run "kubectl delete tunnelendpoint %s"`, name)
 	case exists && n.Is != gc.Present:
 		add(nodeNotReady, `the Node is not Ready, so its pods may not answer and its report may be old; "kubectl describe node NAME" says why`)
 	}
 	if !published {
+		for _, p := range v.pools {
+			if why := tunnel.Refusal(p, n.Occupied()); why != "" {
+				add(tunnel.PoolRefused, "do not start the node's agent, or all nodes will find that %s", why)
+				return problems
+			}
+		}
 		add(noEndpoint, "the node has no TunnelEndpoint, so other nodes do not reach its pods; %s", seeAgent)
 		return problems
 	}
 	if why := v.outdated(e); why != "" {
 		add(endpointOutdated, "%s; %s", why, seeAgent)
 	}
-	if why := v.refused[name]; why != "" {
-		add(endpointRefused, "other nodes send nothing to the node: %s", why)
+	if p, ok := v.refused[name]; ok && !slices.Contains(e.Problems, p) { // a running agent reports it, too
+		problems = append(problems, p)
 	} else if f := pool.FamilyOf(e.Underlay.First()); e.MAC != (tunnel.MAC{}) && f != v.family {
 		add(underlayFamily, "the node's tunnel runs over %s, so it does not reach the nodes with tunnels over %s; give all nodes an IPv4 InternalIP, or none (kubelet --node-ip)", f, v.family)
 	}

@@ -80,6 +80,13 @@ func TestTunnelProblems(t *testing.T) {
 			"NoEndpoint NoEndpoint Ready; problem NoEndpoint [a b]", "allod-agent runs",
 		},
 		{
+			"a new node in the pool", func(f *tunnelFacts) {
+				f.move(0, "10.64.9.9")
+				f.nodes[0].Addrs, f.Endpoints = f.nodes[0].Internal, f.Endpoints[1:]
+			},
+			"PoolRefused Ready Ready; problem PoolRefused [a]", "do not start the node's agent",
+		},
+		{
 			"an endpoint without a Node", func(f *tunnelFacts) { f.nodes = f.nodes[1:] },
 			"NodeMissing Ready Ready; problem NodeMissing [a]", "kubectl delete tunnelendpoint",
 		},
@@ -116,7 +123,7 @@ func TestTunnelProblems(t *testing.T) {
 		},
 		{
 			"one address twice (case T68)", func(f *tunnelFacts) { f.move(1, "192.0.2.1") },
-			"EndpointRefused Ready Ready; problem EndpointRefused [a]", "newer endpoint of node b",
+			"EndpointRefused Ready Ready; problem EndpointRefused [a]", "the endpoint of node b",
 		},
 		{
 			"one node on IPv6", func(f *tunnelFacts) { f.move(0, "fd00::1") },
@@ -143,7 +150,7 @@ func TestTunnelProblems(t *testing.T) {
 		},
 		{
 			"no pool with VXLAN", func(f *tunnelFacts) { f.Pools[0].Spec.VXLANMode, f.Endpoints = pool.Never, nil },
-			"Off Off Off; notice NoTunnelledPool []", "set vxlanMode",
+			"Off Off Off; notice NoTunnelledPool []", "needs vxlanMode",
 		},
 		{
 			"a faulty configuration", func(f *tunnelFacts) { f.Config.VXLANPort = -1 },

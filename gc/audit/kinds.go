@@ -193,11 +193,11 @@ var kinds = map[Code]advice{
 	PoolRefused: {
 		severity: SeverityProblem,
 		why:      "routes to the pool's blocks would catch packets for a node or a Service, so its pods get no tunnel and no NAT",
-		action:   "move the pods to a pool with another range; a reservation does not help. If your own network routes the pool, set its vxlanMode to Never and natOutgoing to false",
+		action:   "delete that Node or ServiceCIDR, or move the pods to a pool with another range. A reservation keeps pods off these addresses, but does not bring the tunnel back. If your own network routes the pool, set its vxlanMode to Never and natOutgoing to false",
 	},
 	PoolStatusOutdated: {
 		severity: SeverityProblem,
-		why:      "what was decided about the pool is not what holds now: until that is decided anew it hands out nothing, or what it should not",
+		why:      "the pool's admission is missing or outdated, so the pool may hand out no addresses, or wrong ones",
 		action:   "\"allod-agent apply -f\" with the manifest of ippool/NAME, the same one will do: that decides anew; if it stays, report it",
 		embedded: "\"allod-agent apply -f\" with a manifest of ippool/NAME that changes a field: that decides anew; if it stays, report it",
 	},

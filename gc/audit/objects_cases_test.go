@@ -134,7 +134,7 @@ var objectCases = []struct {
 		plant: func(_ *testing.T, s *stage) { s.tunnelAroundNode(datastore.NetworkEnabled) },
 		want: []finding{{
 			PoolRefused, "pool default-v4",
-			"pool default-v4 (10.64.0.0/16) contains 10.64.2.9 of node node-a, so it gets no tunnel and no NAT; give the pool or the other side another range",
+			"pool default-v4 (10.64.0.0/16) contains 10.64.2.9 of node node-a, so it gets no tunnel and no NAT; if that Node or ServiceCIDR is new, delete it, and otherwise use a pool with another range",
 		}},
 	},
 	{

@@ -37,6 +37,14 @@ spec:
     - jsonPath: .status.conditions[?(@.type=="Ready")].reason
       name: Reason
       type: string
+    - jsonPath: .spec.underlayV6Address
+      name: UnderlayV6
+      priority: 1
+      type: string
+    - jsonPath: .spec.vxlanV6TunnelAddress
+      name: VXLANV6
+      priority: 1
+      type: string
     - jsonPath: .spec.vtepMAC
       name: MAC
       priority: 1

@@ -21,32 +21,39 @@ func Underlay(addrs []netip.Addr) (tunnel.Underlay, error) {
 		return tunnel.Underlay{}, err
 	}
 	defer k.Close()
-	return k.underlay(tunnel.PairOf(addrs...))
+	h, err := k.interfaces(tunnel.PairOf(addrs...))
+	return h.Underlay, err
 }
 
-func (k *Kernel) underlay(addrs tunnel.Pair) (tunnel.Underlay, error) {
-	u := tunnel.Underlay{Addrs: addrs}
+// interfaces returns a Host with Underlay and Subnets.
+func (k *Kernel) interfaces(addrs tunnel.Pair) (tunnel.Host, error) {
+	h := tunnel.Host{Underlay: tunnel.Underlay{Addrs: addrs}}
 	all, err := k.dumpAddresses()
 	if err != nil {
-		return u, fmt.Errorf("read addresses: %w", err)
+		return h, fmt.Errorf("read addresses: %w", err)
+	}
+	for _, a := range all {
+		if p := prefixOf(a); !p.IsSingleIP() && p.Addr().IsGlobalUnicast() {
+			h.Subnets = append(h.Subnets, p)
+		}
 	}
 	i := slices.IndexFunc(all, func(a netlink.Addr) bool { return addrOf(a.IP) == addrs.First() })
 	if i < 0 {
-		return u, nil
+		return h, nil
 	}
 	nic, err := k.nl.LinkByIndex(all[i].LinkIndex)
 	if err != nil {
-		return u, fmt.Errorf("read the interface with address %s: %w", addrs.First(), err)
+		return h, fmt.Errorf("read the interface with address %s: %w", addrs.First(), err)
 	}
-	if u.NIC = nic.Attrs().Name; nic.Attrs().Index != loopback { // the MTU of lo says nothing about the cables
-		u.MTU = nic.Attrs().MTU
+	if h.NIC = nic.Attrs().Name; nic.Attrs().Index != loopback { // the MTU of lo says nothing about the cables
+		h.MTU = nic.Attrs().MTU
 	}
-	return u, nil
+	return h, nil
 }
 
 // Host returns the facts of the machine with these InternalIPs.
 func (k *Kernel) Host(addrs tunnel.Pair) (h tunnel.Host, err error) {
-	if h.Underlay, err = k.underlay(addrs); err != nil {
+	if h, err = k.interfaces(addrs); err != nil {
 		return h, err
 	}
 	if h.Advertised, err = k.advertised(h.NIC); err != nil {
@@ -94,8 +101,8 @@ func findFirewalls(h *tunnel.Host) {
 			return err == nil || legacy.mentions(name)
 		}
 		h.UFW, h.Firewalld = h.UFW || hasChain(ufwChain), h.Firewalld || hasChain(firewalldChain)
-		if legacy.forwardDrops && !legacy.mentions(tunnel.TableName) && !h.UFW { // ufw has commands of its own
-			h.LegacyDrops = append(h.LegacyDrops, f)
+		if legacy.forwardDrops && !h.UFW { // ufw has commands of its own
+			h.LegacyDrops, h.LegacyAccepted = append(h.LegacyDrops, f), append(h.LegacyAccepted, legacy.accepted()...)
 		}
 	}
 }

@@ -5,7 +5,9 @@ package kernel
 import (
 	"bytes"
 	"encoding/binary"
+	"net/netip"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"unsafe"
@@ -13,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/tunnel"
 )
 
 // legacyTable is the table "filter" of iptables-legacy. Allod only reads it: a write needs the lock
@@ -24,6 +27,18 @@ type legacyTable struct {
 
 // mentions reports whether a comment, or the name of a chain or an interface, contains text.
 func (t legacyTable) mentions(text string) bool { return bytes.Contains(t.entries, []byte(text)) }
+
+var legacyComment = regexp.MustCompile(tunnel.LegacyComment + `([0-9a-f.:]+/[0-9]+)`)
+
+// accepted returns the ranges in the comments of rules for Allod.
+func (t legacyTable) accepted() (ranges []netip.Prefix) {
+	for _, m := range legacyComment.FindAllSubmatch(t.entries, -1) {
+		if p, err := netip.ParsePrefix(string(m[1])); err == nil {
+			ranges = append(ranges, p)
+		}
+	}
+	return ranges
+}
 
 // The layout of linux/netfilter_ipv4/ip_tables.h and its twin for IPv6, in bytes.
 const (

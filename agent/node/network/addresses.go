@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/netip"
 	"reflect"
+	"slices"
 	"time"
 
 	"github.com/allod/allod/ipam"
@@ -22,8 +23,9 @@ const longestPause = time.Minute
 
 // addresses carries out the choices of tunnel.Pools.ChooseAddress in the store.
 type addresses struct {
-	agent  Agent
-	failed map[pool.Family]failure
+	agent    Agent
+	failed   map[pool.Family]failure
+	verified []tunnel.HostRoute // the reason for the last read of verify
 }
 
 // failure is the last attempt to get an address. The search of a full pool reads many blocks, so
@@ -52,7 +54,7 @@ func (a *addresses) take(ctx context.Context, pools tunnel.Pools, node tunnel.No
 	a.failed = map[pool.Family]failure{}
 	for _, f := range tunnel.Families() {
 		choice, last := pools.ChooseAddress(node, f), before[f]
-		if !choice.Confirm.IsValid() && choice.TakeFrom == nil {
+		if node.UID == "" || !choice.Confirm.IsValid() && choice.TakeFrom == nil {
 			continue
 		}
 		if !reflect.DeepEqual(choice, last.choice) || time.Since(last.at) >= last.pause {
@@ -86,6 +88,21 @@ func (a *addresses) assign(ctx context.Context, node tunnel.Node, f pool.Family,
 		got, err := a.agent.IPAM.Assign(ctx, r)
 		for _, assigned := range got.All() {
 			a.agent.Log.InfoContext(ctx, "tunnel address assigned", "addr", assigned.Addr, "pool", assigned.Pool.Name)
+		}
+		return err
+	})
+}
+
+// verify reads the node's blocks once after other nodes have outranked its addresses. Nobody
+// watches blocks, so the cache may still have an address that an operator has released (INV-1).
+func (a *addresses) verify(ctx context.Context, outranked []tunnel.HostRoute) error {
+	if len(outranked) == 0 || slices.Equal(outranked, a.verified) {
+		return nil
+	}
+	return a.locked(ctx, func(ctx context.Context) error {
+		_, err := a.agent.IPAM.HostHoldings(ctx, a.agent.Node) // the cache takes the answer, and asks for a pass
+		if err == nil {
+			a.verified = outranked
 		}
 		return err
 	})

@@ -33,9 +33,9 @@ func (n *Network) gateIsOpen() bool {
 }
 
 // CheckGate returns an error while ADDs wait for the ready file.
-func (n *Network) CheckGate(context.Context) error {
+func (n *Network) CheckGate(ctx context.Context) error {
 	if n.gateIsOpen() {
 		return nil
 	}
-	return errors.Join(fmt.Errorf("no pod starts until the agent has created %s", n.agent.Settings.ReadyFile), n.last.Load().err)
+	return errors.Join(fmt.Errorf("no pod starts until the agent has created %s", n.agent.Settings.ReadyFile), n.Check(ctx))
 }

@@ -26,7 +26,7 @@ func NewMetrics(registry *prometheus.Registry) *Metrics {
 			Name: "ipam_tunnel_peers", Help: "Other nodes that this node has a tunnel to (routed), and nodes with addresses to which it has none (unreachable).",
 		}, []string{"result"}),
 		problems: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "ipam_tunnel_problems", Help: "Faults of this node's network: the conditions of its TunnelEndpoint, and one for a pass that failed.",
+			Name: "ipam_tunnel_problems", Help: "Faults of this node's network: the conditions of its TunnelEndpoint without mere warnings, and one for a pass that failed.",
 		}),
 		missing: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "ipam_tunnel_kernel_feature_missing", Help: "1 if the node's kernel lacks VXLAN, IPv6 or a part of nftables that the pools need.",

@@ -63,6 +63,7 @@ type Network struct {
 	// Only passes use the rest.
 	sources    *sources
 	addresses  addresses
+	publisher  publisher
 	kernel     *kernel.Kernel // nil until a pass needs it
 	reconciler tunnel.Reconciler
 	host       tunnel.Host // as of the last resync
@@ -76,6 +77,7 @@ func New(a Agent) (*Network, error) {
 	n.last.Store(&report{err: errors.New("the first pass has not ended yet"), outdated: make(chan struct{})})
 	var err error
 	n.sources, err = newSources(a, n.Hurry)
+	n.publisher = publisher{agent: a, endpoints: n.sources.endpoints}
 	return n, err
 }
 

@@ -3,6 +3,7 @@
 package network
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -79,10 +80,13 @@ func (n *Network) build(ctx context.Context, config datastore.Config, resync boo
 	if config.NodeNetwork != datastore.NetworkEnabled {
 		plan.Endpoint.Report(tunnel.Problemf(tunnel.NotEnabled, "the IPAMConfiguration has no nodeNetwork: this node keeps its network, but new nodes get none; set the field to Enabled or Disabled"))
 	}
-	errGate := n.openGate()
+	var errGate error
+	if n.reconciler.Masquerades(plan.State) {
+		errGate = n.openGate()
+	}
 
-	if err = n.sources.publish(ctx, plan.Endpoint); err == nil {
-		err = n.addresses.releaseSurplus(ctx, pools, node, n.reconciler.MayUse)
+	if err = n.publisher.publish(ctx, plan.Endpoint); err == nil {
+		err = errors.Join(n.addresses.releaseSurplus(ctx, pools, node, n.reconciler.MayUse), n.addresses.verify(ctx, plan.Outranked))
 	}
 	return &report{plan: plan, nic: n.host.NIC, err: errors.Join(errTake, errGate, err)}
 }
@@ -97,16 +101,11 @@ func (n *Network) look(ctx context.Context, config datastore.Config, resync bool
 	if c, err = n.sources.cluster(ctx, config); err != nil {
 		return c, node, err
 	}
-	self, err := n.sources.node()
-	if err != nil {
-		return c, node, err
-	}
+	// Without its Node the node has no UID. So it uses no tunnel address: the collector releases it.
+	self, _, _ := n.sources.self.Get(node.Name)
 	// While the address or its interface is missing, the link stays as it was published.
 	published, _, _ := n.sources.endpoints.Get(node.Name)
-	addrs := tunnel.PairOf(self.InternalIPs...)
-	if addrs == (tunnel.Pair{}) {
-		addrs = published.Underlay
-	}
+	addrs := cmp.Or(tunnel.PairOf(self.InternalIPs...), published.Underlay, n.host.Addrs)
 	if resync || addrs != n.host.Addrs {
 		host, err := n.kernel.Host(addrs)
 		if err != nil {
@@ -129,7 +128,7 @@ func (n *Network) remove(ctx context.Context) error {
 	if err := errors.Join(n.write(ctx, tunnel.State{}, true).Failed...); err != nil {
 		return err
 	}
-	if err := n.sources.withdraw(ctx); err != nil {
+	if err := n.publisher.withdraw(ctx); err != nil {
 		return err
 	}
 	if err := n.addresses.releaseAll(ctx); err != nil {

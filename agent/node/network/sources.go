@@ -33,10 +33,11 @@ type sources struct {
 	services    *kube.Services
 	ranges      []pool.Occupied
 	rangesAsked time.Time // zero until the first answer
+	rangesEvery time.Duration
 }
 
 func newSources(a Agent, changed func()) (*sources, error) {
-	s := &sources{agent: a, needed: make(chan struct{})}
+	s := &sources{agent: a, needed: make(chan struct{}), rangesEvery: servicesEvery}
 	var errs [3]error
 	s.endpoints, errs[0] = kube.NewEndpoints(a.API, changed, a.Log)
 	s.self, errs[1] = kube.WatchOwnNode(a.API, a.Node, changed, a.Log)
@@ -63,7 +64,7 @@ func (s *sources) complete(ctx context.Context, resync bool) error {
 }
 
 func (s *sources) readServices(ctx context.Context) error {
-	if time.Since(s.rangesAsked) < servicesEvery {
+	if time.Since(s.rangesAsked) < s.rangesEvery {
 		return nil
 	}
 	switch ranges, err := s.services.Occupied(ctx); {
@@ -100,33 +101,13 @@ func (s *sources) cluster(ctx context.Context, config datastore.Config) (tunnel.
 	if err != nil {
 		return c, err
 	}
+	s.rangesEvery = servicesEvery
 	for _, e := range pools {
 		c.Pools = append(c.Pools, e.Value)
+		if tunnel.Refusal(e.Value, s.ranges) != "" { // pods wait for the removal of the range
+			s.rangesEvery = min(3*s.agent.Settings.Resync, servicesEvery)
+		}
 	}
 	c.Affinities, err = store.Affinities.List(ctx, cached)
 	return c, err
-}
-
-func (s *sources) node() (kube.OwnNode, error) {
-	self, exists, _ := s.self.Get(s.agent.Node)
-	if !exists {
-		return self, fmt.Errorf("the Node %s does not exist; restart the kubelet to register it again", s.agent.Node)
-	}
-	return self, nil
-}
-
-func (s *sources) publish(ctx context.Context, e tunnel.Endpoint) error {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	wrote, err := s.endpoints.Publish(ctx, e)
-	if wrote {
-		s.agent.Log.InfoContext(ctx, "TunnelEndpoint published", "underlay", e.Underlay.All(), "addr", e.Tunnel.All(), "mtu", e.MTU, "hostRoutes", len(e.HostRoutes))
-	}
-	return err
-}
-
-func (s *sources) withdraw(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	return s.endpoints.Withdraw(ctx, s.agent.Node)
 }

@@ -25,6 +25,8 @@ import (
 // +kubebuilder:printcolumn:name=WireGuard,type=string,JSONPath=`.spec.wireguardTunnelAddress`
 // +kubebuilder:printcolumn:name=Ready,type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].status`
 // +kubebuilder:printcolumn:name=Reason,type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`
+// +kubebuilder:printcolumn:name=UnderlayV6,type=string,JSONPath=`.spec.underlayV6Address`,priority=1
+// +kubebuilder:printcolumn:name=VXLANV6,type=string,JSONPath=`.spec.vxlanV6TunnelAddress`,priority=1
 // +kubebuilder:printcolumn:name=MAC,type=string,JSONPath=`.spec.vtepMAC`,priority=1
 // +kubebuilder:printcolumn:name=Age,type=date,JSONPath=`.metadata.creationTimestamp`
 type TunnelEndpoint struct {

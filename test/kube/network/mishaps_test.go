@@ -5,6 +5,7 @@ package network
 import (
 	"fmt"
 	"net/netip"
+	"os/exec"
 	"path/filepath"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -43,6 +44,22 @@ var _ = Describe("after a mishap", Ordered, func() {
 		Eventually(ctx, third.Endpoint).Should(want)
 		p.kubectl(ctx, "patch", "tunnelendpoint", "node-c", "--type=merge", "-p", `{"spec":{"vtepMAC":"02:00:00:00:00:01"}}`)
 		Eventually(ctx, third.Endpoint).Should(want)
+	})
+
+	It("a pool that loses its finalizer, as by kubectl replace, loses no packet", func(ctx SpecContext) {
+		t := startTraffic(ctx, p.across(), p.fromHost())
+		p.kubectl(ctx, "patch", "ippool", "v4", "--type=merge", "-p", `{"metadata":{"finalizers":null}}`)
+		p.kubectl(ctx, "wait", "ippool", "v4", "--for=jsonpath={.metadata.finalizers[0]}", "--timeout=2m")
+		t.lostNothing(ctx)
+	})
+
+	It("a tunnel address that was released by force leaves the link when a pod gets it (case T30)", func(ctx SpecContext) {
+		old := must(third.TunnelIPs())[0]
+		p.run(ctx, "release", "--force", old.String())
+		taker := must(p.b.AddPod(ctx, "taker", old))
+		Eventually(ctx, third.TunnelIPs).ShouldNot(ContainElement(old), "breaks INV-1")
+		between(third.Netns, taker.IPs).works(ctx)
+		Expect(taker.Delete(ctx)).To(Succeed())
 	})
 
 	It("the host route of a borrowed address ends with its pod", func(ctx SpecContext) {
@@ -88,6 +105,33 @@ var _ = Describe("after a mishap", Ordered, func() {
 		Expect(third.StartAgent(ctx)).To(Succeed())
 		Expect(third.TunnelIPs()).NotTo(ContainElement(heir.IPs[0]), "breaks INV-1")
 		between(third.Netns, heir.IPs).works(ctx)
+	})
+
+	It("an agent does not fight for its endpoint without end", func(ctx SpecContext) {
+		Eventually(ctx, func() (string, error) {
+			p.kubectl(ctx, "patch", "tunnelendpoint", "node-c", "--type=merge", "-p", `{"spec":{"mtu":1300}}`)
+			return page(third, "/readyz?verbose")(ctx)
+		}).Should(ContainSubstring("do two machines have this node's name?"))
+	})
+
+	It("a running agent takes the tunnel address off the link when its Node is deleted", func(ctx SpecContext) {
+		Expect(third.Unregister(ctx)).To(Succeed())
+		Eventually(ctx, third.TunnelIPs).Should(BeEmpty(), "breaks INV-1")
+		third.Agent.Kill()
+	})
+
+	It("pods wait while the masquerade cannot be written", func(ctx SpecContext) {
+		n := must(p.AddNode(ctx, "node-f"))
+		nft := exec.Command("sh", "-c", "(echo 'add table ip allod { flags owner; }'; sleep 1000) | nft -i")
+		owner := must(fixture.LaunchIn(n.Netns, nft, filepath.Join(GinkgoT().TempDir(), "nft.log")))
+		defer owner.Kill()
+		Eventually(ctx, output(n, "nft list tables")).Should(ContainSubstring("allod"))
+		Expect(n.Agent.Start(eager)).To(Succeed())
+		defer n.Agent.Kill()
+		awaitCondition(ctx, n, "KernelRefused")
+		Expect(n.AddPod(ctx, "early")).Error().To(HaveOccurred())
+		owner.Kill()
+		Eventually(ctx, n.Open).Should(BeTrue())
 	})
 
 	It("a Node that is registered anew keeps its tunnel address under the new UID (case T23)", func(ctx SpecContext) {

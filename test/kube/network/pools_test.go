@@ -77,6 +77,14 @@ var _ = Describe("the life of pools", Ordered, func() {
 		}
 	})
 
+	It("a pool gets its tunnel back when a range of Services is deleted", func(ctx SpecContext) {
+		Expect(p.Server.Apply(ctx, []byte("apiVersion: networking.k8s.io/v1\nkind: ServiceCIDR\nmetadata: {name: more}\nspec: {cidrs: [10.66.0.0/28]}"))).To(Succeed())
+		Expect(p.a.StartAgent(ctx, eager)).To(Succeed())
+		awaitCondition(ctx, p.a, "PoolRefused")
+		p.kubectl(ctx, "delete", "servicecidr", "more")
+		between(p.podA.Netns, guest.IPs).works(ctx)
+	})
+
 	DescribeTable("a pool gets a condition, no tunnel and no NAT if it contains", func(ctx SpecContext, name, cidr, who string) {
 		t := startTraffic(ctx, p.across())
 		Expect(p.Server.Apply(ctx, []byte(ipPool(name, cidr, "assignmentMode: Manual, "+tunnelled)))).To(Succeed())

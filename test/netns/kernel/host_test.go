@@ -12,6 +12,7 @@ import (
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
 	"github.com/allod/allod/tunnel/kernel"
+	"github.com/allod/allod/tunnel/tunneltest"
 )
 
 var _ = Describe("on a host", func() {
@@ -120,13 +121,23 @@ var _ = Describe("on a host", func() {
 		_, commands, _ := strings.Cut(problems[0].Message, ": ")
 		m.sh(commands)
 		Expect(m.plan().Endpoint.Problems).To(BeEmpty())
+		m.cluster.Pools = append(m.cluster.Pools, tunneltest.Pool("more", "10.200.0.0/16"))
+		Expect(m.plan().Endpoint.Problems).To(ConsistOf(problem(tunnel.ForwardingBlocked, "boot: iptables-legacy -A FORWARD -s 10.200.0.0/16")))
+	})
+
+	It("a network in a pool gets a warning, but not the pods' own bridge", func() {
+		m := loneMachine("ip link add cni0 type bridge; ip address add 10.64.0.0/26 dev cni0")
+		m.cluster.Pools[0].Spec.Gateway.First = true
+		Expect(m.plan().Endpoint.Problems).To(BeEmpty())
+		m.sh("ip address add 10.64.77.200/24 dev cable")
+		Expect(m.plan().Endpoint.Problems).To(ConsistOf(problem(tunnel.SubnetInPool, "10.64.77.0/24")))
 	})
 
 	DescribeTable("another firewall gets a warning with its commands (case T62)", func(setup, command string) {
 		Expect(loneMachine(setup).plan().Endpoint.Problems).To(ConsistOf(problem(tunnel.HostFirewall, command)))
 	},
 		Entry("firewalld", "nft add table inet firewalld", "--zone=trusted --add-source=10.64.0.0/10"),
-		Entry("ufw", "iptables-nft -N ufw-user-input", "ufw allow 4789/udp"),
+		Entry("ufw", "iptables-nft -N ufw-user-input", "ufw allow from NODES to any port 4789"),
 		Entry("ufw on iptables-legacy", "iptables-legacy -w -N ufw-user-input; iptables-legacy -w -P FORWARD DROP", "ufw route allow to 10.64.0.0/10"),
 	)
 })
