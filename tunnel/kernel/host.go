@@ -84,7 +84,7 @@ func (k *Kernel) advertised(nic string) ([]string, error) {
 // findFirewalls takes a chain or table that cannot be read as missing, see readRules.
 func findFirewalls(h *tunnel.Host) {
 	const ufwChain, firewalldChain = "ufw-user-input", "INPUT_ZONES"
-	conn, err := nftables.New(nftables.AsLasting())
+	conn, err := dialNftables()
 	if err != nil {
 		return
 	}

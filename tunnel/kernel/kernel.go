@@ -47,12 +47,15 @@ func Open(sysctlDir string) (*Kernel, error) {
 	return k, nil
 }
 
+// socketTimeout limits the wait for an answer of the kernel.
+const socketTimeout = time.Minute
+
 func openHandle() (*netlink.Handle, error) {
 	h, err := netlink.NewHandle(unix.NETLINK_ROUTE)
 	if err != nil {
 		return nil, fmt.Errorf("open a netlink socket: %w", err)
 	}
-	_ = h.SetSocketTimeout(time.Minute) // fails only for a time below a microsecond
+	_ = h.SetSocketTimeout(socketTimeout) // fails only for a time below a microsecond
 	return h, nil
 }
 

@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"reflect"
 	"slices"
+	"time"
 
 	"github.com/google/nftables"
 	"github.com/google/nftables/expr"
@@ -33,7 +34,7 @@ func tableOf(f pool.Family, name string) *nftables.Table {
 // count as missing, so that a kernel without nftables still gets its routes. A write then tells the
 // reason.
 func readRules(want tunnel.State) (tables []tunnel.Table, firewalls []tunnel.Firewall) {
-	conn, err := nftables.New(nftables.AsLasting())
+	conn, err := dialNftables()
 	if err != nil {
 		return nil, nil
 	}
@@ -53,13 +54,31 @@ func readRules(want tunnel.State) (tables []tunnel.Table, firewalls []tunnel.Fir
 // kernel answers each of its rules. The default size fails at about a hundred rules.
 const socketBuffer = 32 << 20
 
+// dialNftables returns a connection for one task. The caller calls CloseLasting.
+//
+// The kernel can refuse a whole transaction with one error, and the library then waits for an answer
+// to each of its messages. The deadline ends that wait. The usual cause, a missing module nf_tables,
+// is found beforehand by a read.
+func dialNftables() (*nftables.Conn, error) {
+	conn, err := nftables.New(nftables.AsLasting(), nftables.WithSockOptions(func(c *netlink.Conn) error {
+		return errors.Join(c.SetDeadline(time.Now().Add(socketTimeout)), c.SetReadBuffer(socketBuffer), c.SetWriteBuffer(socketBuffer))
+	}))
+	if err != nil {
+		return nil, err
+	}
+	if _, err := conn.ListTables(); errors.Is(err, unix.EINVAL) {
+		_ = conn.CloseLasting()
+		return nil, unix.EOPNOTSUPP
+	}
+	return conn, nil
+}
+
 // transact applies the changes of fill at once. Each transaction has a connection of its own,
 // because a connection keeps its first error.
 func transact(fill func(*nftables.Conn) error) error {
-	conn, err := nftables.New(nftables.WithSockOptions(func(c *netlink.Conn) error {
-		return errors.Join(c.SetReadBuffer(socketBuffer), c.SetWriteBuffer(socketBuffer))
-	}))
+	conn, err := dialNftables()
 	if err == nil {
+		defer func() { _ = conn.CloseLasting() }()
 		err = fill(conn)
 	}
 	if err == nil {
