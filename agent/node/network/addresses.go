@@ -24,13 +24,13 @@ const longestPause = time.Minute
 // addresses carries out the choices of tunnel.Pools.ChooseAddress in the store.
 type addresses struct {
 	agent    Agent
-	failed   map[pool.Family]failure
+	attempts map[pool.Family]attempt
 	verified []tunnel.HostRoute // the reason for the last read of verify
 }
 
-// failure is the last attempt to get an address. The search of a full pool reads many blocks, so
+// attempt is the last try to get an address. The search of a full pool reads many blocks, so
 // the same attempt is repeated after growing pauses (case T66).
-type failure struct {
+type attempt struct {
 	choice tunnel.AddressChoice
 	err    error
 	at     time.Time
@@ -50,21 +50,20 @@ func (a *addresses) held() (all []tunnel.Allocation) {
 // take gets the tunnel addresses that the node lacks, and reports whether it got one. The families
 // succeed and fail each by itself.
 func (a *addresses) take(ctx context.Context, pools tunnel.Pools, node tunnel.Node) (took bool, err error) {
-	before := a.failed
-	a.failed = map[pool.Family]failure{}
+	before := a.attempts
+	a.attempts = map[pool.Family]attempt{}
 	for _, f := range tunnel.Families() {
 		choice, last := pools.ChooseAddress(node, f), before[f]
 		if node.UID == "" || !choice.Confirm.IsValid() && choice.TakeFrom == nil {
 			continue
 		}
 		if !reflect.DeepEqual(choice, last.choice) || time.Since(last.at) >= last.pause {
-			last = failure{choice, a.assign(ctx, node, f, choice), time.Now(), min(2*last.pause+gather, longestPause)}
+			last = attempt{choice, a.assign(ctx, node, f, choice), time.Now(), min(2*last.pause+gather, longestPause)}
+			took = took || last.err == nil
 		}
-		if last.err == nil {
-			took = true
-			continue
+		if a.attempts[f] = last; last.err != nil {
+			err = errors.Join(err, fmt.Errorf("assign the %s tunnel address: %w", f, last.err))
 		}
-		a.failed[f], err = last, errors.Join(err, fmt.Errorf("assign the %s tunnel address: %w", f, last.err))
 	}
 	return took, err
 }
