@@ -59,10 +59,11 @@ func (h *host) sandbox(ctx context.Context, id string, network int) (fixture.San
 	return s, err
 }
 
-// remove does the same as a runtime after the end of a container.
+// remove does the same as a runtime after the end of a container. Runtimes unmount lazily, because
+// another program may have the namespace open for a moment.
 func (h *host) remove(ctx context.Context, s fixture.Sandbox, network int) error {
 	err := h.runtime.Del(ctx, h.networks[network], s)
-	_, err2 := h.Run(ctx, `umount "$1"; rm "$1"`, s.Netns)
+	_, err2 := h.Run(ctx, `umount --lazy "$1"; rm "$1"`, s.Netns)
 	return errors.Join(err, err2)
 }
 

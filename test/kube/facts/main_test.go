@@ -149,7 +149,7 @@ func keep(t testing.TB, run func(context.Context) error) {
 			t.Errorf("Run: %v", err)
 		}
 		connection := goleak.IgnoreAnyFunction("golang.org/x/net/http2.(*ClientConn).readLoop")
-		restarted := goleak.IgnoreAnyFunction("github.com/allod/allod/test/fixture.Launch.func1")
+		restarted := goleak.IgnoreAnyFunction("github.com/allod/allod/test/fixture.LaunchIn.func1")
 		log := goleak.IgnoreAnyFunction("os/exec.(*Cmd).writerDescriptor.func1") // of a server that was stopped
 		var left error
 		for end := time.Now().Add(fixture.Patience); time.Now().Before(end); { // each look takes up to half a second
