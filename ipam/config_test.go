@@ -90,18 +90,20 @@ func (w *world) storesConfig(spec string) {
 // that a correct configuration may keep.
 func TestWrongConfiguration(t *testing.T) {
 	for spec, fault := range map[string]string{
-		`{"autoAllocateBlocks":false}`:                                    "spec.autoAllocateBlocks: false needs spec.strictAffinity true",
-		`{"leakGracePeriod":"soon"}`:                                      `spec.leakGracePeriod: "soon" is no duration such as 15m`,
-		`{"leakGracePeriod":"-5m"}`:                                       "spec.leakGracePeriod: -5m0s is negative",
-		`{"nodeNetwork":true}`:                                            "spec.nodeNetwork: true is no text",
-		`{"vxlanVNI":-1}`:                                                 "spec.vxlanVNI: -1 is outside 1 to 16777215",
-		`{"vxlanPort":"4789"}`:                                            `spec.vxlanPort: "4789" is no number`,
-		`{"leakGracePeriod":5}`:                                           "spec.leakGracePeriod: 5 is no text",
-		`{"ipCooldownSeconds":-5}`:                                        "spec.ipCooldownSeconds: -5s is outside 0 to 1200 seconds",
-		`{"ipCooldownSeconds":99999999999999}`:                            "spec.ipCooldownSeconds: 99999999999999 is outside 0 to 1200",
-		`{"maxBlocksPerHost":-1}`:                                         "spec.maxBlocksPerHost: -1 is negative",
-		`{"maxBlocksPerHost":99999999999999999999}`:                       "spec.maxBlocksPerHost: 99999999999999999999 is no number of blocks",
-		`{"strictAffinity":"yes"}`:                                        `spec.strictAffinity: "yes" is neither true nor false`,
+		`{"autoAllocateBlocks":false}`:              "spec.autoAllocateBlocks: false needs spec.strictAffinity true",
+		`{"leakGracePeriod":"soon"}`:                `spec.leakGracePeriod: "soon" is no duration such as 15m`,
+		`{"leakGracePeriod":"-5m"}`:                 "spec.leakGracePeriod: -5m0s is negative",
+		`{"nodeNetwork":true}`:                      "spec.nodeNetwork: true is no text",
+		`{"vxlanVNI":-1}`:                           "spec.vxlanVNI: -1 is outside 1 to 16777215",
+		`{"vxlanPort":"4789"}`:                      `spec.vxlanPort: "4789" is no number`,
+		`{"wireguard":true}`:                        "spec.wireguard: true is no text",
+		`{"wireguardPort":"1"}`:                     `spec.wireguardPort: "1" is no number`,
+		`{"leakGracePeriod":5}`:                     "spec.leakGracePeriod: 5 is no text",
+		`{"ipCooldownSeconds":-5}`:                  "spec.ipCooldownSeconds: -5s is outside 0 to 1200 seconds",
+		`{"ipCooldownSeconds":99999999999999}`:      "spec.ipCooldownSeconds: 99999999999999 is outside 0 to 1200",
+		`{"maxBlocksPerHost":-1}`:                   "spec.maxBlocksPerHost: -1 is negative",
+		`{"maxBlocksPerHost":99999999999999999999}`: "spec.maxBlocksPerHost: 99999999999999999999 is no number of blocks",
+		`{"strictAffinity":"yes"}`:                  `spec.strictAffinity: "yes" is neither true nor false`,
 		`{"kubeVirtVMAddressPersistence":"maybe","ipCooldownSeconds":30}`: `spec.kubeVirtVMAddressPersistence: "maybe" is neither Enabled nor Disabled`,
 	} {
 		t.Run(spec, func(t *testing.T) {

@@ -3,6 +3,7 @@
 package datastore
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -25,6 +26,10 @@ func (c Config) Validate() error {
 	if f.StrictAffinity == "" && f.AutoAllocateBlocks == "" && !c.AutoAllocateBlocks && !c.StrictAffinity {
 		f.AutoAllocateBlocks = "false needs spec.strictAffinity true: every address would be borrowed"
 	}
+	port := cmp.Or(c.WireGuardPort, DefaultWireGuardPort)
+	if c.WireGuard.On() && f.VXLANPort == "" && f.WireGuardPort == "" && port == cmp.Or(c.VXLANPort, DefaultVXLANPort) {
+		f.WireGuardPort = fmt.Sprintf("%d is the port of VXLAN too; change spec.wireguardPort or spec.vxlanPort", port)
+	}
 	for _, of := range []struct{ field, fault string }{
 		{"strictAffinity", f.StrictAffinity},
 		{"autoAllocateBlocks", f.AutoAllocateBlocks},
@@ -35,6 +40,8 @@ func (c Config) Validate() error {
 		{"nodeNetwork", f.NodeNetwork},
 		{"vxlanVNI", f.VXLANVNI},
 		{"vxlanPort", f.VXLANPort},
+		{"wireguard", f.WireGuard},
+		{"wireguardPort", f.WireGuardPort},
 	} {
 		if of.fault != "" {
 			errs = append(errs, fmt.Errorf("spec.%s: %s", of.field, of.fault))
@@ -65,6 +72,12 @@ func (c Config) faults() ConfigFaults {
 	}
 	if c.VXLANPort < 0 || c.VXLANPort > maxPort {
 		f.VXLANPort = fmt.Sprintf("%d is outside 1 to %d; 0 means %d", c.VXLANPort, maxPort, DefaultVXLANPort)
+	}
+	if m := c.WireGuard; m != "" && m != WireGuardDisabled && !m.On() {
+		f.WireGuard = fmt.Sprintf("%q is not %s, %s or %s", m, WireGuardDisabled, WireGuardPreferred, WireGuardRequired)
+	}
+	if c.WireGuardPort < 0 || c.WireGuardPort > maxPort {
+		f.WireGuardPort = fmt.Sprintf("%d is outside 1 to %d; 0 means %d", c.WireGuardPort, maxPort, DefaultWireGuardPort)
 	}
 	return f
 }

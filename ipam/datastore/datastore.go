@@ -190,6 +190,8 @@ type Config struct {
 	NodeNetwork                  NodeNetwork
 	VXLANVNI                     int // 0 means DefaultVXLANVNI
 	VXLANPort                    int // 0 means DefaultVXLANPort
+	WireGuard                    WireGuardMode
+	WireGuardPort                int // 0 means DefaultWireGuardPort
 	// Faults is empty if the configuration may be written. A stored configuration that
 	// breaks a rule is returned with its faults, see [Config.Safe].
 	Faults ConfigFaults
@@ -201,6 +203,7 @@ type ConfigFaults struct {
 	StrictAffinity, AutoAllocateBlocks, MaxBlocksPerHost      string
 	KubeVirtVMAddressPersistence, IPCooldown, LeakGracePeriod string
 	NodeNetwork, VXLANVNI, VXLANPort                          string
+	WireGuard, WireGuardPort                                  string
 }
 
 // NodeNetwork says whether the node agents build the tunnels and the NAT that pools ask for. With
@@ -218,6 +221,23 @@ const (
 	DefaultVXLANVNI  = 4097
 	DefaultVXLANPort = 4789
 )
+
+// WireGuardMode says whether nodes encrypt the packets of pools with a tunnel mode. The zero
+// value acts as WireGuardDisabled.
+type WireGuardMode string
+
+// The values of WireGuardMode, besides the zero value.
+const (
+	WireGuardDisabled  WireGuardMode = "Disabled"
+	WireGuardPreferred WireGuardMode = "Preferred" // a peer without WireGuard gets clear text
+	WireGuardRequired  WireGuardMode = "Required"  // a peer without WireGuard is cut off
+)
+
+// On reports whether m is Preferred or Required.
+func (m WireGuardMode) On() bool { return m == WireGuardPreferred || m == WireGuardRequired }
+
+// DefaultWireGuardPort is the UDP port of WireGuard if none is configured.
+const DefaultWireGuardPort = 51820
 
 // DefaultMaxBlocksPerHost is the limit if none is configured.
 const DefaultMaxBlocksPerHost = 20

@@ -131,6 +131,25 @@ spec:
                 x-kubernetes-validations:
                 - message: is outside 1 to 16777215; 0 means 4097
                   rule: self >= 0 && self <= 16777215
+              wireguard:
+                description: |-
+                  WireGuard says whether nodes encrypt the packets of pools with a vxlanMode or an ipipMode.
+                  Disabled is the default. With Preferred a node without WireGuard gets clear text, and with
+                  Required such a node is cut off. A change to Required through Preferred loses no packets.
+                maxLength: 64
+                type: string
+                x-kubernetes-validations:
+                - messageExpression: '''"'' + self + ''" is not Disabled, Preferred
+                    or Required'''
+                  rule: self in ['', 'Disabled', 'Preferred', 'Required']
+              wireguardPort:
+                description: |-
+                  WireGuardPort is the UDP port of WireGuard packets. 0, the default, means 51820. While
+                  WireGuard is on, the port must differ from vxlanPort.
+                type: integer
+                x-kubernetes-validations:
+                - message: is outside 1 to 65535; 0 means 51820
+                  rule: self >= 0 && self <= 65535
             type: object
             x-kubernetes-validations:
             - fieldPath: .autoAllocateBlocks
@@ -138,6 +157,12 @@ spec:
                 be borrowed'
               rule: '!has(self.autoAllocateBlocks) || self.autoAllocateBlocks || (has(self.strictAffinity)
                 && self.strictAffinity)'
+            - fieldPath: .wireguardPort
+              message: is the port of VXLAN too; change spec.wireguardPort or spec.vxlanPort
+              rule: '!has(self.wireguard) || !(self.wireguard in [''Preferred'', ''Required''])
+                || (has(self.wireguardPort) && self.wireguardPort != 0 ? self.wireguardPort
+                : 51820) != (has(self.vxlanPort) && self.vxlanPort != 0 ? self.vxlanPort
+                : 4789)'
         required:
         - spec
         type: object

@@ -37,6 +37,10 @@ spec:
     - jsonPath: .status.conditions[?(@.type=="Ready")].reason
       name: Reason
       type: string
+    - jsonPath: .spec.tunnels
+      name: Tunnels
+      priority: 1
+      type: string
     - jsonPath: .spec.underlayV6Address
       name: UnderlayV6
       priority: 1
@@ -123,8 +127,7 @@ spec:
                 - messageExpression: '''"'' + self + ''" is no IPv4 address'''
                   rule: self == '' || (isIP(self) && ip(self).family() == 4)
               mtu:
-                description: MTU is the size of the largest packet of a pod that the
-                  node's tunnel carries in one piece.
+                description: MTU is the smallest MTU of the node's tunnel links.
                 type: integer
                 x-kubernetes-validations:
                 - message: is outside 0 to 65535
@@ -138,22 +141,65 @@ spec:
                 x-kubernetes-validations:
                 - message: missing
                   rule: self != ''
+              standbyTunnels:
+                description: |-
+                  StandbyTunnels are the tunnels through which the node only receives. The node removes such
+                  a tunnel when no endpoint lists it in tunnels.
+                items:
+                  maxLength: 32
+                  type: string
+                maxItems: 16
+                type: array
+                x-kubernetes-list-type: atomic
+              tunnels:
+                description: |-
+                  Tunnels are the tunnels that the node wants or sends through: vxlan, vxlan-v6, ipip,
+                  wireguard, wireguard-v6. A name with -v6 carries IPv6 pods. Later versions may add names.
+                  An endpoint with a MAC address, but without tunnels and standbyTunnels, is from an older
+                  agent and has VXLAN.
+                items:
+                  maxLength: 32
+                  type: string
+                maxItems: 16
+                type: array
+                x-kubernetes-list-type: atomic
               underlayAddress:
-                description: UnderlayAddress is the node's address for IPv4 tunnels.
+                description: UnderlayAddress is the node's IPv4 address for tunnels
+                  and direct routes.
                 maxLength: 64
                 type: string
                 x-kubernetes-validations:
                 - messageExpression: '''"'' + self + ''" is no IPv4 address'''
                   rule: self == '' || (isIP(self) && ip(self).family() == 4)
+              underlayNetwork:
+                description: |-
+                  UnderlayNetwork is the network that the node reaches from underlayAddress without a router.
+                  With CrossSubnet, two nodes use no tunnel if each node's network has the other's address.
+                maxLength: 64
+                type: string
+                x-kubernetes-validations:
+                - messageExpression: '''"'' + self + ''" is no IPv4 CIDR'''
+                  rule: self == '' || (isCIDR(self) && cidr(self).ip().family() ==
+                    4)
               underlayV6Address:
-                description: UnderlayV6Address is the node's address for IPv6 tunnels.
+                description: |-
+                  UnderlayV6Address is the node's IPv6 address for direct routes. A node without
+                  underlayAddress uses it for tunnels too.
                 maxLength: 64
                 type: string
                 x-kubernetes-validations:
                 - messageExpression: '''"'' + self + ''" is no IPv6 address'''
                   rule: self == '' || (isIP(self) && ip(self).family() == 6)
+              underlayV6Network:
+                description: UnderlayV6Network is the same for underlayV6Address.
+                maxLength: 64
+                type: string
+                x-kubernetes-validations:
+                - messageExpression: '''"'' + self + ''" is no IPv6 CIDR'''
+                  rule: self == '' || (isCIDR(self) && cidr(self).ip().family() ==
+                    6)
               vtepMAC:
-                description: VTEPMAC is the MAC address of the IPv4 VXLAN link.
+                description: VTEPMAC is the MAC address of the VXLAN link over underlayAddress.
                 maxLength: 64
                 type: string
                 x-kubernetes-validations:
@@ -161,7 +207,7 @@ spec:
                     0a:00:27:00:00:01'''
                   rule: self.matches('^(([0-9a-f]{2}:){5}[0-9a-f]{2})?$')
               vtepV6MAC:
-                description: VTEPV6MAC is the MAC address of the IPv6 VXLAN link.
+                description: VTEPV6MAC replaces vtepMAC on a node without underlayAddress.
                 maxLength: 64
                 type: string
                 x-kubernetes-validations:
@@ -169,14 +215,14 @@ spec:
                     0a:00:27:00:00:01'''
                   rule: self.matches('^(([0-9a-f]{2}:){5}[0-9a-f]{2})?$')
               vxlanTunnelAddress:
-                description: VXLANTunnelAddress is the address of the IPv4 VXLAN link.
+                description: VXLANTunnelAddress is the IPv4 address of the VXLAN link.
                 maxLength: 64
                 type: string
                 x-kubernetes-validations:
                 - messageExpression: '''"'' + self + ''" is no IPv4 address'''
                   rule: self == '' || (isIP(self) && ip(self).family() == 4)
               vxlanV6TunnelAddress:
-                description: VXLANV6TunnelAddress is the address of the IPv6 VXLAN
+                description: VXLANV6TunnelAddress is the IPv6 address of the VXLAN
                   link.
                 maxLength: 64
                 type: string
@@ -184,7 +230,8 @@ spec:
                 - messageExpression: '''"'' + self + ''" is no IPv6 address'''
                   rule: self == '' || (isIP(self) && ip(self).family() == 6)
               wireguardPublicKey:
-                description: WireGuardPublicKey is the key of the IPv4 WireGuard link.
+                description: WireGuardPublicKey is the key of the WireGuard link over
+                  underlayAddress.
                 maxLength: 64
                 type: string
                 x-kubernetes-validations:
@@ -192,7 +239,7 @@ spec:
                     32 bytes in base64'''
                   rule: self.matches('^([A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=)?$')
               wireguardTunnelAddress:
-                description: WireGuardTunnelAddress is the address of the IPv4 WireGuard
+                description: WireGuardTunnelAddress is the IPv4 address of the WireGuard
                   link.
                 maxLength: 64
                 type: string
@@ -200,8 +247,8 @@ spec:
                 - messageExpression: '''"'' + self + ''" is no IPv4 address'''
                   rule: self == '' || (isIP(self) && ip(self).family() == 4)
               wireguardV6PublicKey:
-                description: WireGuardV6PublicKey is the key of the IPv6 WireGuard
-                  link.
+                description: WireGuardV6PublicKey replaces wireguardPublicKey on a
+                  node without underlayAddress.
                 maxLength: 64
                 type: string
                 x-kubernetes-validations:
@@ -209,7 +256,7 @@ spec:
                     32 bytes in base64'''
                   rule: self.matches('^([A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=)?$')
               wireguardV6TunnelAddress:
-                description: WireGuardV6TunnelAddress is the address of the IPv6 WireGuard
+                description: WireGuardV6TunnelAddress is the IPv6 address of the WireGuard
                   link.
                 maxLength: 64
                 type: string

@@ -54,7 +54,8 @@ func fields(t *testing.T, open Open) {
 			{StrictAffinity: true, MaxBlocksPerHost: 1000, IPCooldown: 20 * time.Minute, LeakGracePeriod: 0},
 			{AutoAllocateBlocks: true, LeakGracePeriod: 1500 * time.Millisecond},
 			{AutoAllocateBlocks: true, NodeNetwork: datastore.NetworkEnabled, VXLANVNI: 1<<24 - 1, VXLANPort: 8472},
-			{AutoAllocateBlocks: true, NodeNetwork: datastore.NetworkDisabled},
+			{AutoAllocateBlocks: true, NodeNetwork: datastore.NetworkDisabled, WireGuard: datastore.WireGuardDisabled},
+			{AutoAllocateBlocks: true, WireGuard: datastore.WireGuardRequired, WireGuardPort: 51821},
 		},
 	}, "Faults") // a configuration with faults must not be written
 	kept(t, s.Pools, givenPool, map[string][]pool.Pool{"p": poolSamples()},

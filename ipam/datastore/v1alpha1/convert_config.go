@@ -94,6 +94,7 @@ func FromConfig(c datastore.Config) *IPAMConfiguration {
 		KubeVirtVMAddressPersistence: Persistence(s.KubeVirtVMAddressPersistence),
 		IPCooldownSeconds:            s.IPCooldownSeconds, LeakGracePeriod: s.LeakGracePeriod,
 		NodeNetwork: s.NodeNetwork, VXLANVNI: s.VXLANVNI, VXLANPort: s.VXLANPort,
+		WireGuard: s.WireGuard, WireGuardPort: s.WireGuardPort,
 	}}
 }
 
@@ -106,6 +107,7 @@ func (o *IPAMConfiguration) Config() (datastore.Config, error) {
 		KubeVirtVMAddressPersistence: string(s.KubeVirtVMAddressPersistence),
 		IPCooldownSeconds:            s.IPCooldownSeconds, LeakGracePeriod: s.LeakGracePeriod,
 		NodeNetwork: s.NodeNetwork, VXLANVNI: s.VXLANVNI, VXLANPort: s.VXLANPort,
+		WireGuard: s.WireGuard, WireGuardPort: s.WireGuardPort,
 	}}).Config()
 }
 

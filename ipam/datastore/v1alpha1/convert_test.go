@@ -231,6 +231,8 @@ func TestConfigRoundTrip(t *testing.T) {
 			NodeNetwork:                  rapid.SampledFrom([]datastore.NodeNetwork{"", datastore.NetworkEnabled, datastore.NetworkDisabled}).Draw(t, "network"),
 			VXLANVNI:                     rapid.Int().Draw(t, "vni"),
 			VXLANPort:                    rapid.Int().Draw(t, "port"),
+			WireGuard:                    rapid.SampledFrom([]datastore.WireGuardMode{"", datastore.WireGuardDisabled, datastore.WireGuardRequired}).Draw(t, "wireguard"),
+			WireGuardPort:                rapid.Int().Draw(t, "wireguard port"),
 		}
 		got, err := rejson(t, FromConfig(c)).Config()
 		if err != nil || got != c {
@@ -390,6 +392,11 @@ func TestConfigRules(t *testing.T) {
 		"network of another case":     {IPAMConfigurationSpec{NodeNetwork: "enabled"}, "spec.nodeNetwork"},
 		"VNI too large":               {IPAMConfigurationSpec{VXLANVNI: 1 << 24}, "spec.vxlanVNI"},
 		"port too large":              {IPAMConfigurationSpec{VXLANPort: 65536}, "spec.vxlanPort"},
+		"WireGuard of another case":   {IPAMConfigurationSpec{WireGuard: "required"}, "spec.wireguard"},
+		"WireGuard port too large":    {IPAMConfigurationSpec{WireGuardPort: 65536}, "spec.wireguardPort"},
+		"WireGuard on VXLAN's port":   {IPAMConfigurationSpec{WireGuard: "Required", WireGuardPort: 4789}, "spec.wireguardPort"},
+		"VXLAN on WireGuard's port":   {IPAMConfigurationSpec{WireGuard: "Preferred", VXLANPort: 51820}, "spec.wireguardPort"},
+		"one port without WireGuard":  {IPAMConfigurationSpec{VXLANPort: 51820}, ""},
 		"persistence of another case": {IPAMConfigurationSpec{KubeVirtVMAddressPersistence: "enabled"}, "spec.kubeVirtVMAddressPersistence"},
 	} {
 		t.Run(name, func(t *testing.T) {

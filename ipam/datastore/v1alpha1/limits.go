@@ -18,8 +18,10 @@ const (
 	maxDuration     = 64
 	maxNodeUID      = 128
 	maxSequence     = 20
+	maxTunnelName   = 32
 	maxReserved     = 4096 // items
 	maxHostRoutes   = 4096
+	maxTunnels      = 16
 	maxNumberDigits = 18 // of a number in a selector; such a number fits 64 bits
 )
 

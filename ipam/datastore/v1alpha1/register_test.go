@@ -70,6 +70,8 @@ metadata: {name: worker-7}
 spec:
   nodeUID: 6a0b6c1e
   underlayAddress: 192.0.2.7
+  underlayNetwork: 192.0.2.0/24
+  tunnels: [ipip, geneve]
   ipipTunnelAddress: 10.80.3.18
   vxlanV6TunnelAddress: fd00:80::42
   vtepMAC: 66:3e:0a:50:03:13
@@ -85,6 +87,9 @@ spec:
 		{"the other family", "10.80.3.18", `"fd00::1"`, `spec.ipipTunnelAddress: "fd00::1" is no IPv4 address`},
 		{"IPv4 where IPv6 belongs", "fd00:80::42", "10.80.3.18", `spec.vxlanV6TunnelAddress: "10.80.3.18" is no IPv6 address`},
 		{"a zone", "fd00:80::42", `"fe80::1%eth0"`, "spec.vxlanV6TunnelAddress"},
+		{"a network of the other family", "192.0.2.0/24", "fd00::/64", `spec.underlayNetwork: "fd00::/64" is no IPv4 CIDR`},
+		{"a long tunnel name", "geneve", strings.Repeat("x", 33), "spec.tunnels[1]: has 33 characters"},
+		{"17 tunnels", "ipip, ", strings.Repeat("ipip, ", 16), "spec.tunnels: has 17 entries"},
 		{"capitals in a MAC", "66:3e", "66:3E", "spec.vtepMAC"},
 		{"a key of 31 bytes", "mK2e0b", "mK2e", "spec.wireguardPublicKey"},
 		{"an MTU of 17 bits", "1450", "65536", "spec.mtu"},

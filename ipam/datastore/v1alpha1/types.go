@@ -223,6 +223,7 @@ type IPAMConfiguration struct {
 // IPAMConfigurationSpec has the settings. A missing field has its default.
 //
 // +kubebuilder:validation:XValidation:rule=`!has(self.autoAllocateBlocks) || self.autoAllocateBlocks || (has(self.strictAffinity) && self.strictAffinity)`,message=`false needs spec.strictAffinity true: every address would be borrowed`,fieldPath=.autoAllocateBlocks
+// +kubebuilder:validation:XValidation:rule=`!has(self.wireguard) || !(self.wireguard in ['Preferred', 'Required']) || (has(self.wireguardPort) && self.wireguardPort != 0 ? self.wireguardPort : 51820) != (has(self.vxlanPort) && self.vxlanPort != 0 ? self.vxlanPort : 4789)`,message=`is the port of VXLAN too; change spec.wireguardPort or spec.vxlanPort`,fieldPath=.wireguardPort
 type IPAMConfigurationSpec struct {
 	// StrictAffinity forbids nodes to borrow addresses from blocks of other nodes.
 	//
@@ -276,6 +277,20 @@ type IPAMConfigurationSpec struct {
 	// +optional
 	// +kubebuilder:validation:XValidation:rule=`self >= 0 && self <= 65535`,message=`is outside 1 to 65535; 0 means 4789`
 	VXLANPort int `json:"vxlanPort,omitempty"`
+	// WireGuard says whether nodes encrypt the packets of pools with a vxlanMode or an ipipMode.
+	// Disabled is the default. With Preferred a node without WireGuard gets clear text, and with
+	// Required such a node is cut off. A change to Required through Preferred loses no packets.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=64
+	// +kubebuilder:validation:XValidation:rule=`self in ['', 'Disabled', 'Preferred', 'Required']`,messageExpression=`'"' + self + '" is not Disabled, Preferred or Required'`
+	WireGuard string `json:"wireguard,omitempty"`
+	// WireGuardPort is the UDP port of WireGuard packets. 0, the default, means 51820. While
+	// WireGuard is on, the port must differ from vxlanPort.
+	//
+	// +optional
+	// +kubebuilder:validation:XValidation:rule=`self >= 0 && self <= 65535`,message=`is outside 1 to 65535; 0 means 51820`
+	WireGuardPort int `json:"wireguardPort,omitempty"`
 }
 
 // Persistence says whether VMs keep their addresses over a restart.

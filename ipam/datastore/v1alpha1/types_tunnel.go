@@ -25,6 +25,7 @@ import (
 // +kubebuilder:printcolumn:name=WireGuard,type=string,JSONPath=`.spec.wireguardTunnelAddress`
 // +kubebuilder:printcolumn:name=Ready,type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].status`
 // +kubebuilder:printcolumn:name=Reason,type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`
+// +kubebuilder:printcolumn:name=Tunnels,type=string,JSONPath=`.spec.tunnels`,priority=1
 // +kubebuilder:printcolumn:name=UnderlayV6,type=string,JSONPath=`.spec.underlayV6Address`,priority=1
 // +kubebuilder:printcolumn:name=VXLANV6,type=string,JSONPath=`.spec.vxlanV6TunnelAddress`,priority=1
 // +kubebuilder:printcolumn:name=MAC,type=string,JSONPath=`.spec.vtepMAC`,priority=1
@@ -61,73 +62,105 @@ type TunnelEndpointSpec struct {
 	// +kubebuilder:validation:MaxLength=128
 	// +kubebuilder:validation:XValidation:rule=`self != ''`,message=`missing`
 	NodeUID string `json:"nodeUID"`
-	// UnderlayAddress is the node's address for IPv4 tunnels.
+	// UnderlayAddress is the node's IPv4 address for tunnels and direct routes.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:XValidation:rule=`self == '' || (isIP(self) && ip(self).family() == 4)`,messageExpression=`'"' + self + '" is no IPv4 address'`
 	UnderlayAddress string `json:"underlayAddress,omitempty"`
-	// UnderlayV6Address is the node's address for IPv6 tunnels.
+	// UnderlayV6Address is the node's IPv6 address for direct routes. A node without
+	// underlayAddress uses it for tunnels too.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:XValidation:rule=`self == '' || (isIP(self) && ip(self).family() == 6)`,messageExpression=`'"' + self + '" is no IPv6 address'`
 	UnderlayV6Address string `json:"underlayV6Address,omitempty"`
+	// UnderlayNetwork is the network that the node reaches from underlayAddress without a router.
+	// With CrossSubnet, two nodes use no tunnel if each node's network has the other's address.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=64
+	// +kubebuilder:validation:XValidation:rule=`self == '' || (isCIDR(self) && cidr(self).ip().family() == 4)`,messageExpression=`'"' + self + '" is no IPv4 CIDR'`
+	UnderlayNetwork string `json:"underlayNetwork,omitempty"`
+	// UnderlayV6Network is the same for underlayV6Address.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=64
+	// +kubebuilder:validation:XValidation:rule=`self == '' || (isCIDR(self) && cidr(self).ip().family() == 6)`,messageExpression=`'"' + self + '" is no IPv6 CIDR'`
+	UnderlayV6Network string `json:"underlayV6Network,omitempty"`
+	// Tunnels are the tunnels that the node wants or sends through: vxlan, vxlan-v6, ipip,
+	// wireguard, wireguard-v6. A name with -v6 carries IPv6 pods. Later versions may add names.
+	// An endpoint with a MAC address, but without tunnels and standbyTunnels, is from an older
+	// agent and has VXLAN.
+	//
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=16
+	// +kubebuilder:validation:items:MaxLength=32
+	Tunnels []string `json:"tunnels,omitempty"`
+	// StandbyTunnels are the tunnels through which the node only receives. The node removes such
+	// a tunnel when no endpoint lists it in tunnels.
+	//
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=16
+	// +kubebuilder:validation:items:MaxLength=32
+	StandbyTunnels []string `json:"standbyTunnels,omitempty"`
 	// IPIPTunnelAddress is the address of the ipip link.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:XValidation:rule=`self == '' || (isIP(self) && ip(self).family() == 4)`,messageExpression=`'"' + self + '" is no IPv4 address'`
 	IPIPTunnelAddress string `json:"ipipTunnelAddress,omitempty"`
-	// VXLANTunnelAddress is the address of the IPv4 VXLAN link.
+	// VXLANTunnelAddress is the IPv4 address of the VXLAN link.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:XValidation:rule=`self == '' || (isIP(self) && ip(self).family() == 4)`,messageExpression=`'"' + self + '" is no IPv4 address'`
 	VXLANTunnelAddress string `json:"vxlanTunnelAddress,omitempty"`
-	// VXLANV6TunnelAddress is the address of the IPv6 VXLAN link.
+	// VXLANV6TunnelAddress is the IPv6 address of the VXLAN link.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:XValidation:rule=`self == '' || (isIP(self) && ip(self).family() == 6)`,messageExpression=`'"' + self + '" is no IPv6 address'`
 	VXLANV6TunnelAddress string `json:"vxlanV6TunnelAddress,omitempty"`
-	// WireGuardTunnelAddress is the address of the IPv4 WireGuard link.
+	// WireGuardTunnelAddress is the IPv4 address of the WireGuard link.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:XValidation:rule=`self == '' || (isIP(self) && ip(self).family() == 4)`,messageExpression=`'"' + self + '" is no IPv4 address'`
 	WireGuardTunnelAddress string `json:"wireguardTunnelAddress,omitempty"`
-	// WireGuardV6TunnelAddress is the address of the IPv6 WireGuard link.
+	// WireGuardV6TunnelAddress is the IPv6 address of the WireGuard link.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:XValidation:rule=`self == '' || (isIP(self) && ip(self).family() == 6)`,messageExpression=`'"' + self + '" is no IPv6 address'`
 	WireGuardV6TunnelAddress string `json:"wireguardV6TunnelAddress,omitempty"`
-	// VTEPMAC is the MAC address of the IPv4 VXLAN link.
+	// VTEPMAC is the MAC address of the VXLAN link over underlayAddress.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:XValidation:rule=`self.matches('^(([0-9a-f]{2}:){5}[0-9a-f]{2})?$')`,messageExpression=`'"' + self + '" is no MAC address such as 0a:00:27:00:00:01'`
 	VTEPMAC string `json:"vtepMAC,omitempty"`
-	// VTEPV6MAC is the MAC address of the IPv6 VXLAN link.
+	// VTEPV6MAC replaces vtepMAC on a node without underlayAddress.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:XValidation:rule=`self.matches('^(([0-9a-f]{2}:){5}[0-9a-f]{2})?$')`,messageExpression=`'"' + self + '" is no MAC address such as 0a:00:27:00:00:01'`
 	VTEPV6MAC string `json:"vtepV6MAC,omitempty"`
-	// WireGuardPublicKey is the key of the IPv4 WireGuard link.
+	// WireGuardPublicKey is the key of the WireGuard link over underlayAddress.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:XValidation:rule=`self.matches('^([A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=)?$')`,messageExpression=`'"' + self + '" is no WireGuard public key: 32 bytes in base64'`
 	WireGuardPublicKey string `json:"wireguardPublicKey,omitempty"`
-	// WireGuardV6PublicKey is the key of the IPv6 WireGuard link.
+	// WireGuardV6PublicKey replaces wireguardPublicKey on a node without underlayAddress.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:XValidation:rule=`self.matches('^([A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=)?$')`,messageExpression=`'"' + self + '" is no WireGuard public key: 32 bytes in base64'`
 	WireGuardV6PublicKey string `json:"wireguardV6PublicKey,omitempty"`
-	// MTU is the size of the largest packet of a pod that the node's tunnel carries in one piece.
+	// MTU is the smallest MTU of the node's tunnel links.
 	//
 	// +optional
 	// +kubebuilder:validation:XValidation:rule=`self >= 0 && self <= 65535`,message=`is outside 0 to 65535`
@@ -166,6 +199,8 @@ func (o *TunnelEndpoint) Validate() error {
 	s := o.Spec
 	errs := []error{
 		ValidateName(o.Name), tooLong("nodeUID", s.NodeUID, maxNodeUID), tooMany("hostRoutes", len(s.HostRoutes), maxHostRoutes),
+		validateNetwork("underlayNetwork", s.UnderlayNetwork, false), validateNetwork("underlayV6Network", s.UnderlayV6Network, true),
+		validateTunnels("tunnels", s.Tunnels), validateTunnels("standbyTunnels", s.StandbyTunnels),
 	}
 	if s.MTU < 0 || s.MTU > math.MaxUint16 {
 		errs = append(errs, fmt.Errorf("spec.mtu: %d is outside 0 to %d", s.MTU, math.MaxUint16))
@@ -207,14 +242,36 @@ func validateAddress(field, text string, v6 bool) error {
 	if text == "" {
 		return nil
 	}
-	family := "IPv4"
-	if v6 {
-		family = "IPv6"
-	}
 	if a, err := parseAddr(text); err != nil || a.Is6() != v6 {
-		return fmt.Errorf("spec.%s: %q is no %s address", field, text, family)
+		return fmt.Errorf("spec.%s: %q is no %s address", field, text, familyName(v6))
 	}
 	return nil
+}
+
+func validateNetwork(field, text string, v6 bool) error {
+	if text == "" {
+		return nil
+	}
+	if p, err := netip.ParsePrefix(text); err != nil || p.Addr().Is4In6() || p.Addr().Is6() != v6 {
+		return fmt.Errorf("spec.%s: %q is no %s CIDR", field, text, familyName(v6))
+	}
+	return nil
+}
+
+func familyName(v6 bool) string {
+	if v6 {
+		return "IPv6"
+	}
+	return "IPv4"
+}
+
+// validateTunnels checks only sizes, because a later version may publish other names.
+func validateTunnels(field string, names []string) error {
+	errs := []error{tooMany(field, len(names), maxTunnels)}
+	for i, name := range names {
+		errs = append(errs, tooLong(fmt.Sprintf("%s[%d]", field, i), name, maxTunnelName))
+	}
+	return errors.Join(errs...)
 }
 
 func (s TunnelEndpointSpec) validateHostRoutes() []error {

@@ -9,3 +9,4 @@ spec:
   leakGracePeriod: 0s
   vxlanVNI: 16777215
   vxlanPort: 65535
+  wireguardPort: 65535 # may equal vxlanPort while WireGuard is off

@@ -13,3 +13,5 @@ spec:
   nodeNetwork: Enabled
   vxlanVNI: 42
   vxlanPort: 8472
+  wireguard: Preferred
+  wireguardPort: 51821

@@ -7,6 +7,10 @@ spec:
   nodeUID: 6a0b6c1e-0d5f-4b4c-9a63-1f2e3d4c5b6a
   underlayAddress: 192.0.2.7
   underlayV6Address: 2001:db8::7
+  underlayNetwork: 192.0.2.0/24
+  underlayV6Network: 2001:db8::/64
+  tunnels: [vxlan, vxlan-v6, wireguard, wireguard-v6]
+  standbyTunnels: [ipip]
   ipipTunnelAddress: 10.80.3.18
   vxlanTunnelAddress: 10.80.3.19
   vxlanV6TunnelAddress: fd00:80::42
@@ -16,7 +20,7 @@ spec:
   vtepV6MAC: 66:3e:0a:50:03:14
   wireguardPublicKey: mK2e0bq1bV0m6R2yV4G1C8k3r8aQZsT9wJxH5uYdL0Q=
   wireguardV6PublicKey: mK2e0bq1bV0m6R2yV4G1C8k3r8aQZsT9wJxH5uYdL0Q=
-  mtu: 1450
+  mtu: 1440
   hostRoutes:
   - addr: 10.80.9.4
     sequence: "1796026530250000009"

@@ -40,6 +40,10 @@ func many(n int, v any) []any {
 	return out
 }
 
+var tunnelLists = []any{
+	[]any{}, []any{"vxlan", "geneve"}, []any{""}, many(16, strings.Repeat("é", 32)), many(17, "ipip"), []any{strings.Repeat("é", 33)},
+}
+
 // fields has random values for each field of a spec. Most values are legal alone, but few in
 // every combination.
 var fields = map[string]map[string][]any{
@@ -73,7 +77,9 @@ var fields = map[string]map[string][]any{
 		"ipCooldownSeconds":            {int64(math.MinInt64), int64(math.MaxInt64), int64(0), int64(1200), int64(1201), int64(-1), int64(1) << 40},
 		"nodeNetwork":                  {"", "Enabled", "Disabled", "enabled", long},
 		"vxlanVNI":                     {int64(0), int64(1), int64(16777215), int64(16777216), int64(-1), int64(math.MaxInt64)},
-		"vxlanPort":                    {int64(0), int64(1), int64(65535), int64(65536), int64(-1), int64(math.MaxInt64)},
+		"wireguard":                    {"", "Disabled", "Preferred", "Required", "required", long},
+		"wireguardPort":                {int64(0), int64(1), int64(4789), int64(65535), int64(65536), int64(-1), int64(math.MaxInt64)},
+		"vxlanPort":                    {int64(0), int64(1), int64(51820), int64(65535), int64(65536), int64(-1), int64(math.MaxInt64)},
 		"leakGracePeriod": {
 			"", "0", "0s", "-0s", "+5m", "15m", "1h30m", "1.5h", ".5h", "5.m", "1m-5s", "-1ns", "15", "m", "1d", "5µs", "1h 5m", "-1m", "-0.5s",
 			"9999999h", "2562047h47m16.854775807s", "2562047h47m16.854775808s", "2562048h", "-9999999h", "-2562047h47m16.854775808s", nines(19) + "ns", nines(63) + "h", nines(64) + "h",
@@ -83,6 +89,10 @@ var fields = map[string]map[string][]any{
 	v1alpha1.KindTunnelEndpoint: {
 		"nodeUID":              {"a", "", strings.Repeat("é", 128), strings.Repeat("é", 129)},
 		"underlayAddress":      {"", "192.0.2.7", "fd00::1", "::ffff:192.0.2.7", "192.0.2.7/24"},
+		"underlayNetwork":      {"", "192.0.2.0/24", "192.0.2.7/24", "0.0.0.0/0", "192.0.2.7", "192.0.2.0/024", "fd00::/64", "::ffff:192.0.2.0/120"},
+		"underlayV6Network":    {"", "fd00::/64", "FD00::1/64", "192.0.2.0/24", "::ffff:192.0.2.0/120", "fe80::%eth0/64", long},
+		"tunnels":              tunnelLists,
+		"standbyTunnels":       tunnelLists,
 		"vxlanV6TunnelAddress": {"", "192.0.2.7", "fd00::1", "fe80::1%eth0", "FD00::1"},
 		"vtepMAC":              {"", "66:3e:0a:50:03:13", "66:3E:0A:50:03:13", "66:3e:0a:50:03"},
 		"wireguardPublicKey":   {"", "mK2e0bq1bV0m6R2yV4G1C8k3r8aQZsT9wJxH5uYdL0Q=", "mK2e0bq1bV0m6R2yV4G1C8k3r8aQZsT9wJxH5uYdL0R=", "mK2e"},
@@ -150,7 +160,7 @@ func TestServerAndLibraryAgree(t *testing.T) {
 func TestServerAndLibraryAgreeOnEachValue(t *testing.T) {
 	good := map[string]map[string]any{
 		v1alpha1.KindPool: {"cidr": "10.64.0.0/16"}, v1alpha1.KindReservation: {"reservedCIDRs": []any{"10.0.0.0/8"}},
-		v1alpha1.KindConfiguration: {}, v1alpha1.KindTunnelEndpoint: {"nodeUID": "a"},
+		v1alpha1.KindConfiguration: {"wireguard": "Preferred"}, v1alpha1.KindTunnelEndpoint: {"nodeUID": "a"},
 	}
 	for kind, spec := range fields {
 		for field, values := range spec {
@@ -188,6 +198,7 @@ func TestStoredNumbersAreRead(t *testing.T) {
 		{v1alpha1.KindConfiguration, "default", `"ipCooldownSeconds":%s`},
 		{v1alpha1.KindConfiguration, "default", `"vxlanVNI":%s`},
 		{v1alpha1.KindConfiguration, "default", `"vxlanPort":%s`},
+		{v1alpha1.KindConfiguration, "default", `"wireguardPort":%s`},
 		{v1alpha1.KindBlock, "10-64-0-0-26", block + `,"format":%s`},
 		{v1alpha1.KindBlock, "10-64-0-0-26", block + `,"format":1,"sequence":%s`},
 		{v1alpha1.KindBlock, "10-64-0-0-26", block + `,"format":1,"later":%s`},

@@ -245,6 +245,8 @@ type ConfigSpec struct {
 	NodeNetwork                  string `json:"nodeNetwork,omitempty"`
 	VXLANVNI                     int    `json:"vxlanVNI,omitempty"`
 	VXLANPort                    int    `json:"vxlanPort,omitempty"`
+	WireGuard                    string `json:"wireguard,omitempty"`
+	WireGuardPort                int    `json:"wireguardPort,omitempty"`
 }
 
 // The values of KubeVirtVMAddressPersistence. Enabled is the default.
@@ -268,6 +270,7 @@ func FromConfig(c datastore.Config) *Config {
 			IPCooldownSeconds:            int(c.IPCooldown / time.Second),
 			LeakGracePeriod:              c.LeakGracePeriod.String(),
 			NodeNetwork:                  string(c.NodeNetwork), VXLANVNI: c.VXLANVNI, VXLANPort: c.VXLANPort,
+			WireGuard: string(c.WireGuard), WireGuardPort: c.WireGuardPort,
 		},
 	}
 }
@@ -286,6 +289,7 @@ func (o *Config) config(f datastore.ConfigFaults) datastore.Config {
 	s := o.Spec
 	c.StrictAffinity, c.MaxBlocksPerHost = s.StrictAffinity, s.MaxBlocksPerHost
 	c.NodeNetwork, c.VXLANVNI, c.VXLANPort = datastore.NodeNetwork(s.NodeNetwork), s.VXLANVNI, s.VXLANPort
+	c.WireGuard, c.WireGuardPort = datastore.WireGuardMode(s.WireGuard), s.WireGuardPort
 	if s.AutoAllocateBlocks != nil {
 		c.AutoAllocateBlocks = *s.AutoAllocateBlocks
 	}
@@ -340,6 +344,8 @@ func decodeConfig(raw []byte) (string, datastore.Config, Object, error) {
 		{"nodeNetwork", "no text", &o.Spec.NodeNetwork, &f.NodeNetwork},
 		{"vxlanVNI", "no number", &o.Spec.VXLANVNI, &f.VXLANVNI},
 		{"vxlanPort", "no number", &o.Spec.VXLANPort, &f.VXLANPort},
+		{"wireguard", "no text", &o.Spec.WireGuard, &f.WireGuard},
+		{"wireguardPort", "no number", &o.Spec.WireGuardPort, &f.WireGuardPort},
 	} {
 		if text, ok := fields[field.name]; ok && json.Unmarshal(text, field.value) != nil {
 			*field.fault = fmt.Sprintf("%s is %s", text, field.want)
