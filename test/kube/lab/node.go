@@ -34,7 +34,7 @@ type Node struct {
 	Agent  *Daemon
 	Line   *apiserver.Line // the node's only way to the API server; a test can cut it
 	Tunnel string          // the name that the VXLAN link must have
-	MTU    int             // of new pods
+	MTU    int             // of new pods: it fits every tunnel
 
 	lab       *Lab
 	runtime   *fixture.Runtime
@@ -45,6 +45,11 @@ type Node struct {
 // AddNode makes a node, but does not start its agent. The node has an InternalIP of each family.
 // No family means those of the lab.
 func (l *Lab) AddNode(ctx context.Context, name string, families ...fixture.Family) (*Node, error) {
+	return l.AddNodeIn(ctx, fixture.FirstSubnet, name, families...)
+}
+
+// AddNodeIn is AddNode for any subnet of the underlay.
+func (l *Lab) AddNodeIn(ctx context.Context, subnet fixture.Subnet, name string, families ...fixture.Family) (*Node, error) {
 	if len(families) == 0 {
 		families = l.Families
 	}
@@ -52,12 +57,12 @@ func (l *Lab) AddNode(ctx context.Context, name string, families ...fixture.Fami
 	if err != nil {
 		return nil, err
 	}
-	n := &Node{lab: l, Tunnel: "allod-vxlan", MTU: fixture.UnderlayMTU - 50}
-	if n.Station, err = l.Join(ctx, ns, families...); err != nil {
+	n := &Node{lab: l, Tunnel: "allod-vxlan", MTU: fixture.UnderlayMTU - 60}
+	if n.Station, err = l.JoinIn(ctx, subnet, ns, families...); err != nil {
 		return nil, err
 	}
 	if !n.IP(fixture.IPv4).IsValid() {
-		n.Tunnel, n.MTU = "allod-vxlan-v6", fixture.UnderlayMTU-70
+		n.Tunnel, n.MTU = "allod-vxlan-v6", fixture.UnderlayMTU-80
 	}
 	if err := n.connect(context.WithoutCancel(ctx)); err != nil {
 		return nil, err

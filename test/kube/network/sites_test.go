@@ -23,8 +23,9 @@ var _ = Describe("a dual-stack cluster", Ordered, func() {
 	It("refuses a packet beyond the MTU at its sender", func(ctx SpecContext) {
 		limited, cancel := context.WithTimeout(ctx, fixture.Patience)
 		defer cancel()
+		const vxlanMTU = fixture.UnderlayMTU - 50
 		for _, to := range s.remote.IPs {
-			Expect(fixture.Packet(s.a.MTU+1).Try(limited, s.a.Netns, fixture.EchoAt(to))).Error().To(MatchError(syscall.EMSGSIZE))
+			Expect(fixture.Packet(vxlanMTU+1).Try(limited, s.a.Netns, fixture.EchoAt(to))).Error().To(MatchError(syscall.EMSGSIZE))
 		}
 	})
 
@@ -115,10 +116,8 @@ func countVXLAN(ctx context.Context, n *lab.Node, condition string) (read func()
 		chain out { type filter hook output priority 0; udp dport 4789 %[2]s counter name seen; }
 	}`, table, condition)))
 	DeferCleanup(n.Run, "nft delete table "+table)
-	return func() (packets int) {
+	return func() int {
 		GinkgoHelper()
-		_, figures, _ := strings.Cut(must(n.Run(ctx, "nft list counter $1 seen", table)), "packets")
-		must(fmt.Sscan(figures, &packets))
-		return packets
+		return must(n.Counter(ctx, table+" seen"))
 	}
 }
