@@ -49,6 +49,9 @@ export KUBELET := $(TOOLS)/kubernetes-$(KUBE_VER)/bin/kubelet
 export CONTAINERD_BIN := $(TOOLS)/containerd-$(CTRD_VER)/bin
 # The tests of manifests/monitoring run this one. It is ours, so its text is part of its version.
 export PROMRULES := $(TOOLS)/promrules-$(PROM_VER)-$(firstword $(shell cksum test/tools/promrules/main.go))/bin/promrules
+# The kernel of test/kernel/vm: Debian's current one at the first run.
+export ALLOD_KERNEL := $(TOOLS)/kernel-$(firstword $(shell cksum test/kernel/fetch.sh))
+VM := $(TOOLS)/vm
 WHEREABOUTS := $(TOOLS)/whereabouts-$(WHERE_VER)/bin/whereabouts
 LINT     := $(TOOLS)/golangci-lint-$(LINT_VER)/bin/golangci-lint
 FUMPT    := $(TOOLS)/gofumpt-$(FUMPT_VER)/bin/gofumpt
@@ -64,6 +67,7 @@ export ALLOD_BIN := $(abspath $(BIN))
 
 SUMMARY  := $(TOOLS)/test-summary
 TIER     := go run ./test/tier -summary $(SUMMARY)
+KERNEL_TIER := CGO_ENABLED=0 $(TIER) -name kernel -exec $(VM)
 # RUN=regexp selects tests and specs by name. Neither make nor the shell may expand the pattern.
 unexport RUN
 SELECT   := $(if $(value RUN),-list -run '$(subst ','\'',$(value RUN))')
@@ -74,10 +78,13 @@ ROUNDS   ?= 10
 WRITES   ?= 100
 SOAK     ?= 60s
 # Packages whose tests make network namespaces, those that start an API server, and every
-# other one but test/arch. The one that starts a kubelet is in none of them.
+# other one but test/arch. The one that starts a kubelet is in none of them, nor are those
+# that need the virtual machine.
+KERNEL_PKGS := ./test/kernel/...
+HOST_PKGS   = go list ./... | grep -v -e '/kubelet$$' -e '/test/kernel/'
 NETNS_PKGS := ./test/netns/... ./test/fixture/... ./test/cri/...
 KUBE_PKGS   = $$(go list ./test/kube/... ./test/bench/... | grep -v '/kubelet$$')
-UNIT_PKGS   = $$(go list ./... | grep -v '/kubelet$$' | grep -v -x -F -f <(go list $(NETNS_PKGS) $(KUBE_PKGS) ./test/arch))
+UNIT_PKGS   = $$($(HOST_PKGS) | grep -v -x -F -f <(go list $(NETNS_PKGS) $(KUBE_PKGS) ./test/arch))
 
 # One lost download must not end a run.
 APT := apt-get -o Acquire::Retries=3
@@ -152,7 +159,7 @@ clean: ## remove build output; .tools stays (rm -r .tools to build the tools aga
 ##@ Test
 
 .PHONY: test
-test: ## verify, lint, arch, then the tiers unit, fault, netns, kube; ends with flaky tests, and counts and minutes by tier (root)
+test: ## verify, lint, arch, then the tiers unit, fault, netns, kube, kernel; ends with flaky tests, and counts and minutes by tier (root)
 	@mkdir -p $(TOOLS) && rm -f $(SUMMARY)
 	@for step in verify lint tools; do \
 	  start=$$(date +%s); \
@@ -161,7 +168,7 @@ test: ## verify, lint, arch, then the tiers unit, fault, netns, kube; ends with 
 	done
 	@$(MAKE) --no-print-directory arch
 	@rc=0; \
-	for tier in unit fault netns kube; do $(MAKE) --no-print-directory test-$$tier || rc=1; done; \
+	for tier in unit fault netns kube kernel; do $(MAKE) --no-print-directory test-$$tier || rc=1; done; \
 	go run ./test/tier -table $(SUMMARY) || rc=1; \
 	exit $$rc
 
@@ -189,6 +196,10 @@ test-kube: build cni-plugins etcd kube-apiserver kubectl kube-proxy ## CRDs, sto
 	$(need-net)
 	@[ "$$(id -u)" = 0 ] || { echo "test-kube makes network namespaces: run it as root" >&2; exit 1; }
 	@$(TIER) -name kube $(SELECT) $(KUBE_PKGS)
+
+.PHONY: test-kernel
+test-kernel: build cni-plugins etcd kube-apiserver vm ## IPIP, WireGuard and changes of mode in Debian's kernel under QEMU; RUN=regexp selects (root)
+	@$(KERNEL_TIER) $(SELECT) $(KERNEL_PKGS)
 
 .PHONY: arch
 arch: ## import direction, forbidden calls, sizes, comments, dependency lists, size of bin/allod
@@ -245,12 +256,13 @@ hammer: build etcd kube-apiserver ## 300 nodes of 30 pods come and go beside two
 	go test ./test/kube/collector -run '^TestHammer$$' -count=1 -v -timeout 0 -hammer.nodes=300 -hammer.pods=30
 
 .PHONY: nightly
-nightly: verify lint build cni-plugins kube-apiserver kubectl kube-proxy etcd promrules ## long forms: COUNT (5) shuffled runs, CHECKS (10000) rapid checks, 5 min a fuzz target
+nightly: verify lint build cni-plugins kube-apiserver kubectl kube-proxy etcd promrules vm ## long forms: COUNT (5) shuffled runs, CHECKS (10000) rapid checks, 5 min a fuzz target
 	$(need-cc)
 	$(need-net)
 	@for dir in cniplugins containerd controllergen etcd kubernetes promrules whereabouts; do (cd test/tools/$$dir && go mod tidy -diff); done
-	@$(TIER) -name repeat -count=$(COUNT) -timeout 60m $$(go list ./... | grep -v '/kubelet$$')
-	@pkgs=$$(go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' ./... | awk '/pgregory.net\/rapid/ { print $$1 }'); \
+	@$(TIER) -name repeat -count=$(COUNT) -timeout 60m $$($(HOST_PKGS))
+	@$(KERNEL_TIER) -count=$(COUNT) $(KERNEL_PKGS)
+	@pkgs=$$(go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' $$($(HOST_PKGS)) | awk '/pgregory.net\/rapid/ { print $$1 }'); \
 	[ -n "$$pkgs" ] || { echo "no test uses rapid" >&2; exit 1; }; \
 	$(TIER) -name rapid -timeout 60m $$pkgs -rapid.checks=$(CHECKS)
 	@$(MAKE) --no-print-directory soak SOAK=10m
@@ -261,7 +273,7 @@ nightly: verify lint build cni-plugins kube-apiserver kubectl kube-proxy etcd pr
 ##@ Tools (each built once)
 
 .PHONY: tools
-tools: cni-plugins etcd kube-apiserver kubectl kube-proxy promrules ## all that the tests run beside our own binaries
+tools: cni-plugins etcd kube-apiserver kubectl kube-proxy promrules kernel ## all that the tests run beside our own binaries
 
 .PHONY: cni-plugins
 cni-plugins: $(addprefix $(CNI_BIN)/,$(notdir $(CNI_PKGS))) ## the reference CNI plugins, 25 s
@@ -289,6 +301,19 @@ promrules: $(PROMRULES) ## evaluates alerts with the engine of Prometheus, 1 min
 
 .PHONY: whereabouts
 whereabouts: $(WHEREABOUTS) ## the IPAM plugin of others that `make bench` compares ours with, 2 min
+
+.PHONY: kernel
+kernel: $(ALLOD_KERNEL)/vmlinuz ## Debian's cloud kernel for `make test-kernel`, a download of 30 MB
+
+.PHONY: vm
+vm: kernel ## .tools/vm, which runs a program in that kernel
+	$(need-net)
+	$(call need,PATH=$$PATH:/usr/sbin:/sbin hash qemu-system-x86_64 wg modprobe,qemu-system-x86 wireguard-tools kmod)
+	$(GO_BUILD) -ldflags "-s -w" -o $(VM) ./test/kernel/vm
+
+$(ALLOD_KERNEL)/vmlinuz:
+	$(call need,PATH=$$PATH:/usr/sbin:/sbin hash depmod,kmod)
+	test/kernel/fetch.sh $(@D) </dev/null
 
 $(CNI_BIN)/%:
 	$(call build-once,-C test/tools/cniplugins,$(filter %/$*,$(CNI_PKGS)),-X $(CNI_MOD)/pkg/utils/buildversion.BuildVersion=$(CNI_VER))

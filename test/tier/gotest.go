@@ -23,11 +23,16 @@ type selection struct {
 	flags     []string // for the test binaries
 	focus     []string // patterns of -ginkgo.focus; none = every spec
 	list      bool     // print the name and result of each test
+	exec      string   // the program that runs the test binaries; "" = none
 }
 
 // args returns the arguments of go test.
 func (s selection) args() []string {
 	args := []string{"test", "-json", "-race", "-shuffle=on", "-timeout=" + s.timeout.String()}
+	if s.exec != "" {
+		// Without -race, and with the flags of `make build`, most packages are compiled already.
+		args = slices.Replace(args, 2, 3, "-exec="+s.exec, "-trimpath", "-vet=off")
+	}
 	if s.run != "" {
 		args = append(args, "-run="+s.run)
 	}

@@ -1,0 +1,25 @@
+#!/bin/sh
+# The first process of the guest. The first serial port is the console, and the second port
+# carries the output of /command. After an error here the kernel panics, and QEMU ends.
+set -eu
+export PATH=/bin:/sbin HOME=/tmp
+mkdir -p /proc /sys /run /tmp /var /etc/modprobe.d
+mount -t proc proc /proc
+mount -t sysfs sysfs /sys
+mount -t devtmpfs devtmpfs /dev
+ln -s /proc/self/fd /dev/fd
+ln -s /proc/self/fd/0 /dev/stdin
+ln -s /run /var/run
+echo /bin/modprobe >/proc/sys/kernel/modprobe
+ip link set lo up
+
+exec 3<>/dev/ttyS1
+stty raw 115200 <&3
+code=0
+sh /command </dev/null >&3 2>&3 3>&- || code=$?
+
+# stty waits until a port has sent all its output.
+stty raw <&3
+echo "vm: exit code $code."
+stty raw
+echo b >/proc/sysrq-trigger
