@@ -19,6 +19,7 @@ import (
 	"github.com/allod/allod/ipam/datastore/boltstore"
 	"github.com/allod/allod/ipam/datastore/kv"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/test/fixture"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden output in testdata and docs")
@@ -38,9 +39,10 @@ func TestScripts(t *testing.T) {
 		RequireExplicitExec: true,
 		RequireUniqueNames:  true,
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
-			"code":    code,
-			"plant":   plant,
-			"scratch": scratch,
+			"code":          code,
+			"plant":         plant,
+			"scratch":       scratch,
+			"leave-network": func(ts *testscript.TestScript, _ bool, _ []string) { ts.Check(fixture.LeaveNetwork()) },
 		},
 	})
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/boltstore"
 	"github.com/allod/allod/ipam/datastore/kv"
+	"github.com/allod/allod/test/fixture"
 )
 
 // verbs are calls of allod-agent on the stored data. STORE stands for the folder with a copy of the
@@ -174,7 +175,7 @@ func files(t *testing.T, v version) []string {
 func setup(t *testing.T, v version, dir string, args ...string) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), v.bin+"/allod-agent", append(args, "--cni-bin-dir", dir+"/bin", "--cni-conf-dir", dir+"/net.d")...)
-	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + dir}
+	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + dir, "ALLOD_STATE_DIR=" + dir}
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%q: %v\n%s", args, err, out)
 	}
@@ -205,6 +206,9 @@ func TestUninstall(t *testing.T) {
 	}
 	write(t, dir+"/bin/allod", []byte("released"))
 	write(t, dir+"/bin/allod-agent", []byte("released"))
+	if err := fixture.LeaveNetwork(); err != nil { // the machine may be a node with a tunnel
+		t.Fatal(err)
+	}
 	setup(t, today, dir, "uninstall")
 	if left := tree(t, dir); !slices.Equal(left, []string{"net.d/05-other.conflist"}) {
 		t.Errorf("after an uninstallation of what %s installed there are %q; want only the other product's net.d/05-other.conflist, put back", released, left)
