@@ -122,12 +122,16 @@ func onlyTunnelsLeft(p pool.Pool, blocks []block.Block) error {
 	if len(left) == 0 {
 		return nil
 	}
-	advice := "apply it with disabled: true and add another pool with vxlanMode, or set its vxlanMode to Never"
+	field, mode := "vxlanMode", p.Spec.VXLANMode
+	if mode == pool.Never {
+		field, mode = "ipipMode", p.Spec.IPIPMode
+	}
+	advice := fmt.Sprintf("apply it with disabled: true and add another pool with %s, or set its %[1]s to Never", field)
 	switch {
-	case p.Deleting, p.Spec.VXLANMode == pool.Never:
-		advice = "wait a moment"
+	case p.Deleting, mode == pool.Never:
+		advice = `wait a moment, or let "allod-agent show tunnels" name the node that keeps the tunnel in use`
 	case p.Spec.Disabled:
-		advice = "add another pool with vxlanMode that serves these nodes, or set its vxlanMode to Never"
+		advice = fmt.Sprintf("add another pool with %s that serves these nodes, or set its %[1]s to Never", field)
 	}
 	return fmt.Errorf("only tunnel addresses are left in it (%s): %s; when the node agents have released them, delete it again. "+
 		"For a node whose agent is gone: \"allod-agent release --force ADDRESS\"", firstFew(left), advice)

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -98,12 +99,44 @@ var settings = []setting{
 		func(c datastore.Config) string { return strconv.Itoa(c.VXLANPort) },
 		func(c *datastore.Config) *string { return &c.Faults.VXLANPort },
 	},
+	{
+		"wireguard", "wireguard",
+		func(to *datastore.Config, from datastore.Config) { to.WireGuard = from.WireGuard },
+		func(c datastore.Config) string { return cmp.Or(string(c.WireGuard), "unset") },
+		func(c *datastore.Config) *string { return &c.Faults.WireGuard },
+	},
+	{
+		"wireguard-port", "wireguardPort",
+		func(to *datastore.Config, from datastore.Config) { to.WireGuardPort = from.WireGuardPort },
+		func(c datastore.Config) string { return strconv.Itoa(c.WireGuardPort) },
+		func(c *datastore.Config) *string { return &c.Faults.WireGuardPort },
+	},
 }
 
 // noteNoCluster tells the operator of an embedded store that nothing reads the network settings of c.
 func noteNoCluster(w io.Writer, st store, c datastore.Config) {
-	if _, isCluster := st.(*cluster); !isCluster && (c.NodeNetwork != "" || c.VXLANVNI != 0 || c.VXLANPort != 0) {
+	if _, isCluster := st.(*cluster); isCluster {
+		return
+	}
+	if c.NodeNetwork != "" || c.VXLANVNI != 0 || c.VXLANPort != 0 {
 		fmt.Fprintln(w, "note: nodeNetwork, vxlanVNI and vxlanPort have no effect without a cluster")
+	}
+	if c.WireGuard.On() || c.WireGuardPort != 0 {
+		fmt.Fprintln(w, "note: wireguard and wireguardPort have no effect without a cluster")
+	}
+}
+
+// anyCase returns the setter of a flag that accepts the known values in any letter case. Other text
+// is kept, for Config.Validate to refuse.
+func anyCase[T ~string](to *T, known ...T) func(string) error {
+	return func(text string) error {
+		*to = T(text)
+		for _, value := range known {
+			if strings.EqualFold(text, string(value)) {
+				*to = value
+			}
+		}
+		return nil
 	}
 }
 
@@ -143,15 +176,19 @@ they are. Each change is printed with the old and the new value. New values coun
 the next pod on; no address that is in use changes. A new cooldown also holds for addresses
 that were released before.
 
---node-network, --vxlan-vni and --vxlan-port act at once on all nodes of a cluster, and
-so on running pods (docs/networking.md). Without a cluster they have no effect.
+--node-network and the settings of VXLAN and WireGuard act at once on all nodes of a cluster,
+and so on running pods (docs/networking.md). Without a cluster they have no effect.
+
+--wireguard Required cuts off nodes without WireGuard; --dry-run names them. To lose no
+packet, set Preferred first (docs/encryption.md).
 
 What the settings mean, and which go together, is in docs/configuration.md.
 "allod-agent show --configuration" prints the present values.`,
 		Example: `  allod-agent configure --ip-cooldown 60s
   allod-agent configure --strict-affinity --max-blocks-per-host 4 --dry-run
   allod-agent configure --strict-affinity=false
-  allod-agent configure --node-network Enabled`,
+  allod-agent configure --node-network Enabled
+  allod-agent configure --wireguard Preferred`,
 		Args: noArgs("configure takes its settings as flags"),
 	}
 	fs := cmd.Flags()
@@ -162,9 +199,13 @@ What the settings mean, and which go together, is in docs/configuration.md.
 	fs.DurationVar(&want.LeakGracePeriod, settings[4].flag, 0, "how long an owner must be gone before its address is collected; 0s turns that off")
 	fs.Var((*persistence)(&want.KubeVirtVMAddressPersistence), settings[5].flag, "whether virtual machines keep their addresses over a restart; no effect yet")
 	fs.Lookup(settings[5].flag).DefValue = "" // without the flag nothing changes, so the help must show no default; it shows no other zero value
-	fs.StringVar((*string)(&want.NodeNetwork), settings[6].flag, "", "`Enabled|Disabled`: the node agents build, or remove, the tunnels and the NAT that pools ask for")
+	fs.Func(settings[6].flag, "`Enabled|Disabled`: the node agents build, or remove, the tunnels and the NAT that pools ask for",
+		anyCase(&want.NodeNetwork, datastore.NetworkEnabled, datastore.NetworkDisabled))
 	fs.IntVar(&want.VXLANVNI, settings[7].flag, 0, "network identifier in VXLAN packets; 0 is the default of 4097")
 	fs.IntVar(&want.VXLANPort, settings[8].flag, 0, "UDP port of VXLAN packets; 0 is the default of 4789")
+	fs.Func(settings[9].flag, "`Disabled|Preferred|Required`: encrypt the packets of pools with vxlanMode or ipipMode between nodes",
+		anyCase(&want.WireGuard, datastore.WireGuardDisabled, datastore.WireGuardPreferred, datastore.WireGuardRequired))
+	fs.IntVar(&want.WireGuardPort, settings[10].flag, 0, "UDP port of WireGuard packets; 0 is the default of 51820")
 	fs.BoolVar(&dryRun, "dry-run", false, "only print what would change")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		var given []setting

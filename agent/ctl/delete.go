@@ -34,8 +34,9 @@ A pool can be deleted when none of its addresses is allocated or cooling. To ret
 pool that is in use, apply it with "disabled: true", wait until its pods are gone, then
 delete it. To change a pool's cidr or blockSize, delete it and apply the new one.
 
-Nodes move their tunnel addresses out of a disabled pool if another pool with vxlanMode
-serves them. Without such a pool, set vxlanMode to Never when the pods are gone.
+Nodes move their tunnel addresses out of a disabled pool if another pool with the same kind
+of tunnel serves them. Without such a pool, set vxlanMode and ipipMode to Never when the
+pods are gone.
 
 All objects are checked before the first is deleted. When one is refused, nothing is
 changed.

@@ -193,7 +193,7 @@ var kinds = map[Code]advice{
 	PoolRefused: {
 		severity: SeverityProblem,
 		why:      "routes to the pool's blocks would catch packets for a node or a Service, so its pods get no tunnel and no NAT",
-		action:   "delete that Node or ServiceCIDR, or move the pods to a pool with another range. A reservation keeps pods off these addresses, but does not bring the tunnel back. If your own network routes the pool, set its vxlanMode to Never and natOutgoing to false",
+		action:   "delete that Node or ServiceCIDR, or move the pods to a pool with another range. A reservation keeps pods off these addresses, but does not bring the tunnel back. If your own network routes the pool, set its vxlanMode and ipipMode to Never, and natOutgoing to false",
 	},
 	PoolStatusOutdated: {
 		severity: SeverityProblem,

@@ -237,9 +237,13 @@ func unroutable(p Pool, r Request) string {
 		return "it has no gateway, and the main plugin needs one; set spec.gateway"
 	case r.BlockMask && p.Spec.Gateway.Addr.IsValid():
 		return `mask "block" needs spec.gateway "first": a fixed gateway is outside most blocks`
-	case r.NodeNetwork && r.Use == UseWorkload && r.Segment && !r.BlockMask && (p.Spec.VXLANMode == Always || p.Spec.VXLANMode == CrossSubnet):
-		return fmt.Sprintf(`its blocks are routed through tunnels (spec.vxlanMode %s), but with mask "pool" a pod looks for all pods on its own segment; `+
-			`use the main plugin ptp, a bridge with mask "block", or a pool with spec.vxlanMode Never`, p.Spec.VXLANMode)
+	case r.NodeNetwork && r.Use == UseWorkload && r.Segment && !r.BlockMask && p.Spec.encapsulated():
+		field, mode := "spec.vxlanMode", p.Spec.VXLANMode
+		if mode != Always && mode != CrossSubnet {
+			field, mode = "spec.ipipMode", p.Spec.IPIPMode
+		}
+		return fmt.Sprintf(`its blocks are routed through tunnels (%s %s), but with mask "pool" a pod looks for all pods on its own segment; `+
+			`use the main plugin ptp, a bridge with mask "block", or a pool with %[1]s Never`, field, mode)
 	}
 	return tooSmall(p, r)
 }

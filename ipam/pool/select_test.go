@@ -132,6 +132,7 @@ func TestSelect(t *testing.T) {
 		{"another use, requested", onePool(uses(UseTunnel)), request(requested("a")), nil, []string{"a: it is not for the use Workload"}},
 
 		{"segment and VXLAN", onePool(vxlan(Always)), request(bridged), nil, []string{"a: its blocks are routed through tunnels (spec.vxlanMode Always)"}},
+		{"segment and IPIP", onePool(spec(func(s *Spec) { s.IPIPMode = Always })), request(bridged), nil, []string{"a: its blocks are routed through tunnels (spec.ipipMode Always)"}},
 		{"segment and CrossSubnet, requested", onePool(vxlan(CrossSubnet)), request(bridged, requested("a")), nil, []string{"a: its blocks are routed through tunnels (spec.vxlanMode CrossSubnet)"}},
 		{"segment without VXLAN", onePool(), request(bridged), []string{"a"}, nil},
 		{"VXLAN without a segment", onePool(vxlan(Always)), request(func(r *Request) { r.NodeNetwork = true }), []string{"a"}, nil},
