@@ -19,26 +19,22 @@ type Allocation struct {
 	block.Slot
 }
 
-// AddressType returns the allocation type of the tunnel address of a family.
-func AddressType(f pool.Family) block.Type {
-	if f == pool.V4 {
-		return block.VXLANTunnel
-	}
-	return block.VXLANV6Tunnel
+// AddressOwner returns the owner of a tunnel address of n. The interface tells it from addresses
+// that another program has assigned with the library.
+func (n Node) AddressOwner(t Type) block.Owner {
+	return block.Owner{Node: n.Name, NodeUID: n.UID, IfName: t.Encap.link()}
 }
 
-// AddressOwner returns the owner of the tunnel addresses of n. The interface tells them from
-// addresses that another program has assigned with the library.
-func (n Node) AddressOwner() block.Owner {
-	return block.Owner{Node: n.Name, NodeUID: n.UID, IfName: VXLANLink}
-}
+// TunnelType returns the type of a tunnel address.
+func (a Allocation) TunnelType() Type { return Type{EncapOf(a.Active.IfName), pool.FamilyOf(a.Addr)} }
 
-// IsTunnelAddress reports whether an agent has assigned a for its link.
+// IsTunnelAddress reports whether an agent has assigned a for one of its links.
 func (a Allocation) IsTunnelAddress() bool {
-	return a.Type == AddressType(pool.FamilyOf(a.Addr)) && a.Active.IfName == VXLANLink
+	kind, ok := addressTypes[a.TunnelType()]
+	return ok && a.Type == kind
 }
 
-// AddressChoice says what a node does about its tunnel address of one family. The node releases
+// AddressChoice says what a node does about its tunnel address of one type. The node releases
 // every tunnel address that is neither Use nor Confirm.
 type AddressChoice struct {
 	// Use is the address for the link; zero: none.
@@ -51,19 +47,23 @@ type AddressChoice struct {
 	TakeFrom []string
 }
 
-// ChooseAddress decides on the tunnel address of a family. A node leaves a pool that is being
+// ChooseAddress decides on the tunnel address of a type. A node leaves a pool that is being
 // retired, and uses the old address until it has a new one. If no other pool may serve, it stays in a
 // deleted pool only as long as its pods do, because the deletion waits for the last address.
-func (ps Pools) ChooseAddress(n Node, f pool.Family) (c AddressChoice) {
-	serving := ps.selectForTunnel(n, f).Pools
+// A kept tunnel keeps its address, and takes no new one.
+func (needs Needs) ChooseAddress(n Node, t Type) (c AddressChoice) {
+	if !needs.Types().Has(t) { // case T56
+		return c
+	}
+	serving, wanted := needs.Pools.selectForTunnel(n, t.Family).Pools, needs.Wanted.Has(t)
 	var best Allocation
 	lasting := false
 	for _, a := range n.Held {
-		if !a.IsTunnelAddress() || pool.FamilyOf(a.Addr) != f {
+		if !a.IsTunnelAddress() || a.TunnelType() != t {
 			continue
 		}
-		p, ok := ps.tunnelled(a.Block)
-		if !ok || p.Deleting && len(serving) == 0 && !n.hasPodIn(p.Spec.CIDR) {
+		p := needs.Pools.of(a.Block)
+		if p == nil || wanted && !isRouted(*p) || p.Deleting && len(serving) == 0 && !n.hasPodIn(p.Spec.CIDR) {
 			continue
 		}
 		lasts := !p.Deleting && !p.Spec.Disabled && slices.Contains(p.Spec.AllowedUses, pool.UseTunnel)
@@ -76,7 +76,7 @@ func (ps Pools) ChooseAddress(n Node, f pool.Family) (c AddressChoice) {
 	} else {
 		c.Confirm = best.Addr
 	}
-	if !lasting {
+	if wanted && !lasting {
 		for _, p := range serving {
 			c.TakeFrom = append(c.TakeFrom, p.Name)
 		}
@@ -89,12 +89,12 @@ func (n Node) hasPodIn(cidr netip.Prefix) bool {
 }
 
 // selectForTunnel returns the pools that may give n a tunnel address. Answers to the address must
-// take the tunnel, so only tunnelled pools serve. Manual pools come last.
+// find the node, so only routed pools serve. Manual pools come last.
 func (ps Pools) selectForTunnel(n Node, f pool.Family) pool.Selection {
 	r := pool.Request{Family: f, Use: pool.UseTunnel, Node: pool.Node{Name: n.Name, Labels: n.Labels}}
 	for _, mode := range []pool.AssignmentMode{pool.Automatic, pool.Manual} {
 		for _, p := range ps {
-			if p.Family() == f && asksForVXLAN(p) && p.Spec.AssignmentMode == mode {
+			if p.Family() == f && isRouted(p) && p.Spec.AssignmentMode == mode {
 				r.Requested = append(r.Requested, p.Name)
 			}
 		}
@@ -105,11 +105,36 @@ func (ps Pools) selectForTunnel(n Node, f pool.Family) pool.Selection {
 	return pool.Select(ps, r)
 }
 
+// planAddresses puts an address on the links for each tunnel. A tunnel without its own address
+// shares that of another tunnel: rp_filter lets a link without an address receive only from nodes to
+// which it also sends, and a change of mode moves one direction first.
+func (p *planner) planAddresses() {
+	own, shared := map[Type]netip.Addr{}, map[pool.Family]netip.Addr{}
+	for t := range p.needs.Types().All {
+		own[t] = p.needs.ChooseAddress(p.node, t).Use
+		shared[t.Family] = cmp.Or(shared[t.Family], own[t])
+	}
+	for t := range p.offered.All {
+		a := cmp.Or(own[t], shared[t.Family])
+		if a.IsValid() {
+			p.Addresses = append(p.Addresses, Address{Link: p.links[t.Encap].Name, Prefix: single(a)})
+			p.Endpoint.Addresses[t.Encap] = PairOf(append(p.Endpoint.Addresses[t.Encap].All(), a)...)
+		}
+		if !own[t].IsValid() && p.needs.Wanted.Has(t) {
+			p.Endpoint.Report(p.noAddress(t, a.IsValid()))
+		}
+	}
+}
+
 // noAddress returns the problem of a node that needs a tunnel address and has none.
-func (ps Pools) noAddress(n Node, f pool.Family) Problem {
-	why := "The pools with vxlanMode gave none: the agent's log says why; most often they have no address or no block left"
-	if s := ps.selectForTunnel(n, f); len(s.Pools) == 0 && len(s.Skipped) > 0 {
+func (p *planner) noAddress(t Type, shares bool) Problem {
+	effect := "the host and its NodePorts may not reach pods of other nodes"
+	if shares {
+		effect = "it uses the address of another tunnel as long as that exists"
+	}
+	why := "The pools with vxlanMode or ipipMode gave none: the agent's log says why; most often they have no address or no block left"
+	if s := p.needs.Pools.selectForTunnel(p.node, t.Family); len(s.Pools) == 0 && len(s.Skipped) > 0 {
 		why = "Pool " + s.Skipped[0].Pool + " gives none: " + s.Skipped[0].Reason
 	}
-	return Problemf(NoTunnelAddress, "the node has no %s tunnel address, so the host and its NodePorts may not reach pods of other nodes. %s. Add a pool with vxlanMode and the use Tunnel", f, why)
+	return Problemf(NoTunnelAddress, "the node has no %s tunnel address for %s, so %s. %s. Add a pool with such a mode and the use Tunnel", t.Family, t.Encap, effect, why)
 }

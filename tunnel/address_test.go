@@ -43,15 +43,16 @@ func TestChooseAddress(t *testing.T) {
 			choice{Use: old},
 		},
 		"the last pool is deleted, without pods": {func(in *input) { in.Pools[0].Deleting, in.Pools = true, in.Pools[:1] }, choice{}},
-		"no pool has a tunnel":                   {func(in *input) { in.Pools[0].Spec.VXLANMode, in.Pools = pool.Never, in.Pools[:1] }, choice{}},
+		"no pool has a tunnel":                   {func(in *input) { in.Pools[0].Spec.VXLANMode, in.Pools, in.Endpoints = pool.Never, in.Pools[:1], nil }, choice{}},
+		"but other nodes still send through it":  {func(in *input) { in.Pools[0].Spec.VXLANMode, in.Pools = pool.Never, in.Pools[:1] }, choice{Use: old}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			in := newInput()
 			in.Pools = append(in.Pools, tunneltest.Pool("w", "172.16.0.0/24"))
 			tt.change(in)
-			pools, _ := in.PodPools(in.Node)
-			wantSame(t, "IPv4", pools.ChooseAddress(in.Node, pool.V4), tt.want)
-			wantSame(t, "IPv6, which no pool wants (case T56)", pools.ChooseAddress(in.Node, pool.V6), choice{})
+			needs, _ := in.Needs(in.Node)
+			wantSame(t, "IPv4", needs.ChooseAddress(in.Node, tunnel.Type{Encap: tunnel.VXLAN, Family: pool.V4}), tt.want)
+			wantSame(t, "IPv6, which no pool wants (case T56)", needs.ChooseAddress(in.Node, tunnel.Type{Encap: tunnel.VXLAN, Family: pool.V6}), choice{})
 		})
 	}
 }

@@ -52,6 +52,7 @@ func Diff(have, want State) []Change {
 		compare(have.Addresses, want.Addresses, same, func(a Address) onLink { return onLink{link: a.Link, addr: a.Prefix.Addr()} }),
 		compare(have.FDB, want.FDB, same, func(e FDBEntry) onLink { return onLink{link: e.Link, mac: e.MAC} }),
 		compare(have.Neighbours, want.Neighbours, same, func(n Neighbour) onLink { return onLink{link: n.Link, addr: n.Addr} }),
+		comparePeers(have.Peers, want.Peers),
 		compare(have.Routes, want.Routes, same, func(r Route) routeKey { return routeKey{r.Dst, r.Metric, r.TOS} }),
 		compare(have.Tables, want.Tables, deepEqual, func(t Table) pool.Family { return t.Family }),
 		compare(have.Firewalls, want.Firewalls, deepEqual, func(f Firewall) pool.Family { return f.Family }),
@@ -71,6 +72,42 @@ type difference struct{ writes, removals []Change }
 
 func same[T comparable](a, b T) bool { return a == b }
 func deepEqual[T any](a, b T) bool   { return reflect.DeepEqual(a, b) }
+
+// comparePeers removes a prefix only if no peer should have it. So a prefix that moves between two
+// peers always has one of them.
+func comparePeers(have, want []Peer) difference {
+	d := compare(have, want, Peer.serves, func(p Peer) PublicKey { return p.Key })
+	stays, wanted := make(map[PublicKey]bool, len(want)), make(map[netip.Prefix]bool, 2*len(want))
+	for _, p := range want {
+		stays[p.Key] = true
+		for _, prefix := range p.Allowed {
+			wanted[prefix] = true
+		}
+	}
+	for _, p := range have {
+		for _, prefix := range p.Allowed {
+			if !wanted[prefix] && stays[p.Key] {
+				d.removals = append(d.removals, Change{Old: StrayPrefix{prefix}})
+			}
+		}
+	}
+	return d
+}
+
+// serves reports whether p is like want, but for further prefixes.
+func (p Peer) serves(want Peer) bool {
+	return p.Key == want.Key && p.Endpoint == want.Endpoint && p.Keepalive == want.Keepalive && !p.Altered && p.Lacks(want.Allowed) == nil
+}
+
+// Lacks returns the prefixes that p is not allowed.
+func (p Peer) Lacks(prefixes []netip.Prefix) (lacking []netip.Prefix) {
+	for _, prefix := range prefixes {
+		if _, ok := slices.BinarySearchFunc(p.Allowed, prefix, ComparePrefixes); !ok {
+			lacking = append(lacking, prefix)
+		}
+	}
+	return lacking
+}
 
 // compare matches objects by the key under which the kernel replaces them. Keys are unique in want.
 // Of several present objects with one key, the object that fits stays (case T9).

@@ -6,8 +6,6 @@ import (
 	"cmp"
 	"fmt"
 	"net/netip"
-	"slices"
-	"strings"
 
 	"github.com/allod/allod/ipam/pool"
 )
@@ -27,19 +25,39 @@ type Underlay struct {
 	MTU   int    // of NIC (case T40); 0: unknown
 }
 
-// PodMTU returns the size of the largest packet that fits into one VXLAN packet.
-func (u Underlay) PodMTU() int {
-	const ethernet, overhead4, overhead6 = 1500, 50, 70
-	mtu := cmp.Or(u.MTU, ethernet) - overhead4
+// Room returns the size of the largest packet that fits into one packet of a tunnel.
+func (u Underlay) Room(e Encap) int {
+	const ethernet, longerIPv6Header = 1500, 20
+	mtu := cmp.Or(u.MTU, ethernet) - [...]int{VXLAN: 50, IPIP: 20, WireGuard: 60}[e]
 	if u.Addrs.First().Is6() {
-		mtu += overhead4 - overhead6
+		mtu -= longerIPv6Header
 	}
 	return min(max(mtu, MinMTU), MaxMTU)
+}
+
+// PodMTU returns the size that fits into every tunnel. A running pod keeps its MTU, and the mode can
+// change at any time.
+func (u Underlay) PodMTU() int { return u.Room(WireGuard) }
+
+// Segment is the network that a node reaches without a router from one of its InternalIPs.
+type Segment struct {
+	NIC     string
+	Network netip.Prefix
+}
+
+// Sessions has the facts of the WireGuard link that no plan can set, or that outlive the agent.
+type Sessions struct {
+	Key PrivateKey // zero: the link does not exist
+	// Handshaken has the peers that have ever completed a handshake. Such a peer knows this node's key
+	// and blocks, and its port is open.
+	Handshaken map[PublicKey]bool
 }
 
 // Host has the facts of a machine that Allod does not own, and on which the plan depends.
 type Host struct {
 	Underlay
+	Segments       []Segment // at most one of each family, IPv4 first
+	WireGuard      Sessions
 	StrictRPFilter bool           // on NIC
 	Subnets        []netip.Prefix // the host's addresses with their prefix lengths, without single addresses
 	// Advertised are interfaces that follow router advertisements only while the host does not
@@ -52,8 +70,8 @@ type Host struct {
 	Firewalld, UFW            bool           // their chains exist
 }
 
-// sysctls returns the settings for a family. link is "" if the tunnel does not carry the family.
-func (h Host) sysctls(f pool.Family, link string) (all []Sysctl) {
+// sysctls returns the settings for a family. links are the tunnels that carry the family.
+func (h Host) sysctls(f pool.Family, links []string) (all []Sysctl) {
 	set := func(device, name, value string) {
 		if device != "" {
 			all = append(all, Sysctl{fmt.Sprintf("ipv%d/conf/%s/%s", f, device, name), value})
@@ -64,62 +82,33 @@ func (h Host) sysctls(f pool.Family, link string) (all []Sysctl) {
 			set(nic, "accept_ra", "2")
 		}
 		set("all", "forwarding", "1")
-		set(link, "accept_ra", "0")
-		set(link, "disable_ipv6", "0")
+		for _, link := range links {
+			set(link, "accept_ra", "0")
+			set(link, "disable_ipv6", "0")
+		}
 		return all
 	}
 	set("all", "forwarding", "1")
 	set(h.NIC, "forwarding", "1")
-	set(link, "forwarding", "1")
-	set(link, "rp_filter", "2") // case T45
-	if link != "" && h.StrictRPFilter {
+	for _, link := range links {
+		set(link, "forwarding", "1")
+		set(link, "rp_filter", "2") // case T45
+	}
+	if links != nil && h.StrictRPFilter {
 		set(h.NIC, "rp_filter", "2") // case T46
 	}
 	return all
 }
 
-// hiddenSubnets warns of networks of the host that overlap a tunnelled pool. The pods' own bridge
+// hiddenSubnets warns of networks of the host that overlap a routed pool. The pods' own bridge
 // has the pool's gateway, and is no such network.
 func (h Host) hiddenSubnets(pools Pools) (problems []Problem) {
 	for _, subnet := range h.Subnets {
 		for _, p := range pools {
-			if asksForVXLAN(p) && p.Spec.CIDR.Overlaps(subnet) && p.GatewayOf(subnet) != subnet.Addr() {
+			if isRouted(p) && p.Spec.CIDR.Overlaps(subnet) && p.GatewayOf(subnet) != subnet.Addr() {
 				problems = append(problems, Problemf(SubnetInPool, "pool %s overlaps the node's network %s, so packets for machines there may take the tunnel; use a pool with another range", p.Name, subnet.Masked()))
 			}
 		}
-	}
-	return problems
-}
-
-// LegacyComment, followed by a range, marks the operator's rules for the range in iptables-legacy.
-const LegacyComment = "allod:"
-
-// firewalls returns the problems for firewalls whose rules Allod does not write (case T62).
-func (h Host) firewalls(pools Pools, port int) (problems []Problem) {
-	var legacy, firewalld, ufw []string
-	for _, f := range Families() {
-		iptables := map[pool.Family]string{pool.V4: "iptables-legacy", pool.V6: "ip6tables-legacy"}[f]
-		for _, cidr := range pools.ranges(f, asksForNetwork) {
-			covers := func(p netip.Prefix) bool { return p.Bits() <= cidr.Bits() && p.Overlaps(cidr) }
-			if slices.Contains(h.LegacyDrops, f) && !slices.ContainsFunc(h.LegacyAccepted, covers) {
-				for _, side := range []string{"-s", "-d"} {
-					legacy = append(legacy, fmt.Sprintf("%s -A FORWARD %s %s -m comment --comment %s -j ACCEPT", iptables, side, cidr, LegacyComment+cidr.String()))
-				}
-			}
-			firewalld = append(firewalld, fmt.Sprintf("firewall-cmd --permanent --zone=trusted --add-source=%s", cidr))
-			ufw = append(ufw, fmt.Sprintf("ufw allow from %s; ufw route allow from %[1]s; ufw route allow to %[1]s", cidr))
-		}
-	}
-	if legacy != nil {
-		problems = append(problems, Problemf(ForwardingBlocked, "iptables-legacy drops forwarded packets. Run on the node, at every boot: %s", strings.Join(legacy, "; ")))
-	}
-	const advice = "may drop the pods' packets. These commands let the packets pass, also to every port of the host; put the range of your nodes for NODES: "
-	if h.Firewalld && firewalld != nil {
-		problems = append(problems, Problemf(HostFirewall, "firewalld "+advice+"%s; firewall-cmd --permanent --add-rich-rule='rule family=ipv%d source address=NODES port port=%d protocol=udp accept'; firewall-cmd --reload",
-			strings.Join(firewalld, "; "), pool.FamilyOf(h.Addrs.First()), port))
-	}
-	if h.UFW && ufw != nil {
-		problems = append(problems, Problemf(HostFirewall, "ufw "+advice+"%s; ufw allow from NODES to any port %d proto udp", strings.Join(ufw, "; "), port))
 	}
 	return problems
 }

@@ -29,10 +29,16 @@ func (m owners) offer(dst netip.Prefix, o owner) {
 	}
 }
 
+// ComparePrefixes orders by address, then by length. It is faster than [netip.Prefix.Compare], which
+// masks both.
+func ComparePrefixes(a, b netip.Prefix) int {
+	return cmp.Or(a.Addr().Compare(b.Addr()), a.Bits()-b.Bits())
+}
+
 // sorted yields the prefixes in address order, so that equal inputs give equal plans.
 func (m owners) sorted(yield func(netip.Prefix, owner) bool) {
 	all := slices.AppendSeq(make([]netip.Prefix, 0, len(m)), maps.Keys(m))
-	slices.SortFunc(all, func(a, b netip.Prefix) int { return cmp.Or(a.Addr().Compare(b.Addr()), a.Bits()-b.Bits()) })
+	slices.SortFunc(all, ComparePrefixes)
 	for _, dst := range all {
 		if !yield(dst, m[dst]) {
 			return
@@ -40,11 +46,11 @@ func (m owners) sorted(yield func(netip.Prefix, owner) bool) {
 	}
 }
 
-// blockOwners returns the nodes of the tunnelled blocks. Only confirmed affinities count (INV-6).
-func blockOwners(affinities []Affinity, pools Pools) owners {
+// blockOwners returns the nodes of the matching blocks. Only confirmed affinities count (INV-6).
+func blockOwners(affinities []Affinity, match func(netip.Prefix) bool) owners {
 	m := make(owners, len(affinities))
 	for _, a := range affinities {
-		if _, ok := pools.tunnelled(a.Key.CIDR); ok && a.Value.State == datastore.Confirmed && a.Key.Owner.Type == block.HostAffinity {
+		if match(a.Key.CIDR) && a.Value.State == datastore.Confirmed && a.Key.Owner.Type == block.HostAffinity {
 			m.offer(a.Key.CIDR, owner{a.Key.Owner.Name, a.Value.BlockSeq})
 		}
 	}
@@ -53,8 +59,12 @@ func blockOwners(affinities []Affinity, pools Pools) owners {
 
 // BlocksByNode returns the blocks that a [Plan] routes to each node, sorted.
 func (ps Pools) BlocksByNode(affinities []Affinity) map[string][]netip.Prefix {
+	return blockOwners(affinities, ps.route).byNode()
+}
+
+func (m owners) byNode() map[string][]netip.Prefix {
 	byNode := map[string][]netip.Prefix{}
-	for cidr, o := range blockOwners(affinities, ps).sorted {
+	for cidr, o := range m.sorted {
 		byNode[o.node] = append(byNode[o.node], cidr)
 	}
 	return byNode
@@ -63,10 +73,21 @@ func (ps Pools) BlocksByNode(affinities []Affinity) map[string][]netip.Prefix {
 // offerHostRoutes offers the host routes of e. A node cannot ask for addresses outside the pools.
 func (m owners) offerHostRoutes(e *Endpoint, pools Pools) {
 	for _, r := range e.HostRoutes {
-		if _, ok := pools.tunnelled(single(r.Addr)); ok {
+		if pools.route(single(r.Addr)) {
 			m.offer(single(r.Addr), owner{e.Node, r.Seq})
 		}
 	}
+}
+
+// planOwners decides which node gets which packets.
+func (p *planner) planOwners(endpoints []*Endpoint) {
+	p.blocks, p.hosts = blockOwners(p.cluster.Affinities, p.needs.Pools.route), owners{}
+	for _, e := range endpoints {
+		if e.Node != p.node.Name {
+			p.hosts.offerHostRoutes(e, p.needs.Pools)
+		}
+	}
+	p.publishHostRoutes(p.node.Held)
 }
 
 // maxHostRoutes is the limit of the CRD.
@@ -78,9 +99,8 @@ const maxHostRoutes = 4096
 func (d *Desired) publishHostRoutes(held []Allocation) {
 	e := &d.Endpoint
 	for _, a := range held {
-		_, tunnelled := d.pools.tunnelled(a.Block)
 		_, contested := d.hosts[single(a.Addr)]
-		if tunnelled && (contested || d.blocks[a.Block].node != e.Node) {
+		if d.needs.Pools.route(a.Block) && (contested || d.blocks[a.Block].node != e.Node) {
 			e.HostRoutes = append(e.HostRoutes, HostRoute{a.Addr, a.Seq})
 		}
 	}
@@ -90,7 +110,7 @@ func (d *Desired) publishHostRoutes(held []Allocation) {
 		e.HostRoutes = e.HostRoutes[:maxHostRoutes]
 		e.Report(Problemf(TooManyHostRoutes, "the node has borrowed more than %d addresses, and other nodes do not reach the rest; add a pool, or raise maxBlocksPerHost", maxHostRoutes))
 	}
-	d.hosts.offerHostRoutes(e, d.pools)
+	d.hosts.offerHostRoutes(e, d.needs.Pools)
 	for _, r := range e.HostRoutes {
 		if o := d.hosts[single(r.Addr)]; o.node != e.Node {
 			d.Outranked = append(d.Outranked, HostRoute{r.Addr, o.seq})
@@ -101,7 +121,7 @@ func (d *Desired) publishHostRoutes(held []Allocation) {
 
 // Covers reports whether the plan has everything for a new address of the node in a block.
 func (d *Desired) Covers(a netip.Addr, in netip.Prefix) bool {
-	if _, tunnelled := d.pools.tunnelled(in); !tunnelled || d.Links == nil {
+	if !d.needs.Pools.route(in) || d.Links == nil {
 		return pool.OfBlock(d.live, "", in) >= 0
 	}
 	if o, ok := d.hosts[single(a)]; ok {

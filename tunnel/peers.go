@@ -17,7 +17,7 @@ import (
 // displaces nobody.
 func Peers(endpoints []Endpoint) (peers []*Endpoint, refused map[string]Problem) {
 	for i, e := range endpoints {
-		if e.MAC != (MAC{}) {
+		if e.Tunnels() != 0 || e.Networks != nil {
 			peers = append(peers, &endpoints[i])
 		}
 	}
@@ -39,7 +39,7 @@ func Peers(endpoints []Endpoint) (peers []*Endpoint, refused map[string]Problem)
 			refused[e.Node] = twin(underlay, byAddr[underlay])
 		case gateway.IsValid() && byAddr[gateway] != "":
 			refused[e.Node] = twin(gateway, byAddr[gateway])
-		case byMAC[e.MAC] != "":
+		case e.MAC != MAC{} && byMAC[e.MAC] != "":
 			refused[e.Node] = twin(e.MAC, byMAC[e.MAC])
 		default:
 			byAddr[underlay], byAddr[gateway], byMAC[e.MAC] = e.Node, e.Node, e.Node
@@ -58,19 +58,33 @@ func (e *Endpoint) doubt() int {
 	return 0
 }
 
-// gateway returns the next hop of routes to e, or the zero Addr. No packet contains the gateway: it
-// only selects a neighbour entry. So the gateway avoids the tunnel address, which can change and can
-// be missing.
-func (e *Endpoint) gateway(f pool.Family) netip.Addr {
-	if f == pool.V6 {
-		return e.MAC.linkLocal()
-	}
-	return cmp.Or(e.Underlay.V4, e.Tunnel.V4)
+// peer is another node, as the planning node sees it.
+type peer struct {
+	*Endpoint
+	common Set // the tunnels that both nodes have
+	proven Set // common, but without WireGuard until the nodes have shaken hands
+	// announced are the proven tunnels that the planning node has published as active. No node
+	// removes such a tunnel after it has seen that endpoint.
+	announced Set
 }
 
-// reaches reports whether the node of e can send packets to peer. The kernel refuses a gateway that
-// is an address of the node itself (case T15).
-func (e *Endpoint) reaches(peer *Endpoint) bool {
-	own, other, gateway := e.Underlay.First(), peer.Underlay.First(), peer.gateway(pool.V4)
-	return own.Is4() == other.Is4() && own != other && e.MAC != peer.MAC && (!gateway.IsValid() || gateway != e.Tunnel.V4)
+// meet returns the nodes to whose underlay address this node can send.
+func (p *planner) meet(endpoints []*Endpoint, keys map[PublicKey]string) []peer {
+	local, published := p.Endpoint.Underlay.First(), p.cluster.endpoint(p.node.Name)
+	peers := make([]peer, 0, len(endpoints))
+	for _, e := range endpoints {
+		if remote := e.Underlay.First(); e.Node == p.node.Name || remote == local || remote.Is4() != local.Is4() { // case T15
+			continue
+		}
+		to := peer{Endpoint: e, common: p.offered & e.Tunnels() &^ p.Endpoint.vxlanObstacles(e)}
+		if keys[e.PublicKey] != e.Node {
+			to.common &^= WireGuard.Types()
+		}
+		if to.proven = to.common; !p.node.Host.WireGuard.Handshaken[e.PublicKey] {
+			to.proven &^= WireGuard.Types()
+		}
+		to.announced = to.proven & published.Active
+		peers = append(peers, to)
+	}
+	return peers
 }

@@ -86,7 +86,7 @@ func TestRoutes(t *testing.T) {
 			change: func(in *input) { in.Endpoints = in.Endpoints[:2] }, routes: []string{own, one}, unreachable: 1,
 		},
 		"a peer without a tunnel address": {
-			change: func(in *input) { in.Endpoints[1].Tunnel = tunnel.Pair{} }, routes: []string{own, one, two},
+			change: func(in *input) { in.Endpoints[1].Addresses[tunnel.VXLAN] = tunnel.Pair{} }, routes: []string{own, one, two},
 		},
 		"a peer with this node's address (case T15)": {
 			change: func(in *input) { in.Endpoints[1].Underlay = in.Host.Addrs }, routes: []string{own, two}, unreachable: 1,
@@ -163,9 +163,12 @@ func TestProblems(t *testing.T) {
 		"this node is in the pool":             {change: func(in *input) { in.Host.Addrs.V4 = addr("10.70.0.1") }, want: tunnel.PoolRefused},
 		"a peer is in the pool (case T53)":     {change: func(in *input) { in.Endpoints[1].Underlay.V4 = addr("10.70.0.1") }, want: tunnel.PoolRefused},
 		"the pool is in the range of Services": {change: func(in *input) { in.Services = []pool.Occupied{{CIDR: prefix("10.0.0.0/8")}} }, want: tunnel.PoolRefused},
-		"IPIP": {
-			change: func(in *input) { in.Pools[0].Spec.VXLANMode, in.Pools[0].Spec.IPIPMode = pool.Never, pool.Always },
-			want:   tunnel.PoolRefused, nat: true,
+		"IPIP without an IPv4 underlay": {
+			change: func(in *input) {
+				in.Pools[0].Spec.VXLANMode, in.Pools[0].Spec.IPIPMode = pool.Never, pool.Always
+				in.Host.Addrs.V4, in.Endpoints = netip.Addr{}, nil
+			},
+			want: tunnel.PoolRefused, nat: true,
 		},
 		"no InternalIP":               {change: func(in *input) { in.Host.Underlay = tunnel.Underlay{} }, want: tunnel.NoUnderlay, nat: true},
 		"no tunnel address":           {change: func(in *input) { in.Held = nil }, want: tunnel.NoTunnelAddress, link: true, nat: true},

@@ -34,24 +34,36 @@ func firstInside(p pool.Pool, occupied []pool.Occupied) (first pool.Occupied, fo
 }
 
 func isOn(m pool.TunnelMode) bool     { return m == pool.Always || m == pool.CrossSubnet }
-func asksForVXLAN(p pool.Pool) bool   { return isOn(p.Spec.VXLANMode) }
 func asksForNAT(p pool.Pool) bool     { return p.Spec.NATOutgoing }
-func asksForNetwork(p pool.Pool) bool { return asksForVXLAN(p) || asksForNAT(p) }
+func asksForNetwork(p pool.Pool) bool { return isRouted(p) || asksForNAT(p) }
+func anyPool(pool.Pool) bool          { return true }
+
+// isRouted reports whether p has a mode, so that Allod writes the routes to its blocks.
+func isRouted(p pool.Pool) bool { return isOn(p.Spec.VXLANMode) || isOn(p.Spec.IPIPMode) }
+
+// typeOf returns the tunnel that a routed pool asks for.
+func typeOf(p *pool.Pool) Type {
+	if isOn(p.Spec.IPIPMode) {
+		return Type{IPIP, p.Family()}
+	}
+	return Type{VXLAN, p.Family()}
+}
+
+func isCrossSubnet(p *pool.Pool) bool {
+	return p.Spec.VXLANMode == pool.CrossSubnet || p.Spec.IPIPMode == pool.CrossSubnet
+}
 
 // Pools are the pools of the pods' network. Disabled pools and pools that are being deleted belong
 // to it, because their pods still run.
 type Pools []pool.Pool
 
-// PodPools returns the pools of the pods' network, as the node n sees them. The problems name the
+// podPools returns the pools of the pods' network, as the node n sees them. The problems name the
 // pools whose request is not served.
-func (c Cluster) PodPools(n Node) (pools Pools, problems []Problem) {
+func (c Cluster) podPools(n Node) (pools Pools, problems []Problem) {
 	occupied := c.occupied(n)
 	for _, p := range c.livePools() {
 		if slices.Contains(p.Spec.AllowedUses, pool.UseLoadBalancer) { // case T37
 			continue
-		}
-		if isOn(p.Spec.IPIPMode) {
-			problems = append(problems, Problemf(PoolRefused, "pool %s asks for IPIP, which this version does not build; set ipipMode to Never, and use vxlanMode", p.Name))
 		}
 		if _, found := firstInside(p, occupied); !found {
 			pools = append(pools, p)
@@ -96,18 +108,20 @@ func (c Cluster) occupied(n Node) []pool.Occupied {
 	return all
 }
 
-// tunnelled returns the pool of a block or an address, if the tunnel carries the pool's packets.
-func (ps Pools) tunnelled(cidr netip.Prefix) (*pool.Pool, bool) {
-	i := pool.OfBlock(ps, "", cidr)
-	if i < 0 || !asksForVXLAN(ps[i]) {
-		return nil, false
+// of returns the pool of a block or an address, or nil.
+func (ps Pools) of(cidr netip.Prefix) *pool.Pool {
+	if i := pool.OfBlock(ps, "", cidr); i >= 0 {
+		return &ps[i]
 	}
-	return &ps[i], true
+	return nil
 }
 
-// NeedTunnel reports whether a pool of the family asks for the tunnel (case T56).
-func (ps Pools) NeedTunnel(f pool.Family) bool {
-	return slices.ContainsFunc(ps, func(p pool.Pool) bool { return p.Family() == f && asksForVXLAN(p) })
+func (ps Pools) contain(cidr netip.Prefix) bool { return ps.of(cidr) != nil }
+
+// route reports whether a block or an address is in a routed pool.
+func (ps Pools) route(cidr netip.Prefix) bool {
+	p := ps.of(cidr)
+	return p != nil && isRouted(*p)
 }
 
 // ranges returns the addresses of the matching pools of a family, as few sorted prefixes.

@@ -2,7 +2,10 @@
 
 package tunnel
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // Problem is a fault of a node's network, or a warning. The node's TunnelEndpoint has it as a
 // condition.
@@ -18,7 +21,7 @@ type Reason string
 
 // The reasons.
 const (
-	KernelFeatureMissing Reason = "KernelFeatureMissing" // the kernel lacks VXLAN or a part of nftables
+	KernelFeatureMissing Reason = "KernelFeatureMissing" // the kernel lacks a kind of link or a part of nftables
 	KernelRefused        Reason = "KernelRefused"        // any other error of the kernel
 	NoUnderlay           Reason = "NoUnderlay"           // the Node has no InternalIP, or no interface has the address
 	NoTunnelAddress      Reason = "NoTunnelAddress"      // no pool can give the node a tunnel address
@@ -32,6 +35,12 @@ const (
 	NotEnabled           Reason = "NotEnabled"        // the configuration has lost nodeNetwork
 	ForwardingBlocked    Reason = "ForwardingBlocked" // iptables-legacy drops the pods' packets
 	HostFirewall         Reason = "HostFirewall"      // firewalld or ufw runs
+	ModeChanging         Reason = "ModeChanging"      // another node holds up a change of mode
+	NotEncrypted         Reason = "NotEncrypted"      // WireGuard is preferred, and does not work to some node
+	PeerCutOff           Reason = "PeerCutOff"        // WireGuard is required, and does not work to some node
+	PoolNotEncrypted     Reason = "PoolNotEncrypted"  // WireGuard is on, and a pool has no mode
+	KeyFile              Reason = "KeyFile"           // the private key cannot be read or saved
+	KeyShared            Reason = "KeyShared"         // another node has the same key
 )
 
 // Problemf returns a Problem with a formatted message.
@@ -40,7 +49,10 @@ func Problemf(r Reason, format string, args ...any) Problem {
 }
 
 // IsFault reports whether p is more than a warning. Allod cannot tell whether a host's firewall
-// lets the packets pass, or whether machines use the hidden part of a subnet.
-func (p Problem) IsFault() bool { return p.Reason != HostFirewall && p.Reason != SubnetInPool }
+// lets the packets pass, or whether machines use the hidden part of a subnet. With the other warnings
+// all packets arrive.
+func (p Problem) IsFault() bool {
+	return !slices.Contains([]Reason{HostFirewall, SubnetInPool, ModeChanging, NotEncrypted, PoolNotEncrypted}, p.Reason)
+}
 
 func (p Problem) String() string { return string(p.Reason) + ": " + p.Message }

@@ -28,17 +28,18 @@ var (
 type Reconciler struct {
 	Kernel Kernel
 
-	have  State // as last read or written
-	read  bool  // the last read has succeeded
-	exact bool  // have is the last wanted State
+	have   State // as last read or written
+	read   bool  // the last read has succeeded
+	exact  bool  // have is the last wanted State
+	broken Set   // as of the last Follow
 }
 
 // Outcome says what a Reconciler has done.
 type Outcome struct {
 	Written  []Change
 	Repaired []Change // the written changes that undid the work of another program
-	// Failed has the first error of each kind of object. One error does not stop the other changes
-	// (case T14).
+	// Failed has the error of each link, and the first error of each other kind of object. One error
+	// does not stop the other changes (case T14).
 	Failed []error
 }
 
@@ -70,9 +71,47 @@ func (r *Reconciler) Resync(want State) Outcome {
 	exact := r.shortcut(want, &o)
 	planned := len(o.Written)
 	if r.converge(want, &o); exact {
-		o.Repaired = o.Written[planned:]
+		o.Repaired = slices.DeleteFunc(slices.Clone(o.Written[planned:]), endsRoaming)
 	}
 	return o
+}
+
+// endsRoaming reports whether c only sets the endpoint of a peer again. WireGuard changes endpoints
+// by itself, so this is no repair (case T52).
+func endsRoaming(c Change) bool {
+	old, _ := c.Old.(Peer)
+	peer, ok := c.New.(Peer)
+	old.Endpoint = peer.Endpoint
+	return ok && old.serves(peer)
+}
+
+// Follow plans, and calls sync, which is Update or Resync. The endpoint of the result offers only
+// tunnels whose link exists. Otherwise the peers of a node without a module would leave a tunnel that
+// works.
+func (r *Reconciler) Follow(c Cluster, n Node, sync func(State) Outcome) *Desired {
+	n.Broken = r.broken
+	d := Plan(c, n)
+	o := sync(d.State)
+	if r.broken = r.lacks(d.Links); !r.read { // nothing is known, so nothing new is offered
+		r.broken &^= c.endpoint(n.Name).Tunnels()
+	}
+	if r.broken != n.Broken {
+		n.Broken = r.broken
+		d = Plan(c, n)
+		o = sync(d.State)
+	}
+	d.Endpoint.Report(o.Problems()...)
+	return d
+}
+
+// lacks returns the types of the links that cannot carry packets.
+func (r *Reconciler) lacks(links []Link) (s Set) {
+	for _, w := range links {
+		if !slices.ContainsFunc(r.have.Links, func(l Link) bool { return l.Name == w.Name && l.MTU != 0 && !l.Down }) {
+			s |= w.Encap().Types()
+		}
+	}
+	return s
 }
 
 // MayUse reports whether a link may have the address. A tunnel address must not be released before
@@ -152,7 +191,7 @@ func (r *Reconciler) write(changes []Change, last bool, o *Outcome) {
 		switch kind, err := c.Object().Kind(), r.Kernel.Write(c); {
 		case err == nil:
 			o.Written = append(o.Written, c)
-		case failed[kind], failed[KindLink] && errors.Is(err, ErrNoLink):
+		case failed[kind] && kind != KindLink, failed[KindLink] && errors.Is(err, ErrNoLink):
 		default:
 			failed[kind] = true
 			o.Failed = append(o.Failed, fmt.Errorf("%s: %w", c, err))

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"net/netip"
+	"time"
 
 	"github.com/allod/allod/ipam/pool"
 )
@@ -13,10 +14,12 @@ import (
 // The marks by which Allod recognises its objects in the kernel. They must never change, because
 // the next version adopts the objects.
 const (
-	VXLANLink   = "allod-vxlan"    // over an IPv4 underlay; it carries both families
-	VXLANV6Link = "allod-vxlan-v6" // only on nodes without an IPv4 address
-	TableName   = "allod"
-	Protocol    = 108
+	VXLANLink     = "allod-vxlan"    // over an IPv4 underlay; it carries both families
+	VXLANV6Link   = "allod-vxlan-v6" // only on nodes without an IPv4 address
+	IPIPLink      = "allod-ipip"
+	WireGuardLink = "allod-wireguard" // over either underlay; it carries both families
+	TableName     = "allod"
+	Protocol      = 108
 	// Metric loses to the route of a local pod: ptp writes metric 0, and 1024 for IPv6 (case T27).
 	Metric = 2048
 	// BlackholeMetric loses to every other route (case T28).
@@ -33,6 +36,7 @@ type State struct {
 	Addresses  []Address
 	FDB        []FDBEntry
 	Neighbours []Neighbour
+	Peers      []Peer
 	Routes     []Route
 	Tables     []Table
 	Firewalls  []Firewall
@@ -54,6 +58,7 @@ const (
 	KindAddress   Kind = "address"
 	KindFDB       Kind = "fdb"
 	KindNeighbour Kind = "neighbour"
+	KindPeer      Kind = "peer"
 	KindRoute     Kind = "route"
 	KindTable     Kind = "table"
 	KindFirewall  Kind = "firewall"
@@ -61,20 +66,25 @@ const (
 
 // Kinds returns all kinds.
 func Kinds() []Kind {
-	return []Kind{KindLink, KindSysctl, KindAddress, KindFDB, KindNeighbour, KindRoute, KindTable, KindFirewall}
+	return []Kind{KindLink, KindSysctl, KindAddress, KindFDB, KindNeighbour, KindPeer, KindRoute, KindTable, KindFirewall}
 }
 
-// Link is a VXLAN device that is up and learns no addresses. It is bound to no interface, so it
-// survives the loss of one (case T1).
+// Link is the device of a tunnel. It is bound to no interface, so it survives the loss of one (case
+// T1). Fields that its encapsulation lacks are zero.
 type Link struct {
 	Name            string
-	VNI, Port       int // both 0 for a present device that no change can make fit
-	Local           netip.Addr
-	MAC             MAC
-	MTU             int
-	ChecksumOffload bool
-	Altered         bool
+	MTU             int        // 0 for a present device that no change can make fit
+	Local           netip.Addr // VXLAN, IPIP
+	Port            int        // VXLAN, WireGuard
+	VNI             int        // VXLAN
+	MAC             MAC        // VXLAN
+	ChecksumOffload bool       // VXLAN
+	Key             PrivateKey // WireGuard
+	Down, Altered   bool
 }
+
+// Encap returns the encapsulation of l.
+func (l Link) Encap() Encap { return EncapOf(l.Name) }
 
 // Sysctl is a setting of the kernel. Sysctls are never set back, because other programs may rely
 // on them by then.
@@ -105,11 +115,25 @@ type Neighbour struct {
 	MAC  MAC
 }
 
+// Peer is another node on the WireGuard link.
+type Peer struct {
+	Key       PublicKey
+	Endpoint  netip.AddrPort
+	Keepalive time.Duration
+	// Allowed has the addresses that the peer gets packets for and may send from, sorted by
+	// [ComparePrefixes]. A write only adds prefixes, and takes them from their former peer (case T69).
+	Allowed []netip.Prefix
+	Altered bool
+}
+
+// StrayPrefix is a prefix that some Peer is allowed and no Peer should be. Only a removal has one.
+type StrayPrefix struct{ Prefix netip.Prefix }
+
 // Route is a route of the main table with Allod's Protocol.
 type Route struct {
 	Dst      netip.Prefix
 	Metric   uint32
-	Link     string // "" for a blackhole
+	Link     string // a link of Allod; the NIC for a direct route; "" for a blackhole
 	Via, Src netip.Addr
 	MTU      int
 	TOS      int // 0 in a plan; the kernel tells routes apart by it
@@ -123,10 +147,9 @@ type Table struct {
 	// is in Exempt.
 	Masquerade, Exempt []netip.Prefix
 	RandomPorts        bool
-	// Packets of the host that enter Link get Source, so that the answers take the tunnel too (case
-	// T47). Source is zero if the node has no tunnel address.
-	Link   string
-	Source netip.Addr
+	// Packets of the host that enter a link get its address, so that the answers take the tunnel too
+	// (case T47).
+	Sources []Address
 	// VXLAN packets with VNI and Port are not tracked (case T35). Both are 0 if the underlay has
 	// the other family.
 	VNI, Port int
@@ -157,6 +180,12 @@ func (FDBEntry) Kind() Kind { return KindFDB }
 func (Neighbour) Kind() Kind { return KindNeighbour }
 
 // Kind implements Object.
+func (Peer) Kind() Kind { return KindPeer }
+
+// Kind implements Object.
+func (StrayPrefix) Kind() Kind { return KindPeer }
+
+// Kind implements Object.
 func (Route) Kind() Kind { return KindRoute }
 
 // Kind implements Object.
@@ -165,12 +194,14 @@ func (Table) Kind() Kind { return KindTable }
 // Kind implements Object.
 func (Firewall) Kind() Kind { return KindFirewall }
 
-func (l Link) String() string      { return "link " + l.Name }
-func (s Sysctl) String() string    { return fmt.Sprintf("sysctl net/%s=%s", s.Path, s.Value) }
-func (a Address) String() string   { return fmt.Sprintf("address %s on %s", a.Prefix, a.Link) }
-func (e FDBEntry) String() string  { return fmt.Sprintf("FDB entry %s to %s", e.MAC, e.Dst) }
-func (n Neighbour) String() string { return fmt.Sprintf("neighbour %s at %s", n.Addr, n.MAC) }
-func (t Table) String() string     { return fmt.Sprintf("nftables table %s for %s", TableName, t.Family) }
+func (l Link) String() string        { return "link " + l.Name }
+func (s Sysctl) String() string      { return fmt.Sprintf("sysctl net/%s=%s", s.Path, s.Value) }
+func (a Address) String() string     { return fmt.Sprintf("address %s on %s", a.Prefix, a.Link) }
+func (e FDBEntry) String() string    { return fmt.Sprintf("FDB entry %s to %s", e.MAC, e.Dst) }
+func (n Neighbour) String() string   { return fmt.Sprintf("neighbour %s at %s", n.Addr, n.MAC) }
+func (p Peer) String() string        { return fmt.Sprintf("WireGuard peer %s", p.Key) }
+func (s StrayPrefix) String() string { return fmt.Sprintf("WireGuard prefix %s", s.Prefix) }
+func (t Table) String() string       { return fmt.Sprintf("nftables table %s for %s", TableName, t.Family) }
 
 func (f Firewall) String() string { return fmt.Sprintf("rules in the FORWARD chain for %s", f.Family) }
 
@@ -178,6 +209,8 @@ func (r Route) String() string {
 	switch {
 	case r.Via.IsValid():
 		return fmt.Sprintf("route %s via %s", r.Dst, r.Via)
+	case r.Link != "":
+		return fmt.Sprintf("route %s on %s", r.Dst, r.Link)
 	case r.Altered:
 		return fmt.Sprintf("route %s", r.Dst)
 	}

@@ -22,8 +22,9 @@ type Network struct {
 
 func (n *Network) settings() []setting {
 	return []setting{
-		{"mtu", "0", field[int]{&n.MTU, MTU}, "MTU of the tunnel; 0: that of the interface with the node's address, less the VXLAN header"},
+		{"mtu", "0", field[int]{&n.MTU, MTU}, "MTU of the tunnels; 0: that of the interface with the node's address, less the headers of each tunnel"},
 		{"vxlan-checksum-offload", "true", field[bool]{&n.ChecksumOffload, yesOrNo}, "leave checksums of tunnelled packets to the network card; set it to false if ping works between nodes and TCP does not"},
+		{"wireguard-keepalive", "0s", field[time.Duration]{&n.Keepalive, keepalive}, "time between two packets that keep a stateful firewall open for WireGuard, such as 25s; 0s: none"},
 		{"nat-random-ports", "true", field[bool]{&n.RandomPorts, yesOrNo}, "give masqueraded connections a random source port"},
 		{"network-resync", "10s", field[time.Duration]{&n.Resync, resync}, "time between two comparisons of the kernel's links, routes and rules with the plan, 100ms to 1h"},
 		{"sysctl-dir", kernel.SysctlDir, field[string]{&n.SysctlDir, absolute}, "folder in which the agent can write the host's " + kernel.SysctlDir},
@@ -38,6 +39,14 @@ func MTU(text string) (int, error) {
 		return 0, fmt.Errorf("%q: want a number from %d to %d, or 0 to follow the node's interface", text, tunnel.MinMTU, tunnel.MaxMTU)
 	}
 	return n, nil
+}
+
+func keepalive(text string) (time.Duration, error) {
+	d, err := time.ParseDuration(text)
+	if err != nil || d < 0 || d > time.Hour || d%time.Second != 0 {
+		return 0, fmt.Errorf("%q: want whole seconds up to 1h, such as 25s, or 0s for none", text)
+	}
+	return d, nil
 }
 
 func resync(text string) (time.Duration, error) {

@@ -51,11 +51,12 @@ type tunnelView struct {
 }
 
 func (f tunnelFacts) view() tunnelView {
-	pools, _ := f.PodPools(tunnel.Node{}) // the endpoints report the refused pools
+	needs, _ := f.Needs(tunnel.Node{}) // the endpoints report the refused pools
+	pools := needs.Pools
 	peers, refused := tunnel.Peers(f.Endpoints)
 	v := tunnelView{
 		tunnelFacts: f, pools: pools, node: map[string]kubefacts.Node{}, endpoint: map[string]tunnel.Endpoint{},
-		refused: refused, family: pool.V4, wanted: slices.ContainsFunc(tunnel.Families(), pools.NeedTunnel),
+		refused: refused, family: pool.V4, wanted: needs.Wanted != 0,
 		running: f.Config.NodeNetwork == datastore.NetworkEnabled || f.Config.NodeNetwork != datastore.NetworkDisabled && len(f.Endpoints) > 0,
 	}
 	if v.running {
@@ -110,7 +111,7 @@ func tunnelProblem(code tunnel.Reason, fault bool, message string) TunnelProblem
 
 func (v tunnelView) row(name string, problems []tunnel.Problem) TunnelRow {
 	e := v.endpoint[name]
-	r := TunnelRow{Node: name, Addresses: texts(e.Tunnel.All()), MTU: e.MTU, Blocks: texts(v.blocks[name]), HostRoutes: []string{}, State: "Off"}
+	r := TunnelRow{Node: name, Addresses: texts(e.TunnelAddresses()), MTU: e.MTU, Blocks: texts(v.blocks[name]), HostRoutes: []string{}, State: "Off"}
 	if a := e.Underlay.First(); a.IsValid() {
 		r.Underlay = a.String()
 	}

@@ -65,16 +65,19 @@ func (e *Endpoints) Publish(ctx context.Context, want tunnel.Endpoint) (wrote bo
 	case apierrors.IsNotFound(err):
 		o = new(v1alpha1.TunnelEndpoint)
 		want.WriteTo(o, time.Now())
-		_, err = e.client.Create(ctx, o, metav1.CreateOptions{})
+		o, err = e.client.Create(ctx, o, metav1.CreateOptions{})
 	case err != nil:
 	case tunnel.EndpointOf(o).Equal(want): // the watch lags
 		return false, nil
 	default:
 		want.WriteTo(o, time.Now())
-		_, err = e.client.Update(ctx, o, metav1.UpdateOptions{})
+		o, err = e.client.Update(ctx, o, metav1.UpdateOptions{})
 	}
 	if err != nil {
 		return false, fmt.Errorf("publish TunnelEndpoint %s: %w", want.Node, kubewatch.Advised(err, "the verbs get, create and update on "+endpointsResource))
+	}
+	if want.Tunnels() != 0 && len(o.Spec.Tunnels)+len(o.Spec.StandbyTunnels) == 0 {
+		return false, fmt.Errorf("the API server has dropped the field tunnels of TunnelEndpoint %s, so only VXLAN works; apply manifests/crds of this version", want.Node)
 	}
 	return true, nil
 }

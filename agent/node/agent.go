@@ -93,7 +93,7 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 		return nil, err
 	}
 	if a.network, err = network.New(network.Agent{
-		Node: o.Name, Settings: o.Network, API: a.cfg, Cache: a.memory, IPAM: a.lib, Join: a.join,
+		Node: o.Name, Settings: o.Network, StateDir: o.StateDir, API: a.cfg, Cache: a.memory, IPAM: a.lib, Join: a.join,
 		Compared: func(ctx context.Context) error { return a.backend.ready.wait(ctx, readyTimeout) },
 		Metrics:  network.NewMetrics(a.registry), Log: log,
 	}); err != nil {

@@ -18,7 +18,7 @@ import (
 func (k *Kernel) readAddresses() (have []tunnel.Address, err error) {
 	all, err := k.dumpAddresses()
 	for _, a := range all {
-		link, prefix := k.linkName(a.LinkIndex), prefixOf(a)
+		link, prefix := k.ownLink(a.LinkIndex), prefixOf(a)
 		if link == "" || prefix.Addr().Is6() && prefix.Addr().IsLinkLocalUnicast() {
 			continue
 		}

@@ -4,6 +4,7 @@ package kernel
 
 import (
 	"errors"
+	"fmt"
 	"syscall"
 
 	"github.com/vishvananda/netlink"
@@ -30,15 +31,32 @@ func whole[T any](dump func() ([]T, error)) ([]T, error) {
 
 func (k *Kernel) dumpLinks() ([]netlink.Link, error) { return whole(k.nl.LinkList) }
 
+// linkByName returns nil if the link does not exist.
+func (k *Kernel) linkByName(name string) (netlink.Link, error) {
+	l, err := k.nl.LinkByName(name)
+	if _, missing := errors.AsType[netlink.LinkNotFoundError](err); err != nil && !missing {
+		return nil, fmt.Errorf("read link %s: %w", name, err)
+	}
+	return l, nil
+}
+
 func (k *Kernel) dumpAddresses() ([]netlink.Addr, error) {
 	return whole(func() ([]netlink.Addr, error) { return k.nl.AddrList(nil, netlink.FAMILY_ALL) })
 }
 
-// dumpRoutes returns the routes of the main table with a protocol, each converted.
-func dumpRoutes[T any](k *Kernel, family int, protocol netlink.RouteProtocol, convert func(*netlink.Route) T) ([]T, error) {
+// dumpRoutes returns the routes of the main table with the protocol and the link of filter, each
+// converted. A zero field matches all.
+func dumpRoutes[T any](k *Kernel, family int, filter netlink.Route, convert func(*netlink.Route) T) ([]T, error) {
+	var mask uint64
+	if filter.Protocol != 0 {
+		mask |= netlink.RT_FILTER_PROTOCOL
+	}
+	if filter.LinkIndex != 0 {
+		mask |= netlink.RT_FILTER_OIF
+	}
 	return whole(func() (all []T, err error) {
 		var r netlink.Route // one variable, so that one route escapes to the heap and not each
-		err = k.strict.RouteListFilteredIter(family, &netlink.Route{Protocol: protocol}, netlink.RT_FILTER_PROTOCOL, func(next netlink.Route) bool {
+		err = k.strict.RouteListFilteredIter(family, &filter, mask, func(next netlink.Route) bool {
 			r = next
 			all = append(all, convert(&r))
 			return true
@@ -57,16 +75,13 @@ type neighbourMessage struct {
 // dumpNeighbours calls convert for the entries on Allod's links. The library's own dump drops the
 // port and the interface of an FDB entry.
 func dumpNeighbours[T any](k *Kernel, family uint8, convert func(neighbourMessage) (T, bool)) ([]T, error) {
-	if len(k.index) == 0 {
-		return nil, nil
-	}
 	return whole(func() (all []T, err error) {
 		req := nl.NewNetlinkRequest(unix.RTM_GETNEIGH, unix.NLM_F_DUMP)
 		req.AddData(&netlink.Ndmsg{Family: family})
 		var parseErr error
 		err = req.ExecuteIter(unix.NETLINK_ROUTE, unix.RTM_NEWNEIGH, func(b []byte) bool {
 			// struct ndmsg: family, padding, index of the link, state, flags, type
-			m := neighbourMessage{link: k.linkName(int(nl.NativeEndian().Uint32(b[4:]))), permanent: nl.NativeEndian().Uint16(b[8:])&unix.NUD_PERMANENT != 0}
+			m := neighbourMessage{link: k.ownLink(int(nl.NativeEndian().Uint32(b[4:]))), permanent: nl.NativeEndian().Uint16(b[8:])&unix.NUD_PERMANENT != 0}
 			if ofBridge := family == unix.AF_BRIDGE && b[10]&unix.NTF_SELF == 0; m.link == "" || ofBridge {
 				return true
 			}

@@ -4,7 +4,6 @@ package kernel
 
 import (
 	"fmt"
-	"net/netip"
 	"slices"
 
 	"github.com/google/nftables"
@@ -13,43 +12,6 @@ import (
 
 	"github.com/allod/allod/tunnel"
 )
-
-// Underlay finds the interface of a node with these InternalIPs. It needs no privilege.
-func Underlay(addrs []netip.Addr) (tunnel.Underlay, error) {
-	k, err := Open(SysctlDir)
-	if err != nil {
-		return tunnel.Underlay{}, err
-	}
-	defer k.Close()
-	h, err := k.interfaces(tunnel.PairOf(addrs...))
-	return h.Underlay, err
-}
-
-// interfaces returns a Host with Underlay and Subnets.
-func (k *Kernel) interfaces(addrs tunnel.Pair) (tunnel.Host, error) {
-	h := tunnel.Host{Underlay: tunnel.Underlay{Addrs: addrs}}
-	all, err := k.dumpAddresses()
-	if err != nil {
-		return h, fmt.Errorf("read addresses: %w", err)
-	}
-	for _, a := range all {
-		if p := prefixOf(a); !p.IsSingleIP() && p.Addr().IsGlobalUnicast() {
-			h.Subnets = append(h.Subnets, p)
-		}
-	}
-	i := slices.IndexFunc(all, func(a netlink.Addr) bool { return addrOf(a.IP) == addrs.First() })
-	if i < 0 {
-		return h, nil
-	}
-	nic, err := k.nl.LinkByIndex(all[i].LinkIndex)
-	if err != nil {
-		return h, fmt.Errorf("read the interface with address %s: %w", addrs.First(), err)
-	}
-	if h.NIC = nic.Attrs().Name; nic.Attrs().Index != loopback { // the MTU of lo says nothing about the cables
-		h.MTU = nic.Attrs().MTU
-	}
-	return h, nil
-}
 
 // Host returns the facts of the machine with these InternalIPs.
 func (k *Kernel) Host(addrs tunnel.Pair) (h tunnel.Host, err error) {
@@ -62,13 +24,14 @@ func (k *Kernel) Host(addrs tunnel.Pair) (h tunnel.Host, err error) {
 	// The higher of both values counts.
 	h.StrictRPFilter = max(k.sysctl("ipv4/conf/all/rp_filter"), k.sysctl("ipv4/conf/"+h.NIC+"/rp_filter")) == "1"
 	findFirewalls(&h)
-	return h, nil
+	h.WireGuard, err = k.Sessions()
+	return h, err
 }
 
 // advertised returns the interfaces with accept_ra 1, of nic and those with a route from a router
 // advertisement. The interfaces of pods are left out: a pod must not become the node's router.
 func (k *Kernel) advertised(nic string) ([]string, error) {
-	indexes, err := dumpRoutes(k, unix.AF_INET6, unix.RTPROT_RA, func(r *netlink.Route) int { return r.LinkIndex })
+	indexes, err := dumpRoutes(k, unix.AF_INET6, netlink.Route{Protocol: unix.RTPROT_RA}, func(r *netlink.Route) int { return r.LinkIndex })
 	if err != nil {
 		return nil, fmt.Errorf("read routes: %w", err)
 	}

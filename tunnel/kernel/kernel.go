@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package kernel reads and writes Allod's objects in Linux: links, addresses, neighbours and routes
-// by netlink, rules by nftables, and sysctls. It decides nothing, and never changes an object
+// Package kernel reads and writes Allod's objects in Linux: links, addresses, neighbours, peers and
+// routes by netlink, rules by nftables, and sysctls. It decides nothing, and never changes an object
 // without Allod's marks (see [tunnel.Protocol]). It runs no program, because the image has none.
 //
 // Everything happens in the network namespace of the calling thread.
@@ -16,6 +16,7 @@ import (
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
+	"golang.zx2c4.com/wireguard/wgctrl"
 
 	"github.com/allod/allod/tunnel"
 )
@@ -27,14 +28,16 @@ type Kernel struct {
 	// T75). Some other calls of the library fail on such a socket.
 	strict    *netlink.Handle
 	sysctlDir string
-	index     map[string]int // of Allod's links, by name
+	wg        *wgctrl.Client             // nil until it is needed
+	names     map[int]string             // of all links, by index, as of the last Read
+	received  map[tunnel.PublicKey]int64 // the bytes from each peer, as of the last Read
 }
 
 var _ tunnel.Kernel = (*Kernel)(nil)
 
 // Open opens the sockets, which needs no privilege. sysctlDir is SysctlDir, or another mount of it.
 func Open(sysctlDir string) (*Kernel, error) {
-	k := &Kernel{sysctlDir: sysctlDir, index: map[string]int{}}
+	k := &Kernel{sysctlDir: sysctlDir, names: map[int]string{}}
 	var err error
 	if k.nl, err = openHandle(); err != nil {
 		return nil, err
@@ -63,6 +66,7 @@ func openHandle() (*netlink.Handle, error) {
 func (k *Kernel) Close() {
 	k.nl.Close()
 	k.strict.Close()
+	k.closeWireGuard()
 }
 
 // Read implements tunnel.Kernel.
@@ -81,6 +85,9 @@ func (k *Kernel) Read(want tunnel.State) (tunnel.State, error) {
 	}
 	if have.Neighbours, err = k.readNeighbours(); err != nil {
 		return have, fmt.Errorf("read neighbours: %w", err)
+	}
+	if have.Peers, err = k.readWireGuard(have.Links, want); err != nil {
+		return have, fmt.Errorf("read WireGuard peers: %w", err)
 	}
 	if have.Routes, err = k.readRoutes(); err != nil {
 		return have, fmt.Errorf("read routes: %w", err)
@@ -101,6 +108,10 @@ func (k *Kernel) Write(c tunnel.Change) (err error) {
 		err = write(c, k.putFDB, k.removeFDB)
 	case tunnel.Neighbour:
 		err = write(c, k.putNeighbour, k.removeNeighbour)
+	case tunnel.Peer:
+		err = write(c, k.putPeer, k.removePeer)
+	case tunnel.StrayPrefix:
+		err = ignoreMissing(k.removeStray(o))
 	case tunnel.Route:
 		err = write(c, k.putRoute, k.removeRoute)
 	case tunnel.Table:

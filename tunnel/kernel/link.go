@@ -15,142 +15,148 @@ import (
 	"github.com/allod/allod/tunnel"
 )
 
-// linkName returns the name of a link of Allod, and "" for other links.
-func (k *Kernel) linkName(index int) string {
-	for name, i := range k.index {
-		if i == index {
-			return name
-		}
+// ownLink returns the name of a link of Allod, and "" for other links.
+func (k *Kernel) ownLink(index int) string {
+	if name := k.names[index]; tunnel.EncapOf(name) != tunnel.Direct {
+		return name
 	}
 	return ""
 }
 
-// link returns a link of Allod in the form that calls of the library need.
+// link returns a link in the form that calls of the library need.
 func (k *Kernel) link(name string) (*netlink.Device, error) {
-	index, ok := k.index[name]
-	if !ok {
-		return nil, tunnel.ErrNoLink
+	for index, has := range k.names {
+		if has == name {
+			return &netlink.Device{LinkAttrs: netlink.LinkAttrs{Name: name, Index: index}}, nil
+		}
 	}
-	return &netlink.Device{LinkAttrs: netlink.LinkAttrs{Name: name, Index: index}}, nil
+	return nil, tunnel.ErrNoLink
 }
 
-// readLinks also notes the index of each link.
+// readLinks returns the links of Allod. It also notes the names of all links.
 func (k *Kernel) readLinks(want []tunnel.Link) (have []tunnel.Link, err error) {
 	all, err := k.dumpLinks()
 	if err != nil {
 		return nil, err
 	}
-	clear(k.index)
+	clear(k.names)
 	for _, l := range all {
-		if a := l.Attrs(); a.Name == tunnel.VXLANLink || a.Name == tunnel.VXLANV6Link {
-			have, k.index[a.Name] = append(have, linkOf(l)), a.Index
+		if k.names[l.Attrs().Index] = l.Attrs().Name; k.ownLink(l.Attrs().Index) != "" {
+			have = append(have, linkOf(l))
 		}
 	}
 	for _, w := range want { // a renamed link holds the VNI, and is known by its MAC address
 		i := slices.IndexFunc(all, func(l netlink.Link) bool {
 			return l.Type() == "vxlan" && tunnel.MACFrom(l.Attrs().HardwareAddr) == w.MAC
 		})
-		if _, found := k.index[w.Name]; !found && i >= 0 {
-			have, k.index[w.Name] = append(have, tunnel.Link{Name: w.Name}), all[i].Attrs().Index
+		if _, err := k.link(w.Name); err != nil && i >= 0 {
+			have, k.names[all[i].Attrs().Index] = append(have, tunnel.Link{Name: w.Name}), w.Name
 		}
 	}
 	return have, nil
 }
 
-// linkFlags are the flags of a link that matter. Only IFF_UP is set.
+// linkFlags are the flags of a link that matter.
 const linkFlags = unix.IFF_UP | unix.IFF_NOARP
 
-func linkOf(l netlink.Link) tunnel.Link {
-	v, ok := l.(*netlink.Vxlan)
-	if !ok || v.VtepDevIndex != 0 || v.Group != nil || v.Proxy || v.RSC || v.GBP || v.FlowBased || v.Limit != 0 {
-		return tunnel.Link{Name: l.Attrs().Name}
+func flagsOf(e tunnel.Encap) uint32 {
+	if e == tunnel.VXLAN {
+		return unix.IFF_UP
 	}
-	offload, err := checksumOffload(v.Name)
-	return tunnel.Link{
-		Name: v.Name, VNI: v.VxlanId, Port: v.Port, Local: addrOf(v.SrcAddr), MAC: tunnel.MACFrom(v.HardwareAddr), MTU: v.MTU,
-		ChecksumOffload: offload,
-		Altered:         err != nil || v.RawFlags&linkFlags != unix.IFF_UP || v.MasterIndex != 0 || v.Learning || v.TTL != 0 || v.TOS != 0,
+	return unix.IFF_UP | unix.IFF_NOARP
+}
+
+// linkOf leaves key and port of a WireGuard link to readWireGuard.
+func linkOf(present netlink.Link) (l tunnel.Link) {
+	a, fits := present.Attrs(), true
+	switch present := present.(type) {
+	case *netlink.Vxlan:
+		l, fits = vxlanOf(present)
+	case *netlink.Iptun:
+		l, fits = ipipOf(present)
 	}
+	if l.Name = a.Name; !fits || present.Type() != l.Encap().String() {
+		return tunnel.Link{Name: a.Name}
+	}
+	l.MTU, l.Down = a.MTU, a.RawFlags&unix.IFF_UP == 0
+	l.Altered = l.Altered || a.RawFlags&linkFlags != flagsOf(l.Encap()) || a.MasterIndex != 0
+	return l
 }
 
 // putLink changes a link in place if the kernel can, because a new link has no routes.
-func (k *Kernel) putLink(old *tunnel.Link, l tunnel.Link) (err error) {
-	switch {
-	case old == nil:
-		err = k.createLink(l)
-	case old.VNI == l.VNI && old.Port == l.Port && old.Local.Is6() == l.Local.Is6():
-		err = k.changeLink(*old, l)
-	default:
-		if err = ignoreMissing(k.removeLink(*old)); err == nil {
-			err = k.createLink(l)
+func (k *Kernel) putLink(old *tunnel.Link, l tunnel.Link) error {
+	if old != nil && (old.MTU == 0 || l.Encap() == tunnel.VXLAN && !vxlanCanBecome(*old, l)) {
+		if err := ignoreMissing(k.removeLink(*old)); err != nil {
+			return err
 		}
+		old = nil
 	}
-	if err != nil {
-		return explainLink(err, l)
+	switch l.Encap() {
+	case tunnel.VXLAN:
+		return k.putVXLAN(old, l)
+	case tunnel.IPIP:
+		return k.putIPIP(old, l)
+	default:
+		return k.putWireGuard(old, l)
 	}
-	return setChecksumOffload(l.Name, l.ChecksumOffload)
 }
 
-// explainLink adds cause and remedy to the kernel's error for a link.
-func explainLink(err error, l tunnel.Link) error {
-	switch {
-	case errors.Is(err, unix.EOPNOTSUPP):
-		return fmt.Errorf("%w: VXLAN (%w); run \"modprobe vxlan\" on the node, or install a kernel with that module", tunnel.ErrUnsupported, err)
-	case errors.Is(err, unix.EEXIST):
-		return fmt.Errorf("another VXLAN device has VNI %d and port %d (%w); delete that device, or change vxlanVNI in the IPAMConfiguration", l.VNI, l.Port, err)
-	case errors.Is(err, unix.EADDRINUSE):
-		return fmt.Errorf("another program has UDP port %d (%w); stop that program, or change vxlanPort in the IPAMConfiguration", l.Port, err)
-	}
-	return err
-}
-
-// createLink sends all attributes in one message. systemd replaces a MAC address that is set later
-// (case T3).
-func (k *Kernel) createLink(l tunnel.Link) error {
+// attrsOf returns the attributes of a new link.
+func attrsOf(l tunnel.Link, flags net.Flags) netlink.LinkAttrs {
 	attrs := netlink.NewLinkAttrs()
-	attrs.Name, attrs.HardwareAddr, attrs.MTU, attrs.Flags = l.Name, l.MAC[:], l.MTU, net.FlagUp
-	v := &netlink.Vxlan{LinkAttrs: attrs, VxlanId: l.VNI, Port: l.Port, SrcAddr: l.Local.AsSlice()}
-	if err := k.nl.LinkAdd(v); err != nil {
+	attrs.Name, attrs.MTU, attrs.Flags = l.Name, l.MTU, flags
+	return attrs
+}
+
+func (k *Kernel) createLink(l netlink.Link) error {
+	switch err := k.nl.LinkAdd(l); {
+	case errors.Is(err, unix.EOPNOTSUPP):
+		return fmt.Errorf("%w: %s (%w); run \"modprobe %[2]s\" on the node, or install a kernel with that module", tunnel.ErrUnsupported, l.Type(), err)
+	case err != nil:
 		return err
-	}
-	if v.Index == 0 { // the library has looked the link up, and it was gone
+	case l.Attrs().Index == 0: // the library has looked the link up, and it was gone
 		return tunnel.ErrNoLink
 	}
-	k.index[l.Name] = v.Index
+	k.names[l.Attrs().Index] = l.Attrs().Name
 	return nil
 }
 
-// changeLink builds its own message. LinkModify of the library sends attributes that cannot change,
-// and the kernel refuses them.
-func (k *Kernel) changeLink(old, l tunnel.Link) error {
+// changeLink sets a link up, with the attributes of its kind. It builds its own message: LinkModify of
+// the library sends attributes that cannot change, and the kernel refuses them.
+func (k *Kernel) changeLink(old, l tunnel.Link, ofKind ...*nl.RtAttr) error {
+	link, err := k.link(l.Name)
+	if err != nil {
+		return err
+	}
 	req := nl.NewNetlinkRequest(unix.RTM_NEWLINK, unix.NLM_F_ACK)
 	msg := nl.NewIfInfomsg(unix.AF_UNSPEC)
-	msg.Index, msg.Flags, msg.Change = int32(k.index[l.Name]), unix.IFF_UP, linkFlags
+	msg.Index, msg.Flags, msg.Change = int32(link.Index), flagsOf(l.Encap()), linkFlags
 	req.AddData(msg)
 	req.AddData(nl.NewRtAttr(unix.IFLA_MASTER, nl.Uint32Attr(0)))
 	if old.MAC != l.MAC { // even the same address would flush the neighbours
 		req.AddData(nl.NewRtAttr(unix.IFLA_ADDRESS, l.MAC[:]))
 	}
-	info := nl.NewRtAttr(unix.IFLA_LINKINFO, nil)
-	info.AddRtAttr(nl.IFLA_INFO_KIND, nl.NonZeroTerminated("vxlan"))
-	data := info.AddRtAttr(nl.IFLA_INFO_DATA, nil)
-	local := nl.IFLA_VXLAN_LOCAL
-	if l.Local.Is6() {
-		local = nl.IFLA_VXLAN_LOCAL6
+	if ofKind != nil {
+		info := nl.NewRtAttr(unix.IFLA_LINKINFO, nil)
+		info.AddRtAttr(nl.IFLA_INFO_KIND, nl.NonZeroTerminated(l.Encap().String()))
+		data := info.AddRtAttr(nl.IFLA_INFO_DATA, nil)
+		for _, attr := range ofKind {
+			data.AddChild(attr)
+		}
+		req.AddData(info)
 	}
-	data.AddRtAttr(local, l.Local.AsSlice())
-	for _, off := range []int{nl.IFLA_VXLAN_LEARNING, nl.IFLA_VXLAN_TTL, nl.IFLA_VXLAN_TOS} {
-		data.AddRtAttr(off, nl.Uint8Attr(0))
-	}
-	req.AddData(info)
 	if _, err := req.Execute(unix.NETLINK_ROUTE, 0); err != nil || old.MTU == l.MTU {
 		return err
 	}
-	link, err := k.link(l.Name)
-	if err != nil {
-		return err
-	}
 	return k.nl.LinkSetMTU(link, l.MTU) // the kernel refuses an MTU beside attributes of VXLAN
+}
+
+// explainPort adds cause and remedy if a link cannot have its port.
+func explainPort(err error, l tunnel.Link) error {
+	if errors.Is(err, unix.EADDRINUSE) {
+		return fmt.Errorf("another program has UDP port %d (%w); stop that program, or change %sPort in the IPAMConfiguration", l.Port, err, l.Encap())
+	}
+	return err
 }
 
 func (k *Kernel) removeLink(l tunnel.Link) error {
@@ -158,6 +164,6 @@ func (k *Kernel) removeLink(l tunnel.Link) error {
 	if err != nil {
 		return err
 	}
-	delete(k.index, l.Name)
+	delete(k.names, link.Index)
 	return k.nl.LinkDel(link)
 }

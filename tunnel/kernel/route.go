@@ -15,8 +15,8 @@ import (
 
 // readRoutes returns the routes with Allod's protocol, of both families (cases T11, T70).
 func (k *Kernel) readRoutes() ([]tunnel.Route, error) {
-	v4, err4 := dumpRoutes(k, unix.AF_INET, tunnel.Protocol, k.routeOf)
-	v6, err6 := dumpRoutes(k, unix.AF_INET6, tunnel.Protocol, k.routeOf)
+	v4, err4 := dumpRoutes(k, unix.AF_INET, netlink.Route{Protocol: tunnel.Protocol}, k.routeOf)
+	v6, err6 := dumpRoutes(k, unix.AF_INET6, netlink.Route{Protocol: tunnel.Protocol}, k.routeOf)
 	return append(v4, v6...), errors.Join(err4, err6)
 }
 
@@ -26,8 +26,8 @@ func (k *Kernel) routeOf(r *netlink.Route) tunnel.Route {
 	if r.Type == unix.RTN_BLACKHOLE {
 		return out
 	}
-	out.Link, out.Via, out.Src, out.MTU = k.linkName(r.LinkIndex), addrOf(r.Gw), addrOf(r.Src), r.MTU
-	out.Altered = r.Type != unix.RTN_UNICAST || out.Link == "" || !out.Via.IsValid() || r.Encap != nil || r.MTULock ||
+	out.Link, out.Via, out.Src, out.MTU = k.names[r.LinkIndex], addrOf(r.Gw), addrOf(r.Src), r.MTU
+	out.Altered = r.Type != unix.RTN_UNICAST || out.Link == "" || r.Encap != nil || r.MTULock ||
 		r.AdvMSS|r.Hoplimit|r.Window|r.InitCwnd|r.InitRwnd|r.RtoMin != 0
 	return out
 }
@@ -47,7 +47,11 @@ func (k *Kernel) putRoute(old *tunnel.Route, r tunnel.Route) error {
 			return err
 		}
 		route.LinkIndex, route.Src, route.MTU = link.Index, r.Src.AsSlice(), r.MTU
-		if r.Via.Is4() { // the IPv6 gateway is link-local
+		switch {
+		case !r.Via.IsValid():
+			route.Scope = netlink.SCOPE_LINK
+		case tunnel.EncapOf(r.Link) == tunnel.Direct: // the kernel checks that the gateway is a neighbour
+		case r.Via.Is4(): // the IPv6 gateway is link-local
 			route.SetFlag(netlink.FLAG_ONLINK)
 		}
 	}

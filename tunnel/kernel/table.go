@@ -42,13 +42,13 @@ func chainsOf(t tunnel.Table) (chains []chain) {
 
 func masqueradeRules(t tunnel.Table) (rules []rule) {
 	masquerade := &expr.Masq{FullyRandom: t.RandomPorts}
-	if t.Source.IsValid() {
+	for _, a := range t.Sources {
 		name := make([]byte, unix.IFNAMSIZ)
-		copy(name, t.Link)
+		copy(name, a.Link)
 		rules = append(rules, rule{ // oifname LINK fib saddr type local ip saddr != SOURCE masquerade
 			&expr.Meta{Key: expr.MetaKeyOIFNAME, Register: 1}, equals(name),
 			&expr.Fib{Register: 1, FlagSADDR: true, ResultADDRTYPE: true}, equals(binary.NativeEndian.AppendUint32(nil, unix.RTN_LOCAL)),
-			source.load(t.Source), &expr.Cmp{Op: expr.CmpOpNeq, Register: 1, Data: t.Source.AsSlice()},
+			source.load(a.Prefix.Addr()), &expr.Cmp{Op: expr.CmpOpNeq, Register: 1, Data: a.Prefix.Addr().AsSlice()},
 			masquerade,
 		})
 	}

@@ -6,15 +6,34 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
+	"slices"
 
 	"github.com/mdlayher/netlink"
 	"golang.org/x/sys/unix"
+
+	"github.com/allod/allod/tunnel"
 )
 
-// WatchLinks calls changed with the name of each link that is created, changed or deleted, until
-// ctx ends. The name is "" if events were lost (case T63).
-func WatchLinks(ctx context.Context, changed func(name string)) error {
-	conn, err := netlink.Dial(unix.NETLINK_ROUTE, &netlink.Config{Groups: unix.RTMGRP_LINK})
+// Event names a link or an address that was created, changed or deleted. The zero Event says that
+// events were lost (case T63).
+type Event struct {
+	Link string
+	Addr netip.Addr
+}
+
+// Concerns reports whether e may have outdated h, or a link of Allod.
+func (e Event) Concerns(h tunnel.Host) bool {
+	if e.Addr.IsValid() {
+		return slices.Contains(h.Addrs.All(), e.Addr)
+	}
+	return e.Link == "" || e.Link == h.NIC || tunnel.EncapOf(e.Link) != tunnel.Direct ||
+		slices.ContainsFunc(h.Segments, func(s tunnel.Segment) bool { return s.NIC == e.Link })
+}
+
+// Watch calls changed for each event, until ctx ends.
+func Watch(ctx context.Context, changed func(Event)) error {
+	conn, err := netlink.Dial(unix.NETLINK_ROUTE, &netlink.Config{Groups: unix.RTMGRP_LINK | unix.RTMGRP_IPV4_IFADDR | unix.RTMGRP_IPV6_IFADDR})
 	if err != nil {
 		return fmt.Errorf("watch links: %w", err)
 	}
@@ -26,23 +45,32 @@ func WatchLinks(ctx context.Context, changed func(name string)) error {
 		case ctx.Err() != nil:
 			return nil
 		case errors.Is(err, unix.ENOBUFS):
-			changed("")
+			changed(Event{})
 		case err != nil:
 			return fmt.Errorf("watch links: %w", err)
 		}
 		for _, m := range messages {
-			changed(nameIn(m.Data))
+			changed(eventOf(m))
 		}
 	}
 }
 
-// nameIn returns the name in a message about a link, or "".
-func nameIn(message []byte) string {
-	attrs, err := netlink.NewAttributeDecoder(message[min(len(message), unix.SizeofIfInfomsg):])
+func eventOf(m netlink.Message) (e Event) {
+	header, isLink := unix.SizeofIfAddrmsg, m.Header.Type == unix.RTM_NEWLINK || m.Header.Type == unix.RTM_DELLINK
+	if isLink {
+		header = unix.SizeofIfInfomsg
+	}
+	attrs, err := netlink.NewAttributeDecoder(m.Data[min(len(m.Data), header):])
 	for err == nil && attrs.Next() {
-		if attrs.Type() == unix.IFLA_IFNAME {
-			return attrs.String()
+		switch kind := attrs.Type(); {
+		case isLink && kind == unix.IFLA_IFNAME:
+			return Event{Link: attrs.String()}
+		case isLink:
+		case kind == unix.IFA_LOCAL: // beside it IFA_ADDRESS is the other end of the link
+			return Event{Addr: addrOf(attrs.Bytes())}
+		case kind == unix.IFA_ADDRESS:
+			e.Addr = addrOf(attrs.Bytes())
 		}
 	}
-	return ""
+	return e
 }

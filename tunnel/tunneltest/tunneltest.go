@@ -4,9 +4,11 @@
 package tunneltest
 
 import (
+	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/allod/allod/ipam/block"
@@ -35,7 +37,8 @@ func Cluster(nodes int) tunnel.Cluster {
 }
 
 // Node returns node-i. It has the underlay addresses 192.0.2.11+i and 2001:db8:1::11+i, the blocks
-// 10.64.i.0/26 and fd00:64::i00/122, and ordinal 2 of each block as tunnel address.
+// 10.64.i.0/26 and fd00:64::i00/122, and ordinal 2 of each block as VXLAN address. The addresses
+// for IPIP and WireGuard have the ordinals 61 and 62.
 func Node(i int) tunnel.Node {
 	n := tunnel.Node{
 		Name: fmt.Sprint("node-", i), UID: fmt.Sprint("uid-", i), Labels: map[string]string{},
@@ -45,14 +48,29 @@ func Node(i int) tunnel.Node {
 	for _, first := range []string{"10.64.0.2", "fd00:64::2"} {
 		n.Held = append(n.Held, TunnelAddress(n, add(first, i<<8).String(), 1))
 	}
+	n.Held = append(n.Held,
+		AddressFor(tunnel.IPIP, n, add("10.64.0.61", i<<8).String(), 1),
+		AddressFor(tunnel.WireGuard, n, add("10.64.0.62", i<<8).String(), 1),
+		AddressFor(tunnel.WireGuard, n, add("fd00:64::3e", i<<8).String(), 1))
+	n.Key = Key(n.Name)
+	n.Host.Segments = []tunnel.Segment{
+		{NIC: "eth0", Network: netip.MustParsePrefix("192.0.0.0/16")}, {NIC: "eth0", Network: netip.MustParsePrefix("2001:db8:1::/64")},
+	}
 	return n
+}
+
+// Key returns the same private key for the same name.
+func Key(name string) tunnel.PrivateKey {
+	return tunnel.PrivateKeyOf(sha256.Sum256([]byte(name)))
 }
 
 // Join gives n the blocks of its addresses, and publishes its endpoint as the newest one.
 func Join(c *tunnel.Cluster, n tunnel.Node) {
-	alone := tunnel.Cluster{Pools: c.Pools}
+	alone := tunnel.Cluster{Config: c.Config, Pools: c.Pools}
 	for _, a := range n.Held {
-		alone.Affinities = append(alone.Affinities, Affinity(n.Name, a.Block.String(), 1))
+		if !slices.ContainsFunc(alone.Affinities, func(has tunnel.Affinity) bool { return has.Key.CIDR == a.Block }) {
+			alone.Affinities = append(alone.Affinities, Affinity(n.Name, a.Block.String(), 1))
+		}
 	}
 	e := tunnel.Plan(alone, n).Endpoint
 	e.Created = time.Unix(int64(len(c.Endpoints)), 0)
@@ -73,10 +91,16 @@ func PodAddress(addr string, seq uint64) tunnel.Allocation {
 	return tunnel.Allocation{Addr: a, Block: netip.PrefixFrom(a, a.BitLen()-6).Masked(), Slot: block.Slot{Type: block.Workload, Seq: seq}}
 }
 
-// TunnelAddress returns the allocation of a tunnel address of n.
+// TunnelAddress returns the allocation of a VXLAN address of n.
 func TunnelAddress(n tunnel.Node, addr string, seq uint64) tunnel.Allocation {
+	return AddressFor(tunnel.VXLAN, n, addr, seq)
+}
+
+// AddressFor returns the allocation of an address for a link of n.
+func AddressFor(e tunnel.Encap, n tunnel.Node, addr string, seq uint64) tunnel.Allocation {
 	a := PodAddress(addr, seq)
-	a.Type, a.Active = tunnel.AddressType(pool.FamilyOf(a.Addr)), n.AddressOwner()
+	t := tunnel.Type{Encap: e, Family: pool.FamilyOf(a.Addr)}
+	a.Type, a.Active = t.AddressType(), n.AddressOwner(t)
 	return a
 }
 

@@ -21,10 +21,10 @@ import (
 // longestPause is the longest time between two attempts to get an address.
 const longestPause = time.Minute
 
-// addresses carries out the choices of tunnel.Pools.ChooseAddress in the store.
+// addresses carries out the choices of tunnel.Needs.ChooseAddress in the store.
 type addresses struct {
 	agent    Agent
-	attempts map[pool.Family]attempt
+	attempts map[tunnel.Type]attempt
 	verified []tunnel.HostRoute // the reason for the last read of verify
 }
 
@@ -47,38 +47,38 @@ func (a *addresses) held() (all []tunnel.Allocation) {
 	return all
 }
 
-// take gets the tunnel addresses that the node lacks, and reports whether it got one. The families
+// take gets the tunnel addresses that the node lacks, and reports whether it got one. The types
 // succeed and fail each by itself.
-func (a *addresses) take(ctx context.Context, pools tunnel.Pools, node tunnel.Node) (took bool, err error) {
+func (a *addresses) take(ctx context.Context, needs tunnel.Needs, node tunnel.Node) (took bool, err error) {
 	before := a.attempts
-	a.attempts = map[pool.Family]attempt{}
-	for _, f := range tunnel.Families() {
-		choice, last := pools.ChooseAddress(node, f), before[f]
+	a.attempts = map[tunnel.Type]attempt{}
+	for t := range needs.Types().All {
+		choice, last := needs.ChooseAddress(node, t), before[t]
 		if node.UID == "" || !choice.Confirm.IsValid() && choice.TakeFrom == nil {
 			continue
 		}
 		if !reflect.DeepEqual(choice, last.choice) || time.Since(last.at) >= last.pause {
-			last = attempt{choice, a.assign(ctx, node, f, choice), time.Now(), min(2*last.pause+gather, longestPause)}
+			last = attempt{choice, a.assign(ctx, node, t, choice), time.Now(), min(2*last.pause+gather, longestPause)}
 			took = took || last.err == nil
 		}
-		if a.attempts[f] = last; last.err != nil {
-			err = errors.Join(err, fmt.Errorf("assign the %s tunnel address: %w", f, last.err))
+		if a.attempts[t] = last; last.err != nil {
+			err = errors.Join(err, fmt.Errorf("assign the %s tunnel address for %s: %w", t.Family, t.Encap, last.err))
 		}
 	}
 	return took, err
 }
 
-func (a *addresses) assign(ctx context.Context, node tunnel.Node, f pool.Family, choice tunnel.AddressChoice) error {
-	kind := tunnel.AddressType(f)
+func (a *addresses) assign(ctx context.Context, node tunnel.Node, t tunnel.Type, choice tunnel.AddressChoice) error {
+	kind := t.AddressType()
 	r := ipam.AssignRequest{AutoAssignRequest: ipam.AutoAssignRequest{
-		Handle: ipam.TunnelHandle(kind, node.Name), Type: kind, Owner: node.AddressOwner(),
+		Handle: ipam.TunnelHandle(kind, node.Name), Type: kind, Owner: node.AddressOwner(t),
 		Host: pool.Node{Name: node.Name, Labels: node.Labels}, Use: pool.UseTunnel,
 		Segment: true, // pods have the pool's mask, so they cannot answer its first and last address
 	}}
 	switch {
 	case choice.Confirm.IsValid():
 		r.Addrs = []netip.Addr{choice.Confirm}
-	case f == pool.V4:
+	case t.Family == pool.V4:
 		r.Num4, r.Pools4 = 1, choice.TakeFrom
 	default:
 		r.Num6, r.Pools6 = 1, choice.TakeFrom
@@ -86,7 +86,7 @@ func (a *addresses) assign(ctx context.Context, node tunnel.Node, f pool.Family,
 	return a.locked(ctx, func(ctx context.Context) error {
 		got, err := a.agent.IPAM.Assign(ctx, r)
 		for _, assigned := range got.All() {
-			a.agent.Log.InfoContext(ctx, "tunnel address assigned", "addr", assigned.Addr, "pool", assigned.Pool.Name)
+			a.agent.Log.InfoContext(ctx, "tunnel address assigned", "addr", assigned.Addr, "pool", assigned.Pool.Name, "handle", r.Handle)
 		}
 		return err
 	})
@@ -109,13 +109,13 @@ func (a *addresses) verify(ctx context.Context, outranked []tunnel.HostRoute) er
 
 // releaseSurplus releases the tunnel addresses that the node has not chosen, unless a link may
 // still have them.
-func (a *addresses) releaseSurplus(ctx context.Context, pools tunnel.Pools, node tunnel.Node, mayUse func(netip.Addr) bool) error {
+func (a *addresses) releaseSurplus(ctx context.Context, needs tunnel.Needs, node tunnel.Node, mayUse func(netip.Addr) bool) error {
 	var rs []ipam.Release
 	for _, h := range node.Held {
 		if !h.IsTunnelAddress() || mayUse(h.Addr) {
 			continue
 		}
-		if c := pools.ChooseAddress(node, pool.FamilyOf(h.Addr)); h.Addr != c.Use && h.Addr != c.Confirm {
+		if c := needs.ChooseAddress(node, h.TunnelType()); h.Addr != c.Use && h.Addr != c.Confirm {
 			rs = append(rs, releaseOf(h))
 		}
 	}

@@ -13,7 +13,7 @@ import (
 // Metrics are the metrics of a node's network, listed in docs/metrics.md. Methods are safe for
 // concurrent use.
 type Metrics struct {
-	peers             *prometheus.GaugeVec
+	peers, routes     *prometheus.GaugeVec
 	problems, missing prometheus.Gauge
 	drift             *prometheus.CounterVec
 	duration          prometheus.Histogram
@@ -23,13 +23,16 @@ type Metrics struct {
 func NewMetrics(registry *prometheus.Registry) *Metrics {
 	m := &Metrics{
 		peers: prometheus.NewGaugeVec(prometheus.GaugeOpts{
-			Name: "ipam_tunnel_peers", Help: "Other nodes that this node has a tunnel to (routed), and nodes with addresses to which it has none (unreachable).",
+			Name: "ipam_tunnel_peers", Help: "Other nodes that this node has a way to (routed), and nodes with addresses to which it has none (unreachable).",
+		}, []string{"result"}),
+		routes: prometheus.NewGaugeVec(prometheus.GaugeOpts{
+			Name: "ipam_tunnel_routes", Help: "Routes to the blocks and addresses of other nodes, by their way: vxlan, ipip, wireguard or direct. Only wireguard is encrypted.",
 		}, []string{"result"}),
 		problems: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "ipam_tunnel_problems", Help: "Faults of this node's network: the conditions of its TunnelEndpoint without mere warnings, and one for a pass that failed.",
 		}),
 		missing: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "ipam_tunnel_kernel_feature_missing", Help: "1 if the node's kernel lacks VXLAN, IPv6 or a part of nftables that the pools need.",
+			Name: "ipam_tunnel_kernel_feature_missing", Help: "1 if the node's kernel lacks VXLAN, IPIP, WireGuard, IPv6 or a part of nftables that the pools need.",
 		}),
 		drift: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "ipam_tunnel_drift_repaired_total", Help: "Objects in the kernel that another program had changed and that the agent repaired, by kind.",
@@ -39,7 +42,7 @@ func NewMetrics(registry *prometheus.Registry) *Metrics {
 			Buckets: prometheus.ExponentialBuckets(.001, 4, 8),
 		}),
 	}
-	registry.MustRegister(m.peers, m.problems, m.missing, m.drift, m.duration)
+	registry.MustRegister(m.peers, m.routes, m.problems, m.missing, m.drift, m.duration)
 	for _, k := range tunnel.Kinds() { // all series start at 0. Otherwise rate() would miss the first event
 		m.drift.WithLabelValues(string(k))
 	}
@@ -72,8 +75,17 @@ func (m *Metrics) Passed(plan *tunnel.Desired, err error) {
 			missing = 1
 		}
 	}
-	m.peers.WithLabelValues("routed").Set(float64(plan.Peers))
+	m.peers.WithLabelValues("routed").Set(float64(plan.Reached))
 	m.peers.WithLabelValues("unreachable").Set(float64(plan.Unreachable))
+	var routes [tunnel.Direct + 1]float64
+	for _, r := range plan.Routes {
+		if r.Link != "" {
+			routes[tunnel.EncapOf(r.Link)]++
+		}
+	}
+	for encap, count := range routes {
+		m.routes.WithLabelValues(tunnel.Encap(encap).String()).Set(count)
+	}
 	m.problems.Set(faults)
 	m.missing.Set(missing)
 }

@@ -32,6 +32,8 @@ const (
 	// settle is the time between the change of a link and the resync for it. udev rewrites the
 	// sysctls of a new link within this time (case T45).
 	settle = 500 * time.Millisecond
+	// poll is the time between two passes while the node waits for a handshake, or for time to pass.
+	poll = 250 * time.Millisecond
 	// longestRetry is the longest time between a pass that failed and the next one.
 	longestRetry = 10 * time.Second
 	// callTimeout limits each step that waits for the API server, because the kernel's turn waits too.
@@ -42,6 +44,7 @@ const (
 type Agent struct {
 	Node     string
 	Settings config.Network
+	StateDir string // for the private key
 	API      *rest.Config
 	Cache    *warm.Store // its Options.Changed must call [Network.Hurry]
 	IPAM     *ipam.Client
@@ -66,6 +69,7 @@ type Network struct {
 	publisher  publisher
 	kernel     *kernel.Kernel // nil until a pass needs it
 	reconciler tunnel.Reconciler
+	history    tunnel.History
 	host       tunnel.Host // as of the last resync
 	mode       mode        // of the last pass
 	due        time.Time   // of the next resync
@@ -136,12 +140,17 @@ func (n *Network) loop(ctx context.Context) {
 // rest returns when the next pass is due, or ctx has ended.
 func (n *Network) rest(ctx context.Context) {
 	gathered := time.After(gather)
+	var polled <-chan time.Time
+	if r := n.last.Load(); r.unsettled && r.err == nil {
+		polled = time.After(poll)
+	}
 	for {
 		select {
 		case <-n.relink:
 			n.resyncWithin(settle)
 			continue
 		case <-n.wake:
+		case <-polled:
 		case <-time.After(time.Until(n.due)):
 		case <-ctx.Done():
 			return
@@ -157,11 +166,10 @@ func (n *Network) resyncWithin(d time.Duration) {
 	}
 }
 
-// watchLinks asks for a resync when the tunnel's link or the node's interface changes.
+// watchLinks asks for a resync when a tunnel's link, an InternalIP or its interface changes.
 func (n *Network) watchLinks(ctx context.Context) {
-	err := kernel.WatchLinks(ctx, func(name string) {
-		switch name {
-		case "", tunnel.VXLANLink, tunnel.VXLANV6Link, n.last.Load().nic:
+	err := kernel.Watch(ctx, func(e kernel.Event) {
+		if e.Concerns(n.last.Load().host) {
 			signal(n.relink)
 		}
 	})

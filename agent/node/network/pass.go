@@ -67,16 +67,23 @@ func (n *Network) build(ctx context.Context, config datastore.Config, resync boo
 	if err != nil {
 		return n.last.Load().after(err)
 	}
-	pools, _ := c.PodPools(node)
-	took, errTake := n.addresses.take(ctx, pools, node)
+	needs, _ := c.Needs(node)
+	took, errTake := n.addresses.take(ctx, needs, node)
 	if took { // the node has another allocation, and perhaps another block
 		if c, node, err = n.look(ctx, config, false); err != nil {
 			return n.last.Load().after(err)
 		}
+		needs, _ = c.Needs(node)
+	}
+	var keyProblems []tunnel.Problem
+	if needs.Types().Uses(tunnel.WireGuard) {
+		node.Key, keyProblems = keepKey(n.agent.StateDir, node.Host.WireGuard.Key)
 	}
 
-	plan := tunnel.Plan(c, node)
-	plan.Endpoint.Report(n.write(ctx, plan.State, resync).Problems()...)
+	plan := n.reconciler.Follow(c, node, func(want tunnel.State) tunnel.Outcome { return n.write(ctx, want, resync) })
+	plan.Endpoint.Report(keyProblems...)
+	published, _, _ := n.sources.endpoints.Get(node.Name)
+	unsettled := n.history.Record(plan, published.Problems, time.Now())
 	if config.NodeNetwork != datastore.NetworkEnabled {
 		plan.Endpoint.Report(tunnel.Problemf(tunnel.NotEnabled, "the IPAMConfiguration has no nodeNetwork: this node keeps its network, but new nodes get none; set the field to Enabled or Disabled"))
 	}
@@ -86,9 +93,9 @@ func (n *Network) build(ctx context.Context, config datastore.Config, resync boo
 	}
 
 	if err = n.publisher.publish(ctx, plan.Endpoint); err == nil {
-		err = errors.Join(n.addresses.releaseSurplus(ctx, pools, node, n.reconciler.MayUse), n.addresses.verify(ctx, plan.Outranked))
+		err = errors.Join(n.addresses.releaseSurplus(ctx, needs, node, n.reconciler.MayUse), n.addresses.verify(ctx, plan.Outranked))
 	}
-	return &report{plan: plan, nic: n.host.NIC, err: errors.Join(errTake, errGate, err)}
+	return &report{plan: plan, host: n.host, unsettled: unsettled, err: errors.Join(errTake, errGate, err)}
 }
 
 // look returns the input of the plan.
@@ -97,7 +104,7 @@ func (n *Network) look(ctx context.Context, config datastore.Config, resync bool
 		return c, node, err
 	}
 	// Allocations before affinities: an address in a new block must not look borrowed.
-	node = tunnel.Node{Name: n.agent.Node, Held: n.addresses.held(), Options: n.agent.Settings.Options}
+	node = tunnel.Node{Name: n.agent.Node, Held: n.addresses.held(), Recent: n.history.Recent(time.Now()), Options: n.agent.Settings.Options}
 	if c, err = n.sources.cluster(ctx, config); err != nil {
 		return c, node, err
 	}
@@ -112,6 +119,8 @@ func (n *Network) look(ctx context.Context, config datastore.Config, resync bool
 			return c, node, err
 		}
 		n.host = host
+	} else if n.host.WireGuard, err = n.kernel.Sessions(); err != nil {
+		return c, node, err
 	}
 	if n.host.NIC == "" && node.MTU == 0 {
 		node.MTU = published.MTU
@@ -134,7 +143,7 @@ func (n *Network) remove(ctx context.Context) error {
 	if err := n.addresses.releaseAll(ctx); err != nil {
 		return err
 	}
-	n.mode, n.host = removed, tunnel.Host{}
+	n.mode, n.host, n.history = removed, tunnel.Host{}, tunnel.History{}
 	return nil
 }
 

@@ -16,14 +16,15 @@ import (
 // report is the result of a pass. It does not change after announce.
 type report struct {
 	plan       *tunnel.Desired // the last one that was carried out; nil: the node has no network
-	nic        string
-	err        error         // why the pass has to be repeated
-	uninformed bool          // err is that of Agent.Compared
-	outdated   chan struct{} // closed when the next pass has ended
+	host       tunnel.Host     // for which it was made
+	unsettled  bool            // see tunnel.History.Record
+	err        error           // why the pass has to be repeated
+	uninformed bool            // err is that of Agent.Compared
+	outdated   chan struct{}   // closed when the next pass has ended
 }
 
 // after returns the report of a pass that ended with err before it had a plan.
-func (r *report) after(err error) *report { return &report{plan: r.plan, nic: r.nic, err: err} }
+func (r *report) after(err error) *report { return &report{plan: r.plan, host: r.host, err: err} }
 
 func (r *report) problems() []tunnel.Problem {
 	if r.plan == nil {

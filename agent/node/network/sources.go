@@ -3,6 +3,7 @@
 package network
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -93,7 +94,7 @@ func (s *sources) config(ctx context.Context) (datastore.Config, error) {
 
 func (s *sources) cluster(ctx context.Context, config datastore.Config) (tunnel.Cluster, error) {
 	c := tunnel.Cluster{Config: config, Endpoints: s.endpoints.All(), Services: s.ranges}
-	if config.Faults.VXLANVNI != "" || config.Faults.VXLANPort != "" {
+	if f := config.Faults; cmp.Or(f.VXLANVNI, f.VXLANPort, f.WireGuard, f.WireGuardPort) != "" {
 		return c, fmt.Errorf("correct the IPAMConfiguration: %w", config.Validate())
 	}
 	store := s.agent.Cache.Store()

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package tunnel
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/allod/allod/ipam/pool"
+)
+
+// LegacyComment, followed by a range, marks the operator's rules for the range in iptables-legacy.
+const LegacyComment = "allod:"
+
+// firewalls returns the problems for firewalls whose rules Allod does not write (case T62).
+func (h Host) firewalls(pools Pools, links []Link) (problems []Problem) {
+	var legacy, firewalld, ufw []string
+	for _, f := range Families() {
+		iptables := map[pool.Family]string{pool.V4: "iptables-legacy", pool.V6: "ip6tables-legacy"}[f]
+		for _, cidr := range pools.ranges(f, asksForNetwork) {
+			covers := func(p netip.Prefix) bool { return p.Bits() <= cidr.Bits() && p.Overlaps(cidr) }
+			if slices.Contains(h.LegacyDrops, f) && !slices.ContainsFunc(h.LegacyAccepted, covers) {
+				for _, side := range []string{"-s", "-d"} {
+					legacy = append(legacy, fmt.Sprintf("%s -A FORWARD %s %s -m comment --comment %s -j ACCEPT", iptables, side, cidr, LegacyComment+cidr.String()))
+				}
+			}
+			firewalld = append(firewalld, fmt.Sprintf("firewall-cmd --permanent --zone=trusted --add-source=%s", cidr))
+			ufw = append(ufw, fmt.Sprintf("ufw allow from %s; ufw route allow from %[1]s; ufw route allow to %[1]s", cidr))
+		}
+	}
+	if legacy != nil {
+		problems = append(problems, Problemf(ForwardingBlocked, "iptables-legacy drops forwarded packets. Run on the node, at every boot: %s", strings.Join(legacy, "; ")))
+	}
+	if firewalld == nil {
+		return problems
+	}
+	for _, l := range links {
+		rich, simple := fmt.Sprintf("port port=%d protocol=udp", l.Port), fmt.Sprintf(" to any port %d proto udp", l.Port)
+		if l.Encap() == IPIP {
+			rich, simple = "protocol value=4", "" // ufw has no name for this protocol
+		}
+		firewalld = append(firewalld, fmt.Sprintf("firewall-cmd --permanent --add-rich-rule='rule family=ipv%d source address=NODES %s accept'", pool.FamilyOf(h.Addrs.First()), rich))
+		ufw = append(ufw, "ufw allow from NODES"+simple)
+	}
+	const advice = "may drop the pods' packets. These commands let the packets pass, also to every port of the host; put the range of your nodes for NODES: "
+	if h.Firewalld {
+		problems = append(problems, Problemf(HostFirewall, "firewalld "+advice+"%s; firewall-cmd --reload", strings.Join(firewalld, "; ")))
+	}
+	if h.UFW {
+		problems = append(problems, Problemf(HostFirewall, "ufw "+advice+"%s", strings.Join(ufw, "; ")))
+	}
+	return problems
+}

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kernel
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"github.com/vishvananda/netlink"
+	"go4.org/netipx"
+	"golang.org/x/sys/unix"
+
+	"github.com/allod/allod/tunnel"
+)
+
+// Underlay finds the interface of a node with these InternalIPs. It needs no privilege.
+func Underlay(addrs []netip.Addr) (tunnel.Underlay, error) {
+	k, err := Open(SysctlDir)
+	if err != nil {
+		return tunnel.Underlay{}, err
+	}
+	defer k.Close()
+	h, err := k.interfaces(tunnel.PairOf(addrs...))
+	return h.Underlay, err
+}
+
+// interfaces returns a Host with Underlay, Segments and Subnets.
+func (k *Kernel) interfaces(addrs tunnel.Pair) (tunnel.Host, error) {
+	h := tunnel.Host{Underlay: tunnel.Underlay{Addrs: addrs}}
+	all, err := k.dumpAddresses()
+	if err != nil {
+		return h, fmt.Errorf("read addresses: %w", err)
+	}
+	for _, a := range all {
+		if p := prefixOf(a); !p.IsSingleIP() && p.Addr().IsGlobalUnicast() {
+			h.Subnets = append(h.Subnets, p)
+		}
+	}
+	for _, local := range addrs.All() {
+		nic, err := k.nicOf(local, all)
+		if err != nil {
+			return h, fmt.Errorf("read the interface with address %s: %w", local, err)
+		}
+		if nic == nil {
+			continue
+		}
+		if local == addrs.First() {
+			if h.NIC = nic.Name; nic.Index != loopback { // the MTU of lo says nothing about the cables
+				h.MTU = nic.MTU
+			}
+		}
+		network, err := k.networkOf(local, nic.Index)
+		if err != nil {
+			return h, fmt.Errorf("read the routes of %s: %w", nic.Name, err)
+		}
+		if network.IsValid() {
+			h.Segments = append(h.Segments, tunnel.Segment{NIC: nic.Name, Network: network})
+		}
+	}
+	return h, nil
+}
+
+// nicOf returns the interface with an address, or nil. Of several it prefers the first that is up.
+func (k *Kernel) nicOf(local netip.Addr, all []netlink.Addr) (nic *netlink.LinkAttrs, err error) {
+	for _, a := range all {
+		if addrOf(a.IP) == local && (nic == nil || nic.RawFlags&unix.IFF_UP == 0) {
+			l, err := k.nl.LinkByIndex(a.LinkIndex)
+			if err != nil {
+				return nil, err
+			}
+			nic = l.Attrs()
+		}
+	}
+	return nic, nil
+}
+
+// networkOf returns the network around local that an interface reaches without a router, or the zero
+// Prefix. The routes tell, not the length of the address: DHCP can give a /32 or a /128 (case T43).
+// The kernel's own routes are read first, because an interface can have a million others (case T75).
+func (k *Kernel) networkOf(local netip.Addr, nic int) (netip.Prefix, error) {
+	for _, protocol := range []netlink.RouteProtocol{unix.RTPROT_KERNEL, unix.RTPROT_UNSPEC} {
+		networks, err := dumpRoutes(k, addressFamily(local), netlink.Route{Protocol: protocol, LinkIndex: nic}, onLinkNetwork)
+		if err != nil {
+			return netip.Prefix{}, err
+		}
+		if networks = slices.DeleteFunc(networks, func(p netip.Prefix) bool { return !p.Contains(local) }); len(networks) > 0 {
+			return slices.MaxFunc(networks, tunnel.ComparePrefixes), nil // the smallest network
+		}
+	}
+	return netip.Prefix{}, nil
+}
+
+// onLinkNetwork returns the destination of a route to neighbours, and otherwise the zero Prefix.
+func onLinkNetwork(r *netlink.Route) netip.Prefix {
+	dst, _ := netipx.FromStdIPNet(r.Dst)
+	if r.Type != unix.RTN_UNICAST || r.Gw != nil || r.Via != nil || r.LinkIndex == loopback || dst.IsSingleIP() || dst.Bits() == 0 {
+		return netip.Prefix{}
+	}
+	return dst
+}

@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kernel
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"net/netip"
+	"slices"
+
+	"github.com/vishvananda/netlink"
+	"go4.org/netipx"
+	"golang.zx2c4.com/wireguard/wgctrl"
+	"golang.zx2c4.com/wireguard/wgctrl/wgtypes"
+
+	"github.com/allod/allod/tunnel"
+)
+
+// withWireGuard calls do with a client. A client that is older than the module sees no link. So the
+// link must exist, and an error discards the client.
+func (k *Kernel) withWireGuard(do func(*wgctrl.Client) error) (err error) {
+	if k.wg == nil {
+		if k.wg, err = wgctrl.New(); err != nil {
+			return err
+		}
+	}
+	if err = do(k.wg); err != nil {
+		k.closeWireGuard()
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return tunnel.ErrNoLink
+	}
+	return err
+}
+
+func (k *Kernel) closeWireGuard() {
+	if k.wg != nil {
+		_ = k.wg.Close()
+		k.wg = nil
+	}
+}
+
+// device returns an empty device if the link has vanished, or the process may not read it. A write
+// then tells the reason.
+func (k *Kernel) device() (d *wgtypes.Device, err error) {
+	err = k.withWireGuard(func(c *wgctrl.Client) (err error) { d, err = c.Device(tunnel.WireGuardLink); return err })
+	if isAny(err, tunnel.ErrNoLink, fs.ErrPermission) {
+		return new(wgtypes.Device), nil
+	}
+	return d, err
+}
+
+func (k *Kernel) configure(config wgtypes.Config) error {
+	if _, err := k.link(tunnel.WireGuardLink); err != nil {
+		return err
+	}
+	return k.withWireGuard(func(c *wgctrl.Client) error { return c.ConfigureDevice(tunnel.WireGuardLink, config) })
+}
+
+// Sessions returns the part of [Kernel.Host] that changes without an event.
+func (k *Kernel) Sessions() (s tunnel.Sessions, err error) {
+	l, err := k.linkByName(tunnel.WireGuardLink)
+	if _, ok := l.(*netlink.Wireguard); !ok {
+		return s, err
+	}
+	d, err := k.device()
+	if err != nil {
+		return s, fmt.Errorf("read link %s: %w", tunnel.WireGuardLink, err)
+	}
+	s = tunnel.Sessions{Key: tunnel.PrivateKeyOf(d.PrivateKey), Handshaken: make(map[tunnel.PublicKey]bool, len(d.Peers))}
+	for _, p := range d.Peers {
+		s.Handshaken[tunnel.PublicKey(p.PublicKey)] = !p.LastHandshakeTime.IsZero()
+	}
+	return s, nil
+}
+
+// readWireGuard completes the WireGuard link among links, and returns its peers (cases T48, T51).
+func (k *Kernel) readWireGuard(links []tunnel.Link, want tunnel.State) (peers []tunnel.Peer, err error) {
+	i := slices.IndexFunc(links, func(l tunnel.Link) bool { return l.Encap() == tunnel.WireGuard && l.MTU != 0 })
+	if i < 0 {
+		return nil, nil
+	}
+	d, err := k.device()
+	if err != nil {
+		return nil, err
+	}
+	l := &links[i]
+	l.Port, l.Key, l.Altered = d.ListenPort, tunnel.PrivateKeyOf(d.PrivateKey), l.Altered || d.FirewallMark != 0
+
+	intended, received := make(map[tunnel.PublicKey]netip.AddrPort, len(want.Peers)), make(map[tunnel.PublicKey]int64, len(d.Peers))
+	for _, p := range want.Peers {
+		intended[p.Key] = p.Endpoint
+	}
+	for _, present := range d.Peers {
+		p := peerOf(present)
+		received[p.Key] = present.ReceiveBytes
+		// WireGuard answers to the address from which a peer sends. Such an endpoint fits as long as
+		// packets arrive (case T52), unless it leads into the pods' network (case T53).
+		if p.Endpoint != intended[p.Key] && received[p.Key] > k.received[p.Key] &&
+			!slices.ContainsFunc(want.Routes, func(r tunnel.Route) bool { return r.Dst.Contains(p.Endpoint.Addr()) }) {
+			p.Endpoint = intended[p.Key]
+		}
+		peers = append(peers, p)
+	}
+	k.received = received
+	return peers, nil
+}
+
+func peerOf(p wgtypes.Peer) tunnel.Peer {
+	out := tunnel.Peer{Key: tunnel.PublicKey(p.PublicKey), Keepalive: p.PersistentKeepaliveInterval, Altered: p.PresharedKey != wgtypes.Key{}}
+	if p.Endpoint != nil {
+		out.Endpoint = netip.AddrPortFrom(addrOf(p.Endpoint.IP), uint16(p.Endpoint.Port))
+	}
+	for i := range p.AllowedIPs {
+		if prefix, ok := netipx.FromStdIPNet(&p.AllowedIPs[i]); ok {
+			out.Allowed = append(out.Allowed, prefix)
+		}
+	}
+	slices.SortFunc(out.Allowed, tunnel.ComparePrefixes)
+	return out
+}
+
+// putWireGuard sets the link up last. So a link that is up has its key and its port.
+func (k *Kernel) putWireGuard(old *tunnel.Link, l tunnel.Link) error {
+	if old == nil {
+		if err := k.createLink(&netlink.Wireguard{LinkAttrs: attrsOf(l, 0)}); err != nil {
+			return err
+		}
+		old = &l
+	}
+	err := k.configure(wgtypes.Config{PrivateKey: new(wgtypes.Key(l.Key.Secret())), ListenPort: &l.Port, FirewallMark: new(0)})
+	if err == nil {
+		err = k.changeLink(*old, l)
+	}
+	return explainPort(err, l)
+}
+
+// putPeer writes key and prefixes in one call. A peer that answers a handshake accepts the packets too.
+func (k *Kernel) putPeer(old *tunnel.Peer, p tunnel.Peer) error {
+	if old == nil {
+		old = new(tunnel.Peer)
+	}
+	config := wgtypes.PeerConfig{PublicKey: wgtypes.Key(p.Key), PresharedKey: new(wgtypes.Key), PersistentKeepaliveInterval: &p.Keepalive}
+	if old.Endpoint != p.Endpoint {
+		config.Endpoint = net.UDPAddrFromAddrPort(p.Endpoint)
+	}
+	for _, prefix := range old.Lacks(p.Allowed) {
+		config.AllowedIPs = append(config.AllowedIPs, *netipx.PrefixIPNet(prefix))
+	}
+	return k.configure(wgtypes.Config{Peers: []wgtypes.PeerConfig{config}})
+}
+
+func (k *Kernel) removePeer(p tunnel.Peer) error {
+	return k.configure(wgtypes.Config{Peers: []wgtypes.PeerConfig{{PublicKey: wgtypes.Key(p.Key), Remove: true}}})
+}
+
+// removeStray gives the prefix to a peer that the same call removes. Most kernels cannot remove one
+// prefix, and to replace all prefixes of a peer would leave a gap (case T69).
+func (k *Kernel) removeStray(s tunnel.StrayPrefix) error {
+	nobody := wgtypes.Key([]byte("allod: removes an allowed prefix"))
+	return k.configure(wgtypes.Config{Peers: []wgtypes.PeerConfig{
+		{PublicKey: nobody, AllowedIPs: []net.IPNet{*netipx.PrefixIPNet(s.Prefix)}},
+		{PublicKey: nobody, Remove: true},
+	}})
+}

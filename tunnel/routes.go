@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package tunnel
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/ipam/pool"
+)
+
+// planRoutes plans the routes to blocks and borrowed addresses, and returns the tunnels that they take.
+func (p *planner) planRoutes(peers []peer) (taken Set) {
+	byName, unreachable := make(map[string]*peer, len(peers)), map[string]bool{}
+	for i, to := range peers {
+		byName[to.Node] = &peers[i]
+	}
+	p.Routes = make([]Route, 0, len(p.blocks)+len(p.hosts))
+	add := func(dst netip.Prefix, node string) {
+		t, ok := p.way(p.needs.Pools.of(dst), byName[node])
+		if !ok {
+			unreachable[node] = true
+			return
+		}
+		p.Routes, taken = append(p.Routes, p.route(dst, t, byName[node])), taken|SetOf(t)
+	}
+	// Host routes come first: a new blackhole or block must not catch a borrowed address.
+	for dst, o := range p.hosts.sorted {
+		if o.node != p.node.Name { // the main plugin writes the routes to local pods
+			add(dst, o.node)
+		}
+	}
+	for dst, o := range p.blocks.sorted {
+		// A block can be a single address, and another node can have borrowed the address.
+		if _, borrowed := p.hosts[dst]; o.node == p.node.Name {
+			p.Routes = append(p.Routes, blackhole(dst))
+		} else if !borrowed {
+			add(dst, o.node)
+		}
+	}
+	for node := range unreachable {
+		delete(byName, node)
+	}
+	p.Reached, p.Unreachable = len(byName), len(unreachable)
+	return taken
+}
+
+func blackhole(dst netip.Prefix) Route { return Route{Dst: dst, Metric: BlackholeMetric} }
+
+// way chooses how packets for a pool's addresses travel to a peer. A tunnel that both nodes have
+// published as active comes first, even if the pool asks for another: the peer surely receives
+// through it. TestChangesOfModeLoseNothing has the model.
+func (p *planner) way(of *pool.Pool, to *peer) (Type, bool) {
+	if to == nil {
+		return Type{}, false
+	}
+	asked := typeOf(of)
+	_, onLink := p.segmentWith(to.Endpoint, asked.Family)
+	direct := onLink && isCrossSubnet(of) && !p.cluster.requiresEncryption()
+	order := []Encap{WireGuard, Direct, asked.Encap, VXLAN, IPIP, WireGuard}
+	if !p.cluster.Config.WireGuard.On() {
+		order = order[1:]
+	}
+	for _, usable := range []Set{to.announced & to.Active, to.announced, to.proven, to.common} {
+		for _, encap := range order {
+			if t := (Type{encap, asked.Family}); usable.Has(t) || encap == Direct && direct {
+				return t, true
+			}
+		}
+	}
+	return Type{}, false
+}
+
+// segmentWith returns the segment on which the node and e are neighbours. Each must have the other's
+// address in its network, so both nodes come to the same result (case T16).
+func (p *planner) segmentWith(e *Endpoint, f pool.Family) (Segment, bool) {
+	local, remote := p.node.Host.Addrs.Of(f), e.Underlay.Of(f)
+	for _, s := range p.node.Host.Segments {
+		if s.Network.Contains(remote) && remote != local {
+			return s, slices.ContainsFunc(e.Networks, func(n netip.Prefix) bool { return n.Contains(local) })
+		}
+	}
+	return Segment{}, false
+}
+
+func (p *planner) route(dst netip.Prefix, t Type, to *peer) Route {
+	r := Route{Dst: dst, Metric: Metric}
+	switch t.Encap {
+	case Direct:
+		segment, _ := p.segmentWith(to.Endpoint, t.Family)
+		r.Link, r.Via = segment.NIC, to.Underlay.Of(t.Family)
+		return r
+	case VXLAN:
+		r.Via = to.gateway(t.Family)
+	case IPIP:
+		r.Via = to.Underlay.V4 // the destination of the outer packet
+	case WireGuard: // the allowed prefixes select the peer
+	}
+	link := p.links[t.Encap]
+	r.Link, r.Src, r.MTU = link.Name, p.Endpoint.Addresses[t.Encap].Of(t.Family), min(link.MTU, cmp.Or(to.MTU, link.MTU))
+	if t.Family == pool.V6 {
+		r.MTU = max(r.MTU, MinMTU6)
+	}
+	return r
+}

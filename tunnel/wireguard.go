@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package tunnel
+
+import (
+	"cmp"
+	"maps"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/allod/allod/ipam/pool"
+)
+
+// greeting is the keepalive for a peer before the first handshake. A keepalive makes the kernel
+// start the handshake, and repeat it until the peer answers.
+const greeting = 25 * time.Second
+
+// keyOwners returns the node of each public key. Machines that were cloned with their key file share
+// a key, and WireGuard cannot tell them apart. The oldest keeps the key, because it has the pods.
+// endpoints is the result of Peers, newest first.
+func keyOwners(endpoints []*Endpoint) map[PublicKey]string {
+	keys := map[PublicKey]string{}
+	for _, e := range endpoints {
+		if e.Tunnels().Uses(WireGuard) {
+			keys[e.PublicKey] = e.Node
+		}
+	}
+	return keys
+}
+
+// planKey publishes the node's key, or withholds WireGuard if the key is another node's.
+func (p *planner) planKey(keys map[PublicKey]string) {
+	if !p.offered.Uses(WireGuard) {
+		return
+	}
+	key := p.node.Key.Public()
+	if other, ok := keys[key]; ok && other != p.node.Name {
+		p.offered &^= WireGuard.Types()
+		p.Endpoint.Report(Problemf(KeyShared, "node %s has the same WireGuard key, so this node gets no WireGuard. If that machine no longer exists, delete its Node. Otherwise run on this node, in the agent's state folder (/var/lib/allod): head -c 32 /dev/urandom | base64 > %s", other, KeyFileName))
+		return
+	}
+	p.Endpoint.PublicKey = key
+}
+
+// planWireGuard plans a Peer for each node with WireGuard, also while no route leads there: the
+// other node may send first.
+func (p *planner) planWireGuard(peers []peer) {
+	if !p.offered.Uses(WireGuard) {
+		return
+	}
+	allowed := p.sources(peers)
+	for _, to := range peers {
+		p.awaitEncryption(to)
+		if !to.common.Uses(WireGuard) {
+			continue
+		}
+		keepalive := p.node.Keepalive
+		if !to.proven.Uses(WireGuard) {
+			keepalive = cmp.Or(keepalive, greeting)
+		}
+		p.Peers = append(p.Peers, Peer{
+			Key: to.PublicKey, Endpoint: netip.AddrPortFrom(to.Underlay.First(), uint16(p.links[WireGuard].Port)),
+			Keepalive: keepalive, Allowed: allowed[to.Node],
+		})
+	}
+}
+
+// sources returns the addresses from which each node may send. They include the node's blocks in
+// pools without a mode, and its own addresses: both can send to a pod that is reached by WireGuard.
+func (p *planner) sources(peers []peer) map[string][]netip.Prefix {
+	all := blockOwners(p.cluster.Affinities, p.needs.Pools.contain)
+	maps.Copy(all, p.hosts)
+	for _, to := range peers {
+		for _, a := range to.Underlay.All() {
+			all.offer(single(a), owner{node: to.Node})
+		}
+	}
+	return all.byNode()
+}
+
+// planSeal keeps packets for pods from taking the default route in clear text: to a node without
+// WireGuard, to a block that is not known yet, and while the link is missing. A blackhole covers each
+// routed pool. A refused pool contains other machines, so only its harmless blocks get one.
+func (p *planner) planSeal() {
+	var sealed []netip.Prefix
+	for _, f := range Families() {
+		sealed = append(sealed, p.needs.Pools.ranges(f, isRouted)...)
+	}
+	occupied := p.cluster.occupied(p.node)
+	for cidr := range blockOwners(p.cluster.Affinities, func(cidr netip.Prefix) bool {
+		return !p.needs.Pools.contain(cidr) && Pools(p.live).route(cidr) && !slices.ContainsFunc(p.node.Host.Subnets, cidr.Overlaps) &&
+			!slices.ContainsFunc(occupied, func(o pool.Occupied) bool { return o.CIDR.Overlaps(cidr) })
+	}).sorted {
+		sealed = append(sealed, cidr)
+	}
+	for _, cidr := range sealed {
+		if p.blocks[cidr].node != p.node.Name { // a block of the node has its blackhole already
+			p.Routes = append(p.Routes, blackhole(cidr))
+		}
+	}
+}
