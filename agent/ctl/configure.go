@@ -229,6 +229,7 @@ func runConfigure(cmd *cobra.Command, ds config.Datastore, given []setting, want
 		return err
 	}
 	announce(cmd.ErrOrStderr(), st)
+	advise := wireGuardAdvice(cmd, st, want)
 	var before, after datastore.Config
 	var faulty error // the fault of the stored configuration
 	err = st.change(cmd.Context(), dryRun, func(ctx context.Context, c *ipam.Client) error {
@@ -251,6 +252,7 @@ func runConfigure(cmd *cobra.Command, ds config.Datastore, given []setting, want
 		return err
 	}
 	noteNoCluster(cmd.ErrOrStderr(), st, want)
+	advise(after)
 	return reportConfigured(cmd.OutOrStdout(), before, after, dryRun)
 }
 

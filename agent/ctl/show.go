@@ -55,7 +55,8 @@ given out before the reservation was made, or as static addresses.
 is wrong and what to do. BLOCKS and HOST ROUTES count the blocks and the single addresses
 that other nodes route to the node. STATE is Ready, or the node's first problem. The view
 sends no packet: it has the last report of each agent, also of an agent that has stopped.
-More: docs/networking.md.
+A tunnel on standby only receives, during a change of mode. -o json adds the networks and
+the public key of each node. More: docs/networking.md.
 
 FREE does not say whether a pool hands out addresses. Its STATUS does:
 
@@ -77,7 +78,7 @@ FREE does not say whether a pool hands out addresses. Its STATUS does:
 	fs.BoolVar(&o.addresses, "addresses", false, "one line for each address that is allocated or cooling")
 	fs.BoolVar(&o.borrowed, "borrowed", false, "one line for each address that a node has from another node's block")
 	fs.BoolVar(&o.reservations, "reservations", false, "one line for each reservation and pool: how many addresses it covers, and how many of them are in use")
-	fs.BoolVar(&o.tunnels, "tunnels", false, "one line for each node and its tunnel, then the problems of the nodes' network")
+	fs.BoolVar(&o.tunnels, "tunnels", false, "one line for each node and its tunnels, then the problems of the nodes' network")
 	fs.BoolVar(&o.configuration, "configuration", false, "one line for each setting of the IPAMConfiguration, with its default")
 	fs.StringVar(&o.ip, "ip", "", "tell about this one address, also when it is free (who-has tells more)")
 	fs.StringVar(&o.node, "node", "", "only addresses that are used on this node, with --addresses or --borrowed; only this node, with --tunnels")

@@ -17,13 +17,16 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/tunnel"
 )
 
 // TunnelList is the document of "show tunnels" in JSON and YAML.
 type TunnelList struct {
-	Tunnels  []TunnelRow     `json:"tunnels"`
-	Problems []TunnelProblem `json:"problems"`
+	// WireGuard is the setting of the configuration.
+	WireGuard datastore.WireGuardMode `json:"wireguard"`
+	Tunnels   []TunnelRow             `json:"tunnels"`
+	Problems  []TunnelProblem         `json:"problems"`
 	// Unknown says why the Node objects were not compared with the endpoints.
 	Unknown string `json:"unknown,omitempty"`
 }
@@ -32,12 +35,17 @@ type TunnelList struct {
 type TunnelRow struct {
 	Node string `json:"node"`
 	// Underlay is the node's own address at which its tunnel ends.
-	Underlay   string   `json:"underlay,omitempty"`
-	Addresses  []string `json:"addresses"`
-	MAC        string   `json:"mac,omitempty"`
-	MTU        int      `json:"mtu,omitempty"`
-	Blocks     []string `json:"blocks"`
-	HostRoutes []string `json:"hostRoutes"`
+	Underlay string `json:"underlay,omitempty"`
+	// Networks, Tunnels and StandbyTunnels are described at v1alpha1.TunnelEndpointSpec.
+	Networks       []string `json:"networks"`
+	Tunnels        []string `json:"tunnels"`
+	StandbyTunnels []string `json:"standbyTunnels"`
+	Addresses      []string `json:"addresses"`
+	MAC            string   `json:"mac,omitempty"`
+	PublicKey      string   `json:"publicKey,omitempty"`
+	MTU            int      `json:"mtu,omitempty"`
+	Blocks         []string `json:"blocks"`
+	HostRoutes     []string `json:"hostRoutes"`
 	// State is Ready, Off for a node that needs no tunnel, or the code of the node's first problem.
 	State string `json:"state"`
 }
@@ -115,11 +123,17 @@ func (l TunnelList) table(w io.Writer) {
 		if r.MTU != 0 {
 			mtu = strconv.Itoa(r.MTU)
 		}
+		tunnels := slices.Clone(r.Tunnels)
+		for _, name := range r.StandbyTunnels {
+			tunnels = append(tunnels, name+"(standby)")
+		}
 		rows = append(rows, []string{
-			r.Node, r.Underlay, strings.Join(r.Addresses, ","), mtu, strconv.Itoa(len(r.Blocks)), strconv.Itoa(len(r.HostRoutes)), r.State,
+			r.Node, r.Underlay, strings.Join(tunnels, ","), strings.Join(r.Addresses, ","),
+			mtu, strconv.Itoa(len(r.Blocks)), strconv.Itoa(len(r.HostRoutes)), r.State,
 		})
 	}
-	columns(w, "NODE UNDERLAY TUNNEL_ADDRESSES MTU BLOCKS HOST_ROUTES STATE", rows)
+	columns(w, "NODE UNDERLAY TUNNELS TUNNEL_ADDRESSES MTU BLOCKS HOST_ROUTES STATE", rows)
+	fmt.Fprintf(w, "\nwireguard: %s\n", printable(string(l.WireGuard)))
 	for _, p := range l.Problems { // any node may have written these texts
 		fmt.Fprintf(w, "\n%s %s: %s\n  %s\n", p.Severity, printable(string(p.Code)), printable(p.subject()), printable(p.Message))
 	}

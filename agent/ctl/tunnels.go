@@ -20,6 +20,7 @@ import (
 const (
 	networkOff       tunnel.Reason = "NetworkOff"
 	noTunnelledPool  tunnel.Reason = "NoTunnelledPool"
+	nothingEncrypted tunnel.Reason = "NothingEncrypted"
 	nodeMissing      tunnel.Reason = "NodeMissing"
 	nodeNotReady     tunnel.Reason = "NodeNotReady"
 	noEndpoint       tunnel.Reason = "NoEndpoint"
@@ -45,7 +46,9 @@ type tunnelView struct {
 	blocks   map[string][]netip.Prefix
 	refused  map[string]tunnel.Problem
 	family   pool.Family // of the underlay of most peers
-	wanted   bool        // a pool gets the tunnel
+	wanted   tunnel.Set  // by the pools and the setting wireguard
+	active   tunnel.Set  // on at least one node
+	heldUp   bool        // a node lacks a wanted tunnel, so other nodes may need an old one
 	// running: agents keep the network up. They also do so after the configuration has lost nodeNetwork.
 	running bool
 }
@@ -56,7 +59,7 @@ func (f tunnelFacts) view() tunnelView {
 	peers, refused := tunnel.Peers(f.Endpoints)
 	v := tunnelView{
 		tunnelFacts: f, pools: pools, node: map[string]kubefacts.Node{}, endpoint: map[string]tunnel.Endpoint{},
-		refused: refused, family: pool.V4, wanted: needs.Wanted != 0,
+		refused: refused, family: pool.V4, wanted: needs.Wanted,
 		running: f.Config.NodeNetwork == datastore.NetworkEnabled || f.Config.NodeNetwork != datastore.NetworkDisabled && len(f.Endpoints) > 0,
 	}
 	if v.running {
@@ -67,6 +70,7 @@ func (f tunnelFacts) view() tunnelView {
 	}
 	for _, e := range f.Endpoints {
 		v.endpoint[e.Node] = e
+		v.active, v.heldUp = v.active|e.Active, v.heldUp || v.wanted&^e.Active != 0
 	}
 	byFamily := map[pool.Family]int{}
 	for _, e := range peers {
@@ -82,7 +86,7 @@ func (f tunnelFacts) view() tunnelView {
 // several nodes have is listed once.
 func (f tunnelFacts) list() TunnelList {
 	v := f.view()
-	l := TunnelList{Tunnels: []TunnelRow{}, Problems: v.clusterProblems(), Unknown: f.unknown}
+	l := TunnelList{WireGuard: effective(f.Config).WireGuard, Tunnels: []TunnelRow{}, Problems: v.clusterProblems(), Unknown: f.unknown}
 	names := slices.Concat(slices.Collect(maps.Keys(v.node)), slices.Collect(maps.Keys(v.endpoint)), slices.Collect(maps.Keys(v.blocks)))
 	slices.Sort(names)
 	listed := map[tunnel.Problem]int{} // index in l.Problems
@@ -111,7 +115,11 @@ func tunnelProblem(code tunnel.Reason, fault bool, message string) TunnelProblem
 
 func (v tunnelView) row(name string, problems []tunnel.Problem) TunnelRow {
 	e := v.endpoint[name]
-	r := TunnelRow{Node: name, Addresses: texts(e.TunnelAddresses()), MTU: e.MTU, Blocks: texts(v.blocks[name]), HostRoutes: []string{}, State: "Off"}
+	r := TunnelRow{
+		Node: name, Networks: texts(e.Networks), Addresses: texts(e.TunnelAddresses()), PublicKey: e.PublicKey.String(),
+		Tunnels: texts(slices.Collect(e.Active.All)), StandbyTunnels: texts(slices.Collect(e.Standby.All)),
+		MTU: e.MTU, Blocks: texts(v.blocks[name]), HostRoutes: []string{}, State: "Off",
+	}
 	if a := e.Underlay.First(); a.IsValid() {
 		r.Underlay = a.String()
 	}
@@ -119,7 +127,10 @@ func (v tunnelView) row(name string, problems []tunnel.Problem) TunnelRow {
 		r.HostRoutes = append(r.HostRoutes, route.Addr.String())
 	}
 	if e.MAC != (tunnel.MAC{}) {
-		r.MAC, r.State = e.MAC.String(), "Ready"
+		r.MAC = e.MAC.String()
+	}
+	if e.Tunnels() != 0 {
+		r.State = "Ready"
 	}
 	if i := slices.IndexFunc(problems, tunnel.Problem.IsFault); i >= 0 {
 		r.State = string(problems[i].Reason)
@@ -146,10 +157,13 @@ func (v tunnelView) clusterProblems() []TunnelProblem {
 		p = tunnelProblem(networkOff, false, "nodeNetwork is Disabled, so the nodes get no tunnel and no NAT"+enable)
 	case v.Config.NodeNetwork == "":
 		p = tunnelProblem(networkOff, v.running, "nodeNetwork is not set, so no node begins a tunnel or NAT"+enable)
-	case !v.wanted:
-		p = tunnelProblem(noTunnelledPool, false, `no pool gets a tunnel; a pool needs vxlanMode, and the collector must have admitted it: "allod-agent check" says why a pool is not admitted, or is refused`)
+	case v.wanted == 0:
+		p = tunnelProblem(noTunnelledPool, false, `no pool gets a tunnel; a pool needs vxlanMode or ipipMode, and the collector must have admitted it: "allod-agent check" says why a pool is not admitted, or is refused`)
 	default:
 		return []TunnelProblem{}
+	}
+	if why := v.wireGuardIdle(); why != "" {
+		return []TunnelProblem{p, tunnelProblem(nothingEncrypted, true, why)}
 	}
 	return []TunnelProblem{p}
 }
@@ -162,7 +176,7 @@ func (v tunnelView) nodeProblems(name string) (problems []tunnel.Problem) {
 	n, exists := v.node[name]
 	e, published := v.endpoint[name]
 	switch gone := !exists && v.unknown == ""; {
-	case !published && (!v.running || !v.wanted):
+	case !published && (!v.running || v.wanted == 0):
 		return nil
 	case gone && !published:
 		add(nodeMissing, `the Node does not exist, so no route leads to its blocks; the collector releases them, and "allod-agent check" says whether a collector runs`)
@@ -187,24 +201,8 @@ func (v tunnelView) nodeProblems(name string) (problems []tunnel.Problem) {
 	}
 	if p, ok := v.refused[name]; ok && !slices.Contains(e.Problems, p) { // a running agent reports it, too
 		problems = append(problems, p)
-	} else if f := pool.FamilyOf(e.Underlay.First()); e.MAC != (tunnel.MAC{}) && f != v.family {
+	} else if f := pool.FamilyOf(e.Underlay.First()); e.Tunnels() != 0 && f != v.family {
 		add(underlayFamily, "the node's tunnel runs over %s, so it does not reach the nodes with tunnels over %s; give all nodes an IPv4 InternalIP, or none (kubelet --node-ip)", f, v.family)
 	}
 	return append(problems, e.Problems...)
-}
-
-// outdated returns why a working agent would have changed e, or "".
-func (v tunnelView) outdated(e tunnel.Endpoint) string {
-	n, exists := v.node[e.Node]
-	switch underlay := tunnel.PairOf(n.Internal...).First(); {
-	case !v.running:
-		return "nodeNetwork is Disabled, and the node has not removed its TunnelEndpoint"
-	case exists && n.UID != e.NodeUID:
-		return "the TunnelEndpoint belongs to an earlier Node of this name, so packets may go to the wrong machine"
-	case underlay.IsValid() && underlay != e.Underlay.First():
-		return fmt.Sprintf("the TunnelEndpoint lacks the Node's InternalIP %s, so packets may go to the wrong machine", underlay)
-	case v.wanted && e.MAC == (tunnel.MAC{}) && !slices.ContainsFunc(e.Problems, tunnel.Problem.IsFault):
-		return "a pool asks for a tunnel and the TunnelEndpoint has none, so other nodes do not reach the node's pods"
-	}
-	return ""
 }

@@ -19,6 +19,12 @@ import (
 	"github.com/allod/allod/tunnel"
 )
 
+var (
+	vxlan     = tunnel.SetOf(tunnel.Type{Encap: tunnel.VXLAN, Family: pool.V4})
+	ipip      = tunnel.IPIP.Types()
+	wireguard = tunnel.SetOf(tunnel.Type{Encap: tunnel.WireGuard, Family: pool.V4})
+)
+
 // soundTunnels returns a cluster with the nodes a, b, c and so on. Each node has one block.
 func soundTunnels(nodes byte) tunnelFacts {
 	spec := pool.Spec{CIDR: netip.MustParsePrefix("10.64.0.0/16"), VXLANMode: pool.Always}.WithDefaults()
@@ -29,7 +35,8 @@ func soundTunnels(nodes byte) tunnelFacts {
 		f.nodes = append(f.nodes, kubefacts.Node{Name: name, UID: name, Internal: []netip.Addr{underlay}, Is: gc.Present})
 		f.Endpoints = append(f.Endpoints, tunnel.Endpoint{
 			Node: name, NodeUID: name, Created: time.Unix(int64(i), 0),
-			Underlay: tunnel.PairOf(underlay), Tunnel: tunnel.PairOf(first.Next()), MAC: tunnel.MAC{0x66, 5: i}, MTU: 1450,
+			Underlay: tunnel.PairOf(underlay), Addresses: [tunnel.Direct]tunnel.Pair{tunnel.VXLAN: {V4: first.Next()}},
+			Active: vxlan, MAC: tunnel.MAC{0x66, 5: i}, MTU: 1450,
 		})
 		f.Affinities = append(f.Affinities, tunnel.Affinity{
 			Key:   datastore.AffinityKey{Owner: block.Host(name), CIDR: netip.PrefixFrom(first, 26)},
@@ -43,6 +50,14 @@ func soundTunnels(nodes byte) tunnelFacts {
 func (f *tunnelFacts) move(i int, addr string) {
 	f.nodes[i].Internal[0] = netip.MustParseAddr(addr)
 	f.Endpoints[i].Underlay = tunnel.PairOf(f.nodes[i].Internal...)
+}
+
+// set changes the setting wireguard, and the active tunnels of the first nodes.
+func (f *tunnelFacts) set(mode datastore.WireGuardMode, active ...tunnel.Set) {
+	f.Config.WireGuard = mode
+	for i, s := range active {
+		f.Endpoints[i].Active = s
+	}
 }
 
 func summary(l TunnelList) string {
@@ -70,7 +85,7 @@ func TestTunnelProblems(t *testing.T) {
 		},
 		{
 			"a condition (case T59)", func(f *tunnelFacts) {
-				f.Endpoints[0].MAC = tunnel.MAC{}
+				f.Endpoints[0].Active = 0
 				f.Endpoints[0].Report(tunnel.Problemf(tunnel.KernelFeatureMissing, "load vxlan"))
 			},
 			"KernelFeatureMissing Ready Ready; problem KernelFeatureMissing [a]", "load vxlan",
@@ -118,7 +133,7 @@ func TestTunnelProblems(t *testing.T) {
 			outdated, "InternalIP 192.0.2.9",
 		},
 		{
-			"no link", func(f *tunnelFacts) { f.Endpoints[0].MAC = tunnel.MAC{} },
+			"no link", func(f *tunnelFacts) { f.Endpoints[0].Active = 0 },
 			outdated, "asks for a tunnel",
 		},
 		{
@@ -153,6 +168,42 @@ func TestTunnelProblems(t *testing.T) {
 			"Off Off Off; notice NoTunnelledPool []", "needs vxlanMode",
 		},
 		{
+			"an older agent", func(f *tunnelFacts) { f.set("", tunnel.VXLAN.Types()) },
+			"Ready Ready Ready", "",
+		},
+		{
+			"one node holds up the change to IPIP", func(f *tunnelFacts) {
+				f.Pools[0].Spec.VXLANMode, f.Pools[0].Spec.IPIPMode = pool.Never, pool.Always
+				f.set("", vxlan, vxlan|ipip, vxlan|ipip)
+				for i := 1; i < 3; i++ {
+					f.Endpoints[i].Report(tunnel.Problemf(tunnel.ModeChanging, "node a still uses it"))
+				}
+			},
+			"EndpointOutdated Ready Ready; problem EndpointOutdated [a]; notice ModeChanging [b c]", "ask for (ipip)",
+		},
+		{
+			"one node still sends through WireGuard", func(f *tunnelFacts) {
+				f.set(datastore.WireGuardDisabled, vxlan|wireguard)
+				f.Endpoints[1].Standby = wireguard
+			},
+			outdated, "earlier mode (wireguard)",
+		},
+		{
+			"a standby tunnel that no node needs", func(f *tunnelFacts) { f.Endpoints[0].Standby = ipip },
+			outdated, "earlier mode (ipip)",
+		},
+		{
+			"clear text in spite of Required (case T54)", func(f *tunnelFacts) { f.set(datastore.WireGuardRequired, vxlan|wireguard, wireguard, wireguard) },
+			outdated, "clear text (vxlan)",
+		},
+		{
+			"WireGuard without nodeNetwork", func(f *tunnelFacts) {
+				f.Config.NodeNetwork, f.Endpoints = "", nil
+				f.set(datastore.WireGuardRequired)
+			},
+			"Off Off Off; notice NetworkOff []; problem NothingEncrypted []", "wireguard: Required",
+		},
+		{
 			"a faulty configuration", func(f *tunnelFacts) { f.Config.VXLANPort = -1 },
 			"Ready Ready Ready; problem ConfigurationFaulty []", "spec.vxlanPort",
 		},
@@ -173,20 +224,23 @@ func TestTunnelProblems(t *testing.T) {
 func TestTunnelTable(t *testing.T) {
 	f := soundTunnels(8)
 	f.Endpoints = f.Endpoints[:2]
-	f.Endpoints[0].Tunnel.V6 = netip.MustParseAddr("fd00:64::1")
+	f.Endpoints[0].Standby, f.Endpoints[1].Active = ipip, ipip
+	f.Endpoints[0].Addresses[tunnel.VXLAN].V6 = netip.MustParseAddr("fd00:64::1")
 	f.Endpoints[0].HostRoutes = []tunnel.HostRoute{{Addr: netip.MustParseAddr("10.64.1.9")}}
 	f.Endpoints[1].Report(tunnel.Problemf("Odd\a", "one\ntwo\x1b[2J"))
 	var got strings.Builder
 	f.list().table(&got)
-	const want = `NODE   UNDERLAY    TUNNEL ADDRESSES       MTU    BLOCKS   HOST ROUTES   STATE
-a      192.0.2.1   10.64.0.1,fd00:64::1   1450   1        1             Ready
-b      192.0.2.2   10.64.1.1              1450   1        0             Odd?
-c      -           -                      -      1        0             NoEndpoint
-d      -           -                      -      1        0             NoEndpoint
-e      -           -                      -      1        0             NoEndpoint
-f      -           -                      -      1        0             NoEndpoint
-g      -           -                      -      1        0             NoEndpoint
-h      -           -                      -      1        0             NoEndpoint
+	const want = `NODE   UNDERLAY    TUNNELS               TUNNEL ADDRESSES       MTU    BLOCKS   HOST ROUTES   STATE
+a      192.0.2.1   vxlan,ipip(standby)   10.64.0.1,fd00:64::1   1450   1        1             Ready
+b      192.0.2.2   ipip                  10.64.1.1              1450   1        0             Odd?
+c      -           -                     -                      -      1        0             NoEndpoint
+d      -           -                     -                      -      1        0             NoEndpoint
+e      -           -                     -                      -      1        0             NoEndpoint
+f      -           -                     -                      -      1        0             NoEndpoint
+g      -           -                     -                      -      1        0             NoEndpoint
+h      -           -                     -                      -      1        0             NoEndpoint
+
+wireguard: Disabled
 
 problem Odd?: node b
   one?two?[2J

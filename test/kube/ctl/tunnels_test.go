@@ -29,6 +29,8 @@ const (
 	overlay6 = "cidr: 'fd00:64::/124', vxlanMode: Always"
 )
 
+var vxlan4, vxlan6 = tunnel.Type{Encap: tunnel.VXLAN, Family: pool.V4}, tunnel.Type{Encap: tunnel.VXLAN, Family: pool.V6}
+
 // join makes a Node with the InternalIP 192.0.2.n. Like the node's agent, join then takes the tunnel
 // addresses and publishes the endpoint.
 func join(t testing.TB, name string, n byte) tunnel.Endpoint {
@@ -40,17 +42,18 @@ func join(t testing.TB, name string, n byte) tunnel.Endpoint {
 	self := tunnel.Node{Name: name, UID: string(object.UID)}
 	e := tunnel.Endpoint{
 		Node: name, NodeUID: self.UID, Underlay: tunnel.PairOf(underlay), MAC: tunnel.MAC{0x66, 5: n}, MTU: 1450,
-		Tunnel: tunnel.PairOf(takeTunnelAddress(t, self, pool.V4), takeTunnelAddress(t, self, pool.V6)),
+		Active: tunnel.VXLAN.Types(), Networks: []netip.Prefix{netip.MustParsePrefix("192.0.2.0/24")},
 	}
+	e.Addresses[tunnel.VXLAN] = tunnel.PairOf(takeTunnelAddress(t, self, vxlan4), takeTunnelAddress(t, self, vxlan6))
 	publish(t, e)
 	return e
 }
 
-func takeTunnelAddress(t testing.TB, n tunnel.Node, f pool.Family) netip.Addr {
+func takeTunnelAddress(t testing.TB, n tunnel.Node, of tunnel.Type) netip.Addr {
 	t.Helper()
-	r := ipam.AutoAssignRequest{Num4: 1, Host: pool.Node{Name: n.Name}, Use: pool.UseTunnel, Segment: true, Type: tunnel.AddressType(f), Owner: n.AddressOwner()}
+	r := ipam.AutoAssignRequest{Num4: 1, Host: pool.Node{Name: n.Name}, Use: pool.UseTunnel, Segment: true, Type: of.AddressType(), Owner: n.AddressOwner(of)}
 	r.Handle = ipam.TunnelHandle(r.Type, n.Name)
-	if f == pool.V6 {
+	if of.Family == pool.V6 {
 		r.Num4, r.Num6 = 0, 1
 	}
 	c, _ := library(t)
@@ -84,14 +87,16 @@ var _ = Describe("A cluster with tunnels:", func() {
 
 	It("show tunnels lists nodes and conditions, and writes nothing", func() {
 		b := join(t, "node-b", 2)
-		b.HostRoutes = []tunnel.HostRoute{{Addr: b.Tunnel.V4, Seq: 1}}
+		b.HostRoutes = []tunnel.HostRoute{{Addr: b.Addresses[tunnel.VXLAN].V4, Seq: 1}}
 		b.Report(tunnel.Problemf(tunnel.KernelRefused, "one\ntwo\x1b[2J"))
 		publish(t, b)
 		watched, calls := o.through(nil)
 		Expect(watched.run("", "show", "tunnels").ends(0).out).To(Equal(
-			`NODE     UNDERLAY    TUNNEL ADDRESSES       MTU    BLOCKS   HOST ROUTES   STATE
-node-a   192.0.2.1   10.64.0.1,fd00:64::1   1450   2        0             Ready
-node-b   192.0.2.2   10.64.0.2,fd00:64::2   1450   0        1             KernelRefused
+			`NODE     UNDERLAY    TUNNELS          TUNNEL ADDRESSES       MTU    BLOCKS   HOST ROUTES   STATE
+node-a   192.0.2.1   vxlan,vxlan-v6   10.64.0.1,fd00:64::1   1450   2        0             Ready
+node-b   192.0.2.2   vxlan,vxlan-v6   10.64.0.2,fd00:64::2   1450   0        1             KernelRefused
+
+wireguard: Disabled
 
 problem KernelRefused: node node-b
   one?two?[2J
@@ -99,7 +104,8 @@ problem KernelRefused: node node-b
 		_, writes := calls.take()
 		Expect(writes).To(BeEmpty(), "INV-12")
 
-		const onlyA = `{"problems": [], "tunnels": [{"node": "node-a", "underlay": "192.0.2.1", "addresses": ["10.64.0.1", "fd00:64::1"], ` +
+		const onlyA = `{"wireguard": "Disabled", "problems": [], "tunnels": [{"node": "node-a", "underlay": "192.0.2.1", "addresses": ["10.64.0.1", "fd00:64::1"], ` +
+			`"networks": ["192.0.2.0/24"], "tunnels": ["vxlan", "vxlan-v6"], "standbyTunnels": [], ` +
 			`"mac": "66:00:00:00:00:01", "mtu": 1450, "blocks": ["10.64.0.0/28", "fd00:64::/124"], "hostRoutes": [], "state": "Ready"}]}`
 		Expect(o.run("", "show", "--tunnels", "--node", "node-a", "-o", "json").ends(0).out).To(MatchJSON(onlyA))
 		Expect(o.run("", "show", "tunnels", "--node", "node-a", "-o", "yaml").ends(0).out).To(MatchYAML(onlyA))
@@ -114,12 +120,29 @@ problem KernelRefused: node node-b
 		o.run("", "show", "tunnels").ends(0, "problem NodeNotReady: node node-a", "belongs to an earlier Node").lacks("NodeMissing")
 	})
 
-	It("show tunnels names a missing permission", func() {
+	It("show tunnels and configure name a missing permission", func() {
 		without := func(resource string) *operator {
 			return account(t, "no-"+resource, slices.DeleteFunc(granted(t), func(r rbacv1.PolicyRule) bool { return slices.Contains(r.Resources, resource) }))
 		}
 		without("nodes").run("", "show", "tunnels").ends(0, "node-a", "needs the verb list on nodes").lacks("NodeMissing")
 		without("tunnelendpoints").run("", "show", "tunnels").ends(1, "needs the verb list on tunnelendpoints")
+		without("tunnelendpoints").run("", "configure", "--wireguard", "Required").ends(0, "not checked for WireGuard", "unset -> Required")
+	})
+
+	It("configure warns of the nodes and pools for which WireGuard will not work", func() {
+		o.run("", "configure", "--wireguard-port", "51821").ends(0, "no effect while wireguard is Disabled")
+		o.run("", "configure", "--wireguard", "required", "--dry-run").ends(0, "without WireGuard now: node node-a", "through Preferred")
+		o.run("", "configure", "--wireguard", "preferred").ends(0, "unset -> Preferred").lacks("warning")
+		o.run("", "show", "tunnels").ends(0, "wireguard: Preferred", "EndpointOutdated: node node-a", "(wireguard, wireguard-v6)")
+
+		a.Active, a.PublicKey = a.Active|tunnel.WireGuard.Types(), tunnel.PublicKey{1}
+		publish(t, a)
+		o.run("", "show", "tunnels", "-o", "json").ends(0, a.PublicKey.String()).lacks("EndpointOutdated")
+		o.run("", "configure", "--wireguard", "Required").ends(0).lacks("warning")
+
+		o.apply(poolManifest("plain", "cidr: 10.66.0.0/24")).ends(0)
+		o.run("", "configure", "--wireguard", "Required").ends(0, "warning: pool plain has neither")
+		o.run("", "configure", "--wireguard", "Preferred", "--node-network", "Disabled").ends(0, "nothing is encrypted")
 	})
 
 	It("check reports a pool around the reserved address of a node (case T53)", func() {
@@ -134,7 +157,7 @@ problem KernelRefused: node node-b
 		Expect(o.run("", "show", "--addresses", "--node", "node-a").ends(0).out).To(And(
 			MatchRegexp(`10.64.0.1 +allocated +vxlan-tunnel-addr-node-a +- +allod-vxlan +node-a +v4`),
 			MatchRegexp(`fd00:64::1 +allocated +vxlan-v6-tunnel-addr-node-a +- +allod-vxlan +node-a +v6`)))
-		for _, addr := range a.Tunnel.All() {
+		for _, addr := range a.TunnelAddresses() {
 			o.run("", "who-has", addr.String()).ends(0, "kept: its node exists")
 			o.run("", "release", addr.String()).ends(1, "nothing was changed")
 		}
@@ -152,17 +175,17 @@ problem KernelRefused: node node-b
 		must(t, err)
 		c, _ := library(t)
 		self := tunnel.Node{Name: z.Name, UID: string(z.UID)}
-		Expect(c.HostHoldings(t.Context(), z.Name)).To(And(HaveLen(2), HaveEach(HaveField("Active", self.AddressOwner()))))
-		Expect(tunnel.PairOf(takeTunnelAddress(t, self, pool.V4), takeTunnelAddress(t, self, pool.V6))).To(Equal(a.Tunnel))
+		Expect(c.HostHoldings(t.Context(), z.Name)).To(And(HaveLen(2), HaveEach(HaveField("Active", self.AddressOwner(vxlan4)))))
+		Expect(tunnel.PairOf(takeTunnelAddress(t, self, vxlan4), takeTunnelAddress(t, self, vxlan6))).To(Equal(a.Addresses[tunnel.VXLAN]))
 		o.run("", "check").ends(0).lacks("LeakedAddress")
 	})
 
 	It("split makes no tunnel address a gateway", func() {
 		o.apply(poolManifest("small", "cidr: 10.65.0.0/30, blockSize: 31, gateway: 10.65.0.0, vxlanMode: Always")).ends(0)
-		pod, kind := start(t, "node-b", "web"), tunnel.AddressType(pool.V4)
+		pod, kind := start(t, "node-b", "web"), vxlan4.AddressType()
 		c, _ := library(t)
 		_, err := c.AssignIP(t.Context(), ipam.AssignIPRequest{Addr: netip.MustParseAddr("10.65.0.2"), AutoAssignRequest: ipam.AutoAssignRequest{
-			Host: pool.Node{Name: pod.Node}, Use: pool.UseTunnel, Type: kind, Handle: ipam.TunnelHandle(kind, pod.Node), Owner: tunnel.Node{Name: pod.Node}.AddressOwner(),
+			Host: pool.Node{Name: pod.Node}, Use: pool.UseTunnel, Type: kind, Handle: ipam.TunnelHandle(kind, pod.Node), Owner: tunnel.Node{Name: pod.Node}.AddressOwner(vxlan4),
 		}})
 		must(t, err)
 		Expect(add(t, pod, 1)[0].Addr.String()).To(Equal("10.65.0.3"))
@@ -180,13 +203,15 @@ problem KernelRefused: node node-b
 		add(t, pod, 1)
 		o.run("", "delete", "ippool/v4").ends(1, "wait until its pods are gone").lacks("only tunnel")
 		del(t, pod)
-		left := fmt.Sprintf("only tunnel addresses are left in it (%s of node node-a): ", a.Tunnel.V4)
+		left := fmt.Sprintf("only tunnel addresses are left in it (%s of node node-a): ", a.Addresses[tunnel.VXLAN].V4)
 		o.run("", "delete", "ippool/v4").ends(1, left+"apply it with disabled: true and add another pool", "vxlanMode to Never", "release --force")
 		o.apply(poolManifest("v4", overlay4+", disabled: true")).ends(0)
 		o.run("", "delete", "ippool/v4").ends(1, left+"add another pool")
+		o.apply(poolManifest("v4", "cidr: 10.64.0.0/28, gateway: 10.64.0.0, ipipMode: Always")).ends(0)
+		o.run("", "delete", "ippool/v4").ends(1, "another pool with ipipMode, or set its ipipMode to Never")
 		must(t, raw.Resource(v1alpha1.Resource(v1alpha1.KindPool)).Delete(t.Context(), "v4", metav1.DeleteOptions{}))
 		o.run("", "delete", "ippool/v4").ends(1, left+"wait a moment")
-		o.run("", "release", "--force", a.Tunnel.V4.String()).ends(0)
+		o.run("", "release", "--force", a.Addresses[tunnel.VXLAN].V4.String()).ends(0)
 		o.run("", "delete", "ippool/v4").ends(0, "ippool/v4 deleted")
 	})
 })
