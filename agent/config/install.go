@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/tunnel"
 )
 
@@ -31,7 +32,7 @@ const (
 const NoNetwork = "none"
 
 // Install has the settings of "allod-agent install" and "allod-agent uninstall". Call AddFlags or
-// AddHostFlags before the command line is parsed, and Load after.
+// AddUninstallFlags before the command line is parsed, and Load after.
 type Install struct {
 	BinDir  string
 	ConfDir string
@@ -40,6 +41,8 @@ type Install struct {
 
 	// Datastore is the file of this host's embedded store, which may not exist.
 	Datastore string
+
+	StateDir string // only for uninstall; see Node.StateDir
 
 	// Only for install.
 	From       string   // folder of both binaries; "": the folder of this program
@@ -63,6 +66,7 @@ const (
 	flagBinDir   = "cni-bin-dir"
 	flagConfDir  = "cni-conf-dir"
 	flagUnitDir  = "systemd-unit-dir"
+	flagStateDir = "state-dir"
 	flagConflist = "conflist"
 	flagFamilies = "families"
 	flagReplace  = "replace"
@@ -80,6 +84,7 @@ var installEnv = [][2]string{
 	{flagBinDir, "ALLOD_CNI_BIN_DIR"},
 	{flagConfDir, "ALLOD_CNI_CONF_DIR"},
 	{flagUnitDir, "ALLOD_SYSTEMD_UNIT_DIR"},
+	{flagStateDir, "ALLOD_STATE_DIR"},
 	{flagConflist, "ALLOD_CONFLIST"},
 	{flagFamilies, "ALLOD_FAMILIES"},
 	{flagReplace, "ALLOD_REPLACE"},
@@ -91,8 +96,8 @@ var installEnv = [][2]string{
 	{flagMTU, "ALLOD_MTU"},
 }
 
-// AddHostFlags gives cmd the flags for folders of this host, and --dry-run.
-func (s *Install) AddHostFlags(cmd *cobra.Command) {
+// addHostFlags gives cmd the flags for folders of this host, and --dry-run.
+func (s *Install) addHostFlags(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	fs.StringVar(&s.BinDir, flagBinDir, DefaultBinDir, "folder where the runtime looks for CNI plugins (env ALLOD_CNI_BIN_DIR)")
 	fs.StringVar(&s.ConfDir, flagConfDir, DefaultConfDir, "folder where the runtime looks for network configurations (env ALLOD_CNI_CONF_DIR)")
@@ -100,9 +105,16 @@ func (s *Install) AddHostFlags(cmd *cobra.Command) {
 	fs.BoolVar(&s.DryRun, "dry-run", false, "print the changes, and make none")
 }
 
-// AddFlags gives cmd all flags.
+// AddUninstallFlags gives cmd the flags of uninstall.
+func (s *Install) AddUninstallFlags(cmd *cobra.Command) {
+	s.addHostFlags(cmd)
+	s.StateDir = plugin.DefaultStateDir
+	cmd.Flags().Func(flagStateDir, "state `folder` of the node agent, which has the WireGuard key (env ALLOD_STATE_DIR); default: "+s.StateDir, field[string]{&s.StateDir, absolute}.Set)
+}
+
+// AddFlags gives cmd the flags of install.
 func (s *Install) AddFlags(cmd *cobra.Command) {
-	s.AddHostFlags(cmd)
+	s.addHostFlags(cmd)
 	fs := cmd.Flags()
 	fs.StringVar(&s.From, flagFrom, "", "folder with allod and allod-agent; default: the folder of this program")
 	fs.StringVar(&s.Conflist, flagConflist, "", "file with the network configuration, or \""+NoNetwork+"\" to install none (env ALLOD_CONFLIST); default: "+DefaultNetwork+" if it exists, else ptp and portmap")
@@ -112,7 +124,7 @@ func (s *Install) AddFlags(cmd *cobra.Command) {
 	fs.StringVar(&s.Kubeconfig, FlagKubeconfig, "", "kubeconfig of an account that may create the node's token (env "+EnvKubeconfig+"); default: the account of this process's pod")
 	fs.StringVar(&s.DirectAccount, flagDirectAccount, DefaultDirectAccount, usageDirectAccount+" (env ALLOD_DIRECT_ACCOUNT)")
 	fs.Func(flagReadyFile, "`file` that the node agent creates when the node's network is set up; with the default network configuration pods wait for it (env ALLOD_READY_FILE)", field[string]{&s.ReadyFile, optionalPath}.Set)
-	fs.Func(flagNodeAddresses, "InternalIP `addresses` of the node, with commas; with the default network configuration pods get the MTU of their interface, less the VXLAN header (env ALLOD_NODE_ADDRESSES)", field[[]netip.Addr]{&s.NodeAddresses, nodeAddresses}.Set)
+	fs.Func(flagNodeAddresses, "InternalIP `addresses` of the node, with commas; with the default network configuration pods get the MTU of their interface, less the largest tunnel header (env ALLOD_NODE_ADDRESSES)", field[[]netip.Addr]{&s.NodeAddresses, nodeAddresses}.Set)
 	fs.Func(flagMTU, "MTU of pods in `bytes`, for the default network configuration; it wins over --"+flagNodeAddresses+" (env ALLOD_MTU)", field[int]{&s.MTU, MTU}.Set)
 	fs.BoolVar(&s.BootUnit, flagBootUnit, false, "write only the systemd unit that runs \"release --stopped\" at boot (one host, embedded store)")
 	for _, other := range []string{flagFrom, flagConflist, flagFamilies, flagReplace, flagNode, FlagKubeconfig, flagDirectAccount, flagReadyFile, flagNodeAddresses, flagMTU} {

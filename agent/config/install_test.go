@@ -89,11 +89,12 @@ func TestUninstallLoad(t *testing.T) {
 	t.Setenv("KUBERNETES_SERVICE_HOST", "")
 	t.Setenv("ALLOD_FAMILIES", "IPv4")
 	t.Setenv("ALLOD_CNI_BIN_DIR", "/b")
+	t.Setenv("ALLOD_STATE_DIR", "/s")
 	var got Install
 	cmd := &cobra.Command{Use: "uninstall", RunE: func(cmd *cobra.Command, _ []string) error { return got.Load(cmd) }}
-	got.AddHostFlags(cmd)
+	got.AddUninstallFlags(cmd)
 	cmd.SetArgs([]string{})
-	if err := cmd.ExecuteContext(t.Context()); err != nil || got.BinDir != "/b" {
+	if err := cmd.ExecuteContext(t.Context()); err != nil || got.BinDir != "/b" || got.StateDir != "/s" {
 		t.Errorf("%+v, %v", got, err)
 	}
 }

@@ -68,7 +68,7 @@ func (n *Node) settings() []setting {
 		{"kubeconfig", "", field[string]{&n.Kubeconfig, input}, "kubeconfig for the API server; default: the account of the agent's pod"},
 		{"socket", plugin.DefaultSocket, field[string]{&n.Socket, absolute}, "socket on which the agent answers the plugin"},
 		{"lock-file", plugin.DefaultLockFile, field[string]{&n.LockFile, absolute}, "the host lock, shared with direct mode"},
-		{"state-dir", plugin.DefaultStateDir, field[string]{&n.StateDir, absolute}, "folder for releases that the store could not take yet; it must survive a restart"},
+		{"state-dir", plugin.DefaultStateDir, field[string]{&n.StateDir, absolute}, "folder for releases that the store could not take yet, and for the WireGuard key; it must survive a restart"},
 		{"cri-socket", "", field[string]{&n.CRISocket, criSocket}, "socket of the container runtime, or " + Off + "; default: the socket of containerd, CRI-O or k3s that runs this node's pods"},
 		{flagConfDir, DefaultConfDir, field[string]{&n.ConfDir, absolute}, "folder of the runtime's network configurations, where the agent reads the name of the pods' network"},
 		{"direct-kubeconfig", "", field[string]{&n.DirectKubeconfig, optionalPath}, "kubeconfig that the agent keeps valid for direct mode; default: none"},

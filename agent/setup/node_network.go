@@ -11,7 +11,7 @@ import (
 	"github.com/allod/allod/tunnel"
 )
 
-// podMTU returns the MTU with which the packets of pods fit into the tunnel, or 0 if the settings
+// podMTU returns the MTU with which the packets of pods fit into every tunnel, or 0 if the settings
 // have neither an MTU nor the node's addresses.
 func (r *run) podMTU() (int, error) {
 	s := r.settings
@@ -27,7 +27,7 @@ func (r *run) podMTU() (int, error) {
 		r.options.Warn("no network card has the node's address %s, so the MTU %d for pods is a guess: set ALLOD_MTU (--mtu) if it is wrong", u.Addrs.First(), mtu)
 	}
 	if mtu < tunnel.MinMTU6 && slices.Contains(s.Families, "IPv6") { // ptp would fail for every pod, also without a tunnel
-		r.options.Warn("pods need the MTU %d for IPv6, but a tunnel over %s carries only %d: if you use the tunnel, raise the MTU of %[2]s", tunnel.MinMTU6, u.NIC, mtu)
+		r.options.Warn("pods need the MTU %d for IPv6, but a tunnel over %s may carry only %d: if you use a tunnel, raise the MTU of %[2]s", tunnel.MinMTU6, u.NIC, mtu)
 		mtu = tunnel.MinMTU6
 	}
 	return mtu, nil
@@ -63,7 +63,7 @@ func (r *run) tellLacking(text []byte, mtu int) {
 			r.note(`if you use nodeNetwork, add "readyFile": %q to ipam in %s: after a boot, pods then wait until their node has its routes and NAT`, ready, file)
 		}
 		if mtu != 0 && (p.MTU == 0 || p.MTU > mtu) {
-			r.note(`if you use nodeNetwork, set "mtu": %d for %s in %s: larger packets do not fit into the tunnel`, mtu, p.Type, file)
+			r.note(`if you use nodeNetwork, set "mtu": %d for %s in %s: larger packets do not fit into every tunnel`, mtu, p.Type, file)
 		}
 	}
 }

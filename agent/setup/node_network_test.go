@@ -23,7 +23,7 @@ func runOn(t *testing.T, nic int, s config.Install) (*run, *strings.Builder) {
 	cmd.SetErr(out)
 	s.BinDir, s.ConfDir, s.UnitDir, s.Datastore = t.TempDir(), t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "ipam.db")
 	r := newRun(cmd, s)
-	r.runDir = t.TempDir()
+	r.runDir, r.settings.StateDir = t.TempDir(), t.TempDir()
 	r.underlay = func(addrs []netip.Addr) (tunnel.Underlay, error) {
 		return tunnel.Underlay{Addrs: tunnel.PairOf(addrs...), NIC: "eth0", MTU: nic}, nil
 	}
@@ -52,13 +52,13 @@ func TestMTUAndReadyFile(t *testing.T) {
 		said      string
 	}{
 		"no setting":         {config.Install{}, 1500, 0, ""},
-		"IPv4 underlay":      {config.Install{NodeAddresses: v4, ReadyFile: "/ready"}, 9000, 8950, ""},
-		"IPv6 underlay":      {config.Install{NodeAddresses: v6}, 1500, 1430, ""},
+		"IPv4 underlay":      {config.Install{NodeAddresses: v4, ReadyFile: "/ready"}, 9000, 8940, ""},
+		"IPv6 underlay":      {config.Install{NodeAddresses: v6}, 1500, 1420, ""},
 		"the setting wins":   {config.Install{NodeAddresses: v4, MTU: 1350}, 1500, 1350, ""},
-		"no network card":    {config.Install{NodeAddresses: v4}, 0, 1450, "warning: no network card has the node's address 192.0.2.1"},
+		"no network card":    {config.Install{NodeAddresses: v4}, 0, 1440, "warning: no network card has the node's address 192.0.2.1"},
 		"no address yet":     {config.Install{ReadyFile: "/ready"}, 1500, 0, "warning: the node's addresses are not known"},
-		"small":              {config.Install{NodeAddresses: v4}, 1280, 1230, ""},
-		"too small for IPv6": {config.Install{NodeAddresses: v4, Families: []string{"IPv6"}}, 1280, 1280, "carries only 1230: if you use the tunnel, raise the MTU of eth0\n"},
+		"small":              {config.Install{NodeAddresses: v4}, 1280, 1220, ""},
+		"too small for IPv6": {config.Install{NodeAddresses: v4, Families: []string{"IPv6"}}, 1280, 1280, "may carry only 1220: if you use a tunnel, raise the MTU of eth0\n"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r, out := runOn(t, tt.nic, tt.settings)

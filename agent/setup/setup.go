@@ -74,8 +74,8 @@ func uninstallCommand() *cobra.Command {
 		Use:   "uninstall",
 		Short: "Take Allod off this host, and put back the files that it replaced",
 		Long: `Take Allod off this host: first the links, routes and rules of the network between
-nodes, then the network configuration and the credential of direct mode, last the
-binaries. The files that install replaced or renamed are put back.
+nodes and the WireGuard key, then the network configuration and the credential of direct
+mode, last the binaries. The files that install replaced or renamed are put back.
 
 On a cluster, first remove the DaemonSet, which would install again, and drain the node:
 without the binaries its pods cannot end. On one host, first remove the containers that have
@@ -88,7 +88,7 @@ addresses; uninstall warns if some exist. The folder /var/lib/allod stays.`,
 			return newRun(cmd, s).uninstall(cmd.Context())
 		},
 	}
-	s.AddHostFlags(cmd)
+	s.AddUninstallFlags(cmd)
 	return cmd
 }
 

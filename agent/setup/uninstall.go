@@ -24,6 +24,9 @@ func (r *run) uninstall(ctx context.Context) error {
 	if err := r.removeNodeNetwork(); err != nil {
 		return err
 	}
+	if err := r.removeFile(filepath.Join(r.settings.StateDir, tunnel.KeyFileName)); err != nil {
+		return fmt.Errorf("WireGuard key: %w; Allod stays installed: remove the file, and run the command again", err)
+	}
 	if err := install.Uninstall(ctx, r.options); err != nil {
 		return err
 	}
@@ -37,16 +40,27 @@ func (r *run) removeReadyFile() error {
 	text, _ := os.ReadFile(r.options.Path(install.Conflist)) // without a configuration no ready file is known
 	for _, p := range servedIn(text) {
 		file := p.IPAM.ReadyFile
-		if filepath.Dir(file) != r.runDir || !exists(file) {
+		if filepath.Dir(file) != r.runDir {
 			continue
 		}
-		if !r.settings.DryRun {
-			if err := os.Remove(file); err != nil {
-				return fmt.Errorf("ready file: %w", err)
-			}
+		if err := r.removeFile(file); err != nil {
+			return fmt.Errorf("ready file: %w", err)
 		}
-		r.sayRemoved(file)
 	}
+	return nil
+}
+
+// removeFile does nothing if the file is missing.
+func (r *run) removeFile(file string) error {
+	if !exists(file) {
+		return nil
+	}
+	if !r.settings.DryRun {
+		if err := os.Remove(file); err != nil {
+			return err
+		}
+	}
+	r.sayRemoved(file)
 	return nil
 }
 
@@ -59,7 +73,7 @@ func (r *run) removeNodeNetwork() error {
 		switch o := c.Object(); o.Kind() {
 		case tunnel.KindRoute:
 			routes++
-		case tunnel.KindAddress, tunnel.KindFDB, tunnel.KindNeighbour: // parts of the link
+		case tunnel.KindAddress, tunnel.KindFDB, tunnel.KindNeighbour, tunnel.KindPeer: // parts of a link
 		default:
 			r.sayRemoved(o.String())
 		}

@@ -18,8 +18,9 @@ import (
 
 // Case T57, with 5,000 other nodes.
 func TestUninstallSummary(t *testing.T) {
-	changes := append(slices.Repeat([]tunnel.Change{{Old: tunnel.Route{}}, {Old: tunnel.Neighbour{}}, {Old: tunnel.FDBEntry{}}}, 5000),
-		tunnel.Change{Old: tunnel.Table{Family: pool.V4}}, tunnel.Change{Old: tunnel.Link{Name: tunnel.VXLANLink}})
+	changes := append(slices.Repeat([]tunnel.Change{{Old: tunnel.Route{}}, {Old: tunnel.Neighbour{}}, {Old: tunnel.FDBEntry{}}, {Old: tunnel.Peer{}}}, 5000),
+		tunnel.Change{Old: tunnel.Table{Family: pool.V4}}, tunnel.Change{Old: tunnel.Link{Name: tunnel.VXLANLink}},
+		tunnel.Change{Old: tunnel.Link{Name: tunnel.WireGuardLink}})
 	for dry, verb := range map[bool]string{false: "removed", true: "would remove"} {
 		r, out := runOn(t, 1500, config.Install{DryRun: dry})
 		r.clearKernel = func(dryRun bool) ([]tunnel.Change, error) {
@@ -29,7 +30,7 @@ func TestUninstallSummary(t *testing.T) {
 			return changes, nil
 		}
 		must(t, r.uninstall(t.Context()))
-		want := fmt.Sprintf("%s nftables table allod for IPv4\n%[1]s link allod-vxlan\n%[1]s routes of protocol 108: 5000\n", verb)
+		want := fmt.Sprintf("%s nftables table allod for IPv4\n%[1]s link allod-vxlan\n%[1]s link allod-wireguard\n%[1]s routes of protocol 108: 5000\n", verb)
 		if out.String() != want {
 			t.Errorf("got\n%swant\n%s", out, want)
 		}

@@ -113,7 +113,7 @@ func (n *node) pod(c corev1.Container) container {
 		n.t.Fatalf("%s: the test does not know how to run it", c.Name)
 	}
 	out.Env = environment(n.t, n.ds.Namespace, c, map[string]string{"spec.nodeName": n.name, "metadata.uid": "pod-uid"})
-	out.Env = append(out.Env, "ALLOD_MTU=1450") // this node has no network card; test/kube/kubelet has real ones
+	out.Env = append(out.Env, "ALLOD_MTU=1440") // this node has no network card; test/kube/kubelet has real ones
 	inside := func(path string) { must(n.t, os.MkdirAll(filepath.Join(root, path), 0o755)) }
 	shortFirst := func(a, b corev1.VolumeMount) int { return len(a.MountPath) - len(b.MountPath) } // runtimes mount a folder before the folders in it
 	for _, m := range slices.SortedStableFunc(slices.Values(c.VolumeMounts), shortFirst) {
