@@ -221,7 +221,7 @@ var alertCases = []struct {
 		c.a.plan.Unreachable = 1
 		c.b.plan.Endpoint.Problems = []tunnel.Problem{{Reason: tunnel.KernelFeatureMissing}, {Reason: tunnel.NoTunnelAddress}}
 		c.pass(3 * time.Minute)
-		c.a.plan = tunnel.Desired{Peers: 1}
+		c.a.plan = tunnel.Desired{Reached: 1}
 		c.b.plan.Endpoint.Problems = []tunnel.Problem{{Reason: tunnel.HostFirewall}}
 		c.pass(30 * time.Minute)
 	}},
@@ -229,6 +229,22 @@ var alertCases = []struct {
 		c.a.plan.Unreachable, c.b.plan.Unreachable = 1, 1
 		c.pass(20 * time.Minute)
 	}, fires: []string{"AllodNodesUnreachable"}},
+	{name: "WireGuard is turned on, and new nodes get clear text until their first handshake", do: func(c *cluster) {
+		c.a.plan.Routes = []tunnel.Route{{Link: tunnel.VXLANLink}}
+		c.pass(20 * time.Minute)
+		for range 6 {
+			c.a.plan.Routes = []tunnel.Route{{Link: tunnel.WireGuardLink}, {Link: tunnel.VXLANLink}}
+			c.pass(time.Minute)
+			c.a.plan.Routes = []tunnel.Route{{Link: tunnel.WireGuardLink}, {}} // and a blackhole
+			c.pass(3 * time.Minute)
+		}
+	}},
+	{name: "a third node gets clear text, and an agent is replaced", do: func(c *cluster) {
+		c.a.plan.Routes = []tunnel.Route{{Link: tunnel.WireGuardLink}, {Link: "eth0"}}
+		c.pass(12 * time.Minute)
+		c.roll()
+		c.pass(12 * time.Minute)
+	}, fires: []string{"AllodTrafficNotEncrypted"}},
 	{name: "a kernel lacks VXLAN, and the agent is replaced (case T59)", do: func(c *cluster) {
 		c.a.plan.Endpoint.Problems = []tunnel.Problem{{Reason: tunnel.KernelFeatureMissing}}
 		c.pass(12 * time.Minute)
