@@ -15,8 +15,14 @@ import (
 	"github.com/allod/allod/test/fixture"
 )
 
-// Marker is a file that exists only in the guest.
-const Marker = "/etc/allod-test-guest"
+const (
+	// Marker is a file that exists only in the guest.
+	Marker = "/etc/allod-test-guest"
+	// Host is QEMU's address for the loopback of test/kernel/vm. The guest reaches nothing else.
+	Host = "10.0.2.2"
+	// ControlPlanes is the value of lab.Options.Remote in the guest.
+	ControlPlanes = "http://" + Host
+)
 
 // Check returns an error outside the guest, and if the kernel lacks a kind of tunnel link. A suite
 // calls Check before its first spec.

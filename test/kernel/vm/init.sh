@@ -11,7 +11,12 @@ ln -s /proc/self/fd /dev/fd
 ln -s /proc/self/fd/0 /dev/stdin
 ln -s /run /var/run
 echo /bin/modprobe >/proc/sys/kernel/modprobe
-ip link set lo up
+modprobe -a virtio_pci virtio_net
+ip -batch - <<END
+link set lo up
+link set eth0 up
+address add 10.0.2.15/24 dev eth0
+END
 
 exec 3<>/dev/ttyS1
 stty raw 115200 <&3

@@ -49,6 +49,7 @@ func (m machine) run(ctx context.Context, out io.Writer) (int, error) {
 		"-nodefaults", "-no-user-config", "-no-reboot", "-display", "none",
 		"-accel", "tcg", "-cpu", "qemu64,+rdrand", "-smp", strconv.Itoa(m.cpus), "-m", "1536",
 		"-kernel", filepath.Join(m.kernel, "vmlinuz"), "-initrd", "/proc/self/fd/3", "-append", strings.Join(kernelFlags, " "),
+		"-netdev", "user,id=host,ipv6=off", "-device", "virtio-net-pci,netdev=host,romfile=",
 		"-serial", "file:/proc/self/fd/2", "-serial", "file:/proc/self/fd/1")
 	var console strings.Builder
 	// The wrapper gives QEMU a pipe. QEMU would truncate a file.

@@ -7,7 +7,7 @@
 //	vm sh -c 'ip link add wg0 type wireguard'
 //
 // ALLOD_KERNEL names the folder that `make kernel` fills. The guest gets copies of some files under
-// their usual paths (see image.go). The guest must not change a file or the network of the machine.
+// their usual paths (see image.go). The guest must not reach the machine's files or network.
 package main
 
 import (
@@ -45,11 +45,19 @@ func run() (int, error) {
 	if m.kernel == "" {
 		return 0, errors.New("ALLOD_KERNEL is not set to an unpacked kernel: run `make test-kernel`")
 	}
+	if err := isolate(); err != nil {
+		return 0, err
+	}
 	// go test sends SIGQUIT when the guest hangs.
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGQUIT)
 	defer stop()
 	if err := unix.Prctl(unix.PR_SET_PDEATHSIG, uintptr(unix.SIGTERM), 0, 0, 0); err != nil {
 		return 0, fmt.Errorf("ask for a signal at the end of the parent: %w", err)
 	}
+	stopServing, err := serveControlPlanes(ctx)
+	if err != nil {
+		return 0, err
+	}
+	defer stopServing()
 	return m.run(ctx, os.Stdout)
 }

@@ -30,6 +30,7 @@ const serviceRanges = "10.96.0.0/16,fd00:96::/112"
 type Options struct {
 	fixture.Programs
 	Families []fixture.Family // of nodes, pods, Services and the outside; none means both
+	Remote   string           // URL of a ControlPlanes; "" means that API server and collector run here
 }
 
 // Lab is a cluster. A process can have one lab at a time, because the lab takes its workspace.
@@ -40,7 +41,7 @@ type Lab struct {
 	Core      kubernetes.Interface // as the administrator
 	Kinds     dynamic.Interface    // the same for Allod's kinds
 	Operator  fixture.Agent        // the commands of allod-agent, with the role allod-operator
-	Collector *Daemon
+	Collector *Daemon              // nil with Options.Remote
 	Nodes     []*Node
 
 	work    *fixture.Workspace
@@ -72,21 +73,22 @@ func (l *Lab) start(ctx context.Context) (err error) {
 	if _, err := l.echo(l.Outside); err != nil {
 		return err
 	}
-	if l.Server, err = apiserver.Start(ctx, l.work.Dir, "--service-cluster-ip-range="+serviceRanges); err != nil {
+	if l.Remote != "" {
+		return l.requestControlPlane(ctx)
+	}
+	return l.startControlPlane(ctx)
+}
+
+// startControlPlane starts the API server with further flags, and the collector.
+func (l *Lab) startControlPlane(ctx context.Context, flags ...string) (err error) {
+	if l.Server, err = apiserver.Start(ctx, l.work.Dir, append(flags, "--service-cluster-ip-range="+serviceRanges)...); err != nil {
 		return err
 	}
 	l.atClose(l.Server.Stop)
-	if l.Core, err = kubernetes.NewForConfig(l.Server.Config()); err != nil {
-		return err
-	}
-	if l.Kinds, err = dynamic.NewForConfig(l.Server.Config()); err != nil {
-		return err
-	}
 	if err := l.install(ctx); err != nil {
 		return err
 	}
-	l.Operator.Binary = filepath.Join(l.Bin, "allod-agent")
-	if l.Operator.Kubeconfig, err = l.kubeconfig(ctx, "operator"); err != nil {
+	if err := l.connect(ctx); err != nil {
 		return err
 	}
 	kubeconfig, err := l.kubeconfig(ctx, "allod-gc")
@@ -95,6 +97,19 @@ func (l *Lab) start(ctx context.Context) (err error) {
 	}
 	l.Collector = l.newDaemon(fixture.Here, l.work.Dir, "gc", "--kubeconfig", kubeconfig)
 	return l.Collector.Start()
+}
+
+// connect makes the clients of the API server.
+func (l *Lab) connect(ctx context.Context) (err error) {
+	if l.Core, err = kubernetes.NewForConfig(l.Server.Config()); err != nil {
+		return err
+	}
+	if l.Kinds, err = dynamic.NewForConfig(l.Server.Config()); err != nil {
+		return err
+	}
+	l.Operator.Binary = filepath.Join(l.Bin, "allod-agent")
+	l.Operator.Kubeconfig, err = l.kubeconfig(ctx, "operator")
+	return err
 }
 
 // accounts are the pods' account, which a controller would make, and an operator's.
@@ -164,7 +179,9 @@ func (l *Lab) Describe(ctx context.Context) string {
 		}
 		fmt.Fprintln(&text, out)
 	}
-	fmt.Fprintf(&text, "== collector\n%s\n== tunnels and underlay\n", l.Collector.Log())
+	fmt.Fprintln(&text, "== collector")
+	add(l.collectorLog(ctx))
+	fmt.Fprintln(&text, "== tunnels and underlay")
 	add(l.Operator.Must(ctx, "", "show", "tunnels"))
 	add(l.Drops(ctx))
 	for _, n := range l.Nodes {

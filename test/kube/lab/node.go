@@ -81,6 +81,9 @@ func (l *Lab) AddNodeIn(ctx context.Context, subnet fixture.Subnet, name string,
 
 func (n *Node) path(file string) string { return filepath.Join(n.lab.work.Dir, n.Name, file) }
 
+// StateDir returns the agent's --state-dir.
+func (n *Node) StateDir() string { return n.path(stateDir) }
+
 // connect lets the node reach the API server and answer probes.
 func (n *Node) connect(ctx context.Context) (err error) {
 	if n.Line, err = n.lab.Server.Line(ctx); err != nil {
