@@ -18,9 +18,10 @@ import (
 const (
 	// nicMTU differs from the MTU that Allod assumes for an unknown network card.
 	nicMTU = 1400
-	podMTU = nicMTU - 50
+	podMTU = nicMTU - 60
 
 	uninstall    = binDir + "/allod-agent uninstall"
+	keyFile      = "/var/lib/allod/wireguard.key"
 	unprivileged = "setpriv --bounding-set=-all --inh-caps=-all "
 )
 
@@ -122,7 +123,7 @@ var _ = Describe("The default installation on two nodes", Ordered, func() {
 		}
 	})
 
-	It("gives pods the MTU of the node's interface, less the VXLAN header (case T40)", func(ctx SpecContext) {
+	It("gives pods the MTU of the node's interface, less the largest tunnel header (case T40)", func(ctx SpecContext) {
 		for _, n := range nodes {
 			Expect(n.web.Run(ctx, "ip link show eth0")).To(ContainSubstring(" mtu %d ", podMTU))
 		}
@@ -132,6 +133,17 @@ var _ = Describe("The default installation on two nodes", Ordered, func() {
 		for _, n := range nodes {
 			n.kubectl("wait", "--for=condition=Ready", "tunnelendpoints.ipam.allod.io/"+n.net.Name, timeout)
 			Expect(n.net.Run(ctx, "cat /proc/sys/net/ipv4/conf/eth0/rp_filter")).To(HavePrefix("2"))
+		}
+	})
+
+	It("lets the agents save their WireGuard keys on the host (case T50)", func() {
+		a.kubectl("patch", "ipamconfigurations.ipam.allod.io", "default", "--type", "merge", "-p", `{"spec":{"wireguard":"Preferred"}}`)
+		for _, n := range nodes { // an agent makes its key also on a kernel without WireGuard
+			Eventually(n.path(keyFile), patience).Should(BeAnExistingFile())
+		}
+		a.kubectl("patch", "ipamconfigurations.ipam.allod.io", "default", "--type", "merge", "-p", `{"spec":{"wireguard":"Disabled"}}`)
+		for _, n := range nodes {
+			Eventually(n.network, patience, time.Second).ShouldNot(ContainSubstring("allod-wireguard"))
 		}
 	})
 
@@ -168,6 +180,7 @@ var _ = Describe("The default installation on two nodes", Ordered, func() {
 		Expect(b.network()).To(Equal(network))
 
 		Expect(b.shell(uninstall)).To(ContainSubstring("removed link allod-vxlan\n"))
+		Expect(b.path(keyFile)).NotTo(BeAnExistingFile())
 		Expect(b.network()).To(Equal(b.emptyNetwork))
 		Expect(b.files()).To(ConsistOf(b.emptyFiles))
 	})
