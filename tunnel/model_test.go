@@ -14,14 +14,18 @@ import (
 	"github.com/allod/allod/tunnel/tunneltest"
 )
 
-// nextHop returns the underlay address to which a kernel with s sends a packet, or the zero Addr.
-func nextHop(s tunnel.State, to netip.Addr) netip.Addr {
-	var best tunnel.Route
+func bestRoute(s tunnel.State, to netip.Addr) (best tunnel.Route) {
 	for _, r := range s.Routes {
 		if r.Dst.Contains(to) && (r.Dst.Bits() > best.Dst.Bits() || r.Dst == best.Dst && r.Metric < best.Metric) {
 			best = r
 		}
 	}
+	return best
+}
+
+// nextHop returns the underlay address to which a kernel with s sends a VXLAN packet, or the zero Addr.
+func nextHop(s tunnel.State, to netip.Addr) netip.Addr {
+	best := bestRoute(s, to)
 	for _, n := range s.Neighbours {
 		for _, e := range s.FDB {
 			if n.Addr == best.Via && n.MAC == e.MAC {
