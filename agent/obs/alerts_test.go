@@ -229,18 +229,14 @@ var alertCases = []struct {
 		c.a.plan.Unreachable, c.b.plan.Unreachable = 1, 1
 		c.pass(20 * time.Minute)
 	}, fires: []string{"AllodNodesUnreachable"}},
-	{name: "WireGuard is turned on, and new nodes get clear text until their first handshake", do: func(c *cluster) {
-		c.a.plan.Routes = []tunnel.Route{{Link: tunnel.VXLANLink}}
+	{name: "a node gets clear text while it boots", do: func(c *cluster) {
+		c.a.plan.Endpoint.Problems = []tunnel.Problem{{Reason: tunnel.NotEncrypted}}
+		c.pass(5 * time.Minute)
+		c.a.plan.Endpoint.Problems = nil
 		c.pass(20 * time.Minute)
-		for range 6 {
-			c.a.plan.Routes = []tunnel.Route{{Link: tunnel.WireGuardLink}, {Link: tunnel.VXLANLink}}
-			c.pass(time.Minute)
-			c.a.plan.Routes = []tunnel.Route{{Link: tunnel.WireGuardLink}, {}} // and a blackhole
-			c.pass(3 * time.Minute)
-		}
 	}},
 	{name: "a third node gets clear text, and an agent is replaced", do: func(c *cluster) {
-		c.a.plan.Routes = []tunnel.Route{{Link: tunnel.WireGuardLink}, {Link: "eth0"}}
+		c.a.plan.Endpoint.Problems = []tunnel.Problem{{Reason: tunnel.NotEncrypted}}
 		c.pass(12 * time.Minute)
 		c.roll()
 		c.pass(12 * time.Minute)

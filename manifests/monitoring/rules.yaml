@@ -126,15 +126,11 @@ spec:
         summary: 'A node has no tunnel to {{ $value }} other nodes that have pod addresses'
         description: 'Pods of these nodes do not reach each other. To find the nodes and the cause: kubectl allod show tunnels'
     - alert: AllodTrafficNotEncrypted    # one alert, though one node without WireGuard affects all nodes
-      expr: |
-        count(
-          max by (namespace, instance) (max_over_time(ipam_tunnel_routes{result="wireguard"}[5m])) > 0
-          and max by (namespace, instance) (min_over_time(sum without (result) (ipam_tunnel_routes{result!="wireguard"})[5m:1m])) > 0
-        )
+      expr: count(max by (namespace, instance) (max_over_time(ipam_tunnel_not_encrypted[5m])) > 0)
       for: 15m
       labels: { severity: warning }
       annotations:
-        summary: '{{ $value }} nodes use WireGuard, but send clear text to some other nodes'
+        summary: '{{ $value }} nodes prefer WireGuard, but send clear text to some other nodes'
         description: 'A node has no WireGuard, or a firewall drops its UDP port. To find the node and the cause: kubectl allod show tunnels'
     - alert: AllodKernelFeatureMissing
       expr: max by (namespace, instance) (max_over_time(ipam_tunnel_kernel_feature_missing[5m])) > 0

@@ -13,10 +13,10 @@ import (
 // Metrics are the metrics of a node's network, listed in docs/metrics.md. Methods are safe for
 // concurrent use.
 type Metrics struct {
-	peers, routes     *prometheus.GaugeVec
-	problems, missing prometheus.Gauge
-	drift             *prometheus.CounterVec
-	duration          prometheus.Histogram
+	peers, routes                *prometheus.GaugeVec
+	problems, missing, clearText prometheus.Gauge
+	drift                        *prometheus.CounterVec
+	duration                     prometheus.Histogram
 }
 
 // NewMetrics registers the metrics. Call it once for a registry.
@@ -34,6 +34,9 @@ func NewMetrics(registry *prometheus.Registry) *Metrics {
 		missing: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "ipam_tunnel_kernel_feature_missing", Help: "1 if the node's kernel lacks VXLAN, IPIP, WireGuard, IPv6 or a part of nftables that the pools need.",
 		}),
+		clearText: prometheus.NewGauge(prometheus.GaugeOpts{
+			Name: "ipam_tunnel_not_encrypted", Help: "1 if WireGuard is preferred, and has not worked to some other node for 20 seconds.",
+		}),
 		drift: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "ipam_tunnel_drift_repaired_total", Help: "Objects in the kernel that another program had changed and that the agent repaired, by kind.",
 		}, []string{"op"}),
@@ -42,7 +45,7 @@ func NewMetrics(registry *prometheus.Registry) *Metrics {
 			Buckets: prometheus.ExponentialBuckets(.001, 4, 8),
 		}),
 	}
-	registry.MustRegister(m.peers, m.routes, m.problems, m.missing, m.drift, m.duration)
+	registry.MustRegister(m.peers, m.routes, m.problems, m.missing, m.clearText, m.drift, m.duration)
 	for _, k := range tunnel.Kinds() { // all series start at 0. Otherwise rate() would miss the first event
 		m.drift.WithLabelValues(string(k))
 	}
@@ -63,7 +66,8 @@ func (m *Metrics) Passed(plan *tunnel.Desired, err error) {
 	if plan == nil {
 		plan = new(tunnel.Desired)
 	}
-	var faults, missing float64
+	var faults float64
+	has := map[tunnel.Reason]float64{}
 	if err != nil {
 		faults++
 	}
@@ -71,9 +75,7 @@ func (m *Metrics) Passed(plan *tunnel.Desired, err error) {
 		if p.IsFault() {
 			faults++
 		}
-		if p.Reason == tunnel.KernelFeatureMissing {
-			missing = 1
-		}
+		has[p.Reason] = 1
 	}
 	m.peers.WithLabelValues("routed").Set(float64(plan.Reached))
 	m.peers.WithLabelValues("unreachable").Set(float64(plan.Unreachable))
@@ -87,5 +89,6 @@ func (m *Metrics) Passed(plan *tunnel.Desired, err error) {
 		m.routes.WithLabelValues(tunnel.Encap(encap).String()).Set(count)
 	}
 	m.problems.Set(faults)
-	m.missing.Set(missing)
+	m.missing.Set(has[tunnel.KernelFeatureMissing])
+	m.clearText.Set(has[tunnel.NotEncrypted])
 }
