@@ -117,3 +117,17 @@ func TestTunnelStaysForPacketsUnderWay(t *testing.T) {
 	w.catchUp(w.agents[0])
 	wantSame(t, "a second later", w.tunnels()[0], "vxlan-v6, ipip (vxlan)")
 }
+
+// Node 1 builds IPIP and removes it again, while node 0 has seen only the first step. Had node 0
+// used the tunnel before it published the wish, node 1 could not have known.
+func TestUndoneChangeMisleadsNoLaggingNode(t *testing.T) {
+	w := newWorld(mode{tunnel: pool.Always})
+	w.modes = append(w.modes, mode{ipip: true, tunnel: pool.Always})
+	slow, fast := w.agents[0], w.agents[1]
+	w.catchUp(fast)
+	slow.mode, slow.seen = fast.mode, fast.seen
+	w.modes = append(w.modes, w.modes[0])
+	w.settle(func() {}, slow)
+	w.pass(slow)
+	w.wantNoLoss(t)
+}

@@ -18,12 +18,13 @@ func (p *planner) planRoutes(peers []peer) (taken Set) {
 	}
 	p.Routes = make([]Route, 0, len(p.blocks)+len(p.hosts))
 	add := func(dst netip.Prefix, node string) {
-		t, ok := p.way(p.needs.Pools.of(dst), byName[node])
+		to := byName[node]
+		t, ok := p.way(p.needs.Pools.of(dst), to)
 		if !ok {
 			unreachable[node] = true
 			return
 		}
-		p.Routes, taken = append(p.Routes, p.route(dst, t, byName[node])), taken|SetOf(t)
+		p.Routes, taken = append(p.Routes, p.route(dst, t, to)), taken|SetOf(t)
 	}
 	// Host routes come first: a new blackhole or block must not catch a borrowed address.
 	for dst, o := range p.hosts.sorted {

@@ -12,6 +12,10 @@ import (
 // planVXLAN plans an FDB entry for each peer with VXLAN, and a neighbour for each family.
 func (p *planner) planVXLAN(peers []peer) {
 	link := p.links[VXLAN].Name
+	if link == "" {
+		return
+	}
+	p.FDB, p.Neighbours = make([]FDBEntry, 0, len(peers)), make([]Neighbour, 0, 2*len(peers))
 	for _, to := range peers {
 		if to.common.Uses(VXLAN) {
 			p.FDB = append(p.FDB, FDBEntry{Link: link, MAC: to.MAC, Dst: to.Underlay.First()})
