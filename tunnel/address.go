@@ -105,6 +105,21 @@ func (ps Pools) selectForTunnel(n Node, f pool.Family) pool.Selection {
 	return pool.Select(ps, r)
 }
 
+// awaitAdmission withholds the node's first tunnel of a family while a changed pool waits for its
+// admission. Until then the pool gives no address, and the node has none to share: see planAddresses.
+func (p *planner) awaitAdmission() {
+	for t := range p.offered.All {
+		ofFamily := func(other Type) bool { return other.Family == t.Family }
+		changed := slices.ContainsFunc(p.needs.Pools, func(of pool.Pool) bool {
+			return of.Family() == t.Family && isRouted(of) && of.Status.ObservedGeneration != of.Generation
+		})
+		if changed && p.cluster.endpoint(p.node.Name).Tunnels().only(ofFamily) == 0 && !p.needs.ChooseAddress(p.node, t).Use.IsValid() {
+			p.offered &^= SetOf(t)
+			p.Endpoint.Report(p.noAddress(t, false))
+		}
+	}
+}
+
 // planAddresses puts an address on the links for each tunnel. A tunnel without its own address
 // shares that of another tunnel: rp_filter lets a link without an address receive only from nodes to
 // which it also sends, and a change of mode moves one direction first.

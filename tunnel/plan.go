@@ -111,6 +111,7 @@ func (p *planner) planTunnels() {
 
 	keys := keyOwners(endpoints)
 	p.offered = p.needs.Types() &^ p.node.Broken
+	p.awaitAdmission()
 	p.planKey(keys)
 	p.planLinks()
 	p.planAddresses()

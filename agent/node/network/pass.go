@@ -69,11 +69,12 @@ func (n *Network) build(ctx context.Context, config datastore.Config, resync boo
 	}
 	needs, _ := c.Needs(node)
 	took, errTake := n.addresses.take(ctx, needs, node)
-	if took { // the node has another allocation, and perhaps another block
+	for took { // the node has another allocation, and perhaps another block
 		if c, node, err = n.look(ctx, config, false); err != nil {
 			return n.last.Load().after(err)
 		}
 		needs, _ = c.Needs(node)
+		took, errTake = n.addresses.take(ctx, needs, node) // a pool may have changed meanwhile
 	}
 	var keyProblems []tunnel.Problem
 	if needs.Types().Uses(tunnel.WireGuard) {
