@@ -28,13 +28,7 @@ func Pool(name, cidr string) pool.Pool {
 
 // Cluster returns a dual-stack cluster with the pools 10.64.0.0/10 and fd00:64::/100, and with the
 // nodes 0 to nodes-1.
-func Cluster(nodes int) tunnel.Cluster {
-	c := tunnel.Cluster{Pools: []pool.Pool{Pool("v4", "10.64.0.0/10"), Pool("v6", "fd00:64::/100")}}
-	for i := range nodes {
-		Join(&c, Node(i))
-	}
-	return c
-}
+func Cluster(nodes int) tunnel.Cluster { return VXLAN.Cluster(nodes) }
 
 // Node returns node-i. It has the underlay addresses 192.0.2.11+i and 2001:db8:1::11+i, the blocks
 // 10.64.i.0/26 and fd00:64::i00/122, and ordinal 2 of each block as VXLAN address. The addresses

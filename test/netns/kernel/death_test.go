@@ -4,117 +4,77 @@ package kernel
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"net"
-	"net/netip"
+	"slices"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
-	"golang.org/x/sys/unix"
 
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/fixture/machine"
+	"github.com/allod/allod/test/fixture/suite"
 	"github.com/allod/allod/tunnel"
 	"github.com/allod/allod/tunnel/tunneltest"
 )
 
-// pair is the nodes 0 and 1 on an underlay, each with a pod that has ordinal 9 of the node's blocks.
-type pair struct {
-	near    *machine
-	pod     *fixture.Netns // on near
-	outside fixture.Station
-}
-
-func newPair(ctx context.Context) (p pair) {
-	underlay := must(workspace.NewUnderlay(ctx, "underlay"))
-	for i := range 2 {
-		m, pod := newMachine(i), must(workspace.NewNetns(fmt.Sprint("pod", i)))
-		must(underlay.Join(ctx, m.Netns))
-		Expect(fixture.Cable(m.Netns, "veth", pod, "eth0")).To(Succeed())
-		addrs := fmt.Sprintf("v4=10.64.%d.9 v6=fd00:64::%[1]d09\n", i)
-		m.sh(addrs + docker + `ip address add 10.64.0.1/32 dev veth; ip address add fe80::1/64 dev veth nodad
-			ip route add $v4 dev veth; ip route add $v6 dev veth`)
-		must(pod.Run(ctx, addrs+`ip address add $v4 dev eth0; ip address add $v6 dev eth0 nodad
-			ip route add default via 10.64.0.1 dev eth0 onlink; ip route add default via fe80::1 dev eth0`))
-		m.resync()
-		if i == 0 {
-			p = pair{m, pod, underlay.Outside}
-		}
+// newPair returns the nodes 0 and 1 on hosts with Docker.
+func newPair(ctx context.Context) *machine.Site {
+	s := machine.NewSite(ctx, tunneltest.VXLAN, 2)
+	for _, m := range s.Machines {
+		m.Sh(docker)
+		m.Resync()
 	}
-	return p
+	return s
 }
 
-// expectPaths checks that the pod reaches the other pod and the outside.
-func (p pair) expectPaths(ctx context.Context) {
+// expectPaths checks that the pod of node 0 reaches the other pod and the outside.
+func expectPaths(ctx context.Context, s *machine.Site) {
 	GinkgoHelper()
 	ctx, cancel := context.WithTimeout(ctx, fixture.Patience)
 	defer cancel()
-	for _, to := range append([]netip.Addr{netip.MustParseAddr("10.64.1.9"), netip.MustParseAddr("fd00:64::109")}, p.outside.IPs...) {
-		must(fixture.Ping(ctx, p.pod, to))
+	for _, to := range slices.Concat(s.Path().To, s.Underlay.Outside.IPs) {
+		suite.Must(fixture.Ping(ctx, s.Path().From, to))
 	}
 }
 
 // changeEverything changes each input of the plan that leaves node 1 reachable.
-func changeEverything(m *machine) {
-	m.cluster = tunneltest.Cluster(2) // node 2 leaves
-	m.cluster.Pools = append(m.cluster.Pools, tunneltest.Pool("more", "10.200.0.0/16"))
-	tunneltest.Join(&m.cluster, tunneltest.Node(3))
-	m.cluster.Affinities = append(m.cluster.Affinities, tunneltest.Affinity("node-0", "10.64.2.0/26", 2), tunneltest.Affinity("node-3", "fd00:64::200/122", 2))
-	m.node.Held = []tunnel.Allocation{tunneltest.TunnelAddress(m.node, "10.64.0.3", 2), tunneltest.TunnelAddress(m.node, "fd00:64::3", 2)}
-	m.node.Options = tunnel.Options{MTU: 1400}
+func changeEverything(m *machine.Machine) {
+	*m.Cluster = tunneltest.Cluster(2) // node 2 leaves
+	m.Cluster.Pools = append(m.Cluster.Pools, tunneltest.Pool("more", "10.200.0.0/16"))
+	tunneltest.Join(m.Cluster, tunneltest.Node(3))
+	m.Cluster.Affinities = append(m.Cluster.Affinities, tunneltest.Affinity("node-0", "10.64.2.0/26", 2), tunneltest.Affinity("node-3", "fd00:64::200/122", 2))
+	m.Node.Held = []tunnel.Allocation{tunneltest.TunnelAddress(m.Node, "10.64.0.3", 2), tunneltest.TunnelAddress(m.Node, "fd00:64::3", 2)}
+	m.Node.Options = tunnel.Options{MTU: 1400}
 }
 
-func usual(m *machine)   { m.cluster, m.node = tunneltest.Cluster(3), tunneltest.Node(0) }
-func noPools(m *machine) { m.cluster.Pools = nil }
-
-var errKilled = errors.New("killed")
+func usual(m *machine.Machine)   { *m.Cluster, m.Node = tunneltest.Cluster(3), tunneltest.Node(0) }
+func noPools(m *machine.Machine) { m.Cluster.Pools = nil }
 
 var _ = DescribeTableSubtree("on the way",
-	func(from, to func(*machine), connected bool) {
-		// atEveryCall goes the way once for each of its calls, and compares the end with that of an
-		// undisturbed way.
-		atEveryCall := func(ctx context.Context, disturb func(p pair, k int)) {
-			p := newPair(ctx)
-			m := p.near
-			begin := func() {
-				from(m)
-				m.resync()
-				to(m)
-				m.kernel.reads, m.kernel.writes = 0, 0
-			}
-			begin()
-			m.resync()
-			calls, want := m.kernel.reads+m.kernel.writes, m.snapshot()
-			Expect(calls).To(BeNumerically(">", 15))
-			for k := 1; k <= calls; k++ {
-				By(fmt.Sprintf("call %d of %d", k, calls))
-				begin()
-				disturb(p, k)
-				m.resync()
-				Expect(m.snapshot()).To(BeComparableTo(want))
-			}
-		}
-
+	func(from, to func(*machine.Machine), connected bool) {
 		It("a process that dies at any call cuts no path, and the next one converges (cases T20, T65)", func(ctx context.Context) {
-			atEveryCall(ctx, func(p pair, k int) {
-				p.near.kernel.fault = func(call int) error { return errorIf(call >= k, errKilled) }
-				Expect(p.near.tryResync().Failed).NotTo(BeEmpty())
+			s := newPair(ctx)
+			m := s.Machines[0]
+			m.AtEveryCall(from, to, func(call int) {
+				m.Kernel.DieAt = call
+				Expect(m.TryResync().Failed).NotTo(BeEmpty())
 				if connected {
-					p.expectPaths(ctx)
+					expectPaths(ctx, s)
 				}
-				p.near.restart()
+				m.Restart()
 			})
 		})
 
 		It("an error at any call cuts no path, and the call is repeated (case T14)", func(ctx context.Context) {
-			atEveryCall(ctx, func(p pair, k int) {
-				p.near.kernel.fault = func(call int) error { return errorIf(call == k, unix.ENOBUFS) }
-				p.near.tryResync()
+			s := newPair(ctx)
+			m := s.Machines[0]
+			m.AtEveryCall(from, to, func(call int) {
+				m.Kernel.FailAt = call
+				m.TryResync()
 				if connected {
-					p.expectPaths(ctx)
+					expectPaths(ctx, s)
 				}
-				p.near.kernel.fault = nil
 			})
 		})
 	},
@@ -123,28 +83,33 @@ var _ = DescribeTableSubtree("on the way",
 	Entry("from a network to nothing", usual, noPools, false),
 )
 
-func errorIf(yes bool, err error) error {
-	if yes {
-		return err
-	}
-	return nil
-}
+var _ = It("a process that dies at any call of a change to direct routes and back cuts no path", func(ctx context.Context) {
+	s := newPair(ctx)
+	Expect(s.Underlay.CarryPods(ctx, true)).To(Succeed())
+	m := s.Machines[0]
+	before := m.Snapshot()
+	s.ChangeDying(ctx, tunneltest.CrossSubnet, m)
+	Expect(m.Sh("ip route get 10.64.1.9")).To(ContainSubstring("via 192.0.2.12 dev eth0"))
+	s.ChangeDying(ctx, tunneltest.VXLAN, m)
+	Expect(m.Snapshot()).To(BeComparableTo(before))
+})
 
 var _ = It("a masqueraded connection with the port of VXLAN gets its answers (case T36)", func(ctx context.Context) {
-	p := newPair(ctx)
-	p.near.node.RandomPorts = false // so that the masquerade keeps the pod's port
-	p.near.resync()
-	outside := p.outside.IP(fixture.IPv4)
-	DeferCleanup(must(p.outside.Echo(outside)))
+	s := newPair(ctx)
+	m := s.Machines[0]
+	m.Node.RandomPorts = false // so that the masquerade keeps the pod's port
+	m.Resync()
+	outside := s.Underlay.Outside.IP(fixture.IPv4)
+	DeferCleanup(suite.Must(s.Underlay.Outside.Echo(outside)))
 	var conn *net.UDPConn
-	Expect(p.pod.Do(func() (err error) {
+	Expect(m.Pod.Do(func() (err error) {
 		conn, err = net.DialUDP("udp", &net.UDPAddr{Port: 4789}, net.UDPAddrFromAddrPort(fixture.EchoAt(outside)))
 		return err
 	})).To(Succeed())
 	defer conn.Close()
-	p.expectPaths(ctx)
+	expectPaths(ctx, s)
 	Expect(conn.SetDeadline(time.Now().Add(fixture.Patience))).To(Succeed())
 	packet := make([]byte, 100)
-	must(conn.Write(packet))
+	suite.Must(conn.Write(packet))
 	Expect(conn.Read(packet)).To(Equal(len(packet)))
 })

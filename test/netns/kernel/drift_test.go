@@ -10,8 +10,10 @@ import (
 	. "github.com/onsi/gomega"
 
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/fixture/machine"
 	"github.com/allod/allod/tunnel"
 	"github.com/allod/allod/tunnel/kernel"
+	"github.com/allod/allod/tunnel/tunneltest"
 )
 
 // driftNames are the variables of the scripts below: the link, and the objects for node 1.
@@ -26,15 +28,9 @@ edit() { rules=$(nft list table $1 allod | sed "$2"); nft delete table $1 allod;
 
 var _ = DescribeTable("one resync repairs, and the next writes nothing:",
 	func(script string) {
-		m := loneMachine(docker)
-		m.resync()
-		before := m.snapshot()
-		m.sh(fmt.Sprintf(driftNames, m.cluster.Endpoints[1].MAC) + script)
-		Expect(m.snapshot()).NotTo(Equal(before), "the script must change something")
-
-		Expect(m.resync().Repaired).NotTo(BeEmpty())
-		Expect(m.snapshot()).To(BeComparableTo(before))
-		Expect(m.resync().Written).To(BeEmpty())
+		m := machine.Lone(docker)
+		m.Resync()
+		Expect(m.ExpectRepair(m.Snapshot(), fmt.Sprintf(driftNames, m.Cluster.Endpoints[1].MAC)+script)).To(BeTrue(), "counts as a repair")
 	},
 	Entry("link deleted (case T1)", `ip link del $L`),
 	Entry("link down (case T6)", `ip link set $L down`),
@@ -117,30 +113,57 @@ var _ = DescribeTable("one resync repairs, and the next writes nothing:",
 	Entry("IPv6 disabled", `echo 1 >/proc/sys/net/ipv6/conf/$L/disable_ipv6`),
 )
 
+// directNames are the variables for the direct routes to node 1.
+const directNames = `
+R4="10.64.1.0/26 metric 2048 proto 108" VIA4="via 192.0.2.12 dev eth0"
+R6="fd00:64::100/122 metric 2048 proto 108" VIA6="via 2001:db8:1::12 dev eth0"
+both() { ip route replace $R4 $VIA4 "$@"; ip route replace $R6 $VIA6 "$@"; }
+`
+
+var _ = DescribeTable("one resync repairs direct routes, and the next writes nothing:",
+	func(script string) {
+		m := machine.Lone("").In(tunneltest.CrossSubnet)
+		m.Resync()
+		Expect(m.ExpectRepair(m.Snapshot(), directNames+script)).To(BeTrue(), "counts as a repair")
+	},
+	Entry("deleted", `ip route del $R4 $VIA4; ip route del $R6 $VIA6`),
+	Entry("interface down and up (case T2)", `ip link set eth0 down; ip link set eth0 up; ip address replace 2001:db8:1::11/64 dev eth0 nodad`),
+	Entry("interface made anew (case T1)", "ip link del eth0\n"+machine.PlugIn),
+	Entry("gateway", `ip route replace $R4 via 192.0.2.13; ip route replace $R6 via 2001:db8:1::13`),
+	Entry("no gateway", `ip route replace $R4 dev eth0; ip route replace $R6 dev eth0`),
+	Entry("another interface", `ip route replace $R4 via 192.0.2.12 dev cable onlink`),
+	Entry("through the tunnel", `ip route replace $R4 via 192.0.2.12 dev allod-vxlan onlink`),
+	Entry("source", `ip route replace $R4 $VIA4 src 10.64.0.2; ip route replace $R6 $VIA6 src fd00:64::2`),
+	Entry("MTU", `both mtu 1300`),
+	Entry("protocol", `both proto static`),
+	Entry("a second path", `ip route prepend $R4 via 192.0.2.13; ip route append $R6 via 2001:db8:1::13`),
+	Entry("of a node that left (case T11)", `ip route add 10.64.9.0/26 proto 108 $VIA4; ip route add fd00:64::900/122 proto 108 $VIA6`),
+)
+
 var _ = It("the watch of links goes on after it has lost events (case T63)", func(ctx context.Context) {
-	m := loneMachine("")
-	m.resync()
+	m := machine.Lone("")
+	m.Resync()
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	names, ended := make(chan string), make(chan error, 1)
+	events, ended := make(chan kernel.Event), make(chan error, 1)
 	go func() {
 		ended <- m.Do(func() error {
-			return kernel.WatchLinks(ctx, func(name string) {
+			return kernel.Watch(ctx, func(e kernel.Event) {
 				select {
-				case names <- name:
+				case events <- e:
 				case <-ctx.Done():
 				}
 			})
 		})
 	}()
-	flap := func() chan string {
-		m.sh("ip link set allod-vxlan down; ip link set allod-vxlan up")
-		return names
+	flap := func() chan kernel.Event {
+		m.Sh("ip link set allod-vxlan down; ip link set allod-vxlan up")
+		return events
 	}
-	Eventually(flap, fixture.Patience).Should(Receive(Equal(tunnel.VXLANLink)))
-	m.sh("seq 2000 9000 | sed 's/^/link set cable mtu /' | ip -batch -") // nobody receives meanwhile
-	Eventually(names, fixture.Patience).Should(Receive(BeEmpty()))
-	Eventually(names, fixture.Patience).Should(Receive(Equal("cable")))
+	Eventually(flap, fixture.Patience).Should(Receive(HaveField("Link", tunnel.VXLANLink)))
+	m.Sh("seq 2000 9000 | sed 's/^/link set cable mtu /' | ip -batch -") // nobody receives meanwhile
+	Eventually(events, fixture.Patience).Should(Receive(BeZero()))
+	Eventually(events, fixture.Patience).Should(Receive(HaveField("Link", "cable")))
 	stop()
 	Expect(<-ended).To(Succeed())
 })

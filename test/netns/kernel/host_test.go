@@ -10,6 +10,7 @@ import (
 	. "github.com/onsi/gomega"
 
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/test/fixture/machine"
 	"github.com/allod/allod/tunnel"
 	"github.com/allod/allod/tunnel/kernel"
 	"github.com/allod/allod/tunnel/tunneltest"
@@ -19,81 +20,82 @@ var _ = Describe("on a host", func() {
 	const linkIndex = "ip -o link show allod-vxlan | cut -d: -f1"
 
 	It("the link is complete from its creation, and its addresses are usable at once (cases T3, T64)", func() {
-		m := loneMachine("")
+		m := machine.Lone("")
 		links := 0
-		for _, c := range m.resync().Written {
+		for _, c := range m.Resync().Written {
 			if c.Object().Kind() == tunnel.KindLink {
 				links++
 			}
 		}
 		Expect(links).To(Equal(1))
-		Expect(m.sh("ip -d address show allod-vxlan")).To(And(
-			ContainSubstring("mtu 1450"), ContainSubstring("link/ether "+m.cluster.Endpoints[0].MAC.String()),
+		Expect(m.Sh("ip -d address show allod-vxlan")).To(And(
+			ContainSubstring("mtu 1450"), ContainSubstring("link/ether "+m.Cluster.Endpoints[0].MAC.String()),
 			ContainSubstring("vxlan id 4097 local 192.0.2.11 srcport 0 0 dstport 4789 nolearning"),
 			ContainSubstring("fd00:64::2/128 scope global nodad \n")))
 	})
 
 	It("a new process adopts everything without a write (case T20)", func() {
-		m := loneMachine(docker)
-		m.resync()
-		m.restart()
-		Expect(m.resync().Written).To(BeEmpty())
+		m := machine.Lone(docker)
+		m.Resync()
+		m.Restart()
+		Expect(m.Resync().Written).To(BeEmpty())
 	})
 
 	It("pools without tunnel and NAT leave the kernel untouched", func() {
-		m := loneMachine(docker)
-		for i := range m.cluster.Pools {
-			m.cluster.Pools[i].Spec.VXLANMode, m.cluster.Pools[i].Spec.NATOutgoing = pool.Never, false
+		m := machine.Lone(docker)
+		m.Cluster.Endpoints = nil // a tunnel that nodes still use would stay
+		for i := range m.Cluster.Pools {
+			m.Cluster.Pools[i].Spec.VXLANMode, m.Cluster.Pools[i].Spec.NATOutgoing = pool.Never, false
 		}
-		m.resync()
-		Expect(m.kernel.writes).To(BeZero())
+		m.Resync()
+		Expect(m.Kernel.Writes).To(BeZero())
 	})
 
 	It("the interface with the InternalIP counts, not the first one and not a VIP (cases T40, T41, T42)", func() {
-		m := newMachine(0)
-		m.sh(`ip link add nat0 mtu 1400 up type veth peer name eth1 mtu 9000; ip link set eth1 up
+		m := machine.New(0)
+		m.Sh(`ip link add nat0 mtu 1400 up type veth peer name eth1 mtu 9000; ip link set eth1 up
 			ip address add 10.0.2.15/24 dev nat0; ip route add default via 10.0.2.2
 			ip address add 192.0.2.200/24 dev eth1; ip address add 192.0.2.11/24 dev eth1`)
-		m.resync()
-		Expect(m.sh("ip -d link show allod-vxlan")).To(And(ContainSubstring("mtu 8950"), ContainSubstring("local 192.0.2.11")))
-		Expect(m.sh("ip route show 10.64.1.0/26")).To(ContainSubstring("mtu 1450"), "the peer has less")
+		m.Resync()
+		Expect(m.Sh("ip -d link show allod-vxlan")).To(And(ContainSubstring("mtu 8950"), ContainSubstring("local 192.0.2.11")))
+		Expect(m.Sh("ip route show 10.64.1.0/26")).To(ContainSubstring("mtu 1450"), "the peer has less")
 	})
 
 	It("the link and its routes survive the loss of the interface (case T1)", func() {
-		m := loneMachine("")
-		m.resync()
-		before := m.snapshot()
-		m.sh("ip link del eth0")
-		Expect(m.resync().Written).To(BeEmpty())
-		Expect(m.plan().Endpoint.Problems).To(ConsistOf(problem(tunnel.NoUnderlay, "192.0.2.11")))
-		Expect(m.snapshot()).To(Equal(before))
+		m := machine.Lone("")
+		m.Resync()
+		before := m.Snapshot()
+		m.Sh("ip link del eth0")
+		Expect(m.Resync().Written).To(BeEmpty())
+		Expect(m.Plan().Endpoint.Problems).To(ConsistOf(machine.Problem(tunnel.NoUnderlay, "192.0.2.11")))
+		Expect(m.Snapshot()).To(Equal(before))
 	})
 
 	It("a new node address changes the link in place (case T17)", func() {
-		m := loneMachine("ip address add 192.0.2.77/24 dev eth0")
-		m.resync()
-		index := m.sh(linkIndex)
-		m.node.Host.Addrs.V4 = netip.MustParseAddr("192.0.2.77")
-		Expect(m.resync().Written).To(HaveLen(1))
-		Expect(m.sh("ip -d link show allod-vxlan")).To(ContainSubstring("local 192.0.2.77"))
-		Expect(m.sh(linkIndex)).To(Equal(index))
+		m := machine.Lone("ip address add 192.0.2.77/24 dev eth0")
+		m.Resync()
+		index := m.Sh(linkIndex)
+		m.Node.Host.Addrs.V4 = netip.MustParseAddr("192.0.2.77")
+		Expect(m.Resync().Written).To(HaveLen(1))
+		Expect(m.Sh("ip -d link show allod-vxlan")).To(ContainSubstring("local 192.0.2.77"))
+		Expect(m.Sh(linkIndex)).To(Equal(index))
 	})
 
 	It("checksum offload and random ports can be turned off (cases T31, T32, T33, T38, T76)", func() {
-		m := loneMachine("")
-		m.resync()
+		m := machine.Lone("")
+		m.Resync()
 		const show = "ethtool -k allod-vxlan; nft list ruleset"
-		Expect(m.sh(show)).To(And(ContainSubstring("tx-checksumming: on"), ContainSubstring("masquerade fully-random")))
-		m.node.Options = tunnel.Options{}
-		m.resync()
-		Expect(m.sh(show)).To(And(ContainSubstring("tx-checksumming: off"), ContainSubstring("masquerade\n"), Not(ContainSubstring("random"))))
+		Expect(m.Sh(show)).To(And(ContainSubstring("tx-checksumming: on"), ContainSubstring("masquerade fully-random")))
+		m.Node.Options = tunnel.Options{}
+		m.Resync()
+		Expect(m.Sh(show)).To(And(ContainSubstring("tx-checksumming: off"), ContainSubstring("masquerade\n"), Not(ContainSubstring("random"))))
 	})
 
 	DescribeTable("a sysctl of the interface changes only if it must (case T46)", func(setup, sysctl, want string) {
-		m := loneMachine("cd /proc/sys/net; echo 0 | tee ipv4/conf/*/rp_filter; " + setup)
-		m.resync()
-		Expect(m.sh("cat /proc/sys/net/" + sysctl)).To(Equal(want + "\n"))
-		Expect(m.resync().Written).To(BeEmpty())
+		m := machine.Lone("cd /proc/sys/net; echo 0 | tee ipv4/conf/*/rp_filter; " + setup)
+		m.Resync()
+		Expect(m.Sh("cat /proc/sys/net/" + sysctl)).To(Equal(want + "\n"))
+		Expect(m.Resync().Written).To(BeEmpty())
 	},
 		Entry("no rp_filter", "", "ipv4/conf/eth0/rp_filter", "0"),
 		Entry("strict rp_filter", "echo 1 >ipv4/conf/eth0/rp_filter", "ipv4/conf/eth0/rp_filter", "2"),
@@ -104,37 +106,37 @@ var _ = Describe("on a host", func() {
 	)
 
 	It("a wrong folder of sysctls is reported, and the routes are written", func() {
-		m := loneMachine("")
+		m := machine.Lone("")
 		dir := GinkgoT().TempDir()
-		m.kernel.Kernel = inside(m, func() (*kernel.Kernel, error) { return kernel.Open(dir) })
-		defer m.kernel.Close()
-		Expect(m.tryResync().Problems()).To(ConsistOf(problem(tunnel.KernelRefused, "sysctl-dir")))
-		Expect(m.sh("ip route")).To(ContainSubstring("10.64.1.0/26"))
+		m.Kernel.Close()
+		m.Kernel.Kernel = machine.Inside(m, func() (*kernel.Kernel, error) { return kernel.Open(dir) })
+		Expect(m.TryResync().Problems()).To(ConsistOf(machine.Problem(tunnel.KernelRefused, "sysctl-dir")))
+		Expect(m.Sh("ip route")).To(ContainSubstring("10.64.1.0/26"))
 	})
 
 	It("the commands for iptables-legacy end the problem that names them (case T62)", func() {
-		m := loneMachine("iptables-legacy -w -P INPUT DROP; ip6tables-legacy -w -P OUTPUT DROP")
-		Expect(m.plan().Endpoint.Problems).To(BeEmpty())
-		m.sh("iptables-legacy -w -P FORWARD DROP; ip6tables-legacy -w -P FORWARD DROP")
-		problems := m.plan().Endpoint.Problems
-		Expect(problems).To(ConsistOf(problem(tunnel.ForwardingBlocked, "ip6tables-legacy -A FORWARD -d fd00:64::/100")))
+		m := machine.Lone("iptables-legacy -w -P INPUT DROP; ip6tables-legacy -w -P OUTPUT DROP")
+		Expect(m.Plan().Endpoint.Problems).To(BeEmpty())
+		m.Sh("iptables-legacy -w -P FORWARD DROP; ip6tables-legacy -w -P FORWARD DROP")
+		problems := m.Plan().Endpoint.Problems
+		Expect(problems).To(ConsistOf(machine.Problem(tunnel.ForwardingBlocked, "ip6tables-legacy -A FORWARD -d fd00:64::/100")))
 		_, commands, _ := strings.Cut(problems[0].Message, ": ")
-		m.sh(commands)
-		Expect(m.plan().Endpoint.Problems).To(BeEmpty())
-		m.cluster.Pools = append(m.cluster.Pools, tunneltest.Pool("more", "10.200.0.0/16"))
-		Expect(m.plan().Endpoint.Problems).To(ConsistOf(problem(tunnel.ForwardingBlocked, "boot: iptables-legacy -A FORWARD -s 10.200.0.0/16")))
+		m.Sh(commands)
+		Expect(m.Plan().Endpoint.Problems).To(BeEmpty())
+		m.Cluster.Pools = append(m.Cluster.Pools, tunneltest.Pool("more", "10.200.0.0/16"))
+		Expect(m.Plan().Endpoint.Problems).To(ConsistOf(machine.Problem(tunnel.ForwardingBlocked, "boot: iptables-legacy -A FORWARD -s 10.200.0.0/16")))
 	})
 
 	It("a network in a pool gets a warning, but not the pods' own bridge", func() {
-		m := loneMachine("ip link add cni0 type bridge; ip address add 10.64.0.0/26 dev cni0")
-		m.cluster.Pools[0].Spec.Gateway.First = true
-		Expect(m.plan().Endpoint.Problems).To(BeEmpty())
-		m.sh("ip address add 10.64.77.200/24 dev cable")
-		Expect(m.plan().Endpoint.Problems).To(ConsistOf(problem(tunnel.SubnetInPool, "10.64.77.0/24")))
+		m := machine.Lone("ip link add cni0 type bridge; ip address add 10.64.0.0/26 dev cni0")
+		m.Cluster.Pools[0].Spec.Gateway.First = true
+		Expect(m.Plan().Endpoint.Problems).To(BeEmpty())
+		m.Sh("ip address add 10.64.77.200/24 dev cable")
+		Expect(m.Plan().Endpoint.Problems).To(ConsistOf(machine.Problem(tunnel.SubnetInPool, "10.64.77.0/24")))
 	})
 
 	DescribeTable("another firewall gets a warning with its commands (case T62)", func(setup, command string) {
-		Expect(loneMachine(setup).plan().Endpoint.Problems).To(ConsistOf(problem(tunnel.HostFirewall, command)))
+		Expect(machine.Lone(setup).Plan().Endpoint.Problems).To(ConsistOf(machine.Problem(tunnel.HostFirewall, command)))
 	},
 		Entry("firewalld", "nft add table inet firewalld", "--zone=trusted --add-source=10.64.0.0/10"),
 		Entry("ufw", "iptables-nft -N ufw-user-input", "ufw allow from NODES to any port 4789"),
