@@ -58,7 +58,7 @@ type Host struct {
 	Underlay
 	Segments       []Segment // at most one of each family, IPv4 first
 	WireGuard      Sessions
-	StrictRPFilter bool           // on NIC
+	StrictRPFilter []string       // the interfaces in the IPv4 network of NIC whose rp_filter is strict
 	Subnets        []netip.Prefix // the host's addresses with their prefix lengths, without single addresses
 	// Advertised are interfaces that follow router advertisements only while the host does not
 	// forward.
@@ -94,8 +94,10 @@ func (h Host) sysctls(f pool.Family, links []string) (all []Sysctl) {
 		set(link, "forwarding", "1")
 		set(link, "rp_filter", "2") // case T45
 	}
-	if links != nil && h.StrictRPFilter {
-		set(h.NIC, "rp_filter", "2") // case T46
+	if links != nil {
+		for _, nic := range h.StrictRPFilter {
+			set(nic, "rp_filter", "2") // case T46
+		}
 	}
 	return all
 }

@@ -21,8 +21,6 @@ func (k *Kernel) Host(addrs tunnel.Pair) (h tunnel.Host, err error) {
 	if h.Advertised, err = k.advertised(h.NIC); err != nil {
 		return h, err
 	}
-	// The higher of both values counts.
-	h.StrictRPFilter = max(k.sysctl("ipv4/conf/all/rp_filter"), k.sysctl("ipv4/conf/"+h.NIC+"/rp_filter")) == "1"
 	findFirewalls(&h)
 	h.WireGuard, err = k.Sessions()
 	return h, err

@@ -25,7 +25,7 @@ func Underlay(addrs []netip.Addr) (tunnel.Underlay, error) {
 	return h.Underlay, err
 }
 
-// interfaces returns a Host with Underlay, Segments and Subnets.
+// interfaces returns a Host with Underlay, Segments, Subnets and StrictRPFilter.
 func (k *Kernel) interfaces(addrs tunnel.Pair) (tunnel.Host, error) {
 	h := tunnel.Host{Underlay: tunnel.Underlay{Addrs: addrs}}
 	all, err := k.dumpAddresses()
@@ -58,7 +58,24 @@ func (k *Kernel) interfaces(addrs tunnel.Pair) (tunnel.Host, error) {
 			h.Segments = append(h.Segments, tunnel.Segment{NIC: nic.Name, Network: network})
 		}
 	}
+	h.StrictRPFilter = k.strictNICs(h.Underlay, all)
 	return h, nil
+}
+
+// strictNICs returns the interfaces with a strict rp_filter, of the underlay's NIC and the others in
+// its network. Each of them answers ARP for the InternalIP, so a neighbour's packets can arrive on any.
+func (k *Kernel) strictNICs(u tunnel.Underlay, all []netlink.Addr) []string {
+	names := []string{u.NIC}
+	for _, a := range all {
+		if p := prefixOf(a); p.Contains(u.Addrs.V4) && p.Addr() != u.Addrs.V4 {
+			if l, err := k.nl.LinkByIndex(a.LinkIndex); err == nil && !slices.Contains(names, l.Attrs().Name) {
+				names = append(names, l.Attrs().Name)
+			}
+		}
+	}
+	return slices.DeleteFunc(names, func(name string) bool { // the higher of both values counts
+		return name == "" || max(k.sysctl("ipv4/conf/all/rp_filter"), k.sysctl("ipv4/conf/"+name+"/rp_filter")) != "1"
+	})
 }
 
 // nicOf returns the interface with an address, or nil. Of several it prefers the first that is up.
