@@ -4,7 +4,6 @@ package network
 
 import (
 	"context"
-	"fmt"
 	"net/netip"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -51,29 +50,25 @@ var podRanges = map[fixture.Family]netip.Prefix{
 func newCluster(ctx context.Context, families ...fixture.Family) cluster {
 	GinkgoHelper()
 	c := emptyCluster(ctx, families...)
-	manifest := configuration("nodeNetwork: Enabled")
-	for _, f := range c.Families {
-		manifest += ipPool(string(f[len("IP"):]), podRanges[f].String(), tunnelled)
-	}
-	c.apply(ctx, manifest)
+	c.apply(ctx, lab.Configuration("nodeNetwork: Enabled")+c.pools(tunnelled))
 	return c
+}
+
+// pools returns the manifest of the pools of newCluster, with further fields.
+func (c cluster) pools(fields string) (manifest string) {
+	for _, f := range c.Families {
+		manifest += lab.Pool(string(f[len("IP"):]), podRanges[f].String(), fields)
+	}
+	return manifest
 }
 
 // tunnelled has the fields of the default pool.
 const tunnelled = "vxlanMode: Always, natOutgoing: true"
 
-// ipPool returns the manifest of a pool with further fields. The second address is the gateway.
-func ipPool(name, cidr, fields string) string {
-	gateway := netip.MustParsePrefix(cidr).Addr().Next()
-	return manifestOf(v1alpha1.KindPool, name, fmt.Sprintf("cidr: %q, gateway: %q, %s", cidr, gateway, fields))
-}
-
-func configuration(fields string) string {
-	return manifestOf(v1alpha1.KindConfiguration, "default", fields)
-}
-
-func manifestOf(kind, name, spec string) string {
-	return fmt.Sprintf("---\napiVersion: ipam.allod.io/v1alpha1\nkind: %s\nmetadata: {name: %s}\nspec: {%s}\n", kind, name, spec)
+// setMode sets the vxlanMode of the pools of newCluster.
+func (c cluster) setMode(ctx context.Context, mode string) {
+	GinkgoHelper()
+	c.apply(ctx, c.pools("natOutgoing: true, vxlanMode: "+mode))
 }
 
 // apply runs `allod-agent apply`, which also admits pools.

@@ -18,9 +18,7 @@ func TestNetwork(t *testing.T) { suite.Run(t, "network") }
 var programs fixture.Programs
 
 var _ = BeforeSuite(func(ctx SpecContext) {
-	SetDefaultEventuallyTimeout(fixture.Patience)
-	SetDefaultEventuallyPollingInterval(50 * time.Millisecond)
-	EnforceDefaultTimeoutsWhenUsingContexts()
+	suite.BePatient(50 * time.Millisecond)
 
 	found, remove, err := fixture.FindPrograms(ctx, "test-kube", "ptp")
 	DeferCleanup(remove)
@@ -28,9 +26,8 @@ var _ = BeforeSuite(func(ctx SpecContext) {
 	programs = found
 })
 
-// must returns the value of a call that has to succeed.
+// must is short for suite.Must.
 func must[T any](value T, err error) T {
 	GinkgoHelper()
-	Expect(err).NotTo(HaveOccurred())
-	return value
+	return suite.Must(value, err)
 }

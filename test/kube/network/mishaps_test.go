@@ -12,6 +12,7 @@ import (
 	. "github.com/onsi/gomega"
 
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/fixture/traffic"
 	"github.com/allod/allod/test/kube/lab"
 )
 
@@ -22,8 +23,8 @@ var _ = Describe("after a mishap", Ordered, func() {
 	)
 	BeforeAll(func(ctx SpecContext) {
 		p = newCluster(ctx, fixture.IPv4).pair(ctx)
-		third = p.node(ctx, "node-c", "--network-resync=1h")
-		p.across().works(ctx)
+		third = p.node(ctx, "node-c", eventsOnly)
+		p.across().Works(ctx)
 	})
 	// inBlockOfA returns a free address in the block of node-a.
 	inBlockOfA := func(ordinal byte) netip.Addr {
@@ -34,7 +35,7 @@ var _ = Describe("after a mishap", Ordered, func() {
 
 	It("a deleted link returns without a timed resync (case T1)", func(ctx SpecContext) {
 		must(third.Run(ctx, "ip link del allod-vxlan"))
-		between(third.Netns, p.podA.IPs).works(ctx)
+		traffic.Between(third.Netns, p.podA.IPs).Works(ctx)
 	})
 
 	It("a deleted or edited endpoint returns", func(ctx SpecContext) {
@@ -47,10 +48,10 @@ var _ = Describe("after a mishap", Ordered, func() {
 	})
 
 	It("a pool that loses its finalizer, as by kubectl replace, loses no packet", func(ctx SpecContext) {
-		t := startTraffic(ctx, p.across(), p.fromHost())
+		t := traffic.Start(ctx, p.across(), p.fromHost())
 		p.kubectl(ctx, "patch", "ippool", "v4", "--type=merge", "-p", `{"metadata":{"finalizers":null}}`)
 		p.kubectl(ctx, "wait", "ippool", "v4", "--for=jsonpath={.metadata.finalizers[0]}", "--timeout=2m")
-		t.lostNothing(ctx)
+		t.LostNothing(ctx)
 	})
 
 	It("a tunnel address that was released by force leaves the link when a pod gets it (case T30)", func(ctx SpecContext) {
@@ -58,31 +59,31 @@ var _ = Describe("after a mishap", Ordered, func() {
 		p.run(ctx, "release", "--force", old.String())
 		taker := must(p.b.AddPod(ctx, "taker", old))
 		Eventually(ctx, third.TunnelIPs).ShouldNot(ContainElement(old), "breaks INV-1")
-		between(third.Netns, taker.IPs).works(ctx)
+		traffic.Between(third.Netns, taker.IPs).Works(ctx)
 		Expect(taker.Delete(ctx)).To(Succeed())
 	})
 
 	It("the host route of a borrowed address ends with its pod", func(ctx SpecContext) {
 		borrower := must(third.AddPod(ctx, "borrower", inBlockOfA(40)))
-		between(p.podB.Netns, borrower.IPs).works(ctx)
+		traffic.Between(p.podB.Netns, borrower.IPs).Works(ctx)
 		Expect(borrower.Delete(ctx)).To(Succeed())
 		Eventually(ctx, output(p.b, "ip route show "+borrower.IPs[0].String())).Should(BeEmpty())
 	})
 
 	It("an address that a dead agent still asks for reaches its next pod (case T26)", func(ctx SpecContext) {
 		borrower := must(third.AddPod(ctx, "borrower", inBlockOfA(41)))
-		between(p.podB.Netns, borrower.IPs).works(ctx)
+		traffic.Between(p.podB.Netns, borrower.IPs).Works(ctx)
 		third.Agent.Kill()
 		Expect(borrower.Delete(ctx)).To(Succeed())
 		next := must(p.a.AddPod(ctx, "next", borrower.IPs...))
-		between(p.podB.Netns, next.IPs).works(ctx)
+		traffic.Between(p.podB.Netns, next.IPs).Works(ctx)
 		Expect(must(third.Endpoint(ctx)).Spec.HostRoutes).To(HaveLen(1))
 	})
 
 	It("an address that direct mode has borrowed is reached when the agent is back", func(ctx SpecContext) {
 		borrower := must(third.AddPod(ctx, "direct", inBlockOfA(42)))
 		Expect(third.StartAgent(ctx)).To(Succeed())
-		between(p.podB.Netns, borrower.IPs).works(ctx)
+		traffic.Between(p.podB.Netns, borrower.IPs).Works(ctx)
 		Eventually(ctx, p.a.Endpoint).Should(HaveField("Spec.HostRoutes", BeEmpty()))
 		Expect(borrower.Delete(ctx)).To(Succeed())
 	})
@@ -104,7 +105,7 @@ var _ = Describe("after a mishap", Ordered, func() {
 		Expect(third.Register(ctx)).To(Succeed())
 		Expect(third.StartAgent(ctx)).To(Succeed())
 		Expect(third.TunnelIPs()).NotTo(ContainElement(heir.IPs[0]), "breaks INV-1")
-		between(third.Netns, heir.IPs).works(ctx)
+		traffic.Between(third.Netns, heir.IPs).Works(ctx)
 	})
 
 	It("an agent does not fight for its endpoint without end", func(ctx SpecContext) {
@@ -135,31 +136,31 @@ var _ = Describe("after a mishap", Ordered, func() {
 	})
 
 	It("a Node that is registered anew keeps its tunnel address under the new UID (case T23)", func(ctx SpecContext) {
-		before, t := must(p.a.Endpoint(ctx)).Spec, startTraffic(ctx, p.across())
+		before, t := must(p.a.Endpoint(ctx)).Spec, traffic.Start(ctx, p.across())
 		p.a.Agent.Kill()
 		Expect(p.a.Unregister(ctx)).To(Succeed())
 		Expect(p.a.Register(ctx)).To(Succeed())
 		Expect(p.a.StartAgent(ctx, eager)).To(Succeed())
 		Eventually(ctx, p.a.Endpoint).Should(And(HaveField("Spec.NodeUID", Not(Equal(before.NodeUID))), HaveField("Spec.VXLANTunnelAddress", before.VXLANTunnelAddress)))
-		t.lostNothing(ctx)
+		t.LostNothing(ctx)
 	})
 
 	It("the peers follow a node to its new address (cases T8, T17)", func(ctx SpecContext) {
 		must(p.b.Run(ctx, fmt.Sprintf("ip address del %s/24 dev eth0; ip address add 192.0.2.77/24 dev eth0", p.b.IPs[0])))
 		awaitCondition(ctx, p.b, "NoUnderlay")
-		p.kubectl(ctx, "patch", "node", "node-b", "--subresource=status", "--type=merge", "-p", `{"status":{"addresses":[{"type":"InternalIP","address":"192.0.2.77"}]}}`)
-		p.across().works(ctx)
+		p.setInternalIPs(ctx, p.b, netip.MustParseAddr("192.0.2.77"))
+		p.across().Works(ctx)
 		awaitCondition(ctx, p.b, "Ready")
 	})
 
 	It("an agent that cannot read the endpoints removes nothing (INV-14, case T18)", func(ctx SpecContext) {
-		t := startTraffic(ctx, p.across())
+		t := traffic.Start(ctx, p.across())
 		p.kubectl(ctx, "patch", "clusterrole", "allod-agent", "--type=json", "-p",
 			`[{"op":"test","path":"/rules/5/resources","value":["tunnelendpoints"]},{"op":"remove","path":"/rules/5"}]`)
 		Expect(p.Server.AwaitRoles(ctx)).To(Succeed())
 		Expect(p.a.Agent.Start(eager)).To(Succeed())
 		Eventually(ctx, page(p.a, "/readyz?verbose")).Should(ContainSubstring("tunnelendpoints are not known yet"))
-		t.lostNothing(ctx)
+		t.LostNothing(ctx)
 		Expect(p.Server.ApplyFile(ctx, filepath.Join(p.Root, "manifests", "rbac", "agent.yaml"))).To(Succeed())
 		Expect(p.a.StartAgent(ctx, eager)).To(Succeed())
 	})
@@ -168,13 +169,13 @@ var _ = Describe("after a mishap", Ordered, func() {
 		awaitPasses(ctx, p.a)
 		p.Server.Kill()
 		must(p.a.Run(ctx, "ip route flush proto 108"))
-		t := startTraffic(ctx, p.across())
+		t := traffic.Start(ctx, p.across())
 		Eventually(ctx, metric(p.a, `ipam_tunnel_drift_repaired_total{op="route"}`)).Should(BeNumerically(">", 0))
 		Expect(p.b.Agent.Start(eager)).To(Succeed())
 		Expect(p.Server.Restart(ctx)).To(Succeed())
 		awaitPasses(ctx, p.b)
-		between(p.node(ctx, "node-d").Netns, p.podA.IPs).works(ctx)
-		t.lostNothing(ctx)
+		traffic.Between(p.node(ctx, "node-d").Netns, p.podA.IPs).Works(ctx)
+		t.LostNothing(ctx)
 	})
 
 	It("a node is reached again after a restored backup has lost its block and its endpoint", func(ctx SpecContext) {
@@ -182,13 +183,13 @@ var _ = Describe("after a mishap", Ordered, func() {
 		Expect(p.Server.Backup(ctx)).To(Succeed())
 		Expect(young.StartAgent(ctx)).To(Succeed())
 		pod := must(young.AddPod(ctx, "young"))
-		between(p.podA.Netns, pod.IPs).works(ctx)
+		traffic.Between(p.podA.Netns, pod.IPs).Works(ctx)
 		Expect(p.Server.Restore(ctx)).To(Succeed())
 		Eventually(ctx, func(g Gomega) {
 			g.Expect(p.recordedTunnelIPs(young)(ctx)).To(And(HaveLen(1), Equal(must(young.TunnelIPs()))))
 		}).Should(Succeed())
 		awaitCondition(ctx, young, "Ready")
-		between(p.podA.Netns, pod.IPs).works(ctx)
-		between(young.Netns, p.podA.IPs).works(ctx)
+		traffic.Between(p.podA.Netns, pod.IPs).Works(ctx)
+		traffic.Between(young.Netns, p.podA.IPs).Works(ctx)
 	})
 })

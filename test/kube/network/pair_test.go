@@ -10,8 +10,11 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/fixture/traffic"
 	"github.com/allod/allod/test/kube/lab"
 )
 
@@ -22,8 +25,10 @@ type pair struct {
 	podA, podB *lab.Pod
 }
 
-// eager makes resyncs frequent.
-const eager = "--network-resync=200ms"
+const (
+	eager      = "--network-resync=200ms" // makes resyncs frequent
+	eventsOnly = "--network-resync=1h"    // leaves every repair to events
+)
 
 func (c cluster) pair(ctx context.Context) pair {
 	GinkgoHelper()
@@ -32,12 +37,24 @@ func (c cluster) pair(ctx context.Context) pair {
 	return p
 }
 
-func (p pair) across() path   { return between(p.podA.Netns, p.podB.IPs) }
-func (p pair) fromHost() path { return between(p.a.Netns, p.podB.IPs) }
+func (p pair) across() traffic.Path   { return traffic.Between(p.podA.Netns, p.podB.IPs) }
+func (p pair) fromHost() traffic.Path { return traffic.Between(p.a.Netns, p.podB.IPs) }
 
 func (c cluster) kubectl(ctx context.Context, args ...string) string {
 	GinkgoHelper()
 	return must(c.Server.Kubectl(ctx, args...))
+}
+
+// setInternalIPs changes the addresses in the Node object, as a kubelet does.
+func (c cluster) setInternalIPs(ctx context.Context, n *lab.Node, ips ...netip.Addr) {
+	GinkgoHelper()
+	nodes := c.Core.CoreV1().Nodes()
+	object := must(nodes.Get(ctx, n.Name, metav1.GetOptions{}))
+	n.IPs, object.Status.Addresses = ips, nil
+	for _, a := range ips {
+		object.Status.Addresses = append(object.Status.Addresses, corev1.NodeAddress{Type: corev1.NodeInternalIP, Address: a.String()})
+	}
+	must(nodes.UpdateStatus(ctx, object, metav1.UpdateOptions{}))
 }
 
 // recordedTunnelIPs returns a function that reads the tunnel addresses of a node from the store.
@@ -58,8 +75,11 @@ func output(n *lab.Node, script string) func(context.Context) (string, error) {
 	return func(ctx context.Context) (string, error) { return n.Run(ctx, script) }
 }
 
-// allodObjects prints the links, routes and tables of Allod.
-const allodObjects = `ip -brief link show type vxlan; ip route show table all proto 108; nft list tables | grep allod || :`
+// Scripts that print the objects of Allod.
+const (
+	linksAndRoutes = "ip -brief link show type vxlan; ip route show table all proto 108"
+	allodObjects   = linksAndRoutes + "; nft list tables | grep allod || :"
+)
 
 // page returns a function that reads a page of a node's agent.
 func page(n *lab.Node, path string) func(context.Context) (string, error) {

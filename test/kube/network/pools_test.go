@@ -9,6 +9,7 @@ import (
 	. "github.com/onsi/gomega"
 
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/fixture/traffic"
 	"github.com/allod/allod/test/kube/lab"
 )
 
@@ -22,18 +23,18 @@ var _ = Describe("the life of pools", Ordered, func() {
 	)
 	BeforeAll(func(ctx SpecContext) {
 		c := emptyCluster(ctx, fixture.IPv4)
-		c.apply(ctx, configuration("nodeNetwork: Enabled")+ipPool("first", first, small)+
-			manifestOf("IPReservation", "ends", "reservedCIDRs: [10.64.0.0/32, 10.64.0.7/32]"))
+		c.apply(ctx, lab.Configuration("nodeNetwork: Enabled")+lab.Pool("first", first, small)+
+			lab.Manifest("IPReservation", "ends", "reservedCIDRs: [10.64.0.0/32, 10.64.0.7/32]"))
 		p = c.pair(ctx)
 		spare = must(p.a.AddPod(ctx, "spare"))
 	})
 
 	It("a full pool is a condition of a new node, and its pods are reached all the same", func(ctx SpecContext) {
-		p.apply(ctx, ipPool("pods-only", "10.66.0.0/24", "allowedUses: [Workload], "+tunnelled))
+		p.apply(ctx, lab.Pool("pods-only", "10.66.0.0/24", "allowedUses: [Workload], "+tunnelled))
 		late = p.node(ctx, "node-c", eager)
 		awaitCondition(ctx, late, "NoTunnelAddress")
 		guest = must(late.AddPod(ctx, "guest"))
-		between(p.podA.Netns, guest.IPs).carries(ctx, late.MTU)
+		traffic.Between(p.podA.Netns, guest.IPs).Carries(ctx, late.MTU)
 		Expect(p.run(ctx, "show", "tunnels")).To(ContainSubstring("no IPv4 tunnel address"))
 	})
 
@@ -41,34 +42,34 @@ var _ = Describe("the life of pools", Ordered, func() {
 		Expect(spare.Delete(ctx)).To(Succeed())
 		awaitCondition(ctx, late, "Ready")
 		for _, to := range []*lab.Pod{p.podA, p.podB} {
-			Expect(between(late.Netns, to.IPs).works(ctx)).To(Equal(spare.IPs))
+			Expect(traffic.Between(late.Netns, to.IPs).Works(ctx)).To(Equal(spare.IPs))
 		}
 	})
 
 	It("tunnel addresses leave a disabled pool, and pods lose no packet (case T13)", func(ctx SpecContext) {
-		t := startTraffic(ctx, p.across(), between(guest.Netns, p.podA.IPs), between(p.podA.Netns, fixture.IPs{p.Outside.IP(fixture.IPv4)}))
-		p.apply(ctx, ipPool("second", second, tunnelled)+ipPool("first", first, "disabled: true, "+small))
+		t := traffic.Start(ctx, p.across(), traffic.Between(guest.Netns, p.podA.IPs), traffic.Between(p.podA.Netns, fixture.IPs{p.Outside.IP(fixture.IPv4)}))
+		p.apply(ctx, lab.Pool("second", second, tunnelled)+lab.Pool("first", first, "disabled: true, "+small))
 		for _, n := range p.Nodes {
 			Eventually(ctx, p.recordedTunnelIPs(n)).Should(ConsistOf(within(second)))
 			Expect(n.TunnelIPs()).To(Equal(must(p.recordedTunnelIPs(n)(ctx))), "breaks INV-2")
 		}
-		p.fromHost().works(ctx)
-		t.lostNothing(ctx)
+		p.fromHost().Works(ctx)
+		t.LostNothing(ctx)
 	})
 
 	It("a split moves no tunnel address and loses no packet", func(ctx SpecContext) {
-		before, t := must(p.a.TunnelIPs()), startTraffic(ctx, p.fromHost())
+		before, t := must(p.a.TunnelIPs()), traffic.Start(ctx, p.fromHost())
 		p.run(ctx, "split", "ippool/second", "--into", "2", "--gateway", "10.65.128.1")
 		awaitPasses(ctx, p.a)
-		t.lostNothing(ctx)
+		t.LostNothing(ctx)
 		Expect(p.a.TunnelIPs()).To(Equal(before))
 	})
 
 	It("a pool of the other family gets its tunnel address without a restart, and gives it back (case T55)", func(ctx SpecContext) {
-		p.apply(ctx, ipPool("v6", "fd00:64::/112", tunnelled))
+		p.apply(ctx, lab.Pool("v6", "fd00:64::/112", tunnelled))
 		near, far := must(p.a.AddPod(ctx, "near", netip.MustParseAddr("fd00:64::1009"))), must(p.b.AddPod(ctx, "far", netip.MustParseAddr("fd00:64::2009")))
-		between(near.Netns, far.IPs).carries(ctx, p.a.MTU)
-		between(p.a.Netns, far.IPs).works(ctx)
+		traffic.Between(near.Netns, far.IPs).Carries(ctx, p.a.MTU)
+		traffic.Between(p.a.Netns, far.IPs).Works(ctx)
 		Expect(near.Delete(ctx)).To(Succeed())
 		Expect(far.Delete(ctx)).To(Succeed())
 		p.kubectl(ctx, "delete", "ippool", "v6", "--wait=false")
@@ -82,17 +83,17 @@ var _ = Describe("the life of pools", Ordered, func() {
 		Expect(p.a.StartAgent(ctx, eager)).To(Succeed())
 		awaitCondition(ctx, p.a, "PoolRefused")
 		p.kubectl(ctx, "delete", "servicecidr", "more")
-		between(p.podA.Netns, guest.IPs).works(ctx)
+		traffic.Between(p.podA.Netns, guest.IPs).Works(ctx)
 	})
 
 	DescribeTable("a pool gets a condition, no tunnel and no NAT if it contains", func(ctx SpecContext, name, cidr, who string) {
-		t := startTraffic(ctx, p.across())
-		Expect(p.Server.Apply(ctx, []byte(ipPool(name, cidr, "assignmentMode: Manual, "+tunnelled)))).To(Succeed())
+		t := traffic.Start(ctx, p.across())
+		Expect(p.Server.Apply(ctx, []byte(lab.Pool(name, cidr, "assignmentMode: Manual, "+tunnelled)))).To(Succeed())
 		Eventually(ctx, page(p.a, "/readyz?verbose")).Should(MatchRegexp("pool %s .* of %s, so it gets no tunnel", name, who))
 		awaitCondition(ctx, p.a, "PoolRefused")
 		p.kubectl(ctx, "wait", "--for=condition=OverlapsCluster", "--timeout=2m", "ippool", name)
 		Expect(p.a.Run(ctx, "nft list table ip allod")).NotTo(ContainSubstring(cidr))
-		t.lostNothing(ctx)
+		t.LostNothing(ctx)
 	},
 		Entry("the address of another node (case T53)", "nodes", "192.0.2.12/30", "node node-b"),
 		Entry("addresses of Services", "services", "10.96.128.0/24", "the Services"),

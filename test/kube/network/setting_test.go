@@ -9,6 +9,8 @@ import (
 	. "github.com/onsi/gomega"
 
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/fixture/traffic"
+	"github.com/allod/allod/test/kube/lab"
 )
 
 var _ = Describe("the setting nodeNetwork", Ordered, func() {
@@ -17,7 +19,7 @@ var _ = Describe("the setting nodeNetwork", Ordered, func() {
 
 	BeforeAll(func(ctx SpecContext) {
 		c := emptyCluster(ctx, fixture.IPv4)
-		c.apply(ctx, ipPool("v4", "10.64.0.0/16", tunnelled))
+		c.apply(ctx, lab.Pool("v4", "10.64.0.0/16", tunnelled))
 		p = c.pair(ctx)
 	})
 
@@ -25,12 +27,12 @@ var _ = Describe("the setting nodeNetwork", Ordered, func() {
 		Expect(p.a.Run(ctx, allodObjects)).To(BeEmpty())
 		Expect(p.recordedTunnelIPs(p.a)(ctx)).To(BeEmpty())
 		Expect(calls()).NotTo(MatchRegexp("tunnelendpoints|servicecidrs"))
-		p.across().isCut(ctx)
+		p.across().IsCut(ctx)
 	})
 
 	It("connects running pods when it is Enabled", func(ctx SpecContext) {
-		p.apply(ctx, configuration("nodeNetwork: Enabled"))
-		p.across().carries(ctx, p.a.MTU)
+		p.apply(ctx, lab.Configuration("nodeNetwork: Enabled"))
+		p.across().Carries(ctx, p.a.MTU)
 		awaitCondition(ctx, p.a, "Ready")
 		Eventually(ctx, metric(p.a, `ipam_tunnel_peers{result="routed"}`)).Should(Equal(1.0))
 		uid := p.kubectl(ctx, "get", "node", "node-a", "-o", "jsonpath={.metadata.uid}")
@@ -46,23 +48,23 @@ var _ = Describe("the setting nodeNetwork", Ordered, func() {
 	})
 
 	It("cuts nothing when it gets lost, also after a restart", func(ctx SpecContext) {
-		t := startTraffic(ctx, p.across(), p.fromHost())
+		t := traffic.Start(ctx, p.across(), p.fromHost())
 		p.kubectl(ctx, "delete", "ipamconfiguration", "default")
 		awaitCondition(ctx, p.a, "NotEnabled")
 		Expect(p.a.StartAgent(ctx, eager)).To(Succeed())
 		awaitPasses(ctx, p.a)
-		t.lostNothing(ctx)
+		t.LostNothing(ctx)
 	})
 
 	It("comes with a VNI and a port that all nodes follow (cases T34, T65)", func(ctx SpecContext) {
-		p.apply(ctx, configuration("nodeNetwork: Enabled, vxlanVNI: 7, vxlanPort: 8472"))
+		p.apply(ctx, lab.Configuration("nodeNetwork: Enabled, vxlanVNI: 7, vxlanPort: 8472"))
 		Eventually(ctx, output(p.a, "ip -d link show allod-vxlan")).Should(MatchRegexp("vxlan id 7 .*dstport 8472"))
-		p.across().works(ctx)
+		p.across().Works(ctx)
 	})
 
 	It("leaves nothing behind when it is Disabled, also on a node whose agent was away (case T57)", func(ctx SpecContext) {
 		p.b.Agent.Kill()
-		p.apply(ctx, configuration("nodeNetwork: Disabled"))
+		p.apply(ctx, lab.Configuration("nodeNetwork: Disabled"))
 		Expect(p.b.StartAgent(ctx)).To(Succeed())
 		for _, n := range p.Nodes {
 			Eventually(ctx, p.recordedTunnelIPs(n)).Should(BeEmpty(), "breaks INV-3")
@@ -72,8 +74,8 @@ var _ = Describe("the setting nodeNetwork", Ordered, func() {
 	})
 
 	It("can be Enabled again", func(ctx SpecContext) {
-		p.apply(ctx, configuration("nodeNetwork: Enabled"))
-		p.fromHost().works(ctx)
+		p.apply(ctx, lab.Configuration("nodeNetwork: Enabled"))
+		p.fromHost().Works(ctx)
 	})
 
 	It("needs the rights of the manifest, and no others", func() {

@@ -12,6 +12,7 @@ import (
 	. "github.com/onsi/gomega"
 
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/fixture/traffic"
 	"github.com/allod/allod/test/kube/lab"
 )
 
@@ -31,7 +32,7 @@ var _ = Describe("a dual-stack cluster", Ordered, func() {
 
 	It("tracks no connection for VXLAN packets (case T35)", func(ctx SpecContext) {
 		all, tracked := countVXLAN(ctx, s.a, ""), countVXLAN(ctx, s.a, "ct state != untracked")
-		between(s.client.Netns, s.remote.IPs).carries(ctx, s.a.MTU)
+		traffic.Between(s.client.Netns, s.remote.IPs).Carries(ctx, s.a.MTU)
 		Expect(all()).To(BeNumerically(">", 0))
 		Expect(tracked()).To(BeZero())
 	})
@@ -39,7 +40,7 @@ var _ = Describe("a dual-stack cluster", Ordered, func() {
 	It("lets kube-proxy clear its mark before the masquerade (case T39)", func(ctx SpecContext) {
 		all, marked := countVXLAN(ctx, s.a, ""), countVXLAN(ctx, s.a, "meta mark & 0x4000 != 0")
 		// The masquerades of both kube-proxy and Allod match a host's packet to its own NodePort.
-		path{s.a.Netns, s.a.IPs, s.toRemote.NodePort}.carries(ctx, s.a.MTU)
+		traffic.Path{From: s.a.Netns, To: s.a.IPs, Port: s.toRemote.NodePort}.Carries(ctx, s.a.MTU)
 		Expect(all()).To(BeNumerically(">", 0))
 		Expect(marked()).To(BeZero())
 	})
@@ -84,9 +85,9 @@ var _ = Describe("a cluster with FORWARD policy drop and strict rp_filter", Orde
 			route, fmt.Sprint(fixture.EchoPort)))
 		DeferCleanup(s.c.Run, "ip rule del table 46; ip route flush table 46; nft delete table ip t46")
 		tunnelled := countVXLAN(ctx, s.b, "")
-		Expect(between(s.c.Netns, fixture.IPs{to}).works(ctx)).To(ConsistOf(s.c.IP(fixture.IPv4)))
+		Expect(traffic.Between(s.c.Netns, fixture.IPs{to}).Works(ctx)).To(ConsistOf(s.c.IP(fixture.IPv4)))
 		Expect(tunnelled()).To(BeNumerically(">", 0))
-		// The opposite case needs an underlay that carries pod addresses.
+		// The specs of CrossSubnet have the opposite case.
 		Expect(s.b.Run(ctx, "cat /proc/sys/net/ipv4/conf/eth0/rp_filter")).To(Equal("2\n"))
 	})
 })
