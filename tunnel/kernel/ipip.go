@@ -18,7 +18,7 @@ import (
 // address: the gateway of each route is the destination.
 func ipipOf(t *netlink.Iptun) (tunnel.Link, bool) {
 	return tunnel.Link{Local: addrOf(t.Local), Altered: t.Ttl != 0 || t.Tos != 0 || t.PMtuDisc != 0 || t.ParentIndex != 0},
-		t.Remote.IsUnspecified() && !t.FlowBased && t.EncapType == 0
+		t.Remote.IsUnspecified() && !t.FlowBased && t.EncapType == 0 && t.Proto != unix.IPPROTO_MPLS
 }
 
 func (k *Kernel) putIPIP(old *tunnel.Link, l tunnel.Link) (err error) {

@@ -114,8 +114,10 @@ func peerOf(p wgtypes.Peer) tunnel.Peer {
 		out.Endpoint = netip.AddrPortFrom(addrOf(p.Endpoint.IP), uint16(p.Endpoint.Port))
 	}
 	for i := range p.AllowedIPs {
-		if prefix, ok := netipx.FromStdIPNet(&p.AllowedIPs[i]); ok {
+		if prefix, ok := netipx.FromStdIPNet(&p.AllowedIPs[i]); ok && prefix.IsValid() {
 			out.Allowed = append(out.Allowed, prefix)
+		} else { // an IPv4-mapped prefix, which the library cannot write
+			out.Altered = true
 		}
 	}
 	slices.SortFunc(out.Allowed, tunnel.ComparePrefixes)
@@ -139,10 +141,10 @@ func (k *Kernel) putWireGuard(old *tunnel.Link, l tunnel.Link) error {
 
 // putPeer writes key and prefixes in one call. A peer that answers a handshake accepts the packets too.
 func (k *Kernel) putPeer(old *tunnel.Peer, p tunnel.Peer) error {
-	if old == nil {
-		old = new(tunnel.Peer)
-	}
 	config := wgtypes.PeerConfig{PublicKey: wgtypes.Key(p.Key), PresharedKey: new(wgtypes.Key), PersistentKeepaliveInterval: &p.Keepalive}
+	if old == nil || old.Altered {
+		old, config.ReplaceAllowedIPs = new(tunnel.Peer), old != nil
+	}
 	if old.Endpoint != p.Endpoint {
 		config.Endpoint = net.UDPAddrFromAddrPort(p.Endpoint)
 	}
