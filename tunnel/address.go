@@ -105,17 +105,17 @@ func (ps Pools) selectForTunnel(n Node, f pool.Family) pool.Selection {
 	return pool.Select(ps, r)
 }
 
-// awaitAdmission withholds the node's first tunnel of a family while a changed pool waits for its
-// admission. Until then the pool gives no address, and the node has none to share: see planAddresses.
+// awaitAdmission withholds a new tunnel without an address while a changed pool waits for its
+// admission. Until then the pool gives no address, and the packets keep their old way. With Required
+// they have no other way.
 func (p *planner) awaitAdmission() {
-	for t := range p.offered.All {
-		ofFamily := func(other Type) bool { return other.Family == t.Family }
-		changed := slices.ContainsFunc(p.needs.Pools, func(of pool.Pool) bool {
+	for t := range (p.offered &^ p.cluster.endpoint(p.node.Name).Tunnels()).All {
+		i := slices.IndexFunc(p.needs.Pools, func(of pool.Pool) bool {
 			return of.Family() == t.Family && isRouted(of) && of.Status.ObservedGeneration != of.Generation
 		})
-		if changed && p.cluster.endpoint(p.node.Name).Tunnels().only(ofFamily) == 0 && !p.needs.ChooseAddress(p.node, t).Use.IsValid() {
+		if i >= 0 && !p.needs.ChooseAddress(p.node, t).Use.IsValid() && !p.cluster.requiresEncryption() {
 			p.offered &^= SetOf(t)
-			p.Endpoint.Report(p.noAddress(t, false))
+			p.waits = append(p.waits, wait{reason: NoTunnelAddress, name: p.needs.Pools[i].Name})
 		}
 	}
 }

@@ -57,19 +57,20 @@ func TestChooseAddress(t *testing.T) {
 	}
 }
 
-func TestFirstTunnelWaitsForAdmission(t *testing.T) {
+func TestNewTunnelWaitsForAdmission(t *testing.T) {
 	for name, tt := range map[string]struct {
 		change  func(*input)
 		offered bool
 	}{
 		"no address and no tunnel yet": {func(in *input) { in.Held, in.Endpoints = nil, in.Endpoints[1:] }, false},
+		"beside another tunnel":        {func(in *input) { in.Held, in.Endpoints[0].Active = in.Held[1:], tunnel.IPIP.Types() }, false},
 		"a published tunnel stays":     {func(in *input) { in.Held = nil }, true},
 		"the node has its address":     {func(in *input) { in.Endpoints = in.Endpoints[1:] }, true},
 	} {
 		in := newInput()
 		tt.change(in)
-		wantSame(t, name+", admitted", in.plan().Endpoint.Tunnels() != 0, true)
+		wantSame(t, name+", admitted", in.plan().Endpoint.Tunnels().Uses(tunnel.VXLAN), true)
 		in.Pools[0].Generation++
-		wantSame(t, name+", changed", in.plan().Endpoint.Tunnels() != 0, tt.offered)
+		wantSame(t, name+", changed", in.plan().Endpoint.Tunnels().Uses(tunnel.VXLAN), tt.offered)
 	}
 }

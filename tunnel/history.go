@@ -42,7 +42,7 @@ func (h *History) Record(d *Desired, published []Problem, now time.Time) (unsett
 	}
 	h.inUse, unsettled = d.inUse, d.Endpoint.Active&^d.inUse != 0
 
-	slices.SortFunc(d.waits, func(a, b wait) int { return cmp.Or(cmp.Compare(a.reason, b.reason), cmp.Compare(a.node, b.node)) })
+	slices.SortFunc(d.waits, func(a, b wait) int { return cmp.Or(cmp.Compare(a.reason, b.reason), cmp.Compare(a.name, b.name)) })
 	since := make(map[wait]time.Time, len(d.waits))
 	var reported Reason
 	for _, w := range d.waits {

@@ -2,13 +2,13 @@
 
 package tunnel
 
-// wait is a step that the node expects of another node. Every new node and every change of mode
-// causes waits, so only a wait that lasts is a problem, see [History].
+// wait is a step that the node expects of another node, or of a pool. Every new node and every
+// change of mode causes waits, so only a wait that lasts is a problem, see [History].
 type wait struct {
 	reason Reason
-	node   string
-	kept   Set // ModeChanging: the tunnels that stay for the node
-	port   int // otherwise: the port on which the node does not answer; 0: it has no WireGuard
+	name   string // of the node; NoTunnelAddress: of the pool
+	kept   Set    // ModeChanging: the tunnels that stay for the node
+	port   int    // otherwise: the port on which the node does not answer; 0: it has no WireGuard
 }
 
 // awaitEncryption notes a peer to which WireGuard is wanted and does not work.
@@ -16,7 +16,7 @@ func (p *planner) awaitEncryption(to peer) {
 	if !p.needs.Wanted.Uses(WireGuard) || to.proven.Uses(WireGuard) {
 		return
 	}
-	w := wait{reason: NotEncrypted, node: to.Node}
+	w := wait{reason: NotEncrypted, name: to.Node}
 	if p.cluster.requiresEncryption() {
 		w.reason = PeerCutOff
 	}
@@ -34,7 +34,7 @@ func (p *planner) awaitMode() {
 	}
 	var sending, lacking []wait
 	for _, e := range p.cluster.Endpoints {
-		switch w := (wait{reason: ModeChanging, node: e.Node, kept: p.needs.Kept & e.Active}); {
+		switch w := (wait{reason: ModeChanging, name: e.Node, kept: p.needs.Kept & e.Active}); {
 		case w.kept == 0 || e.Node == p.node.Name:
 		case p.needs.Wanted&^e.Active != 0:
 			lacking = append(lacking, w)
@@ -54,10 +54,12 @@ func (w wait) problem() Problem {
 		effect = "are dropped, as wireguard is Required"
 	}
 	switch {
+	case w.reason == NoTunnelAddress:
+		return Problemf(w.reason, "pool %s has not been admitted since its last change, so it gives no address for a new tunnel; check that the collector (allod-gc) runs", w.name)
 	case w.reason == ModeChanging:
-		return Problemf(w.reason, "the tunnel of an earlier mode (%s) stays, because node %s still uses it; %s", w.kept, w.node, look)
+		return Problemf(w.reason, "the tunnel of an earlier mode (%s) stays, because node %s still uses it; %s", w.kept, w.name, look)
 	case w.port == 0:
-		return Problemf(w.reason, "node %s has no WireGuard, so packets for its pods %s; %s", w.node, effect, look)
+		return Problemf(w.reason, "node %s has no WireGuard, so packets for its pods %s; %s", w.name, effect, look)
 	}
-	return Problemf(w.reason, "node %s has answered no WireGuard handshake, so packets for its pods %s; open UDP port %d between the nodes, and check that the node and its agent run", w.node, effect, w.port)
+	return Problemf(w.reason, "node %s has answered no WireGuard handshake, so packets for its pods %s; open UDP port %d between the nodes, and check that the node and its agent run", w.name, effect, w.port)
 }
