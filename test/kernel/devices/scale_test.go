@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package devices
+
+import (
+	"flag"
+
+	. "github.com/onsi/ginkgo/v2"
+
+	"github.com/allod/allod/test/fixture/machine"
+	"github.com/allod/allod/tunnel/tunneltest"
+)
+
+var remoteNodes = flag.Int("nodes", 100, "number of invented nodes in the specs that count calls")
+
+// test/netns/kernel counts for VXLAN and direct routes.
+var _ = DescribeTable("remote nodes cost calls only for their changes:",
+	func(mode tunneltest.Mode, families int, want machine.Costs) {
+		machine.ExpectCosts(mode, families, *remoteNodes, want)
+	},
+	Entry("IPIP", tunneltest.IPIP, 1, machine.Costs{Node: 0, Prefix: 1}),
+	Entry("WireGuard Required, dual stack", tunneltest.Required, 2, machine.Costs{Node: 1, Prefix: 2, Handshake: 1}),
+	Entry("WireGuard Preferred beside VXLAN, dual stack", tunneltest.Preferred, 2, machine.Costs{Node: 4, Prefix: 2, Handshake: 2}),
+)
