@@ -80,8 +80,8 @@ SOAK     ?= 60s
 # Packages whose tests make network namespaces, those that start an API server, and every
 # other one but test/arch. The one that starts a kubelet is in none of them, nor are those
 # that need the virtual machine.
-KERNEL_PKGS := ./test/kernel/...
-HOST_PKGS   = go list ./... | grep -v -e '/kubelet$$' -e '/test/kernel/'
+KERNEL_PKGS = $$(go list ./test/kernel/... | grep -v '/vm$$')
+HOST_PKGS   = go list ./... | grep -v -P '/kubelet$$|/test/kernel/(?!vm$$)'
 NETNS_PKGS := ./test/netns/... ./test/fixture/... ./test/cri/...
 KUBE_PKGS   = $$(go list ./test/kube/... ./test/bench/... | grep -v '/kubelet$$')
 UNIT_PKGS   = $$($(HOST_PKGS) | grep -v -x -F -f <(go list $(NETNS_PKGS) $(KUBE_PKGS) ./test/arch))

@@ -30,8 +30,9 @@ var kernelFlags = []string{
 	"console=ttyS0", "quiet",
 	"oops=panic", "panic=-1", // a crash ends QEMU
 	"no_timer_check", "tsc=reliable", "nowatchdog", // a busy host stops the guest for long moments
-	"norandmaps",                                              // QEMU translates a library again for each new address
-	"mitigations=off", "init_on_alloc=0", "cryptomgr.notests", // slow under emulation
+	"norandmaps",                                                                                // QEMU translates a library again for each new address
+	"highres=off",                                                                               // the short sleeps of Go's runtime would triple the timer interrupts
+	"mitigations=off", "cgroup_disable=memory", "psi=0", "init_on_alloc=0", "cryptomgr.notests", // slow under emulation
 }
 
 // run boots the machine, copies the command's output to out, and returns the command's exit code.
