@@ -8,6 +8,7 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
+	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/fixture/machine"
 	"github.com/allod/allod/test/fixture/suite"
 	"github.com/allod/allod/test/kernel/guest"
@@ -44,8 +45,8 @@ var _ = Describe("a missing module is a condition until it can be loaded (case T
 		Entry("wireguard", tunnel.WireGuard, tunneltest.Required),
 	)
 
-	// A write that waits for the socket's deadline would have the reason KernelRefused.
-	It("nf_tables, while nfnetlink answers", func(ctx context.Context) {
+	// Six writes that each wait for the socket's deadline would take three times the Patience.
+	It("nf_tables, while nfnetlink answers", SpecTimeout(fixture.Patience), func(ctx context.Context) {
 		m := machine.Lone("modprobe nfnetlink")
 		restore := removeModule(ctx, "nf_tables")
 		Expect(m.TryResync().Problems()).To(ConsistOf(machine.Problem(tunnel.KernelFeatureMissing, "nf_tables")))

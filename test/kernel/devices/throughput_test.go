@@ -33,10 +33,12 @@ const (
 		route add $BLOCK via $REMOTE dev allod-ipip onlink
 		END`
 	vxlanByHand = `ip -batch - <<-END
-		link add allod-vxlan up mtu 1450 type vxlan id 4097 dstport 4789 local $LOCAL remote $REMOTE
+		link add allod-vxlan up mtu 1450 address 02:00:00:00:00:1$1 type vxlan id 4097 dstport 4789 local $LOCAL nolearning
 		address add 10.64.$1.2 dev allod-vxlan
+		neighbour add 10.64.$2.2 dev allod-vxlan lladdr 02:00:00:00:00:1$2
 		route add $BLOCK via 10.64.$2.2 dev allod-vxlan onlink
-		END`
+		END
+		bridge fdb add 02:00:00:00:00:1$2 dev allod-vxlan dst $REMOTE`
 	wireGuardByHand = `ip -batch - <<-END
 		link add allod-wireguard up mtu 1440 type wireguard
 		address add 10.64.$1.62 dev allod-wireguard
