@@ -12,12 +12,14 @@ import (
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
+	"github.com/allod/allod/tunnel/tunneltest"
 )
 
 var anyMode = rapid.Custom(func(t *rapid.T) mode {
 	return mode{
-		rapid.Bool().Draw(t, "ipip"), rapid.SampledFrom([]pool.TunnelMode{pool.Always, pool.CrossSubnet}).Draw(t, "tunnel"),
-		rapid.SampledFrom([]datastore.WireGuardMode{datastore.WireGuardDisabled, datastore.WireGuardPreferred, datastore.WireGuardRequired}).Draw(t, "wireguard"),
+		IPIP:      rapid.Bool().Draw(t, "ipip"),
+		Tunnel:    rapid.SampledFrom([]pool.TunnelMode{pool.Always, pool.CrossSubnet}).Draw(t, "tunnel"),
+		WireGuard: rapid.SampledFrom([]datastore.WireGuardMode{datastore.WireGuardDisabled, datastore.WireGuardPreferred, datastore.WireGuardRequired}).Draw(t, "wireguard"),
 	}
 })
 
@@ -27,8 +29,8 @@ var anyMode = rapid.Custom(func(t *rapid.T) mode {
 func TestChangesOfModeLoseNothing(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		from, to := anyMode.Draw(t, "from"), anyMode.Draw(t, "to")
-		if to.wireGuard == datastore.WireGuardRequired && !from.wireGuard.On() {
-			from.wireGuard = datastore.WireGuardPreferred // Required drops packets until the peers have followed
+		if to.WireGuard == datastore.WireGuardRequired && !from.WireGuard.On() {
+			from.WireGuard = datastore.WireGuardPreferred // Required drops packets until the peers have followed
 		}
 		w := newWorld(from)
 		w.modes = append(w.modes, to)
@@ -52,7 +54,7 @@ func TestChangesOfModeLoseNothing(t *testing.T) {
 				w.write(a)
 				a.history = tunnel.History{}
 			case "undo":
-				if from.wireGuard != datastore.WireGuardRequired {
+				if from.WireGuard != datastore.WireGuardRequired {
 					w.modes = append(w.modes[:2], from)
 				}
 			}
@@ -68,8 +70,7 @@ func TestChangesOfModeLoseNothing(t *testing.T) {
 }
 
 func TestNodeThatHoldsUpAChange(t *testing.T) {
-	vxlan, ipip := mode{tunnel: pool.Always}, mode{ipip: true, tunnel: pool.Always}
-	preferred := mode{tunnel: pool.Always, wireGuard: datastore.WireGuardPreferred}
+	vxlan, ipip, preferred := tunneltest.VXLAN, tunneltest.IPIP, tunneltest.Preferred
 	for name, tt := range map[string]struct {
 		from, to mode
 		broken   tunnel.Set // of node 2; none: its agent is stopped
@@ -107,8 +108,8 @@ func TestNodeThatHoldsUpAChange(t *testing.T) {
 }
 
 func TestTunnelStaysForPacketsUnderWay(t *testing.T) {
-	w := newWorld(mode{tunnel: pool.Always})
-	w.modes = append(w.modes, mode{ipip: true, tunnel: pool.Always})
+	w := newWorld(tunneltest.VXLAN)
+	w.modes = append(w.modes, tunneltest.IPIP)
 	for i := range 12 {
 		w.catchUp(w.agents[i%3])
 	}
@@ -121,8 +122,8 @@ func TestTunnelStaysForPacketsUnderWay(t *testing.T) {
 // Node 1 builds IPIP and removes it again, while node 0 has seen only the first step. Had node 0
 // used the tunnel before it published the wish, node 1 could not have known.
 func TestUndoneChangeMisleadsNoLaggingNode(t *testing.T) {
-	w := newWorld(mode{tunnel: pool.Always})
-	w.modes = append(w.modes, mode{ipip: true, tunnel: pool.Always})
+	w := newWorld(tunneltest.VXLAN)
+	w.modes = append(w.modes, tunneltest.IPIP)
 	slow, fast := w.agents[0], w.agents[1]
 	w.catchUp(fast)
 	slow.mode, slow.seen = fast.mode, fast.seen

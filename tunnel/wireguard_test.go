@@ -23,7 +23,7 @@ import (
 func inMode(m mode) *input {
 	in := &input{tunneltest.Cluster(0), tunneltest.Node(0)}
 	in.Pools, in.Host.WireGuard.Handshaken = in.Pools[:1], map[tunnel.PublicKey]bool{}
-	m.applyTo(&in.Cluster)
+	m.ApplyTo(&in.Cluster)
 	for i := range 3 {
 		tunneltest.Join(&in.Cluster, tunneltest.Node(i))
 		in.Host.WireGuard.Handshaken[in.Endpoints[i].PublicKey] = true
@@ -33,8 +33,8 @@ func inMode(m mode) *input {
 
 func TestWays(t *testing.T) {
 	const vxlan, ipip, wireGuard, direct, dropped = tunnel.VXLANLink, tunnel.IPIPLink, tunnel.WireGuardLink, "eth0", ""
-	cross := mode{ipip: true, tunnel: pool.CrossSubnet}
-	preferred, required := mode{false, pool.Always, datastore.WireGuardPreferred}, mode{false, pool.CrossSubnet, datastore.WireGuardRequired}
+	cross := mode{IPIP: true, Tunnel: pool.CrossSubnet}
+	preferred, required := tunneltest.Preferred, mode{Tunnel: pool.CrossSubnet, WireGuard: datastore.WireGuardRequired}
 	noHandshake := func(in *input) { delete(in.Host.WireGuard.Handshaken, in.Endpoints[2].PublicKey) }
 	for name, tt := range map[string]struct {
 		mode    mode
@@ -75,7 +75,7 @@ func TestWays(t *testing.T) {
 }
 
 func TestAllowedPrefixes(t *testing.T) {
-	in := inMode(mode{false, pool.Always, datastore.WireGuardRequired})
+	in := inMode(tunneltest.Required)
 	in.Pools = append(in.Pools, tunneltest.Pool("plain", "172.16.0.0/24"))
 	in.Pools[1].Spec.VXLANMode = pool.Never
 	in.Affinities = append(in.Affinities, tunneltest.Affinity("node-2", "172.16.0.0/26", 1))

@@ -17,22 +17,7 @@ import (
 	"github.com/allod/allod/tunnel/tunneltest"
 )
 
-// mode is the choice of an operator. The IPv6 pool always has VXLAN.
-type mode struct {
-	ipip      bool
-	tunnel    pool.TunnelMode
-	wireGuard datastore.WireGuardMode
-}
-
-func (m mode) applyTo(c *tunnel.Cluster) {
-	c.Config.WireGuard, c.Pools = m.wireGuard, slices.Clone(c.Pools)
-	for i := range c.Pools {
-		s := &c.Pools[i].Spec
-		if s.VXLANMode, s.IPIPMode = m.tunnel, pool.Never; m.ipip && s.CIDR.Addr().Is4() {
-			s.VXLANMode, s.IPIPMode = pool.Never, m.tunnel
-		}
-	}
-}
+type mode = tunneltest.Mode
 
 // world has three agents that see modes and endpoints late. Node 2 is behind a router.
 type world struct {
@@ -67,7 +52,7 @@ func (w *world) endpoints() []tunnel.Endpoint { return w.stored[len(w.stored)-1]
 // write is a pass that ends before it publishes the result.
 func (w *world) write(a *agent) tunnel.Endpoint {
 	c := w.Cluster
-	w.modes[a.mode].applyTo(&c)
+	w.modes[a.mode].ApplyTo(&c)
 	c.Endpoints, a.Recent = w.stored[a.seen], a.history.Recent(w.now)
 	d := tunnel.Plan(c, a.Node)
 	a.history.Record(d, c.Endpoints[slices.Index(w.agents, a)].Problems, w.now)
@@ -159,7 +144,7 @@ func (w *world) wantNoLoss(t rapid.TB) {
 		for _, to := range w.agents {
 			for held := 0; held < 2 && from != to; held++ {
 				way, arrives := from.send(to, held)
-				if !arrives || way != tunnel.WireGuard && w.modes[from.mode].wireGuard == datastore.WireGuardRequired {
+				if !arrives || way != tunnel.WireGuard && w.modes[from.mode].WireGuard == datastore.WireGuardRequired {
 					t.Fatalf("%s sends to %s by %s, arrives: %t; modes %v; endpoints %s", from.Name, to.Held[held].Addr, way, arrives, w.modes, w.tunnels())
 				}
 			}
