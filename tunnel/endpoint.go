@@ -31,13 +31,14 @@ type Endpoint struct {
 // Tunnels returns the types through which the node receives.
 func (e Endpoint) Tunnels() Set { return e.Active | e.Standby }
 
-// TunnelAddresses returns the addresses on the node's links, each once.
+// TunnelAddresses returns the addresses on the node's links, for the active tunnels and then for the others.
 func (e Endpoint) TunnelAddresses() (all []netip.Addr) {
-	for _, pair := range e.Addresses {
-		all = append(all, pair.All()...)
+	for _, t := range slices.AppendSeq(slices.Collect(e.Active.All), e.Standby.All) {
+		if a := e.Addresses[t.Encap].Of(t.Family); a.IsValid() {
+			all = append(all, a)
+		}
 	}
-	slices.SortFunc(all, netip.Addr.Compare)
-	return slices.Compact(all)
+	return all
 }
 
 // HostRoute asks for the packets to one address. Of two nodes that ask, the higher Seq wins (case

@@ -4,6 +4,7 @@ package tunnel
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 )
@@ -15,6 +16,9 @@ const (
 	// patience is the time after which a wait is a problem. WireGuard tries a handshake every five
 	// seconds. Without patience each new node would make all nodes write their endpoints twice.
 	patience = 20 * time.Second
+	// silentShare: silence is a condition from one peer in this many on. In a large cluster the boot of
+	// one node must not make all others write their endpoints.
+	silentShare = 10
 )
 
 // History adds time to the plans of one node. The zero value is ready for use. A lost History costs
@@ -23,6 +27,7 @@ type History struct {
 	inUse Set                // in the last plan
 	left  map[Type]time.Time // when each type was last in use
 	since map[wait]time.Time
+	heard map[string]Traffic // by node, as of its last answer
 }
 
 // Recent returns the value for [Node.Recent].
@@ -42,21 +47,47 @@ func (h *History) Record(d *Desired, published []Problem, now time.Time) (unsett
 	}
 	h.inUse, unsettled = d.inUse, d.Endpoint.Active&^d.inUse != 0
 
-	slices.SortFunc(d.waits, func(a, b wait) int { return cmp.Or(cmp.Compare(a.reason, b.reason), cmp.Compare(a.name, b.name)) })
-	since := make(map[wait]time.Time, len(d.waits))
-	var reported Reason
-	for _, w := range d.waits {
+	since, lasting := make(map[wait]time.Time, len(d.waits)), map[Reason][]wait{}
+	for _, w := range append(h.silences(d.encryption), d.waits...) {
 		began, known := h.since[w]
-		if !known && (h.since != nil || !slices.Contains(published, w.problem())) {
+		wasReported := h.since == nil && slices.ContainsFunc(published, func(p Problem) bool { return p.Reason == d.problem(w, 1).Reason })
+		if !known && !wasReported {
 			began = now
 		}
-		if since[w] = began; now.Sub(began) < patience {
+		if since[w] = began; now.Sub(began) >= patience {
+			lasting[w.reason] = append(lasting[w.reason], w)
+		} else if w.reason != PeerSilent { // a short silence is normal for packets that need no reply
 			unsettled = true
-		} else if w.reason != reported { // one node stands for all, so that the message seldom changes
-			d.Endpoint.Report(w.problem())
-			reported = w.reason
 		}
 	}
 	h.since = since
+	d.reportWaits(lasting)
 	return unsettled
+}
+
+// silences returns a wait for each peer that owes an answer.
+func (h *History) silences(e encryption) (waits []wait) {
+	heard := make(map[string]Traffic, len(e.sessions))
+	for _, s := range e.sessions {
+		last, known := h.heard[s.node]
+		if !known || s.Received != last.Received {
+			last = s.Traffic
+		}
+		if heard[s.node] = last; s.Sent-last.Sent > e.unanswered() {
+			waits = append(waits, wait{reason: PeerSilent, name: s.node})
+		}
+	}
+	h.heard = heard
+	return waits
+}
+
+// reportWaits lets one wait stand for all with its reason, so that the message seldom changes.
+func (d *Desired) reportWaits(lasting map[Reason][]wait) {
+	if d.Silent = len(lasting[PeerSilent]); d.Silent*silentShare < len(d.Peers) {
+		delete(lasting, PeerSilent)
+	}
+	for _, reason := range slices.Sorted(maps.Keys(lasting)) {
+		first := slices.MinFunc(lasting[reason], func(a, b wait) int { return cmp.Compare(a.name, b.name) })
+		d.Endpoint.Report(d.problem(first, len(lasting[reason])))
+	}
 }

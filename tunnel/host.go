@@ -51,7 +51,11 @@ type Sessions struct {
 	// Handshaken has the peers that have ever completed a handshake. Such a peer knows this node's key
 	// and blocks, and its port is open.
 	Handshaken map[PublicKey]bool
+	Traffic    map[PublicKey]Traffic
 }
+
+// Traffic counts the bytes to and from a peer, with handshakes and keepalives.
+type Traffic struct{ Sent, Received int64 }
 
 // Host has the facts of a machine that Allod does not own, and on which the plan depends.
 type Host struct {

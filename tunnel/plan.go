@@ -51,12 +51,14 @@ type Desired struct {
 	// Reached counts the nodes that this node reaches. Unreachable counts the nodes with a block or
 	// a host route that it does not reach.
 	Reached, Unreachable int
+	Silent               int // the WireGuard peers that no longer answer; set by [History.Record]
 	// Outranked has the host routes of other nodes that win an address of this node. Most likely
 	// the address was released behind the node's back, so the node should read its blocks again.
 	Outranked []HostRoute
 
 	inUse         Set // the tunnels that the node wants, or that a route takes
 	waits         []wait
+	encryption    encryption
 	live          []pool.Pool
 	needs         Needs
 	blocks, hosts owners

@@ -38,6 +38,7 @@ const (
 	ModeChanging         Reason = "ModeChanging"      // another node holds up a change of mode
 	NotEncrypted         Reason = "NotEncrypted"      // WireGuard is preferred, and does not work to some node
 	PeerCutOff           Reason = "PeerCutOff"        // WireGuard is required, and does not work to some node
+	PeerSilent           Reason = "PeerSilent"        // WireGuard has worked to some node, which no longer answers
 	PoolNotEncrypted     Reason = "PoolNotEncrypted"  // WireGuard is on, and a pool has no mode
 	KeyFile              Reason = "KeyFile"           // the private key cannot be read or saved
 	KeyShared            Reason = "KeyShared"         // another node has the same key
@@ -49,10 +50,10 @@ func Problemf(r Reason, format string, args ...any) Problem {
 }
 
 // IsFault reports whether p is more than a warning. Allod cannot tell whether a host's firewall
-// lets the packets pass, or whether machines use the hidden part of a subnet. With the other warnings
-// all packets arrive.
+// lets the packets pass, or whether machines use the hidden part of a subnet. A silent peer may be
+// switched off. With the other warnings all packets arrive.
 func (p Problem) IsFault() bool {
-	return !slices.Contains([]Reason{HostFirewall, SubnetInPool, ModeChanging, NotEncrypted, PoolNotEncrypted}, p.Reason)
+	return !slices.Contains([]Reason{HostFirewall, SubnetInPool, ModeChanging, NotEncrypted, PeerSilent, PoolNotEncrypted}, p.Reason)
 }
 
 func (p Problem) String() string { return string(p.Reason) + ": " + p.Message }

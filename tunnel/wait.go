@@ -2,28 +2,53 @@
 
 package tunnel
 
+import (
+	"fmt"
+	"time"
+)
+
 // wait is a step that the node expects of another node, or of a pool. Every new node and every
 // change of mode causes waits, so only a wait that lasts is a problem, see [History].
 type wait struct {
 	reason Reason
 	name   string // of the node; NoTunnelAddress: of the pool
 	kept   Set    // ModeChanging: the tunnels that stay for the node
-	port   int    // otherwise: the port on which the node does not answer; 0: it has no WireGuard
+	hasKey bool   // NotEncrypted: the node offers WireGuard, and only the handshake is missing
 }
 
-// awaitEncryption notes a peer to which WireGuard is wanted and does not work.
+// encryption has the facts by which the waits for WireGuard are judged.
+type encryption struct {
+	required  bool
+	port      int
+	keepalive time.Duration
+	sessions  []session
+}
+
+// session is a node that has shaken hands.
+type session struct {
+	node string
+	Traffic
+}
+
+// unanswered returns how many bytes a healthy peer may leave without an answer. It answers data within
+// ten seconds, but no keepalive. A new handshake follows within the life of a session.
+func (e encryption) unanswered() int64 {
+	const handshake, keepalive, sessionLife = 148, 32, 3 * time.Minute
+	if e.keepalive == 0 {
+		return 2 * handshake
+	}
+	return 2*handshake + keepalive*int64(sessionLife/e.keepalive)
+}
+
+// awaitEncryption notes whether WireGuard works to a peer, if it is wanted.
 func (p *planner) awaitEncryption(to peer) {
-	if !p.needs.Wanted.Uses(WireGuard) || to.proven.Uses(WireGuard) {
-		return
+	switch {
+	case !p.needs.Wanted.Uses(WireGuard):
+	case to.proven.Uses(WireGuard):
+		p.encryption.sessions = append(p.encryption.sessions, session{to.Node, p.node.Host.WireGuard.Traffic[to.PublicKey]})
+	default:
+		p.waits = append(p.waits, wait{reason: NotEncrypted, name: to.Node, hasKey: to.common.Uses(WireGuard)})
 	}
-	w := wait{reason: NotEncrypted, name: to.Node}
-	if p.cluster.requiresEncryption() {
-		w.reason = PeerCutOff
-	}
-	if to.common.Uses(WireGuard) {
-		w.port = p.links[WireGuard].Port
-	}
-	p.waits = append(p.waits, w)
 }
 
 // awaitMode notes the nodes for which old tunnels stay. While one node lacks the new tunnel, all
@@ -47,19 +72,26 @@ func (p *planner) awaitMode() {
 	}
 }
 
-func (w wait) problem() Problem {
+// problem describes w, which stands for count waits with its reason.
+func (d *Desired) problem(w wait, count int) Problem {
 	const look = "look at that node's conditions, start or upgrade its agent, or delete its Node if the machine is gone"
-	effect := "travel in clear text"
-	if w.reason == PeerCutOff {
-		effect = "are dropped, as wireguard is Required"
+	open := fmt.Sprintf("open UDP port %d between the nodes, and check that the node and its agent run", d.encryption.port)
+	if count > 1 && count == len(d.Peers) {
+		open = fmt.Sprintf("no other node answers either, so check the clock of the reporting node, and open its UDP port %d", d.encryption.port)
+	}
+	reason, effect := NotEncrypted, "travel in clear text"
+	if d.encryption.required {
+		reason, effect = PeerCutOff, "are dropped, as wireguard is Required"
 	}
 	switch {
 	case w.reason == NoTunnelAddress:
 		return Problemf(w.reason, "pool %s has not been admitted since its last change, so it gives no address for a new tunnel; check that the collector (allod-gc) runs", w.name)
 	case w.reason == ModeChanging:
 		return Problemf(w.reason, "the tunnel of an earlier mode (%s) stays, because node %s still uses it; %s", w.kept, w.name, look)
-	case w.port == 0:
-		return Problemf(w.reason, "node %s has no WireGuard, so packets for its pods %s; %s", w.name, effect, look)
+	case w.reason == PeerSilent:
+		return Problemf(w.reason, "node %s no longer answers through WireGuard, so packets for its pods are lost; %s", w.name, open)
+	case !w.hasKey:
+		return Problemf(reason, "node %s has no WireGuard, so packets for its pods %s; %s", w.name, effect, look)
 	}
-	return Problemf(w.reason, "node %s has answered no WireGuard handshake, so packets for its pods %s; open UDP port %d between the nodes, and check that the node and its agent run", w.name, effect, w.port)
+	return Problemf(reason, "node %s has answered no WireGuard handshake, so packets for its pods %s; %s", w.name, effect, open)
 }

@@ -50,6 +50,7 @@ func (p *planner) planWireGuard(peers []peer) {
 		return
 	}
 	allowed := p.sources(peers)
+	p.encryption = encryption{required: p.cluster.requiresEncryption(), port: p.links[WireGuard].Port, keepalive: p.node.Keepalive}
 	for _, to := range peers {
 		p.awaitEncryption(to)
 		if !to.common.Uses(WireGuard) {

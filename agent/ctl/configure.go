@@ -199,11 +199,11 @@ What the settings mean, and which go together, is in docs/configuration.md.
 	fs.DurationVar(&want.LeakGracePeriod, settings[4].flag, 0, "how long an owner must be gone before its address is collected; 0s turns that off")
 	fs.Var((*persistence)(&want.KubeVirtVMAddressPersistence), settings[5].flag, "whether virtual machines keep their addresses over a restart; no effect yet")
 	fs.Lookup(settings[5].flag).DefValue = "" // without the flag nothing changes, so the help must show no default; it shows no other zero value
-	fs.Func(settings[6].flag, "`Enabled|Disabled`: the node agents build, or remove, the tunnels and the NAT that pools ask for",
+	fs.Func(settings[6].flag, "`state`: with Enabled the node agents build, and with Disabled they remove, the tunnels and the NAT that pools ask for",
 		anyCase(&want.NodeNetwork, datastore.NetworkEnabled, datastore.NetworkDisabled))
 	fs.IntVar(&want.VXLANVNI, settings[7].flag, 0, "network identifier in VXLAN packets; 0 is the default of 4097")
 	fs.IntVar(&want.VXLANPort, settings[8].flag, 0, "UDP port of VXLAN packets; 0 is the default of 4789")
-	fs.Func(settings[9].flag, "`Disabled|Preferred|Required`: encrypt the packets of pools with vxlanMode or ipipMode between nodes",
+	fs.Func(settings[9].flag, "`mode` of encryption between nodes, for pools with vxlanMode or ipipMode: Disabled, Preferred or Required",
 		anyCase(&want.WireGuard, datastore.WireGuardDisabled, datastore.WireGuardPreferred, datastore.WireGuardRequired))
 	fs.IntVar(&want.WireGuardPort, settings[10].flag, 0, "UDP port of WireGuard packets; 0 is the default of 51820")
 	fs.BoolVar(&dryRun, "dry-run", false, "only print what would change")

@@ -197,7 +197,7 @@ func (v tunnelView) nodeProblems(name string) (problems []tunnel.Problem) {
 		return problems
 	}
 	if why := v.outdated(e); why != "" {
-		add(endpointOutdated, "%s; %s", why, seeAgent)
+		add(endpointOutdated, "%s. That is normal for some seconds after a change; if it lasts, %s", why, seeAgent)
 	}
 	if p, ok := v.refused[name]; ok && !slices.Contains(e.Problems, p) { // a running agent reports it, too
 		problems = append(problems, p)

@@ -19,7 +19,7 @@ func (v tunnelView) wireGuardIdle() string {
 	switch {
 	case !v.Config.WireGuard.On():
 	case !v.running:
-		return idle + `nodeNetwork is not Enabled; run "allod-agent configure --node-network Enabled"`
+		return idle + `nodeNetwork is not Enabled; run "allod-agent configure --node-network Enabled", or set --wireguard Disabled`
 	case v.wanted == 0:
 		return idle + "no pool gets a tunnel; set vxlanMode or ipipMode of the pods' pools"
 	}
@@ -92,8 +92,10 @@ func (v tunnelView) warnOfCutOff(w io.Writer) {
 	for _, p := range reports {
 		fmt.Fprintf(w, "warning: Required cuts off %s from a peer (%s): %s\n", printable(p.subject()), p.Code, printable(p.Message))
 	}
-	if without.Nodes != nil || len(reports) > 0 {
+	if without.Nodes != nil && len(reports) == 0 {
 		fmt.Fprintln(w, `note: the way through Preferred loses no packet: set Preferred, wait half a minute, `+
 			`and set Required when "allod-agent show tunnels" lists no problem and no NotEncrypted`)
+	} else if len(reports) > 0 {
+		fmt.Fprintln(w, "note: with Preferred these nodes reach each other until you have mended the cause")
 	}
 }

@@ -32,7 +32,7 @@ func TestWireGuardWarnings(t *testing.T) {
 					f.Endpoints[i].Report(tunnel.Problemf(tunnel.NotEncrypted, "node c\nis silent"))
 				}
 			},
-			[]string{"cuts off nodes a, b from a peer (NotEncrypted): node c?is silent", note},
+			[]string{"cuts off nodes a, b from a peer (NotEncrypted): node c?is silent", "until you have mended the cause"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/allod/allod/install"
 	"github.com/allod/allod/tunnel"
@@ -24,7 +25,7 @@ func (r *run) uninstall(ctx context.Context) error {
 	if err := r.removeNodeNetwork(); err != nil {
 		return err
 	}
-	if err := r.removeFile(filepath.Join(r.settings.StateDir, tunnel.KeyFileName)); err != nil {
+	if err := r.removeFile(r.keyFile()); err != nil {
 		return fmt.Errorf("WireGuard key: %w; Allod stays installed: remove the file, and run the command again", err)
 	}
 	if err := install.Uninstall(ctx, r.options); err != nil {
@@ -84,8 +85,17 @@ func (r *run) removeNodeNetwork() error {
 	if err != nil {
 		return fmt.Errorf("network between nodes: %w; Allod stays installed: make sure that its agent has ended, and run the command again", err)
 	}
+	if len(changes) > 0 {
+		r.options.Warn("an agent that still runs builds the network again, and other nodes send packets here until you delete the Node or its TunnelEndpoint")
+	}
+	hadKey := slices.ContainsFunc(changes, func(c tunnel.Change) bool { l, _ := c.Old.(tunnel.Link); return !l.Key.IsZero() })
+	if hadKey && !exists(r.keyFile()) {
+		r.options.Warn("the node has used WireGuard, but %s does not exist: to remove the private key, give the agent's --state-dir", r.keyFile())
+	}
 	return nil
 }
+
+func (r *run) keyFile() string { return filepath.Join(r.settings.StateDir, tunnel.KeyFileName) }
 
 func (r *run) sayRemoved(what string) {
 	if r.settings.DryRun {

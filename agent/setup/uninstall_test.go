@@ -31,6 +31,7 @@ func TestUninstallSummary(t *testing.T) {
 		}
 		must(t, r.uninstall(t.Context()))
 		want := fmt.Sprintf("%s nftables table allod for IPv4\n%[1]s link allod-vxlan\n%[1]s link allod-wireguard\n%[1]s routes of protocol 108: 5000\n", verb)
+		want += "warning: an agent that still runs builds the network again, and other nodes send packets here until you delete the Node or its TunnelEndpoint\n"
 		if out.String() != want {
 			t.Errorf("got\n%swant\n%s", out, want)
 		}

@@ -70,7 +70,9 @@ func (k *Kernel) Sessions() (s tunnel.Sessions, err error) {
 		return s, fmt.Errorf("read link %s: %w", tunnel.WireGuardLink, err)
 	}
 	s = tunnel.Sessions{Key: tunnel.PrivateKeyOf(d.PrivateKey), Handshaken: make(map[tunnel.PublicKey]bool, len(d.Peers))}
+	s.Traffic = make(map[tunnel.PublicKey]tunnel.Traffic, len(d.Peers))
 	for _, p := range d.Peers {
+		s.Traffic[tunnel.PublicKey(p.PublicKey)] = tunnel.Traffic{Sent: p.TransmitBytes, Received: p.ReceiveBytes}
 		s.Handshaken[tunnel.PublicKey(p.PublicKey)] = !p.LastHandshakeTime.IsZero()
 	}
 	return s, nil

@@ -23,7 +23,7 @@ type Metrics struct {
 func NewMetrics(registry *prometheus.Registry) *Metrics {
 	m := &Metrics{
 		peers: prometheus.NewGaugeVec(prometheus.GaugeOpts{
-			Name: "ipam_tunnel_peers", Help: "Other nodes that this node has a way to (routed), and nodes with addresses to which it has none (unreachable).",
+			Name: "ipam_tunnel_peers", Help: "Other nodes that this node has a way to (routed), and nodes with addresses to which it has none (unreachable). Of the routed nodes: WireGuard peers that no longer answer (silent).",
 		}, []string{"result"}),
 		routes: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "ipam_tunnel_routes", Help: "Routes to the blocks and addresses of other nodes, by their way: vxlan, ipip, wireguard or direct. Only wireguard is encrypted.",
@@ -79,6 +79,7 @@ func (m *Metrics) Passed(plan *tunnel.Desired, err error) {
 	}
 	m.peers.WithLabelValues("routed").Set(float64(plan.Reached))
 	m.peers.WithLabelValues("unreachable").Set(float64(plan.Unreachable))
+	m.peers.WithLabelValues("silent").Set(float64(plan.Silent))
 	var routes [tunnel.Direct + 1]float64
 	for _, r := range plan.Routes {
 		if r.Link != "" {

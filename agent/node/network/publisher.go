@@ -42,7 +42,8 @@ func (p *publisher) publish(ctx context.Context, e tunnel.Endpoint) error {
 		p.restores = append(p.restores, time.Now())
 	}
 	p.last = e
-	p.agent.Log.InfoContext(ctx, "TunnelEndpoint published", "underlay", e.Underlay.All(), "tunnels", e.Active.Names(), "standby", e.Standby.Names(), "addr", e.TunnelAddresses(), "mtu", e.MTU, "hostRoutes", len(e.HostRoutes))
+	p.agent.Log.InfoContext(ctx, "TunnelEndpoint published", "underlay", e.Underlay.All(), "tunnels", e.Active.Names(), "standby", e.Standby.Names(), "addr", e.TunnelAddresses(),
+		"publicKey", e.PublicKey.String(), "mtu", e.MTU, "hostRoutes", len(e.HostRoutes))
 	return nil
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/fixture/machine"
 	"github.com/allod/allod/test/fixture/traffic"
+	"github.com/allod/allod/tunnel"
 	"github.com/allod/allod/tunnel/tunneltest"
 )
 
@@ -44,6 +45,26 @@ var _ = Describe("WireGuard on three nodes", Ordered, func() {
 		Expect(m.Resync().Written).To(BeEmpty())
 		Expect(m.Node.Host.WireGuard.Key).To(Equal(m.Node.Key))
 		s.ExpectPath(ctx)
+	})
+
+	It("a port that is closed after the handshake is a condition until the peer answers again", func(ctx context.Context) {
+		var history tunnel.History
+		now := time.Unix(0, 0)
+		problemsAMinuteLater := func() []tunnel.Problem {
+			d := m.Plan()
+			now = now.Add(time.Minute)
+			history.Record(d, nil, now)
+			return d.Endpoint.Problems
+		}
+		peer.Sh(`nft 'add table ip closed; add chain ip closed in { type filter hook input priority 0; }; add rule ip closed in udp dport 51820 drop'`)
+		Eventually(ctx, func() []tunnel.Problem {
+			m.Sh(`bash -c 'printf %1000s > /dev/udp/10.64.1.9/9'`)
+			return problemsAMinuteLater()
+		}).Should(ConsistOf(machine.Problem(tunnel.PeerSilent, "node-1")))
+
+		peer.Sh("nft delete table ip closed")
+		s.Path().Works(ctx)
+		Expect(problemsAMinuteLater()).To(BeEmpty())
 	})
 
 	It("a block comes, moves between peers and goes, and their other blocks lose no packet (case T69)", func(ctx context.Context) {
