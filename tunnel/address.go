@@ -50,9 +50,12 @@ type AddressChoice struct {
 // ChooseAddress decides on the tunnel address of a type. A node leaves a pool that is being
 // retired, and uses the old address until it has a new one. If no other pool may serve, it stays in a
 // deleted pool only as long as its pods do, because the deletion waits for the last address.
-// A kept tunnel keeps its address, and takes no new one.
+//
+// A kept tunnel keeps its address, and takes no new one. The address of a removed tunnel stays while
+// a wanted tunnel has to share it.
 func (needs Needs) ChooseAddress(n Node, t Type) (c AddressChoice) {
-	if !needs.Types().Has(t) { // case T56
+	needed := needs.Types().Has(t)
+	if !needed && !needs.lacksAddress(n, t.Family) { // case T56
 		return c
 	}
 	serving, wanted := needs.Pools.selectForTunnel(n, t.Family).Pools, needs.Wanted.Has(t)
@@ -63,7 +66,7 @@ func (needs Needs) ChooseAddress(n Node, t Type) (c AddressChoice) {
 			continue
 		}
 		p := needs.Pools.of(a.Block)
-		if p == nil || wanted && !isRouted(*p) || p.Deleting && len(serving) == 0 && !n.hasPodIn(p.Spec.CIDR) {
+		if p == nil || !needs.Kept.Has(t) && !isRouted(*p) || p.Deleting && len(serving) == 0 && !n.hasPodIn(p.Spec.CIDR) {
 			continue
 		}
 		lasts := !p.Deleting && !p.Spec.Disabled && slices.Contains(p.Spec.AllowedUses, pool.UseTunnel)
@@ -73,7 +76,7 @@ func (needs Needs) ChooseAddress(n Node, t Type) (c AddressChoice) {
 	}
 	if best.Active.NodeUID == n.UID {
 		c.Use = best.Addr
-	} else {
+	} else if needed {
 		c.Confirm = best.Addr
 	}
 	if wanted && !lasting {
@@ -82,6 +85,11 @@ func (needs Needs) ChooseAddress(n Node, t Type) (c AddressChoice) {
 		}
 	}
 	return c
+}
+
+// lacksAddress reports whether a wanted tunnel of the family has no address of its own.
+func (needs Needs) lacksAddress(n Node, f pool.Family) bool {
+	return needs.Wanted.only(func(t Type) bool { return t.Family == f && !needs.ChooseAddress(n, t).Use.IsValid() }) != 0
 }
 
 func (n Node) hasPodIn(cidr netip.Prefix) bool {
@@ -113,7 +121,7 @@ func (p *planner) awaitAdmission() {
 		i := slices.IndexFunc(p.needs.Pools, func(of pool.Pool) bool {
 			return of.Family() == t.Family && isRouted(of) && of.Status.ObservedGeneration != of.Generation
 		})
-		if i >= 0 && !p.needs.ChooseAddress(p.node, t).Use.IsValid() && !p.cluster.requiresEncryption() {
+		if i >= 0 && !p.needs.ChooseAddress(p.node, t).Use.IsValid() && !p.needs.requiresEncryption() {
 			p.offered &^= SetOf(t)
 			p.waits = append(p.waits, wait{reason: NoTunnelAddress, name: p.needs.Pools[i].Name})
 		}
@@ -125,7 +133,7 @@ func (p *planner) awaitAdmission() {
 // which it also sends, and a change of mode moves one direction first.
 func (p *planner) planAddresses() {
 	own, shared := map[Type]netip.Addr{}, map[pool.Family]netip.Addr{}
-	for t := range p.needs.Types().All {
+	for t := range allTypes.All {
 		own[t] = p.needs.ChooseAddress(p.node, t).Use
 		shared[t.Family] = cmp.Or(shared[t.Family], own[t])
 	}
@@ -145,7 +153,7 @@ func (p *planner) planAddresses() {
 func (p *planner) noAddress(t Type, shares bool) Problem {
 	effect := "the host and its NodePorts may not reach pods of other nodes"
 	if shares {
-		effect = "it uses the address of another tunnel as long as that exists"
+		effect = "it goes on with the address of another tunnel"
 	}
 	why := "The pools with vxlanMode or ipipMode gave none: the agent's log says why; most often they have no address or no block left"
 	if s := p.needs.Pools.selectForTunnel(p.node, t.Family); len(s.Pools) == 0 && len(s.Skipped) > 0 {

@@ -74,3 +74,14 @@ func TestNewTunnelWaitsForAdmission(t *testing.T) {
 		wantSame(t, name+", changed", in.plan().Endpoint.Tunnels().Uses(tunnel.VXLAN), tt.offered)
 	}
 }
+
+// A link that loses its last IPv4 address loses its routes.
+func TestFullPoolKeepsTheOldAddress(t *testing.T) {
+	in := inMode(tunneltest.IPIP)
+	needs, _ := in.Needs(in.Node)
+	old := in.Held[0]
+	wantSame(t, "beside the new address", needs.ChooseAddress(in.Node, old.TunnelType()), tunnel.AddressChoice{})
+	in.Held = in.Held[:1]
+	wantSame(t, "alone", needs.ChooseAddress(in.Node, old.TunnelType()), tunnel.AddressChoice{Use: old.Addr})
+	wantSame(t, "addresses", texts(in.plan().Addresses), []string{"address 10.64.0.2/32 on allod-ipip"})
+}

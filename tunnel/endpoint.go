@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -20,10 +21,11 @@ type Endpoint struct {
 	// The node wants its Active tunnels, or sends through them. It only receives through those on
 	// Standby, and removes them when they are active on no node.
 	Active, Standby Set
-	Addresses       [Direct]Pair // on its links, by encapsulation
-	MAC             MAC          // of its VXLAN link
-	PublicKey       PublicKey    // of its WireGuard link
-	MTU             int          // of its smallest link; 0: unknown
+	Addresses       [Direct]Pair            // on its links, by encapsulation
+	MAC             MAC                     // of its VXLAN link
+	PublicKey       PublicKey               // of its WireGuard link
+	WireGuard       datastore.WireGuardMode // see [Needs.WireGuard]
+	MTU             int                     // of its smallest link; 0: unknown
 	HostRoutes      []HostRoute
 	Problems        []Problem // at most one for each reason, see [Endpoint.Report]
 }
@@ -110,5 +112,5 @@ func (e *Endpoint) Report(problems ...Problem) {
 func (e Endpoint) Equal(o Endpoint) bool {
 	return e.Node == o.Node && e.NodeUID == o.NodeUID && e.Underlay == o.Underlay && slices.Equal(e.Networks, o.Networks) &&
 		e.Active == o.Active && e.Standby == o.Standby && e.Addresses == o.Addresses && e.PublicKey == o.PublicKey &&
-		e.MAC == o.MAC && e.MTU == o.MTU && slices.Equal(e.HostRoutes, o.HostRoutes) && slices.Equal(e.Problems, o.Problems)
+		e.WireGuard == o.WireGuard && e.MAC == o.MAC && e.MTU == o.MTU && slices.Equal(e.HostRoutes, o.HostRoutes) && slices.Equal(e.Problems, o.Problems)
 }

@@ -4,6 +4,7 @@ package tunnel
 
 import (
 	"cmp"
+	"hash/crc32"
 	"maps"
 	"slices"
 	"time"
@@ -81,13 +82,15 @@ func (h *History) silences(e encryption) (waits []wait) {
 	return waits
 }
 
-// reportWaits lets one wait stand for all with its reason, so that the message seldom changes.
+// reportWaits lets one wait stand for all with its reason, so that the message seldom changes. A hash
+// chooses it: operators mend nodes in the order of their names, and each would change the first name.
 func (d *Desired) reportWaits(lasting map[Reason][]wait) {
+	rank := func(w wait) uint32 { return crc32.ChecksumIEEE([]byte(w.name)) }
 	if d.Silent = len(lasting[PeerSilent]); d.Silent*silentShare < len(d.Peers) {
 		delete(lasting, PeerSilent)
 	}
 	for _, reason := range slices.Sorted(maps.Keys(lasting)) {
-		first := slices.MinFunc(lasting[reason], func(a, b wait) int { return cmp.Compare(a.name, b.name) })
+		first := slices.MinFunc(lasting[reason], func(a, b wait) int { return cmp.Compare(rank(a), rank(b)) })
 		d.Endpoint.Report(d.problem(first, len(lasting[reason])))
 	}
 }

@@ -3,6 +3,7 @@
 package tunnel_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -42,7 +43,7 @@ func TestSilentPeer(t *testing.T) {
 	}
 }
 
-func TestWarningBecomesFaultAtOnce(t *testing.T) {
+func TestRequiredKeepsALastingWait(t *testing.T) {
 	c, n := tunneltest.Preferred.Cluster(3), tunneltest.Node(0)
 	var h tunnel.History
 	h.Record(tunnel.Plan(c, n), nil, time.Unix(0, 0))
@@ -51,5 +52,23 @@ func TestWarningBecomesFaultAtOnce(t *testing.T) {
 	h.Record(d, nil, time.Unix(60, 0))
 	if p := d.Endpoint.Problems; len(p) != 1 || p[0].Reason != tunnel.PeerCutOff || !strings.Contains(p[0].Message, "no other node answers either") {
 		t.Errorf("problems: %v", p)
+	}
+}
+
+// Every change of a message is a write of each node, and an event for all.
+func TestNodesAreMendedInOrder(t *testing.T) {
+	c, n := tunneltest.Cluster(200), tunneltest.Node(0)
+	c.Config.WireGuard = datastore.WireGuardPreferred
+	slices.SortFunc(c.Endpoints, func(a, b tunnel.Endpoint) int { return strings.Compare(a.Node, b.Node) })
+	var h tunnel.History
+	h.Record(tunnel.Plan(c, n), nil, time.Unix(0, 0))
+	messages := map[tunnel.Problem]bool{}
+	for ; len(c.Endpoints) > 0; c.Endpoints = c.Endpoints[1:] {
+		d := tunnel.Plan(c, n)
+		h.Record(d, nil, time.Unix(60, 0))
+		messages[d.Endpoint.Problems[0]] = true
+	}
+	if len(messages) > 15 {
+		t.Errorf("%d messages", len(messages))
 	}
 }

@@ -11,33 +11,37 @@ import (
 
 // Needs says which tunnels a node must have.
 type Needs struct {
-	Pools Pools
+	Pools     Pools
+	WireGuard datastore.WireGuardMode // in force; "" if it is off
 	// Wanted are the types that the pools and the setting wireguard ask for.
 	Wanted Set
 	// Kept are other types through which some node still sends. They exist while the mode changes.
 	Kept Set
 }
 
-// Needs returns the tunnels of n. The problems name the pools whose request is not served.
+// Needs returns the tunnels of n. The problems name the requests that are not served.
 func (c Cluster) Needs(n Node) (needs Needs, problems []Problem) {
 	needs.Pools, problems = c.podPools(n)
+	if needs.WireGuard = c.wireGuardOf(n.Name); needs.WireGuard.On() && c.Config.WireGuard == "" {
+		problems = append(problems, Problemf(NotEnabled, "the IPAMConfiguration has lost the field wireguard, so the node stays with %s; set the field again, to Disabled if you want clear text", needs.WireGuard))
+	}
 	possible := allTypes
 	switch {
-	case c.requiresEncryption():
+	case needs.requiresEncryption():
 		possible = WireGuard.Types()
 	case n.Host.Addrs.First().Is6():
 		possible &^= IPIP.Types()
 	}
 	for _, p := range needs.Pools {
 		switch {
-		case isRouted(p) && c.Config.WireGuard.On():
+		case isRouted(p) && needs.WireGuard.On():
 			needs.Wanted |= SetOf(typeOf(&p), Type{WireGuard, p.Family()})
 		case isRouted(p):
 			needs.Wanted |= SetOf(typeOf(&p))
-		case c.Config.WireGuard.On():
+		case needs.WireGuard.On():
 			problems = append(problems, Problemf(PoolNotEncrypted, "pool %s has neither vxlanMode nor ipipMode, so packets to its pods are not encrypted; set vxlanMode if Allod should route them", p.Name))
 		}
-		if isOn(p.Spec.IPIPMode) && n.Host.Addrs.First().Is6() && !c.requiresEncryption() {
+		if isOn(p.Spec.IPIPMode) && n.Host.Addrs.First().Is6() && !needs.requiresEncryption() {
 			problems = append(problems, Problemf(PoolRefused, "pool %s asks for IPIP, which needs an IPv4 InternalIP, and the node has none; set ipipMode to Never, and use vxlanMode", p.Name))
 		}
 	}
@@ -59,9 +63,30 @@ func (c Cluster) inUse(n Node, pools Pools) Set {
 }
 
 // Types returns the wanted and the kept types.
-func (n Needs) Types() Set { return n.Wanted | n.Kept }
+func (needs Needs) Types() Set { return needs.Wanted | needs.Kept }
 
-func (c Cluster) requiresEncryption() bool { return c.Config.WireGuard == datastore.WireGuardRequired }
+func (needs Needs) requiresEncryption() bool { return needs.WireGuard == datastore.WireGuardRequired }
+
+// wireGuardOf returns the setting for a node. Only Disabled ends the encryption, because a manifest
+// that lacks the field can remove it by mistake. Then a node keeps its published mode, and a new node
+// takes the strictest of the others.
+func (c Cluster) wireGuardOf(node string) (mode datastore.WireGuardMode) {
+	switch {
+	case c.Config.WireGuard.On():
+		return c.Config.WireGuard
+	case c.Config.WireGuard != "":
+		return ""
+	}
+	for i := range c.Endpoints {
+		switch e := &c.Endpoints[i]; {
+		case e.Node == node:
+			return e.WireGuard
+		case e.WireGuard.On() && mode != datastore.WireGuardRequired:
+			mode = e.WireGuard
+		}
+	}
+	return mode
+}
 
 // endpoint returns the published endpoint of a node, or the zero Endpoint.
 func (c Cluster) endpoint(node string) Endpoint {

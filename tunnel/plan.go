@@ -77,13 +77,13 @@ type planner struct {
 // a tunnel or for NAT, the State is empty.
 func Plan(c Cluster, n Node) *Desired {
 	needs, problems := c.Needs(n)
-	d := &Desired{live: c.livePools(), needs: needs, Endpoint: Endpoint{Node: n.Name, NodeUID: n.UID, Underlay: n.Host.Addrs}}
+	d := &Desired{live: c.livePools(), needs: needs, Endpoint: Endpoint{Node: n.Name, NodeUID: n.UID, Underlay: n.Host.Addrs, WireGuard: needs.WireGuard}}
 	d.Endpoint.Report(problems...)
 	p := planner{Desired: d, cluster: c, node: n}
 	if needs.Types() != 0 {
 		p.planTunnels()
 	}
-	if c.requiresEncryption() {
+	if needs.requiresEncryption() {
 		p.planSeal()
 	}
 	for _, f := range Families() {

@@ -32,7 +32,7 @@ const (
 	AddressOutranked     Reason = "AddressOutranked"     // see Desired.Outranked
 	SubnetInPool         Reason = "SubnetInPool"         // routes to blocks can hide a network of the host
 	TooManyHostRoutes    Reason = "TooManyHostRoutes"
-	NotEnabled           Reason = "NotEnabled"        // the configuration has lost nodeNetwork
+	NotEnabled           Reason = "NotEnabled"        // the configuration has lost nodeNetwork or wireguard
 	ForwardingBlocked    Reason = "ForwardingBlocked" // iptables-legacy drops the pods' packets
 	HostFirewall         Reason = "HostFirewall"      // firewalld or ufw runs
 	ModeChanging         Reason = "ModeChanging"      // another node holds up a change of mode

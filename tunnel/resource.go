@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -35,6 +36,9 @@ func EndpointOf(o *v1alpha1.TunnelEndpoint) Endpoint {
 		}
 	}
 	e.parseTunnels(&s)
+	if mode := datastore.WireGuardMode(s.WireGuard); mode.On() {
+		e.WireGuard = mode
+	}
 	if s.MTU >= MinMTU && s.MTU <= MaxMTU {
 		e.MTU = s.MTU
 	}
@@ -75,7 +79,7 @@ func (e Endpoint) WriteTo(o *v1alpha1.TunnelEndpoint, now time.Time) {
 	o.Name = e.Node
 	o.OwnerReferences = []metav1.OwnerReference{{APIVersion: "v1", Kind: "Node", Name: e.Node, UID: types.UID(e.NodeUID)}}
 	o.Spec = v1alpha1.TunnelEndpointSpec{
-		NodeUID: e.NodeUID, MTU: e.MTU, Tunnels: e.Active.Names(), StandbyTunnels: e.Standby.Names(),
+		NodeUID: e.NodeUID, MTU: e.MTU, Tunnels: e.Active.Names(), StandbyTunnels: e.Standby.Names(), WireGuard: string(e.WireGuard),
 		UnderlayAddress: formatAddr(e.Underlay.V4), UnderlayV6Address: formatAddr(e.Underlay.V6),
 		VXLANTunnelAddress: formatAddr(e.Addresses[VXLAN].V4), VXLANV6TunnelAddress: formatAddr(e.Addresses[VXLAN].V6),
 		IPIPTunnelAddress:      formatAddr(e.Addresses[IPIP].V4),

@@ -58,9 +58,9 @@ func (p *planner) way(of *pool.Pool, to *peer) (Type, bool) {
 	}
 	asked := typeOf(of)
 	_, onLink := p.segmentWith(to.Endpoint, asked.Family)
-	direct := onLink && isCrossSubnet(of) && !p.cluster.requiresEncryption()
+	direct := onLink && isCrossSubnet(of) && !p.needs.requiresEncryption()
 	order := []Encap{WireGuard, Direct, asked.Encap, VXLAN, IPIP, WireGuard}
-	if !p.cluster.Config.WireGuard.On() {
+	if !p.needs.WireGuard.On() {
 		order = order[1:]
 	}
 	for _, usable := range []Set{to.announced & to.Active, to.announced, to.proven, to.common} {

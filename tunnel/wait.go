@@ -18,7 +18,6 @@ type wait struct {
 
 // encryption has the facts by which the waits for WireGuard are judged.
 type encryption struct {
-	required  bool
 	port      int
 	keepalive time.Duration
 	sessions  []session
@@ -80,7 +79,7 @@ func (d *Desired) problem(w wait, count int) Problem {
 		open = fmt.Sprintf("no other node answers either, so check the clock of the reporting node, and open its UDP port %d", d.encryption.port)
 	}
 	reason, effect := NotEncrypted, "travel in clear text"
-	if d.encryption.required {
+	if d.needs.requiresEncryption() {
 		reason, effect = PeerCutOff, "are dropped, as wireguard is Required"
 	}
 	switch {
@@ -92,6 +91,8 @@ func (d *Desired) problem(w wait, count int) Problem {
 		return Problemf(w.reason, "node %s no longer answers through WireGuard, so packets for its pods are lost; %s", w.name, open)
 	case !w.hasKey:
 		return Problemf(reason, "node %s has no WireGuard, so packets for its pods %s; %s", w.name, effect, look)
+	case reason == NotEncrypted:
+		effect += ", and its own are lost if it still has an earlier handshake"
 	}
 	return Problemf(reason, "node %s has answered no WireGuard handshake, so packets for its pods %s; %s", w.name, effect, open)
 }

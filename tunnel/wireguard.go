@@ -6,10 +6,9 @@ import (
 	"cmp"
 	"maps"
 	"net/netip"
-	"slices"
 	"time"
 
-	"github.com/allod/allod/ipam/pool"
+	"go4.org/netipx"
 )
 
 // greeting is the keepalive for a peer before the first handshake. A keepalive makes the kernel
@@ -50,7 +49,7 @@ func (p *planner) planWireGuard(peers []peer) {
 		return
 	}
 	allowed := p.sources(peers)
-	p.encryption = encryption{required: p.cluster.requiresEncryption(), port: p.links[WireGuard].Port, keepalive: p.node.Keepalive}
+	p.encryption = encryption{port: p.links[WireGuard].Port, keepalive: p.node.Keepalive}
 	for _, to := range peers {
 		p.awaitEncryption(to)
 		if !to.common.Uses(WireGuard) {
@@ -82,20 +81,27 @@ func (p *planner) sources(peers []peer) map[string][]netip.Prefix {
 
 // planSeal keeps packets for pods from taking the default route in clear text: to a node without
 // WireGuard, to a block that is not known yet, and while the link is missing. A blackhole covers each
-// routed pool. A refused pool contains other machines, so only its harmless blocks get one.
+// routed pool. A refused pool contains other machines, so only its blocks are covered, without those
+// machines.
 func (p *planner) planSeal() {
-	var sealed []netip.Prefix
-	for _, f := range Families() {
-		sealed = append(sealed, p.needs.Pools.ranges(f, isRouted)...)
+	var sealed netipx.IPSetBuilder
+	refused := func(cidr netip.Prefix) bool { return !p.needs.Pools.contain(cidr) && Pools(p.live).route(cidr) }
+	for cidr := range blockOwners(p.cluster.Affinities, refused) {
+		sealed.AddPrefix(cidr)
 	}
-	occupied := p.cluster.occupied(p.node)
-	for cidr := range blockOwners(p.cluster.Affinities, func(cidr netip.Prefix) bool {
-		return !p.needs.Pools.contain(cidr) && Pools(p.live).route(cidr) && !slices.ContainsFunc(p.node.Host.Subnets, cidr.Overlaps) &&
-			!slices.ContainsFunc(occupied, func(o pool.Occupied) bool { return o.CIDR.Overlaps(cidr) })
-	}).sorted {
-		sealed = append(sealed, cidr)
+	for _, o := range p.cluster.occupied(p.node) {
+		sealed.RemovePrefix(o.CIDR)
 	}
-	for _, cidr := range sealed {
+	for _, subnet := range p.node.Host.Subnets {
+		sealed.RemovePrefix(subnet.Masked())
+	}
+	for _, of := range p.needs.Pools {
+		if isRouted(of) {
+			sealed.AddPrefix(of.Spec.CIDR)
+		}
+	}
+	set, _ := sealed.IPSet() // only an invalid prefix is an error, and it is left out
+	for _, cidr := range set.Prefixes() {
 		if p.blocks[cidr].node != p.node.Name { // a block of the node has its blackhole already
 			p.Routes = append(p.Routes, blackhole(cidr))
 		}

@@ -40,7 +40,6 @@ func effective(c datastore.Config) datastore.Config {
 	c.MaxBlocksPerHost = cmp.Or(c.MaxBlocksPerHost, datastore.DefaultMaxBlocksPerHost)
 	c.VXLANVNI = cmp.Or(c.VXLANVNI, datastore.DefaultVXLANVNI)
 	c.VXLANPort = cmp.Or(c.VXLANPort, datastore.DefaultVXLANPort)
-	c.WireGuard = cmp.Or(c.WireGuard, datastore.WireGuardDisabled)
 	c.WireGuardPort = cmp.Or(c.WireGuardPort, datastore.DefaultWireGuardPort)
 	return c
 }

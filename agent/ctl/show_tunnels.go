@@ -23,7 +23,7 @@ import (
 
 // TunnelList is the document of "show tunnels" in JSON and YAML.
 type TunnelList struct {
-	// WireGuard is the setting of the configuration.
+	// WireGuard is the setting of the configuration, or else the one that the nodes have kept.
 	WireGuard datastore.WireGuardMode `json:"wireguard"`
 	Tunnels   []TunnelRow             `json:"tunnels"`
 	Problems  []TunnelProblem         `json:"problems"`

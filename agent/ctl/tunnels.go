@@ -3,6 +3,7 @@
 package ctl
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"net/netip"
@@ -55,6 +56,7 @@ type tunnelView struct {
 
 func (f tunnelFacts) view() tunnelView {
 	needs, _ := f.Needs(tunnel.Node{}) // the endpoints report the refused pools
+	f.Config.WireGuard = cmp.Or(f.Config.WireGuard, needs.WireGuard)
 	pools := needs.Pools
 	peers, refused := tunnel.Peers(f.Endpoints)
 	v := tunnelView{
@@ -86,7 +88,7 @@ func (f tunnelFacts) view() tunnelView {
 // several nodes have is listed once.
 func (f tunnelFacts) list() TunnelList {
 	v := f.view()
-	l := TunnelList{WireGuard: effective(f.Config).WireGuard, Tunnels: []TunnelRow{}, Problems: v.clusterProblems(), Unknown: f.unknown}
+	l := TunnelList{WireGuard: cmp.Or(v.Config.WireGuard, datastore.WireGuardDisabled), Tunnels: []TunnelRow{}, Problems: v.clusterProblems(), Unknown: f.unknown}
 	names := slices.Concat(slices.Collect(maps.Keys(v.node)), slices.Collect(maps.Keys(v.endpoint)), slices.Collect(maps.Keys(v.blocks)))
 	slices.Sort(names)
 	listed := map[tunnel.Problem]int{} // index in l.Problems

@@ -223,7 +223,7 @@ const (
 )
 
 // WireGuardMode says whether nodes encrypt the packets of pools with a tunnel mode. The zero
-// value acts as WireGuardDisabled.
+// value starts no encryption, and ends none.
 type WireGuardMode string
 
 // The values of WireGuardMode, besides the zero value.

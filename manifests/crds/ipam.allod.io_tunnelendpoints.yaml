@@ -229,6 +229,11 @@ spec:
                 x-kubernetes-validations:
                 - messageExpression: '''"'' + self + ''" is no IPv6 address'''
                   rule: self == '' || (isIP(self) && ip(self).family() == 6)
+              wireguard:
+                description: |-
+                  WireGuard is the setting that the node follows: Preferred, Required or empty. The node keeps
+                  it if the IPAMConfiguration loses the field.
+                type: string
               wireguardPublicKey:
                 description: WireGuardPublicKey is the key of the WireGuard link over
                   underlayAddress.

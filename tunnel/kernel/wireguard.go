@@ -70,6 +70,9 @@ func (k *Kernel) Sessions() (s tunnel.Sessions, err error) {
 		return s, fmt.Errorf("read link %s: %w", tunnel.WireGuardLink, err)
 	}
 	s = tunnel.Sessions{Key: tunnel.PrivateKeyOf(d.PrivateKey), Handshaken: make(map[tunnel.PublicKey]bool, len(d.Peers))}
+	if l.Attrs().Flags&net.FlagUp == 0 { // the kernel has dropped the sessions, but keeps their times
+		return s, nil
+	}
 	s.Traffic = make(map[tunnel.PublicKey]tunnel.Traffic, len(d.Peers))
 	for _, p := range d.Peers {
 		s.Traffic[tunnel.PublicKey(p.PublicKey)] = tunnel.Traffic{Sent: p.TransmitBytes, Received: p.ReceiveBytes}

@@ -13,9 +13,9 @@ import (
 
 // Mode is the choice of an operator. The zero value is VXLAN.
 type Mode struct {
-	IPIP      bool            // for IPv4 pools; IPv6 pools always have VXLAN
-	Tunnel    pool.TunnelMode // "": Always
-	WireGuard datastore.WireGuardMode
+	IPIP      bool                    // for IPv4 pools; IPv6 pools always have VXLAN
+	Tunnel    pool.TunnelMode         // "": Always
+	WireGuard datastore.WireGuardMode // "": Disabled
 }
 
 // The usual modes.
@@ -29,7 +29,7 @@ var (
 
 // ApplyTo changes the configuration and the pools of c, but no endpoint.
 func (m Mode) ApplyTo(c *tunnel.Cluster) {
-	c.Config.WireGuard, c.Pools = m.WireGuard, slices.Clone(c.Pools)
+	c.Config.WireGuard, c.Pools = cmp.Or(m.WireGuard, datastore.WireGuardDisabled), slices.Clone(c.Pools)
 	for i := range c.Pools {
 		s := &c.Pools[i].Spec
 		if s.VXLANMode, s.IPIPMode = cmp.Or(m.Tunnel, pool.Always), pool.Never; m.IPIP && s.CIDR.Addr().Is4() {

@@ -160,6 +160,11 @@ type TunnelEndpointSpec struct {
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:XValidation:rule=`self.matches('^([A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=)?$')`,messageExpression=`'"' + self + '" is no WireGuard public key: 32 bytes in base64'`
 	WireGuardV6PublicKey string `json:"wireguardV6PublicKey,omitempty"`
+	// WireGuard is the setting that the node follows: Preferred, Required or empty. The node keeps
+	// it if the IPAMConfiguration loses the field.
+	//
+	// +optional
+	WireGuard string `json:"wireguard,omitempty"`
 	// MTU is the smallest MTU of the node's tunnel links.
 	//
 	// +optional

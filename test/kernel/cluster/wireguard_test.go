@@ -16,6 +16,7 @@ import (
 
 	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/fixture/suite"
+	"github.com/allod/allod/test/kube/lab"
 )
 
 var _ = Describe("pools of both families on two nodes", Ordered, func() {
@@ -60,11 +61,32 @@ var _ = Describe("pools of both families on two nodes", Ordered, func() {
 		Expect(a.privateKey(ctx)).To(Equal(key))
 	})
 
+	It("goes on encrypting if a manifest removes the setting", func(ctx SpecContext) {
+		p := pair(c.members)
+		Expect(c.Operator.Apply(ctx, lab.Configuration("nodeNetwork: Enabled"))).To(Succeed())
+		for _, m := range p {
+			Eventually(ctx, m.Endpoint).WithContext(ctx).Should(HaveField("Status.Conditions", ContainElement(HaveField("Type", "NotEnabled"))))
+			Expect(m.Endpoint(ctx)).To(HaveField("Spec.Tunnels", ConsistOf("wireguard", "wireguard-v6")))
+		}
+		p.pods().Works(ctx)
+		c.expectOnly(outers(c.mode, p))
+	})
+
 	c.itChangesTo(vxlan, "")
 	c.itSurvivesRestarts("VXLAN")
 	c.itChangesTo(ipip, ", with VXLAN for IPv6")
 	c.itChangesTo(vxlan.preferred(), "")
 	c.itChangesTo(vxlan.required(), " (case T54)")
+
+	It("makes the link anew while the API server is away", func(ctx SpecContext) {
+		p, a := pair(c.members), c.members[0]
+		c.captured()
+		a.Line.Die()
+		defer a.Line.Revive()
+		suite.Must(a.Run(ctx, "ip link del allod-wireguard"))
+		p.pods().Works(ctx)
+		c.expectOnly(outers(c.mode, p))
+	})
 
 	It("still has the first private key, in a file for root alone and in no debug log", func(ctx SpecContext) {
 		a := c.members[0]
@@ -76,7 +98,7 @@ var _ = Describe("pools of both families on two nodes", Ordered, func() {
 		Expect(a.Agent.Log()).To(ContainSubstring("level=DEBUG"))
 		public := fmt.Sprint(a.Agent.Log(), suite.Must(a.Endpoint(ctx)))
 		raw := suite.Must(base64.StdEncoding.DecodeString(key))[1:31] // the kernel sets bits at both ends
-		for _, form := range []string{key[2:40], hex.EncodeToString(raw), strings.Trim(fmt.Sprint(raw), "[]")} {
+		for _, form := range []string{key[2:40], hex.EncodeToString(raw), strings.Trim(fmt.Sprintf("%d", raw), "[]")} {
 			Expect(public).NotTo(ContainSubstring(form))
 		}
 	})

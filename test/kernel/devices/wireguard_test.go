@@ -47,6 +47,14 @@ var _ = Describe("WireGuard on three nodes", Ordered, func() {
 		s.ExpectPath(ctx)
 	})
 
+	It("a link that was down greets its peers, which would go on with the lost sessions", func(ctx context.Context) {
+		m.Sh("ip link set allod-wireguard down")
+		m.Resync()
+		Expect(wgShow(m, "persistent-keepalive")).To(HaveEach("25"))
+		traffic.Between(peer.Pod.Netns, m.Pod.IPs).Works(ctx)
+		m.Resync()
+	})
+
 	It("a port that is closed after the handshake is a condition until the peer answers again", func(ctx context.Context) {
 		var history tunnel.History
 		now := time.Unix(0, 0)
