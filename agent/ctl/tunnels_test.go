@@ -225,13 +225,14 @@ func TestTunnelTable(t *testing.T) {
 	f := soundTunnels(8)
 	f.Endpoints = f.Endpoints[:2]
 	f.Endpoints[0].Standby, f.Endpoints[1].Active = ipip, ipip
-	f.Endpoints[0].Addresses[tunnel.VXLAN].V6 = netip.MustParseAddr("fd00:64::1")
+	f.Endpoints[0].Addresses[tunnel.IPIP].V4 = netip.MustParseAddr("10.64.0.10")
+	f.Endpoints[1].Addresses[tunnel.IPIP].V4 = netip.MustParseAddr("10.64.1.1")
 	f.Endpoints[0].HostRoutes = []tunnel.HostRoute{{Addr: netip.MustParseAddr("10.64.1.9")}}
 	f.Endpoints[1].Report(tunnel.Problemf("Odd\a", "one\ntwo\x1b[2J"))
 	var got strings.Builder
 	f.list().table(&got)
 	const want = `NODE   UNDERLAY    TUNNELS               TUNNEL ADDRESSES       MTU    BLOCKS   HOST ROUTES   STATE
-a      192.0.2.1   vxlan,ipip(standby)   10.64.0.1,fd00:64::1   1450   1        1             Ready
+a      192.0.2.1   vxlan,ipip(standby)   10.64.0.1,10.64.0.10   1450   1        1             Ready
 b      192.0.2.2   ipip                  10.64.1.1              1450   1        0             Odd?
 c      -           -                     -                      -      1        0             NoEndpoint
 d      -           -                     -                      -      1        0             NoEndpoint
