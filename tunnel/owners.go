@@ -100,7 +100,9 @@ func (d *Desired) publishHostRoutes(held []Allocation) {
 	e := &d.Endpoint
 	for _, a := range held {
 		_, contested := d.hosts[single(a.Addr)]
-		if d.needs.Pools.route(a.Block) && (contested || d.blocks[a.Block].node != e.Node) {
+		if a.isAlternate(e.Node) {
+			d.alternates = append(d.alternates, a)
+		} else if d.needs.Pools.route(a.Block) && (contested || d.blocks[a.Block].node != e.Node) {
 			e.HostRoutes = append(e.HostRoutes, HostRoute{a.Addr, a.Seq})
 		}
 	}
@@ -123,6 +125,9 @@ func (d *Desired) publishHostRoutes(held []Allocation) {
 func (d *Desired) Covers(a netip.Addr, in netip.Prefix) bool {
 	if !d.needs.Pools.route(in) || d.Links == nil {
 		return pool.OfBlock(d.live, "", in) >= 0
+	}
+	if slices.ContainsFunc(d.alternates, func(alt Allocation) bool { return alt.Addr == a }) {
+		return true
 	}
 	if o, ok := d.hosts[single(a)]; ok {
 		return o.node == d.Endpoint.Node

@@ -62,6 +62,7 @@ type Desired struct {
 	live          []pool.Pool
 	needs         Needs
 	blocks, hosts owners
+	alternates    []Allocation // see [Allocation.isAlternate]
 }
 
 // planner has the input of a plan, and the results that later steps need.
