@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 
 	authenticationv1 "k8s.io/api/authentication/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -20,7 +22,7 @@ import (
 	"github.com/allod/allod/test/kube/apiserver"
 )
 
-// Namespace is the namespace of all pods and Services.
+// Namespace is the namespace of the pods and Services that the lab creates.
 const Namespace = metav1.NamespaceDefault
 
 // serviceRanges are the addresses of Services, whatever the families of the lab.
@@ -45,8 +47,9 @@ type Lab struct {
 	Nodes     []*Node
 
 	work    *fixture.Workspace
+	mu      sync.Mutex // guards closers
 	closers []func()
-	pods    int // the number of pods so far, for unique names
+	pods    atomic.Int64 // the number of pods so far, for unique names
 }
 
 // Start returns a cluster with Allod's kinds, accounts and collector, and without nodes or pools.
@@ -160,7 +163,11 @@ func (l *Lab) echo(s fixture.Station) (stop func(), err error) {
 	return stop, err
 }
 
-func (l *Lab) atClose(fn func()) { l.closers = append(l.closers, fn) }
+func (l *Lab) atClose(fn func()) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.closers = append(l.closers, fn)
+}
 
 // Close ends all processes, and removes all namespaces and files.
 func (l *Lab) Close() error {

@@ -41,14 +41,22 @@ func (n *Node) AddPod(ctx context.Context, name string, static ...netip.Addr) (*
 		texts = append(texts, a.String())
 	}
 	p.sandbox.IP = strings.Join(texts, ",")
+	if err := p.Add(ctx); err != nil {
+		return nil, errors.Join(err, p.Delete(ctx))
+	}
+	return p, nil
+}
+
+// Add sends an ADD, and repeats it as AddPod does. Then the pod has its IPs and answers probes.
+func (p *Pod) Add(ctx context.Context) (err error) {
 	if err := p.attach(ctx); err != nil {
-		return nil, errors.Join(fmt.Errorf("pod %s on %s: %w", name, n.Name, err), p.Delete(ctx))
+		return fmt.Errorf("pod %s on %s: %w", p.Name, p.Node.Name, err)
 	}
 	if p.IPs, err = ipsOf(p.Netns, "eth0"); err != nil {
-		return nil, err
+		return err
 	}
-	p.stopEcho, err = n.lab.echo(p.Station)
-	return p, err
+	p.stopEcho, err = p.Node.lab.echo(p.Station)
+	return err
 }
 
 func (n *Node) newPod(ctx context.Context, name string) (*Pod, error) {
@@ -59,14 +67,19 @@ func (n *Node) newPod(ctx context.Context, name string) (*Pod, error) {
 	if err != nil {
 		return nil, err
 	}
-	n.lab.pods++
-	id := fmt.Sprintf("%s-%d", name, n.lab.pods)
-	p := &Pod{Node: n, stopEcho: func() {}}
+	return n.Sandbox(ctx, object)
+}
+
+// Sandbox makes a new sandbox for a Pod object that exists, in any namespace. It sends no ADD.
+func (n *Node) Sandbox(ctx context.Context, object metav1.Object) (p *Pod, err error) {
+	name := object.GetName()
+	id := fmt.Sprintf("%s-%d", name, n.lab.pods.Add(1))
+	p = &Pod{Node: n, stopEcho: func() {}}
 	if p.Netns, err = n.lab.work.NewNetns(id); err != nil {
 		return nil, err
 	}
 	p.Name = name
-	p.sandbox = fixture.Sandbox{ContainerID: id, Netns: p.Path, Namespace: Namespace, Pod: name, UID: string(object.UID)}
+	p.sandbox = fixture.Sandbox{ContainerID: id, Netns: p.Path, Namespace: object.GetNamespace(), Pod: name, UID: string(object.GetUID())}
 	if p.network, err = n.network(); err != nil {
 		return nil, err
 	}
@@ -107,12 +120,17 @@ func (p *Pod) Check(ctx context.Context) error {
 	return p.Node.runtime.Check(ctx, p.network, p.sandbox)
 }
 
+// Del sends a DEL, and leaves the namespace and the Pod object. It can be repeated.
+func (p *Pod) Del(ctx context.Context) error {
+	p.stopEcho()
+	return p.Node.runtime.Del(ctx, p.network, p.sandbox)
+}
+
 // Delete sends a DEL, and deletes the namespace and the Pod object. On a busy machine the release
 // of the addresses can come later.
 func (p *Pod) Delete(ctx context.Context) error {
-	p.stopEcho()
-	if err := p.Node.runtime.Del(ctx, p.network, p.sandbox); err != nil {
+	if err := p.Del(ctx); err != nil {
 		return err
 	}
-	return errors.Join(p.Netns.Delete(), p.Node.lab.Core.CoreV1().Pods(Namespace).Delete(ctx, p.Name, *metav1.NewDeleteOptions(0)))
+	return errors.Join(p.Netns.Delete(), p.Node.lab.Core.CoreV1().Pods(p.sandbox.Namespace).Delete(ctx, p.Name, *metav1.NewDeleteOptions(0)))
 }
