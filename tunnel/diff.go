@@ -44,6 +44,7 @@ func Diff(have, want State) []Change {
 		dst    netip.Prefix
 		metric uint32
 		tos    int
+		detour bool
 	}
 	sysctls := compare(have.Sysctls, want.Sysctls, same, func(s Sysctl) string { return s.Path })
 	kinds := []difference{
@@ -53,7 +54,8 @@ func Diff(have, want State) []Change {
 		compare(have.FDB, want.FDB, same, func(e FDBEntry) onLink { return onLink{link: e.Link, mac: e.MAC} }),
 		compare(have.Neighbours, want.Neighbours, same, func(n Neighbour) onLink { return onLink{link: n.Link, addr: n.Addr} }),
 		comparePeers(have.Peers, want.Peers),
-		compare(have.Routes, want.Routes, same, func(r Route) routeKey { return routeKey{r.Dst, r.Metric, r.TOS} }),
+		compare(have.Routes, want.Routes, same, func(r Route) routeKey { return routeKey{r.Dst, r.Metric, r.TOS, r.Detour} }),
+		compare(have.RoutingRules, want.RoutingRules, same, func(r RoutingRule) pool.Family { return r.Family }),
 		compare(have.Tables, want.Tables, deepEqual, func(t Table) pool.Family { return t.Family }),
 		compare(have.Firewalls, want.Firewalls, deepEqual, func(f Firewall) pool.Family { return f.Family }),
 	}

@@ -87,7 +87,7 @@ func (p *planner) planOwners(endpoints []*Endpoint) {
 			p.hosts.offerHostRoutes(e, p.needs.Pools)
 		}
 	}
-	p.publishHostRoutes(p.node.Held)
+	p.publishHostRoutes(p.node.Held, p.cluster.endpoint(p.node.Name).HostRoutes)
 }
 
 // maxHostRoutes is the limit of the CRD.
@@ -96,13 +96,16 @@ const maxHostRoutes = 4096
 // publishHostRoutes gives the node's endpoint a host route for each address that other nodes would
 // send elsewhere. These are borrowed addresses, tunnel addresses too (case T24). And they are
 // addresses that an earlier borrower still asks for: its agent may be dead (case T26).
-func (d *Desired) publishHostRoutes(held []Allocation) {
+func (d *Desired) publishHostRoutes(held []Allocation, published []HostRoute) {
 	e := &d.Endpoint
 	for _, a := range held {
-		_, contested := d.hosts[single(a.Addr)]
-		if a.isAlternate(e.Node) {
-			d.alternates = append(d.alternates, a)
-		} else if d.needs.Pools.route(a.Block) && (contested || d.blocks[a.Block].node != e.Node) {
+		rival, contested := d.hosts[single(a.Addr)]
+		if !d.needs.Pools.route(a.Block) || !contested && d.blocks[a.Block].node == e.Node {
+			continue
+		}
+		if r, ok := a.lastingRoute(published, rival); ok {
+			e.HostRoutes = append(e.HostRoutes, r)
+		} else if !a.isAlternate(e.Node) {
 			e.HostRoutes = append(e.HostRoutes, HostRoute{a.Addr, a.Seq})
 		}
 	}
@@ -126,11 +129,5 @@ func (d *Desired) Covers(a netip.Addr, in netip.Prefix) bool {
 	if !d.needs.Pools.route(in) || d.Links == nil {
 		return pool.OfBlock(d.live, "", in) >= 0
 	}
-	if slices.ContainsFunc(d.alternates, func(alt Allocation) bool { return alt.Addr == a }) {
-		return true
-	}
-	if o, ok := d.hosts[single(a)]; ok {
-		return o.node == d.Endpoint.Node
-	}
-	return d.blocks[in].node == d.Endpoint.Node
+	return cmp.Or(d.hosts[single(a)].node, d.blocks[in].node) == d.Endpoint.Node || slices.Contains(d.alternates, a)
 }

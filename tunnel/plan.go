@@ -3,6 +3,7 @@
 package tunnel
 
 import (
+	"net/netip"
 	"time"
 
 	"github.com/allod/allod/ipam/datastore"
@@ -53,7 +54,7 @@ type Desired struct {
 	Reached, Unreachable int
 	Silent               int // the WireGuard peers that no longer answer; set by [History.Record]
 	// Outranked has the host routes of other nodes that win an address of this node. Most likely
-	// the address was released behind the node's back, so the node should read its blocks again.
+	// a VM has moved or the address was released, so the node should read its blocks again.
 	Outranked []HostRoute
 
 	inUse         Set // the tunnels that the node wants, or that a route takes
@@ -62,7 +63,7 @@ type Desired struct {
 	live          []pool.Pool
 	needs         Needs
 	blocks, hosts owners
-	alternates    []Allocation // see [Allocation.isAlternate]
+	alternates    []netip.Addr // see [Allocation.isAlternate]
 }
 
 // planner has the input of a plan, and the results that later steps need.
@@ -123,6 +124,7 @@ func (p *planner) planTunnels() {
 	p.planVXLAN(peers)
 	p.planWireGuard(peers)
 	p.inUse = p.planRoutes(peers) | p.needs.Wanted
+	p.planDetours()
 	e.Active = p.offered & (p.inUse | p.node.Recent)
 	e.Standby = p.offered &^ e.Active
 	p.awaitMode()

@@ -24,6 +24,10 @@ const (
 	Metric = 2048
 	// BlackholeMetric loses to every other route (case T28).
 	BlackholeMetric = math.MaxUint32
+	// DetourTable is the routing table of detours, see [Route.Detour].
+	DetourTable = 108108
+	// DetourPriority puts the rule for DetourTable right before the rule for the main table.
+	DetourPriority = 32765
 )
 
 // State has the objects of Allod in the kernel of one node, wanted or present.
@@ -31,15 +35,16 @@ const (
 // A present object is Altered if it differs from every planned object in a way that its other
 // fields cannot tell. A planned object is never Altered.
 type State struct {
-	Links      []Link
-	Sysctls    []Sysctl
-	Addresses  []Address
-	FDB        []FDBEntry
-	Neighbours []Neighbour
-	Peers      []Peer
-	Routes     []Route
-	Tables     []Table
-	Firewalls  []Firewall
+	Links        []Link
+	Sysctls      []Sysctl
+	Addresses    []Address
+	FDB          []FDBEntry
+	Neighbours   []Neighbour
+	Peers        []Peer
+	Routes       []Route
+	RoutingRules []RoutingRule
+	Tables       []Table
+	Firewalls    []Firewall
 }
 
 // Object is an element of a State.
@@ -53,20 +58,21 @@ type Kind string
 
 // The kinds.
 const (
-	KindLink      Kind = "link"
-	KindSysctl    Kind = "sysctl"
-	KindAddress   Kind = "address"
-	KindFDB       Kind = "fdb"
-	KindNeighbour Kind = "neighbour"
-	KindPeer      Kind = "peer"
-	KindRoute     Kind = "route"
-	KindTable     Kind = "table"
-	KindFirewall  Kind = "firewall"
+	KindLink        Kind = "link"
+	KindSysctl      Kind = "sysctl"
+	KindAddress     Kind = "address"
+	KindFDB         Kind = "fdb"
+	KindNeighbour   Kind = "neighbour"
+	KindPeer        Kind = "peer"
+	KindRoute       Kind = "route"
+	KindRoutingRule Kind = "rule"
+	KindTable       Kind = "table"
+	KindFirewall    Kind = "firewall"
 )
 
 // Kinds returns all kinds.
 func Kinds() []Kind {
-	return []Kind{KindLink, KindSysctl, KindAddress, KindFDB, KindNeighbour, KindPeer, KindRoute, KindTable, KindFirewall}
+	return []Kind{KindLink, KindSysctl, KindAddress, KindFDB, KindNeighbour, KindPeer, KindRoute, KindRoutingRule, KindTable, KindFirewall}
 }
 
 // Link is the device of a tunnel. It is bound to no interface, so it survives the loss of one (case
@@ -129,7 +135,7 @@ type Peer struct {
 // StrayPrefix is a prefix that some Peer is allowed and no Peer should be. Only a removal has one.
 type StrayPrefix struct{ Prefix netip.Prefix }
 
-// Route is a route of the main table with Allod's Protocol.
+// Route is a route with Allod's Protocol.
 type Route struct {
 	Dst      netip.Prefix
 	Metric   uint32
@@ -137,6 +143,15 @@ type Route struct {
 	Via, Src netip.Addr
 	MTU      int
 	TOS      int // 0 in a plan; the kernel tells routes apart by it
+	// A Detour is in DetourTable, so it beats the route of a local pod. Other routes are in the main table.
+	Detour  bool
+	Altered bool
+}
+
+// RoutingRule makes the kernel look into DetourTable for all packets of a family.
+type RoutingRule struct {
+	Family   pool.Family
+	Priority int
 	Altered  bool
 }
 
@@ -189,6 +204,9 @@ func (StrayPrefix) Kind() Kind { return KindPeer }
 func (Route) Kind() Kind { return KindRoute }
 
 // Kind implements Object.
+func (RoutingRule) Kind() Kind { return KindRoutingRule }
+
+// Kind implements Object.
 func (Table) Kind() Kind { return KindTable }
 
 // Kind implements Object.
@@ -205,8 +223,15 @@ func (t Table) String() string       { return fmt.Sprintf("nftables table %s for
 
 func (f Firewall) String() string { return fmt.Sprintf("rules in the FORWARD chain for %s", f.Family) }
 
+func (r RoutingRule) String() string {
+	return fmt.Sprintf("%s routing rule for table %d", r.Family, DetourTable)
+}
+
 func (r Route) String() string {
 	switch {
+	case r.Detour:
+		r.Detour = false
+		return fmt.Sprintf("%s in table %d", r.String(), DetourTable)
 	case r.Via.IsValid():
 		return fmt.Sprintf("route %s via %s", r.Dst, r.Via)
 	case r.Link != "":

@@ -10,6 +10,8 @@ import (
 	"github.com/vishvananda/netlink"
 	"github.com/vishvananda/netlink/nl"
 	"golang.org/x/sys/unix"
+
+	"github.com/allod/allod/tunnel"
 )
 
 // maxDumps limits the attempts of a dump. Each pod that starts or ends can interrupt one.
@@ -44,10 +46,10 @@ func (k *Kernel) dumpAddresses() ([]netlink.Addr, error) {
 	return whole(func() ([]netlink.Addr, error) { return k.nl.AddrList(nil, netlink.FAMILY_ALL) })
 }
 
-// dumpRoutes returns the routes of the main table with the protocol and the link of filter, each
-// converted. A zero field matches all.
+// dumpRoutes returns the routes of the main table and of Allod's table with the protocol and the link
+// of filter, each converted. A zero field matches all.
 func dumpRoutes[T any](k *Kernel, family int, filter netlink.Route, convert func(*netlink.Route) T) ([]T, error) {
-	var mask uint64
+	mask := netlink.RT_FILTER_TABLE // without a table in filter: all tables
 	if filter.Protocol != 0 {
 		mask |= netlink.RT_FILTER_PROTOCOL
 	}
@@ -57,8 +59,9 @@ func dumpRoutes[T any](k *Kernel, family int, filter netlink.Route, convert func
 	return whole(func() (all []T, err error) {
 		var r netlink.Route // one variable, so that one route escapes to the heap and not each
 		err = k.strict.RouteListFilteredIter(family, &filter, mask, func(next netlink.Route) bool {
-			r = next
-			all = append(all, convert(&r))
+			if r = next; r.Table == unix.RT_TABLE_MAIN || r.Table == tunnel.DetourTable {
+				all = append(all, convert(&r))
+			}
 			return true
 		})
 		return all, err

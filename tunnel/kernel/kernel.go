@@ -92,6 +92,9 @@ func (k *Kernel) Read(want tunnel.State) (tunnel.State, error) {
 	if have.Routes, err = k.readRoutes(); err != nil {
 		return have, fmt.Errorf("read routes: %w", err)
 	}
+	if have.RoutingRules, err = k.readRoutingRules(); err != nil {
+		return have, fmt.Errorf("read routing rules: %w", err)
+	}
 	return have, nil
 }
 
@@ -114,6 +117,8 @@ func (k *Kernel) Write(c tunnel.Change) (err error) {
 		err = ignoreMissing(k.removeStray(o))
 	case tunnel.Route:
 		err = write(c, k.putRoute, k.removeRoute)
+	case tunnel.RoutingRule:
+		err = write(c, k.putRoutingRule, k.removeRoutingRule)
 	case tunnel.Table:
 		err = write(c, putTable, removeTable)
 	case tunnel.Firewall:

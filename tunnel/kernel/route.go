@@ -21,7 +21,7 @@ func (k *Kernel) readRoutes() ([]tunnel.Route, error) {
 }
 
 func (k *Kernel) routeOf(r *netlink.Route) tunnel.Route {
-	out := tunnel.Route{Metric: uint32(r.Priority), TOS: r.Tos}
+	out := tunnel.Route{Metric: uint32(r.Priority), TOS: r.Tos, Detour: r.Table == tunnel.DetourTable}
 	out.Dst, _ = netipx.FromStdIPNet(r.Dst)
 	if r.Type == unix.RTN_BLACKHOLE {
 		return out
@@ -34,7 +34,11 @@ func (k *Kernel) routeOf(r *netlink.Route) tunnel.Route {
 
 // selector returns the fields by which the kernel finds r.
 func selector(r tunnel.Route) *netlink.Route {
-	return &netlink.Route{Dst: netipx.PrefixIPNet(r.Dst), Priority: int(r.Metric), Tos: r.TOS, Protocol: tunnel.Protocol, Gw: r.Via.AsSlice()}
+	route := &netlink.Route{Dst: netipx.PrefixIPNet(r.Dst), Priority: int(r.Metric), Tos: r.TOS, Protocol: tunnel.Protocol, Gw: r.Via.AsSlice()}
+	if r.Detour {
+		route.Table = tunnel.DetourTable
+	}
+	return route
 }
 
 func (k *Kernel) putRoute(old *tunnel.Route, r tunnel.Route) error {
@@ -63,7 +67,7 @@ func (k *Kernel) putRoute(old *tunnel.Route, r tunnel.Route) error {
 		return err
 	}
 	// "ip route change" resets the protocol. With Allod's link and metric the route is Allod's.
-	edited := &netlink.Route{Dst: route.Dst, Priority: route.Priority, Type: route.Type, LinkIndex: route.LinkIndex, Scope: netlink.SCOPE_NOWHERE}
+	edited := &netlink.Route{Table: route.Table, Dst: route.Dst, Priority: route.Priority, Type: route.Type, LinkIndex: route.LinkIndex, Scope: netlink.SCOPE_NOWHERE}
 	if r.Link == "" && r.Dst.Addr().Is6() {
 		edited.LinkIndex = loopback // for IPv6 the kernel ignores the type, and blackholes are on this link
 	}

@@ -85,6 +85,13 @@ func PodAddress(addr string, seq uint64) tunnel.Allocation {
 	return tunnel.Allocation{Addr: a, Block: netip.PrefixFrom(a, a.BitLen()-6).Masked(), Slot: block.Slot{Type: block.Workload, Seq: seq}}
 }
 
+// VMAddress returns the allocation of a VM with the nodes of its owners. "" means no pod.
+func VMAddress(addr string, seq uint64, active, alternate string) tunnel.Allocation {
+	a := PodAddress(addr, seq)
+	a.Type, a.Active.Node, a.Alternate.Node = block.VM, active, alternate
+	return a
+}
+
 // TunnelAddress returns the allocation of a VXLAN address of n.
 func TunnelAddress(n tunnel.Node, addr string, seq uint64) tunnel.Allocation {
 	return AddressFor(tunnel.VXLAN, n, addr, seq)

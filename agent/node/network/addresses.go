@@ -26,6 +26,7 @@ type addresses struct {
 	agent    Agent
 	attempts map[tunnel.Type]attempt
 	verified []tunnel.HostRoute // the reason for the last read of verify
+	reads    int                // for this reason
 }
 
 // attempt is the last try to get an address. The search of a full pool reads many blocks, so
@@ -92,19 +93,28 @@ func (a *addresses) assign(ctx context.Context, node tunnel.Node, t tunnel.Type,
 	})
 }
 
-// verify reads the node's blocks once after other nodes have outranked its addresses. Nobody
-// watches blocks, so the cache may still have an address that an operator has released (INV-1).
-func (a *addresses) verify(ctx context.Context, outranked []tunnel.HostRoute) error {
-	if len(outranked) == 0 || slices.Equal(outranked, a.verified) {
-		return nil
+// maxReads limits the reads of verify for one reason. One is too few: the cache ignores an answer
+// that another read has overtaken, although that read can be older.
+const maxReads = 3
+
+// verify reads the node's blocks after other nodes have outranked its addresses, and reports whether
+// it did. Nobody watches blocks, so the cache may still have the address of a VM that has moved, or an
+// address that an operator has released (INV-1).
+func (a *addresses) verify(ctx context.Context, outranked []tunnel.HostRoute) (read bool, err error) {
+	if !slices.Equal(outranked, a.verified) {
+		a.verified, a.reads = outranked, 0
 	}
-	return a.locked(ctx, func(ctx context.Context) error {
-		_, err := a.agent.IPAM.HostHoldings(ctx, a.agent.Node) // the cache takes the answer, and asks for a pass
-		if err == nil {
-			a.verified = outranked
-		}
+	if len(outranked) == 0 || a.reads == maxReads {
+		return false, nil
+	}
+	if err := a.locked(ctx, func(ctx context.Context) error {
+		_, err := a.agent.IPAM.HostHoldings(ctx, a.agent.Node) // the cache takes the answer
 		return err
-	})
+	}); err != nil {
+		return false, err
+	}
+	a.reads++
+	return true, nil
 }
 
 // releaseSurplus releases the tunnel addresses that the node has not chosen, unless a link may

@@ -82,7 +82,7 @@ func (m *Metrics) Passed(plan *tunnel.Desired, err error) {
 	m.peers.WithLabelValues("silent").Set(float64(plan.Silent))
 	var routes [tunnel.Direct + 1]float64
 	for _, r := range plan.Routes {
-		if r.Link != "" {
+		if r.Link != "" && !r.Detour {
 			routes[tunnel.EncapOf(r.Link)]++
 		}
 	}

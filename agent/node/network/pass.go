@@ -82,6 +82,10 @@ func (n *Network) build(ctx context.Context, config datastore.Config, resync boo
 	}
 
 	plan := n.reconciler.Follow(c, node, func(want tunnel.State) tunnel.Outcome { return n.write(ctx, want, resync) })
+	read, errVerify := n.addresses.verify(ctx, plan.Outranked)
+	if read { // the plan was most likely outdated, so neither its host routes nor its problems are published
+		return n.build(ctx, config, false)
+	}
 	plan.Endpoint.Report(keyProblems...)
 	published, _, _ := n.sources.endpoints.Get(node.Name)
 	unsettled := n.history.Record(plan, published.Problems, time.Now())
@@ -94,9 +98,9 @@ func (n *Network) build(ctx context.Context, config datastore.Config, resync boo
 	}
 
 	if err = n.publisher.publish(ctx, plan.Endpoint); err == nil {
-		err = errors.Join(n.addresses.releaseSurplus(ctx, needs, node, n.reconciler.MayUse), n.addresses.verify(ctx, plan.Outranked))
+		err = n.addresses.releaseSurplus(ctx, needs, node, n.reconciler.MayUse)
 	}
-	return &report{plan: plan, host: n.host, unsettled: unsettled, err: errors.Join(errTake, errGate, err)}
+	return &report{plan: plan, host: n.host, unsettled: unsettled, err: errors.Join(errTake, errVerify, errGate, err)}
 }
 
 // look returns the input of the plan.

@@ -72,8 +72,9 @@ func (n *Network) Check(context.Context) error {
 const awaitTimeout = 2 * time.Second
 
 // Await waits until the node's network serves new addresses of a pod: the rules for a new pool
-// exist, and a borrowed address is published. For other addresses it returns at once. It also
-// returns after awaitTimeout, because the addresses are valid and a later pass catches up.
+// exist, a borrowed address is published, and the target of a migration has its detour. For other
+// addresses it returns at once. It also returns after awaitTimeout, because the addresses are valid
+// and a later pass catches up.
 func (n *Network) Await(ctx context.Context, addrs []agentapi.Address) {
 	ctx, cancel := context.WithTimeout(ctx, awaitTimeout)
 	defer cancel()
