@@ -24,20 +24,21 @@ type DetachRequest struct {
 
 // Detach releases the addresses of one interface of one sandbox, and returns them. It also releases
 // addresses that are recorded by pod name if their pod UID is that of the request. If a consistent read
-// shows no such address, that is success (INV-10). A VM's addresses stay: they do not belong to the
-// sandbox.
+// shows no such address, that is success (INV-10). A VM's addresses stay: the sandbox only ceases to be
+// one of their owners.
 func (c *Client) Detach(ctx context.Context, r DetachRequest) ([]netip.Addr, error) {
 	if r.ContainerID == "" || r.Network == "" || r.IfName == "" {
 		return nil, fmt.Errorf("detach: %w: needs network, container ID and interface name, have %+v", ErrInvalid, r.Attachment)
 	}
-	workload := WorkloadHandle(r.Namespace, r.Pod)
-	match := func(_ netip.Addr, s block.Slot) bool {
-		if RulesOf(s.Type).AtDEL != DELReleases {
-			return false
-		}
-		return s.Holds(r.Attachment) ||
-			s.Active.ContainerID == "" && r.PodUID != "" && r.PodUID == s.Active.PodUID &&
-				s.Handle == workload && s.Active.Network == r.Network
+	adopted := func(o block.Owner) bool {
+		return o.ContainerID == "" && r.PodUID != "" && r.PodUID == o.PodUID && o.Network == r.Network
+	}
+	match := ending{
+		released: func(s block.Slot) bool {
+			return RulesOf(s.Type).AtDEL == DELReleases &&
+				(s.Holds(r.Attachment) || adopted(s.Active) && s.Handle == WorkloadHandle(r.Namespace, r.Pod))
+		},
+		cleared: func(o block.Owner) bool { return o.Attachment() == r.Attachment || adopted(o) },
 	}
 	q := c.of(r.Node)
 	if c.cached() && q.Node != "" {
@@ -51,7 +52,7 @@ func (c *Client) Detach(ctx context.Context, r DetachRequest) ([]netip.Addr, err
 }
 
 // DetachOthers releases the addresses of this node's sandboxes on a network (CNI GC). Addresses of valid
-// attachments, of VMs, and without a container ID stay.
+// attachments, and addresses without a container ID, stay. A VM's addresses stay as with Detach.
 func (c *Client) DetachOthers(ctx context.Context, network, node string, valid []block.Attachment) ([]netip.Addr, error) {
 	if network == "" || node == "" {
 		return nil, fmt.Errorf("detach others: %w: needs a network and a node", ErrInvalid)
@@ -60,8 +61,11 @@ func (c *Client) DetachOthers(ctx context.Context, network, node string, valid [
 	for _, a := range valid {
 		keep[a] = true
 	}
-	return c.releaseWhere(ctx, c.of(node), func(_ netip.Addr, s block.Slot) bool {
-		key := s.Active.Attachment()
-		return SandboxOwns(s) && s.Active.Node == node && key.Network == network && !keep[key]
+	stale := func(o block.Owner) bool {
+		return o.ContainerID != "" && o.Node == node && o.Network == network && !keep[o.Attachment()]
+	}
+	return c.releaseWhere(ctx, c.of(node), ending{
+		released: func(s block.Slot) bool { return SandboxOwns(s) && stale(s.Active) },
+		cleared:  stale,
 	})
 }

@@ -195,6 +195,9 @@ func (s *search) refusal(b block.Block, a netip.Addr, err error) error {
 	if slot.Active.Pod != "" {
 		who = "pod " + slot.Active.PodName()
 	}
+	if slot.Active.VMUID != "" {
+		who = "VM " + slot.Active.Namespace + "/" + slot.Active.VM
+	}
 	switch {
 	case errors.Is(err, block.ErrInUse) && slot.Unknown():
 		return fmt.Errorf("%w by an owner that cannot be read (see \"allod-agent check\")", ErrAddressInUse)

@@ -3,6 +3,7 @@
 package ipam
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/netip"
@@ -30,18 +31,24 @@ func (f *finder) blockOf(ctx context.Context, addr netip.Addr) (pool.Pool, netip
 	if err != nil || admitted(in) {
 		return in, cidr, err
 	}
+	e, err := f.existing(ctx, addr)
+	return in, cmp.Or(e.Key, cidr), err
+}
+
+// existing looks for the block of addr among all blocks. It returns the zero entry if there is none.
+func (f *finder) existing(ctx context.Context, addr netip.Addr) (_ blockEntry, err error) {
 	if !f.listed {
 		if f.blocks, err = f.c.store.Blocks.List(ctx, datastore.Query{Strict: true}); err != nil {
-			return in, cidr, fmt.Errorf("list blocks: %w", err)
+			return blockEntry{}, fmt.Errorf("list blocks: %w", err)
 		}
 		f.listed = true
 	}
 	for _, e := range f.blocks {
 		if e.Key.Contains(addr) {
-			return in, e.Key, nil
+			return e, nil
 		}
 	}
-	return in, cidr, nil
+	return blockEntry{}, nil
 }
 
 // admitted reports whether p hands out, so that all blocks in its range have its blockSize.

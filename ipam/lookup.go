@@ -54,7 +54,19 @@ type Holding struct {
 // HostHoldings returns the addresses that are allocated for a node, in address order, from a consistent
 // list. Addresses whose owner cannot be read are left out.
 func (c *Client) HostHoldings(ctx context.Context, node string) ([]Holding, error) {
-	list, err := c.store.Blocks.List(ctx, c.of(node))
+	return c.hostHoldings(ctx, node, false)
+}
+
+// OwnHoldings is HostHoldings for the host that the client serves. In the node agent it costs no call.
+// There the answer lacks no address, but another node may have changed or released an allocation since.
+func (c *Client) OwnHoldings(ctx context.Context, node string) ([]Holding, error) {
+	return c.hostHoldings(ctx, node, c.cached())
+}
+
+func (c *Client) hostHoldings(ctx context.Context, node string, cached bool) ([]Holding, error) {
+	q := c.of(node)
+	q.MayBeStale = cached
+	list, err := c.store.Blocks.List(ctx, q)
 	if err != nil {
 		return nil, fmt.Errorf("list blocks of node %s: %w", node, err)
 	}

@@ -59,6 +59,8 @@ func validateOwner(u block.OwnerUpdate, p block.OwnerPrecondition) error {
 		return fmt.Errorf("%w: nothing to change", ErrInvalid)
 	case u.Handle != nil && *u.Handle == "":
 		return fmt.Errorf("%w: an allocation without a handle has no owner; release it instead", ErrInvalid)
+	case u.Type != nil && *u.Type == "":
+		return fmt.Errorf("%w: the new allocation type is empty", ErrInvalid)
 	case p.Seq == 0 && (p.Active == nil || p.Alternate == nil):
 		return fmt.Errorf("%w: the precondition names neither the sequence nor both owners", ErrInvalid)
 	}
@@ -68,7 +70,7 @@ func validateOwner(u block.OwnerUpdate, p block.OwnerPrecondition) error {
 // isAsked reports whether s is as u demands already. In fields that u leaves alone, s must be as p
 // demands.
 func isAsked(s block.Slot, u block.OwnerUpdate, p block.OwnerPrecondition) bool {
-	if s.State != block.Allocated || s.Unknown() {
+	if s.State != block.Allocated || s.Unknown() || u.Type != nil && s.Type != *u.Type {
 		return false
 	}
 	handle := p.Handle == "" || s.Handle == p.Handle

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -153,30 +154,54 @@ func (c *Client) ReleaseByHandle(ctx context.Context, h block.HandleID, node str
 	if h == "" {
 		return nil, fmt.Errorf("release by handle: %w: no handle", ErrInvalid)
 	}
-	return c.releaseWhere(ctx, c.of(node), func(_ netip.Addr, s block.Slot) bool { return s.Handle == h })
+	return c.releaseWhere(ctx, c.of(node), ending{released: func(s block.Slot) bool { return s.Handle == h }})
 }
 
-// releaseWhere releases the matching addresses in the blocks of q. An address that is missing in a
-// consistent list is free (INV-10). An address that was allocated after the list stays (INV-8). Blocks
-// without a match are not written.
-func (c *Client) releaseWhere(
-	ctx context.Context, q datastore.Query, match func(netip.Addr, block.Slot) bool,
-) ([]netip.Addr, error) {
+// ending selects the allocations that a release is about.
+type ending struct {
+	released func(block.Slot) bool
+	// cleared, unless nil, selects owners of addresses that outlive their sandbox. These addresses
+	// stay allocated.
+	cleared func(block.Owner) bool
+}
+
+// apply returns b without the selected allocations and owners. Only those count that the block had
+// when it was listed (INV-8). An owner is known by its attachment, because the other pod of a
+// migration changes the sequence.
+func (e ending) apply(b, listed block.Block, now time.Time) (next block.Block, released []netip.Addr, changed bool) {
+	next, released = b.ReleaseWhere(func(_ netip.Addr, s block.Slot) bool { return s.Seq <= listed.Seq && e.released(s) }, now)
+	for addr, s := range b.All() {
+		if e.cleared == nil || RulesOf(s.Type).AtDEL != DELKeeps {
+			continue
+		}
+		was, _ := listed.Slot(addr)
+		u := s.Without(func(o block.Owner) bool { return e.cleared(o) && (o.ContainerID == "" || was.Holds(o.Attachment())) })
+		if u != (block.OwnerUpdate{}) {
+			var err error
+			next, _, err = next.SetOwner(addr, u, block.OwnerPrecondition{}, now) // refuses a cooling address
+			changed = changed || err == nil
+		}
+	}
+	return next, released, changed || len(released) > 0
+}
+
+// releaseWhere applies end to the blocks of q, and returns the released addresses. An address that is
+// missing in a consistent list is free (INV-10). Blocks without a match are not written.
+func (c *Client) releaseWhere(ctx context.Context, q datastore.Query, end ending) ([]netip.Addr, error) {
 	list, err := c.store.Blocks.List(ctx, q)
 	if err != nil {
 		return nil, fmt.Errorf("list blocks: %w", err)
 	}
 	var released []netip.Addr
 	var errs []error
-	for _, e := range list {
-		seen := func(a netip.Addr, s block.Slot) bool { return s.Seq <= e.Value.Seq && match(a, s) }
-		if _, ours := e.Value.ReleaseWhere(seen, c.clock.Now()); len(ours) == 0 {
+	for _, listed := range list {
+		if _, _, changed := end.apply(listed.Value, listed.Value, c.clock.Now()); !changed {
 			continue
 		}
 		var gone []netip.Addr
-		_, err := c.changeBlock(ctx, e.Key, &e, func(e blockEntry) (block.Block, bool, error) {
-			next, now := e.Value.ReleaseWhere(seen, c.clock.Now())
-			if len(now) == 0 { // an earlier write without a reply released these, unless they have another owner by now
+		_, err := c.changeBlock(ctx, listed.Key, &listed, func(e blockEntry) (block.Block, bool, error) {
+			next, now, changed := end.apply(e.Value, listed.Value, c.clock.Now())
+			if !changed { // an earlier write without a reply released these, unless they have another owner by now
 				gone = slices.DeleteFunc(gone, func(a netip.Addr) bool {
 					s, ok := e.Value.Slot(a)
 					return ok && s.State == block.Allocated
@@ -187,7 +212,7 @@ func (c *Client) releaseWhere(
 			return next, true, e.Value.Writable()
 		})
 		if err != nil && !errors.Is(err, datastore.ErrNotFound) {
-			errs = append(errs, fmt.Errorf("release in block %s: %w", e.Key, err))
+			errs = append(errs, fmt.Errorf("release in block %s: %w", listed.Key, err))
 			continue
 		}
 		released = append(released, gone...)

@@ -18,8 +18,7 @@ type TypeRules struct {
 	AtDEL    DELAction
 	// anywhere: the owner may have addresses in the blocks of any node.
 	anywhere bool
-	// handle forms the handle from the owner. It is nil while no program assigns addresses
-	// of the type.
+	// handle forms the handle from the owner. It is nil if another package forms the handles.
 	handle func(block.Owner) block.HandleID
 }
 

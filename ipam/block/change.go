@@ -18,6 +18,19 @@ type OwnerUpdate struct {
 	Handle    *HandleID
 	Active    *Owner
 	Alternate *Owner
+	Type      *Type
+}
+
+// Without returns the update that takes the matching pods off an address that outlives them. The
+// alternate owner does not become the active one. The zero OwnerUpdate means that no pod matches.
+func (s Slot) Without(match func(Owner) bool) (u OwnerUpdate) {
+	if s.Active.HasPod() && match(s.Active) {
+		u.Active = new(s.Active.WithoutPod())
+	}
+	if s.Alternate.HasPod() && match(s.Alternate) {
+		u.Alternate = &Owner{}
+	}
+	return u
 }
 
 // OwnerPrecondition has the values that an OwnerUpdate expects; zero fields are not compared. A
@@ -39,6 +52,9 @@ func (b Block) SetOwner(a netip.Addr, u OwnerUpdate, p OwnerPrecondition, now ti
 	}
 	if u.Handle != nil {
 		s.Handle = *u.Handle
+	}
+	if u.Type != nil {
+		s.Type = *u.Type
 	}
 	if u.Active != nil {
 		s.Active = *u.Active

@@ -21,9 +21,9 @@ import (
 //
 // The known keys, in the order they are written: type, since (allocated),
 // released and last (cooling), then the active owner (net, pod as
-// namespace/name, uid, cid, if, node, vm, vmi, nodeuid), then the alternate
-// owner with "alt-" before each of those keys. Fields with other keys are kept
-// verbatim, after the known ones.
+// namespace/name, uid, cid, if, node, vm, vmi, nodeuid, vmuid, migration), then
+// the alternate owner with "alt-" before each of those keys. Fields with other
+// keys are kept verbatim, after the known ones.
 
 const altPrefix = "alt-"
 
@@ -86,6 +86,8 @@ func (w *lineWriter) owner(prefix string, o Owner) {
 	w.field(prefix+"vm", o.VM)
 	w.field(prefix+"vmi", o.VMIUID)
 	w.field(prefix+"nodeuid", o.NodeUID)
+	w.field(prefix+"vmuid", o.VMUID)
+	w.field(prefix+"migration", o.MigrationUID)
 }
 
 var errLine = errors.New("slot line")
@@ -226,6 +228,10 @@ func ownerField(o *Owner, key string) (setter, bool) {
 		return text(&o.VMIUID), true
 	case "nodeuid":
 		return text(&o.NodeUID), true
+	case "vmuid":
+		return text(&o.VMUID), true
+	case "migration":
+		return text(&o.MigrationUID), true
 	}
 	return nil, false
 }

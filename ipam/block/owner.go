@@ -44,6 +44,18 @@ type Owner struct {
 	VM          string // KubeVirt VirtualMachine name
 	VMIUID      string // UID of the VirtualMachineInstance
 	NodeUID     string // tunnels: UID of the Node object
+	VMUID       string // UID of the VirtualMachine, or of an instance that has none
+	// MigrationUID is set while the pod is the target of a live migration and waits for the guest.
+	MigrationUID string
+}
+
+// HasPod reports whether o names a pod or a sandbox. The active owner of a stopped VM does not.
+func (o Owner) HasPod() bool { return o.Pod != "" || o.PodUID != "" || o.ContainerID != "" }
+
+// WithoutPod returns the part of o that outlives its pod: the VM, the network and the interface.
+func (o Owner) WithoutPod() Owner {
+	o.Pod, o.PodUID, o.ContainerID, o.Node, o.MigrationUID = "", "", "", "", ""
+	return o
 }
 
 // IsZero reports whether o is nobody.

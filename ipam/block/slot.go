@@ -36,7 +36,7 @@ type Slot struct {
 	Since  time.Time
 
 	Active    Owner
-	Alternate Owner // the migration target of a VM, else zero
+	Alternate Owner // the pod of a VM's migration that does not run the guest, else zero
 
 	Released   time.Time // Cooling only
 	LastHandle HandleID  // Cooling only

@@ -211,6 +211,12 @@ func (s *Selection) unselected(p Pool, r Request) string {
 	return reason
 }
 
+// Excludes returns why the nodeSelector of p does not select a node, or "".
+func (p Pool) Excludes(n Node) string {
+	reason, _ := unselected("spec.nodeSelector", p.Spec.NodeSelector, "node", n.Name, n.Labels)
+	return reason
+}
+
 // unselected returns why a selector does not match, or "", and whether the reason is unknown
 // labels. Unknown labels never match: "!key" must not select an unknown namespace.
 func unselected(field, selector, kind, name string, have map[string]string) (reason string, unknown bool) {

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ipam
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// Located is an allocated address with its pool.
+type Located struct {
+	Holding
+	Pool pool.Pool      // the zero Pool if the block has outlived its pool
+	Home block.Affinity // the owner of the block
+}
+
+// Assignment returns l in the form in which Assign returns addresses.
+func (l Located) Assignment() Assignment {
+	return Assignment{Addr: l.Addr, Block: l.Block, BlockUID: l.BlockUID, Seq: l.Seq, Pool: l.Pool}
+}
+
+// Release returns the release of exactly this allocation (INV-8).
+func (h Holding) Release() Release {
+	return Release{Block: h.Block, Release: block.Release{Addr: h.Addr, Seq: h.Seq, Handle: h.Handle, BlockUID: h.BlockUID}}
+}
+
+// Locate returns the allocated addresses among addrs, once each and in address order. It reads each
+// of their blocks once, consistently.
+func (c *Client) Locate(ctx context.Context, addrs ...netip.Addr) ([]Located, error) {
+	if len(addrs) == 0 {
+		return nil, nil
+	}
+	v, err := c.view(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var out []Located
+	var e blockEntry
+	find := &finder{c: c, v: v}
+	for _, addr := range slices.Compact(slices.SortedFunc(slices.Values(addrs), netip.Addr.Compare)) {
+		if !e.Key.Contains(addr) {
+			if e, err = find.read(ctx, addr); err != nil {
+				return nil, fmt.Errorf("read the block of %s: %w", addr, err)
+			}
+		}
+		if s, ok := e.Value.Slot(addr); ok && s.State == block.Allocated {
+			in, _ := find.v.poolOf("", e.Key)
+			out = append(out, Located{Holding{addr, Attributes{s, e.Key, e.UID}}, in, e.Value.Affinity})
+		}
+	}
+	return out, nil
+}
+
+// read returns the block that contains addr, or the zero entry if none exists.
+func (f *finder) read(ctx context.Context, addr netip.Addr) (blockEntry, error) {
+	_, cidr, err := f.blockOf(ctx, addr)
+	if errors.Is(err, ErrNotInPool) { // the cache may lack the pool, or the pool was removed by force
+		if f.v, err = f.c.viewOf(ctx, datastore.Query{}); err != nil {
+			return blockEntry{}, err
+		}
+		return f.existing(ctx, addr)
+	}
+	if err != nil {
+		return blockEntry{}, err
+	}
+	e, err := f.c.store.Blocks.Get(ctx, cidr)
+	if errors.Is(err, datastore.ErrNotFound) {
+		return blockEntry{}, nil
+	}
+	return e, err
+}
