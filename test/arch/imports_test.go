@@ -46,9 +46,10 @@ var layers = []layer{
 	{pkg: "ipam/datastore/warm", own: append([]string{"ipam/datastore/follow"}, domain...), libs: []string{"golang.org/x/sync/errgroup"}},
 	{pkg: "ipam/datastore/storetest", own: domain, libs: []string{"github.com/google/go-cmp/...", "pgregory.net/rapid"}},
 	{pkg: "ipam", own: domain, libs: []string{"go4.org/netipx", "golang.org/x/sync/errgroup", "k8s.io/utils/clock"}},
+	{pkg: "vmipam", own: append([]string{"ipam"}, domain...)},
 
 	{pkg: "gc/kubewatch", libs: []string{"k8s.io/apimachinery/...", "k8s.io/client-go/tools/cache", "k8s.io/utils/clock"}},
-	{pkg: "gc", own: append([]string{"ipam", "ipam/datastore/follow"}, domain...), libs: []string{"github.com/prometheus/client_golang/prometheus", "golang.org/x/sync/errgroup", "golang.org/x/time/rate", "k8s.io/utils/clock"}},
+	{pkg: "gc", own: append([]string{"ipam", "ipam/datastore/follow", "vmipam"}, domain...), libs: []string{"github.com/prometheus/client_golang/prometheus", "golang.org/x/sync/errgroup", "golang.org/x/time/rate", "k8s.io/utils/clock"}},
 	{pkg: "gc/snapshot", own: append([]string{"ipam", "ipam/datastore/codec", "ipam/datastore/kv", "ipam/datastore/memstore", "ipam/datastore/v1alpha1"}, domain...), libs: []string{"k8s.io/apimachinery/...", "k8s.io/utils/clock"}},
 	{pkg: "gc/snapshot/snapshottest", own: append([]string{"gc", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1"}, domain...)},
 	{pkg: "gc/audit", own: append([]string{"ipam", "gc", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1", "tunnel"}, domain...)},
@@ -65,7 +66,7 @@ var layers = []layer{
 	{pkg: "tunnel/kernel", own: []string{"ipam/pool", "tunnel"}, libs: []string{"github.com/google/nftables/...", "github.com/mdlayher/netlink", "github.com/vishvananda/netlink/...", "go4.org/netipx", "golang.org/x/sys/unix", "golang.zx2c4.com/wireguard/wgctrl/..."}},
 
 	{pkg: "install", libs: []string{"github.com/google/renameio/v2"}},
-	{pkg: "agent/...", own: []string{"agent/...", "cni/agentapi", "cni/direct/...", "cni/plugin", "gc/...", "install", "ipam/...", "tunnel/..."}, libs: anyLib},
+	{pkg: "agent/...", own: []string{"agent/...", "cni/agentapi", "cni/direct/...", "cni/plugin", "gc/...", "install", "ipam/...", "tunnel/...", "vmipam"}, libs: anyLib},
 	{pkg: "test/kube/facts", own: []string{"test/...", "agent/kube"}, libs: anyLib}, // they test that package
 	{pkg: "test/kube/kubelet", own: []string{"test/...", "ipam/...", "agent/node/sweep"}, libs: anyLib},
 	{pkg: "test/cri", own: []string{"test/...", "ipam/...", "agent/node/sweep"}, libs: anyLib},

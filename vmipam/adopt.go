@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package vmipam
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+)
+
+// Adopt hands an address of a running launcher to its VM. The launcher got the address as an ordinary
+// pod: from an older version, while persistence was disabled, or after a restore of the store. Adopt
+// does nothing while persistence is disabled, or if h has changed since it was read.
+func (c *Client) Adopt(ctx context.Context, k Cluster, l Launcher, h ipam.Holding) error {
+	config, err := c.config(ctx)
+	if err != nil || !config.KubeVirtVMAddressPersistence {
+		return err
+	}
+	vmi, err := instanceOf(ctx, k, h.Active.Namespace, l)
+	if err == nil {
+		err = c.hand(ctx, h, vmi.named(h.Active))
+	}
+	if err != nil {
+		return fmt.Errorf("hand %s to VM %s/%s: %w", h.Addr, h.Active.Namespace, l.VMI, err)
+	}
+	return nil
+}
+
+// Rebind hands a VM's address to the VM with the given UID, which has adopted the running VMI. Rebind
+// does nothing if h has changed since it was read.
+func (c *Client) Rebind(ctx context.Context, h ipam.Holding, vmUID string) error {
+	vm := h.Active
+	vm.VMUID = vmUID
+	if err := c.hand(ctx, h, vm); err != nil {
+		return fmt.Errorf("hand %s to the new VM %s/%s: %w", h.Addr, vm.Namespace, vm.VM, err)
+	}
+	return nil
+}
+
+// hand makes h an address of vm. The pods of h stay its owners.
+func (c *Client) hand(ctx context.Context, h ipam.Holding, vm block.Owner) error {
+	return repeat(func() error {
+		rec, err := c.read(ctx, vm, []netip.Addr{h.Addr})
+		slots := where(rec.slots, func(s ipam.Located) bool {
+			return s.Addr == h.Addr && s.Handle == h.Handle && rec.named(s.Active) == rec.named(h.Active)
+		})
+		if err != nil || len(slots) == 0 {
+			return err
+		}
+		err = c.write(ctx, rec, slots, func(s block.Slot) owners {
+			if s.Active.VMUID = vm.VMUID; s.Alternate.HasPod() {
+				s.Alternate.VMUID = vm.VMUID
+			}
+			return ownersOf(s)
+		})
+		if err == nil {
+			c.log.InfoContext(ctx, "an address in use was handed to its VM", "addr", h.Addr, "handle", rec.intent.Key)
+		}
+		return err
+	})
+}

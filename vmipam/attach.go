@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package vmipam
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+)
+
+// cleanupTimeout limits the clean-up after a failed ADD, whose own deadline may have passed.
+const cleanupTimeout = 2 * time.Second
+
+// Attach is [ipam.Client.Attach] for an interface of a launcher. The pod gets the addresses that its VM
+// has for the interface, and new ones for the rest of the request. The target of a migration shares
+// them with the source (case S2). While persistence is disabled, the launcher is an ordinary pod.
+// ErrOwnerRuns, ErrCannotMigrate, and the errors of ipam.
+func (c *Client) Attach(ctx context.Context, k Cluster, l Launcher, r ipam.AttachRequest) (got ipam.Assigned, err error) {
+	config, err := c.config(ctx)
+	if err != nil {
+		return got, err
+	}
+	held, err := c.ipam.OwnHoldings(ctx, r.Host.Name)
+	if err != nil {
+		return got, err
+	}
+	r.Owner.Node = r.Host.Name
+	held = where(held, func(h ipam.Holding) bool { return ownersOf(h.Slot).has(r.Owner.SamePod) })
+	if !config.KubeVirtVMAddressPersistence && !slices.ContainsFunc(held, func(h ipam.Holding) bool { return h.Type == block.VM }) {
+		// A requested address that is in use may be the VM's own.
+		if got, err = c.ipam.Attach(ctx, r); !errors.Is(err, ipam.ErrAddressInUse) {
+			return got, err
+		}
+	}
+	a := arrival{AttachRequest: r, launcher: l, strictAffinity: config.StrictAffinity}
+	if err = a.inform(ctx, k); err == nil {
+		err = repeat(func() (err error) {
+			got, err = c.attach(ctx, k, a)
+			return err
+		})
+		if err != nil && len(held) == 0 {
+			err = errors.Join(err, c.withdraw(ctx, a.Owner))
+		}
+	}
+	if err != nil {
+		return ipam.Assigned{}, fmt.Errorf("VM %s/%s: %w", r.Owner.Namespace, l.VMI, err)
+	}
+	return got, nil
+}
+
+// inform reads the VMI and the labels of the node.
+func (a *arrival) inform(ctx context.Context, k Cluster) (err error) {
+	if a.vmi, err = instanceOf(ctx, k, a.Owner.Namespace, a.launcher); err != nil {
+		return err
+	}
+	if a.vmi.Decentralized {
+		return fmt.Errorf("%w: in a decentralized migration the guest comes from another VM; migrate without sendTo and receive, "+
+			"or set kubeVirtVMAddressPersistence to Disabled for this migration, and the guest gets new addresses", ErrCannotMigrate)
+	}
+	a.Owner = a.vmi.named(a.Owner)
+	if a.HostLabels != nil {
+		a.Host.Labels, err = a.HostLabels(ctx)
+	}
+	return err
+}
+
+// attach is one attempt of Attach, and tells it from top to bottom.
+func (c *Client) attach(ctx context.Context, k Cluster, a arrival) (none ipam.Assigned, err error) {
+	inUse, err := c.inUse(ctx, a)
+	if err != nil {
+		return none, err
+	}
+	rec, err := c.read(ctx, a.Owner, append(inUse, a.Addrs...))
+	if err != nil {
+		return none, err
+	}
+	chosen, err := a.choose(rec.slots)
+	if err != nil {
+		return none, err
+	}
+	for _, o := range a.displaced(chosen) {
+		fate, err := k.Fate(ctx, o)
+		if err = cmp.Or(err, a.mayDisplace(o, fate)); err != nil {
+			return none, err
+		}
+	}
+	slots, err := c.complete(ctx, a, chosen.keep)
+	if err == nil && a.Accept != nil {
+		err = a.Accept(a.assigned(slots))
+	}
+	if err == nil {
+		err = c.write(ctx, rec, slots, a.join)
+	}
+	if err == nil && a.Abandoned != nil {
+		err = a.Abandoned()
+	}
+	if err == nil {
+		err = c.release(ctx, a, a.unused(chosen))
+	}
+	return a.assigned(slots), err
+}
+
+// inUse returns the addresses of the pod and of its source on the network. No intent lists the
+// addresses that they got as ordinary pods.
+func (c *Client) inUse(ctx context.Context, a arrival) (addrs []netip.Addr, err error) {
+	held, err := c.ipam.OwnHoldings(ctx, a.Host.Name)
+	if err == nil && a.isTarget() && a.vmi.Node != "" {
+		var atSource []ipam.Holding
+		atSource, err = c.ipam.HostHoldings(ctx, a.vmi.Node)
+		held = append(held, atSource...)
+	}
+	for _, h := range held {
+		if h.Active.Network == a.Owner.Network && a.ofVM(h.Slot) {
+			addrs = append(addrs, h.Addr)
+		}
+	}
+	return addrs, err
+}
+
+// complete adds the addresses that the request lacks. The pod takes them as an ordinary pod, so its
+// DEL releases them if they never become the VM's.
+func (c *Client) complete(ctx context.Context, a arrival, have []ipam.Located) ([]ipam.Located, error) {
+	if _, ok := a.lacking(have); !ok {
+		return have, nil
+	}
+	have = slices.DeleteFunc(slices.Clone(have), a.isUnhanded) // ipam.Client.Attach returns these again
+	r, _ := a.lacking(have)
+	got, err := c.ipam.Attach(ctx, r)
+	slot := block.Slot{State: block.Allocated, Type: block.Workload, Handle: ipam.SandboxHandle(r.Owner.Network, r.Owner.ContainerID), Active: r.Owner}
+	for _, g := range got.All() {
+		slot.Seq = g.Seq
+		at := ipam.Attributes{Slot: slot, Block: g.Block, BlockUID: g.BlockUID}
+		have = append(have, ipam.Located{Holding: ipam.Holding{Addr: g.Addr, Attributes: at}, Pool: g.Pool})
+	}
+	return have, err
+}
+
+// release releases addresses that the VM has exchanged for others. The collector drops them from the
+// intent.
+func (c *Client) release(ctx context.Context, a arrival, slots []ipam.Located) error {
+	var rs []ipam.Release
+	for _, s := range slots {
+		rs = append(rs, s.Release())
+		c.log.WarnContext(ctx, "a VM gives up an address", "addr", s.Addr, "handle", s.Handle,
+			"err", cmp.Or(a.pinned(s), "its interface asks for other addresses"))
+	}
+	_, err := c.ipam.ReleaseIPs(ctx, rs)
+	return err
+}
+
+// withdraw undoes a failed ADD, whose DEL may have come already.
+func (c *Client) withdraw(ctx context.Context, o block.Owner) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+	defer cancel()
+	_, err := c.ipam.Detach(ctx, ipam.DetachRequest{Attachment: o.Attachment(), Node: o.Node})
+	return err
+}

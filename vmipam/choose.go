@@ -1,0 +1,229 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package vmipam
+
+import (
+	"cmp"
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// FirstInterface is the name that every runtime gives to the first interface of a pod.
+const FirstInterface = "eth0"
+
+// interfaceOf returns the interface of o. An address that was adopted from a pod's status has none
+// recorded.
+func interfaceOf(o block.Owner) string { return cmp.Or(o.IfName, FirstInterface) }
+
+// arrival is the ADD of one interface of a launcher. Its methods are pure.
+type arrival struct {
+	ipam.AttachRequest // Owner names pod, node and VM
+	launcher           Launcher
+	vmi                Instance
+	strictAffinity     bool
+}
+
+// isTarget reports whether the pod waits for the guest of a migration.
+func (a arrival) isTarget() bool {
+	return a.launcher.MigrationUID != "" && !a.launcher.Arrived && a.vmi.Node != a.Host.Name
+}
+
+// isSource reports whether o is the pod from which the guest will come.
+func (a arrival) isSource(o block.Owner) bool {
+	return a.isTarget() && o.Node == a.vmi.Node && (o.VMIUID == a.vmi.UID || slices.Contains(a.vmi.Pods, o.PodUID))
+}
+
+// isEarlier reports whether o is a pod of another run of the VM.
+func (a arrival) isEarlier(o block.Owner) bool { return o.VMIUID != "" && o.VMIUID != a.vmi.UID }
+
+// isUnhanded reports whether s is an ordinary address of the pod itself.
+func (a arrival) isUnhanded(s ipam.Located) bool {
+	return s.Type == block.Workload && isPod(a.Owner)(s.Active)
+}
+
+// ofVM reports whether s belongs to the VM, or is an ordinary address that its guest uses (case K35).
+func (a arrival) ofVM(s block.Slot) bool {
+	return sameVM(s.Active, a.Owner) || s.Type == block.Workload && (isPod(a.Owner)(s.Active) || a.isSource(s.Active))
+}
+
+// join returns the owners of s after the ADD.
+func (a arrival) join(s block.Slot) owners {
+	me, o := a.Owner, ownersOf(s)
+	source, migrates := o.find(a.isSource)
+	switch {
+	case isPod(me)(o.active):
+		return owners{me, o.alternate}
+	case isPod(me)(o.alternate):
+		me.MigrationUID = o.alternate.MigrationUID
+		return owners{o.active, me}
+	case migrates: // the source is still the alternate owner if its agent has missed the last switch
+		me.MigrationUID = a.launcher.MigrationUID
+		return owners{running(a.vmi.named(source)), me}
+	case !a.isTarget() && !a.isEarlier(o.alternate): // a new sandbox of the source
+		return owners{me, o.alternate}
+	}
+	return owners{active: me}
+}
+
+// choice says which of the VM's addresses an ADD gets.
+type choice struct {
+	keep    []ipam.Located
+	surplus []ipam.Located // of this interface; they do not suit the request or the node
+}
+
+// choose chooses among the addresses that were read. ErrCannotMigrate.
+func (a arrival) choose(slots []ipam.Located) (c choice, err error) {
+	own, spare := a.candidates(slots)
+	need := map[pool.Family]int{pool.V4: a.Num4, pool.V6: a.Num6}
+	for i, s := range slices.Concat(own, spare) {
+		family, migrates := pool.FamilyOf(s.Addr), ownersOf(s.Slot).has(a.isSource)
+		wanted := slices.Contains(a.Addrs, s.Addr)
+		if len(a.Addrs) == 0 { // a running guest cannot change its pool
+			wanted = need[family] > 0 && (migrates || s.Pool.Named(a.poolsOf(family)))
+		}
+		switch why := a.pinned(s); {
+		case wanted && why == "":
+			c.keep = append(c.keep, s)
+			need[family]--
+		case wanted && migrates:
+			return c, fmt.Errorf("%w: %s cannot move to node %s, because %s; or set kubeVirtVMAddressPersistence to Disabled, and the VM gets new addresses",
+				ErrCannotMigrate, s.Addr, a.Host.Name, why)
+		case i < len(own):
+			c.surplus = append(c.surplus, s)
+		}
+	}
+	return c, nil
+}
+
+func (a arrival) poolsOf(f pool.Family) []string {
+	if f == pool.V4 {
+		return a.Pools4
+	}
+	return a.Pools6
+}
+
+// candidates returns the addresses of this interface, the best first, and spare addresses of the VM.
+// Spare are the addresses of an interface that the pod lacks, because KubeVirt renames interfaces.
+// An unused address is spare too if the request names it.
+func (a arrival) candidates(slots []ipam.Located) (own, spare []ipam.Located) {
+	for _, s := range slots {
+		o := ownersOf(s.Slot)
+		user, held := o.find(isPod(a.Owner))
+		if source, ok := o.find(a.isSource); !held && ok {
+			user = source
+		} else if !held {
+			user = o.active
+		}
+		switch name, here := interfaceOf(user), user.Network == a.Owner.Network; {
+		case !a.ofVM(s.Slot):
+		case here && name == a.Owner.IfName:
+			own = append(own, s)
+		case here && !held && !slices.Contains(a.launcher.Interfaces, name), len(o.pods()) == 0 && slices.Contains(a.Addrs, s.Addr):
+			spare = append(spare, s)
+		}
+	}
+	slices.SortFunc(own, func(x, y ipam.Located) int { return cmp.Or(a.rank(x)-a.rank(y), cmp.Compare(y.Seq, x.Seq)) })
+	slices.SortFunc(spare, func(x, y ipam.Located) int { // net1, net2 … net10, as Multus adds them
+		m, n := x.Active.IfName, y.Active.IfName
+		return cmp.Or(a.rank(x)-a.rank(y), len(m)-len(n), cmp.Compare(m, n), cmp.Compare(y.Seq, x.Seq))
+	})
+	return own, spare
+}
+
+// rank is lowest for an address that is in use. An interface has several to choose from after its VM
+// ran without persistence.
+func (a arrival) rank(s ipam.Located) int {
+	switch o := ownersOf(s.Slot); {
+	case o.has(isPod(a.Owner)):
+		return 0
+	case o.has(a.isSource):
+		return 1
+	}
+	return 2
+}
+
+// pinned returns why s would not work on the pod's node, with the remedy, or "".
+func (a arrival) pinned(s ipam.Located) string {
+	abroad := s.Home != block.Host(a.Host.Name)
+	switch excluded := s.Pool.Excludes(a.Host); {
+	case !s.Pool.Spec.CIDR.IsValid():
+		return "its IP pool is gone; create the pool again"
+	case ownersOf(s.Slot).has(isPod(a.Owner)):
+	case abroad && a.BlockMask && a.Segment:
+		return `with mask "block" each node has a subnet of its own; use the main plugin ptp, or mask "pool" on a shared segment`
+	case abroad && a.strictAffinity:
+		return "strictAffinity keeps an address on the node of its block; set strictAffinity to false"
+	case excluded != "":
+		return fmt.Sprintf("in IP pool %s %s; change the selector", s.Pool.Name, excluded)
+	}
+	return ""
+}
+
+// lacking returns the request for the addresses that have does not cover. ok is false if none lacks.
+func (a arrival) lacking(have []ipam.Located) (r ipam.AttachRequest, ok bool) {
+	r = ipam.AttachRequest{AutoAssignRequest: a.AutoAssignRequest}
+	if len(a.Addrs) > 0 {
+		r.Addrs = where(a.Addrs, func(addr netip.Addr) bool { return !slices.Contains(addrsOf(have), addr) })
+		return r, len(r.Addrs) > 0
+	}
+	got := a.assigned(have)
+	r.Num4, r.Num6 = a.Num4-len(got.V4), a.Num6-len(got.V6)
+	return r, r.Num4 > 0 || r.Num6 > 0
+}
+
+// assigned returns slots as the answer of the ADD: in the order of the request, else in address order.
+func (a arrival) assigned(slots []ipam.Located) (out ipam.Assigned) {
+	for _, s := range slices.SortedFunc(slices.Values(slots), func(x, y ipam.Located) int {
+		return cmp.Or(slices.Index(a.Addrs, x.Addr)-slices.Index(a.Addrs, y.Addr), x.Addr.Compare(y.Addr))
+	}) {
+		if s.Addr.Is4() {
+			out.V4 = append(out.V4, s.Assignment())
+		} else {
+			out.V6 = append(out.V6, s.Assignment())
+		}
+	}
+	return out
+}
+
+// displaced returns the pods that lose an address by c, each once.
+func (a arrival) displaced(c choice) (pods []block.Owner) {
+	add := func(s ipam.Located, loses func(block.Owner) bool) {
+		for _, o := range ownersOf(s.Slot).pods() {
+			if loses(o) && !slices.ContainsFunc(pods, isPod(o)) {
+				pods = append(pods, o)
+			}
+		}
+	}
+	for _, s := range c.keep {
+		add(s, func(o block.Owner) bool { return !a.join(s.Slot).has(isPod(o)) })
+	}
+	for _, s := range c.surplus {
+		add(s, a.isEarlier)
+	}
+	return pods
+}
+
+// unused returns the surplus that no other pod of this run of the VM has.
+func (a arrival) unused(c choice) []ipam.Located {
+	return where(c.surplus, func(s ipam.Located) bool {
+		return !ownersOf(s.Slot).has(func(o block.Owner) bool { return !isPod(a.Owner)(o) && !a.isEarlier(o) })
+	})
+}
+
+// mayDisplace returns ErrOwnerRuns unless the pod o can give up the VM's addresses (INV-1). A silent
+// node does not hold up a migration, because the guest is known to run in the source.
+func (a arrival) mayDisplace(o block.Owner, f Fate) error {
+	switch {
+	case f == Ended, f == Silent && a.isTarget() && !a.isEarlier(o):
+		return nil
+	case f == Silent:
+		return fmt.Errorf("%w: pod %s is gone, but its node %s is not Ready; if the machine is off, taint the node with node.kubernetes.io/out-of-service, or delete it",
+			ErrOwnerRuns, o.PodName(), o.Node)
+	}
+	return fmt.Errorf("%w: pod %s on node %s has not ended; the runtime tries again", ErrOwnerRuns, o.PodName(), o.Node)
+}

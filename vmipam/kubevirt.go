@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package vmipam
+
+import (
+	"context"
+
+	"github.com/allod/allod/ipam/block"
+)
+
+// Cluster reads objects of Kubernetes, never from a cache.
+type Cluster interface {
+	// Instance returns the VirtualMachineInstance with this name, and an error if none exists.
+	Instance(ctx context.Context, namespace, name string) (Instance, error)
+	// Fate returns the state of the pod that o names.
+	Fate(ctx context.Context, o block.Owner) (Fate, error)
+}
+
+// Fate is the state of a pod that owns an address. The zero value keeps the pod an owner (INV-2).
+type Fate uint8
+
+// The fates.
+const (
+	Alive  Fate = iota // the pod exists and has not finished
+	Silent             // the pod is deleted or finished, but its node is not Ready and may still run it
+	Ended              // the pod is deleted or finished, and its node is Ready, deleted or out of service
+)
+
+// Launcher is the part of a pod that ties it to a VirtualMachineInstance in the pod's namespace.
+type Launcher struct {
+	VMI, VMIUID string // the pod's controller
+	// MigrationUID names the migration that the pod was made for. The pod keeps it for life, also as
+	// the source of the next migration.
+	MigrationUID string
+	Arrived      bool     // the pod's annotation says that the guest has arrived; for life, too
+	Interfaces   []string // the names of all its interfaces
+}
+
+// Instance is a VirtualMachineInstance (VMI): one run of a VM.
+type Instance struct {
+	Namespace, Name, UID string
+	VMUID                string   // of its VirtualMachine; an instance without one has its own UID here
+	Node                 string   // runs the guest; in a migration it changes later than the guest moves
+	Pods                 []string // UIDs of its launchers, finished ones too
+	Decentralized        bool     // its guest is to come from another VMI
+	// Migration is the last migration that was handed to the nodes. At the ADD of a target it is
+	// still the migration before.
+	Migration Migration
+}
+
+// Migration is the migrationState of a VMI.
+type Migration struct {
+	UID                   string
+	SourcePod             string
+	TargetPod, TargetNode string
+	Ready                 bool // the guest runs on the target
+	Completed             bool // the migration has ended, perhaps as Failed
+	Failed                bool
+}
+
+// Runs reports whether the migration of i has left the guest in the pod of the alternate owner o. So
+// o is a target after the switch, or a source that has got the guest back. A request to abort does not
+// count, because the switch can win (case D19).
+//
+// Unless o is a waiting target, i must have been read after o.
+func (i Instance) Runs(o block.Owner) bool {
+	m := i.Migration
+	switched := !m.Failed && (m.Ready || m.Completed && i.Node == m.TargetNode)
+	switch {
+	case i.UID != o.VMIUID || m.UID == "":
+		return false
+	case m.UID == o.MigrationUID:
+		return switched && m.TargetPod == o.Pod && m.TargetNode == o.Node
+	}
+	return m.Failed && m.SourcePod == o.Pod && i.Node == o.Node
+}
+
+// Due reports whether the alternate owner o, whose pod is l, is to become the active one. vmi is the
+// zero Instance if it cannot be read. The pod's annotation counts unless vmi contradicts it.
+func (l Launcher) Due(o block.Owner, vmi Instance) bool {
+	failed := vmi.Migration.UID == o.MigrationUID && vmi.Migration.Failed
+	return vmi.Runs(o) || o.MigrationUID != "" && l.Arrived && !failed
+}
+
+// named returns o with the identity of i.
+func (i Instance) named(o block.Owner) block.Owner {
+	o.VM, o.VMUID, o.VMIUID = i.Name, i.VMUID, i.UID
+	return o
+}
+
+// sameVM reports whether two owners name one VM. A restart changes the UID of the VMI. The UID of
+// the VM changes when a new VM adopts a running VMI.
+func sameVM(a, b block.Owner) bool {
+	return a.VMUID != "" && a.Namespace == b.Namespace && a.VM == b.VM && (a.VMUID == b.VMUID || a.VMIUID == b.VMIUID)
+}
