@@ -29,6 +29,10 @@ import (
 //
 // The methods are safe for concurrent use.
 type Facts struct {
+	// PodsChanged, unless nil, is called after each change of the node's pods. Set it before Run. It
+	// must not block.
+	PodsChanged func()
+
 	live       *Reader
 	pods       *kubewatch.Objects[string, PodState]
 	self       *kubewatch.Objects[string, Meta]
@@ -53,23 +57,33 @@ func NewFacts(cfg *rest.Config, node string, log *slog.Logger) (*Facts, error) {
 	pods := cache.NewListWatchFromClient(whole, "pods", "", fields.OneTermEqualSelector("spec.nodeName", node))
 	self := metadataOf(live.client, "nodes", fields.OneTermEqualSelector("metadata.name", node))
 	namespaces := metadataOf(live.client, "namespaces", fields.Everything())
-	return &Facts{
+	f := &Facts{
 		live:       live,
-		pods:       watch("pods", pods, podState, log),
-		self:       watch("nodes", self, partial, log),
-		namespaces: watch("namespaces", namespaces, partial, log),
+		self:       kubewatch.New(source("nodes", self, partial, log)),
+		namespaces: kubewatch.New(source("namespaces", namespaces, partial, log)),
 		asked:      make(chan struct{}),
-	}, nil
+	}
+	ofPods := source("pods", pods, podState, log)
+	ofPods.Changed = func() {
+		if f.PodsChanged != nil {
+			f.PodsChanged()
+		}
+	}
+	f.pods = kubewatch.New(ofPods)
+	return f, nil
 }
+
+// Live returns the Reader for questions that no watch may answer.
+func (f *Facts) Live() *Reader { return f.live }
 
 func partial(m *metav1.PartialObjectMetadata) Meta { return metaOf(m) }
 
-// watch returns a watch of objects of type O, by namespace/name. It stores only the result of trim.
-func watch[O metav1.Object, V any](resource string, server *cache.ListWatch, trim func(O) V, log *slog.Logger) *kubewatch.Objects[string, V] {
-	return kubewatch.New(kubewatch.Source[string, V]{
+// source describes a watch of objects of type O, by namespace/name. It stores only the result of trim.
+func source[O metav1.Object, V any](resource string, server *cache.ListWatch, trim func(O) V, log *slog.Logger) kubewatch.Source[string, V] {
+	return kubewatch.Source[string, V]{
 		Resource: resource, Server: server, Otherwise: "until they are, each is read when it is needed", Log: log,
 		Trim: byName(trim),
-	})
+	}
 }
 
 // byName returns the Trim of a watch that keeps objects of type O by namespace/name.

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/vmipam"
 )
 
 // Meta is the part of an object's metadata that Allod uses: its identity and its requests for
@@ -19,6 +20,7 @@ type Meta struct {
 	Labels      map[string]string // never nil
 	Annotations map[string]string // with the prefix ipam.allod.io/, and the kubelet's two on a mirror pod
 	Node        string            // of a pod: the node that it runs on; "" before it is scheduled
+	Launcher    *vmipam.Launcher  // of a pod that runs a VM, else nil
 }
 
 // The kubelet marks the mirror pod of a static pod with these annotations.
@@ -40,6 +42,10 @@ func metaOf(o metav1.Object) Meta {
 	m := Meta{UID: string(o.GetUID()), Labels: o.GetLabels()}
 	if m.Labels == nil {
 		m.Labels = map[string]string{}
+	}
+	if c := metav1.GetControllerOfNoCopy(o); c != nil {
+		controller := vmipam.Reference{APIVersion: c.APIVersion, Kind: c.Kind, Name: c.Name, UID: string(c.UID), Controller: true}
+		m.Launcher = vmipam.LauncherOf(controller, m.Labels, o.GetAnnotations())
 	}
 	for key, value := range o.GetAnnotations() {
 		if !kept(key) {

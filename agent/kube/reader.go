@@ -18,11 +18,12 @@ import (
 	"github.com/allod/allod/gc/kubewatch"
 )
 
-// Reader reads single objects. Each method makes one GET. The methods are safe for concurrent use.
+// Reader reads single objects. It caches nothing. The methods are safe for concurrent use.
 type Reader struct {
 	client metadata.Interface
 	pods   rest.Interface
 	server string
+	cfg    *rest.Config
 }
 
 // NewReader returns a Reader on the API server of cfg. It makes no call.
@@ -35,7 +36,7 @@ func NewReader(cfg *rest.Config) (*Reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Reader{client: client, pods: pods, server: Redact(cfg.Host)}, nil
+	return &Reader{client: client, pods: pods, server: Redact(cfg.Host), cfg: cfg}, nil
 }
 
 // coreClient returns a client that reads whole objects of the core group, encoded as contentType.

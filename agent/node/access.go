@@ -5,6 +5,7 @@ package node
 import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/vmipam"
 )
 
 // agentAccess has the rights that the node agent needs. manifests/rbac/agent.yaml grants the same
@@ -18,6 +19,9 @@ var agentAccess = []kube.Access{
 	{Resource: "pods", Verbs: []string{"get", "list", "watch"}},
 	{Resource: "namespaces", Verbs: []string{"get", "list", "watch"}},
 	{Resource: "nodes", Verbs: []string{"get", "list", "watch"}},
+	// Only VMs need the next two.
+	{Group: v1alpha1.Group, Resource: v1alpha1.Resource(v1alpha1.KindHandle).Resource, Verbs: []string{"get", "create", "update"}, Optional: true},
+	{Group: vmipam.Group, Resource: vmipam.Instances, Verbs: []string{"get", "list", "watch"}, Optional: true},
 	// Only the network between nodes needs the rest.
 	{Group: v1alpha1.Group, Resource: v1alpha1.Resource(v1alpha1.KindTunnelEndpoint).Resource, Verbs: []string{"get", "list", "watch", "create", "update", "delete"}, Optional: true},
 	kube.ServicesAccess,

@@ -24,11 +24,12 @@ import (
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/vmipam"
 )
 
 // FirstInterface is the name that every runtime gives to the first interface of a pod. The kubelet
 // reports the addresses of this interface only.
-const FirstInterface = "eth0"
+const FirstInterface = vmipam.FirstInterface
 
 // adoptAtOnce limits the addresses that are assigned at the same time.
 const adoptAtOnce = 8
@@ -67,7 +68,8 @@ type adopter struct {
 func (a *adopter) forgot(was []ipam.Holding) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.lost = append(a.lost, was...)
+	// The address of a VM goes back to its active pod, and the monitor hands it to the VM again.
+	a.lost = append(a.lost, slices.DeleteFunc(was, func(h ipam.Holding) bool { return h.Type == block.VM && h.Active.Node != a.node.Name })...)
 	a.gate.shut()
 	select {
 	case a.again <- struct{}{}:
@@ -255,6 +257,11 @@ type use struct {
 	owner block.Owner
 }
 
+// by reports whether o is the pod or the sandbox that uses the address.
+func (u use) by(o block.Owner) bool {
+	return o.PodUID != "" && o.PodUID == u.owner.PodUID || o.ContainerID != "" && o.ContainerID == u.owner.ContainerID
+}
+
 // inUse lists the addresses in use: first the lost allocations of READY sandboxes, with their exact
 // owners, then the addresses that pods report. If no runtime can tell which sandboxes are READY
 // (sandboxes is nil), a pod that has ended or is being deleted uses no address. A pod that a
@@ -266,7 +273,7 @@ func inUse(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, lost []ipam
 		if sandboxes == nil {
 			ready = !slices.ContainsFunc(pods, func(p kube.PodState) bool { return p.Is(h.Active.PodUID) && !alive(p) })
 		}
-		if ready && ipam.RulesOf(h.Type).AtDEL == ipam.DELReleases {
+		if ready && ipam.RulesOf(h.Type).AtDEL != ipam.NoSandbox {
 			out = append(out, use{h.Addr, h.Active})
 		}
 	}
@@ -315,8 +322,7 @@ func unassigned(uses []use, held []ipam.Holding) []use {
 	}
 	return slices.DeleteFunc(uses, func(u use) bool {
 		return late(u) || slices.ContainsFunc(held, func(h ipam.Holding) bool {
-			return h.Addr == u.addr && (h.Active.PodUID == u.owner.PodUID && u.owner.PodUID != "" ||
-				h.Active.ContainerID == u.owner.ContainerID && u.owner.ContainerID != "")
+			return h.Addr == u.addr && (u.by(h.Active) || u.by(h.Alternate))
 		})
 	})
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/network"
 	"github.com/allod/allod/agent/node/sweep"
+	"github.com/allod/allod/agent/node/vms"
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
@@ -31,6 +32,7 @@ import (
 	"github.com/allod/allod/ipam/datastore/kubestore"
 	"github.com/allod/allod/ipam/datastore/warm"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/vmipam"
 )
 
 // gather is the time between two writes of one block while many requests come. A write takes the
@@ -47,12 +49,14 @@ type Agent struct {
 	cfg      *rest.Config
 
 	lib     *ipam.Client
+	vms     *vmipam.Client
 	memory  *warm.Store
 	facts   *kube.Facts
 	queue   *delqueue.Queue
 	backend *backend
 	adopter *adopter
 	network *network.Network
+	monitor *vms.Monitor
 	sweeper *sweep.Sweeper // nil: no runtime is asked
 	rights  *kube.Rights
 	token   *kube.NodeToken // nil: the agent does not renew direct mode's token
@@ -78,18 +82,20 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 		Clock: store, Log: log, CleanupTimeout: cleanupTimeout, Retried: a.metrics.Retried,
 		Warm: &ipam.Warm{Gather: gather, Known: a.memory.Known, Batch: a.metrics.Wrote},
 	})
+	a.vms = vmipam.New(a.lib, a.memory.Store(), log)
 	a.queue = delqueue.New(direct.QueueDir(o.StateDir), o.Name, log)
 	a.queue.Refusal = kube.Refusal
 	node := pool.Node{Name: o.Name}
 	a.backend = &backend{
 		Service: &direct.Service{
-			IPAM: a.lib, Node: node, Cluster: Surroundings{Facts: a.facts, IPAM: a.lib, Node: node.Name}, Timeout: addTimeout, HostAddrs: direct.HostAddrs,
-			Lacks: func(ctx context.Context) error { return errors.Join(a.rights.Credential(ctx), a.queue.Writable()) },
+			IPAM: a.lib, Node: node, Timeout: addTimeout, HostAddrs: direct.HostAddrs,
+			Cluster: Surroundings{Facts: a.facts, IPAM: a.lib, Node: node.Name, VMs: a.vms, Live: a.facts.Live()},
+			Lacks:   func(ctx context.Context) error { return errors.Join(a.rights.Credential(ctx), a.queue.Writable()) },
 		},
 		lock: direct.HostLock{Path: o.LockFile}, changed: a.memory.Invalidate,
 		queue: a.queue, ready: newGate(), metrics: a.metrics, log: log,
 	}
-	if err := a.compare(a.lib, node); err != nil {
+	if err := errors.Join(a.compare(a.lib, node), a.followVMs()); err != nil {
 		return nil, err
 	}
 	if a.network, err = network.New(network.Agent{
@@ -161,7 +167,7 @@ func (a *Agent) compare(lib *ipam.Client, node pool.Node) error {
 			Runtimes: runtimes, Node: a.o.Name, OwnPod: a.o.PodUID,
 			Holdings: func(ctx context.Context) ([]sweep.Holding, error) { return a.holdings(ctx, lib) },
 			Release:  a.release(lib),
-			InFlight: func(k block.Attachment) bool { return a.backend.turns.inFlight(agentapi.Attachment(k)) },
+			InFlight: a.inFlight,
 			Report: func(n map[sweep.Result]int) {
 				for result, n := range n {
 					a.metrics.Swept(string(result), n)
@@ -178,6 +184,21 @@ func (a *Agent) compare(lib *ipam.Client, node pool.Node) error {
 		report: func(r obs.Adoption) { a.metrics.Adopt(r, 1) },
 	}
 	return nil
+}
+
+// followVMs makes the monitor of the node's VMs.
+func (a *Agent) followVMs() (err error) {
+	a.monitor = vms.New(vms.Agent{
+		Node: a.o.Name, Pods: a.facts.Pods, Live: a.facts.Live(), IPAM: a.lib, VMs: a.vms,
+		Join: a.join, InFlight: a.inFlight, Promoted: a.metrics.Promoted, Log: a.log,
+	})
+	a.facts.PodsChanged = a.monitor.Hurry
+	a.monitor.Arrivals, err = kube.WatchArrivals(a.cfg, a.o.Name, a.monitor.Hurry, a.log)
+	return err
+}
+
+func (a *Agent) inFlight(k block.Attachment) bool {
+	return a.backend.turns.inFlight(agentapi.Attachment(k))
 }
 
 // join takes the host lock, shared. Everybody who writes for this node or reads its allocations
@@ -285,7 +306,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	defer web.Close()
 	g, ctx := errgroup.WithContext(ctx)
 	for _, part := range []func(context.Context) error{
-		a.memory.Run, a.facts.Run, a.rights.Run, a.adopter.run, a.network.Run,
+		a.memory.Run, a.facts.Run, a.rights.Run, a.adopter.run, a.network.Run, a.monitor.Run,
 		func(ctx context.Context) error { return a.queue.Run(ctx, a.backend.replay) },
 		func(ctx context.Context) error { return agentapi.Serve(ctx, plugin, a.backend, a.log) },
 		func(ctx context.Context) error { return a.web().Serve(ctx, web) },

@@ -15,16 +15,13 @@ import (
 	kjson "sigs.k8s.io/json"
 
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/vmipam"
 )
 
 const (
 	onlyPods = "addresses can be given to a pod only"
 	example  = `{"lan": {"ipv4pools": ["blue"]}}`
 )
-
-// launcher is the label of the pods in which KubeVirt runs virtual machines. Such a pod can get
-// interfaces while it runs, so its annotations may lack entries for them.
-const launcher, launcherValue = "kubevirt.io", "virt-launcher"
 
 // entries holds one NetworksKey annotation. The key is the name of a network, or name@interface if
 // the pod has several interfaces on that network. nil means that the annotation does not exist.
@@ -45,7 +42,7 @@ func (e entries) of(a agentapi.Attachment) (source, bool) {
 func (e entries) missing(a agentapi.Attachment, labels map[string]string) error {
 	known := slices.Sorted(maps.Keys(e))
 	named := slices.ContainsFunc(known, func(key string) bool { return strings.HasSuffix(key, "@"+a.IfName) })
-	if e == nil || a.IfName == FirstInterface && !named || labels[launcher] == launcherValue {
+	if e == nil || a.IfName == FirstInterface && !named || vmipam.HasLauncherLabel(labels) { // a VM can get interfaces while it runs
 		return nil
 	}
 	return fmt.Errorf("pod annotation %s: no entry for %s, which is on network %q; its keys: %s. Correct a key, or add %q: {} for what the network's configuration says",

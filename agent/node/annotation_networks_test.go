@@ -146,7 +146,7 @@ func TestMissingEntry(t *testing.T) {
 		{"the main network under a wrong name", on("main", "eth0").Attachment, kube.Meta{Annotations: networks(`{"mian@eth0": {}}`)}, true},
 		{"no annotation", on("lan", "net1").Attachment, kube.Meta{}, false},
 		{"a virtual machine gets one more", on("lan", "net1").Attachment, kube.Meta{
-			Annotations: networks(`{"lab": {}}`), Labels: kv{launcher: launcherValue},
+			Annotations: networks(`{"lab": {}}`), Labels: kv{"kubevirt.io": "virt-launcher"},
 		}, false},
 	} {
 		_, err := sourcesOf(tt.a, kube.Meta{Annotations: networks(`{"other": {}}`)}, tt.pod)

@@ -16,6 +16,7 @@ import (
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/kubestore"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/vmipam"
 )
 
 // cluster returns a Backend that uses the API server of the configured kubeconfig.
@@ -48,7 +49,8 @@ func (m DirectMode) cluster(c plugin.Conf, queue func(node string) *delqueue.Que
 	b := &direct.Locked{
 		Lock: direct.HostLock{Path: c.LockFile}, Queue: dels,
 		Service: direct.Service{
-			IPAM: lib, Node: pool.Node{Name: name}, Cluster: Surroundings{Facts: reader, IPAM: lib, Node: name},
+			IPAM: lib, Node: pool.Node{Name: name},
+			Cluster: Surroundings{Facts: reader, IPAM: lib, Node: name, VMs: vmipam.New(lib, store.Store(), log), Live: reader},
 			Timeout: addTimeout, HostAddrs: direct.HostAddrs,
 			Lacks: func(ctx context.Context) error { return errors.Join(kube.CheckCredential(ctx, cfg), dels.Writable()) },
 		},

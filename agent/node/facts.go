@@ -4,12 +4,15 @@ package node
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/vmipam"
 )
 
 // facts reads pods, namespaces and nodes; kube.Facts and kube.Reader implement it.
@@ -31,6 +34,10 @@ type Surroundings struct {
 	Facts facts
 	IPAM  sandboxes
 	Node  string
+	// VMs serves the pods of VMs, and reads KubeVirt's objects from Live. If VMs is nil, they are
+	// ordinary pods.
+	VMs  *vmipam.Client
+	Live vmipam.Cluster
 }
 
 // NodeLabels implements direct.Cluster.
@@ -85,7 +92,22 @@ func (s Surroundings) Inform(ctx context.Context, r agentapi.AddRequest) (direct
 	if err != nil {
 		return none, wrong(err)
 	}
-	return direct.Informed{AddRequest: out, By: by, Namespace: pool.Namespace{Name: r.Pod.Namespace, Labels: ns.Labels}}, nil
+	in := direct.Informed{AddRequest: out, By: by, Namespace: pool.Namespace{Name: r.Pod.Namespace, Labels: ns.Labels}}
+	if pod.Launcher != nil && s.VMs != nil {
+		in.Pod.UID, in.Attach = pod.UID, s.attachVM(*pod.Launcher) // an old runtime passes no UID
+	}
+	return in, nil
+}
+
+// attachVM returns the function that serves the ADD of a launcher.
+func (s Surroundings) attachVM(l vmipam.Launcher) func(context.Context, ipam.AttachRequest) (ipam.Assigned, error) {
+	return func(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, error) {
+		got, err := s.VMs.Attach(ctx, s.Live, l, r)
+		if errors.Is(err, vmipam.ErrCannotMigrate) {
+			err = &agentapi.Error{Code: agentapi.CodeBadConfig, Msg: err.Error()}
+		}
+		return got, err
+	}
 }
 
 // sameNode returns an error for a pod of another node. Then not the pod is wrong but the name or

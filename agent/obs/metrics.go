@@ -43,6 +43,7 @@ type Metrics struct {
 
 	assign, release *prometheus.HistogramVec
 	batch           prometheus.Histogram
+	promotions      *prometheus.CounterVec
 	sweep, adopt    *prometheus.CounterVec
 }
 
@@ -57,10 +58,13 @@ func NewMetrics(registry *prometheus.Registry, version string) *Metrics {
 			Name: "ipam_batch_size", Help: "Number of requests that shared one write of a block.",
 			Buckets: prometheus.ExponentialBuckets(1, 2, 9), // up to 256, the addresses of the largest block
 		}),
-		sweep: counters("ipam_sweep_addresses_total", "Addresses that the agent compared with the runtime's sandboxes, by verdict.", "result"),
-		adopt: counters("ipam_adopt_addresses_total", "Addresses that a pod of this node uses and that the store had not recorded for the pod, by result.", "result"),
+		sweep:      counters("ipam_sweep_addresses_total", "Addresses that the agent compared with the runtime's sandboxes, by verdict.", "result"),
+		adopt:      counters("ipam_adopt_addresses_total", "Addresses that a pod of this node uses and that the store had not recorded for the pod, by result.", "result"),
+		promotions: counters("ipam_vm_promotions_total", "Attempts to move the address of a migrated VM to this node, by result.", "result"),
 	}
-	registry.MustRegister(m.assign, m.release, m.batch, m.sweep, m.adopt)
+	registry.MustRegister(m.assign, m.release, m.batch, m.sweep, m.adopt, m.promotions)
+	m.promotions.WithLabelValues(string(OK))
+	m.promotions.WithLabelValues(string(Unavailable))
 	for _, r := range results { // all series start at 0. Otherwise rate() would miss the first event
 		m.assign.WithLabelValues(string(r))
 		m.release.WithLabelValues(string(r))
@@ -100,6 +104,15 @@ func (m *Metrics) Swept(verdict string, n int) { m.sweep.WithLabelValues(verdict
 
 // Adopt counts n addresses that the agent tried to adopt.
 func (m *Metrics) Adopt(a Adoption, n int) { m.adopt.WithLabelValues(string(a)).Add(float64(n)) }
+
+// Promoted counts an attempt to make a pod of this node the active owner of a VM's address.
+func (m *Metrics) Promoted(err error) {
+	r := OK
+	if err != nil {
+		r = Unavailable
+	}
+	m.promotions.WithLabelValues(string(r)).Inc()
+}
 
 // WatchConflicts registers the gauge of address conflicts. Each scrape calls count. Call
 // WatchConflicts once.

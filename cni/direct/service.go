@@ -44,6 +44,9 @@ type Informed struct {
 	agentapi.AddRequest
 	Namespace pool.Namespace // of the pod; with labels if they are known
 	By        string         // the annotations that chose the pools, for messages; "" if none did
+	// Attach, unless nil, serves the request instead of Library.Attach: the pod's addresses
+	// belong to its VM.
+	Attach func(context.Context, ipam.AttachRequest) (ipam.Assigned, error)
 }
 
 // explained adds the attachment and the annotations to err.
@@ -102,7 +105,10 @@ func (s *Service) AddUnless(ctx context.Context, r agentapi.AddRequest, abandone
 	if err != nil {
 		return agentapi.AddReply{}, Coded(in.explained(err))
 	}
-	got, err := s.IPAM.Attach(ctx, ipam.AttachRequest{
+	if in.Attach == nil {
+		in.Attach = s.IPAM.Attach
+	}
+	got, err := in.Attach(ctx, ipam.AttachRequest{
 		AutoAssignRequest: ipam.AutoAssignRequest{
 			Num4: r.Num4, Num6: r.Num6,
 			Owner: owner(r.Attachment, r.Pod), Host: s.Node, HostLabels: s.hostLabels(),
@@ -170,6 +176,8 @@ func (s *Service) describe(ctx context.Context, a netip.Addr) string {
 		return fmt.Sprintf("%s does not belong to this interface (%v)", a, err)
 	case at.State == block.Cooling:
 		return fmt.Sprintf("%s was released %s", a, at.Released.Format(time.RFC3339))
+	case at.Active.VM != "" && !at.Active.HasPod():
+		return fmt.Sprintf("%s is kept for VM %s/%s", a, at.Active.Namespace, at.Active.VM)
 	}
 	who := ""
 	if name := at.Active.PodName(); name != "" {

@@ -24,6 +24,12 @@ rules:
 - apiGroups: [ipam.allod.io]
   resources: [blockaffinities]
   verbs: [get, list, watch, create, update, delete]
+- apiGroups: [ipam.allod.io]
+  resources: [ipamhandles]                            # they list the addresses of VMs
+  verbs: [get, create, update]
+- apiGroups: [kubevirt.io]
+  resources: [virtualmachineinstances]
+  verbs: [get, list, watch]
 - apiGroups: [""]
   resources: [pods, namespaces, nodes]
   verbs: [get, list, watch]

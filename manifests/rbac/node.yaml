@@ -28,6 +28,12 @@ rules:
 - apiGroups: [ipam.allod.io]
   resources: [blockaffinities]
   verbs: [get, list, create, update, delete]
+- apiGroups: [ipam.allod.io]
+  resources: [ipamhandles]                            # they list the addresses of VMs
+  verbs: [get, create, update]
+- apiGroups: [kubevirt.io]
+  resources: [virtualmachineinstances]
+  verbs: [get]
 - apiGroups: [""]
   resources: [pods, namespaces, nodes]
   verbs: [get]

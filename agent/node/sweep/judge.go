@@ -44,7 +44,7 @@ const (
 	InFlight  Result = "in_flight" // a request for the sandbox is being served
 	Other     Result = "other"     // not known to belong to a sandbox of this node
 	Unproven  Result = "unproven"  // the list of sandboxes may not be complete
-	VM        Result = "vm"        // belongs to a virtual machine, which outlives its sandboxes: its owner must be cleared, and the address stays
+	VM        Result = "vm"        // belongs to a virtual machine, which outlives its sandboxes: the collector clears its owner, and the address stays
 	Postponed Result = "postponed" // left for the next pass, because this one has reached its limit
 	Changed   Result = "changed"   // released or taken over since it was seen
 	Failed    Result = "failed"    // the runtime or the store did not answer

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kube
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	apiwatch "k8s.io/apimachinery/pkg/watch"
+	"k8s.io/client-go/dynamic"
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/cache"
+
+	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/vmipam"
+)
+
+var instances = schema.GroupVersionResource{Group: vmipam.Group, Version: "v1", Resource: vmipam.Instances}
+
+var _ vmipam.Cluster = (*Reader)(nil)
+
+// Instance implements vmipam.Cluster.
+func (r *Reader) Instance(ctx context.Context, namespace, name string) (vmipam.Instance, error) {
+	res := r.pods.Get().AbsPath("/apis", instances.Group, instances.Version).Namespace(namespace).Resource(instances.Resource).Name(name).Do(ctx)
+	switch what, err := "VirtualMachineInstance "+namespace+"/"+name, res.Error(); {
+	case apierrors.IsNotFound(err):
+		return vmipam.Instance{}, fmt.Errorf("the API server %s has no %s; if the VM was stopped or KubeVirt was removed, delete the pod", r.server, what)
+	case err != nil:
+		return vmipam.Instance{}, fmt.Errorf("read %s: %w", what, kubewatch.Advised(err, "the verb get on "+instances.Resource))
+	}
+	raw, _ := res.Raw()
+	return vmipam.ParseInstance(raw)
+}
+
+// Fate implements vmipam.Cluster. It judges pod and node as the collector does.
+func (r *Reader) Fate(ctx context.Context, o block.Owner) (vmipam.Fate, error) {
+	pod := gc.Holder{Type: block.Workload, Owner: o}
+	facts, err := kubefacts.Read(ctx, r.cfg, []gc.Holder{pod})
+	switch {
+	case err != nil || facts.Owners(pod)[0] != gc.Absent:
+		return vmipam.Alive, err
+	case facts.Node(o.Node) == gc.Silent:
+		return vmipam.Silent, nil
+	}
+	return vmipam.Ended, nil
+}
+
+// WatchArrivals returns a watch of the VMIs that migrate to a node, by namespace/name. A VMI leaves
+// the watch when its migration has ended. WatchArrivals makes no call. changed is called after each
+// change.
+func WatchArrivals(cfg *rest.Config, node string, changed func(), log *slog.Logger) (*kubewatch.Objects[string, vmipam.Instance], error) {
+	client, err := dynamic.NewForConfig(cfg)
+	if err != nil {
+		return nil, fmt.Errorf("client of the API server %s: %w", Redact(cfg.Host), err)
+	}
+	objects, which := client.Resource(instances), labels.Set{vmipam.LabelTargetNode: node}.String()
+	return kubewatch.New(kubewatch.Source[string, vmipam.Instance]{
+		Resource: instances.Resource, Trim: byName(instanceOf), Log: log, Changed: changed,
+		Otherwise: "until they are, the address of a VM follows its migration some seconds late",
+		Server: &cache.ListWatch{
+			ListWithContextFunc: func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
+				o.LabelSelector = which
+				return objects.List(ctx, o)
+			},
+			WatchFuncWithContext: func(ctx context.Context, o metav1.ListOptions) (apiwatch.Interface, error) {
+				o.LabelSelector = which
+				return objects.Watch(ctx, o)
+			},
+		},
+	}), nil
+}
+
+// instanceOf returns the zero Instance for an object that cannot be decoded. Reader.Instance tells why.
+func instanceOf(o metav1.Object) vmipam.Instance {
+	text, _ := json.Marshal(o)
+	i, _ := vmipam.ParseInstance(text)
+	return i
+}

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package vms
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+)
+
+// adoptAll hands the ordinary addresses of launchers to their VMs, until ctx ends. Otherwise the next
+// stop of such a VM would release them.
+func (m *Monitor) adoptAll(ctx context.Context) {
+	warn := m.warner(ctx, "a VM would lose an address at its next stop; the agent tries again")
+	for {
+		select {
+		case <-time.After(poll):
+			warn(m.pass(ctx, m.ordinaryOwner, m.adopt))
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// ordinaryOwner leaves out the addresses of an ADD in flight: the ADD hands them over itself.
+func (m *Monitor) ordinaryOwner(h ipam.Holding) string {
+	if h.Type != block.Workload || m.agent.InFlight(h.Active.Attachment()) {
+		return ""
+	}
+	return h.Active.PodUID
+}
+
+func (m *Monitor) adopt(ctx context.Context, l launcher) error {
+	return m.locked(ctx, func(ctx context.Context) (err error) {
+		for _, h := range l.held {
+			err = errors.Join(err, m.agent.VMs.Adopt(ctx, m.agent.Live, *l.Launcher, h))
+		}
+		return err
+	})
+}

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package vms
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/vmipam"
+)
+
+// followAll promotes the alternate owners on this node when they run their guests, until ctx ends.
+// Events only hurry: the timed passes alone would do. watch starts the watch of arrivals.
+func (m *Monitor) followAll(ctx context.Context, watch func()) {
+	warn := m.warner(ctx, "the address of a VM may not have followed its migration; the agent tries again")
+	timed := time.NewTicker(poll)
+	defer timed.Stop()
+	for started := false; ; started = true {
+		live := true
+		select {
+		case <-m.wake:
+			live = !started // a migration may have ended while no agent ran
+		case <-m.Arrivals.Gone(): // the last state of a VMI may have been skipped
+		case <-timed.C:
+		case <-ctx.Done():
+			return
+		}
+		if len(m.launchers()) > 0 {
+			watch()
+		}
+		warn(m.pass(ctx,
+			func(h ipam.Holding) string { return h.Alternate.PodUID },
+			func(ctx context.Context, l launcher) error { return m.follow(ctx, l, live) }))
+	}
+}
+
+// follow promotes the addresses of one launcher, if they are due.
+func (m *Monitor) follow(ctx context.Context, l launcher, live bool) error {
+	vmi, err := m.instance(ctx, l, live)
+	for _, h := range l.held {
+		if l.Launcher.Due(h.Alternate, vmi) {
+			err = errors.Join(err, m.promote(ctx, h))
+		}
+	}
+	return err
+}
+
+// instance returns the VMI of l, or the zero Instance if it is not known or no event calls for it. The
+// watch can only tell that the pod's own migration has switched. Any other state may be outdated.
+func (m *Monitor) instance(ctx context.Context, l launcher, live bool) (vmipam.Instance, error) {
+	o := l.held[0].Alternate
+	if vmi, _, current := m.Arrivals.Get(l.Namespace + "/" + l.Launcher.VMI); current && vmi.Migration.UID == o.MigrationUID && vmi.Runs(o) {
+		return vmi, nil
+	}
+	if !live && !l.Launcher.Due(o, vmipam.Instance{}) {
+		return vmipam.Instance{}, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	return m.agent.Live.Instance(ctx, l.Namespace, l.Launcher.VMI)
+}
+
+func (m *Monitor) promote(ctx context.Context, h ipam.Holding) error {
+	o := h.Alternate
+	err := m.locked(ctx, func(ctx context.Context) error { return m.agent.VMs.EnsureActiveVMOwnerAttrs(ctx, h.Addr, o) })
+	if errors.Is(err, vmipam.ErrNoAlternate) || errors.Is(err, vmipam.ErrOtherAlternate) {
+		return nil // the cache was outdated, and has the new owners from this read
+	}
+	if m.agent.Promoted(err); err == nil {
+		m.agent.Log.InfoContext(ctx, "the address of a VM has followed its guest to this node", "addr", h.Addr, "namespace", o.Namespace, "pod", o.Pod)
+	}
+	return err
+}

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package vms is the monitor of a node's KubeVirt VMs. It moves the addresses of a VM to this node when
+// the guest has arrived, and hands addresses to VMs whose pods got them as ordinary pods. Package
+// vmipam decides and writes.
+//
+// On a node without such pods the package makes no call, so KubeVirt may be absent, or come later.
+package vms
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+	"golang.org/x/time/rate"
+
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/vmipam"
+)
+
+const (
+	// poll is the time between two passes that trust no watch.
+	poll = 2 * time.Second
+	// callTimeout limits the work for one launcher.
+	callTimeout = 5 * time.Second
+	// atOnce limits the launchers that a pass serves at the same time.
+	atOnce = 32
+)
+
+// Agent has the parts of the node agent that a Monitor uses.
+type Agent struct {
+	Node     string
+	Pods     func() []kube.PodState // a change must call [Monitor.Hurry]
+	Live     vmipam.Cluster
+	IPAM     *ipam.Client
+	VMs      *vmipam.Client
+	Join     func(context.Context) (leave func(), err error) // takes the host lock, shared
+	InFlight func(block.Attachment) bool                     // reports whether a request is being served
+	Promoted func(error)                                     // counts an attempt
+	Log      *slog.Logger
+}
+
+// Arrivals is the watch of kube.WatchArrivals.
+type Arrivals interface {
+	Run(ctx context.Context)
+	Get(key string) (vmi vmipam.Instance, is, current bool)
+	Gone() <-chan struct{}
+}
+
+// Monitor follows the VMs of one node.
+type Monitor struct {
+	Arrivals Arrivals // set it before Run; a change must call [Monitor.Hurry]
+
+	agent Agent
+	wake  chan struct{} // holds a token after a change
+}
+
+// New returns a Monitor. It makes no call; Run does.
+func New(a Agent) *Monitor { return &Monitor{agent: a, wake: make(chan struct{}, 1)} }
+
+// Hurry asks for a pass. It does not block.
+func (m *Monitor) Hurry() {
+	select {
+	case m.wake <- struct{}{}:
+	default: // a token is waiting already
+	}
+}
+
+// Run makes passes until ctx ends. No error ends it: the next pass tries again.
+func (m *Monitor) Run(ctx context.Context) error {
+	var running sync.WaitGroup
+	running.Go(func() { m.adoptAll(ctx) }) // by itself, so that no migration waits for it
+	m.followAll(ctx, sync.OnceFunc(func() { running.Go(func() { m.Arrivals.Run(ctx) }) }))
+	running.Wait()
+	return nil
+}
+
+// launcher is a pod of the node that runs a VM, or waits for one.
+type launcher struct {
+	kube.PodState
+	held []ipam.Holding // those that the pass is about
+}
+
+// launchers returns the launchers that have not finished, by UID.
+func (m *Monitor) launchers() map[string]*launcher {
+	all := map[string]*launcher{}
+	for _, p := range m.agent.Pods() {
+		if p.Launcher != nil && !p.Terminal {
+			all[p.UID] = &launcher{PodState: p}
+		}
+	}
+	return all
+}
+
+// pass calls serve for each launcher that podOf names for an address of the node. podOf returns a UID,
+// or "".
+func (m *Monitor) pass(ctx context.Context, podOf func(ipam.Holding) string, serve func(context.Context, launcher) error) error {
+	launchers := m.launchers()
+	if len(launchers) == 0 {
+		return nil
+	}
+	var held []ipam.Holding
+	if err := m.locked(ctx, func(ctx context.Context) (err error) {
+		held, err = m.agent.IPAM.OwnHoldings(ctx, m.agent.Node)
+		return err
+	}); err != nil {
+		return err
+	}
+	for _, h := range held {
+		if l := launchers[podOf(h)]; l != nil {
+			l.held = append(l.held, h)
+		}
+	}
+	var g errgroup.Group
+	g.SetLimit(atOnce)
+	for _, l := range launchers {
+		if len(l.held) > 0 {
+			g.Go(func() error { return serve(ctx, *l) })
+		}
+	}
+	return g.Wait()
+}
+
+// locked calls do under the host lock, with a time limit.
+func (m *Monitor) locked(ctx context.Context, do func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	leave, err := m.agent.Join(ctx)
+	if err != nil {
+		return err
+	}
+	defer leave()
+	return do(ctx)
+}
+
+// warner returns a function that logs the errors of passes, one a minute at most.
+func (m *Monitor) warner(ctx context.Context, message string) func(error) {
+	sometimes := rate.Sometimes{Interval: time.Minute}
+	return func(err error) {
+		if err != nil && ctx.Err() == nil {
+			sometimes.Do(func() { m.agent.Log.WarnContext(ctx, message, "err", err) })
+		}
+	}
+}
