@@ -12,12 +12,12 @@ import (
 // Policy holds the settings that decide about allocations without an owner.
 type Policy struct {
 	// Grace is how long the owner must have been gone. If it is 0, only allocations whose node
-	// is gone or out of service are released.
+	// is gone or out of service are released, and those of VMs.
 	Grace time.Duration
 }
 
-// graceOf returns how long the owner of an allocation must have been gone.
-func (p Policy) graceOf(t block.Type) time.Duration { return max(p.Grace, ipam.RulesOf(t).MinGrace) }
+// GraceOf returns how long the owner of an allocation must have been gone.
+func (p Policy) GraceOf(t block.Type) time.Duration { return max(p.Grace, ipam.RulesOf(t).MinGrace) }
 
 // Verdict is the decision of [Classify] on an allocation.
 type Verdict uint8
@@ -42,7 +42,7 @@ func (v Verdict) String() string {
 // Reason explains a Verdict. The texts never change, because reports and scripts rely on them.
 type Reason string
 
-// The reasons. The last four come with a Candidate or a Leaked, the others with a Kept.
+// The reasons. The last five come with a Candidate or a Leaked, the others with a Kept.
 const (
 	Reserved         Reason = "Reserved"    // the host reserves the address (Windows) and releases it with the block
 	Unreadable       Reason = "Unreadable"  // the record cannot be read
@@ -60,12 +60,13 @@ const (
 	OwnerHasAnother  Reason = "OwnerHasAnother"  // the owner has a newer address for the same interface
 	NodeGone         Reason = "NodeGone"         // the owner and its node are gone
 	NodeOutOfService Reason = "NodeOutOfService" // the owner is gone, and its node is out of service
+	InterfaceGone    Reason = "InterfaceGone"    // the VM runs without the address
 )
 
 // Classify is the only rule for leaked addresses (INV-13). t is the type of the allocation, node
 // and owner are the presences of its [Holder]. gone is the time since the owner was first seen
-// Absent or Superseded. For a tunnel address, owner is the presence of the node's pods, see
-// classifyTunnel.
+// Absent, Superseded or Unplugged. For a tunnel address, owner is the presence of the node's pods,
+// see classifyTunnel. For a VM, [PresenceOf] sums up the VM and its pods.
 //
 // What happens to an address when its node dies:
 //
@@ -74,14 +75,15 @@ const (
 //	a pod that is gone      after the grace    kept          at once            at once
 //	a pod that has finished after the grace    kept          at once            at once
 //	a static pod, not shown kept               kept          kept               at once
-//	a VM that is gone       after the grace    kept          after 5 minutes    after 5 minutes
+//	a VM that is gone       after the grace    kept          after the grace    after the grace
 //	a newer one is in use   after the grace    the same      the same           the same
 //	a tunnel of the node    kept               kept          kept               after the pods'
 //
 // A pod that was deleted by force from a silent node may still run there. So may a pod that
 // "has finished", because others than the kubelet can write its phase. OutOfService means that
 // the machine is off; its static pods start again when it is back. If a pod reports a newer
-// address, the kubelet itself has ended the sandbox of the older one.
+// address, the kubelet itself has ended the sandbox of the older one. No DEL releases the address of
+// a VM, so its grace period is at least 5 minutes, and 0 does not turn its collection off.
 func Classify(t block.Type, node, owner Presence, p Policy, gone time.Duration) (Verdict, Reason) {
 	rules := ipam.RulesOf(t)
 	switch {
@@ -103,7 +105,7 @@ func Classify(t block.Type, node, owner Presence, p Policy, gone time.Duration) 
 		if node != Absent {
 			return Kept, StaticPod
 		}
-	case Absent, Superseded:
+	case Absent, Superseded, Unplugged:
 	default:
 		return Kept, OwnerNotKnown
 	}
@@ -111,6 +113,8 @@ func Classify(t block.Type, node, owner Presence, p Policy, gone time.Duration) 
 	switch {
 	case owner == Superseded:
 		why = OwnerHasAnother
+	case owner == Unplugged:
+		why = InterfaceGone
 	case node == Silent:
 		return Kept, NodeSilent
 	case node == OutOfService:
@@ -119,12 +123,13 @@ func Classify(t block.Type, node, owner Presence, p Policy, gone time.Duration) 
 		why, off = NodeGone, true
 	}
 	switch {
+	case rules.Owner == ipam.OwnerVM:
 	case off:
 		p.Grace = 0
 	case p.Grace <= 0:
 		return Kept, CollectionOff
 	}
-	if gone < p.graceOf(t) {
+	if gone < p.GraceOf(t) {
 		return Candidate, why
 	}
 	return Leaked, why
@@ -150,17 +155,23 @@ func classifyTunnel(node, pods Presence) (Verdict, Reason) {
 
 // again applies the rule to l with the present state of its node and owner.
 func (l Leak) again(p Policy, node, owner Presence) (Verdict, Reason) {
-	t, gone := HolderOf(l.Addr, l.Slot).Type, l.GoneFor
+	t := HolderOf(l.Addr, l.Slot).Type
 	switch {
 	case tunnel(t):
 		owner = Absent // no pod can have come to a node that is gone
 	case owner == Unreported && l.Reason == OwnerHasAnother:
 		owner = Superseded
 	}
-	if node == Present && (l.Reason == NodeGone || l.Reason == NodeOutOfService) {
-		gone = 0 // the node is back, so the grace period begins anew
+	return Classify(t, node, owner, p, stillGone(l.GoneFor, l.Reason, node))
+}
+
+// stillGone returns how much of the time that a pass has found still counts. If the node is back,
+// the grace period begins anew.
+func stillGone(gone time.Duration, found Reason, node Presence) time.Duration {
+	if node == Present && (found == NodeGone || found == NodeOutOfService) {
+		return 0
 	}
-	return Classify(t, node, owner, p, gone)
+	return gone
 }
 
 func tunnel(t block.Type) bool { return ipam.RulesOf(t).Owner == ipam.OwnerNode }

@@ -50,7 +50,7 @@ func TestClassify(t *testing.T) {
 		{"a VM moves", block.VM, Present, Absent, Policy{Grace: time.Minute}, 4 * time.Minute, Candidate, OwnerGone},
 		{"a VM is gone", block.VM, Present, Absent, Policy{Grace: time.Minute}, 5 * time.Minute, Leaked, OwnerGone},
 		{"a VM is gone, with a longer grace period", block.VM, Present, Absent, grace, 5 * time.Minute, Candidate, OwnerGone},
-		{"a VM, until somebody knows VMs, case D20", block.VM, Present, Unknown, grace, time.Hour, Kept, OwnerNotKnown},
+		{"a VM that may exist, case D20", block.VM, Present, Unknown, grace, time.Hour, Kept, OwnerNotKnown},
 		{"a service", block.LoadBalancer, Unknown, Unknown, grace, time.Hour, Kept, OwnerNotKnown},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -79,13 +79,20 @@ func goes(why Reason, least time.Duration) fate {
 	}
 }
 
-// goesLater expects a leak after the grace period too. Without a grace period the address is kept.
-func goesLater(why Reason, least time.Duration) fate {
+// goesLater expects a leak after the grace period. Without a grace period the address is kept.
+func goesLater(why Reason) fate {
 	return func(p Policy, gone time.Duration) (Verdict, Reason) {
 		if p.Grace == 0 {
 			return Kept, CollectionOff
 		}
-		return goes(why, max(p.Grace, least))(p, gone)
+		return goes(why, p.Grace)(p, gone)
+	}
+}
+
+// goesAsVM expects a leak after the grace period, but not before 5 minutes.
+func goesAsVM(why Reason) fate {
+	return func(p Policy, gone time.Duration) (Verdict, Reason) {
+		return goes(why, max(p.Grace, 5*time.Minute))(p, gone)
 	}
 }
 
@@ -94,8 +101,8 @@ func TestClassifyByNode(t *testing.T) {
 	nodes := []Presence{Present, Unknown, Silent, OutOfService, Absent}
 	const vm = 5 * time.Minute
 	exists, ends, unknown := stays(OwnerExists), stays(OwnerEnding), stays(OwnerNotKnown)
-	older, static, silent := goesLater(OwnerHasAnother, 0), stays(StaticPod), stays(NodeSilent)
-	gone, goneVM, olderVM := goesLater(OwnerGone, 0), goesLater(OwnerGone, vm), goesLater(OwnerHasAnother, vm)
+	older, static, silent := goesLater(OwnerHasAnother), stays(StaticPod), stays(NodeSilent)
+	gone, goneVM, olderVM := goesLater(OwnerGone), goesAsVM(OwnerGone), goesAsVM(OwnerHasAnother)
 	node, pods := stays(NodeExists), stays(NodeHasPods)
 	pending := func(Policy, time.Duration) (Verdict, Reason) { return Candidate, NodeGone }
 	all := func(f fate) []fate { return []fate{f, f, f, f, f} }
@@ -105,9 +112,10 @@ func TestClassifyByNode(t *testing.T) {
 		Absent:    {gone, gone, silent, goes(NodeOutOfService, 0), goes(NodeGone, 0)},
 	}
 	ofVM := maps.Clone(pod)
+	ofVM[Unplugged] = all(goesAsVM(InterfaceGone))
 	ofVM[Superseded] = all(olderVM)
-	ofVM[NodeBound] = []fate{static, static, static, static, goes(NodeGone, vm)}
-	ofVM[Absent] = []fate{goneVM, goneVM, silent, goes(NodeOutOfService, vm), goes(NodeGone, vm)}
+	ofVM[NodeBound] = []fate{static, static, static, static, goesAsVM(NodeGone)}
+	ofVM[Absent] = []fate{goneVM, goneVM, silent, goesAsVM(NodeOutOfService), goesAsVM(NodeGone)}
 	tunnel := map[Presence][]fate{}
 	for owner := range pod {
 		tunnel[owner] = []fate{node, unknown, node, node, pods}

@@ -12,7 +12,7 @@ import (
 // Presence says whether an owner or a node exists. The zero value is Unknown.
 type Presence uint8
 
-// The presences. Only Absent and Superseded mean that an address has no owner (INV-2).
+// The presences. Only Absent, Superseded and Unplugged mean that an address has no owner (INV-2).
 const (
 	Unknown     Presence = iota // the cache is not in sync, or the kind of owner is not known
 	Present                     // exists, and the address is its own
@@ -25,6 +25,9 @@ const (
 	// Of nodes only:
 	Silent       // not Ready: pods that are gone from the API server may still run there
 	OutOfService // the kubelet does not answer, and an operator says that the machine is off
+
+	// Of VMs only:
+	Unplugged // the guest runs, and none of its pods has the address
 )
 
 func (p Presence) String() string {
@@ -45,6 +48,8 @@ func (p Presence) String() string {
 		return "not ready"
 	case OutOfService:
 		return "out of service"
+	case Unplugged:
+		return "running without the address"
 	}
 	return "unknown"
 }

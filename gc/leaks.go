@@ -6,31 +6,55 @@ import (
 	"cmp"
 	"hash/maphash"
 	"slices"
+
+	"github.com/allod/allod/ipam/block"
 )
 
-// leaks plans the release of leaked addresses. If one address of a handle is not leaked, none of the
-// handle is released (INV-9).
+// Unit identifies the addresses that are released together or not at all (INV-9): those of a
+// handle, and for a VM those of one interface of a handle (case K38).
+type Unit struct {
+	Handle block.HandleID
+	IfName string // only for a VM
+}
+
+// UnitOf returns the unit of an allocation.
+func UnitOf(s block.Slot) Unit {
+	if ofVM(&s) {
+		return Unit{s.Handle, s.Active.IfName}
+	}
+	return Unit{Handle: s.Handle}
+}
+
+func (u Unit) hash(seed maphash.Seed) uint64 {
+	if u.IfName != "" {
+		return maphash.Comparable(seed, u)
+	}
+	return maphash.String(seed, string(u.Handle))
+}
+
+// leaks plans the release of leaked addresses. If one address of a Unit is not leaked, none of the
+// Unit is released (INV-9).
 func (p *pass) leaks() {
 	seed := maphash.MakeSeed()
-	byHandle := map[uint64][]int{} // of suspects
+	byUnit := map[uint64][]int{} // of suspects
 	for i := range p.suspects {
 		if l := &p.suspects[i]; l.Verdict == Leaked {
-			k := maphash.String(seed, string(l.Slot.Handle))
-			byHandle[k] = append(byHandle[k], i)
+			k := UnitOf(l.Slot).hash(seed)
+			byUnit[k] = append(byUnit[k], i)
 		}
 	}
-	if len(byHandle) == 0 {
+	if len(byUnit) == 0 {
 		return
 	}
-	members := make(map[uint64]int, len(byHandle))
+	members := make(map[uint64]int, len(byUnit))
 	p.each(func(h heldIn) {
 		k := h.hash(seed)
-		if _, leaked := byHandle[k]; leaked {
+		if _, leaked := byUnit[k]; leaked {
 			members[k]++
 		}
 	})
 	var whole [][]int
-	for k, of := range byHandle {
+	for k, of := range byUnit {
 		if members[k] == len(of) {
 			whole = append(whole, of)
 			continue
@@ -38,7 +62,7 @@ func (p *pass) leaks() {
 		for _, i := range of { // also if another handle has the same hash; the next pass uses another seed
 			l := &p.suspects[i]
 			l.Verdict, l.Reason = Candidate, SiblingIsInUse
-			p.node(l.Slot.Active.Node).keeps = true
+			p.keep(&l.Slot)
 		}
 	}
 	// Failed releases come last, so that a thousand of them do not stop the others (case D15).
@@ -57,10 +81,10 @@ func (p *pass) leaks() {
 	}
 }
 
-// hash returns the hash of the handle. A packed slot has the handle in two parts.
+// hash returns the hash of the Unit. A packed slot has the handle in two parts.
 func (h *held) hash(seed maphash.Seed) uint64 {
 	if h.other != nil {
-		return maphash.String(seed, string(h.other.Handle))
+		return UnitOf(*h.other).hash(seed)
 	}
 	var m maphash.Hash
 	m.SetSeed(seed)

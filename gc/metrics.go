@@ -68,7 +68,7 @@ func NewMetrics(more ...string) *Metrics {
 		}),
 		reclaimed: map[nodeOfPool]reclaimed{},
 	}
-	for _, op := range append(more, opRelease, opCollect, opClaims, opRepair, opNode, opRelabel, opAdmit) {
+	for _, op := range append(more, opRelease, opCollect, opClaims, opRepair, opNode, opRelabel, opAdmit, opClear, opRebind, opIntent) {
 		m.failed.WithLabelValues(op) // a series that begins with its first event hides it from rate()
 	}
 	return m
@@ -110,7 +110,7 @@ func (m *Metrics) Scanned(s Snapshot, took time.Duration) {
 func overdue(s Snapshot) (longest time.Duration) {
 	for i := range s.Suspects {
 		l := &s.Suspects[i]
-		longest = max(longest, l.GoneFor-s.Policy.graceOf(l.Slot.Type))
+		longest = max(longest, l.GoneFor-s.Policy.GraceOf(l.Slot.Type))
 	}
 	return longest
 }
@@ -119,7 +119,7 @@ func overdue(s Snapshot) (longest time.Duration) {
 func (m *Metrics) Reclaimed(l Leak) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	k := nodeOfPool{l.Pool, l.Slot.Active.Node}
+	k := nodeOfPool{l.Pool, userOf(&l.Slot)}
 	r, ok := m.reclaimed[k]
 	if !ok {
 		r.seen = m.last.At
@@ -201,7 +201,9 @@ func (m *Metrics) Collect(out chan<- prometheus.Metric) {
 	}
 	for _, u := range s.Nodes {
 		pool, node := cmp.Or(u.Pool, noPool), cmp.Or(u.Node, unknownNode)
-		gauge(nodeBlocks, float64(u.Blocks), pool, cmp.Or(u.Node, noAffinity))
+		if u.Node != NoNode {
+			gauge(nodeBlocks, float64(u.Blocks), pool, cmp.Or(u.Node, noAffinity))
+		}
 		gauge(nodeInUse, float64(u.InUse), pool, node)
 		gauge(nodeBorrowed, float64(u.Borrowed), pool, node)
 		gauge(nodeCandidates, float64(u.Candidates), pool, node)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 )
 
@@ -26,8 +27,9 @@ func (r *Runner) Once(ctx context.Context, wait func(time.Duration)) error {
 			return err
 		}
 	}
-	s.Scan(r.Facts, r.Clock.Now())
-	wait(max(s.Config().LeakGracePeriod, longestRequest) + time.Second)
+	r.tell(ctx, opIntent, readAll(ctx, r.Store.Handles, s.ApplyHandle))
+	first, _ := s.Scan(r.Facts, r.Clock.Now())
+	wait(max(first.Policy.GraceOf(block.VM), longestRequest) + time.Second)
 	plan, _ := s.Scan(r.Facts, r.Clock.Now())
 	r.carryOut(ctx, plan)
 	return nil

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
@@ -23,10 +24,12 @@ type Leak struct {
 	Reason   Reason
 	GoneFor  time.Duration // since a pass first found the owner gone
 	tries    int           // failed releases
+	planned  bool          // a pass has found the leak
+	running  string        // VM.Running at that pass
 }
 
 func (l Leak) identity() allocation {
-	return allocation{block: l.BlockUID, seq: l.Slot.Seq, ordinal: ordinalOf(l.Addr, l.Block)}
+	return allocation{block: l.BlockUID, seq: l.Slot.Seq, ordinal: ordinalOf(l.Addr, l.Block), part: l.running}
 }
 
 func ordinalOf(a netip.Addr, in netip.Prefix) uint8 {
@@ -41,8 +44,14 @@ type Plan struct {
 	// Policy is the policy that the pass applied.
 	Policy Policy
 	// Leaks are the addresses to release, after a live read has confirmed them. The list has
-	// all addresses of a handle, or none (INV-9).
+	// all addresses of a Unit, or none (INV-9).
 	Leaks []Leak
+	// DeadOwners are the pods to clear from the allocations of VMs, after a live read.
+	DeadOwners []DeadOwner
+	// Rebind are allocations of VMs whose instance another VirtualMachine has adopted.
+	Rebind []ipam.Holding
+	// Intents are the IPAMHandles to repair.
+	Intents []Intent
 	// Collect are blocks whose cooled addresses become free, and empty blocks without an
 	// affinity, which are deleted.
 	Collect []netip.Prefix
@@ -70,7 +79,8 @@ type GoneNode struct {
 
 // Empty reports whether there is nothing to do.
 func (p Plan) Empty() bool {
-	return len(p.Leaks)+len(p.Collect)+len(p.Claims)+len(p.Repair)+len(p.Nodes)+len(p.Relabel) == 0 && !p.Admit
+	return len(p.Leaks)+len(p.Collect)+len(p.Claims)+len(p.Repair)+len(p.Nodes)+len(p.Relabel) == 0 && !p.Admit &&
+		len(p.DeadOwners)+len(p.Rebind)+len(p.Intents) == 0
 }
 
 // Snapshot says how the address space was used at one pass. Nobody may change it.
@@ -81,6 +91,8 @@ type Snapshot struct {
 	Nodes  []NodeUse // by pool and node
 	// Suspects are all candidates and leaks, also those that the Plan has no room for.
 	Suspects []Leak
+	// DeadOwners are all dead owners, also those whose grace period is not over.
+	DeadOwners []DeadOwner
 	// NodeNetwork: the node agents build the tunnels and the NAT that pools ask for.
 	NodeNetwork bool
 }
@@ -94,7 +106,7 @@ type PoolUse struct {
 }
 
 // NodeUse counts the blocks and addresses that one node has of one pool. Node is "" for blocks and
-// addresses without a node.
+// addresses without a node, and [NoNode] for the addresses of VMs without a pod.
 type NodeUse struct {
 	Pool, Node string
 	Blocks     int // with the affinity of the node

@@ -29,7 +29,7 @@ func TestPackKeepsIdentity(t *testing.T) {
 			Seq: rapid.Uint64().Draw(t, "seq"), Since: time.Unix(int64(rapid.Uint32().Draw(t, "since")), 0).UTC(), Active: owner(""),
 		}
 		s.Handle = handleOf(s.Active)
-		switch rapid.IntRange(0, 4).Draw(t, "odd") {
+		switch rapid.IntRange(0, 6).Draw(t, "odd") {
 		case 0:
 			s.Handle = block.HandleID(word.Draw(t, "handle"))
 		case 1:
@@ -38,6 +38,10 @@ func TestPackKeepsIdentity(t *testing.T) {
 			s.Extra = "colour=red"
 		case 3:
 			s.Active.VM = word.Draw(t, "vm")
+		case 4:
+			s.Active.VMUID = word.Draw(t, "vm")
+		case 5:
+			s.Active.MigrationUID = word.Draw(t, "migration")
 		}
 		h := pack(7, s)
 		got := h.slot()

@@ -13,6 +13,7 @@ import (
 
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/vmipam"
 )
 
 // Releaser releases addresses whose owners are gone. The collector and the commands of operators
@@ -20,6 +21,8 @@ import (
 type Releaser struct {
 	// Client writes the releases. Without a Client nothing is written: a dry run.
 	Client *ipam.Client
+	// VMs keeps the intents of VMs in step with the releases. It may be nil for a store without VMs.
+	VMs *vmipam.Client
 	// Live confirms each leak right before its release.
 	Live LiveFacts
 	// Force releases without asking Live.
@@ -40,7 +43,7 @@ type Fate struct {
 }
 
 // Owned reports whether a live read found an owner of the address, or of another address of the
-// same handle. A pod counts as an owner while its node is not Ready.
+// same Unit. A pod counts as an owner while its node is not Ready.
 func (f Fate) Owned() bool { return owned(f.Err) }
 
 func owned(err error) bool { return errors.Is(err, errOwned) || errors.Is(err, errSilent) }
@@ -57,8 +60,8 @@ var (
 // passes between the confirmation and the release.
 const releaseBatch = 100
 
-// Release releases the leaks in batches, and yields what became of each batch. Leaks of one handle
-// must follow each other. All addresses of a handle are released, or none (INV-9). The error joins
+// Release releases the leaks in batches, and yields what became of each batch. Leaks of one Unit
+// must follow each other. All addresses of a Unit are released, or none (INV-9). The error joins
 // the failures of the batch: a failure costs only the addresses that it concerns (case D15), and an
 // address that has an owner is no failure.
 func (r Releaser) Release(ctx context.Context, leaks []Leak) iter.Seq2[[]Fate, error] {
@@ -93,6 +96,11 @@ func (r Releaser) batch(ctx context.Context, leaks []Leak) ([]Fate, error) {
 	if !r.Force {
 		failed = r.confirm(ctx, fates)
 	}
+	if r.Client == nil {
+		return fates, errors.Join(failed...)
+	}
+	marked, err := r.markIntents(ctx, fates)
+	failed = append(failed, err)
 	var due []int // indexes of fates
 	var releases []ipam.Release
 	for i, f := range fates {
@@ -100,16 +108,13 @@ func (r Releaser) batch(ctx context.Context, leaks []Leak) ([]Fate, error) {
 			due, releases = append(due, i), append(releases, f.release())
 		}
 	}
-	if r.Client == nil {
-		return fates, errors.Join(failed...)
-	}
 	got, err := r.Client.ReleaseIPs(ctx, releases)
 	for i, of := range due {
 		if fates[of].Outcome = got.Outcomes[i]; got.Outcomes[i] == 0 {
 			fates[of].Err = err
 		}
 	}
-	return fates, errors.Join(append(failed, err)...)
+	return fates, errors.Join(append(failed, err, r.syncIntents(ctx, marked))...)
 }
 
 // release asks for exactly the allocation that was seen (INV-8).
@@ -122,7 +127,7 @@ func (l Leak) release() ipam.Release {
 // confirm sets Err of each address that is not to be released, and returns the failed reads. No
 // other batch uses its reads of nodes: a Plan takes minutes, and a node may be back (case D5).
 func (r Releaser) confirm(ctx context.Context, fates []Fate) (failed []error) {
-	nodes := &liveNodes{facts: r.Live, asked: map[string]func() (Presence, error){}}
+	nodes := newLiveNodes(r.Live)
 	var g errgroup.Group
 	g.SetLimit(cmp.Or(r.Workers, DefaultWorkers))
 	for i := range fates {
@@ -132,17 +137,17 @@ func (r Releaser) confirm(ctx context.Context, fates []Fate) (failed []error) {
 		})
 	}
 	_ = g.Wait() // the errors are in fates
-	kept := map[block.HandleID]error{}
+	kept := map[Unit]error{}
 	for _, f := range fates {
-		if f.Err != nil && kept[f.Slot.Handle] == nil {
-			kept[f.Slot.Handle] = f.Err
+		if f.Err != nil && kept[UnitOf(f.Slot)] == nil {
+			kept[UnitOf(f.Slot)] = f.Err
 		}
 		if f.Err != nil && !f.Owned() {
 			failed = append(failed, f.Err)
 		}
 	}
 	for i := range fates {
-		fates[i].Err = cmp.Or(fates[i].Err, kept[fates[i].Slot.Handle]) // INV-9
+		fates[i].Err = cmp.Or(fates[i].Err, kept[UnitOf(fates[i].Slot)]) // INV-9
 	}
 	return failed
 }
@@ -151,6 +156,9 @@ func (r Releaser) confirm(ctx context.Context, fates []Fate) (failed []error) {
 // if it is. It always reads the node, because the cached node may be old.
 func (r Releaser) ask(ctx context.Context, nodes *liveNodes, l Leak) (err error) {
 	h := HolderOf(l.Addr, l.Slot)
+	if h.Type == block.VM {
+		return r.askVM(ctx, nodes, l)
+	}
 	node, owner := Unknown, Unknown
 	if h.Node != "" {
 		if node, err = nodes.node(ctx, h.Node); err != nil {
@@ -176,6 +184,10 @@ type liveNodes struct {
 	facts LiveFacts
 	mu    sync.Mutex
 	asked map[string]func() (Presence, error)
+}
+
+func newLiveNodes(f LiveFacts) *liveNodes {
+	return &liveNodes{facts: f, asked: map[string]func() (Presence, error){}}
 }
 
 func (n *liveNodes) node(ctx context.Context, name string) (Presence, error) {

@@ -14,6 +14,7 @@ import (
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/follow"
+	"github.com/allod/allod/vmipam"
 )
 
 // Options configure a Runner. Log and Observer may be nil.
@@ -52,6 +53,7 @@ type Observer interface {
 // saw (INV-8).
 type Runner struct {
 	Options
+	vms     *vmipam.Client
 	changes chan func(*State)
 }
 
@@ -67,7 +69,7 @@ func NewRunner(o Options) *Runner {
 		o.Clock = clock.RealClock{}
 	}
 	o.Workers = cmp.Or(o.Workers, DefaultWorkers)
-	return &Runner{Options: o, changes: make(chan func(*State), 64)}
+	return &Runner{Options: o, vms: vmipam.New(o.Client, o.Store, o.Log), changes: make(chan func(*State), 64)}
 }
 
 type nobody struct{}
@@ -82,6 +84,7 @@ func (r *Runner) Run(ctx context.Context) error {
 	g.Go(func() error { return watch(ctx, r, r.Store.Blocks, "blocks", (*State).ApplyBlock) })
 	g.Go(func() error { return watch(ctx, r, r.Store.Affinities, "block affinities", (*State).ApplyAffinity) })
 	g.Go(func() error { return watch(ctx, r, r.Store.Pools, "IP pools", (*State).ApplyPool) })
+	g.Go(func() error { return watch(ctx, r, r.Store.Handles, "IPAM handles", (*State).ApplyHandle) })
 	g.Go(func() error {
 		return watch(ctx, r, r.Store.Reservations, "IP reservations", (*State).ApplyReservation)
 	})

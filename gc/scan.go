@@ -4,6 +4,7 @@ package gc
 
 import (
 	"cmp"
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -27,6 +28,8 @@ func (s *State) Scan(f Facts, now time.Time) (Plan, Snapshot) {
 	p.supersede()
 	p.tunnels()
 	p.leaks()
+	p.vmOwners()
+	p.intents()
 	p.cold()
 	p.claims()
 	p.lifecycle()
@@ -58,7 +61,9 @@ type pass struct {
 	unreported []heldIn // allocations that their live owner does not report
 	stranded   []heldIn // tunnel addresses whose node is gone
 	suspects   []Leak
-	holders    []Holder // of the current block
+	holders    []Holder                   // of the current block
+	listable   map[netip.Addr]*block.Slot // all allocations but those of ordinary pods; an intent lists no others
+	vms        vmPass
 	plan       Plan
 }
 
@@ -88,7 +93,7 @@ func newPass(s *State, f Facts, now time.Time) *pass {
 		state: s, facts: f, now: now, storeNow: now.Add(s.ahead), policy: Policy{Grace: cfg.LeakGracePeriod}, cooldown: cfg.IPCooldown,
 		gone: make(map[allocation]absence, len(s.gone)), idle: make(map[idleness]time.Time, len(s.idle)),
 		blocks: make([]int, len(s.pools.items)),
-		nodes:  map[string]*nodePass{}, use: map[nodeOfPool]*NodeUse{},
+		nodes:  map[string]*nodePass{}, use: map[nodeOfPool]*NodeUse{}, listable: map[netip.Addr]*block.Slot{},
 	}
 	reservations := make([]pool.Reservation, 0, len(s.reservations.items))
 	for _, r := range s.reservations.items {
@@ -153,6 +158,13 @@ func (p *pass) block(r *record) {
 	for i := range holders {
 		holder := &holders[i]
 		tally.Allocated(holder.Addr)
+		if s := r.held[i].other; s != nil && (s.Active.VM != "" || s.Type != block.Workload || s.Unknown()) {
+			p.listable[holder.Addr] = s
+			if holder.Type == block.VM {
+				p.vm(heldIn{&r.held[i], r, name}, holder.Addr, host)
+				continue
+			}
+		}
 		if use == nil || use.Node != holder.Node {
 			node, use = p.node(holder.Node), p.useOf(name, holder.Node)
 		}
@@ -201,7 +213,7 @@ func (p *pass) judge(h heldIn, holder *Holder, node *nodePass, owner Presence) {
 	}
 	var absent absence
 	if owner != Present {
-		absent = p.absent(h, node.Presence, owner)
+		absent = p.absent(h.identity(), node.Presence, owner)
 	}
 	verdict, reason := Classify(holder.Type, node.Presence, owner, p.policy, p.now.Sub(absent.since))
 	p.found(h, holder, verdict, reason, absent)
@@ -215,15 +227,23 @@ func (p *pass) found(h heldIn, holder *Holder, verdict Verdict, reason Reason, a
 		return
 	}
 	p.node(holder.Node).loses = true
-	l := Leak{
-		Addr: holder.Addr, Block: h.in.cidr, BlockUID: h.in.uid, Slot: h.slot(), Pool: h.pool,
-		Verdict: verdict, Reason: reason, tries: absent.tries,
-	}
+	p.suspect(h, Leak{Addr: holder.Addr, Verdict: verdict, Reason: reason}, absent)
+}
+
+// keep notes that the nodes of an allocation keep an address.
+func (p *pass) keep(s *block.Slot) {
+	p.node(s.Active.Node).keeps, p.node(s.Alternate.Node).keeps = true, true
+}
+
+// suspect completes l, a candidate or leak, from its allocation and records it.
+func (p *pass) suspect(h heldIn, l Leak, absent absence) {
+	l.Block, l.BlockUID, l.Slot, l.Pool = h.in.cidr, h.in.uid, h.slot(), h.pool
+	l.tries, l.planned = absent.tries, true
 	if !absent.since.IsZero() {
 		l.GoneFor = p.now.Sub(absent.since)
 	}
 	p.suspects = append(p.suspects, l)
-	p.useOf(h.pool, holder.Node).Candidates++
+	p.useOf(h.pool, userOf(&l.Slot)).Candidates++
 }
 
 func (h heldIn) identity() allocation {
@@ -236,8 +256,7 @@ func (h heldIn) identity() allocation {
 // between two of them. They are at most half a grace period apart (see tick), which leaves the
 // node the other half. If it was unknown for longer than that whether the owner exists, the grace
 // period begins anew, too.
-func (p *pass) absent(h heldIn, node, owner Presence) absence {
-	k := h.identity()
+func (p *pass) absent(k allocation, node, owner Presence) absence {
 	a, ok := p.state.gone[k]
 	switch {
 	case owner == Superseded:
@@ -295,7 +314,7 @@ func (p *pass) supersede() {
 	}
 	p.each(func(h heldIn) {
 		o := h.holder(block.AddrAt(h.in.cidr, int(h.ordinal)))
-		if !pods[o.PodUID] {
+		if !pods[o.PodUID] || o.Type == block.VM { // the sequence of a VM's allocation says nothing about the age of a sandbox
 			return
 		}
 		k := interfaceOfHolder(o)
@@ -307,7 +326,7 @@ func (p *pass) supersede() {
 		o, owner := h.holder(block.AddrAt(h.in.cidr, int(h.ordinal))), Present
 		var absent absence
 		if last := reported[interfaceOfHolder(o)]; last.seq > h.seq && last.container != o.ContainerID {
-			owner, absent = Superseded, p.absent(h, p.node(o.Node).Presence, Superseded)
+			owner, absent = Superseded, p.absent(h.identity(), p.node(o.Node).Presence, Superseded)
 		}
 		verdict, reason := Classify(o.Type, p.node(o.Node).Presence, owner, p.policy, p.now.Sub(absent.since))
 		p.found(h, &o, verdict, reason, absent)
@@ -322,7 +341,7 @@ func (p *pass) tunnels() {
 		pods[i] = p.node(h.slot().Active.Node).pods()
 	}
 	for i, h := range p.stranded {
-		o, absent := h.holder(block.AddrAt(h.in.cidr, int(h.ordinal))), p.absent(h, Absent, Absent)
+		o, absent := h.holder(block.AddrAt(h.in.cidr, int(h.ordinal))), p.absent(h.identity(), Absent, Absent)
 		verdict, reason := Classify(o.Type, Absent, pods[i], p.policy, 0)
 		p.found(h, &o, verdict, reason, absent)
 	}
@@ -338,7 +357,7 @@ func (p *pass) each(fn func(heldIn)) {
 }
 
 func (p *pass) snapshot() Snapshot {
-	s := Snapshot{At: p.now, Policy: p.policy, Suspects: p.suspects, NodeNetwork: p.state.Config().NodeNetwork == datastore.NetworkEnabled}
+	s := Snapshot{At: p.now, Policy: p.policy, Suspects: p.suspects, DeadOwners: p.vms.dead, NodeNetwork: p.state.Config().NodeNetwork == datastore.NetworkEnabled}
 	for i, q := range p.pools {
 		s.Pools = append(s.Pools, PoolUse{Pool: q, Unassignable: p.unassignable[i], Usage: p.tallies[i].Usage(), Blocks: p.blocks[i]})
 	}

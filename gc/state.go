@@ -28,6 +28,7 @@ type State struct {
 	pools        table[string, pool.Pool]
 	reservations table[string, pool.Reservation]
 	config       table[string, datastore.Config]
+	intents      table[block.HandleID, datastore.Handle]
 
 	gone map[allocation]absence
 	idle map[idleness]time.Time
@@ -47,6 +48,9 @@ type allocation struct {
 	block   string // UID
 	seq     uint64
 	ordinal uint8
+	// part separates the grace periods in the allocation of a VM. It is the UID of a dead pod, or of
+	// the instance that runs without the address.
+	part string
 }
 
 // absence says since when an allocation has no owner, and how often its release has failed.
@@ -59,13 +63,14 @@ type absence struct {
 	tries   int
 }
 
-// idleness identifies an unused block, or a claim that disagrees with its block. After any change of
-// the block or claim the identity is a new one.
+// idleness identifies an unused block, or a claim or intent that disagrees with its block. After any
+// change of the block or claim the identity is a new one.
 type idleness struct {
-	block string // UID; "" for a claim without one
-	seq   uint64
-	claim datastore.AffinityKey
-	state datastore.AffinityState
+	block  string // UID; "" for a claim without one
+	seq    uint64
+	claim  datastore.AffinityKey
+	state  datastore.AffinityState
+	intent block.HandleID
 }
 
 // NewState returns an empty State.
@@ -76,6 +81,7 @@ func NewState() *State {
 		pools:        newTable[string, pool.Pool](),
 		reservations: newTable[string, pool.Reservation](),
 		config:       newTable[string, datastore.Config](),
+		intents:      newTable[block.HandleID, datastore.Handle](),
 		gone:         map[allocation]absence{},
 		idle:         map[idleness]time.Time{},
 	}
@@ -209,7 +215,7 @@ func (s *State) Released(l Leak, err error) {
 	a, ok := s.gone[k]
 	switch {
 	case !ok:
-	case err == nil, errors.Is(err, errSilent):
+	case err == nil, errors.Is(err, errSilent), errors.Is(err, errInUse):
 		delete(s.gone, k)
 	default:
 		a.tries++

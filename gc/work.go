@@ -30,8 +30,9 @@ func (r *Runner) carryOut(ctx context.Context, p Plan) (report func(*State) (mor
 	if p.Empty() {
 		return nil
 	}
+	refuted, did := r.repairVMs(ctx, p)
 	failed := r.release(ctx, p)
-	did := len(failed) < len(p.Leaks)
+	did = did || len(failed) < len(p.Leaks)
 	if len(p.Collect) > 0 {
 		got, err := r.Client.CollectBlocks(ctx, p.Collect, len(p.Collect))
 		r.tell(ctx, opCollect, err)
@@ -60,6 +61,9 @@ func (r *Runner) carryOut(ctx context.Context, p Plan) (report func(*State) (mor
 		s.plans++
 		for _, l := range p.Leaks {
 			s.Released(l, failed[l.identity()])
+		}
+		for _, k := range refuted {
+			delete(s.gone, k)
 		}
 		if relabelled {
 			s.Relabelled(p.Relabel)
@@ -95,7 +99,7 @@ func except(err error, these ...error) error {
 // release releases the leaks of a Plan, and returns the errors of those that it did not release.
 func (r *Runner) release(ctx context.Context, p Plan) (failed map[allocation]error) {
 	failed = map[allocation]error{}
-	releaser := Releaser{Client: r.Client, Live: r.Live, Policy: p.Policy, Workers: r.Workers}
+	releaser := Releaser{Client: r.Client, VMs: r.vms, Live: r.Live, Policy: p.Policy, Workers: r.Workers}
 	for fates, err := range releaser.Release(ctx, p.Leaks) {
 		r.tell(ctx, opRelease, err)
 		for _, f := range fates {

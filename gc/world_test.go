@@ -32,6 +32,7 @@ type cluster struct {
 	pods   map[string]block.Owner // by UID
 	ghosts map[string]ghost       // by UID
 	ledger map[string][]netip.Addr
+	virt   virt
 	// seen is the cached state of the cluster. It lags until sees is called.
 	seen  snapshotOfCluster
 	state *State
@@ -41,6 +42,7 @@ type cluster struct {
 type snapshotOfCluster struct {
 	nodes map[string]Presence
 	pods  map[string]block.Owner
+	virt
 }
 
 var epoch = time.Date(2026, 12, 1, 10, 0, 0, 0, time.UTC)
@@ -133,7 +135,7 @@ func (c *cluster) lose(node string) {
 
 // sees updates the caches.
 func (c *cluster) sees() {
-	c.seen = snapshotOfCluster{map[string]Presence{}, map[string]block.Owner{}}
+	c.seen = snapshotOfCluster{map[string]Presence{}, map[string]block.Owner{}, c.virt}
 	maps.Copy(c.seen.nodes, c.nodes)
 	for uid, o := range c.pods {
 		c.seen.pods[uid] = o
@@ -185,6 +187,7 @@ func (c *cluster) hear() {
 	tell(c, s.Reservations, c.state.ApplyReservation)
 	tell(c, s.Config, c.state.ApplyConfig)
 	tell(c, s.Affinities, c.state.ApplyAffinity)
+	tell(c, s.Handles, c.state.ApplyHandle)
 	tell(c, s.Blocks, c.state.ApplyBlock)
 	c.must(c.state.Synced())
 }

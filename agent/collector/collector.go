@@ -52,7 +52,7 @@ type Collector struct {
 // API calls; "" for no log.
 func New(o config.GC, version, callLog string, log *slog.Logger) (*Collector, error) {
 	c := &Collector{o: o, log: log, registry: prometheus.NewRegistry(), passNow: make(chan struct{}, 1)}
-	c.process, c.metrics = obs.NewProcess(c.registry, version), gc.NewMetrics(opStatus, opEvent, opOwners)
+	c.process, c.metrics = obs.NewProcess(c.registry, version), gc.NewMetrics(opStatus, opEvent, opOwners, opVMs)
 	c.registry.MustRegister(c.metrics)
 
 	agent := "allod-agent/" + version + " (gc)"
@@ -164,8 +164,9 @@ func (c *Collector) collect(ctx context.Context) error {
 	return nil
 }
 
-// startPasses starts the next pass early in three cases: pods and nodes are known for the first
-// time; a node was deleted; the time figuresEvery has passed, so that the pools' figures stay fresh.
+// startPasses starts the next pass early in four cases: pods and nodes, or VMs, are known for the
+// first time; a node was deleted; a VM has adopted an instance; the time figuresEvery has passed,
+// so that the pools' figures stay fresh.
 func (c *Collector) startPasses(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	known := make(chan struct{}, 1)
@@ -182,6 +183,7 @@ func (c *Collector) startPasses(ctx context.Context) error {
 			select {
 			case <-known:
 			case <-c.facts.NodeGone():
+			case <-c.facts.VMsChanged():
 			case <-old.C:
 				c.countFault()
 			case <-ctx.Done():
@@ -196,11 +198,14 @@ func (c *Collector) startPasses(ctx context.Context) error {
 	return g.Wait()
 }
 
-// countFault counts a failure while pods or nodes are not watched. Passes go on meanwhile, but find
-// no leak.
+// countFault counts a failure while pods, nodes or VMs are not watched. Passes go on meanwhile, but
+// find no leak of such owners.
 func (c *Collector) countFault() {
 	if c.facts.Fault() != nil { // Fault has been logged
 		c.metrics.Failed(opOwners)
+	}
+	if c.facts.VMFault() != nil {
+		c.metrics.Failed(opVMs)
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
@@ -43,6 +44,7 @@ const (
 	opStatus = "write the status of an IP pool"
 	opEvent  = "write an Event"
 	opOwners = "watch pods and nodes" // while this fails, no address counts as leaked
+	opVMs    = "watch VMs"            // while this fails, all VMs keep their addresses
 )
 
 // reporter tells operators about the work of a gc.Runner. Metrics change at once. run writes the
@@ -99,6 +101,9 @@ func (r *reporter) Reclaimed(l gc.Leak) {
 
 func describe(l gc.Leak) string {
 	o := l.Slot.Active
+	if l.Slot.Type == block.VM {
+		return fmt.Sprintf("%v of VM %s/%s (%s)", l.Addr, o.Namespace, o.VM, l.Reason)
+	}
 	who := string(l.Slot.Type)
 	if o.Pod != "" {
 		who = "pod " + o.PodName()

@@ -31,13 +31,14 @@ import (
 //
 // Methods are safe for concurrent use.
 type Facts struct {
-	// Kinds answer for owners other than pods, such as VMs and services. Set them before the first
+	// Kinds answer for owners other than pods and VMs, such as services. Set them before the first
 	// question. An owner of any other kind is Unknown.
 	Kinds map[ipam.OwnerKind]Kind
 
 	server *server
 	pods   *kubewatch.Objects[key, *namedPod]
 	nodes  *kubewatch.Objects[string, Node]
+	virt   *kubeVirt
 }
 
 // Kind answers for the owners of one kind, from memory and from the API server, as
@@ -65,6 +66,7 @@ const otherwise = "until they are, none counts as gone"
 func newFacts(s *server, which *cache.ListWatch, log *slog.Logger) *Facts {
 	return &Facts{
 		server: s,
+		virt:   newKubeVirt(s.vms(), s.instances(), log),
 		pods:   kubewatch.New(kubewatch.Source[key, *namedPod]{Resource: pods, Server: which, Trim: trimPod, Latest: true, Otherwise: otherwise, Log: log}),
 		nodes:  kubewatch.New(kubewatch.Source[string, Node]{Resource: nodes, Server: s.nodes(), Trim: trimNode, Latest: true, Otherwise: otherwise, Log: log}),
 	}
@@ -95,6 +97,7 @@ func (f *Facts) Run(ctx context.Context) error {
 	var running sync.WaitGroup
 	running.Go(func() { f.pods.Run(ctx) })
 	running.Go(func() { f.nodes.Run(ctx) })
+	running.Go(func() { f.virt.run(ctx) })
 	running.Wait()
 	return nil
 }

@@ -227,18 +227,20 @@ func TestBeforeTheFirstList(t *testing.T) {
 // Kinds answer for owners that are not pods.
 func TestKinds(t *testing.T) {
 	f := still(t, nil)
-	f.Kinds = map[ipam.OwnerKind]Kind{ipam.OwnerVM: {
-		Owner: func(h gc.Holder) gc.Presence { return map[string]gc.Presence{"db": gc.Present}[h.VM] },
-		Live:  func(_ context.Context, h gc.Holder) (gc.Presence, error) { return gc.Absent, fmt.Errorf("%s", h.VM) },
+	f.Kinds = map[ipam.OwnerKind]Kind{ipam.OwnerService: {
+		Owner: func(h gc.Holder) gc.Presence { return map[string]gc.Presence{"db": gc.Present}[h.Namespace] },
+		Live: func(_ context.Context, h gc.Holder) (gc.Presence, error) {
+			return gc.Absent, fmt.Errorf("%s", h.Namespace)
+		},
 	}}
-	h := gc.Holder{Type: block.VM, Owner: block.Owner{VM: "db"}}
+	h := gc.Holder{Type: block.LoadBalancer, Owner: block.Owner{Namespace: "db"}}
 	if got := f.Owners(h)[0]; got != gc.Present {
 		t.Errorf("from memory: %v", got)
 	}
 	if got, err := f.Live().Owner(t.Context(), h); got != gc.Absent || err == nil || err.Error() != "db" {
 		t.Errorf("live: %v, %v", got, err)
 	}
-	h.Type = block.LoadBalancer
+	h.Type = "futureAddress"
 	if got, err := f.Live().Owner(t.Context(), h); got != gc.Unknown || err == nil {
 		t.Errorf("a type that nobody answers for: %v, %v", got, err)
 	}

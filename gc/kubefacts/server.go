@@ -12,6 +12,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/rest"
@@ -34,8 +36,9 @@ var Rights = map[string][]string{
 
 // server is an API server.
 type server struct {
-	whole rest.Interface
-	meta  metadata.Interface
+	whole  rest.Interface
+	meta   metadata.Interface
+	custom dynamic.Interface
 }
 
 func newServer(cfg *rest.Config) (*server, error) {
@@ -51,7 +54,11 @@ func newServer(cfg *rest.Config) (*server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("client of the API server: %w", err)
 	}
-	return &server{whole: whole, meta: meta}, nil
+	custom, err := dynamic.NewForConfig(cfg)
+	if err != nil {
+		return nil, fmt.Errorf("client of the API server: %w", err)
+	}
+	return &server{whole: whole, meta: meta, custom: custom}, nil
 }
 
 func (s *server) pods(which fields.Selector) *cache.ListWatch {
@@ -66,7 +73,7 @@ func (s *server) nodes() *cache.ListWatch {
 func (s *server) metadata(ctx context.Context, namespace, name string) (metav1.Object, error) {
 	m, err := s.meta.Resource(corev1.SchemeGroupVersion.WithResource(pods)).Namespace(namespace).Get(ctx, name, metav1.GetOptions{})
 	if err != nil {
-		return nil, missing(err, pods, name)
+		return nil, missing(err, corev1.Resource(pods), name)
 	}
 	return m, nil
 }
@@ -75,7 +82,7 @@ func (s *server) metadata(ctx context.Context, namespace, name string) (metav1.O
 func (s *server) pod(ctx context.Context, namespace, name string) (*corev1.Pod, error) {
 	p := &corev1.Pod{}
 	if err := s.whole.Get().Namespace(namespace).Resource(pods).Name(name).Do(ctx).Into(p); err != nil {
-		return nil, missing(err, pods, name)
+		return nil, missing(err, corev1.Resource(pods), name)
 	}
 	return p, nil
 }
@@ -84,7 +91,7 @@ func (s *server) pod(ctx context.Context, namespace, name string) (*corev1.Pod, 
 func (s *server) node(ctx context.Context, name string) (*corev1.Node, error) {
 	n := &corev1.Node{}
 	if err := s.whole.Get().Resource(nodes).Name(name).Do(ctx).Into(n); err != nil {
-		return nil, missing(err, nodes, name)
+		return nil, missing(err, corev1.Resource(nodes), name)
 	}
 	return n, nil
 }
@@ -92,12 +99,12 @@ func (s *server) node(ctx context.Context, name string) (*corev1.Node, error) {
 // missing returns nil if the API server has answered that the object does not exist. Not every 404
 // proves this (INV-10). client-go also returns a NotFound error if some other server listens at the
 // address. An API server without this resource sends a 404 for the path.
-func missing(err error, resource, name string) error {
+func missing(err error, of schema.GroupResource, name string) error {
 	s, ok := errors.AsType[*apierrors.StatusError](err)
 	if ok && apierrors.IsNotFound(s) && !apierrors.IsUnexpectedServerError(s) {
-		if d := s.ErrStatus.Details; d != nil && d.Kind == resource && d.Name == name {
+		if d := s.ErrStatus.Details; d != nil && d.Kind == of.Resource && d.Name == name {
 			return nil
 		}
 	}
-	return fmt.Errorf("read %s %s: %w", resource, name, kubewatch.Advised(err, "the verb get on "+resource))
+	return fmt.Errorf("read %s %s: %w", of.Resource, name, kubewatch.AdvisedIn(of.Group, err, "the verb get on "+of.Resource))
 }

@@ -27,6 +27,9 @@ type Some struct {
 	facts *Facts
 	pods  map[podName]*corev1.Pod // nil: there is none
 	nodes map[string]bool         // that were read
+
+	vms     map[vmName]machine // that were read
+	vmFault error
 }
 
 type podName struct{ namespace, name string }
@@ -36,7 +39,8 @@ var _ gc.Facts = (*Some)(nil)
 // reading is how many objects are read at the same time.
 const reading = 20
 
-// Read reads the pods and nodes that the holders name.
+// Read reads the pods, nodes and VMs that the holders name, see gc.HoldersOf. A VM that cannot be
+// read is no error, see [Some.VMFault].
 func Read(ctx context.Context, cfg *rest.Config, holders []gc.Holder) (*Some, error) {
 	f, err := New(cfg, slog.New(slog.DiscardHandler))
 	if err != nil {
@@ -77,7 +81,7 @@ func Read(ctx context.Context, cfg *rest.Config, holders []gc.Holder) (*Some, er
 			s.pods[podName{p.Namespace, p.Name}] = p
 		}
 	}
-	return s, errors.Join(f.pods.Set(pods), f.nodes.Set(nodes))
+	return s, errors.Join(f.pods.Set(pods), f.nodes.Set(nodes), s.readVMs(ctx, holders))
 }
 
 // readAll reads what is there of these objects.

@@ -24,6 +24,15 @@ func Advised(err error, right string) error {
 	return err
 }
 
+// AdvisedIn is Advised for a resource of an API group that may not be installed. For the core
+// group, "", the two are the same.
+func AdvisedIn(group string, err error, right string) error {
+	if group != "" && apierrors.IsNotFound(err) {
+		return fmt.Errorf("%w; check that the CRDs of %s are installed", err, group)
+	}
+	return Advised(err, right)
+}
+
 // answer returns the message of the API server, "" if it did not answer. The text of a connection
 // error contains a port, and differs at every try.
 func answer(err error) string {

@@ -18,6 +18,7 @@ import (
 // Source says which objects to watch, and how to trim them.
 type Source[K comparable, V any] struct {
 	Resource string // "pods"
+	Group    string // of a custom resource, for the advice if its CRD is missing
 	Server   *cache.ListWatch
 	// Trim returns the key and the trimmed copy of an object, and false for an object of another
 	// type.
@@ -156,7 +157,7 @@ func (w *Objects[K, V]) failed(ctx context.Context, err error) {
 	if ctx.Err() != nil {
 		return
 	}
-	err = Advised(err, "the verbs list and watch on "+w.of.Resource)
+	err = AdvisedIn(w.of.Group, err, "the verbs list and watch on "+w.of.Resource)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.fault == nil || answer(w.fault) != answer(err) {

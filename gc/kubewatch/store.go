@@ -74,7 +74,7 @@ func (w *Objects[K, V]) list(ctx context.Context, o metav1.ListOptions, progress
 func (w *Objects[K, V]) Fill(ctx context.Context, progress func(n int)) error {
 	all, err := w.list(ctx, metav1.ListOptions{Limit: pageSize}, progress)
 	if err != nil {
-		return fmt.Errorf("list %s: %w", w.of.Resource, Advised(err, "the verb list on "+w.of.Resource))
+		return fmt.Errorf("list %s: %w", w.of.Resource, AdvisedIn(w.of.Group, err, "the verb list on "+w.of.Resource))
 	}
 	items := make([]any, 0, len(all.Items))
 	for _, e := range all.Items {

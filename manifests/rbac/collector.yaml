@@ -26,6 +26,12 @@ rules:
 - apiGroups: [ipam.allod.io]
   resources: [blockaffinities]
   verbs: [get, list, watch, create, update, delete]   # create: for a block that lost its affinity in a crash
+- apiGroups: [ipam.allod.io]
+  resources: [ipamhandles]
+  verbs: [get, list, watch, create, update, delete]   # create: for a VM whose IPAMHandle was deleted
+- apiGroups: [kubevirt.io]
+  resources: [virtualmachines, virtualmachineinstances]
+  verbs: [get, list, watch]                           # used only while a VM has an address
 - apiGroups: [""]
   resources: [pods, nodes]
   verbs: [get, list, watch]

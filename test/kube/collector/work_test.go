@@ -21,6 +21,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/ipam"
@@ -75,7 +76,7 @@ func (c *cluster) awaitEvent(t *testing.T, pool, reason string, count int32) (me
 
 // The life of a pool that operators change only with kubectl. The pool is admitted, reports its
 // use, gets leaked addresses back, and is deleted when no pod uses it. All of that needs every
-// permission in the manifest, and no other.
+// permission in the manifest but those for VMs, and no other.
 func TestPoolsAndLeaks(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
@@ -140,7 +141,7 @@ func TestPoolsAndLeaks(t *testing.T) {
 	c.lan(t)
 	used := rightsOf(t, r)
 	maps.Copy(used, c.repair(t))
-	if d := cmp.Diff(granted(t), slices.Sorted(maps.Keys(used))); d != "" {
+	if d := cmp.Diff(slices.DeleteFunc(granted(t), onlyForVMs), slices.Sorted(maps.Keys(used))); d != "" {
 		t.Errorf("granted against used (-granted +used):\n%s", d)
 	}
 }
@@ -250,17 +251,7 @@ func (c *cluster) repair(t *testing.T) map[string]bool {
 	must(t, err)
 	must(t, c.store.Store().Affinities.Delete(t.Context(), claim))
 
-	var mu sync.Mutex
-	used := map[string]bool{}
-	cfg := c.server.ConfigFor(c.token(t, "allod-gc"))
-	cfg.Wrap(func(next http.RoundTripper) http.RoundTripper {
-		return roundTrip(func(r *http.Request) (*http.Response, error) {
-			mu.Lock()
-			defer mu.Unlock()
-			used[text(kubestore.RightFor(r.Method, r.URL))] = true
-			return next.RoundTrip(r)
-		})
-	})
+	cfg, used := c.account(t)
 	as, err := kubestore.New(cfg, kubestore.Options{})
 	must(t, err)
 	defer as.Close()
@@ -271,6 +262,24 @@ func (c *cluster) repair(t *testing.T) map[string]bool {
 		t.Errorf("node-a has %d claims, want that of %v", n, netip.Prefix(in))
 	}
 	return used
+}
+
+// account returns a client configuration with the collector's account, and the permissions that its
+// calls need. Read the permissions after all calls have ended.
+func (c *cluster) account(t *testing.T) (*rest.Config, map[string]bool) {
+	t.Helper()
+	var mu sync.Mutex
+	used := map[string]bool{}
+	cfg := c.server.ConfigFor(c.token(t, "allod-gc"))
+	cfg.Wrap(func(next http.RoundTripper) http.RoundTripper {
+		return roundTrip(func(r *http.Request) (*http.Response, error) {
+			mu.Lock()
+			used[text(kubestore.RightFor(r.Method, r.URL))] = true
+			mu.Unlock()
+			return next.RoundTrip(r)
+		})
+	})
+	return cfg, used
 }
 
 type roundTrip func(*http.Request) (*http.Response, error)

@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kubefacts
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/tools/cache"
+	"k8s.io/client-go/util/workqueue"
+
+	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/ipam/block"
+)
+
+var (
+	_ gc.VMFacts     = (*Facts)(nil)
+	_ gc.VMFacts     = (*Some)(nil)
+	_ gc.LiveVMFacts = (*Live)(nil)
+)
+
+// unasked is the time without a question after which the watches of KubeVirt end. Passes are
+// closer together than that.
+const unasked = 15 * time.Minute
+
+// kubeVirt caches the VirtualMachines and their instances. It watches them only while passes ask
+// about VMs, so a cluster without addresses of VMs gets no call to kubevirt.io.
+type kubeVirt struct {
+	vms       *kubewatch.Objects[vmName, string] // the UIDs
+	instances *kubewatch.Objects[vmName, instance]
+	asked     chan struct{} // holds a token after a question
+	changed   chan struct{} // see Facts.VMsChanged
+	watching  atomic.Bool
+}
+
+func newKubeVirt(vms, instances *cache.ListWatch, log *slog.Logger) *kubeVirt {
+	const otherwise = "until they are, all VMs keep their addresses"
+	k := &kubeVirt{asked: make(chan struct{}, 1), changed: make(chan struct{}, 1)}
+	k.vms = kubewatch.New(kubewatch.Source[vmName, string]{
+		Resource: VMResource.Resource, Group: VMResource.Group, Server: vms, Trim: trimVM, Latest: true, Otherwise: otherwise, Log: log,
+	})
+	k.instances = kubewatch.New(kubewatch.Source[vmName, instance]{
+		Resource: VMIResource.Resource, Group: VMIResource.Group, Server: instances, Trim: k.noteAdoption, Latest: true, Otherwise: otherwise, Log: log,
+	})
+	return k
+}
+
+// noteAdoption trims an instance, and signals if it has a new owner.
+func (k *kubeVirt) noteAdoption(o metav1.Object) (vmName, instance, bool) {
+	name, now, ok := trimInstance(o)
+	if before, _, _ := k.instances.Get(name); before.UID == now.UID && now.VMUID != "" && before.VMUID != now.VMUID {
+		signal(k.changed)
+	}
+	return name, now, ok
+}
+
+func signal(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default: // there is a token already
+	}
+}
+
+func (k *kubeVirt) run(ctx context.Context) {
+	for {
+		select {
+		case <-k.asked:
+			k.watch(ctx)
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// watch watches until ctx ends or nobody asks any more.
+func (k *kubeVirt) watch(ctx context.Context) {
+	k.watching.Store(true)
+	defer k.watching.Store(false)
+	var running sync.WaitGroup
+	defer running.Wait()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	running.Go(func() { k.vms.Run(ctx) })
+	running.Go(func() { k.instances.Run(ctx) })
+	running.Go(func() {
+		if k.vms.Wait(ctx) == nil && k.instances.Wait(ctx) == nil {
+			signal(k.changed)
+		}
+	})
+	for {
+		select {
+		case <-k.asked:
+		case <-time.After(unasked):
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// VM implements gc.VMFacts. The first question makes Run watch KubeVirt's kinds. While a kind is
+// missing, forbidden or not read yet, no VM is gone and none is running.
+func (f *Facts) VM(o block.Owner) gc.VM {
+	name := vmNameOf(o)
+	if !name.valid() {
+		return gc.VM{}
+	}
+	signal(f.virt.asked)
+	vmUID, _, vmsCurrent := f.virt.vms.Get(name)
+	vmi, _, vmisCurrent := f.virt.instances.Get(name)
+	vmi.Running = vmi.Running && f.Node(vmi.node) == gc.Present
+	switch vm := gc.VMOf(o, vmUID, vmi.VMI); {
+	case vmsCurrent && vmisCurrent:
+		return vm
+	case vm.Is == gc.Present:
+		return gc.VM{Is: gc.Present}
+	}
+	return gc.VM{}
+}
+
+// ListVMs adds the present VMs to the Facts of [List]. After an error no VM counts as gone.
+func (f *Facts) ListVMs(ctx context.Context) error {
+	if err := f.virt.vms.Fill(ctx, func(int) {}); err != nil {
+		return err
+	}
+	return f.virt.instances.Fill(ctx, func(int) {})
+}
+
+// VMFault returns why VMs are not watched although passes ask about them, or nil.
+func (f *Facts) VMFault() error {
+	if !f.virt.watching.Load() {
+		return nil
+	}
+	return errors.Join(f.virt.vms.Fault(), f.virt.instances.Fault())
+}
+
+// VMsChanged receives a value when the next pass should come early: the VMs have become known, or a
+// VirtualMachine has adopted an instance. The channel has room for one value.
+func (f *Facts) VMsChanged() <-chan struct{} { return f.virt.changed }
+
+// VM implements gc.LiveVMFacts.
+func (l *Live) VM(ctx context.Context, o block.Owner) (gc.VM, error) {
+	if !vmNameOf(o).valid() {
+		return gc.VM{}, errors.New("no VM is recorded")
+	}
+	m, err := l.facts.server.machine(ctx, vmNameOf(o))
+	if err != nil {
+		return gc.VM{}, err
+	}
+	return gc.VMOf(o, m.vmUID, m.vmi.VMI), nil
+}
+
+// readVMs reads the VMs that the holders name. A VM that cannot be read stays unknown.
+func (s *Some) readVMs(ctx context.Context, holders []gc.Holder) error {
+	var names []vmName
+	named := map[vmName]bool{}
+	for _, h := range holders {
+		if n := vmNameOf(h.Owner); h.Type == block.VM && h.VMUID != "" && n.valid() && !named[n] {
+			names, named[n] = append(names, n), true
+		}
+	}
+	var mu sync.Mutex
+	s.vms = map[vmName]machine{}
+	workqueue.ParallelizeUntil(ctx, reading, len(names), func(i int) {
+		m, err := s.facts.server.machine(ctx, names[i])
+		mu.Lock()
+		defer mu.Unlock()
+		if s.vmFault = cmp.Or(s.vmFault, err); err == nil {
+			s.vms[names[i]] = m
+		}
+	})
+	return context.Cause(ctx)
+}
+
+// VM implements gc.VMFacts.
+func (s *Some) VM(o block.Owner) gc.VM {
+	m, read := s.vms[vmNameOf(o)]
+	if !read {
+		return gc.VM{}
+	}
+	return gc.VMOf(o, m.vmUID, m.vmi.VMI)
+}
+
+// VMFault returns why a VM could not be read, or nil.
+func (s *Some) VMFault() error { return s.vmFault }

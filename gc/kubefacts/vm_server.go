@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kubefacts
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/tools/cache"
+
+	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/ipam/block"
+)
+
+// The resources of KubeVirt. Facts and Live need the verbs get, list and watch on them, but only in
+// a cluster in which a VM has an address.
+var (
+	VMResource  = schema.GroupVersionResource{Group: "kubevirt.io", Version: "v1", Resource: "virtualmachines"}
+	VMIResource = VMResource.GroupVersion().WithResource("virtualmachineinstances")
+)
+
+// createdBy is the label of a launcher pod with the UID of its instance.
+const createdBy = "kubevirt.io/created-by"
+
+// vmName is the name of a VirtualMachine and of its instance.
+type vmName struct{ namespace, name string }
+
+func vmNameOf(o block.Owner) vmName { return vmName{o.Namespace, o.VM} }
+
+func (n vmName) valid() bool { return n.namespace != "" && n.name != "" }
+
+// instance is a trimmed VirtualMachineInstance.
+type instance struct {
+	gc.VMI
+	node string
+}
+
+// trimVM returns the UID of a VirtualMachine.
+func trimVM(o metav1.Object) (vmName, string, bool) {
+	return vmName{o.GetNamespace(), o.GetName()}, string(o.GetUID()), true
+}
+
+func trimInstance(o metav1.Object) (vmName, instance, bool) {
+	u, ok := o.(*unstructured.Unstructured)
+	if !ok {
+		return vmName{}, instance{}, false
+	}
+	phase, _, _ := unstructured.NestedString(u.Object, "status", "phase")
+	node, _, _ := unstructured.NestedString(u.Object, "status", "nodeName")
+	i := instance{gc.VMI{UID: string(u.GetUID()), Running: phase == "Running" && node != "" && u.GetDeletionTimestamp() == nil}, node}
+	if by := metav1.GetControllerOf(u); by != nil && by.Kind == "VirtualMachine" {
+		i.VMUID = string(by.UID)
+	}
+	return vmName{u.GetNamespace(), u.GetName()}, i, true
+}
+
+func (s *server) vms() *cache.ListWatch {
+	all := s.meta.Resource(VMResource)
+	return &cache.ListWatch{
+		ListWithContextFunc:  func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) { return all.List(ctx, o) },
+		WatchFuncWithContext: all.Watch,
+	}
+}
+
+func (s *server) instances() *cache.ListWatch {
+	all := s.custom.Resource(VMIResource)
+	return &cache.ListWatch{
+		ListWithContextFunc:  func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) { return all.List(ctx, o) },
+		WatchFuncWithContext: all.Watch,
+	}
+}
+
+// machine has the VirtualMachine and the instance of one name. Each is zero if it does not exist.
+type machine struct {
+	vmUID string
+	vmi   instance
+}
+
+// machine reads a VirtualMachine and then its instance. In this order no instance is missed,
+// because a VirtualMachine that is gone starts none.
+func (s *server) machine(ctx context.Context, n vmName) (machine, error) {
+	var m machine
+	vm, err := s.meta.Resource(VMResource).Namespace(n.namespace).Get(ctx, n.name, metav1.GetOptions{})
+	if err == nil {
+		m.vmUID = string(vm.UID)
+	} else if err := missing(err, VMResource.GroupResource(), n.name); err != nil {
+		return m, err
+	}
+	vmi, err := s.custom.Resource(VMIResource).Namespace(n.namespace).Get(ctx, n.name, metav1.GetOptions{})
+	if err != nil {
+		return m, missing(err, VMIResource.GroupResource(), n.name)
+	}
+	if _, m.vmi, _ = trimInstance(vmi); m.vmi.Running {
+		m.vmi.Running, err = s.launched(ctx, n.namespace, m.vmi)
+	}
+	return m, err
+}
+
+// launched reports whether a launcher pod of an instance runs on the instance's node, and the node
+// is Ready. The phase of the instance is no proof: while KubeVirt is down, it stays Running after
+// the guest has shut down.
+func (s *server) launched(ctx context.Context, namespace string, i instance) (bool, error) {
+	n, err := s.node(ctx, i.node)
+	if n == nil || nodePresence(n) != gc.Present {
+		return false, err
+	}
+	var list corev1.PodList
+	if err := s.whole.Get().Namespace(namespace).Resource(pods).Param("labelSelector", createdBy+"="+i.UID).Do(ctx).Into(&list); err != nil {
+		return false, fmt.Errorf("list the launcher pods in %s: %w", namespace, kubewatch.Advised(err, "the verb list on "+pods))
+	}
+	return slices.ContainsFunc(list.Items, func(p corev1.Pod) bool {
+		return p.Spec.NodeName == i.node && p.Status.Phase == corev1.PodRunning && p.DeletionTimestamp == nil
+	}), nil
+}

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package gc
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/vmipam"
+)
+
+// Intent names an IPAMHandle that disagrees with the blocks: it is missing, lacks an address, lists
+// an address that the handle does not have, or is still marked as releasing.
+type Intent struct {
+	Handle block.HandleID
+	Addrs  []netip.Addr // that the blocks have for the handle
+}
+
+// intentDelay is the time for which a pass ignores an intent that disagrees with the blocks. The two
+// kinds have separate watches, so they disagree for a moment after each write.
+const intentDelay = leastTick
+
+// ApplyHandle applies a change of an intent. [State.Synced] does not wait for intents, because an
+// account without the right to read them must still collect the addresses of pods.
+func (s *State) ApplyHandle(c datastore.Change[block.HandleID, datastore.Handle]) {
+	s.intents.apply(c.Kind, c.Entry.Key, c.Entry.Value)
+}
+
+// intents compares the intents with the blocks.
+func (p *pass) intents() {
+	if !p.state.intents.synced {
+		return
+	}
+	has := map[block.HandleID][]netip.Addr{}
+	wrong := map[block.HandleID]bool{}
+	for a, s := range p.listable {
+		if ofVM(s) {
+			has[s.Handle] = append(has[s.Handle], a)
+			if !slices.Contains(p.state.intents.items[s.Handle].Addrs, a) {
+				wrong[s.Handle] = true
+			}
+		}
+	}
+	for handle, intent := range p.state.intents.items {
+		if p.outdated(handle, intent) {
+			wrong[handle] = true
+		}
+	}
+	var due []aged[Intent]
+	for handle := range wrong {
+		if age := p.since(idleness{intent: handle}); age >= intentDelay {
+			slices.SortFunc(has[handle], netip.Addr.Compare)
+			due = append(due, aged[Intent]{Intent{handle, has[handle]}, age})
+		}
+	}
+	p.plan.Intents = batch(p, due, func(x, y Intent) int { return cmp.Compare(x.Handle, y.Handle) })
+}
+
+// outdated reports whether an intent is marked, is empty, or lists an address too many. An intent
+// is left alone if it lists an unreadable allocation, or if its handle belongs to no VM (INV-2).
+func (p *pass) outdated(handle block.HandleID, intent datastore.Handle) bool {
+	outdated := intent.Releasing || len(intent.Addrs) == 0
+	for _, a := range intent.Addrs {
+		s := p.listable[a]
+		switch {
+		case s != nil && (s.Unknown() || s.Handle == handle && !ofVM(s)):
+			return false
+		case s == nil || !vmipam.Listed(handle, *s):
+			outdated = true
+		}
+	}
+	return outdated
+}

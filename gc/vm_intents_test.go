@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package gc
+
+import (
+	"context"
+	"errors"
+	"net/netip"
+	"testing"
+	"time"
+
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/kv"
+	"github.com/allod/allod/ipam/datastore/memstore"
+)
+
+func TestIntentsAreRepaired(t *testing.T) {
+	free := netip.MustParseAddr("10.0.0.255")
+	for name, change := range map[string]func(*datastore.Handle){
+		"deleted":          nil,
+		"left marked":      func(h *datastore.Handle) { h.Releasing = true },
+		"lacks an address": func(h *datastore.Handle) { h.Addrs = h.Addrs[:1] },
+		"lists a free one": func(h *datastore.Handle) { h.Addrs = append(h.Addrs, free) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			g := newGuest(t, vmGrace)
+			second, intents := g.plug("net1"), g.mem.Store().Handles
+			e, err := intents.Get(t.Context(), vmHandle)
+			g.must(err)
+			if change == nil {
+				err = intents.Delete(t.Context(), e)
+			} else {
+				change(&e.Value)
+				_, err = intents.Update(t.Context(), e)
+			}
+			g.must(err)
+			g.passes(intentDelay)
+			g.has(g.addr, second)
+			if plan, _ := g.passes(time.Hour); len(plan.Intents) > 0 {
+				t.Errorf("planned again: %+v", plan.Intents)
+			}
+		})
+	}
+}
+
+func TestIntentOfAnADDIsLeftAlone(t *testing.T) {
+	g := newGuest(t, vmGrace)
+	g.set(g.addr, block.OwnerUpdate{Type: new(block.Workload), Handle: new(handleOf(g.pod))})
+	if plan, _ := g.passes(time.Hour); len(plan.Intents) > 0 {
+		t.Errorf("planned %+v", plan.Intents)
+	}
+}
+
+// Each call of the store during a release is the first to fail in turn. No address is released under
+// an unmarked intent, and the next collector completes the release.
+func TestReleaseOfVMIsCompleted(t *testing.T) {
+	for good, cut := 0, true; cut; good++ {
+		g := newGuest(t, vmGrace)
+		g.remove()
+		g.collect()
+		g.wait(vmGrace)
+		s, faults := g.mem.Client("collector")
+		calls := 0
+		faults.Hook(func(_ context.Context, op memstore.Op) error {
+			if calls++; calls > good && (op.Table == kv.Handles || calls == good+1) {
+				return errors.New("forbidden")
+			}
+			return nil
+		})
+		g.pass(s)
+		cut = calls > good
+		if e, err := g.mem.Store().Handles.Get(t.Context(), vmHandle); err == nil && !e.Value.Releasing {
+			g.has(g.addr)
+		}
+		g.state = NewState()
+		g.passes(vmGrace)
+		g.has()
+	}
+}

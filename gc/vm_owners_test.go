@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package gc
+
+import (
+	"testing"
+	"time"
+
+	"github.com/allod/allod/ipam/block"
+)
+
+// Case D18.
+func TestDeadOwnersAreCleared(t *testing.T) {
+	const never = 1000 * time.Hour
+	for _, tt := range []struct {
+		name         string
+		alternate    bool
+		node         Presence
+		grace, after time.Duration
+	}{
+		{"active", false, Present, time.Minute, time.Minute},
+		{"active, collection off", false, Present, 0, 5 * time.Minute},
+		{"active, silent node", false, Silent, vmGrace, never},
+		{"active, node out of service", false, OutOfService, vmGrace, 0},
+		{"active, node deleted", false, Absent, 0, 0},
+		{"alternate", true, Present, vmGrace, vmGrace},
+		{"alternate, silent node", true, Silent, vmGrace, vmGrace},
+		{"alternate, node deleted", true, Absent, vmGrace, 0},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			g := newGuest(t, tt.grace)
+			target := g.target()
+			dead, want := g.pod, [2]block.Owner{g.pod.WithoutPod(), target}
+			if tt.alternate {
+				dead, want = target, [2]block.Owner{g.pod}
+			}
+			g.vanish(dead)
+			g.nodes[dead.Node] = tt.node
+			if before := g.slot(g.addr); tt.after > 0 {
+				if g.passes(tt.after - 1); g.slot(g.addr) != before {
+					t.Fatal("cleared too early")
+				}
+			}
+			g.passes(1)
+			if s := g.slot(g.addr); ([2]block.Owner{s.Active, s.Alternate} == want) != (tt.after != never) {
+				t.Errorf("the allocation is %+v", s)
+			}
+			g.has(g.addr)
+		})
+	}
+}
+
+func TestDeadOwnerIsConfirmed(t *testing.T) {
+	for name, change := range map[string]func(*guest){
+		"the pod exists":     func(g *guest) { g.pods[g.pod.PodUID] = g.pod },
+		"the node is back":   func(g *guest) { g.nodes["node-a"] = Present },
+		"the node is silent": func(g *guest) { g.nodes["node-a"] = Silent },
+	} {
+		g := newGuest(t, vmGrace)
+		g.lose("node-a")
+		g.hear()
+		g.sees()
+		change(g)
+		if plan, _ := g.pass(g.mem.Store()); len(plan.DeadOwners) != 1 || g.slot(g.addr).Active != g.pod {
+			t.Errorf("%s: planned %+v, and the allocation is %+v", name, plan.DeadOwners, g.slot(g.addr))
+		}
+	}
+}
+
+// A deleted node goes when no pod of a VM is left on it. Its block stays for the VM (case K37).
+func TestNodeGoesAndVMStays(t *testing.T) {
+	g := newGuest(t, 0)
+	target := g.target()
+	ofA, ofB := g.tunnelOn("node-a"), g.tunnelOn("node-b")
+	g.virt.vmi = VMI{}
+	g.lose("node-a")
+	delete(g.nodes, "node-b")
+	g.passes(time.Hour)
+	if g.slot(ofA).State == block.Allocated || g.slot(ofB).State != block.Allocated {
+		t.Fatalf("only the alternate's node must keep its tunnel: %+v, %+v", g.slot(ofA), g.slot(ofB))
+	}
+	g.vanish(target)
+	g.passes(time.Hour)
+	g.passes(time.Hour)
+	if left := g.blocks(); len(left) != 1 || !left[0].Affinity.IsZero() || len(g.state.claims.items) != 0 {
+		t.Errorf("left: %+v, %+v", left, g.state.claims.items)
+	}
+	g.has(g.addr)
+}
+
+func TestAdoptedInstanceKeepsItsAddress(t *testing.T) {
+	g := newGuest(t, vmGrace)
+	g.virt.vmUID, g.virt.vmi.VMUID = "vm-2", "vm-2"
+	g.collect()
+	g.stop()
+	g.passes(time.Hour)
+	g.has(g.addr)
+}

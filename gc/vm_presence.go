@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package gc
+
+import (
+	"net/netip"
+	"time"
+
+	"github.com/allod/allod/ipam/block"
+)
+
+// ofVM reports whether an allocation belongs to a VM that can be looked up. Users of the library
+// may write the type without the UID of a VM. Such an allocation is always kept (INV-2).
+func ofVM(s *block.Slot) bool { return s.Type == block.VM && s.Active.VMUID != "" && !s.Unknown() }
+
+// HoldersOf returns the holder of an allocated address. For a VM, its active and its alternate pod
+// follow as holders of the type block.Workload.
+func HoldersOf(a netip.Addr, s block.Slot) []Holder {
+	return append([]Holder{HolderOf(a, s)}, launchersOf(a, &s)...)
+}
+
+// launchersOf returns the pods of a VM's allocation, the active one first.
+func launchersOf(a netip.Addr, s *block.Slot) (pods []Holder) {
+	for _, o := range []block.Owner{s.Active, s.Alternate} {
+		if ofVM(s) && o.HasPod() {
+			pods = append(pods, Holder{Type: block.Workload, Owner: o, Addr: a})
+		}
+	}
+	return pods
+}
+
+// PresenceOf returns the presences that [Classify] needs for an allocation.
+func PresenceOf(f Facts, a netip.Addr, s block.Slot) (node, owner Presence) {
+	h := HolderOf(a, s)
+	if h.Type == block.VM {
+		return vmPresence(cachedVM(f, &s), cachedLaunchers(f, a, &s))
+	}
+	return f.Node(h.Node), f.Owners(h)[0]
+}
+
+func cachedVM(f Facts, s *block.Slot) VM {
+	if vms, ok := f.(VMFacts); ok && ofVM(s) {
+		return vms.VM(s.Active)
+	}
+	return VM{}
+}
+
+// launcher is a pod in the allocation of a VM, with the presences of the pod and of its node.
+type launcher struct {
+	block.Owner
+	node, pod Presence
+}
+
+func newLauncher(h Holder, node, pod Presence) launcher {
+	if pod == Unreported { // a new sandbox replaces the old one in the allocation, so none is superseded
+		pod = Present
+	}
+	return launcher{h.Owner, node, pod}
+}
+
+func cachedLaunchers(f Facts, a netip.Addr, s *block.Slot) (pods []launcher) {
+	for _, h := range launchersOf(a, s) {
+		pods = append(pods, newLauncher(h, f.Node(h.Node), f.Owners(h)[0]))
+	}
+	return pods
+}
+
+// vmPresence sums up a VM and the pods of one of its allocations for Classify. Of two nodes it
+// returns the one on which a pod is more likely to run on.
+func vmPresence(vm VM, pods []launcher) (node, owner Presence) {
+	for i, l := range pods {
+		if i == 0 || l.node == Silent || node == Absent || node == OutOfService {
+			node = l.node
+		}
+	}
+	switch {
+	case vm.Is == Present && vm.Running != "" && len(pods) == 0:
+		return node, Unplugged
+	case vm.Is != Absent:
+		return node, vm.Is
+	}
+	owner = Absent
+	for _, l := range pods {
+		switch l.pod {
+		case Absent:
+		case Present, Terminating:
+			return node, Terminating
+		default:
+			owner = Unknown
+		}
+	}
+	return node, owner
+}
+
+// nodeOfLauncher returns the presence of the node that counts for clearing pods[i]. A silent node
+// does not protect an alternate while the active pod lives: the guest runs in the active pod, and
+// its next migration needs the place of the alternate.
+func nodeOfLauncher(pods []launcher, i int) Presence {
+	if i > 0 && pods[i].node == Silent && pods[0].pod == Present {
+		return Present
+	}
+	return pods[i].node
+}
+
+// classifyLauncher applies the rule for pods to a pod of a VM. Leaked means that the pod is cleared
+// from the allocation. That releases no address, so it is done even if the grace period is 0.
+func classifyLauncher(node, pod Presence, p Policy, gone time.Duration) (Verdict, Reason) {
+	if p.Grace <= 0 {
+		p.Grace = p.GraceOf(block.VM)
+	}
+	return Classify(block.Workload, node, pod, p, gone)
+}
