@@ -255,3 +255,13 @@ func TestAdoptGate(t *testing.T) {
 		}
 	})
 }
+
+// The store loses blocks one by one. An address of the other family does not make a lost one outdated.
+func TestUnassignedGoesByFamily(t *testing.T) {
+	lost := heldBy("u1", "c1", "fd00::1")
+	for stored, want := range map[string]int{"10.0.0.1": 1, "fd00::2": 0, "fd00::1": 0} {
+		if got := unassigned([]use{{lost.Addr, lost.Active}}, []ipam.Holding{heldBy("u1", "c1", stored)}); len(got) != want {
+			t.Errorf("the store has %s: %d addresses are assigned again, want %d", stored, len(got), want)
+		}
+	}
+}
