@@ -73,6 +73,7 @@ var (
 		{Network: "net", Namespace: "ns", Pod: "p1", PodUID: "u1", ContainerID: "c2", IfName: "eth0", Node: "node-a"},
 		{Network: "net", Namespace: "ns", Pod: "p1", PodUID: "u2", ContainerID: "c3", IfName: "eth0", Node: "node-a"},
 		{Node: "node-b", NodeUID: "n2"},
+		{Namespace: "shop", VM: "db", VMUID: "v 1", VMIUID: "i1", MigrationUID: "m%1"},
 		{},
 	}
 	affinities = []Affinity{{}, Host("node-a"), Host("node-b"), {VirtualAffinity, "lb"}}

@@ -87,7 +87,7 @@ func (c *cluster) empty() {
 	c.t.Helper()
 	ctx := c.t.Context()
 	for _, kind := range []string{
-		v1alpha1.KindPool, v1alpha1.KindReservation, v1alpha1.KindConfiguration, v1alpha1.KindBlock, v1alpha1.KindAffinity,
+		v1alpha1.KindPool, v1alpha1.KindReservation, v1alpha1.KindConfiguration, v1alpha1.KindBlock, v1alpha1.KindAffinity, v1alpha1.KindHandle,
 	} {
 		all := c.kinds.Resource(v1alpha1.Resource(kind))
 		if kind == v1alpha1.KindPool { // finalizers hold the pools
@@ -208,9 +208,14 @@ func (c *cluster) podOn(node, ns, name string, annotations map[string]string) fi
 		Spec:       corev1.PodSpec{NodeName: node, Containers: []corev1.Container{{Name: "c", Image: "none"}}},
 	}, metav1.CreateOptions{})
 	must(c.t, err)
+	return sandboxOf(p)
+}
+
+// sandboxOf returns the first sandbox of a pod.
+func sandboxOf(p *corev1.Pod) fixture.Sandbox {
 	return fixture.Sandbox{
-		ContainerID: fixture.Digest("container of " + string(p.UID)), Netns: "/var/run/netns/" + fixture.Digest(name)[:12],
-		Namespace: ns, Pod: name, UID: string(p.UID),
+		ContainerID: fixture.Digest("container of " + string(p.UID)), Netns: "/var/run/netns/" + fixture.Digest(p.Name)[:12],
+		Namespace: p.Namespace, Pod: p.Name, UID: string(p.UID),
 	}
 }
 

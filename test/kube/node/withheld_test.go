@@ -98,6 +98,9 @@ func (n *node) awaitRight(account string, r right, has bool) {
 func TestWithheldRights(t *testing.T) {
 	t.Cleanup(func() { must(t, shared.ApplyFile(context.Background(), rbacFile())) })
 	for _, r := range rightsOf(t, rbacFile()) {
+		if r.forVMs() {
+			continue // see TestKubeVirtRights
+		}
 		t.Run(r.String(), func(t *testing.T) {
 			c := newCluster(t)
 			c.pools(poolManifest("v4", "cidr: 10.0.0.0/29, blockSize: 30"))

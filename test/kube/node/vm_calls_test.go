@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package node
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/allod/allod/test/fixture"
+)
+
+// forVMs reports whether only the requests of launchers need r.
+func (r right) forVMs() bool { return r.group == "kubevirt.io" || r.resource == "ipamhandles" }
+
+// Each right for VMs is needed, the ADD names it if it is missing, and nothing leaks (case C6).
+func TestKubeVirtRights(t *testing.T) {
+	t.Cleanup(func() { must(t, shared.ApplyFile(context.Background(), rbacFile())) })
+	h := newHosts(t, false)
+	h.a.log.mayLack = true
+	for _, r := range slices.DeleteFunc(rightsOf(t, rbacFile()), func(r right) bool { return !r.forVMs() }) {
+		t.Run(r.String(), func(t *testing.T) {
+			g := h.guest(t)
+			s := g.start(g.a)
+			if r.verb == "update" { // a second interface changes the intent
+				nic{name: "net1"}.add(g.a, s)
+			}
+			before := len(g.held())
+			give := g.a.withhold(r)
+			g.a.refused("ADD", g.a.conf(nil, nil), s, 11, r.verb+" on "+r.resource)
+			g.counts(before)
+			give()
+			g.awaitOwners(eth0.add(g.a, s), s.Pod, "")
+		})
+	}
+}
+
+// The calls to the store that the life of a VM costs the agents. None of them lists all blocks.
+func TestKubeVirtCalls(t *testing.T) {
+	g := newHosts(t, true).guest(t)
+	v4, ctx := nic{name: "eth0"}, t.Context()
+	for _, a := range g.agents {
+		a.add(a.conf(nil, nil), a.pod("on-"+a.name))
+		if calls := a.log.take(t); slices.ContainsFunc(rights(calls), right.forVMs) {
+			t.Errorf("%s has no VM, and its agent called %v", a.name, rights(calls))
+		}
+	}
+	costs := func(a *agent, what string, wantReads, wantWrites int) {
+		calls := slices.DeleteFunc(a.log.requests(t), func(c call) bool { return c.right().group != "ipam.allod.io" })
+		t.Attr("figures", fmt.Sprintf("%s: %d reads, %d writes", what, reads(calls), writes(calls)))
+		all := slices.ContainsFunc(calls, func(c call) bool { return c.right().verb == "list" && !c.query.Has("labelSelector") })
+		if !a.log.late() && (all || reads(calls) > wantReads || writes(calls) > wantWrites) {
+			t.Errorf("%s: want %d reads and %d writes at most: %+v", what, wantReads, wantWrites, calls)
+		}
+	}
+	a, b := g.agents[0], g.agents[1]
+	first := g.start(g.a)
+	addrs := v4.add(g.a, first)
+	costs(a, "first ADD of a VM", 3, 3)
+	v4.del(g.a, first)
+	costs(a, "DEL of a launcher", 1, 1)
+	source := g.start(g.b)
+	v4.add(g.b, source)
+	costs(b, "ADD after a restart", 4, 1)
+	target, m := g.migrate(g.a)
+	v4.add(g.a, target)
+	costs(a, "ADD of a target", 5, 1)
+	must(t, m.HandOff(ctx))
+	must(t, m.Ready(ctx))
+	g.awaitOwners(addrs, target.Pod, source.Pod)
+	fixture.Await(t, "the promotion is counted", func() bool {
+		_, metrics := a.get("/metrics")
+		return strings.Contains(metrics, `ipam_vm_promotions_total{result="ok"} 1`)
+	}, a.logged)
+	costs(a, "promotion", 2, 1)
+}

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package vmipam
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+var parsedInstances = map[string]Instance{
+	`{"metadata": {"namespace": "shop", "name": "db", "uid": "i", "ownerReferences": [
+		{"apiVersion": "kubevirt.io/v1", "kind": "VirtualMachine", "name": "db", "uid": "v", "controller": true}]},
+	  "status": {"nodeName": "a", "activePods": {"q": "b", "p": "a"}, "migrationState": {
+		"migrationUid": "m", "sourcePod": "s", "targetPod": "t", "targetNode": "b", "endTimestamp": null,
+		"targetNodeDomainReadyTimestamp": "2026-03-02T10:00:00Z", "abortRequested": true}}}`: {
+		Namespace: "shop", Name: "db", UID: "i", VMUID: "v", Node: "a", Pods: []string{"p", "q"},
+		Migration: Migration{UID: "m", SourcePod: "s", TargetPod: "t", TargetNode: "b", Ready: true},
+	},
+	// Case K41: the instances of a replica set have no VM.
+	`{"metadata": {"uid": "i", "ownerReferences": [
+		{"apiVersion": "kubevirt.io/v1", "kind": "VirtualMachineInstanceReplicaSet", "uid": "r", "controller": true}]}}`: {UID: "i", VMUID: "i"},
+
+	`{"status": {"phase": "WaitingForSync"}}`: {Decentralized: true},
+
+	`{"status": {"migrationState": {"targetState": {"syncAddress": "192.0.2.1:9185"}}}}`: {Decentralized: true},
+
+	`{"metadata": {"uid": "i"}, "status": {"migrationState": {"sourceState": {"virtualMachineInstanceUID": "i"}, "targetState": {}}}}`: {UID: "i", VMUID: "i"},
+
+	`{"status": {"migrationState": {"sourceState": {"virtualMachineInstanceUID": "j"}, "completed": true, "endTimestamp": "2026-03-02T10:00:00Z"}}}`: {
+		Migration: Migration{Completed: true},
+	},
+}
+
+func TestParseInstance(t *testing.T) {
+	for text, want := range parsedInstances {
+		got, err := ParseInstance([]byte(text))
+		if d := cmp.Diff(want, got); d != "" || err != nil {
+			t.Errorf("%s: %v (-want +got):\n%s", text, err, d)
+		}
+	}
+	if _, err := ParseInstance([]byte(`{"status": {"migrationState": {"failed": "yes"}}}`)); err == nil {
+		t.Error("a migration that may have failed was accepted")
+	}
+}
+
+func TestLauncherOf(t *testing.T) {
+	vmi := Reference{APIVersion: "kubevirt.io/v1", Kind: "VirtualMachineInstance", Name: "db", UID: "i", Controller: true}
+	labels := map[string]string{"kubevirt.io": "virt-launcher", "kubevirt.io/migrationJobUID": "m"}
+	for networks, interfaces := range map[string][]string{
+		"":                 {"eth0"},
+		"lan, shop/lab@x ": {"eth0", "net1", "x"},
+		`[{"name": "lan", "interface": "pod1"}, {"name": "lab"}]`: {"eth0", "pod1", "net2"},
+	} {
+		got := LauncherOf(vmi, labels, map[string]string{annotationNetworks: networks, "kubevirt.io/migration-target-ready-timestamp": "now"})
+		if d := cmp.Diff(&Launcher{VMI: "db", VMIUID: "i", MigrationUID: "m", Arrived: true, Interfaces: interfaces}, got); d != "" {
+			t.Errorf("%q (-want +got):\n%s", networks, d)
+		}
+	}
+	foreign := vmi
+	foreign.APIVersion = "example.com/v1"
+	if LauncherOf(foreign, labels, nil) != nil || LauncherOf(vmi, map[string]string{"kubevirt.io": "hotplug-disk"}, nil) != nil {
+		t.Error("a pod without a VM counts as a launcher")
+	}
+}
+
+func FuzzParse(f *testing.F) {
+	for text := range parsedInstances {
+		f.Add(text)
+	}
+	f.Add(`[{"interface": "pod1"}, null]`)
+	f.Add("a@b,,c")
+	f.Fuzz(func(t *testing.T, text string) {
+		if i, err := ParseInstance([]byte(text)); err == nil && i.UID != "" && i.VMUID == "" {
+			t.Errorf("instance %+v has no identity", i)
+		}
+		if names := interfacesOf(text); names[0] != FirstInterface || slices.Contains(names, "") {
+			t.Errorf("interfaces %q", names)
+		}
+	})
+}
