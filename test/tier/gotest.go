@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"runtime"
 	"slices"
 	"strconv"
 	"time"
@@ -32,6 +33,9 @@ func (s selection) args() []string {
 	if s.exec != "" {
 		// Without -race, and with the flags of `make build`, most packages are compiled already.
 		args = slices.Replace(args, 2, 3, "-exec="+s.exec, "-trimpath", "-vet=off")
+	} else {
+		// Many tests wait for servers and timers, so one package more than cores keeps the cores busy.
+		args = append(args, "-p="+strconv.Itoa(runtime.GOMAXPROCS(0)+1))
 	}
 	if s.run != "" {
 		args = append(args, "-run="+s.run)
@@ -60,6 +64,8 @@ func (s selection) only(pkg, test string) selection {
 // the error of go test, is not nil.
 func goTest(ctx context.Context, s selection, out io.Writer) (Tally, error) {
 	cmd := exec.CommandContext(ctx, "go", s.args()...)
+	// By default each process with the race detector sleeps for a second before it exits.
+	cmd.Env = append(os.Environ(), "GORACE=atexit_sleep_ms=0 "+os.Getenv("GORACE"))
 	cmd.Stderr = os.Stderr
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.WaitDelay = 10 * time.Second

@@ -43,7 +43,6 @@ func TestSpecs(t *testing.T) {
 		"the suite by name":         {flag: "-run=TestSpecs", shown: map[string]int{"tier: 5 passed": 1}},
 		"no such name":              {flag: "-run=nothing", verdict: `no test or spec matches "nothing"`},
 	}
-	t.Setenv("GORACE", "atexit_sleep_ms=0") // saves a second for each process
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
 			t.Setenv("ALLOD_TIER_MARKS", t.TempDir())
