@@ -50,6 +50,9 @@ func (s *splitting) findGateways(ctx context.Context, parts []pool.Pool) error {
 			if RulesOf(g.Holder.Type).Owner == OwnerNode { // a node keeps its tunnel address
 				advice = "reserve the address of a pod in the part (IPReservation), delete the pod, and name that address as the gateway"
 			}
+			if RulesOf(g.Holder.Type).Owner == OwnerVM { // the address outlives the pod
+				advice = `reserve that one (IPReservation), stop its VM, release it with "allod-agent release --force", and split then`
+			}
 			return fmt.Errorf("%w: %w, and no other address there is free: %s", ErrInvalid, g, advice)
 		}
 	}

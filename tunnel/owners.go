@@ -62,6 +62,19 @@ func (ps Pools) BlocksByNode(affinities []Affinity) map[string][]netip.Prefix {
 	return blockOwners(affinities, ps.route).byNode()
 }
 
+// NodeOf returns the node to which the published routes lead an address; "" if no route does.
+func (ps Pools) NodeOf(a netip.Addr, affinities []Affinity, endpoints []Endpoint) string {
+	hosts := owners{}
+	for i := range endpoints {
+		hosts.offerHostRoutes(&endpoints[i], ps)
+	}
+	home := ""
+	for _, o := range blockOwners(affinities, func(b netip.Prefix) bool { return b.Contains(a) && ps.route(b) }).sorted {
+		home = o.node
+	}
+	return cmp.Or(hosts[single(a)].node, home)
+}
+
 func (m owners) byNode() map[string][]netip.Prefix {
 	byNode := map[string][]netip.Prefix{}
 	for cidr, o := range m.sorted {

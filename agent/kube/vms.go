@@ -5,6 +5,7 @@ package kube
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"log/slog"
 
@@ -29,12 +30,15 @@ var instances = schema.GroupVersionResource{Group: vmipam.Group, Version: "v1", 
 
 var _ vmipam.Cluster = (*Reader)(nil)
 
+// ErrNoInstance is the error of [Reader.Instance] if the instance or its kind does not exist.
+var ErrNoInstance = errors.New("no VirtualMachineInstance")
+
 // Instance implements vmipam.Cluster.
 func (r *Reader) Instance(ctx context.Context, namespace, name string) (vmipam.Instance, error) {
 	res := r.pods.Get().AbsPath("/apis", instances.Group, instances.Version).Namespace(namespace).Resource(instances.Resource).Name(name).Do(ctx)
 	switch what, err := "VirtualMachineInstance "+namespace+"/"+name, res.Error(); {
 	case apierrors.IsNotFound(err):
-		return vmipam.Instance{}, fmt.Errorf("the API server %s has no %s; if the VM was stopped or KubeVirt was removed, delete the pod", r.server, what)
+		return vmipam.Instance{}, fmt.Errorf("the API server %s has %w %s/%s; if the VM was stopped or KubeVirt was removed, delete the pod", r.server, ErrNoInstance, namespace, name)
 	case err != nil:
 		return vmipam.Instance{}, fmt.Errorf("read %s: %w", what, kubewatch.Advised(err, "the verb get on "+instances.Resource))
 	}

@@ -286,6 +286,9 @@ func GatewayFree(p pool.Pool, blocks []block.Block) error {
 		gateway := p.GatewayOf(b.CIDR)
 		if within(b.CIDR, p.Spec.CIDR) && allocated(&b, gateway) {
 			s, _ := b.Slot(gateway)
+			if s.Type == block.VM && s.Active.VM != "" {
+				return fmt.Errorf("spec.gateway: %s belongs to VM %s/%s; stop the VM and release the address, or choose another gateway", gateway, s.Active.Namespace, s.Active.VM)
+			}
 			who := fmt.Sprintf("container %q", s.Active.ContainerID)
 			if s.Active.Pod != "" {
 				who = "pod " + s.Active.PodName()
