@@ -119,7 +119,8 @@ func TestCLIDocsAreComplete(t *testing.T) {
 	for section, types := range map[string][]any{
 		"### Pools":       {ctl.PoolList{}, ctl.PoolRow{}, ctl.Usage{}},
 		"### Blocks":      {ctl.BlockList{}, ctl.BlockRow{}},
-		"### Addresses":   {ctl.AddressList{}, ctl.AddressRow{}},
+		"### Addresses":   {ctl.AddressList{}, ctl.AddressRow{}, ctl.AlternateRow{}},
+		"### VM":          {ctl.VMExplanation{}, ctl.VMAddressRow{}},
 		"### Holders":     {ctl.HolderList{}, ctl.HolderRow{}},
 		"### Explanation": {ctl.Explanation{}, ctl.PoolChoice{}, ctl.Finding{}, ctl.PodRow{}},
 		"### Report":      {ctl.Report{}, ctl.Summary{}, ctl.Problem{}, ctl.PodRow{}},

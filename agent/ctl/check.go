@@ -31,6 +31,9 @@ allod-gc), what it puts right by itself is a notice. While none runs, check says
 a leaked address is a problem once it is older than leakGracePeriod. check does not judge
 the network between nodes: "allod-agent show tunnels" does.
 
+If VMs have addresses, check reads the VMs too. A stopped VM keeps its addresses, and the
+source and the target of a migration share them: neither is a finding.
+
 On Kubernetes objects are read one after the other, and can change meanwhile. So check
 looks again two seconds later, and reports only contradictions that are still there.
 
@@ -72,7 +75,7 @@ func audited(ctx context.Context, st store, p *progress) (Report, error) {
 	if err != nil {
 		return Report{}, err
 	}
-	o, err := everyOwner(ctx, st, p)
+	o, err := everyOwner(ctx, st, s, p)
 	if err != nil {
 		return Report{}, err
 	}
@@ -82,7 +85,7 @@ func audited(ctx context.Context, st store, p *progress) (Report, error) {
 	}
 	found, owned := audit.Objects(s.Snapshot, others), audit.Owners(s.Snapshot, o)
 	c, isCluster := st.(*cluster)
-	if isCluster && (audit.Momentary(found) || len(owned) > 0) {
+	if isCluster && (audit.Momentary(found) || audit.Momentary(owned)) {
 		select {
 		case <-time.After(lookAgain):
 		case <-ctx.Done():

@@ -43,7 +43,15 @@ func (c *cluster) confirm(ctx context.Context, s Snapshot, found []audit.Finding
 	if err != nil {
 		return nil, err
 	}
-	return audit.Lasting(audit.Owners(s.Snapshot, o), found), nil
+	still := audit.Lasting(audit.Owners(s.Snapshot, o), found)
+	if i := slices.IndexFunc(found, isCode(audit.UnknownVirtualMachines)); i >= 0 && o.vmFault == nil {
+		still = append(still, found[i]) // the second look has not read all VMs
+	}
+	return still, nil
+}
+
+func isCode(c audit.Code) func(audit.Finding) bool {
+	return func(f audit.Finding) bool { return f.Code == c }
 }
 
 // reread reads the blocks of these addresses again, and returns s with the new blocks.

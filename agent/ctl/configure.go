@@ -182,6 +182,10 @@ and so on running pods (docs/networking.md). Without a cluster they have no effe
 --wireguard Required cuts off nodes without WireGuard; --dry-run names them. To lose no
 packet, set Preferred first (docs/encryption.md).
 
+With --kubevirt-vm-address-persistence Disabled a VM gets new addresses at its next start or
+migration. With --strict-affinity a VM cannot take its addresses to another node
+(docs/kubevirt.md).
+
 What the settings mean, and which go together, is in docs/configuration.md.
 "allod-agent show --configuration" prints the present values.`,
 		Example: `  allod-agent configure --ip-cooldown 60s
@@ -197,7 +201,7 @@ What the settings mean, and which go together, is in docs/configuration.md.
 	fs.IntVar(&want.MaxBlocksPerHost, settings[2].flag, 0, "blocks that a host may have in the pools that serve a request; 0 is the default of 20")
 	fs.DurationVar(&want.IPCooldown, settings[3].flag, 0, "how long a released address rests, 0s to 20m")
 	fs.DurationVar(&want.LeakGracePeriod, settings[4].flag, 0, "how long an owner must be gone before its address is collected; 0s turns that off")
-	fs.Var((*persistence)(&want.KubeVirtVMAddressPersistence), settings[5].flag, "whether virtual machines keep their addresses over a restart; no effect yet")
+	fs.Var((*persistence)(&want.KubeVirtVMAddressPersistence), settings[5].flag, "whether KubeVirt's VMs keep their addresses through restart and live migration: Enabled or Disabled")
 	fs.Lookup(settings[5].flag).DefValue = "" // without the flag nothing changes, so the help must show no default; it shows no other zero value
 	fs.Func(settings[6].flag, "`state`: with Enabled the node agents build, and with Disabled they remove, the tunnels and the NAT that pools ask for",
 		anyCase(&want.NodeNetwork, datastore.NetworkEnabled, datastore.NetworkDisabled))

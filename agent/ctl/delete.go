@@ -34,6 +34,9 @@ A pool can be deleted when none of its addresses is allocated or cooling. To ret
 pool that is in use, apply it with "disabled: true", wait until its pods are gone, then
 delete it. To change a pool's cidr or blockSize, delete it and apply the new one.
 
+A VM keeps its address of a disabled pool, also through a restart. To move a VM to another
+pool, stop it, release its address with "allod-agent release --force", and start it.
+
 Nodes move their tunnel addresses out of a disabled pool if another pool with the same kind
 of tunnel serves them. Without such a pool, set vxlanMode and ipipMode to Never when the
 pods are gone.

@@ -16,7 +16,9 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/vmipam"
 )
 
 func explainCommand() *cobra.Command {
@@ -24,8 +26,8 @@ func explainCommand() *cobra.Command {
 	var out format
 	var in string
 	cmd := &cobra.Command{
-		Use:   "explain pod NAMESPACE/NAME",
-		Short: "Tell everything about the addresses of a pod, or why it has none",
+		Use:   "explain pod|vm NAMESPACE/NAME",
+		Short: "Tell everything about the addresses of a pod or VM, or why it has none",
 		Long: `Say everything about the addresses of a pod: those recorded under its name, also for
 earlier pods and sandboxes; those that the pod reports; whether the two agree; what the
 pod asks for, and which pools may serve its eth0.
@@ -35,14 +37,19 @@ of the datastore in memory, and says what comes of it. It assumes the default ne
 configuration, because only the node knows the real one. explain never changes the
 datastore.
 
+For a VM of KubeVirt (vm, vmi or virtualmachine), say which addresses it has on each network
+and interface, which pods own them, and which node gets their packets. explain also says
+whether the addresses survive a restart and a live migration, and if not, what to change.
+
 With the embedded store of one host explain tells only what is recorded. There the name alone is
 enough, and finds containers of every namespace and of none.`,
 		Example: `  allod-agent explain pod shop/web-0
   allod-agent explain pod web-0 -n shop
+  allod-agent explain vm shop/db
   allod-agent explain pod web --datastore bolt`,
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		namespace, name, err := podArgs(args, in, ds.Type == config.Bolt)
+		kind, namespace, name, err := explainArgs(args, in, ds.Type == config.Bolt)
 		if err != nil {
 			return UsageError{Err: err}
 		}
@@ -50,7 +57,12 @@ enough, and finds containers of every namespace and of none.`,
 		if err != nil {
 			return err
 		}
-		e, err := explainPod(cmd.Context(), st, s, namespace, name)
+		var e interface{ table(io.Writer) }
+		if kind == ipam.OwnerVM {
+			e, err = explainVM(cmd.Context(), st, s, vmName{namespace, name})
+		} else {
+			e, err = explainPod(cmd.Context(), st, s, namespace, name)
+		}
 		if err != nil {
 			return err
 		}
@@ -59,34 +71,45 @@ enough, and finds containers of every namespace and of none.`,
 		}
 		return incomplete(s)
 	}
-	cmd.Flags().StringVarP(&in, "namespace", "n", "", "namespace of the pod, if its name comes without one")
+	cmd.Flags().StringVarP(&in, "namespace", "n", "", "namespace of the pod or VM, if its name comes without one")
 	out.addFlag(cmd)
 	withDatastore(cmd, &ds)
 	return cmd
 }
 
-// podArgs parses the name of a pod. It accepts the form that Allod prints, pod shop/web-0, and the
-// forms of kubectl, pod web-0 and pod/web-0. in is the namespace of the flag. With nameAlone the
-// pod needs no namespace.
-func podArgs(args []string, in string, nameAlone bool) (namespace, name string, err error) {
+// explained has the names that kubectl takes for the kinds of explain.
+var explained = map[string]ipam.OwnerKind{
+	"pod": ipam.OwnerPod, "pods": ipam.OwnerPod, "po": ipam.OwnerPod,
+	"vm": ipam.OwnerVM, "vms": ipam.OwnerVM, "virtualmachine": ipam.OwnerVM, "virtualmachines": ipam.OwnerVM,
+	"vmi": ipam.OwnerVM, "vmis": ipam.OwnerVM, "virtualmachineinstance": ipam.OwnerVM, "virtualmachineinstances": ipam.OwnerVM,
+}
+
+// explainArgs parses the name of a pod or VM. It accepts the form that Allod prints, pod shop/web-0, and
+// the forms of kubectl: pod web-0, pod/web-0, virtualmachine.kubevirt.io/db. in is the namespace of the
+// flag. With nameAlone no namespace is needed.
+func explainArgs(args []string, in string, nameAlone bool) (kind ipam.OwnerKind, namespace, name string, err error) {
 	if len(args) == 1 {
 		args = strings.SplitN(args[0], "/", 2)
 	}
-	if len(args) == 2 && slices.Contains([]string{"pod", "pods", "po"}, args[0]) {
+	if len(args) == 2 {
+		kind = explained[strings.TrimSuffix(strings.ToLower(args[0]), "."+vmipam.Group)]
+	}
+	if kind != "" {
 		var qualified bool
 		if namespace, name, qualified = strings.Cut(args[1], "/"); !qualified {
 			namespace, name = in, args[1]
 		}
 		if (namespace != "" || nameAlone) && name != "" && !strings.Contains(name, "/") && (in == "" || in == namespace) {
-			return namespace, name, nil
+			return kind, namespace, name, nil
 		}
 	}
-	return "", "", errors.New("want: explain pod NAMESPACE/NAME, or explain pod NAME -n NAMESPACE")
+	return "", "", "", errors.New("want: explain pod NAMESPACE/NAME, or explain pod NAME -n NAMESPACE; for a VM the same with vm")
 }
 
 // Explanation is the document of explain in JSON and YAML.
 type Explanation struct {
 	Pod PodRow `json:"pod"`
+	VM  string `json:"vm,omitempty"` // of a launcher: the name of its VM
 	// State is the phase of the pod, or Terminating, Gone or Unknown.
 	State       string            `json:"state"`
 	Reports     []string          `json:"reports"`               // the addresses in its status
@@ -123,17 +146,10 @@ func (e *Explanation) find(what, action string) {
 }
 
 // explainPod explains the addresses of a pod.
-func explainPod(ctx context.Context, st store, s Snapshot, namespace, name string) (Explanation, error) {
-	e := Explanation{Pod: PodRow{Namespace: namespace, Pod: name}, State: "Unknown", Reports: []string{}, Addresses: []HolderRow{}}
-	var places []snapshot.Place
-	for _, b := range s.Blocks {
-		for addr, slot := range b.All() {
-			if o := slot.Active; o.Pod == name && (o.Namespace == namespace || namespace == "") {
-				p, _ := s.PoolOf(b.Pool, b.CIDR)
-				places = append(places, snapshot.Place{Addr: addr, Block: b, Slot: slot, Pool: p})
-			}
-		}
-	}
+func explainPod(ctx context.Context, st store, s Snapshot, namespace, name string) (*Explanation, error) {
+	e := &Explanation{Pod: PodRow{Namespace: namespace, Pod: name}, State: "Unknown", Reports: []string{}, Addresses: []HolderRow{}}
+	named := func(o block.Owner) bool { return o.Pod == name && (o.Namespace == namespace || namespace == "") }
+	places := s.Where(func(s block.Slot) bool { return named(s.Active) || named(s.Alternate) })
 	c, ok := st.(*cluster)
 	if !ok && len(places) == 0 {
 		e.find("no address is recorded under this name",
@@ -141,12 +157,11 @@ func explainPod(ctx context.Context, st store, s Snapshot, namespace, name strin
 		return e, nil
 	}
 	if !ok {
-		e.show(s, places, judge(s, nobody{}))
+		e.show(s, places, judge(s, unknownOwners(embeddedKnows)))
 		e.find("only what is recorded can be told: "+embeddedKnows, "")
 		return e, nil
 	}
-	err := c.explain(ctx, s, places, &e)
-	return e, err
+	return e, c.explain(ctx, s, places, e)
 }
 
 // show adds the addresses.
@@ -189,7 +204,11 @@ func (e *Explanation) table(w io.Writer) {
 		fmt.Fprintln(w)
 		columns(w, "POOL SERVES_eth0 WHY", rows)
 	}
-	for _, f := range e.Findings {
+	writeFindings(w, e.Findings)
+}
+
+func writeFindings(w io.Writer, all []Finding) {
+	for _, f := range all {
 		fmt.Fprintf(w, "\nwhat  %s\n", printable(f.What))
 		if f.Action != "" {
 			fmt.Fprintf(w, "do    %s\n", printable(f.Action))

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node"
@@ -22,31 +23,28 @@ import (
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/vmipam"
 )
 
 // explain completes e, which has only the name of the pod. places are the addresses under that
 // name in the store.
 func (c *cluster) explain(ctx context.Context, s Snapshot, places []snapshot.Place, e *Explanation) error {
 	self := gc.Holder{Type: block.Workload, Owner: block.Owner{Namespace: e.Pod.Namespace, Pod: e.Pod.Pod}}
-	asked := []gc.Holder{self}
-	for _, at := range places {
-		asked = append(asked, gc.HolderOf(at.Addr, at.Slot))
-	}
-	facts, err := kubefacts.Read(ctx, c.cfg, asked)
-	switch {
-	case lacksRight(err):
-		e.show(s, places, judge(s, nobody{}))
-		e.find("only what is recorded can be told: "+err.Error(), "")
-		return nil
-	case err != nil:
-		return c.failed(err)
+	facts, err := ownersOf(ctx, c, s, append(holdersAt(places), self))
+	if err != nil {
+		return err
 	}
 	j := judge(s, facts).attended(ctx, c, places)
 	e.show(s, places, j)
+	some, read := facts.known.(*kubefacts.Some)
+	if !read {
+		e.find("only what is recorded can be told: "+facts.unknown, "")
+		return nil
+	}
 	if j.collector.note != "" {
 		e.find(j.collector.note, "")
 	}
-	p := facts.Pod(e.Pod.Namespace, e.Pod.Pod)
+	p := some.Pod(e.Pod.Namespace, e.Pod.Pod)
 	if p == nil {
 		e.State = "Gone"
 		e.find("there is no such pod", "")
@@ -57,13 +55,22 @@ func (c *cluster) explain(ctx context.Context, s Snapshot, places []snapshot.Pla
 		e.State = "Terminating"
 	}
 	for u := range facts.Used() {
+		if u.Name != p.Name {
+			continue // the other pod of a migration
+		}
 		for _, a := range u.Addrs {
 			e.Reports = append(e.Reports, a.String())
 		}
 	}
-	wrong, err := c.confirm(ctx, s, slices.DeleteFunc(audit.Owners(s.Snapshot, facts), func(f audit.Finding) bool { return f.Code == audit.NodeMissing }))
+	if by := metav1.GetControllerOf(p); by != nil && vmipam.HasLauncherLabel(p.Labels) {
+		e.launches(by.Name)
+	}
+	wrong, err := c.confirm(ctx, s, slices.DeleteFunc(audit.Owners(s.Snapshot, facts), isCode(audit.NodeMissing)))
 	if err != nil {
 		return err
+	}
+	if slices.ContainsFunc(wrong, isCode(audit.DeadOwner)) {
+		j.collector = c.collector(ctx)
 	}
 	for _, w := range audit.WithCollector(wrong, j.collector.is, j.policy.Grace) {
 		e.find(w.Object+": "+w.What, w.Action)
@@ -73,6 +80,23 @@ func (c *cluster) explain(ctx context.Context, s Snapshot, places []snapshot.Pla
 		return nil
 	}
 	return c.wants(ctx, s, e, len(wrong) > 0)
+}
+
+// launches says that the pod is a launcher of a VM, and which part it has in the VM's addresses.
+func (e *Explanation) launches(vm string) {
+	e.VM = vm
+	part := ""
+	for _, a := range e.Addresses {
+		switch other := a.alternate(); {
+		case !a.ofVM():
+		case a.PodUID == e.Pod.PodUID:
+			part = "; its addresses belong to the VM, and stay when the pod ends"
+		case other.PodUID == e.Pod.PodUID:
+			part = "; it shares the VM's addresses for a migration, and is not their active owner"
+		}
+	}
+	name := e.Pod.Namespace + "/" + vm
+	e.find("it is a launcher of VM "+name+part, "allod-agent explain vm "+name)
 }
 
 // needsNone says why a pod gets no address, "" if it gets one.
@@ -98,12 +122,22 @@ func (c *cluster) wants(ctx context.Context, s Snapshot, e *Explanation, wrong b
 		e.find("what it asks for cannot be told: "+err.Error(), "")
 		return nil
 	}
+	if slices.ContainsFunc(e.Addresses, HolderRow.ofVM) { // the VM's addresses come before any pool
+		if !wrong {
+			e.conclude(nil)
+		}
+		return nil
+	}
 	var tried []addition
 	for _, f := range []pool.Family{pool.V4, pool.V6} {
 		if !slices.ContainsFunc(s.Pools, func(p pool.Pool) bool { return p.Family() == f }) {
 			continue
 		}
 		a, err := c.tryAdd(ctx, s, e.Pod, f)
+		if lacksRight(err) {
+			e.find("what an ADD would do cannot be told: "+err.Error(), "")
+			return nil
+		}
 		if err != nil {
 			return c.failed(fmt.Errorf("try an ADD: %w", err))
 		}
@@ -128,7 +162,7 @@ func (c *cluster) wants(ctx context.Context, s Snapshot, e *Explanation, wrong b
 func (e *Explanation) conclude(tried []addition) {
 	has, agrees := false, false
 	for _, a := range e.Addresses {
-		if slices.Contains([]gc.Reason{gc.OwnerExists, gc.OwnerEnding, gc.StaticPod}, gc.Reason(a.Reason)) {
+		if a.ofVM() || slices.Contains([]gc.Reason{gc.OwnerExists, gc.OwnerEnding, gc.StaticPod}, gc.Reason(a.Reason)) {
 			has = true
 			agrees = agrees || slices.Contains(e.Reports, a.Address)
 		}
@@ -192,6 +226,9 @@ func (e *Explanation) networks(ns, pod kube.Meta) {
 	var joined []agentapi.Attachment
 	for _, a := range e.Addresses {
 		at := agentapi.Attachment{Network: a.Network, IfName: a.IfName} // without the sandbox
+		if other := a.alternate(); pod.Is(other.PodUID) {
+			a.PodUID, at.IfName = other.PodUID, other.IfName
+		}
 		if a.State == snapshot.StateAllocated && pod.Is(a.PodUID) && !slices.Contains(joined, at) {
 			joined = append(joined, at)
 		}

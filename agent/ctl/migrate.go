@@ -34,8 +34,8 @@ func renameNodeCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "rename-node OLD NEW",
 		Short: "Give a node's records to the name it has now",
-		Long: `Give all records of node OLD to node NEW: blocks, claims, the addresses of its pods, and
-tunnel addresses with their handles. Use it for a machine that came back under another
+		Long: `Give all records of node OLD to node NEW: blocks, claims, the addresses of its pods and VMs,
+and tunnel addresses with their handles. Use it for a machine that came back under another
 name, because it was re-imaged or a cloud instance was renamed. Without it the node begins
 with new blocks and tunnel addresses, and the old ones are collected.
 

@@ -7,17 +7,22 @@ import (
 	"errors"
 	"iter"
 	"slices"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/vmipam"
 )
 
-// known tells which pods and nodes exist.
+// known tells which pods, nodes and VMs exist.
 type known interface {
 	gc.Facts
+	gc.VMFacts
 	// Used yields the pods that use addresses.
 	Used() iter.Seq[kubefacts.Pod]
 	// Live asks the API server again. It is nil if nothing is known of any owner: then no
@@ -30,7 +35,37 @@ type owners struct {
 	known
 	// unknown says why no owner is known; "" if owners are known.
 	unknown string
+	// vmFault says why VMs are not known although pods are.
+	vmFault   error
+	instances map[vmName]vmipam.Instance
 }
+
+// VMFault implements audit.Facts.
+func (o owners) VMFault() error { return o.vmFault }
+
+// Instance implements audit.Facts.
+func (o owners) Instance(of block.Owner) vmipam.Instance {
+	return o.instances[vmName{of.Namespace, of.VM}]
+}
+
+// Ended returns when a pod ended, if the pod was read by itself.
+func (o owners) Ended(h gc.Holder) time.Time {
+	if some, ok := o.known.(*kubefacts.Some); ok {
+		return some.Ended(h)
+	}
+	return time.Time{}
+}
+
+// lacks says why pods or VMs are not known; "" if both are.
+func (o owners) lacks() string {
+	if o.vmFault != nil {
+		return oneLine(o.vmFault)
+	}
+	return o.unknown
+}
+
+// unknownOwners returns owners of whom nothing is known, for this reason.
+func unknownOwners(why string) owners { return owners{known: nobody{}, unknown: why} }
 
 // embeddedKnows is the value of owners.unknown for an embedded store.
 const embeddedKnows = `an embedded store knows no pods; "allod-agent release --stopped --dry-run" says which containers have stopped`
@@ -40,11 +75,11 @@ const embeddedKnows = `an embedded store knows no pods; "allod-agent release --s
 // its node, because the address is kept for them.
 func ownersOf(ctx context.Context, st store, s Snapshot, of []gc.Holder) (owners, error) {
 	if len(of) == 0 {
-		return owners{nobody{}, ""}, nil
+		return unknownOwners(""), nil
 	}
 	c, ok := st.(*cluster)
 	if !ok {
-		return owners{nobody{}, embeddedKnows}, nil
+		return unknownOwners(embeddedKnows), nil
 	}
 	nodes := map[string]bool{}
 	for _, h := range of {
@@ -53,32 +88,51 @@ func ownersOf(ctx context.Context, st store, s Snapshot, of []gc.Holder) (owners
 		}
 	}
 	if len(nodes) > 0 {
-		of = append(slices.Clone(of), holders(s.allocations(func(l gc.Leak) bool { return nodes[l.Slot.Active.Node] }))...)
+		of = append(slices.Clone(of), holders(s.allocations(func(l gc.Leak) bool { return nodes[l.Slot.Active.Node] || nodes[l.Slot.Alternate.Node] }))...)
 	}
 	k, err := kubefacts.Read(ctx, c.cfg, of)
-	return c.told(k, err)
+	if err != nil {
+		return c.untold(err)
+	}
+	return c.withInstances(ctx, owners{known: k, vmFault: k.VMFault()}, of)
 }
 
-// everyOwner looks up all pods and nodes.
-func everyOwner(ctx context.Context, st store, p *progress) (owners, error) {
+// everyOwner looks up all pods and nodes, and all VMs if a VM has an address in s.
+func everyOwner(ctx context.Context, st store, s Snapshot, p *progress) (owners, error) {
 	c, ok := st.(*cluster)
 	if !ok {
-		return owners{nobody{}, embeddedKnows}, nil
+		return unknownOwners(embeddedKnows), nil
 	}
 	k, err := kubefacts.List(ctx, c.cfg, func(n int) { p.count("reading pods: %d", n) })
-	return c.told(k, err)
+	if err != nil {
+		return c.untold(err)
+	}
+	o, vms := owners{known: k}, s.Where(snapshot.OfVM)
+	if len(vms) > 0 {
+		o.vmFault = k.ListVMs(ctx)
+	}
+	migrating := slices.DeleteFunc(vms, func(at snapshot.Place) bool { return !at.Slot.Alternate.HasPod() })
+	return c.withInstances(ctx, o, holdersAt(migrating))
 }
 
-// told returns the owners that were read. If the account has no right to read them, they are unknown,
-// which is no error.
-func (c *cluster) told(k known, err error) (owners, error) {
-	switch {
-	case lacksRight(err):
-		return owners{nobody{}, err.Error()}, nil
-	case err != nil:
-		return owners{}, c.failed(err)
+// untold returns the result of a failed read. If the account has no right to read the owners, they are
+// unknown, which is no error.
+func (c *cluster) untold(err error) (owners, error) {
+	if lacksRight(err) {
+		return unknownOwners(err.Error()), nil
 	}
-	return owners{k, ""}, nil
+	return owners{}, c.failed(err)
+}
+
+// holdersAt returns the holders of the allocated addresses among places.
+func holdersAt(places []snapshot.Place) []gc.Holder {
+	var out []gc.Holder
+	for _, at := range places {
+		if at.Slot.State == block.Allocated {
+			out = append(out, gc.HoldersOf(at.Addr, at.Slot)...)
+		}
+	}
+	return out
 }
 
 // lacksRight reports whether the API server refused a call because the account lacks a right.
@@ -87,12 +141,14 @@ func lacksRight(err error) bool {
 	return answered && apierrors.IsForbidden(err)
 }
 
-// nobody knows no pod and no node.
+// nobody knows no pod, node or VM.
 type nobody struct{}
 
 func (nobody) Node(string) gc.Presence { return gc.Unknown }
 
 func (nobody) Owners(of ...gc.Holder) []gc.Presence { return make([]gc.Presence, len(of)) }
+
+func (nobody) VM(block.Owner) gc.VM { return gc.VM{} }
 
 func (nobody) Live() *kubefacts.Live { return nil }
 

@@ -3,6 +3,7 @@
 package ctl
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,22 +16,32 @@ import (
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/vmipam"
 )
 
 // rehearsal serves an ADD as the node agent does, from a copy of the store in memory. The store
 // itself does not change (INV-12).
 type rehearsal struct {
-	*ipam.Client
+	direct.Cluster
+	lib   *ipam.Client
 	asked *ipam.AttachRequest // the request with the annotations applied; nil if the ADD failed before
 	got   ipam.Assigned
 	err   error // of Attach
 }
 
-// Attach notes the request, and serves it.
-func (r *rehearsal) Attach(ctx context.Context, a ipam.AttachRequest) (ipam.Assigned, error) {
-	r.asked = &a
-	r.got, r.err = r.Client.Attach(ctx, a)
-	return r.got, r.err
+// Inform implements direct.Cluster. It makes the ADD note its request and its result.
+func (r *rehearsal) Inform(ctx context.Context, req agentapi.AddRequest) (direct.Informed, error) {
+	in, err := r.Cluster.Inform(ctx, req)
+	attach := in.Attach
+	if attach == nil { // the pod runs no VM
+		attach = r.lib.Attach
+	}
+	in.Attach = func(ctx context.Context, a ipam.AttachRequest) (ipam.Assigned, error) {
+		r.asked = &a
+		r.got, r.err = attach(ctx, a)
+		return r.got, r.err
+	}
+	return in, err
 }
 
 // addition is the result of a rehearsed ADD for one address of a family.
@@ -63,10 +74,9 @@ func (c *cluster) tryAdd(ctx context.Context, s Snapshot, pod PodRow, f pool.Fam
 	if err != nil {
 		return addition{}, err
 	}
-	r := &rehearsal{Client: ipam.New(copied, ipam.Options{Clock: c.store})}
-	agent := direct.Service{
-		IPAM: r, Node: pool.Node{Name: pod.Node}, Cluster: node.Surroundings{Facts: facts, IPAM: r, Node: pod.Node},
-	}
+	lib := ipam.New(copied, ipam.Options{Clock: c.store})
+	r := &rehearsal{lib: lib, Cluster: node.Surroundings{Facts: facts, IPAM: lib, Node: pod.Node, VMs: vmipam.New(lib, copied, nil), Live: facts}}
+	agent := direct.Service{IPAM: lib, Node: pool.Node{Name: pod.Node}, Cluster: r}
 	req := agentapi.AddRequest{
 		Attachment: agentapi.Attachment{Network: s.podNetwork(pod.Node), ContainerID: "explain", IfName: node.FirstInterface},
 		Pod:        agentapi.Pod{Namespace: pod.Namespace, Name: pod.Pod, UID: pod.PodUID},
@@ -89,11 +99,17 @@ func (c *cluster) tryAdd(ctx context.Context, s Snapshot, pod PodRow, f pool.Fam
 
 // podNetwork returns the name of the network that gave most pods of a node their eth0. Annotations
 // can name this network, and its configuration is on the node, where the command cannot read it.
+// If no pod of the node has an address, the pods and VMs of all nodes count.
 func (s Snapshot) podNetwork(host string) string {
-	pods, most := map[string]int{}, ipam.DefaultNetwork
+	return cmp.Or(s.firstNetwork(host), s.firstNetwork(""), ipam.DefaultNetwork)
+}
+
+// firstNetwork returns the network with the most addresses of an eth0, or "". host "" means everywhere.
+func (s Snapshot) firstNetwork(host string) string {
+	pods, most := map[string]int{}, ""
 	for _, b := range s.Blocks {
 		for _, slot := range b.All() {
-			if o := slot.Active; slot.State == block.Allocated && o.Node == host && o.IfName == node.FirstInterface {
+			if o := slot.Active; slot.State == block.Allocated && (host == "" || o.Node == host) && o.IfName == node.FirstInterface {
 				if pods[o.Network]++; pods[o.Network] > pods[most] {
 					most = o.Network
 				}

@@ -37,6 +37,10 @@ together or not at all. An embedded store cannot tell whether an owner exists: t
 release needs --force. With --force an owner that still runs loses its address, and two
 pods then use it.
 
+A VM owns its addresses as long as it exists, also while it is stopped. To give a VM a new
+address, stop the VM, release the address with --force, and start the VM. That releases
+all addresses of this interface; the VM's other interfaces keep theirs.
+
 From reports, release takes only addresses that are leaked in every report and have not
 changed since: make the reports some minutes apart. It skips the others, which is no
 error.

@@ -119,19 +119,19 @@ func (r *releaser) reported(ctx context.Context, s Snapshot, reports []Report) e
 		of[block.HandleID(l.handle)] = true
 	}
 	all := s.allocations(func(l gc.Leak) bool { return of[l.Slot.Handle] })
-	kept := map[block.HandleID]bool{}
+	kept := map[gc.Unit]bool{}
 	found := 0
 	for _, l := range all {
 		if leaked[identityOf(l)] {
 			found++
 		} else {
-			kept[l.Slot.Handle] = true // INV-9
+			kept[gc.UnitOf(l.Slot)] = true // INV-9
 		}
 	}
 	var still []gc.Leak
 	for _, l := range all {
 		switch {
-		case !kept[l.Slot.Handle]:
+		case !kept[gc.UnitOf(l.Slot)]:
 			still = append(still, l)
 		case leaked[identityOf(l)]:
 			r.skip(l, "its handle has an address that is not in every report")

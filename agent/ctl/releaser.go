@@ -12,10 +12,12 @@ import (
 	"slices"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/kv"
+	"github.com/allod/allod/vmipam"
 )
 
 // place is one record of an address; an address may be in several blocks.
@@ -26,7 +28,7 @@ type place struct {
 
 func placeOf(l gc.Leak) place { return place{l.Block, l.Addr} }
 
-// allocations returns the allocations that match, handle by handle. An allocation that cannot be
+// allocations returns the allocations that match, unit by unit. An allocation that cannot be
 // read matches nothing.
 func (s Snapshot) allocations(match func(gc.Leak) bool) []gc.Leak {
 	var out []gc.Leak
@@ -38,14 +40,17 @@ func (s Snapshot) allocations(match func(gc.Leak) bool) []gc.Leak {
 			}
 		}
 	}
-	slices.SortStableFunc(out, func(x, y gc.Leak) int { return cmp.Compare(x.Slot.Handle, y.Slot.Handle) })
+	slices.SortStableFunc(out, func(x, y gc.Leak) int {
+		a, b := gc.UnitOf(x.Slot), gc.UnitOf(y.Slot)
+		return cmp.Or(cmp.Compare(a.Handle, b.Handle), cmp.Compare(a.IfName, b.IfName))
+	})
 	return out
 }
 
 func holders(of []gc.Leak) []gc.Holder {
-	out := make([]gc.Holder, len(of))
-	for i, l := range of {
-		out[i] = gc.HolderOf(l.Addr, l.Slot)
+	out := make([]gc.Holder, 0, len(of))
+	for _, l := range of {
+		out = append(out, gc.HoldersOf(l.Addr, l.Slot)...)
 	}
 	return out
 }
@@ -65,9 +70,9 @@ type releaser struct {
 }
 
 // named releases the addresses and handles that the operator has named: all of them, or none. With an
-// address it releases all addresses of the same handle (INV-9).
+// address it releases all addresses of the same gc.Unit (INV-9).
 func (r *releaser) named(ctx context.Context, s Snapshot, addrs []netip.Addr, handles []string) error {
-	wanted := map[block.HandleID]bool{}
+	wanted, units := map[block.HandleID]bool{}, map[gc.Unit]bool{}
 	for _, h := range handles {
 		wanted[block.HandleID(h)] = true
 	}
@@ -78,13 +83,13 @@ func (r *releaser) named(ctx context.Context, s Snapshot, addrs []netip.Addr, ha
 			case row.UnknownOwner:
 				errs = append(errs, fmt.Errorf("%s: its record cannot be read (see \"allod-agent check\")", a))
 			case row.State == snapshot.StateAllocated:
-				wanted[at.Slot.Handle] = true
+				units[gc.UnitOf(at.Slot)] = true
 			default:
 				r.say("%s is not in use: %s", a, row.State)
 			}
 		}
 	}
-	all := s.allocations(func(l gc.Leak) bool { return wanted[l.Slot.Handle] })
+	all := s.allocations(func(l gc.Leak) bool { return wanted[l.Slot.Handle] || units[gc.UnitOf(l.Slot)] })
 	for _, id := range handles {
 		if !slices.ContainsFunc(all, func(l gc.Leak) bool { return l.Slot.Handle == block.HandleID(id) }) {
 			r.say("handle %s has no address", id)
@@ -97,7 +102,11 @@ func (r *releaser) named(ctx context.Context, s Snapshot, addrs []netip.Addr, ha
 			return nothingChanged(err)
 		}
 		for _, why := range refused {
-			errs = append(errs, fmt.Errorf("%w; --force releases it all the same", why))
+			advice := "--force releases it all the same"
+			if errors.Is(why, errVMExists) {
+				advice = audit.NewVMAddress
+			}
+			errs = append(errs, fmt.Errorf("%w; %s", why, advice))
 		}
 	}
 	if err := errors.Join(errs...); err != nil {
@@ -105,6 +114,10 @@ func (r *releaser) named(ctx context.Context, s Snapshot, addrs []netip.Addr, ha
 	}
 	return r.release(ctx, all)
 }
+
+// errVMExists: only --force takes an address from a VM that exists. That holds also if the VM runs
+// without the address, because every VM seems to do so for a moment while it shuts down.
+var errVMExists = errors.New("its VM exists")
 
 // judged returns the leaked allocations, by the rule of the collector (INV-13), and for each of the
 // others the reason to keep it.
@@ -116,21 +129,26 @@ func (r *releaser) judged(ctx context.Context, s Snapshot, all []gc.Leak) (leake
 	r.live = o.Live()
 	j := judge(s, o)
 	for _, a := range all {
+		if snapshot.OfVM(a.Slot) && o.VM(a.Slot.Active).Is == gc.Present {
+			_, details := j.vmState(a.Slot)
+			refused = append(refused, fmt.Errorf("%s is kept: %w (%s)", withOwner(a), errVMExists, details))
+			continue
+		}
 		if l, suspect := j.suspects[placeOf(a)]; suspect && l.Reason != gc.SiblingIsInUse {
 			leaked = append(leaked, l)
 			continue
 		}
 		_, reason := j.of(a.Block, a.Addr, a.Slot)
-		refused = append(refused, fmt.Errorf("%s is %s%s", withOwner(a), j.why(reason, a.Slot.Type), words(": ", o.unknown)))
+		refused = append(refused, fmt.Errorf("%s is %s%s", withOwner(a), j.why(reason, a.Slot.Type), words(": ", o.lacks())))
 	}
 	return leaked, refused, nil
 }
 
-// release releases whole handles as the collector does, and says what became of each address.
+// release releases whole units as the collector does, and says what became of each address.
 func (r *releaser) release(ctx context.Context, all []gc.Leak) error {
 	by := gc.Releaser{Live: r.live, Force: r.force, Policy: gc.Policy{Grace: 1}} // the operator does not wait for the grace period
 	if !r.dryRun {
-		by.Client = library(r.store)
+		by.Client, by.VMs = library(r.store)
 	}
 	for fates, err := range by.Release(ctx, all) {
 		var failed error // the first; the others most often are the same
@@ -175,10 +193,12 @@ func (r *releaser) say(format string, args ...any) {
 	}
 }
 
-// library returns the client of a store.
-func library(st store) *ipam.Client {
+// library returns the clients of a store.
+func library(st store) (*ipam.Client, *vmipam.Client) {
 	if c, ok := st.(*cluster); ok {
-		return c.client
+		return c.client, vmipam.New(c.client, c.store.Store(), nil)
 	}
-	return ipam.New(kv.New(st.(bolt).db(), kv.Options{}), ipam.Options{SoleHost: true})
+	s := kv.New(st.(bolt).db(), kv.Options{})
+	lib := ipam.New(s, ipam.Options{SoleHost: true})
+	return lib, vmipam.New(lib, s, nil)
 }

@@ -3,6 +3,7 @@
 package ctl
 
 import (
+	"cmp"
 	"math/big"
 	"net/netip"
 	"strconv"
@@ -66,9 +67,15 @@ type AddressRow struct {
 	IfName      string `json:"ifName,omitempty"`
 	Node        string `json:"node,omitempty"`
 	VM          string `json:"vm,omitempty"`
-	Pool        string `json:"pool,omitempty"`
-	Block       string `json:"block,omitempty"`
-	BlockUID    string `json:"blockUID,omitempty"`
+	VMUID       string `json:"vmUID,omitempty"`
+	// VMState is the state of the VM in one word, and VMDetails adds its pods, for people.
+	VMState   string `json:"vmState,omitempty"`
+	VMDetails string `json:"vmDetails,omitempty"`
+	// Alternate is the other pod of the VM's migration.
+	Alternate *AlternateRow `json:"alternate,omitempty"`
+	Pool      string        `json:"pool,omitempty"`
+	Block     string        `json:"block,omitempty"`
+	BlockUID  string        `json:"blockUID,omitempty"`
 	// Affinity is the owner of the block.
 	Affinity string `json:"affinity,omitempty"`
 	Sequence string `json:"sequence,omitempty"`
@@ -166,7 +173,7 @@ func (s Snapshot) borrowedRows() []AddressRow {
 	rows := []AddressRow{}
 	for _, b := range s.Blocks {
 		for addr, slot := range b.All() {
-			if node := slot.Active.Node; slot.State == block.Allocated && node != "" && b.Affinity != block.Host(node) {
+			if node := cmp.Or(slot.Active.Node, slot.Alternate.Node); slot.State == block.Allocated && node != "" && b.Affinity != block.Host(node) {
 				rows = append(rows, s.addressRow(b, addr, slot))
 			}
 		}
@@ -203,6 +210,7 @@ func (s Snapshot) addressRow(b snapshot.Block, addr netip.Addr, slot block.Slot)
 		ContainerID: slot.Active.ContainerID, IfName: slot.Active.IfName, Node: slot.Active.Node, VM: slot.Active.VM,
 		Pool: p.Name, Block: b.CIDR.String(), BlockUID: b.UID, Affinity: b.Affinity.String(),
 		Since: instant(slot.Since), UnknownOwner: slot.Unknown(), Line: slot.Raw,
+		VMUID: slot.Active.VMUID, Alternate: alternateRow(slot.Alternate),
 	}
 	if slot.Seq != 0 {
 		r.Sequence = strconv.FormatUint(slot.Seq, 10)

@@ -48,6 +48,9 @@ are given only by a routed network (ptp): on a bridge, macvlan or ipvlan they ar
 and the broadcast address, and show says when a pool has nothing else left. An address that
 the host itself has is given to none of its containers.
 
+If a VM has one of the addresses, the column VM has its state and its pods. A stopped VM is
+on no node, and a migrating VM is on two.
+
 --reservations tells how many addresses of each pool a reservation covers. Those IN USE were
 given out before the reservation was made, or as static addresses.
 
@@ -114,13 +117,19 @@ func (o *showOptions) run(cmd *cobra.Command) error {
 		return err
 	}
 	w := cmd.OutOrStdout()
+	withVMs := func(write func(io.Writer, []AddressRow) error, rows []AddressRow) error {
+		if err := s.addVMs(cmd, st, rows); err != nil {
+			return err
+		}
+		return write(w, rows)
+	}
 	switch {
 	case ip.IsValid():
-		err = o.writeAddresses(w, s.addressInfo(ip))
+		err = withVMs(o.writeAddresses, s.addressInfo(ip))
 	case o.addresses:
-		err = o.writeAddresses(w, o.chosen(s.addressRows()))
+		err = withVMs(o.writeAddresses, o.chosen(s.addressRows()))
 	case o.borrowed:
-		err = o.writeBorrowed(w, o.chosen(s.borrowedRows()))
+		err = withVMs(o.writeBorrowed, o.chosen(s.borrowedRows()))
 	case o.reservations:
 		err = o.writeReservations(w, s.reservationRows())
 	case o.tunnels:
@@ -144,7 +153,7 @@ func (o *showOptions) run(cmd *cobra.Command) error {
 // chosen returns the rows of the node and of the namespace in the flags.
 func (o *showOptions) chosen(rows []AddressRow) []AddressRow {
 	return slices.DeleteFunc(rows, func(r AddressRow) bool {
-		return o.node != "" && r.Node != o.node || o.namespace != "" && r.Namespace != o.namespace
+		return o.node != "" && r.Node != o.node && r.alternate().Node != o.node || o.namespace != "" && r.Namespace != o.namespace
 	})
 }
 
@@ -235,10 +244,10 @@ func (o *showOptions) writeAddresses(w io.Writer, list []AddressRow) error {
 		var rows [][]string
 		for _, a := range list {
 			rows = append(rows, []string{
-				a.Address, a.State, a.owner(), short(a.ContainerID), a.IfName, a.Node, a.Pool, a.Since,
+				a.Address, a.State, a.owner(), short(a.ContainerID), a.IfName, a.Node, a.Pool, a.Since, a.VMDetails,
 			})
 		}
-		columns(w, "ADDRESS STATE OWNER CONTAINER IF NODE POOL SINCE", rows)
+		vmColumns(w, "ADDRESS STATE OWNER CONTAINER IF NODE POOL SINCE", rows)
 	})
 }
 
@@ -246,9 +255,9 @@ func (o *showOptions) writeBorrowed(w io.Writer, list []AddressRow) error {
 	return o.out.write(w, AddressList{Addresses: list}, func(w io.Writer) {
 		var rows [][]string
 		for _, a := range list {
-			rows = append(rows, []string{a.Address, a.owner(), a.Node, a.Block, a.Affinity, a.Pool, a.Since})
+			rows = append(rows, []string{a.Address, a.owner(), a.Node, a.Block, a.Affinity, a.Pool, a.Since, a.VMDetails})
 		}
-		columns(w, "ADDRESS OWNER NODE BLOCK AFFINITY POOL SINCE", rows)
+		vmColumns(w, "ADDRESS OWNER NODE BLOCK AFFINITY POOL SINCE", rows)
 	})
 }
 

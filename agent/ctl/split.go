@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -134,7 +135,11 @@ func reportSplit(out, errOut io.Writer, r ipam.SplitRequest, got ipam.Split) err
 	}
 	for _, g := range got.GatewaysInUse {
 		advice := "give the pool another gateway"
-		if ipam.RulesOf(g.Holder.Type).Owner != ipam.OwnerNode {
+		switch ipam.RulesOf(g.Holder.Type).Owner {
+		case ipam.OwnerNode:
+		case ipam.OwnerVM:
+			advice += "; or, " + audit.NewVMAddress
+		default:
 			advice = "delete that pod, or " + advice
 		}
 		fmt.Fprintf(errOut, "warning: %v, which got it meanwhile: %s\n", g, advice)

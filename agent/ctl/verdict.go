@@ -3,6 +3,7 @@
 package ctl
 
 import (
+	"cmp"
 	"context"
 	"net/netip"
 	"slices"
@@ -19,7 +20,7 @@ import (
 
 // judgement is the collector's decision on the allocations of a snapshot (INV-13).
 type judgement struct {
-	facts  gc.Facts
+	facts  audit.Facts
 	policy gc.Policy
 	// suspects are the allocations without an owner, see audit.Suspects.
 	suspects map[place]gc.Leak
@@ -27,7 +28,7 @@ type judgement struct {
 	collector collector
 }
 
-func judge(s Snapshot, f gc.Facts) judgement {
+func judge(s Snapshot, f audit.Facts) judgement {
 	j := judgement{facts: f, policy: gc.Policy{Grace: s.Settings().LeakGracePeriod}, suspects: map[place]gc.Leak{}}
 	for _, l := range audit.Suspects(s.Snapshot, f) {
 		j.suspects[placeOf(l)] = l
@@ -38,7 +39,7 @@ func judge(s Snapshot, f gc.Facts) judgement {
 // of returns the present decision on an allocation.
 func (j judgement) of(b netip.Prefix, a netip.Addr, s block.Slot) (gc.Verdict, gc.Reason) {
 	h := gc.HolderOf(a, s)
-	owner := j.facts.Owners(h)[0]
+	node, owner := gc.PresenceOf(j.facts, a, s)
 	l, suspect := j.suspects[place{b, a}]
 	tunnel := ipam.RulesOf(h.Type).Owner == ipam.OwnerNode
 	switch {
@@ -49,7 +50,7 @@ func (j judgement) of(b netip.Prefix, a netip.Addr, s block.Slot) (gc.Verdict, g
 	case tunnel:
 		owner = gc.Present // some pod of its node
 	}
-	return gc.Classify(h.Type, j.facts.Node(h.Node), owner, j.policy, 0)
+	return gc.Classify(h.Type, node, owner, j.policy, 0)
 }
 
 // reasons say what the collector does with an address, and why. OWNER stands for the kind of owner,
@@ -71,6 +72,18 @@ var reasons = map[gc.Reason]string{
 	gc.OwnerHasAnother:  "goes: its OWNER has a newer one for this interface; released when that has been so for GRACE (leakGracePeriod)",
 	gc.NodeGone:         "goes: its OWNER is gone, and its node; released soon",
 	gc.NodeOutOfService: "goes: its OWNER is gone or has ended, and its node is out of service; released soon",
+	gc.InterfaceGone:    "goes: its OWNER runs without it; released when that has been so for GRACE",
+}
+
+// vmDeletedReason is the same whatever became of the VM's node: the grace period always holds.
+const vmDeletedReason = "goes: its VM is deleted; released GRACE after the deletion"
+
+// vmReasons replace reasons for the address of a VM.
+var vmReasons = map[gc.Reason]string{
+	gc.OwnerEnding:      "kept: its VM is deleted, but a pod of the VM has not ended",
+	gc.OwnerGone:        vmDeletedReason,
+	gc.NodeGone:         vmDeletedReason,
+	gc.NodeOutOfService: vmDeletedReason,
 }
 
 // stays replace the reasons that begin with "goes" while no collector runs.
@@ -79,6 +92,7 @@ var stays = map[gc.Reason]string{
 	gc.OwnerHasAnother:  "stays: its OWNER has a newer one for this interface, and no collector runs",
 	gc.NodeGone:         "stays: its OWNER is gone, and its node, and no collector runs",
 	gc.NodeOutOfService: "stays: its OWNER is gone or has ended, and its node is out of service, and no collector runs",
+	gc.InterfaceGone:    "stays: its OWNER runs without it, and no collector runs",
 }
 
 // attended looks up the collector of st, if a collector should release one of these places.
@@ -96,9 +110,12 @@ func (j judgement) attended(ctx context.Context, st store, places []snapshot.Pla
 // why puts a reason into words.
 func (j judgement) why(r gc.Reason, t block.Type) string {
 	text := reasons[r]
+	if t == block.VM {
+		text = cmp.Or(vmReasons[r], text)
+	}
 	if stays[r] != "" && j.collector.is == gc.Absent {
 		text = stays[r]
 	}
-	text = strings.NewReplacer("OWNER", ipam.RulesOf(t).Owner.String(), "GRACE", span(j.policy.Grace)).Replace(text)
+	text = strings.NewReplacer("OWNER", ipam.RulesOf(t).Owner.String(), "GRACE", span(j.policy.GraceOf(t))).Replace(text)
 	return strings.Replace(text, "its node is gone, and its node", "its node is gone", 1)
 }

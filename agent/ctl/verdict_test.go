@@ -30,7 +30,7 @@ func TestReasonsHaveWords(t *testing.T) {
 	alone := judgement{policy: j.policy, collector: collector{is: gc.Absent}}
 	for _, typ := range types {
 		for node := gc.Unknown; node <= gc.OutOfService; node++ {
-			for owner := gc.Unknown; owner <= gc.Superseded; owner++ {
+			for owner := gc.Unknown; owner <= gc.Unplugged; owner++ {
 				for _, grace := range []time.Duration{0, time.Minute} {
 					_, reason := gc.Classify(typ, node, owner, gc.Policy{Grace: grace}, time.Hour)
 					said[reason] = true

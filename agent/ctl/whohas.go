@@ -3,18 +3,19 @@
 package ctl
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"net/netip"
+	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/ipam/block"
 )
 
 func whoHasCommand() *cobra.Command {
@@ -25,7 +26,8 @@ func whoHasCommand() *cobra.Command {
 		Short: "Tell who has an address, and why it is kept",
 		Long: `Say for each address who has it, since when, and why the collector keeps it or will
 release it. For an address that cools down, say when it is free again; for a reserved
-address, what reserves it. who-has never changes the datastore.
+address, what reserves it; for the address of a VM, the VM's state and its pods. who-has
+never changes the datastore.
 
 Whether an owner exists is read from the API server at that moment. An embedded store
 knows no pods: on one host "allod-agent release --stopped --dry-run" says which containers
@@ -85,7 +87,7 @@ type HolderRow struct {
 // HolderList is the document of who-has in JSON and YAML.
 type HolderList struct {
 	Addresses []HolderRow `json:"addresses"`
-	// Unknown says why nothing is known of the owners.
+	// Unknown says why pods or VMs could not be read.
 	Unknown string `json:"unknown,omitempty"`
 	// Collector says that no collector runs, if any of the addresses waits for one.
 	Collector string `json:"collector,omitempty"`
@@ -94,16 +96,10 @@ type HolderList struct {
 // whoHas returns at least one row for each address, in the order of addrs.
 func whoHas(ctx context.Context, st store, s Snapshot, addrs []netip.Addr) (HolderList, error) {
 	var places []snapshot.Place
-	var holders []gc.Holder
 	for _, a := range addrs {
-		for _, at := range s.Find(a) {
-			places = append(places, at)
-			if at.Slot.State == block.Allocated {
-				holders = append(holders, gc.HolderOf(a, at.Slot))
-			}
-		}
+		places = append(places, s.Find(a)...)
 	}
-	o, err := ownersOf(ctx, st, s, holders)
+	o, err := ownersOf(ctx, st, s, holdersAt(places))
 	if err != nil {
 		return HolderList{}, err
 	}
@@ -119,10 +115,14 @@ func whoHas(ctx context.Context, st store, s Snapshot, addrs []netip.Addr) (Hold
 			case err != nil:
 				return HolderList{}, c.failed(err)
 			}
+			if snapshot.OfVM(at.Slot) {
+				users = slices.DeleteFunc(users, func(p kubefacts.Pod) bool { return audit.MayReport(o, p, at.Slot) })
+			}
 			row.uses(users)
 		}
 		list.Addresses = append(list.Addresses, row)
 	}
+	list.Unknown = cmp.Or(list.Unknown, o.lacks())
 	return list, nil
 }
 
@@ -153,6 +153,9 @@ func (s Snapshot) holderRow(at snapshot.Place, j judgement) HolderRow {
 	case snapshot.StateAllocated:
 		verdict, reason := j.of(at.Block.CIDR, at.Addr, at.Slot)
 		r.Verdict, r.Reason, r.Why = verdict.String(), string(reason), j.why(reason, at.Slot.Type)
+		if snapshot.OfVM(at.Slot) {
+			r.VMState, r.VMDetails = j.vmState(at.Slot)
+		}
 	case snapshot.StateCooling:
 		r.FreeAt = instant(at.Slot.Released.Add(s.Settings().IPCooldown))
 		r.Why = "released, and free again at " + r.FreeAt
@@ -170,10 +173,10 @@ func (l HolderList) table(w io.Writer) {
 	var rows [][]string
 	for _, a := range l.Addresses {
 		rows = append(rows, []string{
-			a.Address, a.State, a.owner(), a.Node, a.Network, a.IfName, short(a.ContainerID), a.Block, a.Pool, a.Since, a.Why,
+			a.Address, a.State, a.owner(), a.Node, a.Network, a.IfName, short(a.ContainerID), a.Block, a.Pool, a.Since, a.Why, a.VMDetails,
 		})
 	}
-	columns(w, "ADDRESS STATE OWNER NODE NETWORK IF CONTAINER BLOCK POOL SINCE WHY", rows)
+	vmColumns(w, "ADDRESS STATE OWNER NODE NETWORK IF CONTAINER BLOCK POOL SINCE WHY", rows)
 	if l.Unknown != "" {
 		fmt.Fprintf(w, "\nOwners are not known: %s.\n", printable(l.Unknown))
 	}

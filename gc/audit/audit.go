@@ -28,15 +28,20 @@ func Objects(s snapshot.Snapshot, occupied []pool.Occupied) []Finding {
 	for _, f := range s.Affinities {
 		a.affinity(f)
 	}
+	a.incompleteHandles()
 	return a.findings
 }
 
-// Owners returns the contradictions between a store and the pods and nodes of its cluster: leaked
-// addresses first, then used addresses, then missing nodes.
+// Owners returns the contradictions between a store and the pods, nodes and VMs of its cluster: leaked
+// addresses first, then used addresses, then the owners of VMs' addresses, then missing nodes.
 func Owners(s snapshot.Snapshot, f Facts) []Finding {
 	a := newAudit(s)
-	a.leakedAddresses(f)
+	judged := scan(s, f)
+	a.leakedAddresses(f, judged.Suspects)
 	a.usedAddresses(f)
+	a.unknownVMs(f)
+	a.deadOwners(f, judged.DeadOwners)
+	a.ownersNotSwapped(f)
 	a.missingNodes(f)
 	return a.findings
 }
@@ -48,12 +53,14 @@ type audit struct {
 	byKey        map[datastore.AffinityKey]datastore.Affinity
 	byPool       map[string]pool.Pool
 	unassignable map[string]pool.Unassignable // by pool
+	vms          []snapshot.Place             // the addresses of VMs
 	findings     []Finding
 }
 
 func newAudit(s snapshot.Snapshot) *audit {
 	a := &audit{
 		Snapshot:     s,
+		vms:          s.Where(snapshot.OfVM),
 		byCIDR:       make(map[netip.Prefix]block.Block, len(s.Blocks)),
 		byKey:        make(map[datastore.AffinityKey]datastore.Affinity, len(s.Affinities)),
 		byPool:       make(map[string]pool.Pool, len(s.Pools)),
@@ -79,6 +86,9 @@ func (a *audit) add(code Code, object, what string, args ...any) *Finding {
 	action := k.action
 	if k.embedded != "" && a.Embedded {
 		action = k.embedded
+	}
+	if k.restarts && len(a.vms) > 0 {
+		action += ". A VM keeps its address through a restart; " + NewVMAddress
 	}
 	a.findings = append(a.findings, Finding{
 		Code: code, Severity: k.severity, Object: object,

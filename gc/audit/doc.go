@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package audit decides what "allod-agent check" complains about. [Objects] compares the objects
-// of a store with each other, [Owners] compares them with pods and nodes. Both are pure functions
+// of a store with each other, [Owners] compares them with pods, nodes and VMs. Both are pure functions
 // and return a list of [Finding].
 //
 // The file of a finding has the name of its code: leaked_address.go decides LeakedAddress, and

@@ -8,11 +8,19 @@ import (
 
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/vmipam"
 )
 
-// Facts answer questions about pods and nodes.
+// Facts answer questions about pods, nodes and VMs.
 type Facts interface {
 	gc.Facts
+	gc.VMFacts
+	// Instance returns the instance with the name of the VM that o names. It returns the zero value if
+	// there is none, or if it was not read. Instances must be read after the store.
+	Instance(o block.Owner) vmipam.Instance
+	// VMFault returns why VMs could not be read, or nil.
+	VMFault() error
 	// Used yields the pods that report addresses.
 	Used() iter.Seq[kubefacts.Pod]
 }

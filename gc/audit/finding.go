@@ -31,7 +31,7 @@ type Finding struct {
 	UsedBy *block.Owner
 }
 
-// Holders returns the owners whose existence decided about a finding of [Owners], at least one.
+// Holders returns the owners whose existence decided about a finding of [Owners].
 // For a node the holder has only the name of the node.
 func (f Finding) Holders() []gc.Holder {
 	if f.Code == NodeMissing {
@@ -40,13 +40,15 @@ func (f Finding) Holders() []gc.Holder {
 	}
 	var out []gc.Holder
 	if at := f.Allocation; at != nil {
-		out = append(out, gc.HolderOf(at.Addr, at.Slot))
+		out = gc.HoldersOf(at.Addr, at.Slot)
 	}
 	if f.UsedBy != nil {
 		out = append(out, gc.Holder{Type: block.Workload, Addr: f.Addr, Owner: *f.UsedBy})
 	}
 	return out
 }
+
+func (f Finding) ofVM() bool { return f.Allocation != nil && snapshot.OfVM(f.Allocation.Slot) }
 
 // Momentary reports whether any of the findings is a contradiction between objects: a change
 // between two reads can look like one.

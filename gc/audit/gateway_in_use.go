@@ -12,7 +12,10 @@ import (
 func (a *audit) gatewayInUse(b snapshot.Block, p pool.Pool) {
 	gateway := p.GatewayOf(b.CIDR)
 	if s, ok := b.Slot(gateway); gateway.IsValid() && ok && s.State == block.Allocated {
-		a.add(GatewayInUse, "address "+gateway.String(), "it is the gateway of pool %s and allocated to pod %s/%s, handle %s",
-			p.Name, s.Active.Namespace, s.Active.Pod, s.Handle)
+		owner := snapshot.OwnerOf(s)
+		if s.Active.Pod != "" {
+			owner += ", handle " + string(s.Handle)
+		}
+		a.add(GatewayInUse, "address "+gateway.String(), "it is the gateway of pool %s and allocated to %s", p.Name, owner)
 	}
 }

@@ -22,39 +22,43 @@ type Code string
 
 // The codes. The file that decides a code has the name of the code.
 const (
-	UnreadableObject    Code = "UnreadableObject"
-	UnreadableLine      Code = "UnreadableLine"
-	BlockInvalid        Code = "BlockInvalid"
-	NewerFormat         Code = "NewerFormat"
-	UnknownOwner        Code = "UnknownOwner"
-	OverlappingBlocks   Code = "OverlappingBlocks"
-	DuplicateAddress    Code = "DuplicateAddress"
-	PoolMissing         Code = "PoolMissing"
-	BlockOutsidePool    Code = "BlockOutsidePool"
-	LabelsDisagree      Code = "LabelsDisagree"
-	AffinityMissing     Code = "AffinityMissing"
-	AffinityReleasing   Code = "AffinityReleasing"
-	AffinityAhead       Code = "AffinityAhead"
-	AffinityAmbiguous   Code = "AffinityAmbiguous"
-	AffinityPool        Code = "AffinityPool"
-	BlockMissing        Code = "BlockMissing"
-	AffinityPending     Code = "AffinityPending"
-	AffinityStale       Code = "AffinityStale"
-	GatewayInUse        Code = "GatewayInUse"
-	HostAddressInPool   Code = "HostAddressInPool"
-	PoolInvalid         Code = "PoolInvalid"
-	PoolNotAllocatable  Code = "PoolNotAllocatable"
-	PoolRefused         Code = "PoolRefused"
-	PoolStatusOutdated  Code = "PoolStatusOutdated"
-	PoolTerminating     Code = "PoolTerminating"
-	PoolUnprotected     Code = "PoolUnprotected"
-	PoolSplit           Code = "PoolSplit"
-	ReservationInvalid  Code = "ReservationInvalid"
-	ConfigurationFaulty Code = "ConfigurationFaulty"
-	LeakedAddress       Code = "LeakedAddress"
-	UsedNotAllocated    Code = "UsedNotAllocated"
-	UsedByAnother       Code = "UsedByAnother"
-	NodeMissing         Code = "NodeMissing"
+	UnreadableObject       Code = "UnreadableObject"
+	UnreadableLine         Code = "UnreadableLine"
+	BlockInvalid           Code = "BlockInvalid"
+	NewerFormat            Code = "NewerFormat"
+	UnknownOwner           Code = "UnknownOwner"
+	OverlappingBlocks      Code = "OverlappingBlocks"
+	DuplicateAddress       Code = "DuplicateAddress"
+	PoolMissing            Code = "PoolMissing"
+	BlockOutsidePool       Code = "BlockOutsidePool"
+	LabelsDisagree         Code = "LabelsDisagree"
+	AffinityMissing        Code = "AffinityMissing"
+	AffinityReleasing      Code = "AffinityReleasing"
+	AffinityAhead          Code = "AffinityAhead"
+	AffinityAmbiguous      Code = "AffinityAmbiguous"
+	AffinityPool           Code = "AffinityPool"
+	BlockMissing           Code = "BlockMissing"
+	AffinityPending        Code = "AffinityPending"
+	AffinityStale          Code = "AffinityStale"
+	GatewayInUse           Code = "GatewayInUse"
+	HostAddressInPool      Code = "HostAddressInPool"
+	PoolInvalid            Code = "PoolInvalid"
+	PoolNotAllocatable     Code = "PoolNotAllocatable"
+	PoolRefused            Code = "PoolRefused"
+	PoolStatusOutdated     Code = "PoolStatusOutdated"
+	PoolTerminating        Code = "PoolTerminating"
+	PoolUnprotected        Code = "PoolUnprotected"
+	PoolSplit              Code = "PoolSplit"
+	ReservationInvalid     Code = "ReservationInvalid"
+	ConfigurationFaulty    Code = "ConfigurationFaulty"
+	LeakedAddress          Code = "LeakedAddress"
+	UsedNotAllocated       Code = "UsedNotAllocated"
+	UsedByAnother          Code = "UsedByAnother"
+	NodeMissing            Code = "NodeMissing"
+	DeadOwner              Code = "DeadOwner"
+	HandleIncomplete       Code = "HandleIncomplete"
+	OwnersNotSwapped       Code = "OwnersNotSwapped"
+	UnknownVirtualMachines Code = "UnknownVirtualMachines"
 )
 
 // advice has the texts that all findings of a code share.
@@ -66,10 +70,14 @@ type advice struct {
 	embedded  string // the action for an embedded store, if it differs
 	collected string // the action while a collector runs, if the collector corrects the fault by itself
 	lasting   bool   // one object shows the fault: no change between two reads can look like it
+	restarts  bool   // the action relies on a pod getting another address when it starts again
 }
 
 // placeholder stands for the name of the object in an action.
 const placeholder = "NAME"
+
+// NewVMAddress tells an operator how a VM gets rid of an address.
+const NewVMAddress = `to give a VM a new address, stop the VM, run "allod-agent release --force ADDRESS", and start the VM`
 
 const restore = "keep a copy of the store, then restore the file from a backup and check again"
 
@@ -108,11 +116,13 @@ var kinds = map[Code]advice{
 		severity: SeverityProblem,
 		why:      "both blocks can hand out the same address (INV-1)",
 		action:   "set disabled on the pool of one of the two blocks and restart the pods that have its addresses (show --addresses)",
+		restarts: true,
 	},
 	DuplicateAddress: {
 		severity: SeverityProblem,
 		why:      "two owners may be using one address: traffic reaches either of them (INV-1)",
 		action:   "delete one of the two pods now, so that it gets another address; then see to the overlap of the blocks",
+		restarts: true,
 	},
 	PoolMissing: {
 		severity: SeverityProblem,
@@ -123,6 +133,7 @@ var kinds = map[Code]advice{
 		severity: SeverityProblem,
 		why:      "the pool's arithmetic does not cover the block, so its usage is wrong and the block can overlap others",
 		action:   "give the pool the blockSize the block has, or disable the pool and restart the pods that have addresses of the block",
+		restarts: true,
 	},
 	LabelsDisagree: {
 		severity: SeverityProblem,
@@ -133,6 +144,7 @@ var kinds = map[Code]advice{
 		severity: SeverityProblem,
 		why:      "the owner is not known to hold the block: another host may claim it and no route leads to it",
 		action:   "the next claim of the node takes the block up again; if it stays, restart the pods that have its addresses",
+		restarts: true,
 	},
 	AffinityReleasing: {
 		severity: SeverityProblem,
@@ -148,6 +160,7 @@ var kinds = map[Code]advice{
 		severity: SeverityProblem,
 		why:      "routes to the block lead to an owner that the block does not name",
 		action:   "restart the pods of the node that the block does not name and that have addresses of it; if it stays, report it",
+		restarts: true,
 	},
 	AffinityPool: {
 		severity: SeverityProblem,
@@ -173,6 +186,7 @@ var kinds = map[Code]advice{
 		severity: SeverityProblem,
 		why:      "the gateway and a pod have the same address: neither can be reached reliably (INV-1)",
 		action:   "delete the pod, or give the pool another gateway",
+		restarts: true,
 	},
 	HostAddressInPool: {
 		severity: SeverityProblem,
@@ -251,10 +265,36 @@ var kinds = map[Code]advice{
 		action:    "have a collector run",
 		collected: "nothing: the collector gives the blocks up within minutes",
 	},
+	DeadOwner: {
+		severity:  SeverityProblem,
+		why:       "the DEL of the pod was lost, so the VM's address still counts as used on the pod's node",
+		action:    "have a collector run. Do not release the address: it belongs to the VM",
+		collected: "nothing: the collector clears the pod when the grace period is over, and the VM keeps the address",
+	},
+	HandleIncomplete: {
+		severity:  SeverityProblem,
+		why:       "other nodes find the addresses of a VM through its IPAMHandle, so the VM may get a new address at its next start",
+		action:    "have a collector run before you start or restart the VM",
+		collected: "the collector repairs the IPAMHandle within minutes; do not start or restart the VM until then",
+	},
+	OwnersNotSwapped: {
+		severity: SeverityProblem,
+		why:      "packets for the VM are routed to a node that does not run the guest",
+		action:   "check that allod-agent runs on the node of the guest, and read its log: this agent swaps the owners",
+	},
+	UnknownVirtualMachines: {
+		severity: SeverityProblem,
+		why:      "the addresses of VMs are not checked; if the collector cannot read VMs either, a deleted VM keeps its addresses",
+		action:   "if a permission is missing, apply the manifests again. If KubeVirt was removed for good, \"allod-agent release --force\" each address of a VM (show --addresses)",
+		lasting:  true,
+	},
 }
 
 // collectionOff is the action for a leaked address while the collection is off.
 const collectionOff = "\"allod-agent release NAME\": the collection is off (leakGracePeriod 0)"
+
+// unplugged is the action for a leaked address of a VM that exists.
+const unplugged = "have a collector run, or \"allod-agent release --force NAME\""
 
 // Kinds returns a Finding of each code, sorted by code, with an empty Object and What.
 func Kinds() []Finding {

@@ -13,13 +13,13 @@ import (
 )
 
 // leakedAddresses reports the addresses that the collector would release (INV-13).
-func (a *audit) leakedAddresses(f Facts) {
+func (a *audit) leakedAddresses(f Facts, suspects []gc.Leak) {
 	type place struct { // an address may be in several blocks
 		block netip.Prefix
 		addr  netip.Addr
 	}
 	leaks := map[place]gc.Leak{}
-	for _, l := range Suspects(a.Snapshot, f) {
+	for _, l := range suspects {
 		if l.Reason != gc.SiblingIsInUse {
 			leaks[place{l.Block, l.Addr}] = l
 		}
@@ -40,7 +40,10 @@ func (a *audit) leakedAddresses(f Facts) {
 			found := a.add(LeakedAddress, "address "+addr.String(), "allocated to %s%s, and %s", ownerAndNode(slot), since, fate(l))
 			home, _ := a.PoolOf(b.Pool, b.CIDR)
 			found.Addr, found.Allocation, found.Reason = addr, &snapshot.Place{Addr: addr, Block: b, Slot: slot, Pool: home}, l.Reason
-			a.temper(found, lastOwned(f, addr, slot))
+			if l.Reason == gc.InterfaceGone {
+				found.Action = named(unplugged, found.Object)
+			}
+			a.temper(found, lastOwned(f, gc.HolderOf(addr, slot), slot))
 		}
 	}
 }
@@ -53,11 +56,11 @@ func ownerAndNode(s block.Slot) string {
 	return snapshot.OwnerOf(s) + " on node " + s.Active.Node
 }
 
-// lastOwned returns the last time at which the address is known to have had its owner: the end of
+// lastOwned returns the last time at which the address is known to have had the owner h: the end of
 // the pod, or else the time of the allocation.
-func lastOwned(f Facts, addr netip.Addr, s block.Slot) time.Time {
+func lastOwned(f Facts, h gc.Holder, s block.Slot) time.Time {
 	if e, ok := f.(interface{ Ended(gc.Holder) time.Time }); ok {
-		if at := e.Ended(gc.HolderOf(addr, s)); at.After(s.Since) {
+		if at := e.Ended(h); at.After(s.Since) {
 			return at
 		}
 	}
@@ -68,6 +71,10 @@ func lastOwned(f Facts, addr netip.Addr, s block.Slot) time.Time {
 func fate(l gc.Leak) string {
 	owner := "that " + ipam.RulesOf(l.Slot.Type).Owner.String()
 	switch {
+	case l.Reason == gc.InterfaceGone:
+		return owner + " runs without the address"
+	case snapshot.OfVM(l.Slot):
+		return owner + " is deleted"
 	case l.Reason == gc.NodeGone && owner != "that node":
 		return owner + " and its node are gone"
 	case l.Reason == gc.NodeOutOfService:

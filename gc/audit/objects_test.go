@@ -62,6 +62,9 @@ func TestCasesAreComplete(t *testing.T) {
 			planted[f.Code] = true
 		}
 	}
+	for _, tc := range vmCases {
+		planted[tc.want] = true
+	}
 	for code := range kinds {
 		if !planted[code] {
 			t.Errorf("no case plants %s", code)

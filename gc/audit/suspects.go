@@ -16,7 +16,10 @@ import (
 // Suspects returns the allocations without an owner, as the collector's own State finds them
 // (INV-13). The collector would release them after the grace period, except for those with the
 // reason gc.SiblingIsInUse: another address of their handle is in use (INV-9).
-func Suspects(s snapshot.Snapshot, f gc.Facts) []gc.Leak {
+func Suspects(s snapshot.Snapshot, f gc.Facts) []gc.Leak { return scan(s, f).Suspects }
+
+// scan returns the view of a collector after all grace periods, if nothing changes until then.
+func scan(s snapshot.Snapshot, f gc.Facts) gc.Snapshot {
 	cfg := s.Settings()
 	cfg.LeakGracePeriod = graceOf(s)
 	state := stateOf(s, cfg)
@@ -24,7 +27,7 @@ func Suspects(s snapshot.Snapshot, f gc.Facts) []gc.Leak {
 	first := time.Unix(0, 0)
 	state.Scan(f, first)
 	_, second := state.Scan(f, first.Add(cfg.LeakGracePeriod+time.Hour)) // other grace periods are shorter than an hour
-	return second.Suspects
+	return second
 }
 
 // graceOf returns the grace period. If the collection is off, it returns the default: check

@@ -11,7 +11,6 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -42,7 +41,7 @@ func (a *audit) usedBy(f Facts, p kubefacts.Pod, addr netip.Addr, places []snaps
 	for i, at := range places {
 		switch s := at.Slot; {
 		case s.State != block.Allocated:
-		case s.Unknown(), ipam.RulesOf(s.Type).AtDEL == ipam.DELKeeps, owns(f, p, addr, s): // the address of a VM moves between its pods
+		case s.Unknown(), owns(f, p, addr, s):
 			return
 		default:
 			other = &places[i]
@@ -76,6 +75,21 @@ func (a *audit) unreadableBlock(addr netip.Addr, p pool.Pool) bool {
 // owns reports whether an allocation belongs to this pod, and not to an earlier pod of the same
 // name (case D2).
 func owns(f Facts, p kubefacts.Pod, addr netip.Addr, s block.Slot) bool {
+	if s.Type == block.VM {
+		return !snapshot.OfVM(s) || MayReport(f, p, s) // a user of the library need not record the pods
+	}
 	return s.Active.Namespace == p.Namespace && s.Active.Pod == p.Name &&
 		(s.Active.PodUID == p.UID || f.Owners(gc.HolderOf(addr, s))[0] != gc.Absent)
+}
+
+// MayReport reports whether a pod rightly has the address of a VM in its status. Both ends of a
+// migration have (case S2). The end that has lost the guest still reports the address after its DEL.
+func MayReport(f Facts, p kubefacts.Pod, s block.Slot) bool {
+	vmi := f.Instance(s.Active)
+	left := vmi.Migration.SourcePod
+	if vmi.Migration.Failed {
+		left = vmi.Migration.TargetPod
+	}
+	return p.UID == s.Active.PodUID || p.UID == s.Alternate.PodUID ||
+		vmi.UID == s.Active.VMIUID && p.Namespace == vmi.Namespace && p.Name == left
 }

@@ -48,6 +48,10 @@ func (s Snapshot) Copy(ctx context.Context, now clock.PassiveClock) (datastore.S
 			o := v1alpha1.FromAffinity(a.Key, a.Affinity)
 			put(kv.Affinities, o.Name, o)
 		}
+		for id, h := range s.Handles {
+			o := v1alpha1.FromHandle(id, h)
+			put(kv.Handles, o.Name, o)
+		}
 		return errors.Join(errs...)
 	})
 	if err != nil {

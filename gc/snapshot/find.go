@@ -38,6 +38,26 @@ func (s Snapshot) Find(addr netip.Addr) []Place {
 	return []Place{{Addr: addr}}
 }
 
+// Where returns the allocated and cooling addresses that match, in the order of the blocks.
+func (s Snapshot) Where(match func(block.Slot) bool) []Place {
+	var places []Place
+	for _, b := range s.Blocks {
+		for addr, slot := range b.All() {
+			if match(slot) {
+				p, _ := s.PoolOf(b.Pool, b.CIDR)
+				places = append(places, Place{Addr: addr, Block: b, Slot: slot, Pool: p})
+			}
+		}
+	}
+	return places
+}
+
+// OfVM reports whether an address is allocated to a VM that can be looked up. Users of the library
+// may write the type without the UID of a VM.
+func OfVM(s block.Slot) bool {
+	return s.State == block.Allocated && s.Type == block.VM && s.Active.VMUID != "" && !s.Unknown()
+}
+
 // Finder finds many addresses in one snapshot.
 type Finder struct {
 	snapshot Snapshot
@@ -127,6 +147,8 @@ func OwnerOf(s block.Slot) string {
 	switch o := s.Active; {
 	case s.Unknown():
 		return "an unknown owner"
+	case s.Type == block.VM && o.VM != "":
+		return "VM " + o.Namespace + "/" + o.VM
 	case o.Pod != "":
 		return "pod " + o.PodName()
 	default:
@@ -136,3 +158,6 @@ func OwnerOf(s block.Slot) string {
 
 // BlockObject returns the Object of an unreadable block.
 func BlockObject(cidr netip.Prefix) string { return "block " + v1alpha1.BlockName(cidr) }
+
+// HandleObject returns the Object of an unreadable IPAMHandle.
+func HandleObject(id block.HandleID) string { return "handle " + v1alpha1.HandleName(id) }

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/codec"
 	"github.com/allod/allod/ipam/datastore/kv"
@@ -35,7 +36,8 @@ type Kind struct {
 
 // Kinds are all kinds, in the order to read them from an API server. Pools come before blocks:
 // otherwise a pool and its first block could be created between the two lists, and the block
-// would seem to have no pool.
+// would seem to have no pool. Handles come after blocks, because an address is listed in its handle
+// before it becomes a VM's.
 var Kinds = []Kind{
 	{v1alpha1.KindPool, kv.Pools, adder("pool", func(s *Snapshot, o *v1alpha1.IPPool) (string, func(), error) {
 		p, err := o.Pool()
@@ -57,10 +59,17 @@ var Kinds = []Kind{
 		b, err := o.Block()
 		return v1alpha1.BlockName(b.CIDR), func() { s.Blocks = append(s.Blocks, Block{b, string(o.UID), o.Labels}) }, err
 	})},
-	{v1alpha1.KindHandle, kv.Handles, adder("handle", func(_ *Snapshot, o *v1alpha1.IPAMHandle) (string, func(), error) {
-		id, _, err := o.Handle()
-		return v1alpha1.HandleName(id), func() {}, err
+	{v1alpha1.KindHandle, kv.Handles, adder("handle", func(s *Snapshot, o *v1alpha1.IPAMHandle) (string, func(), error) {
+		id, h, err := o.Handle()
+		return v1alpha1.HandleName(id), func() { s.addHandle(id, h) }, err
 	})},
+}
+
+func (s *Snapshot) addHandle(id block.HandleID, h datastore.Handle) {
+	if s.Handles == nil {
+		s.Handles = map[block.HandleID]datastore.Handle{}
+	}
+	s.Handles[id] = h
 }
 
 // adder returns the Add of a kind whose objects have type T. value returns the name that belongs

@@ -23,7 +23,7 @@ rules:
   verbs: [get, list, create, update, delete]          # affinities of a deleted pool or a renamed node
 - apiGroups: [ipam.allod.io]
   resources: [ipamhandles]
-  verbs: [list]
+  verbs: [get, list, update, delete]                  # release: the handle of a VM
 - apiGroups: [ipam.allod.io]
   resources: [tunnelendpoints]
   verbs: [list]                                       # show tunnels
@@ -32,6 +32,9 @@ rules:
 - apiGroups: [""]
   resources: [pods, nodes]
   verbs: [get, list]                                  # nodes: migrate rename-node checks for the same machine
+- apiGroups: [kubevirt.io]
+  resources: [virtualmachines, virtualmachineinstances]
+  verbs: [get, list]
 - apiGroups: [networking.k8s.io]
   resources: [servicecidrs]
   verbs: [list]                                       # to find a pool with addresses of Services

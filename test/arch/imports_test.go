@@ -51,8 +51,8 @@ var layers = []layer{
 	{pkg: "gc/kubewatch", libs: []string{"k8s.io/apimachinery/...", "k8s.io/client-go/tools/cache", "k8s.io/utils/clock"}},
 	{pkg: "gc", own: append([]string{"ipam", "ipam/datastore/follow", "vmipam"}, domain...), libs: []string{"github.com/prometheus/client_golang/prometheus", "golang.org/x/sync/errgroup", "golang.org/x/time/rate", "k8s.io/utils/clock"}},
 	{pkg: "gc/snapshot", own: append([]string{"ipam", "ipam/datastore/codec", "ipam/datastore/kv", "ipam/datastore/memstore", "ipam/datastore/v1alpha1"}, domain...), libs: []string{"k8s.io/apimachinery/...", "k8s.io/utils/clock"}},
-	{pkg: "gc/snapshot/snapshottest", own: append([]string{"gc", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1"}, domain...)},
-	{pkg: "gc/audit", own: append([]string{"ipam", "gc", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1", "tunnel"}, domain...)},
+	{pkg: "gc/snapshot/snapshottest", own: append([]string{"gc", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1", "vmipam"}, domain...)},
+	{pkg: "gc/audit", own: append([]string{"ipam", "gc", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1", "tunnel", "vmipam"}, domain...)},
 	{pkg: "gc/kubefacts", own: append([]string{"gc", "gc/kubewatch", "ipam", "tunnel"}, domain...), libs: []string{"k8s.io/api/...", "k8s.io/apimachinery/...", "k8s.io/client-go/...", "k8s.io/utils/..."}},
 
 	{pkg: "cni/agentapi"},
@@ -68,15 +68,16 @@ var layers = []layer{
 	{pkg: "install", libs: []string{"github.com/google/renameio/v2"}},
 	{pkg: "agent/...", own: []string{"agent/...", "cni/agentapi", "cni/direct/...", "cni/plugin", "gc/...", "install", "ipam/...", "tunnel/...", "vmipam"}, libs: anyLib},
 	{pkg: "test/kube/facts", own: []string{"test/...", "agent/kube"}, libs: anyLib}, // they test that package
+	{pkg: "test/kube/ctl", own: []string{"test/...", "agent/kube", "cni/...", "gc/...", "ipam/...", "tunnel/...", "vmipam"}, libs: anyLib},
 	{pkg: "test/kube/kubelet", own: []string{"test/...", "ipam/...", "agent/node/sweep"}, libs: anyLib},
 	{pkg: "test/cri", own: []string{"test/...", "ipam/...", "agent/node/sweep"}, libs: anyLib},
-	{pkg: "test/...", own: []string{"test/...", "cni/...", "gc/...", "ipam/...", "tunnel/..."}, libs: anyLib},
+	{pkg: "test/...", own: []string{"test/...", "cni/...", "gc/...", "ipam/...", "tunnel/...", "vmipam"}, libs: anyLib},
 }
 
 var domain = []string{"ipam/datastore", "ipam/block", "ipam/pool"}
 
 // testOwn are the additional permitted imports of tests below cni and ipam.
-var testOwn = []string{"ipam/...", "cni/...", "gc/...", "tunnel/...", "test/fixture"}
+var testOwn = []string{"ipam/...", "cni/...", "gc/...", "tunnel/...", "vmipam", "test/fixture"}
 
 // notInBinary has the packages that must not be in a binary.
 var notInBinary = map[string][]string{
@@ -204,7 +205,7 @@ func TestImportsCanFail(t *testing.T) {
 		{name: "the agent imports tests", pkg: "agent/node", imports: module + "/test/fixture", bad: true},
 		{name: "the demonstration imports the agent", pkg: "test/demo", imports: module + "/agent/ctl", bad: true},
 		{name: "the collector imports client-go", pkg: "gc", imports: lib, bad: true},
-		{name: "a package nobody placed", pkg: "vmipam", imports: "fmt", bad: true},
+		{name: "a package nobody placed", pkg: "elsewhere", imports: "fmt", bad: true},
 		{name: "agents is not agent", pkg: "agents", imports: "fmt", bad: true},
 	}
 	for _, tt := range tests {

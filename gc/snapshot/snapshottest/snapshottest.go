@@ -18,6 +18,7 @@ import (
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/vmipam"
 )
 
 // Lines of blocks: the address .1 is allocated to a pod, .4 is cooling.
@@ -94,6 +95,12 @@ type Cast struct {
 	// Live has the UIDs of the pods that exist, instead of Pods. It is fast for many pods, and
 	// makes every node exist.
 	Live map[string]bool
+
+	// VMUID and VMI are the VirtualMachine and the instance that have the name of every VM. Zero: none.
+	VMUID string
+	VMI   vmipam.Instance
+	// NoKubeVirt makes every VM unknown.
+	NoKubeVirt error
 }
 
 // Node implements gc.Facts.

@@ -336,7 +336,7 @@ const lasting = -time.Hour
 
 // lease makes a collector hold its Lease, or release it if holder is "". ago is the time since
 // the last renewal. The Lease is removed at the end of the test.
-func lease(t *testing.T, holder string, ago time.Duration) {
+func lease(t testing.TB, holder string, ago time.Duration) {
 	t.Helper()
 	leases := core(t).CoordinationV1().Leases("kube-system")
 	gone := func(ctx context.Context) {

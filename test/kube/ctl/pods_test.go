@@ -97,7 +97,7 @@ func del(t testing.TB, o block.Owner) {
 }
 
 // report writes the status of a pod, as a kubelet does.
-func report(t *testing.T, o block.Owner, phase corev1.PodPhase, addrs ...netip.Addr) {
+func report(t testing.TB, o block.Owner, phase corev1.PodPhase, addrs ...netip.Addr) {
 	t.Helper()
 	pods := core(t).CoreV1().Pods(namespace)
 	p, err := pods.Get(t.Context(), o.Pod, metav1.GetOptions{})

@@ -81,6 +81,8 @@ func TestRoleOfOperators(t *testing.T) {
 		manifest(v1alpha1.KindReservation, "r", "reservedCIDRs: [10.64.0.0/24]")
 	o.apply(all).ends(0)
 	got := attach(t, "node-a", "web", 1).V4[0]
+	vm := newGuest(t, kubeVirt(t), "golden")
+	ofVM := vm.start("node-a")
 	o.apply(changed).ends(0, "configured") // labels the block anew
 	o.run("", "show").ends(0)
 	o.run("", "show", "tunnels").ends(0)
@@ -88,6 +90,8 @@ func TestRoleOfOperators(t *testing.T) {
 	o.run("", "who-has", got.Addr.String()).ends(0)
 	o.run("", "explain", "pod", "shop/web").ends(0)
 	o.run("", "configure", "--ip-cooldown", "0s").ends(0)
+	o.run("", "explain", "vm", "shop/golden").ends(0, "running on node node-a")
+	o.run("", "release", ofVM.String(), "--force").ends(0, "released")
 	node(t, "node-a", "machine-1", false)
 	node(t, "node-z", "machine-1", true)
 	o.run("", "migrate", "rename-node", "node-a", "node-z").ends(0, "1 block, 1 claim and 1 address")

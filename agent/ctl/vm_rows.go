@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ctl
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/ipam/block"
+)
+
+// The states of a VM. Scripts may rely on them.
+const (
+	vmRunning   = "running"
+	vmMigrating = "migrating"
+	vmStopped   = "stopped"
+	vmDeleted   = "deleted"
+	vmUnknown   = "unknown"
+	vmStarting  = "starting" // only in explain: the instance is on no node yet
+	vmAbsent    = "absent"   // only in explain: neither the VM nor an address of it exists
+)
+
+// AlternateRow is the pod that shares the address of a VM with the active pod.
+type AlternateRow struct {
+	PodRow      `json:",inline"`
+	ContainerID string `json:"containerID,omitempty"`
+	IfName      string `json:"ifName,omitempty"`
+	// MigrationUID is set while the pod waits for the guest. Without it, the guest has left the pod.
+	MigrationUID string `json:"migrationUID,omitempty"`
+}
+
+func alternateRow(o block.Owner) *AlternateRow {
+	if !o.HasPod() {
+		return nil
+	}
+	return &AlternateRow{PodRow{Namespace: o.Namespace, Pod: o.Pod, PodUID: o.PodUID, Node: o.Node}, o.ContainerID, o.IfName, o.MigrationUID}
+}
+
+// alternate returns the alternate pod, or the zero value.
+func (r AddressRow) alternate() AlternateRow { return *cmp.Or(r.Alternate, &AlternateRow{}) }
+
+// ofVM reports whether the address is allocated to a VM.
+func (r AddressRow) ofVM() bool {
+	return r.State == snapshot.StateAllocated && r.Type == string(block.VM)
+}
+
+// podGone reports whether an owner of a VM's address has no pod, or a pod that is gone or has ended.
+func (j judgement) podGone(o block.Owner) bool {
+	return !o.HasPod() || j.facts.Owners(gc.Holder{Type: block.Workload, Owner: o})[0] == gc.Absent
+}
+
+// vmState returns the state of the VM that has an address, and the state with both pods in words.
+func (j judgement) vmState(s block.Slot) (state, details string) {
+	vm, vmi, other := j.facts.VM(s.Active), j.facts.Instance(s.Active), s.Alternate
+	role, waits := "former pod", false
+	switch m := vmi.Migration; {
+	case other.MigrationUID == "":
+	case m.Failed && m.UID == other.MigrationUID:
+		role = "failed target"
+	default:
+		role, waits = "target", !j.podGone(other)
+	}
+	switch {
+	case vm.Is == gc.Unknown:
+		state = vmUnknown
+	case vm.Is == gc.Absent:
+		state = vmDeleted
+	case waits:
+		state, details = vmMigrating, " to "+other.Node
+		if from := cmp.Or(s.Active.Node, vmi.Node); from != other.Node {
+			details = words(" from ", from) + details
+		}
+	case vm.Running != "" || !j.podGone(s.Active):
+		state = vmRunning
+	default:
+		state = vmStopped
+	}
+	return state, state + details + words(", pod ", j.launcher(s.Active)) + words(", "+role+" ", j.launcher(other))
+}
+
+// launcher names the pod of o and its node; "" without a pod.
+func (j judgement) launcher(o block.Owner) string {
+	text := o.Pod + words(" on ", o.Node)
+	if o.HasPod() && j.podGone(o) {
+		text += " (ended)"
+	}
+	return text
+}
+
+// fewVMs is the number of addresses up to which show reads each VM by itself. That takes several calls
+// for a VM, but no list of all pods.
+const fewVMs = 100
+
+// addVMs adds the state of each VM to its rows. It makes no call if no VM has one of the addresses.
+func (s Snapshot) addVMs(cmd *cobra.Command, st store, rows []AddressRow) (err error) {
+	shown := map[[2]string]*AddressRow{}
+	for i, r := range rows {
+		if r.ofVM() {
+			shown[[2]string{r.Block, r.Address}] = &rows[i]
+		}
+	}
+	if len(shown) == 0 {
+		return nil
+	}
+	rowOf := func(at snapshot.Place) *AddressRow { return shown[[2]string{at.Block.CIDR.String(), at.Addr.String()}] }
+	places := slices.DeleteFunc(s.Where(snapshot.OfVM), func(at snapshot.Place) bool { return rowOf(at) == nil })
+	var o owners
+	if len(places) <= fewVMs {
+		o, err = ownersOf(cmd.Context(), st, s, holdersAt(places))
+	} else {
+		p := progressOf(cmd)
+		o, err = everyOwner(cmd.Context(), st, s, p)
+		p.done()
+	}
+	if err != nil {
+		return err
+	}
+	if why := o.lacks(); why != "" {
+		fmt.Fprintf(cmd.ErrOrStderr(), "note: the state of VMs is not known: %s\n", printable(why))
+	}
+	j := judge(s, o).attended(cmd.Context(), st, places)
+	for _, at := range places {
+		h := s.holderRow(at, j)
+		if h.VMState != vmUnknown && h.Reason != string(gc.OwnerExists) {
+			h.VMDetails += "; " + h.Why
+		}
+		*rowOf(at) = h.AddressRow
+	}
+	return nil
+}
+
+// vmColumns prints rows as columns does. Their last cell is about a VM, and its column is left out if no
+// row has a VM.
+func vmColumns(w io.Writer, header string, rows [][]string) {
+	if slices.ContainsFunc(rows, func(r []string) bool { return r[len(r)-1] != "" }) {
+		columns(w, header+" VM", rows)
+		return
+	}
+	for i, r := range rows {
+		rows[i] = r[:len(r)-1]
+	}
+	columns(w, header, rows)
+}
+
+// keptByVMs returns the advice for the addresses that VMs have in the blocks of a pool; "" if they have
+// none. To wait for the end of their pods would not help.
+func keptByVMs(blocks []block.Block) string {
+	vms := map[string]bool{}
+	for _, b := range blocks {
+		for _, slot := range b.All() {
+			if snapshot.OfVM(slot) {
+				vms[printable(snapshot.OwnerOf(slot))] = true
+			}
+		}
+	}
+	if len(vms) == 0 {
+		return ""
+	}
+	return fmt.Sprintf(". VMs keep their addresses without a pod (%s); %s", firstFew(slices.Sorted(maps.Keys(vms))), audit.NewVMAddress)
+}

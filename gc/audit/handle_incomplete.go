@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package audit
+
+import (
+	"slices"
+
+	"github.com/allod/allod/gc/snapshot"
+)
+
+// incompleteHandles reports addresses of VMs that their intents do not list. An entry too many is no
+// finding: every reader ignores it.
+func (a *audit) incompleteHandles() {
+	for _, at := range a.vms {
+		id := at.Slot.Handle
+		intent, exists := a.Handles[id]
+		unreadable := func(u snapshot.Unreadable) bool { return u.Object == snapshot.HandleObject(id) }
+		if slices.Contains(intent.Addrs, at.Addr) || slices.ContainsFunc(a.Unreadable, unreadable) {
+			continue
+		}
+		fault := "does not list it"
+		if !exists {
+			fault = "does not exist"
+		}
+		found := a.add(HandleIncomplete, "address "+at.Addr.String(), "allocated to %s, and the IPAMHandle of %s %s", snapshot.OwnerOf(at.Slot), id, fault)
+		found.Addr, found.Allocation = at.Addr, &at
+	}
+}

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package audit
+
+import (
+	"github.com/allod/allod/gc"
+	"github.com/allod/allod/ipam/block"
+)
+
+// ownersNotSwapped reports addresses of VMs whose guest runs in the alternate owner, by the rule of
+// the node agent (case D19).
+func (a *audit) ownersNotSwapped(f Facts) {
+	for _, at := range a.vms {
+		o := at.Slot.Alternate
+		if !o.HasPod() || !f.Instance(o).Runs(o) || f.Owners(gc.Holder{Type: block.Workload, Owner: o, Addr: at.Addr})[0] == gc.Absent {
+			continue
+		}
+		found := a.add(OwnersNotSwapped, "address "+at.Addr.String(), "allocated to %s, and a migration has left the guest in pod %s on node %s",
+			ownerAndNode(at.Slot), o.PodName(), o.Node)
+		found.Addr, found.Allocation = at.Addr, &at
+	}
+}
