@@ -80,7 +80,9 @@ type choice struct {
 func (a arrival) choose(slots []ipam.Located) (c choice, err error) {
 	own, spare := a.candidates(slots)
 	need := map[pool.Family]int{pool.V4: a.Num4, pool.V6: a.Num6}
-	for i, s := range slices.Concat(own, spare) {
+	all := slices.Concat(own, spare)
+	slices.SortStableFunc(all, func(x, y ipam.Located) int { return a.rank(x) - a.rank(y) })
+	for _, s := range all {
 		family, migrates := pool.FamilyOf(s.Addr), ownersOf(s.Slot).has(a.isSource)
 		wanted := slices.Contains(a.Addrs, s.Addr)
 		if len(a.Addrs) == 0 { // a running guest cannot change its pool
@@ -93,7 +95,7 @@ func (a arrival) choose(slots []ipam.Located) (c choice, err error) {
 		case wanted && migrates:
 			return c, fmt.Errorf("%w: %s cannot move to node %s, because %s; or set kubeVirtVMAddressPersistence to Disabled, and the VM gets new addresses",
 				ErrCannotMigrate, s.Addr, a.Host.Name, why)
-		case i < len(own):
+		case slices.Contains(addrsOf(own), s.Addr):
 			c.surplus = append(c.surplus, s)
 		}
 	}
@@ -107,7 +109,7 @@ func (a arrival) poolsOf(f pool.Family) []string {
 	return a.Pools6
 }
 
-// candidates returns the addresses of this interface, the best first, and spare addresses of the VM.
+// candidates returns the addresses of this interface, the newest first, and spare addresses of the VM.
 // Spare are the addresses of an interface that the pod lacks, because KubeVirt renames interfaces.
 // An unused address is spare too if the request names it.
 func (a arrival) candidates(slots []ipam.Located) (own, spare []ipam.Located) {
@@ -127,10 +129,10 @@ func (a arrival) candidates(slots []ipam.Located) (own, spare []ipam.Located) {
 			spare = append(spare, s)
 		}
 	}
-	slices.SortFunc(own, func(x, y ipam.Located) int { return cmp.Or(a.rank(x)-a.rank(y), cmp.Compare(y.Seq, x.Seq)) })
+	slices.SortFunc(own, func(x, y ipam.Located) int { return cmp.Compare(y.Seq, x.Seq) })
 	slices.SortFunc(spare, func(x, y ipam.Located) int { // net1, net2 … net10, as Multus adds them
 		m, n := x.Active.IfName, y.Active.IfName
-		return cmp.Or(a.rank(x)-a.rank(y), len(m)-len(n), cmp.Compare(m, n), cmp.Compare(y.Seq, x.Seq))
+		return cmp.Or(len(m)-len(n), cmp.Compare(m, n), cmp.Compare(y.Seq, x.Seq))
 	})
 	return own, spare
 }
@@ -138,13 +140,15 @@ func (a arrival) candidates(slots []ipam.Located) (own, spare []ipam.Located) {
 // rank is lowest for an address that is in use. An interface has several to choose from after its VM
 // ran without persistence.
 func (a arrival) rank(s ipam.Located) int {
-	switch o := ownersOf(s.Slot); {
-	case o.has(isPod(a.Owner)):
-		return 0
-	case o.has(a.isSource):
-		return 1
-	}
-	return 2
+	o := ownersOf(s.Slot)
+	return slices.Index([]bool{
+		o.has(isSandbox(a.Owner)),
+		o.has(func(p block.Owner) bool { return a.isSource(p) && p.Pod == a.vmi.podOnNode() }),
+		o.has(a.isSource), // may be an earlier pod on the source's node that had no DEL
+		s.Type == block.VM && o.has(isPod(a.Owner)),
+		s.Type == block.VM,
+		true, // left over from an earlier sandbox
+	}, true)
 }
 
 // pinned returns why s would not work on the pod's node, with the remedy, or "".

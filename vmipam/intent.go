@@ -72,6 +72,18 @@ func (c *Client) writeIntent(ctx context.Context, in intent, next datastore.Hand
 	return nil
 }
 
+// listAgain adds addrs to the intent of h. It always writes, so a writer that is about to drop them
+// has to read again.
+func (c *Client) listAgain(ctx context.Context, h block.HandleID, addrs []netip.Addr) error {
+	return repeat(func() error {
+		in, err := c.readIntent(ctx, h)
+		if err != nil {
+			return err
+		}
+		return c.writeIntent(ctx, in, datastore.Handle{Addrs: ordered(slices.Concat(in.Value.Addrs, addrs))})
+	})
+}
+
 // MarkReleasing marks the intent of h, if it exists, before addresses of h are released. No other VM
 // takes a marked handle. [Client.SyncIntent] ends the release.
 func (c *Client) MarkReleasing(ctx context.Context, h block.HandleID) error {
@@ -110,6 +122,11 @@ func addrsOf(slots []ipam.Located) (addrs []netip.Addr) {
 	for _, s := range slots {
 		addrs = append(addrs, s.Addr)
 	}
+	return ordered(addrs)
+}
+
+// ordered sorts addrs in place and removes duplicates.
+func ordered(addrs []netip.Addr) []netip.Addr {
 	slices.SortFunc(addrs, netip.Addr.Compare)
 	return slices.Compact(addrs)
 }

@@ -72,7 +72,16 @@ func (i Instance) Runs(o block.Owner) bool {
 	case m.UID == o.MigrationUID:
 		return switched && m.TargetPod == o.Pod && m.TargetNode == o.Node
 	}
-	return m.Failed && m.SourcePod == o.Pod && i.Node == o.Node
+	missed := o.MigrationUID != "" && !switched // o still waits, and the next migration has begun
+	return (m.Failed || missed) && m.SourcePod == o.Pod && i.Node == o.Node
+}
+
+// podOnNode returns the name of the pod on i.Node, or "" if no migration tells it.
+func (i Instance) podOnNode() string {
+	if i.Migration.TargetNode == i.Node {
+		return i.Migration.TargetPod
+	}
+	return i.Migration.SourcePod
 }
 
 // Due reports whether the alternate owner o, whose pod is l, is to become the active one. vmi is the

@@ -96,5 +96,9 @@ func (c *Client) write(ctx context.Context, rec record, slots []ipam.Located, ne
 			}
 		}
 	}
+	// An address with an earlier handle of the VM lacks the protection of step 1.
+	if slices.ContainsFunc(slots, func(s ipam.Located) bool { return s.Type == block.VM && s.Handle != in.Key }) {
+		return c.listAgain(ctx, in.Key, addrsOf(slots))
+	}
 	return nil
 }
