@@ -1,0 +1,229 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package vmipam_test
+
+import (
+	"context"
+	"errors"
+	"net/netip"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/allod/allod/gc"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/vmipam"
+)
+
+// secondADD has a VM that has run on nodeA. The tests prepare the ADD of its next pod on nodeB.
+type secondADD struct {
+	*world
+	vm      *vm
+	had     []netip.Addr
+	pod     *pod
+	options []option
+}
+
+func runSecondADD(t *testing.T, name string, test func(*secondADD)) {
+	t.Helper()
+	t.Run(name, func(t *testing.T) {
+		inWorld(t, func(w *world) {
+			v := w.runningVM()
+			test(&secondADD{world: w, vm: v, had: v.guest.uses[podNet]})
+		})
+	})
+}
+
+func (s *secondADD) restart(o ...option) {
+	s.stop(s.vm)
+	s.pod, s.options = s.start(s.vm, nodeB), o
+}
+
+func (s *secondADD) target(o ...option) { s.pod, s.options = s.migrate(s.vm, nodeB), o }
+
+func (s *secondADD) strictAffinity() {
+	s.configure(func(c *datastore.Config) { c.StrictAffinity = true })
+}
+
+func (s *secondADD) otherPool() option {
+	s.pool("other", pool.Spec{CIDR: netip.MustParsePrefix("10.1.0.0/26")})
+	return func(r *ipam.AttachRequest) { r.Pools4 = []string{"other"} }
+}
+
+func (s *secondADD) otherZone() option {
+	e, err := s.plain.store.Pools.Get(s.t.Context(), "v4")
+	s.must(err)
+	e.Value.Spec.NodeSelector = "zone=east"
+	_, err = s.plain.store.Pools.Update(s.t.Context(), e)
+	s.must(err)
+	return func(r *ipam.AttachRequest) {
+		r.HostLabels = func(context.Context) (map[string]string, error) { return map[string]string{"zone": "west"}, nil }
+	}
+}
+
+// failedTarget returns the target of a failed migration, before its end.
+func (s *secondADD) failedTarget() *pod {
+	p := s.migrate(s.vm, nodeC)
+	s.do(s.add(p))
+	s.vm.fail()
+	return p
+}
+
+// leaveOrdinarySandbox gives the pod ordinary addresses in a sandbox whose DEL is lost.
+func (s *secondADD) leaveOrdinarySandbox() {
+	s.togglePersistence()
+	s.do(s.add(s.pod))
+	s.togglePersistence()
+	s.newSandbox(s.pod)
+}
+
+func (s *secondADD) runWithoutPersistence() {
+	s.do(s.stop(s.vm))
+	s.togglePersistence()
+	s.had = s.run(s.vm).guest.uses[podNet]
+	s.togglePersistence()
+}
+
+func asksFor(addrs ...netip.Addr) option { return func(r *ipam.AttachRequest) { r.Addrs = addrs } }
+
+func TestAddressesOfTheNextPod(t *testing.T) {
+	for _, tt := range []struct {
+		name      string
+		prepare   func(*secondADD)
+		want      string // each address of the answer
+		allocated int    // in the whole store
+	}{
+		{"restart (case S3)", func(s *secondADD) { s.restart() }, "old old", 2},
+		{"restart after the node was deleted", func(s *secondADD) { s.nodes[nodeA] = gc.Absent; s.restart() }, "old old", 2},
+		{"restart with another pool", func(s *secondADD) { s.restart(s.otherPool()) }, "new old", 2},
+		{"restart without IPv6", func(s *secondADD) { s.restart(func(r *ipam.AttachRequest) { r.Num6 = 0 }) }, "old", 1},
+		{"restart with another address", func(s *secondADD) { s.restart(asksFor(s.had[0], s.had[1].Next())) }, "old new", 2},
+		{"restart with strictAffinity", func(s *secondADD) { s.strictAffinity(); s.restart() }, "new new", 2},
+		{"restart in another zone", func(s *secondADD) { s.otherPool(); s.restart(s.otherZone()) }, "new old", 2},
+		{"restart without persistence", func(s *secondADD) { s.togglePersistence(); s.restart() }, "new new", 4},
+		{"its own addresses without persistence", func(s *secondADD) { s.togglePersistence(); s.restart(asksFor(s.had...)) }, "old old", 2},
+		{"re-created VM", func(s *secondADD) { s.vm.uid = "other"; s.restart() }, "new new", 4},
+		{"bare VMI of its name (case K41)", func(s *secondADD) { s.vm.uid = ""; s.restart() }, "new new", 4},
+		{"VM with its plain handle", func(s *secondADD) { s.do(s.stop(s.vm)); s.pod = s.start(s.create("a-b", "c"), nodeB) }, "new new", 4},
+		{"target (case S2)", func(s *secondADD) { s.target() }, "old old", 2},
+		{"target with another pool", func(s *secondADD) { s.target(s.otherPool()) }, "old old", 2},
+		{"target with another address", func(s *secondADD) { s.target(asksFor(s.had[0].Next())) }, "new", 3},
+		{"target of an orphan (case K41)", func(s *secondADD) { s.vm.changeOwner(""); s.target() }, "old old", 2},
+		{"target without persistence", func(s *secondADD) { s.togglePersistence(); s.target() }, "new new", 4},
+		{"target after a target on a silent node", func(s *secondADD) { s.end(s.failedTarget()); s.nodes[nodeC] = gc.Silent; s.target() }, "old old", 2},
+		{"target after a sandbox without persistence", func(s *secondADD) { s.target(); s.leaveOrdinarySandbox() }, "old old", 2},
+		{"restart after a sandbox without persistence", func(s *secondADD) { s.restart(); s.leaveOrdinarySandbox() }, "old old", 2},
+		{"target of an ordinary source (case K35)", func(s *secondADD) { s.runWithoutPersistence(); s.target() }, "old old", 2},
+		{"target that renames the interface back (case K35)", func(s *secondADD) {
+			s.vm.interfaces[podNet] = "net1"
+			s.runWithoutPersistence()
+			s.vm.interfaces[podNet] = "eth0"
+			s.target()
+		}, "old old", 2},
+		{"target of a source beside a pod without DEL (case K35)", func(s *secondADD) {
+			first := s.vm.guest
+			s.end(s.failedTarget())
+			s.togglePersistence()
+			s.do(s.add(s.migrate(s.vm, nodeC)))
+			s.togglePersistence()
+			s.vm.switchOver()
+			s.vm.complete()
+			s.end(first)
+			s.do(s.del(first))
+			s.had = s.vm.guest.uses[podNet]
+			s.target()
+		}, "old old", 4},
+	} {
+		runSecondADD(t, tt.name, func(s *secondADD) {
+			tt.prepare(s)
+			got, err := s.attach(s.plain, s.pod, podNet, s.options...)
+			s.must(err)
+			var ages []string
+			for _, addr := range got {
+				ages = append(ages, map[bool]string{true: "old", false: "new"}[slices.Contains(s.had, addr)])
+			}
+			if strings.Join(ages, " ") != tt.want || len(s.read().slots) != tt.allocated {
+				s.t.Errorf("%v after %v; want %s, and %d addresses in\n%s", got, s.had, tt.want, tt.allocated, s.read())
+			}
+			s.pod.uses[podNet], s.vm.promised = got, nil
+		})
+	}
+}
+
+// A refused ADD says why, and leaves the pod no address.
+func TestRefusedADD(t *testing.T) {
+	errCaller := errors.New("the caller refuses")
+	for _, tt := range []struct {
+		name    string
+		prepare func(*secondADD)
+		err     error // nil: no sentinel
+		says    string
+	}{
+		{"the old pod runs", func(s *secondADD) { s.vm.deleteInstance(); s.pod = s.start(s.vm, nodeB) }, vmipam.ErrOwnerRuns, "has not ended"},
+		{"the old node is silent", func(s *secondADD) { s.nodes[nodeA] = gc.Silent; s.restart() }, vmipam.ErrOwnerRuns, "out-of-service"},
+		{"new addresses while the old node is silent", func(s *secondADD) { s.nodes[nodeA] = gc.Silent; s.strictAffinity(); s.restart() }, vmipam.ErrOwnerRuns, nodeA},
+		{"a third pod (case S2)", func(s *secondADD) { s.failedTarget(); s.target() }, vmipam.ErrOwnerRuns, nodeC},
+		{"strictAffinity", func(s *secondADD) { s.strictAffinity(); s.target() }, vmipam.ErrCannotMigrate, "strictAffinity"},
+		{"nodeSelector", func(s *secondADD) { s.target(s.otherZone()) }, vmipam.ErrCannotMigrate, "zone=east"},
+		{"mask block", func(s *secondADD) { s.target(func(r *ipam.AttachRequest) { r.BlockMask, r.Segment = true, true }) }, vmipam.ErrCannotMigrate, `mask "block"`},
+		{"decentralized", func(s *secondADD) { s.vm.vmi.Decentralized = true; s.target() }, vmipam.ErrCannotMigrate, "decentralized"},
+		{"no instance", func(s *secondADD) { s.restart(); s.vm.deleteInstance() }, errNoInstance, "VM a/b-c"},
+		{"an earlier instance", func(s *secondADD) { s.restart(); s.start(s.vm, nodeC) }, nil, "delete the pod"},
+		{"the address of a stopped VM", func(s *secondADD) {
+			s.do(s.stop(s.vm))
+			s.pod, s.options = s.start(s.create("a-b", "c"), nodeB), []option{asksFor(s.had...)}
+		}, ipam.ErrAddressInUse, "VM a-b/c"},
+		{"not accepted", func(s *secondADD) {
+			s.restart(s.otherPool(), func(r *ipam.AttachRequest) { r.Accept = func(ipam.Assigned) error { return errCaller } })
+		}, errCaller, "VM a/b-c"},
+		{"abandoned", func(s *secondADD) {
+			s.target(func(r *ipam.AttachRequest) { r.Abandoned = func() error { return errCaller } })
+		}, errCaller, "VM a/b-c"},
+	} {
+		runSecondADD(t, tt.name, func(s *secondADD) {
+			tt.prepare(s)
+			_, err := s.attach(s.plain, s.pod, podNet, s.options...)
+			if err == nil || tt.err != nil && !errors.Is(err, tt.err) || !strings.Contains(err.Error(), tt.says) {
+				s.t.Errorf("%v; want %v with %q", err, tt.err, tt.says)
+			}
+			if held, err := s.plain.lib.HostHoldings(s.t.Context(), nodeB); err != nil || len(held) > 0 {
+				s.t.Errorf("breaks INV-3: the refused pod has %v (%v)", held, err)
+			}
+		})
+	}
+}
+
+// Interfaces on one network keep their own addresses when a migration renames them, or adds one.
+func TestInterfacesOnOneNetwork(t *testing.T) {
+	for name, tt := range map[string]struct{ next, were []string }{
+		"renamed":   {[]string{"podf", "poda"}, []string{"net2", "net10"}},
+		"plugged":   {[]string{"net1", "net2", "net10"}, []string{"", "net2", "net10"}},
+		"unplugged": {[]string{"net10"}, []string{"net10"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				addAll := func(p *pod, names ...string) (addrs [][]netip.Addr, nameOf map[netip.Addr]string) {
+					p.Interfaces, nameOf = names, map[netip.Addr]string{}
+					for _, name := range names {
+						got, err := w.attach(w.plain, p, "blue", func(r *ipam.AttachRequest) { r.Owner.IfName = name })
+						w.must(err)
+						addrs = append(addrs, got)
+						nameOf[got[0]], nameOf[got[1]] = name, name
+					}
+					return addrs, nameOf
+				}
+				v := w.create("a", "b-c")
+				_, was := addAll(w.start(v, nodeA), "net2", "net10")
+				v.boot()
+				got, _ := addAll(w.migrate(v, nodeB), tt.next...)
+				for i, addrs := range got {
+					if was[addrs[0]] != tt.were[i] || was[addrs[1]] != tt.were[i] {
+						w.t.Errorf("%s gets %v, want the addresses of %q in %v", tt.next[i], addrs, tt.were[i], was)
+					}
+				}
+			})
+		})
+	}
+}
