@@ -32,6 +32,7 @@ import (
 	"github.com/allod/allod/ipam/datastore/kubestore"
 	"github.com/allod/allod/ipam/datastore/warm"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/tunnel/kernel"
 	"github.com/allod/allod/vmipam"
 )
 
@@ -89,7 +90,7 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 	a.backend = &backend{
 		Service: &direct.Service{
 			IPAM: a.lib, Node: node, Timeout: addTimeout, HostAddrs: direct.HostAddrs,
-			Cluster: Surroundings{Facts: a.facts, IPAM: a.lib, Node: node.Name, VMs: a.vms, Live: a.facts.Live()},
+			Cluster: Surroundings{Facts: a.facts, IPAM: a.lib, Node: node.Name, VMs: a.vms, Live: a.facts.Live(), PodLink: kernel.PodLink},
 			Lacks:   func(ctx context.Context) error { return errors.Join(a.rights.Credential(ctx), a.queue.Writable()) },
 		},
 		lock: direct.HostLock{Path: o.LockFile}, changed: a.memory.Invalidate,

@@ -16,6 +16,7 @@ import (
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/kubestore"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/tunnel/kernel"
 	"github.com/allod/allod/vmipam"
 )
 
@@ -50,7 +51,7 @@ func (m DirectMode) cluster(c plugin.Conf, queue func(node string) *delqueue.Que
 		Lock: direct.HostLock{Path: c.LockFile}, Queue: dels,
 		Service: direct.Service{
 			IPAM: lib, Node: pool.Node{Name: name},
-			Cluster: Surroundings{Facts: reader, IPAM: lib, Node: name, VMs: vmipam.New(lib, store.Store(), log), Live: reader},
+			Cluster: Surroundings{Facts: reader, IPAM: lib, Node: name, VMs: vmipam.New(lib, store.Store(), log), Live: reader, PodLink: kernel.PodLink},
 			Timeout: addTimeout, HostAddrs: direct.HostAddrs,
 			Lacks: func(ctx context.Context) error { return errors.Join(kube.CheckCredential(ctx, cfg), dels.Writable()) },
 		},

@@ -4,13 +4,12 @@ package node
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"net/netip"
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
-	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
@@ -38,6 +37,8 @@ type Surroundings struct {
 	// ordinary pods.
 	VMs  *vmipam.Client
 	Live vmipam.Cluster
+	// PodLink is kernel.PodLink, or nil in a process that does not run on the node.
+	PodLink func(netip.Addr) (string, error)
 }
 
 // NodeLabels implements direct.Cluster.
@@ -97,17 +98,6 @@ func (s Surroundings) Inform(ctx context.Context, r agentapi.AddRequest) (direct
 		in.Pod.UID, in.Attach = pod.UID, s.attachVM(*pod.Launcher) // an old runtime passes no UID
 	}
 	return in, nil
-}
-
-// attachVM returns the function that serves the ADD of a launcher.
-func (s Surroundings) attachVM(l vmipam.Launcher) func(context.Context, ipam.AttachRequest) (ipam.Assigned, error) {
-	return func(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, error) {
-		got, err := s.VMs.Attach(ctx, s.Live, l, r)
-		if errors.Is(err, vmipam.ErrCannotMigrate) {
-			err = &agentapi.Error{Code: agentapi.CodeBadConfig, Msg: err.Error()}
-		}
-		return got, err
-	}
 }
 
 // sameNode returns an error for a pod of another node. Then not the pod is wrong but the name or
