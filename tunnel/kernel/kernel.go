@@ -2,7 +2,8 @@
 
 // Package kernel reads and writes Allod's objects in Linux: links, addresses, neighbours, peers and
 // routes by netlink, rules by nftables, and sysctls. It decides nothing, and never changes an object
-// without Allod's marks (see [tunnel.Protocol]). It runs no program, because the image has none.
+// without Allod's marks (see [tunnel.Protocol]), but for [Kernel.AnnounceGateway]. It runs no
+// program, because the image has none.
 //
 // Everything happens in the network namespace of the calling thread.
 package kernel

@@ -70,6 +70,7 @@ type Network struct {
 	kernel     *kernel.Kernel // nil until a pass needs it
 	reconciler tunnel.Reconciler
 	history    tunnel.History
+	arrivals   tunnel.Arrivals
 	host       tunnel.Host // as of the last resync
 	mode       mode        // of the last pass
 	due        time.Time   // of the next resync

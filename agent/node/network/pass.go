@@ -82,6 +82,7 @@ func (n *Network) build(ctx context.Context, config datastore.Config, resync boo
 	}
 
 	plan := n.reconciler.Follow(c, node, func(want tunnel.State) tunnel.Outcome { return n.write(ctx, want, resync) })
+	announcing := n.announceGateways(ctx, node)
 	read, errVerify := n.addresses.verify(ctx, plan.Outranked)
 	if read { // the plan was most likely outdated, so neither its host routes nor its problems are published
 		return n.build(ctx, config, false)
@@ -100,7 +101,18 @@ func (n *Network) build(ctx context.Context, config datastore.Config, resync boo
 	if err = n.publisher.publish(ctx, plan.Endpoint); err == nil {
 		err = n.addresses.releaseSurplus(ctx, needs, node, n.reconciler.MayUse)
 	}
-	return &report{plan: plan, host: n.host, unsettled: unsettled, err: errors.Join(errTake, errVerify, errGate, err)}
+	return &report{plan: plan, host: n.host, unsettled: unsettled || announcing, err: errors.Join(errTake, errVerify, errGate, err)}
+}
+
+// announceGateways serves the guests that have arrived, and reports whether it needs another pass.
+func (n *Network) announceGateways(ctx context.Context, node tunnel.Node) bool {
+	due, more := n.arrivals.Due(node, time.Now())
+	for _, a := range due {
+		if err := n.kernel.AnnounceGateway(a); err != nil {
+			n.agent.Log.WarnContext(ctx, "the gateway was not announced to a VM; after a migration its connections can stall for a minute", "addr", a, "err", err)
+		}
+	}
+	return more
 }
 
 // look returns the input of the plan.

@@ -17,7 +17,7 @@ import (
 type report struct {
 	plan       *tunnel.Desired // the last one that was carried out; nil: the node has no network
 	host       tunnel.Host     // for which it was made
-	unsettled  bool            // see tunnel.History.Record
+	unsettled  bool            // see tunnel.History.Record and tunnel.Arrivals.Due
 	err        error           // why the pass has to be repeated
 	uninformed bool            // err is that of Agent.Compared
 	outdated   chan struct{}   // closed when the next pass has ended

@@ -22,12 +22,13 @@ func (l launcher) bootGuest(ctx context.Context) *fixture.Netns {
 	guest := must(l.Node.Sandbox(ctx, &metav1.ObjectMeta{Name: "guest"})).Netns
 	must(l.Run(ctx, bridgeBinding+`; ip link add tap0 type veth peer eth0 netns "$1"; `+plugGuest, guest.Path))
 	// A guest does not notice the migration, so the move of its cable must not flush its neighbours.
-	must(guest.Run(ctx, `ip link set eth0 up; echo 0 | tee /proc/sys/net/*/conf/eth0/*_evict_nocarrier`))
+	// They do not expire either, so only the agent can correct them.
+	must(guest.Run(ctx, `ip link set eth0 up; cd /proc/sys/net
+		echo 0 | tee */conf/eth0/*_evict_nocarrier; echo 3600 | tee */neigh/eth0/delay_first_probe_time`))
 	for _, a := range l.IPs {
 		gateway := podRanges[fixture.FamilyOf(a)].Addr().Next()
 		must(guest.Run(ctx, `ip address add $1 dev eth0; ip route add default via $2 dev eth0 onlink`, a.String(), gateway.String()))
 	}
-	DeferCleanup(must(guest.Echo(l.IPs...)))
 	return guest
 }
 

@@ -126,21 +126,26 @@ var _ = Describe("packets for a KubeVirt VM", Ordered, func() {
 		next.awaitAnswers(ctx, clients)
 	})
 
-	It("keep a TCP connection to a guest behind a bridge open", func(ctx SpecContext) {
+	It("keep the TCP connections of a guest behind a bridge going, although its gateway's MAC address changes", func(ctx SpecContext) {
 		v := startVM(ctx, k, "bridged", a)
-		v.source.bootGuest(ctx)
-		client, to := clients[2].Netns, v.source.IP(fixture.IPv4)
-		traffic.Between(client, fixture.IPs{to}).Works(ctx)
-		conn := must(dial(ctx, client, fixture.EchoAt(to), fixture.Patience))
-		defer conn.Close()
+		out := traffic.Between(v.source.bootGuest(ctx), clients[2].IPs) // a packet for the guest would tell it the new address
+		out.Works(ctx)
+		var conns []net.Conn
+		for _, to := range out.To {
+			conn := must(dial(ctx, out.From, fixture.EchoAt(to), fixture.Patience))
+			DeferCleanup(conn.Close)
+			conns = append(conns, conn)
+		}
 		v.addTarget(ctx, b)
 		v.moveGuest(ctx)
 		began := v.switchOver(ctx)
-		Expect(conn.SetDeadline(time.Now().Add(fixture.Patience))).To(Succeed())
-		sent := must(conn.Write(make([]byte, 100)))
-		Expect(conn.(*net.TCPConn).CloseWrite()).To(Succeed())
-		Expect(io.ReadAll(conn)).To(HaveLen(sent))
-		AddReportEntry("figures", fmt.Sprintf("the guest answers %d ms after the ready timestamp", time.Since(began).Milliseconds()))
+		together(len(conns), func(i int) {
+			Expect(conns[i].SetDeadline(time.Now().Add(fixture.Patience))).To(Succeed())
+			sent := must(conns[i].Write(make([]byte, 100)))
+			Expect(conns[i].(*net.TCPConn).CloseWrite()).To(Succeed())
+			Expect(io.ReadAll(conns[i])).To(HaveLen(sent))
+		})
+		AddReportEntry("figures", fmt.Sprintf("the guest has its answers %d ms after the ready timestamp", time.Since(began).Milliseconds()))
 		v.complete(ctx)
 	})
 

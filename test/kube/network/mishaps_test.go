@@ -7,9 +7,12 @@ import (
 	"net/netip"
 	"os/exec"
 	"path/filepath"
+	"slices"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+	rbacv1 "k8s.io/api/rbac/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/fixture/traffic"
@@ -155,8 +158,10 @@ var _ = Describe("after a mishap", Ordered, func() {
 
 	It("an agent that cannot read the endpoints removes nothing (INV-14, case T18)", func(ctx SpecContext) {
 		t := traffic.Start(ctx, p.across())
-		p.kubectl(ctx, "patch", "clusterrole", "allod-agent", "--type=json", "-p",
-			`[{"op":"test","path":"/rules/5/resources","value":["tunnelendpoints"]},{"op":"remove","path":"/rules/5"}]`)
+		roles := p.Core.RbacV1().ClusterRoles()
+		role := must(roles.Get(ctx, "allod-agent", metav1.GetOptions{}))
+		role.Rules = slices.DeleteFunc(role.Rules, func(r rbacv1.PolicyRule) bool { return slices.Contains(r.Resources, "tunnelendpoints") })
+		must(roles.Update(ctx, role, metav1.UpdateOptions{}))
 		Expect(p.Server.AwaitRoles(ctx)).To(Succeed())
 		Expect(p.a.Agent.Start(eager)).To(Succeed())
 		Eventually(ctx, page(p.a, "/readyz?verbose")).Should(ContainSubstring("tunnelendpoints are not known yet"))
