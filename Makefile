@@ -262,6 +262,7 @@ nightly: verify lint build cni-plugins kube-apiserver kubectl kube-proxy etcd pr
 	@for dir in cniplugins containerd controllergen etcd kubernetes promrules whereabouts; do (cd test/tools/$$dir && go mod tidy -diff); done
 	@$(TIER) -name repeat -count=$(COUNT) -timeout 60m $$($(HOST_PKGS))
 	@$(KERNEL_TIER) -count=$(COUNT) $(KERNEL_PKGS)
+	@$(TIER) -name timelines ./test/kube/kubevirt -exhaustive
 	@pkgs=$$(go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' $$($(HOST_PKGS)) | awk '/pgregory.net\/rapid/ { print $$1 }'); \
 	[ -n "$$pkgs" ] || { echo "no test uses rapid" >&2; exit 1; }; \
 	$(TIER) -name rapid -timeout 60m $$pkgs -rapid.checks=$(CHECKS)

@@ -9,5 +9,5 @@
 // for pods, and must not change the machine's own network.
 //
 // A context limits only the call that gets it: everything runs until [Lab.Close]. Methods are not
-// safe for concurrent use.
+// safe for concurrent use, except [Node.Sandbox] and the methods of different pods and agents.
 package lab

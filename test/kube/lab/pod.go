@@ -102,10 +102,16 @@ func (n *Node) network() (*libcni.NetworkConfigList, error) {
 	return fixture.Network(text)
 }
 
+// TryAdd sends one ADD, for a test that expects a refusal.
+func (p *Pod) TryAdd(ctx context.Context) error {
+	_, err := p.Node.runtime.Add(ctx, p.network, p.sandbox)
+	return err
+}
+
 func (p *Pod) attach(ctx context.Context) error {
 	var final error
 	late := fixture.Retry(ctx, func(ctx context.Context) error {
-		_, err := p.Node.runtime.Add(ctx, p.network, p.sandbox)
+		err := p.TryAdd(ctx)
 		if e, ok := errors.AsType[*types.Error](err); ok && e.Code == types.ErrTryAgainLater && p.Node.Open() {
 			return err
 		}

@@ -22,11 +22,7 @@ spec:
     storage: true
     subresources:
       status: {}
-    additionalPrinterColumns:
-    - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
-    - {name: Status, type: string, jsonPath: .status.printableStatus, description: Human Readable Status}
-    - {name: Ready, type: string, jsonPath: ".status.conditions[?(@.type=='Ready')].status"}
-    schema: &schema
+    schema:
       openAPIV3Schema:
         type: object
         required: [spec]
@@ -52,14 +48,6 @@ spec:
               ready: {type: boolean}
               printableStatus: {type: string}
               runStrategy: {type: string}
-  - name: v1alpha3
-    served: true
-    storage: false
-    deprecated: true
-    deprecationWarning: kubevirt.io/v1alpha3 is now deprecated and will be removed in a future release.
-    subresources:
-      status: {}
-    schema: *schema
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -81,15 +69,7 @@ spec:
   - name: v1
     served: true
     storage: true
-    additionalPrinterColumns:
-    - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
-    - {name: Phase, type: string, jsonPath: .status.phase}
-    - {name: IP, type: string, jsonPath: ".status.interfaces[0].ipAddress"}
-    - {name: NodeName, type: string, jsonPath: .status.nodeName}
-    - {name: Ready, type: string, jsonPath: ".status.conditions[?(@.type=='Ready')].status"}
-    - {name: Live-Migratable, type: string, priority: 1, jsonPath: ".status.conditions[?(@.type=='LiveMigratable')].status"}
-    - {name: Paused, type: string, priority: 1, jsonPath: ".status.conditions[?(@.type=='Paused')].status"}
-    schema: &schema
+    schema:
       openAPIV3Schema:
         type: object
         required: [spec]
@@ -132,12 +112,6 @@ spec:
                   failureReason: {type: string}
                   abortRequested: {type: boolean}
                   abortStatus: {type: string}
-  - name: v1alpha3
-    served: true
-    storage: false
-    deprecated: true
-    deprecationWarning: kubevirt.io/v1alpha3 is now deprecated and will be removed in a future release.
-    schema: *schema
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -161,10 +135,7 @@ spec:
     storage: true
     subresources:
       status: {}
-    additionalPrinterColumns:
-    - {name: Phase, type: string, jsonPath: .status.phase, description: The current phase of VM instance migration}
-    - {name: VMI, type: string, jsonPath: .spec.vmiName, description: The name of the VMI to perform the migration on}
-    schema: &schema
+    schema:
       openAPIV3Schema:
         type: object
         required: [spec]
@@ -185,11 +156,3 @@ spec:
               migrationState:
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
-  - name: v1alpha3
-    served: true
-    storage: false
-    deprecated: true
-    deprecationWarning: kubevirt.io/v1alpha3 is now deprecated and will be removed in a future release.
-    subresources:
-      status: {}
-    schema: *schema

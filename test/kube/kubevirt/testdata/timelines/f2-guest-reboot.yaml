@@ -1,0 +1,5 @@
+steps:
+- part: start
+- what: the guest reboots inside its launcher
+  write:
+  - vmi: {}

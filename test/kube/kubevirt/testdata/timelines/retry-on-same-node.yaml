@@ -1,0 +1,102 @@
+# The second target starts while the VMI shows a ready timestamp for the same node.
+steps:
+- part: start
+- part: target
+- part: hand-off
+- part: copy
+- part: switch
+- what: the VMI shows the failure
+  write:
+  - vmi:
+      status:
+        migrationState:
+          failed: true
+          completed: true
+          endTimestamp: '2026-03-02T10:01:30Z'
+          failureReason: 'operation failed: migration out job: unexpectedly failed'
+  expect: {active: pod1, alternate: pod2, traffic: node-a}
+- part: failure-ends
+- what: a second migration gets a target
+  write:
+  - migration2:
+      apiVersion: kubevirt.io/v1
+      kind: VirtualMachineInstanceMigration
+      metadata: {name: db1-mig-2, labels: {kubevirt.io/vmi-name: db1}, finalizers: [kubevirt.io/migrationJobFinalize]}
+      spec: {vmiName: db1}
+      status: {phase: Scheduling, migrationState: {sourcePod: virt-launcher-db1-x7k2p}}
+  - pod3:
+      apiVersion: v1
+      kind: Pod
+      metadata:
+        name: virt-launcher-db1-z3w8d
+        generateName: virt-launcher-db1-
+        labels:
+          kubevirt.io: virt-launcher
+          kubevirt.io/created-by: $vmi
+          kubevirt.io/domain: db1
+          vm.kubevirt.io/name: db1
+          vmi.kubevirt.io/id: db1
+          kubevirt.io/migrationJobUID: $migration2
+          kubevirt.io/nodeName: node-a
+        annotations:
+          kubevirt.io/domain: db1
+          kubevirt.io/migrationTransportUnix: 'true'
+          kubevirt.io/allow-pod-bridge-network-live-migration: 'true'
+          kubevirt.io/migrationJobName: db1-mig-2
+        ownerReferences: [{apiVersion: kubevirt.io/v1, kind: VirtualMachineInstance, name: db1, uid: $vmi, controller: true, blockOwnerDeletion: true}]
+      spec: {restartPolicy: Never, containers: [{name: compute, image: none}]}
+      status: {phase: Pending}
+- what: the second target starts
+  add: pod3
+  write:
+  - pod3:
+      spec: {nodeName: node-b}
+      status:
+        phase: Running
+        podIP: $ip1
+        podIPs: [{ip: $ip1}]
+        containerStatuses: [{name: compute, ready: true, state: {running: {startedAt: '2026-03-02T10:00:04Z'}}}]
+  - vmi: {status: {activePods: {$pod3: node-b}}}
+  expect: {alternate: pod3}
+- what: the VMI shows the second migration
+  write:
+  - migration2: {status: {phase: Running}}
+  - vmi:
+      metadata: {labels: {kubevirt.io/migrationTargetNodeName: node-b}}
+      status:
+        migrationState:
+          migrationUid: $migration2
+          sourceNode: node-a
+          sourcePod: virt-launcher-db1-x7k2p
+          targetNode: node-b
+          targetPod: virt-launcher-db1-z3w8d
+          targetNodeAddress: null
+          targetDirectMigrationNodePorts: null
+          startTimestamp: '2026-03-02T10:05:10Z'
+          mode: PreCopy
+          targetNodeDomainDetected: true
+          targetNodeDomainReadyTimestamp: null
+          endTimestamp: null
+          completed: null
+          failed: null
+          failureReason: null
+- what: the VMI gets the second ready timestamp
+  write:
+  - vmi: {status: {migrationState: {targetNodeDomainReadyTimestamp: '2026-03-02T10:05:18Z'}}}
+  expect: {active: pod3, alternate: pod1, traffic: node-b}
+- what: the second migration completes
+  write:
+  - pod3:
+      metadata:
+        annotations: {kubevirt.io/migration-target-ready-timestamp: '2026-03-02 10:05:18 +0000 UTC'}
+        labels: {kubevirt.io/nodeName: node-b}
+  - vmi:
+      metadata: {labels: {kubevirt.io/nodeName: node-b, kubevirt.io/migrationTargetNodeName: null}}
+      status: {nodeName: node-b, migrationState: {endTimestamp: '2026-03-02T10:05:19Z', completed: true}}
+  - migration2: {metadata: {finalizers: null}, status: {phase: Succeeded}}
+- what: the second source ends
+  del: pod1
+  early: 2
+  write:
+  - pod1: {status: {phase: Succeeded, containerStatuses: [{name: compute, ready: false, state: {terminated: {exitCode: 0}}}]}}
+  expect: {alternate: ''}
