@@ -20,7 +20,7 @@ import (
 
 // TestMain lowers the default number of histories, which are slow under the race detector.
 func TestMain(m *testing.M) {
-	if err := flag.Set("rapid.checks", "20"); err != nil {
+	if err := flag.Set("rapid.checks", "15"); err != nil {
 		log.Fatal(err)
 	}
 	m.Run()

@@ -82,7 +82,7 @@ func (w *world) expect(p *pod, network string) func(got []netip.Addr) {
 		want = v.promised[network] // case S3
 	}
 	return func(got []netip.Addr) {
-		if len(got) != 2 || want != nil && !slices.Equal(got, want) {
+		if len(got) != 1+w.num6 || want != nil && !slices.Equal(got, want) {
 			w.t.Errorf("breaks INV-2: %v gets %v on %s, want %v\n%s", p, got, network, want, w.read())
 		}
 		if choice.slots != nil && slices.ContainsFunc(got, func(a netip.Addr) bool { return choice.slots[a].Active.VM != v.name }) {

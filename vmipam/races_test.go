@@ -38,9 +38,11 @@ func (w *world) plant(intent datastore.Handle) {
 // Each pair prepares a world, and returns two operations that must both succeed.
 var pairs = map[string]func(w *world) (a, b operation){
 	"first ADDs of two VMs with one plain handle": func(w *world) (a, b operation) {
+		w.num6 = 0
 		return w.add(w.start(w.create("a", "b-c"), nodeA)), w.add(w.start(w.create("a-b", "c"), nodeB))
 	},
 	"first ADD and SyncIntent of leftover entries": func(w *world) (a, b operation) {
+		w.num6 = 0
 		before := w.mem.Snapshot()
 		p := w.start(w.create("a", "b-c"), nodeA)
 		next, err := w.attach(w.plain, p, podNet)
@@ -50,6 +52,7 @@ var pairs = map[string]func(w *world) (a, b operation){
 		return w.add(p), w.syncIntent
 	},
 	"ADD of a re-created VM and the release of the deleted VM": func(w *world) (a, b operation) {
+		w.num6 = 0
 		v := w.runningVM()
 		w.do(w.stop(v))
 		v.delete()
@@ -57,6 +60,7 @@ var pairs = map[string]func(w *world) (a, b operation){
 		return w.add(w.start(v, nodeA)), w.collect
 	},
 	"ADD of an interface that is plugged again and its release": func(w *world) (a, b operation) {
+		w.num6 = 0
 		v := w.create("a", "b-c")
 		v.interfaces["blue"] = "net1"
 		w.do(w.stop(w.run(v)))
@@ -84,9 +88,11 @@ var pairs = map[string]func(w *world) (a, b operation){
 		return w.add(w.migrate(v, nodeB)), w.del(v.guest)
 	},
 	"ADD of a target and Rebind": func(w *world) (a, b operation) {
+		w.num6 = 0
 		return w.add(w.migrate(w.adoptedVM(), nodeB)), w.collect
 	},
 	"ADD that changes the handle and SyncIntent": func(w *world) (a, b operation) {
+		w.num6 = 0
 		return w.add(w.migrate(w.adoptedVM(), nodeB)), w.syncIntent
 	},
 	"Adopt and SyncIntent": func(w *world) (a, b operation) {

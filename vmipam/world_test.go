@@ -43,6 +43,7 @@ type world struct {
 	mem      *memstore.Store
 	plain    process // without cache or faults
 	disabled bool    // kubeVirtVMAddressPersistence
+	num6     int     // of each ADD; 0 halves the calls
 
 	lastState memstore.State
 	lastRead  stored
@@ -50,7 +51,7 @@ type world struct {
 
 // newWorld has few addresses and no cooldown, so a wrongly released address soon has a second user.
 func newWorld(t tester) *world {
-	w := &world{t: t, mem: memstore.New(memstore.Options{})}
+	w := &world{t: t, num6: 1, mem: memstore.New(memstore.Options{})}
 	w.nodes = map[string]gc.Presence{nodeA: gc.Present, nodeB: gc.Present, nodeC: gc.Present}
 	w.plain = newProcess(w.mem.Store(), nil, nil)
 	w.pool("v4", pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/28"), BlockSize: 30})
@@ -135,10 +136,10 @@ func (w *world) do(ops ...operation) {
 // option changes the request of an ADD.
 type option = func(*ipam.AttachRequest)
 
-// attach is one dual-stack ADD, of which the oracle learns nothing.
+// attach is one ADD, of which the oracle learns nothing.
 func (w *world) attach(by process, p *pod, network string, options ...option) (addrs []netip.Addr, err error) {
 	time.Sleep(time.Second)
-	r := ipam.AttachRequest{AutoAssignRequest: ipam.AutoAssignRequest{Num4: 1, Num6: 1, Owner: p.owner(network), Host: pool.Node{Name: p.node}}}
+	r := ipam.AttachRequest{AutoAssignRequest: ipam.AutoAssignRequest{Num4: 1, Num6: w.num6, Owner: p.owner(network), Host: pool.Node{Name: p.node}}}
 	for _, set := range options {
 		set(&r)
 	}
