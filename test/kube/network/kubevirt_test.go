@@ -3,11 +3,14 @@
 package network
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"net"
+	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -150,9 +153,10 @@ var _ = Describe("packets for a KubeVirt VM", Ordered, func() {
 	})
 
 	It("move soon after the ready timestamp", func(ctx SpecContext) {
-		const atOnce, rounds = 5, 20
+		const atOnce = 5 // KubeVirt's default limit for a cluster
+		rounds := max(1, must(strconv.Atoi(cmp.Or(os.Getenv("MIGRATIONS"), "50")))/atOnce)
 		var vms [atOnce]*vm
-		var routed, answered [atOnce * rounds]time.Duration
+		routed, answered := make([]time.Duration, atOnce*rounds), make([]time.Duration, atOnce*rounds)
 		node := func(i int) *lab.Node { return site.Nodes[i%len(site.Nodes)] }
 		together(atOnce, func(i int) { vms[i] = start(ctx, fmt.Sprint("timed-", i), node(i)) })
 		for round := range rounds {
@@ -169,7 +173,7 @@ var _ = Describe("packets for a KubeVirt VM", Ordered, func() {
 			together(atOnce, func(i int) { vms[i].complete(ctx) })
 		}
 		AddReportEntry("figures", fmt.Sprintf("%d migrations, %d at once: routes moved on a third node %s; the target answers all nodes %s",
-			len(routed), atOnce, percentiles(routed[:]), percentiles(answered[:])))
+			len(routed), atOnce, percentiles(routed), percentiles(answered)))
 	})
 
 	It("lose their detour with nodeNetwork Disabled", func(ctx SpecContext) {
