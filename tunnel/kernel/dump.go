@@ -46,6 +46,10 @@ func (k *Kernel) dumpAddresses() ([]netlink.Addr, error) {
 	return whole(func() ([]netlink.Addr, error) { return k.nl.AddrList(nil, netlink.FAMILY_ALL) })
 }
 
+func (k *Kernel) dumpRoutingRules() ([]netlink.Rule, error) {
+	return whole(func() ([]netlink.Rule, error) { return k.nl.RuleList(netlink.FAMILY_ALL) })
+}
+
 // dumpRoutes returns the routes of the main table and of Allod's table with the protocol and the link
 // of filter, each converted. A zero field matches all.
 func dumpRoutes[T any](k *Kernel, family int, filter netlink.Route, convert func(*netlink.Route) T) ([]T, error) {

@@ -15,7 +15,7 @@ import (
 // readRoutingRules returns the rules that lead to Allod's table. Their protocol does not count,
 // because Linux before 4.17 stores none.
 func (k *Kernel) readRoutingRules() (own []tunnel.RoutingRule, err error) {
-	all, err := whole(func() ([]netlink.Rule, error) { return k.nl.RuleList(netlink.FAMILY_ALL) })
+	all, err := k.dumpRoutingRules()
 	if lacksRoutingRules(err) {
 		return nil, nil
 	}
