@@ -76,7 +76,7 @@ spec:
               kubeVirtVMAddressPersistence:
                 description: |-
                   KubeVirtVMAddressPersistence says whether virtual machines keep their addresses over a
-                  restart: Enabled, the default, or Disabled.
+                  restart and a live migration: Enabled, the default, or Disabled.
                 maxLength: 64
                 type: string
                 x-kubernetes-validations:
@@ -85,7 +85,8 @@ spec:
               leakGracePeriod:
                 description: |-
                   LeakGracePeriod is the time between the end of an owner and the collection of its
-                  address. The default is 15m. 0s turns the collection off.
+                  address. The default is 15m. 0s turns the collection off for pods. For virtual machines
+                  the time is at least 5m.
                 maxLength: 64
                 type: string
                 x-kubernetes-validations:

@@ -240,7 +240,7 @@ type IPAMConfigurationSpec struct {
 	// +kubebuilder:validation:XValidation:rule=`self >= 0`,message=`is negative; 0 means 20`
 	MaxBlocksPerHost int `json:"maxBlocksPerHost,omitempty"`
 	// KubeVirtVMAddressPersistence says whether virtual machines keep their addresses over a
-	// restart: Enabled, the default, or Disabled.
+	// restart and a live migration: Enabled, the default, or Disabled.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
@@ -253,7 +253,8 @@ type IPAMConfigurationSpec struct {
 	// +kubebuilder:validation:XValidation:rule=`self >= 0 && self <= 1200`,message=`is outside 0 to 1200 seconds`
 	IPCooldownSeconds int `json:"ipCooldownSeconds,omitempty"`
 	// LeakGracePeriod is the time between the end of an owner and the collection of its
-	// address. The default is 15m. 0s turns the collection off.
+	// address. The default is 15m. 0s turns the collection off for pods. For virtual machines
+	// the time is at least 5m.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
