@@ -18,6 +18,10 @@ import (
 // cleanupTimeout limits the clean-up after a failed ADD, whose own deadline may have passed.
 const cleanupTimeout = 2 * time.Second
 
+// addsAtOnce limits the ADDs that are served at the same time. Each makes several calls. Without a limit
+// hundreds of ADDs on a slow API server all get half-way, run out of time together, and do so again.
+const addsAtOnce = 16
+
 // Attach is [ipam.Client.Attach] for an interface of a launcher. The pod gets the addresses that its VM
 // has for the interface, and new ones for the rest of the request. The target of a migration shares
 // them with the source (case S2). While persistence is disabled, the launcher is an ordinary pod.
@@ -38,6 +42,12 @@ func (c *Client) Attach(ctx context.Context, k Cluster, l Launcher, r ipam.Attac
 		if got, err = c.ipam.Attach(ctx, r); !errors.Is(err, ipam.ErrAddressInUse) {
 			return got, err
 		}
+	}
+	select {
+	case c.adding <- struct{}{}:
+		defer func() { <-c.adding }()
+	case <-ctx.Done():
+		return got, fmt.Errorf("VM %s/%s has waited for other VMs that start on this node: %w; the runtime tries again", r.Owner.Namespace, l.VMI, context.Cause(ctx))
 	}
 	a := arrival{AttachRequest: r, launcher: l, strictAffinity: config.StrictAffinity}
 	if err = a.inform(ctx, k); err == nil {
@@ -95,16 +105,24 @@ func (c *Client) attach(ctx context.Context, k Cluster, a arrival) (none ipam.As
 	if err == nil && a.Accept != nil {
 		err = a.Accept(a.assigned(slots))
 	}
-	if err == nil {
-		err = c.write(ctx, rec, slots, a.join)
+	if err == nil { // a late ADD must not take the addresses from a newer sandbox of its pod
+		err = a.abandoned()
 	}
-	if err == nil && a.Abandoned != nil {
-		err = a.Abandoned()
+	if err == nil {
+		err = cmp.Or(c.write(ctx, rec, slots, a.join), a.abandoned())
 	}
 	if err == nil {
 		err = c.release(ctx, a, a.unused(chosen))
 	}
 	return a.assigned(slots), err
+}
+
+// abandoned returns an error if the runtime has given up the ADD.
+func (a arrival) abandoned() error {
+	if a.Abandoned == nil {
+		return nil
+	}
+	return a.Abandoned()
 }
 
 // inUse returns the addresses of the pod and of its source on the network. No intent lists the

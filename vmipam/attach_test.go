@@ -109,7 +109,11 @@ func TestAddressesOfTheNextPod(t *testing.T) {
 		{"VM with its plain handle", func(s *secondADD) { s.do(s.stop(s.vm)); s.pod = s.start(s.create("a-b", "c"), nodeB) }, "new new", 4},
 		{"target (case S2)", func(s *secondADD) { s.target() }, "old old", 2},
 		{"target with another pool", func(s *secondADD) { s.target(s.otherPool()) }, "old old", 2},
-		{"target with another address", func(s *secondADD) { s.target(asksFor(s.had[0].Next())) }, "new", 3},
+		{"restart after the split of a named pool", func(s *secondADD) {
+			_, err := s.plain.lib.SplitPool(s.t.Context(), ipam.SplitRequest{Pool: "v4", Into: 2})
+			s.must(err)
+			s.restart(s.otherPool(), func(r *ipam.AttachRequest) { r.Pools4 = []string{"v4", "other"} })
+		}, "old old", 2},
 		{"target of an orphan (case K41)", func(s *secondADD) { s.vm.changeOwner(""); s.target() }, "old old", 2},
 		{"target without persistence", func(s *secondADD) { s.togglePersistence(); s.target() }, "new new", 4},
 		{"target after a target on a silent node", func(s *secondADD) { s.end(s.failedTarget()); s.nodes[nodeC] = gc.Silent; s.target() }, "old old", 2},
@@ -168,6 +172,7 @@ func TestRefusedADD(t *testing.T) {
 		{"strictAffinity", func(s *secondADD) { s.strictAffinity(); s.target() }, vmipam.ErrCannotMigrate, "strictAffinity"},
 		{"nodeSelector", func(s *secondADD) { s.target(s.otherZone()) }, vmipam.ErrCannotMigrate, "zone=east"},
 		{"mask block", func(s *secondADD) { s.target(func(r *ipam.AttachRequest) { r.BlockMask, r.Segment = true, true }) }, vmipam.ErrCannotMigrate, `mask "block"`},
+		{"another address for a running guest", func(s *secondADD) { s.target(asksFor(s.had[0].Next())) }, vmipam.ErrCannotMigrate, "restart the VM"},
 		{"decentralized", func(s *secondADD) { s.vm.vmi.Decentralized = true; s.target() }, vmipam.ErrCannotMigrate, "decentralized"},
 		{"no instance", func(s *secondADD) { s.restart(); s.vm.deleteInstance() }, errNoInstance, "VM a/b-c"},
 		{"an earlier instance", func(s *secondADD) { s.restart(); s.start(s.vm, nodeC) }, nil, "delete the pod"},
@@ -175,11 +180,15 @@ func TestRefusedADD(t *testing.T) {
 			s.do(s.stop(s.vm))
 			s.pod, s.options = s.start(s.create("a-b", "c"), nodeB), []option{asksFor(s.had...)}
 		}, ipam.ErrAddressInUse, "VM a-b/c"},
+		{"the address of its namesake", func(s *secondADD) { s.vm.uid = "other"; s.restart(asksFor(s.had...)) }, ipam.ErrAddressInUse, "a deleted VM with the same name"},
 		{"not accepted", func(s *secondADD) {
 			s.restart(s.otherPool(), func(r *ipam.AttachRequest) { r.Accept = func(ipam.Assigned) error { return errCaller } })
 		}, errCaller, "VM a/b-c"},
-		{"abandoned", func(s *secondADD) {
-			s.target(func(r *ipam.AttachRequest) { r.Abandoned = func() error { return errCaller } })
+		{"abandoned during the write", func(s *secondADD) {
+			var next error
+			s.target(func(r *ipam.AttachRequest) {
+				r.Abandoned = func() (err error) { err, next = next, errCaller; return err }
+			})
 		}, errCaller, "VM a/b-c"},
 	} {
 		runSecondADD(t, tt.name, func(s *secondADD) {
@@ -193,6 +202,20 @@ func TestRefusedADD(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The late ADD of a sandbox that the runtime has given up leaves the running sandbox its addresses.
+func TestLateADD(t *testing.T) {
+	inWorld(t, func(w *world) {
+		guest := w.runningVM().guest
+		before, errGone := w.read().String(), errors.New("the runtime has gone")
+		_, err := w.attach(w.plain, guest, podNet, func(r *ipam.AttachRequest) {
+			r.Owner.ContainerID, r.Abandoned = "earlier", func() error { return errGone }
+		})
+		if after := w.read().String(); !errors.Is(err, errGone) || after != before {
+			t.Errorf("%v, and the store went from\n%s\nto\n%s", err, before, after)
+		}
+	})
 }
 
 // Interfaces on one network keep their own addresses when a migration renames them, or adds one.

@@ -86,7 +86,7 @@ func (a arrival) choose(slots []ipam.Located) (c choice, err error) {
 		family, migrates := pool.FamilyOf(s.Addr), ownersOf(s.Slot).has(a.isSource)
 		wanted := slices.Contains(a.Addrs, s.Addr)
 		if len(a.Addrs) == 0 { // a running guest cannot change its pool
-			wanted = need[family] > 0 && (migrates || s.Pool.Named(a.poolsOf(family)))
+			wanted = need[family] > 0 && (migrates || a.allows(s.Pool))
 		}
 		switch why := a.pinned(s); {
 		case wanted && why == "":
@@ -95,18 +95,23 @@ func (a arrival) choose(slots []ipam.Located) (c choice, err error) {
 		case wanted && migrates:
 			return c, fmt.Errorf("%w: %s cannot move to node %s, because %s; or set kubeVirtVMAddressPersistence to Disabled, and the VM gets new addresses",
 				ErrCannotMigrate, s.Addr, a.Host.Name, why)
-		case slices.Contains(addrsOf(own), s.Addr):
+		case !slices.Contains(addrsOf(own), s.Addr):
+		case migrates && len(a.Addrs) > 0:
+			return c, fmt.Errorf("%w: the guest uses %s, and the target asks for %v; restart the VM to change its addresses", ErrCannotMigrate, s.Addr, a.Addrs)
+		default:
 			c.surplus = append(c.surplus, s)
 		}
 	}
 	return c, nil
 }
 
-func (a arrival) poolsOf(f pool.Family) []string {
-	if f == pool.V4 {
-		return a.Pools4
+// allows reports whether the request names p, or the pool from which p was split.
+func (a arrival) allows(p pool.Pool) bool {
+	names := a.Pools6
+	if p.Family() == pool.V4 {
+		names = a.Pools4
 	}
-	return a.Pools6
+	return p.Named(names) || slices.ContainsFunc(names, p.PartOf)
 }
 
 // candidates returns the addresses of this interface, the newest first, and spare addresses of the VM.

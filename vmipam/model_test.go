@@ -311,7 +311,7 @@ func (h *history) runCollector() {
 	meanwhile := choose(h, 0, 0, 2, 5)
 	fault, err := h.disturb(h.direct(), func(by process) error {
 		return h.collectAround(by, func(grace time.Duration) {
-			time.Sleep(grace)
+			<-time.After(grace)
 			for range meanwhile {
 				h.step()
 			}

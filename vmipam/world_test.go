@@ -138,7 +138,7 @@ type option = func(*ipam.AttachRequest)
 
 // attach is one ADD, of which the oracle learns nothing.
 func (w *world) attach(by process, p *pod, network string, options ...option) (addrs []netip.Addr, err error) {
-	time.Sleep(time.Second)
+	<-time.After(time.Second)
 	r := ipam.AttachRequest{AutoAssignRequest: ipam.AutoAssignRequest{Num4: 1, Num6: w.num6, Owner: p.owner(network), Host: pool.Node{Name: p.node}}}
 	for _, set := range options {
 		set(&r)
@@ -177,7 +177,7 @@ func (w *world) add(p *pod, networks ...string) operation {
 func (w *world) del(p *pod) operation {
 	was := *p
 	return func(by process) (failed error) {
-		time.Sleep(time.Second)
+		<-time.After(time.Second)
 		for _, network := range was.networks() {
 			_, err := by.lib.Detach(w.t.Context(), ipam.DetachRequest{Attachment: was.owner(network).Attachment(), Node: was.node})
 			failed = errors.Join(failed, err)
@@ -207,7 +207,9 @@ func (w *world) monitor(p *pod) operation {
 }
 
 // collect is one round of the collector, in which every grace period passes.
-func (w *world) collect(by process) error { return w.collectAround(by, time.Sleep) }
+func (w *world) collect(by process) error {
+	return w.collectAround(by, func(d time.Duration) { <-time.After(d) })
+}
 
 // collectAround calls wait after the collector has read the store.
 func (w *world) collectAround(by process, wait func(time.Duration)) error {

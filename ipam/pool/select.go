@@ -139,12 +139,9 @@ func (s *Selection) leave(network string) {
 // parts.
 func missing(pools []Pool, want string) string {
 	const most = 8
-	cidr, _ := netip.ParsePrefix(want)
 	var parts []string
 	for _, p := range pools {
-		number, named := strings.CutPrefix(p.Name, want+"-")
-		named = named && strings.Trim(number, "-0123456789") == "" // a part may have been split again
-		if p.Succeeds != "" && (named || cidr.IsValid() && cidr.Contains(p.Spec.CIDR.Addr())) {
+		if p.PartOf(want) {
 			parts = append(parts, p.Name)
 		}
 	}
@@ -157,6 +154,14 @@ func missing(pools []Pool, want string) string {
 		parts = append(parts[:most], "…")
 	}
 	return none + "; if it was split, name its parts: " + strings.Join(parts, ", ")
+}
+
+// PartOf reports whether p has come from a split of the pool with this name or CIDR.
+func (p Pool) PartOf(want string) bool {
+	cidr, _ := netip.ParsePrefix(want)
+	number, named := strings.CutPrefix(p.Name, want+"-")
+	named = named && strings.Trim(number, "-0123456789") == "" // a part may have been split again
+	return p.Succeeds != "" && (named || cidr.Contains(p.Spec.CIDR.Addr()))
 }
 
 // matcher reads a requested name or CIDR. reason is set when it is neither.

@@ -7,6 +7,8 @@ import (
 	"errors"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/vmipam"
 )
@@ -39,12 +41,13 @@ func (m *Monitor) followAll(ctx context.Context, watch func()) {
 // follow promotes the addresses of one launcher, if they are due.
 func (m *Monitor) follow(ctx context.Context, l launcher, live bool) error {
 	vmi, err := m.instance(ctx, l, live)
+	var g errgroup.Group // side by side, so that one pass of the network moves all routes
 	for _, h := range l.held {
 		if l.Launcher.Due(h.Alternate, vmi) {
-			err = errors.Join(err, m.promote(ctx, h))
+			g.Go(func() error { return m.promote(ctx, h) })
 		}
 	}
-	return err
+	return errors.Join(err, g.Wait())
 }
 
 // instance returns the VMI of l, or the zero Instance if it is not known or no event calls for it. The

@@ -108,7 +108,7 @@ func (s *scene) promotedAfter(t *testing.T) int {
 		if at.Active.Node == "b" {
 			return passes
 		}
-		time.Sleep(poll)
+		<-time.After(poll)
 	}
 	return never
 }

@@ -14,7 +14,7 @@ import (
 const labelTargetNode = "kubevirt.io/migrationTargetNodeName"
 
 // Migration is a live migration. KubeVirt's order is Migrate, the target's ADD, HandOff, Ready,
-// Annotate, Complete, the source's DEL. No step changes the phase of a pod.
+// Complete, the source's DEL. No step changes the phase of a pod.
 type Migration struct {
 	Name           string
 	UID            types.UID
@@ -66,13 +66,6 @@ func (m *Migration) HandOff(ctx context.Context) error {
 // Ready sets the ready timestamp in the VMI, with one write: the guest now runs in the target.
 func (m *Migration) Ready(ctx context.Context) error {
 	return m.vm.PatchInstance(ctx, fields{"status": fields{"migrationState": fields{"targetNodeDomainReadyTimestamp": metav1.Now()}}})
-}
-
-// Annotate puts the ready timestamp on the target pod.
-func (m *Migration) Annotate(ctx context.Context) error {
-	return patch(ctx, m.vm.client(Pods), m.Target.Name, fields{"metadata": fields{"annotations": fields{
-		"kubevirt.io/migration-target-ready-timestamp": metav1.Now().Rfc3339Copy().String(),
-	}}})
 }
 
 // Complete moves the VMI to the target node and ends the migration. The target becomes VM.Pod.
