@@ -15,12 +15,15 @@ import (
 type Unit struct {
 	Handle block.HandleID
 	IfName string // only for a VM
+	// Idle: no pod of the VM has the address. An interface can run with other addresses, which it got
+	// while persistence was disabled.
+	Idle bool
 }
 
 // UnitOf returns the unit of an allocation.
 func UnitOf(s block.Slot) Unit {
 	if ofVM(&s) {
-		return Unit{s.Handle, s.Active.IfName}
+		return Unit{s.Handle, s.Active.IfName, !s.Active.HasPod() && !s.Alternate.HasPod()}
 	}
 	return Unit{Handle: s.Handle}
 }

@@ -4,6 +4,7 @@ package gc
 
 import (
 	"context"
+	"net/netip"
 
 	"github.com/allod/allod/ipam/block"
 )
@@ -16,6 +17,8 @@ type VM struct {
 	Running string
 	// AdoptedBy is the UID of another VirtualMachine that owns the instance now, or "".
 	AdoptedBy string
+	// Reported has the addresses that the running launcher reports. Only a live read knows them.
+	Reported []netip.Addr
 }
 
 // VMFacts are [Facts] that know virtual machines. With other Facts every VM is Unknown.

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 
 	"github.com/allod/allod/ipam/block"
 )
@@ -30,6 +31,8 @@ func (r Releaser) askVM(ctx context.Context, nodes *liveNodes, l Leak) error {
 	switch {
 	case reason == NodeSilent:
 		return errSilent
+	case slices.Contains(vm.Reported, l.Addr): // the guest has the address, although its pod was cleared (INV-2)
+		return errInUse
 	case verdict != Leaked, l.planned && l.running != vm.Running: // the VM has started or stopped since the pass
 		return errInUse
 	}

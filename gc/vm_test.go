@@ -77,8 +77,7 @@ func TestUnpluggedInterface(t *testing.T) {
 	g := newGuest(t, vmGrace)
 	first, second := g.plug("net1"), g.plug("net1")
 	g.unplug(first)
-	g.passes(time.Hour)
-	g.has(g.addr, first, second)
+	g.passes(vmGrace - 1)
 	g.unplug(second)
 	g.passes(vmGrace - 1)
 	g.virt.vmi.UID = "vmi-2"
@@ -90,12 +89,22 @@ func TestUnpluggedInterface(t *testing.T) {
 	g.has(g.addr)
 }
 
+// After a time without persistence, an interface runs with a new address beside its old one.
+func TestReplacedAddressComesBack(t *testing.T) {
+	g := newGuest(t, vmGrace)
+	old, used := g.plug("net1"), g.plug("net1")
+	g.unplug(old)
+	g.passes(vmGrace)
+	g.has(g.addr, used)
+}
+
 // Each change comes after the caches were last updated, so the pass still plans the release.
 func TestOutdatedReleaseOfVMIsSkipped(t *testing.T) {
 	unplug := func(g *guest) { g.unplug(g.addr) }
 	lostDEL := func(g *guest) { g.vanish(g.pod); g.virt = virt{} }
 	for name, tt := range map[string]struct{ before, change func(*guest) }{
 		"a pod has taken the address (case D18)": {unplug, func(g *guest) { g.target() }},
+		"its launcher reports the address":       {unplug, func(g *guest) { g.virt.reported = append(g.virt.reported, g.addr) }},
 		"the VM has stopped":                     {unplug, func(g *guest) { g.virt.vmi = VMI{} }},
 		"the VM has restarted":                   {unplug, func(g *guest) { g.virt.vmi.UID = "vmi-2" }},
 		"the VM exists":                          {(*guest).remove, func(g *guest) { g.virt.vmUID = "vm-1" }},

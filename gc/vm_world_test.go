@@ -19,9 +19,10 @@ import (
 
 // virt is KubeVirt with at most one VM.
 type virt struct {
-	vmUID   string
-	vmi     VMI
-	missing bool // the kinds are not served
+	reported []netip.Addr
+	vmUID    string
+	vmi      VMI
+	missing  bool // the kinds are not served
 }
 
 // VM implements VMFacts.
@@ -36,7 +37,9 @@ func (l live) VM(_ context.Context, o block.Owner) (VM, error) {
 	if l.virt.missing {
 		return VM{}, errors.New("KubeVirt is not installed")
 	}
-	return l.virt.VM(o), nil
+	vm := l.virt.VM(o)
+	vm.Reported = l.virt.reported
+	return vm, nil
 }
 
 const (

@@ -154,7 +154,9 @@ func (l *Live) VM(ctx context.Context, o block.Owner) (gc.VM, error) {
 	if err != nil {
 		return gc.VM{}, err
 	}
-	return gc.VMOf(o, m.vmUID, m.vmi.VMI), nil
+	vm := gc.VMOf(o, m.vmUID, m.vmi.VMI)
+	vm.Reported = m.reported
+	return vm, nil
 }
 
 // readVMs reads the VMs that the holders name. A VM that cannot be read stays unknown.

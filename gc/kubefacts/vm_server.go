@@ -5,7 +5,7 @@ package kubefacts
 import (
 	"context"
 	"fmt"
-	"slices"
+	"net/netip"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -79,8 +79,9 @@ func (s *server) instances() *cache.ListWatch {
 
 // machine has the VirtualMachine and the instance of one name. Each is zero if it does not exist.
 type machine struct {
-	vmUID string
-	vmi   instance
+	vmUID    string
+	vmi      instance
+	reported []netip.Addr // by the running launcher
 }
 
 // machine reads a VirtualMachine and then its instance. In this order no instance is missed,
@@ -98,24 +99,27 @@ func (s *server) machine(ctx context.Context, n vmName) (machine, error) {
 		return m, missing(err, VMIResource.GroupResource(), n.name)
 	}
 	if _, m.vmi, _ = trimInstance(vmi); m.vmi.Running {
-		m.vmi.Running, err = s.launched(ctx, n.namespace, m.vmi)
+		m.reported, m.vmi.Running, err = s.launched(ctx, n.namespace, m.vmi)
 	}
 	return m, err
 }
 
 // launched reports whether a launcher pod of an instance runs on the instance's node, and the node
 // is Ready. The phase of the instance is no proof: while KubeVirt is down, it stays Running after
-// the guest has shut down.
-func (s *server) launched(ctx context.Context, namespace string, i instance) (bool, error) {
+// the guest has shut down. launched also returns the addresses that the pod reports.
+func (s *server) launched(ctx context.Context, namespace string, i instance) (reported []netip.Addr, runs bool, err error) {
 	n, err := s.node(ctx, i.node)
 	if n == nil || nodePresence(n) != gc.Present {
-		return false, err
+		return nil, false, err
 	}
 	var list corev1.PodList
 	if err := s.whole.Get().Namespace(namespace).Resource(pods).Param("labelSelector", createdBy+"="+i.UID).Do(ctx).Into(&list); err != nil {
-		return false, fmt.Errorf("list the launcher pods in %s: %w", namespace, kubewatch.Advised(err, "the verb list on "+pods))
+		return nil, false, fmt.Errorf("list the launcher pods in %s: %w", namespace, kubewatch.Advised(err, "the verb list on "+pods))
 	}
-	return slices.ContainsFunc(list.Items, func(p corev1.Pod) bool {
-		return p.Spec.NodeName == i.node && p.Status.Phase == corev1.PodRunning && p.DeletionTimestamp == nil
-	}), nil
+	for _, p := range list.Items {
+		if p.Spec.NodeName == i.node && p.Status.Phase == corev1.PodRunning && p.DeletionTimestamp == nil {
+			reported, runs = append(reported, new(podOf(&p)).addrs()...), true
+		}
+	}
+	return reported, runs, nil
 }

@@ -5,6 +5,7 @@ package kubefacts
 import (
 	"context"
 	"log/slog"
+	"reflect"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -41,10 +42,10 @@ func TestOnlyARunningGuestCounts(t *testing.T) {
 		}}
 		vmi.SetDeletionTimestamp(tt.deleted)
 		f := still(t, nil, "node-1")
-		if err := f.virt.instances.Set([]any{vmi}); err != nil || f.VM(db) != (gc.VM{Is: gc.Present}) {
+		if err := f.virt.instances.Set([]any{vmi}); err != nil || !reflect.DeepEqual(f.VM(db), gc.VM{Is: gc.Present}) {
 			t.Errorf("%+v, with one kind unread: %+v, %v", tt, f.VM(db), err)
 		}
-		if err := f.virt.vms.Set(nil); err != nil || f.VM(db) != (gc.VM{Is: gc.Present, Running: tt.want}) {
+		if err := f.virt.vms.Set(nil); err != nil || !reflect.DeepEqual(f.VM(db), gc.VM{Is: gc.Present, Running: tt.want}) {
 			t.Errorf("%+v: %+v, %v", tt, f.VM(db), err)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/netip"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -124,6 +125,14 @@ func (g *guests) lives(t *testing.T) netip.Addr {
 	must(t, err)
 	must(t, g.virt.SetPhase(ctx, pod, corev1.PodRunning))
 	g.awaitVM(t, third, gc.VM{Is: gc.Present, Running: string(unplugged.InstanceUID)})
+	report := func(ips string) {
+		status := fmt.Sprintf(`{"metadata": {"annotations": {"k8s.v1.cni.cncf.io/network-status": %q}}}`, `[{"ips": [`+ips+`]}]`)
+		_, err := g.core.CoreV1().Pods(pod.Namespace).Patch(ctx, pod.Name, "application/merge-patch+json", []byte(status), metav1.PatchOptions{})
+		must(t, err)
+	}
+	report(`"` + third.String() + `"`)
+	g.collect(t, kept, third) // INV-2
+	report("")
 	g.collect(t, kept) // case K38
 	return kept
 }
@@ -193,10 +202,10 @@ func (g *guests) awaitEarlyPass(t *testing.T) {
 func (g *guests) awaitVM(t *testing.T, a netip.Addr, want gc.VM) {
 	t.Helper()
 	s := g.slot(t, a)
-	g.await(t, fmt.Sprintf("%s is %+v", s.Active.VM, want), func() bool { return g.facts.VM(s.Active) == want }, g.fault)
+	g.await(t, fmt.Sprintf("%s is %+v", s.Active.VM, want), func() bool { return reflect.DeepEqual(g.facts.VM(s.Active), want) }, g.fault)
 	some, err := kubefacts.Read(t.Context(), g.cfg, gc.HoldersOf(a, s))
 	must(t, err)
-	if got := some.VM(s.Active); got != want {
+	if got := some.VM(s.Active); !reflect.DeepEqual(got, want) {
 		t.Errorf("read %+v, want %+v: %v", got, want, some.VMFault())
 	}
 }
