@@ -200,7 +200,7 @@ What the settings mean, and which go together, is in docs/configuration.md.
 	fs.BoolVar(&want.AutoAllocateBlocks, settings[1].flag, false, "a host may claim blocks by itself")
 	fs.IntVar(&want.MaxBlocksPerHost, settings[2].flag, 0, "blocks that a host may have in the pools that serve a request; 0 is the default of 20")
 	fs.DurationVar(&want.IPCooldown, settings[3].flag, 0, "how long a released address rests, 0s to 20m")
-	fs.DurationVar(&want.LeakGracePeriod, settings[4].flag, 0, "how long an owner must be gone before its address is collected; 0s turns that off")
+	fs.DurationVar(&want.LeakGracePeriod, settings[4].flag, 0, "how long an owner must be gone before its address is collected; 0s turns that off, except for VMs")
 	fs.Var((*persistence)(&want.KubeVirtVMAddressPersistence), settings[5].flag, "whether KubeVirt's VMs keep their addresses through restart and live migration: Enabled or Disabled")
 	fs.Lookup(settings[5].flag).DefValue = "" // without the flag nothing changes, so the help must show no default; it shows no other zero value
 	fs.Func(settings[6].flag, "`state`: with Enabled the node agents build, and with Disabled they remove, the tunnels and the NAT that pools ask for",

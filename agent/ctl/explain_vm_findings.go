@@ -39,7 +39,7 @@ func (s *survival) limit(most survival) {
 func (v vmCase) present(e *VMExplanation, own []snapshot.Place) {
 	if len(e.Earlier) > 0 {
 		e.find("an earlier VM with this name still has addresses; this VM has another UID, and does not get them",
-			`to reuse such an address, free it with "allod-agent release ADDRESS", name it in the annotation ipam.allod.io/ipAddrs of the VM's template, and restart the VM`)
+			`to reuse such an address, free it with "allod-agent release ADDRESS", or wait for the collector; the VM gets it at a start if its template names it in the annotation ipam.allod.io/ipAddrs`)
 	}
 	attached := false
 	for i, at := range own {
@@ -81,7 +81,7 @@ func (v vmCase) outlook(e *VMExplanation, own []snapshot.Place) {
 	config := v.s.Settings()
 	if !config.KubeVirtVMAddressPersistence {
 		e.SurvivesRestart, e.SurvivesMigration = survivesNot, survivesNot
-		e.find("kubeVirtVMAddressPersistence is Disabled: each new launcher gets new addresses, like any pod",
+		e.find("kubeVirtVMAddressPersistence is Disabled: each new launcher gets new addresses, like any pod, unless it names its addresses",
 			"allod-agent configure --kubevirt-vm-address-persistence Enabled")
 		return
 	}
@@ -142,7 +142,7 @@ func (v vmCase) pinned(e *VMExplanation, at snapshot.Place) {
 		e.SurvivesMigration = survivesNot
 	}
 	why, remedy, _ := strings.Cut(reason, "; ")
-	e.find(fmt.Sprintf("%s cannot move to %s, because %s: a migration there is refused, and a start there gets a new address", at.Addr, firstFew(closed), why), remedy)
+	e.find(fmt.Sprintf("%s cannot move to %s, because %s: a migration there is refused, and a start there needs a new address, of a pool that serves the node", at.Addr, firstFew(closed), why), remedy)
 }
 
 // unrouted adds a finding if no route of Allod follows the address to another node.

@@ -42,7 +42,7 @@ func (s Snapshot) allocations(match func(gc.Leak) bool) []gc.Leak {
 	}
 	slices.SortStableFunc(out, func(x, y gc.Leak) int {
 		a, b := gc.UnitOf(x.Slot), gc.UnitOf(y.Slot)
-		return cmp.Or(cmp.Compare(a.Handle, b.Handle), cmp.Compare(a.IfName, b.IfName))
+		return cmp.Or(cmp.Compare(a.Handle, b.Handle), cmp.Compare(a.IfName, b.IfName), cmp.Compare(x.Slot.Active.Pod, y.Slot.Active.Pod))
 	})
 	return out
 }
@@ -131,7 +131,11 @@ func (r *releaser) judged(ctx context.Context, s Snapshot, all []gc.Leak) (leake
 	for _, a := range all {
 		if snapshot.OfVM(a.Slot) && o.VM(a.Slot.Active).Is == gc.Present {
 			_, details := j.vmState(a.Slot)
-			refused = append(refused, fmt.Errorf("%s is kept: %w (%s)", withOwner(a), errVMExists, details))
+			why := fmt.Errorf("%s is kept: %w (%s)", withOwner(a), errVMExists, details)
+			if j.suspects[placeOf(a)].Reason == gc.InterfaceGone {
+				why = fmt.Errorf("%s is kept: its VM exists, and runs without it; the collector releases it if that lasts", withOwner(a))
+			}
+			refused = append(refused, why)
 			continue
 		}
 		if l, suspect := j.suspects[placeOf(a)]; suspect && l.Reason != gc.SiblingIsInUse {
@@ -160,10 +164,10 @@ func (r *releaser) release(ctx context.Context, all []gc.Leak) error {
 				failed = cmp.Or(failed, f.Err)
 			case r.dryRun:
 				r.done++
-				r.say("%s would be released", withOwner(f.Leak))
+				r.say("%s would be released%s", withOwner(f.Leak), r.warning(f.Slot))
 			case f.Outcome == block.Released:
 				r.done++
-				r.say("%s released", withOwner(f.Leak))
+				r.say("%s released%s", withOwner(f.Leak), r.warning(f.Slot))
 			default:
 				r.skip(f.Leak, f.Outcome.String())
 			}
@@ -178,6 +182,14 @@ func (r *releaser) release(ctx context.Context, all []gc.Leak) error {
 		r.p.count("released: %d of %d", r.done, len(all))
 	}
 	return nil
+}
+
+// warning catches a VM that was not stopped: a stopped one needs --force too.
+func (r *releaser) warning(s block.Slot) string {
+	if pod := cmp.Or(s.Active.Pod, s.Alternate.Pod); r.force && snapshot.OfVM(s) && pod != "" {
+		return "; warning: pod " + pod + " may still use it, and another pod can get it: stop the VM"
+	}
+	return ""
 }
 
 func (r *releaser) skip(l gc.Leak, why string) {

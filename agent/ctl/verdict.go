@@ -81,6 +81,7 @@ const vmDeletedReason = "goes: its VM is deleted; released GRACE after the delet
 // vmReasons replace reasons for the address of a VM.
 var vmReasons = map[gc.Reason]string{
 	gc.OwnerEnding:      "kept: its VM is deleted, but a pod of the VM has not ended",
+	gc.SiblingIsInUse:   "kept: it is released together with another address of its interface",
 	gc.OwnerGone:        vmDeletedReason,
 	gc.NodeGone:         vmDeletedReason,
 	gc.NodeOutOfService: vmDeletedReason,

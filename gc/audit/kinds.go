@@ -252,7 +252,7 @@ var kinds = map[Code]advice{
 	UsedNotAllocated: {
 		severity: SeverityProblem,
 		why:      "the next pod can get the same address (INV-1)",
-		action:   "check again in a minute: the agent of its node books what is in use, when it starts and when an older copy of the store was put back; if it stays, delete the pod, so that it gets an address that is recorded",
+		action:   "check again in a minute: the agent of its node books what is in use, when it starts and when an older copy of the store was put back; if it stays, restart that agent; as a last resort delete the pod, so that it gets an address that is recorded",
 	},
 	UsedByAnother: {
 		severity: SeverityProblem,

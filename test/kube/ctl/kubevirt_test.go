@@ -114,7 +114,8 @@ var _ = Describe("the commands with KubeVirt and the operator's role", Ordered, 
 	It("give one interface of a VM a new address, and only with --force (case K38)", func() {
 		second := db.add(db.Pod, "net1")
 		del(t, sandboxOf(db.Pod, "eth0")) // KubeVirt has not noticed the shutdown yet
-		run("release %s", addr).ends(1, "nothing was changed", "its VM exists (running)")
+		run("release %s", addr).ends(1, "nothing was changed", "its VM exists")
+		run("release --force --dry-run %s", second).ends(0, "warning: pod "+db.Pod.Name+" may still use it")
 		db.stop()
 		run("release --handle net.shop-db").ends(1, "its VM exists (stopped); to give a VM a new address, stop the VM")
 		run("delete ippool/v4").ends(1, "VMs keep their addresses without a pod (VM shop/db)")
