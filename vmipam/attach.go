@@ -18,10 +18,6 @@ import (
 // cleanupTimeout limits the clean-up after a failed ADD, whose own deadline may have passed.
 const cleanupTimeout = 2 * time.Second
 
-// addsAtOnce limits the ADDs that are served at the same time. Each makes several calls. Without a limit
-// hundreds of ADDs on a slow API server all get half-way, run out of time together, and do so again.
-const addsAtOnce = 16
-
 // Attach is [ipam.Client.Attach] for an interface of a launcher. The pod gets the addresses that its VM
 // has for the interface, and new ones for the rest of the request. The target of a migration shares
 // them with the source (case S2). While persistence is disabled, the launcher is an ordinary pod.
@@ -43,12 +39,11 @@ func (c *Client) Attach(ctx context.Context, k Cluster, l Launcher, r ipam.Attac
 			return got, err
 		}
 	}
-	select {
-	case c.adding <- struct{}{}:
-		defer func() { <-c.adding }()
-	case <-ctx.Done():
-		return got, fmt.Errorf("VM %s/%s has waited for other VMs that start on this node: %w; the runtime tries again", r.Owner.Namespace, l.VMI, context.Cause(ctx))
+	leave, err := c.turns.take(ctx)
+	if err != nil {
+		return got, fmt.Errorf("VM %s/%s: %w", r.Owner.Namespace, l.VMI, err)
 	}
+	defer leave()
 	a := arrival{AttachRequest: r, launcher: l, strictAffinity: config.StrictAffinity}
 	if err = a.inform(ctx, k); err == nil {
 		err = repeat(func() (err error) {

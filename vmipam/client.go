@@ -25,10 +25,10 @@ var (
 // Client changes the addresses of VMs in one store. It knows nothing between calls; methods are
 // safe for concurrent use.
 type Client struct {
-	ipam   *ipam.Client
-	store  datastore.Store
-	log    *slog.Logger
-	adding chan struct{} // holds a token for each ADD that is being served
+	ipam  *ipam.Client
+	store datastore.Store
+	log   *slog.Logger
+	turns turns
 }
 
 // New returns a Client. lib must use the same store. A nil log discards.
@@ -36,7 +36,7 @@ func New(lib *ipam.Client, store datastore.Store, log *slog.Logger) *Client {
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
 	}
-	return &Client{ipam: lib, store: store, log: log, adding: make(chan struct{}, addsAtOnce)}
+	return &Client{ipam: lib, store: store, log: log, turns: make(turns, addsAtOnce)}
 }
 
 // maxRounds limits how often an operation begins again. Only two launchers and the collector write
