@@ -309,15 +309,16 @@ func newest(sandboxes map[string]sweep.Sandbox, p kube.PodState) (last sweep.San
 }
 
 // unassigned returns the uses whose address is not assigned to their pod or sandbox. A pod's status
-// comes late. So if the store has another address of the family for the pod's sandbox, the reported
-// address is of an earlier sandbox. It may have another owner by now, and is left out.
+// comes late. So if the store has another address of a reported family for the pod's sandbox, the
+// status is of an earlier sandbox. Its addresses may have other owners by now, and are left out.
 func unassigned(uses []use, held []ipam.Holding) []use {
 	reported := slices.Clone(uses)
 	late := func(u use) bool {
 		key := u.owner.Attachment()
 		return key.ContainerID != "" && slices.ContainsFunc(held, func(h ipam.Holding) bool {
-			return h.Active.Attachment() == key && h.Addr.Is4() == u.addr.Is4() &&
-				!slices.ContainsFunc(reported, func(r use) bool { return r.addr == h.Addr && r.owner.Attachment() == key })
+			ofFamily := func(r use) bool { return r.owner.Attachment() == key && r.addr.Is4() == h.Addr.Is4() }
+			return h.Active.Attachment() == key && slices.ContainsFunc(reported, ofFamily) &&
+				!slices.ContainsFunc(reported, func(r use) bool { return ofFamily(r) && r.addr == h.Addr })
 		})
 	}
 	return slices.DeleteFunc(uses, func(u use) bool {
