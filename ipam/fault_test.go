@@ -310,6 +310,21 @@ func otherScenarios() []scenario {
 			}
 			return err
 		}},
+		{method: "OwnHoldings", name: "two blocks", setup: both, reads: true, run: func(w *world, c *Client) error {
+			got, err := c.OwnHoldings(w.t.Context(), "node-a")
+			if err == nil && len(got) != 5 {
+				return fmt.Errorf("%d addresses", len(got))
+			}
+			return err
+		}},
+		{method: "Locate", name: "twice, and outside the pools", setup: both, reads: true, run: func(w *world, c *Client) error {
+			used := w.ledger[b.Attachment()][0]
+			got, err := c.Locate(w.t.Context(), used, netip.MustParseAddr("192.0.2.1"), used)
+			if err == nil && (len(got) != 1 || got[0].Active.PodUID != "u2" || !got[0].Pool.Spec.CIDR.Contains(used)) {
+				return fmt.Errorf("located %+v", got)
+			}
+			return err
+		}},
 		{method: "AssignmentAttributes", name: "in use", setup: both, reads: true, run: func(w *world, c *Client) error {
 			got, err := c.AssignmentAttributes(w.t.Context(), w.ledger[b.Attachment()][0])
 			if err == nil && got.Active.PodUID != "u2" {
