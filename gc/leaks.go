@@ -22,7 +22,7 @@ type Unit struct {
 
 // UnitOf returns the unit of an allocation.
 func UnitOf(s block.Slot) Unit {
-	if ofVM(&s) {
+	if s.OfVM() {
 		return Unit{s.Handle, s.Active.IfName, !s.Active.HasPod() && !s.Alternate.HasPod()}
 	}
 	return Unit{Handle: s.Handle}

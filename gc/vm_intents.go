@@ -37,7 +37,7 @@ func (p *pass) intents() {
 	has := map[block.HandleID][]netip.Addr{}
 	wrong := map[block.HandleID]bool{}
 	for a, s := range p.listable {
-		if ofVM(s) {
+		if s.OfVM() {
 			has[s.Handle] = append(has[s.Handle], a)
 			if !slices.Contains(p.state.intents.items[s.Handle].Addrs, a) {
 				wrong[s.Handle] = true
@@ -66,7 +66,7 @@ func (p *pass) outdated(handle block.HandleID, intent datastore.Handle) bool {
 	for _, a := range intent.Addrs {
 		s := p.listable[a]
 		switch {
-		case s != nil && (s.Unknown() || s.Handle == handle && !ofVM(s)):
+		case s != nil && (s.Unknown() || s.Handle == handle && !s.OfVM()):
 			return false
 		case s == nil || !vmipam.Listed(handle, *s):
 			outdated = true

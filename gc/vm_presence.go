@@ -9,10 +9,6 @@ import (
 	"github.com/allod/allod/ipam/block"
 )
 
-// ofVM reports whether an allocation belongs to a VM that can be looked up. Users of the library
-// may write the type without the UID of a VM. Such an allocation is always kept (INV-2).
-func ofVM(s *block.Slot) bool { return s.Type == block.VM && s.Active.VMUID != "" && !s.Unknown() }
-
 // HoldersOf returns the holder of an allocated address. For a VM, its active and its alternate pod
 // follow as holders of the type block.Workload.
 func HoldersOf(a netip.Addr, s block.Slot) []Holder {
@@ -22,7 +18,7 @@ func HoldersOf(a netip.Addr, s block.Slot) []Holder {
 // launchersOf returns the pods of a VM's allocation, the active one first.
 func launchersOf(a netip.Addr, s *block.Slot) (pods []Holder) {
 	for _, o := range []block.Owner{s.Active, s.Alternate} {
-		if ofVM(s) && o.HasPod() {
+		if s.OfVM() && o.HasPod() {
 			pods = append(pods, Holder{Type: block.Workload, Owner: o, Addr: a})
 		}
 	}
@@ -39,7 +35,7 @@ func PresenceOf(f Facts, a netip.Addr, s block.Slot) (node, owner Presence) {
 }
 
 func cachedVM(f Facts, s *block.Slot) VM {
-	if vms, ok := f.(VMFacts); ok && ofVM(s) {
+	if vms, ok := f.(VMFacts); ok && s.OfVM() {
 		return vms.VM(s.Active)
 	}
 	return VM{}

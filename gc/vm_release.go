@@ -42,7 +42,7 @@ func (r Releaser) askVM(ctx context.Context, nodes *liveNodes, l Leak) error {
 func liveVM(ctx context.Context, f LiveFacts, s *block.Slot) (VM, error) {
 	vms, ok := f.(LiveVMFacts)
 	switch {
-	case !ofVM(s):
+	case !s.OfVM():
 		return VM{}, errors.New("no UID of a VM is recorded")
 	case !ok:
 		return VM{}, fmt.Errorf("whether VM %s/%s exists is not known", s.Active.Namespace, s.Active.VM)
@@ -72,7 +72,7 @@ func (r Releaser) markIntents(ctx context.Context, fates []Fate) (handles []bloc
 	marks := map[block.HandleID]error{}
 	for i := range fates {
 		f := &fates[i]
-		if r.VMs == nil || f.Err != nil || !ofVM(&f.Slot) {
+		if r.VMs == nil || f.Err != nil || !f.Slot.OfVM() {
 			continue
 		}
 		h := f.Slot.Handle

@@ -34,7 +34,7 @@ type vmPass struct {
 
 // userOf returns the node under which an allocation is counted.
 func userOf(s *block.Slot) string {
-	if ofVM(s) {
+	if s.OfVM() {
 		return cmp.Or(s.Active.Node, s.Alternate.Node, NoNode)
 	}
 	return s.Active.Node
@@ -48,7 +48,7 @@ func (p *pass) vm(h heldIn, a netip.Addr, host string) {
 	if use.Node != host && use.Node != NoNode {
 		use.Borrowed++
 	}
-	if !ofVM(s) {
+	if !s.OfVM() {
 		p.keep(s)
 		return
 	}

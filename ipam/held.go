@@ -206,10 +206,7 @@ func (a *assigner) alone(ctx context.Context, cidr netip.Prefix) (bool, error) {
 }
 
 func (h holding) release() Release {
-	return Release{
-		Release: block.Release{Addr: h.Addr, Seq: h.Seq, Handle: h.slot.Handle, BlockUID: h.BlockUID},
-		Block:   h.Block,
-	}
+	return Holding{h.Addr, Attributes{h.slot, h.Block, h.BlockUID}}.Release()
 }
 
 // takeOver makes the owner of the request the owner of h. The late DEL of the older sandbox then releases

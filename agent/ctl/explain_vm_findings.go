@@ -45,7 +45,7 @@ func (v vmCase) present(e *VMExplanation, own []snapshot.Place) {
 	for i, at := range own {
 		for _, o := range []block.Owner{at.Slot.Active, at.Slot.Alternate} {
 			attached = attached || o.HasPod() && cmp.Or(o.VMIUID, v.vmi.UID) == v.vmi.UID
-			if o.HasPod() && snapshot.OfVM(at.Slot) {
+			if o.HasPod() && at.Slot.OfVM() {
 				v.holdsUp(e, o)
 			}
 		}

@@ -107,7 +107,7 @@ func everyOwner(ctx context.Context, st store, s Snapshot, p *progress) (owners,
 	if err != nil {
 		return c.untold(err)
 	}
-	o, vms := owners{known: k}, s.Where(snapshot.OfVM)
+	o, vms := owners{known: k}, s.Where(block.Slot.OfVM)
 	if len(vms) > 0 {
 		o.vmFault = k.ListVMs(ctx)
 	}

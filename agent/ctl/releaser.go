@@ -129,7 +129,7 @@ func (r *releaser) judged(ctx context.Context, s Snapshot, all []gc.Leak) (leake
 	r.live = o.Live()
 	j := judge(s, o)
 	for _, a := range all {
-		if snapshot.OfVM(a.Slot) && o.VM(a.Slot.Active).Is == gc.Present {
+		if a.Slot.OfVM() && o.VM(a.Slot.Active).Is == gc.Present {
 			_, details := j.vmState(a.Slot)
 			why := fmt.Errorf("%s is kept: %w (%s)", withOwner(a), errVMExists, details)
 			if j.suspects[placeOf(a)].Reason == gc.InterfaceGone {
@@ -186,7 +186,7 @@ func (r *releaser) release(ctx context.Context, all []gc.Leak) error {
 
 // warning catches a VM that was not stopped: a stopped one needs --force too.
 func (r *releaser) warning(s block.Slot) string {
-	if pod := cmp.Or(s.Active.Pod, s.Alternate.Pod); r.force && snapshot.OfVM(s) && pod != "" {
+	if pod := cmp.Or(s.Active.Pod, s.Alternate.Pod); r.force && s.OfVM() && pod != "" {
 		return "; warning: pod " + pod + " may still use it, and another pod can get it: stop the VM"
 	}
 	return ""

@@ -111,7 +111,7 @@ func (s Snapshot) addVMs(cmd *cobra.Command, st store, rows []AddressRow) (err e
 		return nil
 	}
 	rowOf := func(at snapshot.Place) *AddressRow { return shown[[2]string{at.Block.CIDR.String(), at.Addr.String()}] }
-	places := slices.DeleteFunc(s.Where(snapshot.OfVM), func(at snapshot.Place) bool { return rowOf(at) == nil })
+	places := slices.DeleteFunc(s.Where(block.Slot.OfVM), func(at snapshot.Place) bool { return rowOf(at) == nil })
 	var o owners
 	if len(places) <= fewVMs {
 		o, err = ownersOf(cmd.Context(), st, s, holdersAt(places))
@@ -156,7 +156,7 @@ func keptByVMs(blocks []block.Block) string {
 	vms := map[string]bool{}
 	for _, b := range blocks {
 		for _, slot := range b.All() {
-			if snapshot.OfVM(slot) {
+			if slot.OfVM() {
 				vms[printable(snapshot.OwnerOf(slot))] = true
 			}
 		}

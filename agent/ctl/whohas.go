@@ -115,7 +115,7 @@ func whoHas(ctx context.Context, st store, s Snapshot, addrs []netip.Addr) (Hold
 			case err != nil:
 				return HolderList{}, c.failed(err)
 			}
-			if snapshot.OfVM(at.Slot) {
+			if at.Slot.OfVM() {
 				users = slices.DeleteFunc(users, func(p kubefacts.Pod) bool { return audit.MayReport(o, p, at.Slot) })
 			}
 			row.uses(users)
@@ -153,7 +153,7 @@ func (s Snapshot) holderRow(at snapshot.Place, j judgement) HolderRow {
 	case snapshot.StateAllocated:
 		verdict, reason := j.of(at.Block.CIDR, at.Addr, at.Slot)
 		r.Verdict, r.Reason, r.Why = verdict.String(), string(reason), j.why(reason, at.Slot.Type)
-		if snapshot.OfVM(at.Slot) {
+		if at.Slot.OfVM() {
 			r.VMState, r.VMDetails = j.vmState(at.Slot)
 		}
 	case snapshot.StateCooling:

@@ -13,7 +13,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	apiwatch "k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/rest"
@@ -26,7 +25,7 @@ import (
 	"github.com/allod/allod/vmipam"
 )
 
-var instances = schema.GroupVersionResource{Group: vmipam.Group, Version: "v1", Resource: vmipam.Instances}
+var instances = kubefacts.VMIResource
 
 var _ vmipam.Cluster = (*Reader)(nil)
 
@@ -69,7 +68,7 @@ func WatchArrivals(cfg *rest.Config, node string, changed func(), log *slog.Logg
 	}
 	objects, which := client.Resource(instances), labels.Set{vmipam.LabelTargetNode: node}.String()
 	return kubewatch.New(kubewatch.Source[string, vmipam.Instance]{
-		Resource: instances.Resource, Trim: byName(instanceOf), Log: log, Changed: changed,
+		Resource: instances.Resource, Group: instances.Group, Trim: byName(instanceOf), Log: log, Changed: changed,
 		Otherwise: "until they are, the address of a VM follows its migration some seconds late",
 		Server: &cache.ListWatch{
 			ListWithContextFunc: func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {

@@ -60,7 +60,7 @@ type audit struct {
 func newAudit(s snapshot.Snapshot) *audit {
 	a := &audit{
 		Snapshot:     s,
-		vms:          s.Where(snapshot.OfVM),
+		vms:          s.Where(block.Slot.OfVM),
 		byCIDR:       make(map[netip.Prefix]block.Block, len(s.Blocks)),
 		byKey:        make(map[datastore.AffinityKey]datastore.Affinity, len(s.Affinities)),
 		byPool:       make(map[string]pool.Pool, len(s.Pools)),

@@ -48,7 +48,7 @@ func (f Finding) Holders() []gc.Holder {
 	return out
 }
 
-func (f Finding) ofVM() bool { return f.Allocation != nil && snapshot.OfVM(f.Allocation.Slot) }
+func (f Finding) ofVM() bool { return f.Allocation != nil && f.Allocation.Slot.OfVM() }
 
 // Momentary reports whether any of the findings is a contradiction between objects: a change
 // between two reads can look like one.

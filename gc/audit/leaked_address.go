@@ -73,7 +73,7 @@ func fate(l gc.Leak) string {
 	switch {
 	case l.Reason == gc.InterfaceGone:
 		return owner + " runs without the address"
-	case snapshot.OfVM(l.Slot):
+	case l.Slot.OfVM():
 		return owner + " is deleted"
 	case l.Reason == gc.NodeGone && owner != "that node":
 		return owner + " and its node are gone"

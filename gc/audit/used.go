@@ -76,7 +76,7 @@ func (a *audit) unreadableBlock(addr netip.Addr, p pool.Pool) bool {
 // name (case D2).
 func owns(f Facts, p kubefacts.Pod, addr netip.Addr, s block.Slot) bool {
 	if s.Type == block.VM {
-		return !snapshot.OfVM(s) || MayReport(f, p, s) // a user of the library need not record the pods
+		return !s.OfVM() || MayReport(f, p, s) // a user of the library need not record the pods
 	}
 	return s.Active.Namespace == p.Namespace && s.Active.Pod == p.Name &&
 		(s.Active.PodUID == p.UID || f.Owners(gc.HolderOf(addr, s))[0] != gc.Absent)

@@ -52,12 +52,6 @@ func (s Snapshot) Where(match func(block.Slot) bool) []Place {
 	return places
 }
 
-// OfVM reports whether an address is allocated to a VM that can be looked up. Users of the library
-// may write the type without the UID of a VM.
-func OfVM(s block.Slot) bool {
-	return s.State == block.Allocated && s.Type == block.VM && s.Active.VMUID != "" && !s.Unknown()
-}
-
 // Finder finds many addresses in one snapshot.
 type Finder struct {
 	snapshot Snapshot

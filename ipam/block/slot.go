@@ -52,6 +52,12 @@ type Slot struct {
 // Unknown reports whether the slot's owner could not be read.
 func (s Slot) Unknown() bool { return s.Raw != "" || (s.State == Allocated && s.Handle == "") }
 
+// OfVM reports whether the address is allocated to a VM that can be looked up. Users of the library
+// may write the type without the UID of a VM; such an owner is unknown (INV-2).
+func (s Slot) OfVM() bool {
+	return s.State == Allocated && s.Type == VM && s.Active.VMUID != "" && !s.Unknown()
+}
+
 // Holds reports whether a, as active or alternate owner, holds this slot. An attachment without a
 // container ID holds nothing.
 func (s Slot) Holds(a Attachment) bool {
