@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -22,6 +23,12 @@ type Booking struct {
 	// Owner is recorded as it is. Set its Node if the owner runs on a node: calls for one node, such as
 	// Detach, find the address by it.
 	Owner block.Owner
+	// New: the owner does not use the address yet. Its pool must hand out addresses, and only its last
+	// owner gets it before the end of its cooldown. The caller has checked the pool with [pool.Select].
+	New bool
+	// Replaces, unless 0, is the sequence of an allocation that the booking takes over. The allocation gets
+	// a new sequence, so a release that was planned before does nothing (INV-8).
+	Replaces uint64
 }
 
 // Book records addresses that are in use, with one write for each block. As with [AssignIPRequest].InUse,
@@ -32,26 +39,42 @@ type Booking struct {
 // bookings in one block share an error of the store. Errors as for AssignIP. Nothing is undone: the
 // addresses are in use whether or not they are recorded.
 func (c *Client) Book(ctx context.Context, host pool.Node, bookings []Booking) []error {
-	errs := make([]error, len(bookings))
-	all := make([]int, len(bookings))
-	for i := range all {
-		all[i] = i
+	return c.book(ctx, AssignRequest{AutoAssignRequest: AutoAssignRequest{Host: host}, Home: block.Host(host.Name)}, bookings)
+}
+
+// BookVirtual is [Client.Book] for owners without a node. The virtual owner with the name home claims
+// the blocks, see [AssignRequest].Home. BookVirtual reads only the blocks of the bookings.
+func (c *Client) BookVirtual(ctx context.Context, home string, bookings []Booking) []error {
+	return c.book(ctx, AssignRequest{Home: block.Affinity{Type: block.VirtualAffinity, Name: home}}, bookings)
+}
+
+// beginBooking is begin for bookings. It reads consistently, because a pool that a cached list lacks
+// may exist (INV-10).
+func (c *Client) beginBooking(ctx context.Context, r AssignRequest) (*assigner, error) {
+	if r.Home.Name == "" {
+		return nil, fmt.Errorf("%w: no node name; set the name of host, or of the virtual home", ErrInvalid)
 	}
-	r := AssignRequest{AutoAssignRequest: AutoAssignRequest{Host: host, Use: pool.UseWorkload}, Home: block.Host(host.Name), inUse: true}
-	var a *assigner
-	err := legible(block.Owner{}, host.Name)
-	if host.Name == "" {
-		err = fmt.Errorf("%w: no node name; set the name of host", ErrInvalid)
+	err := legible(block.Owner{}, r.Home.Name)
+	r.inUse = true
+	a := &assigner{c: c, r: r, host: &hostView{owner: r.Home}}
+	if err == nil && !a.virtual() { // the host's blocks count for its limit
+		a.host, err = c.hostBlocks(ctx, r.Home, false, false)
 	}
 	if err == nil {
-		a, err = c.begin(ctx, r, false, noClaim)
+		err = a.refresh(ctx)
 	}
 	if err == nil {
-		err = a.refresh(ctx) // a pool that a cached list lacks may exist (INV-10)
+		err = a.readClaims(ctx, noClaim)
 	}
+	return a, err
+}
+
+func (c *Client) book(ctx context.Context, r AssignRequest, bookings []Booking) []error {
+	a, err := c.beginBooking(ctx, r)
 	if err != nil {
-		return failed(errs, all, fmt.Errorf("book addresses: %w", err))
+		return slices.Repeat([]error{fmt.Errorf("book addresses: %w", err)}, len(bookings))
 	}
+	errs := make([]error, len(bookings))
 	blocks := make(map[netip.Prefix][]int)
 	find := &finder{c: c, v: a.v}
 	for i, b := range bookings {
@@ -64,7 +87,9 @@ func (c *Client) Book(ctx context.Context, host pool.Node, bookings []Booking) [
 	}
 	for cidr, of := range blocks {
 		if err := a.bookIn(ctx, cidr, bookings, of, errs); err != nil {
-			failed(errs, of, fmt.Errorf("book addresses of block %s: %w", cidr, err))
+			for _, i := range of {
+				errs[i] = fmt.Errorf("book addresses of block %s: %w", cidr, err)
+			}
 		}
 	}
 	return errs
@@ -72,14 +97,6 @@ func (c *Client) Book(ctx context.Context, host pool.Node, bookings []Booking) [
 
 func (b Booking) validate() error {
 	return errors.Join(named(b.Handle, b.Type), legible(b.Owner, b.Owner.Node))
-}
-
-// failed enters err for the bookings of a block.
-func failed(errs []error, of []int, err error) []error {
-	for _, i := range of {
-		errs[i] = err
-	}
-	return errs
 }
 
 // bookIn records the bookings of one block, and enters in errs why a booking failed. The error that it
@@ -98,7 +115,10 @@ func (a *assigner) bookIn(ctx context.Context, cidr netip.Prefix, bookings []Boo
 					return e.Value, false, errors.Join(err, errNotOurs)
 				}
 				b, _ := e.Value.Collect(a.c.clock.Now(), a.v.config.IPCooldown)
-				next := s.book(b, bookings, of, errs)
+				next := b
+				for _, i := range of {
+					next, errs[i] = s.book(p, next, bookings[i])
+				}
 				return a.v.label(next, p), next.Seq != b.Seq, nil
 			})
 			if err == nil {
@@ -120,21 +140,22 @@ func (a *assigner) bookIn(ctx context.Context, cidr netip.Prefix, bookings []Boo
 	return fmt.Errorf("%w: the block or its pool changes all the time", ErrContention)
 }
 
-// book enters the bookings in b. It is pure but for errs, which it enters anew each time.
-func (s *search) book(b block.Block, bookings []Booking, of []int, errs []error) block.Block {
-	for _, i := range of {
-		k := bookings[i]
-		slot, used := b.Slot(k.Addr)
-		if used && slot.State == block.Allocated && slot.Handle == k.Handle && slot.Type == k.Type && slot.Active == k.Owner {
-			errs[i] = nil
-			continue
-		}
-		next, _, err := b.Assign(k.Addr, block.Request{Handle: k.Handle, Type: k.Type, Owner: k.Owner, Now: s.c.clock.Now(), InUse: true})
-		if errs[i] = nil; err != nil {
-			errs[i] = fmt.Errorf("book %s: %w", k.Addr, s.refusal(b, k.Addr, err))
-			continue
-		}
-		b = next
+// book returns b, a block of p, with one booking. After an error it returns b unchanged.
+func (s *search) book(p pool.Pool, b block.Block, k Booking) (block.Block, error) {
+	now := s.c.clock.Now()
+	slot, _ := b.Slot(k.Addr)
+	var err error
+	switch allocated := slot.State == block.Allocated; {
+	case allocated && k.Replaces != 0 && k.Replaces == slot.Seq:
+		b, _, err = b.SetOwner(k.Addr, block.OwnerUpdate{Handle: &k.Handle, Type: &k.Type, Active: &k.Owner}, block.OwnerPrecondition{}, now)
+	case allocated && slot.Handle == k.Handle && slot.Type == k.Type && slot.Active == k.Owner:
+	case k.New && (!admitted(p) || p.Deleting || p.Spec.Disabled):
+		err = fmt.Errorf("%w: IP pool %s hands out no addresses; see its condition Allocatable", ErrNoPool, p.Name)
+	default:
+		b, _, err = b.Assign(k.Addr, block.Request{Handle: k.Handle, Type: k.Type, Owner: k.Owner, Now: now, InUse: !k.New})
 	}
-	return b
+	if err != nil {
+		return b, fmt.Errorf("book %s: %w", k.Addr, s.refusal(b, k.Addr, err))
+	}
+	return b, nil
 }

@@ -198,6 +198,9 @@ func (s *search) refusal(b block.Block, a netip.Addr, err error) error {
 	if slot.Active.VMUID != "" {
 		who = "VM " + slot.Active.Namespace + "/" + slot.Active.VM
 	}
+	if name := slot.Active.ServiceName(); name != "" {
+		who = name
+	}
 	switch {
 	case errors.Is(err, block.ErrInUse) && slot.Unknown():
 		return fmt.Errorf("%w by an owner that cannot be read (see \"allod-agent check\")", ErrAddressInUse)
@@ -221,7 +224,7 @@ func (s *search) refusal(b block.Block, a netip.Addr, err error) error {
 		return fmt.Errorf("%w by %s%s", ErrAddressInUse, who, hint)
 	case errors.Is(err, block.ErrCooling):
 		return fmt.Errorf("%w until %s: released by %s (ipCooldownSeconds)", ErrAddressCooling,
-			slot.Released.Add(s.v.config.IPCooldown).Format(time.RFC3339), who)
+			slot.FreeAt(s.v.config.IPCooldown).Format(time.RFC3339), who)
 	}
 	return err
 }

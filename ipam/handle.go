@@ -2,7 +2,13 @@
 
 package ipam
 
-import "github.com/allod/allod/ipam/block"
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"strings"
+
+	"github.com/allod/allod/ipam/block"
+)
 
 // DefaultNetwork is the network name of a handle when none is given.
 const DefaultNetwork = "k8s-pod-network"
@@ -33,4 +39,24 @@ func TunnelHandle(t block.Type, node string) block.HandleID {
 		return ""
 	}
 	return rules.handle(block.Owner{Node: node})
+}
+
+const servicePrefix = "lb-"
+
+// ServiceHandle is the handle of a Service: "lb-" and the SHA-256 of <service>-<namespace>-<UID>. For a
+// sharing group the hash is of <namespace>/<key>.
+func ServiceHandle(o block.Owner) block.HandleID {
+	name := o.Service + "-" + o.Namespace + "-" + o.ServiceUID
+	if o.SharingKey != "" {
+		name = o.Namespace + "/" + o.SharingKey
+	}
+	sum := sha256.Sum256([]byte(name))
+	return block.HandleID(servicePrefix + hex.EncodeToString(sum[:]))
+}
+
+// IsServiceHandle reports whether h has the form of a [ServiceHandle]. No handle of a pod, a VM or a
+// tunnel has this form.
+func IsServiceHandle(h block.HandleID) bool {
+	sum, ok := strings.CutPrefix(string(h), servicePrefix)
+	return ok && len(sum) == hex.EncodedLen(sha256.Size) && strings.Trim(sum, "0123456789abcdef") == ""
 }

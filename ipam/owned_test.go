@@ -128,6 +128,54 @@ func TestBook(t *testing.T) {
 	}
 }
 
+// A new address needs an open pool and the end of its cooldown. A booking takes an allocation over only
+// with its sequence, and then outdates the releases that were planned before (INV-8).
+func TestBookVirtual(t *testing.T) {
+	w := newWorld(t)
+	w.pool("v4", "10.0.0.0/29", size(29))
+	w.pool("off", "10.0.1.0/29", func(s *pool.Spec) { s.BlockSize, s.Disabled = 29, true })
+	addr, off := netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("10.0.1.1")
+	book := func(k Booking, name string, want error) {
+		t.Helper()
+		k.Type, k.Owner = block.LoadBalancer, block.Owner{Namespace: "shop", Service: name, ServiceUID: name}
+		k.Handle = ServiceHandle(k.Owner)
+		if err := w.c.BookVirtual(t.Context(), loadBalancers.Name, []Booking{k})[0]; !errors.Is(err, want) {
+			t.Fatalf("%+v: %v, want %v", k, err, want)
+		}
+	}
+	holding := func() Holding {
+		t.Helper()
+		found, err := w.c.Locate(t.Context(), addr)
+		if err != nil || len(found) != 1 {
+			t.Fatal(found, err)
+		}
+		return found[0].Holding
+	}
+	released := func(h Holding) bool {
+		got, err := w.c.ReleaseIPs(t.Context(), []Release{h.Release()})
+		return err == nil && got.Outcomes[0] == block.Released
+	}
+	book(Booking{Addr: off, New: true}, "a", ErrNoPool)
+	book(Booking{Addr: off}, "a", nil)
+
+	book(Booking{Addr: addr, New: true}, "a", nil)
+	first := holding()
+	book(Booking{Addr: addr, Replaces: first.Seq}, "a", nil)
+	if released(first) {
+		t.Fatal("an outdated release freed the address: breaks INV-2")
+	}
+	book(Booking{Addr: addr, Replaces: first.Seq}, "b", ErrAddressInUse)
+	book(Booking{Addr: addr, Replaces: holding().Seq}, "b", nil)
+
+	if !released(holding()) {
+		t.Fatal("the address was not released")
+	}
+	w.pass(block.ServiceCooldown - time.Second)
+	book(Booking{Addr: addr, New: true}, "a", ErrAddressCooling)
+	w.pass(time.Second)
+	book(Booking{Addr: addr, New: true}, "a", nil)
+}
+
 // ownedScenarios are of the methods for owners that are no sandbox.
 func ownedScenarios() []scenario {
 	book := []Booking{
@@ -144,6 +192,13 @@ func ownedScenarios() []scenario {
 		{method: "Book", name: "two blocks", setup: dualStack, run: handleRun(func(w *world, c *Client) ([]netip.Addr, error) {
 			err := errors.Join(c.Book(w.t.Context(), pool.Node{Name: "node-a"}, book)...)
 			return []netip.Addr{book[0].Addr, book[1].Addr}, err
+		})},
+		{method: "BookVirtual", name: "two new addresses", setup: dualStack, run: handleRun(func(w *world, c *Client) ([]netip.Addr, error) {
+			fresh := slices.Clone(book)
+			for i := range fresh {
+				fresh[i].New, fresh[i].Owner = true, block.Owner{}
+			}
+			return []netip.Addr{book[0].Addr, book[1].Addr}, errors.Join(c.BookVirtual(w.t.Context(), loadBalancers.Name, fresh)...)
 		})},
 	}
 }

@@ -95,7 +95,7 @@ func legible(o block.Owner, node string) error {
 	for what, s := range map[string]string{
 		"network": o.Network, "namespace": o.Namespace, "pod": o.Pod, "pod UID": o.PodUID, "container ID": o.ContainerID,
 		"interface": o.IfName, "VM": o.VM, "VMI UID": o.VMIUID, "node UID": o.NodeUID, "node": node,
-		"VM UID": o.VMUID, "migration UID": o.MigrationUID,
+		"VM UID": o.VMUID, "migration UID": o.MigrationUID, "Service": o.Service, "Service UID": o.ServiceUID, "sharing group": o.SharingKey,
 	} {
 		if len(s) > maxName {
 			return fmt.Errorf("%w: the name of the %s has %d bytes, at most %d are recorded", ErrInvalid, what, len(s), maxName)

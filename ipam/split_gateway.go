@@ -26,6 +26,8 @@ func (g GatewayInUse) Error() string {
 	who := "handle " + string(g.Holder.Handle)
 	if o := g.Holder.Active; o.Pod != "" {
 		who = fmt.Sprintf("pod %s on node %s", o.PodName(), o.Node)
+	} else if g.Holder.OfService() {
+		who = o.ServiceName()
 	}
 	return fmt.Sprintf("%v, which is the gateway of part %s, is in use by %s", g.Addr, g.Part, who)
 }

@@ -62,7 +62,7 @@ var allocationTypes = []struct {
 	{block.Workload, TypeRules{Owner: OwnerPod, AtDEL: DELReleases, handle: func(o block.Owner) block.HandleID { return SandboxHandle(o.Network, o.ContainerID) }}},
 	// While a VM restarts or migrates, it can be without a pod.
 	{block.VM, TypeRules{Owner: OwnerVM, AtDEL: DELKeeps, MinGrace: 5 * time.Minute, anywhere: true}},
-	{block.LoadBalancer, TypeRules{Owner: OwnerService, anywhere: true}},
+	{block.LoadBalancer, TypeRules{Owner: OwnerService, anywhere: true, handle: ServiceHandle}},
 	{block.IPIPTunnel, TypeRules{Owner: OwnerNode, handle: nodeHandle("ipip-tunnel-addr-")}},
 	{block.VXLANTunnel, TypeRules{Owner: OwnerNode, handle: nodeHandle("vxlan-tunnel-addr-")}},
 	{block.VXLANV6Tunnel, TypeRules{Owner: OwnerNode, handle: nodeHandle("vxlan-v6-tunnel-addr-")}},

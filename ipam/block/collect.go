@@ -31,7 +31,7 @@ func (b Block) Collect(now time.Time, cooldown time.Duration) (Block, int) {
 			lowered.Released = now
 			b.slots[i], s = &lowered, &lowered
 		}
-		if !now.Before(s.Released.Add(cooldown)) {
+		if !now.Before(s.FreeAt(cooldown)) {
 			due = append(due, uint16(i))
 		}
 	}
@@ -55,7 +55,7 @@ func (b Block) Collect(now time.Time, cooldown time.Duration) (Block, int) {
 func (b Block) NextFree(cooldown time.Duration) (at time.Time, ok bool) {
 	for _, s := range b.slots {
 		if s != nil && s.State == Cooling {
-			if t := s.Released.Add(cooldown); !ok || t.Before(at) {
+			if t := s.FreeAt(cooldown); !ok || t.Before(at) {
 				at, ok = t, true
 			}
 		}

@@ -21,9 +21,9 @@ import (
 //
 // The known keys, in the order they are written: type, since (allocated),
 // released and last (cooling), then the active owner (net, pod as
-// namespace/name, uid, cid, if, node, vm, vmi, nodeuid, vmuid, migration), then
-// the alternate owner with "alt-" before each of those keys. Fields with other
-// keys are kept verbatim, after the known ones.
+// namespace/name, uid, cid, if, node, vm, vmi, nodeuid, vmuid, migration, svc,
+// svcuid, sharing), then the alternate owner with "alt-" before each of those
+// keys. Fields with other keys are kept verbatim, after the known ones.
 
 const altPrefix = "alt-"
 
@@ -88,6 +88,9 @@ func (w *lineWriter) owner(prefix string, o Owner) {
 	w.field(prefix+"nodeuid", o.NodeUID)
 	w.field(prefix+"vmuid", o.VMUID)
 	w.field(prefix+"migration", o.MigrationUID)
+	w.field(prefix+"svc", o.Service)
+	w.field(prefix+"svcuid", o.ServiceUID)
+	w.field(prefix+"sharing", o.SharingKey)
 }
 
 var errLine = errors.New("slot line")
@@ -232,6 +235,12 @@ func ownerField(o *Owner, key string) (setter, bool) {
 		return text(&o.VMUID), true
 	case "migration":
 		return text(&o.MigrationUID), true
+	case "svc":
+		return text(&o.Service), true
+	case "svcuid":
+		return text(&o.ServiceUID), true
+	case "sharing":
+		return text(&o.SharingKey), true
 	}
 	return nil, false
 }

@@ -2,6 +2,8 @@
 
 package block
 
+import "strconv"
+
 // HandleID names the owner of a set of addresses. Package ipam forms the handles of pods and tunnels; for
 // any other owner the calling program chooses one. Handles are compared, never parsed.
 type HandleID string
@@ -47,6 +49,20 @@ type Owner struct {
 	VMUID       string // UID of the VirtualMachine, or of an instance that has none
 	// MigrationUID is set while the pod is the target of a live migration and waits for the guest.
 	MigrationUID string
+	Service      string // name of a Service of type LoadBalancer that has the address alone
+	ServiceUID   string
+	SharingKey   string // instead of Service: the Services of Namespace with this key share the address
+}
+
+// ServiceName names the Service or the sharing group for people. "" for other owners.
+func (o Owner) ServiceName() string {
+	switch {
+	case o.SharingKey != "":
+		return "sharing group " + strconv.Quote(o.SharingKey) + " in namespace " + o.Namespace
+	case o.ServiceUID != "":
+		return "Service " + o.Namespace + "/" + o.Service
+	}
+	return ""
 }
 
 // HasPod reports whether o names a pod or a sandbox. The active owner of a stopped VM does not.

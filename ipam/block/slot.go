@@ -58,6 +58,26 @@ func (s Slot) OfVM() bool {
 	return s.State == Allocated && s.Type == VM && s.Active.VMUID != "" && !s.Unknown()
 }
 
+// OfService reports whether the address is allocated to a Service or a sharing group. Users of the
+// library may write the type without either; such an owner is unknown (INV-2).
+func (s Slot) OfService() bool { return s.State == Allocated && s.namesService() && !s.Unknown() }
+
+func (s Slot) namesService() bool {
+	return s.Type == LoadBalancer && (s.Active.ServiceUID != "" || s.Active.SharingKey != "")
+}
+
+// ServiceCooldown is the shortest cooldown of a Service's address. Clients and DNS caches still
+// point to the address after its release.
+const ServiceCooldown = time.Minute
+
+// FreeAt returns the end of the cooldown of a released address. cooldown is the configured one.
+func (s Slot) FreeAt(cooldown time.Duration) time.Time {
+	if s.namesService() {
+		cooldown = max(cooldown, ServiceCooldown)
+	}
+	return s.Released.Add(cooldown)
+}
+
 // Holds reports whether a, as active or alternate owner, holds this slot. An attachment without a
 // container ID holds nothing.
 func (s Slot) Holds(a Attachment) bool {

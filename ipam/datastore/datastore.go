@@ -80,6 +80,7 @@ type Query struct {
 	Node  string         // blocks: this node has the affinity or an allocation
 	Owner block.Affinity // affinities: of this owner
 	Pool  string
+	Pools []string      // blocks: of any of these pools
 	Space []block.Space // blocks: any of these labels
 	Empty bool          // blocks: only with the label for empty blocks
 	// MayBeStale allows an answer from a cache that lags. Never conclude from such an answer

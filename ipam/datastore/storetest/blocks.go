@@ -46,7 +46,7 @@ func blockQueries(t *testing.T, open Open) {
 	for _, b := range blocks {
 		create(t, table, b.CIDR, b)
 	}
-	var queries []datastore.Query
+	queries := []datastore.Query{{Pools: []string{"v4", "other"}}, {Pools: []string{"other", "no-such"}, Node: "node-a"}}
 	for _, node := range []string{"", "node-a", "node-b", "node-c", "node-x"} {
 		for _, pool := range []string{"", "v4", "other", "no-such"} {
 			for _, space := range [][]block.Space{
@@ -95,7 +95,8 @@ func selected(l block.Labels, q datastore.Query) bool {
 	for _, s := range q.Space {
 		space = space || s == l.Space
 	}
-	return node && space && (q.Pool == "" || q.Pool == l.Pool) && (!q.Empty || l.Empty)
+	inPool := (q.Pool == "" || q.Pool == l.Pool) && (len(q.Pools) == 0 || slices.Contains(q.Pools, l.Pool))
+	return node && space && inPool && (!q.Empty || l.Empty)
 }
 
 func claimQueries(t *testing.T, open Open) {

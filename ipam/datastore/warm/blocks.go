@@ -64,7 +64,7 @@ const (
 // List implements datastore.Table.
 func (t *blocks) List(ctx context.Context, q datastore.Query) ([]blockEntry, error) {
 	switch {
-	case q.Node != t.node || q.Pool != "" || q.Space != nil || q.Empty || q.Strict:
+	case q.Node != t.node || q.Pool != "" || q.Pools != nil || q.Space != nil || q.Empty || q.Strict:
 		return t.Table.List(ctx, q)
 	case !q.MayBeStale:
 		return t.listAll(ctx)

@@ -97,8 +97,8 @@ func poolName(labels, annotations map[string]string) string {
 	return labels[LabelPool]
 }
 
-// required returns the labels that an object must have to match q, without the label of its
-// space. Each table uses only some fields of q; see [datastore.Query].
+// required returns the labels that an object must have to match q, without those of
+// choices. Each table uses only some fields of q; see [datastore.Query].
 func required(kind string, q datastore.Query) map[string]string {
 	want := map[string]string{}
 	if q.Pool != "" && (kind == KindBlock || kind == KindAffinity) {
@@ -116,10 +116,27 @@ func required(kind string, q datastore.Query) map[string]string {
 	return want
 }
 
+// choices returns the labels for which q allows several values.
+func choices(kind string, q datastore.Query) map[string][]string {
+	if kind != KindBlock || len(q.Space)+len(q.Pools) == 0 {
+		return nil
+	}
+	values := map[string][]string{}
+	for _, s := range q.Space {
+		values[LabelSpace] = append(values[LabelSpace], string(s))
+	}
+	for _, name := range q.Pools {
+		values[LabelPool] = append(values[LabelPool], PoolLabel(name))
+	}
+	return values
+}
+
 // Match reports whether q selects an object with these labels.
 func Match(kind string, labels map[string]string, q datastore.Query) bool {
-	if kind == KindBlock && len(q.Space) > 0 && !slices.Contains(q.Space, block.Space(labels[LabelSpace])) {
-		return false
+	for k, values := range choices(kind, q) {
+		if got, ok := labels[k]; !ok || !slices.Contains(values, got) {
+			return false
+		}
 	}
 	for k, v := range required(kind, q) {
 		if got, ok := labels[k]; !ok || got != v {
@@ -137,12 +154,9 @@ func LabelSelector(kind string, q datastore.Query) string {
 	for _, k := range slices.Sorted(maps.Keys(want)) {
 		terms = append(terms, k+"="+want[k])
 	}
-	if kind == KindBlock && len(q.Space) > 0 {
-		var spaces []string
-		for _, s := range q.Space {
-			spaces = append(spaces, string(s))
-		}
-		terms = append(terms, LabelSpace+" in ("+strings.Join(spaces, ",")+")")
+	values := choices(kind, q)
+	for _, k := range slices.Sorted(maps.Keys(values)) {
+		terms = append(terms, k+" in ("+strings.Join(values[k], ",")+")")
 	}
 	return strings.Join(terms, ",")
 }
@@ -151,7 +165,7 @@ func LabelSelector(kind string, q datastore.Query) string {
 func Selects(kind string, q datastore.Query) bool {
 	switch kind {
 	case KindBlock:
-		return q.Pool != "" || q.Node != "" || q.Empty || len(q.Space) > 0
+		return q.Pool != "" || q.Node != "" || q.Empty || len(q.Space)+len(q.Pools) > 0
 	case KindAffinity:
 		return q.Pool != "" || !q.Owner.IsZero()
 	}

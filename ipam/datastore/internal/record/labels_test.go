@@ -35,6 +35,7 @@ func TestLabelSelectorSelectsWhatMatchDoes(t *testing.T) {
 		q := datastore.Query{
 			Node: nodes.Draw(t, "node"), Owner: owners.Draw(t, "owner"), Pool: genPoolName().Draw(t, "pool"),
 			Space: rapid.SliceOfN(rapid.SampledFrom(spaces), 0, 3).Draw(t, "space"), Empty: rapid.Bool().Draw(t, "empty"),
+			Pools: rapid.SliceOfN(genPoolName().Filter(func(name string) bool { return name != "" }), 0, 3).Draw(t, "pools"),
 		}
 		set := map[string]string{}
 		if rapid.Bool().Draw(t, "labelled") {
