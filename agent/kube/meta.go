@@ -4,12 +4,11 @@ package kube
 
 import (
 	"net/netip"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/vmipam"
 )
 
@@ -59,10 +58,9 @@ func metaOf(o metav1.Object) Meta {
 	return m
 }
 
-// kept reports whether Meta keeps an annotation. The prefix ipam.allod.io/ counts in upper and
-// lower case: the reader of the annotations then refuses a misspelt one instead of overlooking it.
+// kept reports whether Meta keeps an annotation.
 func kept(key string) bool {
-	return strings.HasPrefix(strings.ToLower(key), v1alpha1.Group+"/") || key == configMirror || key == configHash
+	return annotation.Ours(key) || key == configMirror || key == configHash
 }
 
 // PodState is the part of a pod that Facts keeps.

@@ -14,6 +14,7 @@ import (
 	"github.com/containernetworking/cni/pkg/utils"
 	kjson "sigs.k8s.io/json"
 
+	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/vmipam"
 )
@@ -46,7 +47,7 @@ func (e entries) missing(a agentapi.Attachment, labels map[string]string) error 
 		return nil
 	}
 	return fmt.Errorf("pod annotation %s: no entry for %s, which is on network %q; its keys: %s. Correct a key, or add %q: {} for what the network's configuration says",
-		NetworksKey, a.IfName, a.Network, cmp.Or(strings.Join(known, ", "), "none"), a.Network)
+		annotation.NetworksKey, a.IfName, a.Network, cmp.Or(strings.Join(known, ", "), "none"), a.Network)
 }
 
 // idle lists the keys that match none of the interfaces.
@@ -64,12 +65,12 @@ func (e entries) idle(joined []agentapi.Attachment) []string {
 // entriesOf reads the NetworksKey annotation of a pod or namespace. It checks all entries, so that
 // a wrong entry fails the pod's first interface and not its last.
 func entriesOf(whose string, annotations map[string]string) (entries, error) {
-	value, ok := annotations[NetworksKey]
+	value, ok := annotations[annotation.NetworksKey]
 	if !ok {
 		return nil, nil
 	}
-	name := whose + " annotation " + NetworksKey
-	text, err := jsonText(name, value)
+	name := whose + " annotation " + annotation.NetworksKey
+	text, err := annotation.JSON(name, value)
 	if err != nil {
 		return nil, err
 	}
@@ -77,8 +78,8 @@ func entriesOf(whose string, annotations map[string]string) (entries, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(members) > maxItems {
-		return nil, fmt.Errorf("%s: %d entries; want at most %d", name, len(members), maxItems)
+	if len(members) > annotation.MaxItems {
+		return nil, fmt.Errorf("%s: %d entries; want at most %d", name, len(members), annotation.MaxItems)
 	}
 	out := entries{}
 	var errs []error
@@ -92,7 +93,7 @@ func entriesOf(whose string, annotations map[string]string) (entries, error) {
 
 func entryOf(whose, key string, text json.RawMessage) (source, error) {
 	s := source{whose: whose, entry: key, own: whose == "pod", asks: map[string]string{}}
-	name := fmt.Sprintf("entry %q in %s annotation %s", key, whose, NetworksKey)
+	name := fmt.Sprintf("entry %q in %s annotation %s", key, whose, annotation.NetworksKey)
 	network, ifName, one := strings.Cut(key, "@")
 	if utils.ValidateNetworkName(network) != nil || one && utils.ValidateInterfaceName(ifName) != nil {
 		return s, fmt.Errorf(`%s: want the "name" in the network's CNI configuration, or name@interface`, name)
@@ -103,11 +104,11 @@ func entryOf(whose, key string, text json.RawMessage) (source, error) {
 	}
 	var errs []error
 	for _, key := range slices.Sorted(maps.Keys(members)) {
-		switch plain := annotationPrefix + key; {
+		switch plain := annotation.Prefix + key; {
 		case !slices.Contains(plainKeys, plain):
-			known := strings.ReplaceAll(strings.Join(plainKeys, ", "), annotationPrefix, "")
+			known := strings.ReplaceAll(strings.Join(plainKeys, ", "), annotation.Prefix, "")
 			errs = append(errs, fmt.Errorf("%s: %q is unknown; known are %s", name, key, known))
-		case plain == AddrsKey && !s.own:
+		case plain == annotation.AddrsKey && !s.own:
 			errs = append(errs, errors.New(s.name(plain)+": "+onlyPods))
 		default:
 			s.asks[plain] = string(members[key])
@@ -123,7 +124,7 @@ func object(name string, text []byte) (map[string]json.RawMessage, error) {
 	var members map[string]json.RawMessage
 	twice, err := kjson.UnmarshalStrict(text, &members, kjson.DisallowDuplicateFields)
 	if err != nil || members == nil {
-		return nil, fmt.Errorf("%s: want a JSON object, for example %s%s", name, example, because(text, err))
+		return nil, fmt.Errorf("%s: want a JSON object, for example %s%s", name, example, annotation.Because(text, err))
 	}
 	if len(twice) > 0 {
 		return nil, fmt.Errorf("%s: %w", name, errors.Join(twice...))

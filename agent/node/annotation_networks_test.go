@@ -12,13 +12,14 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
 )
 
 type kv = map[string]string
 
-func networks(entries string) kv { return kv{NetworksKey: entries} }
+func networks(entries string) kv { return kv{annotation.NetworksKey: entries} }
 
 // on returns the ADD of an interface. The network's configuration names these IPv4 pools.
 func on(network, ifName string, pools ...string) agentapi.AddRequest {
@@ -28,7 +29,7 @@ func on(network, ifName string, pools ...string) agentapi.AddRequest {
 // An entry counts for its network alone, and replaces everything else that the pod asks for.
 func TestEntries(t *testing.T) {
 	addr := netip.MustParseAddr("10.0.0.5")
-	plain := kv{IPv4PoolsKey: `["plain"]`, AddrsKey: `["10.0.0.9"]`, NetworksKey: `{
+	plain := kv{annotation.IPv4PoolsKey: `["plain"]`, annotation.AddrsKey: `["10.0.0.9"]`, annotation.NetworksKey: `{
 		"lan": {"ipv4pools": ["blue"]}, "lan@net2": {"ipAddrs": ["10.0.0.5"]}, "lab": {},
 		"six": {"ipFamilies": ["IPv6"], "ipv6pools": ["v6"]}}`}
 	tests := []struct {
@@ -36,18 +37,18 @@ func TestEntries(t *testing.T) {
 		want func(r *agentapi.AddRequest)
 		by   string
 	}{
-		{on("lan", "net1", "conf"), func(r *agentapi.AddRequest) { r.Pools4 = []string{"blue"} }, `ipv4pools of "lan" in pod annotation ` + NetworksKey},
-		{on("lan", "net2", "conf"), func(r *agentapi.AddRequest) { r.Pools4, r.Addrs = nil, []netip.Addr{addr} }, `ipAddrs of "lan@net2" in pod annotation ` + NetworksKey},
+		{on("lan", "net1", "conf"), func(r *agentapi.AddRequest) { r.Pools4 = []string{"blue"} }, `ipv4pools of "lan" in pod annotation ` + annotation.NetworksKey},
+		{on("lan", "net2", "conf"), func(r *agentapi.AddRequest) { r.Pools4, r.Addrs = nil, []netip.Addr{addr} }, `ipAddrs of "lan@net2" in pod annotation ` + annotation.NetworksKey},
 		{on("lab", "net3", "conf"), func(*agentapi.AddRequest) {}, ""},
-		{on("six", "net4"), func(r *agentapi.AddRequest) { r.Num4, r.Num6, r.Pools6 = 0, 1, []string{"v6"} }, `ipv6pools of "six" in pod annotation ` + NetworksKey},
+		{on("six", "net4"), func(r *agentapi.AddRequest) { r.Num4, r.Num6, r.Pools6 = 0, 1, []string{"v6"} }, `ipv6pools of "six" in pod annotation ` + annotation.NetworksKey},
 		{on("main", "eth0", "conf"), func(r *agentapi.AddRequest) {
 			r.Pools4, r.Addrs = []string{"plain"}, []netip.Addr{netip.MustParseAddr("10.0.0.9")}
-		}, "pod annotation " + AddrsKey + ", pod annotation " + IPv4PoolsKey},
+		}, "pod annotation " + annotation.AddrsKey + ", pod annotation " + annotation.IPv4PoolsKey},
 	}
 	for _, tt := range tests {
 		want := tt.r
 		tt.want(&want)
-		got, by, err := annotated(tt.r, kv{IPv4PoolsKey: `["ns"]`, NetworksKey: `{"lab": {"ipv4pools": ["ns-lab"]}}`}, plain, true)
+		got, by, err := annotated(tt.r, kv{annotation.IPv4PoolsKey: `["ns"]`, annotation.NetworksKey: `{"lab": {"ipv4pools": ["ns-lab"]}}`}, plain, true)
 		if tt.r.IfName == FirstInterface {
 			got, by, err = annotated(tt.r, nil, plain, false)
 		}
@@ -75,10 +76,10 @@ func TestPrecedence(t *testing.T) {
 				list = append(list, strings.Replace(entry("lan"), `["`, `["`+whose+" ", 1))
 			}
 			if len(list) > 0 {
-				out[NetworksKey] = "{" + strings.Join(list, ",") + "}"
+				out[annotation.NetworksKey] = "{" + strings.Join(list, ",") + "}"
 			}
 			if has(plain) {
-				out[IPv4PoolsKey] = fmt.Sprintf("[%q]", whose)
+				out[annotation.IPv4PoolsKey] = fmt.Sprintf("[%q]", whose)
 			}
 			return out
 		}
@@ -114,14 +115,14 @@ func TestPrecedence(t *testing.T) {
 // If Allod serves the pod's main network, plain annotations do not give their static addresses to
 // another interface, and do not fail it.
 func TestSecondNetwork(t *testing.T) {
-	pod := kv{IPv4PoolsKey: `["p4"]`, IPv6PoolsKey: `["p6"]`, AddrsKey: `["10.0.0.5", "fd00::5"]`}
+	pod := kv{annotation.IPv4PoolsKey: `["p4"]`, annotation.IPv6PoolsKey: `["p6"]`, annotation.AddrsKey: `["10.0.0.5", "fd00::5"]`}
 	got, by, err := annotated(on("lan", "net1", "lan"), nil, pod, true)
-	if err != nil || by != "pod annotation "+IPv6PoolsKey || !slices.Equal(got.Pools4, []string{"lan"}) || got.Addrs != nil || got.Num6 != 0 {
+	if err != nil || by != "pod annotation "+annotation.IPv6PoolsKey || !slices.Equal(got.Pools4, []string{"lan"}) || got.Addrs != nil || got.Num6 != 0 {
 		t.Errorf("got %+v, by %q, %v", got, by, err)
 	}
 	static := on("lan", "net1")
 	static.Addrs = []netip.Addr{netip.MustParseAddr("10.9.0.5")}
-	if got, _, err := annotated(static, kv{IPv4PoolsKey: `["ns"]`}, pod, true); err != nil || got.Pools4 != nil || len(got.Addrs) != 1 {
+	if got, _, err := annotated(static, kv{annotation.IPv4PoolsKey: `["ns"]`}, pod, true); err != nil || got.Pools4 != nil || len(got.Addrs) != 1 {
 		t.Errorf("an address of the runtime must be of the pod's other pools: %+v, %v", got, err)
 	}
 	own := networks(`{"lan": {"ipAddrs": ["10.0.0.6"]}}`)
@@ -172,8 +173,8 @@ func TestEntriesAsWritten(t *testing.T) {
 	for _, tt := range []struct{ name, value, says string }{
 		{"a block scalar of YAML, by an editor of Windows", "\ufeff{\r\n  \"lan\": {\"ipv4pools\": [\"a\"]}\r\n}\r\n\n", ""},
 		{"no entries", ` { } `, ""},
-		{"64 entries", many(maxItems), ""},
-		{"one more", many(maxItems + 1), "65 entries; want at most 64"},
+		{"64 entries", many(annotation.MaxItems), ""},
+		{"one more", many(annotation.MaxItems + 1), "65 entries; want at most 64"},
 		{"10,000 entries", many(10000), "longer than 8192 bytes"},
 		{"empty", ``, "want a JSON object, for example " + example + `; unexpected end of JSON input, at ""`},
 		{"null", `null`, "want a JSON object"},
@@ -182,18 +183,18 @@ func TestEntriesAsWritten(t *testing.T) {
 		{"typographic quotes", `{“lan”: {}}`, `, at "“lan”: {}}"`},
 		{"a comma too many", `{"lan": {},}`, `, at "}"`},
 		{"something behind it", `{"lan": {}} x`, "after top-level value"},
-		{"a network twice", `{"lan": {}, "lan": {}}`, `pod annotation ` + NetworksKey + `: duplicate field "lan"`},
-		{"a key twice", `{"lan": {"ipv4pools": ["a"], "ipv4pools": ["b"]}}`, `entry "lan" in pod annotation ` + NetworksKey + `: duplicate field "ipv4pools"`},
+		{"a network twice", `{"lan": {}, "lan": {}}`, `pod annotation ` + annotation.NetworksKey + `: duplicate field "lan"`},
+		{"a key twice", `{"lan": {"ipv4pools": ["a"], "ipv4pools": ["b"]}}`, `entry "lan" in pod annotation ` + annotation.NetworksKey + `: duplicate field "ipv4pools"`},
 		{"a wrong letter case", `{"lan": {"ipv4Pools": ["a"]}}`, `"ipv4Pools" is unknown; known are ipv4pools, ipv6pools, ipFamilies, ipAddrs`},
 		{"a key with its prefix", `{"lan": {"ipam.allod.io/ipv4pools": ["a"]}}`, `"ipam.allod.io/ipv4pools" is unknown; known are ipv4pools`},
 		{"a key of later", `{"lan": {"sticky": "Retain"}}`, `"sticky" is unknown`},
-		{"an entry that is null", `{"lan": null}`, `entry "lan" in pod annotation ` + NetworksKey + `: want a JSON object`},
+		{"an entry that is null", `{"lan": null}`, `entry "lan" in pod annotation ` + annotation.NetworksKey + `: want a JSON object`},
 		{"an entry that is a list", `{"lan": ["a"]}`, `entry "lan"`},
-		{"a blank in a name", `{"lan ": {}}`, `entry "lan " in pod annotation ` + NetworksKey + `: want the "name"`},
+		{"a blank in a name", `{"lan ": {}}`, `entry "lan " in pod annotation ` + annotation.NetworksKey + `: want the "name"`},
 		{"the name of a NetworkAttachmentDefinition", `{"default/lan": {}}`, `want the "name" in the network's CNI configuration`},
 		{"no interface", `{"lan@": {}}`, `"lan@"`},
 		{"no name", `{"": {}}`, `entry ""`},
-		{"a list in a list", `{"lan": {"ipv4pools": [["a"]]}}`, `ipv4pools of "lan" in pod annotation ` + NetworksKey + `: want a JSON list of strings`},
+		{"a list in a list", `{"lan": {"ipv4pools": [["a"]]}}`, `ipv4pools of "lan" in pod annotation ` + annotation.NetworksKey + `: want a JSON list of strings`},
 		{"a pool that is null", `{"lan": {"ipv4pools": null}}`, `want a JSON list of strings`},
 		{"a family that does not exist", `{"lan": {"ipFamilies": ["ipv4"]}}`, `ipFamilies of "lan"`},
 		{"a prefix length", `{"lan": {"ipAddrs": ["10.0.0.5/24"]}}`, `"10.0.0.5/24" is no IPv4 or IPv6 address`},
@@ -204,12 +205,12 @@ func TestEntriesAsWritten(t *testing.T) {
 		}
 	}
 	if _, _, err := annotated(on("main", "eth0"), networks(`{"lan": {"ipAddrs": ["10.0.0.5"]}}`), nil, false); err == nil ||
-		!strings.Contains(err.Error(), `ipAddrs of "lan" in namespace annotation `+NetworksKey+": "+onlyPods) {
+		!strings.Contains(err.Error(), `ipAddrs of "lan" in namespace annotation `+annotation.NetworksKey+": "+onlyPods) {
 		t.Errorf("addresses of a namespace: %v", err)
 	}
 	replaced := networks(`{"lan": {}}`)
-	replaced[IPv4PoolsKey] = "blue"
-	if _, _, err := annotated(on("lan", "eth0"), nil, replaced, false); err == nil || !strings.Contains(err.Error(), "pod annotation "+IPv4PoolsKey+": want a JSON list") {
+	replaced[annotation.IPv4PoolsKey] = "blue"
+	if _, _, err := annotated(on("lan", "eth0"), nil, replaced, false); err == nil || !strings.Contains(err.Error(), "pod annotation "+annotation.IPv4PoolsKey+": want a JSON list") {
 		t.Errorf("a wrong annotation beside the entry that replaces it: %v", err)
 	}
 	useless := networks(`{"lan": {"ipv6pools": ["a"]}}`)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
 )
@@ -32,7 +33,7 @@ func Requests(joined []agentapi.Attachment, namespace, pod kube.Meta) (asks [][]
 	}{{"pod", pod}, {"namespace", namespace}} {
 		list, _ := entriesOf(of.whose, of.Annotations) // errors are reported above
 		for _, key := range list.idle(joined) {
-			idle = append(idle, fmt.Sprintf("%q in %s annotation %s", key, of.whose, NetworksKey))
+			idle = append(idle, fmt.Sprintf("%q in %s annotation %s", key, of.whose, annotation.NetworksKey))
 		}
 	}
 	return asks, idle
@@ -47,7 +48,7 @@ func (s sources) report(second bool) []string {
 			continue
 		}
 		text := s[i].name(key) + ": " + s[i].asks[key]
-		if second && s[i].entry == "" && key != FamiliesKey {
+		if second && s[i].entry == "" && key != annotation.FamiliesKey {
 			text += " (unless the network's configuration names pools)"
 		}
 		out = append(out, text)

@@ -10,24 +10,20 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/ipam/pool"
 )
 
-// The annotations that override the network's configuration. The value of a plain key is a JSON
-// list of strings. NetworksKey has an entry for each network; an entry has the plain keys without
-// their prefix. Only a pod can ask for addresses (AddrsKey), not a namespace.
-const (
-	annotationPrefix = "ipam.allod.io/"
-	IPv4PoolsKey     = annotationPrefix + "ipv4pools"
-	IPv6PoolsKey     = annotationPrefix + "ipv6pools"
-	FamiliesKey      = annotationPrefix + "ipFamilies"
-	AddrsKey         = annotationPrefix + "ipAddrs"
-	NetworksKey      = annotationPrefix + "networks"
-)
+// plainKeys are the annotations that override the network's configuration. Each value is a JSON list
+// of strings. NetworksKey has an entry for each network; an entry has the plain keys without their
+// prefix.
+var plainKeys = []string{annotation.IPv4PoolsKey, annotation.IPv6PoolsKey, annotation.FamiliesKey, annotation.AddrsKey}
 
-var plainKeys = []string{IPv4PoolsKey, IPv6PoolsKey, FamiliesKey, AddrsKey}
+func unknownKeys(whose string, annotations map[string]string) error {
+	return annotation.Unknown(whose, annotations, append(slices.Clip(plainKeys), annotation.NetworksKey)...)
+}
 
 // source is one place with requests: the plain annotations of a pod or namespace, or one entry of
 // its NetworksKey.
@@ -43,7 +39,7 @@ func (s source) name(key string) string {
 	if s.entry == "" {
 		return s.whose + " annotation " + key
 	}
-	return fmt.Sprintf("%s of %q in %s annotation %s", strings.TrimPrefix(key, annotationPrefix), s.entry, s.whose, NetworksKey)
+	return fmt.Sprintf("%s of %q in %s annotation %s", strings.TrimPrefix(key, annotation.Prefix), s.entry, s.whose, annotation.NetworksKey)
 }
 
 // sources are the places that count for one attachment. For each key the first source that has the
@@ -58,8 +54,8 @@ func sourcesOf(a agentapi.Attachment, namespace, pod kube.Meta) (sources, error)
 	ofNamespace, errN := entriesOf("namespace", namespace.Annotations)
 	ofPod, errP := entriesOf("pod", pod.Annotations)
 	err := errors.Join(unknownKeys("namespace", namespace.Annotations), unknownKeys("pod", pod.Annotations), errN, errP)
-	if _, ok := namespace.Annotations[AddrsKey]; ok {
-		err = errors.Join(err, errors.New("namespace annotation "+AddrsKey+": "+onlyPods))
+	if _, ok := namespace.Annotations[annotation.AddrsKey]; ok {
+		err = errors.Join(err, errors.New("namespace annotation "+annotation.AddrsKey+": "+onlyPods))
 	}
 	if err != nil {
 		return nil, err
@@ -82,7 +78,7 @@ func sourcesOf(a agentapi.Attachment, namespace, pod kube.Meta) (sources, error)
 // nothing.
 func (s sources) plain() bool {
 	return slices.ContainsFunc(s, func(src source) bool {
-		return src.entry == "" && slices.ContainsFunc([]string{IPv4PoolsKey, IPv6PoolsKey, AddrsKey}, func(key string) bool {
+		return src.entry == "" && slices.ContainsFunc([]string{annotation.IPv4PoolsKey, annotation.IPv6PoolsKey, annotation.AddrsKey}, func(key string) bool {
 			_, ok := src.asks[key]
 			return ok
 		})
@@ -99,12 +95,12 @@ func (s sources) beside(r agentapi.AddRequest) sources {
 			continue
 		}
 		src.asks, src.own = maps.Clone(src.asks), false
-		delete(src.asks, AddrsKey)
+		delete(src.asks, annotation.AddrsKey)
 		if len(r.Pools4) > 0 || len(r.Addrs) > 0 {
-			delete(src.asks, IPv4PoolsKey)
+			delete(src.asks, annotation.IPv4PoolsKey)
 		}
 		if len(r.Pools6) > 0 || len(r.Addrs) > 0 {
-			delete(src.asks, IPv6PoolsKey)
+			delete(src.asks, annotation.IPv6PoolsKey)
 		}
 		out[i] = src
 	}
@@ -127,10 +123,10 @@ type wanted struct {
 
 func (s sources) read() (w wanted, err error) {
 	var errs [4]error
-	w.pools4, errs[0] = readKey(s, IPv4PoolsKey, stringList)
-	w.pools6, errs[1] = readKey(s, IPv6PoolsKey, stringList)
-	w.families, errs[2] = readKey(s, FamiliesKey, familyList)
-	w.addrs, errs[3] = readKey(s, AddrsKey, addrList)
+	w.pools4, errs[0] = readKey(s, annotation.IPv4PoolsKey, annotation.Strings)
+	w.pools6, errs[1] = readKey(s, annotation.IPv6PoolsKey, annotation.Strings)
+	w.families, errs[2] = readKey(s, annotation.FamiliesKey, annotation.Families)
+	w.addrs, errs[3] = readKey(s, annotation.AddrsKey, annotation.Addrs)
 	return w, errors.Join(errs[:]...)
 }
 
@@ -170,7 +166,7 @@ func (s sources) annotated(r agentapi.AddRequest) (out agentapi.AddRequest, by s
 		switch {
 		case f.own && f.n == 0:
 			return r, "", fmt.Errorf("%s: the pod gets no address of that family; ask for it with %s, or remove the pools",
-				f.by, strings.TrimPrefix(FamiliesKey, annotationPrefix))
+				f.by, strings.TrimPrefix(annotation.FamiliesKey, annotation.Prefix))
 		case static && !f.own: // naming an address is naming its pool: only the pod's own lists go with it
 			*f.pools = nil
 		case f.list != nil:

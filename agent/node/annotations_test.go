@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
 )
@@ -40,34 +41,34 @@ func TestAnnotated(t *testing.T) {
 		says           string
 	}{
 		{"none", nil, kv{"other": "x"}, base, ""},
-		{"the namespace goes before the configuration", kv{IPv4PoolsKey: `["ns"]`}, nil, with(func(r *agentapi.AddRequest) { r.Pools4 = []string{"ns"} }), ""},
-		{"the pod goes before the namespace", kv{IPv4PoolsKey: `["ns"]`}, kv{IPv4PoolsKey: `["p1","10.0.0.0/8"]`}, with(func(r *agentapi.AddRequest) { r.Pools4 = []string{"p1", "10.0.0.0/8"} }), ""},
-		{"each key on its own", kv{IPv6PoolsKey: `["ns6"]`}, kv{FamiliesKey: `["IPv6"]`}, with(func(r *agentapi.AddRequest) { r.Num4, r.Num6, r.Pools6 = 0, 1, []string{"ns6"} }), ""},
-		{"dual stack", kv{FamiliesKey: `["IPv4","IPv6"]`}, nil, with(func(r *agentapi.AddRequest) { r.Num6 = 1 }), ""},
-		{"given addresses decide the families", kv{FamiliesKey: `["IPv4"]`}, kv{AddrsKey: `["fd00::5","10.0.0.5","10.0.0.6"]`}, with(func(r *agentapi.AddRequest) {
+		{"the namespace goes before the configuration", kv{annotation.IPv4PoolsKey: `["ns"]`}, nil, with(func(r *agentapi.AddRequest) { r.Pools4 = []string{"ns"} }), ""},
+		{"the pod goes before the namespace", kv{annotation.IPv4PoolsKey: `["ns"]`}, kv{annotation.IPv4PoolsKey: `["p1","10.0.0.0/8"]`}, with(func(r *agentapi.AddRequest) { r.Pools4 = []string{"p1", "10.0.0.0/8"} }), ""},
+		{"each key on its own", kv{annotation.IPv6PoolsKey: `["ns6"]`}, kv{annotation.FamiliesKey: `["IPv6"]`}, with(func(r *agentapi.AddRequest) { r.Num4, r.Num6, r.Pools6 = 0, 1, []string{"ns6"} }), ""},
+		{"dual stack", kv{annotation.FamiliesKey: `["IPv4","IPv6"]`}, nil, with(func(r *agentapi.AddRequest) { r.Num6 = 1 }), ""},
+		{"given addresses decide the families", kv{annotation.FamiliesKey: `["IPv4"]`}, kv{annotation.AddrsKey: `["fd00::5","10.0.0.5","10.0.0.6"]`}, with(func(r *agentapi.AddRequest) {
 			r.Num4, r.Num6, r.Pools4 = 2, 1, nil
 			r.Addrs = []netip.Addr{netip.MustParseAddr("fd00::5"), netip.MustParseAddr("10.0.0.5"), netip.MustParseAddr("10.0.0.6")}
 		}), ""},
-		{"naming an address is naming its pool", kv{IPv4PoolsKey: `["ns"]`}, kv{AddrsKey: `["10.0.0.5"]`}, with(func(r *agentapi.AddRequest) {
+		{"naming an address is naming its pool", kv{annotation.IPv4PoolsKey: `["ns"]`}, kv{annotation.AddrsKey: `["10.0.0.5"]`}, with(func(r *agentapi.AddRequest) {
 			r.Pools4, r.Addrs = nil, []netip.Addr{netip.MustParseAddr("10.0.0.5")}
 		}), ""},
-		{"a pod's own pools go with its addresses", kv{IPv4PoolsKey: `["ns"]`}, kv{AddrsKey: `["10.0.0.5"]`, IPv4PoolsKey: `["p"]`}, with(func(r *agentapi.AddRequest) {
+		{"a pod's own pools go with its addresses", kv{annotation.IPv4PoolsKey: `["ns"]`}, kv{annotation.AddrsKey: `["10.0.0.5"]`, annotation.IPv4PoolsKey: `["p"]`}, with(func(r *agentapi.AddRequest) {
 			r.Pools4, r.Addrs = []string{"p"}, []netip.Addr{netip.MustParseAddr("10.0.0.5")}
 		}), ""},
 		{"a slip of the pen", nil, kv{"ipam.allod.io/ipv4Pools": `["a"]`}, base, "pod annotation ipam.allod.io/ipv4Pools: unknown; known are ipam.allod.io/ipv4pools"},
 		{"of a namespace", kv{"ipam.allod.io/ipv4pool": `["a"]`}, nil, base, "namespace annotation ipam.allod.io/ipv4pool: unknown"},
-		{"pools of a family the pod does not get", nil, kv{IPv6PoolsKey: `["a"]`}, base, "pod annotation ipam.allod.io/ipv6pools: the pod gets no address of that family"},
-		{"a namespace may name pools of both", kv{IPv6PoolsKey: `["a"]`}, nil, with(func(r *agentapi.AddRequest) { r.Pools6 = []string{"a"} }), ""},
-		{"no list", nil, kv{IPv4PoolsKey: `"a"`}, base, "pod annotation ipam.allod.io/ipv4pools: want a JSON list"},
-		{"null", kv{IPv4PoolsKey: `null`}, nil, base, "namespace annotation ipam.allod.io/ipv4pools: want a JSON list"},
-		{"empty list", nil, kv{IPv6PoolsKey: `[]`}, base, "0 entries"},
-		{"trailing", nil, kv{IPv6PoolsKey: `["a"] x`}, base, "after top-level value"},
-		{"twice", nil, kv{IPv6PoolsKey: `["a","a"]`}, base, "twice"},
-		{"too long", nil, kv{IPv6PoolsKey: `["` + strings.Repeat("a", maxAnnotation) + `"]`}, base, "longer than"},
-		{"bad family", nil, kv{FamiliesKey: `["ipv4"]`}, base, `"ipv4" is neither IPv4 nor IPv6`},
-		{"bad address", nil, kv{AddrsKey: `["10.0.0.5/24"]`}, base, `"10.0.0.5/24" is no IPv4 or IPv6 address`},
-		{"address of a namespace", kv{AddrsKey: `["10.0.0.5"]`}, nil, base, "to a pod only"},
-		{"all that is wrong is told", kv{IPv4PoolsKey: "x"}, kv{IPv6PoolsKey: "y"}, base, "pod annotation ipam.allod.io/ipv6pools"},
+		{"pools of a family the pod does not get", nil, kv{annotation.IPv6PoolsKey: `["a"]`}, base, "pod annotation ipam.allod.io/ipv6pools: the pod gets no address of that family"},
+		{"a namespace may name pools of both", kv{annotation.IPv6PoolsKey: `["a"]`}, nil, with(func(r *agentapi.AddRequest) { r.Pools6 = []string{"a"} }), ""},
+		{"no list", nil, kv{annotation.IPv4PoolsKey: `"a"`}, base, "pod annotation ipam.allod.io/ipv4pools: want a JSON list"},
+		{"null", kv{annotation.IPv4PoolsKey: `null`}, nil, base, "namespace annotation ipam.allod.io/ipv4pools: want a JSON list"},
+		{"empty list", nil, kv{annotation.IPv6PoolsKey: `[]`}, base, "0 entries"},
+		{"trailing", nil, kv{annotation.IPv6PoolsKey: `["a"] x`}, base, "after top-level value"},
+		{"twice", nil, kv{annotation.IPv6PoolsKey: `["a","a"]`}, base, "twice"},
+		{"too long", nil, kv{annotation.IPv6PoolsKey: `["` + strings.Repeat("a", annotation.MaxSize) + `"]`}, base, "longer than"},
+		{"bad family", nil, kv{annotation.FamiliesKey: `["ipv4"]`}, base, `"ipv4" is neither IPv4 nor IPv6`},
+		{"bad address", nil, kv{annotation.AddrsKey: `["10.0.0.5/24"]`}, base, `"10.0.0.5/24" is no IPv4 or IPv6 address`},
+		{"address of a namespace", kv{annotation.AddrsKey: `["10.0.0.5"]`}, nil, base, "to a pod only"},
+		{"all that is wrong is told", kv{annotation.IPv4PoolsKey: "x"}, kv{annotation.IPv6PoolsKey: "y"}, base, "pod annotation ipam.allod.io/ipv6pools"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -87,10 +88,10 @@ func TestAnnotated(t *testing.T) {
 		})
 	}
 	static := with(func(r *agentapi.AddRequest) { r.Addrs = []netip.Addr{netip.MustParseAddr("10.0.0.9")} })
-	if _, _, err := annotated(static, nil, kv{AddrsKey: `["10.0.0.5"]`}, false); err == nil {
+	if _, _, err := annotated(static, nil, kv{annotation.AddrsKey: `["10.0.0.5"]`}, false); err == nil {
 		t.Error("addresses of the runtime and of an annotation were both accepted")
 	}
-	if got, _, err := annotated(static, kv{FamiliesKey: `["IPv6"]`}, nil, false); err != nil || got.Num6 != 0 {
+	if got, _, err := annotated(static, kv{annotation.FamiliesKey: `["IPv6"]`}, nil, false); err != nil || got.Num6 != 0 {
 		t.Errorf("a namespace's families override given addresses: %+v, %v", got, err)
 	}
 }
@@ -99,12 +100,12 @@ func FuzzAnnotated(f *testing.F) {
 	f.Add(`["a"]`, `["fd00::1"]`, `["IPv4"]`)
 	f.Add(`[]`, `null`, `{}`)
 	f.Fuzz(func(t *testing.T, pools, addrs, families string) {
-		got, _, err := annotated(agentapi.AddRequest{Num4: 1}, map[string]string{IPv4PoolsKey: pools},
-			map[string]string{AddrsKey: addrs, FamiliesKey: families}, false)
+		got, _, err := annotated(agentapi.AddRequest{Num4: 1}, map[string]string{annotation.IPv4PoolsKey: pools},
+			map[string]string{annotation.AddrsKey: addrs, annotation.FamiliesKey: families}, false)
 		if err != nil {
 			return
 		}
-		if got.Num4+got.Num6 != len(got.Addrs) || len(got.Pools4) != 0 || len(got.Addrs) > maxItems {
+		if got.Num4+got.Num6 != len(got.Addrs) || len(got.Pools4) != 0 || len(got.Addrs) > annotation.MaxItems {
 			t.Errorf("accepted %q %q %q as %+v", pools, addrs, families, got)
 		}
 	})

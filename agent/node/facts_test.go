@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
@@ -62,15 +63,15 @@ func TestInformed(t *testing.T) {
 		{"a pod that was replaced elsewhere", "u0", known{pod: kube.Meta{UID: "u1", Node: "node-b"}}, agentapi.CodeTryAgain, "was replaced"},
 		{
 			"a pool that is not there", "u1",
-			known{pod: kube.Meta{UID: "u1"}, namespace: kube.Meta{Annotations: map[string]string{IPv4PoolsKey: `["bleu"]`}}},
-			agentapi.CodeBadConfig, "by namespace annotation " + IPv4PoolsKey,
+			known{pod: kube.Meta{UID: "u1"}, namespace: kube.Meta{Annotations: map[string]string{annotation.IPv4PoolsKey: `["bleu"]`}}},
+			agentapi.CodeBadConfig, "by namespace annotation " + annotation.IPv4PoolsKey,
 		},
 		{"no pod", "u1", known{noPod: down}, agentapi.CodeTryAgain, "connection refused"},
 		{"no namespace", "u1", known{pod: kube.Meta{UID: "u1"}, noNamespace: down}, agentapi.CodeTryAgain, "connection refused"},
 		{
 			"a wrong annotation", "u1",
-			known{pod: kube.Meta{UID: "u1", Annotations: map[string]string{IPv4PoolsKey: "x"}}},
-			agentapi.CodeBadConfig, "pod shop/web: pod annotation " + IPv4PoolsKey,
+			known{pod: kube.Meta{UID: "u1", Annotations: map[string]string{annotation.IPv4PoolsKey: "x"}}},
+			agentapi.CodeBadConfig, "pod shop/web: pod annotation " + annotation.IPv4PoolsKey,
 		},
 	}
 	for _, tt := range tests {
@@ -103,7 +104,7 @@ func TestInformed(t *testing.T) {
 // The reply has the changed request if the annotations changed it, and only then.
 func TestAsked(t *testing.T) {
 	s, _, _ := service(t)
-	s.Cluster = Surroundings{Facts: &known{pod: kube.Meta{UID: "u1", Annotations: map[string]string{AddrsKey: `["10.0.0.5","10.0.0.6"]`}}}, Node: s.Node.Name}
+	s.Cluster = Surroundings{Facts: &known{pod: kube.Meta{UID: "u1", Annotations: map[string]string{annotation.AddrsKey: `["10.0.0.5","10.0.0.6"]`}}}, Node: s.Node.Name}
 	reply, err := s.Add(t.Context(), podRequest("u1"))
 	if err != nil || len(reply.Addresses) != 2 || reply.Asked == nil || reply.Asked.Num4 != 2 || len(reply.Asked.Addrs) != 2 {
 		t.Fatalf("got %+v, %v", reply, err)

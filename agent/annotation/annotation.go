@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package annotation has the keys of Allod's annotations, and parses their values. It does not decide
+// what a value means for a pod or a Service.
+package annotation
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+
+	kjson "sigs.k8s.io/json"
+
+	"github.com/allod/allod/ipam/pool"
+)
+
+// The keys.
+const (
+	Prefix       = "ipam.allod.io/"
+	IPv4PoolsKey = Prefix + "ipv4pools"
+	IPv6PoolsKey = Prefix + "ipv6pools"
+	AddrsKey     = Prefix + "ipAddrs"    // not on namespaces
+	FamiliesKey  = Prefix + "ipFamilies" // not on Services
+	NetworksKey  = Prefix + "networks"   // not on Services
+	SharingKey   = Prefix + "sharingKey" // only on Services
+)
+
+// MaxSize and MaxItems limit the size of an annotation, because everybody who may create pods
+// can write one.
+const (
+	MaxSize  = 8 << 10
+	MaxItems = 64
+)
+
+// Ours reports whether a key has our prefix, in upper or lower case. So a misspelt key is refused, not
+// overlooked.
+func Ours(key string) bool { return strings.HasPrefix(strings.ToLower(key), Prefix) }
+
+// Unknown returns an error for annotations that have our prefix and are not among the known ones.
+func Unknown(whose string, annotations map[string]string, known ...string) error {
+	var errs []error
+	for _, key := range slices.Sorted(maps.Keys(annotations)) {
+		if Ours(key) && !slices.Contains(known, key) {
+			errs = append(errs, fmt.Errorf("%s annotation %s: unknown; known are %s", whose, key, strings.Join(known, ", ")))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// JSON returns the JSON of an annotation. An editor may have put a byte order mark before it.
+func JSON(name, value string) ([]byte, error) {
+	if len(value) > MaxSize {
+		return nil, fmt.Errorf("%s: longer than %d bytes", name, MaxSize)
+	}
+	return []byte(strings.TrimPrefix(value, "\ufeff")), nil
+}
+
+// Strings reads a JSON list of distinct, non-empty strings. Errors begin with name, the
+// annotation's name.
+func Strings(name, value string) ([]string, error) {
+	text, err := JSON(name, value)
+	if err != nil {
+		return nil, err
+	}
+	var list []string
+	if err := json.Unmarshal(text, &list); err != nil || list == nil {
+		return nil, fmt.Errorf(`%s: want a JSON list of strings, for example ["a", "b"]%s`, name, Because(text, err))
+	}
+	if len(list) == 0 || len(list) > MaxItems {
+		return nil, fmt.Errorf("%s: %d entries; want 1 to %d", name, len(list), MaxItems)
+	}
+	for i, s := range list {
+		if strings.TrimSpace(s) != s || s == "" {
+			return nil, fmt.Errorf("%s: entry %d is empty or has blanks around it", name, i)
+		}
+		if slices.Contains(list[:i], s) {
+			return nil, fmt.Errorf("%s: %q is there twice", name, s)
+		}
+	}
+	return list, nil
+}
+
+// Because returns the position and kind of a JSON syntax error, to be added to a message. It
+// returns "" if text is valid JSON of the wrong type.
+func Because(text []byte, err error) string {
+	is, offset := kjson.SyntaxErrorOffset(err) // behind the byte that is wrong
+	if !is {
+		return ""
+	}
+	return fmt.Sprintf("; %v, at %.20q", err, text[max(offset, 1)-1:])
+}
+
+// Families is Strings for a list of address families.
+func Families(name, value string) ([]pool.Family, error) {
+	list, err := Strings(name, value)
+	if err != nil {
+		return nil, err
+	}
+	var families []pool.Family
+	for _, s := range list {
+		switch s {
+		case pool.V4.String():
+			families = append(families, pool.V4)
+		case pool.V6.String():
+			families = append(families, pool.V6)
+		default:
+			return nil, fmt.Errorf("%s: %q is neither IPv4 nor IPv6", name, s)
+		}
+	}
+	return families, nil
+}
+
+// Addrs is Strings for a list of addresses.
+func Addrs(name, value string) ([]netip.Addr, error) {
+	list, err := Strings(name, value)
+	if err != nil {
+		return nil, err
+	}
+	var addrs []netip.Addr
+	for _, s := range list {
+		a, err := netip.ParseAddr(s)
+		if err != nil || a.Zone() != "" || a.Is4In6() {
+			return nil, fmt.Errorf("%s: %q is no IPv4 or IPv6 address", name, s)
+		}
+		if slices.Contains(addrs, a) {
+			return nil, fmt.Errorf("%s: %s is there twice", name, a)
+		}
+		addrs = append(addrs, a)
+	}
+	return addrs, nil
+}
