@@ -5,6 +5,7 @@ package gc
 import (
 	"cmp"
 	"maps"
+	"math"
 	"net/netip"
 	"slices"
 	"strings"
@@ -66,11 +67,10 @@ func (p *pass) cold() {
 		if r.closed {
 			continue
 		}
-		last, ahead := r.lastReleased(p.storeNow)
-		switch age := p.storeNow.Sub(last) - p.cooldown; {
+		switch age, ahead := p.cooledFor(r); {
 		case ahead, len(r.cooling) > 0 && age >= collectDelay:
 			due = append(due, aged[netip.Prefix]{r.cidr, age})
-		case r.affinity.IsZero() && r.vacant && (len(r.cooling) == 0 || age >= 0):
+		case r.affinity.IsZero() && r.vacant && age >= 0:
 			if unused := p.since(idleness{block: r.uid, seq: r.seq}); unused >= longestRequest || p.closing(r) {
 				due = append(due, aged[netip.Prefix]{r.cidr, unused})
 			}
@@ -79,21 +79,21 @@ func (p *pass) cold() {
 	p.plan.Collect = batch(p, due, netip.Prefix.Compare)
 }
 
-// lastReleased returns the latest release time of the cooling addresses. ahead reports that this time
-// lies in the future, because a clock was wrong (case C10).
-func (r *record) lastReleased(now time.Time) (last time.Time, ahead bool) {
-	var at int64
+// cooledFor returns the time since the last cooldown in a block has ended. It is negative while an address
+// cools. ahead reports a release time in the future, because a clock was wrong (case C10).
+func (p *pass) cooledFor(r *record) (age time.Duration, ahead bool) {
+	age = math.MaxInt64
 	for _, c := range r.cooling {
-		at = max(at, c.released)
+		age = min(age, c.overdue(p.storeNow, p.cooldown))
+		ahead = ahead || time.UnixMilli(c.released).After(p.storeNow.Add(clockError))
 	}
-	last = time.UnixMilli(at)
-	return last, last.After(now.Add(clockError))
+	return age, ahead
 }
 
 // free reports whether no address of a block is allocated or still cooling.
 func (p *pass) free(r *record) bool {
-	last, ahead := r.lastReleased(p.storeNow)
-	return r.vacant && !r.closed && (len(r.cooling) == 0 || !ahead && p.storeNow.Sub(last) >= p.cooldown)
+	age, ahead := p.cooledFor(r)
+	return r.vacant && !r.closed && !ahead && age >= 0
 }
 
 // closing reports whether the pool of a block is being deleted.
@@ -112,6 +112,15 @@ type hostFamily struct {
 func (p *pass) claims() {
 	var release, empty []aged[datastore.AffinityKey]
 	behind := map[string]bool{} // nodes whose claims lag behind their blocks
+	lags := func(k datastore.AffinityKey, r *record, age time.Duration) {
+		switch host := hostOf(k.Owner); {
+		case age < longestRequest:
+		case host != "":
+			behind[host] = true
+		case p.free(r): // a virtual owner repairs its claims only when it assigns, which may be never
+			release = append(release, aged[datastore.AffinityKey]{k, age})
+		}
+	}
 	has := map[hostFamily]int{}
 	for k, a := range p.state.claims.items {
 		r := p.state.blocks.items[k.CIDR]
@@ -121,9 +130,7 @@ func (p *pass) claims() {
 				release = append(release, aged[datastore.AffinityKey]{k, age})
 			}
 		case a.State != datastore.Confirmed: // the block names the owner already (INV-6)
-			if p.since(idleness{claim: k, block: r.uid, seq: a.BlockSeq, state: a.State}) >= longestRequest {
-				behind[hostOf(k.Owner)] = true
-			}
+			lags(k, r, p.since(idleness{claim: k, block: r.uid, seq: a.BlockSeq, state: a.State}))
 		default:
 			has[hostFamily{k.Owner, k.CIDR.Addr().Is6()}]++
 			if age, ok := p.unused(r); ok {
@@ -134,13 +141,11 @@ func (p *pass) claims() {
 	for _, r := range p.state.blocks.items {
 		k := datastore.AffinityKey{Owner: r.affinity, CIDR: r.cidr}
 		if _, claimed := p.state.claims.items[k]; !claimed && !r.affinity.IsZero() {
-			if p.since(idleness{claim: k, block: r.uid, seq: r.seq}) >= longestRequest {
-				behind[hostOf(k.Owner)] = true
-			}
+			lags(k, r, p.since(idleness{claim: k, block: r.uid, seq: r.seq}))
 		}
 	}
 	for name := range behind {
-		if name != "" && p.node(name).Presence != Absent { // lifecycle releases the claims of a node that is gone
+		if p.node(name).Presence != Absent { // lifecycle releases the claims of a node that is gone
 			p.plan.Repair = append(p.plan.Repair, name)
 		}
 	}

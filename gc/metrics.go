@@ -4,6 +4,7 @@ package gc
 
 import (
 	"cmp"
+	"maps"
 	"math/big"
 	"sync"
 	"time"
@@ -36,6 +37,7 @@ type Metrics struct {
 	mu        sync.Mutex
 	last      Snapshot
 	reclaimed map[nodeOfPool]reclaimed
+	services  map[string]int // replaced, never changed
 }
 
 // reclaimed counts the leaked addresses of a node in a pool that were released.
@@ -76,10 +78,20 @@ func NewMetrics(more ...string) *Metrics {
 
 // Lead records whether this process is the active collector.
 func (m *Metrics) Lead(yes bool) {
-	m.leads.Set(0)
 	if yes {
 		m.leads.Set(1)
+		return
 	}
+	m.leads.Set(0)
+	m.Services(nil)
+}
+
+// Services records how many served Services have each reason in their condition. The counts replace
+// the earlier ones, and Lead(false) drops them.
+func (m *Metrics) Services(byReason map[string]int) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.services = maps.Clone(byReason)
 }
 
 // Scanned implements Observer.
@@ -156,6 +168,8 @@ var (
 	nodeReclaimed  = ofNode("ipam_allocations_gc_reclamations", "Leaked addresses that were released, by the node that had used them.")
 )
 
+var servedServices = prometheus.NewDesc("ipam_services", "Served Services of type LoadBalancer, by the reason of their condition.", []string{"result"}, nil)
+
 // Describe implements prometheus.Collector.
 func (m *Metrics) Describe(out chan<- *prometheus.Desc) {
 	for _, c := range []prometheus.Collector{m.passes, m.failed, m.leads, m.oldest} {
@@ -163,7 +177,7 @@ func (m *Metrics) Describe(out chan<- *prometheus.Desc) {
 	}
 	for _, d := range []*prometheus.Desc{
 		poolSize, poolAllocated, poolCooling, poolReserved, poolAvailable, poolServes,
-		nodeBlocks, nodeInUse, nodeBorrowed, nodeCandidates, nodeReclaimed,
+		nodeBlocks, nodeInUse, nodeBorrowed, nodeCandidates, nodeReclaimed, servedServices,
 	} {
 		out <- d
 	}
@@ -175,7 +189,7 @@ func (m *Metrics) Collect(out chan<- prometheus.Metric) {
 		c.Collect(out)
 	}
 	m.mu.Lock()
-	s := m.last // a Snapshot never changes
+	s, services := m.last, m.services // neither ever changes
 	counts := make(map[nodeOfPool]int, len(m.reclaimed))
 	for k, r := range m.reclaimed {
 		counts[k] = r.n
@@ -201,12 +215,15 @@ func (m *Metrics) Collect(out chan<- prometheus.Metric) {
 	}
 	for _, u := range s.Nodes {
 		pool, node := cmp.Or(u.Pool, noPool), cmp.Or(u.Node, unknownNode)
-		if u.Node != NoNode {
+		if u.Node != NoNode || u.Blocks > 0 {
 			gauge(nodeBlocks, float64(u.Blocks), pool, cmp.Or(u.Node, noAffinity))
 		}
 		gauge(nodeInUse, float64(u.InUse), pool, node)
 		gauge(nodeBorrowed, float64(u.Borrowed), pool, node)
 		gauge(nodeCandidates, float64(u.Candidates), pool, node)
+	}
+	for reason, n := range services {
+		gauge(servedServices, float64(n), reason)
 	}
 	for k, n := range counts {
 		out <- metric(nodeReclaimed, prometheus.CounterValue, float64(n), []string{cmp.Or(k.pool, noPool), cmp.Or(k.node, unknownNode)})

@@ -106,7 +106,7 @@ type PoolUse struct {
 }
 
 // NodeUse counts the blocks and addresses that one node has of one pool. Node is "" for blocks and
-// addresses without a node, and [NoNode] for the addresses of VMs without a pod.
+// addresses without a node, and [NoNode] for Services and for VMs without a pod.
 type NodeUse struct {
 	Pool, Node string
 	Blocks     int // with the affinity of the node

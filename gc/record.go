@@ -31,7 +31,18 @@ type record struct {
 // cooled is an ordinal that cools down.
 type cooled struct {
 	released int64 // milliseconds since 1970
+	least    int32 // the shortest cooldown of this address, in milliseconds
 	ordinal  uint8
+}
+
+func newCooled(ordinal uint8, s block.Slot) cooled {
+	return cooled{released: s.Released.UnixMilli(), least: int32(s.FreeAt(0).Sub(s.Released).Milliseconds()), ordinal: ordinal}
+}
+
+// overdue returns the time since block.Slot.FreeAt, which is negative during the cooldown. As in
+// block.Collect, a release in the future counts as a release at now.
+func (c cooled) overdue(now time.Time, cooldown time.Duration) time.Duration {
+	return max(now.Sub(time.UnixMilli(c.released)), 0) - max(cooldown, time.Duration(c.least)*time.Millisecond)
 }
 
 // held is an allocated ordinal. Most allocations of pods are packed into the fields; for all others,
@@ -67,7 +78,7 @@ func newRecord(e datastore.Entry[netip.Prefix, block.Block]) *record {
 	for a, s := range b.All() {
 		o, _ := b.Ordinal(a)
 		if s.State == block.Cooling {
-			r.cooling = append(r.cooling, cooled{released: s.Released.UnixMilli(), ordinal: uint8(o)})
+			r.cooling = append(r.cooling, newCooled(uint8(o), s))
 			continue
 		}
 		r.held = append(r.held, pack(uint8(o), s))

@@ -145,9 +145,13 @@ func (p *pass) block(r *record) {
 		p.blocks[at]++
 	}
 	host := hostOf(r.affinity)
-	p.useOf(name, host).Blocks++
+	if r.affinity.Type == block.VirtualAffinity {
+		p.useOf(name, NoNode).Blocks++
+	} else {
+		p.useOf(name, host).Blocks++
+	}
 	for _, c := range r.cooling {
-		if age := p.storeNow.Sub(time.UnixMilli(c.released)); max(age, 0) < p.cooldown { // the same rule as in block.Collect
+		if c.overdue(p.storeNow, p.cooldown) < 0 {
 			tally.Cooling(block.AddrAt(r.cidr, int(c.ordinal)))
 		}
 	}
@@ -162,6 +166,11 @@ func (p *pass) block(r *record) {
 			p.listable[holder.Addr] = s
 			if holder.Type == block.VM {
 				p.vm(heldIn{&r.held[i], r, name}, holder.Addr, host)
+				continue
+			}
+			if s.OfService() {
+				p.useOf(name, NoNode).InUse++
+				p.judge(heldIn{&r.held[i], r, name}, holder, p.node(""), owners[i])
 				continue
 			}
 		}

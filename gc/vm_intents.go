@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/vmipam"
@@ -29,7 +30,8 @@ func (s *State) ApplyHandle(c datastore.Change[block.HandleID, datastore.Handle]
 	s.intents.apply(c.Kind, c.Entry.Key, c.Entry.Value)
 }
 
-// intents compares the intents with the blocks.
+// intents compares the intents with the blocks. The intents of Services are left to their own
+// controller, which writes an intent before its slots.
 func (p *pass) intents() {
 	if !p.state.intents.synced {
 		return
@@ -45,7 +47,7 @@ func (p *pass) intents() {
 		}
 	}
 	for handle, intent := range p.state.intents.items {
-		if p.outdated(handle, intent) {
+		if !ipam.IsServiceHandle(handle) && p.outdated(handle, intent) {
 			wrong[handle] = true
 		}
 	}

@@ -11,7 +11,8 @@ import (
 	"github.com/allod/allod/ipam/block"
 )
 
-// NoNode is the NodeUse.Node of the addresses of VMs that have no pod. No node can have this name.
+// NoNode is the NodeUse.Node of the addresses of Services and of VMs that have no pod, and of the blocks
+// of a virtual owner. No node can have this name.
 const NoNode = "no_node"
 
 // DeadOwner is a pod that is gone or finished, and that the allocation of a VM still names, because
@@ -34,7 +35,7 @@ type vmPass struct {
 
 // userOf returns the node under which an allocation is counted.
 func userOf(s *block.Slot) string {
-	if s.OfVM() {
+	if s.OfVM() || s.OfService() {
 		return cmp.Or(s.Active.Node, s.Alternate.Node, NoNode)
 	}
 	return s.Active.Node

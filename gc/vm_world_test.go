@@ -133,13 +133,6 @@ func (g *guest) slot(a netip.Addr) block.Slot {
 	return block.Slot{}
 }
 
-// passes runs two passes that are d apart.
-func (g *guest) passes(d time.Duration) (Plan, Snapshot) {
-	g.collect()
-	g.wait(d)
-	return g.collect()
-}
-
 // has checks that the blocks and the intent of the VM have exactly these addresses.
 func (g *guest) has(want ...netip.Addr) {
 	g.t.Helper()

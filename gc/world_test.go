@@ -65,9 +65,9 @@ func (c *cluster) must(err error) {
 	}
 }
 
-func (c *cluster) pool(name, cidr string, size int) {
+func (c *cluster) pool(name, cidr string, size int, uses ...pool.Use) {
 	c.t.Helper()
-	s := pool.Spec{CIDR: netip.MustParsePrefix(cidr), BlockSize: size}
+	s := pool.Spec{CIDR: netip.MustParsePrefix(cidr), BlockSize: size, AllowedUses: uses}
 	_, err := c.mem.Store().Pools.Create(c.t.Context(), name, pool.Pool{Name: name, Spec: s.WithDefaults()})
 	c.must(err)
 	c.collect() // admits it
@@ -224,6 +224,13 @@ func (c *cluster) collect() (Plan, Snapshot) {
 	c.hear()
 	c.sees()
 	return c.pass(c.mem.Store())
+}
+
+// passes runs two passes that are d apart.
+func (c *cluster) passes(d time.Duration) (Plan, Snapshot) {
+	c.collect()
+	c.wait(d)
+	return c.collect()
 }
 
 func (c *cluster) wait(d time.Duration) {

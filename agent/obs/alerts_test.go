@@ -126,6 +126,16 @@ var alertCases = []struct {
 		c.roll()
 		c.pass(10 * time.Minute)
 	}, fires: []string{"AllodPodsWaitForAddresses"}},
+	{name: "a Service waits for a cooldown, and another one for good while the collector changes", do: func(c *cluster) {
+		lasting := map[string]int{"Assigned": 4, "Terminating": 1, "NoPool": 1}
+		c.gc.Services(map[string]int{"Assigned": 3, "AddressCooling": 1, "NoPool": 1})
+		c.pass(2 * time.Minute)
+		c.gc.Services(lasting)
+		c.pass(10 * time.Minute)
+		c.takeOver()
+		c.gc.Services(lasting)
+		c.pass(10 * time.Minute)
+	}, fires: []string{"AllodServicesWaitForAddresses"}},
 	{name: "the agent of one node lacks a right", do: func(c *cluster) {
 		c.a.adds = map[Result]int{Unavailable: 3}
 		c.pass(20 * time.Minute)
@@ -348,6 +358,7 @@ func TestDashboard(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := newCluster(t, string(rules))
+	c.gc.Services(map[string]int{"Assigned": 1})
 	c.a.calls.WithLabelValues("get", "pods")
 	c.pass(5 * time.Minute)
 	for _, a := range c.alerts(t, promrules(t)) {

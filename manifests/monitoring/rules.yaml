@@ -20,7 +20,7 @@ spec:
       labels: { severity: warning }
       annotations:
         summary: 'No address is left in IP pool {{ $labels.ippool }}'
-        description: 'Pods get addresses from other eligible pools. If there are none, AllodPodsWaitForAddresses fires too. Add a pool, or list the owners of the addresses: kubectl allod show --addresses'
+        description: 'Pods and Services get addresses from other eligible pools. If there are none, AllodPodsWaitForAddresses or AllodServicesWaitForAddresses fires too. Add a pool, or list the owners of the addresses: kubectl allod show --addresses'
     - alert: AllodPoolAlmostExhausted
       expr: |
         0 < max by (ippool) (
@@ -44,6 +44,13 @@ spec:
       annotations:
         summary: 'Pods get no address ({{ $labels.result }})'
         description: 'exhausted: no address is left. config: pools, annotations or the network configuration must change. unavailable: on some node no pod starts, because its allod-agent does not reach the API server or lacks a permission. The events of the pods have the exact error.'
+    - alert: AllodServicesWaitForAddresses
+      expr: max by (result) (max_over_time(ipam_services{result!~"Assigned|Terminating"}[5m])) > 0
+      for: 15m
+      labels: { severity: warning }
+      annotations:
+        summary: '{{ $value }} Services of type LoadBalancer lack an address that they ask for ({{ $labels.result }})'
+        description: 'kubectl allod check lists these Services, each with the cause and what would help.'
     - alert: AllodPodsStartSlowly
       expr: histogram_quantile(0.99, sum by (le) (rate(ipam_assign_duration_seconds_bucket[10m]))) > 5
       for: 15m
@@ -81,7 +88,7 @@ spec:
         summary: 'An address without an owner should have been released {{ $value | humanizeDuration }} ago'
         description: 'kubectl allod check lists such addresses. kubectl allod who-has ADDRESS shows why an address is kept.'
     - alert: AllodNodeLeaks
-      expr: sum by (node) (increase(ipam_allocations_gc_reclamations[1h])) > 20 and sum by (node) (ipam_blocks) > 0
+      expr: sum by (node) (increase(ipam_allocations_gc_reclamations[1h])) > 20 and sum by (node) (ipam_blocks{node!="no_node"}) > 0
       for: 10m    # a deleted node keeps its blocks for another minute
       labels: { severity: warning }
       annotations:
