@@ -33,6 +33,9 @@ type Source[K comparable, V any] struct {
 	Log       *slog.Logger
 	// Changed, unless nil, is called after each change of the objects. It must not block.
 	Changed func()
+	// Same, unless nil, reports that a change of one object is not worth a call of Changed. An object
+	// that does not exist is the zero V.
+	Same func(before, after V) bool
 }
 
 // Objects are the trimmed copies of the objects of a [Source]. They are empty before Run, Fill or
@@ -52,6 +55,9 @@ type Objects[K comparable, V any] struct {
 func New[K comparable, V any](of Source[K, V]) *Objects[K, V] {
 	if of.Changed == nil {
 		of.Changed = func() {}
+	}
+	if of.Same == nil {
+		of.Same = func(V, V) bool { return false }
 	}
 	return &Objects[K, V]{of: of, synced: make(chan struct{}), gone: make(chan struct{}, 1)}
 }

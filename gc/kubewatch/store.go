@@ -118,9 +118,12 @@ func (s store[K, V]) Add(o any) error {
 		return err
 	}
 	s.mu.Lock()
+	before := s.items[e.key]
 	s.items[e.key] = e.value
 	s.mu.Unlock()
-	s.of.Changed()
+	if !s.of.Same(before, e.value) {
+		s.of.Changed()
+	}
 	return nil
 }
 
@@ -134,10 +137,13 @@ func (s store[K, V]) Delete(o any) error {
 		return err
 	}
 	s.mu.Lock()
+	before := s.items[e.key]
 	delete(s.items, e.key)
 	s.mu.Unlock()
 	s.tell()
-	s.of.Changed()
+	if !s.of.Same(before, *new(V)) {
+		s.of.Changed()
+	}
 	return nil
 }
 

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package loadbalancer
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"slices"
+	"time"
+
+	"golang.org/x/time/rate"
+	"k8s.io/utils/clock"
+
+	"github.com/allod/allod/agent/loadbalancer/plan"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/datastore"
+)
+
+// Cluster has the Services. Its methods are safe for concurrent use.
+type Cluster interface {
+	// Services returns the Services for [plan.State]. It reads those of type LoadBalancer consistently.
+	Services(ctx context.Context) ([]*plan.Service, error)
+	// Namespaces returns the labels of each namespace. They may be from a cache.
+	Namespaces() map[string]map[string]string
+	// WriteStatus returns datastore.ErrConflict if the Service has changed since it was read, or is gone.
+	WriteStatus(ctx context.Context, s plan.Status) error
+}
+
+// Observer receives the results of a Controller. Its methods are called from several goroutines.
+type Observer interface {
+	Planned(p plan.Plan)
+	// Failed is called after each pass that has failed.
+	Failed()
+	// Event tells the users of a Service about a new condition, or about a failed write.
+	Event(ctx context.Context, s *plan.Service, c plan.Condition)
+}
+
+// Options configure a Controller. Only the channels may be nil.
+type Options struct {
+	plan.Settings
+	Store   datastore.Store
+	Client  *ipam.Client       // on the same store
+	Clock   clock.PassiveClock // the same as in Client
+	Cluster Cluster
+	// ServicesChanged and NamespacesChanged receive a value after a change.
+	ServicesChanged, NamespacesChanged <-chan struct{}
+	Observer                           Observer
+	Log                                *slog.Logger
+}
+
+// Controller makes the passes. It carries no decision from one pass to the next. Two Controllers at the
+// same time do no harm, because every write depends on the object that was read (INV-7, INV-8).
+type Controller struct {
+	Options
+	watch *storeWatch
+}
+
+// New returns a Controller. It makes no call.
+func New(o Options) *Controller { return &Controller{Options: o, watch: newStoreWatch()} }
+
+const (
+	// After passBurst passes in a row there is one each passEvery. This also limits a quarrel with a
+	// program that undoes our writes.
+	passEvery, passBurst = time.Second, 8
+	// firstRetry and lastRetry bound the pause after a failed pass, unless something changes.
+	firstRetry, lastRetry = time.Second, 30 * time.Second
+	// resync is the longest time between two passes.
+	resync = 5 * time.Minute
+
+	// chunk is the number of steps that share their block writes.
+	chunk = 50
+	// planLife is the age at which a plan is dropped for a new one, so that a long plan delays no urgent step.
+	planLife = time.Second
+)
+
+// Run makes a pass after each change, until ctx ends. It returns the cause, and writes nothing after that
+// (case L10). The first pass waits until the blocks of [Controller.Tap] are watched.
+func (c *Controller) Run(ctx context.Context) error {
+	select {
+	case <-c.watch.synced:
+	case <-ctx.Done():
+	}
+	pace := rate.NewLimiter(rate.Every(passEvery), passBurst)
+	for retry := firstRetry; pace.Wait(ctx) == nil; {
+		drain(c.watch.changed, c.ServicesChanged, c.NamespacesChanged) // the pass sees these changes
+		p, err := c.Pass(ctx)
+		switch {
+		case ctx.Err() != nil:
+		case err != nil:
+			c.Observer.Failed()
+			c.Log.WarnContext(ctx, "Services may lack addresses; the work is tried again", "err", err)
+			c.await(ctx, p, retry)
+			retry = min(2*retry, lastRetry)
+		case len(p.Steps) == 0:
+			retry = firstRetry
+			c.await(ctx, p, resync)
+		}
+	}
+	<-ctx.Done() // pace.Wait also fails shortly before a deadline
+	return context.Cause(ctx)
+}
+
+func drain(tokens ...<-chan struct{}) {
+	for _, token := range tokens {
+		select {
+		case <-token:
+		default:
+		}
+	}
+}
+
+// await returns when a pass may find other work than p had (case L16), at the latest after limit.
+func (c *Controller) await(ctx context.Context, p plan.Plan, limit time.Duration) {
+	var namespaces <-chan struct{}
+	if p.Waiting {
+		namespaces = c.NamespacesChanged
+		if !p.NextFree.IsZero() {
+			limit = min(limit, p.NextFree.Sub(c.Clock.Now()))
+		}
+	}
+	select {
+	case <-c.watch.changed:
+	case <-c.ServicesChanged:
+	case <-namespaces:
+	case <-time.After(limit):
+	case <-ctx.Done():
+	}
+}
+
+// Pass reads, decides and writes once. If the Plan has steps, another pass is due. A write that has lost
+// against another writer is no error. Steps that fail do not stop the others (case D15).
+func (c *Controller) Pass(ctx context.Context) (plan.Plan, error) {
+	state, err := c.read(ctx)
+	if err != nil {
+		return plan.Plan{}, err
+	}
+	p := plan.Decide(state)
+	c.Observer.Planned(p)
+	began := time.Now()
+	for steps := range slices.Chunk(p.Steps, chunk) {
+		done, failed := c.write(ctx, steps)
+		if err = cmp.Or(err, failed); ctx.Err() != nil || done > 0 && time.Since(began) > planLife {
+			break
+		}
+	}
+	return p, err
+}

@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package loadbalancer
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"testing/synctest"
+
+	"github.com/allod/allod/agent/loadbalancer/plan"
+	"github.com/allod/allod/ipam/datastore/memstore"
+)
+
+// errand leaves work for a leader. After the work the Service "web" shows these addresses.
+type errand struct {
+	name, shows string
+	prepare     func(w *world)
+}
+
+var errands = []errand{
+	{"an assignment", a0 + "," + b0, func(w *world) { w.create("web", dualStack) }},
+	{"an adoption", a2, func(w *world) { w.create("web", otherShows(a2)) }},
+	{"another address", a3, func(w *world) { w.serve("web"); w.change("web", asksFor(a3)) }},
+	{"one family less", a0, func(w *world) { w.serve("web", dualStack); w.change("web", singleStack) }},
+	{"a new key", a0, func(w *world) { w.serve("web"); w.change("web", shares("k", 80)) }},
+	{"a move into a group", a0, func(w *world) { w.serve("mate", shares("k", 443)); w.serve("web"); w.change("web", shares("k", 80)) }},
+	{"a change of type", "", func(w *world) { w.serve("web"); w.change("web", clusterIP) }},
+}
+
+// each runs a test on a new world with the errand's work. Pauses between retries take no real time.
+func (e errand) each(t *testing.T, test func(w *world, l *leader)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		w := smallWorld(t)
+		e.prepare(w)
+		test(w, w.leader())
+	})
+}
+
+func (e errand) undisturbed(t *testing.T) (done *leader) {
+	e.each(t, func(w *world, l *leader) {
+		w.must(l.work())
+		done = l
+	})
+	return done
+}
+
+// A leader meets each fault at each write. The next leader completes the same work (INV-7).
+func TestEveryWriteFails(t *testing.T) {
+	for _, e := range errands {
+		t.Run(e.name, func(t *testing.T) {
+			t.Parallel()
+			plain := e.undisturbed(t)
+			for k := 1; k <= plain.writes(); k++ {
+				for _, fault := range memstore.WriteFaults() {
+					e.each(t, func(w *world, l *leader) {
+						w.t.(*testing.T).Logf("%s at write %d", fault, k)
+						if status := k - plain.faults.Writes(); status > 0 {
+							l.statusFaults[status] = fault
+						} else {
+							l.faults.Plan(k, fault)
+						}
+						_ = l.work() // it may fail
+						w.settle()
+						l.deliver()
+						if w.settle(); w.shows("web") != e.shows {
+							w.t.Fatalf("web shows %q, want %q", w.shows("web"), e.shows)
+						}
+					})
+				}
+			}
+		})
+	}
+}
+
+// A leader pauses before each of its calls. Meanwhile the user changes the Service, and another leader
+// does all work. Then the first goes on with its outdated plan (INV-1, INV-2, INV-8).
+func TestLeaderPausesAtEveryCall(t *testing.T) {
+	meanwhile := map[string]func(w *world){
+		"nothing":     func(*world) {},
+		"replacement": func(w *world) { w.remove("web"); w.create("web") },
+		"way back":    func(w *world) { w.change("web", ofClass(ourClass), dualStack, shares("", 80), asksFor(a0)) },
+	}
+	for _, e := range errands {
+		t.Run(e.name, func(t *testing.T) {
+			t.Parallel()
+			ops := e.undisturbed(t).faults.Ops()
+			const lastPass = 6 // its calls find nothing to do
+			for _, op := range ops[:len(ops)-lastPass] {
+				for name, do := range meanwhile {
+					e.each(t, func(w *world, l *leader) {
+						w.t.(*testing.T).Logf("%s before call %d, %s", name, op.Index, op)
+						l.interrupt(func(at memstore.Op) bool { return at.Index == op.Index }, func() {
+							do(w)
+							_ = w.leader().work() // settle repeats a failure
+						})
+						_ = l.work() // it may fail
+						w.settle()
+					})
+				}
+			}
+		})
+	}
+}
+
+// A Service whose status is refused gets an Event, and holds up no other Service (case D15).
+func TestOneStatusIsRefused(t *testing.T) {
+	w := smallWorld(t)
+	w.create("a")
+	w.create("b")
+	l := w.leader()
+	l.statusFaults[1] = memstore.LostRequest
+	if err := l.work(); err == nil {
+		t.Fatal("the pass has not failed")
+	}
+	refused, served := "a", "b"
+	if w.shows(refused) != "" {
+		refused, served = served, refused
+	}
+	if want := []string{fmt.Sprint(served, " ", plan.Assigned), fmt.Sprint(refused, " ", WriteFailed)}; !slices.Equal(w.events, want) {
+		t.Errorf("Events %q, want %q", w.events, want)
+	}
+}

@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package kubeservices reads Services from an API server and writes their status, for package
+// loadbalancer. It knows the rules of server-side apply, and none about addresses.
+package kubeservices
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"reflect"
+
+	"golang.org/x/sync/errgroup"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/fields"
+	"k8s.io/apimachinery/pkg/runtime"
+	core "k8s.io/client-go/kubernetes/typed/core/v1"
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/cache"
+
+	"github.com/allod/allod/agent/loadbalancer/plan"
+	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// Cluster implements loadbalancer.Cluster.
+type Cluster struct {
+	// ServicesChanged and NamespacesChanged hold a token after a change that may concern addresses.
+	ServicesChanged, NamespacesChanged chan struct{}
+
+	client core.CoreV1Interface
+	// services has nil for a Service that is of another type and lacks our condition.
+	services   *kubewatch.Objects[string, *plan.Service]
+	namespaces *kubewatch.Objects[string, pool.Namespace]
+}
+
+// New returns a Cluster. It makes no call.
+func New(cfg *rest.Config, log *slog.Logger) (*Cluster, error) {
+	cfg = rest.CopyConfig(cfg)
+	cfg.AcceptContentTypes, cfg.ContentType = runtime.ContentTypeProtobuf, runtime.ContentTypeProtobuf
+	client, err := core.NewForConfig(cfg)
+	if err != nil {
+		return nil, fmt.Errorf("client of the API server: %w", err)
+	}
+	const otherwise = "until they are, LoadBalancer Services may lack addresses"
+	c := &Cluster{client: client, ServicesChanged: make(chan struct{}, 1), NamespacesChanged: make(chan struct{}, 1)}
+	c.services = kubewatch.New(kubewatch.Source[string, *plan.Service]{
+		Resource: "services", Server: c.server("services", fields.Everything()), Trim: trimService,
+		Changed: signal(c.ServicesChanged), Same: sameService, Otherwise: otherwise, Log: log,
+	})
+	c.namespaces = kubewatch.New(kubewatch.Source[string, pool.Namespace]{
+		Resource: "namespaces", Server: c.server("namespaces", fields.Everything()), Trim: trimNamespace,
+		Changed: signal(c.NamespacesChanged), Same: func(x, y pool.Namespace) bool { return maps.Equal(x.Labels, y.Labels) }, Otherwise: otherwise, Log: log,
+	})
+	return c, nil
+}
+
+func (c *Cluster) server(resource string, which fields.Selector) *cache.ListWatch {
+	return cache.NewListWatchFromClient(c.client.RESTClient(), resource, metav1.NamespaceAll, which)
+}
+
+func signal(token chan<- struct{}) func() {
+	return func() {
+		select {
+		case token <- struct{}{}:
+		default: // there is a token already
+		}
+	}
+}
+
+func trimService(o metav1.Object) (uid string, trimmed *plan.Service, ok bool) {
+	s, ok := o.(*corev1.Service)
+	if ok && (s.Spec.Type == corev1.ServiceTypeLoadBalancer || meta.FindStatusCondition(s.Status.Conditions, plan.ConditionType) != nil) {
+		trimmed = new(Trim(s))
+	}
+	return string(o.GetUID()), trimmed, ok
+}
+
+func sameService(x, y *plan.Service) bool {
+	if x == nil || y == nil {
+		return x == y
+	}
+	before, after := *x, *y
+	before.Origin, after.Origin = nil, nil
+	return reflect.DeepEqual(before, after)
+}
+
+func trimNamespace(o metav1.Object) (string, pool.Namespace, bool) {
+	return o.GetName(), pool.Namespace{Name: o.GetName(), Labels: o.GetLabels()}, true // each namespace has its name as a label
+}
+
+// Run watches Services and namespaces until ctx ends, and returns the cause.
+func (c *Cluster) Run(ctx context.Context) error {
+	var g errgroup.Group
+	for _, watch := range []func(context.Context){c.services.Run, c.namespaces.Run} {
+		g.Go(func() error {
+			watch(ctx)
+			return context.Cause(ctx)
+		})
+	}
+	return g.Wait()
+}
+
+// Fault returns why Services or namespaces are not watched. The fault has been logged.
+func (c *Cluster) Fault() error { return errors.Join(c.services.Fault(), c.namespaces.Fault()) }
+
+// WaitSynced returns when both watches have their first list, or with an error when ctx ends.
+func (c *Cluster) WaitSynced(ctx context.Context) error {
+	return errors.Join(c.services.Wait(ctx), c.namespaces.Wait(ctx))
+}
+
+// Services implements loadbalancer.Cluster. Services of other types can be many, and only lose a
+// condition. They come from the watch.
+func (c *Cluster) Services(ctx context.Context) ([]*plan.Service, error) {
+	live := kubewatch.New(kubewatch.Source[string, *plan.Service]{
+		Resource: "services", Server: c.server("services", fields.OneTermEqualSelector("spec.type", string(corev1.ServiceTypeLoadBalancer))), Trim: trimService,
+	})
+	if err := live.Fill(ctx, func(int) {}); err != nil {
+		return nil, err
+	}
+	all := live.All()
+	for _, s := range c.services.All() {
+		if s != nil && !s.LoadBalancer {
+			if _, changed, _ := live.Get(s.UID); !changed {
+				all = append(all, s)
+			}
+		}
+	}
+	return all, nil
+}
+
+// Namespaces implements loadbalancer.Cluster.
+func (c *Cluster) Namespaces() map[string]map[string]string {
+	labels := map[string]map[string]string{}
+	for _, n := range c.namespaces.All() {
+		labels[n.Name] = n.Labels
+	}
+	return labels
+}

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kubeservices
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/allod/allod/agent/loadbalancer/plan"
+	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/ipam/datastore"
+)
+
+// fieldManager is our name in the managedFields of a Service.
+const fieldManager = "allod"
+
+// WriteStatus implements loadbalancer.Cluster by server-side apply. It writes nothing but the status
+// (case L25).
+func (c *Cluster) WriteStatus(ctx context.Context, s plan.Status) error {
+	read, _ := s.Service.Origin.(origin)
+	kind, status, o := types.ApplyPatchType, read.next(s), metav1.PatchOptions{FieldManager: fieldManager, Force: new(read.force(s))}
+	if s.Condition.Reason == "" && !s.Moves() && (read.otherOfCondition || !read.ownCondition) { // an apply removes only fields that are ours alone
+		kind, o.Force = types.StrategicMergePatchType, nil
+		status["conditions"] = []map[string]string{{"type": plan.ConditionType, "$patch": "delete"}}
+	}
+	body, err := json.Marshal(map[string]any{
+		"apiVersion": "v1", "kind": "Service", "status": status,
+		"metadata": map[string]string{"name": s.Service.Name, "resourceVersion": read.resourceVersion},
+	})
+	if err != nil {
+		return err
+	}
+	_, err = c.client.Services(s.Service.Namespace).Patch(ctx, s.Service.Name, kind, body, o, "status")
+	if apierrors.IsNotFound(err) || apierrors.IsConflict(err) && !apierrors.HasStatusCause(err, metav1.CauseTypeFieldManagerConflict) {
+		return fmt.Errorf("%w: %w", datastore.ErrConflict, err)
+	}
+	return kubewatch.Advised(err, "the verb patch on services/status")
+}
+
+// next returns the fields of the status that we are to own. The API server removes our other fields.
+func (o origin) next(s plan.Status) map[string]any {
+	status := map[string]any{}
+	if s.Moves() {
+		ingress := []corev1.LoadBalancerIngress{}
+		for _, a := range s.Addrs {
+			ingress = append(ingress, corev1.LoadBalancerIngress{IP: a.String(), IPMode: new(corev1.LoadBalancerIPModeVIP)})
+		}
+		status["loadBalancer"] = map[string]any{"ingress": ingress}
+		if len(ingress) == 0 && o.ownIngress { // leave no claim that would stop the next program
+			delete(status, "loadBalancer")
+		}
+	} else if o.ownIngress && len(o.status.LoadBalancer.Ingress) > 0 {
+		status["loadBalancer"] = o.status.LoadBalancer
+	}
+	if s.Condition.Reason != "" {
+		c := metav1.Condition{Type: plan.ConditionType, Status: metav1.ConditionTrue, Reason: string(s.Condition.Reason), Message: s.Condition.Message}
+		if s.Condition.Waits() {
+			c.Status = metav1.ConditionFalse
+		}
+		all := slices.Clone(o.status.Conditions)
+		meta.SetStatusCondition(&all, c) // keeps or sets the time of the transition
+		status["conditions"] = []*metav1.Condition{meta.FindStatusCondition(all, c.Type)}
+	}
+	return status
+}
+
+// force reports whether the write must override another field manager. It never overrides addresses. It
+// overrides a claim on our own condition, for example of a restore. And it overrides a claim on an empty
+// ingress list: the API server empties the list at a change of the type, and forgets to drop the claim.
+func (o origin) force(s plan.Status) bool {
+	if s.Moves() && o.otherOfIngress != "" {
+		return len(o.status.LoadBalancer.Ingress) == 0
+	}
+	return o.otherOfCondition
+}

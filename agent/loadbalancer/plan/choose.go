@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"math/big"
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// serve gives the owner of m an address of every family of m, or no new address at all (INV-11).
+func (d *decision) serve(m *member) {
+	var addrs []netip.Addr
+	for _, f := range m.Families {
+		if m.problem.Waits() {
+			return
+		}
+		var a netip.Addr
+		if a, m.problem = d.choose(m.owner, f); a.IsValid() && !d.pools.accept(m.wishes[f], a) {
+			m.problem = outvoted(m.wishes[f], a)
+		}
+		addrs = append(addrs, a)
+	}
+	if m.problem.Waits() {
+		return
+	}
+	for _, a := range addrs {
+		m.owner.gets[pool.FamilyOf(a)], d.given[a] = a, m.owner
+	}
+}
+
+// choose returns the address of one family for o, or why there is none. An owner never gets a new address
+// while it has one that satisfies its wish (cases L4, L7).
+func (d *decision) choose(o *owner, f pool.Family) (netip.Addr, Condition) {
+	w := o.wishes[f]
+	for _, a := range append([]netip.Addr{o.gets[f], o.has[f]}, d.of(o.handle, block.Allocated)...) {
+		if d.pools.accept(w, a) && pool.FamilyOf(a) == f && d.holds(o, a) && (o.shows(a) || d.shownBy[a] == nil) {
+			return a, Condition{}
+		}
+	}
+	if i := slices.IndexFunc(w.pools, func(name string) bool { return !d.pools.have(name) }); i >= 0 && o.has[f].IsValid() {
+		// The address may be from that pool (case L5).
+		return netip.Addr{}, NoPool.because("IP pool %s does not exist; create it, or correct annotation %s", w.pools[i], poolsKey[f])
+	}
+	from, skipped := d.eligible(o, f)
+	switch {
+	case len(from) == 0:
+		return netip.Addr{}, noPool(f, w, skipped)
+	case w.addr.IsValid():
+		if why := d.unavailable(o, from[0], w.addr); why.Waits() {
+			return netip.Addr{}, why
+		}
+		return w.addr, Condition{}
+	}
+	if a := cmp.Or(d.former(o, from), d.fresh(from)); a.IsValid() {
+		return a, Condition{}
+	}
+	return netip.Addr{}, d.exhausted(f, from, skipped)
+}
+
+// former returns an address that the intent of o lists, or that o has just released (case L12).
+func (d *decision) former(o *owner, from pools) netip.Addr {
+	released := d.of(o.handle, block.Cooling)
+	slices.SortStableFunc(released, func(x, y netip.Addr) int { return d.slots[y].Released.Compare(d.slots[x].Released) })
+	for _, a := range slices.Concat(d.intents[o.handle].Value.Addrs, released) {
+		for _, p := range from.around(a) {
+			if !d.queue(p).unassignable.Contains(a) && !d.unavailable(o, p, a).Waits() {
+				return a
+			}
+		}
+	}
+	return netip.Addr{}
+}
+
+// fresh returns the next free address. An address that a Service asks for comes last.
+func (d *decision) fresh(from pools) (last netip.Addr) {
+	taken := func(a netip.Addr) bool { return d.given[a] != nil || d.shownBy[a] != nil || d.intended[a] != "" }
+	for _, p := range from {
+		for a := range d.queue(p).free(taken) {
+			if !d.wished[a] {
+				return a
+			}
+			last = cmp.Or(last, a)
+		}
+	}
+	return last
+}
+
+// unavailable returns why o cannot get the address a of p, or the zero Condition.
+func (d *decision) unavailable(o *owner, p pool.Pool, a netip.Addr) Condition {
+	inUse := func(by string) Condition {
+		return AddressInUse.because("%s is in use by %s; free it there, share it with a sharing key, or ask for another address", a, by)
+	}
+	cidr, _ := p.BlockOf(a)
+	switch slot := d.slots[a]; {
+	case d.given[a] != nil:
+		return inUse(d.given[a].ServiceName())
+	case d.shownBy[a] != nil && !o.shows(a):
+		return inUse("Service " + d.shownBy[a][0].String())
+	case slot.State == block.Allocated:
+		return inUse(cmp.Or(slot.Active.ServiceName(), fmt.Sprintf("another owner (see kubectl allod who-has %s)", a)))
+	case slot.State == block.Cooling && slot.LastHandle != o.handle:
+		return AddressCooling.because("%s was released, and cools down for %v after its release; wait, or ask for another address",
+			a, slot.FreeAt(d.Cooldown).Sub(slot.Released))
+	case cmp.Or(d.intended[a], o.handle) != o.handle:
+		return inUse("the owner of IPAMHandle " + string(d.intended[a]))
+	case p.GatewayOf(cidr) == a:
+		return InvalidRequest.because("%s is the gateway of IP pool %s; ask for another address", a, p.Name)
+	case d.closed(a) != nil:
+		return NoPool.because("%s cannot be assigned: %v", a, d.closed(a))
+	}
+	return Condition{}
+}
+
+// exhausted explains that the eligible pools are full (case L17).
+func (d *decision) exhausted(f pool.Family, full pools, skipped []string) Condition {
+	var tried []string
+	for _, p := range full {
+		tally := pool.NewTally(p.Spec.CIDR, d.queue(p).unassignable)
+		u := tally.Usage()
+		tried = append(tried, fmt.Sprintf("IP pool %s, %s: %v in use or cooling down, %v reserved",
+			p.Name, p.Spec.CIDR, new(big.Int).Sub(u.Capacity, u.Reserved), u.Reserved))
+	}
+	return PoolExhausted.because("no %s address is free (%s); add an IPPool with allowedUses [LoadBalancer], or delete a Service: its address is free %v later",
+		f, listed(append(tried, skipped...), "; "), max(d.Cooldown, block.ServiceCooldown))
+}

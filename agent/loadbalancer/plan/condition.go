@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package plan
+
+import (
+	"fmt"
+	"strings"
+)
+
+// ConditionType is the type of our condition in the status of a Service.
+const ConditionType = "ipam.allod.io/Assigned"
+
+// Condition says whether a Service has the addresses that it asks for. The zero value means that the
+// Service has no such condition.
+type Condition struct {
+	Reason Reason
+	// Message has no figure that changes with other Services: each change would be a write for every
+	// waiting Service.
+	Message string
+}
+
+// Reason is the reason of a Condition, and of the Event that reports it.
+type Reason string
+
+// The reasons. The condition is true only for Assigned.
+const (
+	Assigned        Reason = "Assigned"
+	InvalidRequest  Reason = "InvalidRequest"
+	NoPool          Reason = "NoPool"
+	PoolExhausted   Reason = "PoolExhausted"
+	AddressInUse    Reason = "AddressInUse"
+	AddressCooling  Reason = "AddressCooling"
+	SharingConflict Reason = "SharingConflict"
+	StatusConflict  Reason = "StatusConflict"
+	Terminating     Reason = "Terminating"
+)
+
+// Waits reports whether the condition exists and is false.
+func (c Condition) Waits() bool { return c.Reason != "" && c.Reason != Assigned }
+
+// maxCause limits a text that quotes annotations. The API server refuses a message above 32 KiB.
+const maxCause = 2000
+
+// because returns a condition with this reason.
+func (r Reason) because(format string, args ...any) Condition {
+	return Condition{r, fmt.Sprintf("%.*s", maxCause, fmt.Sprintf(format, args...))}
+}
+
+// maxListed is the number of items that a message names.
+const maxListed = 8
+
+// listed joins the first items for a message, and counts the others.
+func listed[T any](items []T, separator string) string {
+	var texts []string
+	for _, item := range items[:min(len(items), maxListed)] {
+		texts = append(texts, fmt.Sprint(item))
+	}
+	if more := len(items) - maxListed; more > 0 {
+		texts = append(texts, fmt.Sprintf("%d more", more))
+	}
+	return strings.Join(texts, separator)
+}

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/ipam/pool"
+)
+
+// ForServices reports whether p is a pool for Services.
+func ForServices(p pool.Pool) bool { return slices.Contains(p.Spec.AllowedUses, pool.UseLoadBalancer) }
+
+// pools are all pools of the cluster.
+type pools []pool.Pool
+
+// around returns the pools that contain a. During a split there are two.
+func (ps pools) around(a netip.Addr) (out pools) {
+	for _, p := range ps {
+		if p.Spec.CIDR.Contains(a) {
+			out = append(out, p)
+		}
+	}
+	return out
+}
+
+// have reports whether a pool has this name or CIDR, or is a part of the pool that had it.
+func (ps pools) have(name string) bool {
+	return slices.ContainsFunc(ps, func(p pool.Pool) bool { return p.Named([]string{name}) || p.PartOf(name) })
+}
+
+// accept reports whether a satisfies w. The state of a pool does not count: no change of a pool takes an
+// address away (case L5).
+func (ps pools) accept(w wish, a netip.Addr) bool {
+	if w.addr.IsValid() {
+		return a == w.addr
+	}
+	return a.IsValid() && (len(w.pools) == 0 || slices.ContainsFunc(w.pools, ps.around(a).have))
+}
+
+// eligible returns the pools from which o may get a new address (INV-13), and why the other pools for
+// Services do not serve it. An address that o asks for names its pool.
+func (d *decision) eligible(o *owner, f pool.Family) (serve pools, skipped []string) {
+	w := o.wishes[f]
+	r := pool.Request{
+		Family: f, Requested: w.pools, Use: pool.UseLoadBalancer,
+		Namespace: pool.Namespace{Name: o.Namespace, Labels: d.Namespaces[o.Namespace]},
+	}
+	for _, p := range d.pools.around(w.addr) {
+		r.Requested = append(r.Requested, p.Name)
+	}
+	if w.addr.IsValid() && r.Requested == nil {
+		return nil, nil
+	}
+	selection := pool.Select(d.pools, r)
+	for _, s := range selection.Skipped {
+		if !w.isZero() || slices.ContainsFunc(d.pools, func(p pool.Pool) bool { return p.Name == s.Pool && ForServices(p) }) {
+			skipped = append(skipped, fmt.Sprintf("IP pool %s: %s", s.Pool, s.Reason))
+		}
+	}
+	if selection.NeedNamespace { // with the labels another pool may come first (INV-14)
+		return nil, skipped
+	}
+	return selection.Pools, skipped
+}
+
+// noPool explains that no pool is eligible.
+func noPool(f pool.Family, w wish, skipped []string) Condition {
+	what := fmt.Sprintf("an %s address", f)
+	if w.addr.IsValid() {
+		what = w.addr.String()
+	}
+	return NoPool.because("no IP pool can give %s (%s); create or correct an IPPool with allowedUses [LoadBalancer], or change the request",
+		what, cmp.Or(listed(skipped, "; "), "no pool for Services has such an address"))
+}

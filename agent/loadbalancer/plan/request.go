@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package plan
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// wish restricts the address of one family. The zero wish accepts every address.
+type wish struct {
+	addr  netip.Addr
+	pools []string // names or CIDRs, the best first
+}
+
+func (w wish) isZero() bool { return w.equal(wish{}) }
+
+func (w wish) equal(o wish) bool { return w.addr == o.addr && slices.Equal(w.pools, o.pools) }
+
+func (w wish) String() string {
+	if w.addr.IsValid() {
+		return w.addr.String()
+	}
+	return "an address of IP pool " + listed(w.pools, " or ")
+}
+
+// request is what the annotations and the spec of a Service ask for.
+type request struct {
+	wishes map[pool.Family]wish
+	notes  []string // about settings that have no effect
+}
+
+var poolsKey = map[pool.Family]string{pool.V4: annotation.IPv4PoolsKey, pool.V6: annotation.IPv6PoolsKey}
+
+// foreignKeys are annotations of other products, each with its counterpart. They are not obeyed.
+var foreignKeys = map[string]string{
+	"metallb.io/loadBalancerIPs":          annotation.AddrsKey,
+	"metallb.io/address-pool":             annotation.IPv4PoolsKey,
+	"metallb.io/allow-shared-ip":          annotation.SharingKey,
+	"metallb.universe.tf/loadBalancerIPs": annotation.AddrsKey,
+	"metallb.universe.tf/address-pool":    annotation.IPv4PoolsKey,
+	"metallb.universe.tf/allow-shared-ip": annotation.SharingKey,
+	"lbipam.cilium.io/ips":                annotation.AddrsKey,
+	"lbipam.cilium.io/sharing-key":        annotation.SharingKey,
+	"io.cilium/lb-ipam-ips":               annotation.AddrsKey,
+	"io.cilium/lb-ipam-sharing-key":       annotation.SharingKey,
+	"projectcalico.org/loadBalancerIPs":   annotation.AddrsKey,
+	"projectcalico.org/ipv4pools":         annotation.IPv4PoolsKey,
+	"projectcalico.org/ipv6pools":         annotation.IPv6PoolsKey,
+	"kube-vip.io/loadbalancerIPs":         annotation.AddrsKey,
+}
+
+// Reads reports whether [Decide] looks at the annotation with this key.
+func Reads(key string) bool { return annotation.Ours(key) || foreignKeys[key] != "" }
+
+// requestOf returns the request of s. The error has everything that is wrong with it.
+func requestOf(s *Service, among pools) (request, error) {
+	r := request{wishes: map[pool.Family]wish{}}
+	addrs, by, errAddrs := r.readAddrs(s)
+	_, errKey := sharingKey(s.Annotations[annotation.SharingKey])
+	errs := []error{errAddrs, errKey, annotation.Unknown("Service", s.Annotations,
+		annotation.AddrsKey, annotation.IPv4PoolsKey, annotation.IPv6PoolsKey, annotation.SharingKey)}
+	for _, a := range addrs {
+		switch f := pool.FamilyOf(a); {
+		case !slices.Contains(s.Families, f):
+			errs = append(errs, fmt.Errorf("%s: %s is %s, which spec.ipFamilies lacks; add the family, or remove the address", by, a, f))
+		case r.wishes[f].addr.IsValid():
+			errs = append(errs, fmt.Errorf("%s: %s and %s are both %s; a Service has one address of a family", by, r.wishes[f].addr, a, f))
+		default:
+			r.wishes[f] = wish{addr: a}
+		}
+	}
+	for _, f := range []pool.Family{pool.V4, pool.V6} {
+		names, err := readList(s, poolsKey[f], annotation.Strings)
+		switch a := r.wishes[f].addr; {
+		case names == nil:
+			errs = append(errs, err)
+		case !slices.Contains(s.Families, f):
+			r.note("annotation %s has no effect, because spec.ipFamilies lacks %s", poolsKey[f], f)
+		case !a.IsValid():
+			r.wishes[f] = wish{pools: names}
+		case !among.accept(wish{pools: names}, a): // case L24
+			errs = append(errs, fmt.Errorf("%s asks for %s, and annotation %s for %s; correct or remove one of the two",
+				by, a, poolsKey[f], wish{pools: names}))
+		}
+	}
+	if err := errors.Join(errs...); err != nil {
+		return request{}, err
+	}
+	for _, key := range slices.Sorted(maps.Keys(s.Annotations)) {
+		if ours := foreignKeys[key]; ours != "" && s.Annotations[ours] == "" {
+			r.note("Allod does not read annotation %s; use %s", key, ours)
+		}
+	}
+	return r, nil
+}
+
+func (r *request) note(format string, args ...any) {
+	r.notes = append(r.notes, fmt.Sprintf(format, args...))
+}
+
+// readAddrs returns the addresses that s asks for, and the name of the setting that has them.
+func (r *request) readAddrs(s *Service) (addrs []netip.Addr, by string, err error) {
+	const field = "spec.loadBalancerIP"
+	by = "annotation " + annotation.AddrsKey
+	addrs, err = readList(s, annotation.AddrsKey, annotation.Addrs)
+	old, errOld := parseList(field, s.LoadBalancerIP, annotation.Addrs)
+	switch {
+	case addrs == nil && err == nil:
+		return old, field, errOld
+	case errOld != nil, len(old) > 0 && !slices.Contains(addrs, old[0]):
+		r.note("%s has no effect beside %s", field, by)
+	}
+	return addrs, by, err
+}
+
+func readList[T any](s *Service, key string, parse func(name, value string) ([]T, error)) ([]T, error) {
+	return parseList("annotation "+key, s.Annotations[key], parse)
+}
+
+// parseList parses a JSON list, as pods have it, or entries with commas or blanks between them, as other
+// products have it. An empty value, which charts often leave, gives nil.
+func parseList[T any](name, value string, parse func(name, value string) ([]T, error)) ([]T, error) {
+	value = strings.TrimFunc(value, blank)
+	switch {
+	case value == "", value == "[]":
+		return nil, nil
+	case strings.ContainsAny(value, `[]{}"'`):
+		return parse(name, value)
+	}
+	text, err := json.Marshal(strings.FieldsFunc(value, func(c rune) bool { return c == ',' || c == ';' || blank(c) }))
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	return parse(name, string(text))
+}
+
+// blank reports whether c is white space or a byte order mark.
+func blank(c rune) bool { return unicode.IsSpace(c) || c == '\ufeff' }
+
+// maxKey is the longest name that a block records.
+const maxKey = 253
+
+func sharingKey(value string) (string, error) {
+	key := strings.TrimFunc(value, blank)
+	if len(key) > maxKey || strings.ContainsFunc(key, func(c rune) bool { return !unicode.IsPrint(c) || c == unicode.ReplacementChar }) {
+		return "", fmt.Errorf("annotation %s: want one line of text with at most %d bytes", annotation.SharingKey, maxKey)
+	}
+	return key, nil
+}

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package plan
+
+import (
+	"net/netip"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+	"unicode/utf8"
+
+	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/ipam/pool"
+)
+
+func dualStack(annotations map[string]string) *Service {
+	return &Service{Namespace: "shop", Name: "web", UID: "u", LoadBalancer: true, Families: []pool.Family{pool.V4, pool.V6}, Annotations: annotations}
+}
+
+func TestAddressesAsPeopleWriteThem(t *testing.T) {
+	v4, v6 := netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("2001:db8::a")
+	for _, value := range []string{
+		`["192.0.2.1", "2001:db8::a"]`, "192.0.2.1,2001:db8::a", "2001:DB8:0::A; 192.0.2.1", " 192.0.2.1 , 2001:db8::a,",
+		"\ufeff192.0.2.1\r\n\r\n2001:db8::a\r\n", "\ufeff[\"192.0.2.1\",\r\n\"2001:db8::a\"]\n",
+	} {
+		r, err := requestOf(dualStack(map[string]string{annotation.AddrsKey: value}), nil)
+		if err != nil || r.wishes[pool.V4].addr != v4 || r.wishes[pool.V6].addr != v6 {
+			t.Errorf("%q: %v, %v", value, r.wishes, err)
+		}
+	}
+	for _, empty := range []string{"", " \n", "[]"} {
+		if r, err := requestOf(dualStack(map[string]string{annotation.AddrsKey: empty}), nil); err != nil || len(r.wishes) > 0 {
+			t.Errorf("%q: %v, %v", empty, r.wishes, err)
+		}
+	}
+}
+
+func TestRefusedRequests(t *testing.T) {
+	for _, tc := range []struct{ key, value, want string }{
+		{annotation.AddrsKey, "192.0.2.1/32", `"192.0.2.1/32" is no IPv4 or IPv6 address`},
+		{annotation.AddrsKey, "::ffff:192.0.2.1", "is no IPv4 or IPv6 address"},
+		{annotation.AddrsKey, "192.0.2.1,192.0.2.2", "are both IPv4"},
+		{annotation.AddrsKey, "[192.0.2.1]", "want a JSON list"},
+		{annotation.AddrsKey, strings.Repeat("1", 9000), "longer than 8192 bytes"},
+		{annotation.IPv4PoolsKey, "a,a", `"a" is there twice`},
+		{annotation.SharingKey, "two\nlines", "want one line"},
+		{annotation.SharingKey, strings.Repeat("k", 254), "at most 253 bytes"},
+		{annotation.FamiliesKey, `["IPv4"]`, "unknown; known are"},
+		{"ipam.allod.io/sharingkey", "k", "unknown; known are"},
+	} {
+		if _, err := requestOf(dualStack(map[string]string{tc.key: tc.value}), nil); err == nil || !strings.Contains(err.Error(), tc.want) || !strings.Contains(err.Error(), tc.key) {
+			t.Errorf("%s: %.40q: %v; want %q", tc.key, tc.value, err, tc.want)
+		}
+	}
+}
+
+func TestSettingsWithoutEffectAreNamed(t *testing.T) {
+	s := dualStack(map[string]string{"metallb.io/address-pool": "public", annotation.IPv6PoolsKey: "v6"})
+	s.Families = s.Families[:1]
+	r, err := requestOf(s, nil)
+	want := []string{
+		"annotation ipam.allod.io/ipv6pools has no effect, because spec.ipFamilies lacks IPv6",
+		"Allod does not read annotation metallb.io/address-pool; use ipam.allod.io/ipv4pools",
+	}
+	if err != nil || !slices.Equal(r.notes, want) {
+		t.Errorf("%q, %v", r.notes, err)
+	}
+}
+
+// Any request gets one status that the API server accepts: a valid condition, and all addresses or none.
+func FuzzRequest(f *testing.F) {
+	f.Add("", "", "", "")
+	f.Add(`["192.0.2.1"]`, "v4", "key", "")
+	f.Add("", "192.0.2.0/30, missing", "\xff", "192.0.2.2")
+	f.Add("192.0.2.1;fe80::1%eth0", "{", " ", "x")
+	var all []pool.Pool
+	for name, cidr := range map[string]string{"v4": "192.0.2.0/30", "v6": "2001:db8::/64"} {
+		spec := pool.Spec{CIDR: netip.MustParsePrefix(cidr), AllowedUses: []pool.Use{pool.UseLoadBalancer}}
+		all = append(all, pool.Pool{Name: name, Spec: spec.WithDefaults()})
+	}
+	all = pool.Admit(all, nil)
+	f.Fuzz(func(t *testing.T, addrs, pools, key, field string) {
+		s := dualStack(map[string]string{annotation.AddrsKey: addrs, annotation.IPv4PoolsKey: pools, annotation.SharingKey: key})
+		s.LoadBalancerIP = field
+		p := Decide(State{Settings: Settings{Classes: []string{""}}, Now: time.Unix(1, 0), Pools: all, Services: []*Service{s}})
+		if len(p.Steps) != 1 || len(p.Steps[0].Statuses) != 1 {
+			t.Fatalf("steps: %+v", p.Steps)
+		}
+		got, want := p.Steps[0].Statuses[0], 2
+		if got.Condition.Waits() {
+			want = 0
+		}
+		if text := got.Condition.Message; len(got.Addrs) != want || len(p.Steps[0].Bookings) != want || text == "" || len(text) > 32<<10 || !utf8.ValidString(text) {
+			t.Errorf("step: %+v", p.Steps[0])
+		}
+		if addrs+pools+key+field == "" && want == 0 {
+			t.Errorf("a plain request waits: %+v", got.Condition)
+		}
+	})
+}

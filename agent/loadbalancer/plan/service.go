@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package plan
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// Service is the part of a Service that decides about its addresses.
+type Service struct {
+	Namespace, Name, UID string
+	Created              time.Time
+	Deleting             bool              // only finalizers hold it
+	Annotations          map[string]string // those that [Reads] selects
+
+	LoadBalancer   bool   // spec.type is LoadBalancer
+	Class          string // "": none
+	Families       []pool.Family
+	LoadBalancerIP string
+	Ports          []string // "TCP/80", sorted
+	Local          bool     // spec.externalTrafficPolicy is Local
+	Selector       string   // sorted by key
+
+	Shown []netip.Addr // the addresses of status.loadBalancer.ingress
+	// OtherWriter is another field manager that owns the ingress list. "" if the list is empty.
+	OtherWriter string
+	Condition   Condition
+
+	// Origin is for the writer of the status. Decide passes it on unchanged.
+	Origin any
+}
+
+// String returns NAMESPACE/NAME.
+func (s *Service) String() string { return s.Namespace + "/" + s.Name }
+
+// Owner returns the sharing group that s names, or else s alone.
+func (s *Service) Owner() block.Owner {
+	if key, _ := sharingKey(s.Annotations[annotation.SharingKey]); key != "" {
+		return block.Owner{Namespace: s.Namespace, SharingKey: key}
+	}
+	return s.alone()
+}
+
+func (s *Service) alone() block.Owner {
+	return block.Owner{Namespace: s.Namespace, Service: s.Name, ServiceUID: s.UID}
+}
+
+// Keeps reports whether s may need an address that is recorded for o: s shows the address, or s
+// belongs to o.
+func (s *Service) Keeps(a netip.Addr, o block.Owner) bool {
+	return s.LoadBalancer && (s.shows(a) || o == s.Owner())
+}
+
+func (s *Service) shows(a netip.Addr) bool { return slices.Contains(s.Shown, a) }
+
+// byAge puts the oldest Service first. Creation times have whole seconds, so names decide often.
+func byAge(x, y *Service) int {
+	return cmp.Or(x.Created.Compare(y.Created), strings.Compare(x.Namespace, y.Namespace), strings.Compare(x.Name, y.Name))
+}

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"hash/crc32"
+	"net/netip"
+	"slices"
+	"strings"
+)
+
+// admit makes those applicants members of o that can share an address, and returns the others. It judges
+// the whole group anew each time (case L18).
+func (d *decision) admit(o *owner, applicants []*member) (refused []*member) {
+	slices.SortStableFunc(applicants, func(x, y *member) int { return cmp.Compare(d.rank(o, x), d.rank(o, y)) })
+	for _, m := range applicants {
+		if why := d.refusal(o, m); why.Waits() {
+			m.problem, refused = cmp.Or(m.problem, why), append(refused, m)
+			continue
+		}
+		d.join(o, m)
+	}
+	return refused
+}
+
+// The ranks of applicants. In a conflict the lower rank wins, and then the older Service.
+const (
+	unchangedHolder = iota // shows the group's address, on the terms on which it was admitted
+	changedHolder
+	newcomerWithAddress
+	newcomer
+)
+
+func (d *decision) rank(o *owner, m *member) int {
+	switch {
+	case len(m.Shown) == 0:
+		return newcomer
+	case !slices.ContainsFunc(m.Shown, func(a netip.Addr) bool { return d.holds(o, a) }):
+		return newcomerWithAddress
+	case strings.HasSuffix(m.Condition.Message, m.terms()):
+		return unchangedHolder
+	}
+	return changedHolder
+}
+
+// terms describes the settings of s that decide about sharing. The text ends the condition of a member. A
+// Service has no generation, so only this text tells which member has changed.
+func (s *Service) terms() string {
+	settings := fmt.Sprint(s.Ports)
+	if s.Local {
+		settings += "Local " + s.Selector
+	}
+	return fmt.Sprintf("in sharing group %q with %s (spec %08x)", s.Owner().SharingKey, listed(s.Ports, ", "), crc32.ChecksumIEEE([]byte(settings)))
+}
+
+// refusal returns why m cannot join o, or the zero Condition. A newcomer cannot move the group.
+func (d *decision) refusal(o *owner, m *member) Condition {
+	for _, mate := range o.members {
+		if why := conflict(m.Service, mate.Service); why != "" {
+			return SharingConflict.because("the Service cannot share an address with Service %s: %s; change one of the two, or use another sharing key", mate, why)
+		}
+	}
+	if o.SharingKey == "" || d.rank(o, m) <= changedHolder {
+		return Condition{}
+	}
+	for _, f := range m.Families {
+		if w, a := m.wishes[f], o.has[f]; a.IsValid() && !d.pools.accept(w, a) && !w.equal(o.wishes[f]) {
+			return outvoted(w, a)
+		}
+	}
+	return m.problem
+}
+
+// conflict returns why two Services cannot have one address, or "".
+func conflict(x, y *Service) string {
+	switch i := slices.IndexFunc(x.Ports, func(port string) bool { return slices.Contains(y.Ports, port) }); {
+	case i >= 0:
+		return "both have port " + x.Ports[i]
+	case x.Local != y.Local:
+		return "their externalTrafficPolicy differs"
+	case x.Local && (x.Selector != y.Selector || x.Selector == ""):
+		return "with externalTrafficPolicy Local both need the same selector"
+	}
+	return ""
+}
+
+func outvoted(w wish, shared netip.Addr) Condition {
+	return SharingConflict.because("the Service asks for %s, and its sharing group has %s; make the requests of all members agree, or use another sharing key", w, shared)
+}
+
+// commonWish returns the wish that counts for a group that has the address has, or none. If the two wishes
+// contradict each other, the group stays where it is, or else follows the first.
+func (d *decision) commonWish(first, next wish, has netip.Addr) wish {
+	accept := d.pools.accept
+	switch {
+	case first.isZero(), accept(first, next.addr):
+		return next
+	case accept(next, first.addr), accept(first, has), !accept(next, has):
+		return first
+	}
+	return next
+}

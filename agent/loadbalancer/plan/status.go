@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package plan
+
+import (
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// Status is the status that a Service is to have.
+type Status struct {
+	Service   *Service // as it was read; the write must fail if the Service has changed since
+	Addrs     []netip.Addr
+	Condition Condition
+}
+
+// Moves reports whether the Service is to show other addresses than it does. Their order and the other
+// fields of the ingress list do not count (case L8).
+func (s Status) Moves() bool { return !slices.Equal(set(s.Addrs), set(s.Service.Shown)) }
+
+// set returns the addresses in order, once each.
+func set(addrs ...[]netip.Addr) []netip.Addr {
+	return slices.Compact(slices.SortedFunc(slices.Values(slices.Concat(addrs...)), netip.Addr.Compare))
+}
+
+// changed returns the statuses that have to be written.
+func changed(statuses ...Status) []Status {
+	return slices.DeleteFunc(statuses, func(s Status) bool { return !s.Moves() && s.Condition == s.Service.Condition })
+}
+
+func (d *decision) statusOf(m *member) Status {
+	s := Status{Service: m.Service, Condition: m.problem}
+	if !m.problem.Waits() {
+		for _, f := range m.Families {
+			s.Addrs = append(s.Addrs, m.owner.gets[f])
+		}
+		s.Condition = Assigned.because("the Service has %s", listed(s.Addrs, " and "))
+	} else if s.Addrs = d.keptBy(m); s.Addrs != nil {
+		s.Condition.Message += "; meanwhile the Service keeps " + listed(s.Addrs, " and ")
+	}
+	s = s.writable()
+	parts := append([]string{s.Condition.Message}, m.notes...)
+	if m.owner.SharingKey != "" {
+		parts = append(parts, m.terms())
+	}
+	s.Condition.Message = strings.Join(parts, "; ")
+	return s
+}
+
+// keptBy returns the addresses of a Service that waits. The Service keeps its own addresses and follows
+// its group. It loses the addresses of other owners (INV-1).
+func (d *decision) keptBy(m *member) (kept []netip.Addr) {
+	for _, a := range m.Shown {
+		switch o, f := m.owner, pool.FamilyOf(a); {
+		case d.given[a] == nil && d.slots[a].State != block.Allocated: // not ours to take away (case L9)
+		case !slices.Contains(m.Families, f):
+			continue
+		case d.pools.accept(m.wishes[f], o.gets[f]):
+			a = o.gets[f]
+		case !d.holds(o, a):
+			a = o.has[f]
+		}
+		if a.IsValid() && !slices.Contains(kept, a) {
+			kept = append(kept, a)
+		}
+	}
+	return kept
+}
+
+// statusAfterUs returns the status of a Service to which we assign nothing. A Service whose class is no
+// longer served keeps its addresses. Our condition goes with the last of our addresses.
+func (d *decision) statusAfterUs(service *Service) Status {
+	s := Status{Service: service, Addrs: slices.DeleteFunc(slices.Clone(service.Shown), func(a netip.Addr) bool { return ours(d.slots[a]) })}
+	if s.Moves() && !d.serves(service) {
+		return Status{service, service.Shown, service.Condition}
+	}
+	return s.writable()
+}
+
+// writable returns s, or a report that s would overwrite the addresses of another program.
+func (s Status) writable() Status {
+	if !s.Moves() || s.Service.OtherWriter == "" {
+		return s
+	}
+	want := "no address"
+	if len(s.Addrs) > 0 {
+		want = listed(s.Addrs, " and ")
+	}
+	why := StatusConflict.because("the Service is to have %s, but field manager %q has written status.loadBalancer.ingress; "+
+		`stop that program if it assigns addresses, then run: kubectl -n %s patch service %s --subresource=status --type=merge -p '{"status":{"loadBalancer":{"ingress":null}}}'`,
+		want, s.Service.OtherWriter, s.Service.Namespace, s.Service.Name)
+	if s.Condition.Waits() {
+		why.Message = s.Condition.Message + "; " + why.Message
+	}
+	return Status{s.Service, s.Service.Shown, why}
+}

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package plan
+
+import (
+	"maps"
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+)
+
+// Step has the writes for one owner, in the order of the fields. After a write has failed, the later ones
+// must not be made.
+type Step struct {
+	// Intent, unless nil, has the new value with the revision that was read. An intent without addresses
+	// is to be deleted.
+	Intent   *Intent
+	Bookings []ipam.Booking
+	Statuses []Status
+	// Releases are addresses that no Service showed when the Services were read.
+	Releases []ipam.Holding
+}
+
+// stepOf returns the writes that give o its addresses and its members these statuses.
+func (d *decision) stepOf(o *owner, statuses []Status) Step {
+	step := Step{Statuses: changed(statuses...)}
+	needed := set(slices.Collect(maps.Values(o.has)), slices.Collect(maps.Values(o.gets)))
+	for _, a := range needed {
+		k := ipam.Booking{Addr: a, Handle: o.handle, Type: block.LoadBalancer, Owner: o.Owner}
+		switch slot := d.slots[a]; {
+		case slot.State != block.Allocated:
+			k.New = !o.shows(a)
+		case slot.Unknown():
+			continue
+		case slot.Handle != o.handle, !o.shows(a) && slices.ContainsFunc(step.Statuses, Status.Moves):
+			k.Replaces = slot.Seq // another leader may be about to release an address that nobody shows
+		default:
+			continue
+		}
+		step.Bookings = append(step.Bookings, k)
+	}
+	held := d.of(o.handle, block.Allocated)
+	for _, a := range held {
+		if d.given[a] == nil && d.shownBy[a] == nil {
+			step.Releases = append(step.Releases, d.holding(a))
+		}
+	}
+	next := datastore.Handle{Addrs: set(needed, held)}
+	next.Releasing = len(step.Releases) > 0 && len(step.Releases) == len(next.Addrs)
+	in, exists := d.intents[o.handle]
+	if !slices.Equal(next.Addrs, in.Value.Addrs) || next.Releasing != in.Value.Releasing || exists && len(next.Addrs) == 0 {
+		in.Key, in.Value = o.handle, next
+		step.Intent = &in
+	}
+	return step
+}
+
+// holding returns the allocation of a with its identity (INV-8).
+func (d *decision) holding(a netip.Addr) ipam.Holding {
+	h := ipam.Holding{Addr: a, Attributes: ipam.Attributes{Slot: d.slots[a]}}
+	for _, e := range d.Blocks {
+		if e.Key.Contains(a) {
+			h.Block, h.BlockUID = e.Key, e.UID
+		}
+	}
+	return h
+}
+
+// urgentFirst drops the empty steps, and puts those last that change no address.
+func urgentFirst(steps []Step) []Step {
+	var urgent, later []Step
+	for _, s := range steps {
+		switch {
+		case len(s.Bookings)+len(s.Releases) > 0, slices.ContainsFunc(s.Statuses, Status.Moves):
+			urgent = append(urgent, s)
+		case s.Intent != nil, len(s.Statuses) > 0:
+			later = append(later, s)
+		}
+	}
+	return append(urgent, later...)
+}

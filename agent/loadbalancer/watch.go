@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package loadbalancer
+
+import (
+	"context"
+	"fmt"
+	"hash/fnv"
+	"iter"
+	"net/netip"
+	"sync"
+	"sync/atomic"
+
+	"github.com/allod/allod/agent/loadbalancer/plan"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// Tap returns s with watches that also inform c. The collector watches all these tables anyway, so c needs
+// no watches of its own. Each table must have one watch at a time.
+func (c *Controller) Tap(s datastore.Store) datastore.Store {
+	w := c.watch
+	s.Blocks = tap(w, s.Blocks, w.noteBlock)
+	s.Handles = tap(w, s.Handles, func(c datastore.Change[block.HandleID, datastore.Handle]) bool {
+		return ipam.IsServiceHandle(c.Entry.Key)
+	})
+	s.Pools = tap(w, s.Pools, w.notePool)
+	s.Reservations = tap(w, s.Reservations, always)
+	s.Config = tap(w, s.Config, always)
+	return s
+}
+
+// Needed reports whether the watches have seen a pool for Services.
+func (c *Controller) Needed() bool { return c.watch.sawPool.Load() }
+
+func always[V any](datastore.Change[string, V]) bool { return true }
+
+// storeWatch has what a Controller learns from the watches of the store.
+type storeWatch struct {
+	changed chan struct{} // holds a token after a change that concerns Services
+	synced  chan struct{} // closed when all blocks have been seen once
+	once    sync.Once
+	sawPool atomic.Bool
+
+	mu sync.Mutex
+	// blocks are the blocks that Services may have addresses in. An entry stays if its block was deleted
+	// while the watch was broken; that only makes a query longer.
+	blocks map[netip.Prefix]blockSummary
+}
+
+type blockSummary struct {
+	pool   string
+	owners uint64 // a hash. It leaves out sequences, or a pass that renews a slot and then fails would start the next at once
+}
+
+func newStoreWatch() *storeWatch {
+	return &storeWatch{changed: make(chan struct{}, 1), synced: make(chan struct{}), blocks: map[netip.Prefix]blockSummary{}}
+}
+
+// pools returns the pools that the blocks of Services name. Such a pool may be gone, or have another use.
+func (w *storeWatch) pools() (names []string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, b := range w.blocks {
+		names = append(names, b.pool)
+	}
+	return names
+}
+
+// notePool reports whether a change concerns Services.
+func (w *storeWatch) notePool(c datastore.Change[string, pool.Pool]) bool {
+	if !plan.ForServices(c.Entry.Value) {
+		return false
+	}
+	w.sawPool.Store(true)
+	return true
+}
+
+// noteBlock applies a change, and reports whether it concerns Services.
+func (w *storeWatch) noteBlock(c datastore.Change[netip.Prefix, block.Block]) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	before := w.blocks[c.Entry.Key]
+	switch b := c.Entry.Value; {
+	case c.Kind == datastore.Synced:
+		w.once.Do(func() { close(w.synced) })
+	case c.Kind == datastore.Put && forServices(b):
+		owners := fnv.New64()
+		for a, s := range b.All() {
+			fmt.Fprintln(owners, a, s.Handle, s.Released.UnixNano())
+		}
+		w.blocks[b.CIDR] = blockSummary{b.Pool, owners.Sum64()}
+	default:
+		delete(w.blocks, c.Entry.Key)
+	}
+	return w.blocks[c.Entry.Key] != before
+}
+
+func forServices(b block.Block) bool {
+	for _, s := range b.All() {
+		if s.Type == block.LoadBalancer {
+			return true
+		}
+	}
+	return false
+}
+
+// tapped is a table whose watch calls see with each change.
+type tapped[K comparable, V any] struct {
+	datastore.Table[K, V]
+	see func(datastore.Change[K, V])
+}
+
+// tap makes the changes of t that matter start a pass. So does a new watch, which may have missed a deletion.
+func tap[K comparable, V any](w *storeWatch, t datastore.Table[K, V], matters func(datastore.Change[K, V]) bool) datastore.Table[K, V] {
+	return tapped[K, V]{t, func(c datastore.Change[K, V]) {
+		if matters(c) || c.Kind == datastore.Synced {
+			select {
+			case w.changed <- struct{}{}:
+			default: // a pass is due already
+			}
+		}
+	}}
+}
+
+// Watch implements datastore.Table.
+func (t tapped[K, V]) Watch(ctx context.Context) iter.Seq2[datastore.Change[K, V], error] {
+	return func(yield func(datastore.Change[K, V], error) bool) {
+		for c, err := range t.Table.Watch(ctx) {
+			if err == nil {
+				t.see(c)
+			}
+			if !yield(c, err) {
+				return
+			}
+		}
+	}
+}
