@@ -17,8 +17,8 @@ func access(o config.GC) []kube.Access {
 	of := func(kind, part string, verbs ...string) kube.Access {
 		return kube.Access{Group: v1alpha1.Group, Resource: v1alpha1.Resource(kind).Resource + part, Verbs: verbs}
 	}
-	// Without the rights for VMs the collector is ready, and collects the addresses of pods.
-	forVMs := func(r schema.GroupVersionResource, verbs ...string) kube.Access {
+	// Without the rights for VMs and Services the collector is ready, and collects the addresses of pods.
+	optional := func(r schema.GroupVersionResource, verbs ...string) kube.Access {
 		return kube.Access{Group: r.Group, Resource: r.Resource, Verbs: verbs, Optional: true}
 	}
 	const leases = "coordination.k8s.io"
@@ -31,9 +31,13 @@ func access(o config.GC) []kube.Access {
 		of(v1alpha1.KindAffinity, "", "get", "list", "watch", "create", "update", "delete"),
 		{Resource: "pods", Verbs: []string{"get", "list", "watch"}},
 		{Resource: "nodes", Verbs: []string{"get", "list", "watch"}},
-		forVMs(v1alpha1.Resource(v1alpha1.KindHandle), "get", "list", "watch", "create", "update", "delete"),
-		forVMs(kubefacts.VMResource, "get", "list", "watch"),
-		forVMs(kubefacts.VMIResource, "get", "list", "watch"),
+		optional(v1alpha1.Resource(v1alpha1.KindHandle), "get", "list", "watch", "create", "update", "delete"),
+		optional(kubefacts.VMResource, "get", "list", "watch"),
+		optional(kubefacts.VMIResource, "get", "list", "watch"),
+		optional(v1alpha1.Resource(v1alpha1.KindBlock), "create"),
+		optional(schema.GroupVersionResource{Resource: "services"}, "list", "watch"),
+		optional(schema.GroupVersionResource{Resource: "services/status"}, "patch"),
+		optional(schema.GroupVersionResource{Resource: "namespaces"}, "list", "watch"),
 		kube.ServicesAccess,
 		{Group: leases, Resource: "leases", Verbs: []string{"create"}, Namespace: o.LeaseNamespace},
 		{Group: leases, Resource: "leases", Verbs: []string{"get", "update"}, Namespace: o.LeaseNamespace, Name: o.LeaseName},

@@ -24,6 +24,9 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/loadbalancer"
+	"github.com/allod/allod/agent/loadbalancer/kubeservices"
+	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
@@ -42,17 +45,19 @@ type Collector struct {
 	election *election
 
 	// On a replica that stands by, the fields below are unused and cost nothing.
-	facts   *kubefacts.Facts
-	runner  *gc.Runner
-	report  *reporter
-	passNow chan struct{} // a value starts the next pass early
+	facts    *kubefacts.Facts
+	runner   *gc.Runner
+	report   *reporter
+	services *kubeservices.Cluster
+	balancer *loadbalancer.Controller
+	passNow  chan struct{} // a value starts the next pass early
 }
 
 // New returns a Collector. It makes no call and does not listen. callLog is the file of the log of
 // API calls; "" for no log.
 func New(o config.GC, version, callLog string, log *slog.Logger) (*Collector, error) {
 	c := &Collector{o: o, log: log, registry: prometheus.NewRegistry(), passNow: make(chan struct{}, 1)}
-	c.process, c.metrics = obs.NewProcess(c.registry, version), gc.NewMetrics(opStatus, opEvent, opOwners, opVMs)
+	c.process, c.metrics = obs.NewProcess(c.registry, version), gc.NewMetrics(opStatus, opEvent, opOwners, opVMs, opServices)
 	c.registry.MustRegister(c.metrics)
 
 	agent := "allod-agent/" + version + " (gc)"
@@ -116,18 +121,26 @@ func (c *Collector) work(cfg *rest.Config) error {
 	if c.facts, err = kubefacts.New(cfg, c.log); err != nil {
 		return err
 	}
-	services, err := kube.NewServices(cfg)
+	if c.services, err = kubeservices.New(cfg, c.log); err != nil {
+		return err
+	}
+	ranges, err := kube.NewServices(cfg)
 	if err != nil {
 		return err
 	}
 	c.report = newReporter(c.metrics, c.log)
-	c.report.occupied = (&occupants{nodes: c.facts.Nodes, services: services.Occupied, log: c.log}).all
+	c.report.occupied = (&occupants{nodes: c.facts.Nodes, services: ranges.Occupied, log: c.log}).all
 	c.report.write, c.report.writeEvent = store.ReportPool, newEvents(client).about
+	library := ipam.New(store.Store(), ipam.Options{Clock: store, Log: c.log, Retried: c.process.Retried})
+	c.balancer = loadbalancer.New(loadbalancer.Options{
+		Settings: plan.Settings{Classes: c.o.LoadBalancerClasses, Withdraw: c.o.LoadBalancerWithdraw},
+		Store:    store.Store(), Clock: store, Client: library,
+		Cluster: c.services, ServicesChanged: c.services.ServicesChanged, NamespacesChanged: c.services.NamespacesChanged,
+		Observer: serviceReporter{c.metrics, newEvents(client), c.log}, Log: c.log,
+	})
 	c.runner = gc.NewRunner(gc.Options{
-		Store:  store.Store(),
-		Clock:  store,
-		Client: ipam.New(store.Store(), ipam.Options{Clock: store, Log: c.log, Retried: c.process.Retried}),
-		Facts:  c.facts, Live: c.facts.Live(), Log: c.log, Observer: c.report, Hurry: c.passNow, Workers: c.o.ReleaseWorkers,
+		Store: c.balancer.Tap(store.Store()), Clock: store, Client: library,
+		Facts: c.facts, Live: c.facts.Live(), Log: c.log, Observer: c.report, Hurry: c.passNow, Workers: c.o.ReleaseWorkers,
 	})
 	return nil
 }
@@ -155,7 +168,7 @@ func (c *Collector) collect(ctx context.Context) error {
 	c.metrics.Lead(true)
 	defer c.metrics.Lead(false)
 	g, ctx := errgroup.WithContext(ctx)
-	for _, part := range []func(context.Context) error{c.facts.Run, c.runner.Run, c.report.run, c.startPasses} {
+	for _, part := range []func(context.Context) error{c.facts.Run, c.runner.Run, c.report.run, c.startPasses, c.services.Run, c.serveServices} {
 		g.Go(func() error { return part(ctx) })
 	}
 	if err := g.Wait(); !errors.Is(err, context.Canceled) && !errors.Is(err, errLost) {
@@ -198,14 +211,17 @@ func (c *Collector) startPasses(ctx context.Context) error {
 	return g.Wait()
 }
 
-// countFault counts a failure while pods, nodes or VMs are not watched. Passes go on meanwhile, but
-// find no leak of such owners.
+// countFault counts a failure while pods, nodes, VMs or Services are not watched. Passes go on
+// meanwhile, but find no leak of such owners.
 func (c *Collector) countFault() {
 	if c.facts.Fault() != nil { // Fault has been logged
 		c.metrics.Failed(opOwners)
 	}
 	if c.facts.VMFault() != nil {
 		c.metrics.Failed(opVMs)
+	}
+	if c.services.Fault() != nil && c.balancer.Needed() {
+		c.metrics.Failed(opServices)
 	}
 }
 

@@ -3,6 +3,7 @@
 package collector
 
 import (
+	"cmp"
 	"context"
 
 	corev1 "k8s.io/api/core/v1"
@@ -17,12 +18,12 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// events writes Events about pools. client-go's correlator joins Events with the same text and
-// limits the number for each pool. client-go's recorder is not used: it writes from a goroutine
-// that nobody can wait for, so it could write without the lease. events is not safe for concurrent
-// use.
+// events writes Events about pools and Services. client-go's correlator joins Events with the same text and
+// limits the number for each object. client-go's recorder is not used: it writes from a goroutine
+// that nobody can wait for, so it could write without the lease. Calls about different objects may
+// run at the same time.
 type events struct {
-	client     client.EventInterface // of the namespace eventsIn
+	client     client.EventsGetter
 	correlator *record.EventCorrelator
 }
 
@@ -33,18 +34,22 @@ const eventsIn = metav1.NamespaceDefault
 const component = "allod-gc"
 
 func newEvents(c client.EventsGetter) *events {
-	return &events{c.Events(eventsIn), record.NewEventCorrelatorWithOptions(record.CorrelatorOptions{})}
+	return &events{c, record.NewEventCorrelatorWithOptions(record.CorrelatorOptions{})}
 }
 
-// about writes an Event. kind is corev1.EventTypeNormal or EventTypeWarning.
+// about writes an Event about a pool. kind is corev1.EventTypeNormal or EventTypeWarning.
 func (e *events) about(ctx context.Context, p pool.Pool, kind, reason, message string) error {
-	now := metav1.Now()
+	return e.write(ctx, corev1.ObjectReference{
+		APIVersion: v1alpha1.APIVersion, Kind: v1alpha1.KindPool, Name: p.Name, UID: types.UID(p.UID),
+	}, kind, reason, message)
+}
+
+func (e *events) write(ctx context.Context, about corev1.ObjectReference, kind, reason, message string) error {
+	now, namespace := metav1.Now(), cmp.Or(about.Namespace, eventsIn)
 	got, err := e.correlator.EventCorrelate(&corev1.Event{
-		ObjectMeta: metav1.ObjectMeta{Namespace: eventsIn, Name: util.GenerateEventName(p.Name, now.UnixNano())},
-		InvolvedObject: corev1.ObjectReference{
-			APIVersion: v1alpha1.APIVersion, Kind: v1alpha1.KindPool, Name: p.Name, UID: types.UID(p.UID),
-		},
-		Type: kind, Reason: reason, Message: message, Count: 1, FirstTimestamp: now, LastTimestamp: now,
+		ObjectMeta:     metav1.ObjectMeta{Namespace: namespace, Name: util.GenerateEventName(about.Name, now.UnixNano())},
+		InvolvedObject: about,
+		Type:           kind, Reason: reason, Message: message, Count: 1, FirstTimestamp: now, LastTimestamp: now,
 		Source: corev1.EventSource{Component: component}, ReportingController: component,
 	})
 	if err != nil || got.Skip {
@@ -53,11 +58,11 @@ func (e *events) about(ctx context.Context, p pool.Pool, kind, reason, message s
 	var stored *corev1.Event
 	again := got.Event.Count > 1
 	if again {
-		stored, err = e.client.Patch(ctx, got.Event.Name, types.StrategicMergePatchType, got.Patch, metav1.PatchOptions{})
+		stored, err = e.client.Events(namespace).Patch(ctx, got.Event.Name, types.StrategicMergePatchType, got.Patch, metav1.PatchOptions{})
 	}
 	if !again || apierrors.IsNotFound(err) { // the API server deletes an Event after an hour
 		got.Event.ResourceVersion = ""
-		stored, err = e.client.Create(ctx, got.Event, metav1.CreateOptions{})
+		stored, err = e.client.Events(namespace).Create(ctx, got.Event, metav1.CreateOptions{})
 	}
 	if err == nil {
 		e.correlator.UpdateState(stored)

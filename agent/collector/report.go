@@ -41,10 +41,11 @@ const (
 
 // Operations for the metric of failures.
 const (
-	opStatus = "write the status of an IP pool"
-	opEvent  = "write an Event"
-	opOwners = "watch pods and nodes" // while this fails, no address counts as leaked
-	opVMs    = "watch VMs"            // while this fails, all VMs keep their addresses
+	opStatus   = "write the status of an IP pool"
+	opEvent    = "write an Event"
+	opOwners   = "watch pods and nodes" // while this fails, no address counts as leaked
+	opServices = "give addresses to Services"
+	opVMs      = "watch VMs" // while this fails, all VMs keep their addresses
 )
 
 // reporter tells operators about the work of a gc.Runner. Metrics change at once. run writes the

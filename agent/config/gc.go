@@ -36,6 +36,9 @@ type GC struct {
 	APIRate        int    // calls a second
 	APIBurst       int
 	ReleaseWorkers int // 1 to MaxReleaseWorkers
+	// The settings for Services of type LoadBalancer.
+	LoadBalancerClasses  Classes
+	LoadBalancerWithdraw bool
 	Process
 
 	set sources
@@ -55,6 +58,12 @@ func (g *GC) settings() []setting {
 			field[int]{&g.ReleaseWorkers, releaseWorkers},
 			"number of leaked addresses that are checked at the same time before their release, 1 to 100; raise it if the API server answers slowly; api-rate still holds",
 		},
+		{
+			"load-balancer-classes", DefaultLoadBalancerClass,
+			field[Classes]{&g.LoadBalancerClasses, classes},
+			`Services of type LoadBalancer get addresses if their loadBalancerClass is in this list; the entry "" means Services without a class, the list [] means no Service`,
+		},
+		{"load-balancer-withdraw", "false", field[bool]{&g.LoadBalancerWithdraw, yesOrNo}, "take the addresses away from all Services of these classes, before Allod is removed"},
 	}, g.Process.settings(DefaultGCAddress)...)
 }
 

@@ -28,6 +28,7 @@ func loadGC(t *testing.T, args ...string) (g GC, err error) {
 func TestGCLoad(t *testing.T) {
 	want := GC{
 		LeaseName: "allod-gc", LeaseNamespace: "kube-system", APIRate: 50, APIBurst: 100, ReleaseWorkers: 20, Process: Process{HTTPAddress: DefaultGCAddress, LogFormat: FormatText},
+		LoadBalancerClasses: Classes{"ipam.allod.io/loadbalancer"},
 	}
 	got, err := loadGC(t)
 	if diff := cmp.Diff(want, got, cmpopts.IgnoreUnexported(GC{})); diff != "" || err != nil {

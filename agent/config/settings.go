@@ -150,20 +150,25 @@ func parseFile(path string, raw []byte, all []setting) (map[string]line, error) 
 	case top.Kind != yaml.MappingNode:
 		return nil, fmt.Errorf("%s:%d: want lines of the form \"setting: value\"", path, top.Line)
 	}
-	known := map[string]bool{}
+	known := map[string]value{}
 	for _, s := range all {
-		known[s.name] = true
+		known[s.name] = s.value
 	}
 	lines := map[string]line{}
 	var errs []error
 	for i := 0; i+1 < len(top.Content); i += 2 {
 		key, value := top.Content[i], top.Content[i+1]
+		_, isList := known[key.Value].(field[Classes])
+		var list Classes
 		wrong := ""
 		switch first, twice := lines[key.Value]; {
-		case !known[key.Value]:
+		case known[key.Value] == nil:
 			wrong = "unknown setting"
 		case twice:
 			wrong = fmt.Sprintf("it is set in line %d already", first.number)
+		case isList && value.Kind == yaml.SequenceNode && value.Decode(&list) == nil && len(list) == len(value.Content):
+			lines[key.Value] = line{key.Line, list.String()}
+			continue
 		case value.Kind != yaml.ScalarNode || value.Tag == "!!null":
 			wrong = "want one value"
 		default:

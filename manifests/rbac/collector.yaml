@@ -1,5 +1,5 @@
 # The permissions of the collector (allod-agent gc, the Deployment). The collector watches blocks,
-# pods and nodes, releases leaked addresses, and writes the status of the pools.
+# pods and nodes, releases leaked addresses, writes the status of the pools, and gives addresses to Services.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -22,24 +22,30 @@ rules:
   verbs: [list, watch]
 - apiGroups: [ipam.allod.io]
   resources: [ipamblocks]
-  verbs: [get, list, watch, update, delete]
+  verbs: [get, list, watch, create, update, delete]   # create: for Services
 - apiGroups: [ipam.allod.io]
   resources: [blockaffinities]
-  verbs: [get, list, watch, create, update, delete]   # create: for a block that lost its affinity in a crash
+  verbs: [get, list, watch, create, update, delete]   # create: for Services, and for a block that lost its affinity in a crash
 - apiGroups: [ipam.allod.io]
   resources: [ipamhandles]
-  verbs: [get, list, watch, create, update, delete]   # create: for a VM whose IPAMHandle was deleted
+  verbs: [get, list, watch, create, update, delete]   # create: for Services, and for a VM whose IPAMHandle was deleted
 - apiGroups: [kubevirt.io]
   resources: [virtualmachines, virtualmachineinstances]
   verbs: [get, list, watch]                           # used only while a VM has an address
 - apiGroups: [""]
   resources: [pods, nodes]
   verbs: [get, list, watch]
+- apiGroups: [""]
+  resources: [services, namespaces]
+  verbs: [list, watch]                                # namespaces: for the namespaceSelector of a pool for Services
+- apiGroups: [""]
+  resources: [services/status]
+  verbs: [patch]
 - apiGroups: [networking.k8s.io]
   resources: [servicecidrs]
   verbs: [list]                                       # to find a pool with addresses of Services
-# Events about pools are in the namespace "default", because pools have no namespace. This permission is for
-# all namespaces, because "namespace:" in a kustomization would move a Role out of "default".
+# Events about pools are in the namespace "default", because pools have no namespace. Events about a
+# Service are in its namespace.
 - apiGroups: [""]
   resources: [events]
   verbs: [create, patch]

@@ -34,8 +34,7 @@ import (
 
 // onlyForVMs reports whether a permission is unused in a cluster without VMs.
 func onlyForVMs(right string) bool {
-	verb, resource, _ := strings.Cut(right, " ")
-	return strings.HasSuffix(resource, ".kubevirt.io") || strings.HasPrefix(resource, "ipamhandles.") && verb != "list" && verb != "watch"
+	return strings.HasSuffix(right, ".kubevirt.io") || strings.HasPrefix(right, "get ipamhandles.")
 }
 
 // guests is a cluster with the parts of a collector in this process, because the grace period of

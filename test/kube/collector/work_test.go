@@ -139,6 +139,7 @@ func TestPoolsAndLeaks(t *testing.T) {
 	c.await(t, "its series are gone", func() bool { return r.metric(`ipam_ippool_size{ippool="small"}`) == "" }, func() string { return "" })
 
 	c.lan(t)
+	c.loadBalancer(t)
 	used := rightsOf(t, r)
 	maps.Copy(used, c.repair(t))
 	if d := cmp.Diff(slices.DeleteFunc(granted(t), onlyForVMs), slices.Sorted(maps.Keys(used))); d != "" {
@@ -173,6 +174,21 @@ func (c *cluster) lan(t *testing.T) {
 	c.awaitConditions(t, "lan", "Allocatable=True OK", "Exhausted=False AddressesLeft", "Overlapping=False NoOverlap", "OverlapsCluster=True PoolRefused")
 	c.remove(t, v1alpha1.KindPool, "lan")
 	c.remove(t, v1alpha1.KindPool, "services")
+}
+
+// loadBalancer makes the collector assign and release the address of a Service. Package
+// test/kube/loadbalancer tests that work.
+func (c *cluster) loadBalancer(t *testing.T) {
+	t.Helper()
+	c.apply(t, v1alpha1.KindPool, "public", "cidr: 10.6.0.0/24, allowedUses: [LoadBalancer], namespaceSelector: kubernetes.io/metadata.name=default")
+	services := c.core.CoreV1().Services("default")
+	_, err := services.Create(t.Context(), &corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: "web"}, Spec: corev1.ServiceSpec{
+		Type: corev1.ServiceTypeLoadBalancer, LoadBalancerClass: new("ipam.allod.io/loadbalancer"), Ports: []corev1.ServicePort{{Port: 80}},
+	}}, metav1.CreateOptions{})
+	must(t, err)
+	c.awaitEvent(t, "web", "Assigned", 1)
+	must(t, services.Delete(t.Context(), "web", metav1.DeleteOptions{}))
+	c.await(t, "the IPAMHandle of the Service is deleted", func() bool { return rightsOf(t, c.only)["delete ipamhandles."+v1alpha1.Group] }, c.only.Log)
 }
 
 // leak gives n addresses of a pool to pods that do not exist, on two nodes in turn.

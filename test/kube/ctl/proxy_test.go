@@ -4,20 +4,13 @@ package ctl
 
 import (
 	"bytes"
-	"crypto/tls"
-	"crypto/x509"
-	"encoding/pem"
 	"io"
 	"net/http"
-	"net/http/httptest"
-	"net/http/httputil"
-	"net/url"
 	"path/filepath"
 	"strings"
 	"sync"
 
 	"k8s.io/client-go/tools/clientcmd"
-	"k8s.io/client-go/tools/clientcmd/api"
 )
 
 // proxy stands between an operator and the API server. It records the calls and may answer them
@@ -34,14 +27,7 @@ type proxy struct {
 func (o *operator) through(answer func(call string, w http.ResponseWriter, r *http.Request) bool) (*operator, *proxy) {
 	o.t.Helper()
 	p := &proxy{answer: answer}
-	cfg := server.Config()
-	target, err := url.Parse(cfg.Host)
-	must(o.t, err)
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM(cfg.CAData)
-	forward := httputil.NewSingleHostReverseProxy(target)
-	forward.Transport = &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}
-	front := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	front := server.Proxy(func(w http.ResponseWriter, r *http.Request, forward http.Handler) {
 		call := callOf(r)
 		p.mu.Lock()
 		p.calls = append(p.calls, call)
@@ -52,16 +38,12 @@ func (o *operator) through(answer func(call string, w http.ResponseWriter, r *ht
 		if p.answer == nil || !p.answer(call, w, r) {
 			forward.ServeHTTP(w, r)
 		}
-	}))
+	})
 	o.t.Cleanup(front.Close)
 	c, err := clientcmd.LoadFromFile(o.kubeconfig)
 	must(o.t, err)
-	c.Clusters["test"] = &api.Cluster{
-		Server:                   front.URL,
-		CertificateAuthorityData: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: front.Certificate().Raw}),
-	}
 	path := filepath.Join(o.t.TempDir(), "kubeconfig")
-	must(o.t, clientcmd.WriteToFile(*c, path))
+	must(o.t, front.Kubeconfig(path, c.AuthInfos["test"].Token))
 	return &operator{o.t, path}, p
 }
 

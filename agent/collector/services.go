@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package collector
+
+import (
+	"context"
+	"log/slog"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/allod/allod/agent/loadbalancer/plan"
+	"github.com/allod/allod/gc"
+)
+
+// serveServices gives addresses to Services until ctx ends. For an account without the rights it waits,
+// and the collection goes on.
+func (c *Collector) serveServices(ctx context.Context) error {
+	if err := c.services.WaitSynced(ctx); err != nil {
+		return err
+	}
+	return c.balancer.Run(ctx)
+}
+
+// serviceReporter turns the results of the work for Services into metrics and Events.
+type serviceReporter struct {
+	metrics *gc.Metrics
+	events  *events
+	log     *slog.Logger
+}
+
+// Planned implements loadbalancer.Observer.
+func (r serviceReporter) Planned(p plan.Plan) {
+	byReason := map[string]int{}
+	for reason, n := range p.Services {
+		byReason[string(reason)] = n
+	}
+	r.metrics.Services(byReason)
+}
+
+// Failed implements loadbalancer.Observer.
+func (r serviceReporter) Failed() { r.metrics.Failed(opServices) }
+
+// Event implements loadbalancer.Observer. A lost Event is not repeated: the condition says the same.
+func (r serviceReporter) Event(ctx context.Context, s *plan.Service, c plan.Condition) {
+	kind := corev1.EventTypeNormal
+	if c.Waits() && c.Reason != plan.Terminating {
+		kind = corev1.EventTypeWarning
+	}
+	about := corev1.ObjectReference{APIVersion: "v1", Kind: "Service", Namespace: s.Namespace, Name: s.Name, UID: types.UID(s.UID)}
+	err := r.events.write(ctx, about, kind, string(c.Reason), c.Message)
+	if err != nil && ctx.Err() == nil && !apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause) {
+		r.metrics.Failed(opEvent)
+		r.log.WarnContext(ctx, "an Event about a Service is not written", "namespace", s.Namespace, "service", s.Name, "err", err)
+	}
+}

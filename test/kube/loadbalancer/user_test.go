@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package loadbalancer
+
+import (
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/allod/allod/test/fixture/suite"
+)
+
+var _ = Describe("LoadBalancer Service", func() {
+	var n namespace
+	BeforeEach(func() { n = withReplica() })
+
+	It("gets only a status, and can be deleted without a collector (cases L15, L25)", func() {
+		small.stop()
+		web := n.create("web", fromPool("v4"))
+		created := web.get()
+		small.start(1)
+		web.awaitReason(assigned)
+		small.awaitPass()
+		small.stop()
+
+		served := web.get()
+		Expect(served.Status.LoadBalancer.Ingress).To(ConsistOf(HaveField("IPMode", HaveValue(Equal(corev1.LoadBalancerIPModeVIP)))))
+		Expect(served.ManagedFields).To(ConsistOf(created.ManagedFields[0],
+			And(HaveField("Manager", "allod"), HaveField("Subresource", "status"), HaveField("Operation", metav1.ManagedFieldsOperationApply))))
+		served.Status, served.ManagedFields, served.ResourceVersion = created.Status, created.ManagedFields, created.ResourceVersion
+		Expect(served).To(Equal(created))
+
+		web.remove()
+		Expect(web.api().Get(small.ctx, web.name, metav1.GetOptions{})).Error().To(MatchError(apierrors.IsNotFound, "not found"))
+		small.start(1)
+	})
+
+	It("waits for a label of its namespace, with one Event for each change", func() {
+		small.apply(pool("public", "10.203.0.0/24", manual, "namespaceSelector: zone=public"))
+		web := n.create("web", fromPool("public"))
+		why := web.awaitReason("NoPool")
+		Expect(why).To(ContainSubstring("public"))
+		small.awaitSilence() // otherwise a pass for an earlier change could find the label
+
+		suite.Must(small.core.CoreV1().Namespaces().Patch(small.ctx, n.name, types.MergePatchType,
+			[]byte(`{"metadata":{"labels":{"zone":"public"}}}`), metav1.PatchOptions{}))
+		addr := web.awaitAddrs(HavePrefix("10.203.0."))[0]
+		small.awaitPass()
+		Expect(web.events()).To(ConsistOf("Warning NoPool: "+why, And(HavePrefix("Normal Assigned: "), ContainSubstring(addr))))
+	})
+
+	It("keeps its address while the API server is gone, and others are served afterwards", func() {
+		web, old := n.create("web"), n.create("old")
+		addr := web.awaitAddrs(anyV4)[0]
+		old.awaitReason(assigned)
+		small.server.Kill()
+		Expect(small.server.Restart(small.ctx)).To(Succeed())
+
+		old.remove()
+		n.create("new").awaitAddrs(anyV4)
+		web.awaitAddrs(addr)
+		small.settle()
+	})
+})
