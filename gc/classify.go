@@ -83,7 +83,8 @@ const (
 // "has finished", because others than the kubelet can write its phase. OutOfService means that
 // the machine is off; its static pods start again when it is back. If a pod reports a newer
 // address, the kubelet itself has ended the sandbox of the older one. No DEL releases the address of
-// a VM, so its grace period is at least 5 minutes, and 0 does not turn its collection off.
+// a VM, so its grace period is at least 5 minutes, and 0 does not turn its collection off. A Service
+// has no grace period. Its own controller releases its addresses: the Facts of a Runner know no Services.
 func Classify(t block.Type, node, owner Presence, p Policy, gone time.Duration) (Verdict, Reason) {
 	rules := ipam.RulesOf(t)
 	switch {
@@ -124,7 +125,7 @@ func Classify(t block.Type, node, owner Presence, p Policy, gone time.Duration) 
 	}
 	switch {
 	case rules.Owner == ipam.OwnerVM:
-	case off:
+	case off, rules.Owner == ipam.OwnerService:
 		p.Grace = 0
 	case p.Grace <= 0:
 		return Kept, CollectionOff

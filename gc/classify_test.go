@@ -116,6 +116,9 @@ func TestClassifyByNode(t *testing.T) {
 	ofVM[Superseded] = all(olderVM)
 	ofVM[NodeBound] = []fate{static, static, static, static, goesAsVM(NodeGone)}
 	ofVM[Absent] = []fate{goneVM, goneVM, silent, goesAsVM(NodeOutOfService), goesAsVM(NodeGone)}
+	service := maps.Clone(pod)
+	service[Superseded] = all(goes(OwnerHasAnother, 0))
+	service[Absent] = []fate{goes(OwnerGone, 0), goes(OwnerGone, 0), silent, goes(NodeOutOfService, 0), goes(NodeGone, 0)}
 	tunnel := map[Presence][]fate{}
 	for owner := range pod {
 		tunnel[owner] = []fate{node, unknown, node, node, pods}
@@ -123,7 +126,7 @@ func TestClassifyByNode(t *testing.T) {
 	tunnel[Terminating] = []fate{node, unknown, node, node, pending}
 	tunnel[Absent] = []fate{node, unknown, node, node, goes(NodeGone, 0)}
 	for of, owners := range map[block.Type]map[Presence][]fate{
-		block.Workload: pod, block.LoadBalancer: pod, block.VM: ofVM,
+		block.Workload: pod, block.LoadBalancer: service, block.VM: ofVM,
 		block.IPIPTunnel: tunnel, block.VXLANTunnel: tunnel, block.VXLANV6Tunnel: tunnel, block.WireguardTunnel: tunnel, block.WireguardV6: tunnel,
 	} {
 		for owner, fates := range owners {

@@ -34,6 +34,10 @@ the network between nodes: "allod-agent show tunnels" does.
 If VMs have addresses, check reads the VMs too. A stopped VM keeps its addresses, and the
 source and the target of a migration share them: neither is a finding.
 
+If a LoadBalancer pool or an address of a Service exists, check reads the Services too. It
+reports addresses of deleted Services, Services that show an address of a pool without
+owning it, and Services that wait for an address.
+
 On Kubernetes objects are read one after the other, and can change meanwhile. So check
 looks again two seconds later, and reports only contradictions that are still there.
 
@@ -76,6 +80,9 @@ func audited(ctx context.Context, st store, p *progress) (Report, error) {
 		return Report{}, err
 	}
 	o, err := everyOwner(ctx, st, s, p)
+	if err == nil {
+		o, err = withServices(ctx, st, o, s.hasServices())
+	}
 	if err != nil {
 		return Report{}, err
 	}

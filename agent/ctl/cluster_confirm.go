@@ -22,7 +22,7 @@ import (
 const reading = 20
 
 // confirm returns the findings of audit.Owners that still hold. It reads their blocks again, then their
-// pods and nodes, and calls audit.Owners again.
+// pods and nodes and the Services, and calls audit.Owners again.
 func (c *cluster) confirm(ctx context.Context, s Snapshot, found []audit.Finding) ([]audit.Finding, error) {
 	if len(found) == 0 {
 		return nil, nil
@@ -40,6 +40,9 @@ func (c *cluster) confirm(ctx context.Context, s Snapshot, found []audit.Finding
 		return nil, c.failed(err)
 	}
 	o, err := ownersOf(ctx, c, s, holders)
+	if err == nil {
+		o, err = withServices(ctx, c, o, s.hasServices())
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -37,6 +37,9 @@ delete it. To change a pool's cidr or blockSize, delete it and apply the new one
 A VM keeps its address of a disabled pool, also through a restart. To move a VM to another
 pool, stop it, release its address with "allod-agent release --force", and start it.
 
+A Service keeps its address too. To move a Service, name another address or pool in its
+annotations. Its old address then cools down for at least a minute.
+
 Nodes move their tunnel addresses out of a disabled pool if another pool with the same kind
 of tunnel serves them. Without such a pool, set vxlanMode and ipipMode to Never when the
 pods are gone.

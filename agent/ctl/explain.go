@@ -26,8 +26,8 @@ func explainCommand() *cobra.Command {
 	var out format
 	var in string
 	cmd := &cobra.Command{
-		Use:   "explain pod|vm NAMESPACE/NAME",
-		Short: "Tell everything about the addresses of a pod or VM, or why it has none",
+		Use:   "explain pod|vm|service NAMESPACE/NAME",
+		Short: "Tell everything about the addresses of a pod, VM or Service, or why it has none",
 		Long: `Say everything about the addresses of a pod: those recorded under its name, also for
 earlier pods and sandboxes; those that the pod reports; whether the two agree; what the
 pod asks for, and which pools may serve its eth0.
@@ -41,11 +41,15 @@ For a VM of KubeVirt (vm, vmi or virtualmachine), say which addresses it has on 
 and interface, which pods own them, and which node gets their packets. explain also says
 whether the addresses survive a restart and a live migration, and if not, what to change.
 
+For a Service (service or svc), say its type, class, annotations, addresses and sharing group,
+and its condition, which says why it waits. Without a condition, explain names the likely causes.
+
 With the embedded store of one host explain tells only what is recorded. There the name alone is
 enough, and finds containers of every namespace and of none.`,
 		Example: `  allod-agent explain pod shop/web-0
   allod-agent explain pod web-0 -n shop
   allod-agent explain vm shop/db
+  allod-agent explain service shop/web
   allod-agent explain pod web --datastore bolt`,
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -58,9 +62,12 @@ enough, and finds containers of every namespace and of none.`,
 			return err
 		}
 		var e interface{ table(io.Writer) }
-		if kind == ipam.OwnerVM {
+		switch kind {
+		case ipam.OwnerVM:
 			e, err = explainVM(cmd.Context(), st, s, vmName{namespace, name})
-		} else {
+		case ipam.OwnerService:
+			e, err = explainService(cmd.Context(), st, s, namespace, name)
+		default:
 			e, err = explainPod(cmd.Context(), st, s, namespace, name)
 		}
 		if err != nil {
@@ -71,7 +78,7 @@ enough, and finds containers of every namespace and of none.`,
 		}
 		return incomplete(s)
 	}
-	cmd.Flags().StringVarP(&in, "namespace", "n", "", "namespace of the pod or VM, if its name comes without one")
+	cmd.Flags().StringVarP(&in, "namespace", "n", "", "namespace of the pod, VM or Service, if its name comes without one")
 	out.addFlag(cmd)
 	withDatastore(cmd, &ds)
 	return cmd
@@ -80,11 +87,12 @@ enough, and finds containers of every namespace and of none.`,
 // explained has the names that kubectl takes for the kinds of explain.
 var explained = map[string]ipam.OwnerKind{
 	"pod": ipam.OwnerPod, "pods": ipam.OwnerPod, "po": ipam.OwnerPod,
+	"service": ipam.OwnerService, "services": ipam.OwnerService, "svc": ipam.OwnerService,
 	"vm": ipam.OwnerVM, "vms": ipam.OwnerVM, "virtualmachine": ipam.OwnerVM, "virtualmachines": ipam.OwnerVM,
 	"vmi": ipam.OwnerVM, "vmis": ipam.OwnerVM, "virtualmachineinstance": ipam.OwnerVM, "virtualmachineinstances": ipam.OwnerVM,
 }
 
-// explainArgs parses the name of a pod or VM. It accepts the form that Allod prints, pod shop/web-0, and
+// explainArgs parses the name of a pod, VM or Service. It accepts the form that Allod prints, pod shop/web-0, and
 // the forms of kubectl: pod web-0, pod/web-0, virtualmachine.kubevirt.io/db. in is the namespace of the
 // flag. With nameAlone no namespace is needed.
 func explainArgs(args []string, in string, nameAlone bool) (kind ipam.OwnerKind, namespace, name string, err error) {
@@ -103,7 +111,7 @@ func explainArgs(args []string, in string, nameAlone bool) (kind ipam.OwnerKind,
 			return kind, namespace, name, nil
 		}
 	}
-	return "", "", "", errors.New("want: explain pod NAMESPACE/NAME, or explain pod NAME -n NAMESPACE; for a VM the same with vm")
+	return "", "", "", errors.New("want: explain pod NAMESPACE/NAME, or explain pod NAME -n NAMESPACE; the same with vm or service")
 }
 
 // Explanation is the document of explain in JSON and YAML.

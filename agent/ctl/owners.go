@@ -38,6 +38,7 @@ type owners struct {
 	// vmFault says why VMs are not known although pods are.
 	vmFault   error
 	instances map[vmName]vmipam.Instance
+	services  balancers
 }
 
 // VMFault implements audit.Facts.
@@ -56,10 +57,10 @@ func (o owners) Ended(h gc.Holder) time.Time {
 	return time.Time{}
 }
 
-// lacks says why pods or VMs are not known; "" if both are.
+// lacks says why pods, VMs or Services are not known; "" if all are.
 func (o owners) lacks() string {
-	if o.vmFault != nil {
-		return oneLine(o.vmFault)
+	if err := errors.Join(o.vmFault, o.services.fault); err != nil {
+		return oneLine(err)
 	}
 	return o.unknown
 }
@@ -94,7 +95,11 @@ func ownersOf(ctx context.Context, st store, s Snapshot, of []gc.Holder) (owners
 	if err != nil {
 		return c.untold(err)
 	}
-	return c.withInstances(ctx, owners{known: k, vmFault: k.VMFault()}, of)
+	o, err := withServices(ctx, c, owners{known: k, vmFault: k.VMFault()}, slices.ContainsFunc(of, isService))
+	if err != nil {
+		return o, err
+	}
+	return c.withInstances(ctx, o, of)
 }
 
 // everyOwner looks up all pods and nodes, and all VMs if a VM has an address in s.

@@ -41,6 +41,10 @@ A VM owns its addresses as long as it exists, also while it is stopped. To give 
 address, stop the VM, release the address with --force, and start the VM. That releases
 all addresses of this interface; the VM's other interfaces keep theirs.
 
+The address of a Service is kept while its owner is of type LoadBalancer, or any Service
+shows it. --force does not take it out of a Service's status. To give a Service a new
+address, name another address or pool in its annotations.
+
 From reports, release takes only addresses that are leaked in every report and have not
 changed since: make the reports some minutes apart. It skips the others, which is no
 error.

@@ -105,6 +105,8 @@ func (r *releaser) named(ctx context.Context, s Snapshot, addrs []netip.Addr, ha
 			advice := "--force releases it all the same"
 			if errors.Is(why, errVMExists) {
 				advice = audit.NewVMAddress
+			} else if errors.Is(why, errServiceHasIt) {
+				advice = audit.NewServiceAddress
 			}
 			errs = append(errs, fmt.Errorf("%w; %s", why, advice))
 		}
@@ -118,6 +120,9 @@ func (r *releaser) named(ctx context.Context, s Snapshot, addrs []netip.Addr, ha
 // errVMExists: only --force takes an address from a VM that exists. That holds also if the VM runs
 // without the address, because every VM seems to do so for a moment while it shuts down.
 var errVMExists = errors.New("its VM exists")
+
+// errServiceHasIt: --force would not help, because the collector records the address again.
+var errServiceHasIt = errors.New("a Service has it")
 
 // judged returns the leaked allocations, by the rule of the collector (INV-13), and for each of the
 // others the reason to keep it.
@@ -140,6 +145,10 @@ func (r *releaser) judged(ctx context.Context, s Snapshot, all []gc.Leak) (leake
 		}
 		if l, suspect := j.suspects[placeOf(a)]; suspect && l.Reason != gc.SiblingIsInUse {
 			leaked = append(leaked, l)
+			continue
+		}
+		if by := o.services.keepers(gc.HolderOf(a.Addr, a.Slot)); a.Slot.OfService() && len(by) > 0 {
+			refused = append(refused, fmt.Errorf("%s is kept: %w (%s)", withOwner(a), errServiceHasIt, firstFew(by)))
 			continue
 		}
 		_, reason := j.of(a.Block, a.Addr, a.Slot)
@@ -184,10 +193,13 @@ func (r *releaser) release(ctx context.Context, all []gc.Leak) error {
 	return nil
 }
 
-// warning catches a VM that was not stopped: a stopped one needs --force too.
+// warning says why a forced release may not do what the operator wants.
 func (r *releaser) warning(s block.Slot) string {
 	if pod := cmp.Or(s.Active.Pod, s.Alternate.Pod); r.force && s.OfVM() && pod != "" {
 		return "; warning: pod " + pod + " may still use it, and another pod can get it: stop the VM"
+	}
+	if r.force && s.OfService() {
+		return "; warning: if a served Service still shows it, the collector records it again"
 	}
 	return ""
 }

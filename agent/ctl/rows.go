@@ -10,6 +10,7 @@ import (
 
 	"go4.org/netipx"
 
+	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -72,10 +73,15 @@ type AddressRow struct {
 	VMState   string `json:"vmState,omitempty"`
 	VMDetails string `json:"vmDetails,omitempty"`
 	// Alternate is the other pod of the VM's migration.
-	Alternate *AlternateRow `json:"alternate,omitempty"`
-	Pool      string        `json:"pool,omitempty"`
-	Block     string        `json:"block,omitempty"`
-	BlockUID  string        `json:"blockUID,omitempty"`
+	Alternate  *AlternateRow `json:"alternate,omitempty"`
+	Service    string        `json:"service,omitempty"`
+	ServiceUID string        `json:"serviceUID,omitempty"`
+	SharingKey string        `json:"sharingKey,omitempty"`
+	// Members are the Services of the sharing group that show the address.
+	Members  []string `json:"members,omitempty"`
+	Pool     string   `json:"pool,omitempty"`
+	Block    string   `json:"block,omitempty"`
+	BlockUID string   `json:"blockUID,omitempty"`
 	// Affinity is the owner of the block.
 	Affinity string `json:"affinity,omitempty"`
 	Sequence string `json:"sequence,omitempty"`
@@ -96,7 +102,7 @@ func usage(u pool.Usage) Usage {
 func (s Snapshot) endsOnly() []string {
 	var out []string
 	for i, u := range s.Utilization(s.Reserved()).Pools {
-		if !u.Available.IsInt64() || u.Available.Int64() < 1 || u.Available.Int64() > 2 {
+		if plan.ForServices(s.Pools[i]) || !u.Available.IsInt64() || u.Available.Int64() < 1 || u.Available.Int64() > 2 {
 			continue
 		}
 		var ends pool.Reservation
@@ -211,6 +217,7 @@ func (s Snapshot) addressRow(b snapshot.Block, addr netip.Addr, slot block.Slot)
 		Pool: p.Name, Block: b.CIDR.String(), BlockUID: b.UID, Affinity: b.Affinity.String(),
 		Since: instant(slot.Since), UnknownOwner: slot.Unknown(), Line: slot.Raw,
 		VMUID: slot.Active.VMUID, Alternate: alternateRow(slot.Alternate),
+		Service: slot.Active.Service, ServiceUID: slot.Active.ServiceUID, SharingKey: slot.Active.SharingKey,
 	}
 	if slot.Seq != 0 {
 		r.Sequence = strconv.FormatUint(slot.Seq, 10)
@@ -228,6 +235,10 @@ func (r AddressRow) owner() string {
 		return "?"
 	case r.VM != "":
 		return "VM " + r.Namespace + "/" + r.VM
+	case r.SharingKey != "":
+		return "group " + r.Namespace + "/" + r.SharingKey + words(": ", firstFew(r.Members))
+	case r.Service != "":
+		return "Service " + r.Namespace + "/" + r.Service
 	case r.Pod != "":
 		return block.Owner{Namespace: r.Namespace, Pod: r.Pod}.PodName()
 	}

@@ -49,7 +49,8 @@ and the broadcast address, and show says when a pool has nothing else left. An a
 the host itself has is given to none of its containers.
 
 If a VM has one of the addresses, the column VM has its state and its pods. A stopped VM is
-on no node, and a migrating VM is on two.
+on no node, and a migrating VM is on two. The OWNER of an address that Services share is
+"group NAMESPACE/KEY", followed by the names of these Services.
 
 --reservations tells how many addresses of each pool a reservation covers. Those IN USE were
 given out before the reservation was made, or as static addresses.
@@ -117,19 +118,22 @@ func (o *showOptions) run(cmd *cobra.Command) error {
 		return err
 	}
 	w := cmd.OutOrStdout()
-	withVMs := func(write func(io.Writer, []AddressRow) error, rows []AddressRow) error {
+	withOwners := func(write func(io.Writer, []AddressRow) error, rows []AddressRow) error {
 		if err := s.addVMs(cmd, st, rows); err != nil {
+			return err
+		}
+		if err := addMembers(cmd, st, rows); err != nil {
 			return err
 		}
 		return write(w, rows)
 	}
 	switch {
 	case ip.IsValid():
-		err = withVMs(o.writeAddresses, s.addressInfo(ip))
+		err = withOwners(o.writeAddresses, s.addressInfo(ip))
 	case o.addresses:
-		err = withVMs(o.writeAddresses, o.chosen(s.addressRows()))
+		err = withOwners(o.writeAddresses, o.chosen(s.addressRows()))
 	case o.borrowed:
-		err = withVMs(o.writeBorrowed, o.chosen(s.borrowedRows()))
+		err = withOwners(o.writeBorrowed, o.chosen(s.borrowedRows()))
 	case o.reservations:
 		err = o.writeReservations(w, s.reservationRows())
 	case o.tunnels:

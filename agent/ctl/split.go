@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
@@ -32,7 +33,7 @@ func splitCommand() *cobra.Command {
 N is a power of two, and no part may be smaller than a block. No address that is in use
 changes, and new pods get addresses all the time. IPReservations stay as they are.
 
-Afterwards the pool is gone. A pod, namespace or network configuration that names it, or
+Afterwards the pool is gone. A pod, Service, namespace or network configuration that names it, or
 its CIDR, gets no address until it names the new pools.
 
 The part that contains the gateway keeps it. Each other part gets a gateway of its own for
@@ -139,10 +140,16 @@ func reportSplit(out, errOut io.Writer, r ipam.SplitRequest, got ipam.Split) err
 		case ipam.OwnerNode:
 		case ipam.OwnerVM:
 			advice += "; or, " + audit.NewVMAddress
+		case ipam.OwnerService:
+			advice += "; or, " + audit.NewServiceAddress
 		default:
 			advice = "delete that pod, or " + advice
 		}
 		fmt.Fprintf(errOut, "warning: %v, which got it meanwhile: %s\n", g, advice)
+	}
+	if slices.ContainsFunc(got.Parts, plan.ForServices) {
+		fmt.Fprintf(errOut, "note: Services keep their addresses; where their annotations name pool %s, name the new pools\n", r.Pool)
+		return nil
 	}
 	fmt.Fprintf(errOut, "note: where annotations of pods and namespaces, or ipv4Pools and ipv6Pools of networks, name pool %s or its CIDR, name the new pools\n", r.Pool)
 	if slices.ContainsFunc(got.Parts, pool.Pool.HasGateway) {

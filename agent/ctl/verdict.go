@@ -87,6 +87,12 @@ var vmReasons = map[gc.Reason]string{
 	gc.NodeOutOfService: vmDeletedReason,
 }
 
+// serviceReasons replace reasons for the address of a Service or a sharing group.
+var serviceReasons = map[gc.Reason]string{
+	gc.OwnerExists: "kept: a Service has it",
+	gc.OwnerGone:   "goes: no Service has it any more; released within seconds",
+}
+
 // stays replace the reasons that begin with "goes" while no collector runs.
 var stays = map[gc.Reason]string{
 	gc.OwnerGone:        "stays: its OWNER is gone or has ended, and no collector runs",
@@ -113,6 +119,9 @@ func (j judgement) why(r gc.Reason, t block.Type) string {
 	text := reasons[r]
 	if t == block.VM {
 		text = cmp.Or(vmReasons[r], text)
+	}
+	if t == block.LoadBalancer {
+		text = cmp.Or(serviceReasons[r], text)
 	}
 	if stays[r] != "" && j.collector.is == gc.Absent {
 		text = stays[r]

@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -153,16 +152,9 @@ func vmColumns(w io.Writer, header string, rows [][]string) {
 // keptByVMs returns the advice for the addresses that VMs have in the blocks of a pool; "" if they have
 // none. To wait for the end of their pods would not help.
 func keptByVMs(blocks []block.Block) string {
-	vms := map[string]bool{}
-	for _, b := range blocks {
-		for _, slot := range b.All() {
-			if slot.OfVM() {
-				vms[printable(snapshot.OwnerOf(slot))] = true
-			}
-		}
-	}
-	if len(vms) == 0 {
+	vms := ownersIn(blocks, block.Slot.OfVM)
+	if vms == "" {
 		return ""
 	}
-	return fmt.Sprintf(". VMs keep their addresses without a pod (%s); %s", firstFew(slices.Sorted(maps.Keys(vms))), audit.NewVMAddress)
+	return fmt.Sprintf(". VMs keep their addresses without a pod (%s); %s", vms, audit.NewVMAddress)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/snapshot"
@@ -26,8 +27,8 @@ func whoHasCommand() *cobra.Command {
 		Short: "Tell who has an address, and why it is kept",
 		Long: `Say for each address who has it, since when, and why the collector keeps it or will
 release it. For an address that cools down, say when it is free again; for a reserved
-address, what reserves it; for the address of a VM, the VM's state and its pods. who-has
-never changes the datastore.
+address, what reserves it; for the address of a VM, the VM's state and its pods; for an
+address that Services share, their names. who-has never changes the datastore.
 
 Whether an owner exists is read from the API server at that moment. An embedded store
 knows no pods: on one host "allod-agent release --stopped --dry-run" says which containers
@@ -82,12 +83,14 @@ type HolderRow struct {
 	FreeAt string `json:"freeAt,omitempty"`
 	// UsedBy are the pods that report the address without owning it.
 	UsedBy []PodRow `json:"usedBy,omitempty"`
+	// ShownBy are the Services that show the address without owning it, as NAMESPACE/NAME.
+	ShownBy []string `json:"shownBy,omitempty"`
 }
 
 // HolderList is the document of who-has in JSON and YAML.
 type HolderList struct {
 	Addresses []HolderRow `json:"addresses"`
-	// Unknown says why pods or VMs could not be read.
+	// Unknown says why pods, VMs or Services could not be read.
 	Unknown string `json:"unknown,omitempty"`
 	// Collector says that no collector runs, if any of the addresses waits for one.
 	Collector string `json:"collector,omitempty"`
@@ -100,6 +103,9 @@ func whoHas(ctx context.Context, st store, s Snapshot, addrs []netip.Addr) (Hold
 		places = append(places, s.Find(a)...)
 	}
 	o, err := ownersOf(ctx, st, s, holdersAt(places))
+	if err == nil {
+		o, err = withServices(ctx, st, o, slices.ContainsFunc(places, func(at snapshot.Place) bool { return plan.ForServices(at.Pool) }))
+	}
 	if err != nil {
 		return HolderList{}, err
 	}
@@ -107,6 +113,7 @@ func whoHas(ctx context.Context, st store, s Snapshot, addrs []netip.Addr) (Hold
 	list := HolderList{Unknown: o.unknown, Collector: j.collector.note}
 	for _, at := range places {
 		row := s.holderRow(at, j)
+		row.addServices(o.services, at)
 		if c, ok := st.(*cluster); ok && list.Unknown == "" {
 			users, err := kubefacts.Users(ctx, c.cfg, at.Addr)
 			switch {
@@ -157,7 +164,7 @@ func (s Snapshot) holderRow(at snapshot.Place, j judgement) HolderRow {
 			r.VMState, r.VMDetails = j.vmState(at.Slot)
 		}
 	case snapshot.StateCooling:
-		r.FreeAt = instant(at.Slot.Released.Add(s.Settings().IPCooldown))
+		r.FreeAt = instant(at.Slot.FreeAt(s.Settings().IPCooldown))
 		r.Why = "released, and free again at " + r.FreeAt
 	case snapshot.StateReserved:
 		r.Why = "never handed out automatically: " + at.ReservedBy(s.Reserved())

@@ -33,7 +33,7 @@ func Objects(s snapshot.Snapshot, occupied []pool.Occupied) []Finding {
 }
 
 // Owners returns the contradictions between a store and the pods, nodes and VMs of its cluster: leaked
-// addresses first, then used addresses, then the owners of VMs' addresses, then missing nodes.
+// addresses first, then used addresses, then the owners of VMs' addresses, then missing nodes, then Services.
 func Owners(s snapshot.Snapshot, f Facts) []Finding {
 	a := newAudit(s)
 	judged := scan(s, f)
@@ -43,6 +43,9 @@ func Owners(s snapshot.Snapshot, f Facts) []Finding {
 	a.deadOwners(f, judged.DeadOwners)
 	a.ownersNotSwapped(f)
 	a.missingNodes(f)
+	if services, ok := f.(ServiceFacts); ok {
+		a.services(services)
+	}
 	return a.findings
 }
 

@@ -10,12 +10,16 @@ import (
 
 // WithCollector changes the findings that the collector corrects by itself. While a collector is
 // Present they are notices, because some pod or node has always just gone on a busy cluster. grace
-// is the configured grace period; 0 turns the collection off, except for VMs.
+// is the configured grace period; 0 turns the collection off, except for VMs and Services.
 func WithCollector(found []Finding, collector gc.Presence, grace time.Duration) []Finding {
 	for i, f := range found {
 		action := kinds[f.Code].collected
 		switch {
 		case action == "":
+		case f.Code == LeakedAddress && f.ofService():
+			if collector == gc.Present {
+				found[i].Severity, found[i].Action = SeverityNotice, named(serviceCollected, f.Object)
+			}
 		case f.Code == LeakedAddress && grace == 0 && f.Reason != gc.NodeGone && f.Reason != gc.NodeOutOfService && !f.ofVM():
 			found[i].Action = named(collectionOff, f.Object)
 		case collector == gc.Present:

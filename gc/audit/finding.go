@@ -50,6 +50,8 @@ func (f Finding) Holders() []gc.Holder {
 
 func (f Finding) ofVM() bool { return f.Allocation != nil && f.Allocation.Slot.OfVM() }
 
+func (f Finding) ofService() bool { return f.Allocation != nil && f.Allocation.Slot.OfService() }
+
 // Momentary reports whether any of the findings is a contradiction between objects: a change
 // between two reads can look like one.
 func Momentary(found []Finding) bool {

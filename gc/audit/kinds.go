@@ -59,6 +59,11 @@ const (
 	HandleIncomplete       Code = "HandleIncomplete"
 	OwnersNotSwapped       Code = "OwnersNotSwapped"
 	UnknownVirtualMachines Code = "UnknownVirtualMachines"
+
+	ServiceWaits             Code = "ServiceWaits"
+	ServiceAddressConflict   Code = "ServiceAddressConflict"
+	ServiceAddressUnrecorded Code = "ServiceAddressUnrecorded"
+	UnknownServices          Code = "UnknownServices"
 )
 
 // advice has the texts that all findings of a code share.
@@ -78,6 +83,9 @@ const placeholder = "NAME"
 
 // NewVMAddress tells an operator how a VM gets rid of an address.
 const NewVMAddress = `to give a VM a new address, stop the VM, run "allod-agent release --force ADDRESS", and start the VM`
+
+// NewServiceAddress tells an operator how a Service gets rid of an address.
+const NewServiceAddress = "to give a Service a new address, name another address or pool in its annotations"
 
 const restore = "keep a copy of the store, then restore the file from a backup and check again"
 
@@ -288,7 +296,31 @@ var kinds = map[Code]advice{
 		action:   "if a permission is missing, apply the manifests again. If KubeVirt was removed for good, \"allod-agent release --force\" each address of a VM (show --addresses)",
 		lasting:  true,
 	},
+	ServiceWaits: {
+		severity: SeverityProblem,
+		why:      "the Service lacks an address that it asks for",
+		action:   "follow the message; \"allod-agent explain service NAME\" shows the request. A wait for a cooldown is a notice, and ends by itself",
+	},
+	ServiceAddressConflict: {
+		severity: SeverityProblem,
+		why:      "the Service and another owner may use one address: traffic reaches either of them (INV-1)",
+		action:   "give the Service another address. If another program assigns its addresses, put that program's range into an IPReservation",
+	},
+	ServiceAddressUnrecorded: {
+		severity: SeverityNotice,
+		why:      "the store does not name the Service as the owner; no other Service gets the address while this Service shows it",
+		action:   "nothing if the Service's class is served: the collector records the address. If another program assigns its addresses, put that program's range into an IPReservation",
+	},
+	UnknownServices: {
+		severity: SeverityProblem,
+		why:      "Services and their addresses are not checked. While no Service has an address, this is a notice",
+		action:   "apply the manifests again: the ClusterRole allod-operator permits to list Services",
+		lasting:  true,
+	},
 }
+
+// serviceCollected is the action for a leaked address of a Service while a collector runs.
+const serviceCollected = "nothing: the collector releases it within seconds. If it stays, read the collector's log, or \"allod-agent release NAME\""
 
 // collectionOff is the action for a leaked address while the collection is off.
 const collectionOff = "\"allod-agent release NAME\": the collection is off (leakGracePeriod 0)"

@@ -73,6 +73,10 @@ func fate(l gc.Leak) string {
 	switch {
 	case l.Reason == gc.InterfaceGone:
 		return owner + " runs without the address"
+	case l.Slot.Active.SharingKey != "":
+		return "that group has no Service of type LoadBalancer any more"
+	case l.Slot.OfService():
+		return "that Service is deleted or no longer needs it"
 	case l.Slot.OfVM():
 		return owner + " is deleted"
 	case l.Reason == gc.NodeGone && owner != "that node":

@@ -65,6 +65,9 @@ func TestCasesAreComplete(t *testing.T) {
 	for _, tc := range vmCases {
 		planted[tc.want] = true
 	}
+	for _, tc := range serviceCases {
+		planted[tc.want] = true
+	}
 	for code := range kinds {
 		if !planted[code] {
 			t.Errorf("no case plants %s", code)

@@ -108,12 +108,18 @@ func (s *Some) Node(name string) gc.Presence {
 func (s *Some) Owners(of ...gc.Holder) []gc.Presence { return gc.Each(of, s.owner) }
 
 func (s *Some) owner(h gc.Holder) gc.Presence {
+	if ipam.RulesOf(h.Type).Owner != ipam.OwnerPod {
+		return s.facts.Owners(h)[0]
+	}
 	_, read := s.pods[podName{h.Namespace, h.Pod}]
 	if !read || h.Node != "" && !s.nodes[h.Node] { // which decides about a static pod
 		return gc.Unknown
 	}
 	return s.facts.Owners(h)[0]
 }
+
+// SetKinds sets [Facts.Kinds].
+func (s *Some) SetKinds(kinds map[ipam.OwnerKind]Kind) { s.facts.Kinds = kinds }
 
 // Live returns the live side of s. What only a pod's status tells is remembered from s.
 func (s *Some) Live() *Live { return s.facts.Live() }

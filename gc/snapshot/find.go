@@ -143,6 +143,8 @@ func OwnerOf(s block.Slot) string {
 		return "an unknown owner"
 	case s.Type == block.VM && o.VM != "":
 		return "VM " + o.Namespace + "/" + o.VM
+	case s.OfService():
+		return o.ServiceName()
 	case o.Pod != "":
 		return "pod " + o.PodName()
 	default:

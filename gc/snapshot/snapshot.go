@@ -27,7 +27,7 @@ type Snapshot struct {
 	Config       *datastore.Config // nil: none is stored, and the defaults hold
 	Blocks       []Block           // by address
 	Affinities   []Affinity
-	Handles      map[block.HandleID]datastore.Handle // the intents of VMs
+	Handles      map[block.HandleID]datastore.Handle // the intents of VMs and Services
 	Unreadable   []Unreadable
 	At           time.Time // by the clock that stamps the store
 	Embedded     bool      // read from an embedded store

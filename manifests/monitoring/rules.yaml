@@ -50,7 +50,7 @@ spec:
       labels: { severity: warning }
       annotations:
         summary: '{{ $value }} Services of type LoadBalancer lack an address that they ask for ({{ $labels.result }})'
-        description: 'kubectl allod check lists these Services, each with the cause and what would help.'
+        description: 'If no pool has allowedUses [LoadBalancer], add one. Otherwise kubectl allod check lists these Services, each with the cause and what would help.'
     - alert: AllodPodsStartSlowly
       expr: histogram_quantile(0.99, sum by (le) (rate(ipam_assign_duration_seconds_bucket[10m]))) > 5
       for: 15m

@@ -32,6 +32,9 @@ rules:
 - apiGroups: [""]
   resources: [pods, nodes]
   verbs: [get, list]                                  # nodes: migrate rename-node checks for the same machine
+- apiGroups: [""]
+  resources: [services]
+  verbs: [list]
 - apiGroups: [kubevirt.io]
   resources: [virtualmachines, virtualmachineinstances]
   verbs: [get, list]

@@ -89,6 +89,7 @@ func TestRoleOfOperators(t *testing.T) {
 	o.run("", "check").ends(0)
 	o.run("", "who-has", got.Addr.String()).ends(0)
 	o.run("", "explain", "pod", "shop/web").ends(0)
+	o.run("", "explain", "service", "shop/web").ends(0)
 	o.run("", "configure", "--ip-cooldown", "0s").ends(0)
 	o.run("", "explain", "vm", "shop/golden").ends(0, "running on node node-a")
 	o.run("", "release", ofVM.String(), "--force").ends(0, "released")

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package audit
+
+import (
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// ServiceFacts are the optional part of [Facts] that knows the Services of type LoadBalancer.
+type ServiceFacts interface {
+	// Services returns the Services of every class, or why they cannot be read. They must be read after
+	// the store.
+	Services() ([]Service, error)
+}
+
+// Service is a Service of type LoadBalancer.
+type Service struct {
+	Name  string // NAMESPACE/NAME
+	UID   string
+	Owner block.Owner  // its sharing group, or the Service alone
+	Shown []netip.Addr // in its status
+	// Waits says why the Service lacks an address that it asks for; "" if it lacks none.
+	Waits string
+	Brief bool // the wait ends by itself
+}
+
+// Owns reports whether an address is allocated to the Service or to its sharing group.
+func (s Service) Owns(slot block.Slot) bool {
+	return slot.OfService() && (slot.Active == s.Owner || slot.Active.ServiceUID == s.UID)
+}
+
+// services reports Services that wait, and Services that show an address without owning it.
+func (a *audit) services(f ServiceFacts) {
+	all, err := f.Services()
+	if err != nil {
+		a.unknownServices(err)
+		return
+	}
+	finder := snapshot.NewFinder(a.Snapshot)
+	shownBy := map[netip.Addr][]Service{}
+	for _, s := range all {
+		for _, addr := range s.Shown {
+			shownBy[addr] = append(shownBy[addr], s)
+		}
+	}
+	for _, s := range all {
+		if s.Waits != "" {
+			if found := a.add(ServiceWaits, "service "+s.Name, "%s", s.Waits); s.Brief {
+				found.Severity = SeverityNotice
+			}
+		}
+		for _, addr := range s.Shown {
+			places := finder.Find(addr)
+			if len(places) > 0 && !slices.ContainsFunc(places, func(at snapshot.Place) bool { return at.Slot.Unknown() || s.Owns(at.Slot) }) {
+				a.shownBy(s, places[0], shownBy[addr])
+			}
+		}
+	}
+}
+
+// shownBy judges an address that s shows and does not own. all are the Services that show it.
+func (a *audit) shownBy(s Service, at snapshot.Place, all []Service) {
+	object, slot := "service "+s.Name, at.Slot
+	allocated := slot.State == block.Allocated
+	var found *Finding
+	switch {
+	case allocated && slot.Type == block.LoadBalancer && !slot.OfService():
+		return // a user of the library may have assigned it to this Service
+	case slot.OfService() && !slices.ContainsFunc(all, func(other Service) bool { return other.Owns(slot) }):
+		found = a.add(ServiceAddressUnrecorded, object, "it shows %s, which is still allocated to %s", at.Addr, snapshot.OwnerOf(slot))
+	case allocated:
+		found = a.add(ServiceAddressConflict, object, "it shows %s, which is allocated to %s", at.Addr, ownerAndNode(slot))
+	case a.unreadableBlock(at.Addr, at.Pool), at.ReservedBy(a.Reserved()) != "":
+		return // the block may contain the allocation, or the address is set aside for another program
+	case slices.Contains(at.Pool.Spec.AllowedUses, pool.UseLoadBalancer):
+		found = a.add(ServiceAddressUnrecorded, object, "it shows %s, which is %s in the store", at.Addr, at.State(a.Snapshot))
+	default:
+		found = a.add(ServiceAddressConflict, object, "it shows %s, which pool %s can give to a pod or a tunnel", at.Addr, at.Pool.Name)
+	}
+	if found.Addr = at.Addr; allocated {
+		found.Allocation = &at
+	}
+}

@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package audit
+
+import (
+	"github.com/allod/allod/ipam/block"
+)
+
+// unknownServices reports that Services cannot be read. Such Services never count as deleted (INV-2).
+func (a *audit) unknownServices(err error) {
+	found := a.add(UnknownServices, "resource services", "Services cannot be read: %s", oneLine(err))
+	if len(a.Where(block.Slot.OfService)) == 0 {
+		found.Severity = SeverityNotice
+	}
+}
