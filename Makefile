@@ -37,6 +37,8 @@ CRDGEN_VER := $(call modver,test/tools/controllergen/go.mod,sigs.k8s.io/controll
 PROM_VER := $(call modver,test/tools/promrules/go.mod,github.com/prometheus/prometheus)
 WHERE_MOD := github.com/k8snetworkplumbingwg/whereabouts
 WHERE_VER := $(call modver,test/tools/whereabouts/go.mod,$(WHERE_MOD))
+METALLB_MOD := go.universe.tf/metallb
+METALLB_VER := $(call modver,test/tools/metallb/go.mod,$(METALLB_MOD))
 
 CNI_BIN  := $(TOOLS)/cniplugins-$(CNI_VER)/bin
 # The tests of ./test/kube start these four, and name what builds them if they are not there.
@@ -44,6 +46,8 @@ export ETCD := $(TOOLS)/etcd-$(ETCD_VER)/bin/etcd
 export KUBE_APISERVER := $(TOOLS)/kubernetes-$(KUBE_VER)/bin/kube-apiserver
 export KUBE_PROXY := $(TOOLS)/kubernetes-$(KUBE_VER)/bin/kube-proxy
 export KUBECTL := $(TOOLS)/kubernetes-$(KUBE_VER)/bin/kubectl
+# The tests of test/kube/announcers start the programs of MetalLB.
+export METALLB_BIN := $(TOOLS)/metallb-$(METALLB_VER)/bin
 # Only test/kube/kubelet starts these. The other tests take Debian's containerd.
 export KUBELET := $(TOOLS)/kubernetes-$(KUBE_VER)/bin/kubelet
 export CONTAINERD_BIN := $(TOOLS)/containerd-$(CTRD_VER)/bin
@@ -191,7 +195,7 @@ test-netns: build cni-plugins ## the built plugin under the reference plugins in
 	@$(TIER) -name netns $(SELECT) $(NETNS_PKGS)
 
 .PHONY: test-kube
-test-kube: build cni-plugins etcd kube-apiserver kubectl kube-proxy ## CRDs, store, agents and the pod network on a real API server that the tests start; RUN=regexp selects (root)
+test-kube: build cni-plugins etcd kube-apiserver kubectl kube-proxy metallb ## CRDs, store, agents and the pod network on a real API server that the tests start; RUN=regexp selects (root)
 	$(need-cc)
 	$(need-net)
 	@[ "$$(id -u)" = 0 ] || { echo "test-kube makes network namespaces: run it as root" >&2; exit 1; }
@@ -256,10 +260,10 @@ hammer: build etcd kube-apiserver ## 300 nodes of 30 pods come and go beside two
 	go test ./test/kube/collector -run '^TestHammer$$' -count=1 -v -timeout 0 -hammer.nodes=300 -hammer.pods=30
 
 .PHONY: nightly
-nightly: verify lint build cni-plugins kube-apiserver kubectl kube-proxy etcd promrules vm ## long forms: COUNT (5) shuffled runs, CHECKS (10000) rapid checks, 5 min a fuzz target
+nightly: verify lint build cni-plugins kube-apiserver kubectl kube-proxy etcd metallb promrules vm ## long forms: COUNT (5) shuffled runs, CHECKS (10000) rapid checks, 5 min a fuzz target
 	$(need-cc)
 	$(need-net)
-	@for dir in cniplugins containerd controllergen etcd kubernetes promrules whereabouts; do (cd test/tools/$$dir && go mod tidy -diff); done
+	@for dir in cniplugins containerd controllergen etcd kubernetes metallb promrules whereabouts; do (cd test/tools/$$dir && go mod tidy -diff); done
 	@$(TIER) -name repeat -count=$(COUNT) -timeout 60m $$($(HOST_PKGS))
 	@$(KERNEL_TIER) -count=$(COUNT) $(KERNEL_PKGS)
 	@$(TIER) -name timelines ./test/kube/kubevirt -exhaustive
@@ -274,7 +278,7 @@ nightly: verify lint build cni-plugins kube-apiserver kubectl kube-proxy etcd pr
 ##@ Tools (each built once)
 
 .PHONY: tools
-tools: cni-plugins etcd kube-apiserver kubectl kube-proxy promrules kernel ## all that the tests run beside our own binaries
+tools: cni-plugins etcd kube-apiserver kubectl kube-proxy metallb promrules kernel ## all that the tests run beside our own binaries
 
 .PHONY: cni-plugins
 cni-plugins: $(addprefix $(CNI_BIN)/,$(notdir $(CNI_PKGS))) ## the reference CNI plugins, 25 s
@@ -290,6 +294,9 @@ kubectl: $(KUBECTL) ## kubectl, a minute after kube-apiserver
 
 .PHONY: kube-proxy
 kube-proxy: $(KUBE_PROXY) ## kube-proxy, half a minute after kube-apiserver
+
+.PHONY: metallb
+metallb: $(addprefix $(METALLB_BIN)/,speaker controller metallb-native.yaml) ## MetalLB's programs and manifest, 1.5 min after `make build`
 
 .PHONY: kubelet
 kubelet: $(KUBELET) ## the kubelet of `make kubelet-test`, 4 min of two cores
@@ -333,6 +340,13 @@ $(WHEREABOUTS):
 	@dir=$$(cd test/tools/whereabouts && go mod download && go list -m -f '{{.Dir}}' $(WHERE_MOD)) && \
 	  mkdir -p $(@D)/../crds && install -m 644 $$dir/doc/crds/whereabouts.*.yaml $(@D)/../crds
 	$(call build-once,-C test/tools/whereabouts,$(WHERE_MOD)/cmd)
+
+$(METALLB_BIN)/metallb-native.yaml:
+	@dir=$$(cd test/tools/metallb && go mod download $(METALLB_MOD) && go list -m -f '{{.Dir}}' $(METALLB_MOD)) && \
+	  install -D -m 644 $$dir/config/manifests/$(@F) $@
+
+$(METALLB_BIN)/%:
+	$(call build-once,-C test/tools/metallb,$(METALLB_MOD)/$*)
 
 # Without these they call themselves v0.0.0-master, and the API server refuses clients by version.
 KUBE_V := -X k8s.io/component-base/version

@@ -73,10 +73,10 @@ func Start(ctx context.Context, dir string, flags ...string) (*Server, error) {
 func Program(variable, target string) (string, error) {
 	path := os.Getenv(variable)
 	if path == "" {
-		return "", fmt.Errorf("%s is not set to a built %s: run `make test-kube`, or build it with `make etcd kube-apiserver kubectl kube-proxy` and set it", variable, target)
+		return "", fmt.Errorf("%s is not set to a built %s: run `make test-kube`, or build it with `make etcd kube-apiserver kubectl kube-proxy metallb` and set it", variable, target)
 	}
 	if _, err := os.Stat(path); err != nil {
-		return "", fmt.Errorf("%s: %w: run `make etcd kube-apiserver kubectl kube-proxy`", variable, err)
+		return "", fmt.Errorf("%s: %w: run `make etcd kube-apiserver kubectl kube-proxy metallb`", variable, err)
 	}
 	return path, nil
 }
