@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package announcers
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/allod/allod/test/fixture/suite"
+	"github.com/allod/allod/test/kube/apiserver"
+)
+
+const page = "../../../docs/announcers.md"
+
+var codeBlock = regexp.MustCompile("(?ms)^```\\w+\n(.*?)^```$")
+
+// example returns the only code block of the page that contains the text.
+func example(text string) string {
+	GinkgoHelper()
+	var found []string
+	for _, m := range codeBlock.FindAllStringSubmatch(string(suite.Must(os.ReadFile(page))), -1) {
+		if strings.Contains(m[1], text) {
+			found = append(found, m[1])
+		}
+	}
+	Expect(found).To(HaveLen(1), "code blocks of %s with %q", page, text)
+	return found[0]
+}
+
+// shell runs a script whose kubectl is the administrator of the site.
+func (s *site) shell(ctx context.Context, script string) {
+	GinkgoHelper()
+	kubectl := suite.Must(apiserver.Program("KUBECTL", "kubectl"))
+	kubeconfig := filepath.Join(s.home, "kubeconfig")
+	Expect(s.Server.Kubeconfig(kubeconfig, s.Server.AdminToken())).To(Succeed())
+	cmd := exec.CommandContext(ctx, "sh", "-euc", script)
+	cmd.Env = []string{"KUBECONFIG=" + kubeconfig, "HOME=" + s.home, "PATH=" + filepath.Dir(kubectl) + ":" + os.Getenv("PATH")}
+	out, err := cmd.CombinedOutput()
+	Expect(err).NotTo(HaveOccurred(), "%s\n%s", script, out)
+}
