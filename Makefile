@@ -259,6 +259,10 @@ kubelet-test: build cni-plugins etcd kube-apiserver kubectl kubelet containerd #
 hammer: build etcd kube-apiserver ## 300 nodes of 30 pods come and go beside two collectors, the leading one killed twice (root)
 	go test ./test/kube/collector -run '^TestHammer$$' -count=1 -v -timeout 0 -hammer.nodes=300 -hammer.pods=30
 
+.PHONY: hammer-services
+hammer-services: build etcd kube-apiserver kubectl ## 1,000 LoadBalancer Services beside two collectors, the leading one killed at its writes; ALLOD_SEED repeats
+	@$(TIER) -name services -timeout 60m -count=1 ./test/kube/loadbalancer -exhaustive
+
 .PHONY: nightly
 nightly: verify lint build cni-plugins kube-apiserver kubectl kube-proxy etcd metallb promrules vm ## long forms: COUNT (5) shuffled runs, CHECKS (10000) rapid checks, 5 min a fuzz target
 	$(need-cc)
@@ -271,7 +275,7 @@ nightly: verify lint build cni-plugins kube-apiserver kubectl kube-proxy etcd me
 	[ -n "$$pkgs" ] || { echo "no test uses rapid" >&2; exit 1; }; \
 	$(TIER) -name rapid -timeout 60m $$pkgs -rapid.checks=$(CHECKS)
 	@$(MAKE) --no-print-directory soak SOAK=10m
-	@$(MAKE) --no-print-directory hammer
+	@$(MAKE) --no-print-directory hammer hammer-services
 	@$(MAKE) --no-print-directory kubelet-test
 	@$(MAKE) --no-print-directory fuzz FUZZTIME=5m
 

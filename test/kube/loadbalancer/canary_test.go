@@ -17,7 +17,6 @@ var _ = Describe("LoadBalancer fixture", func() {
 		ofA, ofB := a.awaitAddrs(anyV4)[0], b.awaitAddrs(anyV4)[0]
 		small.settle()
 		small.stop()
-		defer small.start(1)
 
 		b.otherWrites(ingress(ofA, "10.201.2.1"))
 		small.catchUp()

@@ -109,6 +109,9 @@ func withReplica(flags ...string) namespace {
 	DeferCleanup(small.stop)
 	DeferCleanup(func() {
 		n.empty()
+		if len(small.replicas) == 0 {
+			small.start(1)
+		}
 		small.settle()
 	})
 	small.start(1, flags...)

@@ -114,7 +114,8 @@ func crowdSpecs() {
 	})
 
 	It("costs four writes for one more Service", func() {
-		Expect(c.measure("one new Service", func() { c.teams[0].create("one-more").awaitAddrs(anyV4) })).To(HaveExactElements(
+		create := func() { c.teams[0].create("one-more", fromPool("fixed")).awaitReason(assigned) } // its blocks have room
+		Expect(c.measure("one new Service", create)).To(HaveExactElements(
 			HaveSuffix("/ipamhandles"), ContainSubstring("/ipamblocks/"), HaveSuffix("/one-more/status"), HaveSuffix("/events")))
 	})
 

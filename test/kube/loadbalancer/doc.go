@@ -5,5 +5,5 @@
 // replica, and kills the leader at chosen writes. A ledger follows the Services and judges their
 // addresses without code of the product.
 //
-// The flag -exhaustive runs the full form, with 1,000 Services. ALLOD_SEED repeats a choice of kills.
+// `make hammer-services` runs the full form, with 1,000 Services. ALLOD_SEED repeats a choice of kills.
 package loadbalancer

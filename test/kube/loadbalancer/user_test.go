@@ -34,8 +34,8 @@ var _ = Describe("LoadBalancer Service", func() {
 		Expect(served).To(Equal(created))
 
 		web.remove()
-		Expect(web.api().Get(small.ctx, web.name, metav1.GetOptions{})).Error().To(MatchError(apierrors.IsNotFound, "not found"))
-		small.start(1)
+		_, err := web.api().Get(small.ctx, web.name, metav1.GetOptions{})
+		Expect(err).To(MatchError(apierrors.IsNotFound, "not found"))
 	})
 
 	It("waits for a label of its namespace, with one Event for each change", func() {
