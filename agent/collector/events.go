@@ -56,13 +56,13 @@ func (e *events) write(ctx context.Context, about corev1.ObjectReference, kind, 
 		return err
 	}
 	var stored *corev1.Event
-	again := got.Event.Count > 1
+	api, again := e.client.Events(namespace), got.Event.Count > 1
 	if again {
-		stored, err = e.client.Events(namespace).Patch(ctx, got.Event.Name, types.StrategicMergePatchType, got.Patch, metav1.PatchOptions{})
+		stored, err = api.Patch(ctx, got.Event.Name, types.StrategicMergePatchType, got.Patch, metav1.PatchOptions{})
 	}
 	if !again || apierrors.IsNotFound(err) { // the API server deletes an Event after an hour
 		got.Event.ResourceVersion = ""
-		stored, err = e.client.Events(namespace).Create(ctx, got.Event, metav1.CreateOptions{})
+		stored, err = api.Create(ctx, got.Event, metav1.CreateOptions{})
 	}
 	if err == nil {
 		e.correlator.UpdateState(stored)

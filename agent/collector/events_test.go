@@ -21,12 +21,13 @@ import (
 // eventStore has the Events of a namespace.
 type eventStore struct {
 	client.EventInterface
+	in      string
 	forgets bool
 	made    []string
 }
 
 func (s *eventStore) Events(namespace string) client.EventInterface {
-	s.made = append(s.made, "in "+namespace)
+	s.in = namespace
 	return s
 }
 
@@ -58,8 +59,8 @@ func TestEvents(t *testing.T) {
 	writeEvent()
 	s.forgets = true
 	writeEvent()
-	if want := []string{"in default", "create Exhausted IPPool/v4 1", "patch", "patch", "create Exhausted IPPool/v4 3"}; !slices.Equal(s.made, want) {
-		t.Errorf("%q, want %q", s.made, want)
+	if want := []string{"create Exhausted IPPool/v4 1", "patch", "patch", "create Exhausted IPPool/v4 3"}; !slices.Equal(s.made, want) || s.in != "default" {
+		t.Errorf("%q in namespace %q, want %q in default", s.made, s.in, want)
 	}
 	s.made, s.forgets = nil, false
 	for range 1000 {

@@ -8,6 +8,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
@@ -55,6 +56,8 @@ func exhausted(p gc.PoolUse) metav1.Condition {
 	switch {
 	case p.Usage.Available.Sign() > 0:
 		return is(false, reasonLeft, "addresses are left")
+	case p.Usage.Cooling.Sign() > 0 && plan.ForServices(p.Pool): // ipCooldownSeconds cannot shorten their minute
+		return is(true, reasonCooling, "no address is free until some have cooled down; wait, or add a pool")
 	case p.Usage.Cooling.Sign() > 0:
 		return is(true, reasonCooling, "no address is free until some have cooled down; add a pool, or lower ipCooldownSeconds")
 	}

@@ -118,7 +118,7 @@ func cutOff(t *testing.T, c *cluster, next *replica) *replica {
 	t.Cleanup(line.Close)
 	path := filepath.Join(t.TempDir(), "kubeconfig")
 	must(t, line.Kubeconfig(path, c.token(t, "allod-gc")))
-	first := startAt(t, "cut", path, "--lease-name", "lease-cut")
+	first := startAt(t, "cut", path, nil, "--lease-name", "lease-cut")
 	first.awaitLeading()
 	next = c.start(t, "after", "--lease-name", "lease-cut")
 	line.Die()
@@ -180,7 +180,7 @@ func lacking(t *testing.T, c *cluster) {
 	path := filepath.Join(t.TempDir(), "kubeconfig")
 	must(t, c.server.Kubeconfig(path, c.token(t, "lame")))
 	began := time.Now()
-	r := startAt(t, "lame", path, "--lease-name", "lame")
+	r := startAt(t, "lame", path, nil, "--lease-name", "lame")
 	var status int
 	var body string
 	fixture.Await(t, "what is missing is named", func() bool {

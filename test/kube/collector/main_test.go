@@ -49,6 +49,7 @@ func TestMain(m *testing.M) {
 
 // cluster is an API server with the manifests of the collector, for one test.
 type cluster struct {
+	env     []string // of the replicas
 	server  *apiserver.Server
 	core    kubernetes.Interface // the administrator
 	raw     dynamic.Interface    // the same client, without our types
@@ -166,14 +167,14 @@ func (c *cluster) start(t *testing.T, name string, args ...string) *replica {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "kubeconfig")
 	must(t, c.server.Kubeconfig(path, c.token(t, "allod-gc")))
-	return startAt(t, name, path, args...)
+	return startAt(t, name, path, c.env, args...)
 }
 
-func startAt(t *testing.T, name, kubeconfig string, args ...string) *replica {
+func startAt(t *testing.T, name, kubeconfig string, env []string, args ...string) *replica {
 	t.Helper()
 	r := &replica{t: t, name: name, calls: filepath.Join(t.TempDir(), "calls")}
 	r.run = func() (*fixture.Mode, error) {
-		return fixture.StartMode(agentPath, []string{"ALLOD_CALL_LOG=" + r.calls}, "gc",
+		return fixture.StartMode(agentPath, append([]string{"ALLOD_CALL_LOG=" + r.calls}, env...), "gc",
 			append([]string{"--kubeconfig", kubeconfig, "--identity", name, "--http-address", "127.0.0.1:0"}, args...)...)
 	}
 	r.start()

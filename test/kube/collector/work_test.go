@@ -83,6 +83,7 @@ func TestPoolsAndLeaks(t *testing.T) {
 	c.node(t, "node-a")
 	c.node(t, "node-b")
 	c.grace(t, "1h")
+	c.env = []string{"KUBE_FEATURE_WatchListClient=false"} // as with an API server without streamed lists
 	r := c.start(t, "only")
 	c.only = r
 	c.apply(t, v1alpha1.KindPool, "small", "cidr: 10.1.0.0/29, blockSize: 30")
