@@ -17,6 +17,7 @@ import (
 	core "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/tools/cache"
 
+	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/loadbalancer/kubeservices"
 	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/gc"
@@ -35,8 +36,12 @@ type service struct {
 
 func (s *service) audited() audit.Service {
 	out := audit.Service{Name: s.String(), UID: s.UID, Owner: s.Owner(), Shown: s.Shown}
-	if c := s.Condition; c.Waits() && !s.Deleting {
+	switch c := s.Condition; {
+	case s.Deleting:
+	case c.Waits():
 		out.Waits, out.Brief = string(c.Reason)+": "+c.Message, c.Reason == plan.AddressCooling
+	case c.Reason == "" && len(s.Shown) == 0 && s.Class == config.DefaultLoadBalancerClass:
+		out.Waits, out.Brief = "it has no address and no condition: it is new, or no collector serves it", true
 	}
 	return out
 }

@@ -18,7 +18,7 @@ func (a *audit) affinityOfBlock(b snapshot.Block, object string) {
 	f, ok := a.byKey[datastore.AffinityKey{Owner: b.Affinity, CIDR: b.CIDR}]
 	switch {
 	case !ok:
-		a.add(AffinityMissing, object, "it names %s, which has no affinity for it", b.Affinity)
+		a.add(AffinityMissing, object, "it names %s, which has no affinity for it", b.Affinity).ofVirtual(b.Affinity)
 	case f.State == datastore.PendingDeletion:
 		a.add(AffinityReleasing, object, "it names %s, whose affinity is pendingDeletion", b.Affinity)
 	}
@@ -31,7 +31,7 @@ func (a *audit) affinity(f snapshot.Affinity) {
 	if !ok {
 		switch f.State {
 		case datastore.Confirmed:
-			a.blockMissing(object)
+			a.blockMissing(object, f.Key.Owner)
 		case datastore.Pending:
 			a.add(AffinityPending, object, "it is pending and its block does not exist yet")
 		default:

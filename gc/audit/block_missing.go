@@ -2,7 +2,9 @@
 
 package audit
 
+import "github.com/allod/allod/ipam/block"
+
 // blockMissing reports a confirmed claim whose block does not exist.
-func (a *audit) blockMissing(affinity string) {
-	a.add(BlockMissing, affinity, "it is confirmed and its block does not exist")
+func (a *audit) blockMissing(affinity string, owner block.Affinity) {
+	a.add(BlockMissing, affinity, "it is confirmed and its block does not exist").ofVirtual(owner)
 }

@@ -299,7 +299,7 @@ var kinds = map[Code]advice{
 	ServiceWaits: {
 		severity: SeverityProblem,
 		why:      "the Service lacks an address that it asks for",
-		action:   "follow the message; \"allod-agent explain service NAME\" shows the request. A wait for a cooldown is a notice, and ends by itself",
+		action:   "follow the message; \"allod-agent explain service NAME\" shows the request. A wait for the cooldown of a requested address, or for the collector, is a notice",
 	},
 	ServiceAddressConflict: {
 		severity: SeverityProblem,

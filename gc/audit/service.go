@@ -26,12 +26,20 @@ type Service struct {
 	Shown []netip.Addr // in its status
 	// Waits says why the Service lacks an address that it asks for; "" if it lacks none.
 	Waits string
-	Brief bool // the wait ends by itself
+	Brief bool // the wait may end by itself
 }
 
 // Owns reports whether an address is allocated to the Service or to its sharing group.
 func (s Service) Owns(slot block.Slot) bool {
 	return slot.OfService() && (slot.Active == s.Owner || slot.Active.ServiceUID == s.UID)
+}
+
+// ofVirtual replaces the advice about nodes and pods, if the finding is about the block of a virtual owner.
+func (f *Finding) ofVirtual(owner block.Affinity) {
+	if owner.Type == block.VirtualAffinity {
+		f.Why = "the records of this block are incomplete; Services keep their addresses, and the collector records these again"
+		f.Action = "nothing: the next assignment from the block repairs the records, and the collector removes those of an unused block"
+	}
 }
 
 // services reports Services that wait, and Services that show an address without owning it.

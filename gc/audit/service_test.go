@@ -74,6 +74,18 @@ var serviceCases = []struct {
 	{"no permission and no address", ofLibrary, forbidden, UnknownServices, SeverityNotice, "forbidden"},
 }
 
+func TestBlockOfServicesNeedsNoRestartOfPods(t *testing.T) {
+	s := snapshottest.Sound(t)
+	for i := range s.Affinities {
+		s.Affinities[i].Key.Owner = block.Affinity{Type: block.VirtualAffinity, Name: "load-balancer"}
+	}
+	s.Blocks = nil
+	found := Objects(s, nil)
+	if len(found) == 0 || found[0].Code != BlockMissing || strings.Contains(found[0].Why+found[0].Action, "pods") {
+		t.Errorf("found %+v", found)
+	}
+}
+
 func TestServices(t *testing.T) {
 	for _, tc := range serviceCases {
 		t.Run(tc.name, func(t *testing.T) {

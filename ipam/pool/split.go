@@ -27,6 +27,9 @@ func Split(p Pool, n int, gateways []netip.Addr) ([]Pool, error) {
 		return nil, fmt.Errorf("cannot be split into %d: want a power of two, from 2 to %d", n, MaxParts)
 	}
 	size := p.Spec.CIDR.Bits() + bits.TrailingZeros(uint(n))
+	if p.Spec.BlockSize == p.Spec.CIDR.Bits() {
+		return nil, fmt.Errorf("cannot be split into %d: the pool is a single block of /%d; retire it, and create pools for its parts", n, p.Spec.BlockSize)
+	}
 	if size > p.Spec.BlockSize {
 		return nil, fmt.Errorf("cannot be split into %d: a part would be smaller than a block of /%d; at most %d are possible",
 			n, p.Spec.BlockSize, 1<<(p.Spec.BlockSize-p.Spec.CIDR.Bits()))

@@ -38,6 +38,7 @@ func TestSplit(t *testing.T) {
 		{"three", valid("a", "10.0.0.0/16"), 3, nil, nil, "want a power of two"},
 		{"negative", valid("a", "10.0.0.0/16"), -2, nil, nil, "want a power of two"},
 		{"too many", valid("a", "10.0.0.0/8"), 512, nil, nil, "want a power of two"},
+		{"a single block", valid("a", "10.0.0.0/26"), 2, nil, nil, "is a single block of /26"},
 		{"smaller than a block", valid("a", "10.0.0.0/24"), 8, nil, nil, "smaller than a block of /26; at most 4 are possible"},
 		{"nothing but the gateway is left", valid("a", "10.0.0.0/31", gateway("10.0.0.0"), spec(func(s *Spec) { s.BlockSize = 32 })), 2, nil, nil, "pool a-0 (10.0.0.0/32) would not work: nothing is left beside its gateway"},
 		{"a name that grows too long", valid(strings.Repeat("a", 252), "10.0.0.0/24"), 2, nil, nil, "metadata.name"},

@@ -120,6 +120,14 @@ var _ = Describe("the commands with LoadBalancer Services and the operator's rol
 		o.run("", "release", "--from-report", file).ends(0, "192.0.2.1 (Service shop/web) released\n", "1 released, 0 skipped")
 	})
 
+	It("notice a Service of Allod's class that no collector has served", func() {
+		_, err := core(t).CoreV1().Services(namespace).Create(t.Context(), &corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: "new"}, Spec: corev1.ServiceSpec{
+			Type: corev1.ServiceTypeLoadBalancer, LoadBalancerClass: new("ipam.allod.io/loadbalancer"), Ports: []corev1.ServicePort{{Port: 80}},
+		}}, metav1.CreateOptions{})
+		must(t, err)
+		run("check").ends(0, "shop/new", "no address and no condition", "0 problems, 1 notice")
+	})
+
 	It("take no Service for deleted without the permission (INV-2), and need none without a pool", func() {
 		remove("web")
 		o = account(t, "older", slices.DeleteFunc(granted(t), func(r rbacv1.PolicyRule) bool { return r.Resources[0] == "services" }))
