@@ -78,7 +78,7 @@ func Strings(name, value string) ([]string, error) {
 			return nil, fmt.Errorf("%s: entry %d is empty or has blanks around it", name, i)
 		}
 		if slices.Contains(list[:i], s) {
-			return nil, fmt.Errorf("%s: %q is there twice", name, s)
+			return nil, fmt.Errorf("%s: %.260q is there twice", name, s)
 		}
 	}
 	return list, nil
@@ -124,7 +124,7 @@ func Addrs(name, value string) ([]netip.Addr, error) {
 	for _, s := range list {
 		a, err := netip.ParseAddr(s)
 		if err != nil || a.Zone() != "" || a.Is4In6() {
-			return nil, fmt.Errorf("%s: %q is no IPv4 or IPv6 address", name, s)
+			return nil, fmt.Errorf("%s: %.80q is no IPv4 or IPv6 address", name, s)
 		}
 		if slices.Contains(addrs, a) {
 			return nil, fmt.Errorf("%s: %s is there twice", name, a)

@@ -173,17 +173,18 @@ func TestPools(t *testing.T) {
 		"case L5: a split pool keeps the Services that name it": func(w *world) {
 			w.pool("wide", "198.51.100.0/29", manual)
 			w.serve("web", fromPool("wide"))
+			had := w.shows("web")
 			_, err := w.client().SplitPool(w.t.Context(), ipam.SplitRequest{Pool: "wide", Into: 2})
 			w.must(err)
-			w.expectNoWrite()
 			w.serve("new", fromPool("wide"))
+			w.expect("web", had, plan.Assigned, "wide was split")
 			w.expect("new", "", plan.NoPool, "wide-0", "wide-1")
 		},
 		"case L6: a new Service does not inherit by its name": func(w *world) {
 			w.serve("web", asksFor(a1))
 			w.remove("web")
 			w.serve("web", asksFor(a1))
-			w.expect("web", "", plan.AddressCooling, "1m0s")
+			w.expect("web", "", plan.AddressCooling, "60 s")
 			w.wait(time.Minute)
 			w.settle()
 			w.expect("web", a1, plan.Assigned)
@@ -201,7 +202,7 @@ func TestPools(t *testing.T) {
 			for _, name := range []string{"1", "2", "3", "4", "z-oldest", "a-younger"} {
 				w.serve(name)
 			}
-			w.expect("z-oldest", "", plan.PoolExhausted, "IP pool v4, 192.0.2.0/30: 4 in use", "IP pool off: ", "add an IPPool")
+			w.expect("z-oldest", "", plan.PoolExhausted, "IP pool v4, 192.0.2.0/30: 0 reserved, the other 4 in use", "IP pool off: ", "add an IPPool")
 			w.remove("2")
 			w.settle()
 			w.wait(time.Minute - time.Second)
@@ -223,7 +224,7 @@ func TestPools(t *testing.T) {
 			w.settle()
 			w.wait(4 * time.Minute)
 			w.serve("new", asksFor(a1))
-			w.expect("new", "", plan.AddressCooling, "5m0s")
+			w.expect("new", "", plan.AddressCooling, "300 s")
 		},
 		"the limits of nodes do not bind Services": func(w *world) {
 			w.must(w.client().SetConfig(w.t.Context(), datastore.Config{StrictAffinity: true, MaxBlocksPerHost: 1}))
@@ -310,7 +311,7 @@ func TestRequests(t *testing.T) {
 		"both families or neither (INV-11)": func(w *world) {
 			w.pool("v6", b0+"/126", disabled)
 			w.serve("web", dualStack)
-			w.expect("web", "", plan.NoPool, "IPv6")
+			w.expect("web", "", plan.NoPool, "IPv6", "SingleStack")
 		},
 		"a Service that a finalizer holds keeps its address, and gets no new one": func(w *world) {
 			w.serve("web")
@@ -365,6 +366,30 @@ func TestSharing(t *testing.T) {
 				w.expect("web", a0, plan.Assigned)
 			}
 		},
+		"a misspelt key takes no address away": func(w *world) {
+			w.serve("a", shares("k", 80))
+			w.serve("b", shares("k", 443))
+			w.change("a", shares("", 80), annotated("ipam.allod.io/sharingkey", "k"))
+			w.must(w.leader().work())
+			w.expect("a", a0, plan.InvalidRequest, "sharingkey")
+			w.expect("b", a0, plan.Assigned)
+		},
+		"a member with a mistake does not let its group move": func(w *world) {
+			w.serve("a", shares("k", 80), asksFor(a1))
+			w.serve("b", shares("k", 443))
+			w.apply("b", asksFor(a2))
+			w.apply("a", annotated("ipam.allod.io/typo", "x"))
+			w.expect("a", a1, plan.InvalidRequest)
+			w.expect("b", a1, plan.SharingConflict)
+		},
+		"a group with a static address keeps it while the key changes member by member": func(w *world) {
+			w.serve("a", shares("old", 80), asksFor(a1))
+			w.serve("b", shares("old", 443), asksFor(a1))
+			w.apply("a", shares("new", 80))
+			w.apply("b", shares("new", 443))
+			w.expect("a", a1, plan.Assigned)
+			w.expect("b", a1, plan.Assigned)
+		},
 		"the group keeps the address when its first member leaves": func(w *world) {
 			w.serve("a", shares("k", 80))
 			w.serve("b", shares("k", 443))
@@ -393,6 +418,12 @@ func TestOtherProducts(t *testing.T) {
 			w.serve("ours")
 			w.expect("ours", a1, plan.Assigned)
 		},
+		"a class that is no longer served keeps its addresses, and no outdated condition": func(w *world) {
+			w.serve("web")
+			w.settings.Classes = nil
+			w.apply("web", asksFor(a3))
+			w.expect("web", a0, "")
+		},
 		"case L13: withdrawal empties status and store": func(w *world) {
 			w.serve("web", dualStack)
 			w.settings.Withdraw, w.oracle.touched[w.get("web").UID] = true, true
@@ -402,7 +433,7 @@ func TestOtherProducts(t *testing.T) {
 		"case L22: foreign addresses are reported once": func(w *world) {
 			const foreign = "203.0.113.1,203.0.113.2,203.0.113.3"
 			w.serve("web", otherShows("203.0.113.1", "203.0.113.2", "203.0.113.3"))
-			w.expect("web", foreign, plan.StatusConflict, `"other"`, a0)
+			w.expect("web", foreign, plan.StatusConflict, "203.0.113.1 is in no admitted IPPool", `"other"`, a0)
 			w.expectNoWrite()
 		},
 		"an address is adopted from a disabled pool too": func(w *world) {
@@ -410,11 +441,18 @@ func TestOtherProducts(t *testing.T) {
 			w.serve("web", otherShows(a2))
 			w.expect("web", a2, plan.Assigned)
 		},
+		"a pool that overlaps the pool of pods adopts nothing": func(w *world) {
+			w.pool("pods", "10.0.0.0/24", func(s *pool.Spec) { s.AllowedUses = nil })
+			w.wait(time.Second)
+			w.pool("overlap", "10.0.0.0/25")
+			w.serve("web", otherShows("10.0.0.1"))
+			w.expect("web", "10.0.0.1", plan.StatusConflict, "in no admitted IPPool")
+		},
 		"of two Services that came with one address the older keeps it": func(w *world) {
 			w.create("older", otherShows(a2))
 			w.serve("younger", otherShows(a2))
 			w.expect("older", a2, plan.Assigned)
-			w.expect("younger", a2, plan.StatusConflict, "is to have "+a0)
+			w.expect("younger", a2, plan.StatusConflict, "in use by Service shop/older", "is to have "+a0)
 		},
 		"an allocation by a user of the library stays (INV-2)": func(w *world) {
 			w.book(a0, ipam.Booking{Handle: "appliance", Type: block.LoadBalancer})

@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
-	"slices"
 	"time"
 
 	"golang.org/x/time/rate"
@@ -53,11 +52,14 @@ type Options struct {
 // same time do no harm, because every write depends on the object that was read (INV-7, INV-8).
 type Controller struct {
 	Options
-	watch *storeWatch
+	watch    *storeWatch
+	setbacks setbacks
 }
 
 // New returns a Controller. It makes no call.
-func New(o Options) *Controller { return &Controller{Options: o, watch: newStoreWatch()} }
+func New(o Options) *Controller {
+	return &Controller{Options: o, watch: newStoreWatch(), setbacks: setbacks{}}
+}
 
 const (
 	// After passBurst passes in a row there is one each passEvery. This also limits a quarrel with a
@@ -68,8 +70,6 @@ const (
 	// resync is the longest time between two passes.
 	resync = 5 * time.Minute
 
-	// chunk is the number of steps that share their block writes.
-	chunk = 50
 	// planLife is the age at which a plan is dropped for a new one, so that a long plan delays no urgent step.
 	planLife = time.Second
 )
@@ -129,7 +129,8 @@ func (c *Controller) await(ctx context.Context, p plan.Plan, limit time.Duration
 }
 
 // Pass reads, decides and writes once. If the Plan has steps, another pass is due. A write that has lost
-// against another writer is no error. Steps that fail do not stop the others (case D15).
+// against another writer is no error, unless it loses again and again. Steps that fail do not stop the
+// others (case D15). Pass is not safe for concurrent use.
 func (c *Controller) Pass(ctx context.Context) (plan.Plan, error) {
 	state, err := c.read(ctx)
 	if err != nil {
@@ -138,11 +139,14 @@ func (c *Controller) Pass(ctx context.Context) (plan.Plan, error) {
 	p := plan.Decide(state)
 	c.Observer.Planned(p)
 	began := time.Now()
-	for steps := range slices.Chunk(p.Steps, chunk) {
-		done, failed := c.write(ctx, steps)
-		if err = cmp.Or(err, failed); ctx.Err() != nil || done > 0 && time.Since(began) > planLife {
+	for _, steps := range c.setbacks.chunks(p.Steps) {
+		if ctx.Err() != nil || time.Since(began) > planLife {
+			if c.setbacks.fresh(steps[0]) {
+				c.watch.wake() // the pause after a failure is not for steps that have not been tried
+			}
 			break
 		}
+		err = cmp.Or(err, c.write(ctx, steps))
 	}
 	return p, err
 }

@@ -118,6 +118,26 @@ func TestStoreComesBack(t *testing.T) {
 	})
 }
 
+// The pause after a failed pass does not apply to Services that the pass has not reached.
+func TestFailuresDelayNoUntriedService(t *testing.T) {
+	running(t, func(w *world, l *leader) {
+		w.elapse(20 * time.Second)
+		l.refuse = func(s *plan.Service) error {
+			if s.Name == "youngest" {
+				return nil
+			}
+			<-time.After(planLife / 4) // a chunk takes seven of these
+			return datastore.ErrRefused
+		}
+		for i := range 4 * chunk {
+			w.create(fmt.Sprint("refused-", i), asksFor("mistake"))
+		}
+		w.create("youngest", asksFor("mistake"))
+		w.elapse(12 * time.Second) // with pauses it would take 22 s
+		w.expect("youngest", "", plan.InvalidRequest)
+	})
+}
+
 // The address of a Service stays allocated, and comes back, after its pool has got another use.
 func TestPoolGetsAnotherUse(t *testing.T) {
 	running(t, func(w *world, _ *leader) {

@@ -3,12 +3,16 @@
 package loadbalancer
 
 import (
+	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/allod/allod/agent/loadbalancer/plan"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
 )
 
@@ -104,21 +108,69 @@ func TestLeaderPausesAtEveryCall(t *testing.T) {
 	}
 }
 
-// A Service whose status is refused gets an Event, and holds up no other Service (case D15).
+// A refused status is reported on its own Service and in the counts, and holds up no other member (case D15).
 func TestOneStatusIsRefused(t *testing.T) {
 	w := smallWorld(t)
-	w.create("a")
-	w.create("b")
+	w.create("a", shares("k", 80))
+	w.create("b", shares("k", 443))
 	l := w.leader()
-	l.statusFaults[1] = memstore.LostRequest
-	if err := l.work(); err == nil {
-		t.Fatal("the pass has not failed")
+	l.refuse = func(s *plan.Service) error {
+		if s.Name == "a" {
+			return datastore.ErrRefused
+		}
+		return nil
 	}
-	refused, served := "a", "b"
-	if w.shows(refused) != "" {
-		refused, served = served, refused
+	if err := l.work(); !errors.Is(err, datastore.ErrRefused) {
+		t.Fatal(err)
 	}
-	if want := []string{fmt.Sprint(served, " ", plan.Assigned), fmt.Sprint(refused, " ", WriteFailed)}; !slices.Equal(w.events, want) {
+	if want := []string{"b Assigned", "a WriteFailed"}; !slices.Equal(w.events, want) {
 		t.Errorf("Events %q, want %q", w.events, want)
 	}
+	if p, _ := l.Pass(t.Context()); !maps.Equal(p.Services, map[plan.Reason]int{plan.Assigned: 1, plan.Pending: 1}) {
+		t.Errorf("counted %v", p.Services)
+	}
+}
+
+// A write that always seems to lose a race is reported in the end.
+func TestEndlessRaceIsAFailure(t *testing.T) {
+	w := smallWorld(t)
+	w.create("web")
+	l := w.leader()
+	l.refuse = func(*plan.Service) error { return datastore.ErrConflict }
+	if err := l.work(); !errors.Is(err, datastore.ErrConflict) || l.passes.Load() != mostRaces+1 || !slices.Equal(w.events, []string{"web WriteFailed"}) {
+		t.Errorf("%v after %d passes, with the Events %q", err, l.passes.Load(), w.events)
+	}
+}
+
+// Slow refusals for many Services come after the work for a new Service, and each gets its turn.
+func TestRefusedServicesDelayNoOther(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		const refused = 3 * workers
+		for i := range refused {
+			w.create(fmt.Sprint("refused-", i))
+		}
+		l, tried := w.leader(), make(chan string, 10*refused)
+		l.refuse = func(s *plan.Service) error {
+			if tried <- s.Name; s.Name == "new" {
+				return nil
+			}
+			<-time.After(2 * planLife)
+			return datastore.ErrRefused
+		}
+		pass := func() (names []string) {
+			_, _ = l.Pass(t.Context()) // it fails
+			for len(tried) > 0 {
+				names = append(names, <-tried)
+			}
+			return names
+		}
+		pass()
+		w.create("new")
+		first := pass()
+		all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(first, pass(), pass()))))
+		if first[0] != "new" || len(first) != 1+workers || len(all) != 1+refused {
+			t.Errorf("the first pass wrote %q, and three passes %q", first, all)
+		}
+	})
 }

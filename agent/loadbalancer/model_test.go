@@ -100,7 +100,7 @@ func (h *history) event() func() {
 	name, key := choose(h, "name", names...), choose(h, "key", "", "k", "k", "l")
 	change := choose(h, "edit", shares(key, 80), shares(key, 81), shares(key, 82), shares(key, 83), dualStack, singleStack,
 		asksFor(""), asksFor(a0), asksFor(a1), asksFor(extra), fromPool(""), fromPool("v4"), fromPool("extra"),
-		clusterIP, ofClass(ourClass), ofClass(ourClass))
+		asksFor("mistake"), clusterIP, ofClass(ourClass), ofClass(ourClass))
 	return func() {
 		if h.get(name) == nil {
 			h.create(name, change)
@@ -182,6 +182,8 @@ func (h *history) rest() {
 		case s.Condition.Reason == plan.Assigned:
 			got := s.Shown[0].String()
 			wrong = len(s.Shown) != len(s.Families) || asked != "" && got != asked || named != "" && (named == "extra") != (got == extra)
+		case asked == "mistake":
+			wrong = s.Condition.Reason != plan.InvalidRequest
 		case alone && named == "" && asked == "":
 			wrong = !h.v4Off && slices.ContainsFunc([]string{a0, a1, a2, a3}, free)
 		case alone && named == "":

@@ -93,7 +93,8 @@ func (o *oracle) saw(all []*plan.Service, now time.Time) {
 func (o *oracle) judgeWrite(s *plan.Service, next []netip.Addr, all []*plan.Service, now time.Time) {
 	for _, a := range s.Shown {
 		wanted := slices.Contains(s.Families, pool.FamilyOf(a))
-		asked := s.Annotations[annotation.AddrsKey] == a.String() && len(o.names[s.UID]) == 1
+		request := s.Annotations[annotation.AddrsKey]
+		asked := (request == a.String() || request == "mistake") && len(o.names[s.UID]) == 1
 		if !slices.Contains(next, a) && wanted && (asked || !o.touched[s.UID]) {
 			o.fault("%s lost %s without need: breaks INV-2", s, a)
 		}

@@ -59,6 +59,14 @@ func newStoreWatch() *storeWatch {
 	return &storeWatch{changed: make(chan struct{}, 1), synced: make(chan struct{}), blocks: map[netip.Prefix]blockSummary{}}
 }
 
+// wake makes a pass due.
+func (w *storeWatch) wake() {
+	select {
+	case w.changed <- struct{}{}:
+	default: // a pass is due already
+	}
+}
+
 // pools returns the pools that the blocks of Services name. Such a pool may be gone, or have another use.
 func (w *storeWatch) pools() (names []string) {
 	w.mu.Lock()
@@ -117,10 +125,7 @@ type tapped[K comparable, V any] struct {
 func tap[K comparable, V any](w *storeWatch, t datastore.Table[K, V], matters func(datastore.Change[K, V]) bool) datastore.Table[K, V] {
 	return tapped[K, V]{t, func(c datastore.Change[K, V]) {
 		if matters(c) || c.Kind == datastore.Synced {
-			select {
-			case w.changed <- struct{}{}:
-			default: // a pass is due already
-			}
+			w.wake()
 		}
 	}}
 }

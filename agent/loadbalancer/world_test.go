@@ -220,6 +220,7 @@ type leader struct {
 	faults *memstore.Faults
 	// statusFaults are the faults of its writes of statuses, by their number from 1.
 	statusFaults     map[int]memstore.Fault
+	refuse           func(*plan.Service) error // unless nil, it is asked before each write of a status
 	statuses, passes atomic.Int64
 	late             []plan.Status // guarded by the world's lock
 }
@@ -252,7 +253,11 @@ func (l *leader) Services(ctx context.Context) ([]*plan.Service, error) {
 func (l *leader) Namespaces() map[string]map[string]string { return l.w.labels }
 
 func (l *leader) WriteStatus(ctx context.Context, s plan.Status) error {
-	if err := l.call(ctx); err != nil {
+	err := l.call(ctx)
+	if err == nil && l.refuse != nil {
+		err = l.refuse(s.Service)
+	}
+	if err != nil {
 		return err
 	}
 	l.w.mu.Lock()

@@ -14,7 +14,6 @@ import (
 	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/datastore"
 )
 
 // WriteFailed is the reason of the Event about a write that has failed.
@@ -23,25 +22,24 @@ const WriteFailed plan.Reason = "WriteFailed"
 // workers is the number of intents or statuses that are written at the same time.
 const workers = 8
 
-// task is a step with its first failure.
+// task is a step with its first failure. A status leaves the step when it is written.
 type task struct {
 	plan.Step
 	err error
 }
 
-// write carries out steps side by side, stage by stage. It returns the number of complete steps, and the
-// first failure.
-func (c *Controller) write(ctx context.Context, steps []plan.Step) (done int, err error) {
+// write carries out steps side by side, stage by stage. It returns the first failure.
+func (c *Controller) write(ctx context.Context, steps []plan.Step) (err error) {
 	var tasks []*task
 	for _, s := range steps {
 		tasks = append(tasks, &task{Step: s})
 	}
 	for _, stage := range []func(context.Context, []*task){each(c.writeIntent), c.book, each(c.writeStatuses), c.release} {
 		if stage(ctx, tasks); ctx.Err() != nil {
-			return 0, context.Cause(ctx)
+			return context.Cause(ctx)
 		}
 		for _, t := range tasks {
-			if t.err != nil && !overtaken(t.err) {
+			if t.err != nil && c.setbacks.note(t.Handle, t.err) {
 				err = cmp.Or(err, t.err)
 				for _, s := range t.Statuses {
 					c.Observer.Event(ctx, s.Service, plan.Condition{Reason: WriteFailed, Message: t.err.Error() + "; Allod tries again"})
@@ -50,24 +48,20 @@ func (c *Controller) write(ctx context.Context, steps []plan.Step) (done int, er
 		}
 		tasks = slices.DeleteFunc(tasks, func(t *task) bool { return t.err != nil })
 	}
-	return len(tasks), err
-}
-
-// overtaken reports whether a write has failed because its object had changed since the pass read it.
-func overtaken(err error) bool {
-	return slices.ContainsFunc([]error{
-		datastore.ErrConflict, datastore.ErrExists, datastore.ErrNotFound, ipam.ErrAddressInUse, ipam.ErrAddressCooling,
-	}, func(lost error) bool { return errors.Is(err, lost) })
+	for _, t := range tasks {
+		delete(c.setbacks, t.Handle)
+	}
+	return err
 }
 
 // each returns a stage that calls write for each task.
-func each(write func(context.Context, plan.Step) error) func(context.Context, []*task) {
+func each(write func(context.Context, *plan.Step) error) func(context.Context, []*task) {
 	return func(ctx context.Context, tasks []*task) {
 		var g errgroup.Group
 		g.SetLimit(workers)
 		for _, t := range tasks {
 			g.Go(func() error {
-				t.err = write(ctx, t.Step)
+				t.err = write(ctx, &t.Step)
 				return nil
 			})
 		}
@@ -75,7 +69,7 @@ func each(write func(context.Context, plan.Step) error) func(context.Context, []
 	}
 }
 
-func (c *Controller) writeIntent(ctx context.Context, s plan.Step) (err error) {
+func (c *Controller) writeIntent(ctx context.Context, s *plan.Step) (err error) {
 	switch in := s.Intent; {
 	case in == nil:
 	case in.Rev == "":
@@ -110,15 +104,18 @@ func (c *Controller) book(ctx context.Context, tasks []*task) {
 }
 
 // writeStatuses tries every member, because one Service must not hold up its group.
-func (c *Controller) writeStatuses(ctx context.Context, step plan.Step) error {
+func (c *Controller) writeStatuses(ctx context.Context, step *plan.Step) error {
 	var errs []error
+	var unwritten []plan.Status
 	for _, s := range step.Statuses {
 		if err := c.Cluster.WriteStatus(ctx, s); err != nil {
+			unwritten = append(unwritten, s)
 			errs = append(errs, fmt.Errorf("write the status of Service %s: %w", s.Service, err))
 		} else if s.Condition.Reason != "" {
 			c.Observer.Event(ctx, s.Service, s.Condition)
 		}
 	}
+	step.Statuses = unwritten
 	return errors.Join(errs...)
 }
 

@@ -33,13 +33,13 @@ func (c *Cluster) WriteStatus(ctx context.Context, s plan.Status) error {
 	}
 	body, err := json.Marshal(map[string]any{
 		"apiVersion": "v1", "kind": "Service", "status": status,
-		"metadata": map[string]string{"name": s.Service.Name, "resourceVersion": read.resourceVersion},
+		"metadata": map[string]string{"name": s.Service.Name, "uid": s.Service.UID, "resourceVersion": read.resourceVersion},
 	})
 	if err != nil {
 		return err
 	}
 	_, err = c.client.Services(s.Service.Namespace).Patch(ctx, s.Service.Name, kind, body, o, "status")
-	if apierrors.IsNotFound(err) || apierrors.IsConflict(err) && !apierrors.HasStatusCause(err, metav1.CauseTypeFieldManagerConflict) {
+	if apierrors.IsNotFound(err) || apierrors.IsConflict(err) { // without the UID a deleted Service would be "invalid"
 		return fmt.Errorf("%w: %w", datastore.ErrConflict, err)
 	}
 	return kubewatch.Advised(err, "the verb patch on services/status")

@@ -24,6 +24,9 @@ func (d *decision) serve(m *member) {
 		if a, m.problem = d.choose(m.owner, f); a.IsValid() && !d.pools.accept(m.wishes[f], a) {
 			m.problem = outvoted(m.wishes[f], a)
 		}
+		if m.problem.Reason == NoPool && f != m.Families[0] {
+			m.problem.Message += fmt.Sprintf("; with spec.ipFamilyPolicy SingleStack the Service needs no %s address", f)
+		}
 		addrs = append(addrs, a)
 	}
 	if m.problem.Waits() {
@@ -98,15 +101,13 @@ func (d *decision) unavailable(o *owner, p pool.Pool, a netip.Addr) Condition {
 	}
 	cidr, _ := p.BlockOf(a)
 	switch slot := d.slots[a]; {
-	case d.given[a] != nil:
-		return inUse(d.given[a].ServiceName())
+	case d.user(a) != "":
+		return inUse(d.user(a))
 	case d.shownBy[a] != nil && !o.shows(a):
 		return inUse("Service " + d.shownBy[a][0].String())
-	case slot.State == block.Allocated:
-		return inUse(cmp.Or(slot.Active.ServiceName(), fmt.Sprintf("another owner (see kubectl allod who-has %s)", a)))
 	case slot.State == block.Cooling && slot.LastHandle != o.handle:
-		return AddressCooling.because("%s was released, and cools down for %v after its release; wait, or ask for another address",
-			a, slot.FreeAt(d.Cooldown).Sub(slot.Released))
+		return AddressCooling.because("%s was released, and cools down for %.0f s after its release (see kubectl allod who-has %s); wait, or ask for another address",
+			a, slot.FreeAt(d.Cooldown).Sub(slot.Released).Seconds(), a)
 	case cmp.Or(d.intended[a], o.handle) != o.handle:
 		return inUse("the owner of IPAMHandle " + string(d.intended[a]))
 	case p.GatewayOf(cidr) == a:
@@ -117,15 +118,35 @@ func (d *decision) unavailable(o *owner, p pool.Pool, a netip.Addr) Condition {
 	return Condition{}
 }
 
+// user names the owner of a, by this decision or else by its block. "" if a is not allocated.
+func (d *decision) user(a netip.Addr) string {
+	switch slot := d.slots[a]; {
+	case d.given[a] != nil:
+		return d.given[a].ServiceName()
+	case slot.State == block.Allocated:
+		return cmp.Or(slot.Active.ServiceName(), fmt.Sprintf("another owner (see kubectl allod who-has %s)", a))
+	}
+	return ""
+}
+
 // exhausted explains that the eligible pools are full (case L17).
 func (d *decision) exhausted(f pool.Family, full pools, skipped []string) Condition {
 	var tried []string
+	free := "delete a Service"
 	for _, p := range full {
 		tally := pool.NewTally(p.Spec.CIDR, d.queue(p).unassignable)
 		u := tally.Usage()
-		tried = append(tried, fmt.Sprintf("IP pool %s, %s: %v in use or cooling down, %v reserved",
-			p.Name, p.Spec.CIDR, new(big.Int).Sub(u.Capacity, u.Reserved), u.Reserved))
+		tried = append(tried, fmt.Sprintf("IP pool %s, %s: %v reserved, the other %v in use or cooling down",
+			p.Name, p.Spec.CIDR, u.Reserved, new(big.Int).Sub(u.Capacity, u.Reserved)))
+		if u.Reserved.Sign() > 0 {
+			free = "reserve fewer addresses, or delete a Service"
+		}
+		for _, b := range d.blocks {
+			if err := b.CanAllocate(); err != nil && p.HasBlock(b.CIDR) {
+				tried = append(tried, fmt.Sprintf("block %s counts as full: %v (see kubectl allod check)", b.CIDR, err))
+			}
+		}
 	}
-	return PoolExhausted.because("no %s address is free (%s); add an IPPool with allowedUses [LoadBalancer], or delete a Service: its address is free %v later",
-		f, listed(append(tried, skipped...), "; "), max(d.Cooldown, block.ServiceCooldown))
+	return PoolExhausted.because("no %s address is free (%s); add an IPPool with allowedUses [LoadBalancer], or %s; the oldest waiting Service gets an address %.0f s after its release",
+		f, listed(append(tried, skipped...), "; "), free, max(d.Cooldown, block.ServiceCooldown).Seconds())
 }

@@ -5,6 +5,7 @@ package plan
 import (
 	"fmt"
 	"strings"
+	"unicode"
 )
 
 // ConditionType is the type of our condition in the status of a Service.
@@ -35,6 +36,9 @@ const (
 	Terminating     Reason = "Terminating"
 )
 
+// Pending counts the Services whose status has yet to be written. No condition has this reason.
+const Pending Reason = "Pending"
+
 // Waits reports whether the condition exists and is false.
 func (c Condition) Waits() bool { return c.Reason != "" && c.Reason != Assigned }
 
@@ -43,7 +47,18 @@ const maxCause = 2000
 
 // because returns a condition with this reason.
 func (r Reason) because(format string, args ...any) Condition {
-	return Condition{r, fmt.Sprintf("%.*s", maxCause, fmt.Sprintf(format, args...))}
+	return Condition{r, storable(fmt.Sprintf(format, args...))}
+}
+
+// storable returns a text that the API server stores unchanged. The API server reads a write as YAML, which
+// refuses or replaces control characters. A message that is stored differently would be written again and again.
+func storable(text string) string {
+	return strings.Map(func(c rune) rune {
+		if unicode.IsPrint(c) {
+			return c
+		}
+		return unicode.ReplacementChar
+	}, fmt.Sprintf("%.*s", maxCause, text))
 }
 
 // maxListed is the number of items that a message names.

@@ -43,7 +43,7 @@ type State struct {
 type Plan struct {
 	// Steps do not depend on each other. Those that move addresses come first.
 	Steps []Step
-	// Services counts the served Services by the reason that they have after the steps.
+	// Services counts the served Services by the reason of their condition, or as [Pending].
 	Services map[Reason]int
 	// Waiting reports whether a Service lacks an address that it asks for.
 	Waiting bool
@@ -79,7 +79,11 @@ func Decide(s State) Plan {
 		var statuses []Status
 		for _, m := range o.members {
 			status := d.statusOf(m)
-			p.Services[status.Condition.Reason]++
+			if status.current() {
+				p.Services[status.Condition.Reason]++
+			} else {
+				p.Services[Pending]++
+			}
 			p.Waiting = p.Waiting || status.Condition.Waits()
 			statuses = append(statuses, status)
 		}
@@ -87,7 +91,7 @@ func Decide(s State) Plan {
 	}
 	for _, service := range d.Services {
 		if !d.assigns(service) {
-			p.Steps = append(p.Steps, Step{Statuses: changed(d.statusAfterUs(service))})
+			p.Steps = append(p.Steps, Step{Handle: ipam.ServiceHandle(service.alone()), Statuses: changed(d.statusAfterUs(service))})
 		}
 	}
 	p.Steps = urgentFirst(p.Steps)

@@ -52,9 +52,9 @@ func (d *decision) members() (out []*member) {
 		m := &member{Service: s, request: r}
 		switch {
 		case err != nil:
-			m.problem = InvalidRequest.because("%s", strings.ReplaceAll(err.Error(), "\n", "; "))
+			m.request, m.problem = standStill(s), InvalidRequest.because("%s", strings.ReplaceAll(err.Error(), "\n", "; "))
 		case s.Deleting:
-			m.request, m.problem = request{}, Terminating.because("the Service is being deleted, and gets no new address")
+			m.request, m.problem = standStill(s), Terminating.because("the Service is being deleted, and gets no new address")
 		}
 		for _, w := range m.wishes {
 			d.wished[w.addr] = true
@@ -69,13 +69,14 @@ func (d *decision) members() (out []*member) {
 func (d *decision) owners(members []*member) (out []*owner) {
 	applicants := map[block.Owner][]*member{}
 	for _, m := range members {
-		applicants[m.Owner()] = append(applicants[m.Owner()], m)
+		o := d.ownerOf(m.Service)
+		applicants[o] = append(applicants[o], m)
 	}
 	for _, oldest := range members {
 		if oldest.owner != nil {
 			continue
 		}
-		o := newOwner(oldest.Owner())
+		o := newOwner(d.ownerOf(oldest.Service))
 		out = append(out, o)
 		for _, refused := range d.admit(o, applicants[o.Owner]) {
 			d.join(newOwner(refused.alone()), refused)
@@ -83,6 +84,18 @@ func (d *decision) owners(members []*member) (out []*owner) {
 		}
 	}
 	return out
+}
+
+// ownerOf is [Service.Owner], but a Service whose sharing key may be misspelt stays in its group.
+func (d *decision) ownerOf(s *Service) block.Owner {
+	if s.Owner().SharingKey == "" && checkKeys(s) != nil {
+		for _, a := range s.Shown {
+			if o := d.slots[a].Active; ours(d.slots[a]) && o.SharingKey != "" && o.Namespace == s.Namespace {
+				return o
+			}
+		}
+	}
+	return s.Owner()
 }
 
 // join makes m a member of o. In a family in which o has no address, m brings its own.
@@ -115,10 +128,10 @@ func (d *decision) mayKeep(o *owner, a netip.Addr) bool {
 	case d.given[a] != nil:
 		return false
 	case slot.State != block.Allocated:
-		return slices.ContainsFunc(d.pools.around(a), ForServices)
+		return d.pools.adopt(a)
 	case slot.Unknown(), slot.Handle == o.handle: // an unreadable record may be o's (INV-2)
 		return true
 	default:
-		return ours(slot) && !slices.ContainsFunc(d.shownBy[a], func(s *Service) bool { return s.Owner() == slot.Active })
+		return ours(slot) && !slices.ContainsFunc(d.shownBy[a], func(s *Service) bool { return d.ownerOf(s) == slot.Active })
 	}
 }

@@ -27,6 +27,14 @@ func (ps pools) around(a netip.Addr) (out pools) {
 	return out
 }
 
+// adopt reports whether a is an address for Services. A pool for Services that overlaps an admitted pool of
+// pods has no claim to a.
+func (ps pools) adopt(a netip.Addr) bool {
+	around := ps.around(a)
+	return slices.ContainsFunc(around, ForServices) &&
+		!slices.ContainsFunc(around, func(p pool.Pool) bool { return !ForServices(p) && p.Status.Finalizer })
+}
+
 // have reports whether a pool has this name or CIDR, or is a part of the pool that had it.
 func (ps pools) have(name string) bool {
 	return slices.ContainsFunc(ps, func(p pool.Pool) bool { return p.Named([]string{name}) || p.PartOf(name) })

@@ -60,15 +60,21 @@ var foreignKeys = map[string]string{
 }
 
 // Reads reports whether [Decide] looks at the annotation with this key.
-func Reads(key string) bool { return annotation.Ours(key) || foreignKeys[key] != "" }
+func Reads(key string) bool {
+	return annotation.Ours(key) || foreignKeys[key] != "" || misprefixed(key)
+}
+
+// misprefixed reports whether key has a prefix such as allod.io/, which was probably meant to be ours.
+func misprefixed(key string) bool {
+	prefix, _, ok := strings.Cut(key, "/")
+	return ok && !annotation.Ours(key) && slices.Contains(strings.Split(prefix, "."), "allod")
+}
 
 // requestOf returns the request of s. The error has everything that is wrong with it.
 func requestOf(s *Service, among pools) (request, error) {
 	r := request{wishes: map[pool.Family]wish{}}
 	addrs, by, errAddrs := r.readAddrs(s)
-	_, errKey := sharingKey(s.Annotations[annotation.SharingKey])
-	errs := []error{errAddrs, errKey, annotation.Unknown("Service", s.Annotations,
-		annotation.AddrsKey, annotation.IPv4PoolsKey, annotation.IPv6PoolsKey, annotation.SharingKey)}
+	errs := []error{errAddrs, checkKeys(s)}
 	for _, a := range addrs {
 		switch f := pool.FamilyOf(a); {
 		case !slices.Contains(s.Families, f):
@@ -80,7 +86,7 @@ func requestOf(s *Service, among pools) (request, error) {
 		}
 	}
 	for _, f := range []pool.Family{pool.V4, pool.V6} {
-		names, err := readList(s, poolsKey[f], annotation.Strings)
+		names, err := readList(s, poolsKey[f], poolNames)
 		switch a := r.wishes[f].addr; {
 		case names == nil:
 			errs = append(errs, err)
@@ -88,6 +94,7 @@ func requestOf(s *Service, among pools) (request, error) {
 			r.note("annotation %s has no effect, because spec.ipFamilies lacks %s", poolsKey[f], f)
 		case !a.IsValid():
 			r.wishes[f] = wish{pools: names}
+			r.noteMissing(poolsKey[f], names, among)
 		case !among.accept(wish{pools: names}, a): // case L24
 			errs = append(errs, fmt.Errorf("%s asks for %s, and annotation %s for %s; correct or remove one of the two",
 				by, a, poolsKey[f], wish{pools: names}))
@@ -99,9 +106,43 @@ func requestOf(s *Service, among pools) (request, error) {
 	for _, key := range slices.Sorted(maps.Keys(s.Annotations)) {
 		if ours := foreignKeys[key]; ours != "" && s.Annotations[ours] == "" {
 			r.note("Allod does not read annotation %s; use %s", key, ours)
+		} else if misprefixed(key) {
+			r.note("Allod does not read annotation %s; its annotations begin with %s", key, annotation.Prefix)
 		}
 	}
 	return r, nil
+}
+
+// standStill returns the request for the addresses that s shows. It stands in for a request that does not
+// count, so that the group of s does not move meanwhile.
+func standStill(s *Service) request {
+	r := request{wishes: map[pool.Family]wish{}}
+	for _, a := range s.Shown {
+		r.wishes[pool.FamilyOf(a)] = wish{addr: a}
+	}
+	return r
+}
+
+// checkKeys returns an error for an unknown annotation with our prefix, and for an invalid sharing key.
+func checkKeys(s *Service) error {
+	_, err := sharingKey(s.Annotations[annotation.SharingKey])
+	return errors.Join(err, annotation.Unknown("Service", s.Annotations,
+		annotation.AddrsKey, annotation.IPv4PoolsKey, annotation.IPv6PoolsKey, annotation.SharingKey))
+}
+
+// noteMissing notes the first of the names that no pool has.
+func (r *request) noteMissing(key string, names []string, among pools) {
+	for _, name := range names {
+		if slices.ContainsFunc(among, func(p pool.Pool) bool { return p.Named([]string{name}) }) {
+			continue
+		}
+		if among.have(name) {
+			r.note("IP pool %s was split; name its parts in annotation %s", name, key)
+		} else {
+			r.note("annotation %s names %q, which is no IP pool", key, name)
+		}
+		return
+	}
 }
 
 func (r *request) note(format string, args ...any) {
@@ -144,16 +185,29 @@ func parseList[T any](name, value string, parse func(name, value string) ([]T, e
 	return parse(name, string(text))
 }
 
+// poolNames is annotation.Strings for names and CIDRs of pools, which messages repeat.
+func poolNames(name, value string) ([]string, error) {
+	names, err := annotation.Strings(name, value)
+	if i := slices.IndexFunc(names, func(entry string) bool { return !isName(entry) }); i >= 0 {
+		return nil, fmt.Errorf("%s: %.40q can be no name of an IP pool", name, names[i])
+	}
+	return names, err
+}
+
 // blank reports whether c is white space or a byte order mark.
 func blank(c rune) bool { return unicode.IsSpace(c) || c == '\ufeff' }
 
-// maxKey is the longest name that a block records.
-const maxKey = 253
+// maxName is the longest name of an object, and the longest name that a block records.
+const maxName = 253
+
+func isName(text string) bool {
+	return len(text) <= maxName && !strings.ContainsFunc(text, func(c rune) bool { return !unicode.IsPrint(c) || c == unicode.ReplacementChar })
+}
 
 func sharingKey(value string) (string, error) {
 	key := strings.TrimFunc(value, blank)
-	if len(key) > maxKey || strings.ContainsFunc(key, func(c rune) bool { return !unicode.IsPrint(c) || c == unicode.ReplacementChar }) {
-		return "", fmt.Errorf("annotation %s: want one line of text with at most %d bytes", annotation.SharingKey, maxKey)
+	if !isName(key) {
+		return "", fmt.Errorf("annotation %s: want one line of text with at most %d bytes", annotation.SharingKey, maxName)
 	}
 	return key, nil
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"unicode"
 	"unicode/utf8"
 
 	"github.com/allod/allod/agent/annotation"
@@ -44,6 +45,8 @@ func TestRefusedRequests(t *testing.T) {
 		{annotation.AddrsKey, "[192.0.2.1]", "want a JSON list"},
 		{annotation.AddrsKey, strings.Repeat("1", 9000), "longer than 8192 bytes"},
 		{annotation.IPv4PoolsKey, "a,a", `"a" is there twice`},
+		{annotation.IPv4PoolsKey, "a\x7fb", `"a\x7fb" can be no name`},
+		{annotation.IPv4PoolsKey, strings.Repeat("p", 5000), "can be no name"},
 		{annotation.SharingKey, "two\nlines", "want one line"},
 		{annotation.SharingKey, strings.Repeat("k", 254), "at most 253 bytes"},
 		{annotation.FamiliesKey, `["IPv4"]`, "unknown; known are"},
@@ -56,12 +59,14 @@ func TestRefusedRequests(t *testing.T) {
 }
 
 func TestSettingsWithoutEffectAreNamed(t *testing.T) {
-	s := dualStack(map[string]string{"metallb.io/address-pool": "public", annotation.IPv6PoolsKey: "v6"})
-	s.Families = s.Families[:1]
+	s := dualStack(map[string]string{annotation.IPv4PoolsKey: "typo", annotation.IPv6PoolsKey: "v6", "allod.io/ipAddrs": "x"})
+	s.Families, s.Annotations["metallb.io/allow-shared-ip"] = s.Families[:1], "k"
 	r, err := requestOf(s, nil)
 	want := []string{
+		`annotation ipam.allod.io/ipv4pools names "typo", which is no IP pool`,
 		"annotation ipam.allod.io/ipv6pools has no effect, because spec.ipFamilies lacks IPv6",
-		"Allod does not read annotation metallb.io/address-pool; use ipam.allod.io/ipv4pools",
+		"Allod does not read annotation allod.io/ipAddrs; its annotations begin with ipam.allod.io/",
+		"Allod does not read annotation metallb.io/allow-shared-ip; use ipam.allod.io/sharingKey",
 	}
 	if err != nil || !slices.Equal(r.notes, want) {
 		t.Errorf("%q, %v", r.notes, err)
@@ -74,6 +79,7 @@ func FuzzRequest(f *testing.F) {
 	f.Add(`["192.0.2.1"]`, "v4", "key", "")
 	f.Add("", "192.0.2.0/30, missing", "\xff", "192.0.2.2")
 	f.Add("192.0.2.1;fe80::1%eth0", "{", " ", "x")
+	f.Add("[\u0085", "[\"a\u0085b\"]", "", "")
 	var all []pool.Pool
 	for name, cidr := range map[string]string{"v4": "192.0.2.0/30", "v6": "2001:db8::/64"} {
 		spec := pool.Spec{CIDR: netip.MustParsePrefix(cidr), AllowedUses: []pool.Use{pool.UseLoadBalancer}}
@@ -91,7 +97,7 @@ func FuzzRequest(f *testing.F) {
 		if got.Condition.Waits() {
 			want = 0
 		}
-		if text := got.Condition.Message; len(got.Addrs) != want || len(p.Steps[0].Bookings) != want || text == "" || len(text) > 32<<10 || !utf8.ValidString(text) {
+		if text := got.Condition.Message; len(got.Addrs) != want || len(p.Steps[0].Bookings) != want || text == "" || len(text) > 32<<10 || !utf8.ValidString(text) || strings.ContainsFunc(text, unicode.IsControl) {
 			t.Errorf("step: %+v", p.Steps[0])
 		}
 		if addrs+pools+key+field == "" && want == 0 {

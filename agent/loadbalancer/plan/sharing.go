@@ -39,7 +39,7 @@ func (d *decision) rank(o *owner, m *member) int {
 		return newcomer
 	case !slices.ContainsFunc(m.Shown, func(a netip.Addr) bool { return d.holds(o, a) }):
 		return newcomerWithAddress
-	case strings.HasSuffix(m.Condition.Message, m.terms()):
+	case strings.HasSuffix(m.Condition.Message, m.terms(o.SharingKey)):
 		return unchangedHolder
 	}
 	return changedHolder
@@ -47,12 +47,12 @@ func (d *decision) rank(o *owner, m *member) int {
 
 // terms describes the settings of s that decide about sharing. The text ends the condition of a member. A
 // Service has no generation, so only this text tells which member has changed.
-func (s *Service) terms() string {
+func (s *Service) terms(key string) string {
 	settings := fmt.Sprint(s.Ports)
 	if s.Local {
 		settings += "Local " + s.Selector
 	}
-	return fmt.Sprintf("in sharing group %q with %s (spec %08x)", s.Owner().SharingKey, listed(s.Ports, ", "), crc32.ChecksumIEEE([]byte(settings)))
+	return fmt.Sprintf("in sharing group %q with %s (checksum %08x)", key, listed(s.Ports, ", "), crc32.ChecksumIEEE([]byte(settings)))
 }
 
 // refusal returns why m cannot join o, or the zero Condition. A newcomer cannot move the group.

@@ -3,6 +3,7 @@
 package plan
 
 import (
+	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
@@ -27,10 +28,11 @@ func set(addrs ...[]netip.Addr) []netip.Addr {
 	return slices.Compact(slices.SortedFunc(slices.Values(slices.Concat(addrs...)), netip.Addr.Compare))
 }
 
+// current reports whether the Service has this status already.
+func (s Status) current() bool { return !s.Moves() && s.Condition == s.Service.Condition }
+
 // changed returns the statuses that have to be written.
-func changed(statuses ...Status) []Status {
-	return slices.DeleteFunc(statuses, func(s Status) bool { return !s.Moves() && s.Condition == s.Service.Condition })
-}
+func changed(statuses ...Status) []Status { return slices.DeleteFunc(statuses, Status.current) }
 
 func (d *decision) statusOf(m *member) Status {
 	s := Status{Service: m.Service, Condition: m.problem}
@@ -42,10 +44,13 @@ func (d *decision) statusOf(m *member) Status {
 	} else if s.Addrs = d.keptBy(m); s.Addrs != nil {
 		s.Condition.Message += "; meanwhile the Service keeps " + listed(s.Addrs, " and ")
 	}
-	s = s.writable()
-	parts := append([]string{s.Condition.Message}, m.notes...)
+	s = d.writable(s, m.owner)
+	parts := []string{s.Condition.Message}
+	if len(m.notes) > 0 {
+		parts = append(parts, storable(listed(m.notes, "; ")))
+	}
 	if m.owner.SharingKey != "" {
-		parts = append(parts, m.terms())
+		parts = append(parts, m.terms(m.owner.SharingKey))
 	}
 	s.Condition.Message = strings.Join(parts, "; ")
 	return s
@@ -71,18 +76,19 @@ func (d *decision) keptBy(m *member) (kept []netip.Addr) {
 	return kept
 }
 
-// statusAfterUs returns the status of a Service to which we assign nothing. A Service whose class is no
-// longer served keeps its addresses. Our condition goes with the last of our addresses.
+// statusAfterUs returns the status of a Service to which we assign nothing. It has no condition of ours,
+// which would get outdated. A Service whose class is no longer served keeps its addresses.
 func (d *decision) statusAfterUs(service *Service) Status {
-	s := Status{Service: service, Addrs: slices.DeleteFunc(slices.Clone(service.Shown), func(a netip.Addr) bool { return ours(d.slots[a]) })}
-	if s.Moves() && !d.serves(service) {
-		return Status{service, service.Shown, service.Condition}
+	if !d.serves(service) {
+		return Status{Service: service, Addrs: service.Shown}
 	}
-	return s.writable()
+	others := slices.DeleteFunc(slices.Clone(service.Shown), func(a netip.Addr) bool { return ours(d.slots[a]) })
+	return d.writable(Status{Service: service, Addrs: others}, nil)
 }
 
-// writable returns s, or a report that s would overwrite the addresses of another program.
-func (s Status) writable() Status {
+// writable returns s, or a report that s would overwrite the addresses of another program. o is the
+// Service's owner, if it has one.
+func (d *decision) writable(s Status, o *owner) Status {
 	if !s.Moves() || s.Service.OtherWriter == "" {
 		return s
 	}
@@ -90,11 +96,26 @@ func (s Status) writable() Status {
 	if len(s.Addrs) > 0 {
 		want = listed(s.Addrs, " and ")
 	}
-	why := StatusConflict.because("the Service is to have %s, but field manager %q has written status.loadBalancer.ingress; "+
-		`stop that program if it assigns addresses, then run: kubectl -n %s patch service %s --subresource=status --type=merge -p '{"status":{"loadBalancer":{"ingress":null}}}'`,
-		want, s.Service.OtherWriter, s.Service.Namespace, s.Service.Name)
+	why := StatusConflict.because("%sthe Service is to have %s, but field manager %q has written status.loadBalancer.ingress; "+
+		`to allow this change, stop that program if it assigns addresses, then run: kubectl -n %s patch service %s --subresource=status --type=merge -p '{"status":{"loadBalancer":{"ingress":null}}}'`,
+		d.notAdopted(s, o), want, s.Service.OtherWriter, s.Service.Namespace, s.Service.Name)
 	if s.Condition.Waits() {
 		why.Message = s.Condition.Message + "; " + why.Message
 	}
 	return Status{s.Service, s.Service.Shown, why}
+}
+
+// notAdopted begins a message with the reason why o cannot keep an address that the Service shows. It
+// returns "" if the Service itself asks for the change.
+func (d *decision) notAdopted(s Status, o *owner) string {
+	for _, a := range s.Service.Shown {
+		switch by := d.user(a); {
+		case o == nil, d.holds(o, a), slices.Contains(s.Addrs, a):
+		case by != "":
+			return fmt.Sprintf("%s is in use by %s; ", a, by)
+		case !d.pools.adopt(a):
+			return fmt.Sprintf("%s is in no admitted IPPool with allowedUses [LoadBalancer]: create one to keep the address; otherwise ", a)
+		}
+	}
+	return ""
 }

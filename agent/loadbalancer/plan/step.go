@@ -15,6 +15,8 @@ import (
 // Step has the writes for one owner, in the order of the fields. After a write has failed, the later ones
 // must not be made.
 type Step struct {
+	// Handle names the owner. It is the same in the next plan.
+	Handle block.HandleID
 	// Intent, unless nil, has the new value with the revision that was read. An intent without addresses
 	// is to be deleted.
 	Intent   *Intent
@@ -26,7 +28,7 @@ type Step struct {
 
 // stepOf returns the writes that give o its addresses and its members these statuses.
 func (d *decision) stepOf(o *owner, statuses []Status) Step {
-	step := Step{Statuses: changed(statuses...)}
+	step := Step{Handle: o.handle, Statuses: changed(statuses...)}
 	needed := set(slices.Collect(maps.Values(o.has)), slices.Collect(maps.Values(o.gets)))
 	for _, a := range needed {
 		k := ipam.Booking{Addr: a, Handle: o.handle, Type: block.LoadBalancer, Owner: o.Owner}

@@ -3,6 +3,9 @@
 package loadbalancer
 
 import (
+	"strings"
+	"time"
+
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
@@ -10,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/fixture/suite"
 )
 
@@ -50,6 +54,32 @@ var _ = Describe("LoadBalancer Service", func() {
 		addr := web.awaitAddrs(HavePrefix("10.203.0."))[0]
 		small.awaitPass()
 		Expect(web.events()).To(ConsistOf("Warning NoPool: "+why, And(HavePrefix("Normal Assigned: "), ContainSubstring(addr))))
+	})
+
+	It("causes no warning when it is deleted right before the write of its status", func() {
+		small.traffic.killAt(func(c call) moment {
+			if strings.HasSuffix(c.path, "/doomed/status") {
+				_ = n.c.core.CoreV1().Services(n.name).Delete(small.ctx, "doomed", metav1.DeleteOptions{}) // the spec checks the result
+			}
+			return never
+		})
+		defer small.traffic.killAt(nil)
+		doomed := n.create("doomed")
+		Eventually(func() error {
+			_, err := doomed.api().Get(small.ctx, doomed.name, metav1.GetOptions{})
+			return err
+		}).WithTimeout(fixture.Patience).Should(MatchError(apierrors.IsNotFound, "not found"))
+		small.awaitPass()
+		Expect(small.replicas[0].Log()).NotTo(ContainSubstring("doomed: "))
+	})
+
+	It("gets its condition once, whatever characters its annotations have", func() {
+		n.create("control", fromPool("[\"a\u0085b\"]"), asksFor("[\x7f")).awaitReason("InvalidRequest")
+		n.create("odd", fromPool("<ü>\\#:😀"), shares("& ü: \"😀\"", 80)).awaitReason("NoPool")
+		small.awaitPass()
+		start := time.Now()
+		small.awaitPass()
+		Expect(small.traffic.writesSince(start)).To(BeEmpty())
 	})
 
 	It("keeps its address while the API server is gone, and others are served afterwards", func() {

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package loadbalancer
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/allod/allod/agent/loadbalancer/plan"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+)
+
+const (
+	// chunk is the number of steps that share their block writes.
+	chunk = 50
+	// mostRaces is the number of races that a step may lose in a row before it counts as failed.
+	mostRaces = 4
+)
+
+// setbacks has the owners whose last attempt was unsuccessful, and that still have a step.
+type setbacks map[block.HandleID]setback
+
+type setback struct {
+	attempts int // in a row
+	last     time.Time
+}
+
+// fresh reports whether s has had no setback.
+func (b setbacks) fresh(s plan.Step) bool { return b[s.Handle].attempts == 0 }
+
+// chunks returns the steps in the order of their writes, and forgets the owners without a step. Steps that
+// have failed come last, in small chunks, and take turns. So they delay no other Service.
+func (b setbacks) chunks(steps []plan.Step) [][]plan.Step {
+	var fresh, failed []plan.Step
+	planned := map[block.HandleID]bool{}
+	for _, s := range steps {
+		if planned[s.Handle] = true; b.fresh(s) {
+			fresh = append(fresh, s)
+		} else {
+			failed = append(failed, s)
+		}
+	}
+	maps.DeleteFunc(b, func(h block.HandleID, _ setback) bool { return !planned[h] })
+	slices.SortStableFunc(failed, func(x, y plan.Step) int { return b[x.Handle].last.Compare(b[y.Handle].last) })
+	return slices.AppendSeq(slices.Collect(slices.Chunk(fresh, chunk)), slices.Chunk(failed, workers))
+}
+
+// note counts an unsuccessful attempt, and reports whether it is a failure rather than a lost race.
+func (b setbacks) note(h block.HandleID, err error) (failure bool) {
+	b[h] = setback{b[h].attempts + 1, time.Now()}
+	return b[h].attempts > mostRaces || !overtaken(err)
+}
+
+// overtaken reports whether a write has failed because its object had changed since the pass read it.
+func overtaken(err error) bool {
+	return slices.ContainsFunc([]error{
+		datastore.ErrConflict, datastore.ErrExists, datastore.ErrNotFound, ipam.ErrAddressInUse, ipam.ErrAddressCooling,
+	}, func(lost error) bool { return errors.Is(err, lost) })
+}
