@@ -215,6 +215,14 @@ func TestPools(t *testing.T) {
 				w.t.Fatalf("Events %q, want %q", w.events[4:], want)
 			}
 		},
+		"a pool that is disabled after the decision gives nothing": func(w *world) {
+			w.create("web")
+			l := w.leader()
+			l.interrupt(func(op memstore.Op) bool { return op.Write == 1 }, func() { w.pool("v4", a0+"/30", disabled) })
+			_ = l.work() // its booking fails
+			w.settle()
+			w.expect("web", "", plan.NoPool)
+		},
 		"a longer ipCooldownSeconds counts": func(w *world) {
 			config := datastore.ConfigDefaults()
 			config.IPCooldown = 5 * time.Minute
