@@ -3,6 +3,7 @@
 package apiserver
 
 import (
+	"bytes"
 	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
@@ -221,6 +222,9 @@ func (s *Server) probe(ctx context.Context) error {
 		ca, err := os.ReadFile(s.path("certs/apiserver.crt"))
 		if err != nil {
 			return err
+		}
+		if bytes.Count(ca, []byte("-----END")) < 2 { // the server's certificate and its issuer's
+			return errors.New("its certificate is not written completely")
 		}
 		s.ca = ca
 	}
