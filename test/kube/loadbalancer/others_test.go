@@ -59,6 +59,7 @@ var _ = Describe("LoadBalancer beside another product", func() {
 
 		By("address and slot outlast the setting")
 		small.restart()
+		plain.awaitReason("")
 		small.awaitPass()
 		plain.awaitAddrs(addr)
 		Expect(small.slots()).To(HaveKey(addr))
