@@ -35,7 +35,7 @@ type service struct {
 }
 
 func (s *service) audited() audit.Service {
-	out := audit.Service{Name: s.String(), UID: s.UID, Owner: s.Owner(), Shown: s.Shown}
+	out := audit.Service{Name: s.String(), UID: s.UID, OwnerAt: s.OwnerAt, Shown: s.Shown}
 	switch c := s.Condition; {
 	case s.Deleting:
 	case c.Waits():

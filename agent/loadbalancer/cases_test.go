@@ -128,6 +128,23 @@ func TestRestarts(t *testing.T) {
 			w.apply("web", func(s *plan.Service) { s.Shown = nil })
 			w.expect("web", a1, plan.Assigned)
 		},
+		"the next assignment repairs a deleted affinity, and any pass a deleted block": func(w *world) {
+			w.serve("web")
+			ctx, store := w.t.Context(), w.mem.Store()
+			key := datastore.AffinityKey{Owner: block.Affinity{Type: block.VirtualAffinity, Name: plan.Home}, CIDR: netip.MustParsePrefix(a0 + "/30")}
+			affinity, err := store.Affinities.Get(ctx, key)
+			w.must(errors.Join(err, store.Affinities.Delete(ctx, affinity)))
+			w.serve("new")
+			if affinity, err = store.Affinities.Get(ctx, key); err != nil || affinity.Value.State != datastore.Confirmed {
+				w.t.Fatalf("affinity: %+v, %v", affinity.Value, err)
+			}
+			b, err := store.Blocks.Get(ctx, key.CIDR)
+			w.must(errors.Join(err, store.Blocks.Delete(ctx, b)))
+			clear(w.oracle.recorded)
+			if w.settle(); len(w.slots()) != 2 {
+				w.t.Fatalf("allocated: %v, want the addresses of both Services", w.slots())
+			}
+		},
 		"a store that was restored records the shown addresses again": func(w *world) {
 			backup := w.mem.Snapshot()
 			w.serve("web")
@@ -434,7 +451,7 @@ func TestOtherProducts(t *testing.T) {
 		},
 		"case L13: withdrawal empties status and store": func(w *world) {
 			w.serve("web", dualStack)
-			w.settings.Withdraw, w.oracle.touched[w.get("web").UID] = true, true
+			w.settings.Withdraw = true
 			w.settle()
 			w.expect("web", "", "")
 		},

@@ -139,8 +139,8 @@ func (c *Controller) Pass(ctx context.Context) (plan.Plan, error) {
 	p := plan.Decide(state)
 	c.Observer.Planned(p)
 	began := time.Now()
-	for _, steps := range c.setbacks.chunks(p.Steps) {
-		if ctx.Err() != nil || time.Since(began) > planLife {
+	for i, steps := range c.setbacks.chunks(p.Steps) {
+		if ctx.Err() != nil || i > 0 && time.Since(began) > planLife { // even a stalled process makes progress
 			if c.setbacks.fresh(steps[0]) {
 				c.watch.wake() // the pause after a failure is not for steps that have not been tried
 			}

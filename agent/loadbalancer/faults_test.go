@@ -30,6 +30,7 @@ var errands = []errand{
 	{"a new key", a0, func(w *world) { w.serve("web"); w.change("web", shares("k", 80)) }},
 	{"a move into a group", a0, func(w *world) { w.serve("mate", shares("k", 443)); w.serve("web"); w.change("web", shares("k", 80)) }},
 	{"a change of type", "", func(w *world) { w.serve("web"); w.change("web", clusterIP) }},
+	{"a withdrawal", "", func(w *world) { w.serve("web", dualStack); w.settings.Withdraw = true }},
 }
 
 // each runs a test on a new world with the errand's work. Pauses between retries take no real time.

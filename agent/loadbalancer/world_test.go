@@ -299,7 +299,9 @@ func (w *world) writeStatus(s plan.Status) error {
 	case s.Moves() && now.OtherWriter != "":
 		w.oracle.fault("%s: the list of another field manager was overwritten", now)
 	}
-	w.oracle.judgeWrite(now, s.Addrs, w.all(), w.clock.Now())
+	if withdrawn := w.settings.Withdraw && len(s.Addrs) == 0; !withdrawn {
+		w.oracle.judgeWrite(now, s.Addrs, w.all(), w.clock.Now())
+	}
 	w.put(*now, func(next *plan.Service) { next.Shown, next.Condition = s.Addrs, s.Condition })
 	w.oracle.judgeSlots(w.all(), w.slots())
 	return nil

@@ -20,10 +20,11 @@ type ServiceFacts interface {
 
 // Service is a Service of type LoadBalancer.
 type Service struct {
-	Name  string // NAMESPACE/NAME
-	UID   string
-	Owner block.Owner  // its sharing group, or the Service alone
-	Shown []netip.Addr // in its status
+	Name string // NAMESPACE/NAME
+	UID  string
+	// OwnerAt returns its sharing group, or the Service alone, given the slot of an address that it shows.
+	OwnerAt func(block.Slot) block.Owner
+	Shown   []netip.Addr // in its status
 	// Waits says why the Service lacks an address that it asks for; "" if it lacks none.
 	Waits string
 	Brief bool // the wait may end by itself
@@ -31,14 +32,15 @@ type Service struct {
 
 // Owns reports whether an address is allocated to the Service or to its sharing group.
 func (s Service) Owns(slot block.Slot) bool {
-	return slot.OfService() && (slot.Active == s.Owner || slot.Active.ServiceUID == s.UID)
+	return slot.OfService() && (slot.Active == s.OwnerAt(slot) || slot.Active.ServiceUID == s.UID)
 }
 
 // ofVirtual replaces the advice about nodes and pods, if the finding is about the block of a virtual owner.
 func (f *Finding) ofVirtual(owner block.Affinity) {
 	if owner.Type == block.VirtualAffinity {
-		f.Why = "the records of this block are incomplete; Services keep their addresses, and the collector records these again"
-		f.Action = "nothing: the next assignment from the block repairs the records, and the collector removes those of an unused block"
+		f.Why = "the records of this block are incomplete"
+		f.Action = "for Services nothing: they keep their addresses, and the next assignment from the block repairs its records. " +
+			"A program that uses the library must book its addresses of this block again"
 	}
 }
 

@@ -32,8 +32,10 @@ const (
 	ofGroup   = ofLibrary + " pod=shop/ sharing=dns"
 )
 
+func alone(block.Slot) block.Owner { return block.Owner{} } // the UID identifies such a Service
+
 func grouped(s *serviceStage) {
-	s.services[0].Owner = block.Owner{Namespace: "shop", SharingKey: "dns"}
+	s.services[0].OwnerAt = func(block.Slot) block.Owner { return block.Owner{Namespace: "shop", SharingKey: "dns"} }
 }
 func noService(s *serviceStage) { s.services, s.Is = nil, nil }
 func forbidden(s *serviceStage) { s.Is[""], s.err = gc.Unknown, errors.New("forbidden") }
@@ -61,7 +63,7 @@ var serviceCases = []struct {
 	{"no slot", ofWeb, showsFree, ServiceAddressUnrecorded, SeverityNotice, "10.64.0.70, which is free"},
 	{"the last member lost its key", ofGroup, nil, ServiceAddressUnrecorded, SeverityNotice, "still allocated to sharing group"},
 	{"two Services show it", ofOther, func(s *serviceStage) {
-		s.services = append(s.services, Service{UID: "s2", Shown: s.services[0].Shown})
+		s.services = append(s.services, Service{UID: "s2", OwnerAt: alone, Shown: s.services[0].Shown})
 	}, ServiceAddressConflict, SeverityProblem, "allocated to Service shop/other"},
 	{"a pod has it", snapshottest.LineWeb0, func(s *serviceStage) { s.Is["95f1"] = gc.Present }, ServiceAddressConflict, SeverityProblem, "allocated to pod shop/web-0"},
 	{"a pod can get it", ofWeb, func(s *serviceStage) {
@@ -93,7 +95,7 @@ func TestServices(t *testing.T) {
 			s.At, s.Nodes, s.Is = at("12:00:00"), []string{"node-a"}, map[string]gc.Presence{"": gc.Present}
 			s.Pools[0].Spec.AllowedUses = []pool.Use{pool.UseLoadBalancer}
 			s.Blocks[0] = snapshottest.Stored(t, snapshottest.Wire(func(w *block.Wire) { w.Slots[0] = tc.line }))
-			s.services = []Service{{Name: "shop/web", UID: "s1", Shown: []netip.Addr{s.Blocks[0].Addr(1)}}}
+			s.services = []Service{{Name: "shop/web", UID: "s1", OwnerAt: alone, Shown: []netip.Addr{s.Blocks[0].Addr(1)}}}
 			if tc.plant != nil {
 				tc.plant(s)
 			}

@@ -100,9 +100,9 @@ func (d *decision) unavailable(o *owner, p pool.Pool, a netip.Addr) Condition {
 		return AddressInUse.because("%s is in use by %s; free it there, share it with a sharing key, or ask for another address", a, by)
 	}
 	cidr, _ := p.BlockOf(a)
-	switch slot := d.slots[a]; {
-	case d.user(a) != "":
-		return inUse(d.user(a))
+	switch slot, by := d.slots[a], d.user(a); {
+	case by != "":
+		return inUse(by)
 	case d.shownBy[a] != nil && !o.shows(a):
 		return inUse("Service " + d.shownBy[a][0].String())
 	case slot.State == block.Cooling && slot.LastHandle != o.handle:

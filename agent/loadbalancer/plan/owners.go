@@ -86,13 +86,11 @@ func (d *decision) owners(members []*member) (out []*owner) {
 	return out
 }
 
-// ownerOf is [Service.Owner], but a Service whose sharing key may be misspelt stays in its group.
+// ownerOf is [Service.OwnerAt] for all addresses that s shows.
 func (d *decision) ownerOf(s *Service) block.Owner {
-	if s.Owner().SharingKey == "" && checkKeys(s) != nil {
-		for _, a := range s.Shown {
-			if o := d.slots[a].Active; ours(d.slots[a]) && o.SharingKey != "" && o.Namespace == s.Namespace {
-				return o
-			}
+	for _, a := range s.Shown {
+		if o := s.OwnerAt(d.slots[a]); o.SharingKey != "" {
+			return o
 		}
 	}
 	return s.Owner()

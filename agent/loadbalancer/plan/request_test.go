@@ -59,11 +59,12 @@ func TestRefusedRequests(t *testing.T) {
 }
 
 func TestSettingsWithoutEffectAreNamed(t *testing.T) {
-	s := dualStack(map[string]string{annotation.IPv4PoolsKey: "typo", annotation.IPv6PoolsKey: "v6", "allod.io/ipAddrs": "x"})
+	s := dualStack(map[string]string{annotation.IPv4PoolsKey: "typo, other", annotation.IPv6PoolsKey: "v6", "allod.io/ipAddrs": "x"})
 	s.Families, s.Annotations["metallb.io/allow-shared-ip"] = s.Families[:1], "k"
 	r, err := requestOf(s, nil)
 	want := []string{
 		`annotation ipam.allod.io/ipv4pools names "typo", which is no IP pool`,
+		`annotation ipam.allod.io/ipv4pools names "other", which is no IP pool`,
 		"annotation ipam.allod.io/ipv6pools has no effect, because spec.ipFamilies lacks IPv6",
 		"Allod does not read annotation allod.io/ipAddrs; its annotations begin with ipam.allod.io/",
 		"Allod does not read annotation metallb.io/allow-shared-ip; use ipam.allod.io/sharingKey",

@@ -49,6 +49,16 @@ func (s *Service) Owner() block.Owner {
 	return s.alone()
 }
 
+// OwnerAt is Owner, given the slot of an address that s shows. A Service whose sharing key may be misspelt
+// stays in the group of that slot, so that the mistake costs no address.
+func (s *Service) OwnerAt(slot block.Slot) block.Owner {
+	group := slot.Active
+	if group.SharingKey != "" && group.Namespace == s.Namespace && s.Owner().SharingKey == "" && ours(slot) && checkKeys(s) != nil {
+		return group
+	}
+	return s.Owner()
+}
+
 func (s *Service) alone() block.Owner {
 	return block.Owner{Namespace: s.Namespace, Service: s.Name, ServiceUID: s.UID}
 }

@@ -108,9 +108,12 @@ func (d *decision) writable(s Status, o *owner) Status {
 // notAdopted begins a message with the reason why o cannot keep an address that the Service shows. It
 // returns "" if the Service itself asks for the change.
 func (d *decision) notAdopted(s Status, o *owner) string {
+	if o == nil {
+		return ""
+	}
 	for _, a := range s.Service.Shown {
 		switch by := d.user(a); {
-		case o == nil, d.holds(o, a), slices.Contains(s.Addrs, a):
+		case d.holds(o, a), slices.Contains(s.Addrs, a):
 		case by != "":
 			return fmt.Sprintf("%s is in use by %s; ", a, by)
 		case !d.pools.adopt(a):

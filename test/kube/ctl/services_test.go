@@ -15,6 +15,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -118,6 +119,13 @@ var _ = Describe("the commands with LoadBalancer Services and the operator's rol
 		file := filepath.Join(t.TempDir(), "report.json")
 		must(t, os.WriteFile(file, []byte(found.out), 0o600))
 		o.run("", "release", "--from-report", file).ends(0, "192.0.2.1 (Service shop/web) released\n", "1 released, 0 skipped")
+	})
+
+	It("find no conflict in a member whose sharing key is misspelt", func() {
+		patch := []byte(`{"metadata":{"annotations":{"ipam.allod.io/sharingKey":null,"ipam.allod.io/sharingkey":"dns"}}}`)
+		_, err := core(t).CoreV1().Services(namespace).Patch(t.Context(), "udp", types.MergePatchType, patch, metav1.PatchOptions{})
+		must(t, err)
+		run("check").ends(0, "0 problems, 0 notices")
 	})
 
 	It("notice a Service of Allod's class that no collector has served", func() {

@@ -102,10 +102,20 @@ func (n namespace) empty() {
 	Expect(n.c.core.CoreV1().RESTClient().Delete().Namespace(n.name).Resource("services").Do(n.c.ctx).Error()).To(Succeed())
 }
 
+// dropBlocks deletes all blocks with their cooling addresses. Otherwise the collector would free these
+// minutes later, in a spec that expects no write.
+func (c *cluster) dropBlocks() {
+	for _, resource := range []string{"ipamblocks", "blockaffinities"} {
+		request := c.core.CoreV1().RESTClient().Delete().AbsPath("/apis/ipam.allod.io/v1alpha1", resource).SetHeader("Accept", "application/json")
+		suite.Must(request.DoRaw(c.ctx))
+	}
+}
+
 // withReplica gives a spec a namespace of the small cluster and a replica. The ledger judges the spec,
 // and the deletion of its Services.
 func withReplica(flags ...string) namespace {
 	n := small.newNamespace()
+	DeferCleanup(small.dropBlocks)
 	DeferCleanup(small.stop)
 	DeferCleanup(func() {
 		n.empty()
