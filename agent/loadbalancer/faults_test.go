@@ -6,12 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/allod/allod/agent/loadbalancer/plan"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
 )
@@ -106,6 +109,21 @@ func TestLeaderPausesAtEveryCall(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// A leader has booked an IPv6 address, and its status is still on the way. The next leader finds no IPv4
+// address, as before, and releases the IPv6 address. The status must not land after that (INV-2).
+func TestReleaseFencesAStatus(t *testing.T) {
+	w := smallWorld(t)
+	w.pool("v4", a0+"/30", disabled)
+	w.serve("web", dualStack)
+	read := w.get("web")
+	w.book(b0, ipam.Booking{Handle: ipam.ServiceHandle(read.Owner()), Type: block.LoadBalancer, Owner: read.Owner()})
+	w.settle()
+	late := plan.Status{Service: read, Addrs: []netip.Addr{netip.MustParseAddr(a0), netip.MustParseAddr(b0)}}
+	if err := w.leader().WriteStatus(t.Context(), late); !errors.Is(err, datastore.ErrConflict) || len(w.events) != 1 {
+		t.Errorf("the late status: %v; Events: %q", err, w.events)
 	}
 }
 

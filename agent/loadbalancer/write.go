@@ -111,7 +111,7 @@ func (c *Controller) writeStatuses(ctx context.Context, step *plan.Step) error {
 		if err := c.Cluster.WriteStatus(ctx, s); err != nil {
 			unwritten = append(unwritten, s)
 			errs = append(errs, fmt.Errorf("write the status of Service %s: %w", s.Service, err))
-		} else if s.Condition.Reason != "" {
+		} else if s.Condition.Reason != "" && !s.Fence {
 			c.Observer.Event(ctx, s.Service, s.Condition)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -67,7 +68,11 @@ func (o origin) next(s plan.Status) map[string]any {
 		}
 		all := slices.Clone(o.status.Conditions)
 		meta.SetStatusCondition(&all, c) // keeps or sets the time of the transition
-		status["conditions"] = []*metav1.Condition{meta.FindStatusCondition(all, c.Type)}
+		next := meta.FindStatusCondition(all, c.Type)
+		if s.Fence { // the API server drops a write that changes nothing
+			next.LastTransitionTime = metav1.NewTime(next.LastTransitionTime.Add(time.Second))
+		}
+		status["conditions"] = []*metav1.Condition{next}
 	}
 	return status
 }

@@ -58,6 +58,8 @@ type decision struct {
 	pools   pools
 	intents map[block.HandleID]Intent
 	shownBy map[netip.Addr][]*Service // of every class, the oldest first
+	// claimants are the served Services that can belong to an owner: alone, or by their sharing key.
+	claimants map[block.HandleID][]*Service
 	// intended are addresses that an intent lists. No other owner gets them.
 	intended map[netip.Addr]block.HandleID
 	wished   map[netip.Addr]bool   // a Service asks for the address
@@ -103,11 +105,16 @@ func newDecision(s State) *decision {
 	d := &decision{
 		State: s, stock: newStock(s), pools: s.Pools,
 		intents: map[block.HandleID]Intent{}, shownBy: map[netip.Addr][]*Service{}, intended: map[netip.Addr]block.HandleID{},
-		wished: map[netip.Addr]bool{}, given: map[netip.Addr]*owner{},
+		wished: map[netip.Addr]bool{}, given: map[netip.Addr]*owner{}, claimants: map[block.HandleID][]*Service{},
 	}
 	for _, service := range s.Services {
 		for _, a := range service.Shown {
 			d.shownBy[a] = append(d.shownBy[a], service)
+		}
+		if s.assigns(service) {
+			for _, h := range slices.Compact([]block.HandleID{ipam.ServiceHandle(service.alone()), ipam.ServiceHandle(d.ownerOf(service))}) {
+				d.claimants[h] = append(d.claimants[h], service)
+			}
 		}
 	}
 	for _, in := range s.Intents {

@@ -17,6 +17,8 @@ type Status struct {
 	Service   *Service // as it was read; the write must fail if the Service has changed since
 	Addrs     []netip.Addr
 	Condition Condition
+	// Fence: the Service has this status already. The write must still give it a new resource version.
+	Fence bool
 }
 
 // Moves reports whether the Service is to show other addresses than it does. Their order and the other
@@ -102,7 +104,7 @@ func (d *decision) writable(s Status, o *owner) Status {
 	if s.Condition.Waits() {
 		why.Message = s.Condition.Message + "; " + why.Message
 	}
-	return Status{s.Service, s.Service.Shown, why}
+	return Status{Service: s.Service, Addrs: s.Service.Shown, Condition: why}
 }
 
 // notAdopted begins a message with the reason why o cannot keep an address that the Service shows. It

@@ -50,6 +50,9 @@ func (d *decision) stepOf(o *owner, statuses []Status) Step {
 			step.Releases = append(step.Releases, d.holding(a))
 		}
 	}
+	if len(step.Releases) > 0 {
+		d.fence(&step)
+	}
 	next := datastore.Handle{Addrs: set(needed, held)}
 	next.Releasing = len(step.Releases) > 0 && len(step.Releases) == len(next.Addrs)
 	in, exists := d.intents[o.handle]
@@ -58,6 +61,20 @@ func (d *decision) stepOf(o *owner, statuses []Status) Step {
 		step.Intent = &in
 	}
 	return step
+}
+
+// fence makes the releases of a step follow a write to each Service that may belong to its owner. Another
+// leader may have booked these addresses, and be about to show them (INV-7, TestReleaseFencesAStatus).
+func (d *decision) fence(step *Step) {
+	for _, s := range d.claimants[step.Handle] {
+		switch {
+		case slices.ContainsFunc(step.Statuses, func(written Status) bool { return written.Service == s }):
+		case s.Condition.Reason == "": // another step writes its first condition; the next pass releases
+			step.Releases = nil
+		default:
+			step.Statuses = append(step.Statuses, Status{Service: s, Addrs: s.Shown, Condition: s.Condition, Fence: true})
+		}
+	}
 }
 
 // holding returns the allocation of a with its identity (INV-8).

@@ -56,6 +56,18 @@ var _ = Describe("LoadBalancer Service", func() {
 		Expect(web.events()).To(ConsistOf("Warning NoPool: "+why, And(HavePrefix("Normal Assigned: "), ContainSubstring(addr))))
 	})
 
+	It("gets a new resource version, and no Event, before its old address is released", func() {
+		web := n.create("web", asksFor("10.201.3.1"))
+		web.awaitReason(assigned)
+		small.ledger.allowMove(web.uid)
+		first := condition(web.get()).LastTransitionTime
+		web.change(asksFor("10.201.3.2"))
+		web.awaitAddrs("10.201.3.2")
+		small.settle()
+		Expect(condition(web.get()).LastTransitionTime.Time).To(BeTemporally(">", first.Time))
+		Expect(web.events()).To(HaveLen(2))
+	})
+
 	It("causes no warning when it is deleted right before the write of its status", func() {
 		small.traffic.killAt(func(c call) moment {
 			if strings.HasSuffix(c.path, "/doomed/status") {
