@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ctl
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+)
+
+// moveStore is a store as a move.Store.
+type moveStore struct {
+	st store
+	p  *progress
+}
+
+// Snapshot implements move.Store.
+func (m moveStore) Snapshot(ctx context.Context) (snapshot.Snapshot, error) {
+	s, err := m.st.snapshot(ctx, m.p)
+	return s.AsOf(s.At), err
+}
+
+// Apply implements move.Store. An embedded store has no rules that a plan cannot know, so it rehearses nothing.
+func (m moveStore) Apply(ctx context.Context, rehearse bool, objects ...v1alpha1.Object) error {
+	c, isCluster := m.st.(*cluster)
+	switch {
+	case !rehearse:
+		_, err := m.st.apply(ctx, objects, m.p)
+		return err
+	case !isCluster:
+		return nil
+	}
+	before, err := c.snapshot(ctx, m.p)
+	if err != nil {
+		return err
+	}
+	return errors.Join(refusals(before, objects), c.rehearse(ctx, objects))
+}
+
+// Delete implements move.Store.
+func (m moveStore) Delete(ctx context.Context, pools, reservations []string) error {
+	var refs []ref
+	for _, name := range pools {
+		refs = append(refs, ref{kind: kindPool, name: name})
+	}
+	for _, name := range reservations {
+		refs = append(refs, ref{kind: kindReservation, name: name})
+	}
+	_, err := m.st.remove(ctx, refs, removeOptions{timeout: time.Minute}, m.p)
+	return err
+}
+
+// Change implements move.Store.
+func (m moveStore) Change(ctx context.Context, fn func(context.Context, *ipam.Client) error) error {
+	return m.st.change(ctx, false, fn)
+}

@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package move
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/client-go/dynamic"
+	"k8s.io/client-go/util/retry"
+
+	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+)
+
+// recordPrefix and the name of a source are the key of a Record's annotation.
+const recordPrefix = annotation.Prefix + "move-"
+
+// Record says that a move is under way in a cluster. It is an annotation of the IPAMConfiguration, so one
+// write changes a setting and saves its old value. The zero Record means that no move is under way.
+// The progress of a move is not recorded: a Source looks at it.
+type Record struct {
+	Direction Direction `json:"direction"`
+	// Before has the fields of the IPAMConfiguration that the move has set, with their old values. nil
+	// stands for a field that was not set.
+	Before map[string]any `json:"before,omitempty"`
+	// Created: no IPAMConfiguration existed before the move.
+	Created bool `json:"created,omitempty"`
+}
+
+// Records reads and writes the records of a cluster.
+type Records struct{ API dynamic.Interface }
+
+func (r Records) objects() dynamic.ResourceInterface {
+	return r.API.Resource(v1alpha1.Resource(v1alpha1.KindConfiguration))
+}
+
+// All returns the records by source.
+func (r Records) All(ctx context.Context) (map[string]Record, error) {
+	o, err := r.read(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return recordsOf(o.GetAnnotations())
+}
+
+// read returns the IPAMConfiguration, or a new object without a UID.
+func (r Records) read(ctx context.Context) (*unstructured.Unstructured, error) {
+	o, err := r.objects().Get(ctx, datastore.DefaultConfig, metav1.GetOptions{})
+	if apierrors.IsNotFound(err) {
+		o = &unstructured.Unstructured{Object: map[string]any{"spec": map[string]any{}}}
+		o.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("IPAMConfiguration"))
+		o.SetName(datastore.DefaultConfig)
+	} else if err != nil {
+		return nil, fmt.Errorf("read the IPAMConfiguration: %w", err)
+	}
+	return o, nil
+}
+
+func recordsOf(annotations map[string]string) (map[string]Record, error) {
+	all := map[string]Record{}
+	for key, text := range annotations {
+		source, ok := strings.CutPrefix(key, recordPrefix)
+		if !ok {
+			continue
+		}
+		var rec Record
+		if err := json.Unmarshal([]byte(text), &rec); err != nil || !slices.Contains([]Direction{Forward, Rollback, Finish}, rec.Direction) {
+			return nil, fmt.Errorf("annotation %s of the IPAMConfiguration is no record of a move: %q; restore its text, or remove the annotation and repeat the last command of the move", key, text)
+		}
+		all[source] = rec
+	}
+	return all, nil
+}
+
+// Turn records the direction of a move, and sets fields of the IPAMConfiguration. It refuses to leave the
+// direction Finish.
+func (r Records) Turn(ctx context.Context, source string, d Direction, settings map[string]any) error {
+	return r.change(ctx, func(all map[string]Record, spec map[string]any, exists bool) error {
+		rec, ok := all[source]
+		if rec.Direction == Finish && d != Finish {
+			return turned(source, Finish)
+		}
+		if !ok {
+			rec.Created = !exists || slices.ContainsFunc(slices.Collect(maps.Values(all)), func(o Record) bool { return o.Created })
+		}
+		before := make(map[string]any, len(settings))
+		for field, value := range settings {
+			before[field], spec[field] = spec[field], value
+		}
+		maps.Copy(before, rec.Before)
+		rec.Direction, rec.Before = d, before
+		all[source] = rec
+		return nil
+	})
+}
+
+// Expect returns an error unless the move still has the direction d. A command calls it before each step,
+// so it stops when another command turns the move around.
+func (r Records) Expect(ctx context.Context, source string, d Direction) error {
+	all, err := r.All(ctx)
+	if err == nil && all[source].Direction != d {
+		return turned(source, all[source].Direction)
+	}
+	return err
+}
+
+func turned(source string, to Direction) error {
+	if to == "" {
+		return fmt.Errorf("another command has ended the move from %s; see \"allod-agent migrate status\"", source)
+	}
+	return fmt.Errorf("%q has taken the move over; see \"allod-agent migrate status\"", to.Command(source))
+}
+
+// End removes the record of a move that has the direction d. A Rollback restores the old settings.
+// A Finish sets the given ones.
+func (r Records) End(ctx context.Context, source string, d Direction, settings map[string]any) error {
+	return r.change(ctx, func(all map[string]Record, spec map[string]any, _ bool) error {
+		rec, ok := all[source]
+		switch {
+		case !ok:
+			return nil
+		case rec.Direction != d:
+			return turned(source, rec.Direction)
+		case d == Rollback:
+			settings = rec.Before
+		}
+		maps.Copy(spec, settings)
+		maps.DeleteFunc(spec, func(_ string, value any) bool { return value == nil })
+		delete(all, source)
+		return nil
+	})
+}
+
+// change is one compare-and-swap of records and settings. An IPAMConfiguration that a move has created
+// is deleted with the last record, if it has nothing else.
+func (r Records) change(ctx context.Context, edit func(all map[string]Record, spec map[string]any, exists bool) error) error {
+	rival := func(err error) bool { return apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) }
+	return retry.OnError(retry.DefaultBackoff, rival, func() error {
+		old, err := r.read(ctx)
+		if err != nil {
+			return err
+		}
+		all, err := recordsOf(old.GetAnnotations())
+		if err != nil {
+			return err
+		}
+		created := slices.ContainsFunc(slices.Collect(maps.Values(all)), func(rec Record) bool { return rec.Created })
+		o := old.DeepCopy()
+		spec, ok := o.Object["spec"].(map[string]any)
+		if !ok {
+			spec = map[string]any{}
+		}
+		if err := edit(all, spec, o.GetUID() != ""); err != nil {
+			return err
+		}
+		o.Object["spec"] = spec
+		if err := annotate(o, all); err != nil || reflect.DeepEqual(o, old) {
+			return err
+		}
+		if err := r.write(ctx, o, created && len(o.GetAnnotations())+len(o.GetLabels()) == 0 && hasDefaults(spec)); err != nil {
+			return fmt.Errorf("write the IPAMConfiguration: %w", err)
+		}
+		return nil
+	})
+}
+
+func (r Records) write(ctx context.Context, o *unstructured.Unstructured, remove bool) (err error) {
+	uid, version := o.GetUID(), o.GetResourceVersion()
+	switch {
+	case remove:
+		err = r.objects().Delete(ctx, o.GetName(), metav1.DeleteOptions{Preconditions: &metav1.Preconditions{UID: &uid, ResourceVersion: &version}})
+	case uid == "":
+		_, err = r.objects().Create(ctx, o, metav1.CreateOptions{})
+	default:
+		_, err = r.objects().Update(ctx, o, metav1.UpdateOptions{})
+	}
+	return err
+}
+
+// annotate replaces the records of o.
+func annotate(o *unstructured.Unstructured, all map[string]Record) error {
+	annotations := map[string]string{}
+	maps.Copy(annotations, o.GetAnnotations())
+	maps.DeleteFunc(annotations, func(key, _ string) bool { return strings.HasPrefix(key, recordPrefix) })
+	for source, rec := range all {
+		text, err := json.Marshal(rec)
+		if err != nil {
+			return err
+		}
+		annotations[recordPrefix+source] = string(text)
+	}
+	if len(annotations) == 0 {
+		annotations = nil
+	}
+	o.SetAnnotations(annotations)
+	return nil
+}
+
+// hasDefaults reports whether the spec of an IPAMConfiguration means the same as no IPAMConfiguration.
+func hasDefaults(spec map[string]any) bool {
+	o := v1alpha1.IPAMConfiguration{ObjectMeta: metav1.ObjectMeta{Name: datastore.DefaultConfig}}
+	text, err := json.Marshal(spec)
+	if err != nil || json.Unmarshal(text, &o.Spec) != nil {
+		return false
+	}
+	c, err := o.Config()
+	return err == nil && c == datastore.ConfigDefaults()
+}
