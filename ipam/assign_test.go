@@ -249,7 +249,7 @@ func TestAssignReusesInOrderAfterCooldown(t *testing.T) {
 
 // INV-13: reservations and gateways are not handed out, whatever path is taken.
 func TestAssignNeverHandsOutReserved(t *testing.T) {
-	for _, gateway := range []pool.Gateway{{First: true}, {Addr: netip.MustParseAddr("10.0.0.5")}} {
+	for _, gateway := range []pool.Gateway{{First: true}, {Second: true}, {Addr: netip.MustParseAddr("10.0.0.5")}} {
 		w := newWorld(t)
 		w.pool("v4", "10.0.0.0/28", func(s *pool.Spec) { s.BlockSize = 30; s.Gateway = gateway })
 		w.reserve("nested", "10.0.0.8/30", "10.0.0.10/32")

@@ -93,7 +93,7 @@ func drawSnapshot(rt *rapid.T, now time.Time) Snapshot {
 		p := pool.Pool{Name: fmt.Sprint("p", i), UID: fmt.Sprint("u", i), Generation: 1, Deleting: rapid.Bool().Draw(rt, "deleting")}
 		p.Spec.CIDR = within(area.Bits(), "pool")
 		p.Spec.BlockSize = rapid.IntRange(p.Spec.CIDR.Bits(), area.Addr().BitLen()).Draw(rt, "block size")
-		p.Spec.Gateway.First = rapid.Bool().Draw(rt, "gateway")
+		p.Spec.Gateway = rapid.SampledFrom([]pool.Gateway{{}, {First: true}, {Second: true}}).Draw(rt, "gateway")
 		p.Spec = p.Spec.WithDefaults()
 		if i > 0 {
 			p.Succeeds = rapid.SampledFrom([]string{"", "u0"}).Draw(rt, "succeeds")

@@ -18,7 +18,7 @@ func addRequest(call call, c Conf, a cniArgs) (agentapi.AddRequest, error) {
 		return agentapi.AddRequest{}, &agentapi.Error{
 			Code:    agentapi.CodeBadConfig,
 			Msg:     fmt.Sprintf("ipam.mask: %q leaves no room for a gateway, and main plugin %s needs one", MaskHost, c.Type),
-			Details: fmt.Sprintf("use %q, or %q with pools whose gateway is \"first\"", MaskPool, MaskBlock),
+			Details: fmt.Sprintf("use %q, or %q with pools whose gateway is \"first\" or \"second\"", MaskPool, MaskBlock),
 		}
 	}
 	asked := a.addTo(c.podRequest)

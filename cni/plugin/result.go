@@ -102,7 +102,7 @@ func ipConfig(c Conf, a agentapi.Address) (*types100.IPConfig, error) {
 		return nil, &agentapi.Error{
 			Code:    agentapi.CodeBadConfig,
 			Msg:     fmt.Sprintf("ipam.mask: %q, but gateway %s of pool %s is outside block %s", MaskBlock, a.Gateway, a.Pool, a.Block),
-			Details: fmt.Sprintf("set the pool's gateway to \"first\", or the mask to %q", MaskPool),
+			Details: fmt.Sprintf("set the pool's gateway to \"first\" or \"second\", or the mask to %q", MaskPool),
 		}
 	}
 	if c.NeedGateway && ip.Gateway == nil {

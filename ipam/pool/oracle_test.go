@@ -37,8 +37,8 @@ func blocksOf(p Pool) []netip.Prefix {
 func unassignableOf(p Pool, rs []Reservation) map[netip.Addr]bool {
 	out := map[netip.Addr]bool{}
 	for _, a := range addressesOf(p.Spec.CIDR) {
-		first := p.Spec.Gateway.First && netip.PrefixFrom(a, p.Spec.BlockSize).Masked().Addr() == a
-		out[a] = first || p.Spec.Gateway.Addr == a
+		g, base := p.Spec.Gateway, netip.PrefixFrom(a, p.Spec.BlockSize).Masked().Addr()
+		out[a] = g.First && a == base || g.Second && a == base.Next() || g.Addr == a
 		for _, r := range rs {
 			for _, c := range r.CIDRs {
 				out[a] = out[a] || c.Contains(a)
@@ -90,11 +90,13 @@ func drawPool(t *rapid.T) Pool {
 		CIDR:      c,
 		BlockSize: rapid.IntRange(c.Bits(), c.Addr().BitLen()).Draw(t, "block size"),
 	}}
-	switch rapid.IntRange(0, 2).Draw(t, "gateway") {
+	switch rapid.IntRange(0, 3).Draw(t, "gateway") {
 	case 1:
 		p.Spec.Gateway.First = true
 	case 2:
 		p.Spec.Gateway.Addr = rapid.SampledFrom(addressesOf(c)).Draw(t, "gateway address")
+	case 3:
+		p.Spec.Gateway.Second = true
 	}
 	return p
 }

@@ -68,11 +68,22 @@ const (
 	CrossSubnet TunnelMode = "CrossSubnet"
 )
 
-// Gateway is the gateway of a pool's addresses: one address of the pool, the first ordinal of each
-// block, or (zero) none. Nobody gets the gateway as an address (INV-13).
+// Gateway is the gateway of a pool's addresses: one address of the pool, the first or the second
+// address of each block, or (zero) none. At most one field is set. Nobody gets the gateway as an
+// address (INV-13).
 type Gateway struct {
-	First bool
-	Addr  netip.Addr
+	First  bool // 10.244.3.0 in the block 10.244.3.0/24
+	Addr   netip.Addr
+	Second bool // 10.244.3.1 in the block 10.244.3.0/24
+}
+
+// ordinal returns the gateway's ordinal in each block. ok is false for a fixed address and for no
+// gateway.
+func (g Gateway) ordinal() (n int, ok bool) {
+	if g.Second {
+		return 1, true
+	}
+	return 0, g.First
 }
 
 // Pool is a range of addresses with the rules for giving them. Defaults are filled in when a pool
@@ -138,8 +149,11 @@ func (p Pool) Family() Family { return FamilyOf(p.Spec.CIDR.Addr()) }
 // GatewayOf returns the gateway that addresses of a block of this pool are given
 // with, or the zero Addr for none.
 func (p Pool) GatewayOf(block netip.Prefix) netip.Addr {
-	if p.Spec.Gateway.First {
+	switch g := p.Spec.Gateway; {
+	case g.First:
 		return block.Masked().Addr()
+	case g.Second:
+		return block.Masked().Addr().Next()
 	}
 	return p.Spec.Gateway.Addr
 }

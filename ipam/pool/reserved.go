@@ -5,6 +5,7 @@ package pool
 import (
 	"math/big"
 	"net/netip"
+	"slices"
 )
 
 // Unassignable is the set of addresses that automatic assignment never hands out: reserved
@@ -13,10 +14,10 @@ import (
 // the pool (INV-16). It is a value and safe for concurrent reads; the zero value is empty.
 // [Unassignable.And] adds addresses that a single request cannot have.
 type Unassignable struct {
-	pool        netip.Prefix
-	first, last bool // the first or last ordinal of each block is unassignable
-	host        uint // address bits below a block's prefix
-	spans       []span
+	pool     netip.Prefix
+	host     uint   // address bits below a block's prefix
+	ordinals []u128 // unassignable in each block; distinct, and at most three
+	spans    []span
 }
 
 // NewUnassignable returns the unassignable addresses of p under the reservations
@@ -28,10 +29,10 @@ func NewUnassignable(p Pool, rs []Reservation) Unassignable {
 		return u
 	}
 	u.host = uint(cidr.Addr().BitLen() - p.Spec.BlockSize)
-	if g := p.Spec.Gateway; g.First {
-		u.first = true
-	} else if cidr.Contains(g.Addr) {
-		n := numberOf(g.Addr)
+	if ordinal, ok := p.Spec.Gateway.ordinal(); ok {
+		u.addOrdinal(u128{lo: uint64(ordinal)})
+	} else if fixed := p.Spec.Gateway.Addr; cidr.Contains(fixed) {
+		n := numberOf(fixed)
 		u.spans = append(u.spans, span{n, n})
 	}
 	for _, r := range rs {
@@ -48,6 +49,19 @@ func NewUnassignable(p Pool, rs []Reservation) Unassignable {
 	return u
 }
 
+// addOrdinal makes an ordinal of each block unassignable, if the blocks have this ordinal. Copies
+// of u stay unchanged.
+func (u *Unassignable) addOrdinal(ordinal u128) {
+	if !ones(u.host).less(ordinal) && !u.hasOrdinalOf(ordinal) {
+		u.ordinals = append(slices.Clip(u.ordinals), ordinal)
+	}
+}
+
+// hasOrdinalOf reports whether the ordinal of the address n is unassignable in each block.
+func (u Unassignable) hasOrdinalOf(n u128) bool {
+	return slices.Contains(u.ordinals, n.and(ones(u.host)))
+}
+
 // Contains reports whether a must not be handed out. It is false for addresses
 // outside the pool.
 func (u Unassignable) Contains(a netip.Addr) bool {
@@ -55,7 +69,7 @@ func (u Unassignable) Contains(a netip.Addr) bool {
 		return false
 	}
 	n := numberOf(a)
-	if in := n.and(ones(u.host)); u.first && in == (u128{}) || u.last && in == ones(u.host) {
+	if u.hasOrdinalOf(n) {
 		return true
 	}
 	i := search(u.spans, n)
@@ -72,26 +86,25 @@ func (u Unassignable) Count(within netip.Prefix) *big.Int {
 	if !ok {
 		return total
 	}
-	total.Add(total, u.blockEnds(area))
+	total.Add(total, u.countOrdinals(area))
 	for _, s := range u.spans[search(u.spans, area.lo):] {
 		part, ok := s.intersect(area)
 		if !ok {
 			break
 		}
 		total.Add(total, part.size())
-		total.Sub(total, u.blockEnds(part)) // they were counted above
+		total.Sub(total, u.countOrdinals(part)) // they were counted above
 	}
 	return total
 }
 
-// blockEnds counts the unassignable first and last ordinals of the blocks in s.
-func (u Unassignable) blockEnds(s span) *big.Int {
+// countOrdinals counts the addresses in s that have one of u.ordinals.
+func (u Unassignable) countOrdinals(s span) *big.Int {
 	n := new(big.Int)
-	if u.first {
-		n.Add(n, multiples(s, u.host))
-	}
-	if u.last { // one before a multiple; IPv4 alone has them, so nothing wraps
-		n.Add(n, multiples(span{s.lo.add(one), s.hi.add(one)}, u.host))
+	for _, ordinal := range u.ordinals {
+		if blocks, ok := blocksWithin(s, span{ordinal, ordinal}, u.host); ok {
+			n.Add(n, blocks.size())
+		}
 	}
 	return n
 }
@@ -101,13 +114,11 @@ func (u Unassignable) blockEnds(s span) *big.Int {
 func (u Unassignable) among(first u128) (mask uint64) {
 	all := span{first, first.or(ones(6))}
 	step := uint64(1) << min(u.host, 6)
-	for i := uint64(0); i < 64 && (u.first || u.last); i += step {
-		lo, hi := first.add(u128{lo: i}), first.add(u128{lo: i + step - 1})
-		if u.first && lo.and(ones(u.host)) == (u128{}) {
-			mask |= 1 << i
-		}
-		if u.last && hi.and(ones(u.host)) == ones(u.host) {
-			mask |= 1 << (i + step - 1)
+	for _, ordinal := range u.ordinals {
+		for i := ordinal.lo % step; i < 64; i += step {
+			if first.add(u128{lo: i}).and(ones(u.host)) == ordinal {
+				mask |= 1 << i
+			}
 		}
 	}
 	for _, s := range u.spans[search(u.spans, first):] {
@@ -126,15 +137,18 @@ func (u Unassignable) Covers(block netip.Prefix) bool {
 	return block.IsValid() && u.Count(block).Cmp(spanOf(block).size()) == 0
 }
 
-// multiples counts the multiples of 2^n in s.
-func multiples(s span, n uint) *big.Int {
-	lo := s.lo.shr(n)
-	if s.lo.and(ones(n)) != (u128{}) {
+// blocksWithin returns the blocks of 2^host addresses that have all of the given ordinals inside s.
+// Blocks are numbered from the address 0. ok is false if no such block exists.
+func blocksWithin(s, ordinals span, host uint) (blocks span, ok bool) {
+	lo, hi := s.lo.shr(host), s.hi.shr(host)
+	if ordinals.lo.less(s.lo.and(ones(host))) {
 		lo = lo.add(one)
 	}
-	hi := s.hi.shr(n)
-	if hi.less(lo) {
-		return new(big.Int)
+	if s.hi.and(ones(host)).less(ordinals.hi) {
+		if hi == (u128{}) {
+			return span{}, false
+		}
+		hi = hi.sub(one)
 	}
-	return span{lo, hi}.size()
+	return span{lo, hi}, !hi.less(lo)
 }

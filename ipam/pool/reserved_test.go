@@ -24,13 +24,15 @@ func cidrs(ss ...string) []netip.Prefix {
 func reserve(ss ...string) []Reservation { return []Reservation{{Name: "r", CIDRs: cidrs(ss...)}} }
 
 // small returns a pool with no more than range, block size and gateway ("",
-// "first" or an address).
+// "first", "second" or an address).
 func small(c string, blockSize int, gateway string) Pool {
 	p := Pool{Name: "p", Spec: Spec{CIDR: cidr(c), BlockSize: blockSize}}
 	switch gateway {
 	case "":
 	case "first":
 		p.Spec.Gateway.First = true
+	case "second":
+		p.Spec.Gateway.Second = true
 	default:
 		p.Spec.Gateway.Addr = netip.MustParseAddr(gateway)
 	}
@@ -58,6 +60,10 @@ func TestUnassignableCount(t *testing.T) {
 		{"first beside a reservation", small("10.0.0.0/24", 26, "first"), reserve("10.0.0.65/32"), "", "5"},
 		{"nested and overlapping reservations", small("10.0.0.0/24", 26, ""), reserve("10.0.0.0/25", "10.0.0.0/28", "10.0.0.64/26", "10.0.0.5/32"), "", "128"},
 		{"case C4: adjacent reservations, exact at both ends", small("10.0.0.0/24", 26, ""), reserve("10.0.0.63/32", "10.0.0.64/32"), "10.0.0.0/26", "1"},
+		{"second: one a block", small("10.0.0.0/24", 26, "second"), nil, "", "4"},
+		{"second: the first address is assignable", small("10.0.0.0/24", 26, "second"), nil, "10.0.0.64/32", "0"},
+		{"second inside a reservation counts once", small("10.0.0.0/24", 26, "second"), reserve("10.0.0.64/30"), "", "7"},
+		{"case C3: second in a /48", small("fd00::/48", 122, "second"), nil, "", "18889465931478580854784"},
 		{"reservation wider than the pool", small("10.0.0.0/24", 26, "first"), reserve("10.0.0.0/8"), "", "256"},
 		{"reservation elsewhere", small("10.0.0.0/24", 26, ""), reserve("10.0.1.0/24", "fd00::/64"), "", "0"},
 		{"within is wider than the pool", small("10.0.0.0/24", 26, "first"), nil, "0.0.0.0/0", "4"},

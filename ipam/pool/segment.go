@@ -49,7 +49,12 @@ func (u Unassignable) And(b Excluded) Unassignable {
 	one := func(n u128) { u.spans = append(u.spans, span{n, n}) }
 	switch all := spanOf(u.pool); {
 	case b.OfBlock && hasSpecialAddrs(int(u.host)):
-		u.first, u.last = u.first || b.First, b.Last
+		if b.First {
+			u.addOrdinal(u128{})
+		}
+		if b.Last {
+			u.addOrdinal(ones(u.host))
+		}
 	case !b.OfBlock && hasSpecialAddrs(u.pool.Addr().BitLen()-u.pool.Bits()):
 		if b.First {
 			one(all.lo)

@@ -247,7 +247,7 @@ func unroutable(p Pool, r Request) string {
 	case r.NeedGateway && !p.HasGateway():
 		return "it has no gateway, and the main plugin needs one; set spec.gateway"
 	case r.BlockMask && p.Spec.Gateway.Addr.IsValid():
-		return `mask "block" needs spec.gateway "first": a fixed gateway is outside most blocks`
+		return `mask "block" needs spec.gateway "first" or "second": a fixed gateway is outside most blocks`
 	case r.NodeNetwork && r.Use == UseWorkload && r.Segment && !r.BlockMask && p.Spec.encapsulated():
 		field, mode := "spec.vxlanMode", p.Spec.VXLANMode
 		if mode != Always && mode != CrossSubnet {
@@ -260,16 +260,16 @@ func unroutable(p Pool, r Request) string {
 }
 
 // tooSmall returns why a block of p has no address left beside the ordinals that the node reserves
-// and the gateway "first".
+// and the block's gateway.
 func tooSmall(p Pool, r Request) string {
 	reserved, gateway := r.ReservedStart+r.ReservedEnd, 0
 	if reserved == 0 {
 		return ""
 	}
-	if p.Spec.Gateway.First && r.ReservedStart == 0 {
+	size := 1 << min(p.Spec.CIDR.Addr().BitLen()-p.Spec.BlockSize, 30)
+	if ordinal, ok := p.Spec.Gateway.ordinal(); ok && r.ReservedStart <= ordinal && ordinal < size-r.ReservedEnd {
 		gateway = 1
 	}
-	size := 1 << min(p.Spec.CIDR.Addr().BitLen()-p.Spec.BlockSize, 30)
 	if size > reserved+gateway {
 		return ""
 	}

@@ -36,6 +36,8 @@ func selectors(node, namespace string) func(*Pool) {
 	return spec(func(s *Spec) { s.NodeSelector, s.NamespaceSelector = node, namespace })
 }
 
+func gatewaySecond(p *Pool) { p.Spec.Gateway.Second = true }
+
 func gatewayFirst(p *Pool) { p.Spec.Gateway.First = true }
 
 func gatewayFixed(p *Pool) { p.Spec.Gateway.Addr = p.Spec.CIDR.Addr().Next() }
@@ -163,6 +165,7 @@ func TestSelect(t *testing.T) {
 		{"gateway needed and fixed", onePool(gatewayFixed), request(func(r *Request) { r.NeedGateway = true }), []string{"a"}, nil},
 		{"gateway needed and first", onePool(gatewayFirst), request(func(r *Request) { r.NeedGateway = true }), []string{"a"}, nil},
 		{"block mask, gateway first", onePool(gatewayFirst), request(func(r *Request) { r.NeedGateway, r.BlockMask = true, true }), []string{"a"}, nil},
+		{"block mask, gateway second", onePool(gatewaySecond), request(func(r *Request) { r.NeedGateway, r.BlockMask = true, true }), []string{"a"}, nil},
 		{"block mask, no gateway", onePool(), request(func(r *Request) { r.BlockMask = true }), []string{"a"}, nil},
 		{"block mask, gateway fixed", onePool(gatewayFixed), request(func(r *Request) { r.BlockMask = true }), nil, []string{`a: mask "block" needs spec.gateway "first"`}},
 
@@ -326,7 +329,7 @@ func FuzzRequested(f *testing.F) {
 }
 
 // A pool whose blocks have no room beside what the node reserves is skipped with a
-// reason; the gateway "first" counts unless it is among the reserved.
+// reason; the block's gateway counts unless it is among the reserved.
 func TestSelectRoomBesideReserved(t *testing.T) {
 	tests := []struct {
 		name       string
@@ -340,6 +343,9 @@ func TestSelectRoomBesideReserved(t *testing.T) {
 		{"none left", 30, 3, 1, nil, "its blocks of 4 are too small: node node-a reserves 4 addresses of each"},
 		{"the gateway is the last one", 31, 0, 1, gatewayFirst, "too small"},
 		{"the gateway is among the reserved", 31, 1, 0, gatewayFirst, ""},
+		{"only the second is left, and it is the gateway", 30, 1, 2, gatewaySecond, "too small"},
+		{"the second is among the reserved at the start", 30, 2, 1, gatewaySecond, ""},
+		{"the second is among the reserved at the end", 30, 0, 3, gatewaySecond, ""},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -30,6 +30,7 @@ func TestSplit(t *testing.T) {
 		{"IPv6, larger than 64 bits", valid("a", "fd00::/32"), 2, nil, []string{"a-0 fd00::/33 -", "a-1 fd00:0:8000::/33 -"}, ""},
 		{"as small as blocks", valid("a", "10.0.0.0/24"), 4, nil, []string{"a-0 10.0.0.0/26 -", "a-1 10.0.0.64/26 -", "a-2 10.0.0.128/26 -", "a-3 10.0.0.192/26 -"}, ""},
 		{"gateway first", valid("a", "10.0.0.0/24", gatewayFirst), 2, nil, []string{"a-0 10.0.0.0/25 first", "a-1 10.0.0.128/25 first"}, ""},
+		{"gateway second", valid("a", "10.0.0.0/24", gatewaySecond), 2, nil, []string{"a-0 10.0.0.0/25 second", "a-1 10.0.0.128/25 second"}, ""},
 		{"an address as gateway", valid("a", "10.0.0.0/24", gateway("10.0.0.129")), 2, nil, []string{"a-0 10.0.0.0/25 10.0.0.1", "a-1 10.0.0.128/25 10.0.0.129"}, ""},
 		{"another gateway for a part", valid("a", "10.0.0.0/24", gateway("10.0.0.1")), 2, []string{"10.0.0.254"}, []string{"a-0 10.0.0.0/25 10.0.0.1", "a-1 10.0.0.128/25 10.0.0.254"}, ""},
 		{"the gateway that a part keeps", valid("a", "10.0.0.0/24", gateway("10.0.0.1")), 2, []string{"10.0.0.1"}, []string{"a-0 10.0.0.0/25 10.0.0.1", "a-1 10.0.0.128/25 10.0.0.129"}, ""},
@@ -67,6 +68,8 @@ func TestSplit(t *testing.T) {
 				g := "-"
 				if p.Spec.Gateway.First {
 					g = "first"
+				} else if p.Spec.Gateway.Second {
+					g = "second"
 				} else if p.HasGateway() {
 					g = p.Spec.Gateway.Addr.String()
 				}

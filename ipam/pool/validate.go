@@ -157,15 +157,22 @@ func (s Spec) validateGateway() error {
 	switch {
 	case g == Gateway{}:
 		return nil
+	case g.First && g.Second:
+		return errors.New(`spec.gateway: both "first" and "second"; choose one`)
+	case g.Second && g.Addr.IsValid():
+		return fmt.Errorf("spec.gateway: both \"second\" and %v; choose one", g.Addr)
 	case g.First && g.Addr.IsValid():
 		return fmt.Errorf("spec.gateway: both \"first\" and %v; choose one", g.Addr)
 	case g.First && s.BlockSize == s.CIDR.Addr().BitLen():
 		return fmt.Errorf("spec.gateway: \"first\" takes the only address of each block of /%d; set spec.blockSize to %d or less, or name one address",
 			s.BlockSize, s.BlockSize-1)
-	case g.First:
+	case g.Second && s.BlockSize == s.CIDR.Addr().BitLen():
+		return fmt.Errorf("spec.gateway: \"second\" needs more than one address in each block of /%d; set spec.blockSize to %d or less, or name one address",
+			s.BlockSize, s.BlockSize-1)
+	case g.First, g.Second:
 		return nil
 	case !s.CIDR.Contains(g.Addr): // nor does it contain an address with a zone
-		return fmt.Errorf("spec.gateway: %v is not in spec.cidr %v; choose an address of the pool, or \"first\"", g.Addr, s.CIDR)
+		return fmt.Errorf("spec.gateway: %v is not in spec.cidr %v; choose an address of the pool, \"first\" or \"second\"", g.Addr, s.CIDR)
 	}
 	return nil
 }

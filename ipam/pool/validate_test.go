@@ -117,7 +117,11 @@ func TestPoolValidate(t *testing.T) {
 		{"gateway of the other family", valid("a", "10.0.0.0/24", spec(func(s *Spec) { s.Gateway.Addr = netip.MustParseAddr("fd00::1") })), []string{"spec.gateway: fd00::1 is not in"}},
 		{"gateway IPv4-mapped", valid("a", "10.0.0.0/24", spec(func(s *Spec) { s.Gateway.Addr = netip.MustParseAddr("::ffff:10.0.0.1") })), []string{"spec.gateway: ::ffff:10.0.0.1 is not in"}},
 		{"gateway with a zone", valid("a", "fd00::/64", spec(func(s *Spec) { s.Gateway.Addr = netip.MustParseAddr("fd00::1%eth0") })), []string{"spec.gateway: fd00::1%eth0 is not in"}},
-		{"gateway first and an address", valid("a", "10.0.0.0/24", spec(func(s *Spec) { s.Gateway = Gateway{true, netip.MustParseAddr("10.0.0.1")} })), []string{`spec.gateway: both "first" and 10.0.0.1`}},
+		{"gateway first and an address", valid("a", "10.0.0.0/24", spec(func(s *Spec) { s.Gateway = Gateway{First: true, Addr: netip.MustParseAddr("10.0.0.1")} })), []string{`spec.gateway: both "first" and 10.0.0.1`}},
+		{"gateway second and an address", valid("a", "10.0.0.0/24", spec(func(s *Spec) { s.Gateway = Gateway{Second: true, Addr: netip.MustParseAddr("10.0.0.1")} })), []string{`spec.gateway: both "second" and 10.0.0.1`}},
+		{"gateway first and second", valid("a", "10.0.0.0/24", spec(func(s *Spec) { s.Gateway = Gateway{First: true, Second: true} })), []string{`spec.gateway: both "first" and "second"`}},
+		{"gateway second of two", valid("a", "10.0.0.0/24", spec(func(s *Spec) { s.Gateway.Second, s.BlockSize = true, 31 })), nil},
+		{"gateway second of one", valid("a", "10.0.0.0/24", spec(func(s *Spec) { s.Gateway.Second, s.BlockSize = true, 32 })), []string{`spec.gateway: "second" needs more than one address in each block of /32`}},
 		{"gateway first of two", valid("a", "10.0.0.0/24", spec(func(s *Spec) { s.Gateway.First, s.BlockSize = true, 31 })), nil},
 		{"gateway first of one", valid("a", "10.0.0.0/24", spec(func(s *Spec) { s.Gateway.First, s.BlockSize = true, 32 })), []string{`spec.gateway: "first" takes the only address of each block of /32; set spec.blockSize to 31`}},
 		{"gateway first of a pool of one", valid("a", "10.0.0.0/32", spec(func(s *Spec) { s.Gateway.First = true })), []string{`spec.gateway: "first"`}},
@@ -230,6 +234,8 @@ func TestPoolBlocksAndGateways(t *testing.T) {
 		{"no gateway", small("10.0.0.0/16", 26, ""), a("10.0.1.70"), cidr("10.0.1.64/26"), netip.Addr{}},
 		{"fixed", small("10.0.0.0/16", 26, "10.0.0.1"), a("10.0.1.70"), cidr("10.0.1.64/26"), a("10.0.0.1")},
 		{"first", small("10.0.0.0/16", 26, "first"), a("10.0.1.70"), cidr("10.0.1.64/26"), a("10.0.1.64")},
+		{"second", small("10.244.0.0/16", 24, "second"), a("10.244.3.70"), cidr("10.244.3.0/24"), a("10.244.3.1")},
+		{"second, IPv6", small("fd00::/48", 122, "second"), a("fd00::1:47"), cidr("fd00::1:40/122"), a("fd00::1:41")},
 		{"first, IPv6", small("fd00::/48", 122, "first"), a("fd00::1:47"), cidr("fd00::1:40/122"), a("fd00::1:40")},
 		{"case C5: a pool of one", small("fd00::7/128", 128, ""), a("fd00::7"), cidr("fd00::7/128"), netip.Addr{}},
 	} {
@@ -271,6 +277,7 @@ func TestFamily(t *testing.T) {
 // surprise; one that does not says which field is wrong.
 func FuzzPool(f *testing.F) {
 	f.Add("a", "10.0.0.0/16", 26, "first", "10.0.0.0/24", "zone=a", "")
+	f.Add("a", "10.0.0.0/16", 31, "second", "10.0.0.0/32", "", "")
 	f.Add("b", "fd00::/48", 122, "fd00::1", "fd00::/49", "", "team in (x,y)")
 	f.Add("c", "255.255.255.255/32", 0, "", "::/0", "all()", "!a")
 	f.Add("", "::ffff:10.0.0.0/120", -7, "10.0.0.1%eth0", "x", "'", "(")
@@ -278,6 +285,7 @@ func FuzzPool(f *testing.F) {
 		p := Pool{Name: name, Spec: Spec{BlockSize: blockSize, NodeSelector: nodes, NamespaceSelector: namespaces}}
 		p.Spec.CIDR, _ = netip.ParsePrefix(c)
 		p.Spec.Gateway.First = gateway == "first"
+		p.Spec.Gateway.Second = gateway == "second"
 		p.Spec.Gateway.Addr, _ = netip.ParseAddr(gateway)
 		p.Spec = p.Spec.WithDefaults()
 		rc, _ := netip.ParsePrefix(reserved)

@@ -86,31 +86,29 @@ func (g grid) start(host string) u128 {
 
 // covered returns the blocks that u covers wholly.
 func (g grid) covered(u Unassignable) []span {
-	if u.first && g.host == 0 {
-		return []span{{u128{}, g.last}} // nothing but gateways
+	all := span{u128{}, ones(g.host)} // the ordinals of a block
+	if all.hi.less(u128{lo: uint64(len(u.ordinals))}) {
+		return []span{{u128{}, g.last}} // every ordinal is unassignable
 	}
-	var out []span
-	inBlock := ones(g.host)
+	// Widen each span over adjacent unassignable ordinals. Two spans can meet at such an ordinal.
+	wide := make([]span, 0, len(u.spans))
 	for _, r := range u.spans {
 		s, ok := r.intersect(g.addrs)
 		if !ok {
 			continue
 		}
-		lo, hi := g.index(s.lo), g.index(s.hi)
-		switch off := s.lo.and(inBlock); {
-		case off == (u128{}):
-		case off == one && u.first: // the first ordinal is covered by itself
-		default:
-			lo = lo.add(one)
+		for s.lo != g.addrs.lo && u.hasOrdinalOf(s.lo.sub(one)) {
+			s.lo = s.lo.sub(one)
 		}
-		if off := s.hi.and(inBlock); off != inBlock && (!u.last || off.add(one) != inBlock) {
-			if hi == (u128{}) {
-				continue
-			}
-			hi = hi.sub(one)
+		for s.hi != g.addrs.hi && u.hasOrdinalOf(s.hi.add(one)) {
+			s.hi = s.hi.add(one)
 		}
-		if !hi.less(lo) {
-			out = append(out, span{lo, hi})
+		wide = append(wide, span{s.lo.sub(g.addrs.lo), s.hi.sub(g.addrs.lo)})
+	}
+	var out []span
+	for _, s := range merge(wide) {
+		if blocks, ok := blocksWithin(s, all, g.host); ok {
+			out = append(out, blocks)
 		}
 	}
 	return out

@@ -45,6 +45,8 @@ func TestWalk(t *testing.T) {
 		{"INV-13: not those wholly reserved", small("10.0.0.0/24", 26, ""), nil, reserve("10.0.0.0/25"), cidrs("10.0.0.128/26", "10.0.0.192/26")},
 		{"those reserved in part", small("10.0.0.0/25", 26, ""), nil, reserve("10.0.0.0/27", "10.0.0.32/28"), cidrs("10.0.0.0/26", "10.0.0.64/26")},
 		{"not those with a gateway and the rest reserved", small("10.0.0.0/29", 30, "first"), nil, reserve("10.0.0.1/32", "10.0.0.2/31"), cidrs("10.0.0.4/30")},
+		{"not a block with reservations on both sides of its gateway", small("10.0.0.0/29", 30, "second"), nil, reserve("10.0.0.0/32", "10.0.0.2/31"), cidrs("10.0.0.4/30")},
+		{"a block with only its first address left", small("10.0.0.0/30", 30, "second"), nil, reserve("10.0.0.2/31"), cidrs("10.0.0.0/30")},
 		{"gateways only", small("10.0.0.0/30", 32, "first"), nil, nil, nil},
 		{"case C1: top of the address space", small("255.255.255.0/24", 25, ""), cidrs("255.255.255.128/25"), nil, cidrs("255.255.255.0/25")},
 		{"case C2: a block size that does not fit", small("10.0.0.0/24", 20, ""), nil, nil, nil},

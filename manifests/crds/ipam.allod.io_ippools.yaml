@@ -186,14 +186,14 @@ spec:
                 type: boolean
               gateway:
                 description: |-
-                  Gateway is the gateway for addresses of the pool: an address of the pool, "first" for the
-                  first address of each block, or empty for none. The gateway's address is reserved.
+                  Gateway is the gateway for addresses of the pool: an address of the pool, "first" or
+                  "second" for that address of each block, or empty for none. The gateway's address is reserved.
                 maxLength: 64
                 type: string
                 x-kubernetes-validations:
                 - messageExpression: '''"'' + self + ''" is neither an address nor
-                    "first"'''
-                  rule: self in ['', 'first'] || isIP(self)
+                    "first" nor "second"'''
+                  rule: self in ['', 'first', 'second'] || isIP(self)
               ipipMode:
                 description: IPIPMode is Never, the default, Always or CrossSubnet.
                 maxLength: 64
@@ -277,19 +277,20 @@ spec:
                 > 120 ? cidr(self.cidr).prefixLength() : 120)) && self.blockSize <=
                 (cidr(self.cidr).ip().family() == 4 ? 32 : 128))'
             - fieldPath: .gateway
-              messageExpression: '''"first" takes the only address of each block of
-                /'' + (cidr(self.cidr).ip().family() == 4 ? ''32; set spec.blockSize
-                to 31'' : ''128; set spec.blockSize to 127'') + '' or less, or name
-                one address'''
-              rule: '!has(self.gateway) || self.gateway != ''first'' || !isCIDR(self.cidr)
-                || (has(self.blockSize) && self.blockSize != 0 ? self.blockSize :
-                (cidr(self.cidr).ip().family() == 4 ? (cidr(self.cidr).prefixLength()
+              messageExpression: '(self.gateway == ''first'' ? ''"first" takes the
+                only address of'' : ''"second" needs more than one address in'') +
+                '' each block of /'' + (cidr(self.cidr).ip().family() == 4 ? ''32;
+                set spec.blockSize to 31'' : ''128; set spec.blockSize to 127'') +
+                '' or less, or name one address'''
+              rule: '!has(self.gateway) || !(self.gateway in [''first'', ''second''])
+                || !isCIDR(self.cidr) || (has(self.blockSize) && self.blockSize !=
+                0 ? self.blockSize : (cidr(self.cidr).ip().family() == 4 ? (cidr(self.cidr).prefixLength()
                 > 26 ? cidr(self.cidr).prefixLength() : 26) : (cidr(self.cidr).prefixLength()
                 > 122 ? cidr(self.cidr).prefixLength() : 122))) != (cidr(self.cidr).ip().family()
                 == 4 ? 32 : 128)'
             - fieldPath: .gateway
               messageExpression: self.gateway + ' is not in spec.cidr ' + self.cidr
-                + '; choose an address of the pool, or "first"'
+                + '; choose an address of the pool, "first" or "second"'
               rule: '!has(self.gateway) || !isIP(self.gateway) || !isCIDR(self.cidr)
                 || cidr(self.cidr).containsIP(self.gateway)'
             - fieldPath: .allowedUses

@@ -153,6 +153,7 @@ func poolSamples() []pool.Pool {
 	for _, change := range []func(*pool.Spec){
 		func(*pool.Spec) {},
 		func(s *pool.Spec) { s.Gateway = pool.Gateway{First: true} },
+		func(s *pool.Spec) { s.Gateway = pool.Gateway{Second: true} },
 		func(s *pool.Spec) { s.Gateway = pool.Gateway{Addr: netip.MustParseAddr("10.20.0.1")} },
 		func(s *pool.Spec) { s.NodeSelector, s.NamespaceSelector = "rack in (a, b)", "team=x" },
 		func(s *pool.Spec) { s.AllowedUses = []pool.Use{pool.UseLoadBalancer} },

@@ -177,6 +177,12 @@ func relabel(t *testing.T, open Open) {
 	v.Spec.Gateway = pool.Gateway{First: true}
 	p = update(t, s.Pools, p, v)
 	expect("gateway at the base", map[string]block.Space{"10.0.0.0/30": block.SpaceReserved}, "10.0.0.0/30")
+	v.Spec.Gateway = pool.Gateway{Second: true}
+	p = update(t, s.Pools, p, v)
+	expect("gateway beside the base", nil, "10.0.0.0/30")
+	v.Spec.Gateway = pool.Gateway{First: true}
+	p = update(t, s.Pools, p, v)
+	expect("gateway at the base again", map[string]block.Space{"10.0.0.0/30": block.SpaceReserved}, "10.0.0.0/30")
 	v.Spec.Gateway = pool.Gateway{Addr: netip.MustParseAddr("10.0.0.200")}
 	v.Spec.NATOutgoing = true
 	update(t, s.Pools, p, v)

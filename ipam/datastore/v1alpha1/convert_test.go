@@ -194,11 +194,13 @@ func TestPoolRoundTrip(t *testing.T) {
 				Reason: text.Draw(t, "reason"), Message: text.Draw(t, "message"), ObservedGeneration: rapid.Int64().Draw(t, "observed"),
 			},
 		}
-		switch rapid.IntRange(0, 2).Draw(t, "gateway") {
+		switch rapid.IntRange(0, 3).Draw(t, "gateway") {
 		case 1:
 			p.Spec.Gateway.First = true
 		case 2:
 			p.Spec.Gateway.Addr = c.Addr()
+		case 3:
+			p.Spec.Gateway.Second = true
 		}
 		got, err := rejson(t, FromPool(p)).Pool()
 		if d := diff(p, got); err != nil || d != "" {

@@ -41,8 +41,8 @@ type IPPool struct {
 // IPPoolSpec has the settings of a pool.
 //
 // +kubebuilder:validation:XValidation:rule=`!has(self.blockSize) || self.blockSize == 0 || !isCIDR(self.cidr) || (self.blockSize >= (cidr(self.cidr).ip().family() == 4 ? (cidr(self.cidr).prefixLength() > 24 ? cidr(self.cidr).prefixLength() : 24) : (cidr(self.cidr).prefixLength() > 120 ? cidr(self.cidr).prefixLength() : 120)) && self.blockSize <= (cidr(self.cidr).ip().family() == 4 ? 32 : 128))`,messageExpression=`'does not fit ' + self.cidr + '; choose ' + (cidr(self.cidr).ip().family() == 4 ? (cidr(self.cidr).prefixLength() > 24 ? 'its own length' : '24') + ' to 32' : (cidr(self.cidr).prefixLength() > 120 ? 'its own length' : '120') + ' to 128') + ', or leave it out'`,fieldPath=.blockSize
-// +kubebuilder:validation:XValidation:rule=`!has(self.gateway) || self.gateway != 'first' || !isCIDR(self.cidr) || (has(self.blockSize) && self.blockSize != 0 ? self.blockSize : (cidr(self.cidr).ip().family() == 4 ? (cidr(self.cidr).prefixLength() > 26 ? cidr(self.cidr).prefixLength() : 26) : (cidr(self.cidr).prefixLength() > 122 ? cidr(self.cidr).prefixLength() : 122))) != (cidr(self.cidr).ip().family() == 4 ? 32 : 128)`,messageExpression=`'"first" takes the only address of each block of /' + (cidr(self.cidr).ip().family() == 4 ? '32; set spec.blockSize to 31' : '128; set spec.blockSize to 127') + ' or less, or name one address'`,fieldPath=.gateway
-// +kubebuilder:validation:XValidation:rule=`!has(self.gateway) || !isIP(self.gateway) || !isCIDR(self.cidr) || cidr(self.cidr).containsIP(self.gateway)`,messageExpression=`self.gateway + ' is not in spec.cidr ' + self.cidr + '; choose an address of the pool, or "first"'`,fieldPath=.gateway
+// +kubebuilder:validation:XValidation:rule=`!has(self.gateway) || !(self.gateway in ['first', 'second']) || !isCIDR(self.cidr) || (has(self.blockSize) && self.blockSize != 0 ? self.blockSize : (cidr(self.cidr).ip().family() == 4 ? (cidr(self.cidr).prefixLength() > 26 ? cidr(self.cidr).prefixLength() : 26) : (cidr(self.cidr).prefixLength() > 122 ? cidr(self.cidr).prefixLength() : 122))) != (cidr(self.cidr).ip().family() == 4 ? 32 : 128)`,messageExpression=`(self.gateway == 'first' ? '"first" takes the only address of' : '"second" needs more than one address in') + ' each block of /' + (cidr(self.cidr).ip().family() == 4 ? '32; set spec.blockSize to 31' : '128; set spec.blockSize to 127') + ' or less, or name one address'`,fieldPath=.gateway
+// +kubebuilder:validation:XValidation:rule=`!has(self.gateway) || !isIP(self.gateway) || !isCIDR(self.cidr) || cidr(self.cidr).containsIP(self.gateway)`,messageExpression=`self.gateway + ' is not in spec.cidr ' + self.cidr + '; choose an address of the pool, "first" or "second"'`,fieldPath=.gateway
 // +kubebuilder:validation:XValidation:rule=`!has(self.allowedUses) || !self.allowedUses.exists(u, u == 'LoadBalancer') || self.allowedUses.all(u, u == 'LoadBalancer')`,message=`LoadBalancer cannot be combined with other uses; create a pool of its own`,fieldPath=.allowedUses
 // +kubebuilder:validation:XValidation:rule=`!has(self.allowedUses) || !self.allowedUses.exists(u, u == 'LoadBalancer') || !has(self.nodeSelector) || self.nodeSelector.size() == 0`,message=`LoadBalancer addresses belong to no node; remove spec.nodeSelector`,fieldPath=.allowedUses
 // +kubebuilder:validation:XValidation:rule=`!has(self.allowedUses) || !self.allowedUses.exists(u, u == 'LoadBalancer') || !((has(self.ipipMode) && self.ipipMode in ['Always', 'CrossSubnet']) || (has(self.vxlanMode) && self.vxlanMode in ['Always', 'CrossSubnet']))`,message=`LoadBalancer addresses are not encapsulated; set spec.ipipMode and spec.vxlanMode to Never`,fieldPath=.allowedUses
@@ -72,12 +72,12 @@ type IPPoolSpec struct {
 	//
 	// +optional
 	BlockSize int `json:"blockSize,omitempty"`
-	// Gateway is the gateway for addresses of the pool: an address of the pool, "first" for the
-	// first address of each block, or empty for none. The gateway's address is reserved.
+	// Gateway is the gateway for addresses of the pool: an address of the pool, "first" or
+	// "second" for that address of each block, or empty for none. The gateway's address is reserved.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
-	// +kubebuilder:validation:XValidation:rule=`self in ['', 'first'] || isIP(self)`,messageExpression=`'"' + self + '" is neither an address nor "first"'`
+	// +kubebuilder:validation:XValidation:rule=`self in ['', 'first', 'second'] || isIP(self)`,messageExpression=`'"' + self + '" is neither an address nor "first" nor "second"'`
 	Gateway string `json:"gateway,omitempty"`
 	// NodeSelector selects the nodes that may use the pool, as a label selector. Empty selects
 	// all nodes.

@@ -1,5 +1,5 @@
 # Rule: the gateway is an address of the pool
-# API server: fd00::1 is not in spec.cidr 10.64.0.0/16; choose an address of the pool, or "first"
+# API server: fd00::1 is not in spec.cidr 10.64.0.0/16; choose an address of the pool, "first" or "second"
 apiVersion: ipam.allod.io/v1alpha1
 kind: IPPool
 metadata:

@@ -1,5 +1,5 @@
-# Rule: the gateway is an address or "first"
-# API server: "last" is neither an address nor "first"
+# Rule: the gateway is an address, "first" or "second"
+# API server: "last" is neither an address nor "first" nor "second"
 apiVersion: ipam.allod.io/v1alpha1
 kind: IPPool
 metadata:

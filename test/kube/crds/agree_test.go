@@ -53,7 +53,7 @@ var fields = map[string]map[string][]any{
 			"10.64.0.1/16", "10.64.0.0", "127.0.0.0/8", "126.0.0.0/7", "::/0", "64:ff9b::/96", "::ffff:10.0.0.0/112", "", "10.064.0.0/16",
 		},
 		"blockSize": {int64(math.MinInt64), int64(math.MaxInt64), int64(1) << 32, int64(0), int64(23), int64(24), int64(25), int64(26), int64(31), int64(32), int64(33), int64(119), int64(120), int64(122), int64(127), int64(128), int64(129), int64(-1)},
-		"gateway":   {"", "first", "First", "10.64.0.1", "10.65.0.1", "fd00:64::1", "fd00::1", "fd00:64::1%eth0", "::ffff:10.64.0.1", "10.64.0.0/16"},
+		"gateway":   {"", "first", "First", "second", "10.64.0.1", "10.65.0.1", "fd00:64::1", "fd00::1", "fd00:64::1%eth0", "::ffff:10.64.0.1", "10.64.0.0/16"},
 		"nodeSelector": {
 			"", " ", "rack=a", "rack in (a", "all()", "a<1", "a>" + nines(18), "a<" + nines(19), "a > " + nines(63), "a<" + nines(64), "a<" + strings.Repeat("0", 20) + "1",
 			"a<9223372036854775807", prefix(253) + "/a", prefix(254) + "/a=b", "b in (c),!" + prefix(300) + "/a", "a=" + prefix(253), "a in (" + list("b", 2000) + ")", "a in (" + list("b", 3000) + ")",

@@ -356,12 +356,17 @@ func decodeConfig(raw []byte) (string, datastore.Config, Object, error) {
 	return o.Name, o.config(f).Safe(), &o, nil
 }
 
-const gatewayFirst = "first"
+const (
+	gatewayFirst  = "first"
+	gatewaySecond = "second"
+)
 
 func formatGateway(g pool.Gateway) string {
 	switch {
 	case g.First:
 		return gatewayFirst
+	case g.Second:
+		return gatewaySecond
 	case g.Addr.IsValid():
 		return g.Addr.String()
 	}
@@ -374,10 +379,12 @@ func parseGateway(s string) (pool.Gateway, error) {
 		return pool.Gateway{}, nil
 	case gatewayFirst:
 		return pool.Gateway{First: true}, nil
+	case gatewaySecond:
+		return pool.Gateway{Second: true}, nil
 	}
 	a, err := netip.ParseAddr(s)
 	if err != nil || a.Zone() != "" {
-		return pool.Gateway{}, fmt.Errorf("%q is neither an address nor %q", s, gatewayFirst)
+		return pool.Gateway{}, fmt.Errorf("%q is neither an address nor %q nor %q", s, gatewayFirst, gatewaySecond)
 	}
 	return pool.Gateway{Addr: a}, nil
 }
