@@ -39,6 +39,9 @@ WHERE_MOD := github.com/k8snetworkplumbingwg/whereabouts
 WHERE_VER := $(call modver,test/tools/whereabouts/go.mod,$(WHERE_MOD))
 METALLB_MOD := go.universe.tf/metallb
 METALLB_VER := $(call modver,test/tools/metallb/go.mod,$(METALLB_MOD))
+FLANNEL_MOD := github.com/flannel-io/flannel
+FLANNEL_VER := $(call modver,test/tools/flannel/go.mod,$(FLANNEL_MOD))
+FLANNEL_CNI_VER := $(call modver,test/tools/flannelcni/go.mod,$(CNI_MOD))
 
 CNI_BIN  := $(TOOLS)/cniplugins-$(CNI_VER)/bin
 # The tests of ./test/kube start these four, and name what builds them if they are not there.
@@ -48,6 +51,8 @@ export KUBE_PROXY := $(TOOLS)/kubernetes-$(KUBE_VER)/bin/kube-proxy
 export KUBECTL := $(TOOLS)/kubernetes-$(KUBE_VER)/bin/kubectl
 # The tests of test/kube/announcers start the programs of MetalLB.
 export METALLB_BIN := $(TOOLS)/metallb-$(METALLB_VER)/bin
+# The tests of a move from Flannel start its daemon and its CNI plugin.
+export FLANNEL_BIN := $(TOOLS)/flannel-$(FLANNEL_VER)/bin
 # Only test/kube/kubelet starts these. The other tests take Debian's containerd.
 export KUBELET := $(TOOLS)/kubernetes-$(KUBE_VER)/bin/kubelet
 export CONTAINERD_BIN := $(TOOLS)/containerd-$(CTRD_VER)/bin
@@ -196,7 +201,7 @@ test-netns: build cni-plugins ## the built plugin under the reference plugins in
 	@$(TIER) -name netns $(SELECT) $(NETNS_PKGS)
 
 .PHONY: test-kube
-test-kube: build cni-plugins etcd kube-apiserver kubectl kube-proxy metallb ## CRDs, store, agents and the pod network on a real API server that the tests start; RUN=regexp selects (root)
+test-kube: build cni-plugins etcd kube-apiserver kubectl kube-proxy metallb flannel ## CRDs, store, agents and the pod network on a real API server that the tests start; RUN=regexp selects (root)
 	$(need-cc)
 	$(need-net)
 	@[ "$$(id -u)" = 0 ] || { echo "test-kube makes network namespaces: run it as root" >&2; exit 1; }
@@ -265,10 +270,10 @@ hammer-services: build etcd kube-apiserver kubectl ## 1,000 LoadBalancer Service
 	@$(TIER) -name services -timeout 60m -count=1 ./test/kube/loadbalancer -exhaustive
 
 .PHONY: nightly
-nightly: verify lint build cni-plugins kube-apiserver kubectl kube-proxy etcd metallb promrules vm ## long forms: COUNT (5) shuffled runs, CHECKS (10000) rapid checks, 5 min a fuzz target
+nightly: verify lint build cni-plugins kube-apiserver kubectl kube-proxy etcd metallb flannel promrules vm ## long forms: COUNT (5) shuffled runs, CHECKS (10000) rapid checks, 5 min a fuzz target
 	$(need-cc)
 	$(need-net)
-	@for dir in cniplugins containerd controllergen etcd kubernetes metallb promrules whereabouts; do (cd test/tools/$$dir && go mod tidy -diff); done
+	@for dir in cniplugins containerd controllergen etcd flannel flannelcni kubernetes metallb promrules whereabouts; do (cd test/tools/$$dir && go mod tidy -diff); done
 	@$(TIER) -name repeat -count=$(COUNT) -timeout 60m $$($(HOST_PKGS))
 	@$(KERNEL_TIER) -count=$(COUNT) $(KERNEL_PKGS)
 	@$(TIER) -name timelines ./test/kube/kubevirt -exhaustive
@@ -283,7 +288,7 @@ nightly: verify lint build cni-plugins kube-apiserver kubectl kube-proxy etcd me
 ##@ Tools (each built once)
 
 .PHONY: tools
-tools: cni-plugins etcd kube-apiserver kubectl kube-proxy metallb promrules kernel ## all that the tests run beside our own binaries
+tools: cni-plugins etcd kube-apiserver kubectl kube-proxy metallb flannel promrules kernel ## all that the tests run beside our own binaries
 
 .PHONY: cni-plugins
 cni-plugins: $(addprefix $(CNI_BIN)/,$(notdir $(CNI_PKGS))) ## the reference CNI plugins, 25 s
@@ -302,6 +307,9 @@ kube-proxy: $(KUBE_PROXY) ## kube-proxy, half a minute after kube-apiserver
 
 .PHONY: metallb
 metallb: $(addprefix $(METALLB_BIN)/,speaker controller metallb-native.yaml) ## MetalLB's programs and manifest, 1.5 min after `make build`
+
+.PHONY: flannel
+flannel: $(addprefix $(FLANNEL_BIN)/,flanneld flannel kube-flannel.yml) ## Flannel's daemon, CNI plugin and manifest, 2 min
 
 .PHONY: kubelet
 kubelet: $(KUBELET) ## the kubelet of `make kubelet-test`, 4 min of two cores
@@ -352,6 +360,23 @@ $(METALLB_BIN)/metallb-native.yaml:
 
 $(METALLB_BIN)/%:
 	$(call build-once,-C test/tools/metallb,$(METALLB_MOD)/$*)
+
+flannel-dir = $$(cd test/tools/flannel && go mod download $(FLANNEL_MOD) && go list -m -f '{{.Dir}}' $(FLANNEL_MOD))
+
+$(FLANNEL_BIN)/kube-flannel.yml:
+	@dir=$(flannel-dir) && install -D -m 644 $$dir/Documentation/$(@F) $@
+
+$(FLANNEL_BIN)/flannel:
+	$(call build-once,-C test/tools/flannelcni,$(CNI_MOD)/plugins/meta/flannel,-X $(CNI_MOD)/pkg/utils/buildversion.BuildVersion=$(FLANNEL_CNI_VER))
+
+# Built from a copy without two backends: see test/tools/flannel/tools.go.
+$(FLANNEL_BIN)/flanneld:
+	@mkdir -p $(@D)
+	@echo "building $(@F) (once; kept in $(patsubst $(ROOT)/%,%,$(@D)))"
+	@dir=$(flannel-dir) && src=$$(mktemp -d) && tmp=$@.$$$$ && trap 'rm -rf "$$src" "$$tmp"' EXIT && \
+	  cp -r --no-preserve=mode $$dir/. $$src && sed -i -E '/pkg\/backend\/(tencentvpc|udp)"/d' $$src/main.go && \
+	  CGO_ENABLED=0 go build -C $$src -trimpath -ldflags "-s -w -X $(FLANNEL_MOD)/pkg/version.Version=$(FLANNEL_VER)" -o "$$tmp" . && \
+	  mv "$$tmp" $@
 
 # Without these they call themselves v0.0.0-master, and the API server refuses clients by version.
 KUBE_V := -X k8s.io/component-base/version
