@@ -34,9 +34,10 @@ func (p *planner) planRoutes(peers []peer) (taken Set) {
 	}
 	for dst, o := range p.blocks.sorted {
 		// A block can be a single address, and another node can have borrowed the address.
-		if _, borrowed := p.hosts[dst]; o.node == p.node.Name {
+		switch _, borrowed := p.hosts[dst]; {
+		case o.node == p.node.Name && p.needsBlackhole(dst):
 			p.Routes = append(p.Routes, blackhole(dst))
-		} else if !borrowed {
+		case o.node != p.node.Name && !borrowed:
 			add(dst, o.node)
 		}
 	}
@@ -45,6 +46,16 @@ func (p *planner) planRoutes(peers []peer) (taken Set) {
 	}
 	p.Reached, p.Unreachable = len(byName), len(unreachable)
 	return taken
+}
+
+// needsBlackhole reports whether a block of this node gets a blackhole. A pool of one node lies on
+// the node's bridge, and a block's blackhole would be more specific than the bridge's route.
+//
+// Exception: if the block is the whole pool, planSeal relies on the block's blackhole. This
+// blackhole has the prefix of the bridge's route, and loses by its metric.
+func (p *planner) needsBlackhole(block netip.Prefix) bool {
+	of := p.needs.Pools.of(block)
+	return !of.OfOneNode() || block == of.Spec.CIDR && p.needs.requiresEncryption()
 }
 
 func blackhole(dst netip.Prefix) Route { return Route{Dst: dst, Metric: BlackholeMetric} }

@@ -64,9 +64,9 @@ type Selection struct {
 // The first of these checks that fails is the reason for skipping a pool: family; not being
 // deleted; not disabled; admitted for its generation; no overlap with a pool that goes first,
 // decided again over the pools given, because a new pool may not have been judged yet (case D10);
-// assignmentMode; allowedUses; gateway; no tunnels below a shared segment; room in a block beside
-// the ordinals that the node reserves; nodeSelector; namespaceSelector. The checks that need labels
-// come last: the caller may have to look the labels up, see [Selection].
+// assignmentMode; allowedUses; gateway; no tunnels below a segment that nodes share; room in a
+// block beside the ordinals that the node reserves; nodeSelector; namespaceSelector. The checks that
+// need labels come last: the caller may have to look the labels up, see [Selection].
 func Select(pools []Pool, r Request) Selection {
 	winner := overlapWinners(pools, nil)
 	byName := make([]int, len(pools))
@@ -222,6 +222,13 @@ func (p Pool) Excludes(n Node) string {
 	return reason
 }
 
+// OfOneNode reports whether the nodeSelector of p requires one value of kubernetes.io/hostname.
+// Such a pool can lie on the node's bridge as a whole, with a fixed gateway and the mask "pool".
+func (p Pool) OfOneNode() bool {
+	sel, err := labels.Parse(p.Spec.NodeSelector)
+	return err == nil && sel.Pins("kubernetes.io/hostname")
+}
+
 // unselected returns why a selector does not match, or "", and whether the reason is unknown
 // labels. Unknown labels never match: "!key" must not select an unknown namespace.
 func unselected(field, selector, kind, name string, have map[string]string) (reason string, unknown bool) {
@@ -248,7 +255,7 @@ func unroutable(p Pool, r Request) string {
 		return "it has no gateway, and the main plugin needs one; set spec.gateway"
 	case r.BlockMask && p.Spec.Gateway.Addr.IsValid():
 		return `mask "block" needs spec.gateway "first" or "second": a fixed gateway is outside most blocks`
-	case r.NodeNetwork && r.Use == UseWorkload && r.Segment && !r.BlockMask && p.Spec.encapsulated():
+	case r.NodeNetwork && r.Use == UseWorkload && r.Segment && !r.BlockMask && p.Spec.encapsulated() && !p.OfOneNode():
 		field, mode := "spec.vxlanMode", p.Spec.VXLANMode
 		if mode != Always && mode != CrossSubnet {
 			field, mode = "spec.ipipMode", p.Spec.IPIPMode

@@ -136,6 +136,15 @@ func TestSelect(t *testing.T) {
 		{"segment and VXLAN", onePool(vxlan(Always)), request(bridged), nil, []string{"a: its blocks are routed through tunnels (spec.vxlanMode Always)"}},
 		{"segment and IPIP", onePool(spec(func(s *Spec) { s.IPIPMode = Always })), request(bridged), nil, []string{"a: its blocks are routed through tunnels (spec.ipipMode Always)"}},
 		{"segment and CrossSubnet, requested", onePool(vxlan(CrossSubnet)), request(bridged, requested("a")), nil, []string{"a: its blocks are routed through tunnels (spec.vxlanMode CrossSubnet)"}},
+		{
+			"segment and VXLAN, in a pool of one node",
+			onePool(vxlan(Always), selectors("kubernetes.io/hostname=node-a", "")),
+			request(bridged, func(r *Request) { r.Node.Labels = map[string]string{"kubernetes.io/hostname": "node-a"} }),
+			[]string{"a"},
+			nil,
+		},
+		{"segment and VXLAN, in a pool of another node", onePool(vxlan(Always), selectors("kubernetes.io/hostname=node-b", "")), request(bridged), nil, []string{"a: spec.nodeSelector"}},
+		{"segment and VXLAN, in a pool of one zone", onePool(vxlan(Always), selectors("zone=a", "")), request(bridged), nil, []string{"a: its blocks are routed through tunnels"}},
 		{"segment without VXLAN", onePool(), request(bridged), []string{"a"}, nil},
 		{"VXLAN without a segment", onePool(vxlan(Always)), request(func(r *Request) { r.NodeNetwork = true }), []string{"a"}, nil},
 		{"segment and VXLAN that nobody builds", onePool(vxlan(Always)), request(func(r *Request) { r.Segment = true }), []string{"a"}, nil},
@@ -362,5 +371,28 @@ func TestSelectRoomBesideReserved(t *testing.T) {
 				t.Errorf("selected %v, skipped %v; want a reason with %q", names(s.Pools), s.Skipped, tt.says)
 			}
 		})
+	}
+}
+
+func TestOfOneNode(t *testing.T) {
+	for selector, want := range map[string]bool{
+		"kubernetes.io/hostname=a":          true,
+		"kubernetes.io/hostname == a":       true,
+		"kubernetes.io/hostname in (a)":     true,
+		"kubernetes.io/hostname in (a, a)":  true,
+		"zone=x, kubernetes.io/hostname=a":  true,
+		"":                                  false,
+		"hostname=a":                        false,
+		"kubernetes.io/hostname":            false,
+		"!kubernetes.io/hostname":           false,
+		"kubernetes.io/hostname!=a":         false,
+		"kubernetes.io/hostname notin (a)":  false,
+		"kubernetes.io/hostname in (a, b)":  false,
+		"kubernetes.io/hostname>1":          false,
+		"kubernetes.io/hostname=a && all()": false,
+	} {
+		if got := (Pool{Spec: Spec{NodeSelector: selector}}).OfOneNode(); got != want {
+			t.Errorf("nodeSelector %q: %v, want %v", selector, got, want)
+		}
 	}
 }

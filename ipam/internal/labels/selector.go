@@ -29,6 +29,14 @@ func (s Selector) Matches(labels map[string]string) bool {
 	return !slices.ContainsFunc(s, func(r requirement) bool { return !r.holds(labels) })
 }
 
+// Pins reports whether a requirement allows exactly one value for key.
+func (s Selector) Pins(key string) bool {
+	return slices.ContainsFunc(s, func(r requirement) bool {
+		return r.key == key && (r.op == in || r.op == "=" || r.op == "==") &&
+			!slices.ContainsFunc(r.values, func(v string) bool { return v != r.values[0] })
+	})
+}
+
 func (r requirement) holds(labels map[string]string) bool {
 	value, ok := labels[r.key]
 	switch r.op {
