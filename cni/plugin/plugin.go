@@ -121,8 +121,10 @@ func (p Plugin) add(ctx context.Context, call call) (types.Result, error) {
 	var reply agentapi.AddReply
 	err = p.with(ctx, c, requestTimeout, func(ctx context.Context, b agentapi.Backend) error {
 		var err error
-		reply, err = b.Add(ctx, r)
-		return err
+		if reply, err = b.Add(ctx, r); err != nil {
+			return err
+		}
+		return c.releaseUnlessReady(ctx, b, r)
 	})
 	if err != nil {
 		return nil, err

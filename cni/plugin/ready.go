@@ -3,10 +3,13 @@
 package plugin
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"os"
+	"path/filepath"
 
 	"github.com/allod/allod/cni/agentapi"
 )
@@ -22,6 +25,12 @@ func (c Conf) checkReady() error {
 	switch _, err := os.Stat(c.ReadyFile); {
 	case err == nil:
 		return nil
+	case errors.Is(err, fs.ErrNotExist) && filepath.Ext(c.ReadyFile) == ".conflist":
+		return &agentapi.Error{
+			Code:    agentapi.CodeTryAgain,
+			Msg:     fmt.Sprintf("the network configuration %s was removed", c.ReadyFile),
+			Details: "the runtime will try again with the present network configuration",
+		}
 	case errors.Is(err, fs.ErrNotExist):
 		return &agentapi.Error{
 			Code: agentapi.CodeTryAgain,
@@ -36,4 +45,20 @@ func (c Conf) checkReady() error {
 			Details: "make the path readable, or correct ipam.readyFile",
 		}
 	}
+}
+
+// releaseUnlessReady checks c.ReadyFile again, after b has served r. If the check fails, it releases
+// the addresses and returns the error of the check.
+//
+// The second check makes the file a fence: a program that removes the file and then reads the store
+// sees every address of a successful ADD. TestReadyFileIsAFence shows the race.
+func (c Conf) releaseUnlessReady(ctx context.Context, b agentapi.Backend, r agentapi.AddRequest) error {
+	notReady := c.checkReady()
+	if notReady == nil {
+		return nil
+	}
+	if err := b.Del(ctx, agentapi.DelRequest{Attachment: r.Attachment, Pod: r.Pod}); err != nil {
+		slog.Warn("the addresses of a refused ADD stay allocated until the runtime's DEL", "err", err)
+	}
+	return notReady
 }
