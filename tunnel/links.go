@@ -32,7 +32,8 @@ func (p *planner) link(encap Encap) Link {
 			l.Name = VXLANV6Link
 		}
 		l.VNI, l.Port = cmp.Or(config.VXLANVNI, datastore.DefaultVXLANVNI), cmp.Or(config.VXLANPort, datastore.DefaultVXLANPort)
-		l.Local, l.MAC, l.ChecksumOffload = local, macOf(p.node.Name, l.Name), p.node.ChecksumOffload
+		l.Local, l.ChecksumOffload = local, p.node.ChecksumOffload
+		l.MAC, l.Inherited = cmp.Or(p.node.Inherited, macOf(p.node.Name, l.Name)), p.node.Inherited != MAC{}
 	case IPIP:
 		l.Local = local // without it the link would collide with the module's tunl0 (case T58)
 	default:

@@ -30,6 +30,9 @@ type Node struct {
 	Held      []Allocation
 	Host      Host
 	Key       PrivateKey // needed if [Needs] has WireGuard
+	// Inherited, unless zero, is the MAC address of a VXLAN link that another program has made. The link
+	// keeps the address, because that program's peers know it.
+	Inherited MAC
 	// Broken are the types whose link the kernel has refused, see [Reconciler.Follow].
 	Broken Set
 	// Recent are the types that were in use a moment ago, see [History].

@@ -53,7 +53,7 @@ func findFirewalls(h *tunnel.Host) {
 	_, err = conn.ListTableOfFamily("firewalld", nftables.TableFamilyINet)
 	h.Firewalld = err == nil
 	for _, f := range tunnel.Families() {
-		forward, legacy := forwardChain(f), readLegacy(f)
+		forward, legacy := forwardChain(f), readLegacy(f, "filter")
 		if c, err := conn.ListChain(forward.Table, forward.Name); err == nil && c.Policy != nil && *c.Policy == nftables.ChainPolicyDrop {
 			h.ForwardDrops = append(h.ForwardDrops, f)
 		}

@@ -18,11 +18,11 @@ import (
 	"github.com/allod/allod/tunnel"
 )
 
-// legacyTable is the table "filter" of iptables-legacy. Allod only reads it: a write needs the lock
+// legacyTable is a table of iptables-legacy. Allod only reads it: a write needs the lock
 // file of the iptables program.
 type legacyTable struct {
 	entries      []byte // the rules as the kernel stores them
-	forwardDrops bool   // by policy
+	forwardDrops bool   // by policy; only for the table "filter"
 }
 
 // mentions reports whether a comment, or the name of a chain or an interface, contains text.
@@ -51,14 +51,19 @@ const (
 	verdictDrop = -1
 )
 
+// LegacyHasChain reports whether a table of iptables-legacy has a chain.
+func LegacyHasChain(f pool.Family, table, chain string) bool {
+	return readLegacy(f, table).mentions(chain + "\x00")
+}
+
 // readLegacy returns the zero legacyTable if the table does not exist or cannot be read.
-func readLegacy(f pool.Family) legacyTable {
+func readLegacy(f pool.Family, table string) legacyTable {
 	names, domain, level, entrySize := "ip_tables_names", unix.AF_INET, unix.SOL_IP, entrySize4
 	if f == pool.V6 {
 		names, domain, level, entrySize = "ip6_tables_names", unix.AF_INET6, unix.SOL_IPV6, entrySize6
 	}
 	// A question about a missing table would create the table.
-	if text, _ := os.ReadFile("/proc/thread-self/net/" + names); !slices.Contains(strings.Fields(string(text)), "filter") {
+	if text, _ := os.ReadFile("/proc/thread-self/net/" + names); !slices.Contains(strings.Fields(string(text)), table) {
 		return legacyTable{}
 	}
 	fd, err := unix.Socket(domain, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
@@ -67,7 +72,7 @@ func readLegacy(f pool.Family) legacyTable {
 	}
 	defer func() { _ = unix.Close(fd) }()
 	ask := func(option int, b []byte) bool {
-		copy(b, "filter")
+		copy(b, table)
 		size := uint32(len(b))
 		//nolint:gosec // package unix has no function for an option that is input and output
 		_, _, errno := unix.Syscall6(unix.SYS_GETSOCKOPT, uintptr(fd), uintptr(level), uintptr(option), uintptr(unsafe.Pointer(&b[0])), uintptr(unsafe.Pointer(&size)), 0)
@@ -81,8 +86,9 @@ func readLegacy(f pool.Family) legacyTable {
 	answer := make([]byte, entriesStart+size)
 	order.PutUint32(answer[entriesTableSize:], size)
 	entries, verdict := answer[entriesStart:], int(order.Uint32(info[infoForwardPolicy:]))+entrySize+targetSize
-	if !ask(getEntries, answer) || verdict+4 > len(entries) {
+	if !ask(getEntries, answer) {
 		return legacyTable{}
 	}
-	return legacyTable{entries: entries, forwardDrops: int32(order.Uint32(entries[verdict:])) == verdictDrop}
+	hasForward := verdict+4 <= len(entries)
+	return legacyTable{entries: entries, forwardDrops: hasForward && int32(order.Uint32(entries[verdict:])) == verdictDrop}
 }

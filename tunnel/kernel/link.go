@@ -41,9 +41,16 @@ func (k *Kernel) readLinks(want []tunnel.Link) (have []tunnel.Link, err error) {
 	}
 	clear(k.names)
 	for _, l := range all {
-		if k.names[l.Attrs().Index] = l.Attrs().Name; k.ownLink(l.Attrs().Index) != "" {
-			have = append(have, linkOf(l))
+		if k.names[l.Attrs().Index] = l.Attrs().Name; k.ownLink(l.Attrs().Index) == "" {
+			continue
 		}
+		inherited := slices.ContainsFunc(want, func(w tunnel.Link) bool { return w.Inherited && w.Name == l.Attrs().Name })
+		if v, ok := l.(*netlink.Vxlan); ok && inherited { // a new link would lose packets
+			v.VtepDevIndex = 0
+		}
+		present := linkOf(l)
+		present.Inherited = inherited
+		have = append(have, present)
 	}
 	for _, w := range want { // a renamed link holds the VNI, and is known by its MAC address
 		i := slices.IndexFunc(all, func(l netlink.Link) bool {
