@@ -153,6 +153,33 @@ func (h Host) PodNetwork() (string, error) {
 	return n.Name, nil
 }
 
+// MovedSuffix ends the name of a network configuration that "allod-agent migrate" has written. Such a
+// file is the pods' network, so no Conflist is installed beside it.
+const MovedSuffix = "-moved.conflist"
+
+// Conf describes a file with a network configuration.
+type Conf struct {
+	File, Name    string
+	Multus, Allod bool
+	// HostLocal: the addresses come from host-local, directly or through Flannel's plugin.
+	HostLocal bool
+}
+
+// Confs returns the configurations in h.ConfDir that a runtime accepts. Runtimes prefer the first.
+func (h Host) Confs() ([]Conf, error) {
+	all, err := h.networks()
+	confs := make([]Conf, len(all))
+	for i, n := range all {
+		_, multus := n.multus()
+		confs[i] = Conf{File: n.file, Name: n.Name, Multus: multus, Allod: n.allod(), HostLocal: n.hostLocal()}
+	}
+	return confs, err
+}
+
+func (n network) hostLocal() bool {
+	return n.Type == "flannel" || n.IPAM.Type == "host-local" || slices.ContainsFunc(n.Plugins, network.hostLocal)
+}
+
 // networks returns the configurations in h.ConfDir. Runtimes prefer the first.
 func (h Host) networks() ([]network, error) {
 	entries, err := readDir(h.ConfDir)

@@ -39,7 +39,7 @@ func othersIn(h Host) ([]other, error) {
 		} else {
 			n := readNetwork(h.Path(name))
 			_, multus := n.multus() // Multus calls the next configuration, so it is never set aside
-			o.exists, o.first, o.main = true, name < Conflist && !multus, n.main() || isDangling(h.Path(name))
+			o.exists, o.first, o.main = true, name < Conflist && !multus, n.main() || isDangling(h.Path(name)) || strings.HasSuffix(name, MovedSuffix)
 		}
 		byName[name] = o
 	}

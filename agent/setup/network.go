@@ -87,6 +87,10 @@ func (r *run) heldBack(beside []string) {
 	r.beside = true
 	var paths []string
 	for _, name := range beside {
+		if strings.HasSuffix(name, install.MovedSuffix) {
+			r.note("the pods of this node keep the network of their move to Allod, %s: %s is left out", r.options.Path(name), r.options.Path(install.Conflist))
+			return
+		}
 		paths = append(paths, r.options.Path(name))
 	}
 	r.options.Warn("the pods of this node have the network of another CNI plugin (%s) and keep it: %s is left out. To make Allod the network of new pods, set ALLOD_REPLACE=true (--replace); to leave it out on every node, ALLOD_CONFLIST=none (--conflist none)",
