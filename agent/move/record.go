@@ -18,6 +18,7 @@ import (
 	"k8s.io/client-go/util/retry"
 
 	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/gc/kubewatch"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
@@ -53,16 +54,18 @@ func (r Records) All(ctx context.Context) (map[string]Record, error) {
 	return recordsOf(o.GetAnnotations())
 }
 
-// read returns the IPAMConfiguration, or a new object without a UID.
+// read returns the IPAMConfiguration, or a new object without a UID. It lists, as the node agents may.
 func (r Records) read(ctx context.Context) (*unstructured.Unstructured, error) {
-	o, err := r.objects().Get(ctx, datastore.DefaultConfig, metav1.GetOptions{})
-	if apierrors.IsNotFound(err) {
-		o = &unstructured.Unstructured{Object: map[string]any{"spec": map[string]any{}}}
-		o.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("IPAMConfiguration"))
-		o.SetName(datastore.DefaultConfig)
-	} else if err != nil {
-		return nil, fmt.Errorf("read the IPAMConfiguration: %w", err)
+	list, err := r.objects().List(ctx, metav1.ListOptions{FieldSelector: "metadata.name=" + datastore.DefaultConfig})
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("read the IPAMConfiguration: %w", kubewatch.Advised(err, "the verb list on ipamconfigurations"))
+	case len(list.Items) > 0:
+		return &list.Items[0], nil
 	}
+	o := &unstructured.Unstructured{Object: map[string]any{"spec": map[string]any{}}}
+	o.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("IPAMConfiguration"))
+	o.SetName(datastore.DefaultConfig)
 	return o, nil
 }
 

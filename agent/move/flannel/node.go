@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package flannel
+
+import (
+	"encoding/json"
+	"maps"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/tunnel"
+)
+
+// StageLabel is the label of a Node with its Stage. A move that finishes sets the label, and gives
+// Flannel's DaemonSet a nodeSelector for the value Running.
+const StageLabel = annotation.Prefix + "flannel"
+
+// Stage says who routes the pods of a node while a move finishes, and afterwards.
+type Stage string
+
+// The stages, in their order.
+const (
+	Running  Stage = "running"  // flanneld routes
+	Stopping Stage = "stopping" // flanneld's routes still exist
+	Replaced Stage = "replaced" // the node agent routes, on Flannel's link
+)
+
+// Node is what Flannel has published about a node.
+type Node struct {
+	Stage   Stage
+	Backend string // "": Flannel has not run on the node
+	// PublicIPs are the addresses to which other nodes send.
+	PublicIPs tunnel.Pair
+	// MAC is the address of the VXLAN link over PublicIPs.First(); zero for other backends.
+	MAC tunnel.MAC
+}
+
+// NodeOf parses the labels and annotations of a Node. The prefix of the annotations is a setting of
+// Flannel, so NodeOf finds it by the key that all versions write. A value that cannot be used counts as absent.
+func NodeOf(labels, annotations map[string]string) Node {
+	n := Node{Stage: Stage(labels[StageLabel])}
+	for _, key := range slices.Sorted(maps.Keys(annotations)) {
+		prefix, found := strings.CutSuffix(key, "kube-subnet-manager")
+		if !found || annotations[key] != "true" {
+			continue
+		}
+		v4, _ := netip.ParseAddr(annotations[prefix+"public-ip"])
+		v6, _ := netip.ParseAddr(annotations[prefix+"public-ipv6"])
+		n.Backend, n.PublicIPs = annotations[prefix+"backend-type"], tunnel.PairOf(v4, v6)
+		data := annotations[prefix+"backend-data"]
+		if n.PublicIPs.First().Is6() {
+			data = annotations[prefix+"backend-v6-data"]
+		}
+		var link struct{ VtepMAC string }
+		if json.Unmarshal([]byte(data), &link) == nil && n.Backend == VXLAN {
+			if mac, err := net.ParseMAC(link.VtepMAC); err == nil && mac[0]&1 == 0 {
+				n.MAC = tunnel.MACFrom(mac)
+			}
+		}
+		break
+	}
+	return n
+}
+
+// Routes reports whether the node's kernel still has Flannel's routes, during the finish of a move.
+func (n Node) Routes() bool { return n.Stage == Running || n.Stage == Stopping }
+
+// Inherited returns the MAC address that the agent's VXLAN link must have, or the zero MAC. With this
+// address the annotations stay true, also after a boot. So the remaining flanneld reach the node.
+func (n Node) Inherited() tunnel.MAC {
+	if n.Stage != Replaced {
+		return tunnel.MAC{}
+	}
+	return n.MAC
+}
+
+// Endpoint returns the endpoint of a node on which Flannel routes. Flannel's second link, of a dual-stack
+// cluster, runs over IPv6. Allod has no such link, so the endpoint does not offer it.
+func (n Node) Endpoint(node tunnel.Node) tunnel.Endpoint {
+	e := tunnel.Endpoint{Node: node.Name, NodeUID: node.UID, Underlay: node.Host.Addrs, MAC: n.MAC}
+	if n.MAC != (tunnel.MAC{}) {
+		e.Active = tunnel.SetOf(tunnel.Type{Encap: tunnel.VXLAN, Family: pool.FamilyOf(n.PublicIPs.First())})
+	}
+	for _, s := range node.Host.Segments {
+		e.Networks = append(e.Networks, s.Network)
+	}
+	return e
+}

@@ -1,0 +1,252 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package hostlocal
+
+import (
+	"cmp"
+	"fmt"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+)
+
+// Young is the age up to which a lease without a sandbox counts as an ADD under way (case X11). A runtime
+// does not list a sandbox while it is being made, and the kubelet allows four minutes for that.
+const Young = 10 * time.Minute
+
+// Sandbox is a sandbox that the container runtime knows.
+type Sandbox struct {
+	Ready                  bool // false: it has stopped, and its DEL may still come
+	Namespace, Pod, PodUID string
+}
+
+// Pod is a Pod object of the node.
+type Pod struct {
+	Namespace, Name string
+	Addrs           []netip.Addr // none unless it runs on the pod network, and is not being deleted
+}
+
+// Facts has both sides of one network on one node. Sandboxes and Pods must be read after Leases and
+// Held: then an owner that they lack has ended, or is still being made.
+type Facts struct {
+	Node, NodeUID string
+	Network       Network
+	// State is Waiting, Closed or Moved. The leases are the truth while it is Waiting, else Allod's records.
+	State     move.State
+	Leases    []Lease            // also those in the folders of other networks
+	Held      []ipam.Holding     // of the node, in any pool
+	Sandboxes map[string]Sandbox // by container ID
+	Pods      []Pod
+	// Complete: Sandboxes also has the containers that are being made. So it is on one host.
+	Complete bool
+	Now      time.Time
+}
+
+// Use is an address of the network with a live owner.
+type Use struct {
+	Addr  netip.Addr
+	Owner block.Owner
+}
+
+// Comparison is the result of [Facts.Compare].
+type Comparison struct {
+	Uses        []Use // by address
+	Booked      int   // the uses that Allod has recorded
+	Guessed     int   // the uses that may be an ADD under way, or a leftover
+	Differences []move.Difference
+}
+
+// Compare finds the addresses in use, and the addresses on which the sides disagree.
+func (f Facts) Compare() (c Comparison) {
+	differs := func(a netip.Addr, conflict bool, format string, args ...any) {
+		c.Differences = append(c.Differences, move.Difference{Part: f.Node, Addr: a, What: fmt.Sprintf(format, args...), Conflict: conflict})
+	}
+	uses := f.recordedUses()
+	if f.State == move.Waiting {
+		uses = f.leasedUses(differs)
+	}
+	for _, u := range f.reportedUses(uses) {
+		if uses = append(uses, u); f.State == move.Waiting {
+			differs(u.Addr, false, "%s has it, and host-local has no file for it; the move records it", u)
+		} else {
+			differs(u.Addr, true, "%s has it, and Allod has not recorded it; restart the node's agent, which records it", u)
+		}
+	}
+	slices.SortStableFunc(uses, func(a, b Use) int { return a.Addr.Compare(b.Addr) })
+	for i, u := range uses {
+		r, inRange := f.Network.RangeWith(u.Addr)
+		h, _ := f.held(u.Addr)
+		switch {
+		case i > 0 && uses[i-1].Addr == u.Addr:
+			differs(u.Addr, true, "both %s and %s have it; delete one of them", uses[i-1], u)
+			continue
+		case !inRange:
+			differs(u.Addr, true, "%s has it, and it is outside the network's present ranges; delete that pod or container, so that it gets a new address", u)
+			continue
+		case r.Gateway == u.Addr:
+			differs(u.Addr, true, "%s has the gateway's address; delete that pod or container, so that it gets a new address", u)
+		case u.guessed():
+			c.Guessed++
+			differs(u.Addr, false, "the runtime does not know %s, which may be starting; the address counts as in use", u)
+		}
+		if c.Uses = append(c.Uses, u); h.Active.Attachment() == u.Owner.Attachment() {
+			c.Booked++
+		}
+	}
+	return c
+}
+
+func (u Use) String() string {
+	if u.Owner.Pod != "" {
+		return "pod " + u.Owner.PodName()
+	}
+	return fmt.Sprintf("container %.12s", u.Owner.ContainerID)
+}
+
+// leasedUses returns the leases that may have a live owner.
+func (f Facts) leasedUses(differs func(netip.Addr, bool, string, ...any)) (uses []Use) {
+	for _, l := range f.Leases {
+		s, listed := f.Sandboxes[l.ContainerID]
+		_, inRange := f.Network.RangeWith(l.Addr)
+		u := Use{l.Addr, f.owner(l.ContainerID, l.IfName)}
+		switch {
+		case l.Network != f.Network.Name: // the network had this name before
+			if s.Ready && inRange && !slices.Contains(uses, u) && !f.leased(u) {
+				uses = append(uses, u)
+			}
+		case s.Ready || inRange && (listed || f.young(l)):
+			uses = append(uses, u)
+		default:
+			differs(l.Addr, false, "host-local has a file for a sandbox that no longer exists; the move leaves the address free")
+		}
+	}
+	return uses
+}
+
+// recordedUses returns the allocations that may have a live owner.
+func (f Facts) recordedUses() (uses []Use) {
+	for _, h := range f.sandboxHoldings() {
+		if u := (Use{h.Addr, h.Active}); f.alive(u) {
+			if u.guessed() {
+				u.Owner = f.owner(u.Owner.ContainerID, u.Owner.IfName)
+			}
+			uses = append(uses, u)
+		}
+	}
+	return uses
+}
+
+// alive reports whether the owner of an allocation may use it. While the state is Closed a DEL goes to
+// host-local, so a missing lease proves the DEL.
+func (f Facts) alive(u Use) bool {
+	s, listed := f.Sandboxes[u.Owner.ContainerID]
+	l, leased := f.lease(u)
+	switch {
+	case listed:
+		return s.Ready || leased || f.State != move.Closed
+	case f.Complete || !u.Owner.HasPod() || u.guessed():
+		return leased && f.young(l)
+	case u.Owner.Pod != "":
+		return slices.ContainsFunc(f.Pods, func(p Pod) bool { return p.Namespace == u.Owner.Namespace && p.Name == u.Owner.Pod })
+	}
+	return leased || f.State != move.Closed // a container that is no pod (INV-2)
+}
+
+// reportedUses returns the addresses that only the status of a running pod shows (case X18). The status
+// comes late, so it counts only if the pod's sandbox has no known address of that family.
+func (f Facts) reportedUses(known []Use) (uses []Use) {
+	ready := map[[2]string]string{}
+	for id, s := range f.Sandboxes {
+		if pod := [2]string{s.Namespace, s.Pod}; s.Ready {
+			ready[pod] = max(ready[pod], id)
+		}
+	}
+	for _, p := range f.Pods {
+		id, runs := ready[[2]string{p.Namespace, p.Name}]
+		for _, a := range p.Addrs {
+			_, inRange := f.Network.RangeWith(a)
+			if runs && inRange && !slices.ContainsFunc(known, func(u Use) bool {
+				return u.Addr.Is4() == a.Is4() && u.Owner.Namespace == p.Namespace && u.Owner.Pod == p.Name
+			}) {
+				uses = append(uses, Use{a, f.owner(id, firstInterface)})
+			}
+		}
+	}
+	return uses
+}
+
+// owner returns the owner in the form that an ADD records, so that a DEL and the sweep find it.
+func (f Facts) owner(containerID, ifName string) block.Owner {
+	s, listed := f.Sandboxes[containerID]
+	o := block.Owner{
+		Network: f.Network.Name, ContainerID: containerID, IfName: ifName, Node: f.Node,
+		Namespace: s.Namespace, Pod: s.Pod, PodUID: s.PodUID,
+	}
+	if !listed {
+		o.NodeUID = f.NodeUID
+	}
+	return o
+}
+
+// guessed reports whether the move has booked u for a young lease without a sandbox. No collector can
+// judge such an owner, so the move must complete or release it. The mark is the NodeUID, which no ADD records.
+func (u Use) guessed() bool { return u.Owner.NodeUID != "" }
+
+// young is also true for a time in the future: the clock may have been set back.
+func (f Facts) young(l Lease) bool { return l.ContainerID != "" && f.Now.Sub(l.Written) < Young }
+
+// lease returns the lease of a use in the network's own folder.
+func (f Facts) lease(u Use) (Lease, bool) {
+	i := slices.IndexFunc(f.Leases, func(l Lease) bool {
+		return l.Addr == u.Addr && l.Network == f.Network.Name && l.ContainerID == u.leaseID()
+	})
+	if i < 0 {
+		return Lease{}, false
+	}
+	return f.Leases[i], true
+}
+
+func (f Facts) leased(u Use) bool {
+	_, ok := f.lease(u)
+	return ok
+}
+
+// leaseID is the container ID for a lease. An agent that no runtime has answered records none.
+func (u Use) leaseID() string { return cmp.Or(u.Owner.ContainerID, u.Owner.PodUID) }
+
+// sandboxHoldings returns the allocations of pods and VMs in the network's ranges.
+func (f Facts) sandboxHoldings() []ipam.Holding {
+	return slices.DeleteFunc(slices.Clone(f.Held), func(h ipam.Holding) bool {
+		_, inRange := f.Network.RangeWith(h.Addr)
+		return !inRange || ipam.RulesOf(h.Type).AtDEL == ipam.NoSandbox
+	})
+}
+
+func (f Facts) held(a netip.Addr) (ipam.Holding, bool) {
+	i := slices.IndexFunc(f.Held, func(h ipam.Holding) bool { return h.Addr == a })
+	if i < 0 {
+		return ipam.Holding{}, false
+	}
+	return f.Held[i], true
+}
+
+// LastOwners returns the container that got each address last: the side that is the truth wins over the
+// other side, and both win over the folders of other networks.
+func (f Facts) LastOwners() map[netip.Addr]string {
+	owners := map[netip.Addr]string{}
+	for _, l := range f.Leases {
+		if l.Network == f.Network.Name || owners[l.Addr] == "" {
+			owners[l.Addr] = l.ContainerID
+		}
+	}
+	for _, h := range f.Held {
+		if f.State != move.Waiting || owners[h.Addr] == "" {
+			owners[h.Addr] = h.Active.ContainerID
+		}
+	}
+	return owners
+}

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package hostlocal
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+)
+
+// ToAllod returns the changes that make Allod's records equal to the addresses in use. After host-local
+// was closed nothing new is booked, because a lease then outlives the DEL that Allod has served.
+func (f Facts) ToAllod() (book []ipam.Booking, release []ipam.Release) {
+	uses, own := f.Compare().Uses, f.sandboxHoldings()
+	for _, u := range uses {
+		b := ipam.Booking{Addr: u.Addr, Handle: ipam.SandboxHandle(u.Owner.Network, u.Owner.ContainerID), Type: block.Workload, Owner: u.Owner}
+		i := slices.IndexFunc(own, func(h ipam.Holding) bool { return h.Addr == u.Addr })
+		switch {
+		case i >= 0 && own[i].Active == u.Owner:
+		case i >= 0 && (f.State == move.Waiting || own[i].Active.Attachment() == u.Owner.Attachment()):
+			b.Replaces = own[i].Seq
+			fallthrough
+		case f.State == move.Waiting:
+			book = append(book, b)
+		}
+	}
+	for _, h := range own {
+		if !usesHave(uses, h.Addr) && (f.State == move.Waiting || ipam.RulesOf(h.Type).AtDEL == ipam.DELReleases) {
+			release = append(release, releaseOf(h))
+		}
+	}
+	return book, release
+}
+
+// ToHostLocal returns the changes that make the leases equal to the addresses in use. The lease of a
+// running sandbox is never removed (INV-2).
+func (f Facts) ToHostLocal() (write, remove []Lease) {
+	uses := f.Compare().Uses
+	for _, u := range uses {
+		if !f.leased(u) {
+			write = append(write, Lease{Network: f.Network.Name, Addr: u.Addr, ContainerID: u.leaseID(), IfName: cmp.Or(u.Owner.IfName, firstInterface)})
+		}
+	}
+	for _, l := range f.Leases {
+		if l.Network == f.Network.Name && !usesHave(uses, l.Addr) && !f.Sandboxes[l.ContainerID].Ready {
+			remove = append(remove, l)
+		}
+	}
+	return write, remove
+}
+
+// Abandoned returns the releases of all allocations in the network, for the end of a rollback.
+func (f Facts) Abandoned() (release []ipam.Release) {
+	for _, h := range f.sandboxHoldings() {
+		release = append(release, releaseOf(h))
+	}
+	return release
+}
+
+func usesHave(uses []Use, a netip.Addr) bool {
+	_, found := slices.BinarySearchFunc(uses, a, func(u Use, a netip.Addr) int { return u.Addr.Compare(a) })
+	return found
+}
+
+// releaseOf names the allocation as it was seen (INV-8).
+func releaseOf(h ipam.Holding) ipam.Release {
+	return ipam.Release{Block: h.Block, Release: block.Release{Addr: h.Addr, Seq: h.Seq, Handle: h.Handle, BlockUID: h.BlockUID}}
+}
