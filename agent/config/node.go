@@ -104,6 +104,17 @@ func (n *Node) Validate() error {
 	return errors.Join(errs...)
 }
 
+// CRISockets returns the sockets of the container runtimes that may run this node's pods.
+func (n *Node) CRISockets() []string {
+	switch n.CRISocket {
+	case Off:
+		return nil
+	case "":
+		return []string{"/run/containerd/containerd.sock", "/run/crio/crio.sock", "/run/k3s/containerd/containerd.sock"}
+	}
+	return []string{n.CRISocket}
+}
+
 // LogValue returns every setting, and for values other than the default the flag, variable or line
 // that set them.
 func (n *Node) LogValue() slog.Value { return n.set.logValue(n.settings()) }

@@ -12,6 +12,7 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
 
+	"github.com/allod/allod/agent/move/flannel"
 	"github.com/allod/allod/gc/kubewatch"
 )
 
@@ -19,6 +20,7 @@ import (
 type OwnNode struct {
 	Meta
 	InternalIPs []netip.Addr
+	Flannel     flannel.Node
 }
 
 // WatchOwnNode returns a watch of one Node with its status, which Facts does not read. It makes no
@@ -30,13 +32,14 @@ func WatchOwnNode(cfg *rest.Config, name string, changed func(), log *slog.Logge
 	}
 	return kubewatch.New(kubewatch.Source[string, OwnNode]{
 		Resource: "nodes", Server: cache.NewListWatchFromClient(client, "nodes", "", fields.OneTermEqualSelector("metadata.name", name)),
-		Trim: byName(ownNode), Latest: true,
+		Trim: byName(OwnNodeOf), Latest: true,
 		Otherwise: "until they are, the tunnel keeps the last known address of this node", Log: log, Changed: changed,
 	}), nil
 }
 
-func ownNode(n *corev1.Node) OwnNode {
-	own := OwnNode{Meta: metaOf(n)}
+// OwnNodeOf trims a Node.
+func OwnNodeOf(n *corev1.Node) OwnNode {
+	own := OwnNode{Meta: metaOf(n), Flannel: flannel.NodeOf(n.Labels, n.Annotations)}
 	for _, a := range n.Status.Addresses {
 		if addr, err := netip.ParseAddr(a.Address); err == nil && a.Type == corev1.NodeInternalIP {
 			own.InternalIPs = append(own.InternalIPs, addr.Unmap())

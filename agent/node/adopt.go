@@ -45,7 +45,7 @@ type adopter struct {
 	synced  func(context.Context) error                     // waits until the cache and the pods are complete
 	join    func(context.Context) (leave func(), err error) // takes the host lock, shared
 	node    pool.Node
-	network func() string // name of the network whose addresses the kubelet reports
+	network func() string // name of the network whose addresses the kubelet reports; "": they are not Allod's
 	pods    func() []kube.PodState
 	// ranges returns the CIDRs of all pools, read from the store.
 	ranges func(context.Context) ([]netip.Prefix, error)
@@ -284,7 +284,7 @@ func inUse(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, lost []ipam
 			s, ok := newest(sandboxes, p)
 			ready, o.ContainerID, o.IfName = ok, s.ID, FirstInterface
 		}
-		if !ready || p.HostNetwork {
+		if !ready || p.HostNetwork || network == "" {
 			continue
 		}
 		for _, addr := range p.IPs {

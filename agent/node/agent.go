@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -153,7 +154,7 @@ func (a *Agent) connect(version, callLog string) (err error) {
 // compare makes the parts that compare the store with the node's pods and sandboxes.
 func (a *Agent) compare(lib *ipam.Client, node pool.Node) error {
 	var runtimes []*sweep.Runtime
-	for _, socket := range criSockets(a.o.CRISocket) {
+	for _, socket := range a.o.CRISockets() {
 		runtime, err := sweep.NewRuntime(socket)
 		if err != nil {
 			return err
@@ -235,17 +236,6 @@ func (a *Agent) release(lib *ipam.Client) func(context.Context, []ipam.Release) 
 	}
 }
 
-// criSockets returns the sockets of the container runtimes that may run this node's pods.
-func criSockets(configured string) []string {
-	switch configured {
-	case config.Off:
-		return nil
-	case "":
-		return []string{"/run/containerd/containerd.sock", "/run/crio/crio.sock", "/run/k3s/containerd/containerd.sock"}
-	}
-	return []string{configured}
-}
-
 // ranges returns the CIDRs of all pools. It reads the store, because the cache may lack pools.
 func (a *Agent) ranges(ctx context.Context) ([]netip.Prefix, error) {
 	pools, err := a.memory.Store().Pools.List(ctx, datastore.Query{})
@@ -260,11 +250,16 @@ func (a *Agent) ranges(ctx context.Context) ([]netip.Prefix, error) {
 }
 
 // podNetwork returns the name of the network that the runtime passes in the DEL of a pod's first
-// interface.
+// interface. It returns "" if host-local serves that network: the node waits for its move.
 func (a *Agent) podNetwork() string {
-	name, err := install.Host{ConfDir: a.o.ConfDir}.PodNetwork()
+	host := install.Host{ConfDir: a.o.ConfDir}
+	name, err := host.PodNetwork()
 	if err != nil {
 		a.log.Warn("the name of the pods' network cannot be read; "+ipam.DefaultNetwork+" is assumed", "err", err)
+	}
+	confs, _ := host.Confs() // the same error
+	if i := slices.IndexFunc(confs, func(c install.Conf) bool { return !c.Multus }); name == "" && i >= 0 && confs[i].HostLocal {
+		return ""
 	}
 	return cmp.Or(name, ipam.DefaultNetwork)
 }

@@ -11,6 +11,8 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
+
+	"github.com/allod/allod/agent/config"
 )
 
 // The DaemonSet mounts the folder of each socket that the agent looks for. Mounts that the host
@@ -25,7 +27,7 @@ func TestSocketsAreMounted(t *testing.T) {
 		t.Fatal(err)
 	}
 	pod := ds.Spec.Template.Spec
-	for _, socket := range criSockets("") {
+	for _, socket := range new(config.Node).CRISockets() {
 		dir := filepath.Dir(socket)
 		i := slices.IndexFunc(pod.Containers[0].VolumeMounts, func(m corev1.VolumeMount) bool { return m.MountPath == dir })
 		if i < 0 {

@@ -19,6 +19,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/move/flannel"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/warm"
 	"github.com/allod/allod/tunnel"
@@ -71,9 +72,10 @@ type Network struct {
 	reconciler tunnel.Reconciler
 	history    tunnel.History
 	arrivals   tunnel.Arrivals
-	host       tunnel.Host // as of the last resync
-	mode       mode        // of the last pass
-	due        time.Time   // of the next resync
+	host       tunnel.Host  // as of the last resync
+	flannel    flannel.Node // as of the last pass that saw the Node
+	mode       mode         // of the last pass
+	due        time.Time    // of the next resync
 }
 
 // New returns a Network. It makes no call; Run does.

@@ -67,6 +67,9 @@ func (n *Network) build(ctx context.Context, config datastore.Config, resync boo
 	if err != nil {
 		return n.last.Load().after(err)
 	}
+	if n.flannel.Routes() {
+		return n.besideFlannel(ctx, node)
+	}
 	needs, _ := c.Needs(node)
 	took, errTake := n.addresses.take(ctx, needs, node)
 	for took { // the node has another allocation, and perhaps another block
@@ -142,7 +145,10 @@ func (n *Network) look(ctx context.Context, config datastore.Config, resync bool
 	if n.host.NIC == "" && node.MTU == 0 {
 		node.MTU = published.MTU
 	}
-	node.UID, node.Labels, node.Host = self.UID, self.Labels, n.host
+	if self.UID != "" {
+		n.flannel = self.Flannel
+	}
+	node.UID, node.Labels, node.Host, node.Inherited = self.UID, self.Labels, n.host, n.flannel.Inherited()
 	return c, node, nil
 }
 

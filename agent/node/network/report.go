@@ -19,12 +19,15 @@ type report struct {
 	host       tunnel.Host     // for which it was made
 	unsettled  bool            // see tunnel.History.Record and tunnel.Arrivals.Due
 	err        error           // why the pass has to be repeated
+	foreign    bool            // Flannel routes the node's pods
 	uninformed bool            // err is that of Agent.Compared
 	outdated   chan struct{}   // closed when the next pass has ended
 }
 
 // after returns the report of a pass that ended with err before it had a plan.
-func (r *report) after(err error) *report { return &report{plan: r.plan, host: r.host, err: err} }
+func (r *report) after(err error) *report {
+	return &report{plan: r.plan, host: r.host, foreign: r.foreign, err: err}
+}
 
 func (r *report) problems() []tunnel.Problem {
 	if r.plan == nil {
@@ -90,7 +93,7 @@ func (n *Network) Await(ctx context.Context, addrs []agentapi.Address) {
 func (n *Network) covers(ctx context.Context, r *report, addrs []agentapi.Address) bool {
 	if r.plan == nil {
 		config, _ := n.sources.config(ctx) // without an answer there is nothing to wait for
-		return config.NodeNetwork != datastore.NetworkEnabled
+		return r.foreign || config.NodeNetwork != datastore.NetworkEnabled
 	}
 	return !slices.ContainsFunc(addrs, func(a agentapi.Address) bool { return !r.plan.Covers(a.Addr, a.Block) })
 }

@@ -5,6 +5,7 @@ package sweep
 import (
 	"context"
 	"fmt"
+	"maps"
 )
 
 // InUse returns the READY sandboxes by ID. An attachment is in use if its container ID is among
@@ -12,6 +13,13 @@ import (
 // and the caller must ask the pods. InUse never returns an empty map for an unknown answer (case
 // D7).
 func (s *Sweeper) InUse(ctx context.Context) (map[string]Sandbox, error) {
+	all, err := s.Sandboxes(ctx)
+	maps.DeleteFunc(all, func(_ string, sb Sandbox) bool { return !sb.Ready })
+	return all, err
+}
+
+// Sandboxes is InUse with the stopped sandboxes.
+func (s *Sweeper) Sandboxes(ctx context.Context) (map[string]Sandbox, error) {
 	var holdings []Holding
 	if s.OwnPod == "" { // before list, which can use up the time if a runtime never answers
 		var err error
@@ -27,11 +35,9 @@ func (s *Sweeper) InUse(ctx context.Context) (map[string]Sandbox, error) {
 	if !provesRuntime(sandboxes, holdings, s.OwnPod, s.Node) {
 		return nil, s.unproven(answers, failed)
 	}
-	ready := map[string]Sandbox{}
+	all := map[string]Sandbox{}
 	for _, sb := range sandboxes {
-		if sb.Ready {
-			ready[sb.ID] = sb
-		}
+		all[sb.ID] = sb
 	}
-	return ready, nil
+	return all, nil
 }
