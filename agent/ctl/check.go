@@ -38,6 +38,10 @@ If a LoadBalancer pool or an address of a Service exists, check reads the Servic
 reports addresses of deleted Services, Services that show an address of a pool without
 owning it, and Services that wait for an address.
 
+While a move from another allocator is under way, check compares both sides as "allod-agent
+migrate status" does. For Flannel and host-local that starts a short-lived pod on each node,
+if the account may.
+
 On Kubernetes objects are read one after the other, and can change meanwhile. So check
 looks again two seconds later, and reports only contradictions that are still there.
 
@@ -111,6 +115,9 @@ func audited(ctx context.Context, st store, p *progress) (Report, error) {
 	found = append(found, owned...)
 	note := ""
 	if isCluster {
+		if found, err = c.withMoves(ctx, s, found, p); err != nil {
+			return Report{}, err
+		}
 		now := c.collector(ctx)
 		note, found = now.note, audit.WithCollector(found, now.is, s.Settings().LeakGracePeriod)
 	}

@@ -10,20 +10,23 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/move/onnode"
 	"github.com/allod/allod/ipam"
 )
 
-// migrateCommand has the commands that move records to another owner.
+// migrateCommand has the commands that move records from another allocator, or to another owner.
 func migrateCommand() *cobra.Command {
+	const choices = "flannel, host-local, whereabouts, status or rename-node"
 	cmd := &cobra.Command{
 		Use:   "migrate",
-		Short: "Move records after a change of names",
-		Args:  noArgs("the one migration there is, is rename-node"),
+		Short: "Take over from Flannel, host-local or whereabouts; follow the renaming of a node",
+		Args:  noArgs("say " + choices),
 		RunE: func(*cobra.Command, []string) error {
-			return UsageError{Err: errors.New("say what is to be migrated: rename-node")}
+			return UsageError{Err: errors.New("say what is to be migrated: " + choices)}
 		},
 	}
-	cmd.AddCommand(renameNodeCommand())
+	cmd.AddCommand(flannelCommand(), hostLocalCommand(), moveStatusCommand(), renameNodeCommand())
+	cmd.AddCommand(onnode.Command(), onnode.ProbeCommand())
 	return cmd
 }
 

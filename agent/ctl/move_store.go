@@ -5,10 +5,13 @@ package ctl
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/boltstore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -21,6 +24,9 @@ type moveStore struct {
 // Snapshot implements move.Store.
 func (m moveStore) Snapshot(ctx context.Context) (snapshot.Snapshot, error) {
 	s, err := m.st.snapshot(ctx, m.p)
+	if errors.Is(err, boltstore.ErrNoStore) { // Apply creates it
+		err = nil
+	}
 	return s.AsOf(s.At), err
 }
 
@@ -41,16 +47,29 @@ func (m moveStore) Apply(ctx context.Context, rehearse bool, objects ...v1alpha1
 	return errors.Join(refusals(before, objects), c.rehearse(ctx, objects))
 }
 
-// Delete implements move.Store.
-func (m moveStore) Delete(ctx context.Context, pools, reservations []string) error {
-	var refs []ref
-	for _, name := range pools {
-		refs = append(refs, ref{kind: kindPool, name: name})
+// Delete implements move.Store. A pool that is marked as deleted can vanish at any moment, so Delete looks
+// again after a missing object.
+func (m moveStore) Delete(ctx context.Context, pools, reservations []string) (err error) {
+	for range maxTries {
+		s, errRead := m.Snapshot(ctx)
+		var refs []ref
+		for _, p := range s.Pools {
+			if slices.Contains(pools, p.Name) {
+				refs = append(refs, ref{kind: kindPool, name: p.Name})
+			}
+		}
+		for _, r := range s.Reservations {
+			if slices.Contains(reservations, r.Name) {
+				refs = append(refs, ref{kind: kindReservation, name: r.Name})
+			}
+		}
+		if refs == nil {
+			return errRead
+		}
+		if _, err = m.st.remove(ctx, refs, removeOptions{timeout: time.Minute}, m.p); !errors.Is(err, datastore.ErrNotFound) {
+			break
+		}
 	}
-	for _, name := range reservations {
-		refs = append(refs, ref{kind: kindReservation, name: name})
-	}
-	_, err := m.st.remove(ctx, refs, removeOptions{timeout: time.Minute}, m.p)
 	return err
 }
 

@@ -64,6 +64,10 @@ const (
 	ServiceAddressConflict   Code = "ServiceAddressConflict"
 	ServiceAddressUnrecorded Code = "ServiceAddressUnrecorded"
 	UnknownServices          Code = "UnknownServices"
+
+	MoveUnderWay    Code = "MoveUnderWay"
+	MoveInterrupted Code = "MoveInterrupted"
+	MoveConflict    Code = "MoveConflict"
 )
 
 // advice has the texts that all findings of a code share.
@@ -316,6 +320,21 @@ var kinds = map[Code]advice{
 		why:      "Services and their addresses are not checked. While no Service has an address, this is a notice",
 		action:   "apply the manifests again: the ClusterRole allod-operator permits to list Services",
 		lasting:  true,
+	},
+	MoveUnderWay: {
+		severity: SeverityNotice,
+		why:      "the old allocator serves the nodes or ranges that are not moved, so their pods are not compared with the store",
+		action:   "go on with the move, or roll it back; \"allod-agent migrate status\" shows both sides",
+	},
+	MoveInterrupted: {
+		severity: SeverityProblem,
+		why:      "the old allocator is closed and Allod is not open, so new pods wait there",
+		action:   "nothing if a migrate command runs at this moment; else repeat the last one, which \"allod-agent migrate status\" names",
+	},
+	MoveConflict: {
+		severity: SeverityProblem,
+		why:      "two pods may be using one address, or the next pod can get it (INV-1)",
+		action:   "follow the message, and look again with \"allod-agent migrate status\"",
 	},
 }
 

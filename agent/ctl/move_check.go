@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ctl
+
+import (
+	"context"
+
+	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/gc/audit"
+)
+
+// withMoves adds the findings of the moves that are under way to those of check.
+func (c *cluster) withMoves(ctx context.Context, s Snapshot, found []audit.Finding, p *progress) ([]audit.Finding, error) {
+	names, err := movesUnderWay(ctx, c)
+	for _, name := range names {
+		m := audit.Move{Source: name}
+		status, err := new(nodeOptions).status(ctx, name, c, p)
+		if err != nil {
+			m.Unknown = oneLine(c.failed(err))
+			for _, of := range s.Pools {
+				if of.Name == move.PoolName(name, of.Spec.CIDR) {
+					m.Foreign = append(m.Foreign, of.Spec.CIDR)
+				}
+			}
+		}
+		for _, part := range status.Parts {
+			switch part.State {
+			case move.Closed:
+				m.Closed = append(m.Closed, part.Name)
+			case move.Waiting, move.Unknown:
+				m.Waiting = append(m.Waiting, part.Name)
+			default:
+				continue
+			}
+			m.Foreign = append(m.Foreign, part.Ranges...)
+		}
+		for _, d := range status.Differences {
+			if d.Conflict {
+				m.Conflicts = append(m.Conflicts, audit.Conflict{Addr: d.Addr, What: d.Part + ": " + d.What})
+			}
+		}
+		found = audit.WithMove(found, m)
+	}
+	return found, c.failed(err)
+}

@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ctl
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/containers"
+	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/agent/move/bynode"
+	"github.com/allod/allod/agent/move/hostlocal"
+	"github.com/allod/allod/agent/move/onnode"
+	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/plugin"
+	"github.com/allod/allod/install"
+	"github.com/allod/allod/ipam/pool"
+)
+
+func flannelCommand() *cobra.Command {
+	return byNodeCommand(&cobra.Command{
+		Use:   move.Flannel,
+		Short: "Take over from Flannel: first the addresses, then the routes; no pod restarts",
+		Long: `Take over from Flannel, one node after the other. No pod restarts, and every address stays.
+
+The move records the addresses of the running pods, closes Flannel's allocator, and lets
+new pods get their addresses from Allod. flanneld goes on routing, and --rollback leads
+back. --finish stops flanneld, and lets the node agents route on its link.
+
+The command starts short-lived pods on the nodes, also with --dry-run, so it needs an
+administrator's account. After any interruption run the same command again.
+More: docs/from-flannel.md.`,
+		Example: `  allod-agent migrate flannel --dry-run
+  allod-agent migrate flannel --node worker-1
+  allod-agent migrate flannel
+  allod-agent migrate flannel --finish`,
+	})
+}
+
+func hostLocalCommand() *cobra.Command {
+	return byNodeCommand(&cobra.Command{
+		Use:   move.HostLocal,
+		Short: "Take over from the IPAM plugin host-local, on a cluster or one host; no pod restarts",
+		Long: `Take over from the IPAM plugin host-local. The main plugin and the routes stay as they are.
+No pod or container restarts, and every address stays. --rollback leads back until --finish.
+
+On a cluster the command starts short-lived pods on the nodes, also with --dry-run, so it
+needs an administrator's account. On one host, with the embedded store, run it as root.
+After any interruption run the same command again. More: docs/from-host-local.md.`,
+		Example: `  allod-agent migrate host-local --dry-run
+  allod-agent migrate host-local
+  allod-agent migrate host-local --datastore bolt --network podman`,
+	})
+}
+
+// byNodeCommand completes the command of a source that moves node by node.
+func byNodeCommand(cmd *cobra.Command) *cobra.Command {
+	var r move.Request
+	var o nodeOptions
+	fs := cmd.Flags()
+	fs.StringSliceVar(&r.Nodes, "node", nil, "only this node; may be repeated")
+	fs.BoolVar(&o.NoProbe, "no-probe", false, "start no pod that checks each node, as when NetworkPolicies would drop its packets")
+	if cmd.Name() == move.HostLocal {
+		o.addFlags(fs)
+	}
+	return moveCommand(cmd, &r, func(st store, p *progress) (move.Source, error) {
+		if fs.Changed("node") && len(r.Nodes) == 0 {
+			return nil, UsageError{Err: errors.New("--node is empty: name a node, or leave the flag out for all nodes")}
+		}
+		return o.source(cmd.Name(), st, p, cmd.OutOrStdout())
+	})
+}
+
+// nodeOptions are the settings of a move from Flannel or host-local.
+type nodeOptions struct {
+	bynode.Options
+	flags                     *pflag.FlagSet // nil: none of the following is set
+	confDir, binDir, lockFile string
+	wholeHost                 bool
+}
+
+func (o *nodeOptions) addFlags(fs *pflag.FlagSet) {
+	o.flags = fs
+	fs.StringVar(&o.Network, "network", "", "name of host-local's network; default: the pods' network, or the only one of the host")
+	fs.StringVar(&o.confDir, "cni-conf-dir", config.DefaultConfDir, "bolt: folder of the network configurations")
+	fs.StringVar(&o.binDir, "cni-bin-dir", config.DefaultBinDir, "bolt: folder in which the runtime finds the plugin allod")
+	fs.StringVar(&o.lockFile, "lock-file", plugin.DefaultLockFile, "bolt: the host lock of the plugin")
+	fs.BoolVar(&o.wholeHost, "whole-host", false, "bolt: this container is a host, and all its containers run in it (LXC, systemd-nspawn)")
+}
+
+// source returns the source of a move. On one host each write is reported to out.
+func (o *nodeOptions) source(name string, st store, p *progress, out io.Writer) (move.Source, error) {
+	o.Count = p.count
+	c, isCluster := st.(*cluster)
+	switch {
+	case !isCluster && name == move.HostLocal:
+		host, err := o.host(st.(bolt).path, out)
+		return bynode.OnHost(moveStore{st, p}, host, o.Options), err
+	case !isCluster:
+		return nil, UsageError{Err: fmt.Errorf("%s runs on a cluster: set --%s", name, config.FlagKubeconfig)}
+	}
+	for _, flag := range []string{"cni-conf-dir", "cni-bin-dir", "lock-file", "whole-host"} {
+		if o.flags != nil && o.flags.Changed(flag) {
+			return nil, UsageError{Err: fmt.Errorf("--%s is for one host (--datastore bolt): on a cluster the settings of the node agents count", flag)}
+		}
+	}
+	return bynode.OnCluster(name, c.cfg, moveStore{st, p}, o.Options)
+}
+
+// host describes this machine, with the embedded store at path.
+func (o *nodeOptions) host(path string, out io.Writer) (onnode.Host, error) {
+	if err := containers.Whole(); err != nil && (!o.wholeHost || !errors.Is(err, containers.ErrPartOfHost)) {
+		return onnode.Host{}, fmt.Errorf("%w; run this on the host, or add --whole-host if the host itself is a container (LXC, systemd-nspawn)", err)
+	}
+	name, err := os.Hostname()
+	for _, p := range []*string{&path, &o.confDir, &o.lockFile} { // the plugin has another working directory
+		if err == nil {
+			*p, err = filepath.Abs(*p)
+		}
+	}
+	settings := hostlocal.Object{"datastore": hostlocal.Object{"type": config.Bolt, "path": path}}
+	if o.lockFile != plugin.DefaultLockFile {
+		settings["lockFile"] = o.lockFile
+	}
+	return onnode.Host{
+		Node: pool.Node{Name: strings.ToLower(name)}, ConfDir: o.confDir, Plugin: filepath.Join(o.binDir, install.Plugin),
+		Lock: direct.HostLock{Path: o.lockFile}, Settings: settings,
+		Did: func(text string) error {
+			_, err := fmt.Fprintln(out, "  "+printable(text))
+			return err
+		},
+	}, err
+}

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package bynode
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/dynamic"
+	appsclient "k8s.io/client-go/kubernetes/typed/apps/v1"
+	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
+	"k8s.io/client-go/rest"
+
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/tunnel"
+)
+
+// The labels of Allod's pods.
+const (
+	nameLabel      = "app.kubernetes.io/name"
+	componentLabel = "app.kubernetes.io/component"
+	ofAgent        = "node"
+	ofCollector    = "gc"
+	ofMove         = "migrate"
+)
+
+// cluster has the calls to the API server.
+type cluster struct {
+	core    coreclient.CoreV1Interface
+	apps    appsclient.AppsV1Interface
+	records move.Records
+	count   func(format string, args ...any)
+}
+
+// OnCluster returns the Mover of a source, move.Flannel or move.HostLocal. It makes no call.
+func OnCluster(source string, cfg *rest.Config, store move.Store, o Options) (*Mover, error) {
+	cfg = rest.CopyConfig(cfg)
+	cfg.WarningHandlerWithContext = rest.NoWarnings{} // Pod Security warns of each pod with the host's files
+	core, errCore := coreclient.NewForConfig(cfg)
+	apps, errApps := appsclient.NewForConfig(cfg)
+	api, errAPI := dynamic.NewForConfig(cfg)
+	c := &cluster{core: core, apps: apps, records: move.Records{API: api}, count: o.Count}
+	return &Mover{Options: o, source: source, store: store, cluster: c}, errors.Join(errCore, errApps, errAPI)
+}
+
+// read fills in the cluster's part of a survey.
+func (c *cluster) read(ctx context.Context, source string, s *survey) error {
+	records, err := c.records.All(ctx)
+	if err != nil {
+		return err
+	}
+	s.record = records[source]
+	nodes, err := c.core.Nodes().List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return fmt.Errorf("list nodes: %w", err)
+	}
+	pods, err := c.core.Pods("").List(ctx, metav1.ListOptions{LabelSelector: nameLabel + "=allod"})
+	if err != nil {
+		return fmt.Errorf("list Allod's pods: %w", err)
+	}
+	agents := map[string]*corev1.Pod{}
+	for i, p := range pods.Items {
+		switch component := p.Labels[componentLabel]; {
+		case component == ofMove && ended(&p):
+			s.leftovers = append(s.leftovers, p)
+		case p.Status.Phase != corev1.PodRunning:
+		case component == ofAgent:
+			agents[p.Spec.NodeName] = &pods.Items[i]
+		case component == ofCollector:
+			s.collectors = append(s.collectors, p)
+		}
+	}
+	for i := range nodes.Items {
+		n := nodeOf(&nodes.Items[i])
+		if n.agent = agents[n.name]; source != move.Flannel {
+			n.Flannel.Stage = ""
+		}
+		s.nodes = append(s.nodes, n)
+	}
+	if source == move.Flannel {
+		return c.findFlannel(ctx, s)
+	}
+	return nil
+}
+
+func nodeOf(o *corev1.Node) *node {
+	n := &node{name: o.Name, OwnNode: kube.OwnNodeOf(o), podCIDRs: o.Spec.PodCIDRs}
+	for _, c := range o.Status.Conditions {
+		switch {
+		case c.Status != corev1.ConditionTrue:
+		case c.Type == corev1.NodeReady:
+			n.ready = true
+		case c.Type == corev1.NodeNetworkUnavailable:
+			n.unavailable = cmp.Or(c.Reason, "no reason")
+		}
+	}
+	return n
+}
+
+func (n *node) underlay() tunnel.Pair { return tunnel.PairOf(n.InternalIPs...) }
+
+// patience limits each wait for the cluster.
+const patience = 3 * time.Minute
+
+// waitError says what a wait has waited for in vain.
+type waitError struct{ missing string }
+
+func (e waitError) Error() string { return fmt.Sprintf("after %v %s", patience, e.missing) }
+
+// await calls missing until it returns "" or an error, with growing pauses.
+func await(ctx context.Context, missing func() (string, error)) error {
+	late := time.After(patience)
+	for pause := 20 * time.Millisecond; ; pause = min(pause*3/2, time.Second) {
+		what, err := missing()
+		if what == "" || err != nil {
+			return err
+		}
+		select {
+		case <-time.After(pause):
+		case <-late:
+			return waitError{what}
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}

@@ -1,0 +1,209 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package bynode
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/util/retry"
+
+	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/agent/move/flannel"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/tunnel"
+)
+
+// daemonSet is Flannel's DaemonSet, with its configuration.
+type daemonSet struct {
+	flannel.Config
+	namespace, name string
+	pods            string // label selector
+	masquerades     bool
+	confined        bool // it runs only on nodes of the stage Running
+}
+
+func (d *daemonSet) String() string { return "DaemonSet " + d.namespace + "/" + d.name }
+
+// flanneldIn returns the container that runs flanneld, or nil.
+func flanneldIn(d *appsv1.DaemonSet) *corev1.Container {
+	for i, c := range d.Spec.Template.Spec.Containers {
+		if slices.ContainsFunc(slices.Concat(c.Command, c.Args), func(word string) bool { return path.Base(word) == "flanneld" }) || isOn(&c, "kube-subnet-mgr") {
+			return &d.Spec.Template.Spec.Containers[i]
+		}
+	}
+	return nil
+}
+
+// isOn reports whether a container sets a boolean flag of flanneld, or its variable.
+func isOn(c *corev1.Container, flag string) bool {
+	variable := "FLANNELD_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
+	return slices.ContainsFunc(c.Env, func(e corev1.EnvVar) bool { return e.Name == variable && e.Value == "true" }) ||
+		slices.ContainsFunc(strings.Fields(strings.Join(slices.Concat(c.Command, c.Args), " ")), func(word string) bool {
+			return strings.TrimSuffix(strings.TrimLeft(word, "-"), "=true") == flag
+		})
+}
+
+// findFlannel sets s.flannel, or an obstacle.
+func (c *cluster) findFlannel(ctx context.Context, s *survey) error {
+	list, err := c.apps.DaemonSets("").List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return fmt.Errorf("list DaemonSets to find Flannel, which needs an administrator's account: %w", err)
+	}
+	refuse := func(object, action, format string, args ...any) error {
+		s.obstacles = []move.Obstacle{{Object: object, What: fmt.Sprintf(format, args...), Action: action}}
+		return nil
+	}
+	// Old manifests have a DaemonSet for each architecture.
+	sets := slices.DeleteFunc(list.Items, func(d appsv1.DaemonSet) bool { return flanneldIn(&d) == nil })
+	slices.SortStableFunc(sets, func(a, b appsv1.DaemonSet) int {
+		return int(b.Status.DesiredNumberScheduled - a.Status.DesiredNumberScheduled)
+	})
+	if len(sets) == 0 {
+		return refuse("Flannel", "if you have deleted Flannel during the move, apply its manifest again; a Flannel that is built into the nodes' program, as in k3s, cannot be moved", "no DaemonSet runs flanneld")
+	}
+	set := &sets[0]
+	d := &daemonSet{
+		namespace: set.Namespace, name: set.Name, pods: metav1.FormatLabelSelector(set.Spec.Selector), masquerades: isOn(flanneldIn(set), "ip-masq"),
+		confined: set.Spec.Template.Spec.NodeSelector[flannel.StageLabel] == string(flannel.Running),
+	}
+	text, from, err := c.netConf(ctx, set)
+	switch {
+	case err != nil:
+		return err
+	case len(sets) > 1 && (sets[1].Status.DesiredNumberScheduled > 0 || s.finishing()):
+		return refuse(d.String(), "keep one DaemonSet for all nodes", "DaemonSet %s/%s runs flanneld too", sets[1].Namespace, sets[1].Name)
+	case !isOn(flanneldIn(set), "kube-subnet-mgr"):
+		return refuse(d.String(), "move Flannel to --kube-subnet-mgr first", "flanneld keeps the nodes' ranges in etcd, not in the Nodes")
+	case len(set.Spec.Template.Spec.Containers) > 1:
+		return refuse(d.String(), "run flanneld in a DaemonSet of its own", "its pods run further containers, as Canal's do, and the finish would end them")
+	case from == "":
+		return refuse(d.String(), "restore Flannel's ConfigMap", "none of its volumes is a ConfigMap with the key %s", flannel.ConfigKey)
+	}
+	if d.Config, err = flannel.ParseConfig([]byte(text)); err != nil {
+		return refuse("ConfigMap "+set.Namespace+"/"+from, "correct Flannel's configuration, or install Allod on drained nodes", "%s: %v", flannel.ConfigKey, err)
+	}
+	s.flannel = d
+	return nil
+}
+
+// netConf returns Flannel's configuration and the name of its ConfigMap; "" if no volume has it.
+func (c *cluster) netConf(ctx context.Context, d *appsv1.DaemonSet) (text, from string, err error) {
+	for _, v := range d.Spec.Template.Spec.Volumes {
+		if v.ConfigMap == nil {
+			continue
+		}
+		m, err := c.core.ConfigMaps(d.Namespace).Get(ctx, v.ConfigMap.Name, metav1.GetOptions{})
+		if err != nil && !apierrors.IsNotFound(err) {
+			return "", "", fmt.Errorf("read Flannel's configuration: %w", err)
+		}
+		if text, ok := m.Data[flannel.ConfigKey]; ok {
+			return text, m.Name, nil
+		}
+	}
+	return "", "", nil
+}
+
+// confine gives the DaemonSet its nodeSelector. OnDelete keeps the pods that run.
+func (c *cluster) confine(ctx context.Context, d *daemonSet) error {
+	patch := fmt.Appendf(nil, `{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null},"template":{"spec":{"nodeSelector":{%q:%q}}}}}`, flannel.StageLabel, flannel.Running)
+	_, err := c.apps.DaemonSets(d.namespace).Patch(ctx, d.name, types.MergePatchType, patch, metav1.PatchOptions{})
+	return err
+}
+
+// stageOrder has the stages in the only order in which a node passes them.
+var stageOrder = []flannel.Stage{flannel.Running, flannel.Stopping, flannel.Replaced}
+
+// setStage sets the label of nodes, unless another command has set this or a later stage.
+func (c *cluster) setStage(ctx context.Context, stage flannel.Stage, nodes ...*node) error {
+	for i, n := range nodes {
+		c.count("nodes: %d of %d", i, len(nodes))
+		if err := retry.RetryOnConflict(retry.DefaultBackoff, func() error {
+			o, err := c.core.Nodes().Get(ctx, n.name, metav1.GetOptions{})
+			if err != nil || slices.Index(stageOrder, flannel.Stage(o.Labels[flannel.StageLabel])) >= slices.Index(stageOrder, stage) {
+				return err
+			}
+			patch := fmt.Appendf(nil, `{"metadata":{"resourceVersion":%q,"labels":{%q:%q}}}`, o.ResourceVersion, flannel.StageLabel, stage)
+			_, err = c.core.Nodes().Patch(ctx, n.name, types.MergePatchType, patch, metav1.PatchOptions{})
+			return err
+		}); err != nil {
+			return fmt.Errorf("label node %s: %w", n.name, err)
+		}
+	}
+	return nil
+}
+
+// stopFlannel returns when the node has no pod of Flannel. The routes of flanneld stay.
+func (c *cluster) stopFlannel(ctx context.Context, d *daemonSet, n *node) error {
+	if err := c.setStage(ctx, flannel.Stopping, n); err != nil {
+		return err
+	}
+	return await(ctx, func() (string, error) {
+		pods, err := c.core.Pods(d.namespace).List(ctx, metav1.ListOptions{LabelSelector: d.pods, FieldSelector: "spec.nodeName=" + n.name})
+		if err != nil || len(pods.Items) == 0 {
+			return "", err
+		}
+		c.count("waiting for the end of pod %s", pods.Items[0].Name)
+		return fmt.Sprintf("pod %s/%s still exists; has a GitOps tool removed the nodeSelector of %s?", d.namespace, pods.Items[0].Name, d), nil
+	})
+}
+
+// awaitEndpoints waits until lacks returns "" for the endpoint of each node.
+func (c *cluster) awaitEndpoints(ctx context.Context, nodes []*node, lacks func(*node, tunnel.Endpoint) string) error {
+	for i, n := range nodes {
+		c.count("waiting for the agent of node %s: %d of %d", n.name, i, len(nodes))
+		if err := await(ctx, func() (string, error) {
+			var e v1alpha1.TunnelEndpoint
+			o, err := c.records.API.Resource(v1alpha1.Resource(v1alpha1.KindTunnelEndpoint)).Get(ctx, n.name, metav1.GetOptions{})
+			if err == nil {
+				err = runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &e)
+			}
+			what := "has not published the node's TunnelEndpoint"
+			switch {
+			case err != nil && !apierrors.IsNotFound(err):
+				return "", err
+			case e.Spec.NodeUID == n.UID:
+				if what = lacks(n, tunnel.EndpointOf(&e)); what == "" {
+					return "", nil
+				}
+			}
+			return fmt.Sprintf(`the agent of node %s %s; see its log, and "allod-agent show tunnels"`, n.name, what), nil
+		}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// awaitPublished waits until each agent has copied Flannel's annotations to its endpoint. A finished
+// node has no route to a node without an endpoint.
+func (c *cluster) awaitPublished(ctx context.Context, nodes []*node) error {
+	return c.awaitEndpoints(ctx, nodes, func(n *node, e tunnel.Endpoint) string {
+		if n.Flannel.Backend == flannel.VXLAN && e.MAC != n.Flannel.MAC {
+			return "has not published the MAC address of Flannel's link"
+		}
+		return ""
+	})
+}
+
+// awaitRouting waits until the agent of a node has built its network without a fault.
+func (c *cluster) awaitRouting(ctx context.Context, n *node) error {
+	return c.awaitEndpoints(ctx, []*node{n}, func(n *node, e tunnel.Endpoint) string {
+		if i := slices.IndexFunc(e.Problems, tunnel.Problem.IsFault); i >= 0 {
+			return "reports " + e.Problems[i].String()
+		}
+		if len(e.Addresses[tunnel.VXLAN].All()) < len(n.Ranges) {
+			return "has not taken over Flannel's link"
+		}
+		return ""
+	})
+}

@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package bynode
+
+import (
+	"context"
+	"fmt"
+	"reflect"
+	"slices"
+
+	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/agent/move/flannel"
+	"github.com/allod/allod/agent/move/onnode"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// finish plans the end of the move.
+func (p *planner) finish(ctx context.Context) error {
+	if p.flannel != nil {
+		return p.finishFlannel(ctx)
+	}
+	nodes := p.where(func(n *node) bool { return n.chosen && n.State != move.Finished && p.hasPool(n) })
+	if len(nodes) == 0 && p.record.Direction != move.Finish {
+		p.Refuse("move from "+p.source, "no node is moved, or all moved nodes are finished", fmt.Sprintf("run %q first", move.Forward.Command(p.source)))
+	}
+	p.refuseNodes(nodes)
+	p.refuseUnmoved(nodes)
+	p.beginFinish()
+	p.moveNodes(nodes)
+	for _, n := range nodes {
+		p.onNode(n, onnode.Clean, "remove the old network configuration, and the files of ended sandboxes")
+	}
+	p.Done = fmt.Sprintf("%s finished. %q finishes the rest", p.describe(nodes), move.Finish.Command(p.source))
+	if p.all {
+		p.end("remove the record of the move", nil)
+		p.Done = "the move from " + p.source + " is finished"
+	}
+	return nil
+}
+
+// refuseUnmoved refuses a finish that would begin with nodes that are not moved. Later such nodes are moved
+// on the way, because they have no way back.
+func (p *planner) refuseUnmoved(nodes []*node) {
+	for _, n := range nodes {
+		switch {
+		case p.finishing():
+		case n.State == move.Waiting || n.State == move.Closed:
+			p.Refuse("node "+n.name, fmt.Sprintf("it is not moved, but %s", n.State), fmt.Sprintf("run %q first", move.Forward.Command(p.source)))
+		case n.Guessed > 0:
+			p.Refuse("node "+n.name, "the runtime does not know the owner of a recorded address", onnode.WaitForOwners)
+		}
+	}
+}
+
+func (p *planner) beginFinish() {
+	if p.record.Direction != move.Finish {
+		p.turn("record the finish in the IPAMConfiguration; no way leads back from here", nil)
+	}
+}
+
+// finishFlannel gives the routing to the node agents. Each node keeps its link, its MAC address and its
+// tunnel address, so finished and unfinished nodes reach each other.
+func (p *planner) finishFlannel(ctx context.Context) error {
+	p.refuseNodes(p.nodes)
+	p.refuseUnmoved(p.nodes)
+	p.refuseSettings()
+	p.refuseOldVersions()
+	p.Obstacles = append(p.Obstacles, p.obstaclesToFinish()...)
+	nodes := p.where(func(n *node) bool { return n.State != move.Finished })
+	p.beginFinish()
+	if err := p.prepare(ctx, nodes); err != nil {
+		return err
+	}
+	p.moveNodes(nodes)
+	p.enableNetwork(nodes)
+	p.handOver(nodes)
+	if !p.all {
+		p.Done = fmt.Sprintf("the node agent routes the pods of %s. %q finishes the rest", p.describe(p.where(func(n *node) bool { return n.chosen })), move.Finish.Command(p.source))
+		return nil
+	}
+	if len(p.flannel.Links()) > 1 { // no node may send through a link that another node has removed
+		for _, n := range nodes {
+			p.whenRouting(n, onnode.Reroute, "send IPv6 through Allod's tunnel")
+		}
+	}
+	for _, n := range nodes {
+		p.whenRouting(n, onnode.Clean, "remove Flannel's routes, rules and files")
+	}
+	p.Done = fmt.Sprintf(`the move from flannel is finished. Delete Flannel's DaemonSet, which has no pods any more: "kubectl -n %s delete daemonset %s"`, p.flannel.namespace, p.flannel.name)
+	if p.shared {
+		p.end("remove the record of the move, and set autoAllocateBlocks: true, maxBlocksPerHost: 1", map[string]any{"autoAllocateBlocks": true, "maxBlocksPerHost": int64(1)})
+	} else {
+		p.end("remove the record of the move", nil)
+		p.Note("each node has a pool of its own; add a pool with vxlanMode for nodes that join later (docs/from-flannel.md)")
+	}
+	return nil
+}
+
+// obstaclesToFinish returns the reasons why the node agents could not take over from flanneld.
+func (p *planner) obstaclesToFinish() []move.Obstacle {
+	if p.flannel == nil {
+		return nil
+	}
+	var found move.Plan
+	if p.flannel.GBP {
+		found.Refuse(p.flannel.String(), "its VXLAN has the extension GBP, which Allod does not speak", "turn GBP off in "+flannel.ConfigKey+", and restart Flannel's pods")
+	}
+	if mode := p.stored.Settings().WireGuard; mode.On() {
+		found.Refuse("IPAMConfiguration default", fmt.Sprintf("wireguard is %s, and nodes with flanneld cannot encrypt", mode), "set wireguard to Disabled until the move is finished")
+	}
+	for _, n := range p.where(func(n *node) bool { return n.Flannel.Backend != "" && n.State != move.Finished }) {
+		public, internal := n.Flannel.PublicIPs, n.underlay()
+		if public.First() != internal.First() || p.flannel.Direct && public.V6.IsValid() && public.V6 != internal.V6 {
+			found.Refuse("node "+n.name, fmt.Sprintf("Flannel sends to %v, and Allod would send to the node's InternalIP %v", public.All(), internal.All()),
+				"start the kubelet with --node-ip set to Flannel's addresses")
+		}
+		if n.unavailable != "" { // case X23
+			found.Refuse("node "+n.name, fmt.Sprintf("its condition NetworkUnavailable is true (%s), and without Flannel nobody would clear it", n.unavailable),
+				"restart Flannel's pod on the node, or mend the cause")
+		}
+	}
+	return found.Obstacles
+}
+
+// routed returns a pool of Flannel as the finish needs it. In any other move it returns the pool as it is.
+func (p *planner) routed(of pool.Pool) pool.Pool {
+	if p.flannel == nil || p.direction != move.Finish {
+		return of
+	}
+	of.Spec.VXLANMode, of.Spec.NATOutgoing = pool.Always, p.flannel.masquerades
+	if p.flannel.Direct {
+		of.Spec.VXLANMode = pool.CrossSubnet
+	}
+	if p.shared {
+		of.Spec.AssignmentMode = pool.Automatic
+	}
+	return of
+}
+
+// enableNetwork plans the cluster's part of the finish. The labels come first: they keep flanneld running,
+// and the node agents off the kernel.
+func (p *planner) enableNetwork(nodes []*node) {
+	if fresh := slices.DeleteFunc(slices.Clone(nodes), func(n *node) bool { return n.Flannel.Stage != "" }); len(fresh) > 0 {
+		p.step(fmt.Sprintf("label %s with %s=%s", p.describe(fresh), flannel.StageLabel, flannel.Running), func(ctx context.Context) error {
+			return p.cluster.setStage(ctx, flannel.Running, fresh...)
+		})
+	}
+	if !p.flannel.confined {
+		p.step("let "+p.flannel.String()+" run only on nodes with that label", func(ctx context.Context) error { return p.cluster.confine(ctx, p.flannel) })
+	}
+	var pools []pool.Pool
+	var objects []v1alpha1.Object
+	for _, has := range p.made(p.source) {
+		if want := p.routed(has); !reflect.DeepEqual(want.Spec, has.Spec) || has.Status.ObservedGeneration != has.Generation {
+			pools, objects = append(pools, want), append(objects, v1alpha1.FromPool(want))
+		}
+	}
+	if pools != nil {
+		text := fmt.Sprintf("set vxlanMode: %s, natOutgoing: %t in %s", pools[0].Spec.VXLANMode, pools[0].Spec.NATOutgoing, poolNames(pools))
+		p.step(text, func(ctx context.Context) error { return p.store.Apply(ctx, false, objects...) })
+	}
+	c, settings, text := p.stored.Settings(), map[string]any{"nodeNetwork": string(datastore.NetworkEnabled)}, "set nodeNetwork: Enabled"
+	differs := c.NodeNetwork != datastore.NetworkEnabled
+	if f := p.flannel; f.Backend == flannel.VXLAN {
+		settings["vxlanVNI"], settings["vxlanPort"] = int64(f.VNI), int64(f.Port)
+		text, differs = fmt.Sprintf("%s, vxlanVNI: %d, vxlanPort: %d", text, f.VNI, f.Port), differs || c.VXLANVNI != f.VNI || c.VXLANPort != f.Port
+	}
+	if differs {
+		p.turn(text+" in the IPAMConfiguration", settings)
+	}
+}
+
+// handOver plans the change from flanneld to the node agent on each chosen node. As in moveNodes, a run
+// begins with the probe of the last node.
+func (p *planner) handOver(nodes []*node) {
+	var due []*node
+	var last *node
+	for _, n := range nodes {
+		if n.Flannel.Stage == flannel.Replaced {
+			last = n
+		} else if n.chosen {
+			due = append(due, n)
+		}
+	}
+	if last != nil {
+		p.probe(last)
+	}
+	if due == nil {
+		return
+	}
+	p.step("wait until every node has published its TunnelEndpoint", func(ctx context.Context) error { return p.cluster.awaitPublished(ctx, nodes) })
+	for _, n := range due {
+		p.step("node "+n.name+": stop flanneld, and let the node agent route", func(ctx context.Context) error {
+			if err := p.cluster.stopFlannel(ctx, p.flannel, n); err != nil {
+				return err
+			}
+			if err := p.act(ctx, n, onnode.HandOver); err != nil {
+				return err
+			}
+			if err := p.cluster.setStage(ctx, flannel.Replaced, n); err != nil {
+				return err
+			}
+			return p.cluster.awaitRouting(ctx, n)
+		})
+		p.probe(n)
+	}
+}
+
+// whenRouting adds an action that removes something of Flannel. It waits until the node's agent reports
+// no fault, because Flannel's rules may be all that lets packets through a firewall.
+func (p *planner) whenRouting(n *node, action onnode.Action, text string) {
+	p.step("node "+n.name+": "+text, func(ctx context.Context) error {
+		if err := p.cluster.awaitRouting(ctx, n); err != nil {
+			return err
+		}
+		return p.act(ctx, n, action)
+	})
+}

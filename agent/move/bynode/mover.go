@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package bynode moves the addresses of Flannel and host-local to Allod, one node after the other. It
+// plans the pools and the order of the steps. Package onnode does the work on a node.
+package bynode
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/agent/move/onnode"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+)
+
+// Options are the operator's settings.
+type Options struct {
+	Network string // "": the network that the runtime prefers
+	NoProbe bool
+	// Count shows the progress within a step.
+	Count func(format string, args ...any)
+}
+
+// Mover implements move.Source, for a cluster or for one host.
+type Mover struct {
+	Options
+	source  string
+	store   move.Store
+	cluster *cluster     // nil on one host
+	host    *onnode.Host // nil on a cluster
+}
+
+// OnHost returns the Mover of host-local on a host without a cluster.
+func OnHost(store move.Store, host onnode.Host, o Options) *Mover {
+	host.Change, host.Owners = store.Change, onnode.LookForContainers
+	host.Holdings = func(ctx context.Context) (held []ipam.Holding, err error) { // the store need not exist yet
+		s, err := store.Snapshot(ctx)
+		for _, b := range s.Blocks {
+			held = append(held, ipam.HoldingsIn(datastore.Entry[netip.Prefix, block.Block]{Key: b.CIDR, Value: b.Block, UID: b.UID}, host.Node.Name)...)
+		}
+		return held, err
+	}
+	host.Expect = func(context.Context, string, move.Direction) error { return nil } // the host lock is enough
+	return &Mover{Options: o, source: move.HostLocal, store: store, host: &host}
+}
+
+// planner makes the plan of one command.
+type planner struct {
+	*Mover
+	*survey
+	move.Plan
+	direction move.Direction
+	all       bool // the command is for all nodes
+}
+
+// Plan implements move.Source.
+func (m *Mover) Plan(ctx context.Context, r move.Request) (move.Plan, error) {
+	s, err := m.survey(ctx, r)
+	if err != nil {
+		return move.Plan{}, err
+	}
+	p := &planner{Mover: m, survey: s, direction: r.Direction, all: r.Nodes == nil}
+	switch {
+	case s.over(r.Direction) && r.Direction == move.Rollback:
+		p.Refuse("move from "+m.source, "it is finished, and has no way back", "install "+m.source+" anew on drained nodes")
+	case s.over(r.Direction):
+		p.Done = "the move from " + m.source + " is finished; nothing to do"
+	case s.obstacles != nil:
+		p.Obstacles = s.obstacles
+	case s.finishing() && r.Direction != move.Finish:
+		p.Refuse("move from "+m.source, "its finish has begun, so it goes neither back nor forward", fmt.Sprintf("run %q, which also moves new nodes", move.Finish.Command(m.source)))
+	case r.Direction == move.Forward:
+		err = p.forward(ctx)
+	case r.Direction == move.Rollback:
+		p.rollback()
+	default:
+		err = p.finish(ctx)
+	}
+	if s.leftovers != nil {
+		p.Add(fmt.Sprintf("delete the pods that interrupted commands have left: %d", len(s.leftovers)), func(ctx context.Context) error {
+			return m.cluster.deletePods(ctx, s.leftovers...)
+		})
+	}
+	return p.Plan, err
+}
+
+// step adds a step that does nothing after another command has turned the move around.
+func (p *planner) step(text string, do func(context.Context) error) {
+	p.Add(text, func(ctx context.Context) error {
+		if p.cluster != nil {
+			if err := p.cluster.records.Expect(ctx, p.source, p.direction); err != nil {
+				return err
+			}
+		}
+		return do(ctx)
+	})
+}
+
+// turn adds the step that records the direction and sets fields of the IPAMConfiguration.
+func (p *planner) turn(text string, settings map[string]any) {
+	if p.cluster != nil {
+		p.Add(text, func(ctx context.Context) error { return p.cluster.records.Turn(ctx, p.source, p.direction, settings) })
+	}
+}
+
+// end adds the step that removes the record.
+func (p *planner) end(text string, settings map[string]any) {
+	if p.cluster != nil {
+		p.Add(text, func(ctx context.Context) error { return p.cluster.records.End(ctx, p.source, p.direction, settings) })
+	}
+}
+
+// onNode adds a step for an action on a node.
+func (p *planner) onNode(n *node, action onnode.Action, text string) {
+	p.step("node "+n.name+": "+text, func(ctx context.Context) error { return p.act(ctx, n, action) })
+}
+
+func (p *planner) act(ctx context.Context, n *node, action onnode.Action) error {
+	t := p.task(n, p.Network)
+	t.Action, t.Direction = action, p.direction
+	_, err := p.run(ctx, n, t)
+	return err
+}
+
+// run carries out a task on a node.
+func (m *Mover) run(ctx context.Context, n *node, t onnode.Task) (onnode.Report, error) {
+	if m.cluster == nil {
+		return m.host.Run(ctx, t)
+	}
+	return m.cluster.run(ctx, n, t)
+}
+
+// Status implements move.Source.
+func (m *Mover) Status(ctx context.Context) (move.Status, error) {
+	s, err := m.survey(ctx, move.Request{})
+	if err != nil {
+		return move.Status{}, err
+	}
+	if s.obstacles != nil {
+		o := s.obstacles[0]
+		return move.Status{}, fmt.Errorf("%s: %s; %s", o.Object, o.What, o.Action)
+	}
+	status := move.Status{Source: m.source, Direction: s.record.Direction}
+	for _, n := range s.nodes {
+		status.Parts = append(status.Parts, n.part())
+		status.Differences = append(status.Differences, n.Differences...)
+		if m.cluster == nil && slices.Contains([]move.State{move.Closed, move.Moved}, n.State) {
+			status.Direction = move.Forward
+		}
+	}
+	return status, nil
+}

@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package bynode
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/agent/move/hostlocal"
+	"github.com/allod/allod/agent/move/onnode"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// made returns the stored pools that a move from a source has made.
+func (s *survey) made(source string) []pool.Pool {
+	return slices.DeleteFunc(slices.Clone(s.stored.Pools), func(p pool.Pool) bool { return p.Name != move.PoolName(source, p.Spec.CIDR) })
+}
+
+// fitsBlocks reports whether each network of Flannel is one pool, and each node's range a block of it.
+// Otherwise each range is a pool of its own. A move keeps its first choice.
+//
+// Shared pools need settings that hold for all pools, so they exclude other pools of pods.
+func (s *survey) fitsBlocks() bool {
+	if s.flannel == nil {
+		return false
+	}
+	if made := s.made(move.Flannel); len(made) > 0 {
+		return made[0].Spec.Gateway.Second
+	}
+	bits := map[pool.Family]int{}
+	for _, n := range s.nodes {
+		for _, subnet := range n.subnets() {
+			f := pool.FamilyOf(subnet.Addr())
+			if first, seen := bits[f]; seen && first != subnet.Bits() || onnode.BlockSize(subnet) != subnet.Bits() {
+				return false
+			}
+			bits[f] = subnet.Bits()
+		}
+	}
+	return !slices.ContainsFunc(s.stored.Pools, func(p pool.Pool) bool {
+		return slices.Contains(p.Spec.AllowedUses, pool.UseWorkload) && !slices.ContainsFunc(s.flannel.Networks, p.Spec.CIDR.Overlaps)
+	})
+}
+
+// poolFor returns the pool for a range of a node. The pool is Manual, so that no other network takes an
+// address that the old allocator still gives out. It has the CIDR of the old range (case X8).
+func (p *planner) poolFor(n *node, r hostlocal.Range) pool.Pool {
+	spec := pool.Spec{
+		CIDR: r.Subnet, BlockSize: onnode.BlockSize(r.Subnet), Gateway: pool.Gateway{Addr: r.Gateway}, AssignmentMode: pool.Manual,
+		AllowedUses: []pool.Use{pool.UseWorkload, pool.UseTunnel}, IPIPMode: pool.Never, VXLANMode: pool.Never,
+	}
+	switch {
+	case p.shared:
+		spec.CIDR, spec.Gateway = p.flannel.Networks[slices.IndexFunc(p.flannel.Networks, r.Subnet.Overlaps)], pool.Gateway{Second: true}
+	case p.cluster != nil:
+		spec.NodeSelector = selectorOf(n)
+	}
+	return pool.Pool{Name: move.PoolName(p.source, spec.CIDR), Spec: spec}
+}
+
+func selectorOf(n *node) string { return corev1.LabelHostname + "=" + n.Labels[corev1.LabelHostname] }
+
+// layout has the objects that are missing in the store.
+type layout struct {
+	pools        []pool.Pool
+	reservations []pool.Reservation
+	terminating  []string // pools whose deletion an interrupted rollback has begun
+}
+
+// layOut returns the missing pools of the nodes, and refuses ranges that cannot have theirs.
+func (p *planner) layOut(nodes []*node) (l layout) {
+	seen := map[string]bool{}
+	for _, n := range nodes {
+		for _, r := range n.Ranges {
+			want := p.poolFor(n, r)
+			has, exists := p.stored.Pool(want.Name)
+			if !p.admits(n, r, want) || seen[want.Name] {
+				continue
+			}
+			seen[want.Name] = true
+			p.refuseOverlaps(want)
+			if has.Deleting {
+				l.terminating = append(l.terminating, want.Name)
+			}
+			if exists && has.Status.Allocatable && !has.Deleting && has.Spec.NodeSelector == want.Spec.NodeSelector {
+				continue
+			}
+			l.pools = append(l.pools, want)
+			if unused := r.Unused(); p.flannel == nil && len(unused) > 0 { // a bridge has no use for them
+				l.reservations = append(l.reservations, pool.Reservation{Name: want.Name, CIDRs: unused})
+			}
+		}
+	}
+	p.refuseSharedRanges(nodes)
+	return l
+}
+
+// admits reports whether a range of a node can be in the pool want, and adds an obstacle if not.
+func (p *planner) admits(n *node, r hostlocal.Range, want pool.Pool) bool {
+	has, exists := p.stored.Pool(want.Name)
+	object, known := "node "+n.name, len(p.Obstacles)
+	owner := slices.IndexFunc(p.nodes, func(o *node) bool { return o != n && selectorOf(o) == has.Spec.NodeSelector })
+	switch {
+	case p.shared && r.Subnet.Bits() != want.Spec.BlockSize, p.shared && exists && has.Spec.BlockSize != r.Subnet.Bits():
+		p.Refuse(object, fmt.Sprintf("its range %s is no block of IPPool %s, whose blocks are /%d", r.Subnet, has.Name, has.Spec.BlockSize),
+			"register the node again with a pod CIDR of that size, or roll the move back and begin anew")
+	case exists && has.Spec.Disabled:
+		p.Refuse("IPPool "+has.Name, "it is disabled", "set disabled to false")
+	case p.shared || p.cluster == nil:
+	case n.Labels[corev1.LabelHostname] == "" || slices.ContainsFunc(p.nodes, func(o *node) bool { return o != n && selectorOf(o) == selectorOf(n) }):
+		p.Refuse(object, "its label "+corev1.LabelHostname+" is missing, or another node has the same, so no pool can select it", "give the node a label of its own")
+	case exists && owner >= 0:
+		p.Refuse(object, fmt.Sprintf("its range %s is the pool of node %s", r.Subnet, p.nodes[owner].name), sharedRangeAction)
+	}
+	return len(p.Obstacles) == known
+}
+
+// refuseOverlaps refuses the other pools in the range of want (case X6), and nodes whose own address is there.
+func (p *planner) refuseOverlaps(want pool.Pool) {
+	for _, other := range p.stored.Pools {
+		if other.Name != want.Name && other.Spec.CIDR.Overlaps(want.Spec.CIDR) {
+			p.Refuse("IPPool "+other.Name, fmt.Sprintf("its range %s, with blocks of /%d, overlaps the range %s of %s", other.Spec.CIDR, other.Spec.BlockSize, want.Spec.CIDR, p.source),
+				`delete it with "allod-agent delete ippool/`+other.Name+`": the move makes its own pool`)
+		}
+	}
+	for _, n := range p.nodes {
+		if i := slices.IndexFunc(n.InternalIPs, want.Spec.CIDR.Contains); i >= 0 && p.flannel != nil {
+			p.Refuse("node "+n.name, fmt.Sprintf("its own address %s lies in the pods' range %s, so Allod could not route that range", n.InternalIPs[i], want.Spec.CIDR),
+				"give the node an address outside Flannel's network")
+		}
+	}
+}
+
+const sharedRangeAction = "give each node a subnet of its own; for a segment that nodes share, make a pool by hand, and restart the pods"
+
+// refuseSharedRanges refuses nodes whose ranges overlap.
+func (p *planner) refuseSharedRanges(nodes []*node) {
+	type owned struct {
+		subnet netip.Prefix
+		node   string
+	}
+	var all []owned
+	for _, n := range nodes {
+		for _, subnet := range n.subnets() {
+			all = append(all, owned{subnet, n.name})
+		}
+	}
+	slices.SortStableFunc(all, func(a, b owned) int { return a.subnet.Compare(b.subnet) })
+	for i := 1; i < len(all); i++ {
+		if a, b := all[i-1], all[i]; a.subnet.Overlaps(b.subnet) {
+			p.Refuse("node "+b.node, fmt.Sprintf("its range %s overlaps the range %s of node %s", b.subnet, a.subnet, a.node), sharedRangeAction)
+		}
+	}
+}
+
+// poolNames lists pools for the text of a step.
+func poolNames(pools []pool.Pool) string {
+	const most = 3
+	var names []string
+	for _, p := range pools[:min(most, len(pools))] {
+		names = append(names, p.Name)
+	}
+	if len(pools) > most {
+		return fmt.Sprintf("IPPool %s and %d more", strings.Join(names, ", "), len(pools)-most)
+	}
+	return "IPPool " + strings.Join(names, ", ")
+}
+
+func (n *node) firstBlocks() (blocks []netip.Prefix) {
+	for _, subnet := range n.subnets() {
+		blocks = append(blocks, netip.PrefixFrom(subnet.Addr(), onnode.BlockSize(subnet)))
+	}
+	return blocks
+}
+
+func (n *node) linkBookings() (all []ipam.Booking) {
+	for _, subnet := range n.subnets() {
+		all = append(all, onnode.LinkBooking(n.name, n.UID, subnet))
+	}
+	return all
+}

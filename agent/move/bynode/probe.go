@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package bynode
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/allod/allod/agent/move/onnode"
+)
+
+const (
+	probedPods  = 3 // of a node; one answer is enough, because a pod may end, or drop packets
+	probedNodes = 5 // that are searched for a running pod
+	nobody      = 65534
+)
+
+// probe plans a new pod on the node, which must reach older pods on this node and on another (case X7).
+func (p *planner) probe(n *node) {
+	if p.cluster == nil || p.NoProbe {
+		return
+	}
+	p.step("node "+n.name+": start a pod, and let it reach older pods", func(ctx context.Context) error {
+		lists, err := p.cluster.targetsOn(ctx, n)
+		at := slices.Index(p.nodes, n)
+		for i := 1; i < min(len(p.nodes), 1+probedNodes) && err == nil; i++ {
+			var remote []string
+			if remote, err = p.cluster.targetsOn(ctx, p.nodes[(at+i)%len(p.nodes)]); remote != nil {
+				lists = append(lists, remote...)
+				break
+			}
+		}
+		if err != nil {
+			return err
+		}
+		return p.cluster.probe(ctx, n, lists)
+	})
+}
+
+// targetsOn returns the addresses of a node's oldest pods, as one list for each family.
+func (c *cluster) targetsOn(ctx context.Context, n *node) (lists []string, err error) {
+	if !n.ready {
+		return nil, nil
+	}
+	pods, err := c.core.Pods("").List(ctx, metav1.ListOptions{FieldSelector: "status.phase=Running,spec.nodeName=" + n.name})
+	if err != nil {
+		return nil, fmt.Errorf("list the pods of node %s: %w", n.name, err)
+	}
+	slices.SortStableFunc(pods.Items, func(a, b corev1.Pod) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
+	for _, v4 := range []bool{true, false} {
+		var addrs []string
+		for i := range pods.Items {
+			for _, a := range onnode.RunningAddrs(&pods.Items[i]) {
+				if a.Is4() == v4 && len(addrs) < probedPods && pods.Items[i].Labels[componentLabel] != ofMove {
+					addrs = append(addrs, a.String())
+				}
+			}
+		}
+		if addrs != nil {
+			lists = append(lists, strings.Join(addrs, ","))
+		}
+	}
+	return lists, nil
+}
+
+func (c *cluster) probe(ctx context.Context, n *node, lists []string) error {
+	want := podBeside(n.agent, "probe", append([]string{"probe"}, lists...)...)
+	want.Spec.AutomountServiceAccountToken = new(false)
+	want.Spec.SecurityContext = &corev1.PodSecurityContext{RunAsUser: new(int64(nobody)), SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault}}
+	pod, err := c.runPod(ctx, want)
+	if err != nil {
+		return err
+	}
+	if end := pod.Status.ContainerStatuses[0].State.Terminated; end.ExitCode != 0 {
+		return fmt.Errorf("%s; look at the node's routes and firewall, or add --no-probe if NetworkPolicies drop such packets", strings.TrimSpace(end.Message))
+	}
+	return nil
+}

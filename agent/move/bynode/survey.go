@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package bynode
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/agent/move/hostlocal"
+	"github.com/allod/allod/agent/move/onnode"
+	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// lookAtOnce limits the nodes that are looked at in the same moment.
+const lookAtOnce = 16
+
+// survey has everything that a plan is made from.
+type survey struct {
+	record     move.Record
+	stored     snapshot.Snapshot
+	flannel    *daemonSet // nil: the source is host-local, or Flannel was not found
+	nodes      []*node    // by name
+	collectors []corev1.Pod
+	leftovers  []corev1.Pod    // ended pods of earlier commands
+	shared     bool            // see [survey.fitsBlocks]
+	obstacles  []move.Obstacle // reasons why no node was looked at
+}
+
+// node is a node with the result of a look at it. Without a look its State is Unknown.
+type node struct {
+	name string
+	kube.OwnNode
+	podCIDRs []string
+	ready    bool
+	// unavailable is the reason of the condition NetworkUnavailable, if that is true.
+	unavailable string
+	agent       *corev1.Pod
+	chosen      bool // the command is for this node
+	outdated    bool // its agent knows no move
+	onnode.Report
+}
+
+func (n *node) refuse(action, format string, args ...any) {
+	n.Obstacles = append(n.Obstacles, move.Obstacle{Object: "node " + n.name, What: fmt.Sprintf(format, args...), Action: action})
+}
+
+func (n *node) subnets() (subnets []netip.Prefix) {
+	for _, r := range n.Ranges {
+		subnets = append(subnets, r.Subnet)
+	}
+	return subnets
+}
+
+func (n *node) asHost() pool.Node { return pool.Node{Name: n.name, Labels: n.Labels} }
+
+func (n *node) part() move.Part {
+	var details []string
+	for _, o := range n.Obstacles {
+		details = append(details, o.What)
+	}
+	if n.State != move.Finished && n.Flannel.Stage != "" {
+		details = append(details, "flanneld is "+string(n.Flannel.Stage))
+	}
+	if n.Omitted > 0 {
+		details = append(details, fmt.Sprintf("%d more differences", n.Omitted))
+	}
+	return move.Part{Name: n.name, State: n.State, Ranges: n.subnets(), InUse: n.InUse, Booked: n.Booked, Detail: strings.Join(details, "; ")}
+}
+
+// finishing reports whether the finish has begun. The labels of a move from Flannel outlive its record.
+func (s *survey) finishing() bool {
+	return s.record.Direction == move.Finish || slices.ContainsFunc(s.nodes, func(n *node) bool { return n.Flannel.Stage != "" })
+}
+
+// over reports whether an earlier move has left nothing to do in a direction.
+func (s *survey) over(d move.Direction) bool {
+	if s.record.Direction != "" {
+		return false
+	}
+	if s.finishing() && (d != move.Finish || s.flannel == nil) {
+		return true
+	}
+	return s.obstacles == nil && s.nodes != nil && !slices.ContainsFunc(s.nodes, func(n *node) bool { return n.State != move.Finished })
+}
+
+// survey reads the store and the cluster, and looks at the nodes that matter for a request.
+func (m *Mover) survey(ctx context.Context, r move.Request) (s *survey, err error) {
+	s = &survey{}
+	if m.cluster == nil {
+		s.nodes = []*node{{name: m.host.Node.Name}}
+	} else if err := m.cluster.read(ctx, m.source, s); err != nil {
+		return nil, err
+	}
+	if s.stored, err = m.store.Snapshot(ctx); err != nil {
+		return nil, err
+	}
+	for _, name := range r.Nodes {
+		if !slices.ContainsFunc(s.nodes, func(n *node) bool { return n.name == name }) {
+			return nil, fmt.Errorf("--node: there is no node %q", name)
+		}
+	}
+	for _, n := range s.nodes {
+		n.State, n.chosen = move.Unknown, r.Nodes == nil || slices.Contains(r.Nodes, n.name)
+		if m.cluster != nil {
+			s.judge(n)
+		}
+	}
+	if s.obstacles != nil {
+		return s, nil
+	}
+	s.shared = s.fitsBlocks()
+	return s, m.look(ctx, s, s.toLook(r))
+}
+
+// judge notes the ranges and obstacles that the API server shows.
+func (s *survey) judge(n *node) {
+	switch {
+	case n.agent == nil:
+		n.refuse("install Allod (docs/install.md), and wait until its pods run", "no pod of the node agent runs on it")
+	case !n.ready:
+		n.refuse("bring the node back, or delete its Node; --node serves the other nodes", "it is not Ready")
+	}
+	if s.flannel == nil {
+		return
+	}
+	subnets, err := s.flannel.Subnets(n.podCIDRs)
+	for _, subnet := range subnets {
+		n.Ranges = append(n.Ranges, hostlocal.RangeOf(subnet))
+	}
+	switch {
+	case n.Flannel.Backend == "" && s.finishing(): // the node has joined since
+		n.Report = onnode.Report{State: move.Finished, Native: true, Settled: true}
+	case err != nil:
+		n.refuse("start kube-controller-manager with --allocate-node-cidrs and Flannel's network as --cluster-cidr, and register the node again", "%v", err)
+	case n.Flannel.Backend != s.flannel.Backend:
+		n.refuse("look at Flannel's pod on the node, or restart it", "its annotations name the backend %q, and Flannel's configuration has %q", n.Flannel.Backend, s.flannel.Backend)
+	}
+}
+
+// toLook returns the chosen nodes, and one node for each other version of the agent. The finish of a move
+// from Flannel needs all nodes.
+func (s *survey) toLook(r move.Request) (nodes []*node) {
+	versions := map[string]bool{}
+	for _, first := range []bool{true, false} {
+		for _, n := range s.nodes {
+			due := n.chosen || s.flannel != nil && r.Direction == move.Finish
+			if n.Obstacles == nil && !n.Native && due == first && (due || s.flannel != nil && !versions[imageOf(n.agent)]) {
+				nodes, versions[imageOf(n.agent)] = append(nodes, n), true
+			}
+		}
+	}
+	return nodes
+}
+
+// look fills in the reports of nodes. A node that fails gets an obstacle. Only an error of the API server
+// ends the look.
+func (m *Mover) look(ctx context.Context, s *survey, nodes []*node) error {
+	g, ctx := errgroup.WithContext(ctx)
+	g.SetLimit(lookAtOnce)
+	var mu sync.Mutex
+	done := 0
+	for _, n := range nodes {
+		t := s.task(n, m.Network)
+		g.Go(func() error {
+			r, err := m.run(ctx, n, t)
+			failure, failed := errors.AsType[*podError](err)
+			switch {
+			case failed:
+				n.outdated = failure.outdated
+				n.refuse(cmp.Or(failure.action, "mend that"), "%s", failure.what)
+			case err != nil:
+				return err
+			default:
+				if r.Ranges == nil {
+					r.Ranges = n.Ranges
+				}
+				n.Report = r
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			done++
+			m.Count("looking at nodes: %d of %d", done, len(nodes))
+			return nil
+		})
+	}
+	return g.Wait()
+}
+
+// task returns the task that looks at a node.
+func (s *survey) task(n *node, network string) onnode.Task {
+	t := onnode.Task{Action: onnode.Look, Network: network}
+	if s.flannel != nil {
+		t.Flannel = &onnode.Flannel{Config: s.flannel.Config, Subnets: n.subnets(), Shared: s.shared}
+	}
+	return t
+}

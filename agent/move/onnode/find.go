@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package onnode
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/allod/allod/agent/move/flannel"
+	"github.com/allod/allod/agent/move/hostlocal"
+	"github.com/allod/allod/install"
+)
+
+// copySuffix ends the name of the copy of the old network configuration. Runtimes ignore such a file.
+const copySuffix = ".before-allod"
+
+// files are the places of the network that a task is about.
+type files struct {
+	old string // the old network configuration; it may no longer exist
+	// moved is Allod's. Its name sorts right before the old one's, so a runtime always finds a network
+	// (case X15), and the old file's owner may write that file again.
+	moved   string
+	oldText []byte
+	network hostlocal.Network
+	plugin  flannel.Plugin // only with Flannel
+	env     error          // why subnet.env does not describe the node
+	multus  bool
+}
+
+func (f files) leaseDir() string { return filepath.Join(f.network.DataDir, f.network.Name) }
+
+// errNative means that the pods' network is Allod's, and no move has made it or remembers the old one.
+var errNative = errors.New("the node has Allod's own network")
+
+// find chooses and reads the network.
+func (w *work) find() error {
+	c, err := w.choose()
+	if err != nil {
+		return err
+	}
+	stem, isMoved := strings.CutSuffix(filepath.Join(w.ConfDir, c.File), install.MovedSuffix)
+	if w.old = stem; isMoved {
+		w.old = oldFileOf(stem)
+	}
+	switch {
+	case c.Allod && (!isMoved || w.old == ""):
+		return errNative
+	case !isMoved && !c.HostLocal:
+		return w.obstacle("move from the plugin that this file calls, or name another network with --network",
+			"the pods' network %s takes its addresses neither from Flannel nor from host-local", w.old)
+	}
+	w.moved = strings.TrimSuffix(w.old, filepath.Ext(w.old)) + install.MovedSuffix
+	if w.oldText, err = os.ReadFile(w.old); errors.Is(err, fs.ErrNotExist) {
+		w.oldText, err = os.ReadFile(w.old + copySuffix)
+	}
+	if err != nil {
+		return err
+	}
+	return w.parse()
+}
+
+// oldFileOf returns the path of the old configuration of a moved network, or "" if not even its copy exists.
+func oldFileOf(stem string) string {
+	for _, ext := range []string{".conflist", ".conf", ".json"} {
+		if exists(stem+ext) || exists(stem+ext+copySuffix) {
+			return stem + ext
+		}
+	}
+	return ""
+}
+
+// choose returns the file that the runtime takes for the network.
+func (w *work) choose() (install.Conf, error) {
+	confs, err := install.Host{ConfDir: w.ConfDir}.Confs()
+	if err != nil {
+		return install.Conf{}, err
+	}
+	w.multus = len(confs) > 0 && confs[0].Multus
+	confs = slices.DeleteFunc(confs, func(c install.Conf) bool {
+		if w.Network != "" {
+			return c.Multus || c.Name != w.Network
+		}
+		return c.Multus || !w.Cluster && !c.HostLocal && !strings.HasSuffix(c.File, install.MovedSuffix)
+	})
+	if len(confs) == 0 {
+		return install.Conf{}, w.obstacle("check --network and the folder (ALLOD_CNI_CONF_DIR); on a new node, wait until its network is installed",
+			"%s has no network configuration to move", w.ConfDir)
+	}
+	if i := slices.IndexFunc(confs, func(c install.Conf) bool { return c.Name != confs[0].Name }); i >= 0 && !w.Cluster {
+		return install.Conf{}, w.obstacle("choose one with --network", "%s has several networks of host-local, such as %s and %s", w.ConfDir, confs[0].Name, confs[i].Name)
+	}
+	return confs[0], nil
+}
+
+func (w *work) parse() error {
+	list, err := hostlocal.ParseConflist(w.oldText)
+	if err == nil {
+		w.plugin, err = flannel.PluginOf(list)
+		switch {
+		case w.Task.Flannel == nil && err == nil:
+			return w.obstacle(`run "allod-agent migrate flannel"`, "the pods' network %s is Flannel's", w.old)
+		case w.Task.Flannel == nil:
+			w.network, err = hostlocal.NetworkOf(list)
+		case err == nil:
+			w.network, err = w.plugin.Network(w.readEnv())
+		}
+	}
+	if err != nil {
+		return w.obstacle("correct the file, or leave the node with its present network", "network configuration %s: %v", w.old, err)
+	}
+	return nil
+}
+
+// readEnv returns the content of subnet.env, which ends with a boot. Without a usable file the ranges come
+// from the task, which is enough for all but the writing of the moved network.
+func (w *work) readEnv() flannel.Env {
+	known := flannel.Env{Networks: w.Task.Flannel.Networks, Subnets: w.Task.Flannel.Subnets, Masquerades: true}
+	text, err := os.ReadFile(w.plugin.SubnetFile)
+	var e flannel.Env
+	if err == nil {
+		e, err = flannel.ParseEnv(text)
+	}
+	switch {
+	case err != nil:
+		w.env = w.obstacle("look at the log of Flannel's pod on the node: flanneld writes the file when it starts", "%s: %v", w.plugin.SubnetFile, err)
+	case !slices.Equal(e.Subnets, known.Subnets):
+		w.env = w.obstacle("drain the node, and restart it", "%s has the ranges %v, and the Node has %v", w.plugin.SubnetFile, e.Subnets, known.Subnets)
+	default:
+		return e
+	}
+	return known
+}
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
+}

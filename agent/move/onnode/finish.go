@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package onnode
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"os/exec"
+	"strings"
+
+	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/install"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/tunnel"
+	"github.com/allod/allod/tunnel/kernel"
+)
+
+// LinkBooking returns the booking of the address that Flannel gives to its link: the first of the node's
+// range. Until HandOver it names Flannel's link, so the node agent does not take it for its own.
+func LinkBooking(node, nodeUID string, subnet netip.Prefix) ipam.Booking {
+	kind := tunnel.Type{Encap: tunnel.VXLAN, Family: pool.FamilyOf(subnet.Addr())}.AddressType()
+	return ipam.Booking{
+		Addr: subnet.Addr(), Handle: ipam.TunnelHandle(kind, node), Type: kind,
+		Owner: block.Owner{Node: node, NodeUID: nodeUID, IfName: move.Flannel},
+	}
+}
+
+// WaitForOwners is the advice for a finish that meets a guessed owner.
+const WaitForOwners = `wait: a file of host-local counts as a starting pod for ten minutes; "allod-agent migrate status" names the address`
+
+// onlyMoved returns an error unless Allod serves the node.
+func (w *work) onlyMoved(context.Context) error {
+	state, err := w.state()
+	if err == nil && state != move.Moved && state != move.Finished {
+		err = fmt.Errorf("the node is not moved, but %s", state)
+	}
+	return err
+}
+
+// handOver gives Flannel's link, with its addresses, to the node agent. flanneld must have ended.
+func (w *work) handOver(ctx context.Context) error {
+	return all(ctx, w.onlyMoved, w.handOverAddresses, w.inKernel(func(k *kernel.Kernel) error {
+		links := w.Task.Flannel.Links()
+		if links == nil {
+			return nil
+		}
+		changed, err := k.Inherit(links[0])
+		return w.didIf(changed, err, "gave link "+links[0]+" to the node agent")
+	}))
+}
+
+func (w *work) handOverAddresses(ctx context.Context) error {
+	var book []ipam.Booking
+	err := w.Change(ctx, func(ctx context.Context, c *ipam.Client) error {
+		held, err := c.HostHoldings(ctx, w.Node.Name)
+		for _, h := range held {
+			if h.Active.IfName == move.Flannel && ipam.RulesOf(h.Type).Owner == ipam.OwnerNode {
+				owner := tunnel.Node{Name: w.Node.Name, UID: w.NodeUID}.AddressOwner(tunnel.Type{Encap: tunnel.VXLAN, Family: pool.FamilyOf(h.Addr)})
+				book = append(book, ipam.Booking{Addr: h.Addr, Handle: h.Handle, Type: h.Type, Owner: owner, Replaces: h.Seq})
+			}
+		}
+		if book == nil {
+			return err
+		}
+		return errors.Join(c.Book(ctx, w.Node, book)...)
+	})
+	return w.didIf(book != nil, err, "gave the addresses of Flannel's links to the node agent")
+}
+
+// reroute removes the routes that HandOver has left: direct ones, and those of Flannel's second link. All
+// nodes must have been handed over.
+func (w *work) reroute(ctx context.Context) error {
+	return all(ctx, w.onlyMoved, w.inKernel(func(k *kernel.Kernel) error {
+		n, err := k.RemoveReplacedRoutes(w.Task.Flannel.Networks)
+		return w.didIf(n > 0, err, fmt.Sprintf("removed routes of Flannel: %d", n))
+	}))
+}
+
+// clean removes the old allocator. Its programs stay, and so do the files of its running sandboxes,
+// because some runtimes send a DEL with the configuration of the ADD (case X16). host-local stays closed.
+// The last write makes the node Finished.
+func (w *work) clean(ctx context.Context) error {
+	steps := []func(context.Context) error{w.onlyMoved, w.move}
+	if w.Task.Flannel != nil {
+		steps = append(steps, w.reroute, w.inKernel(w.removeLinks), w.removeRules, func(context.Context) error { return w.remove(w.plugin.SubnetFile) })
+	}
+	if err := all(ctx, steps...); err != nil {
+		return err
+	}
+	f, err := w.facts(ctx)
+	if err != nil {
+		return err
+	}
+	if f.Compare().Guessed > 0 {
+		return fmt.Errorf("the runtime does not know the owner of a recorded address; %s", WaitForOwners)
+	}
+	_, ended := f.ToHostLocal()
+	if err := w.dropLeases(f, ended); err != nil {
+		return err
+	}
+	if err := w.remove(w.old); err != nil {
+		return err
+	}
+	list, err := w.readMoved()
+	if err != nil {
+		return err
+	}
+	i, settings := list.IPAM(install.Plugin)
+	delete(settings, "readyFile")
+	if w.ReadyFile != "" && w.Task.Flannel != nil { // the agent builds the node's network
+		settings["readyFile"] = w.ReadyFile
+	}
+	if w.shared() { // the pools become automatic, and may be split (case X8)
+		delete(settings, "ipv4Pools")
+		delete(settings, "ipv6Pools")
+	}
+	return w.writeFile(w.moved, list.WithIPAM(i, settings).Text())
+}
+
+func (w *work) removeLinks(k *kernel.Kernel) error {
+	for _, name := range w.Task.Flannel.Links() {
+		existed, err := k.RemoveForeignLink(name)
+		if err := w.didIf(existed, err, "removed link "+name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// flannelChains are Flannel's chains of iptables, each with the rule that jumps to it.
+var flannelChains = []struct{ table, name, from, comment string }{
+	{"nat", "FLANNEL-POSTRTG", "POSTROUTING", "flanneld masq"},
+	{"filter", "FLANNEL-FWD", "FORWARD", "flanneld forward"},
+}
+
+// removeRules removes Flannel's rules from all three firewalls (case X2). Only the host's own program
+// can write iptables-legacy.
+func (w *work) removeRules(ctx context.Context) error {
+	existed, err := kernel.RemoveForeignRules([]string{"flannel-ipv4", "flannel-ipv6"}, []string{flannelChains[0].name, flannelChains[1].name})
+	if err := w.didIf(existed, err, "removed Flannel's rules from nftables"); err != nil {
+		return err
+	}
+	for family, iptables := range map[pool.Family]string{pool.V4: "iptables", pool.V6: "ip6tables"} {
+		for _, c := range flannelChains {
+			if !kernel.LegacyHasChain(family, c.table, c.name) {
+				continue
+			}
+			program := iptables + "-legacy"
+			if _, err := exec.LookPath(program); err != nil {
+				program = iptables // of a host without iptables-nft
+			}
+			var out []byte
+			for _, args := range [][]string{{"-D", c.from, "-m", "comment", "--comment", c.comment, "-j", c.name}, {"-F", c.name}, {"-X", c.name}} {
+				// Only the last result counts: an earlier task may have made the first change.
+				out, err = exec.CommandContext(ctx, program, append([]string{"-w", "-t", c.table}, args...)...).CombinedOutput()
+			}
+			if err != nil {
+				return fmt.Errorf("remove chain %s with %s: %w: %s; remove the chain from table %s of %s-legacy yourself, or restart the node",
+					c.name, program, err, strings.TrimSpace(string(out)), c.table, iptables)
+			}
+			if err := w.Did("removed chain " + c.name + " with " + program); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (w *work) inKernel(change func(*kernel.Kernel) error) func(context.Context) error {
+	return func(context.Context) error {
+		if w.Task.Flannel == nil {
+			return fmt.Errorf("the action %s needs the facts of Flannel", w.Action)
+		}
+		k, err := kernel.Open(kernel.SysctlDir)
+		if err != nil {
+			return err
+		}
+		defer k.Close()
+		return change(k)
+	}
+}
+
+func (w *work) didIf(changed bool, err error, text string) error {
+	if err != nil || !changed {
+		return err
+	}
+	return w.Did(text)
+}

@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package onnode
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"time"
+
+	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/agent/move/flannel"
+	"github.com/allod/allod/agent/move/hostlocal"
+	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/datastore/filelock"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// Host is the machine on which tasks run.
+type Host struct {
+	Node    pool.Node
+	NodeUID string
+	Flannel flannel.Node // as published
+	// Cluster: the host is a node, whose runtime takes the first network configuration.
+	Cluster bool
+	ConfDir string
+	Plugin  string // path of allod, which must exist; "": the agent's pod has installed it
+	Lock    direct.HostLock
+	// Settings are the keys of the ipam object by which the plugin finds its agent or its store.
+	Settings hostlocal.Object
+	// ReadyFile is the node agent's. The network configuration of a finished node waits for it.
+	ReadyFile string
+
+	// Holdings reads the node's allocations.
+	Holdings func(context.Context) ([]ipam.Holding, error)
+	// Change calls fn with a client of the store.
+	Change func(ctx context.Context, fn func(context.Context, *ipam.Client) error) error
+	// Owners fills in the sandboxes and pods of facts that have their leases and allocations.
+	Owners func(context.Context, *hostlocal.Facts) error
+	// Expect returns an error if the move has another direction.
+	Expect func(ctx context.Context, source string, d move.Direction) error
+	// Did reports a write after it was made. An error ends the task.
+	Did func(text string) error
+}
+
+// taskTimeout limits a task, because new pods of the node wait for its locks.
+const taskTimeout = time.Minute
+
+// work is one run of a task.
+type work struct {
+	*Host
+	Task
+	files
+}
+
+// Run carries out a task, and reports the state after it.
+func (h *Host) Run(ctx context.Context, t Task) (Report, error) {
+	ctx, cancel := context.WithTimeout(ctx, taskTimeout)
+	defer cancel()
+	w := &work{Host: h, Task: t}
+	release, err := w.lock(ctx)
+	if err != nil {
+		return Report{}, err
+	}
+	defer release()
+	var o obstacle
+	switch err := w.find(); {
+	case errors.Is(err, errNative):
+		return Report{State: move.Finished, Settled: true, Native: true}, nil
+	case errors.As(err, &o) && t.Action == Look:
+		return Report{State: move.Unknown, Obstacles: []move.Obstacle{move.Obstacle(o)}}, nil
+	case err != nil:
+		return Report{}, err
+	}
+	if t.Action != Look {
+		if err := w.act(ctx); err != nil {
+			return Report{}, err
+		}
+	}
+	return w.report(ctx)
+}
+
+// lock takes the host lock. So tasks of several commands take turns, a look never sees a half-made
+// change, and the agent reads the node's blocks again after a change.
+func (w *work) lock(ctx context.Context) (release func(), err error) {
+	if w.Action == Look {
+		_, release, err = w.Lock.Shared(ctx)
+		return release, err
+	}
+	return w.Lock.Exclusive(ctx)
+}
+
+// act makes the writes of the task. It holds host-local's lock, so no lease changes meanwhile.
+func (w *work) act(ctx context.Context) error {
+	do, known := map[Action]func(context.Context) error{
+		Move: w.move, Back: w.back, HandOver: w.handOver, Reroute: w.reroute, Clean: w.clean,
+	}[w.Action]
+	if !known {
+		return fmt.Errorf("this version of the node agent does not know the action %q; use the allod-agent of the same version", w.Action)
+	}
+	if err := w.Expect(ctx, w.Source(), w.Direction); err != nil {
+		return err
+	}
+	if err := w.makeFolder(w.leaseDir()); err != nil {
+		return err
+	}
+	lock, err := filelock.Acquire(ctx, filepath.Join(w.leaseDir(), hostlocal.LockFile), true)
+	if err != nil {
+		return err
+	}
+	defer lock.Release()
+	return do(ctx)
+}
+
+// obstacle is an error that a look reports as a move.Obstacle.
+type obstacle move.Obstacle
+
+func (o obstacle) Error() string { return o.What + "; " + o.Action }
+
+func (w *work) obstacle(action, format string, args ...any) obstacle {
+	return obstacle{Object: "node " + w.Node.Name, What: fmt.Sprintf(format, args...), Action: action}
+}

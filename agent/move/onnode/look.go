@@ -1,0 +1,217 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package onnode
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/agent/move/hostlocal"
+	"github.com/allod/allod/install"
+	"github.com/allod/allod/tunnel/kernel"
+)
+
+// state tells from the files which allocator serves (case X3). Until the finish, the moved network
+// configuration is its own readyFile: its removal stops every ADD, also those under way.
+func (w *work) state() (move.State, error) {
+	list, err := w.readMoved()
+	_, ipam := list.IPAM(install.Plugin)
+	switch {
+	case errors.Is(err, fs.ErrNotExist) && w.closed():
+		return move.Closed, nil
+	case errors.Is(err, fs.ErrNotExist):
+		return move.Waiting, nil
+	case err != nil:
+		return move.Unknown, err
+	case ipam["readyFile"] == w.moved:
+		return move.Moved, nil
+	}
+	return move.Finished, nil
+}
+
+func (w *work) readMoved() (hostlocal.Conflist, error) {
+	text, err := os.ReadFile(w.moved)
+	if err != nil {
+		return hostlocal.Conflist{}, err
+	}
+	list, err := hostlocal.ParseConflist(text)
+	if i, _ := list.IPAM(install.Plugin); err == nil && i < 0 {
+		err = errors.New("it does not call allod")
+	}
+	if err != nil {
+		return list, fmt.Errorf("%s: %w; remove the file, and repeat the move, which writes it anew", w.moved, err)
+	}
+	return list, nil
+}
+
+func (w *work) lastFile() string { return filepath.Join(w.leaseDir(), hostlocal.LastFile) }
+
+// closed reports whether host-local refuses every ADD.
+func (w *work) closed() bool {
+	info, err := os.Lstat(w.lastFile())
+	return err == nil && info.IsDir()
+}
+
+// facts reads both sides, and last the owners.
+func (w *work) facts(ctx context.Context) (f hostlocal.Facts, err error) {
+	f = hostlocal.Facts{Node: w.Node.Name, NodeUID: w.NodeUID, Network: w.network, Now: time.Now()}
+	if f.State, err = w.state(); err != nil {
+		return f, err
+	}
+	if f.Leases, err = readLeases(w.network); err != nil {
+		return f, err
+	}
+	if f.Held, err = w.Holdings(ctx); err != nil {
+		return f, err
+	}
+	return f, w.Owners(ctx, &f)
+}
+
+// readLeases reads the folders of all networks, because the network may have had another name.
+func readLeases(n hostlocal.Network) (leases []hostlocal.Lease, err error) {
+	folders, err := os.ReadDir(n.DataDir)
+	for _, folder := range folders {
+		if !folder.IsDir() && folder.Name() != n.Name {
+			continue
+		}
+		entries, errDir := os.ReadDir(filepath.Join(n.DataDir, folder.Name()))
+		err = errors.Join(err, unlessMissing(errDir))
+		for _, e := range entries {
+			if _, isLease := hostlocal.ParseLease(e.Name(), nil); !isLease || !e.Type().IsRegular() {
+				continue
+			}
+			text, errText := os.ReadFile(filepath.Join(n.DataDir, folder.Name(), e.Name()))
+			info, errInfo := e.Info()
+			if errText == nil && errInfo == nil {
+				l, _ := hostlocal.ParseLease(e.Name(), text)
+				l.Network, l.Written = folder.Name(), info.ModTime()
+				leases = append(leases, l)
+			}
+			err = errors.Join(err, unlessMissing(errText), unlessMissing(errInfo))
+		}
+	}
+	return leases, unlessMissing(err)
+}
+
+func unlessMissing(err error) error {
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
+}
+
+func (w *work) report(ctx context.Context) (Report, error) {
+	f, err := w.facts(ctx)
+	if err != nil {
+		return Report{}, err
+	}
+	c := f.Compare()
+	r := Report{State: f.State, Multus: w.multus, Ranges: w.network.Ranges, InUse: len(c.Uses), Booked: c.Booked, Guessed: c.Guessed}
+	for _, conflict := range []bool{true, false} {
+		for _, d := range c.Differences {
+			if d.Conflict == conflict {
+				r.Differences = append(r.Differences, d)
+			}
+		}
+	}
+	switch book, release := f.ToAllod(); f.State {
+	case move.Waiting:
+		r.Settled = f.Abandoned() == nil && !exists(w.old+copySuffix)
+	case move.Moved:
+		r.Settled = w.closed() && len(book)+len(release) == 0
+	case move.Finished:
+		r.Settled = true
+		return r, nil
+	}
+	found, err := w.obstacles(f.State)
+	for _, o := range found {
+		r.Obstacles = append(r.Obstacles, move.Obstacle(o))
+	}
+	return r, err
+}
+
+// obstacles returns the faults of the node that a move would carry over, or make worse.
+func (w *work) obstacles(state move.State) (found []obstacle, err error) {
+	if o, ok := errors.AsType[obstacle](w.env); ok && state != move.Moved {
+		found = append(found, o)
+	}
+	if w.Plugin != "" && !exists(w.Plugin) {
+		found = append(found, w.obstacle(`run "allod-agent install --conflist none", or set --cni-bin-dir`, "the plugin %s does not exist", w.Plugin))
+	}
+	if other := w.rival(); other != "" {
+		found = append(found, w.obstacle("remove that network, or give it another range", "network %s takes addresses of the same range from host-local", other))
+	}
+	k, err := kernel.Open(kernel.SysctlDir)
+	if err != nil {
+		return nil, err
+	}
+	defer k.Close()
+	if main := w.network.Plugins[w.network.Main]; main["type"] == "bridge" && (main["isGateway"] == true || main["isDefaultGateway"] == true) {
+		name, _ := main["bridge"].(string)
+		name = cmp.Or(name, "cni0")
+		bridge, err := k.ForeignLink(name)
+		if err != nil {
+			return nil, err
+		}
+		if a, ok := w.strayAddress(bridge); ok && main["forceAddress"] != true { // case X13
+			found = append(found, w.obstacle(fmt.Sprintf(`drain the node, and run "ip link delete %s" on it`, name),
+				"bridge %s has the address %s, which is no gateway of the network, so every ADD fails", name, a))
+		}
+	}
+	if f := w.Task.Flannel; f != nil && f.Links() != nil {
+		link, err := k.ForeignLink(f.Links()[0])
+		if err != nil {
+			return nil, err
+		}
+		if link != nil && link.MAC != w.Host.Flannel.MAC { // case X12
+			found = append(found, w.obstacle("restart Flannel's pod on the node, so that link and annotation agree",
+				"link %s has the MAC address %s, and the Node's annotation has %s, so other nodes do not reach its pods", f.Links()[0], link.MAC, w.Host.Flannel.MAC))
+		}
+	}
+	return found, nil
+}
+
+// strayAddress returns an address of the bridge that the main plugin takes for an outdated gateway.
+func (w *work) strayAddress(bridge *kernel.ForeignLink) (netip.Prefix, bool) {
+	if bridge == nil {
+		return netip.Prefix{}, false
+	}
+	for _, r := range w.network.Ranges {
+		for _, a := range bridge.Addresses {
+			rivals := a.Addr().Is4() && r.Gateway.Is4() || a.Overlaps(r.Subnet)
+			if rivals && !slices.ContainsFunc(w.network.Ranges, func(r hostlocal.Range) bool { return a == netip.PrefixFrom(r.Gateway, r.Subnet.Bits()) }) {
+				return a, true
+			}
+		}
+	}
+	return netip.Prefix{}, false
+}
+
+// rival returns the file of another network that would go on handing out the network's addresses. The
+// runtime of a node takes only one network.
+func (w *work) rival() string {
+	confs, _ := install.Host{ConfDir: w.ConfDir}.Confs() // find has read them
+	for _, c := range confs {
+		text, _ := os.ReadFile(filepath.Join(w.ConfDir, c.File))
+		list, err := hostlocal.ParseConflist(text)
+		if w.Cluster || c.Name == w.network.Name || err != nil {
+			continue
+		}
+		other, _ := hostlocal.NetworkOf(list)
+		for _, r := range other.Ranges {
+			if slices.ContainsFunc(w.network.Ranges, func(own hostlocal.Range) bool { return own.Subnet.Overlaps(r.Subnet) }) {
+				return c.File
+			}
+		}
+	}
+	return ""
+}

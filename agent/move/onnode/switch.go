@@ -1,0 +1,243 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package onnode
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/netip"
+	"path/filepath"
+	"slices"
+
+	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/agent/move/hostlocal"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// move books the addresses in use, closes host-local, and writes the network configuration. If it ends
+// after the booking, host-local serves on. If it ends after the closing, new pods wait.
+func (w *work) move(ctx context.Context) error {
+	f, err := w.facts(ctx)
+	if err != nil || f.State == move.Finished {
+		return err
+	}
+	if f.State != move.Moved && w.env != nil {
+		return w.env
+	}
+	if f.State == move.Waiting {
+		if err := conflictIn(f); err != nil {
+			return err
+		}
+	}
+	if err := w.record(ctx, f); err != nil {
+		return err
+	}
+	if err := w.writeFile(w.old+copySuffix, w.oldText); err != nil {
+		return err
+	}
+	if err := w.close(); err != nil || f.State == move.Moved {
+		return err
+	}
+	settings := hostlocal.Object{"readyFile": w.moved, "mask": "pool"}
+	if w.shared() {
+		settings["mask"] = "block"
+	}
+	maps.Copy(settings, w.Settings)
+	return w.writeFile(w.moved, w.network.UnderAllod(w.poolOf, settings).Text())
+}
+
+// back copies Allod's records to host-local, closes Allod, opens host-local, and releases the records.
+func (w *work) back(ctx context.Context) error {
+	state, err := w.state()
+	switch {
+	case err != nil:
+		return err
+	case state == move.Finished:
+		return errors.New("the node's move is finished, and has no way back")
+	case state == move.Moved:
+		// The leases come before the switch: from then on a DEL goes to host-local, and must find its lease.
+		if err := all(ctx, w.restoreOld, func(context.Context) error { return w.close() }, w.lease); err != nil {
+			return err
+		}
+		if err := w.remove(w.moved); err != nil {
+			return err
+		}
+		fallthrough
+	case state == move.Closed:
+		if err := w.lease(ctx); err != nil { // for ADDs that have ended meanwhile
+			return err
+		}
+		if err := w.remove(w.lastFile()); err != nil {
+			return err
+		}
+	}
+	f, err := w.facts(ctx)
+	if err != nil {
+		return err
+	}
+	if err := w.release(ctx, f.Abandoned()); err != nil {
+		return err
+	}
+	return w.remove(w.old + copySuffix)
+}
+
+// all calls the steps in their order, up to the first error.
+func all(ctx context.Context, steps ...func(context.Context) error) error {
+	for _, step := range steps {
+		if err := step(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func conflictIn(f hostlocal.Facts) error {
+	for _, d := range f.Compare().Differences {
+		if d.Conflict {
+			return fmt.Errorf("address %s: %s", d.Addr, d.What)
+		}
+	}
+	return nil
+}
+
+func (w *work) shared() bool { return w.Task.Flannel != nil && w.Task.Flannel.Shared }
+
+func (w *work) poolOf(r hostlocal.Range) string {
+	cidr := r.Subnet
+	if w.shared() {
+		networks := w.Task.Flannel.Networks
+		cidr = networks[slices.IndexFunc(networks, cidr.Overlaps)]
+	}
+	return move.PoolName(w.Source(), cidr)
+}
+
+// BlockSize returns the block size of the pool for a node's range: the largest that exists.
+func BlockSize(subnet netip.Prefix) int {
+	const mostHostBits = 8
+	return max(subnet.Bits(), subnet.Addr().BitLen()-mostHostBits)
+}
+
+// record makes Allod's records equal to the addresses in use.
+func (w *work) record(ctx context.Context, f hostlocal.Facts) error {
+	book, release := f.ToAllod()
+	if err := w.release(ctx, release); err != nil || book == nil {
+		return err
+	}
+	var blocks []netip.Prefix
+	for _, b := range book {
+		r, _ := w.network.RangeWith(b.Addr)
+		blocks = append(blocks, netip.PrefixFrom(b.Addr, BlockSize(r.Subnet)).Masked())
+	}
+	if err := w.Change(ctx, func(ctx context.Context, c *ipam.Client) error {
+		if err := Claim(ctx, c, w.Node, slices.Compact(blocks)...); err != nil {
+			return err
+		}
+		return errors.Join(c.Book(ctx, w.Node, book)...)
+	}); err != nil {
+		return err
+	}
+	return w.Did(fmt.Sprintf("recorded addresses: %d", len(book)))
+}
+
+// Claim gives blocks to a node, whatever the limits of the configuration are. So the node's addresses
+// are never borrowed ones (case X24).
+func Claim(ctx context.Context, c *ipam.Client, node pool.Node, blocks ...netip.Prefix) error {
+	for _, b := range blocks {
+		if _, failed, err := c.ClaimAffinity(ctx, node, b); err != nil {
+			return err
+		} else if failed != nil {
+			return fmt.Errorf("block %s belongs to another node; if that node was deleted, wait until the collector has released its block (see \"allod-agent show\")", b)
+		}
+	}
+	return nil
+}
+
+func (w *work) release(ctx context.Context, rs []ipam.Release) error {
+	if rs == nil {
+		return nil
+	}
+	if err := w.Change(ctx, func(ctx context.Context, c *ipam.Client) error {
+		_, err := c.ReleaseIPs(ctx, rs)
+		return err
+	}); err != nil {
+		return err
+	}
+	return w.Did(fmt.Sprintf("released addresses: %d", len(rs)))
+}
+
+// close makes host-local refuse every ADD, see hostlocal.LastFile.
+func (w *work) close() error {
+	if w.closed() {
+		return nil
+	}
+	if err := w.remove(w.lastFile()); err != nil {
+		return err
+	}
+	return w.makeFolder(w.lastFile())
+}
+
+// restoreOld writes the old network configuration, if somebody has removed it (case X15).
+func (w *work) restoreOld(context.Context) error {
+	if exists(w.old) {
+		return nil
+	}
+	return w.writeFile(w.old, w.oldText)
+}
+
+// lease makes host-local's files equal to Allod's records. Flannel's file comes first, because without
+// it a DEL does not reach host-local.
+func (w *work) lease(ctx context.Context) error {
+	f, err := w.facts(ctx)
+	if err != nil {
+		return err
+	}
+	write, remove := f.ToHostLocal()
+	for _, l := range write {
+		if kept := w.keptConfig(l); kept != "" && !exists(kept) {
+			if err := errors.Join(w.makeFolder(w.plugin.DataDir), w.writeFile(kept, w.network.Call(w.network.Main))); err != nil {
+				return err
+			}
+		}
+		if err := w.dropKeptConfig(f, l.Addr); err != nil {
+			return err
+		}
+		if err := w.writeFile(filepath.Join(w.leaseDir(), l.Addr.String()), l.Text()); err != nil {
+			return err
+		}
+	}
+	return w.dropLeases(f, remove)
+}
+
+func (w *work) dropLeases(f hostlocal.Facts, leases []hostlocal.Lease) error {
+	for _, l := range leases {
+		if err := w.dropKeptConfig(f, l.Addr); err != nil {
+			return err
+		}
+		if err := w.remove(filepath.Join(w.leaseDir(), l.Addr.String())); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// dropKeptConfig removes Flannel's file for the sandbox that has the lease of an address, if the runtime
+// has removed that sandbox.
+func (w *work) dropKeptConfig(f hostlocal.Facts, a netip.Addr) error {
+	for _, l := range f.Leases {
+		if _, listed := f.Sandboxes[l.ContainerID]; l.Addr == a && l.Network == w.network.Name && !listed && w.keptConfig(l) != "" {
+			return w.remove(w.keptConfig(l))
+		}
+	}
+	return nil
+}
+
+// keptConfig returns the path of Flannel's file for the sandbox of a lease; "" without Flannel.
+func (w *work) keptConfig(l hostlocal.Lease) string {
+	if w.Task.Flannel == nil || !filepath.IsLocal(l.ContainerID) {
+		return ""
+	}
+	return filepath.Join(w.plugin.DataDir, l.ContainerID)
+}

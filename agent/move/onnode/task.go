@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package onnode is the part of a move from Flannel or host-local that needs a node's files and kernel.
+// On a cluster it runs as root in a short-lived pod, which gets a [Task] and ends with a [Report]. On one
+// host the operator's command calls it.
+//
+// Every task looks first, and makes only the missing writes. It must not know other nodes.
+package onnode
+
+import (
+	"encoding/json"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/agent/move/flannel"
+	"github.com/allod/allod/agent/move/hostlocal"
+)
+
+// Action is the work of a Task.
+type Action string
+
+// The actions. The last three belong to the finish of a move, in this order.
+const (
+	Look     Action = "look"      // changes nothing
+	Move     Action = "move"      // from the old allocator to Allod
+	Back     Action = "back"      // from Allod to the old allocator
+	HandOver Action = "hand-over" // gives Flannel's link to the node agent
+	Reroute  Action = "reroute"   // removes Flannel's other routes
+	Clean    Action = "clean"     // removes all that is left of the old allocator
+)
+
+// Task is an order for one node.
+type Task struct {
+	Action Action `json:"action"`
+	// Direction must be that of the cluster's move.Record, or the node refuses to change anything.
+	Direction move.Direction `json:"direction,omitempty"`
+	Network   string         `json:"network,omitempty"` // "": the network that the runtime prefers
+	Flannel   *Flannel       `json:"flannel,omitempty"` // nil: the source is host-local
+	// Mounts has the host's path for each folder of the agent's container. The agent's settings name those folders.
+	Mounts map[string]string `json:"mounts,omitempty"`
+}
+
+// Flannel has the facts of a cluster with Flannel.
+type Flannel struct {
+	flannel.Config
+	Subnets []netip.Prefix `json:"subnets"` // of the node
+	// Shared: the subnets are blocks of pools for all nodes. Otherwise each subnet is a pool.
+	Shared bool `json:"shared,omitempty"`
+}
+
+// Source returns the name of the old allocator.
+func (t Task) Source() string {
+	if t.Flannel != nil {
+		return move.Flannel
+	}
+	return move.HostLocal
+}
+
+// Report is the state of a node after a task.
+type Report struct {
+	Error string     `json:"error,omitempty"` // why the task failed
+	State move.State `json:"state,omitempty"`
+	// Settled: neither Move nor Back would write anything to reach State.
+	Settled bool `json:"settled,omitempty"`
+	// Native: the node has Allod's own network, and nothing to move.
+	Native      bool              `json:"native,omitempty"`
+	Multus      bool              `json:"multus,omitempty"` // calls the network
+	Ranges      []hostlocal.Range `json:"ranges,omitempty"`
+	InUse       int               `json:"inUse,omitempty"`
+	Booked      int               `json:"booked,omitempty"`
+	Guessed     int               `json:"guessed,omitempty"`     // see hostlocal.Comparison
+	Obstacles   []move.Obstacle   `json:"obstacles,omitempty"`   // to Move and to the finish
+	Differences []move.Difference `json:"differences,omitempty"` // conflicts first
+	Omitted     int               `json:"omitted,omitempty"`     // further differences
+}
+
+// maxReport is the kubelet's limit for the termination message of a container.
+const maxReport = 4096
+
+// Text returns r as JSON that fits into a termination message.
+func (r Report) Text() []byte {
+	const longestError = 1000
+	r.Error = strings.ToValidUTF8(r.Error[:min(len(r.Error), longestError)], "")
+	r.Differences = slices.Clone(r.Differences)
+	for {
+		text, _ := json.Marshal(r) // all fields can be encoded
+		switch n := len(r.Differences); {
+		case len(text) <= maxReport:
+			return text
+		case n > 1:
+			keep := min(n-1, maxReport/64) // no difference is shorter
+			r.Differences, r.Omitted = r.Differences[:keep], r.Omitted+n-keep
+		case len(r.Obstacles) > 1:
+			r.Obstacles = r.Obstacles[:len(r.Obstacles)-1]
+		default:
+			r = Report{Error: "the node's report is too long; does its network have dozens of ranges?"}
+		}
+	}
+}

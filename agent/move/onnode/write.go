@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package onnode
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/google/renameio/v2"
+)
+
+// writeFile creates or replaces a file in one step, unless the file has this text.
+func (w *work) writeFile(path string, text []byte) error {
+	if has, err := os.ReadFile(path); err == nil && bytes.Equal(has, text) {
+		return nil
+	}
+	return w.wrote("wrote", path, renameio.WriteFile(path, text, 0o600, renameio.WithTempDir(filepath.Dir(path))))
+}
+
+// remove removes a file or an empty folder, if it exists.
+func (w *work) remove(path string) error {
+	err := os.Remove(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return w.wrote("removed", path, err)
+}
+
+func (w *work) makeFolder(path string) error {
+	if info, err := os.Stat(path); err == nil && info.IsDir() {
+		return nil
+	}
+	return w.wrote("made the folder", path, os.MkdirAll(path, 0o755))
+}
+
+// wrote ends a write that has returned err. It syncs the folder, so that a power cut cannot undo this
+// write and keep a later one.
+func (w *work) wrote(verb, path string, err error) error {
+	var folder *os.File
+	if err == nil {
+		folder, err = os.Open(filepath.Dir(path))
+	}
+	if err == nil {
+		err = errors.Join(folder.Sync(), folder.Close())
+	}
+	if err != nil {
+		return fmt.Errorf("change %s: %w", path, err)
+	}
+	return w.Did(verb + " " + path)
+}

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package audit
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+)
+
+// Move has the facts of a move from another allocator that is under way.
+type Move struct {
+	Source string
+	// Foreign are the ranges in which the store is not the truth, because Allod does not serve them yet.
+	Foreign []netip.Prefix
+	// Waiting and Closed name the nodes or ranges that the old allocator serves, and that nobody serves.
+	Waiting, Closed []string
+	Conflicts       []Conflict
+	Unknown         string // why the old allocator's side was not read
+}
+
+// Conflict is an address that two live owners may have.
+type Conflict struct {
+	Addr netip.Addr
+	What string
+}
+
+// WithMove returns found with the findings of a move. In the ranges of the old allocator a pod rightly has
+// an address that the store lacks, so those findings are dropped.
+func WithMove(found []Finding, m Move) []Finding {
+	a := audit{findings: slices.DeleteFunc(slices.Clone(found), func(f Finding) bool {
+		return (f.Code == UsedNotAllocated || f.Code == UsedByAnother) && slices.ContainsFunc(m.Foreign, func(r netip.Prefix) bool { return r.Contains(f.Addr) })
+	})}
+	object := "move from " + m.Source
+	switch {
+	case m.Unknown != "":
+		a.add(MoveUnderWay, object, "the side of %s was not compared: %s", m.Source, m.Unknown)
+	case m.Waiting != nil:
+		a.add(MoveUnderWay, object, "not known to be moved: %s", some(m.Waiting))
+	default:
+		a.add(MoveUnderWay, object, "it is not finished")
+	}
+	if m.Closed != nil {
+		a.add(MoveInterrupted, object, "neither allocator serves %s", some(m.Closed))
+	}
+	for _, c := range m.Conflicts {
+		a.add(MoveConflict, "address "+c.Addr.String(), "%s", c.What).Addr = c.Addr
+	}
+	return a.findings
+}
+
+// some lists the first names, and counts the rest.
+func some(names []string) string {
+	const most = 5
+	if len(names) > most {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+	}
+	return strings.Join(names, ", ")
+}
