@@ -13,15 +13,16 @@ import (
 
 // Daemon is a node agent or the collector. It can start again after its end.
 type Daemon struct {
-	*fixture.Mode        // the latest process; nil before the first Start
-	CallLog       string // file with the calls of all its processes to the API server
+	*fixture.Mode          // the latest process; nil before the first Start
+	CallLog       string   // file with the calls of all its processes to the API server
+	Args          []string // the mode and the flags that every process has
 
 	start   func(flags []string) (*fixture.Mode, error)
 	earlier string // the log of the earlier processes
 }
 
 func (l *Lab) newDaemon(place fixture.Place, dir, mode string, args ...string) *Daemon {
-	d := &Daemon{CallLog: filepath.Join(dir, mode+".calls")}
+	d := &Daemon{CallLog: filepath.Join(dir, mode+".calls"), Args: append([]string{mode}, args...)}
 	d.start = func(flags []string) (*fixture.Mode, error) {
 		return fixture.StartModeIn(place, l.Operator.Binary, []string{"ALLOD_CALL_LOG=" + d.CallLog},
 			mode, slices.Concat(args, []string{"--http-address", "127.0.0.1:0"}, flags)...)

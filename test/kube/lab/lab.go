@@ -155,6 +155,9 @@ func (l *Lab) kubeconfig(ctx context.Context, account string) (string, error) {
 	return path, l.Server.Kubeconfig(path, token.Status.Token)
 }
 
+// NewNetns makes a namespace that ends with the lab. The name must be unique.
+func (l *Lab) NewNetns(name string) (*fixture.Netns, error) { return l.work.NewNetns(name) }
+
 // echo makes a station answer probes, until stop or Close.
 func (l *Lab) echo(s fixture.Station) (stop func(), err error) {
 	if stop, err = s.Echo(s.IPs...); err == nil {

@@ -81,6 +81,12 @@ func (l *Lab) AddNodeIn(ctx context.Context, subnet fixture.Subnet, name string,
 
 func (n *Node) path(file string) string { return filepath.Join(n.lab.work.Dir, n.Name, file) }
 
+// Dir returns the node's folder. It is the agent's --cni-conf-dir.
+func (n *Node) Dir() string { return n.path("") }
+
+// DirectKubeconfig returns the kubeconfig of the node's plugin.
+func (n *Node) DirectKubeconfig() string { return n.path(directAccount) }
+
 // StateDir returns the agent's --state-dir.
 func (n *Node) StateDir() string { return n.path(stateDir) }
 

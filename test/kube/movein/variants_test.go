@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package movein
+
+import (
+	"fmt"
+	"os"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/fixture/traffic"
+)
+
+var _ = Describe("Flannel", func() {
+	It("with two families and nftables gets one pool a range, and a node that joins midway is moved too", func() {
+		c := newCluster()
+		c.installFlannel("nft", fixture.Object{"EnableIPv6": true, "IPv6Network": "fd00:244::/56", "EnableNFTables": true})
+		c.addFlannelNode()
+		c.addFlannelNode()
+		old := c.settle(2)
+		c.migrate("flannel")
+		Expect(c.count(v1alpha1.KindPool)).To(Equal(4))
+
+		late := c.addFlannelNode()
+		old.pods = append(old.pods[:2], late.addPod())
+		Expect(c.states("flannel")).To(Equal([]string{"moved", "moved", "waiting"}))
+		Expect(c.refused("flannel", "--finish")).To(ContainSubstring("it is not moved, but waiting"))
+		c.migrate("flannel")
+
+		c.migrate("flannel", "--finish", "--node", "node-a")
+		c.nodes[0].addPod().reachesAll(old)
+		Expect(c.migrate("flannel", "--finish")).To(ContainSubstring("add a pool with vxlanMode for nodes that join later"))
+		for _, n := range c.nodes {
+			n.hasNoFlannel()
+			n.addPod().reachesAll(old)
+		}
+		c.isClean(flannelNetwork)
+		old.areUndisturbed()
+	})
+
+	It("with host-gw and iptables-legacy keeps its direct routes (X2)", func() {
+		c := newCluster(fixture.IPv4)
+		Expect(c.CarryPods(c.ctx, true)).To(Succeed())
+		c.installFlannel("legacy", fixture.Object{"Backend": fixture.Object{"Type": "host-gw"}})
+		a, b := c.addFlannelNode(), c.addFlannelNode()
+		old := c.settle(1)
+		c.migrate("flannel")
+		Expect(a.sh("iptables-legacy-save")).To(ContainSubstring("FLANNEL-POSTRTG"))
+		c.migrate("flannel", "--finish")
+		for _, n := range c.nodes {
+			n.hasNoFlannel()
+			n.addPod().reachesAll(old)
+		}
+		Expect(a.sh("ip route get $1", old.pods[1].IPs[0].String())).To(ContainSubstring("via %s dev eth0", b.IPs[0]))
+		old.areUndisturbed()
+	})
+
+	It("and a finished node reach each other after that node has lost its links, as in a boot", func() {
+		c := newCluster(fixture.IPv4)
+		c.installFlannel("nft", fixture.Object{"Backend": fixture.Object{"Type": "vxlan", "VNI": 7, "Port": 8475}})
+		a, b := c.addFlannelNode(), c.addFlannelNode()
+		here, there := a.addPod(), b.addPod()
+		c.migrate("flannel")
+		c.migrate("flannel", "--finish", "--node", "node-a")
+		a.Agent.Kill()
+		a.sh("ip link delete allod-vxlan")
+		Expect(os.Remove(a.path("flannel/subnet.env"))).To(Succeed())
+		Expect(a.StartAgent(c.ctx)).To(Succeed())
+		Expect(traffic.Between(here.Netns, there.IPs).Works(c.ctx)).To(Equal(here.IPs))
+		Expect(traffic.Between(there.Netns, a.addPod().IPs).Works(c.ctx)).To(Equal(there.IPs))
+		c.migrate("flannel", "--finish")
+		a.hasNoFlannel()
+	})
+
+	It("on a single node stops at a probe without an answer, also in the next run (X5, X7)", func() {
+		c := newCluster(fixture.IPv4)
+		c.probeTimeout = "1s"
+		c.installFlannel("nft", nil)
+		n := c.addFlannelNode()
+		deaf := n.addPod()
+		must(deaf.Run(c.ctx, "nft 'add table ip t; add chain ip t in { type filter hook input priority 0; policy drop; }'"))
+		for range 2 {
+			Expect(c.refused("flannel")).To(ContainSubstring("no answer from %s", deaf.IPs[0]))
+		}
+		c.migrate("flannel", "--no-probe")
+		c.migrate("flannel", "--finish", "--no-probe")
+		n.hasNoFlannel()
+	})
+})
+
+const ownNetwork = "pods"
+
+// addHostLocalNode adds a node whose pods have ptp and host-local, with routes that the operator keeps.
+func (c *cluster) addHostLocalNode() *node {
+	GinkgoHelper()
+	n := c.addNode()
+	v4, v6 := n.subnets[0], n.subnets[1]
+	n.write("20-pods.conflist", fmt.Sprintf(`{"cniVersion": "1.0.0", "name": %q, "plugins": [{"type": "ptp", "ipMasq": false, "ipam": {
+		"type": "host-local", "dataDir": %q, "routes": [{"dst": "0.0.0.0/0"}, {"dst": "::/0"}],
+		"ranges": [[{"subnet": %q, "rangeStart": "10.244.%[5]d.100", "rangeEnd": "10.244.%[5]d.199"}], [{"subnet": %[4]q}]]}}]}`,
+		ownNetwork, n.path("networks"), v4, v6, v4.Addr().As4()[2]))
+	for _, other := range c.nodes[:len(c.nodes)-1] {
+		for i := range n.subnets {
+			n.sh("ip route add $1 via $2", other.subnets[i].String(), other.IPs[i].String())
+			other.sh("ip route add $1 via $2", n.subnets[i].String(), n.IPs[i].String())
+		}
+	}
+	return n
+}
+
+var _ = Describe("host-local", func() {
+	It("on a cluster moves, goes back and finishes while pods come and go, also if a DEL has the configuration of its ADD (X16)", func() {
+		c := newCluster()
+		Expect(c.CarryPods(c.ctx, true)).To(Succeed())
+		a, b := c.addHostLocalNode(), c.addHostLocalNode()
+		b.likeCRIO = true
+		here, there, early := a.addPod(), b.addPod(), b.addPod()
+		streams := traffic.Start(c.ctx, traffic.Between(here.Netns, there.IPs))
+		guests := c.newVisitors(1)
+
+		guests.during(func() { c.migrate("host-local") })
+		c.isSafe(ownNetwork)
+		brief := b.addPod()
+		guests.during(func() { c.migrate("host-local", "--rollback") })
+		c.isSafe(ownNetwork)
+		c.hasNothingOfAMove()
+		Expect(c.count(v1alpha1.KindConfiguration)).To(BeZero())
+
+		By("a DEL that goes to Allod after the rollback, and leaves a young file without a sandbox (X11)")
+		brief.remove()
+		guests.during(func() { c.migrate("host-local") })
+		Expect(c.refused("host-local", "--finish")).To(ContainSubstring("the runtime does not know the owner of a recorded address"))
+		b.sh(`find "$1" -type f -exec touch -d '1 hour ago' {} +`, b.path("networks"))
+		Expect(c.migrate("host-local", "--finish")).To(ContainSubstring("is finished"))
+		Expect(b.path("20-pods.conflist")).NotTo(BeAnExistingFile())
+		Expect(c.states("host-local")).To(Equal([]string{"finished", "finished"}))
+		c.isClean(ownNetwork)
+
+		born := a.addPod()
+		Expect(born.IPs[0].As4()[3]).To(BeNumerically("~", 150, 50), "rangeStart and rangeEnd")
+		Expect(traffic.Between(born.Netns, there.IPs).Works(c.ctx)).To(Equal(born.IPs))
+		streams.LostNothing(c.ctx)
+
+		By("a DEL that goes to host-local, after which the collector releases the address")
+		must(c.Operator.Must(c.ctx, "", "configure", "--leak-grace-period", "1s"))
+		early.remove()
+		c.isClean(ownNetwork)
+	})
+})
