@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package whereabouts
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"math/big"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/allod/allod/agent/annotation"
+)
+
+// The annotations of a move. The first is on a NetworkAttachmentDefinition, the others on an IPPool.
+const (
+	configKey = annotation.Prefix + "whereabouts-config"
+	rangeKey  = annotation.Prefix + "whereabouts-range"
+	stageKey  = annotation.Prefix + "whereabouts-stage"
+)
+
+// closedText and the range are spec.range of a closed IPPool. whereabouts cannot parse this text, and
+// quotes it in the error of an ADD.
+const closedText = "moved to Allod: "
+
+// offsetLimit is the first offset that whereabouts writes and cannot read.
+const offsetLimit = 1 << 63
+
+// stage says whether an IPPool hands out addresses, and whether its entries count.
+type stage string
+
+const (
+	open     stage = "open"
+	closed   stage = "closed"   // the entries count, and no longer change
+	booked   stage = "booked"   // Allod has taken the entries over; they become outdated
+	returned stage = "returned" // a rollback has replaced the entries by Allod's allocations
+	finished stage = "finished" // closed for good
+)
+
+// ref names an object in a namespace.
+type ref struct{ namespace, name string }
+
+func refOf(o *unstructured.Unstructured) ref { return ref{o.GetNamespace(), o.GetName()} }
+
+func (r ref) String() string { return r.namespace + "/" + r.name }
+
+// entry is an allocation of whereabouts. Old entries have no IfName.
+type entry struct {
+	ID     string `json:"id"`
+	Pod    string `json:"podref"` // namespace/name
+	IfName string `json:"ifname,omitempty"`
+}
+
+// ipPool is an IPPool of whereabouts.
+type ipPool struct {
+	ref
+	object  *unstructured.Unstructured // nil: whereabouts would create the IPPool at its first ADD
+	written string                     // spec.range while the IPPool is open
+	base    netip.Addr                 // the address of offset 0
+	cidr    netip.Prefix
+	stage   stage
+	entries map[netip.Addr]entry
+	unread  map[string]entry // by key: entries without an address in cidr
+
+	users []*network // the networks that allocate from the IPPool
+	node  string     // of a node slice
+}
+
+func (p *ipPool) String() string { return "IPPool " + p.ref.String() + " of whereabouts" }
+
+// reversible reports whether a rollback opens p.
+func (p *ipPool) reversible() bool { return p.stage != open && p.stage != finished }
+
+// decode reads a top-level field of o.
+func decode(o *unstructured.Unstructured, field string, into any) error {
+	text, err := json.Marshal(o.Object[field])
+	if err == nil {
+		err = json.Unmarshal(text, into)
+	}
+	return err
+}
+
+func parseIPPool(o *unstructured.Unstructured) (*ipPool, error) {
+	var spec struct {
+		Range       string
+		Allocations map[string]entry
+	}
+	err := decode(o, "spec", &spec)
+	p := &ipPool{ref: refOf(o), object: o, stage: open, entries: map[netip.Addr]entry{}, unread: map[string]entry{}}
+	var isClosed bool
+	if p.written, isClosed = strings.CutPrefix(spec.Range, closedText); isClosed {
+		p.stage = finished
+		if saved, ok := o.GetAnnotations()[rangeKey]; ok {
+			p.written, p.stage = saved, cmp.Or(stage(o.GetAnnotations()[stageKey]), closed)
+			if !slices.Contains([]stage{closed, booked, returned}, p.stage) {
+				return p, fmt.Errorf("annotation %s: unknown value %q", stageKey, p.stage)
+			}
+		}
+	}
+	written, rangeErr := parseCIDR(p.written)
+	if err = cmp.Or(err, rangeErr); err != nil {
+		return p, fmt.Errorf("spec: %w", err)
+	}
+	p.base, p.cidr = written.Addr(), written.Masked()
+	for key, e := range spec.Allocations {
+		offset, _ := strconv.ParseUint(key, 10, 64)
+		if a, ok := addOffset(p.base, offset); ok && p.keyOf(a) == key && key != "" {
+			p.entries[a] = e
+		} else {
+			p.unread[key] = e
+		}
+	}
+	return p, nil
+}
+
+func number(a netip.Addr) *big.Int { return new(big.Int).SetBytes(a.AsSlice()) }
+
+func addOffset(a netip.Addr, offset uint64) (sum netip.Addr, ok bool) {
+	n := number(a)
+	if n.Add(n, new(big.Int).SetUint64(offset)).BitLen() > a.BitLen() {
+		return netip.Addr{}, false
+	}
+	return netip.AddrFromSlice(n.FillBytes(make([]byte, a.BitLen()/8)))
+}
+
+// keyOf returns the key of an entry for a, or "" if whereabouts could not read such an entry.
+func (p *ipPool) keyOf(a netip.Addr) string {
+	n := number(a)
+	if n.Sub(n, number(p.base)); !p.cidr.Contains(a) || n.Sign() < 0 || !n.IsInt64() {
+		return ""
+	}
+	return n.String()
+}
+
+// with returns the object of p at another stage, and with other entries. An update with this object is a
+// compare-and-swap on the version of p.
+func (p *ipPool) with(to stage, entries map[netip.Addr]entry) *unstructured.Unstructured {
+	o := newObject(ipPools, "IPPool", p.ref)
+	if p.object != nil {
+		o = p.object.DeepCopy()
+	}
+	allocations := map[string]any{}
+	for key, e := range p.unread {
+		allocations[key] = e.object()
+	}
+	for a, e := range entries {
+		allocations[p.keyOf(a)] = e.object()
+	}
+	text := closedText + p.written
+	if to == open {
+		text = p.written
+	}
+	o.Object["spec"] = map[string]any{"range": text, "allocations": allocations}
+	unstructured.RemoveNestedField(o.Object, "metadata", "annotations", rangeKey)
+	unstructured.RemoveNestedField(o.Object, "metadata", "annotations", stageKey)
+	if to != open && to != finished {
+		annotate(o, rangeKey, p.written)
+		annotate(o, stageKey, string(to))
+	}
+	return o
+}
+
+func (e entry) object() map[string]any {
+	o := map[string]any{"id": e.ID, "podref": e.Pod}
+	if e.IfName != "" {
+		o["ifname"] = e.IfName
+	}
+	return o
+}
+
+// objectName returns the name that whereabouts gives to the object for a range or an address.
+func objectName(scope, node, text string) string {
+	if strings.HasSuffix(text, ":") {
+		text += "0"
+	}
+	parts := []string{scope, node, strings.NewReplacer(":", "-", "/", "-").Replace(text)}
+	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), "-")
+}
+
+// slice is the part of a range from which one node allocates.
+type slice struct {
+	Node  string `json:"nodeName"` // "": the slice waits for a node
+	Range string `json:"sliceRange"`
+}
+
+// guard is an OverlappingRangeIPReservation. It keeps other IPPools of its scope from an address.
+type guard struct {
+	object *unstructured.Unstructured
+	addr   netip.Addr
+	entry  // without ID
+}
+
+// parseGuard returns ok if o reserves an address of the scope.
+func parseGuard(o *unstructured.Unstructured, scope string) (g guard, ok bool) {
+	text := o.GetName()
+	if scope != "" {
+		text = strings.TrimPrefix(text, scope+"-")
+	}
+	a, err := netip.ParseAddr(strings.ReplaceAll(text, "-", ":"))
+	g = guard{object: o, addr: a}
+	ok = err == nil && objectName(scope, "", a.String()) == o.GetName() && decode(o, "spec", &g.entry) == nil
+	return g, ok
+}

@@ -1,0 +1,309 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package whereabouts
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/netip"
+	"strconv"
+	"strings"
+
+	"go4.org/netipx"
+	netutils "k8s.io/utils/net"
+
+	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/cni/plugin"
+)
+
+// errOtherIPAM means that a configuration does not use whereabouts.
+var errOtherIPAM = errors.New("the configuration does not use whereabouts")
+
+// config has the settings of whereabouts in one CNI configuration.
+type config struct {
+	text         string
+	name         string // of the CNI network; Multus uses the object's name if the text has none
+	scope        string // network_name: equal addresses of two scopes are different addresses
+	spans        []span // at most one of each family
+	gateway      netip.Addr
+	sliced       bool // node_slice_size
+	guarded      bool // enable_overlapping_ranges
+	needsGateway bool // the main plugin would choose a gateway itself
+	routes       []any
+	dns          map[string]any
+}
+
+// span is one range of a configuration.
+type span struct {
+	cidr   netip.Prefix
+	usable *netipx.IPSet
+}
+
+type rangeJSON struct {
+	Range   string   `json:"range"`
+	Start   string   `json:"range_start"`
+	End     string   `json:"range_end"`
+	Exclude []string `json:"exclude"`
+}
+
+type ipamJSON struct {
+	rangeJSON
+	Ranges      []rangeJSON    `json:"ipRanges"`
+	Gateway     string         `json:"gateway"`
+	Scope       string         `json:"network_name"`
+	SliceSize   string         `json:"node_slice_size"`
+	Overlapping *bool          `json:"enable_overlapping_ranges"`
+	Addresses   []any          `json:"addresses"`
+	Routes      []any          `json:"routes"`
+	DNS         map[string]any `json:"dns"`
+}
+
+// document is a CNI configuration or a list of them, with all its keys.
+type document map[string]any
+
+func parseDocument(text string) (d document, err error) {
+	dec := json.NewDecoder(strings.NewReader(strings.TrimPrefix(text, "\ufeff")))
+	dec.UseNumber()
+	if err := dec.Decode(&d); err != nil {
+		return nil, fmt.Errorf("no JSON object: %w", err)
+	}
+	if _, err := dec.Token(); !errors.Is(err, io.EOF) {
+		return nil, errors.New("text follows the JSON object")
+	}
+	return d, nil
+}
+
+// pluginWith returns the first plugin whose ipam object has this type, or nil.
+func (d document) pluginWith(ipamType string) map[string]any {
+	plugins, isList := d["plugins"].([]any)
+	if !isList {
+		plugins = []any{map[string]any(d)}
+	}
+	for _, p := range plugins {
+		p, _ := p.(map[string]any)
+		if ipam, _ := p["ipam"].(map[string]any); ipam["type"] == ipamType {
+			return p
+		}
+	}
+	return nil
+}
+
+func (d document) String() string {
+	var text strings.Builder
+	enc := json.NewEncoder(&text)
+	enc.SetEscapeHTML(false)
+	enc.SetIndent("", "  ")
+	_ = enc.Encode(d) // d has only values of JSON
+	return text.String()
+}
+
+// uses counts the objects of type whereabouts, at any depth.
+func uses(value any) (n int) {
+	switch v := value.(type) {
+	case []any:
+		for _, item := range v {
+			n += uses(item)
+		}
+	case map[string]any:
+		for key, item := range v {
+			if n += uses(item); strings.EqualFold(key, "type") && item == move.Whereabouts {
+				n++
+			}
+		}
+	}
+	return n
+}
+
+// parseConfig reads spec.config of the NetworkAttachmentDefinition with this name. errOtherIPAM.
+func parseConfig(text, name string) (config, error) {
+	d, err := parseDocument(text)
+	n := uses(map[string]any(d))
+	switch {
+	case err != nil && strings.Contains(text, move.Whereabouts):
+		return config{}, err
+	case n == 0:
+		return config{}, errOtherIPAM
+	}
+	main := d.pluginWith(move.Whereabouts)
+	if main == nil || n > 1 {
+		return config{}, errors.New(`whereabouts must occur once, as the "ipam" of a plugin`)
+	}
+	var j ipamJSON
+	if err := json.Unmarshal([]byte(document{"ipam": main["ipam"]}.String()), &struct{ IPAM *ipamJSON }{&j}); err != nil {
+		return config{}, err
+	}
+	own, _ := d["name"].(string)
+	c := config{
+		text: text, name: cmp.Or(own, name), scope: j.Scope, sliced: j.SliceSize != "",
+		guarded: j.Overlapping == nil || *j.Overlapping, routes: j.Routes, dns: j.DNS,
+		needsGateway: main["type"] == "ptp" || main["type"] == "bridge" && (main["isGateway"] == true || main["isDefaultGateway"] == true),
+	}
+	return c, c.parseAddresses(j)
+}
+
+func (c *config) parseAddresses(j ipamJSON) (err error) {
+	var errs []error
+	if j.Range != "" {
+		j.Ranges = append([]rangeJSON{j.rangeJSON}, j.Ranges...)
+	}
+	families := map[bool]bool{}
+	for _, r := range j.Ranges {
+		s, err := parseSpan(r)
+		switch {
+		case err != nil:
+			errs = append(errs, fmt.Errorf("range %q: %w", r.Range, err))
+		case families[s.cidr.Addr().Is4()]:
+			errs = append(errs, fmt.Errorf("range %q is a second one of its family, and Allod gives an interface one address of each family", r.Range))
+		default:
+			families[s.cidr.Addr().Is4()], c.spans = true, append(c.spans, s)
+		}
+	}
+	if len(j.Ranges) == 0 {
+		errs = append(errs, errors.New("no range; a range in whereabouts.conf cannot be read from here"))
+	}
+	if len(j.Addresses) > 0 {
+		errs = append(errs, errors.New(`"addresses" gives every pod the same address, which Allod cannot do`))
+	}
+	if _, err := strconv.ParseUint(strings.TrimPrefix(j.SliceSize, "/"), 10, 8); c.sliced && (err != nil || len(j.Ranges) > 1) {
+		errs = append(errs, fmt.Errorf("node_slice_size %q must be a prefix length, for a single range", j.SliceSize))
+	}
+	if j.Gateway != "" {
+		if c.gateway, err = parseAddr(j.Gateway); err != nil {
+			errs = append(errs, fmt.Errorf("gateway: %w", err))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// parseAddr accepts leading zeros, as whereabouts does.
+func parseAddr(text string) (netip.Addr, error) {
+	if a, ok := netipx.FromStdIP(netutils.ParseIPSloppy(text)); ok {
+		return a, nil
+	}
+	return netip.Addr{}, fmt.Errorf("%q is no address", text)
+}
+
+// parseCIDR keeps the host bits.
+func parseCIDR(text string) (netip.Prefix, error) {
+	addr, length, _ := strings.Cut(text, "/")
+	a, err := parseAddr(addr)
+	bits, lengthErr := strconv.ParseUint(length, 10, 8)
+	if p := netip.PrefixFrom(a, int(bits)); err == nil && lengthErr == nil && p.IsValid() && a.Is6() == strings.Contains(addr, ":") {
+		return p, nil
+	}
+	return netip.Prefix{}, fmt.Errorf("%q is no CIDR", text)
+}
+
+func parseSpan(r rangeJSON) (span, error) {
+	first, rest, bounded := strings.Cut(r.Range, "-")
+	if !bounded {
+		rest = first
+	}
+	written, err := parseCIDR(rest)
+	if err != nil {
+		return span{}, err
+	}
+	if bounded {
+		r.Start, r.End = first, written.Addr().String()
+	}
+	cidr := written.Masked()
+	usable, err := bounds(cidr, r.Start, r.End)
+	if err != nil {
+		return span{}, err
+	}
+	var b netipx.IPSetBuilder
+	b.AddRange(usable)
+	if limit, ok := addOffset(cidr.Addr(), offsetLimit); ok {
+		b.RemoveRange(netipx.IPRangeFrom(limit, netipx.PrefixLastIP(netip.PrefixFrom(limit, 0))))
+	}
+	for _, text := range r.Exclude {
+		if a, err := parseAddr(text); err == nil {
+			b.Remove(a)
+		} else if p, err := parseCIDR(text); err == nil {
+			b.RemovePrefix(p.Masked())
+		} else {
+			return span{}, fmt.Errorf("exclude: %w", err)
+		}
+	}
+	set, err := b.IPSet()
+	if err == nil && len(set.Ranges()) == 0 {
+		err = errors.New("every address is excluded, or has an offset of 2^63 or more, which whereabouts cannot read")
+	}
+	return span{cidr, set}, err
+}
+
+// bounds returns the addresses from start to end, without the first and the last one of cidr. Like
+// whereabouts, it ignores a bound outside of these.
+func bounds(cidr netip.Prefix, start, end string) (netipx.IPRange, error) {
+	r := netipx.IPRangeFrom(cidr.Addr().Next(), netipx.PrefixLastIP(cidr).Prev())
+	if cidr.Addr().BitLen()-cidr.Bits() < 2 {
+		return r, errors.New("it has no address besides its first and its last")
+	}
+	for i, text := range []string{start, end} {
+		a, err := parseAddr(text)
+		switch {
+		case text != "" && err != nil:
+			return r, err
+		case !r.Contains(a):
+		case i == 0:
+			r = netipx.IPRangeFrom(a, r.To())
+		default:
+			r = netipx.IPRangeFrom(r.From(), a)
+		}
+	}
+	return r, nil
+}
+
+// gatewayIn returns the gateway for the addresses of cidr, if any.
+func (c config) gatewayIn(cidr netip.Prefix) netip.Addr {
+	if c.gateway.BitLen() != cidr.Addr().BitLen() {
+		return netip.Addr{}
+	}
+	return c.gateway
+}
+
+// rewritten returns the configuration with Allod in the place of whereabouts. poolOf names the pool of a
+// range. The error is the one with which Allod's plugin would refuse an ADD.
+func (c config) rewritten(poolOf func(netip.Prefix) string) (string, error) {
+	ipam := map[string]any{"type": "allod", "mask": "pool", "routes": append([]any{}, c.routes...)} // no routes would mean a default route
+	var families []string
+	for _, s := range c.spans {
+		family := "IPv6"
+		if s.cidr.Addr().Is4() {
+			family = "IPv4"
+		}
+		families = append(families, family)
+		ipam[strings.ToLower(family)+"Pools"] = []string{poolOf(s.cidr)}
+	}
+	if ipam["families"] = families; len(c.dns) > 0 {
+		ipam["dns"] = c.dns
+	}
+	d, err := parseDocument(c.text)
+	if err != nil {
+		return "", err
+	}
+	main := d.pluginWith(move.Whereabouts)
+	main["ipam"] = ipam
+	stdin := document(maps.Clone(main))
+	stdin["name"], stdin["cniVersion"] = c.name, d["cniVersion"]
+	return d.String(), plugin.Judge([]byte(stdin.String()))
+}
+
+// restored returns the configuration now with the ipam object of original. If nothing else differs, the
+// result is the very text of original.
+func restored(now, original string) string {
+	d, _ := parseDocument(now)
+	old, _ := parseDocument(original)
+	main, was := d.pluginWith("allod"), old.pluginWith(move.Whereabouts)
+	if main == nil || was == nil {
+		return now
+	}
+	if main["ipam"] = was["ipam"]; d.String() == old.String() {
+		return original
+	}
+	return d.String()
+}

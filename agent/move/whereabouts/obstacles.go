@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package whereabouts
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// mostNotes limits the differences that a plan prints for one range.
+const mostNotes = 10
+
+// review returns a plan without steps: all obstacles to a move forward, and the notes.
+func (w *world) review() move.Plan {
+	plan := move.Plan{Obstacles: slices.Clone(w.faults)}
+	if len(w.networks) > 0 {
+		w.reviewAllod(&plan)
+	}
+	for _, n := range w.networks {
+		w.reviewNetwork(&plan, n)
+	}
+	nodes := map[string]bool{}
+	for _, r := range w.moving() {
+		w.reviewRange(&plan, r)
+		c := w.compare(r)
+		maps.Copy(nodes, c.nodes)
+		plan.Obstacles = append(plan.Obstacles, c.obstacles...)
+		harmless := where(c.differences, func(d move.Difference) bool { return !d.Conflict })
+		for _, d := range harmless[:min(len(harmless), mostNotes)] {
+			plan.Note("%s: %s", d.Addr, d.What)
+		}
+		if more := len(harmless) - mostNotes; more > 0 {
+			plan.Note(`range %s: "allod-agent migrate status" lists %d more such addresses`, r.cidr, more)
+		}
+	}
+	for _, node := range slices.Sorted(maps.Keys(nodes)) {
+		if !w.agents[node] && w.silentNode(node) == "" {
+			plan.Refuse("node "+node, "it has pods with addresses of whereabouts, and no running agent of Allod",
+				"install Allod on the node (docs/install.md), with ALLOD_CONFLIST=none")
+		}
+	}
+	w.reviewIPPools(&plan)
+	for _, name := range slices.Sorted(maps.Keys(w.pods)) {
+		if w.pods[name].unread {
+			plan.Note("the network-status of pod %s does not parse: only the IPPools tell its addresses", name)
+		}
+	}
+	return plan
+}
+
+func (w *world) reviewAllod(plan *move.Plan) {
+	w.refuseUnreadable(plan)
+	const why = "whereabouts has spread the addresses of each block over many nodes, and a range may have fewer blocks than nodes"
+	cfg := w.allod.Settings()
+	if cfg.StrictAffinity {
+		plan.Refuse("IPAMConfiguration default", "strictAffinity is on, but "+why, "set strictAffinity to false")
+	}
+	if !cfg.AutoAllocateBlocks {
+		plan.Refuse("IPAMConfiguration default", "autoAllocateBlocks is off, so no node would get a block of the new pools", "set autoAllocateBlocks to true")
+	}
+}
+
+func (w *world) refuseUnreadable(plan *move.Plan) {
+	for _, u := range w.allod.Unreadable {
+		plan.Refuse(u.Object+" of Allod", "it cannot be read: "+u.Err.Error(), `see "allod-agent check"`)
+	}
+}
+
+func (w *world) reviewNetwork(plan *move.Plan, n *network) {
+	if n.moved {
+		return
+	}
+	if _, err := n.rewritten(w.poolOf); err != nil {
+		plan.Refuse(n.String(), "Allod's plugin would refuse the "+err.Error(), "correct the configuration")
+	}
+	for _, s := range n.spans {
+		switch gateway := n.gatewayIn(s.cidr); {
+		case gateway.IsValid() && !s.cidr.Contains(gateway):
+			plan.Refuse(n.String(), fmt.Sprintf("the gateway %s is outside of the range %s, and a pool contains its gateway", gateway, s.cidr),
+				`remove "gateway", and name the address as "gw" of each route`)
+		case !gateway.IsValid() && n.needsGateway:
+			plan.Refuse(n.String(), fmt.Sprintf("the main plugin needs a gateway, and the range %s has none", s.cidr),
+				`set "gateway" to the address that the pods use; a network has one, so a dual-stack network cannot move`)
+		}
+	}
+	switch {
+	case n.sliced && len(n.slices) == 0:
+		plan.Refuse(n.String(), "it has node_slice_size, and no NodeSlicePool gives a slice to a node", "start the node slice controller of whereabouts, or remove node_slice_size")
+	case n.sliced:
+		plan.Note("%s: Allod does not keep a node to its slice; slices without a node stay reserved until --finish", n)
+	}
+}
+
+func (w *world) reviewRange(plan *move.Plan, r *addrRange) {
+	first := r.networks[0]
+	for _, n := range r.networks[1:] {
+		switch {
+		case n.scope != first.scope:
+			plan.Refuse(n.String(), fmt.Sprintf("it shares the range %s with %s under another network_name, and Allod has each address once", r.cidr, first.ref),
+				"give one of the networks another range")
+		case n.gatewayIn(r.cidr) != first.gatewayIn(r.cidr):
+			plan.Refuse(n.String(), fmt.Sprintf("it shares the range %s with %s but not the gateway, and a pool has one gateway", r.cidr, first.ref),
+				"give both networks the same gateway")
+		case !n.moved:
+			plan.Note("%s and %s overlap: new pods of both get any of their addresses, with the mask of %s", first.ref, n.ref, r.cidr)
+		}
+	}
+	if r.has(finished) {
+		plan.Refuse(first.String(), fmt.Sprintf("an earlier move has given addresses of %s to Allod for good", r.cidr),
+			`give the network an "ipam" of type allod that names the pool, or another range`)
+		return
+	}
+	for _, p := range w.foreignPools(r) {
+		plan.Refuse("IPPool "+p.Name+" of Allod", fmt.Sprintf("its range %s overlaps %s, which needs a pool of its own", p.Spec.CIDR, r.cidr),
+			"delete the pool; if an earlier run has made it, use --rollback")
+	}
+	if r.pool != nil && r.pool.Deleting && w.direction != move.Rollback {
+		plan.Refuse("IPPool "+r.name()+" of Allod", "it is being deleted", "use --rollback, and move again")
+	}
+	if gateway := first.gatewayIn(r.cidr); !gateway.IsValid() || r.cidr.Contains(gateway) {
+		if err := r.wanted(true).Validate(); err != nil {
+			plan.Refuse(first.String(), fmt.Sprintf("%s cannot be a pool: %s", r.cidr, strings.ReplaceAll(err.Error(), "\n", "; ")), "give the network another range or gateway")
+		}
+	}
+}
+
+// foreignPools returns the pools that overlap r and are not its own (case X6).
+func (w *world) foreignPools(r *addrRange) []pool.Pool {
+	return where(w.allod.Pools, func(p pool.Pool) bool {
+		return p.Spec.CIDR.Overlaps(r.cidr) && (r.pool == nil || p.Name != r.pool.Name)
+	})
+}
+
+func (w *world) reviewIPPools(plan *move.Plan) {
+	inRange := w.ipPoolsAt(w.moving(), open, closed)
+	for _, p := range w.ipPools {
+		if !slices.Contains(inRange, p) {
+			if p.stage == open && len(p.entries) > 0 && len(w.networks) > 0 {
+				plan.Note("%s is in no network's range and stays with whereabouts, whose reconciler stops while any IPPool is closed", p)
+			}
+			continue
+		}
+		for _, key := range slices.Sorted(maps.Keys(p.unread)) {
+			plan.Refuse(p.String(), fmt.Sprintf("the offset %q of pod %s is no address of %s, or is 2^63 or more, which whereabouts cannot read", key, p.unread[key].Pod, p.written),
+				"delete the pod if it runs, and remove the entry")
+		}
+		if len(p.users) == 0 && p.stage == open {
+			plan.Note("%s overlaps a range, so it is closed too; no NetworkAttachmentDefinition uses it, but a file on a node might", p)
+		}
+	}
+}

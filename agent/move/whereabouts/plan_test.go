@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package whereabouts
+
+import (
+	"net/netip"
+	"strings"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// expectObstacle demands one obstacle. want is a part of "object: what".
+func expectObstacle(t *testing.T, plan move.Plan, want string) {
+	t.Helper()
+	if o := plan.Obstacles; len(o) != 1 || !strings.Contains(o[0].Object+": "+o[0].What, want) || o[0].Action == "" {
+		t.Errorf("want one obstacle with %q, got %+v", want, o)
+	}
+}
+
+func TestObstaclesOfANetwork(t *testing.T) {
+	const two = `"range": "10.2.0.0/24", `
+	for want, text := range map[string]string{
+		"no JSON object":                    conf(`"range": `),
+		"text follows":                      conf(`"range": "10.2.0.0/24"`) + "}",
+		"must occur once":                   `{"type": "flannel", "delegate": ` + conf(`"range": "10.2.0.0/24"`) + `}`,
+		"is no CIDR":                        conf(`"range": "10.2.0.0/33"`),
+		"cannot unmarshal":                  conf(`"range": 10`),
+		"no address besides":                conf(`"range": "10.2.0.0/31"`),
+		"no range":                          conf(`"log_level": "debug"`),
+		"offset of 2^63":                    conf(`"range": "fd00::/48", "range_start": "fd00:0:0:1::"`),
+		"cannot be a pool":                  conf(`"range": "169.254.0.0/24"`),
+		"exclude:":                          conf(two + `"exclude": ["x"]`),
+		"second one of its family":          conf(two + `"ipRanges": [{"range": "10.4.0.0/24"}]`),
+		"the same address":                  conf(two + `"addresses": [{"address": "10.5.0.1/24"}]`),
+		"gateway 10.9.0.1 is outside":       conf(two + `"gateway": "10.9.0.1"`),
+		"needs a gateway":                   strings.Replace(conf(`"range": "10.2.0.0/24"`), "macvlan", "ptp", 1),
+		"plugin would refuse":               conf(two + `"routes": [{"dst": "x"}]`),
+		"must be a prefix length":           conf(two + `"node_slice_size": "big"`),
+		"no NodeSlicePool":                  conf(two + `"node_slice_size": "/28"`),
+		"under another network_name":        conf(`"range": "10.1.0.0/25", "network_name": "blue"`),
+		"with shop/lan but not the gateway": conf(`"range": "10.1.0.0/25"`),
+	} {
+		t.Run(want, func(t *testing.T) {
+			s := newScene(t)
+			s.defineText("other", text)
+			expectObstacle(t, s.plan(move.Forward), want)
+		})
+	}
+}
+
+func TestObstaclesOfTheCluster(t *testing.T) {
+	vm := block.Owner{Namespace: "shop", VM: "stopped"}
+	for _, tc := range []struct {
+		d     move.Direction
+		want  string
+		build func(*scene)
+	}{
+		{move.Forward, "both pod shop/a and pod shop/b", func(s *scene) { s.lan("2=a"); s.pod("a"); s.pod("b", "10.1.0.2") }},
+		{move.Forward, `offset "256"`, func(s *scene) { s.lan("256=a") }},
+		{move.Forward, "names no pod", func(s *scene) { s.lan("2=") }},
+		{move.Forward, "kube-system/bad of whereabouts", func(s *scene) { s.ipPool("bad", "x") }},
+		{move.Forward, "node n2", func(s *scene) { s.pod("a", "10.1.0.2").node = "n2" }},
+		{move.Forward, "strictAffinity", func(s *scene) { s.allod.Config = &datastore.Config{StrictAffinity: true, AutoAllocateBlocks: true} }},
+		{move.Forward, "autoAllocateBlocks", func(s *scene) { s.allod.Config = &datastore.Config{} }},
+		{move.Forward, "being deleted", func(s *scene) { s.pools(true); s.allod.Pools[0].Deleting = true }},
+		{move.Forward, "for good", func(s *scene) { s.advance(finished) }},
+		{move.Finish, "it is closed, not moved", func(s *scene) { s.pools(true); s.advance(closed) }},
+		{move.Finish, "a rollback is under way", func(s *scene) { s.moved(); s.direction = move.Rollback }},
+		{move.Finish, "has not recorded", func(s *scene) { s.moved(); s.pod("a", "10.1.0.2") }},
+		{move.Rollback, "knows only pods", func(s *scene) { s.moved(); s.allocate("10.1.0.2", vm) }},
+		{move.Rollback, "can record its address", func(s *scene) { s.sliced(); s.moved(); s.pod("a"); s.allocate("10.3.0.200", owner("a")) }},
+		{move.Rollback, "IPPool split of Allod", func(s *scene) { s.moved(); s.allod.Pools[0].Name = "split" }},
+		{move.Rollback, "annotation " + configKey, func(s *scene) { s.moved(); annotate(s.definitions[0], configKey, "{}") }},
+		{move.Rollback, "no way back", func(s *scene) { s.moved(); s.direction, s.definitions, s.ipPoolObjects = "", nil, nil }},
+	} {
+		t.Run(tc.want, func(t *testing.T) {
+			s := newScene(t)
+			tc.build(s)
+			expectObstacle(t, s.plan(tc.d), tc.want)
+		})
+	}
+}
+
+func TestX6PoolOfAllodOverlaps(t *testing.T) {
+	s := newScene(t)
+	s.allod.Pools = []pool.Pool{{Name: "mine", Spec: pool.Spec{CIDR: prefix("10.0.0.0/8"), BlockSize: 28}}}
+	expectObstacle(t, s.plan(move.Forward), "IPPool mine of Allod: its range 10.0.0.0/8 overlaps")
+}
+
+func TestX21PodHasTheGatewaysAddress(t *testing.T) {
+	s := newScene(t)
+	s.lan("1=first")
+	s.pod("first", "10.1.0.1")
+	expectObstacle(t, s.plan(move.Forward), "pod shop/first: it has 10.1.0.1, the gateway")
+}
+
+func TestX4X9OnlyMissingStepsArePlanned(t *testing.T) {
+	s := newScene(t)
+	s.lan()
+	for _, step := range []struct {
+		do   func()
+		want string // the first word of each step
+	}{
+		{func() {}, "record create book close book enable name"},
+		{func() { s.pools(true) }, "book close book enable name"},
+		{func() { s.advance(closed) }, "book enable name"},
+		{func() { s.advance(booked) }, "enable name"},
+		{func() { s.pools(false) }, "name"},
+		{s.moved, ""},
+		{func() { s.direction = move.Rollback }, "disable write delete open name remove record create book close book enable name"},
+	} {
+		step.do()
+		plan := s.plan(move.Forward)
+		equal(t, "obstacles", plan.Obstacles)
+		equal(t, "steps", texts(plan.Steps, func(s move.Step) string { return strings.Fields(s.Text)[0] }), strings.Fields(step.want)...)
+	}
+}
+
+func TestOverlappingRangesBecomeOnePool(t *testing.T) {
+	s := newScene(t)
+	s.definitions = nil
+	s.define("low", `"range": "10.1.0.8-10.1.0.63/25"`)
+	s.define("high", `"range": "10.1.0.128-10.1.0.191/24"`)
+	s.sliced()
+	w := s.world()
+	equal(t, "pools", texts(w.ranges, (*addrRange).name), "whereabouts-10.1.0.0-24", "whereabouts-10.3.0.0-24")
+	reserved := func(i int, wayBack bool) []string {
+		return texts(w.ranges[i].reservation(wayBack).CIDRs, netip.Prefix.String)
+	}
+	equal(t, "reserved", reserved(0, true), "10.1.0.0/29", "10.1.0.64/26", "10.1.0.192/26")
+	equal(t, "reserved with slices", reserved(1, true), "10.3.0.0/32", "10.3.0.128/25")
+	equal(t, "reserved after the finish", reserved(1, false), "10.3.0.0/32", "10.3.0.255/32")
+}
+
+func TestX10EntriesStayUntilTheyAreReplacedByAllods(t *testing.T) {
+	s := newScene(t)
+	s.lan("2=old", "3=web-0")
+	s.ipPool("wide", "10.1.0.0/23", "300=outside")
+	s.moved()
+	equal(t, "after the move", entriesOf(t, s.ipPoolObjects), "10.1.0.0-24 10.1.0.2 shop/old", "10.1.0.0-24 10.1.0.3 shop/web-0", "wide 10.1.1.44 shop/outside")
+	s.pod("old")
+	s.pod("web-0").uid = "another"
+	s.pod("young")
+	s.allocate("10.1.0.2", owner("old"))
+	s.allocate("10.1.0.3", owner("web-0"))
+	s.allocate("10.1.0.70", owner("young"))
+	s.ipPoolObjects, _ = s.world().handedBack(s.allod.Blocks)
+	want := []string{"10.1.0.0-24 10.1.0.2 shop/old", "10.1.0.0-24 10.1.0.70 shop/young", "wide 10.1.1.44 shop/outside"}
+	equal(t, "handed back", entriesOf(t, s.ipPoolObjects), want...)
+	if again, _ := s.world().handedBack(s.allod.Blocks[1:]); len(again) > 0 {
+		t.Errorf("after the deletion of a block the entries are %v: breaks INV-2", entriesOf(t, again))
+	}
+}
+
+func TestRollbackMakesDeletedIPPoolsAnew(t *testing.T) {
+	s := newScene(t)
+	s.moved()
+	s.pools(true)
+	s.ipPoolObjects = nil
+	s.silent = []string{"n1"}
+	s.allocate("10.1.0.2", owner("forced"))
+	objects, _ := s.world().handedBack(s.allod.Blocks)
+	equal(t, "handed back", entriesOf(t, objects), "10.1.0.0-24 10.1.0.2 shop/forced")
+}
+
+func TestReservationsFitAfterARollback(t *testing.T) {
+	s := newScene(t)
+	s.lan("2=a", "3=b", "4=deleted", "5=c")
+	s.advance(returned)
+	for _, name := range []string{"a", "b", "c"} {
+		s.pod(name)
+	}
+	s.pod("no-entry", "10.1.0.6")
+	for name, pod := range map[string]string{"10.1.0.2": "a", "10.1.0.6": "no-entry", "10.9.0.2": "elsewhere"} {
+		s.guard(name, pod)
+	}
+	s.guard("10.1.0.3", "earlier")
+	s.guard("10.1.0.4", "deleted")
+	pools, stale, missing := s.world().reopened()
+	equal(t, "entries", entriesOf(t, pools), "10.1.0.0-24 10.1.0.2 shop/a", "10.1.0.0-24 10.1.0.3 shop/b", "10.1.0.0-24 10.1.0.5 shop/c")
+	equal(t, "stale", texts(stale, (*unstructured.Unstructured).GetName), "10.1.0.3", "10.1.0.4")
+	equal(t, "missing", texts(missing, (*unstructured.Unstructured).GetName), "10.1.0.3", "10.1.0.5")
+}

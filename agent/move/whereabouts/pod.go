@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package whereabouts
+
+import (
+	"cmp"
+	"encoding/json"
+	"net/netip"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/allod/allod/ipam/block"
+)
+
+const (
+	networkStatusKey = "k8s.v1.cni.cncf.io/network-status"
+	// staticUIDKey is on a mirror pod. It has the UID that CNI plugins get for the static pod.
+	staticUIDKey = "kubernetes.io/config.hash"
+)
+
+// pod is a pod that may have a sandbox: it has a node, and has not ended.
+type pod struct {
+	ref
+	uid, node   string
+	terminating bool
+	reports     []report
+	unread      bool // its network-status does not parse
+}
+
+// report is an address in the network-status of a pod.
+type report struct {
+	network string // namespace/name of a NetworkAttachmentDefinition, or a name alone
+	ifName  string
+	addr    netip.Addr
+}
+
+// podOf returns nil for a pod without a sandbox. A static pod starts again after its end.
+func podOf(o *corev1.Pod) *pod {
+	static := o.Annotations[staticUIDKey]
+	if ended := o.Status.Phase == corev1.PodSucceeded || o.Status.Phase == corev1.PodFailed; o.Spec.NodeName == "" || ended && static == "" {
+		return nil
+	}
+	reports, err := parseNetworkStatus(o.Annotations[networkStatusKey])
+	return &pod{
+		ref: ref{o.Namespace, o.Name}, uid: cmp.Or(static, string(o.UID)), node: o.Spec.NodeName,
+		terminating: o.DeletionTimestamp != nil, reports: reports, unread: err != nil,
+	}
+}
+
+func isAgent(o *corev1.Pod) bool {
+	return o.Labels["app.kubernetes.io/name"] == "allod" && o.Labels["app.kubernetes.io/component"] == "node" && o.Status.Phase == corev1.PodRunning
+}
+
+// parseNetworkStatus returns the readable addresses, also with an error.
+func parseNetworkStatus(text string) (reports []report, err error) {
+	if text = strings.TrimSpace(strings.TrimPrefix(text, "\ufeff")); text == "" {
+		return nil, nil
+	}
+	var networks []struct {
+		Name, Interface string
+		IPs             []string
+	}
+	err = json.Unmarshal([]byte(text), &networks)
+	for _, n := range networks {
+		for _, ip := range n.IPs {
+			ip, _, _ = strings.Cut(ip, "/")
+			a, addrErr := parseAddr(ip)
+			if err = cmp.Or(err, addrErr); addrErr == nil {
+				reports = append(reports, report{n.Name, n.Interface, a})
+			}
+		}
+	}
+	return reports, err
+}
+
+// reportOf returns the report of an address.
+func (p *pod) reportOf(a netip.Addr) (r report, ok bool) {
+	if i := slices.IndexFunc(p.reports, func(r report) bool { return r.addr == a }); i >= 0 {
+		return p.reports[i], true
+	}
+	return report{}, false
+}
+
+// hasOther reports whether the pod shows another address of cidr instead of a. ifName "" is any interface.
+func (p *pod) hasOther(a netip.Addr, ifName string, cidr netip.Prefix) bool {
+	_, shown := p.reportOf(a)
+	return !shown && slices.ContainsFunc(p.reports, func(r report) bool { return cidr.Contains(r.addr) && (ifName == "" || r.ifName == ifName) })
+}
+
+// podOf returns the pod that o names, or nil. A pod with the same name and another UID is another pod.
+func (w *world) podOf(o block.Owner) *pod {
+	if p := w.pods[o.Namespace+"/"+o.Pod]; p != nil && (o.PodUID == "" || o.PodUID == p.uid) {
+		return p
+	}
+	return nil
+}
+
+// shows reports whether the network-status of the pod with this name has the address.
+func (w *world) shows(name string, a netip.Addr) bool {
+	p := w.pods[name]
+	return p != nil && slices.ContainsFunc(p.reports, func(r report) bool { return r.addr == a })
+}
+
+// silentNode returns a node that is not Ready, or "". Such a node may run a pod that was deleted by force
+// (INV-2). node is the pod's node, or "" if that is unknown.
+func (w *world) silentNode(node string) string {
+	if i := slices.IndexFunc(w.silent, func(s string) bool { return node == "" || s == node }); i >= 0 {
+		return w.silent[i]
+	}
+	return ""
+}
+
+// gone reports whether the pod of an allocation no longer runs.
+func (w *world) gone(s block.Slot) bool {
+	return s.Type == block.Workload && s.Active.Pod != "" && w.podOf(s.Active) == nil && w.silentNode(s.Active.Node) == ""
+}

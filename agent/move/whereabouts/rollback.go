@@ -1,0 +1,333 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package whereabouts
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+)
+
+func (s *Source) planRollback(w *world) move.Plan {
+	plan := move.Plan{Done: "whereabouts serves its ranges again"}
+	pools, reservations := w.leftovers()
+	closedPools, saved := where(w.ipPools, (*ipPool).reversible), w.saved()
+	if w.direction == "" && len(pools)+len(reservations)+len(closedPools)+len(saved)+len(w.damaged) == 0 {
+		if plan.Done = "no move from whereabouts is under way"; slices.ContainsFunc(w.ranges, (*addrRange).kept) {
+			plan.Refuse("the move", "it is finished, and has no way back", "give the network a new range of whereabouts, and restart its pods")
+		}
+		return plan
+	}
+	w.reviewRollback(&plan)
+	t := steps{s, &plan, move.Rollback}
+	if w.direction != move.Rollback {
+		t.turn("record the rollback in the IPAMConfiguration")
+	}
+	if len(w.disabledPools()) > 0 {
+		t.add("disable the pools; new pods wait from now on", withoutPods, func(ctx context.Context, w *world) error { return s.apply(ctx, w.disabledPools()) })
+	}
+	if len(pools) > 0 {
+		t.add("write Allod's allocations into the closed IPPools, and delete Allod's blocks", withoutPods, s.handBack)
+	}
+	if len(pools)+len(reservations) > 0 {
+		t.add("delete the pools and their reservations", withoutPods, s.deletePools)
+	}
+	if len(closedPools) > 0 || slices.ContainsFunc(w.returning(), (*addrRange).served) {
+		t.add("open the IPPools of whereabouts", withPods, s.reopen)
+	}
+	if len(saved) > 0 {
+		t.add("name whereabouts in the NetworkAttachmentDefinitions; new pods start again", withoutPods, func(ctx context.Context, w *world) error {
+			return s.put(ctx, definitions, w.withoutSaved(restored))
+		})
+	}
+	t.end()
+	return plan
+}
+
+// returning returns the ranges with a pool that a rollback deletes.
+func (w *world) returning() []*addrRange {
+	return where(w.ranges, func(r *addrRange) bool { return r.pool != nil && !r.kept() })
+}
+
+// leftovers names the pools and the reservations that a rollback deletes.
+func (w *world) leftovers() (pools, reservations []string) {
+	for _, r := range where(w.ranges, func(r *addrRange) bool { return !r.kept() }) {
+		if r.pool != nil {
+			pools = append(pools, r.name())
+		}
+		if w.reserved(r) != nil {
+			reservations = append(reservations, r.name())
+		}
+	}
+	return pools, reservations
+}
+
+func (w *world) disabledPools() (objects []v1alpha1.Object) {
+	for _, r := range where(w.returning(), (*addrRange).enabled) {
+		objects = append(objects, v1alpha1.FromPool(r.wanted(true)))
+	}
+	return objects
+}
+
+// saved returns the NetworkAttachmentDefinitions with a saved configuration.
+func (w *world) saved() []*unstructured.Unstructured {
+	return where(w.definitions, func(o *unstructured.Unstructured) bool {
+		_, ok := o.GetAnnotations()[configKey]
+		return ok
+	})
+}
+
+// withoutSaved returns the objects of saved without their annotation. config returns their spec.config.
+func (w *world) withoutSaved(config func(now, original string) string) (objects []*unstructured.Unstructured) {
+	for _, o := range w.saved() {
+		o = o.DeepCopy()
+		_ = unstructured.SetNestedField(o.Object, config(configOf(o), o.GetAnnotations()[configKey]), "spec", "config") // spec is an object, or missing
+		unstructured.RemoveNestedField(o.Object, "metadata", "annotations", configKey)
+		objects = append(objects, o)
+	}
+	return objects
+}
+
+func (w *world) reviewRollback(plan *move.Plan) {
+	plan.Obstacles = append(plan.Obstacles, w.damaged...)
+	w.refuseUnreadable(plan)
+	_, obstacles := w.handedBack(w.allod.Blocks)
+	plan.Obstacles = append(plan.Obstacles, obstacles...)
+	for _, r := range where(w.moving(), func(r *addrRange) bool { return r.has(closed, booked, returned) }) {
+		for _, p := range w.foreignPools(r) {
+			if !slices.ContainsFunc(w.returning(), func(o *addrRange) bool { return o.name() == p.Name }) {
+				plan.Refuse("IPPool "+p.Name+" of Allod", fmt.Sprintf("it overlaps %s, so Allod and whereabouts would both hand out its addresses", r.cidr), "delete the pool")
+			}
+		}
+	}
+}
+
+// handedBack returns the IPPools that change when they get the allocations of the blocks. The first write of
+// an IPPool replaces its outdated entries. Later writes only add entries, because some blocks are deleted by then.
+func (w *world) handedBack(blocks []snapshot.Block) (objects []*unstructured.Unstructured, obstacles []move.Obstacle) {
+	ranges := where(w.returning(), (*addrRange).served)
+	entries := map[*ipPool]map[netip.Addr]entry{}
+	pools := w.ipPoolsAt(ranges, open, closed, booked, returned)
+	for _, p := range pools {
+		entries[p] = map[netip.Addr]entry{}
+		for a, e := range p.entries {
+			if p.stage != booked || !slices.ContainsFunc(ranges, func(r *addrRange) bool { return r.cidr.Contains(a) }) {
+				entries[p][a] = e
+			}
+		}
+	}
+	for _, r := range ranges {
+		for at := range allocated(blocks, r.cidr) {
+			o, homes := at.Slot.Active, r.homes(at.Addr, at.Slot.Active.Network)
+			switch {
+			case w.gone(at.Slot):
+			case o.Pod == "":
+				obstacles = append(obstacles, move.Obstacle{
+					Object: "address " + at.Addr.String(), What: fmt.Sprintf("it belongs to %s, and whereabouts knows only pods", snapshot.OwnerOf(at.Slot)),
+					Action: `start or delete the owner, or use "allod-agent release"`,
+				})
+			case len(homes) == 0:
+				obstacles = append(obstacles, move.Obstacle{Object: "pod " + nameOf(o), What: fmt.Sprintf("no IPPool of whereabouts can record its address %s", at.Addr), Action: "delete the pod"})
+			default:
+				for _, p := range homes {
+					entries[p][at.Addr] = entry{o.ContainerID, nameOf(o), o.IfName}
+				}
+			}
+		}
+	}
+	for _, p := range pools {
+		if p.stage != returned || !maps.Equal(p.entries, entries[p]) {
+			objects = append(objects, p.with(returned, entries[p]))
+		}
+	}
+	return objects, obstacles
+}
+
+// homes returns the IPPools that record an address: those of its network, or else all that can. An
+// OverlappingRangeIPReservation keeps the other IPPools from the address.
+func (r *addrRange) homes(a netip.Addr, networkName string) []*ipPool {
+	all := where(r.ipPools, func(p *ipPool) bool { return p.keyOf(a) != "" })
+	own := where(all, func(p *ipPool) bool {
+		return slices.ContainsFunc(p.users, func(n *network) bool { return n.config.name == networkName })
+	})
+	if len(own) > 0 && !slices.ContainsFunc(r.networks, func(n *network) bool { return !n.guarded }) {
+		return own
+	}
+	return all
+}
+
+// handBack closes Allod. The pools are disabled, but a request may have read them before.
+//
+//   - A request that claims a block has made a pending affinity before it read the pool, and needs that
+//     same object to go on. So the pending affinities are deleted first. The block of a confirmed one exists.
+//   - A request that writes a block makes the deletion of that block fail, and the step begins again.
+//
+// No address is released: such a request could get the address while its pod runs (INV-1).
+func (s *Source) handBack(ctx context.Context, w *world) error {
+	ranges := w.returning()
+	if i := slices.IndexFunc(ranges, (*addrRange).enabled); i >= 0 {
+		return fmt.Errorf("the pool %s was enabled meanwhile", ranges[i].name())
+	}
+	affinityKind, blockKind := v1alpha1.Resource(v1alpha1.KindAffinity), v1alpha1.Resource(v1alpha1.KindBlock)
+	affinities, err := s.list(ctx, affinityKind)
+	if affinities = within(ranges, affinities); err == nil {
+		err = s.remove(ctx, affinityKind, where(affinities, unconfirmed))
+	}
+	if err != nil {
+		return err
+	}
+	objects, err := s.list(ctx, blockKind)
+	if err != nil {
+		return err
+	}
+	objects = within(ranges, objects)
+	blocks, err := blocksOf(objects)
+	if err == nil {
+		err = s.readPods(ctx, &w.facts)
+	}
+	if err != nil {
+		return err
+	}
+	changed, obstacles := w.handedBack(blocks)
+	if err := refusal(slices.Concat(w.damaged, obstacles)); err != nil {
+		return err
+	}
+	if err := s.put(ctx, ipPools, changed); err != nil {
+		return err
+	}
+	if err := s.markDeleted(ctx, ranges); err != nil {
+		return err
+	}
+	if err := s.remove(ctx, blockKind, objects); err != nil {
+		return err
+	}
+	return s.remove(ctx, affinityKind, slices.DeleteFunc(affinities, unconfirmed))
+}
+
+// markDeleted marks the pools as deleted; their finalizers keep them. A node agent takes a missing block for
+// the loss of a restored store, and would book its pods again in a pool that is only disabled.
+func (s *Source) markDeleted(ctx context.Context, ranges []*addrRange) error {
+	kind := v1alpha1.Resource(v1alpha1.KindPool)
+	all, err := s.list(ctx, kind)
+	for _, o := range all {
+		if err != nil || o.GetDeletionTimestamp() != nil || !slices.ContainsFunc(ranges, func(r *addrRange) bool { return r.name() == o.GetName() }) {
+			continue
+		}
+		if !slices.Contains(o.GetFinalizers(), v1alpha1.PoolFinalizer) {
+			o.SetFinalizers(append(o.GetFinalizers(), v1alpha1.PoolFinalizer))
+			if o, err = s.api.Resource(kind).Update(ctx, o, metav1.UpdateOptions{}); err != nil {
+				return fmt.Errorf("add the finalizer of a pool: %w", err)
+			}
+		}
+		err = s.remove(ctx, kind, []*unstructured.Unstructured{o})
+	}
+	return err
+}
+
+func (s *Source) deletePools(ctx context.Context, w *world) error {
+	pools, reservations := w.leftovers()
+	err := s.store.Delete(ctx, pools, reservations)
+	if err == nil {
+		return nil
+	}
+	// The collector may have completed the deletion of a pool first.
+	if now, lookErr := s.look(ctx, withoutPods); lookErr == nil && len(now.returning()) < len(pools) {
+		return s.deletePools(ctx, now)
+	}
+	return err
+}
+
+func unconfirmed(affinity *unstructured.Unstructured) bool {
+	state, _, _ := unstructured.NestedString(affinity.Object, "spec", "state")
+	return state != string(datastore.Confirmed)
+}
+
+// within returns the blocks or affinities in the ranges.
+func within(ranges []*addrRange, objects []*unstructured.Unstructured) []*unstructured.Unstructured {
+	return where(objects, func(o *unstructured.Unstructured) bool {
+		text, _, _ := unstructured.NestedString(o.Object, "spec", "cidr")
+		cidr, _ := netip.ParsePrefix(text)
+		return slices.ContainsFunc(ranges, func(r *addrRange) bool { return r.cidr.Overlaps(cidr) })
+	})
+}
+
+func blocksOf(objects []*unstructured.Unstructured) (blocks []snapshot.Block, err error) {
+	for _, o := range objects {
+		var typed v1alpha1.IPAMBlock
+		var b snapshot.Block
+		text, err := o.MarshalJSON()
+		if err == nil {
+			err = json.Unmarshal(text, &typed)
+		}
+		if err == nil {
+			b.Block, err = typed.Block()
+		}
+		if err != nil {
+			return nil, fmt.Errorf("read block %s: %w", o.GetName(), err)
+		}
+		blocks = append(blocks, b)
+	}
+	return blocks, nil
+}
+
+func (s *Source) reopen(ctx context.Context, w *world) error {
+	if ranges := w.returning(); len(ranges) > 0 {
+		return fmt.Errorf("the pool %s still exists", ranges[0].name())
+	}
+	pools, stale, missing := w.reopened()
+	if err := s.remove(ctx, guardKind, stale); err != nil {
+		return err
+	}
+	if err := s.put(ctx, guardKind, missing); err != nil {
+		return err
+	}
+	return s.put(ctx, ipPools, pools)
+}
+
+// reopened returns the closed IPPools, open and without the entries of ended pods: whereabouts has ignored
+// their DELs. stale and missing make the OverlappingRangeIPReservations fit these entries.
+func (w *world) reopened() (pools, stale, missing []*unstructured.Unstructured) {
+	want := map[ref]entry{}
+	for _, p := range where(w.ipPools, (*ipPool).reversible) {
+		entries := maps.Clone(p.entries)
+		maps.DeleteFunc(entries, func(_ netip.Addr, e entry) bool { return e.Pod != "" && w.pods[e.Pod] == nil && w.silentNode("") == "" })
+		pools = append(pools, p.with(open, entries))
+		for _, n := range where(p.users, func(n *network) bool { return n.guarded }) {
+			for a, e := range entries {
+				want[ref{p.namespace, objectName(n.scope, "", a.String())}] = entry{Pod: e.Pod, IfName: e.IfName}
+			}
+		}
+	}
+	for _, r := range where(w.moving(), func(r *addrRange) bool { return r.has(closed, booked, returned) }) {
+		for _, g := range w.guards(r) {
+			e, wanted := want[refOf(g.object)]
+			// An IPPool that is open already may have made the reservation after the IPPools were read.
+			inOpen := slices.ContainsFunc(r.ipPools, func(p *ipPool) bool { return p.stage == open && p.cidr.Contains(g.addr) })
+			if wanted && e.Pod == g.Pod {
+				delete(want, refOf(g.object))
+			} else if wanted || !inOpen && !w.shows(g.Pod, g.addr) {
+				stale = append(stale, g.object)
+			}
+		}
+	}
+	for _, r := range slices.SortedFunc(maps.Keys(want), func(a, b ref) int {
+		return slices.Compare([]string{a.namespace, a.name}, []string{b.namespace, b.name})
+	}) {
+		o, spec := newObject(guardKind, "OverlappingRangeIPReservation", r), want[r].object()
+		delete(spec, "id")
+		o.Object["spec"] = spec
+		missing = append(missing, o)
+	}
+	return pools, stale, missing
+}

@@ -1,0 +1,289 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package whereabouts moves the networks of the IPAM plugin whereabouts to Allod, and back. No pod restarts.
+//
+// An IPPool of whereabouts is closed by a spec.range that does not parse: whereabouts reads the range
+// before each allocation, and writes by compare-and-swap. Allod is closed by deleting its blocks, each at
+// the version whose allocations are in a closed IPPool. So no step depends on a clock.
+//
+// The methods of world decide, and do no I/O. The methods of Source read and write.
+package whereabouts
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/client-go/dynamic"
+	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/pager"
+	"k8s.io/client-go/util/retry"
+
+	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/gc/snapshot"
+)
+
+var (
+	kinds       = schema.GroupVersion{Group: "whereabouts.cni.cncf.io", Version: "v1alpha1"}
+	ipPools     = kinds.WithResource("ippools")
+	slicePools  = kinds.WithResource("nodeslicepools")
+	guardKind   = kinds.WithResource("overlappingrangeipreservations")
+	definitions = schema.GroupVersionResource{Group: "k8s.cni.cncf.io", Version: "v1", Resource: "network-attachment-definitions"}
+)
+
+// Source is whereabouts in one cluster. It implements [move.Source].
+type Source struct {
+	api      dynamic.Interface
+	core     corev1client.CoreV1Interface
+	store    move.Store
+	records  move.Records
+	progress func(format string, args ...any)
+}
+
+// New returns the source of a cluster, and makes no call. store is Allod's side of the same cluster.
+// Long steps call progress with a running count.
+func New(cfg *rest.Config, store move.Store, progress func(format string, args ...any)) (*Source, error) {
+	api, err := dynamic.NewForConfig(cfg)
+	if err != nil {
+		return nil, err
+	}
+	cfg = rest.CopyConfig(cfg)
+	cfg.ContentType = runtime.ContentTypeProtobuf
+	core, err := corev1client.NewForConfig(cfg)
+	if err != nil {
+		return nil, err
+	}
+	return &Source{api: api, core: core, store: store, records: move.Records{API: api}, progress: progress}, nil
+}
+
+// Plan implements [move.Source].
+func (s *Source) Plan(ctx context.Context, r move.Request) (move.Plan, error) {
+	if len(r.Nodes) > 0 {
+		return move.Plan{}, ErrNodes
+	}
+	w, err := s.look(ctx, withPods)
+	if err != nil {
+		return move.Plan{}, err
+	}
+	if w.direction == move.Finish && r.Direction != move.Finish {
+		var plan move.Plan
+		plan.Refuse("the move", "--finish has begun, and cannot be turned around", fmt.Sprintf("run %q", move.Finish.Command(move.Whereabouts)))
+		return plan, nil
+	}
+	switch r.Direction {
+	case move.Rollback:
+		return s.planRollback(w), nil
+	case move.Finish:
+		return s.planFinish(w), nil
+	}
+	plan := s.planForward(w)
+	if objects := w.newPools(); len(plan.Obstacles) == 0 && len(objects) > 0 {
+		err = s.store.Apply(ctx, true, objects...)
+	}
+	return plan, err
+}
+
+// ErrNodes is the answer to a request for single nodes.
+var ErrNodes = errors.New("a range of whereabouts moves as a whole, because all nodes allocate from it; leave out --node")
+
+// depth says how much a look reads.
+type depth bool
+
+const (
+	withPods    depth = true // also nodes and OverlappingRangeIPReservations
+	withoutPods depth = false
+)
+
+// steps adds the steps of one direction to a plan.
+type steps struct {
+	s    *Source
+	plan *move.Plan
+	d    move.Direction
+}
+
+// add adds a step that looks at the cluster anew and then calls do. If an object has changed between the
+// look and a write, the step begins again. The step fails if another command has turned the move.
+func (t steps) add(text string, d depth, do func(context.Context, *world) error) {
+	rival := func(err error) bool { return apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) }
+	t.plan.Add(text, func(ctx context.Context) error {
+		return retry.OnError(wait.Backoff{Steps: 30, Duration: 10 * time.Millisecond, Jitter: 5}, rival, func() error {
+			w, err := t.s.look(ctx, d)
+			if err == nil {
+				err = t.s.records.Expect(ctx, move.Whereabouts, t.d)
+			}
+			if err != nil {
+				return err
+			}
+			return do(ctx, w)
+		})
+	})
+}
+
+func (t steps) turn(text string) {
+	t.plan.Add(text, func(ctx context.Context) error { return t.s.records.Turn(ctx, move.Whereabouts, t.d, nil) })
+}
+
+func (t steps) end() {
+	t.plan.Add("remove the record of the move", func(ctx context.Context) error { return t.s.records.End(ctx, move.Whereabouts, t.d, nil) })
+}
+
+// installed reports whether the API server has the kinds of whereabouts. Every account may ask that.
+func (s *Source) installed(ctx context.Context) (bool, error) {
+	err := s.core.RESTClient().Get().AbsPath("/apis", kinds.Group, kinds.Version).SetHeader("Accept", runtime.ContentTypeJSON).Do(ctx).Error()
+	if err != nil && !apierrors.IsNotFound(err) {
+		return false, fmt.Errorf("look for the kinds of whereabouts: %w", err)
+	}
+	return err == nil, nil
+}
+
+func (s *Source) look(ctx context.Context, d depth) (*world, error) {
+	all, err := s.records.All(ctx)
+	if err != nil {
+		return nil, err
+	}
+	f := facts{direction: all[move.Whereabouts].Direction}
+	list := func(kind schema.GroupVersionResource) (objects []*unstructured.Unstructured) {
+		if err == nil {
+			objects, err = s.list(ctx, kind)
+		}
+		return objects
+	}
+	if f.definitions, f.slicePools, f.ipPoolObjects = list(definitions), list(slicePools), list(ipPools); d == withPods {
+		f.guardObjects = list(guardKind)
+	}
+	if err == nil {
+		f.allod, err = s.store.Snapshot(ctx)
+	}
+	if err == nil && d == withPods {
+		err = s.readPods(ctx, &f)
+	}
+	if err != nil {
+		return nil, err
+	}
+	w := newWorld(f)
+	if d == withPods && slices.ContainsFunc(w.ranges, w.lags) {
+		var later snapshot.Snapshot
+		later, err = s.store.Snapshot(ctx)
+		w.later = later.Blocks
+	}
+	return w, err
+}
+
+// each calls fn with every object of a consistent list, page by page.
+func each[T, L runtime.Object](ctx context.Context, list func(context.Context, metav1.ListOptions) (L, error), fn func(T)) error {
+	page := func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) { return list(ctx, o) }
+	return pager.New(page).EachListItem(ctx, metav1.ListOptions{}, func(o runtime.Object) error {
+		item, ok := o.(T)
+		if !ok {
+			return fmt.Errorf("the list has a %T", o)
+		}
+		fn(item)
+		return nil
+	})
+}
+
+// list returns the objects of all namespaces, and none if the kind is not installed.
+func (s *Source) list(ctx context.Context, kind schema.GroupVersionResource) (objects []*unstructured.Unstructured, err error) {
+	err = each(ctx, s.api.Resource(kind).List, func(o *unstructured.Unstructured) { objects = append(objects, o) })
+	if err != nil && !apierrors.IsNotFound(err) {
+		return nil, fmt.Errorf("list %s: %w", kind.GroupResource(), err)
+	}
+	return objects, nil
+}
+
+func (s *Source) readPods(ctx context.Context, f *facts) error {
+	f.pods, f.agents = map[string]*pod{}, map[string]bool{}
+	err := each(ctx, s.core.Pods(metav1.NamespaceAll).List, func(o *corev1.Pod) {
+		f.addPod(o)
+		s.progress("reading pods: %d", len(f.pods))
+	})
+	if err != nil {
+		return fmt.Errorf("list pods: %w", err)
+	}
+	if err := each(ctx, s.core.Nodes().List, f.addNode); err != nil {
+		return fmt.Errorf("list nodes: %w", err)
+	}
+	return nil
+}
+
+func (f *facts) addPod(o *corev1.Pod) {
+	if p := podOf(o); p != nil {
+		f.pods[p.String()] = p
+	}
+	if isAgent(o) {
+		f.agents[o.Spec.NodeName] = true
+	}
+}
+
+func (f *facts) addNode(o *corev1.Node) {
+	for _, c := range o.Status.Conditions {
+		if c.Type == corev1.NodeReady && c.Status != corev1.ConditionTrue {
+			f.silent = append(f.silent, o.Name)
+		}
+	}
+}
+
+func newObject(resource schema.GroupVersionResource, kind string, r ref) *unstructured.Unstructured {
+	o := &unstructured.Unstructured{}
+	o.SetGroupVersionKind(resource.GroupVersion().WithKind(kind))
+	o.SetNamespace(r.namespace)
+	o.SetName(r.name)
+	return o
+}
+
+func annotate(o *unstructured.Unstructured, key, value string) {
+	annotations := o.GetAnnotations()
+	if annotations == nil {
+		annotations = map[string]string{}
+	}
+	annotations[key] = value
+	o.SetAnnotations(annotations)
+}
+
+// put creates the objects without a version, and updates the others by compare-and-swap.
+func (s *Source) put(ctx context.Context, kind schema.GroupVersionResource, objects []*unstructured.Unstructured) (err error) {
+	for i, o := range objects {
+		s.progress("writing %s: %d of %d", kind.Resource, i+1, len(objects))
+		if api := s.api.Resource(kind).Namespace(o.GetNamespace()); o.GetResourceVersion() == "" {
+			_, err = api.Create(ctx, o, metav1.CreateOptions{})
+		} else {
+			_, err = api.Update(ctx, o, metav1.UpdateOptions{})
+		}
+		if err != nil {
+			return fmt.Errorf("write %s %s: %w", o.GetKind(), refOf(o), err)
+		}
+	}
+	return nil
+}
+
+// remove deletes the objects by compare-and-swap.
+func (s *Source) remove(ctx context.Context, kind schema.GroupVersionResource, objects []*unstructured.Unstructured) error {
+	for i, o := range objects {
+		s.progress("deleting %s: %d of %d", kind.Resource, i+1, len(objects))
+		seen := metav1.Preconditions{UID: new(o.GetUID()), ResourceVersion: new(o.GetResourceVersion())}
+		err := s.api.Resource(kind).Namespace(o.GetNamespace()).Delete(ctx, o.GetName(), metav1.DeleteOptions{Preconditions: &seen})
+		if err != nil && !apierrors.IsNotFound(err) {
+			return fmt.Errorf("delete %s %s: %w", o.GetKind(), o.GetName(), err)
+		}
+	}
+	return nil
+}
+
+// refusal is the error of a step that finds obstacles, or nil.
+func refusal(obstacles []move.Obstacle) error {
+	var errs []error
+	for _, o := range obstacles {
+		errs = append(errs, fmt.Errorf("%s: %s: %s", o.Object, o.What, o.Action))
+	}
+	return errors.Join(errs...)
+}

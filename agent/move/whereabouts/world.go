@@ -1,0 +1,331 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package whereabouts
+
+import (
+	"errors"
+	"fmt"
+	"iter"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"go4.org/netipx"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// facts has everything that was read from the cluster. The pods are read last, so the pod of an entry or
+// of an allocation is missing only if the pod has ended.
+type facts struct {
+	direction     move.Direction
+	definitions   []*unstructured.Unstructured
+	ipPoolObjects []*unstructured.Unstructured
+	slicePools    []*unstructured.Unstructured
+	guardObjects  []*unstructured.Unstructured
+	allod         snapshot.Snapshot
+	later         []snapshot.Block // read after the pods, if an address in use seemed to be missing
+	pods          map[string]*pod  // by namespace/name
+	agents        map[string]bool  // nodes with a running agent of Allod
+	silent        []string         // nodes that are not Ready
+}
+
+// world is the meaning of the facts. Its methods are pure.
+type world struct {
+	facts
+	networks []*network
+	ipPools  []*ipPool
+	ranges   []*addrRange    // by address
+	faults   []move.Obstacle // objects that do not parse
+	damaged  []move.Obstacle // those of them that a move has written
+}
+
+// network is a NetworkAttachmentDefinition that uses whereabouts, or did before the move.
+type network struct {
+	ref
+	config
+	object *unstructured.Unstructured
+	moved  bool           // spec.config no longer names whereabouts
+	slices []netip.Prefix // those with a node
+}
+
+func (n *network) String() string { return definitionName(n.ref) }
+
+func definitionName(r ref) string { return "NetworkAttachmentDefinition " + r.String() }
+
+// is reports whether a name in a network-status means n.
+func (n *network) is(name string) bool {
+	return name == n.ref.String() || name == n.ref.name || name == n.config.name
+}
+
+// addrRange is the range of one pool of Allod: the ranges of whereabouts that overlap.
+type addrRange struct {
+	cidr     netip.Prefix
+	networks []*network
+	ipPools  []*ipPool  // all that overlap cidr, whatever their names (case X22)
+	pool     *pool.Pool // nil: it does not exist
+}
+
+func (r *addrRange) name() string { return move.PoolName(move.Whereabouts, r.cidr) }
+
+func newWorld(f facts) *world {
+	w := &world{facts: f}
+	for _, o := range f.definitions {
+		w.addNetwork(o)
+	}
+	for _, o := range f.ipPoolObjects {
+		p, err := parseIPPool(o)
+		if err == nil {
+			w.ipPools = append(w.ipPools, p)
+			continue
+		}
+		w.fault(p.stage != open, move.Obstacle{Object: p.String(), What: err.Error(), Action: "correct the IPPool, or delete it if no pod uses it"})
+	}
+	for _, n := range w.networks {
+		w.expectIPPools(n)
+	}
+	w.group()
+	return w
+}
+
+func (w *world) fault(ours bool, o move.Obstacle) {
+	o.What = strings.ReplaceAll(o.What, "\n", "; ")
+	if w.faults = append(w.faults, o); ours {
+		w.damaged = append(w.damaged, o)
+	}
+}
+
+func configOf(o *unstructured.Unstructured) string {
+	text, _, _ := unstructured.NestedString(o.Object, "spec", "config")
+	return text
+}
+
+func (w *world) addNetwork(o *unstructured.Unstructured) {
+	n := &network{ref: refOf(o), object: o}
+	var err error
+	n.config, err = parseConfig(configOf(o), o.GetName())
+	field, action := "spec.config", "correct the configuration, or delete the object if no pod uses it"
+	if saved, ok := o.GetAnnotations()[configKey]; ok && errors.Is(err, errOtherIPAM) {
+		n.moved, field, action = true, "annotation "+configKey, "restore the annotation: it had the configuration from before the move"
+		n.config, err = parseConfig(saved, o.GetName())
+	}
+	switch {
+	case err == nil:
+		w.networks = append(w.networks, n)
+	case n.moved || !errors.Is(err, errOtherIPAM):
+		w.fault(n.moved, move.Obstacle{Object: n.String(), What: fmt.Sprintf("%s: %v", field, err), Action: action})
+	}
+}
+
+// namespaces returns the namespaces in which whereabouts keeps its records.
+func (w *world) namespaces() []string {
+	found := map[string]bool{}
+	for _, o := range slices.Concat(w.ipPoolObjects, w.slicePools) {
+		found[o.GetNamespace()] = true
+	}
+	if len(found) == 0 {
+		return []string{metav1.NamespaceSystem}
+	}
+	return slices.Sorted(maps.Keys(found))
+}
+
+// expectIPPools notes the IPPools from which n allocates, whether or not they exist (case X22).
+func (w *world) expectIPPools(n *network) {
+	if !n.sliced {
+		for _, namespace := range w.namespaces() {
+			for _, s := range n.spans {
+				w.expect(n, namespace, slice{Range: s.cidr.String()})
+			}
+		}
+		return
+	}
+	name := n.scope
+	if name == "" {
+		name = n.config.name
+	}
+	for _, o := range w.slicePools {
+		var status struct{ Allocations []slice }
+		if o.GetName() != name || decode(o, "status", &status) != nil {
+			continue
+		}
+		for _, s := range status.Allocations {
+			if cidr, err := parseCIDR(s.Range); err == nil && s.Node != "" {
+				n.slices = append(n.slices, cidr.Masked())
+				w.expect(n, o.GetNamespace(), s)
+			}
+		}
+	}
+}
+
+func (w *world) expect(n *network, namespace string, s slice) {
+	r := ref{namespace, objectName(n.scope, s.Node, s.Range)}
+	i := slices.IndexFunc(w.ipPools, func(p *ipPool) bool { return p.ref == r })
+	if i < 0 {
+		cidr, _ := parseCIDR(s.Range)
+		i, w.ipPools = len(w.ipPools), append(w.ipPools, &ipPool{ref: r, written: s.Range, base: cidr.Addr(), cidr: cidr.Masked(), stage: open})
+	}
+	w.ipPools[i].users, w.ipPools[i].node = append(w.ipPools[i].users, n), s.Node
+}
+
+// group forms the ranges. A pool of an earlier command is a range too, even if its networks were deleted.
+func (w *world) group() {
+	var cidrs []netip.Prefix
+	for _, n := range w.networks {
+		for _, s := range n.spans {
+			cidrs = append(cidrs, s.cidr)
+		}
+	}
+	slices.SortFunc(cidrs, netip.Prefix.Compare)
+	for _, cidr := range cidrs {
+		if len(w.ranges) == 0 || !w.ranges[len(w.ranges)-1].cidr.Overlaps(cidr) {
+			w.ranges = append(w.ranges, &addrRange{cidr: cidr})
+		}
+	}
+	for _, r := range w.ranges {
+		for _, n := range w.networks {
+			if slices.ContainsFunc(n.spans, func(s span) bool { return s.cidr.Overlaps(r.cidr) }) {
+				r.networks = append(r.networks, n)
+			}
+		}
+	}
+	for _, p := range w.allod.Pools {
+		if p.Name != move.PoolName(move.Whereabouts, p.Spec.CIDR) || p.Spec.AssignmentMode != pool.Manual {
+			continue
+		}
+		i := slices.IndexFunc(w.ranges, func(r *addrRange) bool { return r.cidr == p.Spec.CIDR })
+		if i < 0 {
+			i, w.ranges = len(w.ranges), append(w.ranges, &addrRange{cidr: p.Spec.CIDR})
+		}
+		w.ranges[i].pool = &p
+	}
+	slices.SortStableFunc(w.ranges, func(a, b *addrRange) int { return a.cidr.Compare(b.cidr) })
+	for _, r := range w.ranges {
+		r.ipPools = where(w.ipPools, func(p *ipPool) bool { return p.cidr.Overlaps(r.cidr) })
+	}
+}
+
+func where[T any](all []T, keep func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(all), func(v T) bool { return !keep(v) })
+}
+
+// moving returns the ranges that networks use.
+func (w *world) moving() []*addrRange {
+	return where(w.ranges, func(r *addrRange) bool { return len(r.networks) > 0 })
+}
+
+// ipPoolsAt returns the IPPools of the ranges that are at one of the stages, each once.
+func (w *world) ipPoolsAt(ranges []*addrRange, stages ...stage) []*ipPool {
+	return where(w.ipPools, func(p *ipPool) bool {
+		return slices.Contains(stages, p.stage) && slices.ContainsFunc(ranges, func(r *addrRange) bool { return r.cidr.Overlaps(p.cidr) })
+	})
+}
+
+// poolOf names the pool for a range of a network.
+func (w *world) poolOf(cidr netip.Prefix) string {
+	return where(w.moving(), func(r *addrRange) bool { return r.cidr.Overlaps(cidr) })[0].name()
+}
+
+// has reports whether an IPPool of r is at one of the stages.
+func (r *addrRange) has(stages ...stage) bool {
+	return slices.ContainsFunc(r.ipPools, func(p *ipPool) bool { return slices.Contains(stages, p.stage) })
+}
+
+// enabled reports whether the pool may be handing out addresses.
+func (r *addrRange) enabled() bool { return r.pool != nil && !r.pool.Spec.Disabled && !r.pool.Deleting }
+
+// served reports whether Allod may have allocations in r of which whereabouts does not know.
+func (r *addrRange) served() bool {
+	moved := slices.ContainsFunc(r.networks, func(n *network) bool { return n.moved })
+	return r.enabled() || r.pool != nil && (moved || r.has(booked, returned, finished))
+}
+
+// kept reports whether r is Allod's for good. Its IPPools are missing once whereabouts is uninstalled.
+func (r *addrRange) kept() bool {
+	return r.has(finished) || len(r.networks) == 0 && !r.has(closed, booked, returned)
+}
+
+func (w *world) serves(r *addrRange) bool {
+	return r.pool != nil && snapshot.Standings(w.allod.Pools)[r.name()].Serves()
+}
+
+// wanted returns the pool for r. A pool that has served keeps its spec, because the operator may have
+// changed it.
+func (r *addrRange) wanted(disabled bool) pool.Pool {
+	spec := pool.Spec{CIDR: r.cidr, AssignmentMode: pool.Manual, AllowedUses: []pool.Use{pool.UseWorkload}}.WithDefaults()
+	if r.pool != nil {
+		spec = r.pool.Spec
+	}
+	if spec.Disabled = disabled; !r.served() && len(r.networks) > 0 {
+		spec.Gateway = pool.Gateway{Addr: r.networks[0].gatewayIn(r.cidr)}
+	}
+	return pool.Pool{Name: r.name(), Spec: spec}
+}
+
+// reservation has the addresses of r that no network hands out. While the way back is open it also has the
+// slices without a node: a joining node gets such a slice with a new, empty IPPool.
+func (r *addrRange) reservation(wayBack bool) pool.Reservation {
+	var b netipx.IPSetBuilder
+	b.AddPrefix(r.cidr)
+	for _, n := range r.networks {
+		var usable, sliced netipx.IPSetBuilder
+		for _, s := range n.spans {
+			usable.AddSet(s.usable)
+		}
+		if n.sliced && wayBack {
+			for _, cidr := range n.slices {
+				sliced.AddPrefix(cidr)
+			}
+			usable.Intersect(setOf(&sliced))
+		}
+		b.RemoveSet(setOf(&usable))
+	}
+	return pool.Reservation{Name: r.name(), CIDRs: setOf(&b).Prefixes()}
+}
+
+func setOf(b *netipx.IPSetBuilder) *netipx.IPSet {
+	set, _ := b.IPSet() // only invalid prefixes cause errors
+	return set
+}
+
+// reserved returns the CIDRs of r's stored reservation.
+func (w *world) reserved(r *addrRange) []netip.Prefix {
+	if i := slices.IndexFunc(w.allod.Reservations, func(v pool.Reservation) bool { return v.Name == r.name() }); i >= 0 {
+		return w.allod.Reservations[i].CIDRs
+	}
+	return nil
+}
+
+// guards returns the OverlappingRangeIPReservations for addresses of r.
+func (w *world) guards(r *addrRange) (out []guard) {
+	for _, o := range w.guardObjects {
+		for _, n := range r.networks {
+			if g, ok := parseGuard(o, n.scope); ok && r.cidr.Contains(g.addr) {
+				out = append(out, g)
+				break
+			}
+		}
+	}
+	return out
+}
+
+// allocated returns the allocations of the blocks in cidr.
+func allocated(blocks []snapshot.Block, cidr netip.Prefix) iter.Seq[snapshot.Place] {
+	return func(yield func(snapshot.Place) bool) {
+		for _, b := range blocks {
+			if !b.CIDR.Overlaps(cidr) {
+				continue
+			}
+			for a, s := range b.All() {
+				if s.State == block.Allocated && cidr.Contains(a) && !yield(snapshot.Place{Addr: a, Block: b, Slot: s}) {
+					return
+				}
+			}
+		}
+	}
+}
