@@ -25,7 +25,7 @@ func migrateCommand() *cobra.Command {
 			return UsageError{Err: errors.New("say what is to be migrated: " + choices)}
 		},
 	}
-	cmd.AddCommand(flannelCommand(), hostLocalCommand(), moveStatusCommand(), renameNodeCommand())
+	cmd.AddCommand(flannelCommand(), hostLocalCommand(), whereaboutsCommand(), moveStatusCommand(), renameNodeCommand())
 	cmd.AddCommand(onnode.Command(), onnode.ProbeCommand())
 	return cmd
 }

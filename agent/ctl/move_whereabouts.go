@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ctl
+
+import (
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/agent/move/whereabouts"
+)
+
+func whereaboutsCommand() *cobra.Command {
+	var r move.Request
+	cmd := &cobra.Command{
+		Use:   move.Whereabouts,
+		Short: "Move the networks of whereabouts to Allod, without restarting a pod",
+		Long: `Move every NetworkAttachmentDefinition that uses whereabouts to Allod. Each range becomes a pool,
+and running pods keep their addresses. New pods of these networks wait for some seconds: whereabouts
+is closed before Allod hands out an address.
+
+--dry-run names all obstacles and changes nothing. The same command again continues after any
+interruption. --rollback works until --finish. The command needs a cluster administrator's
+account. More: docs/from-whereabouts.md.`,
+		Example: `  allod-agent migrate whereabouts --dry-run
+  allod-agent migrate whereabouts
+  allod-agent migrate whereabouts --finish`,
+		PreRunE: func(*cobra.Command, []string) error {
+			if len(r.Nodes) > 0 {
+				return UsageError{Err: whereabouts.ErrNodes}
+			}
+			return nil
+		},
+	}
+	cmd.Flags().StringSliceVar(&r.Nodes, "node", nil, "refused: a range moves as a whole")
+	cmd.Flags().Lookup("node").Hidden = true
+	return moveCommand(cmd, &r, func(st store, p *progress) (move.Source, error) {
+		c, ok := st.(*cluster)
+		if !ok {
+			return nil, UsageError{Err: errors.New("whereabouts keeps its addresses in a cluster, and this is an embedded store; set --kubeconfig")}
+		}
+		return whereaboutsSource(c, p)
+	})
+}
+
+// whereaboutsSource returns whereabouts in the cluster. It makes no call.
+func whereaboutsSource(c *cluster, p *progress) (move.Source, error) {
+	return whereabouts.New(c.cfg, moveStore{c, p}, p.count)
+}
