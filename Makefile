@@ -61,7 +61,8 @@ export PROMRULES := $(TOOLS)/promrules-$(PROM_VER)-$(firstword $(shell cksum tes
 # The kernel of test/kernel/vm: Debian's current one at the first run.
 export ALLOD_KERNEL := $(TOOLS)/kernel-$(firstword $(shell cksum test/kernel/fetch.sh))
 VM := $(TOOLS)/vm
-WHEREABOUTS := $(TOOLS)/whereabouts-$(WHERE_VER)/bin/whereabouts
+# test/kube/whereabouts and test/bench run this plugin.
+export WHEREABOUTS := $(TOOLS)/whereabouts-$(WHERE_VER)/bin/whereabouts
 LINT     := $(TOOLS)/golangci-lint-$(LINT_VER)/bin/golangci-lint
 FUMPT    := $(TOOLS)/gofumpt-$(FUMPT_VER)/bin/gofumpt
 CRDGEN   := $(TOOLS)/controller-gen-$(CRDGEN_VER)/bin/controller-gen
@@ -201,7 +202,7 @@ test-netns: build cni-plugins ## the built plugin under the reference plugins in
 	@$(TIER) -name netns $(SELECT) $(NETNS_PKGS)
 
 .PHONY: test-kube
-test-kube: build cni-plugins etcd kube-apiserver kubectl kube-proxy metallb flannel ## CRDs, store, agents and the pod network on a real API server that the tests start; RUN=regexp selects (root)
+test-kube: build cni-plugins etcd kube-apiserver kubectl kube-proxy metallb flannel whereabouts ## CRDs, store, agents and the pod network on a real API server that the tests start; RUN=regexp selects (root)
 	$(need-cc)
 	$(need-net)
 	@[ "$$(id -u)" = 0 ] || { echo "test-kube makes network namespaces: run it as root" >&2; exit 1; }
@@ -247,7 +248,7 @@ fuzz: ## each fuzz target for FUZZTIME (20s)
 
 .PHONY: bench
 bench: build cni-plugins etcd kube-apiserver whereabouts ## figures of the design, each against another of the same run: ROUNDS (10) of WRITES (100)
-	WHEREABOUTS=$(WHEREABOUTS) go test ./test/bench -count=1 -v -timeout 60m -long -rounds=$(ROUNDS) -writes=$(WRITES)
+	go test ./test/bench -count=1 -v -timeout 60m -long -rounds=$(ROUNDS) -writes=$(WRITES)
 
 .PHONY: soak
 soak: build cni-plugins etcd kube-apiserver ## all CNI verbs at random for SOAK (60s) while agents and API server are killed; ALLOD_SEED repeats (root)
@@ -269,8 +270,12 @@ hammer: build etcd kube-apiserver ## 300 nodes of 30 pods come and go beside two
 hammer-services: build etcd kube-apiserver kubectl ## 1,000 LoadBalancer Services beside two collectors, the leading one killed at its writes; ALLOD_SEED repeats
 	@$(TIER) -name services -timeout 60m -count=1 ./test/kube/loadbalancer -exhaustive
 
+.PHONY: hammer-whereabouts
+hammer-whereabouts: build etcd kube-apiserver whereabouts ## 50 nodes of 30 pods move from the real whereabouts and back, while the command is killed (root)
+	@$(TIER) -name whereabouts -timeout 60m -count=1 ./test/kube/whereabouts -exhaustive
+
 .PHONY: nightly
-nightly: verify lint build cni-plugins kube-apiserver kubectl kube-proxy etcd metallb flannel promrules vm ## long forms: COUNT (5) shuffled runs, CHECKS (10000) rapid checks, 5 min a fuzz target
+nightly: verify lint build cni-plugins kube-apiserver kubectl kube-proxy etcd metallb flannel whereabouts promrules vm ## long forms: COUNT (5) shuffled runs, CHECKS (10000) rapid checks, 5 min a fuzz target
 	$(need-cc)
 	$(need-net)
 	@for dir in cniplugins containerd controllergen etcd flannel flannelcni kubernetes metallb promrules whereabouts; do (cd test/tools/$$dir && go mod tidy -diff); done
@@ -281,14 +286,14 @@ nightly: verify lint build cni-plugins kube-apiserver kubectl kube-proxy etcd me
 	[ -n "$$pkgs" ] || { echo "no test uses rapid" >&2; exit 1; }; \
 	$(TIER) -name rapid -timeout 60m $$pkgs -rapid.checks=$(CHECKS)
 	@$(MAKE) --no-print-directory soak SOAK=10m
-	@$(MAKE) --no-print-directory hammer hammer-services
+	@$(MAKE) --no-print-directory hammer hammer-services hammer-whereabouts
 	@$(MAKE) --no-print-directory kubelet-test
 	@$(MAKE) --no-print-directory fuzz FUZZTIME=5m
 
 ##@ Tools (each built once)
 
 .PHONY: tools
-tools: cni-plugins etcd kube-apiserver kubectl kube-proxy metallb flannel promrules kernel ## all that the tests run beside our own binaries
+tools: cni-plugins etcd kube-apiserver kubectl kube-proxy metallb flannel whereabouts promrules kernel ## all that the tests run beside our own binaries
 
 .PHONY: cni-plugins
 cni-plugins: $(addprefix $(CNI_BIN)/,$(notdir $(CNI_PKGS))) ## the reference CNI plugins, 25 s
@@ -321,7 +326,7 @@ containerd: $(addprefix $(CONTAINERD_BIN)/,containerd containerd-shim-runc-v2 ct
 promrules: $(PROMRULES) ## evaluates alerts with the engine of Prometheus, 1 min
 
 .PHONY: whereabouts
-whereabouts: $(WHEREABOUTS) ## the IPAM plugin of others that `make bench` compares ours with, 2 min
+whereabouts: $(WHEREABOUTS) ## the IPAM plugin from which the tests move, and with which `make bench` compares ours, 2 min
 
 .PHONY: kernel
 kernel: $(ALLOD_KERNEL)/vmlinuz ## Debian's cloud kernel for `make test-kernel`, a download of 30 MB

@@ -47,7 +47,7 @@ func TestNode(t *testing.T) {
 	many.pods = c.pods(agent.node, "many", size.far)
 	agent.start()
 	rivals := []*contender{&agent.contender, &direct.contender, hostLocal(t, agent.pods)}
-	if binary := os.Getenv("WHEREABOUTS"); binary != "" { // it takes long, so only `make bench` sets it
+	if binary := os.Getenv("WHEREABOUTS"); *long && binary != "" { // it takes long
 		rivals = append(rivals, whereabouts(t, binary, agent.node, agent.pods))
 	}
 

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package whereabouts
+
+import (
+	"fmt"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/allod/allod/test/fixture/suite"
+	"github.com/allod/allod/test/kube/lab"
+)
+
+func obstacleSpecs(c *cluster) {
+	define := func(name, ipam string) network {
+		c.define(name, fmt.Sprintf(`{"cniVersion": "1.0.0", "type": "macvlan", "ipam": {"type": "whereabouts", %s}}`, ipam))
+		DeferCleanup(func() error { return c.definitions().Delete(c.ctx, name, metav1.DeleteOptions{}) })
+		return network{name: name}
+	}
+
+	It("names all obstacles at once, and the real run changes nothing either: case X6, case X21", func() {
+		define("typo", `"range": "10.40.0.0/33"`)
+		define("twin", `"range": "10.30.0.0/24", "network_name": "twin"`)
+
+		onGateway := c.newPod(c.nodes[0], define("routed", `"range": "10.50.0.0/24", "gateway": "10.50.0.1"`))
+		onGateway.config = c.configOf(onGateway.network)
+		Expect(c.call("ADD", onGateway, onGateway.config).Err()).To(Succeed())
+		DeferCleanup(func() error {
+			c.end(onGateway)
+			return c.api.Resource(theirs.WithResource("ippools")).Namespace(metav1.NamespaceSystem).Delete(c.ctx, "10.50.0.0-24", metav1.DeleteOptions{})
+		})
+
+		first := c.running()[0]
+		second := c.newPod(c.nodes[0], first.network)
+		second.config = first.config
+		c.show(second, first.result.Addrs()[0].String())
+		DeferCleanup(c.end, second)
+
+		Expect(c.operator.Apply(c.ctx, lab.Manifest("IPPool", "mine", "cidr: 10.10.4.0/24, blockSize: 28"))).To(Succeed())
+		DeferCleanup(func() { suite.Must(c.operator.Must(c.ctx, "", "delete", "ippool/mine")) })
+
+		Expect(c.core.CoreV1().Pods(metav1.NamespaceSystem).Delete(c.ctx, "allod-node-1", *metav1.NewDeleteOptions(0))).To(Succeed())
+		DeferCleanup(c.addAgentPod, "node-1")
+
+		for _, flags := range [][]string{{"--dry-run"}, nil} {
+			r := c.run(run{}, flags...)
+			Expect(r.Exit).To(Equal(1))
+			Expect(r.writes).To(BeEmpty())
+			Expect(r.Stderr).To(ContainSubstring("6 obstacles"), r.Stdout)
+			for _, object := range []string{
+				"NetworkAttachmentDefinition default/typo", "NetworkAttachmentDefinition default/twin", "pod default/" + onGateway.Pod,
+				"address " + first.result.Addrs()[0].String(), "IPPool mine of Allod", "node node-1",
+			} {
+				Expect(r.Stdout).To(ContainSubstring("obstacle " + object + "\n"))
+			}
+		}
+	})
+
+	It("lists the steps and writes nothing", func() {
+		r := c.mustRun(run{}, "--dry-run")
+		Expect(r.Stdout).To(And(ContainSubstring("[7/7]"), ContainSubstring("no obstacle")))
+		Expect(r.writes).To(BeEmpty())
+	})
+
+	It("refuses --node, and --finish before the move", func() {
+		r := c.run(run{}, "--node", c.nodes[0])
+		Expect(r.Exit).To(Equal(2))
+		Expect(r.Stderr).To(ContainSubstring("moves as a whole"))
+		r = c.run(run{}, "--finish")
+		Expect(r.Exit).To(Equal(1))
+		Expect(r.Stdout).To(ContainSubstring("it is waiting, not moved"))
+		Expect(r.writes).To(BeEmpty())
+	})
+}
