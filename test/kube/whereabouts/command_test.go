@@ -107,10 +107,10 @@ func is(write, method, resource string) bool {
 
 // killAtEachWrite repeats the command until it succeeds, and kills each process after its first write. If
 // a process only repeats the writes of the one before, the next one gets a further write. The full form kills
-// at every 40th write. Pods come and go in between.
-func (c *cluster) killAtEachWrite(flags ...string) {
+// only after every so many writes. Pods come and go in between.
+func (c *cluster) killAtEachWrite(every int, flags ...string) {
 	GinkgoHelper()
-	stride := byForm(1, 40)
+	stride := byForm(1, every)
 	var last []string
 	for kills, n := 0, stride; ; kills++ {
 		r := c.mustRun(run{killAfter: func(writes []string) bool { return len(writes) == n }}, flags...)

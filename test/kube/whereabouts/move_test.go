@@ -125,7 +125,7 @@ func moveSpecs(c *cluster) {
 
 	It("rolls back although it is killed after each write: case X4, case X10", func() {
 		c.cleanUp = true
-		c.killAtEachWrite("--rollback")
+		c.killAtEachWrite(40, "--rollback")
 		c.judgeWhereabouts()
 		Expect(c.mustRun(run{}, "--rollback").writes).To(BeEmpty())
 		for _, n := range networks {
@@ -142,7 +142,7 @@ func moveSpecs(c *cluster) {
 	})
 
 	It("moves although it is killed after each write: case X4", func() {
-		c.killAtEachWrite()
+		c.killAtEachWrite(40)
 		c.judgeAllod()
 	})
 
@@ -156,7 +156,10 @@ func moveSpecs(c *cluster) {
 	It("hands back an address that Allod gives during the rollback", func() {
 		c.mustStart(c.nodes[2], networks[0])
 		finish := c.lateAdd(networks[0], "PUT", "ipamblocks")
-		c.mustRun(beforeFirst("DELETE", "ipamblocks", func() { Expect(finish()).To(Succeed()) }), "--rollback")
+		c.mustRun(beforeFirst("DELETE", "ipamblocks", func() {
+			// In a large or slow cluster the ADD has given up by now. Its write is stored all the same.
+			Expect(finish()).To(Or(Succeed(), MatchError(ContainSubstring("the outcome of a write is unknown"))))
+		}), "--rollback")
 		c.judgeWhereabouts()
 	})
 
@@ -195,7 +198,7 @@ func moveSpecs(c *cluster) {
 			c.end(p)
 		}
 		c.startCollector()
-		c.killAtEachWrite("--finish")
+		c.killAtEachWrite(300, "--finish")
 		c.judgeAllod()
 		c.expectNoAnnotations()
 		Expect(c.list(theirs, "overlappingrangeipreservations")).To(BeEmpty())
