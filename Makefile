@@ -94,7 +94,7 @@ KERNEL_PKGS = $$(go list ./test/kernel/... | grep -v '/vm$$')
 HOST_PKGS   = go list ./... | grep -v -P '/kubelet$$|/test/kernel/(?!vm$$)'
 NETNS_PKGS := ./test/netns/... ./test/fixture/... ./test/cri/...
 # The longest packages start first, so that no core is idle at the end.
-KUBE_PKGS   = $(addprefix ./test/kube/,node network movein ctl) $$(go list ./test/kube/... ./test/bench/... | grep -v '/kubelet$$')
+KUBE_PKGS   = $(addprefix ./test/kube/,movein node network whereabouts ctl) $$(go list ./test/kube/... ./test/bench/... | grep -v '/kubelet$$')
 UNIT_PKGS   = $$($(HOST_PKGS) | grep -v -x -F -f <(go list $(NETNS_PKGS) $(KUBE_PKGS) ./test/arch))
 
 # One lost download must not end a run.
@@ -270,6 +270,11 @@ hammer: build etcd kube-apiserver ## 300 nodes of 30 pods come and go beside two
 hammer-services: build etcd kube-apiserver kubectl ## 1,000 LoadBalancer Services beside two collectors, the leading one killed at its writes; ALLOD_SEED repeats
 	@$(TIER) -name services -timeout 60m -count=1 ./test/kube/loadbalancer -exhaustive
 
+.PHONY: hammer-flannel
+hammer-flannel: build cni-plugins etcd kube-apiserver kubectl flannel ## 5 nodes of 20 pods move from the real Flannel and back, killed after every write (root)
+	$(need-net)
+	@$(TIER) -name flannel -timeout 60m -count=1 ./test/kube/movein -exhaustive
+
 .PHONY: hammer-whereabouts
 hammer-whereabouts: build etcd kube-apiserver whereabouts ## 50 nodes of 30 pods move from the real whereabouts and back, while the command is killed (root)
 	@$(TIER) -name whereabouts -timeout 60m -count=1 ./test/kube/whereabouts -exhaustive
@@ -286,7 +291,7 @@ nightly: verify lint build cni-plugins kube-apiserver kubectl kube-proxy etcd me
 	[ -n "$$pkgs" ] || { echo "no test uses rapid" >&2; exit 1; }; \
 	$(TIER) -name rapid -timeout 60m $$pkgs -rapid.checks=$(CHECKS)
 	@$(MAKE) --no-print-directory soak SOAK=10m
-	@$(MAKE) --no-print-directory hammer hammer-services hammer-whereabouts
+	@$(MAKE) --no-print-directory hammer hammer-services hammer-flannel hammer-whereabouts
 	@$(MAKE) --no-print-directory kubelet-test
 	@$(MAKE) --no-print-directory fuzz FUZZTIME=5m
 

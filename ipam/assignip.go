@@ -170,6 +170,9 @@ func (s *search) blockFor(ctx context.Context, p pool.Pool, cidr netip.Prefix) (
 	switch {
 	case errors.Is(err, datastore.ErrNotFound):
 		seen = nil
+		if p.Deleting {
+			return e, fmt.Errorf("%w: IP pool %s is being deleted, and gets no new block", ErrNoPool, p.Name)
+		}
 		if !p.HasBlock(cidr) {
 			return e, fmt.Errorf("%w: the blockSize of IP pool %s was changed meanwhile; repeat the call", ErrContention, p.Name)
 		}

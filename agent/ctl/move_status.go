@@ -87,6 +87,8 @@ func (o *nodeOptions) status(ctx context.Context, name string, st store, p *prog
 	switch name {
 	case move.Flannel, move.HostLocal:
 		source, err = o.source(name, st, p, io.Discard)
+	case move.Whereabouts:
+		source, err = whereaboutsSource(st, p)
 	default:
 		err = fmt.Errorf("this version knows no move from %q", name)
 	}

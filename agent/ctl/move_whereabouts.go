@@ -35,16 +35,14 @@ account. More: docs/from-whereabouts.md.`,
 	}
 	cmd.Flags().StringSliceVar(&r.Nodes, "node", nil, "refused: a range moves as a whole")
 	cmd.Flags().Lookup("node").Hidden = true
-	return moveCommand(cmd, &r, func(st store, p *progress) (move.Source, error) {
-		c, ok := st.(*cluster)
-		if !ok {
-			return nil, UsageError{Err: errors.New("whereabouts keeps its addresses in a cluster, and this is an embedded store; set --kubeconfig")}
-		}
-		return whereaboutsSource(c, p)
-	})
+	return moveCommand(cmd, &r, whereaboutsSource)
 }
 
-// whereaboutsSource returns whereabouts in the cluster. It makes no call.
-func whereaboutsSource(c *cluster, p *progress) (move.Source, error) {
+// whereaboutsSource is an opener.
+func whereaboutsSource(st store, p *progress) (move.Source, error) {
+	c, ok := st.(*cluster)
+	if !ok {
+		return nil, UsageError{Err: errors.New("whereabouts keeps its addresses in a cluster, and this is an embedded store; set --kubeconfig")}
+	}
 	return whereabouts.New(c.cfg, moveStore{c, p}, p.count)
 }

@@ -141,6 +141,7 @@ type Store interface {
 	// store's refusals.
 	Apply(ctx context.Context, rehearse bool, objects ...v1alpha1.Object) error
 	// Delete removes pools, with their unused blocks, and reservations. It refuses a pool with addresses.
+	// An object that does not exist is no error.
 	Delete(ctx context.Context, pools, reservations []string) error
 	// Change calls fn with a client of the store.
 	Change(ctx context.Context, fn func(context.Context, *ipam.Client) error) error

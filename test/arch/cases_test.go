@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-var caseRow = regexp.MustCompile(`(?m)^\| ((?:[RDSECTKL][0-9]+(?:, )?)+) \|`)
+var caseRow = regexp.MustCompile(`(?m)^\| ((?:[RDSECTKLX][0-9]+(?:, )?)+) \|`)
 
 // untested returns the cases in the document that are in none of the texts.
 func untested(document string, texts []string) []string {

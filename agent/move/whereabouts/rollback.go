@@ -237,15 +237,7 @@ func (s *Source) markDeleted(ctx context.Context, ranges []*addrRange) error {
 
 func (s *Source) deletePools(ctx context.Context, w *world) error {
 	pools, reservations := w.leftovers()
-	err := s.store.Delete(ctx, pools, reservations)
-	if err == nil {
-		return nil
-	}
-	// The collector may have completed the deletion of a pool first.
-	if now, lookErr := s.look(ctx, withoutPods); lookErr == nil && len(now.returning()) < len(pools) {
-		return s.deletePools(ctx, now)
-	}
-	return err
+	return s.store.Delete(ctx, pools, reservations)
 }
 
 func unconfirmed(affinity *unstructured.Unstructured) bool {

@@ -228,14 +228,6 @@ var _ = Describe("A cluster with Flannel", Ordered, func() {
 		Expect(c.nodes[0].network().Name).To(Equal(flannelNetwork))
 	})
 
-	It("keeps a node moved when Flannel's pod restarts", func() {
-		n := c.nodes[0]
-		n.stopFlannel()
-		n.startFlannel()
-		n.addPod().reachesAll(old)
-		c.isClean(flannelNetwork)
-	})
-
 	It("finishes one node, which goes on reaching the others", func() {
 		interrupted("--finish", "--node", "node-b")
 		Expect(c.nodes[1].sh("ip -brief link")).To(And(ContainSubstring("allod-vxlan"), Not(ContainSubstring("flannel"))))

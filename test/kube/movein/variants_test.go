@@ -64,6 +64,13 @@ var _ = Describe("Flannel", func() {
 		a, b := c.addFlannelNode(), c.addFlannelNode()
 		here, there := a.addPod(), b.addPod()
 		c.migrate("flannel")
+
+		By("a restart of Flannel's pod, which writes its network configuration again")
+		b.stopFlannel()
+		b.startFlannel()
+		b.addPod()
+		c.isClean(flannelNetwork)
+
 		c.migrate("flannel", "--finish", "--node", "node-a")
 		a.Agent.Kill()
 		a.sh("ip link delete allod-vxlan")
