@@ -25,6 +25,7 @@ func TestMainNetworkOfOthers(t *testing.T) {
 		want       bool
 	}{
 		"Flannel":                 {"10-flannel.conflist", flannel, true},
+		"a move's":                {"10-flannel" + MovedSuffix, shared, true},
 		"Flannel, before ours":    {"05-flannel.conflist", flannel, true},
 		"one plugin, as OVN":      {"10-ovn-kubernetes.conf", `{"cniVersion": "0.4.0", "name": "ovn-kubernetes", "type": "ovn-k8s-cni-overlay", "ipam": {}, "dns": {}}`, true},
 		"a field of its own kind": {"10-odd.conflist", `{"name": "odd", "plugins": [{"type": "odd", "ipam": {"ranges": "all"}}]}`, true},

@@ -188,3 +188,36 @@ func TestAssignFromManyGoroutines(t *testing.T) {
 		t.Errorf("%d blocks still have a queue", n)
 	}
 }
+
+// A pool that is being deleted gets no new block. That is final, so an agent's adoption goes on.
+func TestAddressInUseInAPoolThatIsBeingDeleted(t *testing.T) {
+	w := newWorld(t)
+	w.pool("v4", "10.0.0.0/24", size(26))
+	store := w.mem.Store()
+	store.Pools = deletingPools{store.Pools}
+	_, err := New(store, Options{}).AssignIP(t.Context(), AssignIPRequest{Addr: netip.MustParseAddr("10.0.0.9"), InUse: true, AutoAssignRequest: AutoAssignRequest{
+		Handle: "h", Type: block.Workload, Owner: pod("node-a", "u1", "c1"), Host: pool.Node{Name: "node-a"},
+	}})
+	if !errors.Is(err, ErrNoPool) || len(w.blocks()) > 0 {
+		t.Errorf("%v, with the blocks %v", err, w.blocks())
+	}
+}
+
+// deletingPools shows every pool as marked for deletion.
+type deletingPools struct {
+	datastore.Table[string, pool.Pool]
+}
+
+func (d deletingPools) Get(ctx context.Context, name string) (datastore.Entry[string, pool.Pool], error) {
+	e, err := d.Table.Get(ctx, name)
+	e.Value.Deleting = true
+	return e, err
+}
+
+func (d deletingPools) List(ctx context.Context, q datastore.Query) ([]datastore.Entry[string, pool.Pool], error) {
+	all, err := d.Table.List(ctx, q)
+	for i := range all {
+		all[i].Value.Deleting = true
+	}
+	return all, err
+}

@@ -254,3 +254,12 @@ func BenchmarkPlan(b *testing.B) {
 		tunnel.Plan(c, n)
 	}
 }
+
+// The peers of an inherited link know its MAC address from Flannel's annotations.
+func TestInheritedLinkKeepsItsMAC(t *testing.T) {
+	n := tunneltest.Node(0)
+	n.Inherited = tunnel.MAC{0x0a, 5: 1}
+	plan := tunnel.Plan(tunneltest.Cluster(2), n)
+	wantSame(t, "MAC address of the endpoint", plan.Endpoint.MAC, n.Inherited)
+	wantSame(t, "link is inherited", plan.Links[0].Inherited && plan.Links[0].MAC == n.Inherited, true)
+}

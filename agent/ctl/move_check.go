@@ -23,17 +23,19 @@ func (c *cluster) withMoves(ctx context.Context, s Snapshot, found []audit.Findi
 				}
 			}
 		}
+		var waiting, closed []string
 		for _, part := range status.Parts {
 			switch part.State {
 			case move.Closed:
-				m.Closed = append(m.Closed, part.Name)
+				closed = append(closed, part.Name)
 			case move.Waiting, move.Unknown:
-				m.Waiting = append(m.Waiting, part.Name)
+				waiting = append(waiting, part.Name)
 			default:
 				continue
 			}
 			m.Foreign = append(m.Foreign, part.Ranges...)
 		}
+		m.Waiting, m.Closed = move.FirstFew(waiting), move.FirstFew(closed)
 		for _, d := range status.Differences {
 			if d.Conflict {
 				m.Conflicts = append(m.Conflicts, audit.Conflict{Addr: d.Addr, What: d.Part + ": " + d.What})

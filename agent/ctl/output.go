@@ -13,6 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"sigs.k8s.io/yaml"
+
+	"github.com/allod/allod/agent/move"
 )
 
 // format is the value of the output flag.
@@ -139,13 +141,7 @@ func words(preposition, noun string) string {
 }
 
 // firstFew lists the first names, and counts the rest.
-func firstFew(names []string) string {
-	const most = 5
-	if len(names) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
-	}
-	return strings.Join(names, ", ")
-}
+func firstFew(names []string) string { return move.FirstFew(names) }
 
 func oneLine(err error) string { return strings.ReplaceAll(err.Error(), "\n", "; ") }
 

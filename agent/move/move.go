@@ -151,3 +151,12 @@ type Store interface {
 func PoolName(source string, cidr netip.Prefix) string {
 	return source + "-" + strings.NewReplacer(":", "-", "/", "-").Replace(cidr.String())
 }
+
+// FirstFew lists the first names, and counts the rest.
+func FirstFew(names []string) string {
+	const most = 5
+	if len(names) > most {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+	}
+	return strings.Join(names, ", ")
+}

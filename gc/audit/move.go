@@ -3,10 +3,8 @@
 package audit
 
 import (
-	"fmt"
 	"net/netip"
 	"slices"
-	"strings"
 )
 
 // Move has the facts of a move from another allocator that is under way.
@@ -14,8 +12,8 @@ type Move struct {
 	Source string
 	// Foreign are the ranges in which the store is not the truth, because Allod does not serve them yet.
 	Foreign []netip.Prefix
-	// Waiting and Closed name the nodes or ranges that the old allocator serves, and that nobody serves.
-	Waiting, Closed []string
+	// Waiting and Closed list the nodes or ranges that the old allocator serves, and that nobody serves.
+	Waiting, Closed string
 	Conflicts       []Conflict
 	Unknown         string // why the old allocator's side was not read
 }
@@ -36,25 +34,16 @@ func WithMove(found []Finding, m Move) []Finding {
 	switch {
 	case m.Unknown != "":
 		a.add(MoveUnderWay, object, "the side of %s was not compared: %s", m.Source, m.Unknown)
-	case m.Waiting != nil:
-		a.add(MoveUnderWay, object, "not known to be moved: %s", some(m.Waiting))
+	case m.Waiting != "":
+		a.add(MoveUnderWay, object, "not known to be moved: %s", m.Waiting)
 	default:
 		a.add(MoveUnderWay, object, "it is not finished")
 	}
-	if m.Closed != nil {
-		a.add(MoveInterrupted, object, "neither allocator serves %s", some(m.Closed))
+	if m.Closed != "" {
+		a.add(MoveInterrupted, object, "neither allocator serves %s", m.Closed)
 	}
 	for _, c := range m.Conflicts {
 		a.add(MoveConflict, "address "+c.Addr.String(), "%s", c.What).Addr = c.Addr
 	}
 	return a.findings
-}
-
-// some lists the first names, and counts the rest.
-func some(names []string) string {
-	const most = 5
-	if len(names) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
-	}
-	return strings.Join(names, ", ")
 }

@@ -68,6 +68,9 @@ func TestCasesAreComplete(t *testing.T) {
 	for _, tc := range serviceCases {
 		planted[tc.want] = true
 	}
+	for _, code := range moveCodes {
+		planted[code] = true
+	}
 	for code := range kinds {
 		if !planted[code] {
 			t.Errorf("no case plants %s", code)

@@ -25,6 +25,9 @@ func (p *planner) finish(ctx context.Context) error {
 	if len(nodes) == 0 && p.record.Direction != move.Finish {
 		p.Refuse("move from "+p.source, "no node is moved, or all moved nodes are finished", fmt.Sprintf("run %q first", move.Forward.Command(p.source)))
 	}
+	for _, n := range p.where(func(n *node) bool { return n.chosen && n.State != move.Finished && !p.hasPool(n) }) {
+		p.Note("node %s was never moved, and stays as it is", n.name)
+	}
 	p.refuseNodes(nodes)
 	p.refuseUnmoved(nodes)
 	p.beginFinish()

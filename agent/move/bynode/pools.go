@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -105,18 +104,20 @@ func (p *planner) layOut(nodes []*node) (l layout) {
 func (p *planner) admits(n *node, r hostlocal.Range, want pool.Pool) bool {
 	has, exists := p.stored.Pool(want.Name)
 	object, known := "node "+n.name, len(p.Obstacles)
-	owner := slices.IndexFunc(p.nodes, func(o *node) bool { return o != n && selectorOf(o) == has.Spec.NodeSelector })
+	otherWith := func(selector string) int {
+		return slices.IndexFunc(p.nodes, func(o *node) bool { return o != n && selectorOf(o) == selector })
+	}
 	switch {
-	case p.shared && r.Subnet.Bits() != want.Spec.BlockSize, p.shared && exists && has.Spec.BlockSize != r.Subnet.Bits():
+	case p.shared && exists && has.Spec.BlockSize != r.Subnet.Bits():
 		p.Refuse(object, fmt.Sprintf("its range %s is no block of IPPool %s, whose blocks are /%d", r.Subnet, has.Name, has.Spec.BlockSize),
 			"register the node again with a pod CIDR of that size, or roll the move back and begin anew")
 	case exists && has.Spec.Disabled:
 		p.Refuse("IPPool "+has.Name, "it is disabled", "set disabled to false")
 	case p.shared || p.cluster == nil:
-	case n.Labels[corev1.LabelHostname] == "" || slices.ContainsFunc(p.nodes, func(o *node) bool { return o != n && selectorOf(o) == selectorOf(n) }):
+	case n.Labels[corev1.LabelHostname] == "" || otherWith(selectorOf(n)) >= 0:
 		p.Refuse(object, "its label "+corev1.LabelHostname+" is missing, or another node has the same, so no pool can select it", "give the node a label of its own")
-	case exists && owner >= 0:
-		p.Refuse(object, fmt.Sprintf("its range %s is the pool of node %s", r.Subnet, p.nodes[owner].name), sharedRangeAction)
+	case exists && otherWith(has.Spec.NodeSelector) >= 0:
+		p.Refuse(object, fmt.Sprintf("its range %s is the pool of node %s", r.Subnet, p.nodes[otherWith(has.Spec.NodeSelector)].name), sharedRangeAction)
 	}
 	return len(p.Obstacles) == known
 }
@@ -161,15 +162,11 @@ func (p *planner) refuseSharedRanges(nodes []*node) {
 
 // poolNames lists pools for the text of a step.
 func poolNames(pools []pool.Pool) string {
-	const most = 3
 	var names []string
-	for _, p := range pools[:min(most, len(pools))] {
+	for _, p := range pools {
 		names = append(names, p.Name)
 	}
-	if len(pools) > most {
-		return fmt.Sprintf("IPPool %s and %d more", strings.Join(names, ", "), len(pools)-most)
-	}
-	return "IPPool " + strings.Join(names, ", ")
+	return "IPPool " + move.FirstFew(names)
 }
 
 func (n *node) firstBlocks() (blocks []netip.Prefix) {

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -66,15 +65,11 @@ func (s *Source) planForward(w *world) move.Plan {
 }
 
 func cidrsOf(ranges []*addrRange) string {
-	const most = 5
 	var texts []string
-	for _, r := range ranges[:min(len(ranges), most)] {
+	for _, r := range ranges {
 		texts = append(texts, r.cidr.String())
 	}
-	if len(ranges) > most {
-		texts = append(texts, fmt.Sprintf("%d more", len(ranges)-most))
-	}
-	return strings.Join(texts, ", ")
+	return move.FirstFew(texts)
 }
 
 func (s *Source) apply(ctx context.Context, objects []v1alpha1.Object) error {

@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package bynode
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/agent/move/flannel"
+	"github.com/allod/allod/agent/move/hostlocal"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/tunnel"
+)
+
+// accepting is a store that accepts every rehearsal.
+type accepting struct{ move.Store }
+
+func (accepting) Apply(context.Context, bool, ...v1alpha1.Object) error { return nil }
+
+// plannerFor returns the planner for all nodes of a cluster. Each subnet is a waiting node: a, b and so on.
+func plannerFor(source string, d move.Direction, subnets ...string) *planner {
+	s := &survey{}
+	if source == move.Flannel {
+		s.flannel = &daemonSet{Config: flannel.Config{Networks: []netip.Prefix{netip.MustParsePrefix("10.244.0.0/16")}, Backend: flannel.VXLAN}}
+	}
+	for i, subnet := range subnets {
+		n := &node{name: fmt.Sprintf("%c", 'a'+i), chosen: true, agent: podWith("allod")}
+		n.Labels, n.State, n.Settled = map[string]string{corev1.LabelHostname: n.name}, move.Waiting, true
+		n.Ranges = []hostlocal.Range{hostlocal.RangeOf(netip.MustParsePrefix(subnet))}
+		s.nodes = append(s.nodes, n)
+	}
+	return &planner{Mover: &Mover{source: source, store: accepting{}, cluster: &cluster{}}, survey: s, direction: d, all: true}
+}
+
+func podWith(image string) *corev1.Pod {
+	return &corev1.Pod{Spec: corev1.PodSpec{Containers: []corev1.Container{{Image: image}}}}
+}
+
+// text returns the obstacles of the plan, or else its notes and steps.
+func (p *planner) text() string {
+	if p.Obstacles != nil {
+		return fmt.Sprint(p.Obstacles)
+	}
+	lines := slices.Clone(p.Notes)
+	for _, s := range p.Steps {
+		lines = append(lines, s.Text)
+	}
+	return strings.Join(lines, "\n")
+}
+
+func workloadPool(name, cidr string) pool.Pool {
+	return pool.Pool{Name: name, Spec: pool.Spec{CIDR: netip.MustParsePrefix(cidr), BlockSize: 24, AllowedUses: []pool.Use{pool.UseWorkload}}}
+}
+
+func TestForward(t *testing.T) {
+	two := []string{"10.244.0.0/24", "10.244.1.0/24"}
+	for _, tt := range []struct {
+		name, source string
+		subnets      []string
+		change       func(*planner)
+		want         string
+	}{
+		{"ranges that are blocks", move.Flannel, two, nil, "autoAllocateBlocks: false\ncreate IPPool flannel-10.244.0.0-16\nclaim the ranges of 2 nodes\nnode a: record"},
+		{"ranges larger than a block", move.Flannel, []string{"10.244.0.0/23"}, nil, "IPAMConfiguration\ncreate IPPool flannel-10.244.0.0-23\n"},
+		{"ranges of two sizes", move.Flannel, []string{"10.244.0.0/24", "10.244.1.0/25"}, nil, "IPPool flannel-10.244.0.0-24, flannel-10.244.1.0-25"},
+		{"another pool of pods", move.Flannel, two, func(p *planner) {
+			p.stored.Pools = []pool.Pool{workloadPool("second", "10.9.0.0/16")}
+		}, "IPPool flannel-10.244.0.0-24, flannel-10.244.1.0-24"},
+		{"a late node with another size", move.Flannel, []string{"10.244.0.0/25"}, func(p *planner) {
+			p.stored.Pools = []pool.Pool{workloadPool("flannel-10.244.0.0-16", "10.244.0.0/16")}
+			p.stored.Pools[0].Spec.Gateway.Second = true
+		}, "its range 10.244.0.0/25 is no block"},
+		{"an older collector", move.Flannel, two, func(p *planner) { p.collectors = []corev1.Pod{*podWith("old")} }, "the collector does not run the image"},
+		{"a node's address in the network", move.Flannel, two, func(p *planner) {
+			p.nodes[1].InternalIPs = []netip.Addr{netip.MustParseAddr("10.244.200.1")}
+		}, "its own address 10.244.200.1 lies in"},
+		{"another interface than the InternalIP's", move.Flannel, two, func(p *planner) {
+			p.nodes[0].Flannel = flannel.Node{Backend: flannel.VXLAN, PublicIPs: tunnel.PairOf(netip.MustParseAddr("192.0.2.1"))}
+		}, "--finish will be refused: node a: Flannel sends to [192.0.2.1]"},
+		{"one subnet on two nodes", move.HostLocal, []string{"10.88.0.0/16", "10.88.0.0/16"}, nil, "overlaps the range 10.88.0.0/16 of node a"},
+		{"the subnet of a node that was moved before", move.HostLocal, two, func(p *planner) {
+			p.stored.Pools = []pool.Pool{workloadPool("host-local-10.244.1.0-24", two[1])}
+			p.stored.Pools[0].Spec.NodeSelector, p.nodes[0].chosen = selectorOf(p.nodes[0]), false
+		}, "is the pool of node a"},
+		{"two nodes with one host name", move.HostLocal, two, func(p *planner) { p.nodes[1].Labels = p.nodes[0].Labels }, "another node has the same"},
+		{"X7: a run begins with the last probe", move.HostLocal, two, func(p *planner) {
+			p.nodes[0].State = move.Moved
+		}, "node a: start a pod, and let it reach older pods\nnode b: record"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			p := plannerFor(tt.source, move.Forward, tt.subnets...)
+			if tt.change != nil {
+				tt.change(p)
+			}
+			p.shared = p.fitsBlocks()
+			if err := p.forward(t.Context()); err != nil || !strings.Contains(p.text(), tt.want) {
+				t.Errorf("%v:\n%s\nwant %q", err, p.text(), tt.want)
+			}
+		})
+	}
+}
+
+// A rollback of host-local deletes the pools of moved and of deleted nodes, and no others (INV-2).
+func TestRollbackKeepsThePoolsOfFinishedNodes(t *testing.T) {
+	p := plannerFor(move.HostLocal, move.Rollback, "10.1.0.0/24", "10.2.0.0/24", "10.3.0.0/24")
+	for _, n := range p.nodes {
+		of := p.poolFor(n, n.Ranges[0])
+		p.stored.Pools, p.stored.Reservations = append(p.stored.Pools, of), append(p.stored.Reservations, pool.Reservation{Name: of.Name})
+	}
+	p.stored.Pools = append(p.stored.Pools, workloadPool("own", "10.9.0.0/16"))
+	p.nodes[0].State, p.nodes[1].State, p.nodes = move.Finished, move.Moved, p.nodes[:2]
+	pools, reservations := p.undone()
+	const want = "host-local-10.2.0.0-24, host-local-10.3.0.0-24"
+	if poolNames(pools) != "IPPool "+want || move.FirstFew(reservations) != want {
+		t.Errorf("%s, and the reservations %v", poolNames(pools), reservations)
+	}
+}
+
+// With --node a look is also needed at one node of every other version.
+func TestToLook(t *testing.T) {
+	p := plannerFor(move.Flannel, move.Forward, "10.244.0.0/24", "10.244.1.0/24", "10.244.2.0/24", "10.244.3.0/24")
+	for i, image := range []string{"new", "old", "old", "new"} {
+		p.nodes[i].agent, p.nodes[i].chosen = podWith(image), i == 3
+	}
+	if got := p.toLook(move.Request{Direction: move.Forward}); !slices.Equal(got, []*node{p.nodes[3], p.nodes[1]}) {
+		t.Errorf("%d nodes, the first is %s", len(got), got[0].name)
+	}
+}

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package onnode
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/allod/allod/agent/move"
+)
+
+func TestX15RollbackRestoresAMissingNetwork(t *testing.T) {
+	m := newModel(t.Context(), t, t.TempDir())
+	m.Did = func(string) error {
+		if !exists(m.path("net.conflist")) && !m.allodServes() {
+			t.Error("the node has no network configuration")
+		}
+		return nil
+	}
+	_, err := m.Run(t.Context(), Task{Action: Move})
+	m.must(errors.Join(err, os.Remove(m.path("net.conflist"))))
+	r, err := m.Run(t.Context(), Task{Action: Back})
+	if m.must(err); r.State != move.Waiting {
+		t.Errorf("%+v", r)
+	}
+}
+
+// The pod of a killed command can start after another command has turned the move.
+func TestALateTaskChangesNothing(t *testing.T) {
+	m := newModel(t.Context(), t, t.TempDir())
+	turned := errors.New("turned")
+	m.Expect = func(context.Context, string, move.Direction) error { return turned }
+	m.Did = func(text string) error { return errors.New(text) }
+	if _, err := m.Run(t.Context(), Task{Action: Move}); !errors.Is(err, turned) {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestReportFitsATerminationMessage(t *testing.T) {
+	r := Report{State: move.Waiting, Error: strings.Repeat("ä", 3000), Differences: []move.Difference{{What: "first", Conflict: true}}}
+	for range 70_000 {
+		r.Differences = append(r.Differences, move.Difference{Addr: subnet.Addr(), What: strings.Repeat("x", 80)})
+	}
+	var got Report
+	if text := r.Text(); len(text) > maxReport || json.Unmarshal(text, &got) != nil {
+		t.Fatalf("%d bytes: %s", len(text), text)
+	}
+	if got.State != r.State || !got.Differences[0].Conflict || len(got.Differences)+got.Omitted != len(r.Differences) {
+		t.Errorf("%+v", got)
+	}
+}
+
+func TestOnHost(t *testing.T) {
+	task := Task{Mounts: map[string]string{"/etc/cni/net.d": "/k3s/net.d", "/etc/cni/net.d/allod.d": "/secrets", "/run/containerd": "/run/k0s"}}
+	for path, want := range map[string]string{
+		"/etc/cni/net.d": "/k3s/net.d", "/etc/cni/net.d/allod.d/kubeconfig": "/secrets/kubeconfig", "/run/containerd2/sock": "/run/containerd2/sock", "": "",
+	} {
+		if got := task.onHost(path); got != want {
+			t.Errorf("%q is %q, want %q", path, got, want)
+		}
+	}
+}
