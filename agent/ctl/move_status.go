@@ -41,14 +41,21 @@ It changes neither side. For Flannel and host-local it starts a short-lived pod 
 		Example: `  allod-agent migrate status
   allod-agent migrate status flannel -o json`,
 		ValidArgs: sources,
-		Args:      cobra.MatchAll(cobra.MaximumNArgs(1), cobra.OnlyValidArgs),
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) > 1 || len(args) == 1 && !slices.Contains(sources, args[0]) {
+				return fmt.Errorf("%q is no source: name one of %s", strings.Join(args, " "), strings.Join(sources, ", "))
+			}
+			return nil
+		},
 		RunE: func(cmd *cobra.Command, names []string) error {
 			st, err := open(ds, cmd.ErrOrStderr())
-			if err == nil && len(names) == 0 {
-				names, err = movesUnderWay(cmd.Context(), st)
-			}
 			if err != nil {
-				return diagnosed(st, err)
+				return err
+			}
+			if len(names) == 0 {
+				if names, err = movesUnderWay(cmd.Context(), st); err != nil {
+					return diagnosed(st, err)
+				}
 			}
 			list, p := MoveList{Moves: []move.Status{}}, progressOf(cmd)
 			for _, name := range names {
@@ -110,7 +117,7 @@ func writeMoves(w io.Writer, moves []move.Status) {
 		if m.Direction == "" {
 			fmt.Fprintf(w, "no move from %s is under way\n\n", m.Source)
 		} else {
-			fmt.Fprintf(w, "the move from %s is under way; its last command was %q\n\n", m.Source, m.Direction.Command(m.Source))
+			fmt.Fprintf(w, "the move from %s is under way; its direction is %s\n\n", m.Source, m.Direction)
 		}
 		var parts, differences [][]string
 		for _, p := range m.Parts {

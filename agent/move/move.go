@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package move has what all moves from another allocator share: the plan of a command, the status, and
+// Package move has the common parts of all moves from another allocator: the plan of a command, the status, and
 // the record of a move that is under way. Each allocator is a [Source] in a package below this one.
 // docs/design/moving-in.md has the order of all writes.
 //
@@ -109,8 +109,8 @@ type Part struct {
 	State  State          `json:"state"`
 	Ranges []netip.Prefix `json:"ranges"`
 	InUse  int            `json:"inUse"`            // addresses with a live owner, on either side
-	Booked int            `json:"booked"`           // those of them that Allod has recorded
-	Detail string         `json:"detail,omitempty"` // what the state alone does not tell
+	Booked int            `json:"booked"`           // addresses in use that Allod has recorded
+	Detail string         `json:"detail,omitempty"` // explains the state
 }
 
 // State says which allocator serves a part.

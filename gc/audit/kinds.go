@@ -323,13 +323,13 @@ var kinds = map[Code]advice{
 	},
 	MoveUnderWay: {
 		severity: SeverityNotice,
-		why:      "the old allocator serves the nodes or ranges that are not moved, so their pods are not compared with the store",
-		action:   "go on with the move, or roll it back; \"allod-agent migrate status\" shows both sides",
+		why:      "pods that the old allocator serves are not compared with the store",
+		action:   "go on until the move has ended with --finish, or with --rollback; \"allod-agent migrate status\" shows both sides",
 	},
 	MoveInterrupted: {
 		severity: SeverityProblem,
 		why:      "the old allocator is closed and Allod is not open, so new pods wait there",
-		action:   "nothing if a migrate command runs at this moment; else repeat the last one, which \"allod-agent migrate status\" names",
+		action:   "nothing if a migrate command runs at this moment; else repeat the interrupted one, with the same flags",
 	},
 	MoveConflict: {
 		severity: SeverityProblem,

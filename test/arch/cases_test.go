@@ -14,9 +14,12 @@ import (
 
 var caseRow = regexp.MustCompile(`(?m)^\| ((?:[RDSECTKLX][0-9]+(?:, )?)+) \|`)
 
+// caseName also matches the start of a test's name, as in TestX18EntryIsMissing.
+var caseName = regexp.MustCompile(`\b[A-Z][0-9]+`)
+
 // untested returns the cases in the document that are in none of the texts.
 func untested(document string, texts []string) []string {
-	named := regexp.MustCompile(`\b[A-Z][0-9]+\b`).FindAllString(strings.Join(texts, "\n"), -1)
+	named := caseName.FindAllString(strings.ReplaceAll(strings.Join(texts, "\n"), "func Test", " "), -1)
 	var missing []string
 	for _, m := range caseRow.FindAllStringSubmatch(document, -1) {
 		for c := range strings.SplitSeq(m[1], ", ") {

@@ -23,7 +23,7 @@ func (p *planner) finish(ctx context.Context) error {
 	}
 	nodes := p.where(func(n *node) bool { return n.chosen && n.State != move.Finished && p.hasPool(n) })
 	if len(nodes) == 0 && p.record.Direction != move.Finish {
-		p.Refuse("move from "+p.source, "no node is moved, or all moved nodes are finished", fmt.Sprintf("run %q first", move.Forward.Command(p.source)))
+		p.Refuse(p.name(), "no node is moved, or all moved nodes are finished", fmt.Sprintf("run %q first", p.command(move.Forward)))
 	}
 	for _, n := range p.where(func(n *node) bool { return n.chosen && n.State != move.Finished && !p.hasPool(n) }) {
 		p.Note("node %s was never moved, and stays as it is", n.name)
@@ -35,10 +35,10 @@ func (p *planner) finish(ctx context.Context) error {
 	for _, n := range nodes {
 		p.onNode(n, onnode.Clean, "remove the old network configuration, and the files of ended sandboxes")
 	}
-	p.Done = fmt.Sprintf("%s finished. %q finishes the rest", p.describe(nodes), move.Finish.Command(p.source))
+	p.Done = fmt.Sprintf("%s finished. %q finishes the rest", p.describe(nodes), p.command(move.Finish))
 	if p.all {
 		p.end("remove the record of the move", nil)
-		p.Done = "the move from " + p.source + " is finished"
+		p.Done = "the " + p.name() + " is finished"
 	}
 	return nil
 }
@@ -50,7 +50,7 @@ func (p *planner) refuseUnmoved(nodes []*node) {
 		switch {
 		case p.finishing():
 		case n.State == move.Waiting || n.State == move.Closed:
-			p.Refuse("node "+n.name, fmt.Sprintf("it is not moved, but %s", n.State), fmt.Sprintf("run %q first", move.Forward.Command(p.source)))
+			p.Refuse("node "+n.name, fmt.Sprintf("it is not moved, but %s", n.State), fmt.Sprintf("run %q first", p.command(move.Forward)))
 		case n.Guessed > 0:
 			p.Refuse("node "+n.name, "the runtime does not know the owner of a recorded address", onnode.WaitForOwners)
 		}
@@ -72,6 +72,9 @@ func (p *planner) finishFlannel(ctx context.Context) error {
 	p.refuseOldVersions()
 	p.Obstacles = append(p.Obstacles, p.obstaclesToFinish()...)
 	nodes := p.where(func(n *node) bool { return n.State != move.Finished })
+	for _, n := range p.where(func(n *node) bool { return n.late && !n.Native }) {
+		p.Note("node %s: %s", n.name, lacksNetwork)
+	}
 	p.beginFinish()
 	if err := p.prepare(ctx, nodes); err != nil {
 		return err
@@ -80,7 +83,7 @@ func (p *planner) finishFlannel(ctx context.Context) error {
 	p.enableNetwork(nodes)
 	p.handOver(nodes)
 	if !p.all {
-		p.Done = fmt.Sprintf("the node agent routes the pods of %s. %q finishes the rest", p.describe(p.where(func(n *node) bool { return n.chosen })), move.Finish.Command(p.source))
+		p.Done = fmt.Sprintf("the node agent routes the pods of %s. %q finishes the rest", p.describe(p.where(func(n *node) bool { return n.chosen })), p.command(move.Finish))
 		return nil
 	}
 	if len(p.flannel.Links()) > 1 { // no node may send through a link that another node has removed

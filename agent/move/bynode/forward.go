@@ -38,7 +38,7 @@ func (p *planner) forward(ctx context.Context) error {
 		return err
 	}
 	p.moveNodes(nodes)
-	p.Done = fmt.Sprintf("Allod gives out the addresses of %s. %q goes back, and %q ends the move", p.describe(nodes), move.Rollback.Command(p.source), move.Finish.Command(p.source))
+	p.Done = fmt.Sprintf("Allod gives out the addresses of %s. %q goes back, and %q ends the move", p.describe(nodes), p.command(move.Rollback), p.command(move.Finish))
 	if rest := p.where(func(n *node) bool { return !n.chosen }); len(rest) > 0 {
 		p.Done = fmt.Sprintf(`Allod gives out the addresses of %s. "allod-agent migrate status" shows all nodes`, p.describe(nodes))
 	}
@@ -51,6 +51,8 @@ func (s *survey) where(is func(*node) bool) []*node {
 
 func (p *planner) describe(nodes []*node) string {
 	switch {
+	case p.cluster == nil && p.Network != "":
+		return "network " + p.Network
 	case p.cluster == nil:
 		return "the network"
 	case len(nodes) == 1:
@@ -62,7 +64,7 @@ func (p *planner) describe(nodes []*node) string {
 // refuseNodes adds the obstacles and conflicts of nodes, and notes their other differences.
 func (p *planner) refuseNodes(nodes []*node) {
 	for _, n := range nodes {
-		object := "node " + n.name
+		object := p.describe([]*node{n})
 		p.Obstacles = append(p.Obstacles, n.Obstacles...)
 		others := n.Omitted
 		for _, d := range n.Differences {
@@ -130,7 +132,7 @@ func (p *planner) refuseOldVersions() {
 // allocation, so that no block of a waiting node looks unused (case X1).
 func (p *planner) prepare(ctx context.Context, nodes []*node) error {
 	if p.flannel != nil {
-		nodes = p.where(func(n *node) bool { return !n.Native })
+		nodes = p.where(func(n *node) bool { return !n.Native && !n.late })
 	}
 	l := p.layOut(slices.DeleteFunc(slices.Clone(nodes), func(n *node) bool { return n.State == move.Finished }))
 	if l.terminating != nil {

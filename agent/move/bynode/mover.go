@@ -5,10 +5,10 @@
 package bynode
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/netip"
-	"slices"
 
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/onnode"
@@ -48,6 +48,21 @@ func OnHost(store move.Store, host onnode.Host, o Options) *Mover {
 	return &Mover{Options: o, source: move.HostLocal, store: store, host: &host}
 }
 
+// name and command have the operator's --network.
+func (m *Mover) name() string {
+	if m.Network == "" {
+		return "move from " + m.source
+	}
+	return fmt.Sprintf("move of network %s from %s", m.Network, m.source)
+}
+
+func (m *Mover) command(d move.Direction) string {
+	if m.Network == "" {
+		return d.Command(m.source)
+	}
+	return d.Command(m.source) + " --network " + m.Network
+}
+
 // planner makes the plan of one command.
 type planner struct {
 	*Mover
@@ -66,13 +81,13 @@ func (m *Mover) Plan(ctx context.Context, r move.Request) (move.Plan, error) {
 	p := &planner{Mover: m, survey: s, direction: r.Direction, all: r.Nodes == nil}
 	switch {
 	case s.over(r.Direction) && r.Direction == move.Rollback:
-		p.Refuse("move from "+m.source, "it is finished, and has no way back", "install "+m.source+" anew on drained nodes")
+		p.Refuse(m.name(), "it is finished, and has no way back", "end the pods or containers, and set "+m.source+" up anew")
 	case s.over(r.Direction):
-		p.Done = "the move from " + m.source + " is finished; nothing to do"
+		p.Done = "the " + m.name() + " is finished; nothing to do"
 	case s.obstacles != nil:
 		p.Obstacles = s.obstacles
 	case s.finishing() && r.Direction != move.Finish:
-		p.Refuse("move from "+m.source, "its finish has begun, so it goes neither back nor forward", fmt.Sprintf("run %q, which also moves new nodes", move.Finish.Command(m.source)))
+		p.Refuse(m.name(), "its finish has begun, so it goes neither back nor forward", fmt.Sprintf("complete it with %q", m.command(move.Finish)))
 	case r.Direction == move.Forward:
 		err = p.forward(ctx)
 	case r.Direction == move.Rollback:
@@ -116,7 +131,7 @@ func (p *planner) end(text string, settings map[string]any) {
 
 // onNode adds a step for an action on a node.
 func (p *planner) onNode(n *node, action onnode.Action, text string) {
-	p.step("node "+n.name+": "+text, func(ctx context.Context) error { return p.act(ctx, n, action) })
+	p.step(p.describe([]*node{n})+": "+text, func(ctx context.Context) error { return p.act(ctx, n, action) })
 }
 
 func (p *planner) act(ctx context.Context, n *node, action onnode.Action) error {
@@ -134,23 +149,51 @@ func (m *Mover) run(ctx context.Context, n *node, t onnode.Task) (onnode.Report,
 	return m.cluster.run(ctx, n, t)
 }
 
-// Status implements move.Source.
+// Status implements move.Source. On one host its parts are the networks.
 func (m *Mover) Status(ctx context.Context) (move.Status, error) {
-	s, err := m.survey(ctx, move.Request{})
-	if err != nil {
-		return move.Status{}, err
+	status := move.Status{Source: m.source}
+	networks := []string{m.Network}
+	if m.cluster == nil && m.Network == "" {
+		if all := m.host.Networks(); all != nil {
+			networks = all
+		}
 	}
-	if s.obstacles != nil {
-		o := s.obstacles[0]
-		return move.Status{}, fmt.Errorf("%s: %s; %s", o.Object, o.What, o.Action)
-	}
-	status := move.Status{Source: m.source, Direction: s.record.Direction}
-	for _, n := range s.nodes {
-		status.Parts = append(status.Parts, n.part())
-		status.Differences = append(status.Differences, n.Differences...)
-		if m.cluster == nil && slices.Contains([]move.State{move.Closed, move.Moved}, n.State) {
-			status.Direction = move.Forward
+	for _, network := range networks {
+		one := *m
+		one.Network = network
+		if err := one.addStatus(ctx, &status); err != nil {
+			return move.Status{}, err
 		}
 	}
 	return status, nil
+}
+
+func (m *Mover) addStatus(ctx context.Context, status *move.Status) error {
+	s, err := m.survey(ctx, move.Request{})
+	switch {
+	case err != nil:
+		return err
+	case s.obstacles != nil && s.over(move.Finish): // Flannel's DaemonSet was deleted after the finish
+		for _, n := range s.nodes {
+			status.Parts = append(status.Parts, move.Part{Name: n.name, State: move.Finished, Detail: "not looked at, because Flannel is gone"})
+		}
+		return nil
+	case s.obstacles != nil:
+		return fmt.Errorf("%s: %s; %s", s.obstacles[0].Object, s.obstacles[0].What, s.obstacles[0].Action)
+	}
+	status.Direction = cmp.Or(status.Direction, s.record.Direction)
+	for _, n := range s.nodes {
+		part := n.part()
+		if m.cluster == nil {
+			if part.Name = cmp.Or(m.Network, part.Name); n.State == move.Closed || n.State == move.Moved {
+				status.Direction = move.Forward
+			}
+		}
+		status.Parts = append(status.Parts, part)
+		for _, d := range n.Differences {
+			d.Part = part.Name
+			status.Differences = append(status.Differences, d)
+		}
+	}
+	return nil
 }

@@ -31,7 +31,7 @@ func (p *planner) rollback() {
 	nodes = slices.DeleteFunc(nodes, func(n *node) bool { return n.State == move.Finished })
 	pools, reservations := p.undone()
 	if p.record.Direction == "" && pools == nil && reservations == nil {
-		p.Done = "no move from " + p.source + " is under way; nothing to do"
+		p.Done = "no " + p.name() + " is under way; nothing to do"
 		return
 	}
 	if p.record.Direction != move.Rollback {
@@ -44,14 +44,14 @@ func (p *planner) rollback() {
 	}
 	if !p.all {
 		p.Done = fmt.Sprintf("%s gives out the addresses of %s again. %q moves again, and %q undoes the rest",
-			p.source, p.describe(p.where(func(n *node) bool { return n.chosen })), move.Forward.Command(p.source), move.Rollback.Command(p.source))
+			p.source, p.describe(p.where(func(n *node) bool { return n.chosen })), p.command(move.Forward), p.command(move.Rollback))
 		return
 	}
 	if pools != nil || reservations != nil {
 		p.step("delete the pools and reservations of the move", func(ctx context.Context) error { return p.deletePools(ctx, nodes, pools, reservations) })
 	}
 	p.end("restore the settings of the IPAMConfiguration", nil)
-	p.Done = p.source + " gives out the addresses again, and nothing of the move is left"
+	p.Done = p.source + " gives out the addresses again, and nothing of the " + p.name() + " is left"
 }
 
 // hasPool reports whether a move has made a pool for the node. A node without one was never moved.

@@ -49,6 +49,7 @@ type node struct {
 	agent       *corev1.Pod
 	chosen      bool // the command is for this node
 	outdated    bool // its agent knows no move
+	late        bool // it has joined after the finish began, so Flannel never ran on it
 	onnode.Report
 }
 
@@ -66,6 +67,9 @@ func (n *node) subnets() (subnets []netip.Prefix) {
 func (n *node) asHost() pool.Node { return pool.Node{Name: n.name, Labels: n.Labels} }
 
 func (n *node) part() move.Part {
+	if n.late && !n.Native {
+		return move.Part{Name: n.name, State: move.Unknown, Detail: lacksNetwork}
+	}
 	var details []string
 	for _, o := range n.Obstacles {
 		details = append(details, o.What)
@@ -121,8 +125,16 @@ func (m *Mover) survey(ctx context.Context, r move.Request) (s *survey, err erro
 		return s, nil
 	}
 	s.shared = s.fitsBlocks()
-	return s, m.look(ctx, s, s.toLook(r))
+	err = m.look(ctx, s, s.toLook(r))
+	for _, n := range s.where(func(n *node) bool { return n.late }) {
+		n.Report = onnode.Report{State: move.Finished, Settled: true, Native: n.Native} // nothing of it is in the way
+	}
+	return s, err
 }
+
+// lacksNetwork is the state of a late node that Allod does not serve.
+const lacksNetwork = "it has joined after the finish began, and is not known to have a network; " +
+	"after the finish remove ALLOD_CONFLIST from the ConfigMap, and restart its agent"
 
 // judge notes the ranges and obstacles that the API server shows.
 func (s *survey) judge(n *node) {
@@ -140,8 +152,8 @@ func (s *survey) judge(n *node) {
 		n.Ranges = append(n.Ranges, hostlocal.RangeOf(subnet))
 	}
 	switch {
-	case n.Flannel.Backend == "" && s.finishing(): // the node has joined since
-		n.Report = onnode.Report{State: move.Finished, Native: true, Settled: true}
+	case n.Flannel.Backend == "" && s.finishing():
+		n.late = true
 	case err != nil:
 		n.refuse("start kube-controller-manager with --allocate-node-cidrs and Flannel's network as --cluster-cidr, and register the node again", "%v", err)
 	case n.Flannel.Backend != s.flannel.Backend:
@@ -156,7 +168,7 @@ func (s *survey) toLook(r move.Request) (nodes []*node) {
 	for _, first := range []bool{true, false} {
 		for _, n := range s.nodes {
 			due := n.chosen || s.flannel != nil && r.Direction == move.Finish
-			if n.Obstacles == nil && !n.Native && due == first && (due || s.flannel != nil && !versions[imageOf(n.agent)]) {
+			if n.Obstacles == nil && due == first && (due || s.flannel != nil && !versions[imageOf(n.agent)]) {
 				nodes, versions[imageOf(n.agent)] = append(nodes, n), true
 			}
 		}

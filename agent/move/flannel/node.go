@@ -29,7 +29,7 @@ const (
 	Replaced Stage = "replaced" // the node agent routes, on Flannel's link
 )
 
-// Node is what Flannel has published about a node.
+// Node has the facts in Flannel's annotations of a node.
 type Node struct {
 	Stage   Stage
 	Backend string // "": Flannel has not run on the node

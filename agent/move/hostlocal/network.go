@@ -59,7 +59,7 @@ func (r Range) Unused() []netip.Prefix {
 // rangeText is a range as the configuration has it.
 type rangeText struct{ Subnet, RangeStart, RangeEnd, Gateway string }
 
-// NetworkOf reads host-local's settings. It refuses those that Allod cannot continue.
+// NetworkOf reads host-local's settings. It refuses settings that Allod cannot continue.
 func NetworkOf(c Conflist) (Network, error) {
 	i, object := c.IPAM(Type)
 	if i < 0 {

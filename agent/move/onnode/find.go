@@ -73,6 +73,17 @@ func oldFileOf(stem string) string {
 	return ""
 }
 
+// Networks returns the names of the networks that have or had host-local; none if they cannot be read.
+func (h *Host) Networks() (names []string) {
+	confs, _ := install.Host{ConfDir: h.ConfDir}.Confs() // a task reports the error
+	for _, c := range confs {
+		if (c.HostLocal || strings.HasSuffix(c.File, install.MovedSuffix)) && !slices.Contains(names, c.Name) {
+			names = append(names, c.Name)
+		}
+	}
+	return names
+}
+
 // choose returns the file that the runtime takes for the network.
 func (w *work) choose() (install.Conf, error) {
 	confs, err := install.Host{ConfDir: w.ConfDir}.Confs()
@@ -80,20 +91,20 @@ func (w *work) choose() (install.Conf, error) {
 		return install.Conf{}, err
 	}
 	w.multus = len(confs) > 0 && confs[0].Multus
-	confs = slices.DeleteFunc(confs, func(c install.Conf) bool {
-		if w.Network != "" {
-			return c.Multus || c.Name != w.Network
-		}
-		return c.Multus || !w.Cluster && !c.HostLocal && !strings.HasSuffix(c.File, install.MovedSuffix)
-	})
-	if len(confs) == 0 {
-		return install.Conf{}, w.obstacle("check --network and the folder (ALLOD_CNI_CONF_DIR); on a new node, wait until its network is installed",
-			"%s has no network configuration to move", w.ConfDir)
+	name, movable := w.Network, w.Networks()
+	if name == "" && !w.Cluster {
+		name = strings.Join(movable, ", ") // the name of no network, unless there is one
 	}
-	if i := slices.IndexFunc(confs, func(c install.Conf) bool { return c.Name != confs[0].Name }); i >= 0 && !w.Cluster {
-		return install.Conf{}, w.obstacle("choose one with --network", "%s has several networks of host-local, such as %s and %s", w.ConfDir, confs[0].Name, confs[i].Name)
+	i := slices.IndexFunc(confs, func(c install.Conf) bool { return !c.Multus && (c.Name == name || name == "" && w.Cluster) })
+	switch {
+	case i >= 0:
+		return confs[i], nil
+	case movable == nil:
+		return install.Conf{}, w.obstacle("check the setting cni-conf-dir; on a new node, wait until its network is installed", "%s has no network configuration to move", w.ConfDir)
+	case w.Network == "":
+		return install.Conf{}, w.obstacle("choose one with --network", "%s has several networks of host-local: %s", w.ConfDir, name)
 	}
-	return confs[0], nil
+	return install.Conf{}, w.obstacle("choose one of "+strings.Join(movable, ", "), "%s has no network %q", w.ConfDir, name)
 }
 
 func (w *work) parse() error {

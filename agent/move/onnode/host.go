@@ -120,5 +120,6 @@ type obstacle move.Obstacle
 func (o obstacle) Error() string { return o.What + "; " + o.Action }
 
 func (w *work) obstacle(action, format string, args ...any) obstacle {
-	return obstacle{Object: "node " + w.Node.Name, What: fmt.Sprintf(format, args...), Action: action}
+	kind := map[bool]string{true: "node ", false: "host "}[w.Cluster]
+	return obstacle{Object: kind + w.Node.Name, What: fmt.Sprintf(format, args...), Action: action}
 }

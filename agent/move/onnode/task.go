@@ -28,7 +28,7 @@ const (
 	Back     Action = "back"      // from Allod to the old allocator
 	HandOver Action = "hand-over" // gives Flannel's link to the node agent
 	Reroute  Action = "reroute"   // removes Flannel's other routes
-	Clean    Action = "clean"     // removes all that is left of the old allocator
+	Clean    Action = "clean"     // removes the remains of the old allocator
 )
 
 // Task is an order for one node.

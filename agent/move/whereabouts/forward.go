@@ -58,6 +58,9 @@ func (s *Source) planForward(w *world) move.Plan {
 		})
 	}
 	if anew || slices.ContainsFunc(w.networks, func(n *network) bool { return !n.moved }) {
+		for _, n := range where(w.networks, func(n *network) bool { return !n.moved }) {
+			plan.Note("the move changes spec.config of %s", n)
+		}
 		t.add("name Allod in the NetworkAttachmentDefinitions; new pods start again", withoutPods, s.rewrite)
 	}
 	plan.Done = fmt.Sprintf("Allod serves %s; %q ends the move, and --rollback undoes it", cidrsOf(ranges), move.Finish.Command(move.Whereabouts))

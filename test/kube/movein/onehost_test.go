@@ -115,6 +115,12 @@ var _ = Describe("host-local on one host", func() {
 		h.start(ctx)
 
 		Expect(h.migrate(ctx, "host-local")).To(HaveSuffix(succeeds))
+		h.sh(ctx, `echo "$1" | sed 's/podman/back/; s/10.88/10.89/; s/"bridge"/"ptp"/' > /etc/cni/net.d/90-back.conf`, oldForm)
+		Expect(h.migrate(ctx, "status")).To(MatchRegexp(`is under way(?s:.*)podman +moved.*\nback +waiting`))
+		Expect(h.migrate(ctx, "host-local --finish")).To(ContainSubstring("several networks of host-local: podman, back"))
+		Expect(h.migrate(ctx, "host-local --network back")).To(ContainSubstring(`"allod-agent migrate host-local --rollback --network back" goes back`))
+		Expect(h.migrate(ctx, "host-local --network back --rollback")).To(HaveSuffix(succeeds))
+		h.sh(ctx, "rm /etc/cni/net.d/90-back.conf")
 		Expect(h.migrate(ctx, "host-local --finish")).To(HaveSuffix(succeeds))
 		Expect(h.migrate(ctx, "host-local --rollback")).To(ContainSubstring("has no way back"))
 		endFirst()

@@ -8,6 +8,7 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/test/fixture"
@@ -78,8 +79,14 @@ var _ = Describe("Flannel", func() {
 		Expect(a.StartAgent(c.ctx)).To(Succeed())
 		Expect(traffic.Between(here.Netns, there.IPs).Works(c.ctx)).To(Equal(here.IPs))
 		Expect(traffic.Between(there.Netns, a.addPod().IPs).Works(c.ctx)).To(Equal(there.IPs))
-		c.migrate("flannel", "--finish")
+
+		By("a node that joins meanwhile, and gets no Flannel")
+		c.addNode()
+		Expect(c.states("flannel")).To(Equal([]string{"moved", "moved", "unknown"}))
+		Expect(c.migrate("flannel", "--finish")).To(ContainSubstring("node-c: it has joined after the finish began"))
 		a.hasNoFlannel()
+		Expect(c.Core.AppsV1().DaemonSets(c.flannel.set.Namespace).Delete(c.ctx, c.flannel.set.Name, metav1.DeleteOptions{})).To(Succeed())
+		Expect(c.states("flannel")).To(HaveEach("finished"))
 	})
 
 	It("on a single node stops at a probe without an answer, also in the next run (X5, X7)", func() {
