@@ -256,7 +256,7 @@ soak: build cni-plugins etcd kube-apiserver ## all CNI verbs at random for SOAK 
 	go test ./test/kube/node -run '^TestAgentSoak$$' -count=1 -v -timeout 0 -soak=$(SOAK)
 
 .PHONY: kubelet-test
-kubelet-test: build cni-plugins etcd kube-apiserver kubectl kubelet containerd ## the manifests on nodes with a real kubelet and containerd, which are killed; RUN=regexp selects (root)
+kubelet-test: build cni-plugins etcd kube-apiserver kubectl kubelet containerd flannel ## the manifests on nodes with a real kubelet and containerd, which are killed; RUN=regexp selects (root)
 	$(need-cc)
 	$(need-net)
 	$(call need,runc --version,runc)

@@ -87,7 +87,7 @@ func newHost(t testing.TB, s *apiserver.Server, net fixture.Station, run string)
 	h := &host{t: t, net: net}
 	h.connect(s)
 	h.runtime = containerd.New(t, workspace, containerd.Config{Node: net.Netns, Bin: containerdBin, CNIConf: confDir, CNIBin: binDir, Run: run, Own: []string{
-		confDir, binDir, "/run/allod", "/var/lib/allod", "/var/lib/kubelet", "/var/log/pods", "/var/log/containers",
+		confDir, binDir, "/run/allod", "/var/lib/allod", "/var/lib/kubelet", "/var/log/pods", "/var/log/containers", flannelRun,
 		"/run/crio", "/run/k3s", // so that the machine's own runtimes are not used
 	}})
 	must(t, h.runtime.MakeCgroup())
