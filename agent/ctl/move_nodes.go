@@ -89,7 +89,7 @@ type nodeOptions struct {
 
 func (o *nodeOptions) addFlags(fs *pflag.FlagSet) {
 	o.flags = fs
-	fs.StringVar(&o.Network, "network", "", "name of host-local's network; default: the pods' network, or the only one of the host")
+	fs.StringVar(&o.Network, "network", "", "bolt: name of the network; default: the only one that has host-local")
 	fs.StringVar(&o.confDir, "cni-conf-dir", config.DefaultConfDir, "bolt: folder of the network configurations")
 	fs.StringVar(&o.binDir, "cni-bin-dir", config.DefaultBinDir, "bolt: folder in which the runtime finds the plugin allod")
 	fs.StringVar(&o.lockFile, "lock-file", plugin.DefaultLockFile, "bolt: the host lock of the plugin")
@@ -107,9 +107,9 @@ func (o *nodeOptions) source(name string, st store, p *progress, out io.Writer) 
 	case !isCluster:
 		return nil, UsageError{Err: fmt.Errorf("%s runs on a cluster: set --%s", name, config.FlagKubeconfig)}
 	}
-	for _, flag := range []string{"cni-conf-dir", "cni-bin-dir", "lock-file", "whole-host"} {
+	for _, flag := range []string{"network", "cni-conf-dir", "cni-bin-dir", "lock-file", "whole-host"} {
 		if o.flags != nil && o.flags.Changed(flag) {
-			return nil, UsageError{Err: fmt.Errorf("--%s is for one host (--datastore bolt): on a cluster the settings of the node agents count", flag)}
+			return nil, UsageError{Err: fmt.Errorf("--%s is for one host (--datastore bolt): on a cluster the pods' network moves, with the settings of the node agents", flag)}
 		}
 	}
 	return bynode.OnCluster(name, c.cfg, moveStore{st, p}, o.Options)

@@ -36,6 +36,8 @@ type Record struct {
 	Before map[string]any `json:"before,omitempty"`
 	// Created: no IPAMConfiguration existed before the move.
 	Created bool `json:"created,omitempty"`
+	// Saved has facts of the old allocator that may vanish before the move ends.
+	Saved json.RawMessage `json:"saved,omitempty"`
 }
 
 // Records reads and writes the records of a cluster.
@@ -104,6 +106,19 @@ func (r Records) Turn(ctx context.Context, source string, d Direction, settings 
 		rec.Direction, rec.Before = d, before
 		all[source] = rec
 		return nil
+	})
+}
+
+// Save stores v as Saved of a move that is under way.
+func (r Records) Save(ctx context.Context, source string, v any) error {
+	return r.change(ctx, func(all map[string]Record, _ map[string]any, _ bool) (err error) {
+		rec, ok := all[source]
+		if !ok {
+			return turned(source, "")
+		}
+		rec.Saved, err = json.Marshal(v)
+		all[source] = rec
+		return err
 	})
 }
 

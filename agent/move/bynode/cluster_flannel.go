@@ -4,6 +4,7 @@ package bynode
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"path"
 	"slices"
@@ -23,16 +24,18 @@ import (
 	"github.com/allod/allod/tunnel"
 )
 
-// daemonSet is Flannel's DaemonSet, with its configuration.
+// daemonSet is Flannel's DaemonSet, with its configuration. The finish saves it in the record, so that it
+// can go on after the DaemonSet was deleted.
 type daemonSet struct {
 	flannel.Config
-	namespace, name string
-	pods            string // label selector
-	masquerades     bool
-	confined        bool // it runs only on nodes of the stage Running
+	Namespace   string `json:"namespace"`
+	Name        string `json:"name"`
+	Pods        string `json:"pods"` // label selector
+	Masquerades bool   `json:"masquerades"`
+	confined    bool   // it runs only on nodes of the stage Running
 }
 
-func (d *daemonSet) String() string { return "DaemonSet " + d.namespace + "/" + d.name }
+func (d *daemonSet) String() string { return "DaemonSet " + d.Namespace + "/" + d.Name }
 
 // flanneldIn returns the container that runs flanneld, or nil.
 func flanneldIn(d *appsv1.DaemonSet) *corev1.Container {
@@ -68,12 +71,16 @@ func (c *cluster) findFlannel(ctx context.Context, s *survey) error {
 	slices.SortStableFunc(sets, func(a, b appsv1.DaemonSet) int {
 		return int(b.Status.DesiredNumberScheduled - a.Status.DesiredNumberScheduled)
 	})
+	if saved := (daemonSet{confined: true}); len(sets) == 0 && json.Unmarshal(s.record.Saved, &saved) == nil && saved.Networks != nil {
+		s.flannel = &saved
+		return nil
+	}
 	if len(sets) == 0 {
 		return refuse("Flannel", "if you have deleted Flannel during the move, apply its manifest again; a Flannel that is built into the nodes' program, as in k3s, cannot be moved", "no DaemonSet runs flanneld")
 	}
 	set := &sets[0]
 	d := &daemonSet{
-		namespace: set.Namespace, name: set.Name, pods: metav1.FormatLabelSelector(set.Spec.Selector), masquerades: isOn(flanneldIn(set), "ip-masq"),
+		Namespace: set.Namespace, Name: set.Name, Pods: metav1.FormatLabelSelector(set.Spec.Selector), Masquerades: isOn(flanneldIn(set), "ip-masq"),
 		confined: set.Spec.Template.Spec.NodeSelector[flannel.StageLabel] == string(flannel.Running),
 	}
 	text, from, err := c.netConf(ctx, set)
@@ -116,7 +123,7 @@ func (c *cluster) netConf(ctx context.Context, d *appsv1.DaemonSet) (text, from 
 // confine gives the DaemonSet its nodeSelector. OnDelete keeps the pods that run.
 func (c *cluster) confine(ctx context.Context, d *daemonSet) error {
 	patch := fmt.Appendf(nil, `{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null},"template":{"spec":{"nodeSelector":{%q:%q}}}}}`, flannel.StageLabel, flannel.Running)
-	_, err := c.apps.DaemonSets(d.namespace).Patch(ctx, d.name, types.MergePatchType, patch, metav1.PatchOptions{})
+	_, err := c.apps.DaemonSets(d.Namespace).Patch(ctx, d.Name, types.MergePatchType, patch, metav1.PatchOptions{})
 	return err
 }
 
@@ -142,18 +149,32 @@ func (c *cluster) setStage(ctx context.Context, stage flannel.Stage, nodes ...*n
 	return nil
 }
 
+// noneUnlabelled returns an error if Flannel has run on a node without a stage.
+func (c *cluster) noneUnlabelled(ctx context.Context) error {
+	nodes, err := c.core.Nodes().List(ctx, metav1.ListOptions{LabelSelector: "!" + flannel.StageLabel})
+	if err != nil {
+		return fmt.Errorf("list nodes: %w", err)
+	}
+	for _, n := range nodes.Items {
+		if flannel.NodeOf(n.Labels, n.Annotations).Backend != "" {
+			return fmt.Errorf("node %s has Flannel", n.Name)
+		}
+	}
+	return nil
+}
+
 // stopFlannel returns when the node has no pod of Flannel. The routes of flanneld stay.
 func (c *cluster) stopFlannel(ctx context.Context, d *daemonSet, n *node) error {
 	if err := c.setStage(ctx, flannel.Stopping, n); err != nil {
 		return err
 	}
 	return await(ctx, func() (string, error) {
-		pods, err := c.core.Pods(d.namespace).List(ctx, metav1.ListOptions{LabelSelector: d.pods, FieldSelector: "spec.nodeName=" + n.name})
+		pods, err := c.core.Pods(d.Namespace).List(ctx, metav1.ListOptions{LabelSelector: d.Pods, FieldSelector: "spec.nodeName=" + n.name})
 		if err != nil || len(pods.Items) == 0 {
 			return "", err
 		}
 		c.count("waiting for the end of pod %s", pods.Items[0].Name)
-		return fmt.Sprintf("pod %s/%s still exists; has a GitOps tool removed the nodeSelector of %s?", d.namespace, pods.Items[0].Name, d), nil
+		return fmt.Sprintf("pod %s/%s still exists; has a GitOps tool removed the nodeSelector of %s?", d.Namespace, pods.Items[0].Name, d), nil
 	})
 }
 

@@ -42,7 +42,7 @@ func (c *cluster) run(ctx context.Context, n *node, t onnode.Task) (r onnode.Rep
 	}
 	end := pod.Status.ContainerStatuses[0].State.Terminated
 	switch unreadable := json.Unmarshal([]byte(end.Message), &r) != nil; {
-	case unreadable && end.ExitCode == exitUsage:
+	case unreadable && end.ExitCode == exitUsage && strings.Contains(end.Message, "--help"): // a panic has the same code
 		return r, &podError{`its node agent is older than this command, and knows neither the move nor "gateway: second"`, upgradeAction, true}
 	case unreadable:
 		return r, &podError{what: strings.TrimSpace(fmt.Sprintf("its pod %s has ended without a report, with exit code %d %s %s", pod.Name, end.ExitCode, end.Reason, end.Message))}

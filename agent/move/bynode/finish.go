@@ -21,11 +21,11 @@ func (p *planner) finish(ctx context.Context) error {
 	if p.flannel != nil {
 		return p.finishFlannel(ctx)
 	}
-	nodes := p.where(func(n *node) bool { return n.chosen && n.State != move.Finished && p.hasPool(n) })
+	nodes := p.where(func(n *node) bool { return n.chosen && p.isMoving(n) })
 	if len(nodes) == 0 && p.record.Direction != move.Finish {
 		p.Refuse(p.name(), "no node is moved, or all moved nodes are finished", fmt.Sprintf("run %q first", p.command(move.Forward)))
 	}
-	for _, n := range p.where(func(n *node) bool { return n.chosen && n.State != move.Finished && !p.hasPool(n) }) {
+	for _, n := range p.where(func(n *node) bool { return n.chosen && n.State != move.Finished && !p.isMoving(n) }) {
 		p.Note("node %s was never moved, and stays as it is", n.name)
 	}
 	p.refuseNodes(nodes)
@@ -41,6 +41,11 @@ func (p *planner) finish(ctx context.Context) error {
 		p.Done = "the " + p.name() + " is finished"
 	}
 	return nil
+}
+
+// isMoving reports whether a move from host-local has begun for the node, and has not ended.
+func (p *planner) isMoving(n *node) bool {
+	return n.State == move.Moved || n.State == move.Closed || n.State != move.Finished && p.hasPool(n)
 }
 
 // refuseUnmoved refuses a finish that would begin with nodes that are not moved. Later such nodes are moved
@@ -76,6 +81,9 @@ func (p *planner) finishFlannel(ctx context.Context) error {
 		p.Note("node %s: %s", n.name, lacksNetwork)
 	}
 	p.beginFinish()
+	if p.record.Saved == nil {
+		p.step("save Flannel's configuration in the record", func(ctx context.Context) error { return p.cluster.records.Save(ctx, p.source, p.flannel) })
+	}
 	if err := p.prepare(ctx, nodes); err != nil {
 		return err
 	}
@@ -94,9 +102,10 @@ func (p *planner) finishFlannel(ctx context.Context) error {
 	for _, n := range nodes {
 		p.whenRouting(n, onnode.Clean, "remove Flannel's routes, rules and files")
 	}
-	p.Done = fmt.Sprintf(`the move from flannel is finished. Delete Flannel's DaemonSet, which has no pods any more: "kubectl -n %s delete daemonset %s"`, p.flannel.namespace, p.flannel.name)
+	p.Done = fmt.Sprintf(`the move from flannel is finished. Delete Flannel's DaemonSet, which has no pods any more: "kubectl -n %s delete daemonset %s"`, p.flannel.Namespace, p.flannel.Name)
+	p.stopForNewNodes()
 	if p.shared {
-		p.end("remove the record of the move, and set autoAllocateBlocks: true, maxBlocksPerHost: 1", map[string]any{"autoAllocateBlocks": true, "maxBlocksPerHost": int64(1)})
+		p.end("remove the record of the move, and set autoAllocateBlocks: true, maxBlocksPerHost: 1", map[string]any{"strictAffinity": true, "autoAllocateBlocks": true, "maxBlocksPerHost": int64(1)})
 	} else {
 		p.end("remove the record of the move", nil)
 		p.Note("each node has a pool of its own; add a pool with vxlanMode for nodes that join later (docs/from-flannel.md)")
@@ -135,7 +144,7 @@ func (p *planner) routed(of pool.Pool) pool.Pool {
 	if p.flannel == nil || p.direction != move.Finish {
 		return of
 	}
-	of.Spec.VXLANMode, of.Spec.NATOutgoing = pool.Always, p.flannel.masquerades
+	of.Spec.VXLANMode, of.Spec.NATOutgoing = pool.Always, p.flannel.Masquerades
 	if p.flannel.Direct {
 		of.Spec.VXLANMode = pool.CrossSubnet
 	}
@@ -155,6 +164,7 @@ func (p *planner) enableNetwork(nodes []*node) {
 	}
 	if !p.flannel.confined {
 		p.step("let "+p.flannel.String()+" run only on nodes with that label", func(ctx context.Context) error { return p.cluster.confine(ctx, p.flannel) })
+		p.stopForNewNodes()
 	}
 	var pools []pool.Pool
 	var objects []v1alpha1.Object
@@ -176,6 +186,12 @@ func (p *planner) enableNetwork(nodes []*node) {
 	if differs {
 		p.turn(text+" in the IPAMConfiguration", settings)
 	}
+}
+
+// stopForNewNodes plans a look for nodes that got Flannel after the plan was made. The next run includes
+// them. Finished nodes would have no route to such a node.
+func (p *planner) stopForNewNodes() {
+	p.step("make sure that no node has joined with Flannel meanwhile", p.cluster.noneUnlabelled)
 }
 
 // handOver plans the change from flanneld to the node agent on each chosen node. As in moveNodes, a run

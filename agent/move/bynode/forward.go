@@ -68,10 +68,13 @@ func (p *planner) refuseNodes(nodes []*node) {
 		p.Obstacles = append(p.Obstacles, n.Obstacles...)
 		others := n.Omitted
 		for _, d := range n.Differences {
-			if d.Conflict {
-				p.Refuse(object, fmt.Sprintf("address %s: %s", d.Addr, d.What), `mend that; "allod-agent migrate status `+p.source+`" shows all differences`)
-			} else {
+			switch what := fmt.Sprintf("address %s: %s", d.Addr, d.What); {
+			case !d.Conflict:
 				others++
+			case n.State == move.Waiting || p.direction == move.Finish:
+				p.Refuse(object, what, `mend that; "allod-agent migrate status `+p.source+`" shows all differences`)
+			case n.Settled: // else the move records the address
+				p.Note("%s: %s", object, what)
 			}
 		}
 		if others > 0 && n.State == move.Waiting {
@@ -156,6 +159,7 @@ func (p *planner) prepare(ctx context.Context, nodes []*node) error {
 		}
 	}
 	if p.flannel != nil {
+		p.releaseFormerRanges(nodes)
 		p.claimRanges(nodes)
 	}
 	return nil
@@ -208,7 +212,7 @@ func (p *planner) moveNodes(nodes []*node) {
 		default:
 			continue
 		}
-		if !n.Multus {
+		if !n.Multus && p.direction == move.Forward { // a finish probes after the hand-over
 			p.probe(n)
 		}
 	}

@@ -8,18 +8,16 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/netip"
 
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/onnode"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/datastore"
 )
 
 // Options are the operator's settings.
 type Options struct {
-	Network string // "": the network that the runtime prefers
+	Network string // only on one host; "": its only network
 	NoProbe bool
 	// Count shows the progress within a step.
 	Count func(format string, args ...any)
@@ -37,10 +35,11 @@ type Mover struct {
 // OnHost returns the Mover of host-local on a host without a cluster.
 func OnHost(store move.Store, host onnode.Host, o Options) *Mover {
 	host.Change, host.Owners = store.Change, onnode.LookForContainers
-	host.Holdings = func(ctx context.Context) (held []ipam.Holding, err error) { // the store need not exist yet
+	// The store need not exist yet. All its allocations are this host's, which may have had another name.
+	host.Holdings = func(ctx context.Context) (held []ipam.Holding, err error) {
 		s, err := store.Snapshot(ctx)
-		for _, b := range s.Blocks {
-			held = append(held, ipam.HoldingsIn(datastore.Entry[netip.Prefix, block.Block]{Key: b.CIDR, Value: b.Block, UID: b.UID}, host.Node.Name)...)
+		for _, at := range s.Where(func(s block.Slot) bool { return s.State == block.Allocated }) {
+			held = append(held, ipam.Holding{Addr: at.Addr, Attributes: ipam.Attributes{Slot: at.Slot, Block: at.Block.CIDR, BlockUID: at.Block.UID}})
 		}
 		return held, err
 	}

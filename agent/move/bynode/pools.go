@@ -117,7 +117,8 @@ func (p *planner) admits(n *node, r hostlocal.Range, want pool.Pool) bool {
 	case n.Labels[corev1.LabelHostname] == "" || otherWith(selectorOf(n)) >= 0:
 		p.Refuse(object, "its label "+corev1.LabelHostname+" is missing, or another node has the same, so no pool can select it", "give the node a label of its own")
 	case exists && otherWith(has.Spec.NodeSelector) >= 0:
-		p.Refuse(object, fmt.Sprintf("its range %s is the pool of node %s", r.Subnet, p.nodes[otherWith(has.Spec.NodeSelector)].name), sharedRangeAction)
+		p.Refuse(object, fmt.Sprintf("its range %s is the pool of node %s", r.Subnet, p.nodes[otherWith(has.Spec.NodeSelector)].name),
+			"if that node has another range today, delete the pool; else "+sharedRangeAction)
 	}
 	return len(p.Obstacles) == known
 }

@@ -5,11 +5,13 @@ package bynode
 import (
 	"context"
 	"fmt"
+	"net/netip"
 	"slices"
 
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/hostlocal"
 	"github.com/allod/allod/agent/move/onnode"
+	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
@@ -17,7 +19,7 @@ import (
 
 // rollback plans the way back for the chosen nodes. Without --node it also undoes the cluster's part.
 func (p *planner) rollback() {
-	nodes := p.where(func(n *node) bool { return n.chosen && p.hasPool(n) })
+	nodes := p.where(func(n *node) bool { return n.chosen && (n.State != move.Unknown || p.hasPool(n)) })
 	for _, n := range nodes {
 		switch {
 		case n.State == move.Unknown: // the other obstacles do not bar the way back
@@ -30,17 +32,23 @@ func (p *planner) rollback() {
 	}
 	nodes = slices.DeleteFunc(nodes, func(n *node) bool { return n.State == move.Finished })
 	pools, reservations := p.undone()
-	if p.record.Direction == "" && pools == nil && reservations == nil {
+	due := slices.DeleteFunc(slices.Clone(nodes), func(n *node) bool { return n.State == move.Waiting && n.Settled })
+	if p.record.Direction == "" && pools == nil && reservations == nil && len(due) == 0 {
 		p.Done = "no " + p.name() + " is under way; nothing to do"
 		return
 	}
 	if p.record.Direction != move.Rollback {
 		p.turn("record the rollback in the IPAMConfiguration", nil)
 	}
-	for _, n := range slices.Backward(nodes) {
-		if n.State != move.Waiting || !n.Settled {
-			p.onNode(n, onnode.Back, "write host-local's files, switch to "+p.source+", and release Allod's records")
+	for _, n := range slices.Backward(due) {
+		text := "write host-local's files, switch to " + p.source + ", and release Allod's records"
+		if n.State == move.Waiting {
+			text = "remove the records and files that the move has left"
 		}
+		p.onNode(n, onnode.Back, text)
+	}
+	if slices.ContainsFunc(due, func(n *node) bool { return n.State != move.Waiting }) {
+		p.Note("a DEL that still goes to Allod leaves its file of host-local; the same command removes such files when they are ten minutes old")
 	}
 	if !p.all {
 		p.Done = fmt.Sprintf("%s gives out the addresses of %s again. %q moves again, and %q undoes the rest",
@@ -48,25 +56,24 @@ func (p *planner) rollback() {
 		return
 	}
 	if pools != nil || reservations != nil {
-		p.step("delete the pools and reservations of the move", func(ctx context.Context) error { return p.deletePools(ctx, nodes, pools, reservations) })
+		p.step("delete the pools and reservations of the move", func(ctx context.Context) error {
+			return p.deletePools(ctx, slices.DeleteFunc(nodes, func(n *node) bool { return !p.hasPool(n) }), pools, reservations)
+		})
 	}
 	p.end("restore the settings of the IPAMConfiguration", nil)
 	p.Done = p.source + " gives out the addresses again, and nothing of the " + p.name() + " is left"
 }
 
-// hasPool reports whether a move has made a pool for the node. A node without one was never moved.
+// hasPool reports whether a move has made a pool for the node.
 func (p *planner) hasPool(n *node) bool {
 	return slices.ContainsFunc(p.stored.Pools, func(of pool.Pool) bool { return p.isOf(n, of) })
 }
 
+// isOf knows the pool of a node by its range, or else by its selector: a label can change.
 func (p *planner) isOf(n *node, of pool.Pool) bool {
-	switch {
-	case of.Name != move.PoolName(p.source, of.Spec.CIDR):
-		return false
-	case p.cluster == nil:
-		return n.State == move.Unknown || slices.Contains(n.subnets(), of.Spec.CIDR)
-	}
-	return p.shared || of.Spec.NodeSelector == selectorOf(n)
+	return of.Name == move.PoolName(p.source, of.Spec.CIDR) &&
+		(p.shared || slices.Contains(n.subnets(), of.Spec.CIDR) || n.State == move.Unknown && (p.cluster == nil || of.Spec.NodeSelector == selectorOf(n)) ||
+			n.Native && of.Spec.NodeSelector == selectorOf(n))
 }
 
 // undone returns the pools and reservations that a rollback deletes: those of the move, except those of
@@ -92,8 +99,9 @@ func (p *planner) undone() (pools []pool.Pool, reservations []string) {
 	return pools, reservations
 }
 
-// deletePools releases everything in the pools, and deletes them. It looks at the nodes again: another
-// command may have moved a node before the record turned, and none can afterwards (INV-2).
+// deletePools releases the addresses of Flannel's links, and deletes the pools. It releases no address of a
+// pod: only the task of its node knows that host-local has the address (INV-2). It looks at the nodes
+// again, because another command may have moved one since the plan was made.
 func (p *planner) deletePools(ctx context.Context, nodes []*node, pools []pool.Pool, reservations []string) error {
 	for _, n := range nodes {
 		n.State = move.Unknown
@@ -101,28 +109,63 @@ func (p *planner) deletePools(ctx context.Context, nodes []*node, pools []pool.P
 	if err := p.look(ctx, p.survey, nodes); err != nil {
 		return err
 	}
-	if i := slices.IndexFunc(nodes, func(n *node) bool { return n.State != move.Waiting }); i >= 0 {
-		return fmt.Errorf("node %s is not back with %s, but %s", nodes[i].name, p.source, nodes[i].State)
+	for _, n := range nodes {
+		if n.State != move.Waiting {
+			return fmt.Errorf("node %s is not back with %s, but %s", n.name, p.source, n.State)
+		}
+		if !n.Settled { // an ADD that the rollback has stopped may have left a record
+			if err := p.act(ctx, n, onnode.Back); err != nil {
+				return err
+			}
+		}
 	}
 	stored, err := p.store.Snapshot(ctx)
 	if err != nil {
 		return err
 	}
-	var releases []ipam.Release
-	for _, at := range stored.Where(func(s block.Slot) bool { return s.State == block.Allocated }) {
-		if slices.ContainsFunc(pools, func(of pool.Pool) bool { return of.Spec.CIDR.Contains(at.Addr) }) {
-			releases = append(releases, ipam.Release{Block: at.Block.CIDR, Release: block.Release{Addr: at.Addr, Seq: at.Slot.Seq, Handle: at.Slot.Handle, BlockUID: at.Block.UID}})
-		}
+	inPools := func(b snapshot.Block) bool {
+		return slices.ContainsFunc(pools, func(of pool.Pool) bool { return of.Spec.CIDR.Overlaps(b.CIDR) })
 	}
-	if err := p.store.Change(ctx, func(ctx context.Context, c *ipam.Client) error {
-		_, err := c.ReleaseIPs(ctx, releases)
-		return err
-	}); err != nil {
+	blocks := slices.DeleteFunc(stored.Blocks, func(b snapshot.Block) bool { return !inPools(b) })
+	if err := p.releaseLinks(ctx, blocks); err != nil {
 		return err
 	}
 	var names []string
 	for _, of := range pools {
 		names = append(names, of.Name)
 	}
-	return p.store.Delete(ctx, names, reservations)
+	err = p.store.Delete(ctx, names, reservations)
+	if cooldown := stored.Settings().IPCooldown; err != nil && cooldown > 0 {
+		return fmt.Errorf("the released addresses cool down for %v, and keep their pool until then (%w)", cooldown, err)
+	}
+	return err
+}
+
+// podIn returns an allocation of the block that is not the address of a link.
+func podIn(b snapshot.Block) (netip.Addr, block.Slot, bool) {
+	for a, s := range b.All() {
+		if s.State == block.Allocated && ipam.RulesOf(s.Type).Owner != ipam.OwnerNode {
+			return a, s, true
+		}
+	}
+	return netip.Addr{}, block.Slot{}, false
+}
+
+// releaseLinks releases all allocations of blocks that have only addresses of links.
+func (p *planner) releaseLinks(ctx context.Context, blocks []snapshot.Block) error {
+	var releases []ipam.Release
+	for _, b := range blocks {
+		if a, s, found := podIn(b); found {
+			return fmt.Errorf(`%s is still allocated to %s on node %s; roll that node back, or use "allod-agent release" if its machine is gone for good`, a, snapshot.OwnerOf(s), s.Active.Node)
+		}
+		for a, s := range b.All() {
+			if s.State == block.Allocated {
+				releases = append(releases, ipam.Release{Block: b.CIDR, Release: block.Release{Addr: a, Seq: s.Seq, Handle: s.Handle, BlockUID: b.UID}})
+			}
+		}
+	}
+	return p.store.Change(ctx, func(ctx context.Context, c *ipam.Client) error {
+		_, err := c.ReleaseIPs(ctx, releases)
+		return err
+	})
 }

@@ -47,9 +47,10 @@ type node struct {
 	// unavailable is the reason of the condition NetworkUnavailable, if that is true.
 	unavailable string
 	agent       *corev1.Pod
-	chosen      bool // the command is for this node
-	outdated    bool // its agent knows no move
-	late        bool // it has joined after the finish began, so Flannel never ran on it
+	chosen      bool             // the command is for this node
+	outdated    bool             // its agent knows no move
+	late        bool             // it has joined after the finish began, so Flannel never ran on it
+	former      []snapshot.Block // unused blocks of a range that it had before
 	onnode.Report
 }
 
@@ -129,6 +130,9 @@ func (m *Mover) survey(ctx context.Context, r move.Request) (s *survey, err erro
 	for _, n := range s.where(func(n *node) bool { return n.late }) {
 		n.Report = onnode.Report{State: move.Finished, Settled: true, Native: n.Native} // nothing of it is in the way
 	}
+	if s.flannel != nil {
+		s.findFormerRanges()
+	}
 	return s, err
 }
 
@@ -142,7 +146,7 @@ func (s *survey) judge(n *node) {
 	case n.agent == nil:
 		n.refuse("install Allod (docs/install.md), and wait until its pods run", "no pod of the node agent runs on it")
 	case !n.ready:
-		n.refuse("bring the node back, or delete its Node; --node serves the other nodes", "it is not Ready")
+		n.refuse("bring the node back, or delete its Node if the machine is gone for good; --node serves the other nodes", "it is not Ready")
 	}
 	if s.flannel == nil {
 		return

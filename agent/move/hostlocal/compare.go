@@ -5,6 +5,7 @@ package hostlocal
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"time"
@@ -43,7 +44,9 @@ type Facts struct {
 	Pods      []Pod
 	// Complete: Sandboxes also has the containers that are being made. So it is on one host.
 	Complete bool
-	Now      time.Time
+	// Interfaces has the addresses of the host's interfaces, each with its place. It is nil on a cluster.
+	Interfaces map[netip.Addr]string
+	Now        time.Time
 }
 
 // Use is an address of the network with a live owner.
@@ -54,9 +57,11 @@ type Use struct {
 
 // Comparison is the result of [Facts.Compare].
 type Comparison struct {
-	Uses        []Use // by address
-	Booked      int   // the uses that Allod has recorded
-	Guessed     int   // the uses that may be an ADD under way, or a leftover
+	Uses    []Use // by address
+	Booked  int   // the uses that Allod has recorded
+	Guessed int   // the uses that may be an ADD under way, or a leftover
+	// Ownerless are addresses of interfaces that neither side could record.
+	Ownerless   []netip.Addr
 	Differences []move.Difference
 }
 
@@ -69,11 +74,11 @@ func (f Facts) Compare() (c Comparison) {
 	if f.State == move.Waiting {
 		uses = f.leasedUses(differs)
 	}
-	for _, u := range f.reportedUses(uses) {
+	for _, u := range f.unrecordedUses(uses) {
 		if uses = append(uses, u); f.State == move.Waiting {
 			differs(u.Addr, false, "%s has it, and host-local has no file for it; the move records it", u)
 		} else {
-			differs(u.Addr, true, "%s has it, and Allod has not recorded it; restart the node's agent, which records it", u)
+			differs(u.Addr, true, "%s has it, and Allod has not recorded it; repeat the move, which records it", u)
 		}
 	}
 	slices.SortStableFunc(uses, func(a, b Use) int { return a.Addr.Compare(b.Addr) })
@@ -95,6 +100,12 @@ func (f Facts) Compare() (c Comparison) {
 		}
 		if c.Uses = append(c.Uses, u); h.Active.Attachment() == u.Owner.Attachment() {
 			c.Booked++
+		}
+	}
+	for _, a := range slices.SortedFunc(maps.Keys(f.Interfaces), netip.Addr.Compare) {
+		if r, inRange := f.Network.RangeWith(a); inRange && a != r.Gateway && !usesHave(c.Uses, a) && !slices.ContainsFunc(r.Unused(), func(p netip.Prefix) bool { return p.Contains(a) }) {
+			c.Ownerless = append(c.Ownerless, a)
+			differs(a, true, "an interface in %s has it, and neither side knows its owner; end that container", f.Interfaces[a])
 		}
 	}
 	return c
@@ -154,6 +165,20 @@ func (f Facts) alive(u Use) bool {
 		return slices.ContainsFunc(f.Pods, func(p Pod) bool { return p.Namespace == u.Owner.Namespace && p.Name == u.Owner.Pod })
 	}
 	return leased || f.State != move.Closed // a container that is no pod (INV-2)
+}
+
+// unrecordedUses returns the addresses of running sandboxes that the serving side lacks. After the closing
+// the leases are a second source for them, should the store have lost records.
+func (f Facts) unrecordedUses(known []Use) (uses []Use) {
+	for _, l := range f.Leases {
+		u := Use{l.Addr, f.owner(l.ContainerID, l.IfName)}
+		hasAnother := func(o Use) bool { return o.Addr.Is4() == u.Addr.Is4() && o.Owner.Attachment() == u.Owner.Attachment() }
+		if _, inRange := f.Network.RangeWith(l.Addr); f.State != move.Waiting && inRange && l.Network == f.Network.Name &&
+			f.Sandboxes[l.ContainerID].Ready && !usesHave(known, l.Addr) && !slices.ContainsFunc(known, hasAnother) {
+			uses = append(uses, u)
+		}
+	}
+	return append(uses, f.reportedUses(slices.Concat(known, uses))...)
 }
 
 // reportedUses returns the addresses that only the status of a running pod shows (case X18). The status

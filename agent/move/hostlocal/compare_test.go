@@ -86,13 +86,12 @@ func (s *scene) wants(t *testing.T, want string) {
 	for _, r := range release {
 		add("release", r.Addr, "")
 	}
-	if write, remove := s.ToHostLocal(); s.State != move.Waiting {
-		for _, l := range write {
-			add("write", l.Addr, l.ContainerID)
-		}
-		for _, l := range remove {
-			add("remove", l.Addr, "")
-		}
+	write, remove := s.ToHostLocal()
+	for _, l := range write {
+		add("write", l.Addr, l.ContainerID)
+	}
+	for _, l := range remove {
+		add("remove", l.Addr, "")
 	}
 	for _, d := range s.Compare().Differences {
 		add(map[bool]string{false: "listed", true: "conflict"}[d.Conflict], d.Addr, "")
@@ -112,8 +111,8 @@ func TestX11AYoungLeaseIsAnADDUnderWay(t *testing.T) {
 	sceneIn(move.Waiting).lease(2, "starting", Young-time.Second).lease(3, "clock-set-back", -time.Hour).lease(4, "ended", Young).
 		wants(t, "book:2 book:3 listed:4 listed:2 listed:3")
 	guessed := func(age time.Duration) *scene { return sceneIn(move.Moved).holds(2, "web").lease(2, "web", age) }
-	guessed(0).wants(t, "listed:2")
-	guessed(time.Hour).runs("web").wants(t, "replace:2:web")
+	guessed(0).wants(t, "write:2:web listed:2")
+	guessed(time.Hour).runs("web").wants(t, "replace:2:web write:2:web")
 	guessed(time.Hour).wants(t, "release:2 remove:2")
 	sceneIn(move.Moved).holds(2, "deleted-through-host-local").wants(t, "release:2")
 }
@@ -122,7 +121,7 @@ func TestX18ThePodReportsWhatNoLeaseHas(t *testing.T) {
 	sceneIn(move.Waiting).runs("web", 2).wants(t, "book:2:web listed:2")
 	sceneIn(move.Waiting).runs("web", 2).lease(3, "web", 0).wants(t, "book:3:web") // the status is of an earlier sandbox
 	sceneIn(move.Waiting).runs("web", 2).runs("db", 2).lease(2, "db", 0).wants(t, "book:2:db listed:2 conflict:2")
-	sceneIn(move.Moved).runs("web", 2).wants(t, "write:2:web conflict:2")
+	sceneIn(move.Moved).runs("web", 2).wants(t, "book:2:web write:2:web conflict:2")
 }
 
 func TestX21APodHasTheGateway(t *testing.T) {
@@ -146,8 +145,24 @@ func TestRecordsAreTheTruthAfterTheClosing(t *testing.T) {
 	born(move.Moved).forgets("web", false).wants(t, "write:2:web") // its ADD is under way
 	born(move.Moved).forgets("web", true).wants(t, "release:2")
 	born(move.Moved).stopped("web").wants(t, "write:2:web")
-	born(move.Closed).stopped("web").wants(t, "release:2") // host-local has served its DEL
-	sceneIn(move.Moved).runs("web").lease(2, "web", time.Hour).wants(t, "")
+	born(move.Closed).stopped("web").wants(t, "release:2")                                                   // host-local has served its DEL
+	born(move.Moved).lease(3, "web", time.Hour).wants(t, "write:2:web")                                      // it has restarted with the same ID
+	sceneIn(move.Moved).runs("web").lease(2, "web", time.Hour).wants(t, "book:2:web write:2:web conflict:2") // the store has lost it
 	sceneIn(move.Moved).holdsFor(2, block.Workload, block.Owner{ContainerID: "no-pod"}).wants(t, "write:2:no-pod")
 	sceneIn(move.Moved).holdsFor(2, block.VM, block.Owner{VM: "stopped"}).wants(t, "")
+}
+
+// A DEL that went to Allod during or after a rollback has left its lease.
+func TestARepeatedRollbackRemovesOnlyItsOwnLeases(t *testing.T) {
+	s := sceneIn(move.Waiting).runs("web").lease(2, "web", time.Hour).lease(3, "ended", time.Hour).lease(4, "starting", 0).lease(5, "never-moved", time.Hour)
+	for i := range 3 {
+		s.Leases[i].Returned = true
+	}
+	s.wants(t, "book:2:web book:4 remove:3 listed:3 listed:5 listed:4")
+}
+
+func TestAnInterfaceWithoutAnOwner(t *testing.T) {
+	s := sceneIn(move.Waiting).lease(2, "", time.Hour)
+	s.Interfaces = map[netip.Addr]string{addr(1): "the host", addr(2): "a container", addr(300): "another network"}
+	s.wants(t, "listed:2 conflict:2")
 }

@@ -12,21 +12,17 @@ import (
 	"github.com/allod/allod/ipam/block"
 )
 
-// ToAllod returns the changes that make Allod's records equal to the addresses in use. After host-local
-// was closed nothing new is booked, because a lease then outlives the DEL that Allod has served.
+// ToAllod returns the changes that make Allod's records equal to the addresses in use.
 func (f Facts) ToAllod() (book []ipam.Booking, release []ipam.Release) {
 	uses, own := f.Compare().Uses, f.sandboxHoldings()
 	for _, u := range uses {
 		b := ipam.Booking{Addr: u.Addr, Handle: ipam.SandboxHandle(u.Owner.Network, u.Owner.ContainerID), Type: block.Workload, Owner: u.Owner}
-		i := slices.IndexFunc(own, func(h ipam.Holding) bool { return h.Addr == u.Addr })
-		switch {
-		case i >= 0 && own[i].Active == u.Owner:
-		case i >= 0 && (f.State == move.Waiting || own[i].Active.Attachment() == u.Owner.Attachment()):
-			b.Replaces = own[i].Seq
-			fallthrough
-		case f.State == move.Waiting:
-			book = append(book, b)
+		if i := slices.IndexFunc(own, func(h ipam.Holding) bool { return h.Addr == u.Addr }); i >= 0 {
+			if b.Replaces = own[i].Seq; own[i].Active == u.Owner {
+				continue
+			}
 		}
+		book = append(book, b)
 	}
 	for _, h := range own {
 		if !usesHave(uses, h.Addr) && (f.State == move.Waiting || ipam.RulesOf(h.Type).AtDEL == ipam.DELReleases) {
@@ -37,16 +33,16 @@ func (f Facts) ToAllod() (book []ipam.Booking, release []ipam.Release) {
 }
 
 // ToHostLocal returns the changes that make the leases equal to the addresses in use. The lease of a
-// running sandbox is never removed (INV-2).
+// running sandbox is never removed (INV-2). While host-local serves, only Returned leases are removed.
 func (f Facts) ToHostLocal() (write, remove []Lease) {
-	uses := f.Compare().Uses
+	uses, waiting := f.Compare().Uses, f.State == move.Waiting
 	for _, u := range uses {
-		if !f.leased(u) {
-			write = append(write, Lease{Network: f.Network.Name, Addr: u.Addr, ContainerID: u.leaseID(), IfName: cmp.Or(u.Owner.IfName, firstInterface)})
+		if l, _ := f.lease(u); !l.Returned && !waiting {
+			write = append(write, Lease{Network: f.Network.Name, Addr: u.Addr, ContainerID: u.leaseID(), IfName: cmp.Or(u.Owner.IfName, firstInterface), Returned: true})
 		}
 	}
 	for _, l := range f.Leases {
-		if l.Network == f.Network.Name && !usesHave(uses, l.Addr) && !f.Sandboxes[l.ContainerID].Ready {
+		if l.Network == f.Network.Name && !usesHave(uses, l.Addr) && !f.Sandboxes[l.ContainerID].Ready && (l.Returned || !waiting) {
 			remove = append(remove, l)
 		}
 	}
@@ -62,8 +58,7 @@ func (f Facts) Abandoned() (release []ipam.Release) {
 }
 
 func usesHave(uses []Use, a netip.Addr) bool {
-	_, found := slices.BinarySearchFunc(uses, a, func(u Use, a netip.Addr) int { return u.Addr.Compare(a) })
-	return found
+	return slices.ContainsFunc(uses, func(u Use) bool { return u.Addr == a })
 }
 
 // releaseOf names the allocation as it was seen (INV-8).

@@ -29,6 +29,9 @@ type Lease struct {
 	ContainerID string // "": the file is empty or damaged, as after a power cut
 	IfName      string
 	Written     time.Time // by the clock of the host
+	// Returned: a rollback has written the file. Its DEL may go to Allod, so a later rollback removes the
+	// file when its sandbox is gone. The mark is a line end, which host-local neither writes nor minds.
+	Returned bool
 }
 
 // ParseLease parses a file by its name and content. ok is false if the name is no address.
@@ -40,10 +43,15 @@ func ParseLease(name string, content []byte) (l Lease, ok bool) {
 	l = Lease{Addr: addr}
 	fields := append(strings.Fields(strings.TrimPrefix(string(content), "\ufeff")), firstInterface)
 	if n := len(fields); (n == 2 || n == 3) && utils.ValidateContainerID(fields[0]) == nil && utils.ValidateInterfaceName(fields[1]) == nil {
-		l.ContainerID, l.IfName = fields[0], fields[1]
+		l.ContainerID, l.IfName, l.Returned = fields[0], fields[1], strings.HasSuffix(string(content), "\r\n"+fields[1]+"\n")
 	}
 	return l, true
 }
 
 // Text returns the content of the file.
-func (l Lease) Text() []byte { return []byte(l.ContainerID + "\r\n" + l.IfName) }
+func (l Lease) Text() []byte {
+	if l.Returned {
+		return []byte(l.ContainerID + "\r\n" + l.IfName + "\n")
+	}
+	return []byte(l.ContainerID + "\r\n" + l.IfName)
+}

@@ -50,7 +50,7 @@ func (w *work) find() error {
 	case c.Allod && (!isMoved || w.old == ""):
 		return errNative
 	case !isMoved && !c.HostLocal:
-		return w.obstacle("move from the plugin that this file calls, or name another network with --network",
+		return w.obstacle("remove that file if it is a leftover; else Allod cannot take this network over",
 			"the pods' network %s takes its addresses neither from Flannel nor from host-local", w.old)
 	}
 	w.moved = strings.TrimSuffix(w.old, filepath.Ext(w.old)) + install.MovedSuffix

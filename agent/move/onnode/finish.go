@@ -30,7 +30,7 @@ func LinkBooking(node, nodeUID string, subnet netip.Prefix) ipam.Booking {
 }
 
 // WaitForOwners is the advice for a finish that meets a guessed owner.
-const WaitForOwners = `wait: a file of host-local counts as a starting pod for ten minutes; "allod-agent migrate status" names the address`
+const WaitForOwners = `wait until host-local's file for it is ten minutes old, or remove the file if no pod is starting; "allod-agent migrate status" names the address`
 
 // onlyMoved returns an error unless Allod serves the node.
 func (w *work) onlyMoved(context.Context) error {

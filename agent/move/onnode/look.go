@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/allod/allod/agent/move"
@@ -32,7 +33,7 @@ func (w *work) state() (move.State, error) {
 		return move.Waiting, nil
 	case err != nil:
 		return move.Unknown, err
-	case ipam["readyFile"] == w.moved:
+	case strings.HasSuffix(fmt.Sprint(ipam["readyFile"]), install.MovedSuffix):
 		return move.Moved, nil
 	}
 	return move.Finished, nil
@@ -125,7 +126,8 @@ func (w *work) report(ctx context.Context) (Report, error) {
 	}
 	switch book, release := f.ToAllod(); f.State {
 	case move.Waiting:
-		r.Settled = f.Abandoned() == nil && !exists(w.old+copySuffix)
+		_, ended := f.ToHostLocal()
+		r.Settled = f.Abandoned() == nil && ended == nil && !exists(w.old+copySuffix)
 	case move.Moved:
 		r.Settled = w.closed() && len(book)+len(release) == 0
 	case move.Finished:

@@ -85,7 +85,7 @@ func (m *model) leases() map[string]netip.Addr {
 	all := map[string]netip.Addr{}
 	for a := subnet.Addr(); subnet.Contains(a); a = a.Next() {
 		if text, err := os.ReadFile(m.path("pods", a.String())); err == nil {
-			all[strings.TrimSuffix(string(text), "\r\neth0")] = a
+			all[strings.Fields(string(text))[0]] = a
 		}
 	}
 	return all

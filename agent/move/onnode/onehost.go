@@ -24,7 +24,7 @@ func LookForContainers(ctx context.Context, f *hostlocal.Facts) error {
 	if err != nil {
 		return fmt.Errorf("look for running containers: %w", err)
 	}
-	f.Complete, f.Sandboxes = true, map[string]hostlocal.Sandbox{}
+	f.Complete, f.Interfaces, f.Sandboxes = true, signs.Addresses, map[string]hostlocal.Sandbox{}
 	for id := range signs.Containers {
 		f.Sandboxes[id] = hostlocal.Sandbox{Ready: true}
 	}

@@ -78,6 +78,10 @@ func (w *work) back(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	_, ended := f.ToHostLocal()
+	if err := w.dropLeases(f, ended); err != nil {
+		return err
+	}
 	if err := w.release(ctx, f.Abandoned()); err != nil {
 		return err
 	}
@@ -194,6 +198,9 @@ func (w *work) lease(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if ownerless := f.Compare().Ownerless; ownerless != nil {
+		return fmt.Errorf("%s has %s, and host-local would give that address again; end that container", f.Interfaces[ownerless[0]], ownerless[0])
+	}
 	write, remove := f.ToHostLocal()
 	for _, l := range write {
 		if kept := w.keptConfig(l); kept != "" && !exists(kept) {
@@ -201,7 +208,7 @@ func (w *work) lease(ctx context.Context) error {
 				return err
 			}
 		}
-		if err := w.dropKeptConfig(f, l.Addr); err != nil {
+		if err := w.dropKeptConfig(f, l.Addr, l.ContainerID); err != nil {
 			return err
 		}
 		if err := w.writeFile(filepath.Join(w.leaseDir(), l.Addr.String()), l.Text()); err != nil {
@@ -213,7 +220,7 @@ func (w *work) lease(ctx context.Context) error {
 
 func (w *work) dropLeases(f hostlocal.Facts, leases []hostlocal.Lease) error {
 	for _, l := range leases {
-		if err := w.dropKeptConfig(f, l.Addr); err != nil {
+		if err := w.dropKeptConfig(f, l.Addr, ""); err != nil {
 			return err
 		}
 		if err := w.remove(filepath.Join(w.leaseDir(), l.Addr.String())); err != nil {
@@ -224,10 +231,10 @@ func (w *work) dropLeases(f hostlocal.Facts, leases []hostlocal.Lease) error {
 }
 
 // dropKeptConfig removes Flannel's file for the sandbox that has the lease of an address, if the runtime
-// has removed that sandbox.
-func (w *work) dropKeptConfig(f hostlocal.Facts, a netip.Addr) error {
+// has removed that sandbox. except is the next owner, whose ADD may be under way.
+func (w *work) dropKeptConfig(f hostlocal.Facts, a netip.Addr, except string) error {
 	for _, l := range f.Leases {
-		if _, listed := f.Sandboxes[l.ContainerID]; l.Addr == a && l.Network == w.network.Name && !listed && w.keptConfig(l) != "" {
+		if _, listed := f.Sandboxes[l.ContainerID]; l.Addr == a && l.Network == w.network.Name && !listed && l.ContainerID != except && w.keptConfig(l) != "" {
 			return w.remove(w.keptConfig(l))
 		}
 	}

@@ -36,7 +36,7 @@ type Task struct {
 	Action Action `json:"action"`
 	// Direction must be that of the cluster's move.Record, or the node refuses to change anything.
 	Direction move.Direction `json:"direction,omitempty"`
-	Network   string         `json:"network,omitempty"` // "": the network that the runtime prefers
+	Network   string         `json:"network,omitempty"` // only on one host; "": its only network
 	Flannel   *Flannel       `json:"flannel,omitempty"` // nil: the source is host-local
 	// Mounts has the host's path for each folder of the agent's container. The agent's settings name those folders.
 	Mounts map[string]string `json:"mounts,omitempty"`

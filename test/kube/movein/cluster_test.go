@@ -4,12 +4,12 @@ package movein
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -92,14 +92,11 @@ func (c *cluster) addNode() *node {
 	GinkgoHelper()
 	i := len(c.nodes)
 	n := &node{c: c, Node: must(c.AddNode(c.ctx, fmt.Sprintf("node-%c", 'a'+i)))}
-	var cidrs []string
 	for _, f := range c.Families {
 		cidr := fmt.Sprintf(map[fixture.Family]string{fixture.IPv4: "10.244.%d.0/24", fixture.IPv6: "fd00:244:0:%d::/64"}[f], i)
-		subnet := netip.MustParsePrefix(cidr)
-		n.subnets, cidrs = append(n.subnets, subnet), append(cidrs, fmt.Sprintf("%q", subnet))
+		n.subnets = append(n.subnets, netip.MustParsePrefix(cidr))
 	}
-	n.patch(fmt.Sprintf(`{"metadata": {"labels": {"kubernetes.io/hostname": %q}, "annotations": {"node.alpha.kubernetes.io/ttl": "0"}}, "spec": {"podCIDR": %s, "podCIDRs": [%s]}}`,
-		n.Name, cidrs[0], strings.Join(cidrs, ", ")))
+	n.describe()
 	Expect(n.SkipDAD(c.ctx)).To(Succeed())
 	n.runtime = fixture.NewRuntime(n.Netns, []string{c.Bin, c.Plugins, flannelBin}, n.path("results"), GinkgoWriter)
 	n.cri = n.serveCRI()
@@ -109,6 +106,13 @@ func (c *cluster) addNode() *node {
 	defer c.mu.Unlock()
 	c.nodes = append(c.nodes, n)
 	return n
+}
+
+// describe gives the Node its pod CIDRs, and the label and the annotation that every Node has.
+func (n *node) describe() {
+	GinkgoHelper()
+	n.patch(fmt.Sprintf(`{"metadata": {"labels": {"kubernetes.io/hostname": %q}, "annotations": {"node.alpha.kubernetes.io/ttl": "0"}}, "spec": {"podCIDR": %q, "podCIDRs": %s}}`,
+		n.Name, n.subnets[0], must(json.Marshal(n.subnets))))
 }
 
 func (n *node) path(parts ...string) string { return filepath.Join(n.Dir(), filepath.Join(parts...)) }

@@ -14,6 +14,7 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	appsv1 "k8s.io/api/apps/v1"
+	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
@@ -75,7 +76,6 @@ func (c *cluster) addFlannelNode() *node {
 	GinkgoHelper()
 	n, f := c.addNode(), c.flannel
 	n.write("flannel/net-conf", string(must(json.Marshal(f.netConf))))
-	Expect(n.Line.Kubeconfig(n.path("flannel/kubeconfig"), must(c.Server.NodeToken(c.ctx, f.set.Namespace, "flannel", n.Name)))).To(Succeed())
 	for _, program := range []string{"iptables", "iptables-restore", "iptables-save", "ip6tables", "ip6tables-restore", "ip6tables-save"} {
 		Expect(os.Symlink(fmt.Sprintf("/usr/sbin/xtables-%s-multi", f.iptables), n.path("flannel", program))).To(Succeed())
 	}
@@ -100,6 +100,7 @@ func (n *node) startFlannel() {
 	})
 	n.write(flannelConflist, string(must(json.Marshal(list))))
 
+	Expect(n.Line.Kubeconfig(n.path("flannel/kubeconfig"), must(c.Core.CoreV1().ServiceAccounts(f.set.Namespace).CreateToken(c.ctx, "flannel", &authenticationv1.TokenRequest{}, metav1.CreateOptions{})).Status.Token)).To(Succeed())
 	pod := podOf(f.set, n)
 	pod.Spec.PriorityClassName = ""
 	cmd := exec.Command(filepath.Join(flannelBin, "flanneld"), slices.Concat(pod.Spec.Containers[0].Args, []string{

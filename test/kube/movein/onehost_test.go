@@ -108,6 +108,7 @@ var _ = Describe("host-local on one host", func() {
 		born, endBorn := h.start(ctx)
 		h.isClean(ctx)
 
+		h.sh(ctx, "hostname two") // the records have the old name
 		Expect(h.migrate(ctx, "host-local --rollback")).To(HaveSuffix(succeeds))
 		Expect(strings.Fields(h.sh(ctx, `cd "$1"; ls -d 10.*`, leases))).To(ConsistOf(first, born))
 		Expect(h.agent(ctx, "show")).NotTo(ContainSubstring("10.88"))

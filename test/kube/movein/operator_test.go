@@ -161,7 +161,7 @@ func (n *node) leases(network string) (held []fixture.Holding) {
 	for _, e := range entries {
 		if a, err := netip.ParseAddr(e.Name()); err == nil {
 			text, _ := os.ReadFile(n.path("networks", network, e.Name())) // a task may just have removed it
-			id, ifName, _ := strings.Cut(string(text), "\r\n")
+			id, ifName, _ := strings.Cut(strings.TrimSpace(string(text)), "\r\n")
 			held = append(held, fixture.Holding{Address: a, State: fixture.Allocated, ContainerID: id, IfName: ifName})
 		}
 	}

@@ -83,9 +83,12 @@ var _ = Describe("Flannel", func() {
 		By("a node that joins meanwhile, and gets no Flannel")
 		c.addNode()
 		Expect(c.states("flannel")).To(Equal([]string{"moved", "moved", "unknown"}))
+
+		By("a DaemonSet that is deleted too early")
+		Expect(c.Core.AppsV1().DaemonSets(c.flannel.set.Namespace).Delete(c.ctx, c.flannel.set.Name, metav1.DeleteOptions{})).To(Succeed())
+		b.stopFlannel()
 		Expect(c.migrate("flannel", "--finish")).To(ContainSubstring("node-c: it has joined after the finish began"))
 		a.hasNoFlannel()
-		Expect(c.Core.AppsV1().DaemonSets(c.flannel.set.Namespace).Delete(c.ctx, c.flannel.set.Name, metav1.DeleteOptions{})).To(Succeed())
 		Expect(c.states("flannel")).To(HaveEach("finished"))
 	})
 
@@ -143,11 +146,24 @@ var _ = Describe("host-local", func() {
 		c.hasNothingOfAMove()
 		Expect(c.count(v1alpha1.KindConfiguration)).To(BeZero())
 
-		By("a DEL that goes to Allod after the rollback, and leaves a young file without a sandbox (X11)")
+		By("a DEL that goes to Allod after the rollback, whose file a later rollback removes")
+		age := func() {
+			for _, n := range c.nodes {
+				n.sh(`find "$1" -type f -exec touch -d '1 hour ago' {} +`, n.path("networks"))
+			}
+		}
 		brief.remove()
+		Expect(c.faults(ownNetwork).Leaks).NotTo(BeEmpty())
+		age()
+		c.migrate("host-local", "--rollback")
+		Expect(b.leases(ownNetwork)).NotTo(ContainElement(HaveField("ContainerID", brief.sandbox.ContainerID)))
+		c.isSafe(ownNetwork)
+
+		By("a young file without a sandbox (X11)")
+		b.write("networks/pods/10.244.1.199", "starting\r\neth0")
 		guests.during(func() { c.migrate("host-local") })
 		Expect(c.refused("host-local", "--finish")).To(ContainSubstring("the runtime does not know the owner of a recorded address"))
-		b.sh(`find "$1" -type f -exec touch -d '1 hour ago' {} +`, b.path("networks"))
+		age()
 		Expect(c.migrate("host-local", "--finish")).To(ContainSubstring("is finished"))
 		Expect(b.path("20-pods.conflist")).NotTo(BeAnExistingFile())
 		Expect(c.states("host-local")).To(Equal([]string{"finished", "finished"}))
@@ -158,9 +174,9 @@ var _ = Describe("host-local", func() {
 		Expect(traffic.Between(born.Netns, there.IPs).Works(c.ctx)).To(Equal(born.IPs))
 		streams.LostNothing(c.ctx)
 
-		By("a DEL that goes to host-local, after which the collector releases the address")
-		must(c.Operator.Must(c.ctx, "", "configure", "--leak-grace-period", "1s"))
+		By("a DEL that goes to host-local, which leaves the address to the sweep and the collector")
 		early.remove()
+		Expect(must(c.Operator.Must(c.ctx, "", "release", early.IPs[0].String(), early.IPs[1].String()))).To(ContainSubstring("released"), "their rule calls it leaked")
 		c.isClean(ownNetwork)
 	})
 })
