@@ -129,7 +129,11 @@ func writeMoves(w io.Writer, moves []move.Status) {
 		}
 		columns(w, "NAME STATE RANGES IN_USE BOOKED DETAIL", parts)
 		for _, d := range m.Differences {
-			differences = append(differences, []string{d.Addr.String(), d.Part, map[bool]string{true: "yes", false: "no"}[d.Conflict], d.What})
+			conflict := "no"
+			if d.Conflict {
+				conflict = "yes"
+			}
+			differences = append(differences, []string{d.Addr.String(), d.Part, conflict, d.What})
 		}
 		if differences != nil {
 			fmt.Fprintln(w)

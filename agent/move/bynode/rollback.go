@@ -69,15 +69,24 @@ func (p *planner) hasPool(n *node) bool {
 	return slices.ContainsFunc(p.stored.Pools, func(of pool.Pool) bool { return p.isOf(n, of) })
 }
 
-// isOf knows the pool of a node by its range, or else by its selector: a label can change.
+// isOf reports whether a move has made a pool for a node. The node's ranges decide if they are known,
+// because the label in the pool's selector can change.
 func (p *planner) isOf(n *node, of pool.Pool) bool {
-	return of.Name == move.PoolName(p.source, of.Spec.CIDR) &&
-		(p.shared || slices.Contains(n.subnets(), of.Spec.CIDR) || n.State == move.Unknown && (p.cluster == nil || of.Spec.NodeSelector == selectorOf(n)) ||
-			n.Native && of.Spec.NodeSelector == selectorOf(n))
+	switch {
+	case of.Name != move.PoolName(p.source, of.Spec.CIDR):
+		return false
+	case p.shared:
+		return true
+	case n.Ranges != nil:
+		return slices.Contains(n.subnets(), of.Spec.CIDR)
+	case p.cluster == nil:
+		return !n.Native // the network could not be read, so any pool may be its own
+	}
+	return of.Spec.NodeSelector == selectorOf(n)
 }
 
-// undone returns the pools and reservations that a rollback deletes: those of the move, except those of
-// finished nodes, and of other networks on one host.
+// undone returns the pools and reservations that a rollback deletes. The pools of finished nodes stay, and on
+// one host the pools of other networks.
 func (p *planner) undone() (pools []pool.Pool, reservations []string) {
 	var kept []string
 	for _, of := range p.made(p.source) {

@@ -166,3 +166,10 @@ func TestAnInterfaceWithoutAnOwner(t *testing.T) {
 	s.Interfaces = map[netip.Addr]string{addr(1): "the host", addr(2): "a container", addr(300): "another network"}
 	s.wants(t, "listed:2 conflict:2")
 }
+
+func TestARollbackReleasesNothingOfAnotherNetwork(t *testing.T) {
+	s := sceneIn(move.Waiting).runs("web").holds(2, "web").holdsFor(3, block.Workload, block.Owner{Network: "second", ContainerID: "web"})
+	if got := s.Abandoned(); len(got) != 1 || got[0].Addr != addr(2) {
+		t.Errorf("releases %v", got)
+	}
+}

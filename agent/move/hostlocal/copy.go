@@ -49,10 +49,13 @@ func (f Facts) ToHostLocal() (write, remove []Lease) {
 	return write, remove
 }
 
-// Abandoned returns the releases of all allocations in the network, for the end of a rollback.
+// Abandoned returns the releases of the network's allocations, for the end of a rollback. Another network
+// can have addresses of the same range, from a pool that no move has made (INV-2).
 func (f Facts) Abandoned() (release []ipam.Release) {
 	for _, h := range f.sandboxHoldings() {
-		release = append(release, releaseOf(h))
+		if h.Active.Network == f.Network.Name {
+			release = append(release, releaseOf(h))
+		}
 	}
 	return release
 }

@@ -93,7 +93,7 @@ func (w *work) choose() (install.Conf, error) {
 	w.multus = len(confs) > 0 && confs[0].Multus
 	name, movable := w.Network, w.Networks()
 	if name == "" && !w.Cluster {
-		name = strings.Join(movable, ", ") // the name of no network, unless there is one
+		name = strings.Join(movable, ", ") // several names match no network
 	}
 	i := slices.IndexFunc(confs, func(c install.Conf) bool { return !c.Multus && (c.Name == name || name == "" && w.Cluster) })
 	switch {

@@ -120,6 +120,9 @@ type obstacle move.Obstacle
 func (o obstacle) Error() string { return o.What + "; " + o.Action }
 
 func (w *work) obstacle(action, format string, args ...any) obstacle {
-	kind := map[bool]string{true: "node ", false: "host "}[w.Cluster]
+	kind := "host "
+	if w.Cluster {
+		kind = "node "
+	}
 	return obstacle{Object: kind + w.Node.Name, What: fmt.Sprintf(format, args...), Action: action}
 }

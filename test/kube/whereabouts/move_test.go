@@ -90,8 +90,11 @@ func moveSpecs(c *cluster) {
 
 	It("moves while pods come and go, and a second run writes nothing: case X9", func() {
 		old = c.running()
+		Expect(c.operator.Must(c.ctx, "", "migrate", "status", "whereabouts")).To(And(ContainSubstring("waiting"), Not(ContainSubstring("moved"))))
 		c.whileReplacing(func() { c.measured("move", theirPools) })
 		c.judgeAllod()
+		Expect(c.operator.Must(c.ctx, "", "migrate", "status")).To(And(ContainSubstring("is under way"), Not(ContainSubstring("waiting"))))
+		Expect(c.operator.Run(c.ctx, "", "check")).To(HaveField("Stdout", And(ContainSubstring("it is not finished"), Not(ContainSubstring("MoveConflict")))))
 		c.whileReplacing(func() { Expect(c.mustRun(run{}).writes).To(BeEmpty()) })
 	})
 
