@@ -46,6 +46,19 @@ var _ = Describe("beside other programs", func() {
 		Expect(linkToPeer(m)).To(Equal(tunnel.IPIPLink))
 	})
 
+	It("Flannel's link becomes Allod's, also in a kernel that renames no link that is up", func() {
+		m := machine.Lone(`ip link add flannel.1 address 0a:00:00:00:00:01 up type vxlan id 1 dstport 8472 local 192.0.2.11 dev eth0 nolearning
+			ip route add 10.64.1.0/26 via 10.64.1.0 dev flannel.1 onlink`)
+		m.Cluster.Config.VXLANVNI, m.Cluster.Config.VXLANPort, m.Node.Inherited = 1, 8472, tunnel.MAC{0x0a, 5: 1}
+		for _, changes := range []bool{true, false} {
+			Expect(machine.Inside(m, func() (bool, error) { return m.Kernel.Inherit("flannel.1") })).To(Equal(changes))
+		}
+		m.Resync()
+		Expect(linkToPeer(m)).To(Equal(tunnel.VXLANLink))
+		Expect(m.Sh("ip -brief link show type vxlan; ip route")).To(And(ContainSubstring("0a:00:00:00:00:01"), Not(MatchRegexp("flannel|via 10.64.1.0"))))
+		Expect(m.Resync().Written).To(BeEmpty())
+	})
+
 	It("WireGuard's port in use is reported, nothing leaves in clear text, and another port can be set", func() {
 		m := machine.Lone("ip route add default via 192.0.2.1").In(tunneltest.Required)
 		defer machine.Inside(m, func() (*net.UDPConn, error) { return net.ListenUDP("udp4", &net.UDPAddr{Port: 51820}) }).Close()
