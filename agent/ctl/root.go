@@ -7,9 +7,10 @@
 //
 // The package has no rules of its own (INV-13). Package ipam assigns and releases addresses,
 // package audit finds the faults that check reports, and gc.Classify says which addresses are
-// leaked. show, check, who-has and explain never write (INV-12). The package must not exit the
-// process. Of the host it must read only the datastore, the kubeconfig and the files named on the
-// command line: package containers finds the running containers.
+// leaked. show, check, who-has and explain never write to the store (INV-12); during a move, check
+// starts pods that look at the nodes. The package must not exit the process. Of the host it must
+// read only the datastore, the kubeconfig and the files named on the command line: package
+// containers finds the running containers, and package move/onnode moves a host's network.
 package ctl
 
 import (

@@ -72,7 +72,7 @@ func (p *planner) refuseNodes(nodes []*node) {
 			case !d.Conflict:
 				others++
 			case n.State == move.Waiting || p.direction == move.Finish:
-				p.Refuse(object, what, `mend that; "allod-agent migrate status `+p.source+`" shows all differences`)
+				p.Refuse(object, what, `then repeat the command; "allod-agent migrate status `+p.source+`" shows all differences`)
 			case n.Settled: // else the move records the address
 				p.Note("%s: %s", object, what)
 			}
@@ -117,15 +117,15 @@ func (p *planner) refuseOldVersions() {
 	if !p.shared {
 		return
 	}
-	current := map[string]bool{}
 	for _, n := range p.nodes {
 		if n.outdated && !n.chosen {
 			p.Obstacles = append(p.Obstacles, n.Obstacles...)
 		}
-		current[imageOf(n.agent)] = !n.outdated
 	}
 	for i, c := range p.collectors {
-		if !current[imageOf(&p.collectors[i])] {
+		// One look stands for all nodes with the same image, see toLook.
+		same := p.where(func(n *node) bool { return imageOf(n.agent) == imageOf(&p.collectors[i]) })
+		if len(same) == 0 || slices.ContainsFunc(same, func(n *node) bool { return n.outdated }) {
 			p.Refuse("pod "+c.Namespace+"/"+c.Name, `the collector does not run the image of an up-to-date node agent, and may not know "gateway: second"`, upgradeAction)
 		}
 	}

@@ -79,6 +79,9 @@ func TestForward(t *testing.T) {
 			p.stored.Pools[0].Spec.Gateway.Second = true
 		}, "its range 10.244.0.0/25 is no block"},
 		{"an older collector", move.Flannel, two, func(p *planner) { p.collectors = []corev1.Pod{*podWith("old")} }, "the collector does not run the image"},
+		{"a collector as old as two nodes, with a look at one", move.Flannel, two, func(p *planner) {
+			p.collectors, p.nodes[0].outdated, p.nodes[1].chosen = []corev1.Pod{*podWith("allod")}, true, false
+		}, "the collector does not run the image"},
 		{"a node's address in the network", move.Flannel, two, func(p *planner) {
 			p.nodes[1].InternalIPs = []netip.Addr{netip.MustParseAddr("10.244.200.1")}
 		}, "its own address 10.244.200.1 lies in"},

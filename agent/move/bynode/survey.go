@@ -136,7 +136,7 @@ func (m *Mover) survey(ctx context.Context, r move.Request) (s *survey, err erro
 	return s, err
 }
 
-// lacksNetwork is the state of a late node that Allod does not serve.
+// lacksNetwork is what status and the finish say of a late node that Allod does not serve.
 const lacksNetwork = "it has joined after the finish began, and is not known to have a network; " +
 	"after the finish remove ALLOD_CONFLIST from the ConfigMap, and restart its agent"
 
@@ -195,7 +195,7 @@ func (m *Mover) look(ctx context.Context, s *survey, nodes []*node) error {
 			switch {
 			case failed:
 				n.outdated = failure.outdated
-				n.refuse(cmp.Or(failure.action, "mend that"), "%s", failure.what)
+				n.refuse(cmp.Or(failure.action, "remove the cause on the node, and repeat the command"), "%s", failure.what)
 			case err != nil:
 				return err
 			default:

@@ -36,7 +36,7 @@ type Pod struct {
 type Facts struct {
 	Node, NodeUID string
 	Network       Network
-	// State is Waiting, Closed or Moved. The leases are the truth while it is Waiting, else Allod's records.
+	// The leases are the truth while State is Waiting, else Allod's records.
 	State     move.State
 	Leases    []Lease            // also those in the folders of other networks
 	Held      []ipam.Holding     // of the node, in any pool
@@ -78,7 +78,7 @@ func (f Facts) Compare() (c Comparison) {
 		if uses = append(uses, u); f.State == move.Waiting {
 			differs(u.Addr, false, "%s has it, and host-local has no file for it; the move records it", u)
 		} else {
-			differs(u.Addr, true, "%s has it, and Allod has not recorded it; repeat the move, which records it", u)
+			differs(u.Addr, true, "%s has it, and Allod has not recorded it; repeat the move, which records it, or during the finish delete that pod or container", u)
 		}
 	}
 	slices.SortStableFunc(uses, func(a, b Use) int { return a.Addr.Compare(b.Addr) })

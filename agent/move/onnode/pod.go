@@ -25,7 +25,6 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/move"
-	"github.com/allod/allod/agent/move/flannel"
 	"github.com/allod/allod/agent/move/hostlocal"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/direct"
@@ -100,8 +99,9 @@ func runInPod(ctx context.Context, o config.Node, root string, t Task, out io.Wr
 		runtimes.Runtimes = append(runtimes.Runtimes, r)
 	}
 	client := ipam.New(store.Store(), ipam.Options{Clock: store})
+	own := kube.OwnNodeOf(node)
 	h := Host{
-		Node: pool.Node{Name: o.Name, Labels: kube.OwnNodeOf(node).Labels}, NodeUID: string(node.UID), Flannel: flannel.NodeOf(node.Labels, node.Annotations),
+		Node: pool.Node{Name: o.Name, Labels: own.Labels}, NodeUID: string(node.UID), Flannel: own.Flannel,
 		Cluster: true, ConfDir: t.onHost(o.ConfDir), Lock: direct.HostLock{Path: t.onHost(o.LockFile)},
 		Settings: t.settings(o), ReadyFile: t.onHost(o.Network.ReadyFile), Expect: move.Records{API: api}.Expect,
 		Holdings: func(ctx context.Context) ([]ipam.Holding, error) { return client.HostHoldings(ctx, o.Name) },

@@ -40,7 +40,7 @@ var _ = Describe("A move from Flannel", Ordered, func() {
 		c.isClean(flannelNetwork)
 	})
 
-	It("changes nothing while the API server is away, and goes on afterwards", func() {
+	It("stops when the API server goes away, and goes on afterwards", func() {
 		out, err := c.writesOf([]string{"migrate", "flannel"}, func(write string) bool {
 			if strings.HasPrefix(write, "DELETE") && strings.Contains(write, "allod-move-") {
 				c.Server.Kill()
