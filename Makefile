@@ -94,7 +94,7 @@ KERNEL_PKGS = $$(go list ./test/kernel/... | grep -v '/vm$$')
 HOST_PKGS   = go list ./... | grep -v -P '/kubelet$$|/test/kernel/(?!vm$$)'
 NETNS_PKGS := ./test/netns/... ./test/fixture/... ./test/cri/...
 # The longest packages start first, so that no core is idle at the end.
-KUBE_PKGS   = $(addprefix ./test/kube/,movein node network whereabouts ctl) $$(go list ./test/kube/... ./test/bench/... | grep -v '/kubelet$$')
+KUBE_PKGS   = $(addprefix ./test/kube/,movein node network whereabouts ctl sticky) $$(go list ./test/kube/... ./test/bench/... | grep -v '/kubelet$$')
 UNIT_PKGS   = $$($(HOST_PKGS) | grep -v -x -F -f <(go list $(NETNS_PKGS) $(KUBE_PKGS) ./test/arch))
 
 # One lost download must not end a run.

@@ -12,12 +12,17 @@ import (
 // Policy holds the settings that decide about allocations without an owner.
 type Policy struct {
 	// Grace is how long the owner must have been gone. If it is 0, only allocations whose node
-	// is gone or out of service are released, and those of VMs.
+	// is gone or out of service are released, and those that no DEL releases.
 	Grace time.Duration
 }
 
 // GraceOf returns how long the owner of an allocation must have been gone.
-func (p Policy) GraceOf(t block.Type) time.Duration { return max(p.Grace, ipam.RulesOf(t).MinGrace) }
+func (p Policy) GraceOf(t block.Type) time.Duration {
+	if t == block.Sticky && p.Grace <= 0 { // only the collector releases it, so its collection is never off
+		t = block.VM
+	}
+	return max(p.Grace, ipam.RulesOf(t).MinGrace)
+}
 
 // Verdict is the decision of [Classify] on an allocation.
 type Verdict uint8
@@ -55,18 +60,20 @@ const (
 	StaticPod        Reason = "StaticPod"      // a static pod ends with its node, and the API server may not list it
 	NodeSilent       Reason = "NodeSilent"     // the owner is deleted, but may still run, because its node is not Ready
 	CollectionOff    Reason = "CollectionOff"  // the owner is gone, and leakGracePeriod is 0
+	Retained         Reason = "Retained"       // no pod has the address, and its keeper keeps it for the next one
 	SiblingIsInUse   Reason = "SiblingIsInUse" // another address of the same handle is kept (INV-9); comes with a Candidate
 	OwnerGone        Reason = "OwnerGone"
 	OwnerHasAnother  Reason = "OwnerHasAnother"  // the owner has a newer address for the same interface
 	NodeGone         Reason = "NodeGone"         // the owner and its node are gone
 	NodeOutOfService Reason = "NodeOutOfService" // the owner is gone, and its node is out of service
-	InterfaceGone    Reason = "InterfaceGone"    // the VM runs without the address
+	InterfaceGone    Reason = "InterfaceGone"    // the VM, or the next pod of a sticky address, runs without the address
 )
 
 // Classify is the only rule for leaked addresses (INV-13). t is the type of the allocation, node
 // and owner are the presences of its [Holder]. gone is the time since the owner was first seen
 // Absent, Superseded or Unplugged. For a tunnel address, owner is the presence of the node's pods,
-// see classifyTunnel. For a VM, [PresenceOf] sums up the VM and its pods.
+// see classifyTunnel. For a VM, [PresenceOf] sums up the VM and its pods; for a sticky address
+// the pod and its keeper.
 //
 // What happens to an address when its node dies:
 //
@@ -76,6 +83,7 @@ const (
 //	a pod that has finished after the grace    kept          at once            at once
 //	a static pod, not shown kept               kept          kept               at once
 //	a VM that is gone       after the grace    kept          after the grace    after the grace
+//	a keeper that is gone   after the grace    kept          after the grace    after the grace
 //	a newer one is in use   after the grace    the same      the same           the same
 //	a tunnel of the node    kept               kept          kept               after the pods'
 //
@@ -102,6 +110,8 @@ func Classify(t block.Type, node, owner Presence, p Policy, gone time.Duration) 
 		return Kept, OwnerExists
 	case Terminating:
 		return Kept, OwnerEnding
+	case Waiting:
+		return Kept, Retained
 	case NodeBound:
 		if node != Absent {
 			return Kept, StaticPod
@@ -124,7 +134,7 @@ func Classify(t block.Type, node, owner Presence, p Policy, gone time.Duration) 
 		why, off = NodeGone, true
 	}
 	switch {
-	case rules.Owner == ipam.OwnerVM:
+	case rules.AtDEL == ipam.DELKeeps:
 	case off, rules.Owner == ipam.OwnerService:
 		p.Grace = 0
 	case p.Grace <= 0:

@@ -26,8 +26,10 @@ const (
 	Silent       // not Ready: pods that are gone from the API server may still run there
 	OutOfService // the kubelet does not answer, and an operator says that the machine is off
 
-	// Of VMs only:
-	Unplugged // the guest runs, and none of its pods has the address
+	// Of VMs and sticky addresses only:
+
+	Unplugged // the guest, or a later pod with the same name, runs without the address
+	Waiting   // no pod has the address, and its keeper keeps it for the next one
 )
 
 func (p Presence) String() string {
@@ -50,6 +52,8 @@ func (p Presence) String() string {
 		return "out of service"
 	case Unplugged:
 		return "running without the address"
+	case Waiting:
+		return "kept for the next pod"
 	}
 	return "unknown"
 }

@@ -11,10 +11,13 @@ import (
 )
 
 // Unit identifies the addresses that are released together or not at all (INV-9): those of a
-// handle, and for a VM those of one interface of a handle (case K38).
+// handle, and for a VM or a sticky pod those of one interface of a handle (case K38).
 type Unit struct {
 	Handle block.HandleID
-	IfName string // only for a VM
+	IfName string // only for a VM and a sticky address
+	// Network and Sandbox are set for a sticky address. Its handle can also have the addresses of an earlier
+	// pod or sandbox.
+	Network, Sandbox string
 	// Idle: no pod of the VM has the address. An interface can run with other addresses, which it got
 	// while persistence was disabled.
 	Idle bool
@@ -23,7 +26,10 @@ type Unit struct {
 // UnitOf returns the unit of an allocation.
 func UnitOf(s block.Slot) Unit {
 	if s.OfVM() {
-		return Unit{s.Handle, s.Active.IfName, !s.Active.HasPod() && !s.Alternate.HasPod()}
+		return Unit{Handle: s.Handle, IfName: s.Active.IfName, Idle: !s.Active.HasPod() && !s.Alternate.HasPod()}
+	}
+	if o := s.Active; s.IsSticky() {
+		return Unit{Handle: s.Handle, IfName: o.IfName, Network: o.Network, Sandbox: o.PodUID + "/" + o.ContainerID}
 	}
 	return Unit{Handle: s.Handle}
 }

@@ -46,7 +46,7 @@ type Plan struct {
 	// Leaks are the addresses to release, after a live read has confirmed them. The list has
 	// all addresses of a Unit, or none (INV-9).
 	Leaks []Leak
-	// DeadOwners are the pods to clear from the allocations of VMs, after a live read.
+	// DeadOwners are the pods to clear from sticky addresses and from those of VMs, after a live read.
 	DeadOwners []DeadOwner
 	// Rebind are allocations of VMs whose instance another VirtualMachine has adopted.
 	Rebind []ipam.Holding
@@ -93,6 +93,8 @@ type Snapshot struct {
 	Suspects []Leak
 	// DeadOwners are all dead owners, also those whose grace period is not over.
 	DeadOwners []DeadOwner
+	// Claims are the addresses of IPAMClaims, for their status.
+	Claims []ClaimUse
 	// NodeNetwork: the node agents build the tunnels and the NAT that pools ask for.
 	NodeNetwork bool
 }
@@ -106,7 +108,7 @@ type PoolUse struct {
 }
 
 // NodeUse counts the blocks and addresses that one node has of one pool. Node is "" for blocks and
-// addresses without a node, and [NoNode] for Services and for VMs without a pod.
+// addresses without a node, and [NoNode] for Services and for kept addresses without a pod.
 type NodeUse struct {
 	Pool, Node string
 	Blocks     int // with the affinity of the node

@@ -173,10 +173,27 @@ func (r Releaser) ask(ctx context.Context, nodes *liveNodes, l Leak) (err error)
 			return err
 		}
 	}
+	if h.Type == block.Sticky {
+		return r.askKeeper(ctx, l, node, owner)
+	}
 	if verdict, _ := l.again(r.Policy, node, owner); verdict != Leaked {
 		return errOwned
 	}
 	return nil
+}
+
+// askKeeper completes ask for a sticky address. An operator may name a Leak with the reason Retained: that
+// holds while no pod has the address or waits for it.
+func (r Releaser) askKeeper(ctx context.Context, l Leak, node, pod Presence) error {
+	keeping, err := liveKeeping(ctx, r.Live, HolderOf(l.Addr, l.Slot))
+	if err != nil {
+		return err
+	}
+	verdict, reason := l.again(r.Policy, node, stickyPresence(node, pod, keeping))
+	if verdict == Leaked || reason == Retained && l.Reason == Retained && keeping.Successor == Absent {
+		return nil
+	}
+	return errInUse
 }
 
 // liveNodes reads each node once. Safe for concurrent use.

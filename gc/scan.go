@@ -168,6 +168,10 @@ func (p *pass) block(r *record) {
 				p.vm(heldIn{&r.held[i], r, name}, holder.Addr, host)
 				continue
 			}
+			if holder.Type == block.Sticky {
+				p.sticky(heldIn{&r.held[i], r, name}, holder, owners[i], host)
+				continue
+			}
 			if s.OfService() {
 				p.useOf(name, NoNode).InUse++
 				p.judge(heldIn{&r.held[i], r, name}, holder, p.node(""), owners[i])
@@ -269,7 +273,7 @@ func (p *pass) absent(k allocation, node, owner Presence) absence {
 	a, ok := p.state.gone[k]
 	switch {
 	case owner == Superseded:
-	case node == Silent, owner == Terminating, owner == NodeBound && node != Absent:
+	case node == Silent, owner == Terminating, owner == Waiting, owner == NodeBound && node != Absent:
 		return absence{}
 	case owner == Unknown:
 		if ok { // otherwise a watch that breaks now and then would keep the address for ever
@@ -323,7 +327,7 @@ func (p *pass) supersede() {
 	}
 	p.each(func(h heldIn) {
 		o := h.holder(block.AddrAt(h.in.cidr, int(h.ordinal)))
-		if !pods[o.PodUID] || o.Type == block.VM { // the sequence of a VM's allocation says nothing about the age of a sandbox
+		if !pods[o.PodUID] || o.Type == block.VM || o.Type == block.Sticky && o.Node == "" { // their sequences say nothing about the age of a sandbox
 			return
 		}
 		k := interfaceOfHolder(o)
@@ -366,7 +370,10 @@ func (p *pass) each(fn func(heldIn)) {
 }
 
 func (p *pass) snapshot() Snapshot {
-	s := Snapshot{At: p.now, Policy: p.policy, Suspects: p.suspects, DeadOwners: p.vms.dead, NodeNetwork: p.state.Config().NodeNetwork == datastore.NetworkEnabled}
+	s := Snapshot{
+		At: p.now, Policy: p.policy, Suspects: p.suspects, DeadOwners: p.vms.dead, Claims: p.claimUses(),
+		NodeNetwork: p.state.Config().NodeNetwork == datastore.NetworkEnabled,
+	}
 	for i, q := range p.pools {
 		s.Pools = append(s.Pools, PoolUse{Pool: q, Unassignable: p.unassignable[i], Usage: p.tallies[i].Usage(), Blocks: p.blocks[i]})
 	}

@@ -10,15 +10,16 @@ import (
 )
 
 // HoldersOf returns the holder of an allocated address. For a VM, its active and its alternate pod
-// follow as holders of the type block.Workload.
+// follow as holders of the type block.Workload. So does the pod of a sticky address until its DEL.
 func HoldersOf(a netip.Addr, s block.Slot) []Holder {
-	return append([]Holder{HolderOf(a, s)}, launchersOf(a, &s)...)
+	first, _ := claimOf(a, &s)
+	return append([]Holder{first}, launchersOf(a, &s)...)
 }
 
-// launchersOf returns the pods of a VM's allocation, the active one first.
+// launchersOf returns the pods of an allocation that outlives them, the active one first.
 func launchersOf(a netip.Addr, s *block.Slot) (pods []Holder) {
 	for _, o := range []block.Owner{s.Active, s.Alternate} {
-		if s.OfVM() && o.HasPod() {
+		if s.OfVM() && o.HasPod() || s.IsSticky() && o.Node != "" {
 			pods = append(pods, Holder{Type: block.Workload, Owner: o, Addr: a})
 		}
 	}
@@ -29,9 +30,13 @@ func launchersOf(a netip.Addr, s *block.Slot) (pods []Holder) {
 func PresenceOf(f Facts, a netip.Addr, s block.Slot) (node, owner Presence) {
 	h := HolderOf(a, s)
 	if h.Type == block.VM {
-		return vmPresence(cachedVM(f, &s), cachedLaunchers(f, a, &s))
+		node, owner = vmPresence(cachedVM(f, &s), cachedLaunchers(f, a, &s))
+		return node, withClaim(owner, cachedClaim(f, a, &s))
 	}
-	return f.Node(h.Node), f.Owners(h)[0]
+	if node, owner = f.Node(h.Node), f.Owners(h)[0]; h.Type == block.Sticky {
+		owner = stickyPresence(node, owner, cachedKeeping(f, h))
+	}
+	return node, owner
 }
 
 func cachedVM(f Facts, s *block.Slot) VM {

@@ -27,6 +27,13 @@ func (r Releaser) askVM(ctx context.Context, nodes *liveNodes, l Leak) error {
 		return err
 	}
 	node, owner := vmPresence(vm, pods)
+	if h, ok := claimOf(l.Addr, &l.Slot); ok {
+		claim, err := liveKeeping(ctx, r.Live, h)
+		if err != nil {
+			return err
+		}
+		owner = withClaim(owner, claim.Keeper)
+	}
 	verdict, reason := l.again(r.Policy, node, owner)
 	switch {
 	case reason == NodeSilent:

@@ -11,12 +11,12 @@ import (
 	"github.com/allod/allod/ipam/block"
 )
 
-// NoNode is the NodeUse.Node of the addresses of Services and of VMs that have no pod, and of the blocks
-// of a virtual owner. No node can have this name.
+// NoNode is the NodeUse.Node of the addresses of Services, of retained addresses and of VMs that have no
+// pod, and of the blocks of a virtual owner. No node can have this name.
 const NoNode = "no_node"
 
-// DeadOwner is a pod that is gone or finished, and that the allocation of a VM still names, because
-// its DEL was lost. Once the Verdict is Leaked, the pod is cleared. The VM keeps the address.
+// DeadOwner is a pod that is gone or finished, and whose sandbox a sticky address or that of a VM still
+// names, because its DEL was lost. Once the Verdict is Leaked, the pod is cleared. The address stays.
 type DeadOwner struct {
 	Addr    netip.Addr
 	Slot    block.Slot
@@ -35,26 +35,32 @@ type vmPass struct {
 
 // userOf returns the node under which an allocation is counted.
 func userOf(s *block.Slot) string {
-	if s.OfVM() || s.OfService() {
+	if s.OfVM() || s.OfService() || s.IsSticky() {
 		return cmp.Or(s.Active.Node, s.Alternate.Node, NoNode)
 	}
 	return s.Active.Node
 }
 
-// vm judges and counts an allocation of the type block.VM. host is the node that has the block.
-func (p *pass) vm(h heldIn, a netip.Addr, host string) {
-	s := h.other
-	use := p.useOf(h.pool, userOf(s))
+// count counts an allocation that can be without a node. host is the node that has the block.
+func (p *pass) count(pool string, s *block.Slot, host string) {
+	use := p.useOf(pool, userOf(s))
 	use.InUse++
 	if use.Node != host && use.Node != NoNode {
 		use.Borrowed++
 	}
+}
+
+// vm judges and counts an allocation of the type block.VM. host is the node that has the block.
+func (p *pass) vm(h heldIn, a netip.Addr, host string) {
+	s := h.other
+	p.count(h.pool, s, host)
 	if !s.OfVM() {
 		p.keep(s)
 		return
 	}
 	vm, pods := cachedVM(p.facts, s), cachedLaunchers(p.facts, a, s)
 	node, owner := vmPresence(vm, pods)
+	owner = withClaim(owner, cachedClaim(p.facts, a, s))
 	key := h.identity()
 	key.part = vm.Running // the grace period of an unplugged interface begins anew with each start
 	var absent absence
@@ -76,8 +82,8 @@ func (p *pass) vm(h heldIn, a netip.Addr, host string) {
 	p.suspect(h, Leak{Addr: a, Verdict: verdict, Reason: reason, running: vm.Running}, absent)
 }
 
-// launchers judges the pods of an allocation that its VM keeps. Only these pods tie a VM to a
-// node, so a deleted node can go while the VM keeps the address (cases D18, K37).
+// launchers judges the pods of an allocation that a VM or a keeper keeps. Only these pods tie the
+// address to a node, so a deleted node can go while the address stays (cases D18, K37).
 func (p *pass) launchers(h heldIn, a netip.Addr, pods []launcher) {
 	for i, l := range pods {
 		key, node := h.identity(), nodeOfLauncher(pods, i)

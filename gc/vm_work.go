@@ -6,6 +6,8 @@ import (
 	"context"
 	"slices"
 
+	"github.com/allod/allod/ipam/block"
+
 	"github.com/allod/allod/ipam"
 )
 
@@ -59,10 +61,13 @@ func (r *Runner) clearOwner(ctx context.Context, d DeadOwner, p Policy) error {
 	if verdict, _ := classifyLauncher(node, pods[i].pod, p, stillGone(d.GoneFor, d.Reason, node)); verdict != Leaked {
 		return errOwned
 	}
-	if err := r.vms.ClearOwner(ctx, d.Addr, d.Owner); err != nil {
+	o := d.Owner
+	if d.Slot.Type == block.Sticky {
+		return r.retain(ctx, d)
+	}
+	if err := r.vms.ClearOwner(ctx, d.Addr, o); err != nil {
 		return err
 	}
-	o := d.Owner
 	r.Log.InfoContext(ctx, "pod is gone: its VM keeps the address", "addr", d.Addr, "reason", string(d.Reason),
 		"namespace", o.Namespace, "vm", o.VM, "pod", o.Pod, "node", o.Node)
 	return nil

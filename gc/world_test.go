@@ -25,14 +25,15 @@ import (
 // cluster has a store, and the pods and nodes of an API server. The ledger has the addresses that
 // the test itself attached. It is never read from the store.
 type cluster struct {
-	t      testing.TB
-	mem    *memstore.Store
-	clock  *clocktesting.FakePassiveClock
-	nodes  map[string]Presence
-	pods   map[string]block.Owner // by UID
-	ghosts map[string]ghost       // by UID
-	ledger map[string][]netip.Addr
-	virt   virt
+	t       testing.TB
+	mem     *memstore.Store
+	clock   *clocktesting.FakePassiveClock
+	nodes   map[string]Presence
+	pods    map[string]block.Owner // by UID
+	ghosts  map[string]ghost       // by UID
+	ledger  map[string][]netip.Addr
+	virt    virt
+	keeping Keeping
 	// seen is the cached state of the cluster. It lags until sees is called.
 	seen  snapshotOfCluster
 	state *State
@@ -43,6 +44,7 @@ type snapshotOfCluster struct {
 	nodes map[string]Presence
 	pods  map[string]block.Owner
 	virt
+	keeping Keeping
 }
 
 var epoch = time.Date(2026, 12, 1, 10, 0, 0, 0, time.UTC)
@@ -135,7 +137,7 @@ func (c *cluster) lose(node string) {
 
 // sees updates the caches.
 func (c *cluster) sees() {
-	c.seen = snapshotOfCluster{map[string]Presence{}, map[string]block.Owner{}, c.virt}
+	c.seen = snapshotOfCluster{map[string]Presence{}, map[string]block.Owner{}, c.virt, c.keeping}
 	maps.Copy(c.seen.nodes, c.nodes)
 	for uid, o := range c.pods {
 		c.seen.pods[uid] = o

@@ -28,6 +28,7 @@ type AssignRequest struct {
 	inUse          bool                 // see AssignIPRequest
 	releaseSurplus bool                 // see Attach
 	accept         func(Assigned) error // the same; may be nil
+	sticky         *Sticky              // the same
 }
 
 // AssignResult are the addresses of one owner.
@@ -88,6 +89,9 @@ func (c *Client) Assign(ctx context.Context, r AssignRequest) (AssignResult, err
 	if err != nil {
 		return AssignResult{}, err
 	}
+	if r.sticky != nil {
+		return c.assignSticky(ctx, r)
+	}
 	if c.cached() && !r.anywhere() {
 		got, err := c.assign(ctx, r, true)
 		if !errors.Is(err, errCacheOutdated) {
@@ -107,6 +111,9 @@ func (c *Client) assign(ctx context.Context, r AssignRequest, cached bool) (Assi
 	if err == nil {
 		err = a.noteNames(ctx)
 	}
+	if err == nil {
+		err = a.recall(ctx) // sticky addresses, also in the blocks of other nodes
+	}
 	if err != nil {
 		return AssignResult{}, err
 	}
@@ -123,6 +130,9 @@ func (c *Client) assign(ctx context.Context, r AssignRequest, cached bool) (Assi
 			held.stale = nil
 			err = a.takeMissing(ctx)
 		}
+	}
+	if err == nil {
+		err = a.unrivalled(ctx)
 	}
 	if err == nil && r.accept != nil {
 		err = r.accept(a.assigned())

@@ -32,6 +32,8 @@ type assigner struct {
 	excluded map[string]pool.Unassignable // by pool name, see excludedIn
 	lastToo  bool                         // SpareLast no longer applies
 	cached   bool                         // the host's blocks are from the cache, see [Warm]
+	// recalled are the addresses with the handle of a sticky request, as they were listed.
+	recalled []Holding
 	// ensured, unless nil, gets the block of each family: the request is for blocks and takes no
 	// address; see EnsureBlock.
 	ensured map[pool.Family]netip.Prefix

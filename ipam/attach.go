@@ -21,6 +21,8 @@ type AttachRequest struct {
 	// Accept, unless nil, judges the addresses. With its error the request fails. Addresses that the
 	// request took are released, and addresses that the attachment had before stay.
 	Accept func(Assigned) error
+	// Sticky, unless nil, makes the addresses outlive the pod.
+	Sticky *Sticky
 }
 
 // Attach is [Client.Assign] for an interface of a sandbox (network, container ID, interface name), and
@@ -36,8 +38,14 @@ func (c *Client) Attach(ctx context.Context, r AttachRequest) (Assigned, error) 
 	}
 	r.Owner.Node = r.Host.Name
 	r.Handle, r.Type = SandboxHandle(key.Network, key.ContainerID), block.Workload
+	if o := r.Owner; r.Sticky != nil {
+		if o.Keeper == "" || o.Namespace == "" || o.Pod == "" || o.PodUID == "" {
+			return Assigned{}, fmt.Errorf("%w: a sticky address needs a keeper, and a pod with namespace and UID", ErrInvalid)
+		}
+		r.Handle, r.Type = o.StickyHandle(), block.Sticky
+	}
 	got, err := c.Assign(ctx, AssignRequest{
-		AutoAssignRequest: r.AutoAssignRequest, Addrs: r.Addrs, releaseSurplus: true,
+		AutoAssignRequest: r.AutoAssignRequest, Addrs: r.Addrs, releaseSurplus: true, sticky: r.Sticky,
 		accept: func(got Assigned) (err error) {
 			if r.Accept != nil {
 				err = r.Accept(got)

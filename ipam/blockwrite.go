@@ -19,7 +19,8 @@ import (
 type takeFunc func(block.Block) (block.Block, []block.Allocation, error)
 
 // blockWrite takes addresses from one block object. Its change function recognises an earlier write of its
-// own (same address, sequence and handle), so that it can be repeated after a lost reply (INV-7).
+// own (same address, sequence, handle and owner), so that it can be repeated after a lost reply (INV-7). The
+// owner counts because all pods of a sticky address have one handle, and two writers can plan one sequence.
 type blockWrite struct {
 	c       *Client
 	v       *view
@@ -28,6 +29,7 @@ type blockWrite struct {
 	cidr    netip.Prefix
 	uid     string // of the block object. Nothing is taken from a block that has replaced it: its pool may be another.
 	handle  block.HandleID
+	owner   block.Owner
 	reserve block.HostReserved // of a block of this host
 	allowed func(block.Block) bool
 	take    takeFunc
@@ -42,8 +44,8 @@ type blockWrite struct {
 
 func (a *assigner) newWrite(p pool.Pool, e blockEntry, take takeFunc) *blockWrite {
 	return &blockWrite{
-		c: a.c, v: a.v, host: a.host, pool: p, cidr: e.Key, uid: e.UID, handle: a.r.Handle, reserve: a.r.reserved(p.Family()),
-		allowed: func(block.Block) bool { return true }, take: take,
+		c: a.c, v: a.v, host: a.host, pool: p, cidr: e.Key, uid: e.UID, handle: a.r.Handle, owner: a.r.Owner,
+		reserve: a.r.reserved(p.Family()), allowed: func(block.Block) bool { return true }, take: take,
 	}
 }
 
@@ -76,7 +78,7 @@ func (w *blockWrite) stored(b block.Block) (plan []block.Allocation, ok bool) {
 	for _, plan := range w.tried {
 		if !slices.ContainsFunc(plan, func(p block.Allocation) bool {
 			s, ok := b.Slot(p.Addr)
-			return !ok || s.State != block.Allocated || s.Seq != p.Seq || s.Handle != w.handle
+			return !ok || s.State != block.Allocated || s.Seq != p.Seq || s.Handle != w.handle || s.Active != w.owner
 		}) {
 			return plan, true
 		}
@@ -133,7 +135,7 @@ func (w *blockWrite) revert(b block.Block) (next block.Block, changed bool) {
 			b, did = w.restore(b, p, now)
 		} else {
 			var got []block.Outcome
-			b, got = b.Release([]block.Release{{Addr: p.Addr, Seq: p.Seq, Handle: w.handle}}, now)
+			b, got = b.Release([]block.Release{{Addr: p.Addr, Seq: p.Seq, Handle: w.handle, Owner: &w.owner}}, now)
 			did = got[0] == block.Released
 		}
 		changed = changed || did

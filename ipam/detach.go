@@ -24,8 +24,8 @@ type DetachRequest struct {
 
 // Detach releases the addresses of one interface of one sandbox, and returns them. It also releases
 // addresses that are recorded by pod name if their pod UID is that of the request. If a consistent read
-// shows no such address, that is success (INV-10). A VM's addresses stay: the sandbox only ceases to be
-// one of their owners.
+// shows no such address, that is success (INV-10). Sticky addresses and those of a VM stay: the
+// sandbox only ceases to be one of their owners.
 func (c *Client) Detach(ctx context.Context, r DetachRequest) ([]netip.Addr, error) {
 	if r.ContainerID == "" || r.Network == "" || r.IfName == "" {
 		return nil, fmt.Errorf("detach: %w: needs network, container ID and interface name, have %+v", ErrInvalid, r.Attachment)
@@ -52,7 +52,8 @@ func (c *Client) Detach(ctx context.Context, r DetachRequest) ([]netip.Addr, err
 }
 
 // DetachOthers releases the addresses of this node's sandboxes on a network (CNI GC). Addresses of valid
-// attachments, and addresses without a container ID, stay. A VM's addresses stay as with Detach.
+// attachments, and addresses without a container ID, stay. Sticky addresses and those of a VM stay as with
+// Detach.
 func (c *Client) DetachOthers(ctx context.Context, network, node string, valid []block.Attachment) ([]netip.Addr, error) {
 	if network == "" || node == "" {
 		return nil, fmt.Errorf("detach others: %w: needs a network and a node", ErrInvalid)

@@ -13,6 +13,7 @@
 //	assign.go                      an ADD from top to bottom: Assign, AutoAssign
 //	attach.go, assignip.go         the same for a sandbox, for a given address
 //	held.go                        addresses that the owner has already
+//	sticky.go                      addresses that an earlier pod has left, on any node
 //	search.go, candidates.go,      new addresses: the host's blocks, new blocks,
 //	others.go, turns.go            blocks of others; one search at a time
 //	claim.go, repair.go            how a host gets a block; what a crash leaves
@@ -29,7 +30,7 @@
 // [ErrExhausted], [ErrBlockLimit], [ErrStrictAffinity], [ErrAddressInUse],
 // [ErrAddressCooling], [ErrNotInPool], [ErrReserved], [ErrInvalid],
 // [ErrNotAllocated], [ErrBlockNotEmpty], [ErrStale], [ErrConfiguration],
-// [ErrContention] and [ErrUnknownOutcome]. An address that was skipped because it has changed is no
+// [ErrCannotStay], [ErrCannotMove], [ErrContention] and [ErrUnknownOutcome]. An address that was skipped because it has changed is no
 // error but data: [block.Outcome] in [Released]. Anything else is a fault of the store.
 //
 // # Handle IDs

@@ -21,6 +21,10 @@ var (
 	ErrNotInPool      = errors.New("address is not in an IP pool")
 	ErrReserved       = errors.New("address is never assigned")
 	ErrInvalid        = errors.New("invalid request")
+	// ErrCannotStay: a setting ties new addresses to nodes, so a sticky pod would fail on another node.
+	ErrCannotStay = errors.New("a sticky address could not follow the pod to another node")
+	// ErrCannotMove: the owner's sticky address does not work on this host.
+	ErrCannotMove = errors.New("the sticky address cannot follow the pod")
 	// ErrConfiguration: the stored IPAMConfiguration breaks a rule. No address is given
 	// out until the operator has corrected it. Releases and reads go on, see
 	// datastore.Config.Safe.
@@ -43,7 +47,7 @@ var (
 var (
 	errNotOurs         = errors.New("block has another owner")
 	errLimitReached    = errors.New("concurrent requests of this host have claimed all it may")
-	errCacheOutdated   = errors.New("the host's blocks are not as they are cached")
+	errCacheOutdated   = errors.New("the blocks are not as they were cached or listed")
 	errPoolClosed      = errors.New("IP pool was closed or changed meanwhile")
 	errAffinityChanged = errors.New("the affinity was released during the claim")
 )

@@ -317,6 +317,13 @@ func otherScenarios() []scenario {
 			}
 			return err
 		}},
+		{method: "StickyAddrs", name: "none", setup: both, reads: true, run: func(w *world, c *Client) error { // ADDs: TestFaultSticky
+			got, err := c.StickyAddrs(w.t.Context(), "shop.web-0")
+			if err == nil && len(got) != 0 {
+				return fmt.Errorf("%d addresses", len(got))
+			}
+			return err
+		}},
 		{method: "Locate", name: "twice, and outside the pools", setup: both, reads: true, run: func(w *world, c *Client) error {
 			used := w.ledger[b.Attachment()][0]
 			got, err := c.Locate(w.t.Context(), used, netip.MustParseAddr("192.0.2.1"), used)

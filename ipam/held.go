@@ -50,18 +50,14 @@ type surplus struct {
 func (a *assigner) reuse(ctx context.Context) (other surplus, err error) {
 	n := map[pool.Family]int{pool.V4: a.r.Num4, pool.V6: a.r.Num6}
 	for _, h := range a.holdings() {
-		p, ok, err := a.satisfies(ctx, h)
-		if err == nil && !ok && !a.v.live { // a pool that is missing in a cached list may exist (INV-10)
-			if err := a.refresh(ctx); err != nil {
-				return other, err
-			}
-			p, ok, err = a.satisfies(ctx, h)
-		}
+		p, ok, err := a.satisfiesNow(ctx, h)
 		if err != nil {
 			return other, err
 		}
 		family := pool.FamilyOf(h.Addr)
 		switch {
+		case (!ok || n[family] == 0) && a.heldByOther(h): // the pod may still run, which the collector judges (INV-2)
+			continue
 		case (!ok || n[family] == 0) && h.ours:
 			other.own = append(other.own, h.release())
 			continue
@@ -76,7 +72,7 @@ func (a *assigner) reuse(ctx context.Context) (other surplus, err error) {
 			continue
 		}
 		took, err := a.takeOver(ctx, h)
-		if err == nil && !took && a.cached {
+		if err == nil && !took && (a.cached || a.r.sticky != nil) {
 			err = errCacheOutdated
 		}
 		if err != nil {
@@ -130,11 +126,14 @@ func (a *assigner) holdings() []holding {
 	var ours, stale []holding
 	for _, e := range a.host.blocks {
 		for addr, s := range e.Value.All() {
-			if s.State != block.Allocated || s.Unknown() || s.Type != a.r.Type {
+			if s.State != block.Allocated || s.Unknown() {
 				continue
 			}
 			h := holding{Assignment: Assignment{Addr: addr, Block: e.Key, BlockUID: e.UID, Seq: s.Seq}, slot: s}
 			switch {
+			case s.Type == block.Workload && a.r.sticky != nil && a.samePod(s.Active): // the pod has become sticky
+				stale = append(stale, h)
+			case s.Type != a.r.Type:
 			case a.sameOwner(s):
 				h.ours = true
 				ours = append(ours, h)
@@ -152,7 +151,8 @@ func (a *assigner) sameOwner(s block.Slot) bool {
 	if RulesOf(a.r.Type).AtDEL == DELReleases && a.r.Owner.ContainerID != "" {
 		return s.Holds(a.r.Owner.Attachment())
 	}
-	return s.Handle == a.r.Handle && s.Active.Network == a.r.Owner.Network && s.Active.IfName == a.r.Owner.IfName
+	anyInterface := a.r.sticky != nil && a.r.Owner.Keeper.IsClaim() // a claim stands for one interface, whatever its name
+	return s.Handle == a.r.Handle && s.Active.Network == a.r.Owner.Network && (anyInterface || s.Active.IfName == a.r.Owner.IfName)
 }
 
 // samePod reports whether o is the request's pod in an older sandbox. A sole host is the same under any
@@ -162,6 +162,18 @@ func (a *assigner) samePod(o block.Owner) bool {
 		o.Node = a.r.Owner.Node
 	}
 	return o.SamePod(a.r.Owner)
+}
+
+// satisfiesNow is satisfies. Before it gives up an address, it reads the pools again: a pool that is
+// missing in a cached list may exist (INV-10).
+func (a *assigner) satisfiesNow(ctx context.Context, h holding) (p pool.Pool, ok bool, err error) {
+	if p, ok, err = a.satisfies(ctx, h); err != nil || ok || a.v.live {
+		return p, ok, err
+	}
+	if err := a.refresh(ctx); err != nil {
+		return p, false, err
+	}
+	return a.satisfies(ctx, h)
 }
 
 // satisfies reports whether h will do for the request, and returns its pool. An address of the owner will
@@ -178,7 +190,10 @@ func (a *assigner) satisfies(ctx context.Context, h holding) (p pool.Pool, ok bo
 	case !h.ours && (!p.HasBlock(h.Block) || slices.Contains(a.r.HostAddrs, h.Addr)):
 		return p, false, nil
 	case h.ours:
-		if ok = len(given) > 0 || p.Named(w.pools); ok && !p.HasBlock(h.Block) {
+		if ok = len(given) > 0 || p.Named(w.pools); a.r.sticky != nil {
+			ok, err = a.staysWith(ctx, h, p)
+		}
+		if err == nil && ok && !p.HasBlock(h.Block) {
 			ok, err = a.alone(ctx, h.Block)
 		}
 		return p, ok, err
@@ -215,7 +230,7 @@ func (a *assigner) takeOver(ctx context.Context, h holding) (bool, error) {
 	e, _ := a.host.block(h.Block)
 	w := a.newWrite(h.Pool, e, func(b block.Block) (block.Block, []block.Allocation, error) {
 		next, got, err := b.SetOwner(h.Addr,
-			block.OwnerUpdate{Handle: &a.r.Handle, Active: &a.r.Owner},
+			block.OwnerUpdate{Type: &a.r.Type, Handle: &a.r.Handle, Active: &a.r.Owner},
 			block.OwnerPrecondition{Seq: h.slot.Seq, Handle: h.slot.Handle}, a.c.clock.Now())
 		if errors.Is(err, block.ErrStale) {
 			return b, nil, nil
@@ -227,8 +242,8 @@ func (a *assigner) takeOver(ctx context.Context, h holding) (bool, error) {
 			return b, false // an owner change is refused now: the address goes with the sandbox that has it
 		}
 		next, _, err := b.SetOwner(h.Addr,
-			block.OwnerUpdate{Handle: &h.slot.Handle, Active: &h.slot.Active},
-			block.OwnerPrecondition{Seq: p.Seq, Handle: a.r.Handle}, now)
+			block.OwnerUpdate{Type: &h.slot.Type, Handle: &h.slot.Handle, Active: &h.slot.Active},
+			block.OwnerPrecondition{Seq: p.Seq, Handle: a.r.Handle, Active: &w.owner}, now)
 		return next, err == nil
 	}
 	written, err := a.c.changeBlock(ctx, h.Block, &e, w.change)

@@ -42,6 +42,18 @@ func (a *assigner) selected(w want) pool.Selection {
 	})
 }
 
+// excludedBy returns why a selector of p does not match the request, or "". Unlike selection it ignores the
+// state of the pool.
+func (a *assigner) excludedBy(ctx context.Context, p pool.Pool) (why string, err error) {
+	if p.Spec.NodeSelector != "" && a.r.Host.Labels == nil && a.r.HostLabels != nil {
+		err = lookUp(ctx, &a.r.Host.Labels, a.r.HostLabels, "node", a.r.Host.Name)
+	}
+	if err == nil && p.Spec.NamespaceSelector != "" && a.r.Namespace.Labels == nil && a.r.NamespaceLabels != nil {
+		err = lookUp(ctx, &a.r.Namespace.Labels, a.r.NamespaceLabels, "namespace", a.r.Namespace.Name)
+	}
+	return cmp.Or(p.Excludes(a.r.Host), p.ExcludesNamespace(a.r.Namespace)), err
+}
+
 // lookUp sets labels to the answer of get. An object without labels has known ones: none.
 func lookUp(
 	ctx context.Context, labels *map[string]string, get func(context.Context) (map[string]string, error), kind, name string,

@@ -55,6 +55,9 @@ func (s *splitting) findGateways(ctx context.Context, parts []pool.Pool) error {
 			if RulesOf(g.Holder.Type).Owner == OwnerVM { // the address outlives the pod
 				advice = `reserve that one (IPReservation), stop its VM, release it with "allod-agent release --force", and split then`
 			}
+			if g.Holder.IsSticky() {
+				advice = `reserve that one (IPReservation), stop its pod, release it with "allod-agent release", and split then`
+			}
 			return fmt.Errorf("%w: %w, and no other address there is free: %s", ErrInvalid, g, advice)
 		}
 	}

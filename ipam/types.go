@@ -60,6 +60,8 @@ var allocationTypes = []struct {
 }{
 	// A pod that was adopted without its container ID has WorkloadHandle instead.
 	{block.Workload, TypeRules{Owner: OwnerPod, AtDEL: DELReleases, handle: func(o block.Owner) block.HandleID { return SandboxHandle(o.Network, o.ContainerID) }}},
+	// After its pod the address belongs to the pod's keeper.
+	{block.Sticky, TypeRules{Owner: OwnerPod, AtDEL: DELKeeps, handle: block.Owner.StickyHandle}},
 	// While a VM restarts or migrates, it can be without a pod.
 	{block.VM, TypeRules{Owner: OwnerVM, AtDEL: DELKeeps, MinGrace: 5 * time.Minute, anywhere: true}},
 	{block.LoadBalancer, TypeRules{Owner: OwnerService, anywhere: true, handle: ServiceHandle}},

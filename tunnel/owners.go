@@ -144,3 +144,16 @@ func (d *Desired) Covers(a netip.Addr, in netip.Prefix) bool {
 	}
 	return cmp.Or(d.hosts[single(a)].node, d.blocks[in].node) == d.Endpoint.Node || slices.Contains(d.alternates, a)
 }
+
+// Leads reports whether other nodes send the packets for this very allocation to the node, or need no route.
+// published says whether the endpoint of the plan is stored.
+func (d *Desired) Leads(a Allocation, published bool) bool {
+	host, routed := d.hosts[single(a.Addr)]
+	switch {
+	case !d.needs.Pools.route(a.Block) || d.Links == nil:
+		return true
+	case routed:
+		return published && host == owner{d.Endpoint.Node, a.Seq}
+	}
+	return d.blocks[a.Block].node == d.Endpoint.Node
+}

@@ -20,7 +20,9 @@ const cleanupTimeout = 2 * time.Second
 
 // Attach is [ipam.Client.Attach] for an interface of a launcher. The pod gets the addresses that its VM
 // has for the interface, and new ones for the rest of the request. The target of a migration shares
-// them with the source (case S2). While persistence is disabled, the launcher is an ordinary pod.
+// them with the source (case S2). If r.Owner names an IPAMClaim as its Keeper, the VM also gets
+// the addresses that an earlier VM had with this claim. Without a claim the launcher is an ordinary
+// pod while persistence is disabled.
 // ErrOwnerRuns, ErrCannotMigrate, and the errors of ipam.
 func (c *Client) Attach(ctx context.Context, k Cluster, l Launcher, r ipam.AttachRequest) (got ipam.Assigned, err error) {
 	config, err := c.config(ctx)
@@ -33,7 +35,7 @@ func (c *Client) Attach(ctx context.Context, k Cluster, l Launcher, r ipam.Attac
 	}
 	r.Owner.Node = r.Host.Name
 	held = where(held, func(h ipam.Holding) bool { return ownersOf(h.Slot).has(r.Owner.SamePod) })
-	if !config.KubeVirtVMAddressPersistence && !slices.ContainsFunc(held, func(h ipam.Holding) bool { return h.Type == block.VM }) {
+	if !config.KubeVirtVMAddressPersistence && r.Owner.Keeper == "" && !slices.ContainsFunc(held, func(h ipam.Holding) bool { return h.Type == block.VM }) {
 		// A requested address that is in use may be the VM's own.
 		if got, err = c.ipam.Attach(ctx, r); !errors.Is(err, ipam.ErrAddressInUse) {
 			return got, err
@@ -120,8 +122,8 @@ func (a arrival) abandoned() error {
 	return a.Abandoned()
 }
 
-// inUse returns the addresses of the pod and of its source on the network. No intent lists the
-// addresses that they got as ordinary pods.
+// inUse returns the addresses of the pod, of its source and of its claim on the network. The VM's
+// intent lists neither the addresses of ordinary pods nor those of an earlier VM with the claim.
 func (c *Client) inUse(ctx context.Context, a arrival) (addrs []netip.Addr, err error) {
 	held, err := c.ipam.OwnHoldings(ctx, a.Host.Name)
 	if err == nil && a.isTarget() && a.vmi.Node != "" {
@@ -129,8 +131,18 @@ func (c *Client) inUse(ctx context.Context, a arrival) (addrs []netip.Addr, err 
 		atSource, err = c.ipam.HostHoldings(ctx, a.vmi.Node)
 		held = append(held, atSource...)
 	}
+	if err == nil && a.Owner.Keeper != "" {
+		var ofClaim []ipam.Holding
+		ofClaim, err = c.ipam.StickyAddrs(ctx, a.Owner.StickyHandle())
+		held = append(held, ofClaim...)
+	}
 	for _, h := range held {
-		if h.Active.Network == a.Owner.Network && a.ofVM(h.Slot) {
+		switch {
+		case h.Active.Network != a.Owner.Network:
+		case h.IsSticky() && a.ofClaim(h.Slot):
+			return nil, fmt.Errorf("%w: %s has %s for pod %s, which runs no VM; give the VM a claim of its own",
+				ipam.ErrInvalid, a.Owner.KeeperName(), h.Addr, h.Active.PodName())
+		case a.ofVM(h.Slot):
 			addrs = append(addrs, h.Addr)
 		}
 	}

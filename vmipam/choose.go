@@ -48,7 +48,13 @@ func (a arrival) isUnhanded(s ipam.Located) bool {
 
 // ofVM reports whether s belongs to the VM, or is an ordinary address that its guest uses (case K35).
 func (a arrival) ofVM(s block.Slot) bool {
-	return sameVM(s.Active, a.Owner) || s.Type == block.Workload && (isPod(a.Owner)(s.Active) || a.isSource(s.Active))
+	return sameVM(s.Active, a.Owner) || s.Type == block.VM && a.ofClaim(s) ||
+		s.Type == block.Workload && (isPod(a.Owner)(s.Active) || a.isSource(s.Active))
+}
+
+// ofClaim reports whether s was given for the IPAMClaim that the pod names.
+func (a arrival) ofClaim(s block.Slot) bool {
+	return a.Owner.Keeper != "" && s.StickyHandle() == a.Owner.StickyHandle()
 }
 
 // join returns the owners of s after the ADD.

@@ -26,6 +26,8 @@ const (
 	AddrsKey     = Prefix + "ipAddrs"    // not on namespaces
 	FamiliesKey  = Prefix + "ipFamilies" // not on Services
 	NetworksKey  = Prefix + "networks"   // not on Services
+	StickyKey    = Prefix + "sticky"     // not on Services
+	PinnedKey    = Prefix + "pinned"     // not on Services
 	SharingKey   = Prefix + "sharingKey" // only on Services
 )
 
@@ -92,6 +94,16 @@ func Because(text []byte, err error) string {
 		return ""
 	}
 	return fmt.Sprintf("; %v, at %.20q", err, text[max(offset, 1)-1:])
+}
+
+// Word reads one of a few words, and returns it as it is spelt in words. Case, blanks and quotes around the
+// word do not count, so it may also be a value in JSON.
+func Word(name, value string, words ...string) (string, error) {
+	word := strings.Trim(strings.TrimSpace(strings.TrimPrefix(value, "\ufeff")), `"'`)
+	if i := slices.IndexFunc(words, func(w string) bool { return strings.EqualFold(w, word) }); i >= 0 {
+		return words[i], nil
+	}
+	return "", fmt.Errorf("%s: %.40q; want one of %s", name, value, strings.Join(words, ", "))
 }
 
 // Families is Strings for a list of address families.

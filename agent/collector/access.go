@@ -17,7 +17,7 @@ func access(o config.GC) []kube.Access {
 	of := func(kind, part string, verbs ...string) kube.Access {
 		return kube.Access{Group: v1alpha1.Group, Resource: v1alpha1.Resource(kind).Resource + part, Verbs: verbs}
 	}
-	// Without the rights for VMs and Services the collector is ready, and collects the addresses of pods.
+	// Without the rights for VMs, keepers and Services the collector is ready, and collects the addresses of pods.
 	optional := func(r schema.GroupVersionResource, verbs ...string) kube.Access {
 		return kube.Access{Group: r.Group, Resource: r.Resource, Verbs: verbs, Optional: true}
 	}
@@ -34,6 +34,9 @@ func access(o config.GC) []kube.Access {
 		optional(v1alpha1.Resource(v1alpha1.KindHandle), "get", "list", "watch", "create", "update", "delete"),
 		optional(kubefacts.VMResource, "get", "list", "watch"),
 		optional(kubefacts.VMIResource, "get", "list", "watch"),
+		optional(kubefacts.StatefulSetResource, "get", "list", "watch"),
+		optional(kubefacts.ClaimResource, "get", "list", "watch"),
+		optional(kubefacts.ClaimResource.GroupVersion().WithResource("ipamclaims/status"), "update"),
 		optional(v1alpha1.Resource(v1alpha1.KindBlock), "create"),
 		optional(schema.GroupVersionResource{Resource: "services"}, "list", "watch"),
 		optional(schema.GroupVersionResource{Resource: "services/status"}, "patch"),

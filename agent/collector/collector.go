@@ -23,6 +23,7 @@ import (
 	"k8s.io/client-go/util/flowcontrol"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/ipamclaim"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/loadbalancer"
 	"github.com/allod/allod/agent/loadbalancer/kubeservices"
@@ -57,7 +58,7 @@ type Collector struct {
 // API calls; "" for no log.
 func New(o config.GC, version, callLog string, log *slog.Logger) (*Collector, error) {
 	c := &Collector{o: o, log: log, registry: prometheus.NewRegistry(), passNow: make(chan struct{}, 1)}
-	c.process, c.metrics = obs.NewProcess(c.registry, version), gc.NewMetrics(opStatus, opEvent, opOwners, opVMs, opServices)
+	c.process, c.metrics = obs.NewProcess(c.registry, version), gc.NewMetrics(opStatus, opEvent, opOwners, opVMs, opServices, opKeepers, opClaims)
 	c.registry.MustRegister(c.metrics)
 
 	agent := "allod-agent/" + version + " (gc)"
@@ -128,7 +129,12 @@ func (c *Collector) work(cfg *rest.Config) error {
 	if err != nil {
 		return err
 	}
+	claims, err := ipamclaim.New(cfg)
+	if err != nil {
+		return err
+	}
 	c.report = newReporter(c.metrics, c.log)
+	c.report.claims = &claimReporter{all: c.facts.Claims, write: claims.Report}
 	c.report.occupied = (&occupants{nodes: c.facts.Nodes, services: ranges.Occupied, log: c.log}).all
 	c.report.write, c.report.writeEvent = store.ReportPool, newEvents(client).about
 	library := ipam.New(store.Store(), ipam.Options{Clock: store, Log: c.log, Retried: c.process.Retried})
@@ -177,8 +183,8 @@ func (c *Collector) collect(ctx context.Context) error {
 	return nil
 }
 
-// startPasses starts the next pass early in four cases: pods and nodes, or VMs, are known for the
-// first time; a node was deleted; a VM has adopted an instance; the time figuresEvery has passed,
+// startPasses starts the next pass early in four cases: pods and nodes, VMs, or keepers are known for
+// the first time; a node was deleted; a VM has adopted an instance; the time figuresEvery has passed,
 // so that the pools' figures stay fresh.
 func (c *Collector) startPasses(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
@@ -197,6 +203,7 @@ func (c *Collector) startPasses(ctx context.Context) error {
 			case <-known:
 			case <-c.facts.NodeGone():
 			case <-c.facts.VMsChanged():
+			case <-c.facts.KeepersKnown():
 			case <-old.C:
 				c.countFault()
 			case <-ctx.Done():
@@ -211,7 +218,7 @@ func (c *Collector) startPasses(ctx context.Context) error {
 	return g.Wait()
 }
 
-// countFault counts a failure while pods, nodes, VMs or Services are not watched. Passes go on
+// countFault counts a failure while pods, nodes, VMs, keepers or Services are not watched. Passes go on
 // meanwhile, but find no leak of such owners.
 func (c *Collector) countFault() {
 	if c.facts.Fault() != nil { // Fault has been logged
@@ -219,6 +226,9 @@ func (c *Collector) countFault() {
 	}
 	if c.facts.VMFault() != nil {
 		c.metrics.Failed(opVMs)
+	}
+	if c.facts.KeeperFault() != nil {
+		c.metrics.Failed(opKeepers)
 	}
 	if c.services.Fault() != nil && c.balancer.Needed() {
 		c.metrics.Failed(opServices)

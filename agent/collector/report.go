@@ -45,6 +45,8 @@ const (
 	opEvent    = "write an Event"
 	opOwners   = "watch pods and nodes" // while this fails, no address counts as leaked
 	opServices = "give addresses to Services"
+	opKeepers  = "watch the keepers of sticky addresses" // while this fails, they keep their addresses
+	opClaims   = "write the status of an IPAMClaim"
 	opVMs      = "watch VMs" // while this fails, all VMs keep their addresses
 )
 
@@ -58,6 +60,7 @@ type reporter struct {
 	// occupied returns the addresses of the cluster's nodes and Services; nil if they are not
 	// known.
 	occupied func(ctx context.Context, now time.Time) []pool.Occupied
+	claims   *claimReporter // may be nil
 	log      *slog.Logger
 	changed  chan struct{} // holds a value after a new Snapshot
 
@@ -105,6 +108,9 @@ func describe(l gc.Leak) string {
 	if l.Slot.Type == block.VM {
 		return fmt.Sprintf("%v of VM %s/%s (%s)", l.Addr, o.Namespace, o.VM, l.Reason)
 	}
+	if l.Slot.IsSticky() {
+		return fmt.Sprintf("%v of pod %s, kept by %s (%s)", l.Addr, o.PodName(), o.KeeperName(), l.Reason)
+	}
 	who := string(l.Slot.Type)
 	if o.Pod != "" {
 		who = "pod " + o.PodName()
@@ -144,10 +150,20 @@ func (r *reporter) run(ctx context.Context) error {
 			r.leaks(ctx, &t, p.Pool, s.At)
 			now[p.Pool.UID] = t
 		}
+		if tries == 0 && r.claims != nil {
+			r.reportClaims(ctx, s)
+		}
 		before, again = now, nil
 		if later && tries < undecidedTries {
 			again = time.After(undecided)
 		}
+	}
+}
+
+func (r *reporter) reportClaims(ctx context.Context, s gc.Snapshot) {
+	if err := r.claims.correct(ctx, s.Claims); err != nil && ctx.Err() == nil {
+		r.Failed(opClaims)
+		r.log.WarnContext(ctx, opClaims+": not done", "err", err)
 	}
 }
 

@@ -88,7 +88,7 @@ func poolUnused(p pool.Pool, blocks []block.Block, now time.Time, cooldown time.
 			first = "it is disabled already: "
 		}
 		return fmt.Errorf("%d of its addresses %s allocated and %d cooling (see \"allod-agent show --addresses\"): "+
-			"%s%s, then delete it%s", allocated, are(allocated), cooling, first, untilUnused(p), keptByVMs(blocks)+keptByServices(blocks))
+			"%s%s, then delete it%s", allocated, are(allocated), cooling, first, untilUnused(p), keptByVMs(blocks)+keptByKeepers(blocks)+keptByServices(blocks))
 	}
 	return err
 }

@@ -46,7 +46,10 @@ func (c *cluster) confirm(ctx context.Context, s Snapshot, found []audit.Finding
 	if err != nil {
 		return nil, err
 	}
-	still := audit.Lasting(audit.Owners(s.Snapshot, o), found)
+	// The second look has not read all keepers, so the first one counts.
+	ofKeepers := func(f audit.Finding) bool { return f.Code == audit.RetainedAddresses || f.Code == audit.UnknownKeepers }
+	still := slices.DeleteFunc(audit.Lasting(audit.Owners(s.Snapshot, o), found), ofKeepers)
+	still = append(still, slices.DeleteFunc(slices.Clone(found), func(f audit.Finding) bool { return !ofKeepers(f) })...)
 	if i := slices.IndexFunc(found, isCode(audit.UnknownVirtualMachines)); i >= 0 && o.vmFault == nil {
 		still = append(still, found[i]) // the second look has not read all VMs
 	}

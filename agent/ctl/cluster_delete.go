@@ -99,7 +99,7 @@ func (s Snapshot) removable(r ref) error {
 	allocated, cooling, err := inUseOf(blocks, s.At, cfg.IPCooldown)
 	if err == nil && allocated+cooling > 0 {
 		return fmt.Errorf("it is marked as deleted and hands out nothing, but %d of its addresses %s allocated and %d cooling "+
-			"(see \"allod-agent show --addresses\"): %s, then delete it again%s", allocated, are(allocated), cooling, untilUnused(p), keptByVMs(blocks)+keptByServices(blocks))
+			"(see \"allod-agent show --addresses\"): %s, then delete it again%s", allocated, are(allocated), cooling, untilUnused(p), keptByVMs(blocks)+keptByKeepers(blocks)+keptByServices(blocks))
 	}
 	return err
 }

@@ -30,7 +30,8 @@ func explainCommand() *cobra.Command {
 		Short: "Tell everything about the addresses of a pod, VM or Service, or why it has none",
 		Long: `Say everything about the addresses of a pod: those recorded under its name, also for
 earlier pods and sandboxes; those that the pod reports; whether the two agree; what the
-pod asks for, and which pools may serve its eth0.
+pod asks for, and which pools may serve its eth0; whether its addresses are sticky, and
+why it did not get those of its predecessor.
 
 For a pod without an address explain does what the pod's node agent would do, on a copy
 of the datastore in memory, and says what comes of it. It assumes the default network

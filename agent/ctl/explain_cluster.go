@@ -65,7 +65,9 @@ func (c *cluster) explain(ctx context.Context, s Snapshot, places []snapshot.Pla
 	if by := metav1.GetControllerOf(p); by != nil && vmipam.HasLauncherLabel(p.Labels) {
 		e.launches(by.Name)
 	}
-	wrong, err := c.confirm(ctx, s, slices.DeleteFunc(audit.Owners(s.Snapshot, facts), isCode(audit.NodeMissing)))
+	wrong, err := c.confirm(ctx, s, slices.DeleteFunc(audit.Owners(s.Snapshot, facts), func(f audit.Finding) bool {
+		return f.Code == audit.NodeMissing || f.Code == audit.RetainedAddresses
+	}))
 	if err != nil {
 		return err
 	}
@@ -115,7 +117,7 @@ func needsNone(p *corev1.Pod) string {
 // wants adds the annotations of the pod and the pools that may serve it. For a pod without an
 // address it adds the reason.
 func (c *cluster) wants(ctx context.Context, s Snapshot, e *Explanation, wrong bool) error {
-	if err := c.annotations(ctx, e); err != nil {
+	if err := c.annotations(ctx, s, e); err != nil {
 		if !lacksRight(err) {
 			return c.failed(err)
 		}
@@ -162,7 +164,8 @@ func (c *cluster) wants(ctx context.Context, s Snapshot, e *Explanation, wrong b
 func (e *Explanation) conclude(tried []addition) {
 	has, agrees := false, false
 	for _, a := range e.Addresses {
-		if a.ofVM() || slices.Contains([]gc.Reason{gc.OwnerExists, gc.OwnerEnding, gc.StaticPod}, gc.Reason(a.Reason)) {
+		detached := a.Sticky != "" && a.Node == "" // the pod has had a DEL, and needs another ADD
+		if a.ofVM() || !detached && slices.Contains([]gc.Reason{gc.OwnerExists, gc.OwnerEnding, gc.StaticPod}, gc.Reason(a.Reason)) {
 			has = true
 			agrees = agrees || slices.Contains(e.Reports, a.Address)
 		}
@@ -198,7 +201,7 @@ func (e *Explanation) conclude(tried []addition) {
 }
 
 // annotations reads the annotations of the pod and of its namespace. The pod's annotation wins.
-func (c *cluster) annotations(ctx context.Context, e *Explanation) error {
+func (c *cluster) annotations(ctx context.Context, s Snapshot, e *Explanation) error {
 	r, err := kube.NewReader(c.cfg)
 	if err != nil {
 		return err
@@ -218,7 +221,7 @@ func (c *cluster) annotations(ctx context.Context, e *Explanation) error {
 	if len(e.Annotations) > 0 {
 		e.networks(ns, p)
 	}
-	return nil
+	return c.explainSticky(ctx, s, e, ns, p)
 }
 
 // networks adds the annotations for each interface of the pod.

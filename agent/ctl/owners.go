@@ -19,10 +19,11 @@ import (
 	"github.com/allod/allod/vmipam"
 )
 
-// known tells which pods, nodes and VMs exist.
+// known tells which pods, nodes, VMs and keepers exist.
 type known interface {
 	gc.Facts
 	gc.VMFacts
+	gc.KeeperFacts
 	// Used yields the pods that use addresses.
 	Used() iter.Seq[kubefacts.Pod]
 	// Live asks the API server again. It is nil if nothing is known of any owner: then no
@@ -35,14 +36,17 @@ type owners struct {
 	known
 	// unknown says why no owner is known; "" if owners are known.
 	unknown string
-	// vmFault says why VMs are not known although pods are.
-	vmFault   error
-	instances map[vmName]vmipam.Instance
-	services  balancers
+	// vmFault and keeperFault say why VMs or keepers are not known although pods are.
+	vmFault, keeperFault error
+	instances            map[vmName]vmipam.Instance
+	services             balancers
 }
 
 // VMFault implements audit.Facts.
 func (o owners) VMFault() error { return o.vmFault }
+
+// KeeperFault is the same for keepers.
+func (o owners) KeeperFault() error { return o.keeperFault }
 
 // Instance implements audit.Facts.
 func (o owners) Instance(of block.Owner) vmipam.Instance {
@@ -57,9 +61,9 @@ func (o owners) Ended(h gc.Holder) time.Time {
 	return time.Time{}
 }
 
-// lacks says why pods, VMs or Services are not known; "" if all are.
+// lacks says why pods, VMs, keepers or Services are not known; "" if all are.
 func (o owners) lacks() string {
-	if err := errors.Join(o.vmFault, o.services.fault); err != nil {
+	if err := errors.Join(o.vmFault, o.keeperFault, o.services.fault); err != nil {
 		return oneLine(err)
 	}
 	return o.unknown
@@ -95,14 +99,14 @@ func ownersOf(ctx context.Context, st store, s Snapshot, of []gc.Holder) (owners
 	if err != nil {
 		return c.untold(err)
 	}
-	o, err := withServices(ctx, c, owners{known: k, vmFault: k.VMFault()}, slices.ContainsFunc(of, isService))
+	o, err := withServices(ctx, c, owners{known: k, vmFault: k.VMFault(), keeperFault: k.KeeperFault()}, slices.ContainsFunc(of, isService))
 	if err != nil {
 		return o, err
 	}
 	return c.withInstances(ctx, o, of)
 }
 
-// everyOwner looks up all pods and nodes, and all VMs if a VM has an address in s.
+// everyOwner looks up all pods and nodes, and all VMs or keepers of a kind if one of them has an address in s.
 func everyOwner(ctx context.Context, st store, s Snapshot, p *progress) (owners, error) {
 	c, ok := st.(*cluster)
 	if !ok {
@@ -116,6 +120,7 @@ func everyOwner(ctx context.Context, st store, s Snapshot, p *progress) (owners,
 	if len(vms) > 0 {
 		o.vmFault = k.ListVMs(ctx)
 	}
+	o.keeperFault = k.ListKeepers(ctx, holdersAt(s.Where(block.Slot.Outlives)))
 	migrating := slices.DeleteFunc(vms, func(at snapshot.Place) bool { return !at.Slot.Alternate.HasPod() })
 	return c.withInstances(ctx, o, holdersAt(migrating))
 }
@@ -154,6 +159,8 @@ func (nobody) Node(string) gc.Presence { return gc.Unknown }
 func (nobody) Owners(of ...gc.Holder) []gc.Presence { return make([]gc.Presence, len(of)) }
 
 func (nobody) VM(block.Owner) gc.VM { return gc.VM{} }
+
+func (nobody) Keeping(gc.Holder) gc.Keeping { return gc.Keeping{} }
 
 func (nobody) Live() *kubefacts.Live { return nil }
 

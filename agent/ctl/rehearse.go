@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"strings"
 
 	"github.com/allod/allod/agent/kube"
@@ -33,7 +34,7 @@ type rehearsal struct {
 func (r *rehearsal) Inform(ctx context.Context, req agentapi.AddRequest) (direct.Informed, error) {
 	in, err := r.Cluster.Inform(ctx, req)
 	attach := in.Attach
-	if attach == nil { // the pod runs no VM
+	if attach == nil { // an ordinary pod
 		attach = r.lib.Attach
 	}
 	in.Attach = func(ctx context.Context, a ipam.AttachRequest) (ipam.Assigned, error) {
@@ -75,7 +76,10 @@ func (c *cluster) tryAdd(ctx context.Context, s Snapshot, pod PodRow, f pool.Fam
 		return addition{}, err
 	}
 	lib := ipam.New(copied, ipam.Options{Clock: c.store})
-	r := &rehearsal{lib: lib, Cluster: node.Surroundings{Facts: facts, IPAM: lib, Node: pod.Node, VMs: vmipam.New(lib, copied, nil), Live: facts}}
+	r := &rehearsal{lib: lib, Cluster: node.Surroundings{
+		Facts: facts, IPAM: lib, Node: pod.Node, VMs: vmipam.New(lib, copied, nil), Live: facts,
+		Claims: facts.Claims, Clock: c.store, Log: slog.New(slog.DiscardHandler), DryRun: true,
+	}}
 	agent := direct.Service{IPAM: lib, Node: pool.Node{Name: pod.Node}, Cluster: r}
 	req := agentapi.AddRequest{
 		Attachment: agentapi.Attachment{Network: s.podNetwork(pod.Node), ContainerID: "explain", IfName: node.FirstInterface},

@@ -152,9 +152,30 @@ func (r *releaser) judged(ctx context.Context, s Snapshot, all []gc.Leak) (leake
 			continue
 		}
 		_, reason := j.of(a.Block, a.Addr, a.Slot)
-		refused = append(refused, fmt.Errorf("%s is %s%s", withOwner(a), j.why(reason, a.Slot.Type), words(": ", o.lacks())))
+		if reason == gc.Retained && a.Slot.IsSticky() {
+			if why := inDemand(a, o); why != nil {
+				refused = append(refused, why)
+			} else {
+				a.Reason = reason
+				leaked = append(leaked, a)
+			}
+			continue
+		}
+		refused = append(refused, fmt.Errorf("%s is %s%s", withOwner(a), j.why(reason, a.Addr, a.Slot), words(": ", o.lacks())))
 	}
 	return leaked, refused, nil
+}
+
+// inDemand returns why a retained address needs --force, or nil. Its keeper alone is no reason: the operator
+// knows that the next pod gets a new address.
+func inDemand(a gc.Leak, o owners) error {
+	switch pod := a.Slot.Active; {
+	case o.Keeping(gc.HolderOf(a.Addr, a.Slot)).Successor != gc.Absent:
+		return fmt.Errorf("%s is kept: a new pod with this name waits for it", withOwner(a))
+	case o.Node(pod.Node) == gc.Silent:
+		return fmt.Errorf("%s is kept: its pod is deleted, but may still run, because node %s is not Ready", withOwner(a), pod.Node)
+	}
+	return nil
 }
 
 // release releases whole units as the collector does, and says what became of each address.
@@ -197,6 +218,9 @@ func (r *releaser) release(ctx context.Context, all []gc.Leak) error {
 func (r *releaser) warning(s block.Slot) string {
 	if pod := cmp.Or(s.Active.Pod, s.Alternate.Pod); r.force && s.OfVM() && pod != "" {
 		return "; warning: pod " + pod + " may still use it, and another pod can get it: stop the VM"
+	}
+	if s.IsSticky() && !s.Retained() && r.force {
+		return "; warning: pod " + s.Active.Pod + " may still use it, and another pod can get it: delete the pod"
 	}
 	if r.force && s.OfService() {
 		return "; warning: if a served Service still shows it, the collector records it again"

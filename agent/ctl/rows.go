@@ -72,6 +72,12 @@ type AddressRow struct {
 	// VMState is the state of the VM in one word, and VMDetails adds its pods, for people.
 	VMState   string `json:"vmState,omitempty"`
 	VMDetails string `json:"vmDetails,omitempty"`
+	// Keeper keeps the address between two pods, as KIND.GROUP/NAME. Sticky is the state of a sticky address
+	// in one word, and StickyDetails adds its keeper, for people.
+	Keeper        string `json:"keeper,omitempty"`
+	Retention     string `json:"retention,omitempty"`
+	Sticky        string `json:"sticky,omitempty"`
+	StickyDetails string `json:"stickyDetails,omitempty"`
 	// Alternate is the other pod of the VM's migration.
 	Alternate  *AlternateRow `json:"alternate,omitempty"`
 	Service    string        `json:"service,omitempty"`
@@ -217,6 +223,7 @@ func (s Snapshot) addressRow(b snapshot.Block, addr netip.Addr, slot block.Slot)
 		Pool: p.Name, Block: b.CIDR.String(), BlockUID: b.UID, Affinity: b.Affinity.String(),
 		Since: instant(slot.Since), UnknownOwner: slot.Unknown(), Line: slot.Raw,
 		VMUID: slot.Active.VMUID, Alternate: alternateRow(slot.Alternate),
+		Keeper: string(cmp.Or(slot.Alternate.Keeper, slot.Active.Keeper)), Retention: string(slot.Active.Retention),
 		Service: slot.Active.Service, ServiceUID: slot.Active.ServiceUID, SharingKey: slot.Active.SharingKey,
 	}
 	if slot.Seq != 0 {

@@ -119,7 +119,7 @@ func (o *showOptions) run(cmd *cobra.Command) error {
 	}
 	w := cmd.OutOrStdout()
 	withOwners := func(write func(io.Writer, []AddressRow) error, rows []AddressRow) error {
-		if err := s.addVMs(cmd, st, rows); err != nil {
+		if err := s.addStates(cmd, st, rows); err != nil {
 			return err
 		}
 		if err := addMembers(cmd, st, rows); err != nil {
@@ -248,10 +248,10 @@ func (o *showOptions) writeAddresses(w io.Writer, list []AddressRow) error {
 		var rows [][]string
 		for _, a := range list {
 			rows = append(rows, []string{
-				a.Address, a.State, a.owner(), short(a.ContainerID), a.IfName, a.Node, a.Pool, a.Since, a.VMDetails,
+				a.Address, a.shownState(), a.owner(), short(a.ContainerID), a.IfName, a.Node, a.Pool, a.Since, a.VMDetails, a.StickyDetails,
 			})
 		}
-		vmColumns(w, "ADDRESS STATE OWNER CONTAINER IF NODE POOL SINCE", rows)
+		ownerColumns(w, "ADDRESS STATE OWNER CONTAINER IF NODE POOL SINCE", rows)
 	})
 }
 
@@ -259,9 +259,9 @@ func (o *showOptions) writeBorrowed(w io.Writer, list []AddressRow) error {
 	return o.out.write(w, AddressList{Addresses: list}, func(w io.Writer) {
 		var rows [][]string
 		for _, a := range list {
-			rows = append(rows, []string{a.Address, a.owner(), a.Node, a.Block, a.Affinity, a.Pool, a.Since, a.VMDetails})
+			rows = append(rows, []string{a.Address, a.owner(), a.Node, a.Block, a.Affinity, a.Pool, a.Since, a.VMDetails, a.StickyDetails})
 		}
-		vmColumns(w, "ADDRESS OWNER NODE BLOCK AFFINITY POOL SINCE", rows)
+		ownerColumns(w, "ADDRESS OWNER NODE BLOCK AFFINITY POOL SINCE", rows)
 	})
 }
 

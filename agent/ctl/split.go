@@ -143,7 +143,11 @@ func reportSplit(out, errOut io.Writer, r ipam.SplitRequest, got ipam.Split) err
 		case ipam.OwnerService:
 			advice += "; or, " + audit.NewServiceAddress
 		default:
-			advice = "delete that pod, or " + advice
+			if g.Holder.IsSticky() {
+				advice += "; or, " + audit.NewStickyAddress
+			} else {
+				advice = "delete that pod, or " + advice
+			}
 		}
 		fmt.Fprintf(errOut, "warning: %v, which got it meanwhile: %s\n", g, advice)
 	}

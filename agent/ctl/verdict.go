@@ -54,7 +54,7 @@ func (j judgement) of(b netip.Prefix, a netip.Addr, s block.Slot) (gc.Verdict, g
 }
 
 // reasons say what the collector does with an address, and why. OWNER stands for the kind of owner,
-// GRACE for the grace period.
+// GRACE for the grace period, KEEPER and ADDRESS for those of the allocation.
 var reasons = map[gc.Reason]string{
 	gc.Reserved:         "kept: its host reserves it, as long as it has the block",
 	gc.Unreadable:       "kept: its record cannot be read (see check)",
@@ -66,6 +66,7 @@ var reasons = map[gc.Reason]string{
 	gc.OwnerEnding:      "kept: its OWNER is being deleted, and may still run",
 	gc.OwnerNotKnown:    "kept: whether its OWNER exists cannot be told",
 	gc.StaticPod:        "kept: its static pod ends with its node",
+	gc.Retained:         claimedVMReason,
 	gc.SiblingIsInUse:   "kept: its OWNER is gone, and another address of its handle is in use",
 	gc.CollectionOff:    "stays: its OWNER is gone or has ended, and the collection is off (leakGracePeriod 0)",
 	gc.OwnerGone:        "goes: its OWNER is gone or has ended; released when that has been so for GRACE (leakGracePeriod)",
@@ -115,8 +116,11 @@ func (j judgement) attended(ctx context.Context, st store, places []snapshot.Pla
 }
 
 // why puts a reason into words.
-func (j judgement) why(r gc.Reason, t block.Type) string {
-	text := reasons[r]
+func (j judgement) why(r gc.Reason, a netip.Addr, s block.Slot) string {
+	text, t := reasons[r], s.Type
+	if t == block.Sticky {
+		text = cmp.Or(stickyReasons[r], text)
+	}
 	if t == block.VM {
 		text = cmp.Or(vmReasons[r], text)
 	}
@@ -126,6 +130,7 @@ func (j judgement) why(r gc.Reason, t block.Type) string {
 	if stays[r] != "" && j.collector.is == gc.Absent {
 		text = stays[r]
 	}
-	text = strings.NewReplacer("OWNER", ipam.RulesOf(t).Owner.String(), "GRACE", span(j.policy.GraceOf(t))).Replace(text)
+	text = strings.NewReplacer("OWNER", ipam.RulesOf(t).Owner.String(), "GRACE", span(j.policy.GraceOf(t)),
+		"KEEPER", keeperOf(s), "ADDRESS", a.String()).Replace(text)
 	return strings.Replace(text, "its node is gone, and its node", "its node is gone", 1)
 }

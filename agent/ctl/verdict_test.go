@@ -5,6 +5,7 @@ package ctl
 import (
 	"encoding/json"
 	"maps"
+	"net/netip"
 	"slices"
 	"strings"
 	"testing"
@@ -23,21 +24,21 @@ import (
 func TestReasonsHaveWords(t *testing.T) {
 	said := map[gc.Reason]bool{gc.SiblingIsInUse: true} // which Scan finds, not Classify
 	types := []block.Type{
-		"", "newer", block.Workload, block.VM, block.LoadBalancer, block.WindowsReserved,
+		"", "newer", block.Workload, block.VM, block.Sticky, block.LoadBalancer, block.WindowsReserved,
 		block.IPIPTunnel, block.VXLANTunnel, block.VXLANV6Tunnel, block.WireguardTunnel, block.WireguardV6,
 	}
 	j := judgement{policy: gc.Policy{Grace: 15 * time.Minute}}
 	alone := judgement{policy: j.policy, collector: collector{is: gc.Absent}}
 	for _, typ := range types {
 		for node := gc.Unknown; node <= gc.OutOfService; node++ {
-			for owner := gc.Unknown; owner <= gc.Unplugged; owner++ {
+			for owner := gc.Unknown; owner <= gc.Waiting; owner++ {
 				for _, grace := range []time.Duration{0, time.Minute} {
 					_, reason := gc.Classify(typ, node, owner, gc.Policy{Grace: grace}, time.Hour)
 					said[reason] = true
-					if text := j.why(reason, typ); text == "" || strings.Contains(text, "OWNER") || strings.Contains(text, "GRACE") {
+					if text := j.why(reason, netip.Addr{}, block.Slot{Type: typ}); text == "" || strings.Contains(text, "OWNER") || strings.Contains(text, "GRACE") {
 						t.Fatalf("%s of type %q: %q", reason, typ, text)
 					}
-					if text := alone.why(reason, typ); strings.HasPrefix(text, "goes") || strings.Contains(text, "OWNER") {
+					if text := alone.why(reason, netip.Addr{}, block.Slot{Type: typ}); strings.HasPrefix(text, "goes") || strings.Contains(text, "OWNER") {
 						t.Fatalf("%s of type %q without a collector: %q", reason, typ, text)
 					}
 				}

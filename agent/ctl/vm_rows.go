@@ -5,10 +5,6 @@ package ctl
 import (
 	"cmp"
 	"fmt"
-	"io"
-	"slices"
-
-	"github.com/spf13/cobra"
 
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
@@ -92,61 +88,6 @@ func (j judgement) launcher(o block.Owner) string {
 		text += " (ended)"
 	}
 	return text
-}
-
-// fewVMs is the number of addresses up to which show reads each VM by itself. That takes several calls
-// for a VM, but no list of all pods.
-const fewVMs = 100
-
-// addVMs adds the state of each VM to its rows. It makes no call if no VM has one of the addresses.
-func (s Snapshot) addVMs(cmd *cobra.Command, st store, rows []AddressRow) (err error) {
-	shown := map[[2]string]*AddressRow{}
-	for i, r := range rows {
-		if r.ofVM() {
-			shown[[2]string{r.Block, r.Address}] = &rows[i]
-		}
-	}
-	if len(shown) == 0 {
-		return nil
-	}
-	rowOf := func(at snapshot.Place) *AddressRow { return shown[[2]string{at.Block.CIDR.String(), at.Addr.String()}] }
-	places := slices.DeleteFunc(s.Where(block.Slot.OfVM), func(at snapshot.Place) bool { return rowOf(at) == nil })
-	var o owners
-	if len(places) <= fewVMs {
-		o, err = ownersOf(cmd.Context(), st, s, holdersAt(places))
-	} else {
-		p := progressOf(cmd)
-		o, err = everyOwner(cmd.Context(), st, s, p)
-		p.done()
-	}
-	if err != nil {
-		return err
-	}
-	if why := o.lacks(); why != "" {
-		fmt.Fprintf(cmd.ErrOrStderr(), "note: the state of VMs is not known: %s\n", printable(why))
-	}
-	j := judge(s, o).attended(cmd.Context(), st, places)
-	for _, at := range places {
-		h := s.holderRow(at, j)
-		if h.VMState != vmUnknown && h.Reason != string(gc.OwnerExists) {
-			h.VMDetails += "; " + h.Why
-		}
-		*rowOf(at) = h.AddressRow
-	}
-	return nil
-}
-
-// vmColumns prints rows as columns does. Their last cell is about a VM, and its column is left out if no
-// row has a VM.
-func vmColumns(w io.Writer, header string, rows [][]string) {
-	if slices.ContainsFunc(rows, func(r []string) bool { return r[len(r)-1] != "" }) {
-		columns(w, header+" VM", rows)
-		return
-	}
-	for i, r := range rows {
-		rows[i] = r[:len(r)-1]
-	}
-	columns(w, header, rows)
 }
 
 // keptByVMs returns the advice for the addresses that VMs have in the blocks of a pool; "" if they have

@@ -27,8 +27,9 @@ func whoHasCommand() *cobra.Command {
 		Short: "Tell who has an address, and why it is kept",
 		Long: `Say for each address who has it, since when, and why the collector keeps it or will
 release it. For an address that cools down, say when it is free again; for a reserved
-address, what reserves it; for the address of a VM, the VM's state and its pods; for an
-address that Services share, their names. who-has never changes the datastore.
+address, what reserves it; for the address of a VM, the VM's state and its pods; for a
+sticky address, whether it is retained or leaked, and its keeper; for an address that Services
+share, their names. who-has never changes the datastore.
 
 Whether an owner exists is read from the API server at that moment. An embedded store
 knows no pods: on one host "allod-agent release --stopped --dry-run" says which containers
@@ -90,7 +91,7 @@ type HolderRow struct {
 // HolderList is the document of who-has in JSON and YAML.
 type HolderList struct {
 	Addresses []HolderRow `json:"addresses"`
-	// Unknown says why pods, VMs or Services could not be read.
+	// Unknown says why pods, VMs, keepers or Services could not be read.
 	Unknown string `json:"unknown,omitempty"`
 	// Collector says that no collector runs, if any of the addresses waits for one.
 	Collector string `json:"collector,omitempty"`
@@ -159,9 +160,12 @@ func (s Snapshot) holderRow(at snapshot.Place, j judgement) HolderRow {
 	switch r.State {
 	case snapshot.StateAllocated:
 		verdict, reason := j.of(at.Block.CIDR, at.Addr, at.Slot)
-		r.Verdict, r.Reason, r.Why = verdict.String(), string(reason), j.why(reason, at.Slot.Type)
+		r.Verdict, r.Reason, r.Why = verdict.String(), string(reason), j.why(reason, at.Addr, at.Slot)
 		if at.Slot.OfVM() {
 			r.VMState, r.VMDetails = j.vmState(at.Slot)
+		}
+		if at.Slot.IsSticky() {
+			r.Sticky, r.StickyDetails = stickyState(at.Slot, verdict, reason)
 		}
 	case snapshot.StateCooling:
 		r.FreeAt = instant(at.Slot.FreeAt(s.Settings().IPCooldown))
@@ -180,10 +184,10 @@ func (l HolderList) table(w io.Writer) {
 	var rows [][]string
 	for _, a := range l.Addresses {
 		rows = append(rows, []string{
-			a.Address, a.State, a.owner(), a.Node, a.Network, a.IfName, short(a.ContainerID), a.Block, a.Pool, a.Since, a.Why, a.VMDetails,
+			a.Address, a.shownState(), a.owner(), a.Node, a.Network, a.IfName, short(a.ContainerID), a.Block, a.Pool, a.Since, a.Why, a.VMDetails, a.StickyDetails,
 		})
 	}
-	vmColumns(w, "ADDRESS STATE OWNER NODE NETWORK IF CONTAINER BLOCK POOL SINCE WHY", rows)
+	ownerColumns(w, "ADDRESS STATE OWNER NODE NETWORK IF CONTAINER BLOCK POOL SINCE WHY", rows)
 	if l.Unknown != "" {
 		fmt.Fprintf(w, "\nOwners are not known: %s.\n", printable(l.Unknown))
 	}

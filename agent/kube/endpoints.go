@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -26,6 +27,8 @@ import (
 type Endpoints struct {
 	*kubewatch.Objects[string, tunnel.Endpoint]
 	client *gentype.Client[*v1alpha1.TunnelEndpoint]
+	// written is the answer to the last write of Publish. The next write begins with it, and needs no read.
+	written atomic.Pointer[v1alpha1.TunnelEndpoint]
 }
 
 const endpointsResource = "tunnelendpoints"
@@ -60,26 +63,43 @@ func (e *Endpoints) Publish(ctx context.Context, want tunnel.Endpoint) (wrote bo
 	if seen, _, _ := e.Get(want.Node); seen.Equal(want) {
 		return false, nil
 	}
+	o, err := e.write(ctx, want)
+	if err == nil && o == nil {
+		return false, nil
+	}
+	if err != nil {
+		return false, fmt.Errorf("publish TunnelEndpoint %s: %w", want.Node, kubewatch.Advised(err, "the verbs get, create and update on "+endpointsResource))
+	}
+	e.written.Store(o)
+	if want.Tunnels() != 0 && len(o.Spec.Tunnels)+len(o.Spec.StandbyTunnels) == 0 {
+		return false, fmt.Errorf("the API server has dropped the field tunnels of TunnelEndpoint %s, so only VXLAN works; apply manifests/crds of this version", want.Node)
+	}
+	return true, nil
+}
+
+// write returns the object that it has written, or nil if the API server has want already.
+func (e *Endpoints) write(ctx context.Context, want tunnel.Endpoint) (*v1alpha1.TunnelEndpoint, error) {
+	if o := e.written.Swap(nil); o != nil && o.Name == want.Node && !tunnel.EndpointOf(o).Equal(want) {
+		o = o.DeepCopy()
+		want.WriteTo(o, time.Now())
+		if o, err := e.client.Update(ctx, o, metav1.UpdateOptions{}); !apierrors.IsConflict(err) && !apierrors.IsNotFound(err) {
+			return o, err
+		}
+	}
 	o, err := e.client.Get(ctx, want.Node, metav1.GetOptions{})
 	switch {
 	case apierrors.IsNotFound(err):
 		o = new(v1alpha1.TunnelEndpoint)
 		want.WriteTo(o, time.Now())
-		o, err = e.client.Create(ctx, o, metav1.CreateOptions{})
+		return e.client.Create(ctx, o, metav1.CreateOptions{})
 	case err != nil:
+		return nil, err
 	case tunnel.EndpointOf(o).Equal(want): // the watch lags
-		return false, nil
-	default:
-		want.WriteTo(o, time.Now())
-		o, err = e.client.Update(ctx, o, metav1.UpdateOptions{})
+		e.written.Store(o)
+		return nil, nil
 	}
-	if err != nil {
-		return false, fmt.Errorf("publish TunnelEndpoint %s: %w", want.Node, kubewatch.Advised(err, "the verbs get, create and update on "+endpointsResource))
-	}
-	if want.Tunnels() != 0 && len(o.Spec.Tunnels)+len(o.Spec.StandbyTunnels) == 0 {
-		return false, fmt.Errorf("the API server has dropped the field tunnels of TunnelEndpoint %s, so only VXLAN works; apply manifests/crds of this version", want.Node)
-	}
-	return true, nil
+	want.WriteTo(o, time.Now())
+	return e.client.Update(ctx, o, metav1.UpdateOptions{})
 }
 
 // Withdraw deletes the endpoint of a node, if it exists.

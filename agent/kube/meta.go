@@ -4,11 +4,15 @@ package kube
 
 import (
 	"net/netip"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/agent/ipamclaim"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
 )
 
@@ -17,9 +21,13 @@ import (
 type Meta struct {
 	UID         string
 	Labels      map[string]string // never nil
-	Annotations map[string]string // with the prefix ipam.allod.io/, and the kubelet's two on a mirror pod
+	Annotations map[string]string // with the prefix ipam.allod.io/, those of Multus that name a claim, and the kubelet's two on a mirror pod
 	Node        string            // of a pod: the node that it runs on; "" before it is scheduled
 	Launcher    *vmipam.Launcher  // of a pod that runs a VM, else nil
+	Controller  block.Keeper      // "" if it has none
+	Created     time.Time
+	// GeneratedName: the object has a generateName. A StatefulSet sets the field too, and names the pod itself.
+	GeneratedName bool
 }
 
 // The kubelet marks the mirror pod of a static pod with these annotations.
@@ -38,16 +46,17 @@ func (m Meta) Is(uid string) bool { return uid != "" && (uid == m.UID || uid == 
 
 // metaOf copies the metadata that Allod uses. The result does not keep the rest of o in memory.
 func metaOf(o metav1.Object) Meta {
-	m := Meta{UID: string(o.GetUID()), Labels: o.GetLabels()}
+	m := Meta{UID: string(o.GetUID()), Labels: o.GetLabels(), Created: o.GetCreationTimestamp().Time, GeneratedName: o.GetGenerateName() != ""}
 	if m.Labels == nil {
 		m.Labels = map[string]string{}
 	}
 	if c := metav1.GetControllerOfNoCopy(o); c != nil {
 		controller := vmipam.Reference{APIVersion: c.APIVersion, Kind: c.Kind, Name: c.Name, UID: string(c.UID), Controller: true}
 		m.Launcher = vmipam.LauncherOf(controller, m.Labels, o.GetAnnotations())
+		m.Controller = block.NewKeeper(schema.FromAPIVersionAndKind(c.APIVersion, c.Kind).GroupKind().String(), c.Name)
 	}
 	for key, value := range o.GetAnnotations() {
-		if !kept(key) {
+		if !kept(key) && !ipamclaim.Mentioned(key, value) {
 			continue
 		}
 		if m.Annotations == nil {

@@ -15,11 +15,17 @@ import (
 	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/rest"
 
+	"github.com/allod/allod/agent/ipamclaim"
+	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/ipam/block"
 )
 
 // Reader reads single objects. It caches nothing. The methods are safe for concurrent use.
 type Reader struct {
+	Claims *ipamclaim.Client
+
 	client metadata.Interface
 	pods   rest.Interface
 	server string
@@ -36,7 +42,11 @@ func NewReader(cfg *rest.Config) (*Reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Reader{client: client, pods: pods, server: Redact(cfg.Host), cfg: cfg}, nil
+	claims, err := ipamclaim.New(cfg)
+	if err != nil {
+		return nil, err
+	}
+	return &Reader{Claims: claims, client: client, pods: pods, server: Redact(cfg.Host), cfg: cfg}, nil
 }
 
 // coreClient returns a client that reads whole objects of the core group, encoded as contentType.
@@ -82,6 +92,16 @@ func (r *Reader) Namespace(ctx context.Context, name string) (Meta, error) {
 func (r *Reader) Node(ctx context.Context, name string) (Meta, error) {
 	m, err := r.client.Resource(corev1.SchemeGroupVersion.WithResource("nodes")).Get(ctx, name, metav1.GetOptions{})
 	return r.meta(m, "nodes", "node "+name, err)
+}
+
+// Presence reads the pod that o names, and its node. It judges both as the collector does.
+func (r *Reader) Presence(ctx context.Context, o block.Owner) (pod, node gc.Presence, err error) {
+	holder := gc.Holder{Type: block.Workload, Owner: o}
+	facts, err := kubefacts.Read(ctx, r.cfg, []gc.Holder{holder})
+	if err != nil {
+		return gc.Unknown, gc.Unknown, err
+	}
+	return facts.Owners(holder)[0], facts.Node(o.Node), nil
 }
 
 func (r *Reader) meta(m *metav1.PartialObjectMetadata, resource, what string, err error) (Meta, error) {

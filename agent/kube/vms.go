@@ -45,14 +45,12 @@ func (r *Reader) Instance(ctx context.Context, namespace, name string) (vmipam.I
 	return vmipam.ParseInstance(raw)
 }
 
-// Fate implements vmipam.Cluster. It judges pod and node as the collector does.
+// Fate implements vmipam.Cluster.
 func (r *Reader) Fate(ctx context.Context, o block.Owner) (vmipam.Fate, error) {
-	pod := gc.Holder{Type: block.Workload, Owner: o}
-	facts, err := kubefacts.Read(ctx, r.cfg, []gc.Holder{pod})
-	switch {
-	case err != nil || facts.Owners(pod)[0] != gc.Absent:
+	switch pod, node, err := r.Presence(ctx, o); {
+	case pod != gc.Absent:
 		return vmipam.Alive, err
-	case facts.Node(o.Node) == gc.Silent:
+	case node == gc.Silent:
 		return vmipam.Silent, nil
 	}
 	return vmipam.Ended, nil

@@ -4,6 +4,7 @@ package node
 
 import (
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/vmipam"
 )
@@ -22,6 +23,9 @@ var agentAccess = []kube.Access{
 	// Only VMs need the next two.
 	{Group: v1alpha1.Group, Resource: v1alpha1.Resource(v1alpha1.KindHandle).Resource, Verbs: []string{"get", "create", "update"}, Optional: true},
 	{Group: vmipam.Group, Resource: vmipam.Instances, Verbs: []string{"get", "list", "watch"}, Optional: true},
+	// Only pods that name an IPAMClaim need the next two.
+	{Group: kubefacts.ClaimResource.Group, Resource: kubefacts.ClaimResource.Resource, Verbs: []string{"get"}, Optional: true},
+	{Group: kubefacts.ClaimResource.Group, Resource: kubefacts.ClaimResource.Resource + "/status", Verbs: []string{"update"}, Optional: true},
 	// Only the network between nodes needs the rest.
 	{Group: v1alpha1.Group, Resource: v1alpha1.Resource(v1alpha1.KindTunnelEndpoint).Resource, Verbs: []string{"get", "list", "watch", "create", "update", "delete"}, Optional: true},
 	kube.ServicesAccess,

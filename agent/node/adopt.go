@@ -219,7 +219,12 @@ func (a *adopter) assign(ctx context.Context, u use) (result obs.Adoption, err e
 	if a.ended(u.owner) {
 		return "", nil
 	}
-	u.owner.Node = a.node.Name
+	// The address is assigned as an ordinary one, which takes nothing from a later pod with this name.
+	// keepRunning makes it sticky again.
+	u.owner.Node, u.owner.Retention, u.owner.Replaces = a.node.Name, "", ""
+	if u.owner.VM == "" {
+		u.owner.Keeper = ""
+	}
 	handle := ipam.WorkloadHandle(u.owner.Namespace, u.owner.Pod)
 	if u.owner.ContainerID != "" {
 		handle = ipam.SandboxHandle(u.owner.Network, u.owner.ContainerID)

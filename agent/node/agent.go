@@ -91,8 +91,11 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 	a.backend = &backend{
 		Service: &direct.Service{
 			IPAM: a.lib, Node: node, Timeout: addTimeout, HostAddrs: direct.HostAddrs,
-			Cluster: Surroundings{Facts: a.facts, IPAM: a.lib, Node: node.Name, VMs: a.vms, Live: a.facts.Live(), PodLink: kernel.PodLink},
-			Lacks:   func(ctx context.Context) error { return errors.Join(a.rights.Credential(ctx), a.queue.Writable()) },
+			Cluster: Surroundings{
+				Facts: a.facts, IPAM: a.lib, Node: node.Name, VMs: a.vms, Live: a.facts.Live(), PodLink: kernel.PodLink,
+				Claims: a.facts.Live().Claims, Clock: store, Log: log,
+			},
+			Lacks: func(ctx context.Context) error { return errors.Join(a.rights.Credential(ctx), a.queue.Writable()) },
 		},
 		lock: direct.HostLock{Path: o.LockFile}, changed: a.memory.Invalidate,
 		queue: a.queue, ready: newGate(), metrics: a.metrics, log: log,
@@ -169,6 +172,7 @@ func (a *Agent) compare(lib *ipam.Client, node pool.Node) error {
 			Runtimes: runtimes, Node: a.o.Name, OwnPod: a.o.PodUID,
 			Holdings: func(ctx context.Context) ([]sweep.Holding, error) { return a.holdings(ctx, lib) },
 			Release:  a.release(lib),
+			Detach:   a.backend.detachLost,
 			InFlight: a.inFlight,
 			Report: func(n map[sweep.Result]int) {
 				for result, n := range n {
@@ -302,7 +306,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	defer web.Close()
 	g, ctx := errgroup.WithContext(ctx)
 	for _, part := range []func(context.Context) error{
-		a.memory.Run, a.facts.Run, a.rights.Run, a.adopter.run, a.network.Run, a.monitor.Run,
+		a.memory.Run, a.facts.Run, a.rights.Run, a.adopter.run, a.network.Run, a.monitor.Run, a.keepRunning,
 		func(ctx context.Context) error { return a.queue.Run(ctx, a.backend.replay) },
 		func(ctx context.Context) error { return agentapi.Serve(ctx, plugin, a.backend, a.log) },
 		func(ctx context.Context) error { return a.web().Serve(ctx, web) },

@@ -187,7 +187,7 @@ func TestEntriesAsWritten(t *testing.T) {
 		{"a key twice", `{"lan": {"ipv4pools": ["a"], "ipv4pools": ["b"]}}`, `entry "lan" in pod annotation ` + annotation.NetworksKey + `: duplicate field "ipv4pools"`},
 		{"a wrong letter case", `{"lan": {"ipv4Pools": ["a"]}}`, `"ipv4Pools" is unknown; known are ipv4pools, ipv6pools, ipFamilies, ipAddrs`},
 		{"a key with its prefix", `{"lan": {"ipam.allod.io/ipv4pools": ["a"]}}`, `"ipam.allod.io/ipv4pools" is unknown; known are ipv4pools`},
-		{"a key of later", `{"lan": {"sticky": "Retain"}}`, `"sticky" is unknown`},
+		{"a key of later", `{"lan": {"ordinals": "0"}}`, `"ordinals" is unknown`},
 		{"an entry that is null", `{"lan": null}`, `entry "lan" in pod annotation ` + annotation.NetworksKey + `: want a JSON object`},
 		{"an entry that is a list", `{"lan": ["a"]}`, `entry "lan"`},
 		{"a blank in a name", `{"lan ": {}}`, `entry "lan " in pod annotation ` + annotation.NetworksKey + `: want the "name"`},

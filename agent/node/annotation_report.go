@@ -48,7 +48,7 @@ func (s sources) report(second bool) []string {
 			continue
 		}
 		text := s[i].name(key) + ": " + s[i].asks[key]
-		if second && s[i].entry == "" && key != annotation.FamiliesKey {
+		if second && s[i].entry == "" && (key == annotation.IPv4PoolsKey || key == annotation.IPv6PoolsKey) {
 			text += " (unless the network's configuration names pools)"
 		}
 		out = append(out, text)

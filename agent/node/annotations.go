@@ -13,13 +13,13 @@ import (
 	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )
 
-// plainKeys are the annotations that override the network's configuration. Each value is a JSON list
-// of strings. NetworksKey has an entry for each network; an entry has the plain keys without their
-// prefix.
-var plainKeys = []string{annotation.IPv4PoolsKey, annotation.IPv6PoolsKey, annotation.FamiliesKey, annotation.AddrsKey}
+// plainKeys are the annotations that override the network's configuration. NetworksKey has an entry
+// for each network; an entry has the plain keys without their prefix.
+var plainKeys = []string{annotation.IPv4PoolsKey, annotation.IPv6PoolsKey, annotation.FamiliesKey, annotation.AddrsKey, annotation.StickyKey, annotation.PinnedKey}
 
 func unknownKeys(whose string, annotations map[string]string) error {
 	return annotation.Unknown(whose, annotations, append(slices.Clip(plainKeys), annotation.NetworksKey)...)
@@ -30,7 +30,7 @@ func unknownKeys(whose string, annotations map[string]string) error {
 type source struct {
 	whose string            // "pod" or "namespace"
 	entry string            // the entry's key; "" for the plain annotations
-	asks  map[string]string // JSON lists by plain key; other annotations may stand beside them
+	asks  map[string]string // values by plain key; other annotations may stand beside them
 	own   bool              // the request is for this interface of this pod alone
 }
 
@@ -109,9 +109,10 @@ func (s sources) beside(r agentapi.AddRequest) sources {
 
 // asked is the value that the sources have for one key.
 type asked[T any] struct {
-	list []T // nil: nothing
-	by   string
-	own  bool
+	list  []T // nil: nothing
+	by    string
+	own   bool
+	ofPod bool // the source is the pod's, for whatever interface
 }
 
 // wanted has the requests of the sources.
@@ -119,14 +120,18 @@ type wanted struct {
 	pools4, pools6 asked[string]
 	families       asked[pool.Family]
 	addrs          asked[netip.Addr]
+	sticky         asked[block.Retention]
+	pinned         asked[bool]
 }
 
 func (s sources) read() (w wanted, err error) {
-	var errs [4]error
+	var errs [6]error
 	w.pools4, errs[0] = readKey(s, annotation.IPv4PoolsKey, annotation.Strings)
 	w.pools6, errs[1] = readKey(s, annotation.IPv6PoolsKey, annotation.Strings)
 	w.families, errs[2] = readKey(s, annotation.FamiliesKey, annotation.Families)
 	w.addrs, errs[3] = readKey(s, annotation.AddrsKey, annotation.Addrs)
+	w.sticky, errs[4] = readKey(s, annotation.StickyKey, retentions)
+	w.pinned, errs[5] = readKey(s, annotation.PinnedKey, booleans)
 	return w, errors.Join(errs[:]...)
 }
 
@@ -134,7 +139,7 @@ func readKey[T any](s sources, key string, parse func(name, value string) ([]T, 
 	for _, src := range s {
 		if value, ok := src.asks[key]; ok {
 			list, err := parse(src.name(key), value)
-			return asked[T]{list, src.name(key), src.own}, err
+			return asked[T]{list, src.name(key), src.own, src.whose == "pod"}, err
 		}
 	}
 	return asked[T]{}, nil

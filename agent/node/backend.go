@@ -15,6 +15,7 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
 )
 
 // Limits of a request, counted from its turn. An ADD is answered within ten seconds, including the
@@ -41,7 +42,7 @@ type backend struct {
 	metrics *obs.Metrics
 	log     *slog.Logger
 	// connected, unless nil, waits until the node's network serves new addresses.
-	connected func(context.Context, []agentapi.Address)
+	connected func(context.Context, []agentapi.Address) error
 
 	mu  sync.Mutex // guards gen
 	gen uint64     // generation of the host lock at which the cache was last valid
@@ -105,8 +106,11 @@ func (s *backend) Add(ctx context.Context, r agentapi.AddRequest) (reply agentap
 		return reply, err
 	}
 	s.ended.forget(r.Attachment, r.Pod.UID)
-	if s.connected != nil {
-		s.connected(ctx, reply.Addresses)
+	if s.connected == nil {
+		return reply, nil
+	}
+	if err := s.connected(ctx, reply.Addresses); err != nil { // only for sticky addresses, which the runtime's DEL leaves to the pod
+		return agentapi.AddReply{}, &agentapi.Error{Code: agentapi.CodeTryAgain, Msg: fmt.Sprintf("ADD %s: %v", r.Attachment, err)}
 	}
 	return reply, nil
 }
@@ -147,6 +151,16 @@ func (s *backend) detach(ctx context.Context, r agentapi.DelRequest) error {
 		s.ended.add(r, time.Now(), len(had) > 0)
 	}
 	return err
+}
+
+// detachLost serves the DEL that a sandbox never had.
+func (s *backend) detachLost(ctx context.Context, a block.Attachment) error {
+	leave, err := s.turns.take(ctx, agentapi.Attachment(a))
+	if err != nil {
+		return err
+	}
+	defer leave()
+	return s.detach(ctx, agentapi.DelRequest{Attachment: agentapi.Attachment(a)})
 }
 
 // replay completes the queued DEL of an attachment.

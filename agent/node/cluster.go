@@ -51,7 +51,10 @@ func (m DirectMode) cluster(c plugin.Conf, queue func(node string) *delqueue.Que
 		Lock: direct.HostLock{Path: c.LockFile}, Queue: dels,
 		Service: direct.Service{
 			IPAM: lib, Node: pool.Node{Name: name},
-			Cluster: Surroundings{Facts: reader, IPAM: lib, Node: name, VMs: vmipam.New(lib, store.Store(), log), Live: reader, PodLink: kernel.PodLink},
+			Cluster: Surroundings{
+				Facts: reader, IPAM: lib, Node: name, VMs: vmipam.New(lib, store.Store(), log), Live: reader, PodLink: kernel.PodLink,
+				Claims: reader.Claims, Clock: store, Log: log,
+			},
 			Timeout: addTimeout, HostAddrs: direct.HostAddrs,
 			Lacks: func(ctx context.Context) error { return errors.Join(kube.CheckCredential(ctx, cfg), dels.Writable()) },
 		},

@@ -3,13 +3,21 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"log/slog"
 	"net/netip"
 
+	"k8s.io/utils/clock"
+
+	"github.com/allod/allod/agent/ipamclaim"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/gc"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
@@ -23,8 +31,16 @@ type facts interface {
 	Node(ctx context.Context, name string) (kube.Meta, error)
 }
 
-// sandboxes looks up the addresses of the node's sandboxes; ipam.Client implements it.
+// live reads objects that no cache may answer for; kube.Reader implements it.
+type live interface {
+	vmipam.Cluster
+	Presence(ctx context.Context, o block.Owner) (pod, node gc.Presence, err error)
+	Outside(ctx context.Context, namespace, pod, nodeSelector string) (node string, err error)
+}
+
+// sandboxes serves the node's sandboxes; ipam.Client implements it.
 type sandboxes interface {
+	Attach(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, error)
 	SandboxHas(ctx context.Context, node, containerID, ifName string) (bool, error)
 }
 
@@ -36,7 +52,13 @@ type Surroundings struct {
 	// VMs serves the pods of VMs, and reads KubeVirt's objects from Live. If VMs is nil, they are
 	// ordinary pods.
 	VMs  *vmipam.Client
-	Live vmipam.Cluster
+	Live live
+	// Claims, Clock and Log serve sticky addresses. Clock has the time of the API server. With DryRun no
+	// status of a claim is written.
+	Claims *ipamclaim.Client
+	Clock  clock.PassiveClock
+	Log    *slog.Logger
+	DryRun bool
 	// PodLink is kernel.PodLink, or nil in a process that does not run on the node.
 	PodLink func(netip.Addr) (string, error)
 }
@@ -94,10 +116,28 @@ func (s Surroundings) Inform(ctx context.Context, r agentapi.AddRequest) (direct
 		return none, wrong(err)
 	}
 	in := direct.Informed{AddRequest: out, By: by, Namespace: pool.Namespace{Name: r.Pod.Namespace, Labels: ns.Labels}}
-	if pod.Launcher != nil && s.VMs != nil {
-		in.Pod.UID, in.Attach = pod.UID, s.attachVM(*pod.Launcher) // an old runtime passes no UID
+	keeping, err := asks.keeping(r.IfName, r.Pod.Name, pod)
+	if err != nil {
+		return none, wrong(err)
+	}
+	if in.Attach = s.attacher(keeping, pod); in.Attach != nil {
+		in.Pod.UID = cmp.Or(in.Pod.UID, pod.UID) // an old runtime passes no UID
 	}
 	return in, nil
+}
+
+// attacher returns the function that serves an interface whose addresses outlive the pod, or nil.
+func (s Surroundings) attacher(k Keeping, pod kube.Meta) (serve attach) {
+	switch {
+	case pod.Launcher != nil && s.VMs != nil:
+		serve = s.attachVM(*pod.Launcher)
+	case k.Keeper != "":
+		serve = s.attachSticky(k, pod)
+	}
+	if k.Keeper.IsClaim() {
+		return s.attachClaim(k.Keeper, pod, serve)
+	}
+	return serve
 }
 
 // sameNode returns an error for a pod of another node. Then not the pod is wrong but the name or

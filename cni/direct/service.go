@@ -45,7 +45,7 @@ type Informed struct {
 	Namespace pool.Namespace // of the pod; with labels if they are known
 	By        string         // the annotations that chose the pools, for messages; "" if none did
 	// Attach, unless nil, serves the request instead of Library.Attach: the pod's addresses
-	// belong to its VM.
+	// are sticky, or belong to its VM.
 	Attach func(context.Context, ipam.AttachRequest) (ipam.Assigned, error)
 }
 
@@ -176,6 +176,8 @@ func (s *Service) describe(ctx context.Context, a netip.Addr) string {
 		return fmt.Sprintf("%s does not belong to this interface (%v)", a, err)
 	case at.State == block.Cooling:
 		return fmt.Sprintf("%s was released %s", a, at.Released.Format(time.RFC3339))
+	case at.Retained():
+		return fmt.Sprintf("%s is kept for pod %s by %s", a, at.Active.PodName(), at.Active.KeeperName())
 	case at.Active.VM != "" && !at.Active.HasPod():
 		return fmt.Sprintf("%s is kept for VM %s/%s", a, at.Active.Namespace, at.Active.VM)
 	}
@@ -263,7 +265,7 @@ func Coded(err error) error {
 	code := agentapi.CodeTryAgain
 	for _, e := range []error{
 		ipam.ErrNoPool, ipam.ErrNotInPool, ipam.ErrReserved, ipam.ErrInvalid, ipam.ErrBlockLimit, ipam.ErrStrictAffinity,
-		ipam.ErrConfiguration,
+		ipam.ErrConfiguration, ipam.ErrCannotStay, ipam.ErrCannotMove,
 	} {
 		// After ErrExhausted a later ADD may succeed without a change of settings.
 		if errors.Is(err, e) && !errors.Is(err, ipam.ErrExhausted) {

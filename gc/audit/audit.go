@@ -33,13 +33,15 @@ func Objects(s snapshot.Snapshot, occupied []pool.Occupied) []Finding {
 }
 
 // Owners returns the contradictions between a store and the pods, nodes and VMs of its cluster: leaked
-// addresses first, then used addresses, then the owners of VMs' addresses, then missing nodes, then Services.
+// addresses first, then used addresses, then VMs and sticky addresses, then missing nodes, then Services.
 func Owners(s snapshot.Snapshot, f Facts) []Finding {
 	a := newAudit(s)
 	judged := scan(s, f)
 	a.leakedAddresses(f, judged.Suspects)
 	a.usedAddresses(f)
 	a.unknownVMs(f)
+	a.unknownKeepers(f)
+	a.retainedAddresses(f)
 	a.deadOwners(f, judged.DeadOwners)
 	a.ownersNotSwapped(f)
 	a.missingNodes(f)
@@ -57,6 +59,7 @@ type audit struct {
 	byPool       map[string]pool.Pool
 	unassignable map[string]pool.Unassignable // by pool
 	vms          []snapshot.Place             // the addresses of VMs
+	sticky       bool                         // a sticky address exists
 	findings     []Finding
 }
 
@@ -64,6 +67,7 @@ func newAudit(s snapshot.Snapshot) *audit {
 	a := &audit{
 		Snapshot:     s,
 		vms:          s.Where(block.Slot.OfVM),
+		sticky:       len(s.Where(block.Slot.IsSticky)) > 0,
 		byCIDR:       make(map[netip.Prefix]block.Block, len(s.Blocks)),
 		byKey:        make(map[datastore.AffinityKey]datastore.Affinity, len(s.Affinities)),
 		byPool:       make(map[string]pool.Pool, len(s.Pools)),
@@ -92,6 +96,9 @@ func (a *audit) add(code Code, object, what string, args ...any) *Finding {
 	}
 	if k.restarts && len(a.vms) > 0 {
 		action += ". A VM keeps its address through a restart; " + NewVMAddress
+	}
+	if k.restarts && a.sticky {
+		action += ". A sticky pod keeps its address through a restart; " + NewStickyAddress
 	}
 	a.findings = append(a.findings, Finding{
 		Code: code, Severity: k.severity, Object: object,

@@ -10,7 +10,8 @@ import (
 
 // WithCollector changes the findings that the collector corrects by itself. While a collector is
 // Present they are notices, because some pod or node has always just gone on a busy cluster. grace
-// is the configured grace period; 0 turns the collection off, except for VMs and Services.
+// is the configured grace period; 0 turns the collection off, except for VMs, Services and sticky
+// addresses.
 func WithCollector(found []Finding, collector gc.Presence, grace time.Duration) []Finding {
 	for i, f := range found {
 		action := kinds[f.Code].collected
@@ -20,7 +21,7 @@ func WithCollector(found []Finding, collector gc.Presence, grace time.Duration) 
 			if collector == gc.Present {
 				found[i].Severity, found[i].Action = SeverityNotice, named(serviceCollected, f.Object)
 			}
-		case f.Code == LeakedAddress && grace == 0 && f.Reason != gc.NodeGone && f.Reason != gc.NodeOutOfService && !f.ofVM():
+		case f.Code == LeakedAddress && grace == 0 && f.Reason != gc.NodeGone && f.Reason != gc.NodeOutOfService && !f.outlivesPod():
 			found[i].Action = named(collectionOff, f.Object)
 		case collector == gc.Present:
 			found[i].Severity, found[i].Action = SeverityNotice, named(action, f.Object)

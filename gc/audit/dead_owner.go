@@ -8,19 +8,23 @@ import (
 	"github.com/allod/allod/ipam/block"
 )
 
-// deadOwners reports the pods that the collector would clear from the addresses of VMs (INV-13).
+// deadOwners reports the pods that the collector would clear from addresses that outlive them (INV-13).
 func (a *audit) deadOwners(f Facts, dead []gc.DeadOwner) {
 	isDead := map[block.Owner]bool{}
 	for _, d := range dead {
 		isDead[d.Owner] = true
 	}
-	for _, at := range a.vms {
+	for _, at := range a.Where(block.Slot.Outlives) {
 		for _, pod := range gc.HoldersOf(at.Addr, at.Slot)[1:] {
 			if !isDead[pod.Owner] {
 				continue
 			}
+			holder := snapshot.OwnerOf(at.Slot)
+			if at.Slot.IsSticky() {
+				holder = pod.KeeperName()
+			}
 			found := a.add(DeadOwner, "address "+at.Addr.String(), "allocated to %s, whose pod %s on node %s is gone or has ended",
-				snapshot.OwnerOf(at.Slot), pod.PodName(), pod.Node)
+				holder, pod.PodName(), pod.Node)
 			found.Addr, found.Allocation = at.Addr, &at
 			a.temper(found, lastOwned(f, pod, at.Slot))
 		}

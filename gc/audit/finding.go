@@ -48,7 +48,7 @@ func (f Finding) Holders() []gc.Holder {
 	return out
 }
 
-func (f Finding) ofVM() bool { return f.Allocation != nil && f.Allocation.Slot.OfVM() }
+func (f Finding) outlivesPod() bool { return f.Allocation != nil && f.Allocation.Slot.Outlives() }
 
 func (f Finding) ofService() bool { return f.Allocation != nil && f.Allocation.Slot.OfService() }
 

@@ -59,6 +59,8 @@ const (
 	HandleIncomplete       Code = "HandleIncomplete"
 	OwnersNotSwapped       Code = "OwnersNotSwapped"
 	UnknownVirtualMachines Code = "UnknownVirtualMachines"
+	RetainedAddresses      Code = "RetainedAddresses"
+	UnknownKeepers         Code = "UnknownKeepers"
 
 	ServiceWaits             Code = "ServiceWaits"
 	ServiceAddressConflict   Code = "ServiceAddressConflict"
@@ -87,6 +89,9 @@ const placeholder = "NAME"
 
 // NewVMAddress tells an operator how a VM gets rid of an address.
 const NewVMAddress = `to give a VM a new address, stop the VM, run "allod-agent release --force ADDRESS", and start the VM`
+
+// NewStickyAddress tells an operator how a sticky pod gets rid of an address.
+const NewStickyAddress = `to give a sticky pod a new address, name another pool for it, or stop it and run "allod-agent release ADDRESS"`
 
 // NewServiceAddress tells an operator how a Service gets rid of an address.
 const NewServiceAddress = "to give a Service a new address, name another address or pool in its annotations"
@@ -279,9 +284,9 @@ var kinds = map[Code]advice{
 	},
 	DeadOwner: {
 		severity:  SeverityProblem,
-		why:       "the DEL of the pod was lost, so the VM's address still counts as used on the pod's node",
-		action:    "have a collector run. Do not release the address: it belongs to the VM",
-		collected: "nothing: the collector clears the pod when the grace period is over, and the VM keeps the address",
+		why:       "the DEL of the pod was lost, so an address that outlives the pod still counts as used on the pod's node",
+		action:    "have a collector run. Do not release the address: it belongs to the VM, or to the next pod",
+		collected: "nothing: the collector clears the pod when the grace period is over, and the address stays",
 	},
 	HandleIncomplete: {
 		severity:  SeverityProblem,
@@ -298,6 +303,18 @@ var kinds = map[Code]advice{
 		severity: SeverityProblem,
 		why:      "the addresses of VMs are not checked; if the collector cannot read VMs either, a deleted VM keeps its addresses",
 		action:   "if a permission is missing, apply the manifests again. If KubeVirt was removed for good, \"allod-agent release --force\" each address of a VM (show --addresses)",
+		lasting:  true,
+	},
+	RetainedAddresses: {
+		severity: SeverityNotice,
+		why:      "the addresses are sticky: the next pod with the same name or claim gets them, and nobody else",
+		action:   "nothing. To free one, \"allod-agent release ADDRESS\"; to free all, delete NAME",
+		lasting:  true,
+	},
+	UnknownKeepers: {
+		severity: SeverityProblem,
+		why:      "sticky addresses are not checked; if the collector cannot read their keepers either, a deleted keeper keeps its addresses",
+		action:   "if a permission is missing, apply the manifests again; for a controller other than a StatefulSet, give the roles allod-gc and allod-operator get, list and watch on its resource. If its CRD was removed for good, \"allod-agent release --force\" each of its addresses (show --addresses)",
 		lasting:  true,
 	},
 	ServiceWaits: {

@@ -40,7 +40,7 @@ func (a *audit) leakedAddresses(f Facts, suspects []gc.Leak) {
 			found := a.add(LeakedAddress, "address "+addr.String(), "allocated to %s%s, and %s", ownerAndNode(slot), since, fate(l))
 			home, _ := a.PoolOf(b.Pool, b.CIDR)
 			found.Addr, found.Allocation, found.Reason = addr, &snapshot.Place{Addr: addr, Block: b, Slot: slot, Pool: home}, l.Reason
-			if l.Reason == gc.InterfaceGone {
+			if l.Reason == gc.InterfaceGone && slot.OfVM() {
 				found.Action = named(unplugged, found.Object)
 			}
 			a.temper(found, lastOwned(f, gc.HolderOf(addr, slot), slot))
@@ -71,6 +71,10 @@ func lastOwned(f Facts, h gc.Holder, s block.Slot) time.Time {
 func fate(l gc.Leak) string {
 	owner := "that " + ipam.RulesOf(l.Slot.Type).Owner.String()
 	switch {
+	case l.Slot.IsSticky() && l.Reason == gc.InterfaceGone:
+		return "a later pod with this name runs without the address"
+	case l.Slot.IsSticky() && l.Reason != gc.OwnerHasAnother:
+		return owner + " is gone, and " + l.Slot.Active.KeeperName() + " is deleted or no longer wants the address"
 	case l.Reason == gc.InterfaceGone:
 		return owner + " runs without the address"
 	case l.Slot.Active.SharingKey != "":

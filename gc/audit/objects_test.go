@@ -65,6 +65,9 @@ func TestCasesAreComplete(t *testing.T) {
 	for _, tc := range vmCases {
 		planted[tc.want] = true
 	}
+	for _, tc := range stickyCases {
+		planted[tc.want] = true
+	}
 	for _, tc := range serviceCases {
 		planted[tc.want] = true
 	}

@@ -35,10 +35,11 @@ type Facts struct {
 	// question. An owner of any other kind is Unknown.
 	Kinds map[ipam.OwnerKind]Kind
 
-	server *server
-	pods   *kubewatch.Objects[key, *namedPod]
-	nodes  *kubewatch.Objects[string, Node]
-	virt   *kubeVirt
+	server  *server
+	pods    *kubewatch.Objects[key, *namedPod]
+	nodes   *kubewatch.Objects[string, Node]
+	virt    *kubeVirt
+	keepers *keepers
 }
 
 // Kind answers for the owners of one kind, from memory and from the API server, as
@@ -65,10 +66,11 @@ const otherwise = "until they are, none counts as gone"
 
 func newFacts(s *server, which *cache.ListWatch, log *slog.Logger) *Facts {
 	return &Facts{
-		server: s,
-		virt:   newKubeVirt(s.vms(), s.instances(), log),
-		pods:   kubewatch.New(kubewatch.Source[key, *namedPod]{Resource: pods, Server: which, Trim: trimPod, Latest: true, Otherwise: otherwise, Log: log}),
-		nodes:  kubewatch.New(kubewatch.Source[string, Node]{Resource: nodes, Server: s.nodes(), Trim: trimNode, Latest: true, Otherwise: otherwise, Log: log}),
+		server:  s,
+		keepers: newKeepers(s, log),
+		virt:    newKubeVirt(s.vms(), s.instances(), log),
+		pods:    kubewatch.New(kubewatch.Source[key, *namedPod]{Resource: pods, Server: which, Trim: trimPod, Latest: true, Otherwise: otherwise, Log: log}),
+		nodes:   kubewatch.New(kubewatch.Source[string, Node]{Resource: nodes, Server: s.nodes(), Trim: trimNode, Latest: true, Otherwise: otherwise, Log: log}),
 	}
 }
 
@@ -98,6 +100,7 @@ func (f *Facts) Run(ctx context.Context) error {
 	running.Go(func() { f.pods.Run(ctx) })
 	running.Go(func() { f.nodes.Run(ctx) })
 	running.Go(func() { f.virt.run(ctx) })
+	running.Go(func() { f.keepers.run(ctx) })
 	running.Wait()
 	return nil
 }

@@ -49,6 +49,7 @@ type pod struct {
 	unread      bool // some of the reported addresses could not be read
 	hostNetwork bool
 	finished    bool // Succeeded or Failed; both are final
+	running     bool // it reports the addresses of a sandbox
 	deleting    bool
 	first       [2]netip.Addr // reported addresses on all networks; the rest is in more
 	more        []netip.Addr
@@ -71,6 +72,7 @@ func podOf(o *corev1.Pod) pod {
 	p.node = unique.Make(o.Spec.NodeName)
 	p.hostNetwork = o.Spec.HostNetwork
 	p.finished = o.Status.Phase == corev1.PodSucceeded || o.Status.Phase == corev1.PodFailed
+	p.running = len(o.Status.PodIPs) > 0
 	var texts []string
 	for _, ip := range o.Status.PodIPs {
 		texts = append(texts, ip.IP)

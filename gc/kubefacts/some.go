@@ -13,6 +13,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/util/workqueue"
@@ -30,6 +31,9 @@ type Some struct {
 
 	vms     map[vmName]machine // that were read
 	vmFault error
+
+	keepers     map[ownKeeper]*unstructured.Unstructured // that were read; nil: there is none
+	keeperFault error
 }
 
 type podName struct{ namespace, name string }
@@ -39,8 +43,8 @@ var _ gc.Facts = (*Some)(nil)
 // reading is how many objects are read at the same time.
 const reading = 20
 
-// Read reads the pods, nodes and VMs that the holders name, see gc.HoldersOf. A VM that cannot be
-// read is no error, see [Some.VMFault].
+// Read reads the pods, nodes, VMs and keepers that the holders name, see gc.HoldersOf. A VM or keeper
+// that cannot be read is no error, see [Some.VMFault] and [Some.KeeperFault].
 func Read(ctx context.Context, cfg *rest.Config, holders []gc.Holder) (*Some, error) {
 	f, err := New(cfg, slog.New(slog.DiscardHandler))
 	if err != nil {
@@ -81,7 +85,7 @@ func Read(ctx context.Context, cfg *rest.Config, holders []gc.Holder) (*Some, er
 			s.pods[podName{p.Namespace, p.Name}] = p
 		}
 	}
-	return s, errors.Join(f.pods.Set(pods), f.nodes.Set(nodes), s.readVMs(ctx, holders))
+	return s, errors.Join(f.pods.Set(pods), f.nodes.Set(nodes), s.readVMs(ctx, holders), s.readKeepers(ctx, holders))
 }
 
 // readAll reads what is there of these objects.

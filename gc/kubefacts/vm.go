@@ -8,8 +8,6 @@ import (
 	"errors"
 	"log/slog"
 	"sync"
-	"sync/atomic"
-	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/cache"
@@ -26,23 +24,18 @@ var (
 	_ gc.LiveVMFacts = (*Live)(nil)
 )
 
-// unasked is the time without a question after which the watches of KubeVirt end. Passes are
-// closer together than that.
-const unasked = 15 * time.Minute
-
 // kubeVirt caches the VirtualMachines and their instances. It watches them only while passes ask
 // about VMs, so a cluster without addresses of VMs gets no call to kubevirt.io.
 type kubeVirt struct {
 	vms       *kubewatch.Objects[vmName, string] // the UIDs
 	instances *kubewatch.Objects[vmName, instance]
-	asked     chan struct{} // holds a token after a question
 	changed   chan struct{} // see Facts.VMsChanged
-	watching  atomic.Bool
+	*demand
 }
 
 func newKubeVirt(vms, instances *cache.ListWatch, log *slog.Logger) *kubeVirt {
 	const otherwise = "until they are, all VMs keep their addresses"
-	k := &kubeVirt{asked: make(chan struct{}, 1), changed: make(chan struct{}, 1)}
+	k := &kubeVirt{demand: newDemand(), changed: make(chan struct{}, 1)}
 	k.vms = kubewatch.New(kubewatch.Source[vmName, string]{
 		Resource: VMResource.Resource, Group: VMResource.Group, Server: vms, Trim: trimVM, Latest: true, Otherwise: otherwise, Log: log,
 	})
@@ -61,48 +54,12 @@ func (k *kubeVirt) noteAdoption(o metav1.Object) (vmName, instance, bool) {
 	return name, now, ok
 }
 
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default: // there is a token already
-	}
-}
-
 func (k *kubeVirt) run(ctx context.Context) {
-	for {
-		select {
-		case <-k.asked:
-			k.watch(ctx)
-		case <-ctx.Done():
-			return
-		}
-	}
-}
-
-// watch watches until ctx ends or nobody asks any more.
-func (k *kubeVirt) watch(ctx context.Context) {
-	k.watching.Store(true)
-	defer k.watching.Store(false)
-	var running sync.WaitGroup
-	defer running.Wait()
-	ctx, stop := context.WithCancel(ctx)
-	defer stop()
-	running.Go(func() { k.vms.Run(ctx) })
-	running.Go(func() { k.instances.Run(ctx) })
-	running.Go(func() {
+	k.demand.run(ctx, k.vms.Run, k.instances.Run, func(ctx context.Context) {
 		if k.vms.Wait(ctx) == nil && k.instances.Wait(ctx) == nil {
 			signal(k.changed)
 		}
 	})
-	for {
-		select {
-		case <-k.asked:
-		case <-time.After(unasked):
-			return
-		case <-ctx.Done():
-			return
-		}
-	}
 }
 
 // VM implements gc.VMFacts. The first question makes Run watch KubeVirt's kinds. While a kind is
@@ -112,7 +69,7 @@ func (f *Facts) VM(o block.Owner) gc.VM {
 	if !name.valid() {
 		return gc.VM{}
 	}
-	signal(f.virt.asked)
+	f.virt.ask()
 	vmUID, _, vmsCurrent := f.virt.vms.Get(name)
 	vmi, _, vmisCurrent := f.virt.instances.Get(name)
 	vmi.Running = vmi.Running && f.Node(vmi.node) == gc.Present

@@ -39,6 +39,8 @@ type Labels struct {
 	Space Space
 	Empty bool     // nothing allocated or cooling apart from Windows-reserved
 	Nodes []string // nodes with the affinity or an allocation here, sorted
+	// Sticky has each [Slot.StickyHandle] of the block, sorted.
+	Sticky []HandleID
 }
 
 // Block is one slice of a pool: the unit of compare-and-swap and the only record
@@ -263,7 +265,14 @@ func (b Block) Relabel(pool string, usable func(netip.Addr) bool) Block {
 
 // Labels returns the index keys of this block.
 func (b Block) Labels() Labels {
-	return Labels{Pool: b.Pool, Space: b.Space, Empty: b.Empty(), Nodes: b.Nodes()}
+	var sticky []HandleID
+	for _, s := range b.slots {
+		if s != nil && s.StickyHandle() != "" {
+			sticky = append(sticky, s.StickyHandle())
+		}
+	}
+	slices.Sort(sticky)
+	return Labels{Pool: b.Pool, Space: b.Space, Empty: b.Empty(), Nodes: b.Nodes(), Sticky: slices.Compact(sticky)}
 }
 
 // ErrFormat says that a block was written by a newer version and must not be

@@ -22,10 +22,15 @@ type OwnerUpdate struct {
 }
 
 // Without returns the update that takes the matching pods off an address that outlives them. The
-// alternate owner does not become the active one. The zero OwnerUpdate means that no pod matches.
+// alternate owner does not become the active one. A sticky address loses only sandbox and node, and
+// still names its last pod. The zero OwnerUpdate means that no pod matches.
 func (s Slot) Without(match func(Owner) bool) (u OwnerUpdate) {
-	if s.Active.HasPod() && match(s.Active) {
-		u.Active = new(s.Active.WithoutPod())
+	rest := s.Active.WithoutPod()
+	if s.Type == Sticky {
+		rest.Pod, rest.PodUID = s.Active.Pod, s.Active.PodUID
+	}
+	if s.Active.HasPod() && rest != s.Active && match(s.Active) {
+		u.Active = &rest
 	}
 	if s.Alternate.HasPod() && match(s.Alternate) {
 		u.Alternate = &Owner{}

@@ -22,8 +22,9 @@ import (
 // The known keys, in the order they are written: type, since (allocated),
 // released and last (cooling), then the active owner (net, pod as
 // namespace/name, uid, cid, if, node, vm, vmi, nodeuid, vmuid, migration, svc,
-// svcuid, sharing), then the alternate owner with "alt-" before each of those
-// keys. Fields with other keys are kept verbatim, after the known ones.
+// svcuid, sharing, keeper, retention, replaces), then the alternate owner with
+// "alt-" before each of those keys. Fields with other keys are kept verbatim,
+// after the known ones.
 
 const altPrefix = "alt-"
 
@@ -91,6 +92,9 @@ func (w *lineWriter) owner(prefix string, o Owner) {
 	w.field(prefix+"svc", o.Service)
 	w.field(prefix+"svcuid", o.ServiceUID)
 	w.field(prefix+"sharing", o.SharingKey)
+	w.field(prefix+"keeper", string(o.Keeper))
+	w.field(prefix+"retention", string(o.Retention))
+	w.field(prefix+"replaces", o.Replaces)
 }
 
 var errLine = errors.New("slot line")
@@ -241,6 +245,12 @@ func ownerField(o *Owner, key string) (setter, bool) {
 		return text(&o.ServiceUID), true
 	case "sharing":
 		return text(&o.SharingKey), true
+	case "keeper":
+		return text((*string)(&o.Keeper)), true
+	case "retention":
+		return text((*string)(&o.Retention)), true
+	case "replaces":
+		return text(&o.Replaces), true
 	}
 	return nil, false
 }

@@ -16,6 +16,7 @@ type Type string
 const (
 	Workload        Type = "workload"
 	VM              Type = "vm"
+	Sticky          Type = "sticky"
 	IPIPTunnel      Type = "ipipTunnelAddress"
 	VXLANTunnel     Type = "vxlanTunnelAddress"
 	VXLANV6Tunnel   Type = "vxlanV6TunnelAddress"
@@ -52,6 +53,9 @@ type Owner struct {
 	Service      string // name of a Service of type LoadBalancer that has the address alone
 	ServiceUID   string
 	SharingKey   string // instead of Service: the Services of Namespace with this key share the address
+	Keeper       Keeper // keeps a sticky address between two pods; for a VM its IPAMClaim
+	Retention    Retention
+	Replaces     string // sticky addresses that did not suit this pod, separated by commas; for people
 }
 
 // ServiceName names the Service or the sharing group for people. "" for other owners.

@@ -222,6 +222,12 @@ func (p Pool) Excludes(n Node) string {
 	return reason
 }
 
+// ExcludesNamespace is Excludes for the namespaceSelector.
+func (p Pool) ExcludesNamespace(n Namespace) string {
+	reason, _ := unselected("spec.namespaceSelector", p.Spec.NamespaceSelector, "namespace", n.Name, n.Labels)
+	return reason
+}
+
 // OfOneNode reports whether the nodeSelector of p requires one value of kubernetes.io/hostname.
 // Such a pool can lie on the node's bridge as a whole, with a fixed gateway and the mask "pool".
 func (p Pool) OfOneNode() bool {

@@ -32,6 +32,15 @@ rules:
 - apiGroups: [kubevirt.io]
   resources: [virtualmachines, virtualmachineinstances]
   verbs: [get, list, watch]                           # used only while a VM has an address
+- apiGroups: [apps]
+  resources: [statefulsets]
+  verbs: [get, list, watch]                           # used only while a StatefulSet keeps an address
+- apiGroups: [k8s.cni.cncf.io]
+  resources: [ipamclaims]
+  verbs: [get, list, watch]                           # the same for claims
+- apiGroups: [k8s.cni.cncf.io]
+  resources: [ipamclaims/status]
+  verbs: [update]
 - apiGroups: [""]
   resources: [pods, nodes]
   verbs: [get, list, watch]

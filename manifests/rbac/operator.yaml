@@ -38,6 +38,12 @@ rules:
 - apiGroups: [kubevirt.io]
   resources: [virtualmachines, virtualmachineinstances]
   verbs: [get, list]
+- apiGroups: [apps]
+  resources: [statefulsets]
+  verbs: [get, list]
+- apiGroups: [k8s.cni.cncf.io]
+  resources: [ipamclaims]
+  verbs: [get, list]
 - apiGroups: [networking.k8s.io]
   resources: [servicecidrs]
   verbs: [list]                                       # to find a pool with addresses of Services

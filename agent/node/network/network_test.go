@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -19,6 +20,7 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/datastore/warm"
 	"github.com/allod/allod/tunnel"
@@ -92,7 +94,9 @@ func TestAwait(t *testing.T) {
 		n, c, node := idleNetwork(t, "", nil), tunneltest.Cluster(2), tunneltest.Node(0)
 		wantWait := func(what, addr string, want time.Duration) {
 			a, began := tunneltest.PodAddress(addr, 1), time.Now()
-			n.Await(t.Context(), []agentapi.Address{{Addr: a.Addr, Block: a.Block}})
+			if err := n.Await(t.Context(), []agentapi.Address{{Addr: a.Addr, Block: a.Block}}); err != nil {
+				t.Errorf("%s: %v", what, err)
+			}
 			if got := time.Since(began); got != want {
 				t.Errorf("%s: waited for %v on the test's clock, want %v", what, got, want)
 			}
@@ -105,5 +109,28 @@ func TestAwait(t *testing.T) {
 		node.Held = append(node.Held, tunneltest.PodAddress("10.64.1.9", 1))
 		time.AfterFunc(time.Second, pass)
 		wantWait("a borrowed address", "10.64.1.9", time.Second)
+	})
+}
+
+// The ADD of a sticky address waits for the route of its own allocation, and fails without it (case K16).
+func TestAwaitStickyRoute(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n, c, node := idleNetwork(t, "", nil), tunneltest.Cluster(2), tunneltest.Node(0)
+		a := tunneltest.PodAddress("10.64.1.9", 7)
+		b, _ := block.Decode(block.Wire{CIDR: a.Block.String(), Sequence: "7", Slots: []string{"9 allocated shop.web-0 7 type=sticky node=node-0"}})
+		if _, err := n.agent.Cache.Store().Blocks.Create(t.Context(), b.CIDR, b); err != nil {
+			t.Fatal(err)
+		}
+		for _, tt := range []struct {
+			seq              uint64
+			published, works bool
+		}{{6, true, false}, {7, false, false}, {7, true, true}} {
+			planned := node
+			planned.Held = append(slices.Clip(node.Held), tunneltest.PodAddress("10.64.1.9", tt.seq))
+			n.announce(t.Context(), &report{plan: tunnel.Plan(c, planned), published: tt.published})
+			if err := n.Await(t.Context(), []agentapi.Address{{Addr: a.Addr, Block: a.Block}}); (err == nil) != tt.works {
+				t.Errorf("%+v: %v", tt, err)
+			}
+		}
 	})
 }

@@ -101,10 +101,12 @@ func (n *Network) build(ctx context.Context, config datastore.Config, resync boo
 		errGate = n.openGate()
 	}
 
-	if err = n.publisher.publish(ctx, plan.Endpoint); err == nil {
+	err = n.publisher.publish(ctx, plan.Endpoint)
+	stored := err == nil
+	if stored {
 		err = n.addresses.releaseSurplus(ctx, needs, node, n.reconciler.MayUse)
 	}
-	return &report{plan: plan, host: n.host, unsettled: unsettled || announcing, err: errors.Join(errTake, errVerify, errGate, err)}
+	return &report{plan: plan, host: n.host, published: stored, unsettled: unsettled || announcing, err: errors.Join(errTake, errVerify, errGate, err)}
 }
 
 // announceGateways serves the guests that have arrived, and reports whether it needs another pass.

@@ -5,10 +5,12 @@ package network
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/tunnel"
 )
@@ -19,6 +21,7 @@ type report struct {
 	host       tunnel.Host     // for which it was made
 	unsettled  bool            // see tunnel.History.Record and tunnel.Arrivals.Due
 	err        error           // why the pass has to be repeated
+	published  bool            // the plan's endpoint is stored
 	foreign    bool            // Flannel routes the node's pods
 	uninformed bool            // err is that of Agent.Compared
 	outdated   chan struct{}   // closed when the next pass has ended
@@ -26,7 +29,7 @@ type report struct {
 
 // after returns the report of a pass that ended with err before it had a plan.
 func (r *report) after(err error) *report {
-	return &report{plan: r.plan, host: r.host, foreign: r.foreign, err: err}
+	return &report{plan: r.plan, host: r.host, published: r.published, foreign: r.foreign, err: err}
 }
 
 func (r *report) problems() []tunnel.Problem {
@@ -77,17 +80,33 @@ const awaitTimeout = 2 * time.Second
 // Await waits until the node's network serves new addresses of a pod: the rules for a new pool
 // exist, a borrowed address is published, and the target of a migration has its detour. For other
 // addresses it returns at once. It also returns after awaitTimeout, because the addresses are valid
-// and a later pass catches up.
-func (n *Network) Await(ctx context.Context, addrs []agentapi.Address) {
+// and a later pass catches up. Only a sticky address without its route is an error then: its
+// clients are waiting, and would send to the earlier node (case K16).
+func (n *Network) Await(ctx context.Context, addrs []agentapi.Address) error {
 	ctx, cancel := context.WithTimeout(ctx, awaitTimeout)
 	defer cancel()
 	for r := n.last.Load(); !n.covers(ctx, r, addrs); r = n.last.Load() {
 		select {
 		case <-r.outdated:
 		case <-ctx.Done():
-			return
+			if i := slices.IndexFunc(addrs, func(a agentapi.Address) bool { return n.lacksRoute(r, a) }); i >= 0 {
+				return errors.Join(fmt.Errorf("the route to %s is not in this node's TunnelEndpoint yet; the runtime tries again", addrs[i].Addr), r.err)
+			}
+			return nil
 		}
 	}
+	return nil
+}
+
+// lacksRoute reports whether other nodes do not know yet that a sticky address is on this node. The route
+// of an earlier sandbox does not count, because the next pass may be about to withdraw it.
+func (n *Network) lacksRoute(r *report, a agentapi.Address) bool {
+	for _, h := range n.addresses.held() {
+		if h.Addr == a.Addr && h.Type == block.Sticky {
+			return r.plan == nil || !r.plan.Leads(h, r.published)
+		}
+	}
+	return false
 }
 
 func (n *Network) covers(ctx context.Context, r *report, addrs []agentapi.Address) bool {
@@ -95,5 +114,5 @@ func (n *Network) covers(ctx context.Context, r *report, addrs []agentapi.Addres
 		config, _ := n.sources.config(ctx) // without an answer there is nothing to wait for
 		return r.foreign || config.NodeNetwork != datastore.NetworkEnabled
 	}
-	return !slices.ContainsFunc(addrs, func(a agentapi.Address) bool { return !r.plan.Covers(a.Addr, a.Block) })
+	return !slices.ContainsFunc(addrs, func(a agentapi.Address) bool { return !r.plan.Covers(a.Addr, a.Block) || n.lacksRoute(r, a) })
 }

@@ -36,7 +36,7 @@ func (h Holding) release() ipam.Release {
 // Result is the result of a pass for one address.
 type Result string
 
-// All results but Released leave the address as it is.
+// All results but Released leave the address allocated.
 const (
 	Released  Result = "released"
 	Live      Result = "live"      // the runtime has the sandbox
@@ -45,6 +45,7 @@ const (
 	Other     Result = "other"     // not known to belong to a sandbox of this node
 	Unproven  Result = "unproven"  // the list of sandboxes may not be complete
 	VM        Result = "vm"        // belongs to a virtual machine, which outlives its sandboxes: the collector clears its owner, and the address stays
+	Retained  Result = "retained"  // a sticky address: its sandbox was taken off it
 	Postponed Result = "postponed" // left for the next pass, because this one has reached its limit
 	Changed   Result = "changed"   // released or taken over since it was seen
 	Failed    Result = "failed"    // the runtime or the store did not answer
@@ -117,7 +118,7 @@ func (v view) judge() []Result {
 			out[i] = reason
 		case !proven:
 			out[i] = Unproven
-		case ipam.RulesOf(h.Slot.Type).AtDEL != ipam.DELReleases:
+		case h.Slot.Type == block.VM:
 			out[i] = VM
 		default:
 			out[i] = missing

@@ -44,6 +44,8 @@ type Sweeper struct {
 	Holdings func(context.Context) ([]Holding, error)
 	// Release releases addresses, as ipam.Client.ReleaseIPs does.
 	Release func(context.Context, []ipam.Release) (ipam.Released, error)
+	// Detach takes a sandbox off its sticky addresses, as its DEL would.
+	Detach func(context.Context, block.Attachment) error
 	// InFlight reports whether a request for the attachment is being served.
 	InFlight func(block.Attachment) bool
 	// Report gets the number of addresses by result after each pass; may be nil.
@@ -108,7 +110,7 @@ func (s *Sweeper) Pass(ctx context.Context, now time.Time) (map[Result]int, erro
 		node: s.Node, ownPod: s.OwnPod, now: now, holdings: holdings, first: s.first, sandboxes: chosen.sandboxes, inFlight: s.InFlight,
 	}.judge()
 	errAsk := s.ask(ctx, chosen.runtime, holdings, results)
-	errRelease := s.release(ctx, holdings, results)
+	errRelease := errors.Join(s.detach(ctx, holdings, results), s.release(ctx, holdings, results))
 	counts := map[Result]int{}
 	for _, r := range results {
 		counts[r]++
@@ -165,6 +167,20 @@ func nextBatch(ids []string, last string) []string {
 	}
 	ids = slices.Concat(ids[from:], ids[:from])
 	return ids[:min(len(ids), askLimit)]
+}
+
+// detach serves the sticky addresses whose sandbox does not exist. They stay allocated.
+func (s *Sweeper) detach(ctx context.Context, holdings []Holding, results []Result) (failed error) {
+	for i, h := range holdings {
+		if results[i] != gone || h.Slot.Type != block.Sticky {
+			continue
+		}
+		results[i] = Retained
+		if err := s.Detach(ctx, h.Slot.Active.Attachment()); err != nil {
+			results[i], failed = Failed, errors.Join(failed, err)
+		}
+	}
+	return failed
 }
 
 // release releases the addresses whose sandbox does not exist.

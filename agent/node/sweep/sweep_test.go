@@ -184,6 +184,23 @@ func TestLeftBehind(t *testing.T) {
 	})
 }
 
+// A sticky address stays, without its sandbox.
+func TestStickyLeftBehind(t *testing.T) {
+	bubble(t, func(w *testNode) {
+		o := block.Owner{Network: "net", Namespace: "shop", Pod: "web-0", PodUID: "u", ContainerID: "crashed", IfName: "eth0", Keeper: "StatefulSet.apps/web"}
+		r := ipam.AttachRequest{AutoAssignRequest: ipam.AutoAssignRequest{Num4: 1, Host: pool.Node{Name: "node-a"}, Owner: o}, Sticky: &ipam.Sticky{}}
+		if _, err := w.ipam.Attach(w.Context(), r); err != nil {
+			w.Fatal(err)
+		}
+		w.sweeper.Detach = func(ctx context.Context, a block.Attachment) error {
+			_, err := w.ipam.Detach(ctx, ipam.DetachRequest{Attachment: a, Node: "node-a"})
+			return err
+		}
+		w.sweep(func() { after(minAge + 2*period) })
+		w.wantHeld("afterwards", "")
+	})
+}
+
 // The kubelet allows four minutes for making a sandbox. The sandbox has its address from the ADD
 // on. Until it is made, the runtime does not list it and answers NotFound.
 func TestSandboxBeingMade(t *testing.T) {

@@ -289,6 +289,9 @@ func GatewayFree(p pool.Pool, blocks []block.Block) error {
 			if s.Type == block.VM && s.Active.VM != "" {
 				return fmt.Errorf("spec.gateway: %s belongs to VM %s/%s; stop the VM and release the address, or choose another gateway", gateway, s.Active.Namespace, s.Active.VM)
 			}
+			if s.IsSticky() {
+				return fmt.Errorf("spec.gateway: %s is kept for pod %s by %s; stop the pod and release the address, or choose another gateway", gateway, s.Active.PodName(), s.Active.KeeperName())
+			}
 			who := fmt.Sprintf("container %q", s.Active.ContainerID)
 			if s.Active.Pod != "" {
 				who = "pod " + s.Active.PodName()

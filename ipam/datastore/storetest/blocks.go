@@ -29,7 +29,7 @@ func blockQueries(t *testing.T, open Open) {
 		emptyBlock("10.0.0.0/30", "node-a", "v4"),
 		mustBlock(block.Wire{
 			CIDR: "10.0.0.4/30", Affinity: "host:node-a", Sequence: "5", Queue: "0,3",
-			Slots: []string{slot(1, "allocated", "node=node-b"), slot(2, "cooling", "node=node-c")},
+			Slots: []string{slot(1, "allocated", "node=node-b pod=shop/db-0 keeper=StatefulSet.apps/db"), slot(2, "cooling", "node=node-c pod=shop/db-1 keeper=StatefulSet.apps/db")},
 		}).Relabel("v4", nil),
 		mustBlock(block.Wire{
 			CIDR: "10.0.0.8/31", Affinity: "host:node-b", Sequence: "5",
@@ -47,6 +47,7 @@ func blockQueries(t *testing.T, open Open) {
 		create(t, table, b.CIDR, b)
 	}
 	queries := []datastore.Query{{Pools: []string{"v4", "other"}}, {Pools: []string{"other", "no-such"}, Node: "node-a"}}
+	queries = append(queries, datastore.Query{Sticky: "shop.db-0"}, datastore.Query{Sticky: "shop.db-1"}, datastore.Query{Sticky: "shop.db-0", Node: "node-c"})
 	for _, node := range []string{"", "node-a", "node-b", "node-c", "node-x"} {
 		for _, pool := range []string{"", "v4", "other", "no-such"} {
 			for _, space := range [][]block.Space{
@@ -96,7 +97,7 @@ func selected(l block.Labels, q datastore.Query) bool {
 		space = space || s == l.Space
 	}
 	inPool := (q.Pool == "" || q.Pool == l.Pool) && (len(q.Pools) == 0 || slices.Contains(q.Pools, l.Pool))
-	return node && space && inPool && (!q.Empty || l.Empty)
+	return node && space && inPool && (!q.Empty || l.Empty) && (q.Sticky == "" || slices.Contains(l.Sticky, q.Sticky))
 }
 
 func claimQueries(t *testing.T, open Open) {

@@ -64,7 +64,14 @@ const (
 // List implements datastore.Table.
 func (t *blocks) List(ctx context.Context, q datastore.Query) ([]blockEntry, error) {
 	switch {
-	case q.Node != t.node || q.Pool != "" || q.Pools != nil || q.Space != nil || q.Empty || q.Strict:
+	case q.Sticky != "" && !q.MayBeStale: // the next write begins with these blocks, not with older ones from the cache
+		began, _ := t.now()
+		list, err := t.Table.List(ctx, q)
+		for _, e := range list {
+			t.addRead(e, began)
+		}
+		return list, err
+	case q.Node != t.node || q.Sticky != "" || q.Pool != "" || q.Pools != nil || q.Space != nil || q.Empty || q.Strict:
 		return t.Table.List(ctx, q)
 	case !q.MayBeStale:
 		return t.listAll(ctx)

@@ -36,6 +36,9 @@ func (s *Server) Proxy(serve func(w http.ResponseWriter, r *http.Request, server
 	return p
 }
 
+// Addr returns the address on which the proxy listens.
+func (p *Proxy) Addr() string { return p.front.Listener.Addr().String() }
+
 // Kubeconfig writes a kubeconfig as the server's Kubeconfig, through this proxy.
 func (p *Proxy) Kubeconfig(path, token string) error {
 	front := Server{url: p.front.URL, ca: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: p.front.Certificate().Raw})}

@@ -143,9 +143,14 @@ func TestPoolsAndLeaks(t *testing.T) {
 	c.loadBalancer(t)
 	used := rightsOf(t, r)
 	maps.Copy(used, c.repair(t))
-	if d := cmp.Diff(slices.DeleteFunc(granted(t), onlyForVMs), slices.Sorted(maps.Keys(used))); d != "" {
+	if d := cmp.Diff(slices.DeleteFunc(slices.DeleteFunc(granted(t), onlyForVMs), onlyForKeepers), slices.Sorted(maps.Keys(used))); d != "" {
 		t.Errorf("granted against used (-granted +used):\n%s", d)
 	}
+}
+
+// onlyForKeepers reports whether a permission is unused without sticky addresses. test/kube/sticky uses these.
+func onlyForKeepers(right string) bool {
+	return strings.Contains(right, " statefulsets") || strings.Contains(right, " ipamclaims")
 }
 
 // lan has a pool in the network of the nodes, which is wrong until their addresses are

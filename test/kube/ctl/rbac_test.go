@@ -19,9 +19,11 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/test/kube/apiserver"
 )
 
@@ -93,6 +95,16 @@ func TestRoleOfOperators(t *testing.T) {
 	o.run("", "configure", "--ip-cooldown", "0s").ends(0)
 	o.run("", "explain", "vm", "shop/golden").ends(0, "running on node node-a")
 	o.run("", "release", ofVM.String(), "--force").ends(0, "released")
+	lib, _ := library(t)
+	for _, kind := range []string{block.StatefulSetKind, block.ClaimKind} { // the server lacks the kind of claims
+		r := ipam.AttachRequest{AutoAssignRequest: ipam.AutoAssignRequest{Num4: 1, Host: pool.Node{Name: "node-a"}, Owner: owner("node-a", "db-0")}, Sticky: &ipam.Sticky{Pinned: true}}
+		r.Owner.Keeper = block.NewKeeper(kind, "db")
+		sticky, err := lib.Attach(t.Context(), r)
+		must(t, err)
+		o.run("", "who-has", sticky.V4[0].Addr.String()).ends(0)
+		o.run("", "check").ends(map[string]int{block.ClaimKind: 3}[kind])
+		o.run("", "release", sticky.V4[0].Addr.String(), "--force").ends(0, "released")
+	}
 	node(t, "node-a", "machine-1", false)
 	node(t, "node-z", "machine-1", true)
 	o.run("", "migrate", "rename-node", "node-a", "node-z").ends(0, "1 block, 1 claim and 1 address")

@@ -3,10 +3,12 @@
 package lab
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net/netip"
 	"strings"
 
@@ -48,11 +50,16 @@ func (n *Node) AddPod(ctx context.Context, name string, static ...netip.Addr) (*
 }
 
 // Add sends an ADD, and repeats it as AddPod does. Then the pod has its IPs and answers probes.
-func (p *Pod) Add(ctx context.Context) (err error) {
+func (p *Pod) Add(ctx context.Context) error {
 	if err := p.attach(ctx); err != nil {
 		return fmt.Errorf("pod %s on %s: %w", p.Name, p.Node.Name, err)
 	}
-	if p.IPs, err = ipsOf(p.Netns, "eth0"); err != nil {
+	return p.Attached()
+}
+
+// Attached completes a TryAdd that has succeeded: the pod has its IPs and answers probes.
+func (p *Pod) Attached() (err error) {
+	if p.IPs, err = ipsOf(p.Netns, cmp.Or(p.sandbox.IfName, "eth0")); err != nil {
 		return err
 	}
 	p.stopEcho, err = p.Node.lab.echo(p.Station)
@@ -80,22 +87,41 @@ func (n *Node) Sandbox(ctx context.Context, object metav1.Object) (p *Pod, err e
 	}
 	p.Name = name
 	p.sandbox = fixture.Sandbox{ContainerID: id, Netns: p.Path, Namespace: object.GetNamespace(), Pod: name, UID: string(object.GetUID())}
-	if p.network, err = n.network(); err != nil {
+	if p.network, err = n.conflist(PodNetwork); err != nil {
 		return nil, err
 	}
 	return p, p.SkipDAD(ctx)
 }
 
-// network returns the network configuration of the node.
-func (n *Node) network() (*libcni.NetworkConfigList, error) {
-	text, err := json.Marshal(fixture.Object{"cniVersion": "1.1.0", "name": "pods", "plugins": []fixture.Object{{
-		"type": "ptp", "mtu": n.MTU,
-		"ipam": fixture.Object{
-			"type": "allod", "families": n.lab.Families, "readyFile": n.path(readyFile),
-			"socket": n.path(socketFile), "lockFile": n.path(lockFile), "stateDir": n.path(stateDir),
-			"datastore": fixture.Object{"type": "kubernetes", "kubeconfig": n.path(directAccount)},
-		},
-	}}})
+// Network is a network configuration, without the settings that a node adds.
+type Network struct {
+	Name       string
+	Main, IPAM fixture.Object // fields of the main plugin, and of allod
+}
+
+// Use gives the sandbox another network than that of the node, and another interface. Call it before Add.
+func (p *Pod) Use(network Network, ifName string) (err error) {
+	p.sandbox.IfName = ifName
+	p.network, err = p.Node.conflist(network)
+	return err
+}
+
+// CNI returns the sandbox as the runtime names it to the plugins.
+func (p *Pod) CNI() fixture.Sandbox { return p.sandbox }
+
+// PodNetwork is the network of new sandboxes.
+var PodNetwork = Network{Name: "pods", Main: fixture.Object{"type": "ptp"}}
+
+func (n *Node) conflist(network Network) (*libcni.NetworkConfigList, error) {
+	ipam := fixture.Object{
+		"type": "allod", "families": n.lab.Families, "readyFile": n.path(readyFile),
+		"socket": n.path(socketFile), "lockFile": n.path(lockFile), "stateDir": n.path(stateDir),
+		"datastore": fixture.Object{"type": "kubernetes", "kubeconfig": n.path(directAccount)},
+	}
+	main := fixture.Object{"mtu": n.MTU, "ipam": ipam}
+	maps.Copy(ipam, network.IPAM)
+	maps.Copy(main, network.Main)
+	text, err := json.Marshal(fixture.Object{"cniVersion": "1.1.0", "name": network.Name, "plugins": []fixture.Object{main}})
 	if err != nil {
 		return nil, err
 	}

@@ -37,7 +37,7 @@ var scenarios = []struct {
 
 // The manifest grants the permissions that are used, and no others.
 func TestGrantedIsUsed(t *testing.T) {
-	granted := slices.DeleteFunc(rightsOf(t, rbacFile()), right.forVMs) // see TestKubeVirtRights
+	granted := slices.DeleteFunc(rightsOf(t, rbacFile()), right.optional) // see TestKubeVirtRights
 	var used []right
 	for _, s := range scenarios {
 		t.Run(s.name, func(t *testing.T) {

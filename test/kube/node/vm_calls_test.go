@@ -15,6 +15,9 @@ import (
 // forVMs reports whether only the requests of launchers need r.
 func (r right) forVMs() bool { return r.group == "kubevirt.io" || r.resource == "ipamhandles" }
 
+// optional reports whether ordinary pods do without r. test/kube/sticky uses the rights for claims.
+func (r right) optional() bool { return r.forVMs() || r.group == "k8s.cni.cncf.io" }
+
 // Each right for VMs is needed, the ADD names it if it is missing, and nothing leaks (case C6).
 func TestKubeVirtRights(t *testing.T) {
 	t.Cleanup(func() { must(t, shared.ApplyFile(context.Background(), rbacFile())) })
@@ -43,7 +46,7 @@ func TestKubeVirtCalls(t *testing.T) {
 	v4, ctx := nic{name: "eth0"}, t.Context()
 	for _, a := range g.agents {
 		a.add(a.conf(nil, nil), a.pod("on-"+a.name))
-		if calls := a.log.take(t); slices.ContainsFunc(rights(calls), right.forVMs) {
+		if calls := a.log.take(t); slices.ContainsFunc(rights(calls), right.optional) {
 			t.Errorf("%s has no VM, and its agent called %v", a.name, rights(calls))
 		}
 	}

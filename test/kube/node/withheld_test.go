@@ -98,7 +98,7 @@ func (n *node) awaitRight(account string, r right, has bool) {
 func TestWithheldRights(t *testing.T) {
 	t.Cleanup(func() { must(t, shared.ApplyFile(context.Background(), rbacFile())) })
 	for _, r := range rightsOf(t, rbacFile()) {
-		if r.forVMs() {
+		if r.optional() {
 			continue // see TestKubeVirtRights
 		}
 		t.Run(r.String(), func(t *testing.T) {

@@ -22,6 +22,7 @@ const (
 	LabelOwner = Group + "/owner"
 
 	nodePrefix = "node." + Group + "/"
+	podPrefix  = "pod." + Group + "/"
 
 	// annotationPool has the name of the pool if the name is no legal label.
 	annotationPool = Group + "/pool"
@@ -41,13 +42,16 @@ const (
 	AnnotationFence = Group + "/fence"
 )
 
-// own are the labels and annotations that this version writes, except the labels of nodes.
+// own are the labels and annotations that this version writes, except the labels of nodes and of sticky addresses.
 var own = []string{LabelPool, LabelSpace, LabelEmpty, LabelOwner, annotationPool, AnnotationSucceeds, annotationNamedBy, AnnotationFence}
 
 // NodeLabel returns a label key for a node. Each block with the node's affinity, or with an
 // allocation of the node, has this label. The key has a hash of the node's name, because the
 // name can be too long for a label key.
 func NodeLabel(node string) string { return nodePrefix + digest(node) }
+
+// stickyLabel returns the label key of each block with an address of this sticky handle.
+func stickyLabel(h block.HandleID) string { return podPrefix + digest(string(h)) }
 
 // PoolLabel returns the value of LabelPool for a pool: its name, or a hash of its name if the
 // name is too long for a label.
@@ -65,7 +69,7 @@ func OwnerLabel(o block.Affinity) string { return digest(o.String()) }
 // other labels and annotations, also those under our domain, because a newer version may select
 // by them.
 func Own(key string) bool {
-	return slices.Contains(own, key) || strings.HasPrefix(key, nodePrefix)
+	return slices.Contains(own, key) || strings.HasPrefix(key, nodePrefix) || strings.HasPrefix(key, podPrefix)
 }
 
 func blockLabels(l block.Labels) map[string]string {
@@ -78,6 +82,9 @@ func blockLabels(l block.Labels) map[string]string {
 	}
 	for _, n := range l.Nodes {
 		m[NodeLabel(n)] = ""
+	}
+	for _, h := range l.Sticky {
+		m[stickyLabel(h)] = ""
 	}
 	return m
 }
@@ -106,6 +113,9 @@ func required(kind string, q datastore.Query) map[string]string {
 	}
 	if q.Node != "" && kind == KindBlock {
 		want[NodeLabel(q.Node)] = ""
+	}
+	if q.Sticky != "" && kind == KindBlock {
+		want[stickyLabel(q.Sticky)] = ""
 	}
 	if q.Empty && kind == KindBlock {
 		want[LabelEmpty] = "true"
@@ -165,7 +175,7 @@ func LabelSelector(kind string, q datastore.Query) string {
 func Selects(kind string, q datastore.Query) bool {
 	switch kind {
 	case KindBlock:
-		return q.Pool != "" || q.Node != "" || q.Empty || len(q.Space)+len(q.Pools) > 0
+		return q.Pool != "" || q.Node != "" || q.Sticky != "" || q.Empty || len(q.Space)+len(q.Pools) > 0
 	case KindAffinity:
 		return q.Pool != "" || !q.Owner.IsZero()
 	}

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ctl
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/ipam/block"
+)
+
+// The states of a sticky address. Scripts may rely on them.
+const (
+	stickyInUse    = "used"
+	stickyRetained = "retained"
+	stickyLeaked   = "leaked"
+	stickyUnknown  = "unknown"
+)
+
+// stickyState returns the state of a sticky address, and the state with its keeper in words.
+func stickyState(s block.Slot, verdict gc.Verdict, reason gc.Reason) (state, details string) {
+	switch {
+	case verdict != gc.Kept && reason != gc.SiblingIsInUse:
+		state = stickyLeaked
+	case reason == gc.Retained, s.Retained() && reason != gc.OwnerNotKnown:
+		state = stickyRetained
+	case reason == gc.OwnerNotKnown:
+		state = stickyUnknown
+	default:
+		state = stickyInUse
+	}
+	return state, state + ", " + s.Active.KeeperName()
+}
+
+// shownState is the state for a table: "retained" or "leaked" says more about a sticky address than
+// "allocated".
+func (r AddressRow) shownState() string {
+	if r.Sticky == stickyRetained || r.Sticky == stickyLeaked {
+		return r.Sticky
+	}
+	return r.State
+}
+
+// keeperGoneReason is the same whatever became of the pod's node: the grace period always holds.
+const keeperGoneReason = "goes: its pod is gone, and KEEPER is deleted or no longer wants the address; released when that has been so for GRACE (leakGracePeriod)"
+
+// stickyReasons replace reasons for a sticky address.
+var stickyReasons = map[gc.Reason]string{
+	gc.Retained:         `kept: KEEPER keeps it for the next pod; "allod-agent release ADDRESS" frees it`,
+	gc.OwnerNotKnown:    "kept: whether its pod or KEEPER exists cannot be told",
+	gc.InterfaceGone:    "goes: a later pod with this name runs without it; released when that has been so for GRACE (leakGracePeriod)",
+	gc.OwnerGone:        keeperGoneReason,
+	gc.NodeGone:         keeperGoneReason,
+	gc.NodeOutOfService: keeperGoneReason,
+}
+
+// claimedVMReason is the reason Retained for the address of a VM.
+const claimedVMReason = "kept: KEEPER keeps it, although no VM uses it; delete the claim to free it"
+
+// keptByKeepers returns the advice for the sticky addresses in the blocks of a pool; "" if it has none. To
+// wait for the end of their pods would not help.
+func keptByKeepers(blocks []block.Block) string {
+	pods := ownersIn(blocks, block.Slot.IsSticky)
+	if pods == "" {
+		return ""
+	}
+	return fmt.Sprintf(". Sticky addresses stay without a pod (%s); %s", pods, audit.NewStickyAddress)
+}
+
+// keeperOf names the keeper of an allocation for people.
+func keeperOf(s block.Slot) string { return cmp.Or(s.Alternate.KeeperName(), s.Active.KeeperName()) }

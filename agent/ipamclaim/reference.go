@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package ipamclaim speaks the IPAMClaim protocol of the Network Plumbing Working Group. It finds the
+// claim that a pod names for an interface, and writes the claim's status.
+//
+// A status is a report. No decision about an address may rest on it, because a restored claim has none
+// (case K26). The package never creates or deletes a claim: that is left to the workload's controller.
+package ipamclaim
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/vmipam"
+)
+
+// The annotations of Multus. Multus does not pass the reference on to plugins (case K21).
+const (
+	networksKey       = "k8s.v1.cni.cncf.io/networks"
+	defaultNetworkKey = "v1.multus-cni.io/default-network"
+	referenceKey      = "ipam-claim-reference"
+)
+
+// Mentioned reports whether an annotation of a pod can name a claim.
+func Mentioned(key, value string) bool {
+	return (key == networksKey || key == defaultNetworkKey) && strings.Contains(strings.ToLower(value), referenceKey)
+}
+
+// element selects one network in an annotation of Multus.
+type element struct {
+	Name      string   `json:"name"`
+	Interface string   `json:"interface"`
+	IPs       []string `json:"ips"`
+	Claim     string   `json:"ipam-claim-reference"`
+}
+
+// Reference returns the name of the claim that a pod with these annotations names for an interface, or "".
+// The claim is in the pod's namespace, wherever the network is defined (case K22).
+func Reference(annotations map[string]string, ifName string) (string, error) {
+	key := networksKey
+	if ifName == vmipam.FirstInterface {
+		key = defaultNetworkKey
+	}
+	if !Mentioned(key, annotations[key]) {
+		return "", nil
+	}
+	name := "pod annotation " + key
+	text := []byte(strings.TrimPrefix(annotations[key], "\ufeff"))
+	var elements []element
+	if err := json.Unmarshal(text, &elements); err != nil {
+		return "", fmt.Errorf(`%s: want a JSON list, for example [{"name": "lan", "interface": "net1", %q: "db"}]%s`, name, referenceKey, annotation.Because(text, err))
+	}
+	e, err := elementOf(elements, ifName)
+	switch {
+	case err != nil:
+		return "", fmt.Errorf("%s: %w", name, err)
+	case e.Claim == "":
+		return "", nil
+	case len(e.IPs) > 0:
+		return "", fmt.Errorf(`%s: network %.80q has both "ips" and %q; remove one of them`, name, e.Name, referenceKey)
+	case len(validation.IsDNS1123Subdomain(e.Claim)) > 0:
+		return "", fmt.Errorf("%s: %.260q cannot be the name of an IPAMClaim; want lower case letters, digits, '-' and '.'", name, e.Claim)
+	}
+	return e.Claim, nil
+}
+
+// elementOf returns the element of an interface, or the zero element. The names net1, net2 and so on are
+// never counted, because Multus can add networks that the annotation lacks (case K33).
+func elementOf(elements []element, ifName string) (found element, err error) {
+	if ifName == vmipam.FirstInterface {
+		if len(elements) != 1 {
+			return found, fmt.Errorf("%d networks; want one", len(elements))
+		}
+		return elements[0], nil
+	}
+	for _, e := range elements {
+		switch {
+		case e.Interface == "" && e.Claim != "":
+			err = fmt.Errorf(`network %.80q has %q and no "interface"; add one, for example "interface": "net1"`, e.Name, referenceKey)
+		case e.Interface != ifName:
+		case found.Interface != "":
+			return found, fmt.Errorf("interface %s is listed twice; give each network an interface of its own", ifName)
+		default:
+			found = e
+		}
+	}
+	if found.Interface != "" {
+		return found, nil
+	}
+	return found, err
+}

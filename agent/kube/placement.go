@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kube
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/selection"
+	"k8s.io/client-go/kubernetes/scheme"
+	scheduling "k8s.io/component-helpers/scheduling/corev1"
+	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
+	"k8s.io/klog/v2"
+
+	"github.com/allod/allod/gc/kubewatch"
+)
+
+// nodesAtOnce is the page size of the lists of nodes.
+const nodesAtOnce = 100
+
+// Outside returns a node that selector does not match, and to which the scheduler could bind the pod: by
+// the pod's node selector, required node affinity and tolerations. "" if there is none.
+func (r *Reader) Outside(ctx context.Context, namespace, name, selector string) (string, error) {
+	parsed, err := labels.Parse(selector)
+	if err != nil {
+		return "", fmt.Errorf("node selector %q: %w", selector, err)
+	}
+	var pod corev1.Pod
+	if err := r.pods.Get().Namespace(namespace).Resource("pods").Name(name).Do(ctx).Into(&pod); err != nil {
+		return "", fmt.Errorf("read pod %s/%s: %w", namespace, name, kubewatch.Advised(err, "the verb get on pods"))
+	}
+	terms, _ := parsed.Requirements()
+	for _, term := range terms { // only nodes that break a term are read
+		which := labels.SelectorFromSet(pod.Spec.NodeSelector).Add(opposite(term)...)
+		for o := (metav1.ListOptions{LabelSelector: which.String(), Limit: nodesAtOnce}); ; {
+			var page corev1.NodeList
+			if err := r.pods.Get().Resource("nodes").VersionedParams(&o, scheme.ParameterCodec).Do(ctx).Into(&page); err != nil {
+				return "", fmt.Errorf("list nodes: %w", err)
+			}
+			if i := slices.IndexFunc(page.Items, func(n corev1.Node) bool { return !parsed.Matches(labels.Set(n.Labels)) && mayRun(&pod, &n) }); i >= 0 {
+				return page.Items[i].Name, nil
+			}
+			if o.Continue = page.Continue; o.Continue == "" {
+				break
+			}
+		}
+	}
+	return "", nil
+}
+
+var opposites = map[selection.Operator]selection.Operator{
+	selection.Equals: selection.NotIn, selection.DoubleEquals: selection.NotIn, selection.In: selection.NotIn,
+	selection.NotEquals: selection.In, selection.NotIn: selection.In,
+	selection.Exists: selection.DoesNotExist, selection.DoesNotExist: selection.Exists,
+}
+
+// opposite returns the term that matches all nodes that term does not match. A comparison of numbers has
+// none, so that all nodes are read.
+func opposite(term labels.Requirement) []labels.Requirement {
+	not, err := labels.NewRequirement(term.Key(), opposites[term.Operator()], term.ValuesUnsorted())
+	if err != nil {
+		return nil
+	}
+	return []labels.Requirement{*not}
+}
+
+// mayRun reports whether the scheduler could bind pod to node. Taints that Kubernetes sets for the state of
+// a node do not count, because they go away: a node that is cordoned today can get the pod tomorrow.
+func mayRun(pod *corev1.Pod, node *corev1.Node) bool {
+	matches, _ := nodeaffinity.GetRequiredNodeAffinity(pod).Match(node) // an invalid term matches no node
+	_, repelled := scheduling.FindMatchingUntoleratedTaint(klog.Logger{}, node.Spec.Taints, pod.Spec.Tolerations, func(t *corev1.Taint) bool {
+		return t.Effect != corev1.TaintEffectPreferNoSchedule && !strings.HasPrefix(t.Key, "node.kubernetes.io/")
+	}, true)
+	return matches && !repelled
+}

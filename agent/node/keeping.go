@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package node
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+
+	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/agent/ipamclaim"
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/ipam/block"
+)
+
+// Keeping says who keeps the addresses of one interface after its pod has ended.
+type Keeping struct {
+	Keeper    block.Keeper    // "": nobody
+	Retention block.Retention // "" for a claim
+	Pinned    bool            // see ipam.Sticky
+	// By names the annotation that has decided, for messages; "" if there is none. It is also set if the
+	// annotation says None, or has no effect on the pod.
+	By string
+	// Idle says why the annotation of the namespace has no effect on the pod, or is "".
+	Idle string
+}
+
+// KeepingOf returns the Keeping of an attachment of a pod, or the fault of an annotation.
+func KeepingOf(a agentapi.Attachment, name string, ns, pod kube.Meta) (Keeping, error) {
+	asks, err := sourcesOf(a, ns, pod)
+	if err != nil {
+		return Keeping{}, err
+	}
+	return asks.keeping(a.IfName, name, pod)
+}
+
+// keeping returns the Keeping of an interface of the pod with this name. A claim goes before the annotation
+// sticky, because it is named for this interface alone.
+func (s sources) keeping(ifName, name string, pod kube.Meta) (k Keeping, err error) {
+	w, errRead := s.read()
+	claim, errClaim := ipamclaim.Reference(pod.Annotations, ifName)
+	if err := errors.Join(errRead, errClaim); err != nil {
+		return k, err
+	}
+	k = Keeping{Pinned: slices.Contains(w.pinned.list, true), By: w.sticky.by}
+	if claim != "" {
+		k.Keeper, k.By = block.NewKeeper(block.ClaimKind, claim), "ipam-claim-reference"
+		return k, nil
+	}
+	if len(w.sticky.list) == 0 {
+		return k, nil
+	}
+	why := unstable(name, pod)
+	switch {
+	case why != "" && w.sticky.ofPod:
+		return k, fmt.Errorf("%s: %s; remove the annotation, or use a StatefulSet or an IPAMClaim", k.By, why)
+	case why != "":
+		k.Idle = why
+	case !w.sticky.ofPod && !inSet(name, pod): // case K13
+		k.Idle = "the pod belongs to no StatefulSet; if " + string(pod.Controller) + " gives its pods stable names, put the annotation on the pod"
+	default:
+		k.Keeper, k.Retention = pod.Controller, w.sticky.list[0]
+	}
+	return k, nil
+}
+
+// inSet reports whether a pod belongs to a StatefulSet, or to a controller that imitates one.
+func inSet(name string, pod kube.Meta) bool {
+	return strings.HasPrefix(pod.Controller.Kind(), "StatefulSet.") || pod.Labels[appsv1.StatefulSetPodNameLabel] == name
+}
+
+// renaming are the controllers of Kubernetes whose next pod has another name, or is the same static pod.
+var renaming = []string{"ReplicaSet.apps", "DaemonSet.apps", "Job.batch", "ReplicationController", "Node"}
+
+// unstable returns why no later pod will have the name of this pod, or "".
+func unstable(name string, pod kube.Meta) string {
+	switch {
+	case pod.Launcher != nil:
+		return "the pod runs a VM, which keeps its addresses by kubeVirtVMAddressPersistence"
+	case pod.Controller == "":
+		return "the pod has no controller that would create it again"
+	case slices.Contains(renaming, pod.Controller.Kind()), pod.GeneratedName && !inSet(name, pod):
+		return string(pod.Controller) + " gives each pod a new name"
+	}
+	return ""
+}
+
+// retentions reads the annotation sticky as a list for readKey. The value None is the empty list.
+func retentions(name, value string) ([]block.Retention, error) {
+	word, err := annotation.Word(name, value, string(block.RetainWhenScaled), string(block.ReleaseWhenScaled), "None")
+	if err != nil || word == "None" {
+		return nil, err
+	}
+	return []block.Retention{block.Retention(word)}, nil
+}
+
+// booleans reads the annotation pinned as a list for readKey.
+func booleans(name, value string) ([]bool, error) {
+	word, err := annotation.Word(name, value, "true", "false")
+	return []bool{word == "true"}, err
+}

@@ -1,0 +1,11 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package audit
+
+// unknownKeepers reports that keepers have addresses and cannot be read. Such keepers never count as deleted
+// (INV-2).
+func (a *audit) unknownKeepers(f Facts) {
+	if keepers, ok := f.(interface{ KeeperFault() error }); ok && keepers.KeeperFault() != nil {
+		a.add(UnknownKeepers, "sticky addresses", "their keepers cannot be read: %s", oneLine(keepers.KeeperFault()))
+	}
+}

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kubefacts
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// unasked is the time without a question after which a watch on demand ends. Passes are closer together
+// than that.
+const unasked = 15 * time.Minute
+
+// demand runs watches only while passes ask about their objects. So a cluster that does not use a kind gets
+// no call for it.
+type demand struct {
+	asked    chan struct{} // holds a token after a question
+	watching atomic.Bool
+}
+
+func newDemand() *demand { return &demand{asked: make(chan struct{}, 1)} }
+
+func (d *demand) ask() { signal(d.asked) }
+
+func signal(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default: // there is a token already
+	}
+}
+
+// run calls the watches from each question until nobody asks any more. It returns when ctx ends.
+func (d *demand) run(ctx context.Context, watches ...func(context.Context)) {
+	for {
+		select {
+		case <-d.asked:
+			d.watch(ctx, watches)
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (d *demand) watch(ctx context.Context, watches []func(context.Context)) {
+	d.watching.Store(true)
+	defer d.watching.Store(false)
+	var running sync.WaitGroup
+	defer running.Wait()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	for _, watch := range watches {
+		running.Go(func() { watch(ctx) })
+	}
+	for {
+		select {
+		case <-d.asked:
+		case <-time.After(unasked):
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
+}

@@ -1,0 +1,241 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kubefacts
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/client-go/util/workqueue"
+
+	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/ipam/block"
+)
+
+var (
+	_ gc.KeeperFacts     = (*Facts)(nil)
+	_ gc.KeeperFacts     = (*Some)(nil)
+	_ gc.LiveKeeperFacts = (*Live)(nil)
+)
+
+// keepers caches the keepers of each kind that a pass has asked about.
+type keepers struct {
+	server *server
+	log    *slog.Logger
+	known  chan struct{} // see Facts.KeepersKnown
+	added  chan struct{} // holds a token after a kind was added
+
+	mu     sync.Mutex
+	byKind map[string]*kindOfKeepers
+}
+
+type kindOfKeepers struct {
+	*kubewatch.Objects[keeperName, keeper]
+	*demand
+}
+
+func newKeepers(s *server, log *slog.Logger) *keepers {
+	return &keepers{server: s, log: log, known: make(chan struct{}, 1), added: make(chan struct{}, 1), byKind: map[string]*kindOfKeepers{}}
+}
+
+func (k *keepers) of(kind string) *kindOfKeepers {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.byKind[kind] == nil {
+		source := k.server.keeperSource(kind)
+		source.Log = k.log
+		k.byKind[kind] = &kindOfKeepers{Objects: kubewatch.New(source), demand: newDemand()}
+		signal(k.added)
+	}
+	return k.byKind[kind]
+}
+
+// all returns the kinds in the order of their names.
+func (k *keepers) all() (kinds []*kindOfKeepers) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for _, name := range slices.Sorted(maps.Keys(k.byKind)) {
+		kinds = append(kinds, k.byKind[name])
+	}
+	return kinds
+}
+
+// run watches each kind on demand, until ctx ends.
+func (k *keepers) run(ctx context.Context) {
+	var running sync.WaitGroup
+	defer running.Wait()
+	for started := map[*kindOfKeepers]bool{}; ; {
+		select {
+		case <-k.added:
+		case <-ctx.Done():
+			return
+		}
+		for _, kind := range slices.DeleteFunc(k.all(), func(kind *kindOfKeepers) bool { return started[kind] }) {
+			started[kind] = true
+			running.Go(func() {
+				kind.run(ctx, kind.Run, func(ctx context.Context) {
+					if kind.Wait(ctx) == nil {
+						signal(k.known)
+					}
+				})
+			})
+		}
+	}
+}
+
+// Keeping implements gc.KeeperFacts. The first question about a kind makes Run watch it. While the kind is
+// missing, forbidden or not read yet, no keeper of this kind is gone.
+func (f *Facts) Keeping(h gc.Holder) gc.Keeping {
+	kind := f.keepers.of(h.Keeper.Kind())
+	kind.ask()
+	is := gc.Keeping{Keeper: gc.Absent, Successor: f.successor(h)}
+	k, exists, current := kind.Get(keeperNameOf(h.Owner))
+	if exists {
+		is.Keeper = k.presence(h.Owner)
+	}
+	if !current && is.Keeper != gc.Present {
+		is.Keeper = gc.Unknown
+	}
+	return is
+}
+
+func (f *Facts) successor(h gc.Holder) gc.Presence {
+	named, exists, current := f.pods.Get(keyOf(h.Namespace, h.Pod))
+	switch {
+	case h.Keeper.IsClaim():
+		return gc.Absent
+	case !current:
+		return gc.Unknown
+	case !exists:
+		return gc.Absent
+	}
+	return named.succeeds(h)
+}
+
+// succeeds returns gc.Keeping.Successor for the pod with the name of h. A pod reports its first address
+// after the ADDs of all its interfaces, so before that nothing is known (case K2).
+func (p *pod) succeeds(h gc.Holder) gc.Presence {
+	switch {
+	case p.finished:
+		return gc.Absent
+	case p.running && !p.deleting && !p.unread && !slices.Contains(p.addrs(), h.Addr):
+		return gc.Unplugged
+	}
+	return gc.Present
+}
+
+// Keeping implements gc.LiveKeeperFacts. It reads the keeper and then the pod. In this order no pod is
+// missed, because a keeper that is gone creates none.
+func (l *Live) Keeping(ctx context.Context, h gc.Holder) (gc.Keeping, error) {
+	u, err := l.facts.server.keeperObject(ctx, h.Owner)
+	if err != nil {
+		return gc.Keeping{}, err
+	}
+	is := gc.Keeping{Keeper: trimmed(u).presence(h.Owner), Successor: gc.Absent}
+	if h.Keeper.IsClaim() {
+		return is, nil
+	}
+	whole, err := l.facts.server.pod(ctx, h.Namespace, h.Pod)
+	if err != nil {
+		return gc.Keeping{}, err
+	}
+	if whole != nil {
+		is.Successor = new(podOf(whole)).succeeds(h)
+	}
+	return is, nil
+}
+
+// ListKeepers adds the keepers that the holders name to the Facts of [List]. If a kind cannot be read, none
+// of its keepers counts as gone.
+func (f *Facts) ListKeepers(ctx context.Context, holders []gc.Holder) (err error) {
+	for _, h := range withKeepers(holders) {
+		f.keepers.of(h.Keeper.Kind())
+	}
+	for _, kind := range f.keepers.all() {
+		err = errors.Join(err, kind.Fill(ctx, func(int) {}))
+	}
+	return err
+}
+
+// withKeepers returns the holders whose keeper counts. That leaves out the pods of gc.HoldersOf.
+func withKeepers(holders []gc.Holder) []gc.Holder {
+	return slices.DeleteFunc(slices.Clone(holders), func(h gc.Holder) bool { return h.Keeper == "" || h.Type == block.Workload })
+}
+
+// KeeperFault returns why keepers are not watched although passes ask about them, or nil.
+func (f *Facts) KeeperFault() (err error) {
+	for _, kind := range f.keepers.all() {
+		if kind.watching.Load() {
+			err = errors.Join(err, kind.Fault())
+		}
+	}
+	return err
+}
+
+// KeepersKnown receives a value when the keepers of a kind have become known, so that the next pass can
+// come early. The channel has room for one value.
+func (f *Facts) KeepersKnown() <-chan struct{} { return f.keepers.known }
+
+// Claims returns the IPAMClaims as they were seen last, in no order; none while they are not watched. The
+// objects must not be changed.
+func (f *Facts) Claims() (claims []*unstructured.Unstructured) {
+	kind := f.keepers.of(block.ClaimKind)
+	if _, _, current := kind.Get(keeperName{}); current {
+		for _, k := range kind.All() {
+			claims = append(claims, k.claim)
+		}
+	}
+	return claims
+}
+
+// ownKeeper identifies a keeper of any kind.
+type ownKeeper struct {
+	namespace string
+	block.Keeper
+}
+
+// readKeepers reads the keepers that the holders name. A keeper that cannot be read stays unknown.
+func (s *Some) readKeepers(ctx context.Context, holders []gc.Holder) error {
+	named := map[ownKeeper]block.Owner{}
+	for _, h := range withKeepers(holders) {
+		named[ownKeeper{h.Namespace, h.Keeper}] = h.Owner
+	}
+	names := slices.Collect(maps.Keys(named))
+	var mu sync.Mutex
+	s.keepers = map[ownKeeper]*unstructured.Unstructured{}
+	workqueue.ParallelizeUntil(ctx, reading, len(names), func(i int) {
+		u, err := s.facts.server.keeperObject(ctx, named[names[i]])
+		mu.Lock()
+		defer mu.Unlock()
+		if s.keeperFault = cmp.Or(s.keeperFault, err); err == nil {
+			s.keepers[names[i]] = u
+		}
+	})
+	return context.Cause(ctx)
+}
+
+// Keeping implements gc.KeeperFacts.
+func (s *Some) Keeping(h gc.Holder) (is gc.Keeping) {
+	if u, read := s.keepers[ownKeeper{h.Namespace, h.Keeper}]; read {
+		is.Keeper = trimmed(u).presence(h.Owner)
+	}
+	if _, read := s.pods[podName{h.Namespace, h.Pod}]; read || h.Keeper.IsClaim() {
+		is.Successor = s.facts.successor(h)
+	}
+	return is
+}
+
+// Keeper returns the keeper of o as it was read; nil if there is none, or it was not read.
+func (s *Some) Keeper(o block.Owner) *unstructured.Unstructured {
+	return s.keepers[ownKeeper{o.Namespace, o.Keeper}]
+}
+
+// KeeperFault returns why a keeper could not be read, or nil.
+func (s *Some) KeeperFault() error { return s.keeperFault }

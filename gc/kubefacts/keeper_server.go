@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kubefacts
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/validation"
+	"k8s.io/apimachinery/pkg/watch"
+	"k8s.io/client-go/tools/cache"
+
+	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/ipam/block"
+)
+
+// The resources of the two usual keepers. Facts and Live need the verbs get, list and watch on the resource
+// of a keeper, but only while it keeps an address.
+var (
+	StatefulSetResource = schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "statefulsets"}
+	ClaimResource       = schema.GroupVersionResource{Group: "k8s.cni.cncf.io", Version: "v1alpha1", Resource: "ipamclaims"}
+)
+
+// keeperName is the name of a keeper of a known kind.
+type keeperName struct{ namespace, name string }
+
+func keeperNameOf(o block.Owner) keeperName { return keeperName{o.Namespace, o.Keeper.Name()} }
+
+// keeper is a trimmed keeper.
+type keeper struct {
+	gc.Keeper
+	claim *unstructured.Unstructured // of an IPAMClaim: the whole object, for its status
+}
+
+func trimKeeper(o metav1.Object) (keeperName, keeper, bool) {
+	u, ok := o.(*unstructured.Unstructured)
+	if !ok {
+		return keeperName{}, keeper{}, false
+	}
+	var k keeper
+	k.Start, _, _ = unstructured.NestedInt64(u.Object, "spec", "ordinals", "start")
+	k.Replicas, _, _ = unstructured.NestedInt64(u.Object, "spec", "replicas")
+	k.Network, _, _ = unstructured.NestedString(u.Object, "spec", "network")
+	if u.GroupVersionKind().GroupKind().String() == block.ClaimKind {
+		k.claim = u
+		u.SetManagedFields(nil)
+	}
+	return keeperName{u.GetNamespace(), u.GetName()}, k, true
+}
+
+// presence returns gc.Keeping.Keeper for the address of o. k is nil if the keeper does not exist.
+func (k *keeper) presence(o block.Owner) gc.Presence {
+	if k != nil && k.Wants(o) {
+		return gc.Present
+	}
+	return gc.Absent
+}
+
+// resourceOf returns the resource of a kind of keepers. For an unusual kind it asks the API server.
+func (s *server) resourceOf(ctx context.Context, kind string) (none schema.GroupVersionResource, err error) {
+	switch kind {
+	case block.StatefulSetKind:
+		return StatefulSetResource, nil
+	case block.ClaimKind:
+		return ClaimResource, nil
+	}
+	of := schema.ParseGroupKind(kind)
+	if len(validation.IsDNS1123Subdomain(of.Group)) > 0 { // the author of a pod has written it
+		return none, fmt.Errorf("%.80q is no kind of a controller", kind)
+	}
+	var group metav1.APIGroup
+	if err := s.discover(ctx, &group, of.Group); err != nil {
+		return none, err
+	}
+	for _, v := range group.Versions { // the preferred one comes first
+		var list metav1.APIResourceList
+		if err := s.discover(ctx, &list, v.GroupVersion); err != nil {
+			return none, err
+		}
+		for _, r := range list.APIResources {
+			if r.Kind == of.Kind && r.Namespaced && !strings.Contains(r.Name, "/") {
+				return schema.GroupVersionResource{Group: of.Group, Version: v.Version, Resource: r.Name}, nil
+			}
+		}
+	}
+	return none, fmt.Errorf("the API server has no kind %s in namespaces; check that its CRD is installed", kind)
+}
+
+func (s *server) discover(ctx context.Context, into any, path string) error {
+	text, err := s.whole.Get().AbsPath("/apis", path).SetHeader("Accept", runtime.ContentTypeJSON).DoRaw(ctx)
+	if err == nil {
+		err = json.Unmarshal(text, into)
+	}
+	if err != nil {
+		return fmt.Errorf("look up the API group %s: %w; check that its CRDs are installed", path, err)
+	}
+	return nil
+}
+
+func (s *server) keepers(kind string) *cache.ListWatch {
+	return &cache.ListWatch{
+		ListWithContextFunc: func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
+			r, err := s.resourceOf(ctx, kind)
+			if err != nil {
+				return nil, err
+			}
+			return s.custom.Resource(r).List(ctx, o)
+		},
+		WatchFuncWithContext: func(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) {
+			r, err := s.resourceOf(ctx, kind)
+			if err != nil {
+				return nil, err
+			}
+			return s.custom.Resource(r).Watch(ctx, o)
+		},
+	}
+}
+
+// keeperObject reads the keeper that o names; nil if there is none. A missing kind is an error (INV-2).
+func (s *server) keeperObject(ctx context.Context, o block.Owner) (*unstructured.Unstructured, error) {
+	r, err := s.resourceOf(ctx, o.Keeper.Kind())
+	if err != nil {
+		return nil, err
+	}
+	u, err := s.custom.Resource(r).Namespace(o.Namespace).Get(ctx, o.Keeper.Name(), metav1.GetOptions{})
+	if err != nil {
+		return nil, missing(err, r.GroupResource(), o.Keeper.Name())
+	}
+	return u, nil
+}
+
+// trimmed returns nil for nil.
+func trimmed(u *unstructured.Unstructured) *keeper {
+	if u == nil {
+		return nil
+	}
+	_, k, _ := trimKeeper(u)
+	return &k
+}
+
+// keeperSource returns the source of a watch of one kind.
+func (s *server) keeperSource(kind string) kubewatch.Source[keeperName, keeper] {
+	of := schema.ParseGroupKind(kind)
+	plural, _ := meta.UnsafeGuessKindToResource(of.WithVersion("")) // only for messages
+	return kubewatch.Source[keeperName, keeper]{
+		Resource: plural.Resource, Group: of.Group, Server: s.keepers(kind), Trim: trimKeeper, Latest: true,
+		Otherwise: "until they are, all of them keep their addresses",
+	}
+}

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package block
+
+import "strings"
+
+// Keeper names the object for which an address stays allocated after its pod has ended: a controller
+// of pods with stable names, or an IPAMClaim. The object is in the pod's namespace. The form is that
+// of kubectl, "StatefulSet.apps/web". A Keeper has no UID: an object that is created again under the
+// same name keeps the same addresses.
+type Keeper string
+
+// The kinds of keepers that have rules of their own.
+const (
+	StatefulSetKind = "StatefulSet.apps"
+	ClaimKind       = "IPAMClaim.k8s.cni.cncf.io"
+)
+
+// NewKeeper returns the Keeper of an object. kind is "Kind.group", or "Kind" in the core group.
+func NewKeeper(kind, name string) Keeper { return Keeper(kind + "/" + name) }
+
+// Kind returns the kind with its group.
+func (k Keeper) Kind() string {
+	kind, _, _ := strings.Cut(string(k), "/")
+	return kind
+}
+
+// Name returns the name of the object.
+func (k Keeper) Name() string {
+	_, name, _ := strings.Cut(string(k), "/")
+	return name
+}
+
+// IsClaim reports whether k is an IPAMClaim.
+func (k Keeper) IsClaim() bool { return k.Kind() == ClaimKind }
+
+// Retention says what becomes of a sticky address when its keeper no longer wants a pod of that name.
+type Retention string
+
+// The retentions. Any other value counts as RetainWhenScaled (INV-2).
+const (
+	RetainWhenScaled  Retention = "Retain"
+	ReleaseWhenScaled Retention = "Release"
+)
+
+// KeeperName names the keeper for people, "StatefulSet shop/web". "" without a keeper.
+func (o Owner) KeeperName() string {
+	if o.Keeper == "" {
+		return ""
+	}
+	kind, _, _ := strings.Cut(o.Keeper.Kind(), ".")
+	return kind + " " + o.Namespace + "/" + o.Keeper.Name()
+}
+
+// StickyHandle returns the name under which the next pod finds the addresses of o:
+// claim/<namespace>/<claim>, or <namespace>.<pod>. "" without a keeper.
+func (o Owner) StickyHandle() HandleID {
+	switch {
+	case o.Keeper == "":
+		return ""
+	case o.Keeper.IsClaim():
+		return HandleID("claim/" + o.Namespace + "/" + o.Keeper.Name())
+	}
+	return HandleID(o.Namespace + "." + o.Pod)
+}
+
+// IsSticky reports whether the address is allocated to a pod and its keeper. Users of the library may
+// write the type without a keeper; such an owner is unknown (INV-2).
+func (s Slot) IsSticky() bool {
+	return s.State == Allocated && s.Type == Sticky && s.Active.Keeper != "" && !s.Unknown()
+}
+
+// Retained reports whether a sticky address waits for its next pod. The slot still names the last pod.
+func (s Slot) Retained() bool { return s.IsSticky() && s.Active.Node == "" }
+
+// StickyHandle returns the [Owner.StickyHandle] of an allocated address. The target of a VM's migration
+// can bring a claim that the source lacks.
+func (s Slot) StickyHandle() HandleID {
+	switch {
+	case s.State != Allocated:
+		return ""
+	case s.Alternate.Keeper != "":
+		return s.Alternate.StickyHandle()
+	}
+	return s.Active.StickyHandle()
+}
+
+// Outlives reports whether the address stays allocated when its pod ends: it is sticky, or a VM's.
+func (s Slot) Outlives() bool { return s.IsSticky() || s.OfVM() }

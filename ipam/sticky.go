@@ -1,0 +1,304 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ipam
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// Sticky makes the addresses of an [AttachRequest] outlive the pod. The request's Owner must name a
+// pod and its Keeper. The next request with the same [block.Owner.StickyHandle] gets the addresses, on
+// any node. A DEL only takes the sandbox off them.
+type Sticky struct {
+	// MayDisplace is asked about each other pod that has one of the addresses and has had no DEL. Its
+	// error fails the request. If MayDisplace is nil, such a request fails with ErrAddressInUse.
+	MayDisplace func(ctx context.Context, other block.Owner) error
+	// Outside returns a node on which the pod could run and which the nodeSelector of p excludes, or "".
+	// It is asked before new addresses are taken. If Outside is nil, every such pool will do.
+	Outside func(ctx context.Context, p pool.Pool) (node string, err error)
+	// Pinned says that the pod stays on nodes where its addresses work. Then a setting that ties
+	// addresses to nodes fails a request only when the pod does come to another node.
+	Pinned bool
+}
+
+// StickyAddrs returns the addresses with this [block.Slot.StickyHandle], in address order, from one
+// consistent list.
+func (c *Client) StickyAddrs(ctx context.Context, h block.HandleID) ([]Holding, error) {
+	blocks, err := c.stickyBlocks(ctx, h)
+	return stickyIn(blocks, h), err
+}
+
+// stickyBlocks lists strictly: if a block were left out, its address would be replaced in silence.
+func (c *Client) stickyBlocks(ctx context.Context, h block.HandleID) ([]blockEntry, error) {
+	blocks, err := c.store.Blocks.List(ctx, datastore.Query{Sticky: h, Strict: true})
+	if err != nil {
+		return nil, fmt.Errorf("list the blocks of %s: %w", h, err)
+	}
+	return blocks, nil
+}
+
+func stickyIn(blocks []blockEntry, h block.HandleID) (out []Holding) {
+	for _, e := range blocks {
+		for addr, s := range e.Value.All() {
+			if s.StickyHandle() == h {
+				out = append(out, Holding{addr, Attributes{s, e.Key, e.UID}})
+			}
+		}
+	}
+	return out
+}
+
+// recall prepares a sticky request. It finds the blocks with the owner's addresses, asks about their
+// other pods, and limits new addresses to pools that can follow the pod.
+func (a *assigner) recall(ctx context.Context) error {
+	if a.r.sticky == nil {
+		return nil
+	}
+	if a.r.BlockMask && !a.r.sticky.Pinned {
+		return cannotStay(tiedByMask)
+	}
+	held, err := a.recallOwn(ctx)
+	if err != nil || held.lacks() || a.r.Owner.Keeper.IsClaim() { // another pod may have the claim elsewhere
+		held, err = a.recallAll(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	a.r.Owner.Replaces = held.replaces
+	for _, w := range held.missing {
+		if err := a.limitToMovable(ctx, w); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// recalled says how far the owner's sticky addresses serve a request.
+type recalled struct {
+	missing  []want // the families that need new addresses
+	replaces string // for block.Owner.Replaces
+}
+
+func (r recalled) lacks() bool { return len(r.missing) > 0 }
+
+// recallOwn looks at the host's blocks alone. They may come from the cache, so no error is final.
+func (a *assigner) recallOwn(ctx context.Context) (recalled, error) {
+	if slices.ContainsFunc(a.holdings(), a.heldByOther) {
+		return recalled{}, ErrAddressInUse
+	}
+	return a.compare(ctx)
+}
+
+// recallAll adds the blocks with the owner's label to those of the host.
+func (a *assigner) recallAll(ctx context.Context) (none recalled, err error) {
+	blocks, err := a.c.stickyBlocks(ctx, a.r.Handle)
+	if err != nil {
+		return none, err
+	}
+	for _, e := range blocks {
+		a.host.sawBlock(e)
+	}
+	a.recalled = stickyIn(a.host.blocks, a.r.Handle)
+	if a.cached && len(a.recalled) > len(stickyIn(blocks, a.r.Handle)) {
+		return none, errCacheOutdated // an address was released since its block was cached
+	}
+	if err := a.claimIsFree(); err != nil {
+		return none, err
+	}
+	asked := map[string]bool{} // by pod UID
+	for _, h := range a.holdings() {
+		if o := h.slot.Active; a.heldByOther(h) && !asked[o.PodUID] {
+			if asked[o.PodUID] = true; a.r.sticky.MayDisplace == nil {
+				return none, fmt.Errorf("%s: %w: pod %s on node %s has had no DEL", h.Addr, ErrAddressInUse, o.PodName(), o.Node)
+			}
+			if err := a.r.sticky.MayDisplace(ctx, o); err != nil {
+				return none, fmt.Errorf("%s: %w", h.Addr, err)
+			}
+		}
+	}
+	return a.compare(ctx)
+}
+
+// heldByOther reports whether another pod has a sticky address, and has had no DEL.
+func (a *assigner) heldByOther(h holding) bool {
+	return h.slot.IsSticky() && !h.slot.Retained() && h.slot.Active.PodUID != a.r.Owner.PodUID
+}
+
+// claimIsFree returns an error if a VM has the addresses of the request's claim, or another interface of
+// the same sandbox.
+func (a *assigner) claimIsFree() error {
+	me := a.r.Owner
+	for _, h := range a.recalled {
+		switch o := h.Active; {
+		case !me.Keeper.IsClaim() || o.Network != me.Network:
+		case o.VM != "":
+			return fmt.Errorf("%w: %s has %s for VM %s; give this pod a claim of its own", ErrInvalid, me.KeeperName(), h.Addr, o.VM)
+		case o.ContainerID == me.ContainerID && o.IfName != me.IfName:
+			return fmt.Errorf("%w: the interfaces %s and %s both name %s; give each a claim of its own", ErrInvalid, o.IfName, me.IfName, me.KeeperName())
+		}
+	}
+	return nil
+}
+
+// compare holds the owner's sticky addresses against the request, as reuse will.
+func (a *assigner) compare(ctx context.Context) (r recalled, err error) {
+	need := map[pool.Family]int{pool.V4: a.r.Num4, pool.V6: a.r.Num6}
+	var replaced []string
+	for _, h := range a.holdings() {
+		if !h.slot.IsSticky() {
+			continue
+		}
+		_, ok, err := a.satisfiesNow(ctx, h)
+		switch family := pool.FamilyOf(h.Addr); {
+		case err != nil:
+			return r, err
+		case !ok:
+			replaced = append(replaced, h.Addr.String())
+		case need[family] > 0:
+			need[family]--
+			if h.slot.Active.PodUID == a.r.Owner.PodUID {
+				r.replaces = cmp.Or(r.replaces, h.slot.Active.Replaces)
+			}
+		}
+	}
+	const most = 2 // one of each family; a name has a limited length
+	r.replaces = cmp.Or(r.replaces, strings.Join(replaced[:min(len(replaced), most)], ","))
+	r.missing = slices.DeleteFunc(a.r.wants(), func(w want) bool { return need[w.family] == 0 })
+	return r, nil
+}
+
+// The settings that tie addresses to nodes, each with its remedy.
+const (
+	tiedByMask     = `with mask "block" each node has a subnet of its own; set mask "pool" in the network's configuration`
+	tiedByAffinity = "strictAffinity keeps an address on the node of its block; set strictAffinity to false in the IPAMConfiguration"
+)
+
+func cannotStay(format string, args ...any) error {
+	return fmt.Errorf("%w: %s", ErrCannotStay, fmt.Sprintf(format, args...))
+}
+
+// staysWith reports whether the request still allows the sticky address h of the pool p. A pool that is
+// disabled or being deleted takes no address away. If the address is allowed and would not work here, the
+// request fails: a new address would come unasked.
+func (a *assigner) staysWith(ctx context.Context, h holding, p pool.Pool) (ok bool, err error) {
+	names := a.r.wantOf(h.Addr).pools
+	switch {
+	case len(a.r.Addrs) > 0:
+	case len(names) == 0 && p.Spec.AssignmentMode == pool.Manual, !p.Named(names) && !slices.ContainsFunc(names, p.PartOf):
+		return false, nil
+	}
+	e, _ := a.host.block(h.Block)
+	if h.slot.Active == a.r.Owner { // a repeated ADD
+		return true, nil
+	}
+	excluded, err := a.excludedBy(ctx, p)
+	why := ""
+	switch abroad := e.Value.Affinity != a.host.owner; {
+	case err != nil:
+		return false, err
+	case abroad && a.r.BlockMask:
+		why = tiedByMask
+	case abroad && a.v.config.StrictAffinity:
+		why = tiedByAffinity
+	case excluded != "":
+		why = fmt.Sprintf("in IP pool %s %s; change the selector", p.Name, excluded)
+	case a.r.NeedGateway && !p.GatewayOf(h.Block).IsValid():
+		why = fmt.Sprintf("IP pool %s has no gateway, and the main plugin needs one; set spec.gateway", p.Name)
+	default:
+		return true, e.Value.CanAllocate()
+	}
+	return false, fmt.Errorf(`%w: %s is kept for this pod, and does not work on node %s: %s; or run "allod-agent release --force %[2]s", and the pod gets a new address`,
+		ErrCannotMove, h.Addr, a.r.Host.Name, why)
+}
+
+// limitToMovable limits the new addresses of a family to the pools that serve all nodes on which the pod
+// could run. So a setting that would stop a failover stops the first ADD instead.
+func (a *assigner) limitToMovable(ctx context.Context, w want) error {
+	switch {
+	case a.r.sticky.Pinned:
+		return nil
+	case a.v.config.StrictAffinity:
+		return cannotStay(tiedByAffinity)
+	case a.r.sticky.Outside == nil:
+		return nil
+	}
+	given := slices.DeleteFunc(slices.Clone(a.r.Addrs), func(addr netip.Addr) bool { return pool.FamilyOf(addr) != w.family })
+	candidates, err := a.poolsFor(ctx, w, given)
+	if err != nil {
+		return err
+	}
+	var movable []string
+	var refused error
+	for _, p := range candidates {
+		node := ""
+		if p.Spec.NodeSelector != "" {
+			if node, err = a.r.sticky.Outside(ctx, p); err != nil {
+				return err
+			}
+		}
+		if node == "" {
+			movable = append(movable, p.Name)
+		} else if refused == nil {
+			refused = cannotStay("spec.nodeSelector %q of IP pool %s excludes node %s, on which the pod could run; "+
+				"give the pod the same node selector, or name a pool without one", p.Spec.NodeSelector, p.Name, node)
+		}
+	}
+	switch {
+	case refused == nil, len(movable) == 0, len(given) > 0:
+		return refused
+	case w.family == pool.V4:
+		a.r.Pools4 = movable
+	default:
+		a.r.Pools6 = movable
+	}
+	return nil
+}
+
+// poolsFor returns the pools from which the request would take new addresses.
+func (a *assigner) poolsFor(ctx context.Context, w want, given []netip.Addr) ([]pool.Pool, error) {
+	if len(given) > 0 {
+		return slices.DeleteFunc(slices.Clone(a.v.pools), func(p pool.Pool) bool { return !slices.ContainsFunc(given, p.Spec.CIDR.Contains) }), nil
+	}
+	sel, err := a.selection(ctx, w)
+	return sel.Pools, err
+}
+
+// unrivalled fails a request that has taken new addresses for a claim, if another request has done the same
+// since recall. A pod's name exists once, but two pods can name one claim. Each request writes before it
+// looks, so at least one of two sees the other (TestTwoPodsAskForOneClaim).
+func (a *assigner) unrivalled(ctx context.Context) error {
+	known := func(addr netip.Addr) bool {
+		return slices.ContainsFunc(a.recalled, func(h Holding) bool { return h.Addr == addr })
+	}
+	if a.r.sticky == nil || !a.r.Owner.Keeper.IsClaim() || !slices.ContainsFunc(a.got, func(g Assignment) bool { return !known(g.Addr) }) {
+		return nil
+	}
+	now, err := a.c.StickyAddrs(ctx, a.r.Handle)
+	for _, h := range now {
+		if h.Active.Network == a.r.Owner.Network && h.Active != a.r.Owner && !known(h.Addr) {
+			return fmt.Errorf("%w: pod %s asked for %s at the same time; the runtime tries again", ErrContention, h.Active.PodName(), a.r.Owner.KeeperName())
+		}
+	}
+	return err
+}
+
+// assignSticky is Assign for a sticky request. If an address changes between the read and the write, for
+// example by the DEL of its last pod, the request begins anew. It must not take a new address instead.
+func (c *Client) assignSticky(ctx context.Context, r AssignRequest) (got AssignResult, err error) {
+	for round := range maxRounds {
+		if got, err = c.assign(ctx, r, round == 0 && c.cached()); !errors.Is(err, errCacheOutdated) {
+			return got, err
+		}
+	}
+	return got, fmt.Errorf("%w: the addresses of %s change all the time", ErrContention, r.Handle)
+}

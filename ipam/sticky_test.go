@@ -1,0 +1,367 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ipam
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// inSet is the request of pod number n with the name web-0, for both families.
+func inSet(node string, n int) AttachRequest {
+	o := pod(node, fmt.Sprint("u", n), fmt.Sprint("c", n))
+	o.Namespace, o.Pod, o.Keeper = "shop", "web-0", block.NewKeeper(block.StatefulSetKind, "web")
+	r := request(o, 1, 1)
+	r.Host.Labels, r.Sticky = map[string]string{"name": node}, &Sticky{}
+	return r
+}
+
+// claimant is inSet for a pod that names the claim "camera".
+func claimant(node string, n int) AttachRequest {
+	r := inSet(node, n)
+	r.Owner.Pod, r.Owner.Keeper = fmt.Sprint("pod-", n), block.NewKeeper(block.ClaimKind, "camera")
+	return r
+}
+
+func displacing(r AttachRequest) AttachRequest {
+	r.Sticky = &Sticky{MayDisplace: func(context.Context, block.Owner) error { return nil }}
+	return r
+}
+
+func stickyWorld(t *testing.T) *world {
+	w := newWorld(t)
+	w.pool("v4", "10.0.0.0/24", size(28))
+	w.pool("v6", "fd00::/120", size(124))
+	w.pool("blue", "10.1.0.0/24", func(s *pool.Spec) { s.AssignmentMode = pool.Manual })
+	return w
+}
+
+func (w *world) mustGet(c *Client, r AttachRequest) []netip.Addr {
+	w.t.Helper()
+	got, err := w.attach(c, r)
+	if err != nil {
+		w.t.Fatalf("attach %s: %v", r.Owner.ContainerID, err)
+	}
+	return got
+}
+
+// left returns the addresses that an ended pod has left.
+func (w *world) left(r AttachRequest) []netip.Addr {
+	w.t.Helper()
+	got := w.mustGet(w.c, r)
+	w.mustDetach(r.Owner)
+	return got
+}
+
+// onlySticky demands that exactly these addresses are allocated, sticky, and held by the sandbox; "" means retained.
+func (w *world) onlySticky(containerID string, want ...netip.Addr) {
+	w.t.Helper()
+	var got []netip.Addr
+	for _, e := range w.blocks() {
+		for a, s := range e.Value.All() {
+			if s.State != block.Allocated {
+				continue
+			}
+			if got = append(got, a); !s.IsSticky() || s.Active.ContainerID != containerID || s.Retained() != (containerID == "") {
+				w.t.Errorf("%s is %+v, want it sticky and held by %q", a, s, containerID)
+			}
+		}
+	}
+	if !slices.Equal(got, want) {
+		w.t.Errorf("allocated are %v, want %v: breaks INV-2 or INV-3", got, want)
+	}
+}
+
+func (w *world) changePool(name string, set func(*pool.Spec)) {
+	w.t.Helper()
+	e, err := w.mem.Store().Pools.Get(w.t.Context(), name)
+	w.create(e, err)
+	set(&e.Value.Spec)
+	w.create(w.mem.Store().Pools.Update(w.t.Context(), e))
+}
+
+// The next pod comes to node-b. Its request, or a setting, differs from that of the first pod on node-a.
+func TestStickyAddressOfTheNextPod(t *testing.T) {
+	config := func(set func(*datastore.Config)) func(*world, *AttachRequest) {
+		return func(w *world, _ *AttachRequest) { w.config(set) }
+	}
+	inPool := func(set func(*pool.Spec)) func(*world, *AttachRequest) {
+		return func(w *world, _ *AttachRequest) { w.changePool("v4", set) }
+	}
+	for _, tt := range []struct {
+		name    string
+		change  func(*world, *AttachRequest)
+		newIPv4 bool
+		refusal string
+	}{
+		{name: "nothing", change: func(*world, *AttachRequest) {}},
+		{name: "a disabled pool", change: inPool(func(s *pool.Spec) { s.Disabled = true })},
+		{name: "the pool is named", change: func(_ *world, r *AttachRequest) { r.Pools4 = []string{"blue", "v4"} }},
+		{name: "the block has lost its node", change: func(w *world, _ *AttachRequest) { w.releaseAffinity("node-a", w.blocks()[0].Key.String()) }},
+		{name: "case K4: another pool", change: func(_ *world, r *AttachRequest) { r.Pools4 = []string{"blue"} }, newIPv4: true},
+		{name: "case K3: another address", newIPv4: true, change: func(w *world, r *AttachRequest) {
+			kept, err := w.c.StickyAddrs(w.t.Context(), "shop.web-0")
+			w.create(kept, err)
+			r.Addrs = []netip.Addr{netip.MustParseAddr("10.1.0.9"), kept[1].Addr}
+		}},
+		{name: "a Manual pool that is not named", newIPv4: true, change: func(w *world, _ *AttachRequest) {
+			w.changePool("v4", func(s *pool.Spec) { s.AssignmentMode = pool.Manual })
+			w.changePool("blue", func(s *pool.Spec) { s.AssignmentMode = pool.Automatic })
+		}},
+		{name: "strictAffinity", change: config(func(c *datastore.Config) { c.StrictAffinity = true }), refusal: "set strictAffinity to false"},
+		{name: "a node selector", change: inPool(func(s *pool.Spec) { s.NodeSelector = "name=node-a" }), refusal: "spec.nodeSelector"},
+		{name: "a namespace selector", change: inPool(func(s *pool.Spec) { s.NamespaceSelector, s.AllowedUses = "team=x", []pool.Use{pool.UseWorkload} }), refusal: "spec.namespaceSelector"},
+		{name: "mask block", change: func(_ *world, r *AttachRequest) { r.BlockMask, r.Sticky.Pinned = true, true }, refusal: `set mask "pool"`},
+		{name: "no gateway", change: func(_ *world, r *AttachRequest) { r.NeedGateway = true }, refusal: "set spec.gateway"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			w, next := stickyWorld(t), inSet("node-b", 2)
+			had := w.left(inSet("node-a", 1))
+			tt.change(w, &next)
+			got, err := w.attach(w.c, next)
+			if tt.refusal != "" {
+				if !errors.Is(err, ErrCannotMove) || !strings.Contains(err.Error(), tt.refusal) {
+					t.Errorf("got %v, %v; want a refusal with %q", got, err, tt.refusal)
+				}
+				w.onlySticky("", had...)
+				return
+			}
+			if err != nil || got[1] != had[1] || (got[0] != had[0]) != tt.newIPv4 {
+				t.Fatalf("got %v, %v after %v", got, err, had)
+			}
+			w.mustGet(w.c, next) // a repeated ADD keeps the note
+			w.onlySticky("c2", got...)
+			if at, _ := w.c.AssignmentAttributes(t.Context(), got[0]); (at.Active.Replaces == had[0].String()) != tt.newIPv4 {
+				t.Errorf("%s replaces %q", got[0], at.Active.Replaces)
+			}
+		})
+	}
+}
+
+// Case K18: the pool of a retained address was removed by force.
+func TestStickyAddressWithoutAPool(t *testing.T) {
+	w := stickyWorld(t)
+	had := w.left(inSet("node-a", 1))
+	store := w.mem.Store()
+	store.Pools = withoutPool{store.Pools, "v4"}
+	w.changePool("blue", func(s *pool.Spec) { s.AssignmentMode = pool.Automatic })
+	c := New(store, Options{Clock: w.clock})
+	got := w.mustGet(c, inSet("node-b", 2))
+	w.mustDetach(inSet("node-b", 2).Owner)
+	if again := w.mustGet(c, inSet("node-a", 3)); got[0] == had[0] || !slices.Equal(again, got) {
+		t.Errorf("had %v, then %v, then %v", had, got, again)
+	}
+	w.onlySticky("c3", got...)
+}
+
+type withoutPool struct {
+	datastore.Table[string, pool.Pool]
+	name string
+}
+
+func (t withoutPool) List(ctx context.Context, q datastore.Query) ([]datastore.Entry[string, pool.Pool], error) {
+	list, err := t.Table.List(ctx, q)
+	return slices.DeleteFunc(list, func(e datastore.Entry[string, pool.Pool]) bool { return e.Key == t.name }), err
+}
+
+// A pool that would strand the pod is passed over, and refused if no other serves.
+func TestFirstStickyAddress(t *testing.T) {
+	w, r := stickyWorld(t), inSet("node-a", 1)
+	w.pool("a-rack", "10.2.0.0/24", func(s *pool.Spec) { s.NodeSelector = "name=node-a" })
+	r.Sticky.Outside = func(context.Context, pool.Pool) (string, error) { return "node-z", nil }
+	named, given := r, with(r, "10.2.0.9")
+	named.Pools4 = []string{"a-rack"}
+	for _, r := range []AttachRequest{named, given} {
+		if _, err := w.attach(w.c, r); !errors.Is(err, ErrCannotStay) || !strings.Contains(err.Error(), "excludes node node-z") {
+			t.Errorf("got %v", err)
+		}
+	}
+	w.onlySticky("")
+	if got := w.mustGet(w.c, r); !netip.MustParsePrefix("10.0.0.0/24").Contains(got[0]) {
+		t.Errorf("got %v, want an address of the pool without a selector", got)
+	}
+}
+
+// The DEL of the predecessor comes between the list and the write. The successor must not take a new address.
+func TestStickyAddressChangesDuringTheADD(t *testing.T) {
+	w, first := stickyWorld(t), inSet("node-a", 1)
+	had := w.mustGet(w.c, first)
+	c, faults := w.process("node-b")
+	faults.Hook(once(func(op memstore.Op) bool { return op.Write > 0 }, func(context.Context, memstore.Op) { w.mustDetach(first.Owner) }))
+	w.mustGet(c, displacing(inSet("node-b", 2)))
+	w.onlySticky("c2", had...)
+}
+
+// An address that a displaced pod may still use is not released with the old request (INV-2).
+func TestReplacedAddressOfAPodWithoutDEL(t *testing.T) {
+	w, next := stickyWorld(t), displacing(inSet("node-b", 2))
+	had := w.mustGet(w.c, inSet("node-a", 1))
+	next.Pools4 = []string{"blue"}
+	w.mustGet(w.c, next)
+	if at, err := w.c.AssignmentAttributes(t.Context(), had[0]); err != nil || at.State != block.Allocated || at.Active.ContainerID != "c1" {
+		t.Errorf("the old address is %+v, %v: breaks INV-2", at, err)
+	}
+}
+
+// A rival makes its whole ADD before each call of the first pod.
+func TestTwoPodsAskForOneClaim(t *testing.T) {
+	for call, reached := 1, true; reached; call++ {
+		w := stickyWorld(t)
+		c, faults := w.process("node-a")
+		var rival error
+		reached = false
+		faults.Hook(once(func(op memstore.Op) bool { return op.Index == call }, func(context.Context, memstore.Op) {
+			reached = true
+			_, rival = w.attach(w.c, claimant("node-b", 2))
+		}))
+		got, err := w.attach(c, claimant("node-a", 1))
+		switch {
+		case !reached:
+		case (err == nil) == (rival == nil):
+			t.Fatalf("rival at call %d: %v and %v, want one to succeed: breaks INV-1", call, err, rival)
+		case err == nil:
+			w.onlySticky("c1", got...)
+		default:
+			w.onlySticky("c2", w.ledger[claimant("node-b", 2).Owner.Attachment()]...)
+		}
+	}
+}
+
+func TestClaimServesOneInterface(t *testing.T) {
+	w, other := stickyWorld(t), claimant("node-a", 1)
+	had := w.mustGet(w.c, other)
+	other.Owner.IfName = "net1"
+	if _, err := w.attach(w.c, other); !errors.Is(err, ErrInvalid) {
+		t.Errorf("a second interface of the pod: %v", err)
+	}
+	w.mustDetach(claimant("node-a", 1).Owner)
+	other = claimant("node-b", 2)
+	other.Owner.IfName = "net1"
+	w.mustGet(w.c, other)
+	w.onlySticky("c2", had...)
+}
+
+// The cache of a node still has an address that an operator has released. That is no reason to refuse the pod.
+func TestStickyAddressReleasedBehindTheCache(t *testing.T) {
+	w := stickyWorld(t)
+	agent := w.remember("node-a")
+	w.mustGet(agent.Client, inSet("node-a", 1))
+	w.create(w.c.ReleaseByHandle(t.Context(), "shop.web-0", ""))
+	w.onlySticky("c2", w.mustGet(agent.Client, inSet("node-a", 2))...)
+}
+
+// Every fault at every write of each kind of sticky ADD. Then the runtime sends its DEL and tries again.
+func TestFaultSticky(t *testing.T) {
+	blue := inSet("node-b", 2)
+	blue.Pools4 = []string{"blue"}
+	ordinary := inSet("node-a", 2)
+	ordinary.Owner.ContainerID, ordinary.Owner.Keeper, ordinary.Sticky = "c0", "", nil
+	for name, tt := range map[string]struct {
+		setup func(*world) (stay []netip.Addr)
+		r     AttachRequest
+	}{
+		"first":            {func(*world) []netip.Addr { return nil }, inSet("node-a", 2)},
+		"first of a claim": {func(*world) []netip.Addr { return nil }, claimant("node-a", 2)},
+		"elsewhere":        {func(w *world) []netip.Addr { return w.left(inSet("node-a", 1)) }, inSet("node-b", 2)},
+		"before the DEL":   {func(w *world) []netip.Addr { return w.mustGet(w.c, inSet("node-a", 1)) }, displacing(inSet("node-b", 2))},
+		"another pool":     {func(w *world) []netip.Addr { return w.left(inSet("node-a", 1))[1:] }, blue},
+		"was not sticky":   {func(w *world) []netip.Addr { return w.mustGet(w.c, ordinary) }, inSet("node-a", 2)},
+	} {
+		for _, fault := range memstore.WriteFaults() {
+			t.Run(name+"/"+fault.String(), func(t *testing.T) {
+				for k, reached := 1, true; reached; k++ {
+					w, r := stickyWorld(t), tt.r
+					stay := tt.setup(w)
+					c, faults := w.process("first")
+					faults.Plan(k, fault)
+					_, _ = w.attach(c, r) // the caller may be dead
+					reached = faults.Writes() >= k
+					faults.Deliver()
+					w.mustDetach(r.Owner)
+					r.Owner.ContainerID = "again"
+					got := w.mustGet(w.c, r)
+					if slices.ContainsFunc(stay, func(a netip.Addr) bool { return !slices.Contains(got, a) }) {
+						t.Errorf("at write %d: got %v after %v: breaks INV-2", k, got, stay)
+					}
+					w.onlySticky("again", got...)
+				}
+			})
+		}
+	}
+}
+
+// Pods of three names come and go on three nodes with caches. DELs come late, twice or never, and writes fail.
+// The oracle is a map from each name to its first addresses.
+func TestRandomStickyPods(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		w, nodes := stickyWorld(t), []string{"node-a", "node-b", "node-c"}
+		agents := map[string]remembering{}
+		for _, node := range nodes {
+			agents[node] = w.remember(node)
+		}
+		first, running := map[string][]netip.Addr{}, map[string]block.Owner{}
+		var sandboxes []block.Owner
+		del := func(o block.Owner) {
+			if err := w.detach(agents[o.Node].Client, o); err == nil && running[o.Pod] == o {
+				delete(running, o.Pod)
+			}
+		}
+		rt.Repeat(map[string]func(*rapid.T){
+			"next pod": func(rt *rapid.T) {
+				r := displacing(inSet(rapid.SampledFrom(nodes).Draw(rt, "node"), len(sandboxes)))
+				r.Owner.Pod = rapid.SampledFrom([]string{"web-0", "web-1", "web-2"}).Draw(rt, "name")
+				sandboxes = append(sandboxes, r.Owner)
+				delete(running, r.Owner.Pod)
+				got, err := w.attach(agents[r.Owner.Node].Client, r)
+				if err != nil {
+					del(r.Owner)
+					return
+				}
+				if running[r.Owner.Pod] = r.Owner; first[r.Owner.Pod] == nil {
+					first[r.Owner.Pod] = got
+				}
+				if !slices.Equal(got, first[r.Owner.Pod]) {
+					rt.Fatalf("%s got %v after %v: breaks INV-2", r.Owner.Pod, got, first[r.Owner.Pod])
+				}
+			},
+			"DEL": func(rt *rapid.T) {
+				if len(sandboxes) > 0 {
+					o := rapid.SampledFrom(sandboxes).Draw(rt, "sandbox")
+					if running[o.Pod] == o {
+						delete(running, o.Pod)
+					}
+					del(o)
+				}
+			},
+			"fault": func(rt *rapid.T) {
+				faults := agents[rapid.SampledFrom(nodes).Draw(rt, "node")].faults
+				faults.Deliver()
+				faults.Plan(faults.Writes()+rapid.IntRange(1, 2).Draw(rt, "write"),
+					rapid.SampledFrom([]memstore.Fault{memstore.Conflict, memstore.LostReply, memstore.LostRequest, memstore.LateRequest}).Draw(rt, "fault"))
+			},
+			"": func(rt *rapid.T) {
+				for _, name := range slices.Sorted(maps.Keys(first)) {
+					for _, a := range first[name] {
+						at, err := w.c.AssignmentAttributes(t.Context(), a)
+						if o, runs := running[name]; err != nil || !at.IsSticky() || at.Active.Pod != name || runs && at.Active != o {
+							rt.Fatalf("%s of %s is %+v, %v: breaks INV-1 or INV-2", a, name, at, err)
+						}
+					}
+				}
+			},
+		})
+	})
+}
