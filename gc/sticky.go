@@ -61,8 +61,9 @@ func (k Keeper) Wants(o block.Owner) bool {
 
 // stickyPresence sums up the pod of a sticky address, its node and its keeper for Classify.
 func stickyPresence(node, pod Presence, k Keeping) Presence {
+	ended := pod == Absent || pod == NodeBound && (node == Unknown || node == Absent) // a static pod after its DEL, or after its node
 	switch {
-	case pod != Absent:
+	case !ended:
 		return pod
 	case k.Successor == Unplugged && node != Silent:
 		return Unplugged
@@ -125,11 +126,11 @@ func (p *pass) sticky(h heldIn, holder *Holder, pod Presence, host string) {
 		return
 	}
 	keeping := cachedKeeping(p.facts, *holder) // also while the pod exists, so that the keepers are watched
-	if pod != Absent {
+	owner := stickyPresence(node.Presence, pod, keeping)
+	if pod != Absent && owner == pod {
 		p.judge(h, holder, node, pod)
 		return
 	}
-	owner := stickyPresence(node.Presence, pod, keeping)
 	absent := p.absent(h.identity(), node.Presence, owner)
 	verdict, reason := Classify(block.Sticky, node.Presence, owner, p.policy, p.now.Sub(absent.since))
 	if verdict == Kept { // only a sandbox ties the address to a node

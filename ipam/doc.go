@@ -14,6 +14,7 @@
 //	attach.go, assignip.go         the same for a sandbox, for a given address
 //	held.go                        addresses that the owner has already
 //	sticky.go                      addresses that an earlier pod has left, on any node
+//	sticky_nodes.go                on which nodes such an address works
 //	search.go, candidates.go,      new addresses: the host's blocks, new blocks,
 //	others.go, turns.go            blocks of others; one search at a time
 //	claim.go, repair.go            how a host gets a block; what a crash leaves

@@ -96,7 +96,7 @@ func legible(o block.Owner, node string) error {
 		"network": o.Network, "namespace": o.Namespace, "pod": o.Pod, "pod UID": o.PodUID, "container ID": o.ContainerID,
 		"interface": o.IfName, "VM": o.VM, "VMI UID": o.VMIUID, "node UID": o.NodeUID, "node": node,
 		"VM UID": o.VMUID, "migration UID": o.MigrationUID, "Service": o.Service, "Service UID": o.ServiceUID, "sharing group": o.SharingKey,
-		"keeper's kind": o.Keeper.Kind(), "keeper": o.Keeper.Name(), "retention": string(o.Retention), "replaced addresses": o.Replaces,
+		"keeper's kind": o.Keeper.Kind(), "keeper": o.Keeper.Name(), "retention": string(o.Retention), "named families": o.Named, "replaced addresses": o.Replaces,
 	} {
 		if len(s) > maxName {
 			return fmt.Errorf("%w: the name of the %s has %d bytes, at most %d are recorded", ErrInvalid, what, len(s), maxName)

@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/netip"
 	"slices"
 	"strings"
 
@@ -67,6 +66,13 @@ func (a *assigner) recall(ctx context.Context) error {
 	if a.r.BlockMask && !a.r.sticky.Pinned {
 		return cannotStay(tiedByMask)
 	}
+	var named []string
+	for _, w := range a.r.wants() {
+		if w.n > 0 && len(w.pools)+len(a.r.Addrs) > 0 {
+			named = append(named, w.family.String())
+		}
+	}
+	a.r.Owner.Named = strings.Join(named, ",")
 	held, err := a.recallOwn(ctx)
 	if err != nil || held.lacks() || a.r.Owner.Keeper.IsClaim() { // another pod may have the claim elsewhere
 		held, err = a.recallAll(ctx)
@@ -177,115 +183,19 @@ func (a *assigner) compare(ctx context.Context) (r recalled, err error) {
 	return r, nil
 }
 
-// The settings that tie addresses to nodes, each with its remedy.
-const (
-	tiedByMask     = `with mask "block" each node has a subnet of its own; set mask "pool" in the network's configuration`
-	tiedByAffinity = "strictAffinity keeps an address on the node of its block; set strictAffinity to false in the IPAMConfiguration"
-)
-
-func cannotStay(format string, args ...any) error {
-	return fmt.Errorf("%w: %s", ErrCannotStay, fmt.Sprintf(format, args...))
-}
-
-// staysWith reports whether the request still allows the sticky address h of the pool p. A pool that is
-// disabled or being deleted takes no address away. If the address is allowed and would not work here, the
-// request fails: a new address would come unasked.
-func (a *assigner) staysWith(ctx context.Context, h holding, p pool.Pool) (ok bool, err error) {
-	names := a.r.wantOf(h.Addr).pools
-	switch {
-	case len(a.r.Addrs) > 0:
-	case len(names) == 0 && p.Spec.AssignmentMode == pool.Manual, !p.Named(names) && !slices.ContainsFunc(names, p.PartOf):
-		return false, nil
-	}
-	e, _ := a.host.block(h.Block)
-	if h.slot.Active == a.r.Owner { // a repeated ADD
-		return true, nil
-	}
-	excluded, err := a.excludedBy(ctx, p)
-	why := ""
-	switch abroad := e.Value.Affinity != a.host.owner; {
-	case err != nil:
-		return false, err
-	case abroad && a.r.BlockMask:
-		why = tiedByMask
-	case abroad && a.v.config.StrictAffinity:
-		why = tiedByAffinity
-	case excluded != "":
-		why = fmt.Sprintf("in IP pool %s %s; change the selector", p.Name, excluded)
-	case a.r.NeedGateway && !p.GatewayOf(h.Block).IsValid():
-		why = fmt.Sprintf("IP pool %s has no gateway, and the main plugin needs one; set spec.gateway", p.Name)
-	default:
-		return true, e.Value.CanAllocate()
-	}
-	return false, fmt.Errorf(`%w: %s is kept for this pod, and does not work on node %s: %s; or run "allod-agent release --force %[2]s", and the pod gets a new address`,
-		ErrCannotMove, h.Addr, a.r.Host.Name, why)
-}
-
-// limitToMovable limits the new addresses of a family to the pools that serve all nodes on which the pod
-// could run. So a setting that would stop a failover stops the first ADD instead.
-func (a *assigner) limitToMovable(ctx context.Context, w want) error {
-	switch {
-	case a.r.sticky.Pinned:
-		return nil
-	case a.v.config.StrictAffinity:
-		return cannotStay(tiedByAffinity)
-	case a.r.sticky.Outside == nil:
-		return nil
-	}
-	given := slices.DeleteFunc(slices.Clone(a.r.Addrs), func(addr netip.Addr) bool { return pool.FamilyOf(addr) != w.family })
-	candidates, err := a.poolsFor(ctx, w, given)
-	if err != nil {
-		return err
-	}
-	var movable []string
-	var refused error
-	for _, p := range candidates {
-		node := ""
-		if p.Spec.NodeSelector != "" {
-			if node, err = a.r.sticky.Outside(ctx, p); err != nil {
-				return err
-			}
-		}
-		if node == "" {
-			movable = append(movable, p.Name)
-		} else if refused == nil {
-			refused = cannotStay("spec.nodeSelector %q of IP pool %s excludes node %s, on which the pod could run; "+
-				"give the pod the same node selector, or name a pool without one", p.Spec.NodeSelector, p.Name, node)
-		}
-	}
-	switch {
-	case refused == nil, len(movable) == 0, len(given) > 0:
-		return refused
-	case w.family == pool.V4:
-		a.r.Pools4 = movable
-	default:
-		a.r.Pools6 = movable
-	}
-	return nil
-}
-
-// poolsFor returns the pools from which the request would take new addresses.
-func (a *assigner) poolsFor(ctx context.Context, w want, given []netip.Addr) ([]pool.Pool, error) {
-	if len(given) > 0 {
-		return slices.DeleteFunc(slices.Clone(a.v.pools), func(p pool.Pool) bool { return !slices.ContainsFunc(given, p.Spec.CIDR.Contains) }), nil
-	}
-	sel, err := a.selection(ctx, w)
-	return sel.Pools, err
-}
-
-// unrivalled fails a request that has taken new addresses for a claim, if another request has done the same
-// since recall. A pod's name exists once, but two pods can name one claim. Each request writes before it
-// looks, so at least one of two sees the other (TestTwoPodsAskForOneClaim).
+// unrivalled fails a request that has taken new addresses for a claim, if another request has taken one of the
+// claim's since recall. A pod's name exists once, but two pods can name one claim. Each request writes
+// before it looks, so at least one of two sees the other (TestTwoPodsAskForOneClaim).
 func (a *assigner) unrivalled(ctx context.Context) error {
-	known := func(addr netip.Addr) bool {
-		return slices.ContainsFunc(a.recalled, func(h Holding) bool { return h.Addr == addr })
+	isNew := func(g Assignment) bool {
+		return !slices.ContainsFunc(a.recalled, func(h Holding) bool { return h.Addr == g.Addr })
 	}
-	if a.r.sticky == nil || !a.r.Owner.Keeper.IsClaim() || !slices.ContainsFunc(a.got, func(g Assignment) bool { return !known(g.Addr) }) {
+	if a.r.sticky == nil || !a.r.Owner.Keeper.IsClaim() || !slices.ContainsFunc(a.got, isNew) {
 		return nil
 	}
 	now, err := a.c.StickyAddrs(ctx, a.r.Handle)
 	for _, h := range now {
-		if h.Active.Network == a.r.Owner.Network && h.Active != a.r.Owner && !known(h.Addr) {
+		if h.Active.Network == a.r.Owner.Network && h.Active != a.r.Owner && !slices.Contains(a.recalled, h) {
 			return fmt.Errorf("%w: pod %s asked for %s at the same time; the runtime tries again", ErrContention, h.Active.PodName(), a.r.Owner.KeeperName())
 		}
 	}

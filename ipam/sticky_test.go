@@ -117,9 +117,19 @@ func TestStickyAddressOfTheNextPod(t *testing.T) {
 			w.create(kept, err)
 			r.Addrs = []netip.Addr{netip.MustParseAddr("10.1.0.9"), kept[1].Addr}
 		}},
-		{name: "a Manual pool that is not named", newIPv4: true, change: func(w *world, _ *AttachRequest) {
+		{name: "the pool has become Manual", change: inPool(func(s *pool.Spec) { s.AssignmentMode = pool.Manual })},
+		{name: "a Manual pool is no longer named", newIPv4: true, change: func(w *world, _ *AttachRequest) {
+			between := inSet("node-a", 3)
+			between.Pools4 = []string{"v4"}
+			w.left(between)
 			w.changePool("v4", func(s *pool.Spec) { s.AssignmentMode = pool.Manual })
 			w.changePool("blue", func(s *pool.Spec) { s.AssignmentMode = pool.Automatic })
+		}},
+		{name: "strictAffinity, and the blocks have lost their node", change: func(w *world, _ *AttachRequest) {
+			w.config(func(c *datastore.Config) { c.StrictAffinity = true })
+			for _, e := range w.blocks() {
+				w.releaseAffinity("node-a", e.Key.String())
+			}
 		}},
 		{name: "strictAffinity", change: config(func(c *datastore.Config) { c.StrictAffinity = true }), refusal: "set strictAffinity to false"},
 		{name: "a node selector", change: inPool(func(s *pool.Spec) { s.NodeSelector = "name=node-a" }), refusal: "spec.nodeSelector"},

@@ -57,9 +57,15 @@ func (a arrival) ofClaim(s block.Slot) bool {
 	return a.Owner.Keeper != "" && s.StickyHandle() == a.Owner.StickyHandle()
 }
 
+// ofOtherClaim reports whether the pod names an IPAMClaim, and s was given for another one.
+func (a arrival) ofOtherClaim(s block.Slot) bool {
+	return a.Owner.Keeper != "" && s.StickyHandle() != "" && !a.ofClaim(s)
+}
+
 // join returns the owners of s after the ADD.
 func (a arrival) join(s block.Slot) owners {
 	me, o := a.Owner, ownersOf(s)
+	me.Keeper = cmp.Or(me.Keeper, s.Alternate.Keeper, s.Active.Keeper) // a start without the claim does not end it
 	source, migrates := o.find(a.isSource)
 	switch {
 	case isPod(me)(o.active):
@@ -134,6 +140,7 @@ func (a arrival) candidates(slots []ipam.Located) (own, spare []ipam.Located) {
 		}
 		switch name, here := interfaceOf(user), user.Network == a.Owner.Network; {
 		case !a.ofVM(s.Slot):
+		case a.ofOtherClaim(s.Slot) && !held && !o.has(a.isSource): // the address stays with that claim
 		case here && name == a.Owner.IfName:
 			own = append(own, s)
 		case here && !held && !slices.Contains(a.launcher.Interfaces, name), len(o.pods()) == 0 && slices.Contains(a.Addrs, s.Addr):
@@ -157,6 +164,7 @@ func (a arrival) rank(s ipam.Located) int {
 		o.has(func(p block.Owner) bool { return a.isSource(p) && p.Pod == a.vmi.podOnNode() }),
 		o.has(a.isSource), // may be an earlier pod on the source's node that had no DEL
 		s.Type == block.VM && o.has(isPod(a.Owner)),
+		s.Type == block.VM && a.ofClaim(s.Slot),
 		s.Type == block.VM,
 		true, // left over from an earlier sandbox
 	}, true)

@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/agent/ipamclaim"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node"
 	"github.com/allod/allod/cni/agentapi"
@@ -36,8 +37,8 @@ type stickyCase struct {
 // predecessor.
 func (c *cluster) explainSticky(ctx context.Context, s Snapshot, e *Explanation, ns, pod kube.Meta) error {
 	k := stickyCase{s: s, name: block.Owner{Namespace: e.Pod.Namespace, Pod: e.Pod.Pod, Keeper: pod.Controller}, ns: ns, pod: pod}
-	if pod.Launcher != nil {
-		return nil
+	if err := c.explainClaims(ctx, k, e); err != nil || pod.Launcher != nil {
+		return err
 	}
 	if pod.Controller.Kind() == block.StatefulSetKind { // the operator's role can read no other controller
 		some, err := kubefacts.Read(ctx, c.cfg, []gc.Holder{{Type: block.Sticky, Owner: k.name}})
@@ -47,6 +48,37 @@ func (c *cluster) explainSticky(ctx context.Context, s Snapshot, e *Explanation,
 		k.controller = some.Keeper(k.name)
 	}
 	e.Findings = append(e.Findings, k.findings()...)
+	return nil
+}
+
+// explainClaims says why a pod has not got the addresses of the claims that it names.
+func (c *cluster) explainClaims(ctx context.Context, k stickyCase, e *Explanation) error {
+	claims, err := ipamclaim.New(c.cfg)
+	if err != nil {
+		return err
+	}
+	for _, ifName := range ipamclaim.Interfaces(k.pod.Annotations) {
+		name, err := ipamclaim.Reference(k.pod.Annotations, ifName)
+		of := block.Owner{Namespace: k.name.Namespace, Keeper: block.NewKeeper(block.ClaimKind, name)}
+		held := k.s.Where(func(s block.Slot) bool { return s.StickyHandle() == of.StickyHandle() && s.Active.Node != "" })
+		if err == nil && (name == "" || len(held) > 0 && (k.pod.Is(held[0].Slot.Active.PodUID) || k.pod.Is(held[0].Slot.Alternate.PodUID))) {
+			continue
+		}
+		var claim ipamclaim.Claim
+		if err == nil {
+			claim, err = claims.Get(ctx, of.Namespace, name)
+		}
+		switch {
+		case err != nil:
+			e.find(ifName+" gets no address: "+err.Error(), "")
+		case len(held) > 0:
+			e.find(fmt.Sprintf("%s waits for %s, which pod %s has", ifName, of.KeeperName(), held[0].Slot.Active.PodName()), "end that pod, or name another claim")
+		case claim.Failure() != "":
+			e.find(fmt.Sprintf("the last ADD for %s has failed: %s", of.KeeperName(), claim.Failure()), "")
+		default:
+			e.find(fmt.Sprintf("%s has no address of %s yet; it gets one only on network %q", ifName, of.KeeperName(), claim.Network()), "")
+		}
+	}
 	return nil
 }
 
@@ -67,10 +99,16 @@ func (k stickyCase) findings() (all []Finding) {
 			continue // explain reports faulty annotations with the ADD
 		}
 		here := slices.DeleteFunc(slices.Clone(own), func(at snapshot.Place) bool { return !isOn(at.Slot.Active, a) })
-		if keeping.Keeper == "" {
+		switch {
+		case keeping.Keeper == "":
 			all = append(all, k.notSticky(a, keeping)...)
-		} else if len(here) > 0 {
+		case len(here) > 0:
 			all = append(all, k.sticky(a, keeping, here)...)
+		case slices.ContainsFunc(k.earlier(a), func(at snapshot.Place) bool { return at.Slot.IsSticky() && !at.Slot.Retained() }):
+			all = append(all, Finding{
+				What:   fmt.Sprintf("%s is to get %s, whose earlier pod has had no DEL", a.IfName, addressesAt(k.earlier(a))),
+				Action: "wait: the pod gets them with that DEL, and at most 60 seconds after its creation. It does not wait for the collector",
+			})
 		}
 	}
 	return all
@@ -80,14 +118,21 @@ func isOn(o block.Owner, a agentapi.Attachment) bool {
 	return o.Network == a.Network && cmp.Or(o.IfName, node.FirstInterface) == a.IfName
 }
 
-// notSticky says why the addresses of an interface end with the pod, if somebody may expect them to stay.
-func (k stickyCase) notSticky(a agentapi.Attachment, keeping node.Keeping) []Finding {
-	earlier := k.s.Where(func(s block.Slot) bool {
+// earlier returns the sticky addresses under the pod's name, also those that cool down.
+func (k stickyCase) earlier(a agentapi.Attachment) []snapshot.Place {
+	return k.s.Where(func(s block.Slot) bool {
 		o := s.Active
 		return s.Type == block.Sticky && o.Namespace == k.name.Namespace && o.Pod == k.name.Pod && isOn(o, a)
 	})
+}
+
+// notSticky says why the addresses of an interface end with the pod, if somebody may expect them to stay.
+func (k stickyCase) notSticky(a agentapi.Attachment, keeping node.Keeping) []Finding {
+	earlier := k.earlier(a)
 	what, action := "the addresses of "+a.IfName+" end with the pod", ""
-	if len(earlier) > 0 {
+	if len(earlier) > 0 && k.pod.Is(earlier[0].Slot.Active.PodUID) {
+		what = fmt.Sprintf("the next pod will not get %s", addressesAt(earlier))
+	} else if len(earlier) > 0 {
 		what = fmt.Sprintf("%s does not get %s, which was sticky", a.IfName, addressesAt(earlier))
 	}
 	onTemplate := ""
@@ -112,7 +157,7 @@ func (k stickyCase) notSticky(a agentapi.Attachment, keeping node.Keeping) []Fin
 		action = "move it to spec.template.metadata.annotations"
 	case len(earlier) > 0, k.controller != nil:
 		what += ": neither the pod nor its namespace has the annotation " + annotation.StickyKey
-		action = "to keep them, annotate the pod template with " + annotation.StickyKey + ": Retain"
+		action = "to keep them, annotate this pod and then the pod template with " + annotation.StickyKey + ": Retain"
 	default:
 		return nil
 	}
@@ -135,13 +180,16 @@ func (k stickyCase) sticky(a agentapi.Attachment, keeping node.Keeping, here []s
 		}}
 	}
 	what := fmt.Sprintf("%s keeps %s for %s, by %s", s.Active.KeeperName(), addressesAt(here), a.IfName, keeping.By)
+	if s.Active.Retention != "" {
+		what += " (" + string(s.Active.Retention) + ")"
+	}
 	switch {
 	case s.Active.Replaces != "":
 	case s.Since.Before(k.pod.Created):
 		what += "; an earlier pod had them"
 	default:
-		what += "; they are new: no address was kept for this interface on network " + a.Network + " when the pod started. " +
-			"An earlier one was not sticky, or was released: by an operator, or by the collector after the keeper was deleted or scaled down with Release"
+		what += "; this pod is the first to have them. If an earlier pod had others on network " + a.Network +
+			", they were not sticky, or had been released by an operator or after the grace period"
 	}
 	all = append(all, Finding{What: what})
 	for text := range strings.SplitSeq(s.Active.Replaces, ",") {

@@ -41,8 +41,9 @@ A VM owns its addresses as long as it exists, also while it is stopped. To give 
 address, stop the VM, release the address with --force, and start the VM. That releases
 all addresses of this interface; the VM's other interfaces keep theirs.
 
-A retained address, which a StatefulSet or an IPAMClaim keeps for its next pod, is released
-without --force while no pod has it or waits for it. That pod then gets a new address.
+A retained address, which a StatefulSet keeps for its next pod, is released without --force
+while no pod has it or waits for it. That pod then gets a new address. The address of an
+IPAMClaim needs --force while the claim exists.
 
 The address of a Service is kept while its owner is of type LoadBalancer, or any Service
 shows it. --force does not take it out of a Service's status. To give a Service a new

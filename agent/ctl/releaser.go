@@ -166,14 +166,16 @@ func (r *releaser) judged(ctx context.Context, s Snapshot, all []gc.Leak) (leake
 	return leaked, refused, nil
 }
 
-// inDemand returns why a retained address needs --force, or nil. Its keeper alone is no reason: the operator
+// inDemand returns why a retained address needs --force, or nil. Its controller alone is no reason: the operator
 // knows that the next pod gets a new address.
 func inDemand(a gc.Leak, o owners) error {
 	switch pod := a.Slot.Active; {
+	case !a.Slot.Retained():
+		return fmt.Errorf("%s is kept: its pod is gone, but has had no DEL on node %s, and may still run", withOwner(a), pod.Node)
+	case pod.Keeper.IsClaim(): // any pod may be waiting for it
+		return fmt.Errorf("%s is kept: %s exists; delete the claim", withOwner(a), pod.KeeperName())
 	case o.Keeping(gc.HolderOf(a.Addr, a.Slot)).Successor != gc.Absent:
 		return fmt.Errorf("%s is kept: a new pod with this name waits for it", withOwner(a))
-	case o.Node(pod.Node) == gc.Silent:
-		return fmt.Errorf("%s is kept: its pod is deleted, but may still run, because node %s is not Ready", withOwner(a), pod.Node)
 	}
 	return nil
 }

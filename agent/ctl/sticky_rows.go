@@ -5,6 +5,7 @@ package ctl
 import (
 	"cmp"
 	"fmt"
+	"strings"
 
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
@@ -24,10 +25,10 @@ func stickyState(s block.Slot, verdict gc.Verdict, reason gc.Reason) (state, det
 	switch {
 	case verdict != gc.Kept && reason != gc.SiblingIsInUse:
 		state = stickyLeaked
-	case reason == gc.Retained, s.Retained() && reason != gc.OwnerNotKnown:
-		state = stickyRetained
 	case reason == gc.OwnerNotKnown:
 		state = stickyUnknown
+	case s.Retained():
+		state = stickyRetained
 	default:
 		state = stickyInUse
 	}
@@ -44,7 +45,7 @@ func (r AddressRow) shownState() string {
 }
 
 // keeperGoneReason is the same whatever became of the pod's node: the grace period always holds.
-const keeperGoneReason = "goes: its pod is gone, and KEEPER is deleted or no longer wants the address; released when that has been so for GRACE (leakGracePeriod)"
+const keeperGoneReason = "goes: its pod is gone, and KEEPER FATE; released when that has been so for GRACE (leakGracePeriod)"
 
 // stickyReasons replace reasons for a sticky address.
 var stickyReasons = map[gc.Reason]string{
@@ -56,8 +57,19 @@ var stickyReasons = map[gc.Reason]string{
 	gc.NodeOutOfService: keeperGoneReason,
 }
 
-// claimedVMReason is the reason Retained for the address of a VM.
-const claimedVMReason = "kept: KEEPER keeps it, although no VM uses it; delete the claim to free it"
+// claimReason is the reason Retained for the address of a claim, also of a VM's.
+const claimReason = "kept: KEEPER keeps it for the next pod; delete the claim to free it"
+
+// stickyReason returns the words of a reason for a sticky address, or "" if those of any pod will do.
+func stickyReason(r gc.Reason, s block.Slot) string {
+	switch {
+	case r == gc.Retained && !s.Retained():
+		return "kept: its pod is gone, but has had no DEL and may still run; KEEPER keeps it for the next pod"
+	case r == gc.Retained && s.Active.Keeper.IsClaim():
+		return claimReason
+	}
+	return strings.ReplaceAll(stickyReasons[r], "FATE", audit.KeeperFate(s.Active))
+}
 
 // keptByKeepers returns the advice for the sticky addresses in the blocks of a pool; "" if it has none. To
 // wait for the end of their pods would not help.

@@ -66,7 +66,7 @@ var reasons = map[gc.Reason]string{
 	gc.OwnerEnding:      "kept: its OWNER is being deleted, and may still run",
 	gc.OwnerNotKnown:    "kept: whether its OWNER exists cannot be told",
 	gc.StaticPod:        "kept: its static pod ends with its node",
-	gc.Retained:         claimedVMReason,
+	gc.Retained:         claimReason,
 	gc.SiblingIsInUse:   "kept: its OWNER is gone, and another address of its handle is in use",
 	gc.CollectionOff:    "stays: its OWNER is gone or has ended, and the collection is off (leakGracePeriod 0)",
 	gc.OwnerGone:        "goes: its OWNER is gone or has ended; released when that has been so for GRACE (leakGracePeriod)",
@@ -119,7 +119,7 @@ func (j judgement) attended(ctx context.Context, st store, places []snapshot.Pla
 func (j judgement) why(r gc.Reason, a netip.Addr, s block.Slot) string {
 	text, t := reasons[r], s.Type
 	if t == block.Sticky {
-		text = cmp.Or(stickyReasons[r], text)
+		text = cmp.Or(stickyReason(r, s), text)
 	}
 	if t == block.VM {
 		text = cmp.Or(vmReasons[r], text)

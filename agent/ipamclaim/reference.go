@@ -10,6 +10,7 @@ package ipamclaim
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/util/validation"
@@ -66,6 +67,19 @@ func Reference(annotations map[string]string, ifName string) (string, error) {
 		return "", fmt.Errorf("%s: %.260q cannot be the name of an IPAMClaim; want lower case letters, digits, '-' and '.'", name, e.Claim)
 	}
 	return e.Claim, nil
+}
+
+// Interfaces returns the interfaces for which [Reference] may return a claim or an error.
+func Interfaces(annotations map[string]string) []string {
+	var elements []element
+	_ = json.Unmarshal([]byte(strings.TrimPrefix(annotations[networksKey], "\ufeff")), &elements) // Reference has the error
+	names := []string{vmipam.FirstInterface, "net1"}
+	for _, e := range elements {
+		if e.Interface != "" && !slices.Contains(names, e.Interface) {
+			names = append(names, e.Interface)
+		}
+	}
+	return names
 }
 
 // elementOf returns the element of an interface, or the zero element. The names net1, net2 and so on are

@@ -69,6 +69,15 @@ func (c Claim) Allocated() bool {
 	return len(s.IPs) > 0 && found != nil && strings.HasPrefix(found.Message, signature)
 }
 
+// Failure returns the message of the last ADD if it has failed, or "".
+func (c Claim) Failure() string {
+	found := meta.FindStatusCondition(c.status().Conditions, condition)
+	if found == nil || found.Status != metav1.ConditionFalse || found.Reason == reasonReleased {
+		return ""
+	}
+	return strings.TrimPrefix(found.Message, signature)
+}
+
 // Report is what a status is to say.
 type Report struct {
 	Addrs []netip.Prefix // each with the prefix length of its pool; none means that they were released

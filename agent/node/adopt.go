@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/allod/allod/agent/ipamclaim"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/agent/obs"
@@ -41,6 +42,8 @@ type adopter struct {
 	ipam interface {
 		HostHoldings(ctx context.Context, node string) ([]ipam.Holding, error)
 		AssignIP(ctx context.Context, r ipam.AssignIPRequest) (ipam.Assignment, error)
+		Locate(ctx context.Context, addrs ...netip.Addr) ([]ipam.Located, error)
+		SetOwner(ctx context.Context, addr netip.Addr, u block.OwnerUpdate, p block.OwnerPrecondition) (ipam.Assignment, error)
 	}
 	synced  func(context.Context) error                     // waits until the cache and the pods are complete
 	join    func(context.Context) (leave func(), err error) // takes the host lock, shared
@@ -219,23 +222,8 @@ func (a *adopter) assign(ctx context.Context, u use) (result obs.Adoption, err e
 	if a.ended(u.owner) {
 		return "", nil
 	}
-	// The address is assigned as an ordinary one, which takes nothing from a later pod with this name.
-	// keepRunning makes it sticky again.
-	u.owner.Node, u.owner.Retention, u.owner.Replaces = a.node.Name, "", ""
-	if u.owner.VM == "" {
-		u.owner.Keeper = ""
-	}
-	handle := ipam.WorkloadHandle(u.owner.Namespace, u.owner.Pod)
-	if u.owner.ContainerID != "" {
-		handle = ipam.SandboxHandle(u.owner.Network, u.owner.ContainerID)
-	}
-	_, err = a.ipam.AssignIP(ctx, ipam.AssignIPRequest{
-		AutoAssignRequest: ipam.AutoAssignRequest{
-			Handle: handle, Type: block.Workload, Owner: u.owner, Host: a.node,
-			Namespace: pool.Namespace{Name: u.owner.Namespace}, Use: pool.UseWorkload,
-		},
-		Addr: u.addr, InUse: true,
-	})
+	u.owner.Node = a.node.Name
+	err = a.record(ctx, u)
 	log := a.log.With("addr", u.addr, "namespace", u.owner.Namespace, "pod", u.owner.Pod)
 	switch {
 	case err == nil:
@@ -254,6 +242,32 @@ func (a *adopter) assign(ctx context.Context, u use) (result obs.Adoption, err e
 	}
 	a.report(result)
 	return result, nil
+}
+
+// record writes an address in use into the store. A free address is assigned as an ordinary one, which takes
+// nothing from a later pod with this name. keepRunning makes it sticky again.
+func (a *adopter) record(ctx context.Context, u use) error {
+	o := u.owner
+	if o.VM == "" {
+		o.Keeper, o.Retention, o.Named, o.Replaces = "", "", "", ""
+	}
+	handle := ipam.WorkloadHandle(o.Namespace, o.Pod)
+	if o.ContainerID != "" {
+		handle = ipam.SandboxHandle(o.Network, o.ContainerID)
+	}
+	_, err := a.ipam.AssignIP(ctx, ipam.AssignIPRequest{
+		AutoAssignRequest: ipam.AutoAssignRequest{
+			Handle: handle, Type: block.Workload, Owner: o, Host: a.node,
+			Namespace: pool.Namespace{Name: o.Namespace}, Use: pool.UseWorkload,
+		},
+		Addr: u.addr, InUse: true,
+	})
+	if errors.Is(err, ipam.ErrAddressInUse) {
+		if ok, failed := a.resume(ctx, u); ok || failed != nil {
+			return failed
+		}
+	}
+	return err
 }
 
 // use is an address in use on this node.
@@ -284,6 +298,9 @@ func inUse(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, lost []ipam
 	}
 	for _, p := range pods {
 		o := block.Owner{Network: network, Namespace: p.Namespace, Pod: p.Name, PodUID: cmp.Or(p.ConfigHash(), p.UID)}
+		if claim, _ := ipamclaim.Reference(p.Annotations, FirstInterface); claim != "" {
+			o.Keeper = block.NewKeeper(block.ClaimKind, claim)
+		}
 		ready := alive(p)
 		if sandboxes != nil {
 			s, ok := newest(sandboxes, p)

@@ -114,6 +114,15 @@ func (l *adoptLibrary) AssignIP(_ context.Context, r ipam.AssignIPRequest) (ipam
 	return ipam.Assignment{}, l.answers[r.Addr.String()]
 }
 
+// Locate finds no retained address. test/kube/sticky restores a store that has one.
+func (l *adoptLibrary) Locate(context.Context, ...netip.Addr) ([]ipam.Located, error) {
+	return nil, nil
+}
+
+func (l *adoptLibrary) SetOwner(context.Context, netip.Addr, block.OwnerUpdate, block.OwnerPrecondition) (ipam.Assignment, error) {
+	return ipam.Assignment{}, errors.New("not what adoption asks for")
+}
+
 func newAdopter(l *adoptLibrary, pods ...kube.PodState) *adopter {
 	return &adopter{
 		ipam: l, node: pool.Node{Name: "node-a"}, network: func() string { return "net" }, gate: newGate(), log: slog.New(slog.DiscardHandler),

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/ipamclaim"
@@ -54,6 +55,7 @@ func (s sources) keeping(ifName, name string, pod kube.Meta) (k Keeping, err err
 	if len(w.sticky.list) == 0 {
 		return k, nil
 	}
+	pod.Controller = controllerOf(name, pod)
 	why := unstable(name, pod)
 	switch {
 	case why != "" && w.sticky.ofPod:
@@ -68,6 +70,15 @@ func (s sources) keeping(ifName, name string, pod kube.Meta) (k Keeping, err err
 	return k, nil
 }
 
+// controllerOf returns the controller of a pod. A StatefulSet that was deleted with --cascade=orphan still
+// counts, because it is deleted so in order to be created again.
+func controllerOf(name string, pod kube.Meta) block.Keeper {
+	if i := strings.LastIndex(name, "-"); pod.Controller == "" && i > 0 && inSet(name, pod) {
+		return block.NewKeeper(block.StatefulSetKind, name[:i])
+	}
+	return pod.Controller
+}
+
 // inSet reports whether a pod belongs to a StatefulSet, or to a controller that imitates one.
 func inSet(name string, pod kube.Meta) bool {
 	return strings.HasPrefix(pod.Controller.Kind(), "StatefulSet.") || pod.Labels[appsv1.StatefulSetPodNameLabel] == name
@@ -78,13 +89,15 @@ var renaming = []string{"ReplicaSet.apps", "DaemonSet.apps", "Job.batch", "Repli
 
 // unstable returns why no later pod will have the name of this pod, or "".
 func unstable(name string, pod kube.Meta) string {
-	switch {
+	switch _, group, _ := strings.Cut(pod.Controller.Kind(), "."); {
 	case pod.Launcher != nil:
 		return "the pod runs a VM, which keeps its addresses by kubeVirtVMAddressPersistence"
 	case pod.Controller == "":
 		return "the pod has no controller that would create it again"
 	case slices.Contains(renaming, pod.Controller.Kind()), pod.GeneratedName && !inSet(name, pod):
 		return string(pod.Controller) + " gives each pod a new name"
+	case len(validation.IsDNS1123Subdomain(group)) > 0, len(validation.IsDNS1123Subdomain(pod.Controller.Name())) > 0:
+		return fmt.Sprintf("its owner %.300q is no controller that the collector could look up", pod.Controller)
 	}
 	return ""
 }

@@ -46,6 +46,9 @@ func TestKeeping(t *testing.T) {
 		{"generated names", of(other, true, retain), nil, "gives each pod a new name"},
 		{"a Job", of("Job.batch/once", false, retain), nil, "gives each pod a new name"},
 		{"a Deployment, by the namespace", of("ReplicaSet.apps/web", true, nil), retain, " "},
+		{"the orphan of a set", kube.Meta{GeneratedName: true, Labels: texts{"statefulset.kubernetes.io/pod-name": "web-0"}}, retain, set + " Retain"},
+		{"an owner that controls nothing", of("ConfigMap/web", false, retain), nil, "could look up"},
+		{"an owner without a valid name", of(other+"/b", false, retain), nil, "could look up"},
 		{"no controller", of("", false, retain), nil, "has no controller"},
 		{"a launcher", kube.Meta{Launcher: &vmipam.Launcher{}, Annotations: retain}, nil, "runs a VM"},
 		{"a claim goes first", of(set, true, texts{"v1.multus-cni.io/default-network": `[{"ipam-claim-reference": "c"}]`}), retain, block.ClaimKind + "/c "},
@@ -76,5 +79,8 @@ func TestWhoMayBeDisplaced(t *testing.T) {
 		if err := mayDisplace(block.Owner{}, tt.pod, tt.node, tt.age); errors.Is(err, errStillUsed) != tt.waits {
 			t.Errorf("%+v: %v", tt, err)
 		}
+	}
+	if mayDisplace(block.Owner{Keeper: block.NewKeeper(block.ClaimKind, "c")}, gc.Absent, gc.Present, time.Hour) == nil {
+		t.Error("a pod that has long waited for a claim does not wait for the DEL: breaks INV-1")
 	}
 }

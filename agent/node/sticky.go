@@ -28,6 +28,9 @@ const delPatience = time.Minute
 // errStillUsed: an earlier pod or sandbox may still use a sticky address. The ADD may be repeated.
 var errStillUsed = errors.New("another pod may still use the address")
 
+// pin is the advice for a pod that stays on its nodes.
+const pin = `annotate the pod with ` + annotation.PinnedKey + `: "true" (inside its entry, if it has ` + annotation.NetworksKey + `)`
+
 // attachSticky returns the function that serves the ADD of a pod whose addresses have a keeper.
 func (s Surroundings) attachSticky(k Keeping, pod kube.Meta) attach {
 	return func(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, error) {
@@ -45,7 +48,7 @@ func (s Surroundings) attachSticky(k Keeping, pod kube.Meta) attach {
 		}
 		got, err := s.unrouted(errStillUsed, s.IPAM.Attach)(ctx, r)
 		if errors.Is(err, ipam.ErrCannotStay) {
-			err = fmt.Errorf("%w; or, if the pod never changes its node or zone, annotate it with %s: \"true\"", err, annotation.PinnedKey)
+			err = fmt.Errorf("%w; or, if the pod never changes its node or zone, %s", err, pin)
 		}
 		return got, err
 	}
@@ -58,6 +61,9 @@ func mayDisplace(other block.Owner, pod, node gc.Presence, age time.Duration) er
 	switch {
 	case pod != gc.Absent:
 		return fmt.Errorf("%w: pod %s on node %s has not ended; the runtime tries again", errStillUsed, other.PodName(), other.Node)
+	case node == gc.Present && other.Keeper.IsClaim(): // the pod that asks may be much older than the deletion
+		return fmt.Errorf("%w: node %s has not removed the sandbox of pod %s yet; the runtime tries again; if that sandbox's DEL is lost, the collector ends the wait after leakGracePeriod",
+			errStillUsed, other.Node, other.PodName())
 	case node == gc.Present && age < delPatience: // case K11
 		return fmt.Errorf("%w: node %s has not removed the sandbox of the earlier pod %s yet; the runtime tries again, and gets the address at most %d seconds after this pod's creation",
 			errStillUsed, other.Node, other.PodName(), delPatience/time.Second)
@@ -69,8 +75,8 @@ func mayDisplace(other block.Owner, pod, node gc.Presence, age time.Duration) er
 func (s Surroundings) outside(ctx context.Context, pod block.Owner, p pool.Pool) (string, error) {
 	node, err := s.Live.Outside(ctx, pod.Namespace, pod.Pod, p.Spec.NodeSelector)
 	if apierrors.IsForbidden(err) { // direct mode may not list nodes
-		err = fmt.Errorf("only the node agent can tell whether IP pool %s serves all nodes of a sticky pod; start the agent, or annotate the pod with %s: \"true\": %w",
-			p.Name, annotation.PinnedKey, err)
+		err = fmt.Errorf("only the node agent can tell whether IP pool %s serves all nodes of a sticky pod; start the agent, or %s: %w",
+			p.Name, pin, err)
 	}
 	return node, err
 }

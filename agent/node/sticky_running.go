@@ -7,11 +7,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"net/netip"
 	"slices"
 	"time"
 
 	"golang.org/x/time/rate"
 
+	"github.com/allod/allod/agent/ipamclaim"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/ipam"
@@ -41,8 +44,14 @@ func (a *Agent) keepRunning(ctx context.Context) error {
 	}
 }
 
+// mayAsk reports whether a running pod can have a keeper. The monitor of VMs serves launchers.
+func mayAsk(p kube.PodState) bool {
+	claims := slices.ContainsFunc(slices.Collect(maps.Keys(p.Annotations)), func(key string) bool { return ipamclaim.Mentioned(key, p.Annotations[key]) })
+	return alive(p) && p.Launcher == nil && (claims || unstable(p.Name, p.Meta) == "")
+}
+
 func (a *Agent) keepAll(ctx context.Context) error {
-	pods := slices.DeleteFunc(a.facts.Pods(), func(p kube.PodState) bool { return !alive(p) || unstable(p.Name, p.Meta) != "" })
+	pods := slices.DeleteFunc(a.facts.Pods(), func(p kube.PodState) bool { return !mayAsk(p) })
 	if len(pods) == 0 || a.backend.ready.isShut() {
 		return nil
 	}
@@ -56,15 +65,14 @@ func (a *Agent) keepAll(ctx context.Context) error {
 	held, err := a.lib.OwnHoldings(ctx, a.o.Name)
 	for _, h := range held {
 		i := slices.IndexFunc(pods, func(p kube.PodState) bool { return p.UID == h.Active.PodUID })
-		if i >= 0 && h.Type == block.Workload && !a.inFlight(h.Active.Attachment()) {
+		if i >= 0 && (h.Type == block.Workload || h.IsSticky()) && !a.inFlight(h.Active.Attachment()) {
 			err = errors.Join(err, a.keep(ctx, pods[i], h))
 		}
 	}
 	return err
 }
 
-// keep makes one address sticky, if its pod asks for it. A claim is left to the next ADD, which alone makes
-// sure that no other pod has the claim.
+// keep makes one address sticky if its pod asks for it, or records a changed controller or retention.
 func (a *Agent) keep(ctx context.Context, pod kube.PodState, h ipam.Holding) error {
 	ns, err := a.facts.Namespace(ctx, pod.Namespace)
 	if err != nil {
@@ -73,13 +81,18 @@ func (a *Agent) keep(ctx context.Context, pod kube.PodState, h ipam.Holding) err
 	o := h.Active
 	o.IfName = cmp.Or(o.IfName, FirstInterface) // an address from a pod's status has none recorded
 	k, faulty := KeepingOf(agentapi.Attachment(o.Attachment()), pod.Name, ns, pod.Meta)
-	if faulty != nil || k.Keeper == "" || k.Keeper.IsClaim() {
+	o.Keeper, o.Retention = k.Keeper, k.Retention
+	if faulty != nil || k.Keeper == "" || h.IsSticky() && (o == h.Active || o.StickyHandle() != h.Handle) {
 		return nil //nolint:nilerr // the next ADD reports a faulty annotation
 	}
-	if tied, err := a.mayBeTied(ctx, h); err != nil || tied && !k.Pinned {
-		return err
+	if !h.IsSticky() {
+		if tied, err := a.mayBeTied(ctx, h); err != nil || tied && !k.Pinned {
+			return err
+		}
+		if err := a.releaseRetained(ctx, o, h.Addr); err != nil {
+			return err
+		}
 	}
-	o.Keeper, o.Retention = k.Keeper, k.Retention
 	_, err = a.lib.SetOwner(ctx, h.Addr, block.OwnerUpdate{Type: new(block.Sticky), Handle: new(o.StickyHandle()), Active: &o},
 		block.OwnerPrecondition{Seq: h.Seq, Handle: h.Handle})
 	switch {
@@ -87,9 +100,23 @@ func (a *Agent) keep(ctx context.Context, pod kube.PodState, h ipam.Holding) err
 	case err != nil:
 		return fmt.Errorf("pod %s: %w", o.PodName(), err)
 	default:
-		a.log.InfoContext(ctx, "an address in use is sticky from now on", "addr", h.Addr, "namespace", o.Namespace, "pod", o.Pod)
+		a.log.InfoContext(ctx, "an address in use is sticky from now on", "addr", h.Addr, "namespace", o.Namespace, "pod", o.Pod, "retention", o.Retention)
 	}
 	return nil
+}
+
+// releaseRetained releases the retained addresses that addr replaces. Otherwise the next pod would get one
+// or the other, depending on its node.
+func (a *Agent) releaseRetained(ctx context.Context, o block.Owner, addr netip.Addr) error {
+	all, err := a.lib.StickyAddrs(ctx, o.StickyHandle())
+	var replaced []ipam.Release
+	for _, h := range all {
+		if h.Retained() && h.Active.Network == o.Network && (h.Active.IfName == o.IfName || o.Keeper.IsClaim()) && h.Addr.Is4() == addr.Is4() {
+			replaced = append(replaced, h.Release())
+		}
+	}
+	_, errRelease := a.lib.ReleaseIPs(ctx, replaced)
+	return errors.Join(err, errRelease)
 }
 
 // mayBeTied reports whether a setting may tie the address to some nodes. Only an ADD judges that, because it
@@ -101,4 +128,23 @@ func (a *Agent) mayBeTied(ctx context.Context, h ipam.Holding) (bool, error) {
 	return len(configs) > 0 && configs[0].Value.StrictAffinity || !slices.ContainsFunc(pools, func(e datastore.Entry[string, pool.Pool]) bool {
 		return e.Value.Spec.CIDR.Contains(h.Addr) && e.Value.Spec.NodeSelector == ""
 	}), errors.Join(errConfig, errPools)
+}
+
+// resume gives a retained address back to the sandbox that uses it. The store has lost that sandbox's ADD.
+// ok is false if the address is not retained for this pod or its claim.
+func (a *adopter) resume(ctx context.Context, u use) (ok bool, err error) {
+	found, err := a.ipam.Locate(ctx, u.addr)
+	if err != nil || len(found) == 0 || !found[0].Retained() {
+		return false, err
+	}
+	at, o := found[0], u.owner
+	o.IfName, o.Retention = cmp.Or(o.IfName, FirstInterface), at.Active.Retention
+	if !o.Keeper.IsClaim() && !at.Active.Keeper.IsClaim() {
+		o.Keeper = at.Active.Keeper
+	}
+	if o.StickyHandle() != at.Handle || o.Network != at.Active.Network {
+		return false, nil
+	}
+	_, err = a.ipam.SetOwner(ctx, u.addr, block.OwnerUpdate{Active: &o}, block.OwnerPrecondition{Seq: at.Seq, Handle: at.Handle})
+	return err == nil, err
 }

@@ -308,7 +308,7 @@ var kinds = map[Code]advice{
 	RetainedAddresses: {
 		severity: SeverityNotice,
 		why:      "the addresses are sticky: the next pod with the same name or claim gets them, and nobody else",
-		action:   "nothing. To free one, \"allod-agent release ADDRESS\"; to free all, delete NAME",
+		action:   "nothing. \"allod-agent who-has ADDRESS\" says how to free one. All are released when their keeper and its pods have been deleted for leakGracePeriod",
 		lasting:  true,
 	},
 	UnknownKeepers: {

@@ -74,7 +74,7 @@ func fate(l gc.Leak) string {
 	case l.Slot.IsSticky() && l.Reason == gc.InterfaceGone:
 		return "a later pod with this name runs without the address"
 	case l.Slot.IsSticky() && l.Reason != gc.OwnerHasAnother:
-		return owner + " is gone, and " + l.Slot.Active.KeeperName() + " is deleted or no longer wants the address"
+		return owner + " is gone, and " + l.Slot.Active.KeeperName() + " " + KeeperFate(l.Slot.Active)
 	case l.Reason == gc.InterfaceGone:
 		return owner + " runs without the address"
 	case l.Slot.Active.SharingKey != "":
@@ -91,4 +91,15 @@ func fate(l gc.Leak) string {
 		return owner + " has a newer address for interface " + l.Slot.Active.IfName
 	}
 	return owner + " is gone or has ended"
+}
+
+// KeeperFate says how the keeper of o can have given up its address.
+func KeeperFate(o block.Owner) string {
+	switch {
+	case o.Keeper.IsClaim():
+		return "is deleted or names another network"
+	case o.Retention == block.ReleaseWhenScaled:
+		return "is scaled down or deleted"
+	}
+	return "is deleted"
 }

@@ -22,9 +22,9 @@ import (
 // The known keys, in the order they are written: type, since (allocated),
 // released and last (cooling), then the active owner (net, pod as
 // namespace/name, uid, cid, if, node, vm, vmi, nodeuid, vmuid, migration, svc,
-// svcuid, sharing, keeper, retention, replaces), then the alternate owner with
-// "alt-" before each of those keys. Fields with other keys are kept verbatim,
-// after the known ones.
+// svcuid, sharing, keeper, retention, named, replaces), then the alternate owner
+// with "alt-" before each of those keys. Fields with other keys are kept
+// verbatim, after the known ones.
 
 const altPrefix = "alt-"
 
@@ -94,6 +94,7 @@ func (w *lineWriter) owner(prefix string, o Owner) {
 	w.field(prefix+"sharing", o.SharingKey)
 	w.field(prefix+"keeper", string(o.Keeper))
 	w.field(prefix+"retention", string(o.Retention))
+	w.field(prefix+"named", o.Named)
 	w.field(prefix+"replaces", o.Replaces)
 }
 
@@ -249,6 +250,8 @@ func ownerField(o *Owner, key string) (setter, bool) {
 		return text((*string)(&o.Keeper)), true
 	case "retention":
 		return text((*string)(&o.Retention)), true
+	case "named":
+		return text(&o.Named), true
 	case "replaces":
 		return text(&o.Replaces), true
 	}

@@ -55,6 +55,7 @@ type Owner struct {
 	SharingKey   string // instead of Service: the Services of Namespace with this key share the address
 	Keeper       Keeper // keeps a sticky address between two pods; for a VM its IPAMClaim
 	Retention    Retention
+	Named        string // the families whose pools or addresses the request of a sticky pod named: "IPv4,IPv6"
 	Replaces     string // sticky addresses that did not suit this pod, separated by commas; for people
 }
 

@@ -5,6 +5,7 @@ package sticky
 import (
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -78,6 +79,7 @@ var _ = Describe("An IPAMClaim", Ordered, func() {
 		refused(ctx, first, tryAgain, "the CRDs of k8s.cni.cncf.io are installed")
 		Expect(c.Server.ApplyFile(ctx, filepath.Join("testdata", "ipamclaims.yaml"))).To(Succeed())
 		refused(ctx, first, tryAgain, "IPAMClaim default/camera does not exist")
+		Expect(explain(ctx, "first")).To(ContainSubstring("net1 gets no address: IPAMClaim default/camera does not exist"))
 		createClaim(ctx, "camera", "lan")
 		Expect(first.Add(ctx)).To(Succeed())
 		status := func(pod string) string { return fmt.Sprintf("[%s/24] %s True SuccessfulAllocation", first.IPs[0], pod) }
@@ -86,7 +88,9 @@ var _ = Describe("An IPAMClaim", Ordered, func() {
 		second := claimant(ctx, "second", "camera", c.Nodes[1])
 		refused(ctx, second, tryAgain, "pod default/first on node node-a has not ended")
 		Expect(statusOf(ctx, "camera")).To(HavePrefix(status("first")))
+		Expect(explain(ctx, "second")).To(ContainSubstring("net1 waits for IPAMClaim default/camera, which pod default/first has"))
 		Expect(first.Delete(ctx)).To(Succeed())
+		Expect(c.run(ctx, "release", first.IPs[0].String())).To(containing("delete the claim", "--force"))
 		deleteClaim(ctx, "camera") // as a restore does
 		createClaim(ctx, "camera", "lan")
 		c.passesUntil(ctx, func(g Gomega) { g.Expect(statusOf(ctx, "camera")).To(HavePrefix(status(""))) })
@@ -128,6 +132,25 @@ var _ = Describe("An IPAMClaim", Ordered, func() {
 		c.awaitEmpty(ctx)
 	})
 
+	It("and a set keep the addresses of running pods when an older backup is restored", func(ctx SpecContext) {
+		n, s := c.Nodes[1], ownSet(ctx, "restored", ptp, "Retain")
+		s.start(ctx, 0, c.Nodes[0])
+		s.stop(ctx, 0)
+		createClaim(ctx, "new", "lan")
+		successor, claimed := sandbox(ctx, n, s.schedule(ctx, 0, n), ptp, "eth0"), claimant(ctx, "claimed", "new", n)
+		Expect(c.Server.Backup(ctx)).To(Succeed())
+		s.run(ctx, 0, successor)
+		Expect(claimed.Add(ctx)).To(Succeed())
+		Expect(c.Server.Restore(ctx)).To(Succeed())
+
+		Eventually(ctx, c.stored).Should(And(HaveLen(3), HaveEach(And(HaveField("Sticky", "used"), HaveField("Node", n.Name)))))
+		Eventually(ctx, func() []string { return hostRoutes(ctx, n) }).Should(ContainElement(successor.IPs[0].String()))
+		Expect(claimed.Delete(ctx)).To(Succeed())
+		deleteClaim(ctx, "new")
+		Expect(c.Collector.Start()).To(Succeed()) // it may have lost its lease
+		each(c.Nodes, func(n *lab.Node) { c.startAgent(ctx, n) })
+	})
+
 	It("says why it has no address (case K45)", func(ctx SpecContext) {
 		createClaim(ctx, "elsewhere", "other")
 		p := claimant(ctx, "wrong", "elsewhere", c.Nodes[0])
@@ -136,6 +159,7 @@ var _ = Describe("An IPAMClaim", Ordered, func() {
 		Expect(p.Use(onSegment("other", macvlan.Main), "net1")).To(Succeed())
 		refused(ctx, p, badConfig, "no IP pool")
 		Expect(statusOf(ctx, "elsewhere")).To(containing("False InvalidRequest", "no IP pool"))
+		Expect(explain(ctx, "wrong")).To(ContainSubstring("the last ADD for IPAMClaim default/elsewhere has failed"))
 		Expect(p.Delete(ctx)).To(Succeed())
 	})
 
@@ -190,8 +214,27 @@ var _ = Describe("An IPAMClaim", Ordered, func() {
 		vm.Annotations = made.Annotations
 		p = launcher(c.Nodes[0], must(vm.Start(ctx, "node-a")))
 		keeps(p)
+
+		By("restarting it with no claim, with another claim, and with the first again")
+		createClaim(ctx, "other", "lan")
+		for _, claim := range []string{"", "other", "db.storage"} {
+			dels(ctx, p)
+			Expect(vm.Stop(ctx)).To(Succeed())
+			vm.Annotations = maps.Clone(made.Annotations)
+			for key, value := range vm.Annotations {
+				vm.Annotations[key] = strings.Replace(value, "db.storage", claim, 1)
+			}
+			c.configure(ctx, patient)
+			if claim == "" {
+				c.startAgent(ctx, c.Nodes[0]) // nothing shows that a watch has delivered a change
+			}
+			p = launcher(c.Nodes[0], must(vm.Start(ctx, "node-a")))
+			Expect(p.Add(ctx)).To(Succeed())
+			Expect(p.IPs[0] == ips[0]).To(Equal(claim != "other"), "%v with the claim %q", p.IPs, claim)
+		}
 		dels(ctx, p)
 		Expect(vm.Delete(ctx)).To(Succeed())
+		deleteClaim(ctx, "other")
 
 		By("removing the finalizer")
 		must(claims().Patch(ctx, "db.storage", "application/merge-patch+json", []byte(`{"metadata": {"finalizers": null}}`), metav1.PatchOptions{}))

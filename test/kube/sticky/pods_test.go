@@ -51,7 +51,9 @@ var _ = Describe("A sticky pod", func() {
 			s.started(ctx, 0, p)
 			Expect(slices.Contains(published, addr)).To(Equal(n == abroad), "host routes when the ADD has answered: %v", published)
 			AddReportEntry("figures", fmt.Sprintf("ADD on %s: %v", n.Name, made))
-			return slices.DeleteFunc(made, func(call string) bool { return call == "GET pods" || call == "GET namespaces" })
+			return slices.DeleteFunc(made, func(call string) bool {
+				return slices.Contains([]string{"GET pods", "GET namespaces", "LIST servicecidrs"}, call) // the last is timed
+			})
 		}
 		Expect(cost(home)).To(Equal([]string{"PUT ipamblocks"}))
 		cost(abroad) // an agent reads its endpoint before its first write
@@ -69,7 +71,7 @@ var _ = Describe("A sticky pod", func() {
 		each(ten[1:3], func(i int) { s.stop(ctx, i) })
 		s.judge(ctx)
 		Expect(c.run(ctx, "who-has", retained)).To(containing("retained", "StatefulSet default/shrink keeps it", "allod-agent release "+retained))
-		Expect(c.run(ctx, "who-has", leaked)).To(containing("leaked", "no longer wants the address"))
+		Expect(c.run(ctx, "who-has", leaked)).To(containing("leaked", "is scaled down or deleted"))
 		Expect(c.run(ctx, "show", "--addresses")).To(containing(" retained ", " leaked ", "used, StatefulSet default/shrink"))
 		Expect(c.run(ctx, "check")).To(containing("LeakedAddress: address "+leaked, "RetainedAddresses", "0 problems"))
 		Expect(c.run(ctx, "release", inUse)).To(ContainSubstring("its pod exists"))
@@ -77,6 +79,15 @@ var _ = Describe("A sticky pod", func() {
 		c.configure(ctx, hasty)
 		delete(s.first, 2)
 		c.passesUntil(ctx, func(g Gomega) { s.judgeOnce(ctx, g) })
+
+		c.configure(ctx, patient)
+		deletePod(ctx, s.podName(0))
+		Expect(c.run(ctx, "who-has", inUse)).To(containing("allocated", "has had no DEL"))
+		Expect(c.run(ctx, "release", inUse)).To(containing("may still run", "--force"))
+		next := s.schedule(ctx, 0, c.Nodes[0])
+		Expect(explain(ctx, next.Name)).To(ContainSubstring("at most 60 seconds"))
+		dels(ctx, s.lose(0))
+		s.run(ctx, 0, sandbox(ctx, c.Nodes[0], next, s.network, "eth0"))
 
 		waiting := s.schedule(ctx, 1, c.Nodes[0])
 		Expect(c.run(ctx, "release", retained)).To(ContainSubstring("a new pod with this name waits for it"))
@@ -97,7 +108,7 @@ var _ = Describe("A sticky pod", func() {
 			return old
 		}
 		s.start(ctx, 0, c.Nodes[0])
-		Expect(explain(ctx, "change-0")).To(containing("StatefulSet default/change keeps", "they are new"))
+		Expect(explain(ctx, "change-0")).To(containing("StatefulSet default/change keeps", "the first to have them"))
 
 		old := again(map[string]string{stickyKey: " retain\r\n", "ipam.allod.io/ipv4pools": `["blue"]`})
 		Expect(explain(ctx, "change-0")).To(containing("did not get its earlier address "+old, "IP pool v4"))
@@ -132,6 +143,8 @@ var _ = Describe("A sticky pod", func() {
 			each(c.Nodes, func(n *lab.Node) { c.startAgent(ctx, n) }) // nothing shows that a watch has delivered a change
 		})
 		Eventually(ctx, c.stored).Should(HaveEach(Or(HaveField("Sticky", "used"), And(HaveField("Pod", "bare"), HaveField("Type", "workload")))))
+		annotate(ctx, `"Release"`)
+		Eventually(ctx, func() string { return c.run(ctx, "show", "--addresses", "-o", "json") }).Should(ContainSubstring(`"retention": "Release"`))
 		Expect(explain(ctx, "bare")).To(containing("has no effect", "no controller"))
 		Expect(bare.Delete(ctx)).To(Succeed())
 		s.stop(ctx, 0)

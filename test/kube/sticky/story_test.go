@@ -56,7 +56,7 @@ var _ = Describe("Sets of 10 on 3 nodes, under ptp, bridge and macvlan", Ordered
 		}
 		c.configure(ctx, patient)
 		judge(ctx)
-		Expect(c.run(ctx, "check")).To(containing("0 problems", "RetainedAddresses: StatefulSet default/ptp", "no pod has (20)", "allod-agent release"))
+		Expect(c.run(ctx, "check")).To(containing("0 problems", "RetainedAddresses: StatefulSet default/ptp", "no pod has (20)", "how to free one"))
 
 		each(sets, func(s *set) { s.scale(ctx, 10) })
 		spread(ctx, 1)
@@ -147,18 +147,21 @@ var _ = Describe("Sets of 10 on 3 nodes, under ptp, bridge and macvlan", Ordered
 	})
 
 	It("leave nothing behind after the grace period, also without a DEL, and begin anew (case K19)", func(ctx SpecContext) {
-		each(sets, func(s *set) {
-			forgotten := s.lose(9)
-			deletePod(ctx, forgotten.Name)
-			Expect(forgotten.Run(ctx, "ip link delete eth0")).Error().NotTo(HaveOccurred())
+		var forgotten []*lab.Pod
+		for _, s := range sets {
+			p := s.lose(9)
+			deletePod(ctx, p.Name)
+			must(p.Run(ctx, "ip link delete eth0"))
+			forgotten = append(forgotten, p)
 			s.end(ctx)
 			clear(s.first)
-		})
-		c.awaitEmpty(ctx)
+		}
+		Expect(calls(c.Collector, func() { c.awaitEmpty(ctx) })).To(ContainElement("GET statefulsets"), "a live read confirms each release")
 		each(sets, func(s *set) {
 			s.create(ctx, 2)
 			each(ten[:2], func(i int) { s.start(ctx, i, c.Nodes[i]) })
 		})
+		each(forgotten, func(p *lab.Pod) { dels(ctx, p) })
 		judge(ctx)
 		each(sets, func(s *set) { s.end(ctx) })
 		c.awaitEmpty(ctx)
