@@ -63,6 +63,9 @@ export ALLOD_KERNEL := $(TOOLS)/kernel-$(firstword $(shell cksum test/kernel/fet
 VM := $(TOOLS)/vm
 # test/kube/whereabouts and test/bench run this plugin.
 export WHEREABOUTS := $(TOOLS)/whereabouts-$(WHERE_VER)/bin/whereabouts
+# test/kube/upgrade starts from the released version: its manifests, and its programs in bin.
+RELEASED := 791aff3
+export ALLOD_RELEASED := $(TOOLS)/allod-$(RELEASED)
 LINT     := $(TOOLS)/golangci-lint-$(LINT_VER)/bin/golangci-lint
 FUMPT    := $(TOOLS)/gofumpt-$(FUMPT_VER)/bin/gofumpt
 CRDGEN   := $(TOOLS)/controller-gen-$(CRDGEN_VER)/bin/controller-gen
@@ -88,13 +91,13 @@ ROUNDS   ?= 10
 WRITES   ?= 100
 SOAK     ?= 60s
 # Packages whose tests make network namespaces, those that start an API server, and every
-# other one but test/arch. The one that starts a kubelet is in none of them, nor are those
-# that need the virtual machine.
+# other one but test/arch. The packages that need a kubelet, the released version or the
+# virtual machine are in none of them.
 KERNEL_PKGS = $$(go list ./test/kernel/... | grep -v '/vm$$')
-HOST_PKGS   = go list ./... | grep -v -P '/kubelet$$|/test/kernel/(?!vm$$)'
+HOST_PKGS   = go list ./... | grep -v -P '/kubelet$$|/upgrade$$|/test/kernel/(?!vm$$)'
 NETNS_PKGS := ./test/netns/... ./test/fixture/... ./test/cri/...
 # The longest packages start first, so that no core is idle at the end.
-KUBE_PKGS   = $(addprefix ./test/kube/,movein node network whereabouts ctl sticky) $$(go list ./test/kube/... ./test/bench/... | grep -v '/kubelet$$')
+KUBE_PKGS   = $(addprefix ./test/kube/,movein node network whereabouts ctl sticky) $$(go list ./test/kube/... ./test/bench/... | grep -v -E '/(kubelet|upgrade)$$')
 UNIT_PKGS   = $$($(HOST_PKGS) | grep -v -x -F -f <(go list $(NETNS_PKGS) $(KUBE_PKGS) ./test/arch))
 
 # One lost download must not end a run.
@@ -262,6 +265,12 @@ kubelet-test: build cni-plugins etcd kube-apiserver kubectl kubelet containerd f
 	$(call need,runc --version,runc)
 	@$(TIER) -name kubelet -timeout 60m $(SELECT) ./test/kube/kubelet
 
+.PHONY: upgrade-test
+upgrade-test: build released cni-plugins etcd kube-apiserver kubectl ## from the released version to this one and back, under load; RUN=regexp selects (root)
+	$(need-cc)
+	$(need-net)
+	@$(TIER) -name upgrade -timeout 60m -count=1 $(SELECT) ./test/kube/upgrade
+
 .PHONY: hammer
 hammer: build etcd kube-apiserver ## 300 nodes of 30 pods come and go beside two collectors, the leading one killed twice (root)
 	go test ./test/kube/collector -run '^TestHammer$$' -count=1 -v -timeout 0 -hammer.nodes=300 -hammer.pods=30
@@ -292,7 +301,7 @@ nightly: verify lint build cni-plugins kube-apiserver kubectl kube-proxy etcd me
 	$(TIER) -name rapid -timeout 60m $$pkgs -rapid.checks=$(CHECKS)
 	@$(MAKE) --no-print-directory soak SOAK=10m
 	@$(MAKE) --no-print-directory hammer hammer-services hammer-flannel hammer-whereabouts
-	@$(MAKE) --no-print-directory kubelet-test
+	@$(MAKE) --no-print-directory kubelet-test upgrade-test
 	@$(MAKE) --no-print-directory fuzz FUZZTIME=5m
 
 ##@ Tools (each built once)
@@ -333,6 +342,9 @@ promrules: $(PROMRULES) ## evaluates alerts with the engine of Prometheus, 1 min
 .PHONY: whereabouts
 whereabouts: $(WHEREABOUTS) ## the IPAM plugin from which the tests move, and with which `make bench` compares ours, 2 min
 
+.PHONY: released
+released: $(ALLOD_RELEASED)/bin/allod-agent ## manifests and programs of the released version, from the history of this repository, 1 min
+
 .PHONY: kernel
 kernel: $(ALLOD_KERNEL)/vmlinuz ## Debian's cloud kernel for `make test-kernel`, a download of 30 MB
 
@@ -345,6 +357,12 @@ vm: kernel ## .tools/vm, which runs a program in that kernel
 $(ALLOD_KERNEL)/vmlinuz:
 	$(call need,PATH=$$PATH:/usr/sbin:/sbin hash depmod,kmod)
 	test/kernel/fetch.sh $(@D) </dev/null
+
+$(ALLOD_RELEASED)/bin/allod-agent:
+	@git cat-file -e $(RELEASED) 2>/dev/null || { echo "this clone lacks the commit $(RELEASED): run 'git fetch --unshallow'" >&2; exit 1; }
+	@mkdir -p $(TOOLS) && src=$$(mktemp -d $(ALLOD_RELEASED).XXXXXX) && trap 'rm -rf "$$src"' EXIT && \
+	  git archive $(RELEASED) | tar -x -C $$src && $(MAKE) --no-print-directory -C $$src build BIN=bin VERSION=$(RELEASED) && \
+	  rm -rf $(ALLOD_RELEASED) && mv $$src $(ALLOD_RELEASED)
 
 $(CNI_BIN)/%:
 	$(call build-once,-C test/tools/cniplugins,$(filter %/$*,$(CNI_PKGS)),-X $(CNI_MOD)/pkg/utils/buildversion.BuildVersion=$(CNI_VER))
