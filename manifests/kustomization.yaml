@@ -12,6 +12,7 @@ resources:
 - crds/ipam.allod.io_tunnelendpoints.yaml
 - rbac/agent.yaml
 - rbac/collector.yaml
+- rbac/fence.yaml
 - rbac/node.yaml
 - rbac/operator.yaml
 - daemonset.yaml

@@ -11,11 +11,13 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/client-go/dynamic"
 )
 
 // stored is a block in one form on the API server.
 type stored struct {
 	form
+	writer dynamic.Interface
 	object *unstructured.Unstructured
 	made   int             // number of writes so far
 	cpu    []time.Duration // of the API server for one write, one value a round
@@ -34,7 +36,7 @@ func store(t *testing.T, f form) *stored {
 			t.Error(err)
 		}
 	})
-	return &stored{form: f, object: o}
+	return &stored{form: f, writer: api, object: o}
 }
 
 // round writes the block n times and returns the API server's CPU for one write.
@@ -54,7 +56,7 @@ func (s *stored) round(t *testing.T, n int) time.Duration {
 	for _, o := range next {
 		o.SetUID(s.object.GetUID())
 		o.SetResourceVersion(s.object.GetResourceVersion())
-		got, err := api.Resource(s.resource).Update(t.Context(), o, metav1.UpdateOptions{})
+		got, err := s.writer.Resource(s.resource).Update(t.Context(), o, metav1.UpdateOptions{})
 		if err != nil {
 			t.Fatalf("%s: %v", s.name, err)
 		}
@@ -64,6 +66,19 @@ func (s *stored) round(t *testing.T, n int) time.Duration {
 		s.object = got
 	}
 	return (cpuTime(t) - before) / time.Duration(n)
+}
+
+// inTurn measures the writes of all blocks, round by round.
+func inTurn(t *testing.T, all []*stored) {
+	t.Helper()
+	for _, s := range all { // the first writes of a kind cost more, because the server compiles its schema
+		s.round(t, 10)
+	}
+	for range *rounds {
+		for _, s := range all {
+			s.cpu = append(s.cpu, s.round(t, *writes))
+		}
+	}
 }
 
 func cpuTime(t *testing.T) time.Duration {
@@ -93,14 +108,7 @@ func TestBlockWriteCPU(t *testing.T) {
 	for _, f := range forms() {
 		all = append(all, store(t, f))
 	}
-	for _, s := range all { // the first writes of a kind cost more, because the server compiles its schema
-		s.round(t, 10)
-	}
-	for range *rounds {
-		for _, s := range all {
-			s.cpu = append(s.cpu, s.round(t, *writes))
-		}
-	}
+	inTurn(t, all)
 	for _, s := range all {
 		t.Attr("figures", fmt.Sprintf("API server CPU for one write of a /26, %s: median %s (%s to %s) over %d rounds of %d, %d bytes",
 			s.name, milliseconds(median(s.cpu)), milliseconds(slices.Min(s.cpu)), milliseconds(slices.Max(s.cpu)), *rounds, *writes, s.bytes))

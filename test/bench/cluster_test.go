@@ -4,7 +4,6 @@ package bench
 
 import (
 	"fmt"
-	"net/netip"
 	"testing"
 
 	"golang.org/x/sync/errgroup"
@@ -98,9 +97,7 @@ func (c *cluster) others(nodes int) error {
 	var g errgroup.Group
 	g.SetLimit(16)
 	for i := range nodes {
-		n := i << 6
-		cidr := netip.PrefixFrom(netip.AddrFrom4([4]byte{10, byte(n >> 16), byte(n >> 8), byte(n)}), 26)
-		key := datastore.AffinityKey{Owner: block.Host(fmt.Sprintf("node-%04d.example.internal", i)), CIDR: cidr}
+		key := datastore.AffinityKey{Owner: block.Host(fmt.Sprintf("node-%04d.example.internal", i)), CIDR: nthBlock(i)}
 		g.Go(func() error {
 			_, err := c.store.Affinities.Create(c.Context(), key,
 				datastore.Affinity{State: datastore.Confirmed, Pool: "cluster", BlockSeq: uint64(1796119320000000000 + i)})

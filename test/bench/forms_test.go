@@ -124,6 +124,9 @@ func nestedForm(b block.Block) (*unstructured.Unstructured, error) {
 	return o, unstructured.SetNestedSlice(o.Object, slots, "spec", "slots")
 }
 
+// blockOwner is the node of all forms and their pods.
+const blockOwner = "node-a.example.internal"
+
 var epoch = time.Date(2026, 12, 1, 10, 0, 0, 0, time.UTC)
 
 // pod returns the request of a pod with names of ordinary length.
@@ -133,7 +136,7 @@ func pod(n int) block.Request {
 		N: 1, Handle: block.HandleID("k8s-pod-network." + cid), Type: block.Workload, Now: epoch.Add(time.Duration(n) * time.Second),
 		Owner: block.Owner{
 			Network: "k8s-pod-network", Namespace: "shop", Pod: "web-7d4b9c6f5d-" + strconv.Itoa(10000+n),
-			PodUID: fmt.Sprintf("95f1c7a2-0d0b-4c1e-9b55-%012d", n), ContainerID: cid, IfName: "eth0", Node: "node-a.example.internal",
+			PodUID: fmt.Sprintf("95f1c7a2-0d0b-4c1e-9b55-%012d", n), ContainerID: cid, IfName: "eth0", Node: blockOwner,
 		},
 	}
 }
@@ -142,7 +145,7 @@ func pod(n int) block.Request {
 // pod; each version of an empty block has another sequence.
 func (f form) version(t *testing.T, n int) *unstructured.Unstructured {
 	t.Helper()
-	b, err := block.New(netip.MustParsePrefix(f.cidr), block.Host("node-a.example.internal"), 1, epoch)
+	b, err := block.New(netip.MustParsePrefix(f.cidr), block.Host(blockOwner), 1, epoch)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -55,7 +55,7 @@ func TestNode(t *testing.T) {
 	found.far(t, &many)
 	found.scarce(t, agent, late)
 	found.starts(t, rivals)
-	found.add(fmt.Sprintf("RssAnon of an idle agent, %d nodes", size.nodes), memory(t, idle.agent.PID()), 40, " MiB")
+	found.add(fmt.Sprintf("RssAnon of an idle agent, %d nodes", size.nodes), memory(t, idle.agent.PID(), rssAnon), 40, " MiB")
 	found.print(t)
 }
 

@@ -57,18 +57,22 @@ func (found *budgets) starts(t *testing.T, rivals []*contender) {
 
 func ratio(a, b time.Duration) float64 { return float64(a) / float64(b) }
 
-var rssAnon = regexp.MustCompile(`RssAnon:\s+(\d+) kB`)
+// The measures of memory in a process's status.
+const (
+	rssAnon = "RssAnon" // without the pages of the program's file
+	peakRSS = "VmHWM"   // with these pages, and the most so far
+)
 
-// memory returns the anonymous memory of a process in MiB.
-func memory(t *testing.T, pid int) float64 {
+// memory returns a measure of a process in MiB.
+func memory(t *testing.T, pid int, measure string) float64 {
 	t.Helper()
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := rssAnon.FindSubmatch(text)
+	m := regexp.MustCompile(measure + `:\s+(\d+) kB`).FindSubmatch(text)
 	if m == nil {
-		t.Fatalf("no RssAnon in %s", text)
+		t.Fatalf("no %s in %s", measure, text)
 	}
 	kB, err := strconv.Atoi(string(m[1]))
 	if err != nil {

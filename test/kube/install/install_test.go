@@ -219,7 +219,9 @@ func TestCredential(t *testing.T) {
 		{"the agent", agent, "default", "allod-node", false},
 		{"the node", client, "kube-system", "allod-node", false},
 	} {
-		_, err := tt.client.CoreV1().ServiceAccounts(tt.namespace).CreateToken(ctx, tt.name, &authenticationv1.TokenRequest{}, metav1.CreateOptions{})
+		_, err := tt.client.CoreV1().ServiceAccounts(tt.namespace).CreateToken(ctx, tt.name, &authenticationv1.TokenRequest{
+			Spec: authenticationv1.TokenRequestSpec{BoundObjectRef: &authenticationv1.BoundObjectReference{APIVersion: "v1", Kind: "Node", Name: n.name}},
+		}, metav1.CreateOptions{})
 		if tt.allowed && err != nil || !tt.allowed && !apierrors.IsForbidden(err) {
 			t.Errorf("%s asks for a token of %s/%s: %v", tt.who, tt.namespace, tt.name, err)
 		}

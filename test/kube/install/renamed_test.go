@@ -104,6 +104,13 @@ func TestOwnNamespaceAndNames(t *testing.T) {
 	if got := own.Status.UserInfo.Username; got != "system:serviceaccount:lab:a-allod-node-z" {
 		t.Errorf("direct mode is %s", got)
 	}
+	binding, err := core.AdmissionregistrationV1().ValidatingAdmissionPolicyBindings().Get(t.Context(), "a-allod-fence-z", metav1.GetOptions{})
+	if must(t, err); binding.Spec.PolicyName != binding.Name {
+		t.Errorf("the binding names the policy %s, which this installation lacks", binding.Spec.PolicyName)
+	}
+	direct, err := server.NodeToken(t.Context(), "lab", "a-allod-node-z", n.name)
+	must(t, err)
+	must(t, server.AwaitFence(t.Context(), direct))
 	n.admin("kind: IPPool\nmetadata: {name: site}\nspec: {cidr: 10.90.0.0/24, gateway: 10.90.0.1}\n")
 	n.agent(n.awaitReadyFile)
 	s := n.workload("site")

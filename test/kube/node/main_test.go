@@ -49,13 +49,13 @@ func prepare(m *testing.M) (code int, err error) {
 	}), nil
 }
 
-// install applies the objects of a cluster with Allod: the kinds, and the nodes' account.
+// install applies the objects of a cluster with Allod: the kinds, the nodes' accounts and their fence.
 func install(ctx context.Context, s *apiserver.Server) error {
 	files, err := filepath.Glob(filepath.Join(moduleRoot, "manifests", "crds", "*.yaml"))
 	if err != nil {
 		return err
 	}
-	return s.ApplyFile(ctx, append(files, rbacFile(), agentRBACFile())...)
+	return s.ApplyFile(ctx, append(files, rbacFile(), agentRBACFile(), filepath.Join(moduleRoot, "manifests", "rbac", "fence.yaml"))...)
 }
 
 func agentRBACFile() string { return filepath.Join(moduleRoot, "manifests", "rbac", "agent.yaml") }

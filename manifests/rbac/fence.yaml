@@ -1,0 +1,150 @@
+# The fence: a node writes only its own records. RBAC cannot say that, because all nodes share two accounts. The policy
+# takes the node's name from the token. docs/security.md lists what the fence prevents, and what it does not.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: allod-fence
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - apiGroups: [ipam.allod.io]
+      apiVersions: ["*"]
+      operations: [CREATE, UPDATE, DELETE]
+      resources: [blockaffinities, ipamblocks, ipamhandles, tunnelendpoints]
+    - apiGroups: [""]
+      apiVersions: [v1]
+      operations: [CREATE]
+      resources: [serviceaccounts/token]
+  matchConditions:
+  # Kustomize cannot rename inside an expression, so any namespace, prefix and suffix count.
+  - name: account-of-the-nodes
+    expression: request.userInfo.username.matches('^system:serviceaccount:[^:]+:.*allod-(agent|node)')
+  # Only an administrator can make a token without a node: see the rule for tokens.
+  - name: token-of-one-node
+    expression: has(request.userInfo.extra) && 'authentication.kubernetes.io/node-name' in request.userInfo.extra
+
+  # The API server computes a variable when a rule first uses it.
+  variables:
+  - name: node
+    expression: request.userInfo.extra['authentication.kubernetes.io/node-name'][0]
+  - name: resource
+    expression: request.resource.resource
+  - name: subject                             # the object that is written or deleted
+    expression: "dyn(object != null ? object : oldObject)"
+  - name: refusal
+    expression: "'node ' + variables.node + ' may not '"
+
+  # A block has a line for each slot: ordinal, state, handle, sequence, and key=value fields (ipam/block/line.go).
+  - name: writesBlock
+    expression: variables.resource == 'ipamblocks'
+  - name: linesBefore
+    expression: dyn(oldObject).?spec.?slots.orValue([])
+  - name: linesAfter
+    expression: dyn(object).?spec.?slots.orValue([])
+  # Only the lines that differ are taken apart, so that a full block costs little more than an empty one.
+  - name: removed
+    expression: variables.linesBefore.filter(line, !(line in variables.linesAfter)).map(line, line.split(' '))
+  - name: added
+    expression: variables.linesAfter.filter(line, !(line in variables.linesBefore)).map(line, line.split(' '))
+  - name: removedOrdinals
+    expression: variables.removed.map(words, words[0])
+  - name: addedOrdinals
+    expression: variables.added.map(words, words[0])
+  - name: ordinals
+    expression: variables.linesAfter.map(line, line.split(' ', 2)[0])
+  # Each changed slot, as it was and as it is now. A free slot has no words.
+  - name: changes
+    expression: >-
+      variables.removed.map(was, {'ordinal': [was[0]], 'was': was, 'now':
+        was[0] in variables.addedOrdinals ? variables.added[variables.addedOrdinals.indexOf(was[0])] : []}) +
+      variables.added.filter(now, !(now[0] in variables.removedOrdinals)).map(now, {'ordinal': [now[0]], 'was': [], 'now': now})
+  - name: ownFields
+    expression: "['node=' + variables.node, 'alt-node=' + variables.node]"
+  - name: ownAffinity
+    expression: "'host:' + variables.node"
+  - name: affinityBefore
+    expression: string(dyn(oldObject).?spec.?affinity.orValue(''))
+  - name: affinityAfter
+    expression: string(dyn(object).?spec.?affinity.orValue(''))
+
+  # The slots of others that the write changes. These slots are not others':
+  # - free and cooling slots, and the node's own;
+  # - addresses that follow a pod from node to node: those of VMs and their launchers, and sticky ones;
+  # - the ordinals that the last owner of a block had reserved.
+  # Another version of Allod may write the same fields in another order, which is no change.
+  - name: taken
+    expression: >-
+      variables.changes.filter(slot, size(slot.was) > 0 && !(
+        size(slot.was) > 1 && slot.was[1] == 'cooling' ||
+        sets.intersects(variables.ownFields, slot.was) ||
+        'type=vm' in slot.was || 'type=sticky' in slot.was ||
+        'type=windowsReserved' in slot.was && variables.affinityAfter != variables.affinityBefore ||
+        slot.was.exists(word, word.startsWith('pod=') && word.contains('/virt-launcher-')) ||
+        size(slot.was) == size(slot.now) && size(slot.was) > 3 && [1, 2, 3].all(i, slot.was[i] == slot.now[i]) &&
+          sets.contains(slot.now, slot.was)))
+  # The allocations that name another node or a Service, and did not before. A migration swaps node and alt-node.
+  - name: forged
+    expression: >-
+      variables.changes.filter(slot, size(slot.now) > 1 && slot.now[1] != 'cooling' && slot.now.exists(word,
+        word.split('=', 2)[0] in ['node', 'alt-node', 'svcuid', 'sharing'] && !(word in variables.ownFields) &&
+        !(size(slot.was) > 1 && slot.was[1] != 'cooling' &&
+          sets.intersects([word, 'alt-' + word, word.replace('alt-', '', 1)], slot.was))))
+
+  validations:
+  - expression: variables.resource != 'serviceaccounts' || dyn(object).spec.?boundObjectRef.?kind.orValue('') == 'Node' && dyn(object).spec.boundObjectRef.?name.orValue('') == variables.node
+    messageExpression: variables.refusal + 'make a token that is not bound to its own Node object'
+    reason: Forbidden
+  - expression: variables.resource != 'tunnelendpoints' || variables.subject.metadata.name == variables.node
+    messageExpression: variables.refusal + 'write the TunnelEndpoint of node ' + variables.subject.metadata.name
+    reason: Forbidden
+  - expression: variables.resource != 'blockaffinities' || variables.subject.spec.name == variables.node && variables.subject.spec.?type.orValue('') != 'virtual'
+    messageExpression: variables.refusal + 'write an affinity of ' + variables.subject.spec.name
+    reason: Forbidden
+  - expression: variables.resource != 'ipamhandles' || !variables.subject.spec.handle.matches('^lb-[0-9a-f]{64}$')
+    messageExpression: variables.refusal + 'write the IPAMHandle of a Service'
+    reason: Forbidden
+  # Kubernetes deletes an object whose owner does not exist, and a finalizer keeps the collector from deleting one.
+  - expression: >-
+      !(variables.resource in ['ipamblocks', 'ipamhandles']) ||
+      dyn(object).?metadata.?ownerReferences.orValue([]) == dyn(oldObject).?metadata.?ownerReferences.orValue([]) &&
+      dyn(object).?metadata.?finalizers.orValue([]) == dyn(oldObject).?metadata.?finalizers.orValue([])
+    messageExpression: variables.refusal + 'change the owner references or finalizers of a record that nodes share'
+    reason: Forbidden
+
+  # A node claims a block without an owner, takes over an empty block of another node, and gives up its own.
+  - expression: >-
+      !variables.writesBlock ||
+      variables.affinityAfter in [variables.affinityBefore, 'host:' + variables.affinityBefore] ||
+      variables.affinityBefore == variables.ownAffinity && variables.affinityAfter == '' ||
+      variables.affinityAfter == variables.ownAffinity && (variables.affinityBefore == '' ||
+        variables.affinityBefore.startsWith('host:') &&
+        variables.linesBefore.all(line, line.matches('^[0-9]+ cooling ') || line.contains(' type=windowsReserved')))
+    messageExpression: >-
+      variables.refusal + 'change the affinity of this block from "' + variables.affinityBefore + '" to "' + variables.affinityAfter + '"'
+    reason: Forbidden
+  - expression: "!variables.writesBlock || size(variables.taken) == 0"
+    messageExpression: variables.refusal + 'change slot ' + variables.taken[0].ordinal[0] + ', which is not its own'
+    reason: Forbidden
+  - expression: "!variables.writesBlock || size(variables.forged) == 0"
+    messageExpression: variables.refusal + 'give slot ' + variables.forged[0].ordinal[0] + ' to another node or to a Service'
+    reason: Forbidden
+  # Nobody can read a slot that has two lines. The first half finds a copy of a line, the second a new line.
+  - expression: >-
+      !variables.writesBlock ||
+      size(variables.linesAfter) - size(variables.added) == size(variables.linesBefore) - size(variables.removed) &&
+      variables.addedOrdinals.all(ordinal, variables.ordinals.indexOf(ordinal) == variables.ordinals.lastIndexOf(ordinal))
+    messageExpression: variables.refusal + 'write a second line for a slot'
+    reason: Forbidden
+  # No version writes a block of a newer format than its own.
+  - expression: "!variables.writesBlock || dyn(object).spec.format == 1"
+    messageExpression: variables.refusal + 'write a block of another format than 1; after an upgrade, apply the new manifests'
+    reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: allod-fence
+spec:
+  policyName: allod-fence
+  validationActions: [Deny]
