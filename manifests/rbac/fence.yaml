@@ -32,8 +32,6 @@ spec:
     expression: request.resource.resource
   - name: subject                             # the object that is written or deleted
     expression: "dyn(object != null ? object : oldObject)"
-  - name: refusal
-    expression: "'node ' + variables.node + ' may not '"
 
   # A block has a line for each slot: ordinal, state, handle, sequence, and key=value fields (ipam/block/line.go).
   - name: writesBlock
@@ -51,14 +49,14 @@ spec:
     expression: variables.removed.map(words, words[0])
   - name: addedOrdinals
     expression: variables.added.map(words, words[0])
-  - name: ordinals
-    expression: variables.linesAfter.map(line, line.split(' ', 2)[0])
+  - name: ordinals                            # of all lines, each after a line break; a loop would be slower
+    expression: ('\n' + variables.linesAfter.join('\n')).findAll('\n[0-9]+')
   # Each changed slot, as it was and as it is now. A free slot has no words.
   - name: changes
     expression: >-
-      variables.removed.map(was, {'ordinal': [was[0]], 'was': was, 'now':
+      variables.removed.map(was, {'was': was, 'now':
         was[0] in variables.addedOrdinals ? variables.added[variables.addedOrdinals.indexOf(was[0])] : []}) +
-      variables.added.filter(now, !(now[0] in variables.removedOrdinals)).map(now, {'ordinal': [now[0]], 'was': [], 'now': now})
+      variables.added.filter(now, !(now[0] in variables.removedOrdinals)).map(now, {'was': [], 'now': now})
   - name: ownFields
     expression: "['node=' + variables.node, 'alt-node=' + variables.node]"
   - name: ownAffinity
@@ -68,48 +66,26 @@ spec:
   - name: affinityAfter
     expression: string(dyn(object).?spec.?affinity.orValue(''))
 
-  # The slots of others that the write changes. These slots are not others':
-  # - free and cooling slots, and the node's own;
-  # - addresses that follow a pod from node to node: those of VMs and their launchers, and sticky ones;
-  # - the ordinals that the last owner of a block had reserved.
-  # Another version of Allod may write the same fields in another order, which is no change.
-  - name: taken
-    expression: >-
-      variables.changes.filter(slot, size(slot.was) > 0 && !(
-        size(slot.was) > 1 && slot.was[1] == 'cooling' ||
-        sets.intersects(variables.ownFields, slot.was) ||
-        'type=vm' in slot.was || 'type=sticky' in slot.was ||
-        'type=windowsReserved' in slot.was && variables.affinityAfter != variables.affinityBefore ||
-        slot.was.exists(word, word.startsWith('pod=') && word.contains('/virt-launcher-')) ||
-        size(slot.was) == size(slot.now) && size(slot.was) > 3 && [1, 2, 3].all(i, slot.was[i] == slot.now[i]) &&
-          sets.contains(slot.now, slot.was)))
-  # The allocations that name another node or a Service, and did not before. A migration swaps node and alt-node.
-  - name: forged
-    expression: >-
-      variables.changes.filter(slot, size(slot.now) > 1 && slot.now[1] != 'cooling' && slot.now.exists(word,
-        word.split('=', 2)[0] in ['node', 'alt-node', 'svcuid', 'sharing'] && !(word in variables.ownFields) &&
-        !(size(slot.was) > 1 && slot.was[1] != 'cooling' &&
-          sets.intersects([word, 'alt-' + word, word.replace('alt-', '', 1)], slot.was))))
-
+  # The messages are constant. The API server would compute a messageExpression and its variables for every write.
   validations:
   - expression: variables.resource != 'serviceaccounts' || dyn(object).spec.?boundObjectRef.?kind.orValue('') == 'Node' && dyn(object).spec.boundObjectRef.?name.orValue('') == variables.node
-    messageExpression: variables.refusal + 'make a token that is not bound to its own Node object'
+    message: a node may not make a token that is not bound to its own Node object
     reason: Forbidden
   - expression: variables.resource != 'tunnelendpoints' || variables.subject.metadata.name == variables.node
-    messageExpression: variables.refusal + 'write the TunnelEndpoint of node ' + variables.subject.metadata.name
+    message: a node may not write the TunnelEndpoint of another node
     reason: Forbidden
   - expression: variables.resource != 'blockaffinities' || variables.subject.spec.name == variables.node && variables.subject.spec.?type.orValue('') != 'virtual'
-    messageExpression: variables.refusal + 'write an affinity of ' + variables.subject.spec.name
+    message: a node may not write an affinity of another owner
     reason: Forbidden
   - expression: variables.resource != 'ipamhandles' || !variables.subject.spec.handle.matches('^lb-[0-9a-f]{64}$')
-    messageExpression: variables.refusal + 'write the IPAMHandle of a Service'
+    message: a node may not write the IPAMHandle of a Service
     reason: Forbidden
   # Kubernetes deletes an object whose owner does not exist, and a finalizer keeps the collector from deleting one.
   - expression: >-
       !(variables.resource in ['ipamblocks', 'ipamhandles']) ||
       dyn(object).?metadata.?ownerReferences.orValue([]) == dyn(oldObject).?metadata.?ownerReferences.orValue([]) &&
       dyn(object).?metadata.?finalizers.orValue([]) == dyn(oldObject).?metadata.?finalizers.orValue([])
-    messageExpression: variables.refusal + 'change the owner references or finalizers of a record that nodes share'
+    message: a node may not change the owner references or finalizers of a record that nodes share
     reason: Forbidden
 
   # A node claims a block without an owner, takes over an empty block of another node, and gives up its own.
@@ -120,25 +96,43 @@ spec:
       variables.affinityAfter == variables.ownAffinity && (variables.affinityBefore == '' ||
         variables.affinityBefore.startsWith('host:') &&
         variables.linesBefore.all(line, line.matches('^[0-9]+ cooling ') || line.contains(' type=windowsReserved')))
-    messageExpression: >-
-      variables.refusal + 'change the affinity of this block from "' + variables.affinityBefore + '" to "' + variables.affinityAfter + '"'
+    message: a node may not change the affinity of this block in this way
     reason: Forbidden
-  - expression: "!variables.writesBlock || size(variables.taken) == 0"
-    messageExpression: variables.refusal + 'change slot ' + variables.taken[0].ordinal[0] + ', which is not its own'
+  # A node may change:
+  # - free and cooling slots, and its own;
+  # - addresses that follow a pod from node to node: those of VMs and their launchers, and sticky ones;
+  # - the ordinals that the last owner of a block had reserved;
+  # - the order of any slot's fields, because another version of Allod may write them in another order.
+  - expression: >-
+      !variables.writesBlock || variables.changes.all(slot,
+        size(slot.was) == 0 || size(slot.was) > 1 && slot.was[1] == 'cooling' ||
+        sets.intersects(variables.ownFields, slot.was) ||
+        'type=vm' in slot.was || 'type=sticky' in slot.was ||
+        slot.was.exists(word, word.startsWith('pod=') && word.contains('/virt-launcher-')) ||
+        'type=windowsReserved' in slot.was && variables.affinityAfter != variables.affinityBefore ||
+        size(slot.was) == size(slot.now) && size(slot.was) > 3 && [1, 2, 3].all(i, slot.was[i] == slot.now[i]) &&
+          sets.contains(slot.now, slot.was))
+    message: a node may not change a slot that is not its own
     reason: Forbidden
-  - expression: "!variables.writesBlock || size(variables.forged) == 0"
-    messageExpression: variables.refusal + 'give slot ' + variables.forged[0].ordinal[0] + ' to another node or to a Service'
+  # An allocation names another node or a Service only if it did so before. A migration swaps node and alt-node.
+  - expression: >-
+      !variables.writesBlock || variables.changes.all(slot,
+        size(slot.now) < 2 || slot.now[1] == 'cooling' || slot.now.all(word,
+          !(word.split('=', 2)[0] in ['node', 'alt-node', 'svcuid', 'sharing']) || word in variables.ownFields ||
+          size(slot.was) > 1 && slot.was[1] != 'cooling' &&
+            sets.intersects([word, 'alt-' + word, word.replace('alt-', '', 1)], slot.was)))
+    message: a node may not give a slot to another node or to a Service
     reason: Forbidden
   # Nobody can read a slot that has two lines. The first half finds a copy of a line, the second a new line.
   - expression: >-
       !variables.writesBlock ||
       size(variables.linesAfter) - size(variables.added) == size(variables.linesBefore) - size(variables.removed) &&
-      variables.addedOrdinals.all(ordinal, variables.ordinals.indexOf(ordinal) == variables.ordinals.lastIndexOf(ordinal))
-    messageExpression: variables.refusal + 'write a second line for a slot'
+      variables.addedOrdinals.all(ordinal, variables.ordinals.indexOf('\n' + ordinal) == variables.ordinals.lastIndexOf('\n' + ordinal))
+    message: a node may not write a second line for a slot
     reason: Forbidden
   # No version writes a block of a newer format than its own.
   - expression: "!variables.writesBlock || dyn(object).spec.format == 1"
-    messageExpression: variables.refusal + 'write a block of another format than 1; after an upgrade, apply the new manifests'
+    message: a node may not write a block of another format than 1; after an upgrade, apply the new manifests
     reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1

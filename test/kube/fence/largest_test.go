@@ -102,6 +102,6 @@ var _ = Describe("At the largest block a node", Ordered, func() {
 			}
 			return u
 		})
-		Expect(try(ctx, was, releaseAll(was))).To(MatchError(ContainSubstring("may not change slot 255, which is not its own")))
+		Expect(try(ctx, was, releaseAll(was))).To(beRefused(notItsOwn))
 	})
 })

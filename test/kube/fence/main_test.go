@@ -66,7 +66,7 @@ func client(token string) dynamic.Interface {
 
 // beRefused matches a refusal by the fence. RBAC refuses with the same status, but another text.
 func beRefused(what string) types.GomegaMatcher {
-	return And(MatchError(apierrors.IsForbidden, "IsForbidden"), MatchError(ContainSubstring("node "+me+" may not "+what)))
+	return And(MatchError(apierrors.IsForbidden, "IsForbidden"), MatchError(ContainSubstring("a node may not "+what)))
 }
 
 // object decodes a manifest of one object.

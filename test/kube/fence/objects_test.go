@@ -59,11 +59,11 @@ var _ = Describe("A node's token", func() {
 			}
 		},
 		Entry("its own affinity", affinityOf(me), ""),
-		Entry("no affinity of another node", affinityOf(other), "write an affinity of "+other),
+		Entry("no affinity of another node", affinityOf(other), "write an affinity"),
 		Entry("no affinity of a virtual owner with its name",
-			lab.Manifest(v1alpha1.KindAffinity, strings.Repeat("a", 52), "type: virtual, cidr: 10.200.1.0/26, name: "+me), "write an affinity of "+me),
+			lab.Manifest(v1alpha1.KindAffinity, strings.Repeat("a", 52), "type: virtual, cidr: 10.200.1.0/26, name: "+me), "write an affinity"),
 		Entry("its own endpoint", endpointOf(me), ""),
-		Entry("no endpoint of another node", endpointOf(other), "write the TunnelEndpoint of node "+other),
+		Entry("no endpoint of another node", endpointOf(other), "write the TunnelEndpoint"),
 		Entry("the handle of a VM", handle("pods.shop-db"), ""),
 		Entry("no handle of a Service", handle(ipam.ServiceHandle(block.Owner{Namespace: "shop", SharingKey: "web"})), "write the IPAMHandle of a Service"),
 	)

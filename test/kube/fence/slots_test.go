@@ -73,8 +73,8 @@ const (
 // The refusals.
 const (
 	allowed    = ""
-	notItsOwn  = "change slot 5, which is not its own"
-	forged     = "give slot 5 to another node or to a Service"
+	notItsOwn  = "change a slot that is not its own"
+	forged     = "give a slot to another node or to a Service"
 	secondLine = "write a second line for a slot"
 )
 
@@ -127,6 +127,7 @@ var _ = Describe("A node's token", func() {
 		Entry("sends no VM to a third node", vm(other, me), vm(third, me), forged),
 		Entry("allocates nothing for a Service", free, service+" node="+me, forged),
 		Entry("does not copy another node's line", pod(other), pod(other)+"\n"+pod(other), secondLine),
+		Entry("adds no bare ordinal to another node's slot", pod(other), pod(other)+"\n5", secondLine),
 		Entry("adds no line to another node's slot", pod(other), pod(other)+"\n"+pod(me), secondLine),
 	)
 

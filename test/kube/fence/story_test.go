@@ -31,7 +31,7 @@ var _ = It("Behind the fence two nodes share one block: ADD and DEL go on, and a
 	emptied := read()
 	unstructured.RemoveNestedField(emptied.Object, "spec", "slots")
 	_, err := kindOf(asMyNode, emptied).Update(ctx, emptied, metav1.UpdateOptions{})
-	Expect(err).To(beRefused("change slot"))
+	Expect(err).To(beRefused(notItsOwn))
 	Expect(asMyNode.Resource(v1alpha1.Resource(v1alpha1.KindAffinity)).Delete(ctx, other+"."+dashed(cidr), metav1.DeleteOptions{})).
 		To(beRefused("write an affinity"))
 
