@@ -84,7 +84,7 @@ linters:
     rules:
       # Package main makes the context and owns stdout. The environment is read by agent/config
       # for settings, and in one file for a call of a runtime.
-      - path: ^(cni/allod|agent/allod-agent)/[a-z]+\.go$
+      - path: ^((cni/allod|agent/allod-agent)/[a-z]+|install/release/(.+/)?main)\.go$
         linters: [forbidigo]
         text: context\.(Background|TODO)|fmt\.Print
       - path: ^(agent/config/|cni/plugin/call\.go$)

@@ -42,6 +42,8 @@ METALLB_VER := $(call modver,test/tools/metallb/go.mod,$(METALLB_MOD))
 FLANNEL_MOD := github.com/flannel-io/flannel
 FLANNEL_VER := $(call modver,test/tools/flannel/go.mod,$(FLANNEL_MOD))
 FLANNEL_CNI_VER := $(call modver,test/tools/flannelcni/go.mod,$(CNI_MOD))
+HELM_MOD := helm.sh/helm/v4
+HELM_VER := $(call modver,test/tools/helm/go.mod,$(HELM_MOD))
 
 CNI_BIN  := $(TOOLS)/cniplugins-$(CNI_VER)/bin
 # The tests of ./test/kube start these four, and name what builds them if they are not there.
@@ -66,6 +68,8 @@ export WHEREABOUTS := $(TOOLS)/whereabouts-$(WHERE_VER)/bin/whereabouts
 # test/kube/upgrade starts from the released version: its manifests, and its programs in bin.
 RELEASED := 791aff3
 export ALLOD_RELEASED := $(TOOLS)/allod-$(RELEASED)
+# The tests of the chart render and install it with this one.
+export HELM := $(TOOLS)/helm-$(HELM_VER)/bin/helm
 LINT     := $(TOOLS)/golangci-lint-$(LINT_VER)/bin/golangci-lint
 FUMPT    := $(TOOLS)/gofumpt-$(FUMPT_VER)/bin/gofumpt
 CRDGEN   := $(TOOLS)/controller-gen-$(CRDGEN_VER)/bin/controller-gen
@@ -77,6 +81,19 @@ CNI_PKGS := $(shell sed -n 's/^\t_ "\(.*\)"$$/\1/p' test/tools/cniplugins/tools.
 export CNI_PATH := $(CNI_BIN)
 # What `make build` made; tests that are run without make build their own.
 export ALLOD_BIN := $(abspath $(BIN))
+# What `make release-native` made: a release for this machine's architecture, and the name of its image.
+NATIVE_VERSION := v0.0.0-test
+export ALLOD_RELEASE := $(ALLOD_BIN)/release-native
+export ALLOD_RELEASE_IMAGE := allod.test/allod:$(NATIVE_VERSION)
+
+# The release program is a module of its own.
+RELEASE_DIR := install/release
+ARCHES      := amd64 arm64
+RELEASE_OUT := $(BIN)/release
+# The time of all files in a release is that of the last commit.
+SOURCE_DATE_EPOCH ?= $(shell git log -1 --format=%ct 2>/dev/null)
+# $(call quote,text): one word for the shell.
+quote = '$(subst ','\'',$(1))'
 
 SUMMARY  := $(TOOLS)/test-summary
 TIER     := go run ./test/tier -summary $(SUMMARY)
@@ -139,6 +156,9 @@ API_DIR := ipam/datastore/v1alpha1
 CRD_DIR := manifests/crds
 crdgen = $(CRDGEN) object:headerFile=<(echo "// SPDX-License-Identifier: Apache-2.0") crd paths=./$(API_DIR) output:object:dir=$(1) output:crd:dir=$(2)
 
+# $(call release-run,package): runs a program of the release's module.
+release-run = CGO_ENABLED=0 go run -C $(RELEASE_DIR) -trimpath $(1)
+
 ##@ Build
 
 .PHONY: help
@@ -151,6 +171,24 @@ build: ## bin/allod (CNI IPAM plugin) and bin/allod-agent, static
 	@mkdir -p $(BIN)
 	$(GO_BUILD) -ldflags "$(LDFLAGS)" -o $(BIN)/allod ./cni/allod
 	$(GO_BUILD) -ldflags "$(LDFLAGS)" -o $(BIN)/allod-agent ./agent/allod-agent
+
+# The binaries stay beside the release, so that Go need not link unchanged ones again.
+.PHONY: release
+release: ## all files of a release in bin/release: VERSION=v0.1.0 [IMAGE=registry.example.com/allod] (docs/release.md)
+	@$(call release-run,./check) $(call quote,$(VERSION)) $(call quote,$(IMAGE))
+	@[[ $(call quote,$(SOURCE_DATE_EPOCH)) =~ ^[1-9][0-9]*$$ ]] || \
+	  { echo "release: the time of the files is unknown: build in a git clone, or set SOURCE_DATE_EPOCH to seconds since 1970" >&2; exit 1; }
+	@for arch in $(ARCHES); do \
+	  GOOS=linux GOARCH=$$arch GOAMD64=v1 GOARM64=v8.0 $(MAKE) --no-print-directory build BIN=$(RELEASE_OUT)-binaries/$$arch; \
+	done
+	@rm -rf $(RELEASE_OUT)
+	@$(call release-run,.) -version $(VERSION) -image $(call quote,$(IMAGE)) -time $(SOURCE_DATE_EPOCH) -arch '$(ARCHES)' \
+	  -root $(ROOT) -binaries $(abspath $(RELEASE_OUT))-binaries -out $(abspath $(RELEASE_OUT))
+
+.PHONY: release-native
+release-native: ## a release for this machine's architecture in bin/release-native, for the tests
+	@$(MAKE) --no-print-directory release VERSION=$(NATIVE_VERSION) IMAGE=$(ALLOD_RELEASE_IMAGE) ARCHES=$$(go env GOHOSTARCH) \
+	  RELEASE_OUT=$(ALLOD_RELEASE) SOURCE_DATE_EPOCH=$(or $(SOURCE_DATE_EPOCH),1)
 
 .PHONY: demo
 demo: build cni-plugins etcd kube-apiserver ## pods on two nodes reach each other and the outside (root); must fail with PLANT=1 (a leftover) or NO_AGENT=1
@@ -173,16 +211,16 @@ clean: ## remove build output; .tools stays (rm -r .tools to build the tools aga
 ##@ Test
 
 .PHONY: test
-test: ## verify, lint, arch, then the tiers unit, fault, netns, kube, kernel; ends with flaky tests, and counts and minutes by tier (root)
+test: ## verify, lint, licences, arch, then the tiers unit, release, fault, netns, kube, kernel; ends with flaky tests, and counts and minutes by tier (root)
 	@mkdir -p $(TOOLS) && rm -f $(SUMMARY)
-	@for step in verify lint tools; do \
+	@for step in verify lint licences tools; do \
 	  start=$$(date +%s); \
 	  $(MAKE) --no-print-directory $$step; \
 	  printf '{"name":"%s","seconds":%d}\n' $$step $$(( $$(date +%s) - start )) >> $(SUMMARY); \
 	done
 	@$(MAKE) --no-print-directory arch
 	@rc=0; \
-	for tier in unit fault netns kube kernel; do $(MAKE) --no-print-directory test-$$tier || rc=1; done; \
+	for tier in unit release fault netns kube kernel; do $(MAKE) --no-print-directory test-$$tier || rc=1; done; \
 	go run ./test/tier -table $(SUMMARY) || rc=1; \
 	exit $$rc
 
@@ -190,6 +228,11 @@ test: ## verify, lint, arch, then the tiers unit, fault, netns, kube, kernel; en
 test-unit: promrules ## every test that no other tier runs
 	$(need-cc)
 	@$(TIER) -name unit -skip Fault $(UNIT_PKGS)
+
+.PHONY: test-release
+test-release: release-native helm kubectl ## the release program, the files that it makes, and the chart with the real Helm; RUN=regexp selects
+	$(need-cc)
+	@go run -exec 'env -C $(RELEASE_DIR)' ./test/tier -summary $(SUMMARY) -name release -count=1 $(SELECT) ./...
 
 .PHONY: test-fault
 test-fault: ## the library against every fault at every write (tests named *Fault*)
@@ -229,11 +272,17 @@ verify: $(FUMPT) $(CRDGEN) ## formatting, generated files, go.mod, go vet, depen
 	  { echo 'generated files are not up to date (make generate)' >&2; exit 1; }
 	go mod tidy -diff
 	go vet ./...
+	cd $(RELEASE_DIR) && go mod tidy -diff && go vet ./...
 	go test ./test/arch -run '^TestDependency'
 
 .PHONY: lint
 lint: $(LINT) ## golangci-lint with .golangci.yml
 	$(LINT) run --allow-serial-runners ./...
+	cd $(RELEASE_DIR) && $(LINT) run --allow-serial-runners ./...
+
+.PHONY: licences
+licences: ## every dependency has a known and permitted licence
+	@$(call release-run,./licences/check) $(ROOT)
 
 .PHONY: words
 words: ## how plain the comments are, by package; `go run ./test/words -v FOLDER` lists the sentences to reword
@@ -259,7 +308,7 @@ soak: build cni-plugins etcd kube-apiserver ## all CNI verbs at random for SOAK 
 	go test ./test/kube/node -run '^TestAgentSoak$$' -count=1 -v -timeout 0 -soak=$(SOAK)
 
 .PHONY: kubelet-test
-kubelet-test: build cni-plugins etcd kube-apiserver kubectl kubelet containerd flannel ## the manifests on nodes with a real kubelet and containerd, which are killed; RUN=regexp selects (root)
+kubelet-test: build release-native helm cni-plugins etcd kube-apiserver kubectl kubelet containerd flannel ## the manifests on nodes with a real kubelet and containerd, which are killed; RUN=regexp selects (root)
 	$(need-cc)
 	$(need-net)
 	$(call need,runc --version,runc)
@@ -292,7 +341,7 @@ hammer-whereabouts: build etcd kube-apiserver whereabouts ## 50 nodes of 30 pods
 nightly: verify lint build cni-plugins kube-apiserver kubectl kube-proxy etcd metallb flannel whereabouts promrules vm ## long forms: COUNT (5) shuffled runs, CHECKS (10000) rapid checks, 5 min a fuzz target
 	$(need-cc)
 	$(need-net)
-	@for dir in cniplugins containerd controllergen etcd flannel flannelcni kubernetes metallb promrules whereabouts; do (cd test/tools/$$dir && go mod tidy -diff); done
+	@for dir in cniplugins containerd controllergen etcd flannel flannelcni helm kubernetes metallb promrules whereabouts; do (cd test/tools/$$dir && go mod tidy -diff); done
 	@$(TIER) -name repeat -count=$(COUNT) -timeout 60m $$($(HOST_PKGS))
 	@$(KERNEL_TIER) -count=$(COUNT) $(KERNEL_PKGS)
 	@$(TIER) -name timelines ./test/kube/kubevirt -exhaustive
@@ -307,7 +356,7 @@ nightly: verify lint build cni-plugins kube-apiserver kubectl kube-proxy etcd me
 ##@ Tools (each built once)
 
 .PHONY: tools
-tools: cni-plugins etcd kube-apiserver kubectl kube-proxy metallb flannel whereabouts promrules kernel ## all that the tests run beside our own binaries
+tools: cni-plugins etcd kube-apiserver kubectl kube-proxy metallb flannel whereabouts promrules helm kernel ## all that the tests run beside our own binaries
 
 .PHONY: cni-plugins
 cni-plugins: $(addprefix $(CNI_BIN)/,$(notdir $(CNI_PKGS))) ## the reference CNI plugins, 25 s
@@ -338,6 +387,9 @@ containerd: $(addprefix $(CONTAINERD_BIN)/,containerd containerd-shim-runc-v2 ct
 
 .PHONY: promrules
 promrules: $(PROMRULES) ## evaluates alerts with the engine of Prometheus, 1 min
+
+.PHONY: helm
+helm: $(HELM) ## Helm, for the tests of the chart, 2 min
 
 .PHONY: whereabouts
 whereabouts: $(WHEREABOUTS) ## the IPAM plugin from which the tests move, and with which `make bench` compares ours, 2 min
@@ -372,6 +424,9 @@ $(CONTAINERD_BIN)/%:
 
 $(ETCD):
 	$(call build-once,-C test/tools/etcd,go.etcd.io/etcd/server/v3)
+
+$(HELM):
+	$(call build-once,-C test/tools/helm,$(HELM_MOD)/cmd/helm,-X $(HELM_MOD)/internal/version.version=$(HELM_VER))
 
 $(PROMRULES):
 	$(call build-once,-C test/tools/promrules,.)

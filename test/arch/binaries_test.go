@@ -101,9 +101,11 @@ func judgeReasons(direct []string, table string) []string {
 	return found
 }
 
-func TestDependencyReasons(t *testing.T) {
+// directRequirements returns the modules that the go.mod in dir requires directly.
+func directRequirements(t *testing.T, dir string) []string {
+	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "go", "mod", "edit", "-json")
-	cmd.Dir = root
+	cmd.Dir = filepath.Join(root, dir)
 	out, err := cmd.Output()
 	if err != nil {
 		t.Fatal(err)
@@ -123,12 +125,19 @@ func TestDependencyReasons(t *testing.T) {
 			direct = append(direct, r.Path)
 		}
 	}
-	table, err := os.ReadFile(filepath.Join(root, "docs", "design", "dependencies.md"))
+	return direct
+}
+
+func TestDependencyReasons(t *testing.T) {
+	page, err := os.ReadFile(filepath.Join(root, "docs", "design", "dependencies.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, found := range judgeReasons(direct, string(table)) {
-		t.Errorf("docs/design/dependencies.md: %s", found)
+	main, release, _ := strings.Cut(string(page), "\n## The release program\n")
+	for dir, table := range map[string]string{".": main, "install/release": release} {
+		for _, found := range judgeReasons(directRequirements(t, dir), table) {
+			t.Errorf("docs/design/dependencies.md, table of %s/go.mod: %s", dir, found)
+		}
 	}
 
 	const bad = "| module | why |\n|---|---|\n| `a.org/a` | it is fast | x |\n| `a.org/a` | again |\n| `gone.org/g` | old |\n| `empty.org/e` ||\n"

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package chart derives the Helm chart from the manifests. It must not keep a copy of any object.
+//
+// The chart has each object as a data file below objects/, which Helm does not evaluate, so braces
+// in CEL and in alerts need no escapes. The templates in files/templates print these objects, and
+// apply the values to the DaemonSet and the Deployment.
+package chart
+
+import (
+	"bytes"
+	"embed"
+	"encoding/json"
+	"fmt"
+	"io/fs"
+	"maps"
+	"slices"
+	"strings"
+	"text/template"
+
+	"sigs.k8s.io/kustomize/api/resource"
+
+	"github.com/allod/allod/install/release/archive"
+	"github.com/allod/allod/install/release/edition"
+	"github.com/allod/allod/install/release/manifests"
+)
+
+//go:embed all:files
+var embedded embed.FS
+
+// namespaceMark stands for the release's namespace in the objects. _helpers.tpl replaces it.
+const namespaceMark = "namespace-of-the-helm-release"
+
+// Files returns the files of the chart.
+func Files(e edition.Edition, folder manifests.Folder) ([]archive.File, error) {
+	plain, err := folder.Render(manifests.Overlay{Edition: e, Namespace: namespaceMark})
+	if err != nil {
+		return nil, err
+	}
+	monitored, err := folder.Render(manifests.Overlay{Edition: e, Namespace: namespaceMark, Monitoring: true})
+	if err != nil {
+		return nil, err
+	}
+	crds := slices.DeleteFunc(plain.Resources(), func(r *resource.Resource) bool { return !isCRD(r) })
+	for _, crd := range crds {
+		if err := keep(crd); err != nil {
+			return nil, err
+		}
+	}
+	files, err := fixedFiles(e, plain.Resources())
+	if err != nil {
+		return nil, err
+	}
+	for dir, objects := range map[string][]*resource.Resource{
+		"crds":      crds,
+		"plain":     slices.DeleteFunc(plain.Resources(), isCRD),
+		"monitored": slices.DeleteFunc(monitored.Resources(), isCRD),
+	} {
+		for _, r := range objects {
+			text, err := r.AsYAML()
+			if err != nil {
+				return nil, fmt.Errorf("write %s: %w", r.CurId(), err)
+			}
+			files = append(files, archive.File{Path: "objects/" + dir + "/" + fileName(r), Data: text})
+		}
+	}
+	pool, err := folder.File("default-pool.yaml")
+	return archive.Sorted(append(files, pool)), err
+}
+
+func isCRD(r *resource.Resource) bool { return r.GetKind() == "CustomResourceDefinition" }
+
+// keep makes Helm leave the object at `helm uninstall`. Deleting a CRD would delete all records.
+func keep(r *resource.Resource) error {
+	annotations := map[string]string{"helm.sh/resource-policy": "keep"}
+	maps.Copy(annotations, r.GetAnnotations())
+	return r.SetAnnotations(annotations)
+}
+
+func fileName(r *resource.Resource) string {
+	return strings.ToLower(r.GetKind()) + "_" + r.GetName() + ".yaml"
+}
+
+// fixedFiles returns the embedded files. A file with the suffix .in is a Go template, which takes
+// the version and the defaults of the values from the edition and the objects.
+func fixedFiles(e edition.Edition, objects []*resource.Resource) ([]archive.File, error) {
+	sub, err := fs.Sub(embedded, "files")
+	if err != nil {
+		return nil, err
+	}
+	files, err := archive.Read(sub)
+	if err != nil {
+		return nil, err
+	}
+	functions := template.FuncMap{"field": func(kind, name, path string) (string, error) { return field(objects, kind, name, path) }}
+	for i, f := range files {
+		name, isTemplate := strings.CutSuffix(f.Path, ".in")
+		if !isTemplate {
+			continue
+		}
+		t, err := template.New(name).Funcs(functions).Parse(string(f.Data))
+		if err != nil {
+			return nil, err
+		}
+		var text bytes.Buffer
+		if err := t.Execute(&text, e); err != nil {
+			return nil, fmt.Errorf("%w; adapt install/release/chart/files to the manifests", err)
+		}
+		files[i] = archive.File{Path: name, Data: text.Bytes()}
+	}
+	return files, nil
+}
+
+// field returns a field of an object as JSON, which is also YAML.
+func field(objects []*resource.Resource, kind, name, path string) (string, error) {
+	i := slices.IndexFunc(objects, func(r *resource.Resource) bool { return r.GetKind() == kind && r.GetName() == name })
+	if i < 0 {
+		return "", fmt.Errorf("the manifests have no %s %s", kind, name)
+	}
+	value, err := objects[i].GetFieldValue(path)
+	if err != nil {
+		return "", fmt.Errorf("%s %s: %w", kind, name, err)
+	}
+	text, err := json.Marshal(value)
+	return string(text), err
+}

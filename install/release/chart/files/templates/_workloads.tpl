@@ -1,0 +1,47 @@
+{{- /* (root, text of the DaemonSet): the DaemonSet with the values. */}}
+{{- define "allod.agent" }}
+{{- $root := first . }}{{ $values := $root.Values.agent }}
+{{- /* The marks keep the second replacement from changing the result of the first. */}}
+{{- $text := last . | replace "/opt/cni/bin" "<bin>" | replace "/etc/cni/net.d" "<conf>" }}
+{{- $object := $text | replace "<bin>" $values.cniBinDir | replace "<conf>" $values.cniConfDir | fromYaml }}
+{{- $spec := $object.spec.template.spec }}
+{{- include "allod.pod" (dict "root" $root "part" "agent" "pod" $object.spec.template "settings" (include "allod.agentSettings" $root)) }}
+{{- include "allod.put" (list (first $spec.initContainers) "resources" $values.installResources) }}
+{{- $_ := set $spec "volumes" (concat $spec.volumes ($values.extraVolumes | default list)) }}
+{{- $container := first $spec.containers }}
+{{- $_ := set $container "volumeMounts" (concat $container.volumeMounts ($values.extraVolumeMounts | default list)) }}
+{{- toYaml $object }}
+{{- end }}
+
+{{- /* (root, text of the Deployment): the Deployment with the values. */}}
+{{- define "allod.collector" }}
+{{- $root := first . }}{{ $values := $root.Values.collector }}
+{{- $object := last . | fromYaml }}
+{{- include "allod.pod" (dict "root" $root "part" "collector" "pod" $object.spec.template "settings" (include "allod.settings" $values.settings)) }}
+{{- $_ := set $object.spec "replicas" $values.replicas }}
+{{- toYaml $object }}
+{{- end }}
+
+{{- /* Applies the values that agent and collector have in common to a pod template. Prints nothing. */}}
+{{- define "allod.pod" }}
+{{- $values := get .root.Values .part }}{{ $image := .root.Values.image }}{{ $spec := .pod.spec }}{{ $part := .part }}
+{{- range concat ($spec.initContainers | default list) $spec.containers }}
+{{- $_ := set . "image" (printf "%s:%s%s" $image.repository $image.tag (empty $image.digest | ternary "" (print "@" $image.digest))) }}
+{{- include "allod.put" (list . "imagePullPolicy" $image.pullPolicy) }}
+{{- range .env }}
+{{- if hasKey ($values.settings | default dict) .name }}
+{{- fail (printf "%s.settings.%s would have no effect, because the pod sets this variable itself: remove the setting" $part .name) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- include "allod.put" (list (first $spec.containers) "resources" $values.resources) }}
+{{- include "allod.put" (list $spec "imagePullSecrets" .root.Values.imagePullSecrets) }}
+{{- include "allod.put" (list $spec "nodeSelector" $values.nodeSelector) }}
+{{- include "allod.put" (list $spec "tolerations" $values.tolerations) }}
+{{- /* A process reads its settings only at its start. A new checksum replaces the pods. */}}
+{{- if fromJson .settings }}
+{{- include "allod.add" (list .pod.metadata "annotations" (dict "checksum/settings" (sha256sum .settings))) }}
+{{- end }}
+{{- include "allod.add" (list .pod.metadata "annotations" $values.podAnnotations) }}
+{{- include "allod.add" (list .pod.metadata "labels" $values.podLabels) }}
+{{- end }}

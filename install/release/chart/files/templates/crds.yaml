@@ -1,0 +1,7 @@
+{{- /* The CRDs are templates, because Helm never upgrades a chart's folder crds. */}}
+{{- if .Values.crds.enabled }}
+{{- range $path, $_ := .Files.Glob "objects/crds/*" }}
+---
+{{ $.Files.Get $path }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Command release packages built binaries and the manifests as the files of a release
+// (docs/release.md). `make release` runs it. It is a module of its own, so that its libraries stay
+// out of Allod's go.mod.
+//
+// The files must depend only on the flags, the source and the version of Go.
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/allod/allod/install/release/archive"
+	"github.com/allod/allod/install/release/edition"
+)
+
+func main() {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	err := run(ctx, os.Args[1:])
+	stop()
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "release:", err)
+		os.Exit(1)
+	}
+}
+
+func run(ctx context.Context, args []string) error {
+	flags := flag.NewFlagSet("release", flag.ContinueOnError)
+	version := flags.String("version", "", "version of the release and of its binaries, such as v0.1.0")
+	image := flags.String("image", "", "name of the image; default: "+edition.DefaultRepository+":VERSION")
+	epoch := flags.Int64("time", 0, "time of all files, in seconds since 1970")
+	root := flags.String("root", "", "root of the repository")
+	binaries := flags.String("binaries", "", "folder with ARCH/allod and ARCH/allod-agent")
+	arches := flags.String("arch", "amd64 arm64", "architectures, with blanks between them; this machine's must be among them")
+	out := flags.String("out", "", "folder to create for the release")
+	if err := flags.Parse(args); err != nil {
+		return err
+	}
+	if *root == "" || *binaries == "" || *out == "" || *epoch <= 0 || flags.NArg() > 0 {
+		return errors.New("give -version, -time, -root, -binaries and -out, and no other arguments; or run `make release`")
+	}
+	e, err := edition.Parse(*version, *image)
+	if err != nil {
+		return err
+	}
+	in, err := read(ctx, request{edition: e, created: time.Unix(*epoch, 0).UTC(), root: *root, binaries: *binaries, arches: strings.Fields(*arches)})
+	if err != nil {
+		return err
+	}
+	files, err := assemble(in)
+	if err != nil {
+		return err
+	}
+	if err := write(*out, files); err != nil {
+		return fmt.Errorf("write the release: %w", err)
+	}
+	fmt.Printf("Allod %s with the image %s: %d files in %s\n", e.Version, e.Image(), len(files), *out)
+	return nil
+}
+
+// write creates the folder out. The last file has the checksums, so an interrupted run leaves none.
+func write(out string, files []archive.File) error {
+	if err := os.Mkdir(out, 0o755); err != nil {
+		return err
+	}
+	for _, f := range files {
+		if err := os.WriteFile(filepath.Join(out, f.Path), f.Data, f.Mode()); err != nil {
+			return err
+		}
+	}
+	return nil
+}

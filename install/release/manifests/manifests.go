@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package manifests renders the folder manifests as `kubectl kustomize` does. It must know no
+// single object: the kustomization decides what Allod consists of.
+package manifests
+
+import (
+	"fmt"
+	"path"
+
+	"sigs.k8s.io/kustomize/api/krusty"
+	"sigs.k8s.io/kustomize/api/resmap"
+	"sigs.k8s.io/kustomize/api/types"
+	"sigs.k8s.io/kustomize/kyaml/filesys"
+	"sigs.k8s.io/yaml"
+
+	"github.com/allod/allod/install/release/archive"
+	"github.com/allod/allod/install/release/edition"
+)
+
+// Folder has the files of the folder manifests.
+type Folder []archive.File
+
+// Overlay has the changes that an operator would write into a kustomization.
+type Overlay struct {
+	Edition    edition.Edition // for the image
+	Namespace  string          // "": the namespace of the manifests
+	Monitoring bool            // adds the component monitoring
+}
+
+// File returns the file with this path.
+func (f Folder) File(name string) (archive.File, error) {
+	for _, file := range f {
+		if file.Path == name {
+			return file, nil
+		}
+	}
+	return archive.File{}, fmt.Errorf("manifests/%s does not exist, but a release needs it", name)
+}
+
+// Render returns the objects, in the order of kubectl.
+func (f Folder) Render(o Overlay) (resmap.ResMap, error) {
+	k := types.Kustomization{
+		Resources: []string{"../manifests"},
+		Namespace: o.Namespace,
+		Images:    []types.Image{{Name: "allod", NewName: o.Edition.Repository, NewTag: o.Edition.Tag}},
+	}
+	if o.Monitoring {
+		k.Components = []string{"../manifests/monitoring"}
+	}
+	text, err := yaml.Marshal(k)
+	if err != nil {
+		return nil, err
+	}
+	memory := filesys.MakeFsInMemory()
+	for _, file := range append(archive.Below("manifests", f...), archive.File{Path: "overlay/kustomization.yaml", Data: text}) {
+		if err := memory.WriteFile(path.Join("/", file.Path), file.Data); err != nil {
+			return nil, err
+		}
+	}
+	options := krusty.MakeDefaultOptions()
+	options.Reorder = krusty.ReorderOptionUnspecified
+	objects, err := krusty.MakeKustomizer(options).Run(memory, "/overlay")
+	if err != nil {
+		return nil, fmt.Errorf("render the manifests: %w; `kubectl kustomize manifests` must work", err)
+	}
+	return objects, nil
+}
