@@ -85,16 +85,6 @@ func TestRoleOfOperators(t *testing.T) {
 	got := attach(t, "node-a", "web", 1).V4[0]
 	vm := newGuest(t, kubeVirt(t), "golden")
 	ofVM := vm.start("node-a")
-	o.apply(changed).ends(0, "configured") // labels the block anew
-	o.run("", "show").ends(0)
-	o.run("", "show", "tunnels").ends(0)
-	o.run("", "check").ends(0)
-	o.run("", "who-has", got.Addr.String()).ends(0)
-	o.run("", "explain", "pod", "shop/web").ends(0)
-	o.run("", "explain", "service", "shop/web").ends(0)
-	o.run("", "configure", "--ip-cooldown", "0s").ends(0)
-	o.run("", "explain", "vm", "shop/golden").ends(0, "running on node node-a")
-	o.run("", "release", ofVM.String(), "--force").ends(0, "released")
 	lib, _ := library(t)
 	for _, kind := range []string{block.StatefulSetKind, block.ClaimKind} { // the server lacks the kind of claims
 		r := ipam.AttachRequest{AutoAssignRequest: ipam.AutoAssignRequest{Num4: 1, Host: pool.Node{Name: "node-a"}, Owner: owner("node-a", "db-0")}, Sticky: &ipam.Sticky{Pinned: true}}
@@ -105,6 +95,16 @@ func TestRoleOfOperators(t *testing.T) {
 		o.run("", "check").ends(map[string]int{block.ClaimKind: 3}[kind])
 		o.run("", "release", sticky.V4[0].Addr.String(), "--force").ends(0, "released")
 	}
+	o.apply(changed).ends(0, "configured") // labels the block anew
+	o.run("", "show").ends(0)
+	o.run("", "show", "tunnels").ends(0)
+	o.run("", "check").ends(0)
+	o.run("", "who-has", got.Addr.String()).ends(0)
+	o.run("", "explain", "pod", "shop/web").ends(0)
+	o.run("", "explain", "service", "shop/web").ends(0)
+	o.run("", "configure", "--ip-cooldown", "0s").ends(0)
+	o.run("", "explain", "vm", "shop/golden").ends(0, "running on node node-a")
+	o.run("", "release", ofVM.String(), "--force").ends(0, "released")
 	node(t, "node-a", "machine-1", false)
 	node(t, "node-z", "machine-1", true)
 	o.run("", "migrate", "rename-node", "node-a", "node-z").ends(0, "1 block, 1 claim and 1 address")
