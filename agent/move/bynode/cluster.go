@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -18,17 +17,12 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/agent/nodepod"
 	"github.com/allod/allod/tunnel"
 )
 
-// The labels of Allod's pods.
-const (
-	nameLabel      = "app.kubernetes.io/name"
-	componentLabel = "app.kubernetes.io/component"
-	ofAgent        = "node"
-	ofCollector    = "gc"
-	ofMove         = "migrate"
-)
+// ofMove is the component of the pods that a move starts.
+const ofMove = "migrate"
 
 // cluster has the calls to the API server.
 type cluster struct {
@@ -60,19 +54,19 @@ func (c *cluster) read(ctx context.Context, source string, s *survey) error {
 	if err != nil {
 		return fmt.Errorf("list nodes: %w", err)
 	}
-	pods, err := c.core.Pods("").List(ctx, metav1.ListOptions{LabelSelector: nameLabel + "=allod"})
+	pods, err := c.core.Pods("").List(ctx, metav1.ListOptions{LabelSelector: nodepod.NameLabel + "=allod"})
 	if err != nil {
 		return fmt.Errorf("list Allod's pods: %w", err)
 	}
 	agents := map[string]*corev1.Pod{}
 	for i, p := range pods.Items {
-		switch component := p.Labels[componentLabel]; {
-		case component == ofMove && ended(&p):
+		switch component := p.Labels[nodepod.ComponentLabel]; {
+		case component == ofMove && nodepod.Ended(&p):
 			s.leftovers = append(s.leftovers, p)
 		case p.Status.Phase != corev1.PodRunning:
-		case component == ofAgent:
+		case component == nodepod.OfAgent:
 			agents[p.Spec.NodeName] = &pods.Items[i]
-		case component == ofCollector:
+		case component == nodepod.OfCollector:
 			s.collectors = append(s.collectors, p)
 		}
 	}
@@ -104,29 +98,3 @@ func nodeOf(o *corev1.Node) *node {
 }
 
 func (n *node) underlay() tunnel.Pair { return tunnel.PairOf(n.InternalIPs...) }
-
-// patience limits each wait for the cluster.
-const patience = 3 * time.Minute
-
-// waitError says what a wait has waited for in vain.
-type waitError struct{ missing string }
-
-func (e waitError) Error() string { return fmt.Sprintf("after %v %s", patience, e.missing) }
-
-// await calls missing until it returns "" or an error, with growing pauses.
-func await(ctx context.Context, missing func() (string, error)) error {
-	late := time.After(patience)
-	for pause := 20 * time.Millisecond; ; pause = min(pause*3/2, time.Second) {
-		what, err := missing()
-		if what == "" || err != nil {
-			return err
-		}
-		select {
-		case <-time.After(pause):
-		case <-late:
-			return waitError{what}
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
-	}
-}

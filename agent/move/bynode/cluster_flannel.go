@@ -20,6 +20,7 @@ import (
 
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/flannel"
+	"github.com/allod/allod/agent/nodepod"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/tunnel"
 )
@@ -168,7 +169,7 @@ func (c *cluster) stopFlannel(ctx context.Context, d *daemonSet, n *node) error 
 	if err := c.setStage(ctx, flannel.Stopping, n); err != nil {
 		return err
 	}
-	return await(ctx, func() (string, error) {
+	return nodepod.Await(ctx, func() (string, error) {
 		pods, err := c.core.Pods(d.Namespace).List(ctx, metav1.ListOptions{LabelSelector: d.Pods, FieldSelector: "spec.nodeName=" + n.name})
 		if err != nil || len(pods.Items) == 0 {
 			return "", err
@@ -182,7 +183,7 @@ func (c *cluster) stopFlannel(ctx context.Context, d *daemonSet, n *node) error 
 func (c *cluster) awaitEndpoints(ctx context.Context, nodes []*node, lacks func(*node, tunnel.Endpoint) string) error {
 	for i, n := range nodes {
 		c.count("waiting for the agent of node %s: %d of %d", n.name, i, len(nodes))
-		if err := await(ctx, func() (string, error) {
+		if err := nodepod.Await(ctx, func() (string, error) {
 			var e v1alpha1.TunnelEndpoint
 			o, err := c.records.API.Resource(v1alpha1.Resource(v1alpha1.KindTunnelEndpoint)).Get(ctx, n.name, metav1.GetOptions{})
 			if err == nil {

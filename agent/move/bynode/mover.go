@@ -11,6 +11,7 @@ import (
 
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/onnode"
+	"github.com/allod/allod/agent/nodepod"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
@@ -96,7 +97,7 @@ func (m *Mover) Plan(ctx context.Context, r move.Request) (move.Plan, error) {
 	}
 	if s.leftovers != nil {
 		p.Add(fmt.Sprintf("delete the pods that interrupted commands have left: %d", len(s.leftovers)), func(ctx context.Context) error {
-			return m.cluster.deletePods(ctx, s.leftovers...)
+			return nodepod.Delete(ctx, m.cluster.core, s.leftovers...)
 		})
 	}
 	return p.Plan, err

@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/agent/move/onnode"
+	"github.com/allod/allod/agent/nodepod"
 )
 
 const (
@@ -56,7 +57,7 @@ func (c *cluster) targetsOn(ctx context.Context, n *node) (lists []string, err e
 		var addrs []string
 		for i := range pods.Items {
 			for _, a := range onnode.RunningAddrs(&pods.Items[i]) {
-				if a.Is4() == v4 && len(addrs) < probedPods && pods.Items[i].Labels[componentLabel] != ofMove {
+				if a.Is4() == v4 && len(addrs) < probedPods && pods.Items[i].Labels[nodepod.ComponentLabel] != ofMove {
 					addrs = append(addrs, a.String())
 				}
 			}
@@ -69,10 +70,10 @@ func (c *cluster) targetsOn(ctx context.Context, n *node) (lists []string, err e
 }
 
 func (c *cluster) probe(ctx context.Context, n *node, lists []string) error {
-	want := podBeside(n.agent, "probe", append([]string{"probe"}, lists...)...)
+	want := nodepod.Beside(n.agent, ofMove, "probe", append([]string{"migrate", "probe"}, lists...)...)
 	want.Spec.AutomountServiceAccountToken = new(false)
 	want.Spec.SecurityContext = &corev1.PodSecurityContext{RunAsUser: new(int64(nobody)), SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault}}
-	pod, err := c.runPod(ctx, want)
+	pod, err := nodepod.Run(ctx, c.core, want)
 	if err != nil {
 		return err
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/hostlocal"
 	"github.com/allod/allod/agent/move/onnode"
+	"github.com/allod/allod/agent/nodepod"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -191,11 +192,11 @@ func (m *Mover) look(ctx context.Context, s *survey, nodes []*node) error {
 		t := s.task(n, m.Network)
 		g.Go(func() error {
 			r, err := m.run(ctx, n, t)
-			failure, failed := errors.AsType[*podError](err)
+			failure, failed := errors.AsType[*nodepod.Error](err)
 			switch {
 			case failed:
-				n.outdated = failure.outdated
-				n.refuse(cmp.Or(failure.action, "remove the cause on the node, and repeat the command"), "%s", failure.what)
+				n.outdated = failure.Outdated
+				n.refuse(cmp.Or(failure.Action, "remove the cause on the node, and repeat the command"), "%s", failure.What)
 			case err != nil:
 				return err
 			default:
