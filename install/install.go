@@ -28,6 +28,10 @@ type Options struct {
 	// Say reports each change of the host. Warn reports problems that an operator should look at.
 	Say, Warn func(format string, args ...any)
 
+	// Last, if set, is the caller's own step of an Uninstall. It is called when the runtime can no
+	// longer call the plugin, and Agent still exists for a second run after an error.
+	Last func() error
+
 	after func(step) error // for tests: called after each step; an error ends the run
 }
 
@@ -74,10 +78,21 @@ func (o Options) folders(sources map[string]Source) []string {
 // first the network configuration, last the binaries. On a host without an installation it changes
 // nothing.
 func Uninstall(ctx context.Context, o Options) error {
-	if found, err := exists(o.ConfDir); err != nil || !found {
+	found, err := exists(o.ConfDir)
+	switch {
+	case err != nil:
 		return err
+	case o.Last == nil && !found:
+		return nil
+	case !found:
+		return o.Last()
 	}
-	return o.run(ctx, nil, uninstalling)
+	return o.run(ctx, nil, func(s state) []step {
+		if o.Last == nil {
+			return uninstalling(s)
+		}
+		return withHandOver(uninstalling(s))
+	})
 }
 
 // makePrivate creates the folder for secret files, with access for root only. If the folder exists,
@@ -123,7 +138,7 @@ func (o Options) run(ctx context.Context, sources map[string]Source, plan func(s
 		if err := context.Cause(ctx); err != nil {
 			return err
 		}
-		if !o.DryRun {
+		if !o.DryRun || st.op == handOver {
 			if err := o.do(ctx, st, sources); err != nil {
 				return err
 			}
@@ -177,6 +192,8 @@ func (o Options) do(ctx context.Context, st step, sources map[string]Source) err
 		}
 	case forget:
 		return o.forget()
+	case handOver:
+		return o.Last()
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", path, err)
@@ -250,6 +267,6 @@ func (o Options) tell(st step) {
 		say("removed", "remove", "%s, because a new %s exists", saved, st.name)
 	case remove:
 		say("removed", "remove", "%s", path)
-	case clean, note, forget: // of no interest to an operator
+	case clean, note, forget, handOver: // of no interest to an operator
 	}
 }

@@ -105,3 +105,14 @@ func (n network) packaged() bool {
 	is := func(r struct{ Subnet string }) bool { return slices.Contains(packaged, r.Subnet) }
 	return is(struct{ Subnet string }{n.IPAM.Subnet}) || slices.ContainsFunc(slices.Concat(n.IPAM.Ranges...), is)
 }
+
+// Edits returns the paths of the saved edits of installed files. Uninstall leaves them.
+func (h Host) Edits() []string {
+	var paths []string
+	for _, name := range editable {
+		if found, _ := exists(h.Path(name) + editedSuffix); found {
+			paths = append(paths, h.Path(name)+editedSuffix)
+		}
+	}
+	return paths
+}

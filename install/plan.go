@@ -21,6 +21,7 @@ const (
 	drop               // remove the file with savedSuffix, because its owner has written a new one
 	remove             // remove a file of Allod
 	forget             // remove the record and its folder
+	handOver           // call Options.Last
 )
 
 // step is one step of a run.
@@ -145,4 +146,14 @@ func uninstalling(s state) []step {
 		steps = append(steps, step{op: forget})
 	}
 	return steps
+}
+
+// withHandOver adds the step handOver to the steps of an Uninstall, before the steps that take Agent
+// and the record away.
+func withHandOver(steps []step) []step {
+	at := slices.IndexFunc(steps, func(st step) bool { return st.name == Agent || st.op == forget })
+	if at < 0 {
+		at = len(steps)
+	}
+	return slices.Insert(steps, at, step{op: handOver})
 }

@@ -42,7 +42,10 @@ type Install struct {
 	// Datastore is the file of this host's embedded store, which may not exist.
 	Datastore string
 
-	StateDir string // only for uninstall; see Node.StateDir
+	// Only for uninstall.
+	StateDir string // see Node.StateDir
+	RunDir   string // folder of the agent's socket and of the host lock
+	Purge    bool   // remove the embedded store too
 
 	// Only for install.
 	From       string   // folder of both binaries; "": the folder of this program
@@ -67,6 +70,7 @@ const (
 	flagConfDir  = "cni-conf-dir"
 	flagUnitDir  = "systemd-unit-dir"
 	flagStateDir = "state-dir"
+	flagRunDir   = "run-dir"
 	flagConflist = "conflist"
 	flagFamilies = "families"
 	flagReplace  = "replace"
@@ -85,6 +89,7 @@ var installEnv = [][2]string{
 	{flagConfDir, "ALLOD_CNI_CONF_DIR"},
 	{flagUnitDir, "ALLOD_SYSTEMD_UNIT_DIR"},
 	{flagStateDir, "ALLOD_STATE_DIR"},
+	{flagRunDir, "ALLOD_RUN_DIR"},
 	{flagConflist, "ALLOD_CONFLIST"},
 	{flagFamilies, "ALLOD_FAMILIES"},
 	{flagReplace, "ALLOD_REPLACE"},
@@ -108,8 +113,11 @@ func (s *Install) addHostFlags(cmd *cobra.Command) {
 // AddUninstallFlags gives cmd the flags of uninstall.
 func (s *Install) AddUninstallFlags(cmd *cobra.Command) {
 	s.addHostFlags(cmd)
-	s.StateDir = plugin.DefaultStateDir
-	cmd.Flags().Func(flagStateDir, "state `folder` of the node agent, which has the WireGuard key (env ALLOD_STATE_DIR); default: "+s.StateDir, field[string]{&s.StateDir, absolute}.Set)
+	s.StateDir, s.RunDir = plugin.DefaultStateDir, filepath.Dir(plugin.DefaultSocket)
+	fs := cmd.Flags()
+	fs.Func(flagStateDir, "state `folder` of the node agent, which has the WireGuard key (env ALLOD_STATE_DIR); default: "+s.StateDir, field[string]{&s.StateDir, absolute}.Set)
+	fs.Func(flagRunDir, "`folder` of the node agent's socket and of the host lock (env ALLOD_RUN_DIR); default: "+s.RunDir, field[string]{&s.RunDir, absolute}.Set)
+	fs.BoolVar(&s.Purge, "purge", false, "remove the embedded store with its pools too; refused while an address in it is allocated")
 }
 
 // AddFlags gives cmd the flags of install.

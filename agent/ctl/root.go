@@ -73,7 +73,7 @@ func someArgs(want string) cobra.PositionalArgs {
 func Commands() []*cobra.Command {
 	return []*cobra.Command{
 		applyCommand(), deleteCommand(), configureCommand(), splitCommand(), migrateCommand(),
-		showCommand(), whoHasCommand(), explainCommand(), checkCommand(), releaseCommand(),
+		showCommand(), whoHasCommand(), explainCommand(), checkCommand(), releaseCommand(), uninstallClusterCommand(),
 	}
 }
 

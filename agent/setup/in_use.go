@@ -5,6 +5,7 @@ package setup
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/allod/allod/install"
@@ -13,6 +14,26 @@ import (
 	"github.com/allod/allod/ipam/datastore/boltstore"
 	"github.com/allod/allod/ipam/datastore/kv"
 )
+
+// refuseInUse returns an error if the uninstallation would remove what is still needed: the
+// embedded store with an allocated address, or the files of an agent that should have ended.
+func (r *run) refuseInUse(ctx context.Context) error {
+	if r.ofCluster && r.agentRuns() {
+		return fmt.Errorf("a node agent still listens in %s: end it, and run the command again", r.settings.RunDir)
+	}
+	if !r.settings.Purge {
+		return nil
+	}
+	store := r.settings.Datastore
+	switch n, err := allocated(ctx, store); {
+	case errors.Is(err, boltstore.ErrNoStore):
+	case err != nil:
+		return fmt.Errorf("--purge: cannot check whether containers still have addresses: %w; leave out --purge to keep the store", err)
+	case n > 0:
+		return fmt.Errorf(`--purge: addresses in use in %s: %d; remove their containers ("allod-agent show --addresses" lists them), or run "allod-agent release --stopped"`, store, n)
+	}
+	return nil
+}
 
 // warnInUse warns if the uninstallation removes the plugin while containers of this host have
 // addresses in the embedded store. No other program releases these addresses.

@@ -23,7 +23,7 @@ func runOn(t *testing.T, nic int, s config.Install) (*run, *strings.Builder) {
 	cmd.SetErr(out)
 	s.BinDir, s.ConfDir, s.UnitDir, s.Datastore = t.TempDir(), t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "ipam.db")
 	r := newRun(cmd, s)
-	r.runDir, r.settings.StateDir = t.TempDir(), t.TempDir()
+	r.settings.RunDir, r.settings.StateDir = filepath.Join(t.TempDir(), "allod"), filepath.Join(t.TempDir(), "allod")
 	r.underlay = func(addrs []netip.Addr) (tunnel.Underlay, error) {
 		return tunnel.Underlay{Addrs: tunnel.PairOf(addrs...), NIC: "eth0", MTU: nic}, nil
 	}

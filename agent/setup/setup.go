@@ -14,7 +14,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/install"
 	"github.com/allod/allod/tunnel"
 	"github.com/allod/allod/tunnel/kernel"
@@ -75,11 +74,16 @@ func uninstallCommand() *cobra.Command {
 		Short: "Take Allod off this host, and put back the files that it replaced",
 		Long: `Take Allod off this host: first the links, routes and rules of the network between
 nodes and the WireGuard key, then the network configuration and the credential of direct
-mode, last the binaries. The files that install replaced or renamed are put back.
+mode, the folders /run/allod and /var/lib/allod, last allod-agent itself. The files that
+install replaced or renamed are put back.
 
-On a cluster, first remove the DaemonSet, which would install again, and drain the node:
-without the binaries its pods cannot end. On one host, first remove the containers that have
-addresses; uninstall warns if some exist. The folder /var/lib/allod stays.`,
+The embedded store stays unless you add --purge, and queued releases always stay. For each
+file that stays the command prints the reason, and the command that removes the file.
+
+On one host, first remove the containers that have addresses; uninstall warns if some exist.
+On one node of a cluster, first drain the node and end its agent: without the binaries the
+node's pods cannot end. For all nodes use "allod-agent uninstall-cluster".
+More: docs/uninstall.md.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := s.Load(cmd); err != nil {
@@ -89,6 +93,7 @@ addresses; uninstall warns if some exist. The folder /var/lib/allod stays.`,
 		},
 	}
 	s.AddUninstallFlags(cmd)
+	cmd.AddCommand(onNodeCommand())
 	return cmd
 }
 
@@ -103,8 +108,10 @@ type run struct {
 	note func(format string, args ...any)
 	// packaged has the folders in which distributions install the reference plugins.
 	packaged []string
-	// runDir is Allod's folder for files that end with a boot.
-	runDir string
+	// ofCluster: the whole cluster is uninstalled. No address of the cluster is in use, and the agents end.
+	ofCluster bool
+	// removed has the files that uninstall has reported as removed. After a dry run they still exist.
+	removed []string
 
 	underlay    func([]netip.Addr) (tunnel.Underlay, error)
 	clearKernel func(dryRun bool) ([]tunnel.Change, error)
@@ -112,7 +119,7 @@ type run struct {
 
 func newRun(cmd *cobra.Command, s config.Install) *run {
 	r := &run{
-		settings: s, packaged: []string{"/usr/lib/cni", "/usr/libexec/cni"}, runDir: filepath.Dir(plugin.DefaultSocket),
+		settings: s, packaged: []string{"/usr/lib/cni", "/usr/libexec/cni"},
 		underlay: kernel.Underlay, clearKernel: kernel.Remove,
 	}
 	r.note = func(format string, args ...any) { fmt.Fprintf(cmd.ErrOrStderr(), "note: "+format+"\n", args...) }

@@ -16,6 +16,9 @@ import (
 // uninstall removes the installed files last. This program is one of them, and must still exist for
 // a second run after an error.
 func (r *run) uninstall(ctx context.Context) error {
+	if err := r.refuseInUse(ctx); err != nil {
+		return fmt.Errorf("%w; nothing was changed", err)
+	}
 	if err := r.warnInUse(ctx); err != nil {
 		return err
 	}
@@ -28,11 +31,37 @@ func (r *run) uninstall(ctx context.Context) error {
 	if err := r.removeFile(r.keyFile()); err != nil {
 		return fmt.Errorf("WireGuard key: %w; Allod stays installed: remove the file, and run the command again", err)
 	}
-	if err := install.Uninstall(ctx, r.options); err != nil {
+	options := r.options
+	options.Last = func() error {
+		if err := r.removeFolders(ctx); err != nil {
+			return fmt.Errorf("%w; remove the cause, and run the command again", err)
+		}
+		return nil
+	}
+	if err := install.Uninstall(ctx, options); err != nil {
 		return err
 	}
 	r.ifSilent("nothing that \"allod-agent install\" wrote is in %s and %s", r.settings.BinDir, r.settings.ConfDir)
-	return nil
+	return r.tellOperatorsFiles()
+}
+
+// tellOperatorsFiles names the files that stay because they have the operator's own work.
+func (r *run) tellOperatorsFiles() error {
+	for _, path := range r.options.Edits() {
+		r.stays(path, "it is your last edit of an installed file")
+	}
+	confs, err := r.options.Confs()
+	for _, c := range confs {
+		if c.Allod && c.File != install.Conflist {
+			r.stays(r.options.Path(c.File), `this network uses Allod, but "allod-agent install" did not write it`)
+		}
+	}
+	return err
+}
+
+// stays names a file or folder that uninstall keeps.
+func (r *run) stays(path, why string) {
+	r.note("%s stays: %s. To remove it: rm -r %[1]s", path, why)
 }
 
 // removeReadyFile makes pods wait again if Allod is installed once more before the next boot. A
@@ -41,7 +70,7 @@ func (r *run) removeReadyFile() error {
 	text, _ := os.ReadFile(r.options.Path(install.Conflist)) // without a configuration no ready file is known
 	for _, p := range servedIn(text) {
 		file := p.IPAM.ReadyFile
-		if filepath.Dir(file) != r.runDir {
+		if filepath.Dir(file) != r.settings.RunDir {
 			continue
 		}
 		if err := r.removeFile(file); err != nil {
@@ -61,6 +90,7 @@ func (r *run) removeFile(file string) error {
 			return err
 		}
 	}
+	r.removed = append(r.removed, file)
 	r.sayRemoved(file)
 	return nil
 }
@@ -85,7 +115,7 @@ func (r *run) removeNodeNetwork() error {
 	if err != nil {
 		return fmt.Errorf("network between nodes: %w; Allod stays installed: make sure that its agent has ended, and run the command again", err)
 	}
-	if len(changes) > 0 {
+	if len(changes) > 0 && !r.ofCluster {
 		r.options.Warn("an agent that still runs builds the network again, and other nodes send packets here until you delete the Node or its TunnelEndpoint")
 	}
 	hadKey := slices.ContainsFunc(changes, func(c tunnel.Change) bool { l, _ := c.Old.(tunnel.Link); return !l.Key.IsZero() })

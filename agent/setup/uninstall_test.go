@@ -5,13 +5,19 @@ package setup
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/direct/delqueue"
 	"github.com/allod/allod/install"
+	"github.com/allod/allod/ipam/datastore/filelock"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
 )
@@ -41,6 +47,7 @@ func TestUninstallSummary(t *testing.T) {
 // installWith installs Allod with a ready file in dir, creates the file and returns its path.
 func installWith(t *testing.T, r *run, dir string) string {
 	t.Helper()
+	must(t, os.MkdirAll(dir, 0o700))
 	ready := filepath.Join(dir, "ready")
 	text, err := install.Network{ReadyFile: ready}.Render()
 	must(t, errors.Join(err, os.WriteFile(ready, nil, 0o600)))
@@ -54,7 +61,7 @@ func installWith(t *testing.T, r *run, dir string) string {
 
 func TestUninstallKeepsItsProgramAfterAnError(t *testing.T) {
 	r, _ := runOn(t, 1500, config.Install{})
-	installWith(t, r, r.runDir)
+	installWith(t, r, r.settings.RunDir)
 	r.clearKernel = func(bool) ([]tunnel.Change, error) { return nil, os.ErrPermission }
 	if err := r.uninstall(t.Context()); !errors.Is(err, os.ErrPermission) || !exists(r.options.Path(install.Agent)) {
 		t.Errorf("%v; want the kernel's error, and allod-agent in place", err)
@@ -64,7 +71,7 @@ func TestUninstallKeepsItsProgramAfterAnError(t *testing.T) {
 func TestUninstallRemovesOnlyItsOwnReadyFile(t *testing.T) {
 	for _, tt := range []struct{ dry, foreign, stays bool }{{}, {dry: true, stays: true}, {foreign: true, stays: true}} {
 		r, _ := runOn(t, 1500, config.Install{DryRun: tt.dry})
-		dir := r.runDir
+		dir := r.settings.RunDir
 		if tt.foreign {
 			dir = t.TempDir()
 		}
@@ -73,5 +80,121 @@ func TestUninstallRemovesOnlyItsOwnReadyFile(t *testing.T) {
 		if exists(ready) != tt.stays {
 			t.Errorf("%+v: the file exists: %t", tt, !tt.stays)
 		}
+	}
+}
+
+// lived gives the host of r an installation, and the files that an agent leaves. It returns the
+// folder above the run folder.
+func lived(t *testing.T, r *run) string {
+	t.Helper()
+	run, state := r.settings.RunDir, r.settings.StateDir
+	for _, dir := range []string{run, run + "/../crio", run + "/../k3s/containerd", run + "/../containerd", state + "/del/dead", state + "/del/tmp"} {
+		must(t, os.MkdirAll(dir, 0o700))
+	}
+	for _, file := range []string{
+		run + "/agent.sock", run + "/agent.sock.lock", run + "/host.lock", run + "/network-ready", run + "/../containerd/containerd.sock",
+		state + "/wireguard.key", state + "/.wireguard.key123", state + "/del/tmp/half",
+	} {
+		must(t, os.WriteFile(file, nil, 0o600))
+	}
+	installWith(t, r, run)
+	return filepath.Dir(run)
+}
+
+func TestUninstallRemovesItsFolders(t *testing.T) {
+	r, out := runOn(t, 1500, config.Install{})
+	above := lived(t, r)
+	out.Reset()
+	dry, planned := runOn(t, 1500, config.Install{})
+	dry.settings, dry.options.Host = r.settings, r.options.Host
+	dry.settings.DryRun, dry.options.DryRun = true, true
+	must(t, dry.uninstall(t.Context()))
+	must(t, r.uninstall(t.Context()))
+
+	if want := strings.ReplaceAll(planned.String(), "would remove ", "removed "); out.String() != want || strings.Contains(want, "stay") {
+		t.Errorf("the dry run says\n%sand the run\n%s", planned, out)
+	}
+	left, err := filepath.Glob(above + "/*")
+	must(t, err)
+	if !slices.Equal(left, []string{above + "/containerd"}) || exists(r.settings.StateDir) {
+		t.Errorf("left: %q, the state folder: %t; want only the folder of the runtime in use", left, exists(r.settings.StateDir))
+	}
+}
+
+// A queued release is the only record that its address is free (INV-3). It is void only if no
+// store is left that could have the address.
+func TestUninstallKeepsQueuedReleases(t *testing.T) {
+	for _, tt := range []struct{ purge, ofCluster, store, stays bool }{
+		{stays: true}, {purge: true, stays: true}, {ofCluster: true, store: true, stays: true}, {ofCluster: true},
+	} {
+		r, out := runOn(t, 1500, config.Install{Purge: tt.purge})
+		r.ofCluster = tt.ofCluster
+		lived(t, r)
+		if tt.store {
+			must(t, os.WriteFile(r.settings.Datastore, []byte("records"), 0o600))
+		}
+		dir := direct.QueueDir(r.settings.StateDir)
+		queue := delqueue.New(dir, "", slog.New(slog.DiscardHandler))
+		del := agentapi.DelRequest{Attachment: agentapi.Attachment{Network: "net", ContainerID: "c1", IfName: "eth0"}}
+		must(t, queue.Put(del, nil))
+		must(t, r.uninstall(t.Context()))
+		queued, err := queue.Has(del.Attachment)
+		must(t, err)
+		if named := strings.Contains(out.String(), "rm -r "+dir); queued != tt.stays || named != tt.stays || exists(r.settings.Datastore) != tt.store {
+			t.Errorf("%+v: the release is queued: %t\n%s", tt, queued, out)
+		}
+	}
+}
+
+func TestUninstallNamesWhatStays(t *testing.T) {
+	r, out := runOn(t, 1500, config.Install{})
+	lived(t, r)
+	files := map[string]string{
+		r.settings.StateDir + "/backup.db":   "",
+		r.settings.RunDir + "/other.sock":    "",
+		r.settings.ConfDir + "/lan.conflist": `{"name":"lan","plugins":[{"type":"macvlan","ipam":{"type":"allod"}}]}`,
+	}
+	for path, text := range files {
+		must(t, os.WriteFile(path, []byte(text), 0o600))
+	}
+	must(t, r.uninstall(t.Context()))
+	for path := range files {
+		if !exists(path) || !strings.Contains(out.String(), "To remove it: rm -r "+path+"\n") {
+			t.Errorf("%s exists: %t\n%s", path, exists(path), out)
+		}
+	}
+}
+
+// Without its lock files a second agent could start beside the first.
+func TestUninstallBesideAnAgent(t *testing.T) {
+	r, out := runOn(t, 1500, config.Install{})
+	lived(t, r)
+	lock, err := filelock.Acquire(t.Context(), r.socketLock(), true)
+	must(t, err)
+	defer lock.Release()
+
+	r.ofCluster = true
+	if err := r.uninstall(t.Context()); err == nil || !exists(r.options.Path(install.Conflist)) || !exists(r.keyFile()) {
+		t.Errorf("for a cluster: %v; want an error and no change", err)
+	}
+	r.ofCluster = false
+	must(t, r.uninstall(t.Context()))
+	if !exists(r.socketLock()) || !strings.Contains(out.String(), "because a node agent runs") {
+		t.Errorf("the socket's lock exists: %t\n%s", exists(r.socketLock()), out)
+	}
+}
+
+func TestUninstallKeepsItsProgramForTheFolders(t *testing.T) {
+	r, _ := runOn(t, 1500, config.Install{})
+	lived(t, r)
+	lock := r.settings.RunDir + "/host.lock"
+	must(t, os.WriteFile(lock, []byte("damaged"), 0o600))
+	if err := r.uninstall(t.Context()); err == nil || exists(r.options.Path(install.Plugin)) || !exists(r.options.Path(install.Agent)) {
+		t.Fatalf("%v; want an error after the plugin's removal, and allod-agent in place", err)
+	}
+	must(t, os.Remove(lock))
+	must(t, r.uninstall(t.Context()))
+	if exists(r.settings.RunDir) || exists(r.settings.StateDir) || exists(r.options.Path(install.Agent)) {
+		t.Error("the second run has not completed the first")
 	}
 }

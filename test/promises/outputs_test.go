@@ -175,7 +175,7 @@ func files(t *testing.T, v version) []string {
 func setup(t *testing.T, v version, dir string, args ...string) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), v.bin+"/allod-agent", append(args, "--cni-bin-dir", dir+"/bin", "--cni-conf-dir", dir+"/net.d")...)
-	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + dir, "ALLOD_STATE_DIR=" + dir}
+	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + dir, "ALLOD_STATE_DIR=" + dir + "/state", "ALLOD_RUN_DIR=" + dir + "/run/allod"}
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%q: %v\n%s", args, err, out)
 	}

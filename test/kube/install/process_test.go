@@ -26,7 +26,7 @@ func (n *node) command(from, verb string) *exec.Cmd {
 		args = append(args, "--kubeconfig", n.path("/admin.conf"), "--node-name", n.name, "--replace")
 	}
 	cmd := exec.CommandContext(n.t.Context(), filepath.Join(from, "allod-agent"), args...)
-	cmd.Env = []string{"ALLOD_STATE_DIR=" + n.path("/var/lib/allod")}
+	cmd.Env = []string{"ALLOD_STATE_DIR=" + n.path("/var/lib/allod"), "ALLOD_RUN_DIR=" + n.path("/run/allod")}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: ownNetwork(args)}
 	return cmd
 }

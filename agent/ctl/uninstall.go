@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ctl
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"k8s.io/client-go/dynamic"
+
+	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/agent/teardown"
+	"github.com/allod/allod/gc"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/pool"
+)
+
+func uninstallClusterCommand() *cobra.Command {
+	var ds config.Datastore
+	var o teardown.Options
+	cmd := &cobra.Command{
+		Use:   "uninstall-cluster",
+		Short: "Take Allod off all nodes, and delete its pools, records and kinds",
+		Long: `Take Allod out of a cluster in which no address is in use. While a pod, a VM or a Service
+has an address from Allod, the command names it and changes nothing.
+
+In this order the command disables the pools, stops the node agents, runs "allod-agent
+uninstall" on every node, stops the collector, and deletes the collector's Lease and Allod's
+CRDs with all pools and records. Afterwards delete the manifests with the tool that has
+installed them: kubectl or Helm.
+
+The command starts short-lived pods on the nodes, also with --dry-run, so it needs an
+administrator's account. After any interruption run the same command again.
+More: docs/uninstall.md.`,
+		Example: `  allod-agent uninstall-cluster --dry-run
+  allod-agent uninstall-cluster
+  allod-agent uninstall-cluster --skip-node worker-7`,
+		Args: noArgs("name the cluster with --context"),
+	}
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return runUninstallCluster(cmd, ds, o) }
+	fs := cmd.Flags()
+	fs.BoolVar(&o.DryRun, "dry-run", false, "print the changes, and make none")
+	fs.StringSliceVar(&o.SkipNodes, "skip-node", nil, `leave Allod on this node, until you run "allod-agent uninstall" there; may be repeated`)
+	fs.BoolVar(&o.SkipAllNodes, "skip-all-nodes", false, "the same for every node")
+	withDatastore(cmd, &ds)
+	return cmd
+}
+
+func runUninstallCluster(cmd *cobra.Command, ds config.Datastore, o teardown.Options) error {
+	st, err := open(ds, cmd.ErrOrStderr())
+	if err != nil {
+		return err
+	}
+	c, ok := st.(*cluster)
+	if !ok {
+		return UsageError{Err: fmt.Errorf(`the datastore is %s: for a cluster set --%s, on one host run "allod-agent uninstall"`, st, config.FlagKubeconfig)}
+	}
+	announce(cmd.ErrOrStderr(), st)
+	r := &releaser{store: st, out: cmd.OutOrStdout(), p: progressOf(cmd)}
+	defer r.p.done()
+	o.Say = r.say
+	o.Unused = func(ctx context.Context, release bool) error {
+		leaked, err := c.unused(ctx, r)
+		if err != nil || !release {
+			return err
+		}
+		if err := r.release(ctx, leaked); err != nil || r.skipped == 0 {
+			return err
+		}
+		return errors.New("an address that seemed leaked has changed")
+	}
+	if err := teardown.Run(cmd.Context(), c.cfg, o); err != nil {
+		return c.failed(err)
+	}
+	if !o.DryRun {
+		r.say(`now delete Allod's manifests, with "helm uninstall" or "kubectl delete --ignore-not-found"`)
+	}
+	return r.unsaid
+}
+
+// unused returns an error if an address of the cluster is in use, or may be (INV-2). Otherwise it returns
+// the leaked addresses. Tunnel addresses do not count, because they end with the nodes' links.
+func (c *cluster) unused(ctx context.Context, r *releaser) ([]gc.Leak, error) {
+	if err := c.noMove(ctx); err != nil {
+		return nil, err
+	}
+	s, err := c.snapshot(ctx, r.p)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.allReadable(); err != nil {
+		return nil, err
+	}
+	all := s.allocations(func(l gc.Leak) bool {
+		owner := ipam.RulesOf(l.Slot.Type).Owner
+		return owner != ipam.OwnerNode && owner != ipam.OwnerBlock
+	})
+	leaked, refused, err := r.judged(ctx, s, all)
+	if err != nil {
+		return nil, err
+	}
+	if len(refused) == 0 {
+		o, err := everyOwner(ctx, c, s, r.p)
+		if err != nil {
+			return nil, err
+		}
+		if o.unknown != "" {
+			return nil, fmt.Errorf("whether pods use addresses cannot be told: %s", o.unknown)
+		}
+		refused = podsIn(s.Pools, o)
+	}
+	return leaked, stillInUse(refused)
+}
+
+// noMove returns an error during a move from another allocator, whose pods depend on Allod's files.
+func (c *cluster) noMove(ctx context.Context) error {
+	api, err := dynamic.NewForConfig(c.cfg)
+	if err != nil {
+		return err
+	}
+	moves, err := move.Records{API: api}.All(ctx)
+	if err == nil && len(moves) > 0 {
+		err = fmt.Errorf(`a move from %s is under way; finish it or roll it back (see "allod-agent migrate status")`, strings.Join(slices.Sorted(maps.Keys(moves)), " and "))
+	}
+	return err
+}
+
+// allReadable returns an error if a record that may have an allocation cannot be read.
+func (s Snapshot) allReadable() error {
+	const advice = `see "allod-agent check", and use the allod-agent of the cluster's version`
+	for _, u := range s.Unreadable {
+		if strings.HasPrefix(u.Object, "block ") {
+			return fmt.Errorf("%s cannot be read, and may have addresses in use: %w; %s", u.Object, u.Err, advice)
+		}
+	}
+	if unknown := s.Where(block.Slot.Unknown); len(unknown) > 0 {
+		return fmt.Errorf("the record of %s cannot be read, and the address may be in use; %s", unknown[0].Addr, advice)
+	}
+	return nil
+}
+
+// podsIn returns an error for each pod that reports an address of a pool. Such an address can lack a
+// record, for example after a backup was restored.
+func podsIn(pools []pool.Pool, o owners) (found []error) {
+	for pod := range o.Used() {
+		for _, addr := range pod.Addrs {
+			if i := slices.IndexFunc(pools, func(p pool.Pool) bool { return p.Spec.CIDR.Contains(addr) }); i >= 0 && !pod.HostNetwork {
+				found = append(found, fmt.Errorf("%s of ippool/%s has no record, but pod %s/%s reports it", addr, pools[i].Name, pod.Namespace, pod.Name))
+			}
+		}
+	}
+	return found
+}
+
+// stillInUse joins the reasons why addresses are in use. It returns nil for none.
+func stillInUse(reasons []error) error {
+	if len(reasons) == 0 {
+		return nil
+	}
+	const most = 10
+	return fmt.Errorf("%s %s in use; end the owners first (docs/uninstall.md; \"allod-agent show --addresses\" lists all):\n%w",
+		count2(len(reasons), "address", "addresses"), are(len(reasons)), errors.Join(reasons[:min(len(reasons), most)]...))
+}

@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package teardown
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/agent/nodepod"
+)
+
+const (
+	// ofUninstall is the component of the pods that clean the nodes.
+	ofUninstall = "uninstall"
+	// nodesAtOnce is the number of nodes that are cleaned at the same time.
+	nodesAtOnce = 50
+)
+
+// installation is the part of a cluster that a run works on.
+type installation struct {
+	agents []appsv1.DaemonSet // the first is the model for the pods that clean the nodes
+	nodes  []string           // to clean
+}
+
+func (r *run) find(ctx context.Context) (installation, error) {
+	sets, err := r.apps.DaemonSets("").List(ctx, labelled(nodepod.OfAgent))
+	if err != nil {
+		return installation{}, fmt.Errorf("list DaemonSets, which needs an administrator's account: %w", err)
+	}
+	nodes, err := r.core.Nodes().List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return installation{}, fmt.Errorf("list nodes: %w", err)
+	}
+	return r.choose(sets.Items, nodes.Items)
+}
+
+// choose returns the installation, with all Linux nodes that are not skipped. A node that the DaemonSet
+// does not select may have had Allod earlier.
+func (o Options) choose(agents []appsv1.DaemonSet, nodes []corev1.Node) (installation, error) {
+	in := installation{agents: agents}
+	for _, name := range o.SkipNodes {
+		if !slices.ContainsFunc(nodes, func(n corev1.Node) bool { return n.Name == name }) {
+			return in, fmt.Errorf("--skip-node: the cluster has no node %q", name)
+		}
+	}
+	var silent []string
+	for _, n := range nodes {
+		if system, known := n.Labels[corev1.LabelOSStable]; o.skips(n.Name) || known && system != "linux" {
+			continue
+		}
+		if in.nodes = append(in.nodes, n.Name); !answers(n) {
+			silent = append(silent, n.Name)
+		}
+	}
+	switch {
+	case len(in.nodes) == 0:
+	case len(agents) == 0:
+		return in, errors.New(`the cluster has no DaemonSet of Allod, whose image would clean the nodes; install Allod again, or run "allod-agent uninstall" on each node and add --skip-all-nodes`)
+	case len(agents) > 1:
+		return in, fmt.Errorf(`the cluster has %d DaemonSets of Allod, whose folders on the nodes may differ; run "allod-agent uninstall" on each node after this command with --skip-all-nodes`, len(agents))
+	case len(silent) > 0:
+		return in, fmt.Errorf("nodes whose kubelet does not answer cannot be cleaned: %s; start them, delete their Nodes, or name them with --skip-node", move.FirstFew(silent))
+	}
+	return in, nil
+}
+
+func (o Options) skips(node string) bool { return o.SkipAllNodes || slices.Contains(o.SkipNodes, node) }
+
+// answers reports whether the kubelet of a node reports to the API server. The node need not be Ready:
+// a node without a network configuration still runs pods on the host's network.
+func answers(n corev1.Node) bool {
+	return slices.ContainsFunc(n.Status.Conditions, func(c corev1.NodeCondition) bool {
+		return c.Type == corev1.NodeReady && c.Status != corev1.ConditionUnknown
+	})
+}
+
+// cleanNodes tries every node, also after a node has failed.
+func (r *run) cleanNodes(ctx context.Context, in installation) error {
+	if err := r.deleteCleaners(ctx); err != nil {
+		return err
+	}
+	var g errgroup.Group
+	g.SetLimit(nodesAtOnce)
+	var mu sync.Mutex
+	errs := make([]error, len(in.nodes))
+	for i, node := range in.nodes {
+		g.Go(func() error {
+			var report string
+			report, errs[i] = r.cleanNode(ctx, in, node, r.DryRun)
+			mu.Lock()
+			defer mu.Unlock()
+			for line := range strings.Lines(report) {
+				r.Say("node %s: %s", node, strings.TrimSpace(line))
+			}
+			return context.Cause(ctx)
+		})
+	}
+	if err := g.Wait(); err != nil {
+		return err
+	}
+	return errors.Join(errs...)
+}
+
+// deleteCleaners deletes the pods of a run that was killed, and waits for their end.
+func (r *run) deleteCleaners(ctx context.Context) error {
+	if r.DryRun {
+		return nil
+	}
+	pods, err := r.core.Pods("").List(ctx, labelled(ofUninstall))
+	if err != nil {
+		return fmt.Errorf("list the pods of earlier runs: %w", err)
+	}
+	if err := nodepod.Delete(ctx, r.core, pods.Items...); err != nil {
+		return err
+	}
+	return r.awaitEnd(ctx, ofUninstall, r.skips)
+}
+
+// cleanNode runs "allod-agent uninstall" on a node, and returns its output.
+func (r *run) cleanNode(ctx context.Context, in installation, node string, dryRun bool) (string, error) {
+	pod, err := nodepod.Run(ctx, r.core, cleaner(in.agents[0], node, dryRun))
+	if err != nil {
+		return "", fmt.Errorf("node %s: %w", node, err)
+	}
+	switch end := pod.Status.ContainerStatuses[0].State.Terminated; {
+	case nodepod.UnknownCommand(end):
+		return "", fmt.Errorf("node %s: the DaemonSet's image %s is older than this command; upgrade Allod first", node, pod.Spec.Containers[0].Image)
+	case end.ExitCode != 0:
+		return "", fmt.Errorf("node %s: its pod has ended with exit code %d (%s): %s", node, end.ExitCode, end.Reason, strings.TrimSpace(end.Message))
+	default:
+		return end.Message, nil
+	}
+}
+
+// cleaner returns the pod that cleans a node. It has the environment of the DaemonSet's containers,
+// which names the folders of the installation.
+func cleaner(set appsv1.DaemonSet, node string, dryRun bool) *corev1.Pod {
+	agent := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: set.Namespace}, Spec: set.Spec.Template.Spec}
+	agent.Spec.NodeName = node
+	pod := nodepod.Beside(agent, ofUninstall, ofUninstall, "uninstall", "on-node", nodepod.HostRoot, corev1.TerminationMessagePathDefault, fmt.Sprint("--dry-run=", dryRun))
+	nodepod.Enter(pod, agent)
+	pod.Spec.AutomountServiceAccountToken = new(false)
+	c := &pod.Spec.Containers[0]
+	c.SecurityContext.Capabilities.Add = append(c.SecurityContext.Capabilities.Add, "NET_ADMIN")
+	for _, from := range append(slices.Clone(agent.Spec.InitContainers), agent.Spec.Containers[0]) {
+		c.Env, c.EnvFrom = append(c.Env, from.Env...), append(c.EnvFrom, from.EnvFrom...)
+	}
+	return pod
+}

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package teardown takes Allod out of a cluster in which no address is in use: off the nodes, and
+// its records and kinds out of the API server. The objects of the manifests stay for the tool that
+// has installed them. The package must not decide whether an address is in use.
+//
+// A run stores no progress. Every step may be repeated, so the next run completes an interrupted one.
+package teardown
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"k8s.io/client-go/dynamic"
+	appsclient "k8s.io/client-go/kubernetes/typed/apps/v1"
+	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
+	"k8s.io/client-go/rest"
+)
+
+// Options are the settings of a run.
+type Options struct {
+	DryRun bool
+	// SkipNodes are nodes that the operator cleans by hand. SkipAllNodes stands for every node.
+	SkipNodes    []string
+	SkipAllNodes bool
+
+	// Unused returns an error if an address is in use. With release it also releases the leaked
+	// addresses. It is called only while the kind IPAMBlock exists.
+	Unused func(ctx context.Context, release bool) error
+	// Say reports a change. It is never called by two goroutines at once.
+	Say func(format string, args ...any)
+}
+
+type run struct {
+	Options
+
+	core coreclient.CoreV1Interface
+	apps appsclient.AppsV1Interface
+	api  dynamic.Interface
+}
+
+// Run takes Allod out of the cluster of cfg.
+func Run(ctx context.Context, cfg *rest.Config, o Options) error {
+	cfg = rest.CopyConfig(cfg)
+	cfg.WarningHandlerWithContext = rest.NoWarnings{} // Pod Security warns of each pod with the host's files
+	r := &run{Options: o}
+	var errs [3]error
+	r.core, errs[0] = coreclient.NewForConfig(cfg)
+	r.apps, errs[1] = appsclient.NewForConfig(cfg)
+	r.api, errs[2] = dynamic.NewForConfig(cfg)
+	if err := errors.Join(errs[:]...); err != nil {
+		return err
+	}
+	in, err := r.check(ctx)
+	if err != nil {
+		return fmt.Errorf("nothing was changed: %w", err)
+	}
+	// A pod can get an address until its node has learnt that the pools are disabled. So the addresses
+	// are checked again before the plugin goes, and before the records go (INV-2).
+	unused := func(ctx context.Context) error { return r.unused(ctx, !r.DryRun) }
+	for _, step := range []func(context.Context) error{
+		r.disablePools,
+		func(ctx context.Context) error { return r.stopAgents(ctx, in) },
+		unused,
+		func(ctx context.Context) error { return r.cleanNodes(ctx, in) },
+		unused,
+		r.stopCollectors,
+		r.deleteLeases,
+		r.deleteKinds,
+	} {
+		if err := step(ctx); err != nil {
+			return fmt.Errorf("%w\nthe uninstallation is not complete: run the same command again", err)
+		}
+	}
+	return nil
+}
+
+// check finds the obstacles that can be known before the first change.
+func (r *run) check(ctx context.Context) (installation, error) {
+	if err := r.unused(ctx, false); err != nil {
+		return installation{}, err
+	}
+	in, err := r.find(ctx)
+	if err != nil || r.DryRun || len(in.nodes) == 0 {
+		return in, err
+	}
+	// The pods of all nodes are alike. So one dry run shows that the cluster admits them, and that their
+	// image has the command.
+	_, err = r.cleanNode(ctx, in, in.nodes[0], true)
+	return in, err
+}
+
+func (r *run) unused(ctx context.Context, release bool) error {
+	if exist, err := r.recordsExist(ctx); err != nil || !exist {
+		return err
+	}
+	return r.Unused(ctx, release)
+}
+
+// change makes one change and reports it. verb and done are two forms of one word, such as "stop"
+// and "stopped".
+func (r *run) change(verb, done, what string, do func() error) error {
+	if r.DryRun {
+		r.Say("would %s %s", verb, what)
+		return nil
+	}
+	if err := do(); err != nil {
+		return fmt.Errorf("%s %s: %w", verb, what, err)
+	}
+	r.Say("%s %s", done, what)
+	return nil
+}

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package teardown
+
+import (
+	"context"
+	"fmt"
+
+	coordinationv1 "k8s.io/api/coordination/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
+
+	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/agent/nodepod"
+)
+
+// stopLabel is a label that no node has. A DaemonSet that selects it has no pods.
+const stopLabel = annotation.Prefix + "uninstalled"
+
+// labelled selects the objects of a component.
+func labelled(component string) metav1.ListOptions {
+	return metav1.ListOptions{LabelSelector: nodepod.NameLabel + "=allod," + nodepod.ComponentLabel + "=" + component}
+}
+
+// stopAgents keeps the DaemonSet, because the next run needs it to clean the nodes.
+func (r *run) stopAgents(ctx context.Context, in installation) error {
+	for _, set := range in.agents {
+		if set.Spec.Template.Spec.NodeSelector[stopLabel] != "" {
+			continue
+		}
+		err := r.change("stop", "stopped", "DaemonSet "+set.Namespace+"/"+set.Name, func() error {
+			patch := fmt.Appendf(nil, `{"spec":{"template":{"spec":{"nodeSelector":{%q:"true"}}}}}`, stopLabel)
+			_, err := r.apps.DaemonSets(set.Namespace).Patch(ctx, set.Name, types.MergePatchType, patch, metav1.PatchOptions{})
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return r.awaitEnd(ctx, nodepod.OfAgent, r.skips)
+}
+
+// stopCollectors comes before the Lease and the finalizers are removed: a collector would write them again.
+func (r *run) stopCollectors(ctx context.Context) error {
+	all, err := r.apps.Deployments("").List(ctx, labelled(nodepod.OfCollector))
+	if err != nil {
+		return fmt.Errorf("list Deployments: %w", err)
+	}
+	for _, d := range all.Items {
+		if ptr.Deref(d.Spec.Replicas, 1) == 0 {
+			continue
+		}
+		err := r.change("stop", "stopped", "Deployment "+d.Namespace+"/"+d.Name, func() error {
+			_, err := r.apps.Deployments(d.Namespace).Patch(ctx, d.Name, types.MergePatchType, []byte(`{"spec":{"replicas":0}}`), metav1.PatchOptions{})
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	nodes, err := r.core.Nodes().List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return fmt.Errorf("list nodes: %w", err)
+	}
+	silent := map[string]bool{}
+	for _, n := range nodes.Items {
+		silent[n.Name] = !answers(n)
+	}
+	return r.awaitEnd(ctx, nodepod.OfCollector, func(node string) bool { return silent[node] })
+}
+
+// awaitEnd waits until a component has no pods that may run, except on the ignored nodes.
+func (r *run) awaitEnd(ctx context.Context, component string, ignored func(node string) bool) error {
+	if r.DryRun {
+		return nil
+	}
+	return nodepod.Await(ctx, func() (string, error) {
+		pods, err := r.core.Pods("").List(ctx, labelled(component))
+		if err != nil {
+			return "", fmt.Errorf("list Allod's pods: %w", err)
+		}
+		var left []string
+		for _, p := range pods.Items {
+			if !nodepod.Ended(&p) && !ignored(p.Spec.NodeName) {
+				left = append(left, p.Namespace+"/"+p.Name+" on node "+p.Spec.NodeName)
+			}
+		}
+		if left == nil {
+			return "", nil
+		}
+		return "these pods have not ended: " + move.FirstFew(left) + "; look at their kubelets, and suspend any tool that restores Allod's manifests", nil
+	})
+}
+
+// deleteLeases deletes the collector's Lease in every namespace. An installation that has moved has two.
+func (r *run) deleteLeases(ctx context.Context) error {
+	leases := r.api.Resource(coordinationv1.SchemeGroupVersion.WithResource("leases"))
+	all, err := leases.List(ctx, metav1.ListOptions{FieldSelector: metav1.ObjectNameField + "=" + config.DefaultLeaseName})
+	if err != nil {
+		return fmt.Errorf("list Leases: %w", err)
+	}
+	for _, l := range all.Items {
+		err := r.change("delete", "deleted", "Lease "+l.GetNamespace()+"/"+l.GetName(), func() error {
+			return unlessMissing(leases.Namespace(l.GetNamespace()).Delete(ctx, l.GetName(), metav1.DeleteOptions{}))
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func unlessMissing(err error) error {
+	if apierrors.IsNotFound(err) {
+		return nil
+	}
+	return err
+}
