@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -22,8 +23,6 @@ import (
 	"github.com/allod/allod/test/fixture/containerd"
 	"github.com/allod/allod/test/kube/apiserver"
 )
-
-const image = "allod.test/allod:1"
 
 // settings are an operator's changes to the manifests, with shorter times than the defaults.
 const settings = `
@@ -91,18 +90,15 @@ func newControlPlane(t testing.TB) *cluster {
 	return c
 }
 
-// join starts a node that has Allod's image, and returns the cluster with this node.
+// join starts a node that has the release's image, and returns the cluster with this node.
 func (c *cluster) join(net fixture.Station, run string) *cluster {
 	c.t.Helper()
 	n := *c
 	n.host, n.known = newHost(c.t, c.server, net, run), map[string]fixture.Sandbox{}
-	files := map[string][]byte{}
-	for _, name := range []string{"allod", "allod-agent"} {
-		var err error
-		files[name], err = os.ReadFile(filepath.Join(programs.Bin, name))
-		must(c.t, err)
-	}
-	must(c.t, n.runtime.LoadImage(c.t.Context(), image, files, "/allod-agent"))
+	archive, err := os.Open(release.archive)
+	must(c.t, err)
+	defer archive.Close()
+	must(c.t, n.runtime.Import(c.t.Context(), release.image, archive))
 	c.t.Cleanup(n.logs)
 	return &n
 }
@@ -173,17 +169,22 @@ func (c *cluster) startAgent() {
 // create makes a pod of a template on the node.
 func (c *cluster) create(name, namespace string, template corev1.PodTemplateSpec) {
 	c.t.Helper()
+	_, err := c.core.CoreV1().Pods(namespace).Create(c.t.Context(), podOf(template, name, c.net.Name), metav1.CreateOptions{})
+	must(c.t, err)
+}
+
+// podOf returns the pod of a template on a node. The image of the manifests becomes the release's.
+func podOf(template corev1.PodTemplateSpec, name, node string) *corev1.Pod {
 	p := &corev1.Pod{ObjectMeta: *template.ObjectMeta.DeepCopy(), Spec: *template.Spec.DeepCopy()}
-	p.Name, p.Spec.NodeName = name, c.net.Name
+	p.Name, p.Spec.NodeName = name, node
 	for _, containers := range [][]corev1.Container{p.Spec.InitContainers, p.Spec.Containers} {
 		for i := range containers {
 			if containers[i].Image == "allod" {
-				containers[i].Image, containers[i].ImagePullPolicy = image, corev1.PullNever
+				containers[i].Image, containers[i].ImagePullPolicy = release.image, corev1.PullNever
 			}
 		}
 	}
-	_, err := c.core.CoreV1().Pods(namespace).Create(c.t.Context(), p, metav1.CreateOptions{})
-	must(c.t, err)
+	return p
 }
 
 // workload returns the spec of a pod that waits for its end.
@@ -224,18 +225,16 @@ func (c *cluster) awaitRunning(namespace string, names ...string) {
 			if err != nil {
 				return err
 			}
-			for _, s := range p.Status.Conditions {
-				if s.Type == corev1.PodReady && s.Status == corev1.ConditionTrue {
-					p = nil
-					break
-				}
-			}
-			if p != nil {
+			if !isReady(p) {
 				return fmt.Errorf("%s is %s: %+v %+v", name, p.Status.Phase, p.Status.InitContainerStatuses, p.Status.ContainerStatuses)
 			}
 		}
 		return nil
 	})
+}
+
+func isReady(p *corev1.Pod) bool {
+	return slices.ContainsFunc(p.Status.Conditions, func(s corev1.PodCondition) bool { return s.Type == corev1.PodReady && s.Status == corev1.ConditionTrue })
 }
 
 // awaitGone waits until the pods no longer exist on the API server.

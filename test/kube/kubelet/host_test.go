@@ -29,12 +29,16 @@ const (
 	readyFile = "/run/allod/network-ready"
 )
 
+// ownFolders are the folders that a host does not share with the machine.
+var ownFolders = []string{confDir, binDir, "/run", "/var/lib", "/var/log"}
+
 //go:embed kubelet.yaml
 var kubeletConfig []byte
 
 // prepareHost writes the kubelet's configuration. It also keeps the kubelet from changing
 // kernel settings of the whole machine: the kubelet finds the values that it wants.
 const prepareHost = `set -eu
+mkdir /var/lib/kubelet
 cd /var/lib/kubelet
 mkdir manifests tunables
 while read -r value name; do
@@ -86,10 +90,10 @@ func newHost(t testing.TB, s *apiserver.Server, net fixture.Station, run string)
 	t.Helper()
 	h := &host{t: t, net: net}
 	h.connect(s)
-	h.runtime = containerd.New(t, workspace, containerd.Config{Node: net.Netns, Bin: containerdBin, CNIConf: confDir, CNIBin: binDir, Run: run, Own: []string{
-		confDir, binDir, "/run/allod", "/var/lib/allod", "/var/lib/kubelet", "/var/log/pods", "/var/log/containers", flannelRun,
-		"/run/crio", "/run/k3s", // so that the machine's own runtimes are not used
-	}})
+	h.runtime = containerd.New(t, workspace, containerd.Config{
+		Node: net.Netns, Bin: containerdBin, CNIConf: confDir, CNIBin: binDir, Run: run,
+		Own: ownFolders, Shared: []string{programs.Root},
+	})
 	must(t, h.runtime.MakeCgroup())
 	for _, name := range mainPlugins {
 		text, err := os.ReadFile(filepath.Join(programs.Plugins, name))

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -19,7 +20,28 @@ var (
 	kubeletBinary string
 	containerdBin string // folder of containerd 2, which calls STATUS
 	workspace     *fixture.Workspace
+	release       releaseFiles
 )
+
+// releaseFiles are the files that "make release-native" has built, and the program for the chart.
+type releaseFiles struct {
+	folder, archive, chart, helm string
+	image                        string // name of the image in archive
+}
+
+func findRelease() (releaseFiles, error) {
+	r := releaseFiles{folder: os.Getenv("ALLOD_RELEASE"), image: os.Getenv("ALLOD_RELEASE_IMAGE"), helm: os.Getenv("HELM")}
+	archives, _ := filepath.Glob(filepath.Join(r.folder, "allod_*_image.tar")) // a bad pattern matches nothing
+	charts, _ := filepath.Glob(filepath.Join(r.folder, "allod-*.tgz"))
+	if len(archives) != 1 || len(charts) != 1 || r.image == "" {
+		return r, errors.New("ALLOD_RELEASE and ALLOD_RELEASE_IMAGE name no release with one image and one chart: run `make kubelet-test`")
+	}
+	r.archive, r.chart = archives[0], charts[0]
+	if _, err := os.Stat(r.helm); err != nil {
+		return r, fmt.Errorf("HELM is no built helm: run `make kubelet-test`: %w", err)
+	}
+	return r, nil
+}
 
 // mainPlugins are the other plugins that the network of the manifests and the runtime need.
 var mainPlugins = []string{"ptp", "portmap", "loopback", "host-local"}
@@ -46,6 +68,9 @@ func run(m *testing.M) (code int, err error) {
 	}
 	containerdBin = os.Getenv("CONTAINERD_BIN")
 	if err := fixture.NeedFiles(containerdBin, "make containerd", "containerd", "containerd-shim-runc-v2", "ctr"); err != nil {
+		return 0, err
+	}
+	if release, err = findRelease(); err != nil {
 		return 0, err
 	}
 	if workspace, err = fixture.OpenWorkspace(); err != nil {

@@ -40,7 +40,7 @@ func (m *member) startFlannel(ctx context.Context, bin, podCIDR, iptables string
 		return m.server.Kubectl(ctx, "patch", "node", m.net.Name, "-p", fmt.Sprintf(`{"spec":{"podCIDR":%q}}`, podCIDR))
 	}, patience, time.Second).Should(ContainSubstring("patched"), "the kubelet registers the Node")
 	Expect(m.runtime.LoadImage(ctx, flannelImage, map[string][]byte{"opt/bin/flanneld": suite.Must(os.ReadFile(filepath.Join(bin, "flanneld")))})).To(Succeed())
-	out, err := m.shell(fmt.Sprintf(`cp %s/flannel %s/bridge %s; mkdir %s/bin
+	out, err := m.shell(fmt.Sprintf(`cp %s/flannel %s/bridge %s; mkdir -p %s/bin
 for name in iptables iptables-save iptables-restore; do ln -s /usr/sbin/xtables-%s-multi %[4]s/bin/$name; done`, bin, programs.Plugins, binDir, flannelRun, iptables))
 	Expect(err).NotTo(HaveOccurred(), out)
 	config := suite.Must(m.core.CoreV1().ConfigMaps(flannelNamespace).Get(ctx, "kube-flannel-cfg", metav1.GetOptions{}))

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -76,13 +77,15 @@ func expectPath(ctx SpecContext, from, to, seenAs fixture.Station) {
 	}
 }
 
-// The specs follow docs/install.md from the first command to the last.
+// The specs follow docs/install.md and docs/uninstall.md from the first command to the last.
 var _ = Describe("The default installation on two nodes", Ordered, func() {
 	var (
 		a, b      *member
 		nodes     []*member
 		outside   fixture.Station
 		manifests string
+		admin     workstation
+		before    inventory
 	)
 	timeout := "--timeout=" + patience.String()
 
@@ -92,9 +95,9 @@ var _ = Describe("The default installation on two nodes", Ordered, func() {
 		Expect(err).NotTo(HaveOccurred())
 		a, b = newMember(c, u, nodeName), newMember(c, u, "node-b")
 		nodes, outside, manifests = []*member{a, b}, u.Outside, filepath.Join(programs.Root, "manifests")
+		admin, before = c.workstation(), firstInventory(ctx, nodes)
 
 		c.kubectl("apply", "-k", manifests)
-		Expect(c.server.AwaitRoles(ctx)).To(Succeed())
 		b.startAgent()
 		a.install()
 		for _, n := range nodes {
@@ -191,24 +194,24 @@ var _ = Describe("The default installation on two nodes", Ordered, func() {
 		Expect(b.network()).To(ContainSubstring("dev allod-vxlan"))
 	})
 
-	It("leaves nothing after the documented steps to uninstall (case T57)", func() {
-		a.kubectl("patch", "ipamconfigurations.ipam.allod.io", "default", "--type", "merge", "-p", `{"spec":{"nodeNetwork":"Disabled"}}`)
-		Eventually(func() string { return a.kubectl("get", "tunnelendpoints.ipam.allod.io", "-o", "name") }, patience, time.Second).Should(BeEmpty())
-		Eventually(a.slots, patience, time.Second).ShouldNot(ContainElement(HaveField("State", fixture.Allocated)), "a tunnel address stays: breaks INV-3")
+	It("changes nothing in a dry run of the uninstallation", func(ctx SpecContext) {
+		b.awaitRunning(metav1.NamespaceSystem, b.agentPod())
+		Expect(admin.run(ctx, "kubectl allod uninstall-cluster --dry-run")).To(And(
+			ContainSubstring("node node-a: would remove link allod-vxlan\n"), ContainSubstring("node node-b: would remove /run/allod\n"),
+			ContainSubstring("would delete CRD ippools.ipam.allod.io\n")))
+		Expect(a.network()).To(ContainSubstring("allod-vxlan"))
+		Expect(a.kubectl("get", "ippools.ipam.allod.io", "default-v4", "-o", "jsonpath={.spec.disabled}")).NotTo(Equal("true"))
+	})
 
-		a.kubectl("-n", "kube-system", "delete", "daemonset", "allod-agent")
-		for _, n := range nodes {
-			n.stopAgent()
-			out, err := n.shell(unprivileged + uninstall) // the agent has left nothing that needs a privilege
-			Expect(err).NotTo(HaveOccurred(), out)
-			Expect(n.network()).To(Equal(n.emptyNetwork))
-			Expect(n.files()).To(ConsistOf(n.emptyFiles))
+	It("leaves nothing after an uninstallation that was killed on its way (case T57)", func(ctx SpecContext) {
+		a.runControllers()
+		a.awaitRollout()
+		for _, line := range []string{"stopped DaemonSet", "removed /run/allod", "deleted CRD"} {
+			admin.killAt(ctx, "kubectl allod uninstall-cluster", line)
 		}
-
-		// Empty blocks stay for the grace period, by default for 15 minutes.
-		a.kubectl("patch", "ipamconfigurations.ipam.allod.io", "default", "--type", "merge", "-p", `{"spec":{"leakGracePeriod":"5s"}}`)
-		a.kubectl("delete", "ippools.ipam.allod.io", "--all", timeout)
-		a.kubectl("delete", "-k", manifests, "--ignore-not-found", timeout)
-		Expect(a.kubectl("get", "crds,clusterroles,clusterrolebindings", "-o", "name")).NotTo(ContainSubstring("allod"))
+		for _, step := range uninstallSteps("kustomize") {
+			admin.run(ctx, strings.ReplaceAll(step, "FOLDER", manifests))
+		}
+		Eventually(changesSince(ctx, before, nodes), patience, time.Second).Should(BeEmpty())
 	})
 })

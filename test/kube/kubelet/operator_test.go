@@ -38,7 +38,7 @@ func (h *host) network() string {
 // files returns the files that an installation may have written.
 func (h *host) files() []string {
 	h.t.Helper()
-	out, err := h.shell("find " + binDir + " " + confDir + "; find /run/allod -path " + readyFile)
+	out, err := h.shell("find " + binDir + " " + confDir + "; find /run /var/lib -maxdepth 2 -regex '.*/allod\\(/.*\\)?'")
 	must(h.t, err)
 	return strings.Fields(out)
 }

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kubelet
+
+import (
+	"time"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/allod/allod/test/fixture/suite"
+)
+
+// plantLeftovers leaves one thing of each kind on a host.
+const plantLeftovers = `ip link add canary type bridge
+ip address add 203.0.113.1/32 dev eth0
+ip route add blackhole 203.0.113.2 table 108108
+ip -6 route add blackhole 2001:db8:ca::/64 proto 108
+ip rule add to 203.0.113.3 lookup 108108
+nft add table ip canary
+echo 1 >/proc/sys/net/ipv4/conf/eth0/proxy_arp
+mkdir /run/allod /var/lib/allod
+touch /opt/cni/bin/allod /etc/cni/net.d/canary`
+
+// The short form of this package, which `make test` selects by the first words of its name.
+var _ = Describe("A release on two nodes", Ordered, func() {
+	var (
+		a, b   *member
+		nodes  []*member
+		admin  workstation
+		before inventory
+	)
+
+	BeforeAll(func(ctx SpecContext) {
+		c := newControlPlane(newSpecTB())
+		u := suite.Must(workspace.NewUnderlay(ctx, "release"))
+		a, b = newMember(c, u, nodeName), newMember(c, u, "node-b")
+		nodes, admin = []*member{a, b}, c.workstation()
+		c.runControllers()
+		before = firstInventory(ctx, nodes)
+	})
+
+	It("starts agents and collectors with helm install", func(ctx SpecContext) {
+		admin.run(ctx, "helm install allod "+release.chart+" -n kube-system")
+		Expect(a.awaitRollout()).To(HaveLen(4))
+	})
+
+	It("gives the pods of both nodes addresses of the default pool", func(ctx SpecContext) {
+		admin.run(ctx, "kubectl apply -f default-pool.yaml")
+		admin.run(ctx, "kubectl wait --for=condition=Allocatable ippools.ipam.allod.io/default-v4 --timeout="+patience.String())
+		for _, n := range nodes {
+			n.run("web-" + n.net.Name)
+		}
+		for _, n := range nodes {
+			n.web = n.awaitStation("web-" + n.net.Name)
+		}
+	})
+
+	Context("with pods", func() {
+		BeforeEach(func() {
+			for _, n := range nodes {
+				echo(n.web)
+			}
+		})
+
+		AfterEach(func(ctx SpecContext) {
+			expectPath(ctx, a.web, b.web, a.web)
+			expectPath(ctx, b.web, a.web, b.web)
+		})
+
+		It("replaces the agents with helm upgrade", func(ctx SpecContext) {
+			old := a.awaitRollout()
+			admin.run(ctx, "helm upgrade allod "+release.chart+" -n kube-system --set agent.settings.ALLOD_LOG_LEVEL=debug")
+			rolled := a.awaitRollout()
+			for _, n := range nodes {
+				Expect(rolled).To(HaveKeyWithValue(n.agentPod(), Not(Equal(old[n.agentPod()]))))
+			}
+			b.run("later")
+			pod := b.awaitStation("later")
+			Expect(pod.IPs).NotTo(ContainElement(BeElementOf(a.web.IPs[0], b.web.IPs[0])), "breaks INV-1")
+			expectPath(ctx, pod, a.web, pod)
+		})
+
+		It("refuses to be uninstalled", func(ctx SpecContext) {
+			out, err := admin.try(ctx, "kubectl allod uninstall-cluster")
+			Expect(err).To(HaveOccurred(), "breaks INV-2")
+			Expect(out).To(And(ContainSubstring("nothing was changed: 3 addresses are in use"), ContainSubstring(a.web.Name)))
+		})
+	})
+
+	It("leaves only what the manual names after the manual's steps to uninstall (case T57)", func(ctx SpecContext) {
+		installed := differences(before, suite.Must(takeInventory(ctx, nodes)))
+		for _, thing := range []string{"cluster ippools.ipam.allod.io", "cluster leases", "link allod-vxlan", "nftables table ip allod", "file /run/allod", "file /var/lib/allod"} {
+			Expect(installed).To(ContainElement(ContainSubstring(thing)))
+		}
+		Expect(admin.run(ctx, uninstallSteps("Helm")...)).NotTo(Or(ContainSubstring(" stay"), ContainSubstring("warning: ")))
+		Eventually(changesSince(ctx, before, nodes), patience, time.Second).Should(BeEmpty())
+	})
+
+	It("would be caught if it left anything", func(ctx SpecContext) {
+		Expect(b.shell(plantLeftovers)).Error().To(Succeed())
+		admin.run(ctx, "kubectl create configmap canary", `kubectl patch node node-a -p '{"metadata":{"finalizers":["allod.test/canary"]}}'`)
+		found := suite.Must(changesSince(ctx, before, nodes)())
+		for _, thing := range []string{
+			"cluster configmaps default/canary", "cluster nodes /node-a .*allod.test/canary",
+			"node-b link canary", "node-b address eth0.* 203.0.113.1", "node-b route blackhole 203.0.113.2", "node-b route blackhole 2001:db8:ca:",
+			"node-b rule .* 203.0.113.3", "node-b nftables table ip canary", "node-b sysctl .*proxy_arp",
+			"node-b file /run/allod", "node-b file /var/lib/allod", "node-b file /opt/cni/bin/allod", "node-b file /etc/cni/net.d/canary",
+		} {
+			Expect(found).To(ContainElement(MatchRegexp(`^\+ ` + thing)))
+		}
+	})
+})
