@@ -90,7 +90,7 @@ func (r *run) removeStateDir(ctx context.Context) error {
 		kept = boltstore.Files(store)
 		r.note("%s stays: it is the embedded store, with this host's pools and addresses. To remove it: rm %s", store, strings.Join(slices.DeleteFunc(slices.Clone(kept), missing), " "))
 	default:
-		own = boltstore.Files(store)
+		own = boltstore.Files(store)[1:] // only the locks: the store may be a link to a disk that is not mounted
 	}
 	stats, err := delqueue.New(queue, "", slog.New(slog.DiscardHandler)).Stats()
 	switch releases := stats.Queued + stats.Dead; {
