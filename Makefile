@@ -44,6 +44,7 @@ FLANNEL_VER := $(call modver,test/tools/flannel/go.mod,$(FLANNEL_MOD))
 FLANNEL_CNI_VER := $(call modver,test/tools/flannelcni/go.mod,$(CNI_MOD))
 HELM_MOD := helm.sh/helm/v4
 HELM_VER := $(call modver,test/tools/helm/go.mod,$(HELM_MOD))
+VULN_VER := $(call modver,test/tools/vulncheck/go.mod,golang.org/x/vuln)
 
 CNI_BIN  := $(TOOLS)/cniplugins-$(CNI_VER)/bin
 # The tests of ./test/kube start these four, and name what builds them if they are not there.
@@ -72,6 +73,7 @@ export ALLOD_RELEASED := $(TOOLS)/allod-$(RELEASED)
 export HELM := $(TOOLS)/helm-$(HELM_VER)/bin/helm
 LINT     := $(TOOLS)/golangci-lint-$(LINT_VER)/bin/golangci-lint
 FUMPT    := $(TOOLS)/gofumpt-$(FUMPT_VER)/bin/gofumpt
+VULNCHECK := $(TOOLS)/govulncheck-$(VULN_VER)/bin/govulncheck
 CRDGEN   := $(TOOLS)/controller-gen-$(CRDGEN_VER)/bin/controller-gen
 # The reference plugins are those that test/tools/cniplugins/tools.go imports.
 CNI_PKGS := $(shell sed -n 's/^\t_ "\(.*\)"$$/\1/p' test/tools/cniplugins/tools.go)
@@ -108,10 +110,10 @@ ROUNDS   ?= 10
 WRITES   ?= 100
 SOAK     ?= 60s
 # Packages whose tests make network namespaces, those that start an API server, and every
-# other one but test/arch. The packages that need a kubelet, the released version or the
-# virtual machine are in none of them.
+# other one but test/arch. The packages that need a kubelet, the released version, a whole
+# release or the virtual machine are in none of them.
 KERNEL_PKGS = $$(go list ./test/kernel/... | grep -v '/vm$$')
-HOST_PKGS   = go list ./... | grep -v -P '/kubelet$$|/upgrade$$|/test/kernel/(?!vm$$)'
+HOST_PKGS   = go list ./... | grep -v -P '/kubelet$$|/upgrade$$|/test/release$$|/test/kernel/(?!vm$$)'
 NETNS_PKGS := ./test/netns/... ./test/fixture/... ./test/cri/...
 # The longest packages start first, so that no core is idle at the end.
 KUBE_PKGS   = $(addprefix ./test/kube/,movein node network whereabouts ctl sticky) $$(go list ./test/kube/... ./test/bench/... | grep -v -E '/(kubelet|upgrade)$$')
@@ -229,10 +231,10 @@ test-unit: promrules ## every test that no other tier runs
 	$(need-cc)
 	@$(TIER) -name unit -skip Fault $(UNIT_PKGS)
 
+# -exec turns the race detector off. These tests have no goroutines, and would take twice as long with it.
 .PHONY: test-release
 test-release: release-native helm kubectl ## the release program, the files that it makes, and the chart with the real Helm; RUN=regexp selects
-	$(need-cc)
-	@go run -exec 'env -C $(RELEASE_DIR)' ./test/tier -summary $(SUMMARY) -name release -count=1 $(SELECT) ./...
+	@CGO_ENABLED=0 go run -exec 'env -C $(RELEASE_DIR)' ./test/tier -summary $(SUMMARY) -name release -exec env -count=1 $(SELECT) ./...
 
 .PHONY: test-fault
 test-fault: ## the library against every fault at every write (tests named *Fault*)
@@ -284,6 +286,11 @@ lint: $(LINT) ## golangci-lint with .golangci.yml
 licences: ## every dependency has a known and permitted licence
 	@$(call release-run,./licences/check) $(ROOT)
 
+.PHONY: vulncheck
+vulncheck: $(VULNCHECK) ## known vulnerabilities that the binaries or the release program reach; needs the network, or VULNDB=file:///folder
+	CGO_ENABLED=0 $(VULNCHECK) $(VULNDB:%=-db %) ./cni/allod ./agent/allod-agent
+	CGO_ENABLED=0 $(VULNCHECK) $(VULNDB:%=-db %) -C $(RELEASE_DIR) ./...
+
 .PHONY: words
 words: ## how plain the comments are, by package; `go run ./test/words -v FOLDER` lists the sentences to reword
 	@go run ./test/words
@@ -320,6 +327,14 @@ upgrade-test: build released cni-plugins etcd kube-apiserver kubectl ## from the
 	$(need-net)
 	@$(TIER) -name upgrade -timeout 60m -count=1 $(SELECT) ./test/kube/upgrade
 
+.PHONY: release-test
+release-test: ## `make release` twice gives the same bytes; the packages and podman on a host without systemctl; RUN=regexp selects (root)
+	$(need-cc)
+	$(need-net)
+	@[ "$$(id -u)" = 0 ] || { echo "release-test makes a host in namespaces: run it as root" >&2; exit 1; }
+	@apt-cache show podman >/dev/null 2>&1 || $(APT) update -q </dev/null
+	@$(TIER) -name release-test -timeout 60m -count=1 $(SELECT) ./test/release
+
 .PHONY: hammer
 hammer: build etcd kube-apiserver ## 300 nodes of 30 pods come and go beside two collectors, the leading one killed twice (root)
 	go test ./test/kube/collector -run '^TestHammer$$' -count=1 -v -timeout 0 -hammer.nodes=300 -hammer.pods=30
@@ -341,7 +356,7 @@ hammer-whereabouts: build etcd kube-apiserver whereabouts ## 50 nodes of 30 pods
 nightly: verify lint build cni-plugins kube-apiserver kubectl kube-proxy etcd metallb flannel whereabouts promrules vm ## long forms: COUNT (5) shuffled runs, CHECKS (10000) rapid checks, 5 min a fuzz target
 	$(need-cc)
 	$(need-net)
-	@for dir in cniplugins containerd controllergen etcd flannel flannelcni helm kubernetes metallb promrules whereabouts; do (cd test/tools/$$dir && go mod tidy -diff); done
+	@for dir in cniplugins containerd controllergen etcd flannel flannelcni helm kubernetes metallb promrules vulncheck whereabouts; do (cd test/tools/$$dir && go mod tidy -diff); done
 	@$(TIER) -name repeat -count=$(COUNT) -timeout 60m $$($(HOST_PKGS))
 	@$(KERNEL_TIER) -count=$(COUNT) $(KERNEL_PKGS)
 	@$(TIER) -name timelines ./test/kube/kubevirt -exhaustive
@@ -350,7 +365,7 @@ nightly: verify lint build cni-plugins kube-apiserver kubectl kube-proxy etcd me
 	$(TIER) -name rapid -timeout 60m $$pkgs -rapid.checks=$(CHECKS)
 	@$(MAKE) --no-print-directory soak SOAK=10m
 	@$(MAKE) --no-print-directory hammer hammer-services hammer-flannel hammer-whereabouts
-	@$(MAKE) --no-print-directory kubelet-test upgrade-test
+	@$(MAKE) --no-print-directory kubelet-test upgrade-test release-test
 	@$(MAKE) --no-print-directory fuzz FUZZTIME=5m
 
 ##@ Tools (each built once)
@@ -471,6 +486,9 @@ $(KUBE_APISERVER) $(KUBE_PROXY) $(KUBECTL) $(KUBELET):
 
 $(LINT):
 	$(call build-once,-modfile=go.tools.mod,github.com/golangci/golangci-lint/v2/cmd/golangci-lint,-X main.version=$(LINT_VER))
+
+$(VULNCHECK):
+	$(call build-once,-C test/tools/vulncheck,golang.org/x/vuln/cmd/govulncheck)
 
 $(FUMPT):
 	$(call build-once,-modfile=go.tools.mod,mvdan.cc/gofumpt)

@@ -28,7 +28,7 @@ const leastKnown = 75
 var noticeFile = regexp.MustCompile(`(?i)^(notice|patents)`)
 
 // Names returns the SPDX names of the module's licences, sorted. It fails if the module has no
-// licence, or one that is unknown.
+// licence, or an unknown licence.
 func (m Module) Names() ([]string, error) {
 	var names []string
 	for _, f := range m.Files {
