@@ -1,0 +1,98 @@
+name: ci
+
+on:
+  push:
+    branches: [main]
+    tags: ["v*"]
+  pull_request:
+  schedule:
+  - cron: "17 4 * * 1" # new vulnerabilities appear without a commit
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  test:
+    name: ${{ matrix.command }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    strategy:
+      fail-fast: false
+      matrix:
+        command: [.ci/run, make upgrade-test, make release-test]
+    steps:
+    - uses: actions/checkout@v5
+      with:
+        fetch-depth: 0 # upgrade-test builds the released version from the history
+        persist-credentials: false
+    - uses: actions/cache@v4
+      with:
+        path: .tools
+        key: tools-${{ matrix.command }}-${{ hashFiles('go.mod', 'go.tools.mod', 'test/tools/**') }}
+    - name: Allow many network namespaces
+      run: |
+        sudo sysctl -w net.ipv{4,6}.neigh.default.gc_thresh{2,3}=65536 fs.inotify.max_user_instances=8192
+    # The tests need Debian and root. /tmp is a volume, because they put overlays there.
+    - name: Run in Debian
+      env:
+        COMMAND: ${{ matrix.command }}
+      run: |
+        trap 'sudo chown -R "$(id -u)" .' EXIT
+        sudo chown -R root .
+        docker run --rm --init --privileged --cgroupns host --volume /tmp --volume "$PWD:/src" --workdir /src \
+          "golang:$(sed -n 's/^go //p' go.mod)-bookworm" bash -c "$COMMAND"
+
+  release:
+    name: make release (${{ matrix.runner }})
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 45
+    strategy:
+      matrix:
+        runner: [ubuntu-22.04, ubuntu-24.04]
+    steps:
+    - uses: actions/checkout@v5
+      with:
+        persist-credentials: false
+    - uses: actions/setup-go@v6
+      with:
+        go-version-file: go.mod
+        cache: false # both machines compile everything
+    # Set the repository's variable IMAGE to the name under which you publish the image.
+    - env:
+        VERSION: ${{ github.ref_type == 'tag' && github.ref_name || format('v0.0.0-g{0}', github.sha) }}
+        IMAGE: ${{ vars.IMAGE }}
+      run: make release VERSION="$VERSION" IMAGE="$IMAGE"
+    - uses: actions/upload-artifact@v4
+      with:
+        name: release-${{ matrix.runner }}
+        path: bin/release
+        if-no-files-found: error
+        retention-days: 7
+
+  same-bytes:
+    needs: release
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    steps:
+    - uses: actions/download-artifact@v5
+      with:
+        pattern: release-*
+    - run: |
+        diff release-ubuntu-22.04/SHA256SUMS release-ubuntu-24.04/SHA256SUMS
+        for dir in release-*; do (cd "$dir" && sha256sum --check --strict SHA256SUMS); done
+
+  vulncheck:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+    - uses: actions/checkout@v5
+      with:
+        persist-credentials: false
+    - uses: actions/setup-go@v6
+      with:
+        go-version-file: go.mod
+    - run: make vulncheck
