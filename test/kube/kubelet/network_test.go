@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/fixture/suite"
 )
 
 const (
@@ -77,6 +78,17 @@ func expectPath(ctx SpecContext, from, to, seenAs fixture.Station) {
 	}
 }
 
+// overlay returns a folder whose kustomization gives the manifests the release's image. The pods of an
+// uninstallation take their image from the DaemonSet.
+func overlay(manifests string) string {
+	GinkgoHelper()
+	folder := GinkgoT().TempDir()
+	name, tag, _ := strings.Cut(release.image, ":")
+	text := fmt.Appendf(nil, "resources: [%q]\nimages: [{name: allod, newName: %s, newTag: %s}]\n", suite.Must(filepath.Rel(folder, manifests)), name, tag)
+	Expect(os.WriteFile(filepath.Join(folder, "kustomization.yaml"), text, 0o600)).To(Succeed())
+	return folder
+}
+
 // The specs follow docs/install.md and docs/uninstall.md from the first command to the last.
 var _ = Describe("The default installation on two nodes", Ordered, func() {
 	var (
@@ -84,6 +96,7 @@ var _ = Describe("The default installation on two nodes", Ordered, func() {
 		nodes     []*member
 		outside   fixture.Station
 		manifests string
+		folder    string // the operator's kustomization
 		admin     workstation
 		before    inventory
 	)
@@ -97,7 +110,8 @@ var _ = Describe("The default installation on two nodes", Ordered, func() {
 		nodes, outside, manifests = []*member{a, b}, u.Outside, filepath.Join(programs.Root, "manifests")
 		admin, before = c.workstation(), firstInventory(ctx, nodes)
 
-		c.kubectl("apply", "-k", manifests)
+		folder = overlay(manifests)
+		c.kubectl("apply", "-k", folder)
 		b.startAgent()
 		a.install()
 		for _, n := range nodes {
@@ -210,7 +224,7 @@ var _ = Describe("The default installation on two nodes", Ordered, func() {
 			admin.killAt(ctx, "kubectl allod uninstall-cluster", line)
 		}
 		for _, step := range uninstallSteps("kustomize") {
-			admin.run(ctx, strings.ReplaceAll(step, "FOLDER", manifests))
+			admin.run(ctx, strings.ReplaceAll(step, "FOLDER", folder))
 		}
 		Eventually(changesSince(ctx, before, nodes), patience, time.Second).Should(BeEmpty())
 	})
