@@ -15,6 +15,7 @@ import (
 type Daemon struct {
 	*fixture.Mode          // the latest process; nil before the first Start
 	CallLog       string   // file with the calls of all its processes to the API server
+	Binary        string   // of the next process
 	Args          []string // the mode and the flags that every process has
 
 	start   func(flags []string) (*fixture.Mode, error)
@@ -22,10 +23,10 @@ type Daemon struct {
 }
 
 func (l *Lab) newDaemon(place fixture.Place, dir, mode string, args ...string) *Daemon {
-	d := &Daemon{CallLog: filepath.Join(dir, mode+".calls"), Args: append([]string{mode}, args...)}
+	d := &Daemon{CallLog: filepath.Join(dir, mode+".calls"), Binary: l.Operator.Binary, Args: append([]string{mode}, args...)}
 	d.start = func(flags []string) (*fixture.Mode, error) {
-		return fixture.StartModeIn(place, l.Operator.Binary, []string{"ALLOD_CALL_LOG=" + d.CallLog},
-			mode, slices.Concat(args, []string{"--http-address", "127.0.0.1:0"}, flags)...)
+		return fixture.StartModeIn(place, d.Binary, []string{"ALLOD_CALL_LOG=" + d.CallLog},
+			mode, slices.Concat(d.Args[1:], []string{"--http-address", "127.0.0.1:0"}, flags)...)
 	}
 	l.atClose(d.Kill)
 	return d

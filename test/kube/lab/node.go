@@ -39,6 +39,7 @@ type Node struct {
 	lab       *Lab
 	runtime   *fixture.Runtime
 	pluginLog fixture.Log
+	binDir    string // of Install; "" before the first installation
 	proxy     *fixture.Process
 }
 
@@ -89,6 +90,9 @@ func (n *Node) DirectKubeconfig() string { return n.path(directAccount) }
 
 // StateDir returns the agent's --state-dir.
 func (n *Node) StateDir() string { return n.path(stateDir) }
+
+// ReadyFile returns the agent's --ready-file.
+func (n *Node) ReadyFile() string { return n.path(readyFile) }
 
 // connect lets the node reach the API server and answer probes.
 func (n *Node) connect(ctx context.Context) (err error) {

@@ -87,7 +87,7 @@ func (n *Node) Sandbox(ctx context.Context, object metav1.Object) (p *Pod, err e
 	}
 	p.Name = name
 	p.sandbox = fixture.Sandbox{ContainerID: id, Netns: p.Path, Namespace: object.GetNamespace(), Pod: name, UID: string(object.GetUID())}
-	if p.network, err = n.conflist(PodNetwork); err != nil {
+	if p.network, err = n.podNetwork(); err != nil {
 		return nil, err
 	}
 	return p, p.SkipDAD(ctx)
@@ -112,13 +112,26 @@ func (p *Pod) CNI() fixture.Sandbox { return p.sandbox }
 // PodNetwork is the network of new sandboxes.
 var PodNetwork = Network{Name: "pods", Main: fixture.Object{"type": "ptp"}}
 
+// podNetwork returns the network configuration for a new sandbox.
+func (n *Node) podNetwork() (*libcni.NetworkConfigList, error) {
+	if n.binDir != "" {
+		return n.installedNetwork()
+	}
+	return n.conflist(PodNetwork)
+}
+
+// places returns the keys of ipam with which the plugin finds the node's agent, lock and state.
+func (n *Node) places() fixture.Object {
+	return fixture.Object{"socket": n.path(socketFile), "lockFile": n.path(lockFile), "stateDir": n.path(stateDir)}
+}
+
 func (n *Node) conflist(network Network) (*libcni.NetworkConfigList, error) {
 	ipam := fixture.Object{
-		"type": "allod", "families": n.lab.Families, "readyFile": n.path(readyFile),
-		"socket": n.path(socketFile), "lockFile": n.path(lockFile), "stateDir": n.path(stateDir),
+		"type": "allod", "families": n.lab.Families, "readyFile": n.ReadyFile(),
 		"datastore": fixture.Object{"type": "kubernetes", "kubeconfig": n.path(directAccount)},
 	}
 	main := fixture.Object{"mtu": n.MTU, "ipam": ipam}
+	maps.Copy(ipam, n.places())
 	maps.Copy(ipam, network.IPAM)
 	maps.Copy(main, network.Main)
 	text, err := json.Marshal(fixture.Object{"cniVersion": "1.1.0", "name": network.Name, "plugins": []fixture.Object{main}})

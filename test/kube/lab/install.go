@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package lab
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+
+	"github.com/containernetworking/cni/libcni"
+
+	"github.com/allod/allod/test/fixture"
+)
+
+// Install runs "allod-agent install" of the programs in bin on the node, with the agent's account.
+// env is the whole environment. From then on the node's runtime calls the installed plugin, and new
+// sandboxes get the installed network configuration.
+//
+// The first Install must end before the node's first pod starts. Later ones may run at any time.
+func (n *Node) Install(ctx context.Context, bin string, env ...string) error {
+	if n.binDir == "" {
+		dir, err := os.MkdirTemp("", "allod-cni-") // the workspace may be mounted with noexec
+		if err != nil {
+			return err
+		}
+		n.lab.atClose(func() { _ = os.RemoveAll(dir) })
+		n.binDir = dir
+		n.runtime = fixture.NewRuntime(n.Netns, []string{dir, n.lab.Plugins}, n.path("results"), &n.pluginLog)
+	}
+	cmd := exec.CommandContext(ctx, filepath.Join(bin, "allod-agent"), "install",
+		"--node-name", n.Name, "--kubeconfig", n.path(agentAccount), "--cni-bin-dir", n.binDir, "--cni-conf-dir", n.Dir())
+	cmd.Env = append([]string{}, env...)
+	return n.Do(func() error {
+		if out, err := cmd.CombinedOutput(); err != nil {
+			return fmt.Errorf("install from %s on %s: %w: %s", bin, n.Name, err, out)
+		}
+		return nil
+	})
+}
+
+// InstalledKubeconfig returns the kubeconfig that Install writes for direct mode.
+func (n *Node) InstalledKubeconfig() string { return n.path("allod.d/kubeconfig") }
+
+// installedNetwork reads the installed network configuration. It adds the node's places, because
+// all nodes of a lab share one file system.
+func (n *Node) installedNetwork() (*libcni.NetworkConfigList, error) {
+	path := n.path("10-allod.conflist")
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	var list map[string]any
+	if err := json.Unmarshal(text, &list); err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	plugins, _ := list["plugins"].([]any)
+	for _, p := range plugins {
+		fields, _ := p.(map[string]any)
+		if ipam, ok := fields["ipam"].(map[string]any); ok {
+			maps.Copy(ipam, n.places())
+		}
+	}
+	if text, err = json.Marshal(list); err != nil {
+		return nil, err
+	}
+	return fixture.Network(text)
+}
