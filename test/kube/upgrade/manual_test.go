@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package upgrade
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/allod/allod/test/kube/apiserver"
+)
+
+var shellBlock = regexp.MustCompile("(?s)```sh\n(.*?)```")
+
+// commands returns the lines with these words in the shell blocks of docs/upgrade.md.
+func commands(words string) (script string) {
+	GinkgoHelper()
+	page := must(os.ReadFile(filepath.Join(today.Root, "docs", "upgrade.md")))
+	for _, block := range shellBlock.FindAllSubmatch(page, -1) {
+		for line := range strings.Lines(string(block[1])) {
+			if strings.Contains(line, words) {
+				script += line
+			}
+		}
+	}
+	Expect(script).NotTo(BeEmpty(), "docs/upgrade.md has no command with %q", words)
+	return script
+}
+
+// workstation is the folder in which the cluster's administrator types commands.
+type workstation string
+
+func newWorkstation(s *apiserver.Server) workstation {
+	GinkgoHelper()
+	w := workstation(GinkgoT().TempDir())
+	Expect(s.Kubeconfig(w.kubeconfig(), s.AdminToken())).To(Succeed())
+	Expect(os.Symlink(must(apiserver.Program("KUBECTL", "kubectl")), filepath.Join(string(w), "kubectl"))).To(Succeed())
+	return w
+}
+
+func (w workstation) kubeconfig() string { return filepath.Join(string(w), "admin.conf") }
+
+// run runs a script that must succeed, with further variables, and returns its standard output.
+func (w workstation) run(ctx context.Context, script string, env ...string) string {
+	GinkgoHelper()
+	cmd := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", script)
+	cmd.Dir = string(w)
+	cmd.Env = append([]string{"KUBECONFIG=" + w.kubeconfig(), "HOME=" + cmd.Dir, "PATH=" + cmd.Dir + ":" + os.Getenv("PATH")}, env...)
+	var stderr strings.Builder
+	cmd.Stderr = &stderr
+	out, err := cmd.Output()
+	Expect(err).NotTo(HaveOccurred(), "%s\n%s%s", script, out, &stderr)
+	return string(out)
+}
+
+// download puts the install.yaml of a version into the folder: all objects of its kustomization.
+func (w workstation) download(ctx context.Context, v *version) {
+	GinkgoHelper()
+	w.run(ctx, `kubectl kustomize "$ROOT/manifests" >install.yaml`, "ROOT="+v.Root)
+}
+
+// follow runs the commands of the manual that have these words.
+func (w workstation) follow(ctx context.Context, words string) string {
+	GinkgoHelper()
+	return w.run(ctx, commands(words))
+}
