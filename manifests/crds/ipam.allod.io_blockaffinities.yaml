@@ -82,7 +82,7 @@ spec:
                     ''"'' + self + ''" is no CIDR such as 10.0.0.0/16'''
                   rule: isCIDR(self)
                 - messageExpression: self + ' has host bits set; write them as 0'
-                  rule: '!isCIDR(self) || cidr(self).masked() == cidr(self)'
+                  rule: '!isCIDR(self) || cidr(self).masked() in [cidr(self)]'
                 - messageExpression: 'self + '' is not in canonical form: lower case,
                     zeros shortened, as in fd00::40/122'''
                   rule: '!isCIDR(self) || ip.isCanonical(self.substring(0, self.indexOf(''/'')))'
@@ -151,7 +151,7 @@ spec:
             ? ''0'' : "") + self.spec.cidr.replace(''.'', ''-'').replace('':'', ''-'').replace(''/'',
             ''-'') : ''what is readable of them, a hyphen, and a hash of 52 characters'')'
           rule: 'self.spec.name.size() == 0 || !(isCIDR(self.spec.cidr) && cidr(self.spec.cidr).masked()
-            == cidr(self.spec.cidr) && ip.isCanonical(self.spec.cidr.substring(0,
+            in [cidr(self.spec.cidr)] && ip.isCanonical(self.spec.cidr.substring(0,
             self.spec.cidr.indexOf(''/'')))) || ((!has(self.spec.type) || self.spec.type
             != ''virtual'') && self.spec.name.matches(''^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$'')
             && (self.spec.name + ''.'' + (self.spec.cidr.startsWith('':'') ? ''0''

@@ -81,7 +81,7 @@ spec:
                     ''"'' + self + ''" is no CIDR such as 10.0.0.0/16'''
                   rule: isCIDR(self)
                 - messageExpression: self + ' has host bits set; write them as 0'
-                  rule: '!isCIDR(self) || cidr(self).masked() == cidr(self)'
+                  rule: '!isCIDR(self) || cidr(self).masked() in [cidr(self)]'
                 - messageExpression: 'self + '' is not in canonical form: lower case,
                     zeros shortened, as in fd00::40/122'''
                   rule: '!isCIDR(self) || ip.isCanonical(self.substring(0, self.indexOf(''/'')))'
@@ -133,7 +133,7 @@ spec:
         - messageExpression: '''metadata.name: a block is named after its CIDR: ''
             + (self.spec.cidr.startsWith('':'') ? ''0'' : "") + self.spec.cidr.replace(''.'',
             ''-'').replace('':'', ''-'').replace(''/'', ''-'')'
-          rule: '!(isCIDR(self.spec.cidr) && cidr(self.spec.cidr).masked() == cidr(self.spec.cidr)
+          rule: '!(isCIDR(self.spec.cidr) && cidr(self.spec.cidr).masked() in [cidr(self.spec.cidr)]
             && ip.isCanonical(self.spec.cidr.substring(0, self.spec.cidr.indexOf(''/''))))
             || self.metadata.name == (self.spec.cidr.startsWith('':'') ? ''0'' : "")
             + self.spec.cidr.replace(''.'', ''-'').replace('':'', ''-'').replace(''/'',

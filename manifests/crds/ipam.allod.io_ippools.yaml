@@ -139,47 +139,43 @@ spec:
                     ''"'' + self + ''" is no CIDR such as 10.0.0.0/16'''
                   rule: isCIDR(self)
                 - messageExpression: self + ' has host bits set; write them as 0'
-                  rule: '!isCIDR(self) || cidr(self).masked() == cidr(self)'
+                  rule: '!isCIDR(self) || cidr(self).masked() in [cidr(self)]'
                 - messageExpression: self + ' overlaps 0.0.0.0/8 (unspecified), which
                     hosts cannot use; choose another range'
-                  rule: '!isCIDR(self) || !(cidr(self).containsCIDR(''0.0.0.0/8'')
-                    || cidr(''0.0.0.0/8'').containsCIDR(self))'
+                  rule: '!isCIDR(self) || !(cidr(self).containsIP(''0.0.0.0'') ||
+                    cidr(''0.0.0.0/8'').containsIP(cidr(self).ip()))'
                 - messageExpression: self + ' overlaps 127.0.0.0/8 (loopback), which
                     hosts cannot use; choose another range'
-                  rule: '!isCIDR(self) || !(cidr(self).containsCIDR(''127.0.0.0/8'')
-                    || cidr(''127.0.0.0/8'').containsCIDR(self))'
+                  rule: '!isCIDR(self) || !(cidr(self).containsIP(''127.0.0.0'') ||
+                    cidr(''127.0.0.0/8'').containsIP(cidr(self).ip()))'
                 - messageExpression: self + ' overlaps 169.254.0.0/16 (link-local),
                     which hosts cannot use; choose another range'
-                  rule: '!isCIDR(self) || !(cidr(self).containsCIDR(''169.254.0.0/16'')
-                    || cidr(''169.254.0.0/16'').containsCIDR(self))'
+                  rule: '!isCIDR(self) || !(cidr(self).containsIP(''169.254.0.0'')
+                    || cidr(''169.254.0.0/16'').containsIP(cidr(self).ip()))'
                 - messageExpression: self + ' overlaps 224.0.0.0/4 (multicast), which
                     hosts cannot use; choose another range'
-                  rule: '!isCIDR(self) || !(cidr(self).containsCIDR(''224.0.0.0/4'')
-                    || cidr(''224.0.0.0/4'').containsCIDR(self))'
+                  rule: '!isCIDR(self) || !(cidr(self).containsIP(''224.0.0.0'') ||
+                    cidr(''224.0.0.0/4'').containsIP(cidr(self).ip()))'
                 - messageExpression: self + ' overlaps 255.255.255.255/32 (broadcast),
                     which hosts cannot use; choose another range'
-                  rule: '!isCIDR(self) || !(cidr(self).containsCIDR(''255.255.255.255/32'')
-                    || cidr(''255.255.255.255/32'').containsCIDR(self))'
+                  rule: '!isCIDR(self) || !(cidr(self).containsIP(''255.255.255.255'')
+                    || cidr(''255.255.255.255/32'').containsIP(cidr(self).ip()))'
                 - messageExpression: self + ' overlaps ::/128 (unspecified), which
                     hosts cannot use; choose another range'
-                  rule: '!isCIDR(self) || !(cidr(self).containsCIDR(''::/128'') ||
-                    cidr(''::/128'').containsCIDR(self))'
+                  rule: '!isCIDR(self) || !(cidr(self).containsIP(''::'') || cidr(''::/128'').containsIP(cidr(self).ip()))'
                 - messageExpression: self + ' overlaps ::1/128 (loopback), which hosts
                     cannot use; choose another range'
-                  rule: '!isCIDR(self) || !(cidr(self).containsCIDR(''::1/128'') ||
-                    cidr(''::1/128'').containsCIDR(self))'
+                  rule: '!isCIDR(self) || !(cidr(self).containsIP(''::1'') || cidr(''::1/128'').containsIP(cidr(self).ip()))'
                 - messageExpression: self + ' overlaps fe80::/10 (link-local), which
                     hosts cannot use; choose another range'
-                  rule: '!isCIDR(self) || !(cidr(self).containsCIDR(''fe80::/10'')
-                    || cidr(''fe80::/10'').containsCIDR(self))'
+                  rule: '!isCIDR(self) || !(cidr(self).containsIP(''fe80::'') || cidr(''fe80::/10'').containsIP(cidr(self).ip()))'
                 - messageExpression: self + ' overlaps ff00::/8 (multicast), which
                     hosts cannot use; choose another range'
-                  rule: '!isCIDR(self) || !(cidr(self).containsCIDR(''ff00::/8'')
-                    || cidr(''ff00::/8'').containsCIDR(self))'
+                  rule: '!isCIDR(self) || !(cidr(self).containsIP(''ff00::'') || cidr(''ff00::/8'').containsIP(cidr(self).ip()))'
                 - messageExpression: '''cannot change from '' + oldSelf + '' to ''
                     + self + ''; create another pool'''
                   rule: self == oldSelf || (isCIDR(self) && isCIDR(oldSelf) && cidr(self)
-                    == cidr(oldSelf))
+                    in [cidr(oldSelf)])
               disabled:
                 description: Disabled stops new assignments from the pool. Assigned
                   addresses stay.

@@ -62,7 +62,7 @@ spec:
                       : ''"'' + self + ''" is no CIDR such as 10.0.0.0/16'''
                     rule: isCIDR(self)
                   - messageExpression: self + ' has host bits set; write them as 0'
-                    rule: '!isCIDR(self) || cidr(self).masked() == cidr(self)'
+                    rule: '!isCIDR(self) || cidr(self).masked() in [cidr(self)]'
                 maxItems: 4096
                 type: array
                 x-kubernetes-list-type: atomic

@@ -10,6 +10,10 @@ import (
 
 // The markers have the same rules and the same error texts as pool.Validate and
 // datastore.Config.Validate.
+//
+// Rules of all kinds compare two CIDRs with "a in [b]", because Kubernetes 1.31 estimates an
+// endless cost for "a == b" and refuses the CRD. They avoid containsCIDR, which misses most subnets
+// in 1.31 and 1.32.
 
 // IPPool is a range of addresses for pods, tunnels or Services. Set by an operator.
 //
@@ -54,17 +58,17 @@ type IPPoolSpec struct {
 	//
 	// +kubebuilder:validation:MaxLength=49
 	// +kubebuilder:validation:XValidation:rule=`isCIDR(self)`,messageExpression=`self.contains('ffff:') ? self + ' is an IPv4-mapped IPv6 CIDR, or no CIDR; write it as IPv4, like 10.0.0.0/16' : '"' + self + '" is no CIDR such as 10.0.0.0/16'`
-	// +kubebuilder:validation:XValidation:rule=`!isCIDR(self) || cidr(self).masked() == cidr(self)`,messageExpression=`self + ' has host bits set; write them as 0'`
-	// +kubebuilder:validation:XValidation:rule=`!isCIDR(self) || !(cidr(self).containsCIDR('0.0.0.0/8') || cidr('0.0.0.0/8').containsCIDR(self))`,messageExpression=`self + ' overlaps 0.0.0.0/8 (unspecified), which hosts cannot use; choose another range'`
-	// +kubebuilder:validation:XValidation:rule=`!isCIDR(self) || !(cidr(self).containsCIDR('127.0.0.0/8') || cidr('127.0.0.0/8').containsCIDR(self))`,messageExpression=`self + ' overlaps 127.0.0.0/8 (loopback), which hosts cannot use; choose another range'`
-	// +kubebuilder:validation:XValidation:rule=`!isCIDR(self) || !(cidr(self).containsCIDR('169.254.0.0/16') || cidr('169.254.0.0/16').containsCIDR(self))`,messageExpression=`self + ' overlaps 169.254.0.0/16 (link-local), which hosts cannot use; choose another range'`
-	// +kubebuilder:validation:XValidation:rule=`!isCIDR(self) || !(cidr(self).containsCIDR('224.0.0.0/4') || cidr('224.0.0.0/4').containsCIDR(self))`,messageExpression=`self + ' overlaps 224.0.0.0/4 (multicast), which hosts cannot use; choose another range'`
-	// +kubebuilder:validation:XValidation:rule=`!isCIDR(self) || !(cidr(self).containsCIDR('255.255.255.255/32') || cidr('255.255.255.255/32').containsCIDR(self))`,messageExpression=`self + ' overlaps 255.255.255.255/32 (broadcast), which hosts cannot use; choose another range'`
-	// +kubebuilder:validation:XValidation:rule=`!isCIDR(self) || !(cidr(self).containsCIDR('::/128') || cidr('::/128').containsCIDR(self))`,messageExpression=`self + ' overlaps ::/128 (unspecified), which hosts cannot use; choose another range'`
-	// +kubebuilder:validation:XValidation:rule=`!isCIDR(self) || !(cidr(self).containsCIDR('::1/128') || cidr('::1/128').containsCIDR(self))`,messageExpression=`self + ' overlaps ::1/128 (loopback), which hosts cannot use; choose another range'`
-	// +kubebuilder:validation:XValidation:rule=`!isCIDR(self) || !(cidr(self).containsCIDR('fe80::/10') || cidr('fe80::/10').containsCIDR(self))`,messageExpression=`self + ' overlaps fe80::/10 (link-local), which hosts cannot use; choose another range'`
-	// +kubebuilder:validation:XValidation:rule=`!isCIDR(self) || !(cidr(self).containsCIDR('ff00::/8') || cidr('ff00::/8').containsCIDR(self))`,messageExpression=`self + ' overlaps ff00::/8 (multicast), which hosts cannot use; choose another range'`
-	// +kubebuilder:validation:XValidation:rule=`self == oldSelf || (isCIDR(self) && isCIDR(oldSelf) && cidr(self) == cidr(oldSelf))`,messageExpression=`'cannot change from ' + oldSelf + ' to ' + self + '; create another pool'`
+	// +kubebuilder:validation:XValidation:rule=`!isCIDR(self) || cidr(self).masked() in [cidr(self)]`,messageExpression=`self + ' has host bits set; write them as 0'`
+	// +kubebuilder:validation:XValidation:rule=`!isCIDR(self) || !(cidr(self).containsIP('0.0.0.0') || cidr('0.0.0.0/8').containsIP(cidr(self).ip()))`,messageExpression=`self + ' overlaps 0.0.0.0/8 (unspecified), which hosts cannot use; choose another range'`
+	// +kubebuilder:validation:XValidation:rule=`!isCIDR(self) || !(cidr(self).containsIP('127.0.0.0') || cidr('127.0.0.0/8').containsIP(cidr(self).ip()))`,messageExpression=`self + ' overlaps 127.0.0.0/8 (loopback), which hosts cannot use; choose another range'`
+	// +kubebuilder:validation:XValidation:rule=`!isCIDR(self) || !(cidr(self).containsIP('169.254.0.0') || cidr('169.254.0.0/16').containsIP(cidr(self).ip()))`,messageExpression=`self + ' overlaps 169.254.0.0/16 (link-local), which hosts cannot use; choose another range'`
+	// +kubebuilder:validation:XValidation:rule=`!isCIDR(self) || !(cidr(self).containsIP('224.0.0.0') || cidr('224.0.0.0/4').containsIP(cidr(self).ip()))`,messageExpression=`self + ' overlaps 224.0.0.0/4 (multicast), which hosts cannot use; choose another range'`
+	// +kubebuilder:validation:XValidation:rule=`!isCIDR(self) || !(cidr(self).containsIP('255.255.255.255') || cidr('255.255.255.255/32').containsIP(cidr(self).ip()))`,messageExpression=`self + ' overlaps 255.255.255.255/32 (broadcast), which hosts cannot use; choose another range'`
+	// +kubebuilder:validation:XValidation:rule=`!isCIDR(self) || !(cidr(self).containsIP('::') || cidr('::/128').containsIP(cidr(self).ip()))`,messageExpression=`self + ' overlaps ::/128 (unspecified), which hosts cannot use; choose another range'`
+	// +kubebuilder:validation:XValidation:rule=`!isCIDR(self) || !(cidr(self).containsIP('::1') || cidr('::1/128').containsIP(cidr(self).ip()))`,messageExpression=`self + ' overlaps ::1/128 (loopback), which hosts cannot use; choose another range'`
+	// +kubebuilder:validation:XValidation:rule=`!isCIDR(self) || !(cidr(self).containsIP('fe80::') || cidr('fe80::/10').containsIP(cidr(self).ip()))`,messageExpression=`self + ' overlaps fe80::/10 (link-local), which hosts cannot use; choose another range'`
+	// +kubebuilder:validation:XValidation:rule=`!isCIDR(self) || !(cidr(self).containsIP('ff00::') || cidr('ff00::/8').containsIP(cidr(self).ip()))`,messageExpression=`self + ' overlaps ff00::/8 (multicast), which hosts cannot use; choose another range'`
+	// +kubebuilder:validation:XValidation:rule=`self == oldSelf || (isCIDR(self) && isCIDR(oldSelf) && cidr(self) in [cidr(oldSelf)])`,messageExpression=`'cannot change from ' + oldSelf + ' to ' + self + '; create another pool'`
 	CIDR string `json:"cidr"`
 	// BlockSize is the prefix length of a block: 24 to 32 for IPv4 (default 26), 120 to 128 for
 	// IPv6 (default 122). If the prefix of the pool is longer than the default, the pool is one
@@ -200,7 +204,7 @@ type IPReservationSpec struct {
 	// +kubebuilder:validation:MaxItems=4096
 	// +kubebuilder:validation:items:MaxLength=49
 	// +kubebuilder:validation:items:XValidation:rule=`isCIDR(self)`,messageExpression=`self.contains('ffff:') ? self + ' is an IPv4-mapped IPv6 CIDR, or no CIDR; write it as IPv4, like 10.0.0.0/16' : '"' + self + '" is no CIDR such as 10.0.0.0/16'`
-	// +kubebuilder:validation:items:XValidation:rule=`!isCIDR(self) || cidr(self).masked() == cidr(self)`,messageExpression=`self + ' has host bits set; write them as 0'`
+	// +kubebuilder:validation:items:XValidation:rule=`!isCIDR(self) || cidr(self).masked() in [cidr(self)]`,messageExpression=`self + ' has host bits set; write them as 0'`
 	ReservedCIDRs []string `json:"reservedCIDRs,omitempty"`
 }
 
