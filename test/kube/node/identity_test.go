@@ -154,19 +154,26 @@ func TestTokenFile(t *testing.T) {
 
 // Case D4: if two names of the node differ, a DEL trusts neither. It also finds addresses that
 // were allocated under the configured name while the credential was bound to no node (INV-10).
+// The fence lets no node release another's address, so the release waits for a credential that may.
 func TestDelUnderAnotherName(t *testing.T) {
 	c := newCluster(t)
 	c.pools(poolManifest("v4", "cidr: 10.1.0.0/24"))
 	n := c.node("node-a", nil)
 	c.nodeObject("node-b", nil)
 	bound, s := n.token(), c.pod("web-0", nil)
+	must(t, c.server.AwaitFence(t.Context(), bound))
 	conf := n.conf(object{"nodeName": "node-b"}, nil)
 	n.unbound()
 	n.add(conf, s)
 	c.counts(1)
 	must(t, n.c.server.Kubeconfig(n.kubeconfig, bound))
 	n.refused("ADD", conf, c.pod("web-1", nil), 7, "nodeName", "node-a", "node-b", n.kubeconfig)
+	n.log.mayLack = true
 	n.ok("DEL", conf, s)
+	wantWords(t, "the queued DEL", n.queued()[s.ContainerID], "a node may not change a slot that is not its own")
+	c.counts(1)
+	n.unbound()
+	n.ok("DEL", n.conf(nil, nil), s)
 	c.counts(0)
 }
 
