@@ -213,7 +213,7 @@ clean: ## remove build output; .tools stays (rm -r .tools to build the tools aga
 ##@ Test
 
 .PHONY: test
-test: ## verify, lint, licences, arch, then the tiers unit, release, fault, netns, kube, kernel; ends with flaky tests, and counts and minutes by tier (root)
+test: ## verify, lint, licences, arch, then the tiers unit, release, fault, netns, kube, kubelet, kernel; ends with flaky tests, and counts and minutes by tier (root)
 	@mkdir -p $(TOOLS) && rm -f $(SUMMARY)
 	@for step in verify lint licences tools; do \
 	  start=$$(date +%s); \
@@ -222,7 +222,7 @@ test: ## verify, lint, licences, arch, then the tiers unit, release, fault, netn
 	done
 	@$(MAKE) --no-print-directory arch
 	@rc=0; \
-	for tier in unit release fault netns kube kernel; do $(MAKE) --no-print-directory test-$$tier || rc=1; done; \
+	for tier in unit release fault netns kube kubelet kernel; do $(MAKE) --no-print-directory test-$$tier || rc=1; done; \
 	go run ./test/tier -table $(SUMMARY) || rc=1; \
 	exit $$rc
 
@@ -231,10 +231,10 @@ test-unit: promrules ## every test that no other tier runs
 	$(need-cc)
 	@$(TIER) -name unit -skip Fault $(UNIT_PKGS)
 
-# -exec turns the race detector off. These tests have no goroutines, and would take twice as long with it.
 .PHONY: test-release
 test-release: release-native helm kubectl ## the release program, the files that it makes, and the chart with the real Helm; RUN=regexp selects
-	@CGO_ENABLED=0 go run -exec 'env -C $(RELEASE_DIR)' ./test/tier -summary $(SUMMARY) -name release -exec env -count=1 $(SELECT) ./...
+	$(need-cc)
+	@go run -exec 'env -C $(RELEASE_DIR)' ./test/tier -summary $(SUMMARY) -name release -count=1 $(SELECT) ./...
 
 .PHONY: test-fault
 test-fault: ## the library against every fault at every write (tests named *Fault*)
@@ -255,6 +255,13 @@ test-kube: build cni-plugins etcd kube-apiserver kubectl kube-proxy metallb flan
 	$(need-net)
 	@[ "$$(id -u)" = 0 ] || { echo "test-kube makes network namespaces: run it as root" >&2; exit 1; }
 	@$(TIER) -name kube $(SELECT) $(KUBE_PKGS)
+
+.PHONY: test-kubelet
+test-kubelet: release-native helm cni-plugins etcd kube-apiserver kubectl kubelet containerd build ## the short form of kubelet-test: a release on two nodes, from helm install to an empty cluster (root)
+	$(need-cc)
+	$(need-net)
+	$(call need,runc --version,runc)
+	@$(TIER) -name kubelet -run '^A release ' ./test/kube/kubelet
 
 .PHONY: test-kernel
 test-kernel: build cni-plugins etcd kube-apiserver vm ## IPIP, WireGuard and changes of mode in Debian's kernel under QEMU; RUN=regexp selects (root)
@@ -371,7 +378,7 @@ nightly: verify lint build cni-plugins kube-apiserver kubectl kube-proxy etcd me
 ##@ Tools (each built once)
 
 .PHONY: tools
-tools: cni-plugins etcd kube-apiserver kubectl kube-proxy metallb flannel whereabouts promrules helm kernel ## all that the tests run beside our own binaries
+tools: cni-plugins etcd kube-apiserver kubectl kube-proxy metallb flannel whereabouts promrules helm kubelet containerd kernel ## all that the tests run beside our own binaries
 
 .PHONY: cni-plugins
 cni-plugins: $(addprefix $(CNI_BIN)/,$(notdir $(CNI_PKGS))) ## the reference CNI plugins, 25 s
@@ -395,10 +402,10 @@ metallb: $(addprefix $(METALLB_BIN)/,speaker controller metallb-native.yaml) ## 
 flannel: $(addprefix $(FLANNEL_BIN)/,flanneld flannel kube-flannel.yml) ## Flannel's daemon, CNI plugin and manifest, 2 min
 
 .PHONY: kubelet
-kubelet: $(KUBELET) ## the kubelet of `make kubelet-test`, 4 min of two cores
+kubelet: $(KUBELET) ## the kubelet of the tests, 4 min of two cores
 
 .PHONY: containerd
-containerd: $(addprefix $(CONTAINERD_BIN)/,containerd containerd-shim-runc-v2 ctr) ## the container runtime of `make kubelet-test`, 2 min
+containerd: $(addprefix $(CONTAINERD_BIN)/,containerd containerd-shim-runc-v2 ctr) ## the container runtime of that kubelet, 2 min
 
 .PHONY: promrules
 promrules: $(PROMRULES) ## evaluates alerts with the engine of Prometheus, 1 min

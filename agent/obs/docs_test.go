@@ -71,7 +71,7 @@ func TestMetricsDocs(t *testing.T) {
 	if err != nil || len(files) < 2 {
 		t.Fatalf("files of manifests/monitoring: %q, %v", files, err)
 	}
-	for _, file := range append(files, path, "../../docs/operations.md", "../../docs/install.md", "../../docs/troubleshooting.md", "../../docs/kubernetes.md") {
+	for _, file := range append(files, path, "../../docs/operations.md", "../../docs/install.md", "../../docs/runbooks.md", "../../docs/security.md", "../../docs/troubleshooting.md", "../../docs/kubernetes.md") {
 		onlyKnown(t, file, tables)
 	}
 }

@@ -35,7 +35,7 @@ var lists = map[string]struct {
 var knownMissing = map[string]string{
 	"allod STATUS without a pool: .code is 50": "it was wrong: containerd evicts the pods of a node whose STATUS fails",
 	"allod STATUS without a pool: exit code 1": "the same",
-	"Role default/allod-gc":                    "other roles give its rights; docs/install.md says how to delete it",
+	"Role default/allod-gc":                    "other roles give its rights; docs/upgrade.md says how to delete it",
 	"Role kube-system/allod-gc":                "the same",
 	"RoleBinding default/allod-gc":             "the same",
 	"RoleBinding kube-system/allod-gc":         "the same",
