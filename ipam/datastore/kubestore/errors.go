@@ -83,7 +83,7 @@ func advice(verb, resource string, err error) string {
 	case apierrors.IsUnauthorized(err):
 		return "; the credential is unknown or has expired: renew the token in the kubeconfig"
 	case apierrors.IsNotFound(err):
-		return fmt.Sprintf("; the API server does not serve %s of %s: install manifests/crds, and check the server's address",
+		return fmt.Sprintf("; the API server does not serve %s of %s: install manifests/crds or the install.yaml of a release, and check the server's address",
 			resource, v1alpha1.APIVersion)
 	}
 	return ""
