@@ -67,6 +67,9 @@ type Block struct {
 	misplaced []string // slot lines without an ordinal of this block, kept verbatim
 	extra     []Extra  // spec fields this version does not know
 	problems  []string // found by Decode, reported by Problems
+	// spelled has the stored text of lines that this version would write in another way, by that other
+	// text. Only Decode writes it.
+	spelled map[string]string
 }
 
 // New returns an empty block with every ordinal free, in order. seq must be above

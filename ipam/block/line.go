@@ -34,6 +34,7 @@ func formatLine(ordinal int, s *Slot) string {
 		return s.Raw
 	}
 	var w lineWriter
+	w.sb.Grow(384) // enough for a pod with names of ordinary length
 	w.sb.WriteString(strconv.Itoa(ordinal))
 	w.sb.WriteByte(' ')
 	w.sb.WriteString(s.State.String())

@@ -4,6 +4,7 @@ package block
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"net/netip"
 	"strconv"
@@ -31,7 +32,8 @@ type Wire struct {
 }
 
 // Encode writes b. Decode(Encode(b)) is b, and every slot line, affinity and
-// spec field that this version could not read is in it verbatim.
+// spec field that this version could not read is in it verbatim. So is the line of every unchanged
+// slot, because an API server may refuse a node that rewrites the line of another.
 func Encode(b Block) Wire {
 	w := Wire{
 		Format:   b.format,
@@ -45,7 +47,7 @@ func Encode(b Block) Wire {
 	}
 	for i, s := range b.slots {
 		if s != nil {
-			w.Slots = append(w.Slots, formatLine(i, s))
+			w.Slots = append(w.Slots, b.line(i))
 		}
 	}
 	w.Slots = append(w.Slots, b.misplaced...)
@@ -53,6 +55,22 @@ func Encode(b Block) Wire {
 		w.Extra = append(w.Extra, Extra{Key: e.Key, JSON: bytes.Clone(e.JSON)})
 	}
 	return w
+}
+
+// line returns the text of a slot that is not free.
+func (b Block) line(ordinal int) string {
+	line := formatLine(ordinal, b.slots[ordinal])
+	return cmp.Or(b.spelled[line], line)
+}
+
+// noteSpelling remembers the stored text of a slot, if this version would write another.
+func (b *Block) noteSpelling(ordinal int, stored string) {
+	if own := formatLine(ordinal, b.slots[ordinal]); own != stored {
+		if b.spelled == nil {
+			b.spelled = map[string]string{}
+		}
+		b.spelled[own] = stored
+	}
 }
 
 // Decode reads a stored block. Only a CIDR that is no block is an error: for everything else
@@ -115,13 +133,14 @@ func (b *Block) decodeSlots(lines []string) {
 		case b.slots[o] != nil:
 			// Either line may be the truth: neither is believed, both are kept.
 			b.problem("line %q: ordinal %d has another line too", line, o)
-			b.slots[o] = &Slot{State: Allocated, Raw: formatLine(o, b.slots[o])}
+			b.slots[o] = &Slot{State: Allocated, Raw: b.line(o)}
 			b.misplaced = append(b.misplaced, line)
 		default:
 			if s == (Slot{State: Allocated}) {
 				b.problem("line %q: nothing is known of the owner", line)
 			}
 			b.slots[o] = &s
+			b.noteSpelling(o, line)
 			if s.Seq > b.Seq {
 				b.problem("line %q: sequence is above the block's %d", line, b.Seq)
 				b.Seq = s.Seq

@@ -114,3 +114,23 @@ func TestExtraIsNotShared(t *testing.T) {
 		t.Error("problems are shared")
 	}
 }
+
+// The fence refuses a node that rewrites the line of another node's slot.
+func TestUnchangedLinesKeepTheirSpelling(t *testing.T) {
+	odd := []string{
+		"0 allocated h 1 uid= node=a",
+		"1 allocated %68 2 node=b since=2026-12-01T10:00:00+01:00 later=1 type=workload",
+		"2 allocated h 3 node=a type=workload",
+		"2 allocated h 4 node=b type=workload",
+	}
+	b, err := Decode(Wire{Format: 1, CIDR: "10.0.0.0/30", Sequence: "4", Queue: "3", Slots: odd})
+	if err != nil {
+		t.Fatal(err)
+	}
+	now := time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
+	b, _ = b.Release([]Release{{Addr: b.Addr(0)}}, now)
+	want := append([]string{"0 cooling - 1 released=2026-12-01T12:00:00Z last=h node=a"}, odd[1:]...)
+	if d := cmp.Diff(want, Encode(b).Slots); d != "" {
+		t.Errorf("(-want +got):\n%s", d)
+	}
+}
