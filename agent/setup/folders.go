@@ -11,7 +11,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"syscall"
 
 	"github.com/allod/allod/cni/direct"
@@ -88,7 +87,11 @@ func (r *run) removeStateDir(ctx context.Context) error {
 		}
 	case exists(store):
 		kept = boltstore.Files(store)
-		r.note("%s stays: it is the embedded store, with this host's pools and addresses. To remove it: rm %s", store, strings.Join(slices.DeleteFunc(slices.Clone(kept), missing), " "))
+		command := "rm"
+		for _, file := range slices.DeleteFunc(slices.Clone(kept), missing) {
+			command += " " + shellWord(file)
+		}
+		r.note("%s stays: it is the embedded store, with this host's pools and addresses. To remove it: %s", store, command)
 	default:
 		own = boltstore.Files(store)[1:] // only the locks: the store may be a link to a disk that is not mounted
 	}
@@ -167,7 +170,7 @@ func (r *run) removeFolder(dir string, own, kept []string) error {
 		return nil
 	}
 	if err = r.removeFile(dir); errors.Is(err, syscall.EBUSY) {
-		r.note("%s stays, empty: it is a mount point. To remove it: umount %[1]s && rmdir %[1]s", dir)
+		r.note("%s stays, empty: it is a mount point. To remove it: umount %[2]s && rmdir %[2]s", dir, shellWord(dir))
 		return nil
 	}
 	return err

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 
 	"github.com/allod/allod/install"
@@ -18,13 +19,16 @@ import (
 // refuseInUse returns an error if the uninstallation would remove what is still needed: the
 // embedded store with an allocated address, or the files of an agent that should have ended.
 func (r *run) refuseInUse(ctx context.Context) error {
-	if r.ofCluster && r.agentRuns() {
+	if (r.ofCluster || r.settings.Purge) && r.agentRuns() {
 		return fmt.Errorf("a node agent still listens in %s: end it, and run the command again", r.settings.RunDir)
 	}
 	if !r.settings.Purge {
 		return nil
 	}
 	store := r.settings.Datastore
+	if other := filepath.Join(r.settings.StateDir, filepath.Base(store)); other != filepath.Clean(store) && exists(other) {
+		return fmt.Errorf("--purge would remove %s, but the state folder has %s: set ALLOD_DATASTORE_PATH to the store that you mean", store, other)
+	}
 	switch n, err := allocated(ctx, store); {
 	case errors.Is(err, boltstore.ErrNoStore):
 	case err != nil:

@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/allod/allod/install"
 	"github.com/allod/allod/tunnel"
@@ -50,6 +52,13 @@ func (r *run) tellOperatorsFiles() error {
 	for _, path := range r.options.Edits() {
 		r.stays(path, "it is your last edit of an installed file")
 	}
+	if !r.settings.DryRun {
+		for _, name := range []string{install.Plugin, install.Agent} {
+			if path := r.options.Path(name); exists(path) {
+				r.stays(path, `no record says that "allod-agent install" wrote it`)
+			}
+		}
+	}
 	confs, err := r.options.Confs()
 	for _, c := range confs {
 		if c.Allod && c.File != install.Conflist {
@@ -61,7 +70,17 @@ func (r *run) tellOperatorsFiles() error {
 
 // stays names a file or folder that uninstall keeps.
 func (r *run) stays(path, why string) {
-	r.note("%s stays: %s. To remove it: rm -r %[1]s", path, why)
+	r.note("%s stays: %s. To remove it: rm -r %s", path, why, shellWord(path))
+}
+
+var plainWord = regexp.MustCompile(`^[\w/.,:@%+=-]+$`)
+
+// shellWord returns text as one word of a shell command.
+func shellWord(text string) string {
+	if plainWord.MatchString(text) {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
 
 // removeReadyFile makes pods wait again if Allod is installed once more before the next boot. A

@@ -165,6 +165,36 @@ func TestUninstallNamesWhatStays(t *testing.T) {
 	}
 }
 
+func TestAdviceIsOneShellWord(t *testing.T) {
+	r, out := runOn(t, 1500, config.Install{})
+	lived(t, r)
+	must(t, os.WriteFile(r.settings.StateDir+"/it's mine", nil, 0o600))
+	must(t, r.uninstall(t.Context()))
+	if want := "rm -r '" + r.settings.StateDir + `/it'\''s mine'` + "\n"; !strings.Contains(out.String(), want) {
+		t.Errorf("want %s in\n%s", want, out)
+	}
+}
+
+func TestPurgeRefusesTwoStores(t *testing.T) {
+	r, _ := runOn(t, 1500, config.Install{})
+	lived(t, r)
+	r.settings.Purge, r.settings.Datastore = true, t.TempDir()+"/ipam.db"
+	must(t, os.WriteFile(r.settings.StateDir+"/ipam.db", nil, 0o600))
+	if err := r.uninstall(t.Context()); err == nil || !strings.Contains(err.Error(), "ALLOD_DATASTORE_PATH") || !exists(r.options.Path(install.Agent)) {
+		t.Errorf("%v; want a refusal and no change", err)
+	}
+}
+
+func TestBinariesWithoutARecordAreNamed(t *testing.T) {
+	r, out := runOn(t, 1500, config.Install{})
+	lived(t, r)
+	must(t, os.RemoveAll(r.settings.ConfDir))
+	must(t, r.uninstall(t.Context()))
+	if !strings.Contains(out.String(), r.options.Path(install.Plugin)+" stays") {
+		t.Errorf("the plugin is not named:\n%s", out)
+	}
+}
+
 // Without its lock files a second agent could start beside the first.
 func TestUninstallBesideAnAgent(t *testing.T) {
 	r, out := runOn(t, 1500, config.Install{})
@@ -177,7 +207,11 @@ func TestUninstallBesideAnAgent(t *testing.T) {
 	if err := r.uninstall(t.Context()); err == nil || !exists(r.options.Path(install.Conflist)) || !exists(r.keyFile()) {
 		t.Errorf("for a cluster: %v; want an error and no change", err)
 	}
-	r.ofCluster = false
+	r.ofCluster, r.settings.Purge = false, true
+	if err := r.uninstall(t.Context()); err == nil || !exists(r.options.Path(install.Agent)) {
+		t.Errorf("with --purge: %v; want an error and no change", err)
+	}
+	r.settings.Purge = false
 	must(t, r.uninstall(t.Context()))
 	if !exists(r.socketLock()) || !strings.Contains(out.String(), "because a node agent runs") {
 		t.Errorf("the socket's lock exists: %t\n%s", exists(r.socketLock()), out)
