@@ -174,18 +174,20 @@ build: ## bin/allod (CNI IPAM plugin) and bin/allod-agent, static
 	$(GO_BUILD) -ldflags "$(LDFLAGS)" -o $(BIN)/allod ./cni/allod
 	$(GO_BUILD) -ldflags "$(LDFLAGS)" -o $(BIN)/allod-agent ./agent/allod-agent
 
-# The binaries stay beside the release, so that Go need not link unchanged ones again.
+# The binaries stay beside the release, so that Go need not link unchanged ones again. After a failure
+# they go: Go takes a binary that a killed run has cut short for up to date.
 .PHONY: release
 release: ## all files of a release in bin/release: VERSION=v0.1.0 [IMAGE=registry.example.com/allod] (docs/release.md)
 	@$(call release-run,./check) $(call quote,$(VERSION)) $(call quote,$(IMAGE))
-	@[[ $(call quote,$(SOURCE_DATE_EPOCH)) =~ ^[1-9][0-9]*$$ ]] || \
-	  { echo "release: the time of the files is unknown: build in a git clone, or set SOURCE_DATE_EPOCH to seconds since 1970" >&2; exit 1; }
+	@[[ $(call quote,$(SOURCE_DATE_EPOCH)) =~ ^[1-9][0-9]{0,9}$$ ]] && [ $(call quote,$(SOURCE_DATE_EPOCH)) -lt 4294967296 ] || \
+	  { echo "release: the time of the files is unknown or after 2106: build in a git clone, or set SOURCE_DATE_EPOCH to seconds since 1970" >&2; exit 1; }
 	@for arch in $(ARCHES); do \
 	  GOOS=linux GOARCH=$$arch GOAMD64=v1 GOARM64=v8.0 $(MAKE) --no-print-directory build BIN=$(RELEASE_OUT)-binaries/$$arch; \
 	done
 	@rm -rf $(RELEASE_OUT)
 	@$(call release-run,.) -version $(VERSION) -image $(call quote,$(IMAGE)) -time $(SOURCE_DATE_EPOCH) -arch '$(ARCHES)' \
-	  -root $(ROOT) -binaries $(abspath $(RELEASE_OUT))-binaries -out $(abspath $(RELEASE_OUT))
+	  -root $(ROOT) -binaries $(abspath $(RELEASE_OUT))-binaries -out $(abspath $(RELEASE_OUT)) || \
+	  { rm -rf $(RELEASE_OUT)-binaries; exit 1; }
 
 .PHONY: release-native
 release-native: ## a release for this machine's architecture in bin/release-native, for the tests
