@@ -49,8 +49,8 @@ spec:
     expression: variables.removed.map(words, words[0])
   - name: addedOrdinals
     expression: variables.added.map(words, words[0])
-  - name: ordinals                            # of all lines, each after a line break; a loop would be slower
-    expression: ('\n' + variables.linesAfter.join('\n')).findAll('\n[0-9]+')
+  - name: ordinals                            # of all lines, as "\n5 "; a loop would be slower
+    expression: ('\n' + variables.linesAfter.join(' \n') + ' ').findAll('\n[0-9]+ ')
   # Each changed slot, as it was and as it is now. A free slot has no words.
   - name: changes
     expression: >-
@@ -80,18 +80,23 @@ spec:
   - expression: variables.resource != 'ipamhandles' || !variables.subject.spec.handle.matches('^lb-[0-9a-f]{64}$')
     message: a node may not write the IPAMHandle of a Service
     reason: Forbidden
-  # Kubernetes deletes an object whose owner does not exist, and a finalizer keeps the collector from deleting one.
+  # Kubernetes deletes an object whose owner does not exist.
   - expression: >-
       !(variables.resource in ['ipamblocks', 'ipamhandles']) ||
-      dyn(object).?metadata.?ownerReferences.orValue([]) == dyn(oldObject).?metadata.?ownerReferences.orValue([]) &&
-      dyn(object).?metadata.?finalizers.orValue([]) == dyn(oldObject).?metadata.?finalizers.orValue([])
-    message: a node may not change the owner references or finalizers of a record that nodes share
+      dyn(object).?metadata.?ownerReferences.orValue([]) == dyn(oldObject).?metadata.?ownerReferences.orValue([])
+    message: a node may not change the owner references of a record that nodes share
+    reason: Forbidden
+  # With a finalizer the records of a node would outlast their deletion.
+  - expression: object == null || dyn(object).?metadata.?finalizers.orValue([]) == dyn(oldObject).?metadata.?finalizers.orValue([])
+    message: a node may not change finalizers
     reason: Forbidden
 
   # A node claims a block without an owner, takes over an empty block of another node, and gives up its own.
+  # A bare name means a node, and is written back with "host:".
   - expression: >-
       !variables.writesBlock ||
-      variables.affinityAfter in [variables.affinityBefore, 'host:' + variables.affinityBefore] ||
+      variables.affinityAfter == variables.affinityBefore ||
+      variables.affinityBefore.matches('^[^:]+$') && variables.affinityAfter == 'host:' + variables.affinityBefore ||
       variables.affinityBefore == variables.ownAffinity && variables.affinityAfter == '' ||
       variables.affinityAfter == variables.ownAffinity && (variables.affinityBefore == '' ||
         variables.affinityBefore.startsWith('host:') &&
@@ -102,7 +107,7 @@ spec:
   # - free and cooling slots, and its own;
   # - addresses that follow a pod from node to node: those of VMs and their launchers, and sticky ones;
   # - the ordinals that the last owner of a block had reserved;
-  # - the order of any slot's fields, because another version of Allod may write them in another order.
+  # - the order of any slot's fields, because the version 791aff3 writes the fields that it does not know last.
   - expression: >-
       !variables.writesBlock || variables.changes.all(slot,
         size(slot.was) == 0 || size(slot.was) > 1 && slot.was[1] == 'cooling' ||
@@ -115,19 +120,28 @@ spec:
     message: a node may not change a slot that is not its own
     reason: Forbidden
   # An allocation names another node or a Service only if it did so before. A migration swaps node and alt-node.
+  # A failed ADD gives a sticky address back to the sandbox from which it has taken the address.
   - expression: >-
       !variables.writesBlock || variables.changes.all(slot,
         size(slot.now) < 2 || slot.now[1] == 'cooling' || slot.now.all(word,
           !(word.split('=', 2)[0] in ['node', 'alt-node', 'svcuid', 'sharing']) || word in variables.ownFields ||
-          size(slot.was) > 1 && slot.was[1] != 'cooling' &&
-            sets.intersects([word, 'alt-' + word, word.replace('alt-', '', 1)], slot.was)))
+          size(slot.was) > 1 && slot.was[1] != 'cooling' && (word in slot.was ||
+            word.startsWith('node=') && ('alt-' + word in slot.was || 'type=sticky' in slot.was && 'type=sticky' in slot.now) ||
+            word.startsWith('alt-node=') && word.substring(4) in slot.was)))
     message: a node may not give a slot to another node or to a Service
+    reason: Forbidden
+  # The next rule, and the limit of 256 lines, rely on this one.
+  - expression: >-
+      !variables.writesBlock || variables.added.all(words,
+        words[0].matches('^(0|[1-9][0-9]{0,2})$') && int(words[0]) < 256 && !words.join().contains('\n'))
+    message: a node may not write a line that belongs to no slot
     reason: Forbidden
   # Nobody can read a slot that has two lines. The first half finds a copy of a line, the second a new line.
   - expression: >-
       !variables.writesBlock ||
       size(variables.linesAfter) - size(variables.added) == size(variables.linesBefore) - size(variables.removed) &&
-      variables.addedOrdinals.all(ordinal, variables.ordinals.indexOf('\n' + ordinal) == variables.ordinals.lastIndexOf('\n' + ordinal))
+      variables.addedOrdinals.all(ordinal,
+        variables.ordinals.indexOf('\n' + ordinal + ' ') == variables.ordinals.lastIndexOf('\n' + ordinal + ' '))
     message: a node may not write a second line for a slot
     reason: Forbidden
   # No version writes a block of a newer format than its own.

@@ -11,7 +11,6 @@ import (
 	. "github.com/onsi/gomega"
 	authenticationv1 "k8s.io/api/authentication/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/allod/allod/ipam"
@@ -24,6 +23,8 @@ func affinityOf(node string) string {
 	const cidr = "10.200.1.0/26"
 	return lab.Manifest(v1alpha1.KindAffinity, node+"."+dashed(cidr), fmt.Sprintf("name: %s, cidr: %s, state: confirmed", node, cidr))
 }
+
+var emptyBlock = lab.Manifest(v1alpha1.KindBlock, dashed(largest.String()), "format: 1, cidr: "+largest.String())
 
 func endpointOf(node string) string {
 	return lab.Manifest(v1alpha1.KindTunnelEndpoint, node, "nodeUID: n1")
@@ -68,19 +69,27 @@ var _ = Describe("A node's token", func() {
 		Entry("no handle of a Service", handle(ipam.ServiceHandle(block.Owner{Namespace: "shop", SharingKey: "web"})), "write the IPAMHandle of a Service"),
 	)
 
-	DescribeTable("cannot have Kubernetes delete or hold",
-		func(ctx SpecContext, build func() *unstructured.Unstructured) {
-			const refusal = "change the owner references or finalizers"
-			orphan, held := build(), build()
+	DescribeTable("cannot have Kubernetes delete",
+		func(ctx SpecContext, manifest string) {
+			orphan := object(manifest)
 			orphan.SetOwnerReferences([]metav1.OwnerReference{{APIVersion: "v1", Kind: "Node", Name: "gone", UID: "gone"}})
-			held.SetFinalizers([]string{"example.com/for-ever"})
-			Expect(tryCreate(ctx, asMyNode, orphan)).To(beRefused(refusal))
-			stored := store(ctx, build())
-			Expect(tryUpdate(ctx, asMyNode, stored, orphan)).To(beRefused(refusal))
-			Expect(tryUpdate(ctx, asMyNode, stored, held)).To(beRefused(refusal))
+			Expect(tryCreate(ctx, asMyNode, orphan)).To(beRefused("change the owner references"))
+			Expect(tryUpdate(ctx, asMyNode, store(ctx, object(manifest)), orphan)).To(beRefused("change the owner references"))
 		},
-		Entry("a block", func() *unstructured.Unstructured { return blockOf(me) }),
-		Entry("a handle", func() *unstructured.Unstructured { return object(handle("pods.shop-db")) }),
+		Entry("a block", emptyBlock),
+		Entry("a handle", handle("pods.shop-db")),
+	)
+
+	DescribeTable("cannot keep from deletion",
+		func(ctx SpecContext, manifest string) {
+			held := object(manifest)
+			held.SetFinalizers([]string{"example.com/for-ever"})
+			Expect(tryCreate(ctx, asMyNode, held)).To(beRefused("change finalizers"))
+			Expect(tryUpdate(ctx, asMyNode, store(ctx, object(manifest)), held)).To(beRefused("change finalizers"))
+		},
+		Entry("a block", emptyBlock),
+		Entry("its affinity", affinityOf(me)),
+		Entry("its endpoint", endpointOf(me)),
 	)
 
 	It("is fenced in direct mode too", func(ctx SpecContext) {

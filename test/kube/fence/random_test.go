@@ -24,7 +24,7 @@ func edit(t *rapid.T, lines []string) []string {
 	words := strings.Split(lines[i], " ")
 	at := rapid.IntRange(0, len(words)-1).Draw(t, "word")
 	word := rapid.SampledFrom([]string{
-		"node=" + me, "node=" + other, "alt-node=" + me, "alt-node=" + third, "node=%6Eode-ab", "type=vm", "svcuid=s1",
+		"node=" + me, "node=" + other, "alt-node=" + me, "alt-node=" + third, "node=%6Eode-ab", "type=vm", "svcuid=s1", "alt-svcuid=s1",
 		"allocated", "cooling", "-", "", "0", "1", "2", "01", "9",
 	}).Draw(t, "new word")
 	switch rapid.IntRange(0, 5).Draw(t, "edit") {
@@ -60,6 +60,7 @@ func harm(was, now []string) string {
 		case s.State == block.Allocated && !s.Unknown() && !s.Outlives() && s.Active.Node != me:
 			return fmt.Sprintf("%s has changed", a)
 		case next.State != block.Allocated:
+		case s.IsSticky() && next.Active.ServiceUID == "": // may go back to any node
 		case !slices.Contains(known, next.Active.Node), !slices.Contains(known, next.Alternate.Node), next.Active.ServiceUID != "":
 			return fmt.Sprintf("%s is forged", a)
 		}

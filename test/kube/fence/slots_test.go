@@ -76,6 +76,7 @@ const (
 	notItsOwn  = "change a slot that is not its own"
 	forged     = "give a slot to another node or to a Service"
 	secondLine = "write a second line for a slot"
+	noSlot     = "write a line that belongs to no slot"
 )
 
 func lines(text string) []string {
@@ -104,6 +105,8 @@ var _ = Describe("A node's token", func() {
 		Entry("makes the address of another node's launcher the VM's", strings.Replace(vm(other, ""), "type=vm", "type=workload", 1), vm(other, me), allowed),
 		Entry("takes a sticky address that waits", sticky("uid=u1"), sticky("node="+me), allowed),
 		Entry("takes a sticky address from a dead node", sticky("node="+other), sticky("node="+me), allowed),
+		Entry("gives a sticky address back after a failed ADD", sticky("node="+me), sticky("node="+other), allowed),
+		Entry("writes the line of a slot whose line has lost its ordinal", "5allocated", "5 allocated - 0\n5allocated", allowed),
 		Entry("leaves its sticky address", sticky("node="+me), sticky("uid=u1"), allowed),
 		Entry("writes another node's fields in another order", pod(other)+" later=1", strings.Replace(pod(other), " net=", " later=1 net=", 1), allowed),
 		Entry("writes the line of a slot that was lost", free, "5 allocated - 0", allowed),
@@ -126,6 +129,10 @@ var _ = Describe("A node's token", func() {
 		Entry("does not bring a released slot back", cooling(other), pod(other), forged),
 		Entry("sends no VM to a third node", vm(other, me), vm(third, me), forged),
 		Entry("allocates nothing for a Service", free, service+" node="+me, forged),
+		Entry("names no Service by way of another key", pod(me)+" alt-svcuid=s1", pod(me)+" svcuid=s1", forged),
+		Entry("names no node by way of another key", pod(me)+" alt-alt-node="+third, pod(me)+" alt-node="+third, forged),
+		Entry("adds no line without an ordinal", free, "x\nx", noSlot),
+		Entry("adds no line beyond the largest block", free, "256"+pod(me)[1:], noSlot),
 		Entry("does not copy another node's line", pod(other), pod(other)+"\n"+pod(other), secondLine),
 		Entry("adds no bare ordinal to another node's slot", pod(other), pod(other)+"\n5", secondLine),
 		Entry("adds no line to another node's slot", pod(other), pod(other)+"\n"+pod(me), secondLine),
@@ -149,6 +156,8 @@ var _ = Describe("A node's token", func() {
 		Entry("not of another node, with a write that empties it", other, sticky("node="+other), me, free, false),
 		Entry("not of another node to none", other, free, "", free, false),
 		Entry("not of a virtual owner", "virtual:load-balancer", free, me, free, false),
+		Entry("not to an owner who does not exist, from whom the collector would take it", other, pod(other), "host:host:"+other, pod(other), false),
+		Entry("not to an unreadable one", "", free, "host:", free, false),
 		Entry("not to another node", me, free, other, free, false),
 	)
 
@@ -157,6 +166,10 @@ var _ = Describe("A node's token", func() {
 		Expect(tryCreate(ctx, asMyNode, blockOf(me, pod(me)))).To(Succeed(), "as the released version does")
 		Expect(tryCreate(ctx, asMyNode, blockOf(other))).To(beRefused("change the affinity"))
 		Expect(tryCreate(ctx, asMyNode, blockOf(me, pod(other)))).To(beRefused(forged))
+	})
+
+	It("hides no second line in a line", func(ctx SpecContext) {
+		Expect(tryCreate(ctx, asMyNode, blockOf(me, pod(me)+" x=\n7 y"))).To(beRefused(noSlot))
 	})
 
 	It("does not lock a block by a newer format", func(ctx SpecContext) {

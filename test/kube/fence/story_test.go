@@ -35,6 +35,13 @@ var _ = It("Behind the fence two nodes share one block: ADD and DEL go on, and a
 	Expect(asMyNode.Resource(v1alpha1.Resource(v1alpha1.KindAffinity)).Delete(ctx, other+"."+dashed(cidr), metav1.DeleteOptions{})).
 		To(beRefused("write an affinity"))
 
+	By("a line in another spelling, and a damaged one, which both nodes must write back as they are")
+	odd := read()
+	slots, _, _ := unstructured.NestedStringSlice(odd.Object, "spec", "slots")
+	slots[0] += " vm="
+	Expect(unstructured.SetNestedStringSlice(odd.Object, append(slots, "3allocated"), "spec", "slots")).To(Succeed())
+	must(blocks.Update(ctx, odd, metav1.UpdateOptions{}))
+
 	// There are more pods than addresses, so each node collects slots that the other has released.
 	given := map[netip.Addr]bool{}
 	for i := range 12 {
