@@ -153,8 +153,8 @@ func (a *applier) apply(ctx context.Context, o *unstructured.Unstructured) error
 	return nil
 }
 
-// awaitServed waits until every served version of crd answers a LIST. The condition Established
-// comes a moment earlier.
+// awaitServed waits until every served version of crd answers a LIST, and discovery names it. The
+// API server does these in either order, and the condition Established comes a moment earlier.
 func (a *applier) awaitServed(ctx context.Context, crd *unstructured.Unstructured) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
@@ -169,13 +169,19 @@ func (a *applier) awaitServed(ctx context.Context, crd *unstructured.Unstructure
 			if last != nil && !apierrors.IsNotFound(last) && !apierrors.IsTooManyRequests(last) && ctx.Err() == nil {
 				return false, last
 			}
+			if last == nil {
+				last = a.discover()
+			}
+			if last == nil {
+				_, last = a.mapper.KindFor(r)
+			}
 			return last == nil, nil
 		})
 		if err != nil {
 			return fmt.Errorf("%s is not served: %w (%w)", r, err, last)
 		}
 	}
-	return a.discover()
+	return nil
 }
 
 func servedResources(crd *unstructured.Unstructured) ([]schema.GroupVersionResource, error) {
