@@ -401,7 +401,7 @@ kube-proxy: $(KUBE_PROXY) ## kube-proxy, half a minute after kube-apiserver
 metallb: $(addprefix $(METALLB_BIN)/,speaker controller metallb-native.yaml) ## MetalLB's programs and manifest, 1.5 min after `make build`
 
 .PHONY: flannel
-flannel: $(addprefix $(FLANNEL_BIN)/,flanneld flannel kube-flannel.yml) ## Flannel's daemon, CNI plugin and manifest, 2 min
+flannel: $(addprefix $(FLANNEL_BIN)/,flanneld flannel bridge kube-flannel.yml) ## Flannel's daemon, CNI plugins and manifest, 2 min
 
 .PHONY: kubelet
 kubelet: $(KUBELET) ## the kubelet of the tests, 4 min of two cores
@@ -473,8 +473,8 @@ flannel-dir = $$(cd test/tools/flannel && go mod download $(FLANNEL_MOD) && go l
 $(FLANNEL_BIN)/kube-flannel.yml:
 	@dir=$(flannel-dir) && install -D -m 644 $$dir/Documentation/$(@F) $@
 
-$(FLANNEL_BIN)/flannel:
-	$(call build-once,-C test/tools/flannelcni,$(CNI_MOD)/plugins/meta/flannel,-X $(CNI_MOD)/pkg/utils/buildversion.BuildVersion=$(FLANNEL_CNI_VER))
+$(FLANNEL_BIN)/flannel $(FLANNEL_BIN)/bridge:
+	$(call build-once,-C test/tools/flannelcni,$(CNI_MOD)/plugins/$(if $(filter bridge,$(@F)),main,meta)/$(@F),-X $(CNI_MOD)/pkg/utils/buildversion.BuildVersion=$(FLANNEL_CNI_VER))
 
 # Built from a copy without two backends: see test/tools/flannel/tools.go.
 $(FLANNEL_BIN)/flanneld:

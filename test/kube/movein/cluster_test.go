@@ -98,7 +98,8 @@ func (c *cluster) addNode() *node {
 	}
 	n.describe()
 	Expect(n.SkipDAD(c.ctx)).To(Succeed())
-	n.runtime = fixture.NewRuntime(n.Netns, []string{c.Bin, c.Plugins, flannelBin}, n.path("results"), GinkgoWriter)
+	// Flannel's folder comes first, for its bridge plugin: see test/tools/flannelcni.
+	n.runtime = fixture.NewRuntime(n.Netns, []string{c.Bin, flannelBin, c.Plugins}, n.path("results"), GinkgoWriter)
 	n.cri = n.serveCRI()
 	Expect(n.StartAgent(c.ctx)).To(Succeed())
 	n.addAgentPod("allod")
