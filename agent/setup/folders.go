@@ -169,7 +169,18 @@ func (r *run) removeFolder(dir string, own, kept []string) error {
 	if len(left) > 0 {
 		return nil
 	}
-	if err = r.removeFile(dir); errors.Is(err, syscall.EBUSY) {
+	return r.removeEmptied(dir)
+}
+
+// removeEmptied removes a folder without files. A link or a mount point is the operator's work.
+func (r *run) removeEmptied(dir string) error {
+	if _, err := os.Readlink(dir); err == nil {
+		target, err := filepath.EvalSymlinks(dir)
+		r.note("%s stays, empty: it is a link. To remove it: rm %s && rmdir %s", dir, shellWord(dir), shellWord(target))
+		return err
+	}
+	err := r.removeFile(dir)
+	if errors.Is(err, syscall.EBUSY) {
 		r.note("%s stays, empty: it is a mount point. To remove it: umount %[2]s && rmdir %[2]s", dir, shellWord(dir))
 		return nil
 	}

@@ -93,7 +93,7 @@ func lived(t *testing.T, r *run) string {
 	}
 	for _, file := range []string{
 		run + "/agent.sock", run + "/agent.sock.lock", run + "/host.lock", run + "/network-ready", run + "/../containerd/containerd.sock",
-		state + "/wireguard.key", state + "/.wireguard.key123", state + "/del/tmp/half",
+		state + "/wireguard.key", state + "/.wireguard.key123", state + "/del/tmp/." + strings.Repeat("a", 64) + ".json123",
 	} {
 		must(t, os.WriteFile(file, nil, 0o600))
 	}
@@ -163,6 +163,33 @@ func TestUninstallNamesWhatStays(t *testing.T) {
 			t.Errorf("%s exists: %t\n%s", path, exists(path), out)
 		}
 	}
+}
+
+// Somebody may have given the wrong --state-dir.
+func TestUninstallKeepsAFolderThatResemblesTheQueue(t *testing.T) {
+	for _, name := range []string{"del/tmp/notes", "del/tmp", "del/notes"} {
+		r, out := runOn(t, 1500, config.Install{})
+		path := filepath.Join(r.settings.StateDir, name)
+		must(t, os.MkdirAll(filepath.Dir(path), 0o700))
+		must(t, os.WriteFile(path, nil, 0o600))
+		must(t, r.uninstall(t.Context()))
+		if !exists(path) || !strings.Contains(out.String(), direct.QueueDir(r.settings.StateDir)+" stays") {
+			t.Errorf("%s exists: %t\n%s", name, exists(path), out)
+		}
+	}
+}
+
+func TestUninstallNamesALinkedFolder(t *testing.T) {
+	r, out := runOn(t, 1500, config.Install{})
+	lived(t, r)
+	link, target := filepath.Join(t.TempDir(), "link"), r.settings.StateDir
+	must(t, os.Symlink(target, link))
+	r.settings.StateDir = link
+	must(t, r.uninstall(t.Context()))
+	if !exists(link) || !strings.Contains(out.String(), "rm "+link+" && rmdir "+target+"\n") {
+		t.Errorf("the link exists: %t\n%s", exists(link), out)
+	}
+	must(t, os.Remove(target)) // it is empty
 }
 
 func TestAdviceIsOneShellWord(t *testing.T) {

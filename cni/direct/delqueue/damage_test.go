@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/renameio/v2"
 	"golang.org/x/sys/unix"
 
 	"github.com/allod/allod/cni/agentapi"
@@ -150,16 +151,19 @@ func TestStrangeFiles(t *testing.T) {
 func TestAliensStay(t *testing.T) {
 	q, log := newQueue(t.TempDir())
 	put(t, q, 1)
-	for _, name := range []string{"ipam.db", "README", strings.Repeat("a", 64) + ".json.bak"} {
+	for _, name := range []string{"ipam.db", "README", strings.Repeat("a", 64) + ".json.bak", "tmp/notes.json"} {
 		if err := os.WriteFile(q.entry(name), []byte("x"), 0o600); err != nil {
 			t.Fatal(err)
 		}
+	}
+	if err := q.tidy(); err != nil {
+		t.Fatal(err)
 	}
 	s, told := newSchedule(), ""
 	for range 3 {
 		q.scan(s, &told)
 	}
-	if diff := cmp.Diff(Stats{Queued: 1, Alien: 3}, stats(t, q)); diff != "" || len(s.entries) != 1 {
+	if diff := cmp.Diff(Stats{Queued: 1, Alien: 4}, stats(t, q)); diff != "" || len(s.entries) != 1 {
 		t.Error(diff)
 	}
 	if log.Count("WARN") != 1 || log.Count("WARN", "README") != 1 {
@@ -174,10 +178,7 @@ func TestTidy(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	left := filepath.Join(q.tmp(), ".left")
-	if err := os.WriteFile(left, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	leaveIncomplete(t, q)
 	for _, want := range []int{2, 0} {
 		if err := q.tidy(); err != nil {
 			t.Error(err)
@@ -227,4 +228,16 @@ func FuzzDecode(f *testing.F) {
 			t.Errorf("%+v became %+v, %v", got, back, err)
 		}
 	})
+}
+
+// leaveIncomplete leaves the file of a process that has died in Put.
+func leaveIncomplete(t *testing.T, q *Queue) {
+	t.Helper()
+	f, err := renameio.NewPendingFile(q.entry(fileName(request(0).Attachment)), renameio.WithTempDir(q.tmp()))
+	if err == nil {
+		err = f.Close()
+	}
+	if err != nil {
+		t.Error(err)
+	}
 }

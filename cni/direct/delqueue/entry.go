@@ -45,6 +45,15 @@ func isEntry(name string) bool {
 	return found && len(sum) == 2*sha256.Size && strings.Trim(sum, "0123456789abcdef") == ""
 }
 
+// isTemporary reports whether name is that of an entry's incomplete file, or of the lock for a turn.
+// renameio puts a dot before the entry's name, and a number after it.
+func isTemporary(name string) bool {
+	entry, hidden := strings.CutPrefix(strings.TrimRight(name, "0123456789"), ".")
+	return hidden && isEntry(entry) || strings.HasSuffix(name, turnSuffix)
+}
+
+const turnSuffix = ".turn"
+
 // encode returns the content of e's file. It returns an error if decode would refuse the content.
 func encode(e entry) ([]byte, error) {
 	if len(e.Why) > maxWhy {

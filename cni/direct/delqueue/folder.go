@@ -118,7 +118,7 @@ func (q *Queue) turn(ctx context.Context, name string) (release func(), err erro
 	if err != nil {
 		return nil, err
 	}
-	path := filepath.Join(q.tmp(), name+".turn")
+	path := filepath.Join(q.tmp(), name+turnSuffix)
 	lock, err := filelock.Acquire(ctx, path, true)
 	if err != nil {
 		leave()
@@ -141,11 +141,24 @@ func (q *Queue) tidy() error {
 		return err
 	}
 	defer release()
-	left, err := os.ReadDir(q.tmp())
-	for _, f := range left {
-		err = errors.Join(err, os.Remove(filepath.Join(q.tmp(), f.Name())))
+	left, _, err := q.listTmp()
+	for _, name := range left {
+		err = errors.Join(err, os.Remove(filepath.Join(q.tmp(), name)))
 	}
 	return err
+}
+
+// listTmp returns the names of the queue's files in tmp, and of the other files there.
+func (q *Queue) listTmp() (own, foreign []string, err error) {
+	files, err := os.ReadDir(q.tmp())
+	for _, f := range files {
+		if isTemporary(f.Name()) {
+			own = append(own, f.Name())
+		} else {
+			foreign = append(foreign, f.Name())
+		}
+	}
+	return own, foreign, err
 }
 
 // list returns the names of the entries, and of files that do not belong to the queue.

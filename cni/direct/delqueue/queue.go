@@ -256,6 +256,11 @@ func (q *Queue) Stats() (Stats, error) {
 		return Stats{}, fmt.Errorf("read the DEL queue: %w", err)
 	}
 	s := Stats{Queued: len(names), Alien: len(foreign)}
+	if _, foreign, err := q.listTmp(); err == nil {
+		s.Alien += len(foreign)
+	} else if !errors.Is(err, fs.ErrNotExist) {
+		s.Alien++ // tmp itself is not the queue's folder
+	}
 	for _, name := range names {
 		if f, e, err := q.read(q.entry(name)); err == nil {
 			_ = f.Close()

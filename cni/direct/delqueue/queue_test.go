@@ -254,9 +254,7 @@ func TestDrain(t *testing.T) {
 			for i := range 20 {
 				put(t, q, i)
 			}
-			if err := os.WriteFile(filepath.Join(q.tmp(), "of a dead process"), nil, 0o600); err != nil {
-				t.Fatal(err)
-			}
+			leaveIncomplete(t, q)
 			q.Drain(t.Context(), func(_ context.Context, r agentapi.DelRequest) error {
 				if r == request(7) || errors.Is(tt.err, away) {
 					return tt.err

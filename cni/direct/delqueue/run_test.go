@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -258,9 +257,7 @@ func TestTwoProcesses(t *testing.T) {
 		for i := range 10 {
 			put(t, direct, i)
 		}
-		if err := os.WriteFile(filepath.Join(direct.tmp(), ".left"), nil, 0o600); err != nil {
-			t.Error(err)
-		}
+		leaveIncomplete(t, direct)
 		pass(scanInterval + 2*firstDelay)
 		if n, _ := s.count(); n != 10 {
 			t.Errorf("%d DELs, want 10", n)
