@@ -130,6 +130,8 @@ func TestBadValuesAreRefused(t *testing.T) {
 		"agent: {settings: {ALLOD_NODE_NAME: a}}":      "agent.settings.ALLOD_NODE_NAME would have no effect",
 		"agent: {settings: {ALLOD_CNI_BIN_DIR: /bin}}": "set agent.cniBinDir instead",
 		"agent: {cniBinDir: bin}":                      "cniBinDir",
+		"agent: {cniBinDir: /opt/..}":                  "cniBinDir",
+		"agent: {cniConfDir: /.}":                      "cniConfDir",
 		"collector: {replicas: two}":                   "replicas",
 		"collector: {resources: {limit: {cpu: 1}}}":    "limit",
 		"image: {pullPolicy: never}":                   "pullPolicy",
