@@ -3,6 +3,7 @@
 package kubelet
 
 import (
+	"strings"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -79,6 +80,16 @@ var _ = Describe("A release on two nodes", Ordered, func() {
 			pod := b.awaitStation("later")
 			Expect(pod.IPs).NotTo(ContainElement(BeElementOf(a.web.IPs[0], b.web.IPs[0])), "breaks INV-1")
 			expectPath(ctx, pod, a.web, pod)
+		})
+
+		It("keeps the CRDs on Helm's way back, and takes them again with the next upgrade", func(ctx SpecContext) {
+			const kinds = "kubectl get crd -o custom-columns=UID:.metadata.uid,DELETED:.metadata.deletionTimestamp"
+			installed := admin.run(ctx, kinds)
+			for _, enabled := range []string{"false", "true"} {
+				admin.run(ctx, "helm upgrade allod "+release.chart+" -n kube-system --reset-then-reuse-values --set crds.enabled="+enabled)
+				Expect(strings.Contains(admin.run(ctx, "helm get manifest allod -n kube-system"), "kind: CustomResourceDefinition")).To(Equal(enabled == "true"))
+				Expect(admin.run(ctx, kinds)).To(Equal(installed))
+			}
 		})
 
 		It("refuses to be uninstalled", func(ctx SpecContext) {
