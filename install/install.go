@@ -78,21 +78,17 @@ func (o Options) folders(sources map[string]Source) []string {
 // first the network configuration, last the binaries. On a host without an installation it changes
 // nothing.
 func Uninstall(ctx context.Context, o Options) error {
+	if o.Last == nil {
+		o.Last = func() error { return nil }
+	}
 	found, err := exists(o.ConfDir)
 	switch {
 	case err != nil:
 		return err
-	case o.Last == nil && !found:
-		return nil
 	case !found:
 		return o.Last()
 	}
-	return o.run(ctx, nil, func(s state) []step {
-		if o.Last == nil {
-			return uninstalling(s)
-		}
-		return withHandOver(uninstalling(s))
-	})
+	return o.run(ctx, nil, uninstalling)
 }
 
 // makePrivate creates the folder for secret files, with access for root only. If the folder exists,

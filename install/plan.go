@@ -145,12 +145,7 @@ func uninstalling(s state) []step {
 	if s.record != nil || s.empty {
 		steps = append(steps, step{op: forget})
 	}
-	return steps
-}
-
-// withHandOver adds the step handOver to the steps of an Uninstall, before the steps that take Agent
-// and the record away.
-func withHandOver(steps []step) []step {
+	// If the caller's step fails, a second run needs Agent and the record.
 	at := slices.IndexFunc(steps, func(st step) bool { return st.name == Agent || st.op == forget })
 	if at < 0 {
 		at = len(steps)
