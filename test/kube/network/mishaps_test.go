@@ -209,6 +209,7 @@ var _ = It("the runbook for deleted CRDs records the addresses of running pods a
 			"-p", fmt.Sprintf(`{"status":{"phase":"Running","podIP":%q,"podIPs":[{"ip":%[1]q}]}}`, pod.IPs[0]))
 		pod.Node.Agent.Kill()
 	}
+	p.kubectl(ctx, "wait", "ippool", "v4", "--for=jsonpath={.metadata.finalizers[0]}", "--timeout=2m")
 	p.Collector.Kill()
 	crds := filepath.Join(p.Root, "manifests", "crds")
 	p.kubectl(ctx, "delete", "-f", crds, "--wait=false")
