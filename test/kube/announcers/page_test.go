@@ -5,8 +5,6 @@ package announcers
 import (
 	"context"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strings"
 
@@ -14,7 +12,6 @@ import (
 	. "github.com/onsi/gomega"
 
 	"github.com/allod/allod/test/fixture/suite"
-	"github.com/allod/allod/test/kube/apiserver"
 )
 
 const page = "../../../docs/announcers.md"
@@ -37,11 +34,6 @@ func example(text string) string {
 // shell runs a script whose kubectl is the administrator of the site.
 func (s *site) shell(ctx context.Context, script string) {
 	GinkgoHelper()
-	kubectl := suite.Must(apiserver.Program("KUBECTL", "kubectl"))
-	kubeconfig := filepath.Join(s.home, "kubeconfig")
-	Expect(s.Server.Kubeconfig(kubeconfig, s.Server.AdminToken())).To(Succeed())
-	cmd := exec.CommandContext(ctx, "sh", "-euc", script)
-	cmd.Env = []string{"KUBECONFIG=" + kubeconfig, "HOME=" + s.home, "PATH=" + filepath.Dir(kubectl) + ":" + os.Getenv("PATH")}
-	out, err := cmd.CombinedOutput()
+	out, err := s.admin.Command(ctx, script).CombinedOutput()
 	Expect(err).NotTo(HaveOccurred(), "%s\n%s", script, out)
 }

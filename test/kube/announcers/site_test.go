@@ -30,16 +30,17 @@ type site struct {
 	web    *lab.Pod                // on another node, behind the tunnel
 	client fixture.Station         // on the nodes' segment, outside the cluster
 	pools  map[string]netip.Prefix // of the page, by name
-	home   string                  // of kubectl
+	admin  apiserver.Workstation
 }
 
 func startSite(ctx context.Context) *site {
 	programs, remove, err := fixture.FindPrograms(ctx, "test-kube", "ptp")
 	DeferCleanup(remove)
 	Expect(err).NotTo(HaveOccurred())
-	s := &site{home: GinkgoT().TempDir(), pools: map[string]netip.Prefix{}}
+	s := &site{pools: map[string]netip.Prefix{}}
 	s.Lab = suite.Must(lab.Start(ctx, lab.Options{Programs: programs}))
 	DeferCleanup(s.Close)
+	s.admin = suite.Must(s.Server.Workstation(GinkgoT().TempDir(), nil))
 
 	pools := example("kind: IPPool")
 	for _, o := range suite.Must(apiserver.Decode([]byte(pools))) {

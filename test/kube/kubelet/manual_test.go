@@ -56,25 +56,18 @@ func uninstallSteps(tool string) (commands []string) {
 
 // workstation is an administrator's shell. It has kubectl, kubectl-allod and helm, and runs in the
 // folder of the release.
-type workstation struct{ env []string }
+type workstation struct{ home apiserver.Workstation }
 
 func (c *cluster) workstation() workstation {
 	GinkgoHelper()
-	home := GinkgoT().TempDir()
-	for name, program := range map[string]string{
-		"kubectl": suite.Must(apiserver.Program("KUBECTL", "kubectl")), "kubectl-allod": filepath.Join(programs.Bin, "allod-agent"), "helm": release.helm,
-	} {
-		Expect(os.Symlink(program, filepath.Join(home, name))).To(Succeed())
-	}
-	kubeconfig := filepath.Join(home, "kubeconfig")
-	Expect(c.server.Kubeconfig(kubeconfig, c.server.AdminToken())).To(Succeed())
-	// The machine may have an embedded store, which kubectl-allod would choose.
-	return workstation{[]string{"PATH=" + home, "HOME=" + home, "KUBECONFIG=" + kubeconfig, "ALLOD_DATASTORE=kubernetes"}}
+	tools := map[string]string{"kubectl-allod": filepath.Join(programs.Bin, "allod-agent"), "helm": release.helm}
+	return workstation{suite.Must(c.server.Workstation(GinkgoT().TempDir(), tools))}
 }
 
+// command replaces the shell by the program, so that a kill reaches the program.
 func (w workstation) command(ctx context.Context, line string) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", "exec "+line)
-	cmd.Env, cmd.Dir = w.env, release.folder
+	cmd := w.home.Command(ctx, "exec "+line)
+	cmd.Dir = release.folder
 	return cmd
 }
 

@@ -57,7 +57,7 @@ func newCluster(ctx context.Context, v *version) *cluster {
 		running = nil
 		return c.Close()
 	})
-	c.workstation = newWorkstation(c.Server)
+	c.workstation = workstation{must(c.Server.Workstation(GinkgoT().TempDir(), nil))}
 	c.download(ctx, v)
 	c.follow(ctx, "kubectl apply -f install.yaml")
 	Expect(c.Operator.Apply(ctx, pools)).To(Succeed())

@@ -43,7 +43,7 @@ func (c *cluster) drop(kind block.Type, ips ...netip.Addr) {
 // faults compares the ledger with the store. The load must be paused.
 func (c *cluster) faults(ctx context.Context) fixture.Faults {
 	GinkgoHelper()
-	stored := must(fixture.Agent{Binary: today.agent(), Kubeconfig: c.workstation.kubeconfig()}.Holdings(ctx))
+	stored := must(fixture.Agent{Binary: today.agent(), Kubeconfig: c.home.Kubeconfig()}.Holdings(ctx))
 	for i, h := range stored {
 		if kind := block.Type(h.Type); kind != block.Workload {
 			stored[i].ContainerID, stored[i].IfName = keeper(kind, h.Address).ContainerID, "eth0"

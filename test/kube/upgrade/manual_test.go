@@ -5,7 +5,6 @@ package upgrade
 import (
 	"context"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -34,24 +33,13 @@ func commands(words string) (script string) {
 }
 
 // workstation is the folder in which the cluster's administrator types commands.
-type workstation string
-
-func newWorkstation(s *apiserver.Server) workstation {
-	GinkgoHelper()
-	w := workstation(GinkgoT().TempDir())
-	Expect(s.Kubeconfig(w.kubeconfig(), s.AdminToken())).To(Succeed())
-	Expect(os.Symlink(must(apiserver.Program("KUBECTL", "kubectl")), filepath.Join(string(w), "kubectl"))).To(Succeed())
-	return w
-}
-
-func (w workstation) kubeconfig() string { return filepath.Join(string(w), "admin.conf") }
+type workstation struct{ home apiserver.Workstation }
 
 // run runs a script that must succeed, with further variables, and returns its standard output.
 func (w workstation) run(ctx context.Context, script string, env ...string) string {
 	GinkgoHelper()
-	cmd := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", script)
-	cmd.Dir = string(w)
-	cmd.Env = append([]string{"KUBECONFIG=" + w.kubeconfig(), "HOME=" + cmd.Dir, "PATH=" + cmd.Dir + ":" + os.Getenv("PATH")}, env...)
+	cmd := w.home.Command(ctx, script)
+	cmd.Env = append(cmd.Env, env...)
 	var stderr strings.Builder
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
