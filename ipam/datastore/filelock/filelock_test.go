@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -95,7 +94,7 @@ func TestHolderIsNamed(t *testing.T) {
 			waits <- err
 		}()
 	}
-	for again := time.Tick(time.Millisecond); waiting(t, path) < 2; {
+	for again := time.Tick(time.Millisecond); opened(t, path) < 3; {
 		<-again
 	}
 	cancel()
@@ -108,7 +107,7 @@ func TestHolderIsNamed(t *testing.T) {
 		t.Errorf("held by %q, want %q alone", got, held)
 	}
 	release()
-	for again := time.Tick(time.Millisecond); waiting(t, path) > 0; { // a goroutine that gave up still gets the lock, and gives it back
+	for again := time.Tick(time.Millisecond); opened(t, path) > 0; { // a goroutine that gave up still gets the lock, and gives it back
 		<-again
 	}
 	take(t, path, true)()
@@ -117,19 +116,21 @@ func TestHolderIsNamed(t *testing.T) {
 	}
 }
 
-// waiting returns the number of processes and goroutines that wait for the lock on the file at
-// path.
-func waiting(t *testing.T, path string) int {
+// opened returns how often this process has the file at path open: once for each holder, and once for
+// each goroutine that waits. /proc/locks could repeat a line.
+func opened(t *testing.T, path string) (n int) {
 	t.Helper()
-	info, err := os.Stat(path)
+	file, err := os.Stat(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	locks, err := os.ReadFile("/proc/locks")
-	if err != nil {
-		t.Fatal(err)
+	open, _ := filepath.Glob("/proc/self/fd/*") // the pattern is valid
+	for _, fd := range open {
+		if info, err := os.Stat(fd); err == nil && os.SameFile(info, file) {
+			n++
+		}
 	}
-	return len(regexp.MustCompile(fmt.Sprintf(`(?m)-> FLOCK .*:%d `, info.Sys().(*syscall.Stat_t).Ino)).FindAll(locks, -1))
+	return n
 }
 
 func TestErrorsKeepTheSystems(t *testing.T) {

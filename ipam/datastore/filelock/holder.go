@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"unicode"
@@ -24,7 +25,7 @@ func Holder(path string) string {
 		return ""
 	}
 	system, ok := file.Sys().(*syscall.Stat_t)
-	locks, err := os.ReadFile("/proc/locks")
+	locks, err := readLocks()
 	if !ok || err != nil {
 		return ""
 	}
@@ -37,7 +38,21 @@ func Holder(path string) string {
 		}
 		holders = append(holders, fmt.Sprintf("process %s (%s)", f[4], command(f[4])))
 	}
-	return strings.Join(holders, ", ")
+	slices.Sort(holders)
+	return strings.Join(slices.Compact(holders), ", ")
+}
+
+// readLocks reads /proc/locks in large pieces. If a lock of any file changes between two reads, the
+// kernel repeats or omits a line.
+func readLocks() ([]byte, error) {
+	f, err := os.Open("/proc/locks")
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	text := bytes.NewBuffer(make([]byte, 0, 64<<10))
+	_, err = text.ReadFrom(f)
+	return text.Bytes(), err
 }
 
 // hasOpen reports whether a process has the file open. /proc/locks does not tell for certain:
