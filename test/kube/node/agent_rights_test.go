@@ -27,6 +27,7 @@ func TestAgentLosesARight(t *testing.T) {
 	n.refused("ADD", conf, second, 11, "update on ipamblocks")
 	ready := func() string { _, body := a.get("/readyz"); return body }
 	fixture.Await(t, "/readyz names the right", func() bool { return strings.Contains(ready(), "update on ipamblocks") }, ready)
+	fixture.Await(t, "the log has arrived", func() bool { return strings.Contains(a.logged(), "rights are missing") }, a.logged)
 	wantWords(t, "the log", a.logged(), "rights are missing", "update on ipamblocks")
 	n.ok("STATUS", conf, fixture.Sandbox{})
 	give()
