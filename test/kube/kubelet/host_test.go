@@ -35,26 +35,6 @@ var ownFolders = []string{confDir, binDir, "/run", "/var/lib", "/var/log"}
 //go:embed kubelet.yaml
 var kubeletConfig []byte
 
-// prepareHost writes the kubelet's configuration. It also keeps the kubelet from changing
-// kernel settings of the whole machine: the kubelet finds the values that it wants.
-const prepareHost = `set -eu
-mkdir /var/lib/kubelet
-cd /var/lib/kubelet
-mkdir manifests tunables
-while read -r value name; do
-	file=tunables/$(basename "$name")
-	echo "$value" >"$file"
-	mount --bind "$file" "/proc/sys/$name"
-done <<END
-1 vm/overcommit_memory
-0 vm/panic_on_oom
-10 kernel/panic
-1 kernel/panic_on_oops
-1000000 kernel/keys/root_maxkeys
-25000000 kernel/keys/root_maxbytes
-END
-`
-
 // host is a machine with a containerd and a kubelet.
 type host struct {
 	t       testing.TB
@@ -100,9 +80,8 @@ func newHost(t testing.TB, s *apiserver.Server, net fixture.Station, run string)
 		must(t, err)
 		must(t, os.WriteFile(h.path(binDir, name), text, 0o755))
 	}
-	if out, err := h.runtime.Command(t.Context(), "sh", "-c", prepareHost).CombinedOutput(); err != nil {
-		t.Fatalf("prepare the host: %v\n%s", err, out)
-	}
+	must(t, h.runtime.MaskSysctls(t.Context()))
+	must(t, os.MkdirAll(h.path(staticDir), 0o755))
 	config := slices.Concat(kubeletConfig, []byte("containerRuntimeEndpoint: unix://"+run+"/containerd.sock\n"))
 	must(t, os.WriteFile(h.path("/var/lib/kubelet/config.yaml"), config, 0o600))
 	h.credential(s)
