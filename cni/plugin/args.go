@@ -31,39 +31,38 @@ func (a cniArgs) addTo(w podRequest) podRequest {
 }
 
 // parseArgs decodes CNI_ARGS: pairs "key=value" joined by ";". By convention an unknown
-// key is an error unless IgnoreUnknown is set, as every Kubernetes runtime does. A key with
-// two different values is invalid. lenient skips invalid keys instead of returning an
-// error. Errors are *agentapi.Error.
+// key is an error unless IgnoreUnknown is set, as every Kubernetes runtime does. lenient skips
+// invalid keys instead of returning an error. Errors are *agentapi.Error.
+//
+// A key may occur several times, because a meta plugin such as Multus adds the runtime's arguments
+// to its own. The values must then have the same meaning, but need not have the same spelling.
 func parseArgs(s string, how strictness) (cniArgs, error) {
 	var (
 		a             cniArgs
-		errs          []error
 		unknown       []string
 		ignoreUnknown bool
 	)
-	ignored := func(string) error { return nil }
-	known := map[string]func(string) error{
-		"K8S_POD_NAMESPACE":          func(v string) error { return setToken(&a.pod.Namespace, v) },
-		"K8S_POD_NAME":               func(v string) error { return setToken(&a.pod.Name, v) },
-		"K8S_POD_UID":                func(v string) error { return setToken(&a.pod.UID, v) },
+	ignored := func([]string) error { return nil }
+	known := map[string]func(values []string) error{
+		"K8S_POD_NAMESPACE":          argument(&a.pod.Namespace, parseToken, isEqual),
+		"K8S_POD_NAME":               argument(&a.pod.Name, parseToken, isEqual),
+		"K8S_POD_UID":                argument(&a.pod.UID, parseToken, isEqual),
 		"K8S_POD_INFRA_CONTAINER_ID": ignored, // same as CNI_CONTAINERID
 		"MAC":                        ignored, // for the main plugin
-		"IP":                         func(v string) error { return setAddresses(&a.static, v) },
-		"GATEWAY":                    func(v string) error { return setAddresses(&a.gateways, v) },
-		"IgnoreUnknown":              func(v string) (err error) { ignoreUnknown, err = parseBool(v); return err },
+		"IP":                         argument(&a.static, parseAddressList, isSameSet),
+		"GATEWAY":                    argument(&a.gateways, parseAddressList, isSameSet),
+		"IgnoreUnknown":              argument(&ignoreUnknown, parseBool, isEqual),
 	}
-	pairs, err := splitArgs(s)
-	errs = append(errs, err)
-	for _, p := range pairs {
-		set, ok := known[p.key]
+	keys, values, err := splitArgs(s)
+	errs := []error{err}
+	for _, key := range keys {
+		set, ok := known[key]
 		if !ok {
-			unknown = append(unknown, short(p.key))
+			unknown = append(unknown, short(key))
 			continue
 		}
-		if p.conflict {
-			errs = append(errs, fmt.Errorf("%s: occurs twice, with different values", p.key))
-		} else if err := set(p.val); err != nil {
-			errs = append(errs, fmt.Errorf("%s: %w", p.key, err))
+		if err := set(values[key]); err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", key, err))
 		}
 	}
 	if len(unknown) > 0 && !ignoreUnknown {
@@ -79,63 +78,71 @@ func parseArgs(s string, how strictness) (cniArgs, error) {
 	return a, nil
 }
 
-type pair struct {
-	key, val string
-	conflict bool // the key occurs twice, with different values
-}
-
-// splitArgs splits CNI_ARGS into one pair for each key. The error names the parts without "=".
-func splitArgs(s string) ([]pair, error) {
-	var pairs []pair
-	var errs []error
+// splitArgs returns the keys of CNI_ARGS in their order, and the values of each key. An empty value
+// counts as absent. The error names the parts without "=".
+func splitArgs(s string) (keys []string, values map[string][]string, err error) {
+	values = map[string][]string{}
 	for text := range strings.SplitSeq(s, ";") {
-		key, val, found := strings.Cut(text, "=")
-		key, val = strings.TrimSpace(key), strings.TrimSpace(val)
-		i := slices.IndexFunc(pairs, func(p pair) bool { return p.key == key })
-		switch {
-		case !found && key == "": // CNI_ARGS is empty, or has a ";" too many
-		case !found:
-			errs = append(errs, fmt.Errorf("%s: want key=value", short(text)))
-		case i < 0:
-			pairs = append(pairs, pair{key: key, val: val})
-		case pairs[i].val != val && !sameAddresses(pairs[i].val, val):
-			pairs[i].conflict = true
+		if strings.TrimSpace(text) == "" { // CNI_ARGS is empty, or has a ";" too many
+			continue
+		}
+		key, value, found := strings.Cut(text, "=")
+		if !found {
+			err = errors.Join(err, fmt.Errorf("%s: want key=value", short(text)))
+			continue
+		}
+		key, value = strings.TrimSpace(key), strings.TrimSpace(value)
+		if _, seen := values[key]; !seen {
+			keys, values[key] = append(keys, key), nil
+		}
+		if value != "" {
+			values[key] = append(values[key], value)
 		}
 	}
-	return pairs, errors.Join(errs...)
+	return keys, values, err
 }
 
-// sameAddresses reports whether two lists have the same addresses, in any order and notation.
-func sameAddresses(a, b string) bool {
-	var as, bs []netip.Addr
-	if setAddresses(&as, a) != nil || setAddresses(&bs, b) != nil || len(as) != len(bs) {
-		return false
-	}
-	return !slices.ContainsFunc(as, func(x netip.Addr) bool { return !slices.Contains(bs, x) })
-}
-
-// setToken stores a name or UID; an empty one counts as absent. Other runtimes than
-// Kubernetes pass names of their own, so all characters of a container ID are allowed.
-func setToken(dst *string, s string) error {
-	const letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-"
-	if len(s) > 253 || strings.Trim(s, letters) != "" {
-		return fmt.Errorf("%s is not a name (letters, digits, '.', '-', '_', at most 253)", short(s))
-	}
-	*dst = s
-	return nil
-}
-
-// setAddresses stores a comma-separated list of addresses. An empty list counts as absent.
-func setAddresses(dst *[]netip.Addr, s string) error {
-	if s == "" {
+// argument returns a function that parses all values of one key, and stores the result in dst. It
+// stores nothing if a value is invalid, or if two values contradict each other.
+func argument[T any](dst *T, parse func(string) (T, error), isSame func(a, b T) bool) func(values []string) error {
+	return func(values []string) error {
+		var first T
+		for i, text := range values {
+			v, err := parse(text)
+			switch {
+			case err != nil:
+				return err
+			case i == 0:
+				first = v
+			case !isSame(first, v):
+				return fmt.Errorf("occurs twice, with different values: %s and %s", short(values[0]), short(text))
+			}
+		}
+		*dst = first
 		return nil
 	}
-	as, err := staticAddresses(strings.Split(s, ","))
-	if err != nil {
-		return err
+}
+
+func isEqual[T comparable](a, b T) bool { return a == b }
+
+// isSameSet reports whether two lists without repetitions have the same elements, in any order.
+func isSameSet[T comparable](a, b []T) bool {
+	return len(a) == len(b) && !slices.ContainsFunc(a, func(x T) bool { return !slices.Contains(b, x) })
+}
+
+// parseToken accepts a name or UID. Other runtimes than Kubernetes pass names of their own, so all
+// characters of a container ID are allowed.
+func parseToken(s string) (string, error) {
+	const letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-"
+	if len(s) > 253 || strings.Trim(s, letters) != "" {
+		return "", fmt.Errorf("%s is not a name (letters, digits, '.', '-', '_', at most 253)", short(s))
 	}
-	*dst = as
-	return nil
+	return s, nil
+}
+
+// parseAddressList parses a comma-separated list of addresses.
+func parseAddressList(s string) ([]netip.Addr, error) {
+	return staticAddresses(strings.Split(s, ","))
 }
 
 func parseBool(s string) (bool, error) {

@@ -83,6 +83,14 @@ func TestDuplicateKeys(t *testing.T) {
 		`{"name":"a","ipam":[],"name":"b","ipam":[[]]}`:                                         {"name", "ipam"},
 		`{"ipam":{"mask":"pool","maſ\u212a":"host"}}`:                                           {"ipam.maſ\u212a"},
 		manyKeys(100_000): {"ipam.k7"},
+
+		`{"ipam":{"families":["IPv4"],"families":["ipv4"],"lockFile":"/a/b","lockFile":"/a//b"}}`: nil,
+		`{"ipam":{"ipv6Pools":["fd00::/64"],"ipv6Pools":["FD00:0::/64"]}}`:                        nil,
+		`{"ipam":{"routes":[{"dst":"::/0","gw":"fd00::1","gw":"FD00::01"}]}}`:                     nil,
+		`{"runtimeConfig":{"ips":["10.0.0.5/24"],"ips":["10.0.0.5"]}}`:                            nil,
+		`{"runtimeConfig":{"ips":["10.0.0.5"],"ips":["10.0.0.6"]}}`:                               {"runtimeConfig.ips"},
+		`{"ipam":{"ipv4Pools":["a","b"],"ipv4Pools":["b","a"]}}`:                                  {"ipam.ipv4Pools"},      // the first pool is tried first
+		`{"ipam":{"datastore":{"path":"a","path":"b"}}}`:                                          {"ipam.datastore.path"}, // both are invalid
 	} {
 		if got := duplicateKeys([]byte(text), topKeys()); !slices.Equal(want, got) {
 			t.Errorf("%s: got %q, want %q", text, got, want)

@@ -5,6 +5,7 @@ package plugin
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"reflect"
 	"strings"
@@ -12,7 +13,7 @@ import (
 )
 
 // duplicateKeys returns the paths of keys that occur twice in one JSON object with different
-// values, such as "ipam.mask". encoding/json silently keeps the last value, even if the keys
+// meanings, such as "ipam.mask". encoding/json silently keeps the last value, even if the keys
 // differ in letter case. In the top object only the keys in top count. The text must be valid
 // JSON.
 //
@@ -84,7 +85,7 @@ func (s *scanner) object() {
 		folded := fold(key)
 		if first, ok := members[folded]; !ok {
 			members[folded] = value
-		} else if !equal(first, value) {
+		} else if !equal(first, value) && !isSameMeaning(key, first, value) {
 			s.found = append(s.found, s.name(key))
 		}
 	}
@@ -175,4 +176,35 @@ func equal(a, b []byte) bool {
 		return v
 	}
 	return reflect.DeepEqual(decode(a), decode(b))
+}
+
+// isSameMeaning reports whether two different JSON texts are spellings of one value of this key,
+// such as "fd00::1" and "FD00::0001".
+func isSameMeaning(key, a, b []byte) bool {
+	switch strings.ToLower(string(key)) {
+	case "families":
+		return isSameAfter(families, a, b)
+	case "ipv4pools":
+		return isSameAfter(pools(IPv4), a, b)
+	case "ipv6pools":
+		return isSameAfter(pools(IPv6), a, b)
+	case "routes":
+		return isSameAfter(routes, a, b)
+	case "ips", "nameservers", "servers":
+		return isSameAfter(staticAddresses, a, b)
+	case "dst", "subnet":
+		return isSameAfter(cidr, a, b)
+	case "gw", "gateway", "rangestart", "rangeend":
+		return isSameAfter(address, a, b)
+	case "socket", "agentbinary", "lockfile", "statedir", "readyfile", "path", "kubeconfig":
+		return isSameAfter(absolutePath, a, b)
+	}
+	return false
+}
+
+// isSameAfter reports whether the check of a field accepts both JSON texts, with the same result.
+func isSameAfter[J, T any](check func(J) (T, error), a, b []byte) bool {
+	var first, second T
+	err := errors.Join(value(&first, check)("", a), value(&second, check)("", b))
+	return err == nil && reflect.DeepEqual(first, second)
 }
