@@ -129,6 +129,10 @@ func TestSecondNetwork(t *testing.T) {
 	if _, _, err := annotated(static, nil, own, true); err == nil || !strings.Contains(err.Error(), "use one of the two") {
 		t.Errorf("addresses of the runtime and of an entry: %v", err)
 	}
+	same := networks(`{"lan": {"ipAddrs": ["10.9.0.5"]}}`)
+	if got, _, err := annotated(static, nil, same, true); err != nil || !slices.Equal(got.Addrs, static.Addrs) {
+		t.Errorf("the runtime and an entry name the same address: %+v, %v", got, err)
+	}
 }
 
 // An interface without an entry is refused, except where the entry may be missing.

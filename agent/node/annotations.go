@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
@@ -154,8 +156,8 @@ func (s sources) annotated(r agentapi.AddRequest) (out agentapi.AddRequest, by s
 	}
 	static := w.addrs.list != nil
 	switch {
-	case static && len(r.Addrs) > 0:
-		return r, "", errors.New(w.addrs.by + " and static addresses of the runtime: use one of the two")
+	case static && len(r.Addrs) > 0 && !sets.New(r.Addrs...).Equal(sets.New(w.addrs.list...)):
+		return r, "", errors.New(w.addrs.by + " and the static addresses of the runtime differ: use one of the two")
 	case static:
 		r.Addrs = w.addrs.list
 		r.Num4, r.Num6 = countFamilies(w.addrs.list, pool.FamilyOf)
