@@ -1,4 +1,4 @@
-# Allod. `make help` lists the targets; `make test` is what CI runs.
+# Allod. `make help` lists the targets; CI runs `make test`, then `make test-cluster`.
 #
 # Needed: Go, make, git. What else a target needs from Debian it installs
 # through apt-get, if it is missing and we are root.
@@ -42,6 +42,8 @@ METALLB_VER := $(call modver,test/tools/metallb/go.mod,$(METALLB_MOD))
 FLANNEL_MOD := github.com/flannel-io/flannel
 FLANNEL_VER := $(call modver,test/tools/flannel/go.mod,$(FLANNEL_MOD))
 FLANNEL_CNI_VER := $(call modver,test/tools/flannelcni/go.mod,$(CNI_MOD))
+MULTUS_MOD := gopkg.in/k8snetworkplumbingwg/multus-cni.v4
+MULTUS_VER := $(call modver,test/tools/multus/go.mod,$(MULTUS_MOD))
 HELM_MOD := helm.sh/helm/v4
 HELM_VER := $(call modver,test/tools/helm/go.mod,$(HELM_MOD))
 VULN_VER := $(call modver,test/tools/vulncheck/go.mod,golang.org/x/vuln)
@@ -56,6 +58,8 @@ export KUBECTL := $(TOOLS)/kubernetes-$(KUBE_VER)/bin/kubectl
 export METALLB_BIN := $(TOOLS)/metallb-$(METALLB_VER)/bin
 # The tests of a move from Flannel start its daemon and its CNI plugin.
 export FLANNEL_BIN := $(TOOLS)/flannel-$(FLANNEL_VER)/bin
+# test/kube/kubelet makes an image of these programs, and runs Multus's own manifests.
+export MULTUS_BIN := $(TOOLS)/multus-$(MULTUS_VER)/bin
 # Only test/kube/kubelet starts these. The other tests take Debian's containerd.
 export KUBELET := $(TOOLS)/kubernetes-$(KUBE_VER)/bin/kubelet
 export CONTAINERD_BIN := $(TOOLS)/containerd-$(CTRD_VER)/bin
@@ -111,9 +115,9 @@ WRITES   ?= 100
 SOAK     ?= 60s
 # Packages whose tests make network namespaces, those that start an API server, and every
 # other one but test/arch. The packages that need a kubelet, the released version, a whole
-# release or the virtual machine are in none of them.
+# release or the virtual machine are in none of them, nor are those of `make conformance`.
 KERNEL_PKGS = $$(go list ./test/kernel/... | grep -v '/vm$$')
-HOST_PKGS   = go list ./... | grep -v -P '/kubelet$$|/upgrade$$|/test/release$$|/test/kernel/(?!vm$$)'
+HOST_PKGS   = go list ./... | grep -v -P '/kubelet$$|/upgrade$$|/test/release$$|/test/conformance/|/test/kernel/(?!vm$$)'
 NETNS_PKGS := ./test/netns/... ./test/fixture/... ./test/cri/...
 # The longest packages start first, so that no core is idle at the end.
 KUBE_PKGS   = $(addprefix ./test/kube/,movein node network whereabouts ctl sticky) $$(go list ./test/kube/... ./test/bench/... | grep -v -E '/(kubelet|upgrade)$$')
@@ -166,7 +170,7 @@ release-run = CGO_ENABLED=0 go run -C $(RELEASE_DIR) -trimpath $(1)
 .PHONY: help
 help: ## list the targets (default)
 	@awk 'BEGIN { FS = ":.*## " } /^##@ / { printf "\n%s\n", substr($$0, 5) } \
-	  /^[a-z-]+:.*## / { printf "  %-16s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
+	  /^[a-z-]+:.*## / { printf "  %-22s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
 
 .PHONY: build
 build: ## bin/allod (CNI IPAM plugin) and bin/allod-agent, static
@@ -195,9 +199,13 @@ release-native: ## a release for this machine's architecture in bin/release-nati
 	  RELEASE_OUT=$(ALLOD_RELEASE) SOURCE_DATE_EPOCH=$(or $(SOURCE_DATE_EPOCH),1)
 
 .PHONY: demo
-demo: build cni-plugins etcd kube-apiserver ## pods on two nodes reach each other and the outside (root); must fail with PLANT=1 (a leftover) or NO_AGENT=1
-	$(need-net)
+demo: build $(CNI_BIN)/ptp ## containers on one host get addresses, reach each other and release them (root); must fail with PLANT=1 (a leftover)
 	CGO_ENABLED=0 go run -trimpath ./test/demo
+
+.PHONY: demo-cluster
+demo-cluster: build $(CNI_BIN)/ptp etcd kube-apiserver ## pods on two nodes reach each other and the outside (root); must fail with PLANT=1 or NO_AGENT=1
+	$(need-net)
+	CGO_ENABLED=0 go run -trimpath ./test/demo/cluster
 
 .PHONY: generate
 generate: $(CRDGEN) ## rewrite what is generated: deep copies, manifests/crds, the dependency lists
@@ -214,19 +222,28 @@ clean: ## remove build output; .tools stays (rm -r .tools to build the tools aga
 
 ##@ Test
 
+# $(call run-tiers,steps,tiers): stops at the first step that fails, but runs all tiers. Ends with the
+# flaky tests, and with counts and minutes by tier.
+define run-tiers
+@mkdir -p $(TOOLS) && rm -f $(SUMMARY)
+@for step in $(1); do \
+  start=$$(date +%s); \
+  $(MAKE) --no-print-directory $$step; \
+  printf '{"name":"%s","seconds":%d}\n' $$step $$(( $$(date +%s) - start )) >> $(SUMMARY); \
+done
+@rc=0; \
+for tier in $(2); do $(MAKE) --no-print-directory $$tier || rc=1; done; \
+go run ./test/tier -table $(SUMMARY) || rc=1; \
+exit $$rc
+endef
+
 .PHONY: test
-test: ## verify, lint, licences, arch, then the tiers unit, release, fault, netns, kube, kubelet, kernel; ends with flaky tests, and counts and minutes by tier (root)
-	@mkdir -p $(TOOLS) && rm -f $(SUMMARY)
-	@for step in verify lint licences tools; do \
-	  start=$$(date +%s); \
-	  $(MAKE) --no-print-directory $$step; \
-	  printf '{"name":"%s","seconds":%d}\n' $$step $$(( $$(date +%s) - start )) >> $(SUMMARY); \
-	done
-	@$(MAKE) --no-print-directory arch
-	@rc=0; \
-	for tier in unit release fault netns kube kubelet kernel; do $(MAKE) --no-print-directory test-$$tier || rc=1; done; \
-	go run ./test/tier -table $(SUMMARY) || rc=1; \
-	exit $$rc
+test: ## all that needs no Kubernetes program: verify, lint, licences, arch, and the tiers unit, fault and netns (root)
+	$(call run-tiers,verify lint licences,arch test-unit test-fault test-netns)
+
+.PHONY: test-cluster
+test-cluster: ## the tiers with an API server, a kubelet or QEMU: release, kube, kubelet, kernel (root)
+	$(call run-tiers,tools,test-release test-kube test-kubelet test-kernel)
 
 .PHONY: test-unit
 test-unit: promrules ## every test that no other tier runs
@@ -259,11 +276,11 @@ test-kube: build cni-plugins etcd kube-apiserver kubectl kube-proxy metallb flan
 	@$(TIER) -name kube $(SELECT) $(KUBE_PKGS)
 
 .PHONY: test-kubelet
-test-kubelet: release-native helm cni-plugins etcd kube-apiserver kubectl kubelet containerd build ## the short form of kubelet-test: a release on two nodes, from helm install to an empty cluster (root)
+test-kubelet: release-native helm cni-plugins etcd kube-apiserver kubectl kubelet containerd multus build ## the short form of kubelet-test: a release from helm install to an empty cluster; thin and thick Multus; RUN=regexp selects (root)
 	$(need-cc)
 	$(need-net)
-	$(call need,runc --version,runc)
-	@$(TIER) -name kubelet -run '^A release ' ./test/kube/kubelet
+	$(need-containerd)
+	@$(TIER) -name kubelet $(or $(SELECT),-run '^(A release|Multus) ') ./test/kube/kubelet
 
 .PHONY: test-kernel
 test-kernel: build cni-plugins etcd kube-apiserver vm ## IPIP, WireGuard and changes of mode in Debian's kernel under QEMU; RUN=regexp selects (root)
@@ -324,10 +341,10 @@ soak: build cni-plugins etcd kube-apiserver ## all CNI verbs at random for SOAK 
 	go test ./test/kube/node -run '^TestAgentSoak$$' -count=1 -v -timeout 0 -soak=$(SOAK)
 
 .PHONY: kubelet-test
-kubelet-test: build release-native helm cni-plugins etcd kube-apiserver kubectl kubelet containerd flannel ## the manifests on nodes with a real kubelet and containerd, which are killed; RUN=regexp selects (root)
+kubelet-test: build release-native helm cni-plugins etcd kube-apiserver kubectl kubelet containerd multus flannel ## the manifests on nodes with a real kubelet and containerd, which are killed; RUN=regexp selects (root)
 	$(need-cc)
 	$(need-net)
-	$(call need,runc --version,runc)
+	$(need-containerd)
 	@$(TIER) -name kubelet -timeout 60m $(SELECT) ./test/kube/kubelet
 
 .PHONY: upgrade-test
@@ -365,7 +382,7 @@ hammer-whereabouts: build etcd kube-apiserver whereabouts ## 50 nodes of 30 pods
 nightly: verify lint build cni-plugins kube-apiserver kubectl kube-proxy etcd metallb flannel whereabouts promrules vm ## long forms: COUNT (5) shuffled runs, CHECKS (10000) rapid checks, 5 min a fuzz target
 	$(need-cc)
 	$(need-net)
-	@for dir in cniplugins containerd controllergen etcd flannel flannelcni helm kubernetes metallb promrules vulncheck whereabouts; do (cd test/tools/$$dir && go mod tidy -diff); done
+	@for dir in test/tools/*; do (cd $$dir && go mod tidy -diff); done
 	@$(TIER) -name repeat -count=$(COUNT) -timeout 60m $$($(HOST_PKGS))
 	@$(KERNEL_TIER) -count=$(COUNT) $(KERNEL_PKGS)
 	@$(TIER) -name timelines ./test/kube/kubevirt -exhaustive
@@ -380,7 +397,7 @@ nightly: verify lint build cni-plugins kube-apiserver kubectl kube-proxy etcd me
 ##@ Tools (each built once)
 
 .PHONY: tools
-tools: cni-plugins etcd kube-apiserver kubectl kube-proxy metallb flannel whereabouts promrules helm kubelet containerd kernel ## all that the tests run beside our own binaries
+tools: cni-plugins etcd kube-apiserver kubectl kube-proxy metallb flannel whereabouts multus helm kubelet containerd kernel ## all that `make test-cluster` runs beside our own binaries
 
 .PHONY: cni-plugins
 cni-plugins: $(addprefix $(CNI_BIN)/,$(notdir $(CNI_PKGS))) ## the reference CNI plugins, 25 s
@@ -402,6 +419,9 @@ metallb: $(addprefix $(METALLB_BIN)/,speaker controller metallb-native.yaml) ## 
 
 .PHONY: flannel
 flannel: $(addprefix $(FLANNEL_BIN)/,flanneld flannel bridge kube-flannel.yml) ## Flannel's daemon, CNI plugins and manifest, 2 min
+
+.PHONY: multus
+multus: $(addprefix $(MULTUS_BIN)/,multus multus-shim multus-daemon thin_entrypoint install_multus passthru-cni multus-daemonset.yml multus-daemonset-thick.yml) ## thin and thick Multus with their manifests, 2 min
 
 .PHONY: kubelet
 kubelet: $(KUBELET) ## the kubelet of the tests, 4 min of two cores
@@ -467,6 +487,13 @@ $(METALLB_BIN)/metallb-native.yaml:
 
 $(METALLB_BIN)/%:
 	$(call build-once,-C test/tools/metallb,$(METALLB_MOD)/$*)
+
+$(MULTUS_BIN)/%.yml:
+	@dir=$$(cd test/tools/multus && go mod download $(MULTUS_MOD) && go list -m -f '{{.Dir}}' $(MULTUS_MOD)) && \
+	  install -D -m 644 $$dir/deployments/$(@F) $@
+
+$(MULTUS_BIN)/%:
+	$(call build-once,-C test/tools/multus,$(MULTUS_MOD)/cmd/$*)
 
 flannel-dir = $$(cd test/tools/flannel && go mod download $(FLANNEL_MOD) && go list -m -f '{{.Dir}}' $(FLANNEL_MOD))
 

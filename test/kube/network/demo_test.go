@@ -28,7 +28,7 @@ var _ = Describe("the demonstration", Ordered, ContinueOnFailure, func() {
 		dir := GinkgoT().TempDir()
 		Expect(os.Chmod(dir, 0o755)).To(Succeed()) // for the user without root
 		binary = filepath.Join(dir, "demo")
-		Expect(fixture.BuildPackage(ctx, programs.Root, "./test/demo", binary)).To(Succeed())
+		Expect(fixture.BuildPackage(ctx, programs.Root, "./test/demo/cluster", binary)).To(Succeed())
 	})
 
 	startAs := func(user *syscall.Credential, env ...string) *gexec.Session {
@@ -82,6 +82,6 @@ var _ = Describe("the demonstration", Ordered, ContinueOnFailure, func() {
 
 	It("says what to do without root", func() {
 		_, complaint := ends(startAs(&syscall.Credential{Uid: 65534, Gid: 65534}), 1)
-		Expect(complaint).To(ContainSubstring("run `make demo` as root"))
+		Expect(complaint).To(ContainSubstring("run `make demo-cluster` as root"))
 	})
 })

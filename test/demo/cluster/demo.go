@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/allod/allod/test/demo/internal/stage"
 	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/kube/lab"
 )
@@ -19,7 +20,6 @@ var pools string
 // demo is a cluster with its pods.
 type demo struct {
 	programs fixture.Programs
-	plant    bool // skip the DEL of one pod
 	noAgent  bool // leave out the agent of node-b
 
 	*lab.Lab
@@ -33,26 +33,20 @@ func (d *demo) run(ctx context.Context) (err error) {
 			err = errors.Join(err, d.Close())
 		}
 	}()
-	steps := []struct {
-		title string
-		play  func(context.Context) error
-	}{
-		{"cluster: a real API server, and two nodes on a network that drops pod addresses", d.start},
-		{"apply: an operator creates pools and turns the node network on", d.apply},
-		{"agents: each node takes a block and a tunnel address, and routes to the other node", d.startAgents},
-		{"ADD: ptp asks allod for addresses; node-b runs out and borrows", d.add},
-		{"ping: the pods reach each other and the outside, in both families", d.ping},
-		{"show: the tunnels, and the owner of each address", d.show},
-		{"CHECK and DEL: the pods still have their addresses, and give them back", d.del},
-		{"off: the nodes remove their tunnels and give the tunnel addresses back", d.turnOff},
+	err = stage.Play(ctx,
+		stage.Step{Title: "cluster: a real API server, and two nodes on a network that drops pod addresses", Run: d.start},
+		stage.Step{Title: "apply: an operator creates pools and turns the node network on", Run: d.apply},
+		stage.Step{Title: "agents: each node takes a block and a tunnel address, and routes to the other node", Run: d.startAgents},
+		stage.Step{Title: "ADD: ptp asks allod for addresses; node-b runs out and borrows", Run: d.add},
+		stage.Step{Title: "ping: the pods reach each other and the outside, in both families", Run: d.ping},
+		stage.Step{Title: "show: the tunnels, and the owner of each address", Run: d.show},
+		stage.Step{Title: "CHECK and DEL: the pods still have their addresses, and give them back", Run: d.del},
+		stage.Step{Title: "off: the nodes remove their tunnels and give the tunnel addresses back", Run: d.turnOff},
+	)
+	if err != nil {
+		return err
 	}
-	for i, s := range steps {
-		fmt.Printf("\n[%d/%d] %s\n", i+1, len(steps), s.title)
-		if err := s.play(ctx); err != nil {
-			return fmt.Errorf("step %d: %w", i+1, err)
-		}
-	}
-	return d.verdict(ctx)
+	return stage.CountAllocated(ctx, d.Operator)
 }
 
 func (d *demo) start(ctx context.Context) (err error) {
@@ -64,15 +58,15 @@ func (d *demo) start(ctx context.Context) (err error) {
 		if err != nil {
 			return err
 		}
-		fmt.Printf("  %-7s %s\n", n.Name, columns(n.IPs))
+		fmt.Printf("  %-7s %s\n", n.Name, stage.Columns(n.IPs))
 	}
-	fmt.Printf("  %-7s %s\n", d.Outside.Name, columns(d.Outside.IPs))
+	fmt.Printf("  %-7s %s\n", d.Outside.Name, stage.Columns(d.Outside.IPs))
 	return nil
 }
 
 func (d *demo) apply(ctx context.Context) error {
-	fmt.Println("  $ allod-agent apply -f test/demo/pools.yaml")
-	return indent(d.Operator.Must(ctx, pools, "apply", "-f", "-"))
+	fmt.Println("  $ allod-agent apply -f test/demo/cluster/pools.yaml")
+	return stage.Indent(d.Operator.Must(ctx, pools, "apply", "-f", "-"))
 }
 
 func (d *demo) startAgents(ctx context.Context) error {
@@ -89,7 +83,7 @@ func (d *demo) startAgents(ctx context.Context) error {
 			if len(ips) != len(d.Families) {
 				return errors.Join(fmt.Errorf("%s lacks a tunnel address:\n%s", n.Name, n.Agent.Log()), err)
 			}
-			fmt.Printf("  %-7s %s on %s\n", n.Name, columns(ips), n.Tunnel)
+			fmt.Printf("  %-7s %s on %s\n", n.Name, stage.Columns(ips), n.Tunnel)
 			return nil
 		})
 		if err != nil {
@@ -111,7 +105,7 @@ func (d *demo) add(ctx context.Context) error {
 				return err
 			}
 			d.pods = append(d.pods, p)
-			fmt.Printf("  %-7s %s on %s\n", name, columns(p.IPs), n.Name)
+			fmt.Printf("  %-7s %s on %s\n", name, stage.Columns(p.IPs), n.Name)
 		}
 	}
 	holdings, err := d.Operator.Holdings(ctx)
@@ -124,23 +118,5 @@ func (d *demo) add(ctx context.Context) error {
 }
 
 func (d *demo) show(ctx context.Context) error {
-	return errors.Join(d.command(ctx, "show", "tunnels"), d.command(ctx, "show", "--addresses"))
-}
-
-// command runs allod-agent and prints its output.
-func (d *demo) command(ctx context.Context, args ...string) error {
-	fmt.Printf("  $ allod-agent %s\n", strings.Join(args, " "))
-	return indent(d.Operator.Must(ctx, "", args...))
-}
-
-// indent prints the output of a command, and passes its error on.
-func indent(text string, err error) error {
-	for line := range strings.Lines(text) {
-		fmt.Print("    " + line)
-	}
-	return err
-}
-
-func columns(ips fixture.IPs) string {
-	return fmt.Sprintf("%-12s %-10s", ips.IP(fixture.IPv4), ips.IP(fixture.IPv6))
+	return errors.Join(stage.Command(ctx, d.Operator, "show", "tunnels"), stage.Command(ctx, d.Operator, "show", "--addresses"))
 }

@@ -7,15 +7,13 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/allod/allod/test/demo/internal/stage"
 	"github.com/allod/allod/test/fixture"
 )
 
-// planted reports whether the DEL of a pod is skipped.
-func (d *demo) planted(pod string) bool { return d.plant && pod == "green" }
-
 func (d *demo) del(ctx context.Context) error {
 	for _, p := range d.pods {
-		if d.planted(p.Name) {
+		if stage.IsDELSkipped(p.Name) {
 			fmt.Printf("  %-7s its DEL is skipped (PLANT=1): a leftover is planted\n", p.Name)
 			continue
 		}
@@ -28,7 +26,7 @@ func (d *demo) del(ctx context.Context) error {
 }
 
 func (d *demo) turnOff(ctx context.Context) error {
-	if err := d.command(ctx, "configure", "--node-network", "Disabled"); err != nil {
+	if err := stage.Command(ctx, d.Operator, "configure", "--node-network", "Disabled"); err != nil {
 		return err
 	}
 	if err := fixture.Retry(ctx, d.released); err != nil {
@@ -44,39 +42,16 @@ func (d *demo) turnOff(ctx context.Context) error {
 		}
 		fmt.Printf("  %-7s has no link, route or rule of Allod\n", n.Name)
 	}
-	return errors.Join(d.command(ctx, "show"), d.command(ctx, "check"))
+	return errors.Join(stage.Command(ctx, d.Operator, "show"), stage.Command(ctx, d.Operator, "check"))
 }
 
 // released returns an error as long as an expected release is missing.
 func (d *demo) released(ctx context.Context) error {
 	holdings, err := d.Operator.Holdings(ctx)
 	for _, h := range holdings {
-		if h.State == fixture.Allocated && !d.planted(h.Pod) {
+		if h.State == fixture.Allocated && !stage.IsDELSkipped(h.Pod) {
 			return fmt.Errorf("%s has not released %s", h.Node, h.Address)
 		}
 	}
 	return err
-}
-
-// verdict counts the addresses in the store at the end and prints the result as the last line.
-func (d *demo) verdict(ctx context.Context) error {
-	used, err := d.Operator.Usage(ctx)
-	if err != nil {
-		return err
-	}
-	fmt.Printf("\n%d allocated\n", used.Allocated)
-	if used.Allocated == 0 {
-		return nil
-	}
-	holdings, err := d.Operator.Holdings(ctx)
-	if err != nil {
-		return err
-	}
-	errs := []error{fmt.Errorf("%d addresses are left", used.Allocated)}
-	for _, h := range holdings {
-		if h.State == fixture.Allocated {
-			errs = append(errs, fmt.Errorf("  %s belongs to %s (container %s)", h.Address, h.Pod, h.ContainerID))
-		}
-	}
-	return errors.Join(errs...)
 }

@@ -5,9 +5,8 @@ package main
 import (
 	"context"
 	"fmt"
-	"time"
 
-	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/demo/internal/stage"
 )
 
 // ping tries every pair of pods and every way out. The counters of both tunnels must rise.
@@ -18,11 +17,11 @@ func (d *demo) ping(ctx context.Context) error {
 	}
 	for i, from := range d.pods {
 		for _, to := range d.pods[i+1:] {
-			if err := pingAll(ctx, from.Netns, to.Station); err != nil {
+			if err := stage.Ping(ctx, from.Netns, to.Station); err != nil {
 				return err
 			}
 		}
-		if err := pingAll(ctx, from.Netns, d.Outside); err != nil {
+		if err := stage.Ping(ctx, from.Netns, d.Outside); err != nil {
 			return err
 		}
 	}
@@ -36,20 +35,6 @@ func (d *demo) ping(ctx context.Context) error {
 		if sent == 0 || received == 0 {
 			return fmt.Errorf("the pings did not use the tunnel of %s", n.Name)
 		}
-	}
-	return nil
-}
-
-// pingAll pings each address of a station.
-func pingAll(ctx context.Context, from *fixture.Netns, to fixture.Station) error {
-	ctx, cancel := context.WithTimeout(ctx, fixture.Patience)
-	defer cancel()
-	for _, a := range to.IPs {
-		took, err := fixture.Ping(ctx, from, a)
-		if err != nil {
-			return err
-		}
-		fmt.Printf("  %-7s -> %-7s %-14s answered in %v\n", from.Name, to.Name, a, took.Round(time.Microsecond))
 	}
 	return nil
 }
