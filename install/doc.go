@@ -41,6 +41,10 @@ const (
 	Kubeconfig = private + "/kubeconfig"
 	Conflist   = "10-allod.conflist"
 	Unit       = "allod-release.service"
+
+	// KubeconfigPath lies in Host.BinDir, and contains the path of Kubeconfig. The plugin is not
+	// told the runtime's directory of network configurations, so it learns the path from this file.
+	KubeconfigPath = "allod.kubeconfig-path"
 )
 
 const (
@@ -54,7 +58,7 @@ const (
 
 // order is the order of installation. A file comes after the files that it needs: the plugin and
 // the unit execute the agent, and the kubeconfig names the token.
-var order = []string{Agent, Plugin, Unit, Token, Kubeconfig, Conflist}
+var order = []string{Agent, Plugin, Unit, Token, Kubeconfig, KubeconfigPath, Conflist}
 
 // editable are the files that people edit.
 var editable = []string{Conflist, Unit}
@@ -70,7 +74,7 @@ type Host struct {
 // Path returns the path of the file called name.
 func (h Host) Path(name string) string {
 	switch name {
-	case Agent, Plugin:
+	case Agent, Plugin, KubeconfigPath:
 		return filepath.Join(h.BinDir, name)
 	case Unit:
 		return filepath.Join(h.UnitDir, name)

@@ -123,6 +123,9 @@ var worlds = map[string]func(h host){
 	},
 	"all names taken": func(h host) {
 		for _, name := range order {
+			if name == KubeconfigPath { // a file of this name always counts as Allod's
+				continue
+			}
 			rel, _ := filepath.Rel(h.dir, h.o.Path(name))
 			h.write(rel, "somebody else's "+name)
 		}

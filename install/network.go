@@ -20,6 +20,8 @@ type Network struct {
 	// the latest version of Debian 12's plugins, and a runtime does not ask plugins for their
 	// versions.
 	OneHost bool
+	// OldRuntime is for a container runtime that may not know CNI 1.1.0, such as containerd 1.
+	OldRuntime bool
 }
 
 // The parts of the file. The fields are in a readable order.
@@ -55,10 +57,11 @@ func (n Network) Render() ([]byte, error) {
 	if n.Kubeconfig != "" {
 		addresses.Datastore = &datastore{Type: "kubernetes", Kubeconfig: n.Kubeconfig}
 	}
-	// A runtime that ignores cniVersions, such as containerd 1, uses cniVersion. Other runtimes use
-	// the highest version they know. With version 1.1.0 they also call STATUS and GC.
+	// A runtime uses the highest of cniVersions that it knows, and with 1.1.0 it also calls STATUS and
+	// GC. An old runtime ignores the key, but thin Multus does not: it would hand a result of version
+	// 1.1.0 to a runtime that cannot read it.
 	versions := []string{"1.0.0", "1.1.0"}
-	if n.OneHost {
+	if n.OneHost || n.OldRuntime {
 		versions = nil
 	}
 	text, err := json.MarshalIndent(list{

@@ -63,6 +63,14 @@ func readState(ctx context.Context, h Host, sources map[string]Source) (state, e
 		return s, err
 	}
 	s.record, s.wrote, s.beside = r.Files, r.Wrote, r.Beside
+	// The stored record never lists KubeconfigPath, because the released versions refuse a name that they
+	// do not know. No other program writes a file of that name, so it is always Allod's.
+	switch found, err := exists(h.Path(KubeconfigPath)); {
+	case err != nil:
+		return s, err
+	case found:
+		s.record = append(s.record, KubeconfigPath)
+	}
 	for _, name := range order {
 		f, err := readFile(h, name, slices.Contains(s.record, name))
 		if err != nil {
@@ -184,7 +192,9 @@ func readRecord(h Host) (record, error) {
 }
 
 func writeRecord(h Host, r record) error {
-	r.Files = slices.DeleteFunc(slices.Clone(order), func(name string) bool { return !slices.Contains(r.Files, name) })
+	r.Files = slices.DeleteFunc(slices.Clone(order), func(name string) bool {
+		return name == KubeconfigPath || !slices.Contains(r.Files, name)
+	})
 	text, err := json.MarshalIndent(r, "", "  ")
 	if err != nil {
 		return err

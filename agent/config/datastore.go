@@ -16,7 +16,7 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/client-go/tools/clientcmd"
 
-	"github.com/allod/allod/cni/plugin"
+	"github.com/allod/allod/cni/direct"
 )
 
 // The types of datastore.
@@ -142,12 +142,16 @@ func (f facts) found() (string, error) {
 			return place.typ, nil
 		}
 	}
-	switch there, err := f.exists(plugin.DefaultKubeconfig); {
+	installed, err := direct.InstalledKubeconfig()
+	if err != nil {
+		return "", fmt.Errorf("cannot choose the datastore: %w; or set --%s", err, FlagDatastore)
+	}
+	switch there, err := f.exists(installed); {
 	case err != nil:
 		return "", fmt.Errorf("cannot choose the datastore: %w; set --%s", err, FlagDatastore)
 	case there:
 		return "", fmt.Errorf("this host is a node of a cluster (%s exists): set --%s to the kubeconfig of an account with the rights of manifests/rbac/operator.yaml, or set --%s=%s",
-			plugin.DefaultKubeconfig, FlagKubeconfig, FlagDatastore, Bolt)
+			installed, FlagKubeconfig, FlagDatastore, Bolt)
 	}
 	return Bolt, nil // "apply" creates the file
 }

@@ -33,7 +33,7 @@ func (r *Reader) Machine(ctx context.Context, node string) (Machine, error) {
 			NodeInfo   corev1.NodeSystemInfo  `json:"nodeInfo"`
 		} `json:"status"`
 	}
-	res := r.pods.Get().Resource("nodes").Name(node).Do(ctx)
+	res := r.core.Get().Resource("nodes").Name(node).Do(ctx)
 	raw, _ := res.Raw()
 	err := res.Error() // Error also reads the Status in the body of a failed call
 	switch {

@@ -31,7 +31,7 @@ func (r *Reader) Outside(ctx context.Context, namespace, name, selector string) 
 		return "", fmt.Errorf("node selector %q: %w", selector, err)
 	}
 	var pod corev1.Pod
-	if err := r.pods.Get().Namespace(namespace).Resource("pods").Name(name).Do(ctx).Into(&pod); err != nil {
+	if err := r.core.Get().Namespace(namespace).Resource("pods").Name(name).Do(ctx).Into(&pod); err != nil {
 		return "", fmt.Errorf("read pod %s/%s: %w", namespace, name, kubewatch.Advised(err, "the verb get on pods"))
 	}
 	terms, _ := parsed.Requirements()
@@ -39,7 +39,7 @@ func (r *Reader) Outside(ctx context.Context, namespace, name, selector string) 
 		which := labels.SelectorFromSet(pod.Spec.NodeSelector).Add(opposite(term)...)
 		for o := (metav1.ListOptions{LabelSelector: which.String(), Limit: nodesAtOnce}); ; {
 			var page corev1.NodeList
-			if err := r.pods.Get().Resource("nodes").VersionedParams(&o, scheme.ParameterCodec).Do(ctx).Into(&page); err != nil {
+			if err := r.core.Get().Resource("nodes").VersionedParams(&o, scheme.ParameterCodec).Do(ctx).Into(&page); err != nil {
 				return "", fmt.Errorf("list nodes: %w", err)
 			}
 			if i := slices.IndexFunc(page.Items, func(n corev1.Node) bool { return !parsed.Matches(labels.Set(n.Labels)) && mayRun(&pod, &n) }); i >= 0 {

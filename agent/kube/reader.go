@@ -27,7 +27,7 @@ type Reader struct {
 	Claims *ipamclaim.Client
 
 	client metadata.Interface
-	pods   rest.Interface
+	core   rest.Interface
 	server string
 	cfg    *rest.Config
 }
@@ -38,7 +38,7 @@ func NewReader(cfg *rest.Config) (*Reader, error) {
 	if err != nil {
 		return nil, fmt.Errorf("client of the API server %s: %w", Redact(cfg.Host), err)
 	}
-	pods, err := coreClient(cfg, runtime.ContentTypeJSON)
+	core, err := coreClient(cfg, runtime.ContentTypeJSON)
 	if err != nil {
 		return nil, err
 	}
@@ -46,7 +46,7 @@ func NewReader(cfg *rest.Config) (*Reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Reader{Claims: claims, client: client, pods: pods, server: Redact(cfg.Host), cfg: cfg}, nil
+	return &Reader{Claims: claims, client: client, core: core, server: Redact(cfg.Host), cfg: cfg}, nil
 }
 
 // coreClient returns a client that reads whole objects of the core group, encoded as contentType.
@@ -71,7 +71,7 @@ func (r *Reader) Pod(ctx context.Context, namespace, name, _ string) (Meta, erro
 			NodeName string `json:"nodeName"`
 		} `json:"spec"`
 	}
-	res := r.pods.Get().Namespace(namespace).Resource("pods").Name(name).Do(ctx)
+	res := r.core.Get().Namespace(namespace).Resource("pods").Name(name).Do(ctx)
 	raw, _ := res.Raw()
 	err := res.Error() // Error also reads the Status in the body of a failed call
 	if err == nil {
@@ -92,6 +92,16 @@ func (r *Reader) Namespace(ctx context.Context, name string) (Meta, error) {
 func (r *Reader) Node(ctx context.Context, name string) (Meta, error) {
 	m, err := r.client.Resource(corev1.SchemeGroupVersion.WithResource("nodes")).Get(ctx, name, metav1.GetOptions{})
 	return r.meta(m, "nodes", "node "+name, err)
+}
+
+// ContainerRuntime returns the name and version of a node's container runtime as its kubelet reports
+// them, such as "containerd://2.1.4". The result is "" if no kubelet has reported them.
+func (r *Reader) ContainerRuntime(ctx context.Context, name string) (string, error) {
+	var node corev1.Node
+	if err := r.core.Get().Resource("nodes").Name(name).Do(ctx).Into(&node); err != nil {
+		return "", fmt.Errorf("read node %s: %w", name, kubewatch.Advised(err, "the verb get on nodes"))
+	}
+	return node.Status.NodeInfo.ContainerRuntimeVersion, nil
 }
 
 // Presence reads the pod that o names, and its node. It judges both as the collector does.

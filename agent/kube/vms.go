@@ -34,7 +34,7 @@ var ErrNoInstance = errors.New("no VirtualMachineInstance")
 
 // Instance implements vmipam.Cluster.
 func (r *Reader) Instance(ctx context.Context, namespace, name string) (vmipam.Instance, error) {
-	res := r.pods.Get().AbsPath("/apis", instances.Group, instances.Version).Namespace(namespace).Resource(instances.Resource).Name(name).Do(ctx)
+	res := r.core.Get().AbsPath("/apis", instances.Group, instances.Version).Namespace(namespace).Resource(instances.Resource).Name(name).Do(ctx)
 	switch what, err := "VirtualMachineInstance "+namespace+"/"+name, res.Error(); {
 	case apierrors.IsNotFound(err):
 		return vmipam.Instance{}, fmt.Errorf("the API server %s has %w %s/%s; if the VM was stopped or KubeVirt was removed, delete the pod", r.server, ErrNoInstance, namespace, name)

@@ -13,16 +13,12 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/install"
 )
 
 // credential adds the files of direct mode's credential to sources.
-func (r *run) credential(sources map[string]install.Source, version string) error {
-	agent := "allod-agent/" + version + " (install)"
-	cfg, err := r.cluster(agent)
-	if err != nil {
-		return err
-	}
+func (r *run) credential(sources map[string]install.Source, cfg *rest.Config) error {
 	t, err := kube.NewNodeToken(cfg, kube.Credential{
 		Node: r.settings.Node, Account: r.settings.DirectAccount, Kubeconfig: r.options.Path(install.Kubeconfig),
 	}, nil)
@@ -34,6 +30,13 @@ func (r *run) credential(sources map[string]install.Source, version string) erro
 		return err
 	}
 	sources[install.Token], sources[install.Kubeconfig] = token{t, r.settings.Kubeconfig == "", r.options.Warn}, install.Text(text)
+
+	// With the standard directory the plugin needs no help, unless an earlier installation has
+	// pointed it to another directory.
+	kubeconfig := r.options.Path(install.Kubeconfig)
+	if kubeconfig != plugin.DefaultKubeconfig || exists(r.options.Path(install.KubeconfigPath)) {
+		sources[install.KubeconfigPath] = install.Public(kubeconfig + "\n")
+	}
 	return nil
 }
 

@@ -48,7 +48,7 @@ func (r *run) defaultNetwork(mtu int) ([]byte, error) {
 	if mtu == 0 && s.ReadyFile != "" { // a cloud controller may give the Node its addresses later
 		r.options.Warn("the node's addresses are not known, so the MTU of pods leaves no room for a tunnel: set ALLOD_MTU (--mtu), or install again with ALLOD_NODE_ADDRESSES (--node-addresses)")
 	}
-	n := install.Network{Families: s.Families, OneHost: !s.Cluster(), ReadyFile: s.ReadyFile, MTU: mtu}
+	n := install.Network{Families: s.Families, OneHost: !s.Cluster(), OldRuntime: r.oldRuntime, ReadyFile: s.ReadyFile, MTU: mtu}
 	if kubeconfig := r.options.Path(install.Kubeconfig); s.Cluster() && kubeconfig != plugin.DefaultKubeconfig {
 		n.Kubeconfig = kubeconfig
 	}
@@ -69,8 +69,11 @@ func (r *run) ownNetwork(mtu int) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("network configuration %s: %w", file, err)
 	}
-	if kubeconfig := r.options.Path(install.Kubeconfig); r.settings.Cluster() && named != kubeconfig {
-		r.options.Warn("direct mode will read the kubeconfig %s, but %s is installed: set ipam.datastore.kubeconfig in %s", named, kubeconfig, file)
+	if kubeconfig := r.options.Path(install.Kubeconfig); r.settings.Cluster() && named != kubeconfig && named != plugin.DefaultKubeconfig {
+		r.options.Warn("direct mode will read the kubeconfig %s, but %s is installed: correct or remove ipam.datastore.kubeconfig in %s", named, kubeconfig, file)
+	}
+	if r.oldRuntime && offersCNI11(text) {
+		r.note(`if you use thin Multus, remove "cniVersions" from %s: this node's container runtime may refuse results of version 1.1.0`, file)
 	}
 	r.tellLacking(text, mtu)
 	return text, nil
@@ -131,7 +134,7 @@ type list struct {
 }
 
 // checkNetwork returns an error unless text is a list of plugins that a runtime accepts and that
-// uses Allod. kubeconfig is the path that direct mode will read.
+// uses Allod. kubeconfig is the path that the configuration names, or else the default path.
 func checkNetwork(text []byte) (kubeconfig string, err error) {
 	l, err := readNetwork(text)
 	if err != nil {

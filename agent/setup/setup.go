@@ -103,6 +103,8 @@ type run struct {
 	options  install.Options
 	changes  int  // number of reported changes
 	beside   bool // the network configuration is left out, because another CNI plugin's exists
+	// oldRuntime: the node's container runtime may not know CNI 1.1.0.
+	oldRuntime bool
 
 	// note prints information that needs no action.
 	note func(format string, args ...any)
@@ -160,6 +162,13 @@ func (r *run) install(ctx context.Context, version string) error {
 		}
 		sources[name] = install.Binary(path)
 	}
+	if r.settings.Cluster() {
+		if err := r.prepareNode(ctx, sources, version); err != nil {
+			return err
+		}
+	} else {
+		r.note("this installation is for one host with the embedded store; on a node of a cluster set --kubeconfig and --node-name")
+	}
 	network, err := r.network()
 	if err != nil {
 		return err
@@ -167,19 +176,25 @@ func (r *run) install(ctx context.Context, version string) error {
 	if network != nil {
 		sources[install.Conflist] = install.Text(network)
 	}
-	if r.settings.Cluster() {
-		if err := r.credential(sources, version); err != nil {
-			return err
-		}
-	} else {
-		r.note("this installation is for one host with the embedded store; on a node of a cluster set --kubeconfig and --node-name")
-	}
 	if err := install.Install(ctx, r.options, sources); err != nil {
 		return err
 	}
-	if !r.beside {
+	if network != nil && !r.beside {
 		r.tellMissing(r.options.MissingPlugins(network))
+		r.warnOfOutdatedMultus(network)
 	}
 	r.ifSilent("version %s is installed; nothing to change", version)
 	return nil
+}
+
+// prepareNode does the part of an installation that needs the API server.
+func (r *run) prepareNode(ctx context.Context, sources map[string]install.Source, version string) error {
+	cfg, err := r.cluster("allod-agent/" + version + " (install)")
+	if err != nil {
+		return err
+	}
+	if r.oldRuntime, err = r.hasOldRuntime(ctx, cfg); err != nil {
+		return err
+	}
+	return r.credential(sources, cfg)
 }

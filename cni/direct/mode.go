@@ -32,7 +32,7 @@ type Mode struct {
 // used, the backend queues a DEL (INV-10), and returns the reason for all other verbs. The
 // returned error is always nil.
 func (m Mode) Backend(_ context.Context, c plugin.Conf) (agentapi.Backend, error) {
-	store, err := StoreOf(c)
+	c, store, err := findStore(c)
 	if err == nil && store == plugin.StoreBolt {
 		return Embedded(c), nil
 	}
@@ -50,10 +50,24 @@ func (m Mode) Backend(_ context.Context, c plugin.Conf) (agentapi.Backend, error
 
 // StoreOf returns the kind of store that direct mode uses with configuration c.
 func StoreOf(c plugin.Conf) (plugin.StoreType, error) {
-	return c.Datastore.Choose(func(path string) error {
+	_, store, err := findStore(c)
+	return store, err
+}
+
+// findStore returns the kind of store, and c with the installed kubeconfig in place of the default one.
+func findStore(c plugin.Conf) (plugin.Conf, plugin.StoreType, error) {
+	if c.Datastore.Type != plugin.StoreBolt && c.Datastore.Kubeconfig == plugin.DefaultKubeconfig {
+		path, err := InstalledKubeconfig()
+		if err != nil {
+			return c, plugin.StoreUnset, &agentapi.Error{Code: agentapi.CodeTryAgain, Msg: err.Error()}
+		}
+		c.Datastore.Kubeconfig = path
+	}
+	store, err := c.Datastore.Choose(func(path string) error {
 		_, err := os.Stat(path)
 		return err
 	})
+	return c, store, err
 }
 
 // Embedded returns the backend for one request with the embedded store. If the store cannot be

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package setup
+
+import (
+	"context"
+	"encoding/json"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/version"
+	"k8s.io/client-go/rest"
+
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/install"
+)
+
+// runtimeTimeout is short, because the agent starts only after the installation.
+const runtimeTimeout = 10 * time.Second
+
+// firstWithCNI11 has the first version of each container runtime that knows CNI 1.1.0.
+var firstWithCNI11 = map[string]*version.Version{
+	"containerd": version.MajorMinor(2, 0),
+	"cri-o":      version.MajorMinor(1, 31),
+}
+
+// knowsCNI11 reports whether a container runtime, named as in a Node's status, is known to support
+// CNI 1.1.0.
+func knowsCNI11(runtime string) bool {
+	name, number, _ := strings.Cut(runtime, "://")
+	first, known := firstWithCNI11[name]
+	running, err := version.ParseGeneric(number)
+	return known && err == nil && running.AtLeast(first)
+}
+
+// hasOldRuntime reports whether this node's container runtime may not know CNI 1.1.0. If the API
+// server does not answer, the installed network configuration keeps its versions. The error is left to
+// the renewal of the token, which reads the same Node.
+func (r *run) hasOldRuntime(ctx context.Context, cfg *rest.Config) (bool, error) {
+	reader, err := kube.NewReader(cfg)
+	if err != nil {
+		return false, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, runtimeTimeout)
+	defer cancel()
+	runtime, err := reader.ContainerRuntime(ctx, r.settings.Node)
+	if err != nil {
+		installed, _ := os.ReadFile(r.options.Path(install.Conflist)) // a missing file offers no version
+		return !offersCNI11(installed), nil
+	}
+	return !knowsCNI11(runtime), nil
+}
+
+// offersCNI11 reports whether a network configuration has 1.1.0 among its cniVersions.
+func offersCNI11(text []byte) bool {
+	var l list
+	return json.Unmarshal(text, &l) == nil && slices.Contains(l.Versions, "1.1.0")
+}
+
+// warnOfOutdatedMultus tells the operator to restart thin Multus if it still has an earlier network
+// configuration.
+func (r *run) warnOfOutdatedMultus(network []byte) {
+	switch path, err := r.options.OutdatedMultusCopy(network); {
+	case err != nil:
+		r.options.Warn("cannot tell whether Multus has the current network configuration: %v", err)
+	case path != "":
+		r.options.Warn("Multus has an outdated copy of %s in %s, and new pods get that network: restart the Multus pod of this node",
+			install.Conflist, path)
+	}
+}

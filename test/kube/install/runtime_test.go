@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package install
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/containernetworking/cni/libcni"
+	"github.com/google/go-cmp/cmp"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/kubernetes"
+
+	"github.com/allod/allod/test/fixture"
+)
+
+// reportRuntime writes the container runtime into the Node's status, as a kubelet does.
+func (n *node) reportRuntime(runtime string) {
+	n.t.Helper()
+	core, err := kubernetes.NewForConfig(server.Config())
+	must(n.t, err)
+	patch := fmt.Appendf(nil, `{"status": {"nodeInfo": {"containerRuntimeVersion": %q}}}`, runtime)
+	_, err = core.CoreV1().Nodes().Patch(n.t.Context(), n.name, types.MergePatchType, patch, metav1.PatchOptions{}, "status")
+	must(n.t, err)
+}
+
+// The default network offers CNI 1.1.0 only to a runtime that knows it. An API server that does not
+// answer changes nothing.
+func TestCNIVersionFollowsTheRuntime(t *testing.T) {
+	n := unpacked(t, "node-runtime")
+	for _, step := range []struct{ runtime, want string }{
+		{"", "1.0.0"},
+		{"containerd://2.1.4", "1.1.0"},
+		{"containerd://1.7.27", "1.0.0"},
+		{"cri-o://1.33.2", "1.1.0"},
+	} {
+		n.reportRuntime(step.runtime)
+		for _, env := range [][]string{nil, {"KUBERNETES_SERVICE_PORT=1"}} {
+			n.mustInstall(env...)
+			list, err := libcni.NetworkConfFromBytes([]byte(n.read(conflist)))
+			must(t, err)
+			if list.CNIVersion != step.want {
+				t.Errorf("runtime %q, environment %q: version %s, want %s", step.runtime, env, list.CNIVersion, step.want)
+			}
+		}
+	}
+}
+
+// A NetworkAttachmentDefinition names no kubeconfig. Direct mode finds the credential wherever the last
+// installation has put it, and takes neither an older credential nor an embedded store instead.
+func TestSecondNetworkFindsTheCredential(t *testing.T) {
+	n := unpacked(t, "node-directories")
+	n.folder(etcNetD)
+	n.folder(k3sNetD)
+	before := n.files("/opt")
+	n.mustInstall()
+	n.admin("kind: IPPool\nmetadata: {name: storage}\nspec: {cidr: 10.79.0.0/24, gateway: 10.79.0.1, assignmentMode: Manual}\n")
+	addAndDelete := func(pod string, datastore fixture.Object) {
+		t.Helper()
+		network := fixture.Object{
+			"cniVersion": "1.0.0", "name": "storage", "type": "macvlan", "master": "eth1",
+			"ipam": fixture.Object{"type": "allod", "ipv4Pools": []string{"storage"}, "datastore": datastore},
+		}
+		s := n.workload(pod)
+		res, err := n.cniOf("ADD", s, network).Result()
+		if err != nil || len(res.IPs) != 1 || !strings.HasPrefix(res.IPs[0].Address.String(), "10.79.0.") {
+			t.Errorf("ADD of %s: %v, %v", pod, res, err)
+		}
+		must(t, n.cniOf("DEL", s, network).Err())
+	}
+
+	if _, stderr, err := n.installIn(k3sNetD); err != nil {
+		t.Fatalf("install: %v\n%s", err, stderr)
+	}
+	n.write(token, "expired")
+	addAndDelete("moved", nil)
+	addAndDelete("typed", fixture.Object{"type": "kubernetes"})
+
+	// The released versions refuse a record with other names than these, and a rollback must work.
+	var record struct{ Files []string }
+	must(t, json.Unmarshal([]byte(n.read(k3sNetD+"/allod.d/installed.json")), &record))
+	if want := []string{"allod-agent", "allod", "allod.d/token", "allod.d/kubeconfig", "10-allod.conflist"}; !slices.Equal(record.Files, want) {
+		t.Errorf("the record lists %q, want %q", record.Files, want)
+	}
+
+	n.mustInstall()
+	n.write(k3sNetD+"/allod.d/token", "expired")
+	addAndDelete("back", nil)
+
+	if stdout, stderr, err := n.host("", nil, agent, "uninstall"); err != nil {
+		t.Fatalf("uninstall: %v\n%s%s", err, stdout, stderr)
+	}
+	if diff := cmp.Diff(before, n.files("/opt")); diff != "" {
+		t.Errorf("after uninstall (-before +after):\n%s", diff)
+	}
+}
