@@ -137,7 +137,7 @@ func (p Plugin) add(ctx context.Context, call call) (types.Result, error) {
 			return nil, err
 		}
 	}
-	res, err := result(c, reply)
+	res, err := result(c, r.Pod, reply)
 	if err != nil {
 		return nil, err
 	}

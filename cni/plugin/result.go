@@ -15,7 +15,7 @@ import (
 
 // result converts the backend's reply to the CNI result. Masks are chosen only here. The
 // result of an IPAM plugin has no interfaces: the main plugin adds them.
-func result(c Conf, reply agentapi.AddReply) (*types100.Result, error) {
+func result(c Conf, pod agentapi.Pod, reply agentapi.AddReply) (*types100.Result, error) {
 	if len(reply.Addresses) == 0 {
 		return nil, badReply("no address")
 	}
@@ -31,6 +31,7 @@ func result(c Conf, reply agentapi.AddReply) (*types100.Result, error) {
 	}
 	gateways := map[Family]netip.Addr{} // of the first address of each family; zero: no gateway
 	var own []netip.Prefix              // prefixes that ptp adds routes to
+	var firstIPv4 netip.Prefix
 	for _, a := range reply.Addresses {
 		ip, err := ipConfig(c, a)
 		if err != nil {
@@ -41,8 +42,15 @@ func result(c Conf, reply agentapi.AddReply) (*types100.Result, error) {
 		if _, ok := gateways[familyOf(a.Addr)]; !ok {
 			gateways[familyOf(a.Addr)] = a.Gateway
 		}
+		if a.Addr.Is4() && !firstIPv4.IsValid() {
+			firstIPv4 = prefixOf(ip)
+		}
 	}
-	for _, r := range c.resultRoutes(gateways) {
+	routes := c.resultRoutes(gateways)
+	if isLauncher(pod) {
+		routes = append(routes, c.guestRoutes(firstIPv4)...)
+	}
+	for _, r := range routes {
 		if _, given := gateways[familyOf(r.Dst.Addr())]; given && !c.madeByMain(r, own) {
 			res.Routes = append(res.Routes, r.result())
 		}

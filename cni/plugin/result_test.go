@@ -16,13 +16,15 @@ import (
 )
 
 // TestResultGolden compares the results of every mask, family and version with golden files.
-// A case is the line "result version=… give=(…)" with a network configuration below. Each
-// result is also decoded as libcni decodes a result of that version.
+// A case is the line "result version=… give=(…) [pod=…]" with a network configuration below.
+// Each result is also decoded as libcni decodes a result of that version.
 func TestResultGolden(t *testing.T) {
 	datadriven.Walk(t, "testdata/result", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			var version string
 			d.ScanArgs(t, "version", &version)
+			var pod agentapi.Pod
+			d.MaybeScanArgs(t, "pod", &pod.Name)
 			give, _ := d.Arg("give")
 			var reply agentapi.AddReply
 			for _, name := range give.Vals {
@@ -32,7 +34,7 @@ func TestResultGolden(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			res, err := result(c, reply)
+			res, err := result(c, pod, reply)
 			if err != nil {
 				return "error: " + err.Error()
 			}
@@ -61,6 +63,8 @@ func given(t *testing.T, name string) agentapi.Address {
 		"v4-first": {Addr: a("10.64.0.70"), Block: p("10.64.0.64/26"), Pool: p("10.64.0.0/16"), Gateway: a("10.64.0.64")},
 		"v4-none":  {Addr: a("10.64.0.70"), Block: p("10.64.0.64/26"), Pool: p("10.64.0.0/16")},
 		"v4-other": {Addr: a("10.64.3.9"), Block: p("10.64.3.0/26"), Pool: p("10.64.0.0/16"), Gateway: a("10.64.0.1")},
+		"v4-of-30": {Addr: a("10.9.0.6"), Block: p("10.9.0.4/30"), Pool: p("10.9.0.4/30"), Gateway: a("10.9.0.5")},
+		"v4-of-31": {Addr: a("10.9.0.5"), Block: p("10.9.0.4/31"), Pool: p("10.9.0.4/31"), Gateway: a("10.9.0.4")},
 		"v6":       {Addr: a("fd00::46"), Block: p("fd00::40/122"), Pool: p("fd00::/64"), Gateway: a("fd00::1")},
 		"v6-first": {Addr: a("fd00::46"), Block: p("fd00::40/122"), Pool: p("fd00::/64"), Gateway: a("fd00::40")},
 	}
@@ -85,7 +89,7 @@ func TestResultRefusesNonsense(t *testing.T) {
 		"mapped":             {{Addr: a("::ffff:10.0.0.5"), Block: p("::ffff:10.0.0.0/122"), Pool: p("::ffff:10.0.0.0/112")}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, err := result(Conf{Mask: MaskPool}, agentapi.AddReply{Addresses: addresses})
+			_, err := result(Conf{Mask: MaskPool}, agentapi.Pod{}, agentapi.AddReply{Addresses: addresses})
 			if e, ok := errors.AsType[*agentapi.Error](err); !ok || e.Code != agentapi.CodeInternal {
 				t.Errorf("got %v", err)
 			}

@@ -131,7 +131,9 @@ var _ = Describe("packets for a KubeVirt VM", Ordered, func() {
 
 	It("keep the TCP connections of a guest behind a bridge going, although its gateway's MAC address changes", func(ctx SpecContext) {
 		v := startVM(ctx, k, "bridged", a)
-		out := traffic.Between(v.source.bootGuest(ctx), clients[2].IPs) // a packet for the guest would tell it the new address
+		guest := v.source.bootGuest(ctx)
+		v.source.configureIPv6(ctx, guest)
+		out := traffic.Between(guest.Netns, clients[2].IPs) // a packet for the guest would tell it the new address
 		out.Works(ctx)
 		var conns []net.Conn
 		for _, to := range out.To {
@@ -140,7 +142,7 @@ var _ = Describe("packets for a KubeVirt VM", Ordered, func() {
 			conns = append(conns, conn)
 		}
 		v.addTarget(ctx, b)
-		v.moveGuest(ctx)
+		Expect(virt.MoveGuest(ctx, v.source.Netns, v.target.Netns)).To(Succeed())
 		began := v.switchOver(ctx)
 		together(len(conns), func(i int) {
 			Expect(conns[i].SetDeadline(time.Now().Add(fixture.Patience))).To(Succeed())
