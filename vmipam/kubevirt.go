@@ -4,6 +4,7 @@ package vmipam
 
 import (
 	"context"
+	"time"
 
 	"github.com/allod/allod/ipam/block"
 )
@@ -42,7 +43,8 @@ type Instance struct {
 	VMUID                string   // of its VirtualMachine; an instance without one has its own UID here
 	Node                 string   // runs the guest; in a migration it changes later than the guest moves
 	Pods                 []string // UIDs of its launchers, finished ones too
-	Decentralized        bool     // its guest is to come from another VMI
+	Decentralized        bool     // its guest is to come from another VMI; false for the VMI that sends a guest
+	Finished             bool     // its guest has stopped for good
 	// Migration is the last migration that was handed to the nodes. At the ADD of a target it is
 	// still the migration before.
 	Migration Migration
@@ -56,24 +58,52 @@ type Migration struct {
 	Ready                 bool // the guest runs on the target
 	Completed             bool // the migration has ended, perhaps as Failed
 	Failed                bool
+	PostCopy              bool // the source has given up the guest before all memory was copied
+	// TargetLost is the time of a failure after the switch that the source has not reported itself, such
+	// as the death of the target pod. Otherwise it is zero.
+	TargetLost time.Time
 }
+
+// launcherExitTime is the longest time that a launcher needs to exit after its guest has left. KubeVirt's
+// timeouts on that path add up to 55 seconds.
+const launcherExitTime = time.Minute
 
 // Runs reports whether the migration of i has left the guest in the pod of the alternate owner o. So
 // o is a target after the switch, or a source that has got the guest back. A request to abort does not
 // count, because the switch can win (case D19).
 //
-// Unless o is a waiting target, i must have been read after o.
+// Unless o is a waiting target, i must have been read after o. The caller checks that the pod has not ended.
 func (i Instance) Runs(o block.Owner) bool {
 	m := i.Migration
-	switched := !m.Failed && (m.Ready || m.Completed && i.Node == m.TargetNode)
+	switched := m.Ready || (m.Completed && i.Node == m.TargetNode)
 	switch {
 	case i.UID != o.VMIUID || m.UID == "":
 		return false
 	case m.UID == o.MigrationUID:
-		return switched && m.TargetPod == o.Pod && m.TargetNode == o.Node
+		return switched && !m.Failed && m.TargetPod == o.Pod && m.TargetNode == o.Node
+	case !i.canResumeIn(o):
+		return false
+	case m.Failed:
+		return m.TargetLost.IsZero()
 	}
-	missed := o.MigrationUID != "" && !switched // o still waits, and the next migration has begun
-	return (m.Failed || missed) && m.SourcePod == o.Pod && i.Node == o.Node
+	return o.MigrationUID != "" && !switched // o still waits, and the next migration has begun
+}
+
+// RunsAt is Runs for a caller who knows that the pod of o has not ended at the given time. That settles
+// one more case. If the target is lost after the switch, the source has almost always discarded its copy
+// of the guest, and is about to exit. A source that outlives launcherExitTime has resumed the guest.
+func (i Instance) RunsAt(o block.Owner, now time.Time) bool {
+	if now.Sub(i.Migration.TargetLost) >= launcherExitTime {
+		i.Migration.TargetLost = time.Time{}
+	}
+	return i.Runs(o)
+}
+
+// canResumeIn reports whether o is the source of the migration, and nothing in i rules out that the guest
+// goes on there. After post-copy has begun, the source's memory is outdated.
+func (i Instance) canResumeIn(o block.Owner) bool {
+	isSource := i.Migration.SourcePod == o.Pod && i.Node == o.Node
+	return isSource && !i.Migration.PostCopy && !i.Finished
 }
 
 // podOnNode returns the name of the pod on i.Node, or "" if no migration tells it.

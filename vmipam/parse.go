@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // Names of KubeVirt and Multus.
@@ -21,7 +22,11 @@ const (
 
 	labelMigration     = Group + "/migrationJobUID"
 	annotationArrived  = Group + "/migration-target-ready-timestamp"
+	annotationReceiver = Group + "/create-migration-target"
 	annotationNetworks = "k8s.v1.cni.cncf.io/networks"
+
+	// reasonTargetDown is the only failureReason of virt-controller. All others come from the source.
+	reasonTargetDown = "Target pod is down"
 )
 
 // Reference is an owner reference.
@@ -70,17 +75,37 @@ func interfacesOf(networks string) []string {
 // migrationState is the part of KubeVirt's type that Allod reads.
 type migrationState struct {
 	MigrationUID, SourcePod, TargetPod, TargetNode string
-	TargetNodeDomainReadyTimestamp, EndTimestamp   string
+	TargetNodeDomainReadyTimestamp, Mode           string
+	EndTimestamp                                   time.Time
 	Completed, Failed                              bool
-	SourceState, TargetState                       migrationEnd
+	FailureReason                                  string
+	SourceState                                    struct{ VirtualMachineInstanceUID, SyncAddress string }
 }
 
-// migrationEnd describes the source or the target. An ordinary migration may have both, too.
-type migrationEnd struct{ VirtualMachineInstanceUID, SyncAddress string }
+// isReceiving reports whether a migration from another VMI than uid is under way. targetState tells
+// nothing about that: the sender has one too, and keeps it after a cancellation.
+func (m migrationState) isReceiving(uid string) bool {
+	if m.Completed || m.Failed {
+		return false
+	}
+	if source := m.SourceState.VirtualMachineInstanceUID; source != "" {
+		return source != uid
+	}
+	return m.SourceState.SyncAddress != ""
+}
 
-// remote reports whether e shows that another VMI than uid takes part.
-func (e migrationEnd) remote(uid string) bool {
-	return e.SyncAddress != "" || cmp.Or(e.VirtualMachineInstanceUID, uid) != uid
+// parse returns the migration that m describes.
+func (m migrationState) parse() Migration {
+	parsed := Migration{
+		UID: m.MigrationUID, SourcePod: m.SourcePod, TargetPod: m.TargetPod, TargetNode: m.TargetNode,
+		Ready: m.TargetNodeDomainReadyTimestamp != "", PostCopy: m.Mode == "PostCopy",
+		Completed: m.Completed && !m.EndTimestamp.IsZero(), Failed: m.Failed,
+	}
+	reportedBySource := m.FailureReason != "" && m.FailureReason != reasonTargetDown
+	if parsed.Ready && parsed.Failed && !reportedBySource {
+		parsed.TargetLost = m.EndTimestamp
+	}
+	return parsed
 }
 
 // ParseInstance reads a VirtualMachineInstance from JSON.
@@ -88,6 +113,7 @@ func ParseInstance(text []byte) (Instance, error) {
 	var o struct {
 		Metadata struct {
 			Namespace, Name, UID string
+			Annotations          map[string]string
 			OwnerReferences      []Reference
 		}
 		Status struct {
@@ -99,16 +125,15 @@ func ParseInstance(text []byte) (Instance, error) {
 	if err := json.Unmarshal(text, &o); err != nil {
 		return Instance{}, fmt.Errorf("decode the VirtualMachineInstance: %w", err)
 	}
-	meta, m := o.Metadata, o.Status.MigrationState
+	meta, phase, m := o.Metadata, o.Status.Phase, o.Status.MigrationState
+	// A receiver keeps its annotation through failed attempts, which leave no usable migrationState.
+	awaitsGuest := meta.Annotations[annotationReceiver] == "true" && phase != "Running"
 	i := Instance{
 		Namespace: meta.Namespace, Name: meta.Name, UID: meta.UID, VMUID: meta.UID, // case K41
 		Node: o.Status.NodeName, Pods: slices.Sorted(maps.Keys(o.Status.ActivePods)),
-		Decentralized: o.Status.Phase == "WaitingForSync" ||
-			!m.Completed && !m.Failed && (m.SourceState.remote(meta.UID) || m.TargetState.remote(meta.UID)),
-		Migration: Migration{
-			UID: m.MigrationUID, SourcePod: m.SourcePod, TargetPod: m.TargetPod, TargetNode: m.TargetNode,
-			Ready: m.TargetNodeDomainReadyTimestamp != "", Completed: m.Completed && m.EndTimestamp != "", Failed: m.Failed,
-		},
+		Decentralized: phase == "WaitingForSync" || awaitsGuest || m.isReceiving(meta.UID),
+		Finished:      phase == "Succeeded" || phase == "Failed",
+		Migration:     m.parse(),
 	}
 	for _, r := range meta.OwnerReferences {
 		if r.is("VirtualMachine") && r.Name == meta.Name {

@@ -5,9 +5,17 @@ package vmipam
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 )
+
+var failureTime = time.Date(2026, 3, 2, 10, 0, 5, 0, time.UTC)
+
+func failureAfterSwitch(reason string) string {
+	return `{"status": {"migrationState": {"targetNodeDomainReadyTimestamp": "2026-03-02T10:00:00Z",
+		"failed": true, "endTimestamp": "2026-03-02T10:00:05Z", "failureReason": "` + reason + `"}}}`
+}
 
 var parsedInstances = map[string]Instance{
 	`{"metadata": {"namespace": "shop", "name": "db", "uid": "i", "ownerReferences": [
@@ -24,7 +32,30 @@ var parsedInstances = map[string]Instance{
 
 	`{"status": {"phase": "WaitingForSync"}}`: {Decentralized: true},
 
-	`{"status": {"migrationState": {"targetState": {"syncAddress": "192.0.2.1:9185"}}}}`: {Decentralized: true},
+	`{"status": {"migrationState": {"sourceState": {"syncAddress": "192.0.2.1:9185"}}}}`: {Decentralized: true},
+
+	// A receiver, whose first attempt has failed.
+	`{"metadata": {"annotations": {"kubevirt.io/create-migration-target": "true"}},
+	  "status": {"phase": "Scheduling", "migrationState": {"failed": true}}}`: {Decentralized: true, Migration: Migration{Failed: true}},
+
+	// A receiver that has its guest.
+	`{"metadata": {"annotations": {"kubevirt.io/create-migration-target": "true"}}, "status": {"phase": "Running"}}`: {},
+
+	// A sender. It stays like this if the migration is cancelled before the hand-off.
+	`{"metadata": {"uid": "i"}, "status": {"phase": "Running", "migrationState": {
+		"sourceState": {"virtualMachineInstanceUID": "i", "syncAddress": "192.0.2.2:9185"},
+		"targetState": {"virtualMachineInstanceUID": "j", "syncAddress": "192.0.2.1:9185"}}}}`: {UID: "i", VMUID: "i"},
+
+	`{"status": {"phase": "Failed", "migrationState": {"mode": "PostCopy"}}}`: {Finished: true, Migration: Migration{PostCopy: true}},
+
+	`{"status": {"phase": "Succeeded", "migrationState": {"mode": "Paused"}}}`: {Finished: true},
+
+	failureAfterSwitch(""):                      {Migration: Migration{Ready: true, Failed: true, TargetLost: failureTime}},
+	failureAfterSwitch("Target pod is down"):    {Migration: Migration{Ready: true, Failed: true, TargetLost: failureTime}},
+	failureAfterSwitch("Live migration failed"): {Migration: Migration{Ready: true, Failed: true}},
+
+	// Before the switch the source has the guest, whoever reports the failure.
+	`{"status": {"migrationState": {"failed": true, "endTimestamp": "2026-03-02T10:00:05Z"}}}`: {Migration: Migration{Failed: true}},
 
 	`{"metadata": {"uid": "i"}, "status": {"migrationState": {"sourceState": {"virtualMachineInstanceUID": "i"}, "targetState": {}}}}`: {UID: "i", VMUID: "i"},
 

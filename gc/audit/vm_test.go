@@ -6,6 +6,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/snapshot"
@@ -31,6 +32,13 @@ func deleted(s *vmStage)  { s.VMUID, s.VMI = "", vmipam.Instance{} }
 func switched(s *vmStage) { s.HandOff().Ready = true }
 func failed(s *vmStage)   { s.HandOff().Failed = true }
 
+func lostTarget(ago time.Duration) func(*vmStage) {
+	return func(s *vmStage) {
+		failed(s)
+		s.VMI.Migration.TargetLost = s.At.Add(-ago)
+	}
+}
+
 var vmCases = []struct {
 	name, line, pods string
 	plant            func(*vmStage)
@@ -44,6 +52,8 @@ var vmCases = []struct {
 	{name: "the owners are swapped", line: swapped, pods: "src dst", plant: switched},
 	{name: "a failed migration (case D19)", line: migrating, pods: "src dst", plant: failed},
 	{name: "the failed target has had its DEL", line: running, pods: "src dst", plant: failed},
+	{name: "post-copy has failed", line: swapped, pods: "src dst", plant: func(s *vmStage) { failed(s); s.VMI.Migration.PostCopy = true }},
+	{name: "the source of a lost target may still exit", line: swapped, pods: "src dst", plant: lostTarget(time.Second)},
 	{name: "the pod of a deleted VM runs", line: running, pods: "src", plant: deleted},
 	{name: "the pod of a deleted VM may run", line: running, plant: func(s *vmStage) { s.VMUID, s.NodesAre = "", gc.Silent }},
 	{name: "a user of the library wrote the slot", line: "1 allocated h 1020 type=vm", pods: "src", plant: deleted},
@@ -58,6 +68,7 @@ var vmCases = []struct {
 	{"the guest runs in a pod that is no owner", running, "src dst", switched, UsedByAnother, "used by pod shop/dst"},
 	{"the switch was missed", migrating, "src dst", switched, OwnersNotSwapped, "the guest in pod shop/dst on node node-b"},
 	{"the way back was missed", swapped, "src dst", failed, OwnersNotSwapped, "the guest in pod shop/src on node node-a"},
+	{"the source has outlived a lost target", swapped, "src dst", lostTarget(time.Hour), OwnersNotSwapped, "the guest in pod shop/src"},
 	{"no intent", stopped, "", func(s *vmStage) { s.Handles = nil }, HandleIncomplete, "net.shop-db does not exist"},
 	{"an empty intent", stopped, "", func(s *vmStage) { s.Handles["net.shop-db"] = datastore.Handle{} }, HandleIncomplete, "does not list it"},
 	{"an unreadable intent", stopped, "", func(s *vmStage) {

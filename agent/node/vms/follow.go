@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
 )
 
@@ -43,11 +44,33 @@ func (m *Monitor) follow(ctx context.Context, l launcher, live bool) error {
 	vmi, err := m.instance(ctx, l, live)
 	var g errgroup.Group // side by side, so that one pass of the network moves all routes
 	for _, h := range l.held {
-		if l.Launcher.Due(h.Alternate, vmi) {
-			g.Go(func() error { return m.promote(ctx, h) })
-		}
+		g.Go(func() error {
+			due, err := m.isDue(ctx, l, h.Alternate, vmi)
+			if err != nil || !due {
+				return err
+			}
+			return m.promote(ctx, h)
+		})
 	}
 	return errors.Join(err, g.Wait())
+}
+
+// isDue reports whether the alternate owner o, whose pod is l, is to become the active one.
+func (m *Monitor) isDue(ctx context.Context, l launcher, o block.Owner, vmi vmipam.Instance) (bool, error) {
+	if o.MigrationUID != "" && l.Launcher.Due(o, vmi) {
+		return true, nil
+	}
+	if l.Deleting || !vmi.RunsAt(o, time.Now()) {
+		return false, nil
+	}
+	// The address is about to return to the source. The cache may not show yet that this pod has ended.
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	fate, err := m.agent.Live.Fate(ctx, o)
+	if err != nil {
+		return false, err
+	}
+	return fate == vmipam.Alive, nil
 }
 
 // instance returns the VMI of l, or the zero Instance if it is not known or no event calls for it. The

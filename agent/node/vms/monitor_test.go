@@ -20,7 +20,8 @@ import (
 	"github.com/allod/allod/vmipam"
 )
 
-// scene is a migration from node a to node b, as the monitor of b sees it.
+// scene is a migration from node a to node b, as the monitor of one of them sees it. Each pod has
+// the name of its node.
 type scene struct {
 	*Monitor
 	faults *memstore.Faults
@@ -28,14 +29,16 @@ type scene struct {
 	gone   chan struct{}
 
 	mu            sync.Mutex
-	target        vmipam.Launcher
+	pod           kube.PodState // on the monitor's node
+	fate          vmipam.Fate
 	live, watched vmipam.Instance
 	unreadable    error
 }
 
-// newScene returns when the monitor has seen the waiting target.
-func newScene(t *testing.T) *scene {
-	store, faults := memstore.New(memstore.Options{}).Client("b")
+// newScene returns when the monitor of node has seen its pod as the alternate owner. So for node a, the
+// owners have been swapped.
+func newScene(t *testing.T, node string) *scene {
+	store, faults := memstore.New(memstore.Options{}).Client(node)
 	spec := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24")}
 	if _, err := store.Pools.Create(t.Context(), "v4", pool.Pool{Name: "v4", Spec: spec.WithDefaults()}); err != nil {
 		t.Fatal(err)
@@ -43,12 +46,15 @@ func newScene(t *testing.T) *scene {
 	s := &scene{faults: faults, gone: make(chan struct{}, 1), live: instance(vmipam.Migration{})}
 	lib := ipam.New(store, ipam.Options{})
 	s.Monitor = New(Agent{
-		Node: "b", Pods: s.pods, Live: s, IPAM: lib, VMs: vmipam.New(lib, store, nil), Log: slog.New(slog.DiscardHandler),
+		Node: node, Pods: s.pods, Live: s, IPAM: lib, VMs: vmipam.New(lib, store, nil), Log: slog.New(slog.DiscardHandler),
 		Join: func(context.Context) (func(), error) { return func() {}, nil }, Promoted: func(error) {},
 	})
 	for _, pod := range []struct{ node, migration string }{{"a", ""}, {"b", "m"}} {
-		s.target = vmipam.Launcher{VMI: "db", VMIUID: "i", MigrationUID: pod.migration}
-		got, err := s.agent.VMs.Attach(t.Context(), s, s.target, ipam.AttachRequest{AutoAssignRequest: ipam.AutoAssignRequest{
+		launcher := vmipam.Launcher{VMI: "db", VMIUID: "i", MigrationUID: pod.migration}
+		if pod.node == node {
+			s.pod = kube.PodState{Namespace: "shop", Name: node, Meta: kube.Meta{UID: node, Launcher: &launcher}}
+		}
+		got, err := s.agent.VMs.Attach(t.Context(), s, launcher, ipam.AttachRequest{AutoAssignRequest: ipam.AutoAssignRequest{
 			Num4: 1, Host: pool.Node{Name: pod.node},
 			Owner: block.Owner{Network: "net", Namespace: "shop", Pod: pod.node, PodUID: pod.node, ContainerID: pod.node, IfName: "eth0"},
 		}})
@@ -56,6 +62,11 @@ func newScene(t *testing.T) *scene {
 			t.Fatal(err)
 		}
 		s.addr = got.V4[0].Addr
+	}
+	if node == "a" {
+		if err := s.agent.VMs.EnsureActiveVMOwnerAttrs(t.Context(), s.addr, s.readOwners(t).Alternate); err != nil {
+			t.Fatal(err)
+		}
 	}
 	s.Arrivals = watch{s}
 	go func() { _ = s.Run(t.Context()) }()
@@ -71,7 +82,9 @@ func instance(m vmipam.Migration) vmipam.Instance {
 func (s *scene) pods() []kube.PodState {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return []kube.PodState{{Namespace: "shop", Name: "b", Meta: kube.Meta{UID: "b", Launcher: new(s.target)}}}
+	pod := s.pod
+	pod.Launcher = new(*pod.Launcher)
+	return []kube.PodState{pod}
 }
 
 func (s *scene) Instance(context.Context, string, string) (vmipam.Instance, error) {
@@ -83,7 +96,11 @@ func (s *scene) Instance(context.Context, string, string) (vmipam.Instance, erro
 	return s.live, nil
 }
 
-func (s *scene) Fate(context.Context, block.Owner) (vmipam.Fate, error) { return vmipam.Alive, nil }
+func (s *scene) Fate(context.Context, block.Owner) (vmipam.Fate, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.fate, nil
+}
 
 type watch struct{ *scene }
 
@@ -97,15 +114,24 @@ func (w watch) Get(string) (vmi vmipam.Instance, is, current bool) {
 	return w.watched, w.watched.UID != "", true
 }
 
-// promotedAfter returns the number of timed passes until b is the active owner, or never.
-func (s *scene) promotedAfter(t *testing.T) int {
+func (s *scene) readOwners(t *testing.T) ipam.Attributes {
+	at, err := s.agent.IPAM.AssignmentAttributes(t.Context(), s.addr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return at
+}
+
+// promotedAfter changes the scene, and returns the number of timed passes until the monitor's pod is the
+// active owner, or never.
+func (s *scene) promotedAfter(t *testing.T, change func(*scene)) int {
+	s.mu.Lock()
+	change(s)
+	s.mu.Unlock()
+	s.Hurry()
 	for passes := range never {
 		synctest.Wait()
-		at, err := s.agent.IPAM.AssignmentAttributes(t.Context(), s.addr)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if at.Active.Node == "b" {
+		if s.readOwners(t).Active.Node == s.agent.Node {
 			return passes
 		}
 		<-time.After(poll)
@@ -113,7 +139,7 @@ func (s *scene) promotedAfter(t *testing.T) int {
 	return never
 }
 
-const never = 10
+const never = 50
 
 func TestWhenTheMonitorPromotes(t *testing.T) {
 	ready := instance(vmipam.Migration{UID: "m", TargetPod: "b", TargetNode: "b", Ready: true})
@@ -127,21 +153,55 @@ func TestWhenTheMonitorPromotes(t *testing.T) {
 		{"the watch shows the switch", func(s *scene) { s.watched = ready }, 0},
 		{"the watch has skipped the switch", func(s *scene) { s.live = ready; s.gone <- struct{}{} }, 0},
 		{"the watch is dead", func(s *scene) { s.live = ready }, 1},
-		{"only the annotation can be read", func(s *scene) { s.target.Arrived, s.unreadable = true, errors.New("forbidden") }, 0},
+		{"only the annotation can be read", func(s *scene) { s.pod.Launcher.Arrived, s.unreadable = true, errors.New("forbidden") }, 0},
 		{"the store fails once", func(s *scene) { s.watched = ready; s.faults.PlanRead(s.faults.Reads()+2, memstore.ErrUnreachable) }, 1},
-		{"the annotation is of a failed migration", func(s *scene) { s.target.Arrived, s.live = true, failed }, never},
+		{"the annotation is of a failed migration", func(s *scene) { s.pod.Launcher.Arrived, s.live = true, failed }, never},
 		{"an earlier migration has switched", func(s *scene) { s.live, s.watched = earlier, earlier }, never},
 		{"the instance is gone", func(s *scene) { s.unreadable = errors.New("not found"); s.gone <- struct{}{} }, never},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				s := newScene(t)
-				s.mu.Lock()
-				tt.change(s)
-				s.mu.Unlock()
-				s.Hurry()
-				if got := s.promotedAfter(t); got != tt.passes {
+				if got := newScene(t, "b").promotedAfter(t, tt.change); got != tt.passes {
 					t.Errorf("promoted after %d timed passes, want %d", got, tt.passes)
+				}
+			})
+		})
+	}
+}
+
+// A migration fails after the switch. The address returns only to a source that can run the guest.
+func TestWhenTheAddressReturnsToTheSource(t *testing.T) {
+	loseTarget := func(s *scene) { s.live.Migration.TargetLost = time.Now() }
+	for _, tt := range []struct {
+		name   string
+		change func(*scene)
+		passes int
+	}{
+		{"the source has resumed the guest", func(*scene) {}, 1},
+		{"post-copy had begun", func(s *scene) { s.live.Migration.PostCopy = true }, never},
+		{"the instance has finished", func(s *scene) { s.live.Finished = true }, never},
+		{"the instance has moved to the target", func(s *scene) { s.live.Node = "b" }, never},
+		{"the source has finished", func(s *scene) { s.pod.Terminal = true }, never},
+		{"the source is being deleted", func(s *scene) { s.pod.Deleting = true }, never},
+		{"only the API server knows that the source has ended", func(s *scene) { s.fate = vmipam.Ended }, never},
+		{"the target is lost, and the source lives on", loseTarget, int(time.Minute / poll)},
+		{"the target is lost, and the source exits slowly", func(s *scene) {
+			loseTarget(s)
+			time.AfterFunc(55*time.Second, func() {
+				s.mu.Lock()
+				defer s.mu.Unlock()
+				s.pod.Terminal = true
+			})
+		}, never},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				got := newScene(t, "a").promotedAfter(t, func(s *scene) {
+					s.live = instance(vmipam.Migration{UID: "m", SourcePod: "a", TargetPod: "b", TargetNode: "b", Ready: true, Failed: true})
+					tt.change(s)
+				})
+				if got != tt.passes {
+					t.Errorf("the address returned after %d timed passes, want %d", got, tt.passes)
 				}
 			})
 		})

@@ -22,7 +22,7 @@ var exhaustive = flag.Bool("exhaustive", false, "move each DEL to every possible
 
 // A lost file, or a fault in otherOrders, must not just shorten the list of specs.
 const (
-	leastTimelines = 22
+	leastTimelines = 23
 	leastOrders    = 49
 )
 

@@ -25,6 +25,7 @@ func TestKubeVirtLaunchers(t *testing.T) {
 				"an earlier launcher may run":      earlierLauncher,
 				"addresses that cannot move":       pinnedAddresses,
 				"decentralized migration":          decentralized,
+				"a cancelled sendTo":               cancelledSendTo,
 				"persistence is toggled":           toggled,
 				"CHECK, GC and DEL":                otherVerbs,
 			} {
@@ -118,6 +119,20 @@ func decentralized(g guest) {
 	}}}))
 	g.a.refused("ADD", g.a.conf(nil, nil), receiver, 7, "decentralized", "kubeVirtVMAddressPersistence to Disabled")
 	g.counts(before)
+}
+
+// KubeVirt leaves the state of a cancelled decentralized migration in the sender's VMI until the hand-off of
+// the next migration, which comes after the target's ADD.
+func cancelledSendTo(g guest) {
+	source := g.start(g.a)
+	addrs := eth0.add(g.a, source)
+	must(g.t, g.PatchInstance(g.t.Context(), object{"status": object{"migrationState": object{
+		"sourceState": object{"migrationUID": "cancelled", "virtualMachineInstanceUID": g.InstanceUID},
+		"targetState": object{"syncAddress": "192.0.2.1:9185", "virtualMachineInstanceUID": "of-another-cluster"},
+	}}}))
+	target, _ := g.migrate(g.b)
+	g.same("the next migration", eth0.add(g.b, target), addrs)
+	g.awaitOwners(addrs, source.Pod, target.Pod)
 }
 
 // Case K35: the target gets the address that the guest really has.

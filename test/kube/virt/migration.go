@@ -53,7 +53,7 @@ func (m *Migration) HandOff(ctx context.Context) error {
 			"migrationUid": m.UID, "startTimestamp": metav1.Now(),
 			"sourceNode": m.Source.Spec.NodeName, "sourcePod": m.Source.Name,
 			"targetNode": m.Target.Spec.NodeName, "targetPod": m.Target.Name,
-			"targetNodeDomainReadyTimestamp": nil, "endTimestamp": nil, "completed": nil, "failed": nil,
+			"targetNodeDomainReadyTimestamp": nil, "endTimestamp": nil, "completed": nil, "failed": nil, "failureReason": nil,
 		}},
 	})
 	if err != nil {
@@ -78,12 +78,15 @@ func (m *Migration) Complete(ctx context.Context) error {
 	})
 }
 
-// Fail ends the migration as failed. Before HandOff, the VMI stays unchanged.
+// Fail ends the migration with a failure that the source reports: it keeps or resumes the guest. Before
+// HandOff, the VMI stays unchanged.
 func (m *Migration) Fail(ctx context.Context) error {
 	if !m.handedOff {
 		return m.setPhase(ctx, "Failed")
 	}
-	return m.end(ctx, "Failed", fields{"status": fields{"migrationState": fields{"endTimestamp": metav1.Now(), "completed": true, "failed": true}}})
+	return m.end(ctx, "Failed", fields{"status": fields{"migrationState": fields{
+		"endTimestamp": metav1.Now(), "failed": true, "failureReason": "Live migration failed: client socket is closed",
+	}}})
 }
 
 func (m *Migration) end(ctx context.Context, phase string, result fields) error {
