@@ -156,6 +156,6 @@ func (v tunnelView) unrouted(e *VMExplanation, at snapshot.Place) {
 	}
 	if len(change) > 0 {
 		e.find("Allod does not route pool "+at.Pool.Name+" between nodes: on another node the VM is reached only if your network follows its address",
-			"nothing on a shared segment (bridge, macvlan, ipvlan), where a migration loses some packets; otherwise "+strings.Join(change, ", and ")+" (docs/kubevirt.md)")
+			"nothing on a bridge that the nodes share, where a migration loses some packets; otherwise "+strings.Join(change, ", and ")+" (docs/kubevirt.md)")
 	}
 }
