@@ -19,7 +19,7 @@ func TestIncompatibleChanges(t *testing.T) {
 		func (Pool) Size() int { return 0 }
 		type Entry[K comparable] struct { Key K }
 		func Open(ctx context.Context, path string) (Pool, Entry[int], error) { panic(0) }`
-	_, std := compiled(t, "../..")
+	_, std := compiled(t, root)
 	for name, c := range map[string]struct{ from, to, inner, want string }{
 		"nothing":                 {},
 		"a function removed":      {from: "func Open", to: "func open", want: "Open: removed"},
@@ -51,7 +51,7 @@ func TestIncompatibleChanges(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			recorded, err := apiText(before["example.org/p"], nil)
+			released, err := apiText(before["example.org/p"], nil)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -60,7 +60,7 @@ func TestIncompatibleChanges(t *testing.T) {
 				t.Fatal(err)
 			}
 			pkgs := checked{done: after, rest: std}
-			got, err := incompatible(texts{"example.org/p": recorded}, slices.Collect(maps.Values(after)), &pkgs)
+			got, err := incompatible(texts{"example.org/p": released}, slices.Collect(maps.Values(after)), &pkgs)
 			if err != nil {
 				t.Fatal(err)
 			}

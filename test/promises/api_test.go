@@ -5,7 +5,6 @@ package promises
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"go/importer"
 	"go/token"
@@ -14,13 +13,14 @@ import (
 	"io/fs"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"golang.org/x/exp/apidiff"
+
+	"github.com/allod/allod/test/promises/recorded"
 )
 
 const module = "github.com/allod/allod"
@@ -30,22 +30,23 @@ var knownDifferences = map[string]string{
 	"ipam/datastore/v1alpha1: MaxManifest: value changed from 1048576 to 16777216": "a limit of input was raised: every input accepted before still is",
 }
 
-// Programs written against the released library still compile.
+// Programs written against a released library still compile.
 func TestGoAPI(t *testing.T) {
-	today, rest := compiled(t, "../..")
-	recorded := readTexts(t)
-	found, err := incompatible(recorded, today, rest)
-	if err != nil {
-		t.Fatal(err)
-	}
+	today, rest := compiled(t, root)
 	seen := map[string]bool{}
-	for _, message := range found {
-		message = strings.TrimPrefix(message, module+"/")
-		seen[message] = true
-		if knownDifferences[message] == "" {
-			t.Errorf("a program written against the library of %s no longer compiles: %s\n"+
-				"Keep exported names as they were. Add a better name beside the old one, which stays as a deprecated alias. "+
-				"Put a new method into a new interface.", released, message)
+	for _, r := range recorded.Releases() {
+		found, err := incompatible(readTexts(t, r), today, rest)
+		if err != nil {
+			t.Fatalf("API of %s: %v", r.Commit, err)
+		}
+		for _, message := range found {
+			message = strings.TrimPrefix(message, module+"/")
+			seen[message] = true
+			if knownDifferences[message] == "" {
+				t.Errorf("a program written against the library of %s no longer compiles: %s\n"+
+					"Keep exported names as they were. Add a better name beside the old one, which stays as a deprecated alias. "+
+					"Put a new method into a new interface.", r.Commit, message)
+			}
 		}
 	}
 	for message := range knownDifferences {
@@ -57,8 +58,8 @@ func TestGoAPI(t *testing.T) {
 
 // incompatible returns a message for each change of today's packages that can break a program
 // written against the recorded ones.
-func incompatible(recorded texts, today []*types.Package, rest types.Importer) ([]string, error) {
-	old, err := check(recorded, rest)
+func incompatible(released texts, today []*types.Package, rest types.Importer) ([]string, error) {
+	old, err := check(released, rest)
 	if err != nil {
 		return nil, err
 	}
@@ -115,18 +116,29 @@ func movedTypes(old map[string]*types.Package, today []*types.Package) homes {
 	return moved
 }
 
-// compiled returns the packages below ipam that another module can import, from the module in dir.
-// The importer finds these packages and their dependencies.
+// isPromised reports whether the exported names of a package are promised. install/release needs no
+// rule, because it is another module.
+func isPromised(p listedPackage) bool {
+	below, ours := strings.CutPrefix(p.ImportPath, module+"/")
+	path := strings.Split(below, "/")
+	isImportable := p.Name != "main" && len(p.GoFiles) > 0 && !slices.Contains(path, "internal")
+	return ours && isImportable && path[0] != "agent" && path[0] != "test"
+}
+
+// compiled returns the promised packages of the module in dir. The importer finds these packages and
+// their dependencies.
 func compiled(t *testing.T, dir string) ([]*types.Package, types.Importer) {
 	t.Helper()
-	all, imports := listed(t, dir, "./ipam/...")
-	var pkgs []*types.Package
-	for _, p := range all {
-		below, ours := strings.CutPrefix(p.ImportPath, module+"/")
-		if !ours || slices.Contains(strings.Split(below, "/"), "internal") {
-			continue
+	var paths []string
+	for _, p := range listPackages(t, dir, "-find", "./...") {
+		if isPromised(p) {
+			paths = append(paths, p.ImportPath)
 		}
-		pkg, err := imports.Import(p.ImportPath)
+	}
+	_, imports := listed(t, dir, paths...)
+	var pkgs []*types.Package
+	for _, path := range paths {
+		pkg, err := imports.Import(path)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -137,37 +149,38 @@ func compiled(t *testing.T, dir string) ([]*types.Package, types.Importer) {
 
 // listedPackage is a package in the output of `go list`.
 type listedPackage struct {
-	ImportPath, Dir, Export string
-	GoFiles                 []string
+	ImportPath, Name, Dir, Export string
+	GoFiles                       []string
+}
+
+func listPackages(t *testing.T, dir string, args ...string) []listedPackage {
+	t.Helper()
+	if err := track(); err != nil {
+		t.Fatal(err)
+	}
+	cmd := goCommand(t, dir, "list", append([]string{"-json=ImportPath,Name,Dir,Export,GoFiles"}, args...)...)
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("go list: %v\n%s", err, cmd.Stderr)
+	}
+	var all []listedPackage
+	for d := json.NewDecoder(bytes.NewReader(out)); d.More(); {
+		var p listedPackage
+		if err := d.Decode(&p); err != nil {
+			t.Fatal(err)
+		}
+		all = append(all, p)
+	}
+	return all
 }
 
 // listed compiles packages of the module in dir. It returns these packages and all their
 // dependencies.
 func listed(t *testing.T, dir string, patterns ...string) ([]listedPackage, types.Importer) {
 	t.Helper()
-	if err := track(); err != nil {
-		t.Fatal(err)
-	}
-	args := append([]string{"list", "-deps", "-export", "-json=ImportPath,Dir,Export,GoFiles"}, patterns...)
-	cmd := exec.CommandContext(t.Context(), "go", args...)
-	cmd.Dir = dir
-	cmd.Stderr = new(bytes.Buffer)
-	out, err := cmd.Output()
-	if err != nil {
-		t.Fatalf("go list -export: %v\n%s", err, cmd.Stderr)
-	}
-	var all []listedPackage
+	all := listPackages(t, dir, append([]string{"-deps", "-export"}, patterns...)...)
 	files := map[string]string{}
-	for d := json.NewDecoder(bytes.NewReader(out)); ; {
-		var p listedPackage
-		err := d.Decode(&p)
-		if errors.Is(err, io.EOF) {
-			break
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		all = append(all, p)
+	for _, p := range all {
 		files[p.ImportPath] = p.Export
 	}
 	return all, importer.ForCompiler(token.NewFileSet(), "gc", func(path string) (io.ReadCloser, error) {
@@ -178,11 +191,9 @@ func listed(t *testing.T, dir string, patterns ...string) ([]listedPackage, type
 	})
 }
 
-const apiDir = data + "/api"
-
-func readTexts(t *testing.T) texts {
+func readTexts(t *testing.T, r recorded.Release) texts {
 	t.Helper()
-	all := texts{}
+	all, apiDir := texts{}, r.Path(root, "api")
 	err := filepath.WalkDir(apiDir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err
@@ -198,13 +209,13 @@ func readTexts(t *testing.T) texts {
 	return all
 }
 
-func recordAPI(t *testing.T, checkout string) {
-	pkgs, _ := compiled(t, checkout)
+func recordAPI(t *testing.T, v version) {
+	pkgs, _ := compiled(t, v.dir)
 	for _, pkg := range pkgs {
 		text, err := apiText(pkg, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		write(t, filepath.Join(apiDir, strings.TrimPrefix(pkg.Path(), module+"/")+".txt"), []byte(text))
+		write(t, v.data.Path(root, "api"+strings.TrimPrefix(pkg.Path(), module)+".txt"), []byte(text))
 	}
 }

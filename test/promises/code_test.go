@@ -17,7 +17,7 @@ import (
 
 // sources are the type-checked packages of the programs, in one version.
 type sources struct {
-	of   version
+	dir  string
 	pkgs []*types.Package
 	info types.Info
 }
@@ -27,10 +27,10 @@ var lastSources *sources
 
 func code(t *testing.T, v version) *sources {
 	t.Helper()
-	if lastSources != nil && lastSources.of == v {
+	if lastSources != nil && lastSources.dir == v.dir {
 		return lastSources
 	}
-	s := &sources{of: v, info: types.Info{Types: map[ast.Expr]types.TypeAndValue{}}}
+	s := &sources{dir: v.dir, info: types.Info{Types: map[ast.Expr]types.TypeAndValue{}}}
 	pkgs, imports := listed(t, v.dir, "./cni/...", "./agent/...")
 	for _, p := range pkgs {
 		if !strings.HasPrefix(p.ImportPath, module+"/") {
@@ -56,15 +56,36 @@ func code(t *testing.T, v version) *sources {
 }
 
 // promised matches constant strings that users may have written down: annotations, labels and
-// finalizers, variables of the environment and of CNI_ARGS, paths of a node.
-var promised = regexp.MustCompile(`^([\w.-]*allod\.io(/[\w.-]+)?|(ALLOD|K8S)_[A-Z0-9_]+|/(etc|opt|run|var)/[\w./-]+)$`)
+// finalizers, variables of the environment and of CNI_ARGS, paths and names on a node.
+var promised = regexp.MustCompile(`^([\w.-]*allod\.io(/[\w.-]+)?|(ALLOD|K8S)_[A-Z0-9_]+|/(etc|opt|run|var)/[\w./-]+|\.?allod[.-][\w.-]*\w)$`)
 
 // wellKnown lists the promised strings among the constants of the code.
-func wellKnown(t *testing.T, v version) []string {
+func wellKnown(t *testing.T, v version) []string { return findConstants(t, v, promised) }
+
+func findConstants(t *testing.T, v version, pattern *regexp.Regexp) []string {
 	var all []string
 	for _, found := range code(t, v).info.Types {
-		if found.Value != nil && found.Value.Kind() == constant.String && promised.MatchString(constant.StringVal(found.Value)) {
+		if found.Value != nil && found.Value.Kind() == constant.String && pattern.MatchString(constant.StringVal(found.Value)) {
 			all = append(all, constant.StringVal(found.Value))
+		}
+	}
+	return all
+}
+
+var socketPath = regexp.MustCompile(`^/v\d+/\w+$`)
+
+// protocol lists the paths and the JSON fields of the protocol between plugin and agent. TestGoAPI
+// covers the types of the fields, but not their JSON names.
+func protocol(t *testing.T, v version) []string {
+	all := findConstants(t, v, socketPath)
+	for _, pkg := range code(t, v).pkgs {
+		if pkg.Path() != module+"/cni/agentapi" {
+			continue
+		}
+		for _, name := range pkg.Scope().Names() {
+			if o, ok := pkg.Scope().Lookup(name).(*types.TypeName); ok && o.Exported() {
+				all = append(all, jsonFields(name, o.Type(), nil, func(*types.Named) {})...)
+			}
 		}
 	}
 	return all

@@ -12,10 +12,10 @@ import (
 
 // lacking compares two JSON texts. It returns the recorded values that are missing or different
 // today. Today's objects may have more fields, but lists must have the same length.
-func lacking(t *testing.T, recorded, today []byte) []string {
+func lacking(t *testing.T, released, today []byte) []string {
 	t.Helper()
 	var was, is any
-	if err := json.Unmarshal(recorded, &was); err != nil {
+	if err := json.Unmarshal(released, &was); err != nil {
 		t.Fatalf("recorded: %v", err)
 	}
 	if err := json.Unmarshal(today, &is); err != nil {

@@ -4,6 +4,7 @@ package promises
 
 import (
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -12,10 +13,13 @@ import (
 	"testing"
 
 	"sigs.k8s.io/yaml"
+
+	"github.com/allod/allod/test/promises/recorded"
 )
 
-// lists has a function for each file of names in testdata/791aff3. The function returns the names
-// in a version, one name a line of the file. Users rely on these names.
+// lists has a function for each file of names in testdata/COMMIT. The function returns the names
+// in a version, one name a line of the file. Users rely on these names. An older release has only the
+// lists that existed when it was recorded.
 var lists = map[string]struct {
 	of     func(*testing.T, version) []string
 	broken string // the users of the names, and advice to the developer
@@ -29,6 +33,9 @@ var lists = map[string]struct {
 	"problems.txt": {problems, "Scripts look for these codes in the output of check. Keep them."},
 	"alerts.txt":   {alerts, "Routes and silences name these alerts. Keep the names."},
 	"files.txt":    {files, "These files are on nodes. Keep the names, or have install and uninstall know both."},
+	"crds.txt":     {crds, "Manifests and stored objects have these fields. If all that was valid still is, add the line to knownMissing."},
+	"values.txt":   {chartValues, "Values files of users have these values. If all that was valid still is, add the line to knownMissing."},
+	"protocol.txt": {protocol, "Plugin and agent of different versions exchange these messages during an upgrade. Keep paths and fields."},
 }
 
 // knownMissing has recorded names that no longer exist, and the reason why nobody needs them.
@@ -41,16 +48,21 @@ var knownMissing = map[string]string{
 	"RoleBinding kube-system/allod-gc":         "the same",
 }
 
-// Names of the released version still exist.
+// Names of the released versions still exist.
 func TestNames(t *testing.T) {
 	if err := build(); err != nil {
 		t.Fatal(err)
 	}
 	missing := map[string]bool{}
-	for file, list := range lists {
-		t.Run(file, func(t *testing.T) {
-			names, broken := list.of(t, today), ""
-			for name := range strings.Lines(string(read(t, data+"/"+file))) {
+	for _, r := range recorded.Releases() {
+		v := today
+		v.data = r
+		for file, list := range lists {
+			if _, err := os.Stat(r.Path(root, file)); err != nil && r.Commit != recorded.Newest().Commit {
+				continue
+			}
+			names, broken := list.of(t, v), ""
+			for name := range strings.Lines(string(read(t, r.Path(root, file)))) {
 				name = strings.TrimSuffix(name, "\n")
 				if slices.Contains(names, name) {
 					continue
@@ -61,9 +73,9 @@ func TestNames(t *testing.T) {
 				}
 			}
 			if broken != "" {
-				t.Errorf("%s had these, and today's version has not:%s\n%s", released, broken, list.broken)
+				t.Errorf("%s/%s has these lines, and today's version has not:%s\n%s", r.Commit, file, broken, list.broken)
 			}
-		})
+		}
 	}
 	for name := range knownMissing {
 		if !missing[name] {
@@ -72,11 +84,14 @@ func TestNames(t *testing.T) {
 	}
 }
 
-func recordNames(t *testing.T, checkout string) {
+func recordNames(t *testing.T, v version) {
 	for file, list := range lists {
-		names := list.of(t, version{dir: checkout, bin: checkout + "/bin"})
+		names := list.of(t, v)
+		if len(names) == 0 {
+			t.Errorf("%s would be empty", file)
+		}
 		slices.Sort(names)
-		write(t, data+"/"+file, []byte(strings.Join(append(slices.Compact(names), ""), "\n")))
+		write(t, v.data.Path(root, file), []byte(strings.Join(append(slices.Compact(names), ""), "\n")))
 	}
 }
 

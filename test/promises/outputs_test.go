@@ -19,9 +19,8 @@ import (
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
-	"github.com/allod/allod/ipam/datastore/boltstore"
-	"github.com/allod/allod/ipam/datastore/kv"
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/promises/recorded"
 )
 
 // verbs are calls of allod-agent on the stored data. STORE stands for the folder with a copy of the
@@ -33,11 +32,14 @@ var verbs = []string{
 	"show --addresses -o json",
 	"show --borrowed -o json",
 	"show --configuration -o json",
+	"show --reservations -o json",
 	"show --ip 10.64.7.7 -o json",
 	"show --ip 10.64.9.9 -o json",
 	"who-has 10.64.7.7 10.64.9.9 -o json",
 	"explain pod shop/web-0 -o json",
 	"explain pod shop/nobody -o json",
+	"explain vm shop/migrates -o json",
+	"explain service shop/web -o json",
 	"apply -f STORE/pool.yaml",
 	"configure --max-blocks-per-host 5",
 	"split ippool/pods-v4 --into 2 --dry-run",
@@ -66,6 +68,19 @@ var plugged = []struct{ name, verb, container, args, main, conf, ipam string }{
 	},
 	{name: "ADD with the mask of the block", verb: "ADD", args: "IgnoreUnknown=1;Unknown=1;IP=fd00:64::3ef9", ipam: `"mask": "block", "routes": [],`},
 	{name: "ADD with the mask of a host", verb: "ADD", args: "IP=10.64.8.9", main: "macvlan", ipam: `"mask": "host",`},
+	{
+		name: "ADD with every field of a route", verb: "ADD", args: "IP=10.64.8.9;GATEWAY=10.64.0.1",
+		ipam: `"routes": [{"dst": "10.0.0.0/8", "gw": "10.64.0.9", "priority": 100, "table": 7, "scope": 0, "mtu": 1400, "advmss": 1360}],`,
+	},
+	{name: "ADD with args.cni.ips", verb: "ADD", conf: `"args": {"cni": {"ips": ["10.64.8.9"]}},`},
+	{
+		name: "ADD with ranges and DNS from the runtime", verb: "ADD", args: "IP=10.64.8.9",
+		conf: `"runtimeConfig": {"ipRanges": [[{"subnet": "10.64.0.0/16", "gateway": "10.64.0.1"}]], "dns": {"servers": ["10.0.0.2"], "searches": ["c"], "options": ["ndots:2"]}},`,
+	},
+	{name: "ADD with a part of a pool as range", verb: "ADD", conf: `"runtimeConfig": {"ipRanges": [[{"subnet": "10.64.0.0/24"}]]},`},
+	{name: "ADD on a bridge", verb: "ADD", args: "IP=10.67.3.9", main: "bridge", conf: `"isGateway": true,`, ipam: `"mask": "block", "ipv4Pools": ["bridges"],`},
+	{name: "ADD with the ready file", verb: "ADD", args: "IP=10.64.8.9", ipam: `"readyFile": "BIN/allod",`},
+	{name: "ADD without the ready file", verb: "ADD", args: "IP=10.64.8.9", ipam: `"readyFile": "BIN/missing",`},
 	{name: "ADD again", verb: "ADD", container: "aaaa03", args: "IP=10.64.7.7"},
 	{name: "ADD of an address in use", verb: "ADD", args: "IP=10.64.7.7"},
 	{name: "ADD with an unknown argument", verb: "ADD", args: "Unknown=1"},
@@ -99,18 +114,18 @@ func outputs(t *testing.T, v version) []string {
 		}
 	}
 	for _, verb := range verbs {
-		path := storeCopy(t)
+		path := copyStore(t, v.data)
 		write(t, filepath.Dir(path)+"/pool.yaml", []byte("apiVersion: ipam.allod.io/v1alpha1\nkind: IPPool\nmetadata: {name: more}\nspec: {cidr: 10.99.0.0/24}\n"))
 		cmd := exec.CommandContext(t.Context(), v.bin+"/allod-agent", strings.Fields(strings.ReplaceAll(verb, "STORE", filepath.Dir(path)))...)
 		cmd.Env = []string{"ALLOD_DATASTORE_PATH=" + path}
 		call("allod-agent "+verb, cmd, false)
 	}
-	damaged := storeCopy(t)
+	damaged := copyStore(t, v.data)
 	damage(t, damaged)
 	call("allod-agent check -o json", exec.CommandContext(t.Context(), v.bin+"/allod-agent", "check", "-o", "json", "--datastore-path", damaged), false)
 
 	for _, p := range plugged {
-		path := storeCopy(t)
+		path := copyStore(t, v.data)
 		dir := filepath.Dir(path)
 		cmd := exec.CommandContext(t.Context(), v.bin+"/allod")
 		cmd.Env = []string{
@@ -128,10 +143,7 @@ func outputs(t *testing.T, v version) []string {
 // damage deletes the affinity of a block. check reports this as a problem.
 func damage(t *testing.T, path string) {
 	t.Helper()
-	store, err := boltstore.OpenStore(t.Context(), path, boltstore.Options{}, kv.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	store := openStore(t, path)
 	affinity, err := store.Affinities.Get(t.Context(), datastore.AffinityKey{Owner: block.Host("node-a"), CIDR: netip.MustParsePrefix("10.64.251.192/26")})
 	if err == nil {
 		err = store.Affinities.Delete(t.Context(), affinity)
@@ -165,11 +177,14 @@ func fields(at string, v any, values bool) (all []string) {
 }
 
 // files lists the files on a host after `allod-agent install` without a cluster.
-func files(t *testing.T, v version) []string {
+func files(t *testing.T, v version) []string { return tree(t, installOnHost(t, v)) }
+
+// installOnHost returns a new directory with bin and net.d, where Allod has replaced another network.
+func installOnHost(t *testing.T, v version) string {
 	dir := t.TempDir()
 	write(t, dir+"/net.d/05-other.conflist", []byte("{}"))
 	setup(t, v, dir, "install", "--replace")
-	return tree(t, dir)
+	return dir
 }
 
 func setup(t *testing.T, v version, dir string, args ...string) {
@@ -195,22 +210,22 @@ func tree(t *testing.T, dir string) (all []string) {
 	return all
 }
 
-// Today's version can uninstall the released version from a host.
+// Today's version can uninstall a released version from a host.
 func TestUninstall(t *testing.T) {
 	if err := build(); err != nil {
 		t.Fatal(err)
 	}
-	dir := t.TempDir()
-	if err := os.CopyFS(dir+"/net.d", os.DirFS(data+"/net.d")); err != nil {
-		t.Fatal(err)
-	}
-	write(t, dir+"/bin/allod", []byte("released"))
-	write(t, dir+"/bin/allod-agent", []byte("released"))
-	if err := fixture.LeaveNetwork(); err != nil { // the machine may be a node with a tunnel
-		t.Fatal(err)
-	}
-	setup(t, today, dir, "uninstall")
-	if left := tree(t, dir); !slices.Equal(left, []string{"net.d/05-other.conflist"}) {
-		t.Errorf("after an uninstallation of what %s installed there are %q; want only the other product's net.d/05-other.conflist, put back", released, left)
-	}
+	forEachRelease(t, func(t *testing.T, r recorded.Release) {
+		dir := t.TempDir()
+		copyDir(t, dir+"/net.d", r.Path(root, "net.d"))
+		write(t, dir+"/bin/allod", []byte("released"))
+		write(t, dir+"/bin/allod-agent", []byte("released"))
+		if err := fixture.LeaveNetwork(); err != nil { // the machine may be a node with a tunnel
+			t.Fatal(err)
+		}
+		setup(t, today, dir, "uninstall")
+		if left := tree(t, dir); !slices.Equal(left, []string{"net.d/05-other.conflist"}) {
+			t.Errorf("after an uninstallation of what %s installed there are %q; want only the other product's net.d/05-other.conflist, put back", r.Commit, left)
+		}
+	})
 }

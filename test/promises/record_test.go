@@ -14,17 +14,28 @@ import (
 	"testing"
 
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/promises/recorded"
 )
 
-// released is the commit whose promises are tested.
-const released = "791aff3"
+// root is the directory of today's module.
+const root = "../.."
 
-var record = flag.String("record", "", "rewrite testdata from a checkout of the released commit in this folder")
+var record = flag.String("record", "", "record this commit, whose checkout is in $ALLOD_RELEASED; see `make record-release`")
 
-// version is a checkout and the folder of the binaries built from it.
-type version struct{ dir, bin string }
+// version is a checkout, the directory of the binaries built from it, and the release on whose
+// embedded store they run.
+type version struct {
+	dir, bin string
+	data     recorded.Release
+}
 
-var today = version{dir: "../.."}
+var today = version{dir: root}
+
+func forEachRelease(t *testing.T, test func(*testing.T, recorded.Release)) {
+	for _, r := range recorded.Releases() {
+		t.Run(r.Commit, func(t *testing.T) { test(t, r) })
+	}
+}
 
 // build compiles today's binaries once.
 var build = sync.OnceValue(func() error {
@@ -53,14 +64,31 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// TestRecord writes the recorded API, data and names again.
+// TestRecord records the newest release. Its resources.yaml must exist already.
 func TestRecord(t *testing.T) {
 	if *record == "" {
 		return
 	}
-	recordAPI(t, *record)
-	recordStored(t, *record)
-	recordNames(t, *record)
+	checkout := os.Getenv("ALLOD_RELEASED")
+	v := version{dir: checkout, bin: checkout + "/bin", data: recorded.Newest()}
+	if *record != v.data.Commit {
+		t.Fatalf("%s is not the newest release: append it to recorded.Releases", *record)
+	}
+	recordAPI(t, v)
+	recordStored(t, v)
+	recordNames(t, v)
+	copyDir(t, v.data.Path(root, "net.d"), installOnHost(t, v)+"/net.d")
+}
+
+// copyDir replaces the directory to with a copy of from.
+func copyDir(t *testing.T, to, from string) {
+	t.Helper()
+	if err := os.RemoveAll(to); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.CopyFS(to, os.DirFS(from)); err != nil {
+		t.Fatal(err)
+	}
 }
 
 func write(t *testing.T, path string, text []byte) {

@@ -5,151 +5,172 @@ package promises
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"log/slog"
-	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct/delqueue"
-	"github.com/allod/allod/ipam"
-	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/boltstore"
 	"github.com/allod/allod/ipam/datastore/kv"
-	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/test/promises/recorded"
+	"github.com/allod/allod/tunnel"
 )
 
-const data = "testdata/" + released
-
-// program runs testdata/791aff3/program with the library of the module in dir.
-func program(t *testing.T, dir string, stdin []byte, args ...string) []byte {
+// runProgram runs a program of testdata with the library of the module in dir.
+func runProgram(t *testing.T, dir, name string, stdin []byte, args ...string) []byte {
 	t.Helper()
-	source, err := filepath.Abs(data + "/program/main.go")
+	source, err := filepath.Abs(filepath.Join("testdata", name, "main.go"))
 	if err := errors.Join(err, track()); err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(t.Context(), "go", append([]string{"run", source}, args...)...)
-	cmd.Dir, cmd.Stdin = dir, bytes.NewReader(stdin)
-	var stderr bytes.Buffer
-	cmd.Stderr = &stderr
+	cmd := goCommand(t, dir, "run", append([]string{source}, args...)...)
+	cmd.Stdin = bytes.NewReader(stdin)
 	out, err := cmd.Output()
 	if err != nil {
-		t.Fatalf("a program written for %s no longer works: %v\n%s", released, err, stderr.Bytes())
+		t.Fatalf("testdata/%s, a program written for a released library, no longer works: %v\n%s", name, err, cmd.Stderr)
 	}
 	return out
 }
 
-// storeCopy copies the store that the released version wrote, and returns the path of the copy.
-func storeCopy(t *testing.T) string {
+// goCommand uses the settings of fixture.Build, so that no package is compiled twice.
+func goCommand(t *testing.T, dir, verb string, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(t.Context(), "go", append([]string{verb, "-trimpath"}, args...)...)
+	cmd.Dir, cmd.Env, cmd.Stderr = dir, append(os.Environ(), "CGO_ENABLED=0"), new(bytes.Buffer)
+	return cmd
+}
+
+// copyStore copies the embedded store of a release, and returns the path of the copy.
+func copyStore(t *testing.T, r recorded.Release) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "ipam.db")
-	write(t, path, read(t, data+"/ipam.db"))
+	write(t, path, read(t, r.Path(root, "ipam.db")))
 	return path
 }
 
-func resources(t *testing.T) []byte {
+func openStore(t *testing.T, path string) datastore.Store {
 	t.Helper()
-	list, err := yaml.YAMLToJSON(read(t, data+"/resources.yaml"))
+	store, err := boltstore.OpenStore(t.Context(), path, boltstore.Options{}, kv.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return list
+	return store
 }
 
-func recordStored(t *testing.T, checkout string) {
-	write(t, data+"/ipam.db.json", program(t, checkout, nil, storeCopy(t)))
-	write(t, data+"/resources.yaml.json", program(t, checkout, resources(t)))
+func readResources(t *testing.T, r recorded.Release) []unstructured.Unstructured {
+	t.Helper()
+	var list struct{ Items []unstructured.Unstructured }
+	if err := yaml.Unmarshal(read(t, r.Path(root, "resources.yaml")), &list); err != nil {
+		t.Fatal(err)
+	}
+	return list.Items
 }
 
-// Records of the released version have the same meaning today (INV-12).
+func isEndpoint(o unstructured.Unstructured) bool { return o.GetKind() == v1alpha1.KindTunnelEndpoint }
+
+func encodeJSON(t *testing.T, v any) []byte {
+	t.Helper()
+	text, err := json.Marshal(v)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return text
+}
+
+// listRecords prints both stores of a release with the library in dir. The keys are the stores' files.
+func listRecords(t *testing.T, dir string, r recorded.Release) map[string][]byte {
+	t.Helper()
+	resources := slices.DeleteFunc(readResources(t, r), isEndpoint) // they are not part of a store
+	return map[string][]byte{
+		"ipam.db":        runProgram(t, dir, "reader", nil, copyStore(t, r)),
+		"resources.yaml": runProgram(t, dir, "reader", encodeJSON(t, map[string]any{"items": resources})),
+	}
+}
+
+func recordStored(t *testing.T, v version) {
+	dir := t.TempDir()
+	runProgram(t, v.dir, "writer", nil, dir)
+	write(t, v.data.Path(root, "ipam.db"), read(t, dir+"/ipam.db"))
+	copyDir(t, v.data.Path(root, "del"), dir+"/del")
+	for file, listing := range listRecords(t, v.dir, v.data) {
+		write(t, v.data.Path(root, file+".json"), listing)
+	}
+}
+
+// Records of a released version have the same meaning today (INV-12).
 func TestStoredRecords(t *testing.T) {
-	for file, today := range map[string][]byte{
-		"ipam.db":        program(t, "../..", nil, storeCopy(t)),
-		"resources.yaml": program(t, "../..", resources(t)),
-	} {
-		for _, found := range lacking(t, read(t, data+"/"+file+".json"), today) {
-			t.Errorf("%s, written by %s, is read otherwise today: record%s\nEvery stored record must keep its meaning: mend the decoder.", file, released, found)
+	forEachRelease(t, func(t *testing.T, r recorded.Release) {
+		for file, today := range listRecords(t, root, r) {
+			for _, found := range lacking(t, read(t, r.Path(root, file+".json")), today) {
+				t.Errorf("%s, written by %s, is read differently today: record%s\nEvery stored record must keep its meaning: fix the decoder.", file, r.Commit, found)
+			}
 		}
-	}
-}
-
-// Today's library can change a store of the released version.
-func TestStoredIsWritable(t *testing.T) {
-	ctx, path := t.Context(), storeCopy(t)
-	store, err := boltstore.OpenStore(ctx, path, boltstore.Options{}, kv.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	client := ipam.New(store, ipam.Options{SoleHost: true})
-	was := addresses(t, client)
-	if len(was) != 7 {
-		t.Fatalf("addresses of the stored nodes: %v, want 7", was)
-	}
-
-	released, err := client.Detach(ctx, ipam.DetachRequest{
-		Attachment: block.Attachment{Network: "pods", ContainerID: "aaaa03", IfName: "eth0"}, Node: "node-a",
 	})
-	if want := netip.MustParseAddr("10.64.7.7"); err != nil || !slices.Equal(released, []netip.Addr{want}) {
-		t.Fatalf("DEL of a stored pod released %v, %v; want %v", released, err, want)
-	}
-	delete(was, released[0])
-	owner := block.Owner{Network: "pods", ContainerID: "new", IfName: "eth0", Node: "node-a"}
-	given, err := client.AutoAssign(ctx, ipam.AutoAssignRequest{
-		Num4: 1, Num6: 1, Handle: ipam.SandboxHandle("pods", "new"), Type: block.Workload, Owner: owner, Host: pool.Node{Name: "node-a"}, Use: pool.UseWorkload,
+}
+
+// Every owner in the embedded store of a released version can find and release its addresses.
+func TestStoredOwners(t *testing.T) {
+	forEachRelease(t, func(t *testing.T, r recorded.Release) {
+		r.CheckOwners(t, openStore(t, copyStore(t, r)), read(t, r.Path(root, "ipam.db.json")))
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, a := range given.All() {
-		if holder, taken := was[a.Addr]; taken {
-			t.Errorf("%v was given again: breaks INV-1, %+v has it", a.Addr, holder)
-		}
-		was[a.Addr] = owner
-	}
-	if diff := cmp.Diff(was, addresses(t, client)); diff != "" {
-		t.Errorf("owners of addresses after one DEL and one ADD (-want +got):\n%s", diff)
-	}
 }
 
-// addresses returns the owner of each address on the nodes of the stored data.
-func addresses(t *testing.T, c *ipam.Client) map[netip.Addr]block.Owner {
-	t.Helper()
-	all := map[netip.Addr]block.Owner{}
-	for _, node := range []string{"node-a", "node-b"} {
-		holdings, err := c.HostHoldings(t.Context(), node)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, h := range holdings {
-			all[h.Addr] = h.Active
-		}
-	}
-	return all
+// The writer works with today's library, so the next release can be recorded.
+func TestWriter(t *testing.T) {
+	dir := t.TempDir()
+	runProgram(t, root, "writer", nil, dir)
+	listing := runProgram(t, root, "reader", nil, dir+"/ipam.db")
+	recorded.Release{Commit: "today's version", Owners: recorded.Newest().Owners}.CheckOwners(t, openStore(t, dir+"/ipam.db"), listing)
 }
 
-// A DEL that the released version queued is done after an upgrade.
+// Today's agent understands every field that the agent of a released version published for its peers.
+func TestStoredEndpoints(t *testing.T) {
+	forEachRelease(t, func(t *testing.T, r recorded.Release) {
+		endpoints := slices.DeleteFunc(readResources(t, r), func(o unstructured.Unstructured) bool { return !isEndpoint(o) })
+		if hasTunnels := slices.Contains(r.Owners, recorded.Tunnel); hasTunnels != (len(endpoints) > 0) {
+			t.Fatalf("%d TunnelEndpoints are recorded, but the release has tunnels: %t", len(endpoints), hasTunnels)
+		}
+		for _, o := range endpoints {
+			var stored, rewritten v1alpha1.TunnelEndpoint
+			if err := json.Unmarshal(encodeJSON(t, o.Object), &stored); err != nil {
+				t.Fatal(err)
+			}
+			tunnel.EndpointOf(&stored).WriteTo(&rewritten, time.Now())
+			for _, found := range lacking(t, encodeJSON(t, o.Object["spec"]), encodeJSON(t, rewritten.Spec)) {
+				t.Errorf("TunnelEndpoint %s, written by %s, is read differently today: spec%s", o.GetName(), r.Commit, found)
+			}
+		}
+	})
+}
+
+// A DEL that a released version queued is done after an upgrade.
 func TestStoredQueue(t *testing.T) {
-	dir := filepath.Join(t.TempDir(), "del")
-	if err := os.CopyFS(dir, os.DirFS(data+"/del")); err != nil {
-		t.Fatal(err)
-	}
-	var got []agentapi.DelRequest
-	delqueue.New(dir, "node-a", slog.New(slog.DiscardHandler)).Drain(t.Context(), func(_ context.Context, r agentapi.DelRequest) error {
-		got = append(got, r)
-		return nil
+	forEachRelease(t, func(t *testing.T, r recorded.Release) {
+		dir := filepath.Join(t.TempDir(), "del")
+		copyDir(t, dir, r.Path(root, "del"))
+		var got []agentapi.DelRequest
+		delqueue.New(dir, "node-a", slog.New(slog.DiscardHandler)).Drain(t.Context(), func(_ context.Context, r agentapi.DelRequest) error {
+			got = append(got, r)
+			return nil
+		})
+		want := []agentapi.DelRequest{{
+			Attachment: agentapi.Attachment{Network: "pods", ContainerID: "aaaa01", IfName: "eth0"},
+			Pod:        agentapi.Pod{Namespace: "shop", Name: "web-0", UID: "11111111-2222-3333-4444-555555555501"},
+		}}
+		if diff := cmp.Diff(want, got); diff != "" {
+			t.Errorf("DELs queued by %s that today's queue does (-want +got):\n%s", r.Commit, diff)
+		}
 	})
-	want := []agentapi.DelRequest{{
-		Attachment: agentapi.Attachment{Network: "pods", ContainerID: "aaaa01", IfName: "eth0"},
-		Pod:        agentapi.Pod{Namespace: "shop", Name: "web-0", UID: "11111111-2222-3333-4444-555555555501"},
-	}}
-	if diff := cmp.Diff(want, got); diff != "" {
-		t.Errorf("DELs queued by %s that today's queue does (-want +got):\n%s", released, diff)
-	}
 }

@@ -1,0 +1,198 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Command writer creates the embedded store ipam.db and the DEL queue del in the directory that it is
+// given. The store gets an address of every kind of owner. To record a release, it is compiled with
+// the library of that release. Extend it when the library can store something new.
+//
+// The calls in outputs_test.go name the pools, the pods and the addresses of node-a.
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log"
+	"log/slog"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/direct/delqueue"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/boltstore"
+	"github.com/allod/allod/ipam/datastore/kv"
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/tunnel"
+	"github.com/allod/allod/vmipam"
+)
+
+var ctx = context.Background()
+
+func main() {
+	log.SetFlags(log.Lshortfile)
+	path := filepath.Join(os.Args[1], "ipam.db")
+	check(boltstore.Create(ctx, path))
+	store, err := boltstore.OpenStore(ctx, path, boltstore.Options{}, kv.Options{})
+	check(err)
+	lib := ipam.New(store, ipam.Options{})
+
+	configure(lib, store)
+	addPods(lib)
+	addStickyPods(lib)
+	addVMs(lib, vmipam.New(lib, store, nil))
+	addServices(lib)
+	addTunnels(lib)
+
+	web := newPod("web-0", 1)
+	check(delqueue.New(filepath.Join(os.Args[1], "del"), "node-a", slog.Default()).Put(agentapi.DelRequest{
+		Attachment: agentapi.Attachment{Network: web.Network, ContainerID: web.ContainerID, IfName: web.IfName},
+		Pod:        agentapi.Pod{Namespace: web.Namespace, Name: web.Pod, UID: web.PodUID},
+	}, errors.New("the store is unreachable")))
+}
+
+func check(err error) {
+	if err != nil {
+		_ = log.Output(2, err.Error())
+		os.Exit(1)
+	}
+}
+
+func configure(lib *ipam.Client, store datastore.Store) {
+	cidr := netip.MustParsePrefix
+	for name, spec := range map[string]pool.Spec{
+		"pods-v4": {CIDR: cidr("10.64.0.0/16"), Gateway: pool.Gateway{Addr: netip.MustParseAddr("10.64.0.1")}, VXLANMode: "CrossSubnet", NATOutgoing: true},
+		"pods-v6": {CIDR: cidr("fd00:64::/112"), BlockSize: 124, Gateway: pool.Gateway{First: true}},
+		"chosen": {
+			CIDR: cidr("10.65.0.0/24"), BlockSize: 28, AssignmentMode: pool.Manual, IPIPMode: "Always",
+			NodeSelector: "zone in (a, b)", NamespaceSelector: "team == shop", AllowedUses: []pool.Use{pool.UseWorkload},
+		},
+		"closed":   {CIDR: cidr("10.66.0.0/24"), Disabled: true},
+		"bridges":  {CIDR: cidr("10.67.0.0/16"), BlockSize: 24, AssignmentMode: pool.Manual, Gateway: pool.Gateway{Second: true}},
+		"services": {CIDR: cidr("192.0.2.0/28"), BlockSize: 28, AllowedUses: []pool.Use{pool.UseLoadBalancer}},
+	} {
+		_, err := store.Pools.Create(ctx, name, pool.Pool{Name: name, Spec: spec.WithDefaults()})
+		check(err)
+	}
+	_, err := store.Reservations.Create(ctx, "ends", pool.Reservation{Name: "ends", CIDRs: []netip.Prefix{cidr("10.64.0.0/30"), cidr("fd00:64::/128")}})
+	check(err)
+	check(lib.SetConfig(ctx, datastore.Config{
+		AutoAllocateBlocks: true, MaxBlocksPerHost: 7, KubeVirtVMAddressPersistence: true,
+		IPCooldown: 20 * time.Minute, LeakGracePeriod: 25 * time.Minute,
+		NodeNetwork: datastore.NetworkEnabled, VXLANVNI: 42, VXLANPort: 8472, WireGuard: datastore.WireGuardPreferred, WireGuardPort: 51821,
+	}))
+}
+
+func newPod(name string, n int) block.Owner {
+	return block.Owner{
+		Network: "pods", IfName: "eth0", Namespace: "shop", Pod: name,
+		PodUID: fmt.Sprintf("11111111-2222-3333-4444-5555555555%02d", n), ContainerID: fmt.Sprintf("aaaa%02d", n),
+	}
+}
+
+// newRequest asks for the static addresses, or else for one address of each family.
+func newRequest(pod block.Owner, node string, static ...string) ipam.AttachRequest {
+	r := ipam.AttachRequest{AutoAssignRequest: ipam.AutoAssignRequest{Num4: 1, Num6: 1, Owner: pod, Host: pool.Node{Name: node}}}
+	for _, addr := range static {
+		r.Addrs = append(r.Addrs, netip.MustParseAddr(addr))
+	}
+	return r
+}
+
+func attach(lib *ipam.Client, r ipam.AttachRequest) {
+	_, err := lib.Attach(ctx, r)
+	check(err)
+}
+
+func detach(lib *ipam.Client, pod block.Owner) {
+	_, err := lib.Detach(ctx, ipam.DetachRequest{Attachment: pod.Attachment()})
+	check(err)
+}
+
+func addPods(lib *ipam.Client) {
+	attach(lib, newRequest(newPod("web-0", 1), "node-a", "10.64.251.192", "fd00:64::3ef1"))
+	attach(lib, newRequest(newPod("web-1", 2), "node-a"))
+	detach(lib, newPod("web-1", 2)) // its addresses are cooling
+	attach(lib, newRequest(newPod("cache-0", 3), "node-a", "10.64.7.7"))
+	attach(lib, newRequest(newPod("borrower", 4), "node-b", "10.64.7.20"))
+}
+
+// addStickyPods leaves a running pod and a retained address for a StatefulSet, and the same for IPAMClaims.
+func addStickyPods(lib *ipam.Client) {
+	for i, keeper := range []block.Keeper{
+		block.NewKeeper(block.StatefulSetKind, "db"), block.NewKeeper(block.StatefulSetKind, "db"),
+		block.NewKeeper(block.ClaimKind, "camera"), block.NewKeeper(block.ClaimKind, "printer"),
+	} {
+		pod := newPod(fmt.Sprint(keeper.Name(), "-", i), 10+i)
+		pod.Keeper = keeper
+		if !keeper.IsClaim() {
+			pod.Retention = []block.Retention{block.ReleaseWhenScaled, block.RetainWhenScaled}[i]
+		}
+		r := newRequest(pod, "node-b")
+		r.Pools4, r.Sticky = []string{"pods-v4"}, &ipam.Sticky{}
+		attach(lib, r)
+		if i%2 == 1 {
+			detach(lib, pod)
+		}
+	}
+}
+
+// runningVM is a cluster with one VM, whose pods are all alive.
+type runningVM struct{ instance vmipam.Instance }
+
+func (k runningVM) Instance(context.Context, string, string) (vmipam.Instance, error) {
+	return k.instance, nil
+}
+
+func (runningVM) Fate(context.Context, block.Owner) (vmipam.Fate, error) { return vmipam.Alive, nil }
+
+func addVMs(lib *ipam.Client, vms *vmipam.Client) {
+	launch := func(vm string, pod block.Owner, node, migration string) {
+		cluster := runningVM{vmipam.Instance{Namespace: "shop", Name: vm, UID: "vmi-" + vm, VMUID: "vm-" + vm, Node: "node-b"}}
+		launcher := vmipam.Launcher{VMI: vm, VMIUID: "vmi-" + vm, MigrationUID: migration, Interfaces: []string{pod.IfName}}
+		_, err := vms.Attach(ctx, cluster, launcher, newRequest(pod, node))
+		check(err)
+	}
+	launch("runs", newPod("virt-launcher-runs-a", 20), "node-b", "")
+
+	stopped := newPod("virt-launcher-stopped-a", 21)
+	launch("stopped", stopped, "node-b", "")
+	detach(lib, stopped)
+
+	launch("migrates", newPod("virt-launcher-migrates-a", 22), "node-b", "")
+	launch("migrates", newPod("virt-launcher-migrates-b", 23), "node-c", "migration-1")
+
+	claimant := newPod("virt-launcher-claims-a", 24)
+	claimant.Keeper = block.NewKeeper(block.ClaimKind, "claims.pods")
+	launch("claims", claimant, "node-b", "")
+}
+
+func addServices(lib *ipam.Client) {
+	for addr, owner := range map[string]block.Owner{
+		"192.0.2.5": {Namespace: "shop", Service: "web", ServiceUID: "service-web"},
+		"192.0.2.6": {Namespace: "shop", SharingKey: "dns"},
+	} {
+		booking := ipam.Booking{Addr: netip.MustParseAddr(addr), Handle: ipam.ServiceHandle(owner), Type: block.LoadBalancer, Owner: owner, New: true}
+		check(errors.Join(lib.BookVirtual(ctx, "load-balancer", []ipam.Booking{booking})...))
+	}
+}
+
+func addTunnels(lib *ipam.Client) {
+	node := tunnel.Node{Name: "node-b", UID: "uid-node-b"}
+	for _, encap := range tunnel.Encaps() {
+		for t := range encap.Types().All {
+			r := ipam.AutoAssignRequest{
+				Num4: 1, Use: pool.UseTunnel, Host: pool.Node{Name: node.Name},
+				Type: t.AddressType(), Handle: ipam.TunnelHandle(t.AddressType(), node.Name), Owner: node.AddressOwner(t),
+			}
+			if t.Family == pool.V6 {
+				r.Num4, r.Num6 = 0, 1
+			}
+			_, err := lib.Assign(ctx, ipam.AssignRequest{AutoAssignRequest: r})
+			check(err)
+		}
+	}
+}
