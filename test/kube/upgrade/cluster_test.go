@@ -80,7 +80,7 @@ func (c *cluster) apply(ctx context.Context, manifest string) {
 }
 
 // install replaces the plugin and the network configuration, with the settings of the DaemonSet.
-// The released version does not know the last two, and ignores them.
+// The first release does not know the last two, and ignores them.
 func (c *cluster) install(ctx context.Context, n *lab.Node, v *version, env ...string) {
 	GinkgoHelper()
 	daemonSet := []string{"ALLOD_FAMILIES=IPv4,IPv6", "ALLOD_NODE_ADDRESSES=" + n.IPs[0].String(), "ALLOD_READY_FILE=" + n.ReadyFile()}
@@ -91,7 +91,7 @@ func (c *cluster) install(ctx context.Context, n *lab.Node, v *version, env ...s
 func (c *cluster) startAgent(ctx context.Context, n *lab.Node, v *version) {
 	GinkgoHelper()
 	n.Agent.Binary, n.Agent.Args = v.agent(), c.agentArgs[n]
-	if v == released {
+	if v.isFirstRelease() {
 		n.Agent.Args = without(n.Agent.Args, "--ready-file", "--cni-conf-dir")
 	}
 	Expect(n.Agent.Start()).To(Succeed())

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package upgrade tests the way from the released version to this one, and back.
+// Package upgrade tests the way from a released version to this one, and back.
 //
 // `make upgrade-test` runs the tests. `make test` does not, because they need the history of the
-// repository.
+// repository. RELEASED=COMMIT chooses the release.
 package upgrade

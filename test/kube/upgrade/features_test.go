@@ -17,7 +17,7 @@ import (
 	"github.com/allod/allod/test/kube/virt"
 )
 
-var _ = Describe("A cluster with records that only today's version writes, under load,", Ordered, func() {
+var _ = fromFirstRelease && Describe("A cluster with records that only today's version writes, under load,", Ordered, func() {
 	var (
 		c       *cluster
 		a, b    *lab.Node

@@ -10,7 +10,7 @@ import (
 	"github.com/allod/allod/test/kube/lab"
 )
 
-var _ = It("A pool with the gateway second stops the released version, which releases nothing in use and recovers", func(ctx SpecContext) {
+var _ = fromFirstRelease && It("A pool with the gateway second stops the released version, which releases nothing in use and recovers", func(ctx SpecContext) {
 	const unreadable = `"second" is neither an address nor`
 	c := newCluster(ctx, today)
 	n := c.Nodes[0]

@@ -25,6 +25,12 @@ type version struct {
 
 func (v *version) agent() string { return filepath.Join(v.Bin, "allod-agent") }
 
+// fromFirstRelease says that the released version is 791aff3. It has no ready file and no tunnel, and
+// gives addresses only to pods, so other specs apply to it than to later releases.
+var fromFirstRelease = filepath.Base(os.Getenv("ALLOD_RELEASED")) == "allod-791aff3"
+
+func (v *version) isFirstRelease() bool { return v == released && fromFirstRelease }
+
 // BeforeSuite finds the programs.
 var released, today = &version{name: "the released version"}, &version{name: "today's version"}
 

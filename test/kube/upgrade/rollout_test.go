@@ -85,7 +85,7 @@ func (c *cluster) replacePod(ctx context.Context, n *lab.Node, v *version) {
 	Expect(n.Agent.Stop()).To(Succeed())
 	c.load.awaitRound(ctx, n)
 	c.install(ctx, n, v)
-	if v == released || n.Open() { // in the first upgrade pods wait for the first start of today's agent
+	if v.isFirstRelease() || n.Open() { // in the first upgrade pods wait for the first start of today's agent
 		c.load.awaitRound(ctx, n)
 	}
 	c.startAgent(ctx, n, v)
@@ -93,7 +93,7 @@ func (c *cluster) replacePod(ctx context.Context, n *lab.Node, v *version) {
 }
 
 // replacePluginFirst installs beside the running agent. The network configuration has no readyFile,
-// which the released agent would never create.
+// which the agent of the first release would never create.
 func (c *cluster) replacePluginFirst(ctx context.Context, n *lab.Node, v *version) {
 	GinkgoHelper()
 	c.install(ctx, n, v, "ALLOD_READY_FILE=")
