@@ -34,23 +34,29 @@ func (a Allocation) lastingRoute(published []HostRoute, rival owner) (HostRoute,
 // can be outdated. TestRoutesFollowAVM has the model.
 func (p *planner) planDetours() {
 	for _, a := range p.node.Held {
-		if !a.isAlternate(p.node.Name) {
-			continue
+		if a.isAlternate(p.node.Name) {
+			p.alternates = append(p.alternates, a.Addr)
+			p.planDetour(a)
 		}
-		p.alternates = append(p.alternates, a.Addr)
-		dst := single(a.Addr)
-		if _, ok := p.hosts[dst]; !ok {
-			dst = a.Block
-		}
-		i := slices.IndexFunc(p.Routes, func(r Route) bool { return r.Dst == dst && r.Link != "" })
-		if i < 0 || a.Active.Node == "" {
-			continue
-		}
-		detour := p.Routes[i]
-		detour.Dst, detour.Detour = single(a.Addr), true
-		p.Routes = append(p.Routes, detour)
-		if rule := (RoutingRule{Family: pool.FamilyOf(a.Addr), Priority: DetourPriority}); !slices.Contains(p.RoutingRules, rule) {
-			p.RoutingRules = append(p.RoutingRules, rule)
-		}
+	}
+	for _, a := range p.node.Departing {
+		p.planDetour(a)
+	}
+}
+
+func (p *planner) planDetour(a Allocation) {
+	dst := single(a.Addr)
+	if _, ok := p.hosts[dst]; !ok {
+		dst = a.Block
+	}
+	i := slices.IndexFunc(p.Routes, func(r Route) bool { return r.Dst == dst && r.Link != "" })
+	if i < 0 || a.Active.Node == "" {
+		return
+	}
+	detour := p.Routes[i]
+	detour.Dst, detour.Detour = single(a.Addr), true
+	p.Routes = append(p.Routes, detour)
+	if rule := (RoutingRule{Family: pool.FamilyOf(a.Addr), Priority: DetourPriority}); !slices.Contains(p.RoutingRules, rule) {
+		p.RoutingRules = append(p.RoutingRules, rule)
 	}
 }

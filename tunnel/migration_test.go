@@ -3,6 +3,7 @@
 package tunnel_test
 
 import (
+	"net/netip"
 	"slices"
 	"testing"
 
@@ -59,6 +60,31 @@ func TestAddressOfAVM(t *testing.T) {
 			wantSame(t, "an ADD may answer", d.Covers(a.Addr, a.Block), true)
 		})
 	}
+}
+
+func TestDetourOutlastsTheDEL(t *testing.T) {
+	const vm = "10.64.1.9"
+	var departures tunnel.Departures
+	plan := func(hasPodRoute bool, held ...tunnel.Allocation) *tunnel.Desired {
+		in := newInput()
+		in.Held = append(in.Held, held...)
+		in.Departing = departures.Update(in.Node, func(netip.Addr) bool { return hasPodRoute })
+		return in.plan()
+	}
+	idle, active := tunneltest.VMAddress(vm, 7, "node-1", "node-0"), tunneltest.VMAddress(vm, 9, "node-0", "")
+	detour, none := []string{"route " + vm + "/32 via 192.0.2.12 in table 108108"}, []string{}
+
+	plan(true, idle)
+	wantSame(t, "after the IPAM plugin's DEL", texts(detours(plan(true).State)), detour)
+	wantSame(t, "in the next pass", texts(detours(plan(true).State)), detour)
+	wantSame(t, "a new ADD may answer on this plan", plan(true).Covers(idle.Addr, idle.Block), false)
+	wantSame(t, "after the veth's removal", texts(detours(plan(false).State)), none)
+	wantSame(t, "with the route of a later pod", texts(detours(plan(true).State)), none)
+
+	plan(true, idle)
+	plan(true)
+	wantSame(t, "when the VM starts on this node", texts(detours(plan(true, active).State)), none)
+	wantSame(t, "after the DEL of that active pod", texts(detours(plan(true).State)), none)
 }
 
 func TestDetourIsEncrypted(t *testing.T) {

@@ -37,6 +37,8 @@ type Node struct {
 	Broken Set
 	// Recent are the types that were in use a moment ago, see [History].
 	Recent Set
+	// Departing are former alternate allocations whose pod still has its route, see [Departures].
+	Departing []Allocation
 	Options
 }
 

@@ -24,6 +24,13 @@ func PodLink(a netip.Addr) (string, error) {
 	return link.Attrs().Name, nil
 }
 
+// HasPodRoute reports whether a main plugin such as ptp has routed an address to a pod of this node.
+// It reports false if the routes cannot be read.
+func (k *Kernel) HasPodRoute(a netip.Addr) bool {
+	link, err := k.podLink(a)
+	return err == nil && link != nil
+}
+
 // podLink returns nil if no pod of this node has a route for a.
 func (k *Kernel) podLink(a netip.Addr) (netlink.Link, error) {
 	want := netip.PrefixFrom(a, a.BitLen()).String()

@@ -72,6 +72,7 @@ type Network struct {
 	reconciler tunnel.Reconciler
 	history    tunnel.History
 	arrivals   tunnel.Arrivals
+	departures tunnel.Departures
 	host       tunnel.Host  // as of the last resync
 	flannel    flannel.Node // as of the last pass that saw the Node
 	mode       mode         // of the last pass

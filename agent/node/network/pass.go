@@ -84,6 +84,7 @@ func (n *Network) build(ctx context.Context, config datastore.Config, resync boo
 		node.Key, keyProblems = keepKey(n.agent.StateDir, node.Host.WireGuard.Key)
 	}
 
+	node.Departing = n.departures.Update(node, n.kernel.HasPodRoute)
 	plan := n.reconciler.Follow(c, node, func(want tunnel.State) tunnel.Outcome { return n.write(ctx, want, resync) })
 	announcing := n.announceGateways(ctx, node)
 	read, errVerify := n.addresses.verify(ctx, plan.Outranked)
@@ -106,7 +107,8 @@ func (n *Network) build(ctx context.Context, config datastore.Config, resync boo
 	if stored {
 		err = n.addresses.releaseSurplus(ctx, needs, node, n.reconciler.MayUse)
 	}
-	return &report{plan: plan, host: n.host, published: stored, unsettled: unsettled || announcing, err: errors.Join(errTake, errVerify, errGate, err)}
+	unsettled = unsettled || announcing || len(node.Departing) > 0
+	return &report{plan: plan, host: n.host, published: stored, unsettled: unsettled, err: errors.Join(errTake, errVerify, errGate, err)}
 }
 
 // announceGateways serves the guests that have arrived, and reports whether it needs another pass.

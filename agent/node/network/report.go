@@ -19,7 +19,7 @@ import (
 type report struct {
 	plan       *tunnel.Desired // the last one that was carried out; nil: the node has no network
 	host       tunnel.Host     // for which it was made
-	unsettled  bool            // see tunnel.History.Record and tunnel.Arrivals.Due
+	unsettled  bool            // see tunnel.History.Record, tunnel.Arrivals.Due and tunnel.Departures.Update
 	err        error           // why the pass has to be repeated
 	published  bool            // the plan's endpoint is stored
 	foreign    bool            // Flannel routes the node's pods

@@ -96,6 +96,17 @@ var _ = Describe("packets for a KubeVirt VM", Ordered, func() {
 		Expect(v.target.Delete(ctx)).To(Succeed())
 	})
 
+	It("keep their detour between the IPAM plugin's DEL and the removal of the idle pod's veth", func(ctx SpecContext) {
+		v := start(ctx, "cancelled", a)
+		v.addTarget(ctx, b)
+		Expect(v.migration.Fail(ctx)).To(Succeed())
+		// ptp does not find the renamed interface, so its DEL ends after the call of the IPAM plugin.
+		must(v.target.Run(ctx, "ip link set eth0 down; ip link set eth0 name idle; ip link set idle up"))
+		Expect(v.target.Del(ctx)).To(Succeed())
+		Consistently(ctx, v.source.answers).WithArguments(clients, fixture.Patience).WithTimeout(time.Second).Should(Succeed())
+		must(v.target.Run(ctx, "ip link delete idle"))
+	})
+
 	It("do not circle after an early DEL of the source", func(ctx SpecContext) {
 		v := start(ctx, "early", a)
 		migrate(ctx, v, b)
