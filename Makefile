@@ -44,6 +44,8 @@ FLANNEL_VER := $(call modver,test/tools/flannel/go.mod,$(FLANNEL_MOD))
 FLANNEL_CNI_VER := $(call modver,test/tools/flannelcni/go.mod,$(CNI_MOD))
 MULTUS_MOD := gopkg.in/k8snetworkplumbingwg/multus-cni.v4
 MULTUS_VER := $(call modver,test/tools/multus/go.mod,$(MULTUS_MOD))
+KUBEVIRT_MOD := kubevirt.io/kubevirt
+KUBEVIRT_VER := $(call modver,test/tools/kubevirt/go.mod,$(KUBEVIRT_MOD))
 HELM_MOD := helm.sh/helm/v4
 HELM_VER := $(call modver,test/tools/helm/go.mod,$(HELM_MOD))
 VULN_VER := $(call modver,test/tools/vulncheck/go.mod,golang.org/x/vuln)
@@ -60,6 +62,10 @@ export METALLB_BIN := $(TOOLS)/metallb-$(METALLB_VER)/bin
 export FLANNEL_BIN := $(TOOLS)/flannel-$(FLANNEL_VER)/bin
 # test/kube/kubelet makes an image of these programs, and runs Multus's own manifests.
 export MULTUS_BIN := $(TOOLS)/multus-$(MULTUS_VER)/bin
+# test/conformance/kubevirt starts KubeVirt's programs. virt-manifests is ours, so its text is part of its version.
+export VIRT_API := $(TOOLS)/kubevirt-$(KUBEVIRT_VER)/bin/virt-api
+export VIRT_CONTROLLER := $(TOOLS)/kubevirt-$(KUBEVIRT_VER)/bin/virt-controller
+export VIRT_MANIFESTS := $(TOOLS)/kubevirt-$(KUBEVIRT_VER)/bin/virt-manifests-$(firstword $(shell cksum test/tools/kubevirt/main.go))
 # Only test/kube/kubelet starts these. The other tests take Debian's containerd.
 export KUBELET := $(TOOLS)/kubernetes-$(KUBE_VER)/bin/kubelet
 export CONTAINERD_BIN := $(TOOLS)/containerd-$(CTRD_VER)/bin
@@ -361,6 +367,12 @@ release-test: ## `make release` twice gives the same bytes; the packages and pod
 	@apt-cache show podman >/dev/null 2>&1 || $(APT) update -q </dev/null
 	@$(TIER) -name release-test -timeout 60m -count=1 $(SELECT) ./test/release
 
+.PHONY: conformance-kubevirt
+conformance-kubevirt: build cni-plugins etcd kube-apiserver kubevirt ## KubeVirt's real virt-controller starts, restarts, migrates and deletes VMs; RUN=regexp selects (root)
+	$(need-cc)
+	$(need-net)
+	@$(TIER) -name kubevirt -timeout 30m -count=1 $(SELECT) ./test/conformance/kubevirt
+
 .PHONY: hammer
 hammer: build etcd kube-apiserver ## 300 nodes of 30 pods come and go beside two collectors, the leading one killed twice (root)
 	go test ./test/kube/collector -run '^TestHammer$$' -count=1 -v -timeout 0 -hammer.nodes=300 -hammer.pods=30
@@ -422,6 +434,9 @@ flannel: $(addprefix $(FLANNEL_BIN)/,flanneld flannel bridge kube-flannel.yml) #
 
 .PHONY: multus
 multus: $(addprefix $(MULTUS_BIN)/,multus multus-shim multus-daemon thin_entrypoint install_multus passthru-cni multus-daemonset.yml multus-daemonset-thick.yml) ## thin and thick Multus with their manifests, 2 min
+
+.PHONY: kubevirt
+kubevirt: $(VIRT_CONTROLLER) $(VIRT_API) $(VIRT_MANIFESTS) ## KubeVirt's virt-controller, virt-api and manifests, 4 min
 
 .PHONY: kubelet
 kubelet: $(KUBELET) ## the kubelet of the tests, 4 min of two cores
@@ -494,6 +509,12 @@ $(MULTUS_BIN)/%.yml:
 
 $(MULTUS_BIN)/%:
 	$(call build-once,-C test/tools/multus,$(MULTUS_MOD)/cmd/$*)
+
+$(VIRT_API) $(VIRT_CONTROLLER):
+	$(call build-once,-C test/tools/kubevirt,$(KUBEVIRT_MOD)/cmd/$(@F))
+
+$(VIRT_MANIFESTS):
+	$(call build-once,-C test/tools/kubevirt,.)
 
 flannel-dir = $$(cd test/tools/flannel && go mod download $(FLANNEL_MOD) && go list -m -f '{{.Dir}}' $(FLANNEL_MOD))
 
