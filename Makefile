@@ -354,10 +354,19 @@ kubelet-test: build release-native helm cni-plugins etcd kube-apiserver kubectl 
 	@$(TIER) -name kubelet -timeout 60m $(SELECT) ./test/kube/kubelet
 
 .PHONY: upgrade-test
-upgrade-test: build released cni-plugins etcd kube-apiserver kubectl ## from the released version to this one and back, under load; RUN=regexp selects (root)
+upgrade-test: build released cni-plugins etcd kube-apiserver kubectl ## from the released version to this one and back, under load; RELEASED=186699b starts from that one; RUN=regexp selects (root)
 	$(need-cc)
 	$(need-net)
 	@$(TIER) -name upgrade -timeout 60m -count=1 $(SELECT) ./test/kube/upgrade
+
+.PHONY: record-release
+record-release: build released cni-plugins etcd kube-apiserver kubectl helm ## write test/promises/testdata/COMMIT with the code of RELEASED=COMMIT (root)
+	$(need-net)
+	@[ "$(origin RELEASED)" = "command line" ] || { echo "no release is named: run 'make record-release RELEASED=COMMIT'" >&2; exit 1; }
+	$(MAKE) --no-print-directory -C $(ALLOD_RELEASED) release-native
+	CGO_ENABLED=0 go test -trimpath -count=1 ./test/kube/upgrade -ginkgo.focus='Every kind of owner' -ginkgo.fail-on-empty -record $(RELEASED)
+	CGO_ENABLED=0 go test -trimpath -count=1 ./test/promises -run '^TestRecord$$' -record $(RELEASED)
+	CGO_ENABLED=0 go test -C $(RELEASE_DIR) -trimpath -count=1 ./chart -run '^TestReleasedValues$$' -record $(RELEASED)
 
 .PHONY: release-test
 release-test: ## `make release` twice gives the same bytes; the packages and podman on a host without systemctl; RUN=regexp selects (root)

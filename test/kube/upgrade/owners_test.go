@@ -32,7 +32,8 @@ var _ = !fromFirstRelease && It("Every kind of owner keeps the addresses that th
 	c.turnNetworkOn(ctx)
 
 	By("giving addresses to every kind of owner")
-	c.startSticky(ctx, a, 0)
+	Expect(c.end(ctx, c.startSticky(ctx, a, 0))).To(Succeed())
+	c.startSticky(ctx, b, 0) // its addresses lie in blocks of another node, so it needs host routes
 	retained := c.startSticky(ctx, a, 1)
 	Expect(c.end(ctx, retained)).To(Succeed())
 	c.startClaimant(ctx, a, "runs", "camera")
@@ -57,6 +58,7 @@ spec: {type: LoadBalancer, loadBalancerClass: ipam.allod.io/loadbalancer, ports:
 		services[name] = c.serviceAddress(ctx, name)
 		c.keep(block.LoadBalancer, services[name])
 	}
+	Eventually(ctx, b.Endpoint).Should(HaveField("Spec.HostRoutes", Not(BeEmpty())))
 	c.judge(ctx)
 	if *record != "" {
 		c.load.paused(func() { c.saveResources(ctx, recorded.Release{Commit: *record}.Path(today.Root, "resources.yaml")) })

@@ -3,16 +3,16 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: BlockAffinity
   metadata:
-    creationTimestamp: "2026-12-26T12:17:05Z"
+    creationTimestamp: "2026-12-26T12:28:12Z"
     generation: 2
     labels:
       ipam.allod.io/owner: pwtomr3dij34vo6uqgt2i7mcfekasc7h7ir5aiqh3dd3s75ly3yq
       ipam.allod.io/pool: services
     name: load-balancer-10-70-0-0-28-gipeunwdpqurukrft6guc6n263ndgjl2qycncrqtoe37pk43fgyq
-    resourceVersion: "796"
-    uid: 9d2df3fa-1f8f-4e0a-a582-b930cdce7908
+    resourceVersion: "823"
+    uid: 80aa83f9-21b9-4646-9980-edb968cf1802
   spec:
-    blockSequence: "1798287425573979665"
+    blockSequence: "1798288092201570680"
     cidr: 10.70.0.0/28
     name: load-balancer
     pool: services
@@ -21,16 +21,16 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: BlockAffinity
   metadata:
-    creationTimestamp: "2026-12-26T12:16:36Z"
+    creationTimestamp: "2026-12-26T12:27:58Z"
     generation: 2
     labels:
       ipam.allod.io/owner: yac4jcjcskaylepwn6yab4n4bhbx67zi5ndv6ly3kbkb7afofpxq
       ipam.allod.io/pool: default-v4
     name: node-a.10-64-159-120-29
-    resourceVersion: "328"
-    uid: ec3ae8c9-4ac5-4263-ba6b-3aa1a0fe5050
+    resourceVersion: "322"
+    uid: b1f95b68-8d54-42b2-a333-e390b3d5c058
   spec:
-    blockSequence: "1798287396538116214"
+    blockSequence: "1798288078213765849"
     cidr: 10.64.159.120/29
     name: node-a
     pool: default-v4
@@ -39,16 +39,16 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: BlockAffinity
   metadata:
-    creationTimestamp: "2026-12-26T12:16:52Z"
+    creationTimestamp: "2026-12-26T12:28:05Z"
     generation: 2
     labels:
       ipam.allod.io/owner: yac4jcjcskaylepwn6yab4n4bhbx67zi5ndv6ly3kbkb7afofpxq
       ipam.allod.io/pool: default-v4
     name: node-a.10-64-159-128-29
-    resourceVersion: "533"
-    uid: d7434ef3-821c-4c29-8a2e-f6f161bb4be6
+    resourceVersion: "527"
+    uid: 942584b5-d806-4338-976f-a974d08734fc
   spec:
-    blockSequence: "1798287412554322965"
+    blockSequence: "1798288085425914822"
     cidr: 10.64.159.128/29
     name: node-a
     pool: default-v4
@@ -57,16 +57,34 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: BlockAffinity
   metadata:
-    creationTimestamp: "2026-12-26T12:16:36Z"
+    creationTimestamp: "2026-12-26T12:28:01Z"
+    generation: 2
+    labels:
+      ipam.allod.io/owner: yac4jcjcskaylepwn6yab4n4bhbx67zi5ndv6ly3kbkb7afofpxq
+      ipam.allod.io/pool: scarce
+    name: node-a.10-65-0-0-27
+    resourceVersion: "377"
+    uid: 62faf886-9fb3-4d05-8ed3-e3d2cf1a64af
+  spec:
+    blockSequence: "1798288081087017477"
+    cidr: 10.65.0.0/27
+    name: node-a
+    pool: scarce
+    state: confirmed
+    type: host
+- apiVersion: ipam.allod.io/v1alpha1
+  kind: BlockAffinity
+  metadata:
+    creationTimestamp: "2026-12-26T12:27:58Z"
     generation: 2
     labels:
       ipam.allod.io/owner: yac4jcjcskaylepwn6yab4n4bhbx67zi5ndv6ly3kbkb7afofpxq
       ipam.allod.io/pool: default-v6
     name: node-a.fd00-64--9f78-125
-    resourceVersion: "332"
-    uid: e69316f7-e395-4680-ae76-b6d0100c10cf
+    resourceVersion: "326"
+    uid: 7f33edde-e30c-4fc4-a0f8-1b29026fb26e
   spec:
-    blockSequence: "1798287396726374848"
+    blockSequence: "1798288078329601522"
     cidr: fd00:64::9f78/125
     name: node-a
     pool: default-v6
@@ -75,16 +93,16 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: BlockAffinity
   metadata:
-    creationTimestamp: "2026-12-26T12:16:50Z"
+    creationTimestamp: "2026-12-26T12:28:04Z"
     generation: 2
     labels:
       ipam.allod.io/owner: yac4jcjcskaylepwn6yab4n4bhbx67zi5ndv6ly3kbkb7afofpxq
       ipam.allod.io/pool: default-v6
     name: node-a.fd00-64--9f80-125
-    resourceVersion: "492"
-    uid: 89ccac6c-9a03-41e1-a123-21aa01d650b3
+    resourceVersion: "483"
+    uid: c048098c-de70-413d-b786-cd448b4db689
   spec:
-    blockSequence: "1798287411036066978"
+    blockSequence: "1798288084412959742"
     cidr: fd00:64::9f80/125
     name: node-a
     pool: default-v6
@@ -93,16 +111,16 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: BlockAffinity
   metadata:
-    creationTimestamp: "2026-12-26T12:16:40Z"
+    creationTimestamp: "2026-12-26T12:27:59Z"
     generation: 2
     labels:
       ipam.allod.io/owner: zf3fn7bowjj42kgm7qk5hachu4xoobirhwtrthgasyt4tye2rava
       ipam.allod.io/pool: default-v4
     name: node-b.10-64-30-128-29
-    resourceVersion: "342"
-    uid: d249e8d1-7ee6-444a-980f-c65fe4a929ff
+    resourceVersion: "334"
+    uid: 697d9f1c-e1ec-45ea-b574-1082e071dd49
   spec:
-    blockSequence: "1798287400112659617"
+    blockSequence: "1798288079157319641"
     cidr: 10.64.30.128/29
     name: node-b
     pool: default-v4
@@ -111,16 +129,16 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: BlockAffinity
   metadata:
-    creationTimestamp: "2026-12-26T12:16:57Z"
+    creationTimestamp: "2026-12-26T12:28:09Z"
     generation: 2
     labels:
       ipam.allod.io/owner: zf3fn7bowjj42kgm7qk5hachu4xoobirhwtrthgasyt4tye2rava
       ipam.allod.io/pool: default-v4
     name: node-b.10-64-30-136-29
-    resourceVersion: "664"
-    uid: 99ad4ab5-c6c7-4ae8-b715-ce4b2b98d9c5
+    resourceVersion: "691"
+    uid: c97fd8fb-45da-4231-9539-98e017aede3f
   spec:
-    blockSequence: "1798287418189229325"
+    blockSequence: "1798288089400275112"
     cidr: 10.64.30.136/29
     name: node-b
     pool: default-v4
@@ -129,34 +147,16 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: BlockAffinity
   metadata:
-    creationTimestamp: "2026-12-26T12:16:44Z"
-    generation: 2
-    labels:
-      ipam.allod.io/owner: zf3fn7bowjj42kgm7qk5hachu4xoobirhwtrthgasyt4tye2rava
-      ipam.allod.io/pool: scarce
-    name: node-b.10-65-0-0-27
-    resourceVersion: "386"
-    uid: 1305f1a1-9697-4b03-bdf4-4e96ee0eabaf
-  spec:
-    blockSequence: "1798287404120674828"
-    cidr: 10.65.0.0/27
-    name: node-b
-    pool: scarce
-    state: confirmed
-    type: host
-- apiVersion: ipam.allod.io/v1alpha1
-  kind: BlockAffinity
-  metadata:
-    creationTimestamp: "2026-12-26T12:16:40Z"
+    creationTimestamp: "2026-12-26T12:27:59Z"
     generation: 2
     labels:
       ipam.allod.io/owner: zf3fn7bowjj42kgm7qk5hachu4xoobirhwtrthgasyt4tye2rava
       ipam.allod.io/pool: default-v6
     name: node-b.fd00-64--1e80-125
-    resourceVersion: "346"
-    uid: 67c9f26b-5f16-46d8-9c7e-f99f894082d7
+    resourceVersion: "338"
+    uid: b037cb5b-f9f7-465b-8db9-aeb800d32034
   spec:
-    blockSequence: "1798287400284780323"
+    blockSequence: "1798288079293222746"
     cidr: fd00:64::1e80/125
     name: node-b
     pool: default-v6
@@ -165,16 +165,16 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: BlockAffinity
   metadata:
-    creationTimestamp: "2026-12-26T12:16:51Z"
+    creationTimestamp: "2026-12-26T12:28:04Z"
     generation: 2
     labels:
       ipam.allod.io/owner: zf3fn7bowjj42kgm7qk5hachu4xoobirhwtrthgasyt4tye2rava
       ipam.allod.io/pool: default-v6
     name: node-b.fd00-64--1e88-125
-    resourceVersion: "504"
-    uid: ff91ede0-1fb7-4a2a-b120-44a9a50e1137
+    resourceVersion: "499"
+    uid: 17704a29-f7b9-43c8-be45-23dab42cb715
   spec:
-    blockSequence: "1798287411325236078"
+    blockSequence: "1798288084764864891"
     cidr: fd00:64::1e88/125
     name: node-b
     pool: default-v6
@@ -183,16 +183,16 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: BlockAffinity
   metadata:
-    creationTimestamp: "2026-12-26T12:16:42Z"
+    creationTimestamp: "2026-12-26T12:28:00Z"
     generation: 2
     labels:
       ipam.allod.io/owner: zts7kdvjfk3c5yrlqkiifrpb673aqli4rmu32tr3intjshzwhd7a
       ipam.allod.io/pool: default-v4
     name: node-c.10-64-216-112-29
-    resourceVersion: "354"
-    uid: dc40f0e9-9fc5-4951-a1d2-c4d2dfb93cb8
+    resourceVersion: "345"
+    uid: 28d54e7a-907e-4fc8-a412-7cad99075b04
   spec:
-    blockSequence: "1798287402326881216"
+    blockSequence: "1798288080153286244"
     cidr: 10.64.216.112/29
     name: node-c
     pool: default-v4
@@ -201,16 +201,34 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: BlockAffinity
   metadata:
-    creationTimestamp: "2026-12-26T12:16:42Z"
+    creationTimestamp: "2026-12-26T12:28:11Z"
+    generation: 2
+    labels:
+      ipam.allod.io/owner: zts7kdvjfk3c5yrlqkiifrpb673aqli4rmu32tr3intjshzwhd7a
+      ipam.allod.io/pool: default-v4
+    name: node-c.10-64-216-120-29
+    resourceVersion: "784"
+    uid: 72d422fb-91ed-4e9d-b3be-4a95a6f17512
+  spec:
+    blockSequence: "1798288091396091220"
+    cidr: 10.64.216.120/29
+    name: node-c
+    pool: default-v4
+    state: confirmed
+    type: host
+- apiVersion: ipam.allod.io/v1alpha1
+  kind: BlockAffinity
+  metadata:
+    creationTimestamp: "2026-12-26T12:28:00Z"
     generation: 2
     labels:
       ipam.allod.io/owner: zts7kdvjfk3c5yrlqkiifrpb673aqli4rmu32tr3intjshzwhd7a
       ipam.allod.io/pool: default-v6
     name: node-c.fd00-64--d870-125
-    resourceVersion: "358"
-    uid: f5e0d4d5-3a6a-4e72-aaf4-6a38cb2d1e1a
+    resourceVersion: "349"
+    uid: 4522e8b0-a752-46e0-851d-b71d299183a7
   spec:
-    blockSequence: "1798287402477267539"
+    blockSequence: "1798288080209569980"
     cidr: fd00:64::d870/125
     name: node-c
     pool: default-v6
@@ -219,16 +237,16 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: BlockAffinity
   metadata:
-    creationTimestamp: "2026-12-26T12:16:51Z"
+    creationTimestamp: "2026-12-26T12:28:04Z"
     generation: 2
     labels:
       ipam.allod.io/owner: zts7kdvjfk3c5yrlqkiifrpb673aqli4rmu32tr3intjshzwhd7a
       ipam.allod.io/pool: default-v6
     name: node-c.fd00-64--d878-125
-    resourceVersion: "498"
-    uid: 02109749-2367-4f0e-a08f-73ad5f72b8c8
+    resourceVersion: "468"
+    uid: 43f72ee4-4d34-41a8-b64b-982764fe76ca
   spec:
-    blockSequence: "1798287411180404134"
+    blockSequence: "1798288084070973174"
     cidr: fd00:64::d878/125
     name: node-c
     pool: default-v6
@@ -237,212 +255,240 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPAMBlock
   metadata:
-    creationTimestamp: "2026-12-26T12:16:36Z"
-    generation: 20
-    labels:
-      ipam.allod.io/empty: "false"
-      ipam.allod.io/pool: default-v4
-      ipam.allod.io/space: free
-      node.ipam.allod.io/mzlq74c2eb2aimee2swksqut54dhkmg55fh7j2jlrwcfsjj6w54q: ""
-      pod.ipam.allod.io/oihukwhxgv7pgz4wafvact23kmovhp54qcqtzjr7wkaibx2e26wa: ""
-    name: 10-64-159-120-29
-    resourceVersion: "873"
-    uid: fa56e4d2-03a3-4340-be53-2aaab218e1d8
-  spec:
-    affinity: host:node-a
-    cidr: 10.64.159.120/29
-    claimedAt: "2026-12-26T12:16:36.538113293Z"
-    format: 1
-    queue: "7"
-    sequence: 1798287435043876796
-    slots:
-    - 0 allocated k8s-pod-network.steady-node-a-1 1798287396629342142 type=workload
-      since=2026-12-26T12:16:36Z net=k8s-pod-network pod=default/steady-node-a uid=45f868e4-e1aa-4dee-b729-29c6c854c0d1
-      cid=steady-node-a-1 if=eth0 node=node-a
-    - 1 allocated claim/default/camera 1798287414797081385 type=sticky since=2026-12-26T12:16:54Z
-      net=k8s-pod-network pod=default/runs uid=1ca62f26-d327-4514-92de-7595063451a0
-      cid=runs-39 if=eth0 node=node-a keeper=IPAMClaim.k8s.cni.cncf.io/camera
-    - 2 allocated k8s-pod-network.load-node-a-11-44 1798287416606780038 type=workload
-      since=2026-12-26T12:16:56Z net=k8s-pod-network pod=default/load-node-a-11 uid=d4974382-78d7-4dc8-8891-aa206a61db8b
-      cid=load-node-a-11-44 if=eth0 node=node-a
-    - 3 allocated k8s-pod-network.load-node-a-13-51 1798287420876748916 type=workload
-      since=2026-12-26T12:17:00Z net=k8s-pod-network pod=default/load-node-a-13 uid=b36738bc-cca0-4dcb-91d6-9de7c5f1eed8
-      cid=load-node-a-13-51 if=eth0 node=node-a
-    - 4 allocated vxlan-tunnel-addr-node-a 1798287409708975987 type=vxlanTunnelAddress
-      since=2026-12-26T12:16:49Z if=allod-vxlan node=node-a nodeuid=442f8c09-af0c-4229-8117-e2f0281a4e00
-    - 5 allocated k8s-pod-network.load-node-a-14-56 1798287422995627783 type=workload
-      since=2026-12-26T12:17:02Z net=k8s-pod-network pod=default/load-node-a-14 uid=a89a7e5d-3008-415b-80b1-e29ad1bd96bd
-      cid=load-node-a-14-56 if=eth0 node=node-a
-    - 6 allocated k8s-pod-network.load-node-a-17-67 1798287435043876796 type=workload
-      since=2026-12-26T12:17:15Z net=k8s-pod-network pod=default/load-node-a-17 uid=e3b992ce-83b6-4db8-81c4-fa99d0064cbc
-      cid=load-node-a-17-67 if=eth0 node=node-a
-- apiVersion: ipam.allod.io/v1alpha1
-  kind: IPAMBlock
-  metadata:
-    creationTimestamp: "2026-12-26T12:16:52Z"
-    generation: 10
-    labels:
-      ipam.allod.io/empty: "false"
-      ipam.allod.io/pool: default-v4
-      ipam.allod.io/space: free
-      node.ipam.allod.io/mzlq74c2eb2aimee2swksqut54dhkmg55fh7j2jlrwcfsjj6w54q: ""
-      pod.ipam.allod.io/vv76lw7c3s3zieddj2xmn6n2k4dknypchnn7gcg4djyxs4mzjvva: ""
-      pod.ipam.allod.io/xcfs7zypaxxfdv6pvokxalnn35wnkrjff4b2qijg73lg7sgdbo4a: ""
-      pod.ipam.allod.io/yfcc2fenwngdgaor7ujirvotdcpprjctykon2yc6xbomzdqjywaq: ""
-    name: 10-64-159-128-29
-    resourceVersion: "844"
-    uid: 2c510bab-8b36-468c-8fc2-e40227c0e285
-  spec:
-    affinity: host:node-a
-    cidr: 10.64.159.128/29
-    claimedAt: "2026-12-26T12:16:52.554320959Z"
-    format: 1
-    queue: 6,7,4
-    sequence: 1798287432033897867
-    slots:
-    - 0 allocated default.db-0 1798287412672057263 type=sticky since=2026-12-26T12:16:52Z
-      net=k8s-pod-network pod=default/db-0 uid=f50a43e1-3f1a-48f2-83b5-cc833f4327e9
-      cid=db-0-33 if=eth0 node=node-a keeper=StatefulSet.apps/db retention=Retain
-    - 1 allocated default.db-1 1798287414058242046 type=sticky since=2026-12-26T12:16:53Z
-      net=k8s-pod-network pod=default/db-1 uid=d63f7ae5-594e-4fe0-8a55-7cafb50db28d
-      if=eth0 keeper=StatefulSet.apps/db retention=Retain
-    - 2 allocated k8s-pod-network.load-node-a-10-40 1798287415117056072 type=workload
-      since=2026-12-26T12:16:55Z net=k8s-pod-network pod=default/load-node-a-10 uid=008d7b6e-c8fa-44c3-a20c-e2818929e2ad
-      cid=load-node-a-10-40 if=eth0 node=node-a
-    - 3 allocated claim/default/printer 1798287416541685175 type=sticky since=2026-12-26T12:16:55Z
-      net=k8s-pod-network pod=default/ends uid=fde57254-822b-47fe-a3e6-15de57ab7541
-      if=eth0 keeper=IPAMClaim.k8s.cni.cncf.io/printer
-    - 5 allocated k8s-pod-network.load-node-a-16-64 1798287432033897867 type=workload
-      since=2026-12-26T12:17:12Z net=k8s-pod-network pod=default/load-node-a-16 uid=6a35783b-dab4-4f41-911a-a4d0c26aef90
-      cid=load-node-a-16-64 if=eth0 node=node-a
-- apiVersion: ipam.allod.io/v1alpha1
-  kind: IPAMBlock
-  metadata:
-    creationTimestamp: "2026-12-26T12:16:42Z"
+    creationTimestamp: "2026-12-26T12:27:58Z"
     generation: 23
     labels:
       ipam.allod.io/empty: "false"
       ipam.allod.io/pool: default-v4
-      ipam.allod.io/space: full
-      node.ipam.allod.io/bewnlyu5xfshqgwhkiebiyt3bzlbl643atknf2gob3wyxxex2mma: ""
-    name: 10-64-216-112-29
-    resourceVersion: "872"
-    uid: 3e264b9b-fb16-447c-9fdf-0adaeaf07487
-  spec:
-    affinity: host:node-c
-    cidr: 10.64.216.112/29
-    claimedAt: "2026-12-26T12:16:42.326878007Z"
-    format: 1
-    queue: ""
-    sequence: 1798287434938806533
-    slots:
-    - 0 allocated k8s-pod-network.steady-node-c-3 1798287402401219098 type=workload
-      since=2026-12-26T12:16:42Z net=k8s-pod-network pod=default/steady-node-c uid=bd8f3557-77bd-4cd8-8fc5-c1b2f763b442
-      cid=steady-node-c-3 if=eth0 node=node-c
-    - 1 allocated k8s-pod-network.load-node-c-10-42 1798287415534249163 type=workload
-      since=2026-12-26T12:16:55Z net=k8s-pod-network pod=default/load-node-c-10 uid=4f00f47d-8ab8-42ca-b517-406b7eeb68db
-      cid=load-node-c-10-42 if=eth0 node=node-c
-    - 2 allocated k8s-pod-network.load-node-c-11-46 1798287416865688432 type=workload
-      since=2026-12-26T12:16:56Z net=k8s-pod-network pod=default/load-node-c-11 uid=038c4824-bbd6-4403-af48-ff8ce440761e
-      cid=load-node-c-11-46 if=eth0 node=node-c
-    - 3 allocated k8s-pod-network.load-node-c-17-66 1798287434938806533 type=workload
-      since=2026-12-26T12:17:14Z net=k8s-pod-network pod=default/load-node-c-17 uid=fb9a3911-8322-48ec-89c3-e7437eabb196
-      cid=load-node-c-17-66 if=eth0 node=node-c
-    - 4 allocated k8s-pod-network.load-node-c-13-53 1798287421312279757 type=workload
-      since=2026-12-26T12:17:01Z net=k8s-pod-network pod=default/load-node-c-13 uid=a8ff8aa6-2aaf-4d84-b39a-9946bb5d6d42
-      cid=load-node-c-13-53 if=eth0 node=node-c
-    - 5 allocated vxlan-tunnel-addr-node-c 1798287409636048930 type=vxlanTunnelAddress
-      since=2026-12-26T12:16:49Z if=allod-vxlan node=node-c nodeuid=0f45ffc6-6d2e-4d20-abd3-a9a77c352619
-    - 6 allocated k8s-pod-network.load-node-c-14-57 1798287423281765228 type=workload
-      since=2026-12-26T12:17:03Z net=k8s-pod-network pod=default/load-node-c-14 uid=da9e41d2-870a-4d98-a614-dc7c4e79e75c
-      cid=load-node-c-14-57 if=eth0 node=node-c
-    - 7 allocated k8s-pod-network.load-node-c-16-62 1798287431962585512 type=workload
-      since=2026-12-26T12:17:11Z net=k8s-pod-network pod=default/load-node-c-16 uid=38a5180b-07cb-48e6-9238-6ca1eb2e9886
-      cid=load-node-c-16-62 if=eth0 node=node-c
-- apiVersion: ipam.allod.io/v1alpha1
-  kind: IPAMBlock
-  metadata:
-    creationTimestamp: "2026-12-26T12:16:40Z"
-    generation: 22
-    labels:
-      ipam.allod.io/empty: "false"
-      ipam.allod.io/pool: default-v4
-      ipam.allod.io/space: cooling
+      ipam.allod.io/space: free
       node.ipam.allod.io/mzlq74c2eb2aimee2swksqut54dhkmg55fh7j2jlrwcfsjj6w54q: ""
-      node.ipam.allod.io/spxtprqvoe4cekzbuqv6kimd2cgxltkp5ve4ds52k4nqnju6hgsa: ""
-    name: 10-64-30-128-29
-    resourceVersion: "879"
-    uid: 3e3f232a-8163-4aa9-909f-b7bfd8a12898
+    name: 10-64-159-120-29
+    resourceVersion: "910"
+    uid: ebcd5faf-85d3-429a-8d71-25c6b96ac1b6
   spec:
-    affinity: host:node-b
-    cidr: 10.64.30.128/29
-    claimedAt: "2026-12-26T12:16:40.112657055Z"
+    affinity: host:node-a
+    cidr: 10.64.159.120/29
+    claimedAt: "2026-12-26T12:27:58.213763529Z"
     format: 1
-    queue: ""
-    sequence: 1798287424016026049
+    queue: "1"
+    sequence: 1798288097404773286
     slots:
-    - 0 allocated k8s-pod-network.steady-node-b-2 1798287400221214344 type=workload
-      since=2026-12-26T12:16:40Z net=k8s-pod-network pod=default/steady-node-b uid=fe25f800-2bc1-46fb-b0ea-1d5fee46f4ff
-      cid=steady-node-b-2 if=eth0 node=node-b
-    - 1 allocated k8s-pod-network.load-node-b-10-41 1798287415338930683 type=workload
-      since=2026-12-26T12:16:55Z net=k8s-pod-network pod=default/load-node-b-10 uid=21ba2d05-82ed-4d7c-9aae-04724c0698bc
-      cid=load-node-b-10-41 if=eth0 node=node-b
-    - 2 allocated k8s-pod-network.load-node-b-11-45 1798287416847247813 type=workload
-      since=2026-12-26T12:16:56Z net=k8s-pod-network pod=default/load-node-b-11 uid=231e0fec-0f6e-4ae9-8c12-3480253a4b57
-      cid=load-node-b-11-45 if=eth0 node=node-b
-    - 3 cooling - 1798287412450670787 type=workload released=2026-12-26T12:17:15.600695417Z
-      last=k8s-pod-network.load-node-b-8-34 net=k8s-pod-network pod=default/load-node-b-8
-      uid=5c6ada71-e0da-49c8-b0ba-ee4dc7b43950 cid=load-node-b-8-34 if=eth0 node=node-b
-    - 4 allocated vxlan-tunnel-addr-node-b 1798287409665858231 type=vxlanTunnelAddress
-      since=2026-12-26T12:16:49Z if=allod-vxlan node=node-b nodeuid=b9fa2027-5ee6-4984-b1b4-4e2a74828e2c
-    - 5 allocated k8s-pod-network.default-migrating 1798287423572450468 type=vm since=2026-12-26T12:17:01Z
-      net=k8s-pod-network pod=default/virt-launcher-migrating-bsndm uid=d6206759-7cd6-4f2a-b545-a75f039f9408
-      cid=virt-launcher-migrating-bsndm-52 if=eth0 node=node-b vm=migrating vmi=e97e9448-bcae-4206-8a6e-318e3bb97ff5
-      vmuid=2dac86a4-f1df-4a54-b80c-1f8cb9c664ad alt-net=k8s-pod-network alt-pod=default/virt-launcher-migrating-qmnst
-      alt-uid=8b8a716c-ec8c-4ea9-b1f8-bbdc377a400c alt-cid=virt-launcher-migrating-qmnst-55
-      alt-if=eth0 alt-node=node-a alt-vm=migrating alt-vmi=e97e9448-bcae-4206-8a6e-318e3bb97ff5
-      alt-vmuid=2dac86a4-f1df-4a54-b80c-1f8cb9c664ad alt-migration=fe9a322b-a65c-4e6d-98da-89823bd7e01a
-    - 6 allocated k8s-pod-network.load-node-b-14-58 1798287424016026049 type=workload
-      since=2026-12-26T12:17:04Z net=k8s-pod-network pod=default/load-node-b-14 uid=efb6fd50-9ac8-47e4-94af-35222a1d543f
-      cid=load-node-b-14-58 if=eth0 node=node-b
-    - 7 allocated k8s-pod-network.load-node-b-7-30 1798287411814117964 type=workload
-      since=2026-12-26T12:16:51Z net=k8s-pod-network pod=default/load-node-b-7 uid=fd97d4ec-d0f7-4c47-bafc-80122ccee6c7
-      cid=load-node-b-7-30 if=eth0 node=node-b
+    - 0 allocated k8s-pod-network.steady-node-a-1 1798288078272315487 type=workload
+      since=2026-12-26T12:27:58Z net=k8s-pod-network pod=default/steady-node-a uid=95bf098c-a3de-4887-89ea-e694be756577
+      cid=steady-node-a-1 if=eth0 node=node-a
+    - 2 cooling - 1798288087695667722 type=workload released=2026-12-26T12:28:17.684208275Z
+      last=k8s-pod-network.load-node-a-11-43 net=k8s-pod-network pod=default/load-node-a-11
+      uid=082e00f4-5a2f-434d-86c5-7234c06768bb cid=load-node-a-11-43 if=eth0 node=node-a
+    - 3 allocated vxlan-tunnel-addr-node-a 1798288083519135922 type=vxlanTunnelAddress
+      since=2026-12-26T12:28:03Z if=allod-vxlan node=node-a nodeuid=ed8ff8a9-977a-4494-ae28-ec7b3075dd05
+    - 4 allocated k8s-pod-network.load-node-a-13-52 1798288089406612975 type=workload
+      since=2026-12-26T12:28:09Z net=k8s-pod-network pod=default/load-node-a-13 uid=20a73b6c-c82a-42e7-8323-4e1de3fcb78c
+      cid=load-node-a-13-52 if=eth0 node=node-a
+    - 5 allocated k8s-pod-network.load-node-a-14-55 1798288090280791408 type=workload
+      since=2026-12-26T12:28:10Z net=k8s-pod-network pod=default/load-node-a-14 uid=b9d46cca-bb7c-4bdb-bda9-3d1aebdfc97d
+      cid=load-node-a-14-55 if=eth0 node=node-a
+    - 6 allocated k8s-pod-network.load-node-a-19-70 1798288097404773286 type=workload
+      since=2026-12-26T12:28:17Z net=k8s-pod-network pod=default/load-node-a-19 uid=a5cf4536-b369-461d-885c-ad9bfe79cdfb
+      cid=load-node-a-19-70 if=eth0 node=node-a
+    - 7 allocated k8s-pod-network.load-node-a-17-65 1798288092511056121 type=workload
+      since=2026-12-26T12:28:12Z net=k8s-pod-network pod=default/load-node-a-17 uid=74f15568-0697-41d4-a579-aa8931ce5270
+      cid=load-node-a-17-65 if=eth0 node=node-a
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPAMBlock
   metadata:
-    creationTimestamp: "2026-12-26T12:16:58Z"
-    generation: 6
+    creationTimestamp: "2026-12-26T12:28:05Z"
+    generation: 12
     labels:
       ipam.allod.io/empty: "false"
       ipam.allod.io/pool: default-v4
       ipam.allod.io/space: free
+      node.ipam.allod.io/mzlq74c2eb2aimee2swksqut54dhkmg55fh7j2jlrwcfsjj6w54q: ""
       node.ipam.allod.io/spxtprqvoe4cekzbuqv6kimd2cgxltkp5ve4ds52k4nqnju6hgsa: ""
-    name: 10-64-30-136-29
-    resourceVersion: "862"
-    uid: 82127737-3e43-4a37-9551-22f5d1ddef2c
+      pod.ipam.allod.io/oihukwhxgv7pgz4wafvact23kmovhp54qcqtzjr7wkaibx2e26wa: ""
+      pod.ipam.allod.io/vv76lw7c3s3zieddj2xmn6n2k4dknypchnn7gcg4djyxs4mzjvva: ""
+      pod.ipam.allod.io/xcfs7zypaxxfdv6pvokxalnn35wnkrjff4b2qijg73lg7sgdbo4a: ""
+      pod.ipam.allod.io/yfcc2fenwngdgaor7ujirvotdcpprjctykon2yc6xbomzdqjywaq: ""
+    name: 10-64-159-128-29
+    resourceVersion: "872"
+    uid: d7094799-b9e4-4a8b-9f75-20e3b0fb5a2d
   spec:
-    affinity: host:node-b
-    cidr: 10.64.30.136/29
-    claimedAt: "2026-12-26T12:16:58.189225767Z"
+    affinity: host:node-a
+    cidr: 10.64.159.128/29
+    claimedAt: "2026-12-26T12:28:05.425912628Z"
     format: 1
-    queue: 3-7
-    sequence: 1798287434110476726
+    queue: 6,7
+    sequence: 1798288093276052093
     slots:
-    - 0 allocated k8s-pod-network.default-stopped 1798287419932679826 type=vm since=2026-12-26T12:16:58Z
-      net=k8s-pod-network pod=default/ if=eth0 vm=stopped vmi=ad8a9080-0749-42aa-8cbb-33a93c75d617
-      vmuid=2354ae40-934b-40d0-98e6-ab14eca73af1
-    - 1 allocated k8s-pod-network.load-node-b-13-54 1798287421790682230 type=workload
-      since=2026-12-26T12:17:01Z net=k8s-pod-network pod=default/load-node-b-13 uid=a242bd7c-1e19-4dc9-944c-d5130fbfe974
-      cid=load-node-b-13-54 if=eth0 node=node-b
-    - 2 allocated k8s-pod-network.load-node-b-16-65 1798287434110476726 type=workload
-      since=2026-12-26T12:17:14Z net=k8s-pod-network pod=default/load-node-b-16 uid=9952bc2e-448a-44f7-be68-890d6ffb47b3
-      cid=load-node-b-16-65 if=eth0 node=node-b
+    - 0 allocated default.db-0 1798288086380607548 type=sticky since=2026-12-26T12:28:05Z
+      net=k8s-pod-network pod=default/db-0 uid=85505c12-02d7-4370-98d8-eea7807afd67
+      cid=db-0-38 if=eth0 node=node-b keeper=StatefulSet.apps/db retention=Retain
+    - 1 allocated default.db-1 1798288087417755330 type=sticky since=2026-12-26T12:28:06Z
+      net=k8s-pod-network pod=default/db-1 uid=320e7b91-e6d1-455b-ba55-ab81d6061895
+      if=eth0 keeper=StatefulSet.apps/db retention=Retain
+    - 2 allocated claim/default/camera 1798288088064242427 type=sticky since=2026-12-26T12:28:08Z
+      net=k8s-pod-network pod=default/runs uid=fd7b3832-7303-4585-a0ea-a36821748f5e
+      cid=runs-44 if=eth0 node=node-a keeper=IPAMClaim.k8s.cni.cncf.io/camera
+    - 3 allocated claim/default/printer 1798288088854189584 type=sticky since=2026-12-26T12:28:08Z
+      net=k8s-pod-network pod=default/ends uid=c7b5b951-3d22-4478-9c77-0d686f93d65c
+      if=eth0 keeper=IPAMClaim.k8s.cni.cncf.io/printer
+    - 4 allocated k8s-pod-network.load-node-a-16-62 1798288091620933918 type=workload
+      since=2026-12-26T12:28:11Z net=k8s-pod-network pod=default/load-node-a-16 uid=fe70dfd5-4714-4ae8-a866-e7073cdd9ef7
+      cid=load-node-a-16-62 if=eth0 node=node-a
+    - 5 cooling - 1798288093276052093 type=workload released=2026-12-26T12:28:16.005260056Z
+      last=k8s-pod-network.bait-1-66 net=k8s-pod-network pod=default/bait-1 uid=c52f4524-693b-4997-b26e-bbc6bcab1dc4
+      cid=bait-1-66 if=eth0 node=node-a
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPAMBlock
   metadata:
-    creationTimestamp: "2026-12-26T12:16:44Z"
-    generation: 30
+    creationTimestamp: "2026-12-26T12:28:00Z"
+    generation: 21
+    labels:
+      ipam.allod.io/empty: "false"
+      ipam.allod.io/pool: default-v4
+      ipam.allod.io/space: cooling
+      node.ipam.allod.io/bewnlyu5xfshqgwhkiebiyt3bzlbl643atknf2gob3wyxxex2mma: ""
+    name: 10-64-216-112-29
+    resourceVersion: "893"
+    uid: 2aeff04d-be2a-47a8-adea-acceb367d4e1
+  spec:
+    affinity: host:node-c
+    cidr: 10.64.216.112/29
+    claimedAt: "2026-12-26T12:28:00.153283791Z"
+    format: 1
+    queue: ""
+    sequence: 1798288092280675093
+    slots:
+    - 0 allocated k8s-pod-network.steady-node-c-3 1798288080174207329 type=workload
+      since=2026-12-26T12:28:00Z net=k8s-pod-network pod=default/steady-node-c uid=3c477253-22ec-4909-8683-a11542a50762
+      cid=steady-node-c-3 if=eth0 node=node-c
+    - 1 cooling - 1798288086227446612 type=workload released=2026-12-26T12:28:17.25509999Z
+      last=k8s-pod-network.load-node-c-10-37 net=k8s-pod-network pod=default/load-node-c-10
+      uid=59d91559-5932-46f5-b241-891d1e7df938 cid=load-node-c-10-37 if=eth0 node=node-c
+    - 2 allocated k8s-pod-network.load-node-c-11-42 1798288087289389428 type=workload
+      since=2026-12-26T12:28:07Z net=k8s-pod-network pod=default/load-node-c-11 uid=86a3f5bf-a367-4a0f-990a-bfd07eccd4a2
+      cid=load-node-c-11-42 if=eth0 node=node-c
+    - 3 allocated k8s-pod-network.load-node-c-13-49 1798288089051378496 type=workload
+      since=2026-12-26T12:28:09Z net=k8s-pod-network pod=default/load-node-c-13 uid=eb082e53-7b70-4fb5-b06f-0168fd69053d
+      cid=load-node-c-13-49 if=eth0 node=node-c
+    - 4 allocated vxlan-tunnel-addr-node-c 1798288083454254225 type=vxlanTunnelAddress
+      since=2026-12-26T12:28:03Z if=allod-vxlan node=node-c nodeuid=7687d017-865f-42a4-97da-80d0b7981aea
+    - 5 allocated k8s-pod-network.load-node-c-14-53 1798288089765892937 type=workload
+      since=2026-12-26T12:28:09Z net=k8s-pod-network pod=default/load-node-c-14 uid=a119ed54-bf12-4f93-9dbe-551725a21fba
+      cid=load-node-c-14-53 if=eth0 node=node-c
+    - 6 cooling - 1798288084340693297 type=workload released=2026-12-26T12:28:14.540234063Z
+      last=k8s-pod-network.load-node-c-7-26 net=k8s-pod-network pod=default/load-node-c-7
+      uid=12c2b40e-b492-4dd1-b40f-a1d49bba7298 cid=load-node-c-7-26 if=eth0 node=node-c
+    - 7 allocated k8s-pod-network.load-node-c-17-64 1798288092280675093 type=workload
+      since=2026-12-26T12:28:12Z net=k8s-pod-network pod=default/load-node-c-17 uid=2f856654-8141-4b71-b56d-cc0478e2ec6e
+      cid=load-node-c-17-64 if=eth0 node=node-c
+- apiVersion: ipam.allod.io/v1alpha1
+  kind: IPAMBlock
+  metadata:
+    creationTimestamp: "2026-12-26T12:28:11Z"
+    generation: 2
+    labels:
+      ipam.allod.io/empty: "false"
+      ipam.allod.io/pool: default-v4
+      ipam.allod.io/space: free
+      node.ipam.allod.io/bewnlyu5xfshqgwhkiebiyt3bzlbl643atknf2gob3wyxxex2mma: ""
+    name: 10-64-216-120-29
+    resourceVersion: "786"
+    uid: 5794ab8f-4cdb-4da4-b8ae-a8551e062db7
+  spec:
+    affinity: host:node-c
+    cidr: 10.64.216.120/29
+    claimedAt: "2026-12-26T12:28:11.396089474Z"
+    format: 1
+    queue: 1-7
+    sequence: 1798288091425920753
+    slots:
+    - 0 allocated k8s-pod-network.load-node-c-16-61 1798288091425920753 type=workload
+      since=2026-12-26T12:28:11Z net=k8s-pod-network pod=default/load-node-c-16 uid=ceb09209-cb66-46fd-b5fb-22f0d42a5d0d
+      cid=load-node-c-16-61 if=eth0 node=node-c
+- apiVersion: ipam.allod.io/v1alpha1
+  kind: IPAMBlock
+  metadata:
+    creationTimestamp: "2026-12-26T12:27:59Z"
+    generation: 19
+    labels:
+      ipam.allod.io/empty: "false"
+      ipam.allod.io/pool: default-v4
+      ipam.allod.io/space: cooling
+      node.ipam.allod.io/spxtprqvoe4cekzbuqv6kimd2cgxltkp5ve4ds52k4nqnju6hgsa: ""
+    name: 10-64-30-128-29
+    resourceVersion: "894"
+    uid: 9d9956e7-4ade-4332-ab11-2f81eb388253
+  spec:
+    affinity: host:node-b
+    cidr: 10.64.30.128/29
+    claimedAt: "2026-12-26T12:27:59.157315063Z"
+    format: 1
+    queue: ""
+    sequence: 1798288090900901301
+    slots:
+    - 0 allocated k8s-pod-network.steady-node-b-2 1798288079188939408 type=workload
+      since=2026-12-26T12:27:59Z net=k8s-pod-network pod=default/steady-node-b uid=d4fd521e-f0a5-4cfd-8e14-cb729a2ee917
+      cid=steady-node-b-2 if=eth0 node=node-b
+    - 1 allocated k8s-pod-network.load-node-b-10-41 1798288087348578529 type=workload
+      since=2026-12-26T12:28:07Z net=k8s-pod-network pod=default/load-node-b-10 uid=0961c7f4-5dc0-4615-b13e-940414408b3f
+      cid=load-node-b-10-41 if=eth0 node=node-b
+    - 2 allocated k8s-pod-network.load-node-b-11-45 1798288088238477184 type=workload
+      since=2026-12-26T12:28:08Z net=k8s-pod-network pod=default/load-node-b-11 uid=14387176-9db1-4650-b710-cb494fae9f50
+      cid=load-node-b-11-45 if=eth0 node=node-b
+    - 3 allocated vxlan-tunnel-addr-node-b 1798288083531199457 type=vxlanTunnelAddress
+      since=2026-12-26T12:28:03Z if=allod-vxlan node=node-b nodeuid=018342ab-8c83-4071-9adc-c6045493ee2b
+    - 4 allocated k8s-pod-network.load-node-b-13-54 1798288090118837944 type=workload
+      since=2026-12-26T12:28:10Z net=k8s-pod-network pod=default/load-node-b-13 uid=ee17cacf-cda9-4f28-9492-18330d744f64
+      cid=load-node-b-13-54 if=eth0 node=node-b
+    - 5 allocated k8s-pod-network.load-node-b-14-58 1798288090900901301 type=workload
+      since=2026-12-26T12:28:10Z net=k8s-pod-network pod=default/load-node-b-14 uid=6f53e8e5-428e-4758-bc95-fe4c6489854a
+      cid=load-node-b-14-58 if=eth0 node=node-b
+    - 6 cooling - 1798288085041479320 type=workload released=2026-12-26T12:28:14.540792998Z
+      last=k8s-pod-network.load-node-b-7-31 net=k8s-pod-network pod=default/load-node-b-7
+      uid=87bda778-af9f-49c3-aaa5-6fa948b27f7d cid=load-node-b-7-31 if=eth0 node=node-b
+    - 7 cooling - 1798288085275313203 type=workload released=2026-12-26T12:28:17.270854523Z
+      last=k8s-pod-network.load-node-b-8-32 net=k8s-pod-network pod=default/load-node-b-8
+      uid=1101e667-32ad-45bc-bf4f-5fe4b22be07f cid=load-node-b-8-32 if=eth0 node=node-b
+- apiVersion: ipam.allod.io/v1alpha1
+  kind: IPAMBlock
+  metadata:
+    creationTimestamp: "2026-12-26T12:28:09Z"
+    generation: 8
+    labels:
+      ipam.allod.io/empty: "false"
+      ipam.allod.io/pool: default-v4
+      ipam.allod.io/space: free
+      node.ipam.allod.io/mzlq74c2eb2aimee2swksqut54dhkmg55fh7j2jlrwcfsjj6w54q: ""
+      node.ipam.allod.io/spxtprqvoe4cekzbuqv6kimd2cgxltkp5ve4ds52k4nqnju6hgsa: ""
+    name: 10-64-30-136-29
+    resourceVersion: "880"
+    uid: 2d177f1e-f7d4-46d4-841b-f2f8df509e1e
+  spec:
+    affinity: host:node-b
+    cidr: 10.64.30.136/29
+    claimedAt: "2026-12-26T12:28:09.400272158Z"
+    format: 1
+    queue: 3-7
+    sequence: 1798288096678675834
+    slots:
+    - 0 allocated k8s-pod-network.default-stopped 1798288089972893142 type=vm since=2026-12-26T12:28:09Z
+      net=k8s-pod-network pod=default/ if=eth0 vm=stopped vmi=395299f6-decc-4858-a25b-ce033c5ece99
+      vmuid=efec8987-d738-4c51-a258-d5a933ac3272
+    - 1 allocated k8s-pod-network.default-migrating 1798288091367447411 type=vm since=2026-12-26T12:28:10Z
+      net=k8s-pod-network pod=default/virt-launcher-migrating-pcpzc uid=96e1ee2b-f56d-4808-9cd4-893507e37c39
+      cid=virt-launcher-migrating-pcpzc-56 if=eth0 node=node-b vm=migrating vmi=100ff64f-1e21-41ef-9ce6-88a0c93fbbec
+      vmuid=8d023279-f505-48ab-8434-a153f806f96e alt-net=k8s-pod-network alt-pod=default/virt-launcher-migrating-95qn9
+      alt-uid=f2dbb0f0-c240-476c-aab7-e5936aeb3821 alt-cid=virt-launcher-migrating-95qn9-59
+      alt-if=eth0 alt-node=node-a alt-vm=migrating alt-vmi=100ff64f-1e21-41ef-9ce6-88a0c93fbbec
+      alt-vmuid=8d023279-f505-48ab-8434-a153f806f96e alt-migration=b4e5897b-5495-45ea-9058-aea7057dfa19
+    - 2 allocated k8s-pod-network.load-node-b-16-67 1798288096678675834 type=workload
+      since=2026-12-26T12:28:16Z net=k8s-pod-network pod=default/load-node-b-16 uid=8771a351-62ae-4bfe-ab97-58775e932b4e
+      cid=load-node-b-16-67 if=eth0 node=node-b
+- apiVersion: ipam.allod.io/v1alpha1
+  kind: IPAMBlock
+  metadata:
+    creationTimestamp: "2026-12-26T12:28:01Z"
+    generation: 32
     labels:
       ipam.allod.io/empty: "false"
       ipam.allod.io/pool: scarce
@@ -451,295 +497,296 @@ items:
       node.ipam.allod.io/mzlq74c2eb2aimee2swksqut54dhkmg55fh7j2jlrwcfsjj6w54q: ""
       node.ipam.allod.io/spxtprqvoe4cekzbuqv6kimd2cgxltkp5ve4ds52k4nqnju6hgsa: ""
     name: 10-65-0-0-27
-    resourceVersion: "887"
-    uid: 8be4e397-7ac4-4131-a6ad-0e34fec24109
+    resourceVersion: "881"
+    uid: 3002cc9c-1c6c-4208-a902-ad6d4043004d
   spec:
-    affinity: host:node-b
+    affinity: host:node-a
     cidr: 10.65.0.0/27
-    claimedAt: "2026-12-26T12:16:44.120671084Z"
+    claimedAt: "2026-12-26T12:28:01.087015484Z"
     format: 1
-    queue: 1,19-31,2,0,3,6,4,5,7-9
-    sequence: 1798287431799074723
+    queue: 1,21-31,2,0,3-11
+    sequence: 1798288096738700133
     slots:
-    - 10 cooling - 1798287413672193771 type=workload released=2026-12-26T12:17:15.97974163Z
-      last=k8s-pod-network.load-node-a-9-36 net=k8s-pod-network pod=default/load-node-a-9
-      uid=40ec54a3-84b6-460a-8eba-3cf5ffb17a78 cid=load-node-a-9-36 if=eth0 node=node-a
-    - 11 allocated k8s-pod-network.load-node-b-9-37 1798287414000597904 type=workload
-      since=2026-12-26T12:16:54Z net=k8s-pod-network pod=default/load-node-b-9 uid=aabf0ff0-e520-44e4-944a-2e64d0109364
-      cid=load-node-b-9-37 if=eth0 node=node-b
-    - 12 cooling - 1798287414121709280 type=workload released=2026-12-26T12:17:16.066085603Z
-      last=k8s-pod-network.load-node-c-9-38 net=k8s-pod-network pod=default/load-node-c-9
-      uid=7339d9f5-1b52-4543-92c5-a585932a5ff5 cid=load-node-c-9-38 if=eth0 node=node-c
-    - 13 allocated k8s-pod-network.load-node-a-12-48 1798287418838075633 type=workload
-      since=2026-12-26T12:16:58Z net=k8s-pod-network pod=default/load-node-a-12 uid=1dcc9bdc-82a3-4ee3-b230-8db81cb8d518
+    - 12 allocated k8s-pod-network.load-node-b-9-36 1798288086248828597 type=workload
+      since=2026-12-26T12:28:06Z net=k8s-pod-network pod=default/load-node-b-9 uid=e0d86275-69f6-4dc0-8e5e-5a334a4d04f5
+      cid=load-node-b-9-36 if=eth0 node=node-b
+    - 13 allocated k8s-pod-network.load-node-c-12-46 1798288088291749014 type=workload
+      since=2026-12-26T12:28:08Z net=k8s-pod-network pod=default/load-node-c-12 uid=64451079-bc7a-4d7c-8ed5-9ccf4f162a38
+      cid=load-node-c-12-46 if=eth0 node=node-c
+    - 14 allocated k8s-pod-network.load-node-a-12-48 1798288088584428216 type=workload
+      since=2026-12-26T12:28:08Z net=k8s-pod-network pod=default/load-node-a-12 uid=dee58dbb-981a-4867-bb84-6ffd57483b98
       cid=load-node-a-12-48 if=eth0 node=node-a
-    - 14 allocated k8s-pod-network.load-node-c-12-49 1798287419094489801 type=workload
-      since=2026-12-26T12:16:59Z net=k8s-pod-network pod=default/load-node-c-12 uid=e39ec21e-5f7f-431c-a3fa-55f0181e8c04
-      cid=load-node-c-12-49 if=eth0 node=node-c
-    - 15 allocated k8s-pod-network.load-node-b-12-50 1798287419326706441 type=workload
-      since=2026-12-26T12:16:59Z net=k8s-pod-network pod=default/load-node-b-12 uid=5a93edc0-f1f4-4218-90fe-5ba812df2d3c
+    - 15 allocated k8s-pod-network.load-node-b-12-50 1798288089218109149 type=workload
+      since=2026-12-26T12:28:09Z net=k8s-pod-network pod=default/load-node-b-12 uid=f2b29fbf-b228-4669-8e8b-17dfddefb879
       cid=load-node-b-12-50 if=eth0 node=node-b
-    - 16 allocated k8s-pod-network.load-node-a-15-59 1798287425493087228 type=workload
-      since=2026-12-26T12:17:05Z net=k8s-pod-network pod=default/load-node-a-15 uid=79260b3a-a1f3-42b2-9e3a-db75a6c0c443
-      cid=load-node-a-15-59 if=eth0 node=node-a
-    - 17 allocated k8s-pod-network.load-node-c-15-60 1798287425701661810 type=workload
-      since=2026-12-26T12:17:05Z net=k8s-pod-network pod=default/load-node-c-15 uid=db083730-3df5-4422-982c-9bfca9b44a1b
-      cid=load-node-c-15-60 if=eth0 node=node-c
-    - 18 allocated k8s-pod-network.load-node-b-15-63 1798287431799074723 type=workload
-      since=2026-12-26T12:17:11Z net=k8s-pod-network pod=default/load-node-b-15 uid=ac78dff7-1805-41ec-a0ac-8dd4512956cc
+    - 16 allocated k8s-pod-network.load-node-c-15-57 1798288090697706816 type=workload
+      since=2026-12-26T12:28:10Z net=k8s-pod-network pod=default/load-node-c-15 uid=d9dfc0d1-609d-4ea4-abbb-92d479ee9167
+      cid=load-node-c-15-57 if=eth0 node=node-c
+    - 17 allocated k8s-pod-network.load-node-a-15-60 1798288091121064928 type=workload
+      since=2026-12-26T12:28:11Z net=k8s-pod-network pod=default/load-node-a-15 uid=059fe1f3-cecd-4caa-8b2d-1f6ea241e641
+      cid=load-node-a-15-60 if=eth0 node=node-a
+    - 18 allocated k8s-pod-network.load-node-b-15-63 1798288091917659733 type=workload
+      since=2026-12-26T12:28:11Z net=k8s-pod-network pod=default/load-node-b-15 uid=e7ec314a-0a3a-4fa8-978f-8327bab72b4a
       cid=load-node-b-15-63 if=eth0 node=node-b
+    - 19 allocated k8s-pod-network.load-node-a-18-68 1798288096684099227 type=workload
+      since=2026-12-26T12:28:16Z net=k8s-pod-network pod=default/load-node-a-18 uid=b507c95b-c7d0-4e81-a99e-e392a06e58d9
+      cid=load-node-a-18-68 if=eth0 node=node-a
+    - 20 allocated k8s-pod-network.load-node-c-18-69 1798288096738700133 type=workload
+      since=2026-12-26T12:28:16Z net=k8s-pod-network pod=default/load-node-c-18 uid=801bb269-a0a2-4e06-8d21-03b5fdb54c7b
+      cid=load-node-c-18-69 if=eth0 node=node-c
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPAMBlock
   metadata:
-    creationTimestamp: "2026-12-26T12:17:05Z"
+    creationTimestamp: "2026-12-26T12:28:12Z"
     generation: 2
     labels:
       ipam.allod.io/empty: "false"
       ipam.allod.io/pool: services
       ipam.allod.io/space: free
     name: 10-70-0-0-28
-    resourceVersion: "798"
-    uid: f2ee977e-4e8b-41dd-869f-4810b72718fa
+    resourceVersion: "824"
+    uid: 79a65bc4-f459-4930-84a3-10121eff3aaf
   spec:
     affinity: virtual:load-balancer
     cidr: 10.70.0.0/28
-    claimedAt: "2026-12-26T12:17:05.573976504Z"
+    claimedAt: "2026-12-26T12:28:12.201567748Z"
     format: 1
     queue: 2-15
-    sequence: 1798287425787611597
+    sequence: 1798288092265970437
     slots:
     - 0 allocated lb-60ac3cfdd52479c26f7e09465a079635b7accb16746f86e05a670bd136d9ed82
-      1798287425787603857 type=loadBalancer since=2026-12-26T12:17:05Z pod=default/
+      1798288092265964897 type=loadBalancer since=2026-12-26T12:28:12Z pod=default/
       sharing=dns
-    - 1 allocated lb-db190f693b42f6f227fa051cdc42befae317f1131390fb139952455589411ab3
-      1798287425787611597 type=loadBalancer since=2026-12-26T12:17:05Z pod=default/
-      svc=web svcuid=f00b7fcf-b4fa-4326-8983-08f922c64e5f
+    - 1 allocated lb-7513fc4d0e1cfc5b501e43de990f504df7c0ce04810c1799e80223ba23252743
+      1798288092265970437 type=loadBalancer since=2026-12-26T12:28:12Z pod=default/
+      svc=web svcuid=ff49d85a-33f1-47d8-8826-866b75e306af
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPAMBlock
   metadata:
-    creationTimestamp: "2026-12-26T12:16:40Z"
-    generation: 23
+    creationTimestamp: "2026-12-26T12:27:59Z"
+    generation: 21
     labels:
       ipam.allod.io/empty: "false"
       ipam.allod.io/pool: default-v6
       ipam.allod.io/space: full
-      node.ipam.allod.io/mzlq74c2eb2aimee2swksqut54dhkmg55fh7j2jlrwcfsjj6w54q: ""
       node.ipam.allod.io/spxtprqvoe4cekzbuqv6kimd2cgxltkp5ve4ds52k4nqnju6hgsa: ""
     name: fd00-64--1e80-125
-    resourceVersion: "771"
-    uid: be184712-0f36-4a90-849a-6d5ff0792bb2
+    resourceVersion: "766"
+    uid: 0f5146da-e489-4508-9689-e80e4bb06e08
   spec:
     affinity: host:node-b
     cidr: fd00:64::1e80/125
-    claimedAt: "2026-12-26T12:16:40.284777197Z"
+    claimedAt: "2026-12-26T12:27:59.293220133Z"
     format: 1
     queue: ""
-    sequence: 1798287424292743047
+    sequence: 1798288090923852409
     slots:
-    - 0 allocated k8s-pod-network.steady-node-b-2 1798287400336058539 type=workload
-      since=2026-12-26T12:16:40Z net=k8s-pod-network pod=default/steady-node-b uid=fe25f800-2bc1-46fb-b0ea-1d5fee46f4ff
+    - 0 allocated k8s-pod-network.steady-node-b-2 1798288079325169053 type=workload
+      since=2026-12-26T12:27:59Z net=k8s-pod-network pod=default/steady-node-b uid=d4fd521e-f0a5-4cfd-8e14-cb729a2ee917
       cid=steady-node-b-2 if=eth0 node=node-b
-    - 1 allocated k8s-pod-network.load-node-b-9-37 1798287414034718648 type=workload
-      since=2026-12-26T12:16:54Z net=k8s-pod-network pod=default/load-node-b-9 uid=aabf0ff0-e520-44e4-944a-2e64d0109364
-      cid=load-node-b-9-37 if=eth0 node=node-b
-    - 2 allocated k8s-pod-network.load-node-b-10-41 1798287415465172584 type=workload
-      since=2026-12-26T12:16:55Z net=k8s-pod-network pod=default/load-node-b-10 uid=21ba2d05-82ed-4d7c-9aae-04724c0698bc
+    - 1 allocated k8s-pod-network.load-node-b-9-36 1798288086299865345 type=workload
+      since=2026-12-26T12:28:06Z net=k8s-pod-network pod=default/load-node-b-9 uid=e0d86275-69f6-4dc0-8e5e-5a334a4d04f5
+      cid=load-node-b-9-36 if=eth0 node=node-b
+    - 2 allocated k8s-pod-network.load-node-b-10-41 1798288087392950997 type=workload
+      since=2026-12-26T12:28:07Z net=k8s-pod-network pod=default/load-node-b-10 uid=0961c7f4-5dc0-4615-b13e-940414408b3f
       cid=load-node-b-10-41 if=eth0 node=node-b
-    - 3 allocated k8s-pod-network.load-node-b-11-45 1798287416948958284 type=workload
-      since=2026-12-26T12:16:56Z net=k8s-pod-network pod=default/load-node-b-11 uid=231e0fec-0f6e-4ae9-8c12-3480253a4b57
+    - 3 allocated k8s-pod-network.load-node-b-11-45 1798288088263792757 type=workload
+      since=2026-12-26T12:28:08Z net=k8s-pod-network pod=default/load-node-b-11 uid=14387176-9db1-4650-b710-cb494fae9f50
       cid=load-node-b-11-45 if=eth0 node=node-b
-    - 4 allocated k8s-pod-network.load-node-b-12-50 1798287419409136351 type=workload
-      since=2026-12-26T12:16:59Z net=k8s-pod-network pod=default/load-node-b-12 uid=5a93edc0-f1f4-4218-90fe-5ba812df2d3c
+    - 4 allocated k8s-pod-network.load-node-b-12-50 1798288089280811946 type=workload
+      since=2026-12-26T12:28:09Z net=k8s-pod-network pod=default/load-node-b-12 uid=f2b29fbf-b228-4669-8e8b-17dfddefb879
       cid=load-node-b-12-50 if=eth0 node=node-b
-    - 5 allocated vxlan-v6-tunnel-addr-node-b 1798287409720817311 type=vxlanV6TunnelAddress
-      since=2026-12-26T12:16:49Z if=allod-vxlan node=node-b nodeuid=b9fa2027-5ee6-4984-b1b4-4e2a74828e2c
-    - 6 allocated k8s-pod-network.default-migrating 1798287423440726579 type=vm since=2026-12-26T12:17:01Z
-      net=k8s-pod-network pod=default/virt-launcher-migrating-bsndm uid=d6206759-7cd6-4f2a-b545-a75f039f9408
-      cid=virt-launcher-migrating-bsndm-52 if=eth0 node=node-b vm=migrating vmi=e97e9448-bcae-4206-8a6e-318e3bb97ff5
-      vmuid=2dac86a4-f1df-4a54-b80c-1f8cb9c664ad alt-net=k8s-pod-network alt-pod=default/virt-launcher-migrating-qmnst
-      alt-uid=8b8a716c-ec8c-4ea9-b1f8-bbdc377a400c alt-cid=virt-launcher-migrating-qmnst-55
-      alt-if=eth0 alt-node=node-a alt-vm=migrating alt-vmi=e97e9448-bcae-4206-8a6e-318e3bb97ff5
-      alt-vmuid=2dac86a4-f1df-4a54-b80c-1f8cb9c664ad alt-migration=fe9a322b-a65c-4e6d-98da-89823bd7e01a
-    - 7 allocated k8s-pod-network.load-node-b-14-58 1798287424292743047 type=workload
-      since=2026-12-26T12:17:04Z net=k8s-pod-network pod=default/load-node-b-14 uid=efb6fd50-9ac8-47e4-94af-35222a1d543f
+    - 5 allocated vxlan-v6-tunnel-addr-node-b 1798288083613250253 type=vxlanV6TunnelAddress
+      since=2026-12-26T12:28:03Z if=allod-vxlan node=node-b nodeuid=018342ab-8c83-4071-9adc-c6045493ee2b
+    - 6 allocated k8s-pod-network.load-node-b-13-54 1798288090173487677 type=workload
+      since=2026-12-26T12:28:10Z net=k8s-pod-network pod=default/load-node-b-13 uid=ee17cacf-cda9-4f28-9492-18330d744f64
+      cid=load-node-b-13-54 if=eth0 node=node-b
+    - 7 allocated k8s-pod-network.load-node-b-14-58 1798288090923852409 type=workload
+      since=2026-12-26T12:28:10Z net=k8s-pod-network pod=default/load-node-b-14 uid=6f53e8e5-428e-4758-bc95-fe4c6489854a
       cid=load-node-b-14-58 if=eth0 node=node-b
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPAMBlock
   metadata:
-    creationTimestamp: "2026-12-26T12:16:51Z"
-    generation: 12
+    creationTimestamp: "2026-12-26T12:28:04Z"
+    generation: 15
     labels:
       ipam.allod.io/empty: "false"
       ipam.allod.io/pool: default-v6
       ipam.allod.io/space: free
+      node.ipam.allod.io/mzlq74c2eb2aimee2swksqut54dhkmg55fh7j2jlrwcfsjj6w54q: ""
       node.ipam.allod.io/spxtprqvoe4cekzbuqv6kimd2cgxltkp5ve4ds52k4nqnju6hgsa: ""
     name: fd00-64--1e88-125
-    resourceVersion: "880"
-    uid: bcadba6c-410a-4ecc-b013-f87760373d37
+    resourceVersion: "897"
+    uid: 9b851b58-2392-4976-9b53-e27cba4160ab
   spec:
     affinity: host:node-b
     cidr: fd00:64::1e88/125
-    claimedAt: "2026-12-26T12:16:51.325234522Z"
+    claimedAt: "2026-12-26T12:28:04.764862779Z"
     format: 1
-    queue: 7,0
-    sequence: 1798287434354172202
+    queue: 7,0,1
+    sequence: 1798288096770726310
     slots:
-    - 1 allocated k8s-pod-network.load-node-b-7-30 1798287411914899568 type=workload
-      since=2026-12-26T12:16:51Z net=k8s-pod-network pod=default/load-node-b-7 uid=fd97d4ec-d0f7-4c47-bafc-80122ccee6c7
-      cid=load-node-b-7-30 if=eth0 node=node-b
-    - 2 cooling - 1798287412529320811 type=workload released=2026-12-26T12:17:15.667625305Z
-      last=k8s-pod-network.load-node-b-8-34 net=k8s-pod-network pod=default/load-node-b-8
-      uid=5c6ada71-e0da-49c8-b0ba-ee4dc7b43950 cid=load-node-b-8-34 if=eth0 node=node-b
-    - 3 allocated k8s-pod-network.default-stopped 1798287420083265333 type=vm since=2026-12-26T12:16:58Z
-      net=k8s-pod-network pod=default/ if=eth0 vm=stopped vmi=ad8a9080-0749-42aa-8cbb-33a93c75d617
-      vmuid=2354ae40-934b-40d0-98e6-ab14eca73af1
-    - 4 allocated k8s-pod-network.load-node-b-13-54 1798287421862584350 type=workload
-      since=2026-12-26T12:17:01Z net=k8s-pod-network pod=default/load-node-b-13 uid=a242bd7c-1e19-4dc9-944c-d5130fbfe974
-      cid=load-node-b-13-54 if=eth0 node=node-b
-    - 5 allocated k8s-pod-network.load-node-b-15-63 1798287431988104804 type=workload
-      since=2026-12-26T12:17:11Z net=k8s-pod-network pod=default/load-node-b-15 uid=ac78dff7-1805-41ec-a0ac-8dd4512956cc
+    - 2 cooling - 1798288085311024517 type=workload released=2026-12-26T12:28:17.318371939Z
+      last=k8s-pod-network.load-node-b-8-32 net=k8s-pod-network pod=default/load-node-b-8
+      uid=1101e667-32ad-45bc-bf4f-5fe4b22be07f cid=load-node-b-8-32 if=eth0 node=node-b
+    - 3 allocated k8s-pod-network.default-stopped 1798288090024516542 type=vm since=2026-12-26T12:28:09Z
+      net=k8s-pod-network pod=default/ if=eth0 vm=stopped vmi=395299f6-decc-4858-a25b-ce033c5ece99
+      vmuid=efec8987-d738-4c51-a258-d5a933ac3272
+    - 4 allocated k8s-pod-network.default-migrating 1798288091297594298 type=vm since=2026-12-26T12:28:10Z
+      net=k8s-pod-network pod=default/virt-launcher-migrating-pcpzc uid=96e1ee2b-f56d-4808-9cd4-893507e37c39
+      cid=virt-launcher-migrating-pcpzc-56 if=eth0 node=node-b vm=migrating vmi=100ff64f-1e21-41ef-9ce6-88a0c93fbbec
+      vmuid=8d023279-f505-48ab-8434-a153f806f96e alt-net=k8s-pod-network alt-pod=default/virt-launcher-migrating-95qn9
+      alt-uid=f2dbb0f0-c240-476c-aab7-e5936aeb3821 alt-cid=virt-launcher-migrating-95qn9-59
+      alt-if=eth0 alt-node=node-a alt-vm=migrating alt-vmi=100ff64f-1e21-41ef-9ce6-88a0c93fbbec
+      alt-vmuid=8d023279-f505-48ab-8434-a153f806f96e alt-migration=b4e5897b-5495-45ea-9058-aea7057dfa19
+    - 5 allocated k8s-pod-network.load-node-b-15-63 1798288091961515759 type=workload
+      since=2026-12-26T12:28:11Z net=k8s-pod-network pod=default/load-node-b-15 uid=e7ec314a-0a3a-4fa8-978f-8327bab72b4a
       cid=load-node-b-15-63 if=eth0 node=node-b
-    - 6 allocated k8s-pod-network.load-node-b-16-65 1798287434354172202 type=workload
-      since=2026-12-26T12:17:14Z net=k8s-pod-network pod=default/load-node-b-16 uid=9952bc2e-448a-44f7-be68-890d6ffb47b3
-      cid=load-node-b-16-65 if=eth0 node=node-b
+    - 6 allocated k8s-pod-network.load-node-b-16-67 1798288096770726310 type=workload
+      since=2026-12-26T12:28:16Z net=k8s-pod-network pod=default/load-node-b-16 uid=8771a351-62ae-4bfe-ab97-58775e932b4e
+      cid=load-node-b-16-67 if=eth0 node=node-b
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPAMBlock
   metadata:
-    creationTimestamp: "2026-12-26T12:16:36Z"
-    generation: 22
+    creationTimestamp: "2026-12-26T12:27:58Z"
+    generation: 29
     labels:
       ipam.allod.io/empty: "false"
       ipam.allod.io/pool: default-v6
-      ipam.allod.io/space: full
+      ipam.allod.io/space: cooling
       node.ipam.allod.io/mzlq74c2eb2aimee2swksqut54dhkmg55fh7j2jlrwcfsjj6w54q: ""
-      pod.ipam.allod.io/oihukwhxgv7pgz4wafvact23kmovhp54qcqtzjr7wkaibx2e26wa: ""
-      pod.ipam.allod.io/vv76lw7c3s3zieddj2xmn6n2k4dknypchnn7gcg4djyxs4mzjvva: ""
+      pod.ipam.allod.io/xcfs7zypaxxfdv6pvokxalnn35wnkrjff4b2qijg73lg7sgdbo4a: ""
     name: fd00-64--9f78-125
-    resourceVersion: "754"
-    uid: ff1244ef-95df-47ab-88c5-159cc12451db
+    resourceVersion: "911"
+    uid: a398cb1f-2463-4736-8c34-f5fdbd694f24
   spec:
     affinity: host:node-a
     cidr: fd00:64::9f78/125
-    claimedAt: "2026-12-26T12:16:36.726372248Z"
+    claimedAt: "2026-12-26T12:27:58.329599396Z"
     format: 1
     queue: ""
-    sequence: 1798287423123764135
+    sequence: 1798288097444120004
     slots:
-    - 0 allocated k8s-pod-network.steady-node-a-1 1798287396760624278 type=workload
-      since=2026-12-26T12:16:36Z net=k8s-pod-network pod=default/steady-node-a uid=45f868e4-e1aa-4dee-b729-29c6c854c0d1
+    - 0 allocated k8s-pod-network.steady-node-a-1 1798288078354253205 type=workload
+      since=2026-12-26T12:27:58Z net=k8s-pod-network pod=default/steady-node-a uid=95bf098c-a3de-4887-89ea-e694be756577
       cid=steady-node-a-1 if=eth0 node=node-a
-    - 1 allocated default.db-1 1798287414154886796 type=sticky since=2026-12-26T12:16:53Z
-      net=k8s-pod-network pod=default/db-1 uid=d63f7ae5-594e-4fe0-8a55-7cafb50db28d
-      if=eth0 keeper=StatefulSet.apps/db retention=Retain
-    - 2 allocated claim/default/camera 1798287414855289096 type=sticky since=2026-12-26T12:16:54Z
-      net=k8s-pod-network pod=default/runs uid=1ca62f26-d327-4514-92de-7595063451a0
-      cid=runs-39 if=eth0 node=node-a keeper=IPAMClaim.k8s.cni.cncf.io/camera
-    - 3 allocated k8s-pod-network.load-node-a-11-44 1798287416657087757 type=workload
-      since=2026-12-26T12:16:56Z net=k8s-pod-network pod=default/load-node-a-11 uid=d4974382-78d7-4dc8-8891-aa206a61db8b
-      cid=load-node-a-11-44 if=eth0 node=node-a
-    - 4 allocated k8s-pod-network.load-node-a-12-48 1798287418908677343 type=workload
-      since=2026-12-26T12:16:58Z net=k8s-pod-network pod=default/load-node-a-12 uid=1dcc9bdc-82a3-4ee3-b230-8db81cb8d518
-      cid=load-node-a-12-48 if=eth0 node=node-a
-    - 5 allocated k8s-pod-network.load-node-a-13-51 1798287420951303323 type=workload
-      since=2026-12-26T12:17:00Z net=k8s-pod-network pod=default/load-node-a-13 uid=b36738bc-cca0-4dcb-91d6-9de7c5f1eed8
-      cid=load-node-a-13-51 if=eth0 node=node-a
-    - 6 allocated vxlan-v6-tunnel-addr-node-a 1798287409754167672 type=vxlanV6TunnelAddress
-      since=2026-12-26T12:16:49Z if=allod-vxlan node=node-a nodeuid=442f8c09-af0c-4229-8117-e2f0281a4e00
-    - 7 allocated k8s-pod-network.load-node-a-14-56 1798287423123764135 type=workload
-      since=2026-12-26T12:17:03Z net=k8s-pod-network pod=default/load-node-a-14 uid=a89a7e5d-3008-415b-80b1-e29ad1bd96bd
-      cid=load-node-a-14-56 if=eth0 node=node-a
+    - 1 allocated k8s-pod-network.load-node-a-18-68 1798288096738447889 type=workload
+      since=2026-12-26T12:28:16Z net=k8s-pod-network pod=default/load-node-a-18 uid=b507c95b-c7d0-4e81-a99e-e392a06e58d9
+      cid=load-node-a-18-68 if=eth0 node=node-a
+    - 2 allocated k8s-pod-network.load-node-a-19-70 1798288097444120004 type=workload
+      since=2026-12-26T12:28:17Z net=k8s-pod-network pod=default/load-node-a-19 uid=a5cf4536-b369-461d-885c-ad9bfe79cdfb
+      cid=load-node-a-19-70 if=eth0 node=node-a
+    - 3 cooling - 1798288087747374164 type=workload released=2026-12-26T12:28:17.698975752Z
+      last=k8s-pod-network.load-node-a-11-43 net=k8s-pod-network pod=default/load-node-a-11
+      uid=082e00f4-5a2f-434d-86c5-7234c06768bb cid=load-node-a-11-43 if=eth0 node=node-a
+    - 4 allocated claim/default/printer 1798288088878500071 type=sticky since=2026-12-26T12:28:08Z
+      net=k8s-pod-network pod=default/ends uid=c7b5b951-3d22-4478-9c77-0d686f93d65c
+      if=eth0 keeper=IPAMClaim.k8s.cni.cncf.io/printer
+    - 5 allocated vxlan-v6-tunnel-addr-node-a 1798288083598321614 type=vxlanV6TunnelAddress
+      since=2026-12-26T12:28:03Z if=allod-vxlan node=node-a nodeuid=ed8ff8a9-977a-4494-ae28-ec7b3075dd05
+    - 6 allocated k8s-pod-network.load-node-a-13-52 1798288089473056112 type=workload
+      since=2026-12-26T12:28:09Z net=k8s-pod-network pod=default/load-node-a-13 uid=20a73b6c-c82a-42e7-8323-4e1de3fcb78c
+      cid=load-node-a-13-52 if=eth0 node=node-a
+    - 7 allocated k8s-pod-network.load-node-a-14-55 1798288090301738724 type=workload
+      since=2026-12-26T12:28:10Z net=k8s-pod-network pod=default/load-node-a-14 uid=b9d46cca-bb7c-4bdb-bda9-3d1aebdfc97d
+      cid=load-node-a-14-55 if=eth0 node=node-a
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPAMBlock
   metadata:
-    creationTimestamp: "2026-12-26T12:16:51Z"
+    creationTimestamp: "2026-12-26T12:28:04Z"
     generation: 17
     labels:
       ipam.allod.io/empty: "false"
       ipam.allod.io/pool: default-v6
-      ipam.allod.io/space: free
+      ipam.allod.io/space: cooling
       node.ipam.allod.io/mzlq74c2eb2aimee2swksqut54dhkmg55fh7j2jlrwcfsjj6w54q: ""
-      pod.ipam.allod.io/xcfs7zypaxxfdv6pvokxalnn35wnkrjff4b2qijg73lg7sgdbo4a: ""
+      node.ipam.allod.io/spxtprqvoe4cekzbuqv6kimd2cgxltkp5ve4ds52k4nqnju6hgsa: ""
+      pod.ipam.allod.io/oihukwhxgv7pgz4wafvact23kmovhp54qcqtzjr7wkaibx2e26wa: ""
+      pod.ipam.allod.io/vv76lw7c3s3zieddj2xmn6n2k4dknypchnn7gcg4djyxs4mzjvva: ""
       pod.ipam.allod.io/yfcc2fenwngdgaor7ujirvotdcpprjctykon2yc6xbomzdqjywaq: ""
     name: fd00-64--9f80-125
-    resourceVersion: "886"
-    uid: ebaa58b0-795d-4e56-80ad-90e724bd56ef
+    resourceVersion: "863"
+    uid: 99e652e1-6a2f-4a85-85d9-1e8e34e59fd5
   spec:
     affinity: host:node-a
     cidr: fd00:64::9f80/125
-    claimedAt: "2026-12-26T12:16:51.036065012Z"
+    claimedAt: "2026-12-26T12:28:04.412957403Z"
     format: 1
-    queue: "2"
-    sequence: 1798287435123763619
+    queue: ""
+    sequence: 1798288092557031992
     slots:
-    - 0 allocated k8s-pod-network.load-node-a-17-67 1798287435123763619 type=workload
-      since=2026-12-26T12:17:15Z net=k8s-pod-network pod=default/load-node-a-17 uid=e3b992ce-83b6-4db8-81c4-fa99d0064cbc
-      cid=load-node-a-17-67 if=eth0 node=node-a
-    - 1 allocated k8s-pod-network.load-node-a-16-64 1798287432416833844 type=workload
-      since=2026-12-26T12:17:12Z net=k8s-pod-network pod=default/load-node-a-16 uid=6a35783b-dab4-4f41-911a-a4d0c26aef90
-      cid=load-node-a-16-64 if=eth0 node=node-a
-    - 3 allocated default.db-0 1798287412727397035 type=sticky since=2026-12-26T12:16:52Z
-      net=k8s-pod-network pod=default/db-0 uid=f50a43e1-3f1a-48f2-83b5-cc833f4327e9
-      cid=db-0-33 if=eth0 node=node-a keeper=StatefulSet.apps/db retention=Retain
-    - 4 cooling - 1798287413720438831 type=workload released=2026-12-26T12:17:16.028100746Z
-      last=k8s-pod-network.load-node-a-9-36 net=k8s-pod-network pod=default/load-node-a-9
-      uid=40ec54a3-84b6-460a-8eba-3cf5ffb17a78 cid=load-node-a-9-36 if=eth0 node=node-a
-    - 5 allocated k8s-pod-network.load-node-a-10-40 1798287415232852779 type=workload
-      since=2026-12-26T12:16:55Z net=k8s-pod-network pod=default/load-node-a-10 uid=008d7b6e-c8fa-44c3-a20c-e2818929e2ad
-      cid=load-node-a-10-40 if=eth0 node=node-a
-    - 6 allocated claim/default/printer 1798287416668050351 type=sticky since=2026-12-26T12:16:55Z
-      net=k8s-pod-network pod=default/ends uid=fde57254-822b-47fe-a3e6-15de57ab7541
-      if=eth0 keeper=IPAMClaim.k8s.cni.cncf.io/printer
-    - 7 allocated k8s-pod-network.load-node-a-15-59 1798287425631915184 type=workload
-      since=2026-12-26T12:17:05Z net=k8s-pod-network pod=default/load-node-a-15 uid=79260b3a-a1f3-42b2-9e3a-db75a6c0c443
-      cid=load-node-a-15-59 if=eth0 node=node-a
+    - 0 allocated k8s-pod-network.load-node-a-16-62 1798288091659295741 type=workload
+      since=2026-12-26T12:28:11Z net=k8s-pod-network pod=default/load-node-a-16 uid=fe70dfd5-4714-4ae8-a866-e7073cdd9ef7
+      cid=load-node-a-16-62 if=eth0 node=node-a
+    - 1 cooling - 1798288084784162942 type=workload released=2026-12-26T12:28:14.541643588Z
+      last=k8s-pod-network.load-node-a-7-29 net=k8s-pod-network pod=default/load-node-a-7
+      uid=c70c551a-26b9-41a9-8114-e13b5c917a55 cid=load-node-a-7-29 if=eth0 node=node-a
+    - 2 allocated k8s-pod-network.load-node-a-17-65 1798288092557031992 type=workload
+      since=2026-12-26T12:28:12Z net=k8s-pod-network pod=default/load-node-a-17 uid=74f15568-0697-41d4-a579-aa8931ce5270
+      cid=load-node-a-17-65 if=eth0 node=node-a
+    - 3 allocated default.db-0 1798288086308580696 type=sticky since=2026-12-26T12:28:05Z
+      net=k8s-pod-network pod=default/db-0 uid=85505c12-02d7-4370-98d8-eea7807afd67
+      cid=db-0-38 if=eth0 node=node-b keeper=StatefulSet.apps/db retention=Retain
+    - 4 allocated default.db-1 1798288087528270565 type=sticky since=2026-12-26T12:28:07Z
+      net=k8s-pod-network pod=default/db-1 uid=320e7b91-e6d1-455b-ba55-ab81d6061895
+      if=eth0 keeper=StatefulSet.apps/db retention=Retain
+    - 5 allocated claim/default/camera 1798288088086857602 type=sticky since=2026-12-26T12:28:08Z
+      net=k8s-pod-network pod=default/runs uid=fd7b3832-7303-4585-a0ea-a36821748f5e
+      cid=runs-44 if=eth0 node=node-a keeper=IPAMClaim.k8s.cni.cncf.io/camera
+    - 6 allocated k8s-pod-network.load-node-a-12-48 1798288088634564585 type=workload
+      since=2026-12-26T12:28:08Z net=k8s-pod-network pod=default/load-node-a-12 uid=dee58dbb-981a-4867-bb84-6ffd57483b98
+      cid=load-node-a-12-48 if=eth0 node=node-a
+    - 7 allocated k8s-pod-network.load-node-a-15-60 1798288091168601593 type=workload
+      since=2026-12-26T12:28:11Z net=k8s-pod-network pod=default/load-node-a-15 uid=059fe1f3-cecd-4caa-8b2d-1f6ea241e641
+      cid=load-node-a-15-60 if=eth0 node=node-a
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPAMBlock
   metadata:
-    creationTimestamp: "2026-12-26T12:16:42Z"
-    generation: 22
+    creationTimestamp: "2026-12-26T12:28:00Z"
+    generation: 24
     labels:
       ipam.allod.io/empty: "false"
       ipam.allod.io/pool: default-v6
       ipam.allod.io/space: cooling
       node.ipam.allod.io/bewnlyu5xfshqgwhkiebiyt3bzlbl643atknf2gob3wyxxex2mma: ""
     name: fd00-64--d870-125
-    resourceVersion: "888"
-    uid: 19c04c40-cf1f-4b4e-a00a-d8686be476cb
+    resourceVersion: "895"
+    uid: a331be8e-1d06-46d1-9189-588fd8c0b967
   spec:
     affinity: host:node-c
     cidr: fd00:64::d870/125
-    claimedAt: "2026-12-26T12:16:42.477265533Z"
+    claimedAt: "2026-12-26T12:28:00.209568196Z"
     format: 1
     queue: ""
-    sequence: 1798287423385987885
+    sequence: 1798288096757771002
     slots:
-    - 0 allocated k8s-pod-network.steady-node-c-3 1798287402514341542 type=workload
-      since=2026-12-26T12:16:42Z net=k8s-pod-network pod=default/steady-node-c uid=bd8f3557-77bd-4cd8-8fc5-c1b2f763b442
+    - 0 allocated k8s-pod-network.steady-node-c-3 1798288080227590553 type=workload
+      since=2026-12-26T12:28:00Z net=k8s-pod-network pod=default/steady-node-c uid=3c477253-22ec-4909-8683-a11542a50762
       cid=steady-node-c-3 if=eth0 node=node-c
-    - 1 cooling - 1798287414203678217 type=workload released=2026-12-26T12:17:16.118957225Z
-      last=k8s-pod-network.load-node-c-9-38 net=k8s-pod-network pod=default/load-node-c-9
-      uid=7339d9f5-1b52-4543-92c5-a585932a5ff5 cid=load-node-c-9-38 if=eth0 node=node-c
-    - 2 allocated k8s-pod-network.load-node-c-10-42 1798287415625454218 type=workload
-      since=2026-12-26T12:16:55Z net=k8s-pod-network pod=default/load-node-c-10 uid=4f00f47d-8ab8-42ca-b517-406b7eeb68db
-      cid=load-node-c-10-42 if=eth0 node=node-c
-    - 3 allocated k8s-pod-network.load-node-c-11-46 1798287416934835477 type=workload
-      since=2026-12-26T12:16:56Z net=k8s-pod-network pod=default/load-node-c-11 uid=038c4824-bbd6-4403-af48-ff8ce440761e
-      cid=load-node-c-11-46 if=eth0 node=node-c
-    - 4 allocated k8s-pod-network.load-node-c-12-49 1798287419177530690 type=workload
-      since=2026-12-26T12:16:59Z net=k8s-pod-network pod=default/load-node-c-12 uid=e39ec21e-5f7f-431c-a3fa-55f0181e8c04
-      cid=load-node-c-12-49 if=eth0 node=node-c
-    - 5 allocated k8s-pod-network.load-node-c-13-53 1798287421465805829 type=workload
-      since=2026-12-26T12:17:01Z net=k8s-pod-network pod=default/load-node-c-13 uid=a8ff8aa6-2aaf-4d84-b39a-9946bb5d6d42
-      cid=load-node-c-13-53 if=eth0 node=node-c
-    - 6 allocated vxlan-v6-tunnel-addr-node-c 1798287409736993615 type=vxlanV6TunnelAddress
-      since=2026-12-26T12:16:49Z if=allod-vxlan node=node-c nodeuid=0f45ffc6-6d2e-4d20-abd3-a9a77c352619
-    - 7 allocated k8s-pod-network.load-node-c-14-57 1798287423385987885 type=workload
-      since=2026-12-26T12:17:03Z net=k8s-pod-network pod=default/load-node-c-14 uid=da9e41d2-870a-4d98-a614-dc7c4e79e75c
-      cid=load-node-c-14-57 if=eth0 node=node-c
+    - 1 allocated k8s-pod-network.load-node-c-18-69 1798288096757771002 type=workload
+      since=2026-12-26T12:28:16Z net=k8s-pod-network pod=default/load-node-c-18 uid=801bb269-a0a2-4e06-8d21-03b5fdb54c7b
+      cid=load-node-c-18-69 if=eth0 node=node-c
+    - 2 cooling - 1798288086255734011 type=workload released=2026-12-26T12:28:17.290799747Z
+      last=k8s-pod-network.load-node-c-10-37 net=k8s-pod-network pod=default/load-node-c-10
+      uid=59d91559-5932-46f5-b241-891d1e7df938 cid=load-node-c-10-37 if=eth0 node=node-c
+    - 3 allocated k8s-pod-network.load-node-c-11-42 1798288087329029893 type=workload
+      since=2026-12-26T12:28:07Z net=k8s-pod-network pod=default/load-node-c-11 uid=86a3f5bf-a367-4a0f-990a-bfd07eccd4a2
+      cid=load-node-c-11-42 if=eth0 node=node-c
+    - 4 allocated k8s-pod-network.load-node-c-12-46 1798288088330613386 type=workload
+      since=2026-12-26T12:28:08Z net=k8s-pod-network pod=default/load-node-c-12 uid=64451079-bc7a-4d7c-8ed5-9ccf4f162a38
+      cid=load-node-c-12-46 if=eth0 node=node-c
+    - 5 allocated k8s-pod-network.load-node-c-13-49 1798288089107599489 type=workload
+      since=2026-12-26T12:28:09Z net=k8s-pod-network pod=default/load-node-c-13 uid=eb082e53-7b70-4fb5-b06f-0168fd69053d
+      cid=load-node-c-13-49 if=eth0 node=node-c
+    - 6 allocated vxlan-v6-tunnel-addr-node-c 1798288083516530455 type=vxlanV6TunnelAddress
+      since=2026-12-26T12:28:03Z if=allod-vxlan node=node-c nodeuid=7687d017-865f-42a4-97da-80d0b7981aea
+    - 7 allocated k8s-pod-network.load-node-c-14-53 1798288089815258627 type=workload
+      since=2026-12-26T12:28:09Z net=k8s-pod-network pod=default/load-node-c-14 uid=a119ed54-bf12-4f93-9dbe-551725a21fba
+      cid=load-node-c-14-53 if=eth0 node=node-c
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPAMBlock
   metadata:
-    creationTimestamp: "2026-12-26T12:16:51Z"
+    creationTimestamp: "2026-12-26T12:28:04Z"
     generation: 10
     labels:
       ipam.allod.io/empty: "false"
@@ -747,33 +794,36 @@ items:
       ipam.allod.io/space: free
       node.ipam.allod.io/bewnlyu5xfshqgwhkiebiyt3bzlbl643atknf2gob3wyxxex2mma: ""
     name: fd00-64--d878-125
-    resourceVersion: "874"
-    uid: 8566ad38-60e0-46ac-a685-42533129d167
+    resourceVersion: "862"
+    uid: 97c545d9-867f-4d1c-8e80-d0b136c8fdaa
   spec:
     affinity: host:node-c
     cidr: fd00:64::d878/125
-    claimedAt: "2026-12-26T12:16:51.180402496Z"
+    claimedAt: "2026-12-26T12:28:04.070971351Z"
     format: 1
-    queue: 6,7,0-2
-    sequence: 1798287435110244041
+    queue: 6,7,0,2
+    sequence: 1798288092305080109
     slots:
-    - 3 allocated k8s-pod-network.load-node-c-15-60 1798287425837941134 type=workload
-      since=2026-12-26T12:17:05Z net=k8s-pod-network pod=default/load-node-c-15 uid=db083730-3df5-4422-982c-9bfca9b44a1b
-      cid=load-node-c-15-60 if=eth0 node=node-c
-    - 4 allocated k8s-pod-network.load-node-c-16-62 1798287432205886391 type=workload
-      since=2026-12-26T12:17:12Z net=k8s-pod-network pod=default/load-node-c-16 uid=38a5180b-07cb-48e6-9238-6ca1eb2e9886
-      cid=load-node-c-16-62 if=eth0 node=node-c
-    - 5 allocated k8s-pod-network.load-node-c-17-66 1798287435110244041 type=workload
-      since=2026-12-26T12:17:15Z net=k8s-pod-network pod=default/load-node-c-17 uid=fb9a3911-8322-48ec-89c3-e7437eabb196
-      cid=load-node-c-17-66 if=eth0 node=node-c
+    - 1 cooling - 1798288084381791901 type=workload released=2026-12-26T12:28:14.54199747Z
+      last=k8s-pod-network.load-node-c-7-26 net=k8s-pod-network pod=default/load-node-c-7
+      uid=12c2b40e-b492-4dd1-b40f-a1d49bba7298 cid=load-node-c-7-26 if=eth0 node=node-c
+    - 3 allocated k8s-pod-network.load-node-c-15-57 1798288090712203093 type=workload
+      since=2026-12-26T12:28:10Z net=k8s-pod-network pod=default/load-node-c-15 uid=d9dfc0d1-609d-4ea4-abbb-92d479ee9167
+      cid=load-node-c-15-57 if=eth0 node=node-c
+    - 4 allocated k8s-pod-network.load-node-c-16-61 1798288091460390486 type=workload
+      since=2026-12-26T12:28:11Z net=k8s-pod-network pod=default/load-node-c-16 uid=ceb09209-cb66-46fd-b5fb-22f0d42a5d0d
+      cid=load-node-c-16-61 if=eth0 node=node-c
+    - 5 allocated k8s-pod-network.load-node-c-17-64 1798288092305080109 type=workload
+      since=2026-12-26T12:28:12Z net=k8s-pod-network pod=default/load-node-c-17 uid=2f856654-8141-4b71-b56d-cc0478e2ec6e
+      cid=load-node-c-17-64 if=eth0 node=node-c
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPAMConfiguration
   metadata:
-    creationTimestamp: "2026-12-26T12:16:33Z"
+    creationTimestamp: "2026-12-26T12:27:56Z"
     generation: 2
     name: default
-    resourceVersion: "452"
-    uid: 0029cc14-fa30-4220-a33a-12681ad9f3f4
+    resourceVersion: "434"
+    uid: 6854fea4-3e1a-4084-af8d-29f084955422
   spec:
     autoAllocateBlocks: true
     kubeVirtVMAddressPersistence: Enabled
@@ -782,24 +832,24 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPAMHandle
   metadata:
-    creationTimestamp: "2026-12-26T12:17:01Z"
+    creationTimestamp: "2026-12-26T12:28:10Z"
     generation: 1
     name: k8s-pod-network.default-migrating
-    resourceVersion: "730"
-    uid: 5226bc2d-e775-4a5f-860d-b6962816c6ca
+    resourceVersion: "748"
+    uid: 6b58659c-d4f0-4be9-898d-5c576fb47eb4
   spec:
     addresses:
-    - 10.64.30.133
-    - fd00:64::1e86
+    - 10.64.30.137
+    - fd00:64::1e8c
     handle: k8s-pod-network.default-migrating
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPAMHandle
   metadata:
-    creationTimestamp: "2026-12-26T12:16:58Z"
+    creationTimestamp: "2026-12-26T12:28:09Z"
     generation: 1
     name: k8s-pod-network.default-stopped
-    resourceVersion: "674"
-    uid: 986e9259-d015-4d0a-be3f-8c6c5625ac82
+    resourceVersion: "697"
+    uid: 7d68c3db-6fea-47ee-86e8-7695501a4f9a
   spec:
     addresses:
     - 10.64.30.136
@@ -808,11 +858,11 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPAMHandle
   metadata:
-    creationTimestamp: "2026-12-26T12:17:05Z"
+    creationTimestamp: "2026-12-26T12:28:12Z"
     generation: 1
     name: lb-60ac3cfdd52479c26f7e09465a079635b7accb16746f86e05a670bd136d9ed82
-    resourceVersion: "787"
-    uid: c3f8dbcc-30a4-4e9c-aa36-03b312a0a7a9
+    resourceVersion: "811"
+    uid: 43b6f521-824b-4db1-b897-03584e386afc
   spec:
     addresses:
     - 10.70.0.0
@@ -820,25 +870,25 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPAMHandle
   metadata:
-    creationTimestamp: "2026-12-26T12:17:05Z"
+    creationTimestamp: "2026-12-26T12:28:12Z"
     generation: 1
-    name: lb-db190f693b42f6f227fa051cdc42befae317f1131390fb139952455589411ab3
-    resourceVersion: "786"
-    uid: cabed2ad-cf15-43e7-8d48-45c8beb28b62
+    name: lb-7513fc4d0e1cfc5b501e43de990f504df7c0ce04810c1799e80223ba23252743
+    resourceVersion: "812"
+    uid: fe7ef7a7-8c90-4adb-a732-87a62bfcb8c9
   spec:
     addresses:
     - 10.70.0.1
-    handle: lb-db190f693b42f6f227fa051cdc42befae317f1131390fb139952455589411ab3
+    handle: lb-7513fc4d0e1cfc5b501e43de990f504df7c0ce04810c1799e80223ba23252743
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPPool
   metadata:
-    creationTimestamp: "2026-12-26T12:16:33Z"
+    creationTimestamp: "2026-12-26T12:27:56Z"
     finalizers:
     - ipam.allod.io/pool
     generation: 2
     name: default-v4
-    resourceVersion: "424"
-    uid: 18947106-2d30-418f-b4e1-608411dc04c4
+    resourceVersion: "419"
+    uid: 675aff11-d048-4d27-9c4d-4d8d66aafe14
   spec:
     allowedUses:
     - Workload
@@ -851,29 +901,29 @@ items:
     natOutgoing: true
     vxlanMode: Always
   status:
-    allocated: "7"
-    available: "65527"
+    allocated: "9"
+    available: "65525"
     capacity: "65536"
     conditions:
-    - lastTransitionTime: "2026-12-26T12:16:33Z"
+    - lastTransitionTime: "2026-12-26T12:27:56Z"
       message: the pool hands out addresses
       observedGeneration: 2
       reason: OK
       status: "True"
       type: Allocatable
-    - lastTransitionTime: "2026-12-26T12:16:34Z"
+    - lastTransitionTime: "2026-12-26T12:27:57Z"
       message: addresses are left
       observedGeneration: 2
       reason: AddressesLeft
       status: "False"
       type: Exhausted
-    - lastTransitionTime: "2026-12-26T12:16:34Z"
+    - lastTransitionTime: "2026-12-26T12:27:57Z"
       message: no other pool has addresses of this one
       observedGeneration: 2
       reason: NoOverlap
       status: "False"
       type: Overlapping
-    - lastTransitionTime: "2026-12-26T12:16:34Z"
+    - lastTransitionTime: "2026-12-26T12:27:57Z"
       message: it hands out no address of a node or a Service
       observedGeneration: 2
       reason: NoOverlap
@@ -884,13 +934,13 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPPool
   metadata:
-    creationTimestamp: "2026-12-26T12:16:33Z"
+    creationTimestamp: "2026-12-26T12:27:56Z"
     finalizers:
     - ipam.allod.io/pool
     generation: 2
     name: default-v6
-    resourceVersion: "499"
-    uid: 82f1e5fb-5fab-461e-933f-8cf02e30ca43
+    resourceVersion: "424"
+    uid: aa0e3f33-4912-404b-8d9a-5b0a1aa9feae
   spec:
     allowedUses:
     - Workload
@@ -903,29 +953,29 @@ items:
     natOutgoing: true
     vxlanMode: Always
   status:
-    allocated: "15"
-    available: "65520"
+    allocated: "11"
+    available: "65524"
     capacity: "65536"
     conditions:
-    - lastTransitionTime: "2026-12-26T12:16:33Z"
+    - lastTransitionTime: "2026-12-26T12:27:57Z"
       message: the pool hands out addresses
       observedGeneration: 2
       reason: OK
       status: "True"
       type: Allocatable
-    - lastTransitionTime: "2026-12-26T12:16:34Z"
+    - lastTransitionTime: "2026-12-26T12:27:57Z"
       message: addresses are left
       observedGeneration: 2
       reason: AddressesLeft
       status: "False"
       type: Exhausted
-    - lastTransitionTime: "2026-12-26T12:16:34Z"
+    - lastTransitionTime: "2026-12-26T12:27:57Z"
       message: no other pool has addresses of this one
       observedGeneration: 2
       reason: NoOverlap
       status: "False"
       type: Overlapping
-    - lastTransitionTime: "2026-12-26T12:16:34Z"
+    - lastTransitionTime: "2026-12-26T12:27:57Z"
       message: it hands out no address of a node or a Service
       observedGeneration: 2
       reason: NoOverlap
@@ -936,13 +986,13 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPPool
   metadata:
-    creationTimestamp: "2026-12-26T12:16:33Z"
+    creationTimestamp: "2026-12-26T12:27:56Z"
     finalizers:
     - ipam.allod.io/pool
     generation: 1
     name: scarce
-    resourceVersion: "321"
-    uid: f0bd7164-3cc4-45af-bdcf-1283767107b2
+    resourceVersion: "316"
+    uid: 292006cb-7bcf-4151-9f21-55b2181a5fd0
   spec:
     allowedUses:
     - Workload
@@ -958,25 +1008,25 @@ items:
     available: "31"
     capacity: "32"
     conditions:
-    - lastTransitionTime: "2026-12-26T12:16:34Z"
+    - lastTransitionTime: "2026-12-26T12:27:57Z"
       message: the pool hands out addresses
       observedGeneration: 1
       reason: OK
       status: "True"
       type: Allocatable
-    - lastTransitionTime: "2026-12-26T12:16:34Z"
+    - lastTransitionTime: "2026-12-26T12:27:57Z"
       message: addresses are left
       observedGeneration: 1
       reason: AddressesLeft
       status: "False"
       type: Exhausted
-    - lastTransitionTime: "2026-12-26T12:16:34Z"
+    - lastTransitionTime: "2026-12-26T12:27:57Z"
       message: no other pool has addresses of this one
       observedGeneration: 1
       reason: NoOverlap
       status: "False"
       type: Overlapping
-    - lastTransitionTime: "2026-12-26T12:16:34Z"
+    - lastTransitionTime: "2026-12-26T12:27:57Z"
       message: it hands out no address of a node or a Service
       observedGeneration: 1
       reason: NoOverlap
@@ -987,13 +1037,13 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPPool
   metadata:
-    creationTimestamp: "2026-12-26T12:16:43Z"
+    creationTimestamp: "2026-12-26T12:28:00Z"
     finalizers:
     - ipam.allod.io/pool
     generation: 1
     name: services
-    resourceVersion: "430"
-    uid: 7a5c9b76-e05e-4768-ad17-cd4c4783805d
+    resourceVersion: "426"
+    uid: e71f1858-c79a-485a-8d60-ce9869524e0c
   spec:
     allowedUses:
     - LoadBalancer
@@ -1003,25 +1053,25 @@ items:
     available: "16"
     capacity: "16"
     conditions:
-    - lastTransitionTime: "2026-12-26T12:16:45Z"
+    - lastTransitionTime: "2026-12-26T12:28:02Z"
       message: the pool hands out addresses
       observedGeneration: 1
       reason: OK
       status: "True"
       type: Allocatable
-    - lastTransitionTime: "2026-12-26T12:16:47Z"
+    - lastTransitionTime: "2026-12-26T12:28:03Z"
       message: addresses are left
       observedGeneration: 1
       reason: AddressesLeft
       status: "False"
       type: Exhausted
-    - lastTransitionTime: "2026-12-26T12:16:47Z"
+    - lastTransitionTime: "2026-12-26T12:28:03Z"
       message: no other pool has addresses of this one
       observedGeneration: 1
       reason: NoOverlap
       status: "False"
       type: Overlapping
-    - lastTransitionTime: "2026-12-26T12:16:47Z"
+    - lastTransitionTime: "2026-12-26T12:28:03Z"
       message: it hands out no address of a node or a Service
       observedGeneration: 1
       reason: NoOverlap
@@ -1032,13 +1082,13 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPPool
   metadata:
-    creationTimestamp: "2026-12-26T12:16:33Z"
+    creationTimestamp: "2026-12-26T12:27:56Z"
     finalizers:
     - ipam.allod.io/pool
-    generation: 5
+    generation: 6
     name: spare
-    resourceVersion: "847"
-    uid: cdb7c0ba-7ed5-45ed-9ac7-b026fafaf4a6
+    resourceVersion: "906"
+    uid: 244b5fdb-b955-4739-a08f-2f0092440b06
   spec:
     allowedUses:
     - Workload
@@ -1048,66 +1098,66 @@ items:
     cidr: 10.99.0.0/24
     gateway: 10.99.0.1
     ipipMode: Never
-    nodeSelector: n=4
+    nodeSelector: n=5
     vxlanMode: Never
   status:
     allocated: "0"
     available: "255"
     capacity: "256"
     conditions:
-    - lastTransitionTime: "2026-12-26T12:16:34Z"
-      message: the pool hands out addresses
-      observedGeneration: 5
-      reason: OK
-      status: "True"
-      type: Allocatable
-    - lastTransitionTime: "2026-12-26T12:16:34Z"
+    - lastTransitionTime: "2026-12-26T12:27:57Z"
       message: addresses are left
-      observedGeneration: 5
+      observedGeneration: 1
       reason: AddressesLeft
       status: "False"
       type: Exhausted
-    - lastTransitionTime: "2026-12-26T12:16:34Z"
+    - lastTransitionTime: "2026-12-26T12:27:57Z"
       message: no other pool has addresses of this one
-      observedGeneration: 5
+      observedGeneration: 1
       reason: NoOverlap
       status: "False"
       type: Overlapping
-    - lastTransitionTime: "2026-12-26T12:16:34Z"
+    - lastTransitionTime: "2026-12-26T12:27:57Z"
       message: it hands out no address of a node or a Service
-      observedGeneration: 5
+      observedGeneration: 1
       reason: NoOverlap
       status: "False"
       type: OverlapsCluster
+    - lastTransitionTime: "2026-12-26T12:27:57Z"
+      message: the pool hands out addresses
+      observedGeneration: 6
+      reason: OK
+      status: "True"
+      type: Allocatable
     cooling: "0"
     reserved: "1"
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPReservation
   metadata:
-    creationTimestamp: "2026-12-26T12:16:43Z"
+    creationTimestamp: "2026-12-26T12:28:00Z"
     generation: 1
     name: broadcast
-    resourceVersion: "381"
-    uid: 6a89d57b-fcb4-495e-a974-ab8b5b977ddb
+    resourceVersion: "372"
+    uid: 34f9f1d4-1a15-467c-9b85-ffd09d8d67e5
   spec:
     reservedCIDRs:
     - 10.64.255.255/32
 - apiVersion: ipam.allod.io/v1alpha1
   kind: TunnelEndpoint
   metadata:
-    creationTimestamp: "2026-12-26T12:16:49Z"
+    creationTimestamp: "2026-12-26T12:28:03Z"
     generation: 1
     name: node-a
     ownerReferences:
     - apiVersion: v1
       kind: Node
       name: node-a
-      uid: 442f8c09-af0c-4229-8117-e2f0281a4e00
-    resourceVersion: "466"
-    uid: b2d16470-6ede-4366-8c46-5482d2129df0
+      uid: ed8ff8a9-977a-4494-ae28-ec7b3075dd05
+    resourceVersion: "453"
+    uid: 164cc4d3-4010-4484-9948-bf6c1fcae8fa
   spec:
     mtu: 1450
-    nodeUID: 442f8c09-af0c-4229-8117-e2f0281a4e00
+    nodeUID: ed8ff8a9-977a-4494-ae28-ec7b3075dd05
     tunnels:
     - vxlan
     - vxlan-v6
@@ -1116,11 +1166,11 @@ items:
     underlayV6Address: 2001:db8:1::11
     underlayV6Network: 2001:db8:1::/64
     vtepMAC: 66:05:3c:73:e5:7c
-    vxlanTunnelAddress: 10.64.159.124
-    vxlanV6TunnelAddress: fd00:64::9f7e
+    vxlanTunnelAddress: 10.64.159.123
+    vxlanV6TunnelAddress: fd00:64::9f7d
   status:
     conditions:
-    - lastTransitionTime: "2026-12-26T12:16:49Z"
+    - lastTransitionTime: "2026-12-26T12:28:03Z"
       message: ""
       reason: OK
       status: "True"
@@ -1128,19 +1178,24 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: TunnelEndpoint
   metadata:
-    creationTimestamp: "2026-12-26T12:16:50Z"
-    generation: 1
+    creationTimestamp: "2026-12-26T12:28:03Z"
+    generation: 2
     name: node-b
     ownerReferences:
     - apiVersion: v1
       kind: Node
       name: node-b
-      uid: b9fa2027-5ee6-4984-b1b4-4e2a74828e2c
-    resourceVersion: "467"
-    uid: 622397ed-6d61-45bb-b25f-34ee6e075343
+      uid: 018342ab-8c83-4071-9adc-c6045493ee2b
+    resourceVersion: "569"
+    uid: 7095c6cd-897d-4773-9772-2dce44b76015
   spec:
+    hostRoutes:
+    - addr: 10.64.159.128
+      sequence: "1798288086380607548"
+    - addr: fd00:64::9f83
+      sequence: "1798288086308580696"
     mtu: 1450
-    nodeUID: b9fa2027-5ee6-4984-b1b4-4e2a74828e2c
+    nodeUID: 018342ab-8c83-4071-9adc-c6045493ee2b
     tunnels:
     - vxlan
     - vxlan-v6
@@ -1149,11 +1204,11 @@ items:
     underlayV6Address: 2001:db8:1::12
     underlayV6Network: 2001:db8:1::/64
     vtepMAC: 66:76:b5:9d:90:b1
-    vxlanTunnelAddress: 10.64.30.132
+    vxlanTunnelAddress: 10.64.30.131
     vxlanV6TunnelAddress: fd00:64::1e85
   status:
     conditions:
-    - lastTransitionTime: "2026-12-26T12:16:49Z"
+    - lastTransitionTime: "2026-12-26T12:28:03Z"
       message: ""
       reason: OK
       status: "True"
@@ -1161,19 +1216,19 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: TunnelEndpoint
   metadata:
-    creationTimestamp: "2026-12-26T12:16:49Z"
+    creationTimestamp: "2026-12-26T12:28:03Z"
     generation: 1
     name: node-c
     ownerReferences:
     - apiVersion: v1
       kind: Node
       name: node-c
-      uid: 0f45ffc6-6d2e-4d20-abd3-a9a77c352619
-    resourceVersion: "468"
-    uid: ab56efc1-0bae-440c-9204-dd30663c52fe
+      uid: 7687d017-865f-42a4-97da-80d0b7981aea
+    resourceVersion: "452"
+    uid: c48d5c0c-91d2-47e4-a68f-ac22bddd7282
   spec:
     mtu: 1450
-    nodeUID: 0f45ffc6-6d2e-4d20-abd3-a9a77c352619
+    nodeUID: 7687d017-865f-42a4-97da-80d0b7981aea
     tunnels:
     - vxlan
     - vxlan-v6
@@ -1182,11 +1237,11 @@ items:
     underlayV6Address: 2001:db8:1::13
     underlayV6Network: 2001:db8:1::/64
     vtepMAC: 66:81:f4:f9:52:ee
-    vxlanTunnelAddress: 10.64.216.117
+    vxlanTunnelAddress: 10.64.216.116
     vxlanV6TunnelAddress: fd00:64::d876
   status:
     conditions:
-    - lastTransitionTime: "2026-12-26T12:16:49Z"
+    - lastTransitionTime: "2026-12-26T12:28:03Z"
       message: ""
       reason: OK
       status: "True"
