@@ -96,10 +96,11 @@ func parseOwners(listing []byte) ([]owner, error) {
 // CheckOwners uses up a store that holds the records of the release. listing is what testdata/reader
 // printed for these records with the library of the release.
 //
-// First a new pod gets addresses, and none of them may be in use. Then each recorded owner makes its
-// usual request, which must return the recorded addresses. Then it releases them, and every other
-// address must stay. The requests are built from the owner's identity, so a change in how handles or
-// labels are derived from it makes the check fail.
+// First every address is looked up by its block's labels. That must precede all writes, because a write
+// replaces the labels of the release with today's. Then a new pod gets addresses, and none of them may
+// be in use. Then each recorded owner makes its usual request, which must return the recorded addresses.
+// Then it releases them, and every other address must stay. The requests are built from the owner's
+// identity, so a change in how a handle is derived from it makes the check fail.
 func (r Release) CheckOwners(t *testing.T, store datastore.Store, listing []byte) {
 	t.Helper()
 	owners, err := parseOwners(listing)
@@ -115,6 +116,9 @@ func (r Release) CheckOwners(t *testing.T, store datastore.Store, listing []byte
 	c := client{store: store, lib: lib, vms: vmipam.New(lib, store, nil)}
 	want := map[netip.Addr]block.HandleID{}
 	for _, o := range owners {
+		if err := c.findByLabels(t.Context(), o); err != nil {
+			t.Fatalf("the addresses of the %s with the handle %s, stored by %s, are not found today: %v", o.kind, o.slot.Handle, r.Commit, err)
+		}
 		for _, addr := range o.addrs {
 			want[addr] = o.slot.Handle
 		}
@@ -165,6 +169,32 @@ func (c client) listAllocated(ctx context.Context) (map[netip.Addr]block.HandleI
 		}
 	}
 	return all, nil
+}
+
+// findByLabels runs each query that must select the blocks of o.
+func (c client) findByLabels(ctx context.Context, o owner) error {
+	pools, err := c.store.Pools.List(ctx, datastore.Query{Strict: true})
+	if err != nil {
+		return err
+	}
+	for _, addr := range o.addrs {
+		queries := []datastore.Query{{Node: o.slot.Active.Node}, {Node: o.slot.Alternate.Node}, {Sticky: o.slot.StickyHandle()}}
+		for _, p := range pools {
+			if p.Value.Spec.CIDR.Contains(addr) {
+				queries = append(queries, datastore.Query{Pool: p.Key})
+			}
+		}
+		for _, q := range queries {
+			blocks, err := c.store.Blocks.List(ctx, q)
+			if err != nil {
+				return err
+			}
+			if !slices.ContainsFunc(blocks, func(b datastore.Entry[netip.Prefix, block.Block]) bool { return b.Key.Contains(addr) }) {
+				return fmt.Errorf("the query %+v misses the block of %v", q, addr)
+			}
+		}
+	}
+	return nil
 }
 
 // addNewPod allocates from the recorded blocks of the first pod's node, and adds the result to inUse.
