@@ -40,9 +40,9 @@ func runMain(m *testing.M, use func(context.Context, *Server) error) (int, error
 }
 
 // New runs a server for one test and stops it when the test ends.
-func New(t testing.TB) *Server {
+func New(t testing.TB, flags ...string) *Server {
 	t.Helper()
-	s, err := Start(t.Context(), t.TempDir())
+	s, err := Start(t.Context(), t.TempDir(), flags...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -57,6 +57,8 @@ type cluster struct {
 	store  *kubestore.Store
 	ledger *fixture.Ledger
 	known  map[string]fixture.Sandbox // the sandboxes in the ledger, by container ID
+
+	runtimeBin string // directory of the containerd of nodes that join; "": Debian's containerd 1.6
 }
 
 // newCluster starts a cluster and installs Allod with the manifests, as an operator does.
@@ -76,10 +78,10 @@ func newClusterOn(t testing.TB, run string) *cluster {
 	return c
 }
 
-// newControlPlane starts a cluster without a node and without Allod.
-func newControlPlane(t testing.TB) *cluster {
+// newControlPlane starts a cluster without a node and without Allod. flags are for the API server.
+func newControlPlane(t testing.TB, flags ...string) *cluster {
 	t.Helper()
-	c := &cluster{t: t, server: apiserver.New(t), ledger: &fixture.Ledger{}}
+	c := &cluster{t: t, server: apiserver.New(t, flags...), ledger: &fixture.Ledger{}, runtimeBin: containerdBin}
 	var err error
 	c.core, err = kubernetes.NewForConfig(c.server.Config())
 	must(t, err)
@@ -94,7 +96,7 @@ func newControlPlane(t testing.TB) *cluster {
 func (c *cluster) join(net fixture.Station, run string) *cluster {
 	c.t.Helper()
 	n := *c
-	n.host, n.known = newHost(c.t, c.server, net, run), map[string]fixture.Sandbox{}
+	n.host, n.known = newHost(c.t, c.server, net, run, c.runtimeBin), map[string]fixture.Sandbox{}
 	archive, err := os.Open(release.archive)
 	must(c.t, err)
 	defer archive.Close()

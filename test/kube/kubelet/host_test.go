@@ -65,13 +65,13 @@ func alone(t testing.TB) fixture.Station {
 }
 
 // newHost starts a machine whose kubelet joins the cluster, and removes it after the test. run
-// is the folder of the runtime's socket.
-func newHost(t testing.TB, s *apiserver.Server, net fixture.Station, run string) *host {
+// is the folder of the runtime's socket, and bin is [containerd.Config.Bin].
+func newHost(t testing.TB, s *apiserver.Server, net fixture.Station, run, bin string) *host {
 	t.Helper()
 	h := &host{t: t, net: net}
 	h.connect(s)
 	h.runtime = containerd.New(t, workspace, containerd.Config{
-		Node: net.Netns, Bin: containerdBin, CNIConf: confDir, CNIBin: binDir, Run: run,
+		Node: net.Netns, Bin: bin, CNIConf: confDir, CNIBin: binDir, Run: run,
 		Own: ownFolders, Shared: []string{programs.Root},
 	})
 	must(t, h.runtime.MakeCgroup())

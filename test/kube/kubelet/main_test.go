@@ -43,8 +43,8 @@ func findRelease() (releaseFiles, error) {
 	return r, nil
 }
 
-// mainPlugins are the other plugins that the network of the manifests and the runtime need.
-var mainPlugins = []string{"ptp", "portmap", "loopback", "host-local"}
+// mainPlugins are the other plugins that the networks of the tests and the runtime need.
+var mainPlugins = []string{"ptp", "portmap", "loopback", "host-local", "macvlan"}
 
 func TestMain(m *testing.M) {
 	code, err := run(m)

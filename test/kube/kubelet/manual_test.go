@@ -31,10 +31,10 @@ var staying = []stays{
 	{regexp.MustCompile(`^\S+ file /var/lib/cni/results d`), "`/var/lib/cni`"},
 }
 
-// manualSection returns the text of docs/uninstall.md from a heading to the next heading.
-func manualSection(heading string) string {
+// manualSection returns the text of a page of the manual from a heading to the next heading.
+func manualSection(page, heading string) string {
 	GinkgoHelper()
-	_, text, found := strings.Cut(string(suite.Must(os.ReadFile(filepath.Join(programs.Root, "docs/uninstall.md")))), "# "+heading+"\n")
+	_, text, found := strings.Cut(string(suite.Must(os.ReadFile(filepath.Join(programs.Root, "docs", page)))), "# "+heading+"\n")
 	Expect(found).To(BeTrue(), "the manual has no section %q", heading)
 	text, _, _ = strings.Cut(text, "\n#")
 	return text
@@ -44,12 +44,12 @@ func manualSection(heading string) string {
 func uninstallSteps(tool string) (commands []string) {
 	GinkgoHelper()
 	step := regexp.MustCompile("```sh\n +(.*)\n +```|\\| " + regexp.QuoteMeta(tool) + " \\| `(.*)` \\|")
-	for _, m := range step.FindAllStringSubmatch(manualSection("A cluster"), -1) {
+	for _, m := range step.FindAllStringSubmatch(manualSection("uninstall.md", "A cluster"), -1) {
 		commands = append(commands, m[1]+m[2])
 	}
 	Expect(commands).To(HaveLen(4), "steps of the manual for %s", tool)
 	for _, s := range staying {
-		Expect(manualSection("What stays")).To(ContainSubstring(s.words))
+		Expect(manualSection("uninstall.md", "What stays")).To(ContainSubstring(s.words))
 	}
 	return commands
 }

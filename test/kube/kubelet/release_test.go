@@ -23,7 +23,7 @@ echo 1 >/proc/sys/net/ipv4/conf/eth0/proxy_arp
 mkdir /run/allod /var/lib/allod
 touch /opt/cni/bin/allod /etc/cni/net.d/canary`
 
-// The short form of this package, which `make test` selects by the first words of its name.
+// `make test-cluster` selects these specs by the first words of their name.
 var _ = Describe("A release on two nodes", Ordered, func() {
 	var (
 		a, b   *member

@@ -16,6 +16,9 @@ import (
 	"github.com/allod/allod/test/fixture"
 )
 
+// podInterfaces are the interfaces that the pods of these tests can have.
+var podInterfaces = []string{"eth0", "net1", "net2", "net3"}
+
 // look writes the addresses of the sandboxes into the ledger. The addresses come from the
 // kernel, and the list of ready sandboxes from the runtime. Other sandboxes need no address any
 // more.
@@ -26,7 +29,9 @@ func (c *cluster) look() error {
 	}
 	for id, s := range c.known {
 		if _, ok := ready[id]; !ok {
-			c.ledger.Ends(s)
+			for _, s.IfName = range podInterfaces {
+				c.ledger.Ends(s)
+			}
 			delete(c.known, id)
 		}
 	}
@@ -34,12 +39,17 @@ func (c *cluster) look() error {
 		if _, ok := c.known[id]; ok {
 			continue
 		}
-		addrs, err := (&fixture.Netns{Name: s.Pod, Path: s.Netns}).Addrs("eth0")
-		if err != nil {
+		netns := &fixture.Netns{Name: s.Pod, Path: s.Netns}
+		if _, err := netns.Addrs("eth0"); err != nil {
 			continue // the sandbox has just ended
 		}
-		for _, a := range addrs {
-			c.ledger.Added(s, a.Addr())
+		for _, ifName := range podInterfaces {
+			addrs, _ := netns.Addrs(ifName) // most pods have only eth0
+			attached := s
+			attached.IfName = ifName
+			for _, a := range addrs {
+				c.ledger.Added(attached, a.Addr())
+			}
 		}
 		c.known[id] = s
 	}

@@ -15,6 +15,7 @@ const (
 	ipv6Pools  = "ipam.allod.io/ipv6pools"
 	ipFamilies = "ipam.allod.io/ipFamilies"
 	ipAddrs    = "ipam.allod.io/ipAddrs"
+	ofNetworks = "ipam.allod.io/networks"
 )
 
 // choice has four IPv4 pools and one IPv6 pool. Their addresses differ in the first three
@@ -98,8 +99,8 @@ func TestGivenAddressInUse(t *testing.T) {
 	c.counts(2)
 }
 
-// Addresses that the runtime requests are served as well, but not together with those in an
-// annotation.
+// Addresses that the runtime requests are served as well, unless an annotation names other
+// addresses.
 func TestGivenByTheRuntime(t *testing.T) {
 	c := newCluster(t)
 	c.pools(choice)

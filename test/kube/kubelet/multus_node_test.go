@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kubelet
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	runtimeapi "k8s.io/cri-api/pkg/apis/runtime/v1"
+
+	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/fixture/suite"
+	"github.com/allod/allod/test/kube/apiserver"
+)
+
+const (
+	multusImage = "allod.test/multus:1"
+	// sandboxNetns is where the containerd of these tests keeps the network namespaces of pods.
+	sandboxNetns = "/run/containerd/io.containerd.grpc.v1.cri/netns"
+)
+
+// multusFiles has the files of Multus's image, each with the name under which `make multus` builds it.
+var multusFiles = map[string]string{
+	"thin_entrypoint":                       "thin_entrypoint",
+	"install_multus":                        "install_multus",
+	"usr/src/multus-cni/bin/install_multus": "install_multus",
+	"usr/src/multus-cni/bin/multus":         "multus",
+	"usr/src/multus-cni/bin/multus-shim":    "multus-shim",
+	"usr/src/multus-cni/bin/multus-daemon":  "multus-daemon",
+	"usr/src/multus-cni/bin/passthru":       "passthru-cni",
+}
+
+// multusPath returns the path of a program or manifest of Multus.
+func multusPath(name string) string {
+	GinkgoHelper()
+	Expect(fixture.NeedFiles(os.Getenv("MULTUS_BIN"), "make multus", name)).To(Succeed())
+	return filepath.Join(os.Getenv("MULTUS_BIN"), name)
+}
+
+// loadMultusImage gives the node an image of Multus.
+func (m *member) loadMultusImage(ctx SpecContext) {
+	GinkgoHelper()
+	files := map[string][]byte{"etc/passwd": []byte("root:x:0:0::/:\n")} // the daemon looks up its user
+	for path, name := range multusFiles {
+		files[path] = suite.Must(os.ReadFile(multusPath(name)))
+	}
+	Expect(m.runtime.LoadImage(ctx, multusImage, files)).To(Succeed())
+}
+
+func (m *member) multusPod() string { return "multus-" + m.net.Name }
+
+// startMultus makes the node's pod of Multus's DaemonSet, and waits for the configuration that the pod
+// writes. Only the image and the directory of network namespaces differ from Multus's manifest.
+func (m *member) startMultus(ctx SpecContext) {
+	GinkgoHelper()
+	template := suite.Must(m.core.AppsV1().DaemonSets(metav1.NamespaceSystem).Get(ctx, "kube-multus-ds", metav1.GetOptions{})).Spec.Template
+	for _, c := range []*corev1.Container{&template.Spec.InitContainers[0], &template.Spec.Containers[0]} {
+		c.Image, c.ImagePullPolicy = multusImage, corev1.PullNever
+		for i, mount := range c.VolumeMounts {
+			if mount.Name == "host-run-netns" {
+				c.VolumeMounts[i].MountPath = sandboxNetns
+			}
+		}
+	}
+	for _, v := range template.Spec.Volumes {
+		if v.Name == "host-run-netns" {
+			v.HostPath.Path = sandboxNetns
+		}
+	}
+	Expect(os.MkdirAll(m.path(sandboxNetns), 0o755)).To(Succeed())
+	m.create(m.multusPod(), metav1.NamespaceSystem, template)
+	m.awaitRunning(metav1.NamespaceSystem, m.multusPod())
+	m.awaitRuntimeNetwork(ctx, "multus-cni-network")
+}
+
+// stopMultus deletes the node's pod of Multus, and the configuration that thin Multus leaves.
+func (m *member) stopMultus(ctx SpecContext) {
+	GinkgoHelper()
+	Expect(m.core.CoreV1().Pods(metav1.NamespaceSystem).Delete(ctx, m.multusPod(), metav1.DeleteOptions{})).To(Succeed())
+	m.awaitGoneIn(metav1.NamespaceSystem, m.multusPod())
+	Expect(m.shell("rm -f " + confDir + "/00-multus.conf*")).Error().To(Succeed())
+	Eventually(m.runtimeNetworks, patience).WithContext(ctx).ShouldNot(ContainSubstring("multus-cni-network"))
+}
+
+// awaitRuntimeNetwork waits until containerd has loaded the network configuration with this name.
+func (m *member) awaitRuntimeNetwork(ctx SpecContext, name string) {
+	GinkgoHelper()
+	Eventually(m.runtimeNetworks, patience).WithContext(ctx).Should(ContainSubstring(name))
+}
+
+// runtimeNetworks returns containerd's description of the network configurations that it uses.
+func (m *member) runtimeNetworks(ctx context.Context) (string, error) {
+	status, err := m.runtime.CRI.Status(ctx, &runtimeapi.StatusRequest{Verbose: true})
+	return status.GetInfo()["cniconfig"], err
+}
+
+// applyExample applies the first YAML example of a section of the manual, and returns its pods.
+// The caller starts them, because the cluster has neither a scheduler nor the example's image.
+func (c *cluster) applyExample(ctx SpecContext, page, heading string) (pods []metav1.ObjectMeta) {
+	GinkgoHelper()
+	for _, o := range suite.Must(apiserver.Decode([]byte(manualExample(page, heading)))) {
+		if o.GetKind() != "Pod" {
+			Expect(c.server.Apply(ctx, suite.Must(o.MarshalJSON()))).To(Succeed())
+			continue
+		}
+		var pod corev1.Pod
+		Expect(runtime.DefaultUnstructuredConverter.FromUnstructuredWithValidation(o.Object, &pod, true)).To(Succeed())
+		pods = append(pods, pod.ObjectMeta)
+	}
+	return pods
+}
+
+// manualExample returns the first YAML example of a section of the manual.
+func manualExample(page, heading string) string {
+	GinkgoHelper()
+	example := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindStringSubmatch(manualSection(page, heading))
+	Expect(example).To(HaveLen(2), "YAML in the section %q of %s", heading, page)
+	return example[1]
+}
+
+// attachedPod is a running pod with the IPv4 address of each of its interfaces.
+type attachedPod struct {
+	*fixture.Netns
+	addrs map[string]netip.Addr
+}
+
+// startPod runs a pod on the node, and reads its addresses from the kernel.
+func (m *member) startPod(meta metav1.ObjectMeta) attachedPod {
+	GinkgoHelper()
+	namespace := cmp.Or(meta.Namespace, metav1.NamespaceDefault)
+	m.create(meta.Name, namespace, corev1.PodTemplateSpec{ObjectMeta: meta, Spec: workload()})
+	m.awaitRunning(namespace, meta.Name)
+	sandboxes := slices.Collect(maps.Values(suite.Must(m.sandboxes())))
+	i := slices.IndexFunc(sandboxes, func(s fixture.Sandbox) bool { return s.Pod == meta.Name })
+	Expect(i).NotTo(Equal(-1), "a sandbox of %s", meta.Name)
+	pod := attachedPod{Netns: &fixture.Netns{Name: meta.Name, Path: sandboxes[i].Netns}, addrs: map[string]netip.Addr{}}
+	for _, ifName := range podInterfaces {
+		if addrs, err := pod.Addrs(ifName); err == nil {
+			Expect(addrs).To(HaveLen(1), "addresses of %s in %s", ifName, meta.Name)
+			pod.addrs[ifName] = addrs[0].Addr()
+		}
+	}
+	return pod
+}
