@@ -89,6 +89,9 @@ func TestDuplicateKeys(t *testing.T) {
 		`{"ipam":{"routes":[{"dst":"::/0","gw":"fd00::1","gw":"FD00::01"}]}}`:                     nil,
 		`{"runtimeConfig":{"ips":["10.0.0.5/24"],"ips":["10.0.0.5"]}}`:                            nil,
 		`{"runtimeConfig":{"ips":["10.0.0.5"],"ips":["10.0.0.6"]}}`:                               {"runtimeConfig.ips"},
+		`{"runtimeConfig":{"ips":["10.0.0.5","fd00::5"],"ips":["fd00::5","10.0.0.5"]}}`:           nil,
+		`{"ipam":{"dns":{"nameservers":["fd00::1"]},"dns":{"nameservers":["FD00::1"]}}}`:          nil,
+		`{"ipam":{"dns":{"nameservers":["fd00::1"]},"dns":{"nameservers":["fd00::2"]}}}`:          {"ipam.dns"},
 		`{"ipam":{"ipv4Pools":["a","b"],"ipv4Pools":["b","a"]}}`:                                  {"ipam.ipv4Pools"},      // the first pool is tried first
 		`{"ipam":{"datastore":{"path":"a","path":"b"}}}`:                                          {"ipam.datastore.path"}, // both are invalid
 	} {

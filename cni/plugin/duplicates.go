@@ -7,7 +7,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/netip"
 	"reflect"
+	"slices"
 	"strings"
 	"unicode"
 )
@@ -85,7 +87,7 @@ func (s *scanner) object() {
 		folded := fold(key)
 		if first, ok := members[folded]; !ok {
 			members[folded] = value
-		} else if !equal(first, value) && !isSameMeaning(key, first, value) {
+		} else if !isSameMeaning(string(key), first, value) {
 			s.found = append(s.found, s.name(key))
 		}
 	}
@@ -178,10 +180,17 @@ func equal(a, b []byte) bool {
 	return reflect.DeepEqual(decode(a), decode(b))
 }
 
-// isSameMeaning reports whether two different JSON texts are spellings of one value of this key,
-// such as "fd00::1" and "FD00::0001".
-func isSameMeaning(key, a, b []byte) bool {
-	switch strings.ToLower(string(key)) {
+// isSameMeaning reports whether two JSON texts are spellings of one value of this key, such as
+// "fd00::1" and "FD00::0001".
+func isSameMeaning(key string, a, b []byte) bool {
+	if equal(a, b) {
+		return true
+	}
+	switch strings.ToLower(key) {
+	case "ipam", "dns", "datastore", "runtimeconfig", "args", "cni":
+		return isSameObject(a, b)
+	case "ips":
+		return isSameAfter(sortedAddresses, a, b)
 	case "families":
 		return isSameAfter(families, a, b)
 	case "ipv4pools":
@@ -190,7 +199,7 @@ func isSameMeaning(key, a, b []byte) bool {
 		return isSameAfter(pools(IPv6), a, b)
 	case "routes":
 		return isSameAfter(routes, a, b)
-	case "ips", "nameservers", "servers":
+	case "nameservers", "servers":
 		return isSameAfter(staticAddresses, a, b)
 	case "dst", "subnet":
 		return isSameAfter(cidr, a, b)
@@ -207,4 +216,24 @@ func isSameAfter[J, T any](check func(J) (T, error), a, b []byte) bool {
 	var first, second T
 	err := errors.Join(value(&first, check)("", a), value(&second, check)("", b))
 	return err == nil && reflect.DeepEqual(first, second)
+}
+
+// isSameObject reports whether two JSON objects have the same keys, with values of the same meaning.
+func isSameObject(a, b []byte) bool {
+	var first, second map[string]json.RawMessage
+	if errors.Join(json.Unmarshal(a, &first), json.Unmarshal(b, &second)) != nil || len(first) != len(second) {
+		return false
+	}
+	for key, value := range first {
+		if other, found := second[key]; !found || !isSameMeaning(key, value, other) {
+			return false
+		}
+	}
+	return true
+}
+
+func sortedAddresses(list []string) ([]netip.Addr, error) {
+	addrs, err := staticAddresses(list)
+	slices.SortFunc(addrs, netip.Addr.Compare)
+	return addrs, err
 }
