@@ -22,26 +22,32 @@ const kubeconfigPathFile = "allod.kubeconfig-path"
 // The path differs from plugin.DefaultKubeconfig if the runtime has its network configurations in
 // another directory, as with k3s. A NetworkAttachmentDefinition is the same for all nodes and should
 // not have to name that path, so the installation writes it to a file beside this program.
-func InstalledKubeconfig() (string, error) {
+// If the file is not there, InstalledKubeconfig looks for it in moreDirs.
+func InstalledKubeconfig(moreDirs ...string) (string, error) {
 	self, err := os.Executable()
 	if err != nil { // /proc is not mounted, and the standard directories work without it
-		return plugin.DefaultKubeconfig, nil
+		return readKubeconfigPath(moreDirs)
 	}
-	return readKubeconfigPath(filepath.Join(filepath.Dir(self), kubeconfigPathFile))
+	return readKubeconfigPath(append([]string{filepath.Dir(self)}, moreDirs...))
 }
 
-func readKubeconfigPath(file string) (string, error) {
+// readKubeconfigPath returns the path in the first kubeconfigPathFile of dirs, or else the default path.
+func readKubeconfigPath(dirs []string) (string, error) {
 	const advice = "restart the node's allod-agent pod, or run \"allod-agent install\" again"
-	text, err := os.ReadFile(file)
-	if errors.Is(err, fs.ErrNotExist) {
-		return plugin.DefaultKubeconfig, nil
+	for _, dir := range dirs {
+		file := filepath.Join(dir, kubeconfigPathFile)
+		text, err := os.ReadFile(file)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if err != nil {
+			return "", fmt.Errorf("%w; %s", err, advice)
+		}
+		path := strings.TrimSpace(string(text))
+		if !filepath.IsAbs(path) {
+			return "", fmt.Errorf("%s does not contain an absolute path; %s", file, advice)
+		}
+		return path, nil
 	}
-	if err != nil {
-		return "", fmt.Errorf("%w; %s", err, advice)
-	}
-	path := strings.TrimSpace(string(text))
-	if !filepath.IsAbs(path) {
-		return "", fmt.Errorf("%s does not contain an absolute path; %s", file, advice)
-	}
-	return path, nil
+	return plugin.DefaultKubeconfig, nil
 }

@@ -26,6 +26,7 @@ type call struct {
 	anyNetns    bool   // CNI_NETNS_OVERRIDE: allows the plugin's own network namespace
 	ifName      string
 	args        string // CNI_ARGS
+	pluginPath  string // CNI_PATH
 	stdin       []byte
 }
 
@@ -40,6 +41,7 @@ func readCall(stdin io.Reader) (call, error) {
 		anyNetns:    override == "1" || strings.EqualFold(override, "true"),
 		ifName:      os.Getenv("CNI_IFNAME"),
 		args:        os.Getenv("CNI_ARGS"),
+		pluginPath:  os.Getenv("CNI_PATH"),
 	}
 	if c.verb == "" || c.verb == "VERSION" {
 		return c, nil

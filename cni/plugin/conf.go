@@ -36,6 +36,8 @@ type Conf struct {
 	NeedGateway bool
 	// Segment: the main plugin puts the interface on a shared layer-2 segment.
 	Segment bool
+	// PluginPath is CNI_PATH: the directories in which the runtime looks for plugins.
+	PluginPath string
 	// Raw is stdin, for direct mode. Never log it.
 	Raw []byte
 
@@ -101,6 +103,10 @@ type Datastore struct {
 	Type       StoreType // StoreUnset: see Choose
 	Path       string    // file of the embedded store
 	Kubeconfig string
+
+	// NamesKubeconfig: the configuration has set Kubeconfig. Otherwise direct mode replaces the
+	// default by the path of the installed kubeconfig.
+	NamesKubeconfig bool
 }
 
 // Default paths.

@@ -241,6 +241,7 @@ func (d *Datastore) parse(name string, raw json.RawMessage) error {
 		}
 	}
 	d.Path, d.Kubeconfig = cmp.Or(path, d.Path), cmp.Or(kubeconfig, d.Kubeconfig)
+	d.NamesKubeconfig = kubeconfig != ""
 	return err
 }
 

@@ -81,12 +81,14 @@ func TestConf(t *testing.T) {
 		}},
 		"datastore bolt": {conf(`"datastore":{"type":"bolt","path":"/d"}`), func(c *Conf) { c.Datastore.Type, c.Datastore.Path = StoreBolt, "/d" }},
 		"datastore kubernetes": {conf(`"datastore":{"type":"kubernetes","kubeconfig":"/k"}`), func(c *Conf) {
-			c.Datastore.Type, c.Datastore.Kubeconfig = StoreKubernetes, "/k"
+			c.Datastore.Type, c.Datastore.Kubeconfig, c.Datastore.NamesKubeconfig = StoreKubernetes, "/k", true
 		}},
-		"datastore by its path":       {conf(`"datastore":{"path":"/d"}`), func(c *Conf) { c.Datastore.Type, c.Datastore.Path = StoreBolt, "/d" }},
-		"datastore by its kubeconfig": {conf(`"datastore":{"kubeconfig":"/k"}`), func(c *Conf) { c.Datastore.Type, c.Datastore.Kubeconfig = StoreKubernetes, "/k" }},
+		"datastore by its path": {conf(`"datastore":{"path":"/d"}`), func(c *Conf) { c.Datastore.Type, c.Datastore.Path = StoreBolt, "/d" }},
+		"datastore by its kubeconfig": {conf(`"datastore":{"kubeconfig":"/k"}`), func(c *Conf) {
+			c.Datastore.Type, c.Datastore.Kubeconfig, c.Datastore.NamesKubeconfig = StoreKubernetes, "/k", true
+		}},
 		"datastore either": {conf(`"datastore":{"kubeconfig":"/k","path":"/d"}`), func(c *Conf) {
-			c.Datastore = Datastore{Path: "/d", Kubeconfig: "/k"}
+			c.Datastore = Datastore{Path: "/d", Kubeconfig: "/k", NamesKubeconfig: true}
 		}},
 		"static addresses": {
 			strings.Replace(conf(""), `"ipam"`, `"runtimeConfig":{"portMappings":[1],"ips":["10.0.0.5","fd00::5/64","::ffff:10.0.0.6"]},"ipam"`, 1),
@@ -100,7 +102,7 @@ func TestConf(t *testing.T) {
 			c.Name, c.names, c.Type, c.IPv4Pools = "k8s-pod-network", []string{"k8s-pod-network"}, "ptp", []string{"default-v4"}
 			c.NeedGateway, c.Segment = true, false
 			c.Routes = []Route{{Dst: netip.MustParsePrefix("0.0.0.0/0")}}
-			c.Datastore.Type, c.Datastore.Kubeconfig = StoreKubernetes, "/etc/cni/net.d/allod.d/kubeconfig"
+			c.Datastore.Type, c.Datastore.Kubeconfig, c.Datastore.NamesKubeconfig = StoreKubernetes, "/etc/cni/net.d/allod.d/kubeconfig", true
 		}},
 		"ptp needs a gateway": {strings.Replace(conf(""), "macvlan", "ptp", 1), func(c *Conf) { c.Type, c.NeedGateway, c.Segment = "ptp", true, false }},
 		"a bridge that is gateway needs one": {

@@ -234,6 +234,7 @@ func (c call) conf(how strictness) (Conf, error) {
 	if err != nil {
 		return Conf{}, err
 	}
+	conf.PluginPath = c.pluginPath
 	if err := conf.checkNames(); err != nil {
 		return Conf{}, err
 	}
