@@ -4,33 +4,40 @@ package install
 
 import "testing"
 
-func TestOutdatedMultusCopy(t *testing.T) {
+func TestOutdatedMultusConf(t *testing.T) {
 	const (
 		current   = `{"name": "pods", "plugins": [{"type": "ptp", "mtu": 1440, "ipam": {"type": "allod"}}]}`
 		reordered = `{"name":"pods","plugins":[{"ipam":{"type":"allod"},"mtu":1440,"type":"ptp"}]}`
 		older     = `{"name":"pods","plugins":[{"ipam":{"type":"allod"},"mtu":1400,"type":"ptp"}]}`
 		foreign   = `{"name":"cbr0","plugins":[{"type":"flannel"}]}`
+		thick     = `{"type":"multus-shim","clusterNetwork":"/host/etc/cni/net.d/10-allod.conflist"}`
 	)
+	thin := func(main string) string { return `{"type":"multus","delegates":[` + main + `]}` }
+	thinList := func(main string) string { return `{"name":"multus","plugins":[` + thin(main) + `]}` }
 	for name, tt := range map[string]struct {
-		text     string
+		files    map[string]string
 		outdated bool
 	}{
-		"a current copy":            {`{"type":"multus","delegates":[` + reordered + `]}`, false},
-		"a current copy, in a list": {`{"name":"multus","plugins":[{"type":"multus","delegates":[` + reordered + `]}]}`, false},
-		"an older copy":             {`{"type":"multus","delegates":[` + older + `]}`, true},
-		"an older copy, in a list":  {`{"name":"multus","plugins":[{"type":"multus","delegates":[` + older + `]}]}`, true},
-		"another plugin's network":  {`{"type":"multus","delegates":[` + foreign + `]}`, false},
-		"thick Multus":              {`{"type":"multus-shim","clusterNetwork":"/host/etc/cni/net.d/10-allod.conflist"}`, false},
-		"no Multus":                 {older, false},
+		"a current copy":            {map[string]string{"00-multus.conf": thin(reordered), Conflist: current}, false},
+		"a current copy, in a list": {map[string]string{"00-multus.conflist": thinList(reordered), Conflist: current}, false},
+		"a copy of another file":    {map[string]string{"00-multus.conf": thin(reordered), "10-old" + MovedSuffix: current}, false},
+		"an older copy":             {map[string]string{"00-multus.conf": thin(older), Conflist: current}, true},
+		"an older copy, in a list":  {map[string]string{"00-multus.conflist": thinList(older), Conflist: current}, true},
+		"a copy of a removed file":  {map[string]string{"00-multus.conflist": thinList(reordered)}, true},
+		"the operator's own file":   {map[string]string{"70-multus.conf": thin(older)}, false},
+		"another plugin's network":  {map[string]string{"00-multus.conf": thin(foreign), "10-flannel.conflist": foreign}, false},
+		"a replaced plugin":         {map[string]string{"00-multus.conf": thin(foreign), Conflist: current, "10-flannel.conflist": foreign}, true},
+		"thick, a replaced plugin":  {map[string]string{"00-multus.conf": `{"type":"multus-shim","clusterNetwork":"/host/05-cbr0.conflist"}`, Conflist: current}, true},
+		"thick Multus":              {map[string]string{"00-multus.conf": thick, Conflist: current}, false},
+		"thick, a removed file":     {map[string]string{"00-multus.conf": thick}, true},
+		"no Multus":                 {map[string]string{Conflist: current}, false},
+		"no configuration":          {},
 	} {
 		h := newHost(t.TempDir())
-		file := "net.d/00-first.conf"
-		if len(parse([]byte(tt.text)).Plugins) > 0 {
-			file += "list"
+		for file, text := range tt.files {
+			h.write("net.d/"+file, text)
 		}
-		h.write(file, tt.text)
-		h.write("net.d/"+Conflist, current)
-		if path, err := h.o.OutdatedMultusCopy([]byte(current)); err != nil || (path != "") != tt.outdated {
+		if path, err := h.o.OutdatedMultusConf(); err != nil || (path != "") != tt.outdated {
 			t.Errorf("%s: got %q, %v", name, path, err)
 		}
 	}

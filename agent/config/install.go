@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/tunnel"
 )
@@ -169,6 +170,8 @@ func (s *Install) Load(cmd *cobra.Command) error {
 	}
 	if cmd.Flags().Lookup(flagNode) != nil { // the command is install
 		errs = append(errs, s.lookAround())
+	} else if !cmd.Flags().Changed(flagBinDir) && !cmd.Flags().Changed(flagConfDir) {
+		errs = append(errs, s.findOwnInstallation())
 	}
 	return errors.Join(append(errs, s.Validate())...)
 }
@@ -190,6 +193,21 @@ func (s *Install) lookAround() error {
 		return fmt.Errorf("token of this pod: %w", err)
 	}
 	return nil
+}
+
+// findOwnInstallation sets the directories of the installation that this program belongs to, if they are
+// not the standard ones. Otherwise uninstall would remove the node's network and leave the plugin.
+func (s *Install) findOwnInstallation() error {
+	kubeconfig, err := direct.InstalledKubeconfig()
+	if err != nil {
+		return fmt.Errorf("%w; or set --%s and --%s", err, flagBinDir, flagConfDir)
+	}
+	if kubeconfig == plugin.DefaultKubeconfig {
+		return nil
+	}
+	self, err := os.Executable()
+	s.BinDir, s.ConfDir = filepath.Dir(self), filepath.Dir(filepath.Dir(kubeconfig))
+	return err
 }
 
 // Cluster reports whether the settings are for a node of a cluster.

@@ -195,7 +195,7 @@ func (e *Explanation) conclude(tried []addition) {
 		}
 	}
 	if !fails {
-		e.find(fmt.Sprintf("it has no address, and could get one now (%s, say) if its network has the default configuration", tried[0].got.All()[0].Addr),
+		e.find(fmt.Sprintf("it has no address, and could get one now (%s, say) if its network has the default configuration; networks of Multus were not examined", tried[0].got.All()[0].Addr),
 			"kubectl describe pod says what its runtime waits for, and the log of allod-agent on node "+e.Pod.Node+" what it was answered")
 	}
 }

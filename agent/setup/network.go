@@ -100,6 +100,16 @@ func (r *run) heldBack(beside []string) {
 		strings.Join(paths, ", "), r.options.Path(install.Conflist))
 }
 
+// warnOfOutdatedMultus tells the operator to restart Multus if it has missed a change of Allod's network.
+func (r *run) warnOfOutdatedMultus() {
+	switch path, err := r.options.OutdatedMultusConf(); {
+	case err != nil:
+		r.options.Warn("cannot tell whether Multus has the current network configuration: %v", err)
+	case path != "":
+		r.options.Warn("Multus has an outdated configuration: %s still gives new pods an earlier network; restart the Multus pod of this node", path)
+	}
+}
+
 // tellMissing reports the plugins that the network needs and that Allod's folder lacks.
 func (r *run) tellMissing(missing []string) {
 	if !r.settings.Cluster() {

@@ -58,15 +58,3 @@ func offersCNI11(text []byte) bool {
 	var l list
 	return json.Unmarshal(text, &l) == nil && slices.Contains(l.Versions, "1.1.0")
 }
-
-// warnOfOutdatedMultus tells the operator to restart thin Multus if it still has an earlier network
-// configuration.
-func (r *run) warnOfOutdatedMultus(network []byte) {
-	switch path, err := r.options.OutdatedMultusCopy(network); {
-	case err != nil:
-		r.options.Warn("cannot tell whether Multus has the current network configuration: %v", err)
-	case path != "":
-		r.options.Warn("Multus has an outdated copy of %s in %s, and new pods get that network: restart the Multus pod of this node",
-			install.Conflist, path)
-	}
-}

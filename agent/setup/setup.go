@@ -179,10 +179,10 @@ func (r *run) install(ctx context.Context, version string) error {
 	if err := install.Install(ctx, r.options, sources); err != nil {
 		return err
 	}
-	if network != nil && !r.beside {
+	if !r.beside {
 		r.tellMissing(r.options.MissingPlugins(network))
-		r.warnOfOutdatedMultus(network)
 	}
+	r.warnOfOutdatedMultus()
 	r.ifSilent("version %s is installed; nothing to change", version)
 	return nil
 }

@@ -44,6 +44,7 @@ func (r *run) uninstall(ctx context.Context) error {
 		return err
 	}
 	r.ifSilent("nothing that \"allod-agent install\" wrote is in %s and %s", r.settings.BinDir, r.settings.ConfDir)
+	r.warnOfOutdatedMultus()
 	return r.tellOperatorsFiles()
 }
 
