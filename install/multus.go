@@ -30,19 +30,22 @@ func (h Host) OutdatedMultusConf() (string, error) {
 	if !found || !strings.HasPrefix(first.file, generatedByMultus) {
 		return "", nil
 	}
-	var next network
-	if i := slices.IndexFunc(all, func(n network) bool { return !strings.HasPrefix(n.file, generatedByMultus) }); i >= 0 {
-		next = all[i]
-	}
-	outdated := false
+	others := slices.DeleteFunc(all, func(n network) bool { return strings.HasPrefix(n.file, generatedByMultus) })
+	isAllodNext := len(others) > 0 && others[0].file == Conflist
+	var outdated bool
 	switch {
-	case filepath.IsAbs(multus.ClusterNetwork):
-		called := filepath.Base(multus.ClusterNetwork)
-		outdated = called != next.file && (called == Conflist || next.allod())
-	case multus.ClusterNetwork == "" && (multus.master(all).allod() || next.allod()):
+	case filepath.Base(multus.ClusterNetwork) == Conflist:
+		outdated = !slices.ContainsFunc(others, func(n network) bool { return n.file == Conflist })
+	case multus.ClusterNetwork != "":
+		outdated = filepath.IsAbs(multus.ClusterNetwork) && isAllodNext
+	case multus.master(others).allod():
 		// Multus sorts the keys of its copy, so the values are compared and not the texts.
 		copied := readJSON[multusFile](h.Path(first.file)).mainNetwork()
-		outdated = !reflect.DeepEqual(copied, readJSON[jsonObject](h.Path(next.file)))
+		outdated = !slices.ContainsFunc(others, func(n network) bool {
+			return reflect.DeepEqual(copied, readJSON[jsonObject](h.Path(n.file)))
+		})
+	default:
+		outdated = isAllodNext
 	}
 	if !outdated {
 		return "", nil

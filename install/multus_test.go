@@ -18,20 +18,22 @@ func TestOutdatedMultusConf(t *testing.T) {
 		files    map[string]string
 		outdated bool
 	}{
-		"a current copy":            {map[string]string{"00-multus.conf": thin(reordered), Conflist: current}, false},
-		"a current copy, in a list": {map[string]string{"00-multus.conflist": thinList(reordered), Conflist: current}, false},
-		"a copy of another file":    {map[string]string{"00-multus.conf": thin(reordered), "10-old" + MovedSuffix: current}, false},
-		"an older copy":             {map[string]string{"00-multus.conf": thin(older), Conflist: current}, true},
-		"an older copy, in a list":  {map[string]string{"00-multus.conflist": thinList(older), Conflist: current}, true},
-		"a copy of a removed file":  {map[string]string{"00-multus.conflist": thinList(reordered)}, true},
-		"the operator's own file":   {map[string]string{"70-multus.conf": thin(older)}, false},
-		"another plugin's network":  {map[string]string{"00-multus.conf": thin(foreign), "10-flannel.conflist": foreign}, false},
-		"a replaced plugin":         {map[string]string{"00-multus.conf": thin(foreign), Conflist: current, "10-flannel.conflist": foreign}, true},
-		"thick, a replaced plugin":  {map[string]string{"00-multus.conf": `{"type":"multus-shim","clusterNetwork":"/host/05-cbr0.conflist"}`, Conflist: current}, true},
-		"thick Multus":              {map[string]string{"00-multus.conf": thick, Conflist: current}, false},
-		"thick, a removed file":     {map[string]string{"00-multus.conf": thick}, true},
-		"no Multus":                 {map[string]string{Conflist: current}, false},
-		"no configuration":          {},
+		"a current copy":                 {map[string]string{"00-multus.conf": thin(reordered), Conflist: current}, false},
+		"a current copy, in a list":      {map[string]string{"00-multus.conflist": thinList(reordered), Conflist: current}, false},
+		"a copy of another file":         {map[string]string{"00-multus.conf": thin(reordered), "10-old" + MovedSuffix: current}, false},
+		"an older copy":                  {map[string]string{"00-multus.conf": thin(older), Conflist: current}, true},
+		"an older copy, in a list":       {map[string]string{"00-multus.conflist": thinList(older), Conflist: current}, true},
+		"a copy of a removed file":       {map[string]string{"00-multus.conflist": thinList(reordered)}, true},
+		"the operator's own file":        {map[string]string{"70-multus.conf": thin(older)}, false},
+		"another plugin's network":       {map[string]string{"00-multus.conf": thin(foreign), "10-flannel.conflist": foreign}, false},
+		"a replaced plugin":              {map[string]string{"00-multus.conf": thin(foreign), Conflist: current, "10-flannel.conflist": foreign}, true},
+		"thick, a replaced plugin":       {map[string]string{"00-multus.conf": `{"type":"multus-shim","clusterNetwork":"/host/05-cbr0.conflist"}`, Conflist: current}, true},
+		"thick Multus":                   {map[string]string{"00-multus.conf": thick, Conflist: current}, false},
+		"thick, a removed file":          {map[string]string{"00-multus.conf": thick}, true},
+		"Multus is told to call Allod":   {map[string]string{"00-multus.conf": thin(reordered), "05-cbr0.conflist": foreign, Conflist: current}, false},
+		"Multus is told to call another": {map[string]string{"00-multus.conf": thin(foreign), "05-lan.conflist": current, "10-cbr0.conflist": foreign}, false},
+		"no Multus":                      {map[string]string{Conflist: current}, false},
+		"no configuration":               {},
 	} {
 		h := newHost(t.TempDir())
 		for file, text := range tt.files {

@@ -7,6 +7,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -17,6 +18,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/plugin"
 )
 
 // The types of datastore.
@@ -142,10 +144,11 @@ func (f facts) found() (string, error) {
 			return place.typ, nil
 		}
 	}
-	installed, err := direct.InstalledKubeconfig()
+	installed, err := direct.InstalledKubeconfig(direct.ProgramDir())
 	if err != nil {
 		return "", fmt.Errorf("cannot choose the datastore: %w; or set --%s", err, FlagDatastore)
 	}
+	installed = cmp.Or(installed, plugin.DefaultKubeconfig)
 	switch there, err := f.exists(installed); {
 	case err != nil:
 		return "", fmt.Errorf("cannot choose the datastore: %w; set --%s", err, FlagDatastore)

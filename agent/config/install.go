@@ -170,8 +170,8 @@ func (s *Install) Load(cmd *cobra.Command) error {
 	}
 	if cmd.Flags().Lookup(flagNode) != nil { // the command is install
 		errs = append(errs, s.lookAround())
-	} else if !cmd.Flags().Changed(flagBinDir) && !cmd.Flags().Changed(flagConfDir) {
-		errs = append(errs, s.findOwnInstallation())
+	} else if err := s.findInstallation(cmd); err != nil {
+		errs = append(errs, fmt.Errorf("%w; or set --%s and --%s", err, flagBinDir, flagConfDir))
 	}
 	return errors.Join(append(errs, s.Validate())...)
 }
@@ -195,18 +195,26 @@ func (s *Install) lookAround() error {
 	return nil
 }
 
-// findOwnInstallation sets the directories of the installation that this program belongs to, if they are
-// not the standard ones. Otherwise uninstall would remove the node's network and leave the plugin.
-func (s *Install) findOwnInstallation() error {
-	kubeconfig, err := direct.InstalledKubeconfig()
-	if err != nil {
-		return fmt.Errorf("%w; or set --%s and --%s", err, flagBinDir, flagConfDir)
+// findInstallation replaces the default of each directory by that of an installation in other directories.
+// Otherwise uninstall would remove the node's network and leave the plugin.
+func (s *Install) findInstallation(cmd *cobra.Command) error {
+	if !cmd.Flags().Changed(flagBinDir) {
+		// Only an installed program has the note beside it. The programs of a release must stay.
+		noted, err := direct.InstalledKubeconfig(direct.ProgramDir())
+		if err != nil {
+			return err
+		}
+		if noted != "" {
+			s.BinDir = direct.ProgramDir()
+		}
 	}
-	if kubeconfig == plugin.DefaultKubeconfig {
+	if cmd.Flags().Changed(flagConfDir) {
 		return nil
 	}
-	self, err := os.Executable()
-	s.BinDir, s.ConfDir = filepath.Dir(self), filepath.Dir(filepath.Dir(kubeconfig))
+	kubeconfig, err := direct.InstalledKubeconfig(s.BinDir)
+	if kubeconfig != "" {
+		s.ConfDir = filepath.Dir(filepath.Dir(kubeconfig))
+	}
 	return err
 }
 

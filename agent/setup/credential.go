@@ -9,9 +9,11 @@ import (
 	"net"
 	"net/url"
 	"os"
+	"path/filepath"
 
 	"k8s.io/client-go/rest"
 
+	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/install"
@@ -31,10 +33,11 @@ func (r *run) credential(sources map[string]install.Source, cfg *rest.Config) er
 	}
 	sources[install.Token], sources[install.Kubeconfig] = token{t, r.settings.Kubeconfig == "", r.options.Warn}, install.Text(text)
 
-	// With the standard directory the plugin needs no help, unless an earlier installation has
-	// pointed it to another directory.
+	// With the standard directories the plugin and uninstall need no note, unless an earlier
+	// installation has left one.
 	kubeconfig := r.options.Path(install.Kubeconfig)
-	if kubeconfig != plugin.DefaultKubeconfig || exists(r.options.Path(install.KubeconfigPath)) {
+	isStandard := kubeconfig == plugin.DefaultKubeconfig && filepath.Clean(r.settings.BinDir) == config.DefaultBinDir
+	if !isStandard || exists(r.options.Path(install.KubeconfigPath)) {
 		sources[install.KubeconfigPath] = install.Public(kubeconfig + "\n")
 	}
 	return nil

@@ -16,38 +16,51 @@ import (
 // kubeconfigPathFile is the name of the file that install.KubeconfigPath describes.
 const kubeconfigPathFile = "allod.kubeconfig-path"
 
-// InstalledKubeconfig returns the path at which the installation keeps the kubeconfig of direct
-// mode. The kubeconfig itself may not exist.
+// InstalledKubeconfig returns the path of direct mode's kubeconfig that an installation has noted in
+// its directory of plugins. The result is "" if there is no note, as with the standard directories.
 //
 // The path differs from plugin.DefaultKubeconfig if the runtime has its network configurations in
-// another directory, as with k3s. A NetworkAttachmentDefinition is the same for all nodes and should
-// not have to name that path, so the installation writes it to a file beside this program.
-// If the file is not there, InstalledKubeconfig looks for it in moreDirs.
-func InstalledKubeconfig(moreDirs ...string) (string, error) {
-	self, err := os.Executable()
-	if err != nil { // /proc is not mounted, and the standard directories work without it
-		return readKubeconfigPath(moreDirs)
+// another directory, as with k3s. A NetworkAttachmentDefinition is the same for all nodes, and should
+// not have to name that path.
+func InstalledKubeconfig(binDir string) (string, error) {
+	const advice = "restart the node's allod-agent pod, or run \"allod-agent install\" again"
+	if binDir == "" {
+		return "", nil
 	}
-	return readKubeconfigPath(append([]string{filepath.Dir(self)}, moreDirs...))
+	file := filepath.Join(binDir, kubeconfigPathFile)
+	text, err := os.ReadFile(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", nil
+	}
+	if err != nil {
+		return "", fmt.Errorf("%w; %s", err, advice)
+	}
+	path := strings.TrimSpace(string(text))
+	if !filepath.IsAbs(path) {
+		return "", fmt.Errorf("%s does not contain an absolute path; %s", file, advice)
+	}
+	return path, nil
 }
 
-// readKubeconfigPath returns the path in the first kubeconfigPathFile of dirs, or else the default path.
-func readKubeconfigPath(dirs []string) (string, error) {
-	const advice = "restart the node's allod-agent pod, or run \"allod-agent install\" again"
-	for _, dir := range dirs {
-		file := filepath.Join(dir, kubeconfigPathFile)
-		text, err := os.ReadFile(file)
-		if errors.Is(err, fs.ErrNotExist) {
-			continue
-		}
-		if err != nil {
-			return "", fmt.Errorf("%w; %s", err, advice)
-		}
-		path := strings.TrimSpace(string(text))
-		if !filepath.IsAbs(path) {
-			return "", fmt.Errorf("%s does not contain an absolute path; %s", file, advice)
-		}
-		return path, nil
+// ProgramDir returns the directory of this program, or "" if /proc is not mounted.
+func ProgramDir() string {
+	self, err := os.Executable()
+	if err != nil {
+		return ""
 	}
-	return plugin.DefaultKubeconfig, nil
+	return filepath.Dir(self)
+}
+
+// pluginDir returns the directory of the plugin that the runtime has called. With ipam.agentBinary the
+// plugin has replaced itself by a program that may lie elsewhere.
+func pluginDir(c plugin.Conf) string {
+	if c.AgentBinary == "" {
+		return ProgramDir()
+	}
+	for _, dir := range filepath.SplitList(c.PluginPath) {
+		if _, err := os.Stat(filepath.Join(dir, "allod")); err == nil && filepath.IsAbs(dir) {
+			return dir
+		}
+	}
+	return ProgramDir()
 }

@@ -10,10 +10,10 @@ import (
 	"github.com/allod/allod/cni/plugin"
 )
 
-func TestReadKubeconfigPath(t *testing.T) {
-	dirs := []string{t.TempDir(), t.TempDir()}
-	file := filepath.Join(dirs[1], kubeconfigPathFile)
-	if got, err := readKubeconfigPath(dirs); got != plugin.DefaultKubeconfig || err != nil {
+func TestInstalledKubeconfig(t *testing.T) {
+	dir := t.TempDir()
+	file := filepath.Join(dir, kubeconfigPathFile)
+	if got, err := InstalledKubeconfig(dir); got != "" || err != nil {
 		t.Errorf("without the file: %q, %v", got, err)
 	}
 	// A damaged file is an error. The default path might lead to the embedded store instead.
@@ -26,23 +26,39 @@ func TestReadKubeconfigPath(t *testing.T) {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if got, err := readKubeconfigPath(dirs); got != want || (err != nil) != (want == "") {
+		if got, err := InstalledKubeconfig(dir); got != want || (err != nil) != (want == "") {
 			t.Errorf("%q: got %q, %v; want %q", text, got, err, want)
 		}
 	}
 }
 
-// The installed kubeconfig replaces only the default, not a path that the configuration names.
-func TestFindStoreKeepsANamedKubeconfig(t *testing.T) {
+// Only the note beside the plugin counts, and only if the configuration names no kubeconfig.
+func TestFindStoreChoosesTheKubeconfig(t *testing.T) {
 	const installed = "/k3s/net.d/allod.d/kubeconfig"
-	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, kubeconfigPathFile), []byte(installed), 0o600); err != nil {
-		t.Fatal(err)
+	current, leftover := t.TempDir(), t.TempDir()
+	for file, text := range map[string]string{
+		filepath.Join(current, "allod"):             "",
+		filepath.Join(current, kubeconfigPathFile):  installed,
+		filepath.Join(leftover, kubeconfigPathFile): "/old/kubeconfig",
+	} {
+		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
 	}
-	for named, want := range map[bool]string{false: installed, true: plugin.DefaultKubeconfig} {
-		store := plugin.Datastore{Type: plugin.StoreKubernetes, Kubeconfig: plugin.DefaultKubeconfig, NamesKubeconfig: named}
-		if got, _, err := findStore(plugin.Conf{Datastore: store, PluginPath: "/nonexistent:" + dir}); err != nil || got.Datastore.Kubeconfig != want {
-			t.Errorf("named: %t: got %q, %v; want %q", named, got.Datastore.Kubeconfig, err, want)
+	oddPath := ":/dev/null:" + leftover + ":" + current
+	for name, tt := range map[string]struct {
+		agentBinary string
+		named       bool
+		want        string
+	}{
+		"no note beside this program": {"", false, plugin.DefaultKubeconfig},
+		"the agent lies elsewhere":    {"/usr/bin/allod-agent", false, installed},
+		"the default path is named":   {"/usr/bin/allod-agent", true, plugin.DefaultKubeconfig},
+	} {
+		store := plugin.Datastore{Type: plugin.StoreKubernetes, Kubeconfig: plugin.DefaultKubeconfig, NamesKubeconfig: tt.named}
+		got, _, err := findStore(plugin.Conf{Datastore: store, AgentBinary: tt.agentBinary, PluginPath: oddPath})
+		if err != nil || got.Datastore.Kubeconfig != tt.want {
+			t.Errorf("%s: got %q, %v; want %q", name, got.Datastore.Kubeconfig, err, tt.want)
 		}
 	}
 }

@@ -57,12 +57,11 @@ func StoreOf(c plugin.Conf) (plugin.StoreType, error) {
 // findStore returns the kind of store, and c with the installed kubeconfig in place of the default one.
 func findStore(c plugin.Conf) (plugin.Conf, plugin.StoreType, error) {
 	if d := c.Datastore; d.Type != plugin.StoreBolt && d.Kubeconfig == plugin.DefaultKubeconfig && !d.NamesKubeconfig {
-		// With ipam.agentBinary this program is not beside the plugin, which the runtime found in CNI_PATH.
-		path, err := InstalledKubeconfig(filepath.SplitList(c.PluginPath)...)
+		path, err := InstalledKubeconfig(pluginDir(c))
 		if err != nil {
 			return c, plugin.StoreUnset, &agentapi.Error{Code: agentapi.CodeTryAgain, Msg: err.Error()}
 		}
-		c.Datastore.Kubeconfig = path
+		c.Datastore.Kubeconfig = cmp.Or(path, d.Kubeconfig)
 	}
 	store, err := c.Datastore.Choose(func(path string) error {
 		_, err := os.Stat(path)

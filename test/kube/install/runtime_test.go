@@ -99,19 +99,25 @@ func TestSecondNetworkFindsTheCredential(t *testing.T) {
 	}
 }
 
-// The installed program knows its directories, and says that Multus still calls the removed network.
+// uninstall finds the directories that it is not told, and says that Multus still calls the removed network.
 func TestUninstallFindsItsDirectories(t *testing.T) {
 	n := unpacked(t, "node-k3s-uninstall")
 	n.folder(k3sNetD)
-	if _, stderr, err := n.installIn(k3sNetD); err != nil {
-		t.Fatalf("install: %v\n%s", err, stderr)
-	}
-	n.write(k3sNetD+"/00-multus.conf", `{"type": "multus", "delegates": [`+n.read(k3sNetD+"/10-allod.conflist")+`]}`)
-	stdout, stderr, err := n.host("", nil, agent, "uninstall")
-	if err != nil || !strings.Contains(stderr, "restart the Multus pod") {
-		t.Errorf("uninstall: %v\n%s%s", err, stdout, stderr)
-	}
-	if left := n.files(k3sNetD); len(left) != 2 {
-		t.Errorf("more than the directory and the file of Multus is left: %v", left)
+	before := n.files("/opt")
+	for _, flags := range [][]string{nil, {"--cni-bin-dir", "/opt/cni/bin"}, {"--cni-conf-dir", k3sNetD}} {
+		if _, stderr, err := n.installIn(k3sNetD); err != nil {
+			t.Fatalf("install: %v\n%s", err, stderr)
+		}
+		n.write(k3sNetD+"/00-multus.conf", `{"type": "multus", "delegates": [`+n.read(k3sNetD+"/10-allod.conflist")+`]}`)
+		stdout, stderr, err := n.host("", nil, append([]string{agent, "uninstall"}, flags...)...)
+		if err != nil || !strings.Contains(stderr, "restart the Multus pod") {
+			t.Errorf("uninstall %s: %v\n%s%s", flags, err, stdout, stderr)
+		}
+		if left := n.files(k3sNetD); len(left) != 2 {
+			t.Errorf("uninstall %s left more than the directory and the file of Multus: %v", flags, left)
+		}
+		if diff := cmp.Diff(before, n.files("/opt")); diff != "" {
+			t.Errorf("uninstall %s (-before +after):\n%s", flags, diff)
+		}
 	}
 }
