@@ -48,6 +48,7 @@ KUBEVIRT_MOD := kubevirt.io/kubevirt
 KUBEVIRT_VER := $(call modver,test/tools/kubevirt/go.mod,$(KUBEVIRT_MOD))
 HELM_MOD := helm.sh/helm/v4
 HELM_VER := $(call modver,test/tools/helm/go.mod,$(HELM_MOD))
+COREDNS_VER := $(call modver,test/tools/coredns/go.mod,github.com/coredns/coredns)
 VULN_VER := $(call modver,test/tools/vulncheck/go.mod,golang.org/x/vuln)
 
 CNI_BIN  := $(TOOLS)/cniplugins-$(CNI_VER)/bin
@@ -81,6 +82,10 @@ RELEASED := 791aff3
 export ALLOD_RELEASED := $(TOOLS)/allod-$(RELEASED)
 # The tests of the chart render and install it with this one.
 export HELM := $(TOOLS)/helm-$(HELM_VER)/bin/helm
+# Only test/conformance/kubernetes runs these. The suite and CoreDNS have a main file of ours, whose text is part of their version.
+export KUBE_BIN := $(TOOLS)/kubernetes-$(KUBE_VER)/bin
+export KUBE_E2E := $(KUBE_BIN)/e2e-$(firstword $(shell cksum test/tools/kubernetes/suite/suite_test.go)).test
+export COREDNS := $(TOOLS)/coredns-$(COREDNS_VER)-$(firstword $(shell cksum test/tools/coredns/main.go))/bin/coredns
 LINT     := $(TOOLS)/golangci-lint-$(LINT_VER)/bin/golangci-lint
 FUMPT    := $(TOOLS)/gofumpt-$(FUMPT_VER)/bin/gofumpt
 VULNCHECK := $(TOOLS)/govulncheck-$(VULN_VER)/bin/govulncheck
@@ -154,13 +159,13 @@ define need-containerd
   $(APT) update -q </dev/null && $(APT) install -q -y --no-install-recommends containerd runc </dev/null; }
 endef
 
-# $(call build-once,module folder or flags for go,package,ldflags): into a
+# $(call build-once,module folder or flags for go,package,ldflags[,test]): into a
 # temporary file beside the target, then one rename: a target is whole or absent.
 define build-once
 @mkdir -p $(@D)
 @echo "building $(@F) (once; kept in $(patsubst $(ROOT)/%,%,$(@D)))"
 @tmp=$@.$$$$ && trap 'rm -f "$$tmp"' EXIT && \
-  CGO_ENABLED=0 go build $(1) -trimpath -ldflags "-s -w $(3)" -o "$$tmp" $(2) && mv "$$tmp" $@
+  CGO_ENABLED=0 go $(or $(4),build) $(1) -trimpath -ldflags "-s -w $(3)" -o "$$tmp" $(2) && mv "$$tmp" $@
 endef
 
 # $(call crdgen,folder for deep copies,folder for CRDs): from the types and markers of v1alpha1.
@@ -353,6 +358,15 @@ kubelet-test: build release-native helm cni-plugins etcd kube-apiserver kubectl 
 	$(need-containerd)
 	@$(TIER) -name kubelet -timeout 60m $(SELECT) ./test/kube/kubelet
 
+.PHONY: conformance-kubernetes
+conformance-kubernetes: release-native cni-plugins etcd kube-apiserver kubectl kubelet kube-proxy containerd metallb kube-e2e ## Kubernetes' own network specs on two nodes; GROUP=a,b and RUN=regexp select (root; docs/conformance.md)
+	$(need-net)
+	$(call need,PATH=$$PATH:/usr/sbin:/sbin hash runc conntrack curl dig nc.openbsd wget,runc conntrack curl bind9-dnsutils netcat-openbsd wget)
+	$(call need,hash busybox,busybox-static)
+	@CGO_ENABLED=0 go test -trimpath ./test/conformance/kubernetes
+	@$(GO_BUILD) -o $(BIN)/conformance/kubernetes ./test/conformance/kubernetes
+	@PATH=$$PATH:/usr/sbin:/sbin exec $(BIN)/conformance/kubernetes -logs $(BIN)/conformance/kubernetes-logs -group $(call quote,$(GROUP)) -run $(call quote,$(value RUN))
+
 .PHONY: upgrade-test
 upgrade-test: build released cni-plugins etcd kube-apiserver kubectl ## from the released version to this one and back, under load; RELEASED=186699b starts from that one; RUN=regexp selects (root)
 	$(need-cc)
@@ -453,6 +467,9 @@ kubelet: $(KUBELET) ## the kubelet of the tests, 4 min of two cores
 .PHONY: containerd
 containerd: $(addprefix $(CONTAINERD_BIN)/,containerd containerd-shim-runc-v2 ctr) ## the container runtime of that kubelet, 2 min
 
+.PHONY: kube-e2e
+kube-e2e: $(addprefix $(KUBE_BIN)/,kube-controller-manager kube-scheduler ginkgo agnhost regression-issue-74839 localhost.crt localhost.key) $(KUBE_E2E) $(COREDNS) ## Kubernetes' network specs and what else they need, 5 min after the kubelet
+
 .PHONY: promrules
 promrules: $(PROMRULES) ## evaluates alerts with the engine of Prometheus, 1 min
 
@@ -545,10 +562,27 @@ $(FLANNEL_BIN)/flanneld:
 # Without these they call themselves v0.0.0-master, and the API server refuses clients by version.
 KUBE_V := -X k8s.io/component-base/version
 KUBE_N := $(subst ., ,$(patsubst v%,%,$(KUBE_VER)))
-$(KUBE_APISERVER) $(KUBE_PROXY) $(KUBECTL) $(KUBELET):
-	$(call build-once,-C test/tools/kubernetes -p 2,k8s.io/kubernetes/cmd/$(@F),\
-	  $(KUBE_V).gitVersion=$(KUBE_VER) $(KUBE_V).gitMajor=$(word 1,$(KUBE_N)) $(KUBE_V).gitMinor=$(word 2,$(KUBE_N)) \
-	  $(KUBE_V).gitTreeState=clean $(KUBE_V).buildDate=2026-01-01T00:00:00Z)
+KUBE_LDFLAGS := $(KUBE_V).gitVersion=$(KUBE_VER) $(KUBE_V).gitMajor=$(word 1,$(KUBE_N)) $(KUBE_V).gitMinor=$(word 2,$(KUBE_N)) \
+  $(KUBE_V).gitTreeState=clean $(KUBE_V).buildDate=2026-01-01T00:00:00Z
+$(KUBE_APISERVER) $(KUBE_PROXY) $(KUBECTL) $(KUBELET) $(KUBE_BIN)/kube-controller-manager $(KUBE_BIN)/kube-scheduler:
+	$(call build-once,-C test/tools/kubernetes -p 2,k8s.io/kubernetes/cmd/$(@F),$(KUBE_LDFLAGS))
+
+$(KUBE_E2E):
+	$(call build-once,-C test/tools/kubernetes -p 2 -c -vet=off,./suite,$(KUBE_LDFLAGS),test)
+
+$(KUBE_BIN)/ginkgo:
+	$(call build-once,-C test/tools/kubernetes,github.com/onsi/ginkgo/v2/ginkgo)
+
+$(KUBE_BIN)/agnhost $(KUBE_BIN)/regression-issue-74839:
+	$(call build-once,-C test/tools/kubernetes -p 2,k8s.io/kubernetes/test/images/$(@F))
+
+# agnhost serves HTTPS with this certificate.
+$(KUBE_BIN)/localhost.crt $(KUBE_BIN)/localhost.key:
+	@dir=$$(cd test/tools/kubernetes && go mod download k8s.io/kubernetes && go list -m -f '{{.Dir}}' k8s.io/kubernetes) && \
+	  install -D -m 644 $$dir/test/images/agnhost/porter/$(@F) $@
+
+$(COREDNS):
+	$(call build-once,-C test/tools/coredns,.)
 
 $(LINT):
 	$(call build-once,-modfile=go.tools.mod,github.com/golangci/golangci-lint/v2/cmd/golangci-lint,-X main.version=$(LINT_VER))
