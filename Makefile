@@ -358,6 +358,10 @@ kubelet-test: build release-native helm cni-plugins etcd kube-apiserver kubectl 
 	$(need-containerd)
 	@$(TIER) -name kubelet -timeout 60m $(SELECT) ./test/kube/kubelet
 
+.PHONY: conformance
+conformance: ## other projects' suites and heavy programs: conformance-kubernetes and conformance-kubevirt (root; docs/conformance.md)
+	@$(MAKE) --no-print-directory --keep-going conformance-kubernetes conformance-kubevirt
+
 .PHONY: conformance-kubernetes
 conformance-kubernetes: release-native cni-plugins etcd kube-apiserver kubectl kubelet kube-proxy containerd metallb kube-e2e ## Kubernetes' own network specs on two nodes; GROUP=a,b and RUN=regexp select (root; docs/conformance.md)
 	$(need-net)
@@ -426,7 +430,8 @@ nightly: verify lint build cni-plugins kube-apiserver kubectl kube-proxy etcd me
 	$(TIER) -name rapid -timeout 60m $$pkgs -rapid.checks=$(CHECKS)
 	@$(MAKE) --no-print-directory soak SOAK=10m
 	@$(MAKE) --no-print-directory hammer hammer-services hammer-flannel hammer-whereabouts
-	@$(MAKE) --no-print-directory kubelet-test upgrade-test release-test
+	@$(MAKE) --no-print-directory kubelet-test upgrade-test release-test conformance
+	@$(MAKE) --no-print-directory upgrade-test RELEASED=186699b
 	@$(MAKE) --no-print-directory fuzz FUZZTIME=5m
 
 ##@ Tools (each built once)

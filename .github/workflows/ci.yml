@@ -23,7 +23,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        command: [.ci/run, make upgrade-test, make release-test]
+        command: [.ci/run, make conformance, make upgrade-test, make release-test]
     steps:
     - uses: actions/checkout@v5
       with:
