@@ -106,10 +106,10 @@ type multusCluster struct {
 	camera metav1.ObjectMeta // the pod of the manual's example
 }
 
-func newMultusCluster(ctx SpecContext, manifest string) multusCluster {
+func newMultusCluster(ctx SpecContext, form, manifest string) multusCluster {
 	GinkgoHelper()
 	c := newControlPlane(newSpecTB(), "--allow-privileged") // for the pods of Multus
-	u := suite.Must(workspace.NewUnderlay(ctx, "multus"))
+	u := suite.Must(workspace.NewUnderlay(ctx, form))
 	m := multusCluster{b: newMember(c, u, "node-b"), router: newNetns(c.t, "lan")}
 	c.runtimeBin = ""
 	m.a = newMember(c, u, nodeName)
@@ -167,13 +167,14 @@ func (m multusCluster) deletePods() {
 
 // Multus runs as the pods of its own DaemonSet, and the real kubelet and containerd call it.
 // `make test-cluster` selects these specs by the first word of their name.
-var _ = DescribeTableSubtree("Multus", Ordered, ContinueOnFailure, func(manifest string, keepsCopy bool) {
+var _ = DescribeTableSubtree("Multus", Ordered, ContinueOnFailure, func(form, manifest string) {
 	var m multusCluster
+	keepsCopy := form == "thin"
 
-	BeforeAll(func(ctx SpecContext) { m = newMultusCluster(ctx, manifest) })
+	BeforeAll(func(ctx SpecContext) { m = newMultusCluster(ctx, form, manifest) })
 
 	AfterEach(func() {
-		if CurrentSpecReport().Failed() {
+		if CurrentSpecReport().Failed() && m.a != nil {
 			AddReportEntry("events", m.a.events(), ReportEntryVisibilityFailureOrVerbose)
 		}
 	})
@@ -323,6 +324,6 @@ var _ = DescribeTableSubtree("Multus", Ordered, ContinueOnFailure, func(manifest
 		Expect(m.compareWithStore()).To(Succeed())
 	})
 },
-	Entry("thin", "multus-daemonset.yml", true),
-	Entry("thick", "multus-daemonset-thick.yml", false),
+	Entry("thin", "thin", "multus-daemonset.yml"),
+	Entry("thick", "thick", "multus-daemonset-thick.yml"),
 )
