@@ -44,6 +44,10 @@ var exclusions = []exclusion{
 	{`\[Feature:NetworkPolicy\]`, "Allod does not enforce NetworkPolicies."},
 	{`should handle load balancer cleanup finalizer`, "Allod sets no finalizer on a Service, so that it never blocks a deletion."},
 	{`connectivity disruption during rolling update`, "The spec waits ten minutes for pods to shut down, and measures the announcer and kube-proxy."},
+	{
+		`switch session affinity for LoadBalancer service with Local traffic policy`,
+		"The spec needs a balancer that spreads traffic over the nodes. In layer-2 mode one node gets all of it, and may have only one of the three pods.",
+	},
 	{`Internet connection for containers`, "The spec connects to the internet."},
 	{`should provide DNS for the cluster \[Provider:`, "The spec resolves a name on the internet, and needs Google's cloud."},
 	{`DNS configMap nameserver`, "The spec makes CoreDNS forward queries. This CoreDNS cannot, so that no query leaves the cluster."},
