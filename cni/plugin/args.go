@@ -44,14 +44,14 @@ func parseArgs(s string, how strictness) (cniArgs, error) {
 	)
 	ignored := func([]string) error { return nil }
 	known := map[string]func(values []string) error{
-		"K8S_POD_NAMESPACE":          argument(&a.pod.Namespace, parseToken, isEqual),
-		"K8S_POD_NAME":               argument(&a.pod.Name, parseToken, isEqual),
-		"K8S_POD_UID":                argument(&a.pod.UID, parseToken, isEqual),
+		"K8S_POD_NAMESPACE":          bindArgument(&a.pod.Namespace, parseToken, isEqual),
+		"K8S_POD_NAME":               bindArgument(&a.pod.Name, parseToken, isEqual),
+		"K8S_POD_UID":                bindArgument(&a.pod.UID, parseToken, isEqual),
 		"K8S_POD_INFRA_CONTAINER_ID": ignored, // same as CNI_CONTAINERID
 		"MAC":                        ignored, // for the main plugin
-		"IP":                         argument(&a.static, parseAddressList, isSameSet),
-		"GATEWAY":                    argument(&a.gateways, parseAddressList, isSameSet),
-		"IgnoreUnknown":              argument(&ignoreUnknown, parseBool, isEqual),
+		"IP":                         bindArgument(&a.static, parseAddressList, isSameSet),
+		"GATEWAY":                    bindArgument(&a.gateways, parseAddressList, isSameSet),
+		"IgnoreUnknown":              bindArgument(&ignoreUnknown, parseBool, isEqual),
 	}
 	keys, values, err := splitArgs(s)
 	errs := []error{err}
@@ -102,9 +102,9 @@ func splitArgs(s string) (keys []string, values map[string][]string, err error) 
 	return keys, values, err
 }
 
-// argument returns a function that parses all values of one key, and stores the result in dst. It
+// bindArgument returns a function that parses all values of one key, and stores the result in dst. It
 // stores nothing if a value is invalid, or if two values contradict each other.
-func argument[T any](dst *T, parse func(string) (T, error), isSame func(a, b T) bool) func(values []string) error {
+func bindArgument[T any](dst *T, parse func(string) (T, error), isSame func(a, b T) bool) func(values []string) error {
 	return func(values []string) error {
 		var first T
 		for i, text := range values {
