@@ -18,10 +18,11 @@ VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo deve
 
 # The version comes from VERSION. Go's own look at git adds nothing to it, and
 # fails where the tree belongs to another user.
-export GOFLAGS := $(filter-out -buildvcs%,$(GOFLAGS)) -buildvcs=false
-# Static, reproducible, without paths of the build machine or debug tables.
-GO_BUILD := CGO_ENABLED=0 go build -trimpath
-LDFLAGS  := -s -w -X main.version=$(VERSION)
+# Programs are static, and have no paths of the build machine or debug tables. Tests, tools and
+# the linter get the same flags, because Go compiles all dependencies again for each other set.
+export GOFLAGS := $(filter-out -buildvcs% -trimpath,$(GOFLAGS)) -buildvcs=false -trimpath
+export CGO_ENABLED := 0
+LDFLAGS := -s -w -X main.version=$(VERSION)
 
 # Versions are written in one place, the module files.
 modver = $(shell awk '{ sub(/^require /, "") } $$1 == "$(2)" && $$2 ~ /^v/ { print $$2; exit }' $(1))
@@ -114,7 +115,7 @@ quote = '$(subst ','\'',$(1))'
 
 SUMMARY  := $(TOOLS)/test-summary
 TIER     := go run ./test/tier -summary $(SUMMARY)
-KERNEL_TIER := CGO_ENABLED=0 $(TIER) -name kernel -exec $(VM)
+KERNEL_TIER := $(TIER) -name kernel -race=false -exec $(VM)
 # RUN=regexp selects tests and specs by name. Neither make nor the shell may expand the pattern.
 unexport RUN
 SELECT   := $(if $(value RUN),-list -run '$(subst ','\'',$(value RUN))')
@@ -165,7 +166,7 @@ define build-once
 @mkdir -p $(@D)
 @echo "building $(@F) (once; kept in $(patsubst $(ROOT)/%,%,$(@D)))"
 @tmp=$@.$$$$ && trap 'rm -f "$$tmp"' EXIT && \
-  CGO_ENABLED=0 go $(or $(4),build) $(1) -trimpath -ldflags "-s -w $(3)" -o "$$tmp" $(2) && mv "$$tmp" $@
+  go $(or $(4),build) $(1) -ldflags "-s -w $(3)" -o "$$tmp" $(2) && mv "$$tmp" $@
 endef
 
 # $(call crdgen,folder for deep copies,folder for CRDs): from the types and markers of v1alpha1.
@@ -174,7 +175,7 @@ CRD_DIR := manifests/crds
 crdgen = $(CRDGEN) object:headerFile=<(echo "// SPDX-License-Identifier: Apache-2.0") crd paths=./$(API_DIR) output:object:dir=$(1) output:crd:dir=$(2)
 
 # $(call release-run,package): runs a program of the release's module.
-release-run = CGO_ENABLED=0 go run -C $(RELEASE_DIR) -trimpath $(1)
+release-run = go run -C $(RELEASE_DIR) $(1)
 
 ##@ Build
 
@@ -186,8 +187,8 @@ help: ## list the targets (default)
 .PHONY: build
 build: ## bin/allod (CNI IPAM plugin) and bin/allod-agent, static
 	@mkdir -p $(BIN)
-	$(GO_BUILD) -ldflags "$(LDFLAGS)" -o $(BIN)/allod ./cni/allod
-	$(GO_BUILD) -ldflags "$(LDFLAGS)" -o $(BIN)/allod-agent ./agent/allod-agent
+	go build -ldflags "$(LDFLAGS)" -o $(BIN)/allod ./cni/allod
+	go build -ldflags "$(LDFLAGS)" -o $(BIN)/allod-agent ./agent/allod-agent
 
 # The binaries stay beside the release, so that Go need not link unchanged ones again. After a failure
 # they go: Go takes a binary that a killed run has cut short for up to date.
@@ -211,12 +212,12 @@ release-native: ## a release for this machine's architecture in bin/release-nati
 
 .PHONY: demo
 demo: build $(CNI_BIN)/ptp ## containers on one host get addresses, reach each other and release them (root); must fail with PLANT=1 (a leftover)
-	CGO_ENABLED=0 go run -trimpath ./test/demo
+	go run ./test/demo
 
 .PHONY: demo-cluster
 demo-cluster: build $(CNI_BIN)/ptp etcd kube-apiserver ## pods on two nodes reach each other and the outside (root); must fail with PLANT=1 or NO_AGENT=1
 	$(need-net)
-	CGO_ENABLED=0 go run -trimpath ./test/demo/cluster
+	go run ./test/demo/cluster
 
 .PHONY: generate
 generate: $(CRDGEN) ## rewrite what is generated: deep copies, manifests/crds, the dependency lists
@@ -266,10 +267,11 @@ test-release: release-native helm kubectl ## the release program, the files that
 	$(need-cc)
 	@go run -exec 'env -C $(RELEASE_DIR)' ./test/tier -summary $(SUMMARY) -name release -count=1 $(SELECT) ./...
 
+# These tests choose the order of all store calls themselves, so the race detector has little to find and
+# makes them many times slower. `make nightly` runs them with it.
 .PHONY: test-fault
 test-fault: ## the library against every fault at every write (tests named *Fault*)
-	$(need-cc)
-	@$(TIER) -name fault -run Fault ./ipam/...
+	@$(TIER) -name fault -race=false -run Fault ./ipam/...
 
 .PHONY: test-netns
 test-netns: build cni-plugins ## the built plugin under the reference plugins in network namespaces, and a real containerd; RUN=regexp selects (root)
@@ -303,19 +305,18 @@ arch: ## import direction, forbidden calls, sizes, comments, dependency lists, s
 	@$(TIER) -name arch ./test/arch
 
 .PHONY: verify
-verify: $(FUMPT) $(CRDGEN) ## formatting, generated files, go.mod, go vet, dependency lists; changes nothing
+verify: $(FUMPT) $(CRDGEN) ## formatting, generated files, go.mod, dependency lists; changes nothing
 	@bad=$$($(FUMPT) -l .); \
 	  [ -z "$$bad" ] || { printf 'not formatted (make fmt):\n%s\n' "$$bad" >&2; exit 1; }
 	@tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && $(call crdgen,$$tmp,$$tmp/crds) && \
 	  diff -u $(API_DIR)/zz_generated.deepcopy.go $$tmp/zz_generated.deepcopy.go && diff -ru $(CRD_DIR) $$tmp/crds || \
 	  { echo 'generated files are not up to date (make generate)' >&2; exit 1; }
 	go mod tidy -diff
-	go vet ./...
-	cd $(RELEASE_DIR) && go mod tidy -diff && go vet ./...
+	go -C $(RELEASE_DIR) mod tidy -diff
 	go test ./test/arch -run '^TestDependency'
 
 .PHONY: lint
-lint: $(LINT) ## golangci-lint with .golangci.yml
+lint: $(LINT) ## golangci-lint with .golangci.yml, which includes all checks of go vet
 	$(LINT) run --allow-serial-runners ./...
 	cd $(RELEASE_DIR) && $(LINT) run --allow-serial-runners ./...
 
@@ -325,8 +326,8 @@ licences: ## every dependency has a known and permitted licence
 
 .PHONY: vulncheck
 vulncheck: $(VULNCHECK) ## known vulnerabilities that the binaries or the release program reach; needs the network, or VULNDB=file:///folder
-	CGO_ENABLED=0 $(VULNCHECK) $(VULNDB:%=-db %) ./cni/allod ./agent/allod-agent
-	CGO_ENABLED=0 $(VULNCHECK) $(VULNDB:%=-db %) -C $(RELEASE_DIR) ./...
+	$(VULNCHECK) $(VULNDB:%=-db %) ./cni/allod ./agent/allod-agent
+	$(VULNCHECK) $(VULNDB:%=-db %) -C $(RELEASE_DIR) ./...
 
 .PHONY: words
 words: ## how plain the comments are, by package; `go run ./test/words -v FOLDER` lists the sentences to reword
@@ -367,8 +368,8 @@ conformance-kubernetes: release-native cni-plugins etcd kube-apiserver kubectl k
 	$(need-net)
 	$(call need,PATH=$$PATH:/usr/sbin:/sbin hash runc conntrack curl dig nc.openbsd wget,runc conntrack curl bind9-dnsutils netcat-openbsd wget)
 	$(call need,hash busybox,busybox-static)
-	@CGO_ENABLED=0 go test -trimpath ./test/conformance/kubernetes
-	@$(GO_BUILD) -o $(BIN)/conformance/kubernetes ./test/conformance/kubernetes
+	@go test ./test/conformance/kubernetes
+	@go build -o $(BIN)/conformance/kubernetes ./test/conformance/kubernetes
 	@PATH=$$PATH:/usr/sbin:/sbin exec $(BIN)/conformance/kubernetes -logs $(BIN)/conformance/kubernetes-logs -group $(call quote,$(GROUP)) -run $(call quote,$(value RUN))
 
 .PHONY: upgrade-test
@@ -382,9 +383,9 @@ record-release: build released cni-plugins etcd kube-apiserver kubectl helm ## w
 	$(need-net)
 	@[ "$(origin RELEASED)" = "command line" ] || { echo "no release is named: run 'make record-release RELEASED=COMMIT'" >&2; exit 1; }
 	$(MAKE) --no-print-directory -C $(ALLOD_RELEASED) release-native
-	CGO_ENABLED=0 go test -trimpath -count=1 ./test/kube/upgrade -ginkgo.focus='Every kind of owner' -ginkgo.fail-on-empty -record $(RELEASED)
-	CGO_ENABLED=0 go test -trimpath -count=1 ./test/promises -run '^TestRecord$$' -record $(RELEASED)
-	CGO_ENABLED=0 go test -C $(RELEASE_DIR) -trimpath -count=1 ./chart -run '^TestReleasedValues$$' -record $(RELEASED)
+	go test -count=1 ./test/kube/upgrade -ginkgo.focus='Every kind of owner' -ginkgo.fail-on-empty -record $(RELEASED)
+	go test -count=1 ./test/promises -run '^TestRecord$$' -record $(RELEASED)
+	go test -C $(RELEASE_DIR) -count=1 ./chart -run '^TestReleasedValues$$' -record $(RELEASED)
 
 .PHONY: release-test
 release-test: ## `make release` twice gives the same bytes; the packages and podman on a host without systemctl; RUN=regexp selects (root)
@@ -494,7 +495,7 @@ kernel: $(ALLOD_KERNEL)/vmlinuz ## Debian's cloud kernel for `make test-kernel`,
 vm: kernel ## .tools/vm, which runs a program in that kernel
 	$(need-net)
 	$(call need,PATH=$$PATH:/usr/sbin:/sbin hash qemu-system-x86_64 wg modprobe,qemu-system-x86 wireguard-tools kmod)
-	$(GO_BUILD) -ldflags "-s -w" -o $(VM) ./test/kernel/vm
+	go build -ldflags "-s -w" -o $(VM) ./test/kernel/vm
 
 $(ALLOD_KERNEL)/vmlinuz:
 	$(call need,PATH=$$PATH:/usr/sbin:/sbin hash depmod,kmod)
@@ -561,7 +562,7 @@ $(FLANNEL_BIN)/flanneld:
 	@echo "building $(@F) (once; kept in $(patsubst $(ROOT)/%,%,$(@D)))"
 	@dir=$(flannel-dir) && src=$$(mktemp -d) && tmp=$@.$$$$ && trap 'rm -rf "$$src" "$$tmp"' EXIT && \
 	  cp -r --no-preserve=mode $$dir/. $$src && sed -i -E '/pkg\/backend\/(tencentvpc|udp)"/d' $$src/main.go && \
-	  CGO_ENABLED=0 go build -C $$src -trimpath -ldflags "-s -w -X $(FLANNEL_MOD)/pkg/version.Version=$(FLANNEL_VER)" -o "$$tmp" . && \
+	  go build -C $$src -ldflags "-s -w -X $(FLANNEL_MOD)/pkg/version.Version=$(FLANNEL_VER)" -o "$$tmp" . && \
 	  mv "$$tmp" $@
 
 # Without these they call themselves v0.0.0-master, and the API server refuses clients by version.

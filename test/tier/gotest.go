@@ -25,14 +25,18 @@ type selection struct {
 	focus     []string // patterns of -ginkgo.focus; none = every spec
 	list      bool     // print the name and result of each test
 	exec      string   // the program that runs the test binaries; "" = none
+	race      bool     // use the race detector
 }
 
 // args returns the arguments of go test.
 func (s selection) args() []string {
-	args := []string{"test", "-json", "-race", "-shuffle=on", "-timeout=" + s.timeout.String()}
+	// The linter runs the checks of go vet.
+	args := []string{"test", "-json", "-vet=off", "-shuffle=on", "-timeout=" + s.timeout.String()}
+	if s.race {
+		args = append(args, "-race")
+	}
 	if s.exec != "" {
-		// Without -race, and with the flags of `make build`, most packages are compiled already.
-		args = slices.Replace(args, 2, 3, "-exec="+s.exec, "-trimpath", "-vet=off")
+		args = append(args, "-exec="+s.exec)
 	} else {
 		// Many tests wait for servers and timers, so one package more than cores keeps the cores busy.
 		args = append(args, "-p="+strconv.Itoa(runtime.GOMAXPROCS(0)+1))
@@ -64,8 +68,10 @@ func (s selection) only(pkg, test string) selection {
 // the error of go test, is not nil.
 func goTest(ctx context.Context, s selection, out io.Writer) (Tally, error) {
 	cmd := exec.CommandContext(ctx, "go", s.args()...)
-	// By default each process with the race detector sleeps for a second before it exits.
-	cmd.Env = append(os.Environ(), "GORACE=atexit_sleep_ms=0 "+os.Getenv("GORACE"))
+	if s.race {
+		// The race detector needs cgo. By default each process with it sleeps for a second before it exits.
+		cmd.Env = append(os.Environ(), "CGO_ENABLED=1", "GORACE=atexit_sleep_ms=0 "+os.Getenv("GORACE"))
+	}
 	cmd.Stderr = os.Stderr
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.WaitDelay = 10 * time.Second

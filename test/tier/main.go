@@ -44,7 +44,8 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	flags.StringVar(&s.run, "run", "", "as of go test; also selects Ginkgo specs by name")
 	flags.BoolVar(&s.list, "list", false, "print the name and result of each test")
 	flags.StringVar(&s.skip, "skip", "", "as of go test")
-	flags.StringVar(&s.exec, "exec", "", "as of go test; turns the race detector off")
+	flags.StringVar(&s.exec, "exec", "", "as of go test")
+	flags.BoolVar(&s.race, "race", true, "as of go test")
 	flags.IntVar(&s.count, "count", 0, "as of go test")
 	flags.DurationVar(&s.timeout, "timeout", 30*time.Minute, "as of go test; a busy machine needs more than its 10 minutes")
 	if err := flags.Parse(args); err != nil {
@@ -62,7 +63,7 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 		s.packages, s.flags = s.packages[:i], s.packages[i:]
 	}
 	if *name == "" || len(s.packages) == 0 {
-		return errors.New("usage: tier -name NAME [-summary FILE] [-list, -run, -skip, -count, -timeout, -exec] PACKAGES [FLAGS OF THE TESTS]")
+		return errors.New("usage: tier -name NAME [-summary FILE] [-list, -run, -skip, -count, -timeout, -exec, -race=false] PACKAGES [FLAGS OF THE TESTS]")
 	}
 
 	start := time.Now()
