@@ -41,6 +41,10 @@ func (h Host) OutdatedMultusConf() (string, error) {
 	case multus.master(others).allod():
 		// Multus sorts the keys of its copy, so the values are compared and not the texts.
 		copied := readJSON[multusFile](h.Path(first.file)).mainNetwork()
+		// Only if another file comes first may Multus have been told to copy any of them.
+		if isAllodNext {
+			others = others[:1]
+		}
 		outdated = !slices.ContainsFunc(others, func(n network) bool {
 			return reflect.DeepEqual(copied, readJSON[jsonObject](h.Path(n.file)))
 		})

@@ -23,6 +23,7 @@ func TestOutdatedMultusConf(t *testing.T) {
 		"a copy of another file":         {map[string]string{"00-multus.conf": thin(reordered), "10-old" + MovedSuffix: current}, false},
 		"an older copy":                  {map[string]string{"00-multus.conf": thin(older), Conflist: current}, true},
 		"an older copy, in a list":       {map[string]string{"00-multus.conflist": thinList(older), Conflist: current}, true},
+		"an older copy and its backup":   {map[string]string{"00-multus.conf": thin(older), Conflist: current, "99-backup.conflist": older}, true},
 		"a copy of a removed file":       {map[string]string{"00-multus.conflist": thinList(reordered)}, true},
 		"the operator's own file":        {map[string]string{"70-multus.conf": thin(older)}, false},
 		"another plugin's network":       {map[string]string{"00-multus.conf": thin(foreign), "10-flannel.conflist": foreign}, false},
