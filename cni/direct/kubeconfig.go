@@ -58,8 +58,12 @@ func pluginDir(c plugin.Conf) string {
 		return ProgramDir()
 	}
 	for _, dir := range filepath.SplitList(c.PluginPath) {
-		if _, err := os.Stat(filepath.Join(dir, "allod")); err == nil && filepath.IsAbs(dir) {
-			return dir
+		program, err := filepath.EvalSymlinks(filepath.Join(dir, "allod"))
+		if err != nil || !filepath.IsAbs(program) {
+			continue
+		}
+		if info, err := os.Stat(program); err == nil && info.Mode().IsRegular() {
+			return filepath.Dir(program)
 		}
 	}
 	return ProgramDir()

@@ -3,6 +3,7 @@
 package direct
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -45,7 +46,12 @@ func TestFindStoreChoosesTheKubeconfig(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	oddPath := ":/dev/null:" + leftover + ":" + current
+	linked := t.TempDir()
+	err := errors.Join(os.Mkdir(filepath.Join(leftover, "allod"), 0o700), os.Symlink(filepath.Join(current, "allod"), filepath.Join(linked, "allod")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	oddPath := ":/dev/null:" + leftover + ":" + linked
 	for name, tt := range map[string]struct {
 		agentBinary string
 		named       bool
