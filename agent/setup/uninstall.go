@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/install"
 	"github.com/allod/allod/tunnel"
 )
@@ -18,6 +19,9 @@ import (
 // uninstall removes the installed files last. This program is one of them, and must still exist for
 // a second run after an error.
 func (r *run) uninstall(ctx context.Context) error {
+	if err := r.refuseOtherInstallation(); err != nil {
+		return err
+	}
 	if err := r.refuseInUse(ctx); err != nil {
 		return fmt.Errorf("%w; nothing was changed", err)
 	}
@@ -33,6 +37,9 @@ func (r *run) uninstall(ctx context.Context) error {
 	if err := r.removeFile(r.keyFile()); err != nil {
 		return fmt.Errorf("WireGuard key: %w; Allod stays installed: remove the file, and run the command again", err)
 	}
+	if exists(r.options.Path(install.Conflist)) && !exists(r.options.Path(install.Agent)) {
+		r.options.Warn("Allod's programs are not in %s: if you installed them with another --cni-bin-dir, delete allod and allod-agent there", r.settings.BinDir)
+	}
 	options := r.options
 	options.Last = func() error {
 		if err := r.removeFolders(ctx); err != nil {
@@ -46,6 +53,22 @@ func (r *run) uninstall(ctx context.Context) error {
 	r.ifSilent("nothing that \"allod-agent install\" wrote is in %s and %s", r.settings.BinDir, r.settings.ConfDir)
 	r.warnOfOutdatedMultus()
 	return r.tellOperatorsFiles()
+}
+
+// refuseOtherInstallation returns an error if the programs serve an installation in another directory of
+// network configurations. That network would stay, without its plugin.
+func (r *run) refuseOtherInstallation() error {
+	// A damaged note must not prevent an uninstallation, which removes it.
+	noted, _ := direct.InstalledKubeconfig(r.settings.BinDir)
+	inUse, err := os.Stat(noted)
+	if err != nil {
+		return nil
+	}
+	if named, err := os.Stat(r.options.Path(install.Kubeconfig)); err == nil && os.SameFile(inUse, named) {
+		return nil
+	}
+	return fmt.Errorf("the programs in %s serve the installation in %s, not one in %s; nothing was changed. Leave out --cni-conf-dir to remove that installation",
+		r.settings.BinDir, filepath.Dir(filepath.Dir(noted)), r.settings.ConfDir)
 }
 
 // tellOperatorsFiles names the files that stay because they have the operator's own work.

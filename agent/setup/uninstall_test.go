@@ -68,6 +68,17 @@ func TestUninstallKeepsItsProgramAfterAnError(t *testing.T) {
 	}
 }
 
+func TestUninstallNamesADirectoryWithoutItsPrograms(t *testing.T) {
+	r, out := runOn(t, 1500, config.Install{})
+	installWith(t, r, r.settings.RunDir)
+	wrong := t.TempDir()
+	r.settings.BinDir, r.options.BinDir = wrong, wrong
+	must(t, r.uninstall(t.Context()))
+	if !strings.Contains(out.String(), "warning: ") || !strings.Contains(out.String(), wrong) {
+		t.Errorf("no warning names %s:\n%s", wrong, out)
+	}
+}
+
 func TestUninstallRemovesOnlyItsOwnReadyFile(t *testing.T) {
 	for _, tt := range []struct{ dry, foreign, stays bool }{{}, {dry: true, stays: true}, {foreign: true, stays: true}} {
 		r, _ := runOn(t, 1500, config.Install{DryRun: tt.dry})

@@ -109,6 +109,10 @@ func TestUninstallFindsItsDirectories(t *testing.T) {
 			t.Fatalf("install: %v\n%s", err, stderr)
 		}
 		n.write(k3sNetD+"/00-multus.conf", `{"type": "multus", "delegates": [`+n.read(k3sNetD+"/10-allod.conflist")+`]}`)
+		installed := n.files("/opt")
+		if _, _, err := n.host("", nil, agent, "uninstall", "--cni-conf-dir", "/etc/cni/net.d"); err == nil || !cmp.Equal(installed, n.files("/opt")) {
+			t.Errorf("uninstall with the wrong directory must fail and change nothing: %v", err)
+		}
 		stdout, stderr, err := n.host("", nil, append([]string{agent, "uninstall"}, flags...)...)
 		if err != nil || !strings.Contains(stderr, "restart the Multus pod") {
 			t.Errorf("uninstall %s: %v\n%s%s", flags, err, stdout, stderr)
