@@ -106,7 +106,7 @@ func (r *run) warnOfOutdatedMultus() {
 	case err != nil:
 		r.options.Warn("cannot tell whether Multus has the current network configuration: %v", err)
 	case path != "":
-		r.options.Warn("Multus has an outdated configuration: %s still gives new pods an earlier network; restart the Multus pod of this node", path)
+		r.options.Warn("Multus has an outdated configuration: %s still gives new pods an earlier network; once the node has the main network that you want, restart the Multus pod of this node", path)
 	}
 }
 
