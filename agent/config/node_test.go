@@ -127,6 +127,8 @@ func TestNodeLoadErrors(t *testing.T) {
 		"no YAML":             {args: []string{"--node-name=a"}, file: "a: b: c", want: []string{"f: yaml: "}},
 		"a list":              {args: []string{"--node-name=a"}, file: "- a", want: []string{`f:1: want lines of the form "setting: value"`}},
 		"two documents":       {args: []string{"--node-name=a"}, file: "pprof: true\n---\npprof: false", want: []string{"f: want one document"}},
+		"a tag":               {args: []string{"--node-name=a"}, file: "pprof: true\nlog-level: ! debug", want: []string{`f: line 2: YAML reads "!" as a tag`}},
+		"a leading zero":      {args: []string{"--node-name=a"}, file: "# MTU\r\nmtu: 01400\r\n", want: []string{"f: line 2: the number 01400 has a leading zero"}},
 		"no port":             {args: []string{"--node-name=a", "--http-address=:http"}, want: []string{`--http-address: ":http": "http" is no port`}},
 		"no account":          {args: []string{"--node-name=a", "--direct-account=lab/a/b"}, want: []string{`--direct-account: "lab/a/b": want NAMESPACE/NAME, or NAME`}},
 		"the network": {

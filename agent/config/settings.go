@@ -13,6 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"go.yaml.in/yaml/v3"
+
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
 // Flag and environment variable for the file of settings.
@@ -143,6 +145,9 @@ func parseFile(path string, raw []byte, all []setting) (map[string]line, error) 
 	if err := d.Decode(&next); !errors.Is(err, io.EOF) {
 		return nil, fmt.Errorf("%s: want one document, and nothing behind it", path)
 	}
+	if err := v1alpha1.CheckYAML(raw, textSettings(all)...); err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
 	top := doc.Content[0]
 	switch {
 	case top.Tag == "!!null":
@@ -178,6 +183,18 @@ func parseFile(path string, raw []byte, all []setting) (map[string]line, error) 
 		errs = append(errs, fmt.Errorf("%s:%d: %s: %s", path, key.Line, key.Value, wrong))
 	}
 	return lines, errors.Join(errs...)
+}
+
+// textSettings returns the names of the settings whose value is text, even if it looks like a number.
+func textSettings(all []setting) []string {
+	var names []string
+	for _, s := range all {
+		switch s.value.(type) {
+		case field[string], field[Classes]:
+			names = append(names, s.name)
+		}
+	}
+	return names
 }
 
 // logValue returns every setting, and for values other than the default the flag, variable or line

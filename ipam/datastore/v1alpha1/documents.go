@@ -98,21 +98,23 @@ func afterMarker(line []byte) (tail []byte, ok bool) {
 }
 
 // values reads the text between two markers: one YAML value, or any number of JSON values.
-func (d *document) values() ([]*document, error) {
+func (d *document) values(checker *yamlChecker) ([]*document, error) {
 	start := bytes.TrimLeft(d.text, " \t\n")
 	if start[0] != '{' && start[0] != '[' {
-		return d.yamlValue()
+		return d.yamlValue(checker)
 	}
 	values, err := d.jsonValues()
 	if err == nil {
 		return values, nil
 	}
 	if len(values) == 0 { // {kind: IPPool} is YAML
-		values, yamlErr := d.yamlValue()
+		values, yamlErr := d.yamlValue(checker)
 		if yamlErr == nil {
 			return values, nil
 		}
-		if next := bytes.TrimLeft(start[1:], " \t\n{["); len(next) == 0 || next[0] != '"' && next[0] != '/' {
+		next := bytes.TrimLeft(start[1:], " \t\n{[")
+		looksLikeJSON := len(next) > 0 && (next[0] == '"' || next[0] == '/')
+		if !looksLikeJSON || errors.Is(yamlErr, errLeadingZero) {
 			return nil, yamlErr
 		}
 	}
@@ -154,7 +156,10 @@ func (d *document) lineAt(n int) int {
 	return d.line + bytes.Count(d.text[:n], []byte("\n"))
 }
 
-func (d *document) yamlValue() ([]*document, error) {
+func (d *document) yamlValue(checker *yamlChecker) ([]*document, error) {
+	if err := checker.checkDocument(d); err != nil {
+		return nil, err
+	}
 	j, err := sigsyaml.YAMLToJSONStrict(d.text)
 	if err != nil {
 		return nil, d.yamlError(err)
@@ -162,13 +167,6 @@ func (d *document) yamlValue() ([]*document, error) {
 	d.json = j
 	if string(bytes.TrimSpace(j)) == "null" {
 		return nil, nil
-	}
-	dec := yaml.NewDecoder(bytes.NewReader(d.text))
-	if err := dec.Decode(new(yaml.Node)); err != nil {
-		return nil, d.yamlError(err)
-	}
-	if err := dec.Decode(new(yaml.Node)); !errors.Is(err, io.EOF) {
-		return nil, fmt.Errorf("line %d: more than one value: separate them by lines of \"---\"", d.line)
 	}
 	return []*document{d}, nil
 }
@@ -195,6 +193,7 @@ var yamlCauses = []struct {
 	{pattern(`(?m)^[^#\n]*?([\x{00a0}\x{2000}-\x{200b}\x{202f}\x{3000}])`), "a character only looks like a space; write a plain one"},
 	{pattern(`(?m)^[ \t]*(//|/\*)`), "a comment begins with #"},
 	{pattern("(?m)^(```)"), "a line of ``` belongs to the text around the manifest; remove it"},
+	{pattern(`(?m)^[^#\n]*?Selector"?: +(!)[^!]`), quoteCure},
 }
 
 // yamlError translates the error of a YAML decoder, with the line in the file.

@@ -18,7 +18,8 @@ import (
 	kjson "sigs.k8s.io/json"
 )
 
-// MaxManifest is the largest manifest that is read, in bytes.
+// MaxManifest is the largest manifest that is read, in bytes. The limit also applies after the
+// expansion of YAML aliases.
 const MaxManifest = 16 << 20
 
 // Object is an object that an operator may apply: *IPPool, *IPReservation or
@@ -51,7 +52,7 @@ func (o *IPAMConfiguration) objectMeta() *metav1.ObjectMeta { return &o.ObjectMe
 // DecodeManifest reads a manifest strictly and validates each object. The manifest may have
 // YAML documents, several JSON values, and lists of objects such as those from kubectl, in
 // UTF-8 or UTF-16. Empty documents and the status of an object are ignored. The ranges and
-// addresses of a reservation become CIDRs.
+// addresses of a reservation become CIDRs. YAML must pass [CheckYAML].
 //
 // The error joins all errors; each begins with its line and names the field. After an error no
 // object is returned.
@@ -68,8 +69,9 @@ func DecodeManifest(r io.Reader) ([]Object, error) {
 		return nil, err
 	}
 	m := manifest{seen: map[string]int{}}
+	checker := yamlChecker{expandedSize: len(text)}
 	for _, d := range splitDocuments(text) {
-		values, err := d.values()
+		values, err := d.values(&checker)
 		for _, v := range values {
 			m.add(part{doc: v, json: v.json})
 		}
