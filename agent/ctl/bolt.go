@@ -64,7 +64,7 @@ func (b bolt) apply(ctx context.Context, objects []v1alpha1.Object, p *progress)
 func (b bolt) remove(ctx context.Context, refs []ref, _ removeOptions, _ *progress) ([]ref, error) {
 	var refused error
 	err := b.db().Update(ctx, func(tx kv.Tx) error {
-		refused = deleteAll(ctx, kv.New(inTx{tx}, kv.Options{}), refs)
+		refused = deleteAll(ctx, kv.New(kv.Within(tx), kv.Options{}), refs)
 		return refused
 	})
 	switch {
@@ -82,7 +82,7 @@ var errRehearsed = errors.New("this was only a rehearsal")
 // change implements store. It runs fn in one transaction.
 func (b bolt) change(ctx context.Context, rehearse bool, fn func(context.Context, *ipam.Client) error) error {
 	return b.transaction(ctx, rehearse, func(tx kv.Tx) error {
-		return fn(ctx, ipam.New(kv.New(inTx{tx}, kv.Options{}), ipam.Options{SoleHost: true}))
+		return fn(ctx, ipam.New(kv.New(kv.Within(tx), kv.Options{}), ipam.Options{SoleHost: true}))
 	})
 }
 
@@ -100,15 +100,4 @@ func (b bolt) transaction(ctx context.Context, rehearse bool, fn func(kv.Tx) err
 		return nil
 	}
 	return err
-}
-
-// inTx is a kv.DB inside an open transaction: several writes of a store become one.
-type inTx struct{ tx kv.Tx }
-
-func (d inTx) View(_ context.Context, fn func(kv.Tx) error) error   { return fn(d.tx) }
-func (d inTx) Update(_ context.Context, fn func(kv.Tx) error) error { return fn(d.tx) }
-
-func (d inTx) Wait(ctx context.Context, _ uint64) error {
-	<-ctx.Done()
-	return ctx.Err()
 }

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 
@@ -19,23 +20,28 @@ import (
 // applyAll writes the objects in tx. The error names every refused object; the caller must then
 // end the transaction without a write.
 func applyAll(ctx context.Context, tx kv.Tx, objects []v1alpha1.Object) ([]applied, error) {
-	store := kv.New(inTx{tx}, kv.Options{})
 	done := make([]applied, 0, len(objects))
-	var errs []error
 	was := map[string]pool.Pool{} // the pools before the change
-	for _, o := range objects {
-		r := refOf(o)
-		verb, err := applyOne(ctx, store, o, was)
-		if err != nil {
-			errs = append(errs, prefixed(r.String(), err))
-			continue
+	err := kv.Batch(tx, kv.Options{}, func(store datastore.Store) error {
+		var errs []error
+		for _, o := range objects {
+			r := refOf(o)
+			verb, err := applyOne(ctx, store, o, was)
+			if err != nil {
+				errs = append(errs, prefixed(r.String(), err))
+				continue
+			}
+			done = append(done, applied{ref: r, verb: verb})
 		}
-		done = append(done, applied{ref: r, verb: verb})
+		if len(errs) > 0 {
+			return errors.Join(errs...)
+		}
+		return forgetUnusedNetworks(ctx, store, was)
+	})
+	if err != nil {
+		return done, err
 	}
-	if len(errs) > 0 {
-		return done, errors.Join(errs...)
-	}
-	entries, err := store.Pools.List(ctx, datastore.Query{})
+	entries, err := kv.New(kv.Within(tx), kv.Options{}).Pools.List(ctx, datastore.Query{})
 	if err != nil {
 		return done, err
 	}
@@ -57,30 +63,15 @@ func applyOne(ctx context.Context, s datastore.Store, o v1alpha1.Object, was map
 		if err != nil {
 			return "", err
 		}
-		same := false
-		verb, err := put(ctx, s.Pools, p.Name, func(old pool.Pool, exists bool) (pool.Pool, error) {
+		return put(ctx, s.Pools, p.Name, func(old pool.Pool, exists bool) (pool.Pool, error) {
 			n := old
 			n.Name, n.Spec = p.Name, p.Spec
-			if len(old.NamedBy) > 0 {
-				// A network without an address here was deleted, or names another pool now. It must not keep
-				// other networks out for ever.
-				users, err := networksOf(ctx, s, p)
-				if err != nil {
-					return n, err
-				}
-				n.NamedBy = slices.DeleteFunc(slices.Clone(old.NamedBy), func(network string) bool { return !users[network] })
-			}
-			same = exists && reflect.DeepEqual(n.Spec, old.Spec)
 			if !exists {
 				return n, nil
 			}
 			was[n.Name] = old
 			return n, n.ValidateChange(old)
 		})
-		if same && verb == configured {
-			verb = unchanged // only NamedBy has changed
-		}
-		return verb, err
 	case *v1alpha1.IPReservation:
 		r, err := o.Reservation()
 		if err != nil {
@@ -97,18 +88,39 @@ func applyOne(ctx context.Context, s datastore.Store, o v1alpha1.Object, was map
 	return "", fmt.Errorf("kind %T cannot be applied", o)
 }
 
-// networksOf returns the networks with allocated addresses of a pool.
-func networksOf(ctx context.Context, s datastore.Store, p pool.Pool) (map[string]bool, error) {
-	blocks, _, err := usersOf(ctx, s, p)
-	users := map[string]bool{}
+// forgetUnusedNetworks removes from NamedBy of the pools each network without an address in the pool.
+// Such a network was deleted, or names another pool now. It must not keep other networks out for ever.
+func forgetUnusedNetworks(ctx context.Context, s datastore.Store, pools map[string]pool.Pool) error {
+	isNamed := func(p pool.Pool) bool { return len(p.NamedBy) > 0 }
+	if !slices.ContainsFunc(slices.Collect(maps.Values(pools)), isNamed) {
+		return nil
+	}
+	blocks, err := s.Blocks.List(ctx, datastore.Query{Strict: true})
+	if err != nil {
+		return err
+	}
+	type use struct{ pool, network string }
+	isUsed := map[use]bool{}
 	for _, e := range blocks {
 		for _, slot := range e.Value.All() {
 			if slot.State == block.Allocated {
-				users[slot.Active.Network] = true
+				isUsed[use{e.Value.Pool, slot.Active.Network}] = true
 			}
 		}
 	}
-	return users, err
+	for name, p := range pools {
+		if !isNamed(p) {
+			continue
+		}
+		_, err := put(ctx, s.Pools, name, func(p pool.Pool, _ bool) (pool.Pool, error) {
+			p.NamedBy = slices.DeleteFunc(slices.Clone(p.NamedBy), func(network string) bool { return !isUsed[use{name, network}] })
+			return p, nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func replace[V any](v V) func(V, bool) (V, error) {

@@ -73,7 +73,7 @@ func (b bolt) releaseStopped(ctx context.Context, rehearse bool) (s Snapshot, fa
 			return fmt.Errorf("whether a container still runs cannot be told: %w", unseen)
 		}
 		// No second look is needed, because nobody else can use the store during the transaction.
-		by := gc.Releaser{Client: ipam.New(kv.New(inTx{tx}, kv.Options{}), ipam.Options{SoleHost: true}), Force: true}
+		by := gc.Releaser{Client: ipam.New(kv.New(kv.Within(tx), kv.Options{}), ipam.Options{SoleHost: true}), Force: true}
 		for _, leaks := range byBlock { // a transaction is not for several goroutines
 			for done, err := range by.Release(ctx, leaks) {
 				if err != nil {

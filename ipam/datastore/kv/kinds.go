@@ -70,9 +70,17 @@ func reservationKind(e *engine) kind[string, pool.Reservation] {
 					cidrs = append(cidrs, r.CIDRs...)
 				}
 			}
-			return e.relabel(tx, func(b netip.Prefix) bool { return slices.ContainsFunc(cidrs, b.Overlaps) }, "")
+			if e.batch != nil {
+				e.batch.relabel = append(e.batch.relabel, cidrs...)
+				return nil
+			}
+			return e.relabel(tx, overlapsAny(cidrs), "")
 		},
 	}
+}
+
+func overlapsAny(cidrs []netip.Prefix) func(netip.Prefix) bool {
+	return func(b netip.Prefix) bool { return slices.ContainsFunc(cidrs, b.Overlaps) }
 }
 
 func configKind() kind[string, datastore.Config] {

@@ -93,7 +93,9 @@ var ErrRestored = errors.New("the store went back to an earlier revision")
 var ErrPoolInUse = errors.New("pool is in use")
 
 // New returns the tables over db.
-func New(db DB, o Options) datastore.Store {
+func New(db DB, o Options) datastore.Store { return newEngine(db, o).tables() }
+
+func newEngine(db DB, o Options) *engine {
 	e := &engine{db: db, clock: o.Clock, newUID: o.NewUID, later: o.AdmitLater}
 	if e.clock == nil {
 		e.clock = clock.RealClock{}
@@ -101,6 +103,10 @@ func New(db DB, o Options) datastore.Store {
 	if e.newUID == nil {
 		e.newUID = randomUID
 	}
+	return e
+}
+
+func (e *engine) tables() datastore.Store {
 	s := datastore.Store{
 		Blocks:       &table[netip.Prefix, block.Block]{engine: e, kind: blockKind(e)},
 		Affinities:   &table[datastore.AffinityKey, datastore.Affinity]{engine: e, kind: affinityKind(e)},
@@ -109,7 +115,7 @@ func New(db DB, o Options) datastore.Store {
 		Reservations: &table[string, pool.Reservation]{engine: e, kind: reservationKind(e)},
 		Config:       &table[string, datastore.Config]{engine: e, kind: configKind()},
 	}
-	if o.AdmitLater {
+	if e.later {
 		pools := laterPools{&table[string, pool.Pool]{engine: e, kind: poolKind(e)}}
 		s.Pools, s.PoolStatus = pools, pools.status
 	}
@@ -120,7 +126,8 @@ type engine struct {
 	db     DB
 	clock  clock.PassiveClock
 	newUID func() string
-	later  bool // see Options.AdmitLater
+	later  bool   // see Options.AdmitLater
+	batch  *batch // nil outside of [Batch]
 }
 
 // now has the precision that objects carry.

@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"reflect"
 	"slices"
+	"time"
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -122,11 +123,19 @@ func within(inner, outer netip.Prefix) bool {
 
 // afterPool runs admission over all pools. For a new pool or another gateway it also computes the
 // labels of the pool's blocks again.
-func (e *engine) afterPool(tx Tx, _ string, old, changed *pool.Pool) error {
-	if err := e.readmit(tx); err != nil {
+func (e *engine) afterPool(tx Tx, name string, old, changed *pool.Pool) error {
+	needsLabels := changed != nil && (old == nil || old.Spec.Gateway != changed.Spec.Gateway)
+	if e.batch != nil {
+		e.batch.notePool(name, old == nil)
+		if needsLabels {
+			e.batch.relabel = append(e.batch.relabel, changed.Spec.CIDR)
+		}
+		return nil
+	}
+	if err := e.readmit(tx, nil); err != nil {
 		return err
 	}
-	if changed == nil || old != nil && old.Spec.Gateway == changed.Spec.Gateway {
+	if !needsLabels {
 		return nil
 	}
 	return e.relabel(tx, func(cidr netip.Prefix) bool { return within(cidr, changed.Spec.CIDR) }, changed.Name)
@@ -141,14 +150,15 @@ func (e *engine) readmitFor(tx Tx, cidr netip.Prefix) error {
 	}
 	for _, p := range s.pools {
 		if p.Spec.BlockSize != cidr.Bits() && p.Spec.CIDR.Overlaps(cidr) {
-			return e.readmit(tx)
+			return e.readmit(tx, nil)
 		}
 	}
 	return nil
 }
 
-// readmit decides the status of every pool and stores each changed status.
-func (e *engine) readmit(tx Tx) error {
+// readmit decides the status of every pool and stores each changed status. Of pools that were
+// created in the same second, those with a lower rank count as older.
+func (e *engine) readmit(tx Tx, rank map[string]int) error {
 	s, err := loadPools(tx)
 	if err != nil {
 		return err
@@ -165,8 +175,9 @@ func (e *engine) readmit(tx Tx) error {
 	}
 	slices.SortFunc(cidrs, netip.Prefix.Compare)
 	was := map[string]pool.Status{}
-	for _, p := range s.pools {
+	for i, p := range s.pools {
 		was[p.Name] = p.Status
+		s.pools[i].Created = p.Created.Add(time.Duration(rank[p.Name]))
 	}
 	for _, p := range pool.Admit(s.pools, slices.Compact(cidrs)) {
 		if p.Status == was[p.Name] {

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kv
+
+import (
+	"context"
+	"net/netip"
+
+	"github.com/allod/allod/ipam/datastore"
+)
+
+// Within returns a DB inside an open transaction, so that several writes of a store become one.
+func Within(tx Tx) DB { return openTx{tx} }
+
+type openTx struct{ tx Tx }
+
+func (d openTx) View(_ context.Context, fn func(Tx) error) error   { return fn(d.tx) }
+func (d openTx) Update(_ context.Context, fn func(Tx) error) error { return fn(d.tx) }
+
+func (d openTx) Wait(ctx context.Context, _ uint64) error {
+	<-ctx.Done()
+	return ctx.Err()
+}
+
+// Batch calls write with the tables inside tx, for writing many pools and reservations. Admission
+// and the labelling of blocks read every pool, so Batch runs them once at the end instead of after
+// each write. The result is the same, but write must not rely on the status of a pool. After an
+// error the caller must discard the transaction.
+func Batch(tx Tx, o Options, write func(datastore.Store) error) error {
+	e := newEngine(Within(tx), o)
+	b := &batch{rank: map[string]int{}}
+	e.batch = b
+	if err := write(e.tables()); err != nil {
+		return err
+	}
+	if b.hasPoolChanges {
+		// Of overlapping new pools, the one that was written first gets the range. The ranks are not
+		// stored, so a second decision without them settles the pools that got no range.
+		for _, rank := range []map[string]int{b.rank, nil} {
+			if err := e.readmit(tx, rank); err != nil {
+				return err
+			}
+		}
+	}
+	if len(b.relabel) == 0 {
+		return nil
+	}
+	return e.relabel(tx, overlapsAny(b.relabel), "")
+}
+
+// batch is the work that [Batch] has put off.
+type batch struct {
+	hasPoolChanges bool
+	rank           map[string]int // the new pools, numbered from 1 in the order of their creation
+	relabel        []netip.Prefix // the ranges whose blocks may need other labels
+}
+
+func (b *batch) notePool(name string, isNew bool) {
+	b.hasPoolChanges = true
+	if isNew {
+		b.rank[name] = len(b.rank) + 1
+	}
+}
