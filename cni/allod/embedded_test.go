@@ -187,10 +187,9 @@ func opened(t *testing.T, pid int, path string) bool {
 // same holds for a DEL that is queued because the store is missing.
 func TestAbandonedAdds(t *testing.T) {
 	h := newHost(t)
-	away := h.ipam["datastore"].(map[string]any)
+	link := filepath.Join(h.dir, "link.db") // It becomes a second name of the store after the DELs.
 	elsewhere := conf("1.1.0", map[string]any{
-		"nodeName": "node-a", "lockFile": h.ipam["lockFile"], "stateDir": h.dir,
-		"datastore": map[string]any{"type": "bolt", "path": away["path"].(string) + ".none"},
+		"nodeName": "node-a", "lockFile": h.ipam["lockFile"], "datastore": map[string]any{"type": "bolt", "path": link},
 	})
 	var all sync.WaitGroup
 	for i := range 60 {
@@ -210,6 +209,9 @@ func TestAbandonedAdds(t *testing.T) {
 		})
 	}
 	all.Wait()
+	if err := os.Symlink("ipam.db", link); err != nil {
+		t.Fatal(err)
+	}
 	for before := 60; before > 0; { // each DEL also completes queued DELs, until its time is over
 		if a := runAllod(t, allod, conf("1.1.0", h.ipam), container("DEL", "last")); a.exit != 0 {
 			t.Errorf("DEL: %+v", a)

@@ -45,10 +45,10 @@ func backend(_ context.Context, c plugin.Conf) (agentapi.Backend, error) {
 	if c.Datastore.Type == plugin.StoreBolt { // the node agent serves only the store of a cluster
 		return withoutAgent(c, errEmbedded)
 	}
-	return fallback{
+	return direct.BesideCluster(c, fallback{
 		agent:  agentapi.NewClient(c.Socket),
 		direct: func(agentGone error) (agentapi.Backend, error) { return withoutAgent(c, agentGone) },
-	}, nil
+	}), nil
 }
 
 var errEmbedded = errors.New("the embedded store needs no node agent")

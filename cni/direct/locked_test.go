@@ -198,8 +198,8 @@ func TestDirectWithoutStore(t *testing.T) {
 			t.Errorf("%q: DEL: %v", kind, err)
 		}
 		agents := delqueue.New(QueueDir(c.StateDir), "node-a", slog.New(slog.DiscardHandler))
-		if there, err := agents.Has(attachment(id)); err != nil || !there {
-			t.Errorf("%q: the agent finds no DEL: %v", kind, err)
+		if there, err := agents.Has(attachment(id)); err != nil || there == (kind == plugin.StoreBolt) {
+			t.Errorf("%q: the agent finds the DEL: %t, %v", kind, there, err)
 		}
 		if _, err := b.Add(t.Context(), agentapi.AddRequest{Attachment: attachment(id), Num4: 1}); agentapi.AsError(err) == nil {
 			t.Errorf("%q: ADD succeeded", kind)

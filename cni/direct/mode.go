@@ -5,20 +5,13 @@ package direct
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct/delqueue"
 	"github.com/allod/allod/cni/plugin"
-	"github.com/allod/allod/ipam"
-	"github.com/allod/allod/ipam/datastore/boltstore"
-	"github.com/allod/allod/ipam/datastore/kv"
-	"github.com/allod/allod/ipam/pool"
 )
 
 // Mode serves one CNI request in this process, with the store of the network configuration.
@@ -38,10 +31,12 @@ func (m Mode) Backend(_ context.Context, c plugin.Conf) (agentapi.Backend, error
 	}
 	log := stderr()
 	queue := func(node string) *delqueue.Queue { return queueOf(c, node, log) }
-	var b agentapi.Backend
-	if err == nil {
-		b, err = m.Kubernetes(c, queue, log)
+	if err != nil { // A queued DEL is for whichever store appears first.
+		either := queue("")
+		either.Stores = append(either.Stores, c.Datastore.Path)
+		return withoutStore(either, err), nil
 	}
+	b, err := m.Kubernetes(c, queue, log)
 	if err != nil {
 		return withoutStore(queue(""), err), nil
 	}
@@ -75,7 +70,8 @@ func findStore(c plugin.Conf) (plugin.Conf, plugin.StoreType, error) {
 func Embedded(c plugin.Conf) agentapi.Backend {
 	c.StateDir = cmp.Or(c.StateDir, filepath.Dir(c.Datastore.Path))
 	queue := queueOf(c, "", stderr())
-	b, err := embedded(c, queue)
+	queue.Stores = []string{c.Datastore.Path}
+	b, err := newEmbeddedBackend(c, queue)
 	if err != nil {
 		return withoutStore(queue, err)
 	}
@@ -92,51 +88,4 @@ func queueOf(c plugin.Conf, node string, log *slog.Logger) *delqueue.Queue {
 // withoutStore returns the backend for a host with an unusable store. err is the reason.
 func withoutStore(queue *delqueue.Queue, err error) Refusing {
 	return Refusing{Why: err, Release: func(_ context.Context, r agentapi.DelRequest) error { return Later(queue, r, err) }}
-}
-
-// embedded returns the backend for the embedded store. The default node name is the host's name.
-func embedded(c plugin.Conf, queue *delqueue.Queue) (agentapi.Backend, error) {
-	path := c.Datastore.Path
-	for _, own := range boltstore.Files(path) {
-		if filepath.Clean(c.LockFile) == filepath.Clean(own) {
-			return nil, &agentapi.Error{
-				Code:    agentapi.CodeBadConfig,
-				Msg:     fmt.Sprintf("ipam.lockFile: %s belongs to the embedded store", c.LockFile),
-				Details: "name a file of its own, or leave lockFile out",
-			}
-		}
-	}
-	name := c.NodeName
-	if name == "" {
-		host, err := os.Hostname()
-		if err != nil {
-			return nil, fmt.Errorf("node name: %w (set ipam.nodeName)", err)
-		}
-		name = strings.ToLower(host) // like kubelet
-	}
-	db := boltstore.New(path, boltstore.Options{})
-	return &Locked{
-		Lock: HostLock{Path: c.LockFile}, Queue: queue,
-		Service: Service{
-			IPAM: ipam.New(kv.New(db, kv.Options{}), ipam.Options{SoleHost: true}), Node: pool.Node{Name: name}, HostAddrs: HostAddrs,
-			Lacks: func(ctx context.Context) error { return errors.Join(unusable(ctx, db, path), queue.Writable()) },
-		},
-	}, nil
-}
-
-// unusable returns an error if the embedded store at path cannot be written. A busy store is no
-// error.
-func unusable(ctx context.Context, db *boltstore.DB, path string) error {
-	err := db.Update(ctx, func(kv.Tx) error { return nil })
-	if ctx.Err() != nil || errors.Is(err, boltstore.ErrBusy) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	f, err := os.OpenFile(path, os.O_RDWR, 0) // an Update without a write opens the file for reading only
-	if err != nil {
-		return fmt.Errorf("store: %w", err)
-	}
-	return f.Close()
 }

@@ -167,6 +167,7 @@ var _ = Describe("DEL", func() {
 		amnesiac := fixture.NewRuntime(n.Node, []string{binDir, cniDir}, GinkgoT().TempDir(), n.log)
 		Expect(amnesiac.Del(ctx, broken, net1)).To(Succeed())
 		r.counts(2, 0)
+		Expect(os.Symlink(r.agent.Store, r.dir+"/none.db")).To(Succeed())
 		Expect(n.Del(ctx, pods, web)).To(Succeed())
 		r.counts(0, 0)
 		Expect(n.Del(ctx, storage, net1)).To(Succeed())

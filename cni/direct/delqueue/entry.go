@@ -26,7 +26,8 @@ const (
 // entry is the content of a file: one queued DEL.
 type entry struct {
 	Version int       `json:"version"`
-	Node    string    `json:"node,omitempty"` // "": unknown, so the node with this disk
+	Node    string    `json:"node,omitempty"`   // "": unknown, so the node with this disk
+	Stores  []string  `json:"stores,omitempty"` // see Queue.Stores; older versions wrote none
 	Queued  time.Time `json:"queued"`
 	agentapi.DelRequest
 	Why    string `json:"why,omitempty"`    // for people

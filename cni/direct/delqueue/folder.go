@@ -178,7 +178,7 @@ func (q *Queue) list() (names, foreign []string, err error) {
 	return names, foreign, nil
 }
 
-// has reports whether an entry exists, in the queue or in dead. It returns an error if the disk
+// has reports whether an entry for this store exists, in the queue or in dead. It returns an error if the disk
 // cannot be read.
 func (q *Queue) has(name string) (bool, error) {
 	release, err := lockDir(q.dir, unix.LOCK_SH)
@@ -190,8 +190,13 @@ func (q *Queue) has(name string) (bool, error) {
 	}
 	defer release()
 	for _, path := range []string{q.entry(name), q.dead(name)} {
-		if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
-			return err == nil, err
+		switch f, _, err := q.read(path); {
+		case err == nil:
+			return true, f.Close()
+		case isUnfit(err):
+			return true, nil
+		case !errors.Is(err, fs.ErrNotExist):
+			return false, err
 		}
 	}
 	return false, nil
@@ -214,7 +219,7 @@ func isUnfit(err error) bool {
 }
 
 // read opens and decodes the entry at path. The caller must close the file. While the file is open,
-// os.SameFile is true for no other file. The error is fs.ErrNotExist, an *unfitError, or an error
+// os.SameFile is true for no other file. The error is fs.ErrNotExist (also for the entry of another store), an *unfitError, or an error
 // of the disk.
 func (q *Queue) read(path string) (*os.File, entry, error) {
 	f, err := os.OpenFile(path, os.O_RDONLY|unix.O_NOFOLLOW|unix.O_NONBLOCK, 0)
@@ -248,6 +253,8 @@ func (q *Queue) readFile(f *os.File) (entry, error) {
 	switch {
 	case err != nil:
 		return entry{}, unreadable("%w", err)
+	case q.isForOtherStore(e):
+		return entry{}, errOtherStore
 	case e.Node != q.node && e.Node != "" && q.node != "": // case D4
 		return entry{}, &unfitError{"other-node", fmt.Errorf("it was queued on node %s, and this is %s", e.Node, q.node)}
 	}

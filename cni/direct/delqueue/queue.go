@@ -35,6 +35,13 @@ type Queue struct {
 	// DEL. tells is false if Refusal does not know the error. A nil Refusal knows no error.
 	// For unknown errors the rules for all stores apply.
 	Refusal func(error) (refused, tells bool)
+	// Stores names the store of this queue: [ClusterStore], which is the default, or the path of an
+	// embedded store. Two names mean that it is not known yet which of the two the host uses. The
+	// queue leaves the DELs of other stores alone.
+	Stores []string
+	// Holds, unless nil, reports whether the store has an address of an attachment. Drain asks it
+	// about DELs that an older version has queued for an unknown store.
+	Holds func(context.Context, agentapi.Attachment) (bool, error)
 
 	dir   string
 	node  string
@@ -46,14 +53,14 @@ type Queue struct {
 // queue then accepts the DELs of any node, and any node's queue accepts its DELs. New does not
 // create the folder: the first Put or Run does.
 func New(dir, node string, log *slog.Logger) *Queue {
-	return &Queue{dir: dir, node: node, log: log, added: make(chan struct{}, 1)}
+	return &Queue{Stores: []string{ClusterStore}, dir: dir, node: node, log: log, added: make(chan struct{}, 1)}
 }
 
 // Put queues a DEL. why is the store's error, for the log and the file. If Put returns nil, the
 // DEL survives a crash of this process and of the machine. If Put returns an error, the DEL is not
 // queued, and the runtime must get an error.
 func (q *Queue) Put(r agentapi.DelRequest, why error) error {
-	e := entry{Version: version, Node: q.node, Queued: time.Now(), DelRequest: r}
+	e := entry{Version: version, Node: q.node, Stores: q.Stores, Queued: time.Now(), DelRequest: r}
 	if why != nil {
 		e.Why, e.Silent = why.Error(), errors.Is(why, context.DeadlineExceeded)
 	}
@@ -73,9 +80,12 @@ func (q *Queue) put(e entry) error {
 		return err
 	}
 	name := fileName(e.Attachment)
-	if f, before, err := q.read(q.entry(name)); err == nil {
+	switch f, before, err := q.read(q.entry(name)); {
+	case err == nil:
 		_ = f.Close()
 		e.Queued = before.Queued // a repeated DEL keeps the time of the first
+	case errors.Is(err, errOtherStore):
+		return errors.New("a DEL of the same interface waits for another store; give each store its own ipam.stateDir")
 	}
 	data, err := encode(e)
 	if err != nil {
@@ -210,6 +220,9 @@ func (q *Queue) Drain(ctx context.Context, del func(context.Context, agentapi.De
 	// In random order, refused DELs do not always delay the same others.
 	rand.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })
 	for _, name := range names {
+		if !q.canDrain(ctx, name) {
+			continue
+		}
 		if err = q.complete(ctx, name, del); err != nil && (ctx.Err() != nil || q.judge(err) != refused) {
 			break
 		}
@@ -243,7 +256,7 @@ func (q *Queue) completeFile(ctx context.Context, path string, del func(context.
 
 // Stats is the state of the queue, for metrics.
 type Stats struct {
-	Queued int           // DELs that wait for the store
+	Queued int           // DELs that wait, also for other stores
 	Oldest time.Duration // age of the oldest queued DEL; never negative
 	Dead   int           // files in the folder dead; an operator should look at them
 	Alien  int           // files that do not belong to the queue, and stay as they are

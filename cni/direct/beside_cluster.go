@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package direct
+
+import (
+	"context"
+	"errors"
+	"os"
+	"time"
+
+	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/plugin"
+)
+
+// BesideCluster returns the backend for configuration c, where cluster serves the requests for a
+// cluster's store. That is cluster itself, unless c names no store and the host has both an
+// embedded store and a cluster, as when a host with podman has become a node. Then each request
+// goes to the store that it belongs to.
+func BesideCluster(c plugin.Conf, cluster agentapi.Backend) agentapi.Backend {
+	if c.Datastore.Type != plugin.StoreUnset || !exists(c.Datastore.Path) {
+		return cluster
+	}
+	if store, _ := StoreOf(c); store == plugin.StoreBolt && !exists(c.Socket) {
+		return cluster // This host is no node, so the caller falls back to the embedded store.
+	}
+	embedded, ok := Embedded(c).(*embeddedBackend)
+	if !ok {
+		return cluster
+	}
+	return twoStores{Backend: cluster, embedded: embedded}
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+// twoStores divides the requests between a cluster and an embedded store. A pod never gets an
+// address from the embedded store, because other nodes would not know of it. STATUS names no
+// container, and goes to the cluster.
+type twoStores struct {
+	agentapi.Backend // of the cluster
+	embedded         *embeddedBackend
+}
+
+// isPod reports whether the runtime has named a pod of Kubernetes. Podman sends a name without a
+// namespace, and a cluster refuses such an ADD.
+func isPod(p agentapi.Pod) bool { return p.Namespace != "" }
+
+func (s twoStores) Add(ctx context.Context, r agentapi.AddRequest) (agentapi.AddReply, error) {
+	if isPod(r.Pod) {
+		return s.Backend.Add(ctx, r)
+	}
+	return s.embedded.Add(ctx, r)
+}
+
+func (s twoStores) Check(ctx context.Context, r agentapi.CheckRequest) error {
+	if holds, _ := s.isEmbedded(ctx, r.Attachment); holds {
+		return s.embedded.Check(ctx, r)
+	}
+	return s.Backend.Check(ctx, r)
+}
+
+// Del cannot decide by the pod alone: the DEL of a pod may lack CNI_ARGS, and a pod may be older
+// than the cluster. In doubt both stores get the DEL, which is harmless for the wrong one.
+func (s twoStores) Del(ctx context.Context, r agentapi.DelRequest) error {
+	holds, unreadable := s.isEmbedded(ctx, r.Attachment)
+	if isPod(r.Pod) && !holds {
+		return s.Backend.Del(ctx, r)
+	}
+	if holds || unreadable != nil {
+		if err := s.embedded.Del(ctx, r); err != nil {
+			return err
+		}
+	}
+	if holds && !isPod(r.Pod) {
+		return nil
+	}
+	return s.Backend.Del(ctx, r)
+}
+
+func (s twoStores) GC(ctx context.Context, r agentapi.GCRequest) error {
+	return errors.Join(s.embedded.GC(ctx, r), s.Backend.GC(ctx, r))
+}
+
+// lookupTimeout limits the time for which a locked embedded store delays a request of the cluster.
+const lookupTimeout = 2 * time.Second
+
+// isEmbedded reports whether the embedded store has an address of the attachment.
+func (s twoStores) isEmbedded(ctx context.Context, a agentapi.Attachment) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+	defer cancel()
+	return s.embedded.holds(ctx, a)
+}

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package delqueue
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Several stores of a host can share one folder: embedded stores, and the store of a cluster. A
+// store reports success for a DEL of an attachment that it does not know. So each entry names its
+// store, and the queues of other stores treat the entry as missing.
+
+// ClusterStore is the name of a cluster's store in [Queue.Stores].
+const ClusterStore = "kubernetes"
+
+var errOtherStore = fmt.Errorf("the DEL is for another store: %w", fs.ErrNotExist)
+
+// stores returns the stores that may have the addresses of e, or nil if they are unknown. Older
+// versions did not name the store. But only a cluster's queue knew the node's name, and the errors of
+// an embedded store name its path.
+func (e entry) stores() []string {
+	if e.Stores != nil {
+		return e.Stores
+	}
+	if e.Node != "" {
+		return []string{ClusterStore}
+	}
+	if _, rest, found := strings.Cut(e.Why, ": store /"); found {
+		path, _, _ := strings.Cut(rest, ": ")
+		return []string{"/" + path}
+	}
+	return nil
+}
+
+// isForOtherStore reports whether e is known to be for none of the stores of q.
+func (q *Queue) isForOtherStore(e entry) bool {
+	isOwn := func(store string) bool {
+		return slices.ContainsFunc(q.Stores, func(own string) bool { return isSameStore(own, store) })
+	}
+	return e.stores() != nil && !slices.ContainsFunc(e.stores(), isOwn)
+}
+
+// isSameStore also recognises two paths of one embedded store.
+func isSameStore(a, b string) bool {
+	if a == ClusterStore || b == ClusterStore || a == b {
+		return a == b
+	}
+	fileA, errA := os.Stat(a)
+	fileB, errB := os.Stat(b)
+	return errA == nil && errB == nil && os.SameFile(fileA, fileB)
+}
+
+// unclaimedAge is the time for which a DEL of an unknown store waits for the store with its
+// addresses. It cannot wait for ever, because the DEL of a failed ADD has no such store.
+const unclaimedAge = 24 * time.Hour
+
+// canDrain reports whether Drain should complete the entry with this name.
+func (q *Queue) canDrain(ctx context.Context, name string) bool {
+	f, e, err := q.read(q.entry(name))
+	if err != nil {
+		return !errors.Is(err, fs.ErrNotExist) // Completing the entry deals with other errors.
+	}
+	_ = f.Close()
+	if e.stores() != nil || q.Holds == nil || time.Since(e.Queued) > unclaimedAge {
+		return true
+	}
+	holds, err := q.Holds(ctx, e.Attachment)
+	return holds && err == nil
+}
