@@ -28,6 +28,9 @@ func applyCommand() *cobra.Command {
 IPAMConfiguration of ipam.allod.io/v1alpha1, as YAML or JSON, also in lists as
 kubectl prints them. A bolt datastore is created when it does not exist.
 
+On one host apply also records the addresses of the pools that running containers have and
+the datastore lacks, for example after the datastore was lost.
+
 A reservation may name ranges and addresses beside CIDRs: 192.0.2.21-192.0.2.139 is
 stored as the CIDRs that cover exactly this range.
 

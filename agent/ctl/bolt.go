@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/boltstore"
@@ -17,12 +19,19 @@ import (
 )
 
 // bolt is the embedded store.
-type bolt struct{ path string }
+type bolt struct {
+	path string
+	// isMigrating: a migration records the addresses of containers itself, with their real owners.
+	isMigrating bool
+}
 
 // String implements store.
 func (b bolt) String() string { return config.Bolt + " " + b.path }
 
 func (b bolt) db() kv.DB { return boltstore.New(b.path, boltstore.Options{}) }
+
+// guarded returns the store for writing.
+func (b bolt) guarded() *direct.GuardedDB { return direct.Guard(b.path, plugin.DefaultLockFile) }
 
 // snapshot implements store. It reads everything in one transaction.
 func (b bolt) snapshot(ctx context.Context, _ *progress) (Snapshot, error) {
@@ -47,7 +56,7 @@ func (b bolt) apply(ctx context.Context, objects []v1alpha1.Object, p *progress)
 	}
 	var done []applied
 	var refused error
-	err = b.db().Update(ctx, func(tx kv.Tx) error {
+	err = b.changePools(ctx, p, func(tx kv.Tx) error {
 		done, refused = applyAll(ctx, tx, objects)
 		return refused
 	})
@@ -61,9 +70,9 @@ func (b bolt) apply(ctx context.Context, objects []v1alpha1.Object, p *progress)
 }
 
 // remove implements store. It deletes all objects in one transaction.
-func (b bolt) remove(ctx context.Context, refs []ref, _ removeOptions, _ *progress) ([]ref, error) {
+func (b bolt) remove(ctx context.Context, refs []ref, _ removeOptions, p *progress) ([]ref, error) {
 	var refused error
-	err := b.db().Update(ctx, func(tx kv.Tx) error {
+	err := b.changePools(ctx, p, func(tx kv.Tx) error {
 		refused = deleteAll(ctx, kv.New(kv.Within(tx), kv.Options{}), refs)
 		return refused
 	})
@@ -89,7 +98,7 @@ func (b bolt) change(ctx context.Context, rehearse bool, fn func(context.Context
 // transaction runs fn while nobody else reads or writes the store. With rehearse the store writes
 // nothing.
 func (b bolt) transaction(ctx context.Context, rehearse bool, fn func(kv.Tx) error) error {
-	err := b.db().Update(ctx, func(tx kv.Tx) error {
+	err := b.guarded().Update(ctx, func(tx kv.Tx) error {
 		err := fn(tx)
 		if err == nil && rehearse {
 			err = errRehearsed

@@ -24,6 +24,10 @@ func checkCommand() *cobra.Command {
 matters, and what to do. A notice is work that is under way, or that a crash cut short,
 and needs nobody. check never changes the datastore.
 
+On one host check also compares the datastore with the interfaces of the host and its
+containers. It reports addresses that are in use but not recorded, and addresses that are
+on two interfaces.
+
 On Kubernetes check also compares the datastore with the pods and nodes that exist. It
 reports addresses that nobody owns any more, addresses that pods use without owning
 them, and blocks of nodes that are gone. While a collector runs (it holds the Lease
@@ -121,7 +125,16 @@ func audited(ctx context.Context, st store, p *progress) (Report, error) {
 		now := c.collector(ctx)
 		note, found = now.note, audit.WithCollector(found, now.is, s.Settings().LeakGracePeriod)
 	}
+	unseen := ""
+	if b, isEmbedded := st.(bolt); isEmbedded {
+		var used []audit.Finding
+		if used, unseen, err = b.auditInterfaces(ctx, s); err != nil {
+			return Report{}, err
+		}
+		found = append(found, used...)
+	}
 	r := reportOf(Snapshot{s.AsOf(s.At)}, found)
+	r.Unseen = unseen
 	r.Store, r.At, r.Unknown, r.Collector = identity(ctx, st), instant(s.At), o.unknown, note
 	return r, nil
 }
@@ -158,6 +171,8 @@ type Report struct {
 	At    string `json:"at"` // when the store was read
 	// Unknown says why pods and nodes were not looked at.
 	Unknown string `json:"unknown,omitempty"`
+	// Unseen says why the interfaces of some containers of this host were not looked at.
+	Unseen string `json:"unseen,omitempty"`
 	// Collector says that no collector runs, and what to do, or why that cannot be told.
 	Collector string    `json:"collector,omitempty"`
 	Summary   Summary   `json:"summary"`
@@ -221,6 +236,9 @@ func writeReport(w io.Writer, r Report) {
 	}
 	if r.Unknown != "" {
 		fmt.Fprintf(w, "not looked at: whether the owners of the addresses exist (%s)\n", printable(r.Unknown))
+	}
+	if r.Unseen != "" {
+		fmt.Fprintf(w, "not looked at: the interfaces of some containers (%s)\n", printable(r.Unseen))
 	}
 	if r.Collector != "" {
 		fmt.Fprintf(w, "%s\n", printable(r.Collector))

@@ -14,12 +14,12 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/agent/containers"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/bynode"
 	"github.com/allod/allod/agent/move/hostlocal"
 	"github.com/allod/allod/agent/move/onnode"
 	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/direct/containers"
 	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/install"
 	"github.com/allod/allod/ipam/pool"
@@ -102,8 +102,9 @@ func (o *nodeOptions) source(name string, st store, p *progress, out io.Writer) 
 	c, isCluster := st.(*cluster)
 	switch {
 	case !isCluster && name == move.HostLocal:
-		host, err := o.host(st.(bolt).path, out)
-		return bynode.OnHost(moveStore{st, p}, host, o.Options), err
+		path := st.(bolt).path
+		host, err := o.host(path, out)
+		return bynode.OnHost(moveStore{bolt{path: path, isMigrating: true}, p}, host, o.Options), err
 	case !isCluster:
 		return nil, UsageError{Err: fmt.Errorf("%s runs on a cluster: set --%s", name, config.FlagKubeconfig)}
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/agent/containers"
+	"github.com/allod/allod/cni/direct/containers"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"

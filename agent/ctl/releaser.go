@@ -248,7 +248,7 @@ func library(st store) (*ipam.Client, *vmipam.Client) {
 	if c, ok := st.(*cluster); ok {
 		return c.client, vmipam.New(c.client, c.store.Store(), nil)
 	}
-	s := kv.New(st.(bolt).db(), kv.Options{})
+	s := kv.New(st.(bolt).guarded(), kv.Options{})
 	lib := ipam.New(s, ipam.Options{SoleHost: true})
 	return lib, vmipam.New(lib, s, nil)
 }

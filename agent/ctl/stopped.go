@@ -3,7 +3,7 @@
 package ctl
 
 import (
-	"github.com/allod/allod/agent/containers"
+	"github.com/allod/allod/cni/direct/containers"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"

@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/allod/allod/agent/containers"
+	"github.com/allod/allod/cni/direct/containers"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/gc/snapshot/snapshottest"
 	"github.com/allod/allod/ipam/block"

@@ -68,7 +68,8 @@ func (r *run) removeFolders(ctx context.Context) error {
 			return err
 		}
 	}
-	return r.removeFolder(r.settings.RunDir, []string{r.inRunDir(plugin.DefaultSocket), r.inRunDir(readyName), r.socketLock(), hostLock}, nil)
+	markers, _ := filepath.Glob(r.inRunDir(direct.MarkerPattern)) // a bad pattern matches nothing
+	return r.removeFolder(r.settings.RunDir, append(markers, r.inRunDir(plugin.DefaultSocket), r.inRunDir(readyName), r.socketLock(), hostLock), nil)
 }
 
 // removeStateDir keeps the records of addresses: the embedded store and the queued releases (INV-3).

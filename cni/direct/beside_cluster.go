@@ -86,9 +86,14 @@ func (s twoStores) GC(ctx context.Context, r agentapi.GCRequest) error {
 // lookupTimeout limits the time for which a locked embedded store delays a request of the cluster.
 const lookupTimeout = 2 * time.Second
 
-// isEmbedded reports whether the embedded store has an address of the attachment.
+// isEmbedded reports whether the embedded store has an address of the request's interface.
 func (s twoStores) isEmbedded(ctx context.Context, a agentapi.Attachment) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
-	return s.embedded.holds(ctx, a)
+	holds, err := s.embedded.holds(ctx, a)
+	recovered, ok := s.embedded.recovered(a.IfName)
+	if holds || err != nil || !ok {
+		return holds, err
+	}
+	return s.embedded.holds(ctx, recovered)
 }

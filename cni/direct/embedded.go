@@ -6,14 +6,18 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/direct/containers"
 	"github.com/allod/allod/cni/direct/delqueue"
 	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/boltstore"
 	"github.com/allod/allod/ipam/datastore/kv"
 	"github.com/allod/allod/ipam/pool"
@@ -23,9 +27,10 @@ import (
 type embeddedBackend struct {
 	Locked
 	client *ipam.Client
+	netns  string // the path of the network namespace of the request's container
 }
 
-// newEmbeddedBackend returns the backend for the embedded store. The default node name is the host's name.
+// newEmbeddedBackend returns the backend for the embedded store.
 func newEmbeddedBackend(c plugin.Conf, queue *delqueue.Queue) (*embeddedBackend, error) {
 	path := c.Datastore.Path
 	for _, own := range boltstore.Files(path) {
@@ -37,25 +42,82 @@ func newEmbeddedBackend(c plugin.Conf, queue *delqueue.Queue) (*embeddedBackend,
 			}
 		}
 	}
-	name := c.NodeName
-	if name == "" {
-		host, err := os.Hostname()
-		if err != nil {
-			return nil, fmt.Errorf("node name: %w (set ipam.nodeName)", err)
-		}
-		name = strings.ToLower(host) // like kubelet
+	name, err := nodeName(c.NodeName)
+	if err != nil {
+		return nil, err
 	}
-	db := boltstore.New(path, boltstore.Options{})
-	b := &embeddedBackend{client: ipam.New(kv.New(db, kv.Options{}), ipam.Options{SoleHost: true})}
+	db := Guard(path, c.LockFile)
+	db.createsMarker, db.node = true, name
+	b := &embeddedBackend{client: ipam.New(kv.New(db, kv.Options{}), ipam.Options{SoleHost: true}), netns: c.Netns}
 	b.Locked = Locked{
-		Lock: HostLock{Path: c.LockFile}, Queue: queue,
+		Lock: HostLock{Path: c.LockFile}, Queue: queue, beforeDel: b.assignRecovered,
 		Service: Service{
 			IPAM: b.client, Node: pool.Node{Name: name}, HostAddrs: HostAddrs,
-			Lacks: func(ctx context.Context) error { return errors.Join(unusable(ctx, db, path), queue.Writable()) },
+			Lacks: func(ctx context.Context) error { return errors.Join(unusable(ctx, db.DB, path), queue.Writable()) },
 		},
 	}
 	queue.Holds = b.holds
 	return b, nil
+}
+
+// nodeName returns the configured name of this node, or else the host's name.
+func nodeName(configured string) (string, error) {
+	if configured != "" {
+		return configured, nil
+	}
+	host, err := os.Hostname()
+	if err != nil {
+		return "", fmt.Errorf("node name: %w (set ipam.nodeName)", err)
+	}
+	return strings.ToLower(host), nil // like kubelet
+}
+
+// recovered returns the owner that a recovered address of the request's interface has. It returns
+// false if the container's network namespace no longer exists.
+func (b *embeddedBackend) recovered(ifName string) (agentapi.Attachment, bool) {
+	namespace, err := containers.NamespaceAt(b.netns)
+	return agentapi.Attachment(recoveredAttachment(namespace, ifName)), err == nil
+}
+
+// assignRecovered gives the recovered addresses of the request's interface to its container, so that
+// the DEL releases them. As their last owner, the container can ask for them again during the cooldown.
+func (b *embeddedBackend) assignRecovered(ctx context.Context, r agentapi.DelRequest) error {
+	recovered, ok := b.recovered(r.IfName)
+	if !ok {
+		return nil
+	}
+	ctx, cancel := b.limited(ctx)
+	defer cancel()
+	held, err := b.client.AttachmentIPs(ctx, key(recovered), b.Node.Name)
+	if err != nil {
+		return fmt.Errorf("DEL %s: %w", r.Attachment, err)
+	}
+	handle, container := ipam.SandboxHandle(r.Network, r.ContainerID), owner(r.Attachment, r.Pod)
+	container.Node = b.Node.Name
+	for _, h := range held {
+		_, err := b.client.SetOwner(ctx, h.Addr, block.OwnerUpdate{Handle: &handle, Active: &container}, block.OwnerPrecondition{Seq: h.Seq})
+		if err != nil {
+			return fmt.Errorf("DEL %s: %w", r.Attachment, err)
+		}
+	}
+	return nil
+}
+
+// Check implements agentapi.Backend. Addresses that were recovered from the interface are its own.
+func (b *embeddedBackend) Check(ctx context.Context, r agentapi.CheckRequest) error {
+	err := b.Locked.Check(ctx, r)
+	recovered, ok := b.recovered(r.IfName)
+	if err == nil || !ok || agentapi.AsError(err).Code != agentapi.CodeMismatch {
+		return err
+	}
+	held, lookupErr := b.client.AttachmentIPs(ctx, key(recovered), b.Node.Name)
+	if lookupErr != nil {
+		return Coded(lookupErr)
+	}
+	r.Addrs = slices.DeleteFunc(slices.Clone(r.Addrs), func(addr netip.Addr) bool {
+		return slices.ContainsFunc(held, func(h ipam.Assignment) bool { return h.Addr == addr })
+	})
+	return b.Locked.Check(ctx, r)
 }
 
 // holds reports whether the store has an address of the attachment.
@@ -66,7 +128,7 @@ func (b *embeddedBackend) holds(ctx context.Context, a agentapi.Attachment) (boo
 
 // unusable returns an error if the embedded store at path cannot be written. A busy store is no
 // error.
-func unusable(ctx context.Context, db *boltstore.DB, path string) error {
+func unusable(ctx context.Context, db kv.DB, path string) error {
 	err := db.Update(ctx, func(kv.Tx) error { return nil })
 	if ctx.Err() != nil || errors.Is(err, boltstore.ErrBusy) {
 		return nil

@@ -24,6 +24,9 @@ type Locked struct {
 	Lock  HostLock
 	Queue *delqueue.Queue
 	Service
+
+	// beforeDel, unless nil, runs under the host lock before the runtime's own DEL, and not before a queued one.
+	beforeDel func(context.Context, agentapi.DelRequest) error
 }
 
 // Add implements agentapi.Backend.
@@ -78,6 +81,11 @@ func (d *Locked) del(ctx context.Context, r agentapi.DelRequest, arrived time.Ti
 	err := d.locked(ctx, func() error {
 		if d.Queue.SilentSince(arrived) {
 			return errSilent
+		}
+		if d.beforeDel != nil {
+			if err := d.beforeDel(ctx, r); err != nil {
+				return err
+			}
 		}
 		return d.Service.Del(ctx, r)
 	})

@@ -38,6 +38,8 @@ type Conf struct {
 	Segment bool
 	// PluginPath is CNI_PATH: the directories in which the runtime looks for plugins.
 	PluginPath string
+	// Netns is CNI_NETNS: the path of the container's network namespace. A DEL may have none.
+	Netns string
 	// Raw is stdin, for direct mode. Never log it.
 	Raw []byte
 

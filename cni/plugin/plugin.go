@@ -234,7 +234,7 @@ func (c call) conf(how strictness) (Conf, error) {
 	if err != nil {
 		return Conf{}, err
 	}
-	conf.PluginPath = c.pluginPath
+	conf.PluginPath, conf.Netns = c.pluginPath, c.netns
 	if err := conf.checkNames(); err != nil {
 		return Conf{}, err
 	}

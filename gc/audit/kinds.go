@@ -270,9 +270,11 @@ var kinds = map[Code]advice{
 		severity: SeverityProblem,
 		why:      "the next pod can get the same address (INV-1)",
 		action:   "check again in a minute: the agent of its node books what is in use, when it starts and when an older copy of the store was put back; if it stays, restart that agent; as a last resort delete the pod, so that it gets an address that is recorded",
+		embedded: "apply the pool again with \"allod-agent apply -f\", which records the address; if Allod did not give it out, reserve it",
 	},
 	UsedByAnother: {
 		severity: SeverityProblem,
+		embedded: "if two interfaces have the address, restart one of the containers; then apply the pool again with \"allod-agent apply -f\", which corrects the record",
 		why:      "two pods may be using one address: traffic reaches either of them (INV-1)",
 		action:   "delete the pod that the address is not allocated to, so that it gets another one",
 	},

@@ -93,3 +93,48 @@ func MayReport(f Facts, p kubefacts.Pod, s block.Slot) bool {
 	return p.UID == s.Active.PodUID || p.UID == s.Alternate.PodUID ||
 		vmi.UID == s.Active.VMIUID && p.Namespace == vmi.Namespace && p.Name == left
 }
+
+// InterfaceUse is an address of a pool that is on interfaces of one host, but is not recorded for
+// them alone.
+type InterfaceUse struct {
+	Addr       netip.Addr
+	Interfaces []string // for people; one for each network namespace with the address
+}
+
+// Interfaces returns a finding for each use. An unrecorded address in a reservation is none, because
+// the reservation says that something else gives it out.
+func Interfaces(s snapshot.Snapshot, uses []InterfaceUse) []Finding {
+	a, finder := newAudit(s), snapshot.NewFinder(s)
+	for _, use := range uses {
+		places := finder.Find(use.Addr)
+		if len(places) == 0 {
+			continue
+		}
+		at, object, users := places[0], "address "+use.Addr.String(), strings.Join(use.Interfaces, " and by ")
+		var found *Finding
+		switch {
+		case at.Slot.State == block.Allocated:
+			found = a.add(UsedByAnother, object, "used by %s, and allocated to %s", users, snapshot.OwnerOf(at.Slot))
+			found.Allocation = &at
+		case isInReservation(s, use.Addr):
+			continue
+		case len(use.Interfaces) > 1:
+			found = a.add(UsedByAnother, object, "used by %s", users)
+		default:
+			found = a.add(UsedNotAllocated, object, "used by %s, and %s in the store", users, at.State(s))
+		}
+		found.Addr = use.Addr
+	}
+	return a.findings
+}
+
+func isInReservation(s snapshot.Snapshot, addr netip.Addr) bool {
+	for _, r := range s.Reserved() {
+		for _, cidr := range r.CIDRs {
+			if cidr.Contains(addr) {
+				return true
+			}
+		}
+	}
+	return false
+}

@@ -6,8 +6,8 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/allod/allod/agent/containers"
 	"github.com/allod/allod/agent/move/hostlocal"
+	"github.com/allod/allod/cni/direct/containers"
 )
 
 // LookForContainers is [Host.Owners] for a host without a cluster. A container runs if a process names

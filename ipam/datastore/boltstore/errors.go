@@ -41,13 +41,13 @@ func explain(path string, err error) error {
 		if !errors.Is(err, ErrNoStore) {
 			err = fmt.Errorf("%w (%w)", ErrNoStore, err)
 		}
-		advice = fmt.Sprintf(": create it with `allod-agent apply -f FILE --datastore-path %s`. If it was there before, "+
-			"restore it from a backup: a new store knows nothing of the addresses in use", path)
+		advice = fmt.Sprintf(": create it with `allod-agent apply -f FILE --datastore-path %s`, "+
+			"which also records the addresses of running containers, or restore it from a backup", path)
 	case errors.Is(err, ErrDamaged):
-		advice = "; the file was left as it is: restore it from a backup"
+		advice = "; the file was left as it is: restore it from a backup, or move it away and apply the pools again"
 	case errors.Is(err, ErrNotStore):
-		advice = "; the file was left as it is: give the path of a store. If it was one, restore it from a backup: " +
-			"a new store knows nothing of the addresses in use"
+		advice = "; the file was left as it is: give the path of a store. If it was one, restore it from a backup, " +
+			"or move it away and apply the pools again"
 	case errors.Is(err, ErrNewer):
 		advice = ": use that version of Allod"
 	case errors.Is(err, fs.ErrPermission):

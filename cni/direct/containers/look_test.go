@@ -67,17 +67,20 @@ func TestInterruptedDump(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, whole, err := parseAddresses(dump); !whole || err != nil {
+	if _, whole, err := parseDump(dump); !whole || err != nil {
 		t.Errorf("a dump is not whole (%v)", err)
 	}
 	message := func(flags byte) []byte { // 192.0.2.7: nlmsghdr, ifaddrmsg, IFA_LOCAL, in the byte order of most machines
 		return []byte{32, 0, 0, 0, unix.RTM_NEWADDR, 0, flags, 0, 0, 0, 0, 0, 0, 0, 0, 0, 2, 24, 0, 0, 1, 0, 0, 0, 8, 0, unix.IFA_LOCAL, 0, 192, 0, 2, 7}
 	}
-	addrs, whole, err := parseAddresses(message(unix.NLM_F_MULTI))
-	if err != nil || !whole || len(addrs) != 1 || addrs[0] != netip.MustParseAddr("192.0.2.7") {
-		t.Errorf("%v, %v, %v", addrs, whole, err)
+	records, whole, err := parseDump(message(unix.NLM_F_MULTI))
+	if err != nil || !whole || len(records) != 1 {
+		t.Fatalf("%v, %v, %v", records, whole, err)
 	}
-	if _, whole, _ := parseAddresses(message(unix.NLM_F_MULTI | unix.NLM_F_DUMP_INTR)); whole {
+	if addr, _ := records[0].address(); addr != netip.MustParseAddr("192.0.2.7") || records[0].index != 1 {
+		t.Errorf("%v on interface %d", addr, records[0].index)
+	}
+	if _, whole, _ := parseDump(message(unix.NLM_F_MULTI | unix.NLM_F_DUMP_INTR)); whole {
 		t.Error("an interrupted dump is taken for whole")
 	}
 }

@@ -66,12 +66,11 @@ func cgroupPaths(text []byte) []byte {
 	return paths
 }
 
-// servedID returns the ID of the container that a CNI plugin works for. environ is the plugin's
-// environment.
-func servedID(environ []byte) string {
+// variable returns the value of a variable in the environment of a process, or "".
+func variable(environ []byte, name string) string {
 	for v := range bytes.SplitSeq(environ, []byte{0}) {
-		if id, ok := bytes.CutPrefix(v, []byte("CNI_CONTAINERID=")); ok {
-			return string(id)
+		if value, ok := bytes.CutPrefix(v, []byte(name+"=")); ok {
+			return string(value)
 		}
 	}
 	return ""

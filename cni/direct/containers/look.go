@@ -3,6 +3,7 @@
 package containers
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -25,6 +27,12 @@ type Signs struct {
 	Containers map[string]string
 	// Addresses has the addresses of all interfaces, each with its place: "network namespace …".
 	Addresses map[netip.Addr]string
+	// Interfaces are those of the host and its containers, sorted by address and namespace. An interface
+	// that a CNI DEL is removing right now is left out.
+	Interfaces []Interface
+	// Unread, unless nil, names a network namespace that exists, but whose interfaces could not be read.
+	// Unlike the error of Look it leaves out unreadable processes: runtimes also mount their namespaces.
+	Unread error
 }
 
 // ErrPartOfHost means that this process runs in a container and cannot see the processes of the
@@ -69,8 +77,13 @@ func lookAround(ctx context.Context, ids []string) (Signs, error) {
 		ids:    newIDSet(ids),
 		signs:  Signs{Containers: map[string]string{}, Addresses: map[netip.Addr]string{}},
 		spaces: map[uint64]space{}, mounts: map[mountView]bool{}, hidden: map[uint64]hiddenSpace{},
+		residents: map[uint64][]string{}, deleting: map[interfaceKey]bool{},
 	}
 	defer l.close()
+	host, err := NamespaceAt("/proc/thread-self/ns/net")
+	if err != nil {
+		return l.signs, fmt.Errorf("network namespace of this process: %w", err)
+	}
 	entries, err := os.ReadDir("/proc")
 	if err != nil {
 		return l.signs, err
@@ -84,7 +97,7 @@ func lookAround(ctx context.Context, ids []string) (Signs, error) {
 		}
 	}
 	l.noteHidden()
-	l.readAddresses()
+	l.readInterfaces(host)
 	return l.signs, l.unseen()
 }
 
@@ -96,6 +109,9 @@ type look struct {
 	mounts map[mountView]bool
 	hidden map[uint64]hiddenSpace
 	failed []error
+
+	residents map[uint64][]string // see Interface.Containers
+	deleting  map[interfaceKey]bool
 }
 
 // process is the ID of a process.
@@ -122,6 +138,12 @@ func (l *look) note(what fmt.Stringer, err error) {
 	if err != nil && !ended(err) {
 		l.failed = append(l.failed, fmt.Errorf("%s: %w", what, err))
 	}
+}
+
+// noteUnread stores and returns the error of a network namespace.
+func (l *look) noteUnread(err error) error {
+	l.signs.Unread = cmp.Or(l.signs.Unread, err)
+	return err
 }
 
 // unseen returns the first error and the number of further ones.
@@ -155,12 +177,29 @@ func (l *look) named(p process) {
 		l.note(p, err)
 		return text
 	}
-	if id := servedID(read("environ")); l.ids.ids[id] {
+	environ := read("environ")
+	if id := variable(environ, "CNI_CONTAINERID"); l.ids.ids[id] {
 		l.signs.Containers[id] = p.String()
 	}
-	for _, text := range [][]byte{read("cmdline"), cgroupPaths(read("cgroup"))} {
-		for _, id := range l.ids.in(text) {
-			l.signs.Containers[id] = p.String()
+	if variable(environ, "CNI_COMMAND") == "DEL" {
+		if namespace, err := NamespaceAt(p.path("root") + variable(environ, "CNI_NETNS")); err == nil {
+			l.deleting[interfaceKey{namespace, variable(environ, "CNI_IFNAME")}] = true
 		}
+	}
+	for _, id := range l.ids.in(read("cmdline")) {
+		l.signs.Containers[id] = p.String()
+	}
+	for _, id := range l.ids.in(cgroupPaths(read("cgroup"))) {
+		l.signs.Containers[id] = p.String()
+		if namespace, err := NamespaceAt(p.path("ns/net")); err == nil {
+			l.noteResident(namespace, id)
+		}
+	}
+}
+
+// noteResident stores that a network namespace belongs to a container, if id is one of the IDs.
+func (l *look) noteResident(namespace uint64, id string) {
+	if l.ids.ids[id] && !slices.Contains(l.residents[namespace], id) {
+		l.residents[namespace] = append(l.residents[namespace], id)
 	}
 }

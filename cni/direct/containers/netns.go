@@ -6,13 +6,11 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 
 	"golang.org/x/sys/unix"
 )
@@ -119,6 +117,7 @@ func (l *look) mounted(p process) error {
 		return err
 	}
 	for _, m := range netnsMounts(table) {
+		l.noteResident(m.inode, filepath.Base(m.where))
 		if _, known := l.spaces[m.inode]; known {
 			continue
 		}
@@ -126,7 +125,7 @@ func (l *look) mounted(p process) error {
 		case errors.Is(err, errOther), ended(err): // unmounted meanwhile, or hidden
 			l.hidden[m.inode] = hiddenSpace{p, m}
 		case err != nil:
-			return fmt.Errorf("network namespace %s: %w", m, err)
+			return l.noteUnread(fmt.Errorf("network namespace %s: %w", m, err))
 		}
 	}
 	// Stored last: if p ended before this, another process must show the same mounts.
@@ -158,7 +157,7 @@ func (l *look) noteHidden() {
 		}
 		table, err := os.ReadFile(h.by.path("mountinfo"))
 		if err == nil && slices.Contains(netnsMounts(table), h.mount) {
-			err = fmt.Errorf("network namespace %s: %w", h.mount, errOther)
+			err = l.noteUnread(fmt.Errorf("network namespace %s: %w", h.mount, errOther))
 		}
 		l.note(h.by, err)
 	}
@@ -192,62 +191,3 @@ func netnsMounts(table []byte) []netnsMount {
 
 // The kernel writes these characters of a mount point as octal numbers.
 var unescape = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`)
-
-// readAddresses reads the addresses in every network namespace that was opened.
-func (l *look) readAddresses() {
-	for _, s := range l.spaces {
-		addrs, err := addressesIn(s)
-		if err != nil {
-			l.failed = append(l.failed, fmt.Errorf("%s: %w", s.name, err))
-		}
-		for _, a := range addrs {
-			l.signs.Addresses[a] = s.name
-		}
-	}
-}
-
-// addressesIn moves this thread into s and lists the addresses of its interfaces.
-func addressesIn(s space) ([]netip.Addr, error) {
-	if err := unix.Setns(int(s.file.Fd()), unix.CLONE_NEWNET); err != nil {
-		return nil, fmt.Errorf("enter: %w", err)
-	}
-	const tries = 100 // a try fails only if an address changes during it
-	for range tries {
-		dump, err := syscall.NetlinkRIB(unix.RTM_GETADDR, unix.AF_UNSPEC)
-		if err != nil {
-			return nil, fmt.Errorf("list addresses: %w", err)
-		}
-		addrs, whole, err := parseAddresses(dump)
-		if err != nil || whole {
-			return addrs, err
-		}
-	}
-	return nil, errors.New("list addresses: they change all the time")
-}
-
-// parseAddresses reads a dump of addresses. whole is false if an address changed while the kernel
-// wrote the dump: other addresses may then be missing.
-func parseAddresses(dump []byte) (addrs []netip.Addr, whole bool, err error) {
-	messages, err := syscall.ParseNetlinkMessage(dump)
-	if err != nil {
-		return nil, false, fmt.Errorf("list addresses: %w", err)
-	}
-	for _, m := range messages {
-		if m.Header.Flags&unix.NLM_F_DUMP_INTR != 0 {
-			return nil, false, nil
-		}
-		if m.Header.Type != unix.RTM_NEWADDR {
-			continue
-		}
-		attributes, err := syscall.ParseNetlinkRouteAttr(&m)
-		if err != nil {
-			return nil, false, fmt.Errorf("list addresses: %w", err)
-		}
-		for _, a := range attributes { // with IFA_LOCAL, IFA_ADDRESS is the address of the far end. It does no harm here
-			if addr, ok := netip.AddrFromSlice(a.Value); ok && (a.Attr.Type == unix.IFA_LOCAL || a.Attr.Type == unix.IFA_ADDRESS) {
-				addrs = append(addrs, addr.Unmap())
-			}
-		}
-	}
-	return addrs, true, nil
-}

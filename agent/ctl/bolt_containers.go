@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ctl
+
+import (
+	"context"
+	"net/netip"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/ipam/datastore/kv"
+)
+
+// changePools runs change, and in the same transaction records the addresses that containers have
+// in the pools. So no pool hands out an address before it was compared with the containers.
+func (b bolt) changePools(ctx context.Context, p *progress, change func(kv.Tx) error) error {
+	if b.isMigrating {
+		return b.guarded().Update(ctx, change)
+	}
+	c, err := b.guarded().Recover(ctx, change)
+	if err != nil {
+		return err
+	}
+	for _, m := range c.Recorded() {
+		p.say("recorded %s, which is in use by %s", m.Addr, firstFew(describeInterfaces(m)))
+	}
+	if c.Unseen != nil && isRoot() {
+		p.say("warning: some containers could not be seen, so their addresses may be given out again: %v", c.Unseen)
+	}
+	return nil
+}
+
+// isRoot reports whether this process may look at containers. Other users can only work on copies of a store.
+func isRoot() bool { return os.Geteuid() == 0 }
+
+func describeInterfaces(m direct.Mismatch) []string {
+	names := make([]string, len(m.Interfaces))
+	for i, each := range m.Interfaces {
+		names[i] = each.String()
+	}
+	return names
+}
+
+// auditInterfaces returns the contradictions between the store s and the interfaces of this host and
+// its containers. unseen says why some containers could not be compared.
+func (b bolt) auditInterfaces(ctx context.Context, s Snapshot) (found []audit.Finding, unseen string, err error) {
+	if len(s.Unreadable) > 0 {
+		return nil, "the store has unreadable objects", nil
+	}
+	c, err := b.guarded().Compare(ctx)
+	if err != nil {
+		return nil, "", err
+	}
+	if len(c.Mismatches) > 0 { // A container may have started or stopped between reading the store and the interfaces.
+		first := map[netip.Addr]bool{}
+		for _, m := range c.Mismatches {
+			first[m.Addr] = true
+		}
+		select {
+		case <-time.After(lookAgain):
+		case <-ctx.Done():
+			return nil, "", context.Cause(ctx)
+		}
+		if c, err = b.guarded().Compare(ctx); err != nil {
+			return nil, "", err
+		}
+		c.Mismatches = slices.DeleteFunc(c.Mismatches, func(m direct.Mismatch) bool { return !first[m.Addr] })
+	}
+	var uses []audit.InterfaceUse
+	for _, m := range c.Mismatches {
+		uses = append(uses, audit.InterfaceUse{Addr: m.Addr, Interfaces: describeInterfaces(m)})
+	}
+	if c.Unseen != nil {
+		unseen = c.Unseen.Error()
+	}
+	return audit.Interfaces(s.AsOf(s.At), uses), unseen, nil
+}
