@@ -377,3 +377,22 @@ func TestMemoryIsBounded(t *testing.T) {
 		t.Errorf("%d things are remembered of one empty block", n)
 	}
 }
+
+// A reservation is deleted while the collector labels the blocks for its creation. The range is
+// labelled once more.
+func TestRelabelRequestedDuringAPass(t *testing.T) {
+	c := newCluster(t)
+	c.pool("v4", "10.0.0.0/30", 30)
+	c.run("node-a", "web")
+	c.collect()
+	cidrs := []netip.Prefix{netip.MustParsePrefix("10.0.0.0/30")}
+	reservation := datastore.Entry[string, pool.Reservation]{Key: "r", Value: pool.Reservation{Name: "r", CIDRs: cidrs}}
+	c.state.ApplyReservation(datastore.Change[string, pool.Reservation]{Kind: datastore.Put, Entry: reservation})
+	c.state.ApplyReservation(datastore.Change[string, pool.Reservation]{Kind: datastore.Deleted, Entry: reservation})
+	c.state.Relabelled(cidrs) // of the plan that was made between the two changes
+	for pass, want := range [][]netip.Prefix{cidrs, nil} {
+		if plan, _ := c.collect(); !slices.Equal(plan.Relabel, want) {
+			t.Errorf("pass %d labels %v, want %v", pass, plan.Relabel, want)
+		}
+	}
+}

@@ -224,8 +224,14 @@ func (s *State) Released(l Leak, err error) {
 }
 
 // Relabelled records that the blocks in these ranges, which a Plan has listed, have the right labels.
+// Each entry of cidrs answers one request. A request for the same range that came after the Plan stays,
+// because the labels may have been computed before its change.
 func (s *State) Relabelled(cidrs []netip.Prefix) {
-	s.relabel = slices.DeleteFunc(s.relabel, func(c netip.Prefix) bool { return slices.Contains(cidrs, c) })
+	for _, cidr := range cidrs {
+		if i := slices.Index(s.relabel, cidr); i >= 0 {
+			s.relabel = slices.Delete(s.relabel, i, i+1)
+		}
+	}
 }
 
 // Check returns an error if the State breaks a rule that passes rely on. Tests call it after every
