@@ -99,8 +99,7 @@ func update[K comparable, V any](
 		case errors.Is(err, datastore.ErrRefused):
 			return *e, afterLost(lost, err)
 		case errors.Is(err, datastore.ErrConflict):
-			// Someone else wrote: a lost write of ours is there or never will be.
-			lost = nil
+			// The other write may be our own lost one, so its outcome stays unknown until a read tells.
 			b.retried()
 		default:
 			if faults++; faults == maxFaults || ctx.Err() != nil {

@@ -185,16 +185,21 @@ func (c *commits) lasting(ctx context.Context, batch []*member) (context.Context
 // serve writes the changes of a batch. All of them share the outcome, because each was judged on the
 // result of those before it. If the store refuses the write, the two halves of the batch are tried, until
 // the refused change is alone.
+//
+// A batch is not split after a write of unknown outcome. That write has the changes of all members and may
+// still be applied, so no member may take a refusal, or an error of its own change, for the last word.
 func (c *commits) serve(ctx context.Context, key netip.Prefix, batch []*member) {
 	e, err := update(ctx, c.backoff, c.blocks, key, c.hint(key, batch), combined(batch))
-	if len(batch) > 1 && errors.Is(err, datastore.ErrRefused) {
+	unknown := errors.Is(err, ErrUnknownOutcome)
+	if len(batch) > 1 && errors.Is(err, datastore.ErrRefused) && !unknown {
 		c.serve(ctx, key, batch[:len(batch)/2])
 		c.serve(ctx, key, batch[len(batch)/2:])
 		return
 	}
 	c.batch(len(batch))
 	for _, m := range batch {
-		if m.entry = e; m.err == nil {
+		m.entry = e
+		if m.err == nil || unknown {
 			m.err = err
 		}
 		close(m.done)
