@@ -37,6 +37,8 @@ type assigner struct {
 	// ensured, unless nil, gets the block of each family: the request is for blocks and takes no
 	// address; see EnsureBlock.
 	ensured map[pool.Family]netip.Prefix
+	// unfinished, unless nil, is the rest of a claim that the end of the request has cut short.
+	unfinished func(context.Context) error
 }
 
 // newAssigner begins a request of a host that decides on consistent lists, see begin.

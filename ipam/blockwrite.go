@@ -194,5 +194,8 @@ func (a *assigner) fail(ctx context.Context, err error) error {
 	if errors.Is(err, ErrExhausted) || errors.Is(err, ErrAddressCooling) {
 		errs = append(errs, a.cooldownsBegin(ctx))
 	}
+	if a.unfinished != nil { // last, because from now on another goroutine uses the assigner
+		a.c.continueClaim(a.unfinished)
+	}
 	return errors.Join(errs...)
 }

@@ -34,6 +34,50 @@ type mayTake func(block.Block) (next block.Block, ok bool)
 // seen is the block as it was read, nil if it was not found. errNotOurs: somebody else has the block.
 // errPoolClosed, errLimitReached. In each of these cases the host has neither block nor affinity.
 func (s *search) claimBlock(ctx context.Context, p pool.Pool, cidr netip.Prefix, seen *blockEntry, may mayTake) (blockEntry, error) {
+	e, err := s.runClaimSteps(ctx, p, cidr, seen, may)
+	if err != nil && s.willContinue(ctx) {
+		s.unfinished = func(ctx context.Context) error { return s.finishClaim(ctx, p, cidr, may) }
+	}
+	return e, err
+}
+
+// willContinue reports whether the request has ended, and its claim goes on without it. A claim takes
+// several calls. If the store is slow, requests that each began it again would never get an address.
+func (s *search) willContinue(ctx context.Context) bool {
+	return ctx.Err() != nil && s.c.continueClaim != nil
+}
+
+// finishClaim completes the claim of a request that has ended. It takes no address.
+func (s *search) finishClaim(ctx context.Context, p pool.Pool, cidr netip.Prefix, may mayTake) error {
+	leave, err := s.alone(ctx)
+	if err != nil {
+		return err
+	}
+	defer leave(nil)
+	if err := s.readHost(ctx, true); err != nil {
+		return err
+	}
+	if e, ok := s.host.block(cidr); ok && s.host.has(e) { // a later request had the turn first
+		return nil
+	}
+	_, err = s.runClaimSteps(ctx, p, cidr, nil, may)
+	switch {
+	case err == nil, errors.Is(err, errNotOurs), errors.Is(err, errPoolClosed), errors.Is(err, errLimitReached):
+		return nil
+	default:
+		return fmt.Errorf("claim block %s: %w", cidr, err)
+	}
+}
+
+// withdrawFailed deletes the affinity of a claim that has failed, unless the claim goes on.
+func (s *search) withdrawFailed(ctx context.Context, cidr netip.Prefix) {
+	if !s.willContinue(ctx) {
+		s.withdraw(ctx, cidr, 0)
+	}
+}
+
+// runClaimSteps does the steps of claimBlock. It skips the writes that an earlier attempt has made.
+func (s *search) runClaimSteps(ctx context.Context, p pool.Pool, cidr netip.Prefix, seen *blockEntry, may mayTake) (blockEntry, error) {
 	for round := range maxRounds {
 		if seen != nil && seen.Value.Affinity == s.host.owner {
 			seen = nil // a release may have begun: the block is read again when the affinity exists
@@ -42,7 +86,7 @@ func (s *search) claimBlock(ctx context.Context, p pool.Pool, cidr netip.Prefix,
 			return blockEntry{}, err
 		}
 		if err := s.withinLimit(ctx, cidr); err != nil {
-			s.withdraw(ctx, cidr, 0)
+			s.withdrawFailed(ctx, cidr)
 			return blockEntry{}, err
 		}
 		err := s.poolStillOpen(ctx, p)
@@ -53,7 +97,7 @@ func (s *search) claimBlock(ctx context.Context, p pool.Pool, cidr netip.Prefix,
 			if round > 0 { // the block may name the host already
 				s.giveUp(ctx, cidr, false)
 			}
-			s.withdraw(ctx, cidr, 0)
+			s.withdrawFailed(ctx, cidr)
 			return blockEntry{}, err
 		}
 		e, err := s.createOrTake(ctx, p, cidr, seen, may)
@@ -64,7 +108,7 @@ func (s *search) claimBlock(ctx context.Context, p pool.Pool, cidr netip.Prefix,
 			s.withdraw(ctx, cidr, e.Value.Seq)
 			return e, err
 		case err != nil:
-			s.withdraw(ctx, cidr, 0)
+			s.withdrawFailed(ctx, cidr)
 			return e, err
 		}
 		if err = s.confirm(ctx, e, p.Name); !errors.Is(err, errAffinityChanged) {

@@ -45,6 +45,10 @@ type Warm struct {
 	Known func(cidr netip.Prefix) (datastore.Entry[netip.Prefix, block.Block], bool)
 	// Batch, unless nil, is called for each block write with the number of requests that share it.
 	Batch func(changes int)
+	// Continue, unless nil, gets the rest of a block claim whose request has ended in the middle of it. The
+	// process should call finish soon, with a new context, so that the next request finds the block. If it
+	// does not, the claim is left as after a crash. Continue must not block.
+	Continue func(finish func(context.Context) error)
 }
 
 // Client assigns and releases addresses in one store. It knows nothing between calls;
@@ -58,6 +62,8 @@ type Client struct {
 	sole    bool
 	commits *commits
 	turns   *turns // nil without a cache
+
+	continueClaim func(finish func(context.Context) error) // see Warm.Continue; may be nil
 }
 
 // New returns a Client on s.
@@ -70,9 +76,9 @@ func New(s datastore.Store, o Options) *Client {
 		c.log = slog.New(slog.DiscardHandler)
 	}
 	c.backoff = newBackoff(o.Rand, o.Retried)
-	c.commits = newCommits(s.Blocks, c.backoff, o.Warm)
+	c.commits = newCommits(s.Blocks, c.backoff, c.cleanup, o.Warm)
 	if o.Warm != nil {
-		c.turns = newTurns()
+		c.turns, c.continueClaim = newTurns(), o.Warm.Continue
 	}
 	return c
 }

@@ -5,6 +5,7 @@ package ipam
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/netip"
 	"runtime"
 	"slices"
@@ -30,6 +31,7 @@ type commits struct {
 	// finishes: a write goes on if its only caller gives up. An agent would have to read the block again
 	// to know the outcome; any other process may be ending.
 	finishes bool
+	grace    time.Duration // how long a write goes on after its callers were interrupted
 
 	mu     sync.Mutex // guards queues, and users and waiting of each
 	queues map[netip.Prefix]*queue
@@ -45,19 +47,18 @@ type queue struct {
 
 // member is one change that waits, and its result.
 type member struct {
-	hint     *blockEntry
-	fn       blockChange
-	gone     <-chan struct{} // closed when the caller gives up
-	why      func() error    // the reason then: a deadline is told apart from an interruption
-	deadline time.Time       // of its caller; zero: none
+	hint *blockEntry
+	fn   blockChange
+	gone <-chan struct{} // closed when the caller gives up
+	why  func() error    // the reason then: a deadline is told apart from an interruption
 
 	entry blockEntry
 	err   error
 	done  chan struct{} // closed when entry and err are set
 }
 
-func newCommits(t datastore.Table[netip.Prefix, block.Block], b backoff, w *Warm) *commits {
-	c := &commits{blocks: t, backoff: b, queues: make(map[netip.Prefix]*queue)}
+func newCommits(t datastore.Table[netip.Prefix, block.Block], b backoff, grace time.Duration, w *Warm) *commits {
+	c := &commits{blocks: t, backoff: b, grace: grace, queues: make(map[netip.Prefix]*queue)}
 	if w != nil {
 		c.gather, c.batch, c.known, c.finishes = w.Gather, w.Batch, w.Known, true
 	}
@@ -78,7 +79,6 @@ const joining = time.Millisecond
 // place in the next write, and returns whether others will join.
 func (c *commits) change(ctx context.Context, key netip.Prefix, hint *blockEntry, fn blockChange, invite func() bool) (blockEntry, error) {
 	m := &member{hint: hint, fn: fn, gone: ctx.Done(), why: func() error { return context.Cause(ctx) }, done: make(chan struct{})}
-	m.deadline, _ = ctx.Deadline()
 	q := c.join(key, m)
 	defer c.leave(key, q)
 	if invite != nil && invite() {
@@ -168,18 +168,39 @@ func (c *commits) take(q *queue) []*member {
 	return batch
 }
 
-// lasting returns ctx with the latest deadline of a batch, and without the end of ctx itself, see
+// lasting returns the context of a batch's write. It ends when all members have given up, and not with the
+// leader's ctx alone. If a member was interrupted before its time was up, the write gets some more time, see
 // commits.finishes.
+//
+// The deadlines of the members cannot tell that moment: a caller may wait longer while the store is slow.
 func (c *commits) lasting(ctx context.Context, batch []*member) (context.Context, context.CancelFunc) {
 	if !c.finishes && len(batch) == 1 && batch[0].gone == ctx.Done() {
 		return context.WithCancel(ctx)
 	}
-	ctx = context.WithoutCancel(ctx)
-	latest := slices.MaxFunc(batch, func(x, y *member) int { return x.deadline.Compare(y.deadline) }).deadline
-	if slices.ContainsFunc(batch, func(m *member) bool { return m.deadline.IsZero() }) {
-		return context.WithCancel(ctx)
+	ctx, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
+	var watching sync.WaitGroup
+	watching.Go(func() {
+		var grace time.Duration
+		for _, m := range batch {
+			select {
+			case <-m.gone:
+			case <-ctx.Done():
+				return
+			}
+			if !errors.Is(m.why(), context.DeadlineExceeded) {
+				grace = c.grace
+			}
+		}
+		select {
+		case <-time.After(grace):
+			cancel(context.DeadlineExceeded)
+		case <-ctx.Done():
+		}
+	})
+	return ctx, func() {
+		cancel(nil)
+		watching.Wait()
 	}
-	return context.WithDeadline(ctx, latest)
 }
 
 // serve writes the changes of a batch. All of them share the outcome, because each was judged on the
@@ -190,6 +211,9 @@ func (c *commits) lasting(ctx context.Context, batch []*member) (context.Context
 // still be applied, so no member may take a refusal, or an error of its own change, for the last word.
 func (c *commits) serve(ctx context.Context, key netip.Prefix, batch []*member) {
 	e, err := update(ctx, c.backoff, c.blocks, key, c.hint(key, batch), combined(batch))
+	if why := context.Cause(ctx); err != nil && why != nil && !errors.Is(err, why) {
+		err = fmt.Errorf("%w: %w", err, why) // the store may only say that its call was cancelled
+	}
 	unknown := errors.Is(err, ErrUnknownOutcome)
 	if len(batch) > 1 && errors.Is(err, datastore.ErrRefused) && !unknown {
 		c.serve(ctx, key, batch[:len(batch)/2])

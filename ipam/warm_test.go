@@ -200,14 +200,7 @@ func testWarmSlowStore(t *testing.T) {
 	w := newWorld(t)
 	w.pool("v4", "10.0.0.0/24", size(28))
 	c := w.watching("node-a")
-	c.faults.Hook(func(ctx context.Context, _ memstore.Op) error {
-		select {
-		case <-time.After(call):
-			return nil
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	})
+	c.faults.Hook(slowly(call))
 	o := pod("node-a", "u", "c")
 	var err error
 	for range 5 {
@@ -225,6 +218,71 @@ func testWarmSlowStore(t *testing.T) {
 	}
 	w.verify()
 	w.claims()
+}
+
+// Each call takes so long that a request ends in the middle of its claim. The process finishes the claim,
+// and a later request finds the block.
+func TestClaimOutlivesItsRequest(t *testing.T) {
+	const limit = 6500 * time.Millisecond // of a request
+	for name, tt := range map[string]struct {
+		call   time.Duration
+		full   bool // the node has a block without a free address
+		num6   int
+		addrs  []netip.Addr
+		blocks int
+	}{
+		"first block":   {call: 2 * time.Second, blocks: 1},
+		"slower":        {call: 4 * time.Second, blocks: 1},
+		"next block":    {call: 4 * time.Second, full: true, blocks: 2},
+		"dual stack":    {call: 2 * time.Second, num6: 1, blocks: 2},
+		"given address": {call: 4 * time.Second, addrs: []netip.Addr{netip.MustParseAddr("10.0.0.77")}, blocks: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				w := newWorld(t)
+				w.pool("v4", "10.0.0.0/24", size(30))
+				w.pool("v6", "fd00::/120", size(126))
+				if tt.full {
+					w.mustAttach(pod("node-a", "u0", "c0"), 4, 0)
+				}
+				agent := w.watching("node-a")
+				finish := func(context.Context) error { return nil }
+				c := New(agent.memory.Store(), Options{Clock: w.clock, Warm: &Warm{
+					Known: agent.memory.Known, Continue: func(f func(context.Context) error) { finish = f },
+				}})
+				agent.faults.Hook(slowly(tt.call))
+				r := request(pod("node-a", "u", "c"), 1, tt.num6)
+				r.Addrs = tt.addrs
+				for attempt := 1; w.ledger[r.Owner.Attachment()] == nil; attempt++ {
+					ctx, cancel := context.WithTimeout(t.Context(), limit)
+					got, err := c.Attach(ctx, r)
+					cancel()
+					if err == nil {
+						w.ledger[r.Owner.Attachment()] = addrs(got.All())
+					} else if err := finish(t.Context()); err != nil || attempt == 3 {
+						t.Fatalf("attempt %d gets no address; the rest of its claim: %v", attempt, err)
+					}
+				}
+				if got := len(w.blocks()); got != tt.blocks {
+					t.Errorf("%d blocks, want %d", got, tt.blocks)
+				}
+				w.verify()
+				w.claims()
+			})
+		})
+	}
+}
+
+// slowly is a hook of a store that needs this time for each call.
+func slowly(call time.Duration) func(context.Context, memstore.Op) error {
+	return func(ctx context.Context, _ memstore.Op) error {
+		select {
+		case <-time.After(call):
+			return nil
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
 }
 
 // When a pool is full, the requests that have waited use the result of one search: two searches serve any

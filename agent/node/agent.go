@@ -49,6 +49,8 @@ type Agent struct {
 	registry *prometheus.Registry
 	metrics  *obs.Metrics
 	cfg      *rest.Config
+	pace     *kube.Pace
+	claims   unfinishedClaims
 
 	lib     *ipam.Client
 	vms     *vmipam.Client
@@ -67,7 +69,7 @@ type Agent struct {
 // NewAgent returns an Agent. It makes no call and does not listen. callLog is the file of the log
 // of API calls; "" for no log.
 func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent, error) {
-	a := &Agent{o: o, log: log, registry: prometheus.NewRegistry()}
+	a := &Agent{o: o, log: log, registry: prometheus.NewRegistry(), pace: kube.NewPace(), claims: newUnfinishedClaims()}
 	a.metrics = obs.NewMetrics(a.registry, version)
 	if err := a.connect(version, callLog); err != nil {
 		return nil, err
@@ -82,7 +84,7 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 	a.memory = warm.New(store.Store(), o.Name, warm.Options{Log: log, Forgot: a.forgot, Join: a.join, Changed: func() { a.network.Hurry() }})
 	a.lib = ipam.New(a.memory.Store(), ipam.Options{
 		Clock: store, Log: log, CleanupTimeout: cleanupTimeout, Retried: a.metrics.Retried,
-		Warm: &ipam.Warm{Gather: gather, Known: a.memory.Known, Batch: a.metrics.Wrote},
+		Warm: &ipam.Warm{Gather: gather, Known: a.memory.Known, Batch: a.metrics.Wrote, Continue: a.claims.add},
 	})
 	a.vms = vmipam.New(a.lib, a.memory.Store(), log)
 	a.queue = delqueue.New(direct.QueueDir(o.StateDir), o.Name, log)
@@ -90,7 +92,7 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 	node := pool.Node{Name: o.Name}
 	a.backend = &backend{
 		Service: &direct.Service{
-			IPAM: a.lib, Node: node, Timeout: addTimeout, HostAddrs: direct.HostAddrs,
+			IPAM: a.lib, Node: node, Timeout: addTimeout, WithTimeout: a.pace.WithTimeout, HostAddrs: direct.HostAddrs,
 			Cluster: Surroundings{
 				Facts: a.facts, IPAM: a.lib, Node: node.Name, VMs: a.vms, Live: a.facts.Live(), PodLink: kernel.PodLink,
 				Claims: a.facts.Live().Claims, Clock: store, Log: log,
@@ -106,7 +108,7 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 	if a.network, err = network.New(network.Agent{
 		Node: o.Name, Settings: o.Network, StateDir: o.StateDir, API: a.cfg, Cache: a.memory, IPAM: a.lib, Join: a.join,
 		Compared: func(ctx context.Context) error { return a.backend.ready.wait(ctx, readyTimeout) },
-		Metrics:  network.NewMetrics(a.registry), Log: log,
+		Metrics:  network.NewMetrics(a.registry), WithTimeout: a.pace.WithTimeout, Log: log,
 	}); err != nil {
 		return nil, err
 	}
@@ -137,6 +139,7 @@ func (a *Agent) connect(version, callLog string) (err error) {
 		return err
 	}
 	a.cfg.Wrap(a.metrics.CountCalls)
+	a.cfg.Wrap(a.pace.Watch)
 	if callLog != "" {
 		if err := kube.LogCalls(a.cfg, callLog); err != nil {
 			return err
@@ -196,7 +199,7 @@ func (a *Agent) compare(lib *ipam.Client, node pool.Node) error {
 func (a *Agent) followVMs() (err error) {
 	a.monitor = vms.New(vms.Agent{
 		Node: a.o.Name, Pods: a.facts.Pods, Live: a.facts.Live(), IPAM: a.lib, VMs: a.vms,
-		Join: a.join, InFlight: a.inFlight, Promoted: a.metrics.Promoted, Log: a.log,
+		Join: a.join, InFlight: a.inFlight, Promoted: a.metrics.Promoted, WithTimeout: a.pace.WithTimeout, Log: a.log,
 	})
 	a.facts.PodsChanged = a.monitor.Hurry
 	a.monitor.Arrivals, err = kube.WatchArrivals(a.cfg, a.o.Name, a.monitor.Hurry, a.log)
@@ -278,9 +281,12 @@ func (a *Agent) forgot(was datastore.Entry[netip.Prefix, block.Block]) {
 
 // synced waits until the data is complete on which ADDs are decided (INV-14).
 func (a *Agent) synced(ctx context.Context) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, readyTimeout, errors.New("the API server has not answered yet"))
+	ctx, cancel := a.pace.WithTimeout(ctx, readyTimeout)
 	defer cancel()
 	if err := a.memory.WaitSynced(ctx); err != nil {
+		if errors.Is(err, context.DeadlineExceeded) {
+			err = errors.New("the API server has not answered yet")
+		}
 		return fmt.Errorf("read pools, claims and this node's blocks: %w", cmp.Or(a.rights.State(), err))
 	}
 	if err := a.facts.WaitSynced(ctx); err != nil {
@@ -308,6 +314,8 @@ func (a *Agent) Run(ctx context.Context) error {
 	for _, part := range []func(context.Context) error{
 		a.memory.Run, a.facts.Run, a.rights.Run, a.adopter.run, a.network.Run, a.monitor.Run, a.keepRunning,
 		func(ctx context.Context) error { return a.queue.Run(ctx, a.backend.replay) },
+		func(ctx context.Context) error { return a.backend.finishClaims(ctx, a.claims) },
+		func(ctx context.Context) error { return a.pace.Run(ctx, a.reach) },
 		func(ctx context.Context) error { return agentapi.Serve(ctx, plugin, a.backend, a.log) },
 		func(ctx context.Context) error { return a.web().Serve(ctx, web) },
 	} {
@@ -333,12 +341,15 @@ func (a *Agent) web() obs.Server {
 		{Name: "rights", Run: func(context.Context) error { return a.rights.State() }},
 		{Name: "credential", Run: a.rights.Credential},
 		{Name: "ready-file", Run: a.network.CheckGate},
-		{Name: "api-server", Warns: true, Run: func(ctx context.Context) error { return kube.Reach(ctx, a.cfg) }},
+		{Name: "api-server", Warns: true, Run: a.reach},
 		{Name: "pools", Warns: true, Run: a.pools},
 		{Name: "network", Warns: true, Run: a.network.Check},
 		{Name: "del-queue", Warns: true, Run: func(context.Context) error { return queueState(a.queue) }},
 	}}
 }
+
+// reach makes one call to the API server.
+func (a *Agent) reach(ctx context.Context) error { return kube.Reach(ctx, a.cfg) }
 
 // pools returns an error if no pool serves the pods of this node. It does not check whether
 // addresses are free.

@@ -18,8 +18,9 @@ import (
 	"github.com/allod/allod/ipam/block"
 )
 
-// Limits of a request, counted from its turn. An ADD is answered within ten seconds, including the
-// release of its addresses after an error. A DEL that takes longer is queued.
+// Limits of a request, counted from its turn. If the store does not answer, an ADD fails within ten
+// seconds, including the release of its addresses, and a DEL is queued. While the store answers slowly,
+// kube.Pace extends the limits.
 const (
 	addTimeout     = 6 * time.Second
 	cleanupTimeout = 2 * time.Second
@@ -32,7 +33,8 @@ const (
 // the state between requests. Requests of one attachment are served one after the other. All
 // requests hold the host lock shared; direct mode holds it exclusively.
 type backend struct {
-	*direct.Service
+	*direct.Service // its WithTimeout must be set
+
 	turns   turns
 	ended   ended
 	lock    direct.HostLock
@@ -126,7 +128,10 @@ func (s *backend) Del(ctx context.Context, r agentapi.DelRequest) (err error) {
 	var leave func()
 	if leave, why = s.turns.take(limit, r.Attachment); why == nil {
 		defer leave()
-		why = s.detach(ctx, r)
+		// The pod's deletion need not wait for a slow store: the queue can.
+		prompt, cancel := context.WithTimeout(ctx, delTimeout)
+		defer cancel()
+		why = s.detach(prompt, r)
 	}
 	if why == nil {
 		return nil
@@ -136,7 +141,7 @@ func (s *backend) Del(ctx context.Context, r agentapi.DelRequest) (err error) {
 
 // detach releases the addresses of an attachment now.
 func (s *backend) detach(ctx context.Context, r agentapi.DelRequest) error {
-	ctx, cancel := context.WithTimeout(ctx, delTimeout)
+	ctx, cancel := s.WithTimeout(ctx, delTimeout)
 	defer cancel()
 	leave, err := s.join(ctx)
 	if err != nil {

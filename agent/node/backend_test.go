@@ -17,6 +17,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
@@ -32,6 +33,9 @@ import (
 // ADDs.
 func newBackend(s *direct.Service, dir string, changed func()) *backend {
 	log := slog.New(slog.DiscardHandler)
+	if s.WithTimeout == nil {
+		s.WithTimeout = context.WithTimeout
+	}
 	out := &backend{
 		Service: s, lock: direct.HostLock{Path: filepath.Join(dir, "host.lock")}, changed: changed,
 		queue: delqueue.New(direct.QueueDir(dir), s.Node.Name, log), ready: newGate(),
@@ -334,6 +338,7 @@ func TestSilentStore(t *testing.T) {
 		s, mem, _ := service(t)
 		store, faults := mem.Client("agent")
 		s.IPAM, s.Timeout = ipam.New(store, ipam.Options{CleanupTimeout: cleanupTimeout}), addTimeout
+		s.WithTimeout = kube.NewPace().WithTimeout
 		b := newBackend(s, t.TempDir(), func() {})
 		for silentFrom := range 8 { // number of calls that are answered
 			one := attachment(fmt.Sprint(silentFrom))

@@ -26,6 +26,8 @@ func (m DirectMode) cluster(c plugin.Conf, queue func(node string) *delqueue.Que
 	if err != nil {
 		return nil, unusable(err)
 	}
+	pace := kube.NewPace()
+	cfg.Wrap(pace.Watch)
 	if m.CallLog != "" {
 		if err := kube.LogCalls(cfg, m.CallLog); err != nil {
 			log.Warn("calls are not logged", "err", err) // the request is served without the log
@@ -55,7 +57,7 @@ func (m DirectMode) cluster(c plugin.Conf, queue func(node string) *delqueue.Que
 				Facts: reader, IPAM: lib, Node: name, VMs: vmipam.New(lib, store.Store(), log), Live: reader, PodLink: kernel.PodLink,
 				Claims: reader.Claims, Clock: store, Log: log,
 			},
-			Timeout: addTimeout, HostAddrs: direct.HostAddrs,
+			Timeout: addTimeout, WithTimeout: pace.WithTimeout, HostAddrs: direct.HostAddrs,
 			Lacks: func(ctx context.Context) error { return errors.Join(kube.CheckCredential(ctx, cfg), dels.Writable()) },
 		},
 	}

@@ -55,7 +55,7 @@ func (a *Agent) keepAll(ctx context.Context) error {
 	if len(pods) == 0 || a.backend.ready.isShut() {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, addTimeout)
+	ctx, cancel := a.pace.WithTimeout(ctx, addTimeout)
 	defer cancel()
 	leave, err := a.join(ctx)
 	if err != nil {

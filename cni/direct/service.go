@@ -73,11 +73,18 @@ type Service struct {
 	// Timeout limits one request, without the cleanup after a failure. The default is
 	// RequestTimeout.
 	Timeout time.Duration
+	// WithTimeout applies Timeout. It may give a request more time while the store answers slowly. The
+	// default is context.WithTimeout.
+	WithTimeout func(context.Context, time.Duration) (context.Context, context.CancelFunc)
 }
 
 // limited returns a context with the time limit of one request.
 func (s *Service) limited(ctx context.Context) (context.Context, context.CancelFunc) {
-	return context.WithTimeout(ctx, cmp.Or(s.Timeout, RequestTimeout))
+	limit := cmp.Or(s.Timeout, RequestTimeout)
+	if s.WithTimeout != nil {
+		return s.WithTimeout(ctx, limit)
+	}
+	return context.WithTimeout(ctx, limit)
 }
 
 var _ agentapi.Backend = (*Service)(nil)

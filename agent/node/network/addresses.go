@@ -169,7 +169,7 @@ func (a *addresses) release(ctx context.Context, rs []ipam.Release) error {
 
 // locked calls do under the host lock, with a time limit.
 func (a *addresses) locked(ctx context.Context, do func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	ctx, cancel := a.agent.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	leave, err := a.agent.Join(ctx)
 	if err != nil {

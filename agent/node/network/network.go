@@ -56,6 +56,8 @@ type Agent struct {
 	Join    func(context.Context) (leave func(), err error)
 	Metrics *Metrics
 	Log     *slog.Logger
+	// WithTimeout limits work that waits for the API server; see kube.Pace.
+	WithTimeout func(context.Context, time.Duration) (context.Context, context.CancelFunc)
 }
 
 // Network is the network of one node. Its exported methods are safe for concurrent use.

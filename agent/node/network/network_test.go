@@ -32,6 +32,8 @@ import (
 func idleNetwork(t *testing.T, readyFile string, compared func(context.Context) error) *Network {
 	t.Helper()
 	n, err := New(Agent{
+		WithTimeout: context.WithTimeout,
+
 		Node: "node-0", Settings: config.Network{ReadyFile: readyFile, Resync: time.Hour}, API: &rest.Config{},
 		Cache: warm.New(memstore.New(memstore.Options{}).Store(), "node-0", warm.Options{}), Compared: compared,
 		Metrics: NewMetrics(prometheus.NewRegistry()), Log: slog.New(slog.DiscardHandler),

@@ -32,7 +32,7 @@ func (p *publisher) publish(ctx context.Context, e tunnel.Endpoint) error {
 	if e.Equal(p.last) && len(p.restores) >= maxRestores {
 		return fmt.Errorf("another writer keeps changing TunnelEndpoint %s: do two machines have this node's name?", e.Node)
 	}
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	ctx, cancel := p.agent.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	wrote, err := p.endpoints.Publish(ctx, e)
 	if !wrote {
@@ -48,7 +48,7 @@ func (p *publisher) publish(ctx context.Context, e tunnel.Endpoint) error {
 }
 
 func (p *publisher) withdraw(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	ctx, cancel := p.agent.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	p.last = tunnel.Endpoint{}
 	return p.endpoints.Withdraw(ctx, p.agent.Node)

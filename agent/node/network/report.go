@@ -83,7 +83,7 @@ const awaitTimeout = 2 * time.Second
 // and a later pass catches up. Only a sticky address without its route is an error then: its
 // clients are waiting, and would send to the earlier node (case K16).
 func (n *Network) Await(ctx context.Context, addrs []agentapi.Address) error {
-	ctx, cancel := context.WithTimeout(ctx, awaitTimeout)
+	ctx, cancel := n.agent.WithTimeout(ctx, awaitTimeout)
 	defer cancel()
 	for r := n.last.Load(); !n.covers(ctx, r, addrs); r = n.last.Load() {
 		select {

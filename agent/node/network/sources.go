@@ -49,7 +49,7 @@ func newSources(a Agent, changed func()) (*sources, error) {
 // complete returns nil if all objects have been read (INV-14).
 func (s *sources) complete(ctx context.Context, resync bool) error {
 	s.need.Do(func() { close(s.needed) })
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	ctx, cancel := s.agent.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	for _, wait := range []func(context.Context) error{s.endpoints.Wait, s.self.Wait, s.readServices} {
 		if err := wait(ctx); err != nil {

@@ -64,7 +64,7 @@ func (m *Monitor) isDue(ctx context.Context, l launcher, o block.Owner, vmi vmip
 		return false, nil
 	}
 	// The address is about to return to the source. The cache may not show yet that this pod has ended.
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	ctx, cancel := m.agent.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	fate, err := m.agent.Live.Fate(ctx, o)
 	if err != nil {
@@ -83,7 +83,7 @@ func (m *Monitor) instance(ctx context.Context, l launcher, live bool) (vmipam.I
 	if !live && !l.Launcher.Due(o, vmipam.Instance{}) {
 		return vmipam.Instance{}, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	ctx, cancel := m.agent.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	return m.agent.Live.Instance(ctx, l.Namespace, l.Launcher.VMI)
 }

@@ -42,6 +42,8 @@ type Agent struct {
 	InFlight func(block.Attachment) bool                     // reports whether a request is being served
 	Promoted func(error)                                     // counts an attempt
 	Log      *slog.Logger
+	// WithTimeout limits work that waits for the API server; see kube.Pace.
+	WithTimeout func(context.Context, time.Duration) (context.Context, context.CancelFunc)
 }
 
 // Arrivals is the watch of kube.WatchArrivals.
@@ -127,7 +129,7 @@ func (m *Monitor) pass(ctx context.Context, podOf func(ipam.Holding) string, ser
 
 // locked calls do under the host lock, with a time limit.
 func (m *Monitor) locked(ctx context.Context, do func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	ctx, cancel := m.agent.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	leave, err := m.agent.Join(ctx)
 	if err != nil {

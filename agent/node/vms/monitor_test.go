@@ -46,6 +46,8 @@ func newScene(t *testing.T, node string) *scene {
 	s := &scene{faults: faults, gone: make(chan struct{}, 1), live: instance(vmipam.Migration{})}
 	lib := ipam.New(store, ipam.Options{})
 	s.Monitor = New(Agent{
+		WithTimeout: context.WithTimeout,
+
 		Node: node, Pods: s.pods, Live: s, IPAM: lib, VMs: vmipam.New(lib, store, nil), Log: slog.New(slog.DiscardHandler),
 		Join: func(context.Context) (func(), error) { return func() {}, nil }, Promoted: func(error) {},
 	})

@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kube
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"net/http"
+	"net/http/httptrace"
+	"sync"
+	"time"
+)
+
+const (
+	// slowAnswer is the least latency that extends time limits. Otherwise the fast calls of a busy
+	// process would keep a request alive whose own call is lost.
+	slowAnswer = 200 * time.Millisecond
+	// After an answer, the next one may take slack times as long, but no longer than longestSilence.
+	slack          = 4
+	longestSilence = 30 * time.Second
+	// longestRequest limits a request however slow the API server is. The plugin waits for 90 s.
+	longestRequest = 80 * time.Second
+)
+
+// Pace tells a slow API server from one that does not answer.
+//
+// A request needs up to twenty calls, one after the other. A fixed time limit is either too short for
+// a server that takes seconds for each call, so that no attempt ever succeeds, or too long for a server
+// that is down. So Pace measures the calls of a process, and extends its time limits while slow answers
+// keep coming. The methods are safe for concurrent use.
+type Pace struct {
+	expired chan struct{} // holds a token after a time limit has expired
+
+	mu       sync.Mutex
+	patience time.Duration // time that the next answer may take, judging by the last one
+	until    time.Time     // no time limit expires before this time
+}
+
+// NewPace returns a Pace that has seen no call.
+func NewPace() *Pace { return &Pace{expired: make(chan struct{}, 1)} }
+
+// WithTimeout is context.WithTimeout, with more time while the API server answers slowly.
+func (p *Pace) WithTimeout(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
+	ctx, stop := context.WithTimeout(ctx, longestRequest)
+	ctx, expire := context.WithCancelCause(ctx)
+	patience, _ := p.state()
+	var timing sync.WaitGroup
+	timing.Go(func() {
+		for left := max(limit, patience); left > 0; _, left = p.state() {
+			select {
+			case <-time.After(left):
+			case <-ctx.Done():
+				return
+			}
+		}
+		expire(context.DeadlineExceeded)
+		select {
+		case p.expired <- struct{}{}:
+		default: // a probe is due already
+		}
+	})
+	return expiring{ctx}, func() {
+		stop()
+		timing.Wait()
+	}
+}
+
+// expiring reports an expired limit as a context with a deadline does. client-go does not ask for the cause.
+type expiring struct{ context.Context }
+
+func (c expiring) Err() error {
+	if errors.Is(context.Cause(c.Context), context.DeadlineExceeded) {
+		return context.DeadlineExceeded
+	}
+	return c.Context.Err()
+}
+
+func (p *Pace) state() (patience, left time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.patience, time.Until(p.until)
+}
+
+// Observe records that the API server has answered a call after this time.
+func (p *Pace) Observe(took time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.patience = min(slack*took, longestSilence)
+	if until := time.Now().Add(p.patience); took >= slowAnswer && until.After(p.until) {
+		p.until = until
+	}
+}
+
+// Run calls probe after each expired time limit, until ctx ends. probe makes one call, which gets more time
+// than any request. Without it, Pace would never see an answer that takes longer than the limits.
+func (p *Pace) Run(ctx context.Context, probe func(context.Context) error) error {
+	for {
+		select {
+		case <-p.expired:
+		case <-ctx.Done():
+			return nil
+		}
+		limit, cancel := context.WithTimeout(ctx, longestSilence)
+		err := probe(limit)
+		cancel()
+		if err != nil {
+			p.Observe(0) // the server is down, and its earlier answers no longer count
+		}
+	}
+}
+
+// Watch wraps a transport, for rest.Config.Wrap. It measures each call.
+func (p *Pace) Watch(next http.RoundTripper) http.RoundTripper { return pacedCalls{next, p} }
+
+type pacedCalls struct {
+	next http.RoundTripper
+	pace *Pace
+}
+
+// RoundTrip implements http.RoundTripper.
+func (t pacedCalls) RoundTrip(r *http.Request) (*http.Response, error) {
+	began := time.Now()
+	// The first call of a process waits for two answers: that of the handshake, and its own.
+	ctx := httptrace.WithClientTrace(r.Context(), &httptrace.ClientTrace{TLSHandshakeDone: func(_ tls.ConnectionState, err error) {
+		if err == nil {
+			t.pace.Observe(time.Since(began))
+		}
+	}})
+	resp, err := t.next.RoundTrip(r.WithContext(ctx))
+	switch {
+	case err != nil && ctx.Err() != nil:
+		return nil, context.Cause(ctx) // a derived context would report an expired limit as a cancellation
+	case err != nil:
+		return nil, err
+	case resp.StatusCode < http.StatusInternalServerError: // a server without etcd is slow to say that it has failed
+		t.pace.Observe(time.Since(began))
+	}
+	return resp, nil
+}
+
+// WrappedRoundTripper lets client-go find the transport below.
+func (t pacedCalls) WrappedRoundTripper() http.RoundTripper { return t.next }
