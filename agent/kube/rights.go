@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -32,8 +33,10 @@ type Rights struct {
 }
 
 // rightsEvery is the time between two checks while rights are missing or no answer comes.
-// rightsPause is the least time between two checks. rightsTimeout limits one check.
+// tokenEvery is that time while the credential is refused. rightsPause is the least time between two
+// checks. rightsTimeout limits one check.
 const (
+	tokenEvery    = 5 * time.Second
 	rightsEvery   = 30 * time.Second
 	rightsPause   = time.Second
 	rightsTimeout = 10 * time.Second
@@ -56,12 +59,14 @@ func (r *Rights) Run(ctx context.Context) error {
 		limit, cancel := context.WithTimeout(ctx, rightsTimeout)
 		missing, err := Missing(limit, r.cfg, r.need)
 		cancel()
-		r.note(apierrors.IsUnauthorized(err))
+		r.note(ctx, apierrors.IsUnauthorized(err))
 		if err == nil {
 			err = r.set(ctx, missing)
 		}
 		var retry <-chan time.Time
-		if err != nil {
+		if apierrors.IsUnauthorized(err) {
+			retry = time.After(tokenEvery)
+		} else if err != nil {
 			retry = time.After(rightsEvery)
 		}
 		select {
@@ -78,17 +83,51 @@ func (r *Rights) Run(ctx context.Context) error {
 	}
 }
 
-// note records whether the API server refuses the credential, and since when.
-func (r *Rights) note(refused bool) {
+// errTokenRefused is the state of an account whose calls are answered with 401.
+var errTokenRefused = errors.New("the API server refuses this pod's token: it has expired, or its pod or service account was deleted; " +
+	"if this lasts for minutes, delete the pod")
+
+// note records whether the API server refuses the credential, and since when. It logs each change.
+func (r *Rights) note(ctx context.Context, refused bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	switch {
-	case !refused:
-		r.refused = time.Time{}
-	case r.refused.IsZero():
+	switch wasRefused := !r.refused.IsZero(); {
+	case refused && !wasRefused:
 		r.refused = time.Now()
+		r.log.ErrorContext(ctx, "the credential is refused", "err", errTokenRefused)
+	case !refused && wasRefused:
+		r.refused = time.Time{}
+		r.log.InfoContext(ctx, "the credential is no longer refused")
 	}
 }
+
+// Revoked returns an error if the API server refuses the credential, and the kubelet is not about to
+// cure that by renewing it.
+func (r *Rights) Revoked() error {
+	r.mu.Lock()
+	refused := r.refused
+	r.mu.Unlock()
+	if refused.IsZero() {
+		return nil
+	}
+	t, _ := token(r.cfg) // an unreadable token has no end
+	ends := claimsOf(t).Expires
+	hasExpired := ends != 0 && time.Now().Unix() > ends
+	if hasExpired && time.Since(refused) < renewal {
+		return nil
+	}
+	return errTokenRefused
+}
+
+// IsCause reports whether a request may have failed with err because the API server refuses this account.
+// The error itself counts too, because the next check comes a moment after the first refused call.
+func (r *Rights) IsCause(err error) bool {
+	// An admission policy also answers 403, but would refuse any other account as well.
+	lacksRight := apierrors.IsForbidden(err) && deniedByRBAC.MatchString(err.Error())
+	return err != nil && (apierrors.IsUnauthorized(err) || lacksRight || r.State() != nil)
+}
+
+var deniedByRBAC = regexp.MustCompile(`cannot \w+ resource`)
 
 // Credential returns the error of CheckCredential if the API server has refused the credential for
 // the time renewal.
@@ -140,11 +179,14 @@ func (r *Rights) set(ctx context.Context, missing []Access) error {
 	return err
 }
 
-// State returns an error that names the missing rights, without the optional ones. It returns nil
-// before the first answer.
+// State returns an error while the credential is refused, or one that names the missing rights, without
+// the optional ones. It returns nil before the first answer.
 func (r *Rights) State() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if !r.refused.IsZero() {
+		return errTokenRefused
+	}
 	return missingError(slices.DeleteFunc(slices.Clone(r.missing), func(a Access) bool { return a.Optional }))
 }
 

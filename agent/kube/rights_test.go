@@ -102,6 +102,12 @@ func TestCredentialThatIsRefused(t *testing.T) {
 			if err := r.Credential(t.Context()); (err != nil) != step.wrong {
 				t.Errorf("%v after the API server began to answer %d: %v", step.after, step.status, err)
 			}
+			if err := r.Revoked(); (err != nil) != step.wrong {
+				t.Errorf("%v after the API server began to answer %d: revoked: %v", step.after, step.status, err)
+			}
+			if err := r.State(); (err != nil) != (step.status == http.StatusUnauthorized) {
+				t.Errorf("%v after the API server began to answer %d: state: %v", step.after, step.status, err)
+			}
 		}
 	})
 }

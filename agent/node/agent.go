@@ -316,7 +316,9 @@ func (a *Agent) Run(ctx context.Context) error {
 		func(ctx context.Context) error { return a.queue.Run(ctx, a.backend.replay) },
 		func(ctx context.Context) error { return a.backend.finishClaims(ctx, a.claims) },
 		func(ctx context.Context) error { return a.pace.Run(ctx, a.reach) },
-		func(ctx context.Context) error { return agentapi.Serve(ctx, plugin, a.backend, a.log) },
+		func(ctx context.Context) error {
+			return agentapi.Serve(ctx, plugin, newHandingOver(a.backend, a.rights, a.memory), a.log)
+		},
 		func(ctx context.Context) error { return a.web().Serve(ctx, web) },
 	} {
 		g.Go(func() error { return part(ctx) })

@@ -119,8 +119,14 @@ func (s *backend) Add(ctx context.Context, r agentapi.AddRequest) (reply agentap
 
 // Del implements agentapi.Backend. It always completes (INV-10): if the store does not answer, the
 // DEL is queued. Del fails only if the queue's disk cannot be written either.
-func (s *backend) Del(ctx context.Context, r agentapi.DelRequest) (err error) {
-	began, why := time.Now(), error(nil)
+func (s *backend) Del(ctx context.Context, r agentapi.DelRequest) error {
+	_, err := s.releaseOrQueue(ctx, r)
+	return err
+}
+
+// releaseOrQueue is Del. why is the reason for which the DEL is queued, or nil.
+func (s *backend) releaseOrQueue(ctx context.Context, r agentapi.DelRequest) (why, err error) {
+	began := time.Now()
 	defer func() { s.metrics.Released(resultOf(ctx, why), time.Since(began)) }()
 	ctx = context.WithoutCancel(ctx) // the address is free even if the runtime has gone
 	limit, cancel := context.WithTimeout(ctx, turnTimeout)
@@ -134,9 +140,9 @@ func (s *backend) Del(ctx context.Context, r agentapi.DelRequest) (err error) {
 		why = s.detach(prompt, r)
 	}
 	if why == nil {
-		return nil
+		return nil, nil
 	}
-	return direct.Later(s.queue, r, why)
+	return why, direct.Later(s.queue, r, why)
 }
 
 // detach releases the addresses of an attachment now.

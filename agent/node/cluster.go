@@ -7,7 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/netip"
 
+	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
@@ -57,7 +59,7 @@ func (m DirectMode) cluster(c plugin.Conf, queue func(node string) *delqueue.Que
 				Facts: reader, IPAM: lib, Node: name, VMs: vmipam.New(lib, store.Store(), log), Live: reader, PodLink: kernel.PodLink,
 				Claims: reader.Claims, Clock: store, Log: log,
 			},
-			Timeout: addTimeout, WithTimeout: pace.WithTimeout, HostAddrs: direct.HostAddrs,
+			Timeout: addTimeout, WithTimeout: pace.WithTimeout, HostAddrs: addrsInUse,
 			Lacks: func(ctx context.Context) error { return errors.Join(kube.CheckCredential(ctx, cfg), dels.Writable()) },
 		},
 	}
@@ -67,6 +69,14 @@ func (m DirectMode) cluster(c plugin.Conf, queue func(node string) *delqueue.Que
 		return direct.Refusing{Why: wrong, Release: b.Del}, nil
 	}
 	return b, nil
+}
+
+// addrsInUse returns the addresses that no new sandbox may get: those of the host's interfaces, and after
+// a handover those of the node's other pods.
+func addrsInUse() ([]netip.Addr, error) {
+	own, errOwn := direct.HostAddrs()
+	ofPods, errPods := config.InUse()
+	return append(own, ofPods...), errors.Join(errOwn, errPods)
 }
 
 // unusable returns the error for a kubeconfig that cannot be used. The runtime tries again, because

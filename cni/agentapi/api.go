@@ -190,6 +190,30 @@ type Error struct {
 	Code    uint   `json:"code"`
 	Msg     string `json:"msg"`
 	Details string `json:"details,omitempty"`
+	// Handover, unless nil, asks the plugin to serve the request in direct mode. An older plugin
+	// ignores the field, and reports the error.
+	Handover *Handover `json:"handover,omitempty"`
+}
+
+// Handover is the agent's answer while the API server refuses its credential. Direct mode has a
+// credential of its own. The agent has stopped working on the request, so no request is served twice.
+//
+// A DEL with a Handover has succeeded: the agent has queued it, and direct mode can complete it sooner.
+type Handover struct {
+	// InUse are the addresses that the agent knows other pods of the node to have. An ADD must not get
+	// one of them, even if the store has lost their records.
+	InUse []netip.Addr `json:"inUse,omitempty"`
+}
+
+// EnvInUse passes Handover.InUse from the plugin to direct mode, as addresses with commas between them.
+const EnvInUse = "ALLOD_IN_USE"
+
+// HandoverOf returns the Handover in err, or nil.
+func HandoverOf(err error) *Handover {
+	if e, ok := errors.AsType[*Error](err); ok {
+		return e.Handover
+	}
+	return nil
 }
 
 // Error joins message and details.
@@ -211,7 +235,7 @@ func AsError(err error) *Error {
 		if err.Error() == e.Error() {
 			return e // nothing was wrapped around it
 		}
-		return &Error{Code: e.Code, Msg: err.Error()}
+		return &Error{Code: e.Code, Msg: err.Error(), Handover: e.Handover}
 	}
 	switch {
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled),

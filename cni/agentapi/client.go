@@ -59,9 +59,12 @@ func (c *Client) Check(ctx context.Context, r CheckRequest) error {
 	return err
 }
 
-// Del releases an attachment.
+// Del releases an attachment. After an error with a Handover the release is queued.
 func (c *Client) Del(ctx context.Context, r DelRequest) error {
-	_, err := call[none](ctx, c, pathDel, r)
+	reply, err := call[delReply](ctx, c, pathDel, r)
+	if reply.Queued != nil {
+		return reply.Queued
+	}
 	return err
 }
 

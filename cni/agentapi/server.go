@@ -31,7 +31,13 @@ func Handler(b Backend) http.Handler {
 	mux := http.NewServeMux()
 	handle(mux, pathAdd, b.Add)
 	handle(mux, pathCheck, func(ctx context.Context, r CheckRequest) (none, error) { return none{}, b.Check(ctx, r) })
-	handle(mux, pathDel, func(ctx context.Context, r DelRequest) (none, error) { return none{}, b.Del(ctx, r) })
+	handle(mux, pathDel, func(ctx context.Context, r DelRequest) (delReply, error) {
+		err := b.Del(ctx, r)
+		if HandoverOf(err) != nil {
+			return delReply{Queued: AsError(err)}, nil
+		}
+		return delReply{}, err
+	})
 	handle(mux, pathGC, func(ctx context.Context, r GCRequest) (none, error) { return none{}, b.GC(ctx, r) })
 	handle(mux, pathStatus, func(ctx context.Context, r StatusRequest) (none, error) { return none{}, b.Status(ctx, r) })
 	return mux

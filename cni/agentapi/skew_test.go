@@ -123,6 +123,14 @@ func TestPeersOfAnotherVersion(t *testing.T) {
 	}
 }
 
+// An older plugin knows no handover. It must take a DEL that the agent has queued for a success.
+func TestQueuedDelIsASuccessOnTheWire(t *testing.T) {
+	agent := &recorder{err: &Error{Code: CodeTryAgain, Msg: "token refused", Handover: &Handover{}}}
+	if status, answer := post(t, Handler(agent), pathDel, DelRequest{Attachment: eth0}); status != http.StatusOK {
+		t.Errorf("status %d: %v", status, answer)
+	}
+}
+
 // post sends a request as a plugin does, and returns the response.
 func post(t *testing.T, h http.Handler, path string, request any) (status int, answer any) {
 	t.Helper()

@@ -35,6 +35,12 @@ type none struct{}
 
 func (none) validate() error { return nil }
 
+// delReply is the reply to a DEL that has succeeded. Queued is an error with a Handover. It does not
+// come as an error, because an older plugin must report success.
+type delReply struct {
+	Queued *Error `json:"queued,omitempty"`
+}
+
 // request is decoded JSON. validate returns an error if its fields contradict each other or
 // the rules of the protocol.
 type request interface{ validate() error }

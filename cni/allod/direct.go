@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -26,6 +27,9 @@ func execAgent(c plugin.Conf, agentGone error) error {
 		err = replayStdin(c.Raw)
 	}
 	if err == nil {
+		err = passInUse(agentapi.HandoverOf(agentGone))
+	}
+	if err == nil {
 		err = &os.PathError{Op: "exec", Path: path, Err: syscall.Exec(path, []string{path, "cni"}, os.Environ())}
 	}
 	return &agentapi.Error{
@@ -33,6 +37,18 @@ func execAgent(c plugin.Conf, agentGone error) error {
 		Msg:     fmt.Sprintf("%v; and direct mode: %v", agentGone, err),
 		Details: "start the node agent, or install allod-agent beside allod, or set ipam.agentBinary to its path",
 	}
+}
+
+// passInUse puts the addresses of a handover into the environment. h may be nil.
+func passInUse(h *agentapi.Handover) error {
+	if h == nil {
+		return nil
+	}
+	var texts []string
+	for _, addr := range h.InUse {
+		texts = append(texts, addr.String())
+	}
+	return os.Setenv(agentapi.EnvInUse, strings.Join(texts, ","))
 }
 
 func agentPath(c plugin.Conf) (string, error) {

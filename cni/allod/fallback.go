@@ -5,6 +5,7 @@ package main
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"time"
 
 	"github.com/allod/allod/cni/agentapi"
@@ -13,7 +14,8 @@ import (
 // delTimeout limits the agent's time for a DEL. After that, direct mode serves the DEL.
 const delTimeout = 30 * time.Second
 
-// fallback sends a request to the agent. If no agent listens, direct mode serves the request.
+// fallback sends a request to the agent. If no agent listens, or if the agent hands the request over,
+// direct mode serves it.
 //
 // If the agent got the request and sent no reply, the agent may still work on it. A second ADD
 // could then give the pod two addresses. So only a DEL goes to direct mode after that: a DEL may
@@ -29,7 +31,7 @@ var _ agentapi.Backend = fallback{}
 
 func (f fallback) Add(ctx context.Context, r agentapi.AddRequest) (agentapi.AddReply, error) {
 	reply, err := f.agent.Add(ctx, r)
-	err = f.ifNotConnected(err, func(b agentapi.Backend) (err error) {
+	err = f.ifNotServed(err, func(b agentapi.Backend) (err error) {
 		reply, err = b.Add(ctx, r)
 		return err
 	})
@@ -37,19 +39,19 @@ func (f fallback) Add(ctx context.Context, r agentapi.AddRequest) (agentapi.AddR
 }
 
 func (f fallback) Check(ctx context.Context, r agentapi.CheckRequest) error {
-	return f.ifNotConnected(f.agent.Check(ctx, r), func(b agentapi.Backend) error { return b.Check(ctx, r) })
+	return f.ifNotServed(f.agent.Check(ctx, r), func(b agentapi.Backend) error { return b.Check(ctx, r) })
 }
 
 func (f fallback) GC(ctx context.Context, r agentapi.GCRequest) error {
-	return f.ifNotConnected(f.agent.GC(ctx, r), func(b agentapi.Backend) error { return b.GC(ctx, r) })
+	return f.ifNotServed(f.agent.GC(ctx, r), func(b agentapi.Backend) error { return b.GC(ctx, r) })
 }
 
 func (f fallback) Status(ctx context.Context, r agentapi.StatusRequest) error {
-	return f.ifNotConnected(f.agent.Status(ctx, r), func(b agentapi.Backend) error { return b.Status(ctx, r) })
+	return f.ifNotServed(f.agent.Status(ctx, r), func(b agentapi.Backend) error { return b.Status(ctx, r) })
 }
 
-// Del uses direct mode if the agent sends no reply. An error in the agent's reply is final, because
-// the agent knows more about the store than direct mode does.
+// Del uses direct mode if the agent sends no reply. An error in the agent's reply is final unless it
+// hands the DEL over, because the agent knows more about the store than direct mode does.
 func (f fallback) Del(ctx context.Context, r agentapi.DelRequest) error {
 	limit, cancel := context.WithTimeout(ctx, delTimeout)
 	defer cancel()
@@ -58,14 +60,21 @@ func (f fallback) Del(ctx context.Context, r agentapi.DelRequest) error {
 	if errors.Is(err, agentapi.ErrNoAnswer) {
 		return f.instead(err, del)
 	}
-	return f.ifNotConnected(err, del)
+	if agentapi.HandoverOf(err) != nil {
+		_ = f.ifNotServed(err, del) // the agent has queued the DEL, so it has succeeded in any case
+		return nil
+	}
+	return f.ifNotServed(err, del)
 }
 
-func (f fallback) ifNotConnected(err error, do func(agentapi.Backend) error) error {
-	if errors.Is(err, agentapi.ErrNotConnected) {
-		return f.instead(err, do)
+func (f fallback) ifNotServed(err error, do func(agentapi.Backend) error) error {
+	switch {
+	case agentapi.HandoverOf(err) != nil:
+		slog.Warn("the node agent hands the request over to direct mode", "err", err)
+	case !errors.Is(err, agentapi.ErrNotConnected):
+		return err
 	}
-	return err
+	return f.instead(err, do)
 }
 
 func (f fallback) instead(agentGone error, do func(agentapi.Backend) error) error {

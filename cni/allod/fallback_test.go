@@ -6,11 +6,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/plugin"
 )
 
 // silent is an agent that receives a DEL and never replies.
@@ -55,5 +57,38 @@ func TestAnAnswerStands(t *testing.T) {
 				t.Errorf("%s: got %v, want %v", verb, err, want)
 			}
 		}
+	}
+}
+
+// The agent hands every request over, and its replies go through the socket. A DEL succeeds even if direct
+// mode cannot run, because the agent has queued it.
+func TestHandover(t *testing.T) {
+	refusal := &agentapi.Error{Code: agentapi.CodeTryAgain, Msg: "token refused", Handover: &agentapi.Handover{}}
+	agent := agentapi.NewClient(serveAgent(t, &recorder{err: refusal}))
+	wentDirect, calls := errors.New("went direct"), 0
+	f := fallback{agent: agent, direct: func(error) (agentapi.Backend, error) { calls++; return nil, wentDirect }}
+	a := agentapi.Attachment{Network: "net", ContainerID: "c1", IfName: "eth0"}
+	_, addErr := f.Add(t.Context(), agentapi.AddRequest{Attachment: a, Num4: 1})
+	for verb, err := range map[string]error{
+		"ADD":    addErr,
+		"GC":     f.GC(t.Context(), agentapi.GCRequest{Network: a.Network, Valid: []agentapi.Attachment{}}),
+		"STATUS": f.Status(t.Context(), agentapi.StatusRequest{}),
+	} {
+		if !errors.Is(err, wentDirect) {
+			t.Errorf("%s: %v", verb, err)
+		}
+	}
+	calls = 0
+	if err := f.Del(t.Context(), agentapi.DelRequest{Attachment: a}); err != nil || calls != 1 {
+		t.Errorf("DEL: %v after %d tries of direct mode; want success after one", err, calls)
+	}
+}
+
+// No pod of a cluster may get an address from an embedded store that happens to be on the node.
+func TestHandoverNeedsTheStoreOfTheCluster(t *testing.T) {
+	refusal := &agentapi.Error{Code: agentapi.CodeTryAgain, Msg: "token refused", Handover: &agentapi.Handover{}}
+	c := plugin.Conf{Datastore: plugin.Datastore{Kubeconfig: filepath.Join(t.TempDir(), "none"), Path: t.TempDir()}}
+	if b, err := withoutAgent(c, refusal); !errors.Is(err, refusal) {
+		t.Errorf("backend %T, %v; want the agent's error", b, err)
 	}
 }

@@ -58,6 +58,9 @@ var errEmbedded = errors.New("the embedded store needs no node agent")
 // returns only if that fails.
 func withoutAgent(c plugin.Conf, agentGone error) (agentapi.Backend, error) {
 	store, noStore := direct.StoreOf(c)
+	if agentapi.HandoverOf(agentGone) != nil && store != plugin.StoreKubernetes {
+		return nil, agentGone // the agent serves a cluster, and direct mode has no credential for it
+	}
 	if noStore == nil && store == plugin.StoreBolt && c.AgentBinary == "" {
 		return direct.Embedded(c), nil
 	}

@@ -4,6 +4,7 @@ package node
 
 import (
 	"context"
+	"net/http"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -11,9 +12,9 @@ import (
 	"github.com/allod/allod/test/fixture"
 )
 
-// Case C6: the agent loses a permission while it runs. The ADD, /readyz and the log name it
-// after the first refused call, and no longer when the permission is back. STATUS does not
-// fail.
+// Case C6: the agent loses a permission while it runs. Direct mode serves the ADD. /readyz and the
+// log name the permission after the first refused call, and no longer when it is back. STATUS does
+// not fail.
 func TestAgentLosesARight(t *testing.T) {
 	t.Cleanup(func() { must(t, shared.ApplyFile(context.Background(), agentRBACFile())) })
 	c := newCluster(t)
@@ -24,7 +25,7 @@ func TestAgentLosesARight(t *testing.T) {
 	conf, first, second := n.conf(nil, nil), n.pod("first"), n.pod("second")
 	n.add(conf, first)
 	give := n.withholdFrom("allod-agent", agentRBACFile(), right{"ipam.allod.io", "ipamblocks", "update"})
-	n.refused("ADD", conf, second, 11, "update on ipamblocks")
+	n.handedOver("ADD", conf, second, "update on ipamblocks")
 	ready := func() string { _, body := a.get("/readyz"); return body }
 	fixture.Await(t, "/readyz names the right", func() bool { return strings.Contains(ready(), "update on ipamblocks") }, ready)
 	fixture.Await(t, "the log has arrived", func() bool { return strings.Contains(a.logged(), "rights are missing") }, a.logged)
@@ -37,12 +38,55 @@ func TestAgentLosesARight(t *testing.T) {
 	n.ok("DEL", conf, second)
 	fixture.Await(t, "everything is given back", func() bool { return len(c.held()) == 0 }, a.logged)
 
-	a.kill() // an agent that starts without a permission does not become ready, and the ADD names the permission
+	a.kill() // an agent that starts without a permission does not become ready, and hands the ADD over
 	give = n.withholdFrom("allod-agent", agentRBACFile(), right{"ipam.allod.io", "ippools", "list"})
 	defer give()
 	a.start()
-	n.refused("ADD", conf, second, 11, "list on ippools")
+	fixture.Await(t, "/readyz names the right", func() bool { return strings.Contains(ready(), "list on ippools") }, ready)
+	n.handedOver("ADD", conf, second, "direct mode")
 	n.ok("STATUS", conf, fixture.Sandbox{})
+}
+
+// handedOver executes a verb that must succeed in direct mode, with these words in the plugin's warning.
+func (n *node) handedOver(verb string, conf []byte, s fixture.Sandbox, words ...string) {
+	n.t.Helper()
+	got := n.call(verb, conf, s)
+	must(n.t, got.Err())
+	wantWords(n.t, "the warning of "+verb, string(got.Stderr), append(words, "hands the request over")...)
+}
+
+// Case R12: the API server refuses the agent's token, and accepts that of direct mode. Pods start and
+// end. Meanwhile the store loses the record of a running pod, whose address no other pod gets (case D11).
+func TestAgentTokenRefused(t *testing.T) {
+	c := newCluster(t)
+	c.pools(poolManifest("v4", "cidr: 10.64.0.0/31, blockSize: 31"))
+	n := c.node("node-a", nil)
+	a := n.newAgent()
+	a.log.mayLack = true
+	p := a.proxied()
+	a.start()
+	a.awaitReady()
+	conf, first, second := n.conf(nil, nil), n.pod("first"), n.pod("second")
+	running := n.add(conf, first).Addrs()[0]
+
+	p.arm(func(_ int, r *http.Request) bool {
+		if strings.Contains(r.UserAgent(), "(node)") {
+			r.Header.Set("Authorization", "Bearer unknown")
+		}
+		return false
+	})
+	n.handedOver("ADD", conf, second, "credential")
+	c.counts(2)
+	a.verbose("[-] rights: the API server refuses this pod's token")
+	n.handedOver("STATUS", conf, fixture.Sandbox{}, "refuses this pod's token")
+
+	n.ok("DEL", n.conf(object{"socket": filepath.Join(n.dir, "none")}, nil), first) // behind the agent's back
+	n.refused("ADD", n.conf(nil, object{"runtimeConfig": object{"ips": []string{running.String()}}}), n.pod("third"), 7, "has it itself")
+	n.handedOver("DEL", conf, second)
+	c.counts(0)
+	if q := n.queued(); len(q) != 0 {
+		t.Errorf("queued: %v, want nothing", q)
+	}
 }
 
 // A node that does not exist gets no addresses, and the agent gives the reason.

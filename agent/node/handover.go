@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package node
+
+import (
+	"cmp"
+	"context"
+	"net/netip"
+	"sync"
+	"time"
+
+	"golang.org/x/time/rate"
+
+	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+)
+
+// account tells whether the API server refuses the agent; kube.Rights implements it.
+type account interface {
+	IsCause(err error) bool
+	Revoked() error
+}
+
+// blockCache answers without the store; warm.Store implements it.
+type blockCache interface {
+	LastSeen() []datastore.Entry[netip.Prefix, block.Block]
+	ReadAt() time.Time
+}
+
+// handingOver is a backend that hands requests over to direct mode while the API server refuses the
+// agent's token or one of its permissions.
+//
+// The agent tries each request first, so it serves again as soon as it is accepted. It never uses direct
+// mode's credential itself: the plugin starts direct mode as it does without an agent, after the agent has
+// released the host lock.
+type handingOver struct {
+	*backend
+	account account
+	cache   blockCache
+	warning rate.Sometimes
+
+	mu sync.Mutex
+	// deleted has the sequences of cached allocations whose DEL was handed over. The cache cannot learn
+	// of their release while the agent is refused.
+	deleted map[netip.Addr]uint64
+}
+
+func newHandingOver(b *backend, a account, c blockCache) *handingOver {
+	return &handingOver{backend: b, account: a, cache: c, warning: rate.Sometimes{Interval: time.Minute}, deleted: map[netip.Addr]uint64{}}
+}
+
+// Add implements agentapi.Backend.
+func (h *handingOver) Add(ctx context.Context, r agentapi.AddRequest) (agentapi.AddReply, error) {
+	reply, err := h.backend.Add(ctx, r)
+	if !h.account.IsCause(err) || h.suspectsLoss() {
+		return reply, err
+	}
+	h.ended.forget(r.Attachment, r.Pod.UID)
+	return reply, h.handOver(ctx, err, h.inUseBesides(r))
+}
+
+// suspectsLoss reports whether the agent has read the store, and waits for a comparison with the running
+// pods. Direct mode does not compare, so it must not allocate then. An agent that was refused from its
+// start knows no more than direct mode does.
+func (h *handingOver) suspectsLoss() bool { return h.ready.isShut() && !h.cache.ReadAt().IsZero() }
+
+// inUseBesides returns the addresses of sandboxes that had no DEL, without those of the pod of r. A
+// restored backup can take both the agent's pod, which its token is bound to, and the latest allocations.
+func (h *handingOver) inUseBesides(r agentapi.AddRequest) []netip.Addr {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	var addrs []netip.Addr
+	for _, held := range h.holdings() {
+		o := held.Active
+		samePod := o.ContainerID == r.ContainerID || (r.Pod.UID != "" && o.PodUID == r.Pod.UID)
+		runsHere := o.Node == h.Node.Name && o.HasPod() && h.deleted[held.Addr] != held.Seq
+		if runsHere && !samePod {
+			addrs = append(addrs, held.Addr)
+		}
+	}
+	return addrs
+}
+
+func (h *handingOver) holdings() []ipam.Holding {
+	var all []ipam.Holding
+	for _, e := range h.cache.LastSeen() {
+		all = append(all, ipam.HoldingsIn(e, h.Node.Name)...)
+	}
+	return all
+}
+
+// Del implements agentapi.Backend. The DEL is queued before it is handed over, so it completes even if
+// direct mode cannot run.
+func (h *handingOver) Del(ctx context.Context, r agentapi.DelRequest) error {
+	why, err := h.releaseOrQueue(ctx, r)
+	if err != nil || !h.account.IsCause(why) {
+		return err
+	}
+	h.ended.add(r, time.Now(), false)
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, held := range h.holdings() {
+		adopted := held.Active.ContainerID == "" && r.Pod.UID != "" && held.Active.PodUID == r.Pod.UID
+		if adopted || held.Holds(block.Attachment(r.Attachment)) {
+			h.deleted[held.Addr] = held.Seq
+		}
+	}
+	return h.handOver(ctx, why, nil)
+}
+
+// Check implements agentapi.Backend.
+func (h *handingOver) Check(ctx context.Context, r agentapi.CheckRequest) error {
+	err := h.backend.Check(ctx, r)
+	if !h.account.IsCause(err) || h.suspectsLoss() {
+		return err
+	}
+	return h.handOver(ctx, err, nil)
+}
+
+// GC implements agentapi.Backend.
+func (h *handingOver) GC(ctx context.Context, r agentapi.GCRequest) error {
+	err := h.backend.GC(ctx, r)
+	if !h.account.IsCause(err) {
+		return err
+	}
+	return h.handOver(ctx, err, nil)
+}
+
+// Status implements agentapi.Backend. Without the agent's token, direct mode's credential decides whether
+// pods can start.
+func (h *handingOver) Status(ctx context.Context, r agentapi.StatusRequest) error {
+	err, revoked := h.backend.Status(ctx, r), h.account.Revoked()
+	if revoked == nil {
+		return err
+	}
+	return h.handOver(ctx, cmp.Or(err, revoked), nil)
+}
+
+// handOver returns why, with the request to use direct mode.
+func (h *handingOver) handOver(ctx context.Context, why error, inUse []netip.Addr) error {
+	h.warning.Do(func() {
+		h.log.WarnContext(ctx, "the API server refuses the agent, so direct mode serves the requests of this node", "err", why)
+	})
+	e := *agentapi.AsError(why)
+	e.Handover = &agentapi.Handover{InUse: inUse}
+	return &e
+}

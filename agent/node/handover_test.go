@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package node
+
+import (
+	"context"
+	"errors"
+	"net/netip"
+	"slices"
+	"testing"
+	"testing/synctest"
+
+	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/direct/delqueue"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/memstore"
+)
+
+var errToken = errors.New("the token is refused")
+
+// refusedAccount blames the account for each error that has errToken, or for all errors.
+type refusedAccount struct{ always bool }
+
+func (a refusedAccount) IsCause(err error) bool {
+	return errors.Is(err, errToken) || (a.always && err != nil)
+}
+
+func (refusedAccount) Revoked() error { return nil }
+
+func addOf(container, uid string) agentapi.AddRequest {
+	return agentapi.AddRequest{Attachment: attachment(container), Pod: agentapi.Pod{Namespace: "shop", Name: "pod-" + uid, UID: uid}, Num4: 1}
+}
+
+func (a cachingAgent) mustAdd(t *testing.T, r agentapi.AddRequest) netip.Addr {
+	t.Helper()
+	reply, err := a.Add(t.Context(), r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return reply.Addresses[0].Addr
+}
+
+func (a cachingAgent) failWith(err error) {
+	a.faults.Hook(func(context.Context, memstore.Op) error { return err })
+}
+
+// Case R12: direct mode gets the requests of a refused agent, with the addresses that other pods have.
+func TestHandover(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := startCachingAgent(t)
+		h := newHandingOver(a.backend, refusedAccount{}, a.memory)
+		first, second := a.mustAdd(t, addOf("c1", "u1")), a.mustAdd(t, addOf("c2", "u2"))
+		wantInUse := func(r agentapi.AddRequest, want ...netip.Addr) {
+			t.Helper()
+			_, err := h.Add(t.Context(), r)
+			if got := agentapi.HandoverOf(err); got == nil || !slices.Equal(got.InUse, want) {
+				t.Errorf("ADD %s: handover %v, want one with %v: %v", r.ContainerID, got, want, err)
+			}
+		}
+		a.failWith(datastore.Refused(errToken))
+		wantInUse(addOf("c3", "u3"), first, second)
+		wantInUse(addOf("c1-again", "u1"), second) // a new sandbox may take over its pod's address
+		err := h.Del(t.Context(), del("c2"))
+		if queued, _ := a.queue.(*delqueue.Queue).Has(attachment("c2")); agentapi.HandoverOf(err) == nil || !queued {
+			t.Errorf("DEL: %v, queued: %t; want it queued and handed over", err, queued)
+		}
+		wantInUse(addOf("c3", "u3"), first)
+
+		a.failWith(memstore.ErrUnreachable)
+		if _, err := h.Add(t.Context(), addOf("c3", "u3")); err == nil || agentapi.HandoverOf(err) != nil {
+			t.Errorf("ADD without a store: %v; want an error without a handover", err)
+		}
+		a.failWith(nil)
+		if _, err := h.Add(t.Context(), addOf("c3", "u3")); err != nil {
+			t.Errorf("ADD when the token is accepted again: %v", err)
+		}
+	})
+}
+
+// Case D11: direct mode would allocate from a store that is known to have lost records.
+func TestNoHandoverBeforeAComparison(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := startCachingAgent(t)
+		a.ready.shut()
+		_, err := newHandingOver(a.backend, refusedAccount{always: true}, a.memory).Add(t.Context(), addOf("c1", "u1"))
+		if err == nil || agentapi.HandoverOf(err) != nil {
+			t.Errorf("%v; want an error without a handover", err)
+		}
+	})
+}
