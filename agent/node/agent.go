@@ -113,6 +113,7 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 		return nil, err
 	}
 	a.backend.connected = a.network.Await
+	a.backend.recorded = lastKnown{cache: a.memory, pods: a.facts.Pods}.addresses
 	if o.DirectKubeconfig != "" {
 		if a.token, err = kube.NewNodeToken(a.cfg, kube.Credential{Node: o.Name, Account: o.DirectAccount, Kubeconfig: o.DirectKubeconfig}, log); err != nil {
 			return nil, err

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
@@ -45,6 +46,8 @@ type backend struct {
 	log     *slog.Logger
 	// connected, unless nil, waits until the node's network serves new addresses.
 	connected func(context.Context, []agentapi.Address) error
+	// recorded, unless nil, returns the addresses of a repeated ADD without the store, or nil.
+	recorded func(context.Context, agentapi.AddRequest) []agentapi.Address
 
 	mu  sync.Mutex // guards gen
 	gen uint64     // generation of the host lock at which the cache was last valid
@@ -105,7 +108,7 @@ func (s *backend) Add(ctx context.Context, r agentapi.AddRequest) (reply agentap
 		// The address may have been taken over from an older sandbox of the pod, and is given back
 		// to it. That sandbox may have had its DEL meanwhile, and then needs another one (case S1).
 		s.ended.distrust()
-		return reply, err
+		return s.repeatInOutage(ctx, r, err)
 	}
 	s.ended.forget(r.Attachment, r.Pod.UID)
 	if s.connected == nil {
@@ -115,6 +118,20 @@ func (s *backend) Add(ctx context.Context, r agentapi.AddRequest) (reply agentap
 		return agentapi.AddReply{}, &agentapi.Error{Code: agentapi.CodeTryAgain, Msg: fmt.Sprintf("ADD %s: %v", r.Attachment, err)}
 	}
 	return reply, nil
+}
+
+// repeatInOutage answers a repeated ADD that has failed because the API server is away. For any other ADD
+// it returns why. The caller has the attachment's turn and the host lock, and no DEL of it is queued.
+func (s *backend) repeatInOutage(ctx context.Context, r agentapi.AddRequest, why error) (agentapi.AddReply, error) {
+	if s.recorded == nil || !kube.IsOutage(why) || s.ready.isShut() {
+		return agentapi.AddReply{}, why
+	}
+	addrs := s.recorded(ctx, r)
+	if addrs == nil {
+		return agentapi.AddReply{}, why
+	}
+	s.log.InfoContext(ctx, "a repeated ADD is answered without the API server", "namespace", r.Pod.Namespace, "pod", r.Pod.Name, "err", why)
+	return agentapi.AddReply{Addresses: addrs}, nil
 }
 
 // Del implements agentapi.Backend. It always completes (INV-10): if the store does not answer, the

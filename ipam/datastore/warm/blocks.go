@@ -33,6 +33,8 @@ type blocks struct {
 	listedAt time.Time            // start of the last list of all blocks that succeeded
 	changes  uint64               // number of calls of invalidate
 	updating map[netip.Prefix]int // number of this node's updates without an answer yet
+
+	sent map[netip.Prefix]sentChanges // guarded by mu
 }
 
 // cachedBlock is a block as it was last seen.
@@ -343,6 +345,7 @@ func (t *blocks) Create(ctx context.Context, cidr netip.Prefix, b block.Block) (
 // Update implements datastore.Table.
 func (t *blocks) Update(ctx context.Context, e blockEntry) (blockEntry, error) {
 	began, _ := t.now()
+	t.noteSent(e)
 	done := t.writing(e.Key)
 	defer done()
 	written, err := t.Table.Update(ctx, e)

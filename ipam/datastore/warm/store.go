@@ -57,6 +57,7 @@ func New(s datastore.Store, node string, o Options) *Store {
 		blocks: &blocks{
 			Table: s.Blocks, node: node, forgot: o.Forgot, changed: o.Changed,
 			turn: make(chan struct{}, 1), cached: make(map[netip.Prefix]cachedBlock), updating: make(map[netip.Prefix]int),
+			sent: make(map[netip.Prefix]sentChanges),
 		},
 		affinities:   newWatched(s.Affinities, compareAffinities),
 		pools:        newWatched(s.Pools, cmp.Compare[string]),

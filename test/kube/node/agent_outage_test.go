@@ -71,17 +71,18 @@ type outage struct {
 }
 
 func (o *outage) run(c *cluster) {
-	goes, comes := map[string]fixture.Sandbox{}, map[string]fixture.Sandbox{}
+	stays, goes, comes := map[string]fixture.Sandbox{}, map[string]fixture.Sandbox{}, map[string]fixture.Sandbox{}
 	for _, a := range o.nodes {
 		a.node.log.mayLack, a.log.mayLack = true, true // an API server that starts refuses every request
-		stays := a.pod("stays-" + a.name)
+		stays[a.name] = a.pod("stays-" + a.name)
 		goes[a.name], comes[a.name] = a.pod("goes-"+a.name), a.pod("comes-"+a.name)
-		for _, s := range []fixture.Sandbox{stays, goes[a.name]} {
+		for _, s := range []fixture.Sandbox{stays[a.name], goes[a.name]} {
 			o.told.Added(s, a.add(a.conf(dual, nil), s).Addrs()...)
 		}
 	}
 	running := o.nodes[0]
 	const released, refused = `ipam_release_duration_seconds_count{result="unavailable"}`, `ipam_assign_duration_seconds_count{result="unavailable"}`
+	running.awaitPodsBy(running.conf(dual, nil))
 	before := running.metrics(released, refused)
 	o.begin()
 	c.t.Run("meanwhile", func(t *testing.T) {
@@ -91,6 +92,10 @@ func (o *outage) run(c *cluster) {
 				o.meanwhile(a.in(t), goes[a.name], comes[a.name])
 			})
 		}
+		t.Run("the agent answers a repeated ADD", func(t *testing.T) {
+			t.Parallel()
+			running.in(t).within("ADD", stays[running.name], 0)
+		})
 	})
 	if now := running.metrics(released, refused, "ipam_del_queue_length"); now[0] != before[0]+1 || now[1] != before[1]+2 || now[2] != 1 {
 		c.t.Errorf("the metrics count %v DELs and ADDs, %v before, and a queue of %v; want 1 and 2 more, and 1", now[:2], before, now[2])

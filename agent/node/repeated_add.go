@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package node
+
+import (
+	"context"
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/warm"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// lastKnown has what the agent knew when the API server went away.
+type lastKnown struct {
+	cache *warm.Store
+	pods  func() []kube.PodState
+}
+
+// addresses answers a repeated ADD without the API server. It returns nil for any other ADD.
+//
+// The sandbox has these addresses already, so the answer gives nobody an address. A new sandbox of the same
+// pod is not served: the pod may have been deleted by force, and its address given to another pod, while only
+// this node was cut off. docs/design/node.md has all reasons.
+func (k lastKnown) addresses(ctx context.Context, r agentapi.AddRequest) []agentapi.Address {
+	// The target of a migration can make the ordinary address of a launcher the VM's, and move it.
+	if !slices.ContainsFunc(k.pods(), func(p kube.PodState) bool { return p.Is(r.Pod.UID) && p.Launcher == nil }) {
+		return nil
+	}
+	entries, err := k.cache.Store().Pools.List(ctx, datastore.Query{MayBeStale: true})
+	if err != nil {
+		return nil
+	}
+	var pools []pool.Pool
+	for _, e := range entries {
+		pools = append(pools, e.Value)
+	}
+	var got []agentapi.Address
+	for _, a := range k.cache.Untouched() {
+		if !a.Slot.Holds(block.Attachment(r.Attachment)) {
+			continue
+		}
+		i := pool.OfBlock(pools, "", a.Block)
+		if i < 0 || a.Slot.Type != block.Workload || a.Slot.Active.PodUID != r.Pod.UID || !allowsPool(r, pools[i]) {
+			return nil
+		}
+		got = append(got, agentapi.Address{Addr: a.Addr, Block: a.Block, Pool: pools[i].Spec.CIDR, Gateway: pools[i].GatewayOf(a.Block)})
+	}
+	slices.SortFunc(got, func(x, y agentapi.Address) int { return x.Addr.Compare(y.Addr) })
+	if !satisfies(got, r) {
+		return nil
+	}
+	return got
+}
+
+func allowsPool(r agentapi.AddRequest, p pool.Pool) bool {
+	if p.Family() == pool.V4 {
+		return p.Named(r.Pools4)
+	}
+	return p.Named(r.Pools6)
+}
+
+// satisfies reports whether got has the number of addresses, the static addresses and the gateways that r
+// asks for.
+func satisfies(got []agentapi.Address, r agentapi.AddRequest) bool {
+	var addrs []netip.Addr
+	num4 := 0
+	for _, a := range got {
+		addrs = append(addrs, a.Addr)
+		if a.Addr.Is4() {
+			num4++
+		}
+	}
+	lacksStatic := slices.ContainsFunc(r.Addrs, func(a netip.Addr) bool { return !slices.Contains(addrs, a) })
+	sameCounts := num4 == r.Num4 && len(got)-num4 == r.Num6
+	return sameCounts && !lacksStatic && r.CheckGateways(got) == nil
+}
