@@ -24,6 +24,7 @@ import (
 	"github.com/allod/allod/agent/node"
 	"github.com/allod/allod/agent/setup"
 	"github.com/allod/allod/cni/plugin"
+	"github.com/allod/allod/ipam/plaintext"
 )
 
 // version is set by the linker (-X main.version=v1.2.3). Without that, plugin.ProgramVersion finds
@@ -86,7 +87,7 @@ func report(w io.Writer, cmd *cobra.Command, err error) int {
 	if code == ctl.ExitOK || code == ctl.ExitProblems || errors.Is(err, node.ErrReported) {
 		return code // the command has printed its result
 	}
-	fmt.Fprintf(w, "%s: %v\n", cmd.CommandPath(), err)
+	fmt.Fprintf(w, "%s: %s\n", cmd.CommandPath(), plaintext.Lines(err.Error()))
 	if errors.As(err, new(ctl.UsageError)) {
 		fmt.Fprintf(w, "Run '%s --help' for usage.\n", cmd.CommandPath())
 	}

@@ -15,6 +15,7 @@ import (
 	"k8s.io/client-go/tools/record/util"
 
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -49,7 +50,7 @@ func (e *events) write(ctx context.Context, about corev1.ObjectReference, kind, 
 	got, err := e.correlator.EventCorrelate(&corev1.Event{
 		ObjectMeta:     metav1.ObjectMeta{Namespace: namespace, Name: util.GenerateEventName(about.Name, now.UnixNano())},
 		InvolvedObject: about,
-		Type:           kind, Reason: reason, Message: message, Count: 1, FirstTimestamp: now, LastTimestamp: now,
+		Type:           kind, Reason: reason, Message: plaintext.Message(message), Count: 1, FirstTimestamp: now, LastTimestamp: now,
 		Source: corev1.EventSource{Component: component}, ReportingController: component,
 	})
 	if err != nil || got.Skip {

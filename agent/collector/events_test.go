@@ -24,6 +24,7 @@ type eventStore struct {
 	in      string
 	forgets bool
 	made    []string
+	message string // of the last created Event
 }
 
 func (s *eventStore) Events(namespace string) client.EventInterface {
@@ -33,6 +34,7 @@ func (s *eventStore) Events(namespace string) client.EventInterface {
 
 func (s *eventStore) Create(_ context.Context, e *corev1.Event, _ metav1.CreateOptions) (*corev1.Event, error) {
 	s.made = append(s.made, fmt.Sprintf("create %s %s/%s %d", e.Reason, e.InvolvedObject.Kind, e.InvolvedObject.Name, e.Count))
+	s.message = e.Message
 	e.ResourceVersion = "1"
 	return e, nil
 }
@@ -68,5 +70,13 @@ func TestEvents(t *testing.T) {
 	}
 	if n := len(s.made); n > 30 {
 		t.Errorf("1000 Events took %d calls", n)
+	}
+}
+
+func TestEventMessageStaysText(t *testing.T) {
+	s := &eventStore{}
+	err := newEvents(s).about(t.Context(), pool.Pool{Name: "v4"}, corev1.EventTypeWarning, "Exhausted", "a\x1b[2J\u202e\nb")
+	if err != nil || s.message != "a?[2J?; b" {
+		t.Errorf("%q, %v", s.message, err)
 	}
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
@@ -98,7 +99,7 @@ func (e *Explanation) launches(vm string) {
 		}
 	}
 	name := e.Pod.Namespace + "/" + vm
-	e.find("it is a launcher of VM "+name+part, "allod-agent explain vm "+name)
+	e.find("it is a launcher of VM "+name+part, "allod-agent explain vm "+plaintext.Argument(name))
 }
 
 // needsNone says why a pod gets no address, "" if it gets one.

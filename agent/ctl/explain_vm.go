@@ -13,6 +13,7 @@ import (
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
@@ -104,7 +105,7 @@ func (v vmCase) explain() *VMExplanation {
 	case vmUnknown:
 		e.find("only what is recorded can be told: "+v.unknown, "")
 	case vmAbsent, vmDeleted:
-		e.find("there is no such VM", "kubectl get vm,vmi -n "+v.namespace+" lists the VMs of the namespace")
+		e.find("there is no such VM", "kubectl get vm,vmi -n "+plaintext.Argument(v.namespace)+" lists the VMs of the namespace")
 	default:
 		v.present(e, own)
 		v.outlook(e, own)

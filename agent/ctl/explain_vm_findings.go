@@ -15,6 +15,7 @@ import (
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
@@ -57,7 +58,7 @@ func (v vmCase) present(e *VMExplanation, own []snapshot.Place) {
 	switch {
 	case v.vmi.UID != "" && !attached:
 		e.find("no launcher of its instance has an address of Allod",
-			fmt.Sprintf(`"kubectl get pods -n %s -l kubevirt.io/created-by=%s" names the launcher, and "allod-agent explain pod" says why`, v.namespace, v.vmi.UID))
+			fmt.Sprintf(`"kubectl get pods -n %s -l kubevirt.io/created-by=%s" names the launcher, and "allod-agent explain pod" says why`, plaintext.Argument(v.namespace), plaintext.Argument(v.vmi.UID)))
 	case len(own) == 0:
 		e.find("it has no address, and gets its addresses when it starts", "")
 	}

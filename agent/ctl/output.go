@@ -10,11 +10,14 @@ import (
 	"strings"
 	"text/tabwriter"
 	"time"
+	"unicode"
+	"unicode/utf16"
 
 	"github.com/spf13/cobra"
 	"sigs.k8s.io/yaml"
 
 	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/ipam/plaintext"
 )
 
 // format is the value of the output flag.
@@ -52,6 +55,7 @@ func (f *format) addFlag(cmd *cobra.Command) {
 // has been written.
 func (f format) write(w io.Writer, v any, table func(io.Writer)) error {
 	var buf bytes.Buffer
+	var text string
 	switch f {
 	case formatJSON:
 		enc := json.NewEncoder(&buf)
@@ -60,16 +64,18 @@ func (f format) write(w io.Writer, v any, table func(io.Writer)) error {
 		if err := enc.Encode(v); err != nil {
 			return fmt.Errorf("format as JSON: %w", err)
 		}
+		text = escapeJSON(buf.String())
 	case formatYAML:
 		y, err := yaml.Marshal(v)
 		if err != nil {
 			return fmt.Errorf("format as YAML: %w", err)
 		}
-		buf.Write(y)
+		text = string(y)
 	default:
 		table(&buf)
+		text = plaintext.Lines(buf.String())
 	}
-	if _, err := w.Write(buf.Bytes()); err != nil {
+	if _, err := io.WriteString(w, text); err != nil {
 		return fmt.Errorf("write output: %w", err)
 	}
 	return nil
@@ -100,17 +106,29 @@ func cell(s string) string {
 	if s == "" {
 		return "-"
 	}
-	return printable(s)
+	return plaintext.Shorten(printable(s), maxCell)
 }
 
-// printable replaces each control character by a question mark.
-func printable(s string) string {
-	return strings.Map(func(r rune) rune {
-		if r < ' ' || r == 0x7f || r >= 0x80 && r < 0xa0 || r == '\u2028' || r == '\u2029' {
-			return '?'
+// maxCell limits a cell, because the longest cell widens every row of its table.
+const maxCell = 600
+
+// printable returns s as one line that is safe for a terminal.
+func printable(s string) string { return plaintext.Line(s) }
+
+// escapeJSON escapes the characters that encoding/json leaves in strings although they are not
+// printable. The values stay the same.
+func escapeJSON(text string) string {
+	var out strings.Builder
+	for _, r := range text {
+		if r == '\n' || unicode.IsPrint(r) {
+			out.WriteRune(r)
+			continue
 		}
-		return r
-	}, s)
+		for _, unit := range utf16.AppendRune(nil, r) {
+			fmt.Fprintf(&out, `\u%04x`, unit)
+		}
+	}
+	return out.String()
 }
 
 // instant formats a time. The zero time is "".

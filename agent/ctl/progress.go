@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/allod/allod/ipam/plaintext"
 )
 
 // progress prints the progress of a command. It prints a running count only on a terminal, and
@@ -35,14 +37,14 @@ func newProgress(w io.Writer) *progress {
 // say prints a line.
 func (p *progress) say(format string, args ...any) {
 	p.done()
-	fmt.Fprintf(p.w, format+"\n", args...)
+	fmt.Fprintln(p.w, plaintext.Line(fmt.Sprintf(format, args...)))
 }
 
 // count replaces the count on the terminal.
 func (p *progress) count(format string, args ...any) {
 	if now := time.Now(); p.terminal && !now.Before(p.next) {
 		p.next, p.shown = now.Add(showEvery), true
-		fmt.Fprintf(p.w, "\r\x1b[K"+format, args...)
+		fmt.Fprint(p.w, "\r\x1b[K", plaintext.Line(fmt.Sprintf(format, args...)))
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/plaintext"
 )
 
 // store is the datastore of a command: a bolt or a cluster.
@@ -40,7 +41,7 @@ type removeOptions struct {
 // if the store does not work. The store writes warnings to log.
 func open(ds config.Datastore, log io.Writer) (store, error) {
 	if ds.Type == config.Kubernetes {
-		return openCluster(ds, slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelWarn})))
+		return openCluster(ds, slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelWarn, ReplaceAttr: plaintext.ReplaceAttr})))
 	}
 	return bolt{path: ds.Path}, nil
 }

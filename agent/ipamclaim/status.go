@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/plaintext"
 )
 
 // The condition of a claim, and its reasons. All but the last two are those of OVN-Kubernetes.
@@ -106,7 +107,7 @@ func (c Claim) With(r Report) (next Claim, changed bool) {
 	case len(r.Addrs) == 0:
 		is.Status, is.Reason, is.Message = metav1.ConditionFalse, reasonReleased, "the addresses were released; the next pod gets new ones"
 	}
-	is.Message = signature + strings.ToValidUTF8(is.Message[:min(len(is.Message), maxMessage)], "")
+	is.Message = signature + plaintext.Shorten(plaintext.Message(is.Message), maxMessage)
 	// While no pod has the addresses, the failure of the last ADD is the latest news.
 	failed := meta.IsStatusConditionFalse(was.Conditions, condition)
 	if r.Err != nil || r.Pod != "" || !failed || !slices.Equal(was.IPs, s.IPs) {

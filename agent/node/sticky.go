@@ -15,6 +15,7 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -92,7 +93,7 @@ func (s Surroundings) unrouted(inUse error, next attach) attach {
 				return err
 			case link != "":
 				return fmt.Errorf("%w: this node still routes %s to an earlier sandbox; the runtime tries again; if that sandbox is gone, run \"ip link delete %s\"",
-					inUse, a.Addr, link)
+					inUse, a.Addr, plaintext.Argument(link))
 			}
 		}
 		return nil

@@ -10,6 +10,7 @@ import (
 	"k8s.io/klog/v2"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/ipam/plaintext"
 )
 
 // Begin loads the settings of a mode that runs until it is stopped, and starts its log. calls is
@@ -31,7 +32,7 @@ func Begin(cmd *cobra.Command, version string, settings config.Mode) (log *slog.
 // NewLogger returns a log that writes records of this level and above to w. The format is
 // config.FormatJSON, or else text.
 func NewLogger(w io.Writer, level slog.Level, format string) *slog.Logger {
-	o := &slog.HandlerOptions{Level: level}
+	o := &slog.HandlerOptions{Level: level, ReplaceAttr: plaintext.ReplaceAttr}
 	if format == config.FormatJSON {
 		return slog.New(slog.NewJSONHandler(w, o))
 	}

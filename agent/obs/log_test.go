@@ -45,3 +45,14 @@ func TestTakeKlog(t *testing.T) {
 		t.Errorf("too much:\n%s", b.String())
 	}
 }
+
+func TestLoggedValuesStayText(t *testing.T) {
+	name := "a\x1b[2J\u009b\u202e\n" + strings.Repeat("b", 100_000)
+	for _, format := range []string{config.FormatText, config.FormatJSON} {
+		var b bytes.Buffer
+		NewLogger(&b, slog.LevelInfo, format).With("pod", name).Warn(name, "err", errors.New(name), "pools", []string{name})
+		if got := b.String(); strings.Count(got, "a?[2J??; b") != 4 || len(got) > 20_000 {
+			t.Errorf("%s: %d bytes: %.200q", format, len(got), got)
+		}
+	}
+}

@@ -17,6 +17,7 @@ import (
 	"github.com/allod/allod/cni/direct/delqueue"
 	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/ipam/datastore/boltstore"
+	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/tunnel"
 )
 
@@ -90,7 +91,7 @@ func (r *run) removeStateDir(ctx context.Context) error {
 		kept = boltstore.Files(store)
 		command := "rm"
 		for _, file := range slices.DeleteFunc(slices.Clone(kept), missing) {
-			command += " " + shellWord(file)
+			command += " " + plaintext.Quote(file)
 		}
 		r.note("%s stays: it is the embedded store, with this host's pools and addresses. To remove it: %s", store, command)
 	default:
@@ -177,12 +178,12 @@ func (r *run) removeFolder(dir string, own, kept []string) error {
 func (r *run) removeEmptied(dir string) error {
 	if _, err := os.Readlink(dir); err == nil {
 		target, err := filepath.EvalSymlinks(dir)
-		r.note("%s stays, empty: it is a link. To remove it: rm %s && rmdir %s", dir, shellWord(dir), shellWord(target))
+		r.note("%s stays, empty: it is a link. To remove it: rm %s && rmdir %s", dir, plaintext.Quote(dir), plaintext.Quote(target))
 		return err
 	}
 	err := r.removeFile(dir)
 	if errors.Is(err, syscall.EBUSY) {
-		r.note("%s stays, empty: it is a mount point. To remove it: umount %[2]s && rmdir %[2]s", dir, shellWord(dir))
+		r.note("%s stays, empty: it is a mount point. To remove it: umount %[2]s && rmdir %[2]s", dir, plaintext.Quote(dir))
 		return nil
 	}
 	return err

@@ -7,12 +7,11 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/install"
+	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/tunnel"
 )
 
@@ -94,17 +93,7 @@ func (r *run) tellOperatorsFiles() error {
 
 // stays names a file or folder that uninstall keeps.
 func (r *run) stays(path, why string) {
-	r.note("%s stays: %s. To remove it: rm -r %s", path, why, shellWord(path))
-}
-
-var plainWord = regexp.MustCompile(`^[\w/.,:@%+=-]+$`)
-
-// shellWord returns text as one word of a shell command.
-func shellWord(text string) string {
-	if plainWord.MatchString(text) {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+	r.note("%s stays: %s. To remove it: rm -r %s", path, why, plaintext.Quote(path))
 }
 
 // removeReadyFile makes pods wait again if Allod is installed once more before the next boot. A

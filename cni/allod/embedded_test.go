@@ -226,3 +226,13 @@ func TestAbandonedAdds(t *testing.T) {
 		t.Errorf("breaks INV-3: held by %v after their DEL", held)
 	}
 }
+
+// Multus passes on the interface name of a pod's annotation, and the kubelet copies the error to an Event.
+func TestErrorStaysText(t *testing.T) {
+	h := newHost(t)
+	h.ipam["ipv4Pools"] = []string{"missing"}
+	e := runAllod(t, allod, conf("1.1.0", h.ipam), append(env("ADD"), "CNI_IFNAME=a\x1b[2J\u202eb")).cniError(t)
+	if !strings.HasPrefix(e.Msg, "ADD a?[2J?b of container") {
+		t.Errorf("%q", e.Msg)
+	}
+}

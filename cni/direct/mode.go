@@ -12,6 +12,7 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct/delqueue"
 	"github.com/allod/allod/cni/plugin"
+	"github.com/allod/allod/ipam/plaintext"
 )
 
 // Mode serves one CNI request in this process, with the store of the network configuration.
@@ -79,7 +80,9 @@ func Embedded(c plugin.Conf) agentapi.Backend {
 }
 
 // stderr returns the log of a plugin. Its stdout is for the result only.
-func stderr() *slog.Logger { return slog.New(slog.NewTextHandler(os.Stderr, nil)) }
+func stderr() *slog.Logger {
+	return slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{ReplaceAttr: plaintext.ReplaceAttr}))
+}
 
 func queueOf(c plugin.Conf, node string, log *slog.Logger) *delqueue.Queue {
 	return delqueue.New(QueueDir(cmp.Or(c.StateDir, plugin.DefaultStateDir)), node, log)

@@ -23,6 +23,7 @@ import (
 	"github.com/containernetworking/cni/pkg/version"
 
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/ipam/plaintext"
 )
 
 // The time limits of a whole request. They include the wait for other requests of
@@ -87,10 +88,11 @@ func (p Plugin) serve(ctx context.Context, r call) error {
 }
 
 // Refuse prints err to stdout as a CNI error and returns the exit code. Main calls it,
-// and so does a program with an error before Main.
+// and so does a program with an error before Main. The kubelet copies the error to an Event, and it
+// may repeat text of the pod's author, so Refuse makes it one printable line.
 func Refuse(err error) int {
 	e := agentapi.AsError(err)
-	if err := types.NewError(e.Code, e.Msg, e.Details).Print(); err != nil {
+	if err := types.NewError(e.Code, plaintext.Message(e.Msg), plaintext.Message(e.Details)).Print(); err != nil {
 		slog.Error("print CNI error", "err", err)
 	}
 	return 1
@@ -158,7 +160,7 @@ func (p Plugin) check(ctx context.Context, call call) error {
 	}
 	err = p.with(ctx, c, requestTimeout, func(ctx context.Context, b agentapi.Backend) error { return b.Check(ctx, r) })
 	if err != nil && agentapi.AsError(err).Code != agentapi.CodeMismatch {
-		slog.Warn("CHECK succeeds without an answer from the store", "err", err)
+		slog.Warn("CHECK succeeds without an answer from the store", "err", plaintext.Message(err.Error()))
 		return nil
 	}
 	return err

@@ -10,6 +10,7 @@ import (
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -151,7 +152,7 @@ func named(action, object string) string {
 	if !ok {
 		return action
 	}
-	return strings.ReplaceAll(action, placeholder, name)
+	return strings.ReplaceAll(action, placeholder, plaintext.Argument(name))
 }
 
 func oneLine(err error) string { return strings.ReplaceAll(err.Error(), "\n", "; ") }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -137,7 +138,9 @@ func (at Place) ReservedBy(rs []pool.Reservation) string {
 }
 
 // OwnerOf names the owner of an allocated address, for people.
-func OwnerOf(s block.Slot) string {
+func OwnerOf(s block.Slot) string { return plaintext.Line(ownerName(s)) }
+
+func ownerName(s block.Slot) string {
 	switch o := s.Active; {
 	case s.Unknown():
 		return "an unknown owner"

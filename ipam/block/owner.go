@@ -2,7 +2,11 @@
 
 package block
 
-import "strconv"
+import (
+	"strconv"
+
+	"github.com/allod/allod/ipam/plaintext"
+)
 
 // HandleID names the owner of a set of addresses. Package ipam forms the handles of pods and tunnels; for
 // any other owner the calling program chooses one. Handles are compared, never parsed.
@@ -86,9 +90,9 @@ func (o Owner) IsZero() bool { return o == Owner{} }
 // namespace, and are their name alone. "" without a pod.
 func (o Owner) PodName() string {
 	if o.Namespace == "" || o.Pod == "" {
-		return o.Pod
+		return plaintext.Line(o.Pod)
 	}
-	return o.Namespace + "/" + o.Pod
+	return plaintext.Line(o.Namespace + "/" + o.Pod)
 }
 
 // Attachment returns the sandbox interface that o stands for.

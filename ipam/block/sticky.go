@@ -2,7 +2,11 @@
 
 package block
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/allod/allod/ipam/plaintext"
+)
 
 // Keeper names the object for which an address stays allocated after its pod has ended: a controller
 // of pods with stable names, or an IPAMClaim. The object is in the pod's namespace. The form is that
@@ -49,7 +53,7 @@ func (o Owner) KeeperName() string {
 		return ""
 	}
 	kind, _, _ := strings.Cut(o.Keeper.Kind(), ".")
-	return kind + " " + o.Namespace + "/" + o.Keeper.Name()
+	return plaintext.Line(kind + " " + o.Namespace + "/" + o.Keeper.Name())
 }
 
 // StickyHandle returns the name under which the next pod finds the addresses of o:

@@ -31,7 +31,8 @@ var anyLib = []string{"..."}
 // a match is an error: decide on its place.
 var layers = []layer{
 	{pkg: "ipam/internal/labels"},
-	{pkg: "ipam/block", libs: []string{"go4.org/netipx"}},
+	{pkg: "ipam/plaintext"},
+	{pkg: "ipam/block", own: []string{"ipam/plaintext"}, libs: []string{"go4.org/netipx"}},
 	{pkg: "ipam/pool", own: []string{"ipam/internal/labels"}, libs: []string{"go4.org/netipx"}},
 	{pkg: "ipam/datastore", own: []string{"ipam/block", "ipam/pool"}},
 	{pkg: "ipam/datastore/internal/record", own: append([]string{"ipam/internal/labels"}, domain...)},
@@ -50,16 +51,16 @@ var layers = []layer{
 
 	{pkg: "gc/kubewatch", libs: []string{"k8s.io/apimachinery/...", "k8s.io/client-go/tools/cache", "k8s.io/utils/clock"}},
 	{pkg: "gc", own: append([]string{"ipam", "ipam/datastore/follow", "vmipam"}, domain...), libs: []string{"github.com/prometheus/client_golang/prometheus", "golang.org/x/sync/errgroup", "golang.org/x/time/rate", "k8s.io/utils/clock"}},
-	{pkg: "gc/snapshot", own: append([]string{"ipam", "ipam/datastore/codec", "ipam/datastore/kv", "ipam/datastore/memstore", "ipam/datastore/v1alpha1"}, domain...), libs: []string{"k8s.io/apimachinery/...", "k8s.io/utils/clock"}},
+	{pkg: "gc/snapshot", own: append([]string{"ipam", "ipam/plaintext", "ipam/datastore/codec", "ipam/datastore/kv", "ipam/datastore/memstore", "ipam/datastore/v1alpha1"}, domain...), libs: []string{"k8s.io/apimachinery/...", "k8s.io/utils/clock"}},
 	{pkg: "gc/snapshot/snapshottest", own: append([]string{"gc", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1", "vmipam"}, domain...)},
-	{pkg: "gc/audit", own: append([]string{"ipam", "gc", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1", "tunnel", "vmipam"}, domain...)},
+	{pkg: "gc/audit", own: append([]string{"ipam", "ipam/plaintext", "gc", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1", "tunnel", "vmipam"}, domain...)},
 	{pkg: "gc/kubefacts", own: append([]string{"gc", "gc/kubewatch", "ipam", "tunnel"}, domain...), libs: []string{"k8s.io/api/...", "k8s.io/apimachinery/...", "k8s.io/client-go/...", "k8s.io/utils/..."}},
 
 	{pkg: "cni/agentapi"},
-	{pkg: "cni/plugin", own: []string{"cni/agentapi"}, libs: []string{"github.com/containernetworking/cni/...", "go4.org/netipx"}},
+	{pkg: "cni/plugin", own: []string{"cni/agentapi", "ipam/plaintext"}, libs: []string{"github.com/containernetworking/cni/...", "go4.org/netipx"}},
 	{pkg: "cni/direct/delqueue", own: []string{"cni/agentapi", "ipam", "ipam/datastore", "ipam/datastore/filelock"}, libs: []string{"github.com/google/renameio/v2", "golang.org/x/sys/unix"}},
 	{pkg: "cni/direct/containers", libs: []string{"golang.org/x/sync/errgroup", "golang.org/x/sys/unix"}},
-	{pkg: "cni/direct", own: append([]string{"cni/agentapi", "cni/direct/containers", "cni/direct/delqueue", "cni/plugin", "ipam", "ipam/datastore/boltstore", "ipam/datastore/filelock", "ipam/datastore/kv"}, domain...)},
+	{pkg: "cni/direct", own: append([]string{"cni/agentapi", "cni/direct/containers", "cni/direct/delqueue", "cni/plugin", "ipam", "ipam/datastore/boltstore", "ipam/datastore/filelock", "ipam/datastore/kv", "ipam/plaintext"}, domain...)},
 	{pkg: "cni/allod", own: []string{"cni/agentapi", "cni/direct", "cni/plugin"}, libs: []string{"github.com/containernetworking/cni/...", "golang.org/x/sys/unix"}},
 
 	{pkg: "tunnel", own: append([]string{"ipam/datastore/v1alpha1"}, domain...), libs: []string{"go4.org/netipx", "k8s.io/apimachinery/..."}},
