@@ -53,6 +53,9 @@ type AddressChoice struct {
 //
 // A kept tunnel keeps its address, and takes no new one. The address of a removed tunnel stays while
 // a wanted tunnel has to share it.
+//
+// An address that another machine has is given up. The node releases it before it asks for a new one,
+// because the store would answer with the same address.
 func (needs Needs) ChooseAddress(n Node, t Type) (c AddressChoice) {
 	needed := needs.Types().Has(t)
 	if !needed && !needs.lacksAddress(n, t.Family) { // case T56
@@ -60,9 +63,13 @@ func (needs Needs) ChooseAddress(n Node, t Type) (c AddressChoice) {
 	}
 	serving, wanted := needs.Pools.selectForTunnel(n, t.Family).Pools, needs.Wanted.Has(t)
 	var best Allocation
-	lasting := false
+	lasting, yields := false, false
 	for _, a := range n.Held {
 		if !a.IsTunnelAddress() || a.TunnelType() != t {
+			continue
+		}
+		if len(needs.machinesIn(single(a.Addr))) > 0 && a.Addr != n.Host.Addrs.Of(t.Family) {
+			yields = true
 			continue
 		}
 		p := needs.Pools.of(a.Block)
@@ -79,7 +86,7 @@ func (needs Needs) ChooseAddress(n Node, t Type) (c AddressChoice) {
 	} else if needed {
 		c.Confirm = best.Addr
 	}
-	if wanted && !lasting {
+	if wanted && !lasting && !yields {
 		for _, p := range serving {
 			c.TakeFrom = append(c.TakeFrom, p.Name)
 		}

@@ -28,6 +28,12 @@ type Endpoint struct {
 	MTU             int                     // of its smallest link; 0: unknown
 	HostRoutes      []HostRoute
 	Problems        []Problem // at most one for each reason, see [Endpoint.Report]
+	// Claim orders the endpoints with one underlay address, without a clock. A node that takes an address
+	// publishes a higher Claim than every endpoint that has the address already. Usually Claim is 0.
+	Claim uint32
+	// NotReady says that the Node is not Ready while another endpoint has the same underlay address. Agents
+	// watch no other Nodes, so the collector sets it, by NotReadyAnnotation.
+	NotReady bool
 }
 
 // Tunnels returns the types through which the node receives.
@@ -108,9 +114,9 @@ func (e *Endpoint) Report(problems ...Problem) {
 	}
 }
 
-// Equal reports whether e and o are published alike.
+// Equal reports whether an agent publishes e and o alike.
 func (e Endpoint) Equal(o Endpoint) bool {
-	return e.Node == o.Node && e.NodeUID == o.NodeUID && e.Underlay == o.Underlay && slices.Equal(e.Networks, o.Networks) &&
+	return e.Node == o.Node && e.NodeUID == o.NodeUID && e.Underlay == o.Underlay && e.Claim == o.Claim && slices.Equal(e.Networks, o.Networks) &&
 		e.Active == o.Active && e.Standby == o.Standby && e.Addresses == o.Addresses && e.PublicKey == o.PublicKey &&
 		e.WireGuard == o.WireGuard && e.MAC == o.MAC && e.MTU == o.MTU && slices.Equal(e.HostRoutes, o.HostRoutes) && slices.Equal(e.Problems, o.Problems)
 }

@@ -49,7 +49,8 @@ func (p *planner) planDetour(a Allocation) {
 	if _, ok := p.hosts[dst]; !ok {
 		dst = a.Block
 	}
-	i := slices.IndexFunc(p.Routes, func(r Route) bool { return r.Dst == dst && r.Link != "" })
+	// The route to a block may be split, see routable.
+	i := slices.IndexFunc(p.Routes, func(r Route) bool { return r.Dst.Contains(a.Addr) && r.Dst.Bits() >= dst.Bits() && r.Link != "" })
 	if i < 0 || a.Active.Node == "" {
 		return
 	}

@@ -3,6 +3,7 @@
 package tunnel
 
 import (
+	"net/netip"
 	"slices"
 
 	"github.com/allod/allod/ipam/datastore"
@@ -17,11 +18,14 @@ type Needs struct {
 	Wanted Set
 	// Kept are other types through which some node still sends. They exist while the mode changes.
 	Kept Set
+	// Machines are the addresses of nodes and of the API server that lie in Pools, sorted. Usually there are none.
+	Machines []netip.Addr
 }
 
 // Needs returns the tunnels of n. The problems name the requests that are not served.
 func (c Cluster) Needs(n Node) (needs Needs, problems []Problem) {
-	needs.Pools, problems = c.podPools(n)
+	needs.Pools = c.podPools()
+	needs.Machines, problems = c.machinesIn(needs.Pools, n), needs.Pools.ownOverlaps(n)
 	if needs.WireGuard = c.wireGuardOf(n.Name); needs.WireGuard.On() && c.Config.WireGuard == "" {
 		problems = append(problems, Problemf(NotEnabled, "the IPAMConfiguration has lost the field wireguard, so the node stays with %s; set the field again, to Disabled if you want clear text", needs.WireGuard))
 	}

@@ -11,19 +11,15 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// Peers returns the endpoints that nodes send packets to. refused has the problem of
-// each other endpoint with a tunnel, by node. Of two endpoints with one address the newer counts:
-// the older is of a node that was replaced (case T68). But a node that lacks its own address
-// displaces nobody.
+// Peers returns the endpoints that nodes send packets to. refused has the problem of each other endpoint
+// with a tunnel, by node. compareClaims decides between two endpoints with one address.
 func Peers(endpoints []Endpoint) (peers []*Endpoint, refused map[string]Problem) {
 	for i, e := range endpoints {
 		if e.Tunnels() != 0 || e.Networks != nil {
 			peers = append(peers, &endpoints[i])
 		}
 	}
-	slices.SortFunc(peers, func(a, b *Endpoint) int {
-		return cmp.Or(a.doubt()-b.doubt(), b.Created.Compare(a.Created), cmp.Compare(a.Node, b.Node))
-	})
+	slices.SortFunc(peers, compareClaims)
 	refused = map[string]Problem{}
 	byAddr, byMAC := make(map[netip.Addr]string, len(peers)), make(map[MAC]string, len(peers))
 	const cutOff = "other nodes send nothing to the node: "
@@ -50,12 +46,35 @@ func Peers(endpoints []Endpoint) (peers []*Endpoint, refused map[string]Problem)
 	return peers, refused
 }
 
-// doubt is 1 if no interface of the node has its underlay address, and otherwise 0.
+// compareClaims puts the endpoint first that more likely has its address today (case T68). A node that says
+// that it lacks the address displaces nobody. Then a Ready node wins, and then the later claim.
+func compareClaims(a, b *Endpoint) int {
+	return cmp.Or(a.doubt()-b.doubt(), cmp.Compare(b.Claim, a.Claim), b.Created.Compare(a.Created), cmp.Compare(a.Node, b.Node))
+}
+
+// doubt grows with the signs that the node does not answer at its underlay address.
 func (e *Endpoint) doubt() int {
-	if slices.ContainsFunc(e.Problems, func(p Problem) bool { return p.Reason == NoUnderlay }) {
+	switch {
+	case slices.ContainsFunc(e.Problems, func(p Problem) bool { return p.Reason == NoUnderlay }):
+		return 2
+	case e.NotReady:
 		return 1
 	}
 	return 0
+}
+
+// claimOf returns the value of [Endpoint.Claim] for n.
+func (c Cluster) claimOf(n Node) (claim uint32) {
+	local := n.Host.Addrs.First()
+	if published := c.endpoint(n.Name); published.Underlay.First() == local {
+		return published.Claim
+	}
+	for i := range c.Endpoints {
+		if e := &c.Endpoints[i]; e.Underlay.First() == local {
+			claim = max(claim, e.Claim, e.Claim+1) // the sum can overflow
+		}
+	}
+	return claim
 }
 
 // peer is another node, as the planning node sees it.

@@ -17,7 +17,10 @@ type Cluster struct {
 	Pools      []pool.Pool // by name
 	Affinities []Affinity
 	Endpoints  []Endpoint
-	Services   []pool.Occupied
+	Services   []pool.Occupied // a single address is that of the API server
+	// Underlays are addresses of nodes that may have no endpoint yet. Such a node cannot publish one while
+	// the answers of the API server enter the tunnel.
+	Underlays []netip.Addr
 }
 
 // Affinity is a stored affinity.
@@ -85,6 +88,7 @@ type planner struct {
 func Plan(c Cluster, n Node) *Desired {
 	needs, problems := c.Needs(n)
 	d := &Desired{live: c.livePools(), needs: needs, Endpoint: Endpoint{Node: n.Name, NodeUID: n.UID, Underlay: n.Host.Addrs, WireGuard: needs.WireGuard}}
+	d.Endpoint.Claim = c.claimOf(n)
 	d.Endpoint.Report(problems...)
 	p := planner{Desired: d, cluster: c, node: n}
 	if needs.Types() != 0 {

@@ -160,9 +160,7 @@ func TestProblems(t *testing.T) {
 		want      tunnel.Reason
 		link, nat bool
 	}{
-		"this node is in the pool":             {change: func(in *input) { in.Host.Addrs.V4 = addr("10.70.0.1") }, want: tunnel.PoolRefused},
-		"a peer is in the pool (case T53)":     {change: func(in *input) { in.Endpoints[1].Underlay.V4 = addr("10.70.0.1") }, want: tunnel.PoolRefused},
-		"the pool is in the range of Services": {change: func(in *input) { in.Services = []pool.Occupied{{CIDR: prefix("10.0.0.0/8")}} }, want: tunnel.PoolRefused},
+		"this node is in the pool": {change: func(in *input) { in.Host.Addrs.V4 = addr("10.70.0.1") }, want: tunnel.NodeInPool, link: true, nat: true},
 		"IPIP without an IPv4 underlay": {
 			change: func(in *input) {
 				in.Pools[0].Spec.VXLANMode, in.Pools[0].Spec.IPIPMode = pool.Never, pool.Always

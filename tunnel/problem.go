@@ -25,7 +25,8 @@ const (
 	KernelRefused        Reason = "KernelRefused"        // any other error of the kernel
 	NoUnderlay           Reason = "NoUnderlay"           // the Node has no InternalIP, or no interface has the address
 	NoTunnelAddress      Reason = "NoTunnelAddress"      // no pool can give the node a tunnel address
-	PoolRefused          Reason = "PoolRefused"          // a pool does not get the tunnel or NAT that it asks for
+	PoolRefused          Reason = "PoolRefused"          // a pool does not get the tunnel that it asks for
+	NodeInPool           Reason = "NodeInPool"           // the node's own address lies in a routed pool
 	MTUTooSmall          Reason = "MTUTooSmall"          // for IPv6
 	MTUTooLarge          Reason = "MTUTooLarge"          // for the node's interface
 	EndpointRefused      Reason = "EndpointRefused"      // see Peers

@@ -17,6 +17,13 @@ import (
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
+// The annotations of a TunnelEndpoint. They are no fields, so that they also work with older CRDs.
+const (
+	claimAnnotation = v1alpha1.Group + "/underlay-claim" // see [Endpoint.Claim]
+	// NotReadyAnnotation has the value "true", see [Endpoint.NotReady].
+	NotReadyAnnotation = v1alpha1.Group + "/node-not-ready"
+)
+
 // EndpointOf parses o, which any node may have written. A field that cannot be used counts as
 // absent.
 func EndpointOf(o *v1alpha1.TunnelEndpoint) Endpoint {
@@ -29,6 +36,10 @@ func EndpointOf(o *v1alpha1.TunnelEndpoint) Endpoint {
 			IPIP:      {V4: PairOf(parseAddr(s.IPIPTunnelAddress)).V4},
 			WireGuard: PairOf(parseAddr(s.WireGuardTunnelAddress), parseAddr(s.WireGuardV6TunnelAddress)),
 		},
+	}
+	e.NotReady = o.Annotations[NotReadyAnnotation] == "true"
+	if claim, err := strconv.ParseUint(o.Annotations[claimAnnotation], 10, 32); err == nil {
+		e.Claim = uint32(claim)
 	}
 	for _, a := range e.Underlay.All() {
 		if network, err := netip.ParsePrefix(*networkField(&s, a)); err == nil && network.Contains(a) {
@@ -73,11 +84,15 @@ func (e *Endpoint) parseTunnels(s *v1alpha1.TunnelEndpointSpec) {
 	e.Active, e.Standby = active&usable, standby&usable&^active
 }
 
-// WriteTo makes o the stored form of e. Labels and annotations of o stay. The Node owns the object,
-// so Kubernetes deletes both together.
+// WriteTo makes o the stored form of e. The labels and annotations of other writers stay. The Node owns
+// the object, so Kubernetes deletes both together.
 func (e Endpoint) WriteTo(o *v1alpha1.TunnelEndpoint, now time.Time) {
 	o.Name = e.Node
 	o.OwnerReferences = []metav1.OwnerReference{{APIVersion: "v1", Kind: "Node", Name: e.Node, UID: types.UID(e.NodeUID)}}
+	delete(o.Annotations, claimAnnotation)
+	if e.Claim != 0 {
+		metav1.SetMetaDataAnnotation(&o.ObjectMeta, claimAnnotation, strconv.FormatUint(uint64(e.Claim), 10))
+	}
 	o.Spec = v1alpha1.TunnelEndpointSpec{
 		NodeUID: e.NodeUID, MTU: e.MTU, Tunnels: e.Active.Names(), StandbyTunnels: e.Standby.Names(), WireGuard: string(e.WireGuard),
 		UnderlayAddress: formatAddr(e.Underlay.V4), UnderlayV6Address: formatAddr(e.Underlay.V6),

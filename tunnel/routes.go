@@ -24,7 +24,12 @@ func (p *planner) planRoutes(peers []peer) (taken Set) {
 			unreachable[node] = true
 			return
 		}
-		p.Routes, taken = append(p.Routes, p.route(dst, t, to)), taken|SetOf(t)
+		taken |= SetOf(t)
+		for _, part := range p.routable(dst) {
+			if _, borrowed := p.hosts[part]; part == dst || !borrowed {
+				p.Routes = append(p.Routes, p.route(part, t, to))
+			}
+		}
 	}
 	// Host routes come first: a new blackhole or block must not catch a borrowed address.
 	for dst, o := range p.hosts.sorted {
@@ -36,7 +41,9 @@ func (p *planner) planRoutes(peers []peer) (taken Set) {
 		// A block can be a single address, and another node can have borrowed the address.
 		switch _, borrowed := p.hosts[dst]; {
 		case o.node == p.node.Name && p.needsBlackhole(dst):
-			p.Routes = append(p.Routes, blackhole(dst))
+			for _, part := range p.droppable(dst) {
+				p.Routes = append(p.Routes, blackhole(part))
+			}
 		case o.node != p.node.Name && !borrowed:
 			add(dst, o.node)
 		}
@@ -50,12 +57,8 @@ func (p *planner) planRoutes(peers []peer) (taken Set) {
 
 // needsBlackhole reports whether a block of this node gets a blackhole. A pool of one node lies on
 // the node's bridge, and a block's blackhole would be more specific than the bridge's route.
-//
-// Exception: if the block is the whole pool, planSeal relies on the block's blackhole. This
-// blackhole has the prefix of the bridge's route, and loses by its metric.
 func (p *planner) needsBlackhole(block netip.Prefix) bool {
-	of := p.needs.Pools.of(block)
-	return !of.OfOneNode() || block == of.Spec.CIDR && p.needs.requiresEncryption()
+	return !p.needs.Pools.of(block).OfOneNode()
 }
 
 func blackhole(dst netip.Prefix) Route { return Route{Dst: dst, Metric: BlackholeMetric} }

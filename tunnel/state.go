@@ -162,7 +162,11 @@ type Table struct {
 	// Masquerade has the sources of packets that get the node's address, unless their destination
 	// is in Exempt.
 	Masquerade, Exempt []netip.Prefix
-	RandomPorts        bool
+	// ExemptWithin has ranges inside of which packets keep their source, although Exempt lacks them.
+	ExemptWithin []netip.Prefix
+	// Machines are addresses in pools that belong to no pod. The rules treat them like any address outside.
+	Machines    []netip.Prefix
+	RandomPorts bool
 	// Packets of the host that enter a link get its address, so that the answers take the tunnel too
 	// (case T47).
 	Sources []Address

@@ -6,9 +6,8 @@ import (
 	"cmp"
 	"maps"
 	"net/netip"
+	"slices"
 	"time"
-
-	"go4.org/netipx"
 )
 
 // greeting is the keepalive for a peer before the first handshake. A keepalive makes the kernel
@@ -17,12 +16,12 @@ const greeting = 25 * time.Second
 
 // keyOwners returns the node of each public key. Machines that were cloned with their key file share
 // a key, and WireGuard cannot tell them apart. The oldest keeps the key, because it has the pods.
-// endpoints is the result of Peers, newest first.
 func keyOwners(endpoints []*Endpoint) map[PublicKey]string {
-	keys := map[PublicKey]string{}
+	keys, created := map[PublicKey]string{}, map[PublicKey]time.Time{}
 	for _, e := range endpoints {
-		if e.Tunnels().Uses(WireGuard) {
-			keys[e.PublicKey] = e.Node
+		oldest, taken := created[e.PublicKey]
+		if e.Tunnels().Uses(WireGuard) && (!taken || !e.Created.After(oldest)) {
+			keys[e.PublicKey], created[e.PublicKey] = e.Node, e.Created
 		}
 	}
 	return keys
@@ -81,28 +80,36 @@ func (p *planner) sources(peers []peer) map[string][]netip.Prefix {
 
 // planSeal keeps packets for pods from taking the default route in clear text: to a node without
 // WireGuard, to a block that is not known yet, and while the link is missing. A blackhole covers each
-// routed pool. A refused pool contains other machines, so only its blocks are covered, without those
-// machines.
+// routed pool.
 func (p *planner) planSeal() {
-	var sealed netipx.IPSetBuilder
-	refused := func(cidr netip.Prefix) bool { return !p.needs.Pools.contain(cidr) && Pools(p.live).route(cidr) }
-	for cidr := range blockOwners(p.cluster.Affinities, refused) {
-		sealed.AddPrefix(cidr)
-	}
-	for _, o := range p.cluster.occupied(p.node) {
-		sealed.RemovePrefix(o.CIDR)
-	}
-	for _, subnet := range p.node.Host.Subnets {
-		sealed.RemovePrefix(subnet.Masked())
-	}
+	var sealed, split []netip.Prefix
 	for _, of := range p.needs.Pools {
-		if isRouted(of) {
-			sealed.AddPrefix(of.Spec.CIDR)
+		if !isRouted(of) {
+			continue
+		}
+		parts := p.droppable(of.Spec.CIDR)
+		sealed = append(sealed, parts...)
+		if !slices.Contains(parts, of.Spec.CIDR) {
+			split = append(split, of.Spec.CIDR)
 		}
 	}
-	set, _ := sealed.IPSet() // only an invalid prefix is an error, and it is left out
-	for _, cidr := range set.Prefixes() {
-		if p.blocks[cidr].node != p.node.Name { // a block of the node has its blackhole already
+	// Pods of other nodes may run in the gaps of a split pool. Covering exactly their routes also keeps every
+	// blackhole from being more specific than such a route.
+	inUse := blockOwners(p.cluster.Affinities, func(block netip.Prefix) bool { return slices.ContainsFunc(split, block.Overlaps) })
+	maps.Copy(inUse, p.hosts)
+	for dst, o := range inUse {
+		if o.node != p.node.Name {
+			sealed = append(sealed, p.routable(dst)...)
+		}
+	}
+	planned := map[netip.Prefix]bool{} // for the node's own blocks
+	for _, r := range p.Routes {
+		if r.Link == "" {
+			planned[r.Dst] = true
+		}
+	}
+	for _, cidr := range merged(sealed) {
+		if !planned[cidr] {
 			p.Routes = append(p.Routes, blackhole(cidr))
 		}
 	}

@@ -59,8 +59,8 @@ func TestWays(t *testing.T) {
 		"required, without an InternalIP":           {required, func(in *input) { in.Host.Underlay = tunnel.Underlay{} }, dropped, tunnel.NoUnderlay},
 		"required, and the setting is lost":         {required, func(in *input) { in.Config.WireGuard = "" }, wireGuard, tunnel.NotEnabled},
 		"a new node after the setting is lost":      {required, func(in *input) { in.Config.WireGuard, in.Endpoints = "", in.Endpoints[1:] }, wireGuard, tunnel.NotEnabled},
-		"required, and a node is in the block":      {required, func(in *input) { in.Endpoints[1].Underlay.V4 = addr("10.64.2.20") }, dropped, tunnel.PoolRefused},
-		"required, and the pool is refused":         {required, func(in *input) { in.Endpoints[1].Underlay.V4 = addr("10.70.0.1") }, dropped, tunnel.PoolRefused},
+		"required, and a node is in the block":      {required, func(in *input) { in.Endpoints[1].Underlay.V4 = addr("10.64.2.20") }, wireGuard, ""},
+		"required, and a node is in the pool":       {required, func(in *input) { in.Endpoints[1].Underlay.V4 = addr("10.70.0.1") }, wireGuard, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			in := inMode(tt.mode)

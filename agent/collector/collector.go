@@ -11,6 +11,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -23,6 +24,7 @@ import (
 	"k8s.io/client-go/util/flowcontrol"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/internal/reserve"
 	"github.com/allod/allod/agent/ipamclaim"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/loadbalancer"
@@ -46,19 +48,22 @@ type Collector struct {
 	election *election
 
 	// On a replica that stands by, the fields below are unused and cost nothing.
-	facts    *kubefacts.Facts
-	runner   *gc.Runner
-	report   *reporter
-	services *kubeservices.Cluster
-	balancer *loadbalancer.Controller
-	passNow  chan struct{} // a value starts the next pass early
+	facts     *kubefacts.Facts
+	runner    *gc.Runner
+	report    *reporter
+	services  *kubeservices.Cluster
+	balancer  *loadbalancer.Controller
+	reserver  *reserver
+	janitor   *endpointJanitor
+	endpoints *kube.Endpoints
+	passNow   chan struct{} // a value starts the next pass early
 }
 
 // New returns a Collector. It makes no call and does not listen. callLog is the file of the log of
 // API calls; "" for no log.
 func New(o config.GC, version, callLog string, log *slog.Logger) (*Collector, error) {
 	c := &Collector{o: o, log: log, registry: prometheus.NewRegistry(), passNow: make(chan struct{}, 1)}
-	c.process, c.metrics = obs.NewProcess(c.registry, version), gc.NewMetrics(opStatus, opEvent, opOwners, opVMs, opServices, opKeepers, opClaims)
+	c.process, c.metrics = obs.NewProcess(c.registry, version), gc.NewMetrics(opStatus, opEvent, opOwners, opVMs, opServices, opKeepers, opClaims, opReserve, opEndpoints)
 	c.registry.MustRegister(c.metrics)
 
 	agent := "allod-agent/" + version + " (gc)"
@@ -135,12 +140,28 @@ func (c *Collector) work(cfg *rest.Config) error {
 	}
 	c.report = newReporter(c.metrics, c.log)
 	c.report.claims = &claimReporter{all: c.facts.Claims, write: claims.Report}
-	c.report.occupied = (&occupants{nodes: c.facts.Nodes, services: ranges.Occupied, log: c.log}).all
+	occupied := &occupants{waitNodes: c.facts.WaitNodes, nodes: c.facts.Nodes, services: ranges.Occupied}
+	c.report.occupied, c.report.strays.write = occupied.all, newEvents(client).write
+	c.reserver = &reserver{
+		task: newTask(reserverPause), store: store.Store(), occupants: occupied, watchServices: ranges.Watch,
+		wrote: c.hurry, failed: c.report.warn, log: c.log,
+	}
+	c.janitor = &endpointJanitor{task: newTask(janitorPause), nodes: c.facts.Nodes, liveNode: c.facts.Live().Node, failed: c.report.warn}
+	if c.endpoints, err = kube.NewEndpoints(cfg, c.janitor.wake, c.log); err != nil {
+		return err
+	}
+	c.janitor.endpoints = c.endpoints
+	c.facts.NodesChanged = func() {
+		c.reserver.wake()
+		c.janitor.wake()
+	}
+	ofServices := store.Store()
+	ofServices.Reservations = withOccupants{ofServices.Reservations, occupied.all}
 	c.report.write, c.report.writeEvent = store.ReportPool, newEvents(client).about
-	library := ipam.New(store.Store(), ipam.Options{Clock: store, Log: c.log, Retried: c.process.Retried})
+	library := ipam.New(reserve.BeforeActivation(store.Store(), occupied.all), ipam.Options{Clock: store, Log: c.log, Retried: c.process.Retried})
 	c.balancer = loadbalancer.New(loadbalancer.Options{
 		Settings: plan.Settings{Classes: c.o.LoadBalancerClasses, Withdraw: c.o.LoadBalancerWithdraw},
-		Store:    store.Store(), Clock: store, Client: library,
+		Store:    ofServices, Clock: store, Client: library,
 		Cluster: c.services, ServicesChanged: c.services.ServicesChanged, NamespacesChanged: c.services.NamespacesChanged,
 		Observer: serviceReporter{c.metrics, newEvents(client), c.log}, Log: c.log,
 	})
@@ -174,7 +195,9 @@ func (c *Collector) collect(ctx context.Context) error {
 	c.metrics.Lead(true)
 	defer c.metrics.Lead(false)
 	g, ctx := errgroup.WithContext(ctx)
-	for _, part := range []func(context.Context) error{c.facts.Run, c.runner.Run, c.report.run, c.startPasses, c.services.Run, c.serveServices} {
+	for _, part := range []func(context.Context) error{
+		c.facts.Run, c.runner.Run, c.report.run, c.startPasses, c.services.Run, c.serveServices, c.reserver.run, c.cleanEndpoints,
+	} {
 		g.Go(func() error { return part(ctx) })
 	}
 	if err := g.Wait(); !errors.Is(err, context.Canceled) && !errors.Is(err, errLost) {
@@ -209,13 +232,29 @@ func (c *Collector) startPasses(ctx context.Context) error {
 			case <-ctx.Done():
 				return nil
 			}
-			select {
-			case c.passNow <- struct{}{}:
-			default: // the next pass is early already
-			}
+			c.hurry()
 		}
 	})
 	return g.Wait()
+}
+
+// hurry starts the next pass early.
+func (c *Collector) hurry() {
+	select {
+	case c.passNow <- struct{}{}:
+	default: // the next pass is early already
+	}
+}
+
+// cleanEndpoints runs the janitor of the TunnelEndpoints until ctx ends.
+func (c *Collector) cleanEndpoints(ctx context.Context) error {
+	var watch sync.WaitGroup
+	watch.Go(func() { c.endpoints.Run(ctx) })
+	if errors.Join(c.facts.WaitNodes(ctx), c.endpoints.Wait(ctx)) == nil {
+		c.janitor.repeat(ctx, c.janitor.pass)
+	}
+	watch.Wait()
+	return nil
 }
 
 // countFault counts a failure while pods, nodes, VMs, keepers or Services are not watched. Passes go on

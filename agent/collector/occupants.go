@@ -4,51 +4,64 @@ package collector
 
 import (
 	"context"
-	"log/slog"
+	"sync"
 	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/ipam/pool"
 )
 
-// occupants lists the addresses of a cluster's nodes and Services. It is not safe for concurrent
-// use.
+// occupants lists the addresses of a cluster's nodes and Services. Its methods are safe for concurrent use.
 type occupants struct {
-	nodes    func() []kubefacts.Node
-	services func(ctx context.Context) ([]pool.Occupied, error)
-	log      *slog.Logger
+	waitNodes func(context.Context) error
+	nodes     func() []kubefacts.Node
+	services  func(context.Context) ([]pool.Occupied, error)
 
-	last []pool.Occupied // of the Services
-	read time.Time       // time of the last successful read
+	mu     sync.Mutex
+	ranges []pool.Occupied // of the Services
+	read   time.Time       // of ranges; zero if they are outdated
 }
 
-// servicesTimeout limits the call for the Services' ranges, because the pools' statuses wait for
-// the answer.
-const servicesTimeout = 10 * time.Second
+// occupantsTimeout limits the wait for the addresses, because the activation of pools waits for them.
+const occupantsTimeout = 10 * time.Second
 
-// all returns the addresses; nil while the nodes are not known. Every cluster has nodes, so an
-// empty list of nodes means that they are not known.
-func (o *occupants) all(ctx context.Context, now time.Time) []pool.Occupied {
-	if now.Sub(o.read) >= checkEvery {
-		limit, cancel := context.WithTimeout(ctx, servicesTimeout)
-		last, err := o.services(limit)
-		cancel()
-		if err == nil {
-			o.read = now
-		} else {
-			o.log.DebugContext(ctx, "ranges of the Services: not known", "err", err)
-		}
-		if err == nil || o.last == nil {
-			o.last = last
-		}
+// all returns the addresses, or why some are not known. Without an error the result is not nil.
+func (o *occupants) all(ctx context.Context) ([]pool.Occupied, error) {
+	ctx, cancel := context.WithTimeout(ctx, occupantsTimeout)
+	defer cancel()
+	if err := o.waitNodes(ctx); err != nil {
+		return nil, err
 	}
-	nodes := o.nodes()
-	if len(nodes) == 0 {
-		return nil
+	ranges, err := o.serviceRanges(ctx)
+	if err != nil {
+		return nil, err
 	}
-	all := append([]pool.Occupied{}, o.last...) // not nil, even if no node has an address
-	for _, n := range nodes {
+	all := append([]pool.Occupied{}, ranges...)
+	for _, n := range o.nodes() {
 		all = append(all, n.Occupied()...)
 	}
-	return all
+	return all, nil
+}
+
+func (o *occupants) serviceRanges(ctx context.Context) ([]pool.Occupied, error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if time.Since(o.read) < checkEvery {
+		return o.ranges, nil
+	}
+	ranges, err := o.services(ctx)
+	if err != nil && !apierrors.IsForbidden(err) { // the check of the collector's rights reports a missing one
+		return nil, err
+	}
+	o.ranges, o.read = ranges, time.Now()
+	return ranges, nil
+}
+
+// forgetServices makes the next call read the ranges of the Services again.
+func (o *occupants) forgetServices() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.read = time.Time{}
 }

@@ -4,46 +4,56 @@ package collector
 
 import (
 	"context"
-	"log/slog"
+	"errors"
+	"fmt"
 	"net/netip"
+	"slices"
 	"testing"
-	"time"
 
-	"github.com/google/go-cmp/cmp"
-	"github.com/google/go-cmp/cmp/cmpopts"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
 )
 
-// Nodes without an address count as known. The ranges of the Services are in the list, too.
+// A list that lacks addresses would remove their reservation, so it is an error.
 func TestOccupants(t *testing.T) {
 	services := []pool.Occupied{{CIDR: netip.MustParsePrefix("10.96.0.0/12"), By: "the Services"}}
-	for _, tt := range []struct {
-		name     string
-		nodes    []kubefacts.Node
-		services []pool.Occupied
-		want     []pool.Occupied
+	nodes := []kubefacts.Node{{Name: "a", Addrs: []netip.Addr{netip.MustParseAddr("10.0.0.5")}}}
+	timeout, forbidden := errors.New("timeout"), apierrors.NewForbidden(schema.GroupResource{}, "", errors.New("no"))
+	for name, tt := range map[string]struct {
+		services              []pool.Occupied
+		errNodes, errServices error
+		want                  string
 	}{
-		{"before the nodes are known", nil, services, nil},
-		{"nodes without addresses", []kubefacts.Node{{Name: "virtual"}}, services, services},
-		{"the same, and no Services are told", []kubefacts.Node{{Name: "virtual"}}, nil, []pool.Occupied{}},
-		{
-			"both",
-			[]kubefacts.Node{{Name: "a", Addrs: []netip.Addr{netip.MustParseAddr("10.0.0.5")}, Internal: []netip.Addr{netip.MustParseAddr("10.0.0.5")}}},
-			services,
-			append(services[:1:1], pool.Occupied{CIDR: netip.MustParsePrefix("10.0.0.5/32"), By: "node a"}),
-		},
+		"both are known":               {services: services, want: "[10.96.0.0/12 of the Services 10.0.0.5 of node a] <nil>"},
+		"the nodes are not known":      {services: services, errNodes: timeout, want: "[] timeout"},
+		"the Services are not known":   {errServices: timeout, want: "[] timeout"},
+		"the Services may not be read": {errServices: forbidden, want: "[10.0.0.5 of node a] <nil>"},
 	} {
-		t.Run(tt.name, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			o := &occupants{
-				nodes:    func() []kubefacts.Node { return tt.nodes },
-				services: func(context.Context) ([]pool.Occupied, error) { return tt.services, nil },
-				log:      slog.New(slog.DiscardHandler),
+				waitNodes: func(context.Context) error { return tt.errNodes },
+				nodes:     func() []kubefacts.Node { return nodes },
+				services:  func(context.Context) ([]pool.Occupied, error) { return tt.services, tt.errServices },
 			}
-			if d := cmp.Diff(tt.want, o.all(t.Context(), time.Now()), cmpopts.EquateComparable(netip.Prefix{})); d != "" {
-				t.Errorf("-want +got:\n%s", d)
+			if got := fmt.Sprint(o.all(t.Context())); got != tt.want {
+				t.Errorf("got %s, want %s", got, tt.want)
 			}
 		})
+	}
+}
+
+func TestServicesAvoidAddressesThatAreNotReservedYet(t *testing.T) {
+	node := netip.MustParsePrefix("192.0.2.9/32")
+	table := withOccupants{memstore.New(memstore.Options{}).Store().Reservations, func(context.Context) ([]pool.Occupied, error) {
+		return []pool.Occupied{{CIDR: node}}, nil
+	}}
+	got, err := table.List(t.Context(), datastore.Query{})
+	if err != nil || len(got) != 1 || !slices.Contains(got[0].Value.CIDRs, node) {
+		t.Errorf("reservations %v, error %v", got, err)
 	}
 }

@@ -41,13 +41,15 @@ const (
 
 // Operations for the metric of failures.
 const (
-	opStatus   = "write the status of an IP pool"
-	opEvent    = "write an Event"
-	opOwners   = "watch pods and nodes" // while this fails, no address counts as leaked
-	opServices = "give addresses to Services"
-	opKeepers  = "watch the keepers of sticky addresses" // while this fails, they keep their addresses
-	opClaims   = "write the status of an IPAMClaim"
-	opVMs      = "watch VMs" // while this fails, all VMs keep their addresses
+	opStatus    = "write the status of an IP pool"
+	opEvent     = "write an Event"
+	opOwners    = "watch pods and nodes" // while this fails, no address counts as leaked
+	opServices  = "give addresses to Services"
+	opKeepers   = "watch the keepers of sticky addresses" // while this fails, they keep their addresses
+	opClaims    = "write the status of an IPAMClaim"
+	opVMs       = "watch VMs" // while this fails, all VMs keep their addresses
+	opReserve   = "reserve the addresses of nodes and Services"
+	opEndpoints = "clean up TunnelEndpoints"
 )
 
 // reporter tells operators about the work of a gc.Runner. Metrics change at once. run writes the
@@ -57,10 +59,10 @@ type reporter struct {
 	// write is kubestore.Store's ReportPool.
 	write      func(ctx context.Context, name, uid string, want v1alpha1.IPPoolStatus) (was v1alpha1.IPPoolStatus, err error)
 	writeEvent func(ctx context.Context, p pool.Pool, kind, reason, message string) error
-	// occupied returns the addresses of the cluster's nodes and Services; nil if they are not
-	// known.
-	occupied func(ctx context.Context, now time.Time) []pool.Occupied
+	// occupied returns the addresses of the cluster's nodes and Services, or nil and an error.
+	occupied func(ctx context.Context) ([]pool.Occupied, error)
 	claims   *claimReporter // may be nil
+	strays   strayReporter
 	log      *slog.Logger
 	changed  chan struct{} // holds a value after a new Snapshot
 
@@ -143,12 +145,15 @@ func (r *reporter) run(ctx context.Context) error {
 		s := r.last
 		r.mu.Unlock()
 		now, later := make(map[string]reported, len(s.Pools)), false
-		occupied := r.occupied(ctx, s.At)
+		occupied, _ := r.occupied(ctx) // the reserver reports the error
 		for _, p := range s.Pools {
 			t := before[p.Pool.UID]
 			later = !r.status(ctx, &t, p.Pool, statusOf(p, s, occupied), s.At) || later
 			r.leaks(ctx, &t, p.Pool, s.At)
 			now[p.Pool.UID] = t
+		}
+		if err := r.strays.report(ctx, s, occupied); err != nil {
+			r.warn(ctx, opEvent, err)
 		}
 		if tries == 0 && r.claims != nil {
 			r.reportClaims(ctx, s)
@@ -161,9 +166,16 @@ func (r *reporter) run(ctx context.Context) error {
 }
 
 func (r *reporter) reportClaims(ctx context.Context, s gc.Snapshot) {
-	if err := r.claims.correct(ctx, s.Claims); err != nil && ctx.Err() == nil {
-		r.Failed(opClaims)
-		r.log.WarnContext(ctx, opClaims+": not done", "err", err)
+	if err := r.claims.correct(ctx, s.Claims); err != nil {
+		r.warn(ctx, opClaims, err)
+	}
+}
+
+// warn counts and logs a failure, unless the collector is stopping.
+func (r *reporter) warn(ctx context.Context, op string, err error) {
+	if ctx.Err() == nil {
+		r.Failed(op)
+		r.log.WarnContext(ctx, op+": not done", "err", err)
 	}
 }
 

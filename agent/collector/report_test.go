@@ -52,7 +52,7 @@ func testReporter(t *testing.T, fn func(d *reporterTest)) {
 			d.say("%s has %s in use", name, want.Allocated)
 			return was, nil
 		}
-		d.occupied = func(context.Context, time.Time) []pool.Occupied { return d.cluster }
+		d.occupied = func(context.Context) ([]pool.Occupied, error) { return d.cluster, nil }
 		d.writeEvent = func(_ context.Context, p pool.Pool, kind, reason, message string) error {
 			d.say("%s %s of %s: %s", kind, reason, p.Name, message)
 			return nil
@@ -115,7 +115,7 @@ func TestClusterAddressesAreTold(t *testing.T) {
 		d.sees(time.Second, p)
 		d.sees(time.Second, p)
 		d.want("0s a has 1 in use", "1s a has 1 in use",
-			"1s Warning OverlapsCluster of a: it can hand out 10.0.0.2 of node b; reserve these addresses with an IPReservation, or use another range")
+			"1s Warning OverlapsCluster of a: it can hand out 10.0.0.2 of node b; the collector has not reserved them yet: if that lasts, read its log")
 	})
 }
 

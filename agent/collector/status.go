@@ -88,7 +88,7 @@ func overlapping(p pool.Pool, all []gc.PoolUse) metav1.Condition {
 // because each new or deleted node would cause a write.
 func overlapsCluster(p gc.PoolUse, occupied []pool.Occupied, nodeNetwork bool) metav1.Condition {
 	if why := tunnel.Refusal(p.Pool, occupied); why != "" && nodeNetwork {
-		return condition(p.Pool, v1alpha1.ConditionOverlapsCluster, true, string(tunnel.PoolRefused), why)
+		return condition(p.Pool, v1alpha1.ConditionOverlapsCluster, true, reasonCluster, why)
 	}
 	var who []string
 	for _, o := range p.Pool.Collisions(p.Unassignable, occupied) {
@@ -101,5 +101,5 @@ func overlapsCluster(p gc.PoolUse, occupied []pool.Occupied, nodeNetwork bool) m
 		who = append(who[:namedOverlaps], "others")
 	}
 	return condition(p.Pool, v1alpha1.ConditionOverlapsCluster, true, reasonCluster,
-		"it can hand out "+strings.Join(who, ", ")+"; reserve these addresses with an IPReservation, or use another range")
+		"it can hand out "+strings.Join(who, ", ")+"; the collector has not reserved them yet: if that lasts, read its log")
 }

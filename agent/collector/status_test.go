@@ -78,9 +78,9 @@ func TestOverlapsCluster(t *testing.T) {
 		"nothing is known": {"10.0.0.0/8", nil, ""},
 		"elsewhere":        {"10.64.0.0/16", append(nodes, services), "False NoOverlap it hands out no address of a node or a Service"},
 		"many nodes": {"10.0.0.0/24", nodes, "True ClusterAddresses it can hand out 10.0.0.0 of node 0, 10.0.0.1 of node 1, 10.0.0.2 of node 2, 10.0.0.3 of node 3, " +
-			"10.0.0.4 of node 4, others; reserve these addresses with an IPReservation, or use another range"},
+			"10.0.0.4 of node 4, others; the collector has not reserved them yet: if that lasts, read its log"},
 		"Services": {"10.96.8.0/24", append(nodes, services), "True ClusterAddresses it can hand out 10.96.0.0/16 of the Services; " +
-			"reserve these addresses with an IPReservation, or use another range"},
+			"the collector has not reserved them yet: if that lasts, read its log"},
 	} {
 		got := ""
 		for _, c := range statusOf(use("a", tt.cidr, 0, 0), gc.Snapshot{}, tt.occupied).Conditions {
@@ -94,17 +94,17 @@ func TestOverlapsCluster(t *testing.T) {
 	}
 }
 
-// Case T53: a reservation keeps a node's address from pods, but does not give the pool its tunnel.
+// Case T53: a pool with a tunnel names a node in it, even if the address is reserved.
 func TestOverlapsClusterWithNodeNetwork(t *testing.T) {
-	const refused = "True PoolRefused pool a (10.0.0.0/24) contains 10.0.0.7 of node b, so it gets no tunnel and no NAT"
+	const named = "True ClusterAddresses 10.0.0.7 of node b overlaps pool a"
 	addr := netip.MustParsePrefix("10.0.0.7/32")
 	for name, tt := range map[string]struct {
 		vxlan               pool.TunnelMode
 		nat, off, secondary bool
 		want                string
 	}{
-		"VXLAN":               {vxlan: pool.Always, want: refused},
-		"NAT":                 {nat: true, want: refused},
+		"VXLAN":               {vxlan: pool.Always, want: named},
+		"NAT":                 {nat: true, want: "False"},
 		"neither":             {want: "False"},
 		"the network is off":  {vxlan: pool.Always, off: true, want: "False"},
 		"a secondary address": {vxlan: pool.Always, secondary: true, want: "False"},

@@ -22,10 +22,12 @@ import (
 	"k8s.io/client-go/tools/clientcmd/api"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/internal/reserve"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/kubestore"
+	"github.com/allod/allod/ipam/pool"
 )
 
 // userAgent identifies these commands in the log of an API server.
@@ -38,6 +40,8 @@ type cluster struct {
 	store  *kubestore.Store
 	dry    *kubestore.Store // the API server judges writes here, and does not store them
 	client *ipam.Client
+	// occupied is the result of clusterAddresses; nil before its first call.
+	occupied []pool.Occupied
 }
 
 func openCluster(ds config.Datastore, log *slog.Logger) (*cluster, error) {
@@ -58,7 +62,7 @@ func openCluster(ds config.Datastore, log *slog.Logger) (*cluster, error) {
 	if c.dry, err = kubestore.New(kubestore.DryRun(cfg), o); err != nil {
 		return nil, err
 	}
-	c.client = ipam.New(c.store.Store(), ipam.Options{Clock: c.store, Log: log})
+	c.client = ipam.New(reserve.BeforeActivation(c.store.Store(), c.clusterAddresses), ipam.Options{Clock: c.store, Log: log})
 	return c, nil
 }
 

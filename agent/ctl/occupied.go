@@ -43,6 +43,27 @@ func occupied(ctx context.Context, st store, o owners) ([]pool.Occupied, error) 
 	return append(out, services...), err
 }
 
+// clusterAddresses returns the addresses of nodes and Services, as far as the account may read them. The
+// collector reserves the others. They are read once, however many pools a command activates.
+func (c *cluster) clusterAddresses(ctx context.Context) ([]pool.Occupied, error) {
+	if c.occupied != nil {
+		return c.occupied, nil
+	}
+	nodes, err := kubefacts.ListNodes(ctx, c.cfg, func(int) {})
+	if err != nil && !lacksRight(err) {
+		return nil, err
+	}
+	services, err := c.services(ctx)
+	if err != nil {
+		return nil, err
+	}
+	c.occupied = append([]pool.Occupied{}, services...)
+	for _, n := range nodes {
+		c.occupied = append(c.occupied, n.Occupied()...)
+	}
+	return c.occupied, nil
+}
+
 // services returns the addresses of the cluster's Services, as far as the account may read them.
 func (c *cluster) services(ctx context.Context) ([]pool.Occupied, error) {
 	services, err := kube.NewServices(c.cfg)

@@ -55,7 +55,7 @@ type tunnelView struct {
 }
 
 func (f tunnelFacts) view() tunnelView {
-	needs, _ := f.Needs(tunnel.Node{}) // the endpoints report the refused pools
+	needs, _ := f.Needs(tunnel.Node{}) // the endpoints report the problems
 	f.Config.WireGuard = cmp.Or(f.Config.WireGuard, needs.WireGuard)
 	pools := needs.Pools
 	peers, refused := tunnel.Peers(f.Endpoints)
@@ -160,7 +160,7 @@ func (v tunnelView) clusterProblems() []TunnelProblem {
 	case v.Config.NodeNetwork == "":
 		p = tunnelProblem(networkOff, v.running, "nodeNetwork is not set, so no node begins a tunnel or NAT"+enable)
 	case v.wanted == 0:
-		p = tunnelProblem(noTunnelledPool, false, `no pool gets a tunnel; a pool needs vxlanMode or ipipMode, and the collector must have admitted it: "allod-agent check" says why a pool is not admitted, or is refused`)
+		p = tunnelProblem(noTunnelledPool, false, `no pool gets a tunnel; a pool needs vxlanMode or ipipMode, and the collector must have admitted it: "allod-agent check" says why a pool is not admitted`)
 	default:
 		return []TunnelProblem{}
 	}
@@ -184,15 +184,14 @@ func (v tunnelView) nodeProblems(name string) (problems []tunnel.Problem) {
 		add(nodeMissing, `the Node does not exist, so no route leads to its blocks; the collector releases them, and "allod-agent check" says whether a collector runs`)
 		return problems
 	case gone:
-		add(nodeMissing, `the Node does not exist, and other nodes still use its TunnelEndpoint; if Kubernetes does not remove the endpoint, run "kubectl delete tunnelendpoint %s"`, name)
+		add(nodeMissing, `the Node does not exist, and other nodes still use its TunnelEndpoint; if neither Kubernetes nor the collector removes the endpoint, run "kubectl delete tunnelendpoint %s"`, name)
 	case exists && n.Is != gc.Present:
 		add(nodeNotReady, `the Node is not Ready, so its pods may not answer and its report may be old; "kubectl describe node NAME" says why`)
 	}
 	if !published {
 		for _, p := range v.pools {
 			if why := tunnel.Refusal(p, n.Occupied()); why != "" {
-				add(tunnel.PoolRefused, "do not start the node's agent, or all nodes will find that %s", why)
-				return problems
+				add(tunnel.NodeInPool, "%s", why)
 			}
 		}
 		add(noEndpoint, "the node has no TunnelEndpoint, so other nodes do not reach its pods; %s", seeAgent)

@@ -99,7 +99,7 @@ func TestTunnelProblems(t *testing.T) {
 				f.move(0, "10.64.9.9")
 				f.nodes[0].Addrs, f.Endpoints = f.nodes[0].Internal, f.Endpoints[1:]
 			},
-			"PoolRefused Ready Ready; problem PoolRefused [a]", "do not start the node's agent",
+			"NodeInPool Ready Ready; problem NodeInPool [a]; problem NoEndpoint [a]", "10.64.9.9 of node a overlaps pool",
 		},
 		{
 			"an endpoint without a Node", func(f *tunnelFacts) { f.nodes = f.nodes[1:] },

@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/serializer"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/gentype"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
@@ -104,12 +105,34 @@ func (e *Endpoints) write(ctx context.Context, want tunnel.Endpoint) (*v1alpha1.
 
 // Withdraw deletes the endpoint of a node, if it exists.
 func (e *Endpoints) Withdraw(ctx context.Context, node string) error {
+	return e.deleteIf(ctx, node, func(*v1alpha1.TunnelEndpoint) bool { return true })
+}
+
+// DeleteOrphan deletes the endpoint of a deleted Node, unless a new Node of that name has published it since.
+func (e *Endpoints) DeleteOrphan(ctx context.Context, seen tunnel.Endpoint) error {
+	return e.deleteIf(ctx, seen.Node, func(o *v1alpha1.TunnelEndpoint) bool { return o.Spec.NodeUID == seen.NodeUID })
+}
+
+func (e *Endpoints) deleteIf(ctx context.Context, node string, matches func(*v1alpha1.TunnelEndpoint) bool) error {
 	o, err := e.client.Get(ctx, node, metav1.GetOptions{})
-	if err == nil {
+	if err == nil && matches(o) {
 		err = e.client.Delete(ctx, node, metav1.DeleteOptions{Preconditions: &metav1.Preconditions{UID: &o.UID, ResourceVersion: &o.ResourceVersion}})
 	}
 	if err != nil && !apierrors.IsNotFound(err) {
 		return fmt.Errorf("delete TunnelEndpoint %s: %w", node, kubewatch.Advised(err, "the verbs get and delete on "+endpointsResource))
+	}
+	return nil
+}
+
+// SetNotReady stores [tunnel.Endpoint.NotReady] for a node, if its endpoint exists.
+func (e *Endpoints) SetNotReady(ctx context.Context, node string, notReady bool) error {
+	value := "null"
+	if notReady {
+		value = `"true"`
+	}
+	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%s}}}`, tunnel.NotReadyAnnotation, value)
+	if _, err := e.client.Patch(ctx, node, types.MergePatchType, patch, metav1.PatchOptions{}); err != nil && !apierrors.IsNotFound(err) {
+		return fmt.Errorf("annotate TunnelEndpoint %s: %w", node, kubewatch.Advised(err, "the verb patch on "+endpointsResource))
 	}
 	return nil
 }

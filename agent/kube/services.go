@@ -6,8 +6,10 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"net/netip"
 	"net/url"
+	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -35,18 +37,39 @@ func NewServices(cfg *rest.Config) (*Services, error) {
 // contains it. Kubernetes lists the ranges since version 1.33. If the ranges cannot be read,
 // Occupied returns the API server's address alone, and the error.
 func (s *Services) Occupied(ctx context.Context) ([]pool.Occupied, error) {
-	ranges, err := s.ranges(ctx)
-	var out []pool.Occupied
-	known := false
+	out, err := s.ranges(ctx)
 	api := s.address()
-	for _, r := range ranges {
-		out = append(out, pool.Occupied{CIDR: r, By: "the Services"})
-		known = known || r.Contains(api)
-	}
-	if !known && api.IsValid() {
+	if api.IsValid() && !slices.ContainsFunc(out, func(o pool.Occupied) bool { return o.CIDR.Contains(api) }) {
 		out = append(out, pool.Occupied{CIDR: netip.PrefixFrom(api, api.BitLen()), By: "the API server"})
 	}
 	return out, err
+}
+
+// Watch calls changed for each ServiceCIDR, and then after each change. It needs the verb watch, and returns
+// why the watch has ended.
+func (s *Services) Watch(ctx context.Context, changed func()) (err error) {
+	var events io.ReadCloser
+	for _, version := range serviceCIDRVersions {
+		if events, err = s.request(version).Param("watch", "true").Stream(ctx); !apierrors.IsNotFound(err) {
+			break
+		}
+	}
+	if err != nil {
+		return err
+	}
+	defer events.Close()
+	for decoder := json.NewDecoder(events); ; changed() {
+		if err := decoder.Decode(new(struct{})); err != nil {
+			return err
+		}
+	}
+}
+
+// Kubernetes 1.31 and 1.32 serve v1beta1, if it was enabled.
+var serviceCIDRVersions = []string{"v1", "v1beta1"}
+
+func (s *Services) request(version string) *rest.Request {
+	return s.client.Get().AbsPath("/apis", ServicesAccess.Group, version, ServicesAccess.Resource)
 }
 
 // address returns the API server's address. It is invalid if the URL has a host name.
@@ -59,15 +82,16 @@ func (s *Services) address() netip.Addr {
 	return a.Unmap()
 }
 
-func (s *Services) ranges(ctx context.Context) ([]netip.Prefix, error) {
-	for _, version := range []string{"v1", "v1beta1"} { // Kubernetes 1.31 and 1.32 serve v1beta1, if it was enabled
-		raw, err := s.client.Get().AbsPath("/apis", ServicesAccess.Group, version, ServicesAccess.Resource).Do(ctx).Raw()
+func (s *Services) ranges(ctx context.Context) ([]pool.Occupied, error) {
+	for _, version := range serviceCIDRVersions {
+		raw, err := s.request(version).Do(ctx).Raw()
 		if apierrors.IsNotFound(err) {
 			continue
 		}
 		var list struct {
 			Items []struct {
-				Spec struct{ CIDRs []netip.Prefix }
+				Metadata struct{ Name, UID string }
+				Spec     struct{ CIDRs []netip.Prefix }
 			}
 		}
 		if err == nil {
@@ -76,9 +100,11 @@ func (s *Services) ranges(ctx context.Context) ([]netip.Prefix, error) {
 		if err != nil {
 			return nil, fmt.Errorf("read the ranges of the Services: %w", err)
 		}
-		var out []netip.Prefix
+		var out []pool.Occupied
 		for _, i := range list.Items {
-			out = append(out, i.Spec.CIDRs...)
+			for _, cidr := range i.Spec.CIDRs {
+				out = append(out, pool.Occupied{CIDR: cidr, By: "ServiceCIDR " + i.Metadata.Name, Kind: "ServiceCIDR", Name: i.Metadata.Name, UID: i.Metadata.UID})
+			}
 		}
 		return out, nil
 	}

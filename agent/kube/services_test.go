@@ -21,9 +21,9 @@ func TestServices(t *testing.T) {
 		want    string
 		err     string
 	}{
-		"1.33":                     {map[string]string{"v1": fmt.Sprintf(one, "10.96.0.0/16")}, 404, "[10.96.0.0/16 of the Services fd00:96::/112 of the Services 127.0.0.1 of the API server]", ""},
-		"the API server is one":    {map[string]string{"v1": fmt.Sprintf(one, "127.0.0.0/16")}, 404, "[127.0.0.0/16 of the Services fd00:96::/112 of the Services]", ""},
-		"1.32, where it is on":     {map[string]string{"v1beta1": fmt.Sprintf(one, "10.96.0.0/16")}, 404, "[10.96.0.0/16 of the Services fd00:96::/112 of the Services 127.0.0.1 of the API server]", ""},
+		"1.33":                     {map[string]string{"v1": fmt.Sprintf(one, "10.96.0.0/16")}, 404, "[10.96.0.0/16 of ServiceCIDR kubernetes fd00:96::/112 of ServiceCIDR kubernetes 127.0.0.1 of the API server]", ""},
+		"the API server is one":    {map[string]string{"v1": fmt.Sprintf(one, "127.0.0.0/16")}, 404, "[127.0.0.0/16 of ServiceCIDR kubernetes fd00:96::/112 of ServiceCIDR kubernetes]", ""},
+		"1.32, where it is on":     {map[string]string{"v1beta1": fmt.Sprintf(one, "10.96.0.0/16")}, 404, "[10.96.0.0/16 of ServiceCIDR kubernetes fd00:96::/112 of ServiceCIDR kubernetes 127.0.0.1 of the API server]", ""},
 		"1.31":                     {nil, 404, "[127.0.0.1 of the API server]", ""},
 		"the account may not look": {nil, 403, "[127.0.0.1 of the API server]", "read the ranges of the Services: "},
 		"no list":                  {map[string]string{"v1": "[]"}, 404, "[127.0.0.1 of the API server]", "read the ranges of the Services: "},

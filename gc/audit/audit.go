@@ -26,6 +26,7 @@ func Objects(s snapshot.Snapshot, occupied []pool.Occupied) []Finding {
 		a.block(b)
 	}
 	a.overlappingBlocks()
+	a.occupiedAddresses(occupied)
 	for _, f := range s.Affinities {
 		a.affinity(f)
 	}

@@ -42,6 +42,7 @@ const (
 	AffinityStale          Code = "AffinityStale"
 	GatewayInUse           Code = "GatewayInUse"
 	HostAddressInPool      Code = "HostAddressInPool"
+	OccupiedAddress        Code = "OccupiedAddress"
 	PoolInvalid            Code = "PoolInvalid"
 	PoolNotAllocatable     Code = "PoolNotAllocatable"
 	PoolRefused            Code = "PoolRefused"
@@ -208,7 +209,14 @@ var kinds = map[Code]advice{
 	HostAddressInPool: {
 		severity: SeverityProblem,
 		why:      "a container can get the address of another machine or of a Service, and then neither is reached reliably",
-		action:   "reserve these addresses: \"allod-agent apply -f\" with an IPReservation that lists them",
+		action:   "the collector reserves the addresses of Nodes and ServiceCIDRs: check that it runs, and read its log. Reserve others with an IPReservation",
+		embedded: "reserve these addresses: \"allod-agent apply -f\" with an IPReservation that lists them",
+	},
+	OccupiedAddress: {
+		severity: SeverityProblem,
+		why:      "two holders have one address, so neither is reached reliably; a Service with a node's address takes that node's ports away",
+		action:   "give one of the two another address: delete the pod, or re-create the Service. If it asks for this address, change the request first",
+		restarts: true,
 	},
 	PoolInvalid: {
 		severity: SeverityProblem,
@@ -223,8 +231,8 @@ var kinds = map[Code]advice{
 	},
 	PoolRefused: {
 		severity: SeverityProblem,
-		why:      "routes to the pool's blocks would catch packets for a node or a Service, so its pods get no tunnel and no NAT",
-		action:   "delete that Node or ServiceCIDR, or move the pods to a pool with another range. A reservation keeps pods off these addresses, but does not bring the tunnel back. If your own network routes the pool, set its vxlanMode and ipipMode to Never, and natOutgoing to false",
+		why:      "the pool's pods cannot use the overlapping addresses, and routes to its blocks can hide other machines of that network",
+		action:   "give that Node or ServiceCIDR addresses outside the pool, or move the pods to a pool with another range. If your own network routes the pool, set its vxlanMode and ipipMode to Never",
 	},
 	PoolStatusOutdated: {
 		severity: SeverityProblem,

@@ -133,9 +133,19 @@ var objectCases = []struct {
 		name:  "the reserved address of a node in a pool with VXLAN (case T53)",
 		plant: func(_ *testing.T, s *stage) { s.tunnelAroundNode(datastore.NetworkEnabled) },
 		want: []finding{{
-			PoolRefused, "pool default-v4",
-			"pool default-v4 (10.64.0.0/16) contains 10.64.2.9 of node node-a, so it gets no tunnel and no NAT; if that Node or ServiceCIDR is new, delete it, and otherwise use a pool with another range",
+			PoolRefused, "node node-a",
+			"10.64.2.9 of node node-a overlaps pool default-v4 (10.64.0.0/16), so pods cannot use these addresses, and the rest of the pool works; move node node-a out of the pool, or use a pool with another range",
 		}},
+	},
+	{
+		name:  "a pod has the reserved address of a node",
+		plant: func(_ *testing.T, s *stage) { s.occupy("10.64.0.65/32", "node node-c") },
+		want:  []finding{{OccupiedAddress, "address 10.64.0.65", "it belongs to node node-c, and is allocated to pod shop/web-0 on node node-a"}},
+	},
+	{
+		name:  "a pod has an address in a reserved range of Services",
+		plant: func(_ *testing.T, s *stage) { s.occupy("10.64.0.64/31", "ServiceCIDR more") },
+		want:  []finding{{OccupiedAddress, "address 10.64.0.65", "it belongs to ServiceCIDR more, and is allocated to pod shop/web-0 on node node-a"}},
 	},
 	{
 		name:  "a pool with VXLAN around a node, without nodeNetwork",
@@ -397,4 +407,10 @@ func (s *stage) tunnelAroundNode(network datastore.NodeNetwork) {
 	s.Config.NodeNetwork, s.Pools[0].Spec.VXLANMode = network, pool.Always
 	s.Reservations = []pool.Reservation{{Name: "r", CIDRs: []netip.Prefix{addr}}}
 	s.Occupied = []pool.Occupied{{CIDR: addr, By: "node node-a"}}
+}
+
+// occupy gives a machine or the Services a reserved range of the pool.
+func (s *stage) occupy(cidr, by string) {
+	s.Occupied = []pool.Occupied{{CIDR: netip.MustParsePrefix(cidr), By: by}}
+	s.Reservations = []pool.Reservation{{Name: "r", CIDRs: []netip.Prefix{s.Occupied[0].CIDR}}}
 }

@@ -3,17 +3,24 @@
 package audit
 
 import (
+	"slices"
+
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
 )
 
-// poolRefused reports a pool for which the node agents build neither tunnel nor NAT (INV-13).
+// poolRefused reports each node and each range of Services that takes addresses from a pool with a tunnel
+// (INV-13). The finding is about the node or the range, because the pool works.
 func (a *audit) poolRefused(p pool.Pool, occupied []pool.Occupied) {
 	if a.Embedded || a.Settings().NodeNetwork != datastore.NetworkEnabled {
 		return
 	}
-	if why := tunnel.Refusal(p, occupied); why != "" {
-		a.add(PoolRefused, "pool "+p.Name, "%s", why)
+	inside := slices.DeleteFunc(slices.Clone(occupied), func(o pool.Occupied) bool { return !o.CIDR.Overlaps(p.Spec.CIDR) })
+	slices.SortFunc(inside, compareOccupied)
+	for _, o := range inside {
+		if why := tunnel.Refusal(p, []pool.Occupied{o}); why != "" {
+			a.add(PoolRefused, o.By, "%s", why)
+		}
 	}
 }

@@ -34,6 +34,9 @@ type Facts struct {
 	// Kinds answer for owners other than pods and VMs, such as services. Set them before the first
 	// question. An owner of any other kind is Unknown.
 	Kinds map[ipam.OwnerKind]Kind
+	// NodesChanged, unless nil, is called after each change of the result of Nodes. Set it before Run. It
+	// must not block.
+	NodesChanged func()
 
 	server  *server
 	pods    *kubewatch.Objects[key, *namedPod]
@@ -65,13 +68,21 @@ func New(cfg *rest.Config, log *slog.Logger) (*Facts, error) {
 const otherwise = "until they are, none counts as gone"
 
 func newFacts(s *server, which *cache.ListWatch, log *slog.Logger) *Facts {
-	return &Facts{
+	f := &Facts{
 		server:  s,
 		keepers: newKeepers(s, log),
 		virt:    newKubeVirt(s.vms(), s.instances(), log),
 		pods:    kubewatch.New(kubewatch.Source[key, *namedPod]{Resource: pods, Server: which, Trim: trimPod, Latest: true, Otherwise: otherwise, Log: log}),
-		nodes:   kubewatch.New(kubewatch.Source[string, Node]{Resource: nodes, Server: s.nodes(), Trim: trimNode, Latest: true, Otherwise: otherwise, Log: log}),
 	}
+	f.nodes = kubewatch.New(kubewatch.Source[string, Node]{
+		Resource: nodes, Server: s.nodes(), Trim: trimNode, Latest: true, Otherwise: otherwise, Log: log, Same: Node.equal,
+		Changed: func() {
+			if f.NodesChanged != nil {
+				f.NodesChanged()
+			}
+		},
+	})
+	return f
 }
 
 // List returns Facts that do not change, with the present pods and nodes. Run must not be called on

@@ -6,6 +6,7 @@ import (
 	"context"
 	"log/slog"
 	"net/netip"
+	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -30,9 +31,16 @@ func (n Node) Occupied() []pool.Occupied {
 	underlay := tunnel.PairOf(n.Internal...)
 	out := make([]pool.Occupied, len(n.Addrs))
 	for i, a := range n.Addrs {
-		out[i] = pool.Occupied{CIDR: netip.PrefixFrom(a, a.BitLen()), By: "node " + n.Name, Secondary: a != underlay.Of(pool.FamilyOf(a))}
+		out[i] = pool.Occupied{
+			CIDR: netip.PrefixFrom(a, a.BitLen()), By: "node " + n.Name, Secondary: a != underlay.Of(pool.FamilyOf(a)),
+			Kind: "Node", Name: n.Name, UID: n.UID,
+		}
 	}
 	return out
+}
+
+func (n Node) equal(o Node) bool {
+	return n.UID == o.UID && n.Is == o.Is && slices.Equal(n.Addrs, o.Addrs) && slices.Equal(n.Internal, o.Internal)
 }
 
 // ListNodes reads the present nodes, in no order. After each page progress gets the number of nodes
@@ -50,6 +58,10 @@ func ListNodes(ctx context.Context, cfg *rest.Config, progress func(n int)) ([]N
 
 // Nodes returns the nodes as they were seen last, in no order.
 func (f *Facts) Nodes() []Node { return f.nodes.All() }
+
+// WaitNodes returns when the nodes of the cluster are known. If ctx ends before, the error says why they
+// are not.
+func (f *Facts) WaitNodes(ctx context.Context) error { return f.nodes.Wait(ctx) }
 
 // trimNode copies the fields of Node, so that the whole object can be freed. The list of images
 // alone takes kilobytes.

@@ -16,6 +16,8 @@ type Occupied struct {
 	// Secondary marks a further address of a node, beside its first InternalIP of each family. No
 	// tunnel ends there, and the agents of other nodes do not know the address.
 	Secondary bool
+	// Kind, Name and UID identify the Node or ServiceCIDR with the address. They are empty for other sources.
+	Kind, Name, UID string
 }
 
 // String returns a text such as "10.0.0.5 of node node-a".

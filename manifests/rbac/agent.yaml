@@ -44,7 +44,7 @@ rules:
   verbs: [get, list, watch, create, update, delete]
 - apiGroups: [networking.k8s.io]
   resources: [servicecidrs]
-  verbs: [list]                                       # a pool with addresses of Services gets no tunnel
+  verbs: [list]                                       # blackhole routes leave out the addresses of Services
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

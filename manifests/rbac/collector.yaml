@@ -18,8 +18,14 @@ rules:
   resources: [ippools/status]
   verbs: [patch]
 - apiGroups: [ipam.allod.io]
-  resources: [ipreservations, ipamconfigurations]
+  resources: [ipamconfigurations]
   verbs: [list, watch]
+- apiGroups: [ipam.allod.io]
+  resources: [ipreservations]
+  verbs: [list, watch, create, update, delete]        # it reserves the addresses of nodes and Services
+- apiGroups: [ipam.allod.io]
+  resources: [tunnelendpoints]
+  verbs: [get, list, watch, patch, delete]            # patch, delete: the endpoints of dead and deleted nodes
 - apiGroups: [ipam.allod.io]
   resources: [ipamblocks]
   verbs: [get, list, watch, create, update, delete]   # create: for Services
@@ -52,7 +58,7 @@ rules:
   verbs: [patch]
 - apiGroups: [networking.k8s.io]
   resources: [servicecidrs]
-  verbs: [list]                                       # to find a pool with addresses of Services
+  verbs: [list, watch]                                # to find a pool with addresses of Services
 # Events about pools are in the namespace "default", because pools have no namespace. Events about a
 # Service are in its namespace.
 - apiGroups: [""]

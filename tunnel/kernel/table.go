@@ -52,8 +52,18 @@ func masqueradeRules(t tunnel.Table) (rules []rule) {
 			masquerade,
 		})
 	}
+	accept := &expr.Verdict{Kind: expr.VerdictAccept}
+	for _, machine := range t.Machines {
+		rules = append(rules, append(source.in(machine), accept))
+		for _, p := range t.Masquerade {
+			rules = append(rules, slices.Concat(source.in(p), destination.in(machine), rule{masquerade}))
+		}
+	}
+	for _, p := range t.ExemptWithin {
+		rules = append(rules, slices.Concat(source.in(p), destination.in(p), rule{accept}))
+	}
 	for _, p := range t.Exempt {
-		rules = append(rules, append(destination.in(p), &expr.Verdict{Kind: expr.VerdictAccept}))
+		rules = append(rules, append(destination.in(p), accept))
 	}
 	for _, p := range t.Masquerade {
 		rules = append(rules, append(source.in(p), masquerade))

@@ -133,7 +133,7 @@ func (p *planner) refuseOverlaps(want pool.Pool) {
 	}
 	for _, n := range p.nodes {
 		if i := slices.IndexFunc(n.InternalIPs, want.Spec.CIDR.Contains); i >= 0 && p.flannel != nil {
-			p.Refuse("node "+n.name, fmt.Sprintf("its own address %s lies in the pods' range %s, so Allod could not route that range", n.InternalIPs[i], want.Spec.CIDR),
+			p.Refuse("node "+n.name, fmt.Sprintf("its own address %s lies in the pods' range %s, so a pod may have the same address", n.InternalIPs[i], want.Spec.CIDR),
 				"give the node an address outside Flannel's network")
 		}
 	}

@@ -59,7 +59,7 @@ func (a *addresses) take(ctx context.Context, needs tunnel.Needs, node tunnel.No
 			continue
 		}
 		if !reflect.DeepEqual(choice, last.choice) || time.Since(last.at) >= last.pause {
-			last = attempt{choice, a.assign(ctx, node, t, choice), time.Now(), min(2*last.pause+gather, longestPause)}
+			last = attempt{choice, a.assign(ctx, tunnelRequest(needs, node, t, choice)), time.Now(), min(2*last.pause+gather, longestPause)}
 			took = took || last.err == nil
 		}
 		if a.attempts[t] = last; last.err != nil {
@@ -69,12 +69,14 @@ func (a *addresses) take(ctx context.Context, needs tunnel.Needs, node tunnel.No
 	return took, err
 }
 
-func (a *addresses) assign(ctx context.Context, node tunnel.Node, t tunnel.Type, choice tunnel.AddressChoice) error {
+// tunnelRequest returns the request that carries out a choice.
+func tunnelRequest(needs tunnel.Needs, node tunnel.Node, t tunnel.Type, choice tunnel.AddressChoice) ipam.AssignRequest {
 	kind := t.AddressType()
 	r := ipam.AssignRequest{AutoAssignRequest: ipam.AutoAssignRequest{
 		Handle: ipam.TunnelHandle(kind, node.Name), Type: kind, Owner: node.AddressOwner(t),
 		Host: pool.Node{Name: node.Name, Labels: node.Labels}, Use: pool.UseTunnel,
-		Segment: true, // pods have the pool's mask, so they cannot answer its first and last address
+		Segment:   true,           // pods have the pool's mask, so they cannot answer its first and last address
+		HostAddrs: needs.Machines, // the collector may not have reserved them yet
 	}}
 	switch {
 	case choice.Confirm.IsValid():
@@ -84,6 +86,10 @@ func (a *addresses) assign(ctx context.Context, node tunnel.Node, t tunnel.Type,
 	default:
 		r.Num6, r.Pools6 = 1, choice.TakeFrom
 	}
+	return r
+}
+
+func (a *addresses) assign(ctx context.Context, r ipam.AssignRequest) error {
 	return a.locked(ctx, func(ctx context.Context) error {
 		got, err := a.agent.IPAM.Assign(ctx, r)
 		for _, assigned := range got.All() {

@@ -12,6 +12,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"github.com/allod/allod/agent/internal/reserve"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc/kubewatch"
 	"github.com/allod/allod/ipam/datastore"
@@ -19,7 +20,8 @@ import (
 	"github.com/allod/allod/tunnel"
 )
 
-// servicesEvery is the time between two reads of the Services' ranges.
+// servicesEvery is the time between two reads of the Services' ranges. The collector's reservation tells of a
+// new range at once.
 const servicesEvery = 10 * time.Minute
 
 // sources are the objects of the API server from which a plan is made. After the first complete
@@ -34,11 +36,10 @@ type sources struct {
 	services    *kube.Services
 	ranges      []pool.Occupied
 	rangesAsked time.Time // zero until the first answer
-	rangesEvery time.Duration
 }
 
 func newSources(a Agent, changed func()) (*sources, error) {
-	s := &sources{agent: a, needed: make(chan struct{}), rangesEvery: servicesEvery}
+	s := &sources{agent: a, needed: make(chan struct{})}
 	var errs [3]error
 	s.endpoints, errs[0] = kube.NewEndpoints(a.API, changed, a.Log)
 	s.self, errs[1] = kube.WatchOwnNode(a.API, a.Node, changed, a.Log)
@@ -65,7 +66,7 @@ func (s *sources) complete(ctx context.Context, resync bool) error {
 }
 
 func (s *sources) readServices(ctx context.Context) error {
-	if time.Since(s.rangesAsked) < s.rangesEvery {
+	if time.Since(s.rangesAsked) < servicesEvery {
 		return nil
 	}
 	switch ranges, err := s.services.Occupied(ctx); {
@@ -93,7 +94,7 @@ func (s *sources) config(ctx context.Context) (datastore.Config, error) {
 }
 
 func (s *sources) cluster(ctx context.Context, config datastore.Config) (tunnel.Cluster, error) {
-	c := tunnel.Cluster{Config: config, Endpoints: s.endpoints.All(), Services: s.ranges}
+	c := tunnel.Cluster{Config: config, Endpoints: s.endpoints.All()}
 	if f := config.Faults; cmp.Or(f.VXLANVNI, f.VXLANPort, f.WireGuard, f.WireGuardPort) != "" {
 		return c, fmt.Errorf("correct the IPAMConfiguration: %w", config.Validate())
 	}
@@ -102,13 +103,18 @@ func (s *sources) cluster(ctx context.Context, config datastore.Config) (tunnel.
 	if err != nil {
 		return c, err
 	}
-	s.rangesEvery = servicesEvery
 	for _, e := range pools {
 		c.Pools = append(c.Pools, e.Value)
-		if tunnel.Refusal(e.Value, s.ranges) != "" { // pods wait for the removal of the range
-			s.rangesEvery = min(3*s.agent.Settings.Resync, servicesEvery)
-		}
 	}
+	entries, err := store.Reservations.List(ctx, cached)
+	if err != nil {
+		return c, err
+	}
+	var reservations []pool.Reservation
+	for _, e := range entries {
+		reservations = append(reservations, e.Value)
+	}
+	c.Underlays, c.Services = reserve.Underlays(reservations), append(reserve.ServiceRanges(reservations), s.ranges...)
 	c.Affinities, err = store.Affinities.List(ctx, cached)
 	return c, err
 }

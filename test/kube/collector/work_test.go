@@ -83,6 +83,7 @@ func TestPoolsAndLeaks(t *testing.T) {
 	c.node(t, "node-a")
 	c.node(t, "node-b")
 	c.grace(t, "1h")
+	c.publishRivals(t)
 	c.env = []string{"KUBE_FEATURE_WatchListClient=false"} // as with an API server without streamed lists
 	r := c.start(t, "only")
 	c.only = r
@@ -141,6 +142,7 @@ func TestPoolsAndLeaks(t *testing.T) {
 
 	c.lan(t)
 	c.loadBalancer(t)
+	c.awaitOneEndpoint(t)
 	used := rightsOf(t, r)
 	maps.Copy(used, c.repair(t))
 	if d := cmp.Diff(slices.DeleteFunc(slices.DeleteFunc(granted(t), onlyForVMs), onlyForKeepers), slices.Sorted(maps.Keys(used))); d != "" {
@@ -153,33 +155,77 @@ func onlyForKeepers(right string) bool {
 	return strings.Contains(right, " statefulsets") || strings.Contains(right, " ipamclaims")
 }
 
-// lan has a pool in the network of the nodes, which is wrong until their addresses are
-// reserved, and a pool in the network of Services.
+// lan has a pool in the network of the nodes and a pool in a range of Services. The reservation follows
+// pools, nodes and ServiceCIDRs.
 func (c *cluster) lan(t *testing.T) {
+	t.Helper()
+	c.setInternalIP(t, "node-a", "10.5.0.7")
+	c.apply(t, v1alpha1.KindPool, "lan", "cidr: 10.5.0.0/24, assignmentMode: Manual")
+	c.awaitConditions(t, "lan", "Allocatable=True OK", "Exhausted=False AddressesLeft", "Overlapping=False NoOverlap", "OverlapsCluster=False NoOverlap")
+	c.awaitReserved(t, "10.5.0.7/32")
+	c.remove(t, v1alpha1.KindReservation, "allod-cluster-addresses")
+	c.awaitReserved(t, "10.5.0.7/32")
+	c.setInternalIP(t, "node-a", "10.5.0.8")
+	must(t, c.server.Apply(t.Context(), []byte("apiVersion: networking.k8s.io/v1\nkind: ServiceCIDR\nmetadata: {name: more}\nspec: {cidrs: [10.5.0.128/28]}")))
+	c.awaitReserved(t, "10.5.0.8/32", "10.5.0.128/28")
+
+	// In a pool with a tunnel the node and the ServiceCIDR get an Event (case T53).
+	_, err := c.raw.Resource(v1alpha1.Resource(v1alpha1.KindConfiguration)).Patch(t.Context(), "default", types.MergePatchType,
+		[]byte(`{"spec":{"nodeNetwork":"Enabled"}}`), metav1.PatchOptions{})
+	must(t, err)
+	c.apply(t, v1alpha1.KindPool, "lan", "cidr: 10.5.0.0/24, assignmentMode: Manual, vxlanMode: Always")
+	c.awaitEvent(t, "node-a", "OverlapsPool", 1)
+	c.awaitEvent(t, "more", "OverlapsPool", 1)
+	c.awaitConditions(t, "lan", "Allocatable=True OK", "Exhausted=False AddressesLeft", "Overlapping=False NoOverlap", "OverlapsCluster=True ClusterAddresses")
+	c.remove(t, v1alpha1.KindPool, "lan")
+	c.awaitReserved(t)
+}
+
+func (c *cluster) setInternalIP(t *testing.T, node, addr string) {
+	t.Helper()
+	n, err := c.core.CoreV1().Nodes().Get(t.Context(), node, metav1.GetOptions{})
+	must(t, err)
+	n.Status.Addresses = []corev1.NodeAddress{{Type: corev1.NodeInternalIP, Address: addr}}
+	_, err = c.core.CoreV1().Nodes().UpdateStatus(t.Context(), n, metav1.UpdateOptions{})
+	must(t, err)
+}
+
+// awaitReserved waits until the collector's reservations list these CIDRs.
+func (c *cluster) awaitReserved(t *testing.T, want ...string) {
+	t.Helper()
+	var got []string
+	c.await(t, fmt.Sprint("the collector reserves ", want), func() bool {
+		all, err := c.store.Store().Reservations.List(t.Context(), datastore.Query{})
+		must(t, err)
+		got = nil
+		for _, r := range all {
+			for _, cidr := range r.Value.CIDRs {
+				if strings.HasPrefix(r.Key, "allod-") {
+					got = append(got, cidr.String())
+				}
+			}
+		}
+		return slices.Equal(got, want)
+	}, func() string { return fmt.Sprint(got) })
+}
+
+// publishRivals gives a Ready node and a node that does not exist endpoints with one address.
+func (c *cluster) publishRivals(t *testing.T) {
 	t.Helper()
 	n, err := c.core.CoreV1().Nodes().Get(t.Context(), "node-a", metav1.GetOptions{})
 	must(t, err)
-	n.Status.Addresses = []corev1.NodeAddress{{Type: corev1.NodeInternalIP, Address: "10.5.0.7"}}
-	_, err = c.core.CoreV1().Nodes().UpdateStatus(t.Context(), n, metav1.UpdateOptions{})
-	must(t, err)
-	c.apply(t, v1alpha1.KindPool, "lan", "cidr: 10.5.0.0/24, assignmentMode: Manual")
-	c.apply(t, v1alpha1.KindPool, "services", "cidr: 10.96.4.0/24")
-	for pool, want := range map[string]string{"lan": "it can hand out 10.5.0.7 of node node-a;", "services": "it can hand out 10.96.0.0/16 of the Services;"} {
-		if text := c.awaitEvent(t, pool, v1alpha1.ConditionOverlapsCluster, 1); !strings.HasPrefix(text, want) {
-			t.Errorf("the Event about %s says %q", pool, text)
-		}
-		c.awaitConditions(t, pool, "Allocatable=True OK", "Exhausted=False AddressesLeft", "Overlapping=False NoOverlap", "OverlapsCluster=True ClusterAddresses")
-	}
-	c.apply(t, v1alpha1.KindReservation, "machines", "reservedCIDRs: [10.5.0.7/32]")
-	c.apply(t, v1alpha1.KindPool, "lan", "cidr: 10.5.0.0/24, assignmentMode: Manual, natOutgoing: true") // the collector handles it at once
-	c.awaitConditions(t, "lan", "Allocatable=True OK", "Exhausted=False AddressesLeft", "Overlapping=False NoOverlap", "OverlapsCluster=False NoOverlap")
-	// With the nodes' network the reservation is not enough (case T53).
-	_, err = c.raw.Resource(v1alpha1.Resource(v1alpha1.KindConfiguration)).Patch(t.Context(), "default", types.MergePatchType,
-		[]byte(`{"spec":{"nodeNetwork":"Enabled"}}`), metav1.PatchOptions{})
-	must(t, err)
-	c.awaitConditions(t, "lan", "Allocatable=True OK", "Exhausted=False AddressesLeft", "Overlapping=False NoOverlap", "OverlapsCluster=True PoolRefused")
-	c.remove(t, v1alpha1.KindPool, "lan")
-	c.remove(t, v1alpha1.KindPool, "services")
+	c.apply(t, v1alpha1.KindTunnelEndpoint, "node-a", "underlayAddress: 192.0.2.1, nodeUID: '"+string(n.UID)+"'")
+	c.apply(t, v1alpha1.KindTunnelEndpoint, "orphan", "underlayAddress: 192.0.2.1, nodeUID: deleted")
+}
+
+// awaitOneEndpoint waits until the collector has deleted the orphan of publishRivals.
+func (c *cluster) awaitOneEndpoint(t *testing.T) {
+	t.Helper()
+	c.await(t, "only the endpoint of node-a is left", func() bool {
+		all, err := c.raw.Resource(v1alpha1.Resource(v1alpha1.KindTunnelEndpoint)).List(t.Context(), metav1.ListOptions{})
+		must(t, err)
+		return len(all.Items) == 1 && all.Items[0].GetName() == "node-a"
+	}, func() string { return "" })
 }
 
 // loadBalancer makes the collector assign and release the address of a Service. Package

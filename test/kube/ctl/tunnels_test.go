@@ -145,9 +145,9 @@ problem KernelRefused: node node-b
 		o.run("", "configure", "--wireguard", "Preferred", "--node-network", "Disabled").ends(0, "nothing is encrypted")
 	})
 
-	It("check reports a pool around the reserved address of a node (case T53)", func() {
-		o.apply(poolManifest("lan", "cidr: 192.0.2.0/24, natOutgoing: true") + manifest(v1alpha1.KindReservation, "nodes", "reservedCIDRs: [192.0.2.0/28]")).ends(0)
-		o.run("", "check").ends(3, "PoolRefused", "contains 192.0.2.1 of node node-a, so it gets no tunnel and no NAT")
+	It("apply reserves the address of a node in a new pool, and check names the node (case T53)", func() {
+		o.apply(poolManifest("lan", "cidr: 192.0.2.0/24, vxlanMode: Always")).ends(0)
+		o.run("", "check").ends(3, "PoolRefused: node node-a", "192.0.2.1 of node node-a overlaps pool lan").lacks("HostAddressInPool")
 		o.run("", "configure", "--node-network", "Disabled").ends(0)
 		o.run("", "check").ends(0)
 	})

@@ -98,7 +98,7 @@ var _ = Describe("after a mishap", Ordered, func() {
 		p.a.Agent.Kill()
 		third.Agent.Kill()
 		Expect(third.Unregister(ctx)).To(Succeed())
-		p.kubectl(ctx, "delete", "tunnelendpoint", "node-c")
+		p.kubectl(ctx, "delete", "tunnelendpoint", "node-c", "--ignore-not-found")
 		Expect(p.a.StartAgent(ctx, eager)).To(Succeed())
 		Expect(entries(ctx)).NotTo(ContainSubstring(third.IPs[0].String()))
 		Eventually(ctx, p.recordedTunnelIPs(third)).Should(BeEmpty(), "breaks INV-3")
@@ -155,6 +155,19 @@ var _ = Describe("after a mishap", Ordered, func() {
 		p.setInternalIPs(ctx, p.b, netip.MustParseAddr("192.0.2.77"))
 		p.across().Works(ctx)
 		awaitCondition(ctx, p.b, "Ready")
+	})
+
+	It("a dead node's later claim of an address does not cut off the Ready node that has it (case T68)", func(ctx SpecContext) {
+		dead := must(p.AddNode(ctx, "dead"))
+		p.kubectl(ctx, "patch", "node", dead.Name, "--subresource=status", "--type=merge", "-p", `{"status":{"conditions":[{"type":"Ready","status":"Unknown"}]}}`)
+		uid := p.kubectl(ctx, "get", "node", dead.Name, "-o", "jsonpath={.metadata.uid}")
+		Expect(p.Server.Apply(ctx, fmt.Appendf(nil, `{apiVersion: ipam.allod.io/v1alpha1, kind: TunnelEndpoint,
+  metadata: {name: dead, annotations: {ipam.allod.io/underlay-claim: "9"}}, spec: {nodeUID: %q, underlayAddress: %s, vtepMAC: "02:00:00:00:00:09"}}`, uid, p.b.IPs[0]))).To(Succeed())
+		Eventually(ctx, dead.Endpoint).Should(HaveField("Annotations", HaveKey("ipam.allod.io/node-not-ready")))
+		awaitPasses(ctx, p.a)
+		p.across().Works(ctx)
+		awaitCondition(ctx, p.b, "Ready")
+		p.kubectl(ctx, "delete", "tunnelendpoint", dead.Name)
 	})
 
 	It("an agent that cannot read the endpoints removes nothing (INV-14, case T18)", func(ctx SpecContext) {

@@ -78,24 +78,35 @@ var _ = Describe("the life of pools", Ordered, func() {
 		}
 	})
 
-	It("a pool gets its tunnel back when a range of Services is deleted", func(ctx SpecContext) {
-		Expect(p.Server.Apply(ctx, []byte("apiVersion: networking.k8s.io/v1\nkind: ServiceCIDR\nmetadata: {name: more}\nspec: {cidrs: [10.66.0.0/28]}"))).To(Succeed())
-		Expect(p.a.StartAgent(ctx, eager)).To(Succeed())
-		awaitCondition(ctx, p.a, "PoolRefused")
+	It("a ServiceCIDR around running pods costs them no packet", func(ctx SpecContext) {
+		t := traffic.Start(ctx, p.across(), traffic.Between(p.podA.Netns, guest.IPs))
+		Expect(p.Server.Apply(ctx, []byte("apiVersion: networking.k8s.io/v1\nkind: ServiceCIDR\nmetadata: {name: more}\nspec: {cidrs: [10.66.0.0/24]}"))).To(Succeed())
+		Eventually(ctx, output(late, "ip route show type blackhole")).ShouldNot(ContainSubstring("10.66.0."))
+		awaitPasses(ctx, p.a)
+		t.LostNothing(ctx)
 		p.kubectl(ctx, "delete", "servicecidr", "more")
-		traffic.Between(p.podA.Netns, guest.IPs).Works(ctx)
 	})
 
-	DescribeTable("a pool gets a condition, no tunnel and no NAT if it contains", func(ctx SpecContext, name, cidr, who string) {
-		t := traffic.Start(ctx, p.across())
-		Expect(p.Server.Apply(ctx, []byte(lab.Pool(name, cidr, "assignmentMode: Manual, "+tunnelled)))).To(Succeed())
-		Eventually(ctx, page(p.a, "/readyz?verbose")).Should(MatchRegexp("pool %s .* of %s, so it gets no tunnel", name, who))
-		awaitCondition(ctx, p.a, "PoolRefused")
-		p.kubectl(ctx, "wait", "--for=condition=OverlapsCluster", "--timeout=2m", "ippool", name)
-		Expect(p.a.Run(ctx, "nft list table ip allod")).NotTo(ContainSubstring(cidr))
+	It("a node with another node's tunnel address costs only that address (case T53)", func(ctx SpecContext) {
+		// Only node-b may lose a packet: its kernel drops the tunnel's routes together with the address.
+		t := traffic.Start(ctx, traffic.Between(p.podA.Netns, guest.IPs), traffic.Between(p.podA.Netns, fixture.IPs{p.Outside.IP(fixture.IPv4)}))
+		taken := must(p.b.TunnelIPs())[0]
+		p.setInternalIPs(ctx, must(p.AddNode(ctx, "stray")), taken)
+		Eventually(ctx, output(p.a, "ip route get "+taken.String())).Should(ContainSubstring("dev eth0"))
+		Eventually(ctx, p.b.TunnelIPs).Should(ConsistOf(Not(Equal(taken))), "breaks INV-1")
+		traffic.Between(p.b.Netns, p.podA.IPs).Works(ctx)
+		p.across().Works(ctx)
+		awaitCondition(ctx, p.a, "Ready")
 		t.LostNothing(ctx)
-	},
-		Entry("the address of another node (case T53)", "nodes", "192.0.2.12/30", "node node-b"),
-		Entry("addresses of Services", "services", "10.96.128.0/24", "the Services"),
-	)
+	})
+
+	It("a pool around the addresses of nodes is reported only by these nodes (case T53)", func(ctx SpecContext) {
+		t := traffic.Start(ctx, p.across(), traffic.Between(p.podA.Netns, p.b.IPs))
+		Expect(p.Server.Apply(ctx, []byte(lab.Pool("nodes", "192.0.2.12/30", "assignmentMode: Manual, "+tunnelled)))).To(Succeed())
+		awaitCondition(ctx, p.b, "NodeInPool")
+		Eventually(ctx, output(p.a, "nft list table ip allod")).Should(MatchRegexp(`daddr 192.0.2.12/31 masquerade`))
+		awaitCondition(ctx, p.a, "Ready")
+		Expect(traffic.Between(p.podA.Netns, p.b.IPs).Works(ctx)).To(Equal(p.a.IPs))
+		t.LostNothing(ctx)
+	})
 })

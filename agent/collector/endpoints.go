@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package collector
+
+import (
+	"context"
+	"errors"
+	"net/netip"
+	"time"
+
+	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/tunnel"
+)
+
+// endpointTable has the TunnelEndpoints; kube.Endpoints implements it.
+type endpointTable interface {
+	All() []tunnel.Endpoint
+	SetNotReady(ctx context.Context, node string, notReady bool) error
+	DeleteOrphan(ctx context.Context, seen tunnel.Endpoint) error
+}
+
+// endpointJanitor keeps the endpoints of dead nodes from harming other nodes. It deletes the endpoints of
+// deleted Nodes, and tells the agents which of two endpoints with one address belongs to a Ready Node.
+type endpointJanitor struct {
+	task
+	endpoints endpointTable
+	nodes     func() []kubefacts.Node
+	liveNode  func(ctx context.Context, name string) (gc.Presence, error)
+	failed    func(ctx context.Context, op string, err error)
+
+	orphaned map[string]time.Time // when each endpoint was first seen without its Node
+}
+
+const (
+	janitorPause = time.Second
+	// orphanGrace lets a Node be registered again without an interruption for its pods.
+	orphanGrace = 10 * time.Second
+)
+
+// pass must not be called before nodes and endpoints are known.
+func (j *endpointJanitor) pass(ctx context.Context) (done bool) {
+	endpoints := j.endpoints.All()
+	nodes := map[string]kubefacts.Node{}
+	for _, n := range j.nodes() {
+		nodes[n.Name] = n
+	}
+	err := errors.Join(j.markNotReady(ctx, endpoints, nodes), j.deleteOrphans(ctx, endpoints, nodes))
+	if err != nil {
+		j.failed(ctx, opEndpoints, err)
+	}
+	return err == nil && len(j.orphaned) == 0
+}
+
+// markNotReady marks only endpoints that share their address, because every node receives each write.
+func (j *endpointJanitor) markNotReady(ctx context.Context, endpoints []tunnel.Endpoint, nodes map[string]kubefacts.Node) (err error) {
+	claims := map[netip.Addr]int{}
+	for _, e := range endpoints {
+		claims[e.Underlay.First()]++
+	}
+	for _, e := range endpoints {
+		underlay, n := e.Underlay.First(), nodes[e.Node]
+		isShared := underlay.IsValid() && claims[underlay] > 1
+		isReady := n.Is == gc.Present && n.UID == e.NodeUID
+		if notReady := isShared && !isReady; notReady != e.NotReady {
+			err = errors.Join(err, j.endpoints.SetNotReady(ctx, e.Node, notReady))
+		}
+	}
+	return err
+}
+
+// deleteOrphans does not rely on the owner reference, which a restored endpoint may lack.
+func (j *endpointJanitor) deleteOrphans(ctx context.Context, endpoints []tunnel.Endpoint, nodes map[string]kubefacts.Node) (err error) {
+	before := j.orphaned
+	j.orphaned = map[string]time.Time{}
+	for _, e := range endpoints {
+		if _, exists := nodes[e.Node]; exists {
+			continue
+		}
+		since, known := before[e.Node]
+		if !known {
+			since = time.Now()
+		}
+		j.orphaned[e.Node] = since
+		if time.Since(since) >= orphanGrace {
+			err = errors.Join(err, j.deleteOrphan(ctx, e))
+		}
+	}
+	return err
+}
+
+// deleteOrphan reads the Node first, because the watch of nodes may be broken.
+func (j *endpointJanitor) deleteOrphan(ctx context.Context, e tunnel.Endpoint) error {
+	node, err := j.liveNode(ctx, e.Node)
+	if err != nil || node != gc.Absent {
+		return err
+	}
+	return j.endpoints.DeleteOrphan(ctx, e)
+}

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package collector
+
+import (
+	"context"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/allod/allod/agent/internal/reserve"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/follow"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// reserver keeps the reservations of package reserve up to date. It makes no call while they are right.
+type reserver struct {
+	task
+	store     datastore.Store
+	occupants *occupants
+	// watchServices is kube.Services.Watch.
+	watchServices func(ctx context.Context, changed func()) error
+	wrote         func() // is called after the reservations have changed
+	failed        func(ctx context.Context, op string, err error)
+	log           *slog.Logger
+
+	pools        mirror[pool.Pool]
+	reservations mirror[pool.Reservation]
+}
+
+// reserverPause is short, because a pod can get the address of a new node until it is reserved.
+const reserverPause = 100 * time.Millisecond
+
+// run works until ctx ends.
+func (r *reserver) run(ctx context.Context) error {
+	var watches sync.WaitGroup
+	watches.Go(func() { r.pools.follow(ctx, r.store.Pools, "IP pools", r.log, r.wake) })
+	watches.Go(func() { r.reservations.follow(ctx, r.store.Reservations, "IP reservations", r.log, r.wake) })
+	watches.Go(func() { r.followServices(ctx) })
+	r.repeat(ctx, r.pass)
+	watches.Wait()
+	return nil
+}
+
+func (r *reserver) pass(ctx context.Context) (done bool) {
+	pools, poolsKnown := r.pools.all()
+	stored, storedKnown := r.reservations.all()
+	if !poolsKnown || !storedKnown {
+		return true // the watch wakes the task
+	}
+	occupied, err := r.occupants.all(ctx)
+	if err == nil && len(reserve.Changes(stored, pools, occupied)) == 0 {
+		return true
+	}
+	if err == nil {
+		err = reserve.Sync(ctx, r.store, r.occupants.all)
+	}
+	if err != nil {
+		r.failed(ctx, opReserve, err)
+		return false
+	}
+	r.wrote()
+	return true
+}
+
+// followServices watches the ServiceCIDRs until ctx ends. Without the watch, as on Kubernetes before 1.33,
+// the ranges are still read every checkEvery.
+func (r *reserver) followServices(ctx context.Context) {
+	for {
+		err := r.watchServices(ctx, func() {
+			r.occupants.forgetServices()
+			r.wake()
+		})
+		pause := retryAfter
+		if apierrors.IsNotFound(err) || apierrors.IsForbidden(err) {
+			pause = checkEvery
+		}
+		r.log.DebugContext(ctx, "ServiceCIDRs are not watched", "err", err)
+		select {
+		case <-time.After(pause):
+			r.wake()
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// mirror is the copy of a small table. The zero value is ready for use.
+type mirror[V any] struct {
+	mu     sync.Mutex
+	items  map[string]V
+	synced bool
+}
+
+// follow keeps the copy up to date until ctx ends.
+func (m *mirror[V]) follow(ctx context.Context, t datastore.Table[string, V], what string, log *slog.Logger, changed func()) {
+	_ = follow.Table(ctx, t, what, log, func(c datastore.Change[string, V]) { // the only error is the end of ctx
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		switch c.Kind {
+		case datastore.Put:
+			m.items[c.Entry.Key] = c.Entry.Value
+		case datastore.Deleted:
+			delete(m.items, c.Entry.Key)
+		case datastore.Synced:
+			m.synced = true
+		default:
+			m.items, m.synced = map[string]V{}, false
+		}
+		changed()
+	})
+}
+
+// all returns the objects, and whether the list is complete.
+func (m *mirror[V]) all() (items []V, complete bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return slices.Collect(maps.Values(m.items)), m.synced
+}
+
+// withOccupants is a table of reservations that also lists the addresses of nodes and Services. With it a
+// Service gets no address of a new node, even before the reserver has written.
+type withOccupants struct {
+	datastore.Table[string, pool.Reservation]
+	occupied reserve.Source
+}
+
+// List implements datastore.Table.
+func (t withOccupants) List(ctx context.Context, q datastore.Query) ([]datastore.Entry[string, pool.Reservation], error) {
+	stored, err := t.Table.List(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	occupied, err := t.occupied(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var unstored datastore.Entry[string, pool.Reservation]
+	for _, o := range occupied {
+		unstored.Value.CIDRs = append(unstored.Value.CIDRs, o.CIDR)
+	}
+	return append(stored, unstored), nil
+}

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package collector
+
+import (
+	"context"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/allod/allod/gc"
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/tunnel"
+)
+
+// maxStrayEvents limits the Events for one Snapshot, because a pool may contain all nodes.
+const maxStrayEvents = 10
+
+// strayReporter writes an Event about each Node and ServiceCIDR that lies in a pool with a tunnel.
+type strayReporter struct {
+	write    func(ctx context.Context, about corev1.ObjectReference, kind, reason, message string) error
+	reported map[pool.Occupied]bool
+}
+
+// report writes the Events that are still missing.
+func (r *strayReporter) report(ctx context.Context, s gc.Snapshot, occupied []pool.Occupied) error {
+	reported := map[pool.Occupied]bool{}
+	var news []pool.Occupied
+	for _, o := range occupied {
+		switch {
+		case r.reported[o]:
+			reported[o] = true
+		case s.NodeNetwork && o.Kind != "" && overlapOf(o, s.Pools) != "":
+			news = append(news, o)
+		}
+	}
+	r.reported = reported
+	for _, o := range news[:min(len(news), maxStrayEvents)] {
+		about := corev1.ObjectReference{APIVersion: apiVersions[o.Kind], Kind: o.Kind, Name: o.Name, UID: types.UID(o.UID)}
+		if err := r.write(ctx, about, corev1.EventTypeWarning, "OverlapsPool", overlapOf(o, s.Pools)); err != nil {
+			return err
+		}
+		r.reported[o] = true
+	}
+	return nil
+}
+
+var apiVersions = map[string]string{"Node": "v1", "ServiceCIDR": "networking.k8s.io/v1"}
+
+// overlapOf returns the message for the first pool with a tunnel that contains o, or "".
+func overlapOf(o pool.Occupied, pools []gc.PoolUse) string {
+	for i := range pools {
+		if why := tunnel.Refusal(pools[i].Pool, []pool.Occupied{o}); why != "" {
+			return why
+		}
+	}
+	return ""
+}

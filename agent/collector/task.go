@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package collector
+
+import (
+	"context"
+	"time"
+)
+
+// retryAfter is the time after which a task repeats a pass that has left work undone.
+const retryAfter = 5 * time.Second
+
+// task is work that follows changes of the cluster, beside the passes of the gc.Runner.
+type task struct {
+	changed chan struct{} // holds a token while a pass is due
+	// pause is the least time between two passes, so that the changes of this time share one.
+	pause time.Duration
+}
+
+func newTask(pause time.Duration) task { return task{make(chan struct{}, 1), pause} }
+
+// wake makes a pass due. It does not block.
+func (t task) wake() {
+	select {
+	case t.changed <- struct{}{}:
+	default:
+	}
+}
+
+// repeat calls pass after each wake, until ctx ends. pass reports whether it has left nothing to do.
+func (t task) repeat(ctx context.Context, pass func(context.Context) (done bool)) {
+	for {
+		var retry <-chan time.Time
+		if !pass(ctx) {
+			retry = time.After(retryAfter)
+		}
+		paused := time.After(t.pause)
+		select {
+		case <-t.changed:
+		case <-retry:
+		case <-ctx.Done():
+			return
+		}
+		select {
+		case <-paused:
+		case <-ctx.Done():
+			return
+		}
+	}
+}

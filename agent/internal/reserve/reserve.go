@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package reserve keeps the addresses of nodes and Services that lie in pools in IPReservations. These are
+// ordinary reservations, so direct mode and older versions obey them, and no node has to watch all Nodes.
+// The package never changes a reservation with another name.
+package reserve
+
+import (
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/tunnel"
+)
+
+// The names of the reservations. One that is full continues in NAME-2, NAME-3 and so on.
+const (
+	// clusterName has all addresses of nodes and Services that lie in pools.
+	clusterName = "allod-cluster-addresses"
+	// underlayName repeats those addresses of machines that the routes of the tunnel must leave out. It lacks
+	// the secondary addresses of nodes, because some clouds report every address of a host, the tunnel's too.
+	underlayName = "allod-underlay-addresses"
+)
+
+// maxCIDRs is the limit of the CRD.
+const maxCIDRs = 4096
+
+// Underlays returns the addresses for [tunnel.Cluster.Underlays].
+func Underlays(stored []pool.Reservation) (addrs []netip.Addr) {
+	for _, r := range partsOf(underlayName, stored) {
+		for _, cidr := range r.CIDRs {
+			addrs = append(addrs, cidr.Addr())
+		}
+	}
+	return addrs
+}
+
+// ServiceRanges returns the reserved ranges of Services.
+func ServiceRanges(stored []pool.Reservation) (ranges []pool.Occupied) {
+	for _, r := range partsOf(clusterName, stored) {
+		for _, cidr := range r.CIDRs {
+			if !cidr.IsSingleIP() {
+				ranges = append(ranges, pool.Occupied{CIDR: cidr, By: "the Services"})
+			}
+		}
+	}
+	return ranges
+}
+
+// Changes returns the reservations that must be written so that they list exactly the occupied addresses in
+// the pools. A reservation without CIDRs must be deleted.
+func Changes(stored []pool.Reservation, pools []pool.Pool, occupied []pool.Occupied) []pool.Reservation {
+	return wantedIn(pools, occupied).changes(stored)
+}
+
+// wanted has the CIDRs for each of the two names.
+type wanted map[string][]netip.Prefix
+
+func wantedIn(pools []pool.Pool, occupied []pool.Occupied) wanted {
+	w := wanted{}
+	for _, o := range occupied {
+		for _, p := range pools {
+			if !p.Spec.CIDR.Overlaps(o.CIDR) {
+				continue
+			}
+			w[clusterName] = append(w[clusterName], o.CIDR.Masked())
+			if o.CIDR.IsSingleIP() && tunnel.Refusal(p, []pool.Occupied{o}) != "" {
+				w[underlayName] = append(w[underlayName], o.CIDR)
+			}
+		}
+	}
+	return w
+}
+
+// keep adds the stored CIDRs to w.
+func (w wanted) keep(stored []pool.Reservation) {
+	for _, name := range []string{clusterName, underlayName} {
+		for _, r := range partsOf(name, stored) {
+			w[name] = append(w[name], r.CIDRs...)
+		}
+	}
+}
+
+func (w wanted) changes(stored []pool.Reservation) (changed []pool.Reservation) {
+	for _, name := range []string{clusterName, underlayName} {
+		changed = append(changed, distribute(name, w[name], partsOf(name, stored))...)
+	}
+	return changed
+}
+
+// distribute returns the parts that must change to hold exactly cidrs. A CIDR never moves to another part,
+// because it would be unreserved between the two writes.
+func distribute(name string, cidrs []netip.Prefix, parts map[string]pool.Reservation) (changed []pool.Reservation) {
+	isWanted := make(map[netip.Prefix]bool, len(cidrs))
+	for _, cidr := range cidrs {
+		isWanted[cidr] = true
+	}
+	isStored := map[netip.Prefix]bool{}
+	for _, part := range parts {
+		for _, cidr := range part.CIDRs {
+			isStored[cidr] = true
+		}
+	}
+	missing := slices.DeleteFunc(slices.Clone(cidrs), func(cidr netip.Prefix) bool { return isStored[cidr] })
+	slices.SortFunc(missing, tunnel.ComparePrefixes)
+	missing = slices.Compact(missing)
+
+	for number := 1; number <= maxParts; number++ {
+		old := parts[partName(name, number)]
+		next := slices.DeleteFunc(slices.Clone(old.CIDRs), func(cidr netip.Prefix) bool { return !isWanted[cidr] })
+		room := min(max(maxCIDRs-len(next), 0), len(missing))
+		next, missing = append(next, missing[:room]...), missing[room:]
+		if !slices.Equal(next, old.CIDRs) {
+			slices.SortFunc(next, tunnel.ComparePrefixes)
+			changed = append(changed, pool.Reservation{Name: partName(name, number), CIDRs: next})
+		}
+	}
+	return changed
+}
+
+// maxParts leaves room for 400,000 addresses, far more than the nodes of a cluster have.
+const maxParts = 100
+
+func partName(name string, number int) string {
+	if number == 1 {
+		return name
+	}
+	return name + "-" + strconv.Itoa(number)
+}
+
+// partsOf returns the stored parts of a reservation, by their names.
+func partsOf(name string, stored []pool.Reservation) map[string]pool.Reservation {
+	parts := map[string]pool.Reservation{}
+	for _, r := range stored {
+		suffix, hasPrefix := strings.CutPrefix(r.Name, name+"-")
+		_, err := strconv.Atoi(suffix)
+		if isNumbered := hasPrefix && err == nil; isNumbered || r.Name == name {
+			parts[r.Name] = r
+		}
+	}
+	return parts
+}

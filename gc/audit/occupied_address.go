@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package audit
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// occupiedAddresses reports the allocations whose address also belongs to a machine, or lies in a range of
+// Services. A reservation does not take an address away from its owner.
+func (a *audit) occupiedAddresses(occupied []pool.Occupied) {
+	if a.Embedded { // Interfaces reports them
+		return
+	}
+	machines := map[netip.Addr][]pool.Occupied{}
+	var ranges []pool.Occupied
+	for _, o := range slices.SortedFunc(slices.Values(occupied), compareOccupied) {
+		if o.CIDR.IsSingleIP() {
+			machines[o.CIDR.Addr()] = append(machines[o.CIDR.Addr()], o)
+		} else {
+			ranges = append(ranges, o)
+		}
+	}
+	for _, b := range a.Blocks {
+		for addr, s := range b.All() {
+			if s.State != block.Allocated {
+				continue
+			}
+			isRival := func(o pool.Occupied) bool { return o.CIDR.Contains(addr) && !isTunnelOf(o, s) }
+			for _, candidates := range [][]pool.Occupied{machines[addr], ranges} {
+				if i := slices.IndexFunc(candidates, isRival); i >= 0 {
+					a.add(OccupiedAddress, "address "+addr.String(), "it belongs to %s, and is allocated to %s", candidates[i].By, ownerAndNode(s))
+					break
+				}
+			}
+		}
+	}
+}
+
+// isTunnelOf reports whether s is a tunnel address of the machine o, which rightly has it on an interface.
+func isTunnelOf(o pool.Occupied, s block.Slot) bool {
+	return ipam.RulesOf(s.Type).Owner == ipam.OwnerNode && o.By == "node "+s.Active.Node
+}
+
+func compareOccupied(x, y pool.Occupied) int {
+	return cmp.Or(x.CIDR.Compare(y.CIDR), cmp.Compare(x.By, y.By))
+}

@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package tunnel
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"go4.org/netipx"
+
+	"github.com/allod/allod/ipam/pool"
+)
+
+// Refusal returns why the first occupied range in p is left out of the pool's network, or "". It returns ""
+// for a pool without a tunnel mode, because such a pool may well be the network of the nodes.
+func Refusal(p pool.Pool, occupied []pool.Occupied) string {
+	o, found := firstInside(p, occupied)
+	if !found || !isRouted(p) {
+		return ""
+	}
+	return fmt.Sprintf("%s overlaps pool %s (%s), so pods cannot use these addresses, and the rest of the pool works; move %s out of the pool, or use a pool with another range", o, p.Name, p.Spec.CIDR, o.By)
+}
+
+// firstInside returns the lowest occupied range that overlaps p.
+func firstInside(p pool.Pool, occupied []pool.Occupied) (first pool.Occupied, found bool) {
+	for _, o := range occupied {
+		if !o.Secondary && o.CIDR.Overlaps(p.Spec.CIDR) && (!found || o.CIDR.Compare(first.CIDR) < 0 || o.CIDR == first.CIDR && o.By < first.By) {
+			first, found = o, true
+		}
+	}
+	return first, found
+}
+
+// ownOverlaps returns a problem for each routed pool that contains an address of n. Other nodes work around
+// the address and report nothing, so that the report points to the node that must change.
+func (ps Pools) ownOverlaps(n Node) (problems []Problem) {
+	for _, a := range n.Host.Addrs.All() {
+		if ps.route(single(a)) {
+			own := []pool.Occupied{{CIDR: single(a), By: "node " + n.Name}}
+			problems = append(problems, Problem{NodeInPool, Refusal(*ps.of(single(a)), own)})
+		}
+	}
+	return problems
+}
+
+// machinesIn returns the addresses of nodes and of the API server that lie in the pools, sorted.
+func (c Cluster) machinesIn(pools Pools, n Node) (machines []netip.Addr) {
+	add := func(addrs ...netip.Addr) {
+		for _, a := range addrs {
+			if slices.ContainsFunc(pools, func(p pool.Pool) bool { return p.Spec.CIDR.Contains(a) }) {
+				machines = append(machines, a)
+			}
+		}
+	}
+	add(c.Underlays...)
+	add(n.Host.Addrs.V4, n.Host.Addrs.V6)
+	for i := range c.Endpoints {
+		if e := &c.Endpoints[i]; e.Node != n.Name {
+			add(e.Underlay.V4, e.Underlay.V6)
+		}
+	}
+	for _, o := range c.Services {
+		if o.CIDR.IsSingleIP() {
+			add(o.CIDR.Addr())
+		}
+	}
+	slices.SortFunc(machines, netip.Addr.Compare)
+	return slices.Compact(machines)
+}
+
+// machinesIn returns the part of [Needs.Machines] that lies in cidr.
+func (needs Needs) machinesIn(cidr netip.Prefix) []netip.Addr {
+	first, _ := slices.BinarySearchFunc(needs.Machines, cidr.Addr(), netip.Addr.Compare)
+	end := first
+	for end < len(needs.Machines) && cidr.Contains(needs.Machines[end]) {
+		end++
+	}
+	return needs.Machines[first:end]
+}
+
+// routable returns the prefixes that the routes to dst get. A route that covers the address of a machine
+// would send the tunnel's own packets into the tunnel (case T53), so such a route is split around the address.
+// The ranges of Services split no route: kube-proxy translates their addresses before a packet leaves, and
+// pods may run in them.
+func (p *planner) routable(dst netip.Prefix) []netip.Prefix {
+	machines := p.needs.machinesIn(dst)
+	if len(machines) == 0 {
+		return []netip.Prefix{dst}
+	}
+	gaps := singles(machines)
+	for _, subnet := range p.node.Host.Subnets {
+		if subnet.Bits() >= dst.Bits() { // the host's route beats the whole block, and must beat its parts too
+			gaps = append(gaps, subnet)
+		}
+	}
+	return without(dst, gaps)
+}
+
+// droppable returns the prefixes that the blackholes for dst get. They leave out machines, and also Services,
+// because the host cannot connect to an address without a route. The parts of a split blackhole could be
+// more specific than the route of a network or bridge of the host, so they leave those out too.
+func (p *planner) droppable(dst netip.Prefix) []netip.Prefix {
+	gaps := singles(p.needs.machinesIn(dst))
+	for _, o := range p.cluster.Services {
+		if o.CIDR.Overlaps(dst) {
+			gaps = append(gaps, o.CIDR)
+		}
+	}
+	if len(gaps) == 0 {
+		return []netip.Prefix{dst}
+	}
+	return without(dst, append(gaps, p.node.Host.Subnets...))
+}
+
+func singles(addrs []netip.Addr) (prefixes []netip.Prefix) {
+	for _, a := range addrs {
+		prefixes = append(prefixes, single(a))
+	}
+	return prefixes
+}
+
+// without returns the addresses of whole that are in no gap, as few sorted prefixes.
+func without(whole netip.Prefix, gaps []netip.Prefix) []netip.Prefix {
+	var b netipx.IPSetBuilder
+	b.AddPrefix(whole)
+	for _, gap := range gaps {
+		b.RemovePrefix(gap.Masked())
+	}
+	set, _ := b.IPSet() // only an invalid prefix is an error, and it is left out
+	return set.Prefixes()
+}
+
+// merged returns the addresses of the prefixes, as few sorted prefixes.
+func merged(prefixes []netip.Prefix) []netip.Prefix {
+	var b netipx.IPSetBuilder
+	for _, prefix := range prefixes {
+		b.AddPrefix(prefix)
+	}
+	set, _ := b.IPSet() // only an invalid prefix is an error, and it is left out
+	return set.Prefixes()
+}
