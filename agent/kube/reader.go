@@ -97,11 +97,20 @@ func (r *Reader) Node(ctx context.Context, name string) (Meta, error) {
 // ContainerRuntime returns the name and version of a node's container runtime as its kubelet reports
 // them, such as "containerd://2.1.4". The result is "" if no kubelet has reported them.
 func (r *Reader) ContainerRuntime(ctx context.Context, name string) (string, error) {
-	var node corev1.Node
-	if err := r.core.Get().Resource("nodes").Name(name).Do(ctx).Into(&node); err != nil {
-		return "", fmt.Errorf("read node %s: %w", name, kubewatch.Advised(err, "the verb get on nodes"))
+	node, err := r.WholeNode(ctx, name)
+	if err != nil {
+		return "", err
 	}
 	return node.Status.NodeInfo.ContainerRuntimeVersion, nil
+}
+
+// WholeNode reads one node with its spec and status.
+func (r *Reader) WholeNode(ctx context.Context, name string) (*corev1.Node, error) {
+	var node corev1.Node
+	if err := r.core.Get().Resource("nodes").Name(name).Do(ctx).Into(&node); err != nil {
+		return nil, fmt.Errorf("read node %s: %w", name, kubewatch.Advised(err, "the verb get on nodes"))
+	}
+	return &node, nil
 }
 
 // Presence reads the pod that o names, and its node. It judges both as the collector does.

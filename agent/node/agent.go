@@ -93,6 +93,7 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 	a.backend = &backend{
 		Service: &direct.Service{
 			IPAM: a.lib, Node: node, Timeout: addTimeout, WithTimeout: a.pace.WithTimeout, HostAddrs: direct.HostAddrs,
+			Permits: newRangeGuard(node.Name, a.facts, a.facts.Live(), a.cfg).check,
 			Cluster: Surroundings{
 				Facts: a.facts, IPAM: a.lib, Node: node.Name, VMs: a.vms, Live: a.facts.Live(), PodLink: kernel.PodLink,
 				Claims: a.facts.Live().Claims, Clock: store, Log: log,

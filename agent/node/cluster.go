@@ -60,7 +60,8 @@ func (m DirectMode) cluster(c plugin.Conf, queue func(node string) *delqueue.Que
 				Claims: reader.Claims, Clock: store, Log: log,
 			},
 			Timeout: addTimeout, WithTimeout: pace.WithTimeout, HostAddrs: addrsInUse,
-			Lacks: func(ctx context.Context) error { return errors.Join(kube.CheckCredential(ctx, cfg), dels.Writable()) },
+			Permits: newRangeGuard(name, reader, reader, cfg).check,
+			Lacks:   func(ctx context.Context) error { return errors.Join(kube.CheckCredential(ctx, cfg), dels.Writable()) },
 		},
 	}
 	if wrong != nil {

@@ -67,6 +67,8 @@ type Service struct {
 	// HostAddrs returns the addresses of this host's interfaces. No container gets one of them.
 	// nil means that the addresses are unknown.
 	HostAddrs func() ([]netip.Addr, error)
+	// Permits, unless nil, judges each address of an ADD. With its error the ADD fails and keeps no new address.
+	Permits func(context.Context, ipam.Assignment) error
 	// Lacks returns an error if this node lacks a credential or a folder for queued DELs. Only
 	// lasting faults count. A nil func means that the node needs neither.
 	Lacks func(context.Context) error
@@ -125,12 +127,26 @@ func (s *Service) AddUnless(ctx context.Context, r agentapi.AddRequest, abandone
 			Segment: r.Segment, SpareLast: !r.Segment, HostAddrs: hostAddrs,
 		},
 		Addrs: r.Addrs, Abandoned: abandoned,
-		Accept: func(got ipam.Assigned) error { return r.CheckGateways(addresses(got)) },
+		Accept: func(got ipam.Assigned) error {
+			return errors.Join(r.CheckGateways(addresses(got)), s.checkPermitted(ctx, got))
+		},
 	})
 	if err != nil {
 		return agentapi.AddReply{}, Coded(in.explained(err))
 	}
 	return agentapi.AddReply{Addresses: addresses(got), Asked: r.Differs(asked)}, nil
+}
+
+func (s *Service) checkPermitted(ctx context.Context, got ipam.Assigned) error {
+	if s.Permits == nil {
+		return nil
+	}
+	for _, a := range got.All() {
+		if err := s.Permits(ctx, a); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // addresses converts the library's result to addresses for the plugin.

@@ -66,6 +66,7 @@ var _ = Describe("A move from Flannel", Ordered, func() {
 		Expect(b.StartAgent(c.ctx)).To(Succeed())
 		b.startFlannel()
 
+		Expect(b.tryPod()).Error().To(MatchError(ContainSubstring("is outside the pod CIDRs")), "breaks INV-1")
 		const conflict = "Allod still gives it addresses of block 10.244.1.0/24"
 		Expect(c.refused("flannel")).To(ContainSubstring(conflict))
 		Expect(c.admin().Run(c.ctx, "", "check")).To(And(HaveField("Exit", 3), HaveField("Stdout", ContainSubstring(conflict))))

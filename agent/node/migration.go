@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package node
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+	"sync/atomic"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/client-go/dynamic"
+	"k8s.io/client-go/rest"
+
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// rangeGuard keeps a migrated node inside its pod CIDRs while a migration is under way. A node that is
+// registered again gets other pod CIDRs, and the old allocator may then use the former ones on another
+// node (INV-1). The methods are safe for concurrent use.
+type rangeGuard struct {
+	node     string
+	facts    facts
+	readNode func(ctx context.Context, name string) (*corev1.Node, error)
+	records  func(context.Context) (map[string]move.Record, error)
+
+	last atomic.Pointer[registration]
+}
+
+// registration has the pod CIDRs of one Node object. Kubernetes lets nobody change them once they are set.
+type registration struct {
+	uid      string
+	podCIDRs []string
+}
+
+// newRangeGuard makes no call.
+func newRangeGuard(node string, f facts, reader *kube.Reader, cfg *rest.Config) *rangeGuard {
+	return &rangeGuard{node: node, facts: f, readNode: reader.WholeNode, records: func(ctx context.Context) (map[string]move.Record, error) {
+		api, err := dynamic.NewForConfig(cfg)
+		if err != nil {
+			return nil, err
+		}
+		return move.Records{API: api}.All(ctx)
+	}}
+}
+
+// check returns an error if the node must not use an address.
+func (g *rangeGuard) check(ctx context.Context, a ipam.Assignment) error {
+	source := migrationOf(a.Pool)
+	if source == "" {
+		return nil
+	}
+	self, err := g.facts.Node(ctx, g.node)
+	if err != nil {
+		return err
+	}
+	// Flannel always uses the pod CIDRs. The ranges of host-local may have nothing to do with them, so there
+	// they count only for a node that has some, and that was registered after its pool was made.
+	if source == move.HostLocal && !self.Created.After(a.Pool.Created) {
+		return nil
+	}
+	podCIDRs, err := g.podCIDRs(ctx, self.UID)
+	if err != nil {
+		return err
+	}
+	if (source == move.HostLocal && len(podCIDRs) == 0) || isInAny(a.Addr, podCIDRs) {
+		return nil
+	}
+	records, err := g.records(ctx)
+	if err != nil {
+		return err
+	}
+	if _, migrating := records[source]; !migrating {
+		return nil
+	}
+	return fmt.Errorf("%s is outside the pod CIDRs %v of node %s, so %s may assign it on another node; drain the node, run %q, and migrate it again",
+		a.Addr, podCIDRs, g.node, source, move.Rollback.Command(source)+" --node "+g.node)
+}
+
+func (g *rangeGuard) podCIDRs(ctx context.Context, uid string) ([]string, error) {
+	if last := g.last.Load(); last != nil && last.uid == uid && len(last.podCIDRs) > 0 {
+		return last.podCIDRs, nil
+	}
+	n, err := g.readNode(ctx, g.node)
+	if err != nil {
+		return nil, err
+	}
+	g.last.Store(&registration{string(n.UID), n.Spec.PodCIDRs})
+	return n.Spec.PodCIDRs, nil
+}
+
+// migrationOf returns the source whose migration has made p, or "". Such a pool stays Manual for as long as
+// the old allocator serves a node.
+func migrationOf(p pool.Pool) string {
+	for _, source := range []string{move.Flannel, move.HostLocal} {
+		if p.Spec.AssignmentMode == pool.Manual && p.Name == move.PoolName(source, p.Spec.CIDR) {
+			return source
+		}
+	}
+	return ""
+}
+
+func isInAny(a netip.Addr, cidrs []string) bool {
+	return slices.ContainsFunc(cidrs, func(text string) bool {
+		cidr, err := netip.ParsePrefix(text)
+		return err == nil && cidr.Contains(a)
+	})
+}
