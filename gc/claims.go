@@ -125,6 +125,7 @@ func (p *pass) claims() {
 	for k, a := range p.state.claims.items {
 		r := p.state.blocks.items[k.CIDR]
 		switch {
+		case r == nil && a.State == datastore.Confirmed && p.isStillUsed(k):
 		case r == nil || r.affinity != k.Owner: // half released, or the block has another owner now
 			if age := p.since(idleness{claim: k, seq: a.BlockSeq, state: a.State}); age >= longestRequest {
 				release = append(release, aged[datastore.AffinityKey]{k, age})

@@ -70,7 +70,7 @@ func NewMetrics(more ...string) *Metrics {
 		}),
 		reclaimed: map[nodeOfPool]reclaimed{},
 	}
-	for _, op := range append(more, opRelease, opCollect, opClaims, opRepair, opNode, opRelabel, opAdmit, opClear, opRebind, opIntent) {
+	for _, op := range append(more, opRelease, opCollect, opClaims, opRepair, opNode, opRelabel, opAdmit, opRestore, opClear, opRebind, opIntent) {
 		m.failed.WithLabelValues(op) // a series that begins with its first event hides it from rate()
 	}
 	return m

@@ -32,6 +32,8 @@ type Options struct {
 	Hurry <-chan struct{}
 	// Workers is the number of live reads at the same time; 0 means DefaultWorkers.
 	Workers int
+	// InUse, unless nil, makes the Runner record the addresses in use again after the store has lost them.
+	InUse ipam.InUseFunc
 }
 
 // DefaultWorkers is the default of Options.Workers.
@@ -55,6 +57,8 @@ type Runner struct {
 	Options
 	vms     *vmipam.Client
 	changes chan func(*State)
+	visits  chan func(*State) // unbuffered: a function that was sent is called
+	lost    chan struct{}     // holds a token while the State has signs of lost records
 }
 
 // NewRunner returns a Runner. It makes no calls before Run.
@@ -69,7 +73,10 @@ func NewRunner(o Options) *Runner {
 		o.Clock = clock.RealClock{}
 	}
 	o.Workers = cmp.Or(o.Workers, DefaultWorkers)
-	return &Runner{Options: o, vms: vmipam.New(o.Client, o.Store, o.Log), changes: make(chan func(*State), 64)}
+	return &Runner{
+		Options: o, vms: vmipam.New(o.Client, o.Store, o.Log),
+		changes: make(chan func(*State), 64), visits: make(chan func(*State)), lost: make(chan struct{}, 1),
+	}
 }
 
 type nobody struct{}
@@ -81,9 +88,9 @@ func (nobody) Failed(string)                   {}
 // Run collects until ctx ends, and returns the cause. After Run has returned, nothing is written.
 func (r *Runner) Run(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
-	g.Go(func() error { return watch(ctx, r, r.Store.Blocks, "blocks", (*State).ApplyBlock) })
-	g.Go(func() error { return watch(ctx, r, r.Store.Affinities, "block affinities", (*State).ApplyAffinity) })
-	g.Go(func() error { return watch(ctx, r, r.Store.Pools, "IP pools", (*State).ApplyPool) })
+	g.Go(func() error { return watch(ctx, r, r.Store.Blocks, "blocks", (*State).watchBlock) })
+	g.Go(func() error { return watch(ctx, r, r.Store.Affinities, "block affinities", (*State).watchAffinity) })
+	g.Go(func() error { return watch(ctx, r, r.Store.Pools, "IP pools", (*State).watchPool) })
 	g.Go(func() error { return watch(ctx, r, r.Store.Handles, "IPAM handles", (*State).ApplyHandle) })
 	g.Go(func() error {
 		return watch(ctx, r, r.Store.Reservations, "IP reservations", (*State).ApplyReservation)
@@ -94,6 +101,7 @@ func (r *Runner) Run(ctx context.Context) error {
 			r.warnFaulty(ctx, c)
 		})
 	})
+	g.Go(func() error { return r.restoreRecords(ctx) })
 	g.Go(func() error { return r.loop(ctx, g) })
 	return g.Wait()
 }
@@ -146,7 +154,12 @@ func (r *Runner) loop(ctx context.Context, beside *errgroup.Group) error {
 	admitted := make(chan struct{}, 1)
 	busy, asked, admits := false, false, false
 	for {
+		if len(s.losses.ranges) > 0 && len(r.lost) == 0 && s.Synced() == nil {
+			r.lost <- struct{}{} // nobody else sends, so there is room
+		}
 		select {
+		case visit := <-r.visits:
+			visit(s)
 		case apply := <-r.changes:
 			apply(s)
 			if s.poolChanged { // an operator waits for the result

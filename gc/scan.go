@@ -65,6 +65,9 @@ type pass struct {
 	listable   map[netip.Addr]*block.Slot // all allocations but those of ordinary pods; an intent lists no others
 	vms        vmPass
 	plan       Plan
+
+	reported       map[string][]netip.Addr // by node; nil until isStillUsed needs it
+	reportsUnknown bool
 }
 
 type nodeOfPool struct{ pool, node string }

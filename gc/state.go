@@ -32,6 +32,8 @@ type State struct {
 
 	gone map[allocation]absence
 	idle map[idleness]time.Time
+
+	losses losses
 	// plans is the number of Plans that were carried out.
 	plans int
 	// relabel are the ranges in which pods may get other addresses than before.
@@ -84,6 +86,7 @@ func NewState() *State {
 		intents:      newTable[block.HandleID, datastore.Handle](),
 		gone:         map[allocation]absence{},
 		idle:         map[idleness]time.Time{},
+		losses:       losses{nodes: map[string]bool{}, contested: map[netip.Addr]uint64{}},
 	}
 }
 

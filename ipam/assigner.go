@@ -32,6 +32,7 @@ type assigner struct {
 	excluded map[string]pool.Unassignable // by pool name, see excludedIn
 	lastToo  bool                         // SpareLast no longer applies
 	cached   bool                         // the host's blocks are from the cache, see [Warm]
+	reported bool                         // the bookings come from reports that can be late, see RecordInUse
 	// recalled are the addresses with the handle of a sticky request, as they were listed.
 	recalled []Holding
 	// ensured, unless nil, gets the block of each family: the request is for blocks and takes no

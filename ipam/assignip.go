@@ -80,7 +80,7 @@ func (a *assigner) tryGiven(ctx context.Context, addr netip.Addr) error {
 	if err != nil {
 		return fmt.Errorf("assign %s: %w", addr, err)
 	}
-	w := a.newWrite(p, e, func(b block.Block) (block.Block, []block.Allocation, error) {
+	w := a.newWrite(p, e, a.guardTake(p, func(b block.Block) (block.Block, []block.Allocation, error) {
 		r := a.r.request(1, a.c, nil)
 		r.InUse = a.r.inUse
 		next, got, err := b.Assign(addr, r)
@@ -88,7 +88,7 @@ func (a *assigner) tryGiven(ctx context.Context, addr netip.Addr) error {
 			return b, nil, s.refusal(b, addr, err)
 		}
 		return next, []block.Allocation{got}, nil
-	})
+	}))
 	w.allowed = func(b block.Block) bool { return b.Affinity == e.Value.Affinity }
 	written, err := a.c.changeBlock(ctx, cidr, &e, w.change)
 	err = a.record(ctx, w, written, err)
@@ -109,7 +109,7 @@ func (a *assigner) searchFor(ctx context.Context, addr netip.Addr) (*search, poo
 	if err != nil {
 		return nil, pool.Pool{}, err
 	}
-	sel, err := a.selection(ctx, w)
+	sel, err := a.selectCompared(ctx, w)
 	if err != nil {
 		return nil, pool.Pool{}, err
 	}
@@ -172,6 +172,9 @@ func (s *search) blockFor(ctx context.Context, p pool.Pool, cidr netip.Prefix) (
 		seen = nil
 		if p.Deleting {
 			return e, fmt.Errorf("%w: IP pool %s is being deleted, and gets no new block", ErrNoPool, p.Name)
+		}
+		if err := s.checkBlockNotLost(ctx, cidr); err != nil {
+			return e, err
 		}
 		if !p.HasBlock(cidr) {
 			return e, fmt.Errorf("%w: the blockSize of IP pool %s was changed meanwhile; repeat the call", ErrContention, p.Name)

@@ -74,9 +74,20 @@ func (c *Client) book(ctx context.Context, r AssignRequest, bookings []Booking) 
 	if err != nil {
 		return slices.Repeat([]error{fmt.Errorf("book addresses: %w", err)}, len(bookings))
 	}
+	blocks, errs := c.groupBookings(ctx, a.v, bookings)
+	for cidr, of := range blocks {
+		if err := a.bookIn(ctx, cidr, bookings, of, errs); err != nil {
+			failBlock(errs, of, cidr, err)
+		}
+	}
+	return errs
+}
+
+// groupBookings returns the indexes of the bookings in each block, and an error for each booking.
+func (c *Client) groupBookings(ctx context.Context, v *view, bookings []Booking) (map[netip.Prefix][]int, []error) {
 	errs := make([]error, len(bookings))
 	blocks := make(map[netip.Prefix][]int)
-	find := &finder{c: c, v: a.v}
+	find := &finder{c: c, v: v}
 	for i, b := range bookings {
 		_, cidr, err := find.blockOf(ctx, b.Addr)
 		if err = errors.Join(b.validate(), err); err != nil {
@@ -85,14 +96,14 @@ func (c *Client) book(ctx context.Context, r AssignRequest, bookings []Booking) 
 		}
 		blocks[cidr] = append(blocks[cidr], i)
 	}
-	for cidr, of := range blocks {
-		if err := a.bookIn(ctx, cidr, bookings, of, errs); err != nil {
-			for _, i := range of {
-				errs[i] = fmt.Errorf("book addresses of block %s: %w", cidr, err)
-			}
-		}
+	return blocks, errs
+}
+
+// failBlock enters err for all bookings of one block.
+func failBlock(errs []error, of []int, cidr netip.Prefix, err error) {
+	for _, i := range of {
+		errs[i] = fmt.Errorf("book addresses of block %s: %w", cidr, err)
 	}
-	return errs
 }
 
 func (b Booking) validate() error {
@@ -117,7 +128,10 @@ func (a *assigner) bookIn(ctx context.Context, cidr netip.Prefix, bookings []Boo
 				b, _ := e.Value.Collect(a.c.clock.Now(), a.v.config.IPCooldown)
 				next := b
 				for _, i := range of {
-					next, errs[i] = s.book(p, next, bookings[i])
+					errs[i] = nil
+					if !a.reported || !bookings[i].wasReleasedIn(e.Value) {
+						next, errs[i] = s.book(p, next, bookings[i])
+					}
 				}
 				return a.v.label(next, p), next.Seq != b.Seq, nil
 			})

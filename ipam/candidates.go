@@ -56,6 +56,11 @@ func (s *search) claimAndTake(ctx context.Context, p pool.Pool, cidr netip.Prefi
 	if s.closed[p.Name] {
 		return nil
 	}
+	if err := s.checkBlockNotLost(ctx, cidr); errors.Is(err, errBlockLost) {
+		return nil
+	} else if err != nil {
+		return err
+	}
 	e, err := s.claimBlock(ctx, p, cidr, seen, may)
 	switch {
 	case errors.Is(err, errPoolClosed):

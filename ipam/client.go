@@ -32,6 +32,11 @@ type Options struct {
 	Warm *Warm
 	// Retried, unless nil, is called whenever a write has met another writer's.
 	Retried func()
+	// Guard, unless nil, is for a store whose records others can delete or replace.
+	Guard *Guard
+	// InUse, unless nil, makes ReconcilePools record the addresses in use in a pool before it
+	// activates the pool.
+	InUse InUseFunc
 }
 
 // Warm is for a Client that serves many requests at the same time, all of one host, on a store with a
@@ -62,6 +67,8 @@ type Client struct {
 	sole    bool
 	commits *commits
 	turns   *turns // nil without a cache
+	guard   *Guard
+	inUse   InUseFunc
 
 	continueClaim func(finish func(context.Context) error) // see Warm.Continue; may be nil
 }
@@ -75,6 +82,7 @@ func New(s datastore.Store, o Options) *Client {
 	if c.log == nil {
 		c.log = slog.New(slog.DiscardHandler)
 	}
+	c.guard, c.inUse = o.Guard, o.InUse
 	c.backoff = newBackoff(o.Rand, o.Retried)
 	c.commits = newCommits(s.Blocks, c.backoff, c.cleanup, o.Warm)
 	if o.Warm != nil {

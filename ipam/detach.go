@@ -31,7 +31,9 @@ func (c *Client) Detach(ctx context.Context, r DetachRequest) ([]netip.Addr, err
 		return nil, fmt.Errorf("detach: %w: needs network, container ID and interface name, have %+v", ErrInvalid, r.Attachment)
 	}
 	adopted := func(o block.Owner) bool {
-		return o.ContainerID == "" && r.PodUID != "" && r.PodUID == o.PodUID && o.Network == r.Network
+		// A pod reports the name of an interface, but not the name that the runtime has for its network.
+		sameInterface := o.Network == r.Network || o.IfName == r.IfName
+		return o.ContainerID == "" && r.PodUID != "" && r.PodUID == o.PodUID && sameInterface
 	}
 	match := ending{
 		released: func(s block.Slot) bool {

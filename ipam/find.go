@@ -28,7 +28,7 @@ func (f *finder) blockOf(ctx context.Context, addr netip.Addr) (pool.Pool, netip
 		return pool.Pool{}, netip.Prefix{}, err
 	}
 	in, cidr, err := f.v.blockOf(addr)
-	if err != nil || admitted(in) {
+	if err != nil || f.v.granted || admitted(in) {
 		return in, cidr, err
 	}
 	e, err := f.existing(ctx, addr)
@@ -72,7 +72,7 @@ func plain(addr netip.Addr) error {
 // overlapsNothing returns why the host must not have the block cidr of p. Only an address in use needs a
 // block of a pool that is not admitted. Such a block could overlap others.
 func (a *assigner) overlapsNothing(ctx context.Context, p pool.Pool, cidr netip.Prefix) error {
-	if admitted(p) {
+	if a.v.granted || admitted(p) {
 		return nil
 	}
 	for _, q := range a.v.pools {

@@ -193,6 +193,9 @@ func ownedScenarios() []scenario {
 			err := errors.Join(c.Book(w.t.Context(), pool.Node{Name: "node-a"}, book)...)
 			return []netip.Addr{book[0].Addr, book[1].Addr}, err
 		})},
+		{method: "RecordInUse", name: "two blocks", setup: dualStack, run: handleRun(func(w *world, c *Client) ([]netip.Addr, error) {
+			return []netip.Addr{book[0].Addr, book[1].Addr}, errors.Join(c.RecordInUse(w.t.Context(), book)...)
+		})},
 		{method: "BookVirtual", name: "two new addresses", setup: dualStack, run: handleRun(func(w *world, c *Client) ([]netip.Addr, error) {
 			fresh := slices.Clone(book)
 			for i := range fresh {

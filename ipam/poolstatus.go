@@ -33,7 +33,8 @@ func (t statusTable) Update(ctx context.Context, e poolEntry) (poolEntry, error)
 
 // ReconcilePools decides the admission of every pool (pool.Reconcile) and stores each changed
 // status, for stores that do not decide admission with each write. A pool being deleted loses its
-// finalizer, and disappears, when it has no block and no claim left. Pending claims count.
+// finalizer, and disappears, when it has no block and no claim left. Pending claims count. With
+// [Options].InUse a pool becomes active only after the addresses in use are recorded in it.
 //
 // Everything is read consistently, pools first. A host writes a claim before it reads the pool
 // live, so a claim missing in these lists finds the pool deleted or not admitted, and the host
@@ -76,6 +77,8 @@ func (c *Client) ReconcilePools(ctx context.Context) ([]pool.Pool, error) {
 type admission struct {
 	entries []poolEntry
 	ranges  []pool.Range // blocks and claims
+	// blocks has the blocks in the ranges of pools that are not active.
+	blocks map[netip.Prefix]block.Block
 }
 
 func (r *admission) pools() []pool.Pool {
@@ -117,8 +120,13 @@ func (c *Client) readAdmission(ctx context.Context) (*admission, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list blocks: %w", err)
 	}
+	inactive := slices.DeleteFunc(r.pools(), func(p pool.Pool) bool { return p.Status.Allocatable })
+	r.blocks = map[netip.Prefix]block.Block{}
 	for _, e := range blocks {
 		r.ranges = append(r.ranges, pool.Range{Pool: e.Value.Pool, CIDR: e.Key})
+		if pool.OfBlock(inactive, e.Value.Pool, e.Key) >= 0 {
+			r.blocks[e.Key] = e.Value
+		}
 	}
 	return r, nil
 }
@@ -141,6 +149,7 @@ func (r *admission) decide() []pool.Status {
 // refusals are written first, and no grant is written if one of them failed.
 func (c *Client) storeAdmission(ctx context.Context, r *admission) (wrote, again bool, err error) {
 	refuse, grant := r.plan()
+	unrecorded := c.recordBeforeActivation(ctx, r, grant)
 	failed := map[string]bool{}
 	var errs []error
 	for _, w := range slices.Concat(refuse, grant) {
@@ -150,6 +159,10 @@ func (c *Client) storeAdmission(ctx context.Context, r *admission) (wrote, again
 		}
 		if slices.ContainsFunc(w.after, func(name string) bool { return failed[name] }) {
 			continue // the error says why
+		}
+		if err := unrecorded[seen.Key]; err != nil {
+			errs = append(errs, fmt.Errorf("IP pool %s is not active until the IP addresses of running pods are recorded in it: %w", seen.Key, err))
+			continue
 		}
 		err := c.storeStatus(ctx, seen, w.want)
 		switch {

@@ -76,7 +76,7 @@ func (a *assigner) take(ctx context.Context, w want) (err error) {
 
 // newSearch selects the pools. That no pool can serve is not concluded from a cached list (INV-10).
 func (a *assigner) newSearch(ctx context.Context, w want) (*search, error) {
-	sel, err := a.selection(ctx, w)
+	sel, err := a.selectCompared(ctx, w)
 	if err != nil {
 		return nil, err
 	}
@@ -84,7 +84,7 @@ func (a *assigner) newSearch(ctx context.Context, w want) (*search, error) {
 		if err := a.refresh(ctx); err != nil {
 			return nil, err
 		}
-		if sel, err = a.selection(ctx, w); err != nil {
+		if sel, err = a.selectCompared(ctx, w); err != nil {
 			return nil, err
 		}
 	}
@@ -116,7 +116,7 @@ func (s *search) lookAgain(ctx context.Context) (bool, error) {
 		if err := s.refresh(ctx); err != nil {
 			return false, err
 		}
-		sel, err := s.selection(ctx, s.want)
+		sel, err := s.selectCompared(ctx, s.want)
 		if err != nil {
 			return false, err
 		}
@@ -189,7 +189,7 @@ func (s *search) from(ctx context.Context, p pool.Pool, e blockEntry, allowed fu
 	if s.ensured != nil {
 		return s.ensureIn(ctx, p, e)
 	}
-	w := s.newWrite(p, e, s.allocate(p))
+	w := s.newWrite(p, e, s.guardTake(p, s.allocate(p)))
 	w.allowed = allowed
 	written, err := s.changeBlock(ctx, &e, w.change)
 	if err != nil {

@@ -21,6 +21,7 @@ type view struct {
 	pools        []pool.Pool
 	reservations []pool.Reservation
 	live         bool                         // read consistently
+	granted      bool                         // admission has accepted all pools, and not stored that yet
 	unassignable map[string]pool.Unassignable // by pool name, made on first use
 }
 

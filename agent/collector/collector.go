@@ -24,6 +24,7 @@ import (
 	"k8s.io/client-go/util/flowcontrol"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/internal/inuse"
 	"github.com/allod/allod/agent/internal/reserve"
 	"github.com/allod/allod/agent/ipamclaim"
 	"github.com/allod/allod/agent/kube"
@@ -158,7 +159,8 @@ func (c *Collector) work(cfg *rest.Config) error {
 	ofServices := store.Store()
 	ofServices.Reservations = withOccupants{ofServices.Reservations, occupied.all}
 	c.report.write, c.report.writeEvent = store.ReportPool, newEvents(client).about
-	library := ipam.New(reserve.BeforeActivation(store.Store(), occupied.all), ipam.Options{Clock: store, Log: c.log, Retried: c.process.Retried})
+	inUse := inuse.Cluster{API: cfg, Facts: c.awaitFacts}.Find
+	library := ipam.New(reserve.BeforeActivation(store.Store(), occupied.all), ipam.Options{Clock: store, Log: c.log, Retried: c.process.Retried, InUse: inUse})
 	c.balancer = loadbalancer.New(loadbalancer.Options{
 		Settings: plan.Settings{Classes: c.o.LoadBalancerClasses, Withdraw: c.o.LoadBalancerWithdraw},
 		Store:    ofServices, Clock: store, Client: library,
@@ -168,8 +170,16 @@ func (c *Collector) work(cfg *rest.Config) error {
 	c.runner = gc.NewRunner(gc.Options{
 		Store: c.balancer.Tap(store.Store()), Clock: store, Client: library,
 		Facts: c.facts, Live: c.facts.Live(), Log: c.log, Observer: c.report, Hurry: c.passNow, Workers: c.o.ReleaseWorkers,
+		InUse: inUse,
 	})
 	return nil
+}
+
+// awaitFacts waits for the first list of pods and nodes. The wait is limited, because it holds up a plan.
+func (c *Collector) awaitFacts(ctx context.Context) (*kubefacts.Facts, error) {
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	return c.facts, c.facts.WaitSynced(ctx)
 }
 
 // Run takes part in the election, and collects while this replica holds the lease. When ctx ends,

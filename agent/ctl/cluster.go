@@ -22,8 +22,10 @@ import (
 	"k8s.io/client-go/tools/clientcmd/api"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/internal/inuse"
 	"github.com/allod/allod/agent/internal/reserve"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/kubestore"
@@ -45,14 +47,14 @@ type cluster struct {
 }
 
 func openCluster(ds config.Datastore, log *slog.Logger) (*cluster, error) {
-	cfg, context, err := restConfig(ds)
+	cfg, contextName, err := restConfig(ds)
 	if err != nil {
 		return nil, err
 	}
 	cfg.UserAgent, cfg.QPS = userAgent, -1 // the API server limits the rate itself
 	c := &cluster{name: kube.Redact(cfg.Host), cfg: cfg}
-	if context != "" {
-		c.name += " (context " + context + ")"
+	if contextName != "" {
+		c.name += " (context " + contextName + ")"
 	}
 	cfg.Wrap(kube.WithTimeouts)
 	o := kubestore.Options{UserAgent: userAgent, Log: log}
@@ -62,8 +64,20 @@ func openCluster(ds config.Datastore, log *slog.Logger) (*cluster, error) {
 	if c.dry, err = kubestore.New(kubestore.DryRun(cfg), o); err != nil {
 		return nil, err
 	}
-	c.client = ipam.New(reserve.BeforeActivation(c.store.Store(), c.clusterAddresses), ipam.Options{Clock: c.store, Log: log})
+	inUse := inuse.Cluster{API: cfg, Facts: c.listFacts}
+	c.client = ipam.New(reserve.BeforeActivation(c.store.Store(), c.clusterAddresses), ipam.Options{Clock: c.store, Log: log, InUse: inUse.Find})
 	return c, nil
+}
+
+// errBlindToPods is the reason why an account cannot activate a pool. The collector activates it instead.
+var errBlindToPods = errors.New("this account may not read pods and nodes")
+
+func (c *cluster) listFacts(ctx context.Context) (*kubefacts.Facts, error) {
+	facts, err := kubefacts.List(ctx, c.cfg, func(int) {})
+	if lacksRight(err) {
+		return nil, fmt.Errorf("%w: %w", errBlindToPods, err)
+	}
+	return facts, err
 }
 
 // String implements store.

@@ -155,6 +155,9 @@ func list(objects []v1alpha1.Object) string {
 func (c *cluster) follow(ctx context.Context, before Snapshot, objects []v1alpha1.Object, done []applied, p *progress) error {
 	p.count("deciding which pools hand out")
 	pools, err := c.client.ReconcilePools(ctx)
+	if errors.Is(err, errBlindToPods) {
+		err = nil // warnPools names the pools that wait for the collector
+	}
 	p.count("labelling blocks")
 	_, rerr := c.client.RelabelBlocks(ctx, concerned(before, objects))
 	p.done()

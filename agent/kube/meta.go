@@ -12,6 +12,7 @@ import (
 
 	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/ipamclaim"
+	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
 )
@@ -76,10 +77,12 @@ func kept(key string) bool {
 type PodState struct {
 	Namespace, Name string
 	Meta
-	IPs         []netip.Addr // from its status
-	HostNetwork bool         // the pod uses the node's addresses and has none of its own
-	Terminal    bool         // phase Succeeded or Failed: no container starts again
-	Deleting    bool         // being deleted; its containers may still run
+	IPs []netip.Addr // from its status
+	// Secondary are the addresses of its other interfaces, from Multus. The pod's author can forge them.
+	Secondary   []kubefacts.ReportedAddress
+	HostNetwork bool // the pod uses the node's addresses and has none of its own
+	Terminal    bool // phase Succeeded or Failed: no container starts again
+	Deleting    bool // being deleted; its containers may still run
 }
 
 func podState(p *corev1.Pod) PodState {
@@ -93,6 +96,12 @@ func podState(p *corev1.Pod) PodState {
 	for _, ip := range p.Status.PodIPs {
 		if a, err := netip.ParseAddr(ip.IP); err == nil { // an invalid address can only come from the runtime, and is left out
 			s.IPs = append(s.IPs, a)
+		}
+	}
+	reported, _ := kubefacts.NetworkStatus(p.Annotations) // the readable addresses count
+	for _, r := range reported {
+		if r.Interface != "" && r.Interface != vmipam.FirstInterface {
+			s.Secondary = append(s.Secondary, r)
 		}
 	}
 	return s

@@ -3,7 +3,6 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,7 +15,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/allod/allod/agent/ipamclaim"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/agent/obs"
@@ -32,12 +30,21 @@ import (
 // reports the addresses of this interface only.
 const FirstInterface = vmipam.FirstInterface
 
-// adoptAtOnce limits the addresses that are assigned at the same time.
-const adoptAtOnce = 8
+const (
+	// adoptAtOnce limits the addresses of one pool that are assigned at the same time.
+	adoptAtOnce = 8
+	// adoptTimeout limits the writes of one comparison. The next one continues them.
+	adoptTimeout = time.Minute
+	// patience is the longest time for which the addresses of one pool keep the gate shut for all pools.
+	patience = time.Second
+)
 
-// adopter compares the pods and sandboxes of this node with the store: at the start, and after the
-// store has lost allocations (a restored backup). An address that is in use and free in the store
-// is assigned to its pod again. The gate is shut meanwhile.
+// adopter compares the pods, sandboxes and tunnel links of this node with the store: at the start, when
+// a pool becomes active, and after the store has lost allocations. An address that is in use and free
+// in the store is assigned to its user again.
+//
+// At the start and after a loss nobody knows which pools lack records, so the gate stops all ADDs.
+// Once the comparison has found the unrecorded addresses, the poolGate stops only their pools.
 type adopter struct {
 	ipam interface {
 		HostHoldings(ctx context.Context, node string) ([]ipam.Holding, error)
@@ -50,21 +57,30 @@ type adopter struct {
 	node    pool.Node
 	network func() string // name of the network whose addresses the kubelet reports; "": they are not Allod's
 	pods    func() []kube.PodState
-	// ranges returns the CIDRs of all pools, read from the store.
-	ranges func(context.Context) ([]netip.Prefix, error)
+	tunnels func(context.Context) ([]use, error)
+	// listPools returns all pools, read from the store.
+	listPools func(context.Context) ([]pool.Pool, error)
+	// repair confirms the affinities that the node's blocks have lost.
+	repair func(context.Context) error
+	// isGone reports whether the API server shows that a pod has ended.
+	isGone func(context.Context, block.Owner) (bool, error)
 	// sandboxes returns the READY sandboxes by container ID, or an error if no runtime can tell.
 	sandboxes func(context.Context) (map[string]sweep.Sandbox, error)
 	turn      func(context.Context, agentapi.Attachment) (leave func(), err error)
 	queued    func(agentapi.Attachment) (bool, error) // reports whether a DEL waits for the store
 	ended     func(block.Owner) bool                  // reports whether a DEL was served
 	gate      *gate
+	pools     *poolGate
+	compared  *gate // shut until a comparison has tried every address
 	report    func(obs.Adoption)
 	log       *slog.Logger
 	again     chan struct{} // holds a value if the next comparison is due
 
-	mu          sync.Mutex     // held while the gate is opened or shut
-	lost        []ipam.Holding // allocations that the store has lost
-	conflicting []use          // addresses that belonged to another owner at the last comparison
+	mu   sync.Mutex     // held while a gate is opened or shut
+	lost []ipam.Holding // allocations that the store has lost
+	// remembered are lost allocations that the store has not taken back: their pool is missing, for example.
+	remembered  []ipam.Holding
+	conflicting []use // addresses that belonged to another owner at the last comparison
 }
 
 // forgot records allocations that the store has lost, shuts the gate, and starts a comparison.
@@ -74,23 +90,48 @@ func (a *adopter) forgot(was []ipam.Holding) {
 	// The address of a VM goes back to its active pod, and the monitor hands it to the VM again.
 	a.lost = append(a.lost, slices.DeleteFunc(was, func(h ipam.Holding) bool { return h.Type == block.VM && h.Active.Node != a.node.Name })...)
 	a.gate.shut()
+	a.requestLocked()
+}
+
+// request starts a comparison that delays no ADD by itself.
+func (a *adopter) request() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.requestLocked()
+}
+
+func (a *adopter) requestLocked() {
+	a.compared.shut()
 	select {
 	case a.again <- struct{}{}:
 	default: // a comparison is due already
 	}
 }
 
-// run compares at once, and after each call of forgot, until ctx ends.
+// hasAddressIn reports whether a pod or a lost allocation has an address of the range.
+func (a *adopter) hasAddressIn(cidr netip.Prefix) bool {
+	if slices.ContainsFunc(a.pods(), func(p kube.PodState) bool { return reportsAddressIn(p, cidr) }) {
+		return true
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return slices.ContainsFunc(slices.Concat(a.lost, a.remembered), func(h ipam.Holding) bool { return cidr.Contains(h.Addr) })
+}
+
+// run compares at once, and after each request, until ctx ends. It also repeats a comparison that has
+// left a conflict, because the other owner may release the address.
 func (a *adopter) run(ctx context.Context) error {
 	const first, last = 200 * time.Millisecond, 10 * time.Second
 	for pause := first; ; {
 		err := a.compare(ctx)
-		a.decide(err)
+		if err != nil && ctx.Err() == nil {
+			a.log.WarnContext(ctx, "no ADD is served from a pool until this node's addresses in it are recorded", "err", err)
+		}
 		var retry <-chan time.Time
-		if pause = min(2*pause, last); err == nil {
+		if err == nil && a.conflicts() == 0 {
 			pause = first
-		} else if ctx.Err() == nil {
-			a.log.WarnContext(ctx, "no ADD is served until this node's addresses are known", "err", err)
+		} else {
+			pause = min(2*pause, last)
 			retry = time.After(pause/2 + rand.N(pause/2))
 		}
 		select {
@@ -102,77 +143,170 @@ func (a *adopter) run(ctx context.Context) error {
 	}
 }
 
-// decide opens the gate if err is nil and no further comparison is due. With an error the gate
-// stays shut, and ADDs report the error.
-func (a *adopter) decide(err error) {
+// decide opens the gates if err is nil and no further comparison is due. With an error they stay as
+// they are, and ADDs report the error.
+func (a *adopter) decide(err error, gates ...*gate) {
 	a.mu.Lock()
-	defer a.mu.Unlock()
 	if err != nil || len(a.again) == 0 {
-		a.gate.set(err)
+		for _, g := range gates {
+			g.set(err)
+		}
 	}
+	a.mu.Unlock()
+	a.pools.setError(err)
+}
+
+// survey has the addresses that a comparison has to record.
+type survey struct {
+	lost       int            // the number of lost allocations that it has looked at
+	remembered []ipam.Holding // the lost allocations that it has not found in the store
+	byPool     map[netip.Prefix][]use
 }
 
 // compare assigns the addresses that are in use and free in the store. It returns an error only if
 // the store did not answer. If the store refuses an address, compare reports the address and goes
 // on, so the node's ADDs are not delayed.
 func (a *adopter) compare(ctx context.Context) error {
-	a.mu.Lock()
-	lost := slices.Clone(a.lost)
-	a.mu.Unlock()
-	if err := a.synced(ctx); err != nil {
+	s, err := a.findUnrecorded(ctx)
+	if err != nil {
+		a.decide(err, a.gate, a.compared)
 		return err
 	}
+	done := make(chan struct{})
+	var g errgroup.Group
+	g.Go(func() error {
+		defer close(done)
+		return a.recordAll(ctx, s)
+	})
+	select {
+	case <-done:
+	case <-time.After(patience):
+		a.decide(nil, a.gate)
+	}
+	err = g.Wait()
+	a.decide(nil, a.gate, a.compared)
+	return err
+}
+
+// findUnrecorded looks for addresses in use that the store lacks, and closes their pools.
+func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
+	if err := a.synced(ctx); err != nil {
+		return s, err
+	}
+	a.mu.Lock()
+	select {
+	case <-a.again: // this comparison serves the requests so far
+	default:
+	}
+	lost, remembered, conflicting := slices.Clone(a.lost), slices.Clone(a.remembered), a.conflicting
+	a.mu.Unlock()
+	awaited := a.pools.awaited()
 	sandboxes, err := a.ready(ctx)
 	if err != nil {
 		a.log.DebugContext(ctx, "no container runtime can tell which addresses are in use: the pods' status decides", "err", err)
 	}
 	leave, err := a.join(ctx)
 	if err != nil {
-		return err
+		return s, err
 	}
 	defer leave()
 	held, err := a.ipam.HostHoldings(ctx, a.node.Name)
 	if err != nil {
-		return err
+		return s, err
 	}
-	uses, err := a.ours(ctx, unassigned(inUse(a.pods(), sandboxes, lost, a.network()), held))
+	tunnels, err := a.tunnels(ctx)
+	if err != nil {
+		return s, err
+	}
+	pods := a.pods()
+	if sandboxes == nil { // the DEL may be long past
+		remembered = slices.DeleteFunc(remembered, func(h ipam.Holding) bool { return !use{addr: h.Addr, owner: h.Active}.isCurrent(pods) })
+	}
+	known := slices.Concat(remembered, lost)
+	uses := unassigned(append(inUse(pods, sandboxes, known, a.network()), tunnels...), held)
+	s.lost = len(lost)
+	s.remembered = slices.DeleteFunc(known, func(h ipam.Holding) bool {
+		return !slices.Contains(uses, use{addr: h.Addr, owner: h.Active})
+	})
+	if s.byPool, err = a.groupByPool(ctx, uses); err != nil {
+		return s, err
+	}
+	var unrecorded []netip.Addr
+	for _, uses := range s.byPool {
+		for _, u := range uses {
+			if !slices.Contains(conflicting, u) {
+				unrecorded = append(unrecorded, u.addr)
+			}
+		}
+	}
+	a.pools.setSurveyed(awaited, unrecorded)
+	return s, nil
+}
+
+// groupByPool returns the uses by the CIDR of their pool, without those in no pool. If another CNI
+// plugin serves the pods' main network, each of these pods would cost several LIST calls. An annotation
+// counts only in an active pool: the pool of a network that whereabouts still serves is disabled.
+func (a *adopter) groupByPool(ctx context.Context, uses []use) (map[netip.Prefix][]use, error) {
+	if len(uses) == 0 {
+		return nil, nil
+	}
+	pools, err := a.listPools(ctx)
+	byPool := map[netip.Prefix][]use{}
+	for _, u := range uses {
+		i := slices.IndexFunc(pools, func(p pool.Pool) bool {
+			return p.Spec.CIDR.Contains(u.addr) && (p.Status.Allocatable || !u.annotated)
+		})
+		if i >= 0 {
+			byPool[pools[i].Spec.CIDR] = append(byPool[pools[i].Spec.CIDR], u)
+		}
+	}
+	return byPool, err
+}
+
+// recordAll records the addresses of a survey, all pools at the same time, and then repairs the affinities.
+func (a *adopter) recordAll(ctx context.Context, s survey) error {
+	ctx, cancel := context.WithTimeout(ctx, adoptTimeout)
+	defer cancel()
+	leave, err := a.join(ctx)
 	if err != nil {
 		return err
 	}
-	results := make([]obs.Adoption, len(uses))
-	var g errgroup.Group
-	g.SetLimit(adoptAtOnce)
-	for i, u := range uses {
-		g.Go(func() (err error) {
-			results[i], err = a.assign(ctx, u)
-			return err
+	defer leave()
+	var mu sync.Mutex
+	results := map[use]obs.Adoption{}
+	var pools errgroup.Group
+	for _, uses := range s.byPool {
+		pools.Go(func() error {
+			var g errgroup.Group
+			g.SetLimit(adoptAtOnce)
+			for _, u := range uses {
+				g.Go(func() error {
+					result, err := a.assign(ctx, u)
+					a.pools.setRecorded(u.addr, err)
+					mu.Lock()
+					defer mu.Unlock()
+					results[u] = result
+					return err
+				})
+			}
+			return g.Wait()
 		})
 	}
-	if err := g.Wait(); err != nil {
+	if err := errors.Join(pools.Wait(), a.repair(ctx)); err != nil {
 		return err
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.lost, a.conflicting = a.lost[len(lost):], nil
-	for i, u := range uses {
-		if results[i] == obs.Conflict {
+	a.lost, a.conflicting = a.lost[s.lost:], nil
+	a.remembered = slices.DeleteFunc(s.remembered, func(h ipam.Holding) bool {
+		return results[use{addr: h.Addr, owner: h.Active}] == obs.Adopted || a.ended(h.Active)
+	})
+	for u, result := range results {
+		if result == obs.Conflict {
 			a.conflicting = append(a.conflicting, u)
 		}
 	}
 	return nil
-}
-
-// ours returns the uses whose address is in a pool. If another CNI plugin serves the pods' main
-// network, none of the pods' addresses is. Without this check each of these pods would cost several
-// LIST calls.
-func (a *adopter) ours(ctx context.Context, uses []use) ([]use, error) {
-	if len(uses) == 0 {
-		return nil, nil
-	}
-	ranges, err := a.ranges(ctx)
-	return slices.DeleteFunc(uses, func(u use) bool {
-		return !slices.ContainsFunc(ranges, func(r netip.Prefix) bool { return r.Contains(u.addr) })
-	}), err
 }
 
 // conflicts returns the number of addresses that are in use on this node and belong to another
@@ -182,15 +316,17 @@ func (a *adopter) conflicts() (n int) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, u := range a.conflicting {
-		reported := u.owner.IfName == "" || u.owner.IfName == FirstInterface
-		if slices.ContainsFunc(pods, func(p kube.PodState) bool {
-			moved := reported && len(p.IPs) > 0 && !slices.Contains(p.IPs, u.addr)
-			return p.Is(u.owner.PodUID) && !p.Terminal && !moved
-		}) {
+		if u.isCurrent(pods) {
 			n++
 		}
 	}
 	return n
+}
+
+func (a *adopter) isKnownConflict(u use) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return slices.Contains(a.conflicting, u)
 }
 
 // ready asks the container runtime for its READY sandboxes. The timeout is short, because ADDs are
@@ -222,130 +358,60 @@ func (a *adopter) assign(ctx context.Context, u use) (result obs.Adoption, err e
 	if a.ended(u.owner) {
 		return "", nil
 	}
-	u.owner.Node = a.node.Name
 	err = a.record(ctx, u)
+	isTaken := errors.Is(err, ipam.ErrAddressInUse) || errors.Is(err, ipam.ErrAddressCooling)
 	log := a.log.With("addr", u.addr, "namespace", u.owner.Namespace, "pod", u.owner.Pod)
 	switch {
 	case err == nil:
 		result = obs.Adopted
-		log.InfoContext(ctx, "an address in use was free in the store; it is assigned to its pod again")
+		log.InfoContext(ctx, "an address in use was not recorded for its user; it is assigned again")
 	case errors.Is(err, ipam.ErrNotInPool): // the address belongs to another plugin
 		return "", nil
-	case errors.Is(err, ipam.ErrAddressInUse), errors.Is(err, ipam.ErrAddressCooling):
+	case isTaken && (u.tunnel != "" || u.annotated): // the link gets another address, and an annotation proves nothing
+		return "", nil
+	case isTaken && a.isKnownConflict(u):
+		return obs.Conflict, nil
+	case isTaken:
 		result = obs.Conflict
 		log.ErrorContext(ctx, "an address in use here belongs to another owner in the store: delete this pod, so that it gets another address", "err", err)
 	case agentapi.AsError(direct.Coded(err)).Code == agentapi.CodeBadConfig:
 		result = obs.Failed
 		log.WarnContext(ctx, "an address in use cannot be assigned to its pod", "err", err)
 	default:
-		return "", fmt.Errorf("assign %s to pod %s/%s, which uses it: %w", u.addr, u.owner.Namespace, u.owner.Pod, err)
+		return "", fmt.Errorf("record %s, which is in use on this node: %w", u.addr, err)
 	}
 	a.report(result)
 	return result, nil
 }
 
-// record writes an address in use into the store. A free address is assigned as an ordinary one, which takes
+// record writes an address in use into the store. A pod's free address is assigned as an ordinary one, which takes
 // nothing from a later pod with this name. keepRunning makes it sticky again.
 func (a *adopter) record(ctx context.Context, u use) error {
-	o := u.owner
-	if o.VM == "" {
-		o.Keeper, o.Retention, o.Named, o.Replaces = "", "", "", ""
+	u.owner.Node = a.node.Name
+	handle, owner := ordinaryRecord(u.owner)
+	r := ipam.AutoAssignRequest{
+		Handle: handle, Type: block.Workload, Owner: owner, Host: a.node,
+		Namespace: pool.Namespace{Name: owner.Namespace}, Use: pool.UseWorkload,
 	}
-	handle := ipam.WorkloadHandle(o.Namespace, o.Pod)
-	if o.ContainerID != "" {
-		handle = ipam.SandboxHandle(o.Network, o.ContainerID)
+	if u.tunnel != "" {
+		r.Handle, r.Type, r.Use = ipam.TunnelHandle(u.tunnel, a.node.Name), u.tunnel, pool.UseTunnel
 	}
-	_, err := a.ipam.AssignIP(ctx, ipam.AssignIPRequest{
-		AutoAssignRequest: ipam.AutoAssignRequest{
-			Handle: handle, Type: block.Workload, Owner: o, Host: a.node,
-			Namespace: pool.Namespace{Name: o.Namespace}, Use: pool.UseWorkload,
-		},
-		Addr: u.addr, InUse: true,
-	})
-	if errors.Is(err, ipam.ErrAddressInUse) {
-		if ok, failed := a.resume(ctx, u); ok || failed != nil {
+	_, err := a.ipam.AssignIP(ctx, ipam.AssignIPRequest{AutoAssignRequest: r, Addr: u.addr, InUse: true})
+	if errors.Is(err, ipam.ErrAddressInUse) && u.tunnel == "" {
+		if ok, failed := a.correctRecord(ctx, u); ok || failed != nil {
 			return failed
 		}
 	}
 	return err
 }
 
-// use is an address in use on this node.
-type use struct {
-	addr  netip.Addr
-	owner block.Owner
-}
-
-// by reports whether o is the pod or the sandbox that uses the address.
-func (u use) by(o block.Owner) bool {
-	return o.PodUID != "" && o.PodUID == u.owner.PodUID || o.ContainerID != "" && o.ContainerID == u.owner.ContainerID
-}
-
-// inUse lists the addresses in use: first the lost allocations of READY sandboxes, with their exact
-// owners, then the addresses that pods report. If no runtime can tell which sandboxes are READY
-// (sandboxes is nil), a pod that has ended or is being deleted uses no address. A pod that a
-// restored API server does not know counts as running, because it runs until the kubelet ends it.
-func inUse(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, lost []ipam.Holding, network string) []use {
-	var out []use
-	for _, h := range lost {
-		_, ready := sandboxes[h.Active.ContainerID]
-		if sandboxes == nil {
-			ready = !slices.ContainsFunc(pods, func(p kube.PodState) bool { return p.Is(h.Active.PodUID) && !alive(p) })
-		}
-		if ready && ipam.RulesOf(h.Type).AtDEL != ipam.NoSandbox {
-			out = append(out, use{h.Addr, h.Active})
-		}
+// ordinaryRecord returns the handle and the owner of an ordinary address of o.
+func ordinaryRecord(o block.Owner) (block.HandleID, block.Owner) {
+	if o.VM == "" {
+		o.Keeper, o.Retention, o.Named, o.Replaces = "", "", "", ""
 	}
-	for _, p := range pods {
-		o := block.Owner{Network: network, Namespace: p.Namespace, Pod: p.Name, PodUID: cmp.Or(p.ConfigHash(), p.UID)}
-		if claim, _ := ipamclaim.Reference(p.Annotations, FirstInterface); claim != "" {
-			o.Keeper = block.NewKeeper(block.ClaimKind, claim)
-		}
-		ready := alive(p)
-		if sandboxes != nil {
-			s, ok := newest(sandboxes, p)
-			ready, o.ContainerID, o.IfName = ok, s.ID, FirstInterface
-		}
-		if !ready || p.HostNetwork || network == "" {
-			continue
-		}
-		for _, addr := range p.IPs {
-			if !slices.ContainsFunc(out, func(u use) bool { return u.addr == addr }) {
-				out = append(out, use{addr, o})
-			}
-		}
+	if o.ContainerID != "" {
+		return ipam.SandboxHandle(o.Network, o.ContainerID), o
 	}
-	return out
-}
-
-func alive(p kube.PodState) bool { return !p.Terminal && !p.Deleting }
-
-// newest returns the pod's sandbox that was created last.
-func newest(sandboxes map[string]sweep.Sandbox, p kube.PodState) (last sweep.Sandbox, ok bool) {
-	for _, s := range sandboxes {
-		if p.Is(s.PodUID) && (!ok || s.Created.After(last.Created)) {
-			last, ok = s, true
-		}
-	}
-	return last, ok
-}
-
-// unassigned returns the uses whose address is not assigned to their pod or sandbox. A pod's status
-// comes late. So if the store has another address of a reported family for the pod's sandbox, the
-// status is of an earlier sandbox. Its addresses may have other owners by now, and are left out.
-func unassigned(uses []use, held []ipam.Holding) []use {
-	reported := slices.Clone(uses)
-	late := func(u use) bool {
-		key := u.owner.Attachment()
-		return key.ContainerID != "" && slices.ContainsFunc(held, func(h ipam.Holding) bool {
-			ofFamily := func(r use) bool { return r.owner.Attachment() == key && r.addr.Is4() == h.Addr.Is4() }
-			return h.Active.Attachment() == key && slices.ContainsFunc(reported, ofFamily) &&
-				!slices.ContainsFunc(reported, func(r use) bool { return ofFamily(r) && r.addr == h.Addr })
-		})
-	}
-	return slices.DeleteFunc(uses, func(u use) bool {
-		return late(u) || slices.ContainsFunc(held, func(h ipam.Holding) bool {
-			return h.Addr == u.addr && (u.by(h.Active) || u.by(h.Alternate))
-		})
-	})
+	return ipam.WorkloadHandle(o.Namespace, o.Pod), o
 }

@@ -124,11 +124,14 @@ func (l *adoptLibrary) SetOwner(context.Context, netip.Addr, block.OwnerUpdate, 
 }
 
 func newAdopter(l *adoptLibrary, pods ...kube.PodState) *adopter {
-	return &adopter{
-		ipam: l, node: pool.Node{Name: "node-a"}, network: func() string { return "net" }, gate: newGate(), log: slog.New(slog.DiscardHandler),
+	a := &adopter{
+		compared: newGate(),
+		tunnels:  func(context.Context) ([]use, error) { return nil, nil },
+		repair:   func(context.Context) error { return nil },
+		ipam:     l, node: pool.Node{Name: "node-a"}, network: func() string { return "net" }, gate: newGate(), log: slog.New(slog.DiscardHandler),
 		again: make(chan struct{}, 1), pods: func() []kube.PodState { return pods },
-		ranges: func(context.Context) ([]netip.Prefix, error) {
-			return []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("fd00::/8")}, nil
+		listPools: func(context.Context) ([]pool.Pool, error) {
+			return []pool.Pool{{Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/8")}}, {Spec: pool.Spec{CIDR: netip.MustParsePrefix("fd00::/8")}}}, nil
 		},
 		synced:    func(context.Context) error { return nil },
 		join:      func(context.Context) (func(), error) { return func() {}, nil },
@@ -142,6 +145,8 @@ func newAdopter(l *adoptLibrary, pods ...kube.PodState) *adopter {
 			l.reported = append(l.reported, a)
 		},
 	}
+	a.pools = newPoolGate(a.gate, a.hasAddressIn, a.request)
+	return a
 }
 
 // TestAdopt has every result of a comparison. An ADD waits for the comparison (cases D7, D11).
@@ -269,7 +274,7 @@ func TestAdoptGate(t *testing.T) {
 func TestUnassignedGoesByFamily(t *testing.T) {
 	lost := heldBy("u1", "c1", "fd00::1")
 	for stored, want := range map[string]int{"10.0.0.1": 1, "fd00::2": 0, "fd00::1": 0} {
-		if got := unassigned([]use{{lost.Addr, lost.Active}}, []ipam.Holding{heldBy("u1", "c1", stored)}); len(got) != want {
+		if got := unassigned([]use{{addr: lost.Addr, owner: lost.Active}}, []ipam.Holding{heldBy("u1", "c1", stored)}); len(got) != want {
 			t.Errorf("the store has %s: %d addresses are assigned again, want %d", stored, len(got), want)
 		}
 	}

@@ -29,7 +29,6 @@ import (
 	"github.com/allod/allod/install"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/kubestore"
 	"github.com/allod/allod/ipam/datastore/warm"
 	"github.com/allod/allod/ipam/pool"
@@ -81,9 +80,16 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 	if a.facts, err = kube.NewFacts(a.cfg, o.Name, log); err != nil {
 		return nil, err
 	}
-	a.memory = warm.New(store.Store(), o.Name, warm.Options{Log: log, Forgot: a.forgot, Join: a.join, Changed: func() { a.network.Hurry() }})
+	ready := newGate()
+	pools := newPoolGate(ready, a.mayUse, func() { a.adopter.request() })
+	a.memory = warm.New(store.Store(), o.Name, warm.Options{
+		Log: log, Forgot: a.forgot, Join: a.join, Changed: func() { a.network.Hurry() },
+		SawPool: pools.seePool, Vanished: pools.setVanished, Relisted: a.reviewBlocks,
+	})
+	guard := pools.guard()
+	guard.WasUsed = func(cidr netip.Prefix) bool { return pools.hasVanished(cidr) || a.network.HasPeerAddressIn(cidr) }
 	a.lib = ipam.New(a.memory.Store(), ipam.Options{
-		Clock: store, Log: log, CleanupTimeout: cleanupTimeout, Retried: a.metrics.Retried,
+		Clock: store, Log: log, CleanupTimeout: cleanupTimeout, Retried: a.metrics.Retried, Guard: guard,
 		Warm: &ipam.Warm{Gather: gather, Known: a.memory.Known, Batch: a.metrics.Wrote, Continue: a.claims.add},
 	})
 	a.vms = vmipam.New(a.lib, a.memory.Store(), log)
@@ -101,14 +107,14 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 			Lacks: func(ctx context.Context) error { return errors.Join(a.rights.Credential(ctx), a.queue.Writable()) },
 		},
 		lock: direct.HostLock{Path: o.LockFile}, changed: a.memory.Invalidate,
-		queue: a.queue, ready: newGate(), metrics: a.metrics, log: log,
+		queue: a.queue, ready: ready, compared: newGate(), metrics: a.metrics, log: log,
 	}
-	if err := errors.Join(a.compare(a.lib, node), a.followVMs()); err != nil {
+	if err := errors.Join(a.compare(a.lib, node, pools), a.followVMs()); err != nil {
 		return nil, err
 	}
 	if a.network, err = network.New(network.Agent{
 		Node: o.Name, Settings: o.Network, StateDir: o.StateDir, API: a.cfg, Cache: a.memory, IPAM: a.lib, Join: a.join,
-		Compared: func(ctx context.Context) error { return a.backend.ready.wait(ctx, readyTimeout) },
+		Compared: func(ctx context.Context) error { return a.backend.compared.wait(ctx, readyTimeout) },
 		Metrics:  network.NewMetrics(a.registry), WithTimeout: a.pace.WithTimeout, Log: log,
 	}); err != nil {
 		return nil, err
@@ -160,7 +166,7 @@ func (a *Agent) connect(version, callLog string) (err error) {
 }
 
 // compare makes the parts that compare the store with the node's pods and sandboxes.
-func (a *Agent) compare(lib *ipam.Client, node pool.Node) error {
+func (a *Agent) compare(lib *ipam.Client, node pool.Node, pools *poolGate) error {
 	var runtimes []*sweep.Runtime
 	for _, socket := range a.o.CRISockets() {
 		runtime, err := sweep.NewRuntime(socket)
@@ -189,9 +195,10 @@ func (a *Agent) compare(lib *ipam.Client, node pool.Node) error {
 		sandboxes = a.sweeper.InUse
 	}
 	a.adopter = &adopter{
-		join: a.join, ipam: lib, node: node, network: a.podNetwork, pods: a.facts.Pods, ranges: a.ranges, sandboxes: sandboxes, queued: a.queue.Has,
+		join: a.join, ipam: lib, node: node, network: a.podNetwork, pods: a.facts.Pods, sandboxes: sandboxes, queued: a.queue.Has,
 		turn: a.backend.turns.take, ended: a.backend.ended.has,
-		synced: a.synced, gate: a.backend.ready, log: a.log, again: make(chan struct{}, 1),
+		tunnels: a.tunnelUses, listPools: a.listPools, repair: a.repairAffinities, isGone: a.isGone,
+		synced: a.synced, gate: a.backend.ready, pools: pools, compared: a.backend.compared, log: a.log, again: make(chan struct{}, 1),
 		report: func(r obs.Adoption) { a.metrics.Adopt(r, 1) },
 	}
 	return nil
@@ -245,19 +252,6 @@ func (a *Agent) release(lib *ipam.Client) func(context.Context, []ipam.Release) 
 	}
 }
 
-// ranges returns the CIDRs of all pools. It reads the store, because the cache may lack pools.
-func (a *Agent) ranges(ctx context.Context) ([]netip.Prefix, error) {
-	pools, err := a.memory.Store().Pools.List(ctx, datastore.Query{})
-	if err != nil {
-		return nil, fmt.Errorf("list IP pools: %w", err)
-	}
-	var ranges []netip.Prefix
-	for _, p := range pools {
-		ranges = append(ranges, p.Value.Spec.CIDR)
-	}
-	return ranges, nil
-}
-
 // podNetwork returns the name of the network that the runtime passes in the DEL of a pod's first
 // interface. It returns "" if host-local serves that network: the node waits for its move.
 func (a *Agent) podNetwork() string {
@@ -271,14 +265,6 @@ func (a *Agent) podNetwork() string {
 		return ""
 	}
 	return cmp.Or(name, ipam.DefaultNetwork)
-}
-
-// forgot is called when the store has lost allocations in a block of this node. was is the block as
-// last known.
-func (a *Agent) forgot(was datastore.Entry[netip.Prefix, block.Block]) {
-	a.log.Warn("the store has lost a block or its latest changes: was it restored from a backup? The agent compares this node's addresses", "block", was.Key)
-	a.backend.ended.distrust()
-	a.adopter.forgot(ipam.HoldingsIn(was, a.o.Name))
 }
 
 // synced waits until the data is complete on which ADDs are decided (INV-14).
@@ -341,7 +327,7 @@ func (a *Agent) Run(ctx context.Context) error {
 // web returns the server of the agent's metrics and probes.
 func (a *Agent) web() obs.Server {
 	return obs.Server{Metrics: a.registry, Pprof: a.o.Pprof, Log: a.log, Ready: []obs.Check{
-		{Name: "memory", Run: func(ctx context.Context) error { return a.backend.ready.wait(ctx, time.Millisecond) }},
+		{Name: "memory", Run: func(ctx context.Context) error { return a.backend.compared.wait(ctx, time.Millisecond) }},
 		{Name: "rights", Run: func(context.Context) error { return a.rights.State() }},
 		{Name: "credential", Run: a.rights.Credential},
 		{Name: "ready-file", Run: a.network.CheckGate},

@@ -44,6 +44,8 @@ type backend struct {
 	ready   *gate
 	metrics *obs.Metrics
 	log     *slog.Logger
+	// compared is shut while the adopter records addresses. ADDs wait only for ready.
+	compared *gate
 	// connected, unless nil, waits until the node's network serves new addresses.
 	connected func(context.Context, []agentapi.Address) error
 	// recorded, unless nil, returns the addresses of a repeated ADD without the store, or nil.
@@ -213,9 +215,9 @@ func (s *backend) Check(ctx context.Context, r agentapi.CheckRequest) error {
 		return err
 	}
 	defer done()
-	early := s.ready.isShut()
+	early := s.compared.isShut()
 	err = s.Service.Check(ctx, r)
-	if err != nil && (early || s.ready.isShut()) { // a missing address may be assigned again in a moment (case D11)
+	if err != nil && (early || s.compared.isShut()) { // a missing address may be assigned again in a moment (case D11)
 		return &agentapi.Error{Code: agentapi.CodeTryAgain, Msg: fmt.Sprintf("%v; this node's addresses are still being compared with the store", err)}
 	}
 	return err

@@ -38,10 +38,11 @@ func newBackend(s *direct.Service, dir string, changed func()) *backend {
 	}
 	out := &backend{
 		Service: s, lock: direct.HostLock{Path: filepath.Join(dir, "host.lock")}, changed: changed,
-		queue: delqueue.New(direct.QueueDir(dir), s.Node.Name, log), ready: newGate(),
+		queue: delqueue.New(direct.QueueDir(dir), s.Node.Name, log), ready: newGate(), compared: newGate(),
 		metrics: obs.NewMetrics(prometheus.NewRegistry(), "test"), log: log,
 	}
 	out.ready.set(nil)
+	out.compared.set(nil)
 	return out
 }
 
@@ -324,7 +325,7 @@ func TestCheckWhileTheStoreIsCompared(t *testing.T) {
 		if e := agentapi.AsError(b.Check(t.Context(), r)); e == nil || e.Code != want {
 			t.Errorf("%v, want code %d", e, want)
 		}
-		b.ready.shut()
+		b.compared.shut()
 	}
 	if err := b.Status(t.Context(), agentapi.StatusRequest{Num4: 1}); err != nil {
 		t.Error(err)

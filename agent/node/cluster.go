@@ -48,7 +48,7 @@ func (m DirectMode) cluster(c plugin.Conf, queue func(node string) *delqueue.Que
 	if err != nil {
 		return nil, unusable(err)
 	}
-	lib := ipam.New(store.Store(), ipam.Options{Clock: store, CleanupTimeout: cleanupTimeout})
+	lib := ipam.New(store.Store(), ipam.Options{Clock: store, CleanupTimeout: cleanupTimeout, Guard: &ipam.Guard{}})
 	dels := queue(name)
 	dels.Refusal = kube.Refusal
 	b := &direct.Locked{

@@ -52,7 +52,7 @@ func mayAsk(p kube.PodState) bool {
 
 func (a *Agent) keepAll(ctx context.Context) error {
 	pods := slices.DeleteFunc(a.facts.Pods(), func(p kube.PodState) bool { return !mayAsk(p) })
-	if len(pods) == 0 || a.backend.ready.isShut() {
+	if len(pods) == 0 || a.backend.compared.isShut() {
 		return nil
 	}
 	ctx, cancel := a.pace.WithTimeout(ctx, addTimeout)
@@ -65,7 +65,7 @@ func (a *Agent) keepAll(ctx context.Context) error {
 	held, err := a.lib.OwnHoldings(ctx, a.o.Name)
 	for _, h := range held {
 		i := slices.IndexFunc(pods, func(p kube.PodState) bool { return p.UID == h.Active.PodUID })
-		if i >= 0 && (h.Type == block.Workload || h.IsSticky()) && !a.inFlight(h.Active.Attachment()) {
+		if i >= 0 && (h.Type == block.Workload || h.IsSticky()) && !isIncomplete(h) && !a.inFlight(h.Active.Attachment()) {
 			err = errors.Join(err, a.keep(ctx, pods[i], h))
 		}
 	}
@@ -128,23 +128,4 @@ func (a *Agent) mayBeTied(ctx context.Context, h ipam.Holding) (bool, error) {
 	return len(configs) > 0 && configs[0].Value.StrictAffinity || !slices.ContainsFunc(pools, func(e datastore.Entry[string, pool.Pool]) bool {
 		return e.Value.Spec.CIDR.Contains(h.Addr) && e.Value.Spec.NodeSelector == ""
 	}), errors.Join(errConfig, errPools)
-}
-
-// resume gives a retained address back to the sandbox that uses it. The store has lost that sandbox's ADD.
-// ok is false if the address is not retained for this pod or its claim.
-func (a *adopter) resume(ctx context.Context, u use) (ok bool, err error) {
-	found, err := a.ipam.Locate(ctx, u.addr)
-	if err != nil || len(found) == 0 || !found[0].Retained() {
-		return false, err
-	}
-	at, o := found[0], u.owner
-	o.IfName, o.Retention = cmp.Or(o.IfName, FirstInterface), at.Active.Retention
-	if !o.Keeper.IsClaim() && !at.Active.Keeper.IsClaim() {
-		o.Keeper = at.Active.Keeper
-	}
-	if o.StickyHandle() != at.Handle || o.Network != at.Active.Network {
-		return false, nil
-	}
-	_, err = a.ipam.SetOwner(ctx, u.addr, block.OwnerUpdate{Active: &o}, block.OwnerPrecondition{Seq: at.Seq, Handle: at.Handle})
-	return err == nil, err
 }

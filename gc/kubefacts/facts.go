@@ -195,6 +195,7 @@ type Pod struct {
 	Node            string
 	Addrs           []netip.Addr // all reported addresses
 	HostNetwork     bool         // the addresses belong to the node
+	Annotated       int          // so many of the last Addrs are only in the annotation network-status
 }
 
 // Used returns the cached pods, in no order. Finished pods are left out, because they use no
@@ -209,7 +210,8 @@ func (f *Facts) Used() iter.Seq[Pod] {
 			if id == "" {
 				id = p.uid.String()
 			}
-			if !yield(Pod{p.namespace.Value(), p.name, id, p.node.Value(), p.addrs(), p.hostNetwork}) {
+			addrs := p.addrs()
+			if !yield(Pod{p.namespace.Value(), p.name, id, p.node.Value(), addrs, p.hostNetwork, len(addrs) - int(p.inStatus)}) {
 				return
 			}
 		}

@@ -9,6 +9,14 @@ import (
 	"testing"
 )
 
+func addressesIn(text string) (addrs []string, ok bool) {
+	reported, ok := NetworkStatus(map[string]string{networkStatusKey: text})
+	for _, r := range reported {
+		addrs = append(addrs, r.Addr.String())
+	}
+	return addrs, ok
+}
+
 func TestNetworkStatus(t *testing.T) {
 	many := `[{"ips":["10.0.0.1"` + strings.Repeat(`,"10.0.0.1"`, maxReported) + `]}]`
 	for _, tt := range []struct {
@@ -30,7 +38,7 @@ func TestNetworkStatus(t *testing.T) {
 		{"too many", many, slices.Repeat([]string{"10.0.0.1"}, maxReported), false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			if got, ok := networkStatus(tt.text); !slices.Equal(got, tt.want) || ok != tt.ok {
+			if got, ok := addressesIn(tt.text); !slices.Equal(got, tt.want) || ok != tt.ok {
 				t.Errorf("%q, %t; want %q, %t", got, ok, tt.want, tt.ok)
 			}
 		})
@@ -60,7 +68,7 @@ func FuzzNetworkStatus(f *testing.F) {
 				t.Errorf("it reports %v and does not", a)
 			}
 		}
-		texts, ok := networkStatus(text)
+		texts, ok := addressesIn(text)
 		for _, text := range texts {
 			a, err := netip.ParseAddr(text)
 			ok = ok && err == nil && slices.Contains(addrs, a.Unmap())

@@ -51,10 +51,14 @@ type pod struct {
 	finished    bool // Succeeded or Failed; both are final
 	running     bool // it reports the addresses of a sandbox
 	deleting    bool
+	inStatus    uint8         // so many of the addresses come from the status, and the rest from an annotation
 	first       [2]netip.Addr // reported addresses on all networks; the rest is in more
 	more        []netip.Addr
 	static      string // only for a mirror pod: the UID of its static pod, which the container runtime uses
 	node        unique.Handle[string]
+	// interfaces has the interface of each reported address, each with a space after it. The name
+	// is empty for an address in the pod's status.
+	interfaces unique.Handle[string]
 }
 
 // configHash is the annotation of a mirror pod with the UID of its static pod.
@@ -73,21 +77,29 @@ func podOf(o *corev1.Pod) pod {
 	p.hostNetwork = o.Spec.HostNetwork
 	p.finished = o.Status.Phase == corev1.PodSucceeded || o.Status.Phase == corev1.PodFailed
 	p.running = len(o.Status.PodIPs) > 0
-	var texts []string
+	var reported []ReportedAddress
 	for _, ip := range o.Status.PodIPs {
-		texts = append(texts, ip.IP)
-	}
-	more, ok := networkStatus(o.Annotations[networkStatusKey])
-	p.unread = !ok
-	var addrs []netip.Addr
-	for _, text := range append(texts, more...) {
-		a, err := netip.ParseAddr(text)
-		if a = a.Unmap(); err != nil {
+		a, err := netip.ParseAddr(ip.IP)
+		if err != nil {
 			p.unread = true
-		} else if !slices.Contains(addrs, a) {
-			addrs = append(addrs, a)
+			continue
+		}
+		reported = append(reported, ReportedAddress{Addr: a.Unmap()})
+	}
+	more, ok := NetworkStatus(o.Annotations)
+	p.unread = p.unread || !ok
+	var addrs []netip.Addr
+	var interfaces strings.Builder
+	for i, r := range append(reported, more...) {
+		if !slices.Contains(addrs, r.Addr) {
+			addrs = append(addrs, r.Addr)
+			interfaces.WriteString(r.Interface + " ")
+			if i < len(reported) {
+				p.inStatus++
+			}
 		}
 	}
+	p.interfaces = unique.Make(interfaces.String())
 	if n := copy(p.first[:], addrs); n < len(addrs) {
 		p.more = slices.Clone(addrs[n:])
 	}

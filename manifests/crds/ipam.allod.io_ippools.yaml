@@ -396,6 +396,11 @@ spec:
                 x-kubernetes-list-type: map
               cooling:
                 type: string
+              observedUID:
+                description: |-
+                  ObservedUID is the UID of the pool for which this status was written. A pool that is
+                  restored with the status of another object gives out no addresses until it is activated again.
+                type: string
               reserved:
                 type: string
             type: object

@@ -17,7 +17,7 @@ rules:
   verbs: [get, list, create, update, delete]
 - apiGroups: [ipam.allod.io]
   resources: [ipamblocks]
-  verbs: [get, list, update, delete]                  # update: labels; delete: blocks of a deleted pool
+  verbs: [get, list, create, update, delete]          # create: addresses of running pods in a new pool; update: labels; delete: blocks of a deleted pool
 - apiGroups: [ipam.allod.io]
   resources: [blockaffinities]
   verbs: [get, list, create, update, delete]          # affinities of a deleted pool or a renamed node

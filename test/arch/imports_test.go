@@ -50,7 +50,7 @@ var layers = []layer{
 	{pkg: "vmipam", own: append([]string{"ipam"}, domain...)},
 
 	{pkg: "gc/kubewatch", libs: []string{"k8s.io/apimachinery/...", "k8s.io/client-go/tools/cache", "k8s.io/utils/clock"}},
-	{pkg: "gc", own: append([]string{"ipam", "ipam/datastore/follow", "vmipam"}, domain...), libs: []string{"github.com/prometheus/client_golang/prometheus", "golang.org/x/sync/errgroup", "golang.org/x/time/rate", "k8s.io/utils/clock"}},
+	{pkg: "gc", own: append([]string{"ipam", "ipam/datastore/follow", "vmipam"}, domain...), libs: []string{"github.com/prometheus/client_golang/prometheus", "go4.org/netipx", "golang.org/x/sync/errgroup", "golang.org/x/time/rate", "k8s.io/utils/clock"}},
 	{pkg: "gc/snapshot", own: append([]string{"ipam", "ipam/plaintext", "ipam/datastore/codec", "ipam/datastore/kv", "ipam/datastore/memstore", "ipam/datastore/v1alpha1"}, domain...), libs: []string{"k8s.io/apimachinery/...", "k8s.io/utils/clock"}},
 	{pkg: "gc/snapshot/snapshottest", own: append([]string{"gc", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1", "vmipam"}, domain...)},
 	{pkg: "gc/audit", own: append([]string{"ipam", "ipam/plaintext", "gc", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1", "tunnel", "vmipam"}, domain...)},

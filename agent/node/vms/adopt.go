@@ -25,9 +25,10 @@ func (m *Monitor) adoptAll(ctx context.Context) {
 	}
 }
 
-// ordinaryOwner leaves out the addresses of an ADD in flight: the ADD hands them over itself.
+// ordinaryOwner leaves out the addresses of an ADD in flight: the ADD hands them over itself. It also leaves
+// out the collector's records, which lack the network until the agent has completed them.
 func (m *Monitor) ordinaryOwner(h ipam.Holding) string {
-	if h.Type != block.Workload || m.agent.InFlight(h.Active.Attachment()) {
+	if h.Type != block.Workload || h.Active.Network == "" || m.agent.InFlight(h.Active.Attachment()) {
 		return ""
 	}
 	return h.Active.PodUID

@@ -49,7 +49,12 @@ func (t poolStatus) store(ctx context.Context, e poolEntry) (poolEntry, error) {
 	if err != nil {
 		return poolEntry{}, fmt.Errorf("%s %s: status.conditions: %w", t.codec.Kind, e.Key, err)
 	}
-	if finalizers == nil && conditions == nil {
+	status := map[string]any{}
+	if conditions != nil {
+		status["conditions"] = conditions
+	}
+	hasStatus := conditions != nil || hasCopiedStatus(from, e.UID)
+	if finalizers == nil && !hasStatus {
 		// Nothing to store. But e.Rev has to change, so that no other write at e.Rev can land
 		// (INV-7).
 		return t.patch(ctx, e, "", map[string]any{"annotations": map[string]any{v1alpha1.AnnotationFence: e.Rev}}, nil)
@@ -60,11 +65,20 @@ func (t poolStatus) store(ctx context.Context, e poolEntry) (poolEntry, error) {
 			return next, err // without a finalizer the pool may have been deleted
 		}
 		e.Rev, e.Origin = next.Rev, next.Origin
-		if conditions == nil {
+		if !hasStatus {
 			return next, nil
 		}
 	}
-	return t.patch(ctx, e, "status", nil, map[string]any{"conditions": conditions})
+	return t.patch(ctx, e, "status", nil, status)
+}
+
+// hasCopiedStatus reports whether the status of an object was written for another object.
+func hasCopiedStatus(from *origin, uid string) bool {
+	var status struct {
+		ObservedUID string `json:"observedUID"`
+	}
+	_ = json.Unmarshal(from.top["status"], &status) // an object without a status has no copied one
+	return status.ObservedUID != "" && status.ObservedUID != uid
 }
 
 // patch makes one write at the revision of e.
@@ -75,6 +89,7 @@ func (t poolStatus) patch(ctx context.Context, e poolEntry, subresource string, 
 	meta["uid"], meta["resourceVersion"] = e.UID, e.Rev
 	patch := map[string]any{"metadata": meta}
 	if status != nil {
+		status["observedUID"] = e.UID
 		patch["status"] = status
 	}
 	body, err := json.Marshal(patch)

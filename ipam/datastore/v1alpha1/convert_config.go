@@ -43,6 +43,7 @@ func (o *IPPool) Pool() (pool.Pool, error) {
 		AllowedUses: retype[pool.Use](s.AllowedUses), AssignmentMode: s.AssignmentMode,
 		Disabled: s.Disabled, IPIPMode: s.IPIPMode, VXLANMode: s.VXLANMode, NATOutgoing: s.NATOutgoing,
 	}}
+	r.Status.ObservedUID = o.Status.ObservedUID
 	for _, c := range o.Status.Conditions {
 		r.Status.Conditions = append(r.Status.Conditions, record.Condition{
 			Type: c.Type, Status: string(c.Status), Reason: c.Reason, Message: c.Message, ObservedGeneration: c.ObservedGeneration,

@@ -170,6 +170,11 @@ type IPPoolStatus struct {
 	// +listType=map
 	// +listMapKey=type
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
+	// ObservedUID is the UID of the pool for which this status was written. A pool that is
+	// restored with the status of another object gives out no addresses until it is activated again.
+	//
+	// +optional
+	ObservedUID string `json:"observedUID,omitempty"`
 }
 
 // The types of a pool's conditions. Admission decides Allocatable; the collector reports the

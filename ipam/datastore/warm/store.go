@@ -31,6 +31,15 @@ type Options struct {
 	// Changed, unless nil, is called after a watch has yielded a change, and after a block was
 	// read or written. Changed must not block.
 	Changed func()
+	// SawPool, unless nil, is called with each version of a pool that the watch yields. A deleted
+	// pool has no Status.
+	SawPool func(pool.Pool)
+	// Vanished, unless nil, is called when another node has lost a confirmed affinity without
+	// releasing it.
+	Vanished func(cidr netip.Prefix)
+	// Relisted, unless nil, is called after the cache has listed the node's blocks on its own
+	// account. None of these three functions may block.
+	Relisted func(context.Context)
 }
 
 // Store is a store with the cache of one node. Methods are safe for concurrent use.
@@ -43,7 +52,9 @@ type Store struct {
 	reservations *watched[string, pool.Reservation]
 	config       *watched[string, datastore.Config]
 	resynced     chan struct{} // holds a token after a watch has started again
+	disturbed    chan struct{} // holds a token after another writer has changed an affinity of the node
 	changed      func()
+	relisted     func(context.Context)
 	join         func(context.Context) (leave func(), err error)
 }
 
@@ -64,7 +75,9 @@ func New(s datastore.Store, node string, o Options) *Store {
 		reservations: newWatched(s.Reservations, cmp.Compare[string]),
 		config:       newWatched(s.Config, cmp.Compare[string]),
 		resynced:     make(chan struct{}, 1),
+		disturbed:    make(chan struct{}, 1),
 		changed:      o.Changed,
+		relisted:     o.Relisted,
 		join:         o.Join,
 	}
 	if w.log == nil {
@@ -76,6 +89,10 @@ func New(s datastore.Store, node string, o Options) *Store {
 	if w.blocks.forgot == nil {
 		w.blocks.forgot = func(blockEntry) {}
 	}
+	if w.relisted == nil {
+		w.relisted = func(context.Context) {}
+	}
+	w.observe(o)
 	w.affinities.selects = selectsAffinity
 	own := block.Host(node)
 	w.affinities.trim = func(e *datastore.Entry[datastore.AffinityKey, datastore.Affinity]) {
@@ -180,6 +197,7 @@ func (s *Store) relist(ctx context.Context) error {
 			if err := sleep(ctx, gather+rand.N(min(longest, perClaim*time.Duration(1+s.affinities.size())))); err != nil {
 				return err
 			}
+		case <-s.disturbed:
 		case <-time.After(relistEvery + rand.N(relistEvery/2)):
 			s.blocks.invalidate()
 		case <-ctx.Done():
@@ -192,6 +210,7 @@ func (s *Store) relist(ctx context.Context) error {
 		if err := s.listUntilDone(ctx); err != nil {
 			return err
 		}
+		s.relisted(ctx)
 		if interrupted {
 			s.log.InfoContext(ctx, "this node's blocks were compared with the store, as watches had been interrupted")
 		}
@@ -251,6 +270,7 @@ func (s *Store) listBlocks(ctx context.Context) error {
 // restored.
 func watchTable[K comparable, V any](ctx context.Context, s *Store, what string, t *watched[K, V]) error {
 	return follow.Table(ctx, t.Table, what, s.log, func(c datastore.Change[K, V]) {
+		t.report(c)
 		if t.apply(c) {
 			s.onResync()
 		}

@@ -99,7 +99,7 @@ func TestExplainNetworks(t *testing.T) {
 // Every command works without the permission to read pods and nodes. It names the missing
 // permission and the unknown facts, and releases nothing.
 func TestNoRightToPods(t *testing.T) {
-	administrator(t)
+	admin := administrator(t)
 	var rules []rbacv1.PolicyRule
 	for _, r := range granted(t) {
 		if r.APIGroups[0] == v1alpha1.Group {
@@ -107,7 +107,8 @@ func TestNoRightToPods(t *testing.T) {
 		}
 	}
 	o := account(t, "blind", rules)
-	o.apply(poolManifest("v4", "cidr: 10.64.0.0/24")).ends(0)
+	o.apply(poolManifest("v4", "cidr: 10.64.0.0/24")).ends(0, "ippool/v4 hands out nothing: NotAdmitted") // pods may have its addresses
+	admin.apply(poolManifest("v4", "cidr: 10.64.0.0/24")).ends(0)
 	web := start(t, "node-a", "web")
 	a := add(t, web, 1)[0].Addr
 	vanish(t, web)

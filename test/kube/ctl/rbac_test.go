@@ -5,6 +5,7 @@ package ctl
 import (
 	"crypto/rand"
 	"maps"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -110,6 +111,10 @@ func TestRoleOfOperators(t *testing.T) {
 	o.run("", "migrate", "rename-node", "node-a", "node-z").ends(0, "1 block, 1 claim and 1 address")
 	o.run("", "split", "ippool/v4", "--into", "2").ends(0)
 	o.run("", "release", got.Addr.String(), "--force").ends(0, "released")
+	foreign := netip.MustParseAddr("10.65.0.7") // of another CNI plugin
+	report(t, start(t, "node-z", "foreign"), corev1.PodRunning, foreign)
+	o.apply(poolManifest("late", "cidr: 10.65.0.0/24")).ends(0)
+	o.run("", "release", foreign.String(), "--force").ends(0, "released")
 	_, s := library(t)
 	stray := datastore.AffinityKey{Owner: block.Host("node-b"), CIDR: got.Block}
 	_, err := s.Store().Affinities.Create(t.Context(), stray, datastore.Affinity{State: datastore.Pending})

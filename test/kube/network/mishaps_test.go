@@ -5,7 +5,6 @@ package network
 import (
 	"fmt"
 	"net/netip"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -211,48 +210,4 @@ var _ = Describe("after a mishap", Ordered, func() {
 		traffic.Between(p.podA.Netns, pod.IPs).Works(ctx)
 		traffic.Between(young.Netns, p.podA.IPs).Works(ctx)
 	})
-})
-
-var _ = It("the runbook for deleted CRDs records the addresses of running pods again (INV-1)", func(ctx SpecContext) {
-	p := newCluster(ctx, fixture.IPv4).pair(ctx)
-	p.across().Works(ctx)
-	for _, pod := range []*lab.Pod{p.podA, p.podB} {
-		Expect(os.WriteFile(filepath.Join(pod.Node.Dir(), "10-allod.conflist"), []byte(`{"cniVersion":"1.0.0","name":"pods","plugins":[{"type":"ptp","ipam":{"type":"allod"}}]}`), 0o600)).To(Succeed())
-		p.kubectl(ctx, "patch", "pod", pod.Name, "-n", lab.Namespace, "--subresource=status", "--type=merge",
-			"-p", fmt.Sprintf(`{"status":{"phase":"Running","podIP":%q,"podIPs":[{"ip":%[1]q}]}}`, pod.IPs[0]))
-		pod.Node.Agent.Kill()
-	}
-	p.kubectl(ctx, "wait", "ippool", "v4", "--for=jsonpath={.metadata.finalizers[0]}", "--timeout=2m")
-	p.Collector.Kill()
-	crds := filepath.Join(p.Root, "manifests", "crds")
-	p.kubectl(ctx, "delete", "-f", crds, "--wait=false")
-
-	By("completing the deletion")
-	p.kubectl(ctx, "patch", "--type=merge", "-p", `{"metadata":{"finalizers":null}}`, "ippool.ipam.allod.io/v4")
-	p.kubectl(ctx, "wait", "--for=delete", "-f", crds, "--timeout=2m")
-
-	By("installing again, with the pools but without the IPAMConfiguration")
-	startAgents := func() {
-		Expect(p.a.StartAgent(ctx)).To(Succeed())
-		Expect(p.b.StartAgent(ctx)).To(Succeed())
-	}
-	Expect(p.Server.ApplyFile(ctx, must(filepath.Glob(crds+"/*.yaml"))...)).To(Succeed())
-	Expect(p.Collector.Start()).To(Succeed())
-	startAgents()
-	p.apply(ctx, p.pools(tunnelled))
-	Expect(p.Operator.Holdings(ctx)).To(BeEmpty())
-
-	By("restarting the agents")
-	startAgents()
-	Eventually(ctx, p.Operator.Holdings).Should(ConsistOf(HaveField("Address", p.podA.IPs[0]), HaveField("Address", p.podB.IPs[0])))
-
-	By("creating the IPAMConfiguration")
-	p.apply(ctx, lab.Configuration("nodeNetwork: Enabled"))
-	for _, n := range []*lab.Node{p.a, p.b} {
-		awaitCondition(ctx, n, "Ready")
-		young := must(n.AddPod(ctx, "young-"+n.Name))
-		Expect(traffic.Between(young.Netns, p.podA.IPs).Works(ctx)).To(Equal(young.IPs))
-		Expect(traffic.Between(young.Netns, p.podB.IPs).Works(ctx)).To(Equal(young.IPs))
-	}
-	p.run(ctx, "check")
 })

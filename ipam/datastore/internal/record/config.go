@@ -47,6 +47,8 @@ type PoolStatus struct {
 	Reserved   string      `json:"reserved,omitempty"`
 	Available  string      `json:"available,omitempty"`
 	Conditions []Condition `json:"conditions,omitempty"`
+
+	ObservedUID string `json:"observedUID,omitempty"`
 }
 
 // ConditionAllocatable is the condition for the result of admission.
@@ -175,8 +177,10 @@ func (o *Pool) Pool() (pool.Pool, error) {
 	if p.Spec.Gateway, err = parseGateway(s.Gateway); err != nil {
 		errs = append(errs, fmt.Errorf("spec.gateway: %w", err))
 	}
+	// A backup tool can give a new object the status of an older one.
+	isCopied := o.Status.ObservedUID != "" && o.Status.ObservedUID != o.UID
 	for _, c := range o.Status.Conditions {
-		if c.Type == ConditionAllocatable {
+		if c.Type == ConditionAllocatable && !isCopied {
 			p.Status.Allocatable = c.Status == ConditionTrue
 			p.Status.Reason, p.Status.Message, p.Status.ObservedGeneration = c.Reason, c.Message, c.ObservedGeneration
 		}

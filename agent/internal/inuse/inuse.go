@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package inuse finds the addresses that the pods and the tunnels of a cluster report. The collector
+// and "allod-agent apply" record them, so that a lost or new pool never hands them out. The package
+// writes nothing.
+package inuse
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"log/slog"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"go4.org/netipx"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/client-go/dynamic"
+	"k8s.io/client-go/rest"
+
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/tunnel"
+)
+
+// Cluster is the source of the reports.
+type Cluster struct {
+	API *rest.Config
+	// Facts returns the pods and nodes.
+	Facts func(context.Context) (*kubefacts.Facts, error)
+}
+
+// Find is an ipam.InUseFunc.
+func (c Cluster) Find(ctx context.Context, pools []pool.Pool) (iter.Seq[ipam.Booking], error) {
+	pools, err := c.withoutMigrating(ctx, pools)
+	if err != nil || len(pools) == 0 {
+		return slices.Values([]ipam.Booking(nil)), err
+	}
+	var builder netipx.IPSetBuilder
+	for _, p := range pools {
+		builder.AddPrefix(p.Spec.CIDR)
+	}
+	ranges, err := builder.IPSet()
+	if err != nil {
+		return nil, err
+	}
+	facts, err := c.Facts(ctx)
+	if err != nil {
+		return nil, err
+	}
+	holders, current := facts.Reported(ranges.Contains)
+	if !current {
+		return nil, errors.Join(errors.New("the watch of pods is interrupted"), facts.Fault())
+	}
+	var endpoints []tunnel.Endpoint
+	if slices.ContainsFunc(pools, hasTunnel) {
+		if endpoints, err = c.listEndpoints(ctx); err != nil {
+			return nil, err
+		}
+	}
+	tunnels := tunnelBookings(endpoints, facts.NodeUID, ranges.Contains)
+	return func(yield func(ipam.Booking) bool) {
+		for h := range holders {
+			if !yield(ipam.Booking{Addr: h.Addr, Handle: ipam.WorkloadHandle(h.Namespace, h.Pod), Type: h.Type, Owner: h.Owner}) {
+				return
+			}
+		}
+		slices.Values(tunnels)(yield)
+	}, nil
+}
+
+// withoutMigrating leaves out the pools of a migration that is under way. The migration records their
+// addresses with the sandboxes, and the old allocator still serves some of their DELs.
+func (c Cluster) withoutMigrating(ctx context.Context, pools []pool.Pool) ([]pool.Pool, error) {
+	sourceOf := func(p pool.Pool) (string, bool) { return strings.CutSuffix(p.Name, move.PoolName("", p.Spec.CIDR)) }
+	if !slices.ContainsFunc(pools, func(p pool.Pool) bool { _, ok := sourceOf(p); return ok }) {
+		return pools, nil
+	}
+	api, err := dynamic.NewForConfig(c.API)
+	if err != nil {
+		return nil, fmt.Errorf("client of the API server: %w", err)
+	}
+	records, err := move.Records{API: api}.All(ctx)
+	return slices.DeleteFunc(slices.Clone(pools), func(p pool.Pool) bool {
+		source, ok := sourceOf(p)
+		return ok && records[source].Direction != ""
+	}), err
+}
+
+func hasTunnel(p pool.Pool) bool {
+	return p.Spec.VXLANMode != pool.Never || p.Spec.IPIPMode != pool.Never
+}
+
+// listEndpoints returns none if an older installation lacks the CRD or the permission.
+func (c Cluster) listEndpoints(ctx context.Context) ([]tunnel.Endpoint, error) {
+	endpoints, err := kube.NewEndpoints(c.API, nil, slog.New(slog.DiscardHandler))
+	if err != nil {
+		return nil, err
+	}
+	err = endpoints.Fill(ctx, func(int) {})
+	if apierrors.IsForbidden(err) || apierrors.IsNotFound(err) {
+		return nil, nil
+	}
+	return endpoints.All(), err
+}
+
+// tunnelBookings returns the wanted tunnel addresses of the endpoints whose Node exists.
+func tunnelBookings(endpoints []tunnel.Endpoint, nodeUID func(string) string, wanted func(netip.Addr) bool) (bookings []ipam.Booking) {
+	for _, e := range endpoints {
+		if e.NodeUID != nodeUID(e.Node) {
+			continue
+		}
+		var seen []netip.Addr // two tunnels can share an address
+		for t := range e.Tunnels().All {
+			addr := e.Addresses[t.Encap].Of(t.Family)
+			if !wanted(addr) || slices.Contains(seen, addr) {
+				continue
+			}
+			seen = append(seen, addr)
+			bookings = append(bookings, ipam.Booking{
+				Addr: addr, Handle: ipam.TunnelHandle(t.AddressType(), e.Node), Type: t.AddressType(),
+				Owner: tunnel.Node{Name: e.Node, UID: e.NodeUID}.AddressOwner(t),
+			})
+		}
+	}
+	return bookings
+}

@@ -1,0 +1,370 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package node
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/ipam/datastore/warm"
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/vmipam"
+)
+
+// lossyNode is node-a with its agent's cache, adopter and backend, on a store that can lose records.
+// No collector runs.
+type lossyNode struct {
+	t     *testing.T
+	mem   *memstore.Store
+	store datastore.Store
+	agent *Agent
+	stop  func()
+
+	mu      sync.Mutex
+	pods    map[string]kube.PodState // by UID
+	tunnels []use
+	hangs   netip.Prefix // writes to the blocks in this range get no answer
+}
+
+func newLossyNode(t *testing.T) *lossyNode {
+	mem := memstore.New(memstore.Options{})
+	n := &lossyNode{t: t, mem: mem, store: mem.Store(), pods: map[string]kube.PodState{}}
+	n.start()
+	t.Cleanup(func() { n.stop() })
+	return n
+}
+
+func (n *lossyNode) must(err error) {
+	n.t.Helper()
+	if err != nil {
+		n.t.Fatal(err)
+	}
+}
+
+func (n *lossyNode) locked(do func()) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	do()
+}
+
+type hangingBlocks struct {
+	datastore.Table[netip.Prefix, block.Block]
+	node *lossyNode
+}
+
+func (b hangingBlocks) Update(ctx context.Context, e datastore.Entry[netip.Prefix, block.Block]) (datastore.Entry[netip.Prefix, block.Block], error) {
+	var hangs bool
+	b.node.locked(func() { hangs = b.node.hangs.Overlaps(e.Key) })
+	if hangs {
+		<-ctx.Done()
+		return e, datastore.Refused(context.Cause(ctx))
+	}
+	return b.Table.Update(ctx, e)
+}
+
+func (n *lossyNode) start() {
+	a := &Agent{o: config.Node{Name: "node-a"}, log: slog.New(slog.DiscardHandler), adopter: newAdopter(&adoptLibrary{})}
+	pools := newPoolGate(a.adopter.gate, a.mayUse, a.adopter.request)
+	store := n.store
+	store.Blocks = hangingBlocks{store.Blocks, n}
+	a.memory = warm.New(store, a.o.Name, warm.Options{Forgot: a.forgot, SawPool: pools.seePool, Vanished: pools.setVanished, Relisted: a.reviewBlocks})
+	a.lib = ipam.New(a.memory.Store(), ipam.Options{Guard: pools.guard(), Warm: &ipam.Warm{Known: a.memory.Known}})
+	a.backend = newBackend(&direct.Service{IPAM: a.lib, Node: pool.Node{Name: a.o.Name}, Timeout: addTimeout}, n.t.TempDir(), a.memory.Invalidate)
+	d := a.adopter
+	a.backend.ready, a.backend.compared = d.gate, d.compared
+	d.ipam, d.pools, d.synced, d.listPools, d.repair, d.ended = a.lib, pools, a.memory.WaitSynced, a.listPools, a.repairAffinities, a.backend.ended.has
+	d.pods = func() (pods []kube.PodState) {
+		n.locked(func() { pods = slices.Collect(maps.Values(n.pods)) })
+		return pods
+	}
+	d.tunnels = func(context.Context) ([]use, error) { return n.tunnels, nil }
+	d.isGone = func(_ context.Context, o block.Owner) (bool, error) {
+		return !slices.ContainsFunc(d.pods(), func(p kube.PodState) bool { return p.Is(o.PodUID) }), nil
+	}
+	ctx, cancel := context.WithCancel(n.t.Context())
+	var parts sync.WaitGroup
+	parts.Go(func() { _ = a.memory.Run(ctx) })
+	parts.Go(func() { _ = d.run(ctx) })
+	n.agent, n.stop = a, func() { cancel(); parts.Wait() }
+	synctest.Wait()
+}
+
+func (n *lossyNode) createPool(name, cidr string, blockSize int) {
+	spec := pool.Spec{CIDR: netip.MustParsePrefix(cidr), BlockSize: blockSize}.WithDefaults()
+	_, err := n.store.Pools.Create(n.t.Context(), name, pool.Pool{Name: name, Spec: spec})
+	n.must(err)
+}
+
+func (n *lossyNode) report(p kube.PodState) { n.locked(func() { n.pods[p.UID] = p }) }
+
+// add sends the ADD of a new pod, which does not report its address.
+func (n *lossyNode) add(uid string, pools ...string) (netip.Addr, error) {
+	n.report(kube.PodState{Namespace: "shop", Name: "pod-" + uid, Meta: kube.Meta{UID: uid}})
+	reply, err := n.agent.backend.Add(n.t.Context(), agentapi.AddRequest{
+		Attachment: attachment(uid), Pod: agentapi.Pod{Namespace: "shop", Name: "pod-" + uid, UID: uid}, Num4: 1, Pools4: pools,
+	})
+	if err != nil {
+		return netip.Addr{}, err
+	}
+	return reply.Addresses[0].Addr, nil
+}
+
+// run is add, repeated once as a kubelet does.
+func (n *lossyNode) run(uid string) netip.Addr {
+	n.t.Helper()
+	addr, err := n.add(uid)
+	if err != nil {
+		addr, err = n.add(uid)
+	}
+	n.must(err)
+	return addr
+}
+
+func (n *lossyNode) del(uid string, a agentapi.Attachment) {
+	n.must(n.agent.backend.Del(n.t.Context(), agentapi.DelRequest{Attachment: a, Pod: agentapi.Pod{Namespace: "shop", Name: "pod-" + uid, UID: uid}}))
+}
+
+func (n *lossyNode) slots() map[netip.Addr]block.Slot {
+	held, err := ipam.New(n.store, ipam.Options{}).HostHoldings(n.t.Context(), "node-a")
+	n.must(err)
+	slots := map[netip.Addr]block.Slot{}
+	for _, h := range held {
+		slots[h.Addr] = h.Slot
+	}
+	return slots
+}
+
+func wipe[K comparable, V any](n *lossyNode, t datastore.Table[K, V]) {
+	list, err := t.List(n.t.Context(), datastore.Query{})
+	n.must(err)
+	for _, e := range list {
+		n.must(t.Delete(n.t.Context(), e))
+	}
+}
+
+func settle() {
+	<-time.After(15 * time.Second)
+	synctest.Wait()
+}
+
+// A new pod starts at once after a loss. A running agent needs no status of the old pods.
+func TestNoAddressTwiceAfterALoss(t *testing.T) {
+	for name, lose := range map[string]func(n *lossyNode, empty, older memstore.State){
+		"blocks":        func(n *lossyNode, _, _ memstore.State) { wipe(n, n.store.Blocks) },
+		"affinities":    func(n *lossyNode, _, _ memstore.State) { wipe(n, n.store.Affinities) },
+		"an older copy": func(n *lossyNode, _, older memstore.State) { n.mem.Restore(older) },
+		"everything, and the pool returns later with another block size": func(n *lossyNode, empty, _ memstore.State) {
+			n.mem.Restore(empty)
+			if n.agent == nil {
+				n.start()
+			}
+			<-time.After(time.Hour)
+			n.createPool("p", "10.0.0.0/29", 30)
+		},
+	} {
+		for _, restarts := range []bool{false, true} {
+			t.Run(fmt.Sprintf("%s, the agent restarts: %t", name, restarts), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					n := newLossyNode(t)
+					empty := n.mem.Snapshot()
+					n.createPool("p", "10.0.0.0/29", 29)
+					users := map[netip.Addr]string{n.run("u1"): "u1"}
+					older := n.mem.Snapshot()
+					users[n.run("u2")] = "u2"
+					if restarts {
+						for addr, uid := range users {
+							n.report(adoptPod(uid, addr.String(), nil))
+						}
+						n.stop()
+						n.agent = nil
+					}
+					lose(n, empty, older)
+					if n.agent == nil {
+						n.start()
+					}
+					for _, uid := range []string{"u3", "u4", "u5", "u6", "u7", "u8"} {
+						addr := n.run(uid)
+						if users[addr] != "" {
+							t.Fatalf("%s and %s have %s, which breaks INV-1", users[addr], uid, addr)
+						}
+						users[addr] = uid
+					}
+					settle()
+					slots := n.slots()
+					for addr, uid := range users {
+						if slots[addr].Active.PodUID != uid {
+							t.Errorf("%s of %s is recorded as %+v", addr, uid, slots[addr])
+						}
+						n.del(uid, attachment(uid))
+					}
+					if left := n.slots(); len(left) > 0 {
+						t.Errorf("left after the DELs: %v", left)
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestIdleNodeRestoresItsBlockAndAffinity(t *testing.T) {
+	for name, blocksToo := range map[string]bool{"the affinity": false, "both": true} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				n := newLossyNode(t)
+				n.createPool("p", "10.0.0.0/24", 29)
+				addr := n.run("u1")
+				settle()
+				if blocksToo {
+					wipe(n, n.store.Blocks)
+				}
+				wipe(n, n.store.Affinities)
+				settle()
+				list, err := n.store.Affinities.List(t.Context(), datastore.Query{})
+				if err != nil || len(list) != 1 || list[0].Value.State != datastore.Confirmed || n.slots()[addr].Active.ContainerID != "u1" {
+					t.Errorf("affinities %v, slots %v, %v", list, n.slots(), err)
+				}
+			})
+		})
+	}
+}
+
+func TestPoolOverSecondaryAndTunnelAddresses(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		secondary, onLink := netip.MustParseAddr("10.0.0.0"), netip.MustParseAddr("10.0.0.1")
+		n := newLossyNode(t)
+		n.tunnels = []use{{addr: onLink, owner: block.Owner{Node: "node-a", IfName: "allod-vxlan"}, tunnel: block.VXLANTunnel}}
+		n.report(adoptPod("u1", "192.0.2.1", func(p *kube.PodState) {
+			p.Secondary = []kubefacts.ReportedAddress{{Addr: secondary, Interface: "net1", Definition: "lan"}}
+		}))
+		n.createPool("p", "10.0.0.0/29", 29)
+		if got := n.run("u2"); got == secondary || got == onLink {
+			t.Fatalf("a new pod got %s, which breaks INV-1", got)
+		}
+		n.del("u1", agentapi.Attachment{Network: "named-otherwise", ContainerID: "c1", IfName: "net1"})
+		if slots := n.slots(); len(slots) != 2 || slots[onLink].Type != block.VXLANTunnel {
+			t.Errorf("want the tunnel address and the new pod: %v", slots)
+		}
+	})
+}
+
+func TestOnePoolDoesNotDelayTheOthers(t *testing.T) {
+	for _, restarts := range []bool{false, true} {
+		t.Run(fmt.Sprint("the agent restarts: ", restarts), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				n := newLossyNode(t)
+				stuck := netip.MustParsePrefix("10.0.0.0/29")
+				n.locked(func() { n.hangs = stuck })
+				n.report(adoptPod("u1", "10.0.0.0", nil))
+				n.createPool("a-stuck", stuck.String(), 29)
+				n.createPool("b", "10.1.0.0/29", 29)
+				if restarts {
+					n.stop()
+					n.start()
+				}
+				if addr, err := n.add("u2"); err != nil || stuck.Contains(addr) {
+					t.Errorf("got %s, %v; want an address of pool b", addr, err)
+				}
+				if _, err := n.add("u3", "a-stuck"); err == nil || agentapi.AsError(err).Code != agentapi.CodeTryAgain || !strings.Contains(err.Error(), "a-stuck") {
+					t.Errorf("%v; want the advice to try again, and the pool's name", err)
+				}
+				n.locked(func() { n.hangs = netip.Prefix{} })
+				<-time.After(2 * adoptTimeout)
+				if addr, err := n.add("u3", "a-stuck"); err != nil || addr == stuck.Addr() {
+					t.Errorf("got %s, %v; want a free address", addr, err)
+				}
+			})
+		})
+	}
+}
+
+// The agent of node-b is down, and no collector runs.
+func TestLostBlockOfAnotherNodeIsNotClaimed(t *testing.T) {
+	for name, affinityToo := range map[string]bool{"the block": false, "block and affinity": true} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				n := newLossyNode(t)
+				n.createPool("p", "10.0.0.0/29", 29)
+				theirs, err := ipam.New(n.store, ipam.Options{}).AutoAssign(t.Context(), ipam.AutoAssignRequest{
+					Num4: 1, Handle: "h", Type: block.Workload, Host: pool.Node{Name: "node-b"},
+				})
+				n.must(err)
+				settle()
+				wipe(n, n.store.Blocks)
+				if affinityToo {
+					wipe(n, n.store.Affinities)
+				}
+				settle()
+				for _, named := range [][]netip.Addr{nil, {theirs.V4[0].Addr}} {
+					if reply, err := n.agent.backend.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Num4: 1, Addrs: named}); err == nil {
+						t.Errorf("got %v of the lost block, which breaks INV-1", reply.Addresses)
+					}
+				}
+			})
+		})
+	}
+}
+
+// The store has a record for the address of pod u1, from an older copy or from the collector.
+func TestOutdatedRecordGoesToTheRunningPod(t *testing.T) {
+	addr := netip.MustParseAddr("10.0.0.1")
+	earlier := block.Owner{Network: "net", Namespace: "shop", Pod: "pod-u1", PodUID: "u0", ContainerID: "c0", IfName: "eth0", Node: "node-b"}
+	with := func(change func(*block.Owner)) block.Owner {
+		o := earlier
+		change(&o)
+		return o
+	}
+	keeper := block.NewKeeper(block.StatefulSetKind, "db")
+	for name, tt := range map[string]struct {
+		kind  block.Type
+		owner block.Owner
+		want  block.Type // "": the record stays
+	}{
+		"the collector's":         {block.Workload, block.Owner{Namespace: "shop", Pod: "pod-u1", PodUID: "u1", IfName: "eth0", Node: "node-a"}, block.Workload},
+		"an ended pod":            {block.Workload, with(func(o *block.Owner) { o.Node = "node-a" }), block.Workload},
+		"a running pod":           {block.Workload, with(func(o *block.Owner) { o.Node, o.PodUID = "node-a", "alive" }), ""},
+		"a pod of another node":   {block.Workload, earlier, ""},
+		"its sticky predecessor":  {block.Sticky, with(func(o *block.Owner) { o.Keeper = keeper }), block.Sticky},
+		"another sticky pod":      {block.Sticky, with(func(o *block.Owner) { o.Keeper, o.Pod = keeper, "db-7" }), block.Workload},
+		"a running sticky pod":    {block.Sticky, with(func(o *block.Owner) { o.Keeper, o.PodUID = keeper, "alive" }), ""},
+		"its VM's older launcher": {block.VM, with(func(o *block.Owner) { o.VM, o.VMUID = "vm", "vm-uid" }), block.VM},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				n := newLossyNode(t)
+				n.stop()
+				n.createPool("p", "10.0.0.0/29", 29)
+				handle := ipam.WorkloadHandle(tt.owner.Namespace, tt.owner.Pod)
+				n.must(ipam.New(n.store, ipam.Options{}).Book(t.Context(), pool.Node{Name: "node-a"}, []ipam.Booking{{Addr: addr, Handle: handle, Type: tt.kind, Owner: tt.owner}})[0])
+				n.report(adoptPod("alive", "192.0.2.1", nil))
+				n.report(adoptPod("u1", addr.String(), func(p *kube.PodState) { p.Launcher = &vmipam.Launcher{VMI: "vm", VMIUID: "vmi-2"} }))
+				n.start()
+				got := n.slots()[addr]
+				corrected := got.Active.PodUID == "u1" && got.Active.Network == "net"
+				if corrected != (tt.want != "") || corrected && got.Type != tt.want {
+					t.Errorf("the record is %+v, want type %q", got, tt.want)
+				}
+				if conflicts := n.agent.adopter.conflicts(); (conflicts == 0) != corrected {
+					t.Errorf("%d conflicts", conflicts)
+				}
+			})
+		})
+	}
+}

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package node
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/agent/node/network"
+	"github.com/allod/allod/gc"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/tunnel"
+)
+
+// This file connects the adopter to the cache, the API server and the kernel.
+
+// forgot is called when the store has lost allocations in a block of this node. was is the block as
+// last known.
+func (a *Agent) forgot(was datastore.Entry[netip.Prefix, block.Block]) {
+	a.log.Warn("the store has lost a block or its latest changes: was it restored from a backup? The agent compares this node's addresses", "block", was.Key)
+	a.backend.ended.distrust()
+	a.adopter.forgot(ipam.HoldingsIn(was, a.o.Name))
+}
+
+// reviewBlocks starts a comparison if a block lacks its affinity, or has records of the collector.
+func (a *Agent) reviewBlocks(ctx context.Context) {
+	hasIncomplete := func(e datastore.Entry[netip.Prefix, block.Block]) bool {
+		return slices.ContainsFunc(ipam.HoldingsIn(e, a.o.Name), isIncomplete)
+	}
+	if slices.ContainsFunc(a.memory.LastSeen(), hasIncomplete) || a.hasLostAffinity(ctx) {
+		a.adopter.request()
+	}
+}
+
+// hasLostAffinity reports whether a block of this node is in use, and no other node routes to it. The cache answers.
+func (a *Agent) hasLostAffinity(ctx context.Context) bool {
+	own := block.Host(a.o.Name)
+	affinities, err := a.memory.Store().Affinities.List(ctx, datastore.Query{Owner: own, MayBeStale: true})
+	if err != nil {
+		return true // the repair reports the error
+	}
+	return slices.ContainsFunc(a.memory.LastSeen(), func(b datastore.Entry[netip.Prefix, block.Block]) bool {
+		isConfirmed := slices.ContainsFunc(affinities, func(e datastore.Entry[datastore.AffinityKey, datastore.Affinity]) bool {
+			return e.Key.CIDR == b.Key && e.Value.State == datastore.Confirmed
+		})
+		return b.Value.Affinity == own && b.Value.Counts().Allocated > 0 && !isConfirmed
+	})
+}
+
+func (a *Agent) repairAffinities(ctx context.Context) error {
+	if !a.hasLostAffinity(ctx) {
+		return nil
+	}
+	return a.lib.RepairHostAffinities(ctx, a.o.Name)
+}
+
+// mayUse reports whether a pod, a tunnel link or a cached block of this node has an address of the range.
+func (a *Agent) mayUse(cidr netip.Prefix) bool {
+	// The cache comes first, because a lost block moves from there to the adopter.
+	return slices.ContainsFunc(a.memory.LastSeen(), func(e datastore.Entry[netip.Prefix, block.Block]) bool { return e.Key.Overlaps(cidr) }) ||
+		a.adopter.hasAddressIn(cidr) ||
+		slices.ContainsFunc(slices.Collect(maps.Keys(network.LinkAddresses())), cidr.Contains)
+}
+
+// tunnelUses returns the addresses on the node's tunnel links.
+func (a *Agent) tunnelUses(ctx context.Context) (uses []use, err error) {
+	self, err := a.facts.Node(ctx, a.o.Name)
+	for addr, t := range network.LinkAddresses() {
+		uses = append(uses, use{addr: addr, owner: tunnel.Node{Name: a.o.Name, UID: self.UID}.AddressOwner(t), tunnel: t.AddressType()})
+	}
+	return uses, err
+}
+
+// listPools reads the store, because the cache may lack pools.
+func (a *Agent) listPools(ctx context.Context) ([]pool.Pool, error) {
+	entries, err := a.memory.Store().Pools.List(ctx, datastore.Query{})
+	if err != nil {
+		return nil, fmt.Errorf("list IP pools: %w", err)
+	}
+	var pools []pool.Pool
+	for _, e := range entries {
+		pools = append(pools, e.Value)
+	}
+	return pools, nil
+}
+
+// isGone reports whether a pod has ended. A deleted pod may still run on a node that is not Ready.
+func (a *Agent) isGone(ctx context.Context, o block.Owner) (bool, error) {
+	pod, node, err := a.facts.Live().Presence(ctx, o)
+	return pod == gc.Absent && node != gc.Silent, err
+}

@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package node
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/agent/ipamclaim"
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/sweep"
+	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+)
+
+// use is an address in use on this node.
+type use struct {
+	addr  netip.Addr
+	owner block.Owner
+	// tunnel is the type of a tunnel address, and "" for the address of a pod.
+	tunnel block.Type
+	// annotated is set if only an annotation shows the address. The pod's author can forge it.
+	annotated bool
+}
+
+// isIncomplete reports whether the collector has recorded h from a pod's report. The collector knows
+// neither the network nor the sandbox.
+func isIncomplete(h ipam.Holding) bool {
+	return h.Type == block.Workload && h.Active.Network == "" && h.Active.PodUID != ""
+}
+
+// isCurrent reports whether the pod of u still exists, and reports no other address instead.
+func (u use) isCurrent(pods []kube.PodState) bool {
+	inStatus := u.owner.IfName == "" || u.owner.IfName == FirstInterface
+	return slices.ContainsFunc(pods, func(p kube.PodState) bool {
+		moved := inStatus && len(p.IPs) > 0 && !slices.Contains(p.IPs, u.addr)
+		return p.Is(u.owner.PodUID) && !p.Terminal && !moved
+	})
+}
+
+// reportsAddressIn reports whether a pod that may run reports an address of the range.
+func reportsAddressIn(p kube.PodState, cidr netip.Prefix) bool {
+	if p.Terminal || p.HostNetwork {
+		return false
+	}
+	return slices.ContainsFunc(p.IPs, cidr.Contains) ||
+		slices.ContainsFunc(p.Secondary, func(r kubefacts.ReportedAddress) bool { return cidr.Contains(r.Addr) })
+}
+
+// by reports whether o is the pod or the sandbox that uses the address.
+func (u use) by(o block.Owner) bool {
+	return o.PodUID != "" && o.PodUID == u.owner.PodUID || o.ContainerID != "" && o.ContainerID == u.owner.ContainerID
+}
+
+// inUse lists the addresses in use: first the lost allocations of READY sandboxes, with their exact
+// owners, then the addresses that pods report. If no runtime can tell which sandboxes are READY
+// (sandboxes is nil), a pod that has ended or is being deleted uses no address. A pod that a
+// restored API server does not know counts as running, because it runs until the kubelet ends it.
+func inUse(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, lost []ipam.Holding, network string) []use {
+	var out, annotated []use
+	add := func(u use) {
+		if !slices.ContainsFunc(out, func(o use) bool { return o.addr == u.addr }) {
+			out = append(out, u)
+		}
+	}
+	for _, h := range slices.Backward(lost) { // of two lost records of one address the later one counts
+		_, ready := sandboxes[h.Active.ContainerID]
+		if sandboxes == nil {
+			ready = !slices.ContainsFunc(pods, func(p kube.PodState) bool { return p.Is(h.Active.PodUID) && !alive(p) })
+		}
+		if ready && ipam.RulesOf(h.Type).AtDEL != ipam.NoSandbox && !isIncomplete(h) {
+			add(use{addr: h.Addr, owner: h.Active})
+		}
+	}
+	slices.Reverse(out)
+	for _, p := range pods {
+		o := ownerOf(p, network, FirstInterface)
+		ready := alive(p)
+		if sandboxes != nil {
+			s, ok := newest(sandboxes, p)
+			ready, o.ContainerID, o.IfName = ok, s.ID, FirstInterface
+		}
+		if !ready || p.HostNetwork {
+			continue
+		}
+		for _, addr := range p.IPs {
+			if network != "" {
+				add(use{addr: addr, owner: o})
+			}
+		}
+		for _, r := range p.Secondary {
+			// The network's name is a guess. Without a container ID the DEL finds the record by pod and interface.
+			o := ownerOf(p, r.Definition, r.Interface)
+			o.IfName = r.Interface
+			annotated = append(annotated, use{addr: r.Addr, owner: o, annotated: true})
+		}
+	}
+	for _, u := range annotated {
+		add(u)
+	}
+	return out
+}
+
+// ownerOf returns the owner of the addresses of one interface, without sandbox and interface.
+func ownerOf(p kube.PodState, network, ifName string) block.Owner {
+	o := block.Owner{Network: network, Namespace: p.Namespace, Pod: p.Name, PodUID: cmp.Or(p.ConfigHash(), p.UID)}
+	if claim, _ := ipamclaim.Reference(p.Annotations, ifName); claim != "" {
+		o.Keeper = block.NewKeeper(block.ClaimKind, claim)
+	}
+	return o
+}
+
+func alive(p kube.PodState) bool { return !p.Terminal && !p.Deleting }
+
+// newest returns the pod's sandbox that was created last.
+func newest(sandboxes map[string]sweep.Sandbox, p kube.PodState) (last sweep.Sandbox, ok bool) {
+	for _, s := range sandboxes {
+		if p.Is(s.PodUID) && (!ok || s.Created.After(last.Created)) {
+			last, ok = s, true
+		}
+	}
+	return last, ok
+}
+
+// unassigned returns the uses whose address is not assigned to their pod or sandbox. A pod's status
+// comes late. So if the store has another address of a reported family for the pod's sandbox, the
+// status is of an earlier sandbox. Its addresses may have other owners by now, and are left out.
+func unassigned(uses []use, held []ipam.Holding) []use {
+	reported := slices.Clone(uses)
+	late := func(u use) bool {
+		key := u.owner.Attachment()
+		return key.ContainerID != "" && slices.ContainsFunc(held, func(h ipam.Holding) bool {
+			ofFamily := func(r use) bool { return r.owner.Attachment() == key && r.addr.Is4() == h.Addr.Is4() }
+			return h.Active.Attachment() == key && slices.ContainsFunc(reported, ofFamily) &&
+				!slices.ContainsFunc(reported, func(r use) bool { return ofFamily(r) && r.addr == h.Addr })
+		})
+	}
+	return slices.DeleteFunc(uses, func(u use) bool {
+		return late(u) || slices.ContainsFunc(held, func(h ipam.Holding) bool {
+			return h.Addr == u.addr && (u.tunnel != "" || u.isRecordedIn(h))
+		})
+	})
+}
+
+// isRecordedIn reports whether h names the user, and u can add nothing to the record.
+func (u use) isRecordedIn(h ipam.Holding) bool {
+	canComplete := isIncomplete(h) && u.owner.Network != ""
+	return (u.by(h.Active) || u.by(h.Alternate)) && !canComplete
+}

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kubefacts
+
+import (
+	"cmp"
+	"iter"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/allod/allod/gc"
+	"github.com/allod/allod/ipam/block"
+)
+
+// firstInterface has the addresses in the status of a pod.
+const firstInterface = "eth0"
+
+var _ gc.ReportFacts = (*Facts)(nil)
+
+// Reported implements gc.ReportFacts.
+func (f *Facts) Reported(wanted func(netip.Addr) bool) (holders iter.Seq[gc.Holder], current bool) {
+	_, _, current = f.pods.Get(0)
+	return func(yield func(gc.Holder) bool) {
+		var annotated []gc.Holder // they come last, because a pod's author can forge them
+		for _, p := range f.pods.All() {
+			if p.finished || p.hostNetwork || p.node.Value() == "" {
+				continue
+			}
+			for i, addr := range p.addrs() {
+				if !wanted(addr) {
+					continue
+				}
+				h := gc.Holder{Type: block.Workload, Addr: addr, Owner: p.ownerOf(i)}
+				if i >= int(p.inStatus) {
+					annotated = append(annotated, h)
+				} else if !yield(h) {
+					return
+				}
+			}
+		}
+		slices.Values(annotated)(yield)
+	}, current
+}
+
+// ownerOf returns the owner of the pod's reported address with index i.
+func (p *namedPod) ownerOf(i int) block.Owner {
+	return block.Owner{
+		Namespace: p.namespace.Value(), Pod: p.name, PodUID: cmp.Or(p.static, p.uid.String()), Node: p.node.Value(),
+		IfName: cmp.Or(strings.Split(p.interfaces.Value(), " ")[i], firstInterface),
+	}
+}
+
+// NodeUID returns the UID of a node, or "" if no such node is known.
+func (f *Facts) NodeUID(name string) string {
+	n, _, _ := f.nodes.Get(name)
+	return n.UID
+}

@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kubefacts
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+)
+
+func TestReported(t *testing.T) {
+	named := func(name string) func(*corev1.Pod) { return func(p *corev1.Pod) { p.Name = name } }
+	f := still(t, []*corev1.Pod{
+		web(uidA, named("a"), annotated(networkStatusKey, `[{"interface":"net1","ips":["10.1.0.1/24","192.0.2.9"]},{"interface":"not a name","ips":["10.1.0.2"]}]`)),
+		web(uidB, named("static"), reports("10.0.0.5"), annotated(configHash, hashA)),
+		web(uidB, named("host"), reports("10.0.0.6"), func(p *corev1.Pod) { p.Spec.HostNetwork = true }),
+		web(uidB, named("done"), reports("10.0.0.7"), in(corev1.PodSucceeded)),
+		web(uidB, named("unscheduled"), annotated(networkStatusKey, `[{"ips":["10.0.0.8"]}]`), func(p *corev1.Pod) { p.Spec.NodeName = "" }),
+	})
+	holders, current := f.Reported(netip.MustParsePrefix("10.0.0.0/8").Contains)
+	var got []string
+	for h := range holders {
+		got = append(got, fmt.Sprint(h.Addr, " ", h.PodName(), " ", h.PodUID, " ", h.IfName, " ", h.Node))
+	}
+	want := []string{
+		"10.0.0.5 shop/static " + hashA + " eth0 node-1",
+		"10.1.0.1 shop/a " + uidA + " net1 node-1",
+		"10.1.0.2 shop/a " + uidA + " eth0 node-1",
+	}
+	if !slices.Equal(got, want) || !current {
+		t.Errorf("got %q, current %t; want %q", got, current, want)
+	}
+}

@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package gc
+
+import (
+	"iter"
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// ReportFacts are Facts that know which addresses the pods report.
+type ReportFacts interface {
+	// Reported yields a Holder for each wanted address of a pod that has not finished. Its Owner has no
+	// network and no sandbox. If current is false, pods may be missing.
+	Reported(wanted func(netip.Addr) bool) (holders iter.Seq[Holder], current bool)
+}
+
+// losses has the signs that the store may have lost records. Only these make the collector compare the
+// store with the pods. A pod's status is late, so a constant comparison would record addresses again
+// that a DEL or an operator has just released.
+type losses struct {
+	ranges []netip.Prefix // to compare
+	// nodes had addresses in deleted or replaced blocks. Their agents do not watch blocks.
+	nodes map[string]bool
+	// contested are reported addresses that are recorded for another owner, with the sequence of
+	// that record. They are compared again when the record changes.
+	contested map[netip.Addr]uint64
+}
+
+func (l *losses) suspect(cidr netip.Prefix) {
+	if !slices.Contains(l.ranges, cidr) {
+		l.ranges = append(l.ranges, cidr)
+	}
+}
+
+// suspectAll is for a watch that has begun anew. Anything may have happened while it was broken.
+func (l *losses) suspectAll() {
+	l.suspect(netip.PrefixFrom(netip.IPv4Unspecified(), 0))
+	l.suspect(netip.PrefixFrom(netip.IPv6Unspecified(), 0))
+}
+
+// watchBlock is ApplyBlock, and notes a block in use that was deleted or replaced.
+func (s *State) watchBlock(c datastore.Change[netip.Prefix, block.Block]) {
+	cidr, now := c.Entry.Key, c.Entry.Value
+	if c.Kind == datastore.Synced {
+		s.losses.suspectAll()
+	}
+	before := s.blocks.items[cidr]
+	if before != nil && !before.vacant {
+		if c.Kind == datastore.Deleted || before.uid != c.Entry.UID || now.Seq < before.seq {
+			s.losses.suspect(cidr)
+			for i := range before.held {
+				s.losses.nodes[before.held[i].slot().Active.Node] = true
+			}
+		}
+	}
+	for addr, seq := range s.losses.contested {
+		if !cidr.Contains(addr) {
+			continue
+		}
+		if slot, _ := now.Slot(addr); slot.State != block.Allocated || slot.Seq != seq {
+			delete(s.losses.contested, addr)
+			s.losses.suspect(netip.PrefixFrom(addr, addr.BitLen()))
+		}
+	}
+	s.ApplyBlock(c)
+}
+
+// watchAffinity is ApplyAffinity, and notes a confirmed affinity that has vanished without a release.
+func (s *State) watchAffinity(c datastore.Change[datastore.AffinityKey, datastore.Affinity]) {
+	switch {
+	case c.Kind == datastore.Synced:
+		s.losses.suspectAll()
+	case c.Kind == datastore.Deleted && c.Entry.Value.State == datastore.Confirmed:
+		s.losses.suspect(c.Entry.Key.CIDR)
+	}
+	s.ApplyAffinity(c)
+}
+
+// watchPool is ApplyPool, and notes a new pool once it has a status. The activation has recorded its
+// addresses, unless the pool is disabled or an older version has activated it.
+func (s *State) watchPool(c datastore.Change[string, pool.Pool]) {
+	before, now := s.pools.items[c.Entry.Key], c.Entry.Value
+	isNew := before.UID != now.UID || before.Status.ObservedGeneration == 0
+	if c.Kind == datastore.Put && isNew && now.Status.ObservedGeneration != 0 {
+		s.losses.suspect(now.Spec.CIDR)
+	}
+	s.ApplyPool(c)
+}
+
+// heldAt returns the allocation of an address in the pools, or nil.
+func (s *State) heldAt(addr netip.Addr, pools []pool.Pool) *held {
+	for _, p := range pools {
+		cidr, _ := p.BlockOf(addr)
+		r := s.blocks.items[cidr]
+		if r == nil {
+			continue
+		}
+		if i := slices.IndexFunc(r.held, func(h held) bool { return h.ordinal == ordinalOf(addr, cidr) }); i >= 0 {
+			return &r.held[i]
+		}
+	}
+	return nil
+}
+
+// findUnrecorded returns the bookings that the store lacks. A booking replaces the record of a pod that
+// is gone: an older copy of a block names such pods, and the collector would release their addresses.
+func (s *State) findUnrecorded(reported iter.Seq[ipam.Booking], wanted func(netip.Addr) bool, pools []pool.Pool, f Facts) (missing []ipam.Booking) {
+	for k := range reported {
+		if !wanted(k.Addr) {
+			continue
+		}
+		h := s.heldAt(k.Addr, pools)
+		if h == nil {
+			missing = append(missing, k)
+			continue
+		}
+		holder := h.holder(k.Addr)
+		if k.Type != block.Workload || holder.PodUID == k.Owner.PodUID {
+			continue
+		}
+		if holder.Type == block.Workload && f.Owners(holder)[0] == Absent && f.Node(holder.Node) != Silent {
+			k.Replaces = h.seq
+			missing = append(missing, k)
+			continue
+		}
+		s.losses.contested[k.Addr] = h.seq
+	}
+	return missing
+}
+
+// findUnroutedNodes returns the nodes with a block in use whose affinity is missing.
+func (s *State) findUnroutedNodes(wanted func(netip.Prefix) bool, f Facts) (nodes []string) {
+	for cidr, r := range s.blocks.items {
+		node := hostOf(r.affinity)
+		if node == "" || r.vacant || !wanted(cidr) || f.Node(node) == Absent {
+			continue
+		}
+		if s.claims.items[datastore.AffinityKey{Owner: r.affinity, CIDR: cidr}].State != datastore.Confirmed {
+			nodes = append(nodes, node)
+		}
+	}
+	slices.Sort(nodes)
+	return slices.Compact(nodes)
+}
+
+// findAffinities returns one confirmed affinity of each of the nodes that has one.
+func (s *State) findAffinities(nodes map[string]bool) (keys []datastore.AffinityKey) {
+	seen := map[string]bool{}
+	for k, a := range s.claims.items {
+		node := hostOf(k.Owner)
+		if node != "" && nodes[node] && !seen[node] && a.State == datastore.Confirmed {
+			seen[node] = true
+			keys = append(keys, k)
+		}
+	}
+	return keys
+}
+
+// isStillUsed reports whether an affinity without a block must stay, because pods of its node may have
+// addresses in the range. The affinity routes them, and keeps other nodes from creating the block.
+func (p *pass) isStillUsed(k datastore.AffinityKey) bool {
+	reports, ok := p.facts.(ReportFacts)
+	node := hostOf(k.Owner)
+	if !ok || node == "" {
+		return false
+	}
+	if is := p.node(node).Presence; is == Absent || is == OutOfService {
+		return false
+	}
+	if p.reported == nil {
+		p.reported = map[string][]netip.Addr{}
+		holders, current := reports.Reported(func(netip.Addr) bool { return true })
+		for h := range holders {
+			p.reported[h.Node] = append(p.reported[h.Node], h.Addr)
+		}
+		p.reportsUnknown = !current
+	}
+	return p.reportsUnknown || slices.ContainsFunc(p.reported[node], k.CIDR.Contains)
+}

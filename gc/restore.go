@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package gc
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"go4.org/netipx"
+
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
+)
+
+const opRestore = "record the addresses of running pods"
+
+// restoreRecords compares the store with the pods after each sign of a loss, until ctx ends. It does not
+// wait for a pass, because another node can claim a lost block at any moment.
+func (r *Runner) restoreRecords(ctx context.Context) error {
+	const firstPause = 200 * time.Millisecond
+	for pause := firstPause; ; {
+		select {
+		case <-r.lost:
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+		var due losses
+		var pools []pool.Pool
+		r.withState(ctx, func(s *State) { due, pools = s.takeLosses() })
+		err := r.compareLosses(ctx, due, pools)
+		if err == nil {
+			pause = firstPause
+			continue
+		}
+		r.tell(ctx, opRestore, except(err, ipam.ErrAddressInUse)) // the next comparison sees that owner
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+		pause = min(2*pause, leastTick)
+		r.withState(ctx, func(s *State) {
+			for _, cidr := range due.ranges {
+				s.losses.suspect(cidr)
+			}
+			maps.Copy(s.losses.nodes, due.nodes)
+		})
+	}
+}
+
+// withState calls use in the goroutine that owns the State, unless ctx ends first.
+func (r *Runner) withState(ctx context.Context, use func(*State)) {
+	done := make(chan struct{})
+	select {
+	case r.visits <- func(s *State) { defer close(done); use(s) }:
+		<-done
+	case <-ctx.Done():
+	}
+}
+
+// takeLosses returns the signs of losses so far, and their pools. A pool without a status is left to its
+// activation. It returns nothing while a watch is starting, which ends with another sign.
+func (s *State) takeLosses() (due losses, pools []pool.Pool) {
+	if s.Synced() != nil {
+		return due, nil
+	}
+	due.ranges, due.nodes = s.losses.ranges, s.losses.nodes
+	s.losses.ranges, s.losses.nodes = nil, map[string]bool{}
+	for _, p := range s.pools.items {
+		if !p.Deleting && p.Status.ObservedGeneration != 0 && slices.ContainsFunc(due.ranges, p.Spec.CIDR.Overlaps) {
+			pools = append(pools, p)
+		}
+	}
+	return due, pools
+}
+
+// compareLosses records the reported addresses in the ranges, repairs their affinities, and tells the agents.
+func (r *Runner) compareLosses(ctx context.Context, due losses, pools []pool.Pool) error {
+	if r.InUse == nil || len(pools) == 0 {
+		return nil
+	}
+	var builder netipx.IPSetBuilder
+	for _, cidr := range due.ranges {
+		builder.AddPrefix(cidr)
+	}
+	ranges, err := builder.IPSet()
+	if err != nil {
+		return err
+	}
+	reported, err := r.InUse(ctx, pools)
+	if err != nil {
+		return err
+	}
+	var missing []ipam.Booking
+	var unrouted []string
+	var toTouch []datastore.AffinityKey
+	r.withState(ctx, func(s *State) {
+		missing = s.findUnrecorded(reported, ranges.Contains, pools, r.Facts)
+		unrouted = s.findUnroutedNodes(ranges.OverlapsPrefix, r.Facts)
+		for _, k := range missing {
+			due.nodes[k.Owner.Node] = true
+		}
+		toTouch = s.findAffinities(due.nodes)
+	})
+	errs := r.recordMissing(ctx, missing)
+	for _, node := range unrouted {
+		errs = append(errs, r.Client.RepairHostAffinities(ctx, node))
+	}
+	for _, k := range toTouch {
+		errs = append(errs, r.touchAffinity(ctx, k))
+	}
+	return errors.Join(errs...)
+}
+
+// recordMissing returns the errors after which another attempt can succeed.
+func (r *Runner) recordMissing(ctx context.Context, missing []ipam.Booking) (errs []error) {
+	var confirmed []ipam.Booking
+	for _, k := range missing {
+		if k.Replaces != 0 {
+			if gone, err := r.isOwnerGone(ctx, k); !gone {
+				errs = append(errs, err)
+				continue
+			}
+		}
+		confirmed = append(confirmed, k)
+	}
+	if len(confirmed) == 0 {
+		return errs
+	}
+	for i, err := range r.Client.RecordInUse(ctx, confirmed) {
+		k := confirmed[i]
+		switch {
+		case err == nil:
+			r.Log.InfoContext(ctx, "an address in use was not recorded for its user", "addr", k.Addr, "namespace", k.Owner.Namespace, "pod", k.Owner.Pod, "node", k.Owner.Node)
+		case errors.Is(err, ipam.ErrNoPool), errors.Is(err, ipam.ErrNotInPool): // the pool allocates nothing until its next activation
+		default:
+			errs = append(errs, err)
+		}
+	}
+	return errs
+}
+
+// isOwnerGone confirms by live reads that the recorded pod of an address has ended.
+func (r *Runner) isOwnerGone(ctx context.Context, k ipam.Booking) (bool, error) {
+	found, err := r.Client.Locate(ctx, k.Addr)
+	if err != nil || len(found) == 0 {
+		return err == nil, err
+	}
+	is, err := r.Live.Owner(ctx, HolderOf(k.Addr, found[0].Slot))
+	if err == nil && is != Absent {
+		err = fmt.Errorf("%s: %w", k.Addr, ipam.ErrAddressInUse)
+	}
+	return err == nil, err
+}
+
+// touchAffinity writes an affinity without a change, which makes the agent of its node read its blocks.
+// Only that agent knows the sandboxes, and the pods that report no address yet.
+func (r *Runner) touchAffinity(ctx context.Context, k datastore.AffinityKey) error {
+	e, err := r.Store.Affinities.Get(ctx, k)
+	if err == nil && e.Value.State == datastore.Confirmed {
+		_, err = r.Store.Affinities.Update(ctx, e)
+	}
+	return except(err, datastore.ErrNotFound, datastore.ErrConflict) // the agent sees these changes too
+}

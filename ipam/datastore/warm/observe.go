@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package warm
+
+import (
+	"net/netip"
+
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
+)
+
+type (
+	affinityEntry  = datastore.Entry[datastore.AffinityKey, datastore.Affinity]
+	affinityChange = datastore.Change[datastore.AffinityKey, datastore.Affinity]
+)
+
+// report passes a change to observe, before the change is applied. The objects that a new watch has
+// not yielded count as deleted.
+func (t *watched[K, V]) report(c datastore.Change[K, V]) {
+	if t.observe == nil {
+		return
+	}
+	var missing []datastore.Entry[K, V]
+	t.mu.Lock()
+	before := t.items[c.Entry.Key]
+	if c.Kind == datastore.Synced {
+		for key, e := range t.items {
+			if _, listed := t.next[key]; !listed {
+				missing = append(missing, e)
+			}
+		}
+	}
+	t.mu.Unlock()
+	if c.Kind == datastore.Put || c.Kind == datastore.Deleted {
+		t.observe(before, c)
+	}
+	for _, e := range missing {
+		t.observe(e, datastore.Change[K, V]{Kind: datastore.Deleted, Entry: e})
+	}
+}
+
+// observe follows the changes of pools and affinities that can mean a loss of records.
+func (s *Store) observe(o Options) {
+	if o.SawPool != nil {
+		s.pools.observe = func(_ datastore.Entry[string, pool.Pool], c datastore.Change[string, pool.Pool]) {
+			p := c.Entry.Value
+			if c.Kind == datastore.Deleted {
+				p.UID, p.Status = c.Entry.UID, pool.Status{}
+			}
+			o.SawPool(p)
+		}
+	}
+	own := block.Host(s.blocks.node)
+	s.affinities.observe = func(before affinityEntry, c affinityChange) {
+		switch {
+		case c.Entry.Key.Owner != own:
+			if o.Vanished != nil && hasVanished(c) {
+				o.Vanished(c.Entry.Key.CIDR)
+			}
+		case hasVanished(c), s.isForeignWrite(before, c):
+			s.blocks.invalidate()
+			select {
+			case s.disturbed <- struct{}{}:
+			default: // a list is already due
+			}
+		}
+	}
+}
+
+// hasVanished reports whether an affinity was deleted without a release, which marks it first.
+func hasVanished(c affinityChange) bool {
+	return c.Kind == datastore.Deleted && c.Entry.Value.State == datastore.Confirmed
+}
+
+// isForeignWrite reports whether another writer has created or changed a confirmed affinity of the
+// node. Nodes do not watch blocks, so this is how the collector tells a node to read them.
+func (s *Store) isForeignWrite(before affinityEntry, c affinityChange) bool {
+	now := c.Entry
+	switch {
+	case c.Kind != datastore.Put || now.Value.State == datastore.PendingDeletion:
+		return false
+	case before.Value.State == datastore.Confirmed:
+		return older(before.Rev, now.Rev)
+	}
+	return now.Value.State == datastore.Confirmed && s.blocks.lacks(now.Key.CIDR)
+}
+
+// lacks reports whether a complete cache has no such block of the node.
+func (t *blocks) lacks(cidr netip.Prefix) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	m, ok := t.cached[cidr]
+	return t.complete && (!ok || m.unused)
+}

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ipam
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// Guard keeps new addresses out of ranges in which the store may have lost records. It does not
+// apply to addresses that are in use already.
+//
+// With any Guard, also the zero one, a missing block is not created while a confirmed affinity
+// shows that it has existed. A host with IsCompared may create its own blocks again.
+type Guard struct {
+	// IsCompared, unless nil, reports whether the store records all addresses of a pool that are
+	// in use on the host. It must not block.
+	IsCompared func(pool.Pool) bool
+	// AwaitCompared is required with IsCompared. It waits until one of the pools is compared, and
+	// returns the reason if that takes too long.
+	AwaitCompared func(context.Context, []pool.Pool) error
+	// WasUsed, unless nil, reports whether there is another sign that some other host uses a block.
+	// Then the block is not created either.
+	WasUsed func(netip.Prefix) bool
+}
+
+var (
+	errBlockLost   = errors.New("the block's records were lost, and running pods may have its addresses; the collector restores them")
+	errNotCompared = errors.New("the store has lost addresses of this node: the agent compares them first")
+)
+
+func (a *assigner) needsComparison() bool {
+	return a.c.guard != nil && a.c.guard.IsCompared != nil && !a.r.inUse
+}
+
+// selectCompared is selection for new addresses. It leaves out the pools that the host has not
+// compared yet, and waits only if no other pool can serve.
+func (a *assigner) selectCompared(ctx context.Context, w want) (pool.Selection, error) {
+	sel, err := a.selection(ctx, w)
+	if err != nil || len(sel.Pools) == 0 || !a.needsComparison() {
+		return sel, err
+	}
+	if err := a.c.guard.AwaitCompared(ctx, sel.Pools); err != nil {
+		return sel, err
+	}
+	var compared []pool.Pool
+	for _, p := range sel.Pools {
+		if a.c.guard.IsCompared(p) {
+			compared = append(compared, p)
+		} else {
+			sel.Skipped = append(sel.Skipped, pool.Skipped{Pool: p.Name, Reason: "the node agent is comparing it with the running pods"})
+		}
+	}
+	if len(compared) == 0 {
+		return sel, errNotCompared
+	}
+	sel.Pools = compared
+	return sel, nil
+}
+
+// guardTake asks the Guard again right before the write. A loss often shows only when a
+// compare-and-swap has failed and the block is read again.
+func (a *assigner) guardTake(p pool.Pool, take takeFunc) takeFunc {
+	if !a.needsComparison() {
+		return take
+	}
+	return func(b block.Block) (block.Block, []block.Allocation, error) {
+		if !a.c.guard.IsCompared(p) {
+			return b, nil, errNotCompared
+		}
+		return take(b)
+	}
+}
+
+// checkBlockNotLost returns errBlockLost if the block cidr is missing although a host has used it.
+// Whoever created it again would find all its addresses free.
+func (a *assigner) checkBlockNotLost(ctx context.Context, cidr netip.Prefix) error {
+	guard := a.c.guard
+	if guard == nil || a.r.inUse {
+		return nil
+	}
+	if err := a.listAffinities(ctx); err != nil {
+		return err
+	}
+	isWitness := func(e affinityEntry) bool {
+		if e.Key.CIDR != cidr || e.Value.State != datastore.Confirmed {
+			return false
+		}
+		return e.Key.Owner != a.host.owner || guard.IsCompared == nil
+	}
+	wasUsed := guard.WasUsed != nil && guard.WasUsed(cidr)
+	if !wasUsed && !slices.ContainsFunc(a.known, isWitness) {
+		return nil
+	}
+	_, err := a.c.store.Blocks.Get(ctx, cidr)
+	switch {
+	case errors.Is(err, datastore.ErrNotFound):
+		return errBlockLost
+	case err != nil:
+		return fmt.Errorf("read block %s: %w", cidr, err)
+	}
+	return nil
+}

@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ipam
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"maps"
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// InUseFunc returns the addresses of the pools that are in use, as their users report them. The
+// Owner of each Booking has a Node. The sequence does no I/O.
+type InUseFunc func(ctx context.Context, pools []pool.Pool) (iter.Seq[Booking], error)
+
+// RecordInUse is [Client.Book] for the reported addresses of many hosts. A missing block is created for
+// the host that has its affinity, or else for the host with the most bookings in it. A report can be
+// late, so an address stays free if it is cooling down after the same owner has released it.
+func (c *Client) RecordInUse(ctx context.Context, bookings []Booking) []error {
+	v, err := c.viewOf(ctx, datastore.Query{})
+	if err != nil {
+		return slices.Repeat([]error{err}, len(bookings))
+	}
+	return c.recordInUse(ctx, v, bookings)
+}
+
+func (c *Client) recordInUse(ctx context.Context, v *view, bookings []Booking) []error {
+	affinities, err := c.store.Affinities.List(ctx, datastore.Query{})
+	if err != nil {
+		return slices.Repeat([]error{fmt.Errorf("list affinities: %w", err)}, len(bookings))
+	}
+	blocks, errs := c.groupBookings(ctx, v, bookings)
+	for _, cidr := range slices.SortedFunc(maps.Keys(blocks), netip.Prefix.Compare) {
+		home := chooseHome(cidr, affinities, bookings, blocks[cidr])
+		a := &assigner{c: c, known: affinities, listed: true, reported: true}
+		a.r = AssignRequest{AutoAssignRequest: AutoAssignRequest{Host: pool.Node{Name: home.Name}}, Home: home, inUse: true}
+		a.use(v)
+		if a.host, err = c.hostView(ctx, home, false); err == nil {
+			err = a.bookIn(ctx, cidr, bookings, blocks[cidr], errs)
+		}
+		if err != nil {
+			failBlock(errs, blocks[cidr], cidr, err)
+		}
+	}
+	return errs
+}
+
+// wasReleasedIn reports whether the address is cooling down after the owner of the booking.
+func (b Booking) wasReleasedIn(in block.Block) bool {
+	s, _ := in.Slot(b.Addr)
+	return s.State == block.Cooling && s.Active.PodUID == b.Owner.PodUID && s.Active.Node == b.Owner.Node
+}
+
+// chooseHome returns the host that gets the block cidr if it is missing. of are the indexes of its bookings.
+func chooseHome(cidr netip.Prefix, affinities []affinityEntry, bookings []Booking, of []int) block.Affinity {
+	var newest affinityEntry
+	for _, e := range affinities {
+		routed := e.Key.CIDR == cidr && e.Key.Owner.Type == block.HostAffinity && e.Value.State == datastore.Confirmed
+		if routed && e.Value.BlockSeq >= newest.Value.BlockSeq {
+			newest = e
+		}
+	}
+	if !newest.Key.Owner.IsZero() {
+		return newest.Key.Owner
+	}
+	count, most := map[string]int{}, ""
+	for _, i := range of {
+		node := bookings[i].Owner.Node
+		if count[node]++; count[node] > count[most] {
+			most = node
+		}
+	}
+	return block.Host(most)
+}
+
+// recordBeforeActivation records the addresses in use in the pools that the grants activate. A node
+// agent sees only its own pods and may be down, so no node may allocate before this has ended. It
+// returns the errors by the name of the pool.
+func (c *Client) recordBeforeActivation(ctx context.Context, r *admission, grants []statusWrite) map[string]error {
+	var pools []pool.Pool
+	for _, w := range grants {
+		p := r.entries[w.of].Value
+		inherits := slices.ContainsFunc(r.entries, func(e poolEntry) bool { return p.SuccessorOf(e.Value) })
+		if !p.Status.Allocatable && !inherits {
+			pools = append(pools, p)
+		}
+	}
+	if c.inUse == nil || len(pools) == 0 {
+		return nil
+	}
+	failed := map[string]error{}
+	bookings, errs, err := c.recordInPools(ctx, pools, r.blocks)
+	if err != nil {
+		for _, p := range pools {
+			failed[p.Name] = err
+		}
+	}
+	for i, err := range errs {
+		if err != nil && !errors.Is(err, ErrAddressInUse) { // no new pod gets the address of another owner either
+			in := slices.IndexFunc(pools, func(p pool.Pool) bool { return p.Spec.CIDR.Contains(bookings[i].Addr) })
+			failed[pools[in].Name] = err
+		}
+	}
+	return failed
+}
+
+// recordInPools books the addresses in use that a new pod could get. It returns them with their errors.
+func (c *Client) recordInPools(ctx context.Context, pools []pool.Pool, blocks map[netip.Prefix]block.Block) ([]Booking, []error, error) {
+	reported, err := c.inUse(ctx, pools)
+	if err != nil {
+		return nil, nil, err
+	}
+	granted := view{pools: pools}
+	var bookings []Booking
+	for k := range reported {
+		_, cidr, err := granted.blockOf(k.Addr)
+		if err != nil {
+			continue
+		}
+		if b, exists := blocks[cidr]; exists {
+			if s, _ := b.Slot(k.Addr); s.State == block.Allocated || b.CanAllocate() != nil {
+				continue
+			}
+		}
+		bookings = append(bookings, k)
+	}
+	if len(bookings) == 0 {
+		return nil, nil, nil
+	}
+	v, err := c.viewOf(ctx, datastore.Query{})
+	if err != nil {
+		return nil, nil, err
+	}
+	v.pools, v.granted = pools, true
+	return bookings, c.recordInUse(ctx, v, bookings), nil
+}
