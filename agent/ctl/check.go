@@ -30,10 +30,10 @@ on two interfaces.
 
 On Kubernetes check also compares the datastore with the pods and nodes that exist. It
 reports addresses that nobody owns any more, addresses that pods use without owning
-them, and blocks of nodes that are gone. While a collector runs (it holds the Lease
-allod-gc), what it puts right by itself is a notice. While none runs, check says so, and
-a leaked address is a problem once it is older than leakGracePeriod. check does not judge
-the network between nodes: "allod-agent show tunnels" does.
+them or share with another pod, and blocks of nodes that are gone. While a collector runs
+(it holds the Lease allod-gc), what it puts right by itself is a notice. While none runs,
+check says so, and a leaked address is a problem once it is older than leakGracePeriod.
+check does not judge the network between nodes: "allod-agent show tunnels" does.
 
 If VMs have addresses, check reads the VMs too. A stopped VM keeps its addresses, and the
 source and the target of a migration share them: neither is a finding.

@@ -29,6 +29,8 @@ type Finding struct {
 	Reason gc.Reason
 	// UsedBy is the pod that uses the address without having it.
 	UsedBy *block.Owner
+
+	users *[]block.Owner // the pods that use the address at the same time; a pointer keeps Finding comparable
 }
 
 // Holders returns the owners whose existence decided about a finding of [Owners].
@@ -44,6 +46,11 @@ func (f Finding) Holders() []gc.Holder {
 	}
 	if f.UsedBy != nil {
 		out = append(out, gc.Holder{Type: block.Workload, Addr: f.Addr, Owner: *f.UsedBy})
+	}
+	if f.users != nil {
+		for _, o := range *f.users {
+			out = append(out, gc.Holder{Type: block.Workload, Addr: f.Addr, Owner: o})
+		}
 	}
 	return out
 }

@@ -55,6 +55,7 @@ const (
 	LeakedAddress          Code = "LeakedAddress"
 	UsedNotAllocated       Code = "UsedNotAllocated"
 	UsedByAnother          Code = "UsedByAnother"
+	UsedTwice              Code = "UsedTwice"
 	NodeMissing            Code = "NodeMissing"
 	DeadOwner              Code = "DeadOwner"
 	HandleIncomplete       Code = "HandleIncomplete"
@@ -188,7 +189,7 @@ var kinds = map[Code]advice{
 	BlockMissing: {
 		severity: SeverityProblem,
 		why:      "the record of the addresses is gone: addresses still in use on that node could be handed out again",
-		action:   "compare the pods of the node with show --addresses: restart those whose address is not listed",
+		action:   "check again in a minute: the collector and the node's agent record the addresses of running pods again; if the problem stays, make sure that both run",
 	},
 	AffinityPending: {
 		severity: SeverityNotice,
@@ -285,6 +286,11 @@ var kinds = map[Code]advice{
 		embedded: "if two interfaces have the address, restart one of the containers; then apply the pool again with \"allod-agent apply -f\", which corrects the record",
 		why:      "two pods may be using one address: traffic reaches either of them (INV-1)",
 		action:   "delete the pod that the address is not allocated to, so that it gets another one",
+	},
+	UsedTwice: {
+		severity: SeverityProblem,
+		why:      "several pods have the same IP address, and traffic reaches any of them",
+		action:   "delete all but one of these pods, so that they get other addresses",
 	},
 	NodeMissing: {
 		severity:  SeverityProblem,

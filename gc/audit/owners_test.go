@@ -124,6 +124,44 @@ var ownerCases = []struct {
 		want: []finding{{UsedByAnother, "address 10.64.0.65", "used by pod shop/web-1 on node node-a, and allocated to pod shop/web-0 on node node-a"}},
 	},
 	{
+		name: "INV-1 two pods report an address of no pool, as after the pool was lost",
+		plant: func(_ *testing.T, _ *snapshot.Snapshot, c *snapshottest.Cast) {
+			c.Pods = append(c.Pods, snapshottest.Running("web-1", "77", "192.0.2.1"), snapshottest.Running("web-2", "78", "192.0.2.1"))
+		},
+		want: []finding{{UsedTwice, "address 192.0.2.1", "used by pod shop/web-1 on node node-a and by pod shop/web-2 on node node-a"}},
+	},
+	{
+		name: "INV-1 two pods report an unrecorded address, one of them on a second network",
+		plant: func(_ *testing.T, _ *snapshot.Snapshot, c *snapshottest.Cast) {
+			second := snapshottest.Running("web-2", "78", "10.64.0.66")
+			second.Annotated = 1
+			c.Pods = append(c.Pods, snapshottest.Running("web-1", "77", "10.64.0.66"), second)
+		},
+		want: []finding{
+			{UsedNotAllocated, "address 10.64.0.66", "used by pod shop/web-1 on node node-a, and free in the store"},
+			{UsedNotAllocated, "address 10.64.0.66", "used by pod shop/web-2 on node node-a, and free in the store"},
+			{UsedTwice, "address 10.64.0.66", "used by pod shop/web-1 on node node-a and by pod shop/web-2 on node node-a"},
+		},
+	},
+	{
+		name: "INV-1 two pods report an address whose owner cannot be read",
+		plant: func(t *testing.T, s *snapshot.Snapshot, c *snapshottest.Cast) {
+			s.Blocks[0] = snapshottest.Stored(t, snapshottest.Wire(func(w *block.Wire) { w.Slots[0] = "1 haunted x" }))
+			c.Pods = append(c.Pods, snapshottest.Running("web-1", "77", "10.64.0.65"))
+		},
+		want: []finding{{UsedTwice, "address 10.64.0.65", "used by pod shop/web-0 on node node-a and by pod shop/web-1 on node node-a"}},
+	},
+	{
+		name: "a terminating pod, the launchers of one VM and foreign second networks may share addresses",
+		plant: func(_ *testing.T, _ *snapshot.Snapshot, c *snapshottest.Cast) {
+			left, right := snapshottest.Running("left", "70", "192.0.2.3"), snapshottest.Running("right", "71", "192.0.2.3")
+			left.Annotated, right.Annotated = 1, 1
+			c.Pods = append(c.Pods, left, right, snapshottest.Running("web-1", "77", "192.0.2.1"), snapshottest.Running("web-2", "78", "192.0.2.1"),
+				snapshottest.Running("virt-launcher-db-abcde", "79", "192.0.2.2"), snapshottest.Running("virt-launcher-db-fghij", "80", "192.0.2.2"))
+			c.Is = map[string]gc.Presence{"77": gc.Terminating}
+		},
+	},
+	{
 		name: "what a pod that is being deleted reports may have been released",
 		plant: func(_ *testing.T, _ *snapshot.Snapshot, c *snapshottest.Cast) {
 			c.Pods = append(c.Pods, snapshottest.Running("web-1", "77", "10.64.0.66"))

@@ -33,6 +33,7 @@ func (a *audit) usedAddresses(f Facts) {
 			}
 		}
 	}
+	a.usedTwice(f, pods, at)
 }
 
 // usedBy compares one address of a pod with the places that the store has for it.

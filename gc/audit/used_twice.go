@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package audit
+
+import (
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/ipam/block"
+)
+
+// launcherPrefix begins the name of each pod that runs a KubeVirt VM.
+const launcherPrefix = "virt-launcher-"
+
+// usedTwice reports addresses that several pods report, whatever the store says. Outside the pools only
+// the pods' status counts: secondary networks of other plugins may use one range on every node.
+func (a *audit) usedTwice(f Facts, pods []kubefacts.Pod, at snapshot.Finder) {
+	first := map[netip.Addr]int{}
+	shared := map[netip.Addr][]kubefacts.Pod{}
+	for i, p := range pods {
+		for n, addr := range p.Addrs {
+			if isAnnotated := n >= len(p.Addrs)-p.Annotated; isAnnotated && len(at.Find(addr)) == 0 {
+				continue
+			}
+			earlier, seen := first[addr]
+			switch {
+			case !seen:
+				first[addr] = i
+			case shared[addr] == nil:
+				shared[addr] = []kubefacts.Pod{pods[earlier], p}
+			default:
+				shared[addr] = append(shared[addr], p)
+			}
+		}
+	}
+	for _, found := range a.findings {
+		if found.Code == UsedByAnother && slices.ContainsFunc(shared[found.Addr], found.isAllocatedTo) {
+			delete(shared, found.Addr) // these findings name all its pods
+		}
+	}
+	for _, addr := range slices.SortedFunc(maps.Keys(shared), netip.Addr.Compare) {
+		var users []block.Owner
+		var names []string
+		for _, p := range shared[addr] {
+			user := block.Owner{Namespace: p.Namespace, Pod: p.Name, PodUID: p.UID, Node: p.Node}
+			if f.Owners(gc.Holder{Type: block.Workload, Addr: addr, Owner: user})[0] != gc.Terminating {
+				users = append(users, user)
+				names = append(names, fmt.Sprintf("pod %s on node %s", user.PodName(), p.Node))
+			}
+		}
+		isOfVM := slices.ContainsFunc(at.Find(addr), func(p snapshot.Place) bool { return p.Slot.OfVM() }) // usedBy has judged its pods
+		if len(users) > 1 && !isOfVM && !isOneVM(users) {
+			found := a.add(UsedTwice, "address "+addr.String(), "used by %s", strings.Join(names, " and by "))
+			found.Addr, found.users = addr, &users
+		}
+	}
+}
+
+func (f Finding) isAllocatedTo(p kubefacts.Pod) bool { return f.Allocation.Slot.Active.PodUID == p.UID }
+
+// isOneVM reports whether all pods are launchers of one VM, which share its address in a migration. The
+// name of a launcher ends with the VM's name and a random suffix.
+func isOneVM(pods []block.Owner) bool {
+	vmOf := func(o block.Owner) string { return o.Namespace + "/" + o.Pod[:max(0, strings.LastIndex(o.Pod, "-"))] }
+	return !slices.ContainsFunc(pods, func(o block.Owner) bool {
+		return !strings.HasPrefix(o.Pod, launcherPrefix) || vmOf(o) != vmOf(pods[0])
+	})
+}
