@@ -15,6 +15,7 @@ resources:
 - rbac/fence.yaml
 - rbac/node.yaml
 - rbac/operator.yaml
+- protect-blocks.yaml
 - daemonset.yaml
 - collector.yaml
 configurations: [renames.yaml]

@@ -130,7 +130,7 @@ func (c *cluster) start() {
 	DeferCleanup(c.server.Stop)
 	DeferCleanup(cancel)
 	suite.BePatient(200 * time.Millisecond)
-	var files []string
+	files := []string{programs.Root + "/manifests/protect-blocks.yaml"} // a rollback deletes blocks in use
 	for _, folder := range []string{programs.Root + "/manifests/crds", programs.Root + "/manifests/rbac", filepath.Dir(c.whereabouts) + "/../crds"} {
 		files = append(files, suite.Must(filepath.Glob(folder+"/*.yaml"))...)
 	}

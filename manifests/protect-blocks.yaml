@@ -1,0 +1,40 @@
+# Refuses to delete an IPAMBlock with allocated addresses, because the block is their only record. Deleting the CRD does not
+# pass through admission, so Allod does not rely on this policy: see docs/security.md.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: allod-protect-blocks
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    resourceRules:
+    - apiGroups: [ipam.allod.io]
+      apiVersions: ["*"]
+      operations: [DELETE]
+      resources: [ipamblocks]
+  variables:
+  # A line that cannot be read counts as allocated (ipam/block/line.go).
+  - name: isEmpty
+    expression: dyn(oldObject).?spec.?slots.orValue([]).all(line, line.matches('^[0-9]+ cooling ') || line.contains(' type=windowsReserved'))
+  - name: isAllowed
+    expression: dyn(oldObject).metadata.?annotations[?'ipam.allod.io/allow-deletion'].orValue('') == 'true'
+  # The rollback to whereabouts, also that of older versions, deletes each block at the version that it has copied.
+  # kubectl sends no such precondition.
+  - name: isRollback
+    expression: >-
+      dyn(oldObject).metadata.?labels[?'ipam.allod.io/pool'].orValue('').startsWith('whereabouts-') &&
+      dyn(request.options).?preconditions.?resourceVersion.hasValue()
+  validations:
+  - expression: variables.isEmpty || variables.isAllowed || variables.isRollback
+    message: >-
+      the block has allocated IP addresses, and is their only record; see "allod-agent show --addresses".
+      To delete it anyway, annotate it with ipam.allod.io/allow-deletion=true
+    reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: allod-protect-blocks
+spec:
+  policyName: allod-protect-blocks
+  validationActions: [Deny]

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package fence
+
+import (
+	"path/filepath"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+var _ = It("an administrator deletes a block with allocated addresses only after annotating it", func(ctx SpecContext) {
+	const name = "allod-protect-blocks"
+	refused := MatchError(ContainSubstring("annotate it with ipam.allod.io/allow-deletion=true"))
+	stored := store(ctx, blockOf(me, pod(me)))
+	blocks := kindOf(c.Kinds, stored)
+	patch := func(text string) {
+		GinkgoHelper()
+		stored = must(blocks.Patch(ctx, stored.GetName(), "application/merge-patch+json", []byte(text), metav1.PatchOptions{}))
+	}
+	deleteBlock := func() error { return tryDelete(ctx, c.Kinds, stored) }
+	deleteVersion := func() error {
+		seen := &metav1.Preconditions{ResourceVersion: new(stored.GetResourceVersion())}
+		return blocks.Delete(ctx, stored.GetName(), metav1.DeleteOptions{DryRun: dryRun, Preconditions: seen})
+	}
+	Expect(c.Server.ApplyFile(ctx, filepath.Join(c.Root, "manifests", "protect-blocks.yaml"))).To(Succeed())
+	Eventually(ctx, deleteBlock).Should(refused)
+	Expect(deleteVersion()).To(refused)
+	Expect(blocks.DeleteCollection(ctx, metav1.DeleteOptions{DryRun: dryRun}, metav1.ListOptions{})).To(refused)
+
+	By("rolling a migration from whereabouts back")
+	patch(`{"metadata":{"labels":{"ipam.allod.io/pool":"whereabouts-10.200.0.0-16"}}}`)
+	Expect(deleteBlock()).To(refused)
+	Expect(deleteVersion()).To(Succeed())
+
+	By("looking at other lines")
+	for slots, outcome := range map[string]OmegaMatcher{
+		`null`: Succeed(),
+		`["5 cooling - 7 type=workload released=2026-12-01T10:03:11Z", "6 allocated windows 8 type=windowsReserved"]`: Succeed(),
+		`["5 haunted"]`: refused,
+	} {
+		patch(`{"spec":{"slots":` + slots + `}}`)
+		Expect(deleteBlock()).To(outcome, slots)
+	}
+
+	By("annotating")
+	patch(`{"metadata":{"annotations":{"ipam.allod.io/allow-deletion":"true"}},"spec":{"slots":["` + pod(me) + `"]}}`)
+	Expect(deleteBlock()).To(Succeed())
+
+	By("removing the policy, because other specs delete their blocks")
+	patch(`{"metadata":{"annotations":null}}`)
+	Expect(c.Core.AdmissionregistrationV1().ValidatingAdmissionPolicyBindings().Delete(ctx, name, metav1.DeleteOptions{})).To(Succeed())
+	Eventually(ctx, deleteBlock).Should(Succeed())
+})
