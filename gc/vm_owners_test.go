@@ -24,7 +24,7 @@ func TestDeadOwnersAreCleared(t *testing.T) {
 		{"active, node out of service", false, OutOfService, vmGrace, 0},
 		{"active, node deleted", false, Absent, 0, 0},
 		{"alternate", true, Present, vmGrace, vmGrace},
-		{"alternate, silent node", true, Silent, vmGrace, vmGrace},
+		{"alternate, silent node", true, Silent, vmGrace, never},
 		{"alternate, node deleted", true, Absent, vmGrace, 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

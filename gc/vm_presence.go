@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/vmipam"
 )
 
 // HoldersOf returns the holder of an allocated address. For a VM, its active and its alternate pod
@@ -93,16 +94,6 @@ func vmPresence(vm VM, pods []launcher) (node, owner Presence) {
 	return node, owner
 }
 
-// nodeOfLauncher returns the presence of the node that counts for clearing pods[i]. A silent node
-// does not protect an alternate while the active pod lives: the guest runs in the active pod, and
-// its next migration needs the place of the alternate.
-func nodeOfLauncher(pods []launcher, i int) Presence {
-	if i > 0 && pods[i].node == Silent && pods[0].pod == Present {
-		return Present
-	}
-	return pods[i].node
-}
-
 // classifyLauncher applies the rule for pods to a pod of a VM. Leaked means that the pod is cleared
 // from the allocation. That releases no address, so it is done even if the grace period is 0.
 func classifyLauncher(node, pod Presence, p Policy, gone time.Duration) (Verdict, Reason) {
@@ -110,4 +101,19 @@ func classifyLauncher(node, pod Presence, p Policy, gone time.Duration) (Verdict
 		p.Grace = p.GraceOf(block.VM)
 	}
 	return Classify(block.Workload, node, pod, p, gone)
+}
+
+// FateOf applies the rule for pods to a pod that has had no DEL, and whose sticky or VM address the next pod
+// asks for. An ADD cannot tell how long the pod has been gone. So on a Ready node it waits until the
+// collector has measured the grace period and cleared the pod from the address.
+func FateOf(node, pod Presence) vmipam.Fate {
+	switch verdict, reason := classifyLauncher(node, pod, Policy{}, 0); {
+	case verdict == Leaked:
+		return vmipam.Ended
+	case verdict == Candidate:
+		return vmipam.Ending
+	case reason == NodeSilent:
+		return vmipam.Silent
+	}
+	return vmipam.Alive
 }

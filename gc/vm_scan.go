@@ -85,15 +85,15 @@ func (p *pass) vm(h heldIn, a netip.Addr, host string) {
 // launchers judges the pods of an allocation that a VM or a keeper keeps. Only these pods tie the
 // address to a node, so a deleted node can go while the address stays (cases D18, K37).
 func (p *pass) launchers(h heldIn, a netip.Addr, pods []launcher) {
-	for i, l := range pods {
-		key, node := h.identity(), nodeOfLauncher(pods, i)
+	for _, l := range pods {
+		key := h.identity()
 		key.part = cmp.Or(l.PodUID, l.Pod)
 		var absent absence
 		if l.pod != Present {
-			absent = p.absent(key, node, l.pod)
+			absent = p.absent(key, l.node, l.pod)
 		}
 		gone := p.now.Sub(absent.since)
-		verdict, reason := classifyLauncher(node, l.pod, p.policy, gone)
+		verdict, reason := classifyLauncher(l.node, l.pod, p.policy, gone)
 		if verdict == Kept {
 			p.node(l.Node).keeps = true
 			continue

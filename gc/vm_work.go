@@ -56,9 +56,8 @@ func (r *Runner) clearOwner(ctx context.Context, d DeadOwner, p Policy) error {
 	if err != nil {
 		return err
 	}
-	i := slices.IndexFunc(pods, func(l launcher) bool { return l.Owner == d.Owner })
-	node := nodeOfLauncher(pods, i)
-	if verdict, _ := classifyLauncher(node, pods[i].pod, p, stillGone(d.GoneFor, d.Reason, node)); verdict != Leaked {
+	dead := pods[slices.IndexFunc(pods, func(l launcher) bool { return l.Owner == d.Owner })]
+	if verdict, _ := classifyLauncher(dead.node, dead.pod, p, stillGone(d.GoneFor, d.Reason, dead.node)); verdict != Leaked {
 		return errOwned
 	}
 	o := d.Owner

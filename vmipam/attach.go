@@ -94,8 +94,11 @@ func (c *Client) attach(ctx context.Context, k Cluster, a arrival) (none ipam.As
 	}
 	for _, o := range a.displaced(chosen) {
 		fate, err := k.Fate(ctx, o)
-		if err = cmp.Or(err, a.mayDisplace(o, fate)); err != nil {
+		if err != nil {
 			return none, err
+		}
+		if obstacle := fate.Obstacle(o); obstacle != "" {
+			return none, fmt.Errorf("%w: %s", ErrOwnerRuns, obstacle)
 		}
 	}
 	slots, err := c.complete(ctx, a, chosen.keep)

@@ -37,8 +37,22 @@ func runSecondADD(t *testing.T, name string, test func(*secondADD)) {
 }
 
 func (s *secondADD) restart(o ...option) {
-	s.stop(s.vm)
+	s.do(s.stop(s.vm))
 	s.pod, s.options = s.start(s.vm, nodeB), o
+}
+
+// restartByForce is a restart without the DEL of the old pod, whose node has this state.
+func (s *secondADD) restartByForce(node gc.Presence) {
+	s.nodes[nodeA] = node
+	s.stop(s.vm)
+	s.pod = s.start(s.vm, nodeB)
+}
+
+// targetByForce is a migration without the DEL of an earlier target, whose node has this state.
+func (s *secondADD) targetByForce(node gc.Presence) {
+	s.end(s.failedTarget())
+	s.nodes[nodeC] = node
+	s.target()
 }
 
 func (s *secondADD) target(o ...option) { s.pod, s.options = s.migrate(s.vm, nodeB), o }
@@ -96,7 +110,9 @@ func TestAddressesOfTheNextPod(t *testing.T) {
 		allocated int    // in the whole store
 	}{
 		{"restart (case S3)", func(s *secondADD) { s.restart() }, "old old", 2},
-		{"restart after the node was deleted", func(s *secondADD) { s.nodes[nodeA] = gc.Absent; s.restart() }, "old old", 2},
+		{"restart after the node was deleted", func(s *secondADD) { s.restartByForce(gc.Absent) }, "old old", 2},
+		{"restart with the node out of service", func(s *secondADD) { s.restartByForce(gc.OutOfService) }, "old old", 2},
+		{"restart after the grace period", func(s *secondADD) { s.restartByForce(gc.Present); s.do(s.collect) }, "old old", 2},
 		{"restart with another pool", func(s *secondADD) { s.restart(s.otherPool()) }, "new old", 2},
 		{"restart without IPv6", func(s *secondADD) { s.restart(func(r *ipam.AttachRequest) { r.Num6 = 0 }) }, "old", 1},
 		{"restart with another address", func(s *secondADD) { s.restart(asksFor(s.had[0], s.had[1].Next())) }, "old new", 2},
@@ -116,7 +132,7 @@ func TestAddressesOfTheNextPod(t *testing.T) {
 		}, "old old", 2},
 		{"target of an orphan (case K41)", func(s *secondADD) { s.vm.changeOwner(""); s.target() }, "old old", 2},
 		{"target without persistence", func(s *secondADD) { s.togglePersistence(); s.target() }, "new new", 4},
-		{"target after a target on a silent node", func(s *secondADD) { s.end(s.failedTarget()); s.nodes[nodeC] = gc.Silent; s.target() }, "old old", 2},
+		{"target after a target on a deleted node", func(s *secondADD) { s.targetByForce(gc.Absent) }, "old old", 2},
 		{"target after a sandbox without persistence", func(s *secondADD) { s.target(); s.leaveOrdinarySandbox() }, "old old", 2},
 		{"restart after a sandbox without persistence", func(s *secondADD) { s.restart(); s.leaveOrdinarySandbox() }, "old old", 2},
 		{"target of an ordinary source (case K35)", func(s *secondADD) { s.runWithoutPersistence(); s.target() }, "old old", 2},
@@ -129,6 +145,7 @@ func TestAddressesOfTheNextPod(t *testing.T) {
 		{"target of a source beside a pod without DEL (case K35)", func(s *secondADD) {
 			first := s.vm.guest
 			s.end(s.failedTarget())
+			s.nodes[nodeC] = gc.OutOfService
 			s.togglePersistence()
 			s.do(s.add(s.migrate(s.vm, nodeC)))
 			s.togglePersistence()
@@ -166,8 +183,11 @@ func TestRefusedADD(t *testing.T) {
 		says    string
 	}{
 		{"the old pod runs", func(s *secondADD) { s.vm.deleteInstance(); s.pod = s.start(s.vm, nodeB) }, vmipam.ErrOwnerRuns, "has not ended"},
-		{"the old node is silent", func(s *secondADD) { s.nodes[nodeA] = gc.Silent; s.restart() }, vmipam.ErrOwnerRuns, "out-of-service"},
-		{"new addresses while the old node is silent", func(s *secondADD) { s.nodes[nodeA] = gc.Silent; s.strictAffinity(); s.restart() }, vmipam.ErrOwnerRuns, nodeA},
+		{"the old node is silent", func(s *secondADD) { s.restartByForce(gc.Silent); s.do(s.collect) }, vmipam.ErrOwnerRuns, "out-of-service"},
+		{"the old pod has had no DEL", func(s *secondADD) { s.restartByForce(gc.Present) }, vmipam.ErrOwnerRuns, "leakGracePeriod"},
+		{"an earlier target has had no DEL", func(s *secondADD) { s.targetByForce(gc.Present) }, vmipam.ErrOwnerRuns, "leakGracePeriod"},
+		{"an earlier target's node is silent", func(s *secondADD) { s.targetByForce(gc.Silent); s.do(s.collect) }, vmipam.ErrOwnerRuns, "out-of-service"},
+		{"new addresses while the old node is silent", func(s *secondADD) { s.strictAffinity(); s.restartByForce(gc.Silent) }, vmipam.ErrOwnerRuns, nodeA},
 		{"a third pod (case S2)", func(s *secondADD) { s.failedTarget(); s.target() }, vmipam.ErrOwnerRuns, nodeC},
 		{"strictAffinity", func(s *secondADD) { s.strictAffinity(); s.target() }, vmipam.ErrCannotMigrate, "strictAffinity"},
 		{"nodeSelector", func(s *secondADD) { s.target(s.otherZone()) }, vmipam.ErrCannotMigrate, "zone=east"},

@@ -237,16 +237,3 @@ func (a arrival) unused(c choice) []ipam.Located {
 		return !ownersOf(s.Slot).has(func(o block.Owner) bool { return !isPod(a.Owner)(o) && !a.isEarlier(o) })
 	})
 }
-
-// mayDisplace returns ErrOwnerRuns unless the pod o can give up the VM's addresses (INV-1). A silent
-// node does not hold up a migration, because the guest is known to run in the source.
-func (a arrival) mayDisplace(o block.Owner, f Fate) error {
-	switch {
-	case f == Ended, f == Silent && a.isTarget() && !a.isEarlier(o):
-		return nil
-	case f == Silent:
-		return fmt.Errorf("%w: pod %s is gone, but its node %s is not Ready; if the machine is off, taint the node with node.kubernetes.io/out-of-service, or delete it",
-			ErrOwnerRuns, o.PodName(), o.Node)
-	}
-	return fmt.Errorf("%w: pod %s on node %s has not ended; the runtime tries again", ErrOwnerRuns, o.PodName(), o.Node)
-}

@@ -190,13 +190,7 @@ func (c *cluster) Instance(_ context.Context, namespace, name string) (vmipam.In
 }
 
 func (c *cluster) Fate(_ context.Context, o block.Owner) (vmipam.Fate, error) {
-	switch {
-	case c.presence(gc.Holder{Owner: o}) == gc.Present:
-		return vmipam.Alive, nil
-	case c.nodes[o.Node] == gc.Silent:
-		return vmipam.Silent, nil
-	}
-	return vmipam.Ended, nil
+	return gc.FateOf(c.nodes[o.Node], c.presence(gc.Holder{Owner: o})), nil
 }
 
 func (c *cluster) presence(h gc.Holder) gc.Presence {

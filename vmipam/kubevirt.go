@@ -4,6 +4,7 @@ package vmipam
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/allod/allod/ipam/block"
@@ -24,8 +25,25 @@ type Fate uint8
 const (
 	Alive  Fate = iota // the pod exists and has not finished
 	Silent             // the pod is deleted or finished, but its node is not Ready and may still run it
-	Ended              // the pod is deleted or finished, and its node is Ready, deleted or out of service
+	Ended              // the pod is deleted or finished, and its node is deleted or out of service
+	Ending             // the pod is deleted or finished, and its node is Ready and has yet to stop it
 )
+
+// Obstacle returns why the next pod cannot take an address from the pod o, which has this fate and has had
+// no DEL, and what ends the wait. It returns "" if the address may be taken (INV-1).
+func (f Fate) Obstacle(o block.Owner) string {
+	const ifOff = "if the machine is off, taint the node with node.kubernetes.io/out-of-service, or delete it"
+	switch f {
+	case Ended:
+		return ""
+	case Silent:
+		return fmt.Sprintf("pod %s is gone, but its node %s is not Ready; %s", o.PodName(), o.Node, ifOff)
+	case Ending:
+		return fmt.Sprintf("node %s has not removed the sandbox of pod %s yet; the runtime tries again; "+
+			"if that sandbox's DEL is lost, the collector ends the wait after leakGracePeriod", o.Node, o.PodName())
+	}
+	return fmt.Sprintf("pod %s on node %s has not ended; wait for it, or delete it without --force; %s", o.PodName(), o.Node, ifOff)
+}
 
 // Launcher is the part of a pod that ties it to a VirtualMachineInstance in the pod's namespace.
 type Launcher struct {

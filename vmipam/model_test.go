@@ -279,7 +279,8 @@ func (h *history) activeGuests() (guests []*pod) {
 func (h *history) excused(p *pod, err error) bool {
 	v := p.vm
 	inTheWay := func(o *pod) bool {
-		return o != p && o.vm == v && (o != v.source || p != v.target) && (!o.ended || h.nodes[o.node] == gc.Silent)
+		mayRun := !o.ended || h.nodes[o.node] == gc.Silent || h.ready(o) && h.read().names(o)
+		return o != p && o.vm == v && (o != v.source || p != v.target) && mayRun
 	}
 	return isAny(err, ipam.ErrExhausted) ||
 		v != nil && (p.VMIUID != v.vmi.UID || isAny(err, vmipam.ErrOwnerRuns) && slices.ContainsFunc(h.pods, inTheWay))

@@ -65,6 +65,13 @@ func (s stored) belongsTo(addr netip.Addr, v *vm) bool {
 	return slot.Type == block.VM && slot.Active.Namespace == v.namespace && slot.Active.VM == v.name
 }
 
+// names reports whether p is an owner of any address.
+func (s stored) names(p *pod) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(s.slots)), func(slot block.Slot) bool {
+		return slot.Active.PodUID == p.uid || slot.Alternate.PodUID == p.uid
+	})
+}
+
 // expect is called before an ADD. The returned function judges and notes the answer.
 func (w *world) expect(p *pod, network string) func(got []netip.Addr) {
 	v, want := p.vm, p.uses[network]

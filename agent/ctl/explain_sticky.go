@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -106,8 +107,9 @@ func (k stickyCase) findings() (all []Finding) {
 			all = append(all, k.sticky(a, keeping, here)...)
 		case slices.ContainsFunc(k.earlier(a), func(at snapshot.Place) bool { return at.Slot.IsSticky() && !at.Slot.Retained() }):
 			all = append(all, Finding{
-				What:   fmt.Sprintf("%s is to get %s, whose earlier pod has had no DEL", a.IfName, addressesAt(k.earlier(a))),
-				Action: "wait: the pod gets them with that DEL, and at most 60 seconds after its creation. It does not wait for the collector",
+				What: fmt.Sprintf("%s is to get %s, whose earlier pod has had no DEL", a.IfName, addressesAt(k.earlier(a))),
+				Action: "wait for that DEL, or for leakGracePeriod while the earlier pod's node is Ready. " +
+					"If the machine is off, give that node the taint " + corev1.TaintNodeOutOfService + ", or delete the node",
 			})
 		}
 	}

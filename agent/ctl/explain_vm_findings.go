@@ -69,11 +69,14 @@ func (v vmCase) holdsUp(e *VMExplanation, o block.Owner) {
 	switch {
 	case !v.s.Settings().KubeVirtVMAddressPersistence:
 	case v.facts.Node(o.Node) == gc.Silent:
-		e.find(fmt.Sprintf("node %s is not Ready, and pod %s may still use the addresses there: a restarted VM waits for them", o.Node, o.Pod),
+		e.find(fmt.Sprintf("node %s is not Ready, and pod %s may still use the addresses there: a restart or a migration waits for them", o.Node, o.Pod),
 			"if the machine is off, give the node the taint "+corev1.TaintNodeOutOfService+", or delete the node")
 	case o.VMIUID != v.vmi.UID && !v.podGone(o):
 		e.find(fmt.Sprintf("pod %s of an earlier run has not ended on node %s: a restarted VM waits for the addresses", o.Pod, o.Node),
 			"wait, or delete that pod, without --force")
+	case o.VMIUID != v.vmi.UID:
+		e.find(fmt.Sprintf("pod %s of an earlier run has had no DEL on node %s: a restarted VM waits for the addresses", o.Pod, o.Node),
+			"wait for that DEL, or for leakGracePeriod")
 	}
 }
 

@@ -16,10 +16,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/agent/ipamclaim"
-	"github.com/allod/allod/gc"
-	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/kubewatch"
-	"github.com/allod/allod/ipam/block"
 )
 
 // Reader reads single objects. It caches nothing. The methods are safe for concurrent use.
@@ -111,16 +108,6 @@ func (r *Reader) WholeNode(ctx context.Context, name string) (*corev1.Node, erro
 		return nil, fmt.Errorf("read node %s: %w", name, kubewatch.Advised(err, "the verb get on nodes"))
 	}
 	return &node, nil
-}
-
-// Presence reads the pod that o names, and its node. It judges both as the collector does.
-func (r *Reader) Presence(ctx context.Context, o block.Owner) (pod, node gc.Presence, err error) {
-	holder := gc.Holder{Type: block.Workload, Owner: o}
-	facts, err := kubefacts.Read(ctx, r.cfg, []gc.Holder{holder})
-	if err != nil {
-		return gc.Unknown, gc.Unknown, err
-	}
-	return facts.Owners(holder)[0], facts.Node(o.Node), nil
 }
 
 func (r *Reader) meta(m *metav1.PartialObjectMetadata, resource, what string, err error) (Meta, error) {

@@ -45,15 +45,14 @@ func (r *Reader) Instance(ctx context.Context, namespace, name string) (vmipam.I
 	return vmipam.ParseInstance(raw)
 }
 
-// Fate implements vmipam.Cluster.
+// Fate implements vmipam.Cluster. It reads the pod that o names, and its node.
 func (r *Reader) Fate(ctx context.Context, o block.Owner) (vmipam.Fate, error) {
-	switch pod, node, err := r.Presence(ctx, o); {
-	case pod != gc.Absent:
+	holder := gc.Holder{Type: block.Workload, Owner: o}
+	facts, err := kubefacts.Read(ctx, r.cfg, []gc.Holder{holder})
+	if err != nil {
 		return vmipam.Alive, err
-	case node == gc.Silent:
-		return vmipam.Silent, nil
 	}
-	return vmipam.Ended, nil
+	return gc.FateOf(facts.Node(o.Node), facts.Owners(holder)[0]), nil
 }
 
 // WatchArrivals returns a watch of the VMIs that migrate to a node, by namespace/name. A VMI leaves

@@ -15,9 +15,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/ipam"
-	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
@@ -34,7 +32,6 @@ type facts interface {
 // live reads objects that no cache may answer for; kube.Reader implements it.
 type live interface {
 	vmipam.Cluster
-	Presence(ctx context.Context, o block.Owner) (pod, node gc.Presence, err error)
 	Outside(ctx context.Context, namespace, pod, nodeSelector string) (node string, err error)
 }
 
@@ -132,7 +129,7 @@ func (s Surroundings) attacher(k Keeping, pod kube.Meta) (serve attach) {
 	case pod.Launcher != nil && s.VMs != nil:
 		serve = s.attachVM(*pod.Launcher)
 	case k.Keeper != "":
-		serve = s.attachSticky(k, pod)
+		serve = s.attachSticky(k)
 	}
 	if k.Keeper.IsClaim() {
 		return s.attachClaim(k.Keeper, pod, serve)

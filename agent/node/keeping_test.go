@@ -3,11 +3,11 @@
 package node
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/kube"
@@ -60,27 +60,38 @@ func TestKeeping(t *testing.T) {
 	}
 }
 
+// earlierPod is a cluster with a pod that has had no DEL.
+type earlierPod struct {
+	live
+	pod, node gc.Presence
+}
+
+func (p earlierPod) Fate(context.Context, block.Owner) (vmipam.Fate, error) {
+	return gc.FateOf(p.node, p.pod), nil
+}
+
 func TestWhoMayBeDisplaced(t *testing.T) {
 	for _, tt := range []struct {
 		pod, node gc.Presence
-		age       time.Duration
-		waits     bool
+		wayOut    string // "" if the successor does not wait
 	}{
-		{gc.Present, gc.Present, time.Hour, true},
-		{gc.Terminating, gc.Silent, time.Hour, true}, // case K8
-		{gc.Unknown, gc.Absent, time.Hour, true},
-		{gc.Absent, gc.Present, delPatience - time.Second, true}, // case K11
-		{gc.Absent, gc.Present, -time.Hour, true},
-		{gc.Absent, gc.Present, delPatience, false},
-		{gc.Absent, gc.Silent, 0, false},
-		{gc.Absent, gc.OutOfService, 0, false},
-		{gc.Absent, gc.Absent, 0, false},
+		{gc.Present, gc.Present, "delete it without --force"},
+		{gc.Terminating, gc.Silent, "out-of-service"}, // case K8
+		{gc.Terminating, gc.OutOfService, "has not ended"},
+		{gc.Unknown, gc.Absent, "has not ended"},
+		{gc.Absent, gc.Present, "leakGracePeriod"}, // case K11
+		{gc.Absent, gc.Unknown, "leakGracePeriod"},
+		{gc.Absent, gc.Silent, "out-of-service"},
+		{gc.Absent, gc.OutOfService, ""},
+		{gc.Absent, gc.Absent, ""},
 	} {
-		if err := mayDisplace(block.Owner{}, tt.pod, tt.node, tt.age); errors.Is(err, errStillUsed) != tt.waits {
+		err := Surroundings{Live: earlierPod{pod: tt.pod, node: tt.node}}.mayDisplace(t.Context(), block.Owner{})
+		switch {
+		case tt.wayOut == "" && err == nil:
+		case err == nil:
+			t.Errorf("%+v: the successor does not wait: breaks INV-1", tt)
+		case tt.wayOut == "", !errors.Is(err, errStillUsed), !strings.Contains(err.Error(), tt.wayOut):
 			t.Errorf("%+v: %v", tt, err)
 		}
-	}
-	if mayDisplace(block.Owner{Keeper: block.NewKeeper(block.ClaimKind, "c")}, gc.Absent, gc.Present, time.Hour) == nil {
-		t.Error("a pod that has long waited for a claim does not wait for the DEL: breaks INV-1")
 	}
 }

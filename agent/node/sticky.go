@@ -6,13 +6,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/allod/allod/agent/annotation"
-	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/plaintext"
@@ -22,10 +19,6 @@ import (
 // attach serves an ADD, as ipam.Client.Attach does.
 type attach = func(context.Context, ipam.AttachRequest) (ipam.Assigned, error)
 
-// delPatience is the time from the creation of a pod for which it waits for the DEL of its predecessor. A
-// kubelet that answers ends a pod that was deleted by force within seconds.
-const delPatience = time.Minute
-
 // errStillUsed: an earlier pod or sandbox may still use a sticky address. The ADD may be repeated.
 var errStillUsed = errors.New("another pod may still use the address")
 
@@ -33,18 +26,12 @@ var errStillUsed = errors.New("another pod may still use the address")
 const pin = `annotate the pod with ` + annotation.PinnedKey + `: "true" (inside its entry, if it has ` + annotation.NetworksKey + `)`
 
 // attachSticky returns the function that serves the ADD of a pod whose addresses have a keeper.
-func (s Surroundings) attachSticky(k Keeping, pod kube.Meta) attach {
+func (s Surroundings) attachSticky(k Keeping) attach {
 	return func(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, error) {
 		r.Owner.Keeper, r.Owner.Retention = k.Keeper, k.Retention
 		r.Sticky = &ipam.Sticky{
 			Pinned: k.Pinned,
-			MayDisplace: func(ctx context.Context, other block.Owner) error {
-				is, node, err := s.Live.Presence(ctx, other)
-				if err != nil {
-					return err
-				}
-				return mayDisplace(other, is, node, s.Clock.Since(pod.Created))
-			},
+			MayDisplace: s.mayDisplace,
 			Outside: func(ctx context.Context, p pool.Pool) (string, error) { return s.outside(ctx, r.Owner, p) },
 		}
 		got, err := s.unrouted(errStillUsed, s.IPAM.Attach)(ctx, r)
@@ -55,19 +42,15 @@ func (s Surroundings) attachSticky(k Keeping, pod kube.Meta) attach {
 	}
 }
 
-// mayDisplace returns errStillUsed unless a pod that had no DEL can lose a sticky address (INV-1). age is
-// that of the pod that asks. A node that is not Ready sends no DEL, and is not waited for: Kubernetes itself
-// makes no successor there until an operator says that the machine is off (case K8).
-func mayDisplace(other block.Owner, pod, node gc.Presence, age time.Duration) error {
-	switch {
-	case pod != gc.Absent:
-		return fmt.Errorf("%w: pod %s on node %s has not ended; the runtime tries again", errStillUsed, other.PodName(), other.Node)
-	case node == gc.Present && other.Keeper.IsClaim(): // the pod that asks may be much older than the deletion
-		return fmt.Errorf("%w: node %s has not removed the sandbox of pod %s yet; the runtime tries again; if that sandbox's DEL is lost, the collector ends the wait after leakGracePeriod",
-			errStillUsed, other.Node, other.PodName())
-	case node == gc.Present && age < delPatience: // case K11
-		return fmt.Errorf("%w: node %s has not removed the sandbox of the earlier pod %s yet; the runtime tries again, and gets the address at most %d seconds after this pod's creation",
-			errStillUsed, other.Node, other.PodName(), delPatience/time.Second)
+// mayDisplace implements ipam.Sticky.MayDisplace. A pod that was deleted by force may run on, so its
+// address moves only when the collector would release an ordinary pod's (INV-1; cases K8, K11).
+func (s Surroundings) mayDisplace(ctx context.Context, other block.Owner) error {
+	fate, err := s.Live.Fate(ctx, other)
+	if err != nil {
+		return err
+	}
+	if obstacle := fate.Obstacle(other); obstacle != "" {
+		return fmt.Errorf("%w: %s", errStillUsed, obstacle)
 	}
 	return nil
 }

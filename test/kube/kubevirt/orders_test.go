@@ -127,7 +127,7 @@ func (t timeline) earlyDel(i, to int) []step {
 }
 
 // lateDel moves the DEL of step i after step to. The pod stays an owner until this DEL, or until
-// the ADD of a successor.
+// the ADD of a successor, before which the replay sends the DEL.
 func (t timeline) lateDel(i, to int) []step {
 	steps := slices.Clone(t.Steps)
 	steps[i].Del = ""

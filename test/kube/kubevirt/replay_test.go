@@ -103,9 +103,10 @@ func (r *replay) add(ctx context.Context, c *cluster, s step) error {
 	}
 	before := r.Steps[r.done-2].want
 	for _, owner := range []string{before.Active, before.Alternate} {
-		if older, ok := r.sandboxes[owner]; ok && older.Node == sandbox.Node && before.IP == s.want.IP {
+		displaced := owner != s.want.Active && owner != s.want.Alternate
+		if older, ok := r.sandboxes[owner]; ok && displaced && before.IP == s.want.IP {
 			if err := errors.Join(demandRefusal(ctx, sandbox), older.Del(ctx)); err != nil {
-				return fmt.Errorf("ADD before the DEL of %s on the same node: %w", owner, err)
+				return fmt.Errorf("ADD before the DEL of %s: %w", owner, err)
 			}
 		}
 	}
@@ -121,14 +122,14 @@ func (r *replay) add(ctx context.Context, c *cluster, s step) error {
 	return err
 }
 
-// demandRefusal expects code 11, because ptp cannot route an address to two sandboxes of a node. A
-// busy machine gives this code for other reasons too.
+// demandRefusal expects code 11, because an earlier launcher may run until its DEL. A busy machine
+// gives this code for other reasons too.
 func demandRefusal(ctx context.Context, sandbox *lab.Pod) (wrong error) {
 	late := fixture.Retry(ctx, func(ctx context.Context) error {
 		err := sandbox.TryAdd(ctx)
 		if e, ok := errors.AsType[*types.Error](err); !ok || e.Code != types.ErrTryAgainLater {
 			wrong = errors.Join(errors.New("the ADD did not get code 11"), err)
-		} else if !strings.Contains(err.Error(), "to an earlier sandbox") {
+		} else if !strings.Contains(err.Error(), "has not removed the sandbox") {
 			return err
 		}
 		return nil

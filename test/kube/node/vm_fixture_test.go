@@ -78,9 +78,25 @@ func (h *hosts) guest(t *testing.T) guest {
 	return guest{vm, &hosts{cluster: h.in(t), virt: h.virt, a: h.a.in(t), b: h.b.in(t), agents: h.agents}}
 }
 
-// start stops the VM without a DEL, and starts it on a node.
+// delLaunchers sends the DELs of the VM's launchers on a node.
+func (g guest) delLaunchers(n *node) {
+	g.t.Helper()
+	held, err := g.library().HostHoldings(g.t.Context(), n.name)
+	must(g.t, err)
+	for _, h := range held {
+		for _, o := range []block.Owner{h.Active, h.Alternate} {
+			if o.VM == g.Name && o.Node == n.name {
+				nicOn(o.Network, o.IfName).del(n, fixture.Sandbox{ContainerID: o.ContainerID, Namespace: o.Namespace, Pod: o.Pod, UID: o.PodUID})
+			}
+		}
+	}
+}
+
+// start stops the VM, and starts it on a node.
 func (g guest) start(on *node) fixture.Sandbox {
 	g.t.Helper()
+	g.delLaunchers(g.a)
+	g.delLaunchers(g.b)
 	must(g.t, g.Stop(g.t.Context()))
 	pod, err := g.Start(g.t.Context(), on.name)
 	must(g.t, err)

@@ -92,7 +92,9 @@ func earlierLauncher(g guest) {
 	g.deletePod(old)
 	g.b.refused("ADD", conf, next, 11, "node-a is not Ready", "out-of-service")
 	g.a.setReady("True")
-	g.same("after the node is back", eth0.add(g.b, next), addrs)
+	g.b.refused("ADD", conf, next, 11, "node-a has not removed the sandbox", "leakGracePeriod")
+	eth0.del(g.a, old)
+	g.same("after the DEL", eth0.add(g.b, next), addrs)
 	eth0.del(g.a, old)
 	g.awaitOwners(addrs, next.Pod, "")
 }

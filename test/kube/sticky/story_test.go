@@ -107,10 +107,14 @@ var _ = Describe("Sets of 10 on 3 nodes, under ptp, bridge and macvlan", Ordered
 				Expect(c.Core.CoreV1().Pods(lab.Namespace).Delete(ctx, p.Name, *metav1.NewDeleteOptions(30))).To(Succeed())
 			}
 		}
+		forced := slices.Min(slices.Collect(maps.Keys(lost[sets[0]])))
+		deletePod(ctx, sets[0].podName(forced))
+		successor := sets[0].schedule(ctx, forced, c.Nodes[0])
 		c.configure(ctx, hasty)
 		c.pass(ctx)
 		c.pass(ctx)
 		c.configure(ctx, patient)
+		refused(ctx, sandbox(ctx, c.Nodes[0], successor, sets[0].network, "eth0"), tryAgain, "node-c is not Ready", corev1.TaintNodeOutOfService)
 		each(sets, func(s *set) { s.judge(ctx) })
 
 		setNode(ctx, dead, corev1.ConditionUnknown, corev1.Taint{Key: corev1.TaintNodeOutOfService, Effect: corev1.TaintEffectNoExecute})
