@@ -97,6 +97,9 @@ func (f *Facts) Keeping(h gc.Holder) gc.Keeping {
 	kind.ask()
 	is := gc.Keeping{Keeper: gc.Absent, Successor: f.successor(h)}
 	k, exists, current := kind.Get(keeperNameOf(h.Owner))
+	if !exists { // a record does not say whether its keeper is cluster-scoped
+		k, exists, _ = kind.Get(keeperName{name: h.Keeper.Name()})
+	}
 	if exists {
 		is.Keeper = k.presence(h.Owner)
 	}

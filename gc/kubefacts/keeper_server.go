@@ -29,7 +29,7 @@ var (
 	ClaimResource       = schema.GroupVersionResource{Group: "k8s.cni.cncf.io", Version: "v1alpha1", Resource: "ipamclaims"}
 )
 
-// keeperName is the name of a keeper of a known kind.
+// keeperName is the name of a keeper of a known kind. A cluster-scoped keeper has no namespace.
 type keeperName struct{ namespace, name string }
 
 func keeperNameOf(o block.Owner) keeperName { return keeperName{o.Namespace, o.Keeper.Name()} }
@@ -64,13 +64,19 @@ func (k *keeper) presence(o block.Owner) gc.Presence {
 	return gc.Absent
 }
 
+// keeperResource is the resource of a kind of keepers.
+type keeperResource struct {
+	schema.GroupVersionResource
+	clusterScoped bool
+}
+
 // resourceOf returns the resource of a kind of keepers. For an unusual kind it asks the API server.
-func (s *server) resourceOf(ctx context.Context, kind string) (none schema.GroupVersionResource, err error) {
+func (s *server) resourceOf(ctx context.Context, kind string) (none keeperResource, err error) {
 	switch kind {
 	case block.StatefulSetKind:
-		return StatefulSetResource, nil
+		return keeperResource{GroupVersionResource: StatefulSetResource}, nil
 	case block.ClaimKind:
-		return ClaimResource, nil
+		return keeperResource{GroupVersionResource: ClaimResource}, nil
 	}
 	of := schema.ParseGroupKind(kind)
 	if len(validation.IsDNS1123Subdomain(of.Group)) > 0 { // the author of a pod has written it
@@ -86,12 +92,12 @@ func (s *server) resourceOf(ctx context.Context, kind string) (none schema.Group
 			return none, err
 		}
 		for _, r := range list.APIResources {
-			if r.Kind == of.Kind && r.Namespaced && !strings.Contains(r.Name, "/") {
-				return schema.GroupVersionResource{Group: of.Group, Version: v.Version, Resource: r.Name}, nil
+			if r.Kind == of.Kind && !strings.Contains(r.Name, "/") {
+				return keeperResource{schema.GroupVersionResource{Group: of.Group, Version: v.Version, Resource: r.Name}, !r.Namespaced}, nil
 			}
 		}
 	}
-	return none, fmt.Errorf("the API server has no kind %s in namespaces; check that its CRD is installed", kind)
+	return none, fmt.Errorf("the API server has no kind %s; check that its CRD is installed", kind)
 }
 
 func (s *server) discover(ctx context.Context, into any, path string) error {
@@ -112,14 +118,14 @@ func (s *server) keepers(kind string) *cache.ListWatch {
 			if err != nil {
 				return nil, err
 			}
-			return s.custom.Resource(r).List(ctx, o)
+			return s.custom.Resource(r.GroupVersionResource).List(ctx, o)
 		},
 		WatchFuncWithContext: func(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) {
 			r, err := s.resourceOf(ctx, kind)
 			if err != nil {
 				return nil, err
 			}
-			return s.custom.Resource(r).Watch(ctx, o)
+			return s.custom.Resource(r.GroupVersionResource).Watch(ctx, o)
 		},
 	}
 }
@@ -130,7 +136,11 @@ func (s *server) keeperObject(ctx context.Context, o block.Owner) (*unstructured
 	if err != nil {
 		return nil, err
 	}
-	u, err := s.custom.Resource(r).Namespace(o.Namespace).Get(ctx, o.Keeper.Name(), metav1.GetOptions{})
+	namespace := o.Namespace
+	if r.clusterScoped {
+		namespace = metav1.NamespaceNone
+	}
+	u, err := s.custom.Resource(r.GroupVersionResource).Namespace(namespace).Get(ctx, o.Keeper.Name(), metav1.GetOptions{})
 	if err != nil {
 		return nil, missing(err, r.GroupResource(), o.Keeper.Name())
 	}

@@ -9,9 +9,9 @@ import (
 )
 
 // Keeper names the object for which an address stays allocated after its pod has ended: a controller
-// of pods with stable names, or an IPAMClaim. The object is in the pod's namespace. The form is that
-// of kubectl, "StatefulSet.apps/web". A Keeper has no UID: an object that is created again under the
-// same name keeps the same addresses.
+// of pods with stable names, or an IPAMClaim. The object is in the pod's namespace, or cluster-scoped.
+// The form is that of kubectl, "StatefulSet.apps/web". A Keeper has no UID: an object that is created
+// again under the same name keeps the same addresses.
 type Keeper string
 
 // The kinds of keepers that have rules of their own.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -209,6 +210,31 @@ var _ = Describe("A sticky pod", func() {
 		deletePod(ctx, pod.Name)
 		refused(ctx, sandbox(ctx, c.Nodes[0], &metav1.ObjectMeta{Namespace: lab.Namespace, Name: "invented-0", UID: "1"}, ptp, "eth0"), tryAgain, "has no pod")
 		Expect(c.stored(ctx)).To(BeEmpty())
+	})
+
+	It("may belong to a cluster-scoped controller, which keeps its address until it is deleted", func(ctx SpecContext) {
+		asFleet := strings.NewReplacer("clusters", "fleets", "{kind: Cluster,", "{kind: Fleet,", "Namespaced", "Cluster", "allod-keepers", "allod-fleets")
+		Expect(c.Server.Apply(ctx, []byte(asFleet.Replace(otherKind+"---"+otherRights)))).To(Succeed())
+		fleets := c.Kinds.Resource(schema.GroupVersionResource{Group: "db.example.com", Version: "v1", Resource: "fleets"})
+		owners := map[string]*unstructured.Unstructured{}
+		for _, name := range []string{"stays", "goes"} {
+			owners[name] = must(fleets.Create(ctx, &unstructured.Unstructured{Object: fixture.Object{
+				"apiVersion": "db.example.com/v1", "kind": "Fleet", "metadata": fixture.Object{"name": name},
+			}}, metav1.CreateOptions{}))
+			controller := *metav1.NewControllerRef(owners[name], owners[name].GroupVersionKind())
+			p := sandbox(ctx, c.Nodes[0], plainPod(ctx, name, c.Nodes[0], map[string]string{stickyKey: "Retain"}, controller), ptp4, "eth0")
+			Expect(p.Add(ctx)).To(Succeed())
+			Expect(p.Delete(ctx)).To(Succeed())
+		}
+
+		Expect(fleets.Delete(ctx, "goes", metav1.DeleteOptions{})).To(Succeed())
+		c.configure(ctx, hasty)
+		c.passesUntil(ctx, func(g Gomega) {
+			g.Expect(c.stored(ctx)).To(ConsistOf(HaveField("Pod", "stays")), "breaks INV-2 or INV-3")
+			g.Expect(c.metric(ctx, "ipam_allocations_gc_candidates")).To(BeZero())
+		})
+		Expect(fleets.Delete(ctx, "stays", metav1.DeleteOptions{})).To(Succeed())
+		c.awaitEmpty(ctx)
 	})
 
 	It("may belong to another controller, whose addresses stay while it cannot be read (case K13)", func(ctx SpecContext) {
