@@ -132,7 +132,7 @@ func (c *Client) assign(ctx context.Context, r AssignRequest, cached bool) (Assi
 		}
 	}
 	if err == nil {
-		err = a.unrivalled(ctx)
+		err = a.checkNoRivalClaim(ctx)
 	}
 	if err == nil && r.accept != nil {
 		err = r.accept(a.assigned())

@@ -56,6 +56,8 @@ func (a *assigner) reuse(ctx context.Context) (other surplus, err error) {
 		}
 		family := pool.FamilyOf(h.Addr)
 		switch {
+		case a.isUnasked(h):
+			return other, errCacheOutdated
 		case (!ok || n[family] == 0) && a.heldByOther(h): // the pod may still run, which the collector judges (INV-2)
 			continue
 		case (!ok || n[family] == 0) && h.ours:

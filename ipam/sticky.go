@@ -140,6 +140,11 @@ func (a *assigner) heldByOther(h holding) bool {
 	return h.slot.IsSticky() && !h.slot.Retained() && h.slot.Active.PodUID != a.r.Owner.PodUID
 }
 
+// isUnasked reports whether another pod has got h since recall asked about the pods of the addresses.
+func (a *assigner) isUnasked(h holding) bool {
+	return a.heldByOther(h) && !slices.ContainsFunc(a.recalled, func(r Holding) bool { return r.Addr == h.Addr && r.Seq == h.Seq })
+}
+
 // claimIsFree returns an error if a VM has the addresses of the request's claim, or another interface of
 // the same sandbox.
 func (a *assigner) claimIsFree() error {
@@ -183,14 +188,12 @@ func (a *assigner) compare(ctx context.Context) (r recalled, err error) {
 	return r, nil
 }
 
-// unrivalled fails a request that has taken new addresses for a claim, if another request has taken one of the
+// checkNoRivalClaim fails a request that has taken addresses for a claim, if another request has taken one of the
 // claim's since recall. A pod's name exists once, but two pods can name one claim. Each request writes
-// before it looks, so at least one of two sees the other (TestTwoPodsAskForOneClaim).
-func (a *assigner) unrivalled(ctx context.Context) error {
-	isNew := func(g Assignment) bool {
-		return !slices.ContainsFunc(a.recalled, func(h Holding) bool { return h.Addr == g.Addr })
-	}
-	if a.r.sticky == nil || !a.r.Owner.Keeper.IsClaim() || !slices.ContainsFunc(a.got, isNew) {
+// before it looks, so at least one of two sees the other (TestTwoPodsAskForOneClaim). Package vmipam does
+// the same for VMs.
+func (a *assigner) checkNoRivalClaim(ctx context.Context) error {
+	if a.r.sticky == nil || !a.r.Owner.Keeper.IsClaim() || len(a.got) == 0 {
 		return nil
 	}
 	now, err := a.c.StickyAddrs(ctx, a.r.Handle)

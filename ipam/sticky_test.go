@@ -228,25 +228,42 @@ func TestReplacedAddressOfAPodWithoutDEL(t *testing.T) {
 
 // A rival makes its whole ADD before each call of the first pod.
 func TestTwoPodsAskForOneClaim(t *testing.T) {
-	for call, reached := 1, true; reached; call++ {
-		w := stickyWorld(t)
-		c, faults := w.process("node-a")
-		var rival error
-		reached = false
-		faults.Hook(once(func(op memstore.Op) bool { return op.Index == call }, func(context.Context, memstore.Op) {
-			reached = true
-			_, rival = w.attach(w.c, claimant("node-b", 2))
-		}))
-		got, err := w.attach(c, claimant("node-a", 1))
-		switch {
-		case !reached:
-		case (err == nil) == (rival == nil):
-			t.Fatalf("rival at call %d: %v and %v, want one to succeed: breaks INV-1", call, err, rival)
-		case err == nil:
-			w.onlySticky("c1", got...)
-		default:
-			w.onlySticky("c2", w.ledger[claimant("node-b", 2).Owner.Attachment()]...)
-		}
+	for name, prepare := range map[string]func(w *world, first, rival *AttachRequest){
+		"a new claim":             func(*world, *AttachRequest, *AttachRequest) {},
+		"a new claim on one node": func(_ *world, _, rival *AttachRequest) { *rival = claimant("node-a", 2) },
+		"retained addresses":      func(w *world, _, _ *AttachRequest) { w.left(claimant("node-c", 3)) },
+		"the blocks must be claimed first": func(w *world, first, rival *AttachRequest) {
+			w.left(claimant("node-c", 3))
+			w.config(func(c *datastore.Config) { c.StrictAffinity = true })
+			for _, e := range w.blocks() {
+				w.releaseAffinity("node-c", e.Key.String())
+			}
+			*rival = claimant(first.Host.Name, 2)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for call, reached := 1, true; reached; call++ {
+				w, first, rival := stickyWorld(t), claimant("node-a", 1), claimant("node-b", 2)
+				prepare(w, &first, &rival)
+				c, faults := w.process("node-a")
+				var errRival error
+				reached = false
+				faults.Hook(once(func(op memstore.Op) bool { return op.Index == call }, func(context.Context, memstore.Op) {
+					reached = true
+					_, errRival = w.attach(w.c, rival)
+				}))
+				got, err := w.attach(c, first)
+				switch {
+				case !reached:
+				case (err == nil) == (errRival == nil):
+					t.Fatalf("rival at call %d: %v and %v, want one to succeed: breaks INV-1", call, err, errRival)
+				case err == nil:
+					w.onlySticky("c1", got...)
+				default:
+					w.onlySticky("c2", w.ledger[rival.Owner.Attachment()]...)
+				}
+			}
+		})
 	}
 }
 

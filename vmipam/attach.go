@@ -92,7 +92,8 @@ func (c *Client) attach(ctx context.Context, k Cluster, a arrival) (none ipam.As
 	if err != nil {
 		return none, err
 	}
-	for _, o := range a.displaced(chosen) {
+	displaced := a.displaced(chosen)
+	for _, o := range displaced {
 		fate, err := k.Fate(ctx, o)
 		if err != nil {
 			return none, err
@@ -110,6 +111,9 @@ func (c *Client) attach(ctx context.Context, k Cluster, a arrival) (none ipam.As
 	}
 	if err == nil {
 		err = cmp.Or(c.write(ctx, rec, slots, a.join), a.abandoned())
+	}
+	if err == nil && a.Owner.Keeper != "" {
+		err = c.yieldToRival(ctx, a, slots, displaced)
 	}
 	if err == nil {
 		err = c.release(ctx, a, a.unused(chosen))
