@@ -42,20 +42,21 @@ type VMI struct {
 }
 
 // VMOf returns the state of the VM that o names. vmUID and vmi describe the VirtualMachine and the
-// instance with the name of that VM. Each is the zero value if there is no such object.
+// instance with the name of that VM. Each is the zero value if there is no such object. Either object
+// keeps the addresses, whatever its UID, because the next start under this name gets them.
 func VMOf(o block.Owner, vmUID string, vmi VMI) VM {
-	ours := vmi.UID != "" && (vmi.UID == o.VMIUID || vmi.UID == o.VMUID || vmi.VMUID == o.VMUID)
 	switch {
 	case o.VMUID == "":
 		return VM{}
-	case !ours && vmUID != o.VMUID:
+	case vmUID == "" && vmi.UID == "":
 		return VM{Is: Absent}
 	}
 	vm := VM{Is: Present}
-	if ours && vmi.Running {
+	if vmi.Running {
 		vm.Running = vmi.UID
 	}
-	if ours && vmi.VMUID != o.VMUID {
+	isRecordedInstance := vmi.UID != "" && (vmi.UID == o.VMIUID || vmi.UID == o.VMUID)
+	if isRecordedInstance && vmi.VMUID != o.VMUID {
 		vm.AdoptedBy = vmi.VMUID
 	}
 	return vm

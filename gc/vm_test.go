@@ -23,6 +23,7 @@ func TestVMKeepsItsAddress(t *testing.T) {
 		{"its launcher has failed (case K40)", OwnerExists, func(g *guest) { g.vanish(g.pod); g.virt.vmi.Running = false }},
 		{"starting", OwnerExists, func(g *guest) { g.stop(); g.virt.vmi = VMI{UID: "vmi-2", VMUID: "vm-1"} }},
 		{"the source has ended before the promotion (case K36)", OwnerExists, func(g *guest) { g.target(); g.unplug(g.addr); g.vanish(g.pod) }},
+		{"restored with another UID", OwnerExists, func(g *guest) { g.remove(); g.virt.vmUID = "vm-2" }},
 		{"an orphaned instance", OwnerExists, func(g *guest) { g.remove(); g.virt.vmi = VMI{UID: "vmi-1"} }},
 		{"a bare instance (case K41)", OwnerExists, func(g *guest) { g.remove(); g.virt.vmi = VMI{UID: "vm-1"} }},
 		{"a later instance outlives the VM", OwnerExists, func(g *guest) { g.remove(); g.virt.vmi = VMI{UID: "vmi-2", VMUID: "vm-1"} }},
@@ -55,7 +56,7 @@ func TestAddressOfVMComesBack(t *testing.T) {
 		"stopped, then deleted (case K44)": (*guest).remove,
 		"deleted without a DEL":            func(g *guest) { g.vanish(g.pod); g.virt = virt{} },
 		"deleted with its node":            func(g *guest) { g.lose("node-a"); g.virt = virt{} },
-		"another VM has its name":          func(g *guest) { g.stop(); g.virt = virt{vmUID: "vm-2", vmi: VMI{UID: "vmi-2", VMUID: "vm-2"}} },
+		"a restored VM runs without it":    func(g *guest) { g.stop(); g.virt = virt{vmUID: "vm-2", vmi: VMI{"vmi-2", "vm-2", true}} },
 		"restarted without the address":    func(g *guest) { g.stop(); g.virt.vmi = VMI{"vmi-2", "vm-1", true} },
 	} {
 		for _, grace := range []time.Duration{0, time.Second, vmGrace} {

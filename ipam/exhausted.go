@@ -209,9 +209,6 @@ func (s *search) refusal(b block.Block, a netip.Addr, err error) error {
 		if s.c.sole {
 			hint = "; if that container no longer runs: " + releaseStopped
 		}
-		if o, me := slot.Active, s.r.Owner; o.VM != "" && o.VM == me.VM && o.Namespace == me.Namespace && o.VMUID != me.VMUID {
-			hint = fmt.Sprintf(", a deleted VM with the same name; wait for the collector, or run \"allod-agent release %s\"", a)
-		}
 		if slot.Active.Node != "" {
 			who += " on node " + slot.Active.Node
 		}

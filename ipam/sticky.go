@@ -30,8 +30,8 @@ type Sticky struct {
 	Pinned bool
 }
 
-// StickyAddrs returns the addresses with this [block.Slot.StickyHandle], in address order, from one
-// consistent list.
+// StickyAddrs returns the addresses with this [block.Slot.StickyHandle] or [block.Owner.VMKey], in address
+// order, from one consistent list. A VM's address is missed until this version has written its block.
 func (c *Client) StickyAddrs(ctx context.Context, h block.HandleID) ([]Holding, error) {
 	blocks, err := c.stickyBlocks(ctx, h)
 	return stickyIn(blocks, h), err
@@ -49,7 +49,7 @@ func (c *Client) stickyBlocks(ctx context.Context, h block.HandleID) ([]blockEnt
 func stickyIn(blocks []blockEntry, h block.HandleID) (out []Holding) {
 	for _, e := range blocks {
 		for addr, s := range e.Value.All() {
-			if s.StickyHandle() == h {
+			if s.StickyHandle() == h || (s.OfVM() && s.Active.VMKey() == h) {
 				out = append(out, Holding{addr, Attributes{s, e.Key, e.UID}})
 			}
 		}

@@ -80,15 +80,7 @@ func (a *arrival) inform(ctx context.Context, k Cluster) (err error) {
 
 // attach is one attempt of Attach, and tells it from top to bottom.
 func (c *Client) attach(ctx context.Context, k Cluster, a arrival) (none ipam.Assigned, err error) {
-	inUse, err := c.inUse(ctx, a)
-	if err != nil {
-		return none, err
-	}
-	rec, err := c.read(ctx, a.Owner, append(inUse, a.Addrs...))
-	if err != nil {
-		return none, err
-	}
-	chosen, err := a.choose(rec.slots)
+	rec, chosen, err := c.findAddresses(ctx, a)
 	if err != nil {
 		return none, err
 	}
@@ -119,6 +111,40 @@ func (c *Client) attach(ctx context.Context, k Cluster, a arrival) (none ipam.As
 		err = c.release(ctx, a, a.unused(chosen))
 	}
 	return a.assigned(slots), err
+}
+
+// findAddresses reads the addresses of the VM, and chooses among them. Before an interface gets a new address,
+// it also looks for the VM's label: a restore may have brought the blocks back and not yet the intent, or an
+// intent that is named after an earlier UID.
+func (c *Client) findAddresses(ctx context.Context, a arrival) (rec record, chosen choice, err error) {
+	known, err := c.inUse(ctx, a)
+	if err != nil {
+		return rec, chosen, err
+	}
+	known = append(known, a.Addrs...)
+	if rec, err = c.read(ctx, a.Owner, known); err != nil {
+		return rec, chosen, err
+	}
+	chosen, err = a.choose(rec.slots)
+	if _, lacks := a.lacking(chosen.keep); err != nil || !lacks {
+		return rec, chosen, err
+	}
+
+	labelled, err := c.ipam.StickyAddrs(ctx, a.Owner.VMKey())
+	unlisted := where(labelled, func(h ipam.Holding) bool {
+		return h.Active.Network == a.Owner.Network && !slices.Contains(addrsOf(rec.slots), h.Addr)
+	})
+	if err != nil || len(unlisted) == 0 {
+		return rec, chosen, err
+	}
+	for _, h := range unlisted {
+		known = append(known, h.Addr)
+	}
+	if rec, err = c.read(ctx, a.Owner, known); err != nil {
+		return rec, chosen, err
+	}
+	chosen, err = a.choose(rec.slots)
+	return rec, chosen, err
 }
 
 // abandoned returns an error if the runtime has given up the ADD.

@@ -57,6 +57,20 @@ func (s *secondADD) targetByForce(node gc.Presence) {
 
 func (s *secondADD) target(o ...option) { s.pod, s.options = s.migrate(s.vm, nodeB), o }
 
+// restore replaces the VM by a stopped one with another UID.
+func (s *secondADD) restore() {
+	s.do(s.stop(s.vm))
+	s.vm.uid = s.id("vm")
+}
+
+func (s *secondADD) loseIntents() {
+	intents, err := s.plain.store.Handles.List(s.t.Context(), datastore.Query{})
+	s.must(err)
+	for _, e := range intents {
+		s.must(s.plain.store.Handles.Delete(s.t.Context(), e))
+	}
+}
+
 func (s *secondADD) strictAffinity() {
 	s.configure(func(c *datastore.Config) { c.StrictAffinity = true })
 }
@@ -120,8 +134,17 @@ func TestAddressesOfTheNextPod(t *testing.T) {
 		{"restart in another zone", func(s *secondADD) { s.otherPool(); s.restart(s.otherZone()) }, "new old", 2},
 		{"restart without persistence", func(s *secondADD) { s.togglePersistence(); s.restart() }, "new new", 4},
 		{"its own addresses without persistence", func(s *secondADD) { s.togglePersistence(); s.restart(asksFor(s.had...)) }, "old old", 2},
-		{"re-created VM", func(s *secondADD) { s.vm.uid = "other"; s.restart() }, "new new", 4},
-		{"bare VMI of its name (case K41)", func(s *secondADD) { s.vm.uid = ""; s.restart() }, "new new", 4},
+		{"re-created VM", func(s *secondADD) { s.vm.uid = "other"; s.restart() }, "old old", 2},
+		{"re-created VM that asks for its addresses", func(s *secondADD) { s.vm.uid = "other"; s.restart(asksFor(s.had...)) }, "old old", 2},
+		{"restored VM that stays stopped for long", func(s *secondADD) { s.restore(); s.do(s.collect); s.pod = s.start(s.vm, nodeB) }, "old old", 2},
+		{"restored VM before its intent", func(s *secondADD) { s.restore(); s.loseIntents(); s.pod = s.start(s.vm, nodeB) }, "old old", 2},
+		{"restored VM whose handle has its old UID", func(s *secondADD) {
+			s.vm = s.run(s.create("a-b", "c"))
+			s.had = s.vm.guest.uses[podNet]
+			s.restore()
+			s.pod = s.start(s.vm, nodeB)
+		}, "old old", 4},
+		{"bare VMI of its name (case K41)", func(s *secondADD) { s.vm.uid = ""; s.restart() }, "old old", 2},
 		{"VM with its plain handle", func(s *secondADD) { s.do(s.stop(s.vm)); s.pod = s.start(s.create("a-b", "c"), nodeB) }, "new new", 4},
 		{"target (case S2)", func(s *secondADD) { s.target() }, "old old", 2},
 		{"target with another pool", func(s *secondADD) { s.target(s.otherPool()) }, "old old", 2},
@@ -200,7 +223,7 @@ func TestRefusedADD(t *testing.T) {
 			s.do(s.stop(s.vm))
 			s.pod, s.options = s.start(s.create("a-b", "c"), nodeB), []option{asksFor(s.had...)}
 		}, ipam.ErrAddressInUse, "VM a-b/c"},
-		{"the address of its namesake", func(s *secondADD) { s.vm.uid = "other"; s.restart(asksFor(s.had...)) }, ipam.ErrAddressInUse, "a deleted VM with the same name"},
+		{"the pod of a deleted VM with its name", func(s *secondADD) { s.vm.uid = "other"; s.restartByForce(gc.Silent) }, vmipam.ErrOwnerRuns, "out-of-service"},
 		{"not accepted", func(s *secondADD) {
 			s.restart(s.otherPool(), func(r *ipam.AttachRequest) { r.Accept = func(ipam.Assigned) error { return errCaller } })
 		}, errCaller, "VM a/b-c"},

@@ -165,6 +165,7 @@ func (a arrival) rank(s ipam.Located) int {
 		o.has(a.isSource), // may be an earlier pod on the source's node that had no DEL
 		s.Type == block.VM && o.has(isPod(a.Owner)),
 		s.Type == block.VM && a.ofClaim(s.Slot),
+		s.Type == block.VM && s.Active.VMUID == a.Owner.VMUID, // older versions gave a re-created VM new addresses
 		s.Type == block.VM,
 		true, // left over from an earlier sandbox
 	}, true)

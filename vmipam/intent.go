@@ -15,7 +15,7 @@ import (
 )
 
 // Handles returns the two handles that the VM of o can have on the network of o. The second one is for
-// a VM that finds the first one taken: by a deleted VM of its name, or as "a/b-c" beside "a-b/c".
+// a VM that finds the first one taken, as "a/b-c" beside "a-b/c", or marked for its release.
 func Handles(o block.Owner) [2]block.HandleID {
 	plain := o.Network + "." + o.Namespace + "-" + o.VM
 	return [2]block.HandleID{block.HandleID(plain), block.HandleID(plain + "-" + o.VMUID)}

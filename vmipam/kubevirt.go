@@ -145,8 +145,8 @@ func (i Instance) named(o block.Owner) block.Owner {
 	return o
 }
 
-// sameVM reports whether two owners name one VM. A restart changes the UID of the VMI. The UID of
-// the VM changes when a new VM adopts a running VMI.
+// sameVM reports whether two owners name one VM. The UIDs do not count, because a restore from a backup
+// changes them. The pods of the earlier VM still keep an address until they have ended.
 func sameVM(a, b block.Owner) bool {
-	return a.VMUID != "" && a.Namespace == b.Namespace && a.VM == b.VM && (a.VMUID == b.VMUID || a.VMIUID == b.VMIUID)
+	return a.VMUID != "" && a.Namespace == b.Namespace && a.VM == b.VM
 }

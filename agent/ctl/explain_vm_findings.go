@@ -38,10 +38,6 @@ func (s *survival) limit(most survival) {
 
 // present adds the findings on the present state of an existing VM. own are the places of e.Addresses.
 func (v vmCase) present(e *VMExplanation, own []snapshot.Place) {
-	if len(e.Earlier) > 0 {
-		e.find("an earlier VM with this name still has addresses; this VM has another UID, and does not get them",
-			`to reuse such an address, free it with "allod-agent release ADDRESS", or wait for the collector; the VM gets it at a start if its template names it in the annotation ipam.allod.io/ipAddrs`)
-	}
 	attached := false
 	for i, at := range own {
 		for _, o := range []block.Owner{at.Slot.Active, at.Slot.Alternate} {
@@ -99,7 +95,7 @@ func (v vmCase) outlook(e *VMExplanation, own []snapshot.Place) {
 		e.find("its migration is decentralized: source and target are different VMs, so the target gets no address",
 			"migrate without sendTo and receive; or set kubeVirtVMAddressPersistence to Disabled for this migration, and the guest gets new addresses")
 	}
-	if slices.ContainsFunc(v.wrong, isCode(audit.HandleIncomplete)) {
+	if slices.ContainsFunc(v.wrong, isCode(audit.HandleIncomplete)) { // its blocks may lack the VM's label, too
 		e.SurvivesRestart = survivesNot
 	}
 	if len(own) == 0 && config.StrictAffinity {

@@ -85,7 +85,7 @@ func TestExplainVM(t *testing.T) {
 		{"never started", snapshottest.LineWeb0, "", nil, "stopped/yes/yes", "gets its addresses when it starts"},
 		{"no such VM", snapshottest.LineWeb0, "", func(v *vmStage) { v.VMUID = "" }, "absent//", "no such VM"},
 		{"deleted", stopped, "", func(v *vmStage) { v.VMUID = "" }, "deleted//", "that VM is deleted"},
-		{"re-created", stopped, "", func(v *vmStage) { v.VMUID = "v2" }, "stopped/yes/yes", "an earlier VM with this name"},
+		{"re-created", stopped, "", func(v *vmStage) { v.VMUID = "v2" }, "stopped/yes/yes", ""},
 		{"bare", running, "src", func(v *vmStage) { v.VMUID = "" }, "running/no/yes", "has no VirtualMachine"},
 		{"disabled", running, "src", func(v *vmStage) { v.config.KubeVirtVMAddressPersistence = false }, "running/no/no", "persistence Enabled"},
 		{"strict", running, "src", func(v *vmStage) { v.config.StrictAffinity = true }, "running/on some nodes/no", "cannot move to node-b, because strictAffinity"},

@@ -23,9 +23,13 @@ func (a *audit) labelsDisagree(b snapshot.Block, object string) {
 		want.Space = space
 	}
 	wanted := v1alpha1.FromBlock(want).Labels
+	stored := maps.Clone(b.Labels)
+	for _, labels := range []map[string]string{wanted, stored} { // older versions do not write the labels of VMs
+		maps.DeleteFunc(labels, func(key, _ string) bool { return strings.HasPrefix(key, v1alpha1.LabelVMPrefix) })
+	}
 	var diff []string
 	for _, k := range slices.Sorted(maps.Keys(wanted)) {
-		have, ok := b.Labels[k]
+		have, ok := stored[k]
 		switch {
 		case !ok:
 			diff = append(diff, fmt.Sprintf("%s is missing, want %q", k, wanted[k]))
@@ -33,7 +37,7 @@ func (a *audit) labelsDisagree(b snapshot.Block, object string) {
 			diff = append(diff, fmt.Sprintf("%s is %q, want %q", k, have, wanted[k]))
 		}
 	}
-	for _, k := range slices.Sorted(maps.Keys(b.Labels)) {
+	for _, k := range slices.Sorted(maps.Keys(stored)) {
 		if _, ok := wanted[k]; !ok && v1alpha1.Own(k) {
 			diff = append(diff, fmt.Sprintf("%s is there without reason", k))
 		}

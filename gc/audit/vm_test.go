@@ -60,7 +60,7 @@ var vmCases = []struct {
 	{name: "no KubeVirt and no VM", line: "1 allocated h 1020 type=vm", plant: func(s *vmStage) { s.NoKubeVirt = errors.New("no CRD") }},
 	{"a deleted VM (case K44)", stopped, "", deleted, LeakedAddress, "allocated to VM shop/db since 2026-12-01T10:02:00Z, and that VM is deleted"},
 	{"a deleted VM has no dead owner", running, "", deleted, LeakedAddress, "that VM is deleted"},
-	{"another VM has the name", stopped, "", func(s *vmStage) { s.VMUID = "v2" }, LeakedAddress, "that VM is deleted"},
+	{"a restored VM has the name", stopped, "", func(s *vmStage) { s.VMUID = "v2" }, "", ""},
 	{"an unplugged interface", stopped, "src", func(s *vmStage) { s.Pods = nil }, LeakedAddress, "that VM runs without the address"},
 	{"a dead active owner", running, "", nil, DeadOwner, "pod shop/src on node node-a is gone"},
 	{"a dead target", migrating, "src", switched, DeadOwner, "pod shop/dst on node node-b is gone"},

@@ -39,7 +39,7 @@ type Labels struct {
 	Space Space
 	Empty bool     // nothing allocated or cooling apart from Windows-reserved
 	Nodes []string // nodes with the affinity or an allocation here, sorted
-	// Sticky has each [Slot.StickyHandle] of the block, sorted.
+	// Sticky has each [Slot.StickyHandle] and each [Owner.VMKey] of the block, sorted.
 	Sticky []HandleID
 }
 
@@ -272,6 +272,9 @@ func (b Block) Labels() Labels {
 	for _, s := range b.slots {
 		if s != nil && s.StickyHandle() != "" {
 			sticky = append(sticky, s.StickyHandle())
+		}
+		if s != nil && s.OfVM() {
+			sticky = append(sticky, s.Active.VMKey())
 		}
 	}
 	slices.Sort(sticky)

@@ -416,7 +416,11 @@ func (m *machine) checkLabels(t *rapid.T) {
 	for _, s := range m.o.held {
 		nodes[s.Active.Node], nodes[s.Alternate.Node] = true, true
 		want.Empty = want.Empty && s.Type == WindowsReserved
+		if s.Type == VM && s.Active.VMUID != "" && s.Handle != "" {
+			want.Sticky = append(want.Sticky, HandleID("vm/"+s.Active.Namespace+"/"+s.Active.VM))
+		}
 	}
+	want.Sticky = slices.Compact(slices.Sorted(slices.Values(want.Sticky)))
 	delete(nodes, "")
 	want.Nodes = slices.Sorted(maps.Keys(nodes))
 	same(t, "labels", want, m.b.Relabel("p", nil).Labels())

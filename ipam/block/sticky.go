@@ -89,5 +89,13 @@ func (s Slot) StickyHandle() HandleID {
 	return s.Active.StickyHandle()
 }
 
+// VMKey returns the name under which the addresses of the VM of o are found without its IPAMHandle.
+func (o Owner) VMKey() HandleID { return HandleID(vmKeyPrefix + o.Namespace + "/" + o.VM) }
+
+const vmKeyPrefix = "vm/"
+
+// IsVMKey reports whether h has the form of an [Owner.VMKey]. No sticky handle has this form.
+func IsVMKey(h HandleID) bool { return strings.HasPrefix(string(h), vmKeyPrefix) }
+
 // Outlives reports whether the address stays allocated when its pod ends: it is sticky, or a VM's.
 func (s Slot) Outlives() bool { return s.IsSticky() || s.OfVM() }

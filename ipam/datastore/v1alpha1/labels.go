@@ -15,6 +15,8 @@ const (
 	LabelSpace = record.LabelSpace
 	LabelEmpty = record.LabelEmpty
 	LabelOwner = record.LabelOwner
+	// LabelVMPrefix begins the key of the label that a block has for each VM with an address in it.
+	LabelVMPrefix = record.VMPrefix
 
 	// AnnotationFence changes an object whose value is unchanged, because an API server writes
 	// only changed objects. The next update removes the annotation.

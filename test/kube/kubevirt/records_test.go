@@ -48,7 +48,7 @@ func (r *replay) expectsNoWrite() bool {
 		return true
 	}
 	before, now := r.Steps[r.done-2].want, r.step().want
-	return before.Active == now.Active && before.Alternate == now.Alternate && before.Old == now.Old
+	return before.Active == now.Active && before.Alternate == now.Alternate
 }
 
 // checkRecords compares the store with the expectation of the present step.
@@ -58,13 +58,10 @@ func (r *replay) checkRecords(all records) error {
 		return fmt.Errorf("the ADDs gave %v, but the store has %+v", r.addrs, slots)
 	}
 	for alias, a := range r.addrs {
-		ends := alias == want.IP && want.Allocation == ending || alias == want.Old.IP && want.Old.Allocation == ending
+		ends := alias == want.IP && want.Allocation == ending
 		if err := all.checkAddress(r.namespace, a, ends && r.collected); err != nil {
 			return err
 		}
-	}
-	if old, ok := slots[r.addrs[want.Old.IP]]; ok && (old.Active.HasPod() || old.Active.VMUID != string(r.objects[want.Old.VM].GetUID())) {
-		return fmt.Errorf("%s has the owner %+v, want %s without a pod", want.Old.IP, old.Active, want.Old.VM)
 	}
 	s, ok := slots[r.addrs[want.IP]]
 	if active, alternate := r.aliasOf(s.Active), r.aliasOf(s.Alternate); active != want.Active || alternate != want.Alternate {

@@ -44,11 +44,6 @@ type expectation struct {
 	Allocation        allocation
 	Active, Alternate string // pods; "" means none
 	Traffic           string // the node whose pod gets the packets; "" means none
-	// Old is the address of an earlier VM with the same name. It has no pod.
-	Old struct {
-		IP, VM     string
-		Allocation allocation
-	}
 }
 
 type allocation string

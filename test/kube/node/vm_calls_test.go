@@ -61,7 +61,7 @@ func TestKubeVirtCalls(t *testing.T) {
 	a, b := g.agents[0], g.agents[1]
 	first := g.start(g.a)
 	addrs := v4.add(g.a, first)
-	costs(a, "first ADD of a VM", 3, 3)
+	costs(a, "first ADD of a VM", 4, 3)
 	v4.del(g.a, first)
 	costs(a, "DEL of a launcher", 1, 1)
 	source := g.start(g.b)

@@ -24,6 +24,10 @@ const (
 	nodePrefix = "node." + Group + "/"
 	podPrefix  = "pod." + Group + "/"
 
+	// VMPrefix begins the labels of VMs. They have a prefix of their own, because version 186699b removes
+	// and reports a label of a pod that it does not expect.
+	VMPrefix = "vm." + Group + "/"
+
 	// annotationPool has the name of the pool if the name is no legal label.
 	annotationPool = Group + "/pool"
 
@@ -42,7 +46,7 @@ const (
 	AnnotationFence = Group + "/fence"
 )
 
-// own are the labels and annotations that this version writes, except the labels of nodes and of sticky addresses.
+// own are the labels and annotations that this version writes, except the labels of nodes, VMs and sticky addresses.
 var own = []string{LabelPool, LabelSpace, LabelEmpty, LabelOwner, annotationPool, AnnotationSucceeds, annotationNamedBy, AnnotationFence}
 
 // NodeLabel returns a label key for a node. Each block with the node's affinity, or with an
@@ -50,8 +54,13 @@ var own = []string{LabelPool, LabelSpace, LabelEmpty, LabelOwner, annotationPool
 // name can be too long for a label key.
 func NodeLabel(node string) string { return nodePrefix + digest(node) }
 
-// stickyLabel returns the label key of each block with an address of this sticky handle.
-func stickyLabel(h block.HandleID) string { return podPrefix + digest(string(h)) }
+// stickyLabel returns the label key of each block with an address of this sticky handle or VM.
+func stickyLabel(h block.HandleID) string {
+	if block.IsVMKey(h) {
+		return VMPrefix + digest(string(h))
+	}
+	return podPrefix + digest(string(h))
+}
 
 // PoolLabel returns the value of LabelPool for a pool: its name, or a hash of its name if the
 // name is too long for a label.
@@ -69,7 +78,7 @@ func OwnerLabel(o block.Affinity) string { return digest(o.String()) }
 // other labels and annotations, also those under our domain, because a newer version may select
 // by them.
 func Own(key string) bool {
-	return slices.Contains(own, key) || strings.HasPrefix(key, nodePrefix) || strings.HasPrefix(key, podPrefix)
+	return slices.Contains(own, key) || strings.HasPrefix(key, nodePrefix) || strings.HasPrefix(key, podPrefix) || strings.HasPrefix(key, VMPrefix)
 }
 
 func blockLabels(l block.Labels) map[string]string {

@@ -4,6 +4,9 @@ steps:
 - part: start
 - what: a user removes VM, VMI and launcher by force
   remove: [pod1, vmi, vm]
+- what: the old launcher ends
+  del: pod1
+  expect: {active: "", traffic: ""}
 - what: a user creates the VM
   write:
   - vm2:
@@ -66,11 +69,11 @@ steps:
       spec: {nodeName: node-b}
       status:
         phase: Running
-        podIP: $ip2
-        podIPs: [{ip: $ip2}]
+        podIP: $ip1
+        podIPs: [{ip: $ip1}]
         containerStatuses: [{name: compute, ready: true, state: {running: {startedAt: '2026-03-02T10:00:04Z'}}}]
   - vmi2: {status: {activePods: {$pod3: node-b}}}
-  expect: {ip: ip2, active: pod3, traffic: node-b}
+  expect: {active: pod3, traffic: node-b}
 - what: the VMI names its node
   write:
   - vmi2:
@@ -83,9 +86,5 @@ steps:
       status:
         phase: Running
         conditions: [{type: Ready, status: 'True'}, {type: LiveMigratable, status: 'True'}]
-        interfaces: [{name: default, mac: '02:7a:11:00:00:01', ipAddress: $ip2, ipAddresses: [$ip2], infoSource: domain}]
+        interfaces: [{name: default, mac: '02:7a:11:00:00:01', ipAddress: $ip1, ipAddresses: [$ip1], infoSource: domain}]
   - vm2: {status: {created: true, ready: true, printableStatus: Running}}
-- what: the old launcher ends
-  del: pod1
-  early: 7
-  expect: {old: {ip: ip1, vm: vm, allocation: ending}}
