@@ -16,6 +16,7 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
@@ -39,6 +40,7 @@ type live interface {
 type sandboxes interface {
 	Attach(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, error)
 	SandboxHas(ctx context.Context, node, containerID, ifName string) (bool, error)
+	StickyAddrs(ctx context.Context, h block.HandleID) ([]ipam.Holding, error)
 }
 
 // Surroundings answers questions about the pods of one node. It implements direct.Cluster.
@@ -129,7 +131,7 @@ func (s Surroundings) attacher(k Keeping, pod kube.Meta) (serve attach) {
 	case pod.Launcher != nil && s.VMs != nil:
 		serve = s.attachVM(*pod.Launcher)
 	case k.Keeper != "":
-		serve = s.attachSticky(k)
+		serve = s.attachSticky(k, pod)
 	}
 	if k.Keeper.IsClaim() {
 		return s.attachClaim(k.Keeper, pod, serve)

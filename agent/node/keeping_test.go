@@ -8,11 +8,15 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
+
+	clocktesting "k8s.io/utils/clock/testing"
 
 	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
 )
@@ -92,6 +96,40 @@ func TestWhoMayBeDisplaced(t *testing.T) {
 			t.Errorf("%+v: the successor does not wait: breaks INV-1", tt)
 		case tt.wayOut == "", !errors.Is(err, errStillUsed), !strings.Contains(err.Error(), tt.wayOut):
 			t.Errorf("%+v: %v", tt, err)
+		}
+	}
+}
+
+// recorded is a store with these sticky addresses.
+type recorded struct {
+	sandboxes
+	addrs []ipam.Holding
+}
+
+func (r recorded) StickyAddrs(context.Context, block.HandleID) ([]ipam.Holding, error) {
+	return r.addrs, nil
+}
+
+func TestRestoredPodWaitsForItsRecord(t *testing.T) {
+	const set, claim = "StatefulSet.apps/web", block.ClaimKind + "/camera"
+	now := time.Now()
+	for _, tt := range []struct {
+		name               string
+		keeper, controller block.Keeper
+		age                time.Duration
+		addrs              []ipam.Holding
+		waits              bool
+	}{
+		{"neither the block nor the set is back", set, "", adoptionWait - time.Second, nil, true},
+		{"the block is back", set, "", 0, []ipam.Holding{{}}, false},
+		{"the set is back", set, set, 0, nil, false},
+		{"nothing comes back", set, "", adoptionWait, nil, false},
+		{"a pod with a claim needs no controller", claim, "", 0, nil, false},
+	} {
+		s := Surroundings{IPAM: recorded{addrs: tt.addrs}, Clock: clocktesting.NewFakePassiveClock(now)}
+		err := s.checkRecordsRestored(t.Context(), block.Owner{Keeper: tt.keeper}, kube.Meta{Controller: tt.controller, Created: now.Add(-tt.age)})
+		if (err != nil) != tt.waits {
+			t.Errorf("%s: %v", tt.name, err)
 		}
 	}
 }

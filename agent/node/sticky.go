@@ -6,10 +6,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/plaintext"
@@ -25,14 +27,20 @@ var errStillUsed = errors.New("another pod may still use the address")
 // pin is the advice for a pod that stays on its nodes.
 const pin = `annotate the pod with ` + annotation.PinnedKey + `: "true" (inside its entry, if it has ` + annotation.NetworksKey + `)`
 
+// adoptionWait is the longest time from its creation for which a restored pod waits for its StatefulSet.
+const adoptionWait = 5 * time.Minute
+
 // attachSticky returns the function that serves the ADD of a pod whose addresses have a keeper.
-func (s Surroundings) attachSticky(k Keeping) attach {
+func (s Surroundings) attachSticky(k Keeping, pod kube.Meta) attach {
 	return func(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, error) {
 		r.Owner.Keeper, r.Owner.Retention = k.Keeper, k.Retention
+		if err := s.checkRecordsRestored(ctx, r.Owner, pod); err != nil {
+			return ipam.Assigned{}, err
+		}
 		r.Sticky = &ipam.Sticky{
-			Pinned: k.Pinned,
+			Pinned:      k.Pinned,
 			MayDisplace: s.mayDisplace,
-			Outside: func(ctx context.Context, p pool.Pool) (string, error) { return s.outside(ctx, r.Owner, p) },
+			Outside:     func(ctx context.Context, p pool.Pool) (string, error) { return s.outside(ctx, r.Owner, p) },
 		}
 		got, err := s.unrouted(errStillUsed, s.IPAM.Attach)(ctx, r)
 		if errors.Is(err, ipam.ErrCannotStay) {
@@ -40,6 +48,22 @@ func (s Surroundings) attachSticky(k Keeping) attach {
 		}
 		return got, err
 	}
+}
+
+// checkRecordsRestored returns an error while the recorded address of a pod may be about to come back. Velero
+// restores pods first and without their owner references, then Allod's blocks, and then StatefulSets. So a
+// new pod of a StatefulSet that has not adopted it yet must not take a new address.
+func (s Surroundings) checkRecordsRestored(ctx context.Context, o block.Owner, pod kube.Meta) error {
+	isOrphan := pod.Controller == "" && !o.Keeper.IsClaim()
+	if !isOrphan || s.Clock.Since(pod.Created) >= adoptionWait {
+		return nil
+	}
+	recorded, err := s.IPAM.StickyAddrs(ctx, o.StickyHandle())
+	if err != nil || len(recorded) > 0 {
+		return err
+	}
+	return fmt.Errorf("%s has not adopted the pod yet, so a restore may still bring its IP address back; "+
+		"the runtime tries again, and gets a new address at most %.0f minutes after the pod's creation", o.KeeperName(), adoptionWait.Minutes())
 }
 
 // mayDisplace implements ipam.Sticky.MayDisplace. A pod that was deleted by force may run on, so its
