@@ -197,9 +197,17 @@ func TestPools(t *testing.T) {
 			w.expect("web", had, plan.Assigned, "wide was split")
 			w.expect("new", "", plan.NoPool, "wide-0", "wide-1")
 		},
-		"case L6: a new Service does not inherit by its name": func(w *world) {
-			w.serve("web", asksFor(a1))
+		"case L6: a new Service inherits nothing from a pool that does not serve it": func(w *world) {
+			w.pool("public", "198.51.100.0/30", manual)
+			w.serve("web", fromPool("public"))
 			w.remove("web")
+			w.serve("web")
+			w.expect("web", a0, plan.Assigned)
+		},
+		"a Service with another name waits for the cooldown": func(w *world) {
+			w.serve("old", asksFor(a1))
+			w.remove("old")
+			w.settle()
 			w.serve("web", asksFor(a1))
 			w.expect("web", "", plan.AddressCooling, "60 s")
 			w.wait(time.Minute)

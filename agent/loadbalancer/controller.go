@@ -54,6 +54,7 @@ type Controller struct {
 	Options
 	watch    *storeWatch
 	setbacks setbacks
+	released plan.Released
 }
 
 // New returns a Controller. It makes no call.
@@ -115,8 +116,8 @@ func (c *Controller) await(ctx context.Context, p plan.Plan, limit time.Duration
 	var namespaces <-chan struct{}
 	if p.Waiting {
 		namespaces = c.NamespacesChanged
-		if !p.NextFree.IsZero() {
-			limit = min(limit, p.NextFree.Sub(c.Clock.Now()))
+		if !p.NextChange.IsZero() {
+			limit = min(limit, p.NextChange.Sub(c.Clock.Now()))
 		}
 	}
 	select {
@@ -136,7 +137,9 @@ func (c *Controller) Pass(ctx context.Context) (plan.Plan, error) {
 	if err != nil {
 		return plan.Plan{}, err
 	}
+	state.Released = c.released
 	p := plan.Decide(state)
+	c.released = p.Released
 	c.Observer.Planned(p)
 	began := time.Now()
 	for i, steps := range c.setbacks.chunks(p.Steps) {

@@ -77,7 +77,7 @@ func (o *oracle) saw(all []*plan.Service, now time.Time) {
 			if !u.until.IsZero() {
 				u = use{}
 			}
-			u.names = slices.Compact(slices.Sorted(slices.Values(slices.Concat(u.names, names))))
+			u.names = slices.Compact(slices.Sorted(slices.Values(slices.Concat(u.names, names, []string{"Service " + s.String()}))))
 			shown[a], o.last[a] = true, u
 		}
 	}
@@ -109,7 +109,9 @@ func (o *oracle) judgeWrite(s *plan.Service, next []netip.Addr, all []*plan.Serv
 				o.fault("%s was given to %s while %s had it: breaks INV-1", a, s, other)
 			}
 		}
-		if u := o.last[a]; !u.until.IsZero() && now.Sub(u.until) < time.Minute && !related(o.names[s.UID], u.names) {
+		u := o.last[a]
+		returns := related(o.names[s.UID], u.names) || slices.Contains(u.names, "Service "+s.String())
+		if !u.until.IsZero() && now.Sub(u.until) < time.Minute && !returns {
 			o.fault("%s was given to %s only %v after its use by %v", a, s, now.Sub(u.until), u.names)
 		}
 	}

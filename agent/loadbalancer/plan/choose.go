@@ -15,6 +15,7 @@ import (
 
 // serve gives the owner of m an address of every family of m, or no new address at all (INV-11).
 func (d *decision) serve(m *member) {
+	m.problem = cmp.Or(m.problem, d.waitForRestore(m))
 	var addrs []netip.Addr
 	for _, f := range m.Families {
 		if m.problem.Waits() {
@@ -41,7 +42,7 @@ func (d *decision) serve(m *member) {
 // while it has one that satisfies its wish (cases L4, L7).
 func (d *decision) choose(o *owner, f pool.Family) (netip.Addr, Condition) {
 	w := o.wishes[f]
-	for _, a := range append([]netip.Addr{o.gets[f], o.has[f]}, d.of(o.handle, block.Allocated)...) {
+	for _, a := range append([]netip.Addr{o.gets[f], o.has[f]}, d.byHandle[o.handle]...) {
 		if d.pools.accept(w, a) && pool.FamilyOf(a) == f && d.holds(o, a) && (o.shows(a) || d.shownBy[a] == nil) {
 			return a, Condition{}
 		}
@@ -66,11 +67,10 @@ func (d *decision) choose(o *owner, f pool.Family) (netip.Addr, Condition) {
 	return netip.Addr{}, d.exhausted(f, from, skipped)
 }
 
-// former returns an address that the intent of o lists, or that o has just released (case L12).
+// former returns an address that the intent of o lists, or that was last recorded under the name of o
+// (cases L6, L12).
 func (d *decision) former(o *owner, from pools) netip.Addr {
-	released := d.of(o.handle, block.Cooling)
-	slices.SortStableFunc(released, func(x, y netip.Addr) int { return d.slots[y].Released.Compare(d.slots[x].Released) })
-	for _, a := range slices.Concat(d.intents[o.handle].Value.Addrs, released) {
+	for _, a := range slices.Concat(d.intents[o.handle].Value.Addrs, d.recordedFor(o)) {
 		for _, p := range from.around(a) {
 			if !d.queue(p).unassignable.Contains(a) && !d.unavailable(o, p, a).Waits() {
 				return a
@@ -80,18 +80,27 @@ func (d *decision) former(o *owner, from pools) netip.Addr {
 	return netip.Addr{}
 }
 
-// fresh returns the next free address. An address that a Service asks for comes last.
-func (d *decision) fresh(from pools) (last netip.Addr) {
+// fresh returns the next free address. An address whose last owner may come back follows the others, and an
+// address that a Service asks for comes last.
+func (d *decision) fresh(from pools) netip.Addr {
 	taken := func(a netip.Addr) bool { return d.given[a] != nil || d.shownBy[a] != nil || d.intended[a] != "" }
+	var remembered, wished netip.Addr
 	for _, p := range from {
 		for a := range d.queue(p).free(taken) {
-			if !d.wished[a] {
+			switch {
+			case d.wished[a]:
+				wished = cmp.Or(wished, a)
+			case d.released[a].State == block.Cooling:
+				remembered = cmp.Or(remembered, a)
+			default:
 				return a
 			}
-			last = cmp.Or(last, a)
+		}
+		if remembered.IsValid() { // the order of the pools counts more
+			return remembered
 		}
 	}
-	return last
+	return wished
 }
 
 // unavailable returns why o cannot get the address a of p, or the zero Condition.
@@ -100,15 +109,17 @@ func (d *decision) unavailable(o *owner, p pool.Pool, a netip.Addr) Condition {
 		return AddressInUse.because("%s is in use by %s; free it there, share it with a sharing key, or ask for another address", a, by)
 	}
 	cidr, _ := p.BlockOf(a)
+	predecessor := d.predecessorAt(o, a)
+	isOwn := func(h block.HandleID) bool { return h == "" || h == o.handle || h == predecessor }
 	switch slot, by := d.slots[a], d.user(a); {
-	case by != "":
+	case by != "" && (predecessor == "" || d.given[a] != nil):
 		return inUse(by)
 	case d.shownBy[a] != nil && !o.shows(a):
 		return inUse("Service " + d.shownBy[a][0].String())
-	case slot.State == block.Cooling && slot.LastHandle != o.handle:
+	case slot.State == block.Cooling && slot.LastHandle != o.handle && predecessor == "":
 		return AddressCooling.because("%s was released, and cools down for %.0f s after its release (see kubectl allod who-has %s); wait, or ask for another address",
 			a, slot.FreeAt(d.Cooldown).Sub(slot.Released).Seconds(), a)
-	case cmp.Or(d.intended[a], o.handle) != o.handle:
+	case !isOwn(d.intended[a]):
 		return inUse("the owner of IPAMHandle " + string(d.intended[a]))
 	case p.GatewayOf(cidr) == a:
 		return InvalidRequest.because("%s is the gateway of IP pool %s; ask for another address", a, p.Name)

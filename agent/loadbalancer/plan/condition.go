@@ -31,6 +31,7 @@ const (
 	PoolExhausted   Reason = "PoolExhausted"
 	AddressInUse    Reason = "AddressInUse"
 	AddressCooling  Reason = "AddressCooling"
+	Restoring       Reason = "Restoring"
 	SharingConflict Reason = "SharingConflict"
 	StatusConflict  Reason = "StatusConflict"
 	Terminating     Reason = "Terminating"

@@ -37,6 +37,8 @@ type State struct {
 	// Services are those of type LoadBalancer, of every class, and all others that have a Condition.
 	Services   []*Service
 	Namespaces map[string]map[string]string // the labels of each
+	// Released is that of the leader's last Plan, or nil. It only affects the choice among free addresses.
+	Released Released
 }
 
 // Plan is the answer of [Decide].
@@ -47,8 +49,10 @@ type Plan struct {
 	Services map[Reason]int
 	// Waiting reports whether a Service lacks an address that it asks for.
 	Waiting bool
-	// NextFree is the first end of a cooldown. Zero if no address is cooling.
-	NextFree time.Time
+	// NextChange is the first end of a cooldown, or of a wait for a restore. Zero if there is neither.
+	NextChange time.Time
+	// Released is for the State of the next pass.
+	Released Released
 }
 
 // decision is the work of one call of Decide.
@@ -74,9 +78,12 @@ func Decide(s State) Plan {
 	owners := d.owners(members) // every Service keeps its addresses before any gets a new one (case L1)
 	for _, m := range members {
 		d.serve(m)
+		if m.problem.Reason == Restoring {
+			d.expectChange(m.Created.Add(restoreWait))
+		}
 	}
 
-	p := Plan{Services: map[Reason]int{}, NextFree: d.nextFree}
+	p := Plan{Services: map[Reason]int{}, NextChange: d.nextChange, Released: d.released}
 	for _, o := range slices.Concat(d.gone(owners), owners) {
 		var statuses []Status
 		for _, m := range o.members {

@@ -19,6 +19,7 @@ type Service struct {
 	Namespace, Name, UID string
 	Created              time.Time
 	Deleting             bool              // only finalizers hold it
+	Restored             bool              // it has the label [RestoredLabel]
 	Annotations          map[string]string // those that [Reads] selects
 
 	LoadBalancer   bool   // spec.type is LoadBalancer

@@ -34,7 +34,8 @@ func (d *decision) stepOf(o *owner, statuses []Status) Step {
 		k := ipam.Booking{Addr: a, Handle: o.handle, Type: block.LoadBalancer, Owner: o.Owner}
 		switch slot := d.slots[a]; {
 		case slot.State != block.Allocated:
-			k.New = !o.shows(a)
+			endsCooldown := slot.State == block.Cooling && d.predecessorAt(o, a) != ""
+			k.New = !o.shows(a) && !endsCooldown
 		case slot.Unknown():
 			continue
 		case slot.Handle != o.handle, !o.shows(a) && slices.ContainsFunc(step.Statuses, Status.Moves):
@@ -44,7 +45,7 @@ func (d *decision) stepOf(o *owner, statuses []Status) Step {
 		}
 		step.Bookings = append(step.Bookings, k)
 	}
-	held := d.of(o.handle, block.Allocated)
+	held := d.byHandle[o.handle]
 	for _, a := range held {
 		if d.given[a] == nil && d.shownBy[a] == nil {
 			step.Releases = append(step.Releases, d.holding(a))

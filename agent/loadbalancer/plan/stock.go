@@ -3,7 +3,6 @@
 package plan
 
 import (
-	"cmp"
 	"iter"
 	"net/netip"
 	"slices"
@@ -22,40 +21,50 @@ type stock struct {
 	blocks       []block.Block
 	reservations []pool.Reservation
 	slots        map[netip.Addr]block.Slot
-	// byHandle has the allocated and the cooling addresses of each Service and group.
+	released     Released
+	// byHandle has the allocated addresses of each Service and group.
 	byHandle map[block.HandleID][]netip.Addr
-	nextFree time.Time         // the first end of a cooldown; zero if no address is cooling
-	queues   map[string]*queue // by pool, made on first use
+	// byName also has the released addresses, and those of earlier Services, see nameOf.
+	byName     map[block.Owner][]netip.Addr
+	nextChange time.Time         // see Plan.NextChange
+	queues     map[string]*queue // by pool, made on first use
 }
 
 func newStock(s State) *stock {
 	k := &stock{
 		reservations: append(slices.Clip(s.Reservations), pool.SuccessorGateways(s.Pools)),
 		slots:        map[netip.Addr]block.Slot{}, byHandle: map[block.HandleID][]netip.Addr{}, queues: map[string]*queue{},
+		released: releasedIn(s), byName: map[block.Owner][]netip.Addr{},
+	}
+	for a, slot := range k.released {
+		k.byName[nameOf(slot.Active)] = append(k.byName[nameOf(slot.Active)], a)
 	}
 	for _, e := range s.Blocks {
 		b, _ := e.Value.Collect(s.Now, s.Cooldown)
 		k.blocks = append(k.blocks, b)
-		if at, ok := b.NextFree(s.Cooldown); ok && (k.nextFree.IsZero() || at.Before(k.nextFree)) {
-			k.nextFree = at
+		if at, ok := b.NextFree(s.Cooldown); ok {
+			k.expectChange(at)
 		}
 		for a, slot := range b.All() {
 			k.slots[a] = slot
-			if h := cmp.Or(slot.Handle, slot.LastHandle); ours(slot) || slot.State == block.Cooling {
-				k.byHandle[h] = append(k.byHandle[h], a)
+			if ours(slot) {
+				k.byHandle[slot.Handle] = append(k.byHandle[slot.Handle], a)
+				k.byName[nameOf(slot.Active)] = append(k.byName[nameOf(slot.Active)], a)
 			}
 		}
 	}
 	return k
 }
 
+// expectChange notes a time at which a pass may decide differently, although no object has changed.
+func (k *stock) expectChange(at time.Time) {
+	if k.nextChange.IsZero() || at.Before(k.nextChange) {
+		k.nextChange = at
+	}
+}
+
 // ours reports whether this package has planned the allocation. All others are left alone (INV-2).
 func ours(s block.Slot) bool { return s.OfService() && ipam.IsServiceHandle(s.Handle) }
-
-// of returns the addresses of a handle that are in this state.
-func (k *stock) of(h block.HandleID, state block.State) []netip.Addr {
-	return slices.DeleteFunc(slices.Clone(k.byHandle[h]), func(a netip.Addr) bool { return k.slots[a].State != state })
-}
 
 // closed returns why the block of a gives no address.
 func (k *stock) closed(a netip.Addr) error {

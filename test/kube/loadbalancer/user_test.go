@@ -42,6 +42,22 @@ var _ = Describe("LoadBalancer Service", func() {
 		Expect(err).To(MatchError(apierrors.IsNotFound, "not found"))
 	})
 
+	It("gets its address back after a restore, and waits if no block records it", func() {
+		small.apply(pool("restored", "10.204.0.0/24", manual))
+		byVelero := func(s *corev1.Service) { metav1.SetMetaDataLabel(&s.ObjectMeta, "velero.io/restore-name", "monday") }
+		web := n.create("web", fromPool("restored"), byVelero)
+		web.awaitReason("Restoring")
+		web.change(func(s *corev1.Service) { s.Labels = nil })
+		addr := web.awaitAddrs(HavePrefix("10.204.0."))[0]
+
+		backup := web.get()
+		web.remove()
+		small.settle()
+		web = n.create("web", fromPool("restored"), byVelero)
+		web.change(func(s *corev1.Service) { s.ManagedFields = backup.ManagedFields })
+		web.awaitAddrs(addr)
+	})
+
 	It("waits for a label of its namespace, with one Event for each change", func() {
 		small.apply(pool("public", "10.203.0.0/24", manual, "namespaceSelector: zone=public"))
 		web := n.create("web", fromPool("public"))
