@@ -38,9 +38,9 @@ check does not judge the network between nodes: "allod-agent show tunnels" does.
 If VMs have addresses, check reads the VMs too. A stopped VM keeps its addresses, and the
 source and the target of a migration share them: neither is a finding.
 
-If a LoadBalancer pool or an address of a Service exists, check reads the Services too. It
-reports addresses of deleted Services, Services that show an address of a pool without
-owning it, and Services that wait for an address.
+check reads the Services of type LoadBalancer too. It reports addresses of deleted
+Services, Services that show an address of a pool without owning it, Services that show
+one address without sharing it, and Services that wait for an address.
 
 While a move from another allocator is under way, check compares both sides as "allod-agent
 migrate status" does. For Flannel and host-local that starts a short-lived pod on each node,
@@ -89,7 +89,7 @@ func audited(ctx context.Context, st store, p *progress) (Report, error) {
 	}
 	o, err := everyOwner(ctx, st, s, p)
 	if err == nil {
-		o, err = withServices(ctx, st, o, s.hasServices())
+		o, err = withServices(ctx, st, o, true)
 	}
 	if err != nil {
 		return Report{}, err

@@ -41,7 +41,7 @@ func (c *cluster) confirm(ctx context.Context, s Snapshot, found []audit.Finding
 	}
 	o, err := ownersOf(ctx, c, s, holders)
 	if err == nil {
-		o, err = withServices(ctx, c, o, s.hasServices())
+		o, err = withServices(ctx, c, o, true)
 	}
 	if err != nil {
 		return nil, err

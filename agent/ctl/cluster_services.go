@@ -35,11 +35,11 @@ type service struct {
 }
 
 func (s *service) audited() audit.Service {
-	out := audit.Service{Name: s.String(), UID: s.UID, OwnerAt: s.OwnerAt, Shown: s.Shown}
+	out := audit.Service{Name: s.String(), UID: s.UID, OwnerAt: s.OwnerAt, Shown: s.Shown, Served: s.Condition.Reason != ""}
 	switch c := s.Condition; {
 	case s.Deleting:
 	case c.Waits():
-		out.Waits, out.Brief = string(c.Reason)+": "+c.Message, c.Reason == plan.AddressCooling
+		out.Waits, out.Brief = string(c.Reason)+": "+c.Message, c.Reason == plan.AddressCooling || c.Reason == plan.Restoring
 	case c.Reason == "" && len(s.Shown) == 0 && s.Class == config.DefaultLoadBalancerClass:
 		out.Waits, out.Brief = "it has no address and no condition: it is new, or no collector serves it", true
 	}
@@ -114,11 +114,6 @@ func (b balancers) presence(h gc.Holder) gc.Presence {
 
 // isService is false for the LoadBalancer addresses of the library's users, whose owners are unknown.
 func isService(h gc.Holder) bool { return h.Type == block.LoadBalancer && h.ServiceName() != "" }
-
-// hasServices reports whether s has a pool for Services or an address of a Service.
-func (s Snapshot) hasServices() bool {
-	return slices.ContainsFunc(s.Pools, plan.ForServices) || len(s.Where(block.Slot.OfService)) > 0
-}
 
 // withServices adds the Services to o, if they are needed and o lacks them. A missing permission is no
 // error: the Services are unknown then (INV-2).

@@ -336,7 +336,7 @@ var kinds = map[Code]advice{
 	ServiceWaits: {
 		severity: SeverityProblem,
 		why:      "the Service lacks an address that it asks for",
-		action:   "follow the message; \"allod-agent explain service NAME\" shows the request. A wait for the cooldown of a requested address, or for the collector, is a notice",
+		action:   "follow the message; \"allod-agent explain service NAME\" shows the request. A wait for the cooldown of a requested address, for a restore, or for the collector, is a notice",
 	},
 	ServiceAddressConflict: {
 		severity: SeverityProblem,
@@ -344,9 +344,9 @@ var kinds = map[Code]advice{
 		action:   "give the Service another address. If another program assigns its addresses, put that program's range into an IPReservation",
 	},
 	ServiceAddressUnrecorded: {
-		severity: SeverityNotice,
-		why:      "the store does not name the Service as the owner; no other Service gets the address while this Service shows it",
-		action:   "nothing if the Service's class is served: the collector records the address. If another program assigns its addresses, put that program's range into an IPReservation",
+		severity: SeverityProblem,
+		why:      "the store does not name the Service as the owner, so only the Service's status keeps the address from other Services",
+		action:   "if the Service's class is served, the collector records the address within seconds: check that one runs, and read its log. If another program assigns its addresses, put that program's range into an IPReservation",
 	},
 	UnknownServices: {
 		severity: SeverityProblem,

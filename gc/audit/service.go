@@ -5,6 +5,7 @@ package audit
 import (
 	"net/netip"
 	"slices"
+	"strings"
 
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
@@ -25,6 +26,7 @@ type Service struct {
 	// OwnerAt returns its sharing group, or the Service alone, given the slot of an address that it shows.
 	OwnerAt func(block.Slot) block.Owner
 	Shown   []netip.Addr // in its status
+	Served  bool         // Allod assigns its addresses
 	// Waits says why the Service lacks an address that it asks for; "" if it lacks none.
 	Waits string
 	Brief bool // the wait may end by itself
@@ -65,34 +67,65 @@ func (a *audit) services(f ServiceFacts) {
 			}
 		}
 		for _, addr := range s.Shown {
-			places := finder.Find(addr)
-			if len(places) > 0 && !slices.ContainsFunc(places, func(at snapshot.Place) bool { return at.Slot.Unknown() || s.Owns(at.Slot) }) {
-				a.shownBy(s, places[0], shownBy[addr])
-			}
+			a.shownBy(s, addr, finder.Find(addr), shownBy[addr])
 		}
 	}
 }
 
-// shownBy judges an address that s shows and does not own. all are the Services that show it.
-func (a *audit) shownBy(s Service, at snapshot.Place, all []Service) {
+// sharesWith reports whether two Services may show the address of this slot together.
+func (s Service) sharesWith(other Service, slot block.Slot) bool {
+	group := s.OwnerAt(slot)
+	return s.UID == other.UID || (group.SharingKey != "" && group == other.OwnerAt(slot))
+}
+
+// shownBy judges an address that s shows. places are its records, and all are the Services that show it.
+func (a *audit) shownBy(s Service, addr netip.Addr, places []snapshot.Place, all []Service) {
+	if slices.ContainsFunc(places, func(at snapshot.Place) bool { return s.Owns(at.Slot) }) {
+		return
+	}
+	var at snapshot.Place
+	if len(places) > 0 {
+		at = places[0]
+	}
 	object, slot := "service "+s.Name, at.Slot
 	allocated := slot.State == block.Allocated
+	isSetAside := len(places) == 0 || at.ReservedBy(a.Reserved()) != ""
+	if isSetAside && !allocated && !slices.ContainsFunc(all, func(other Service) bool { return other.Served }) {
+		return // another program assigns the address, and has its own rules for sharing
+	}
+	var rivals []string
+	for _, other := range all {
+		if !s.sharesWith(other, slot) {
+			rivals = append(rivals, other.Name)
+		}
+	}
+
 	var found *Finding
 	switch {
+	case len(rivals) > 0:
+		record := "not allocated"
+		if allocated {
+			record = "allocated to " + ownerAndNode(slot)
+		}
+		found = a.add(ServiceAddressConflict, object, "it shows %s, and so does Service %s, without sharing it; the address is %s",
+			addr, strings.Join(rivals[:min(len(rivals), maxRivals)], ", "), record)
+	case len(places) == 0, slot.Unknown(), a.unreadableBlock(addr, at.Pool):
+		return // no pool has the address, or its record may name the Service
 	case allocated && slot.Type == block.LoadBalancer && !slot.OfService():
 		return // a user of the library may have assigned it to this Service
-	case slot.OfService() && !slices.ContainsFunc(all, func(other Service) bool { return other.Owns(slot) }):
-		found = a.add(ServiceAddressUnrecorded, object, "it shows %s, which is still allocated to %s", at.Addr, snapshot.OwnerOf(slot))
+	case slot.OfService():
+		found = a.add(ServiceAddressUnrecorded, object, "it shows %s, which is still allocated to %s", addr, snapshot.OwnerOf(slot))
 	case allocated:
-		found = a.add(ServiceAddressConflict, object, "it shows %s, which is allocated to %s", at.Addr, ownerAndNode(slot))
-	case a.unreadableBlock(at.Addr, at.Pool), at.ReservedBy(a.Reserved()) != "":
-		return // the block may contain the allocation, or the address is set aside for another program
-	case slices.Contains(at.Pool.Spec.AllowedUses, pool.UseLoadBalancer):
-		found = a.add(ServiceAddressUnrecorded, object, "it shows %s, which is %s in the store", at.Addr, at.State(a.Snapshot))
+		found = a.add(ServiceAddressConflict, object, "it shows %s, which is allocated to %s", addr, ownerAndNode(slot))
+	case isSetAside, slices.Contains(at.Pool.Spec.AllowedUses, pool.UseLoadBalancer):
+		found = a.add(ServiceAddressUnrecorded, object, "it shows %s, which is %s in the store", addr, at.State(a.Snapshot))
 	default:
-		found = a.add(ServiceAddressConflict, object, "it shows %s, which pool %s can give to a pod or a tunnel", at.Addr, at.Pool.Name)
+		found = a.add(ServiceAddressConflict, object, "it shows %s, which pool %s can give to a pod or a tunnel", addr, at.Pool.Name)
 	}
-	if found.Addr = at.Addr; allocated {
+	if found.Addr = addr; allocated {
 		found.Allocation = &at
 	}
 }
+
+// maxRivals limits the Services that one finding names. Each of them has a finding of its own.
+const maxRivals = 8

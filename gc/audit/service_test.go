@@ -3,8 +3,10 @@
 package audit
 
 import (
+	"cmp"
 	"errors"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 
@@ -60,8 +62,13 @@ var serviceCases = []struct {
 	}},
 	{"a deleted Service", ofWeb, noService, LeakedAddress, SeverityProblem, "Service shop/web, and that Service is deleted"},
 	{"an empty group", ofGroup, noService, LeakedAddress, SeverityProblem, `"dns" in namespace shop, and that group has no Service`},
-	{"no slot", ofWeb, showsFree, ServiceAddressUnrecorded, SeverityNotice, "10.64.0.70, which is free"},
-	{"the last member lost its key", ofGroup, nil, ServiceAddressUnrecorded, SeverityNotice, "still allocated to sharing group"},
+	{"no slot", ofWeb, showsFree, ServiceAddressUnrecorded, SeverityProblem, "10.64.0.70, which is free"},
+	{"no slot for a reserved address that Allod has assigned", ofWeb, func(s *serviceStage) {
+		showsFree(s)
+		s.services[0].Served = true
+		s.Reservations = []pool.Reservation{{Name: "static", CIDRs: []netip.Prefix{netip.MustParsePrefix("10.64.0.70/32")}}}
+	}, ServiceAddressUnrecorded, SeverityProblem, "10.64.0.70"},
+	{"the last member lost its key", ofGroup, nil, ServiceAddressUnrecorded, SeverityProblem, "still allocated to sharing group"},
 	{"two Services show it", ofOther, func(s *serviceStage) {
 		s.services = append(s.services, Service{UID: "s2", OwnerAt: alone, Shown: s.services[0].Shown})
 	}, ServiceAddressConflict, SeverityProblem, "allocated to Service shop/other"},
@@ -105,6 +112,46 @@ func TestServices(t *testing.T) {
 			}
 			if len(got) != 1 || got[0].Code != tc.want || got[0].Severity != tc.severity || !strings.Contains(got[0].What, tc.what) {
 				t.Errorf("found %+v, want %s %s: %s", got, tc.severity, tc.want, tc.what)
+			}
+		})
+	}
+}
+
+func TestTwoServicesShowOneAddress(t *testing.T) {
+	const recorded, free, outside = "", "10.64.0.70", "192.0.2.1"
+	for _, tc := range []struct {
+		name, line, addr string
+		served, grouped  bool
+		conflicts        int
+	}{
+		{"the record is lost", ofLibrary, free, true, false, 2},
+		{"the pool is lost too", ofLibrary, outside, true, false, 2},
+		{"a user of the library has the record", ofLibrary, recorded, false, false, 2},
+		{"a deleted Service has the record", ofLibrary + " pod=shop/ svc=gone svcuid=s3", recorded, true, false, 2},
+		{"one of them has the record", ofWeb, recorded, true, false, 1},
+		{"a group whose record is lost", ofLibrary, free, true, true, 0},
+		{"another program shares its own address", ofLibrary, outside, false, false, 0},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			s := &serviceStage{Snapshot: snapshottest.Sound(t)}
+			s.At, s.Nodes, s.Is = at("12:00:00"), []string{"node-a"}, map[string]gc.Presence{"": gc.Present}
+			s.Pools[0].Spec.AllowedUses = []pool.Use{pool.UseLoadBalancer}
+			s.Blocks[0] = snapshottest.Stored(t, snapshottest.Wire(func(w *block.Wire) { w.Slots[0] = tc.line }))
+			addr := netip.MustParseAddr(cmp.Or(tc.addr, s.Blocks[0].Addr(1).String()))
+			s.services = []Service{{Name: "shop/web", UID: "s1", OwnerAt: alone, Shown: []netip.Addr{addr}, Served: tc.served}}
+			if tc.grouped {
+				grouped(s)
+			}
+			s.services = append(s.services, Service{Name: "shop/twin", UID: "s2", OwnerAt: s.services[0].OwnerAt, Shown: []netip.Addr{addr}})
+
+			got := slices.DeleteFunc(Owners(s.Snapshot, s), func(f Finding) bool { return f.Code != ServiceAddressConflict })
+			if len(got) != tc.conflicts {
+				t.Fatalf("found %+v, want %d conflicts", got, tc.conflicts)
+			}
+			for _, f := range got {
+				if text := f.Object + f.What; !strings.Contains(text, "shop/web") || !strings.Contains(text, "shop/twin") {
+					t.Errorf("%+v does not name both Services", f)
+				}
 			}
 		})
 	}

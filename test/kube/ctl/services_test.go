@@ -112,13 +112,23 @@ var _ = Describe("the commands with LoadBalancer Services and the operator's rol
 		balancer{name: "restored", shows: "192.0.2.3"}.create(t)
 		record("192.0.2.3", block.Owner{Namespace: namespace, Service: "restored", ServiceUID: "before"})
 		found := run("check -o json").ends(3, "LeakedAddress", "within seconds", "PoolExhausted: its message", "ServiceAddressConflict",
-			"ServiceAddressUnrecorded", `"problems": 2`, `"notices": 2`)
+			"ServiceAddressUnrecorded", `"problems": 3`, `"notices": 1`)
 		run("explain service shop/web").ends(0, "condition PoolExhausted: its message", "goes: no Service has it").lacks("lacks the condition")
 		run("explain service shop/tcp").ends(0, "there is no such Service")
 		run("release 192.0.2.3").ends(1, "has it (shop/restored)")
 		file := filepath.Join(t.TempDir(), "report.json")
 		must(t, os.WriteFile(file, []byte(found.out), 0o600))
 		o.run("", "release", "--from-report", file).ends(0, "192.0.2.1 (Service shop/web) released\n", "1 released, 0 skipped")
+	})
+
+	It("name the Services whose records are lost, with or without their pool", func() {
+		lease(t, "gc-1", lasting)
+		balancer{name: "twin", shows: "192.0.2.1", waits: "StatusConflict"}.create(t)
+		run("release --force 192.0.2.1 192.0.2.2").ends(0)
+		const conflict = "it shows 192.0.2.1, and so does Service shop/twin"
+		run("check").ends(3, "problem ServiceAddressUnrecorded: service shop/udp", "problem ServiceAddressConflict: service shop/web", conflict)
+		empty(t)
+		run("check").ends(3, conflict).lacks("shop/udp")
 	})
 
 	It("find no conflict in a member whose sharing key is misspelt", func() {
@@ -147,9 +157,6 @@ var _ = Describe("the commands with LoadBalancer Services and the operator's rol
 		run("release 192.0.2.1").ends(1, "nothing was changed", why)
 
 		empty(t)
-		through, p := o.through(nil)
-		through.run("", "check").ends(0)
-		calls, _ := p.take()
-		Expect(calls).NotTo(ContainElement("list services"))
+		run("check").ends(0, "UnknownServices", "0 problems")
 	})
 })
