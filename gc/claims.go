@@ -68,7 +68,7 @@ func (p *pass) cold() {
 			continue
 		}
 		switch age, ahead := p.cooledFor(r); {
-		case ahead, len(r.cooling) > 0 && age >= collectDelay:
+		case ahead, len(r.cooling) > 0 && age >= p.collectAfter():
 			due = append(due, aged[netip.Prefix]{r.cidr, age})
 		case r.affinity.IsZero() && r.vacant && age >= 0:
 			if unused := p.since(idleness{block: r.uid, seq: r.seq}); unused >= longestRequest || p.closing(r) {
@@ -77,6 +77,15 @@ func (p *pass) cold() {
 		}
 	}
 	p.plan.Collect = batch(p, due, netip.Prefix.Compare)
+}
+
+// collectAfter returns collectDelay, or the grace period if that is shorter. A cooled address still names its
+// last owner, and a short grace period asks for the records of deleted owners to disappear soon.
+func (p *pass) collectAfter() time.Duration {
+	if p.policy.Grace <= 0 {
+		return collectDelay
+	}
+	return min(collectDelay, max(p.policy.Grace, leastTick))
 }
 
 // cooledFor returns the time since the last cooldown in a block has ended. It is negative while an address

@@ -164,6 +164,22 @@ func TestHalfClaims(t *testing.T) {
 	c.must(c.verify(false))
 }
 
+func TestShortGracePeriodCollectsSooner(t *testing.T) {
+	c := newCluster(t)
+	c.pool("v4", "10.0.0.0/28", 30)
+	c.config(func(cfg *datastore.Config) { cfg.IPCooldown, cfg.LeakGracePeriod = 0, 20*time.Second })
+	c.run("node-a", "web")
+	o := c.run("node-a", "web")
+	delete(c.pods, o.PodUID)
+	c.del(o)
+	for _, cooling := range []int{1, 0} {
+		c.wait(10 * time.Second)
+		if c.collect(); c.blocks()[0].Counts().Cooling != cooling {
+			t.Errorf("%+v, want %d cooling", c.blocks()[0].Counts(), cooling)
+		}
+	}
+}
+
 // Cooled addresses are collected if no node does it. A release time in the future is lowered (case
 // C10).
 func TestColdBlocks(t *testing.T) {
