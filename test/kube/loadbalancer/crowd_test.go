@@ -151,7 +151,7 @@ func crowdSpecs() {
 			c.services[i].remove()
 		}
 		replaced, undecided := c.services[5], c.services[6]
-		inherited, kept := shown(replaced.get())[0], shown(undecided.get())[0]
+		lost, kept := shown(replaced.get())[0], shown(undecided.get())[0]
 		replaced.remove()
 		c.services[5] = c.teams[0].create(replaced.name)
 		undecided.change(clusterIP, ofClass(ourClass))
@@ -159,7 +159,7 @@ func crowdSpecs() {
 		c.killAtRandom(3, size/8)
 		c.start(2)
 		c.awaitServed()
-		c.services[5].awaitAddrs(inherited)
+		c.services[5].awaitAddrs(Not(Equal(lost))) // its pool is disabled
 		undecided.awaitAddrs(kept)
 	})
 
