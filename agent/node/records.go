@@ -10,12 +10,12 @@ import (
 	"slices"
 
 	"github.com/allod/allod/agent/node/network"
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
+	"github.com/allod/allod/vmipam"
 )
 
 // This file connects the adopter to the cache, the API server and the kernel.
@@ -92,6 +92,6 @@ func (a *Agent) listPools(ctx context.Context) ([]pool.Pool, error) {
 
 // isGone reports whether a pod has ended. A deleted pod may still run on a node that is not Ready.
 func (a *Agent) isGone(ctx context.Context, o block.Owner) (bool, error) {
-	pod, node, err := a.facts.Live().Presence(ctx, o)
-	return pod == gc.Absent && node != gc.Silent, err
+	fate, err := a.facts.Live().Fate(ctx, o)
+	return fate == vmipam.Ended || fate == vmipam.Ending, err
 }
