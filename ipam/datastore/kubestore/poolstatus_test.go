@@ -47,17 +47,21 @@ func TestPoolStatus(t *testing.T) {
 			[]string{
 				`PATCH ippools/p {"metadata":{"finalizers":["other/f",` + ours + `],"resourceVersion":"1","uid":"u"}}`,
 				`PATCH ippools/p/status {"metadata":{"resourceVersion":"2","uid":"u"},"status":{"conditions":[` + foreignCondition + `,` +
-					strings.ReplaceAll(allocatable("True", "OK", 3), "2026-01-01T00:00:00Z", "NOW") + `]}}`,
+					strings.ReplaceAll(allocatable("True", "OK", 3), "2026-01-01T00:00:00Z", "NOW") + `],"observedUID":"u"}}`,
 			},
 		},
 		"the same status keeps its time": {
 			poolText("1", ours, allocatable("True", "OK", 2)), ok,
-			[]string{`PATCH ippools/p/status {"metadata":{"resourceVersion":"1","uid":"u"},"status":{"conditions":[` + allocatable("True", "OK", 3) + `]}}`},
+			[]string{`PATCH ippools/p/status {"metadata":{"resourceVersion":"1","uid":"u"},"status":{"conditions":[` + allocatable("True", "OK", 3) + `],"observedUID":"u"}}`},
 		},
 		"another status moves it": {
 			poolText("1", ours, allocatable("False", "Disabled", 2)), ok,
 			[]string{`PATCH ippools/p/status {"metadata":{"resourceVersion":"1","uid":"u"},"status":{"conditions":[` +
-				strings.ReplaceAll(allocatable("True", "OK", 3), "2026-01-01T00:00:00Z", "NOW") + `]}}`},
+				strings.ReplaceAll(allocatable("True", "OK", 3), "2026-01-01T00:00:00Z", "NOW") + `],"observedUID":"u"}}`},
+		},
+		"the status of a restored pool is written again": {
+			strings.Replace(poolText("1", ours, allocatable("True", "OK", 3)), `"capacity"`, `"observedUID":"older","capacity"`, 1), ok,
+			[]string{`PATCH ippools/p/status {"metadata":{"resourceVersion":"1","uid":"u"},"status":{"observedUID":"u"}}`},
 		},
 		"INV-7: nothing to store is a fence": {
 			poolText("1", ours, allocatable("True", "OK", 3)), ok,

@@ -47,7 +47,7 @@ func TestReportPool(t *testing.T) {
 			}
 			got, want := f.made(), []string{"GET ippools/p"}
 			if tt.patch != "" {
-				want = append(want, `PATCH ippools/p/status {"metadata":{"resourceVersion":"4","uid":"u"},"status":`+tt.patch+`}`)
+				want = append(want, `PATCH ippools/p/status {"metadata":{"resourceVersion":"4","uid":"u"},"status":`+strings.TrimSuffix(tt.patch, "}")+`,"observedUID":"u"}}`)
 			}
 			if len(got) == 2 {
 				got[1] += " " + withoutTime(t, f.bodies[1])
