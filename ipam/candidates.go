@@ -57,6 +57,7 @@ func (s *search) claimAndTake(ctx context.Context, p pool.Pool, cidr netip.Prefi
 		return nil
 	}
 	if err := s.checkBlockNotLost(ctx, cidr); errors.Is(err, errBlockLost) {
+		s.lost = pool.Skipped{Pool: p.Name, Reason: fmt.Sprintf("block %s: %v", cidr, err)}
 		return nil
 	} else if err != nil {
 		return err

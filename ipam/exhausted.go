@@ -142,6 +142,9 @@ func (s *search) exhausted() error {
 		e.Pools = append(e.Pools, s.report(p, e))
 	}
 	e.closed = len(s.closed) > 0
+	if s.lost.Pool != "" {
+		e.Skipped = append(e.Skipped, s.lost)
+	}
 	for name := range s.closed {
 		e.Skipped = append(e.Skipped, pool.Skipped{Pool: name, Reason: "it was closed or changed while an address was searched"})
 	}

@@ -24,6 +24,7 @@ type search struct {
 	atCap  int             // the cap that kept the host from claiming, 0 if none
 	seen   []blockEntry    // blocks of others that were looked at
 	closed map[string]bool // pools that were closed meanwhile, by name
+	lost   pool.Skipped    // names the last block that was left alone because its records were lost
 
 	occupied []netip.Prefix // of others' affinities; nil: not read yet
 	tried    []netip.Prefix // claimed or tried to in this search

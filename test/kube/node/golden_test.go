@@ -30,7 +30,7 @@ var scenarios = []struct {
 	{"a pending affinity for another's block goes", pendingWithdrawn},
 	{"the pool is closed between affinity and block", poolClosed},
 	{"a block is borrowed", borrowed},
-	{"a confirmed affinity without a block is rebuilt", rebuilt},
+	{"a lost block is not created again", lostBlock},
 	{"another node's empty block is reclaimed, and its affinity goes", reclaimed},
 	{"a block changes between LIST and PUT", conflicted},
 }
@@ -157,14 +157,21 @@ func borrowed(c *cluster) *node {
 	return n
 }
 
-func rebuilt(c *cluster) *node {
+// Direct mode cannot tell which addresses of the lost block running pods have.
+func lostBlock(c *cluster) *node {
 	c.pools(poolManifest("v4", tiny))
 	n := c.node("node-a", nil)
 	n.claims(tinyBlock, datastore.Confirmed)
-	n.add(n.conf(nil, nil), c.pod("a", nil))
-	if e := c.blocks(); len(e) != 1 || e[0].Value.Seq <= 1 {
-		c.t.Errorf("blocks %v; want one, above the affinity's sequence (INV-15)", e)
+	n.refused("ADD", n.conf(nil, nil), c.pod("a", nil), 11, "block "+tinyBlock.String())
+	if e := c.blocks(); len(e) != 0 {
+		c.t.Errorf("blocks %v; want none", e)
 	}
+	// The collector deletes the affinity if no pod reports an address of the block.
+	affinities := c.store.Store().Affinities
+	e, err := affinities.Get(c.t.Context(), n.claimOf(tinyBlock))
+	must(c.t, err)
+	must(c.t, affinities.Delete(c.t.Context(), e))
+	n.add(n.conf(nil, nil), c.pod("b", nil))
 	return n
 }
 
