@@ -14,6 +14,8 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/allod/allod/agent/internal/inuse"
+	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -87,7 +89,9 @@ func (s Snapshot) removable(r ref) error {
 	var blocks []block.Block
 	for _, b := range s.Blocks {
 		if s.InPool(p, b.Pool, b.CIDR) {
-			blocks = append(blocks, b.Block)
+			// The deletion releases the reported addresses, so they count as cooled down.
+			rest, _ := b.Release(reportedIn(b), s.At.Add(-cfg.IPCooldown-time.Minute))
+			blocks = append(blocks, rest)
 		}
 	}
 	if err := onlyTunnelsLeft(p, blocks); err != nil {
@@ -102,6 +106,18 @@ func (s Snapshot) removable(r ref) error {
 			"(see \"allod-agent show --addresses\"): %s, then delete it again%s", allocated, are(allocated), cooling, untilUnused(p), keptByVMs(blocks)+keptByKeepers(blocks)+keptByServices(blocks))
 	}
 	return err
+}
+
+// reportedIn returns the releases of the addresses that were recorded only because pods report them. These must
+// not hold a pool that was created over the range of another CNI plugin by mistake. They are safe without a
+// record: a deleted pool allocates nothing, and the next pool records them again before it becomes active.
+func reportedIn(b snapshot.Block) (releases []block.Release) {
+	for addr, slot := range b.All() {
+		if inuse.IsFromReport(slot) {
+			releases = append(releases, block.Release{Addr: addr, Seq: slot.Seq, Handle: slot.Handle, BlockUID: b.UID})
+		}
+	}
+	return releases
 }
 
 // onlyTunnelsLeft returns an error if the agents' tunnel addresses, and no other allocations, keep p.
@@ -172,8 +188,7 @@ func (c *cluster) removeOne(ctx context.Context, before Snapshot, r ref, o remov
 		if e, ok := unreadable(ctx, s, r.name); ok {
 			return c.removeUnreadable(ctx, e)
 		}
-		judged, _ := before.Pool(r.name)
-		return c.removePool(ctx, r.name, judged.UID, o.timeout, p)
+		return c.removePool(ctx, before, r.name, o.timeout, p)
 	case kindReservation:
 		if err := repeated(func() error { return deleteKey(ctx, s.Reservations, r.name) }); err != nil {
 			return err
@@ -225,13 +240,32 @@ func (c *cluster) markDeleted(ctx context.Context, s datastore.Store, name, judg
 	}
 }
 
+// releaseReported releases the addresses of [reportedIn] in a pool that is marked as deleted.
+func (c *cluster) releaseReported(ctx context.Context, before Snapshot, p pool.Pool) error {
+	var releases []ipam.Release
+	for _, b := range before.Blocks {
+		if !before.InPool(p, b.Pool, b.CIDR) {
+			continue
+		}
+		for _, r := range reportedIn(b) {
+			releases = append(releases, ipam.Release{Block: b.CIDR, Release: r})
+		}
+	}
+	_, err := c.client.ReleaseIPs(ctx, releases)
+	return err
+}
+
 // removePool marks a pool as deleted, so that nobody claims its blocks any more. Then it releases the
 // pool's claims, deletes the pool's blocks, and waits until the pool is gone. These steps use the name
 // of the pool, so before each step removePool checks that the name still belongs to the marked pool.
-func (c *cluster) removePool(ctx context.Context, name, judged string, timeout time.Duration, p *progress) error {
-	uid, err := c.markDeleted(ctx, c.store.Store(), name, judged)
+func (c *cluster) removePool(ctx context.Context, before Snapshot, name string, timeout time.Duration, p *progress) error {
+	judged, _ := before.Pool(name)
+	uid, err := c.markDeleted(ctx, c.store.Store(), name, judged.UID)
 	if err != nil {
 		return err
+	}
+	if err := c.releaseReported(ctx, before, judged); err != nil {
+		return fmt.Errorf("it is marked as deleted, but not gone: %w; delete it again to complete that", err)
 	}
 	deadline := time.NewTimer(timeout)
 	defer deadline.Stop()

@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/agent/internal/inuse"
 	"github.com/allod/allod/agent/ipamclaim"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/sweep"
@@ -25,11 +26,8 @@ type use struct {
 	annotated bool
 }
 
-// isIncomplete reports whether the collector has recorded h from a pod's report. The collector knows
-// neither the network nor the sandbox.
-func isIncomplete(h ipam.Holding) bool {
-	return h.Type == block.Workload && h.Active.Network == "" && h.Active.PodUID != ""
-}
+// isIncomplete reports whether h lacks the network and the sandbox, because it comes from a pod's report.
+func isIncomplete(h ipam.Holding) bool { return inuse.IsFromReport(h.Slot) }
 
 // isCurrent reports whether the pod of u still exists, and reports no other address instead.
 func (u use) isCurrent(pods []kube.PodState) bool {

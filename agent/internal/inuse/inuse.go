@@ -24,6 +24,7 @@ import (
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
 )
@@ -72,6 +73,12 @@ func (c Cluster) Find(ctx context.Context, pools []pool.Pool) (iter.Seq[ipam.Boo
 		}
 		slices.Values(tunnels)(yield)
 	}, nil
+}
+
+// IsFromReport reports whether a slot has nothing but what [Cluster.Find] has learned of a pod. The pod may have
+// its address from another CNI plugin. Otherwise its node's agent soon adds the network.
+func IsFromReport(s block.Slot) bool {
+	return s.State == block.Allocated && s.Type == block.Workload && s.Active.Network == "" && s.Active.PodUID != ""
 }
 
 // withoutMigrating leaves out the pools of a migration that is under way. The migration records their
