@@ -23,7 +23,7 @@ func TestDeadNodes(t *testing.T) {
 	r := c.start(t, "only", "--release-workers", "2")
 	c.only = r
 	c.apply(t, v1alpha1.KindPool, "v4", "cidr: 10.4.0.0/24")
-	c.awaitConditions(t, "v4", "Allocatable=True OK", "Exhausted=False AddressesLeft", "Overlapping=False NoOverlap")
+	c.awaitConditions(t, "v4", "Allocatable=True OK", "Exhausted=False AddressesLeft", "Overlapping=False NoOverlap", "OverlapsCluster=False NoOverlap")
 	force := func(node string) {
 		t.Helper()
 		pod := "on-" + node

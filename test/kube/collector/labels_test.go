@@ -22,7 +22,7 @@ func TestLabelsAreGone(t *testing.T) {
 	r := c.start(t, "only")
 	c.only = r
 	c.apply(t, v1alpha1.KindPool, "v4", "cidr: 10.1.0.0/24, blockSize: 30")
-	c.awaitConditions(t, "v4", "Allocatable=True OK", "Exhausted=False AddressesLeft", "Overlapping=False NoOverlap")
+	c.awaitConditions(t, "v4", "Allocatable=True OK", "Exhausted=False AddressesLeft", "Overlapping=False NoOverlap", "OverlapsCluster=False NoOverlap")
 	c.node(t, "node-a")
 	claimed, _, err := c.library.ClaimAffinity(t.Context(), pool.Node{Name: "node-a"}, netip.MustParsePrefix("10.1.0.0/29"))
 	must(t, err)
