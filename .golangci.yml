@@ -3,7 +3,7 @@
 version: "2"
 
 run:
-  timeout: 10m
+  timeout: 30m # with empty caches it compiles and analyses all dependencies
 
 linters:
   default: none
