@@ -9,6 +9,7 @@ resources:
 - crds/ipam.allod.io_ipamhandles.yaml
 - crds/ipam.allod.io_ippools.yaml
 - crds/ipam.allod.io_ipreservations.yaml
+- crds/ipam.allod.io_nodereports.yaml
 - crds/ipam.allod.io_tunnelendpoints.yaml
 - rbac/agent.yaml
 - rbac/collector.yaml

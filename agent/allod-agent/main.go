@@ -23,6 +23,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl"
 	"github.com/allod/allod/agent/node"
+	"github.com/allod/allod/agent/node/query"
 	"github.com/allod/allod/agent/setup"
 	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/ipam/plaintext"
@@ -135,7 +136,7 @@ Exit codes: 0 success, 1 error, 2 wrong usage, 3 check or preflight found proble
 // modeCommands returns the commands for the installation, the node agent, direct mode and the collector.
 // They do not have the flags of the operator's commands.
 func modeCommands() []*cobra.Command {
-	return append(setup.Commands(version), node.Command(version), node.DirectCommand(version), collector.Command(version))
+	return append(setup.Commands(version), node.Command(version), node.DirectCommand(version), query.Command(), collector.Command(version))
 }
 
 // buildVersion returns the version, with the platform and the commit of the build.

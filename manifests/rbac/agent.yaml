@@ -45,6 +45,9 @@ rules:
 - apiGroups: [networking.k8s.io]
   resources: [servicecidrs]
   verbs: [list]                                       # blackhole routes leave out the addresses of Services
+- apiGroups: [ipam.allod.io]
+  resources: [nodereports]
+  verbs: [get, create, update]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -54,3 +54,9 @@ rules:
   resources: [leases]
   resourceNames: [allod-gc]
   verbs: [get, list]                                  # get: is a collector running? list: finds its namespace
+- apiGroups: [ipam.allod.io]
+  resources: [nodereports]
+  verbs: [get, list]                                  # status, explain
+- apiGroups: [""]
+  resources: [events]
+  verbs: [list]                                       # why a pod or Service waits

@@ -28,6 +28,7 @@ const (
 	KindAffinity       = record.KindAffinity
 	KindHandle         = record.KindHandle
 	KindTunnelEndpoint = "TunnelEndpoint"
+	KindNodeReport     = "NodeReport"
 )
 
 // PoolFinalizer keeps a deleted pool in the store while blocks of the pool exist.

@@ -24,6 +24,7 @@ func AddToScheme(s *runtime.Scheme) error {
 		&BlockAffinity{}, &BlockAffinityList{},
 		&IPAMHandle{}, &IPAMHandleList{},
 		&TunnelEndpoint{}, &TunnelEndpointList{},
+		&NodeReport{}, &NodeReportList{},
 	)
 	metav1.AddToGroupVersion(s, GroupVersion)
 	return nil
@@ -37,6 +38,7 @@ var resources = map[string]string{
 	KindAffinity:       "blockaffinities",
 	KindHandle:         "ipamhandles",
 	KindTunnelEndpoint: "tunnelendpoints",
+	KindNodeReport:     "nodereports",
 }
 
 // Resource returns the resource of a kind on an API server, the zero value if the kind is not

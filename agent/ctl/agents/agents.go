@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package agents finds the node agents of a cluster and their reports, and asks an agent questions through
+// the API server's exec.
+package agents
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/fields"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/pager"
+
+	"github.com/allod/allod/agent/internal/apiclient"
+	"github.com/allod/allod/agent/nodepod"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+)
+
+// Agent describes the pod of a node agent.
+type Agent struct {
+	Node, Namespace, Pod, UID string
+	Container                 string
+	Image                     string
+	Running, Ready            bool
+	// State is the reason why the agent is not running, as kubectl shows it: "Init:CrashLoopBackOff", for example.
+	State string
+	// Since is the time at which Ready last changed.
+	Since time.Time
+}
+
+// Wrote reports whether the agent is running and r is its report. Any other report is outdated.
+func (a Agent) Wrote(r *v1alpha1.NodeReport) bool {
+	return a.Running && r != nil && r.Status.PodUID == a.UID
+}
+
+// List returns the agents of all nodes, by the name of the node.
+func List(ctx context.Context, cfg *rest.Config) (map[string]Agent, error) {
+	return list(ctx, cfg, fields.Everything())
+}
+
+// OnNode returns the agent of one node. It returns false if the node has no agent pod.
+func OnNode(ctx context.Context, cfg *rest.Config, node string) (Agent, bool, error) {
+	all, err := list(ctx, cfg, fields.OneTermEqualSelector("spec.nodeName", node))
+	agent, found := all[node]
+	return agent, found, err
+}
+
+func list(ctx context.Context, cfg *rest.Config, selector fields.Selector) (map[string]Agent, error) {
+	core, err := apiclient.Core(cfg)
+	if err != nil {
+		return nil, err
+	}
+	pages := pager.New(func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
+		return core.Pods(metav1.NamespaceAll).List(ctx, o)
+	})
+	options := metav1.ListOptions{
+		LabelSelector: nodepod.NameLabel + "=allod," + nodepod.ComponentLabel + "=" + nodepod.OfAgent,
+		FieldSelector: selector.String(),
+	}
+	byNode := map[string]Agent{}
+	err = pages.EachListItem(ctx, options, func(o runtime.Object) error {
+		pod, _ := o.(*corev1.Pod)
+		// Anybody can give a pod these labels. Only a privileged user can put it on the host's network.
+		if pod.Spec.NodeName == "" || !pod.Spec.HostNetwork {
+			return nil
+		}
+		// During an update a node can have two agent pods. The running one counts.
+		if !byNode[pod.Spec.NodeName].Running {
+			byNode[pod.Spec.NodeName] = describePod(pod)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, fmt.Errorf("cannot list the agent pods: %w", err)
+	}
+	return byNode, nil
+}
+
+func describePod(pod *corev1.Pod) Agent {
+	container := pod.Spec.Containers[0]
+	a := Agent{
+		Node: pod.Spec.NodeName, Namespace: pod.Namespace, Pod: pod.Name, UID: string(pod.UID),
+		Container: container.Name, Image: container.Image, State: string(pod.Status.Phase), Since: pod.CreationTimestamp.Time,
+	}
+	for _, c := range pod.Status.Conditions {
+		if c.Type == corev1.PodReady {
+			a.Ready, a.Since = c.Status == corev1.ConditionTrue, c.LastTransitionTime.Time
+		}
+	}
+	for _, c := range pod.Status.ContainerStatuses {
+		if c.Name == a.Container {
+			a.Running = c.State.Running != nil
+			if reason := stopReason(c); reason != "" {
+				a.State = reason
+			}
+		}
+	}
+	for _, c := range pod.Status.InitContainerStatuses {
+		if reason := stopReason(c); reason != "" && reason != "Completed" {
+			a.State = "Init:" + reason
+		}
+	}
+	return a
+}
+
+// stopReason returns why a container is not running, or "" if it is running.
+func stopReason(c corev1.ContainerStatus) string {
+	switch {
+	case c.State.Waiting != nil:
+		return c.State.Waiting.Reason
+	case c.State.Terminated != nil:
+		return c.State.Terminated.Reason
+	}
+	return ""
+}

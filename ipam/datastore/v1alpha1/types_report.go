@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package v1alpha1
+
+import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+// NodeReport is the health report of the agent on the node with the same name. The agent writes it only
+// when it changes, so it is outdated while the agent is not running. "kubectl allod status" takes that
+// into account.
+//
+// +kubebuilder:object:root=true
+// +kubebuilder:resource:scope=Cluster,shortName=nr,categories=allod
+// +kubebuilder:metadata:annotations={"argocd.argoproj.io/sync-options=Prune=false,Delete=false","argocd.argoproj.io/compare-options=IgnoreExtraneous","helm.sh/resource-policy=keep","kustomize.toolkit.fluxcd.io/prune=disabled"}
+// +kubebuilder:printcolumn:name=Version,type=string,JSONPath=`.status.version`
+// +kubebuilder:printcolumn:name=Agent,type=string,JSONPath=`.status.conditions[?(@.type=="AgentHealthy")].reason`
+// +kubebuilder:printcolumn:name=CNI,type=string,JSONPath=`.status.conditions[?(@.type=="CNIConfigured")].reason`
+// +kubebuilder:printcolumn:name=Peers,type=string,JSONPath=`.status.conditions[?(@.type=="PeersReachable")].reason`
+// +kubebuilder:printcolumn:name=Age,type=date,JSONPath=`.metadata.creationTimestamp`
+type NodeReport struct {
+	metav1.TypeMeta   `json:",inline"`
+	metav1.ObjectMeta `json:"metadata,omitempty"`
+	// +optional
+	Status NodeReportStatus `json:"status,omitzero"`
+}
+
+// NodeReportStatus is the content of a NodeReport. It is not a subresource, because only the agent writes the object.
+type NodeReportStatus struct {
+	// Version is the version of the agent.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=128
+	Version string `json:"version,omitempty"`
+	// PodUID is the UID of the agent's pod. If no running pod has this UID, the report is outdated.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=128
+	PodUID string `json:"podUID,omitempty"`
+	// Features are the optional features that this version of the agent supports.
+	//
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=64
+	// +kubebuilder:validation:items:MaxLength=64
+	Features []string `json:"features,omitempty"`
+	// CNI is the network configuration that the container runtime uses for pods.
+	//
+	// +optional
+	CNI CNIReport `json:"cni,omitzero"`
+	// Paths are the results of probing other nodes.
+	//
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=64
+	Paths []PathProbe `json:"paths,omitempty"`
+	// Conditions are AgentHealthy, CNIConfigured, SettingsValid and PeersReachable. The message of a
+	// condition that is not True gives the cause and what to do.
+	//
+	// +optional
+	// +listType=map
+	// +listMapKey=type
+	// +kubebuilder:validation:MaxItems=16
+	Conditions []metav1.Condition `json:"conditions,omitempty"`
+}
+
+// The conditions of a NodeReport. True is healthy.
+const (
+	// ConditionAgentHealthy is false if the agent cannot allocate or release IP addresses.
+	ConditionAgentHealthy = "AgentHealthy"
+	// ConditionCNIConfigured is false if the runtime does not use Allod for pods, or a plugin is missing.
+	ConditionCNIConfigured = "CNIConfigured"
+	// ConditionSettingsValid is false if the agent ignores a setting, such as a misspelt variable.
+	ConditionSettingsValid = "SettingsValid"
+	// ConditionPeersReachable is false if a probe has found a broken path to another node.
+	ConditionPeersReachable = "PeersReachable"
+)
+
+// The features that a NodeReport can list.
+const (
+	FeatureProbes  = "Probes"  // the agent probes its peers and answers "ping"
+	FeatureHistory = "History" // the agent keeps a journal for "who-has --at"
+)
+
+// CNIReport describes the network configuration of pods on a node.
+type CNIReport struct {
+	// File is the path of the configuration. It is empty if the agent has found none.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=1024
+	File string `json:"file,omitempty"`
+	// Config is the configuration as a JSON list of plugins ("conflist"). It has only the network's name and
+	// version, each plugin's type, and the ipam section if that is Allod's. Other fields may hold secrets.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=8192
+	Config string `json:"config,omitempty"`
+	// MissingPlugins are the plugins that pods need and the node lacks.
+	//
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=16
+	// +kubebuilder:validation:items:MaxLength=128
+	MissingPlugins []string `json:"missingPlugins,omitempty"`
+}
+
+// PathResult says whether pod traffic reaches another node, or why not. Later versions may add values.
+type PathResult string
+
+// The results of a probe.
+const (
+	PathOK PathResult = "OK"
+	// PathUnknown means that the probe proves nothing, for example because a firewall drops ICMP.
+	PathUnknown PathResult = "Unknown"
+	// PathTunnelBlocked means that the peer answers outside the tunnel, but not inside it.
+	PathTunnelBlocked PathResult = "TunnelBlocked"
+	// PathMTUTooSmall means that small packets arrive and full-size packets do not.
+	PathMTUTooSmall PathResult = "MTUTooSmall"
+	// PathNoRoute means that this node has no route to the peer's pods.
+	PathNoRoute PathResult = "NoRoute"
+	// PathUnreachable means that the peer's machine cannot be reached at all.
+	PathUnreachable PathResult = "Unreachable"
+)
+
+// PathProbe is the result of probing one path to another node.
+type PathProbe struct {
+	// Peer is the name of the other node.
+	//
+	// +kubebuilder:validation:MaxLength=253
+	Peer string `json:"peer"`
+	// Via is the tunnel of the path, named as in a TunnelEndpoint, or "direct" or "direct-v6".
+	//
+	// +kubebuilder:validation:MaxLength=32
+	Via string `json:"via"`
+	// Result is OK, Unknown, TunnelBlocked, MTUTooSmall, NoRoute or Unreachable.
+	//
+	// +kubebuilder:validation:MaxLength=32
+	Result PathResult `json:"result"`
+	// Cause says what the probe has observed, unless the result is OK.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=512
+	Cause string `json:"cause,omitempty"`
+	// Remedy says what to do. It does not name the two nodes, so paths with one cause have the same remedy.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=512
+	Remedy string `json:"remedy,omitempty"`
+	// MTU is the largest pod MTU that works on this path, if the result is MTUTooSmall.
+	//
+	// +optional
+	MTU int `json:"mtu,omitempty"`
+}
+
+// NodeReportList is a list of NodeReport objects, as an API server returns it.
+//
+// +kubebuilder:object:root=true
+type NodeReportList struct {
+	metav1.TypeMeta `json:",inline"`
+	metav1.ListMeta `json:"metadata,omitempty"`
+	Items           []NodeReport `json:"items"`
+}
