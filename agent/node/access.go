@@ -26,6 +26,8 @@ var agentAccess = []kube.Access{
 	// Only pods that name an IPAMClaim need the next two.
 	{Group: kubefacts.ClaimResource.Group, Resource: kubefacts.ClaimResource.Resource, Verbs: []string{"get"}, Optional: true},
 	{Group: kubefacts.ClaimResource.Group, Resource: kubefacts.ClaimResource.Resource + "/status", Verbs: []string{"update"}, Optional: true},
+	// Only "status" and "explain" need the report.
+	{Group: v1alpha1.Group, Resource: v1alpha1.Resource(v1alpha1.KindNodeReport).Resource, Verbs: []string{"get", "create", "update"}, Optional: true},
 	// Only the network between nodes needs the rest.
 	{Group: v1alpha1.Group, Resource: v1alpha1.Resource(v1alpha1.KindTunnelEndpoint).Resource, Verbs: []string{"get", "list", "watch", "create", "update", "delete"}, Optional: true},
 	kube.ServicesAccess,

@@ -20,6 +20,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/network"
+	"github.com/allod/allod/agent/node/report"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/agent/node/vms"
 	"github.com/allod/allod/agent/obs"
@@ -65,6 +66,8 @@ type Agent struct {
 	sweeper *sweep.Sweeper // nil: no runtime is asked
 	rights  *kube.Rights
 	token   *kube.NodeToken // nil: the agent does not renew direct mode's token
+
+	reporter *report.Reporter
 }
 
 // NewAgent returns an Agent. It makes no call and does not listen. callLog is the file of the log
@@ -129,6 +132,9 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 			return nil, err
 		}
 		a.metrics.WatchToken(a.token.Expires)
+	}
+	if err := a.buildReporter(version); err != nil {
+		return nil, err
 	}
 	a.metrics.WatchMemory(a.cache.ReadAt)
 	a.metrics.WatchConflicts(a.adopter.countConflicts)
@@ -313,7 +319,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	defer web.Close()
 	g, ctx := errgroup.WithContext(ctx)
 	for _, part := range []func(context.Context) error{
-		a.cache.Run, a.facts.Run, a.rights.Run, a.adopter.run, a.network.Run, a.monitor.Run, a.runStickyUpdates,
+		a.cache.Run, a.facts.Run, a.rights.Run, a.adopter.run, a.network.Run, a.monitor.Run, a.runStickyUpdates, a.reporter.Run,
 		func(ctx context.Context) error { return a.queue.Run(ctx, a.backend.replayQueuedDel) },
 		func(ctx context.Context) error { return a.backend.finishAcquisitions(ctx, a.acquisitions) },
 		func(ctx context.Context) error { return a.pace.Run(ctx, a.reachAPIServer) },

@@ -11,7 +11,7 @@ spec:
     - apiGroups: [ipam.allod.io]
       apiVersions: ["*"]
       operations: [CREATE, UPDATE, DELETE]
-      resources: [blockaffinities, ipamblocks, ipamhandles, tunnelendpoints]
+      resources: [blockaffinities, ipamblocks, ipamhandles, tunnelendpoints, nodereports]
     - apiGroups: [""]
       apiVersions: [v1]
       operations: [CREATE]
@@ -73,6 +73,9 @@ spec:
     reason: Forbidden
   - expression: variables.resource != 'tunnelendpoints' || variables.subject.metadata.name == variables.node
     message: a node may not write the TunnelEndpoint of another node
+    reason: Forbidden
+  - expression: variables.resource != 'nodereports' || variables.subject.metadata.name == variables.node
+    message: a node may not write the NodeReport of another node
     reason: Forbidden
   - expression: variables.resource != 'blockaffinities' || variables.subject.spec.name == variables.node && variables.subject.spec.?type.orValue('') != 'virtual'
     message: a node may not write an affinity of another owner

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package node
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/node/report"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+)
+
+// buildReporter makes the publisher of the node's NodeReport.
+func (a *Agent) buildReporter(version string) (err error) {
+	a.reporter, err = report.New(report.Agent{
+		Node: a.settings.Name, Version: version, PodUID: a.settings.PodUID,
+		Features: []string{v1alpha1.FeatureProbes, v1alpha1.FeatureHistory},
+		NodeUID: func(ctx context.Context) (string, error) {
+			node, err := a.facts.Node(ctx, a.settings.Name)
+			return node.UID, err
+		},
+		Checks:          a.listHealthChecks(),
+		IgnoredSettings: config.UnknownVariables(),
+
+		API: a.cfg, Registry: a.registry, Log: a.log,
+	})
+	return err
+}
+
+// listHealthChecks returns the checks of the condition AgentHealthy, causes before their effects. Missing pools and
+// the problems of tunnels are left out, because the IPPools and the TunnelEndpoint show them.
+func (a *Agent) listHealthChecks() []report.Check {
+	const readLog = "The agent's log on this node has the details."
+	return []report.Check{
+		{Reason: "CredentialRefused", Run: a.rights.Credential},
+		{Reason: "PermissionDenied", Run: func(context.Context) error { return a.rights.State() }},
+		{Reason: "NotReady", FailsBriefly: true, Remedy: readLog, Run: func(ctx context.Context) error {
+			return a.backend.compared.wait(ctx, time.Millisecond)
+		}},
+		{Reason: "NetworkNotReady", FailsBriefly: true, Run: a.network.CheckReadyFile},
+		{Reason: "AddressConflict", Run: a.checkConflicts},
+		{Reason: "ReleaseFailed", Run: func(context.Context) error { return checkDelQueue(a.queue) }},
+	}
+}
+
+// checkConflicts returns an error if a pod of this node uses an address that is allocated to another owner.
+func (a *Agent) checkConflicts(context.Context) error {
+	if a.adopter.countConflicts() == 0 {
+		return nil
+	}
+	return errors.New(`a pod on this node uses an IP address that is allocated to another owner. Find the pod with "allod-agent check" and delete it`)
+}

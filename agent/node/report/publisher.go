@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package report
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"golang.org/x/time/rate"
+	"k8s.io/apimachinery/pkg/api/equality"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/serializer"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/client-go/gentype"
+
+	"github.com/allod/allod/agent/internal/apiclient"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+)
+
+const (
+	// After a burst of changes the publisher makes one attempt per attemptInterval. That bounds the load from a
+	// check that flaps, from two agents with one node name, and from an API server that refuses the report.
+	attemptBurst    = 8
+	attemptInterval = 30 * time.Second
+	// An unchanged report is read again after one to two rereadIntervals, in case somebody has deleted it.
+	rereadInterval = 2 * time.Minute
+	// attemptTimeout limits one read and one write.
+	attemptTimeout = 10 * time.Second
+)
+
+// reportClient has the calls that the publisher makes.
+type reportClient interface {
+	Get(ctx context.Context, name string, o metav1.GetOptions) (*v1alpha1.NodeReport, error)
+	Create(ctx context.Context, r *v1alpha1.NodeReport, o metav1.CreateOptions) (*v1alpha1.NodeReport, error)
+	Update(ctx context.Context, r *v1alpha1.NodeReport, o metav1.UpdateOptions) (*v1alpha1.NodeReport, error)
+}
+
+// publisher writes the NodeReport of one node.
+type publisher struct {
+	node    string
+	nodeUID func(context.Context) (string, error)
+	client  reportClient
+	limiter *rate.Limiter
+	log     *slog.Logger
+
+	published v1alpha1.NodeReportStatus // without the times of its conditions
+	rereadAt  time.Time                 // zero until a report is stored, and after an error
+	hasWarned bool
+}
+
+func newPublisher(a Agent) (*publisher, error) {
+	scheme := runtime.NewScheme()
+	if err := v1alpha1.AddToScheme(scheme); err != nil {
+		return nil, err
+	}
+	api, err := apiclient.REST(a.API, v1alpha1.GroupVersion, serializer.NewCodecFactory(scheme), runtime.ContentTypeJSON)
+	if err != nil {
+		return nil, err
+	}
+	resource := v1alpha1.Resource(v1alpha1.KindNodeReport).Resource
+	client := gentype.NewClient(resource, api, runtime.NewParameterCodec(scheme), "", func() *v1alpha1.NodeReport { return new(v1alpha1.NodeReport) })
+	return &publisher{
+		node: a.Node, nodeUID: a.NodeUID, client: client, log: a.Log,
+		limiter: rate.NewLimiter(rate.Every(attemptInterval), attemptBurst),
+	}, nil
+}
+
+// publish stores status, unless it is stored already or the rate limit is reached. The caller repeats the call
+// at intervals, so a change that is skipped or fails is stored later.
+func (p *publisher) publish(ctx context.Context, status v1alpha1.NodeReportStatus, now time.Time) {
+	isCurrent := now.Before(p.rereadAt) && equality.Semantic.DeepEqual(status, p.published)
+	if isCurrent || !p.limiter.AllowN(now, 1) {
+		return
+	}
+	if err := p.write(ctx, status, now); err != nil {
+		p.rereadAt = time.Time{}
+		p.warnOnce(ctx, err)
+		return
+	}
+	p.published, p.rereadAt, p.hasWarned = status, now.Add(wait.Jitter(rereadInterval, 1)), false
+}
+
+// warnOnce logs the first error that needs the operator. Other parts of the agent log an unreachable API server.
+func (p *publisher) warnOnce(ctx context.Context, err error) {
+	isRefused := apierrors.IsNotFound(err) || apierrors.IsForbidden(err) || apierrors.IsInvalid(err)
+	if !isRefused || p.hasWarned {
+		p.log.DebugContext(ctx, "the NodeReport was not written; the agent tries again", "err", err)
+		return
+	}
+	p.hasWarned = true
+	p.log.WarnContext(ctx, "the API server refuses the NodeReport, so the health of this node is unknown; pods are not affected. "+
+		"Apply the CRDs and permissions of this version", "err", err)
+}
+
+// write reads the report, and creates or updates it if it differs from status.
+func (p *publisher) write(ctx context.Context, status v1alpha1.NodeReportStatus, now time.Time) error {
+	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+	defer cancel()
+	uid, err := p.nodeUID(ctx)
+	if err != nil {
+		return fmt.Errorf("read the Node: %v", err) //nolint:errorlint // a missing Node must not look like a missing CRD
+	}
+	var options metav1.GetOptions
+	if equality.Semantic.DeepEqual(status, p.published) && !p.rereadAt.IsZero() {
+		options.ResourceVersion = "0" // The API server answers the periodic read from its cache.
+	}
+	stored, err := p.client.Get(ctx, p.node, options)
+	isMissing := apierrors.IsNotFound(err)
+	if isMissing {
+		stored = &v1alpha1.NodeReport{ObjectMeta: metav1.ObjectMeta{Name: p.node}}
+	} else if err != nil {
+		return err
+	}
+	want := stored.DeepCopy()
+	want.OwnerReferences = []metav1.OwnerReference{{APIVersion: "v1", Kind: "Node", Name: p.node, UID: types.UID(uid)}}
+	want.Status = withTransitionTimes(status, stored.Status.Conditions, now)
+	switch {
+	case isMissing:
+		_, err = p.client.Create(ctx, want, metav1.CreateOptions{})
+	case !equality.Semantic.DeepEqual(want, stored):
+		_, err = p.client.Update(ctx, want, metav1.UpdateOptions{})
+	}
+	return err
+}
+
+// withTransitionTimes returns a copy of status whose conditions have times. A condition keeps its stored time
+// unless its status has changed.
+func withTransitionTimes(status v1alpha1.NodeReportStatus, stored []metav1.Condition, now time.Time) v1alpha1.NodeReportStatus {
+	status = *status.DeepCopy()
+	for i, c := range status.Conditions {
+		status.Conditions[i].LastTransitionTime = metav1.NewTime(now)
+		if before := meta.FindStatusCondition(stored, c.Type); before != nil && before.Status == c.Status {
+			status.Conditions[i].LastTransitionTime = before.LastTransitionTime
+		}
+	}
+	return status
+}

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package report publishes the NodeReport of a node agent: its version, its health, the node's CNI
+// configuration and the results of its probes.
+//
+// The report is written only when its content changes, and no agent watches reports. A report that cannot be
+// written has no effect on the rest of the agent.
+package report
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/rest"
+
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/wake"
+)
+
+const (
+	// checkInterval is the time between two runs of the checks. They make no call to the API server.
+	checkInterval = 5 * time.Second
+	// startInterval replaces checkInterval during startWait, so that the first report comes soon.
+	startInterval = 100 * time.Millisecond
+	// startWait is how long the first report waits for the agent to become ready. That saves a write at each start.
+	startWait = 5 * time.Second
+	// maxPaths is the limit of the CRD.
+	maxPaths = 64
+)
+
+// Agent has the parts of the node agent that a Reporter uses.
+type Agent struct {
+	Node, Version, PodUID string
+	Features              []string
+	// NodeUID returns the UID of the Node, which owns the report.
+	NodeUID func(context.Context) (string, error)
+	// Checks make the condition AgentHealthy. The first one that fails gives the reason.
+	Checks []Check
+	// IgnoredSettings has one warning for each setting that has no effect.
+	IgnoredSettings []string
+	// Paths returns the latest results of the probes, in a stable order. It must not block. Call
+	// [Reporter.Hurry] when they change. If Paths is nil, the agent does not probe.
+	Paths func() []v1alpha1.PathProbe
+
+	API      *rest.Config
+	Registry prometheus.Registerer
+	Log      *slog.Logger
+}
+
+// Reporter keeps the NodeReport of one node up to date. Call New to make one.
+type Reporter struct {
+	agent     Agent
+	wake      wake.Signal
+	health    health
+	publisher *publisher
+	gauge     *prometheus.GaugeVec
+}
+
+// New returns a Reporter. It makes no call; Run does.
+func New(a Agent) (*Reporter, error) {
+	p, err := newPublisher(a)
+	if err != nil {
+		return nil, err
+	}
+	return &Reporter{agent: a, wake: wake.New(), health: newHealth(a.Checks), publisher: p, gauge: NewGauge(a.Registry)}, nil
+}
+
+// NewGauge registers the gauge of the report's conditions. New calls it.
+func NewGauge(registry prometheus.Registerer) *prometheus.GaugeVec {
+	gauge := prometheus.NewGaugeVec(prometheus.GaugeOpts{
+		Name: "ipam_node_condition_failed",
+		Help: "1 if this condition of the node's NodeReport is False, otherwise 0.",
+	}, []string{"condition"})
+	registry.MustRegister(gauge)
+	for _, name := range []string{
+		v1alpha1.ConditionAgentHealthy, v1alpha1.ConditionCNIConfigured, v1alpha1.ConditionSettingsValid, v1alpha1.ConditionPeersReachable,
+	} {
+		gauge.WithLabelValues(name)
+	}
+	return gauge
+}
+
+// Hurry makes the Reporter look for changes now. It does not block, and any goroutine may call it.
+func (r *Reporter) Hurry() { r.wake.Notify() }
+
+// Run publishes the report until ctx ends. No error ends it.
+func (r *Reporter) Run(ctx context.Context) error {
+	started := time.Now()
+	for {
+		pause := checkInterval
+		agentHealthy := r.health.runChecks(ctx, time.Now())
+		if agentHealthy.Reason == reasonStarting && time.Since(started) < startWait {
+			pause = startInterval
+		} else {
+			status := r.collectStatus(agentHealthy)
+			r.setGauge(status.Conditions)
+			r.publisher.publish(ctx, status, time.Now())
+		}
+		select {
+		case <-time.After(pause):
+		case <-r.wake:
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+// collectStatus returns the content of the report. Its conditions have no times yet.
+func (r *Reporter) collectStatus(agentHealthy metav1.Condition) v1alpha1.NodeReportStatus {
+	var paths []v1alpha1.PathProbe
+	if r.agent.Paths != nil {
+		paths = r.agent.Paths()
+	}
+	return v1alpha1.NodeReportStatus{
+		Version: r.agent.Version, PodUID: r.agent.PodUID, Features: r.agent.Features, Paths: fitPaths(paths),
+		Conditions: []metav1.Condition{agentHealthy, judgeSettings(r.agent.IgnoredSettings), judgePaths(paths)},
+	}
+}
+
+func (r *Reporter) setGauge(conditions []metav1.Condition) {
+	for _, c := range conditions {
+		var failed float64
+		if c.Status == metav1.ConditionFalse {
+			failed = 1
+		}
+		r.gauge.WithLabelValues(c.Type).Set(failed)
+	}
+}
