@@ -16,6 +16,8 @@ resources:
 - rbac/fence.yaml
 - rbac/node.yaml
 - rbac/operator.yaml
+- rbac/troubleshooter.yaml
+- rbac/viewer.yaml
 - protect-blocks.yaml
 - daemonset.yaml
 - collector.yaml

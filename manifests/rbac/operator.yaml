@@ -1,6 +1,6 @@
 # The permissions for the operator's commands of allod-agent, and no others. Bind this role to the operators:
 # kubectl create clusterrolebinding allod-operators --clusterrole=allod-operator --group=GROUP
-# The commands show, who-has, explain and check only read, so they need only the verbs get and list of these rules.
+# For read-only access see viewer.yaml. The commands that ask a node also need troubleshooter.yaml.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
