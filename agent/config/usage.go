@@ -2,6 +2,12 @@
 
 package config
 
+import "errors"
+
+// ErrReported means that a command has printed its error in a form of its own, such as that of the CNI
+// specification. The program prints nothing more.
+var ErrReported = errors.New("the error has been reported")
+
 // UsageError is an error in the command line or in a setting.
 type UsageError struct{ Err error }
 

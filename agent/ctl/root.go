@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package ctl lists the commands for operators, and has their exit codes. The packages below it are:
+// Package ctl lists and runs the commands for operators, for allod-agent and kubectl-allod. The packages below it are:
 //
 //   - the commands: pools, configure, show, explain, check, release, migrate and installation;
 //   - what they read and change: store, owners and tunnels;
 //   - how they talk to the operator: cli, view and output;
-//   - host, with all that works only on the machine itself. Only this package imports it.
+//   - host, with all that works only on the machine itself. Only allod-agent imports it.
 //
 // These packages have no rules of their own (INV-13). Package ipam assigns and releases addresses, package
 // audit finds the faults that check reports, and gc.Classify says which addresses are leaked. show, check,
@@ -16,15 +16,16 @@ package ctl
 
 import (
 	"errors"
+	"fmt"
+	"runtime"
+	"runtime/debug"
 
 	"github.com/spf13/cobra"
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/check"
-	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/configure"
 	"github.com/allod/allod/agent/ctl/explain"
-	"github.com/allod/allod/agent/ctl/host"
 	"github.com/allod/allod/agent/ctl/installation"
 	"github.com/allod/allod/agent/ctl/migrate"
 	"github.com/allod/allod/agent/ctl/pools"
@@ -33,43 +34,112 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 )
 
-// The exit codes of the agent.
-const (
-	ExitOK       = 0
-	ExitError    = 1
-	ExitUsage    = 2
-	ExitProblems = 3
-)
+// addOperatorCommands adds the commands that both programs have.
+func addOperatorCommands(root *cobra.Command, ds store.Opener, machine Machine) {
+	AddGroup(root, "Inspect",
+		show.Command(ds),
+		// map
 
-// ExitCode returns the exit code for err.
-func ExitCode(err error) int {
-	switch {
-	case err == nil:
-		return ExitOK
-	case errors.Is(err, cli.ErrProblems):
-		return ExitProblems
-	case errors.As(err, new(config.UsageError)):
-		return ExitUsage
-	}
-	return ExitError
-}
+		show.WhoHasCommand(ds),
+	)
+	AddGroup(root, "Troubleshoot",
+		// status
 
-// Commands returns the commands for operators.
-func Commands() []*cobra.Command {
-	ds := store.Opener{OpenEmbedded: host.OpenStore}
-	machine := host.Machine{}
-	return []*cobra.Command{
-		installation.PreflightCommand(),
+		explain.Command(ds),
+		// ping
+
+		check.Command(ds, machine),
+	)
+	AddGroup(root, "Manage pools and IP addresses",
 		pools.ApplyCommand(ds),
 		pools.DeleteCommand(ds),
-		configure.Command(ds),
 		pools.SplitCommand(ds),
-		migrate.Command(ds, machine),
-		show.Command(ds),
-		show.WhoHasCommand(ds),
-		explain.Command(ds),
-		check.Command(ds, machine),
+		configure.Command(ds),
 		release.Command(ds, machine),
+	)
+	AddGroup(root, "Install and migrate",
+		installation.PreflightCommand(),
+		migrate.Command(ds, machine),
 		installation.UninstallClusterCommand(ds),
+	)
+}
+
+// The names of the two programs.
+const (
+	AgentProgram  = "allod-agent"
+	PluginProgram = "kubectl-allod"
+)
+
+// Machine is what the commands need of the machine that they run on.
+type Machine interface {
+	check.Host
+	migrate.Host
+	release.Host
+}
+
+// Program describes allod-agent or kubectl-allod.
+type Program struct {
+	Name    string // AgentProgram or PluginProgram
+	Version string
+	// IsPlugin is true if the program was called as kubectl-allod. It then calls itself "kubectl allod".
+	IsPlugin bool
+	// About is the first part of the help.
+	About   string
+	Machine Machine
+	// OpenEmbedded returns the embedded store in the file path. It is nil if the program has no such store.
+	OpenEmbedded func(path string) store.Store
+}
+
+// NewRoot returns the root command of p, with the commands for operators.
+func NewRoot(p Program) *cobra.Command {
+	root := &cobra.Command{
+		Use:               p.Name,
+		Long:              p.About + "\n\nExit codes: 0 success, 1 error, 2 wrong usage, 3 the command found problems.",
+		Version:           p.describeBuild(),
+		SilenceUsage:      true,
+		SilenceErrors:     true,
+		CompletionOptions: cobra.CompletionOptions{HiddenDefaultCmd: true},
+		RunE: func(*cobra.Command, []string) error {
+			return config.UsageError{Err: errors.New("a command is required")}
+		},
 	}
+	if p.IsPlugin {
+		root.Annotations = map[string]string{cobra.CommandDisplayNameAnnotation: config.PluginName}
+	}
+	root.SetVersionTemplate("{{.Version}}\n")
+	addOperatorCommands(root, store.Opener{OpenEmbedded: p.OpenEmbedded}, p.Machine)
+	root.AddCommand(&cobra.Command{
+		Use:   "version",
+		Short: "Print the version of this program",
+		Args:  cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			_, err := fmt.Fprintln(cmd.OutOrStdout(), root.Version)
+			return err
+		},
+	})
+	return root
+}
+
+// AddGroup adds commands to root. The help lists them under title.
+func AddGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
+	root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
+	for _, cmd := range commands {
+		cmd.GroupID = title
+		root.AddCommand(cmd)
+	}
+}
+
+// describeBuild returns the name and version of p, with the platform and the commit of the build.
+func (p Program) describeBuild() string {
+	v := fmt.Sprintf("%s %s %s %s/%s", p.Name, p.Version, runtime.Version(), runtime.GOOS, runtime.GOARCH)
+	info, ok := debug.ReadBuildInfo()
+	if !ok {
+		return v
+	}
+	for _, s := range info.Settings {
+		if s.Key == "vcs.revision" {
+			v += " commit " + s.Value
+		}
+	}
+	return v
 }

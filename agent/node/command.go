@@ -3,7 +3,6 @@
 package node
 
 import (
-	"errors"
 	"log/slog"
 
 	"github.com/spf13/cobra"
@@ -12,10 +11,6 @@ import (
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/plugin"
 )
-
-// ErrReported means that the CNI error has been printed in the form of the specification. Nothing
-// else must be printed.
-var ErrReported = errors.New("CNI error reported")
 
 // Command returns "allod-agent node".
 func Command(version string) *cobra.Command {
@@ -64,7 +59,7 @@ result is printed in the form of the CNI specification.`,
 			}
 			p := plugin.Plugin{Version: version, Backend: DirectMode{Version: version, CallLog: log}.Backend}
 			if code := p.Main(cmd.Context()); code != 0 {
-				return ErrReported
+				return config.ErrReported
 			}
 			return nil
 		},

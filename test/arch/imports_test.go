@@ -88,7 +88,7 @@ var testOwn = []string{"ipam/...", "cni/...", "gc/...", "tunnel/...", "vmipam", 
 
 // soleImporter has the packages that only one other package may import. The commands for a cluster must not
 // come to depend on the parts that need a Linux host.
-var soleImporter = map[string]string{"agent/ctl/host": "agent/ctl"}
+var soleImporter = map[string]string{"agent/ctl/host": "agent/allod-agent"}
 
 // notInBinary has the packages that must not be in a binary.
 var notInBinary = map[string][]string{
@@ -215,7 +215,7 @@ func TestImportsCanFail(t *testing.T) {
 		{name: "the API imports a library", pkg: "cni/agentapi", imports: "github.com/containernetworking/cni/pkg/types", bad: true},
 		{name: "the agent imports client-go", pkg: "agent/kube", imports: lib},
 		{name: "the agent imports tests", pkg: "agent/node", imports: module + "/test/fixture", bad: true},
-		{name: "the list of commands imports the host's parts", pkg: "agent/ctl", imports: module + "/agent/ctl/host"},
+		{name: "allod-agent imports the host's parts", pkg: "agent/allod-agent", imports: module + "/agent/ctl/host"},
 		{name: "a command imports the host's parts", pkg: "agent/ctl/check", imports: module + "/agent/ctl/host", bad: true},
 		{name: "the demonstration imports the agent", pkg: "test/demo", imports: module + "/agent/ctl", bad: true},
 		{name: "the collector imports client-go", pkg: "gc", imports: lib, bad: true},
