@@ -96,6 +96,7 @@ spec:
         - { name: k3s, mountPath: /run/k3s/containerd, readOnly: true, mountPropagation: HostToContainer }
         - { name: crio, mountPath: /run/crio, readOnly: true, mountPropagation: HostToContainer }
         - { name: sysctls, mountPath: /host/proc/sys/net }
+        - { name: cni-bin, mountPath: /opt/cni/bin, readOnly: true }    # to report missing plugins
       volumes:
       - { name: run, hostPath: { path: /run/allod, type: DirectoryOrCreate } }
       - { name: state, hostPath: { path: /var/lib/allod, type: DirectoryOrCreate } }

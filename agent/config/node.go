@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -52,6 +53,7 @@ type Node struct {
 	StateDir         string
 	CRISocket        string // a path; Off; "": the usual paths
 	ConfDir          string // folder of the network configurations; it need not exist
+	BinDir           string // directory of the CNI plugins; it need not exist
 	DirectKubeconfig string // kubeconfig of direct mode that the agent renews; "": none
 	DirectAccount    string // account of direct mode: NAMESPACE/NAME; NAME alone: in the namespace of the agent's account
 	Network          Network
@@ -71,6 +73,7 @@ func (n *Node) settings() []setting {
 		{"state-dir", plugin.DefaultStateDir, field[string]{&n.StateDir, parseAbsolutePath}, "folder for releases that the store could not take yet, and for the WireGuard key; it must survive a restart"},
 		{"cri-socket", "", field[string]{&n.CRISocket, parseCRISocket}, "socket of the container runtime, or " + Off + "; default: the socket of containerd, CRI-O or k3s that runs this node's pods"},
 		{flagConfDir, DefaultConfDir, field[string]{&n.ConfDir, parseAbsolutePath}, "folder of the runtime's network configurations, where the agent reads the name of the pods' network"},
+		{flagBinDir, DefaultBinDir, field[string]{&n.BinDir, parseAbsolutePath}, "directory of the CNI plugins, where the agent looks for missing plugins"},
 		{"direct-kubeconfig", "", field[string]{&n.DirectKubeconfig, parseOptionalPath}, "kubeconfig that the agent keeps valid for direct mode; default: none"},
 		{flagDirectAccount, DefaultDirectAccount, field[string]{&n.DirectAccount, parseAccount}, usageDirectAccount},
 	}, n.Network.settings(), n.Process.settings(DefaultHTTPAddress))
@@ -115,6 +118,10 @@ func (n *Node) CRISockets() []string {
 	}
 	return []string{n.CRISocket}
 }
+
+// InstallsNoNetwork reports whether the environment, which the agent shares with the installation, turns off the
+// installation of a network configuration.
+func InstallsNoNetwork() bool { return os.Getenv("ALLOD_CONFLIST") == NoNetwork }
 
 // LogValue returns every setting, and for values other than the default the flag, variable or line
 // that set them.

@@ -21,7 +21,7 @@ import (
 // defaults returns the settings of a node agent that is started with its node's name alone.
 func defaults() Node {
 	return Node{
-		Name: "a", Socket: "/run/allod/agent.sock", LockFile: "/run/allod/host.lock", StateDir: "/var/lib/allod", ConfDir: DefaultConfDir,
+		Name: "a", Socket: "/run/allod/agent.sock", LockFile: "/run/allod/host.lock", StateDir: "/var/lib/allod", ConfDir: DefaultConfDir, BinDir: DefaultBinDir,
 		DirectAccount: DefaultDirectAccount,
 		Network:       Network{Options: tunnel.Options{ChecksumOffload: true, RandomPorts: true}, SysctlDir: "/proc/sys/net", Resync: 10 * time.Second},
 		Process:       Process{HTTPAddress: DefaultHTTPAddress, LogFormat: FormatText},

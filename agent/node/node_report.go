@@ -5,10 +5,13 @@ package node
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/report"
+	"github.com/allod/allod/install"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -22,11 +25,27 @@ func (a *Agent) buildReporter(version string) (err error) {
 			return node.UID, err
 		},
 		Checks:          a.listHealthChecks(),
+		CNI:             a.describeCNISources(),
 		IgnoredSettings: config.UnknownVariables(),
 
 		API: a.cfg, Registry: a.registry, Log: a.log,
 	})
 	return err
+}
+
+// describeCNISources returns the sources of the condition CNIConfigured.
+func (a *Agent) describeCNISources() report.CNI {
+	sources := report.CNI{
+		Host:        install.Host{BinDir: a.settings.BinDir, ConfDir: a.settings.ConfDir},
+		IsSecondary: config.InstallsNoNetwork(),
+		HasRunningPods: func() bool {
+			return slices.ContainsFunc(a.facts.Pods(), func(p kube.PodState) bool { return len(reportedAddresses(p)) > 0 })
+		},
+	}
+	if a.sweeper != nil {
+		sources.AskRuntime = a.sweeper.Network
+	}
+	return sources
 }
 
 // listHealthChecks returns the checks of the condition AgentHealthy, causes before their effects. Missing pools and
@@ -40,6 +59,8 @@ func (a *Agent) listHealthChecks() []report.Check {
 			return a.backend.compared.wait(ctx, time.Millisecond)
 		}},
 		{Reason: "NetworkNotReady", FailsBriefly: true, Run: a.network.CheckReadyFile},
+		{Reason: "NetworkOutdated", FailsBriefly: true, Run: a.network.CheckLastPass},
+		{Reason: "PodRouteLost", Run: a.network.CheckPodRoutes},
 		{Reason: "AddressConflict", Run: a.checkConflicts},
 		{Reason: "ReleaseFailed", Run: func(context.Context) error { return checkDelQueue(a.queue) }},
 	}

@@ -22,7 +22,7 @@ import (
 // kinds are Allod's kinds, in the order of their deletion. IPAMBlock is first: while it exists, a run
 // reads all kinds to check the addresses.
 var kinds = []string{
-	v1alpha1.KindBlock, v1alpha1.KindAffinity, v1alpha1.KindHandle, v1alpha1.KindTunnelEndpoint,
+	v1alpha1.KindBlock, v1alpha1.KindAffinity, v1alpha1.KindHandle, v1alpha1.KindTunnelEndpoint, v1alpha1.KindNodeReport,
 	v1alpha1.KindReservation, v1alpha1.KindConfiguration, v1alpha1.KindPool,
 }
 

@@ -73,6 +73,10 @@ func (n *Network) Check(context.Context) error {
 	return errors.Join(errs...)
 }
 
+// CheckLastPass returns the error of the last pass, such as lost records that keep the node from changing its
+// routes. Unlike Check, it leaves out the problems that the TunnelEndpoint shows.
+func (n *Network) CheckLastPass(context.Context) error { return n.last.Load().err }
+
 // awaitTimeout limits Await. An ADD has this time left of its ten seconds.
 const awaitTimeout = 2 * time.Second
 

@@ -16,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
+	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/wake"
 )
@@ -39,6 +40,7 @@ type Agent struct {
 	NodeUID func(context.Context) (string, error)
 	// Checks make the condition AgentHealthy. The first one that fails gives the reason.
 	Checks []Check
+	CNI    CNI
 	// IgnoredSettings has one warning for each setting that has no effect.
 	IgnoredSettings []string
 	// Paths returns the latest results of the probes, in a stable order. It must not block. Call
@@ -57,6 +59,7 @@ type Reporter struct {
 	health    health
 	publisher *publisher
 	gauge     *prometheus.GaugeVec
+	runtime   *sweep.Network // the last answer of the container runtime; nil before the first
 }
 
 // New returns a Reporter. It makes no call; Run does.
@@ -95,7 +98,7 @@ func (r *Reporter) Run(ctx context.Context) error {
 		if agentHealthy.Reason == reasonStarting && time.Since(started) < startWait {
 			pause = startInterval
 		} else {
-			status := r.collectStatus(agentHealthy)
+			status := r.collectStatus(ctx, agentHealthy)
 			r.setGauge(status.Conditions)
 			r.publisher.publish(ctx, status, time.Now())
 		}
@@ -109,14 +112,15 @@ func (r *Reporter) Run(ctx context.Context) error {
 }
 
 // collectStatus returns the content of the report. Its conditions have no times yet.
-func (r *Reporter) collectStatus(agentHealthy metav1.Condition) v1alpha1.NodeReportStatus {
+func (r *Reporter) collectStatus(ctx context.Context, agentHealthy metav1.Condition) v1alpha1.NodeReportStatus {
 	var paths []v1alpha1.PathProbe
 	if r.agent.Paths != nil {
 		paths = r.agent.Paths()
 	}
+	cni, cniConfigured := r.readCNIFacts(ctx).judge()
 	return v1alpha1.NodeReportStatus{
-		Version: r.agent.Version, PodUID: r.agent.PodUID, Features: r.agent.Features, Paths: fitPaths(paths),
-		Conditions: []metav1.Condition{agentHealthy, judgeSettings(r.agent.IgnoredSettings), judgePaths(paths)},
+		Version: r.agent.Version, PodUID: r.agent.PodUID, Features: r.agent.Features, CNI: cni, Paths: fitPaths(paths),
+		Conditions: []metav1.Condition{agentHealthy, cniConfigured, judgeSettings(r.agent.IgnoredSettings), judgePaths(paths)},
 	}
 }
 

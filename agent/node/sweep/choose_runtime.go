@@ -60,7 +60,11 @@ func (s *Sweeper) listSandboxes(ctx context.Context) ([]answer, error) {
 // right runtime, it returns the first.
 func (s *Sweeper) chooseAnswer(answered []answer, holdings []Holding) answer {
 	i := slices.IndexFunc(answered, func(a answer) bool { return provesRuntime(a.sandboxes, holdings, s.OwnPod, s.Node) })
-	return answered[max(i, 0)]
+	if i < 0 {
+		return answered[0]
+	}
+	s.proven.Store(answered[i].runtime)
+	return answered[i]
 }
 
 // unprovenError returns the error for the case that no runtime has proved to run this node's pods. It says how

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/wait"
@@ -54,6 +55,8 @@ type Sweeper struct {
 
 	firstSeen firstSeen
 	lastAsked string // last container ID that the runtime was asked for
+	// proven is the runtime that last proved to run the node's pods.
+	proven atomic.Pointer[Runtime]
 }
 
 // Run makes a pass every five to six minutes until ctx ends, and returns nil. If no runtime exists,
