@@ -8,8 +8,10 @@ import (
 	"time"
 
 	"github.com/allod/allod/tunnel"
-	"github.com/allod/allod/tunnel/kernel"
 )
+
+// sysctlDir has the network's sysctls. It equals kernel.SysctlDir, whose package compiles only for Linux.
+const sysctlDir = "/proc/sys/net"
 
 // Network has the settings of one node for the network between nodes. Settings on which all nodes
 // must agree are in the IPAMConfiguration.
@@ -29,7 +31,7 @@ func (n *Network) settings() []setting {
 		{"wireguard-keepalive", "0s", field[time.Duration]{&n.Keepalive, parseKeepalive}, "time between two packets that keep a stateful firewall open for WireGuard, such as 25s; 0s: none"},
 		{"nat-random-ports", "true", field[bool]{&n.RandomPorts, parseBool}, "give masqueraded connections a random source port"},
 		{"network-resync", "10s", field[time.Duration]{&n.Resync, parseResync}, "time between two comparisons of the kernel's links, routes and rules with the plan, 100ms to 1h"},
-		{"sysctl-dir", kernel.SysctlDir, field[string]{&n.SysctlDir, parseAbsolutePath}, "folder in which the agent can write the host's " + kernel.SysctlDir},
+		{"sysctl-dir", sysctlDir, field[string]{&n.SysctlDir, parseAbsolutePath}, "folder in which the agent can write the host's " + sysctlDir},
 		{"ready-file", "", field[string]{&n.ReadyFile, parseOptionalPath}, "file to create when the node's network is set up, for ipam.readyFile of the network configuration; default: none"},
 	}
 }

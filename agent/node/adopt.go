@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build linux
+
 package node
 
 import (
@@ -25,12 +27,7 @@ import (
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/ipam/wake"
-	"github.com/allod/allod/vmipam"
 )
-
-// FirstInterface is the name that every runtime gives to the first interface of a pod. The kubelet
-// reports the addresses of this interface only.
-const FirstInterface = vmipam.FirstInterface
 
 const (
 	// adoptAtOnce limits the addresses of one pool that are assigned at the same time.

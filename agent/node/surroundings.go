@@ -164,3 +164,7 @@ func checkSamePod(p agentapi.Pod, m kube.Meta) error {
 	return fmt.Errorf("pod %s/%s has UID %s by now, and the sandbox is for UID %s: the pod was replaced; the runtime tries again if it still wants one",
 		p.Namespace, p.Name, m.UID, p.UID)
 }
+
+// FirstInterface is the name that every runtime gives to the first interface of a pod. The kubelet
+// reports the addresses of this interface only.
+const FirstInterface = vmipam.FirstInterface

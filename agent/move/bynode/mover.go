@@ -12,8 +12,6 @@ import (
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/onnode"
 	"github.com/allod/allod/agent/nodepod"
-	"github.com/allod/allod/ipam"
-	"github.com/allod/allod/ipam/block"
 )
 
 // Options are the operator's settings.
@@ -29,24 +27,16 @@ type Mover struct {
 	Options
 	source  string
 	store   move.Store
-	cluster *cluster     // nil on one host
-	host    *onnode.Host // nil on a cluster
+	cluster *cluster // nil on one host
+	// host and hostName are empty on a cluster.
+	host     hostRunner
+	hostName string
 }
 
-// OnHost returns the Mover of host-local on a host without a cluster.
-func OnHost(store move.Store, host onnode.Host, o Options) *Mover {
-	host.Change = store.Change
-	host.Owners = onnode.LookForContainers
-	// The store need not exist yet. All its allocations are this host's, which may have had another name.
-	host.Holdings = func(ctx context.Context) (held []ipam.Holding, err error) {
-		s, err := store.Snapshot(ctx)
-		for _, at := range s.Where(func(s block.Slot) bool { return s.State == block.Allocated }) {
-			held = append(held, ipam.Holding{Addr: at.Addr, Attributes: ipam.Attributes{Slot: at.Slot, Block: at.Block.CIDR, BlockUID: at.Block.UID}})
-		}
-		return held, err
-	}
-	host.Expect = func(context.Context, string, move.Direction) error { return nil } // the host lock is enough
-	return &Mover{Options: o, source: move.HostLocal, store: store, host: &host}
+// hostRunner runs tasks on this machine. onnode.Host implements it, and exists only on Linux.
+type hostRunner interface {
+	Run(ctx context.Context, t onnode.Task) (onnode.Report, error)
+	Networks() []string
 }
 
 // moveName names the move in messages.

@@ -108,7 +108,7 @@ func (s *survey) isOver(d move.Direction) bool {
 func (m *Mover) takeSurvey(ctx context.Context, r move.Request) (s *survey, err error) {
 	s = &survey{}
 	if m.cluster == nil {
-		s.nodes = []*node{{name: m.host.Node.Name}}
+		s.nodes = []*node{{name: m.hostName}}
 	} else if err := m.cluster.readInto(ctx, m.source, s); err != nil {
 		return nil, err
 	}

@@ -1,36 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build linux
+
 package onnode
 
 import (
 	"context"
 	"errors"
 	"fmt"
-	"net/netip"
 	"os/exec"
 	"strings"
 
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/install"
 	"github.com/allod/allod/ipam"
-	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
 	"github.com/allod/allod/tunnel/kernel"
 )
-
-// LinkBooking returns the booking of the address that Flannel gives to its link: the first of the node's
-// range. Until HandOver it names Flannel's link, so the node agent does not take it for its own.
-func LinkBooking(node, nodeUID string, subnet netip.Prefix) ipam.Booking {
-	kind := tunnel.Type{Encap: tunnel.VXLAN, Family: pool.FamilyOf(subnet.Addr())}.AddressType()
-	return ipam.Booking{
-		Addr: subnet.Addr(), Handle: ipam.TunnelHandle(kind, node), Type: kind,
-		Owner: block.Owner{Node: node, NodeUID: nodeUID, IfName: move.Flannel},
-	}
-}
-
-// WaitForOwners is the advice for a finish that meets a guessed owner.
-const WaitForOwners = `wait until host-local's file for it is ten minutes old, or remove the file if no pod is starting; "allod-agent migrate status" names the address`
 
 // checkMoved returns an error unless Allod serves the node.
 func (w *taskRun) checkMoved(context.Context) error {

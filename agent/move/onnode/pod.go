@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build linux
+
 package onnode
 
 import (
@@ -10,14 +12,12 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
 
@@ -165,17 +165,4 @@ func readOwners(ctx context.Context, runtimes *sweep.Sweeper, core coreclient.Co
 		f.Pods = append(f.Pods, hostlocal.Pod{Namespace: p.Namespace, Name: p.Name, Addrs: RunningAddrs(&pods.Items[i])})
 	}
 	return nil
-}
-
-// RunningAddrs returns the addresses of a pod that runs on the pod network, and is not being deleted.
-func RunningAddrs(p *corev1.Pod) (addrs []netip.Addr) {
-	if p.Spec.HostNetwork || p.Status.Phase != corev1.PodRunning || p.DeletionTimestamp != nil {
-		return nil
-	}
-	for _, ip := range p.Status.PodIPs {
-		if a, err := netip.ParseAddr(ip.IP); err == nil {
-			addrs = append(addrs, a)
-		}
-	}
-	return addrs
 }

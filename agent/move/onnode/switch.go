@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build linux
+
 package onnode
 
 import (
@@ -15,7 +17,6 @@ import (
 	"github.com/allod/allod/agent/move/conflist"
 	"github.com/allod/allod/agent/move/hostlocal"
 	"github.com/allod/allod/ipam"
-	"github.com/allod/allod/ipam/pool"
 )
 
 // moveToAllod records the addresses in use, closes host-local, and writes the network configuration that calls
@@ -130,13 +131,6 @@ func (w *taskRun) poolOf(r hostlocal.Range) string {
 	return move.PoolName(w.Source(), cidr)
 }
 
-// BlockSize returns the block size of the pool for a node's range. A block is the whole range, but has at most 256
-// addresses.
-func BlockSize(subnet netip.Prefix) int {
-	const mostHostBits = 8
-	return max(subnet.Bits(), subnet.Addr().BitLen()-mostHostBits)
-}
-
 // recordAddresses makes Allod's records equal to the addresses in use.
 func (w *taskRun) recordAddresses(ctx context.Context, f hostlocal.Facts) error {
 	book, release := f.ToAllod()
@@ -160,21 +154,6 @@ func (w *taskRun) recordAddresses(ctx context.Context, f hostlocal.Facts) error 
 		return err
 	}
 	return w.Did(fmt.Sprintf("recorded addresses: %d", len(book)))
-}
-
-// AcquireBlocks gives blocks to a node, whatever the limits of the configuration are. So the node's addresses
-// are never borrowed ones (case X24).
-func AcquireBlocks(ctx context.Context, c *ipam.Client, node pool.Node, blocks ...netip.Prefix) error {
-	for _, b := range blocks {
-		_, failed, err := c.ClaimAffinity(ctx, node, b)
-		if err != nil {
-			return err
-		}
-		if failed != nil {
-			return fmt.Errorf("block %s belongs to another node; if that node was deleted, wait until the collector has released its block (see \"allod-agent show\")", b)
-		}
-	}
-	return nil
 }
 
 func (w *taskRun) releaseAddresses(ctx context.Context, rs []ipam.Release) error {

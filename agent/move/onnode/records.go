@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package onnode
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/tunnel"
+)
+
+// LinkBooking returns the booking of the address that Flannel gives to its link: the first of the node's
+// range. Until HandOver it names Flannel's link, so the node agent does not take it for its own.
+func LinkBooking(node, nodeUID string, subnet netip.Prefix) ipam.Booking {
+	kind := tunnel.Type{Encap: tunnel.VXLAN, Family: pool.FamilyOf(subnet.Addr())}.AddressType()
+	return ipam.Booking{
+		Addr: subnet.Addr(), Handle: ipam.TunnelHandle(kind, node), Type: kind,
+		Owner: block.Owner{Node: node, NodeUID: nodeUID, IfName: move.Flannel},
+	}
+}
+
+// WaitForOwners is the advice for a finish that meets a guessed owner.
+const WaitForOwners = `wait until host-local's file for it is ten minutes old, or remove the file if no pod is starting; "allod-agent migrate status" names the address`
+
+// BlockSize returns the block size of the pool for a node's range. A block is the whole range, but has at most 256
+// addresses.
+func BlockSize(subnet netip.Prefix) int {
+	const mostHostBits = 8
+	return max(subnet.Bits(), subnet.Addr().BitLen()-mostHostBits)
+}
+
+// AcquireBlocks gives blocks to a node, whatever the limits of the configuration are. So the node's addresses
+// are never borrowed ones (case X24).
+func AcquireBlocks(ctx context.Context, c *ipam.Client, node pool.Node, blocks ...netip.Prefix) error {
+	for _, b := range blocks {
+		_, failed, err := c.ClaimAffinity(ctx, node, b)
+		if err != nil {
+			return err
+		}
+		if failed != nil {
+			return fmt.Errorf("block %s belongs to another node; if that node was deleted, wait until the collector has released its block (see \"allod-agent show\")", b)
+		}
+	}
+	return nil
+}
+
+// RunningAddrs returns the addresses of a pod that runs on the pod network, and is not being deleted.
+func RunningAddrs(p *corev1.Pod) (addrs []netip.Addr) {
+	if p.Spec.HostNetwork || p.Status.Phase != corev1.PodRunning || p.DeletionTimestamp != nil {
+		return nil
+	}
+	for _, ip := range p.Status.PodIPs {
+		if a, err := netip.ParseAddr(ip.IP); err == nil {
+			addrs = append(addrs, a)
+		}
+	}
+	return addrs
+}
