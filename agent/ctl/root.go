@@ -103,9 +103,6 @@ func NewRoot(p Program) *cobra.Command {
 			return config.UsageError{Err: errors.New("a command is required")}
 		},
 	}
-	if p.IsPlugin {
-		root.Annotations = map[string]string{cobra.CommandDisplayNameAnnotation: config.PluginName}
-	}
 	root.SetVersionTemplate("{{.Version}}\n")
 	addOperatorCommands(root, store.Opener{OpenEmbedded: p.OpenEmbedded}, p.Machine)
 	root.AddCommand(&cobra.Command{
@@ -117,7 +114,27 @@ func NewRoot(p Program) *cobra.Command {
 			return err
 		},
 	})
+	if p.IsPlugin {
+		root.Annotations = map[string]string{cobra.CommandDisplayNameAnnotation: config.PluginName}
+		advisePlugin(root)
+	}
+	if p.OpenEmbedded == nil {
+		hideHostFlags(root)
+	}
 	return root
+}
+
+// hideHostFlags takes the flags for a single host out of the help of cmd and its subcommands. They are still
+// accepted, so that the error can point to allod-agent.
+func hideHostFlags(cmd *cobra.Command) {
+	for _, name := range []string{config.FlagDatastore, config.FlagDatastorePath, "stopped", "whole-host", "cni-conf-dir", "cni-bin-dir", "lock-file"} {
+		if flag := cmd.Flag(name); flag != nil {
+			flag.Hidden = true
+		}
+	}
+	for _, c := range cmd.Commands() {
+		hideHostFlags(c)
+	}
 }
 
 // AddGroup adds commands to root. The help lists them under title.

@@ -26,7 +26,7 @@ var update = flag.Bool("update", false, "rewrite docs/design/dependencies/*.txt"
 const maxPlugin = 10 << 20
 
 // binaries has the packages of the binaries, with their names in the Makefile.
-var binaries = map[string]string{"cni/allod": "allod", "agent/allod-agent": "allod-agent"}
+var binaries = map[string]string{"cni/allod": "allod", "agent/allod-agent": "allod-agent", "agent/kubectl-allod": "kubectl-allod"}
 
 // TestDependencyLists compares the modules in each binary with the committed lists, so that
 // growth shows in review.
@@ -183,7 +183,7 @@ func TestToolsAreBuiltOnce(t *testing.T) {
 func TestBinariesAsBuilt(t *testing.T) {
 	const version = "v0.0.0-arch-test"
 	dir := t.TempDir()
-	runMake(t, "build", "BIN="+dir, "VERSION="+version)
+	runMake(t, "build", "kubectl-allod", "BIN="+dir, "VERSION="+version)
 	for _, name := range binaries {
 		file := filepath.Join(dir, name)
 		data, err := os.ReadFile(file)

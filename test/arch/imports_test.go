@@ -92,8 +92,9 @@ var soleImporter = map[string]string{"agent/ctl/host": "agent/allod-agent"}
 
 // notInBinary has the packages that must not be in a binary.
 var notInBinary = map[string][]string{
-	"cni/allod":         {"k8s.io/client-go/...", "k8s.io/apimachinery/...", "k8s.io/klog/...", "testing"},
-	"agent/allod-agent": {"testing", "pgregory.net/rapid/...", "github.com/google/go-cmp/..."},
+	"cni/allod":           {"k8s.io/client-go/...", "k8s.io/apimachinery/...", "k8s.io/klog/...", "testing"},
+	"agent/kubectl-allod": {"testing", module + "/agent/ctl/host", module + "/agent/collector", module + "/agent/setup"},
+	"agent/allod-agent":   {"testing", "pgregory.net/rapid/...", "github.com/google/go-cmp/..."},
 }
 
 // listed has the fields of `go list -json` that the rules use.

@@ -13,7 +13,7 @@ import (
 // dot in front are always permitted.
 var topLevel = strings.Fields(`
 	go.mod go.sum go.tools.mod go.tools.sum Makefile Dockerfile
-	README.md LICENSE CONTRIBUTING.md CHANGELOG.md docs
+	README.md LICENSE CONTRIBUTING.md CHANGELOG.md SECURITY.md docs
 	cni agent ipam gc vmipam tunnel install manifests test`)
 
 // notKept is build output in .gitignore.

@@ -5,10 +5,7 @@ package output
 import (
 	"fmt"
 	"io"
-	"os"
 	"time"
-
-	"golang.org/x/term"
 
 	"github.com/allod/allod/ipam/plaintext"
 )
@@ -27,11 +24,7 @@ const countInterval = 100 * time.Millisecond
 
 // NewProgress returns a Progress that prints to w, usually the standard error.
 func NewProgress(w io.Writer) *Progress {
-	p := &Progress{w: w}
-	if f, ok := w.(*os.File); ok {
-		p.isTerminal = term.IsTerminal(int(f.Fd()))
-	}
-	return p
+	return &Progress{w: w, isTerminal: TerminalOf(w).Interactive}
 }
 
 // Say prints a line.

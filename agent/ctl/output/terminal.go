@@ -4,7 +4,6 @@ package output
 
 import (
 	"io"
-	"os"
 	"strings"
 	"unicode/utf8"
 
@@ -23,9 +22,12 @@ type Terminal struct {
 	Colored     bool
 }
 
+// file is an *os.File, or a writer that passes its text on to one.
+type file interface{ Fd() uintptr }
+
 // TerminalOf returns the Terminal behind w. A file or pipe has DefaultWidth and no colour.
 func TerminalOf(w io.Writer) Terminal {
-	f, isFile := w.(*os.File)
+	f, isFile := w.(file)
 	if !isFile || !term.IsTerminal(int(f.Fd())) {
 		return Terminal{Width: DefaultWidth}
 	}

@@ -4,6 +4,7 @@ package store
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"time"
@@ -42,11 +43,16 @@ type Store interface {
 	Cluster() (*Cluster, bool)
 }
 
+// ErrNoEmbeddedStore is the error of kubectl-allod for anything that needs the embedded store.
+var ErrNoEmbeddedStore error = config.UsageError{Err: errors.New("this program works only with a Kubernetes cluster, but a flag or an ALLOD_DATASTORE variable " +
+	"selects the bolt datastore of a single host; run allod-agent on that host instead")}
+
 // Opener opens the store that the flags of a command name. Each command has its own copy, because the
 // copy holds the values of the flags.
 type Opener struct {
 	config.Datastore
 	// OpenEmbedded returns the embedded store in the file path. It is passed in because that store needs Linux.
+	// It is nil in kubectl-allod.
 	OpenEmbedded func(path string) Store
 }
 
@@ -66,6 +72,9 @@ func (o *Opener) Bind(cmd *cobra.Command) {
 func (o *Opener) Open(cmd *cobra.Command) (Store, error) {
 	if o.Type == config.Kubernetes {
 		return OpenCluster(o.Datastore, cmd.ErrOrStderr())
+	}
+	if o.OpenEmbedded == nil {
+		return nil, ErrNoEmbeddedStore
 	}
 	return o.OpenEmbedded(o.Path), nil
 }

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ctl
+
+import (
+	"context"
+	"net/netip"
+
+	"github.com/spf13/cobra"
+
+	"github.com/allod/allod/agent/ctl/migrate"
+	"github.com/allod/allod/agent/ctl/release"
+	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/gc/snapshot"
+)
+
+// Workstation is the Machine of kubectl-allod. It has no embedded store, and no containers that Allod serves.
+type Workstation struct{}
+
+// Addresses implements check.Host. The plugin may run on a node, whose addresses no pod must have.
+func (Workstation) Addresses() ([]netip.Addr, error) { return direct.HostAddrs() }
+
+// AuditInterfaces implements check.Host.
+func (Workstation) AuditInterfaces(context.Context, string, snapshot.Snapshot) ([]audit.Finding, string, error) {
+	return nil, "", store.ErrNoEmbeddedStore
+}
+
+// HostLocalSource implements migrate.Host.
+func (Workstation) HostLocalSource(migrate.HostMigration) (move.Source, error) {
+	return nil, store.ErrNoEmbeddedStore
+}
+
+// NodeCommands implements migrate.Host. The pods of a migration run allod-agent, so the plugin needs none.
+func (Workstation) NodeCommands() []*cobra.Command { return nil }
+
+// ReleaseStopped implements release.Host.
+func (Workstation) ReleaseStopped(*cobra.Command, release.StoppedOptions) error {
+	return store.ErrNoEmbeddedStore
+}
