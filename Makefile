@@ -113,6 +113,8 @@ export ALLOD_RELEASE_IMAGE := allod.test/allod:$(NATIVE_VERSION)
 # The release program is a module of its own.
 RELEASE_DIR := install/release
 ARCHES      := amd64 arm64
+# The systems of kubectl-allod.
+PLUGIN_SYSTEMS := linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64
 RELEASE_OUT := $(BIN)/release
 # The time of all files in a release is that of the last commit.
 SOURCE_DATE_EPOCH ?= $(shell git log -1 --format=%ct 2>/dev/null)
@@ -197,6 +199,10 @@ build: ## bin/allod (CNI IPAM plugin), bin/allod-agent, and the reference plugin
 	go build -ldflags "$(LDFLAGS)" -o $(BIN)/allod-agent ./agent/allod-agent
 	go build -C test/tools/cniplugins -ldflags "$(BUNDLED_LDFLAGS)" -o $(abspath $(BIN))/ $(BUNDLED_PKGS)
 
+.PHONY: kubectl-allod
+kubectl-allod: ## bin/kubectl-allod, the plugin for kubectl; GOOS and GOARCH select another system
+	go build -ldflags "$(LDFLAGS)" -o $(BIN)/ ./agent/kubectl-allod
+
 # The binaries stay beside the release, so that Go need not link unchanged ones again. After a failure
 # they go: Go takes a binary that a killed run has cut short for up to date.
 .PHONY: release
@@ -207,15 +213,19 @@ release: ## all files of a release in bin/release: VERSION=v0.1.0 [IMAGE=registr
 	@for arch in $(ARCHES); do \
 	  GOOS=linux GOARCH=$$arch GOAMD64=v1 GOARM64=v8.0 $(MAKE) --no-print-directory build BIN=$(RELEASE_OUT)-binaries/$$arch; \
 	done
+	@for system in $(PLUGIN_SYSTEMS); do \
+	  GOOS=$${system%/*} GOARCH=$${system#*/} GOAMD64=v1 GOARM64=v8.0 $(MAKE) --no-print-directory kubectl-allod BIN=$(RELEASE_OUT)-binaries/$$system; \
+	done
 	@rm -rf $(RELEASE_OUT)
 	@$(call release-run,.) -version $(VERSION) -image $(call quote,$(IMAGE)) -time $(SOURCE_DATE_EPOCH) -arch '$(ARCHES)' \
+	  -plugin-systems '$(PLUGIN_SYSTEMS)' -download-url $(call quote,$(DOWNLOAD_URL)) \
 	  -root $(ROOT) -binaries $(abspath $(RELEASE_OUT))-binaries -out $(abspath $(RELEASE_OUT)) || \
 	  { rm -rf $(RELEASE_OUT)-binaries; exit 1; }
 
 .PHONY: release-native
 release-native: ## a release for this machine's architecture in bin/release-native, for the tests
 	@$(MAKE) --no-print-directory release VERSION=$(NATIVE_VERSION) IMAGE=$(ALLOD_RELEASE_IMAGE) ARCHES=$$(go env GOHOSTARCH) \
-	  RELEASE_OUT=$(ALLOD_RELEASE) SOURCE_DATE_EPOCH=$(or $(SOURCE_DATE_EPOCH),1)
+	  PLUGIN_SYSTEMS=linux/$$(go env GOHOSTARCH) RELEASE_OUT=$(ALLOD_RELEASE) SOURCE_DATE_EPOCH=$(or $(SOURCE_DATE_EPOCH),1)
 
 .PHONY: demo
 demo: build $(CNI_BIN)/ptp ## containers on one host get addresses, reach each other and release them (root); must fail with PLANT=1 (a leftover)
@@ -333,7 +343,7 @@ licences: ## every dependency has a known and permitted licence
 
 .PHONY: vulncheck
 vulncheck: $(VULNCHECK) ## known vulnerabilities that the binaries or the release program reach; needs the network, or VULNDB=file:///folder
-	$(VULNCHECK) $(VULNDB:%=-db %) ./cni/allod ./agent/allod-agent
+	$(VULNCHECK) $(VULNDB:%=-db %) ./cni/allod ./agent/allod-agent ./agent/kubectl-allod
 	$(VULNCHECK) $(VULNDB:%=-db %) -C test/tools/cniplugins $(BUNDLED_PKGS)
 	$(VULNCHECK) $(VULNDB:%=-db %) -C $(RELEASE_DIR) ./...
 

@@ -36,6 +36,9 @@ func assemble(in input) ([]archive.File, error) {
 		files = append(files, in.looseBinaries(p)...)
 		recipes = append(recipes, in.recipes(p)...)
 	}
+	for _, p := range in.kubectlPlugins {
+		recipes = append(recipes, in.kubectlPluginRecipes(p)...)
+	}
 	made := make([]archive.File, len(recipes))
 	var group errgroup.Group
 	group.SetLimit(runtime.GOMAXPROCS(0))
@@ -52,7 +55,11 @@ func assemble(in input) ([]archive.File, error) {
 	if err := group.Wait(); err != nil {
 		return nil, err
 	}
-	files = archive.Sorted(append(files, made...))
+	krew, err := in.buildKrewManifest(made)
+	if err != nil {
+		return nil, err
+	}
+	files = archive.Sorted(slices.Concat(files, made, []archive.File{krew}))
 	return append(files, buildChecksumFile(files)), nil
 }
 

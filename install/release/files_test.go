@@ -111,7 +111,7 @@ func TestTarballRuns(t *testing.T) {
 		./allod-agent install --cni-bin-dir "$PWD/bin" --cni-conf-dir "$PWD/net.d"; cmp ptp bin/ptp
 		./allod-agent apply --datastore bolt --datastore-path "$PWD/ipam.db" -f samples/podman/pools.yaml
 		source completions/allod-agent.bash; complete -p allod-agent
-		ln -s allod-agent kubectl-allod; PATH=$PWD completions/kubectl_complete-allod who`, released(t, "*.tar.gz"), binary(t, "allod"))
+		ln -s allod-agent kubectl-allod; PATH=$PWD completions/kubectl_complete-allod who`, released(t, "allod_*.tar.gz"), binary(t, "allod"))
 	if !strings.Contains(out, "who-has") {
 		t.Errorf("the completion for kubectl does not offer who-has:\n%s", out)
 	}
@@ -135,7 +135,7 @@ func TestDebianPackage(t *testing.T) {
 
 func TestSBOMAndNoticesListTheLinkedModules(t *testing.T) {
 	var bom cdx.BOM
-	text := must[[]byte](t)(os.ReadFile(released(t, "*.cdx.json")))
+	text := must[[]byte](t)(os.ReadFile(released(t, "allod_*.cdx.json")))
 	if err := cdx.NewBOMDecoder(bytes.NewReader(text), cdx.BOMFileFormatJSON).Decode(&bom); err != nil {
 		t.Fatal(err)
 	}
@@ -182,7 +182,7 @@ func TestWrongBinariesAreRefused(t *testing.T) {
 		{plugin, runtime.GOARCH, "v0.0.0-other", "does not have the version"},
 		{[]byte(strings.Repeat("#!/bin/sh\n", 10)), runtime.GOARCH, "v0.0.0-test", "unrecognized file format"},
 	} {
-		if err := checkBinary(tt.data, tt.arch, tt.version); err == nil || !strings.Contains(err.Error(), tt.cause) {
+		if err := checkBinary(tt.data, "linux", tt.arch, tt.version); err == nil || !strings.Contains(err.Error(), tt.cause) {
 			t.Errorf("got %v, want an error with %q", err, tt.cause)
 		}
 	}

@@ -29,6 +29,8 @@ type request struct {
 	created        time.Time
 	root, binaries string
 	arches         []string
+	pluginSystems  []string // OS/ARCH
+	downloadURL    string   // "": the release on GitHub
 }
 
 // input has everything that a release is made of.
@@ -38,6 +40,9 @@ type input struct {
 	manifests manifests.Folder
 	platforms []platform
 	agentTexts
+
+	kubectlPlugins []kubectlPlugin
+	downloadURL    string
 }
 
 // platform has the parts of a release that differ between architectures.
@@ -58,6 +63,9 @@ func readInput(ctx context.Context, r request) (input, error) {
 		return in, fmt.Errorf("the architectures %q lack this machine's: add %s, because allod-agent must run to print its completion scripts", r.arches, runtime.GOARCH)
 	}
 	var err error
+	if in.downloadURL, err = chooseDownloadURL(r.downloadURL, r.edition.Version); err != nil {
+		return in, err
+	}
 	if in.manifests, err = archive.Read(os.DirFS(filepath.Join(r.root, "manifests"))); err != nil {
 		return in, fmt.Errorf("read the manifests in %s: %w", r.root, err)
 	}
@@ -67,6 +75,13 @@ func readInput(ctx context.Context, r request) (input, error) {
 			return in, fmt.Errorf("architecture %s: %w", arch, err)
 		}
 		in.platforms = append(in.platforms, p)
+	}
+	for _, system := range slices.Compact(slices.Sorted(slices.Values(r.pluginSystems))) {
+		p, err := readKubectlPlugin(ctx, r, system)
+		if err != nil {
+			return in, fmt.Errorf("kubectl-allod for %s: %w", system, err)
+		}
+		in.kubectlPlugins = append(in.kubectlPlugins, p)
 	}
 	in.agentTexts, err = generateAgentTexts(ctx, filepath.Join(r.binaries, runtime.GOARCH, "allod-agent"))
 	return in, err
@@ -80,7 +95,7 @@ func readPlatform(ctx context.Context, r request, arch string) (platform, error)
 		return p, errors.New("it is not supported; use amd64 or arm64")
 	}
 	for _, name := range []string{"allod", "allod-agent"} {
-		binary, err := readBinary(filepath.Join(r.binaries, arch, name), arch, r.edition.Version)
+		binary, err := readBinary(filepath.Join(r.binaries, arch, name), "linux", arch, r.edition.Version)
 		if err != nil {
 			return p, err
 		}
@@ -88,21 +103,29 @@ func readPlatform(ctx context.Context, r request, arch string) (platform, error)
 	}
 	const pluginVersionSuffix = "+allod" // ends the version of the reference plugins that a release builds
 	for _, pkg := range licences.Plugins {
-		plugin, err := readBinary(filepath.Join(r.binaries, arch, path.Base(pkg)), arch, pluginVersionSuffix)
+		plugin, err := readBinary(filepath.Join(r.binaries, arch, path.Base(pkg)), "linux", arch, pluginVersionSuffix)
 		if err != nil {
 			return p, err
 		}
 		p.plugins = append(p.plugins, plugin)
 	}
-	own, err := os.ReadFile(filepath.Join(r.root, "LICENSE"))
-	if err != nil {
-		return p, err
-	}
+	var err error
 	if p.modules, err = listShippedModules(ctx, r.root, arch); err != nil {
 		return p, err
 	}
-	p.licences = []archive.File{{Path: "LICENSE", Data: own}, {Path: "THIRD-PARTY-NOTICES", Data: licences.Notices(p.modules)}}
-	return p, licences.Judge(p.modules, licences.Shipped)
+	p.licences, err = readLicences(r.root, p.modules)
+	return p, err
+}
+
+// readLicences returns Allod's licence and the notices of the modules. It fails if a module's licence is not
+// permitted.
+func readLicences(root string, modules []licences.Module) ([]archive.File, error) {
+	own, err := os.ReadFile(filepath.Join(root, "LICENSE"))
+	if err != nil {
+		return nil, err
+	}
+	files := []archive.File{{Path: "LICENSE", Data: own}, {Path: "THIRD-PARTY-NOTICES", Data: licences.Notices(modules)}}
+	return files, licences.Judge(modules, licences.Shipped)
 }
 
 // listShippedModules returns the modules of Allod's binaries, followed by those that only the reference plugins use.
@@ -120,7 +143,7 @@ func listShippedModules(ctx context.Context, root, arch string) ([]licences.Modu
 	return modules, err
 }
 
-func readBinary(file, arch, version string) (archive.File, error) {
+func readBinary(file, goos, arch, version string) (archive.File, error) {
 	explain := func(err error) error {
 		return fmt.Errorf("binary %s: %w; `make release` builds the right one", file, err)
 	}
@@ -128,19 +151,19 @@ func readBinary(file, arch, version string) (archive.File, error) {
 	if err != nil {
 		return archive.File{}, explain(err)
 	}
-	if err := checkBinary(data, arch, version); err != nil {
+	if err := checkBinary(data, goos, arch, version); err != nil {
 		return archive.File{}, explain(err)
 	}
 	return archive.File{Path: filepath.Base(file), Data: data, Executable: true}, nil
 }
 
 // checkBinary refuses a binary that is not static, or has another platform or version.
-func checkBinary(data []byte, arch, version string) error {
+func checkBinary(data []byte, goos, arch, version string) error {
 	info, err := buildinfo.Read(bytes.NewReader(data))
 	if err != nil {
 		return err
 	}
-	for _, want := range []debug.BuildSetting{{Key: "GOOS", Value: "linux"}, {Key: "GOARCH", Value: arch}, {Key: "CGO_ENABLED", Value: "0"}} {
+	for _, want := range []debug.BuildSetting{{Key: "GOOS", Value: goos}, {Key: "GOARCH", Value: arch}, {Key: "CGO_ENABLED", Value: "0"}} {
 		if !slices.Contains(info.Settings, want) {
 			return fmt.Errorf("it was not built with %s=%s", want.Key, want.Value)
 		}

@@ -42,20 +42,25 @@ func run(ctx context.Context, args []string) error {
 	root := flags.String("root", "", "root of the repository")
 	binaries := flags.String("binaries", "", "folder with the output of `make build` in ARCH")
 	arches := flags.String("arch", "amd64 arm64", "architectures, with blanks between them; this machine's must be among them")
+	systems := flags.String("plugin-systems", "", "systems of kubectl-allod as OS/ARCH, with blanks between them; its binaries are in OS/ARCH")
+	downloadURL := flags.String("download-url", "", "URL of the directory with the published files, for krew; default: the release at "+homepage)
 	out := flags.String("out", "", "folder to create for the release")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
-	lacksPath := slices.Contains([]string{*root, *binaries, *out}, "")
+	lacksPath := slices.Contains([]string{*root, *binaries, *out, *systems}, "")
 	lacksFlag := lacksPath || *epoch <= 0
 	if lacksFlag || flags.NArg() > 0 {
-		return errors.New("give -version, -time, -root, -binaries and -out, and no other arguments; or run `make release`")
+		return errors.New("give -version, -time, -root, -binaries, -plugin-systems and -out, and no other arguments; or run `make release`")
 	}
 	e, err := edition.Parse(*version, *image)
 	if err != nil {
 		return err
 	}
-	in, err := readInput(ctx, request{edition: e, created: time.Unix(*epoch, 0).UTC(), root: *root, binaries: *binaries, arches: strings.Fields(*arches)})
+	in, err := readInput(ctx, request{
+		edition: e, created: time.Unix(*epoch, 0).UTC(), root: *root, binaries: *binaries,
+		arches: strings.Fields(*arches), pluginSystems: strings.Fields(*systems), downloadURL: *downloadURL,
+	})
 	if err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ package archive
 
 import (
 	"archive/tar"
+	"archive/zip"
 	"bytes"
 	"compress/gzip"
 	"errors"
@@ -109,4 +110,23 @@ func TarGz(files []File, modified time.Time) ([]byte, error) {
 		return nil, err
 	}
 	return Gzip(data)
+}
+
+// Zip returns a compressed ZIP archive with the files.
+func Zip(files []File, modified time.Time) ([]byte, error) {
+	var out bytes.Buffer
+	w := zip.NewWriter(&out)
+	for _, f := range Sorted(files) {
+		header := &zip.FileHeader{Name: f.Path, Method: zip.Deflate, Modified: modified}
+		header.SetMode(f.Mode())
+		entry, err := w.CreateHeader(header)
+		if err != nil {
+			return nil, fmt.Errorf("pack %s: %w", f.Path, err)
+		}
+		if _, err := entry.Write(f.Data); err != nil {
+			return nil, fmt.Errorf("pack %s: %w", f.Path, err)
+		}
+	}
+	err := w.Close()
+	return out.Bytes(), err
 }

@@ -7,6 +7,7 @@ package licences
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -34,12 +35,16 @@ type Module struct {
 // Query selects packages.
 type Query struct {
 	Dir      string   // the folder of a go.mod
+	OS       string   // as GOOS; "": linux
 	Arch     string   // as GOARCH
 	Patterns []string // arguments of go list, also -test
 }
 
 // Programs has the patterns of the packages of Allod's binaries.
 var Programs = []string{"./cni/allod", "./agent/allod-agent"}
+
+// KubectlPlugin has the pattern of the package of kubectl-allod.
+var KubectlPlugin = []string{"./agent/kubectl-allod"}
 
 // PluginsDir is the directory of the module that pins the reference CNI plugins, below the repository's root.
 const PluginsDir = "test/tools/cniplugins"
@@ -103,7 +108,7 @@ func List(ctx context.Context, q Query) ([]Module, error) {
 func (q Query) runGo(ctx context.Context, args ...string) ([]byte, error) {
 	cmd := exec.CommandContext(ctx, "go", args...)
 	cmd.Dir = q.Dir
-	cmd.Env = append(cmd.Environ(), "CGO_ENABLED=0", "GOOS=linux", "GOARCH="+q.Arch)
+	cmd.Env = append(cmd.Environ(), "CGO_ENABLED=0", "GOOS="+cmp.Or(q.OS, "linux"), "GOARCH="+q.Arch)
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()

@@ -37,6 +37,8 @@ func run(ctx context.Context, root string) error {
 	}{
 		{"the binaries for amd64", licences.Query{Dir: root, Arch: "amd64", Patterns: licences.Programs}, licences.Shipped},
 		{"the binaries for arm64", licences.Query{Dir: root, Arch: "arm64", Patterns: licences.Programs}, licences.Shipped},
+		{"kubectl-allod for macOS", licences.Query{Dir: root, OS: "darwin", Arch: "arm64", Patterns: licences.KubectlPlugin}, licences.Shipped},
+		{"kubectl-allod for Windows", licences.Query{Dir: root, OS: "windows", Arch: "amd64", Patterns: licences.KubectlPlugin}, licences.Shipped},
 		{"the reference plugins", licences.Query{Dir: filepath.Join(root, licences.PluginsDir), Arch: "amd64", Patterns: licences.Plugins}, licences.Shipped},
 		{"the tests", licences.Query{Dir: root, Arch: "amd64", Patterns: everything}, licences.Unshipped},
 		{"the release program", licences.Query{Dir: filepath.Join(root, "install", "release"), Arch: "amd64", Patterns: everything}, licences.Unshipped},
