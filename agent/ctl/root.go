@@ -31,6 +31,7 @@ import (
 	"github.com/allod/allod/agent/ctl/pools"
 	"github.com/allod/allod/agent/ctl/release"
 	"github.com/allod/allod/agent/ctl/show"
+	"github.com/allod/allod/agent/ctl/status"
 	"github.com/allod/allod/agent/ctl/store"
 )
 
@@ -43,7 +44,7 @@ func addOperatorCommands(root *cobra.Command, ds store.Opener, machine Machine) 
 		show.WhoHasCommand(ds),
 	)
 	AddGroup(root, "Troubleshoot",
-		// status
+		status.Command(ds, machine),
 
 		explain.Command(ds),
 		// ping

@@ -60,3 +60,7 @@ rules:
 - apiGroups: [""]
   resources: [events]
   verbs: [list]                                       # why a pod or Service waits
+- apiGroups: [""]
+  resources: [configmaps]
+  resourceNames: [kube-proxy]
+  verbs: [get]                                        # status: kube-proxy's clusterCIDR

@@ -35,37 +35,24 @@ func Command(ds store.Opener, host Host) *cobra.Command {
 	var out output.Format
 	cmd := &cobra.Command{
 		Use:   "check",
-		Short: "Look for what is wrong in the datastore",
-		Long: `Look at every object of the datastore and report contradictions: what and where, why it
-matters, and what to do. A notice is work that is under way, or that a crash cut short,
-and needs nobody. check never changes the datastore.
+		Short: "Check that the IP address records are consistent",
+		Long: `Check every record in the datastore, and report each inconsistency with its effect and what
+to do. Notices resolve themselves. check changes nothing. It does not test agents, pool usage
+or the network: "allod-agent status" does.
 
-On one host check also compares the datastore with the interfaces of the host and its
-containers. It reports addresses that are in use but not recorded, and addresses that are
-on two interfaces.
+On one host, check compares the records with the interfaces of the host and its containers.
+It reports IPs that are in use but not recorded, and duplicate IPs.
 
-On Kubernetes check also compares the datastore with the pods and nodes that exist. It
-reports addresses that nobody owns any more, addresses that pods use without owning
-them or share with another pod, and blocks of nodes that are gone. While a collector runs
-(it holds the Lease allod-gc), what it puts right by itself is a notice. While none runs,
-check says so, and a leaked address is a problem once it is older than leakGracePeriod.
-check does not judge the network between nodes: "allod-agent show tunnels" does.
+On Kubernetes, check compares the records with the pods, nodes, VMs and LoadBalancer Services.
+It reports leaked IPs, duplicate IPs, IPs that are in use but not recorded, blocks of deleted
+nodes, and Services that wait for an IP. What a running collector repairs by itself is a
+notice. Without a collector, a leaked IP is a problem once it is older than leakGracePeriod.
+Objects can change while they are read, so check confirms each problem two seconds later.
 
-If VMs have addresses, check reads the VMs too. A stopped VM keeps its addresses, and the
-source and the target of a migration share them: neither is a finding.
+During a migration, check also compares both sides, as "allod-agent migrate status" does. For
+Flannel and host-local this starts a short-lived pod on each node, if you have the permission.
 
-check reads the Services of type LoadBalancer too. It reports addresses of deleted
-Services, Services that show an address of a pool without owning it, Services that show
-one address without sharing it, and Services that wait for an address.
-
-While a move from another allocator is under way, check compares both sides as "allod-agent
-migrate status" does. For Flannel and host-local that starts a short-lived pod on each node,
-if the account may.
-
-On Kubernetes objects are read one after the other, and can change meanwhile. So check
-looks again two seconds later, and reports only contradictions that are still there.
-
-Exit code 3 when there is a problem, 0 when there is none or there are only notices.`,
+The exit code is 3 if there is a problem, and 0 if there is none or there are only notices.`,
 		Example: `  allod-agent check
   allod-agent check -o json`,
 		Args: cobra.NoArgs,
@@ -75,12 +62,17 @@ Exit code 3 when there is a problem, 0 when there is none or there are only noti
 				return err
 			}
 			p := output.NewProgress(cmd.ErrOrStderr())
-			r, err := auditStore(cmd.Context(), st, ds.Path, host, p)
+			defer p.Clear()
+			s, err := st.Snapshot(cmd.Context(), p)
+			if err != nil {
+				return err
+			}
+			r, err := Auditor{Store: st, Path: ds.Path, Host: host, Progress: p}.Audit(cmd.Context(), s)
 			p.Clear()
 			if err != nil {
 				return err
 			}
-			if err := out.Write(cmd.OutOrStdout(), r, func(w io.Writer) { writeReport(w, r) }); err != nil {
+			if err := out.Write(cmd.OutOrStdout(), r, func(w io.Writer) { writeReport(w, r, cli.Program(cmd)) }); err != nil {
 				return err
 			}
 			if r.Summary.Problems > 0 {
@@ -94,30 +86,36 @@ Exit code 3 when there is a problem, 0 when there is none or there are only noti
 	return cmd
 }
 
-// auditStore returns the report on a store. path is the file of an embedded store.
-func auditStore(ctx context.Context, st store.Store, path string, host Host, p *output.Progress) (view.Report, error) {
-	if c, ok := st.Cluster(); ok {
-		return auditCluster(ctx, c, host, p)
+// Auditor finds the inconsistencies in a store.
+type Auditor struct {
+	Store    store.Store
+	Path     string // the file of an embedded store
+	Host     Host
+	Progress *output.Progress
+	// StartsNoPods leaves out the other allocator's side of a migration, because reading it can start pods.
+	StartsNoPods bool
+}
+
+// Audit returns the report on s, which the caller has just read from the store.
+func (a Auditor) Audit(ctx context.Context, s snapshot.Snapshot) (view.Report, error) {
+	if c, ok := a.Store.Cluster(); ok {
+		return a.auditCluster(ctx, c, s)
 	}
-	s, err := st.Snapshot(ctx, p)
+	o, err := owners.ReadAll(ctx, a.Store, s, a.Progress)
 	if err != nil {
 		return view.Report{}, err
 	}
-	o, err := owners.ReadAll(ctx, st, s, p)
-	if err != nil {
-		return view.Report{}, err
-	}
-	occupied, err := occupiedOnHost(host)
+	occupied, err := occupiedOnHost(a.Host)
 	if err != nil {
 		return view.Report{}, err
 	}
 	found := append(audit.Objects(s, occupied), audit.Owners(s, o)...)
-	ofInterfaces, unseen, err := host.AuditInterfaces(ctx, path, s)
+	ofInterfaces, unseen, err := a.Host.AuditInterfaces(ctx, a.Path, s)
 	if err != nil {
 		return view.Report{}, err
 	}
 	r := view.NewReport(s.AsOf(s.At), append(found, ofInterfaces...))
-	r.Store = st.Identity(ctx)
+	r.Store = a.Store.Identity(ctx)
 	r.At = output.Time(s.At)
 	r.Unknown = o.Unknown
 	r.Unseen = unseen
@@ -126,12 +124,8 @@ func auditStore(ctx context.Context, st store.Store, path string, host Host, p *
 
 // auditCluster returns the report on a cluster. Its objects are read one after the other and can change
 // meanwhile, so a contradiction between objects counts only if a second look shows it too.
-func auditCluster(ctx context.Context, c *store.Cluster, host Host, p *output.Progress) (view.Report, error) {
-	s, err := c.Snapshot(ctx, p)
-	if err != nil {
-		return view.Report{}, err
-	}
-	facts, err := owners.ReadAll(ctx, c, s, p)
+func (a Auditor) auditCluster(ctx context.Context, c *store.Cluster, s snapshot.Snapshot) (view.Report, error) {
+	facts, err := owners.ReadAll(ctx, c, s, a.Progress)
 	if err != nil {
 		return view.Report{}, err
 	}
@@ -143,7 +137,7 @@ func auditCluster(ctx context.Context, c *store.Cluster, host Host, p *output.Pr
 	if err != nil {
 		return view.Report{}, err
 	}
-	rivals, err := findRivals(ctx, c, host, s, occupied)
+	rivals, err := findRivals(ctx, c, a.Host, s, occupied)
 	if err != nil {
 		return view.Report{}, err
 	}
@@ -156,7 +150,7 @@ func auditCluster(ctx context.Context, c *store.Cluster, host Host, p *output.Pr
 			return view.Report{}, err
 		}
 		if audit.Momentary(objectFindings) {
-			if s, err = c.Snapshot(ctx, p); err != nil {
+			if s, err = c.Snapshot(ctx, a.Progress); err != nil {
 				return view.Report{}, err
 			}
 			objectFindings = audit.Lasting(audit.Objects(s, occupied), objectFindings)
@@ -166,7 +160,7 @@ func auditCluster(ctx context.Context, c *store.Cluster, host Host, p *output.Pr
 		}
 	}
 
-	found, err := migrate.AddFindings(ctx, c, s, append(objectFindings, ownerFindings...), p)
+	found, err := migrate.AddFindings(ctx, c, s, append(objectFindings, ownerFindings...), !a.StartsNoPods, a.Progress)
 	if err != nil {
 		return view.Report{}, err
 	}
@@ -181,7 +175,7 @@ func auditCluster(ctx context.Context, c *store.Cluster, host Host, p *output.Pr
 	return r, nil
 }
 
-func writeReport(w io.Writer, r view.Report) {
+func writeReport(w io.Writer, r view.Report, program string) {
 	for _, p := range r.Problems {
 		fmt.Fprintf(w, "%s %s: %s\n", p.Severity, p.Code, plaintext.Line(p.Object))
 		fmt.Fprintf(w, "  what  %s\n", plaintext.Line(p.What))
@@ -189,10 +183,10 @@ func writeReport(w io.Writer, r view.Report) {
 		fmt.Fprintf(w, "  do    %s\n\n", p.Action)
 	}
 	if r.Unknown != "" {
-		fmt.Fprintf(w, "not looked at: whether the owners of the addresses exist (%s)\n", plaintext.Line(r.Unknown))
+		fmt.Fprintf(w, "Not checked: whether the owners of the IPs exist (%s)\n", plaintext.Line(r.Unknown))
 	}
 	if r.Unseen != "" {
-		fmt.Fprintf(w, "not looked at: the interfaces of some containers (%s)\n", plaintext.Line(r.Unseen))
+		fmt.Fprintf(w, "Not checked: the interfaces of some containers (%s)\n", plaintext.Line(r.Unseen))
 	}
 	if r.Collector != "" {
 		fmt.Fprintf(w, "%s\n", plaintext.Line(r.Collector))
@@ -202,4 +196,5 @@ func writeReport(w io.Writer, r view.Report) {
 		output.Count(s.Problems, "problem"), output.Count(s.Notices, "notice"),
 		output.Count(s.Pools, "pool"), output.Count(s.Reservations, "reservation"),
 		output.Count(s.Blocks, "block"), output.CountIrregular(s.Affinities, "affinity", "affinities"), s.Allocated, s.Cooling)
+	fmt.Fprintf(w, "This covers only the records. For the health of Allod as a whole, run: %s status\n", program)
 }

@@ -4,6 +4,7 @@ package migrate
 
 import (
 	"context"
+	"errors"
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
@@ -12,16 +13,22 @@ import (
 	"github.com/allod/allod/gc/snapshot"
 )
 
+var errNotCompared = errors.New("only check and migrate status do that")
+
 // AddFindings returns the findings of check, adjusted for the migrations that are under way. For each migration it
-// tells package audit which ranges the other allocator may still serve, and where the two sides conflict.
-func AddFindings(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, found []audit.Finding, p *output.Progress) ([]audit.Finding, error) {
+// tells package audit which ranges the other allocator may still serve, and where the two sides conflict. Reading
+// the other side can start pods, so it is done only with compares.
+func AddFindings(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, found []audit.Finding, compares bool, p *output.Progress) ([]audit.Finding, error) {
 	names, err := listRunningMigrations(ctx, c)
 	if err != nil {
 		return nil, c.Diagnose(err)
 	}
 	for _, name := range names {
 		m := audit.Move{Source: name}
-		status, err := new(nodeOptions).readStatus(ctx, name, c, p)
+		status, err := move.Status{}, errNotCompared
+		if compares {
+			status, err = new(nodeOptions).readStatus(ctx, name, c, p)
+		}
 		if err != nil {
 			m.Unknown = output.OneLine(c.Diagnose(err))
 			// The other allocator may still serve any range for which the migration has created a pool.

@@ -34,6 +34,8 @@ const (
 type Collector struct {
 	Presence gc.Presence // Present, Absent or Unknown
 	Note     string      // advice for the operator; "" if a collector runs
+	Leader   string      // the holder of the Lease; "" if none runs, or while the leader changes
+	Err      error       // why the presence is Unknown
 }
 
 // ReadCollector finds out whether a collector runs. It reads the Lease in the default namespace, and if nobody
@@ -46,8 +48,8 @@ func ReadCollector(ctx context.Context, c *store.Cluster) Collector {
 	}
 	var usual coordinationv1.Lease
 	err = api.Get().Namespace(config.DefaultLeaseNamespace).Resource("leases").Name(config.DefaultLeaseName).Do(ctx).Into(&usual)
-	if err == nil && collectorFromLeases(c.Records.Now(), usual).Presence == gc.Present {
-		return Collector{Presence: gc.Present}
+	if found := collectorFromLeases(c.Records.Now(), usual); err == nil && found.Presence == gc.Present {
+		return found
 	}
 	var all coordinationv1.LeaseList
 	byName := fields.OneTermEqualSelector(metav1.ObjectNameField, config.DefaultLeaseName) // RBAC with resourceNames requires this selector
@@ -59,11 +61,11 @@ func ReadCollector(ctx context.Context, c *store.Cluster) Collector {
 }
 
 func unknownCollector(err error) Collector {
-	return Collector{gc.Unknown, "whether a collector runs cannot be told: " + err.Error()}
+	return Collector{Presence: gc.Unknown, Err: err, Note: "whether a collector runs cannot be told: " + err.Error()}
 }
 
 func noCollector(why string) Collector {
-	return Collector{gc.Absent, "no collector runs (" + why + "): what is leaked stays taken, and a pool that is changed hands out nothing; " +
+	return Collector{Presence: gc.Absent, Note: "no collector runs (" + why + "): what is leaked stays taken, and a pool that is changed hands out nothing; " +
 		"find out why with \"kubectl get pods -A -l app.kubernetes.io/component=gc\", and from their logs"}
 }
 
@@ -82,7 +84,7 @@ func collectorFromLeases(now time.Time, leases ...coordinationv1.Lease) Collecto
 	case ago > maxLeaseAge:
 		return noCollector(fmt.Sprintf("%s has not renewed the %s since %s", holder, lease, output.Time(renewTime(last))))
 	}
-	return Collector{Presence: gc.Present}
+	return Collector{Presence: gc.Present, Leader: holder}
 }
 
 func renewTime(l coordinationv1.Lease) time.Time {

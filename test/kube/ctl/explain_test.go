@@ -113,7 +113,7 @@ func TestNoRightToPods(t *testing.T) {
 	a := add(t, web, 1)[0].Addr
 	vanish(t, web)
 	const nodes, pods = "needs the verb list on nodes", "needs the verb get on pods"
-	o.run("", "check").ends(0, "0 problems", "not looked at", nodes)
+	o.run("", "check").ends(0, "0 problems", "Not checked", nodes)
 	o.run("", "who-has", a.String()).ends(0, "shop/web", "kept: whether its pod exists cannot be told", pods)
 	o.run("", "explain", "pod", "shop/web").ends(0, a.String(), pods)
 	o.run("", "release", a.String()).ends(1, "nothing was changed", pods)

@@ -99,6 +99,7 @@ func TestRoleOfOperators(t *testing.T) {
 	o.apply(changed).ends(0, "configured") // labels the block anew
 	o.run("", "show").ends(0)
 	o.run("", "show", "tunnels").ends(0)
+	o.run("", "status").ends(3, "No collector runs").lacks("no permission")
 	o.run("", "check").ends(0)
 	o.run("", "who-has", got.Addr.String()).ends(0)
 	o.run("", "explain", "pod", "shop/web").ends(0)

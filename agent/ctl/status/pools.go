@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package status
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math/big"
+	"slices"
+	"time"
+
+	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/plaintext"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// judgePools checks that the pools are active, have room, and fit the nodes' network configuration.
+func judgePools(f facts) Part {
+	if f.snapshot.err != nil {
+		return unreadPart(Pools, theRecords, f.snapshot.err)
+	}
+	s := f.snapshot.value
+	p := Part{Name: Pools, State: OK}
+	if len(s.Pools) == 0 {
+		p.Summary = "none"
+		p.add(f.noPoolsFinding())
+		return p
+	}
+	f.addAuditFindings(&p)
+
+	standings := snapshot.Standings(s.Pools)
+	isFull := map[string]bool{}
+	var active []ipam.PoolUtilization
+	inactive := 0
+	for _, u := range s.Utilization(s.Reserved()).Pools {
+		standing := standings[u.Name]
+		if standing.Serves() {
+			active = append(active, u)
+			if u.Available.Sign() == 0 {
+				isFull[u.Name] = true
+			}
+		}
+		if !standing.Intended() {
+			inactive++
+		}
+		if standing.Status == snapshot.NotAdmitted {
+			f.addInactivePool(&p, u.Name)
+		}
+	}
+
+	demands := f.listDemands()
+	isNeeded := f.findIrreplaceablePools(demands, isFull)
+	for _, u := range active {
+		if isFull[u.Name] {
+			p.add(f.fullPoolFinding(u, isNeeded[u.Name]))
+		} else if percentUsed(u.Usage) >= nearlyFull {
+			p.add(f.nearlyFullFinding(u))
+		}
+	}
+	f.addPoolsWithoutGateway(&p, demands)
+	f.addUnservedNodes(&p, demands)
+	f.addPoolsOverNodes(&p, demands)
+	if f.isEmbedded && len(active) == 0 {
+		p.add(Finding{
+			Code: "NoActivePool", State: Failed, Cause: "No pool is active, so no container gets an IP.",
+			Next: "See the status of each pool:", Command: f.program + " show",
+		})
+	}
+	p.Summary = summarizePools(active, len(s.Pools), len(isFull), inactive)
+	return p
+}
+
+// nearlyFull is the percentage of used IPs from which status warns. The alert has the same threshold.
+const nearlyFull = 90
+
+func summarizePools(active []ipam.PoolUtilization, total, full, inactive int) string {
+	switch {
+	case full > 0:
+		return fmt.Sprintf("%d of %d full", full, total)
+	case inactive > 0 || len(active) == 0:
+		return fmt.Sprintf("%d of %d not active", total-len(active), total)
+	}
+	fullest := 0
+	for _, u := range active {
+		fullest = max(fullest, percentUsed(u.Usage))
+	}
+	return fmt.Sprintf("%d active, %s%d%% used", len(active), verbFor(len(active), "", "up to "), fullest)
+}
+
+// countUsable returns the number of IPs that are not reserved.
+func countUsable(u pool.Usage) *big.Int { return new(big.Int).Sub(u.Capacity, u.Reserved) }
+
+// percentUsed returns the share of the usable IPs that are not available, rounded down.
+func percentUsed(u pool.Usage) int {
+	usable := countUsable(u)
+	if usable.Sign() == 0 {
+		return 100
+	}
+	used := new(big.Int).Sub(usable, u.Available)
+	return int(used.Mul(used, big.NewInt(100)).Div(used, usable).Int64())
+}
+
+func (f facts) noPoolsFinding() Finding {
+	found := Finding{
+		Code: "NoPools", State: Failed, Nodes: namesOf(f.nodes.value), stopsPods: true,
+		Cause: "No IPPool exists, so no pod gets an IP.",
+		Next:  "Create a pool. Set the chart value podCIDR, or check the CIDR in the release's default-pool.yaml and run:", Command: "kubectl apply -f default-pool.yaml",
+	}
+	if f.isEmbedded {
+		found.Cause = "No IPPool exists, so no container gets an IP."
+		found.Next, found.Command = "Create a pool:", f.program+" apply -f POOL.yaml"
+	}
+	return found
+}
+
+// addInactivePool reports a pool that has not been activated since its last change.
+func (f facts) addInactivePool(p *Part, name string) {
+	if f.isEmbedded { // the audit reports it
+		return
+	}
+	if f.isCollectorDown() { // the collector's finding names the pool
+		p.worsen(Failed)
+		return
+	}
+	p.add(Finding{
+		Code: "PoolNotActive", State: Failed, Pools: []string{name}, stopsPods: true,
+		Cause: fmt.Sprintf("Pool %s is not active yet. The collector activates a new or changed pool within seconds.", name),
+		Next:  "If this lasts, read the collector's log, or activate the pool yourself:", Command: f.program + " apply -f POOL.yaml",
+	})
+}
+
+func (f facts) showAddressesCommand(poolName string) string {
+	return f.program + " show addresses --pool " + plaintext.Argument(poolName)
+}
+
+// fullPoolFinding returns the finding for a pool without a free IP. That is only a warning while nobody needs the
+// pool, because an operator may have added another pool for this very reason.
+func (f facts) fullPoolFinding(u ipam.PoolUtilization, isNeeded bool) Finding {
+	found := Finding{
+		Code: "PoolFull", State: Warning, Pools: []string{u.Name}, stopsPods: true,
+		Cause: fmt.Sprintf("Pool %s is full (%s/%s).", u.Name, u.Allocated, countUsable(u.Usage)),
+		Next:  "Add a pool, or see who uses it:", Command: f.showAddressesCommand(u.Name),
+	}
+	if isNeeded {
+		found.State = Failed
+	}
+	if countUsable(u.Usage).Sign() == 0 {
+		found.Code, found.Cause = "PoolReserved", fmt.Sprintf("All %s IPs of pool %s (%s) are reserved.", u.Capacity, u.Name, u.CIDR)
+		found.Next, found.Command = "Shrink the reservation, or add a pool:", f.program+" show reservations"
+		return found
+	}
+	users, firstRelease := f.inspectPool(u.Name)
+	if u.Cooling.Sign() > 0 {
+		found.Cause = fmt.Sprintf("Pool %s is full (%s/%s in use, %s in cooldown).", u.Name, u.Allocated, countUsable(u.Usage), u.Cooling)
+		free := firstRelease.Add(f.snapshot.value.Settings().IPCooldown)
+		found.Evidence = append(found.Evidence, fmt.Sprintf("The first cooldown ends at %s.", output.Time(free)))
+	}
+	if len(users) > 0 {
+		found.Evidence = append(found.Evidence, "Used by "+output.FirstFew(users)+".")
+	}
+	return found
+}
+
+// inspectPool returns the users of a pool with their number of IPs, the largest first, and the earliest release of
+// an IP that is still in cooldown.
+func (f facts) inspectPool(name string) (users []string, firstRelease time.Time) {
+	s := f.snapshot.value
+	counts := map[string]int{}
+	for _, b := range s.Blocks {
+		if of, _ := s.PoolOf(b.Pool, b.CIDR); of.Name != name {
+			continue
+		}
+		for _, slot := range b.All() {
+			switch {
+			case slot.State == block.Cooling:
+				if firstRelease.IsZero() || slot.Released.Before(firstRelease) {
+					firstRelease = slot.Released
+				}
+			case slot.Active.Namespace != "":
+				counts["namespace "+slot.Active.Namespace]++
+			case slot.Active.Network != "":
+				counts["network "+slot.Active.Network]++
+			default:
+				counts["nodes and others"]++
+			}
+		}
+	}
+	byCount := func(a, b string) int { return cmp.Or(cmp.Compare(counts[b], counts[a]), cmp.Compare(a, b)) }
+	for _, user := range slices.SortedFunc(maps.Keys(counts), byCount) {
+		users = append(users, fmt.Sprintf("%s (%d)", user, counts[user]))
+	}
+	return users, firstRelease
+}
+
+func (f facts) nearlyFullFinding(u ipam.PoolUtilization) Finding {
+	return Finding{
+		Code: "PoolNearlyFull", State: Warning, Pools: []string{u.Name},
+		Cause: fmt.Sprintf("Pool %s is %d%% full, with %s of %s IPs free.", u.Name, percentUsed(u.Usage), u.Available, countUsable(u.Usage)),
+		Next:  "Add a pool, or see who uses it:", Command: f.showAddressesCommand(u.Name),
+	}
+}

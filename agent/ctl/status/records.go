@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package status
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/gc/audit"
+)
+
+// judgeRecords summarises the findings of check that belong to no other part.
+func judgeRecords(f facts) Part {
+	if f.audit.err != nil {
+		return unreadPart(Records, theRecords, f.audit.err)
+	}
+	r := f.audit.value
+	p := Part{Name: Records, State: OK, Summary: output.Count(r.Summary.Allocated, "IP") + " allocated"}
+	if problems := f.addAuditFindings(&p); problems > 0 {
+		p.Summary = output.Count(problems, "problem")
+	}
+	if r.Unknown != "" && !f.isEmbedded {
+		p.add(Finding{
+			Code: "OwnersUnknown", State: Unknown, Evidence: []string{r.Unknown},
+			Cause: "The records were not compared with the pods and nodes, because this account may not read them.",
+			Next:  "Bind the ClusterRole allod-viewer or allod-operator to it.",
+		})
+	}
+	if r.Unseen != "" {
+		p.add(Finding{
+			Code: "ContainersUnseen", State: Unknown, Evidence: []string{sentence(r.Unseen)},
+			Cause: "The records were not compared with all containers of this host.",
+			Next:  "Run the command as root on the host, after you have solved the other problems.",
+		})
+	}
+	return p
+}
+
+// partOfProblem returns the part that reports a finding of check, or "" if a part finds that out by itself.
+func (f facts) partOfProblem(problem view.Problem) PartName {
+	switch problem.Code {
+	case audit.ServiceWaits, audit.UnknownServices:
+		return ""
+	case audit.PoolStatusOutdated:
+		if !f.isEmbedded && f.isAwaitingActivation(poolOfProblem(problem)) {
+			return ""
+		}
+		return Pools
+	case audit.PoolNotAllocatable, audit.PoolInvalid, audit.PoolRefused, audit.PoolTerminating, audit.PoolUnprotected,
+		audit.HostAddressInPool, audit.ReservationInvalid, audit.ConfigurationFaulty:
+		return Pools
+	}
+	return Records
+}
+
+// poolOfProblem returns the name of the pool that a finding of check is about, or "".
+func poolOfProblem(problem view.Problem) string {
+	name, isPool := strings.CutPrefix(problem.Object, "pool ")
+	if !isPool {
+		return ""
+	}
+	return name
+}
+
+// addAuditFindings adds one finding for each code of check that belongs to the part, and returns the number of
+// problems. It leaves out the notices that an operator would not ask about.
+func (f facts) addAuditFindings(p *Part) (problems int) {
+	type key struct {
+		code     audit.Code
+		severity audit.Severity
+	}
+	var byCode groups[key, view.Problem]
+	for _, problem := range f.audit.value.Problems {
+		isOfInterest := problem.Severity == audit.SeverityProblem ||
+			slices.Contains([]audit.Code{audit.LeakedAddress, audit.MoveUnderWay, audit.PoolTerminating}, problem.Code)
+		if isOfInterest && f.partOfProblem(problem) == p.Name {
+			byCode.add(key{problem.Code, problem.Severity}, problem)
+		}
+	}
+	for k, group := range byCode.all {
+		found := f.findingOfProblems(group)
+		if k.severity == audit.SeverityProblem {
+			found.State = Failed
+			problems += len(group)
+		}
+		p.add(found)
+	}
+	return problems
+}
+
+// findingOfProblems describes the first of several findings of check that have one code, and names the others.
+func (f facts) findingOfProblems(group []view.Problem) Finding {
+	first := group[0]
+	found := Finding{
+		Code: string(first.Code), State: Note,
+		Cause: sentence(first.Object + ": " + first.What), Evidence: []string{sentence(first.Why)}, Next: sentence(first.Action),
+		stopsPods: first.Code == audit.PoolNotAllocatable || first.Code == audit.PoolInvalid,
+	}
+	var objects []string
+	for _, problem := range group {
+		objects = append(objects, problem.Object)
+		if name := poolOfProblem(problem); name != "" {
+			found.Pools = append(found.Pools, name)
+		}
+	}
+	if p, exists := f.snapshot.value.Pool(poolOfProblem(first)); exists {
+		found.Cause = sentence(fmt.Sprintf("%s (%s): %s", first.Object, p.Spec.CIDR, first.What))
+	}
+	if len(group) > 1 {
+		found.Evidence = append(found.Evidence, "The same applies to "+output.FirstFew(objects[1:])+".")
+		found.Next, found.Command = found.Next+" To list all:", f.program+" check"
+	}
+	return found
+}
+
+// judgeUnreachableStore returns the only part of a report whose store has not answered.
+func judgeUnreachableStore(f facts) Part {
+	found := Finding{
+		Code: "APIServerUnreachable", State: Failed, Cause: sentence(output.OneLine(f.unreachable)),
+		Evidence: []string{"Running pods keep their IPs. If the nodes cannot reach it either, new pods wait."},
+		Next:     "Check the connection and your credentials:", Command: "kubectl get --raw /readyz",
+	}
+	p := Part{Name: APIServer, Summary: "unreachable"}
+	if f.isEmbedded {
+		p = Part{Name: Store, Summary: "cannot be read"}
+		found.Code, found.Evidence = "StoreUnreadable", nil
+		found.Next = "For a cluster add --datastore kubernetes. On a new host create the store with its first pool:"
+		found.Command = f.program + " apply -f POOL.yaml"
+	}
+	p.add(found)
+	return p
+}
+
+func judgeEmbeddedStore(f facts) Part { return Part{Name: Store, State: OK, Summary: f.storeName} }
+
+// Queue is the state of the queue of CNI DELs that the store of a host has not accepted yet.
+type Queue struct {
+	Dir           string
+	Waiting, Dead int
+	Oldest        time.Duration
+}
+
+// judgeQueue checks the DEL queue of one host.
+func judgeQueue(f facts) Part {
+	if f.queue.err != nil {
+		return unreadPart(DELQueue, "the DEL queue", f.queue.err)
+	}
+	q := f.queue.value
+	p := Part{Name: DELQueue, State: OK, Summary: "empty"}
+	if q.Waiting+q.Dead > 0 {
+		p.Summary = fmt.Sprintf("%d waiting, %d given up", q.Waiting, q.Dead)
+	}
+	if q.Dead > 0 {
+		p.add(Finding{
+			Code: "DELsGivenUp", State: Failed,
+			Cause: fmt.Sprintf("The store has refused %s for good, so IPs stay allocated.", output.Count(q.Dead, "CNI DEL")),
+			Next:  "Each file in " + q.Dir + "/dead has the error. To release the IPs of stopped containers:", Command: f.program + " release --stopped",
+		})
+	}
+	if q.Waiting > 0 {
+		p.add(Finding{
+			Code: "DELsQueued", State: Warning,
+			Cause:    fmt.Sprintf("The store has not accepted %s yet, so IPs stay allocated.", output.Count(q.Waiting, "CNI DEL")),
+			Evidence: []string{fmt.Sprintf("The oldest file in %s has waited for %s.", q.Dir, f.age(f.now.Add(-q.Oldest)))},
+			Next:     "The next container that starts or stops completes them. To release the IPs now:", Command: f.program + " release --stopped",
+		})
+	}
+	return p
+}

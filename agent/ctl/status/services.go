@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package status
+
+import (
+	"fmt"
+
+	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/ctl/owners"
+	"github.com/allod/allod/agent/loadbalancer/plan"
+	"github.com/allod/allod/ipam/plaintext"
+)
+
+// The reasons for a pending Service that has no condition from Allod.
+const (
+	notServed plan.Reason = "NotServed"
+	noClass   plan.Reason = "WithoutClass"
+)
+
+// judgeServices reports the LoadBalancer Services that wait for an IP, unless they ask for another controller.
+func judgeServices(f facts) Part {
+	if f.services.err != nil {
+		return unreadPart(Services, "Services", f.services.err)
+	}
+	var byReason groups[plan.Reason, *owners.Service]
+	assigned, pending := 0, 0
+	for _, s := range f.services.value {
+		if reason := whyPending(s); reason != "" {
+			byReason.add(reason, s)
+			pending++
+		} else if s.Condition.Reason == plan.Assigned {
+			assigned++
+		}
+	}
+	p := Part{Name: Services, State: OK, Summary: "none is pending"}
+	switch {
+	case pending > 0:
+		p.Summary = fmt.Sprintf("%d pending", pending)
+	case assigned > 0:
+		p.Summary = fmt.Sprintf("%d with an IP", assigned)
+	}
+	for reason, services := range byReason.all {
+		p.add(f.pendingServiceFinding(reason, services))
+	}
+	return p
+}
+
+// whyPending returns why a Service lacks an IP, or "" if it lacks none that Allod could assign.
+func whyPending(s *owners.Service) plan.Reason {
+	switch {
+	case s.Deleting:
+		return ""
+	case s.Condition.Waits():
+		return s.Condition.Reason
+	case len(s.Shown) > 0 || s.OtherWriter != "": // Another controller may have published only a host name.
+		return ""
+	case s.Class == config.DefaultLoadBalancerClass:
+		return notServed
+	case s.Class == "":
+		return noClass
+	}
+	return ""
+}
+
+func (f facts) pendingServiceFinding(reason plan.Reason, services []*owners.Service) Finding {
+	var names []string
+	first := services[0]
+	for _, s := range services {
+		names = append(names, s.String())
+		if s.Created.Before(first.Created) {
+			first = s
+		}
+	}
+	found := Finding{
+		Code: "Service" + string(reason), State: Failed,
+		Evidence: []string{sentence(nameAll("Service", names) + verbFor(len(names), " is", " are") + " pending")},
+		Next:     "For details:", Command: f.program + " explain service " + plaintext.Argument(first.String()),
+	}
+	switch reason {
+	case noClass: // Another controller may be about to assign the IP.
+		found.State = Warning
+		found.Cause = fmt.Sprintf("Service %s has no IP and no loadBalancerClass, so Allod ignores it.", first)
+		found.Next = fmt.Sprintf("If Allod should assign the IP, create the Service again with spec.loadBalancerClass %s. For details:", config.DefaultLoadBalancerClass)
+	case notServed:
+		found.Cause = fmt.Sprintf("No collector has processed Service %s, which was created %s ago.", first, f.age(first.Created))
+		if f.now.Sub(first.Created) < patience {
+			found.State = Warning
+		}
+	default:
+		found.Cause = fmt.Sprintf("Service %s gets no IP: %s", first, withFullStop(plaintext.Shorten(first.Condition.Message, maxEventLength)))
+		if first.ForAudit().Brief {
+			found.State = Warning
+		}
+	}
+	if len(names) == 1 { // the cause names it
+		found.Evidence = nil
+	}
+	return found
+}
