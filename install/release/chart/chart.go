@@ -5,7 +5,7 @@
 // The chart has each object as a data file below objects/, which Helm does not evaluate, so braces
 // in CEL and in alerts need no escapes. The templates in files/templates print these objects, and
 // apply the values to the DaemonSet and the Deployment. Only objects that the manifests lack are
-// templates: the settings, the hook that creates pools, and the ServiceMonitor.
+// templates: the settings, the hook that creates pools, the test, and the ServiceMonitor.
 package chart
 
 import (

@@ -86,9 +86,10 @@ func helmTemplate(t *testing.T, chart, namespace, values string, flags ...string
 	return tool(t, "HELM", append(args, flags...)...)
 }
 
+// render returns the objects of an installation, without those of "helm test".
 func render(t *testing.T, chart, namespace, values string, flags ...string) objects {
 	t.Helper()
-	return decode(t, must[[]byte](t)(helmTemplate(t, chart, namespace, values, flags...)))
+	return decode(t, must[[]byte](t)(helmTemplate(t, chart, namespace, values, append(flags, "--skip-tests")...)))
 }
 
 // kustomize returns the objects of `kubectl kustomize` for the manifests with these lines of an overlay.

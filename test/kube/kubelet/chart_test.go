@@ -85,6 +85,11 @@ var _ = Describe("One Helm command on a new cloud cluster", Ordered, func() {
 			expectPath(ctx, b.web, a.web, b.web)
 		})
 
+		It("passes helm test, and keeps no account of the test", func(ctx SpecContext) {
+			Expect(admin.run(ctx, "helm test allod -n kube-system --logs")).To(And(ContainSubstring("2/2 ready"), ContainSubstring("2/2 paths work")))
+			Expect(c.kubectl("get", "clusterrolebindings,serviceaccounts", "-A", "-o", "name")).NotTo(ContainSubstring("allod-test"))
+		})
+
 		It("spreads the collectors at their next start", func(ctx SpecContext) {
 			admin.run(ctx, "kubectl -n kube-system rollout restart deployment/allod-gc", "kubectl -n kube-system rollout status deployment/allod-gc")
 			Eventually(func() []string {
