@@ -272,6 +272,59 @@ var alertCases = []struct {
 		c.roll()
 		c.loseRoutes(1, 3)
 	}, fires: []string{"AllodNodeNetworkDrifts"}},
+	{name: "a pool loses five addresses an hour, and another collector takes over", do: func(c *cluster) {
+		for left := int64(100); left > 65; left-- {
+			c.gc.pools = []gc.PoolUse{poolOf("v4", left), poolOf("steady", 60), poolOf("roomy", 140+left)}
+			c.pass(12 * time.Minute)
+		}
+		c.takeOver()
+		c.pass(5 * time.Minute)
+	}, fires: []string{"AllodPoolFillingUp"}},
+	{name: "a new cluster fills most of its pool at once", do: func(c *cluster) {
+		for _, left := range []int64{250, 150, 60, 60} {
+			c.gc.pools = []gc.PoolUse{poolOf("v4", left)}
+			c.pass(30 * time.Minute)
+		}
+	}},
+	{name: "a node lacks a CNI plugin, and the agent is replaced", do: func(c *cluster) {
+		c.a.failedConditions.WithLabelValues("CNIConfigured").Set(1)
+		c.pass(7 * time.Minute)
+		c.roll()
+		c.a.failedConditions.WithLabelValues("CNIConfigured").Set(1)
+		c.pass(7 * time.Minute)
+	}, fires: []string{"AllodNodeConditionFailed"}},
+	{name: "a path is broken in each way", do: func(c *cluster) {
+		c.a.failedConditions.WithLabelValues("PeersReachable").Set(1)
+		for _, result := range []string{"TunnelBlocked", "MTUTooSmall", "NoRoute"} {
+			c.a.paths.WithLabelValues(result).Set(1)
+		}
+		c.pass(10 * time.Minute)
+	}, fires: slices.Repeat([]string{"AllodPeerPathBroken"}, 3)},
+	{name: "a blocked tunnel was repaired a minute ago", do: func(c *cluster) {
+		c.a.paths.WithLabelValues("TunnelBlocked").Set(1)
+		c.pass(4 * time.Minute)
+		c.a.paths.WithLabelValues("TunnelBlocked").Set(0)
+		c.pass(2 * time.Minute)
+	}, ended: []string{"AllodPeerPathBroken"}},
+	{name: "a route is missing for a minute, a peer is down, and a firewall drops probes", do: func(c *cluster) {
+		c.a.paths.WithLabelValues("Unreachable").Set(1)
+		c.a.paths.WithLabelValues("Unknown").Set(1)
+		c.a.paths.WithLabelValues("NoRoute").Set(1)
+		c.pass(time.Minute)
+		c.a.paths.WithLabelValues("NoRoute").Set(0)
+		c.pass(10 * time.Minute)
+	}},
+	{name: "Calico exports leaks under the same names", do: func(c *cluster) {
+		calico := c.collector("c", "calico-kube-controllers")
+		calico.leads, calico.pools, calico.nodes = true, c.gc.pools, c.gc.nodes
+		other := c.targets["c:12465"]
+		other.job = "calico-kube-controllers-metrics"
+		c.targets["c:12465"] = other
+		for range 40 {
+			calico.Reclaimed(gc.Leak{Pool: "v4", Slot: block.Slot{Active: block.Owner{Node: "a"}}})
+			c.pass(time.Minute)
+		}
+	}},
 }
 
 // Each alert of manifests/monitoring fires when it should and at no other time. The rules run in
@@ -309,6 +362,10 @@ func TestAlerts(t *testing.T) {
 			var fires, ended []string
 			for _, a := range c.alerts(t, program) {
 				delete(never, a.Name)
+				isAboutNode := a.Labels["instance"] != "" || a.Labels["node"] != ""
+				if isAboutNode && !strings.Contains(strings.ToLower(a.Annotations["summary"]), "node a ") {
+					t.Errorf("%s does not name its node: %s", a.Name, a.Annotations["summary"])
+				}
 				if c.now.Unix()-a.To < int64(scrapeEvery/time.Second) {
 					fires = append(fires, a.Name)
 				} else {
@@ -349,7 +406,7 @@ func TestDashboard(t *testing.T) {
 	silent := map[string]bool{}
 	for _, p := range dashboard.Panels {
 		for i, target := range p.Targets {
-			q := rule{fmt.Sprintf("%s, query %d", p.Title, i+1), strings.NewReplacer("$ippool", ".*", "$__rate_interval", "5m").Replace(target.Expr)}
+			q := rule{fmt.Sprintf("%s, query %d", p.Title, i+1), strings.NewReplacer("$ippool", ".*", "$job", "kube-system/allod", "$node", "a", "$__rate_interval", "5m").Replace(target.Expr)}
 			queries, silent[q.Alert] = append(queries, q), true
 		}
 	}
@@ -360,6 +417,9 @@ func TestDashboard(t *testing.T) {
 	c := newCluster(t, string(rules))
 	c.gc.Services(map[string]int{"Assigned": 1})
 	c.a.calls.WithLabelValues("get", "pods")
+	c.a.failedConditions.WithLabelValues("AgentHealthy").Set(1)
+	c.pass(5 * time.Minute)
+	c.gc.pools = []gc.PoolUse{poolOf("v4", 90)} // for the forecast
 	c.pass(5 * time.Minute)
 	for _, a := range c.alerts(t, promrules(t)) {
 		delete(silent, a.Name)

@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/allod/allod/agent/node/network"
+	"github.com/allod/allod/agent/node/report"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -29,6 +30,7 @@ func modes(t *testing.T) map[string]*prometheus.Registry {
 	t.Helper()
 	_, node := used(t)
 	network.NewMetrics(node)
+	report.NewGauge(node)
 	collector, m := prometheus.NewRegistry(), gc.NewMetrics()
 	p := NewProcess(collector, "v1")
 	p.calls.WithLabelValues("get", "pods")
@@ -113,8 +115,18 @@ func table(t *testing.T, registry *prometheus.Registry) string {
 	return b.String()
 }
 
-// Each alert has a summary and advice, and is in docs/operations.md. The dashboard is valid, and
-// every panel has a query.
+// checkJobFilter fails if a metric in expr is not limited to Allod's jobs.
+func checkJobFilter(t *testing.T, name, expr string) {
+	t.Helper()
+	for _, selector := range regexp.MustCompile(`\bipam_[a-z_]+(\{job=~)?`).FindAllStringSubmatch(expr, -1) {
+		if selector[1] == "" {
+			t.Errorf("%s: %s has no job filter, and so may match Calico's metrics", name, selector[0])
+		}
+	}
+}
+
+// Each alert has a summary, advice, and a link to its section of docs/runbooks.md. The dashboard is valid, and
+// every panel has a query. All queries filter by job.
 func TestMonitoring(t *testing.T) {
 	read := func(path string, into any) string {
 		t.Helper()
@@ -140,23 +152,27 @@ func TestMonitoring(t *testing.T) {
 		}
 	}
 	read("manifests/monitoring/rules.yaml", &rules)
-	docs, alerts := read("docs/operations.md", nil), map[string]bool{}
+	docs, alerts := read("docs/runbooks.md", nil), map[string]bool{}
 	for _, g := range rules.Spec.Groups {
 		for _, r := range g.Rules {
 			if alerts[r.Alert] || r.Expr == "" || r.Labels["severity"] == "" || r.Annotations["summary"] == "" || r.Annotations["description"] == "" {
 				t.Errorf("alert %+v", r)
 			}
+			if link := r.Annotations["runbook_url"]; !strings.HasSuffix(link, "/docs/runbooks.md#"+strings.ToLower(r.Alert)) {
+				t.Errorf("%s links to %q", r.Alert, link)
+			}
+			checkJobFilter(t, r.Alert, r.Expr)
 			alerts[r.Alert] = true
 		}
 	}
-	for _, name := range regexp.MustCompile("`(Allod[A-Za-z]+)`").FindAllStringSubmatch(docs, -1) {
+	for _, name := range regexp.MustCompile(`\b(Allod[A-Z][A-Za-z]+)`).FindAllStringSubmatch(docs, -1) {
 		if !alerts[name[1]] {
-			t.Errorf("docs/operations.md names the alert %s, which there is not", name[1])
+			t.Errorf("docs/runbooks.md names the alert %s, which there is not", name[1])
 		}
 	}
 	for name := range alerts {
-		if !strings.Contains(docs, "`"+name+"`") {
-			t.Errorf("docs/operations.md lacks the alert %s", name)
+		if !strings.Contains(docs, "\n### "+name+"\n") {
+			t.Errorf("docs/runbooks.md lacks the alert %s", name)
 		}
 	}
 	var dashboard struct {
@@ -170,6 +186,9 @@ func TestMonitoring(t *testing.T) {
 	for _, p := range dashboard.Panels {
 		if (p.Type == "row") != (len(p.Targets) == 0) || p.Title == "" {
 			t.Errorf("panel %+v", p)
+		}
+		for _, target := range p.Targets {
+			checkJobFilter(t, p.Title, target.Expr)
 		}
 	}
 	if len(alerts) < 10 || len(dashboard.Panels) < 10 {

@@ -4,6 +4,7 @@ package obs
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -21,6 +22,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"github.com/allod/allod/agent/node/network"
+	"github.com/allod/allod/agent/node/report"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
@@ -42,6 +44,8 @@ type recording struct {
 
 type target struct {
 	pod     string
+	node    string // the label that the PodMonitor gives to agents only
+	job     string // "": that of the PodMonitor
 	process prometheus.Gatherer
 	each    func() // called between two scrapes; may be nil
 }
@@ -66,7 +70,11 @@ func (r *recording) pass(t *testing.T, d time.Duration) {
 			if of.each != nil {
 				of.each()
 			}
-			r.scrape(t, of.process, map[string]string{"instance": instance, "pod": of.pod, "job": "allod"})
+			labels := map[string]string{"instance": instance, "pod": of.pod, "job": cmp.Or(of.job, "kube-system/allod")}
+			if of.node != "" {
+				labels["node"] = of.node
+			}
+			r.scrape(t, of.process, labels)
 		}
 		for _, s := range r.series {
 			if !s.at.IsZero() && s.at.Before(r.now) {
@@ -112,7 +120,7 @@ func (r *recording) scrape(t *testing.T, process prometheus.Gatherer, of map[str
 
 func (r *recording) add(name string, labels map[string]string, v float64) {
 	key := name
-	for _, l := range []string{"instance", "pod", "ippool", "node", "result", "op", "verb", "resource", "le"} { // all labels that exist
+	for _, l := range []string{"instance", "pod", "ippool", "node", "result", "op", "verb", "resource", "le", "condition"} { // all labels that exist
 		key += "," + labels[l]
 	}
 	if r.series[key] == nil {
@@ -186,6 +194,8 @@ type simAgent struct {
 	took      time.Duration
 	plan      tunnel.Desired
 	repairs   int // of routes, in a minute
+
+	failedConditions, paths *prometheus.GaugeVec
 }
 
 // agent starts a node agent in a pod of this name, in place of the node's present agent. A new pod
@@ -201,7 +211,11 @@ func (r *recording) agent(node, pod string, direct bool) *simAgent {
 		a.WatchToken(func() time.Time { return a.expires })
 	}
 	tunnels := network.NewMetrics(registry)
-	r.targets[node+":12464"] = target{pod: pod, process: registry, each: func() {
+	a.failedConditions = report.NewGauge(registry)
+	a.paths = prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "ipam_peer_paths"}, []string{"result"})
+	registry.MustRegister(a.paths)
+	a.paths.WithLabelValues("NoRoute")
+	r.targets[node+":12464"] = target{pod: pod, node: node, process: registry, each: func() {
 		tunnels.Synced(tunnel.Outcome{Repaired: slices.Repeat([]tunnel.Change{{New: tunnel.Route{}}}, a.repairs)}, time.Millisecond)
 		tunnels.Passed(&a.plan, nil)
 		for result, n := range a.adds {

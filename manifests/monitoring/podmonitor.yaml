@@ -9,3 +9,9 @@ spec:
     matchLabels: { app.kubernetes.io/name: allod }
   podMetricsEndpoints:
   - port: metrics
+    relabelings:
+    # Only agents get the label "node". The collector's metrics have their own label of that name.
+    - action: replace
+      sourceLabels: [__meta_kubernetes_pod_label_app_kubernetes_io_component, __meta_kubernetes_pod_node_name]
+      regex: node;(.+)
+      targetLabel: node

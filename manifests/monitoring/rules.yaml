@@ -1,7 +1,8 @@
-# Without the Prometheus operator, use the spec as a rule file. docs/operations.md explains each alert.
+# Without the Prometheus operator, use the spec as a rule file. docs/runbooks.md explains each alert.
 #
-# When a process ends, its series end. The next collector then exports the series of pools and nodes.
-# So the expressions cover some minutes: otherwise each restart would end an alert.
+# Calico exports metrics with the same names, so each rule selects the jobs whose name contains "allod".
+#
+# The expressions look back a few minutes, so that an alert keeps firing while an agent or the collector restarts.
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
@@ -14,150 +15,225 @@ spec:
     rules:
     - alert: AllodPoolExhausted
       expr: |
-        max by (ippool) (max_over_time(ipam_ippool_available[5m])) == 0
-          and min by (ippool) (min_over_time(ipam_ippool_allocatable[5m])) == 1
+        max by (ippool) (max_over_time(ipam_ippool_available{job=~".*allod.*"}[5m])) == 0
+        and min by (ippool) (min_over_time(ipam_ippool_allocatable{job=~".*allod.*"}[5m])) == 1
       for: 1m
       labels: { severity: warning }
       annotations:
-        summary: 'No address is left in IP pool {{ $labels.ippool }}'
-        description: 'Pods and Services get addresses from other eligible pools. If there are none, AllodPodsWaitForAddresses or AllodServicesWaitForAddresses fires too. Add a pool, or list the owners of the addresses: kubectl allod show --addresses'
+        summary: 'IP pool {{ $labels.ippool }} is full'
+        description: 'Pods and Services get IP addresses from other eligible pools, if there are any. Add a pool, or see who uses this one: kubectl allod show addresses --pool {{ $labels.ippool }}'
+        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodpoolexhausted
     - alert: AllodPoolAlmostExhausted
       expr: |
         0 < max by (ippool) (
-          max_over_time(ipam_ippool_available[5m]) / (max_over_time(ipam_ippool_size[5m]) - min_over_time(ipam_ippool_reserved[5m]))
+          max_over_time(ipam_ippool_available{job=~".*allod.*"}[5m])
+            / (max_over_time(ipam_ippool_size{job=~".*allod.*"}[5m]) - min_over_time(ipam_ippool_reserved{job=~".*allod.*"}[5m]))
         ) < 0.1
-          and min by (ippool) (min_over_time(ipam_ippool_allocatable[5m])) == 1
+        and min by (ippool) (min_over_time(ipam_ippool_allocatable{job=~".*allod.*"}[5m])) == 1
       for: 15m
       labels: { severity: warning }
       annotations:
-        summary: '{{ $value | humanizePercentage }} of IP pool {{ $labels.ippool }} is left'
-        description: 'Add a pool before it is exhausted.'
+        summary: 'Only {{ $value | humanizePercentage }} of IP pool {{ $labels.ippool }} is free'
+        description: 'Add a pool before this one is full. To see who uses it: kubectl allod show addresses --pool {{ $labels.ippool }}'
+        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodpoolalmostexhausted
+    # The forecast needs five hours of history, because a new pool always fills quickly at first.
+    - alert: AllodPoolFillingUp
+      expr: |
+        0 < max by (ippool) (
+          max_over_time(ipam_ippool_available{job=~".*allod.*"}[5m])
+            / (max_over_time(ipam_ippool_size{job=~".*allod.*"}[5m]) - min_over_time(ipam_ippool_reserved{job=~".*allod.*"}[5m]))
+        ) < 0.4
+        and predict_linear((max by (ippool) (ipam_ippool_available{job=~".*allod.*"}))[6h:5m], 24 * 3600) < 0
+        and count_over_time((max by (ippool) (ipam_ippool_available{job=~".*allod.*"}))[6h:5m]) > 60
+        and min by (ippool) (min_over_time(ipam_ippool_allocatable{job=~".*allod.*"}[5m])) == 1
+      for: 1h
+      labels: { severity: warning }
+      annotations:
+        summary: 'IP pool {{ $labels.ippool }} will be full within a day'
+        description: '{{ $value | humanizePercentage }} of the pool is free, and at the rate of the last six hours that lasts less than 24 hours. Add a pool, or see who uses it: kubectl allod show addresses --pool {{ $labels.ippool }}'
+        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodpoolfillingup
+    # A full pool or a wrong setting affects many nodes, so only the result "unavailable" has a node.
     - alert: AllodPodsWaitForAddresses
       expr: |
-        sum by (result) (increase(ipam_assign_duration_seconds_count{result=~"exhausted|config"}[10m])) > 0
-          or sum by (result) (
-            increase(ipam_assign_duration_seconds_count{result="unavailable"}[10m]) > 3
-              unless on (instance) increase(ipam_assign_duration_seconds_count{result="ok"}[10m]) > 0
-          )
+        sum by (result) (increase(ipam_assign_duration_seconds_count{job=~".*allod.*", result=~"exhausted|config"}[10m])) > 0
+        or sum by (result, node) (
+          increase(ipam_assign_duration_seconds_count{job=~".*allod.*", result="unavailable"}[10m]) > 3
+            unless on (instance) increase(ipam_assign_duration_seconds_count{job=~".*allod.*", result="ok"}[10m]) > 0
+        )
       for: 10m
       labels: { severity: critical }
       annotations:
-        summary: 'Pods get no address ({{ $labels.result }})'
-        description: 'exhausted: no address is left. config: pools, annotations or the network configuration must change. unavailable: on some node no pod starts, because its allod-agent does not reach the API server or lacks a permission. The events of the pods have the exact error.'
+        summary: 'Pods{{ with index $labels "node" }} on node {{ . }}{{ end }} cannot get an IP address ({{ $labels.result }})'
+        description: '{{ if eq $labels.result "exhausted" }}No eligible pool has a free IP address.{{ else if eq $labels.result "config" }}A pool, an annotation or the CNI configuration is wrong.{{ else }}The agent cannot reach the API server, or lacks a permission.{{ end }} To see the waiting pods and the cause: kubectl allod status'
+        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodpodswaitforaddresses
     - alert: AllodServicesWaitForAddresses
-      expr: max by (result) (max_over_time(ipam_services{result!~"Assigned|Terminating"}[5m])) > 0
+      expr: max by (result) (max_over_time(ipam_services{job=~".*allod.*", result!~"Assigned|Terminating"}[5m])) > 0
       for: 15m
       labels: { severity: warning }
       annotations:
-        summary: '{{ $value }} Services of type LoadBalancer lack an address that they ask for ({{ $labels.result }})'
-        description: 'If no pool has allowedUses [LoadBalancer], add one. Otherwise kubectl allod check lists these Services, each with the cause and what would help.'
+        summary: '{{ $value }} LoadBalancer Services are waiting for an IP address ({{ $labels.result }})'
+        description: 'If no pool has allowedUses [LoadBalancer], add one. To see the Services and the cause: kubectl allod status'
+        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodserviceswaitforaddresses
     - alert: AllodPodsStartSlowly
-      expr: histogram_quantile(0.99, sum by (le) (rate(ipam_assign_duration_seconds_bucket[10m]))) > 5
+      expr: histogram_quantile(0.99, sum by (le) (rate(ipam_assign_duration_seconds_bucket{job=~".*allod.*"}[10m]))) > 5
       for: 15m
       labels: { severity: warning }
       annotations:
-        summary: 'One pod in a hundred waits {{ $value | humanizeDuration }} for its address'
-        description: 'Look at ipam_cas_retries_total (many nodes write the same blocks) and at the latency of the API server.'
+        summary: 'IP allocation is slow: the 99th percentile is {{ $value | humanizeDuration }}'
+        description: 'Check the latency of the API server. If ipam_cas_retries_total is rising, many nodes share the same blocks and need a larger pool.'
+        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodpodsstartslowly
   - name: allod-collector
     rules:
     - alert: AllodNobodyCollects
-      expr: absent(ipam_gc_leader == 1)
+      expr: absent(ipam_gc_leader{job=~".*allod.*"} == 1)
       for: 10m
       labels: { severity: critical }
       annotations:
-        summary: 'No collector works, or Prometheus does not scrape it'
-        description: 'New and changed pools hand out no addresses, and leaked addresses stay allocated. To find the cause: kubectl get pods -A -l app.kubernetes.io/component=gc'
+        summary: 'No Allod collector is running, or Prometheus does not scrape it'
+        description: 'New pools do not become active, and leaked IP addresses are not released. Check the pods: kubectl get pods -A -l app.kubernetes.io/component=gc. If they are running, check that the name of their Prometheus job contains "allod".'
+        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodnobodycollects
     - alert: AllodCollectorStuck
-      expr: sum(increase(ipam_gc_pass_duration_seconds_count[15m])) == 0 and max(max_over_time(ipam_gc_leader[15m])) == 1
+      expr: |
+        sum(increase(ipam_gc_pass_duration_seconds_count{job=~".*allod.*"}[15m])) == 0
+        and max(max_over_time(ipam_gc_leader{job=~".*allod.*"}[15m])) == 1
       for: 10m
       labels: { severity: warning }
       annotations:
-        summary: 'The collector completes no pass'
-        description: 'The collector cannot read the cluster, or restarts again and again. The logs of its pods have the cause: kubectl get pods -A -l app.kubernetes.io/component=gc'
+        summary: 'The Allod collector has stopped checking for leaked IP addresses'
+        description: 'The collector cannot read the cluster, or keeps restarting. Read the logs of its pods: kubectl get pods -A -l app.kubernetes.io/component=gc'
+        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodcollectorstuck
     - alert: AllodCollectorFails
-      expr: sum by (op) (increase(ipam_gc_failures_total[30m])) > 5
+      expr: sum by (op) (increase(ipam_gc_failures_total{job=~".*allod.*"}[30m])) > 5
       for: 15m
       labels: { severity: warning }
       annotations:
-        summary: 'The collector fails again and again: {{ $labels.op }}'
-        description: 'The log of the collector has the cause: most often a missing permission or an unreadable object.'
+        summary: 'An operation of the Allod collector keeps failing: {{ $labels.op }}'
+        description: 'The usual cause is a missing permission or an invalid object. Read the logs of its pods: kubectl get pods -A -l app.kubernetes.io/component=gc'
+        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodcollectorfails
     - alert: AllodLeaksStay
-      expr: max(ipam_gc_oldest_leak_seconds) > 1800
+      expr: max(ipam_gc_oldest_leak_seconds{job=~".*allod.*"}) > 1800
       labels: { severity: warning }
       annotations:
-        summary: 'An address without an owner should have been released {{ $value | humanizeDuration }} ago'
-        description: 'kubectl allod check lists such addresses. kubectl allod who-has ADDRESS shows why an address is kept.'
+        summary: 'A leaked IP address should have been released {{ $value | humanizeDuration }} ago'
+        description: 'List the leaked addresses with "kubectl allod check". To see why one is kept: kubectl allod who-has ADDRESS'
+        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodleaksstay
+    # The delay is for a deleted node, which keeps its blocks for another minute.
     - alert: AllodNodeLeaks
-      expr: sum by (node) (increase(ipam_allocations_gc_reclamations[1h])) > 20 and sum by (node) (ipam_blocks{node!="no_node"}) > 0
-      for: 10m    # a deleted node keeps its blocks for another minute
+      expr: |
+        sum by (node) (increase(ipam_allocations_gc_reclamations{job=~".*allod.*"}[1h])) > 20
+        and sum by (node) (ipam_blocks{job=~".*allod.*", node!="no_node"}) > 0
+      for: 10m
       labels: { severity: warning }
       annotations:
-        summary: 'Pods end on node {{ $labels.node }} without releasing their addresses'
-        description: 'The collector has released these addresses, because no DEL did. If the node was out of service, this is normal. Otherwise look at the logs of its container runtime and of its allod-agent.'
+        summary: 'Pods on node {{ $labels.node }} leak their IP addresses'
+        description: 'The container runtime did not release these addresses, so the collector did. That is normal after the node was down. Otherwise read the logs of its container runtime and its agent.'
+        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodnodeleaks
   - name: allod-nodes
     rules:
+    # AllodPeerPathBroken covers the condition PeersReachable.
+    - alert: AllodNodeConditionFailed
+      expr: |
+        max by (namespace, instance, node, condition) (
+          last_over_time(ipam_node_condition_failed{job=~".*allod.*", condition!="PeersReachable"}[3m])
+        ) > 0
+      for: 5m
+      labels: { severity: warning }
+      annotations:
+        summary: 'The Allod agent on node {{ or $labels.node $labels.instance }} reports a problem: {{ $labels.condition }} is False'
+        description: 'To see the cause and what to do: kubectl allod status'
+        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodnodeconditionfailed
     - alert: AllodReleasesGivenUp
-      expr: max by (namespace, instance) (max_over_time(ipam_del_queue_dead_letters[5m])) > 0
+      expr: max by (namespace, instance, node) (max_over_time(ipam_del_queue_dead_letters{job=~".*allod.*"}[5m])) > 0
       for: 10m
       labels: { severity: warning }
       annotations:
-        summary: '{{ $value }} releases were given up on {{ $labels.instance }}'
-        description: 'The log of its allod-agent has the cause. Remove the cause and restart the agent. The agent then repeats the releases.'
+        summary: 'The agent on node {{ or $labels.node $labels.instance }} has failed to release the IP addresses of {{ $value }} pods'
+        description: 'The API server refused these releases, and the agent''s log says why. Fix the cause, then restart the agent to retry them.'
+        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodreleasesgivenup
     - alert: AllodReleasesWait
-      expr: max by (namespace, instance) (max_over_time(ipam_del_queue_oldest_seconds[5m])) > 600
+      expr: max by (namespace, instance, node) (max_over_time(ipam_del_queue_oldest_seconds{job=~".*allod.*"}[5m])) > 600
       for: 5m
       labels: { severity: warning }
       annotations:
-        summary: 'Releases wait for the API server on {{ $labels.instance }}'
-        description: 'Check whether the node reaches the API server, and whether its allod-agent has the permission to write.'
+        summary: 'Node {{ or $labels.node $labels.instance }} cannot release the IP addresses of deleted pods'
+        description: 'Check that the node can reach the API server, and that its agent has its permissions. The agent keeps retrying.'
+        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodreleaseswait
     - alert: AllodAddressConflict
-      expr: max by (namespace, instance) (max_over_time(ipam_address_conflicts[5m])) > 0
+      expr: max by (namespace, instance, node) (max_over_time(ipam_address_conflicts{job=~".*allod.*"}[5m])) > 0
       labels: { severity: critical }
       annotations:
-        summary: 'A pod on {{ $labels.instance }} uses an address that belongs to another owner'
-        description: 'This happens after an old backup was restored. The log of its allod-agent names the pod. Delete this pod: its successor gets a new address.'
+        summary: 'A pod on node {{ or $labels.node $labels.instance }} uses an IP address that is allocated to another owner'
+        description: 'This can happen after an old backup was restored. Delete the pod that the agent''s log names. Its replacement gets a new IP address.'
+        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodaddressconflict
+    # The timestamp is 0 if there is no token.
     - alert: AllodDirectModeCredential
-      expr: max by (namespace, instance) (max_over_time(ipam_node_token_expiry_timestamp_seconds[5m])) - time() < 900    # 0: no credential exists
+      expr: |
+        max by (namespace, instance, node) (
+          max_over_time(ipam_node_token_expiry_timestamp_seconds{job=~".*allod.*"}[5m])
+        ) - time() < 900
       for: 5m
       labels: { severity: warning }
       annotations:
-        summary: 'The credential of direct mode on {{ $labels.instance }} expires, or is missing'
-        description: 'Its allod-agent cannot renew the credential. The log of the agent has the cause. Without the credential, no pod of the node starts during an update of the agent.'
+        summary: 'The CNI plugin''s token on node {{ or $labels.node $labels.instance }} is missing or about to expire'
+        description: 'The agent cannot renew the token, and its log says why. Without it, no pod starts on this node while the agent is down or being updated.'
+        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#alloddirectmodecredential
   - name: allod-network
     rules:
+    # A node that is down has the result Unreachable. Kubernetes' own alerts cover that.
+    - alert: AllodPeerPathBroken
+      expr: |
+        max by (namespace, instance, node, result) (
+          last_over_time(ipam_peer_paths{job=~".*allod.*", result=~"TunnelBlocked|MTUTooSmall|NoRoute"}[3m])
+        ) > 0
+      for: 2m
+      labels: { severity: critical }
+      annotations:
+        summary: 'Pod traffic from node {{ or $labels.node $labels.instance }} to other nodes is lost ({{ $labels.result }})'
+        description: '{{ if eq $labels.result "TunnelBlocked" }}The other node answers, but not through the tunnel. A firewall probably blocks it.{{ else if eq $labels.result "MTUTooSmall" }}Small packets arrive, but full-size packets do not.{{ else }}The node has no route to the pods of the other node.{{ end }} To see the nodes and what to do: kubectl allod status'
+        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodpeerpathbroken
+    # All other nodes see this fault, so it is one alert without a node.
     - alert: AllodNodesUnreachable
-      expr: max(max_over_time(ipam_tunnel_peers{result="unreachable"}[5m])) > 0    # one alert, though all nodes see the fault
+      expr: max(max_over_time(ipam_tunnel_peers{job=~".*allod.*", result="unreachable"}[5m])) > 0
       for: 15m
       labels: { severity: critical }
       annotations:
-        summary: 'A node has no tunnel to {{ $value }} other nodes that have pod addresses'
-        description: 'Pods of these nodes do not reach each other. To find the nodes and the cause: kubectl allod show tunnels'
-    - alert: AllodTrafficNotEncrypted    # one alert, though one node without WireGuard affects all nodes
-      expr: count(max by (namespace, instance) (max_over_time(ipam_tunnel_not_encrypted[5m])) > 0)
+        summary: '{{ $value }} nodes with pods are unreachable, because there is no tunnel to them'
+        description: 'Their pods cannot talk to the pods of other nodes. To see the nodes and the cause: kubectl allod show tunnels'
+        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodnodesunreachable
+    # One node without WireGuard affects all others, so it is one alert without a node.
+    - alert: AllodTrafficNotEncrypted
+      expr: count(max by (namespace, instance) (max_over_time(ipam_tunnel_not_encrypted{job=~".*allod.*"}[5m])) > 0)
       for: 15m
       labels: { severity: warning }
       annotations:
-        summary: '{{ $value }} nodes prefer WireGuard, but send clear text to some other nodes'
-        description: 'A node has no WireGuard, or a firewall drops its UDP port. To find the node and the cause: kubectl allod show tunnels'
+        summary: '{{ $value }} nodes send unencrypted pod traffic, although WireGuard is preferred'
+        description: 'A node lacks WireGuard, or a firewall blocks its UDP port. To see the node and the cause: kubectl allod show tunnels'
+        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodtrafficnotencrypted
     - alert: AllodKernelFeatureMissing
-      expr: max by (namespace, instance) (max_over_time(ipam_tunnel_kernel_feature_missing[5m])) > 0
+      expr: max by (namespace, instance, node) (max_over_time(ipam_tunnel_kernel_feature_missing{job=~".*allod.*"}[5m])) > 0
       for: 10m
       labels: { severity: critical }
       annotations:
-        summary: 'The kernel of {{ $labels.instance }} lacks a feature that tunnels or NAT need'
-        description: 'kubectl allod show tunnels names the feature. Load its module, or install a kernel that has it. The agent needs no restart.'
+        summary: 'The kernel of node {{ or $labels.node $labels.instance }} lacks a feature that tunnels or NAT need'
+        description: '"kubectl allod show tunnels" names the feature. Load its module, or install a kernel that has it. The agent needs no restart.'
+        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodkernelfeaturemissing
     - alert: AllodNodeNetworkProblem
       expr: |
-        max by (namespace, instance) (max_over_time(ipam_tunnel_problems[5m]) - max_over_time(ipam_tunnel_kernel_feature_missing[5m])) > 0
+        max by (namespace, instance, node) (
+          max_over_time(ipam_tunnel_problems{job=~".*allod.*"}[5m]) - max_over_time(ipam_tunnel_kernel_feature_missing{job=~".*allod.*"}[5m])
+        ) > 0
       for: 15m
       labels: { severity: warning }
       annotations:
-        summary: 'The agent on {{ $labels.instance }} cannot build the whole network of its node'
-        description: 'kubectl allod show tunnels says what is wrong and what to do. If it shows no problem, the log of the agent has the cause.'
+        summary: 'The pod network of node {{ or $labels.node $labels.instance }} is incomplete'
+        description: 'The agent cannot set up a tunnel, a route or NAT. To see the cause and what to do: kubectl allod status'
+        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodnodenetworkproblem
+    # The delay ignores one or two repairs, however many objects they restored.
     - alert: AllodNodeNetworkDrifts
-      expr: sum by (namespace, instance, op) (increase(ipam_tunnel_drift_repaired_total[15m])) > 0
-      for: 40m    # one or two repairs do not count, however many objects they had
+      expr: sum by (namespace, instance, node, op) (increase(ipam_tunnel_drift_repaired_total{job=~".*allod.*"}[15m])) > 0
+      for: 40m
       labels: { severity: warning }
       annotations:
-        summary: 'Another program on {{ $labels.instance }} changes the network of Allod again and again: {{ $labels.op }}'
-        description: 'Packets may be lost until each repair. The log of the agent names the objects. Tell NetworkManager, systemd-networkd or the firewall to leave them alone: docs/networking.md'
+        summary: 'Another program on node {{ or $labels.node $labels.instance }} keeps changing Allod''s network setup ({{ $labels.op }})'
+        description: 'Packets may be lost until the agent repairs each change. Its log names the objects. Configure NetworkManager, systemd-networkd or the firewall to ignore them.'
+        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodnodenetworkdrifts

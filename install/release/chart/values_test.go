@@ -94,7 +94,7 @@ func TestValuesTakeEffect(t *testing.T) {
 		{pod(collector, "spec", "priorityClassName"), "low"},
 		{at(got[agent], "spec", "updateStrategy"), "{type: OnDelete}"},
 		{at(got[collector], "spec", "strategy"), "{type: Recreate}"},
-		{at(got["PodMonitor/allod"], "spec", "podMetricsEndpoints"), "[{port: metrics, interval: 15s}]"},
+		{at(got["PodMonitor/allod"], "spec", "podMetricsEndpoints", 0, "interval"), "15s"},
 		{at(got["PodMonitor/allod"], "metadata", "labels", "release"), "prometheus"},
 		{at(got["PrometheusRule/allod"], "metadata", "labels", "release"), "prometheus"},
 	} {
@@ -155,7 +155,11 @@ func TestServiceMonitorAndSingleAlerts(t *testing.T) {
 	const values = "monitoring: {enabled: true, kind: ServiceMonitor, interval: 1m, alerts: {AllodNodeLeaks: false}}"
 	got := render(t, pack(t, realManifests(t)), "ipam", values)
 	monitor, service := got["ServiceMonitor/allod"], got["Service/allod-metrics"]
-	endpoints := []any{map[string]any{"port": at(service, "spec", "ports", 0, "name"), "interval": "1m"}}
+	relabelings := at(monitor, "spec", "endpoints", 0, "relabelings")
+	if label := at(monitor, "spec", "endpoints", 0, "relabelings", 0, "targetLabel"); label != "node" {
+		t.Errorf("the agents get the label %v, want node", label)
+	}
+	endpoints := []any{map[string]any{"port": at(service, "spec", "ports", 0, "name"), "interval": "1m", "relabelings": relabelings}}
 	want := map[string]any{"endpoints": endpoints, "selector": map[string]any{"matchLabels": at(service, "metadata", "labels")}}
 	if diff := cmp.Diff(want, monitor["spec"]); diff != "" || got["PodMonitor/allod"] != nil {
 		t.Errorf("want only a ServiceMonitor for the Service (-want +got):\n%s", diff)
