@@ -72,13 +72,13 @@ func TestNodeLoad(t *testing.T) {
 		"runtime as kubelet":  {file: "node-name: a\ncri-socket: unix:///run/c.sock", want: func(n *Node) { n.CRISocket = "/run/c.sock" }},
 		"brackets serve both": {args: []string{"--node-name=a", "--http-address=[10.0.0.1]:1"}, want: func(n *Node) { n.HTTPAddress = "[10.0.0.1]:1" }},
 		"everything": {
-			file: "node-name: n.example\npod-uid: u\nkubeconfig: /k\nsocket: /s\nlock-file: /l\nstate-dir: /d/\ncri-socket: off\ncni-conf-dir: /c\n" +
+			file: "node-name: n.example\npod-uid: u\nkubeconfig: /k\nsocket: /s\nlock-file: /l\nstate-dir: /d/\ncri-socket: off\ncni-conf-dir: /c\ncni-bin-dir: /b\n" +
 				"mtu: 1350\nvxlan-checksum-offload: false\nnat-random-ports: false\nnetwork-resync: 1m\nsysctl-dir: /net\nready-file: /r\n" +
 				"direct-kubeconfig: /e\ndirect-account: lab-node\nhttp-address: ':0'\npprof: true\nlog-level: warn\nlog-format: json\n",
 			want: func(n *Node) {
 				*n = Node{
 					Name: "n.example", PodUID: "u", Kubeconfig: "/k", Socket: "/s", LockFile: "/l", StateDir: "/d", CRISocket: Off,
-					ConfDir: "/c", DirectKubeconfig: "/e", DirectAccount: "lab-node",
+					ConfDir: "/c", BinDir: "/b", DirectKubeconfig: "/e", DirectAccount: "lab-node",
 					Network: Network{Options: tunnel.Options{MTU: 1350}, ReadyFile: "/r", SysctlDir: "/net", Resync: time.Minute},
 					Process: Process{HTTPAddress: ":0", Pprof: true, LogLevel: slog.LevelWarn, LogFormat: FormatJSON},
 				}

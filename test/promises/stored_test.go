@@ -92,7 +92,8 @@ func encodeJSON(t *testing.T, v any) []byte {
 // listRecords prints both stores of a release with the library in dir. The keys are the stores' files.
 func listRecords(t *testing.T, dir string, r recorded.Release) map[string][]byte {
 	t.Helper()
-	resources := slices.DeleteFunc(readResources(t, r), isEndpoint) // they are not part of a store
+	isOutsideStore := func(o unstructured.Unstructured) bool { return isEndpoint(o) || o.GetKind() == v1alpha1.KindNodeReport }
+	resources := slices.DeleteFunc(readResources(t, r), isOutsideStore)
 	return map[string][]byte{
 		"ipam.db":        runProgram(t, dir, "reader", nil, copyStore(t, r)),
 		"resources.yaml": runProgram(t, dir, "reader", encodeJSON(t, map[string]any{"items": resources})),

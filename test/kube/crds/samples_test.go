@@ -169,6 +169,8 @@ func libraryRefuses(o *unstructured.Unstructured) error {
 		return err
 	case *v1alpha1.TunnelEndpoint:
 		return obj.Validate()
+	case *v1alpha1.NodeReport:
+		return nil // Its readers accept any values.
 	}
 	return fmt.Errorf("%T: nobody reads it", obj)
 }
@@ -220,7 +222,7 @@ func TestValidSamples(t *testing.T) {
 	}
 	for _, kind := range []string{
 		v1alpha1.KindPool, v1alpha1.KindReservation, v1alpha1.KindConfiguration, v1alpha1.KindBlock,
-		v1alpha1.KindAffinity, v1alpha1.KindHandle, v1alpha1.KindTunnelEndpoint,
+		v1alpha1.KindAffinity, v1alpha1.KindHandle, v1alpha1.KindTunnelEndpoint, v1alpha1.KindNodeReport,
 	} {
 		if !kinds[kind] {
 			t.Errorf("no valid sample of %s", kind)

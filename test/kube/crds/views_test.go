@@ -27,6 +27,7 @@ var served = map[string]struct {
 	v1alpha1.KindBlock:          {"ipb", []string{"Name", "CIDR", "Affinity", "Pool", "Space", "Empty", "Age"}, false},
 	v1alpha1.KindAffinity:       {"ba", []string{"Name", "State", "Type", "Owner", "CIDR", "Pool", "Age"}, false},
 	v1alpha1.KindHandle:         {"iph", []string{"Name", "Handle", "Addresses", "Releasing", "Age"}, false},
+	v1alpha1.KindNodeReport:     {"nr", []string{"Name", "Version", "Agent", "CNI", "Peers", "Age"}, false},
 	v1alpha1.KindTunnelEndpoint: {"te", []string{"Name", "Underlay", "VXLAN", "IPIP", "WireGuard", "Ready", "Reason", "Age"}, false},
 }
 

@@ -30,6 +30,10 @@ func endpointOf(node string) string {
 	return lab.Manifest(v1alpha1.KindTunnelEndpoint, node, "nodeUID: n1")
 }
 
+func reportOf(node string) string {
+	return "{apiVersion: ipam.allod.io/v1alpha1, kind: NodeReport, metadata: {name: " + node + "}}"
+}
+
 func handle(id block.HandleID) string {
 	return lab.Manifest(v1alpha1.KindHandle, string(id), "handle: "+string(id))
 }
@@ -55,7 +59,7 @@ var _ = Describe("A node's token", func() {
 			stored := store(ctx, o)
 			o.SetLabels(map[string]string{"changed": "yes"})
 			Expect(tryUpdate(ctx, asMyNode, stored, o)).To(outcome)
-			if o.GetKind() != v1alpha1.KindHandle { // RBAC lets no node delete a handle
+			if o.GetKind() != v1alpha1.KindHandle && o.GetKind() != v1alpha1.KindNodeReport { // RBAC lets no node delete these
 				Expect(tryDelete(ctx, asMyNode, o)).To(outcome)
 			}
 		},
@@ -65,6 +69,8 @@ var _ = Describe("A node's token", func() {
 			lab.Manifest(v1alpha1.KindAffinity, strings.Repeat("a", 52), "type: virtual, cidr: 10.200.1.0/26, name: "+me), "write an affinity"),
 		Entry("its own endpoint", endpointOf(me), ""),
 		Entry("no endpoint of another node", endpointOf(other), "write the TunnelEndpoint"),
+		Entry("its own report", reportOf(me), ""),
+		Entry("no report of another node", reportOf(other), "write the NodeReport"),
 		Entry("the handle of a VM", handle("pods.shop-db"), ""),
 		Entry("no handle of a Service", handle(ipam.ServiceHandle(block.Owner{Namespace: "shop", SharingKey: "web"})), "write the IPAMHandle of a Service"),
 	)
@@ -90,6 +96,7 @@ var _ = Describe("A node's token", func() {
 		Entry("a block", emptyBlock),
 		Entry("its affinity", affinityOf(me)),
 		Entry("its endpoint", endpointOf(me)),
+		Entry("its report", reportOf(me)),
 	)
 
 	It("is fenced in direct mode too", func(ctx SpecContext) {

@@ -129,13 +129,16 @@ func (l *callLog) all(t *testing.T) []call {
 	return calls
 }
 
-// take returns the calls since the last take.
+// isForReport reports whether the call is for the NodeReport, which an agent reads and writes at times of its own.
+func (c call) isForReport() bool { return c.right().resource == "nodereports" }
+
+// take returns the calls since the last take, without those for the NodeReport.
 func (l *callLog) take(t *testing.T) []call {
 	t.Helper()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	all := l.all(t)
-	news := all[l.taken:]
+	news := slices.DeleteFunc(all[l.taken:], call.isForReport)
 	l.taken = len(all)
 	l.slow = time.Since(l.at) >= shortest && answered(news, 0) > 0
 	l.at = time.Now()

@@ -88,6 +88,7 @@ func (c *cluster) empty() {
 	ctx := c.t.Context()
 	for _, kind := range []string{
 		v1alpha1.KindPool, v1alpha1.KindReservation, v1alpha1.KindConfiguration, v1alpha1.KindBlock, v1alpha1.KindAffinity, v1alpha1.KindHandle,
+		v1alpha1.KindNodeReport,
 	} {
 		all := c.kinds.Resource(v1alpha1.Resource(kind))
 		if kind == v1alpha1.KindPool { // finalizers hold the pools

@@ -174,7 +174,8 @@ func (c *cluster) awaitEmpty(ctx context.Context) {
 	c.configure(ctx, patient)
 }
 
-// calls returns the calls that a daemon has made during do, as "METHOD resource". Watches are left out.
+// calls returns the calls that a daemon has made during do, as "METHOD resource". Watches and the
+// NodeReport are left out.
 func calls(d *lab.Daemon, do func()) (made []string) {
 	GinkgoHelper()
 	before := len(must(os.ReadFile(d.CallLog)))
@@ -184,7 +185,7 @@ func calls(d *lab.Daemon, do func()) (made []string) {
 		path, query, _ := strings.Cut(fields[2], "?")
 		parts := strings.Split(path, "/")
 		switch last := parts[len(parts)-1]; {
-		case strings.Contains(query, "watch=true"):
+		case strings.Contains(query, "watch=true"), strings.Contains(path, "/nodereports"):
 		case fields[0] == http.MethodGet && query != "" && strings.HasSuffix(last, "s"):
 			made = append(made, "LIST "+last)
 		case last == "status":

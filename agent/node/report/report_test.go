@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package report
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/rest"
+
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+)
+
+var errNotFound = apierrors.NewNotFound(v1alpha1.Resource(v1alpha1.KindNodeReport).GroupResource(), "a")
+
+// scene is a running Reporter with an API server in memory, for hours on the clock of synctest.
+// test/kube/node has the tests with a real API server.
+type scene struct {
+	*Reporter
+	mu            sync.Mutex // guards the rest
+	stored        *v1alpha1.NodeReport
+	reads, writes int
+	refusal       error // of writes
+	check         func() error
+	paths         []v1alpha1.PathProbe
+	log           bytes.Buffer
+}
+
+func (s *scene) Get(context.Context, string, metav1.GetOptions) (*v1alpha1.NodeReport, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.reads++
+	if s.stored == nil {
+		return nil, errNotFound
+	}
+	return s.stored.DeepCopy(), nil
+}
+
+func (s *scene) Create(ctx context.Context, r *v1alpha1.NodeReport, _ metav1.CreateOptions) (*v1alpha1.NodeReport, error) {
+	return s.Update(ctx, r, metav1.UpdateOptions{})
+}
+
+func (s *scene) Update(_ context.Context, r *v1alpha1.NodeReport, _ metav1.UpdateOptions) (*v1alpha1.NodeReport, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.writes++
+	if s.refusal == nil {
+		s.stored = r.DeepCopy()
+	}
+	return r, s.refusal
+}
+
+// Write implements io.Writer for the log.
+func (s *scene) Write(text []byte) (int, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.log.Write(text)
+}
+
+// pass lets time pass. The test holds s.mu at all other times.
+func (s *scene) pass(d time.Duration) {
+	s.mu.Unlock()
+	defer s.mu.Lock()
+	<-time.After(d)
+	synctest.Wait()
+}
+
+func (s *scene) expect(t *testing.T, name string, status metav1.ConditionStatus, reason string) metav1.Condition {
+	t.Helper()
+	if s.stored == nil {
+		t.Fatal("no report is stored")
+	}
+	c := meta.FindStatusCondition(s.stored.Status.Conditions, name)
+	if c == nil || c.Status != status || c.Reason != reason {
+		t.Fatalf("%s is %+v, want %s with the reason %s", name, c, status, reason)
+	}
+	return *c
+}
+
+func runScene(t *testing.T, test func(*testing.T, *scene)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		s := &scene{check: func() error { return nil }}
+		var err error
+		s.Reporter, err = New(Agent{
+			Node: "a", NodeUID: func(context.Context) (string, error) { return "uid", nil },
+			Checks: []Check{{Reason: "NotReady", FailsBriefly: true, Run: func(context.Context) error {
+				s.mu.Lock()
+				defer s.mu.Unlock()
+				return s.check()
+			}}},
+			Paths: func() []v1alpha1.PathProbe {
+				s.mu.Lock()
+				defer s.mu.Unlock()
+				return s.paths
+			},
+			CNI: CNI{HasRunningPods: func() bool { return false }},
+			API: &rest.Config{}, Registry: prometheus.NewRegistry(), Log: slog.New(slog.NewTextHandler(s, nil)),
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.publisher.client = s
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		go func() { _ = s.Run(t.Context()) }()
+		test(t, s)
+	})
+}
+
+func TestHealthyAgentWritesOnce(t *testing.T) {
+	runScene(t, func(t *testing.T, s *scene) {
+		failing, passing := func() error { return errors.New("still reading") }, s.check
+		for range 2 { // the start, and a short failure later
+			s.check = failing
+			s.pass(4 * time.Second)
+			s.check = passing
+			s.pass(30*time.Minute - 2*time.Second)
+		}
+		s.expect(t, v1alpha1.ConditionAgentHealthy, metav1.ConditionTrue, reasonOK)
+		if s.writes != 1 || s.reads > 31 {
+			t.Errorf("%d writes and %d reads in an hour, want 1 and at most 31", s.writes, s.reads)
+		}
+		s.stored = nil
+		s.pass(5 * time.Minute)
+		s.expect(t, v1alpha1.ConditionAgentHealthy, metav1.ConditionTrue, reasonOK)
+	})
+}
+
+func TestLastingFailureIsReported(t *testing.T) {
+	runScene(t, func(t *testing.T, s *scene) {
+		port := 40000
+		s.check = func() error {
+			port++
+			return fmt.Errorf("read from port %d: connection reset", port)
+		}
+		s.pass(10 * time.Second)
+		s.expect(t, v1alpha1.ConditionAgentHealthy, metav1.ConditionUnknown, reasonStarting)
+		s.pass(20 * time.Second)
+		first := s.expect(t, v1alpha1.ConditionAgentHealthy, metav1.ConditionFalse, "NotReady")
+		s.pass(time.Hour)
+		later := s.expect(t, v1alpha1.ConditionAgentHealthy, metav1.ConditionFalse, "NotReady")
+		if !later.LastTransitionTime.Equal(&first.LastTransitionTime) || !strings.Contains(later.Message, "connection reset") {
+			t.Errorf("first %+v, later %+v", first, later)
+		}
+		if s.writes > 14 {
+			t.Errorf("an error with a changing text caused %d writes in an hour", s.writes)
+		}
+		s.check = func() error { return nil }
+		s.pass(checkInterval)
+		s.expect(t, v1alpha1.ConditionAgentHealthy, metav1.ConditionTrue, reasonOK)
+	})
+}
+
+func TestFlappingPathIsRateLimited(t *testing.T) {
+	runScene(t, func(t *testing.T, s *scene) {
+		setPath := func(result v1alpha1.PathResult) {
+			s.paths = []v1alpha1.PathProbe{{Peer: "b", Result: v1alpha1.PathUnknown}, {Peer: "c", Result: result, Cause: strings.Repeat("x", 600)}}
+			s.Hurry()
+			s.pass(time.Second)
+		}
+		s.pass(time.Second)
+		s.expect(t, v1alpha1.ConditionPeersReachable, metav1.ConditionTrue, "NoPaths")
+		setPath(v1alpha1.PathOK)
+		s.expect(t, v1alpha1.ConditionPeersReachable, metav1.ConditionUnknown, "Unknown")
+		for range 300 {
+			setPath(v1alpha1.PathOK)
+			setPath(v1alpha1.PathNoRoute)
+		}
+		if s.writes > attemptBurst+20 {
+			t.Errorf("%d writes in ten minutes", s.writes)
+		}
+		setPath(v1alpha1.PathTunnelBlocked)
+		s.pass(attemptInterval + checkInterval)
+		c := s.expect(t, v1alpha1.ConditionPeersReachable, metav1.ConditionFalse, "TunnelBlocked")
+		if cause := []rune(s.stored.Status.Paths[1].Cause); !strings.Contains(c.Message, "node c") || len(cause) > 512 {
+			t.Errorf("message %q, and a cause of %d characters", c.Message, len(cause))
+		}
+	})
+}
+
+func TestMissingCRDGivesOneWarning(t *testing.T) {
+	runScene(t, func(t *testing.T, s *scene) {
+		s.refusal = errNotFound
+		s.pass(time.Hour)
+		if n := strings.Count(s.log.String(), "level=WARN"); n != 1 {
+			t.Errorf("%d warnings:\n%s", n, &s.log)
+		}
+		s.refusal = nil
+		s.pass(time.Minute)
+		s.expect(t, v1alpha1.ConditionAgentHealthy, metav1.ConditionTrue, reasonOK)
+	})
+}
