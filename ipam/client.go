@@ -37,6 +37,10 @@ type Options struct {
 	// InUse, unless nil, makes ReconcilePools record the addresses in use in a pool before it
 	// activates the pool.
 	InUse InUseFunc
+	// Changed, unless nil, is called for each address that the Client has allocated, released or given to
+	// another owner, after the store has confirmed the write. It gets the context of the request, and may be
+	// called concurrently. A write that ends with ErrUnknownOutcome is not reported.
+	Changed func(context.Context, Change)
 }
 
 // Warm is for a Client that serves many requests at the same time, all of one host, on a store with a
@@ -87,6 +91,7 @@ func New(s datastore.Store, o Options) *Client {
 	}
 	c.backoff = newBackoff(o.Rand, o.Retried)
 	c.commits = newGroupCommitter(s.Blocks, c.backoff, c.cleanupTimeout, o.Warm)
+	c.commits.changed = o.Changed
 	if o.Warm != nil {
 		c.turns = newTurns()
 		c.continueAcquisition = o.Warm.Continue

@@ -35,6 +35,7 @@
 //	block_write.go              one write that takes addresses, and how it is undone
 //	group_commit.go             requests that share a write
 //	compare_and_swap.go         the retry loop, and writes of unknown outcome
+//	changes.go                  which addresses a write has changed
 //	release.go, cooldown.go     how an address becomes free again
 //	release_affinity.go         how a host loses a block
 //	guard.go                    protection against lost records

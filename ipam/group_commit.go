@@ -33,6 +33,7 @@ type groupCommitter struct {
 	gather  time.Duration                         // see Warm.Gather
 	onBatch func(changes int)                     // called for each batch
 	known   func(netip.Prefix) (blockEntry, bool) // see Warm.Known
+	changed func(context.Context, Change)         // see Options.Changed; may be nil
 	// outlivesCaller lets a write go on after its only caller has given up. A node agent wants that, because
 	// it would have to read the block again to learn the outcome. Any other process may be about to exit.
 	outlivesCaller bool
@@ -88,6 +89,10 @@ const joinWindow = time.Millisecond
 // result. invite, unless nil, is called as soon as the change is in the queue. If it reports that other
 // requests will follow, submit gives them a moment to join.
 func (c *groupCommitter) submit(ctx context.Context, key netip.Prefix, hint *blockEntry, fn blockChange, invite func() bool) (blockEntry, error) {
+	var tracker changeTracker
+	if c.changed != nil {
+		fn = tracker.wrap(fn)
+	}
 	m := &queuedChange{hint: hint, fn: fn, cancelled: ctx.Done(), cause: func() error { return context.Cause(ctx) }, done: make(chan struct{})}
 	q := c.enqueue(key, m)
 	defer c.releaseQueue(key, q)
@@ -105,6 +110,11 @@ func (c *groupCommitter) submit(ctx context.Context, key netip.Prefix, hint *blo
 		}
 	}
 	<-m.done
+	if m.err == nil {
+		for _, change := range tracker.result {
+			c.changed(ctx, change)
+		}
+	}
 	return m.entry, m.err
 }
 
