@@ -122,7 +122,8 @@ func (r *Runner) reportReclaimed(ctx context.Context, l Leak) {
 	r.Observer.Reclaimed(l)
 	o := l.Slot.Active
 	r.Log.LogAttrs(ctx, slog.LevelInfo, "leaked address released", slog.Any("addr", l.Addr), slog.String("reason", string(l.Reason)),
-		slog.String("handle", string(l.Slot.Handle)), slog.String("namespace", o.Namespace), slog.String("pod", o.Pod), slog.String("node", o.Node))
+		slog.String("handle", string(l.Slot.Handle)), slog.String("namespace", o.Namespace), slog.String("pod", o.Pod), slog.String("node", o.Node),
+		slog.String("pool", l.Pool), slog.String("container", o.ContainerID), slog.String("interface", o.IfName))
 }
 
 // clearNode releases the affinities of a node that is gone. If other nodes have addresses in its blocks,

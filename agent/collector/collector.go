@@ -167,7 +167,9 @@ func (c *Collector) buildLeaderParts(cfg *rest.Config) error {
 	storeForServices.Reservations = withOccupants{storeForServices.Reservations, occupied.list}
 	c.report.write, c.report.writeEvent = store.ReportPool, newEventWriter(client).writeForPool
 	inUse := inuse.Cluster{API: cfg, Facts: c.awaitFacts}.Find
-	ipamClient := ipam.New(reserve.BeforeActivation(store.Store(), occupied.list), ipam.Options{Clock: store, Log: c.log, Retried: c.process.Retried, InUse: inUse})
+	ipamClient := ipam.New(reserve.BeforeActivation(store.Store(), occupied.list), ipam.Options{
+		Clock: store, Log: c.log, Retried: c.process.Retried, InUse: inUse, Changed: serviceReporter{log: c.log}.logChange,
+	})
 	c.balancer = loadbalancer.New(loadbalancer.Options{
 		Settings: plan.Settings{Classes: c.o.LoadBalancerClasses, Withdraw: c.o.LoadBalancerWithdraw},
 		Store:    storeForServices, Clock: store, Client: ipamClient,

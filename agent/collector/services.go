@@ -12,6 +12,8 @@ import (
 
 	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
 )
 
 // serveServices gives addresses to Services until ctx ends. If the collector lacks the permissions
@@ -39,6 +41,20 @@ func (r serviceReporter) Planned(p plan.Plan) {
 	r.metrics.Services(byReason)
 }
 
+// logChange logs an allocation or a release of a LoadBalancer IP. Package gc logs the releases of leaked IPs.
+func (r serviceReporter) logChange(ctx context.Context, c ipam.Change) {
+	message, slot := "IP allocated", c.After
+	switch {
+	case c.After.State != block.Allocated:
+		message, slot = "IP released", c.Before
+	case c.Before.State == block.Allocated:
+		message = "IP reassigned"
+	}
+	if slot.OfService() {
+		r.log.InfoContext(ctx, message, "addr", c.Addr, "pool", c.Pool, "owner", slot.Owner().String(), "why", "LoadBalancer")
+	}
+}
+
 // Failed implements loadbalancer.Observer.
 func (r serviceReporter) Failed() { r.metrics.Failed(opServices) }
 
@@ -47,6 +63,7 @@ func (r serviceReporter) Event(ctx context.Context, s *plan.Service, c plan.Cond
 	kind := corev1.EventTypeNormal
 	if c.Waits() && c.Reason != plan.Terminating {
 		kind = corev1.EventTypeWarning
+		r.log.InfoContext(ctx, "IP refused", "owner", "Service "+s.String(), "why", string(c.Reason), "err", c.Message)
 	}
 	about := corev1.ObjectReference{APIVersion: "v1", Kind: "Service", Namespace: s.Namespace, Name: s.Name, UID: types.UID(s.UID)}
 	err := r.events.write(ctx, about, kind, string(c.Reason), c.Message)

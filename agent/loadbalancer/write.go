@@ -13,7 +13,6 @@ import (
 
 	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/ipam"
-	"github.com/allod/allod/ipam/block"
 )
 
 // WriteFailed is the reason of the Event about a write that has failed.
@@ -109,9 +108,6 @@ func (c *Controller) bookAddresses(ctx context.Context, tasks []*task) {
 	}
 	for i, err := range c.Client.BookVirtual(ctx, plan.Home, bookings) {
 		taskOf[i].err = cmp.Or(taskOf[i].err, err)
-		if err == nil {
-			c.Log.InfoContext(ctx, "address of a Service recorded", "addr", bookings[i].Addr, "owner", bookings[i].Owner.ServiceName())
-		}
 	}
 }
 
@@ -142,15 +138,11 @@ func (c *Controller) releaseAddresses(ctx context.Context, tasks []*task) {
 		}
 	}
 	released, err := c.Client.ReleaseIPs(ctx, releases)
-	outcomes := released.Outcomes // in the order of releases; each task takes its own from the front
 	for _, t := range tasks {
-		for i, h := range t.Releases {
-			if outcomes[i] == block.Released {
-				c.Log.InfoContext(ctx, "address of a Service released", "addr", h.Addr, "owner", h.Active.ServiceName())
-			} else if slices.Contains(released.Retry, h.Release()) {
+		for _, h := range t.Releases {
+			if slices.Contains(released.Retry, h.Release()) {
 				t.err = err
 			}
 		}
-		outcomes = outcomes[len(t.Releases):]
 	}
 }

@@ -29,6 +29,7 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/direct/delqueue"
+	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/install"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -94,8 +95,9 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 		Vanished: func(netip.Prefix) { a.network.NoteLostAffinity() },
 	})
 	guard.WasUsed = func(cidr netip.Prefix) bool { return pools.hasVanished(cidr) || a.network.HasPeerAddressIn(cidr) }
+	history := journal.NewQueuedRecorder(journal.OfNode(o.StateDir, o.LockFile), log)
 	a.lib = ipam.New(a.cache.Store(), ipam.Options{
-		Clock: store, Log: log, CleanupTimeout: cleanupTimeout, Retried: a.metrics.Retried, Guard: guard,
+		Clock: store, Log: log, CleanupTimeout: cleanupTimeout, Retried: a.metrics.Retried, Guard: guard, Changed: history.Changed,
 		Warm: &ipam.Warm{Gather: writeInterval, Known: a.cache.Known, Batch: a.metrics.Wrote, Continue: a.acquisitions.add},
 	})
 	a.vms = vmipam.New(a.lib, a.cache.Store(), log)
@@ -104,7 +106,7 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 	node := pool.Node{Name: o.Name}
 	a.backend = &backend{
 		Service: &direct.Service{
-			IPAM: a.lib, Node: node, Timeout: addTimeout, WithTimeout: a.pace.WithTimeout, HostAddrs: direct.HostAddrs,
+			IPAM: a.lib, Node: node, Timeout: addTimeout, WithTimeout: a.pace.WithTimeout, HostAddrs: direct.HostAddrs, History: history,
 			Permits: newRangeGuard(node.Name, a.facts, a.facts.Live(), a.cfg).checkAddress,
 			Cluster: Surroundings{
 				Facts: a.facts, IPAM: a.lib, Node: node.Name, VMs: a.vms, Live: a.facts.Live(), PodLink: kernel.PodLink,
@@ -319,9 +321,12 @@ func (a *Agent) Run(ctx context.Context) error {
 		return fmt.Errorf("http-address: %w", err)
 	}
 	defer web.Close()
+	defer a.startJournal()()
 	g, ctx := errgroup.WithContext(ctx)
 	for _, part := range []func(context.Context) error{
-		a.cache.Run, a.facts.Run, a.rights.Run, a.adopter.run, a.network.Run, a.monitor.Run, a.runStickyUpdates, a.reporter.Run,
+		a.cache.Run, a.facts.Run, a.rights.Run,
+		withCause(journal.ByRecovery, a.adopter.run), withCause(journal.ByTunnel, a.network.Run),
+		withCause(journal.ByMigration, a.monitor.Run), withCause(journal.BySticky, a.runStickyUpdates), a.reporter.Run,
 		func(ctx context.Context) error { return a.queue.Run(ctx, a.backend.replayQueuedDel) },
 		func(ctx context.Context) error { return a.backend.finishAcquisitions(ctx, a.acquisitions) },
 		func(ctx context.Context) error { return a.pace.Run(ctx, a.reachAPIServer) },
@@ -333,7 +338,7 @@ func (a *Agent) Run(ctx context.Context) error {
 		g.Go(func() error { return part(ctx) })
 	}
 	if a.sweeper != nil {
-		g.Go(func() error { return a.sweeper.Run(ctx) })
+		g.Go(func() error { return a.sweeper.Run(journal.WithCause(ctx, journal.BySweep)) })
 	}
 	if a.token != nil {
 		g.Go(func() error { return a.token.Run(ctx) })

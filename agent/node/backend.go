@@ -17,6 +17,7 @@ import (
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
@@ -209,7 +210,7 @@ func (s *backend) replayQueuedDel(ctx context.Context, a agentapi.Attachment) er
 		return err
 	}
 	defer leave()
-	return s.queue.Complete(ctx, a, s.detach)
+	return s.queue.Complete(journal.WithCause(ctx, journal.ByQueuedDEL), a, s.detach)
 }
 
 // Check implements agentapi.Backend.

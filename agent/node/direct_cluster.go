@@ -5,6 +5,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +19,7 @@ import (
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/direct/containers"
 	"github.com/allod/allod/cni/direct/delqueue"
+	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/kubestore"
@@ -53,13 +55,14 @@ func (m DirectMode) newClusterBackend(c plugin.Conf, queue func(node string) *de
 		return nil, kubeconfigError(err)
 	}
 	guard := &ipam.Guard{Withheld: withholdContainerAddresses()}
-	lib := ipam.New(store.Store(), ipam.Options{Clock: store, CleanupTimeout: cleanupTimeout, Guard: guard})
+	history := journal.NewRecorder(journal.OfNode(cmp.Or(c.StateDir, plugin.DefaultStateDir), c.LockFile), log)
+	lib := ipam.New(store.Store(), ipam.Options{Clock: store, CleanupTimeout: cleanupTimeout, Guard: guard, Changed: history.Changed})
 	dels := queue(name)
 	dels.Refusal = kube.Refusal
 	b := &direct.Locked{
 		Lock: direct.HostLock{Path: c.LockFile}, Queue: dels,
 		Service: direct.Service{
-			IPAM: lib, Node: pool.Node{Name: name},
+			IPAM: lib, Node: pool.Node{Name: name}, History: history,
 			Cluster: Surroundings{
 				Facts: reader, IPAM: lib, Node: name, VMs: vmipam.New(lib, store.Store(), log), Live: reader, PodLink: kernel.PodLink,
 				Claims: reader.Claims, Clock: store, Log: log,

@@ -56,7 +56,11 @@ func newHandoverBackend(b *backend, a account, c blockCache) *handoverBackend {
 // Add implements agentapi.Backend.
 func (h *handoverBackend) Add(ctx context.Context, r agentapi.AddRequest) (agentapi.AddReply, error) {
 	reply, err := h.backend.Add(ctx, r)
+	if err == nil {
+		return reply, nil
+	}
 	if !h.account.IsCause(err) || h.suspectsLoss() {
+		h.History.Refused(ctx, h.Node.Name, r, err)
 		return reply, err
 	}
 	h.dels.forget(r.Attachment, r.Pod.UID)

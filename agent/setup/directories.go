@@ -15,6 +15,7 @@ import (
 
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/direct/delqueue"
+	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/ipam/datastore/boltstore"
 	"github.com/allod/allod/ipam/plaintext"
@@ -75,7 +76,7 @@ func (r *run) removeStateAndRunDirs(ctx context.Context) error {
 		}
 	}
 	markers, _ := filepath.Glob(r.inRunDir(direct.MarkerPattern)) // a bad pattern matches nothing
-	own := slices.Concat(markers, []string{r.inRunDir(plugin.DefaultSocket), r.inRunDir(readyFileName), r.socketLockPath(), hostLock})
+	own := slices.Concat(markers, []string{r.inRunDir(plugin.DefaultSocket), r.inRunDir(readyFileName), r.inRunDir(journal.MarkerName), r.socketLockPath(), hostLock})
 	return r.removeDir(r.settings.RunDir, own, nil)
 }
 
@@ -84,6 +85,7 @@ func (r *run) removeStateAndRunDirs(ctx context.Context) error {
 // host has no embedded store.
 func (r *run) removeStateDir(ctx context.Context) error {
 	dir, store, queue := r.settings.StateDir, r.settings.Datastore, direct.QueueDir(r.settings.StateDir)
+	storeHistory := journal.OfStore(store).Dir
 	var own []string  // files to remove
 	var kept []string // files that stay, and that a note has explained
 	switch {
@@ -96,9 +98,15 @@ func (r *run) removeStateDir(ctx context.Context) error {
 				return err
 			}
 		}
+		if err := r.removeStoreHistory(storeHistory); err != nil {
+			return err
+		}
 	case exists(store):
-		kept = boltstore.Files(store)
+		kept = append(boltstore.Files(store), storeHistory)
 		command := "rm"
+		if exists(storeHistory) {
+			command = "rm -r"
+		}
 		for _, file := range kept {
 			if exists(file) {
 				command += " " + plaintext.Quote(file)
@@ -107,8 +115,9 @@ func (r *run) removeStateDir(ctx context.Context) error {
 		r.note("%s stays: it is the embedded store, with this host's pools and addresses. To remove it: %s", store, command)
 	default:
 		// Remove only the lock files, because the store may be a link to a disk that is not mounted.
-		own = boltstore.Files(store)[1:]
+		own = append(boltstore.Files(store)[1:], storeHistory)
 	}
+	own = append(own, journal.OfNode(dir, "").Dir)
 	stats, err := delqueue.New(queue, "", slog.New(slog.DiscardHandler)).Stats()
 	if err != nil {
 		return err
@@ -124,6 +133,19 @@ func (r *run) removeStateDir(ctx context.Context) error {
 	}
 	halfWritten, _ := filepath.Glob(filepath.Join(dir, "."+tunnel.KeyFileName+"[0-9]*")) // a bad pattern matches nothing
 	return r.removeDir(dir, append(own, halfWritten...), kept)
+}
+
+// removeStoreHistory removes the journal of an embedded store, which may lie outside the state directory.
+func (r *run) removeStoreHistory(dir string) error {
+	if !r.settings.DryRun {
+		files, _ := r.listRemainingFiles(dir) // If they cannot be listed, removing the directory fails below.
+		for _, file := range files {
+			if err := os.Remove(file); err != nil {
+				return err
+			}
+		}
+	}
+	return r.removeFile(dir)
 }
 
 // removeRuntimeDirs removes those runtimeDirs that are empty. The directory of a runtime

@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -17,6 +18,7 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct/containers"
 	"github.com/allod/allod/cni/direct/delqueue"
+	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -51,11 +53,14 @@ func newEmbeddedBackend(c plugin.Conf, queue *delqueue.Queue) (*embeddedBackend,
 	db := Guard(path, c.LockFile)
 	db.isPlugin = true
 	db.node = name
-	b := &embeddedBackend{client: ipam.New(kv.New(db, kv.Options{}), ipam.Options{SoleHost: true}), netns: c.Netns}
+	// Podman and nerdctl show the plugin's stderr to their user. So only warnings go there, and the journal is the log.
+	history := journal.NewRecorder(journal.OfStore(path), newStderrLoggerAt(slog.LevelWarn))
+	client := ipam.New(kv.New(db, kv.Options{}), ipam.Options{SoleHost: true, Changed: history.Changed})
+	b := &embeddedBackend{client: client, netns: c.Netns}
 	b.Locked = Locked{
 		Lock: HostLock{Path: c.LockFile}, Queue: queue, beforeDel: b.assignRecovered,
 		Service: Service{
-			IPAM: b.client, Node: pool.Node{Name: name}, HostAddrs: HostAddrs,
+			IPAM: b.client, Node: pool.Node{Name: name}, HostAddrs: HostAddrs, History: history,
 			Lacks: func(ctx context.Context) error {
 				return errors.Join(checkStoreWritable(ctx, db, path), queue.Writable())
 			},
@@ -91,7 +96,7 @@ func (b *embeddedBackend) findRecovered(ifName string) (agentapi.Attachment, boo
 //
 // If the namespace no longer exists, it releases all recovered addresses that no interface has instead.
 func (b *embeddedBackend) assignRecovered(ctx context.Context, r agentapi.DelRequest) error {
-	ctx, cancel := b.withRequestTimeout(ctx)
+	ctx, cancel := b.withRequestTimeout(journal.WithCause(ctx, journal.ByDEL))
 	defer cancel()
 	recovered, ok := b.findRecovered(r.IfName)
 	if !ok {
@@ -143,7 +148,7 @@ func (b *embeddedBackend) GC(ctx context.Context, r agentapi.GCRequest) error {
 	if err := b.Locked.GC(ctx, r); err != nil {
 		return err
 	}
-	if err := b.releaseUnusedRecovered(ctx); err != nil {
+	if err := b.releaseUnusedRecovered(journal.WithCause(ctx, journal.ByGC)); err != nil {
 		return Coded(err)
 	}
 	return nil

@@ -11,6 +11,7 @@ import (
 
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct/delqueue"
+	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/cni/plugin"
 )
 
@@ -40,11 +41,16 @@ type Locked struct {
 //
 // If an ADD finds no free address, a queued DEL may release one. So after an error with
 // CodeTryAgain, Add completes the queued DELs and tries once more.
-func (d *Locked) Add(ctx context.Context, r agentapi.AddRequest) (agentapi.AddReply, error) {
+func (d *Locked) Add(ctx context.Context, r agentapi.AddRequest) (reply agentapi.AddReply, err error) {
+	defer func() {
+		if err != nil {
+			d.History.Refused(ctx, d.Node.Name, r, err)
+		}
+	}()
 	if err := First(ctx, d.Queue, r.Attachment, d.delUnderLock); err != nil {
 		return agentapi.AddReply{}, err
 	}
-	reply, err := d.addUnderLock(ctx, r)
+	reply, err = d.addUnderLock(ctx, r)
 	if err == nil || agentapi.AsError(err).Code != agentapi.CodeTryAgain {
 		return reply, err
 	}
@@ -106,7 +112,7 @@ func (d *Locked) delOrQueue(ctx context.Context, r agentapi.DelRequest, arrived 
 func (d *Locked) drainQueue(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, drainTimeout)
 	defer cancel()
-	return d.Queue.Drain(ctx, d.delUnderLock)
+	return d.Queue.Drain(journal.WithCause(ctx, journal.ByQueuedDEL), d.delUnderLock)
 }
 
 // delUnderLock releases an attachment, and never queues the DEL.

@@ -87,8 +87,10 @@ func Embedded(c plugin.Conf) agentapi.Backend {
 }
 
 // newStderrLogger returns the log of a plugin. Its stdout is for the result only.
-func newStderrLogger() *slog.Logger {
-	return slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{ReplaceAttr: plaintext.ReplaceAttr}))
+func newStderrLogger() *slog.Logger { return newStderrLoggerAt(slog.LevelInfo) }
+
+func newStderrLoggerAt(level slog.Level) *slog.Logger {
+	return slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: level, ReplaceAttr: plaintext.ReplaceAttr}))
 }
 
 func newQueue(c plugin.Conf, node string, log *slog.Logger) *delqueue.Queue {

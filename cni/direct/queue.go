@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/direct/journal"
 )
 
 // Queue has the methods of delqueue.Queue that Later and First call.
@@ -35,7 +36,7 @@ func Later(q Queue, r agentapi.DelRequest, why error) error {
 
 // First completes the queued DEL of an attachment. Call it before the ADD of the attachment.
 func First(ctx context.Context, q Queue, a agentapi.Attachment, del func(context.Context, agentapi.DelRequest) error) error {
-	if err := q.Complete(ctx, a, del); err != nil {
+	if err := q.Complete(journal.WithCause(ctx, journal.ByQueuedDEL), a, del); err != nil {
 		return &agentapi.Error{
 			Code: agentapi.CodeTryAgain,
 			Msg:  fmt.Sprintf("ADD %s: an earlier DEL must complete first: %v", a, err),

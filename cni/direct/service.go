@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
@@ -73,6 +74,9 @@ type Service struct {
 	// Lacks returns an error if this node lacks a credential or a directory for queued DELs. Only
 	// lasting faults count. A nil func means that the node needs neither.
 	Lacks func(context.Context) error
+	// History, unless nil, is the recorder that IPAM reports its changes to. The Service's caller records the
+	// refused ADDs there, because only it knows whether a failure is final.
+	History *journal.Recorder
 	// Timeout limits one request, without the cleanup after a failure. The default is
 	// RequestTimeout.
 	Timeout time.Duration
@@ -100,7 +104,7 @@ func (s *Service) Add(ctx context.Context, r agentapi.AddRequest) (agentapi.AddR
 // AddUnless is Add with a check for a runtime that has given up. If abandoned returns an error,
 // the ADD releases its new addresses, and fails (see ipam.AttachRequest.Abandoned).
 func (s *Service) AddUnless(ctx context.Context, r agentapi.AddRequest, abandoned func() error) (agentapi.AddReply, error) {
-	ctx, cancel := s.withRequestTimeout(ctx)
+	ctx, cancel := s.withRequestTimeout(journal.WithCause(ctx, journal.ByADD))
 	defer cancel()
 	original := r
 	informed := Informed{AddRequest: r, Namespace: pool.Namespace{Name: r.Pod.Namespace}}
@@ -220,7 +224,7 @@ func (s *Service) Del(ctx context.Context, r agentapi.DelRequest) error {
 
 // Release is Del, and returns the released addresses.
 func (s *Service) Release(ctx context.Context, r agentapi.DelRequest) ([]netip.Addr, error) {
-	ctx, cancel := s.withRequestTimeout(ctx)
+	ctx, cancel := s.withRequestTimeout(journal.WithCause(ctx, journal.ByDEL))
 	defer cancel()
 	had, err := s.IPAM.Detach(ctx, ipam.DetachRequest{
 		Attachment: toBlockAttachment(r.Attachment), Namespace: r.Pod.Namespace, Pod: r.Pod.Name, PodUID: r.Pod.UID, Node: s.Node.Name,
@@ -240,7 +244,7 @@ func (s *Service) GC(ctx context.Context, r agentapi.GCRequest) error {
 	for _, a := range r.Valid {
 		valid = append(valid, toBlockAttachment(a))
 	}
-	if _, err := s.IPAM.DetachOthers(ctx, r.Network, s.Node.Name, valid); err != nil {
+	if _, err := s.IPAM.DetachOthers(journal.WithCause(ctx, journal.ByGC), r.Network, s.Node.Name, valid); err != nil {
 		return Coded(fmt.Errorf("GC of network %s: %w", r.Network, err))
 	}
 	return nil

@@ -60,7 +60,7 @@ func (Machine) ReleaseStopped(cmd *cobra.Command, o release.StoppedOptions) erro
 // reads or writes the store. So if a container starts again under the same ID, it either got its old
 // address before and counts as running, or it asks for an address afterwards.
 func (b embeddedStore) releaseStopped(ctx context.Context, rehearse bool) (s snapshot.Snapshot, fates []fate, err error) {
-	err = b.runTransaction(ctx, rehearse, func(tx kv.Tx) error {
+	err = b.changeAddresses(ctx, rehearse, func(tx kv.Tx, client *ipam.Client) error {
 		s = snapshot.Read(tx)
 		signs, errUnseen := containers.Look(ctx, containerIDs(s))
 		fates = decideFates(s, signs)
@@ -74,7 +74,7 @@ func (b embeddedStore) releaseStopped(ctx context.Context, rehearse bool) (s sna
 			return fmt.Errorf("whether a container still runs cannot be told: %w", errUnseen)
 		}
 		// No second look is needed, because nobody else can use the store during the transaction.
-		releaser := gc.Releaser{Client: ipam.New(kv.New(kv.Within(tx), kv.Options{}), ipam.Options{SoleHost: true}), Force: true}
+		releaser := gc.Releaser{Client: client, Force: true}
 		for _, leaks := range byBlock { // one block at a time, because only one goroutine may use a transaction
 			for done, err := range releaser.Release(ctx, leaks) {
 				if err != nil {

@@ -6,6 +6,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
+	"net/netip"
+	"os"
+	"sync"
 	"time"
 
 	"github.com/allod/allod/agent/config"
@@ -13,12 +17,14 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/boltstore"
 	"github.com/allod/allod/ipam/datastore/kv"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/vmipam"
 )
 
@@ -107,9 +113,28 @@ var errRehearsed = errors.New("this was only a rehearsal")
 
 // Change implements store.Store. It runs fn in one transaction.
 func (b embeddedStore) Change(ctx context.Context, rehearse bool, fn func(context.Context, *ipam.Client) error) error {
-	return b.runTransaction(ctx, rehearse, func(tx kv.Tx) error {
-		return fn(ctx, ipam.New(kv.New(kv.Within(tx), kv.Options{}), ipam.Options{SoleHost: true}))
+	return b.changeAddresses(ctx, rehearse, func(_ kv.Tx, client *ipam.Client) error { return fn(ctx, client) })
+}
+
+// changeAddresses is runTransaction with a client. It writes the client's changes to the journal after the commit.
+func (b embeddedStore) changeAddresses(ctx context.Context, rehearse bool, fn func(kv.Tx, *ipam.Client) error) error {
+	var mu sync.Mutex
+	var changes []ipam.Change
+	collect := func(_ context.Context, c ipam.Change) {
+		mu.Lock()
+		defer mu.Unlock()
+		changes = append(changes, c)
+	}
+	err := b.runTransaction(ctx, rehearse, func(tx kv.Tx) error {
+		return fn(tx, ipam.New(kv.New(kv.Within(tx), kv.Options{}), ipam.Options{SoleHost: true, Changed: collect}))
 	})
+	if err != nil || rehearse {
+		return err
+	}
+	for _, c := range changes {
+		b.recordChange(ctx, c)
+	}
+	return nil
 }
 
 // runTransaction runs fn while nobody else reads or writes the store. With rehearse the store writes
@@ -133,8 +158,19 @@ func (b embeddedStore) runTransaction(ctx context.Context, rehearse bool, fn fun
 // Clients implements store.Store.
 func (b embeddedStore) Clients() (*ipam.Client, *vmipam.Client) {
 	s := kv.New(b.openToWrite(), kv.Options{})
-	client := ipam.New(s, ipam.Options{SoleHost: true})
+	client := ipam.New(s, ipam.Options{SoleHost: true, Changed: b.recordChange})
 	return client, vmipam.New(client, s, nil)
+}
+
+// recordChange writes a change that a command has stored to the journal.
+func (b embeddedStore) recordChange(ctx context.Context, c ipam.Change) {
+	warnings := slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn, ReplaceAttr: plaintext.ReplaceAttr}))
+	journal.NewRecorder(journal.OfStore(b.path), warnings).Changed(journal.WithCause(ctx, journal.ByOperator), c)
+}
+
+// ReadJournal implements history.Local.
+func (b embeddedStore) ReadJournal(addrs []netip.Addr) (journal.Extract, error) {
+	return journal.OfStore(b.path).Read(addrs)
 }
 
 // Identity implements store.Store. Only the UIDs of their blocks tell embedded stores apart.

@@ -98,10 +98,7 @@ func tunnelRequest(needs tunnel.Needs, node tunnel.Node, t tunnel.Type, choice t
 
 func (a *addresses) assignIP(ctx context.Context, r ipam.AssignRequest) error {
 	return a.withHostLock(ctx, func(ctx context.Context) error {
-		got, err := a.agent.IPAM.Assign(ctx, r)
-		for _, assigned := range got.All() {
-			a.agent.Log.InfoContext(ctx, "tunnel address assigned", "addr", assigned.Addr, "pool", assigned.Pool.Name, "handle", r.Handle)
-		}
+		_, err := a.agent.IPAM.Assign(ctx, r)
 		return err
 	})
 }
@@ -176,9 +173,6 @@ func releaseOf(h tunnel.Allocation) ipam.Release {
 func (a *addresses) releaseIPs(ctx context.Context, rs []ipam.Release) error {
 	if _, err := a.agent.IPAM.ReleaseIPs(ctx, rs); err != nil {
 		return fmt.Errorf("release tunnel addresses: %w", err)
-	}
-	for _, r := range rs {
-		a.agent.Log.InfoContext(ctx, "tunnel address released", "addr", r.Addr)
 	}
 	return nil
 }

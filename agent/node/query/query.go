@@ -15,7 +15,7 @@ func Command() *cobra.Command {
 	cmd := &cobra.Command{Use: agents.QueryCommand, Short: "Answer a question about this node (run by other commands)", Hidden: true}
 	// The subcommand for ping.
 
-	// The subcommand for the history.
+	cmd.AddCommand(historyCommand())
 
 	// The subcommand for a bug report.
 

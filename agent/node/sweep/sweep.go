@@ -212,11 +212,6 @@ func (s *Sweeper) releaseGone(ctx context.Context, holdings []Holding, results [
 		if n < len(released.Outcomes) {
 			results[i] = resultOf(released.Outcomes[n])
 		}
-		if results[i] == Released {
-			h := holdings[i]
-			s.Log.Info("address released: its sandbox no longer exists and had no DEL", "addr", h.Addr, "block", h.Block,
-				"namespace", h.Slot.Active.Namespace, "pod", h.Slot.Active.Pod, "handle", h.Slot.Handle)
-		}
 	}
 	return err
 }
