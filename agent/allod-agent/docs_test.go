@@ -19,6 +19,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl"
 	"github.com/allod/allod/agent/ctl/explain"
+	"github.com/allod/allod/agent/ctl/history"
 	"github.com/allod/allod/agent/ctl/show"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/internal/preflight"
@@ -125,7 +126,7 @@ func TestCLIDocsAreComplete(t *testing.T) {
 		"### Blocks":           {show.BlockList{}, view.BlockRow{}},
 		"### Addresses":        {show.AddressList{}, view.AddressRow{}, view.AlternateRow{}},
 		"### VM":               {explain.VMExplanation{}, explain.VMAddressRow{}},
-		"### Holders":          {view.HolderList{}, view.HolderRow{}},
+		"### Holders":          {view.HolderList{}, view.HolderRow{}, history.Answer{}},
 		"### Explanation":      {explain.Explanation{}, explain.PoolChoice{}, explain.Finding{}, view.PodRow{}},
 		"### Preflight report": {preflight.Report{}, preflight.Finding{}},
 		"### Report":           {view.Report{}, view.Summary{}, view.Problem{}, view.PodRow{}},

@@ -5,13 +5,20 @@ package show
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
+	"io"
 	"net/netip"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/fields"
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/cli"
+	"github.com/allod/allod/agent/ctl/history"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
@@ -20,57 +27,156 @@ import (
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/ipam/block"
 )
+
+// whoHas has the flags of the command who-has.
+type whoHas struct {
+	ds    store.Opener
+	out   output.Format
+	at    string
+	nodes []string
+}
 
 // WhoHasCommand returns the command who-has.
 func WhoHasCommand(ds store.Opener) *cobra.Command {
-	var out output.Format
+	o := &whoHas{ds: ds}
 	cmd := &cobra.Command{
 		Use:   "who-has ADDRESS...",
-		Short: "Tell who has an address, and why it is kept",
-		Long: `Say for each address who has it, since when, and why the collector keeps it or will
-release it. For an address that cools down, say when it is free again; for a reserved
-address, what reserves it; for the address of a VM, the VM's state and its pods; for a
-sticky address, whether it is retained or leaked, and its keeper; for an address that Services
-share, their names. who-has never changes the datastore.
+		Short: "Show who has an IP address, or who had it earlier",
+		Long: `Show who has an IP address, since when, and whether it will be released. For a free
+address, show its last owner. With --at, show who had the address at that time.
+who-has never changes the datastore.
 
-Whether an owner exists is read from the API server at that moment. An embedded store
-knows no pods: on one host "allod-agent release --stopped --dry-run" says which containers
-have stopped. Only the collector knows how long an owner has been gone.`,
+Past owners come from a journal on each node, or beside the embedded store. On a cluster,
+reading the journals needs the permission to create pods/exec in the agents' namespace.
+If a journal cannot be read or does not reach back far enough, who-has says so.
+
+Whether an owner exists is read from the API server. An embedded store knows no pods:
+on one host "allod-agent release --stopped --dry-run" says which containers have stopped.`,
 		Example: `  allod-agent who-has 10.64.0.70
+  allod-agent who-has 10.64.0.70 --at "1h ago"
+  allod-agent who-has 10.64.0.70 --at "2026-12-27 14:05" --node node-a
   allod-agent who-has 10.64.0.70 fd00:64::5 -o json`,
 		Args: cli.SomeArgs("name the addresses to look up, for example 10.64.0.70"),
+		RunE: o.run,
 	}
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		addrs, err := cli.ParseIPs(args)
-		if err != nil {
-			return config.UsageError{Err: err}
-		}
-		st, s, err := ds.Read(cmd)
-		if err != nil {
-			return err
-		}
-		list, err := findHolders(cmd.Context(), st, s, addrs)
-		if err != nil {
-			return err
-		}
-		if err := out.Write(cmd.OutOrStdout(), list, list.WriteTable); err != nil {
-			return err
-		}
-		return cli.CheckComplete(s)
-	}
-	out.AddFlag(cmd)
-	ds.Bind(cmd)
+	cmd.Flags().StringVar(&o.at, "at", "", "answer for this past `time`: \"14:05\", \"2026-12-27 14:05\" (both local time), RFC 3339, or \"1h ago\"")
+	cmd.Flags().StringSliceVar(&o.nodes, "node", nil, "read only the journal of the node with this `name`; can be repeated")
+	o.out.AddFlag(cmd)
+	o.ds.Bind(cmd)
 	return cmd
+}
+
+func (o *whoHas) run(cmd *cobra.Command, args []string) error {
+	addrs, err := cli.ParseIPs(args)
+	if err != nil {
+		return config.UsageError{Err: err}
+	}
+	progress := output.NewProgress(cmd.ErrOrStderr())
+	var at history.Moment
+	if cmd.Flags().Changed("at") {
+		if at, err = history.ParseMoment(o.at, time.Now()); err != nil {
+			return config.UsageError{Err: fmt.Errorf("--at: %w", err)}
+		}
+	}
+	st, err := o.ds.Open(cmd)
+	if err != nil {
+		return err
+	}
+	if _, isCluster := st.Cluster(); !isCluster && len(o.nodes) > 0 {
+		return config.UsageError{Err: errors.New("--node needs a cluster, because an embedded store has only one journal; leave it out")}
+	}
+	if slices.Contains(o.nodes, "") {
+		return config.UsageError{Err: errors.New("--node has an empty name; name a node, or leave the flag out")}
+	}
+	if at.IsZoneAssumed {
+		progress.Say("--at has no time zone, so local time is assumed: %s", at.Format("2006-01-02 15:04:05 MST (-07:00)"))
+	}
+	// The stored blocks still name the last owners of addresses whose cooldown has ended.
+	stored, err := st.Snapshot(cmd.Context(), progress)
+	progress.Clear()
+	if err != nil {
+		return err
+	}
+	s := stored.AsOf(stored.At)
+	list, err := findHolders(cmd.Context(), st, s, addrs)
+	if err != nil {
+		return err
+	}
+	search := history.NewSearch(st)
+	search.At, search.Only, search.Progress = at.Time, o.nodes, progress
+	if err := addHistory(cmd.Context(), list.Addresses, search, findPlaces(stored, addrs)); err != nil {
+		return err
+	}
+	width := output.TerminalOf(cmd.OutOrStdout()).Width
+	if err := o.out.Write(cmd.OutOrStdout(), list, func(w io.Writer) { list.WriteText(w, min(width, output.DefaultWidth)) }); err != nil {
+		return err
+	}
+	return cli.CheckComplete(s)
+}
+
+func findPlaces(s snapshot.Snapshot, addrs []netip.Addr) []snapshot.Place {
+	var places []snapshot.Place
+	for _, a := range addrs {
+		places = append(places, s.Find(a)...)
+	}
+	return places
+}
+
+// addHistory adds the past owners to the rows. stored has the place of each row. Without a time to answer for, only
+// free and cooling addresses need their history, and reserved ones whose last owner is still recorded.
+func addHistory(ctx context.Context, rows []view.HolderRow, search history.Search, stored []snapshot.Place) error {
+	var subjects []history.Subject
+	var asking []*view.HolderRow // for each subject
+	for i, at := range stored {
+		needsLastOwner := rows[i].State == snapshot.StateFree || at.Slot.State == block.Cooling
+		if search.At.IsZero() && !needsLastOwner {
+			continue
+		}
+		subject := history.Subject{Addr: at.Addr, Record: at.Slot, OfServices: plan.ForServices(at.Pool)}
+		if at.Block.Affinity.Type == block.HostAffinity {
+			subject.BlockNode = at.Block.Affinity.Name
+		}
+		subjects = append(subjects, subject)
+		asking = append(asking, &rows[i])
+	}
+	answers, err := search.Run(ctx, subjects)
+	for i, row := range asking {
+		row.History = &answers[i]
+	}
+	return err
+}
+
+// addClusterIP says whether an address that Allod does not allocate belongs to the cluster's Services.
+func addClusterIP(ctx context.Context, c *store.Cluster, row *view.HolderRow, addr netip.Addr) error {
+	services, err := owners.ListServices(ctx, c, fields.Set{"spec.clusterIP": addr.String()})
+	switch {
+	case store.IsForbidden(err):
+		row.AddReason("It may be a ClusterIP, but you lack the permission to list Services")
+	case apierrors.IsBadRequest(err): // Kubernetes before 1.31 cannot select by this field.
+	case err != nil:
+		return c.Diagnose(err)
+	case len(services) > 0:
+		row.ClusterIPOf = services[0].String()
+		row.Why = "Kubernetes allocates ClusterIPs, not Allod"
+		return nil
+	}
+	ranges, err := c.ServiceAddresses(ctx)
+	for _, r := range ranges {
+		if r.Kind != "" && r.CIDR.Contains(addr) {
+			// The selector above does not find the second ClusterIP of a dual-stack Service.
+			row.AddReason(fmt.Sprintf("It is in the Service CIDR %s, from which Kubernetes allocates ClusterIPs", r.CIDR))
+			break
+		}
+	}
+	return err
 }
 
 // findHolders returns at least one row for each address, in the order of addrs. A row has the recorded owner, and
 // the pods and Services that use the address without owning it.
 func findHolders(ctx context.Context, st store.Store, s snapshot.Snapshot, addrs []netip.Addr) (view.HolderList, error) {
-	var places []snapshot.Place
-	for _, a := range addrs {
-		places = append(places, s.Find(a)...)
-	}
+	places := findPlaces(s, addrs)
 	o, err := owners.Read(ctx, st, s, owners.HoldersAt(places))
 	if err != nil {
 		return view.HolderList{}, err
@@ -99,6 +205,12 @@ func findHolders(ctx context.Context, st store.Store, s snapshot.Snapshot, addrs
 				users = slices.DeleteFunc(users, func(p kubefacts.Pod) bool { return audit.MayReport(o, p, at.Slot) })
 			}
 			row.AddUsers(users)
+		}
+		mayBeClusterIP := row.State == snapshot.StateUnmanaged || row.State == snapshot.StateReserved
+		if isCluster && mayBeClusterIP {
+			if err := addClusterIP(ctx, c, &row, at.Addr); err != nil {
+				return view.HolderList{}, err
+			}
 		}
 		list.Addresses = append(list.Addresses, row)
 	}

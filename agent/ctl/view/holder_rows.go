@@ -7,12 +7,17 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"time"
 
+	"github.com/allod/allod/agent/ctl/history"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
+	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/plaintext"
+	"github.com/allod/allod/ipam/pool"
 )
 
 // HolderRow is an address in the output of who-has.
@@ -28,7 +33,20 @@ type HolderRow struct {
 	UsedBy []PodRow `json:"usedBy,omitempty"`
 	// ShownBy are the Services that show the address without owning it, as NAMESPACE/NAME.
 	ShownBy []string `json:"shownBy,omitempty"`
+	// ReleaseBy is the latest time at which a running collector releases a leaked address.
+	ReleaseBy string `json:"releaseBy,omitempty"`
+	// Advice says how to free an address that the collector will not release by itself.
+	Advice string `json:"advice,omitempty"`
+	// Warning says that other pods may be unable to reach the address.
+	Warning string `json:"warning,omitempty"`
+	// ClusterIPOf is the Service that has the address as its ClusterIP, as NAMESPACE/NAME.
+	ClusterIPOf string `json:"clusterIPOf,omitempty"`
+	// History has the last owner of a free or cooling address, or the answer for the time of --at.
+	History *history.Answer `json:"history,omitempty"`
 }
+
+// whyFree is the Why of a free address about which there is nothing more to say.
+const whyFree = "The IP is not allocated"
 
 // HolderList is the document of who-has in JSON and YAML.
 type HolderList struct {
@@ -49,17 +67,49 @@ func NewHolderRow(s snapshot.Snapshot, at snapshot.Place, j owners.Judgement) Ho
 		r.Reason = string(reason)
 		r.Why = j.DescribeReason(reason, at.Addr, at.Slot)
 		r.addOwnerState(at.Slot, j, verdict, reason)
+		r.addRelease(s.At, at.Slot, j, verdict, reason)
+		r.Warning = warnOfBroadcast(at)
 	case snapshot.StateCooling:
 		r.FreeAt = output.Time(at.Slot.FreeAt(s.Settings().IPCooldown))
-		r.Why = "released, and free again at " + r.FreeAt
+		r.Why = "The IP was released, and is free again at " + r.FreeAt
 	case snapshot.StateReserved:
-		r.Why = "never handed out automatically: " + at.ReservedBy(s.Reserved())
+		r.Why = "The IP is never allocated automatically: " + at.ReservedBy(s.Reserved())
 	case snapshot.StateUnmanaged:
-		r.Why = "in no pool"
+		r.Why = "The IP is in no pool"
 	default:
-		r.Why = "nobody has it"
+		r.Why = whyFree
 	}
 	return r
+}
+
+// addRelease says when a leaked address will be released, or how to free the address of a dead node.
+func (r *HolderRow) addRelease(now time.Time, s block.Slot, j owners.Judgement, verdict gc.Verdict, reason gc.Reason) {
+	if reason == gc.NodeSilent && r.Node != "" {
+		r.Advice = "Make sure that the machine is off. Then this command frees the IP: " +
+			"kubectl taint node " + plaintext.Argument(r.Node) + " node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"
+	}
+	waitsForGrace := verdict == gc.Candidate && reason != gc.SiblingIsInUse
+	if waitsForGrace && j.Collector.Presence == gc.Present {
+		// Only the collector knows when the grace period began. It has begun by now, so this is its latest end.
+		r.ReleaseBy = output.Time(now.Add(j.Policy.GraceOf(s.Type)))
+		r.AddReason("The IP will be released by " + r.ReleaseBy)
+	}
+}
+
+// warnOfBroadcast returns a warning if a pod has the last address of an IPv4 pool.
+func warnOfBroadcast(at snapshot.Place) string {
+	cidr := at.Pool.Spec.CIDR
+	isLast := at.Addr.Is4() && pool.Role(cidr, at.Addr) != "" && at.Addr != cidr.Addr()
+	if !isLast || len(at.Slot.Sandboxes()) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("This is the broadcast address of pool %s (%s). Other pods of the pool cannot reach it, unless the network has the mask \"host\". "+
+		"Add %s/32 to an IPReservation, and recreate the pod.", at.Pool.Name, cidr, at.Addr)
+}
+
+// AddReason appends a sentence to Why.
+func (r *HolderRow) AddReason(sentence string) {
+	r.Why = strings.TrimSuffix(r.Why, ".") + ". " + sentence
 }
 
 // AddUsers adds the pods that use the address without owning it. If one of users has hostNetwork, the address is
@@ -67,7 +117,7 @@ func NewHolderRow(s snapshot.Snapshot, at snapshot.Place, j owners.Judgement) Ho
 func (r *HolderRow) AddUsers(users []kubefacts.Pod) {
 	for _, u := range users {
 		if u.HostNetwork {
-			r.Why += "; it is the address of node " + u.Node
+			r.AddReason("It is the address of node " + u.Node)
 			return
 		}
 	}
@@ -75,29 +125,11 @@ func (r *HolderRow) AddUsers(users []kubefacts.Pod) {
 		isOwner := r.State == snapshot.StateAllocated && u.Namespace == r.Namespace && u.Name == r.Pod
 		if !isOwner {
 			r.UsedBy = append(r.UsedBy, PodRow{Namespace: u.Namespace, Pod: u.Name, PodUID: u.UID, Node: u.Node})
-			r.Why += fmt.Sprintf("; used by pod %s/%s on node %s", u.Namespace, u.Name, u.Node)
+			r.AddReason(fmt.Sprintf("It is used by pod %s/%s on node %s", u.Namespace, u.Name, u.Node))
 			if r.State != snapshot.StateUnmanaged { // check reports only addresses of pools
-				r.Why += " (see check)"
+				r.AddReason(`That pod does not own the IP; run "allod-agent check"`)
 			}
 		}
-	}
-}
-
-// WriteTable prints the list for people.
-func (l HolderList) WriteTable(w io.Writer) {
-	var rows [][]string
-	for _, a := range l.Addresses {
-		rows = append(rows, []string{
-			a.Address, a.TableState(), a.OwnerName(), a.Node, a.Network, a.IfName, ShortContainerID(a.ContainerID), a.Block, a.Pool, a.Since, a.Why,
-			a.VMDetails, a.StickyDetails, // WriteOwnerColumns adds the headers of these two
-		})
-	}
-	WriteOwnerColumns(w, "ADDRESS STATE OWNER NODE NETWORK IF CONTAINER BLOCK POOL SINCE WHY", rows)
-	if l.Unknown != "" {
-		fmt.Fprintf(w, "\nOwners are not known: %s.\n", plaintext.Line(l.Unknown))
-	}
-	if l.Collector != "" {
-		fmt.Fprintf(w, "\n%s\n", plaintext.Line(l.Collector))
 	}
 }
 

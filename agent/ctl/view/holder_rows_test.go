@@ -5,6 +5,7 @@ package view
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/gc"
@@ -54,5 +55,45 @@ func TestHolderRow(t *testing.T) {
 				t.Errorf("%s, %s (%s); want %s, %s", r.Verdict, r.Reason, r.Why, tc.verdict, tc.reason)
 			}
 		})
+	}
+}
+
+func TestHolderText(t *testing.T) {
+	running := owners.Collector{Presence: gc.Present}
+	for _, tc := range []struct {
+		name       string
+		node       gc.Presence
+		collector  owners.Collector
+		isOneBlock bool // the pool has no other block
+		ordinal    int
+		want       string // "" for none of the three additions
+	}{
+		{name: "leaked", node: gc.Present, collector: running, ordinal: 1, want: "released by 2026-12-01T10:15:00Z"},
+		{name: "leaked without a collector", node: gc.Present, collector: owners.Collector{Presence: gc.Absent}, ordinal: 1},
+		{name: "dead node", node: gc.Silent, ordinal: 1, want: "kubectl taint node node-a node.kubernetes.io/out-of-service=nodeshutdown:NoExecute\n"},
+		{name: "broadcast address", node: gc.Present, isOneBlock: true, ordinal: 7, want: "broadcast address"},
+		{name: "last address of a block", node: gc.Present, ordinal: 7},
+	} {
+		s := snapshottest.Sound(t)
+		s.At = time.Date(2026, 12, 1, 10, 0, 0, 0, time.UTC)
+		at := s.Find(s.Blocks[0].Addr(1))[0]
+		at.Addr = s.Blocks[0].Addr(tc.ordinal)
+		if tc.isOneBlock {
+			at.Pool.Spec.CIDR = at.Block.CIDR
+		}
+		j := owners.Judge(s, snapshottest.Cast{Nodes: []string{"node-a"}, NodesAre: tc.node})
+		j.Collector = tc.collector
+		row := NewHolderRow(s, at, j)
+		var text strings.Builder
+		HolderList{Addresses: []HolderRow{row}}.WriteTable(&text)
+		hasAddition := row.ReleaseBy+row.Advice+row.Warning != ""
+		if !strings.Contains(text.String(), tc.want) || hasAddition != (tc.want != "") {
+			t.Errorf("%s: want %q in\n%s", tc.name, tc.want, &text)
+		}
+		for line := range strings.Lines(text.String()) {
+			if len(line) > 120 {
+				t.Errorf("%s: too wide: %s", tc.name, line)
+			}
+		}
 	}
 }

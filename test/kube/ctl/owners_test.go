@@ -222,24 +222,24 @@ func TestWhoHas(t *testing.T) {
 	report(t, web, corev1.PodRunning, mine)
 	lease(t, "gc-1", lasting)
 	through, p := o.through(nil)
-	lines := strings.Split(through.run("", "who-has", mine.String(), left.String(), before.String(), now.String(), "10.64.9.9", "10.64.0.250", "192.0.2.7", "192.0.2.8").ends(0).out, "\n")
+	answers := strings.Split(through.run("", "who-has", mine.String(), left.String(), before.String(), now.String(), "10.64.9.9", "10.64.0.250", "192.0.2.7", "192.0.2.8").ends(0).out, "\n\n")
 	for i, want := range []string{
 		mine.String() + " shop/web kept: its pod exists",
 		left.String() + " shop/gone goes: its pod is gone, and its node; released soon",
 		before.String() + " shop/db goes: its pod is gone or has ended; released when that has been so for 15m (leakGracePeriod)",
 		now.String() + " shop/db kept: its pod exists",
-		"10.64.9.9 unmanaged in no pool",
-		"10.64.0.250 free used by pod shop/loose on node node-c (see check)",
-		"192.0.2.7 unmanaged it is the address of node node-c",
-		"192.0.2.8 unmanaged used by pod shop/other on node node-c",
+		"10.64.9.9 not managed in no pool",
+		"10.64.0.250 free used by pod shop/loose on node node-c check",
+		"192.0.2.7 not managed It is the address of node node-c",
+		"192.0.2.8 not managed used by pod shop/other on node node-c",
 	} {
 		for word := range strings.SplitSeq(want, " ") {
-			if !strings.Contains(lines[i+1], word) {
-				t.Errorf("%q lacks %q of %q", lines[i+1], word, want)
+			if !strings.Contains(answers[i], word) {
+				t.Errorf("%q lacks %q of %q", answers[i], word, want)
 			}
 		}
-		if strings.Contains(lines[i+1], "see check") != strings.Contains(want, "see check") {
-			t.Errorf("%q, and check reports only addresses of pools", lines[i+1])
+		if strings.Contains(answers[i], "check") != strings.Contains(want, "check") {
+			t.Errorf("%q, and check reports only addresses of pools", answers[i])
 		}
 	}
 	if _, writes := p.take(); len(writes) > 0 {

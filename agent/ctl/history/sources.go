@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package history
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+
+	"k8s.io/client-go/rest"
+
+	"github.com/allod/allod/agent/ctl/agents"
+	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/cni/direct/journal"
+)
+
+// Local is a store that has its journal on this host.
+type Local interface {
+	ReadJournal(addrs []netip.Addr) (journal.Extract, error)
+}
+
+// NewSearch returns a Search in the journals that belong to a store.
+func NewSearch(st store.Store) Search {
+	if c, isCluster := st.Cluster(); isCluster {
+		nodes := &nodeJournals{cfg: c.Config}
+		return Search{ListNodes: nodes.list, Ask: nodes.ask}
+	}
+	return Search{Ask: func(_ context.Context, _ string, addrs []netip.Addr) (journal.Extract, error) {
+		local, ok := st.(Local)
+		if !ok {
+			return journal.Extract{}, errors.New("this datastore has no journal")
+		}
+		return local.ReadJournal(addrs)
+	}}
+}
+
+// nodeJournals reads the journals of a cluster through its node agents. Call list before ask.
+type nodeJournals struct {
+	cfg    *rest.Config
+	agents map[string]agents.Agent
+}
+
+func (n *nodeJournals) list(ctx context.Context) (nodes []string, err error) {
+	n.agents, err = agents.List(ctx, n.cfg)
+	return slices.Collect(maps.Keys(n.agents)), err
+}
+
+func (n *nodeJournals) ask(ctx context.Context, node string, addrs []netip.Addr) (journal.Extract, error) {
+	agent, found := n.agents[node]
+	if !found {
+		return journal.Extract{}, fmt.Errorf("node %s has no agent pod, or does not exist; see: kubectl get pods -A -o wide -l app.kubernetes.io/name=allod", node)
+	}
+	args := []string{"history"}
+	for _, a := range addrs {
+		args = append(args, a.String())
+	}
+	text, err := agent.Ask(ctx, n.cfg, args...)
+	if err != nil {
+		return journal.Extract{}, err
+	}
+	var extract journal.Extract
+	if err := json.Unmarshal(text, &extract); err != nil {
+		return journal.Extract{}, fmt.Errorf("the agent on node %s sent an unreadable answer: %w", node, err)
+	}
+	return extract, nil
+}
