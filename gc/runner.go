@@ -168,6 +168,7 @@ func (r *Runner) loop(ctx context.Context, background *errgroup.Group) error {
 			visit(s)
 		case apply := <-r.changes:
 			apply(s)
+			s.usage.schedulePass(next)
 			if s.poolChanged { // an operator waits for the result
 				s.poolChanged = false
 				isOperatorWaiting = true
@@ -188,9 +189,14 @@ func (r *Runner) loop(ctx context.Context, background *errgroup.Group) error {
 				next.fireAfter(changeDelay)
 				continue
 			}
+			sawChanges := s.usage.hasChanged
 			plan := r.scan(s)
 			next.last = time.Now()
 			next.fireAfter(passInterval(s.Config().LeakGracePeriod))
+			s.usage.schedulePass(next)
+			if sawChanges { // The Observer limits its writes, and may have left out the counts of this pass.
+				next.fireWithin(usagePassInterval)
+			}
 			switch {
 			case !isWorking:
 				isWorking = true
@@ -224,6 +230,7 @@ func (r *Runner) scan(s *State) Plan {
 	began := time.Now()
 	s.ahead = r.Clock.Now().Sub(began)
 	plan, snapshot := s.Scan(r.Facts, began)
+	s.usage.noteSnapshot(snapshot)
 	r.Observer.Scanned(snapshot, time.Since(began))
 	return plan
 }

@@ -42,6 +42,7 @@ type State struct {
 	ahead time.Duration
 	// poolChanged: an operator has changed a pool since the last pass, and waits for the result.
 	poolChanged bool
+	usage       usageChanges
 }
 
 // allocationID identifies one allocation (INV-8). If the address is assigned again, or the block is
@@ -128,7 +129,8 @@ func (s *State) ApplyBlock(c datastore.Change[netip.Prefix, block.Block]) {
 	if c.Kind == datastore.Put {
 		r = newBlockRecord(c.Entry)
 	}
-	s.blocks.apply(c.Kind, c.Entry.Key, r)
+	before := s.blocks.apply(c.Kind, c.Entry.Key, r)
+	s.usage.noteBlock(c.Entry.Key, before, r)
 }
 
 // ApplyAffinity applies a change of an affinity.

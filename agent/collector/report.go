@@ -179,7 +179,8 @@ func (r *reporter) warn(ctx context.Context, op string, err error) {
 // isStatusDue reports whether the status must be written.
 func (t *poolReport) isStatusDue(want v1alpha1.IPPoolStatus, now time.Time) bool {
 	age := now.Sub(t.written) // very long if the status was never written
-	if age >= recheckInterval || !reflect.DeepEqual(want.Conditions, t.status.Conditions) {
+	hasNewState := want.State != t.status.State || !reflect.DeepEqual(want.Conditions, t.status.Conditions)
+	if age >= recheckInterval || hasNewState {
 		return true
 	}
 	return age >= usageInterval && !reflect.DeepEqual(want, t.status)

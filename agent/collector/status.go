@@ -8,6 +8,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/allod/allod/agent/internal/poolstate"
 	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -38,7 +39,25 @@ func statusOf(p gc.PoolUse, all gc.Snapshot, occupied []pool.Occupied) v1alpha1.
 	if occupied != nil {
 		s.Conditions = append(s.Conditions, overlapsClusterCondition(p, occupied, all.NodeNetwork))
 	}
+	s.State = stateOf(p.Pool, s)
+	s.Used = poolstate.Used(u)
+	s.Tunnel = poolstate.Tunnel(p.Pool.Spec)
+	s.NAT = "no"
+	if p.Pool.Spec.NATOutgoing {
+		s.NAT = "yes"
+	}
 	return s
+}
+
+// stateOf sums up the conditions in s and the activation of p. A pool whose activation is not decided yet counts
+// as active: the store writes the status only after that decision, and then uses its result.
+func stateOf(p pool.Pool, s v1alpha1.IPPoolStatus) string {
+	activation := pool.ReasonOK
+	if p.Status.ObservedGeneration == p.Generation && p.Status.Reason != "" {
+		activation = p.Status.Reason
+	}
+	isTrue := func(kind string) bool { return statusOfCondition(s, kind) == metav1.ConditionTrue }
+	return poolstate.Of(activation, isTrue(v1alpha1.ConditionExhausted), isTrue(v1alpha1.ConditionOverlapsCluster))
 }
 
 func newCondition(p pool.Pool, kind string, isTrue bool, reason, message string) metav1.Condition {

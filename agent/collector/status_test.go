@@ -121,3 +121,26 @@ func TestOverlapsClusterWithNodeNetwork(t *testing.T) {
 		}
 	}
 }
+
+// These fields are the columns of "kubectl get ippools".
+func TestSummaryOfStatus(t *testing.T) {
+	tunnelled := use("a", "10.0.0.0/30", 3, 1)
+	tunnelled.Pool.Spec.VXLANMode, tunnelled.Pool.Spec.NATOutgoing = pool.Always, true
+	refused := use("a", "10.0.0.0/30", 4, 0)
+	refused.Pool.Status = pool.Status{Reason: pool.ReasonCIDROverlap, ObservedGeneration: 2}
+	enabledAgain := use("a", "10.0.0.0/30", 1, 0)
+	enabledAgain.Pool.Status = pool.Status{Reason: pool.ReasonDisabled, ObservedGeneration: 1}
+	occupied := []pool.Occupied{{CIDR: netip.MustParsePrefix("10.9.0.2/32"), By: "node b"}}
+	for want, p := range map[string]gc.PoolUse{
+		"Full 4/4 VXLAN yes":            tunnelled,
+		"CIDROverlap 4/4 none no":       refused,
+		"OK 1/4 none no":                enabledAgain,
+		"OverlapsCluster 0/256 none no": use("a", "10.9.0.0/24", 0, 0),
+		"OK 2/1.2e24 none no":           use("a", "fd00::/48", 2, 0),
+	} {
+		s := statusOf(p, gc.Snapshot{}, occupied)
+		if got := strings.Join([]string{s.State, s.Used, s.Tunnel, s.NAT}, " "); got != want {
+			t.Errorf("%q; want %q", got, want)
+		}
+	}
+}

@@ -26,26 +26,44 @@ spec:
     - jsonPath: .spec.cidr
       name: CIDR
       type: string
-    - jsonPath: .status.capacity
-      name: Capacity
+    - jsonPath: .status.state
+      name: Status
       type: string
-    - jsonPath: .status.allocated
-      name: Allocated
+    - jsonPath: .status.used
+      name: Used
       type: string
-    - jsonPath: .status.cooling
-      name: Cooling
+    - jsonPath: .status.tunnel
+      name: Tunnel
       type: string
-    - jsonPath: .status.reserved
-      name: Reserved
-      type: string
-    - jsonPath: .status.available
-      name: Available
+    - jsonPath: .status.nat
+      name: NAT
       type: string
     - jsonPath: .status.conditions[?(@.type=="Allocatable")].status
       name: Allocatable
       type: string
     - jsonPath: .status.conditions[?(@.type=="Allocatable")].reason
       name: Reason
+      priority: 1
+      type: string
+    - jsonPath: .status.capacity
+      name: Capacity
+      priority: 1
+      type: string
+    - jsonPath: .status.allocated
+      name: Allocated
+      priority: 1
+      type: string
+    - jsonPath: .status.cooling
+      name: Cooling
+      priority: 1
+      type: string
+    - jsonPath: .status.reserved
+      name: Reserved
+      priority: 1
+      type: string
+    - jsonPath: .status.available
+      name: Available
+      priority: 1
       type: string
     - jsonPath: .status.conditions[?(@.type=="Exhausted")].status
       name: Exhausted
@@ -400,12 +418,29 @@ spec:
                 x-kubernetes-list-type: map
               cooling:
                 type: string
+              nat:
+                description: 'NAT is spec.natOutgoing for kubectl get: yes or no.'
+                type: string
               observedUID:
                 description: |-
                   ObservedUID is the UID of the pool for which this status was written. A pool that is
                   restored with the status of another object gives out no addresses until it is activated again.
                 type: string
               reserved:
+                type: string
+              state:
+                description: |-
+                  State sums up the conditions for kubectl get: OK, Full, OverlapsCluster, or the reason why
+                  the pool is not allocatable. Programs should read the conditions.
+                type: string
+              tunnel:
+                description: Tunnel sums up spec.vxlanMode and spec.ipipMode for kubectl
+                  get.
+                type: string
+              used:
+                description: |-
+                  Used has the allocated and cooling addresses and those that are not reserved, for kubectl
+                  get: 7/254. Large numbers are rounded.
                 type: string
             type: object
         required:

@@ -49,12 +49,19 @@ func (s *Store) ReportPool(ctx context.Context, name, uid string, want v1alpha1.
 	if conditions != nil {
 		status["conditions"] = conditions
 	}
+	if want.State != "" && !p.Status.Allocatable {
+		want.State = p.Status.Reason // The caller may have seen the pool before its admission.
+	}
 	for _, f := range []struct{ name, have, want string }{
 		{"capacity", was.Capacity, want.Capacity},
 		{"allocated", was.Allocated, want.Allocated},
 		{"cooling", was.Cooling, want.Cooling},
 		{"reserved", was.Reserved, want.Reserved},
 		{"available", was.Available, want.Available},
+		{"state", was.State, want.State},
+		{"used", was.Used, want.Used},
+		{"tunnel", was.Tunnel, want.Tunnel},
+		{"nat", was.NAT, want.NAT},
 	} {
 		if f.have != f.want {
 			status[f.name] = f.want

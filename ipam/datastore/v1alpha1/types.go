@@ -25,13 +25,17 @@ import (
 // +kubebuilder:subresource:status
 // +kubebuilder:selectablefield:JSONPath=`.spec.cidr`
 // +kubebuilder:printcolumn:name=CIDR,type=string,JSONPath=`.spec.cidr`
-// +kubebuilder:printcolumn:name=Capacity,type=string,JSONPath=`.status.capacity`
-// +kubebuilder:printcolumn:name=Allocated,type=string,JSONPath=`.status.allocated`
-// +kubebuilder:printcolumn:name=Cooling,type=string,JSONPath=`.status.cooling`
-// +kubebuilder:printcolumn:name=Reserved,type=string,JSONPath=`.status.reserved`
-// +kubebuilder:printcolumn:name=Available,type=string,JSONPath=`.status.available`
+// +kubebuilder:printcolumn:name=Status,type=string,JSONPath=`.status.state`
+// +kubebuilder:printcolumn:name=Used,type=string,JSONPath=`.status.used`
+// +kubebuilder:printcolumn:name=Tunnel,type=string,JSONPath=`.status.tunnel`
+// +kubebuilder:printcolumn:name=NAT,type=string,JSONPath=`.status.nat`
 // +kubebuilder:printcolumn:name=Allocatable,type=string,JSONPath=`.status.conditions[?(@.type=="Allocatable")].status`
-// +kubebuilder:printcolumn:name=Reason,type=string,JSONPath=`.status.conditions[?(@.type=="Allocatable")].reason`
+// +kubebuilder:printcolumn:name=Reason,type=string,JSONPath=`.status.conditions[?(@.type=="Allocatable")].reason`,priority=1
+// +kubebuilder:printcolumn:name=Capacity,type=string,JSONPath=`.status.capacity`,priority=1
+// +kubebuilder:printcolumn:name=Allocated,type=string,JSONPath=`.status.allocated`,priority=1
+// +kubebuilder:printcolumn:name=Cooling,type=string,JSONPath=`.status.cooling`,priority=1
+// +kubebuilder:printcolumn:name=Reserved,type=string,JSONPath=`.status.reserved`,priority=1
+// +kubebuilder:printcolumn:name=Available,type=string,JSONPath=`.status.available`,priority=1
 // +kubebuilder:printcolumn:name=Exhausted,type=string,JSONPath=`.status.conditions[?(@.type=="Exhausted")].status`,priority=1
 // +kubebuilder:printcolumn:name=Overlapping,type=string,JSONPath=`.status.conditions[?(@.type=="Overlapping")].status`,priority=1
 // +kubebuilder:printcolumn:name=OverlapsCluster,type=string,JSONPath=`.status.conditions[?(@.type=="OverlapsCluster")].status`,priority=1
@@ -164,6 +168,24 @@ type IPPoolStatus struct {
 	Reserved string `json:"reserved,omitempty"`
 	// +optional
 	Available string `json:"available,omitempty"`
+	// State sums up the conditions for kubectl get: OK, Full, OverlapsCluster, or the reason why
+	// the pool is not allocatable. Programs should read the conditions.
+	//
+	// +optional
+	State string `json:"state,omitempty"`
+	// Used has the allocated and cooling addresses and those that are not reserved, for kubectl
+	// get: 7/254. Large numbers are rounded.
+	//
+	// +optional
+	Used string `json:"used,omitempty"`
+	// Tunnel sums up spec.vxlanMode and spec.ipipMode for kubectl get.
+	//
+	// +optional
+	Tunnel string `json:"tunnel,omitempty"`
+	// NAT is spec.natOutgoing for kubectl get: yes or no.
+	//
+	// +optional
+	NAT string `json:"nat,omitempty"`
 	// Conditions: Allocatable is true if the pool gives out addresses; otherwise its reason
 	// says why not. Exhausted: no address is left. Overlapping: another pool has some of the
 	// same addresses. OverlapsCluster: nodes or Services have some addresses that the pool can

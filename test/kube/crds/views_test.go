@@ -21,7 +21,7 @@ var served = map[string]struct {
 	columns []string // columns without -o wide
 	status  bool     // has a status subresource
 }{
-	v1alpha1.KindPool:           {"ipp", []string{"Name", "CIDR", "Capacity", "Allocated", "Cooling", "Reserved", "Available", "Allocatable", "Reason", "Age"}, true},
+	v1alpha1.KindPool:           {"ipp", []string{"Name", "CIDR", "Status", "Used", "Tunnel", "NAT", "Allocatable", "Age"}, true},
 	v1alpha1.KindReservation:    {"ipr", []string{"Name", "CIDRs", "Age"}, false},
 	v1alpha1.KindConfiguration:  {"ipamconfig", []string{"Name", "Strict", "Blocks/Host", "Cooldown", "Grace", "Age"}, false},
 	v1alpha1.KindBlock:          {"ipb", []string{"Name", "CIDR", "Affinity", "Pool", "Space", "Empty", "Age"}, false},
@@ -121,6 +121,7 @@ func TestPoolStatus(t *testing.T) {
 	o := one(t, "pool-default")
 	status := map[string]any{
 		"capacity": "65536", "allocated": "3", "cooling": "2", "reserved": "1", "available": "65530",
+		"state": "Full", "used": "5/65535", "tunnel": "VXLAN", "nat": "no",
 		"conditions": []any{map[string]any{
 			"type": v1alpha1.ConditionAllocatable, "status": "True", "reason": "OK", "message": "",
 			"lastTransitionTime": "2026-12-01T10:00:00Z", "observedGeneration": int64(1),
@@ -141,7 +142,7 @@ func TestPoolStatus(t *testing.T) {
 		t.Errorf("a write of the status has changed the spec: CIDR %s, generation %d", cidr, got.GetGeneration())
 	}
 	_, cells := table(t, o)
-	if want := []string{"default-v4", "10.64.0.0/16", "65536", "3", "2", "1", "65530", "True", "OK"}; !slices.Equal(cells[:len(want)], want) {
+	if want := []string{"default-v4", "10.64.0.0/16", "Full", "5/65535", "VXLAN", "no", "True"}; !slices.Equal(cells[:len(want)], want) {
 		t.Errorf("row %q; want %q", cells, want)
 	}
 }

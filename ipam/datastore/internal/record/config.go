@@ -48,6 +48,10 @@ type PoolStatus struct {
 	Cooling    string      `json:"cooling,omitempty"`
 	Reserved   string      `json:"reserved,omitempty"`
 	Available  string      `json:"available,omitempty"`
+	State      string      `json:"state,omitempty"`
+	Used       string      `json:"used,omitempty"`
+	Tunnel     string      `json:"tunnel,omitempty"`
+	NAT        string      `json:"nat,omitempty"`
 	Conditions []Condition `json:"conditions,omitempty"`
 
 	ObservedUID string `json:"observedUID,omitempty"`
