@@ -4,7 +4,6 @@ package configure
 
 import (
 	"cmp"
-	"io"
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/gc/snapshot"
@@ -22,20 +21,18 @@ type ConfigurationDocument struct {
 	Problem string `json:"problem,omitempty"`
 }
 
-// WriteSettings prints the settings of s, each with its default.
-func WriteSettings(w io.Writer, out output.Format, s snapshot.Snapshot) error {
+// ListSettings returns the settings of s as a document, and as a table with their defaults.
+func ListSettings(s snapshot.Snapshot) (ConfigurationDocument, output.Grid) {
 	cfg := withDefaults(s.Settings())
 	doc := ConfigurationDocument{Configuration: v1alpha1.FromConfig(cfg).Spec, Stored: s.Config != nil}
 	if err := cfg.Validate(); err != nil {
 		doc.Problem = output.OneLine(err)
 	}
-	return out.Write(w, doc, func(w io.Writer) {
-		var rows [][]string
-		for _, set := range settings {
-			rows = append(rows, []string{set.field, set.valueOrFault(cfg), set.text(withDefaults(datastore.ConfigDefaults()))})
-		}
-		output.WriteColumns(w, "SETTING VALUE DEFAULT", rows)
-	})
+	var rows [][]string
+	for _, set := range settings {
+		rows = append(rows, []string{set.field, set.valueOrFault(cfg), set.text(withDefaults(datastore.ConfigDefaults()))})
+	}
+	return doc, output.NewGrid("SETTING VALUE DEFAULT", rows)
 }
 
 // withDefaults returns c with the default in place of each value that stands for it.

@@ -23,6 +23,7 @@ import (
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/boltstore"
 	"github.com/allod/allod/ipam/datastore/kv"
+	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/vmipam"
@@ -90,6 +91,37 @@ func (b embeddedStore) Apply(ctx context.Context, objects []v1alpha1.Object, p *
 		return nil, fmt.Errorf("%w (to apply the same manifests again is safe)", err)
 	}
 	return done, nil
+}
+
+// DryRunApply implements store.Store. It applies the objects to a copy in memory, so that it neither creates the file
+// nor needs the permission to write it.
+func (b embeddedStore) DryRunApply(ctx context.Context, objects []v1alpha1.Object, p *output.Progress) (done []store.Applied, err error) {
+	err = memstore.New(memstore.Options{}).Update(ctx, func(inMemory kv.Tx) error {
+		err := b.openToRead().View(ctx, func(tx kv.Tx) error { return copyTables(inMemory, tx) })
+		switch {
+		case errors.Is(err, boltstore.ErrNoStore):
+			p.Say("would create the datastore %s", b.path)
+		case err != nil:
+			return err
+		}
+		done, err = store.ApplyInTransaction(ctx, inMemory, objects)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return done, nil
+}
+
+func copyTables(to, from kv.Tx) error {
+	for _, table := range kv.Tables() {
+		for key, value := range from.All(table) {
+			if err := to.Put(table, key, value); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // Delete implements store.Store. It deletes all objects in one transaction.

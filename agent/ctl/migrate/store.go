@@ -40,7 +40,8 @@ func (m moveStore) Apply(ctx context.Context, rehearse bool, objects ...v1alpha1
 	case !isCluster:
 		return nil
 	}
-	return c.RehearseApply(ctx, objects, m.p)
+	_, err := c.DryRunApply(ctx, objects, m.p)
+	return err
 }
 
 // Delete implements move.Store. It deletes those of the named objects that exist. A pool that is marked as deleted

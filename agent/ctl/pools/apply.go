@@ -9,6 +9,7 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -24,6 +25,7 @@ import (
 // ApplyCommand returns the command apply.
 func ApplyCommand(ds store.Opener) *cobra.Command {
 	var files []string
+	var dryRun dryRunFlag
 	cmd := &cobra.Command{
 		Use:   "apply -f FILE",
 		Short: "Create or change pools, reservations and the configuration",
@@ -53,18 +55,43 @@ size exist, and its gateway cannot become an address that is in use. A pool that
 overlaps an older pool, or blocks of another size, is stored but hands out nothing:
 apply warns about it, the exit code is 0, and "check" reports a problem.`,
 		Example: `  allod-agent apply -f pools.yaml
+  allod-agent apply -f pools.yaml --dry-run
   allod-agent apply -f /etc/allod/manifests -f site.yaml
   kubectl get ippools.ipam.allod.io -o yaml | allod-agent apply --datastore bolt -f -`,
 		Args: cli.NoArgs("apply takes its manifests with -f"),
-		RunE: func(cmd *cobra.Command, _ []string) error { return runApply(cmd, ds, files) },
+		RunE: func(cmd *cobra.Command, _ []string) error { return runApply(cmd, ds, files, bool(dryRun)) },
 	}
 	cmd.Flags().StringArrayVarP(&files, "filename", "f", nil,
 		"file or folder with manifests, - for standard input (repeatable, required)")
+	cmd.Flags().Var(&dryRun, "dry-run", "check the objects and print the results, but change nothing; =client and =server do the same")
+	cmd.Flags().Lookup("dry-run").NoOptDefVal = "true"
 	ds.Bind(cmd)
 	return cmd
 }
 
-func runApply(cmd *cobra.Command, ds store.Opener, files []string) error {
+// dryRunFlag is a boolean flag that also accepts the values of kubectl's --dry-run.
+type dryRunFlag bool
+
+// String implements pflag.Value.
+func (f *dryRunFlag) String() string { return strconv.FormatBool(bool(*f)) }
+
+// Type implements pflag.Value.
+func (f *dryRunFlag) Type() string { return "bool" }
+
+// Set implements pflag.Value.
+func (f *dryRunFlag) Set(s string) error {
+	switch s {
+	case "true", "client", "server":
+		*f = true
+	case "false", "none":
+		*f = false
+	default:
+		return errors.New("want client, server or none, or no value")
+	}
+	return nil
+}
+
+func runApply(cmd *cobra.Command, ds store.Opener, files []string, dryRun bool) error {
 	if err := validateSources(files); err != nil {
 		return config.UsageError{Err: err}
 	}
@@ -80,8 +107,12 @@ func runApply(cmd *cobra.Command, ds store.Opener, files []string) error {
 		return err
 	}
 	warnOfLabels(cmd.ErrOrStderr(), objects)
-	done, err := st.Apply(ctx, objects, output.NewProgress(cmd.ErrOrStderr()))
-	return errors.Join(reportApplied(cmd.OutOrStdout(), cmd.ErrOrStderr(), done), err)
+	apply := st.Apply
+	if dryRun {
+		apply = st.DryRunApply
+	}
+	done, err := apply(ctx, objects, output.NewProgress(cmd.ErrOrStderr()))
+	return errors.Join(reportApplied(cmd.OutOrStdout(), cmd.ErrOrStderr(), done, dryRun), err)
 }
 
 // toolDomains are the domains of the annotations that kubectl and Allod add by themselves, and of those
@@ -153,10 +184,10 @@ func validateSources(files []string) error {
 }
 
 // reportApplied prints the result for each object, the warnings, and the notes about the hosts.
-func reportApplied(out, errOut io.Writer, done []store.Applied) error {
+func reportApplied(out, errOut io.Writer, done []store.Applied, dryRun bool) error {
 	var lines, warnings strings.Builder
 	for _, a := range done {
-		fmt.Fprintf(&lines, "%s %s\n", a.Ref, a.Result)
+		fmt.Fprintf(&lines, "%s %s%s\n", a.Ref, a.Result, output.DryRunMark(dryRun))
 		if a.Warning != "" {
 			fmt.Fprintf(&warnings, "warning: %s %s\n", a.Ref, a.Warning)
 		}

@@ -56,6 +56,7 @@ when the time is up. The same command again completes a deletion that was cut sh
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return runDelete(cmd, ds, timeout, args) }
 	cmd.Flags().DurationVar(&timeout, "timeout", 30*time.Second, "kubernetes: how long to wait until a pool is gone")
 	ds.Bind(cmd)
+	cmd.ValidArgsFunction = ds.Complete(store.RefNames)
 	return cmd
 }
 

@@ -70,6 +70,17 @@ The same command again completes a split that was cut short. More: docs/moves.md
 		return runSplit(cmd, ds, r)
 	}
 	ds.Bind(cmd)
+	cmd.ValidArgsFunction = func(cmd *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
+		if len(args) > 0 {
+			return nil, cobra.ShellCompDirectiveNoFileComp
+		}
+		name := strings.TrimPrefix(typed, store.KindPool+"/")
+		names, directive := ds.Complete(store.PoolNames)(cmd, args, name)
+		for i := range names {
+			names[i] = strings.TrimSuffix(typed, name) + names[i]
+		}
+		return names, directive
+	}
 	return cmd
 }
 

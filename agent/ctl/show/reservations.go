@@ -3,11 +3,15 @@
 package show
 
 import (
-	"io"
 	"math/big"
 	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
 
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
@@ -75,17 +79,48 @@ func countInUse(t *pool.Tally, b block.Block) {
 	}
 }
 
-func (o *showOptions) writeReservations(w io.Writer, list []ReservationRow) error {
-	return o.out.Write(w, ReservationList{Reservations: list}, func(w io.Writer) {
-		var rows [][]string
-		for _, r := range list {
-			if len(r.Pools) == 0 {
-				rows = append(rows, []string{r.Name, "", "", "0", "0"})
-			}
-			for _, p := range r.Pools {
-				rows = append(rows, []string{r.Name, p.Pool, p.CIDR, p.Reserved, p.InUse})
-			}
+// ReservationList is the document of "show reservations" in JSON and YAML.
+type ReservationList struct {
+	Reservations []ReservationRow `json:"reservations"`
+}
+
+func (o *showOptions) listReservations(_ *cobra.Command, _ store.Store, s snapshot.Snapshot) (listing, error) {
+	list := ReservationList{Reservations: []ReservationRow{}}
+	var known []string
+	var cells, prefixes [][]string
+	for _, r := range reservationRows(s) {
+		known = append(known, r.Name)
+		r.Pools = slices.DeleteFunc(r.Pools, func(p ReservedRow) bool { return !o.isOfPool(p.Pool) })
+		isOutsidePool := o.pool != "" && len(r.Pools) == 0
+		if !o.isNamed(r.Name) || isOutsidePool {
+			continue
 		}
-		output.WriteColumns(w, "RESERVATION POOL CIDR RESERVED IN_USE", rows)
-	})
+		list.Reservations = append(list.Reservations, r)
+		for _, cidr := range r.ReservedCIDRs {
+			prefixes = append(prefixes, []string{cidr, "reserved", "Allod reservation " + r.Name})
+		}
+		if len(r.Pools) == 0 {
+			r.Pools = []ReservedRow{{Reserved: "0", InUse: "0"}}
+		}
+		for _, p := range r.Pools {
+			row := []string{r.Name, p.Pool, p.CIDR, formatCount(o.format, p.Reserved), p.InUse}
+			if o.format != formatTable {
+				row = append(row, strings.Join(r.ReservedCIDRs, ","))
+			}
+			cells = append(cells, row)
+		}
+	}
+	l := listing{document: list}
+	if !o.isFlagForm {
+		l.ifEmpty = "No reservations found" + o.describeFilters() + "."
+	}
+	switch o.format {
+	case formatNetBox:
+		l.grid = netBoxGrid("PREFIX", prefixes)
+	case formatTable:
+		l.grid = output.NewGrid("RESERVATION POOL CIDR RESERVED IN_USE", cells)
+	default:
+		l.grid = output.NewGrid("RESERVATION POOL CIDR RESERVED IN_USE RESERVED_CIDRS", cells)
+	}
+	return l, view.CheckKnown("reservation", known, o.names...)
 }

@@ -5,15 +5,12 @@ package show
 import (
 	"errors"
 	"fmt"
-	"io"
-	"math/big"
+	"maps"
 	"net/netip"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
-	"go4.org/netipx"
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/cli"
@@ -22,242 +19,135 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/loadbalancer/plan"
+	"github.com/allod/allod/agent/internal/poolstate"
 	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/ipam/pool"
 )
 
+// The subjects that show lists. Each is a first argument, and also a flag.
+const (
+	subjectPools         = "pools"
+	subjectBlocks        = "blocks"
+	subjectAddresses     = "addresses"
+	subjectBorrowed      = "borrowed"
+	subjectReservations  = "reservations"
+	subjectTunnels       = "tunnels"
+	subjectConfiguration = "configuration"
+)
+
+// subjects has the other names of each subject, and the function that lists it.
+var subjects = map[string]struct {
+	aliases []string
+	list    func(*showOptions, *cobra.Command, store.Store, snapshot.Snapshot) (listing, error)
+}{
+	subjectPools:         {[]string{"pool", "ippools", "ippool", "ipp"}, (*showOptions).listPools},
+	subjectBlocks:        {[]string{"block", "ipamblocks", "ipamblock", "ipb"}, (*showOptions).listBlocks},
+	subjectAddresses:     {[]string{"address", "ips", "ip"}, (*showOptions).listAddresses},
+	subjectBorrowed:      {nil, (*showOptions).listAddresses},
+	subjectReservations:  {[]string{"reservation", "ipreservations", "ipreservation", "ipr"}, (*showOptions).listReservations},
+	subjectTunnels:       {[]string{"tunnel"}, (*showOptions).listTunnels},
+	subjectConfiguration: {[]string{"config", "ipamconfiguration", "ipamconfig"}, (*showOptions).listSettings},
+}
+
+// findSubject returns the subject that an argument names, or "".
+func findSubject(word string) string {
+	word = strings.ToLower(word)
+	for name, s := range subjects {
+		if word == name || slices.Contains(s.aliases, word) {
+			return name
+		}
+	}
+	return ""
+}
+
 type showOptions struct {
-	ds                       store.Opener
-	out                      output.Format
-	pools, blocks, addresses bool
-	borrowed, configuration  bool
-	reservations, tunnels    bool
-	ip                       string
-	node, namespace          string
+	ds                    store.Opener
+	format                format
+	noHeaders             bool
+	ip                    string
+	pool, node, namespace string
+	allNamespaces         bool
+
+	// parse sets the remaining fields.
+	subject string
+	// isFlagForm is true if no argument names the subject. This older form ignores the namespace of the context,
+	// and takes an unknown node for one without addresses.
+	isFlagForm bool
+	names      []string     // the arguments after the subject
+	ips        []netip.Addr // of --ip and of the arguments
 }
 
 // Command returns the command show.
 func Command(ds store.Opener) *cobra.Command {
-	o := showOptions{ds: ds}
+	o := showOptions{ds: ds, format: formatTable}
 	cmd := &cobra.Command{
-		Use:   "show [tunnels]",
-		Short: "Show pools, blocks, addresses, reservations, tunnels or settings",
-		Long: `Show pools and how full they are (the default), blocks, addresses and who has them,
-reservations, tunnels or settings. show never changes the datastore.
+		Use:   "show [pools|addresses|blocks|borrowed|reservations|tunnels|configuration] [NAME...]",
+		Short: "List pools, IP addresses, blocks, reservations, tunnels or settings",
+		Long: `List pools (the default), IP addresses, blocks, reservations, tunnels or settings.
+show never changes anything.
 
-TOTAL is the sum of IN USE, COOLING, RESERVED and FREE. An address whose cooldown has
-passed counts as free. With bolt all figures are of one moment; on Kubernetes those of
-pools, blocks and addresses are read one after the other.
+  pools [NAME...]         each pool, how full it is, its tunnel and NAT
+  addresses [IP...]       each address that is in use or cooling down, and its owner
+  blocks                  each block, and the node that has claimed it
+  borrowed                each address that a node has from another node's block
+  reservations [NAME...]  how many addresses of each pool a reservation covers
+  tunnels                 each node and its tunnels, then the problems of the network
+  configuration           each setting, and its default
 
-With "(for network lan)" behind its STATUS, a pool is named by network lan. Other networks
-leave it alone as long as another pool serves them. After you have removed network lan,
-apply the manifest of the pool again: that removes the name.
+Like kubectl, "show addresses" and "show borrowed" list the namespace of the current
+context. With -A, --pool, --node or an IP address they list all namespaces, unless -n names
+one. The older flags, such as --addresses, list all namespaces.
 
-FREE counts every address that some network may give. The first and the last of an IPv4 pool
-are the network and the broadcast address. Under ptp a container gets only the first, and on a
-bridge or macvlan neither. show says when a pool has nothing else left. An address that
-the host itself has is given to none of its containers.
+-o wide adds columns, such as the state of a VM or a sticky address, and never shortens a
+value. -o csv has these columns for a spreadsheet. -o netbox is CSV for the bulk import of
+NetBox: addresses as IP addresses, and pools, blocks and reservations as prefixes.
 
-If a VM has one of the addresses, the column VM has its state and its pods. A stopped VM is
-on no node, and a migrating VM is on two. The OWNER of an address that Services share is
-"group NAMESPACE/KEY", followed by the names of these Services.
+TOTAL is the sum of IN USE, COOLING, RESERVED and FREE. FREE includes the first and the last
+address of an IPv4 pool. Under ptp a container can get only the first, and on a bridge or
+macvlan neither. The STATUS of a pool says whether it assigns addresses:
 
---reservations tells how many addresses of each pool a reservation covers. Those IN USE were
-given out before the reservation was made, or as static addresses.
+` + statusHelp() + `
 
-"show tunnels", or --tunnels, lists the nodes of a cluster with their tunnels, and then what
-is wrong and what to do. BLOCKS and HOST ROUTES count the blocks and the single addresses
-that other nodes route to the node. STATE is Ready, or the node's first problem. The view
-sends no packet: it has the last report of each agent, also of an agent that has stopped.
-A tunnel on standby only receives, during a change of mode. -o json adds the networks and
-the public key of each node. More: docs/networking.md.
+"(for network lan)" after the STATUS means that network lan names the pool. Other networks
+avoid it while they can use another pool. After you have removed network lan, apply the pool
+again to remove the name.
 
-FREE does not say whether a pool hands out addresses. Its STATUS does:
+A reserved address is IN USE if it was assigned before the reservation, or as a static address.
+The OWNER of an address that Services share is "group NAMESPACE/KEY", followed by their names.
 
-` + statusHelp(),
-		Example: `  allod-agent show
-  allod-agent show --blocks
-  allod-agent show --addresses -o json
-  allod-agent show --addresses --node node-a -n shop
-  allod-agent show --ip 10.64.0.70
-  allod-agent show --reservations
-  allod-agent show tunnels --node node-a
-  allod-agent show --configuration`,
-		Args: checkArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd) },
+"show tunnels" prints the last report of each agent, also of an agent that has stopped, and
+sends no packet. BLOCKS and HOST ROUTES count the blocks and single addresses that other nodes
+route to the node. STATE is Ready, or the node's first problem. A tunnel on standby only
+receives, during a change of mode. More: docs/networking.md.`,
+		Example: `  allod-agent show pools
+  allod-agent show addresses -n shop
+  allod-agent show addresses --pool default-v4 -o wide
+  allod-agent show addresses -A -o csv
+  allod-agent show address 10.64.0.70
+  allod-agent show blocks --node node-a
+  allod-agent show tunnels`,
+		Args:              o.parse,
+		ValidArgsFunction: o.completeArgs,
+		RunE:              func(cmd *cobra.Command, _ []string) error { return o.run(cmd) },
 	}
 	fs := cmd.Flags()
-	fs.BoolVar(&o.pools, "pools", false, "one line for each pool (the default)")
-	fs.BoolVar(&o.blocks, "blocks", false, "one line for each block")
-	fs.BoolVar(&o.addresses, "addresses", false, "one line for each address that is allocated or cooling")
-	fs.BoolVar(&o.borrowed, "borrowed", false, "one line for each address that a node has from another node's block")
-	fs.BoolVar(&o.reservations, "reservations", false, "one line for each reservation and pool: how many addresses it covers, and how many of them are in use")
-	fs.BoolVar(&o.tunnels, "tunnels", false, "one line for each node and its tunnels, then the problems of the nodes' network")
-	fs.BoolVar(&o.configuration, "configuration", false, "one line for each setting of the IPAMConfiguration, with its default")
-	fs.StringVar(&o.ip, "ip", "", "tell about this one address, also when it is free (who-has tells more)")
-	fs.StringVar(&o.node, "node", "", "only addresses that are used on this node, with --addresses or --borrowed; only this node, with --tunnels")
-	fs.StringVarP(&o.namespace, "namespace", "n", "", "only addresses of this namespace, with --addresses or --borrowed")
+	for name := range subjects {
+		fs.Bool(name, false, `older form of "show `+name+`"`)
+	}
+	fs.StringVar(&o.ip, "ip", "", `older form of "show address IP"`)
+	fs.StringVar(&o.pool, "pool", "", "list only what belongs to this pool")
+	fs.StringVar(&o.node, "node", "", "list only the addresses, blocks or tunnels of this node")
+	fs.StringVarP(&o.namespace, "namespace", "n", "", "list only the addresses of this namespace; default: that of the context")
+	fs.BoolVarP(&o.allNamespaces, "all-namespaces", "A", false, "list the addresses of all namespaces, and those without one")
+	fs.BoolVar(&o.noHeaders, "no-headers", false, "leave out the header of a table or of CSV")
+	fs.VarP(&o.format, "output", "o", "table, wide, json, yaml, csv or netbox")
 	cmd.MarkFlagsMutuallyExclusive("pools", "blocks", "addresses", "borrowed", "reservations", "tunnels", "configuration")
 	cmd.MarkFlagsMutuallyExclusive("pools", "blocks", "ip", "borrowed", "reservations", "tunnels", "configuration")
-	o.out.AddFlag(cmd)
 	o.ds.Bind(cmd)
+	o.ds.CompleteFlag(cmd, "pool", store.PoolNames)
+	o.ds.CompleteFlag(cmd, "node", store.NodeNames)
+	o.ds.CompleteFlag(cmd, "namespace", store.NamespaceNames)
+	_ = cmd.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(formatNames, cobra.ShellCompDirectiveNoFileComp)) // The flag exists.
 	return cmd
-}
-
-// checkArgs treats the argument "tunnels" as the flag --tunnels, and refuses other arguments.
-func checkArgs(cmd *cobra.Command, args []string) error {
-	if len(args) > 0 && args[0] == "tunnels" {
-		return errors.Join(cmd.Flags().Set("tunnels", "true"), cli.NoArgs("name a node with --node")(cmd, args[1:]))
-	}
-	return cli.NoArgs("show takes flags: --pools, --blocks, --addresses, --borrowed, --reservations, --tunnels, --configuration or --ip")(cmd, args)
-}
-
-func (o *showOptions) run(cmd *cobra.Command) error {
-	var ip netip.Addr
-	if cmd.Flags().Changed("ip") {
-		var err error
-		if ip, err = cli.ParseIP(o.ip); err != nil {
-			return config.UsageError{Err: fmt.Errorf("--ip: %w", err)}
-		}
-	}
-	filtersAddresses := o.namespace != "" || (o.node != "" && !o.tunnels)
-	listsAddresses := (o.addresses || o.borrowed) && !ip.IsValid()
-	if filtersAddresses && !listsAddresses {
-		return config.UsageError{Err: errors.New("--node and --namespace are for --addresses and --borrowed; --node is also for --tunnels")}
-	}
-	st, s, err := o.ds.Read(cmd)
-	if err != nil {
-		return err
-	}
-	w := cmd.OutOrStdout()
-	writeWithOwners := func(write func(io.Writer, []view.AddressRow) error, rows []view.AddressRow) error {
-		if err := addOwnerStates(s, cmd, st, rows); err != nil {
-			return err
-		}
-		if err := addGroupMembers(cmd, st, rows); err != nil {
-			return err
-		}
-		return write(w, rows)
-	}
-	switch {
-	case ip.IsValid():
-		err = writeWithOwners(o.writeAddresses, view.RowsOfAddress(s, ip))
-	case o.addresses:
-		err = writeWithOwners(o.writeAddresses, o.filterRows(view.AddressRows(s)))
-	case o.borrowed:
-		err = writeWithOwners(o.writeBorrowed, o.filterRows(view.BorrowedRows(s)))
-	case o.reservations:
-		err = o.writeReservations(w, reservationRows(s))
-	case o.tunnels:
-		err = o.showTunnels(cmd, st, s)
-	case o.configuration:
-		err = configure.WriteSettings(w, o.out, s)
-		configure.NoteClusterSettings(cmd.ErrOrStderr(), st, s.Settings())
-	case o.blocks:
-		err = o.writeBlocks(w, view.BlockRows(s))
-	default:
-		err = o.writePools(w, s)
-		warnOfBlocksWithoutPool(cmd.ErrOrStderr(), view.BlocksWithoutPool(s))
-		noteOnlyEndsFree(cmd.ErrOrStderr(), poolsWithOnlyEndsFree(s))
-	}
-	if err != nil {
-		return err
-	}
-	return cli.CheckComplete(s)
-}
-
-// filterRows returns the rows of the node and of the namespace in the flags.
-func (o *showOptions) filterRows(rows []view.AddressRow) []view.AddressRow {
-	return slices.DeleteFunc(rows, func(r view.AddressRow) bool {
-		isOnNode := o.node == "" || r.Node == o.node || r.AlternateOrZero().Node == o.node
-		isInNamespace := o.namespace == "" || r.Namespace == o.namespace
-		return !isOnNode || !isInNamespace
-	})
-}
-
-// warnOfBlocksWithoutPool names the blocks that the table of pools does not count.
-func warnOfBlocksWithoutPool(w io.Writer, blocks []string) {
-	if len(blocks) > 0 {
-		fmt.Fprintf(w, "warning: blocks that count in no pool: %s (see check)\n", output.FirstFew(blocks))
-	}
-}
-
-// noteOnlyEndsFree names the pools that are full for some networks; see poolsWithOnlyEndsFree.
-func noteOnlyEndsFree(w io.Writer, pools []string) {
-	for _, name := range pools {
-		fmt.Fprintf(w, "note: pool %s is full for containers on a bridge, macvlan or ipvlan: only its network or broadcast address is free. Under ptp no container gets the broadcast address either\n", name)
-	}
-}
-
-// PoolList, BlockList, AddressList and ReservationList are the documents of show in JSON and YAML.
-type (
-	PoolList struct {
-		Pools []view.PoolRow `json:"pools"`
-		// BlocksWithoutPool are the blocks that no pool counts.
-		BlocksWithoutPool []string `json:"blocksWithoutPool,omitempty"`
-	}
-	BlockList struct {
-		Blocks []view.BlockRow `json:"blocks"`
-	}
-	AddressList struct {
-		Addresses []view.AddressRow `json:"addresses"`
-	}
-	ReservationList struct {
-		Reservations []ReservationRow `json:"reservations"`
-	}
-)
-
-func (o *showOptions) writePools(w io.Writer, s snapshot.Snapshot) error {
-	list := PoolList{Pools: view.PoolRows(s), BlocksWithoutPool: view.BlocksWithoutPool(s)}
-	return o.out.Write(w, list, func(w io.Writer) {
-		var rows [][]string
-		for _, p := range list.Pools {
-			status := p.Status
-			if len(p.NamedBy) > 0 {
-				status += " (for network " + strings.Join(p.NamedBy, ", ") + ")"
-			}
-			rows = append(rows, []string{
-				p.Name, p.CIDR, "/" + strconv.Itoa(p.BlockSize),
-				p.Capacity, p.Allocated, p.Cooling, p.Reserved, p.Available, status,
-			})
-		}
-		output.WriteColumns(w, "POOL CIDR BLOCKSIZE TOTAL IN_USE COOLING RESERVED FREE STATUS", rows)
-	})
-}
-
-func (o *showOptions) writeBlocks(w io.Writer, list []view.BlockRow) error {
-	return o.out.Write(w, BlockList{Blocks: list}, func(w io.Writer) {
-		var rows [][]string
-		for _, b := range list {
-			rows = append(rows, []string{
-				b.CIDR, b.Affinity, b.Capacity, b.Allocated, b.Cooling, b.Reserved, b.Available, b.Pool, b.ClaimedAt,
-			})
-		}
-		output.WriteColumns(w, "BLOCK AFFINITY TOTAL IN_USE COOLING RESERVED FREE POOL CLAIMED", rows)
-	})
-}
-
-func (o *showOptions) writeAddresses(w io.Writer, list []view.AddressRow) error {
-	return o.out.Write(w, AddressList{Addresses: list}, func(w io.Writer) {
-		var rows [][]string
-		for _, a := range list {
-			rows = append(rows, []string{
-				a.Address, a.TableState(), a.OwnerName(), view.ShortContainerID(a.ContainerID), a.IfName, a.Node, a.Pool, a.Since, a.VMDetails, a.StickyDetails,
-			})
-		}
-		view.WriteOwnerColumns(w, "ADDRESS STATE OWNER CONTAINER IF NODE POOL SINCE", rows)
-	})
-}
-
-func (o *showOptions) writeBorrowed(w io.Writer, list []view.AddressRow) error {
-	return o.out.Write(w, AddressList{Addresses: list}, func(w io.Writer) {
-		var rows [][]string
-		for _, a := range list {
-			rows = append(rows, []string{a.Address, a.OwnerName(), a.Node, a.Block, a.Affinity, a.Pool, a.Since, a.VMDetails, a.StickyDetails})
-		}
-		view.WriteOwnerColumns(w, "ADDRESS OWNER NODE BLOCK AFFINITY POOL SINCE", rows)
-	})
 }
 
 // statusHelp lists the statuses of pools.
@@ -266,49 +156,172 @@ func statusHelp() string {
 	for _, s := range snapshot.Statuses {
 		fmt.Fprintf(&b, "    %-17s  %s\n", s.Status, s.Meaning)
 	}
-	return strings.TrimSuffix(b.String(), "\n")
+	fmt.Fprintf(&b, "    %-17s  has no address left for a pod\n", poolstate.Full)
+	fmt.Fprintf(&b, "    %-17s  assigns addresses, but contains some of nodes or Services", poolstate.OverlapsCluster)
+	return b.String()
 }
 
-// poolsWithOnlyEndsFree returns the pools whose only free addresses are their network address and their
-// broadcast address. Containers on a layer-2 segment cannot use these.
-func poolsWithOnlyEndsFree(s snapshot.Snapshot) []string {
-	var out []string
-	for i, u := range s.Utilization(s.Reserved()).Pools {
-		hasOneOrTwoFree := u.Available.Sign() > 0 && u.Available.Cmp(big.NewInt(2)) <= 0
-		if plan.ForServices(s.Pools[i]) || !hasOneOrTwoFree {
-			continue
-		}
-		var ends pool.Reservation
-		for _, a := range []netip.Addr{u.CIDR.Addr(), netipx.PrefixLastIP(u.CIDR)} {
-			if pool.Role(u.CIDR, a) != "" {
-				ends.CIDRs = append(ends.CIDRs, netip.PrefixFrom(a, a.BitLen()))
-			}
-		}
-		// Count again as if the two ends were reserved.
-		if s.Utilization(append(s.Reserved(), ends)).Pools[i].Available.Sign() == 0 {
-			out = append(out, u.Name)
+func (o *showOptions) completeArgs(cmd *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
+	if len(args) == 0 {
+		names := slices.DeleteFunc(slices.Sorted(maps.Keys(subjects)), func(name string) bool { return !strings.HasPrefix(name, typed) })
+		return names, cobra.ShellCompDirectiveNoFileComp
+	}
+	switch findSubject(args[0]) {
+	case subjectPools:
+		return o.ds.Complete(store.PoolNames)(cmd, args[1:], typed)
+	case subjectReservations:
+		return o.ds.Complete(store.ReservationNames)(cmd, args[1:], typed)
+	}
+	return nil, cobra.ShellCompDirectiveNoFileComp
+}
+
+// parse finds the subject in the arguments or flags, and refuses those that do not go with it.
+func (o *showOptions) parse(cmd *cobra.Command, args []string) error {
+	o.isFlagForm = len(args) == 0
+	if !o.isFlagForm {
+		o.subject, o.names = findSubject(args[0]), args[1:]
+		if o.subject == "" {
+			return fmt.Errorf("cannot show %q; choose one of %s", args[0], strings.Join(slices.Sorted(maps.Keys(subjects)), ", "))
 		}
 	}
-	return out
+	hasIP := cmd.Flags().Changed("ip")
+	for _, name := range slices.Sorted(maps.Keys(subjects)) {
+		isSet, _ := cmd.Flags().GetBool(name) // The flag exists.
+		switch {
+		case !isSet && (name != subjectAddresses || !hasIP):
+		case o.subject != "" && o.subject != name:
+			return fmt.Errorf("cannot show both %s and %s; choose one", o.subject, name)
+		default:
+			o.subject = name
+		}
+	}
+	if o.subject == "" {
+		o.subject = subjectPools
+	}
+
+	var err error
+	switch o.subject {
+	case subjectAddresses:
+		o.ips, err = cli.ParseIPs(o.names)
+	case subjectBlocks, subjectBorrowed, subjectTunnels:
+		err = cli.NoArgs("name a node with --node")(cmd, o.names)
+	case subjectConfiguration:
+		err = cli.NoArgs("there is only one configuration")(cmd, o.names)
+	}
+	if err != nil {
+		return err
+	}
+	if hasIP {
+		ip, err := cli.ParseIP(o.ip)
+		if err != nil {
+			return fmt.Errorf("--ip: %w", err)
+		}
+		o.ips = append(o.ips, ip)
+	}
+	return o.checkFilters()
 }
 
-func (o *showOptions) showTunnels(cmd *cobra.Command, st store.Store, s snapshot.Snapshot) error {
+// checkFilters refuses the flags that the subject would ignore.
+func (o *showOptions) checkFilters() error {
+	listsAddresses := (o.subject == subjectAddresses || o.subject == subjectBorrowed) && o.ip == ""
+	hasNodes := listsAddresses || o.subject == subjectTunnels || (o.subject == subjectBlocks && !o.isFlagForm)
+	hasPools := o.subject != subjectTunnels && o.subject != subjectConfiguration
+	switch {
+	case o.namespace != "" && !listsAddresses:
+		return errors.New(`--namespace works only with "show addresses" and "show borrowed"`)
+	case o.node != "" && !hasNodes:
+		return errors.New(`--node works only with "show addresses", "show borrowed", "show blocks" and "show tunnels"`)
+	case o.pool != "" && !hasPools:
+		return fmt.Errorf(`--pool does not work with "show %s"`, o.subject)
+	case o.format == formatNetBox && !hasPools:
+		return fmt.Errorf("NetBox cannot import the %s; use -o csv", o.subject)
+	}
+	return nil
+}
+
+func (o *showOptions) run(cmd *cobra.Command) error {
+	st, s, err := o.ds.Read(cmd)
+	if err != nil {
+		return err
+	}
+	if o.pool != "" {
+		if err := view.CheckPoolsExist(s, o.pool); err != nil {
+			return errors.Join(err, cli.CheckComplete(s))
+		}
+	}
+	if err := o.checkNodeExists(cmd, st, s); err != nil {
+		return err
+	}
+	l, err := subjects[o.subject].list(o, cmd, st, s)
+	if err != nil {
+		return errors.Join(err, cli.CheckComplete(s))
+	}
+	if err := o.write(cmd.OutOrStdout(), cmd.ErrOrStderr(), l); err != nil {
+		return err
+	}
+	return cli.CheckComplete(s)
+}
+
+// checkNodeExists returns an error if neither the records nor the cluster know the node of the flag.
+func (o *showOptions) checkNodeExists(cmd *cobra.Command, st store.Store, s snapshot.Snapshot) error {
+	if o.node == "" || o.isFlagForm || o.subject == subjectTunnels {
+		return nil
+	}
+	known := store.RecordedNodes(s)
+	if slices.Contains(known, o.node) {
+		return nil
+	}
+	nodes, err := store.NodeNames(cmd.Context(), st)
+	if err != nil {
+		return fmt.Errorf("node %q has no block or address, and the Nodes cannot be listed to check its name: %w", o.node, err)
+	}
+	known = append(known, nodes...)
+	slices.Sort(known)
+	return view.CheckKnown("node", slices.Compact(known), o.node)
+}
+
+// isNamed reports whether the arguments select the object with this name.
+func (o *showOptions) isNamed(name string) bool {
+	return len(o.names) == 0 || slices.Contains(o.names, name)
+}
+
+// isOfPool reports whether --pool selects this pool.
+func (o *showOptions) isOfPool(name string) bool { return o.pool == "" || o.pool == name }
+
+// describeFilters names the pool and the node of the flags, for the end of a sentence.
+func (o *showOptions) describeFilters() string {
+	return output.Prefixed(" in pool ", o.pool) + output.Prefixed(" on node ", o.node)
+}
+
+func (o *showOptions) listSettings(_ *cobra.Command, st store.Store, s snapshot.Snapshot) (listing, error) {
+	var notes strings.Builder
+	configure.NoteClusterSettings(&notes, st, s.Settings())
+	l := listing{notes: strings.FieldsFunc(notes.String(), func(r rune) bool { return r == '\n' })}
+	l.document, l.grid = configure.ListSettings(s)
+	return l, nil
+}
+
+func (o *showOptions) listTunnels(cmd *cobra.Command, st store.Store, s snapshot.Snapshot) (listing, error) {
 	c, ok := st.Cluster()
 	if !ok {
-		return fmt.Errorf("%s is the store of one host, and only the nodes of a cluster have tunnels; name a cluster with --%s", st, config.FlagKubeconfig)
+		return listing{}, fmt.Errorf("%s is the store of one host, and only the nodes of a cluster have tunnels; name a cluster with --%s", st, config.FlagKubeconfig)
 	}
 	p := output.NewProgress(cmd.ErrOrStderr())
 	facts, err := tunnels.Read(cmd.Context(), c, s, p)
 	p.Clear()
 	if err != nil {
-		return err
+		return listing{}, err
 	}
 	list := facts.List()
 	if o.node != "" {
-		list = list.OfNode(o.node)
-		if len(list.Tunnels) == 0 {
-			return fmt.Errorf("node %q is not known; \"allod-agent show tunnels\" lists the nodes", o.node)
+		var known []string
+		for _, r := range list.Tunnels {
+			known = append(known, r.Node)
 		}
+		if err := view.CheckKnown("node", known, o.node); err != nil {
+			return listing{}, err
+		}
+		list = list.OfNode(o.node)
 	}
-	return o.out.Write(cmd.OutOrStdout(), list, list.WriteTable)
+	return listing{document: list, grid: list.Grid(o.format != formatTable), footer: list.Footer()}, nil
 }

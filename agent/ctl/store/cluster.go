@@ -34,11 +34,13 @@ const userAgent = "allod-agent-operator"
 
 // Cluster is the store on an API server. It reads each kind and writes each object by itself.
 type Cluster struct {
-	Name    string // for people
-	Config  *rest.Config
-	Records *kubestore.Store // Allod's own objects
-	dryRun  *kubestore.Store // the API server checks writes to it, and does not store them
-	client  *ipam.Client
+	Name string // for people
+	// Namespace is the default namespace of commands: that of the kubeconfig's context, as in kubectl.
+	Namespace string
+	Config    *rest.Config
+	Records   *kubestore.Store // Allod's own objects
+	dryRun    *kubestore.Store // the API server checks writes to it, and does not store them
+	client    *ipam.Client
 	// occupied is the result of OccupiedAddresses; nil before its first call.
 	occupied []pool.Occupied
 }
@@ -52,6 +54,7 @@ func OpenCluster(ds config.Datastore, warnings io.Writer) (*Cluster, error) {
 	cfg.UserAgent = userAgent
 	cfg.QPS = -1 // the API server limits the rate itself
 	c := &Cluster{Name: apiclient.Redact(cfg.Host), Config: cfg}
+	c.Namespace = contextNamespace(ds)
 	if contextName != "" {
 		c.Name += " (context " + contextName + ")"
 	}

@@ -32,7 +32,7 @@ func (c *Cluster) Apply(ctx context.Context, objects []v1alpha1.Object, p *outpu
 	if err != nil {
 		return nil, cli.NothingChanged(err)
 	}
-	if err := errors.Join(checkRulesBetweenObjects(before, objects), c.rehearseWrites(ctx, objects)); err != nil {
+	if _, err := c.rehearseObjects(ctx, before, objects); err != nil {
 		return nil, cli.NothingChanged(err)
 	}
 	done, err := c.writeAll(ctx, objects)
@@ -47,8 +47,8 @@ func (c *Cluster) Apply(ctx context.Context, objects []v1alpha1.Object, p *outpu
 
 // checkRulesBetweenObjects checks the rules that the API server cannot check by itself. A pool must not be in
 // deletion, a new gateway must not be allocated, and a new block size must fit the existing blocks. before is the
-// content of the store.
-func checkRulesBetweenObjects(before snapshot.Snapshot, objects []v1alpha1.Object) error {
+// content of the store. It returns the pools as they would be after the writes and their activation.
+func checkRulesBetweenObjects(before snapshot.Snapshot, objects []v1alpha1.Object) ([]pool.Pool, error) {
 	pools := slices.Clone(before.Pools) // as they would be afterwards
 	var errs []error
 	for _, o := range objects {
@@ -81,8 +81,9 @@ func checkRulesBetweenObjects(before snapshot.Snapshot, objects []v1alpha1.Objec
 			}
 		}
 	}
-	errs = append(errs, checkBlockSizeChanges(pool.Admit(pools, before.CIDRs()), poolsByName(before)))
-	return errors.Join(errs...)
+	pools = pool.Admit(pools, before.CIDRs())
+	errs = append(errs, checkBlockSizeChanges(pools, poolsByName(before)))
+	return pools, errors.Join(errs...)
 }
 
 // withStoredFields returns p with those fields of the stored pool that a manifest does not change.
@@ -104,15 +105,26 @@ func poolsByName(s snapshot.Snapshot) map[string]pool.Pool {
 	return out
 }
 
-// rehearseWrites asks the API server whether it would accept every write.
-func (c *Cluster) rehearseWrites(ctx context.Context, objects []v1alpha1.Object) error {
-	var errs []error
+// rehearseObjects checks the rules between objects, and asks the API server whether it would accept every write. It
+// returns the results that the writes would have. before is the content of the store.
+func (c *Cluster) rehearseObjects(ctx context.Context, before snapshot.Snapshot, objects []v1alpha1.Object) ([]Applied, error) {
+	pools, err := checkRulesBetweenObjects(before, objects)
+	errs := []error{err}
+	var done []Applied
 	for _, o := range objects {
-		if _, err := c.writeObject(ctx, c.dryRun.Store(), o); err != nil {
+		verb, err := c.writeObject(ctx, c.dryRun.Store(), o)
+		if err != nil {
 			errs = append(errs, cli.PrefixErrors(RefOf(o).String(), err))
 		}
+		done = append(done, Applied{Ref: RefOf(o), Result: verb})
 	}
-	return errors.Join(errs...)
+	if err := errors.Join(errs...); err != nil {
+		return nil, err
+	}
+	noteActivatedPools(done, before.Pools, pools)
+	warnOfInactivePools(done, pools)
+	noteChangedGateways(done, poolsByName(before), pools)
+	return done, nil
 }
 
 // writeObject calls applyObject, and repeats it after a conflict with another writer.
@@ -237,11 +249,12 @@ func (c *Cluster) warnOfGatewaysInUse(ctx context.Context, before snapshot.Snaps
 	return nil
 }
 
-// RehearseApply returns the reasons for which Apply would refuse the objects. It writes nothing.
-func (c *Cluster) RehearseApply(ctx context.Context, objects []v1alpha1.Object, p *output.Progress) error {
+// DryRunApply implements Store.
+func (c *Cluster) DryRunApply(ctx context.Context, objects []v1alpha1.Object, p *output.Progress) ([]Applied, error) {
 	before, err := c.Snapshot(ctx, p)
+	p.Clear()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return errors.Join(checkRulesBetweenObjects(before, objects), c.rehearseWrites(ctx, objects))
+	return c.rehearseObjects(ctx, before, objects)
 }

@@ -55,6 +55,20 @@ func loadRESTConfig(ds config.Datastore) (cfg *rest.Config, context string, err 
 	return cfg, context, nil
 }
 
+// contextNamespace returns the namespace that kubectl would use: that of the context, else that of the pod
+// in which this program runs, else "default".
+func contextNamespace(ds config.Datastore) string {
+	rules := clientcmd.NewDefaultClientConfigLoadingRules()
+	rules.WarnIfAllMissing = false
+	rules.ExplicitPath = ds.Kubeconfig
+	overrides := &clientcmd.ConfigOverrides{CurrentContext: ds.Context}
+	namespace, _, err := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(rules, overrides).Namespace()
+	if err != nil { // loadRESTConfig reports a faulty kubeconfig.
+		return "default"
+	}
+	return namespace
+}
+
 // validateContext returns an error if a context is missing or incomplete.
 func validateContext(where, context string, files *api.Config) error {
 	has := "it has none"

@@ -29,6 +29,8 @@ type Store interface {
 	Snapshot(ctx context.Context, p *output.Progress) (snapshot.Snapshot, error)
 	// Apply writes the objects. It returns a result for each object that it wrote, also with an error.
 	Apply(ctx context.Context, objects []v1alpha1.Object, p *output.Progress) ([]Applied, error)
+	// DryRunApply returns the results that Apply would have, or the reasons for which it would refuse. It writes nothing.
+	DryRunApply(ctx context.Context, objects []v1alpha1.Object, p *output.Progress) ([]Applied, error)
 	// Delete deletes objects, and waits at most timeout until a pool is gone. It returns the objects that it
 	// deleted, also with an error.
 	Delete(ctx context.Context, refs []Ref, timeout time.Duration, p *output.Progress) ([]Ref, error)

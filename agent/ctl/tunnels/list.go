@@ -5,7 +5,6 @@ package tunnels
 import (
 	"context"
 	"fmt"
-	"io"
 	"slices"
 	"strconv"
 	"strings"
@@ -91,8 +90,8 @@ func (l List) OfNode(node string) List {
 	return l
 }
 
-// WriteTable prints the list for people.
-func (l List) WriteTable(w io.Writer) {
+// Grid returns the table of the nodes. A wide table has more columns.
+func (l List) Grid(isWide bool) output.Grid {
 	var rows [][]string
 	for _, r := range l.Tunnels {
 		mtu := ""
@@ -103,12 +102,37 @@ func (l List) WriteTable(w io.Writer) {
 		for _, name := range r.StandbyTunnels {
 			tunnels = append(tunnels, name+"(standby)")
 		}
-		rows = append(rows, []string{
+		row := []string{
 			r.Node, r.Underlay, strings.Join(tunnels, ","), strings.Join(r.Addresses, ","),
 			mtu, strconv.Itoa(len(r.Blocks)), strconv.Itoa(len(r.HostRoutes)), r.State,
-		})
+		}
+		if isWide {
+			row = append(row, strings.Join(r.Networks, ","), r.MAC, r.PublicKey)
+		}
+		rows = append(rows, row)
 	}
-	output.WriteColumns(w, "NODE UNDERLAY TUNNELS TUNNEL_ADDRESSES MTU BLOCKS HOST_ROUTES STATE", rows)
+	header := "NODE UNDERLAY TUNNELS TUNNEL_ADDRESSES MTU BLOCKS HOST_ROUTES STATE"
+	if isWide {
+		header += " NETWORKS MAC PUBLIC_KEY"
+	}
+	g := output.NewGrid(header, rows)
+	g.Columns[7].ColorOf = colorOfState
+	return g
+}
+
+func colorOfState(state string) output.Color {
+	switch state {
+	case "Ready":
+		return output.Green
+	case "Off":
+		return ""
+	}
+	return output.Red
+}
+
+// Footer returns the text below the table: the WireGuard mode and the problems.
+func (l List) Footer() string {
+	w := new(strings.Builder)
 	fmt.Fprintf(w, "\nwireguard: %s\n", plaintext.Line(string(l.WireGuard)))
 	for _, p := range l.Problems { // any node may have written these texts
 		fmt.Fprintf(w, "\n%s %s: %s\n  %s\n", p.Severity, plaintext.Line(string(p.Code)), plaintext.Line(p.describeNodes()), plaintext.Line(p.Message))
@@ -116,6 +140,7 @@ func (l List) WriteTable(w io.Writer) {
 	if l.Unknown != "" {
 		fmt.Fprintf(w, "\nThe Node objects were not compared: %s.\n", plaintext.Line(l.Unknown))
 	}
+	return w.String()
 }
 
 func (p Problem) describeNodes() string {

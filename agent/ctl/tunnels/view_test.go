@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/ipam/block"
@@ -214,7 +215,7 @@ func TestTunnelProblems(t *testing.T) {
 			f := soundTunnels(3)
 			tt.plant(&f)
 			var table strings.Builder
-			f.List().WriteTable(&table)
+			table.WriteString(tableOf(f.List()))
 			if got := summary(f.List()); got != tt.want || !strings.Contains(table.String(), tt.says) {
 				t.Errorf("%s\nwant %s, and %q in\n%s", got, tt.want, tt.says, &table)
 			}
@@ -232,7 +233,7 @@ func TestTunnelTable(t *testing.T) {
 	f.Endpoints[0].HostRoutes = []tunnel.HostRoute{{Addr: netip.MustParseAddr("10.64.1.9")}}
 	f.Endpoints[1].Report(tunnel.Problemf("Odd\a", "one\ntwo\x1b[2J"))
 	var got strings.Builder
-	f.List().WriteTable(&got)
+	got.WriteString(tableOf(f.List()))
 	const want = `NODE   UNDERLAY    TUNNELS               TUNNEL ADDRESSES       MTU    BLOCKS   HOST ROUTES   STATE
 a      192.0.2.1   vxlan,ipip(standby)   10.64.0.1,10.64.0.10   1450   1        1             Ready
 b      192.0.2.2   ipip                  10.64.1.1              1450   1        0             Odd?
@@ -258,4 +259,8 @@ problem NoEndpoint: nodes c, d, e, f, g and 1 more
 	if got, want := summary(f.List().OfNode("h")), "NoEndpoint; problem NetworkOff []; problem NoEndpoint [h]"; got != want {
 		t.Errorf("only node h: %s\nwant %s", got, want)
 	}
+}
+
+func tableOf(l List) string {
+	return l.Grid(false).Text(output.Terminal{Width: output.DefaultWidth}, true) + l.Footer()
 }

@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/internal/poolstate"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -32,8 +33,14 @@ type PoolRow struct {
 	BlockSize int    `json:"blockSize"`
 	Blocks    int    `json:"blocks"`
 	Usage     `json:",inline"`
-	Status    string `json:"status"`
-	Message   string `json:"message,omitempty"`
+	// Status says whether the pool is active, and Message says why not.
+	Status  string `json:"status"`
+	Message string `json:"message,omitempty"`
+	// State is Status, or Full or OverlapsCluster for an active pool. StateDetails has the evidence, for people.
+	State        string `json:"state"`
+	StateDetails string `json:"stateDetails,omitempty"`
+	Tunnel       string `json:"tunnel"`
+	NATOutgoing  bool   `json:"natOutgoing"`
 	// NamedBy are the networks that name the pool, if other networks do not get its addresses.
 	NamedBy []string `json:"namedBy,omitempty"`
 }
@@ -98,15 +105,17 @@ func formatUsage(u pool.Usage) Usage {
 	return Usage{s(u.Capacity), s(u.Allocated), s(u.Cooling), s(u.Reserved), s(u.Available)}
 }
 
-// PoolRows returns a row for each pool.
-func PoolRows(s snapshot.Snapshot) []PoolRow {
+// PoolRows returns a row for each pool. occupied are the addresses of nodes and Services, see OccupiedAddresses.
+func PoolRows(s snapshot.Snapshot, occupied ...pool.Occupied) []PoolRow {
 	rows := make([]PoolRow, 0, len(s.Pools))
 	standings := snapshot.Standings(s.Pools)
 	for i, u := range s.Utilization(s.Reserved()).Pools {
 		p := s.Pools[i]
+		state, details := summarizePool(s, p, u.Usage, standings[p.Name], occupied)
 		rows = append(rows, PoolRow{
 			Name: p.Name, CIDR: p.Spec.CIDR.String(), BlockSize: p.Spec.BlockSize, Blocks: len(u.Blocks),
 			Usage: formatUsage(u.Usage), Status: standings[p.Name].Status, Message: standings[p.Name].Message, NamedBy: p.NamedBy,
+			State: state, StateDetails: details, Tunnel: poolstate.Tunnel(p.Spec), NATOutgoing: p.Spec.NATOutgoing,
 		})
 	}
 	return rows

@@ -1,0 +1,202 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package show
+
+import (
+	"cmp"
+	"fmt"
+	"math/big"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"go4.org/netipx"
+
+	"github.com/allod/allod/agent/ctl/cli"
+	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/internal/poolstate"
+	"github.com/allod/allod/agent/loadbalancer/plan"
+	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// PoolList is the document of "show pools" in JSON and YAML.
+type PoolList struct {
+	Pools []view.PoolRow `json:"pools"`
+	// BlocksWithoutPool are the blocks that no pool counts.
+	BlocksWithoutPool []string `json:"blocksWithoutPool,omitempty"`
+}
+
+func (o *showOptions) listPools(cmd *cobra.Command, st store.Store, s snapshot.Snapshot) (listing, error) {
+	if err := view.CheckPoolsExist(s, o.names...); err != nil {
+		return listing{}, err
+	}
+	occupied, err := view.OccupiedAddresses(cmd.Context(), st, s)
+	if err != nil {
+		return listing{}, err
+	}
+	rows := slices.DeleteFunc(view.PoolRows(s, occupied...), func(r view.PoolRow) bool { return !o.isNamed(r.Name) || !o.isOfPool(r.Name) })
+	list := PoolList{Pools: rows, BlocksWithoutPool: view.BlocksWithoutPool(s)}
+	l := listing{document: list, grid: o.poolGrid(s, rows)}
+	if len(s.Unreadable) == 0 {
+		l.ifEmpty = view.NoPoolsAdvice(cli.Program(cmd))
+	}
+	if len(list.BlocksWithoutPool) > 0 {
+		l.notes = append(l.notes, fmt.Sprintf("warning: these blocks are in no pool: %s. For the next step, run: %s check",
+			output.FirstFew(list.BlocksWithoutPool), cli.Program(cmd)))
+	}
+	onlyEndsFree := poolsWithOnlyEndsFree(s)
+	asksForNetwork := false
+	for _, r := range rows {
+		if advice := r.Advice(cli.Program(cmd)); advice != "" && o.format.isForPeople() {
+			l.notes = append(l.notes, advice)
+		}
+		if r.State != poolstate.Full && slices.Contains(onlyEndsFree, r.Name) {
+			l.notes = append(l.notes, "note: pool "+r.Name+" is full for containers on a bridge, macvlan or ipvlan: only its network or broadcast address is free")
+		}
+		asksForNetwork = asksForNetwork || r.NATOutgoing || r.Tunnel != poolstate.NoTunnel
+	}
+	isNetworkOff := !s.Embedded && s.Settings().NodeNetwork != datastore.NetworkEnabled
+	if asksForNetwork && isNetworkOff && o.format.isForPeople() {
+		l.notes = append(l.notes, fmt.Sprintf("note: Allod sets up no new tunnel or NAT, because nodeNetwork is not Enabled. To enable it, run: %s configure --node-network Enabled", cli.Program(cmd)))
+	}
+	return l, nil
+}
+
+func (o *showOptions) poolGrid(s snapshot.Snapshot, rows []view.PoolRow) output.Grid {
+	type row = view.PoolRow
+	if o.format == formatNetBox {
+		var cells [][]string
+		for _, r := range rows {
+			cells = append(cells, []string{r.CIDR, "container", "Allod pool " + r.Name})
+		}
+		return netBoxGrid("PREFIX", cells)
+	}
+	poolOf := func(r row) *v1alpha1.IPPool {
+		p, _ := s.Pool(r.Name)
+		return v1alpha1.FromPool(p)
+	}
+	c := columns[row]{
+		"POOL": func(r row) string { return r.Name },
+		"CIDR": func(r row) string { return r.CIDR },
+		"STATUS": func(r row) string {
+			if len(r.NamedBy) > 0 {
+				return r.State + " (for network " + strings.Join(r.NamedBy, ", ") + ")"
+			}
+			return r.State
+		},
+		"TUNNEL":    func(r row) string { return r.Tunnel },
+		"NAT":       func(r row) string { return output.YesOrNo(r.NATOutgoing) },
+		"BLOCKSIZE": func(r row) string { return "/" + strconv.Itoa(r.BlockSize) },
+		"BLOCKS":    func(r row) string { return strconv.Itoa(r.Blocks) },
+		"GATEWAY":   func(r row) string { return poolOf(r).Spec.Gateway },
+		"USES": func(r row) string {
+			var uses []string
+			for _, use := range poolOf(r).Spec.AllowedUses {
+				uses = append(uses, string(use))
+			}
+			return strings.Join(uses, ",")
+		},
+		"MODE":               func(r row) string { return string(poolOf(r).Spec.AssignmentMode) },
+		"NODE_SELECTOR":      func(r row) string { return string(poolOf(r).Spec.NodeSelector) },
+		"NAMESPACE_SELECTOR": func(r row) string { return string(poolOf(r).Spec.NamespaceSelector) },
+	}
+	addUsageColumns(c, o.format, func(r row) view.Usage { return r.Usage })
+	header := "POOL CIDR STATUS TOTAL IN_USE COOLING RESERVED FREE TUNNEL NAT"
+	if o.format != formatTable {
+		header += " BLOCKSIZE BLOCKS GATEWAY USES MODE NODE_SELECTOR NAMESPACE_SELECTOR"
+	}
+	g := c.grid(header, rows)
+	g.Columns[2].ColorOf = view.ColorOfState
+	return g
+}
+
+// addUsageColumns adds the columns of a view.Usage.
+func addUsageColumns[R any](c columns[R], f format, usageOf func(R) view.Usage) {
+	c["TOTAL"] = func(r R) string { return formatCount(f, usageOf(r).Capacity) }
+	c["IN_USE"] = func(r R) string { return usageOf(r).Allocated }
+	c["COOLING"] = func(r R) string { return usageOf(r).Cooling }
+	c["RESERVED"] = func(r R) string { return formatCount(f, usageOf(r).Reserved) }
+	c["FREE"] = func(r R) string { return formatCount(f, usageOf(r).Available) }
+}
+
+// formatCount rounds the huge counts of IPv6 for the default table. All other formats get the exact number.
+func formatCount(f format, decimal string) string {
+	n, isNumber := new(big.Int).SetString(decimal, 10)
+	if f != formatTable || !isNumber {
+		return decimal
+	}
+	return poolstate.Count(n)
+}
+
+// poolsWithOnlyEndsFree returns the pools whose only free addresses are their network address and their
+// broadcast address. Containers on a layer-2 segment cannot use these.
+func poolsWithOnlyEndsFree(s snapshot.Snapshot) []string {
+	var out []string
+	for i, u := range s.Utilization(s.Reserved()).Pools {
+		hasOneOrTwoFree := u.Available.Sign() > 0 && u.Available.Cmp(big.NewInt(2)) <= 0
+		if plan.ForServices(s.Pools[i]) || !hasOneOrTwoFree {
+			continue
+		}
+		var ends pool.Reservation
+		for _, a := range []netip.Addr{u.CIDR.Addr(), netipx.PrefixLastIP(u.CIDR)} {
+			if pool.Role(u.CIDR, a) != "" {
+				ends.CIDRs = append(ends.CIDRs, netip.PrefixFrom(a, a.BitLen()))
+			}
+		}
+		// Count again as if the two ends were reserved.
+		if s.Utilization(append(s.Reserved(), ends)).Pools[i].Available.Sign() == 0 {
+			out = append(out, u.Name)
+		}
+	}
+	return out
+}
+
+// BlockList is the document of "show blocks" in JSON and YAML.
+type BlockList struct {
+	Blocks []view.BlockRow `json:"blocks"`
+}
+
+func (o *showOptions) listBlocks(_ *cobra.Command, _ store.Store, s snapshot.Snapshot) (listing, error) {
+	type row = view.BlockRow
+	rows := slices.DeleteFunc(view.BlockRows(s), func(r row) bool {
+		isOnNode := o.node == "" || r.Affinity == block.Host(o.node).String()
+		return !isOnNode || !o.isOfPool(r.Pool)
+	})
+	l := listing{document: BlockList{Blocks: rows}}
+	if !o.isFlagForm {
+		l.ifEmpty = "No blocks found" + o.describeFilters() + ". A node claims a block when it needs its first address."
+	}
+	c := columns[row]{
+		"BLOCK":    func(r row) string { return r.CIDR },
+		"POOL":     func(r row) string { return r.Pool },
+		"AFFINITY": func(r row) string { return r.Affinity },
+		"NODE":     func(r row) string { return strings.TrimPrefix(r.Affinity, string(block.HostAffinity)+":") },
+		"CLAIMED":  func(r row) string { return r.ClaimedAt },
+		"AGE":      func(r row) string { return formatAge(r.ClaimedAt, s.At) },
+	}
+	addUsageColumns(c, o.format, func(r row) view.Usage { return r.Usage })
+	switch {
+	case o.format == formatNetBox:
+		var cells [][]string
+		for _, r := range rows {
+			cells = append(cells, []string{r.CIDR, "active", "Allod block of " + cmp.Or(c["NODE"](r), "no node") + ", pool " + r.Pool})
+		}
+		l.grid = netBoxGrid("PREFIX", cells)
+	case o.format != formatTable:
+		l.grid = c.grid("BLOCK POOL NODE TOTAL IN_USE COOLING RESERVED FREE CLAIMED", rows)
+	case o.isFlagForm:
+		l.grid = c.grid("BLOCK AFFINITY TOTAL IN_USE COOLING RESERVED FREE POOL CLAIMED", rows)
+	default:
+		l.grid = c.grid("BLOCK POOL NODE IN_USE COOLING FREE AGE", rows)
+		l.grid.Columns[2].CanShrink = true
+	}
+	return l, nil
+}

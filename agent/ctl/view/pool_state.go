@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package view
+
+import (
+	"context"
+	"fmt"
+	"math/big"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"go4.org/netipx"
+
+	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/agent/internal/poolstate"
+	"github.com/allod/allod/agent/loadbalancer/plan"
+	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/plaintext"
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/tunnel"
+)
+
+// OccupiedAddresses returns the addresses of nodes and Services, if a pool of s contains some. Activating a pool
+// reserves them, so without such a reservation there is no need to list the nodes.
+func OccupiedAddresses(ctx context.Context, st store.Store, s snapshot.Snapshot) ([]pool.Occupied, error) {
+	c, isCluster := st.Cluster()
+	isOfCluster := func(r pool.Reservation) bool { return r.IsPartOf(pool.ClusterReservation) }
+	if !isCluster || !slices.ContainsFunc(s.Reservations, isOfCluster) {
+		return nil, nil
+	}
+	return c.OccupiedAddresses(ctx)
+}
+
+// summarizePool returns the state of p in one word. Unless that is OK, it also returns the evidence.
+func summarizePool(s snapshot.Snapshot, p pool.Pool, u pool.Usage, standing snapshot.Standing, occupied []pool.Occupied) (state, details string) {
+	overlap := ""
+	if s.Settings().NodeNetwork == datastore.NetworkEnabled {
+		overlap = tunnel.Refusal(p, occupied)
+	}
+	if collisions := p.Collisions(pool.NewUnassignable(p, s.Reserved()), occupied); overlap == "" && len(collisions) > 0 {
+		overlap = fmt.Sprintf("it contains %s, which is not reserved yet", collisions[0])
+	}
+	isFull := u.Available.Sign() == 0 || hasOnlyBroadcastLeft(s, p, u)
+	state = poolstate.Of(standing.Status, isFull, overlap != "")
+	switch state {
+	case pool.ReasonOK:
+		return state, ""
+	case poolstate.Full:
+		return state, describeFullPool(s, p, u)
+	case poolstate.OverlapsCluster:
+		return state, overlap
+	}
+	return state, standing.Message
+}
+
+// hasOnlyBroadcastLeft reports whether the only free address of p is its broadcast address, which no pod gets
+// unasked.
+func hasOnlyBroadcastLeft(s snapshot.Snapshot, p pool.Pool, u pool.Usage) bool {
+	last := netipx.PrefixLastIP(p.Spec.CIDR)
+	if u.Available.Cmp(big.NewInt(1)) != 0 || plan.ForServices(p) || pool.Role(p.Spec.CIDR, last) == "" {
+		return false
+	}
+	return s.Find(last)[0].State(s) == snapshot.StateFree
+}
+
+func describeFullPool(s snapshot.Snapshot, p pool.Pool, u pool.Usage) string {
+	text := fmt.Sprintf("%s of %s IPs are in use", u.Allocated, poolstate.Usable(u))
+	if u.Cooling.Sign() > 0 {
+		text += fmt.Sprintf(", %s in cooldown (the first is free again at %s)", u.Cooling, output.Time(firstCooldownEnd(s, p.Spec.CIDR)))
+	}
+	if u.Available.Sign() > 0 {
+		text += ", and the last is the broadcast address, which no pod gets"
+	}
+	return text
+}
+
+// firstCooldownEnd returns the time at which the first cooling address in cidr is free again.
+func firstCooldownEnd(s snapshot.Snapshot, cidr netip.Prefix) (first time.Time) {
+	for _, at := range s.Where(func(slot block.Slot) bool { return slot.State == block.Cooling }) {
+		end := at.Slot.FreeAt(s.Settings().IPCooldown)
+		isEarlier := first.IsZero() || end.Before(first)
+		if cidr.Contains(at.Addr) && isEarlier {
+			first = end
+		}
+	}
+	return first
+}
+
+// Advice says why the pool needs attention and what to do, or returns "". program is the name of this program.
+func (r PoolRow) Advice(program string) string {
+	switch r.State {
+	case pool.ReasonOK, pool.ReasonDisabled, pool.ReasonTerminating:
+		return ""
+	case poolstate.Full:
+		return fmt.Sprintf("Pool %s is full: %s.\nAdd a pool, or see who uses it: %s show addresses --pool %[1]s", r.Name, r.StateDetails, program)
+	case poolstate.OverlapsCluster:
+		return fmt.Sprintf("Pool %s overlaps the cluster's own addresses: %s.", r.Name, r.StateDetails)
+	}
+	return fmt.Sprintf("Pool %s is not active (%s): %s.\nFor the next step, run: %s check", r.Name, r.State, r.StateDetails, program)
+}
+
+// NoPoolsAdvice says that there is no pool, and how to create one.
+func NoPoolsAdvice(program string) string {
+	return `No IP pools found, so no pod or container gets an IP address. Create one with a range that your network does not use:
+  echo '{apiVersion: ipam.allod.io/v1alpha1, kind: IPPool, metadata: {name: default-v4},
+    spec: {cidr: 10.64.0.0/16, gateway: 10.64.0.1}}' | ` + program + ` apply -f -
+If Allod also connects the nodes of a cluster, apply default-pool.yaml of the release instead: it has a tunnel and NAT.`
+}
+
+// CheckPoolsExist returns an error that lists the pools of s if one of the names is not among them.
+func CheckPoolsExist(s snapshot.Snapshot, names ...string) error {
+	var known []string
+	for _, p := range s.Pools {
+		known = append(known, p.Name)
+	}
+	return CheckKnown("pool", known, names...)
+}
+
+// CheckKnown returns an error that lists the known names if one of the names is not among them.
+func CheckKnown(noun string, known []string, names ...string) error {
+	const maxListed = 20
+	for _, name := range names {
+		switch {
+		case slices.Contains(known, name):
+		case len(known) == 0:
+			return fmt.Errorf("%s %q not found: there are no %ss", noun, name, noun)
+		case len(known) > maxListed:
+			return fmt.Errorf("%s %q not found; the %ss are %s and %d more", noun, name, noun, plaintext.Line(strings.Join(known[:maxListed], ", ")), len(known)-maxListed)
+		default:
+			return fmt.Errorf("%s %q not found; the %ss are %s", noun, name, noun, plaintext.Line(strings.Join(known, ", ")))
+		}
+	}
+	return nil
+}
+
+// ColorOfState returns the colour for a cell that starts with the state of a pool or an address.
+func ColorOfState(cell string) output.Color {
+	switch state, _, _ := strings.Cut(cell, " "); state {
+	case pool.ReasonOK, snapshot.StateAllocated:
+		return output.Green
+	case snapshot.StateFree, snapshot.StateReserved, snapshot.StateUnmanaged:
+		return ""
+	case pool.ReasonDisabled, pool.ReasonTerminating, snapshot.NotAdmitted, snapshot.StateCooling, StickyRetained:
+		return output.Yellow
+	}
+	return output.Red
+}
