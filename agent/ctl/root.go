@@ -28,6 +28,7 @@ import (
 	"github.com/allod/allod/agent/ctl/explain"
 	"github.com/allod/allod/agent/ctl/installation"
 	"github.com/allod/allod/agent/ctl/migrate"
+	"github.com/allod/allod/agent/ctl/poolmap"
 	"github.com/allod/allod/agent/ctl/pools"
 	"github.com/allod/allod/agent/ctl/release"
 	"github.com/allod/allod/agent/ctl/show"
@@ -39,7 +40,7 @@ import (
 func addOperatorCommands(root *cobra.Command, ds store.Opener, machine Machine) {
 	AddGroup(root, "Inspect",
 		show.Command(ds),
-		// map
+		poolmap.Command(ds),
 
 		show.WhoHasCommand(ds),
 	)

@@ -48,9 +48,8 @@ func (o *showOptions) listPools(cmd *cobra.Command, st store.Store, s snapshot.S
 	if len(s.Unreadable) == 0 {
 		l.ifEmpty = view.NoPoolsAdvice(cli.Program(cmd))
 	}
-	if len(list.BlocksWithoutPool) > 0 {
-		l.notes = append(l.notes, fmt.Sprintf("warning: these blocks are in no pool: %s. For the next step, run: %s check",
-			output.FirstFew(list.BlocksWithoutPool), cli.Program(cmd)))
+	if warning := view.DescribeBlocksWithoutPool(s, cli.Program(cmd)); warning != "" {
+		l.notes = append(l.notes, warning)
 	}
 	onlyEndsFree := poolsWithOnlyEndsFree(s)
 	asksForNetwork := false

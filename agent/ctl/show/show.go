@@ -225,9 +225,11 @@ func (o *showOptions) parse(cmd *cobra.Command, args []string) error {
 func (o *showOptions) checkFilters() error {
 	listsAddresses := (o.subject == subjectAddresses || o.subject == subjectBorrowed) && o.ip == ""
 	hasNodes := listsAddresses || o.subject == subjectTunnels || (o.subject == subjectBlocks && !o.isFlagForm)
+	// As in kubectl, a namespace is no error for objects without one. The older forms refuse it.
+	ignoresNamespace := !o.isFlagForm && o.subject != subjectTunnels && !listsAddresses && o.ip == ""
 	hasPools := o.subject != subjectTunnels && o.subject != subjectConfiguration
 	switch {
-	case o.namespace != "" && !listsAddresses:
+	case o.namespace != "" && !listsAddresses && !ignoresNamespace:
 		return errors.New(`--namespace works only with "show addresses" and "show borrowed"`)
 	case o.node != "" && !hasNodes:
 		return errors.New(`--node works only with "show addresses", "show borrowed", "show blocks" and "show tunnels"`)
@@ -255,6 +257,9 @@ func (o *showOptions) run(cmd *cobra.Command) error {
 	l, err := subjects[o.subject].list(o, cmd, st, s)
 	if err != nil {
 		return errors.Join(err, cli.CheckComplete(s))
+	}
+	if o.namespace != "" && o.subject != subjectAddresses && o.subject != subjectBorrowed {
+		l.notes = append(l.notes, "note: --namespace is ignored, because only addresses belong to a namespace")
 	}
 	if err := o.write(cmd.OutOrStdout(), cmd.ErrOrStderr(), l); err != nil {
 		return err

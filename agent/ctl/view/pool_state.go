@@ -112,6 +112,15 @@ func NoPoolsAdvice(program string) string {
 If Allod also connects the nodes of a cluster, apply default-pool.yaml of the release instead: it has a tunnel and NAT.`
 }
 
+// DescribeBlocksWithoutPool returns a warning that names the blocks that no pool counts, or "".
+func DescribeBlocksWithoutPool(s snapshot.Snapshot, program string) string {
+	blocks := BlocksWithoutPool(s)
+	if len(blocks) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("warning: these blocks are in no pool: %s. For the next step, run: %s check", output.FirstFew(blocks), program)
+}
+
 // CheckPoolsExist returns an error that lists the pools of s if one of the names is not among them.
 func CheckPoolsExist(s snapshot.Snapshot, names ...string) error {
 	var known []string

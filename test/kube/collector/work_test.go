@@ -97,6 +97,14 @@ func TestPoolsAndLeaks(t *testing.T) {
 	// seen full, however late, and are then released together.
 	live := c.pod(t, "node-a", "live", "small")
 	c.leak(t, "small", 7)
+	// No pool has changed, and the next regular pass is minutes away.
+	c.await(t, "kubectl get shows the pool as full", func() bool {
+		s := c.poolOf(t, "small").Status
+		return s.State == "Full" && s.Used == "8/8" && s.Tunnel == "none" && s.NAT == "no"
+	}, func() string { return fmt.Sprintf("%+v", c.poolOf(t, "small").Status) })
+	if state := c.poolOf(t, "shadow").Status.State; state != "CIDROverlap" {
+		t.Errorf("the overlapping pool has the state %q", state)
+	}
 	c.remove(t, v1alpha1.KindPool, "shadow")
 	if text := c.awaitEvent(t, "small", "Exhausted", 1); !strings.Contains(text, "add a pool") {
 		t.Errorf("the Event says %q", text)

@@ -109,7 +109,7 @@ problem KernelRefused: node node-b
 			`"mac": "66:00:00:00:00:01", "mtu": 1450, "blocks": ["10.64.0.0/28", "fd00:64::/124"], "hostRoutes": [], "state": "Ready"}]}`
 		Expect(o.run("", "show", "--tunnels", "--node", "node-a", "-o", "json").ends(0).out).To(MatchJSON(onlyA))
 		Expect(o.run("", "show", "tunnels", "--node", "node-a", "-o", "yaml").ends(0).out).To(MatchYAML(onlyA))
-		o.run("", "show", "tunnels", "--node", "node-x").ends(1, `node "node-x" is not known`)
+		o.run("", "show", "tunnels", "--node", "node-x").ends(1, `node "node-x" not found`, "node-a")
 	})
 
 	It("show tunnels compares the endpoints with the Nodes (case T23)", func() {

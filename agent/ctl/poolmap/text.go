@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package poolmap
+
+import (
+	"fmt"
+	"math/big"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/internal/poolstate"
+	"github.com/allod/allod/ipam/plaintext"
+)
+
+// phrase is text that is not broken across lines. Its width does not count the sequences for colours.
+type phrase struct {
+	text  string
+	width int
+}
+
+func plain(text string) phrase {
+	text = plaintext.Line(text)
+	return phrase{text, utf8.RuneCountInString(text)}
+}
+
+// joinPhrases puts as many phrases on each line as fit into width.
+func joinPhrases(phrases []phrase, width int) (lines []string) {
+	const gap = "  "
+	used := 0
+	for i, p := range phrases {
+		if i == 0 || used+len(gap)+p.width > width {
+			lines, used = append(lines, p.text), p.width
+			continue
+		}
+		lines[len(lines)-1] += gap + p.text
+		used += len(gap) + p.width
+	}
+	return lines
+}
+
+// text returns the picture of the pool with its figures. program is the name of this program.
+func (p *Pool) text(t output.Terminal, program string) string {
+	use := fmt.Sprintf("%s of %s IPs in use", p.Allocated, poolstate.Count(poolstate.Usable(p.usage)))
+	if p.usage.Cooling.Sign() > 0 {
+		use += ", " + p.Cooling + " cooling down"
+	}
+	state := plain(p.State)
+	state.text = t.Paint(view.ColorOfState(p.State), state.text)
+	lines := joinPhrases([]phrase{plain("Pool " + p.Name), plain(p.CIDR), state, plain(use)}, t.Width)
+	lines = append(lines, p.draw(t)...)
+	lines = append(lines, "")
+
+	const labelWidth = len("Namespaces  ")
+	addItem := func(label, text string) {
+		if text == "" {
+			return
+		}
+		for _, line := range output.Wrap(plaintext.Line(text), t.Width-labelWidth) {
+			lines = append(lines, fmt.Sprintf("%-*s%s", labelWidth, label, line))
+			label = ""
+		}
+	}
+	addItem("Namespaces", describeUsers(p.Namespaces, t.Width-labelWidth))
+	addItem("Nodes", describeUsers(p.Nodes, t.Width-labelWidth))
+	if p.isActive() {
+		addItem("Room", p.describeRoom())
+		addItem("Forecast", p.describeForecast())
+	}
+	if cause, step, _ := strings.Cut(p.Advice(program), "\n"); cause != "" {
+		addItem("Problem", cause)
+		addItem("", step)
+	}
+	return strings.TrimRight(strings.Join(lines, "\n"), "\n") + "\n"
+}
+
+// describeUsers lists the largest users. width limits the length of a name.
+func describeUsers(users []User, width int) string {
+	const maxNamed = 5
+	var parts []string
+	for _, u := range users[:min(len(users), maxNamed)] {
+		parts = append(parts, fmt.Sprintf("%s (%d)", plaintext.Shorten(u.Name, max(width, 1)), u.Addresses))
+	}
+	text := strings.Join(parts, ", ")
+	if len(users) > maxNamed {
+		text += fmt.Sprintf(" and %d more", len(users)-maxNamed)
+	}
+	return text
+}
+
+func (p *Pool) describeRoom() string {
+	total := powerOfTwo(p.spec.BlockSize - p.spec.CIDR.Bits())
+	text := fmt.Sprintf("%s of %s free", poolstate.Count(p.freeBlocks), countNoun(total, "block"))
+	blocks, nodes := p.countNodeBlocks()
+	switch {
+	case p.nodeRoom == nil, p.State == poolstate.Full:
+		return text + "."
+	case p.nodeRoom.Sign() == 0 && p.isAffinityStrict:
+		return text + ". A new node gets no IP from this pool, because strictAffinity is set."
+	case p.nodeRoom.Sign() == 0:
+		return text + ". A new node has to borrow IPs from the blocks of other nodes."
+	case blocks == nodes, p.nodeRoom.Cmp(big.NewInt(1)) == 0:
+		return fmt.Sprintf("%s: enough for %s.", text, countNoun(p.nodeRoom, "more node"))
+	}
+	return fmt.Sprintf("%s: enough for %s at %.1f blocks a node.", text, countNoun(p.nodeRoom, "more node"), float64(blocks)/float64(nodes))
+}
+
+func (p *Pool) describeForecast() string {
+	var text string
+	switch f := p.Forecast; f.Result {
+	case resultExhausted:
+		return "" // The pool's advice says so.
+	case resultGrowing:
+		text = fmt.Sprintf("Full in about %s, if it keeps growing by %s IPs a day.", f.describeDate(), formatRate(f.PerDay))
+	case resultDistant:
+		text = fmt.Sprintf("Not full within five years, if it keeps growing by %s IPs a day.", formatRate(f.PerDay))
+	case resultUneven:
+		text = "Unknown: the ages of the IPs show bursts or replaced pods, not steady growth."
+	default:
+		text = "Unknown: it takes at least four days of use and eight IPs to see a trend."
+	}
+	if f := p.BlockForecast; f.Result == resultGrowing {
+		text += fmt.Sprintf(" No free block in about %s, at %s new blocks a day.", f.describeDate(), formatRate(f.PerDay))
+	}
+	return text
+}
+
+func (f Forecast) describeDate() string {
+	date, _, _ := strings.Cut(f.ExhaustedAt, "T")
+	return output.Count(f.DaysLeft, "day") + " (" + date + ")"
+}
+
+func formatRate(perDay float64) string {
+	if perDay >= 10 {
+		return fmt.Sprintf("%.0f", perDay)
+	}
+	return fmt.Sprintf("%.2g", perDay)
+}
