@@ -168,7 +168,9 @@ func (r *Runner) loop(ctx context.Context, background *errgroup.Group) error {
 			visit(s)
 		case apply := <-r.changes:
 			apply(s)
-			s.usage.schedulePass(next)
+			if s.usage.isUrgent {
+				next.fireEarly(minPassInterval)
+			}
 			if s.poolChanged { // an operator waits for the result
 				s.poolChanged = false
 				isOperatorWaiting = true
@@ -189,13 +191,11 @@ func (r *Runner) loop(ctx context.Context, background *errgroup.Group) error {
 				next.fireAfter(changeDelay)
 				continue
 			}
-			sawChanges := s.usage.hasChanged
 			plan := r.scan(s)
 			next.last = time.Now()
 			next.fireAfter(passInterval(s.Config().LeakGracePeriod))
-			s.usage.schedulePass(next)
-			if sawChanges { // The Observer limits its writes, and may have left out the counts of this pass.
-				next.fireWithin(usagePassInterval)
+			if s.usage.isUrgent {
+				next.fireEarly(minPassInterval)
 			}
 			switch {
 			case !isWorking:

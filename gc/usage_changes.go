@@ -5,18 +5,13 @@ package gc
 import (
 	"math"
 	"net/netip"
-	"time"
 )
 
-// usagePassInterval is the longest time between two passes while blocks change.
-const usagePassInterval = time.Minute
-
-// usageChanges decides how soon the next pass must count the addresses again. A pass looks at every
+// usageChanges decides whether the addresses must be counted again soon. A pass looks at every
 // allocation, so it comes early only if a pool may have become full, or may have room again.
 type usageChanges struct {
-	pools      []poolRoom // as of the last pass
-	hasChanged bool       // a block has changed since the last pass
-	isUrgent   bool       // a pool may have become full, or may have room again
+	pools    []poolRoom // as of the last pass
+	isUrgent bool       // a pool may have become full, or may have room again
 }
 
 // poolRoom is the number of addresses that a pool had left at the last pass, less those allocated since.
@@ -27,7 +22,6 @@ type poolRoom struct {
 
 // noteBlock notes a change of a block. before and after are nil where the block does not exist.
 func (u *usageChanges) noteBlock(cidr netip.Prefix, before, after *blockRecord) {
-	u.hasChanged = true
 	var gained int64
 	if after != nil {
 		gained += int64(len(after.held))
@@ -62,15 +56,5 @@ func (u *usageChanges) noteSnapshot(s Snapshot) {
 		if isFull && p.Usage.Cooling.Sign() > 0 {
 			u.isUrgent = true
 		}
-	}
-}
-
-// schedulePass makes the next pass come as early as the changes require.
-func (u *usageChanges) schedulePass(next *passTimer) {
-	switch {
-	case u.isUrgent:
-		next.fireEarly(minPassInterval)
-	case u.hasChanged:
-		next.fireEarly(usagePassInterval)
 	}
 }

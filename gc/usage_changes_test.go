@@ -19,8 +19,7 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// The Observer learns within seconds that a pool is full or has room again, and of other changes within a
-// minute. Without changes the passes are as rare as before.
+// The Observer learns within seconds that a pool is full or has room again. Other changes cause no early pass.
 func TestFullPoolIsSeenPromptly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
@@ -62,8 +61,7 @@ func TestFullPoolIsSeenPromptly(t *testing.T) {
 		}
 		expect(11*time.Minute, 8)
 		assign(2)
-		expect(usagePassInterval, 6)
-		expect(3*time.Minute, 6)
+		expect(2*minPassInterval, 8)
 		assign(6)
 		expect(minPassInterval, 0)
 		if _, err := client.ReleaseByHandle(ctx, "h2", "node-a"); err != nil {

@@ -20,6 +20,7 @@ import (
 	"github.com/allod/allod/agent/ctl"
 	"github.com/allod/allod/agent/ctl/explain"
 	"github.com/allod/allod/agent/ctl/history"
+	"github.com/allod/allod/agent/ctl/poolmap"
 	"github.com/allod/allod/agent/ctl/show"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/internal/preflight"
@@ -125,6 +126,7 @@ func TestCLIDocsAreComplete(t *testing.T) {
 		"### Pools":            {show.PoolList{}, view.PoolRow{}, view.Usage{}},
 		"### Blocks":           {show.BlockList{}, view.BlockRow{}},
 		"### Addresses":        {show.AddressList{}, view.AddressRow{}, view.AlternateRow{}},
+		"### Map":              {poolmap.List{}, poolmap.User{}, poolmap.Forecast{}, poolmap.Cell{}},
 		"### VM":               {explain.VMExplanation{}, explain.VMAddressRow{}},
 		"### Holders":          {view.HolderList{}, view.HolderRow{}, history.Answer{}},
 		"### Explanation":      {explain.Explanation{}, explain.PoolChoice{}, explain.Finding{}, view.PodRow{}},
