@@ -5,6 +5,7 @@
 package annotation
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"unicode"
 
 	kjson "sigs.k8s.io/json"
 
@@ -42,6 +44,49 @@ const (
 // overlooked.
 func Ours(key string) bool { return strings.HasPrefix(strings.ToLower(key), Prefix) }
 
+// HasMisspeltPrefix reports whether key has a prefix such as allod.io/, which was probably meant to be ours.
+func HasMisspeltPrefix(key string) bool {
+	prefix, _, ok := strings.Cut(strings.ToLower(key), "/")
+	return ok && !Ours(key) && slices.Contains(strings.Split(prefix, "."), "allod")
+}
+
+// NearMisses returns the sorted keys of a pod or namespace that Allod does not read, although their author
+// probably expects it to. Such a key has a misspelt prefix, or one of our names behind another prefix or none, as
+// in cni.projectcalico.org/ipv4pools. A key does not count if our annotation of that name stands beside it.
+func NearMisses(annotations map[string]string) []string {
+	var keys []string
+	for key := range annotations {
+		if Ours(key) {
+			continue
+		}
+		meant := findMeantKey(key)
+		if _, isSet := annotations[meant]; isSet {
+			continue
+		}
+		if meant != "" || HasMisspeltPrefix(key) {
+			keys = append(keys, key)
+		}
+	}
+	slices.Sort(keys)
+	return keys
+}
+
+// findMeantKey returns our key that has the same name as key, or "". Other products use "networks", "sticky" and
+// "pinned" for other things, so these names count only behind a prefix that resembles ours.
+func findMeantKey(key string) string {
+	candidates := []string{IPv4PoolsKey, IPv6PoolsKey, AddrsKey, FamiliesKey}
+	if strings.HasPrefix(key, "ipam.") || HasMisspeltPrefix(key) {
+		candidates = append(candidates, NetworksKey, StickyKey, PinnedKey)
+	}
+	name := key[strings.LastIndexByte(key, '/')+1:]
+	for _, ours := range candidates {
+		if strings.EqualFold(name, strings.TrimPrefix(ours, Prefix)) {
+			return ours
+		}
+	}
+	return ""
+}
+
 // Unknown returns an error for each annotation that has our prefix and is not among the known ones. whose names
 // the annotated object and begins each message.
 func Unknown(whose string, annotations map[string]string, known ...string) error {
@@ -63,16 +108,12 @@ func JSON(name, value string) ([]byte, error) {
 	return []byte(strings.TrimPrefix(value, "\ufeff")), nil
 }
 
-// Strings reads a JSON list of distinct, non-empty strings. Errors begin with name, the
-// annotation's name.
+// Strings reads a list of distinct, non-empty strings. The value is a JSON list, or plain entries with commas,
+// semicolons or blanks between them. Errors begin with name, the annotation's name.
 func Strings(name, value string) ([]string, error) {
-	text, err := JSON(name, value)
+	list, err := splitList(name, value)
 	if err != nil {
 		return nil, err
-	}
-	var list []string
-	if err := json.Unmarshal(text, &list); err != nil || list == nil {
-		return nil, fmt.Errorf(`%s: want a JSON list of strings, for example ["a", "b"]%s`, name, Because(text, err))
 	}
 	if len(list) == 0 || len(list) > MaxItems {
 		return nil, fmt.Errorf("%s: %d entries; want 1 to %d", name, len(list), MaxItems)
@@ -87,6 +128,26 @@ func Strings(name, value string) ([]string, error) {
 	}
 	return list, nil
 }
+
+// splitList returns the entries of a list. A value that looks like JSON must be a valid JSON list, so that
+// a forgotten quote does not end up in a name.
+func splitList(name, value string) ([]string, error) {
+	text, err := JSON(name, strings.TrimFunc(value, IsBlank))
+	if err != nil {
+		return nil, err
+	}
+	if !bytes.ContainsAny(text, `[]{}"'`) && string(text) != "null" {
+		return strings.FieldsFunc(string(text), func(c rune) bool { return c == ',' || c == ';' || IsBlank(c) }), nil
+	}
+	var list []string
+	if err := json.Unmarshal(text, &list); err != nil || list == nil {
+		return nil, fmt.Errorf(`%s: want a JSON list of strings such as ["a", "b"], or plain values such as a, b%s`, name, Because(text, err))
+	}
+	return list, nil
+}
+
+// IsBlank reports whether c is white space or a byte order mark.
+func IsBlank(c rune) bool { return unicode.IsSpace(c) || c == '\ufeff' }
 
 // Because returns the position and kind of a JSON syntax error, to be added to a message. It
 // returns "" if text is valid JSON of the wrong type.

@@ -29,6 +29,8 @@ type Meta struct {
 	Created     time.Time
 	// GeneratedName: the object has a generateName. A StatefulSet sets the field too, and names the pod itself.
 	GeneratedName bool
+	// NearMisses are the keys of annotations that look like ours and have no effect.
+	NearMisses []string
 }
 
 // The kubelet marks the mirror pod of a static pod with these annotations.
@@ -56,6 +58,7 @@ func metaOf(o metav1.Object) Meta {
 		m.Launcher = vmipam.LauncherOf(controller, m.Labels, o.GetAnnotations())
 		m.Controller = block.NewKeeper(schema.FromAPIVersionAndKind(c.APIVersion, c.Kind).GroupKind().String(), c.Name)
 	}
+	m.NearMisses = annotation.NearMisses(o.GetAnnotations())
 	for key, value := range o.GetAnnotations() {
 		if !isKeptAnnotation(key) && !ipamclaim.Mentioned(key, value) {
 			continue

@@ -121,11 +121,22 @@ func parseNetworkEntry(whose, key string, text json.RawMessage) (source, error) 
 		case plain == annotation.AddrsKey && !s.isExclusive:
 			errs = append(errs, errors.New(s.describeKey(plain)+": "+onlyPods))
 		default:
-			s.values[plain] = string(members[key])
+			s.values[plain] = toPlainValue(plain, members[key])
 		}
 	}
 	_, err = sources{s}.parse() // only to check the values
 	return s, errors.Join(append(errs, err)...)
+}
+
+// toPlainValue returns a value of an entry as the plain annotation with this key would have it. A list may be
+// given as one JSON string, such as "a, b".
+func toPlainValue(key string, text json.RawMessage) string {
+	isList := key != annotation.StickyKey && key != annotation.PinnedKey
+	var unquoted *string
+	if err := json.Unmarshal(text, &unquoted); err == nil && unquoted != nil && isList {
+		return *unquoted
+	}
+	return string(text)
 }
 
 // parseObject reads the members of a JSON object. A repeated key is an error, even if both values are

@@ -213,7 +213,7 @@ func TestEntriesAsWritten(t *testing.T) {
 		t.Errorf("addresses of a namespace: %v", err)
 	}
 	replaced := networks(`{"lan": {}}`)
-	replaced[annotation.IPv4PoolsKey] = "blue"
+	replaced[annotation.IPv4PoolsKey] = "[blue"
 	if _, _, err := annotated(on("lan", "eth0"), nil, replaced, false); err == nil || !strings.Contains(err.Error(), "pod annotation "+annotation.IPv4PoolsKey+": want a JSON list") {
 		t.Errorf("a wrong annotation beside the entry that replaces it: %v", err)
 	}

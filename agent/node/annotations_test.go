@@ -43,6 +43,16 @@ func TestAnnotated(t *testing.T) {
 		{"none", nil, kv{"other": "x"}, base, ""},
 		{"the namespace goes before the configuration", kv{annotation.IPv4PoolsKey: `["ns"]`}, nil, with(func(r *agentapi.AddRequest) { r.Pools4 = []string{"ns"} }), ""},
 		{"the pod goes before the namespace", kv{annotation.IPv4PoolsKey: `["ns"]`}, kv{annotation.IPv4PoolsKey: `["p1","10.0.0.0/8"]`}, with(func(r *agentapi.AddRequest) { r.Pools4 = []string{"p1", "10.0.0.0/8"} }), ""},
+		{"a plain name", kv{annotation.IPv4PoolsKey: "tiny"}, nil, with(func(r *agentapi.AddRequest) { r.Pools4 = []string{"tiny"} }), ""},
+		{"plain names", nil, kv{annotation.IPv4PoolsKey: " a, b;10.0.0.0/8\n"}, with(func(r *agentapi.AddRequest) { r.Pools4 = []string{"a", "b", "10.0.0.0/8"} }), ""},
+		{"plain families", kv{annotation.FamiliesKey: "IPv4,IPv6"}, nil, with(func(r *agentapi.AddRequest) { r.Num6 = 1 }), ""},
+		{"plain addresses", nil, kv{annotation.AddrsKey: "10.0.0.5 fd00::5"}, with(func(r *agentapi.AddRequest) {
+			r.Num6, r.Pools4, r.Addrs = 1, nil, []netip.Addr{netip.MustParseAddr("10.0.0.5"), netip.MustParseAddr("fd00::5")}
+		}), ""},
+		{"a plain list in an entry", nil, kv{annotation.NetworksKey: `{"` + base.Network + `": {"ipv4pools": "a, b"}}`}, with(func(r *agentapi.AddRequest) { r.Pools4 = []string{"a", "b"} }), ""},
+		{"a plain name twice", nil, kv{annotation.IPv4PoolsKey: "a, a"}, base, "twice"},
+		{"an empty value", nil, kv{annotation.IPv4PoolsKey: " , "}, base, "0 entries"},
+		{"a list without quotes", nil, kv{annotation.IPv4PoolsKey: "[a]"}, base, "or plain values"},
 		{"each key on its own", kv{annotation.IPv6PoolsKey: `["ns6"]`}, kv{annotation.FamiliesKey: `["IPv6"]`}, with(func(r *agentapi.AddRequest) { r.Num4, r.Num6, r.Pools6 = 0, 1, []string{"ns6"} }), ""},
 		{"dual stack", kv{annotation.FamiliesKey: `["IPv4","IPv6"]`}, nil, with(func(r *agentapi.AddRequest) { r.Num6 = 1 }), ""},
 		{"given addresses decide the families", kv{annotation.FamiliesKey: `["IPv4"]`}, kv{annotation.AddrsKey: `["fd00::5","10.0.0.5","10.0.0.6"]`}, with(func(r *agentapi.AddRequest) {
@@ -68,7 +78,7 @@ func TestAnnotated(t *testing.T) {
 		{"bad family", nil, kv{annotation.FamiliesKey: `["ipv4"]`}, base, `"ipv4" is neither IPv4 nor IPv6`},
 		{"bad address", nil, kv{annotation.AddrsKey: `["10.0.0.5/24"]`}, base, `"10.0.0.5/24" is no IPv4 or IPv6 address`},
 		{"address of a namespace", kv{annotation.AddrsKey: `["10.0.0.5"]`}, nil, base, "to a pod only"},
-		{"all that is wrong is told", kv{annotation.IPv4PoolsKey: "x"}, kv{annotation.IPv6PoolsKey: "y"}, base, "pod annotation ipam.allod.io/ipv6pools"},
+		{"all that is wrong is told", kv{annotation.IPv4PoolsKey: "[x"}, kv{annotation.IPv6PoolsKey: "[y"}, base, "pod annotation ipam.allod.io/ipv6pools"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -8,9 +8,11 @@ import (
 	"fmt"
 	"log/slog"
 	"net/netip"
+	"strings"
 
 	"k8s.io/utils/clock"
 
+	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/ipamclaim"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
@@ -95,6 +97,8 @@ func (s Surroundings) Inform(ctx context.Context, r agentapi.AddRequest) (direct
 	if err != nil {
 		return none, err
 	}
+	s.warnOfNearMisses(ctx, r.Pod, "pod", pod)
+	s.warnOfNearMisses(ctx, r.Pod, "namespace", ns)
 	badAnnotation := func(err error) error {
 		return &agentapi.Error{Code: agentapi.CodeBadConfig, Msg: fmt.Sprintf("pod %s/%s: %v", r.Pod.Namespace, r.Pod.Name, err)}
 	}
@@ -125,6 +129,16 @@ func (s Surroundings) Inform(ctx context.Context, r agentapi.AddRequest) (direct
 		informed.Pod.UID = cmp.Or(informed.Pod.UID, pod.UID) // an old runtime passes no UID
 	}
 	return informed, nil
+}
+
+// warnOfNearMisses logs the annotations of a pod or its namespace that look like ours and have no effect. They
+// do not fail the ADD, because they may belong to another product.
+func (s Surroundings) warnOfNearMisses(ctx context.Context, p agentapi.Pod, whose string, m kube.Meta) {
+	if len(m.NearMisses) == 0 {
+		return
+	}
+	s.Log.WarnContext(ctx, "an annotation is ignored, because Allod reads only those that begin with "+annotation.Prefix,
+		"namespace", p.Namespace, "pod", p.Name, "on", whose, "annotations", strings.Join(m.NearMisses, ", "))
 }
 
 // chooseAttach returns the function that serves an interface whose addresses outlive the pod, or nil.

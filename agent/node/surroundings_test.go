@@ -70,7 +70,7 @@ func TestInformed(t *testing.T) {
 		{"no namespace", "u1", known{pod: kube.Meta{UID: "u1"}, noNamespace: down}, agentapi.CodeTryAgain, "connection refused"},
 		{
 			"a wrong annotation", "u1",
-			known{pod: kube.Meta{UID: "u1", Annotations: map[string]string{annotation.IPv4PoolsKey: "x"}}},
+			known{pod: kube.Meta{UID: "u1", Annotations: map[string]string{annotation.IPv4PoolsKey: "[x"}}},
 			agentapi.CodeBadConfig, "pod shop/web: pod annotation " + annotation.IPv4PoolsKey,
 		},
 	}
@@ -201,6 +201,23 @@ func TestUnusableKubeconfig(t *testing.T) {
 		}
 		if there, err := agents.Has(attachment("c1")); err != nil || !there {
 			t.Errorf("the agent finds no DEL: %v", err)
+		}
+	}
+}
+
+func TestANearMissIsLoggedAndThePodStarts(t *testing.T) {
+	var log strings.Builder
+	s, _, _ := service(t)
+	s.Cluster = Surroundings{Node: s.Node.Name, Log: slog.New(slog.NewTextHandler(&log, nil)), Facts: &known{
+		pod:       kube.Meta{UID: "u1", NearMisses: []string{"allod.io/ipv4pools"}},
+		namespace: kube.Meta{NearMisses: []string{"cni.projectcalico.org/ipv6pools"}},
+	}}
+	if _, err := s.Add(t.Context(), podRequest("u1")); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"WARN", "pod=web", "on=pod annotations=allod.io/ipv4pools", "on=namespace annotations=cni.projectcalico.org/ipv6pools", annotation.Prefix} {
+		if !strings.Contains(log.String(), want) {
+			t.Errorf("the log lacks %q:\n%s", want, &log)
 		}
 	}
 }

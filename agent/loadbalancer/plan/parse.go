@@ -3,7 +3,6 @@
 package plan
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,21 +15,13 @@ func readList[T any](s *Service, key string, parse func(name, value string) ([]T
 	return parseList("annotation "+key, s.Annotations[key], parse)
 }
 
-// parseList parses a JSON list, as pods have it, or entries with commas or blanks between them, as other
-// products have it. An empty value, which charts often leave, gives nil.
+// parseList parses a list. An empty value, which charts often leave, gives nil.
 func parseList[T any](name, value string, parse func(name, value string) ([]T, error)) ([]T, error) {
-	value = strings.TrimFunc(value, isBlank)
-	switch {
-	case value == "", value == "[]":
+	value = strings.TrimFunc(value, annotation.IsBlank)
+	if value == "" || value == "[]" {
 		return nil, nil
-	case strings.ContainsAny(value, `[]{}"'`):
-		return parse(name, value)
 	}
-	text, err := json.Marshal(strings.FieldsFunc(value, func(c rune) bool { return c == ',' || c == ';' || isBlank(c) }))
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
-	}
-	return parse(name, string(text))
+	return parse(name, value)
 }
 
 // parsePoolNames is annotation.Strings for names and CIDRs of pools, which messages repeat.
@@ -42,9 +33,6 @@ func parsePoolNames(name, value string) ([]string, error) {
 	return names, err
 }
 
-// isBlank reports whether c is white space or a byte order mark.
-func isBlank(c rune) bool { return unicode.IsSpace(c) || c == '\ufeff' }
-
 // maxName is the longest name of an object, and the longest name that a block records.
 const maxName = 253
 
@@ -53,7 +41,7 @@ func isValidName(text string) bool {
 }
 
 func parseSharingKey(value string) (string, error) {
-	key := strings.TrimFunc(value, isBlank)
+	key := strings.TrimFunc(value, annotation.IsBlank)
 	if !isValidName(key) {
 		return "", fmt.Errorf("annotation %s: want one line of text with at most %d bytes", annotation.SharingKey, maxName)
 	}

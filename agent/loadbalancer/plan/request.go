@@ -59,13 +59,7 @@ var foreignKeys = map[string]string{
 
 // Reads reports whether [Decide] looks at the annotation with this key.
 func Reads(key string) bool {
-	return annotation.Ours(key) || foreignKeys[key] != "" || hasMisspeltPrefix(key)
-}
-
-// hasMisspeltPrefix reports whether key has a prefix such as allod.io/, which was probably meant to be ours.
-func hasMisspeltPrefix(key string) bool {
-	prefix, _, ok := strings.Cut(key, "/")
-	return ok && !annotation.Ours(key) && slices.Contains(strings.Split(prefix, "."), "allod")
+	return annotation.Ours(key) || foreignKeys[key] != "" || annotation.HasMisspeltPrefix(key)
 }
 
 // requestOf parses the addresses and pools that s asks for. The error joins everything that is wrong with the
@@ -105,7 +99,7 @@ func requestOf(s *Service, among pools) (request, error) {
 	for _, key := range slices.Sorted(maps.Keys(s.Annotations)) {
 		if ours := foreignKeys[key]; ours != "" && s.Annotations[ours] == "" {
 			r.addNote("Allod does not read annotation %s; use %s", key, ours)
-		} else if hasMisspeltPrefix(key) {
+		} else if annotation.HasMisspeltPrefix(key) {
 			r.addNote("Allod does not read annotation %s; its annotations begin with %s", key, annotation.Prefix)
 		}
 	}
