@@ -121,7 +121,7 @@ func (s *search) runAcquisitionSteps(ctx context.Context, p pool.Pool, cidr neti
 		}
 		seen = nil // The affinity was released meanwhile, so start again and read the block.
 	}
-	return blockEntry{}, fmt.Errorf("its affinity is released again and again: %w", ErrContention)
+	return blockEntry{}, fmt.Errorf("its affinity keeps being released: %w", ErrContention)
 }
 
 // checkPoolAllowsBlock returns an error if p has changed in the store, or if the block cidr would overlap
@@ -288,7 +288,7 @@ func (a *assigner) withdrawAffinity(ctx context.Context, cidr netip.Prefix, seq 
 	ctx, cancel := a.client.cleanupContext(ctx)
 	defer cancel()
 	if err := a.client.store.Affinities.Delete(ctx, e); err != nil && !isLostRace(err) {
-		a.client.log.WarnContext(ctx, "the affinity of a block that was not claimed stays; the collector deletes it", "block", cidr, "node", a.host.name(), "err", err)
+		a.client.log.WarnContext(ctx, "an unused block affinity could not be deleted; the collector will delete it", "block", cidr, "node", a.host.name(), "err", err)
 	}
 }
 
@@ -299,7 +299,7 @@ func (a *assigner) giveUpBlock(ctx context.Context, cidr netip.Prefix, mustBeEmp
 	ctx, cancel := a.client.cleanupContext(ctx)
 	defer cancel()
 	if _, err := a.client.releaseOneAffinity(ctx, a.view, a.host.affinityKey(cidr), mustBeEmpty); err != nil && !errors.Is(err, ErrBlockNotEmpty) {
-		a.client.log.WarnContext(ctx, "a block that cannot be used stays; the collector releases it", "block", cidr, "node", a.host.name(), "err", err)
+		a.client.log.WarnContext(ctx, "an unusable block could not be released; the collector will release it", "block", cidr, "node", a.host.name(), "err", err)
 	}
 }
 

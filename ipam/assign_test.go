@@ -205,7 +205,7 @@ func TestAssignExhaustionExplains(t *testing.T) {
 		t.Errorf("report (-want +got):\n%s", d)
 	}
 	for _, s := range []string{
-		"node-a", "pool v4 (10.0.0.0/29)", "1 cooling", "3 reserved", "pool zone-b", "spec.nodeSelector", "pool by-name",
+		"node-a", "pool v4 is full: 4 of 5", "10.0.0.0/29", "1 cooling", "3 reserved", "pool zone-b", "spec.nodeSelector", "pool by-name",
 		"Manual", "2026-12-01T10:05:00Z", "ipCooldownSeconds", "add a pool",
 	} {
 		if !strings.Contains(err.Error(), s) {
@@ -346,7 +346,7 @@ func TestExhaustionCountsWhatOthersLeft(t *testing.T) {
 	c, faults := w.process("late")
 	faults.Hook(takeAddress(w, "node-b"))
 	_, err := w.attach(c, request(pod("node-a", "a", "a"), 1, 0))
-	const want = "0 free and 0 cooling in blocks that are not full (0)"
+	const want = "pool v4 is full: 4 of 4 IPs are in use"
 	if !errors.Is(err, ErrExhausted) || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v; want that it says %q", err, want)
 	}

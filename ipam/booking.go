@@ -106,7 +106,7 @@ func (c *Client) groupBookings(ctx context.Context, v *view, bookings []Booking)
 // failBlock stores err as the error of all bookings of one block.
 func failBlock(errs []error, indexes []int, cidr netip.Prefix, err error) {
 	for _, i := range indexes {
-		errs[i] = fmt.Errorf("book addresses of block %s: %w", cidr, err)
+		errs[i] = fmt.Errorf("record addresses of block %s: %w", cidr, err)
 	}
 }
 
@@ -133,7 +133,7 @@ func (a *assigner) bookInBlock(ctx context.Context, cidr netip.Prefix, bookings 
 		}
 		a.host.forgetBlock(cidr)
 	}
-	return fmt.Errorf("%w: the block or its pool changes all the time", ErrContention)
+	return fmt.Errorf("%w: the block or its pool keeps changing", ErrContention)
 }
 
 // writeBookings is one attempt of bookInBlock: it obtains the block and records the bookings in one write.
@@ -178,7 +178,7 @@ func (s *search) applyBooking(p pool.Pool, b block.Block, booking Booking) (bloc
 	case allocated && slot.Handle == booking.Handle && slot.Type == booking.Type && slot.Active == booking.Owner:
 		// An earlier call has recorded it.
 	case booking.New && (!isAdmitted(p) || p.Deleting || p.Spec.Disabled):
-		err = fmt.Errorf("%w: IP pool %s hands out no addresses; see its condition Allocatable", ErrNoPool, p.Name)
+		err = fmt.Errorf("%w: IP pool %s is not active; see its condition Allocatable", ErrNoPool, p.Name)
 	default:
 		b, _, err = b.Assign(booking.Addr, block.Request{Handle: booking.Handle, Type: booking.Type, Owner: booking.Owner, Now: now, InUse: !booking.New})
 	}

@@ -11,15 +11,15 @@ import (
 
 // Caller-facing errors; compare with errors.Is.
 var (
-	ErrNoPool    = errors.New("no IP pool can serve this request")
-	ErrExhausted = errors.New("no address is left")
+	ErrNoPool    = errors.New("no eligible IP pool")
+	ErrExhausted = errors.New("no IP address is left")
 	// ErrBlockLimit means that the host has maxBlocksPerHost blocks in the pools that serve the request.
-	ErrBlockLimit     = errors.New("the host has reached its block limit")
-	ErrStrictAffinity = errors.New("strictAffinity forbids an address from a block of another host")
-	ErrAddressInUse   = errors.New("address is in use")
-	ErrAddressCooling = errors.New("address is cooling down")
+	ErrBlockLimit     = errors.New("the node has reached its block limit")
+	ErrStrictAffinity = errors.New("strictAffinity forbids an address from a block of another node")
+	ErrAddressInUse   = errors.New("IP address is in use")
+	ErrAddressCooling = errors.New("IP address is cooling down")
 	ErrNotInPool      = errors.New("address is not in an IP pool")
-	ErrReserved       = errors.New("address is never assigned")
+	ErrReserved       = errors.New("IP address is reserved")
 	ErrInvalid        = errors.New("invalid request")
 	// ErrCannotStay means that a setting ties new addresses to nodes, so a sticky pod would fail on another node.
 	ErrCannotStay = errors.New("a sticky address could not follow the pod to another node")
@@ -32,7 +32,7 @@ var (
 	ErrNotAllocated  = errors.New("address is not allocated")
 	ErrBlockNotEmpty = errors.New("block still has addresses allocated or cooling")
 	// ErrBlockHeld means that the block is being deleted, and waits for the finalizers of others.
-	ErrBlockHeld = errors.New("block is being deleted and held by others, and takes no change of its owner until it is gone")
+	ErrBlockHeld = errors.New("block is being deleted and waits for finalizers, so its owner cannot change")
 	// ErrStale means that an allocation has changed since the caller read it (INV-8). Read it again.
 	ErrStale = errors.New("the allocation has changed since it was seen")
 	// ErrContention means that other writers won every attempt. Nothing was changed; repeat the call.
@@ -46,7 +46,7 @@ var (
 // Transient errors: they never leave the package.
 var (
 	errOtherHome       = errors.New("block has another owner")
-	errLimitReached    = errors.New("concurrent requests of this host have claimed all it may")
+	errLimitReached    = errors.New("concurrent requests of this node have reached its block limit")
 	errCacheOutdated   = errors.New("the blocks are not as they were cached or listed")
 	errPoolClosed      = errors.New("IP pool was closed or changed meanwhile")
 	errAffinityChanged = errors.New("the affinity was released during the claim")

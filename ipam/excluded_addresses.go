@@ -38,13 +38,13 @@ func (a *assigner) checkUsable(p pool.Pool, cidr netip.Prefix, addr netip.Addr) 
 		prefix = cidr
 	}
 	if role := pool.Role(prefix, addr); role != "" && a.req.Segment {
-		return fmt.Errorf("%w: it is %s of %s, the segment that the interface is on; ask for another", ErrReserved, role, prefix)
+		return fmt.Errorf("%w: it is %s of %s, the interface's subnet; request another address", ErrReserved, role, prefix)
 	}
 	if slices.Contains(a.req.HostAddrs, addr) {
-		return fmt.Errorf("%w: node %s has it itself; ask for another", ErrReserved, a.host.name())
+		return fmt.Errorf("%w: it is an address of node %s; request another address", ErrReserved, a.host.name())
 	}
 	if pool.BelongsToCluster(a.view.reservations, addr) {
-		return fmt.Errorf("%w: it belongs to a node or to the range of Services; ask for another", ErrReserved)
+		return fmt.Errorf("%w: it belongs to a node or to the Service CIDR; request another address", ErrReserved)
 	}
 	return nil
 }

@@ -112,7 +112,7 @@ func TestExcludedIsExplained(t *testing.T) {
 		"ADD":    func() error { _, err := w.attach(w.c, r); return err }(),
 		"STATUS": w.c.Ready(t.Context(), r.AutoAssignRequest),
 	} {
-		if !errors.Is(err, ErrExhausted) || !strings.Contains(err.Error(), "1 reserved, 3 of no use to this network") {
+		if !errors.Is(err, ErrExhausted) || !strings.Contains(err.Error(), "1 reserved, 3 excluded") {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
@@ -141,7 +141,7 @@ func TestAddressOfANodeIsNotGivenOnRequest(t *testing.T) {
 // address keeps it, also when the same container or its pod comes again (INV-2).
 func TestGivenAndExcluded(t *testing.T) {
 	for addr, why := range map[string]string{
-		"10.0.0.0": "the network address of 10.0.0.0/29", "10.0.0.7": "the broadcast address of 10.0.0.0/29", "10.0.0.2": "node node-a has it itself",
+		"10.0.0.0": "the network address of 10.0.0.0/29", "10.0.0.7": "the broadcast address of 10.0.0.0/29", "10.0.0.2": "it is an address of node node-a",
 	} {
 		w := newWorld(t)
 		w.pool("v4", "10.0.0.0/29", size(30))

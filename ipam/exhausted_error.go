@@ -6,11 +6,14 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math/big"
 	"net/netip"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -31,7 +34,10 @@ type ExhaustedError struct {
 	NextFree       time.Time
 	home           string // the node or the virtual home, as messages name it
 	causes         []error
+	usable         map[string]*big.Int // by pool: how many of its addresses the request could use if none were allocated
 	othersHaveFree bool
+	hasUnclaimed   bool // a pool may have a block that no node has claimed yet
+	hasUnusable    bool // a block could not be used, so the figures do not cover the whole pool
 	poolClosed     bool // a pool was closed during the search
 	wantsBlock     bool // a block was wanted, see EnsureBlock
 	soleHost       bool // see Options.SoleHost
@@ -55,40 +61,92 @@ type PoolReport struct {
 	Barred string
 }
 
+// Error begins with the cause. Then come the figures of each pool, the pools that were skipped, and the remedy.
+// Every form has the text of ErrExhausted, so that one search of a log finds them all.
 func (e *ExhaustedError) Error() string {
-	var sb strings.Builder
-	what := e.Family.String()
-	if e.wantsBlock {
-		what += " block of its own"
-	}
-	fmt.Fprintf(&sb, "%v: %s wanted %d %s, found %d", ErrExhausted, cmp.Or(e.home, "node "+e.Node), e.Wanted, what, e.Found)
-	for _, p := range e.Pools {
-		fmt.Fprintf(&sb, "; pool %s (%s): %d free and %d cooling in blocks that are not full (%d), %s reserved",
-			p.Name, p.CIDR, p.Free, p.Cooling, p.Blocks, p.Reserved)
-		if p.Barred != "" {
-			fmt.Fprintf(&sb, ", %s of no use to this network, whether allocated or not (its own network and broadcast address, or addresses of the node and of running pods)", p.Barred)
+	var parts []string
+	if e.isFull() {
+		for _, p := range e.Pools {
+			parts = append(parts, p.describeFull(e.usable[p.Name]))
+		}
+	} else {
+		parts = append(parts, e.describeCause())
+		for _, p := range e.Pools {
+			parts = append(parts, p.describeBlocks())
 		}
 	}
-	writeSkipped(&sb, e.Skipped)
+	parts = append(parts, fmt.Sprintf("%v for %s", ErrExhausted, e.describeHome()))
+	if !e.NextFree.IsZero() {
+		parts = append(parts, fmt.Sprintf("the first cooling address is free at %s (ipCooldownSeconds)", e.NextFree.UTC().Format(time.RFC3339)))
+	}
+	parts = append(parts, describeSkipped(e.Skipped)...)
+	return strings.Join(append(parts, e.hint()), "; ")
+}
+
+// isFull reports whether the pools have no free address at all, so that no setting of the node is to blame.
+func (e *ExhaustedError) isFull() bool {
+	isRestricted := e.wantsBlock || (e.hasUnclaimed && (e.Limit > 0 || e.NoClaims))
+	isUncertain := e.poolClosed || e.hasUnusable || len(e.usable) == 0
+	return !isRestricted && !isUncertain && !e.othersHaveFree && e.Found == 0
+}
+
+// describeCause says what has stopped a search in pools that are not simply full.
+func (e *ExhaustedError) describeCause() string {
+	home := e.describeHome()
 	switch {
 	case e.NoClaims:
-		fmt.Fprintf(&sb, "; node %s may not claim a block (autoAllocateBlocks)", e.Node)
-	case e.Limit == 0 && !e.poolClosed:
-		sb.WriteString("; no block is left to claim")
+		return fmt.Sprintf("%s needs another %s block, but may not claim a block (autoAllocateBlocks is false)", home, e.Family)
 	case e.Limit > 0:
-		fmt.Fprintf(&sb, "; node %s has reached its limit of blocks in these pools, %d of %d (maxBlocksPerHost)", e.Node, e.Used, e.Limit)
+		return fmt.Sprintf("%s needs another %s block, but has reached its block limit, %d of %d (maxBlocksPerHost)", home, e.Family, e.Used, e.Limit)
+	case e.wantsBlock:
+		return fmt.Sprintf("%s needs an %s block of its own, but no block is left to claim", home, e.Family)
+	case e.Strict && e.othersHaveFree:
+		return fmt.Sprintf("%s may not use the free %s addresses in blocks of other nodes (strictAffinity), and no block is left to claim", home, e.Family)
 	}
-	if !e.NextFree.IsZero() {
-		fmt.Fprintf(&sb, "; the first cooling address is free at %s (ipCooldownSeconds)", e.NextFree.UTC().Format(time.RFC3339))
+	return fmt.Sprintf("too few free %s addresses: %s wanted %d, found %d", e.Family, home, e.Wanted, e.Found)
+}
+
+func (e *ExhaustedError) describeHome() string { return cmp.Or(e.home, "node "+e.Node) }
+
+// describeFull describes a pool without a free address. usable is the number of its addresses that are neither
+// reserved nor barred.
+func (p PoolReport) describeFull(usable *big.Int) string {
+	if usable.Sign() == 0 {
+		return fmt.Sprintf("pool %s has no usable IP address (%s)", p.Name, p.describeRange())
 	}
-	sb.WriteString("; ")
-	sb.WriteString(e.hint())
-	return sb.String()
+	inUse := new(big.Int).Sub(usable, big.NewInt(int64(p.Cooling)))
+	if inUse.Sign() < 0 { // an address may have been reserved while it cools down
+		inUse.SetInt64(0)
+	}
+	cooling := ""
+	if p.Cooling > 0 {
+		cooling = fmt.Sprintf(" and %d cooling down", p.Cooling)
+	}
+	return fmt.Sprintf("pool %s is full: %v of %v IPs are in use%s (%s)", p.Name, inUse, usable, cooling, p.describeRange())
+}
+
+// describeBlocks gives the figures of the blocks of a pool that exist.
+func (p PoolReport) describeBlocks() string {
+	return fmt.Sprintf("pool %s has %d free and %d cooling IPs in its existing blocks (%s)", p.Name, p.Free, p.Cooling, p.describeRange())
+}
+
+// describeRange returns the CIDR of a pool, and how many of its addresses the request cannot have.
+func (p PoolReport) describeRange() string {
+	text := p.CIDR
+	if p.Reserved != "0" {
+		text += ", " + p.Reserved + " reserved"
+	}
+	if p.Barred != "" {
+		text += ", " + p.Barred + " excluded as network or broadcast address, or as address of the node or of a running pod"
+	}
+	return text
 }
 
 // hint names the setting an operator would change first.
 func (e *ExhaustedError) hint() string {
 	switch {
+	case e.isFull():
+		return e.hintForFullPools()
 	case e.wantsBlock && e.Limit > 0:
 		return "raise maxBlocksPerHost"
 	case e.wantsBlock && !e.NoClaims:
@@ -97,38 +155,53 @@ func (e *ExhaustedError) hint() string {
 		return "raise maxBlocksPerHost, or set strictAffinity to false so that the node may borrow"
 	case e.NoClaims:
 		return "set autoAllocateBlocks to true"
+	case e.Limit > 0:
+		return "raise maxBlocksPerHost, or add a pool"
 	case e.Strict && e.othersHaveFree:
 		return "set strictAffinity to false so that the node may borrow, add a pool, or use a smaller blockSize in a new pool"
+	}
+	return e.hintForFullPools()
+}
+
+// hintForFullPools says how to get more free addresses.
+func (e *ExhaustedError) hintForFullPools() string {
+	switch {
 	case !e.NextFree.IsZero():
 		return "wait, lower ipCooldownSeconds, or add a pool"
 	case e.soleHost:
 		return "add a pool, or free the addresses of containers that no longer run: " + releaseStopped
+	case len(e.Pools) == 1:
+		return `add a pool, or see who uses it: "allod-agent show addresses --pool ` + plaintext.Argument(e.Pools[0].Name) + `"`
 	}
-	return "add a pool, or free reserved or leaked addresses (see \"allod-agent show\" and \"allod-agent check\")"
+	return `add a pool, or see who uses them: "allod-agent show addresses"`
 }
 
 // Unwrap returns ErrExhausted and the error that stopped the search.
 func (e *ExhaustedError) Unwrap() []error { return e.causes }
 
-// writeSkipped appends the name of each skipped pool and the reason to sb.
-func writeSkipped(sb *strings.Builder, skipped []pool.Skipped) {
+// describeSkipped returns the name of each skipped pool with the reason.
+func describeSkipped(skipped []pool.Skipped) []string {
+	var out []string
 	for _, s := range skipped {
-		fmt.Fprintf(sb, "; pool %s: %s", s.Pool, s.Reason)
+		out = append(out, fmt.Sprintf("pool %s: %s", s.Pool, s.Reason))
 	}
+	return out
 }
 
 // noPoolError says why no pool may serve the request.
 func (s *search) noPoolError() error {
-	var sb strings.Builder
-	writeSkipped(&sb, s.sel.Skipped)
-	if len(s.sel.Skipped) == 0 {
-		fmt.Fprintf(&sb, "; there is no %s pool: create an IPPool", s.want.family)
+	why := strings.Join(describeSkipped(s.sel.Skipped), "; ")
+	if why == "" {
+		why = fmt.Sprintf("there is no %s pool: create an IPPool", s.want.family)
+		if slices.ContainsFunc(s.view.pools, func(p pool.Pool) bool { return p.Family() != s.want.family }) {
+			why += fmt.Sprintf(", or remove %s from the requested families (ipam.families, which ALLOD_FAMILIES sets on a cluster)", s.want.family)
+		}
 	}
 	namespace := ""
 	if s.req.Namespace.Name != "" {
 		namespace = ", namespace " + s.req.Namespace.Name
 	}
-	return fmt.Errorf("%w: %s for %s%s%s", ErrNoPool, s.want.family, s.host, namespace, sb.String())
+	return fmt.Errorf("%w: %s (%s for %s%s)", ErrNoPool, why, s.want.family, s.host, namespace)
 }
 
 // exhaustedError explains a search that found too little.
@@ -137,17 +210,19 @@ func (s *search) exhaustedError() error {
 		Family: s.want.family, Node: s.host.name(), home: s.host.String(), Wanted: s.want.n, Found: s.want.n - s.need,
 		Skipped: s.sel.Skipped, Limit: s.reachedLimit, Strict: s.view.config.StrictAffinity,
 		NoClaims: !s.view.config.AutoAllocateBlocks, causes: []error{ErrExhausted}, wantsBlock: s.ensured != nil, soleHost: s.client.soleHost,
+		usable: map[string]*big.Int{}, hasUnusable: s.lost.Pool != "",
 	}
 	_, e.Used = s.blockQuota(netip.Prefix{})
 	for _, p := range s.sel.Pools {
 		e.Pools = append(e.Pools, s.reportPool(p, e))
 	}
+	_, _, e.hasUnclaimed = s.nextCandidate(s.unavailableBlocks())
 	e.poolClosed = len(s.closedPools) > 0
 	if s.lost.Pool != "" {
 		e.Skipped = append(e.Skipped, s.lost)
 	}
 	for name := range s.closedPools {
-		e.Skipped = append(e.Skipped, pool.Skipped{Pool: name, Reason: "it was closed or changed while an address was searched"})
+		e.Skipped = append(e.Skipped, pool.Skipped{Pool: name, Reason: "it was disabled or changed during the request"})
 	}
 	switch {
 	case e.Limit > 0:
@@ -164,6 +239,7 @@ func (s *search) reportPool(p pool.Pool, e *ExhaustedError) PoolReport {
 	excluded := s.excludedIn(p)
 	reserved := s.view.unassignableIn(p).Count(p.Spec.CIDR)
 	barred := excluded.Count(p.Spec.CIDR)
+	e.usable[p.Name] = pool.UsageOf(p.Spec.CIDR, excluded, nil, nil).Available
 	barred.Sub(barred, reserved)
 	report := PoolReport{Name: p.Name, CIDR: p.Spec.CIDR.String(), Reserved: reserved.String()}
 	if barred.Sign() > 0 {
@@ -190,6 +266,7 @@ func (s *search) reportPool(p pool.Pool, e *ExhaustedError) PoolReport {
 			e.NextFree = freeAt
 		}
 		if err := b.CanAllocate(); err != nil {
+			e.hasUnusable = true
 			e.Skipped = append(e.Skipped, pool.Skipped{Pool: p.Name, Reason: err.Error()})
 		}
 	}

@@ -61,7 +61,7 @@ func (a *assigner) takeGiven(ctx context.Context, addr netip.Addr) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("assign %s: %w: its block or pool changes all the time", addr, ErrContention)
+	return fmt.Errorf("assign %s: %w: its block or pool keeps changing", addr, ErrContention)
 }
 
 // tryGiven is one attempt of takeGiven. It finds the pool and the block of addr, checks that the request may
@@ -169,7 +169,7 @@ func (a *assigner) familyRequestForAddr(addr netip.Addr) (familyRequest, error) 
 	if len(where) == 0 {
 		where = asked // none of them exists
 	}
-	return w, fmt.Errorf("%w: the request names the pools %s: ask for an address of theirs", ErrNotInPool, strings.Join(where, ", "))
+	return w, fmt.Errorf("%w: the request names the pools %s: request an address in one of them", ErrNotInPool, strings.Join(where, ", "))
 }
 
 // obtainBlock returns the block cidr, ready for the host to take a given address from it. The host acquires

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -60,7 +61,7 @@ func (c *Client) ClaimAffinity(
 		}
 	}
 	return acquired, failed, errors.Join(err,
-		fmt.Errorf("claim %s for node %s: %w: its IP pool changes all the time", cidr, host.Name, ErrContention))
+		fmt.Errorf("claim %s for node %s: %w: its IP pool keeps changing", cidr, host.Name, ErrContention))
 }
 
 // resolveBlocks returns the result of blocksToAcquire. Before it refuses, it reads the pools again, because
@@ -164,7 +165,7 @@ func (v *view) blocksToAcquire(host pool.Node, cidr netip.Prefix) (pool.Pool, []
 	}
 	sel := pool.Select(v.poolsWith(anyNamespace), pool.Request{Family: p.Family(), Requested: []string{p.Name}, Use: use, Node: host})
 	if len(sel.Pools) == 0 {
-		return pool.Pool{}, nil, fmt.Errorf("%w: %v", ErrNoPool, sel.Skipped)
+		return pool.Pool{}, nil, fmt.Errorf("%w: %s", ErrNoPool, strings.Join(describeSkipped(sel.Skipped), "; "))
 	}
 	return p, slices.Collect(pool.BlocksOf(p, cidr)), nil
 }

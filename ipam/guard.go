@@ -36,7 +36,7 @@ type Guard struct {
 
 var (
 	errBlockLost   = errors.New("the block's records were lost, and running pods may have its addresses; the collector restores them")
-	errWithheld    = errors.New("a running pod has it, although it is not recorded")
+	errWithheld    = errors.New("a running pod uses it, although it is not recorded")
 	errNotCompared = errors.New("the store has lost addresses of this node: the agent compares them first")
 )
 

@@ -198,7 +198,7 @@ func TestEnsureBlock(t *testing.T) {
 			"never borrows", func(w *world) { w.pool("v4", "10.0.0.0/30", size(30)); w.mustAttach(pod("node-b", "u", "c"), 1, 0) },
 			EnsureBlockRequest{V4: true, Host: node},
 			ErrExhausted,
-			[]string{"node-a wanted 1 IPv4 block of its own, found 0", "release the affinity"},
+			[]string{"node-a needs an IPv4 block of its own", "release the affinity"},
 		},
 		{"at the limit, of a pool asked for", func(w *world) {
 			w.pool("v4", "10.0.0.0/29", size(30))

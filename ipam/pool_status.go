@@ -75,7 +75,7 @@ func (c *Client) ReconcilePools(ctx context.Context) ([]pool.Pool, error) {
 			return r.pools(), err
 		}
 	}
-	return nil, fmt.Errorf("admission of IP pools: they changed %d times while it was decided: %w", maxAdmissionRounds, ErrContention)
+	return nil, fmt.Errorf("activate IP pools: they changed %d times meanwhile: %w", maxAdmissionRounds, ErrContention)
 }
 
 // admission has the objects on which the decision about pools depends.
@@ -182,7 +182,7 @@ func (c *Client) storeAdmission(ctx context.Context, r *admission) (wrote, outda
 			return wrote, true, errors.Join(errs...)
 		default:
 			failed[seen.Key] = true
-			errs = append(errs, fmt.Errorf("admission of IP pool %s (%s): %w", seen.Key, cmp.Or(w.want.Reason, "none"), err))
+			errs = append(errs, fmt.Errorf("activate IP pool %s (%s): %w", seen.Key, cmp.Or(w.want.Reason, "none"), err))
 		}
 	}
 	return wrote, false, errors.Join(errs...)

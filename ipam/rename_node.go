@@ -153,7 +153,7 @@ func (m *nodeRename) checkFinished(ctx context.Context) error {
 		return err
 	}
 	if len(blocks)+len(affinities) > 0 {
-		return fmt.Errorf("%w: %d blocks and %d affinities have got the old name meanwhile; end what still runs under it, then repeat this",
+		return fmt.Errorf("%w: %d blocks and %d affinities were created with the old name meanwhile; stop what still runs under that name, then try again",
 			ErrContention, len(blocks), len(affinities))
 	}
 	return nil

@@ -89,7 +89,7 @@ func (a *assigner) completeAcquisition(ctx context.Context, e blockEntry) error 
 			return err
 		}
 	}
-	return fmt.Errorf("affinity of %s is released again and again: %w", e.Key, ErrContention)
+	return fmt.Errorf("affinity of %s keeps being released: %w", e.Key, ErrContention)
 }
 
 // livePoolOf returns the pool of a block as the store has it now. It reads the one pool that the request

@@ -87,7 +87,7 @@ func TestPoolsThatOthersNameAreExplained(t *testing.T) {
 	c := New(w.mem.Store(), Options{Clock: w.clock, SoleHost: true})
 	w.create(w.attach(c, naming("lan", "c1", "10.0.0.0/29")))
 	w.create(w.attach(c, naming("web", "c2")))
-	if _, err := w.attach(c, naming("web", "c3")); !errors.Is(err, ErrExhausted) || !strings.Contains(err.Error(), "pool lan: it is left to those who name it (network lan)") {
+	if _, err := w.attach(c, naming("web", "c3")); !errors.Is(err, ErrExhausted) || !strings.Contains(err.Error(), "pool lan: it is set aside for the networks that name it (network lan)") {
 		t.Error(err)
 	}
 	w.create(w.attach(c, naming("web", "c3", "rest", "lan")))

@@ -126,7 +126,7 @@ func (s *poolSplit) prepareParts(ctx context.Context) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("the gateways of its parts are given to pods again and again: %w; the pool stays as it was", ErrContention)
+	return fmt.Errorf("the gateway addresses of its parts keep being allocated to pods: %w; the pool stays as it was", ErrContention)
 }
 
 // admitParts runs admission, and returns an error unless every part can take over from the pool.
@@ -180,7 +180,7 @@ func (s *poolSplit) isOpenWhole(e poolEntry) bool { return e.UID == s.whole.UID 
 func (s *poolSplit) deleteWhole(ctx context.Context) error {
 	_, err := compareAndSwap(ctx, s.client.backoff, deletingTable{s.client.store.Pools}, s.whole.Name, nil, func(e poolEntry) (pool.Pool, bool, error) {
 		if s.isOpenWhole(e) && e.Value.Generation != s.whole.Generation {
-			return e.Value, false, errors.New("somebody has changed it meanwhile, and it stays as it is")
+			return e.Value, false, errors.New("it was changed during the split, and is left as it is")
 		}
 		return e.Value, s.isOpenWhole(e), nil
 	})
@@ -208,11 +208,11 @@ const maxHandOvers = 300
 func (s *poolSplit) handOver(ctx context.Context) error {
 	for round := range maxHandOvers {
 		if err := s.relabelAll(ctx); err != nil {
-			return fmt.Errorf("its parts hand out, but not every block is theirs: %w", err)
+			return fmt.Errorf("its parts are active, but not every block has moved to them: %w", err)
 		}
 		gone, err := s.finishDeletion(ctx)
 		if err != nil {
-			return fmt.Errorf("its parts hand out, but it is not gone: %w", err)
+			return fmt.Errorf("its parts are active, but the pool is not deleted yet: %w", err)
 		}
 		if gone {
 			s.GatewaysInUse, err = s.gatewaysInUse(ctx, s.Parts)
@@ -222,7 +222,7 @@ func (s *poolSplit) handOver(ctx context.Context) error {
 			return err
 		}
 	}
-	return fmt.Errorf("its parts hand out, but blocks get its name again and again: %w", ErrContention)
+	return fmt.Errorf("its parts are active, but new blocks keep appearing in the old pool: %w", ErrContention)
 }
 
 // finishDeletion removes the original pool if no block or affinity names it any more, and reports whether
@@ -241,7 +241,7 @@ func (s *poolSplit) finishDeletion(ctx context.Context) (bool, error) {
 	}
 	at := slices.IndexFunc(pools, func(p pool.Pool) bool { return p.UID == s.whole.UID })
 	if at >= 0 && !pools[at].Status.Finalizer {
-		return false, errors.New("nothing names it any more, and it stays until others have removed their finalizers")
+		return false, errors.New("it is no longer used, but stays until other controllers have removed their finalizers")
 	}
 	return at < 0, nil
 }

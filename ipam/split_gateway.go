@@ -52,13 +52,13 @@ func adviseFreeing(holder block.Slot) string {
 	owner := RulesOf(holder.Type).Owner
 	switch {
 	case holder.IsSticky():
-		return `reserve that one (IPReservation), stop its pod, release it with "allod-agent release", and split then`
+		return `reserve that one (IPReservation), stop its pod, release it with "allod-agent release", then split again`
 	case owner == OwnerVM: // the address outlives the pod
-		return `reserve that one (IPReservation), stop its VM, release it with "allod-agent release --force", and split then`
+		return `reserve that one (IPReservation), stop its VM, release it with "allod-agent release --force", then split again`
 	case owner == OwnerNode: // a node keeps its tunnel address
 		return "reserve the address of a pod in the part (IPReservation), delete the pod, and name that address as the gateway"
 	}
-	return "reserve that one (IPReservation), delete the pod, and split then"
+	return "reserve that one (IPReservation), delete the pod, then split again"
 }
 
 // findFreeAddr returns a free address of a part that is not reserved, or the zero Addr. It takes the

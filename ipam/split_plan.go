@@ -94,7 +94,7 @@ func (s *poolSplit) planParts(pools []pool.Pool, whole pool.Pool) error {
 	status := whole.Status
 	isJudged := status.Reason != "" && status.ObservedGeneration == whole.Generation
 	if isJudged && !status.Allocatable && status.Reason != pool.ReasonDisabled {
-		return fmt.Errorf("it hands out nothing (%s: %s); mend that first", status.Reason, status.Message)
+		return fmt.Errorf("it is not active (%s: %s); fix that first", status.Reason, status.Message)
 	}
 	return nil
 }

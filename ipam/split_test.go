@@ -147,7 +147,7 @@ func TestSplitRefusals(t *testing.T) {
 			w.mustAttach(pod("node-a", "u1", "c1"), 1, 0)
 			w.deletePool("v4")
 		}, 2, "it is being deleted"},
-		"it hands out nothing": {func(w *world) {
+		"it is not active": {func(w *world) {
 			w.pool("v4", "10.0.0.0/28", size(30))
 			w.reconcile()
 			w.mustAttach(pod("node-a", "u1", "c1"), 1, 0)
@@ -156,7 +156,7 @@ func TestSplitRefusals(t *testing.T) {
 			e.Value.Spec.BlockSize = 31
 			w.create(w.mem.Store().Pools.Update(w.t.Context(), e))
 			w.reconcile()
-		}, 2, "it hands out nothing (BlockSizeConflict: "},
+		}, 2, "it is not active (BlockSizeConflict: "},
 		"the name of a part is taken": {func(w *world) {
 			w.pool("v4", "10.0.0.0/28", size(30))
 			w.pool("v4-1", "10.1.0.0/28", size(30))
@@ -234,7 +234,7 @@ func TestSplitOfAFullPool(t *testing.T) {
 	_, err := w.c.SplitPool(t.Context(), half)
 	at, _ := w.c.AssignmentAttributes(t.Context(), gatewayOf("10.0.0.9"))
 	says := "10.0.0.9, which is the gateway of part v4-1, is in use by pod " + at.Active.PodName() +
-		" on node node-a, and no other address there is free: reserve that one (IPReservation), delete the pod, and split then"
+		" on node node-a, and no other address there is free: reserve that one (IPReservation), delete the pod, then split again"
 	if !errors.Is(err, ErrInvalid) || !strings.Contains(err.Error(), says) {
 		t.Fatalf("%v; want %q in it", err, says)
 	}
@@ -295,7 +295,7 @@ func TestSplitOfAPoolThatIsChanged(t *testing.T) {
 		w.create(w.mem.Store().Pools.Update(t.Context(), e))
 		w.reconcile()
 	}))
-	if err := w.split(c); err == nil || !strings.Contains(err.Error(), "changed it meanwhile") {
+	if err := w.split(c); err == nil || !strings.Contains(err.Error(), "changed during the split") {
 		t.Errorf("%v", err)
 	}
 	w.wantStatus(map[string]string{"v4": pool.ReasonOK, "v4-0": pool.ReasonCIDROverlap, "v4-1": pool.ReasonCIDROverlap})

@@ -145,7 +145,7 @@ func (a *assigner) findStickyAnywhere(ctx context.Context) (none stickyCoverage,
 		}
 		asked[o.PodUID] = true
 		if a.req.sticky.MayDisplace == nil {
-			return none, fmt.Errorf("%s: %w: pod %s on node %s has had no DEL", h.Addr, ErrAddressInUse, o.PodName(), o.Node)
+			return none, fmt.Errorf("%s: %w: the sandbox of pod %s on node %s has not been removed yet (no DEL)", h.Addr, ErrAddressInUse, o.PodName(), o.Node)
 		}
 		if err := a.req.sticky.MayDisplace(ctx, o); err != nil {
 			return none, fmt.Errorf("%s: %w", h.Addr, err)
@@ -245,5 +245,5 @@ func (c *Client) assignSticky(ctx context.Context, r AssignRequest) (got AssignR
 			return got, err
 		}
 	}
-	return got, fmt.Errorf("%w: the addresses of %s change all the time", ErrContention, r.Handle)
+	return got, fmt.Errorf("%w: the addresses of %s keep changing", ErrContention, r.Handle)
 }

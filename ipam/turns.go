@@ -70,7 +70,7 @@ func (t *turns) await(ctx context.Context, grown <-chan struct{}) (ok bool, err 
 	case t.turn <- struct{}{}:
 		return true, nil
 	case <-ctx.Done():
-		return false, fmt.Errorf("wait for the turn to look for another block: %w", context.Cause(ctx))
+		return false, fmt.Errorf("wait for other requests of this node that look for a block: %w", context.Cause(ctx))
 	}
 }
 

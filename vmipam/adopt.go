@@ -64,7 +64,7 @@ func (c *Client) handToVM(ctx context.Context, h ipam.Holding, vm block.Owner) e
 		if err != nil {
 			return err
 		}
-		c.log.InfoContext(ctx, "an address in use was handed to its VM", "addr", h.Addr, "handle", rec.intent.Key)
+		c.log.InfoContext(ctx, "an IP address in use now belongs to its VM", "addr", h.Addr, "handle", rec.intent.Key)
 		return nil
 	})
 }

@@ -293,7 +293,7 @@ func (c *Client) releaseReplaced(ctx context.Context, a arrival, slots []ipam.Lo
 	var rs []ipam.Release
 	for _, s := range slots {
 		rs = append(rs, s.Release())
-		c.log.WarnContext(ctx, "a VM gives up an address", "addr", s.Addr, "handle", s.Handle,
+		c.log.WarnContext(ctx, "a VM releases an IP address", "addr", s.Addr, "handle", s.Handle,
 			"err", cmp.Or(a.checkFit(s).Obstacle, "its interface asks for other addresses"))
 	}
 	_, err := c.ipam.ReleaseIPs(ctx, rs)

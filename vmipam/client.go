@@ -19,7 +19,7 @@ var (
 	// ErrOwnerRuns: an earlier launcher may still use the VM's address. The ADD may be repeated.
 	ErrOwnerRuns = errors.New("another pod may still use the VM's address")
 	// ErrCannotMigrate: the migration needs another setting, which the error names.
-	ErrCannotMigrate = errors.New("the VM cannot take its addresses along")
+	ErrCannotMigrate = errors.New("the VM cannot keep its IP addresses")
 )
 
 // Client changes the addresses of VMs in one store. It knows nothing between calls; methods are

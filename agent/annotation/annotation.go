@@ -93,7 +93,7 @@ func Unknown(whose string, annotations map[string]string, known ...string) error
 	var errs []error
 	for _, key := range slices.Sorted(maps.Keys(annotations)) {
 		if Ours(key) && !slices.Contains(known, key) {
-			errs = append(errs, fmt.Errorf("%s annotation %s: unknown; known are %s", whose, key, strings.Join(known, ", ")))
+			errs = append(errs, fmt.Errorf("%s annotation %s: unknown annotation; use one of %s", whose, key, strings.Join(known, ", ")))
 		}
 	}
 	return errors.Join(errs...)
@@ -120,10 +120,10 @@ func Strings(name, value string) ([]string, error) {
 	}
 	for i, s := range list {
 		if strings.TrimSpace(s) != s || s == "" {
-			return nil, fmt.Errorf("%s: entry %d is empty or has blanks around it", name, i)
+			return nil, fmt.Errorf("%s: entry %d is empty or has spaces around it", name, i)
 		}
 		if slices.Contains(list[:i], s) {
-			return nil, fmt.Errorf("%s: %.260q is there twice", name, s)
+			return nil, fmt.Errorf("%s: %.260q is listed twice", name, s)
 		}
 	}
 	return list, nil
@@ -199,10 +199,10 @@ func Addrs(name, value string) ([]netip.Addr, error) {
 	for _, s := range list {
 		a, err := netip.ParseAddr(s)
 		if err != nil || a.Zone() != "" || a.Is4In6() {
-			return nil, fmt.Errorf("%s: %.80q is no IPv4 or IPv6 address", name, s)
+			return nil, fmt.Errorf("%s: %.80q is not an IPv4 or IPv6 address", name, s)
 		}
 		if slices.Contains(addrs, a) {
-			return nil, fmt.Errorf("%s: %s is there twice", name, a)
+			return nil, fmt.Errorf("%s: %s is listed twice", name, a)
 		}
 		addrs = append(addrs, a)
 	}

@@ -28,7 +28,7 @@ var references = []struct{ name, key, value, ifName, want, refusal string }{
 	{name: "case K33: no interface", key: multus.NetworksKey, value: `[{"name": "lan", "ipam-claim-reference": "camera"}]`, ifName: "net1", refusal: `"lan" has "ipam-claim-reference" and no "interface"`},
 	{name: "case K30: an interface twice", key: multus.NetworksKey, value: "[" + camera + "," + camera + "]", ifName: "net1", refusal: "net1 is listed twice"},
 	{name: "with addresses", key: multus.NetworksKey, value: `[{"interface": "net1", "ips": ["10.0.0.1"], "ipam-claim-reference": "c"}]`, ifName: "net1", refusal: `both "ips"`},
-	{name: "with a namespace", key: multus.NetworksKey, value: `[{"interface": "net1", "ipam-claim-reference": "shop/camera"}]`, ifName: "net1", refusal: "cannot be the name"},
+	{name: "with a namespace", key: multus.NetworksKey, value: `[{"interface": "net1", "ipam-claim-reference": "shop/camera"}]`, ifName: "net1", refusal: "not a valid name"},
 	{name: "no list", key: multus.NetworksKey, value: camera, ifName: "net1", refusal: "want a JSON list"},
 	{name: "two default networks", key: multus.DefaultNetworkKey, value: "[" + camera + "," + camera + "]", ifName: "eth0", refusal: "want one"},
 }

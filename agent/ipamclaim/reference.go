@@ -52,7 +52,7 @@ func Reference(annotations map[string]string, ifName string) (string, error) {
 	case len(e.IPs) > 0:
 		return "", fmt.Errorf(`%s: network %.80q has both "ips" and %q; remove one of them`, name, e.Name, referenceKey)
 	case len(validation.IsDNS1123Subdomain(e.Claim)) > 0:
-		return "", fmt.Errorf("%s: %.260q cannot be the name of an IPAMClaim; want lower case letters, digits, '-' and '.'", name, e.Claim)
+		return "", fmt.Errorf("%s: %.260q is not a valid name for an IPAMClaim; want lower case letters, digits, '-' and '.'", name, e.Claim)
 	}
 	return e.Claim, nil
 }

@@ -83,7 +83,7 @@ func Missing(ctx context.Context, cfg *rest.Config, need []Access) ([]Access, er
 }
 
 func reviewError(cfg *rest.Config, err error) error {
-	return fmt.Errorf("ask the API server %s what this account may do: %w", apiclient.Redact(cfg.Host), kubewatch.Advised(err, "the verb create on selfsubjectrulesreviews and selfsubjectaccessreviews"))
+	return fmt.Errorf("ask the API server %s for this account's permissions: %w", apiclient.Redact(cfg.Host), kubewatch.Advised(err, "the verb create on selfsubjectrulesreviews and selfsubjectaccessreviews"))
 }
 
 // Reach makes one call. It returns an error if the API server does not answer or refuses the

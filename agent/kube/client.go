@@ -29,7 +29,7 @@ var ErrNoKubeconfig = errors.New("kubeconfig not found")
 func InCluster(userAgent string) (*rest.Config, error) {
 	cfg, err := rest.InClusterConfig()
 	if err != nil {
-		return nil, fmt.Errorf("account of this pod: %w; outside a pod name a kubeconfig", err)
+		return nil, fmt.Errorf("read this pod's service account: %w; outside a pod, specify a kubeconfig", err)
 	}
 	return withoutRateLimit(cfg, userAgent), nil
 }
@@ -50,7 +50,7 @@ func Config(path, userAgent string) (*rest.Config, error) {
 	}
 	file, err := clientcmd.Load(raw)
 	if err != nil {
-		return nil, fmt.Errorf("kubeconfig %s: it is no kubeconfig, or cut short", path)
+		return nil, fmt.Errorf("kubeconfig %s: the file is not a kubeconfig, or is truncated", path)
 	}
 	for _, c := range file.Clusters { // paths are relative to the kubeconfig, as for kubectl
 		c.LocationOfOrigin = path

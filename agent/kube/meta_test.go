@@ -31,7 +31,7 @@ func TestPodState(t *testing.T) {
 	}
 	want := PodState{
 		Namespace: "shop", Name: "web", HostNetwork: true,
-		Meta: Meta{UID: "u1", Node: "node-a", Labels: map[string]string{}, Annotations: map[string]string{
+		Meta: Meta{UID: "u1", Node: "node-a", Labels: map[string]string{}, NearMisses: []string{"ipam.allod.iota/x"}, Annotations: map[string]string{
 			"ipam.allod.io/ipv4pools": `["blue"]`, "IPAM.allod.io/ipv4Pools": "misspelt, and refused for it", configHash: "h", configMirror: "h",
 		}},
 		IPs: []netip.Addr{netip.MustParseAddr("10.0.0.5"), netip.MustParseAddr("fd00::5")},

@@ -77,7 +77,7 @@ type Credential struct {
 // call. If log is nil, nothing is logged.
 func NewNodeToken(cfg *rest.Config, c Credential, log *slog.Logger) (*NodeToken, error) {
 	if c.Node == "" {
-		return nil, errors.New("token for direct mode: the name of this host's Node object is not known")
+		return nil, errors.New("cannot request a token for direct mode: the name of this host's Node object is not known")
 	}
 	account, err := accountOf(cfg, c.Account)
 	if err != nil {
@@ -109,7 +109,7 @@ func accountOf(cfg *rest.Config, text string) (types.NamespacedName, error) {
 	}
 	namespace := parseToken(own).Kubernetes.Namespace
 	if namespace == "" {
-		return types.NamespacedName{}, fmt.Errorf("account of the nodes: %q has no namespace, and this credential is of no service account; want NAMESPACE/%[1]s", text)
+		return types.NamespacedName{}, fmt.Errorf("account of the nodes: %q has no namespace, and this credential does not belong to a service account; want NAMESPACE/%[1]s", text)
 	}
 	return types.NamespacedName{Namespace: namespace, Name: text}, nil
 }

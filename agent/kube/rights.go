@@ -173,7 +173,7 @@ func (r *Rights) setMissing(ctx context.Context, missing []Access) error {
 	before := missingError(r.missing)
 	err := missingError(missing)
 	if err != nil && (before == nil || before.Error() != err.Error()) {
-		r.log.ErrorContext(ctx, "rights are missing", "err", err)
+		r.log.ErrorContext(ctx, "permissions are missing", "err", err)
 	}
 	r.missing = missing
 	return err
@@ -199,5 +199,5 @@ func missingError(missing []Access) error {
 	for _, a := range missing {
 		what = append(what, a.String())
 	}
-	return fmt.Errorf("this account lacks %w: apply the manifests again, with the kustomization that installed them", errors.New(strings.Join(what, "; ")))
+	return fmt.Errorf("permissions are missing: this account lacks %w: apply the manifests again, with the kustomization that installed them", errors.New(strings.Join(what, "; ")))
 }

@@ -128,7 +128,7 @@ func (a *adopter) run(ctx context.Context) error {
 	for {
 		err := a.compareWithStore(ctx)
 		if err != nil && ctx.Err() == nil {
-			a.log.WarnContext(ctx, "no ADD is served from a pool until this node's addresses in it are recorded", "err", err)
+			a.log.WarnContext(ctx, "new pods get no IP address from a pool until the addresses of this node's running pods are recorded in it", "err", err)
 		}
 		var retry <-chan time.Time
 		if err == nil && a.countConflicts() == 0 {
@@ -378,7 +378,7 @@ func (a *adopter) adoptAddress(ctx context.Context, u use) (result obs.Adoption,
 	switch {
 	case err == nil:
 		result = obs.Adopted
-		log.InfoContext(ctx, "an address in use was not recorded for its user; it is assigned again")
+		log.InfoContext(ctx, "an IP address in use was not recorded for its pod; it is assigned again")
 	case errors.Is(err, ipam.ErrNotInPool): // the address belongs to another plugin
 		return "", nil
 	case isTaken && (u.tunnel != "" || u.isFromAnnotation): // the link gets another address, and an annotation proves nothing
@@ -387,7 +387,7 @@ func (a *adopter) adoptAddress(ctx context.Context, u use) (result obs.Adoption,
 		return obs.Conflict, nil
 	case isTaken:
 		result = obs.Conflict
-		log.ErrorContext(ctx, "an address in use here belongs to another owner in the store: delete this pod, so that it gets another address", "err", err)
+		log.ErrorContext(ctx, "duplicate IP address: an address in use here belongs to another owner in the store: delete this pod, so that it gets another address", "err", err)
 	case agentapi.AsError(direct.Coded(err)).Code == agentapi.CodeBadConfig:
 		result = obs.Failed
 		log.WarnContext(ctx, "an address in use cannot be assigned to its pod", "err", err)

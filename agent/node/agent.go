@@ -175,7 +175,7 @@ func (a *Agent) configureClient(version, callLog string) (err error) {
 		return err
 	}
 	if boundNode != "" && boundNode != a.settings.Name {
-		return fmt.Errorf("node-name is %q, and the credential is of node %q: take the name from spec.nodeName (case D4)", a.settings.Name, boundNode)
+		return fmt.Errorf("node-name is %q, but the credential belongs to node %q: take the name from spec.nodeName", a.settings.Name, boundNode)
 	}
 	return nil
 }
@@ -193,7 +193,7 @@ func (a *Agent) buildComparers(lib *ipam.Client, node pool.Node, pools *poolGate
 	}
 	sandboxes := func(context.Context) (map[string]sweep.Sandbox, error) { return nil, sweep.ErrNoSocket }
 	if runtimes == nil {
-		a.log.Info("no container runtime is asked: if a DEL is lost, the address stays taken until the collector releases it; see cri-socket")
+		a.log.Info("no container runtime is configured (cri-socket): if a DEL is lost, its IP address stays allocated until the collector releases it")
 	} else {
 		a.sweeper = &sweep.Sweeper{
 			Runtimes: runtimes, Node: a.settings.Name, OwnPod: a.settings.PodUID,
@@ -297,7 +297,7 @@ func (a *Agent) waitSynced(ctx context.Context) error {
 		if errors.Is(err, context.DeadlineExceeded) {
 			err = errors.New("the API server has not answered yet")
 		}
-		return fmt.Errorf("read pools, claims and this node's blocks: %w", cmp.Or(a.rights.State(), err))
+		return fmt.Errorf("read pools, block affinities and this node's blocks: %w", cmp.Or(a.rights.State(), err))
 	}
 	if err := a.facts.WaitSynced(ctx); err != nil {
 		return fmt.Errorf("read this node's pods: %w", err)
@@ -386,7 +386,7 @@ func checkDelQueue(q *delqueue.Queue) error {
 		return err
 	}
 	if s.Dead > 0 {
-		return fmt.Errorf("%d releases were given up: their addresses stay taken; the log says why", s.Dead)
+		return fmt.Errorf("%d releases have failed permanently: their IP addresses stay allocated; the agent's log has the cause", s.Dead)
 	}
 	return nil
 }

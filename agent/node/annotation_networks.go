@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	onlyPods        = "addresses can be given to a pod only"
+	onlyPods        = "static IP addresses can be set on a pod only; move the annotation to the pod"
 	networksExample = `{"lan": {"ipv4pools": ["blue"]}}`
 )
 
@@ -50,7 +50,7 @@ func (e networkEntries) checkEntryNotNeeded(a agentapi.Attachment, labels map[st
 	if a.IfName == FirstInterface && !keyNamesInterface {
 		return nil
 	}
-	return fmt.Errorf("pod annotation %s: no entry for %s, which is on network %q; its keys: %s. Correct a key, or add %q: {} for what the network's configuration says",
+	return fmt.Errorf("pod annotation %s: no entry for %s, which is on network %q; its keys: %s. Correct a key, or add %q: {} to use the network's own configuration",
 		annotation.NetworksKey, a.IfName, a.Network, cmp.Or(strings.Join(keys, ", "), "none"), a.Network)
 }
 
@@ -117,7 +117,7 @@ func parseNetworkEntry(whose, key string, text json.RawMessage) (source, error) 
 		switch {
 		case !slices.Contains(plainKeys, plain):
 			known := strings.ReplaceAll(strings.Join(plainKeys, ", "), annotation.Prefix, "")
-			errs = append(errs, fmt.Errorf("%s: %q is unknown; known are %s", name, key, known))
+			errs = append(errs, fmt.Errorf("%s: %q is unknown; use one of %s", name, key, known))
 		case plain == annotation.AddrsKey && !s.isExclusive:
 			errs = append(errs, errors.New(s.describeKey(plain)+": "+onlyPods))
 		default:

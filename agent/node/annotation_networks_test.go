@@ -189,8 +189,8 @@ func TestEntriesAsWritten(t *testing.T) {
 		{"something behind it", `{"lan": {}} x`, "after top-level value"},
 		{"a network twice", `{"lan": {}, "lan": {}}`, `pod annotation ` + annotation.NetworksKey + `: duplicate field "lan"`},
 		{"a key twice", `{"lan": {"ipv4pools": ["a"], "ipv4pools": ["b"]}}`, `entry "lan" in pod annotation ` + annotation.NetworksKey + `: duplicate field "ipv4pools"`},
-		{"a wrong letter case", `{"lan": {"ipv4Pools": ["a"]}}`, `"ipv4Pools" is unknown; known are ipv4pools, ipv6pools, ipFamilies, ipAddrs`},
-		{"a key with its prefix", `{"lan": {"ipam.allod.io/ipv4pools": ["a"]}}`, `"ipam.allod.io/ipv4pools" is unknown; known are ipv4pools`},
+		{"a wrong letter case", `{"lan": {"ipv4Pools": ["a"]}}`, `"ipv4Pools" is unknown; use one of ipv4pools, ipv6pools, ipFamilies, ipAddrs`},
+		{"a key with its prefix", `{"lan": {"ipam.allod.io/ipv4pools": ["a"]}}`, `"ipam.allod.io/ipv4pools" is unknown; use one of ipv4pools`},
 		{"a key of later", `{"lan": {"ordinals": "0"}}`, `"ordinals" is unknown`},
 		{"an entry that is null", `{"lan": null}`, `entry "lan" in pod annotation ` + annotation.NetworksKey + `: want a JSON object`},
 		{"an entry that is a list", `{"lan": ["a"]}`, `entry "lan"`},
@@ -201,7 +201,7 @@ func TestEntriesAsWritten(t *testing.T) {
 		{"a list in a list", `{"lan": {"ipv4pools": [["a"]]}}`, `ipv4pools of "lan" in pod annotation ` + annotation.NetworksKey + `: want a JSON list of strings`},
 		{"a pool that is null", `{"lan": {"ipv4pools": null}}`, `want a JSON list of strings`},
 		{"a family that does not exist", `{"lan": {"ipFamilies": ["ipv4"]}}`, `ipFamilies of "lan"`},
-		{"a prefix length", `{"lan": {"ipAddrs": ["10.0.0.5/24"]}}`, `"10.0.0.5/24" is no IPv4 or IPv6 address`},
+		{"a prefix length", `{"lan": {"ipAddrs": ["10.0.0.5/24"]}}`, `"10.0.0.5/24" is not an IPv4 or IPv6 address`},
 	} {
 		_, _, err := annotated(on("main", "eth0"), nil, networks(tt.value), false)
 		if tt.says == "" && err != nil || tt.says != "" && (err == nil || !strings.Contains(err.Error(), tt.says)) {

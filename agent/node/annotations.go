@@ -184,7 +184,7 @@ func (s sources) applyTo(r agentapi.AddRequest) (out agentapi.AddRequest, by str
 	}{{asks.pools4, &r.Pools4, r.Num4}, {asks.pools6, &r.Pools6, r.Num6}} {
 		switch {
 		case family.annotated.isExclusive && family.count == 0:
-			return r, "", fmt.Errorf("%s: the pod gets no address of that family; ask for it with %s, or remove the pools",
+			return r, "", fmt.Errorf("%s: the pod gets no address of that family; request the family with %s, or remove the pools",
 				family.annotated.by, strings.TrimPrefix(annotation.FamiliesKey, annotation.Prefix))
 		case hasStaticAddrs && !family.annotated.isExclusive:
 			// A static address implies its pool. Only the pools that the pod names for this interface restrict it.

@@ -65,7 +65,7 @@ func TestAnnotated(t *testing.T) {
 		{"a pod's own pools go with its addresses", kv{annotation.IPv4PoolsKey: `["ns"]`}, kv{annotation.AddrsKey: `["10.0.0.5"]`, annotation.IPv4PoolsKey: `["p"]`}, with(func(r *agentapi.AddRequest) {
 			r.Pools4, r.Addrs = []string{"p"}, []netip.Addr{netip.MustParseAddr("10.0.0.5")}
 		}), ""},
-		{"a slip of the pen", nil, kv{"ipam.allod.io/ipv4Pools": `["a"]`}, base, "pod annotation ipam.allod.io/ipv4Pools: unknown; known are ipam.allod.io/ipv4pools"},
+		{"a slip of the pen", nil, kv{"ipam.allod.io/ipv4Pools": `["a"]`}, base, "pod annotation ipam.allod.io/ipv4Pools: unknown annotation; use one of ipam.allod.io/ipv4pools"},
 		{"of a namespace", kv{"ipam.allod.io/ipv4pool": `["a"]`}, nil, base, "namespace annotation ipam.allod.io/ipv4pool: unknown"},
 		{"pools of a family the pod does not get", nil, kv{annotation.IPv6PoolsKey: `["a"]`}, base, "pod annotation ipam.allod.io/ipv6pools: the pod gets no address of that family"},
 		{"a namespace may name pools of both", kv{annotation.IPv6PoolsKey: `["a"]`}, nil, with(func(r *agentapi.AddRequest) { r.Pools6 = []string{"a"} }), ""},
@@ -76,8 +76,8 @@ func TestAnnotated(t *testing.T) {
 		{"twice", nil, kv{annotation.IPv6PoolsKey: `["a","a"]`}, base, "twice"},
 		{"too long", nil, kv{annotation.IPv6PoolsKey: `["` + strings.Repeat("a", annotation.MaxSize) + `"]`}, base, "longer than"},
 		{"bad family", nil, kv{annotation.FamiliesKey: `["ipv4"]`}, base, `"ipv4" is neither IPv4 nor IPv6`},
-		{"bad address", nil, kv{annotation.AddrsKey: `["10.0.0.5/24"]`}, base, `"10.0.0.5/24" is no IPv4 or IPv6 address`},
-		{"address of a namespace", kv{annotation.AddrsKey: `["10.0.0.5"]`}, nil, base, "to a pod only"},
+		{"bad address", nil, kv{annotation.AddrsKey: `["10.0.0.5/24"]`}, base, `"10.0.0.5/24" is not an IPv4 or IPv6 address`},
+		{"address of a namespace", kv{annotation.AddrsKey: `["10.0.0.5"]`}, nil, base, "on a pod only"},
 		{"all that is wrong is told", kv{annotation.IPv4PoolsKey: "[x"}, kv{annotation.IPv6PoolsKey: "[y"}, base, "pod annotation ipam.allod.io/ipv6pools"},
 	}
 	for _, tt := range tests {

@@ -24,7 +24,7 @@ func Command(version string) *cobra.Command {
 
 The plugin allod asks this process through a unix socket. The process caches pools, pods and
 the node's blocks. So an ADD or DEL costs one write, and simultaneous requests share a write.
-While the API server is away, releases are kept on disk.`,
+While the API server is unreachable, releases are kept on disk.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			log, callLog, err := obs.Begin(cmd, version, &o)

@@ -127,12 +127,12 @@ func resolveNodeName(configured, bound, kubeconfig string) (name string, err err
 		return "", &agentapi.Error{
 			Code:    agentapi.CodeBadConfig,
 			Msg:     fmt.Sprintf("no node name: the credential in %s is not bound to a node", kubeconfig),
-			Details: "use a token that is (TokenRequest with boundObjectRef of kind Node), or set ipam.nodeName to the name of the Node object",
+			Details: "use a node-bound token (TokenRequest with boundObjectRef of kind Node), or set ipam.nodeName to the name of the Node object",
 		}
 	case bound != "" && configured != "" && bound != configured:
 		return "", &agentapi.Error{
 			Code:    agentapi.CodeBadConfig,
-			Msg:     fmt.Sprintf("ipam.nodeName is %q, and the token in %s is of node %q", configured, kubeconfig, bound),
+			Msg:     fmt.Sprintf("ipam.nodeName is %q, but the token in %s belongs to node %q", configured, kubeconfig, bound),
 			Details: "leave ipam.nodeName out, or correct it, or give this node a kubeconfig of its own",
 		}
 	case bound != "":

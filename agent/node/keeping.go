@@ -103,7 +103,7 @@ func whyNameIsUnstable(name string, pod kube.Meta) string {
 	case slices.Contains(renamingControllers, pod.Controller.Kind()), pod.GeneratedName && !isInStatefulSet(name, pod):
 		return string(pod.Controller) + " gives each pod a new name"
 	case len(validation.IsDNS1123Subdomain(group)) > 0, len(validation.IsDNS1123Subdomain(pod.Controller.Name())) > 0:
-		return fmt.Sprintf("its owner %.300q is no controller that the collector could look up", pod.Controller)
+		return fmt.Sprintf("its owner %.300q is not a controller that the collector can look up", pod.Controller)
 	}
 	return ""
 }

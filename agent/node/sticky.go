@@ -83,7 +83,7 @@ func (s Surroundings) mayDisplace(ctx context.Context, other block.Owner) error 
 func (s Surroundings) findNodeOutsidePool(ctx context.Context, pod block.Owner, p pool.Pool) (string, error) {
 	node, err := s.Live.Outside(ctx, pod.Namespace, pod.Pod, p.Spec.NodeSelector)
 	if apierrors.IsForbidden(err) { // direct mode may not list nodes
-		err = fmt.Errorf("only the node agent can tell whether IP pool %s serves all nodes of a sticky pod; start the agent, or %s: %w",
+		err = fmt.Errorf("the node agent is unavailable, and only it can check that IP pool %s covers all nodes of a sticky pod; start the agent, or %s: %w",
 			p.Name, pinAdvice, err)
 	}
 	return node, err

@@ -163,8 +163,8 @@ func checkSameNode(p agentapi.Pod, m kube.Meta, node string) error {
 	}
 	return &agentapi.Error{
 		Code:    agentapi.CodeBadConfig,
-		Msg:     fmt.Sprintf("pod %s/%s is on node %s, and this is node %s by its credential, ipam.nodeName or the agent's node-name", p.Namespace, p.Name, m.Node, node),
-		Details: "give this node its own: a token that is bound to its Node object, and no ipam.nodeName",
+		Msg:     fmt.Sprintf("pod %s/%s is on node %s, but this is node %s according to its credential, ipam.nodeName or the agent's node-name", p.Namespace, p.Name, m.Node, node),
+		Details: "give this node a token that is bound to its own Node object, and remove ipam.nodeName",
 	}
 }
 

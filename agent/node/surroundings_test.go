@@ -59,7 +59,7 @@ func TestInformed(t *testing.T) {
 		{"a static pod (S6)", "hash", known{pod: kube.Meta{UID: "u1", Annotations: map[string]string{"kubernetes.io/config.hash": "hash"}}}, 0, ""},
 		{"a pod of the same name (D2)", "u0", known{pod: kube.Meta{UID: "u1"}}, agentapi.CodeTryAgain, "was replaced"},
 		{"a pod of this node", "u1", known{pod: kube.Meta{UID: "u1", Node: "node-a"}}, 0, ""},
-		{"a pod of another node (D4)", "u1", known{pod: kube.Meta{UID: "u1", Node: "node-b"}}, agentapi.CodeBadConfig, "is on node node-b, and"},
+		{"a pod of another node (D4)", "u1", known{pod: kube.Meta{UID: "u1", Node: "node-b"}}, agentapi.CodeBadConfig, "is on node node-b, but"},
 		{"a pod that was replaced elsewhere", "u0", known{pod: kube.Meta{UID: "u1", Node: "node-b"}}, agentapi.CodeTryAgain, "was replaced"},
 		{
 			"a pool that is not there", "u1",
@@ -182,7 +182,7 @@ func TestUnusableKubeconfig(t *testing.T) {
 	if err := os.WriteFile(garbled, []byte("s3cr3t"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for path, says := range map[string]string{garbled: "no kubeconfig", garbled + ".none": "not found"} {
+	for path, says := range map[string]string{garbled: "not a kubeconfig", garbled + ".none": "not found"} {
 		c := plugin.Conf{
 			LockFile: garbled + ".lock", StateDir: t.TempDir(),
 			Datastore: plugin.Datastore{Type: plugin.StoreKubernetes, Kubeconfig: path},

@@ -51,7 +51,7 @@ func (t *turns) take(ctx context.Context, a agentapi.Attachment) (leave func(), 
 	}
 	if entry.lock.Acquire(ctx, 1) != nil {
 		unregister()
-		return nil, fmt.Errorf("another request for this attachment is being served: %w", context.Cause(ctx))
+		return nil, fmt.Errorf("another request for this interface is still in progress: %w", context.Cause(ctx))
 	}
 	return func() {
 		entry.lock.Release(1)

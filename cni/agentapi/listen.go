@@ -99,7 +99,7 @@ func removeStaleSocket(path string) error {
 	case err != nil:
 		return err
 	case info.Mode().Type() != fs.ModeSocket:
-		return errors.New("the existing file is no socket; remove the file, or choose another path")
+		return errors.New("the existing file is not a socket; remove the file, or choose another path")
 	}
 	conn, err := net.Dial("unix", path)
 	switch {
@@ -137,7 +137,7 @@ func bindPrivateSocket(path string) (*net.UnixListener, error) {
 	}
 	u, ok := l.(*net.UnixListener)
 	if !ok {
-		return nil, errors.Join(fmt.Errorf("%T is no unix socket", l), l.Close())
+		return nil, errors.Join(fmt.Errorf("%T is not a unix socket", l), l.Close())
 	}
 	u.SetUnlinkOnClose(false) // see listener.Close
 	return u, nil

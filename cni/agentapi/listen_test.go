@@ -45,9 +45,9 @@ func TestListenAtAPathThatIsTaken(t *testing.T) {
 		"nothing":             {func(*testing.T, string) {}, ""},
 		"what a killed left":  {leave, ""},
 		"another's socket":    {func(t *testing.T, path string) { listenAt(t, path) }, ErrInUse.Error()},
-		"a file":              {func(t *testing.T, path string) { write(t, path) }, "no socket"},
-		"a folder":            {func(t *testing.T, path string) { must(t, os.Mkdir(path, 0o755)) }, "no socket"},
-		"a link":              {func(t *testing.T, path string) { leave(t, path+"2"); must(t, os.Symlink(path+"2", path)) }, "no socket"},
+		"a file":              {func(t *testing.T, path string) { write(t, path) }, "not a socket"},
+		"a folder":            {func(t *testing.T, path string) { must(t, os.Mkdir(path, 0o755)) }, "not a socket"},
+		"a link":              {func(t *testing.T, path string) { leave(t, path+"2"); must(t, os.Symlink(path+"2", path)) }, "not a socket"},
 		"a socket of packets": {packets, "whether a process listens"},
 		"a lock that is none": {func(t *testing.T, path string) { must(t, os.Mkdir(path+".lock", 0o755)) }, "is a directory"},
 	} {

@@ -26,7 +26,7 @@ func execAgent(c plugin.Conf, agentGone error) error {
 	err := replaceProcess(c, agentapi.HandoverOf(agentGone))
 	return &agentapi.Error{
 		Code:    agentapi.CodeTryAgain,
-		Msg:     fmt.Sprintf("%v; and direct mode: %v", agentGone, err),
+		Msg:     fmt.Sprintf("the node agent is unavailable: %v; direct mode has failed too: %v", agentGone, err),
 		Details: "start the node agent, or install allod-agent beside allod, or set ipam.agentBinary to its path",
 	}
 }

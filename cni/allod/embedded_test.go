@@ -232,7 +232,7 @@ func TestErrorStaysText(t *testing.T) {
 	h := newHost(t)
 	h.ipam["ipv4Pools"] = []string{"missing"}
 	e := runAllod(t, allod, conf("1.1.0", h.ipam), append(env("ADD"), "CNI_IFNAME=a\x1b[2J\u202eb")).cniError(t)
-	if !strings.HasPrefix(e.Msg, "ADD a?[2J?b of container") {
+	if !strings.Contains(e.Msg, "ADD a?[2J?b of container") {
 		t.Errorf("%q", e.Msg)
 	}
 }

@@ -216,7 +216,7 @@ func TestDirectWithoutStore(t *testing.T) {
 		}
 		err = b.Del(t.Context(), del(id))
 		if e := agentapi.AsError(err); e == nil || e.Code != agentapi.CodeTryAgain ||
-			!strings.Contains(e.Error(), dir+"/") || !strings.Contains(e.Error(), "cannot be kept for later") {
+			!strings.Contains(e.Error(), dir+"/") || !strings.Contains(e.Error(), "cannot be queued") {
 			t.Errorf("%q: neither store nor disk: %v", kind, err)
 		}
 	}

@@ -28,7 +28,7 @@ func Later(q Queue, r agentapi.DelRequest, why error) error {
 	if err := q.Put(r, why); err != nil {
 		return &agentapi.Error{
 			Code: agentapi.CodeTryAgain,
-			Msg:  fmt.Sprintf("%v; and the DEL cannot be kept for later: %v", why, err),
+			Msg:  fmt.Sprintf("%v; and the DEL cannot be queued: %v", why, err),
 		}
 	}
 	return nil
@@ -39,7 +39,7 @@ func First(ctx context.Context, q Queue, a agentapi.Attachment, del func(context
 	if err := q.Complete(journal.WithCause(ctx, journal.ByQueuedDEL), a, del); err != nil {
 		return &agentapi.Error{
 			Code: agentapi.CodeTryAgain,
-			Msg:  fmt.Sprintf("ADD %s: an earlier DEL must complete first: %v", a, err),
+			Msg:  fmt.Sprintf("an earlier DEL must complete first: %v (ADD %s)", err, a),
 		}
 	}
 	return nil

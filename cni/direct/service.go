@@ -50,14 +50,6 @@ type Informed struct {
 	Attach func(context.Context, ipam.AttachRequest) (ipam.Assigned, error)
 }
 
-// wrapError adds the attachment and the annotations to err.
-func (r Informed) wrapError(err error) error {
-	if r.By == "" {
-		return fmt.Errorf("ADD %s: %w", r.Attachment, err)
-	}
-	return fmt.Errorf("ADD %s, by %s: %w", r.Attachment, r.By, err)
-}
-
 // Service serves the CNI verbs of one node with the ipam library. It implements
 // agentapi.Backend. Requests of one attachment must not overlap: the caller sees to that.
 type Service struct {
@@ -111,13 +103,16 @@ func (s *Service) AddUnless(ctx context.Context, r agentapi.AddRequest, abandone
 	if s.Cluster != nil {
 		var err error
 		if informed, err = s.Cluster.Inform(ctx, original); err != nil {
-			return agentapi.AddReply{}, Coded(informed.wrapError(err))
+			if _, isAboutPod := errors.AsType[*agentapi.Error](err); isAboutPod {
+				return agentapi.AddReply{}, Coded(err) // The fault is in the pod, whichever interface is added.
+			}
+			return agentapi.AddReply{}, s.explainAddError(informed, err)
 		}
 	}
 	r = informed.AddRequest // From here on, r includes what the annotations ask for.
 	hostAddrs, err := s.hostAddrs()
 	if err != nil {
-		return agentapi.AddReply{}, Coded(informed.wrapError(err))
+		return agentapi.AddReply{}, s.explainAddError(informed, err)
 	}
 	if informed.Attach == nil {
 		informed.Attach = s.IPAM.Attach
@@ -138,7 +133,7 @@ func (s *Service) AddUnless(ctx context.Context, r agentapi.AddRequest, abandone
 		},
 	})
 	if err != nil {
-		return agentapi.AddReply{}, Coded(informed.wrapError(err))
+		return agentapi.AddReply{}, s.explainAddError(informed, err)
 	}
 	return agentapi.AddReply{Addresses: toReplyAddresses(got), Asked: r.Differs(original)}, nil
 }
@@ -172,7 +167,7 @@ func (s *Service) Check(ctx context.Context, r agentapi.CheckRequest) error {
 	defer cancel()
 	held, err := s.IPAM.AttachmentIPs(ctx, toBlockAttachment(r.Attachment), s.Node.Name)
 	if err != nil {
-		return Coded(fmt.Errorf("CHECK %s: %w", r.Attachment, err))
+		return Coded(fmt.Errorf("%w (CHECK %s)", err, r.Attachment))
 	}
 	var wrong []string
 	for _, a := range r.Addrs {
@@ -190,7 +185,7 @@ func (s *Service) Check(ctx context.Context, r agentapi.CheckRequest) error {
 	}
 	return &agentapi.Error{
 		Code:    agentapi.CodeMismatch,
-		Msg:     fmt.Sprintf("CHECK %s: %s", r.Attachment, strings.Join(wrong, "; ")),
+		Msg:     fmt.Sprintf("%s (CHECK %s)", strings.Join(wrong, "; "), r.Attachment),
 		Details: "the sandbox must be created again: delete the pod, or run DEL and ADD",
 	}
 }

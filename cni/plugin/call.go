@@ -115,14 +115,14 @@ func checkVersion(verb, v string) error {
 	if i < 0 {
 		return &agentapi.Error{
 			Code:    types.ErrIncompatibleCNIVersion,
-			Msg:     fmt.Sprintf("cniVersion: %s is not served", quoteShort(v)),
+			Msg:     fmt.Sprintf("cniVersion: %s is not supported", quoteShort(v)),
 			Details: "use one of " + strings.Join(versions, ", "),
 		}
 	}
 	if first, ok := firstVersionWith[verb]; ok && i < slices.Index(versions, first) {
 		return &agentapi.Error{
 			Code:    types.ErrIncompatibleCNIVersion,
-			Msg:     fmt.Sprintf("cniVersion: %s has no %s", v, verb),
+			Msg:     fmt.Sprintf("cniVersion: %s does not support %s", v, verb),
 			Details: fmt.Sprintf("use %s or later", first),
 		}
 	}

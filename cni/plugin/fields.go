@@ -254,7 +254,7 @@ func parseCIDR(s string) (netip.Prefix, error) {
 	case err != nil || p.Addr().Is4In6():
 		return netip.Prefix{}, fmt.Errorf("%s is not a CIDR", quoteShort(s))
 	case p != p.Masked():
-		return netip.Prefix{}, fmt.Errorf("%s has bits set beyond its length; the network is %s", p, p.Masked())
+		return netip.Prefix{}, fmt.Errorf("%s has host bits set; the network is %s", p, p.Masked())
 	}
 	return p, nil
 }

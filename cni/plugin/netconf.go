@@ -96,7 +96,7 @@ func parseConf(stdin []byte, how strictness) (Conf, error) {
 		return Conf{}, badConf(err)
 	}
 	if c.storeErr != nil {
-		return Conf{}, badConf(fmt.Errorf("%w; nothing was released: it would be in another store", c.storeErr))
+		return Conf{}, badConf(fmt.Errorf("%w; nothing was released, because the addresses may be in another store", c.storeErr))
 	}
 	return c, nil
 }

@@ -139,7 +139,7 @@ func TestConf(t *testing.T) {
 // A DEL ignores an invalid version and type.
 func TestTopLevelErrors(t *testing.T) {
 	for stdin, want := range map[string]string{
-		strings.Replace(conf(`"routes":[{"dst":"10.0.0.0/8"},{"dst":"10.0.0.0/8","table":0}]`), "1.1.0", "0.2.0", 1): "ipam.routes[1]: in cniVersion 0.2.0 a route has dst and gw alone",
+		strings.Replace(conf(`"routes":[{"dst":"10.0.0.0/8"},{"dst":"10.0.0.0/8","table":0}]`), "1.1.0", "0.2.0", 1): "ipam.routes[1]: in cniVersion 0.2.0 a route can have only dst and gw",
 		strings.Replace(conf(""), `"1.1.0"`, "7", 1):                                                                 "cniVersion: is a JSON number, want a string",
 		strings.Replace(conf(""), `"macvlan"`, "7", 1):                                                               "type: is a JSON number, want a string",
 		strings.Replace(conf(""), `"net"`, "7", 1):                                                                   "name: is a JSON number, want a string",
@@ -195,12 +195,12 @@ func TestConfErrorsNameTheField(t *testing.T) {
 		"pool an address":         {conf(`"ipv4Pools":["10.0.0.1"]`), `ipam.ipv4Pools[0]: "10.0.0.1" is neither`},
 		"pool in capitals":        {conf(`"ipv6Pools":["Default"]`), `ipam.ipv6Pools[0]: "Default" is neither`},
 		"pool no CIDR":            {conf(`"ipv4Pools":["10.0.0.0/33"]`), `ipam.ipv4Pools[0]: "10.0.0.0/33" is not a CIDR`},
-		"pool with host bits":     {conf(`"ipv4Pools":["10.0.0.1/8"]`), "ipam.ipv4Pools[0]: 10.0.0.1/8 has bits set beyond its length; the network is 10.0.0.0/8"},
+		"pool with host bits":     {conf(`"ipv4Pools":["10.0.0.1/8"]`), "ipam.ipv4Pools[0]: 10.0.0.1/8 has host bits set; the network is 10.0.0.0/8"},
 		"pool of other family":    {conf(`"ipv6Pools":["10.0.0.0/8"]`), "ipam.ipv6Pools[0]: 10.0.0.0/8 is IPv4"},
 		"mask":                    {conf(`"mask":"26"`), `ipam.mask: "26", want one of pool, block, host`},
 		"mask no string":          {conf(`"mask":26`), "ipam.mask: is a JSON number, want a string"},
 		"route without dst":       {conf(`"routes":[{}]`), `ipam.routes[0].dst: "" is not a CIDR`},
-		"route with host bits":    {conf(`"routes":[{"dst":"10.0.0.1/8"}]`), "ipam.routes[0].dst: 10.0.0.1/8 has bits"},
+		"route with host bits":    {conf(`"routes":[{"dst":"10.0.0.1/8"}]`), "ipam.routes[0].dst: 10.0.0.1/8 has host bits"},
 		"route with a bad gw":     {conf(`"routes":[{"dst":"10.0.0.0/8","gw":"x"}]`), `ipam.routes[0].gw: "x" is not an address`},
 		"route's gw of other":     {conf(`"routes":[{"dst":"10.0.0.0/8","gw":"fd00::1"}]`), "ipam.routes[0].gw: fd00::1 is IPv6, dst is not"},
 		"route's unknown field":   {conf(`"routes":[{"dst":"10.0.0.0/8","via":"x"}]`), `ipam.routes: unknown field "via"`},

@@ -192,7 +192,7 @@ func (p Plugin) serveGC(ctx context.Context, call call) error {
 		return err
 	}
 	if err := cmp.Or(c.nodeNameErr, c.gcScopeErr); err != nil {
-		return badConf(fmt.Errorf("%w; nothing was released: it might be in use", err))
+		return badConf(fmt.Errorf("%w; nothing was released, because the addresses might be in use", err))
 	}
 	r, err := buildGCRequest(c)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 // gave up and killed the main plugin. The runtime's DEL may be complete already, so an
 // address taken now would never be released.
 var ErrUnread error = &agentapi.Error{
-	Code: agentapi.CodeTryAgain, Msg: "nobody reads the answer: the runtime has given up this request",
+	Code: agentapi.CodeTryAgain, Msg: "the container runtime has given up this request, and no longer reads the answer",
 }
 
 type hangupKey struct{}

@@ -35,8 +35,8 @@ func (c Conf) checkReady() error {
 		return &agentapi.Error{
 			Code: agentapi.CodeTryAgain,
 			Msg:  fmt.Sprintf("the node agent has not set up this node's network since the boot: %s does not exist", c.ReadyFile),
-			Details: "if this lasts, look at the log of allod-agent on this node; " +
-				"its --ready-file must be the ipam.readyFile of the network configuration",
+			Details: `if this lasts, run "kubectl allod status" to see whether an agent runs on this node; ` +
+				"the agent's --ready-file must be the ipam.readyFile of the network configuration",
 		}
 	default:
 		return &agentapi.Error{

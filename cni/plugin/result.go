@@ -80,7 +80,7 @@ func (c Conf) checkRoutes() error {
 	}
 	for i, r := range c.Routes {
 		if r != (Route{Dst: r.Dst, Gateway: r.Gateway}) {
-			return badConf(fmt.Errorf("ipam.routes[%d]: in cniVersion %s a route has dst and gw alone; use 0.3.0 or later", i, c.CNIVersion))
+			return badConf(fmt.Errorf("ipam.routes[%d]: in cniVersion %s a route can have only dst and gw; use 0.3.0 or later", i, c.CNIVersion))
 		}
 	}
 	return nil
@@ -126,7 +126,7 @@ func buildIPConfig(c Conf, a agentapi.Address) (*types100.IPConfig, error) {
 }
 
 func badReply(what string) error {
-	return &agentapi.Error{Code: agentapi.CodeInternal, Msg: "reply of the address service makes no sense", Details: what}
+	return &agentapi.Error{Code: agentapi.CodeInternal, Msg: "the reply of allod-agent is invalid", Details: what}
 }
 
 func prefixOf(ip *types100.IPConfig) netip.Prefix {

@@ -56,7 +56,7 @@ var objectCases = []struct {
 			b.Seq = 1015
 			s.Blocks[0] = b
 		},
-		want: []finding{{BlockInvalid, blockA, "block 10.64.0.64/29: ordinal 1 has sequence 1020 above the block's 1015 (INV-15)"}},
+		want: []finding{{BlockInvalid, blockA, "block 10.64.0.64/29: ordinal 1 has sequence 1020 above the block's 1015"}},
 	},
 	{
 		name: "format of a newer version",

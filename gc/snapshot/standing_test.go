@@ -14,6 +14,7 @@ import (
 // The status in show agrees with pool.Select, even if the stored condition is outdated (INV-13).
 func TestStandings(t *testing.T) {
 	ok := pool.Admit([]pool.Pool{snapshottest.Pool()}, nil)[0]
+	const advice = `: the collector (allod-gc) activates new and changed pools; if this lasts, run "allod-agent status"`
 	for name, tc := range map[string]struct {
 		edit func(*pool.Pool)
 		want snapshot.Standing
@@ -25,8 +26,8 @@ func TestStandings(t *testing.T) {
 		}, snapshot.Standing{Status: "OK", Message: "the pool hands out addresses"}},
 		"never looked at":         {func(p *pool.Pool) { p.Status = pool.Status{} }, snapshot.Standing{Status: snapshot.NotAdmitted, Message: "nobody has looked at it yet"}},
 		"status removed":          {func(p *pool.Pool) { p.Status = pool.Status{Finalizer: true} }, snapshot.Standing{Status: snapshot.NotAdmitted, Message: "its status was removed, or its admission was cut short"}},
-		"changed with kubectl":    {func(p *pool.Pool) { p.Generation++ }, snapshot.Standing{Status: snapshot.NotAdmitted, Message: "it has not been admitted yet since it was created or changed"}},
-		"finalizer missing":       {func(p *pool.Pool) { p.Status.Finalizer = false }, snapshot.Standing{Status: snapshot.NotAdmitted, Message: "it has not been admitted yet: its finalizer is missing"}},
+		"changed with kubectl":    {func(p *pool.Pool) { p.Generation++ }, snapshot.Standing{Status: snapshot.NotAdmitted, Message: "it is not active yet" + advice}},
+		"finalizer missing":       {func(p *pool.Pool) { p.Status.Finalizer = false }, snapshot.Standing{Status: snapshot.NotAdmitted, Message: "it is not active yet (its finalizer is missing)" + advice}},
 		"being deleted, admitted": {func(p *pool.Pool) { p.Deleting = true }, snapshot.Standing{Status: "Terminating", Message: "it is being deleted"}},
 		"disabled, admitted":      {func(p *pool.Pool) { p.Spec.Disabled = true }, snapshot.Standing{Status: "Disabled", Message: "it is disabled (spec.disabled)"}},
 		"disabled and changed":    {func(p *pool.Pool) { p.Spec.Disabled, p.Generation = true, 2 }, snapshot.Standing{Status: "Disabled", Message: "it is disabled (spec.disabled)"}},
@@ -35,7 +36,7 @@ func TestStandings(t *testing.T) {
 		}, snapshot.Standing{Status: "BlockSizeConflict", Message: "why"}},
 		"a reason that is none": {func(p *pool.Pool) {
 			p.Status.Allocatable, p.Status.Reason, p.Status.Message = false, "Because", "so"
-		}, snapshot.Standing{Status: snapshot.NotAdmitted, Message: "it is not admitted (Because: so)"}},
+		}, snapshot.Standing{Status: snapshot.NotAdmitted, Message: "it is not active (Because: so)"}},
 	} {
 		p := ok
 		tc.edit(&p)
@@ -56,7 +57,7 @@ func TestStandingsOfOverlap(t *testing.T) {
 	b.Name, b.Spec.CIDR = "late", netip.MustParsePrefix("10.64.128.0/17")
 	pools := append(pool.Admit([]pool.Pool{a}, nil), pool.Admit([]pool.Pool{b}, nil)...)
 	got := snapshot.Standings(pools)
-	want := snapshot.Standing{Status: "CIDROverlap", Message: "it overlaps pool default-v4 (10.64.0.0/16), which goes first"}
+	want := snapshot.Standing{Status: "CIDROverlap", Message: "it overlaps pool default-v4 (10.64.0.0/16), which takes precedence"}
 	if !got["default-v4"].Serves() || got["late"] != want {
 		t.Errorf("%+v", got)
 	}

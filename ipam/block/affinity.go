@@ -73,7 +73,7 @@ func ParseAffinity(s string) (Affinity, error) {
 		return Host(s), nil
 	}
 	if name == "" {
-		return Affinity{}, fmt.Errorf("affinity %q names nobody; want host:<node> or virtual:<name>", s)
+		return Affinity{}, fmt.Errorf("affinity %q has no name; want host:<node> or virtual:<name>", s)
 	}
 	if t == "" {
 		return Host(name), nil

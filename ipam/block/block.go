@@ -348,7 +348,7 @@ func (b Block) checkSlot(i int, s Slot) error {
 	case s.State != Allocated && s.State != Cooling:
 		return fmt.Errorf("block %s: ordinal %d is in a slot with state %s", b.CIDR, i, s.State)
 	case s.Raw == "" && s.Seq > b.Seq:
-		return fmt.Errorf("block %s: ordinal %d has sequence %d above the block's %d (INV-15)", b.CIDR, i, s.Seq, b.Seq)
+		return fmt.Errorf("block %s: ordinal %d has sequence %d above the block's %d", b.CIDR, i, s.Seq, b.Seq)
 	case s.State == Cooling && s.Handle != "":
 		return fmt.Errorf("block %s: ordinal %d is cooling and still has handle %s", b.CIDR, i, s.Handle)
 	case s.State == Cooling && s.Released.IsZero():

@@ -46,7 +46,7 @@ type Fit struct {
 // that starts gets a new address.
 func (pl Placement) Check(p Pool, blockNode BlockNode) Fit {
 	if !p.Spec.CIDR.IsValid() {
-		return Fit{Obstacle: "its IP pool is gone; create the pool again"}
+		return Fit{Obstacle: "its IP pool was deleted; create the pool again"}
 	}
 	tie := pl.TieToBlock()
 	if tie != "" && blockNode == OtherNode {

@@ -115,7 +115,7 @@ func Select(pools []Pool, r Request) Selection {
 			}
 		}
 		if !found {
-			s.Skipped = append(s.Skipped, Skipped{want, explainMissingPool(pools, want)})
+			s.Skipped = append(s.Skipped, Skipped{want, explainMissingPool(pools, want, r)})
 		}
 	}
 	return s
@@ -128,7 +128,7 @@ func (s *Selection) avoidPoolsOfOtherNetworks(network string) {
 	var avoided []Skipped
 	for _, p := range s.Pools {
 		if isOfOtherNetworks(p) {
-			avoided = append(avoided, Skipped{p.Name, fmt.Sprintf("it is left to those who name it (network %s); name it in this network's configuration too, to use it",
+			avoided = append(avoided, Skipped{p.Name, fmt.Sprintf("it is set aside for the networks that name it (network %s); to use it, name it in this network's configuration too",
 				strings.Join(p.NamedBy, ", "))})
 			continue
 		}
@@ -140,24 +140,35 @@ func (s *Selection) avoidPoolsOfOtherNetworks(network string) {
 }
 
 // explainMissingPool says that no pool has a name or CIDR. If a pool had it and was split, the text names
-// the parts.
-func explainMissingPool(pools []Pool, want string) string {
-	const most = 8
-	var parts []string
+// the parts. Otherwise it names the pools that r could have meant.
+func explainMissingPool(pools []Pool, want string, r Request) string {
+	var parts, others []string
 	for _, p := range pools {
 		if p.PartOf(want) {
 			parts = append(parts, p.Name)
 		}
+		if p.Family() == r.Family && slices.Contains(p.Spec.AllowedUses, r.Use) {
+			others = append(others, p.Name)
+		}
 	}
 	const none = "there is no such pool"
-	if len(parts) == 0 {
-		return none
+	switch {
+	case len(parts) > 0:
+		return none + "; if it was split, name its parts: " + listNames(parts)
+	case len(others) > 0:
+		return fmt.Sprintf("%s; create it, or use one of the %s pools: %s", none, r.Family, listNames(others))
 	}
-	slices.Sort(parts)
-	if len(parts) > most {
-		parts = append(parts[:most], "…")
+	return none + "; create it"
+}
+
+// listNames sorts names, and returns the first few of them for a message.
+func listNames(names []string) string {
+	const most = 8
+	slices.Sort(names)
+	if len(names) > most {
+		names = append(names[:most], "…")
 	}
-	return none + "; if it was split, name its parts: " + strings.Join(parts, ", ")
+	return strings.Join(names, ", ")
 }
 
 // PartOf reports whether p has come from a split of the pool with the name or CIDR want. That pool may be
@@ -182,30 +193,33 @@ func parsePoolReference(want string) (match func(Pool) bool, reason string) {
 	return func(p Pool) bool { return p.Spec.CIDR == c.Masked() }, ""
 }
 
+// collectorActivates is the advice for a pool that nobody has activated.
+const collectorActivates = `the collector (allod-gc) activates new and changed pools; if this lasts, run "allod-agent status"`
+
 // checkEligible returns why p cannot serve r, or "". It ignores the selectors. winner is the overlapping
 // pool that goes before p, or nil.
 func checkEligible(p Pool, winner *Pool, r Request) string {
 	switch s := p.Spec; {
 	case p.Family() != r.Family:
-		return fmt.Sprintf("it is %v and %v is wanted", p.Family(), r.Family)
+		return fmt.Sprintf("it is an %v pool, but the request is for %v", p.Family(), r.Family)
 	case p.Deleting:
 		return "it is being deleted"
 	case s.Disabled:
 		return "it is disabled (spec.disabled)"
 	case p.Status.ObservedGeneration != p.Generation:
-		return "it has not been admitted yet since it was created or changed"
+		return "it is not active yet: " + collectorActivates
 	case !p.Status.Allocatable:
-		return fmt.Sprintf("it is not admitted (%s: %s)", p.Status.Reason, p.Status.Message)
+		return fmt.Sprintf("it is not active (%s: %s)", p.Status.Reason, p.Status.Message)
 	case !p.Status.Finalizer:
-		return "it has not been admitted yet: its finalizer is missing"
+		return "it is not active yet (its finalizer is missing): " + collectorActivates
 	case winner != nil && p.SuccessorOf(*winner):
 		return fmt.Sprintf("it takes over from pool %s when that is deleted", winner.Name)
 	case winner != nil:
-		return fmt.Sprintf("it overlaps pool %s (%v), which goes first", winner.Name, winner.Spec.CIDR)
+		return fmt.Sprintf("it overlaps pool %s (%v), which takes precedence", winner.Name, winner.Spec.CIDR)
 	case len(r.Requested) == 0 && s.AssignmentMode == Manual:
-		return "it serves only requests that name it (spec.assignmentMode Manual)"
+		return "it is used only by requests that name it (spec.assignmentMode Manual)"
 	case !slices.Contains(s.AllowedUses, r.Use):
-		return fmt.Sprintf("it is not for the use %s (spec.allowedUses %v)", r.Use, s.AllowedUses)
+		return fmt.Sprintf("it does not allow the use %s (spec.allowedUses %v)", r.Use, s.AllowedUses)
 	}
 	return checkNetwork(p, r)
 }
@@ -254,7 +268,7 @@ func checkSelector(field, selector, kind, name string, have map[string]string) (
 	case name == "":
 		return fmt.Sprintf("%s %q needs a %s, and the request has none", field, selector, kind), false
 	case have == nil:
-		return fmt.Sprintf("%s %q cannot be judged: the labels of %s %s are not known here", field, selector, kind, name), true
+		return fmt.Sprintf("%s %q cannot be evaluated: the labels of %s %s are not known here", field, selector, kind, name), true
 	case !sel.Matches(have):
 		return fmt.Sprintf("%s %q does not select %s %s", field, selector, kind, name), false
 	}

@@ -85,7 +85,7 @@ func TestSelect(t *testing.T) {
 		{"by CIDR", two, request(requested("10.1.0.0/16")), []string{"b"}, nil},
 		{"by a CIDR with host bits", two, request(requested("10.1.2.3/16")), []string{"b"}, nil},
 		{"by name and CIDR: once", two, request(requested("b", "10.1.0.0/16", "b")), []string{"b"}, nil},
-		{"requested of the other family", two, request(requested("six", "a")), []string{"a"}, []string{"six: it is IPv6 and IPv4 is wanted"}},
+		{"requested of the other family", two, request(requested("six", "a")), []string{"a"}, []string{"six: it is an IPv6 pool, but the request is for IPv4"}},
 		{"requested and not there", two, request(requested("x", "10.1.0.0/17", "10.0.0.0/99", "a")), []string{"a"}, []string{
 			"x: there is no such pool", "10.1.0.0/17: there is no such pool", "10.0.0.0/99: neither the name of a pool nor a CIDR",
 		}},
@@ -102,13 +102,13 @@ func TestSelect(t *testing.T) {
 
 		{"being deleted", onePool(deleting), request(), nil, []string{"a: it is being deleted"}},
 		{"disabled", onePool(disabled), request(requested("a")), nil, []string{"a: it is disabled (spec.disabled)"}},
-		{"not admitted yet", []Pool{valid("a", "10.0.0.0/16", func(p *Pool) { p.Generation = 1 })}, request(), nil, []string{"a: it has not been admitted yet since it was created"}},
-		{"admitted for an earlier generation", []Pool{valid("a", "10.0.0.0/16", was(ReasonOK), func(p *Pool) { p.Generation = 2 })}, request(), nil, []string{"a: it has not been admitted yet since"}},
-		{"no finalizer", []Pool{valid("a", "10.0.0.0/16", was(ReasonOK), func(p *Pool) { p.Status.Finalizer = false })}, request(), nil, []string{"a: it has not been admitted yet: its finalizer"}},
+		{"not admitted yet", []Pool{valid("a", "10.0.0.0/16", func(p *Pool) { p.Generation = 1 })}, request(), nil, []string{"a: it is not active yet: the collector"}},
+		{"admitted for an earlier generation", []Pool{valid("a", "10.0.0.0/16", was(ReasonOK), func(p *Pool) { p.Generation = 2 })}, request(), nil, []string{"a: it is not active yet: the collector"}},
+		{"no finalizer", []Pool{valid("a", "10.0.0.0/16", was(ReasonOK), func(p *Pool) { p.Status.Finalizer = false })}, request(), nil, []string{"a: it is not active yet (its finalizer"}},
 		{
 			"refused by admission", admitted(valid("a", "10.0.0.0/16"), valid("b", "10.0.0.0/24")), request(),
 			[]string{"a"},
-			[]string{"b: it is not admitted (CIDROverlap: 10.0.0.0/24 overlaps pool a (10.0.0.0/16)"},
+			[]string{"b: it is not active (CIDROverlap: 10.0.0.0/24 overlaps pool a (10.0.0.0/16)"},
 		},
 		{
 			"case D10: overlap not yet seen by admission",
@@ -125,13 +125,13 @@ func TestSelect(t *testing.T) {
 			[]string{"new: it overlaps pool old"},
 		},
 
-		{"Manual and not requested", onePool(manual), request(), nil, []string{"a: it serves only requests that name it (spec.assignmentMode Manual)"}},
+		{"Manual and not requested", onePool(manual), request(), nil, []string{"a: it is used only by requests that name it (spec.assignmentMode Manual)"}},
 		{"Manual and requested", onePool(manual), request(requested("a")), []string{"a"}, nil},
 		{"Manual and requested by CIDR", onePool(manual), request(requested("10.0.0.0/16")), []string{"a"}, nil},
 
 		{"default uses: Tunnel", onePool(), request(use(UseTunnel)), []string{"a"}, nil},
-		{"default uses: not LoadBalancer", onePool(), request(use(UseLoadBalancer)), nil, []string{"a: it is not for the use LoadBalancer (spec.allowedUses [Workload Tunnel])"}},
-		{"another use, requested", onePool(uses(UseTunnel)), request(requested("a")), nil, []string{"a: it is not for the use Workload"}},
+		{"default uses: not LoadBalancer", onePool(), request(use(UseLoadBalancer)), nil, []string{"a: it does not allow the use LoadBalancer (spec.allowedUses [Workload Tunnel])"}},
+		{"another use, requested", onePool(uses(UseTunnel)), request(requested("a")), nil, []string{"a: it does not allow the use Workload"}},
 
 		{"segment and VXLAN", onePool(vxlan(Always)), request(bridged), nil, []string{"a: its blocks are routed through tunnels (spec.vxlanMode Always)"}},
 		{"segment and IPIP", onePool(spec(func(s *Spec) { s.IPIPMode = Always })), request(bridged), nil, []string{"a: its blocks are routed through tunnels (spec.ipipMode Always)"}},
@@ -155,8 +155,8 @@ func TestSelect(t *testing.T) {
 		{"node not selected", onePool(selectors("zone=b", "")), request(), nil, []string{`a: spec.nodeSelector "zone=b" does not select node node-a`}},
 		{"node not selected, requested", onePool(selectors("zone=b", "")), request(requested("a")), nil, []string{"a: spec.nodeSelector"}},
 		{"node without labels", onePool(selectors("!gpu", "")), request(func(r *Request) { r.Node.Labels = map[string]string{} }), []string{"a"}, nil},
-		{"node with unknown labels", onePool(selectors("!gpu", "")), request(func(r *Request) { r.Node.Labels = nil }), nil, []string{`a: spec.nodeSelector "!gpu" cannot be judged: the labels of node node-a are not known`}},
-		{"namespace with unknown labels", onePool(selectors("", "!a")), request(func(r *Request) { r.Namespace.Labels = nil }), nil, []string{`a: spec.namespaceSelector "!a" cannot be judged`}},
+		{"node with unknown labels", onePool(selectors("!gpu", "")), request(func(r *Request) { r.Node.Labels = nil }), nil, []string{`a: spec.nodeSelector "!gpu" cannot be evaluated: the labels of node node-a are not known`}},
+		{"namespace with unknown labels", onePool(selectors("", "!a")), request(func(r *Request) { r.Namespace.Labels = nil }), nil, []string{`a: spec.namespaceSelector "!a" cannot be evaluated`}},
 		{"no node at all", onePool(selectors("!gpu", "")), request(func(r *Request) { r.Node = Node{} }), nil, []string{`a: spec.nodeSelector "!gpu" needs a node`}},
 		{"namespace selected", onePool(selectors("", "team in (x, y)")), request(), []string{"a"}, nil},
 		{"namespace not selected, requested", onePool(selectors("", "team=y")), request(requested("a")), nil, []string{`a: spec.namespaceSelector "team=y" does not select namespace shop`}},
@@ -182,7 +182,7 @@ func TestSelect(t *testing.T) {
 			"case E2: every pool with its reason",
 			admitted(valid("a", "10.0.0.0/16", manual), valid("b", "10.1.0.0/16", disabled), valid("c", "10.2.0.0/16", selectors("zone=b", ""))), request(),
 			nil,
-			[]string{"a: it serves only", "b: it is disabled", "c: spec.nodeSelector"},
+			[]string{"a: it is used only", "b: it is disabled", "c: spec.nodeSelector"},
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -215,15 +215,15 @@ func TestSelectOrderOfChecks(t *testing.T) {
 		reason string
 		mend   func()
 	}{
-		{"it is IPv4", func() { r.Family = V4 }},
+		{"it is an IPv4", func() { r.Family = V4 }},
 		{"it is being deleted", func() { q.Deleting = false }},
 		{"it is disabled", func() { q.Spec.Disabled = false }},
-		{"it has not been admitted yet since", func() { q.Status.ObservedGeneration = 2 }},
-		{"it is not admitted (Invalid", func() { q.Status.Allocatable, q.Status.Reason = true, ReasonOK }},
-		{"it has not been admitted yet: its finalizer", func() { q.Status.Finalizer = true }},
+		{"it is not active yet: the collector", func() { q.Status.ObservedGeneration = 2 }},
+		{"it is not active (Invalid", func() { q.Status.Allocatable, q.Status.Reason = true, ReasonOK }},
+		{"it is not active yet (its finalizer", func() { q.Status.Finalizer = true }},
 		{"it overlaps pool old", func() { pools = pools[1:]; q = &pools[0]; r.Requested = nil }},
-		{"it serves only requests that name it", func() { r.Requested = []string{"p"} }},
-		{"it is not for the use Workload", func() { q.Spec.AllowedUses = []Use{UseWorkload} }},
+		{"it is used only by requests that name it", func() { r.Requested = []string{"p"} }},
+		{"it does not allow the use Workload", func() { q.Spec.AllowedUses = []Use{UseWorkload} }},
 		{`mask "block"`, func() { r.BlockMask = false }},
 		{"spec.nodeSelector", func() { q.Spec.NodeSelector = "zone=a" }},
 		{"spec.namespaceSelector", func() { q.Spec.NamespaceSelector = "team=x" }},

@@ -50,7 +50,7 @@ func Split(p Pool, n int, gateways []netip.Addr) ([]Pool, error) {
 	for _, part := range parts {
 		err := part.Validate()
 		if err == nil && NewUnassignable(part, nil).Covers(part.Spec.CIDR) {
-			err = errors.New("nothing is left beside its gateway")
+			err = errors.New("it has no address other than its gateway")
 		}
 		if err != nil {
 			errs = append(errs, fmt.Errorf("pool %s (%v) would not work: %w", part.Name, part.Spec.CIDR, err))
@@ -75,7 +75,7 @@ func setGateways(p Pool, parts []Pool, gateways []netip.Addr) error {
 		case parts[i].Spec.CIDR.Contains(fixed) && gateway != fixed:
 			errs = append(errs, fmt.Errorf("gateway %v: %v keeps the gateway that its pods have, %v", gateway, parts[i].Spec.CIDR, fixed))
 		case chosen[parts[i].Name].IsValid():
-			errs = append(errs, fmt.Errorf("gateway %v: %v is one for %v already", gateway, chosen[parts[i].Name], parts[i].Spec.CIDR))
+			errs = append(errs, fmt.Errorf("gateway %v: %v is already the gateway of %v", gateway, chosen[parts[i].Name], parts[i].Spec.CIDR))
 		default:
 			chosen[parts[i].Name] = gateway
 			parts[i].Spec.Gateway.Addr = gateway

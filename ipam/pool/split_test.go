@@ -41,12 +41,12 @@ func TestSplit(t *testing.T) {
 		{"too many", valid("a", "10.0.0.0/8"), 512, nil, nil, "want a power of two"},
 		{"a single block", valid("a", "10.0.0.0/26"), 2, nil, nil, "is a single block of /26"},
 		{"smaller than a block", valid("a", "10.0.0.0/24"), 8, nil, nil, "smaller than a block of /26; at most 4 are possible"},
-		{"nothing but the gateway is left", valid("a", "10.0.0.0/31", gateway("10.0.0.0"), spec(func(s *Spec) { s.BlockSize = 32 })), 2, nil, nil, "pool a-0 (10.0.0.0/32) would not work: nothing is left beside its gateway"},
+		{"nothing but the gateway is left", valid("a", "10.0.0.0/31", gateway("10.0.0.0"), spec(func(s *Spec) { s.BlockSize = 32 })), 2, nil, nil, "pool a-0 (10.0.0.0/32) would not work: it has no address other than its gateway"},
 		{"a name that grows too long", valid(strings.Repeat("a", 252), "10.0.0.0/24"), 2, nil, nil, "metadata.name"},
 		{"a gateway and the pool has none", valid("a", "10.0.0.0/24"), 2, []string{"10.0.0.1"}, nil, "gateway 10.0.0.1: pool a has no address as its gateway"},
 		{"a gateway of another pool", valid("a", "10.0.0.0/24", gateway("10.0.0.1")), 2, []string{"10.0.1.1"}, nil, "gateway 10.0.1.1: it is not in pool a (10.0.0.0/24)"},
 		{"another gateway for who has one", valid("a", "10.0.0.0/24", gateway("10.0.0.1")), 2, []string{"10.0.0.2"}, nil, "10.0.0.0/25 keeps the gateway that its pods have, 10.0.0.1"},
-		{"two gateways for one", valid("a", "10.0.0.0/24", gateway("10.0.0.1")), 2, []string{"10.0.0.130", "10.0.0.131"}, nil, "10.0.0.130 is one for 10.0.0.128/25 already"},
+		{"two gateways for one", valid("a", "10.0.0.0/24", gateway("10.0.0.1")), 2, []string{"10.0.0.130", "10.0.0.131"}, nil, "10.0.0.130 is already the gateway of 10.0.0.128/25"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var gateways []netip.Addr

@@ -47,7 +47,7 @@ var _ = Describe("a host without a free address", func() {
 		},
 		Entry("case E2: every address is allocated", shortage{
 			manifest: smallPools, fill: 4,
-			words: []string{"small-v4", "10.99.0.0/30", "0 free", "0 cooling", "0 reserved", "add a pool"},
+			words: []string{"small-v4", "10.99.0.0/30", "is full: 4 of 4 IPs", "add a pool"},
 		}),
 		Entry("case E2: some are reserved", shortage{
 			manifest: smallPools + `

@@ -72,7 +72,7 @@ func (h *host) fill(when string) int {
 	GinkgoHelper()
 	for i := 0; ; i++ {
 		s, err := h.sandbox(h.ctx, fixture.Digest(fmt.Sprint(when, i)), i%2)
-		if err != nil && strings.Contains(err.Error(), "no address is left") {
+		if err != nil && strings.Contains(err.Error(), "no IP address is left") {
 			return i
 		}
 		if err == nil {

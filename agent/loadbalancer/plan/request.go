@@ -8,7 +8,6 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
-	"strings"
 
 	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/ipam/pool"

@@ -39,18 +39,18 @@ func TestAddressesAsPeopleWriteThem(t *testing.T) {
 
 func TestRefusedRequests(t *testing.T) {
 	for _, tc := range []struct{ key, value, want string }{
-		{annotation.AddrsKey, "192.0.2.1/32", `"192.0.2.1/32" is no IPv4 or IPv6 address`},
-		{annotation.AddrsKey, "::ffff:192.0.2.1", "is no IPv4 or IPv6 address"},
+		{annotation.AddrsKey, "192.0.2.1/32", `"192.0.2.1/32" is not an IPv4 or IPv6 address`},
+		{annotation.AddrsKey, "::ffff:192.0.2.1", "is not an IPv4 or IPv6 address"},
 		{annotation.AddrsKey, "192.0.2.1,192.0.2.2", "are both IPv4"},
 		{annotation.AddrsKey, "[192.0.2.1]", "want a JSON list"},
 		{annotation.AddrsKey, strings.Repeat("1", 9000), "longer than 8192 bytes"},
-		{annotation.IPv4PoolsKey, "a,a", `"a" is there twice`},
+		{annotation.IPv4PoolsKey, "a,a", `"a" is listed twice`},
 		{annotation.IPv4PoolsKey, "a\x7fb", `"a\x7fb" can be no name`},
 		{annotation.IPv4PoolsKey, strings.Repeat("p", 5000), "can be no name"},
 		{annotation.SharingKey, "two\nlines", "want one line"},
 		{annotation.SharingKey, strings.Repeat("k", 254), "at most 253 bytes"},
-		{annotation.FamiliesKey, `["IPv4"]`, "unknown; known are"},
-		{"ipam.allod.io/sharingkey", "k", "unknown; known are"},
+		{annotation.FamiliesKey, `["IPv4"]`, "unknown annotation; use one of"},
+		{"ipam.allod.io/sharingkey", "k", "unknown annotation; use one of"},
 	} {
 		if _, err := requestOf(dualStack(map[string]string{tc.key: tc.value}), nil); err == nil || !strings.Contains(err.Error(), tc.want) || !strings.Contains(err.Error(), tc.key) {
 			t.Errorf("%s: %.40q: %v; want %q", tc.key, tc.value, err, tc.want)

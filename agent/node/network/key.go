@@ -37,7 +37,7 @@ func loadOrCreateKey(stateDir string, ofLink tunnel.PrivateKey) (tunnel.PrivateK
 		if err = saveKey(path, key); err == nil {
 			return key, nil
 		}
-		verb, remedy = "save", "make room on the disk, and let the agent write the folder"
+		verb, remedy = "save", "free some disk space, and let the agent write to the directory"
 	}
 	if errno, ok := errors.AsType[syscall.Errno](err); ok {
 		err = errno // the name of a temporary file would change the condition at each pass

@@ -99,7 +99,7 @@ type Network struct {
 func New(a Agent) (*Network, error) {
 	n := &Network{agent: a, addresses: addresses{agent: a}, wake: wake.New(), linkChanged: wake.New()}
 	n.deletedRoutes = make(chan netip.Prefix, queuedRoutes)
-	n.last.Store(&report{err: errors.New("the first pass has not ended yet"), outdated: make(chan struct{})})
+	n.last.Store(&report{err: errors.New("the agent is still setting up the node's network"), outdated: make(chan struct{})})
 	var err error
 	n.sources, err = newSources(a, n.Hurry)
 	n.publisher = publisher{agent: a, endpoints: n.sources.endpoints}

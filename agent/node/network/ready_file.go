@@ -17,7 +17,7 @@ func (n *Network) createReadyFile() error {
 		return nil
 	}
 	path := n.agent.Settings.ReadyFile
-	const failed = "create ready-file, without which no pod starts on this node: %w"
+	const failed = "no pod can start on this node, because the ready-file cannot be created: %w"
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return fmt.Errorf(failed, err)
 	}

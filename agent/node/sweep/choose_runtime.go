@@ -74,9 +74,9 @@ func (s *Sweeper) unprovenError(answered []answer, failed error) error {
 	for _, a := range answered {
 		fmt.Fprintf(&counts, "%s lists %d sandboxes, ", a.runtime.socket, len(a.sandboxes))
 	}
-	missing := "our own pod " + s.OwnPod
+	missing := "the agent's own pod " + s.OwnPod
 	if s.OwnPod == "" {
-		missing = "a running pod that has an address of ours"
+		missing = "a running pod with an IP address from Allod"
 	}
 	return errors.Join(fmt.Errorf("%w: %sand %s is not among them; is it the kubelet's runtime?", ErrUnproven, &counts, missing), failed)
 }

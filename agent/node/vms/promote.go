@@ -108,6 +108,6 @@ func (m *Monitor) promoteAlternate(ctx context.Context, h ipam.Holding) error {
 	if err != nil {
 		return err
 	}
-	m.agent.Log.InfoContext(ctx, "the address of a VM has followed its guest to this node", "addr", h.Addr, "namespace", o.Namespace, "pod", o.Pod)
+	m.agent.Log.InfoContext(ctx, "the IP address of a migrated VM has moved to this node", "addr", h.Addr, "namespace", o.Namespace, "pod", o.Pod)
 	return nil
 }

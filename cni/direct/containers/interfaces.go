@@ -39,7 +39,7 @@ func NamespaceAt(path string) (uint64, error) {
 		return 0, err
 	}
 	if fs.Type != unix.NSFS_MAGIC {
-		return 0, fmt.Errorf("%s is no namespace", path)
+		return 0, fmt.Errorf("%s is not a namespace", path)
 	}
 	var st unix.Stat_t
 	err := unix.Stat(path, &st)

@@ -81,7 +81,7 @@ func dumpRecords(request int) ([]record, error) {
 			return records, err
 		}
 	}
-	return nil, errors.New("they change all the time")
+	return nil, errors.New("they keep changing")
 }
 
 // parseDump reads a dump. whole is false if something changed while the kernel wrote the dump:

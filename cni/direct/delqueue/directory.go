@@ -254,7 +254,7 @@ func (q *Queue) readFile(f *os.File) (entry, error) {
 	case err != nil:
 		return entry{}, err
 	case !info.Mode().IsRegular():
-		return entry{}, unreadableError("it is no regular file (%s)", info.Mode().Type())
+		return entry{}, unreadableError("it is not a regular file (%s)", info.Mode().Type())
 	}
 	data, err := io.ReadAll(io.LimitReader(f, maxEntry+1))
 	if err != nil {

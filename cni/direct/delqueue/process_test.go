@@ -157,7 +157,7 @@ func childFull(ctx context.Context, dir string) error {
 	// Run logs this at its start, before a DEL needs the queue.
 	log := &fixture.Log{}
 	q.log = newLog(log)
-	if q.prepareDir(ctx); log.Count("WARN", "cannot be written", "make that folder writable") != 1 {
+	if q.prepareDir(ctx); log.Count("WARN", "cannot be written", "make that directory writable") != 1 {
 		return fmt.Errorf("read-only, log: %s", log)
 	}
 	return nil
@@ -177,7 +177,7 @@ func TestDiskFull(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, text := range []string{"make room on that disk", "make that folder writable"} {
+	for _, text := range []string{"free some space on that disk", "make that directory writable"} {
 		if !strings.Contains(string(out), text) {
 			t.Errorf("no %q in it", text)
 		}

@@ -69,7 +69,7 @@ func (q *Queue) Put(r agentapi.DelRequest, why error) error {
 	if err := q.writeEntry(e); err != nil {
 		return fmt.Errorf("queue the DEL of %s: %w%s", r.Attachment, err, diskAdvice(err))
 	}
-	q.log.Info("a DEL is queued until the store takes it", append(logAttrs(r), "err", why)...)
+	q.log.Info("a DEL is queued until the store accepts it", append(logAttrs(r), "err", why)...)
 	q.added.Notify()
 	return nil
 }
@@ -126,7 +126,7 @@ func (q *Queue) writeEntry(e entry) error {
 func (q *Queue) Writable() error {
 	for _, dir := range []string{q.dir, q.deadPath(""), q.tmpDir()} {
 		if err := checkWritable(dir); err != nil {
-			return fmt.Errorf("no DEL could be kept for later: %w%s", err, diskAdvice(err))
+			return fmt.Errorf("the DEL queue is not writable: %w%s", err, diskAdvice(err))
 		}
 	}
 	return nil
@@ -136,11 +136,11 @@ func (q *Queue) Writable() error {
 func diskAdvice(err error) string {
 	switch {
 	case errors.Is(err, unix.ENOSPC), errors.Is(err, unix.EDQUOT):
-		return "; make room on that disk"
+		return "; free some space on that disk"
 	case errors.Is(err, unix.EROFS), errors.Is(err, fs.ErrPermission):
-		return "; make that folder writable"
+		return "; make that directory writable"
 	case errors.Is(err, unix.ENOTDIR):
-		return "; set ipam.stateDir (of the agent: state-dir) to a folder"
+		return "; set ipam.stateDir (of the agent: state-dir) to a directory"
 	}
 	return ""
 }
@@ -244,7 +244,7 @@ func (q *Queue) Drain(ctx context.Context, del func(context.Context, agentapi.De
 		err = errors.Join(err, q.removeLeftoverFiles())
 	}
 	if err != nil {
-		q.log.Debug("queued DELs stay queued", "err", err)
+		q.log.Debug("the queued DELs cannot be completed yet", "err", err)
 	}
 	return completedAny
 }

@@ -88,7 +88,7 @@ func (q *Queue) prepareDir(ctx context.Context) {
 	}
 	release()
 	if err := q.withDirLock(q.requeueDead); err != nil {
-		q.log.Warn("dead letters of the DEL queue stay dead", "err", err)
+		q.log.Warn("the refused DELs (dead letters) cannot be queued again", "err", err)
 	}
 }
 
@@ -119,7 +119,7 @@ func (q *Queue) refreshSchedule(s *schedule, logged *string) {
 	}
 	if err.Error() != *logged {
 		*logged = err.Error()
-		q.log.Warn("look at the folder of the DEL queue", "file", q.dir, "err", err)
+		q.log.Warn("read the directory of the DEL queue", "file", q.dir, "err", err)
 	}
 }
 
@@ -161,7 +161,7 @@ func (q *Queue) attemptEntry(ctx context.Context, name string, replay func(conte
 	defer cancel()
 	err = replay(limited, e.Attachment)
 	if err != nil && ctx.Err() == nil {
-		q.log.Debug("a queued DEL stays queued", append(logAttrs(e.DelRequest), "err", err)...)
+		q.log.Debug("a queued DEL cannot be completed yet", append(logAttrs(e.DelRequest), "err", err)...)
 	}
 	return result{name, q.classifyError(err), err}
 }

@@ -53,9 +53,9 @@ func explainError(path string, err error) error {
 	case errors.Is(err, fs.ErrPermission):
 		advice = ": run as the owner of the store (root)"
 	case errors.Is(err, bolterrors.ErrTimeout):
-		return fmt.Errorf("store %s: %w: end it and try again", path, ErrBusy)
+		return fmt.Errorf("store %s: %w: stop that program and try again", path, ErrBusy)
 	case isFull(err):
-		return fmt.Errorf("store %s: %w (%w): make room and try again", path, ErrFull, err)
+		return fmt.Errorf("store %s: %w (%w): free some disk space and try again", path, ErrFull, err)
 	}
 	return fmt.Errorf("store %s: %w%s", path, err, advice)
 }

@@ -37,7 +37,7 @@ func Table[K comparable, V any](ctx context.Context, t datastore.Table[K, V], wh
 			take(c)
 			if c.Kind == datastore.Synced && loggedFailure != "" {
 				loggedFailure = ""
-				log.InfoContext(ctx, "watch begun anew", "what", what)
+				log.InfoContext(ctx, "watch restarted", "what", what)
 			}
 		})
 		if ctx.Err() != nil {
@@ -49,7 +49,7 @@ func Table[K comparable, V any](ctx context.Context, t datastore.Table[K, V], wh
 			if errors.Is(err, datastore.ErrInterrupted) { // as when an API server is replaced
 				level = slog.LevelInfo
 			}
-			log.Log(ctx, level, "watch interrupted; what is known is used until it is back", "what", what, "err", err)
+			log.Log(ctx, level, "watch interrupted; cached data is used until it resumes", "what", what, "err", err)
 		}
 		if time.Since(began) > steady {
 			pauses.Reset()

@@ -29,7 +29,7 @@ func (t *table[K, V]) checkDeleted(name string, answer []byte) error {
 	if o.Metadata.DeletionTimestamp == nil || len(holders) == 0 {
 		return nil
 	}
-	return &HeldError{Finalizers: holders, text: fmt.Sprintf("%s %s %s: it only becomes marked as deleted and stays until %s; %s",
+	return &HeldError{Finalizers: holders, text: fmt.Sprintf("%s %s %s: it is only marked for deletion, and stays until %s; %s",
 		verbDelete, t.codec.Kind, name, describeHold(holders), adviceOnFinalizers(t.resource, name))}
 }
 
@@ -51,7 +51,7 @@ func describeHold(finalizers []string) string {
 }
 
 func adviceOnFinalizers(resource, name string) string {
-	return fmt.Sprintf("who set them does that, or an operator with kubectl edit %s.%s %s", resource, v1alpha1.Group, name)
+	return fmt.Sprintf("wait for the controller that set them, or remove them with kubectl edit %s.%s %s", resource, v1alpha1.Group, name)
 }
 
 // refuseGrowth returns an error if the object is marked as deleted and v has a new allocation.

@@ -84,7 +84,7 @@ func isCertainlyNotApplied(err error) bool {
 func adviceFor(verb, resource string, err error) string {
 	switch {
 	case apierrors.IsForbidden(err) && strings.Contains(err.Error(), "cannot "+verb+" resource"):
-		return fmt.Sprintf("; RBAC is missing: a ClusterRole bound to this account needs the verb %s on %s in group %s",
+		return fmt.Sprintf("; an RBAC permission is missing: a ClusterRole bound to this account needs the verb %s on %s in group %s",
 			verb, resource, v1alpha1.Group)
 	case apierrors.IsUnauthorized(err):
 		return "; the credential is unknown or has expired: renew the token in the kubeconfig"

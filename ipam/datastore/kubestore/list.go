@@ -48,13 +48,13 @@ func decodePage(raw []byte) (items []json.RawMessage, meta metav1.ListMeta, err 
 	}
 	switch {
 	case p.APIVersion != v1alpha1.APIVersion || !strings.HasSuffix(p.Kind, "List"):
-		return nil, p.Metadata, fmt.Errorf("answer: it is no list of %s (apiVersion %.40q, kind %.40q); check the server's address", v1alpha1.APIVersion, p.APIVersion, p.Kind)
+		return nil, p.Metadata, fmt.Errorf("answer: it is not a list of %s (apiVersion %.40q, kind %.40q); check the server's address", v1alpha1.APIVersion, p.APIVersion, p.Kind)
 	case p.Items == nil || p.Metadata.ResourceVersion == "":
 		return nil, p.Metadata, errors.New("answer: a list without items or resourceVersion; something between here and the API server has changed it")
 	}
 	for _, item := range *p.Items {
 		if len(item) == 0 || item[0] != '{' {
-			return nil, p.Metadata, errors.New("answer: an item of the list is no object; something between here and the API server has changed it")
+			return nil, p.Metadata, errors.New("answer: an item of the list is not an object; something between here and the API server has changed it")
 		}
 	}
 	return *p.Items, p.Metadata, nil

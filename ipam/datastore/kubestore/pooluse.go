@@ -33,7 +33,7 @@ func (s *Store) ReportPool(ctx context.Context, name, uid string, want v1alpha1.
 	hasSeenDeletionState := p.Deleting == isTerminating // admission says Terminating exactly for a deleted pool
 	isAdmissionCurrent := p.Status.ObservedGeneration == p.Generation && hasSeenDeletionState
 	if !isAdmissionCurrent {
-		return was, fmt.Errorf("%s %s: not admitted or refused yet: %w", t.codec.Kind, name, datastore.ErrConflict)
+		return was, fmt.Errorf("%s %s: not activated or refused yet: %w", t.codec.Kind, name, datastore.ErrConflict)
 	}
 	from, _ := e.Origin.(*origin) // the table made it
 	if raw, ok := from.top["status"]; ok {

@@ -316,7 +316,7 @@ func gatewayInUseError(gateway netip.Addr, s block.Slot) error {
 	case s.Outlives():
 		return fmt.Errorf("spec.gateway: %s belongs to %s; stop the %s and release the address, or choose another gateway", gateway, s.Owner(), s.Owner().Kind)
 	}
-	return fmt.Errorf("spec.gateway: %s is in use by %s; end it or choose another gateway", gateway, s.DescribeOwner())
+	return fmt.Errorf("spec.gateway: %s is in use by %s; stop it, or choose another gateway", gateway, s.DescribeOwner())
 }
 
 // loadBlocksWhere returns the blocks that where selects by CIDR.

@@ -107,7 +107,7 @@ func (t *blocks) List(ctx context.Context, q datastore.Query) ([]blockEntry, err
 			return nil, err
 		}
 	}
-	return nil, errors.New("the node's blocks change all the time")
+	return nil, errors.New("the node's blocks keep changing")
 }
 
 // hasOtherFilter reports whether q selects blocks by anything but their node.

@@ -152,7 +152,7 @@ func (g *guests) withoutRights(t *testing.T, kept netip.Addr) {
 	r := g.start(t, "old")
 	g.only = r
 	g.await(t, "the replica names the missing rights, is ready, and has released the pod's address", func() bool {
-		told := strings.Contains(r.Log(), "rights are missing")
+		told := strings.Contains(r.Log(), "permissions are missing")
 		code, _, _ := r.Get(t.Context(), "/readyz")
 		return told && code == http.StatusOK && len(g.held(t, "vms")) == 1
 	}, r.Log)

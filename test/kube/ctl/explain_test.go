@@ -48,7 +48,7 @@ func TestExplain(t *testing.T) {
 	explain("web", "pod shop/web on node node-a, Running", "reports "+mine.String(), "kept: its pod exists", "the store and the pod agree").lacks("fails")
 	explain("waits", "it has no address, and could get one now (10.64.0.", "v4 ", "if its network has the default configuration", "yes", "log of allod-agent on node node-a")
 	explain("static", "could get one now (10.66.0.9", "POOL    SERVES eth0   WHY\nnamed   yes").lacks("v4 ", "blue")
-	explain("blue", `asks for ipam.allod.io/ipv4pools: ["blue"]`, "an ADD for an IPv4 address fails: no IP pool can serve this request", "does not select node node-a")
+	explain("blue", `asks for ipam.allod.io/ipv4pools: ["blue"]`, "an ADD for an IPv4 address fails: no eligible IP pool", "does not select node node-a")
 	explain("slip", "an ADD for an IPv4 address fails", "pod annotation ipam.allod.io/ipv4pool: unknown")
 	explain("host", "it has the addresses of its node")
 	explain("new", "it is on no node yet")
@@ -61,7 +61,7 @@ func TestExplain(t *testing.T) {
 	explain("gone", "pod shop/gone, Gone", left.String(), "goes: its pod is gone", "there is no such pod")
 	explain("never", "pod shop/never, Gone", "there is no such pod")
 	add(t, start(t, "node-a", "more"), 2)
-	explain("waits", "an ADD for an IPv4 address fails: no address is left: node node-a wanted 1 IPv4, found 0; pool v4 (10.64.0.0/30)", "add a pool")
+	explain("waits", "an ADD for an IPv4 address fails: pool v4 is full", "10.64.0.0/30", "add a pool")
 	if _, writes := p.take(); len(writes) > 0 {
 		t.Errorf("it writes: %q", writes)
 	}

@@ -284,7 +284,7 @@ func TestSplitOfAHeldPool(t *testing.T) {
 	o.apply(poolManifest("v4", "cidr: 10.64.0.0/26, blockSize: 28")).ends(0)
 	attach(t, "node-a", "web", 1)
 	patch(t, v1alpha1.KindPool, "v4", `{"metadata":{"finalizers":["example.com/audit","`+v1alpha1.PoolFinalizer+`"]}}`)
-	o.run("", "split", "ippool/v4", "--into", "2").ends(1, "its parts hand out", "it stays until others have removed their finalizers")
+	o.run("", "split", "ippool/v4", "--into", "2").ends(1, "its parts are active", "stays until other controllers have removed their finalizers")
 	attach(t, "node-b", "new", 1)
 	patch(t, v1alpha1.KindPool, "v4", `{"metadata":{"finalizers":null}}`)
 	o.run("", "split", "ippool/v4", "--into", "2").ends(0, "0 blocks and claims named anew")

@@ -148,7 +148,7 @@ func TestRoleOfOperators(t *testing.T) {
 func TestNoPermission(t *testing.T) {
 	empty(t)
 	nobody := account(t, "nobody", []rbacv1.PolicyRule{})
-	nobody.run("", "show").ends(1, "RBAC is missing: a ClusterRole bound to this account needs the verb list on ippools in group ipam.allod.io")
+	nobody.run("", "show").ends(1, "an RBAC permission is missing: a ClusterRole bound to this account needs the verb list on ippools in group ipam.allod.io")
 	nobody.run("", "delete", "ippool/v4").ends(1, "needs the verb list on ippools")
 
 	var rules []rbacv1.PolicyRule

@@ -122,7 +122,7 @@ func TestOwnNamespaceAndNames(t *testing.T) {
 	log := n.agent(func() {
 		fixture.Await(t, "the agent makes a token", func() bool { _, err := os.Stat(n.path(token)); return err == nil }, nil)
 	})
-	if strings.Contains(log, "rights are missing") || !strings.Contains(log, "level=DEBUG") {
+	if strings.Contains(log, "permissions are missing") || !strings.Contains(log, "level=DEBUG") {
 		t.Errorf("a right or a setting is missing:\n%s", log)
 	}
 
@@ -154,7 +154,7 @@ func collects(t *testing.T, core *kubernetes.Clientset, gc *appsv1.Deployment) {
 		must(t, err)
 		return len(all.Items) > 0
 	}, m.Log)
-	if log := m.Log(); strings.Contains(log, "rights are missing") || !strings.Contains(log, "api-rate=\"49 (ALLOD_API_RATE)\"") {
+	if log := m.Log(); strings.Contains(log, "permissions are missing") || !strings.Contains(log, "api-rate=\"49 (ALLOD_API_RATE)\"") {
 		t.Errorf("a right or a setting is missing:\n%s", log)
 	}
 	out, _ := exec.CommandContext(t.Context(), program, "check", "--kubeconfig", as("a-operator-z")).CombinedOutput() // other tests cause its problems

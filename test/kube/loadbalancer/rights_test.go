@@ -30,7 +30,7 @@ var _ = It("LoadBalancer rights are optional: with the released role the collect
 	small.await(func() error {
 		return InterceptGomegaFailure(func() {
 			Expect(small.replicas[0].Log()).To(And(
-				MatchRegexp(`rights are missing.*services/status`), ContainSubstring("leaked address released")))
+				MatchRegexp(`permissions are missing.*services/status`), ContainSubstring("leaked address released")))
 		})
 	})
 	Expect(small.slots()).NotTo(HaveKey(leaked))

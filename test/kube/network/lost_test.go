@@ -135,7 +135,7 @@ var _ = Describe("after records were lost under running pods (INV-1)", Ordered, 
 		restored = must(pools.UpdateStatus(ctx, restored, metav1.UpdateOptions{}))
 		conditions, _, _ := unstructured.NestedSlice(restored.Object, "status", "conditions")
 		Expect(conditions).To(ContainElement(And(HaveKeyWithValue("type", "Allocatable"), HaveKeyWithValue("status", "True"))))
-		Expect(p.a.AddPod(ctx, "early")).Error().To(MatchError(ContainSubstring("not been admitted")))
+		Expect(p.a.AddPod(ctx, "early")).Error().To(MatchError(ContainSubstring("not active yet")))
 
 		p.apply(ctx, p.pools(tunnelled))
 		startPods(ctx, p.a, p.b)

@@ -110,6 +110,6 @@ func TestAgentCallsAtTheEndOfAPool(t *testing.T) {
 	a.costs("ADD that claims a block", 2, 4)
 	n.add(full, last)
 	a.costs("ADD of the last address of 128 blocks", 2, 1)
-	n.refused("ADD", full, none, 11, "v4 (10.0.0.0/24)", "0 free and 0 cooling", "add a pool")
+	n.refused("ADD", full, none, 11, "pool v4 is full", "10.0.0.0/24", "add a pool")
 	a.costs("ADD when 128 blocks are full", 3, 0)
 }

@@ -28,8 +28,8 @@ func TestAgentLosesARight(t *testing.T) {
 	n.handedOver("ADD", conf, second, "update on ipamblocks")
 	ready := func() string { _, body := a.get("/readyz"); return body }
 	fixture.Await(t, "/readyz names the right", func() bool { return strings.Contains(ready(), "update on ipamblocks") }, ready)
-	fixture.Await(t, "the log has arrived", func() bool { return strings.Contains(a.logged(), "rights are missing") }, a.logged)
-	wantWords(t, "the log", a.logged(), "rights are missing", "update on ipamblocks")
+	fixture.Await(t, "the log has arrived", func() bool { return strings.Contains(a.logged(), "permissions are missing") }, a.logged)
+	wantWords(t, "the log", a.logged(), "permissions are missing", "update on ipamblocks")
 	n.ok("STATUS", conf, fixture.Sandbox{})
 	give()
 	fixture.Await(t, "/readyz is well again", func() bool { return ready() == "ok\n" }, ready)
@@ -81,7 +81,7 @@ func TestAgentTokenRefused(t *testing.T) {
 	n.handedOver("STATUS", conf, fixture.Sandbox{}, "refuses this pod's token")
 
 	n.ok("DEL", n.conf(object{"socket": filepath.Join(n.dir, "none")}, nil), first) // behind the agent's back
-	n.refused("ADD", n.conf(nil, object{"runtimeConfig": object{"ips": []string{running.String()}}}), n.pod("third"), 7, "has it itself")
+	n.refused("ADD", n.conf(nil, object{"runtimeConfig": object{"ips": []string{running.String()}}}), n.pod("third"), 7, "it is an address of node")
 	n.handedOver("DEL", conf, second)
 	c.counts(0)
 	if q := n.queued(); len(q) != 0 {

@@ -123,7 +123,7 @@ func TestWrongAnnotations(t *testing.T) {
 		pod, ns map[string]string
 		words   []string
 	}{
-		{"no JSON", map[string]string{ipv4Pools: "pod"}, nil, []string{"pod annotation " + ipv4Pools, "JSON"}},
+		{"broken JSON", map[string]string{ipv4Pools: "[pod]"}, nil, []string{"pod annotation " + ipv4Pools, "JSON"}},
 		{"no JSON in the namespace", nil, map[string]string{ipv6Pools: "{}"}, []string{"namespace annotation " + ipv6Pools, "JSON"}},
 		{"no list", map[string]string{ipv4Pools: `"pod"`}, nil, []string{"pod annotation " + ipv4Pools}},
 		{"an empty list", map[string]string{ipFamilies: `[]`}, nil, []string{"pod annotation " + ipFamilies}},

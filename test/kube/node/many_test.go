@@ -117,8 +117,8 @@ func (n *node) fillOn(conf []byte, s fixture.Sandbox, told *fixture.Ledger, busy
 		case err == nil:
 			told.Added(s, res.Addrs()...)
 			return true
-		case strings.Contains(err.Error(), "no address is left"):
-			wantRefusal(n.t, "ADD "+s.Pod, a, 11, n.name, "v4 (10.0.0.0/25)", "0 free and 0 cooling", "add a pool")
+		case strings.Contains(err.Error(), "no IP address is left"):
+			wantRefusal(n.t, "ADD "+s.Pod, a, 11, n.name, "pool v4 is full", "10.0.0.0/25", "add a pool")
 			return false
 		}
 		wantRefusal(n.t, "ADD "+s.Pod, a, 11) // contention, or a slow API server

@@ -26,14 +26,14 @@ func TestStatus(t *testing.T) {
 		}
 	}
 	says(7, nil, "there is no IPv4 pool")
-	with.verbose("[!] pools: no IP pool can serve")
+	with.verbose("[!] pools: no eligible IP pool")
 	c.pools(poolManifest("v4", "cidr: 10.64.0.0/31, blockSize: 31"))
 	holds := []fixture.Sandbox{with.pod("a"), with.pod("b")}
 	for _, s := range holds {
 		with.add(with.conf(nil, nil), s)
 	}
 	with.verbose("[+] pools")
-	says(11, nil, "no address is left")
+	says(11, nil, "pool v4 is full")
 	says(7, object{"families": []string{"IPv6"}}, "there is no IPv6 pool")
 	c.patch(v1alpha1.KindPool, "v4", `{"spec":{"disabled":true}}`) // the last pool is retired
 	c.cached()
@@ -41,7 +41,7 @@ func TestStatus(t *testing.T) {
 	must(t, c.kinds.Resource(v1alpha1.Resource(v1alpha1.KindPool)).Delete(t.Context(), "v4", deleteNow))
 	c.cached()
 	says(7, nil, "v4")
-	with.verbose("[!] pools: no IP pool can serve")
+	with.verbose("[!] pools: no eligible IP pool")
 	for _, s := range holds {
 		with.ok("DEL", with.conf(nil, nil), s)
 	}
@@ -50,7 +50,7 @@ func TestStatus(t *testing.T) {
 	for _, n := range []*node{with.node, without} {
 		must(t, os.RemoveAll(n.state()))
 		writeFile(t, n.state(), "")
-		n.refused("STATUS", n.conf(nil, nil), none, 50, n.state(), "no DEL could be kept", "set ipam.stateDir")
+		n.refused("STATUS", n.conf(nil, nil), none, 50, n.state(), "the DEL queue is not writable", "set ipam.stateDir")
 		n.refused("STATUS", n.conf(object{"mask": 7}, nil), none, 50, "ipam.mask")
 	}
 }

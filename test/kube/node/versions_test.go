@@ -100,7 +100,7 @@ func TestNewerFormatIsNotWritten(t *testing.T) {
 		others = append(others, c.pod(pod, nil))
 		n.add(conf, others[len(others)-1])
 	}
-	n.refused("ADD", conf, c.pod("e", nil), 11, "no address is left", "format 2")
+	n.refused("ADD", conf, c.pod("e", nil), 11, "no IP address is left", "format 2")
 	n.refused("ADD", conf, again(kept), 11, "format 2") // its old address cannot be taken over
 	prev := object{"prevResult": object{"cniVersion": "1.1.0", "ips": []object{{"address": res.IPs[0].Address.String()}}}}
 	n.ok("CHECK", n.conf(nil, prev), kept)

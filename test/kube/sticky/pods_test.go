@@ -83,10 +83,10 @@ var _ = Describe("A sticky pod", func() {
 
 		c.configure(ctx, patient)
 		deletePod(ctx, s.podName(0))
-		Expect(c.run(ctx, "who-has", inUse)).To(containing("allocated", "has had no DEL"))
+		Expect(c.run(ctx, "who-has", inUse)).To(containing("allocated", "has not been removed yet"))
 		Expect(c.run(ctx, "release", inUse)).To(containing("may still run", "--force"))
 		next := s.schedule(ctx, 0, c.Nodes[0])
-		Expect(explain(ctx, next.Name)).To(containing("has had no DEL", "leakGracePeriod", "out-of-service"))
+		Expect(explain(ctx, next.Name)).To(containing("has not been removed yet", "leakGracePeriod", "out-of-service"))
 		dels(ctx, s.lose(0))
 		s.run(ctx, 0, sandbox(ctx, c.Nodes[0], next, s.network, "eth0"))
 

@@ -93,7 +93,7 @@ func TestRefusalsAreCertain(t *testing.T) {
 		cfg          *rest.Config
 		reads, write []string
 	}{
-		"forbidden": {nobody, []string{`"nobody"`, "RBAC is missing", "ipamhandles in group ipam.allod.io"}, []string{"needs the verb create"}},
+		"forbidden": {nobody, []string{`"nobody"`, "RBAC permission is missing", "ipamhandles in group ipam.allod.io"}, []string{"needs the verb create"}},
 		"unknown":   {server.ConfigFor("wrong"), []string{"renew the token"}, nil},
 		"no store":  {elsewhere, []string{"manifests/crds"}, nil},
 	} {

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"github.com/containernetworking/cni/pkg/types"
@@ -95,9 +96,11 @@ func passes(refusal error) bool {
 	e, ok := errors.AsType[*types.Error](refusal)
 	return ok && e.Code == types.ErrTryAgainLater ||
 		strings.Contains(refusal.Error(), "ipam.readyFile: unknown field") || // the released plugin, and today's configuration
-		strings.Contains(refusal.Error(), "pool default-v4: it has not been admitted yet") || // see turnNetworkOn
-		strings.Contains(refusal.Error(), "pool default-v6: it has not been admitted yet")
+		poolNotActive.MatchString(refusal.Error()) // see turnNetworkOn
 }
+
+// poolNotActive matches the words of the released versions and today's.
+var poolNotActive = regexp.MustCompile(`pool default-v[46]: it (has not been admitted|is not active) yet`)
 
 // end deletes a pod with a grace period, as most pods end.
 func (c *cluster) end(ctx context.Context, p *pod) error {

@@ -367,16 +367,16 @@ func decodeConfig(raw []byte) (string, datastore.Config, Object, error) {
 	}{
 		{"strictAffinity", "neither true nor false", &o.Spec.StrictAffinity, &f.StrictAffinity},
 		{"autoAllocateBlocks", "neither true nor false", &o.Spec.AutoAllocateBlocks, &f.AutoAllocateBlocks},
-		{"maxBlocksPerHost", "no number of blocks", &o.Spec.MaxBlocksPerHost, &f.MaxBlocksPerHost},
-		{"kubeVirtVMAddressPersistence", "no text", &o.Spec.KubeVirtVMAddressPersistence, &f.KubeVirtVMAddressPersistence},
-		{"ipCooldownSeconds", "no number of seconds", &o.Spec.IPCooldownSeconds, &f.IPCooldown},
-		{"leakGracePeriod", "no text", &o.Spec.LeakGracePeriod, &f.LeakGracePeriod},
-		{"nodeNetwork", "no text", &o.Spec.NodeNetwork, &f.NodeNetwork},
-		{"vxlanVNI", "no number", &o.Spec.VXLANVNI, &f.VXLANVNI},
-		{"vxlanPort", "no number", &o.Spec.VXLANPort, &f.VXLANPort},
-		{"wireguard", "no text", &o.Spec.WireGuard, &f.WireGuard},
-		{"wireguardPort", "no number", &o.Spec.WireGuardPort, &f.WireGuardPort},
-		{"natExcept", "no list of CIDRs", &o.Spec.NATExcept, &f.NATExcept},
+		{"maxBlocksPerHost", "not a number of blocks", &o.Spec.MaxBlocksPerHost, &f.MaxBlocksPerHost},
+		{"kubeVirtVMAddressPersistence", "not a string", &o.Spec.KubeVirtVMAddressPersistence, &f.KubeVirtVMAddressPersistence},
+		{"ipCooldownSeconds", "not a number of seconds", &o.Spec.IPCooldownSeconds, &f.IPCooldown},
+		{"leakGracePeriod", "not a string", &o.Spec.LeakGracePeriod, &f.LeakGracePeriod},
+		{"nodeNetwork", "not a string", &o.Spec.NodeNetwork, &f.NodeNetwork},
+		{"vxlanVNI", "not a number", &o.Spec.VXLANVNI, &f.VXLANVNI},
+		{"vxlanPort", "not a number", &o.Spec.VXLANPort, &f.VXLANPort},
+		{"wireguard", "not a string", &o.Spec.WireGuard, &f.WireGuard},
+		{"wireguardPort", "not a number", &o.Spec.WireGuardPort, &f.WireGuardPort},
+		{"natExcept", "not a list of CIDRs", &o.Spec.NATExcept, &f.NATExcept},
 	} {
 		if text, ok := fields[field.name]; ok && json.Unmarshal(text, field.value) != nil {
 			*field.fault = fmt.Sprintf("%s is %s", text, field.complaint)
