@@ -161,6 +161,8 @@ func (f cniFacts) judgeAllodNetwork(missing []string) metav1.Condition {
 	case f.runtime != nil && !f.runtimeTellsDirs() && strings.Contains(strings.ToLower(f.runtime.NotReady), "no cni configuration file"):
 		// This is the text of CRI-O, which names the directory that it reads.
 		return f.describeNotLoaded()
+	case f.runtime == nil:
+		return newCNICondition(metav1.ConditionTrue, reasonOK, "The agent has checked only the files, because no container runtime has answered.")
 	}
 	return newCNICondition(metav1.ConditionTrue, reasonOK, "")
 }

@@ -5,6 +5,7 @@ package report
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -60,6 +61,7 @@ func (h *health) runChecks(ctx context.Context, now time.Time) metav1.Condition 
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	var reason, message string
+	var causes []string
 	isInGrace := false
 	for i, check := range h.checks {
 		f := &h.failures[i]
@@ -79,7 +81,10 @@ func (h *health) runChecks(ctx context.Context, now time.Time) metav1.Condition 
 			f.text, f.textAt = err.Error(), now
 		}
 		reason = cmp.Or(reason, check.Reason)
-		if !strings.Contains(message, f.text) { // One cause can fail several checks.
+		// One cause can fail several checks, whose errors then quote each other.
+		isRepeated := slices.ContainsFunc(causes, func(cause string) bool { return strings.Contains(f.text, cause) })
+		if !isRepeated {
+			causes = append(causes, f.text)
 			message = strings.TrimSpace(message + " " + asSentence(f.text) + " " + check.Remedy)
 		}
 	}

@@ -164,6 +164,18 @@ func TestLastingFailureIsReported(t *testing.T) {
 	})
 }
 
+func TestOneCauseIsNamedOnce(t *testing.T) {
+	failWith := func(text string) func(context.Context) error {
+		return func(context.Context) error { return errors.New(text) }
+	}
+	h := newHealth([]Check{
+		{Reason: "A", Run: failWith("no permission")}, {Reason: "B", Run: failWith("not ready: no permission")}, {Reason: "C", Run: failWith("disk full")},
+	})
+	if c := h.runChecks(t.Context(), time.Now()); c.Reason != "A" || c.Message != "No permission. Disk full." {
+		t.Errorf("got %+v", c)
+	}
+}
+
 func TestFlappingPathIsRateLimited(t *testing.T) {
 	runScene(t, func(t *testing.T, s *scene) {
 		setPath := func(result v1alpha1.PathResult) {
