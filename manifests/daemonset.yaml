@@ -84,7 +84,7 @@ spec:
         securityContext:
           allowPrivilegeEscalation: false
           readOnlyRootFilesystem: true
-          capabilities: { drop: [ALL], add: [NET_ADMIN] }    # for links, routes, rules and sysctls
+          capabilities: { drop: [ALL], add: [NET_ADMIN, NET_RAW] }    # for links, routes, rules and sysctls; for the probes
         volumeMounts:
         - { name: run, mountPath: /run/allod }
         - { name: state, mountPath: /var/lib/allod }

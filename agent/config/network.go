@@ -21,6 +21,8 @@ type Network struct {
 	ReadyFile string // "": none
 	SysctlDir string
 	Resync    time.Duration
+	// ProbeInterval is the time between two rounds of probes. 0 turns them off.
+	ProbeInterval time.Duration
 }
 
 func (n *Network) settings() []setting {
@@ -31,6 +33,7 @@ func (n *Network) settings() []setting {
 		{"wireguard-keepalive", "0s", field[time.Duration]{&n.Keepalive, parseKeepalive}, "time between two packets that keep a stateful firewall open for WireGuard, such as 25s; 0s: none"},
 		{"nat-random-ports", "true", field[bool]{&n.RandomPorts, parseBool}, "give masqueraded connections a random source port"},
 		{"network-resync", "10s", field[time.Duration]{&n.Resync, parseResync}, "time between two comparisons of the kernel's links, routes and rules with the plan, 100ms to 1h"},
+		{"probe-interval", "10s", field[time.Duration]{&n.ProbeInterval, parseProbeInterval}, "time between two rounds of probes to up to 8 other nodes, 100ms to 1h; 0s turns the probes off"},
 		{"sysctl-dir", sysctlDir, field[string]{&n.SysctlDir, parseAbsolutePath}, "folder in which the agent can write the host's " + sysctlDir},
 		{"ready-file", "", field[string]{&n.ReadyFile, parseOptionalPath}, "file to create when the node's network is set up, for ipam.readyFile of the network configuration; default: none"},
 	}
@@ -62,6 +65,16 @@ func parseResync(text string) (time.Duration, error) {
 	isInRange := d >= 100*time.Millisecond && d <= time.Hour
 	if err != nil || !isInRange {
 		return 0, fmt.Errorf("%q: want a duration from 100ms to 1h, such as 10s", text)
+	}
+	return d, nil
+}
+
+func parseProbeInterval(text string) (time.Duration, error) {
+	d, err := time.ParseDuration(text)
+	isInRange := d >= 100*time.Millisecond && d <= time.Hour
+	isValid := d == 0 || isInRange
+	if err != nil || !isValid {
+		return 0, fmt.Errorf("%q: want a duration from 100ms to 1h, such as 10s, or 0s to turn the probes off", text)
 	}
 	return d, nil
 }

@@ -23,7 +23,7 @@ func defaults() Node {
 	return Node{
 		Name: "a", Socket: "/run/allod/agent.sock", LockFile: "/run/allod/host.lock", StateDir: "/var/lib/allod", ConfDir: DefaultConfDir, BinDir: DefaultBinDir,
 		DirectAccount: DefaultDirectAccount,
-		Network:       Network{Options: tunnel.Options{ChecksumOffload: true, RandomPorts: true}, SysctlDir: "/proc/sys/net", Resync: 10 * time.Second},
+		Network:       Network{Options: tunnel.Options{ChecksumOffload: true, RandomPorts: true}, SysctlDir: "/proc/sys/net", Resync: 10 * time.Second, ProbeInterval: 10 * time.Second},
 		Process:       Process{HTTPAddress: DefaultHTTPAddress, LogFormat: FormatText},
 	}
 }
@@ -73,7 +73,7 @@ func TestNodeLoad(t *testing.T) {
 		"brackets serve both": {args: []string{"--node-name=a", "--http-address=[10.0.0.1]:1"}, want: func(n *Node) { n.HTTPAddress = "[10.0.0.1]:1" }},
 		"everything": {
 			file: "node-name: n.example\npod-uid: u\nkubeconfig: /k\nsocket: /s\nlock-file: /l\nstate-dir: /d/\ncri-socket: off\ncni-conf-dir: /c\ncni-bin-dir: /b\n" +
-				"mtu: 1350\nvxlan-checksum-offload: false\nnat-random-ports: false\nnetwork-resync: 1m\nsysctl-dir: /net\nready-file: /r\n" +
+				"mtu: 1350\nvxlan-checksum-offload: false\nnat-random-ports: false\nnetwork-resync: 1m\nprobe-interval: 0s\nsysctl-dir: /net\nready-file: /r\n" +
 				"direct-kubeconfig: /e\ndirect-account: lab-node\nhttp-address: ':0'\npprof: true\nlog-level: warn\nlog-format: json\n",
 			want: func(n *Node) {
 				*n = Node{

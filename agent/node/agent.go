@@ -22,6 +22,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/network"
+	"github.com/allod/allod/agent/node/probe"
 	"github.com/allod/allod/agent/node/report"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/agent/node/vms"
@@ -71,6 +72,7 @@ type Agent struct {
 	token   *kube.NodeToken // nil: the agent does not renew direct mode's token
 
 	reporter *report.Reporter
+	prober   *probe.Prober
 }
 
 // NewAgent returns an Agent. It makes no call and does not listen. callLog is the file of the log
@@ -326,7 +328,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	for _, part := range []func(context.Context) error{
 		a.cache.Run, a.facts.Run, a.rights.Run,
 		withCause(journal.ByRecovery, a.adopter.run), withCause(journal.ByTunnel, a.network.Run),
-		withCause(journal.ByMigration, a.monitor.Run), withCause(journal.BySticky, a.runStickyUpdates), a.reporter.Run,
+		withCause(journal.ByMigration, a.monitor.Run), withCause(journal.BySticky, a.runStickyUpdates), a.reporter.Run, a.prober.Run,
 		func(ctx context.Context) error { return a.queue.Run(ctx, a.backend.replayQueuedDel) },
 		func(ctx context.Context) error { return a.backend.finishAcquisitions(ctx, a.acquisitions) },
 		func(ctx context.Context) error { return a.pace.Run(ctx, a.reachAPIServer) },

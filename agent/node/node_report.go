@@ -12,6 +12,8 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/probe"
+	"github.com/allod/allod/agent/node/probe/sockets"
 	"github.com/allod/allod/agent/node/report"
 	"github.com/allod/allod/install"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -19,9 +21,18 @@ import (
 
 // buildReporter makes the publisher of the node's NodeReport.
 func (a *Agent) buildReporter(version string) (err error) {
+	a.prober = &probe.Prober{
+		Interval: a.settings.Network.ProbeInterval, Wire: sockets.Wire{}, Topology: a.network.Topology,
+		Changed: func() { a.reporter.Hurry() }, Gauge: probe.NewGauge(a.registry), Log: a.log,
+	}
+	features := []string{v1alpha1.FeatureHistory}
+	var paths func() []v1alpha1.PathProbe
+	if a.prober.Interval != 0 {
+		features, paths = append(features, v1alpha1.FeatureProbes), a.prober.Results
+	}
 	a.reporter, err = report.New(report.Agent{
 		Node: a.settings.Name, Version: version, PodUID: a.settings.PodUID,
-		Features: []string{v1alpha1.FeatureProbes, v1alpha1.FeatureHistory},
+		Features: features, Paths: paths,
 		NodeUID: func(ctx context.Context) (string, error) {
 			node, err := a.facts.Node(ctx, a.settings.Name)
 			return node.UID, err

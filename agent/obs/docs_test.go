@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/allod/allod/agent/node/network"
+	"github.com/allod/allod/agent/node/probe"
 	"github.com/allod/allod/agent/node/report"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/ipam/pool"
@@ -31,6 +32,7 @@ func modes(t *testing.T) map[string]*prometheus.Registry {
 	_, node := used(t)
 	network.NewMetrics(node)
 	report.NewGauge(node)
+	probe.NewGauge(node)
 	collector, m := prometheus.NewRegistry(), gc.NewMetrics()
 	p := NewProcess(collector, "v1")
 	p.calls.WithLabelValues("get", "pods")

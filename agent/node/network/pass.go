@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/allod/allod/agent/node/probe"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/tunnel"
 	"github.com/allod/allod/tunnel/kernel"
@@ -121,7 +122,11 @@ func (n *Network) build(ctx context.Context, config datastore.Config, resync boo
 		err = n.addresses.releaseSurplus(ctx, needs, node, n.reconciler.MayUse)
 	}
 	unsettled = unsettled || announcing || len(node.Departing) > 0
-	return &report{plan: plan, host: n.host, published: stored, unsettled: unsettled, err: errors.Join(errAssign, errReread, errReady, err)}
+	topology := probe.Topology{
+		Version: probe.Version{EndpointChanges: n.sources.changesRead, Blocks: len(c.Affinities), Routes: len(plan.Routes)},
+		Self:    plan.Endpoint, Config: config, Pools: needs.Pools, Endpoints: c.Endpoints, Affinities: c.Affinities,
+	}
+	return &report{plan: plan, topology: topology, host: n.host, published: stored, unsettled: unsettled, err: errors.Join(errAssign, errReread, errReady, err)}
 }
 
 // recoverFlows deletes the conntrack entries of flows that began while rules or routes were missing, so that their

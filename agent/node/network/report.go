@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/allod/allod/agent/node/probe"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/tunnel"
@@ -18,6 +19,7 @@ import (
 type report struct {
 	plan             *tunnel.Desired // the last one that was carried out; nil: the node has no network
 	host             tunnel.Host     // for which it was made
+	topology         probe.Topology  // from which it was made
 	unsettled        bool            // see tunnel.History.Record, tunnel.Arrivals.Due and tunnel.Departures.Update
 	err              error           // why the pass has to be repeated
 	published        bool            // the plan's endpoint is stored
@@ -28,7 +30,7 @@ type report struct {
 
 // withError returns the report of a pass that ended with err before it had a plan.
 func (r *report) withError(err error) *report {
-	return &report{plan: r.plan, host: r.host, published: r.published, usesFlannel: r.usesFlannel, err: err}
+	return &report{plan: r.plan, topology: r.topology, host: r.host, published: r.published, usesFlannel: r.usesFlannel, err: err}
 }
 
 func (r *report) problems() []tunnel.Problem {
@@ -60,6 +62,9 @@ func (n *Network) storeReport(ctx context.Context, r *report) {
 		log.InfoContext(ctx, "the node's network has no problem any more")
 	}
 }
+
+// Topology returns the objects of the last plan, for the probes.
+func (n *Network) Topology() probe.Topology { return n.last.Load().topology }
 
 // Check returns the faults that the last pass has met.
 func (n *Network) Check(context.Context) error {

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -32,6 +33,9 @@ type sources struct {
 	self          *kubewatch.Objects[string, kube.OwnNode]
 	watchesNeeded chan struct{} // closed when the watches are to start
 	startWatches  sync.Once
+	// endpointChanges counts the changes of endpoints. changesRead is its value at the last readCluster.
+	endpointChanges atomic.Uint64
+	changesRead     uint64
 
 	services    *kube.Services
 	ranges      []pool.Occupied
@@ -41,7 +45,10 @@ type sources struct {
 func newSources(a Agent, changed func()) (*sources, error) {
 	s := &sources{agent: a, watchesNeeded: make(chan struct{})}
 	var errs [3]error
-	s.endpoints, errs[0] = kube.NewEndpoints(a.API, changed, a.Log)
+	s.endpoints, errs[0] = kube.NewEndpoints(a.API, func() {
+		s.endpointChanges.Add(1)
+		changed()
+	}, a.Log)
 	s.self, errs[1] = kube.WatchOwnNode(a.API, a.Node, changed, a.Log)
 	s.services, errs[2] = kube.NewServices(a.API)
 	return s, errors.Join(errs[:]...)
@@ -99,6 +106,7 @@ func (s *sources) readConfig(ctx context.Context) (datastore.Config, error) {
 // readCluster returns the cached objects from which a plan is made. It returns an error if a network setting of
 // the configuration is faulty.
 func (s *sources) readCluster(ctx context.Context, config datastore.Config) (tunnel.Cluster, error) {
+	s.changesRead = s.endpointChanges.Load()
 	c := tunnel.Cluster{Config: config, Endpoints: s.endpoints.All()}
 	if f := config.Faults; cmp.Or(f.VXLANVNI, f.VXLANPort, f.WireGuard, f.WireGuardPort, f.NATExcept) != "" {
 		return c, fmt.Errorf("correct the IPAMConfiguration: %w", config.Validate())

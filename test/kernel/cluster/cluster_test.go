@@ -77,7 +77,8 @@ func (c *cluster) addPods(ctx context.Context) {
 // start starts the agent, and kills a running agent first.
 func (m member) start(ctx context.Context) {
 	GinkgoHelper()
-	Expect(m.StartAgent(ctx, "--log-level=debug")).To(Succeed())
+	// The capture cannot tell encrypted probes from the packets of the specs.
+	Expect(m.StartAgent(ctx, "--log-level=debug", "--probe-interval=0s")).To(Succeed())
 }
 
 // link returns the name of the link that sends packets of a form.

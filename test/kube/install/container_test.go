@@ -77,7 +77,7 @@ func (c container) run(t *testing.T, stdin string) (stdout, stderr string, err e
 	return out.String(), errs.String(), err
 }
 
-var capabilities = map[string]uintptr{"DAC_OVERRIDE": unix.CAP_DAC_OVERRIDE, "NET_ADMIN": unix.CAP_NET_ADMIN}
+var capabilities = map[string]uintptr{"DAC_OVERRIDE": unix.CAP_DAC_OVERRIDE, "NET_ADMIN": unix.CAP_NET_ADMIN, "NET_RAW": unix.CAP_NET_RAW}
 
 // becomeContainer replaces this process by the container that spec describes. The process has
 // its own mount namespace.

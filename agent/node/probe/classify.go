@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package probe
+
+import (
+	"fmt"
+
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/plaintext"
+	"github.com/allod/allod/tunnel"
+)
+
+// NoRouteRemedy is the remedy for a missing route to another node's pods.
+const NoRouteRemedy = `Run "allod-agent show tunnels" to see why the agent has not written the route. ` +
+	`If it shows no problem, look for a route or rule of another program on the node with "ip rule" and "ip route show table all".`
+
+const (
+	allowICMP = "Pod traffic may work. To get a result, allow ICMP echo between the nodes, also from the pod CIDRs."
+	// maxFailureLength keeps a cause within the limit of the CRD.
+	maxFailureLength = 400
+)
+
+// IsFault reports whether a result proves that a path is broken.
+func IsFault(r v1alpha1.PathResult) bool { return r != v1alpha1.PathOK && r != v1alpha1.PathUnknown }
+
+// Classify says whether a path works, or else why not and what to do. It reports a fault only on evidence that a
+// firewall against ICMP cannot explain. The texts have no times or counts, so a report changes only with the path.
+func Classify(o Observation) v1alpha1.PathProbe {
+	p := v1alpha1.PathProbe{Peer: o.Target.Peer, Via: o.Via().String(), Result: v1alpha1.PathUnknown}
+	_, remote := o.UnderlayAddrs()
+	switch {
+	case o.Failure != "":
+		p.Cause = "The probes cannot be sent: " + plaintext.Shorten(o.Failure, maxFailureLength) + "."
+		p.Remedy = `Check that the agent's container has the capability NET_RAW, and run "allod-agent show tunnels".`
+	case o.Unrouted.IsValid():
+		p.Result, p.Cause, p.Remedy = v1alpha1.PathNoRoute, fmt.Sprintf("The route to %s is missing.", o.Unrouted), NoRouteRemedy
+		if o.Route.Link != "" {
+			p.Cause += fmt.Sprintf(` The packets take the route "%s", which is not Allod's.`, o.Route)
+		}
+	case !o.Target.Source.IsValid() || !o.Target.Address.IsValid():
+		p.Cause = "The path cannot be probed, because one of the two nodes has no tunnel IP."
+		p.Remedy = `Run "allod-agent show tunnels" to see why.`
+	case o.Tunnel.Small == Echoed:
+		classifyFullSize(o, &p)
+	case o.Tunnel.Small == Filtered:
+		p.Cause, p.Remedy = "A firewall seems to drop ICMP from the pod CIDR: the other node answers only other protocols on this path.", allowICMP
+	case o.Tunnel.Small == Forbidden:
+		p.Cause, p.Remedy = "The node's own firewall drops outgoing ICMP.", allowICMP
+	case o.Underlay.Small == Echoed || o.Underlay.Small == Filtered:
+		p.Result = v1alpha1.PathTunnelBlocked
+		p.Cause, p.Remedy = describeBlockedTunnel(o)
+	case o.Underlay.Small == Unreachable:
+		p.Result = v1alpha1.PathUnreachable
+		p.Cause = fmt.Sprintf("The node IP %s is unreachable: the machine does not answer ARP or neighbour discovery, or no route leads to it.", remote)
+		p.Remedy = "Check that the machine is running and connected. If it no longer exists, delete its Node."
+	default:
+		p.Cause = fmt.Sprintf("The node IP %s answers neither outside nor inside the tunnel. The machine is down, or a firewall drops the probes.", remote)
+		p.Remedy = `Check the node with "kubectl get nodes". If it is Ready, allow ICMP echo between the nodes to get a result.`
+	}
+	return p
+}
+
+// classifyFullSize completes p for a path that small packets pass.
+func classifyFullSize(o Observation, p *v1alpha1.PathProbe) {
+	// The kernel remembers a path MTU for ten minutes after the network was repaired. Meanwhile it tells the pods
+	// to send smaller packets, so nothing is lost.
+	isOnlyRemembered := o.Tunnel.Full == TooBig && o.Underlay.Full == Echoed
+	switch {
+	case o.Tunnel.Full == Echoed || isOnlyRemembered:
+		p.Result = v1alpha1.PathOK
+	case o.Largest < tunnel.MinMTU: // no real link is that narrow
+		p.Cause, p.Remedy = "Only very small probes pass. A firewall seems to limit the size or the rate of ICMP.", allowICMP
+	default:
+		p.Result, p.MTU = v1alpha1.PathMTUTooSmall, o.Largest
+		p.Cause = fmt.Sprintf("The path MTU is too small: pod packets of up to %d bytes pass, but the MTU is %d. Larger packets are lost.", o.Largest, o.FullSize())
+		p.Remedy = adviseMTU(o)
+	}
+}
+
+// adviseMTU names the value that the agent would have chosen for this path by itself, which fits every tunnel.
+func adviseMTU(o Observation) string {
+	overhead := o.overhead(o.Via().Encap)
+	if o.Largest < o.Target.MinMTU {
+		return fmt.Sprintf("Raise the MTU of the network between the nodes to %d. A lower ALLOD_MTU cannot help, because IPv6 pods need at least %d.", o.FullSize()+overhead, o.Target.MinMTU)
+	}
+	// Switches often let a few bytes more pass than their MTU, in one direction or in both. Rounding down gives all
+	// paths through such a switch one value.
+	mtu := o.Largest + overhead - o.overhead(tunnel.WireGuard)
+	mtu = max(mtu-mtu%10, o.Target.MinMTU)
+	return fmt.Sprintf(`Set ALLOD_MTU=%d, which fits every tunnel mode, in the ConfigMap allod (with Helm: --set agent.settings.ALLOD_MTU=%[1]d). `+
+		`Then restart the DaemonSet allod-agent, and after it the pods. Or raise the MTU of the network between the nodes to %d.`, mtu, o.FullSize()+overhead)
+}
+
+func describeBlockedTunnel(o Observation) (cause, remedy string) {
+	_, remote := o.UnderlayAddrs()
+	var name, packets string
+	switch o.Via().Encap {
+	case tunnel.Direct:
+		return fmt.Sprintf("The network drops packets with pod IPs: the other node answers at its node IP %s, but not at %s.", remote, o.Target.Address),
+			"Turn off the cloud's source/destination check or port security, or change the pool from CrossSubnet to Always."
+	case tunnel.VXLAN:
+		name, packets = "VXLAN", fmt.Sprintf("UDP port %d", o.Target.VXLANPort)
+	case tunnel.IPIP:
+		name, packets = "IPIP", "IP protocol 4"
+	case tunnel.WireGuard:
+		name, packets = "WireGuard", fmt.Sprintf("UDP port %d", o.Target.WireGuardPort)
+	}
+	return fmt.Sprintf("The %s tunnel (%s) is blocked: the other node answers at its node IP %s, but not through the tunnel.", name, packets, remote),
+		fmt.Sprintf("Open %s between the nodes, in both directions, in host firewalls and security groups. "+
+			"If it is open, check that the agents of both nodes run, and that their hosts accept ICMP from the pod CIDRs.", packets)
+}
