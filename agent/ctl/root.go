@@ -28,6 +28,7 @@ import (
 	"github.com/allod/allod/agent/ctl/explain"
 	"github.com/allod/allod/agent/ctl/installation"
 	"github.com/allod/allod/agent/ctl/migrate"
+	"github.com/allod/allod/agent/ctl/ping"
 	"github.com/allod/allod/agent/ctl/poolmap"
 	"github.com/allod/allod/agent/ctl/pools"
 	"github.com/allod/allod/agent/ctl/release"
@@ -48,7 +49,7 @@ func addOperatorCommands(root *cobra.Command, ds store.Opener, machine Machine) 
 		status.Command(ds, machine),
 
 		explain.Command(ds),
-		// ping
+		ping.Command(ds),
 
 		check.Command(ds, machine),
 	)

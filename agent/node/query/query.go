@@ -13,7 +13,7 @@ import (
 // Command returns the command "query".
 func Command() *cobra.Command {
 	cmd := &cobra.Command{Use: agents.QueryCommand, Short: "Answer a question about this node (run by other commands)", Hidden: true}
-	// The subcommand for ping.
+	cmd.AddCommand(pingCommand())
 
 	cmd.AddCommand(historyCommand())
 

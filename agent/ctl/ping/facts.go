@@ -1,0 +1,243 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ping
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/util/validation"
+	typedcorev1 "k8s.io/client-go/kubernetes/typed/core/v1"
+	"k8s.io/client-go/tools/pager"
+
+	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/ctl/agents"
+	"github.com/allod/allod/agent/ctl/cli"
+	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/agent/internal/apiclient"
+	"github.com/allod/allod/agent/node/probe"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/tunnel"
+)
+
+// End is a pod or a node. A pod on the host's network counts as its node.
+type End struct {
+	Node string       `json:"node"`
+	Pod  string       `json:"pod,omitempty"` // NAMESPACE/NAME
+	IPs  []netip.Addr `json:"ips,omitempty"` // of the pod
+}
+
+// String returns the end for people.
+func (e End) String() string {
+	if e.Pod == "" {
+		return "node " + e.Node
+	}
+	return fmt.Sprintf("pod %s on node %s", e.Pod, e.Node)
+}
+
+func (e End) ip(f pool.Family) netip.Addr { return tunnel.PairOf(e.IPs...).Of(f) }
+
+// facts are what the API server knows about the two ends. The maps have the names of nodes as keys.
+type facts struct {
+	from, to  End
+	agents    map[string]agents.Agent
+	endpoints map[string]tunnel.Endpoint
+	topology  probe.Topology // with the affinities of the two nodes, and without Self
+}
+
+// isInRoutedPool reports whether ip is in a pool with a tunnel mode.
+func (f facts) isInRoutedPool(ip netip.Addr) bool {
+	modes := []pool.TunnelMode{pool.Always, pool.CrossSubnet}
+	i := pool.OfBlock(f.topology.Pools, "", netip.PrefixFrom(ip, ip.BitLen()))
+	if i < 0 {
+		return false
+	}
+	spec := f.topology.Pools[i].Spec
+	return slices.Contains(modes, spec.VXLANMode) || slices.Contains(modes, spec.IPIPMode)
+}
+
+func readFacts(ctx context.Context, c *store.Cluster, from, to, namespace string) (f facts, err error) {
+	core, err := apiclient.Core(c.Config)
+	if err != nil {
+		return f, err
+	}
+	namespace = cmp.Or(namespace, c.Namespace)
+	if f.from, err = findEnd(ctx, core, from, namespace); err != nil {
+		return f, err
+	}
+	if f.to, err = findEnd(ctx, core, to, namespace); err != nil {
+		return f, err
+	}
+	if f.from.Node == f.to.Node && f.from.Pod == f.to.Pod {
+		return f, config.UsageError{Err: fmt.Errorf("FROM and TO are both %s; name two different pods or nodes", f.from)}
+	}
+
+	records := c.Records.Store()
+	f.agents, f.endpoints = map[string]agents.Agent{}, map[string]tunnel.Endpoint{}
+	for _, node := range slices.Compact([]string{f.from.Node, f.to.Node}) {
+		if f.agents[node], _, err = agents.OnNode(ctx, c.Config, node); err != nil {
+			return f, err
+		}
+		affinities, err := records.Affinities.List(ctx, datastore.Query{Owner: block.Host(node)})
+		if err != nil {
+			return f, err
+		}
+		f.topology.Affinities = append(f.topology.Affinities, affinities...)
+	}
+	pools, err := records.Pools.List(ctx, datastore.Query{})
+	if err != nil {
+		return f, err
+	}
+	cluster := tunnel.Cluster{Affinities: f.topology.Affinities}
+	for _, p := range pools {
+		cluster.Pools = append(cluster.Pools, p.Value)
+	}
+	needs, _ := cluster.Needs(tunnel.Node{})
+	f.topology.Pools = needs.Pools
+	configs, err := records.Config.List(ctx, datastore.Query{})
+	if err != nil {
+		return f, err
+	}
+	for _, e := range configs {
+		if e.Key == datastore.DefaultConfig {
+			f.topology.Config = e.Value
+		}
+	}
+	endpoints, err := c.ListEndpoints(ctx, func(int) {})
+	for _, e := range endpoints {
+		f.endpoints[e.Node] = e
+	}
+	if len(endpoints) == 0 { // the node network is off, so the modes of pools have no effect
+		f.topology.Pools = nil
+	}
+	return f, err
+}
+
+// reference is a parsed argument. A bare name may be a pod or a node.
+type reference struct {
+	namespace, name     string
+	mayBePod, mayBeNode bool
+}
+
+func parseReference(arg, namespace string) (reference, error) {
+	r := reference{namespace: namespace, mayBePod: true}
+	parts := strings.Split(arg, "/")
+	switch {
+	case len(parts) == 1:
+		r.mayBeNode = true
+	case slices.Contains([]string{"node", "nodes", "no"}, parts[0]) && len(parts) == 2:
+		r.mayBePod, r.mayBeNode, parts = false, true, parts[1:]
+	case slices.Contains([]string{"pod", "pods", "po"}, parts[0]):
+		parts = parts[1:]
+	}
+	if len(parts) == 2 {
+		r.namespace, parts = parts[0], parts[1:]
+	}
+	r.name = parts[0]
+	isValid := len(parts) == 1 && len(validation.IsDNS1123Subdomain(r.name)) == 0 && len(validation.IsDNS1123Label(r.namespace)) == 0
+	if !isValid {
+		return r, config.UsageError{Err: fmt.Errorf("%q in namespace %q names no pod or node; write pod/NAME, NAMESPACE/NAME, node/NAME or a pod's IP", arg, r.namespace)}
+	}
+	return r, nil
+}
+
+// findEnd returns the pod or node that an argument names.
+func findEnd(ctx context.Context, core typedcorev1.CoreV1Interface, arg, namespace string) (End, error) {
+	if ip, err := cli.ParseIP(arg); err == nil {
+		return findPodByIP(ctx, core, ip)
+	}
+	r, err := parseReference(arg, namespace)
+	if err != nil {
+		return End{}, err
+	}
+	var pod *corev1.Pod
+	var isPod, isNode bool
+	var searched []string
+	if r.mayBePod {
+		pod, err = core.Pods(r.namespace).Get(ctx, r.name, metav1.GetOptions{})
+		if err != nil && !apierrors.IsNotFound(err) {
+			return End{}, err
+		}
+		isPod, searched = err == nil, append(searched, fmt.Sprintf("no pod %s in namespace %s", r.name, r.namespace))
+	}
+	if r.mayBeNode {
+		_, err = core.Nodes().Get(ctx, r.name, metav1.GetOptions{})
+		if err != nil && !apierrors.IsNotFound(err) {
+			return End{}, err
+		}
+		isNode, searched = err == nil, append(searched, "no node "+r.name)
+	}
+	switch {
+	case isPod && isNode:
+		return End{}, config.UsageError{Err: fmt.Errorf("both a pod and a node are named %s; write pod/%[1]s or node/%[1]s", r.name)}
+	case isPod:
+		return endOfPod(pod)
+	case isNode:
+		return End{Node: r.name}, nil
+	}
+	return End{}, fmt.Errorf("there is %s; check the name with kubectl get", strings.Join(searched, ", and "))
+}
+
+// errFound ends a list early.
+var errFound = errors.New("found")
+
+// findPodByIP returns the running pod with an IP. The API server can only select by a pod's first IP, so the search
+// for another one reads all pods.
+func findPodByIP(ctx context.Context, core typedcorev1.CoreV1Interface, ip netip.Addr) (End, error) {
+	pages := pager.New(func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
+		return core.Pods(metav1.NamespaceAll).List(ctx, o)
+	})
+	for _, selector := range []string{"status.podIP=" + ip.String(), ""} {
+		var end End
+		err := pages.EachListItem(ctx, metav1.ListOptions{FieldSelector: selector}, func(o runtime.Object) error {
+			pod, _ := o.(*corev1.Pod)
+			candidate, err := endOfPod(pod)
+			if err == nil && slices.Contains(podIPs(pod), ip) {
+				end = candidate
+				return errFound
+			}
+			return nil
+		})
+		if errors.Is(err, errFound) {
+			end.IPs = slices.DeleteFunc(end.IPs, func(a netip.Addr) bool { return a != ip })
+			return end, nil
+		}
+		if err != nil {
+			return End{}, fmt.Errorf("cannot list the pods: %w", err)
+		}
+	}
+	return End{}, fmt.Errorf("no running pod has the IP %s; see: allod-agent who-has %[1]s", ip)
+}
+
+func endOfPod(pod *corev1.Pod) (End, error) {
+	name := pod.Namespace + "/" + pod.Name
+	switch {
+	case pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed:
+		return End{}, fmt.Errorf("pod %s has ended, so it has no network; name a running pod", name)
+	case pod.Spec.NodeName == "" || len(podIPs(pod)) == 0:
+		return End{}, fmt.Errorf("pod %s has no IP yet; see: allod-agent explain pod %[1]s", name)
+	case pod.Spec.HostNetwork:
+		return End{Node: pod.Spec.NodeName}, nil
+	}
+	return End{Node: pod.Spec.NodeName, Pod: name, IPs: podIPs(pod)}, nil
+}
+
+func podIPs(pod *corev1.Pod) (ips []netip.Addr) {
+	for _, ip := range pod.Status.PodIPs {
+		if a, err := cli.ParseIP(ip.IP); err == nil {
+			ips = append(ips, a)
+		}
+	}
+	return ips
+}

@@ -1,0 +1,273 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ping
+
+import (
+	"fmt"
+	"net/netip"
+
+	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/node/probe"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// AgentDown is the result if a node has no running agent. The other results are those of a probe.
+const AgentDown v1alpha1.PathResult = "AgentDown"
+
+// Path is the result for one IP family.
+type Path struct {
+	Family string `json:"family"`
+	Steps  []Step `json:"steps"`
+	// Result, Cause and Remedy are those of the first step that has failed, or else of the first that proves nothing.
+	Result v1alpha1.PathResult `json:"result"`
+	Cause  string              `json:"cause,omitempty"`
+	Remedy string              `json:"remedy,omitempty"`
+	// MTU is the largest pod MTU that works, if full-size packets are lost.
+	MTU int `json:"mtu,omitempty"`
+}
+
+// Step is one line of the output.
+type Step struct {
+	Name   string `json:"name"`
+	State  State  `json:"state"`
+	Detail string `json:"detail"`
+}
+
+// State is the outcome of a Step.
+type State string
+
+// The states.
+const (
+	OK      State = "ok"
+	Failed  State = "FAIL"
+	Unknown State = "unknown"
+)
+
+func (p *Path) addStep(name string, state State, format string, args ...any) {
+	p.Steps = append(p.Steps, Step{name, state, fmt.Sprintf(format, args...)})
+}
+
+// conclude sets the result, unless an earlier step has given one that is at least as bad.
+func (p *Path) conclude(result v1alpha1.PathResult, cause, remedy string) {
+	isFirstFault := probe.IsFault(result) && !probe.IsFault(p.Result)
+	if p.Result == v1alpha1.PathOK || isFirstFault {
+		p.Result, p.Cause, p.Remedy = result, cause, remedy
+	}
+}
+
+// judge turns the replies of the two nodes into steps and a result. Causes come before their effects: a node
+// without an agent lacks routes, and a missing route back looks like a blocked tunnel.
+func judge(family pool.Family, there, back *side) Path {
+	p := Path{Family: family.String(), Result: v1alpha1.PathOK}
+	p.judgeAgent(there, back)
+	if there.Node != back.Node {
+		p.judgeAgent(back, there)
+		p.judgeRoute("route there", there, back)
+		p.judgeRoute("route back", back, there)
+	}
+	p.judgeLocalPod(there)
+	p.judgeLocalPod(back)
+	// An echo crosses the path in both directions, so the other node can stand in for one that cannot be asked.
+	switch {
+	case there.hasProbedTunnel():
+		p.judgeTunnel(there, back)
+	case back.hasProbedTunnel():
+		p.judgeTunnel(back, there)
+	case there.isRouted || back.isRouted:
+		p.conclude(v1alpha1.PathUnknown, "The tunnel cannot be tested, because a node has no TunnelEndpoint or no tunnel IP.", `Run "allod-agent show tunnels" to see why.`)
+	}
+	if back.Pod != "" {
+		p.judgeEcho(there, back)
+	} else {
+		p.judgeEcho(back, there)
+	}
+	return p
+}
+
+func (s *side) hasProbedTunnel() bool { return s.reply != nil && s.question.Target != nil }
+
+// destination returns the range or IP to which the node of s needs a route.
+func (s *side) destination() string {
+	t := s.question.Target
+	switch {
+	case s.question.RemotePod.IsValid() && t != nil && len(t.Blocks) == 1:
+		return fmt.Sprintf("%s (block %s)", s.question.RemotePod, t.Blocks[0])
+	case s.question.RemotePod.IsValid():
+		return s.question.RemotePod.String()
+	case t != nil:
+		return "the pods of node " + t.Peer
+	}
+	return "the other node"
+}
+
+func (p *Path) judgeAgent(s, other *side) {
+	const name = "agent"
+	if s.reply != nil {
+		p.addStep(name, OK, "running on node %s", s.Node)
+		return
+	}
+	if s.agent.Running {
+		p.addStep(name, Unknown, "could not be asked on node %s", s.Node)
+		p.conclude(v1alpha1.PathUnknown, "The path could not be tested: "+output.OneLine(s.err)+".", "Run \"allod-agent status\" for the results of the agents' own probes.")
+		return
+	}
+	detail := fmt.Sprintf("Node %s has no agent pod.", s.Node)
+	remedy := fmt.Sprintf(`Find out why the DaemonSet allod-agent does not run there: check its nodeSelector and tolerations against "kubectl describe node %s".`, s.Node)
+	if a := s.agent; a.Pod != "" {
+		detail = fmt.Sprintf("The agent on node %s is not running (%s, since %s).", s.Node, a.State, output.Time(a.Since))
+		remedy = fmt.Sprintf(`Find out why with "kubectl describe pod -n %s %s" and "kubectl logs -n %[1]s %[2]s --all-containers".`, a.Namespace, a.Pod)
+	}
+	p.addStep(name, Failed, "%s", detail)
+	if s.Node != other.Node && s.isRouted {
+		detail += fmt.Sprintf(" Without an agent a node gets no routes to new blocks, so it may lack the route to %s.", s.destination())
+	}
+	p.conclude(AgentDown, detail, remedy)
+}
+
+// judgeRoute adds the step for the route from the node of s to the other end.
+func (p *Path) judgeRoute(name string, s, other *side) {
+	if s.reply == nil {
+		p.addStep(name, Unknown, "the routes of node %s cannot be read without its agent", s.Node)
+		return
+	}
+	route, failure, missing := s.reply.RemotePod.Route, s.reply.RemotePod.Failure, s.destination()
+	if !s.question.RemotePod.IsValid() {
+		if s.question.Target == nil {
+			return // the other end is a node without a tunnel, which the host's own routes lead to
+		}
+		route, failure = s.reply.Path.Route, s.reply.Path.Failure
+		if unrouted := s.reply.Path.Unrouted; unrouted.IsValid() {
+			missing = unrouted.String()
+		}
+	}
+	switch {
+	case route.IsAllods:
+		p.addStep(name, OK, "on node %s: %s", s.Node, route)
+	case route.Link == "" && failure != "":
+		p.addStep(name, Unknown, "on node %s: %s", s.Node, failure)
+		p.conclude(v1alpha1.PathUnknown, fmt.Sprintf("Node %s cannot look up its route: %s.", s.Node, failure), `Run "allod-agent show tunnels".`)
+	case route.Link != "" && !s.isRouted:
+		p.addStep(name, OK, "on node %s: %s (not written by Allod)", s.Node, route)
+	default:
+		p.addStep(name, Failed, "on node %s: %s", s.Node, route)
+		cause, remedy := fmt.Sprintf("Node %s lacks the route to %s on node %s.", s.Node, missing, other.Node), probe.NoRouteRemedy
+		if route.Link != "" {
+			cause += fmt.Sprintf(` The packets take the route "%s", which is not Allod's.`, route)
+		}
+		if !s.isRouted {
+			remedy = unroutedRemedy
+		}
+		p.conclude(v1alpha1.PathNoRoute, cause, remedy)
+	}
+}
+
+const unroutedRemedy = "Allod writes no routes for this IP, so your own network must carry it. To use a tunnel, set nodeNetwork to Enabled and the pool's vxlanMode to Always."
+
+// judgeLocalPod adds the step for the route from a node to its own pod.
+func (p *Path) judgeLocalPod(s *side) {
+	if s.Pod == "" || s.reply == nil {
+		return
+	}
+	const name = "pod's route"
+	seen := s.reply.LocalPod
+	isOnLink := seen.Route.Link != "" && !seen.Route.Gateway.IsValid() && !seen.Route.IsAllods
+	switch {
+	case isOnLink:
+		p.addStep(name, OK, "on node %s: %s", s.Node, seen.Route)
+	case seen.Route.Link == "" && seen.Failure != "":
+		p.addStep(name, Unknown, "on node %s: %s", s.Node, seen.Failure)
+		p.conclude(v1alpha1.PathUnknown, fmt.Sprintf("Node %s cannot look up its route: %s.", s.Node, seen.Failure), "Try again.")
+	default:
+		p.addStep(name, Failed, "on node %s: %s for %s", s.Node, seen.Route, s.question.LocalPod)
+		p.conclude(v1alpha1.PathNoRoute, fmt.Sprintf("Node %s lacks the route to its own pod %s (%s).", s.Node, s.Pod, s.question.LocalPod),
+			"Delete the pod, so that it gets a new network. If that happens again, stop NetworkManager or systemd-networkd from managing the veth interfaces.")
+	}
+}
+
+// judgeTunnel adds the steps for the probes that the node of s has sent to the other node.
+func (p *Path) judgeTunnel(s, other *side) {
+	o := s.reply.Path
+	verdict := probe.Classify(o)
+	if verdict.Result != v1alpha1.PathOK {
+		p.conclude(verdict.Result, fmt.Sprintf("%s This was measured from node %s to node %s.", verdict.Cause, s.Node, other.Node), verdict.Remedy)
+	}
+	p.MTU = verdict.MTU
+	if o.Tunnel.Small == "" {
+		return
+	}
+	stateOf := func(works bool, fault v1alpha1.PathResult) State {
+		switch {
+		case works:
+			return OK
+		case verdict.Result == fault:
+			return Failed
+		}
+		return Unknown
+	}
+	_, remote := o.UnderlayAddrs()
+	isUnderlayProven := o.Underlay.Small == probe.Echoed || o.Underlay.Small == probe.Filtered || o.Tunnel.Small == probe.Echoed
+	underlay := describeAnswer(remote, o.Underlay.Small)
+	if isUnderlayProven && o.Underlay.Small != probe.Echoed {
+		underlay = describeAnswer(remote, probe.Filtered)
+	}
+	p.addStep("underlay", stateOf(isUnderlayProven, v1alpha1.PathUnreachable), "node %s: %s", other.Node, underlay)
+	p.addStep("tunnel", stateOf(o.Tunnel.Small == probe.Echoed, v1alpha1.PathTunnelBlocked), "%s: %s", verdict.Via, describeAnswer(o.Target.Address, o.Tunnel.Small))
+	switch {
+	case o.Tunnel.Small != probe.Echoed:
+	case o.Tunnel.Full == probe.Echoed && o.Underlay.Small == probe.Echoed && o.Underlay.Full != probe.Echoed:
+		p.addStep("full size", OK, "%d bytes pass, but probably in fragments: the underlay refuses a whole packet of this size", o.FullSize())
+	case o.Tunnel.Full == probe.Echoed:
+		p.addStep("full size", OK, "%d bytes pass", o.FullSize())
+	default:
+		p.addStep("full size", stateOf(verdict.Result == v1alpha1.PathOK, v1alpha1.PathMTUTooSmall), "only %d of %d bytes pass", o.Largest, o.FullSize())
+	}
+}
+
+// judgeEcho adds the step for the echo from the node of s to the pod at the other end, if that is a pod.
+func (p *Path) judgeEcho(s, pod *side) {
+	if s.Node == pod.Node {
+		s = pod
+	}
+	if pod.Pod == "" || s.reply == nil {
+		return
+	}
+	ip, seen := pod.question.LocalPod, s.reply.RemotePod
+	if s == pod {
+		seen = s.reply.LocalPod
+	}
+	if seen.Answer == probe.Echoed {
+		p.addStep("pod", OK, "%s: %s", pod.Pod, describeAnswer(ip, seen.Answer))
+		return
+	}
+	p.addStep("pod", Unknown, "%s: %s", pod.Pod, describeAnswer(ip, seen.Answer))
+	cause := fmt.Sprintf("Pod %s does not answer ping from node %s.", pod.Pod, s.Node)
+	remedy := fmt.Sprintf(`Check that the pod is running and that no NetworkPolicy or firewall in it drops ICMP. Then run "allod-agent explain pod %s".`, pod.Pod)
+	answersAtHome := pod.reply != nil && pod.reply.LocalPod.Answer == probe.Echoed
+	switch {
+	case seen.Failure != "":
+		cause, remedy = fmt.Sprintf("Node %s cannot send probes: %s.", s.Node, seen.Failure), "Check that the agent's container has the capability NET_RAW."
+	case answersAtHome && !s.isRouted:
+		cause, remedy = cause+" It answers its own node.", unroutedRemedy
+	case answersAtHome:
+		cause += " It answers its own node, so a NetworkPolicy or a firewall on that node drops the forwarded packets."
+		remedy = fmt.Sprintf(`Check the pod's NetworkPolicies, and the FORWARD chain of node %s with "nft list ruleset". "allod-agent show tunnels" names the firewalls that the agent has found.`, pod.Node)
+	}
+	p.conclude(v1alpha1.PathUnknown, cause, remedy)
+}
+
+func describeAnswer(ip netip.Addr, a probe.Answer) string {
+	switch a {
+	case probe.Echoed:
+		return ip.String() + " answers"
+	case probe.Filtered:
+		return ip.String() + " is reachable, but does not answer ping"
+	case probe.Forbidden:
+		return "the sender's firewall drops pings to " + ip.String()
+	case probe.Unreachable:
+		return ip.String() + " is unreachable"
+	case "":
+		return "no ping could be sent to " + ip.String()
+	}
+	return ip.String() + " does not answer"
+}
