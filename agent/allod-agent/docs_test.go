@@ -129,7 +129,9 @@ func TestCLIDocsAreComplete(t *testing.T) {
 		"### Map":              {poolmap.List{}, poolmap.User{}, poolmap.Forecast{}, poolmap.Cell{}},
 		"### VM":               {explain.VMExplanation{}, explain.VMAddressRow{}},
 		"### Holders":          {view.HolderList{}, view.HolderRow{}, history.Answer{}},
-		"### Explanation":      {explain.Explanation{}, explain.PoolChoice{}, explain.Finding{}, view.PodRow{}},
+		"### Explanation":      {explain.Explanation{}, explain.PoolChoice{}, explain.Finding{}, explain.SandboxEvent{}, explain.CNIRow{}, view.PodRow{}},
+		"### Node":             {explain.NodeExplanation{}, explain.AgentRow{}, explain.PathRow{}},
+		"### Pool":             {explain.PoolExplanation{}, explain.PoolSettings{}, explain.NodeCount{}, explain.PoolUser{}},
 		"### Preflight report": {preflight.Report{}, preflight.Finding{}},
 		"### Report":           {view.Report{}, view.Summary{}, view.Problem{}, view.PodRow{}},
 	} {

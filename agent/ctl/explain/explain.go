@@ -5,12 +5,7 @@ package explain
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"io"
-	"maps"
-	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -19,12 +14,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/ipam"
-	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/plaintext"
-	"github.com/allod/allod/vmipam"
 )
 
 // Command returns the command explain.
@@ -32,35 +22,33 @@ func Command(ds store.Opener) *cobra.Command {
 	var out output.Format
 	var namespaceFlag string
 	cmd := &cobra.Command{
-		Use:   "explain pod|vm|service NAMESPACE/NAME",
-		Short: "Tell everything about the addresses of a pod, VM or Service, or why it has none",
-		Long: `Say everything about the addresses of a pod: those recorded under its name, also for
-earlier pods and sandboxes; those that the pod reports; whether the two agree; what the
-pod asks for, and which pools may serve its eth0; whether its addresses are sticky, and
-why it did not get those of its predecessor.
+		Use:   "explain pod|node|pool|service|vm NAME",
+		Short: "Explain the IP addresses of a pod, node, pool, Service or VM, or why it has none",
+		Long: `Explain the IP addresses of one object. The output starts with the result, followed by the
+evidence and the next steps. explain changes nothing.
 
-For a pod without an address explain does what the pod's node agent would do, on a copy
-of the datastore in memory, and says what comes of it. It assumes the default network
-configuration, because only the node knows the real one. explain never changes the
-datastore.
+pod      Which IP addresses the pod has, and what may keep it from reaching others. For a pod
+         without an IP, explain shows its last sandbox Event, checks its node, and simulates the
+         allocation with the network configuration that the node's agent has reported.
+node     The node's agent, CNI configuration, pools, blocks, tunnel, probes and waiting pods.
+pool     Whether the pool is active, its settings, how full it is, who uses it and who waits for it.
+service  The Service's request, its IP addresses, its sharing group, and why it is pending.
+vm       The IP addresses of a KubeVirt VM, and whether they survive a restart and a live migration.
 
-For a VM of KubeVirt (vm, vmi or virtualmachine), say which addresses it has on each network
-and interface, which pods own them, and which node gets their packets. explain also says
-whether the addresses survive a restart and a live migration, and if not, what to change.
+Name the object as KIND NAME, KIND/NAME or KIND NAMESPACE/NAME. kubectl's short and plural kinds
+work too. The default namespace is that of the current context.
 
-For a Service (service or svc), say its type, class, annotations, addresses and sharing group,
-and its condition, which says why it waits. Without a condition, explain names the likely causes.
-
-With the embedded store of one host explain tells only what is recorded. There the name alone is
-enough, and finds containers of every namespace and of none.`,
-		Example: `  allod-agent explain pod shop/web-0
-  allod-agent explain pod web-0 -n shop
+On a single host, explain shows pools and the recorded IPs of containers. There a name without a
+namespace matches containers in every namespace.`,
+		Example: `  allod-agent explain pod web-0 -n shop
+  allod-agent explain node node1
+  allod-agent explain pool default-v4
+  allod-agent explain svc/web
   allod-agent explain vm shop/db
-  allod-agent explain service shop/web
   allod-agent explain pod web --datastore bolt`,
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		kind, namespace, name, err := parseArgs(args, namespaceFlag, ds.Type == config.Bolt)
+		t, err := parseArgs(args, namespaceFlag)
 		if err != nil {
 			return config.UsageError{Err: err}
 		}
@@ -68,169 +56,42 @@ enough, and finds containers of every namespace and of none.`,
 		if err != nil {
 			return err
 		}
-		var e interface{ writeTable(io.Writer) }
-		switch kind {
-		case ipam.OwnerVM:
-			e, err = explainVM(cmd.Context(), st, s, owners.VMName{Namespace: namespace, Name: name})
-		case ipam.OwnerService:
-			e, err = explainService(cmd.Context(), st, s, namespace, name)
-		default:
-			e, err = explainPod(cmd.Context(), st, s, namespace, name)
+		if c, isCluster := st.Cluster(); isCluster {
+			t.namespace = cmp.Or(t.namespace, c.Namespace)
 		}
-		if err != nil {
+		doc, err := explainTarget(cmd.Context(), st, s, t)
+		// A failed read may have become a finding. An interrupted command must not print that as its result.
+		if err := cmp.Or(err, cmd.Context().Err()); err != nil {
 			return err
 		}
-		if err := out.Write(cmd.OutOrStdout(), e, e.writeTable); err != nil {
+		width := min(output.TerminalOf(cmd.OutOrStdout()).Width, output.DefaultWidth)
+		writeText := func(w io.Writer) { doc.writeTo(page{w: w, width: width, program: cli.Program(cmd)}) }
+		if err := out.Write(cmd.OutOrStdout(), doc, writeText); err != nil {
 			return err
 		}
 		return cli.CheckComplete(s)
 	}
-	cmd.Flags().StringVarP(&namespaceFlag, "namespace", "n", "", "namespace of the pod, VM or Service, if its name comes without one")
+	cmd.ValidArgsFunction = completeArgs(&ds, &namespaceFlag)
+	cmd.Flags().StringVarP(&namespaceFlag, "namespace", "n", "", "namespace of the pod, Service or VM; default: that of the context")
+	ds.CompleteFlag(cmd, "namespace", store.NamespaceNames)
 	out.AddFlag(cmd)
 	ds.Bind(cmd)
 	return cmd
 }
 
-// kindsByName has the names that kubectl takes for the kinds of explain.
-var kindsByName = map[string]ipam.OwnerKind{
-	"pod": ipam.OwnerPod, "pods": ipam.OwnerPod, "po": ipam.OwnerPod,
-	"service": ipam.OwnerService, "services": ipam.OwnerService, "svc": ipam.OwnerService,
-	"vm": ipam.OwnerVM, "vms": ipam.OwnerVM, "virtualmachine": ipam.OwnerVM, "virtualmachines": ipam.OwnerVM,
-	"vmi": ipam.OwnerVM, "vmis": ipam.OwnerVM, "virtualmachineinstance": ipam.OwnerVM, "virtualmachineinstances": ipam.OwnerVM,
-}
+// document is an explanation. It is encoded as JSON or YAML, or writes itself as text.
+type document interface{ writeTo(page) }
 
-// errBadArgs shows the forms that parseArgs accepts.
-var errBadArgs = errors.New("want: explain pod NAMESPACE/NAME, or explain pod NAME -n NAMESPACE; the same with vm or service")
-
-// parseArgs parses the kind and the name of a pod, VM or Service. It accepts the form that Allod prints, "pod
-// shop/web-0", and the forms of kubectl: "pod web-0", "pod/web-0" and "virtualmachine.kubevirt.io/db".
-func parseArgs(args []string, namespaceFlag string, isNamespaceOptional bool) (kind ipam.OwnerKind, namespace, name string, err error) {
-	if len(args) == 1 {
-		args = strings.SplitN(args[0], "/", 2)
+func explainTarget(ctx context.Context, st store.Store, s snapshot.Snapshot, t target) (document, error) {
+	switch t.kind {
+	case kindNode:
+		return explainNode(ctx, st, s, t.name), nil
+	case kindPool:
+		return explainPool(ctx, st, s, t.name), nil
+	case kindVM:
+		return explainVM(ctx, st, s, owners.VMName{Namespace: t.namespace, Name: t.name})
+	case kindService:
+		return explainService(ctx, st, s, t.namespace, t.name)
 	}
-	if len(args) != 2 {
-		return "", "", "", errBadArgs
-	}
-	kind = kindsByName[strings.TrimSuffix(strings.ToLower(args[0]), "."+vmipam.Group)]
-	namespace, name, hasNamespace := strings.Cut(args[1], "/")
-	if !hasNamespace {
-		namespace, name = namespaceFlag, args[1]
-	}
-
-	isValidName := name != "" && !strings.Contains(name, "/")
-	lacksNamespace := namespace == "" && !isNamespaceOptional
-	contradictsFlag := namespaceFlag != "" && namespaceFlag != namespace
-	if kind == "" || !isValidName || lacksNamespace || contradictsFlag {
-		return "", "", "", errBadArgs
-	}
-	return kind, namespace, name, nil
-}
-
-// Explanation is the document of explain in JSON and YAML.
-type Explanation struct {
-	Pod view.PodRow `json:"pod"`
-	VM  string      `json:"vm,omitempty"` // of a launcher: the name of its VM
-	// State is the phase of the pod, or Terminating, Gone or Unknown.
-	State       string            `json:"state"`
-	Reports     []string          `json:"reports"`               // the addresses in its status
-	Annotations map[string]string `json:"annotations,omitempty"` // the annotations of Allod on the pod and its namespace
-	Networks    []NetworkRow      `json:"networks,omitempty"`    // the networks of its interfaces, if it has such annotations
-	Addresses   []view.HolderRow  `json:"addresses"`             // all addresses under its name in the store
-	Pools       []PoolChoice      `json:"pools,omitempty"`
-	// Findings are the conclusions.
-	Findings []Finding `json:"findings"`
-}
-
-// NetworkRow is an interface of a pod on a network that Allod serves.
-type NetworkRow struct {
-	Interface string   `json:"interface"`
-	Network   string   `json:"network"`
-	Asks      []string `json:"asks"` // the annotations for this interface; without one only the configuration of the network counts
-}
-
-// PoolChoice says whether a pool may serve the eth0 of a pod.
-type PoolChoice struct {
-	Name   string `json:"name"`
-	Serves bool   `json:"serves"`
-	Why    string `json:"why,omitempty"` // why not
-}
-
-// Finding is a conclusion of explain.
-type Finding struct {
-	What   string `json:"what"`
-	Action string `json:"action,omitempty"`
-}
-
-func (e *Explanation) addFinding(what, action string) {
-	e.Findings = append(e.Findings, Finding{strings.ReplaceAll(what, "\n", "; "), action}) // joined errors contain line ends
-}
-
-// explainPod explains the addresses of a pod. The namespace "" matches containers of every namespace.
-func explainPod(ctx context.Context, st store.Store, s snapshot.Snapshot, namespace, name string) (*Explanation, error) {
-	e := &Explanation{Pod: view.PodRow{Namespace: namespace, Pod: name}, State: "Unknown", Reports: []string{}, Addresses: []view.HolderRow{}}
-	isThisPod := func(o block.Owner) bool { return o.Pod == name && (o.Namespace == namespace || namespace == "") }
-	places := s.Where(func(s block.Slot) bool { return isThisPod(s.Active) || isThisPod(s.Alternate) })
-	if c, ok := st.Cluster(); ok {
-		return e, explainClusterPod(ctx, c, s, places, e)
-	}
-	if len(places) == 0 {
-		e.addFinding("no address is recorded under this name",
-			`"allod-agent show --addresses" lists who has one; why a container got none is in the log of its runtime`)
-		return e, nil
-	}
-	e.addAddresses(s, places, owners.Judge(s, owners.Unknown(owners.EmbeddedKnowsNoPods)))
-	e.addFinding("only what is recorded can be told: "+owners.EmbeddedKnowsNoPods, "")
-	return e, nil
-}
-
-func (e *Explanation) addAddresses(s snapshot.Snapshot, places []snapshot.Place, j owners.Judgement) {
-	for _, at := range places {
-		e.Addresses = append(e.Addresses, view.NewHolderRow(s, at, j))
-	}
-}
-
-// flattenLine returns an annotation on one line, for a table. JSON may have line ends between its values,
-// but no valid value contains one.
-func flattenLine(s string) string { return plaintext.Line(strings.Join(strings.Fields(s), " ")) }
-
-func (e *Explanation) writeTable(w io.Writer) {
-	name := block.Owner{Namespace: e.Pod.Namespace, Pod: e.Pod.Pod}.PodName()
-	fmt.Fprintf(w, "pod %s%s, %s%s\n", plaintext.Line(name), output.Prefixed(" on node ", e.Pod.Node), e.State, output.Prefixed(", UID ", e.Pod.PodUID))
-	if len(e.Reports) > 0 {
-		fmt.Fprintf(w, "reports %s\n", strings.Join(e.Reports, ", "))
-	}
-	for _, key := range slices.Sorted(maps.Keys(e.Annotations)) {
-		fmt.Fprintf(w, "asks for %s: %s\n", plaintext.Line(key), flattenLine(e.Annotations[key]))
-	}
-	if len(e.Networks) > 0 {
-		var rows [][]string
-		for _, n := range e.Networks {
-			asks := cmp.Or(strings.Join(n.Asks, "; "), "what its configuration says")
-			rows = append(rows, []string{n.Interface, n.Network, flattenLine(asks)})
-		}
-		fmt.Fprintln(w)
-		output.WriteColumns(w, "INTERFACE NETWORK ASKS_FOR", rows)
-	}
-	if len(e.Addresses) > 0 {
-		fmt.Fprintln(w)
-		view.HolderList{Addresses: e.Addresses}.WriteTable(w)
-	}
-	if len(e.Pools) > 0 {
-		var rows [][]string
-		for _, p := range e.Pools {
-			rows = append(rows, []string{p.Name, output.YesOrNo(p.Serves), p.Why})
-		}
-		fmt.Fprintln(w)
-		output.WriteColumns(w, "POOL SERVES_eth0 WHY", rows)
-	}
-	writeFindings(w, e.Findings)
-}
-
-func writeFindings(w io.Writer, all []Finding) {
-	for _, f := range all {
-		fmt.Fprintf(w, "\nwhat  %s\n", plaintext.Line(f.What))
-		if f.Action != "" {
-			fmt.Fprintf(w, "do    %s\n", plaintext.Line(f.Action))
-		}
-	}
+	return explainPod(ctx, st, s, t.namespace, t.name)
 }

@@ -7,7 +7,6 @@ import (
 	"testing"
 	"unicode"
 
-	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/ipam/block"
 )
@@ -26,12 +25,50 @@ func TestTablesShowNamesAsText(t *testing.T) {
 		Networks:    []NetworkRow{{Interface: hostileName, Network: strings.Repeat("x", 100_000)}},
 		Findings:    []Finding{{What: hostileName, Action: hostileName}},
 	}
-	var out strings.Builder
-	if err := output.Table.Write(&out, e, e.writeTable); err != nil {
-		t.Fatal(err)
-	}
-	if got := out.String(); hasUnprintable(got) || strings.Contains(got, "\nforged") || len(got) > 10_000 {
+	if got := render(e, 120); hasUnprintable(got) || strings.Contains(got, "\nforged") || len(got) > 10_000 {
 		t.Errorf("%d bytes: %.300q", len(got), got)
+	}
+}
+
+func render(d document, width int) string {
+	var out strings.Builder
+	d.writeTo(page{w: &out, width: width, program: "kubectl allod"})
+	return out.String()
+}
+
+func TestTextFitsAndCommandsStayWhole(t *testing.T) {
+	const command = "explain pod shop/a-pod-with-a-rather-long-name"
+	e := &Explanation{
+		Annotations: map[string]string{"key": strings.Repeat("x", 300)},
+		Findings:    findings{{strings.Repeat(`see "allod-agent show" `, 30), strings.Repeat("word ", 20) + "then: allod-agent " + command}},
+	}
+	for _, width := range []int{80, 120} {
+		text := render(e, width)
+		for line := range strings.Lines(text) {
+			if len(line) > width+1 {
+				t.Errorf("wider than %d: %q", width, line)
+			}
+		}
+		if !strings.Contains(text, " kubectl allod "+command+"\n") || strings.Contains(text, "allod-agent") {
+			t.Error(text)
+		}
+	}
+}
+
+func TestArgs(t *testing.T) {
+	for args, want := range map[string]kind{
+		"vm shop/db": kindVM, "VMI db": kindVM, "VirtualMachine/db": kindVM, "vms/shop/db": kindVM,
+		"virtualmachineinstance.kubevirt.io/db": kindVM, "Pod db": kindPod, "po/db": kindPod, "svc db": kindService,
+		"no db": kindNode, "nodes/db": kindNode, "pool db": kindPool, "ippools.ipam.allod.io/db": kindPool, "ipp db": kindPool,
+		"": "", "vm": "", "vm shop/": "", "vm till/db": "", "vm shop/db/x": "", "vm db web": "", "vmim db": "", "node shop/db": "",
+	} {
+		got, err := parseArgs(strings.Fields(args), "shop")
+		if want == "" && err == nil {
+			t.Errorf("%q is accepted as %v", args, got)
+		}
+		if want != "" && got != (target{want, "shop", "db"}) {
+			t.Errorf("%q: %v, %v; want a %s", args, got, err, want)
+		}
 	}
 }
 

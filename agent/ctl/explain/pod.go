@@ -6,20 +6,16 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
-	"net/netip"
 	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/agent/node"
-	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
@@ -29,36 +25,100 @@ import (
 	"github.com/allod/allod/vmipam"
 )
 
-// explainClusterPod completes e, which has only the name of the pod. It adds the pod's addresses and state, the
-// faults that check would report about it, and what the pod asks for. places are the addresses under that name in
-// the store.
-func explainClusterPod(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, places []snapshot.Place, e *Explanation) error {
-	self := gc.Holder{Type: block.Workload, Owner: block.Owner{Namespace: e.Pod.Namespace, Pod: e.Pod.Pod}}
-	facts, err := owners.Read(ctx, c, s, append(owners.HoldersAt(places), self))
-	if err != nil {
-		return err
+// Explanation is the document of "explain pod" in JSON and YAML.
+type Explanation struct {
+	// Summary is the result in one sentence. It is also the first finding.
+	Summary string        `json:"summary"`
+	Event   *SandboxEvent `json:"event,omitempty"`
+	Pod     view.PodRow   `json:"pod"`
+	VM      string        `json:"vm,omitempty"` // of a launcher: the name of its VM
+	// State is the phase of the pod, or Terminating, Gone or Unknown.
+	State       string            `json:"state"`
+	Reports     []string          `json:"reports"` // the addresses in its status
+	CNI         *CNIRow           `json:"cni,omitempty"`
+	Annotations map[string]string `json:"annotations,omitempty"` // the annotations of Allod on the pod and its namespace
+	Networks    []NetworkRow      `json:"networks,omitempty"`    // the networks of its interfaces, if it has such annotations
+	Addresses   []view.HolderRow  `json:"addresses"`             // all addresses under its name in the store
+	Pools       []PoolChoice      `json:"pools,omitempty"`
+	Findings    findings          `json:"findings"`
+}
+
+func (e *Explanation) name() string {
+	return block.Owner{Namespace: e.Pod.Namespace, Pod: e.Pod.Pod}.PodName()
+}
+
+// conclude sets the result. predicate continues a sentence that starts with the pod.
+func (e *Explanation) conclude(predicate, action string) {
+	e.Summary = e.Findings.conclude("pod "+e.name()+" "+predicate, action)
+}
+
+// podCase is the input for the result of "explain pod". Its methods do no I/O.
+type podCase struct {
+	s      snapshot.Snapshot
+	places []snapshot.Place // of Explanation.Addresses, in the same order
+	facts  owners.Facts
+	pod    *corev1.Pod
+	faults []audit.Finding // of check
+
+	health    nodeHealth
+	network   podNetwork
+	add       addResult
+	collector owners.Collector // only read if the pod waits for an inactive pool
+	unread    []Finding        // what could not be read
+}
+
+// explainPod explains the addresses of a pod. The namespace "" matches containers of every namespace.
+func explainPod(ctx context.Context, st store.Store, s snapshot.Snapshot, namespace, name string) (*Explanation, error) {
+	e := &Explanation{Pod: view.PodRow{Namespace: namespace, Pod: name}, State: "Unknown", Reports: []string{}, Addresses: []view.HolderRow{}}
+	isThisPod := func(o block.Owner) bool { return o.Pod == name && (o.Namespace == namespace || namespace == "") }
+	k := podCase{s: s, places: s.Where(func(s block.Slot) bool { return isThisPod(s.Active) || isThisPod(s.Alternate) })}
+
+	self := gc.Holder{Type: block.Workload, Owner: block.Owner{Namespace: namespace, Pod: name}}
+	var err error
+	if k.facts, err = owners.Read(ctx, st, s, append(owners.HoldersAt(k.places), self)); err != nil {
+		return nil, err
 	}
-	j := owners.Judge(s, facts).WithCollector(ctx, c, places)
-	e.addAddresses(s, places, j)
-	pods, arePodsKnown := facts.Partial()
-	if !arePodsKnown {
-		e.addFinding("only what is recorded can be told: "+facts.Unknown, "")
-		return nil
+	j := owners.Judge(s, k.facts).WithCollector(ctx, st, k.places)
+	for _, at := range k.places {
+		e.Addresses = append(e.Addresses, view.NewHolderRow(s, at, j))
 	}
 	if j.Collector.Note != "" {
-		e.addFinding(j.Collector.Note, "")
+		e.Findings.add(j.Collector.Note, "")
 	}
-	p := pods.Pod(e.Pod.Namespace, e.Pod.Pod)
-	if p == nil {
-		e.State = "Gone"
-		e.addFinding("there is no such pod", "")
-		return nil
+	pods, arePodsKnown := k.facts.Partial()
+	if !arePodsKnown {
+		k.concludeFromRecords(e)
+		return e, nil
 	}
+	if k.pod = pods.Pod(namespace, name); k.pod == nil {
+		k.concludeGone(e)
+		return e, nil
+	}
+	c, _ := st.Cluster() // only a cluster knows pods
+	e.addPodFields(k)
+	if k.faults, err = readFaults(ctx, c, k, j); err != nil {
+		return nil, err
+	}
+	if f := whyNoAddressNeeded(k.pod); f.What != "" {
+		e.Findings.addFaults(k.faults)
+		e.conclude(f.What, f.Action)
+		return e, nil
+	}
+	if err := readRequest(ctx, c, &k, e); err != nil {
+		return nil, c.Diagnose(err)
+	}
+	k.conclude(e)
+	return e, nil
+}
+
+// addPodFields adds what the pod's object says.
+func (e *Explanation) addPodFields(k podCase) {
+	p := k.pod
 	e.Pod.PodUID, e.Pod.Node, e.State = string(p.UID), p.Spec.NodeName, string(p.Status.Phase)
 	if p.DeletionTimestamp != nil {
 		e.State = "Terminating"
 	}
-	for u := range facts.Used() {
+	for u := range k.facts.Used() {
 		if u.Name != p.Name {
 			continue // the other pod of a migration
 		}
@@ -69,25 +129,55 @@ func explainClusterPod(ctx context.Context, c *store.Cluster, s snapshot.Snapsho
 	if controller := metav1.GetControllerOf(p); controller != nil && vmipam.HasLauncherLabel(p.Labels) {
 		e.addLauncherFinding(controller.Name)
 	}
+}
+
+// readFaults returns the faults that check would report about the pod's addresses.
+func readFaults(ctx context.Context, c *store.Cluster, k podCase, j owners.Judgement) ([]audit.Finding, error) {
 	// Findings about a whole node, or about all retained addresses, say nothing about this pod.
-	faults := slices.DeleteFunc(audit.Owners(s, facts), func(f audit.Finding) bool {
+	faults := slices.DeleteFunc(audit.Owners(k.s, k.facts), func(f audit.Finding) bool {
 		return f.Code == audit.NodeMissing || f.Code == audit.RetainedAddresses
 	})
-	faults, err = owners.ConfirmFindings(ctx, c, s, faults)
+	faults, err := owners.ConfirmFindings(ctx, c, k.s, faults)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if slices.ContainsFunc(faults, owners.HasCode(audit.DeadOwner)) {
 		j.Collector = owners.ReadCollector(ctx, c)
 	}
-	for _, fault := range audit.WithCollector(faults, j.Collector.Presence, j.Policy.Grace) {
-		e.addFinding(fault.Object+": "+fault.What, fault.Action)
+	return audit.WithCollector(faults, j.Collector.Presence, j.Policy.Grace), nil
+}
+
+// readRequest reads the pod's Events, node and annotations, and rehearses its ADD. A missing permission is no
+// error: it goes into k.unread.
+func readRequest(ctx context.Context, c *store.Cluster, k *podCase, e *Explanation) (err error) {
+	if e.Event, err = readSandboxEvent(ctx, c, k.pod, k.s.At); err != nil {
+		k.unread = append(k.unread, cannotTell("the pod's last sandbox Event", err))
 	}
-	if why := whyNoAddressNeeded(p); why != "" {
-		e.addFinding(why, "")
+	k.health = readNodeHealth(ctx, c, k.s, e.Pod.Node)
+	k.network = k.health.network(k.s)
+	e.CNI = &k.network.CNIRow
+	k.unread = append(k.unread, k.health.unknowns()...)
+
+	err = explainAnnotations(ctx, c, *k, e)
+	hasVMAddresses := slices.ContainsFunc(e.Addresses, view.HolderRow.IsOfVM) // they come before any pool
+	canRehearse := k.network.err == nil && !hasVMAddresses && !k.health.isMissing()
+	if err == nil && canRehearse {
+		k.add, err = rehearseAdd(ctx, c, k.s, e.Pod, k.network)
+	}
+	if store.IsForbidden(err) {
+		k.unread = append(k.unread, cannotTell("what the pod would get", err))
 		return nil
 	}
-	return explainRequest(ctx, c, s, e, len(faults) > 0)
+	if err != nil {
+		return fmt.Errorf("cannot simulate the allocation for the pod: %w", err)
+	}
+	for _, r := range k.add.requests {
+		e.Pools = append(e.Pools, poolChoices(pool.Select(k.s.Pools, r))...)
+	}
+	if len(k.awaitedPools()) > 0 {
+		k.collector = owners.ReadCollector(ctx, c)
+	}
+	return nil
 }
 
 // addLauncherFinding says that the pod is a launcher of a VM, and whether it is the active or the alternate owner
@@ -99,114 +189,33 @@ func (e *Explanation) addLauncherFinding(vm string) {
 		switch alternate := a.AlternateOrZero(); {
 		case !a.IsOfVM(): // an ordinary address of the pod
 		case a.PodUID == e.Pod.PodUID:
-			role = "; its addresses belong to the VM, and stay when the pod ends"
+			role = ". Its IPs belong to the VM, and stay when the pod is deleted"
 		case alternate.PodUID == e.Pod.PodUID:
-			role = "; it shares the VM's addresses for a migration, and is not their active owner"
+			role = ". It shares the VM's IPs during a migration, and is not their active owner"
 		}
 	}
 	name := e.Pod.Namespace + "/" + vm
-	e.addFinding("it is a launcher of VM "+name+role, "allod-agent explain vm "+plaintext.Argument(name))
+	e.Findings.add("the pod is a launcher of VM "+name+role, "allod-agent explain vm "+plaintext.Argument(name))
 }
 
-// whyNoAddressNeeded says why a pod gets no address, "" if it gets one.
-func whyNoAddressNeeded(p *corev1.Pod) string {
+// whyNoAddressNeeded says why a pod gets no address, for Explanation.conclude. It returns the zero value if the
+// pod gets one.
+func whyNoAddressNeeded(p *corev1.Pod) Finding {
 	switch {
 	case p.Spec.HostNetwork:
-		return "it has the addresses of its node, and gets none of a pool (hostNetwork)"
+		return Finding{What: "uses the IP addresses of its node (hostNetwork), and needs none from a pool"}
 	case p.Status.Phase == corev1.PodSucceeded, p.Status.Phase == corev1.PodFailed:
-		return "it has ended, and needs no address any more"
+		return Finding{What: "has terminated, and no longer needs an IP address"}
+	case p.DeletionTimestamp != nil && p.Status.PodIP == "":
+		return Finding{What: "is being deleted, and no longer needs an IP address"}
 	case p.Spec.NodeName == "":
-		return "it is on no node yet, and gets its address there: kubectl describe pod says what it waits for"
+		return Finding{"has no IP address, because it is not scheduled to a node yet", "See why: " + describePodCommand(p)}
 	}
-	return ""
+	return Finding{}
 }
 
-// explainRequest adds what the pod asks for, and rehearses an ADD for each address family to find the pools that
-// may serve it. It ends with a conclusion, unless the explanation has reported faults already.
-func explainRequest(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, e *Explanation, hasFaults bool) error {
-	err := explainAnnotations(ctx, c, s, e)
-	if store.IsForbidden(err) {
-		e.addFinding("what it asks for cannot be told: "+err.Error(), "")
-		return nil
-	}
-	if err != nil {
-		return c.Diagnose(err)
-	}
-	if slices.ContainsFunc(e.Addresses, view.HolderRow.IsOfVM) { // the VM's addresses come before any pool
-		if !hasFaults {
-			e.addConclusion(nil) // no ADD was rehearsed
-		}
-		return nil
-	}
-	var tried []addResult
-	for _, f := range []pool.Family{pool.V4, pool.V6} {
-		if !slices.ContainsFunc(s.Pools, func(p pool.Pool) bool { return p.Family() == f }) {
-			continue
-		}
-		a, err := rehearseAdd(ctx, c, s, e.Pod, f)
-		if store.IsForbidden(err) {
-			e.addFinding("what an ADD would do cannot be told: "+err.Error(), "")
-			return nil
-		}
-		if err != nil {
-			return c.Diagnose(fmt.Errorf("try an ADD: %w", err))
-		}
-		// If annotations decide the families, both rehearsals make the same request. It is listed once.
-		if !slices.ContainsFunc(tried, a.hasSameOutcome) {
-			tried = append(tried, a)
-		}
-	}
-	// If the annotations are valid for one family only, the pod gets no address of the other.
-	if slices.ContainsFunc(tried, addResult.hasRequest) {
-		tried = slices.DeleteFunc(tried, func(a addResult) bool { return !a.hasRequest() })
-	}
-	for _, a := range tried {
-		e.addPoolChoices(ctx, s, a)
-	}
-	if !hasFaults {
-		e.addConclusion(tried)
-	}
-	return nil
-}
-
-// addConclusion compares the addresses in the store with the addresses that the pod reports. For a pod
-// without an address it says why an ADD fails, or that the pod could get one now.
-func (e *Explanation) addConclusion(tried []addResult) {
-	hasAddress, agrees := false, false
-	for _, a := range e.Addresses {
-		if isOfRunningPod(a) {
-			hasAddress = true
-			agrees = agrees || slices.Contains(e.Reports, a.Address)
-		}
-	}
-	switch {
-	case agrees:
-		e.addFinding("the store and the pod agree", "")
-		return
-	case hasAddress && len(e.Reports) == 0:
-		e.addFinding("it has an address and does not report it yet, as while its containers start", "")
-		return
-	case hasAddress:
-		e.addFinding("it reports other addresses than it has: they are of no pool here, and something else gives them", "")
-		return
-	case len(e.Reports) > 0:
-		e.addFinding("what it reports is of no pool here: something else gives its addresses", "")
-		return
-	case len(tried) == 0:
-		e.addFinding("there is no pool", "allod-agent apply -f, with an IPPool")
-		return
-	}
-	fails := false
-	for _, a := range tried {
-		if a.err != nil {
-			fails = true
-			e.addFinding(fmt.Sprintf("an ADD for an %s address fails: %v", a.family, a.err), "")
-		}
-	}
-	if !fails {
-		e.addFinding(fmt.Sprintf("it has no address, and could get one now (%s, say) if its network has the default configuration; networks of Multus were not examined", tried[0].assigned.All()[0].Addr),
-			"kubectl describe pod says what its runtime waits for, and the log of allod-agent on node "+e.Pod.Node+" what it was answered")
-	}
+func describePodCommand(p *corev1.Pod) string {
+	return fmt.Sprintf("kubectl describe pod -n %s %s", plaintext.Argument(p.Namespace), plaintext.Argument(p.Name))
 }
 
 // isOfRunningPod reports whether an address under the pod's name belongs to the pod as it runs now, and not
@@ -222,103 +231,23 @@ func isOfRunningPod(a view.HolderRow) bool {
 	return reason == gc.OwnerExists || reason == gc.OwnerEnding || reason == gc.StaticPod
 }
 
-// explainAnnotations adds the annotations of the pod and of its namespace to e; for the same key the pod's wins.
-// It then explains what they mean for each interface, and for sticky addresses.
-func explainAnnotations(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, e *Explanation) error {
-	r, err := kube.NewReader(c.Config)
-	if err != nil {
-		return err
+func (e *Explanation) writeTo(p page) {
+	p.writeResult(e.Findings)
+	fmt.Fprintln(p.w)
+	if e.Event != nil {
+		p.writeField("Last Event", e.Event.String())
 	}
-	ns, err := r.Namespace(ctx, e.Pod.Namespace)
-	if err != nil {
-		return err
+	p.writeField("Pod", e.name()+output.Prefixed(" on node ", e.Pod.Node)+", "+e.State+output.Prefixed(", UID ", e.Pod.PodUID))
+	p.writeField("Pod IPs", strings.Join(e.Reports, ", "))
+	p.writeField("CNI config", e.CNI.describe()...)
+	p.writeAnnotations(e.Annotations)
+	var interfaces []string
+	for _, n := range e.Networks {
+		asks := cmp.Or(strings.Join(n.Asks, "; "), "no annotation applies")
+		interfaces = append(interfaces, fmt.Sprintf("%s on network %s: %s", n.Interface, n.Network, asks))
 	}
-	p, err := r.Pod(ctx, e.Pod.Namespace, e.Pod.Pod, "")
-	if err != nil {
-		return err
-	}
-	e.Annotations = map[string]string{}
-	maps.Copy(e.Annotations, ns.Annotations)
-	maps.Copy(e.Annotations, p.Annotations)
-	maps.DeleteFunc(e.Annotations, func(key, _ string) bool { return strings.HasPrefix(key, "kubernetes.io/") })
-	if len(e.Annotations) > 0 {
-		e.addNetworks(ns, p)
-	}
-	return explainSticky(ctx, c, s, e, ns, p)
-}
-
-// addNetworks adds a row for each interface on which the pod has an allocated address, with what the annotations
-// ask for there. If an annotation has entries for other networks, it adds a finding.
-func (e *Explanation) addNetworks(ns, pod kube.Meta) {
-	var joined []agentapi.Attachment
-	for _, a := range e.Addresses {
-		attachment := agentapi.Attachment{Network: a.Network, IfName: a.IfName} // without the sandbox
-		// During the migration of a VM, the pod may be the alternate owner of the address.
-		alternate := a.AlternateOrZero()
-		isAlternate := pod.Is(alternate.PodUID)
-		if isAlternate {
-			attachment.IfName = alternate.IfName
-		}
-		isOwner := isAlternate || pod.Is(a.PodUID)
-		if a.State == snapshot.StateAllocated && isOwner && !slices.Contains(joined, attachment) {
-			joined = append(joined, attachment)
-		}
-	}
-	slices.SortFunc(joined, func(x, y agentapi.Attachment) int { return cmp.Compare(x.IfName, y.IfName) })
-	if len(joined) == 0 {
-		return // only Multus knows which networks the pod will join
-	}
-	asks, unusedEntries := node.Requests(joined, ns, pod)
-	for i, a := range joined {
-		e.Networks = append(e.Networks, NetworkRow{Interface: a.IfName, Network: a.Network, Asks: asks[i]})
-	}
-	if len(unusedEntries) > 0 {
-		e.addFinding("no interface of the pod is on a network of these entries: "+strings.Join(unusedEntries, ", "),
-			"if one should be, correct the key: it is the name in the network's CNI configuration, as in the list above")
-	}
-}
-
-// addPoolChoices adds each pool, and whether pool.Select lets it serve the request (INV-13). A static
-// address can only come from a pool that contains the address.
-func (e *Explanation) addPoolChoices(ctx context.Context, s snapshot.Snapshot, a addResult) {
-	if !a.hasRequest() {
-		return
-	}
-	host := a.request.Host
-	if a.request.HostLabels != nil {
-		host.Labels, _ = a.request.HostLabels(ctx) // without labels a selector matches nothing, and Select says so
-	}
-	for _, family := range []pool.Family{pool.V4, pool.V6} {
-		count, requested := a.request.Num4, a.request.Pools4
-		if family == pool.V6 {
-			count, requested = a.request.Num6, a.request.Pools6
-		}
-		if len(a.request.Addrs) > 0 {
-			requested = poolsContaining(s.Pools, a.request.Addrs, family)
-			count = len(requested)
-		}
-		if count == 0 {
-			continue
-		}
-		sel := pool.Select(s.Pools, pool.Request{
-			Family: family, Requested: requested, Use: a.request.Use, Node: host, Namespace: a.request.Namespace,
-		})
-		for _, p := range sel.Pools {
-			e.Pools = append(e.Pools, PoolChoice{Name: p.Name, Serves: true})
-		}
-		for _, p := range sel.Skipped {
-			e.Pools = append(e.Pools, PoolChoice{Name: p.Pool, Why: p.Reason})
-		}
-	}
-}
-
-// poolsContaining names the pools of a family that contain any of the addresses.
-func poolsContaining(pools []pool.Pool, addrs []netip.Addr, f pool.Family) []string {
-	var names []string
-	for _, p := range pools {
-		if p.Family() == f && slices.ContainsFunc(addrs, p.Spec.CIDR.Contains) {
-			names = append(names, p.Name)
-		}
-	}
-	return names
+	p.writeField("Interfaces", interfaces...)
+	p.writeAllocations("Allocation", e.Addresses)
+	p.writePoolChoices(e.Pools)
+	p.writeFindings(e.Findings[1:])
 }

@@ -8,7 +8,8 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"strings"
+	"net/netip"
+	"slices"
 
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
@@ -18,7 +19,7 @@ import (
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"
-	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
@@ -27,49 +28,46 @@ import (
 // itself does not change (INV-12).
 type rehearsal struct {
 	direct.Cluster
-	client   *ipam.Client
-	request  *ipam.AttachRequest // the request with the annotations applied; nil if the ADD failed before
-	assigned ipam.Assigned
-	err      error // of Attach
+	s      snapshot.Snapshot
+	client *ipam.Client
+	addResult
 }
 
-// Inform implements direct.Cluster. It wraps the function Attach, so that the request and its result are saved in
-// r.
+// addResult is the result of a rehearsed ADD.
+type addResult struct {
+	// requests are what the ADD asked of the pools. An invalid annotation ends an ADD before it asks.
+	requests []pool.Request
+	assigned ipam.Assigned
+	err      error // why the ADD fails
+}
+
+// Inform implements direct.Cluster. It saves the request in r, and wraps the function Attach, so that its result
+// is saved too.
 func (r *rehearsal) Inform(ctx context.Context, req agentapi.AddRequest) (direct.Informed, error) {
 	in, err := r.Cluster.Inform(ctx, req)
+	if err != nil {
+		r.err = err
+		return in, err
+	}
 	attach := in.Attach
 	if attach == nil { // an ordinary pod
 		attach = r.client.Attach
 	}
 	in.Attach = func(ctx context.Context, a ipam.AttachRequest) (ipam.Assigned, error) {
-		r.request = &a
+		host := a.Host
+		host.Labels, _ = r.NodeLabels(ctx) // without labels a selector matches nothing, and pool.Select says so
+		r.requests = poolRequests(r.s, in.AddRequest, host, in.Namespace)
 		r.assigned, r.err = attach(ctx, a)
 		return r.assigned, r.err
 	}
-	return in, err
+	return in, nil
 }
 
-// addResult is the result of a rehearsed ADD for one address of a family.
-type addResult struct {
-	family   pool.Family
-	request  ipam.AttachRequest
-	assigned ipam.Assigned
-	err      error // why the ADD fails
-}
-
-// hasRequest reports whether the request reached Attach. A faulty annotation ends an ADD before.
-func (a addResult) hasRequest() bool { return a.request.Owner.Pod != "" }
-
-// hasSameOutcome reports whether two rehearsals have the same result.
-func (a addResult) hasSameOutcome(b addResult) bool {
-	return a.request.Num4 == b.request.Num4 && a.request.Num6 == b.request.Num6 && fmt.Sprint(a.err) == fmt.Sprint(b.err)
-}
-
-// rehearseAdd rehearses an ADD of a pod for an address of a family, as the agent of its node would serve
-// it. The error says why the rehearsal was impossible.
-func rehearseAdd(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, pod view.PodRow, f pool.Family) (addResult, error) {
+// rehearseAdd rehearses the ADD for the eth0 of a pod, as the agent of its node would serve it. The error says
+// why the rehearsal was impossible.
+func rehearseAdd(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, pod view.PodRow, n podNetwork) (addResult, error) {
 	if err := s.Settings().Validate(); err != nil { // the copy of the store would hide the fault
-		return addResult{family: f, err: fmt.Errorf("%w: %w", ipam.ErrConfiguration, err)}, nil
+		return addResult{err: fmt.Errorf("%w: %w", ipam.ErrConfiguration, err)}, nil
 	}
 	copied, err := s.Copy(ctx, c.Records)
 	if err != nil {
@@ -80,58 +78,87 @@ func rehearseAdd(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, pod
 		return addResult{}, err
 	}
 	lib := ipam.New(copied, ipam.Options{Clock: c.Records})
-	r := &rehearsal{client: lib, Cluster: node.Surroundings{
+	r := &rehearsal{s: s, client: lib, Cluster: node.Surroundings{
 		Facts: facts, IPAM: lib, Node: pod.Node, VMs: vmipam.New(lib, copied, nil), Live: facts,
 		Claims: facts.Claims, Clock: c.Records, Log: slog.New(slog.DiscardHandler), DryRun: true,
 	}}
 	agent := direct.Service{IPAM: lib, Node: pool.Node{Name: pod.Node}, Cluster: r}
-	req := agentapi.AddRequest{
-		Attachment: agentapi.Attachment{Network: podNetwork(s, pod.Node), ContainerID: "explain", IfName: node.FirstInterface},
-		Pod:        agentapi.Pod{Namespace: pod.Namespace, Name: pod.Pod, UID: pod.PodUID},
+	_, err = agent.Add(ctx, requestOfPod(n, pod))
+
+	// A failure of Attach is a result, and so is an invalid annotation. A missing permission is the operator's, and
+	// says nothing about the agent.
+	coded, isCoded := errors.AsType[*agentapi.Error](r.err)
+	isBadAnnotation := isCoded && coded.Code == agentapi.CodeBadConfig
+	isResult := r.requests != nil || isBadAnnotation
+	if !isResult || store.IsForbidden(r.err) {
+		return addResult{}, cmp.Or(r.err, err)
 	}
-	if f == pool.V4 {
-		req.Num4 = 1
-	} else {
-		req.Num6 = 1
-	}
-	_, err = agent.Add(ctx, req)
-	// If the ADD has reached Attach, the outcome of Attach is the result, even if it is a failure.
-	if r.request != nil && !store.IsForbidden(r.err) {
-		return addResult{family: f, request: *r.request, assigned: r.assigned, err: r.err}, nil
-	}
-	// The ADD has ended before Attach, or lacked a permission. A faulty annotation is a result, not an error.
-	coded, ok := errors.AsType[*agentapi.Error](err)
-	if ok && coded.Code == agentapi.CodeBadConfig && !store.IsForbidden(err) {
-		text := strings.TrimPrefix(err.Error(), fmt.Sprintf("ADD %s: ", req.Attachment))
-		return addResult{family: f, err: errors.New(text)}, nil
-	}
-	return addResult{}, err
+	return r.addResult, nil
 }
 
-// podNetwork guesses the name of the default network of a node, because the command cannot read the node's CNI
-// configuration. It takes the network of most eth0 addresses on that node, else on all nodes, else
-// ipam.DefaultNetwork.
-func podNetwork(s snapshot.Snapshot, host string) string {
-	return cmp.Or(commonestNetwork(s, host), commonestNetwork(s, ""), ipam.DefaultNetwork)
+// requestOfPod returns the request that the plugin would send for the eth0 of a pod.
+func requestOfPod(n podNetwork, pod view.PodRow) agentapi.AddRequest {
+	r := n.request
+	r.ContainerID, r.IfName = "explain", node.FirstInterface
+	r.Pod = agentapi.Pod{Namespace: pod.Namespace, Name: pod.Pod, UID: pod.PodUID}
+	return r
 }
 
-// commonestNetwork returns the network with the most addresses on an eth0 of the node, or "" if there are
-// none. The node "" stands for all nodes.
-func commonestNetwork(s snapshot.Snapshot, nodeName string) string {
-	counts := map[string]int{}
-	commonest := ""
-	for _, b := range s.Blocks {
-		for _, slot := range b.All() {
-			o := slot.Active
-			isOnNode := nodeName == "" || o.Node == nodeName
-			if slot.State != block.Allocated || !isOnNode || o.IfName != node.FirstInterface {
-				continue
-			}
-			counts[o.Network]++
-			if counts[o.Network] > counts[commonest] {
-				commonest = o.Network
-			}
+// poolRequests returns the input of pool.Select for each family of an ADD (INV-13). A static address can only
+// come from a pool that contains it. The result is never nil.
+func poolRequests(s snapshot.Snapshot, add agentapi.AddRequest, host pool.Node, namespace pool.Namespace) []pool.Request {
+	requests := []pool.Request{}
+	for _, family := range []pool.Family{pool.V4, pool.V6} {
+		count, requested := add.Num4, add.Pools4
+		if family == pool.V6 {
+			count, requested = add.Num6, add.Pools6
+		}
+		if len(add.Addrs) > 0 {
+			requested = poolsContaining(s.Pools, add.Addrs, family)
+			count = len(requested)
+		}
+		if count == 0 {
+			continue
+		}
+		requests = append(requests, pool.Request{
+			Family: family, Requested: requested, Network: add.Network, Use: pool.UseWorkload, Node: host, Namespace: namespace,
+			NeedGateway: add.NeedGateway, BlockMask: add.BlockMask, Segment: add.Segment,
+			NodeNetwork: s.Settings().NodeNetwork == datastore.NetworkEnabled,
+		})
+	}
+	return requests
+}
+
+// poolsContaining names the pools of a family that contain any of the addresses.
+func poolsContaining(pools []pool.Pool, addrs []netip.Addr, f pool.Family) []string {
+	var names []string
+	for _, p := range pools {
+		if p.Family() == f && slices.ContainsFunc(addrs, p.Spec.CIDR.Contains) {
+			names = append(names, p.Name)
 		}
 	}
-	return commonest
+	return names
+}
+
+// PoolChoice says whether a pool is eligible for the eth0 of a pod.
+type PoolChoice struct {
+	Name   string `json:"name"`
+	Serves bool   `json:"serves"`
+	Why    string `json:"why,omitempty"` // why not
+}
+
+func poolChoices(selection pool.Selection) (choices []PoolChoice) {
+	for _, p := range selection.Pools {
+		choices = append(choices, PoolChoice{Name: p.Name, Serves: true})
+	}
+	for _, p := range selection.Skipped {
+		choices = append(choices, PoolChoice{Name: p.Pool, Why: p.Reason})
+	}
+	return choices
+}
+
+// isEligibleIfActive reports whether p would be eligible for a request once the collector has activated it.
+func isEligibleIfActive(p pool.Pool, r pool.Request) bool {
+	p.Status = pool.Status{Finalizer: true, Allocatable: true, Reason: pool.ReasonOK, ObservedGeneration: p.Generation}
+	return len(pool.Select([]pool.Pool{p}, r).Pools) > 0
 }

@@ -6,8 +6,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io"
-	"maps"
+	"path"
 	"slices"
 	"strings"
 
@@ -22,10 +21,13 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/plaintext"
 )
 
 // ServiceExplanation is the document of "explain service" in JSON and YAML.
 type ServiceExplanation struct {
+	// Summary is the result in one sentence. It is also the first finding.
+	Summary    string `json:"summary"`
 	Namespace  string `json:"namespace"`
 	Service    string `json:"service"`
 	ServiceUID string `json:"serviceUID,omitempty"`
@@ -41,31 +43,32 @@ type ServiceExplanation struct {
 	Reason    string           `json:"reason,omitempty"`
 	Message   string           `json:"message,omitempty"`
 	Addresses []view.HolderRow `json:"addresses"`
-	Findings  []Finding        `json:"findings"`
+	Findings  findings         `json:"findings"`
 }
 
-func (e *ServiceExplanation) addFinding(what, action string) {
-	e.Findings = append(e.Findings, Finding{what, action})
+// conclude sets the result. predicate continues a sentence that starts with the Service.
+func (e *ServiceExplanation) conclude(predicate, action string) {
+	e.Summary = e.Findings.conclude("Service "+path.Join(e.Namespace, e.Service)+" "+predicate, action)
 }
 
 // explainService explains the addresses of a Service.
 func explainService(ctx context.Context, st store.Store, s snapshot.Snapshot, namespace, name string) (*ServiceExplanation, error) {
-	e := &ServiceExplanation{Namespace: namespace, Service: name, Type: "Unknown", Shows: []string{}, Addresses: []view.HolderRow{}, Findings: []Finding{}}
+	e := &ServiceExplanation{Namespace: namespace, Service: name, Type: "Unknown", Shows: []string{}, Addresses: []view.HolderRow{}}
 	c, ok := st.Cluster()
 	if !ok {
-		e.addFinding("an embedded store knows no Services", "for a cluster add --datastore kubernetes")
+		e.conclude("is unknown, because the embedded store of a single host has no Services", "For a cluster, add --datastore kubernetes.")
 		return e, nil
 	}
 	svc := &owners.Service{Service: plan.Service{Namespace: namespace, Name: name}}
 	found, err := owners.ListServices(ctx, c, fields.Set{"metadata.namespace": namespace, "metadata.name": name})
 	switch {
 	case store.IsForbidden(err):
-		e.addFinding("only what is recorded can be told: "+output.OneLine(err), "")
+		e.conclude("cannot be read, so only its recorded IPs are shown: "+output.OneLine(err), "")
 	case err != nil:
 		return nil, c.Diagnose(err)
 	case len(found) == 0:
 		e.Type = "Gone"
-		e.addFinding("there is no such Service", "")
+		e.conclude("does not exist", "List the Services: kubectl get services -n "+plaintext.Argument(namespace))
 	default:
 		svc = found[0]
 		e.addServiceFields(svc)
@@ -117,53 +120,46 @@ func (e *ServiceExplanation) addServiceFields(svc *owners.Service) {
 	}
 }
 
-// addConclusion adds the likely causes of a missing or outdated condition. Only the collector knows which
-// classes it serves.
+// addConclusion sets the result. For a Service without a condition it can only name the likely cause, because only
+// the collector knows which classes it serves.
 func (e *ServiceExplanation) addConclusion(svc *owners.Service, collector owners.Collector) {
 	if !svc.LoadBalancer {
-		e.addFinding("only a Service of type LoadBalancer gets an address", "")
+		e.conclude("gets no IP address from Allod, because its type is "+e.Type+", not LoadBalancer", "")
 		return
 	}
-	switch collector.Presence {
-	case gc.Present: // nothing to report
-	case gc.Absent:
-		e.addFinding("only a collector assigns addresses to Services and updates their condition", collector.Note)
-	default:
-		e.addFinding(collector.Note, "")
+	if collector.Presence != gc.Present {
+		e.Findings.add(collector.Note, "")
 	}
-	const lacks = "the Service lacks the condition " + plan.ConditionType
+	state := "has no external IP"
+	if len(e.Shows) > 0 {
+		state = "has the external IP " + strings.Join(e.Shows, " and ")
+	}
+	const lacks = "lacks the condition " + plan.ConditionType
 	switch {
-	case svc.Condition.Reason != "": // the condition tells the cause itself
+	case svc.Condition.Waits():
+		e.conclude(fmt.Sprintf("is waiting for an IP address (%s): %s", e.Reason, e.Message), "")
+	case e.Reason != "":
+		e.conclude(state, "")
 	case svc.Class != config.DefaultLoadBalancerClass:
-		e.addFinding(fmt.Sprintf("%s; most likely its class (%s) is not served", lacks, cmp.Or(svc.Class, "none")),
-			fmt.Sprintf("create the Service again with spec.loadBalancerClass %s, or add %q to the collector's load-balancer-classes", config.DefaultLoadBalancerClass, svc.Class))
-	case collector.Presence != gc.Absent:
-		e.addFinding(lacks+"; it is new, or the collector does not serve it or cannot write its status",
-			"check the Service's Events, the collector's log, and its settings load-balancer-classes and load-balancer-withdraw")
+		e.conclude(fmt.Sprintf("%s and %s, most likely because its class (%s) is not served by Allod", state, lacks, cmp.Or(svc.Class, "none")),
+			fmt.Sprintf("Create the Service again with spec.loadBalancerClass %s, or add %q to the collector's load-balancer-classes.", config.DefaultLoadBalancerClass, svc.Class))
+	case collector.Presence == gc.Absent:
+		e.conclude(state+", and no collector (allod-gc) is running to assign IPs to Services", adviseCollector)
+	default:
+		e.conclude(state+" and "+lacks+": it is new, or the collector does not serve it or cannot write its status",
+			"Check the Service's Events, the collector's log, and the collector's settings load-balancer-classes and load-balancer-withdraw.")
 	}
 }
 
-func (e *ServiceExplanation) writeTable(w io.Writer) {
-	line := func(label, text string) {
-		if text != "" {
-			fmt.Fprintln(w, flattenLine(label+" "+text))
-		}
-	}
-	line("Service", e.Namespace+"/"+e.Service+", "+e.Type+output.Prefixed(", class ", e.Class)+output.Prefixed(", UID ", e.ServiceUID))
-	for _, key := range slices.Sorted(maps.Keys(e.Annotations)) {
-		line("has annotation", key+": "+e.Annotations[key])
-	}
-	line("has spec.loadBalancerIP", e.LoadBalancerIP)
-	line("Services with its sharing key:", strings.Join(e.Group, ", "))
-	line("shows", strings.Join(e.Shows, ", "))
-	line("condition", e.Reason+output.Prefixed(": ", e.Message))
-	if len(e.Addresses) > 0 {
-		var rows [][]string
-		for _, a := range e.Addresses {
-			rows = append(rows, []string{a.Address, a.State, a.OwnerName(), a.Pool, a.Since, a.Why})
-		}
-		fmt.Fprintln(w)
-		output.WriteColumns(w, "ADDRESS STATE OWNER POOL SINCE WHY", rows)
-	}
-	writeFindings(w, e.Findings)
+func (e *ServiceExplanation) writeTo(p page) {
+	p.writeResult(e.Findings)
+	fmt.Fprintln(p.w)
+	p.writeField("Service", path.Join(e.Namespace, e.Service)+", "+e.Type+output.Prefixed(", class ", e.Class)+output.Prefixed(", UID ", e.ServiceUID))
+	p.writeAnnotations(e.Annotations)
+	p.writeField("Requested IP", e.LoadBalancerIP)
+	p.writeField("Sharing group", strings.Join(e.Group, ", "))
+	p.writeField("External IPs", strings.Join(e.Shows, ", "))
+	p.writeField("Condition", e.Reason+output.Prefixed(": ", e.Message))
+	p.writeAllocations("Allocation", e.Addresses)
+	p.writeFindings(e.Findings[1:])
 }

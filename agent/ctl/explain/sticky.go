@@ -15,12 +15,14 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ipamclaim"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
@@ -31,14 +33,19 @@ type stickyCase struct {
 	s       snapshot.Snapshot
 	owner   block.Owner // of the pod
 	ns, pod kube.Meta
+	network string // of the pod's eth0
+	keepers gc.KeeperFacts
 	// controller is that of the pod; nil if it has none, or it could not be read.
 	controller *unstructured.Unstructured
 }
 
 // explainSticky says whether the addresses of a pod will stay, and why the pod has not got those of its
 // predecessor.
-func explainSticky(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, e *Explanation, ns, pod kube.Meta) error {
-	k := stickyCase{s: s, owner: block.Owner{Namespace: e.Pod.Namespace, Pod: e.Pod.Pod, Keeper: pod.Controller}, ns: ns, pod: pod}
+func explainSticky(ctx context.Context, c *store.Cluster, p podCase, e *Explanation, ns, pod kube.Meta) error {
+	k := stickyCase{
+		s: p.s, owner: block.Owner{Namespace: e.Pod.Namespace, Pod: e.Pod.Pod, Keeper: pod.Controller},
+		ns: ns, pod: pod, network: p.network.Network, keepers: p.facts,
+	}
 	if err := explainClaims(ctx, c, k, e); err != nil {
 		return err
 	}
@@ -52,7 +59,7 @@ func explainSticky(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, e
 		}
 		k.controller = some.Keeper(k.owner)
 	}
-	e.Findings = append(e.Findings, k.explainInterfaces()...)
+	e.Findings.addAll(k.explainInterfaces()...)
 	return nil
 }
 
@@ -66,7 +73,7 @@ func explainClaims(ctx context.Context, c *store.Cluster, k stickyCase, e *Expla
 	for _, ifName := range ipamclaim.Interfaces(k.pod.Annotations) {
 		name, err := ipamclaim.Reference(k.pod.Annotations, ifName)
 		if err != nil {
-			e.addFinding(ifName+" gets no address: "+err.Error(), "")
+			e.Findings.add("interface "+ifName+" gets no IP address: "+err.Error(), "")
 			continue
 		}
 		if name == "" {
@@ -80,13 +87,13 @@ func explainClaims(ctx context.Context, c *store.Cluster, k stickyCase, e *Expla
 		claim, err := claims.Get(ctx, claimOwner.Namespace, name)
 		switch {
 		case err != nil:
-			e.addFinding(ifName+" gets no address: "+err.Error(), "")
+			e.Findings.add("interface "+ifName+" gets no IP address: "+err.Error(), "")
 		case len(inUse) > 0:
-			e.addFinding(fmt.Sprintf("%s waits for %s, which pod %s has", ifName, claimOwner.KeeperName(), inUse[0].Slot.Active.PodName()), "end that pod, or name another claim")
+			e.Findings.add(fmt.Sprintf("interface %s is waiting for %s, which pod %s is using", ifName, claimOwner.KeeperName(), inUse[0].Slot.Active.PodName()), "Delete that pod, or name another claim.")
 		case claim.Failure() != "":
-			e.addFinding(fmt.Sprintf("the last ADD for %s has failed: %s", claimOwner.KeeperName(), claim.Failure()), "")
+			e.Findings.add(fmt.Sprintf("the last allocation for %s failed: %s", claimOwner.KeeperName(), claim.Failure()), "")
 		default:
-			e.addFinding(fmt.Sprintf("%s has no address of %s yet; it gets one only on network %q", ifName, claimOwner.KeeperName(), claim.Network()), "")
+			e.Findings.add(fmt.Sprintf("interface %s has no IP from %s yet. The claim only works on network %q", ifName, claimOwner.KeeperName(), claim.Network()), "")
 		}
 	}
 	return nil
@@ -108,9 +115,9 @@ func (k stickyCase) explainInterfaces() (all []Finding) {
 			all = append(all, k.explainKept(a, keeping, ofInterface)...)
 		case slices.ContainsFunc(k.findStickyAddresses(a), isStickyAndAttached): // it waits for an earlier pod
 			all = append(all, Finding{
-				What: fmt.Sprintf("%s is to get %s, whose earlier pod has had no DEL", a.IfName, joinAddresses(k.findStickyAddresses(a))),
-				Action: "wait for that DEL, or for leakGracePeriod while the earlier pod's node is Ready. " +
-					"If the machine is off, give that node the taint " + corev1.TaintNodeOutOfService + ", or delete the node",
+				What: fmt.Sprintf("interface %s is waiting for %s, because the previous pod may still be running: its node has sent no CNI DEL", a.IfName, joinAddresses(k.findStickyAddresses(a))),
+				Action: "Wait for the DEL, or for leakGracePeriod if the previous pod's node is Ready. " +
+					"If that machine is off, add the taint " + corev1.TaintNodeOutOfService + " to the node, or delete the node.",
 			})
 		}
 	}
@@ -118,10 +125,10 @@ func (k stickyCase) explainInterfaces() (all []Finding) {
 }
 
 // attachmentsOf returns the networks and interfaces of the pod's addresses. For a pod without an address it
-// assumes an eth0 on the usual network of its node.
+// assumes an eth0 on the network of its node.
 func (k stickyCase) attachmentsOf(own []snapshot.Place) []agentapi.Attachment {
 	if len(own) == 0 {
-		return []agentapi.Attachment{{Network: podNetwork(k.s, k.pod.Node), IfName: node.FirstInterface}}
+		return []agentapi.Attachment{{Network: k.network, IfName: node.FirstInterface}}
 	}
 	var attachments []agentapi.Attachment
 	for _, at := range own {
@@ -152,11 +159,11 @@ func (k stickyCase) findStickyAddresses(a agentapi.Attachment) []snapshot.Place 
 // they should be: no annotation, no earlier sticky address and no StatefulSet.
 func (k stickyCase) explainNotKept(a agentapi.Attachment, keeping node.Keeping) []Finding {
 	earlier := k.findStickyAddresses(a)
-	what, action := "the addresses of "+a.IfName+" end with the pod", ""
+	what, action := "the IPs of "+a.IfName+" are not sticky, so they are released with the pod", ""
 	if len(earlier) > 0 && k.pod.Is(earlier[0].Slot.Active.PodUID) {
 		what = fmt.Sprintf("the next pod will not get %s", joinAddresses(earlier))
 	} else if len(earlier) > 0 {
-		what = fmt.Sprintf("%s does not get %s, which was sticky", a.IfName, joinAddresses(earlier))
+		what = fmt.Sprintf("interface %s does not get %s, which was sticky", a.IfName, joinAddresses(earlier))
 	}
 	onTemplate := ""
 	if k.controller != nil {
@@ -171,16 +178,16 @@ func (k stickyCase) explainNotKept(a agentapi.Attachment, keeping node.Keeping) 
 		what += ": " + keeping.By + " is None"
 	case isOnPod || isOnNamespace:
 		what += ": its entry in " + annotation.NetworksKey + " replaces the annotation " + annotation.StickyKey
-		action = `add "sticky": "Retain" to the entry`
+		action = `Add "sticky": "Retain" to the entry.`
 	case onTemplate != "":
-		what += ": the pod is older than the annotation " + annotation.StickyKey + " in its template"
-		action = "to keep the present addresses, annotate the pod too, before it is replaced"
+		what += ": the pod was created before its template got the annotation " + annotation.StickyKey
+		action = "To keep the current IPs, annotate the pod too, before it is replaced."
 	case k.controller != nil && hasStickyAnnotation(k.controller): // case K14
 		what += ": the annotation " + annotation.StickyKey + " is on " + k.owner.KeeperName() + " itself, where it has no effect"
-		action = "move it to spec.template.metadata.annotations"
+		action = "Move it to spec.template.metadata.annotations."
 	case len(earlier) > 0, k.controller != nil:
 		what += ": neither the pod nor its namespace has the annotation " + annotation.StickyKey
-		action = "to keep them, annotate this pod and then the pod template with " + annotation.StickyKey + ": Retain"
+		action = "To keep them, also after a scale-down, annotate this pod and then the pod template with " + annotation.StickyKey + ": Retain"
 	default:
 		return nil
 	}
@@ -198,30 +205,53 @@ func (k stickyCase) explainKept(a agentapi.Attachment, keeping node.Keeping, her
 	s := here[0].Slot
 	if !s.IsSticky() {
 		return []Finding{{
-			What: fmt.Sprintf("%s got %s before it asked for a sticky address, so they are not sticky yet", a.IfName, joinAddresses(here)),
-			Action: "wait a few seconds. If it stays so, the pod names a claim, or strictAffinity or a nodeSelector of the pool may tie the addresses to nodes; " +
-				"then its next pod gets new, sticky addresses, or is refused with the cause",
+			What: fmt.Sprintf("the IPs of %s (%s) are not sticky yet, because the pod got them before it asked for sticky IPs", a.IfName, joinAddresses(here)),
+			Action: "Wait a few seconds. If nothing changes, the pod names a claim, or strictAffinity or the pool's nodeSelector ties the IPs to nodes. " +
+				"The next pod then gets new sticky IPs, or an error with the cause.",
 		}}
 	}
-	what := fmt.Sprintf("%s keeps %s for %s, by %s", s.Active.KeeperName(), joinAddresses(here), a.IfName, keeping.By)
-	if s.Active.Retention != "" {
-		what += " (" + string(s.Active.Retention) + ")"
+	keeper := s.Active.KeeperName()
+	switch k.keepers.Keeping(gc.HoldersOf(here[0].Addr, s)[0]).Keeper {
+	case gc.Present:
+		all = append(all, Finding{What: fmt.Sprintf("%s keeps %s for %s, because of %s", keeper, joinAddresses(here), a.IfName, keeping.By) +
+			output.Prefixed(". ", describeRetention(s.Active))})
+	case gc.Absent:
+		all = append(all, Finding{
+			fmt.Sprintf("%s %s, so %s will be released after this pod is deleted", keeper, audit.KeeperFate(s.Active), joinAddresses(here)),
+			"To keep the IPs, restore it before the pod is deleted.",
+		})
+	default:
+		all = append(all, Finding{What: fmt.Sprintf("whether %s will stay is unknown, because %s cannot be read", joinAddresses(here), keeper)})
 	}
 	switch {
 	case s.Active.Replaces != "": // the findings below say which addresses these replace
 	case s.Since.Before(k.pod.Created):
-		what += "; an earlier pod had them"
+		all = append(all, Finding{What: "a previous pod had " + joinAddresses(here) + " too"})
 	default:
-		what += "; this pod is the first to have them. If an earlier pod had others on network " + a.Network +
-			", they were not sticky, or had been released by an operator or after the grace period"
+		causes := "they were not sticky, an operator released them, or " + keeper + " was deleted"
+		if s.Active.Retention == block.ReleaseWhenScaled {
+			causes += " or scaled down"
+		}
+		all = append(all, Finding{What: fmt.Sprintf("this pod is the first to have %s. If a previous pod had other IPs on network %s, %s for longer than leakGracePeriod",
+			joinAddresses(here), a.Network, causes)})
 	}
-	all = append(all, Finding{What: what})
 	for text := range strings.SplitSeq(s.Active.Replaces, ",") {
 		if old, err := netip.ParseAddr(text); err == nil {
-			all = append(all, Finding{What: fmt.Sprintf("%s did not get its earlier address %s: %s", a.IfName, old, k.whyReplaced(old))})
+			all = append(all, Finding{What: fmt.Sprintf("interface %s did not get its previous IP %s, because %s", a.IfName, old, k.whyReplaced(old))})
 		}
 	}
 	return all
+}
+
+// describeRetention says what a scale-down does to the sticky addresses of o. It returns "" for a claim.
+func describeRetention(o block.Owner) string {
+	switch o.Retention {
+	case block.RetainWhenScaled:
+		return "With Retain, the IPs stay after a scale-down, until " + o.KeeperName() + " is deleted"
+	case block.ReleaseWhenScaled:
+		return "With Release, the IPs are released when a scale-down removes the pod. Use Retain to keep them"
+	}
+	return ""
 }
 
 // whyReplaced says why a pod could not have its earlier address. The reason is not stored, so it is inferred from
@@ -229,9 +259,9 @@ func (k stickyCase) explainKept(a agentapi.Attachment, keeping node.Keeping, her
 func (k stickyCase) whyReplaced(old netip.Addr) string {
 	p, ok := k.s.PoolOf("", netip.PrefixFrom(old, old.BitLen()))
 	if !ok {
-		return "its IP pool is gone"
+		return "its IP pool was deleted"
 	}
-	return "the pod asked for another address, or for pools that do not include IP pool " + p.Name
+	return "the pod asked for another IP, or for pools that do not include IP pool " + p.Name
 }
 
 func joinAddresses(places []snapshot.Place) string {

@@ -8,20 +8,16 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"path"
 	"slices"
 
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/internal/apiclient"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/kubefacts"
@@ -46,9 +42,9 @@ type VMExplanation struct {
 	Addresses []VMAddressRow   `json:"addresses"`
 	Earlier   []view.HolderRow `json:"earlier,omitempty"`
 	// Whether the VM keeps its addresses. Both are empty if the VM does not exist or cannot be read.
-	SurvivesRestart   survival  `json:"survivesRestart,omitempty"`
-	SurvivesMigration survival  `json:"survivesMigration,omitempty"`
-	Findings          []Finding `json:"findings"`
+	SurvivesRestart   survival `json:"survivesRestart,omitempty"`
+	SurvivesMigration survival `json:"survivesMigration,omitempty"`
+	Findings          findings `json:"findings"`
 }
 
 // VMAddressRow is an address in the output of "explain vm".
@@ -56,12 +52,6 @@ type VMAddressRow struct {
 	view.HolderRow `json:",inline"`
 	// RoutedTo is the node to which the other nodes send the packets; "" if Allod does not route the pool.
 	RoutedTo string `json:"routedTo,omitempty"`
-}
-
-func (e *VMExplanation) addFinding(what, action string) {
-	if f := (Finding{what, action}); !slices.Contains(e.Findings, f) { // most findings hold for several addresses
-		e.Findings = append(e.Findings, f)
-	}
 }
 
 // vmCase is the input of "explain vm". Its methods do no I/O.
@@ -83,7 +73,7 @@ func explainVM(ctx context.Context, st store.Store, s snapshot.Snapshot, n owner
 	v := vmCase{VMName: n, s: s, Judgement: owners.Judgement{Facts: owners.Unknown("")}}
 	c, ok := st.Cluster()
 	if !ok {
-		v.unknown = "an embedded store knows no VMs; for a cluster add --datastore kubernetes"
+		v.unknown = "the embedded store of a single host has no VMs. For a cluster, add --datastore kubernetes"
 		return v.buildExplanation(), nil
 	}
 	if err := readVMCase(ctx, c, &v); err != nil {
@@ -112,7 +102,7 @@ func (v vmCase) findAddresses() []snapshot.Place {
 func (v vmCase) buildExplanation() *VMExplanation {
 	e := &VMExplanation{
 		Namespace: v.Namespace, VM: v.Name, VMUID: v.vmUID, VMIUID: v.vmi.UID, Node: v.vmi.Node,
-		Addresses: []VMAddressRow{}, Findings: []Finding{},
+		Addresses: []VMAddressRow{}, Findings: findings{},
 	}
 	var own, earlier []snapshot.Place
 	network := v.network.View()
@@ -129,19 +119,17 @@ func (v vmCase) buildExplanation() *VMExplanation {
 	e.State, e.TargetNode = v.deriveState(e)
 	switch e.State {
 	case owners.VMUnknown:
-		e.addFinding("only what is recorded can be told: "+v.unknown, "")
+		e.Findings.add("the state of the VM is unknown, so only its recorded IPs are shown: "+v.unknown, "")
 	case owners.VMAbsent, owners.VMDeleted:
-		e.addFinding("there is no such VM", "kubectl get vm,vmi -n "+plaintext.Argument(v.Namespace)+" lists the VMs of the namespace")
+		e.Findings.add("the VM does not exist", "List the VMs: kubectl get vm,vmi -n "+plaintext.Argument(v.Namespace))
 		v.explainIPAMClaims(e, earlier)
 	default:
 		v.explainPresentState(e, own)
 		v.explainSurvival(e, own)
 	}
-	for _, w := range audit.WithCollector(v.faults, v.Collector.Presence, v.Policy.Grace) {
-		e.addFinding(w.Object+": "+w.What, w.Action)
-	}
+	e.Findings.addFaults(audit.WithCollector(v.faults, v.Collector.Presence, v.Policy.Grace))
 	if v.Collector.Note != "" {
-		e.addFinding(v.Collector.Note, "")
+		e.Findings.add(v.Collector.Note, "")
 	}
 	return e
 }
@@ -172,7 +160,7 @@ func (v vmCase) deriveState(e *VMExplanation) (state, target string) {
 	return owners.VMRunning, ""
 }
 
-// describeTrafficTarget says which node gets the packets, for a table.
+// describeTrafficTarget says which node gets the packets.
 func (a VMAddressRow) describeTrafficTarget() string {
 	switch {
 	case a.Node == "" && a.Alternate == nil: // no pod has the address
@@ -180,34 +168,31 @@ func (a VMAddressRow) describeTrafficTarget() string {
 	case a.RoutedTo != "" || a.Node == "":
 		return a.RoutedTo
 	}
-	return a.Node + " (no route of Allod)"
+	return a.Node + " (not routed by Allod)"
 }
 
-func (e *VMExplanation) writeTable(w io.Writer) {
+func (e *VMExplanation) writeTo(p page) {
 	where := output.Prefixed(" on node ", e.Node)
 	if e.State == owners.VMMigrating {
 		where = " from node " + e.Node + output.Prefixed(" to node ", e.TargetNode)
 	}
-	fmt.Fprintln(w, plaintext.Line("VM "+path.Join(e.Namespace, e.VM)+", "+e.State+where+output.Prefixed(", UID ", cmp.Or(e.VMUID, e.VMIUID))))
+	p.writeWrapped("", "VM "+path.Join(e.Namespace, e.VM)+", "+e.State+where+output.Prefixed(", UID ", cmp.Or(e.VMUID, e.VMIUID)), 0)
 	if e.SurvivesRestart != "" {
-		fmt.Fprintf(w, "addresses survive a restart: %s\naddresses survive a migration: %s\n", e.SurvivesRestart, e.SurvivesMigration)
+		fmt.Fprintf(p.w, "IPs survive a restart: %s\nIPs survive a migration: %s\n", e.SurvivesRestart, e.SurvivesMigration)
 	}
-	if len(e.Addresses) > 0 {
-		var rows [][]string
-		for _, a := range e.Addresses {
-			other := a.AlternateOrZero()
-			rows = append(rows, []string{
-				a.Network, a.IfName, a.Address, a.Pool, a.Pod + output.Prefixed(" on ", a.Node), other.Pod + output.Prefixed(" on ", other.Node), a.describeTrafficTarget(), a.Why,
-			})
-		}
-		fmt.Fprintln(w)
-		output.WriteColumns(w, "NETWORK IF ADDRESS POOL ACTIVE_POD ALTERNATE_POD TRAFFIC_TO WHY", rows)
+	if len(e.Addresses)+len(e.Earlier) > 0 {
+		fmt.Fprintln(p.w)
 	}
-	if len(e.Earlier) > 0 {
-		fmt.Fprint(w, "\nAddresses of a deleted VM with this name:\n")
-		view.HolderList{Addresses: e.Earlier}.WriteTable(w)
+	for _, a := range e.Addresses {
+		other := a.AlternateOrZero()
+		p.writeField("Allocation",
+			fmt.Sprintf("%s from pool %s, %s on network %s", a.Address, a.Pool, a.IfName, a.Network),
+			output.Prefixed("active pod ", a.Pod+output.Prefixed(" on ", a.Node)),
+			output.Prefixed("alternate pod ", other.Pod+output.Prefixed(" on ", other.Node)),
+			output.Prefixed("traffic goes to ", a.describeTrafficTarget()), a.Why)
 	}
-	writeFindings(w, e.Findings)
+	p.writeAllocations("Deleted VM", e.Earlier)
+	p.writeFindings(e.Findings)
 }
 
 // readVMCase reads the input of "explain vm" into v, which has only the name and the snapshot. If the API server
@@ -278,18 +263,13 @@ func readVM(ctx context.Context, c *store.Cluster, n owners.VMName) (vmUID strin
 
 // listLabelledNodes returns all nodes with their labels, by name.
 func listLabelledNodes(ctx context.Context, c *store.Cluster) ([]pool.Node, error) {
-	client, err := apiclient.Metadata(c.Config)
+	list, err := listMetadata(ctx, c, kinds[kindNode].resource, "")
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("cannot list the nodes: %w", kubewatch.Advised(err, "the verb list on nodes"))
 	}
-	list, err := client.Resource(corev1.SchemeGroupVersion.WithResource("nodes")).List(ctx, metav1.ListOptions{})
-	if err != nil {
-		return nil, fmt.Errorf("list nodes: %w", kubewatch.Advised(err, "the verb list on nodes"))
-	}
-	nodes := make([]pool.Node, len(list.Items))
-	for i, n := range list.Items {
-		nodes[i] = pool.Node{Name: n.Name, Labels: map[string]string{}} // nil would mean unknown
-		maps.Copy(nodes[i].Labels, n.Labels)
+	nodes := make([]pool.Node, len(list))
+	for i, n := range list {
+		nodes[i] = labelledNode(n)
 	}
 	return nodes, nil
 }

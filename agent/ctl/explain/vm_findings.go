@@ -58,16 +58,16 @@ func (v vmCase) explainPresentState(e *VMExplanation, own []snapshot.Place) {
 		a := e.Addresses[i]
 		isRoutedElsewhere := a.RoutedTo != "" && a.RoutedTo != a.Node
 		if a.Node != "" && isRoutedElsewhere {
-			e.addFinding(fmt.Sprintf("packets for %s go to node %s, and its active pod is on node %s", a.Address, a.RoutedTo, a.Node),
-				`if that stays, "allod-agent show tunnels" says what is wrong with these nodes`)
+			e.Findings.add(fmt.Sprintf("packets for %s go to node %s, but its active pod is on node %s", a.Address, a.RoutedTo, a.Node),
+				"If this lasts, check the tunnels of both nodes: allod-agent show tunnels")
 		}
 	}
 	switch {
 	case v.vmi.UID != "" && !hasLauncher:
-		e.addFinding("no launcher of its instance has an address of Allod",
-			fmt.Sprintf(`"kubectl get pods -n %s -l kubevirt.io/created-by=%s" names the launcher, and "allod-agent explain pod" says why`, plaintext.Argument(v.Namespace), plaintext.Argument(v.vmi.UID)))
+		e.Findings.add("the VM's launcher pod has no IP address from Allod",
+			fmt.Sprintf(`Find the pod, and run "allod-agent explain pod" on it: kubectl get pods -n %s -l kubevirt.io/created-by=%s`, plaintext.Argument(v.Namespace), plaintext.Argument(v.vmi.UID)))
 	case len(own) == 0:
-		e.addFinding("it has no address, and gets its addresses when it starts", "")
+		e.Findings.add("the VM has no IP address yet, and gets one when it starts", "")
 	}
 }
 
@@ -76,14 +76,14 @@ func (v vmCase) explainBlockingPod(e *VMExplanation, o block.Owner) {
 	switch {
 	case !v.s.Settings().KubeVirtVMAddressPersistence && !o.Keeper.IsClaim(): // the next launcher gets new addresses
 	case v.Facts.Node(o.Node) == gc.Silent:
-		e.addFinding(fmt.Sprintf("node %s is not Ready, and pod %s may still use the addresses there: a restart or a migration waits for them", o.Node, o.Pod),
-			"if the machine is off, give the node the taint "+corev1.TaintNodeOutOfService+", or delete the node")
+		e.Findings.add(fmt.Sprintf("node %s is not Ready, and pod %s may still use the IPs there, so a restart or a migration has to wait", o.Node, o.Pod),
+			"If the machine is off, add the taint "+corev1.TaintNodeOutOfService+" to the node, or delete the node.")
 	case o.VMIUID != v.vmi.UID && !v.IsPodGone(o):
-		e.addFinding(fmt.Sprintf("pod %s of an earlier run has not ended on node %s: a restarted VM waits for the addresses", o.Pod, o.Node),
-			"wait, or delete that pod, without --force")
+		e.Findings.add(fmt.Sprintf("pod %s of an earlier run is still running on node %s, so the restarted VM has to wait for its IPs", o.Pod, o.Node),
+			"Wait, or delete that pod without --force.")
 	case o.VMIUID != v.vmi.UID:
-		e.addFinding(fmt.Sprintf("pod %s of an earlier run has had no DEL on node %s: a restarted VM waits for the addresses", o.Pod, o.Node),
-			"wait for that DEL, or for leakGracePeriod")
+		e.Findings.add(fmt.Sprintf("pod %s of an earlier run is deleted, but node %s has sent no CNI DEL, so the restarted VM has to wait for its IPs", o.Pod, o.Node),
+			"Wait for the DEL, or for leakGracePeriod.")
 	}
 }
 
@@ -95,19 +95,19 @@ func (v vmCase) explainSurvival(e *VMExplanation, own []snapshot.Place) {
 	allHaveClaims := v.explainIPAMClaims(e, own)
 	if !config.KubeVirtVMAddressPersistence && !allHaveClaims {
 		e.SurvivesRestart, e.SurvivesMigration = survivesNot, survivesNot
-		e.addFinding("kubeVirtVMAddressPersistence is Disabled: each new launcher gets new addresses, like any pod, unless it names its addresses",
+		e.Findings.add("the setting kubeVirtVMAddressPersistence is Disabled, so each new launcher pod gets new IPs, unless it asks for static ones",
 			"allod-agent configure --kubevirt-vm-address-persistence Enabled")
 		return
 	}
 	e.SurvivesRestart, e.SurvivesMigration = survives, survives
 	if v.vmUID == "" && !allHaveClaims {
 		e.SurvivesRestart = survivesNot
-		e.addFinding("the instance has no VirtualMachine, so its addresses end with it", "create a VirtualMachine with the same name")
+		e.Findings.add("the instance has no VirtualMachine, so its IPs are released when it stops", "Create a VirtualMachine with the same name.")
 	}
 	if v.vmi.Decentralized {
 		e.SurvivesMigration = survivesNot
-		e.addFinding("its migration is decentralized: source and target are different VMs, so the target gets no address",
-			"migrate without sendTo and receive; or set kubeVirtVMAddressPersistence to Disabled for this migration, and the guest gets new addresses")
+		e.Findings.add("the migration is decentralized: source and target are different VMs, so the target gets no IP address",
+			"Migrate without sendTo and receive. Or set kubeVirtVMAddressPersistence to Disabled for this migration, which gives the guest new IPs.")
 	}
 	if slices.ContainsFunc(v.faults, owners.HasCode(audit.HandleIncomplete)) { // its blocks may lack the VM's label, too
 		e.SurvivesRestart = survivesNot
@@ -116,7 +116,7 @@ func (v vmCase) explainSurvival(e *VMExplanation, own []snapshot.Place) {
 	if config.StrictAffinity && !isTiedToNode {
 		e.SurvivesRestart.lowerTo(survivesOnSome)
 		e.SurvivesMigration = survivesNot
-		e.addFinding("strictAffinity will keep its addresses on the node of its next start", "allod-agent configure --strict-affinity=false")
+		e.Findings.add("the setting strictAffinity will tie the VM's IPs to the node on which it starts next", "allod-agent configure --strict-affinity=false")
 	}
 	network := v.network.View()
 	for i, at := range own {
@@ -125,8 +125,8 @@ func (v vmCase) explainSurvival(e *VMExplanation, own []snapshot.Place) {
 		}
 		if at.Slot.Type != block.VM {
 			e.SurvivesRestart = survivesNot
-			e.addFinding(fmt.Sprintf("%s still belongs to pod %s; the agent of node %s hands it to the VM", at.Addr, at.Slot.Active.Pod, at.Slot.Active.Node),
-				"do not restart the VM yet; if this stays, check that the node runs this version of allod-agent, and read its log")
+			e.Findings.add(fmt.Sprintf("IP %s still belongs to pod %s, because the agent on node %s has not transferred it to the VM yet", at.Addr, at.Slot.Active.Pod, at.Slot.Active.Node),
+				"Do not restart the VM yet. If this lasts, check the agent and its version: allod-agent explain node "+plaintext.Argument(at.Slot.Active.Node))
 		}
 		v.explainPinning(e, at)
 		explainMissingRoute(network, e, at)
@@ -146,10 +146,10 @@ func (v vmCase) explainIPAMClaims(e *VMExplanation, places []snapshot.Place) (al
 		switch keepers.Keeping(holder).Keeper {
 		case gc.Present:
 			kept++
-			e.addFinding(fmt.Sprintf("%s keeps %s, also after the VM is deleted", holder.KeeperName(), at.Addr), "")
+			e.Findings.add(fmt.Sprintf("%s keeps %s, also after the VM is deleted", holder.KeeperName(), at.Addr), "")
 		case gc.Absent:
-			e.addFinding(fmt.Sprintf("%s %s, so it no longer keeps %s", holder.KeeperName(), audit.KeeperFate(holder.Owner), at.Addr),
-				"if the VM still names this IPAMClaim, create it again before the next start or migration")
+			e.Findings.add(fmt.Sprintf("%s %s, so it no longer keeps %s", holder.KeeperName(), audit.KeeperFate(holder.Owner), at.Addr),
+				"If the VM still names this IPAMClaim, create it again before the next start or migration.")
 		}
 	}
 	return kept > 0 && kept == len(places)
@@ -183,7 +183,7 @@ func (v vmCase) explainPinning(e *VMExplanation, at snapshot.Place) {
 		e.SurvivesMigration = survivesNot
 	}
 	why, remedy, _ := strings.Cut(reason, "; ")
-	e.addFinding(fmt.Sprintf("%s cannot move to %s, because %s: a migration there is refused, and a start there needs a new address, of a pool that serves the node", at.Addr, output.FirstFew(refused), why), remedy)
+	e.Findings.add(fmt.Sprintf("IP %s cannot move to %s, because %s. A migration there fails, and a start there needs a new IP from a pool that selects the node", at.Addr, output.FirstFew(refused), why), remedy)
 }
 
 // explainMissingRoute adds a finding if no route of Allod follows the address to another node.
@@ -196,7 +196,7 @@ func explainMissingRoute(v tunnels.View, e *VMExplanation, at snapshot.Place) {
 		change = append(change, "set the pool's vxlanMode")
 	}
 	if len(change) > 0 {
-		e.addFinding("Allod does not route pool "+at.Pool.Name+" between nodes: on another node the VM is reached only if your network follows its address",
-			"nothing on a bridge that the nodes share, where a migration loses some packets; otherwise "+strings.Join(change, ", and ")+" (docs/kubevirt.md)")
+		e.Findings.add("Allod does not route pool "+at.Pool.Name+" between nodes, so after a move the VM is reachable only if your network follows its IP",
+			"A bridge that all nodes share needs no change, but loses some packets in a migration. Otherwise "+strings.Join(change, ", and ")+" (docs/kubevirt.md).")
 	}
 }

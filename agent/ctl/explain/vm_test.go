@@ -13,7 +13,6 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot/snapshottest"
-	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
@@ -97,8 +96,8 @@ func TestExplainVM(t *testing.T) {
 		{"stopped (case K43)", stopped, "", nil, "stopped/yes/yes", ""},
 		{"migrating", snapshottest.LineMigrating, "src dst", nil, "migrating/yes/yes", ""},
 		{"starting", stopped, "", func(v *vmStage) { v.VMI.UID = "i2" }, "starting/yes/yes", "kubevirt.io/created-by=i2"},
-		{"never started", snapshottest.LineWeb0, "", nil, "stopped/yes/yes", "gets its addresses when it starts"},
-		{"no such VM", snapshottest.LineWeb0, "", func(v *vmStage) { v.VMUID = "" }, "absent//", "no such VM"},
+		{"never started", snapshottest.LineWeb0, "", nil, "stopped/yes/yes", "gets one when it starts"},
+		{"no such VM", snapshottest.LineWeb0, "", func(v *vmStage) { v.VMUID = "" }, "absent//", "does not exist"},
 		{"deleted", stopped, "", func(v *vmStage) { v.VMUID = "" }, "deleted//", "that VM is deleted"},
 		{"re-created", stopped, "", func(v *vmStage) { v.VMUID = "v2" }, "stopped/yes/yes", ""},
 		{"bare", running, "src", func(v *vmStage) { v.VMUID = "" }, "running/no/yes", "has no VirtualMachine"},
@@ -118,14 +117,14 @@ func TestExplainVM(t *testing.T) {
 			v.s.Pools[0].Spec.NodeSelector, v.nodes = "zone", append(v.nodes, pool.Node{Name: "node-c", Labels: map[string]string{}})
 		}, "running/on some nodes/on some nodes", "cannot move to node-c, because"},
 		{"no node network", running, "src", func(v *vmStage) { v.config.NodeNetwork = "" }, "running/yes/yes", "--node-network Enabled"},
-		{"no tunnel", running, "src", func(v *vmStage) { v.s.Pools[0].Spec.VXLANMode = pool.Never }, "running/yes/yes", "otherwise set the pool's vxlanMode"},
+		{"no tunnel", running, "src", func(v *vmStage) { v.s.Pools[0].Spec.VXLANMode = pool.Never }, "running/yes/yes", "Otherwise set the pool's vxlanMode"},
 		{"decentralized", running, "src", func(v *vmStage) { v.VMI.Decentralized = true }, "running/yes/no", "without sendTo"},
 		{"silent node", running, "", func(v *vmStage) { v.NodesAre = gc.Silent }, "stopped/yes/yes", "out-of-service"},
-		{"old launcher", running, "src", func(v *vmStage) { v.VMI.UID = "i2" }, "running/yes/yes", "pod src of an earlier run"},
+		{"old launcher", running, "src", func(v *vmStage) { v.VMI.UID = "i2" }, "running/yes/yes", "src of an earlier run is still running"},
 		{"old launcher without DEL", running, "", func(v *vmStage) { v.VMI.UID = "i2" }, "starting/yes/yes", "or for leakGracePeriod"},
 		{"no intent", stopped, "", func(v *vmStage) { v.s.Handles = nil }, "stopped/no/yes", "IPAMHandle"},
 		{"ordinary address", snapshottest.LineWeb0, "95f1", func(v *vmStage) { v.VMI.Pods = []string{"95f1"} }, "running/no/yes", "still belongs to pod web-0"},
-		{"the route has not moved", snapshottest.LineSwapped, "src dst", nil, "running/yes/yes", "go to node node-a, and its active pod is on node node-b"},
+		{"the route has not moved", snapshottest.LineSwapped, "src dst", nil, "running/yes/yes", "go to node node-a, but its active pod is on node node-b"},
 		{"the route has moved", snapshottest.LineSwapped, "src dst", func(v *vmStage) {
 			v.network.Endpoints = []tunnel.Endpoint{{Node: "node-b", HostRoutes: []tunnel.HostRoute{{Addr: v.s.Blocks[0].Addr(1), Seq: 1020}}}}
 		}, "running/yes/yes", ""},
@@ -133,24 +132,11 @@ func TestExplainVM(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			e := stageVM(t, tc.line, tc.pods, tc.plant).buildExplanation()
 			var out strings.Builder
-			e.writeTable(&out)
+			e.writeTo(page{w: &out, width: 1000, program: "allod-agent"})
 			got := fmt.Sprintf("%s/%s/%s", e.State, e.SurvivesRestart, e.SurvivesMigration)
 			if got != tc.want || !strings.Contains(out.String(), tc.finding) || (tc.finding == "") != (len(e.Findings) == 0) {
 				t.Errorf("want %s and the finding %q, got\n%s", tc.want, tc.finding, &out)
 			}
 		})
-	}
-}
-
-func TestExplainArgs(t *testing.T) {
-	for args, want := range map[string]ipam.OwnerKind{
-		"vm shop/db": ipam.OwnerVM, "VMI db": ipam.OwnerVM, "VirtualMachine/db": ipam.OwnerVM, "vms/shop/db": ipam.OwnerVM,
-		"virtualmachineinstance.kubevirt.io/db": ipam.OwnerVM, "Pod db": ipam.OwnerPod,
-		"": "", "vm": "", "vm shop/": "", "vm till/db": "", "vm shop/db/x": "", "vm db web": "", "vmim db": "",
-	} {
-		kind, namespace, name, err := parseArgs(strings.Fields(args), "shop", false)
-		if kind != want || (err != nil) != (want == "") || err == nil && namespace+"/"+name != "shop/db" {
-			t.Errorf("%q: %q %s/%s, %v; want %q", args, kind, namespace, name, err, want)
-		}
 	}
 }

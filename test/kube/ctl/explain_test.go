@@ -3,24 +3,118 @@
 package ctl
 
 import (
+	"context"
+	"encoding/json"
+	"fmt"
 	"net/netip"
+	"os/exec"
+	"slices"
+	"strings"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/tools/clientcmd"
 
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/pool"
 )
+
+// explain runs that command, and fails the test unless it succeeds and fits 120 columns. The result has all
+// words on one line, so that a test does not depend on where a sentence is wrapped.
+func (o *operator) explain(format string, args ...any) result {
+	o.t.Helper()
+	r := o.run("", strings.Fields("explain "+fmt.Sprintf(format, args...))...).ends(0)
+	for line := range strings.Lines(r.out) {
+		if len([]rune(line)) > 121 && !strings.Contains(format, "-o json") {
+			o.t.Errorf("wider than 120 columns: %s", line)
+		}
+	}
+	r.out = strings.Join(strings.Fields(r.out), " ")
+	return r
+}
+
+// startsWith fails the test unless the output starts with text.
+func (r result) startsWith(text string) result {
+	r.t.Helper()
+	if !strings.HasPrefix(r.out, text) {
+		r.t.Errorf("%q is not the start of\n%s", text, r.out)
+	}
+	return r
+}
+
+// reportingAgent is the pod of a node agent, and the report that it publishes.
+type reportingAgent struct {
+	block.Owner
+	v1alpha1.NodeReportStatus
+}
+
+// startReportingAgent makes the running pod of an agent, and a healthy report with the default network.
+func startReportingAgent(t testing.TB, node string) *reportingAgent {
+	t.Helper()
+	a := &reportingAgent{Owner: start(t, node, "allod-"+node, func(p *corev1.Pod) {
+		p.Labels = map[string]string{"app.kubernetes.io/name": "allod", "app.kubernetes.io/component": "node"}
+		p.Spec.HostNetwork = true
+	})}
+	const running = `{"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}], "containerStatuses": [{"name": "c", "state": {"running": {}}}]}}`
+	_, err := core(t).CoreV1().Pods(namespace).Patch(t.Context(), a.Pod, types.MergePatchType, []byte(running), metav1.PatchOptions{}, "status")
+	must(t, err)
+	a.Version, a.NodeReportStatus.PodUID = "v9.9.9", a.Owner.PodUID
+	for _, condition := range []string{v1alpha1.ConditionAgentHealthy, v1alpha1.ConditionCNIConfigured} {
+		a.Conditions = append(a.Conditions, metav1.Condition{Type: condition, Status: metav1.ConditionTrue, Reason: "OK", LastTransitionTime: metav1.Now()})
+	}
+	a.useNetwork(t, "ptp", `"type": "allod"`)
+	t.Cleanup(func() {
+		must(t, raw.Resource(v1alpha1.Resource(v1alpha1.KindNodeReport)).Delete(context.Background(), node, deleteNow))
+	})
+	return a
+}
+
+func (a *reportingAgent) useNetwork(t testing.TB, plugin, ipamSection string) {
+	t.Helper()
+	a.CNI.Config = fmt.Sprintf(`{"name": "net", "cniVersion": "1.0.0", "plugins": [{"type": %q, "ipam": {%s}}, {"type": "portmap"}]}`, plugin, ipamSection)
+	a.publish(t)
+}
+
+func (a *reportingAgent) publish(t testing.TB) {
+	t.Helper()
+	text, err := json.Marshal(v1alpha1.NodeReport{
+		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.APIVersion, Kind: v1alpha1.KindNodeReport},
+		ObjectMeta: metav1.ObjectMeta{Name: a.Node}, Status: a.NodeReportStatus,
+	})
+	must(t, err)
+	must(t, server.Apply(t.Context(), text))
+}
+
+// failSandbox writes the Event with which a kubelet reports a failed ADD.
+func failSandbox(t testing.TB, o block.Owner, count int32, cause string) {
+	t.Helper()
+	_, err := core(t).CoreV1().Events(namespace).Create(t.Context(), &corev1.Event{
+		ObjectMeta:     metav1.ObjectMeta{GenerateName: o.Pod},
+		InvolvedObject: corev1.ObjectReference{Kind: "Pod", Namespace: namespace, Name: o.Pod, UID: types.UID(o.PodUID)},
+		Reason:         "FailedCreatePodSandBox", Type: corev1.EventTypeWarning, Count: count, LastTimestamp: metav1.NewTime(time.Now().Add(-5 * time.Hour)),
+		Message: `Failed to create pod sandbox: rpc error: code = Unknown desc = failed to setup network for sandbox "3a59": plugin type="ptp" failed (add): ` + cause,
+	}, metav1.CreateOptions{})
+	must(t, err)
+}
+
+func withAnnotation(key, value string) func(*corev1.Pod) {
+	return func(p *corev1.Pod) { p.Annotations = map[string]string{key: value} }
+}
 
 // explain shows the addresses of each pod, or the reason why it has none and the remedy. It
 // never writes (INV-12).
 func TestExplain(t *testing.T) {
 	o := administrator(t)
-	o.apply(poolManifest("v4", "cidr: 10.64.0.0/30, blockSize: 30") + poolManifest("blue", `cidr: 10.65.0.0/24, nodeSelector: color == blue`) +
-		poolManifest("named", "cidr: 10.66.0.0/24, assignmentMode: Manual")).ends(0)
-	annotated := func(key, value string) func(*corev1.Pod) {
-		return func(p *corev1.Pod) { p.Annotations = map[string]string{"ipam.allod.io/" + key: value} }
-	}
+	o.apply(poolManifest("v4", "cidr: 10.64.0.0/29, blockSize: 29, gateway: 10.64.0.1") + poolManifest("blue", `cidr: 10.65.0.0/24, gateway: first, nodeSelector: color == blue`) +
+		poolManifest("named", "cidr: 10.66.0.0/24, gateway: first, assignmentMode: Manual")).ends(0)
+	annotated := func(key, value string) func(*corev1.Pod) { return withAnnotation("ipam.allod.io/"+key, value) }
+	startReportingAgent(t, "node-a")
 	web := start(t, "node-a", "web")
 	mine := add(t, web, 1)[0].Addr
 	report(t, web, corev1.PodRunning, mine)
@@ -43,29 +137,144 @@ func TestExplain(t *testing.T) {
 	through, p := o.through(nil)
 	explain := func(name string, says ...string) result {
 		t.Helper()
-		return through.run("", "explain", "pod", "shop/"+name).ends(0, says...)
+		return through.explain("pod shop/%s", name).startsWith("Pod shop/"+name+" ").ends(0, says...)
 	}
-	explain("web", "pod shop/web on node node-a, Running", "reports "+mine.String(), "kept: its pod exists", "the store and the pod agree").lacks("fails")
-	explain("waits", "it has no address, and could get one now (10.64.0.", "v4 ", "if its network has the default configuration", "yes", "log of allod-agent on node node-a")
-	explain("static", "could get one now (10.66.0.9", "POOL    SERVES eth0   WHY\nnamed   yes").lacks("v4 ", "blue")
-	explain("blue", `asks for ipam.allod.io/ipv4pools: ["blue"]`, "an ADD for an IPv4 address fails: no eligible IP pool", "does not select node node-a")
-	explain("slip", "an ADD for an IPv4 address fails", "pod annotation ipam.allod.io/ipv4pool: unknown")
-	explain("host", "it has the addresses of its node")
-	explain("new", "it is on no node yet")
-	explain("done", "it has ended")
-	explain("thief", "address "+mine.String()+": used by pod shop/thief on node node-b, and allocated to pod shop/web on node node-a", "delete the pod").lacks("agree")
-	explain("two", "what it reports is of no pool here")
+	explain("web", "has the IP "+mine.String()+" from pool v4.", "shop/web on node node-a, Running", "no natOutgoing", "no tunnel").lacks("broadcast")
+	explain("waits", "could get one now (10.64.0.", "network net, plugin ptp, IPv4", "v4 is eligible", "named is not eligible").lacks("assumed")
+	explain("static", "could get one now (10.66.0.9", "named is eligible").lacks("v4 is", "blue")
+	explain("blue", "has no IP address: ", `ipam.allod.io/ipv4pools: ["blue"]`, "blue is not eligible", "color == blue")
+	explain("slip", "has no IP address: ", "annotation ipam.allod.io/ipv4pool")
+	explain("host", "hostNetwork")
+	explain("new", "not scheduled")
+	explain("done", "has terminated")
+	explain("thief", "has a problem with", mine.String(), "shop/web")
+	explain("two", "172.17.0.2, which comes from another CNI plugin")
 	add(t, two, 1)
-	explain("two", "it reports other addresses than it has")
+	explain("two", "172.17.0.2 from another CNI plugin, and also has")
 	del(t, two)
-	explain("gone", "pod shop/gone, Gone", left.String(), "goes: its pod is gone", "there is no such pod")
-	explain("never", "pod shop/never, Gone", "there is no such pod")
-	add(t, start(t, "node-a", "more"), 2)
-	explain("waits", "an ADD for an IPv4 address fails: pool v4 is full", "10.64.0.0/30", "add a pool")
+	explain("gone", "does not exist, but still has the IP "+left.String(), "shop/gone, Gone", "who-has "+left.String()+" --at")
+	explain("never", "does not exist, and no IP address is recorded", "--at")
+	add(t, start(t, "node-a", "more"), 5)
+	explain("waits", "has no IP address: pool v4 is full", "explain pool v4").lacks("could get")
+	through.explain("pool v4").startsWith("Pool v4 is full").ends(0, "1 pod is waiting for an IP address: shop/waits")
+	through.explain("node node-a").startsWith("Node node-a has a problem").ends(0, "pools are full (v4)", "4 pods are waiting")
 	if _, writes := p.take(); len(writes) > 0 {
 		t.Errorf("it writes: %q", writes)
 	}
-	o.run("", "explain", "pod", "web").ends(2)
+}
+
+// explain rehearses with the network configuration of the pod's node, and never promises an IP that the node
+// would refuse.
+func TestExplainStuckPod(t *testing.T) {
+	o := administrator(t)
+	o.apply(poolManifest("v4", "cidr: 10.64.0.0/24, gateway: 10.64.0.1") + poolManifest("bare", "cidr: 10.82.0.0/24, assignmentMode: Manual")).ends(0)
+	agent := startReportingAgent(t, "node-a")
+	web := start(t, "node-a", "web", withAnnotation("cni.projectcalico.org/ipv4pools", `["v4"]`))
+	failSandbox(t, web, 4, "the cause")
+	failSandbox(t, block.Owner{Pod: "web", PodUID: "earlier"}, 1, "of an earlier pod")
+	o.explain("pod shop/web").ends(0, "could get one now", "(5h ago, 4 times): the cause", "logs -n shop allod-node-a", "ignores the annotation cni.projectcalico.org/ipv4pools").
+		lacks("rpc error", "earlier pod")
+	o.explain("pod shop/web -o json").ends(0, `"count": 4`, `"summary": "Pod shop/web`, `"plugin": "ptp"`)
+	isStuck := func(says ...string) {
+		t.Helper()
+		o.explain("pod shop/web").startsWith("Pod shop/web has no IP address").ends(0, says...).lacks("could get")
+	}
+
+	agent.useNetwork(t, "ptp", `"type": "allod", "families": ["IPv4", "IPv6"]`)
+	isStuck("asks for IPv6", "ALLOD_FAMILIES")
+	o.explain("node node-a").ends(0, "no IPv6 pool")
+	agent.useNetwork(t, "ptp", `"type": "allod", "ipv4Pools": ["bare"]`)
+	isStuck("bare is not eligible", "spec.gateway")
+	o.explain("pool bare").ends(0, "no gateway", "shop/web")
+	agent.useNetwork(t, "macvlan", `"type": "allod", "ipv4Pools": ["bare"]`)
+	o.explain("pod shop/web").ends(0, "could get one now (10.82.0.")
+	agent.useNetwork(t, "bridge", `"type": "host-local"`)
+	isStuck("another CNI plugin", "bridge")
+	agent.CNI.MissingPlugins = []string{"loopback", "ptp"}
+	agent.useNetwork(t, "ptp", `"type": "allod"`)
+	isStuck("lacks the CNI plugins loopback, ptp")
+
+	agent.CNI.MissingPlugins = nil
+	must(t, server.Apply(t.Context(), []byte(poolManifest("late", "cidr: 10.83.0.0/24, gateway: 10.83.0.1"))))
+	agent.useNetwork(t, "ptp", `"type": "allod", "ipv4Pools": ["late"]`)
+	isStuck("pool late is not active, because no collector")
+	o.explain("pool late").startsWith("Pool late is not active, because no collector").ends(0, "shop/web")
+
+	for resource, says := range map[string]string{"events": "Event is unknown", "nodereports": "assumed", "nodes": "unknown"} {
+		rules := slices.DeleteFunc(granted(t), func(r rbacv1.PolicyRule) bool { return slices.Contains(r.Resources, resource) })
+		limited := account(t, "no-"+resource, rules)
+		limited.explain("pod shop/web").ends(0, says, resource).lacks("could get")
+		limited.explain("node node-a").lacks("is healthy")
+		limited.explain("pool v4").startsWith("Pool v4 is active")
+	}
+
+	vanish(t, agent.Owner)
+	isStuck("no Allod agent is running on node node-a", "outdated", "assumed")
+}
+
+func TestExplainNodeAndPool(t *testing.T) {
+	o := administrator(t)
+	o.apply(poolManifest("v4", "cidr: 10.64.0.0/24, blockSize: 28, gateway: 10.64.0.1, natOutgoing: true") +
+		poolManifest("blue", "cidr: 10.65.0.0/24, gateway: first, nodeSelector: color=blue") + poolManifest("v6", "cidr: 'fd00::/48'") +
+		manifest(v1alpha1.KindReservation, "printers", "reservedCIDRs: [10.64.0.8/30, 10.99.0.0/24]")).ends(0)
+	a, b := startReportingAgent(t, "node-a"), startReportingAgent(t, "node-b")
+	web := start(t, "node-a", "web")
+	broadcast := netip.MustParseAddr("10.64.0.255")
+	lib, _ := library(t)
+	_, err := lib.Attach(t.Context(), ipam.AttachRequest{
+		AutoAssignRequest: ipam.AutoAssignRequest{Num4: 1, Host: pool.Node{Name: "node-a"}, Use: pool.UseWorkload, Owner: web}, Addrs: []netip.Addr{broadcast},
+	})
+	must(t, err)
+	o.explain("node node-a").startsWith("Node node-a is healthy").
+		ends(0, "version v9.9.9", "CNIConfigured=True", "v4 is eligible", "color=blue", "does not ask for IPv6", "10.64.0.240/28 from pool v4: 1 in use, 15 free")
+	report(t, web, corev1.PodRunning, broadcast)
+
+	blocked := v1alpha1.PathProbe{Via: "vxlan", Result: v1alpha1.PathTunnelBlocked, Cause: "no answer inside the tunnel", Remedy: "Open UDP 4789."}
+	b.Paths = []v1alpha1.PathProbe{blocked, {Peer: "node-c", Via: "vxlan", Result: v1alpha1.PathNoRoute}}
+	b.Paths[0].Peer = "node-a"
+	b.publish(t)
+	o.explain("no/node-a").startsWith("Node node-a has a problem").ends(0, "node-b to node-a", "Open UDP 4789").lacks("node-c")
+	o.explain("node node-a -o json").ends(0, `"from": "node-b"`, `"result": "TunnelBlocked"`)
+	vanish(t, b.Owner)
+	o.explain("node node-a").lacks("4789") // the report of node-b is outdated
+	o.explain("node node-b").ends(0, "no Allod agent is running").lacks("4789", "v9.9.9")
+	o.explain("node node-z").startsWith("Node node-z does not exist")
+	a.Paths = []v1alpha1.PathProbe{blocked}
+	a.Paths[0].Peer = "node-b"
+	a.publish(t)
+	o.explain("pod shop/web").ends(0, "10.64.0.255 is the broadcast address of pool v4", "node-a to node-b", "Open UDP 4789").lacks("no natOutgoing")
+
+	o.explain("ippool/v4").startsWith("Pool v4 is active: 1 of 251 IPs").
+		ends(0, "Gateway: 10.64.0.1", "natOutgoing true", "no tunnel", "2 of 2 nodes", "printers: 10.64.0.8/30", "by namespace: shop (1)").lacks("10.99.")
+	o.explain("pool blue").ends(0, "matches no node", "0 of 2 nodes")
+	o.explain("pool v6 -o json").ends(0, `"status": "OK"`, `"total": 2`)
+	o.explain("pool v5").startsWith("Pool v5 does not exist").ends(0, "blue, v4, v6")
+	must(t, server.Apply(t.Context(), []byte(poolManifest("over", "cidr: 10.64.0.0/25"))))
+	o.explain("pool over").startsWith("Pool over is not active").ends(0, "10.64.0.0/24 of pool v4")
+}
+
+func TestExplainFollowsKubectl(t *testing.T) {
+	o := administrator(t)
+	o.apply(poolManifest("v4", "cidr: 10.64.0.0/24")).ends(0)
+	start(t, "node-a", "web")
+	o.explain("pod web").startsWith("Pod default/web does not exist")
+	config, err := clientcmd.LoadFromFile(o.kubeconfig)
+	must(t, err)
+	config.Contexts[config.CurrentContext].Namespace = namespace
+	must(t, clientcmd.WriteToFile(*config, o.kubeconfig))
+	o.explain("po/web").startsWith("Pod shop/web has no IP")
+	o.explain("pods web -n till").startsWith("Pod till/web does not exist")
+
+	for typed, want := range map[string]string{
+		"n": "node", "pod w": "web", "po/": "po/web", "pod shop/": "shop/web", "no ": "node-a", "ippool ": "v4", "-n till pod ": "",
+	} {
+		args := append([]string{"__complete", "explain", "--kubeconfig", o.kubeconfig}, strings.Split(typed, " ")...)
+		out, err := exec.CommandContext(t.Context(), agentPath, args...).Output()
+		must(t, err)
+		if names, _, _ := strings.Cut(string(out), ":"); strings.TrimSpace(names) != want {
+			t.Errorf("%q completes to %q, want %q", typed, names, want)
+		}
+	}
 }
 
 // explain shows the annotations that count for each interface, and the entries that count for
@@ -83,17 +292,17 @@ func TestExplainNetworks(t *testing.T) {
 		web.Network, web.IfName = at[0], at[1]
 		add(t, web, 1)
 	}
-	o.run("", "explain", "pod", "shop/web").ends(0,
-		`asks for ipam.allod.io/networks: { "lan": {}, "lab@net2"`,
-		`eth0        net       pod annotation ipam.allod.io/ipv4pools: ["v4"]`,
-		`net1        lan       what its configuration says`,
-		`net2        lab       ipAddrs of "lab@net2" in pod annotation ipam.allod.io/networks: ["10.64.0.9"]`,
-		`net3        more      pod annotation ipam.allod.io/networks: no entry for net3`,
-		`no interface of the pod is on a network of these entries: "lna" in pod annotation`)
+	o.explain("pod shop/web").ends(0,
+		`ipam.allod.io/networks: { "lan": {}, "lab@net2"`,
+		`eth0 on network net: pod annotation ipam.allod.io/ipv4pools: ["v4"]`,
+		`net1 on network lan: no annotation applies`,
+		`net2 on network lab: ipAddrs of "lab@net2" in pod annotation ipam.allod.io/networks: ["10.64.0.9"]`,
+		`net3 on network more: pod annotation ipam.allod.io/networks: no entry for net3`,
+		`is on their network: "lna" in pod annotation`)
 	start(t, "node-a", "waits", func(p *corev1.Pod) {
 		p.Annotations = map[string]string{"ipam.allod.io/networks": `{"net": {"ipv4pools": ["blue"]}}`}
 	})
-	o.run("", "explain", "pod", "shop/waits").ends(0, "an ADD for an IPv4 address fails", "pool blue: there is no such pool")
+	o.explain("pod shop/waits").ends(0, "has no IP address", "blue is not eligible")
 }
 
 // Every command works without the permission to read pods and nodes. It names the missing
@@ -115,6 +324,7 @@ func TestNoRightToPods(t *testing.T) {
 	const nodes, pods = "needs the verb list on nodes", "needs the verb get on pods"
 	o.run("", "check").ends(0, "0 problems", "Not checked", nodes)
 	o.run("", "who-has", a.String()).ends(0, "shop/web", "kept: whether its pod exists cannot be told", pods)
-	o.run("", "explain", "pod", "shop/web").ends(0, a.String(), pods)
+	o.explain("pod shop/web").ends(0, a.String(), pods)
+	o.explain("node node-a").ends(0, "unknown", "the verb list on pods").lacks("is healthy")
 	o.run("", "release", a.String()).ends(1, "nothing was changed", pods)
 }

@@ -57,7 +57,7 @@ var _ = Describe("the commands with KubeVirt and the operator's role", Ordered, 
 		run("who-has %s", addr).ends(0, "VM shop/db", both).lacks("used by")
 		run("show --addresses --node node-b").ends(0, "VM shop/db", both)
 		run("explain vmi/db -n shop -o json").ends(0, `"state": "migrating"`, `"targetNode": "node-b"`, `"routedTo": "node-a"`, `"survivesMigration": "yes"`, `"findings": []`)
-		run("explain pod shop/%s", m.Target.Name).ends(0, "reports "+addr.String()+"\n", "is not their active owner", "the store and the pod agree")
+		o.explain("pod shop/%s", m.Target.Name).ends(0, "has the IP "+addr.String()+" from pool v4", "is not their active owner")
 		run("check").ends(0, clean)
 
 		By("keeping the finished source")
@@ -78,8 +78,8 @@ var _ = Describe("the commands with KubeVirt and the operator's role", Ordered, 
 		run("show --ip %s -o json", addr).ends(0, `"vmState": "stopped"`)
 		next, err := db.Start(ctx, "node-b")
 		must(t, err)
-		run("explain pod shop/%s", next.Name).ends(0, "launcher of VM shop/db", "could get one now ("+addr.String()+",")
-		run("explain vm shop/other").ends(0, "there is no such VM")
+		o.explain("pod shop/%s", next.Name).ends(0, "launcher of VM shop/db", addr.String())
+		o.explain("vm shop/other").ends(0, "does not exist")
 		_, writes := calls.take()
 		Expect(writes).To(BeEmpty())
 	})
@@ -102,7 +102,7 @@ var _ = Describe("the commands with KubeVirt and the operator's role", Ordered, 
 		about := func(code string, a netip.Addr) finding { return finding{code, "address " + a.String()} }
 		Expect(found.Problems).To(ConsistOf(about("LeakedAddress", ofGone), about("DeadOwner", ofLost), about("HandleIncomplete", ofLost),
 			about("UsedByAnother", addr), about("OwnersNotSwapped", addr)))
-		run("explain vm shop/db").ends(0, "has left the guest in pod", "used by pod shop/third").lacks("shop/lost")
+		o.explain("vm shop/db").ends(0, "has left the guest in pod", "used by pod shop/third").lacks("shop/lost")
 		run("show --addresses").ends(0, "deleted; goes: its VM is deleted; released 15m after the deletion")
 
 		file := filepath.Join(t.TempDir(), "report.json")
@@ -150,8 +150,8 @@ var _ = Describe("the commands with KubeVirt and the operator's role", Ordered, 
 		run("configure --strict-affinity").ends(0)
 		m, err := db.Migrate(ctx, "node-b")
 		must(t, err)
-		run("explain vm shop/db").ends(0, "survive a migration: no", "cannot move to node-b", "do    set strictAffinity to false")
-		run("explain pod shop/%s", m.Target.Name).ends(0, "an ADD for an IPv4 address fails", "strictAffinity").lacks("could get one")
+		o.explain("vm shop/db").ends(0, "survive a migration: no", "cannot move to node-b", "strictAffinity to false")
+		o.explain("pod shop/%s", m.Target.Name).ends(0, "has no IP address", "strictAffinity").lacks("could get one")
 	})
 
 	It("take no VM for deleted if its kind is forbidden or missing (INV-2)", func(ctx SpecContext) {
@@ -161,7 +161,7 @@ var _ = Describe("the commands with KubeVirt and the operator's role", Ordered, 
 			run("check").ends(3, "UnknownVirtualMachines", why, "1 problem, 0 notices")
 			run("who-has %s", addr).ends(0, "whether its VM exists cannot be told", why)
 			run("show --addresses").ends(0, "unknown", why)
-			run("explain vm shop/db").ends(0, "VM shop/db, unknown", addr.String(), why)
+			o.explain("vm shop/db").ends(0, "VM shop/db, unknown", addr.String(), why)
 			run("release %s", addr).ends(1, "nothing was changed", why)
 		}
 		permitted := o

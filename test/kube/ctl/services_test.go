@@ -94,7 +94,7 @@ var _ = Describe("the commands with LoadBalancer Services and the operator's rol
 		run("show --addresses -n shop -o json").ends(0, `"service": "web"`, `"sharingKey": "dns"`, `"udp"`)
 		run("show --borrowed").ends(0).lacks("192.0.2")
 		run("show tunnels").ends(0).lacks("load-balancer")
-		run("explain svc/udp -n shop").ends(0, "sharing key: tcp, udp", "shows 192.0.2.2", "class (none) is not served", "no collector runs")
+		o.explain("svc/udp -n shop").ends(0, "Sharing group: tcp, udp", "External IPs: 192.0.2.2", "class (none) is not served", "no collector runs")
 		run("release 192.0.2.2 192.0.2.3 192.0.2.4").ends(1, "nothing was changed", "has it (shop/tcp, shop/udp)", "has it (shop/new)", "cannot be told")
 		run("delete ippool/lb").ends(1, "No change of a pool moves a Service (Service shop/new, Service shop/web, ").lacks("pods")
 		run("split ippool/lb --into 2").ends(0, "Services keep their addresses")
@@ -118,8 +118,8 @@ var _ = Describe("the commands with LoadBalancer Services and the operator's rol
 		record("192.0.2.3", block.Owner{Namespace: namespace, Service: "restored", ServiceUID: "before"})
 		found := run("check -o json").ends(3, "LeakedAddress", "within seconds", "PoolExhausted: its message", "ServiceAddressConflict",
 			"ServiceAddressUnrecorded", `"problems": 3`, `"notices": 1`)
-		run("explain service shop/web").ends(0, "condition PoolExhausted: its message", "goes: no Service has it").lacks("lacks the condition")
-		run("explain service shop/tcp").ends(0, "there is no such Service")
+		o.explain("service shop/web").ends(0, "Condition: PoolExhausted: its message", "goes: no Service has it").lacks("lacks the condition")
+		o.explain("service shop/tcp").ends(0, "does not exist")
 		run("release 192.0.2.3").ends(1, "has it (shop/restored)")
 		file := filepath.Join(t.TempDir(), "report.json")
 		must(t, os.WriteFile(file, []byte(found.out), 0o600))
@@ -158,7 +158,7 @@ var _ = Describe("the commands with LoadBalancer Services and the operator's rol
 		run("check").ends(3, "UnknownServices", why, "1 problem, 0 notices")
 		run("who-has 192.0.2.1").ends(0, "cannot be told", why)
 		run("show --addresses").ends(0, "group shop/dns", why)
-		run("explain service shop/web").ends(0, "shop/web, Unknown", "192.0.2.1", why)
+		o.explain("service shop/web").ends(0, "shop/web, Unknown", "192.0.2.1", why)
 		run("release 192.0.2.1").ends(1, "nothing was changed", why)
 
 		empty(t)

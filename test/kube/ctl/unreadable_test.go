@@ -163,7 +163,7 @@ func TestWrongConfigurationIsCorrected(t *testing.T) {
 	o.run("", "check").ends(3, append(faults, "ConfigurationFaulty")...)
 	o.run("", "show", "--configuration").ends(0)
 	start(t, "node-a", "waits")
-	o.run("", "explain", "pod", "shop/waits").ends(0, "every address would be borrowed; spec.")
+	o.explain("pod shop/waits").ends(0, "every address would be borrowed; spec.")
 	o.run("", "configure", "--ip-cooldown=0").ends(2, faults[0], faults[1], "correct all that is wrong in one command")
 	o.run("", "configure", "--strict-affinity", "--leak-grace-period=1h", "--ip-cooldown=0").ends(0, " -> ")
 	if got := object(t, v1alpha1.KindConfiguration, "default"); got.GetLabels()["team"] != "net" {

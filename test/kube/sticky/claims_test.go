@@ -79,7 +79,7 @@ var _ = Describe("An IPAMClaim", Ordered, func() {
 		refused(ctx, first, tryAgain, "the CRDs of k8s.cni.cncf.io are installed")
 		Expect(c.Server.ApplyFile(ctx, filepath.Join("testdata", "ipamclaims.yaml"))).To(Succeed())
 		refused(ctx, first, tryAgain, "IPAMClaim default/camera does not exist")
-		Expect(explain(ctx, "first")).To(ContainSubstring("net1 gets no address: IPAMClaim default/camera does not exist"))
+		Expect(explain(ctx, "first")).To(ContainSubstring("net1 gets no IP address: IPAMClaim default/camera does not exist"))
 		createClaim(ctx, "camera", "lan")
 		Expect(first.Add(ctx)).To(Succeed())
 		status := func(pod string) string { return fmt.Sprintf("[%s/24] %s True SuccessfulAllocation", first.IPs[0], pod) }
@@ -88,7 +88,7 @@ var _ = Describe("An IPAMClaim", Ordered, func() {
 		second := claimant(ctx, "second", "camera", c.Nodes[1])
 		refused(ctx, second, tryAgain, "pod default/first on node node-a has not ended")
 		Expect(statusOf(ctx, "camera")).To(HavePrefix(status("first")))
-		Expect(explain(ctx, "second")).To(ContainSubstring("net1 waits for IPAMClaim default/camera, which pod default/first has"))
+		Expect(explain(ctx, "second")).To(ContainSubstring("net1 is waiting for IPAMClaim default/camera, which pod default/first is using"))
 		Expect(first.Delete(ctx)).To(Succeed())
 		Expect(c.run(ctx, "release", first.IPs[0].String())).To(containing("delete the claim", "--force"))
 		deleteClaim(ctx, "camera") // as a restore does
@@ -159,7 +159,7 @@ var _ = Describe("An IPAMClaim", Ordered, func() {
 		Expect(p.Use(onSegment("other", macvlan.Main), "net1")).To(Succeed())
 		refused(ctx, p, badConfig, "no eligible IP pool")
 		Expect(statusOf(ctx, "elsewhere")).To(containing("False InvalidRequest", "no eligible IP pool"))
-		Expect(explain(ctx, "wrong")).To(ContainSubstring("the last ADD for IPAMClaim default/elsewhere has failed"))
+		Expect(explain(ctx, "wrong")).To(ContainSubstring("last allocation for IPAMClaim default/elsewhere failed"))
 		Expect(p.Delete(ctx)).To(Succeed())
 	})
 

@@ -34,9 +34,10 @@ func ownSet(ctx context.Context, name string, network lab.Network, retention str
 	return s
 }
 
+// explain returns the output of that command on one line.
 func explain(ctx context.Context, pod string) string {
 	GinkgoHelper()
-	return c.run(ctx, "explain", "pod", "default/"+pod)
+	return strings.Join(strings.Fields(c.run(ctx, "explain", "pod", "default/"+pod)), " ")
 }
 
 var _ = Describe("A sticky pod", func() {
@@ -86,7 +87,7 @@ var _ = Describe("A sticky pod", func() {
 		Expect(c.run(ctx, "who-has", inUse)).To(containing("allocated", "has not been removed yet"))
 		Expect(c.run(ctx, "release", inUse)).To(containing("may still run", "--force"))
 		next := s.schedule(ctx, 0, c.Nodes[0])
-		Expect(explain(ctx, next.Name)).To(containing("has not been removed yet", "leakGracePeriod", "out-of-service"))
+		Expect(explain(ctx, next.Name)).To(containing("no CNI DEL", "leakGracePeriod", "out-of-service"))
 		dels(ctx, s.lose(0))
 		s.run(ctx, 0, sandbox(ctx, c.Nodes[0], next, s.network, "eth0"))
 
@@ -109,10 +110,10 @@ var _ = Describe("A sticky pod", func() {
 			return old
 		}
 		s.start(ctx, 0, c.Nodes[0])
-		Expect(explain(ctx, "change-0")).To(containing("StatefulSet default/change keeps", "the first to have them"))
+		Expect(explain(ctx, "change-0")).To(containing("StatefulSet default/change keeps", "the first to have", "With Retain"))
 
 		old := again(map[string]string{stickyKey: " retain\r\n", "ipam.allod.io/ipv4pools": `["blue"]`})
-		Expect(explain(ctx, "change-0")).To(containing("did not get its earlier address "+old, "IP pool v4"))
+		Expect(explain(ctx, "change-0")).To(containing("did not get its previous IP "+old, "IP pool v4"))
 		again(map[string]string{stickyKey: "Retain", "ipam.allod.io/ipAddrs": `["10.82.0.200"]`})
 		s.judge(ctx)
 

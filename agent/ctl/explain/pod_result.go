@@ -1,0 +1,295 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package explain
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/node"
+	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/plaintext"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// concludeFromRecords sets the result for a pod that cannot be looked up: on a single host, or without permission.
+func (k podCase) concludeFromRecords(e *Explanation) {
+	e.Findings.add("whether the pod exists is unknown: "+k.facts.Unknown, "")
+	allocated := k.allocated()
+	if len(allocated) > 0 {
+		e.conclude("has "+describeIPs(allocated)+" in Allod's records", "")
+		return
+	}
+	e.conclude("has no IP address in Allod's records",
+		"If it failed to start, the container runtime's log has the cause. List all IPs: allod-agent show addresses -A")
+}
+
+// concludeGone sets the result for a pod that does not exist.
+func (k podCase) concludeGone(e *Explanation) {
+	e.State = "Gone"
+	address := "IP"
+	if len(e.Addresses) > 0 {
+		address = e.Addresses[0].Address
+	}
+	action := "To see who had an IP in the past: allod-agent who-has " + address + " --at TIME"
+	var retained []snapshot.Place
+	for i, a := range e.Addresses {
+		if a.Sticky == view.StickyRetained {
+			retained = append(retained, k.places[i])
+		}
+	}
+	switch allocated := k.allocated(); {
+	case len(retained) > 0:
+		owner := retained[0].Slot.Active
+		if retention := describeRetention(owner); retention != "" {
+			e.Findings.add(retention, "")
+		}
+		e.conclude(fmt.Sprintf("does not exist, but %s retains %s for the next pod", owner.KeeperName(), describeIPs(retained)), action)
+	case len(allocated) > 0:
+		e.conclude("does not exist, but still has "+describeIPs(allocated)+" in Allod's records", action)
+	case len(k.places) > 0:
+		e.conclude("does not exist, and Allod has released "+describeIPs(k.places), action)
+	default:
+		e.conclude("does not exist, and no IP address is recorded or retained for it", "Check the name and the namespace (-n). "+action)
+	}
+}
+
+// conclude sets the result for a pod that is on a node and needs an address.
+func (k podCase) conclude(e *Explanation) {
+	var own []snapshot.Place
+	for i, a := range e.Addresses {
+		if isOfRunningPod(a) {
+			own = append(own, k.places[i])
+		}
+	}
+	isReported := func(at snapshot.Place) bool { return slices.Contains(e.Reports, at.Addr.String()) }
+	reported := strings.Join(e.Reports, ", ")
+
+	// A fault of an address that this pod uses comes first. Other faults are about earlier pods or sandboxes.
+	var problems []Finding
+	for _, f := range k.faults {
+		if f.UsedBy != nil && f.Severity == audit.SeverityProblem {
+			problems = append(problems, Finding{f.Object + ": " + f.What, f.Action})
+		} else {
+			e.Findings.addFaults([]audit.Finding{f})
+		}
+	}
+	switch {
+	case len(problems) > 0:
+		e.Summary = e.Findings.concludeWithCauses("pod "+e.name()+" has a problem with ", problems)
+	case len(own) == 0 && len(e.Reports) == 0:
+		k.concludeWaiting(e)
+	case len(own) == 0:
+		k.concludeForeign(e, "has the IP "+reported+", which comes from another CNI plugin")
+	case len(e.Reports) == 0:
+		k.concludeAllocated(e, own)
+	case slices.ContainsFunc(own, isReported):
+		k.concludeRunning(e, own)
+	default:
+		k.concludeForeign(e, "reports the IP "+reported+" from another CNI plugin, and also has "+describeIPs(own)+" from Allod")
+	}
+	e.Findings.addAll(k.unread...)
+}
+
+// concludeForeign sets the result for a pod whose primary IP is not from Allod.
+func (k podCase) concludeForeign(e *Explanation, predicate string) {
+	causes := k.health.startObstacles(k.network)
+	e.Findings.addAll(causes...)
+	action := ""
+	if k.network.usesOtherIPAM() {
+		e.Findings.addAll(k.explainOtherIPAM())
+	} else if len(causes) == 0 {
+		action = "If the pod started before Allod was installed on its node, create it again."
+	}
+	e.conclude(predicate, action)
+}
+
+func (k podCase) explainOtherIPAM() Finding {
+	return Finding{What: fmt.Sprintf("node %s uses another CNI plugin for eth0 (%s, network %s), which does not ask Allod for IPs", k.health.name, k.network.Plugin, k.network.Network)}
+}
+
+// concludeAllocated sets the result for a pod that has an address and does not report it.
+func (k podCase) concludeAllocated(e *Explanation, own []snapshot.Place) {
+	e.Findings.addAll(k.health.startObstacles(k.network)...)
+	e.conclude("has "+describeIPs(own)+", but does not report it yet, which is normal while its containers start",
+		"If this lasts, see its Events: "+describePodCommand(k.pod))
+}
+
+// concludeRunning sets the result for a pod that reports its address, and says what may keep it from reaching
+// others.
+func (k podCase) concludeRunning(e *Explanation, own []snapshot.Place) {
+	// The packets of macvlan and similar plugins bypass the node's routes, tunnels and NAT.
+	isRoutedByNode := k.network.Plugin != "macvlan" && k.network.Plugin != "ipvlan"
+	var problems []Finding
+	for _, at := range own {
+		if at.Slot.Active.IfName != node.FirstInterface || at.Pool.Name == "" {
+			continue // The configuration of other networks is unknown.
+		}
+		problems = append(problems, k.explainBroadcast(at)...)
+		if isRoutedByNode {
+			e.Findings.addAll(explainRouting(at.Pool, k.health.hasNetwork)...)
+		}
+	}
+	if isRoutedByNode {
+		problems = append(problems, k.health.networkProblems()...)
+	}
+	// Without an agent the node's routes become stale. Its other faults only affect new pods.
+	problems = append(problems, k.health.agentObstacles()...)
+	e.Findings.addAll(k.health.cniObstacles(k.network)...)
+	problems = append(problems, k.health.readinessObstacles()...)
+	if _, whyNot := k.health.currentReport(); whyNot != "" {
+		e.Findings.add("whether node "+k.health.name+" reaches other nodes is unknown: "+whyNot, "")
+	}
+	has := "has " + describeIPs(own) + output.Prefixed(" from ", describePools(own))
+	if len(problems) > 0 {
+		e.Summary = e.Findings.concludeWithCauses("pod "+e.name()+" "+has+", but ", problems)
+		return
+	}
+	e.conclude(has, "")
+}
+
+// explainBroadcast returns a finding if other pods treat the address as the broadcast address of their subnet.
+func (k podCase) explainBroadcast(at snapshot.Place) []Finding {
+	subnet, name := at.Pool.Spec.CIDR, "pool "+at.Pool.Name
+	if k.network.request.BlockMask {
+		subnet, name = at.Block.CIDR, "its block"
+	}
+	isBroadcast := at.Addr.Is4() && at.Addr != subnet.Addr() && pool.Role(subnet, at.Addr) != ""
+	if !isBroadcast || k.network.request.HostMask {
+		return nil
+	}
+	return []Finding{{
+		fmt.Sprintf("%s is the broadcast address of %s (%s), so other pods in that range cannot reach it", at.Addr, name, subnet),
+		fmt.Sprintf("Reserve %s/32 with an IPReservation, remove any annotation that asks for it, and create the pod again.", at.Addr),
+	}}
+}
+
+// concludeWaiting sets the result for a pod without an address. It says that the pod could get one only if the
+// node was examined, has no fault, and the rehearsal with its real configuration has succeeded.
+func (k podCase) concludeWaiting(e *Explanation) {
+	causes := k.health.startObstacles(k.network)
+	if k.network.usesOtherIPAM() {
+		causes = append(causes, k.explainOtherIPAM())
+	}
+	awaited := k.awaitedPools()
+	switch {
+	case len(awaited) > 0 && k.collector.Presence == gc.Absent:
+		causes = append(causes, explainMissingCollector(awaited[0]))
+	case k.collector.Note != "":
+		e.Findings.add(k.collector.Note, "")
+	}
+	if k.add.err != nil {
+		causes = append(causes, k.explainFailedAdd(e))
+	}
+	e.Findings.addAll(k.health.networkProblems()...)
+	if len(causes) > 0 {
+		e.Summary = e.Findings.concludeWithCauses("pod "+e.name()+" has no IP address: ", causes)
+		return
+	}
+
+	var offered []string
+	withoutGateway := "" // a pool
+	for _, a := range k.add.assigned.All() {
+		offered = append(offered, a.Addr.String())
+		if !a.Pool.HasGateway() {
+			withoutGateway = a.Pool.Name
+		}
+	}
+	example := strings.Join(offered, " and ")
+	action := "See what it is waiting for: " + describePodCommand(k.pod)
+	if e.Event != nil {
+		action = "The kubelet keeps retrying. If the Event below repeats, it names the cause. " + k.health.adviseLog()
+	}
+	switch {
+	case example == "":
+		e.conclude("has no IP address, and the cause is unknown, because the allocation could not be simulated", action)
+	case k.network.Assumed != "":
+		e.conclude("has no IP address, and the cause is unknown: with the assumed network configuration it would get "+example, action)
+	case k.network.Plugin == "bridge" && withoutGateway != "": // A report lacks the settings of the main plugin.
+		e.conclude("has no IP address, possibly because pool "+withoutGateway+" has no gateway, which a bridge with isGateway needs",
+			"Set the pool's spec.gateway if the network has isGateway or isDefaultGateway. "+action)
+	case !k.health.isKnownToStartPods():
+		e.conclude("has no IP address, and the cause is unknown: "+example+" is free, but its node could not be fully examined", action)
+	default:
+		if k.pod.Annotations[multusNetworks] != "" {
+			e.Findings.add("the pod's other networks ("+multusNetworks+") were not examined, and a failure there also keeps eth0 from getting an IP", "")
+		}
+		e.conclude("has no IP address yet, but its eth0 could get one now ("+example+", for example)", action)
+	}
+}
+
+// multusNetworks is the annotation with which a pod asks Multus for more interfaces.
+const multusNetworks = "k8s.v1.cni.cncf.io/networks"
+
+// explainFailedAdd returns the error of the rehearsal, with a next step.
+func (k podCase) explainFailedAdd(e *Explanation) Finding {
+	f := Finding{What: strings.TrimPrefix(output.OneLine(k.add.err), "pod "+e.name()+": ")}
+	if k.network.Assumed != "" && k.add.requests != nil {
+		f.What = "with the assumed network configuration, " + toClause(f.What)
+	}
+	for _, r := range k.add.requests {
+		hasPool := slices.ContainsFunc(k.s.Pools, func(p pool.Pool) bool { return p.Family() == r.Family })
+		if !hasPool && slices.Contains(k.network.Families, r.Family.String()) && k.network.Assumed == "" {
+			f.Action = fmt.Sprintf("The network configuration of node %s asks for %s, so all its new pods fail. Create an %[2]s pool, or remove the family (ALLOD_FAMILIES).", k.health.name, r.Family)
+			return f
+		}
+	}
+	choices := e.Pools
+	if len(choices) == 0 {
+		return f
+	}
+	f.Action = "List the pools: allod-agent show"
+	if _, exists := k.s.Pool(choices[0].Name); exists && (choices[0].Serves || len(choices) == 1) {
+		f.Action = "See the pool's settings and users: allod-agent explain pool " + plaintext.Argument(choices[0].Name)
+	}
+	return f
+}
+
+// awaitedPools returns the pools that a failed ADD could use once the collector has activated them.
+func (k podCase) awaitedPools() (names []string) {
+	if k.add.err == nil {
+		return nil
+	}
+	standings := snapshot.Standings(k.s.Pools)
+	for _, p := range k.s.Pools {
+		isEligible := slices.ContainsFunc(k.add.requests, func(r pool.Request) bool {
+			r.NeedGateway = false // The missing collector is the first obstacle, even if another follows.
+			return isEligibleIfActive(p, r)
+		})
+		if isEligible && standings[p.Name].Status == snapshot.NotAdmitted {
+			names = append(names, p.Name)
+		}
+	}
+	return names
+}
+
+// allocated returns the places under the pod's name that have not been released.
+func (k podCase) allocated() []snapshot.Place {
+	return slices.DeleteFunc(slices.Clone(k.places), func(at snapshot.Place) bool { return at.Slot.State != block.Allocated })
+}
+
+func describeIPs(places []snapshot.Place) string {
+	if len(places) == 1 {
+		return "the IP " + joinAddresses(places)
+	}
+	return "the IPs " + joinAddresses(places)
+}
+
+func describePools(places []snapshot.Place) string {
+	var names []string
+	for _, at := range places {
+		if at.Pool.Name != "" && !slices.Contains(names, at.Pool.Name) {
+			names = append(names, at.Pool.Name)
+		}
+	}
+	if len(names) > 1 {
+		return "the pools " + strings.Join(names, ", ")
+	}
+	return output.Prefixed("pool ", strings.Join(names, ""))
+}
