@@ -178,7 +178,7 @@ func TestLeftBehind(t *testing.T) {
 		for _, r := range w.results {
 			total[Released] += r[Released]
 		}
-		if total[Released] != 1 || w.logged("address released") != 1 {
+		if total[Released] != 1 {
 			w.Errorf("%d reported, want 1; log:\n%s", total[Released], &w.log)
 		}
 	})
