@@ -12,9 +12,10 @@ import (
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/util/httpstream"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/remotecommand"
+	"k8s.io/streaming/pkg/httpstream"
 
 	"github.com/allod/allod/agent/internal/apiclient"
 )
@@ -58,6 +59,10 @@ func (a Agent) Ask(ctx context.Context, cfg *rest.Config, args ...string) ([]byt
 
 // explainFailure returns the error for an exec that failed with err after it had printed stderr.
 func (a Agent) explainFailure(err error, stderr string) error {
+	// The SPDY client keeps only the text of the API server's refusal.
+	if refusal, found := strings.CutPrefix(err.Error(), "unable to upgrade connection: "); found && strings.Contains(refusal, " is forbidden: ") {
+		err = &apierrors.StatusError{ErrStatus: metav1.Status{Code: http.StatusForbidden, Reason: metav1.StatusReasonForbidden, Message: refusal}}
+	}
 	switch {
 	case apierrors.IsForbidden(err):
 		return fmt.Errorf("you lack the permission to create pods/exec in namespace %s, which is needed to ask the agent on node %s: %w", a.Namespace, a.Node, err)
