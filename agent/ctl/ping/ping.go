@@ -72,7 +72,7 @@ of the agents. The exit code is 3 if the path is broken, or if it cannot be prov
 			return err
 		}
 		width := output.TerminalOf(cmd.OutOrStdout()).Width
-		if err := out.Write(cmd.OutOrStdout(), report, func(w io.Writer) { report.writeText(w, width) }); err != nil {
+		if err := out.Write(cmd.OutOrStdout(), report, func(w io.Writer) { report.writeText(w, cli.Program(cmd), width) }); err != nil {
 			return err
 		}
 		if slices.ContainsFunc(report.Paths, func(p Path) bool { return p.Result != v1alpha1.PathOK }) {
@@ -194,8 +194,10 @@ func (s *side) ask(ctx context.Context, ask askFunc) {
 	s.reply = &reply
 }
 
-func (r Report) writeText(w io.Writer, width int) {
+func (r Report) writeText(w io.Writer, program string, width int) {
 	write := func(prefix, text string) {
+		// Advice gets the program's name before a line break can separate the name from its command.
+		text = strings.ReplaceAll(text, `"allod-agent `, `"`+program+" ")
 		for _, line := range output.Wrap(plaintext.Line(text), width-len(prefix)) {
 			fmt.Fprintln(w, prefix+line)
 			prefix = strings.Repeat(" ", len(prefix))

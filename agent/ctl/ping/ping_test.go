@@ -98,6 +98,8 @@ func (w wire) Echo(_ context.Context, _, to netip.Addr, size int, _ time.Duratio
 	return probe.Echoed, nil
 }
 
+func (wire) LookUpPathMTU(_, _ netip.Addr) int { return 0 }
+
 func (wire) AnswersTCP(context.Context, netip.Addr, netip.Addr, time.Duration) bool { return false }
 
 func (wire) AnswersARP(context.Context, string, tunnel.MAC, netip.Addr, time.Duration) bool {
@@ -127,7 +129,7 @@ func TestPing(t *testing.T) {
 		"crashing agent":    {func(w *world) { w.agents["b"], w.lacksRoute = crashing, "b" }, AgentDown, "agent", []string{"Init:CrashLoopBackOff", "1970", "agent-b"}},
 		"no permission":     {func(w *world) { w.askErr = errors.New("no pods/exec\x1b[2J") }, v1alpha1.PathUnknown, "", []string{"pods/exec"}},
 		"no forwarding":     {func(w *world) { w.dropsForwarded = true }, v1alpha1.PathUnknown, "", []string{"FORWARD"}},
-		"no endpoint":       {func(w *world) { clear(w.endpoints) }, v1alpha1.PathUnknown, "", []string{"TunnelEndpoint"}},
+		"no endpoint":       {func(w *world) { clear(w.endpoints) }, v1alpha1.PathUnknown, "", []string{"TunnelEndpoint", "kubectl allod show tunnels"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld()
@@ -137,7 +139,7 @@ func TestPing(t *testing.T) {
 				t.Fatalf("got %+v, %v", report, err)
 			}
 			var text strings.Builder
-			report.writeText(&text, 80)
+			report.writeText(&text, "kubectl allod", 80)
 			t.Log("\n" + text.String())
 			failed := ""
 			for _, s := range report.Paths[0].Steps {

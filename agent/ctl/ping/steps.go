@@ -219,8 +219,10 @@ func (p *Path) judgeTunnel(s, other *side) {
 		p.addStep("full size", OK, "%d bytes pass, but probably in fragments: the underlay refuses a whole packet of this size", o.FullSize())
 	case o.Tunnel.Full == probe.Echoed:
 		p.addStep("full size", OK, "%d bytes pass", o.FullSize())
+	case verdict.Result == v1alpha1.PathOK:
+		p.addStep("full size", OK, "the kernel has learnt a path MTU of %d, and tells the pods to send smaller packets", o.PathMTU)
 	default:
-		p.addStep("full size", stateOf(verdict.Result == v1alpha1.PathOK, v1alpha1.PathMTUTooSmall), "only %d of %d bytes pass", o.Largest, o.FullSize())
+		p.addStep("full size", stateOf(false, v1alpha1.PathMTUTooSmall), "only %d of %d bytes pass", o.Largest, o.FullSize())
 	}
 }
 

@@ -62,9 +62,10 @@ func Classify(o Observation) v1alpha1.PathProbe {
 
 // classifyFullSize completes p for a path that small packets pass.
 func classifyFullSize(o Observation, p *v1alpha1.PathProbe) {
-	// The kernel remembers a path MTU for ten minutes after the network was repaired. Meanwhile it tells the pods
-	// to send smaller packets, so nothing is lost.
-	isOnlyRemembered := o.Tunnel.Full == TooBig && o.Underlay.Full == Echoed
+	// The kernel remembers a path MTU for ten minutes after the network was repaired and routers have stopped
+	// complaining. Meanwhile full-size probes can fail, but the kernel tells the pods a size that passes.
+	arePodsTold := o.PathMTU != 0 && o.PathMTU <= o.Largest
+	isOnlyRemembered := arePodsTold && o.Underlay.Full != TooBig
 	switch {
 	case o.Tunnel.Full == Echoed || isOnlyRemembered:
 		p.Result = v1alpha1.PathOK

@@ -28,6 +28,8 @@ const (
 type Wire interface {
 	// LookUpRoute returns the route that the kernel chooses. from may be the zero Addr.
 	LookUpRoute(from, to netip.Addr) (Route, error)
+	// LookUpPathMTU returns the MTU that the kernel uses towards an IP, which it may have learnt from ICMP. 0 is unknown.
+	LookUpPathMTU(from, to netip.Addr) int
 	// Echo sends ICMP echo requests of size bytes that must not be fragmented. An error means that none was sent.
 	Echo(ctx context.Context, from, to netip.Addr, size int, patience time.Duration) (Answer, error)
 	// AnswersTCP reports whether a machine accepts or refuses a TCP connection.
@@ -92,6 +94,8 @@ type Observation struct {
 	Tunnel   Leg          `json:"tunnel"`
 	// Largest is the largest packet that passes the tunnel, if a full-size packet does not.
 	Largest int `json:"largest,omitempty"`
+	// PathMTU is the size to which the kernel then limits packets into the tunnel.
+	PathMTU int `json:"pathMTU,omitempty"`
 }
 
 // Via returns the tunnel that the route takes. Without a route it returns the tunnel that the peer offers.
@@ -144,6 +148,7 @@ func Measure(ctx context.Context, wire Wire, t Target, lastLargest int, patience
 		if m.Tunnel.Full != Echoed {
 			passes := func(size int) bool { return m.echo(ctx, source, t.Address, size, patience) == Echoed }
 			m.Largest = findLargestSize(passes, m.FullSize(), lastLargest)
+			m.PathMTU = wire.LookUpPathMTU(source, t.Address)
 		}
 	case Silent, Unreachable:
 		m.examineSilence(ctx, source)

@@ -87,6 +87,7 @@ type network struct {
 	isDown, isBlocked, lacksCaps bool
 	isARPSilent                  bool
 	largest                      int // inside the tunnel; 0: no limit
+	routerComplains              bool
 	remembersMTU                 bool
 	dropsICMP, dropsTCP          place
 }
@@ -115,6 +116,13 @@ func (n *network) LookUpRoute(_, _ netip.Addr) (Route, error) {
 	return Route{Link: n.link, IsAllods: true}, nil
 }
 
+func (n *network) LookUpPathMTU(_, _ netip.Addr) int {
+	if n.remembersMTU {
+		return n.largest
+	}
+	return 1450
+}
+
 func (n *network) Echo(_ context.Context, _, to netip.Addr, size int, patience time.Duration) (Answer, error) {
 	isTooLarge := n.largest != 0 && podRange.Contains(to) && size > n.largest
 	switch {
@@ -122,7 +130,7 @@ func (n *network) Echo(_ context.Context, _, to netip.Addr, size int, patience t
 		return "", errors.New("no NET_RAW")
 	case n.isDown && n.isARPSilent && patience > 3*time.Second:
 		return Unreachable, nil
-	case isTooLarge && n.remembersMTU:
+	case n.routerComplains && !podRange.Contains(to) && size > SmallSize:
 		return TooBig, nil
 	case !n.carries(to) || n.dropsICMP.drops(to) || isTooLarge:
 		return Silent, nil
@@ -164,6 +172,7 @@ func TestClassify(t *testing.T) {
 		"direct blocked":       {network{isBlocked: true, link: "eth0"}, v1alpha1.PathTunnelBlocked, "CrossSubnet"},
 		"narrow VXLAN":         {network{largest: 1350}, v1alpha1.PathMTUTooSmall, "ALLOD_MTU=1340"},
 		"narrow direct":        {network{largest: 1400, link: "eth0"}, v1alpha1.PathMTUTooSmall, "ALLOD_MTU=1340"},
+		"narrow router":        {network{largest: 1350, remembersMTU: true, routerComplains: true}, v1alpha1.PathMTUTooSmall, "ALLOD_MTU=1340"},
 		"remembered MTU":       {network{largest: 1350, remembersMTU: true}, v1alpha1.PathOK, ""},
 		"no route":             {network{foreignRoute: &Route{}}, v1alpha1.PathNoRoute, "10.64.1.0/24"},
 		"default route":        {network{foreignRoute: &Route{Link: "eth0"}}, v1alpha1.PathNoRoute, "default dev eth0"},
@@ -235,6 +244,8 @@ type slowWire struct{ atomic.Pointer[network] }
 func (w *slowWire) LookUpRoute(from, to netip.Addr) (Route, error) {
 	return w.Load().LookUpRoute(from, to)
 }
+
+func (*slowWire) LookUpPathMTU(_, _ netip.Addr) int { return 0 }
 
 func (w *slowWire) Echo(ctx context.Context, from, to netip.Addr, size int, patience time.Duration) (Answer, error) {
 	answer, err := w.Load().Echo(ctx, from, to, size, patience)

@@ -21,8 +21,9 @@ const (
 	// roundsToBlame faulty rounds in a row.
 	roundsToChange = 4
 	roundsToBlame  = 3
-	// newPathDelay is the longest time until a new path gets its first probe.
-	newPathDelay = time.Second
+	// A new path is probed every newPathDelay until it works, for newPathPeriod. The peer needs a moment for its routes.
+	newPathDelay  = time.Second
+	newPathPeriod = 5 * time.Second
 )
 
 // Prober probes the peers of a node in rounds. Set all exported fields, and call Run.
@@ -81,8 +82,8 @@ func (p *Prober) Run(ctx context.Context) error {
 		case <-newPaths.C:
 			if t := p.Topology(); t.Version != p.version {
 				p.chooseTargets(t)
-				p.probePaths(ctx, func(to *path) bool { return to.result.Result == "" })
 			}
+			p.probePaths(ctx, (*path).isNew)
 		}
 	}
 }
@@ -117,7 +118,7 @@ func (p *Prober) chooseTargets(t Topology) {
 	for _, target := range ChooseTargets(t) {
 		to := known[key{target.Peer, target.Type.Family}]
 		if to == nil {
-			to = new(path)
+			to = &path{created: time.Now()}
 		}
 		to.target = target
 		p.paths = append(p.paths, to)
@@ -133,6 +134,9 @@ func (p *Prober) probePaths(ctx context.Context, isSelected func(*path) bool) {
 			continue
 		}
 		probes.Go(func() {
+			if to.isNew() { // its early probes do not add up to a fault
+				to.differing, to.faulty = 0, 0
+			}
 			to.last = Measure(ctx, p.Wire, to.target, to.last.Largest, patience)
 			if ctx.Err() == nil && to.record(Classify(to.last)) {
 				p.logChange(ctx, to.result)
@@ -177,11 +181,17 @@ func (p *Prober) logChange(ctx context.Context, r v1alpha1.PathProbe) {
 // path is a target with the history of its probes.
 type path struct {
 	target      Target
+	created     time.Time
 	last        Observation
 	result      v1alpha1.PathProbe // as published; zero before the first probe
 	isConfirmed bool               // result is more than a placeholder
 	// differing counts the rounds in a row that have differed from result, and faulty those that found a fault.
 	differing, faulty int
+}
+
+func (p *path) isNew() bool {
+	isUnprobed := p.result.Result == ""
+	return isUnprobed || (!p.isConfirmed && time.Since(p.created) < newPathPeriod)
 }
 
 // record takes the result of one round, and reports whether the published result has changed in a way that is

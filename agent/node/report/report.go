@@ -114,13 +114,15 @@ func (r *Reporter) Run(ctx context.Context) error {
 // collectStatus returns the content of the report. Its conditions have no times yet.
 func (r *Reporter) collectStatus(ctx context.Context, agentHealthy metav1.Condition) v1alpha1.NodeReportStatus {
 	var paths []v1alpha1.PathProbe
+	peersReachable := newCondition(v1alpha1.ConditionPeersReachable, metav1.ConditionUnknown, "ProbesOff", "The probes are turned off by ALLOD_PROBE_INTERVAL.")
 	if r.agent.Paths != nil {
 		paths = r.agent.Paths()
+		peersReachable = judgePaths(paths)
 	}
 	cni, cniConfigured := r.readCNIFacts(ctx).judge()
 	return v1alpha1.NodeReportStatus{
 		Version: r.agent.Version, PodUID: r.agent.PodUID, Features: r.agent.Features, CNI: cni, Paths: fitPaths(paths),
-		Conditions: []metav1.Condition{agentHealthy, cniConfigured, judgeSettings(r.agent.IgnoredSettings), judgePaths(paths)},
+		Conditions: []metav1.Condition{agentHealthy, cniConfigured, judgeSettings(r.agent.IgnoredSettings), peersReachable},
 	}
 }
 

@@ -261,4 +261,9 @@ var _ = It("the probes find a blocked port and a small MTU between nodes without
 	repair()
 	Expect(c.SetPortMTU(ctx, b.Netns, 1400)).To(Succeed())
 	Eventually(ctx, c.pathsOf(a)).Should(ConsistOf(And(HaveField("MTU", BeElementOf(1330, 1334)), HaveField("Remedy", ContainSubstring("ALLOD_MTU=1320")))))
+
+	// The switch has answered with "packet too big", which the kernel remembers for ten minutes.
+	Expect(c.SetPortMTU(ctx, b.Netns, fixture.UnderlayMTU)).To(Succeed())
+	Eventually(ctx, pathsWith(a, v1alpha1.PathOK)).Should(BeEquivalentTo(1))
+	Eventually(ctx, pathsWith(b, v1alpha1.PathOK)).Should(BeEquivalentTo(1))
 })

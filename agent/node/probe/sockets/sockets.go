@@ -65,6 +65,15 @@ func (Wire) LookUpRoute(from, to netip.Addr) (probe.Route, error) {
 	return route, nil
 }
 
+// LookUpPathMTU implements probe.Wire.
+func (Wire) LookUpPathMTU(from, to netip.Addr) int {
+	routes, err := netlink.RouteGetWithOptions(to.AsSlice(), &netlink.RouteGetOptions{SrcAddr: from.AsSlice()})
+	if err != nil || len(routes) == 0 {
+		return 0
+	}
+	return routes[0].MTU
+}
+
 // checkSource returns an error if the node does not have the address. The kernel finds no route from such an address.
 func checkSource(from netip.Addr) error {
 	if !from.IsValid() {
