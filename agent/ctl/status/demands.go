@@ -36,6 +36,7 @@ func (f facts) listDemands() []demand {
 		}
 		for _, r := range requestsOf[config] {
 			r.Node = pool.Node{Name: n.name, Labels: n.labels}
+			r.Namespace = pool.Namespace{Name: "any"} // with unknown labels
 			r.NodeNetwork = s.Settings().NodeNetwork == datastore.NetworkEnabled
 			demands = append(demands, demand{r, pool.Select(s.Pools, r)})
 		}

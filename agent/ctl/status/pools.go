@@ -52,6 +52,9 @@ func judgePools(f facts) Part {
 		}
 	}
 
+	if f.nodes.err != nil { // The pools cannot be compared with the nodes. The part Agents says why.
+		p.worsen(Unknown)
+	}
 	demands := f.listDemands()
 	isNeeded := f.findIrreplaceablePools(demands, isFull)
 	for _, u := range active {

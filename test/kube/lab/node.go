@@ -36,6 +36,8 @@ type Node struct {
 	Tunnel string          // the name that the VXLAN link must have
 	MTU    int             // of new pods: it fits every tunnel
 
+	AgentPod *corev1.Pod // of StartAgentPod; nil if the node has none
+
 	lab       *Lab
 	runtime   *fixture.Runtime
 	pluginLog fixture.Log

@@ -1,0 +1,357 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package status
+
+import (
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/ctl/agents"
+	"github.com/allod/allod/agent/ctl/owners"
+	"github.com/allod/allod/agent/ctl/tunnels"
+	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/loadbalancer/plan"
+	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/pool"
+)
+
+var (
+	now       = time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
+	forbidden = apierrors.NewForbidden(schema.GroupResource{Resource: "things"}, "", errors.New("no"))
+)
+
+const ptpConfig = `{"name": "pods", "plugins": [{"type": "ptp", "ipam": {"type": "allod"}}]}`
+
+// healthyFacts returns a healthy cluster with the nodes n1, n2 and so on. Each node probes the next one.
+func healthyFacts(nodes int) facts {
+	f := facts{program: "kubectl allod", now: now, collector: owners.Collector{Presence: gc.Present, Leader: "gc-1_X"}}
+	f.agents.value, f.reports.value = map[string]agents.Agent{}, map[string]*v1alpha1.NodeReport{}
+	for i := 1; i <= nodes; i++ {
+		name := fmt.Sprint("n", i)
+		f.nodes.value = append(f.nodes.value, node{name: name, labels: map[string]string{}, isReady: true})
+		f.agents.value[name] = agents.Agent{Node: name, Namespace: "kube-system", Pod: "agent-" + name, UID: name, Running: true, Ready: true, Since: now}
+		f.reports.value[name] = &v1alpha1.NodeReport{Status: v1alpha1.NodeReportStatus{
+			Version: "v0.1.0", PodUID: name, Features: []string{v1alpha1.FeatureProbes}, CNI: v1alpha1.CNIReport{Config: ptpConfig},
+			Paths: []v1alpha1.PathProbe{{Peer: fmt.Sprint("n", i%nodes+1), Via: "vxlan", Result: v1alpha1.PathOK}},
+		}}
+		f.tunnels.value.Tunnels = append(f.tunnels.value.Tunnels, tunnels.Row{Node: name, Tunnels: []string{"vxlan"}})
+	}
+	f.collectorPods.value = []corev1.Pod{{
+		ObjectMeta: metav1.ObjectMeta{Name: "gc-1"}, Spec: corev1.PodSpec{NodeName: "n1"},
+		Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{{State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}}}},
+	}}
+	f.addPool("default", "10.64.0.0/16")
+	return f
+}
+
+// addPool adds an active pool, and returns it for further changes.
+func (f *facts) addPool(name, text string) *pool.Pool {
+	cidr := netip.MustParsePrefix(text)
+	s := &f.snapshot.value
+	s.Pools = append(s.Pools, pool.Pool{
+		Name: name, Status: pool.Status{Finalizer: true, Allocatable: true, Reason: pool.ReasonOK},
+		Spec: pool.Spec{CIDR: cidr, Gateway: pool.Gateway{Addr: cidr.Addr().Next()}, VXLANMode: pool.Always, NATOutgoing: true}.WithDefaults(),
+	})
+	return &s.Pools[len(s.Pools)-1]
+}
+
+func (f *facts) defaultPool() *pool.Pool { return &f.snapshot.value.Pools[0] }
+
+// fillPool allocates the first IPs of a pool that is one block, an hour ago. The pods have the UIDs u0, u1 and so on.
+func (f *facts) fillPool(t *testing.T, p *pool.Pool, count int) {
+	t.Helper()
+	size := 1 << (32 - p.Spec.CIDR.Bits())
+	object := v1alpha1.IPAMBlock{}
+	object.Labels = map[string]string{"ipam.allod.io/pool": p.Name}
+	object.Spec.Format, object.Spec.CIDR, object.Spec.Sequence = 1, p.Spec.CIDR.String(), "1000"
+	for ordinal := 0; len(object.Spec.Slots) < count; ordinal++ {
+		if ordinal != 1 { // the gateway
+			object.Spec.Slots = append(object.Spec.Slots, fmt.Sprintf("%d allocated pods.c%[1]d %[1]d type=workload since=2026-12-01T11:00:00Z net=pods pod=shop/p%[1]d uid=u%[1]d cid=c%[1]d if=eth0 node=n1", ordinal))
+		}
+	}
+	object.Spec.Queue = "1"
+	if count+1 < size {
+		object.Spec.Queue += fmt.Sprintf(",%d-%d", count+1, size-1)
+	}
+	b, err := object.Block()
+	if err != nil || b.Counts() != (block.Counts{Allocated: count, Free: size - count}) {
+		t.Fatalf("the block has %+v, error %v", b.Counts(), err)
+	}
+	f.snapshot.value.Blocks = append(f.snapshot.value.Blocks, snapshot.Block{Block: b})
+}
+
+func (f *facts) addPod(name, node, event string) *pendingPod {
+	f.pods.value = append(f.pods.value, pendingPod{
+		namespace: "shop", name: name, uid: name, node: node, since: now.Add(-26 * time.Second), eventAt: now,
+		event: `Failed to create pod sandbox: rpc error: failed to setup network for sandbox "ab12": plugin type="ptp" failed (add): ` + event,
+	})
+	return &f.pods.value[len(f.pods.value)-1]
+}
+
+func (f *facts) changeAgent(node string, change func(*agents.Agent)) {
+	agent := f.agents.value[node]
+	change(&agent)
+	f.agents.value[node] = agent
+}
+
+func (f *facts) report(node string) *v1alpha1.NodeReportStatus { return &f.reports.value[node].Status }
+
+func (f *facts) addService(class string, condition plan.Condition) *owners.Service {
+	s := &owners.Service{Service: plan.Service{Namespace: "shop", Name: "web", Class: class, Created: now.Add(-time.Hour), Condition: condition}}
+	f.services.value = append(f.services.value, s)
+	return s
+}
+
+func TestJudge(t *testing.T) {
+	missingPlugins := []metav1.Condition{{Type: v1alpha1.ConditionCNIConfigured, Status: metav1.ConditionFalse, Reason: "PluginsMissing", Message: "CNI plugins are missing: loopback."}}
+	for name, tt := range map[string]struct {
+		change   func(*testing.T, *facts)
+		healthy  bool
+		parts    string   // the parts that are neither ok nor unused
+		findings string   // their codes, in order
+		words    []string // in the first finding
+	}{
+		"a healthy cluster": {change: func(*testing.T, *facts) {}, healthy: true},
+		"an agent is missing, and the time of its end is unknown": {
+			change: func(_ *testing.T, f *facts) {
+				delete(f.agents.value, "n3")
+				f.reports.value["n3"].CreationTimestamp.Time = now.Add(-time.Hour)
+				f.tunnels.value.Tunnels[0].Blocks = []string{"10.64.0.0/26", "10.64.0.64/26"}
+				f.blockClaims = map[netip.Prefix]time.Time{netip.MustParsePrefix("10.64.0.0/26"): now.Add(-2 * time.Hour), netip.MustParsePrefix("10.64.0.64/26"): now}
+				f.tunnels.value.Problems = []tunnels.Problem{{Code: "EndpointOutdated", Severity: audit.SeverityProblem, Nodes: []string{"n3"}}}
+			},
+			parts: "Agents=failed Network=unknown", findings: "AgentMissing", words: []string{"node n3", "11:00:00Z", "may have no route to block 10.64.0.64/26 of n1"},
+		},
+		"the report of an agent that does not run is ignored": {
+			change: func(_ *testing.T, f *facts) {
+				f.changeAgent("n2", func(a *agents.Agent) { a.Running, a.Ready, a.State = false, false, "Init:CrashLoopBackOff" })
+				f.report("n2").Conditions = missingPlugins
+			},
+			parts: "Agents=failed Network=unknown", findings: "AgentNotRunning", words: []string{"Init:CrashLoopBackOff", "logs agent-n2"},
+		},
+		"an agent is not ready and cannot say why": {
+			change: func(_ *testing.T, f *facts) { f.changeAgent("n2", func(a *agents.Agent) { a.Ready = false }) },
+			parts:  "Agents=failed", findings: "AgentNotReady",
+		},
+		"an older agent has no report": {
+			change: func(_ *testing.T, f *facts) { delete(f.reports.value, "n1") },
+			parts:  "Agents=unknown Network=unknown", findings: "ReportMissing", words: []string{"node n1"},
+		},
+		"the CRD of the reports is missing": {
+			change: func(_ *testing.T, f *facts) {
+				f.reports = sourceOf[map[string]*v1alpha1.NodeReport](nil, apierrors.NewNotFound(schema.GroupResource{}, ""))
+			},
+			parts: "Agents=unknown Network=unknown", findings: "CRDMissing", words: []string{"NodeReports"},
+		},
+		"versions differ": {
+			change:  func(_ *testing.T, f *facts) { f.report("n1").Version = "v0.2.0" },
+			healthy: true, parts: "Agents=warning", findings: "VersionSkew", words: []string{"v0.1.0 on 2 nodes", "v0.2.0 on node n1"},
+		},
+		"a condition explains the pods of its node only": {
+			change: func(_ *testing.T, f *facts) {
+				f.report("n1").Conditions = missingPlugins
+				f.addPod("a", "n1", "failed to find plugin")
+				f.addPod("b", "n2", "unknown annotation")
+			},
+			parts: "Agents=failed Pods=failed", findings: "PluginsMissing PodsWaiting", words: []string{"loopback", "shop/a has waited for 26s.", "explain node n1"},
+		},
+		"the runtime reads other directories": {
+			change: func(_ *testing.T, f *facts) {
+				f.nodes.value[0].isReady, f.nodes.value[0].whyUnready = false, "NetworkReady=false reason:NetworkPluginNotReady"
+			},
+			parts: "Agents=failed", findings: "RuntimeHasNoNetwork", words: []string{"n1", "agent.cniConfDir"},
+		},
+		"a collector has crashed, and its Lease is still valid": {
+			change: func(_ *testing.T, f *facts) {
+				f.collectorPods.value[0].Status.ContainerStatuses[0].State = corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}}
+			},
+			parts: "Collector=failed", findings: "CollectorDown", words: []string{"gc-1: CrashLoopBackOff"},
+		},
+		"the leader changes": {
+			change: func(_ *testing.T, f *facts) { f.collector.Leader = "" },
+			parts:  "Collector=unknown", findings: "NoLeader",
+		},
+		"a pool is not active although a collector runs": {
+			change: func(_ *testing.T, f *facts) { f.defaultPool().Generation++ },
+			parts:  "Pools=failed", findings: "PoolNotActive",
+		},
+		"the only pool is full": {
+			change: func(t *testing.T, f *facts) {
+				f.snapshot.value.Pools = nil
+				f.fillPool(t, f.addPool("tiny", "10.80.0.0/29"), 7)
+			},
+			parts: "Pools=failed", findings: "PoolFull", words: []string{"(7/7)", "namespace shop (7)"},
+		},
+		"a full pool that an error only lists as skipped": {
+			change: func(t *testing.T, f *facts) {
+				f.fillPool(t, f.addPool("tiny", "10.80.0.0/29"), 7)
+				f.addPod("a", "n1", "pool default: no block is left; pool tiny: skipped")
+			},
+			parts: "Pools=warning Pods=failed", findings: "PodsWaiting PoolFull",
+		},
+		"a pool is nearly full": {
+			change:  func(t *testing.T, f *facts) { f.fillPool(t, f.addPool("small", "10.80.0.0/27"), 28) },
+			healthy: true, parts: "Pools=warning", findings: "PoolNearlyFull", words: []string{"90%", "3 of 31"},
+		},
+		"a huge IPv6 pool": {change: func(_ *testing.T, f *facts) { f.addPool("v6", "fd00::/48") }, healthy: true},
+		"no pool selects a node": {
+			change: func(_ *testing.T, f *facts) {
+				f.defaultPool().Spec.NodeSelector = "zone=a"
+				f.nodes.value[0].labels["zone"] = "a"
+			},
+			parts: "Pools=failed", findings: "NoPoolForNode", words: []string{"2 nodes (n2, n3)", "zone=a"},
+		},
+		"pods must name their pool": {
+			change:  func(_ *testing.T, f *facts) { f.defaultPool().Spec.AssignmentMode = pool.Manual },
+			healthy: true, parts: "Pools=warning", findings: "NoPoolForNode",
+		},
+		"the only pool has a namespaceSelector": {change: func(_ *testing.T, f *facts) { f.defaultPool().Spec.NamespaceSelector = "team=a" }, healthy: true},
+		"the only pool has no gateway": {
+			change: func(_ *testing.T, f *facts) { f.defaultPool().Spec.Gateway = pool.Gateway{} },
+			parts:  "Pools=failed", findings: "PoolWithoutGateway", words: []string{"10.64.0.1"},
+		},
+		"a pool of another network has no gateway": {
+			change: func(_ *testing.T, f *facts) {
+				p := f.addPool("storage", "10.9.0.0/24")
+				p.Spec.Gateway, p.NamedBy = pool.Gateway{}, []string{"macvlan"}
+			},
+			healthy: true,
+		},
+		"a pool has no NAT": {
+			change: func(t *testing.T, f *facts) {
+				p := f.addPool("tiny", "10.80.0.0/29")
+				p.Spec.NATOutgoing = false
+				f.fillPool(t, p, 1)
+			},
+			healthy: true, findings: "PoolWithoutNAT", words: []string{"pool tiny", "natOutgoing"},
+		},
+		"the tunnel to one node is blocked": {
+			change: func(_ *testing.T, f *facts) {
+				for _, from := range []string{"n1", "n2"} {
+					p := &f.report(from).Paths[0]
+					p.Result, p.Cause, p.Remedy = v1alpha1.PathTunnelBlocked, "No answer inside the tunnel.", "Open UDP port 4789."
+				}
+			},
+			parts: "Network=failed", findings: "PathTunnelBlocked", words: []string{"2 paths to or from node n2", "Open UDP port 4789", "ping node/n1 node/n2"},
+		},
+		"ICMP is filtered": {
+			change:  func(_ *testing.T, f *facts) { f.report("n1").Paths[0].Result = v1alpha1.PathUnknown },
+			healthy: true, parts: "Network=unknown", findings: "PathUnknown",
+		},
+		"a new path has no result yet": {
+			change: func(_ *testing.T, f *facts) {
+				f.report("n1").Paths[0] = v1alpha1.PathProbe{Peer: "n2", Result: v1alpha1.PathUnknown, Cause: newPathCause}
+			},
+			parts: "Network=unknown", findings: "PathUnknown",
+		},
+		"probes are off": {
+			change:  func(_ *testing.T, f *facts) { f.report("n1").Features, f.report("n1").Paths = nil, nil },
+			healthy: true, parts: "Network=unknown", findings: "ProbesOff",
+		},
+		"the first probes are to come": {
+			change: func(_ *testing.T, f *facts) { f.report("n1").Paths = nil },
+			parts:  "Network=unknown", findings: "NotProbedYet",
+		},
+		"WireGuard is missing": {
+			change: func(_ *testing.T, f *facts) {
+				f.tunnels.value.Problems = []tunnels.Problem{{Code: "KernelFeatureMissing", Severity: audit.SeverityProblem, Nodes: []string{"n1", "n2"}, Message: `run "modprobe wireguard"`}}
+			},
+			parts: "Network=failed", findings: "KernelFeatureMissing", words: []string{"modprobe wireguard", "n1, n2"},
+		},
+		"pods with one error are one finding": {
+			change: func(_ *testing.T, f *facts) {
+				f.addPod("a", "n1", "pod shop/a on node n1: there is no pool x")
+				f.addPod("b", "n2", "pod shop/b on node n2: there is no pool x")
+			},
+			parts: "Pods=failed", findings: "PodsWaiting", words: []string{"1 other pod", "explain pod shop/a"},
+		},
+		"a pod has only just failed": {
+			change:  func(_ *testing.T, f *facts) { f.addPod("a", "n1", "try again").since = now },
+			healthy: true, parts: "Pods=warning", findings: "PodsWaiting",
+		},
+		"a pod got its IP after the Event, and pulls its image": {
+			change: func(t *testing.T, f *facts) {
+				f.fillPool(t, f.addPool("small", "10.80.0.0/27"), 1)
+				f.addPod("u0", "n1", "try again").eventAt = now.Add(-2 * time.Hour)
+			},
+			healthy: true,
+		},
+		"a Service of ours is not processed": {
+			change: func(_ *testing.T, f *facts) { f.addService(config.DefaultLoadBalancerClass, plan.Condition{}) },
+			parts:  "Services=failed", findings: "ServiceNotServed",
+		},
+		"a Service waits for a cooldown": {
+			change:  func(_ *testing.T, f *facts) { f.addService("", plan.Condition{Reason: plan.AddressCooling}) },
+			healthy: true, parts: "Services=warning", findings: "ServiceAddressCooling",
+		},
+		"Services of other controllers": {
+			change: func(_ *testing.T, f *facts) {
+				f.addService("example.com/other", plan.Condition{})
+				f.addService("", plan.Condition{}).OtherWriter = "cloud"
+			},
+			healthy: true,
+		},
+		"findings of check are grouped by code": {
+			change: func(_ *testing.T, f *facts) {
+				f.audit.value.Problems = []view.Problem{
+					{Code: audit.UsedTwice, Severity: audit.SeverityProblem, Object: "address 10.64.0.2"},
+					{Code: audit.AffinityPending, Severity: audit.SeverityNotice},
+					{Code: audit.UsedTwice, Severity: audit.SeverityProblem, Object: "address 10.64.0.3"},
+				}
+			},
+			parts: "Records=failed", findings: "UsedTwice", words: []string{"10.64.0.2", "10.64.0.3", "kubectl allod check"},
+		},
+		"kube-proxy's file is on the nodes": {
+			change: func(_ *testing.T, f *facts) {
+				f.kubeProxy.value.Pods = []corev1.Pod{{Spec: corev1.PodSpec{Containers: []corev1.Container{{Command: []string{"kube-proxy", "--config=/etc/proxy"}}}}}}
+			},
+			healthy: true, parts: "kube-proxy=unknown", findings: "KubeProxyUnread",
+		},
+		"no permission for nodes": {
+			change: func(_ *testing.T, f *facts) { f.nodes = sourceOf[[]node](nil, forbidden) },
+			parts:  "Agents=unknown Pools=unknown Network=unknown", findings: "PermissionMissing",
+		},
+		"no permission for Events": {
+			change: func(_ *testing.T, f *facts) { f.pods.err = forbidden },
+			parts:  "Pods=unknown", findings: "PermissionMissing",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := healthyFacts(3)
+			tt.change(t, &f)
+			r := judge(f)
+			var parts, codes []string
+			for _, p := range r.Parts {
+				if !slices.Contains([]State{OK, Unused}, p.State) {
+					parts = append(parts, fmt.Sprintf("%s=%s", p.Name, p.State))
+				}
+			}
+			for _, found := range r.Findings {
+				codes = append(codes, found.Code)
+			}
+			if r.Healthy != tt.healthy || strings.Join(parts, " ") != tt.parts || strings.Join(codes, " ") != tt.findings {
+				t.Fatalf("healthy %t, parts %q, findings %q; want %t, %q, %q\n%+v", r.Healthy, parts, codes, tt.healthy, tt.parts, tt.findings, r.Findings)
+			}
+			for _, word := range tt.words {
+				if text := fmt.Sprint(r.Findings[0]); !strings.Contains(text, word) {
+					t.Errorf("the finding lacks %q: %s", word, text)
+				}
+			}
+		})
+	}
+}

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package situations
+
+import (
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+)
+
+var _ = Describe("The network:", func() {
+	It("21. an agent is down, and its node lacks the route to a new block", func(ctx SpecContext) {
+		removeAgent(ctx, node3)
+		addPool(ctx, "tiny", tinySpec)
+		startPod(ctx, node1, "new", fromPool("tiny"))
+		awaitRootCause(ctx, answer{
+			code: "AgentMissing", state: "failed",
+			cause: []string{"node3"}, evidence: []string{"stopped at 20", "has no route", "10.80.0.0/29 of node1"}, next: []string{"daemonset"},
+		})
+		Expect(node3.Run(ctx, "ip route show table all")).NotTo(ContainSubstring("10.80.0.0/29 via"))
+	})
+
+	It("21. an agent is in a crash loop", func(ctx SpecContext) {
+		Expect(node3.CrashAgentPod(ctx)).To(Succeed())
+		DeferCleanup(func(ctx SpecContext) { startAgent(ctx, node3) })
+		awaitRootCause(ctx, answer{
+			code: "AgentNotRunning", state: "failed",
+			cause: []string{"node3", "CrashLoopBackOff"}, evidence: []string{"since 20"}, next: []string{"logs " + node3.AgentPod.Name},
+		})
+	})
+})
