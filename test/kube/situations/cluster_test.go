@@ -36,7 +36,7 @@ func install(ctx context.Context, n *lab.Node, settings ...string) {
 // startAgent gives the node a new agent pod, with further flags.
 func startAgent(ctx context.Context, n *lab.Node, flags ...string) {
 	GinkgoHelper()
-	Expect(n.StartAgentPod(ctx, append(flags, "--cni-bin-dir", n.BinDir())...)).To(Succeed())
+	Expect(n.StartAgentPod(ctx, append(flags, "--cni-bin-dir", n.BinDir(), "--probe-interval", "500ms")...)).To(Succeed())
 }
 
 // configuration returns the cluster's IPAMConfiguration. fields replaces the cooldown of 0 seconds.

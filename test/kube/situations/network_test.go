@@ -8,6 +8,16 @@ import (
 )
 
 var _ = Describe("The network:", func() {
+	It("19. the tunnel's port is blocked", func(ctx SpecContext) {
+		must(node2.Run(ctx, "nft 'add table inet firewall; add chain inet firewall input { type filter hook input priority 0; }; add rule inet firewall input udp dport 4789 drop'"))
+		DeferCleanup(func(ctx SpecContext) { must(node2.Run(ctx, "nft delete table inet firewall")) })
+		r := awaitRootCause(ctx, answer{
+			code: "PathTunnelBlocked", state: "failed",
+			cause: []string{"blocked", "node2"}, evidence: []string{"answers at its node IP"}, next: []string{"UDP port 4789", "ping node/"},
+		})
+		Expect(r.Findings).To(HaveLen(1))
+	})
+
 	It("21. an agent is down, and its node lacks the route to a new block", func(ctx SpecContext) {
 		removeAgent(ctx, node3)
 		addPool(ctx, "tiny", tinySpec)

@@ -5,6 +5,7 @@ package situations
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -20,6 +21,16 @@ var _ = Describe("A pod stays in ContainerCreating:", func() {
 			code: "NoPools", state: "failed",
 			cause: []string{"No IPPool"}, evidence: []string{"default/first"}, next: []string{"podCIDR", "default-pool.yaml"},
 		}.expectIn(Default, beforeFirstPool.status)
+	})
+
+	It("2. a reference plugin is missing", func(ctx SpecContext) {
+		plugin := filepath.Join(node2.BinDir(), "loopback")
+		Expect(os.Rename(plugin, plugin+".gone")).To(Succeed())
+		DeferCleanup(os.Rename, plugin+".gone", plugin)
+		awaitRootCause(ctx, answer{
+			code: "PluginsMissing", state: "failed",
+			cause: []string{"loopback", "reinstall"}, evidence: []string{"node2"}, next: []string{"explain node node2"},
+		})
 	})
 
 	It("3. the pool is full", func(ctx SpecContext) {
