@@ -5,8 +5,6 @@ package situations
 import (
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -20,9 +18,6 @@ func addNode(ctx context.Context, name string) *lab.Node {
 	GinkgoHelper()
 	n := must(cluster.AddNode(ctx, name))
 	install(ctx, n)
-	for _, plugin := range []string{"ptp", "portmap", "loopback"} {
-		Expect(os.Symlink(filepath.Join(cluster.Plugins, plugin), filepath.Join(n.BinDir(), plugin))).To(Succeed())
-	}
 	startAgent(ctx, n)
 	return n
 }
