@@ -50,9 +50,8 @@ func parseRequests(config string) (requests []pool.Request) {
 	var list struct {
 		Name    string
 		Plugins []struct {
-			Type                        string
-			IsGateway, IsDefaultGateway bool
-			IPAM                        struct {
+			Type string
+			IPAM struct {
 				Type, Mask                     string
 				Families, IPv4Pools, IPv6Pools []string
 			}
@@ -72,7 +71,7 @@ func parseRequests(config string) (requests []pool.Request) {
 		for _, family := range families {
 			r := pool.Request{
 				Family: pool.V4, Requested: plugin.IPAM.IPv4Pools, Network: list.Name, Use: pool.UseWorkload,
-				NeedGateway: plugin.Type == "ptp" || plugin.IsGateway || plugin.IsDefaultGateway,
+				NeedGateway: plugin.Type == "ptp", // A report does not say whether a bridge is a gateway.
 				BlockMask:   plugin.IPAM.Mask == "block",
 			}
 			if family == pool.V6.String() {

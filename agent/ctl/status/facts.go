@@ -4,6 +4,7 @@ package status
 
 import (
 	"net/netip"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -85,15 +86,25 @@ func (f facts) currentReport(n node) *v1alpha1.NodeReport {
 
 // judge returns the report on the facts.
 func judge(f facts) Report {
-	at := output.Time(f.now)
+	r := newReport(f.storeName, output.Time(f.now), judgeParts(f))
+	// Agents and check quote commands as "allod-agent VERB". They must have the right name before lines are wrapped.
+	rename := strings.NewReplacer(`"allod-agent `, `"`+f.program+" ")
+	for i := range r.Findings {
+		found := &r.Findings[i]
+		found.Cause, found.Next = rename.Replace(found.Cause), rename.Replace(found.Next)
+	}
+	return r
+}
+
+// judgeParts returns the parts in the order from causes to effects.
+func judgeParts(f facts) []Part {
 	if f.unreachable != nil {
-		return newReport(f.storeName, at, judgeUnreachableStore(f))
+		return []Part{judgeUnreachableStore(f)}
 	}
 	if f.isEmbedded {
-		return newReport(f.storeName, at, judgeEmbeddedStore(f), judgePools(f), judgeRecords(f), judgeQueue(f))
+		return []Part{judgeEmbeddedStore(f), judgePools(f), judgeRecords(f), judgeQueue(f)}
 	}
 	agentPart, collectorPart, poolPart := judgeAgents(f), judgeCollector(f), judgePools(f)
 	podPart := judgePods(f, agentPart, collectorPart, poolPart)
-	return newReport(f.storeName, at, agentPart, collectorPart, poolPart, judgeNetwork(f),
-		podPart, judgeServices(f), judgeRecords(f), judgeKubeProxy(f))
+	return []Part{agentPart, collectorPart, poolPart, judgeNetwork(f), podPart, judgeServices(f), judgeRecords(f), judgeKubeProxy(f)}
 }

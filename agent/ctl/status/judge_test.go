@@ -193,16 +193,20 @@ func TestJudge(t *testing.T) {
 		"the only pool is full": {
 			change: func(t *testing.T, f *facts) {
 				f.snapshot.value.Pools = nil
-				f.fillPool(t, f.addPool("tiny", "10.80.0.0/29"), 7)
+				f.fillPool(t, f.addPool("tiny", "10.80.0.0/29"), 6)
 			},
-			parts: "Pools=failed", findings: "PoolFull", words: []string{"(7/7)", "namespace shop (7)"},
+			parts: "Pools=failed", findings: "PoolFull", words: []string{"(6/6)", "namespace shop (6)"},
 		},
 		"a full pool that an error only lists as skipped": {
 			change: func(t *testing.T, f *facts) {
-				f.fillPool(t, f.addPool("tiny", "10.80.0.0/29"), 7)
+				f.fillPool(t, f.addPool("tiny", "10.80.0.0/29"), 6)
 				f.addPod("a", "n1", "pool default: no block is left; pool tiny: skipped")
 			},
 			parts: "Pools=warning Pods=failed", findings: "PodsWaiting PoolFull",
+		},
+		"a pod has the broadcast address": {
+			change:  func(t *testing.T, f *facts) { f.fillPool(t, f.addPool("tiny", "10.80.0.0/29"), 7) },
+			healthy: true, parts: "Pools=warning", findings: "PoolFull BroadcastInUse", words: []string{"(7/7)"},
 		},
 		"a pool is nearly full": {
 			change:  func(t *testing.T, f *facts) { f.fillPool(t, f.addPool("small", "10.80.0.0/27"), 28) },

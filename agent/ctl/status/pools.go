@@ -10,7 +10,10 @@ import (
 	"slices"
 	"time"
 
+	"go4.org/netipx"
+
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -36,7 +39,10 @@ func judgePools(f facts) Part {
 	isFull := map[string]bool{}
 	var active []ipam.PoolUtilization
 	inactive := 0
-	for _, u := range s.Utilization(s.Reserved()).Pools {
+	for i, u := range s.Utilization(s.Reserved()).Pools {
+		if view.HasOnlyBroadcastLeft(s, s.Pools[i], u.Usage) { // No pod gets it, so it counts as reserved.
+			u.Reserved, u.Available = new(big.Int).Add(u.Reserved, u.Available), new(big.Int)
+		}
 		standing := standings[u.Name]
 		if standing.Serves() {
 			active = append(active, u)
@@ -67,6 +73,7 @@ func judgePools(f facts) Part {
 	f.addPoolsWithoutGateway(&p, demands)
 	f.addUnservedNodes(&p, demands)
 	f.addPoolsOverNodes(&p, demands)
+	f.addBroadcastUsers(&p)
 	if f.isEmbedded && len(active) == 0 {
 		p.add(Finding{
 			Code: "NoActivePool", State: Failed, Cause: "No pool is active, so no container gets an IP.",
@@ -204,5 +211,23 @@ func (f facts) nearlyFullFinding(u ipam.PoolUtilization) Finding {
 		Code: "PoolNearlyFull", State: Warning, Pools: []string{u.Name},
 		Cause: fmt.Sprintf("Pool %s is %d%% full, with %s of %s IPs free.", u.Name, percentUsed(u.Usage), u.Available, countUsable(u.Usage)),
 		Next:  "Add a pool, or see who uses it:", Command: f.showAddressesCommand(u.Name),
+	}
+}
+
+// addBroadcastUsers warns of pods that have the broadcast address of their pool. Older versions assigned it.
+func (f facts) addBroadcastUsers(p *Part) {
+	finder := snapshot.NewFinder(f.snapshot.value)
+	for _, candidate := range f.snapshot.value.Pools {
+		for _, at := range finder.Find(netipx.PrefixLastIP(candidate.Spec.CIDR)) {
+			if at.Slot.State != block.Allocated || at.Pool.Name != candidate.Name || view.WarnOfBroadcast(at) == "" {
+				continue
+			}
+			p.add(Finding{
+				Code: "BroadcastInUse", State: Warning, Pools: []string{candidate.Name},
+				Cause:    fmt.Sprintf("The broadcast address %s of pool %s is in use, so other pods of the pool may not reach it.", at.Addr, candidate.Name),
+				Evidence: []string{"It is allocated to " + at.Slot.DescribeOwner() + "."},
+				Next:     "For the remedy:", Command: f.program + " who-has " + at.Addr.String(),
+			})
+		}
 	}
 }

@@ -96,9 +96,8 @@ func (f Finding) isAcceptable() bool {
 	return f.Tolerated || f.State.severity() < Unknown.severity()
 }
 
-// newReport returns the report with these parts and their findings. The order of the parts is also the order
-// from causes to effects.
-func newReport(store, at string, parts ...Part) Report {
+// newReport returns the report with these parts and their findings.
+func newReport(store, at string, parts []Part) Report {
 	r := Report{Store: store, At: at, Healthy: true, Findings: []Finding{}}
 	for _, p := range parts {
 		for _, f := range p.findings {

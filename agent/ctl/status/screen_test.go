@@ -21,7 +21,7 @@ func brokenReport(t *testing.T) Report {
 	f := healthyFacts(3)
 	tiny := f.addPool("tiny", "10.80.0.0/29")
 	tiny.Spec.AssignmentMode = pool.Manual
-	f.fillPool(t, tiny, 7)
+	f.fillPool(t, tiny, 6)
 	f.addPod("f8", "n1", "Pool tiny is full")
 	return judge(f)
 }
@@ -32,8 +32,8 @@ Pools    FAIL  1 of 2 full          Network     ok    VXLAN, 3/3 paths work
 Pods     FAIL  1 waits for an IP    Services    ok    none is pending
 Records  ok    0 IPs allocated      kube-proxy  -     not found
 
-FAIL  Pool tiny is full (7/7). Pod shop/f8 has waited for 26s. Used by namespace
-      shop (7).
+FAIL  Pool tiny is full (6/6). Pod shop/f8 has waited for 26s. Used by namespace
+      shop (6).
       Add a pool, or see who uses it: kubectl allod show addresses --pool tiny
 `
 	r := brokenReport(t)

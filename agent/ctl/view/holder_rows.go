@@ -68,7 +68,7 @@ func NewHolderRow(s snapshot.Snapshot, at snapshot.Place, j owners.Judgement) Ho
 		r.Why = j.DescribeReason(reason, at.Addr, at.Slot)
 		r.addOwnerState(at.Slot, j, verdict, reason)
 		r.addRelease(s.At, at.Slot, j, verdict, reason)
-		r.Warning = warnOfBroadcast(at)
+		r.Warning = WarnOfBroadcast(at)
 	case snapshot.StateCooling:
 		r.FreeAt = output.Time(at.Slot.FreeAt(s.Settings().IPCooldown))
 		r.Why = "The IP was released, and is free again at " + r.FreeAt
@@ -96,8 +96,8 @@ func (r *HolderRow) addRelease(now time.Time, s block.Slot, j owners.Judgement, 
 	}
 }
 
-// warnOfBroadcast returns a warning if a pod has the last address of an IPv4 pool.
-func warnOfBroadcast(at snapshot.Place) string {
+// WarnOfBroadcast returns a warning if a pod has the last address of an IPv4 pool.
+func WarnOfBroadcast(at snapshot.Place) string {
 	cidr := at.Pool.Spec.CIDR
 	isLast := at.Addr.Is4() && pool.Role(cidr, at.Addr) != "" && at.Addr != cidr.Addr()
 	if !isLast || len(at.Slot.Sandboxes()) == 0 {

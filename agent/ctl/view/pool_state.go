@@ -45,7 +45,7 @@ func summarizePool(s snapshot.Snapshot, p pool.Pool, u pool.Usage, standing snap
 	if collisions := p.Collisions(pool.NewUnassignable(p, s.Reserved()), occupied); overlap == "" && len(collisions) > 0 {
 		overlap = fmt.Sprintf("it contains %s, which is not reserved yet", collisions[0])
 	}
-	isFull := u.Available.Sign() == 0 || hasOnlyBroadcastLeft(s, p, u)
+	isFull := u.Available.Sign() == 0 || HasOnlyBroadcastLeft(s, p, u)
 	state = poolstate.Of(standing.Status, isFull, overlap != "")
 	switch state {
 	case pool.ReasonOK:
@@ -58,9 +58,9 @@ func summarizePool(s snapshot.Snapshot, p pool.Pool, u pool.Usage, standing snap
 	return state, standing.Message
 }
 
-// hasOnlyBroadcastLeft reports whether the only free address of p is its broadcast address, which no pod gets
+// HasOnlyBroadcastLeft reports whether the only free address of p is its broadcast address, which no pod gets
 // unasked.
-func hasOnlyBroadcastLeft(s snapshot.Snapshot, p pool.Pool, u pool.Usage) bool {
+func HasOnlyBroadcastLeft(s snapshot.Snapshot, p pool.Pool, u pool.Usage) bool {
 	last := netipx.PrefixLastIP(p.Spec.CIDR)
 	if u.Available.Cmp(big.NewInt(1)) != 0 || plan.ForServices(p) || pool.Role(p.Spec.CIDR, last) == "" {
 		return false

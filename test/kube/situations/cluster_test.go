@@ -70,7 +70,8 @@ func addPool(ctx context.Context, name, spec string) {
 	kubectl(ctx, "wait", "--for=condition=Allocatable", "ippool/"+name)
 }
 
-// tinySpec is a pool with 7 IPs that serves only the pods that name it.
+// tinySpec is a pool with 6 IPs for pods, beside the gateway and the broadcast address. It serves only the
+// pods that name it.
 const tinySpec = "cidr: 10.80.0.0/29, gateway: 10.80.0.1, assignmentMode: Manual, vxlanMode: Always, allowedUses: [Workload]"
 
 // fromPool returns the annotations of a pod that asks for a pool.

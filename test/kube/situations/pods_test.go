@@ -36,16 +36,16 @@ var _ = Describe("A pod stays in ContainerCreating:", func() {
 	It("3. the pool is full", func(ctx SpecContext) {
 		addPool(ctx, "tiny", tinySpec)
 		var last *lab.Pod
-		for i := 1; i <= 7; i++ {
+		for i := 1; i <= 6; i++ {
 			last = startPod(ctx, node1, fmt.Sprint("f", i), fromPool("tiny"))
 		}
 		By("being only a warning while no pod waits")
 		Expect(awaitAnswer(ctx, answer{code: "PoolFull", state: "warning"}).Exit).To(BeZero())
 
-		startStuckPod(ctx, node1, "f8", fromPool("tiny"))
+		startStuckPod(ctx, node1, "f7", fromPool("tiny"))
 		r := awaitRootCause(ctx, answer{
 			code: "PoolFull", state: "failed",
-			cause: []string{"tiny", "7/7"}, evidence: []string{"default/f8", "namespace default (7)"}, next: []string{"Add a pool", "show addresses --pool tiny"},
+			cause: []string{"tiny", "6/6"}, evidence: []string{"default/f7", "namespace default (6)"}, next: []string{"Add a pool", "show addresses --pool tiny"},
 		})
 		Expect(r.part("Pools").Summary).To(Equal("1 of 2 full"))
 		Expect(r.Findings).NotTo(ContainElement(HaveField("Code", "PodsWaiting")), "the pod belongs to the pool's finding")
@@ -55,7 +55,7 @@ var _ = Describe("A pod stays in ContainerCreating:", func() {
 		DeferCleanup(func(ctx SpecContext) error { return cluster.Operator.Apply(ctx, configuration("")) })
 		kubectl(ctx, "patch", "pod", last.Name, "--subresource=status", "--type=merge", "-p", `{"status": {"phase": "Succeeded"}}`)
 		Expect(last.Del(ctx)).To(Succeed())
-		awaitRootCause(ctx, answer{code: "PoolFull", state: "failed", cause: []string{"6/7", "1 in cooldown"}, evidence: []string{"cooldown ends at 20"}})
+		awaitRootCause(ctx, answer{code: "PoolFull", state: "failed", cause: []string{"5/6", "1 in cooldown"}, evidence: []string{"cooldown ends at 20"}})
 	})
 
 	It("5. the pod asks for a pool that does not exist", func(ctx SpecContext) {
