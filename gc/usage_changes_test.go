@@ -42,7 +42,7 @@ func TestFullPoolIsSeenPromptly(t *testing.T) {
 		assign := func(n int) {
 			t.Helper()
 			_, err := client.AutoAssign(ctx, ipam.AutoAssignRequest{
-				Num6: n, Host: pool.Node{Name: "node-a"}, Use: pool.UseWorkload, Handle: block.HandleID("h" + strconv.Itoa(n)),
+				Num6: n, Host: pool.Node{Name: "node-a"}, Type: block.Workload, Handle: block.HandleID("h" + strconv.Itoa(n)),
 			})
 			if err != nil {
 				t.Fatal(err)

@@ -185,7 +185,7 @@ func (p *Pool) draw(t output.Terminal) (lines []string) {
 	addGap := func(from, to *big.Int) {
 		blocks := new(big.Int).Sub(to, from)
 		if blocks.Rsh(blocks, uint(p.spec.CIDR.Addr().BitLen()-p.spec.BlockSize)).Sign() > 0 {
-			lines = append(lines, t.Paint(output.Faint, fmt.Sprintf("%-*s %s unclaimed", l.labelWidth, "...", countNoun(blocks, "block"))))
+			lines = append(lines, t.Paint(output.Faint, "... "+countNoun(blocks, "block")+" unclaimed"))
 		}
 	}
 	drawnUpTo := numberOf(p.spec.CIDR.Addr())

@@ -75,16 +75,24 @@ func (p *Pool) text(t output.Terminal, program string) string {
 	return strings.TrimRight(strings.Join(lines, "\n"), "\n") + "\n"
 }
 
-// describeUsers lists the largest users. width limits the length of a name.
+// describeUsers lists as many of the largest users as fit into width, and counts the rest.
 func describeUsers(users []User, width int) string {
-	const maxNamed = 5
+	const (
+		maxNamed       = 5
+		roomForNumbers = len(" (100000) and 10000 more")
+	)
 	var parts []string
-	for _, u := range users[:min(len(users), maxNamed)] {
-		parts = append(parts, fmt.Sprintf("%s (%d)", plaintext.Shorten(u.Name, max(width, 1)), u.Addresses))
-	}
-	text := strings.Join(parts, ", ")
-	if len(users) > maxNamed {
-		text += fmt.Sprintf(" and %d more", len(users)-maxNamed)
+	text := ""
+	for i, u := range users[:min(len(users), maxNamed)] {
+		parts = append(parts, fmt.Sprintf("%s (%d)", plaintext.Shorten(u.Name, max(width-roomForNumbers, 1)), u.Addresses))
+		longer := strings.Join(parts, ", ")
+		if rest := len(users) - 1 - i; rest > 0 {
+			longer += fmt.Sprintf(" and %d more", rest)
+		}
+		if i > 0 && utf8.RuneCountInString(longer) > width {
+			break
+		}
+		text = longer
 	}
 	return text
 }
@@ -121,7 +129,7 @@ func (p *Pool) describeForecast() string {
 		text = "Unknown: it takes at least four days of use and eight IPs to see a trend."
 	}
 	if f := p.BlockForecast; f.Result == resultGrowing {
-		text += fmt.Sprintf(" No free block in about %s, at %s new blocks a day.", f.describeDate(), formatRate(f.PerDay))
+		text += fmt.Sprintf(" The free blocks last about %s, if nodes keep claiming %s a day.", f.describeDate(), formatRate(f.PerDay))
 	}
 	return text
 }

@@ -47,12 +47,11 @@ An object is replaced as a whole: a field that the manifest leaves out goes back
 its default. Objects that no manifest names stay as they are. Labels, annotations and
 status in a manifest are ignored; those of the stored object stay.
 
-On Kubernetes apply also decides which pools may hand out addresses, and computes the
-labels of the blocks that the objects concern.
+On Kubernetes apply also activates the pools, and updates the labels of the affected blocks.
 
 The cidr of a pool cannot change. Its blockSize cannot change while blocks of another
 size exist, and its gateway cannot become an address that is in use. A pool that
-overlaps an older pool, or blocks of another size, is stored but hands out nothing:
+overlaps an older pool, or blocks of another size, is stored but not active:
 apply warns about it, the exit code is 0, and "check" reports a problem.`,
 		Example: `  allod-agent apply -f pools.yaml
   allod-agent apply -f pools.yaml --dry-run
@@ -62,7 +61,7 @@ apply warns about it, the exit code is 0, and "check" reports a problem.`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return runApply(cmd, ds, files, bool(dryRun)) },
 	}
 	cmd.Flags().StringArrayVarP(&files, "filename", "f", nil,
-		"file or folder with manifests, - for standard input (repeatable, required)")
+		"file or directory with manifests, - for standard input (repeatable, required)")
 	cmd.Flags().Var(&dryRun, "dry-run", "check the objects and print the results, but change nothing; =client and =server do the same")
 	cmd.Flags().Lookup("dry-run").NoOptDefVal = "true"
 	ds.Bind(cmd)
@@ -169,7 +168,7 @@ func validateSources(files []string) error {
 	for _, f := range files {
 		switch f {
 		case "":
-			return fmt.Errorf("-f: empty; want a file, a folder or -")
+			return fmt.Errorf("-f: empty; want a file, a directory or -")
 		case "-":
 			stdin++
 		}

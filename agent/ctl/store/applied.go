@@ -43,7 +43,7 @@ func warnOfSelectors(done []Applied, pools []pool.Pool) {
 	for _, p := range pools {
 		hasSelector := p.Spec.NodeSelector != "" || p.Spec.NamespaceSelector != ""
 		if a := resultOfPool(done, p.Name); a != nil && hasSelector {
-			a.Warning = "serves nobody: its selectors need labels, and an embedded store knows none"
+			a.Warning = "assigns no IP addresses, because its selectors need labels and one host has none. Remove spec.nodeSelector and spec.namespaceSelector"
 		}
 	}
 }
@@ -52,7 +52,7 @@ func warnOfSelectors(done []Applied, pools []pool.Pool) {
 func warnOfInactivePools(done []Applied, pools []pool.Pool) {
 	for name, standing := range snapshot.Standings(pools) {
 		if a := resultOfPool(done, name); a != nil && !standing.Intended() {
-			a.Warning = "hands out nothing: " + standing.Status + ": " + standing.Message
+			a.Warning = "is not active and assigns no IP addresses: " + standing.Status + ": " + standing.Message
 		}
 	}
 }

@@ -40,7 +40,7 @@ func (c *Cluster) Apply(ctx context.Context, objects []v1alpha1.Object, p *outpu
 		return done, err
 	}
 	if err := c.activateAndRelabel(ctx, before, objects, done, p); err != nil {
-		return done, fmt.Errorf("every object is stored, but not all that follows from it: %w; apply the same manifests again", err)
+		return done, fmt.Errorf("%w. Every object is stored, but pools may not be active yet; apply the same manifests again", err)
 	}
 	return done, nil
 }
@@ -157,7 +157,7 @@ func (c *Cluster) writeAll(ctx context.Context, objects []v1alpha1.Object) ([]Ap
 		if rest := objects[i+1:]; len(rest) > 0 {
 			text += ", " + joinObjectRefs(rest) + " not tried"
 		}
-		return done, fmt.Errorf("%s: %w; which pools hand out is not decided anew; to apply the same manifests again is safe", text, err)
+		return done, fmt.Errorf("%w. %s. No pool was activated; it is safe to apply the same manifests again", err, text)
 	}
 	return done, nil
 }
@@ -173,7 +173,7 @@ func joinObjectRefs(objects []v1alpha1.Object) string {
 // activateAndRelabel activates the pools and writes the labels of the blocks. It does so for unchanged objects as
 // well: an earlier apply may have stored an object and then been cut short.
 func (c *Cluster) activateAndRelabel(ctx context.Context, before snapshot.Snapshot, objects []v1alpha1.Object, done []Applied, p *output.Progress) error {
-	p.Count("deciding which pools hand out")
+	p.Count("activating pools")
 	pools, err := c.client.ReconcilePools(ctx)
 	if errors.Is(err, errCannotReadPods) {
 		err = nil // warnOfInactivePools names the pools that wait for the collector

@@ -4,8 +4,6 @@ package view
 
 import (
 	"fmt"
-	"io"
-	"slices"
 	"strings"
 	"time"
 
@@ -131,23 +129,6 @@ func (r *HolderRow) AddUsers(users []kubefacts.Pod) {
 			}
 		}
 	}
-}
-
-// WriteOwnerColumns prints rows as output.WriteColumns does. Each row ends with two cells that header does not
-// name: one about a VM and one about a sticky address. Each of these columns is printed only if a row fills it.
-func WriteOwnerColumns(w io.Writer, header string, rows [][]string) {
-	column := len(strings.Fields(header))
-	for _, title := range []string{"VM", "STICKY"} {
-		if slices.ContainsFunc(rows, func(r []string) bool { return r[column] != "" }) {
-			header += " " + title
-			column++
-			continue
-		}
-		for i, r := range rows {
-			rows[i] = slices.Delete(r, column, column+1)
-		}
-	}
-	output.WriteColumns(w, header, rows)
 }
 
 // ShortContainerID cuts a container ID to the length that container runtimes print.

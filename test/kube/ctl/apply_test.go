@@ -42,7 +42,7 @@ func TestApplySamples(t *testing.T) {
 			first := o.run("", "apply", "-f", file).ends(0, "datastore: kubernetes https://127.0.0.1:", "(context test)", " created").lacks("embedded store")
 			for _, object := range objects {
 				name := object.GetName()
-				if object.GetKind() != v1alpha1.KindPool || strings.Contains(first.err, "warning: ippool/"+name+" hands out nothing: CIDROverlap") {
+				if object.GetKind() != v1alpha1.KindPool || strings.Contains(first.err, "warning: ippool/"+name+" is not active and assigns no IP addresses: CIDROverlap") {
 					continue
 				}
 				if got := condition(t, name); got != admitted && got != "False Disabled" {
@@ -90,7 +90,7 @@ func TestApplyOverlap(t *testing.T) {
 	o := administrator(t)
 	o.apply(poolManifest("older", "cidr: 10.64.0.0/16")).ends(0, "ippool/older created")
 	o.apply(poolManifest("a-younger", "cidr: 10.64.128.0/17")).ends(0, "ippool/a-younger created",
-		"warning: ippool/a-younger hands out nothing: CIDROverlap: 10.64.128.0/17 overlaps pool older (10.64.0.0/16)")
+		"warning: ippool/a-younger is not active and assigns no IP addresses: CIDROverlap: 10.64.128.0/17 overlaps pool older (10.64.0.0/16)")
 	wantCondition(t, "older", admitted)
 	wantCondition(t, "a-younger", overlaps)
 	o.run("", "check").ends(3, "PoolNotAllocatable")
@@ -204,7 +204,7 @@ func TestApplyCutShort(t *testing.T) {
 		return false
 	})
 	r := broken.apply(all).ends(1, "ippool/one created", "1 of 3 objects are written, ippool/two may have been written or not, ipreservation/r not tried",
-		"to apply the same manifests again is safe").lacks("nothing was changed")
+		"safe to apply the same manifests again").lacks("nothing was changed")
 	if strings.Contains(r.out, "two") {
 		t.Errorf("stdout: %s", r.out)
 	}

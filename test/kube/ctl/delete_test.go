@@ -70,7 +70,7 @@ func TestDeleteCompletes(t *testing.T) {
 	must(t, raw.Resource(v1alpha1.Resource(v1alpha1.KindPool)).Delete(t.Context(), "v4", metav1.DeleteOptions{}))
 	o.run("", "delete", "ippool/v4").ends(1, "it is marked as deleted and hands out nothing, but 1 of its addresses is allocated")
 	o.apply(v4).ends(1, "nothing was changed: ippool/v4: it is being deleted")
-	o.apply(poolManifest("next", "cidr: 10.64.0.0/16")).ends(0, "warning: ippool/next hands out nothing: CIDROverlap")
+	o.apply(poolManifest("next", "cidr: 10.64.0.0/16")).ends(0, "warning: ippool/next is not active and assigns no IP addresses: CIDROverlap")
 	detach(t, "node-a", "web")
 	o.run("", "delete", "ippool/v4").ends(0, "ippool/v4 deleted")
 	wantGone(t, v1alpha1.KindPool, "v4")

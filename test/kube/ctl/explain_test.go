@@ -316,7 +316,7 @@ func TestNoRightToPods(t *testing.T) {
 		}
 	}
 	o := account(t, "blind", rules)
-	o.apply(poolManifest("v4", "cidr: 10.64.0.0/24")).ends(0, "ippool/v4 hands out nothing: NotAdmitted") // pods may have its addresses
+	o.apply(poolManifest("v4", "cidr: 10.64.0.0/24")).ends(0, "ippool/v4 is not active and assigns no IP addresses: NotAdmitted") // pods may have its addresses
 	admin.apply(poolManifest("v4", "cidr: 10.64.0.0/24")).ends(0)
 	web := start(t, "node-a", "web")
 	a := add(t, web, 1)[0].Addr

@@ -66,7 +66,7 @@ func TestAdmissionCutShort(t *testing.T) {
 		}
 		return false
 	})
-	broken.apply(v4).ends(1, "ippool/v4 created", "every object is stored, but not all that follows from it", "apply the same manifests again")
+	broken.apply(v4).ends(1, "ippool/v4 created", "Every object is stored", "apply the same manifests again")
 	wantCondition(t, "v4", "undecided "+v1alpha1.PoolFinalizer)
 	o.apply(v4).ends(0, "ippool/v4 admitted")
 	o.apply(v4).ends(0, "ippool/v4 unchanged")
