@@ -84,7 +84,7 @@ linters:
     rules:
       # Package main makes the context and owns stdout. The environment is read by agent/config
       # for settings, and in one file for a call of a runtime.
-      - path: ^((cni/allod|agent/allod-agent)/[a-z]+|install/release/(.+/)?main)\.go$
+      - path: ^((cni/allod|agent/allod-agent|agent/kubectl-allod)/[a-z]+|install/release/(.+/)?main)\.go$
         linters: [forbidigo]
         text: context\.(Background|TODO)|fmt\.Print
       - path: ^(agent/config/|cni/plugin/call\.go$)
@@ -92,6 +92,10 @@ linters:
         text: os\.(Getenv|LookupEnv)
       # This file repeats interrupted dumps itself, and never returns a part of one.
       - path: ^tunnel/kernel/dump\.go$
+        linters: [forbidigo]
+        text: netlinksafe
+      # A bug report keeps a part of a dump, and says that it is one.
+      - path: ^agent/node/query/network\.go$
         linters: [forbidigo]
         text: netlinksafe
       - path: (^test/|_test\.go$)

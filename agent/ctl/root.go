@@ -23,6 +23,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/ctl/bugreport"
 	"github.com/allod/allod/agent/ctl/check"
 	"github.com/allod/allod/agent/ctl/configure"
 	"github.com/allod/allod/agent/ctl/explain"
@@ -52,6 +53,11 @@ func addOperatorCommands(root *cobra.Command, ds store.Opener, machine Machine) 
 		ping.Command(ds),
 
 		check.Command(ds, machine),
+		bugreport.Command(ds, machine, func() *cobra.Command {
+			inner := &cobra.Command{Use: AgentProgram, Version: root.Version, SilenceUsage: true, SilenceErrors: true}
+			addOperatorCommands(inner, ds, machine)
+			return inner
+		}),
 	)
 	AddGroup(root, "Manage pools and IP addresses",
 		pools.ApplyCommand(ds),
@@ -75,6 +81,7 @@ const (
 
 // Machine is what the commands need of the machine that they run on.
 type Machine interface {
+	bugreport.Host
 	check.Host
 	migrate.Host
 	release.Host

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/allod/allod/agent/ctl/bugreport"
 	"github.com/allod/allod/agent/ctl/migrate"
 	"github.com/allod/allod/agent/ctl/release"
 	"github.com/allod/allod/agent/ctl/store"
@@ -27,6 +28,9 @@ func (Workstation) Addresses() ([]netip.Addr, error) { return direct.HostAddrs()
 func (Workstation) AuditInterfaces(context.Context, string, snapshot.Snapshot) ([]audit.Finding, string, error) {
 	return nil, "", store.ErrNoEmbeddedStore
 }
+
+// DescribeHost implements bugreport.Host.
+func (Workstation) DescribeHost(context.Context, string) []bugreport.Part { return nil }
 
 // HostLocalSource implements migrate.Host.
 func (Workstation) HostLocalSource(migrate.HostMigration) (move.Source, error) {

@@ -15,3 +15,9 @@ rules:
 - apiGroups: [""]
   resources: [pods/log]
   verbs: [get]                                        # bugreport
+- apiGroups: [""]
+  resources: [configmaps]
+  verbs: [get]                                        # bugreport: the settings of agents and collector
+- apiGroups: [apps]
+  resources: [daemonsets, deployments]
+  verbs: [list]                                       # bugreport

@@ -17,7 +17,7 @@ func Command() *cobra.Command {
 
 	cmd.AddCommand(historyCommand())
 
-	// The subcommand for a bug report.
+	cmd.AddCommand(networkCommand(), journalCommand())
 
 	return cmd
 }

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package bugreport
+
+import (
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/allod/allod/agent/ctl/agents"
+	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+)
+
+func newTestArchive(t *testing.T) *archive {
+	t.Helper()
+	a, err := createArchive(filepath.Join(t.TempDir(), "a.tar.gz"), time.Now(), output.NewProgress(io.Discard))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return a
+}
+
+func TestAnInterruptedArchiveIsRemoved(t *testing.T) {
+	a := newTestArchive(t)
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if err := a.finish(ctx); !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v", err)
+	}
+	if _, err := os.Stat(a.file.Name()); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("the file is left: %v", err)
+	}
+}
+
+func TestANodeCannotNameFilesOutsideItsDirectory(t *testing.T) {
+	a := newTestArchive(t)
+	a.addParts("nodes/a", []Part{{Name: "../../x", Text: "x"}, {Name: "..", Text: "x"}, {Name: `a\b`, Text: "x"}, {Name: "routes.txt", Text: "x"}})
+	if a.files != 1 || len(a.missing) != 3 {
+		t.Errorf("%d files, missing: %q", a.files, a.missing)
+	}
+	if err := a.finish(t.Context()); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestUnhealthyNodesAreChosenFirst(t *testing.T) {
+	healthy := agents.Agent{UID: "u", Running: true, Ready: true}
+	problem := v1alpha1.NodeReportStatus{PodUID: "u", Conditions: []metav1.Condition{{Status: metav1.ConditionFalse}}}
+	f := nodeFacts{
+		agents:      map[string]agents.Agent{"a": healthy, "b": healthy, "down": {}, "pods": healthy, "x-crash": {}, "y-cni": healthy, "z-report": healthy},
+		reports:     map[string]*v1alpha1.NodeReport{"z-report": {Status: problem}},
+		ready:       map[string]corev1.ConditionStatus{"down": corev1.ConditionUnknown, "y-cni": corev1.ConditionFalse},
+		failingPods: map[string]bool{"pods": true},
+	}
+	if got, want := f.chooseNodes(6), []string{"x-crash", "y-cni", "z-report", "pods", "down", "a"}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
