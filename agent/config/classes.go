@@ -45,7 +45,7 @@ func parseClasses(text string) (Classes, error) {
 		entry = trimQuotes(entry)
 		wrong := validation.IsQualifiedName(entry)
 		if entry != "" && len(wrong) > 0 {
-			return nil, fmt.Errorf("%q can be no loadBalancerClass: %s", entry, wrong[0])
+			return nil, fmt.Errorf("%q is not a valid loadBalancerClass: %s", entry, wrong[0])
 		}
 		out = append(out, entry)
 	}

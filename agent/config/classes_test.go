@@ -27,7 +27,7 @@ func TestClasses(t *testing.T) {
 		}
 	}
 	// A stray comma must not take the Services of a cloud provider (case L11).
-	for text, want := range map[string]string{"a.io/x,": "an entry is empty", "[,a]": "an entry is empty", "a/b/c": "can be no loadBalancerClass", `"a`: "can be no"} {
+	for text, want := range map[string]string{"a.io/x,": "an entry is empty", "[,a]": "an entry is empty", "a/b/c": "is not a valid loadBalancerClass", `"a`: "is not a valid"} {
 		if _, err := parseClasses(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v; want %q", text, err, want)
 		}

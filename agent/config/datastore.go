@@ -58,16 +58,16 @@ type Datastore struct {
 // AddFlags gives cmd and its children the datastore flags.
 func (d *Datastore) AddFlags(cmd *cobra.Command) {
 	fs := cmd.PersistentFlags()
-	fs.StringVar(&d.Type, FlagDatastore, "", "type of the datastore, "+Bolt+" or "+Kubernetes+" (env "+EnvDatastore+"); default: see docs/configuration.md")
-	fs.StringVar(&d.Path, FlagDatastorePath, DefaultPath, "file of the bolt datastore (env "+EnvDatastorePath+")")
+	fs.StringVar(&d.Type, FlagDatastore, "", "where IP addresses are recorded: "+Bolt+" (a file on this host) or "+Kubernetes+" (env "+EnvDatastore+"); default: detected")
+	fs.StringVar(&d.Path, FlagDatastorePath, DefaultPath, "path of the bolt datastore file (env "+EnvDatastorePath+")")
 	d.AddClusterFlags(cmd)
 }
 
 // AddClusterFlags replaces AddFlags for a command that works only on a cluster. Call LoadCluster in place of Load.
 func (d *Datastore) AddClusterFlags(cmd *cobra.Command) {
 	fs := cmd.PersistentFlags()
-	fs.StringVar(&d.Kubeconfig, FlagKubeconfig, "", "kubeconfig of the kubernetes datastore (env "+EnvKubeconfig+"); default: kubectl's")
-	fs.StringVar(&d.Context, FlagContext, "", "context of the kubeconfig; default: its current one")
+	fs.StringVar(&d.Kubeconfig, FlagKubeconfig, "", "path of the kubeconfig file (env "+EnvKubeconfig+"); default: the same as kubectl")
+	fs.StringVar(&d.Context, FlagContext, "", "kubeconfig context to use; default: the current context")
 }
 
 // LoadCluster takes the kubeconfig from the environment, unless cmd's command line has set it.
@@ -120,13 +120,13 @@ func (f datastoreHints) chooseType() (string, error) {
 	const kubeFlags = "--" + FlagKubeconfig + " and --" + FlagContext
 	switch {
 	case f.typ == Bolt && f.cluster.flag:
-		return f.typ, fmt.Errorf("%s are for the %s datastore, and %s says %s", kubeFlags, Kubernetes, describeSource(f.from, FlagDatastore), f.typ)
+		return f.typ, fmt.Errorf("%s need the %s datastore, but %s selects %s; remove one of them", kubeFlags, Kubernetes, describeSource(f.from, FlagDatastore), f.typ)
 	case f.typ == Kubernetes && f.path.flag:
-		return f.typ, fmt.Errorf("--%s is for the %s datastore, and %s says %s", FlagDatastorePath, Bolt, describeSource(f.from, FlagDatastore), f.typ)
+		return f.typ, fmt.Errorf("--%s needs the %s datastore, but %s selects %s; remove one of them", FlagDatastorePath, Bolt, describeSource(f.from, FlagDatastore), f.typ)
 	case f.typ != "":
 		return f.typ, nil
 	case f.path.flag && f.cluster.flag:
-		return "", fmt.Errorf("--%s is for the %s datastore, %s are for %s: use only one of them", FlagDatastorePath, Bolt, kubeFlags, Kubernetes)
+		return "", fmt.Errorf("--%s selects the %s datastore, but %s select %s; use only one of them", FlagDatastorePath, Bolt, kubeFlags, Kubernetes)
 	case f.path.flag:
 		return Bolt, nil
 	case f.cluster.flag:
@@ -168,7 +168,7 @@ func (f datastoreHints) detectType() (string, error) {
 	case err != nil:
 		return "", fmt.Errorf("cannot choose the datastore: %w; set --%s", err, FlagDatastore)
 	case there:
-		return "", fmt.Errorf("this host is a node of a cluster (%s exists): set --%s to the kubeconfig of an account with the rights of manifests/rbac/operator.yaml, or set --%s=%s",
+		return "", fmt.Errorf("no kubeconfig was found, and this host is a node of a cluster (%s exists); set --%s to the kubeconfig of an account with the ClusterRole allod-operator, or set --%s=%s",
 			nodeKubeconfig, FlagKubeconfig, FlagDatastore, Bolt)
 	}
 	return Bolt, nil // "apply" creates the file
@@ -210,7 +210,7 @@ func loadFromEnv(cmd *cobra.Command, v *string, flag, env string) (from string) 
 func (d *Datastore) Validate() error {
 	var errs []error
 	if d.Type != Bolt && d.Type != Kubernetes {
-		errs = append(errs, fmt.Errorf("%s: unknown type %q; want %q or %q", describeSource(d.typeFrom, FlagDatastore), d.Type, Bolt, Kubernetes))
+		errs = append(errs, fmt.Errorf("%s: unknown datastore type %q; use %q or %q", describeSource(d.typeFrom, FlagDatastore), d.Type, Bolt, Kubernetes))
 	}
 	if err := checkPath(d.Path); err != nil && d.Type != Kubernetes {
 		errs = append(errs, fmt.Errorf("%s: %w", describeSource(d.pathFrom, FlagDatastorePath), err))
@@ -221,11 +221,11 @@ func (d *Datastore) Validate() error {
 func checkPath(p string) error {
 	switch {
 	case p == "":
-		return errors.New("empty; want the path of a file")
+		return errors.New("the value is empty; set it to the path of a file")
 	case strings.ContainsRune(p, 0):
-		return fmt.Errorf("%q holds a NUL byte", p)
+		return fmt.Errorf("%q contains a NUL byte", p)
 	case strings.HasSuffix(p, "/"):
-		return fmt.Errorf("%q names a folder; want the path of a file", p)
+		return fmt.Errorf("%q is a directory; set it to the path of a file", p)
 	}
 	return nil
 }

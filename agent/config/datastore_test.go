@@ -39,24 +39,24 @@ func TestDatastoreLoad(t *testing.T) {
 		{name: "a kubeconfig by env", env: map[string]string{EnvKubeconfig: "k"}, typ: Kubernetes, path: DefaultPath},
 		{
 			name: "a flag of the other type", args: []string{"--datastore", "bolt", "--kubeconfig", "k"}, typ: Bolt, path: DefaultPath,
-			wantErrs: "--kubeconfig and --context are for the kubernetes datastore, and --datastore says bolt",
+			wantErrs: "--kubeconfig and --context need the kubernetes datastore, but --datastore selects bolt; remove one of them",
 		},
 		{
 			name: "a flag of the other type than env says", args: []string{"--datastore-path", "p"}, env: map[string]string{EnvDatastore: "kubernetes"},
-			typ: Kubernetes, path: "p", wantErrs: "--datastore-path is for the bolt datastore, and ALLOD_DATASTORE says kubernetes",
+			typ: Kubernetes, path: "p", wantErrs: "--datastore-path needs the bolt datastore, but ALLOD_DATASTORE selects kubernetes; remove one of them",
 		},
 		{
 			name: "all errors at once, each names its source",
 			args: []string{"--datastore-path="}, env: map[string]string{EnvDatastore: "etcd"}, typ: "etcd", path: "",
-			wantErrs: "ALLOD_DATASTORE: unknown type \"etcd\"; want \"bolt\" or \"kubernetes\"\n--datastore-path: empty; want the path of a file",
+			wantErrs: "ALLOD_DATASTORE: unknown datastore type \"etcd\"; use \"bolt\" or \"kubernetes\"\n--datastore-path: the value is empty; set it to the path of a file",
 		},
 		{
 			name: "folder", env: map[string]string{EnvDatastorePath: "/var/lib/"}, typ: Bolt, path: "/var/lib/",
-			wantErrs: `ALLOD_DATASTORE_PATH: "/var/lib/" names a folder; want the path of a file`,
+			wantErrs: `ALLOD_DATASTORE_PATH: "/var/lib/" is a directory; set it to the path of a file`,
 		},
 		{
 			name: "NUL byte", args: []string{"--datastore-path=a\x00b"}, typ: Bolt, path: "a\x00b",
-			wantErrs: `--datastore-path: "a\x00b" holds a NUL byte`,
+			wantErrs: `--datastore-path: "a\x00b" contains a NUL byte`,
 		},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -85,7 +85,7 @@ func TestDatastoreLoad(t *testing.T) {
 
 func TestDatastoreValidateWithoutLoad(t *testing.T) {
 	d := Datastore{Type: "x"}
-	want := "--datastore: unknown type \"x\"; want \"bolt\" or \"kubernetes\"\n--datastore-path: empty; want the path of a file"
+	want := "--datastore: unknown datastore type \"x\"; use \"bolt\" or \"kubernetes\"\n--datastore-path: the value is empty; set it to the path of a file"
 	if err := d.Validate(); err == nil || err.Error() != want {
 		t.Errorf("got %v, want %s", err, want)
 	}

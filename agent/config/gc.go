@@ -48,24 +48,24 @@ type GC struct {
 // settings returns all settings, in the order of the documentation.
 func (g *GC) settings() []setting {
 	return append([]setting{
-		{"kubeconfig", "", field[string]{&g.Kubeconfig, parseInputPath}, "kubeconfig for the API server; default: the account of the collector's pod"},
-		{"lease-name", DefaultLeaseName, field[string]{&g.LeaseName, parseObjectName}, "Lease that decides which of several replicas collects"},
+		{"kubeconfig", "", field[string]{&g.Kubeconfig, parseInputPath}, "kubeconfig for the API server; default: the service account of the collector's pod"},
+		{"lease-name", DefaultLeaseName, field[string]{&g.LeaseName, parseObjectName}, "name of the Lease for leader election"},
 		{"lease-namespace", DefaultLeaseNamespace, field[string]{&g.LeaseNamespace, parseNamespace}, "namespace of the Lease; the manifests set the namespace of the collector's pod"},
-		{"identity", "", field[string]{&g.Identity, parseString}, "name of this replica in the Lease, followed by a unique suffix; default: the host's name"},
-		{"api-rate", "50", field[int]{&g.APIRate, parsePositive}, "limit of calls to the API server a second, except calls for the Lease and for the collector's own rights; a leaked address takes up to two calls, and each node with leaks one more"},
-		{"api-burst", "100", field[int]{&g.APIBurst, parsePositive}, "number of calls to the API server that may come at once"},
+		{"identity", "", field[string]{&g.Identity, parseString}, "name of this replica in the Lease, followed by a unique suffix; default: the hostname"},
+		{"api-rate", "50", field[int]{&g.APIRate, parsePositive}, "maximum API requests per second, not counting leader election and permission checks; a leaked IP address takes up to two requests, and each node with leaks one more"},
+		{"api-burst", "100", field[int]{&g.APIBurst, parsePositive}, "maximum burst of API requests"},
 		{
 			"release-workers", "20",
 			field[int]{&g.ReleaseWorkers, parseReleaseWorkers},
-			"number of leaked addresses that are checked at the same time before their release, 1 to 100; raise it if the API server answers slowly; api-rate still holds",
+			"how many leaked IP addresses are checked in parallel before their release, 1 to 100; raise it if the API server is slow; api-rate still applies",
 		},
 		{"per-node-metrics", "false", field[bool]{&g.PerNodeMetrics, parseBool}, "also export ipam_allocations_per_node, ipam_allocations_borrowed_per_node and ipam_blocks_per_node, which older dashboards use"},
 		{
 			"load-balancer-classes", DefaultLoadBalancerClass,
 			field[Classes]{&g.LoadBalancerClasses, parseClasses},
-			`Services of type LoadBalancer get addresses if their loadBalancerClass is in this list; the entry "" means Services without a class, the list [] means no Service`,
+			`assign IP addresses to LoadBalancer Services whose loadBalancerClass is in this list; the entry "" matches Services without a class, and [] matches none`,
 		},
-		{"load-balancer-withdraw", "false", field[bool]{&g.LoadBalancerWithdraw, parseBool}, "take the addresses away from all Services of these classes, before Allod is removed"},
+		{"load-balancer-withdraw", "false", field[bool]{&g.LoadBalancerWithdraw, parseBool}, "remove the IP addresses from all Services of these classes; use it before you uninstall Allod"},
 	}, g.Process.settings(DefaultGCAddress)...)
 }
 
@@ -85,14 +85,14 @@ func (g *GC) LogValue() slog.Value { return g.sources.logValue(g.settings()) }
 
 func parseObjectName(text string) (string, error) {
 	if wrong := validation.IsDNS1123Subdomain(text); len(wrong) > 0 {
-		return "", fmt.Errorf("%q can be no object's name: %s", text, wrong[0])
+		return "", fmt.Errorf("%q is not a valid object name: %s", text, wrong[0])
 	}
 	return text, nil
 }
 
 func parseNamespace(text string) (string, error) {
 	if wrong := validation.IsDNS1123Label(text); len(wrong) > 0 {
-		return "", fmt.Errorf("%q can be no namespace: %s", text, wrong[0])
+		return "", fmt.Errorf("%q is not a valid namespace name: %s", text, wrong[0])
 	}
 	return text, nil
 }
@@ -100,7 +100,7 @@ func parseNamespace(text string) (string, error) {
 func parsePositive(text string) (int, error) {
 	n, err := strconv.ParseUint(text, 10, 31)
 	if err != nil || n == 0 {
-		return 0, errors.New(strconv.Quote(text) + ": want a number above 0")
+		return 0, errors.New(strconv.Quote(text) + " is invalid; use a whole number above 0")
 	}
 	return int(n), nil
 }
@@ -108,7 +108,7 @@ func parsePositive(text string) (int, error) {
 func parseReleaseWorkers(text string) (int, error) {
 	n, err := parsePositive(text)
 	if err != nil || n > MaxReleaseWorkers {
-		return 0, fmt.Errorf("%q: want a number from 1 to %d", text, MaxReleaseWorkers)
+		return 0, fmt.Errorf("%q is invalid; use a number from 1 to %d", text, MaxReleaseWorkers)
 	}
 	return n, nil
 }

@@ -36,8 +36,8 @@ func TestGCLoad(t *testing.T) {
 	}
 	_, err = loadGC(t, "--lease-name=A", "--lease-namespace=a.b", "--api-rate=0", "--api-burst=-1", "--release-workers=101", "--http-address=x")
 	for _, want := range []string{
-		`--lease-name: "A" can be no object's name: `, `--lease-namespace: "a.b" can be no namespace: `,
-		`--api-rate: "0": want a number above 0`, `--api-burst: "-1": want a number above 0`, `--release-workers: "101": want a number from 1 to 100`, `--http-address: "x": want host:port`,
+		`--lease-name: "A" is not a valid object name: `, `--lease-namespace: "a.b" is not a valid namespace name: `,
+		`--api-rate: "0" is invalid; use a whole number above 0`, `--api-burst: "-1" is invalid; use a whole number above 0`, `--release-workers: "101" is invalid; use a number from 1 to 100`, `--http-address: "x" is not a valid address; use host:port`,
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v; want %s", err, want)

@@ -108,10 +108,10 @@ var installEnv = [][2]string{
 // addHostFlags gives cmd the flags for folders of this host, and --dry-run.
 func (s *Install) addHostFlags(cmd *cobra.Command) {
 	fs := cmd.Flags()
-	fs.StringVar(&s.BinDir, flagBinDir, DefaultBinDir, "folder where the runtime looks for CNI plugins (env ALLOD_CNI_BIN_DIR)")
-	fs.StringVar(&s.ConfDir, flagConfDir, DefaultConfDir, "folder where the runtime looks for network configurations (env ALLOD_CNI_CONF_DIR)")
-	fs.StringVar(&s.UnitDir, flagUnitDir, DefaultUnitDir, "folder where systemd looks for units (env ALLOD_SYSTEMD_UNIT_DIR)")
-	fs.BoolVar(&s.DryRun, "dry-run", false, "print the changes, and make none")
+	fs.StringVar(&s.BinDir, flagBinDir, DefaultBinDir, "directory where the container runtime looks for CNI plugins (env ALLOD_CNI_BIN_DIR)")
+	fs.StringVar(&s.ConfDir, flagConfDir, DefaultConfDir, "directory where the container runtime looks for network configurations (env ALLOD_CNI_CONF_DIR)")
+	fs.StringVar(&s.UnitDir, flagUnitDir, DefaultUnitDir, "directory where systemd looks for units (env ALLOD_SYSTEMD_UNIT_DIR)")
+	fs.BoolVar(&s.DryRun, "dry-run", false, "print the changes without making them")
 }
 
 // AddUninstallFlags gives cmd the flags of uninstall.
@@ -119,26 +119,26 @@ func (s *Install) AddUninstallFlags(cmd *cobra.Command) {
 	s.addHostFlags(cmd)
 	s.StateDir, s.RunDir = plugin.DefaultStateDir, filepath.Dir(plugin.DefaultSocket)
 	fs := cmd.Flags()
-	fs.Func(flagStateDir, "state `folder` of the node agent, which has the WireGuard key (env ALLOD_STATE_DIR); default: "+s.StateDir, field[string]{&s.StateDir, parseAbsolutePath}.Set)
-	fs.Func(flagRunDir, "`folder` of the node agent's socket and of the host lock (env ALLOD_RUN_DIR); default: "+s.RunDir, field[string]{&s.RunDir, parseAbsolutePath}.Set)
-	fs.BoolVar(&s.Purge, "purge", false, "remove the embedded store with its pools too; refused while an address in it is allocated")
+	fs.Func(flagStateDir, "state `directory` of the node agent, which has the WireGuard key (env ALLOD_STATE_DIR); default: "+s.StateDir, field[string]{&s.StateDir, parseAbsolutePath}.Set)
+	fs.Func(flagRunDir, "`directory` of the node agent's socket and lock file (env ALLOD_RUN_DIR); default: "+s.RunDir, field[string]{&s.RunDir, parseAbsolutePath}.Set)
+	fs.BoolVar(&s.Purge, "purge", false, "also delete the bolt datastore and its pools; refused while an IP address is allocated")
 }
 
 // AddFlags gives cmd the flags of install.
 func (s *Install) AddFlags(cmd *cobra.Command) {
 	s.addHostFlags(cmd)
 	fs := cmd.Flags()
-	fs.StringVar(&s.From, flagFrom, "", "folder with allod and allod-agent; default: the folder of this program")
+	fs.StringVar(&s.From, flagFrom, "", "directory with the binaries allod and allod-agent; default: the directory of this program")
 	fs.StringVar(&s.Conflist, flagConflist, "", "file with the network configuration, or \""+NoNetwork+"\" to install none (env ALLOD_CONFLIST); default: "+DefaultNetwork+" if it exists, else ptp and portmap")
-	fs.StringSliceVar(&s.Families, flagFamilies, []string{"IPv4"}, "IPv4, IPv6 or both, for the default network configuration (env ALLOD_FAMILIES)")
-	fs.BoolVar(&s.Replace, flagReplace, false, "make Allod the pods' network in place of another CNI plugin, and rename network configurations that the runtime would prefer (env ALLOD_REPLACE)")
+	fs.StringSliceVar(&s.Families, flagFamilies, []string{"IPv4"}, "IP families of pods: IPv4, IPv6 or both, for the default network configuration (env ALLOD_FAMILIES)")
+	fs.BoolVar(&s.Replace, flagReplace, false, "replace another CNI plugin as the pod network, and rename the network configurations that would take precedence (env ALLOD_REPLACE)")
 	fs.StringVar(&s.Node, flagNode, "", "name of this host's Node object (env ALLOD_NODE_NAME)")
-	fs.StringVar(&s.Kubeconfig, FlagKubeconfig, "", "kubeconfig of an account that may create the node's token (env "+EnvKubeconfig+"); default: the account of this process's pod")
+	fs.StringVar(&s.Kubeconfig, FlagKubeconfig, "", "kubeconfig of an account that may create the node's token (env "+EnvKubeconfig+"); default: the service account of this pod")
 	fs.StringVar(&s.DirectAccount, flagDirectAccount, DefaultDirectAccount, usageDirectAccount+" (env ALLOD_DIRECT_ACCOUNT)")
 	fs.Func(flagReadyFile, "`file` that the node agent creates when the node's network is set up; with the default network configuration pods wait for it (env ALLOD_READY_FILE)", field[string]{&s.ReadyFile, parseOptionalPath}.Set)
-	fs.Func(flagNodeAddresses, "InternalIP `addresses` of the node, with commas; with the default network configuration pods get the MTU of the path to the other nodes, less the largest tunnel header (env ALLOD_NODE_ADDRESSES)", field[[]netip.Addr]{&s.NodeAddresses, parseNodeAddresses}.Set)
-	fs.Func(flagUnderlay, "CIDRs or names of interfaces, with commas, that select the node's address for the tunnel; the same `list` as for the node agent (env ALLOD_UNDERLAY)", field[tunnel.Selector]{&s.Underlay, tunnel.ParseSelector}.Set)
-	fs.Func(flagMTU, "MTU of pods in `bytes`, for the default network configuration; it wins over --"+flagNodeAddresses+" (env ALLOD_MTU)", field[int]{&s.MTU, MTU}.Set)
+	fs.Func(flagNodeAddresses, "comma-separated InternalIP `addresses` of the node; the default network configuration uses them to detect the pod MTU (env ALLOD_NODE_ADDRESSES)", field[[]netip.Addr]{&s.NodeAddresses, parseNodeAddresses}.Set)
+	fs.Func(flagUnderlay, "comma-separated CIDRs or interface names that select the node's IP address for the tunnel; the same `list` as for the node agent (env ALLOD_UNDERLAY)", field[tunnel.Selector]{&s.Underlay, tunnel.ParseSelector}.Set)
+	fs.Func(flagMTU, "MTU of pods in `bytes`, for the default network configuration; it overrides the detection with --"+flagNodeAddresses+" (env ALLOD_MTU)", field[int]{&s.MTU, MTU}.Set)
 	fs.BoolVar(&s.BootUnit, flagBootUnit, false, "write only the systemd unit that runs \"release --stopped\" at boot (one host, embedded store)")
 	for _, other := range []string{flagFrom, flagConflist, flagFamilies, flagReplace, flagNode, FlagKubeconfig, flagDirectAccount, flagReadyFile, flagNodeAddresses, flagUnderlay, flagMTU} {
 		cmd.MarkFlagsMutuallyExclusive(flagBootUnit, other)
@@ -150,7 +150,7 @@ func parseNodeAddresses(text string) (addrs []netip.Addr, err error) {
 	for _, word := range strings.Fields(strings.ReplaceAll(text, ",", " ")) {
 		a, err := netip.ParseAddr(word)
 		if err != nil {
-			return nil, fmt.Errorf("%q: want an address, such as 192.0.2.10", word)
+			return nil, fmt.Errorf("%q is not an IP address; write it like 192.0.2.10", word)
 		}
 		addrs = append(addrs, a.Unmap())
 	}
@@ -198,7 +198,7 @@ func (s *Install) detectEnvironment() error {
 	}
 	var err error
 	if s.InCluster, err = exists(inCluster); err != nil {
-		return fmt.Errorf("token of this pod: %w", err)
+		return fmt.Errorf("cannot check for the service account token of this pod: %w", err)
 	}
 	return nil
 }
@@ -246,27 +246,27 @@ func (s *Install) Validate() error {
 	for i, f := range s.Families {
 		isKnown := f == "IPv4" || f == "IPv6"
 		if !isKnown || slices.Contains(s.Families[:i], f) {
-			errs = append(errs, fmt.Errorf("--%s: %q; want IPv4, IPv6 or both", flagFamilies, f))
+			errs = append(errs, fmt.Errorf("--%s: %q is unknown or repeated; use IPv4, IPv6 or both", flagFamilies, f))
 		}
 	}
 	if s.BootUnit {
 		if s.Cluster() {
-			errs = append(errs, fmt.Errorf("--%s is for one host with the embedded store: on a cluster the node agent releases what stopped", flagBootUnit))
+			errs = append(errs, fmt.Errorf("--%s works only on a single host; leave it out, because on a cluster the node agent releases the IP addresses of stopped pods", flagBootUnit))
 		}
 		return errors.Join(errs...)
 	}
 	isTooSmallForIPv6 := s.MTU != 0 && s.MTU < tunnel.MinMTU6
 	if isTooSmallForIPv6 && slices.Contains(s.Families, "IPv6") {
-		errs = append(errs, fmt.Errorf("--%s (ALLOD_MTU): %d; IPv6 needs at least %d: raise the value, or give pods only IPv4", flagMTU, s.MTU, tunnel.MinMTU6))
+		errs = append(errs, fmt.Errorf("--%s (ALLOD_MTU): %d is too small, IPv6 needs at least %d; raise the value, or give pods only IPv4", flagMTU, s.MTU, tunnel.MinMTU6))
 	}
 	if s.Replace && s.Conflist == NoNetwork {
-		errs = append(errs, fmt.Errorf("--%s and --%s %s contradict each other: there would be no network", flagReplace, flagConflist, NoNetwork))
+		errs = append(errs, fmt.Errorf("--%s and --%s %s contradict each other, because pods would have no network; remove one of them", flagReplace, flagConflist, NoNetwork))
 	}
 	if !s.Cluster() && s.Node != "" {
-		errs = append(errs, fmt.Errorf("--%s is for a node of a cluster, and no cluster is known: set --kubeconfig too", flagNode))
+		errs = append(errs, fmt.Errorf("--%s needs a cluster, but no kubeconfig is set; set --kubeconfig too", flagNode))
 	}
 	if s.Cluster() && s.Node == "" {
-		errs = append(errs, fmt.Errorf("--%s: not set; want the name of this host's Node object", flagNode))
+		errs = append(errs, fmt.Errorf("--%s: not set, but required on a cluster; set it to the name of this host's Node object", flagNode))
 	}
 	if _, err := parseAccount(s.DirectAccount); s.Cluster() && err != nil {
 		errs = append(errs, fmt.Errorf("--%s: %w", flagDirectAccount, err))

@@ -51,9 +51,9 @@ func TestInstallLoad(t *testing.T) {
 			}),
 			err: `ALLOD_REPLACE: invalid argument "perhaps" for "--replace" flag: strconv.ParseBool: parsing "perhaps": invalid syntax
 --cni-bin-dir: "bin" is not an absolute path
---families: "IPv4"; want IPv4, IPv6 or both
---node-name: not set; want the name of this host's Node object
---direct-account: "/a": want NAMESPACE/NAME, or NAME`,
+--families: "IPv4" is unknown or repeated; use IPv4, IPv6 or both
+--node-name: not set, but required on a cluster; set it to the name of this host's Node object
+--direct-account: "/a" is not a valid service account; use NAMESPACE/NAME or NAME`,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

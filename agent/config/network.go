@@ -27,14 +27,14 @@ type Network struct {
 
 func (n *Network) settings() []setting {
 	return []setting{
-		{flagUnderlay, "", field[tunnel.Selector]{&n.Underlay, tunnel.ParseSelector}, "CIDRs or names of interfaces, with commas, that select the node's address for the tunnel; default: the first InternalIP"},
-		{"mtu", "0", field[int]{&n.MTU, MTU}, "MTU of the tunnels; 0: that of the path to the other nodes, less the headers of each tunnel"},
-		{"vxlan-checksum-offload", "true", field[bool]{&n.ChecksumOffload, parseBool}, "leave checksums of tunnelled packets to the network card; set it to false if ping works between nodes and TCP does not"},
-		{"wireguard-keepalive", "0s", field[time.Duration]{&n.Keepalive, parseKeepalive}, "time between two packets that keep a stateful firewall open for WireGuard, such as 25s; 0s: none"},
+		{flagUnderlay, "", field[tunnel.Selector]{&n.Underlay, tunnel.ParseSelector}, "comma-separated CIDRs or interface names that select the node's IP address for the tunnel; default: the first InternalIP"},
+		{"mtu", "0", field[int]{&n.MTU, MTU}, "MTU of the tunnels; 0 uses the MTU of the path to the other nodes, minus each tunnel's headers"},
+		{"vxlan-checksum-offload", "true", field[bool]{&n.ChecksumOffload, parseBool}, "offload checksums of tunnelled packets to the network card; set it to false if ping works between nodes but TCP does not"},
+		{"wireguard-keepalive", "0s", field[time.Duration]{&n.Keepalive, parseKeepalive}, "interval of WireGuard keepalives, such as 25s, for stateful firewalls and NAT; 0s turns them off"},
 		{"nat-random-ports", "true", field[bool]{&n.RandomPorts, parseBool}, "give masqueraded connections a random source port"},
-		{"network-resync", "10s", field[time.Duration]{&n.Resync, parseResync}, "time between two comparisons of the kernel's links, routes and rules with the plan, 100ms to 1h"},
+		{"network-resync", "10s", field[time.Duration]{&n.Resync, parseResync}, "how often the agent checks and repairs its links, routes and rules, 100ms to 1h"},
 		{"probe-interval", "10s", field[time.Duration]{&n.ProbeInterval, parseProbeInterval}, "time between two rounds of probes to up to 8 other nodes, 100ms to 1h; 0s turns the probes off"},
-		{"sysctl-dir", sysctlDir, field[string]{&n.SysctlDir, parseAbsolutePath}, "folder in which the agent can write the host's " + sysctlDir},
+		{"sysctl-dir", sysctlDir, field[string]{&n.SysctlDir, parseAbsolutePath}, "directory with a writable mount of the host's " + sysctlDir},
 		{"ready-file", "", field[string]{&n.ReadyFile, parseOptionalPath}, "file to create when the node's network is set up, for ipam.readyFile of the network configuration; default: none"},
 	}
 }
@@ -45,7 +45,7 @@ func MTU(text string) (int, error) {
 	isInRange := n >= tunnel.MinMTU && n <= tunnel.MaxMTU
 	isValid := n == 0 || isInRange
 	if err != nil || !isValid {
-		return 0, fmt.Errorf("%q: want a number from %d to %d, or 0 to follow the path to the other nodes", text, tunnel.MinMTU, tunnel.MaxMTU)
+		return 0, fmt.Errorf("%q is not a valid MTU; use a number from %d to %d, or 0 to detect it", text, tunnel.MinMTU, tunnel.MaxMTU)
 	}
 	return n, nil
 }
@@ -55,7 +55,7 @@ func parseKeepalive(text string) (time.Duration, error) {
 	isInRange := d >= 0 && d <= time.Hour
 	isValid := isInRange && d%time.Second == 0
 	if err != nil || !isValid {
-		return 0, fmt.Errorf("%q: want whole seconds up to 1h, such as 25s, or 0s for none", text)
+		return 0, fmt.Errorf("%q is invalid; use whole seconds up to 1h, such as 25s, or 0s for none", text)
 	}
 	return d, nil
 }
@@ -64,7 +64,7 @@ func parseResync(text string) (time.Duration, error) {
 	d, err := time.ParseDuration(text)
 	isInRange := d >= 100*time.Millisecond && d <= time.Hour
 	if err != nil || !isInRange {
-		return 0, fmt.Errorf("%q: want a duration from 100ms to 1h, such as 10s", text)
+		return 0, fmt.Errorf("%q is invalid; use a duration from 100ms to 1h, such as 10s", text)
 	}
 	return d, nil
 }

@@ -33,7 +33,7 @@ const DefaultDirectAccount = "kube-system/allod-node"
 
 const (
 	flagDirectAccount  = "direct-account"
-	usageDirectAccount = "NAMESPACE/NAME of the service account that direct mode uses; NAME alone: in the namespace of the agent's pod"
+	usageDirectAccount = "service account for direct mode, as NAMESPACE/NAME, or as NAME in the agent's namespace"
 )
 
 // The values of LogFormat.
@@ -66,15 +66,15 @@ type Node struct {
 func (n *Node) settings() []setting {
 	return slices.Concat([]setting{
 		{"node-name", "", field[string]{&n.Name, parseNodeName}, "name of this node's Node object; required"},
-		{"pod-uid", "", field[string]{&n.PodUID, parseString}, "UID of the agent's own pod, by which the agent recognises the container runtime of this node's pods; default: any running pod with an address from Allod"},
-		{"kubeconfig", "", field[string]{&n.Kubeconfig, parseInputPath}, "kubeconfig for the API server; default: the account of the agent's pod"},
-		{"socket", plugin.DefaultSocket, field[string]{&n.Socket, parseAbsolutePath}, "socket on which the agent answers the plugin"},
-		{"lock-file", plugin.DefaultLockFile, field[string]{&n.LockFile, parseAbsolutePath}, "the host lock, shared with direct mode"},
-		{"state-dir", plugin.DefaultStateDir, field[string]{&n.StateDir, parseAbsolutePath}, "folder for releases that the store could not take yet, and for the WireGuard key; it must survive a restart"},
+		{"pod-uid", "", field[string]{&n.PodUID, parseString}, "UID of the agent's own pod, used to identify the node's container runtime; default: use any running pod with an IP address from Allod"},
+		{"kubeconfig", "", field[string]{&n.Kubeconfig, parseInputPath}, "kubeconfig for the API server; default: the service account of the agent's pod"},
+		{"socket", plugin.DefaultSocket, field[string]{&n.Socket, parseAbsolutePath}, "Unix socket on which the agent serves the CNI plugin"},
+		{"lock-file", plugin.DefaultLockFile, field[string]{&n.LockFile, parseAbsolutePath}, "lock file that the agent shares with direct mode"},
+		{"state-dir", plugin.DefaultStateDir, field[string]{&n.StateDir, parseAbsolutePath}, "directory for queued releases, the IP address history and the WireGuard key; it must survive a reboot"},
 		{"cri-socket", "", field[string]{&n.CRISocket, parseCRISocket}, "socket of the container runtime, or " + Off + "; default: the socket of containerd, CRI-O or k3s that runs this node's pods"},
-		{flagConfDir, DefaultConfDir, field[string]{&n.ConfDir, parseAbsolutePath}, "folder of the runtime's network configurations, where the agent reads the name of the pods' network"},
+		{flagConfDir, DefaultConfDir, field[string]{&n.ConfDir, parseAbsolutePath}, "directory of the CNI network configurations, where the agent finds the pod network"},
 		{flagBinDir, DefaultBinDir, field[string]{&n.BinDir, parseAbsolutePath}, "directory of the CNI plugins, where the agent looks for missing plugins"},
-		{"direct-kubeconfig", "", field[string]{&n.DirectKubeconfig, parseOptionalPath}, "kubeconfig that the agent keeps valid for direct mode; default: none"},
+		{"direct-kubeconfig", "", field[string]{&n.DirectKubeconfig, parseOptionalPath}, "kubeconfig of direct mode, whose token the agent renews; default: none"},
 		{flagDirectAccount, DefaultDirectAccount, field[string]{&n.DirectAccount, parseAccount}, usageDirectAccount},
 	}, n.Network.settings(), n.Process.settings(DefaultHTTPAddress))
 }
@@ -103,7 +103,7 @@ func (n *Node) Validate() error {
 		}
 	}
 	if n.LockFile == n.Socket+".lock" {
-		errs = append(errs, n.sources.wrapError("lock-file", errors.New("this is the lock of the socket; name a file of its own")))
+		errs = append(errs, n.sources.wrapError("lock-file", errors.New("the socket already uses this lock file; choose another path")))
 	}
 	return errors.Join(errs...)
 }
@@ -131,10 +131,10 @@ func parseString(text string) (string, error) { return text, nil }
 
 func parseNodeName(text string) (string, error) {
 	if text == "" {
-		return "", errors.New("not set; in a DaemonSet take it from spec.nodeName")
+		return "", errors.New("not set, but required; in a DaemonSet, set it from spec.nodeName")
 	}
 	if wrong := validation.IsDNS1123Subdomain(text); len(wrong) > 0 {
-		return "", fmt.Errorf("%q can be no node's name: %s", text, wrong[0])
+		return "", fmt.Errorf("%q is not a valid node name: %s", text, wrong[0])
 	}
 	return text, nil
 }
@@ -146,7 +146,7 @@ func parseAccount(text string) (string, error) {
 	}
 	isBadNamespace := hasNamespace && len(validation.IsDNS1123Label(namespace)) > 0
 	if isBadNamespace || len(validation.IsDNS1123Subdomain(name)) > 0 {
-		return "", fmt.Errorf("%q: want NAMESPACE/NAME, or NAME", text)
+		return "", fmt.Errorf("%q is not a valid service account; use NAMESPACE/NAME or NAME", text)
 	}
 	return text, nil
 }
@@ -164,7 +164,7 @@ func parseInputPath(text string) (string, error) {
 // another file for them.
 func parseAbsolutePath(text string) (string, error) {
 	if !filepath.IsAbs(text) || strings.ContainsRune(text, 0) {
-		return "", fmt.Errorf("%q is no absolute path", text)
+		return "", fmt.Errorf("%q is not an absolute path", text)
 	}
 	return filepath.Clean(text), nil
 }
@@ -187,10 +187,10 @@ func parseCRISocket(text string) (string, error) {
 func parseHostPort(text string) (string, error) {
 	_, port, err := net.SplitHostPort(text)
 	if err != nil {
-		return "", fmt.Errorf("%q: want host:port", text)
+		return "", fmt.Errorf("%q is not a valid address; use host:port", text)
 	}
 	if _, err := strconv.ParseUint(port, 10, 16); err != nil {
-		return "", fmt.Errorf("%q: %q is no port", text, port)
+		return "", fmt.Errorf("%q has the invalid port %q; use a number up to 65535", text, port)
 	}
 	return text, nil
 }
@@ -198,7 +198,7 @@ func parseHostPort(text string) (string, error) {
 func parseBool(text string) (bool, error) {
 	v, err := strconv.ParseBool(text)
 	if err != nil {
-		return false, fmt.Errorf("%q: want true or false", text)
+		return false, fmt.Errorf("%q is invalid; use true or false", text)
 	}
 	return v, nil
 }
@@ -206,14 +206,14 @@ func parseBool(text string) (bool, error) {
 func parseLogLevel(text string) (slog.Level, error) {
 	var l slog.Level
 	if err := l.UnmarshalText([]byte(text)); err != nil {
-		return 0, fmt.Errorf("%q: want debug, info, warn or error", text)
+		return 0, fmt.Errorf("%q is not a log level; use debug, info, warn or error", text)
 	}
 	return l, nil
 }
 
 func parseLogFormat(text string) (string, error) {
 	if text != FormatText && text != FormatJSON {
-		return "", fmt.Errorf("%q: want %s or %s", text, FormatText, FormatJSON)
+		return "", fmt.Errorf("%q is not a log format; use %s or %s", text, FormatText, FormatJSON)
 	}
 	return text, nil
 }

@@ -18,10 +18,10 @@ type Process struct {
 
 func (p *Process) settings(httpAddress string) []setting {
 	return []setting{
-		{"http-address", httpAddress, field[string]{&p.HTTPAddress, parseHostPort}, "address of /metrics, /healthz and /readyz"},
-		{"pprof", "false", field[bool]{&p.Pprof, parseBool}, "serve /debug/pprof too, to whoever reaches http-address"},
-		{"log-level", "info", field[slog.Level]{&p.LogLevel, parseLogLevel}, "debug, info, warn or error"},
-		{"log-format", FormatText, field[string]{&p.LogFormat, parseLogFormat}, FormatText + " or " + FormatJSON},
+		{"http-address", httpAddress, field[string]{&p.HTTPAddress, parseHostPort}, "host:port on which to serve /metrics, /healthz and /readyz"},
+		{"pprof", "false", field[bool]{&p.Pprof, parseBool}, "also serve /debug/pprof on http-address, without authentication"},
+		{"log-level", "info", field[slog.Level]{&p.LogLevel, parseLogLevel}, "log level: debug, info, warn or error"},
+		{"log-format", FormatText, field[string]{&p.LogFormat, parseLogFormat}, "log format: " + FormatText + " or " + FormatJSON},
 	}
 }
 

@@ -71,7 +71,7 @@ func (f *flagText) Type() string          { return f.kind }
 
 // addFlags gives cmd a flag for each setting, and --config.
 func addFlags(cmd *cobra.Command, all []setting) {
-	cmd.Flags().String(FlagConfig, "", "YAML file of settings, with the names of the flags (env "+EnvConfig+")")
+	cmd.Flags().String(FlagConfig, "", "YAML file with settings, whose keys are the flag names (env "+EnvConfig+")")
 	for _, s := range all {
 		f := &flagText{s.def, "string"}
 		added := cmd.Flags().VarPF(f, s.name, "", s.usage+" (env "+s.envName()+")")
@@ -145,7 +145,7 @@ func parseFile(path string, raw []byte, all []setting) (map[string]fileSetting, 
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	if err := d.Decode(&next); !errors.Is(err, io.EOF) {
-		return nil, fmt.Errorf("%s: want one document, and nothing behind it", path)
+		return nil, fmt.Errorf("%s: the file has more than one YAML document; keep only one", path)
 	}
 	if err := v1alpha1.CheckYAML(raw, textSettings(all)...); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
@@ -155,7 +155,7 @@ func parseFile(path string, raw []byte, all []setting) (map[string]fileSetting, 
 	case top.Tag == "!!null":
 		return nil, nil
 	case top.Kind != yaml.MappingNode:
-		return nil, fmt.Errorf("%s:%d: want lines of the form \"setting: value\"", path, top.Line)
+		return nil, fmt.Errorf("%s:%d: the file is not a YAML map; write lines like \"log-level: debug\"", path, top.Line)
 	}
 	known := map[string]value{}
 	for _, s := range all {
@@ -172,12 +172,12 @@ func parseFile(path string, raw []byte, all []setting) (map[string]fileSetting, 
 		case known[key.Value] == nil:
 			problem = "unknown setting"
 		case isRepeated:
-			problem = fmt.Sprintf("it is set in line %d already", first.number)
+			problem = fmt.Sprintf("it is already set in line %d", first.number)
 		case isList:
 			lines[key.Value] = fileSetting{key.Line, list.String()}
 			continue
 		case value.Kind != yaml.ScalarNode || value.Tag == "!!null":
-			problem = "want one value"
+			problem = "expected a single value"
 		default:
 			lines[key.Value] = fileSetting{key.Line, value.Value}
 			continue
