@@ -69,7 +69,9 @@ func unpack(t *testing.T, file string) string {
 // This API server has no kubelet, so a proxy answers for the logs. test/kube/kubelet collects from real nodes.
 func TestBugReport(t *testing.T) {
 	administrator(t).apply(poolManifest("v4", "cidr: 10.64.0.0/24")).ends(0)
-	t.Cleanup(func() { _, _ = server.Kubectl(context.Background(), "-n", namespace, "delete", "configmap/allod", "secret/allod", "event/web.1") })
+	t.Cleanup(func() {
+		_, _ = server.Kubectl(context.Background(), "-n", namespace, "delete", "configmap/allod", "secret/allod", "event/web.1")
+	})
 	startCrashedAgent(t, "node-a")
 	startCrashedAgent(t, "node-b")
 	start(t, "node-a", "web", func(p *corev1.Pod) { p.Spec.Containers[0].Env = []corev1.EnvVar{{Name: "ALLOD_X", Value: "PLANTED"}} })

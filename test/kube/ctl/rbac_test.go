@@ -4,7 +4,6 @@ package ctl
 
 import (
 	"crypto/rand"
-	"maps"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -58,9 +57,12 @@ func account(t testing.TB, name string, rules []rbacv1.PolicyRule) *operator {
 }
 
 // granted returns the rules of manifests/rbac/operator.yaml.
-func granted(t testing.TB) (rules []rbacv1.PolicyRule) {
+func granted(t testing.TB) []rbacv1.PolicyRule { return rulesOf(t, "operator.yaml") }
+
+// rulesOf returns the rules of a file in manifests/rbac.
+func rulesOf(t testing.TB, file string) (rules []rbacv1.PolicyRule) {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(moduleRoot, "manifests", "rbac", "operator.yaml"))
+	text, err := os.ReadFile(filepath.Join(moduleRoot, "manifests", "rbac", file))
 	must(t, err)
 	objects, err := apiserver.Decode(text)
 	must(t, err)
@@ -72,12 +74,13 @@ func granted(t testing.TB) (rules []rbacv1.PolicyRule) {
 	return rules
 }
 
-// The commands use exactly the verbs that the manifest grants, and every command works with
-// these permissions alone.
+// The commands use exactly the verbs that allod-operator grants, and every command works with
+// these permissions alone. The read-only commands use exactly the verbs of allod-viewer.
 func TestRoleOfOperators(t *testing.T) {
 	empty(t)
 	nobody(t)
-	o, p := account(t, "golden", nil).through(nil)
+	o := new(recordedOperator)
+	o.operator, o.proxy = account(t, "golden", nil).through(nil)
 	all := poolManifest("v4", "cidr: 10.64.0.0/24, blockSize: 28") + manifest(v1alpha1.KindConfiguration, "default", "ipCooldownSeconds: 0") +
 		manifest(v1alpha1.KindReservation, "r", "reservedCIDRs: [10.64.1.0/24]")
 	changed := poolManifest("v4", "cidr: 10.64.0.0/24, blockSize: 28, natOutgoing: true") + manifest(v1alpha1.KindConfiguration, "default", "strictAffinity: true") +
@@ -125,13 +128,18 @@ func TestRoleOfOperators(t *testing.T) {
 	must(t, err)
 	o.run("", "delete", "ippool/v4-0", "ippool/v4-1", "ipreservation/r", "ipamconfiguration/default").ends(0)
 
-	calls, _ := p.take()
-	used := map[string]bool{}
-	for _, c := range calls {
-		used[c] = true
+	o.takeCalls()
+	for file, used := range map[string][]string{"operator.yaml": o.calls, "viewer.yaml": o.callsOfReaders} {
+		if d := cmp.Diff(grantsOf(t, rulesOf(t, file)), slices.Compact(slices.Sorted(slices.Values(used)))); d != "" {
+			t.Errorf("%s: granted against used (-granted +used):\n%s", file, d)
+		}
 	}
-	var grants []string
-	for _, r := range granted(t) {
+}
+
+// grantsOf returns each verb and resource of the rules, sorted, in the form of callOf.
+func grantsOf(t *testing.T, rules []rbacv1.PolicyRule) (grants []string) {
+	t.Helper()
+	for _, r := range rules {
 		if len(r.APIGroups) != 1 || len(r.ResourceNames) > 1 || len(r.NonResourceURLs) > 0 {
 			t.Errorf("a rule that this test does not understand: %v", r)
 		}
@@ -142,9 +150,33 @@ func TestRoleOfOperators(t *testing.T) {
 		}
 	}
 	slices.Sort(grants)
-	if d := cmp.Diff(grants, slices.Sorted(maps.Keys(used))); d != "" {
-		t.Errorf("granted against used (-granted +used):\n%s", d)
+	return grants
+}
+
+// readOnlyCommands are the commands that the role allod-viewer is for.
+var readOnlyCommands = []string{"status", "show", "map", "who-has", "explain", "check"}
+
+// recordedOperator keeps the calls of all its commands, and separately those of readOnlyCommands.
+type recordedOperator struct {
+	*operator
+	proxy                 *proxy
+	calls, callsOfReaders []string
+}
+
+func (o *recordedOperator) takeCalls() []string {
+	calls, _ := o.proxy.take()
+	o.calls = append(o.calls, calls...)
+	return calls
+}
+
+func (o *recordedOperator) run(stdin string, args ...string) result {
+	o.t.Helper()
+	o.takeCalls()
+	r := o.operator.run(stdin, args...)
+	if slices.Contains(readOnlyCommands, args[0]) {
+		o.callsOfReaders = append(o.callsOfReaders, o.takeCalls()...)
 	}
+	return r
 }
 
 // Without a permission the message names the verb and the resource, and nothing is changed.
