@@ -20,7 +20,7 @@ body:
   id: environment
   attributes:
     label: Environment
-    description: Your Kubernetes distribution or container runtime, and your cloud or hardware.
+    description: Your Kubernetes distribution or container runtime, and your cloud or hardware. On a single host, also paste your CNI configuration above.
 - type: textarea
   id: archive
   attributes:

@@ -75,7 +75,10 @@ var _ = Describe("make release", func() {
 		rows := sh(ctx, "../..", "sed -n '/^## The files/,/^## [^T]/s/^| `\\([^`]*\\)`.*/\\1/p' docs/release.md")
 		var listed []string
 		for _, name := range strings.Fields(rows) {
-			listed = append(listed, name, strings.NewReplacer("amd64", "arm64", "x86_64", "aarch64").Replace(name))
+			listed = append(listed, name)
+			if !strings.Contains(name, "windows") {
+				listed = append(listed, strings.NewReplacer("amd64", "arm64", "x86_64", "aarch64").Replace(name))
+			}
 		}
 		slices.Sort(listed)
 		Expect(strings.Fields(sh(ctx, first, "ls"))).To(ConsistOf(slices.Compact(listed)))

@@ -34,7 +34,7 @@ const (
 type nodeFacts struct {
 	agents      map[string]agents.Agent
 	reports     map[string]*v1alpha1.NodeReport
-	ready    map[string]corev1.ConditionStatus
+	ready       map[string]corev1.ConditionStatus
 	failingPods map[string]bool // a pod could not get its sandbox
 }
 
