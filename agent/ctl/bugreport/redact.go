@@ -37,8 +37,10 @@ var (
 		`(\\+".*?\\+"|"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|[^\s"'\\{\[][^\s"\\]*)`)
 	// errorChain matches the likes of "renew the token: connection refused", where the word is no value.
 	errorChain = regexp.MustCompile(`^(?:token|secret|credentials?|\w+ key): [A-Za-z][a-z]{0,15}:?$`)
-	secretFlag = regexp.MustCompile(`^-[\w-]*` + secretName + `$`)
-	secretKey  = regexp.MustCompile(secretName + `$`)
+	// betweenStrings matches what lies between two strings in JSON. It looks like a value if the first ends in "token:".
+	betweenStrings = regexp.MustCompile(`^"[]}]*[,:][[{]*"$`)
+	secretFlag     = regexp.MustCompile(`^-[\w-]*` + secretName + `$`)
+	secretKey      = regexp.MustCompile(secretName + `$`)
 )
 
 // redactText returns text without the tokens, passwords and keys that can be recognised.
@@ -54,11 +56,11 @@ func redactText(text string) string {
 		return text
 	}
 	return namedSecret.ReplaceAllStringFunc(text, func(match string) string {
-		if errorChain.MatchString(match) {
-			return match
-		}
 		groups := namedSecret.FindStringSubmatch(match)
 		name, value := groups[1], groups[2]
+		if errorChain.MatchString(match) || betweenStrings.MatchString(value) {
+			return match
+		}
 		// The quotes stay, so that JSON stays valid.
 		quote := value[:len(value)-len(strings.TrimLeft(value, `\`))+1]
 		if !strings.ContainsAny(quote, `"'`) {
