@@ -74,7 +74,7 @@ func parseProbeInterval(text string) (time.Duration, error) {
 	isInRange := d >= 100*time.Millisecond && d <= time.Hour
 	isValid := d == 0 || isInRange
 	if err != nil || !isValid {
-		return 0, fmt.Errorf("%q: want a duration from 100ms to 1h, such as 10s, or 0s to turn the probes off", text)
+		return 0, fmt.Errorf("%q is invalid; use a duration from 100ms to 1h, such as 10s, or 0s to turn the probes off", text)
 	}
 	return d, nil
 }
