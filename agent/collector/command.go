@@ -14,7 +14,7 @@ func Command(version string) *cobra.Command {
 	var o config.GC
 	cmd := &cobra.Command{
 		Use:   "gc",
-		Short: "Release leaked addresses, and admit pools (a Deployment runs this)",
+		Short: "Run the collector, which releases leaked IP addresses and activates pools",
 		Long: `Release leaked addresses, and admit pools, until stopped.
 
 One replica works for the whole cluster: the one that holds the Lease. The others stand by.

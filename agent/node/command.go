@@ -19,7 +19,7 @@ func Command(version string) *cobra.Command {
 	var o config.Node
 	cmd := &cobra.Command{
 		Use:   "node",
-		Short: "Serve the plugin on this node, until stopped (the DaemonSet runs this)",
+		Short: "Run the node agent (the DaemonSet does this)",
 		Long: `Serve the plugin on this node, until stopped.
 
 The plugin allod asks this process through a unix socket. The process caches pools, pods and

@@ -29,7 +29,7 @@ func installCommand(version string) *cobra.Command {
 	var s config.Install
 	cmd := &cobra.Command{
 		Use:   "install",
-		Short: "Put Allod on this host: binaries, credential, network configuration",
+		Short: "Install Allod's binaries, credential and CNI configuration on this host",
 		Long: `Put Allod on this host. In this order: allod-agent and allod in the folder of the
 CNI plugins; on a node of a cluster the credential of direct mode; the network
 configuration 10-allod.conflist, whose presence makes a node ready.
@@ -77,7 +77,7 @@ func uninstallCommand() *cobra.Command {
 	var s config.Install
 	cmd := &cobra.Command{
 		Use:   "uninstall",
-		Short: "Take Allod off this host, and put back the files that it replaced",
+		Short: "Remove Allod from this host, and restore the files that it replaced",
 		Long: `Take Allod off this host: first the links, routes and rules of the network between
 nodes and the WireGuard key, then the network configuration and the credential of direct
 mode, the folders /run/allod and /var/lib/allod, last allod-agent itself. The files that

@@ -184,7 +184,7 @@ func Command(ds store.Opener) *cobra.Command {
 	var dryRun bool
 	cmd := &cobra.Command{
 		Use:   "configure --SETTING=VALUE...",
-		Short: "Change settings of the configuration",
+		Short: "Change Allod's settings, such as the cooldown of IP addresses",
 		Long: `Change settings in the IPAMConfiguration "default". Settings that you do not name stay as
 they are. Each change is printed with the old and the new value. New values count from
 the next pod on; no address that is in use changes. A new cooldown also holds for addresses

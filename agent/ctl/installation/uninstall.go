@@ -32,7 +32,7 @@ func UninstallClusterCommand(ds store.Opener) *cobra.Command {
 	var o teardown.Options
 	cmd := &cobra.Command{
 		Use:   "uninstall-cluster",
-		Short: "Take Allod off all nodes, and delete its pools, records and kinds",
+		Short: "Remove Allod from all nodes, and delete its pools, records and CRDs",
 		Long: `Take Allod out of a cluster in which no address is in use. While a pod, a VM or a Service
 has an address from Allod, the command names it and changes nothing.
 

@@ -21,7 +21,7 @@ import (
 func flannelCommand(ds store.Opener, host Host) *cobra.Command {
 	return completeByNodeCommand(ds, host, &cobra.Command{
 		Use:   move.Flannel,
-		Short: "Take over from Flannel: first the addresses, then the routes; no pod restarts",
+		Short: "Migrate from Flannel without restarting pods",
 		Long: `Take over from Flannel, one node after the other. No pod restarts, and every address stays.
 
 The move records the addresses of the running pods, closes Flannel's allocator, and lets
@@ -41,7 +41,7 @@ More: docs/from-flannel.md.`,
 func hostLocalCommand(ds store.Opener, host Host) *cobra.Command {
 	return completeByNodeCommand(ds, host, &cobra.Command{
 		Use:   move.HostLocal,
-		Short: "Take over from the IPAM plugin host-local, on a cluster or one host; no pod restarts",
+		Short: "Migrate a cluster or a single host from host-local without restarting pods",
 		Long: `Take over from the IPAM plugin host-local. The main plugin and the routes stay as they are.
 No pod or container restarts, and every address stays. --rollback leads back until --finish.
 

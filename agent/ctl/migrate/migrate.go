@@ -44,7 +44,7 @@ func Command(ds store.Opener, host Host) *cobra.Command {
 	const choices = "flannel, host-local, whereabouts, status or rename-node"
 	cmd := &cobra.Command{
 		Use:   "migrate",
-		Short: "Take over from Flannel, host-local or whereabouts; follow the renaming of a node",
+		Short: "Migrate from Flannel, host-local or whereabouts, or rename a node",
 		Args:  cli.NoArgs("say " + choices),
 		RunE: func(*cobra.Command, []string) error {
 			return config.UsageError{Err: errors.New("say what is to be migrated: " + choices)}
@@ -60,7 +60,7 @@ func renameNodeCommand(ds store.Opener) *cobra.Command {
 	var force bool
 	cmd := &cobra.Command{
 		Use:   "rename-node OLD NEW",
-		Short: "Give a node's records to the name it has now",
+		Short: "Transfer the IP addresses and blocks of a renamed node to its new name",
 		Long: `Give all records of node OLD to node NEW: blocks, claims, the addresses of its pods and VMs,
 and tunnel addresses with their handles. Use it for a machine that came back under another
 name, because it was re-imaged or a cloud instance was renamed. Without it the node begins

@@ -18,7 +18,7 @@ func whereaboutsCommand(ds store.Opener) *cobra.Command {
 	var r move.Request
 	cmd := &cobra.Command{
 		Use:   move.Whereabouts,
-		Short: "Move the networks of whereabouts to Allod, without restarting a pod",
+		Short: "Migrate from whereabouts without restarting pods",
 		Long: `Move every NetworkAttachmentDefinition that uses whereabouts to Allod. Each range becomes a pool,
 and running pods keep their addresses. New pods of these networks wait for some seconds: whereabouts
 is closed before Allod hands out an address.

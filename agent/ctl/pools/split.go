@@ -29,7 +29,7 @@ func SplitCommand(ds store.Opener) *cobra.Command {
 	var gateways []string
 	cmd := &cobra.Command{
 		Use:   "split ippool/NAME --into N",
-		Short: "Replace a pool by smaller ones",
+		Short: "Split a pool into smaller pools",
 		Long: `Replace a pool by N pools of equal size, called NAME-0 and so on, with the same settings.
 N is a power of two, and no part may be smaller than a block. No address that is in use
 changes, and new pods get addresses all the time. IPReservations stay as they are.

@@ -46,7 +46,7 @@ func Command(ds store.Opener, host Host) *cobra.Command {
 	o := releaseOptions{ds: ds, host: host}
 	cmd := &cobra.Command{
 		Use:   "release [ADDRESS...]",
-		Short: "Give back addresses that nobody owns any more",
+		Short: "Release leaked IP addresses",
 		Long: `Give addresses back: single ones, all of a handle, or those that reports of
 "check -o json" call leaked. A collector does this by itself; use release where none
 runs, or when you cannot wait. The next owner gets the address after its cooldown.
