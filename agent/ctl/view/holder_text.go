@@ -55,7 +55,7 @@ func (p paragraphs) writePresent(r HolderRow) {
 		p.writeDetail("Interface", describeInterface(journal.Holder{IfName: r.IfName, ContainerID: r.ContainerID, Network: r.Network}))
 	}
 	p.writeDetail("Pool", r.Pool+output.Prefixed(", block ", r.Block))
-	p.writeDetail("VM", r.VMDetails)
+	p.writeDetail("VM", strings.ReplaceAll(r.VMDetails, ", ", "; ")) // A line may then end after each pod.
 	p.writeDetail("Sticky", r.StickyDetails)
 	if r.Why != whyFree {
 		p.writeDetail("Status", endSentence(r.Why))

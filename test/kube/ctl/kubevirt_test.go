@@ -54,7 +54,7 @@ var _ = Describe("the commands with KubeVirt and the operator's role", Ordered, 
 		const clean = "0 problems, 0 notices"
 		m := db.migrate("node-b")
 		both := fmt.Sprintf("migrating from node-a to node-b, pod %s on node-a, target %s on node-b", m.Source.Name, m.Target.Name)
-		run("who-has %s", addr).ends(0, "VM shop/db", both).lacks("used by")
+		run("who-has %s", addr).ends(0, append(strings.Split(both, ", "), "VM shop/db")...).lacks("used by")
 		run("show --addresses --node node-b").ends(0, "VM shop/db", both)
 		run("explain vmi/db -n shop -o json").ends(0, `"state": "migrating"`, `"targetNode": "node-b"`, `"routedTo": "node-a"`, `"survivesMigration": "yes"`, `"findings": []`)
 		o.explain("pod shop/%s", m.Target.Name).ends(0, "has the IP "+addr.String()+" from pool v4", "is not their active owner")
