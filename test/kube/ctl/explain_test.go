@@ -35,6 +35,11 @@ func (o *operator) explain(format string, args ...any) result {
 			o.t.Errorf("wider than 120 columns: %s", line)
 		}
 	}
+	return r.onOneLine()
+}
+
+// onOneLine returns the result with single blanks between all words of its output.
+func (r result) onOneLine() result {
 	r.out = strings.Join(strings.Fields(r.out), " ")
 	return r
 }

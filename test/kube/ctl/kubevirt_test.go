@@ -78,7 +78,8 @@ var _ = Describe("the commands with KubeVirt and the operator's role", Ordered, 
 		run("show --ip %s -o json", addr).ends(0, `"vmState": "stopped"`)
 		next, err := db.Start(ctx, "node-b")
 		must(t, err)
-		o.explain("pod shop/%s", next.Name).ends(0, "launcher of VM shop/db", addr.String())
+		startReportingAgent(t, "node-b").useNetwork(t, "macvlan", `"type": "allod"`) // the pool has no gateway
+		o.explain("pod shop/%s", next.Name).ends(0, "launcher of VM shop/db", "could get one now ("+addr.String()+",")
 		o.explain("vm shop/other").ends(0, "does not exist")
 		_, writes := calls.take()
 		Expect(writes).To(BeEmpty())
@@ -132,7 +133,7 @@ var _ = Describe("the commands with KubeVirt and the operator's role", Ordered, 
 		db.stop()
 		run("split ippool/v4 --into 2").ends(0)
 		run("migrate rename-node node-b node-z --force").ends(0, "1 address")
-		run("who-has %s", shared).ends(0, "target "+m.Target.Name+" on node-z")
+		run("who-has %s", shared).onOneLine().ends(0, "target "+m.Target.Name+" on node-z")
 		Expect(db.start("node-a")).To(Equal(addr))
 	})
 

@@ -375,7 +375,7 @@ func TestWithoutACollector(t *testing.T) {
 			r.ends(3, "problem "+w)
 		}
 		o.run("", "who-has", a.Addr.String()).ends(0, "stays: its pod is gone or has ended, and no collector runs", why).lacks("goes", "released when")
-		o.explain("pod web -n %s", namespace).ends(0, "stays: its pod is gone", why)
+		o.explain("pod web -n %s", namespace).ends(0, "stays: its pod is gone", strings.TrimPrefix(why, "no "))
 	}
 	none("no namespace has a Lease allod-gc)")
 	lease(t, "", time.Minute)

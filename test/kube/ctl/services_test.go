@@ -94,7 +94,7 @@ var _ = Describe("the commands with LoadBalancer Services and the operator's rol
 		run("show --addresses -n shop -o json").ends(0, `"service": "web"`, `"sharingKey": "dns"`, `"udp"`)
 		run("show --borrowed").ends(0).lacks("192.0.2")
 		run("show tunnels").ends(0).lacks("load-balancer")
-		o.explain("svc/udp -n shop").ends(0, "Sharing group: tcp, udp", "External IPs: 192.0.2.2", "class (none) is not served", "no collector runs")
+		o.explain("svc/udp -n shop").ends(0, "Sharing group: tcp, udp", "External IPs: 192.0.2.2", "class (none) is not served", "No collector runs")
 		run("release 192.0.2.2 192.0.2.3 192.0.2.4").ends(1, "nothing was changed", "has it (shop/tcp, shop/udp)", "has it (shop/new)", "cannot be told")
 		run("delete ippool/lb").ends(1, "No change of a pool moves a Service (Service shop/new, Service shop/web, ").lacks("pods")
 		run("split ippool/lb --into 2").ends(0, "Services keep their addresses")
