@@ -128,8 +128,8 @@ func judgeUnreachableStore(f facts) Part {
 	if f.isEmbedded {
 		p = Part{Name: Store, Summary: "cannot be read"}
 		found.Code, found.Evidence = "StoreUnreadable", nil
-		found.Next = "For a cluster add --datastore kubernetes. On a new host create the store with its first pool:"
-		found.Command = f.program + " apply -f POOL.yaml"
+		// The error of the store has the remedy.
+		found.Next, found.Command = "If you meant a cluster, run:", f.program+" status --datastore kubernetes"
 	}
 	p.add(found)
 	return p
