@@ -7,11 +7,11 @@ metadata:
   name: allod-viewer
 rules:
 - apiGroups: [ipam.allod.io]
-  resources: [ippools, ipreservations, ipamconfigurations, ipamblocks, blockaffinities, ipamhandles]
-  verbs: [get, list]
+  resources: [ippools, ipreservations, ipamconfigurations, blockaffinities, ipamhandles, tunnelendpoints]
+  verbs: [list]
 - apiGroups: [ipam.allod.io]
-  resources: [tunnelendpoints]
-  verbs: [list]                                       # show tunnels
+  resources: [ipamblocks]
+  verbs: [get, list]
 # To find the owner of an address. Without these permissions the commands report that the owner is unknown.
 - apiGroups: [""]
   resources: [pods, nodes]

@@ -70,6 +70,7 @@ func serveExec(t *testing.T, w http.ResponseWriter, r *http.Request, stateDir st
 		t.Errorf("%v: %v", cmd, err)
 	}
 	websocket.Server{Handler: func(conn *websocket.Conn) {
+		defer conn.Close() // The client needs the closing message.
 		for _, message := range []string{"\x01" + string(out), "\x03" + `{"status": "Success"}`} {
 			if err := websocket.Message.Send(conn, []byte(message)); err != nil {
 				t.Error(err)

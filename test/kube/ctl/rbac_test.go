@@ -118,9 +118,9 @@ func TestRoleOfOperators(t *testing.T) {
 	foreign := netip.MustParseAddr("10.65.0.7") // of another CNI plugin
 	report(t, start(t, "node-z", "foreign"), corev1.PodRunning, foreign)
 	o.apply(poolManifest("late", "cidr: 10.65.0.0/24")).ends(0)
-	o.explain("pod shop/foreign").lacks("the verb")
-	o.explain("node node-z").lacks("the verb")
-	o.explain("pool late").lacks("the verb")
+	o.run("", "explain", "pod", "shop/foreign").ends(0).lacks("the verb")
+	o.run("", "explain", "node", "node-z").ends(0).lacks("the verb")
+	o.run("", "explain", "pool", "late").ends(0).lacks("the verb")
 	o.run("", "release", foreign.String(), "--force").ends(0, "released")
 	_, s := library(t)
 	stray := datastore.AffinityKey{Owner: block.Host("node-b"), CIDR: got.Block}
