@@ -159,7 +159,7 @@ func (r *blockRecord) check(key netip.Prefix) error {
 			return err
 		}
 		if h.seq > r.seq && h.slot().Raw == "" { // a slot with Raw comes from an unreadable line
-			return fmt.Errorf("block %s: ordinal %d has sequence %d, the block %d (INV-15)", key, h.ordinal, h.seq, r.seq)
+			return fmt.Errorf("block %s: ordinal %d has sequence %d, the block %d", key, h.ordinal, h.seq, r.seq)
 		}
 	}
 	for _, c := range r.cooling {

@@ -19,7 +19,7 @@ const (
 	opAffinities = "give up block affinities"
 	opRepair     = "repair block affinities"
 	opNode       = "give up the blocks of a node that is gone"
-	opRelabel    = "label blocks anew"
+	opRelabel    = "label blocks again"
 	opAdmit      = "admission of IP pools"
 )
 
@@ -111,7 +111,7 @@ func (r *Runner) releaseLeaks(ctx context.Context, p Plan) (failed map[allocatio
 			case f.Outcome == block.Released:
 				r.reportReclaimed(ctx, f.Leak)
 			default: // another writer was first, and the watch brings the new state (case D14)
-				r.Log.DebugContext(ctx, "address is no longer what was leaked", "addr", f.Addr, "outcome", f.Outcome)
+				r.Log.DebugContext(ctx, "leaked address not released, because its allocation has changed", "addr", f.Addr, "outcome", f.Outcome)
 			}
 		}
 	}
@@ -142,5 +142,5 @@ func (r *Runner) clearNode(ctx context.Context, gone GoneNode) {
 		r.reportFailure(ctx, opNode, err, "node", gone.Name)
 		return
 	}
-	r.Log.InfoContext(ctx, "node is gone: its blocks are given up", "node", gone.Name)
+	r.Log.InfoContext(ctx, "node no longer exists: its blocks were released", "node", gone.Name)
 }

@@ -88,7 +88,7 @@ func (r *liveReads) readNode(ctx context.Context, name string) (Presence, error)
 func (r *liveReads) readVM(ctx context.Context, o block.Owner) (VM, error) {
 	vms, ok := r.facts.(LiveVMFacts)
 	if !ok {
-		return VM{}, fmt.Errorf("whether VM %s/%s exists is not known", o.Namespace, o.VM)
+		return VM{}, fmt.Errorf("it is unknown whether VM %s/%s exists", o.Namespace, o.VM)
 	}
 	return vms.VM(ctx, o)
 }
@@ -96,7 +96,7 @@ func (r *liveReads) readVM(ctx context.Context, o block.Owner) (VM, error) {
 func (r *liveReads) readKeeping(ctx context.Context, h Holder) (Keeping, error) {
 	keepers, ok := r.facts.(LiveKeeperFacts)
 	if !ok {
-		return Keeping{}, errors.New("whether its keeper exists is not known")
+		return Keeping{}, errors.New("it is unknown whether the owning controller or claim exists")
 	}
 	return keepers.Keeping(ctx, h)
 }

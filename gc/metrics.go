@@ -163,10 +163,10 @@ func nodeDesc(name, help string) *prometheus.Desc {
 var (
 	poolSize      = poolDesc("ipam_ippool_size", "Addresses of the pool.")
 	poolAllocated = poolDesc("ipam_ippool_allocated", "Addresses of the pool in use.")
-	poolCooling   = poolDesc("ipam_ippool_cooling", "Addresses of the pool that rest after their release.")
-	poolReserved  = poolDesc("ipam_ippool_reserved", "Addresses of the pool that are never handed out automatically, and are not in use.")
-	poolAvailable = poolDesc("ipam_ippool_available", "Addresses of the pool that can be handed out.")
-	poolServes    = poolDesc("ipam_ippool_allocatable", "1 if the pool hands out addresses, 0 if it is disabled, deleted or refused.")
+	poolCooling   = poolDesc("ipam_ippool_cooling", "Addresses of the pool that are in cooldown after their release.")
+	poolReserved  = poolDesc("ipam_ippool_reserved", "Addresses of the pool that are never allocated automatically, and are not in use.")
+	poolAvailable = poolDesc("ipam_ippool_available", "Addresses of the pool that can be allocated.")
+	poolServes    = poolDesc("ipam_ippool_allocatable", "1 if the pool allocates addresses, 0 if it is disabled, deleted or refused.")
 
 	nodeBlocks     = nodeDesc("ipam_blocks", "Blocks, by the node that has them.")
 	nodeInUse      = nodeDesc("ipam_allocations_in_use", "Addresses in use, by the node that uses them.")

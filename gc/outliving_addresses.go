@@ -226,7 +226,7 @@ func (r *Runner) clearLauncher(ctx context.Context, d DeadOwner) error {
 	if err := r.vms.ClearOwner(ctx, d.Addr, d.Owner); err != nil {
 		return err
 	}
-	r.Log.InfoContext(ctx, "pod is gone: its VM keeps the address", "addr", d.Addr, "reason", string(d.Reason),
+	r.Log.InfoContext(ctx, "pod no longer exists: its VM keeps the address", "addr", d.Addr, "reason", string(d.Reason),
 		"namespace", d.Owner.Namespace, "vm", d.Owner.VM, "pod", d.Owner.Pod, "node", d.Owner.Node)
 	return nil
 }
@@ -241,7 +241,7 @@ func (r *Runner) clearSandbox(ctx context.Context, d DeadOwner) error {
 	if err != nil {
 		return err
 	}
-	r.Log.InfoContext(ctx, "pod is gone: its address is retained", "addr", d.Addr, "reason", string(d.Reason),
+	r.Log.InfoContext(ctx, "pod no longer exists: its address is retained", "addr", d.Addr, "reason", string(d.Reason),
 		"namespace", d.Owner.Namespace, "pod", d.Owner.Pod, "node", d.Owner.Node)
 	return nil
 }

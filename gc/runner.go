@@ -126,7 +126,7 @@ func (r *Runner) warnFaulty(ctx context.Context, c datastore.Change[string, data
 		return
 	}
 	if err := c.Entry.Value.Validate(); err != nil {
-		r.Log.WarnContext(ctx, "the IPAMConfiguration breaks a rule: until it is corrected, no pod gets an address, and the collector keeps every address that a corrected one might keep", "err", err)
+		r.Log.WarnContext(ctx, "the IPAMConfiguration is invalid: no pod gets an IP address until it is corrected, and the collector keeps every IP that a corrected one might keep", "err", err)
 	}
 }
 

@@ -20,7 +20,7 @@ func CheckVersion(ctx context.Context, binary, name, want string) error {
 	out, err := exec.CommandContext(ctx, binary, "--version").Output()
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("%s does not exist: %s and %s of one release must be in one folder, or name their folder with --from", binary, Agent, Plugin)
+		return fmt.Errorf("%s does not exist: %s and %s of one release must be in one directory, or name their directory with --from", binary, Agent, Plugin)
 	case errors.Is(err, syscall.ENOEXEC):
 		return fmt.Errorf("%s does not run here: it was built for another architecture", binary)
 	case err != nil:
@@ -77,7 +77,7 @@ func checkDirWritable(dir string, need int64) error {
 		info, err := os.Stat(nearest)
 		if err == nil {
 			if !info.IsDir() {
-				return fmt.Errorf("%s: %s is no folder", dir, nearest)
+				return fmt.Errorf("%s: %s is not a directory", dir, nearest)
 			}
 			break
 		}
@@ -89,7 +89,7 @@ func checkDirWritable(dir string, need int64) error {
 	const writeAndSearch = 2 | 1
 	switch err := syscall.Access(nearest, writeAndSearch); {
 	case errors.Is(err, syscall.EROFS):
-		return fmt.Errorf("%s can't be written: the file system is read-only; mount it writable, or name the folder that the runtime reads", dir)
+		return fmt.Errorf("%s can't be written: the file system is read-only; mount it writable, or name the directory that the runtime reads", dir)
 	case err != nil:
 		return fmt.Errorf("%s can't be written: %w; run this as root", dir, err)
 	}

@@ -115,7 +115,7 @@ func readFile(h Host, name string, recorded bool) (file, error) {
 	info, err := os.Lstat(h.Path(name))
 	switch {
 	case err == nil && info.IsDir():
-		return f, fmt.Errorf("%s is a folder: move it away", h.Path(name))
+		return f, fmt.Errorf("%s is a directory: move it away", h.Path(name))
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return f, err
 	}

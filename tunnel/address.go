@@ -182,11 +182,11 @@ func (p *planner) planAddresses() {
 func (p *planner) noAddressProblem(t Type, sharesOtherAddress bool) Problem {
 	effect := "the host and its NodePorts may not reach pods of other nodes"
 	if sharesOtherAddress {
-		effect = "it goes on with the address of another tunnel"
+		effect = "it uses the address of another tunnel"
 	}
-	why := "The pools with vxlanMode or ipipMode gave none: the agent's log says why; most often they have no address or no block left"
+	why := "No pool with vxlanMode or ipipMode allocated one, usually because they have no free IP or block; the agent's log has the cause"
 	if s := p.needs.Pools.selectForTunnel(p.node, t.Family); len(s.Pools) == 0 && len(s.Skipped) > 0 {
-		why = "Pool " + s.Skipped[0].Pool + " gives none: " + s.Skipped[0].Reason
+		why = "Pool " + s.Skipped[0].Pool + " is not eligible: " + s.Skipped[0].Reason
 	}
-	return Problemf(NoTunnelAddress, "the node has no %s tunnel address for %s, so %s. %s. Add a pool with such a mode and the use Tunnel", t.Family, t.Encap, effect, why)
+	return Problemf(NoTunnelAddress, "the node has no %s tunnel address for %s, so %s. %s. Add a pool that has vxlanMode or ipipMode, and Tunnel in allowedUses", t.Family, t.Encap, effect, why)
 }

@@ -72,7 +72,7 @@ func (p *planner) reportFragments(encap Encap, mtu int) {
 	following.FollowsPath = true
 	room, pathRoom, path := present.Room(encap), following.Room(encap), following.Bottleneck()
 
-	const effect = "so large packets travel in fragments, which some networks drop"
+	const effect = "so large packets are fragmented, and some networks drop fragments"
 	switch {
 	case present.Bottleneck().MTU != 0 && mtu > max(room, least):
 		p.Endpoint.Report(Problemf(MTUTooLarge, "the setting mtu is %d, and interface %s has room for %d with %s, %s; remove ALLOD_MTU, or lower it to %d",

@@ -29,7 +29,7 @@ func (c Cluster) Needs(n Node) (needs Needs, problems []Problem) {
 	needs.WireGuard = c.wireGuardOf(n.Name)
 	problems = needs.Pools.nodeInPoolProblems(n)
 	if needs.WireGuard.On() && c.Config.WireGuard == "" {
-		problems = append(problems, Problemf(NotEnabled, "the IPAMConfiguration has lost the field wireguard, so the node stays with %s; set the field again, to Disabled if you want clear text", needs.WireGuard))
+		problems = append(problems, Problemf(NotEnabled, "the field wireguard was removed from the IPAMConfiguration, so the node keeps using %s; set the field again, to Disabled if you want no encryption", needs.WireGuard))
 	}
 	possible := allTypes
 	switch {

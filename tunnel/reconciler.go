@@ -183,7 +183,7 @@ func (r *Reconciler) converge(want State, o *Outcome) {
 		case round <= maxRounds:
 			r.writeChanges(changes, round == maxRounds, o)
 		case o.Failed == nil:
-			o.Failed = []error{fmt.Errorf("%s: the change does not last; look for a program that undoes it, such as NetworkManager", changes[0])}
+			o.Failed = []error{fmt.Errorf("%s: the change keeps being reverted; look for a program that undoes it, such as NetworkManager", changes[0])}
 			return
 		default:
 			return

@@ -153,7 +153,7 @@ func ParsePair(text string) (Pair, error) {
 	for _, word := range splitList(text) {
 		a := PairOf(parseAddr(word)).First()
 		if !a.IsValid() {
-			return Pair{}, fmt.Errorf("%.60q is no IP address that other nodes can reach", word)
+			return Pair{}, fmt.Errorf("%.60q is not an IP address that other nodes can reach", word)
 		}
 		if family := pool.FamilyOf(a); p.Of(family).IsValid() {
 			return Pair{}, fmt.Errorf("it has two %s addresses", family)

@@ -84,13 +84,13 @@ func (d *Desired) describeWait(w wait, count int) Problem {
 	if count > 1 && count == len(d.Peers) {
 		portAdvice = fmt.Sprintf("no other node answers either, so check the clock of the reporting node, and open its UDP port %d", d.encryption.port)
 	}
-	reason, effect := NotEncrypted, "travel in clear text"
+	reason, effect := NotEncrypted, "are not encrypted"
 	if d.needs.isEncryptionRequired() {
 		reason, effect = PeerCutOff, "are dropped, as wireguard is Required"
 	}
 	switch {
 	case w.reason == NoTunnelAddress:
-		return Problemf(w.reason, "pool %s has not been admitted since its last change, so it gives no address for a new tunnel; check that the collector (allod-gc) runs", w.name)
+		return Problemf(w.reason, "pool %s is not active since its last change, so it allocates no IP for a new tunnel; check that the collector (allod-gc) runs", w.name)
 	case w.reason == ModeChanging:
 		return Problemf(w.reason, "the tunnel of an earlier mode (%s) stays, because node %s still uses it; %s", w.kept, w.name, nodeAdvice)
 	case w.reason == PeerSilent:

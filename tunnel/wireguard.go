@@ -36,7 +36,7 @@ func (p *planner) planKey(keys map[PublicKey]string) {
 	key := p.node.Key.Public()
 	if other, ok := keys[key]; ok && other != p.node.Name {
 		p.offered &^= WireGuard.Types()
-		p.Endpoint.Report(Problemf(KeyShared, "node %s has the same WireGuard key, so this node gets no WireGuard. If that machine no longer exists, delete its Node. Otherwise run on this node, in the agent's state folder (/var/lib/allod): head -c 32 /dev/urandom | base64 > %s", other, KeyFileName))
+		p.Endpoint.Report(Problemf(KeyShared, "node %s has the same WireGuard key, so this node gets no WireGuard. If that machine no longer exists, delete its Node. Otherwise run on this node, in the agent's state directory (/var/lib/allod): head -c 32 /dev/urandom | base64 > %s", other, KeyFileName))
 		return
 	}
 	p.Endpoint.PublicKey = key

@@ -18,8 +18,8 @@ func Command(version string) *cobra.Command {
 		Long: `Release leaked addresses, and admit pools, until stopped.
 
 One replica works for the whole cluster: the one that holds the Lease. The others stand by.
-The collector releases the addresses of deleted pods and nodes, gives back empty blocks,
-decides which IP pools may hand out addresses, and maintains their status and metrics. More:
+The collector releases the addresses of deleted pods and nodes, releases empty blocks,
+decides which IP pools are active, and maintains their status and metrics. More:
 docs/operations.md.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -25,7 +25,7 @@ type election struct {
 const releaseTimeout = 5 * time.Second
 
 // errLeaseLost must end the process, because another replica may be collecting and this one's state may be stale.
-var errLeaseLost = fmt.Errorf("the lease could not be renewed for %v: another replica may collect by now", renewDeadline)
+var errLeaseLost = fmt.Errorf("the lease could not be renewed for %v: another replica may be the leader now", renewDeadline)
 
 // run waits for the lease and calls work, until ctx ends. Then it gives the lease back. work must
 // return when its context ends, and write nothing afterwards. If the lease is lost, run returns
@@ -74,7 +74,7 @@ func (e *election) run(ctx context.Context, work func(context.Context) error) er
 	releaseCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
 	defer cancel()
 	if releaseErr := e.lease.release(releaseCtx); releaseErr != nil {
-		e.log.Warn("the lease is not given back: the next replica waits until it has run out", "lease", e.lease.Describe(), "err", releaseErr)
+		e.log.Warn("the lease could not be released, so the next replica waits until it expires", "lease", e.lease.Describe(), "err", releaseErr)
 	}
 	return err
 }

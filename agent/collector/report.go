@@ -241,7 +241,7 @@ func (r *reporter) reportLeaks(ctx context.Context, last *poolReport, p pool.Poo
 	last.leakEventAt = now
 	text := fmt.Sprintf("leaked addresses released: %d: %s", leaks.count, strings.Join(leaks.first, ", "))
 	if leaks.count > len(leaks.first) {
-		text += ", …; the log of the collector has all"
+		text += ", …; the collector's log lists all"
 	}
 	r.emitEvent(ctx, p, corev1.EventTypeNormal, "LeaksReleased", text)
 }

@@ -75,11 +75,11 @@ func exhaustedCondition(p gc.PoolUse) metav1.Condition {
 	}
 	switch {
 	case p.Usage.Available.Sign() > 0 && !p.OnlyBroadcastLeft:
-		return newCondition(p.Pool, v1alpha1.ConditionExhausted, false, reasonLeft, "addresses are left")
+		return newCondition(p.Pool, v1alpha1.ConditionExhausted, false, reasonLeft, "the pool has free IP addresses")
 	case p.Usage.Cooling.Sign() > 0 && plan.ForServices(p.Pool): // ipCooldownSeconds cannot shorten the one-minute cooldown of Services
-		return exhausted(reasonCooling, "no address is free until some have cooled down; wait, or add a pool")
+		return exhausted(reasonCooling, "the pool is full until released IPs have cooled down; wait, or add a pool")
 	case p.Usage.Cooling.Sign() > 0:
-		return exhausted(reasonCooling, "no address is free until some have cooled down; add a pool, or lower ipCooldownSeconds")
+		return exhausted(reasonCooling, "the pool is full until released IPs have cooled down; add a pool, or lower ipCooldownSeconds")
 	case p.OnlyBroadcastLeft:
 		return exhausted(reasonNoneLeft, "only the broadcast address is free, which no pod gets unless it asks for it; add a pool")
 	}
@@ -99,13 +99,13 @@ func overlappingCondition(p pool.Pool, all []gc.PoolUse) metav1.Condition {
 		}
 	}
 	if len(others) == 0 {
-		return newCondition(p, v1alpha1.ConditionOverlapping, false, reasonNoOverlap, "no other pool has addresses of this one")
+		return newCondition(p, v1alpha1.ConditionOverlapping, false, reasonNoOverlap, "the pool overlaps no other pool")
 	}
 	if n := len(others) - maxNamedOverlaps; n > 0 {
 		others = append(others[:maxNamedOverlaps], fmt.Sprintf("%d more", n))
 	}
 	return newCondition(p, v1alpha1.ConditionOverlapping, true, reasonOverlap,
-		"it shares addresses with "+strings.Join(others, ", ")+"; only one of them hands out: see the condition Allocatable")
+		"the pool overlaps "+strings.Join(others, ", ")+"; only one of them is active: see the condition Allocatable")
 }
 
 // overlapsClusterCondition returns the condition OverlapsCluster. It is true if an address of a node or Service
@@ -121,11 +121,11 @@ func overlapsClusterCondition(p gc.PoolUse, occupied []pool.Occupied, nodeNetwor
 		who = append(who, o.String())
 	}
 	if len(who) == 0 {
-		return newCondition(p.Pool, v1alpha1.ConditionOverlapsCluster, false, reasonNoOverlap, "it hands out no address of a node or a Service")
+		return newCondition(p.Pool, v1alpha1.ConditionOverlapsCluster, false, reasonNoOverlap, "the pool cannot allocate the IP of a node or a Service")
 	}
 	if len(who) > maxNamedOverlaps {
 		who = append(who[:maxNamedOverlaps], "others")
 	}
 	return newCondition(p.Pool, v1alpha1.ConditionOverlapsCluster, true, reasonCluster,
-		"it can hand out "+strings.Join(who, ", ")+"; the collector has not reserved them yet: if that lasts, read its log")
+		"the pool can allocate "+strings.Join(who, ", ")+"; the collector has not reserved them yet: if that lasts, read its log")
 }

@@ -93,7 +93,7 @@ func recordsOf(annotations map[string]string) (map[string]Record, error) {
 		var rec Record
 		err := json.Unmarshal([]byte(text), &rec)
 		if err != nil || !slices.Contains([]Direction{Forward, Rollback, Finish}, rec.Direction) {
-			return nil, fmt.Errorf("annotation %s of the IPAMConfiguration is no record of a move: %q; restore its text, or remove the annotation and repeat the last command of the move", key, text)
+			return nil, fmt.Errorf("annotation %s of the IPAMConfiguration is not a record of a migration: %q; restore its text, or remove the annotation and repeat the last command of the migration", key, text)
 		}
 		all[source] = rec
 	}
@@ -163,9 +163,9 @@ func (r Records) Expect(ctx context.Context, source string, d Direction) error {
 // "".
 func directionChangedError(source string, to Direction) error {
 	if to == "" {
-		return fmt.Errorf("another command has ended the move from %s; see \"allod-agent migrate status\"", source)
+		return fmt.Errorf("another command has ended the migration from %s; see \"allod-agent migrate status\"", source)
 	}
-	return fmt.Errorf("%q has taken the move over; see \"allod-agent migrate status\"", to.Command(source))
+	return fmt.Errorf("%q has taken the migration over; see \"allod-agent migrate status\"", to.Command(source))
 }
 
 // End removes the record of a move, and fails if the move has another direction than d. It also writes settings

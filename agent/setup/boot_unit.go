@@ -18,7 +18,7 @@ func (r *run) installBootUnit(ctx context.Context) error {
 		return fmt.Errorf("systemd's units: %w; on a host without systemd have \"allod-agent release --stopped\" run at boot, before containers start", err)
 	}
 	if _, err := os.Stat(r.options.Path(install.Agent)); err != nil {
-		return fmt.Errorf("the unit's program: %w; install it first, or name its folder with --cni-bin-dir", err)
+		return fmt.Errorf("the unit's program: %w; install it first, or name its directory with --cni-bin-dir", err)
 	}
 	unit := install.Public(r.options.BootUnit(config.DefaultPath))
 	if err := install.Install(ctx, r.options, map[string]install.Source{install.Unit: unit}); err != nil {

@@ -96,7 +96,7 @@ func (r *run) reportHeldBack(otherConfs []string) {
 	var paths []string
 	for _, name := range otherConfs {
 		if strings.HasSuffix(name, install.MovedSuffix) {
-			r.note("the pods of this node keep the network of their move to Allod, %s: %s is left out", r.options.Path(name), r.options.Path(install.Conflist))
+			r.note("the pods of this node keep the network of their migration to Allod, %s: %s is left out", r.options.Path(name), r.options.Path(install.Conflist))
 			return
 		}
 		paths = append(paths, r.options.Path(name))
@@ -136,7 +136,7 @@ func (r *run) reportMissingPlugins(missing []string) {
 		}
 	}
 	if len(missing) > 0 {
-		r.options.Warn("%s has no %s, which the network needs: install the reference CNI plugins, if the runtime has no other folder for them",
+		r.options.Warn("%s has no %s, which the network needs: install the reference CNI plugins, if the runtime has no other directory for them",
 			r.settings.BinDir, strings.Join(missing, ", "))
 	}
 }

@@ -80,7 +80,7 @@ func uninstallCommand() *cobra.Command {
 		Short: "Remove Allod from this host, and restore the files that it replaced",
 		Long: `Take Allod off this host: first the links, routes and rules of the network between
 nodes and the WireGuard key, then the network configuration and the credential of direct
-mode, the folders /run/allod and /var/lib/allod, last allod-agent itself. The files that
+mode, the directories /run/allod and /var/lib/allod, last allod-agent itself. The files that
 install replaced or renamed are put back.
 
 The embedded store stays unless you add --purge, and queued releases always stay. For each
@@ -165,7 +165,7 @@ func (r *run) install(ctx context.Context, version string) error {
 	if from == "" {
 		self, err := os.Executable()
 		if err != nil {
-			return fmt.Errorf("folder of this program: %w; set --from", err)
+			return fmt.Errorf("directory of this program: %w; set --from", err)
 		}
 		from = filepath.Dir(self)
 	}

@@ -29,7 +29,7 @@ func (r *run) checkNothingInUse(ctx context.Context) error {
 	store := r.settings.Datastore
 	other := filepath.Join(r.settings.StateDir, filepath.Base(store))
 	if other != filepath.Clean(store) && exists(other) {
-		return fmt.Errorf("--purge would remove %s, but the state folder has %s: set ALLOD_DATASTORE_PATH to the store that you mean", store, other)
+		return fmt.Errorf("--purge would remove %s, but the state directory has %s: set ALLOD_DATASTORE_PATH to the store that you mean", store, other)
 	}
 	switch n, err := countAllocated(ctx, store); {
 	case errors.Is(err, boltstore.ErrNoStore):
@@ -50,7 +50,7 @@ func (r *run) warnOfAllocatedAddresses(ctx context.Context) error {
 	}
 	store := r.settings.Datastore
 	n, err := countAllocated(ctx, store)
-	advice := "to mend this, install Allod again, remove the containers, and uninstall"
+	advice := "to fix this, install Allod again, remove the containers, and uninstall"
 	if r.settings.DryRun {
 		advice = `remove the containers first ("allod-agent show --addresses" lists them)`
 	}

@@ -71,7 +71,7 @@ func (o Options) chooseNodes(agents []appsv1.DaemonSet, nodes []corev1.Node) (in
 	case len(agents) == 0:
 		return in, errors.New(`the cluster has no DaemonSet of Allod, whose image would clean the nodes; if an earlier run has completed, nothing is left to do; otherwise install Allod again, or run "allod-agent uninstall" on each node and add --skip-all-nodes`)
 	case len(agents) > 1:
-		return in, fmt.Errorf(`the cluster has %d DaemonSets of Allod, whose folders on the nodes may differ; run "allod-agent uninstall" on each node after this command with --skip-all-nodes`, len(agents))
+		return in, fmt.Errorf(`the cluster has %d DaemonSets of Allod, whose directories on the nodes may differ; run "allod-agent uninstall" on each node after this command with --skip-all-nodes`, len(agents))
 	case len(silent) > 0:
 		return in, fmt.Errorf("nodes whose kubelet does not answer cannot be cleaned: %s; start them, delete their Nodes, or name them with --skip-node", move.FirstFew(silent))
 	}

@@ -15,33 +15,33 @@ import (
 // reasonTexts say what the collector does with an address, and why. OWNER stands for the kind of owner,
 // GRACE for the grace period, KEEPER and ADDRESS for those of the allocation. A kind of owner can replace a text.
 var reasonTexts = map[gc.Reason]string{
-	gc.Reserved:         "kept: its host reserves it, as long as it has the block",
-	gc.Unreadable:       "kept: its record cannot be read (see check)",
-	gc.UnknownType:      "kept: a newer version gave it, for a use that this one does not know",
-	gc.NodeExists:       "kept: its node exists",
-	gc.NodeHasPods:      "kept: its node is gone, and pods there may still have addresses",
-	gc.NodeSilent:       "kept: its OWNER is deleted, but may still run: its node is not Ready. If the machine is off, give the node the taint node.kubernetes.io/out-of-service",
-	gc.OwnerExists:      "kept: its OWNER exists",
-	gc.OwnerEnding:      "kept: its OWNER is being deleted, and may still run",
-	gc.OwnerNotKnown:    "kept: whether its OWNER exists cannot be told",
-	gc.StaticPod:        "kept: its static pod ends with its node",
-	gc.Retained:         "kept: KEEPER keeps it for the next pod; delete the claim to free it",
-	gc.SiblingIsInUse:   "kept: its OWNER is gone, and another address of its handle is in use",
-	gc.CollectionOff:    "stays: its OWNER is gone or has ended, and the collection is off (leakGracePeriod 0)",
-	gc.OwnerGone:        "goes: its OWNER is gone or has ended; released when that has been so for GRACE (leakGracePeriod)",
-	gc.OwnerHasAnother:  "goes: its OWNER has a newer one for this interface; released when that has been so for GRACE (leakGracePeriod)",
-	gc.NodeGone:         "goes: its OWNER is gone, and its node; released soon",
-	gc.NodeOutOfService: "goes: its OWNER is gone or has ended, and its node is out of service; released soon",
-	gc.InterfaceGone:    "goes: its OWNER runs without it; released when that has been so for GRACE",
+	gc.Reserved:         "Reserved: the host keeps this IP as long as it owns the block",
+	gc.Unreadable:       "Not released: the record cannot be read (see check)",
+	gc.UnknownType:      "Not released: a newer version of Allod allocated it, for a use that this version does not know",
+	gc.NodeExists:       "In use: the node exists",
+	gc.NodeHasPods:      "Not released: the node no longer exists, but its pods may still have IPs",
+	gc.NodeSilent:       "Not released: the OWNER was deleted, but may still run because its node is not Ready. If the machine is off, give the node the taint node.kubernetes.io/out-of-service",
+	gc.OwnerExists:      "In use: the OWNER exists",
+	gc.OwnerEnding:      "In use: the OWNER is being deleted, and may still run",
+	gc.OwnerNotKnown:    "Not released: it is unknown whether the OWNER exists",
+	gc.StaticPod:        "In use: a static pod keeps its IP as long as its node exists",
+	gc.Retained:         "Retained: KEEPER keeps the IP for the next pod; delete the claim to release it",
+	gc.SiblingIsInUse:   "Not released: the OWNER no longer exists, but another IP of the same handle is in use",
+	gc.CollectionOff:    "Leaked: the OWNER was deleted or has finished. The IP is not released, because leakGracePeriod is 0",
+	gc.OwnerGone:        "Leaked: the OWNER was deleted or has finished. The IP is released after GRACE (leakGracePeriod)",
+	gc.OwnerHasAnother:  "Leaked: the OWNER has a newer IP on this interface. The old IP is released after GRACE (leakGracePeriod)",
+	gc.NodeGone:         "Leaked: the OWNER and its node no longer exist. The IP is released soon",
+	gc.NodeOutOfService: "Leaked: the OWNER was deleted or has finished, and its node is out of service. The IP is released soon",
+	gc.InterfaceGone:    "Leaked: the OWNER runs without this IP. The IP is released after GRACE",
 }
 
-// textsWithoutCollector replace the reasons that begin with "goes" while no collector runs.
+// textsWithoutCollector replace the reasons that announce a release while no collector runs.
 var textsWithoutCollector = map[gc.Reason]string{
-	gc.OwnerGone:        "stays: its OWNER is gone or has ended, and no collector runs",
-	gc.OwnerHasAnother:  "stays: its OWNER has a newer one for this interface, and no collector runs",
-	gc.NodeGone:         "stays: its OWNER is gone, and its node, and no collector runs",
-	gc.NodeOutOfService: "stays: its OWNER is gone or has ended, and its node is out of service, and no collector runs",
-	gc.InterfaceGone:    "stays: its OWNER runs without it, and no collector runs",
+	gc.OwnerGone:        "Leaked: the OWNER was deleted or has finished. The IP is not released, because no collector runs",
+	gc.OwnerHasAnother:  "Leaked: the OWNER has a newer IP on this interface. The old IP is not released, because no collector runs",
+	gc.NodeGone:         "Leaked: the OWNER and its node no longer exist. The IP is not released, because no collector runs",
+	gc.NodeOutOfService: "Leaked: the OWNER was deleted or has finished, and its node is out of service. The IP is not released, because no collector runs",
+	gc.InterfaceGone:    "Leaked: the OWNER runs without this IP. The IP is not released, because no collector runs",
 }
 
 // NeedsCollector reports whether an address with this reason is released only if a collector runs.
@@ -60,7 +60,7 @@ func Explain(r gc.Reason, a netip.Addr, s block.Slot, grace string, collector gc
 	}
 	text = strings.NewReplacer("OWNER", kind.Noun.String(), "GRACE", grace, "KEEPER", s.KeeperName(), "ADDRESS", a.String()).Replace(text)
 	// The owner of a tunnel address is its node, which the text would name twice.
-	return strings.Replace(text, "its node is gone, and its node", "its node is gone", 1)
+	return strings.Replace(text, "the node and its node no longer exist", "the node no longer exists", 1)
 }
 
 // AdviceFor returns the advice for an address that deleting a pod does not free. stays is a sentence that says

@@ -100,112 +100,112 @@ const NewStickyAddress = owner.NewStickyAddress
 // NewServiceAddress tells an operator how a Service gets rid of an address.
 const NewServiceAddress = owner.NewServiceAddress
 
-const restore = "keep a copy of the store, then restore the file from a backup and check again"
+const restore = "copy the datastore, then restore it from a backup and check again"
 
 var kinds = map[Code]advice{
 	UnreadableObject: {
 		severity: SeverityProblem,
-		why:      "what the object records is unknown, so nothing it may stand for can be assigned or released",
+		why:      "the IP addresses that this object records can be neither allocated nor released",
 		action:   restore,
 		lasting:  true,
 	},
 	UnreadableLine: {
 		severity: SeverityProblem,
-		why:      "the ordinal counts as allocated to an unknown owner, so its address is never given back",
-		action:   "did a newer version of allod write it? Then upgrade this host. Else keep a copy of the store and report it; the address stays out of use meanwhile",
+		why:      "the IP address counts as allocated to an unknown owner, so it is never released",
+		action:   `if a newer version of Allod wrote the record, upgrade this host. Otherwise copy the datastore and report a bug with the output of "allod-agent bugreport". Until then the IP is not allocated again`,
 		lasting:  true,
 	},
 	BlockInvalid: {
 		severity: SeverityProblem,
-		why:      "an ordinal in two states, or in none, can be given to two owners or be lost (INV-4)",
-		action:   restore + "; report it: no sequence of operations may lead here",
+		why:      "an IP address that is recorded in two states, or in none, can be allocated twice or be lost",
+		action:   restore + `; this is a bug, so report it with the output of "allod-agent bugreport"`,
 		lasting:  true,
 	},
 	NewerFormat: {
 		severity: SeverityProblem,
-		why:      "this version can read the block and refuses to change it: its addresses can be neither assigned nor released here",
+		why:      "this version can read the block but not change it, so it can neither allocate nor release the block's IP addresses",
 		action:   "upgrade allod on this host to the version that wrote the block",
 		lasting:  true,
 	},
 	UnknownOwner: {
 		severity: SeverityProblem,
-		why:      "nobody can tell who holds the address, so nothing ever releases it",
-		action:   "keep a copy of the store and report it; the address stays out of use meanwhile",
+		why:      "the owner of the IP address is unknown, so the IP is never released",
+		action:   `copy the datastore and report a bug with the output of "allod-agent bugreport". Until then the IP is not allocated again`,
 		lasting:  true,
 	},
 	OverlappingBlocks: {
 		severity: SeverityProblem,
-		why:      "both blocks can hand out the same address (INV-1)",
-		action:   "set disabled on the pool of one of the two blocks and restart the pods that have its addresses (show --addresses)",
+		why:      "the same IP address can be allocated from both blocks",
+		action:   `set disabled: true on the pool of one of the two blocks, and restart the pods that have its IPs ("allod-agent show --addresses" lists them)`,
 		restarts: true,
 	},
 	DuplicateAddress: {
 		severity: SeverityProblem,
-		why:      "two owners may be using one address: traffic reaches either of them (INV-1)",
-		action:   "delete one of the two pods now, so that it gets another address; then see to the overlap of the blocks",
+		why:      "two owners may be using the same IP address, and traffic reaches either of them",
+		action:   "delete one of the two pods now, so that it gets another IP; then fix the overlap of the blocks",
 		restarts: true,
 	},
 	PoolMissing: {
 		severity: SeverityProblem,
-		why:      "no pool selects the block: nothing new is assigned from it, and show counts its addresses under no pool",
+		why:      "the block belongs to no pool, so no new IP addresses are allocated from it, and no pool's usage includes it",
 		action:   "apply the pool again with the cidr and blockSize it had",
 	},
 	BlockOutsidePool: {
 		severity: SeverityProblem,
-		why:      "the pool's arithmetic does not cover the block, so its usage is wrong and the block can overlap others",
-		action:   "give the pool the blockSize the block has, or disable the pool and restart the pods that have addresses of the block",
+		why:      "the block does not fit the pool's cidr and blockSize, so the pool's usage is wrong and the block can overlap others",
+		action:   "set the pool's blockSize to the size of the block, or disable the pool and restart the pods that have IPs of the block",
 		restarts: true,
 	},
 	LabelsDisagree: {
 		severity: SeverityProblem,
-		why:      "lookups go by label: what the labels leave out is not found, so an address may be leaked or taken for exhausted",
-		action:   "the next assignment or release in the block writes the labels anew; if it stays, " + restore,
+		why:      "Allod finds blocks by their labels, so an IP address may leak, or the pool may look full when it is not",
+		action:   "the next allocation or release in the block corrects the labels; if the problem remains, " + restore,
 	},
 	AffinityMissing: {
 		severity: SeverityProblem,
-		why:      "the owner is not known to hold the block: another host may claim it and no route leads to it",
-		action:   "the next claim of the node takes the block up again; if it stays, restart the pods that have its addresses",
+		why:      "the block is not recorded as its node's, so it has no route and another node may claim it",
+		action:   "the node repairs this when it next claims a block; if the problem remains, restart the pods that have IPs of the block",
 		restarts: true,
 	},
 	AffinityReleasing: {
 		severity: SeverityProblem,
-		why:      "a claim that is being given up does not count for ownership or routes, yet the block still names it (INV-6)",
-		action:   "the next claim of the node confirms it again; if it stays, report it",
+		why:      "the block still names the node, but an affinity that is being deleted gives the node neither the block nor a route",
+		action:   `the node repairs this when it next claims a block; if the problem remains, report a bug with the output of "allod-agent bugreport"`,
 	},
 	AffinityAhead: {
 		severity: SeverityProblem,
-		why:      "the block was re-created below a sequence already given, so an old release could match a new allocation (INV-15)",
-		action:   "was an older copy of the store put back? Compare show --addresses with the pods alive before you let anything be deleted",
+		why:      "the block is older than its affinity, so a delayed release could free an IP address that a new pod uses",
+		action:   `check whether the datastore was restored from a backup. Before you delete anything, compare "allod-agent show --addresses" with the running pods`,
 	},
 	AffinityAmbiguous: {
 		severity: SeverityProblem,
-		why:      "routes to the block lead to an owner that the block does not name",
-		action:   "restart the pods of the node that the block does not name and that have addresses of it; if it stays, report it",
+		why:      "traffic for the block is routed to a node that does not own it",
+		action:   `restart the pods that have IPs of the block on the node that does not own it; if the problem remains, report a bug with the output of "allod-agent bugreport"`,
 		restarts: true,
 	},
 	AffinityPool: {
 		severity: SeverityProblem,
-		why:      "the claim counts for a pool that the block does not belong to",
-		action:   "report it; the pool of the block is the right one",
+		why:      "the block is counted for a pool that it does not belong to",
+		action:   `report a bug with the output of "allod-agent bugreport"; the pool that the block names is the right one`,
 	},
 	BlockMissing: {
 		severity: SeverityProblem,
-		why:      "the record of the addresses is gone: addresses still in use on that node could be handed out again",
-		action:   "check again in a minute: the collector and the node's agent record the addresses of running pods again; if the problem stays, make sure that both run",
+		why:      "the record of the block's IP addresses is lost, so IPs that are still in use on that node could be allocated again",
+		action:   "check again in a minute: the collector and the node's agent record the addresses of running pods again; if the problem remains, make sure that both run",
 	},
 	AffinityPending: {
 		severity: SeverityNotice,
-		why:      "a claim was begun and not finished: the block does not count as the owner's yet",
-		action:   "nothing: the next claim of the node finishes it",
+		why:      "the node has not finished claiming the block, so it does not own the block yet",
+		action:   "nothing: the node finishes this when it next claims a block",
 	},
 	AffinityStale: {
 		severity: SeverityNotice,
-		why:      "the owner gave the block up or another took it over; the claim routes nothing",
-		action:   "nothing: its owner removes it",
+		why:      "the node has released the block, or another node has taken it over; the leftover affinity has no effect",
+		action:   "nothing: the node deletes the affinity",
 	},
 	GatewayInUse: {
 		severity: SeverityProblem,
-		why:      "the gateway and a pod have the same address: neither can be reached reliably (INV-1)",
+		why:      "the gateway and a pod have the same IP address, so neither can be reached reliably",
 		action:   "delete the pod, or give the pool another gateway",
 		restarts: true,
 	},
@@ -217,7 +217,7 @@ var kinds = map[Code]advice{
 	},
 	OccupiedAddress: {
 		severity: SeverityProblem,
-		why:      "two holders have one address, so neither is reached reliably; a Service with a node's address takes that node's ports away",
+		why:      "two owners have the same IP address, so neither can be reached reliably; a Service with a node's IP takes over that node's ports",
 		action:   "give one of the two another address: delete the pod, or re-create the Service. If it asks for this address, change the request first",
 		restarts: true,
 	},
@@ -229,8 +229,8 @@ var kinds = map[Code]advice{
 	},
 	PoolNotAllocatable: {
 		severity: SeverityProblem,
-		why:      "the pool hands out nothing",
-		action:   "change or remove what it conflicts with; nothing of the pool is lost meanwhile",
+		why:      "no IP addresses are allocated from the pool",
+		action:   "change or delete what the pool conflicts with; existing allocations are not affected",
 	},
 	PoolRefused: {
 		severity: SeverityProblem,
@@ -239,54 +239,54 @@ var kinds = map[Code]advice{
 	},
 	PoolStatusOutdated: {
 		severity: SeverityProblem,
-		why:      "the pool's admission is missing or outdated, so the pool may hand out no addresses, or wrong ones",
-		action:   "\"allod-agent apply -f\" with the manifest of ippool/NAME, the same one will do: that decides anew; if it stays, report it",
-		embedded: "\"allod-agent apply -f\" with a manifest of ippool/NAME that changes a field: that decides anew; if it stays, report it",
+		why:      "the pool's status is missing or outdated, so the pool may allocate no IP addresses, or wrong ones",
+		action:   `run "allod-agent apply -f" with the manifest of ippool/NAME, even if it is unchanged; if the problem remains, report a bug with the output of "allod-agent bugreport"`,
+		embedded: `run "allod-agent apply -f" with a manifest of ippool/NAME that changes a field; if the problem remains, report a bug with the output of "allod-agent bugreport"`,
 	},
 	PoolTerminating: {
 		severity:  SeverityProblem,
-		why:       "the deletion was asked for: the pool hands out nothing, and stays until somebody completes that",
-		action:    "\"allod-agent delete ippool/NAME\" completes it, or says what holds the pool",
-		collected: "nothing: the collector lets the pool go when no address of it is in use (show --addresses). To keep the pool, see docs/runbooks.md",
+		why:       "the pool allocates no IP addresses, and remains until its deletion is completed",
+		action:    `run "allod-agent delete ippool/NAME", which completes the deletion or says what blocks it`,
+		collected: `nothing: the collector deletes the pool when none of its IPs is in use ("allod-agent show --addresses" lists them). To keep the pool, see docs/runbooks.md`,
 	},
 	PoolUnprotected: {
 		severity: SeverityProblem,
-		why:      "kubectl can delete the pool while its blocks stay; they then count for the next pool that has the range",
-		action:   "enable the pool, which puts the finalizer back, or \"allod-agent delete ippool/NAME\", which waits for its blocks",
+		why:      "kubectl can delete the pool while its blocks still exist; the next pool with this range would inherit them",
+		action:   `enable the pool, which restores the finalizer, or run "allod-agent delete ippool/NAME", which waits for its blocks`,
 	},
 	PoolSplit: {
 		severity: SeverityNotice,
-		why:      "a split is under way, or was cut short: the pool serves until it is deleted, and from then on its parts do",
-		action:   "if nobody is at it, \"allod-agent split ippool/NAME --into N\", as it was begun, completes it",
+		why:      "a split is in progress or was interrupted; IP addresses come from the pool until it is deleted, and then from its parts",
+		action:   `if no split is running, complete it: run "allod-agent split ippool/NAME --into N" again with the same flags`,
 	},
 	ReservationInvalid: {
 		severity: SeverityProblem,
-		why:      "the addresses it should protect may be handed out",
+		why:      "the IP addresses that it should reserve may be allocated",
 		action:   "apply a corrected reservation",
 		lasting:  true,
 	},
 	ConfigurationFaulty: {
 		severity: SeverityProblem,
-		why:      "no container gets an address until it is corrected; releases go on, and the collector keeps every address that a corrected configuration might keep",
+		why:      "no container gets an IP address until the configuration is corrected; releases still work, and the collector keeps every IP that a corrected configuration might keep",
 		action:   "correct the named field with \"allod-agent configure\", or apply a corrected configuration",
 		lasting:  true,
 	},
 	LeakedAddress: {
 		severity:  SeverityProblem,
-		why:       "nobody has the address, and nobody else gets it",
-		action:    "have a collector run, or \"allod-agent release NAME\"; for many, \"allod-agent release --from-report\" with two reports made some minutes apart",
+		why:       "the IP address is unused, but cannot be allocated again",
+		action:    `start the collector (allod-gc), or run "allod-agent release NAME"; for many IPs, use "allod-agent release --from-report" with two reports made some minutes apart`,
 		collected: "nothing: the collector releases it when the grace period is over",
 	},
 	UsedNotAllocated: {
 		severity: SeverityProblem,
-		why:      "the next pod can get the same address (INV-1)",
-		action:   "check again in a minute: the agent of its node books what is in use, when it starts and when an older copy of the store was put back; if it stays, restart that agent; as a last resort delete the pod, so that it gets an address that is recorded",
-		embedded: "apply the pool again with \"allod-agent apply -f\", which records the address; if Allod did not give it out, reserve it",
+		why:      "the next pod can get the same IP address",
+		action:   "check again in a minute: the node's agent records the IPs in use when it starts and after a restore from a backup. If the problem remains, restart that agent. As a last resort delete the pod, so that it gets a recorded IP",
+		embedded: "apply the pool again with \"allod-agent apply -f\", which records the address; if Allod did not allocate it, reserve it",
 	},
 	UsedByAnother: {
 		severity: SeverityProblem,
 		embedded: "if two interfaces have the address, restart one of the containers; then apply the pool again with \"allod-agent apply -f\", which corrects the record",
-		why:      "two pods may be using one address: traffic reaches either of them (INV-1)",
+		why:      "two pods may be using the same IP address, and traffic reaches either of them",
 		action:   "delete the pod that the address is not allocated to, so that it gets another one",
 	},
 	UsedTwice: {
@@ -296,20 +296,20 @@ var kinds = map[Code]advice{
 	},
 	NodeMissing: {
 		severity:  SeverityProblem,
-		why:       "nobody else gets the free addresses of its blocks before every other block is full",
-		action:    "have a collector run",
-		collected: "nothing: the collector gives the blocks up within minutes",
+		why:       "other nodes can use the free IP addresses of its blocks only when every other block is full",
+		action:    "start the collector (allod-gc)",
+		collected: "nothing: the collector releases the blocks within minutes",
 	},
 	DeadOwner: {
 		severity:  SeverityProblem,
-		why:       "the DEL of the pod was lost, so an address that outlives the pod still counts as used on the pod's node",
-		action:    "have a collector run. Do not release the address: it belongs to the VM, or to the next pod",
-		collected: "nothing: the collector clears the pod when the grace period is over, and the address stays",
+		why:       "the pod's CNI DEL was lost, so an IP address that outlives the pod still counts as in use on the pod's node",
+		action:    "start the collector (allod-gc). Do not release the address: it belongs to the VM, or to the next pod",
+		collected: "nothing: after the grace period the collector removes the pod from the record, and the IP remains allocated",
 	},
 	HandleIncomplete: {
 		severity:  SeverityProblem,
 		why:       "other nodes find the addresses of a VM through its IPAMHandle, so the VM may get a new address at its next start",
-		action:    "have a collector run before you start or restart the VM",
+		action:    "start the collector (allod-gc) before you start or restart the VM",
 		collected: "the collector repairs the IPAMHandle within minutes; do not start or restart the VM until then",
 	},
 	OwnersNotSwapped: {
@@ -320,19 +320,19 @@ var kinds = map[Code]advice{
 	UnknownVirtualMachines: {
 		severity: SeverityProblem,
 		why:      "the addresses of VMs are not checked; if the collector cannot read VMs either, a deleted VM keeps its addresses",
-		action:   "if a permission is missing, apply the manifests again. If KubeVirt was removed for good, \"allod-agent release --force\" each address of a VM (show --addresses)",
+		action:   "if a permission is missing, apply the manifests again. If KubeVirt was removed permanently, run \"allod-agent release --force\" for each IP of a VM (\"allod-agent show --addresses\" lists them)",
 		lasting:  true,
 	},
 	RetainedAddresses: {
 		severity: SeverityNotice,
-		why:      "the addresses are sticky: the next pod with the same name or claim gets them, and nobody else",
-		action:   "nothing. \"allod-agent who-has ADDRESS\" says how to free one. All are released when their keeper and its pods have been deleted for leakGracePeriod",
+		why:      "the IP addresses are sticky: only the next pod with the same name or claim gets them",
+		action:   `nothing. "allod-agent who-has ADDRESS" says how to release one. All are released when their StatefulSet, other controller or claim and its pods have been deleted for leakGracePeriod`,
 		lasting:  true,
 	},
 	UnknownKeepers: {
 		severity: SeverityProblem,
-		why:      "sticky addresses are not checked; if the collector cannot read their keepers either, a deleted keeper keeps its addresses",
-		action:   "if a permission is missing, apply the manifests again; for a controller other than a StatefulSet, give the roles allod-gc and allod-operator get, list and watch on its resource. If its CRD was removed for good, \"allod-agent release --force\" each of its addresses (show --addresses)",
+		why:      "sticky IP addresses are not checked; if the collector cannot read their controllers or claims either, the IPs are not released when those are deleted",
+		action:   "if a permission is missing, apply the manifests again; for a controller other than a StatefulSet, give the roles allod-gc and allod-operator get, list and watch on its resource. If its CRD was removed permanently, run \"allod-agent release --force\" for each of its IPs (\"allod-agent show --addresses\" lists them)",
 		lasting:  true,
 	},
 	ServiceWaits: {
@@ -342,45 +342,45 @@ var kinds = map[Code]advice{
 	},
 	ServiceAddressConflict: {
 		severity: SeverityProblem,
-		why:      "the Service and another owner may use one address: traffic reaches either of them (INV-1)",
+		why:      "the Service and another owner may be using the same IP address, and traffic reaches either of them",
 		action:   "give the Service another address. If another program assigns its addresses, put that program's range into an IPReservation",
 	},
 	ServiceAddressUnrecorded: {
 		severity: SeverityProblem,
-		why:      "the store does not name the Service as the owner, so only the Service's status keeps the address from other Services",
-		action:   "if the Service's class is served, the collector records the address within seconds: check that one runs, and read its log. If another program assigns its addresses, put that program's range into an IPReservation",
+		why:      "the datastore does not record the Service as the owner, so only the Service's status keeps other Services from getting the IP address",
+		action:   "if Allod handles the Service's loadBalancerClass, the collector records the address within seconds: check that it runs, and read its log. If another program assigns its addresses, put that program's range into an IPReservation",
 	},
 	UnknownServices: {
 		severity: SeverityProblem,
 		why:      "Services and their addresses are not checked. While no Service has an address, this is a notice",
-		action:   "apply the manifests again: the ClusterRole allod-operator permits to list Services",
+		action:   "apply the manifests again: the ClusterRole allod-operator needs permission to list Services",
 		lasting:  true,
 	},
 	MoveUnderWay: {
 		severity: SeverityNotice,
-		why:      "pods that the old allocator serves are not compared with the store",
-		action:   "go on until the move has ended with --finish, or with --rollback; \"allod-agent migrate status\" shows both sides",
+		why:      "pods that get their IP addresses from the old allocator are not checked",
+		action:   `end the migration with --finish or --rollback; "allod-agent migrate status" shows its state`,
 	},
 	MoveInterrupted: {
 		severity: SeverityProblem,
-		why:      "the old allocator is closed and Allod is not open, so new pods wait there",
-		action:   "nothing if a migrate command runs at this moment; else repeat the interrupted one, with the same flags",
+		why:      "neither the old allocator nor Allod allocates IP addresses there, so new pods cannot start",
+		action:   "if a migrate command is running, wait for it; otherwise run the interrupted command again with the same flags",
 	},
 	MoveConflict: {
 		severity: SeverityProblem,
-		why:      "two pods may be using one address, or the next pod can get it (INV-1)",
+		why:      "two pods may be using the same IP address, or the next pod can get it",
 		action:   "follow the message, and look again with \"allod-agent migrate status\"",
 	},
 }
 
 // serviceCollected is the action for a leaked address of a Service while a collector runs.
-const serviceCollected = "nothing: the collector releases it within seconds. If it stays, read the collector's log, or \"allod-agent release NAME\""
+const serviceCollected = "nothing: the collector releases it within seconds. If the IP is not released, read the collector's log, or run \"allod-agent release NAME\""
 
 // collectionOff is the action for a leaked address while the collection is off.
-const collectionOff = "\"allod-agent release NAME\": the collection is off (leakGracePeriod 0)"
+const collectionOff = `run "allod-agent release NAME": leaked IPs are not released automatically, because leakGracePeriod is 0`
 
 // unplugged is the action for a leaked address of a VM that exists.
-const unplugged = "have a collector run, or \"allod-agent release --force NAME\""
+const unplugged = "start the collector (allod-gc), or run \"allod-agent release --force NAME\""
 
 // Kinds returns a Finding of each code, sorted by code, with an empty Object and What.
 func Kinds() []Finding {
@@ -392,7 +392,7 @@ func Kinds() []Finding {
 			action += "; with bolt: " + k.embedded
 		}
 		if k.collected != "" {
-			action += "; while a collector runs this is a notice, and it sees to it"
+			action += "; while a collector runs, this is a notice and resolves itself"
 		}
 		out = append(out, Finding{Code: code, Severity: k.severity, Why: k.why, Action: action})
 	}

@@ -41,7 +41,7 @@ func (a *audit) checkLabels(b snapshot.Block, object string) {
 	}
 	for _, k := range slices.Sorted(maps.Keys(stored)) {
 		if _, ok := wanted[k]; !ok && v1alpha1.Own(k) {
-			diff = append(diff, fmt.Sprintf("%s is there without reason", k))
+			diff = append(diff, fmt.Sprintf("%s should not be set", k))
 		}
 	}
 	if len(diff) > 0 {

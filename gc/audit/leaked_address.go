@@ -72,13 +72,13 @@ func describeLeak(l gc.Leak) string {
 	case l.Reason == gc.InterfaceGone:
 		return subject + " runs without the address"
 	case l.Reason == gc.NodeGone && !owner.IsTunnel(l.Slot.Type):
-		return subject + " and its node are gone"
+		return subject + " and its node no longer exist"
 	case l.Reason == gc.NodeOutOfService:
-		return subject + " is gone or has ended, and its node is out of service"
+		return subject + " was deleted or has finished, and its node is out of service"
 	case l.Reason == gc.OwnerHasAnother:
 		return subject + " has a newer address for interface " + l.Slot.Active.IfName
 	}
-	return subject + " is gone or has ended"
+	return subject + " was deleted or has finished"
 }
 
 // KeeperFate says how the keeper of o can have given up its address.

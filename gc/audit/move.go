@@ -36,12 +36,12 @@ func WithMove(found []Finding, m Move) []Finding {
 	case m.Unknown != "":
 		a.add(MoveUnderWay, object, "the side of %s was not compared: %s", m.Source, m.Unknown)
 	case m.Waiting != "":
-		a.add(MoveUnderWay, object, "not known to be moved: %s", m.Waiting)
+		a.add(MoveUnderWay, object, "migration state unknown: %s", m.Waiting)
 	default:
 		a.add(MoveUnderWay, object, "it is not finished")
 	}
 	if m.Closed != "" {
-		a.add(MoveInterrupted, object, "neither allocator serves %s", m.Closed)
+		a.add(MoveInterrupted, object, "neither allocator assigns IPs for %s", m.Closed)
 	}
 	for _, c := range m.Conflicts {
 		a.add(MoveConflict, "address "+c.Addr.String(), "%s", c.What).Addr = c.Addr

@@ -45,7 +45,7 @@ func (a *audit) reportMissingNodes(f Facts) {
 		if n == 1 {
 			blocks = "block"
 		}
-		found := a.add(NodeMissing, "node "+name, "it is gone and still has %d %s", n, blocks)
+		found := a.add(NodeMissing, "node "+name, "the node no longer exists, but still owns %d %s", n, blocks)
 		a.softenIfRecent(found, gone[name].claimed)
 	}
 }

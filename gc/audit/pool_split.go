@@ -12,7 +12,7 @@ import (
 // checkPoolSplit reports a split that is not complete.
 func (a *audit) checkPoolSplit(p pool.Pool) {
 	if parts := a.Successors(p); len(parts) > 0 {
-		a.add(PoolSplit, "pool "+p.Name, "it is being split; what takes over: %s", strings.Join(parts, ", "))
+		a.add(PoolSplit, "pool "+p.Name, "it is being split into %s", strings.Join(parts, ", "))
 	}
 }
 

@@ -42,7 +42,7 @@ func (f *Finding) adviseOnVirtualBlock(owner block.Affinity) {
 	if owner.Type == block.VirtualAffinity {
 		f.Why = "the records of this block are incomplete"
 		f.Action = "for Services nothing: they keep their addresses, and the next assignment from the block repairs its records. " +
-			"A program that uses the library must book its addresses of this block again"
+			"A program that uses the library must record its addresses of this block again"
 	}
 }
 

@@ -6,6 +6,6 @@ package audit
 // (INV-2).
 func (a *audit) reportUnknownKeepers(f Facts) {
 	if keepers, ok := f.(interface{ KeeperFault() error }); ok && keepers.KeeperFault() != nil {
-		a.add(UnknownKeepers, "sticky addresses", "their keepers cannot be read: %s", oneLine(keepers.KeeperFault()))
+		a.add(UnknownKeepers, "sticky addresses", "the controllers or claims that own them cannot be read: %s", oneLine(keepers.KeeperFault()))
 	}
 }

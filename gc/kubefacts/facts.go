@@ -66,7 +66,7 @@ func New(cfg *rest.Config, log *slog.Logger) (*Facts, error) {
 }
 
 // otherwise is the consequence of a missing watch, for the log.
-const otherwise = "until they are, none counts as gone"
+const otherwise = "until they are, none is treated as deleted"
 
 func newFacts(s *server, which *cache.ListWatch, log *slog.Logger) *Facts {
 	f := &Facts{

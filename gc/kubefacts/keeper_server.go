@@ -80,7 +80,7 @@ func (s *server) resourceOf(ctx context.Context, kind string) (none keeperResour
 	}
 	of := schema.ParseGroupKind(kind)
 	if len(validation.IsDNS1123Subdomain(of.Group)) > 0 { // the text comes from a pod's author, and goes into a URL
-		return none, fmt.Errorf("%.80q is no kind of a controller", kind)
+		return none, fmt.Errorf("%.80q is not a valid controller kind", kind)
 	}
 	var group metav1.APIGroup
 	if err := s.readDiscovery(ctx, &group, of.Group); err != nil {

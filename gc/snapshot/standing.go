@@ -14,13 +14,13 @@ const NotAdmitted = "NotAdmitted"
 
 // Statuses are the possible values of [Standing.Status], each with its meaning.
 var Statuses = []struct{ Status, Meaning string }{
-	{pool.ReasonOK, "hands out addresses"},
+	{pool.ReasonOK, "allocates IP addresses"},
 	{pool.ReasonTerminating, "is being deleted"},
 	{pool.ReasonDisabled, "spec.disabled is set"},
-	{pool.ReasonCIDROverlap, "overlaps a pool that goes first"},
-	{pool.ReasonInvalid, "its spec breaks a rule"},
+	{pool.ReasonCIDROverlap, "overlaps a pool that takes precedence"},
+	{pool.ReasonInvalid, "its spec is invalid"},
 	{pool.ReasonBlockSizeConflict, "has blocks of another size"},
-	{NotAdmitted, "new, or changed since it was admitted"},
+	{NotAdmitted, "new or changed, and not active yet"},
 }
 
 // Standing says whether a pool hands out addresses, and why. Only a pool with the status OK does.
@@ -90,7 +90,7 @@ func isRefusal(reason string) bool {
 // Undecided says why the status of a pool contains no decision.
 func Undecided(s pool.Status) string {
 	if s.Finalizer {
-		return "its status was removed, or its admission was cut short"
+		return "its status was removed, or its activation was interrupted"
 	}
-	return "nobody has looked at it yet"
+	return "the collector has not activated it yet"
 }

@@ -214,7 +214,7 @@ What the settings mean, and which go together, is in docs/configuration.md.
 	fs.BoolVar(&want.StrictAffinity, "strict-affinity", false, "never take an address from another host's block")
 	fs.BoolVar(&want.AutoAllocateBlocks, "auto-allocate-blocks", false, "a host may claim blocks by itself")
 	fs.IntVar(&want.MaxBlocksPerHost, "max-blocks-per-host", 0, "blocks that a host may have in the pools that serve a request; 0 is the default of 20")
-	fs.DurationVar(&want.IPCooldown, "ip-cooldown", 0, "how long a released address rests, 0s to 20m")
+	fs.DurationVar(&want.IPCooldown, "ip-cooldown", 0, "how long a released IP address waits before it is allocated again, 0s to 20m")
 	fs.DurationVar(&want.LeakGracePeriod, "leak-grace-period", 0, "how long an owner must be gone before its address is collected; 0s turns that off, except for VMs")
 	fs.Var((*persistence)(&want.KubeVirtVMAddressPersistence), "kubevirt-vm-address-persistence", "whether KubeVirt's VMs keep their addresses through restart and live migration: Enabled or Disabled")
 	fs.Lookup("kubevirt-vm-address-persistence").DefValue = "" // without the flag nothing changes, so the help must show no default; it shows no other zero value
@@ -239,7 +239,7 @@ What the settings mean, and which go together, is in docs/configuration.md.
 			}
 		}
 		if len(given) == 0 {
-			return config.UsageError{Err: errors.New(`no setting is given; "allod-agent show --configuration" prints those that hold`)}
+			return config.UsageError{Err: errors.New(`no setting is given; "allod-agent show --configuration" prints the current settings`)}
 		}
 		return runConfigure(cmd, ds, given, want, dryRun)
 	}
@@ -269,7 +269,7 @@ func runConfigure(cmd *cobra.Command, ds store.Opener, given []setting, want dat
 	})
 	switch {
 	case errors.Is(err, ipam.ErrInvalid) && storedFault != nil:
-		return config.UsageError{Err: cli.NothingChanged(fmt.Errorf("%w\nthe stored configuration is faulty: correct all that is wrong in one command", err))}
+		return config.UsageError{Err: cli.NothingChanged(fmt.Errorf("%w\nthe stored configuration is invalid: correct all errors in one command", err))}
 	case errors.Is(err, ipam.ErrInvalid):
 		return config.UsageError{Err: cli.NothingChanged(err)}
 	case err != nil:

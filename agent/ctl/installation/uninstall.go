@@ -122,7 +122,7 @@ func checkNoAddressInUse(ctx context.Context, c *store.Cluster, r *release.Relea
 			return nil, err
 		}
 		if o.Unknown != "" {
-			return nil, fmt.Errorf("whether pods use addresses cannot be told: %s", o.Unknown)
+			return nil, fmt.Errorf("it is unknown whether pods use addresses: %s", o.Unknown)
 		}
 		refused = findUnrecordedUses(s.Pools, o)
 	}
@@ -136,7 +136,7 @@ func checkNoMigration(ctx context.Context, c *store.Cluster) error {
 		return err
 	}
 	if len(moves) > 0 {
-		return fmt.Errorf(`a move from %s is under way; finish it or roll it back (see "allod-agent migrate status")`, strings.Join(slices.Sorted(maps.Keys(moves)), " and "))
+		return fmt.Errorf(`a migration from %s is in progress; finish it or roll it back (see "allod-agent migrate status")`, strings.Join(slices.Sorted(maps.Keys(moves)), " and "))
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ func flannelCommand(ds store.Opener, host Host) *cobra.Command {
 		Short: "Migrate from Flannel without restarting pods",
 		Long: `Take over from Flannel, one node after the other. No pod restarts, and every address stays.
 
-The move records the addresses of the running pods, closes Flannel's allocator, and lets
+The migration records the addresses of the running pods, closes Flannel's allocator, and lets
 new pods get their addresses from Allod. flanneld goes on routing, and --rollback leads
 back. --finish stops flanneld, and lets the node agents route on its link.
 
@@ -86,8 +86,8 @@ type nodeOptions struct {
 func (o *nodeOptions) addFlags(fs *pflag.FlagSet) {
 	o.flags = fs
 	fs.StringVar(&o.Network, "network", "", "bolt: name of the network; default: the only one that has host-local")
-	fs.StringVar(&o.confDir, "cni-conf-dir", config.DefaultConfDir, "bolt: folder of the network configurations")
-	fs.StringVar(&o.binDir, "cni-bin-dir", config.DefaultBinDir, "bolt: folder in which the runtime finds the plugin allod")
+	fs.StringVar(&o.confDir, "cni-conf-dir", config.DefaultConfDir, "bolt: directory of the network configurations")
+	fs.StringVar(&o.binDir, "cni-bin-dir", config.DefaultBinDir, "bolt: directory in which the runtime finds the plugin allod")
 	fs.StringVar(&o.lockFile, "lock-file", plugin.DefaultLockFile, "bolt: the host lock of the plugin")
 	fs.BoolVar(&o.wholeHost, "whole-host", false, "bolt: this container is a host, and all its containers run in it (LXC, systemd-nspawn)")
 }

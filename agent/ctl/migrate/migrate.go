@@ -67,11 +67,11 @@ name, because it was re-imaged or a cloud instance was renamed. Without it the n
 with new blocks and tunnel addresses, and the old ones are collected.
 
 Run it while the Node object OLD still exists, and delete OLD afterwards: the collector
-gives back what a deleted node had. OLD and NEW must be the same machine (by the system
+releases what a deleted node had. OLD and NEW must be the same machine (by the system
 UUID that their kubelets report), and OLD must not be Ready. --force skips these checks. An
 embedded store knows no Node objects: there nothing is compared.
 
-The same command again completes a renaming that was cut short. More: docs/moves.md.`,
+If the command is interrupted, run it again. More: docs/moves.md.`,
 		Example: `  allod-agent migrate rename-node ip-10-0-3-7 worker-7 --dry-run
   allod-agent migrate rename-node ip-10-0-3-7 worker-7`,
 		Args: cobra.ExactArgs(2),
@@ -95,7 +95,7 @@ func runRenameNode(cmd *cobra.Command, ds store.Opener, r ipam.RenameNodeRequest
 	if c, ok := st.Cluster(); ok {
 		r.NodeUID, err = readRenamedNode(cmd.Context(), c, r.From, r.To)
 		if err != nil && !force {
-			return cli.NothingChanged(fmt.Errorf("%w (to go on all the same, say --force: nothing may run as %s)", c.Diagnose(err), r.From))
+			return cli.NothingChanged(fmt.Errorf("%w (to continue anyway, add --force: nothing may run as %s)", c.Diagnose(err), r.From))
 		}
 	}
 	p := output.NewProgress(cmd.ErrOrStderr())
@@ -110,12 +110,12 @@ func runRenameNode(cmd *cobra.Command, ds store.Opener, r ipam.RenameNodeRequest
 	case errors.Is(err, ipam.ErrInvalid):
 		return config.UsageError{Err: err}
 	case err != nil:
-		return fmt.Errorf("%w; the same command again completes it", err)
+		return fmt.Errorf("%w; run the same command again to complete it", err)
 	}
 	text := fmt.Sprintf("node %s renamed to %s%s: %s, %s and %s", r.From, r.To, output.DryRunMark(r.Plan),
 		output.Count(got.Blocks, "block"), output.Count(got.Claims, "claim"), output.CountIrregular(got.Allocations, "address", "addresses"))
 	if got == (ipam.RenamedNode{}) {
-		text = fmt.Sprintf("nothing is recorded of node %s%s: it is spelt wrong, or renamed already", r.From, output.DryRunMark(r.Plan))
+		text = fmt.Sprintf("node %s has no records%s: its name is misspelled, or it was already renamed", r.From, output.DryRunMark(r.Plan))
 	}
 	if _, err := fmt.Fprintln(cmd.OutOrStdout(), text); err != nil {
 		return fmt.Errorf("write output (what was renamed is): %w", err)

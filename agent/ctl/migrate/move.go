@@ -28,7 +28,7 @@ func completeCommand(cmd *cobra.Command, ds *store.Opener, r *move.Request, sour
 	fs := cmd.Flags()
 	fs.BoolVar(&dryRun, "dry-run", false, "only print the obstacles and the steps")
 	fs.BoolVar(&rollback, "rollback", false, "give the addresses back to "+cmd.Name()+"; possible until --finish")
-	fs.BoolVar(&finish, "finish", false, "end the move for good, and remove the records of "+cmd.Name())
+	fs.BoolVar(&finish, "finish", false, "end the migration permanently, and remove the records of "+cmd.Name())
 	cmd.Args = cobra.NoArgs
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		switch {
@@ -80,7 +80,7 @@ func runPlan(ctx context.Context, w io.Writer, plan move.Plan, dryRun bool, p *o
 		err := step.Do(ctx)
 		p.Clear()
 		if err != nil {
-			return fmt.Errorf("%s: %w; the same command again continues the move", plaintext.Line(step.Text), err)
+			return fmt.Errorf("%s: %w; run the same command again to continue the migration", plaintext.Line(step.Text), err)
 		}
 	}
 	if dryRun && len(plan.Steps) > 0 {

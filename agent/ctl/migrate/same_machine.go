@@ -34,11 +34,11 @@ func readRenamedNode(ctx context.Context, c *store.Cluster, oldName, newName str
 func checkSameMachine(oldName string, from kube.Machine, newName string, to kube.Machine) error {
 	switch {
 	case to.UID == "":
-		return fmt.Errorf("there is no node %s, and what is recorded of it would be taken for leaked: is the name spelt right?", newName)
+		return fmt.Errorf("there is no node %s, so its IP addresses would be treated as leaked; check the spelling of the name", newName)
 	case from.UID == "":
 		return nil
 	case from.Ready:
-		return fmt.Errorf("node %s is Ready: its pods use what is recorded of it", oldName)
+		return fmt.Errorf("node %s is Ready, so its pods still use its IP addresses", oldName)
 	case from.SystemUUID == "" || from.SystemUUID != to.SystemUUID:
 		return fmt.Errorf("node %s (system UUID %q) is not the machine of %s (%q)", oldName, from.SystemUUID, newName, to.SystemUUID)
 	case to.Ready && from.Seen.After(to.Since): // some boards, and the copies of a VM, share one UUID

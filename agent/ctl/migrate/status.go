@@ -32,9 +32,9 @@ func moveStatusCommand(ds store.Opener, host Host) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "status [SOURCE]",
 		Short: "Show which allocator serves each node or range, and where the two disagree",
-		Long: `Show the moves that are under way: which allocator serves each node or range, how many
+		Long: `Show the migrations in progress: which allocator serves each node or range, how many
 addresses are in use and how many of them Allod has recorded, and the addresses on which the
-two sides disagree. With a SOURCE the command also looks before a move, and after it.
+two sides disagree. With a SOURCE the command also looks before a migration, and after it.
 
 It changes neither side. For Flannel and host-local it starts a short-lived pod on each node.`,
 		Example: `  allod-agent migrate status
@@ -42,7 +42,7 @@ It changes neither side. For Flannel and host-local it starts a short-lived pod 
 		ValidArgs: sources,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 1 || (len(args) == 1 && !slices.Contains(sources, args[0])) {
-				return fmt.Errorf("%q is no source: name one of %s", strings.Join(args, " "), strings.Join(sources, ", "))
+				return fmt.Errorf("%q is not a source: name one of %s", strings.Join(args, " "), strings.Join(sources, ", "))
 			}
 			return nil
 		},
@@ -95,7 +95,7 @@ func (o *nodeOptions) readStatus(ctx context.Context, name string, st store.Stor
 	case move.Whereabouts:
 		source, err = newWhereaboutsSource(st, p)
 	default:
-		err = fmt.Errorf("this version knows no move from %q", name)
+		err = fmt.Errorf("this version knows no migration from %q", name)
 	}
 	if err != nil {
 		return move.Status{}, err
@@ -109,16 +109,16 @@ func (o *nodeOptions) readStatus(ctx context.Context, name string, st store.Stor
 
 func writeMoves(w io.Writer, moves []move.Status) {
 	if len(moves) == 0 {
-		fmt.Fprintf(w, "no move is under way; to look before a move, name its source: %s\n", strings.Join(sources, ", "))
+		fmt.Fprintf(w, "no migration is in progress; to look before a migration, name its source: %s\n", strings.Join(sources, ", "))
 	}
 	for i, m := range moves {
 		if i > 0 {
 			fmt.Fprintln(w)
 		}
 		if m.Direction == "" {
-			fmt.Fprintf(w, "no move from %s is under way\n\n", m.Source)
+			fmt.Fprintf(w, "no migration from %s is in progress\n\n", m.Source)
 		} else {
-			fmt.Fprintf(w, "the move from %s is under way; its direction is %s\n\n", m.Source, m.Direction)
+			fmt.Fprintf(w, "the migration from %s is in progress; its direction is %s\n\n", m.Source, m.Direction)
 		}
 		var parts, differences [][]string
 		for _, p := range m.Parts {
@@ -128,7 +128,7 @@ func writeMoves(w io.Writer, moves []move.Status) {
 			}
 			parts = append(parts, []string{p.Name, string(p.State), strings.Join(ranges, ","), strconv.Itoa(p.InUse), strconv.Itoa(p.Booked), p.Detail})
 		}
-		output.WriteColumns(w, "NAME STATE RANGES IN_USE BOOKED DETAIL", parts)
+		output.WriteColumns(w, "NAME STATE RANGES IN_USE RECORDED DETAIL", parts)
 		for _, d := range m.Differences {
 			differences = append(differences, []string{d.Addr.String(), d.Part, output.YesOrNo(d.Conflict), d.What})
 		}

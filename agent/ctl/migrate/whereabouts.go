@@ -21,7 +21,7 @@ func whereaboutsCommand(ds store.Opener) *cobra.Command {
 		Short: "Migrate from whereabouts without restarting pods",
 		Long: `Move every NetworkAttachmentDefinition that uses whereabouts to Allod. Each range becomes a pool,
 and running pods keep their addresses. New pods of these networks wait for some seconds: whereabouts
-is closed before Allod hands out an address.
+is closed before Allod allocates an address.
 
 --dry-run names all obstacles and changes nothing. The same command again continues after any
 interruption. --rollback works until --finish. The command needs a cluster administrator's

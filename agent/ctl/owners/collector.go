@@ -61,12 +61,12 @@ func ReadCollector(ctx context.Context, c *store.Cluster) Collector {
 }
 
 func unknownCollector(err error) Collector {
-	return Collector{Presence: gc.Unknown, Err: err, Note: "whether a collector runs cannot be told: " + err.Error()}
+	return Collector{Presence: gc.Unknown, Err: err, Note: "it is unknown whether a collector runs: " + err.Error()}
 }
 
 func noCollector(why string) Collector {
 	return Collector{Presence: gc.Absent, Note: "no collector runs (" + why + "): what is leaked stays taken, and a pool that is changed hands out nothing; " +
-		"find out why with \"kubectl get pods -A -l app.kubernetes.io/component=gc\", and from their logs"}
+		"find out why with \"kubectl get pods -A -l app.kubernetes.io/component=gc\", and in the logs of these pods"}
 }
 
 // collectorFromLeases returns whether a collector runs, by the Lease that was renewed last. Other Leases

@@ -40,7 +40,7 @@ A reservation may name ranges and addresses beside CIDRs: 192.0.2.21-192.0.2.139
 stored as the CIDRs that cover exactly this range.
 
 Every object is read and checked first. When one is refused, nothing is changed.
-If a write to Kubernetes fails all the same, apply reports what was written; apply the
+If a write to Kubernetes fails anyway, apply reports what was written; apply the
 same manifests again to complete it.
 
 An object is replaced as a whole: a field that the manifest leaves out goes back to

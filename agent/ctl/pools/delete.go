@@ -46,9 +46,9 @@ pods are gone.
 All objects are checked before the first is deleted. When one is refused, nothing is
 changed.
 
-On Kubernetes a pool is first marked as deleted and hands out nothing any more. It goes
+On Kubernetes a pool is first marked as deleted and allocates no more IPs. It is removed
 when its claims and blocks are gone. delete waits for that, and says what holds the pool
-when the time is up. The same command again completes a deletion that was cut short.`,
+when the time is up. If the command is interrupted, run it again.`,
 		Example: `  allod-agent delete ippool/default-v4
   allod-agent delete ipreservation/routers ipamconfiguration/default`,
 		Args: cli.SomeArgs("name the objects to delete, for example ippool/default-v4"),

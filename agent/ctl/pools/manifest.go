@@ -89,7 +89,7 @@ func manifestsIn(folder string) ([]string, error) {
 		}
 	}
 	if len(files) == 0 {
-		return nil, fmt.Errorf("manifest: no .yaml, .yml or .json in folder %s", folder)
+		return nil, fmt.Errorf("manifest: no .yaml, .yml or .json in directory %s", folder)
 	}
 	return files, nil
 }

@@ -42,7 +42,7 @@ new pods: the address at the same place in that part, or the one that --gateway 
 With ptp any address will do; on a shared segment a router must have it. Running pods keep
 their gateway.
 
-The same command again completes a split that was cut short. More: docs/moves.md.`,
+If the command is interrupted, run it again. More: docs/moves.md.`,
 		Example: `  allod-agent split ippool/default-v4 --into 4 --dry-run
   allod-agent split ippool/default-v4 --into 4
   allod-agent split ippool/lan --into 2 --gateway 10.80.128.254`,
@@ -92,7 +92,7 @@ func runSplit(cmd *cobra.Command, ds store.Opener, r ipam.SplitRequest) error {
 		return err
 	}
 	p := output.NewProgress(cmd.ErrOrStderr())
-	r.Progress = func(done, of int) { p.Count("naming blocks and claims anew: %d of %d", done, of) }
+	r.Progress = func(done, of int) { p.Count("updating blocks and claims: %d of %d", done, of) }
 	var got ipam.Split // the result of the latest call of split
 	split := func(plan bool) error {
 		r := r
@@ -116,7 +116,7 @@ func runSplit(cmd *cobra.Command, ds store.Opener, r ipam.SplitRequest) error {
 	}
 	if !r.Plan {
 		if err := split(forReal); err != nil {
-			return fmt.Errorf("%w; the same command again completes it", err)
+			return fmt.Errorf("%w; run the same command again to complete it", err)
 		}
 	}
 	return reportSplit(cmd.OutOrStdout(), cmd.ErrOrStderr(), r, got)
@@ -126,7 +126,7 @@ func runSplit(cmd *cobra.Command, ds store.Opener, r ipam.SplitRequest) error {
 // still has to change.
 func reportSplit(out, errOut io.Writer, r ipam.SplitRequest, got ipam.Split) error {
 	var text strings.Builder
-	fmt.Fprintf(&text, "%s split%s: %s named anew\n", store.Ref{Kind: store.KindPool, Name: r.Pool}, output.DryRunMark(r.Plan), output.CountIrregular(got.Moved, "block or claim", "blocks and claims"))
+	fmt.Fprintf(&text, "%s split%s: %s updated\n", store.Ref{Kind: store.KindPool, Name: r.Pool}, output.DryRunMark(r.Plan), output.CountIrregular(got.Moved, "block or claim", "blocks and claims"))
 	var rows [][]string
 	for _, part := range got.Parts {
 		rows = append(rows, []string{part.Name, part.Spec.CIDR.String(), v1alpha1.FromPool(part).Spec.Gateway})

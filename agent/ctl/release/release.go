@@ -90,7 +90,7 @@ released.`,
 	fs := cmd.Flags()
 	fs.StringArrayVar(&o.handles, "handle", nil, "release all addresses of this handle (repeatable)")
 	fs.StringArrayVar(&o.reports, "from-report", nil, "file with the output of check -o json: release what is leaked in every report given (repeatable)")
-	fs.BoolVar(&o.force, "force", false, "release also addresses whose owner exists or cannot be looked up")
+	fs.BoolVar(&o.force, "force", false, "also release addresses whose owner exists or cannot be looked up")
 	fs.BoolVar(&o.dryRun, "dry-run", false, "say what would be released, and change nothing")
 	fs.BoolVar(&o.stopped, "stopped", false, "release the addresses of this host's containers that do not run any more (embedded store)")
 	fs.BoolVar(&o.wholeHost, "whole-host", false, "with --stopped: this container is a host, and all its containers run in it (LXC, systemd-nspawn)")
@@ -147,7 +147,7 @@ func (o *releaseOptions) validate(hasNames, hasOutputFlag bool) error {
 	hasReports := len(o.reports) > 0
 	switch {
 	case o.stopped && (hasNames || hasReports || o.force):
-		return errors.New("--stopped finds by itself what to release: no addresses, --handle, --from-report or --force beside it")
+		return errors.New("--stopped selects the addresses itself, and cannot be combined with addresses, --handle, --from-report or --force")
 	case o.stopped:
 		return nil
 	case o.wholeHost || hasOutputFlag:

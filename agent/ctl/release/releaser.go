@@ -74,7 +74,7 @@ func (r *Releaser) releaseNamed(ctx context.Context, s snapshot.Snapshot, addrs 
 			return cli.NothingChanged(err)
 		}
 		for _, why := range refused {
-			advice := "--force releases it all the same"
+			advice := "--force releases it anyway"
 			if errors.Is(why, errVMExists) {
 				advice = audit.NewVMAddress
 			} else if errors.Is(why, errServiceHasIt) {
@@ -146,7 +146,7 @@ func (r *Releaser) SelectLeaked(ctx context.Context, s snapshot.Snapshot, all []
 func checkRetainedIsUnwanted(a gc.Leak, o owners.Facts) error {
 	switch pod := a.Slot.Active; {
 	case !a.Slot.Retained():
-		return fmt.Errorf("%s is kept: its pod is gone, but has had no DEL on node %s, and may still run; a release costs its successor the address", DescribeAllocation(a), pod.Node)
+		return fmt.Errorf("%s is kept: its pod no longer exists, but may still run because node %s has seen no CNI DEL; after a release the next pod gets another address", DescribeAllocation(a), pod.Node)
 	case pod.Keeper.IsClaim(): // any pod may be waiting for it
 		return fmt.Errorf("%s is kept: %s exists; delete the claim", DescribeAllocation(a), pod.KeeperName())
 	case o.Keeping(gc.HolderOf(a.Addr, a.Slot)).Successor != gc.Absent:
@@ -183,7 +183,7 @@ func (r *Releaser) Release(ctx context.Context, all []gc.Leak) error {
 		}
 		failed = cmp.Or(failed, err)
 		if failed != nil {
-			return fmt.Errorf("%d of %s released; the same command again does the rest: %w", r.released, output.CountIrregular(len(all), "address", "addresses"), r.Store.Diagnose(failed))
+			return fmt.Errorf("%d of %s released; run the same command again to release the rest: %w", r.released, output.CountIrregular(len(all), "address", "addresses"), r.Store.Diagnose(failed))
 		}
 		r.Progress.Count("released: %d of %d", r.released, len(all))
 	}

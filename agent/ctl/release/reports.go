@@ -61,12 +61,12 @@ func parseReport(text []byte) (view.Report, error) {
 	var r view.Report
 	const want = "give the output of \"allod-agent check -o json\""
 	if err := json.Unmarshal(text, &r); err != nil {
-		return r, fmt.Errorf("it is cut short, or no JSON: %w; %s", err, want)
+		return r, fmt.Errorf("it is truncated, or not JSON: %w; %s", err, want)
 	}
 	n := r.Summary.Problems + r.Summary.Notices
 	switch {
 	case r.Store == "" || r.At == "" || r.Problems == nil:
-		return r, errors.New("it is no report; " + want)
+		return r, errors.New("it is not a report; " + want)
 	case n != len(r.Problems):
 		return r, fmt.Errorf("its summary counts %s, and it has %d: it was changed or cut; %s", output.Count(n, "finding"), len(r.Problems), want)
 	case r.Unknown != "":
@@ -82,7 +82,7 @@ func checkSameStore(r view.Report, identity string) error {
 	if r.Store == identity || strings.HasPrefix(identity, r.Store+"/") || strings.HasPrefix(r.Store, identity+"/") {
 		return nil
 	}
-	return fmt.Errorf("the report of %s is of another store (%s, and this is %s)", r.At, r.Store, identity)
+	return fmt.Errorf("the report of %s is from another store (%s, and this is %s)", r.At, r.Store, identity)
 }
 
 // allocationID identifies an allocation. It changes when the address is allocated again, or its block is

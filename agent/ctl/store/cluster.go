@@ -97,7 +97,7 @@ func (c *Cluster) Diagnose(err error) error {
 	var why string
 	switch {
 	case isUntrusted:
-		why = "shows a certificate that the kubeconfig does not vouch for; is its certificate-authority that of this cluster?"
+		why = "has a certificate that the kubeconfig does not trust; check the kubeconfig's certificate-authority"
 	case netErr.Timeout():
 		why = "does not answer"
 	case isConnectionError || errors.Is(err, io.EOF):

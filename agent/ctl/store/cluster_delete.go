@@ -105,7 +105,7 @@ func checkDeletable(s snapshot.Snapshot, r Ref) error {
 	if err != nil || allocated+cooling == 0 {
 		return err
 	}
-	return fmt.Errorf("it is marked as deleted and hands out nothing, but %d of its addresses %s allocated and %d cooling "+
+	return fmt.Errorf("it is marked as deleted and allocates no new IPs, but %d of its addresses %s allocated and %d cooling "+
 		"(see \"allod-agent show --addresses\"): %s, then delete it again%s", allocated, output.IsOrAre(allocated), cooling, adviceToWait(p), adviceForLastingOwners(blocks))
 }
 
@@ -203,7 +203,7 @@ func (c *Cluster) deleteObject(ctx context.Context, before snapshot.Snapshot, r 
 			}
 		}
 		if _, err := c.client.RelabelBlocks(ctx, cidrs); err != nil {
-			return fmt.Errorf("it is deleted, but not all blocks are labelled anew: %w; to apply the pools around it does that", err)
+			return fmt.Errorf("it is deleted, but the labels of some blocks were not updated: %w; apply the overlapping pools again to update them", err)
 		}
 		return nil
 	}
@@ -261,7 +261,7 @@ func (c *Cluster) deletePool(ctx context.Context, before snapshot.Snapshot, name
 		select {
 		case <-poll.C:
 		case <-deadline.C:
-			return fmt.Errorf("it is marked as deleted, hands out nothing and is still there after %v: %s; delete it again to complete that", timeout, reason)
+			return fmt.Errorf("it is marked as deleted, allocates no new IPs and still exists after %v: %s; delete it again to complete that", timeout, reason)
 		case <-ctx.Done():
 			return fmt.Errorf("it is marked as deleted and not gone: %w; delete it again to complete that", context.Cause(ctx))
 		}
@@ -310,7 +310,7 @@ func (c *Cluster) whyPoolRemains(ctx context.Context, p pool.Pool) (string, erro
 		cooling += counts.Cooling
 	}
 	if len(blocks)+len(affinities) > 0 {
-		return fmt.Sprintf("%s and %s are of it, %s %s allocated and %d cooling", output.Count(len(blocks), "block"),
+		return fmt.Sprintf("%s and %s belong to it, %s %s allocated and %d cooling", output.Count(len(blocks), "block"),
 			output.Count(len(affinities), "claim"), output.CountIrregular(allocated, "address", "addresses"), output.IsOrAre(allocated), cooling), nil
 	}
 	finalizers, err := c.foreignFinalizers(ctx, p.Name)

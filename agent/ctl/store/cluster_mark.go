@@ -43,7 +43,7 @@ func markCheckedPoolDeleted(ctx context.Context, s datastore.Store, name, uid st
 			return err
 		}
 		if e.UID != uid {
-			return errors.New("another pool of this name has been created meanwhile; it stays: delete it again if it is meant")
+			return errors.New("another pool with this name was created meanwhile, and was not deleted; to delete it too, run the command again")
 		}
 		return markDeleted(ctx, s, e)
 	})

@@ -35,7 +35,7 @@ func (c *Cluster) RehearseSplit(ctx context.Context, name string, parts []pool.P
 // as a part of a pool that is marked as deleted already.
 func checkNotSplitting(s snapshot.Snapshot, p pool.Pool) error {
 	if parts := s.Successors(p); len(parts) > 0 {
-		return fmt.Errorf("it is being split: \"allod-agent split %s --into N\", as it was begun, completes that, and deletes it; to give that up, delete first: %s",
+		return fmt.Errorf(`it is being split: to complete the split, which deletes it, run "allod-agent split %s --into N" again with the same flags; to cancel the split, first delete: %s`,
 			Ref{Kind: KindPool, Name: p.Name}, strings.Join(parts, ", "))
 	}
 	for _, whole := range s.Pools {

@@ -169,9 +169,9 @@ func (v View) clusterProblems() []Problem {
 	case v.Config.NodeNetwork == datastore.NetworkDisabled:
 		p = newProblem(networkOff, notice, "nodeNetwork is Disabled, so the nodes get no tunnel and no NAT"+enable)
 	case v.Config.NodeNetwork == "": // a fault only if the nodes have tunnels from before
-		p = newProblem(networkOff, v.IsRunning, "nodeNetwork is not set, so no node begins a tunnel or NAT"+enable)
+		p = newProblem(networkOff, v.IsRunning, "nodeNetwork is not set, so no node sets up a tunnel or NAT"+enable)
 	case v.wanted == 0:
-		p = newProblem(noTunnelledPool, notice, `no pool gets a tunnel; a pool needs vxlanMode or ipipMode, and the collector must have admitted it: "allod-agent check" says why a pool is not admitted`)
+		p = newProblem(noTunnelledPool, notice, `no pool gets a tunnel; a pool needs vxlanMode or ipipMode, and must be active: "allod-agent check" says why a pool is not active`)
 	default:
 		return []Problem{}
 	}

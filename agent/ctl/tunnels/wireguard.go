@@ -63,9 +63,9 @@ func (v View) warnOfCutOff(w io.Writer) {
 		fmt.Fprintf(w, "warning: Required cuts off %s from a peer (%s): %s\n", plaintext.Line(p.describeNodes()), p.Code, plaintext.Line(p.Message))
 	}
 	if withoutWireGuard.Nodes != nil && len(reports) == 0 {
-		fmt.Fprintln(w, `note: the way through Preferred loses no packet: set Preferred, wait half a minute, `+
+		fmt.Fprintln(w, `note: to lose no packets, set Preferred, wait half a minute, `+
 			`and set Required when "allod-agent show tunnels" lists no problem and no NotEncrypted`)
 	} else if len(reports) > 0 {
-		fmt.Fprintln(w, "note: with Preferred these nodes reach each other until you have mended the cause")
+		fmt.Fprintln(w, "note: with Preferred these nodes reach each other until you have fixed the cause")
 	}
 }

@@ -28,7 +28,7 @@ func parseList[T any](name, value string, parse func(name, value string) ([]T, e
 func parsePoolNames(name, value string) ([]string, error) {
 	names, err := annotation.Strings(name, value)
 	if i := slices.IndexFunc(names, func(entry string) bool { return !isValidName(entry) }); i >= 0 {
-		return nil, fmt.Errorf("%s: %.40q can be no name of an IP pool", name, names[i])
+		return nil, fmt.Errorf("%s: %.40q is not a valid IP pool name", name, names[i])
 	}
 	return names, err
 }

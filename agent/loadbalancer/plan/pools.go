@@ -87,6 +87,6 @@ func noPoolCondition(f pool.Family, w wish, skipped []string) Condition {
 	if w.addr.IsValid() {
 		what = w.addr.String()
 	}
-	return NoPool.because("no IP pool can give %s (%s); create or correct an IPPool with allowedUses [LoadBalancer], or change the request",
+	return NoPool.because("no IP pool can allocate %s (%s); create or correct an IPPool with allowedUses [LoadBalancer], or change the request",
 		what, cmp.Or(joinFirst(skipped, "; "), "no pool for Services has such an address"))
 }

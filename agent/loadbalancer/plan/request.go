@@ -130,7 +130,7 @@ func (r *request) noteMissingPools(key string, names []string, among pools) {
 		case among.hasName(name):
 			r.addNote("IP pool %s was split; name its parts in annotation %s", name, key)
 		default:
-			r.addNote("annotation %s names %q, which is no IP pool", key, name)
+			r.addNote("annotation %s names %q, which is not an IP pool", key, name)
 		}
 	}
 }

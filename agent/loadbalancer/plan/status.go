@@ -152,7 +152,7 @@ func (d *decision) whyNotAdopted(s Status, o *owner) string {
 		case by != "":
 			return fmt.Sprintf("%s is in use by %s; ", a, by)
 		case !d.pools.canAdopt(a):
-			return fmt.Sprintf("%s is in no admitted IPPool with allowedUses [LoadBalancer]: create one to keep the address; otherwise ", a)
+			return fmt.Sprintf("%s is in no active IPPool with allowedUses [LoadBalancer]: create one to keep the address; otherwise ", a)
 		}
 	}
 	return ""

@@ -83,7 +83,7 @@ func (c *cluster) findFlannel(ctx context.Context, s *survey) error {
 			s.flannel = &saved
 			return nil
 		}
-		return refuse("Flannel", "if you have deleted Flannel during the move, apply its manifest again; a Flannel that is built into the nodes' program, as in k3s, cannot be moved", "no DaemonSet runs flanneld")
+		return refuse("Flannel", "if you have deleted Flannel during the migration, apply its manifest again; a Flannel that is built into the nodes' program, as in k3s, cannot be moved", "no DaemonSet runs flanneld")
 	}
 	set := &sets[0]
 	d := &daemonSet{

@@ -29,7 +29,7 @@ func (c *cluster) runTask(ctx context.Context, n *node, t onnode.Task) (r onnode
 	end := pod.Status.ContainerStatuses[0].State.Terminated
 	switch unreadable := json.Unmarshal([]byte(end.Message), &r) != nil; {
 	case unreadable && nodepod.UnknownCommand(end):
-		return r, &nodepod.Error{What: `its node agent is older than this command, and knows neither the move nor "gateway: second"`, Action: upgradeAction, Outdated: true}
+		return r, &nodepod.Error{What: `its node agent is older than this command, and knows neither the migration nor "gateway: second"`, Action: upgradeAction, Outdated: true}
 	case unreadable:
 		return r, &nodepod.Error{What: strings.TrimSpace(fmt.Sprintf("its pod %s has ended without a report, with exit code %d %s %s", pod.Name, end.ExitCode, end.Reason, end.Message))}
 	case r.Error != "":

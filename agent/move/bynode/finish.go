@@ -38,7 +38,7 @@ func (p *planner) planFinish(ctx context.Context) error {
 	}
 	p.Done = fmt.Sprintf("%s finished. %q finishes the rest", p.describeNodes(nodes), p.commandLine(move.Finish))
 	if p.isForAllNodes {
-		p.addEndStep("remove the record of the move", nil)
+		p.addEndStep("remove the record of the migration", nil)
 		p.Done = "the " + p.moveName() + " is finished"
 	}
 	return nil
@@ -71,7 +71,7 @@ func (p *planner) refuseUnmoved(nodes []*node) {
 
 func (p *planner) planFinishRecord() {
 	if p.record.Direction != move.Finish {
-		p.addDirectionStep("record the finish in the IPAMConfiguration; no way leads back from here", nil)
+		p.addDirectionStep("record the finish in the IPAMConfiguration; after this step no rollback is possible", nil)
 	}
 }
 
@@ -109,12 +109,12 @@ func (p *planner) planFlannelFinish(ctx context.Context) error {
 	for _, n := range nodes {
 		p.addCleanupStep(n, onnode.Clean, "remove Flannel's routes, rules and files")
 	}
-	p.Done = fmt.Sprintf(`the move from flannel is finished. Delete Flannel's DaemonSet, which has no pods any more: "kubectl -n %s delete daemonset %s"`, p.flannel.Namespace, p.flannel.Name)
+	p.Done = fmt.Sprintf(`the migration from flannel is finished. Delete Flannel's DaemonSet, which has no pods any more: "kubectl -n %s delete daemonset %s"`, p.flannel.Namespace, p.flannel.Name)
 	p.planCheckForNewNodes()
 	if p.hasSharedPools {
-		p.addEndStep("remove the record of the move, and set autoAllocateBlocks: true, maxBlocksPerHost: 1", map[string]any{"strictAffinity": true, "autoAllocateBlocks": true, "maxBlocksPerHost": int64(1)})
+		p.addEndStep("remove the record of the migration, and set autoAllocateBlocks: true, maxBlocksPerHost: 1", map[string]any{"strictAffinity": true, "autoAllocateBlocks": true, "maxBlocksPerHost": int64(1)})
 	} else {
-		p.addEndStep("remove the record of the move", nil)
+		p.addEndStep("remove the record of the migration", nil)
 		p.Note("each node has a pool of its own; add a pool with vxlanMode for nodes that join later (docs/from-flannel.md)")
 	}
 	return nil
@@ -130,7 +130,7 @@ func (p *planner) obstaclesToFinish() []move.Obstacle {
 		found.Refuse(p.flannel.String(), "its VXLAN has the extension GBP, which Allod does not speak", "turn GBP off in "+flannel.ConfigKey+", and restart Flannel's pods")
 	}
 	if mode := p.stored.Settings().WireGuard; mode.On() {
-		found.Refuse("IPAMConfiguration default", fmt.Sprintf("wireguard is %s, and nodes with flanneld cannot encrypt", mode), "set wireguard to Disabled until the move is finished")
+		found.Refuse("IPAMConfiguration default", fmt.Sprintf("wireguard is %s, and nodes with flanneld cannot encrypt", mode), "set wireguard to Disabled until the migration is finished")
 	}
 	for _, n := range p.nodesWhere(func(n *node) bool { return n.Flannel.Backend != "" && n.State != move.Finished }) {
 		public, ours := n.Flannel.PublicIPs, n.Destination()
@@ -141,7 +141,7 @@ func (p *planner) obstaclesToFinish() []move.Obstacle {
 		}
 		if n.unavailableReason != "" { // case X23
 			found.Refuse("node "+n.name, fmt.Sprintf("its condition NetworkUnavailable is true (%s), so Flannel may not work there", n.unavailableReason),
-				"restart Flannel's pod on the node, or mend the cause")
+				"restart Flannel's pod on the node, or fix the cause")
 		}
 	}
 	return found.Obstacles

@@ -27,7 +27,7 @@ func (p *planner) planForward(ctx context.Context) error {
 		p.Note("--finish will be refused: %s: %s; %s", o.Object, o.What, o.Action)
 	}
 	var settings map[string]any
-	text := "record the move in the IPAMConfiguration"
+	text := "record the migration in the IPAMConfiguration"
 	if p.hasSharedPools { // no node leaves its range
 		settings = map[string]any{"strictAffinity": true, "autoAllocateBlocks": false}
 		text += ", and set strictAffinity: true, autoAllocateBlocks: false"
@@ -42,9 +42,9 @@ func (p *planner) planForward(ctx context.Context) error {
 		return err
 	}
 	p.planNodeSwitches(nodes)
-	p.Done = fmt.Sprintf("Allod gives out the addresses of %s. %q goes back, and %q ends the move", p.describeNodes(nodes), p.commandLine(move.Rollback), p.commandLine(move.Finish))
+	p.Done = fmt.Sprintf("Allod allocates the addresses of %s. %q rolls back, and %q ends the migration", p.describeNodes(nodes), p.commandLine(move.Rollback), p.commandLine(move.Finish))
 	if rest := p.nodesWhere(func(n *node) bool { return !n.chosen }); len(rest) > 0 {
-		p.Done = fmt.Sprintf(`Allod gives out the addresses of %s. "allod-agent migrate status" shows all nodes`, p.describeNodes(nodes))
+		p.Done = fmt.Sprintf(`Allod allocates the addresses of %s. "allod-agent migrate status" shows all nodes`, p.describeNodes(nodes))
 	}
 	return nil
 }

@@ -79,13 +79,13 @@ func (m *Mover) Plan(ctx context.Context, r move.Request) (move.Plan, error) {
 	p := &planner{Mover: m, survey: s, direction: r.Direction, isForAllNodes: r.Nodes == nil}
 	switch {
 	case s.isOver(r.Direction) && r.Direction == move.Rollback:
-		p.Refuse(m.moveName(), "it is finished, and has no way back", "end the pods or containers, and set "+m.source+" up anew")
+		p.Refuse(m.moveName(), "it is finished, and cannot be rolled back", "end the pods or containers, and set "+m.source+" up again")
 	case s.isOver(r.Direction):
 		p.Done = "the " + m.moveName() + " is finished; nothing to do"
 	case s.obstacles != nil:
 		p.Obstacles = s.obstacles
 	case s.hasFinishBegun() && r.Direction != move.Finish:
-		p.Refuse(m.moveName(), "its finish has begun, so it goes neither back nor forward", fmt.Sprintf("complete it with %q", m.commandLine(move.Finish)))
+		p.Refuse(m.moveName(), "its finish has begun, so only --finish can continue it", fmt.Sprintf("complete it with %q", m.commandLine(move.Finish)))
 	case r.Direction == move.Forward:
 		err = p.planForward(ctx)
 	case r.Direction == move.Rollback:

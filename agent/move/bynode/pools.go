@@ -117,8 +117,8 @@ func (p *planner) checkRangeFitsPool(n *node, r hostlocal.Range, want pool.Pool)
 	}
 	switch {
 	case p.hasSharedPools && exists && stored.Spec.BlockSize != r.Subnet.Bits():
-		p.Refuse(object, fmt.Sprintf("its range %s is no block of IPPool %s, whose blocks are /%d", r.Subnet, stored.Name, stored.Spec.BlockSize),
-			"register the node again with a pod CIDR of that size, or roll the move back and begin anew")
+		p.Refuse(object, fmt.Sprintf("its range %s is not a block of IPPool %s, whose blocks are /%d", r.Subnet, stored.Name, stored.Spec.BlockSize),
+			"register the node again with a pod CIDR of that size, or roll the migration back and begin again")
 	case exists && stored.Spec.Disabled:
 		p.Refuse("IPPool "+stored.Name, "it is disabled", "set disabled to false")
 	case p.hasSharedPools || p.cluster == nil:
@@ -137,7 +137,7 @@ func (p *planner) refuseOverlaps(want pool.Pool) {
 	for _, other := range p.stored.Pools {
 		if other.Name != want.Name && other.Spec.CIDR.Overlaps(want.Spec.CIDR) {
 			p.Refuse("IPPool "+other.Name, fmt.Sprintf("its range %s, with blocks of /%d, overlaps the range %s of %s", other.Spec.CIDR, other.Spec.BlockSize, want.Spec.CIDR, p.source),
-				`delete it with "allod-agent delete ippool/`+other.Name+`": the move makes its own pool`)
+				`delete it with "allod-agent delete ippool/`+other.Name+`": the migration makes its own pool`)
 		}
 	}
 	for _, n := range p.nodes {

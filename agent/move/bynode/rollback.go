@@ -26,7 +26,7 @@ func (p *planner) planRollback() {
 		case n.State == move.Unknown: // the other obstacles do not bar the way back
 			p.Obstacles = append(p.Obstacles, n.Obstacles...)
 		case n.State == move.Finished && !n.Native && !p.isForAllNodes:
-			p.Refuse("node "+n.name, "its move is finished, and has no way back", "leave the node out")
+			p.Refuse("node "+n.name, "its migration is finished, and cannot be rolled back", "leave the node out")
 		case n.Multus && n.State != move.Finished:
 			p.refuseMultus(n)
 		}
@@ -36,7 +36,7 @@ func (p *planner) planRollback() {
 	due := slices.DeleteFunc(slices.Clone(nodes), func(n *node) bool { return n.State == move.Waiting && n.Settled })
 	isNothingLeft := pools == nil && reservations == nil && len(due) == 0
 	if p.record.Direction == "" && isNothingLeft {
-		p.Done = "no " + p.moveName() + " is under way; nothing to do"
+		p.Done = "no " + p.moveName() + " is in progress; nothing to do"
 		return
 	}
 	if p.record.Direction != move.Rollback {
@@ -45,7 +45,7 @@ func (p *planner) planRollback() {
 	for _, n := range slices.Backward(due) {
 		text := "write host-local's files, switch to " + p.source + ", and release Allod's records"
 		if n.State == move.Waiting {
-			text = "remove the records and files that the move has left"
+			text = "remove the records and files that the migration has left"
 		}
 		p.addNodeStep(n, onnode.Back, text)
 	}
@@ -53,17 +53,17 @@ func (p *planner) planRollback() {
 		p.Note("a DEL that still goes to Allod leaves its file of host-local; the same command removes such files when they are ten minutes old")
 	}
 	if !p.isForAllNodes {
-		p.Done = fmt.Sprintf("%s gives out the addresses of %s again. %q moves again, and %q undoes the rest",
+		p.Done = fmt.Sprintf("%s allocates the addresses of %s again. %q migrates again, and %q undoes the rest",
 			p.source, p.describeNodes(p.nodesWhere(func(n *node) bool { return n.chosen })), p.commandLine(move.Forward), p.commandLine(move.Rollback))
 		return
 	}
 	if pools != nil || reservations != nil {
-		p.addStep("delete the pools and reservations of the move", func(ctx context.Context) error {
+		p.addStep("delete the pools and reservations of the migration", func(ctx context.Context) error {
 			return p.deletePools(ctx, slices.DeleteFunc(nodes, func(n *node) bool { return !p.hasPool(n) }), pools, reservations)
 		})
 	}
 	p.addEndStep("restore the settings of the IPAMConfiguration", nil)
-	p.Done = p.source + " gives out the addresses again, and nothing of the " + p.moveName() + " is left"
+	p.Done = p.source + " allocates the addresses again, and nothing of the " + p.moveName() + " is left"
 }
 
 // hasPool reports whether a move has made a pool for the node.

@@ -22,7 +22,7 @@ func ParseObject(text []byte) (Object, error) {
 	d.UseNumber()
 	var o Object
 	if err := d.Decode(&o); err != nil {
-		return nil, fmt.Errorf("it is no JSON object: %w", err)
+		return nil, fmt.Errorf("it is not a JSON object: %w", err)
 	}
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
 		return nil, errors.New("text follows the JSON object")

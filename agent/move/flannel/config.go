@@ -68,7 +68,7 @@ func ParseConfig(text []byte) (Config, error) {
 		}
 		network, err := netip.ParsePrefix(n.text)
 		if err != nil || network.Addr().Is4() != n.v4 || network.Addr().Is4In6() {
-			return Config{}, fmt.Errorf("%s %q is no CIDR of its family", n.key, n.text)
+			return Config{}, fmt.Errorf("%s %q is not a CIDR of its family", n.key, n.text)
 		}
 		c.Networks = append(c.Networks, network.Masked())
 	}

@@ -61,7 +61,7 @@ func ParseEnv(text []byte) (Env, error) {
 				p, err := netip.ParsePrefix(text)
 				all = append(all, p.Masked()) // a subnet is written with the gateway's address
 				if err != nil {
-					errs = append(errs, fmt.Errorf("%s: %q is no CIDR", key, text))
+					errs = append(errs, fmt.Errorf("%s: %q is not a CIDR", key, text))
 				}
 			}
 		}
@@ -76,7 +76,7 @@ func ParseEnv(text []byte) (Env, error) {
 	}
 	var err error
 	if e.MTU, err = strconv.Atoi(values["FLANNEL_MTU"]); err != nil || e.MTU <= 0 {
-		errs = append(errs, fmt.Errorf("FLANNEL_MTU: %q is no MTU", values["FLANNEL_MTU"]))
+		errs = append(errs, fmt.Errorf("FLANNEL_MTU: %q is not an MTU", values["FLANNEL_MTU"]))
 	}
 	return e, errors.Join(errs...)
 }

@@ -86,9 +86,9 @@ func (f Facts) Compare() (c Comparison) {
 	for _, u := range f.unrecordedUses(uses) {
 		uses = append(uses, u)
 		if f.State == move.Waiting {
-			differs(u.Addr, harmless, "%s has it, and host-local has no file for it; the move records it", u)
+			differs(u.Addr, harmless, "%s has it, and host-local has no file for it; the migration records it", u)
 		} else {
-			differs(u.Addr, conflicting, "%s has it, and Allod has not recorded it; repeat the move, which records it, or during the finish delete that pod or container", u)
+			differs(u.Addr, conflicting, "%s has it, and Allod has not recorded it; repeat the migration, which records it, or during the finish delete that pod or container", u)
 		}
 	}
 	slices.SortStableFunc(uses, func(a, b Use) int { return a.Addr.Compare(b.Addr) })
@@ -150,7 +150,7 @@ func (f Facts) leasedUses(differs func(netip.Addr, bool, string, ...any)) (uses 
 		case s.Ready, inRange && mayHaveSandbox:
 			uses = append(uses, u)
 		default:
-			differs(l.Addr, harmless, "host-local has a file for a sandbox that no longer exists; the move leaves the address free")
+			differs(l.Addr, harmless, "host-local has a file for a sandbox that no longer exists; the migration leaves the address free")
 		}
 	}
 	return uses

@@ -123,7 +123,7 @@ func (t rangeText) parse() (Range, error) {
 	hasHostBits := subnet != subnet.Masked()
 	isTooSmall := subnet.Bits() > subnet.Addr().BitLen()-2
 	if err != nil || hasHostBits || subnet.Addr().Is4In6() || isTooSmall {
-		return Range{}, fmt.Errorf("subnet %q is no CIDR of four or more addresses without host bits", t.Subnet)
+		return Range{}, fmt.Errorf("subnet %q is not a CIDR of four or more addresses without host bits", t.Subnet)
 	}
 	r := RangeOf(subnet)
 	from, to := r.Spans[0].From(), r.Spans[0].To()
@@ -137,7 +137,7 @@ func (t rangeText) parse() (Range, error) {
 		a, _ := netip.ParseAddr(f.text)
 		*f.into = a.Unmap()
 		if !subnet.Contains(*f.into) {
-			return Range{}, fmt.Errorf("%s %q is no address of subnet %s", f.key, f.text, subnet)
+			return Range{}, fmt.Errorf("%s %q is not an address of subnet %s", f.key, f.text, subnet)
 		}
 	}
 	if to.Less(from) {

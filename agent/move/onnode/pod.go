@@ -41,7 +41,7 @@ func Command() *cobra.Command {
 	var o config.Node
 	cmd := &cobra.Command{
 		Use:    "on-node HOST-ROOT REPORT-FILE TASK",
-		Short:  "Do the part of a move that needs this node (run by migrate, in a pod)",
+		Short:  "Do the part of a migration that needs this node (run by migrate, in a pod)",
 		Hidden: true,
 		Args:   cobra.ExactArgs(3),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -147,7 +147,7 @@ func (t Task) pluginSettings(o config.Node) conflist.Object {
 // readOwners asks the container runtime, and then the API server.
 func readOwners(ctx context.Context, runtimes *sweep.Sweeper, core coreclient.CoreV1Interface, f *hostlocal.Facts) error {
 	if runtimes.Runtimes == nil || runtimes.OwnPod == "" {
-		return errors.New("the move must ask the container runtime which sandboxes exist; give the node agent the settings cri-socket and pod-uid of the manifests")
+		return errors.New("the migration must ask the container runtime which sandboxes exist; give the node agent the settings cri-socket and pod-uid of the manifests")
 	}
 	sandboxes, err := runtimes.Sandboxes(ctx)
 	if err != nil {

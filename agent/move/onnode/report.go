@@ -55,7 +55,7 @@ func (w *taskRun) readMovedConf() (conflist.List, error) {
 		err = errors.New("it does not call allod")
 	}
 	if err != nil {
-		return list, fmt.Errorf("%s: %w; remove the file, and repeat the move, which writes it anew", w.movedPath, err)
+		return list, fmt.Errorf("%s: %w; remove the file, and repeat the migration, which writes it again", w.movedPath, err)
 	}
 	return list, nil
 }
@@ -180,7 +180,7 @@ func (w *taskRun) findObstacles(state move.State) (found []obstacle, err error) 
 		}
 		if a, ok := w.strayAddress(bridge); ok && main["forceAddress"] != true { // case X13
 			found = append(found, w.newObstacle(fmt.Sprintf(`drain the node, and run "ip link delete %s" on it`, name),
-				"bridge %s has the address %s, which is no gateway of the network, so every ADD fails", name, a))
+				"bridge %s has the address %s, which is not a gateway of the network, so every ADD fails", name, a))
 		}
 	}
 	if f := w.Task.Flannel; f != nil && f.Links() != nil {

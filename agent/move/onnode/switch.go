@@ -62,7 +62,7 @@ func (w *taskRun) moveBack(ctx context.Context) error {
 	case err != nil:
 		return err
 	case state == move.Finished:
-		return errors.New("the node's move is finished, and has no way back")
+		return errors.New("the node's migration is finished, and cannot be rolled back")
 	case state == move.Moved:
 		// The leases come before the switch: from then on a DEL goes to host-local, and must find its lease.
 		if err := w.restoreOldConf(); err != nil {

@@ -36,7 +36,7 @@ func (w *taskRun) makeDir(path string) error {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		return nil
 	}
-	return w.finishWrite("made the folder", path, os.MkdirAll(path, 0o755))
+	return w.finishWrite("made the directory", path, os.MkdirAll(path, 0o755))
 }
 
 // finishWrite takes the result of a write to path. After a success it syncs the directory, so that a power

@@ -17,16 +17,16 @@ import (
 // DEL of an old pod fails without them. The saved configurations are removed last, because the other steps
 // derive the ranges from them.
 func (s *Source) planFinish(w *world) move.Plan {
-	plan := move.Plan{Done: "the move from whereabouts is finished; uninstall whereabouts when its last pod has ended (docs/from-whereabouts.md)"}
+	plan := move.Plan{Done: "the migration from whereabouts is finished; uninstall whereabouts when its last pod has ended (docs/from-whereabouts.md)"}
 	closedPools := filter(w.ipPools, (*ipPool).canReopen)
 	t := stepAdder{s, &plan, move.Finish}
 	if w.direction != move.Finish {
 		w.reviewFinish(&plan)
 		if w.direction == "" && len(closedPools)+len(w.definitionsWithSavedConfig()) == 0 {
-			plan.Done = "no move from whereabouts is under way"
+			plan.Done = "no migration from whereabouts is in progress"
 			return plan
 		}
-		t.addDirectionStep("record the end of the way back in the IPAMConfiguration")
+		t.addDirectionStep("record the end of the rollback in the IPAMConfiguration")
 	}
 	if len(closedPools) > 0 {
 		if len(w.outdatedReservations(afterFinish)) > 0 {
@@ -66,7 +66,7 @@ func (w *world) reviewFinish(plan *move.Plan) {
 	action := fmt.Sprintf("run %q first", move.Forward.Command(move.Whereabouts))
 	plan.Obstacles = slices.Clone(w.unparsable)
 	if w.direction == move.Rollback {
-		plan.Refuse("the move", "a rollback is under way", action)
+		plan.Refuse("the migration", "a rollback is in progress", action)
 	}
 	for _, r := range w.rangesInUse() {
 		if state, _ := w.stateOf(r); state != move.Moved {

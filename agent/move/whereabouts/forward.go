@@ -36,7 +36,7 @@ func (s *Source) planForward(w *world) move.Plan {
 	}
 	t := stepAdder{s, &plan, move.Forward}
 	if w.direction != move.Forward {
-		t.addDirectionStep("record the move in the IPAMConfiguration")
+		t.addDirectionStep("record the migration in the IPAMConfiguration")
 	}
 	if afterRollback || len(w.newPools()) > 0 {
 		t.addStep("create disabled pools and their reservations for "+cidrsOf(ranges), withoutPods, func(ctx context.Context, w *world) error {
@@ -44,14 +44,14 @@ func (s *Source) planForward(w *world) move.Plan {
 		})
 	}
 	if afterRollback || len(w.ipPoolsAt(ranges, open)) > 0 {
-		t.addStep("book the addresses in use", withPods, s.bookAddresses)
+		t.addStep("record the addresses in use", withPods, s.bookAddresses)
 		t.addStep("close the IPPools of whereabouts; new pods wait from now on", withoutPods, func(ctx context.Context, w *world) error {
 			return s.setStage(ctx, w.ipPoolsAt(w.rangesInUse(), open), closed)
 		})
 	}
 	lacksBookings := func(r *addrRange) bool { return len(w.compareRange(r).book) > 0 }
 	if afterRollback || len(w.ipPoolsAt(ranges, open, closed)) > 0 || slices.ContainsFunc(ranges, lacksBookings) {
-		t.addStep("book the last changes of whereabouts", withPods, s.bookClosedIPPools)
+		t.addStep("record the last changes of whereabouts", withPods, s.bookClosedIPPools)
 	}
 	if afterRollback || len(w.objectsToEnable()) > 0 {
 		t.addStep("enable the pools", withoutPods, func(ctx context.Context, w *world) error {
@@ -63,11 +63,11 @@ func (s *Source) planForward(w *world) move.Plan {
 	}
 	if afterRollback || slices.ContainsFunc(w.networks, func(n *network) bool { return !n.moved }) {
 		for _, n := range filter(w.networks, func(n *network) bool { return !n.moved }) {
-			plan.Note("the move changes spec.config of %s", n)
+			plan.Note("the migration changes spec.config of %s", n)
 		}
 		t.addStep("name Allod in the NetworkAttachmentDefinitions; new pods start again", withoutPods, s.rewriteDefinitions)
 	}
-	plan.Done = fmt.Sprintf("Allod serves %s; %q ends the move, and --rollback undoes it", cidrsOf(ranges), move.Finish.Command(move.Whereabouts))
+	plan.Done = fmt.Sprintf("Allod serves %s; %q ends the migration, and --rollback undoes it", cidrsOf(ranges), move.Finish.Command(move.Whereabouts))
 	return plan
 }
 
@@ -168,7 +168,7 @@ func (s *Source) bookAddresses(ctx context.Context, w *world) error {
 			hosts := groupByBlockNode(c.book, r.pool.Spec.BlockSize)
 			done := 0
 			for _, host := range slices.Sorted(maps.Keys(hosts)) {
-				s.progress("booking addresses of %s: %d of %d", r.cidr, done, len(c.book))
+				s.progress("recording addresses of %s: %d of %d", r.cidr, done, len(c.book))
 				errs := client.Book(ctx, pool.Node{Name: host}, hosts[host])
 				if i := slices.IndexFunc(errs, func(err error) bool { return err != nil }); i >= 0 {
 					return errs[i]

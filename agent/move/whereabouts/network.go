@@ -165,7 +165,7 @@ func parseCIDR(text string) (netip.Prefix, error) {
 	p := netip.PrefixFrom(a, int(bits))
 	isMappedIPv4 := !a.Is6() && strings.Contains(addr, ":")
 	if err != nil || lengthErr != nil || !p.IsValid() || isMappedIPv4 {
-		return netip.Prefix{}, fmt.Errorf("%q is no CIDR", text)
+		return netip.Prefix{}, fmt.Errorf("%q is not a CIDR", text)
 	}
 	return p, nil
 }

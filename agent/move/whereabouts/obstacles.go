@@ -115,7 +115,7 @@ func (w *world) reviewRange(plan *move.Plan, r *addrRange) {
 		}
 	}
 	if r.hasIPPoolAt(finished) {
-		plan.Refuse(first.String(), fmt.Sprintf("an earlier move has given addresses of %s to Allod for good", r.cidr),
+		plan.Refuse(first.String(), fmt.Sprintf("an earlier migration has given addresses of %s to Allod for good", r.cidr),
 			`give the network an "ipam" of type allod that names the pool, or another range`)
 		return
 	}
@@ -155,7 +155,7 @@ func (w *world) reviewIPPools(plan *move.Plan) {
 			continue
 		}
 		for _, key := range slices.Sorted(maps.Keys(p.unreadable)) {
-			plan.Refuse(p.String(), fmt.Sprintf("the offset %q of pod %s is no address of %s, or is 2^63 or more, which whereabouts cannot read", key, p.unreadable[key].Pod, p.rangeText),
+			plan.Refuse(p.String(), fmt.Sprintf("the offset %q of pod %s is not an address of %s, or is 2^63 or more, which whereabouts cannot read", key, p.unreadable[key].Pod, p.rangeText),
 				"delete the pod if it runs, and remove the entry")
 		}
 		if len(p.users) == 0 && p.stage == open {

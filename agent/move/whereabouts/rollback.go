@@ -25,9 +25,9 @@ func (s *Source) planRollback(w *world) move.Plan {
 	pools, reservations := w.objectsToDelete()
 	closedPools, saved := filter(w.ipPools, (*ipPool).canReopen), w.definitionsWithSavedConfig()
 	if w.direction == "" && len(pools)+len(reservations)+len(closedPools)+len(saved)+len(w.damaged) == 0 {
-		plan.Done = "no move from whereabouts is under way"
+		plan.Done = "no migration from whereabouts is in progress"
 		if slices.ContainsFunc(w.ranges, (*addrRange).isFinished) {
-			plan.Refuse("the move", "it is finished, and has no way back", "give the network a new range of whereabouts, and restart its pods")
+			plan.Refuse("the migration", "it is finished, and cannot be rolled back", "give the network a new range of whereabouts, and restart its pods")
 		}
 		return plan
 	}
@@ -113,7 +113,7 @@ func (w *world) reviewRollback(plan *move.Plan) {
 	for _, r := range filter(w.rangesInUse(), func(r *addrRange) bool { return r.hasIPPoolAt(closed, booked, returned) }) {
 		for _, p := range w.foreignPools(r) {
 			if !slices.ContainsFunc(w.rangesToReturn(), func(o *addrRange) bool { return o.poolName() == p.Name }) {
-				plan.Refuse("IPPool "+p.Name+" of Allod", fmt.Sprintf("it overlaps %s, so Allod and whereabouts would both hand out its addresses", r.cidr), "delete the pool")
+				plan.Refuse("IPPool "+p.Name+" of Allod", fmt.Sprintf("it overlaps %s, so Allod and whereabouts would both allocate its addresses", r.cidr), "delete the pool")
 			}
 		}
 	}

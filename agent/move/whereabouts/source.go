@@ -77,7 +77,7 @@ func (s *Source) Plan(ctx context.Context, r move.Request) (move.Plan, error) {
 	}
 	if w.direction == move.Finish && r.Direction != move.Finish {
 		var plan move.Plan
-		plan.Refuse("the move", "--finish has begun, and cannot be turned around", fmt.Sprintf("run %q", move.Finish.Command(move.Whereabouts)))
+		plan.Refuse("the migration", "--finish has begun, and cannot be rolled back", fmt.Sprintf("run %q", move.Finish.Command(move.Whereabouts)))
 		return plan, nil
 	}
 	switch r.Direction {
@@ -140,14 +140,14 @@ func (t stepAdder) addDirectionStep(text string) {
 }
 
 func (t stepAdder) addEndStep() {
-	t.plan.Add("remove the record of the move", func(ctx context.Context) error { return t.s.records.End(ctx, move.Whereabouts, t.d, nil) })
+	t.plan.Add("remove the record of the migration", func(ctx context.Context) error { return t.s.records.End(ctx, move.Whereabouts, t.d, nil) })
 }
 
 // isInstalled reports whether the API server has the kinds of whereabouts. Every account may ask that.
 func (s *Source) isInstalled(ctx context.Context) (bool, error) {
 	err := s.core.RESTClient().Get().AbsPath("/apis", groupVersion.Group, groupVersion.Version).SetHeader("Accept", runtime.ContentTypeJSON).Do(ctx).Error()
 	if err != nil && !apierrors.IsNotFound(err) {
-		return false, fmt.Errorf("look for the kinds of whereabouts: %w", err)
+		return false, fmt.Errorf("look for the CRDs of whereabouts: %w", err)
 	}
 	return err == nil, nil
 }

@@ -40,7 +40,7 @@ func (w *world) buildStatus() move.Status {
 		c := w.compareRange(r)
 		for _, p := range r.ipPools {
 			if p.stage == open && r.isEnabled() {
-				c.addDifference(p.cidr.Addr(), conflicting, "%s is open or missing, and Allod hands out the same addresses: run %q", p, move.Forward.Command(move.Whereabouts))
+				c.addDifference(p.cidr.Addr(), conflicting, "%s is open or missing, and Allod allocates the same addresses: run %q", p, move.Forward.Command(move.Whereabouts))
 			}
 		}
 		part := move.Part{Name: r.cidr.String(), Ranges: []netip.Prefix{r.cidr}, InUse: c.inUse, Booked: c.booked}
@@ -61,17 +61,17 @@ func (w *world) stateOf(r *addrRange) (state move.State, detail string) {
 	isUntouched := len(unmoved) == len(r.networks) && !r.hasIPPoolAt(closed, booked, returned, finished)
 	switch {
 	case r.hasIPPoolAt(open) && r.isEnabled():
-		return move.Unknown, "both sides hand out addresses"
+		return move.Unknown, "both sides allocate addresses"
 	case r.hasIPPoolAt(open) && isUntouched:
 		return move.Waiting, ""
 	case r.hasIPPoolAt(open):
 		return move.Closed, "only some networks or nodes get addresses from whereabouts"
 	case !w.isServing(r):
-		return move.Closed, fmt.Sprintf("pool %s hands out no addresses", r.poolName())
+		return move.Closed, fmt.Sprintf("pool %s allocates no addresses", r.poolName())
 	case len(unmoved) > 0:
 		return move.Closed, fmt.Sprintf("%s names whereabouts", unmoved[0])
 	case r.hasIPPoolAt(closed, returned):
-		return move.Unknown, "an IPPool of whereabouts is not booked"
+		return move.Unknown, "an IPPool of whereabouts is not recorded"
 	case r.hasIPPoolAt(booked):
 		return move.Moved, ""
 	}

@@ -117,7 +117,7 @@ func (w *world) addNetwork(o *unstructured.Unstructured) {
 	field, action := "spec.config", "correct the configuration, or delete the object if no pod uses it"
 	if saved, ok := o.GetAnnotations()[configKey]; ok && errors.Is(err, errOtherIPAM) {
 		n.moved = true
-		field, action = "annotation "+configKey, "restore the annotation: it had the configuration from before the move"
+		field, action = "annotation "+configKey, "restore the annotation: it had the configuration from before the migration"
 		n.config, err = parseConfig(saved, o.GetName())
 	}
 	switch {

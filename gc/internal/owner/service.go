@@ -18,15 +18,15 @@ var service = Kind{
 	NoGrace:      true,
 	Explain:      explainService,
 	DescribeLeak: describeServiceLeak,
-	Advice:       Advice{Stays: "No change of a pool moves a Service", NewAddress: NewServiceAddress},
+	Advice:       Advice{Stays: "A Service keeps its IP when its pool changes", NewAddress: NewServiceAddress},
 }
 
 func explainService(r Reason, _ block.Slot) string {
 	switch r {
 	case OwnerExists:
-		return "kept: a Service has it"
+		return "In use: a Service has this IP"
 	case OwnerGone:
-		return "goes: no Service has it any more; released within seconds"
+		return "Leaked: no Service has this IP any more. The IP is released within seconds"
 	}
 	return ""
 }

@@ -70,17 +70,17 @@ func explainStickyPod(r Reason, s block.Slot) string {
 	switch r {
 	case Retained:
 		if !s.Retained() {
-			return "kept: its pod is gone, but has had no DEL and may still run; KEEPER keeps it for the next pod"
+			return "Retained: the pod no longer exists, but may still run because its node has seen no CNI DEL; KEEPER keeps the IP for the next pod"
 		}
 		if !s.Active.Keeper.IsClaim() { // the usual words are for an IPAMClaim
-			return `kept: KEEPER keeps it for the next pod; "allod-agent release ADDRESS" frees it while no such pod exists`
+			return `Retained: KEEPER keeps the IP for the next pod; "allod-agent release ADDRESS" releases it while no such pod exists`
 		}
 	case OwnerNotKnown:
-		return "kept: whether its pod or KEEPER exists cannot be told"
+		return "Not released: it is unknown whether the pod or KEEPER exists"
 	case InterfaceGone:
-		return "goes: a later pod with this name runs without it; released when that has been so for GRACE (leakGracePeriod)"
+		return "Leaked: a later pod with this name runs without this IP. The IP is released after GRACE (leakGracePeriod)"
 	case OwnerGone, NodeGone, NodeOutOfService: // the grace period holds, whatever became of the node
-		return "goes: its pod is gone, and KEEPER " + KeeperFate(s.Active) + "; released when that has been so for GRACE (leakGracePeriod)"
+		return "Leaked: the pod no longer exists, and KEEPER " + KeeperFate(s.Active) + ". The IP is released after GRACE (leakGracePeriod)"
 	}
 	return ""
 }
@@ -92,7 +92,7 @@ func describeStickyLeak(r Reason, s block.Slot) string {
 	case OwnerHasAnother:
 		return ""
 	}
-	return "that pod is gone, and " + s.Active.KeeperName() + " " + KeeperFate(s.Active)
+	return "that pod no longer exists, and " + s.Active.KeeperName() + " " + KeeperFate(s.Active)
 }
 
 // KeeperFate says how the keeper of o can have given up its address.

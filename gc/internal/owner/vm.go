@@ -112,14 +112,14 @@ func unitOfVM(s block.Slot) Unit {
 func explainVM(r Reason, s block.Slot) string {
 	switch r {
 	case OwnerEnding:
-		return "kept: its VM is deleted, but a pod of the VM has not ended"
+		return "Not released: the VM was deleted, but one of its pods has not finished"
 	case SiblingIsInUse:
-		return "kept: it is released together with another address of its interface"
+		return "Not released: this IP is released together with another IP of the same interface"
 	case OwnerGone, NodeGone, NodeOutOfService: // the grace period holds, whatever became of the node
 		if s.Keeper() != "" {
-			return "goes: its VM and KEEPER are deleted; released GRACE after the later deletion"
+			return "Leaked: the VM and KEEPER were deleted. The IP is released GRACE after the later deletion"
 		}
-		return "goes: its VM is deleted; released GRACE after the deletion"
+		return "Leaked: the VM was deleted. The IP is released GRACE after the deletion"
 	}
 	return ""
 }
