@@ -72,7 +72,7 @@ ipam_allocations_in_use{ippool="v4",node="a"} 3
 # TYPE ipam_blocks gauge
 ipam_blocks{ippool="no_ippool",node="no_affinity"} 1
 ipam_blocks{ippool="v4",node="a"} 2
-# HELP ipam_ippool_available Addresses of the pool that can be handed out.
+# HELP ipam_ippool_available Addresses of the pool that can be allocated.
 # TYPE ipam_ippool_available gauge
 ipam_ippool_available{ippool="v4"} 255
 # HELP ipam_ippool_size Addresses of the pool.

@@ -72,8 +72,8 @@ func TestRefusals(t *testing.T) {
 		"no room": {func(t *testing.T, h *host) {
 			must(t, os.Truncate(from, 1<<42)) // a sparse file needs no space
 		}, "MB are needed"},
-		"the folder is a file":  {func(_ *testing.T, h *host) { h.write("bin", "") }, "is no folder"},
-		"a folder has our name": {func(_ *testing.T, h *host) { h.write("bin/allod/x", "") }, "bin/allod is a folder: move it away"},
+		"the folder is a file":  {func(_ *testing.T, h *host) { h.write("bin", "") }, "is not a directory"},
+		"a folder has our name": {func(_ *testing.T, h *host) { h.write("bin/allod/x", "") }, "bin/allod is a directory: move it away"},
 		"the record is broken":  {func(_ *testing.T, h *host) { h.write("net.d/allod.d/installed.json", "{") }, "installed.json: "},
 		"the record names others": {func(_ *testing.T, h *host) {
 			h.write("net.d/allod.d/installed.json", `{"files":["../../etc/passwd"]}`)

@@ -48,7 +48,7 @@ func barrierProblems(barriers []Barrier, pools Pools) (problems []Problem) {
 	if len(commands) == 0 {
 		return nil
 	}
-	return []Problem{Problemf(reason, "a final REJECT or DROP %s the pods' packets in %s. Run on the node, and save the firewall's rules: %s",
+	return []Problem{Problemf(reason, "a final REJECT or DROP %s the pods' packets in %s. Run on the node, and save the firewall's rules"+mergedNote+": %s",
 		verb, strings.Join(slices.Compact(chains), " and "), strings.Join(commands, "; "))}
 }
 

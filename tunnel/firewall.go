@@ -14,6 +14,9 @@ import (
 // LegacyComment, followed by a range, marks the operator's rules for the range in iptables-legacy.
 const LegacyComment = "allod:"
 
+// mergedNote explains why the commands can name a range that is not the CIDR of any pool.
+const mergedNote = " (adjacent pools are merged into one range)"
+
 // firewallProblems returns a problem for each firewall that may drop the pods' packets and whose rules Allod does
 // not write: iptables-legacy, firewalld and ufw (case T62). Each message has the commands that let the packets
 // pass.
@@ -33,7 +36,7 @@ func (h Host) firewallProblems(pools Pools, links []Link) (problems []Problem) {
 		}
 	}
 	if legacy != nil {
-		problems = append(problems, Problemf(ForwardingBlocked, "iptables-legacy drops forwarded packets. Run on the node, at every boot: %s", strings.Join(legacy, "; ")))
+		problems = append(problems, Problemf(ForwardingBlocked, "iptables-legacy drops forwarded packets. Run on the node, at every boot"+mergedNote+": %s", strings.Join(legacy, "; ")))
 	}
 	if firewalld == nil { // no pool is routed or has NAT
 		return problems
@@ -46,7 +49,7 @@ func (h Host) firewallProblems(pools Pools, links []Link) (problems []Problem) {
 		firewalld = append(firewalld, fmt.Sprintf("firewall-cmd --permanent --add-rich-rule='rule family=ipv%d source address=NODES %s accept'", pool.FamilyOf(h.Addrs.First()), firewalldMatch))
 		ufw = append(ufw, "ufw allow from NODES"+ufwMatch)
 	}
-	const advice = "may drop the pods' packets. These commands let the packets pass, also to every port of the host; put the range of your nodes for NODES: "
+	const advice = "may drop the pods' packets. These commands let the packets pass, also to every port of the host" + mergedNote + "; replace NODES with the CIDR of your nodes: "
 	if h.Firewalld {
 		problems = append(problems, Problemf(HostFirewall, "firewalld "+advice+"%s; firewall-cmd --reload", strings.Join(firewalld, "; ")))
 	}

@@ -31,7 +31,7 @@ func TestKernelWithoutVXLAN(t *testing.T) {
 
 func TestChangeThatDoesNotLast(t *testing.T) {
 	r := tunnel.Reconciler{Kernel: &stuck{}}
-	if err := errors.Join(r.Resync(newInput().plan().State).Failed...); err == nil || !strings.Contains(err.Error(), "add link allod-vxlan: the change does not last") {
+	if err := errors.Join(r.Resync(newInput().plan().State).Failed...); err == nil || !strings.Contains(err.Error(), "add link allod-vxlan: the change keeps being reverted") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"reflect"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -16,8 +17,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/ipam/wake"
 )
@@ -104,10 +107,17 @@ func (r *reporter) Reclaimed(l gc.Leak) {
 	r.released[l.Pool] = n
 }
 
+// tunnelTypes are the types of allocation whose record names only a node.
+var tunnelTypes = []block.Type{block.IPIPTunnel, block.VXLANTunnel, block.VXLANV6Tunnel, block.WireguardTunnel, block.WireguardV6}
+
+// describeLeak names a released address, its former owner and the reason, for an Event.
 func describeLeak(l gc.Leak) string {
 	who := l.Slot.DescribeOwner()
+	if slices.Contains(tunnelTypes, l.Slot.Type) {
+		who = "the tunnel of node " + plaintext.Line(l.Slot.Active.Node)
+	}
 	if keeper := l.Slot.KeeperName(); keeper != "" {
-		who += ", kept by " + keeper
+		who += ", formerly retained for " + keeper
 	}
 	return fmt.Sprintf("%v of %s (%s)", l.Addr, who, l.Reason)
 }

@@ -115,7 +115,7 @@ func TestClusterAddressesAreTold(t *testing.T) {
 		d.sees(time.Second, p)
 		d.sees(time.Second, p)
 		d.want("0s a has 1 in use", "1s a has 1 in use",
-			"1s Warning OverlapsCluster of a: it can hand out 10.0.0.2 of node b; the collector has not reserved them yet: if that lasts, read its log")
+			"1s Warning OverlapsCluster of a: the pool can allocate 10.0.0.2 of node b; the collector has not reserved them yet: if that lasts, read its log")
 	})
 }
 
@@ -172,8 +172,19 @@ func TestLeaksAreTold(t *testing.T) {
 			d.sees(time.Minute, p)
 		}
 		if len(d.said) != 2 || !strings.HasSuffix(d.said[0], " LeaksReleased of a: leaked addresses released: 1: 10.0.0.0 of pod shop/web-0 on node node-a (OwnerGone)") ||
-			!strings.Contains(d.said[1], " 9: 10.0.0.0 of ") || !strings.HasSuffix(d.said[1], "(OwnerGone), …; the log of the collector has all") {
+			!strings.Contains(d.said[1], " 9: 10.0.0.0 of ") || !strings.HasSuffix(d.said[1], "(OwnerGone), …; the collector's log lists all") {
 			t.Errorf("%s", strings.Join(d.said, "\n"))
 		}
 	})
+}
+
+func TestReleasedLeakNamesItsFormerOwner(t *testing.T) {
+	for want, slot := range map[string]block.Slot{
+		"of the tunnel of node node-a (":     {Type: block.VXLANTunnel, Handle: "h", Active: block.Owner{Node: "node-a"}},
+		"of pod shop/web-0 on node node-a (": {Type: block.Workload, Active: block.Owner{Namespace: "shop", Pod: "web-0", Node: "node-a"}},
+	} {
+		if got := describeLeak(gc.Leak{Slot: slot, Reason: gc.NodeGone}); !strings.Contains(got, want) {
+			t.Errorf("got %q, want it to contain %q", got, want)
+		}
+	}
 }

@@ -504,7 +504,7 @@ func TestOtherProducts(t *testing.T) {
 		"case L22: foreign addresses are reported once": func(w *world) {
 			const foreign = "203.0.113.1,203.0.113.2,203.0.113.3"
 			w.serve("web", otherShows("203.0.113.1", "203.0.113.2", "203.0.113.3"))
-			w.expect("web", foreign, plan.StatusConflict, "203.0.113.1 is in no admitted IPPool", `"other"`, a0)
+			w.expect("web", foreign, plan.StatusConflict, "203.0.113.1 is in no active IPPool", `"other"`, a0)
 			w.expectNoWrite()
 		},
 		"an address is adopted from a disabled pool too": func(w *world) {
@@ -517,7 +517,7 @@ func TestOtherProducts(t *testing.T) {
 			w.wait(time.Second)
 			w.pool("overlap", "10.0.0.0/25")
 			w.serve("web", otherShows("10.0.0.1"))
-			w.expect("web", "10.0.0.1", plan.StatusConflict, "in no admitted IPPool")
+			w.expect("web", "10.0.0.1", plan.StatusConflict, "in no active IPPool")
 		},
 		"of two Services that came with one address the older keeps it": func(w *world) {
 			w.create("older", otherShows(a2))

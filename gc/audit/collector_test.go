@@ -25,8 +25,8 @@ func TestWithCollector(t *testing.T) {
 	}{
 		{"a leak, and one runs", LeakedAddress, gc.OwnerGone, gc.Present, grace, SeverityNotice, "nothing: "},
 		{"a leak, and none runs", LeakedAddress, gc.OwnerGone, gc.Absent, grace, SeverityProblem, `"allod-agent release 10.64.0.9"`},
-		{"a leak, and nobody knows", LeakedAddress, gc.OwnerGone, gc.Unknown, grace, SeverityProblem, "have a collector run"},
-		{"a leak, and the collection is off", LeakedAddress, gc.OwnerGone, gc.Present, 0, SeverityProblem, `"allod-agent release 10.64.0.9": the collection is off`},
+		{"a leak, and nobody knows", LeakedAddress, gc.OwnerGone, gc.Unknown, grace, SeverityProblem, "start the collector"},
+		{"a leak, and the collection is off", LeakedAddress, gc.OwnerGone, gc.Present, 0, SeverityProblem, `"allod-agent release 10.64.0.9": leaked IPs are not released automatically`},
 		{"of a gone node that is collected all the same", LeakedAddress, gc.NodeGone, gc.Present, 0, SeverityNotice, "nothing: "},
 		{"a gone node", NodeMissing, "", gc.Present, 0, SeverityNotice, "nothing: "},
 		{"a deleted pool", PoolTerminating, "", gc.Present, grace, SeverityNotice, "nothing: "},

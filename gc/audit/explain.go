@@ -12,7 +12,8 @@ import (
 	"github.com/allod/allod/ipam/block"
 )
 
-// reasonTexts say what the collector does with an address, and why. OWNER stands for the kind of owner,
+// reasonTexts say what the collector does with an address, and why. Each begins with a label and a colon.
+// OWNER stands for the kind of owner,
 // GRACE for the grace period, KEEPER and ADDRESS for those of the allocation. A kind of owner can replace a text.
 var reasonTexts = map[gc.Reason]string{
 	gc.Reserved:         "Reserved: the host keeps this IP as long as it owns the block",

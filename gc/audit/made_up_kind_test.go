@@ -46,7 +46,7 @@ func (livePrinter) Owner(context.Context, gc.Holder) (gc.Presence, error) { retu
 // One Kind and one row are enough for the collector, check and who-has.
 func TestMadeUpKind(t *testing.T) {
 	const leak = "allocated to Printer shop/hall, and that printer is scrapped"
-	const goes = "goes: its printer is gone or has ended; released when that has been so for 30m0s (leakGracePeriod)"
+	const leaked = "Leaked: the printer was deleted or has finished. The IP is released after 30m0s (leakGracePeriod)"
 	for _, tc := range []struct {
 		name         string
 		hasRow       bool
@@ -55,9 +55,9 @@ func TestMadeUpKind(t *testing.T) {
 		released     bool
 	}{
 		{"without the row", false, gc.Absent, gc.Absent, "", reasonTexts[gc.UnknownType], false},
-		{"it exists", true, gc.Present, gc.Present, "", "kept: its printer exists", false},
-		{"it is gone", true, gc.Absent, gc.Absent, leak, goes, true},
-		{"only the live read finds it", true, gc.Absent, gc.Present, leak, goes, false},
+		{"it exists", true, gc.Present, gc.Present, "", "In use: the printer exists", false},
+		{"it is gone", true, gc.Absent, gc.Absent, leak, leaked, true},
+		{"only the live read finds it", true, gc.Absent, gc.Present, leak, leaked, false},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			if before := owner.Table; tc.hasRow {

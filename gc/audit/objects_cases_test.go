@@ -216,7 +216,7 @@ var objectCases = []struct {
 			s.Blocks[0].Labels = maps.Clone(s.Blocks[0].Labels)
 			s.Blocks[0].Labels[v1alpha1.NodeLabel("node-z")] = ""
 		},
-		want: []finding{{LabelsDisagree, blockA, v1alpha1.NodeLabel("node-z") + " is there without reason"}},
+		want: []finding{{LabelsDisagree, blockA, v1alpha1.NodeLabel("node-z") + " should not be set"}},
 	},
 	{
 		name: "INV-13 space label that knows a reservation which is gone",
@@ -322,7 +322,7 @@ var objectCases = []struct {
 		plant: func(t *testing.T, s *stage) {
 			s.Pools = pool.Admit(append(s.Pools, parts(t, s.Pools[0])...), nil)
 		},
-		want: []finding{{PoolSplit, "pool default-v4", "it is being split; what takes over: default-v4-0, default-v4-1"}},
+		want: []finding{{PoolSplit, "pool default-v4", "it is being split into default-v4-0, default-v4-1"}},
 	},
 	{
 		name: "a split that was cut short after the block, and before its claim, was named anew",
@@ -334,7 +334,7 @@ var objectCases = []struct {
 			b.Pool = "default-v4-0"
 			s.Blocks[0] = snapshot.Block{Block: b, Labels: v1alpha1.FromBlock(b).Labels}
 		},
-		want: []finding{{PoolSplit, "pool default-v4", "it is being split; what takes over: default-v4-0, default-v4-1"}},
+		want: []finding{{PoolSplit, "pool default-v4", "it is being split into default-v4-0, default-v4-1"}},
 	},
 	{
 		name: "disabled pool is no problem",
@@ -351,14 +351,14 @@ var objectCases = []struct {
 	{
 		name:  "pool that nobody has looked at",
 		plant: func(_ *testing.T, s *stage) { s.Pools[0].Status = pool.Status{} },
-		want:  []finding{{PoolStatusOutdated, "pool default-v4", "nobody has looked at it yet; its status should be OK"}},
+		want:  []finding{{PoolStatusOutdated, "pool default-v4", "the collector has not activated it yet; its status should be OK"}},
 	},
 	{
 		name:  "pool whose status was removed",
 		plant: func(_ *testing.T, s *stage) { s.Pools[0].Status = pool.Status{Finalizer: true} },
 		want: []finding{{
 			PoolStatusOutdated, "pool default-v4",
-			"its status was removed, or its admission was cut short; its status should be OK",
+			"its status was removed, or its activation was interrupted; its status should be OK",
 		}},
 	},
 	{

@@ -113,12 +113,12 @@ func TestActionsNameTheCommand(t *testing.T) {
 		CIDR: netip.MustParsePrefix("10.70.0.0/16"), BlockSize: 29,
 	}.WithDefaults()})
 	for embedded, want := range map[bool]string{
-		false: `"allod-agent apply -f" with the manifest of ippool/default-v4, the same one will do: that decides anew; if it stays, report it`,
-		true:  `"allod-agent apply -f" with a manifest of ippool/default-v4 that changes a field: that decides anew; if it stays, report it`,
+		false: `run "allod-agent apply -f" with the manifest of ippool/default-v4, even if it is unchanged; if the problem remains, report a bug with the output of "allod-agent bugreport"`,
+		true:  `run "allod-agent apply -f" with a manifest of ippool/default-v4 that changes a field; if the problem remains, report a bug with the output of "allod-agent bugreport"`,
 	} {
 		s.Embedded = embedded
 		ps := Objects(s, nil)
-		if len(ps) != 2 || ps[0].Action != want || ps[1].Action != `"allod-agent delete ippool/gone" completes it, or says what holds the pool` {
+		if len(ps) != 2 || ps[0].Action != want || ps[1].Action != `run "allod-agent delete ippool/gone", which completes the deletion or says what blocks it` {
 			t.Errorf("embedded %v: %+v", embedded, ps)
 		}
 	}

@@ -29,12 +29,12 @@ var ownerCases = []struct {
 	{
 		name:  "its pod is gone",
 		plant: func(_ *testing.T, _ *snapshot.Snapshot, c *snapshottest.Cast) { c.Pods = nil },
-		want:  []finding{{LeakedAddress, "address 10.64.0.65", "allocated to pod shop/web-0 on node node-a since 2026-12-01T10:02:00Z, and that pod is gone or has ended"}},
+		want:  []finding{{LeakedAddress, "address 10.64.0.65", "allocated to pod shop/web-0 on node node-a since 2026-12-01T10:02:00Z, and that pod was deleted or has finished"}},
 	},
 	{
 		name:   "it cannot have been gone for the grace period",
 		plant:  func(_ *testing.T, s *snapshot.Snapshot, c *snapshottest.Cast) { c.Pods, s.At = nil, at("10:16:59") },
-		want:   []finding{{LeakedAddress, "address 10.64.0.65", "allocated to pod shop/web-0 on node node-a since 2026-12-01T10:02:00Z, and that pod is gone or has ended"}},
+		want:   []finding{{LeakedAddress, "address 10.64.0.65", "allocated to pod shop/web-0 on node node-a since 2026-12-01T10:02:00Z, and that pod was deleted or has finished"}},
 		notice: true,
 	},
 	{
@@ -42,7 +42,7 @@ var ownerCases = []struct {
 		plant: func(_ *testing.T, _ *snapshot.Snapshot, c *snapshottest.Cast) {
 			c.Pods, c.End = nil, map[string]time.Time{"95f1": at("11:55:00")}
 		},
-		want:   []finding{{LeakedAddress, "address 10.64.0.65", "allocated to pod shop/web-0 on node node-a since 2026-12-01T10:02:00Z, and that pod is gone or has ended"}},
+		want:   []finding{{LeakedAddress, "address 10.64.0.65", "allocated to pod shop/web-0 on node node-a since 2026-12-01T10:02:00Z, and that pod was deleted or has finished"}},
 		notice: true,
 	},
 	{
@@ -52,7 +52,7 @@ var ownerCases = []struct {
 			cfg.LeakGracePeriod = 0
 			c.Pods, s.Config = nil, &cfg
 		},
-		want: []finding{{LeakedAddress, "address 10.64.0.65", "allocated to pod shop/web-0 on node node-a since 2026-12-01T10:02:00Z, and that pod is gone or has ended"}},
+		want: []finding{{LeakedAddress, "address 10.64.0.65", "allocated to pod shop/web-0 on node node-a since 2026-12-01T10:02:00Z, and that pod was deleted or has finished"}},
 	},
 	{
 		name: "case D2: a pod of its name has taken its place, and has another address",
@@ -62,7 +62,7 @@ var ownerCases = []struct {
 			}))
 			c.Pods = uses("ee01", "10.64.0.66")
 		},
-		want: []finding{{LeakedAddress, "address 10.64.0.65", "allocated to pod shop/web-0 on node node-a since 2026-12-01T10:02:00Z, and that pod is gone or has ended"}},
+		want: []finding{{LeakedAddress, "address 10.64.0.65", "allocated to pod shop/web-0 on node node-a since 2026-12-01T10:02:00Z, and that pod was deleted or has finished"}},
 	},
 	{
 		name: "it has a newer one for the same interface",
@@ -78,8 +78,8 @@ var ownerCases = []struct {
 		name:  "its node is gone too",
 		plant: func(_ *testing.T, _ *snapshot.Snapshot, c *snapshottest.Cast) { c.Pods, c.Nodes = nil, nil },
 		want: []finding{
-			{LeakedAddress, "address 10.64.0.65", "allocated to pod shop/web-0 on node node-a since 2026-12-01T10:02:00Z, and that pod and its node are gone"},
-			{NodeMissing, "node node-a", "it is gone and still has 1 block"},
+			{LeakedAddress, "address 10.64.0.65", "allocated to pod shop/web-0 on node node-a since 2026-12-01T10:02:00Z, and that pod and its node no longer exist"},
+			{NodeMissing, "node node-a", "the node no longer exists, but still owns 1 block"},
 		},
 	},
 	{
@@ -91,7 +91,7 @@ var ownerCases = []struct {
 		plant: func(_ *testing.T, _ *snapshot.Snapshot, c *snapshottest.Cast) {
 			c.Pods, c.NodesAre = nil, gc.OutOfService
 		},
-		want: []finding{{LeakedAddress, "address 10.64.0.65", "allocated to pod shop/web-0 on node node-a since 2026-12-01T10:02:00Z, and that pod is gone or has ended, and its node is out of service"}},
+		want: []finding{{LeakedAddress, "address 10.64.0.65", "allocated to pod shop/web-0 on node node-a since 2026-12-01T10:02:00Z, and that pod was deleted or has finished, and its node is out of service"}},
 	},
 	{
 		name: "INV-2 whether it exists cannot be told",

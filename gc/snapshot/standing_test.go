@@ -24,8 +24,8 @@ func TestStandings(t *testing.T) {
 			p.Spec.NodeSelector, p.Spec.NamespaceSelector, p.Spec.AllowedUses = "zone=a", "team", []pool.Use{pool.UseTunnel}
 			p.Spec.AssignmentMode = pool.Manual
 		}, snapshot.Standing{Status: "OK", Message: "the pool hands out addresses"}},
-		"never looked at":         {func(p *pool.Pool) { p.Status = pool.Status{} }, snapshot.Standing{Status: snapshot.NotAdmitted, Message: "nobody has looked at it yet"}},
-		"status removed":          {func(p *pool.Pool) { p.Status = pool.Status{Finalizer: true} }, snapshot.Standing{Status: snapshot.NotAdmitted, Message: "its status was removed, or its admission was cut short"}},
+		"never looked at":         {func(p *pool.Pool) { p.Status = pool.Status{} }, snapshot.Standing{Status: snapshot.NotAdmitted, Message: "the collector has not activated it yet"}},
+		"status removed":          {func(p *pool.Pool) { p.Status = pool.Status{Finalizer: true} }, snapshot.Standing{Status: snapshot.NotAdmitted, Message: "its status was removed, or its activation was interrupted"}},
 		"changed with kubectl":    {func(p *pool.Pool) { p.Generation++ }, snapshot.Standing{Status: snapshot.NotAdmitted, Message: "it is not active yet" + advice}},
 		"finalizer missing":       {func(p *pool.Pool) { p.Status.Finalizer = false }, snapshot.Standing{Status: snapshot.NotAdmitted, Message: "it is not active yet (its finalizer is missing)" + advice}},
 		"being deleted, admitted": {func(p *pool.Pool) { p.Deleting = true }, snapshot.Standing{Status: "Terminating", Message: "it is being deleted"}},

@@ -56,7 +56,7 @@ func stageVM(t *testing.T, line, pods string, plant func(*vmStage)) vmCase {
 }
 
 func TestVMRows(t *testing.T) {
-	const exists = "kept: its VM exists"
+	const exists = "In use: the VM exists"
 	for _, tc := range []struct {
 		line, pods   string
 		plant        func(*vmStage)
@@ -70,10 +70,10 @@ func TestVMRows(t *testing.T) {
 		{snapshottest.LineMigrating, "src", nil, "running, pod src on node-a, target dst on node-b (ended)", exists},
 		{snapshottest.LineMigrating, "src dst", func(v *vmStage) { v.HandOff().Failed = true }, "running, pod src on node-a, failed target dst on node-b", exists},
 		{snapshottest.LineSwapped, "src dst", nil, "running, pod dst on node-b, former pod src on node-a", exists},
-		{snapshottest.LineStopped, "src", nil, "running", "goes: its VM runs without it; released when that has been so for 15m"},
-		{snapshottest.LineStopped, "", func(v *vmStage) { v.VMUID, v.config.LeakGracePeriod = "", 0 }, "deleted", "goes: its VM is deleted; released 5m after the deletion"},
-		{snapshottest.LineRunning, "", func(v *vmStage) { v.VMUID, v.Nodes = "", nil }, "deleted, pod src on node-a (ended)", "goes: its VM is deleted; released 15m after the deletion"},
-		{snapshottest.LineStopped, "", func(v *vmStage) { v.NoKubeVirt = errors.New("no CRD") }, "unknown", "kept: whether its VM exists cannot be told"},
+		{snapshottest.LineStopped, "src", nil, "running", "Leaked: the VM runs without this IP. The IP is released after 15m"},
+		{snapshottest.LineStopped, "", func(v *vmStage) { v.VMUID, v.config.LeakGracePeriod = "", 0 }, "deleted", "Leaked: the VM was deleted. The IP is released 5m after the deletion"},
+		{snapshottest.LineRunning, "", func(v *vmStage) { v.VMUID, v.Nodes = "", nil }, "deleted, pod src on node-a (ended)", "Leaked: the VM was deleted. The IP is released 15m after the deletion"},
+		{snapshottest.LineStopped, "", func(v *vmStage) { v.NoKubeVirt = errors.New("no CRD") }, "unknown", "Not released: it is unknown whether the VM exists"},
 	} {
 		v := stageVM(t, tc.line, tc.pods, tc.plant)
 		r := view.NewHolderRow(v.s, v.findAddresses()[0], v.Judgement)

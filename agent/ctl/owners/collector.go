@@ -65,8 +65,8 @@ func unknownCollector(err error) Collector {
 }
 
 func noCollector(why string) Collector {
-	return Collector{Presence: gc.Absent, Note: "no collector runs (" + why + "): what is leaked stays taken, and a pool that is changed hands out nothing; " +
-		"find out why with \"kubectl get pods -A -l app.kubernetes.io/component=gc\", and in the logs of these pods"}
+	return Collector{Presence: gc.Absent, Note: "no collector runs (" + why + "): leaked IPs are not released, and new or changed pools do not become active; " +
+		"find the cause with \"kubectl get pods -A -l app.kubernetes.io/component=gc\", and in the logs of these pods"}
 }
 
 // collectorFromLeases returns whether a collector runs, by the Lease that was renewed last. Other Leases

@@ -10,6 +10,7 @@ import (
 	"io"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
@@ -136,7 +137,8 @@ func (r *Releaser) SelectLeaked(ctx context.Context, s snapshot.Snapshot, all []
 			}
 			continue
 		}
-		refused = append(refused, fmt.Errorf("%s is %s%s", DescribeAllocation(a), j.DescribeReason(reason, a.Addr, a.Slot), output.Prefixed(": ", o.WhyIncomplete())))
+		_, why, _ := strings.Cut(j.DescribeReason(reason, a.Addr, a.Slot), ": ") // "kept" replaces the label, such as "In use"
+		refused = append(refused, fmt.Errorf("%s is kept: %s%s", DescribeAllocation(a), why, output.Prefixed(": ", o.WhyIncomplete())))
 	}
 	return leaked, refused, nil
 }

@@ -72,7 +72,7 @@ func TestClusterFailures(t *testing.T) {
 	defer trusted.Close()
 	trusted.Config.ErrorLog = nil
 	_, err = clusterAt(t, &rest.Config{Host: trusted.URL}).Snapshot(t.Context(), quiet)
-	if err == nil || !strings.Contains(err.Error(), "does not vouch for") {
+	if err == nil || !strings.Contains(err.Error(), "does not trust") {
 		t.Errorf("another certificate: %v", err)
 	}
 }

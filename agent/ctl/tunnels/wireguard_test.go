@@ -12,7 +12,7 @@ import (
 )
 
 func TestWireGuardWarnings(t *testing.T) {
-	const note = "through Preferred loses no packet"
+	const note = "to lose no packets"
 	for name, tt := range map[string]struct {
 		plant func(f *Facts)
 		lines []string
@@ -32,7 +32,7 @@ func TestWireGuardWarnings(t *testing.T) {
 					f.Endpoints[i].Report(tunnel.Problemf(tunnel.NotEncrypted, "node c\nis silent"))
 				}
 			},
-			[]string{"cuts off nodes a, b from a peer (NotEncrypted): node c?is silent", "until you have mended the cause"},
+			[]string{"cuts off nodes a, b from a peer (NotEncrypted): node c?is silent", "until you have fixed the cause"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -45,8 +45,8 @@ func TestRefusedRequests(t *testing.T) {
 		{annotation.AddrsKey, "[192.0.2.1]", "want a JSON list"},
 		{annotation.AddrsKey, strings.Repeat("1", 9000), "longer than 8192 bytes"},
 		{annotation.IPv4PoolsKey, "a,a", `"a" is listed twice`},
-		{annotation.IPv4PoolsKey, "a\x7fb", `"a\x7fb" can be no name`},
-		{annotation.IPv4PoolsKey, strings.Repeat("p", 5000), "can be no name"},
+		{annotation.IPv4PoolsKey, "a\x7fb", `"a\x7fb" is not a valid IP pool name`},
+		{annotation.IPv4PoolsKey, strings.Repeat("p", 5000), "is not a valid IP pool name"},
 		{annotation.SharingKey, "two\nlines", "want one line"},
 		{annotation.SharingKey, strings.Repeat("k", 254), "at most 253 bytes"},
 		{annotation.FamiliesKey, `["IPv4"]`, "unknown annotation; use one of"},
@@ -63,8 +63,8 @@ func TestSettingsWithoutEffectAreNamed(t *testing.T) {
 	s.Families, s.Annotations["metallb.io/allow-shared-ip"] = s.Families[:1], "k"
 	r, err := requestOf(s, nil)
 	want := []string{
-		`annotation ipam.allod.io/ipv4pools names "typo", which is no IP pool`,
-		`annotation ipam.allod.io/ipv4pools names "other", which is no IP pool`,
+		`annotation ipam.allod.io/ipv4pools names "typo", which is not an IP pool`,
+		`annotation ipam.allod.io/ipv4pools names "other", which is not an IP pool`,
 		"annotation ipam.allod.io/ipv6pools has no effect, because spec.ipFamilies lacks IPv6",
 		"Allod does not read annotation allod.io/ipAddrs; its annotations begin with ipam.allod.io/",
 		"Allod does not read annotation metallb.io/allow-shared-ip; use ipam.allod.io/sharingKey",

@@ -42,9 +42,9 @@ type hostRunner interface {
 // moveName names the move in messages.
 func (m *Mover) moveName() string {
 	if m.Network == "" {
-		return "move from " + m.source
+		return "migration from " + m.source
 	}
-	return fmt.Sprintf("move of network %s from %s", m.Network, m.source)
+	return fmt.Sprintf("migration of network %s from %s", m.Network, m.source)
 }
 
 // commandLine returns the command that continues the move in direction d, with the operator's --network.

@@ -77,7 +77,7 @@ func TestForward(t *testing.T) {
 		{"a late node with another size", move.Flannel, []string{"10.244.0.0/25"}, func(p *planner) {
 			p.stored.Pools = []pool.Pool{workloadPool("flannel-10.244.0.0-16", "10.244.0.0/16")}
 			p.stored.Pools[0].Spec.Gateway.Second = true
-		}, "its range 10.244.0.0/25 is no block"},
+		}, "its range 10.244.0.0/25 is not a block"},
 		{"an older collector", move.Flannel, two, func(p *planner) { p.collectors = []corev1.Pod{*podWith("old")} }, "the collector does not run the image"},
 		{"a collector as old as two nodes, with a look at one", move.Flannel, two, func(p *planner) {
 			p.collectors, p.nodes[0].hasOutdatedAgent, p.nodes[1].chosen = []corev1.Pod{*podWith("allod")}, true, false

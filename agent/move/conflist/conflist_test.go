@@ -15,7 +15,7 @@ func TestParse(t *testing.T) {
 		{name: "one plugin becomes a list", text: "\ufeff" + ptp + "\r\n", want: `{"cniVersion":"","name":"n","plugins":[` + ptp + `]}`},
 		{name: "unknown keys stay", text: `{"name":"n","plugins":[{"type":"a"}],"x":1.0}`, want: `{"name":"n","plugins":[{"type":"a"}],"x":1.0}`},
 		{name: "text after the object", text: ptp + "}", refusal: "text follows"},
-		{name: "no object", text: `[]`, refusal: "no JSON object"},
+		{name: "no object", text: `[]`, refusal: "not a JSON object"},
 		{name: "no plugins", text: `{"name":"n","plugins":[]}`, refusal: "no plugins"},
 		{name: "a plugin that is no object", text: `{"name":"n","plugins":[1]}`, refusal: "plugins[0] has no type"},
 	} {

@@ -35,7 +35,7 @@ var configs = []example{
 	{`{"EnableIPv4": false, "EnableIPv6": true, "IPv6Network": "fd00::/56", "Backend": {"Type": "host-gw"}}`, "{[fd00::/56] host-gw 0 0 true false} []"},
 	{`{"Network": "10.244.0.0/16"}`, `error: the backend is "udp"`},
 	{`{"Network": "10.244.0.0/16", "Backend": {"Type": "wireguard"}}`, `error: the backend is "wireguard"`},
-	{`{"Network": "fd00::/56", "Backend": {"Type": "vxlan"}}`, "error: no CIDR of its family"},
+	{`{"Network": "fd00::/56", "Backend": {"Type": "vxlan"}}`, "error: not a CIDR of its family"},
 	{`{"EnableIPv4": false, "Backend": {"Type": "vxlan"}}`, "error: neither IPv4 nor IPv6"},
 	{"", "error: not Flannel's JSON"},
 }
@@ -79,7 +79,7 @@ var envs = []example{
 		"{[10.1.0.0/16 10.2.0.0/16 fd00::/56] [10.1.1.0/24 fd00:0:0:1::/64] 1500 false}",
 	},
 	{"FLANNEL_NETWORK=10.244.0.0/16\nFLANNEL_MTU=1450\n", "error: FLANNEL_SUBNET is missing"},
-	{"FLANNEL_NETWORK=10.244.0.0/16\nFLANNEL_SUBNET=10.244.1.1\nFLANNEL_MTU=1450", "error: is no CIDR"},
+	{"FLANNEL_NETWORK=10.244.0.0/16\nFLANNEL_SUBNET=10.244.1.1\nFLANNEL_MTU=1450", "error: is not a CIDR"},
 	{"", "error: FLANNEL_MTU"},
 }
 

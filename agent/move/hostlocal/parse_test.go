@@ -43,7 +43,7 @@ var networks = []struct{ name, text, want string }{
 		"10.1.0.0/30 via 10.1.0.1 without [10.1.0.0/32 10.1.0.3/32]",
 	},
 	{"no range", listWith(`"routes": []`), "error: neither ipam.subnet nor ipam.ranges"},
-	{"host bits", listWith(`"subnet": "10.1.0.1/24"`), `error: subnet "10.1.0.1/24" is no CIDR`},
+	{"host bits", listWith(`"subnet": "10.1.0.1/24"`), `error: subnet "10.1.0.1/24" is not a CIDR`},
 	{"too small", listWith(`"subnet": "10.1.0.0/31"`), "error: four or more addresses"},
 	{"Calico's word", listWith(`"subnet": "usePodCidr"`), `error: subnet "usePodCidr"`},
 	{"gateway outside", listWith(`"subnet": "10.1.0.0/24", "gateway": "10.2.0.1"`), "error: no address of subnet"},
@@ -54,7 +54,7 @@ var networks = []struct{ name, text, want string }{
 	{"ranges of the runtime", `{"name": "n", "type": "ptp", "capabilities": {"ipRanges": true}, "ipam": {"type": "host-local"}}`, "error: capabilities.ipRanges"},
 	{"a name that is a path", `{"name": "../n", "type": "ptp"}`, `error: name "../n"`},
 	{"another IPAM plugin", `{"name": "n", "type": "ptp", "ipam": {"type": "dhcp"}}`, "error: no plugin takes its addresses from host-local"},
-	{"no object", `[]`, "error: no JSON object"},
+	{"no object", `[]`, "error: not a JSON object"},
 }
 
 func TestNetworkOf(t *testing.T) {

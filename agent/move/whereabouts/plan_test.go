@@ -26,10 +26,10 @@ func expectObstacle(t *testing.T, plan move.Plan, want string) {
 func TestObstaclesOfANetwork(t *testing.T) {
 	const two = `"range": "10.2.0.0/24", `
 	for want, text := range map[string]string{
-		"no JSON object":                    conf(`"range": `),
+		"not a JSON object":                 conf(`"range": `),
 		"text follows":                      conf(`"range": "10.2.0.0/24"`) + "}",
 		"must occur once":                   `{"type": "flannel", "delegate": ` + conf(`"range": "10.2.0.0/24"`) + `}`,
-		"is no CIDR":                        conf(`"range": "10.2.0.0/33"`),
+		"is not a CIDR":                     conf(`"range": "10.2.0.0/33"`),
 		"cannot unmarshal":                  conf(`"range": 10`),
 		"no address besides":                conf(`"range": "10.2.0.0/31"`),
 		"no range":                          conf(`"log_level": "debug"`),
@@ -71,13 +71,13 @@ func TestObstaclesOfTheCluster(t *testing.T) {
 		{move.Forward, "being deleted", func(s *scene) { s.pools(true); s.allod.Pools[0].Deleting = true }},
 		{move.Forward, "for good", func(s *scene) { s.advance(finished) }},
 		{move.Finish, "it is closed, not moved", func(s *scene) { s.pools(true); s.advance(closed) }},
-		{move.Finish, "a rollback is under way", func(s *scene) { s.moved(); s.direction = move.Rollback }},
+		{move.Finish, "a rollback is in progress", func(s *scene) { s.moved(); s.direction = move.Rollback }},
 		{move.Finish, "has not recorded", func(s *scene) { s.moved(); s.pod("a", "10.1.0.2") }},
 		{move.Rollback, "knows only pods", func(s *scene) { s.moved(); s.allocate("10.1.0.2", vm) }},
 		{move.Rollback, "can record its address", func(s *scene) { s.sliced(); s.moved(); s.pod("a"); s.allocate("10.3.0.200", owner("a")) }},
 		{move.Rollback, "IPPool split of Allod", func(s *scene) { s.moved(); s.allod.Pools[0].Name = "split" }},
 		{move.Rollback, "annotation " + configKey, func(s *scene) { s.moved(); setAnnotation(s.definitions[0], configKey, "{}") }},
-		{move.Rollback, "no way back", func(s *scene) { s.moved(); s.direction, s.definitions, s.ipPoolObjects = "", nil, nil }},
+		{move.Rollback, "cannot be rolled back", func(s *scene) { s.moved(); s.direction, s.definitions, s.ipPoolObjects = "", nil, nil }},
 	} {
 		t.Run(tc.want, func(t *testing.T) {
 			s := newScene(t)
@@ -107,13 +107,13 @@ func TestX4X9OnlyMissingStepsArePlanned(t *testing.T) {
 		do   func()
 		want string // the first word of each step
 	}{
-		{func() {}, "record create book close book enable name"},
-		{func() { s.pools(true) }, "book close book enable name"},
-		{func() { s.advance(closed) }, "book enable name"},
+		{func() {}, "record create record close record enable name"},
+		{func() { s.pools(true) }, "record close record enable name"},
+		{func() { s.advance(closed) }, "record enable name"},
 		{func() { s.advance(booked) }, "enable name"},
 		{func() { s.pools(false) }, "name"},
 		{s.moved, ""},
-		{func() { s.direction = move.Rollback }, "disable write delete open name remove record create book close book enable name"},
+		{func() { s.direction = move.Rollback }, "disable write delete open name remove record create record close record enable name"},
 	} {
 		step.do()
 		plan := s.plan(move.Forward)

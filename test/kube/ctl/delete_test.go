@@ -68,7 +68,7 @@ func TestDeleteCompletes(t *testing.T) {
 	o.apply(v4).ends(0)
 	attach(t, "node-a", "web", 1)
 	must(t, raw.Resource(v1alpha1.Resource(v1alpha1.KindPool)).Delete(t.Context(), "v4", metav1.DeleteOptions{}))
-	o.run("", "delete", "ippool/v4").ends(1, "it is marked as deleted and hands out nothing, but 1 of its addresses is allocated")
+	o.run("", "delete", "ippool/v4").ends(1, "it is marked as deleted and allocates no new IPs, but 1 of its addresses is allocated")
 	o.apply(v4).ends(1, "nothing was changed: ippool/v4: it is being deleted")
 	o.apply(poolManifest("next", "cidr: 10.64.0.0/16")).ends(0, "warning: ippool/next is not active and assigns no IP addresses: CIDROverlap")
 	detach(t, "node-a", "web")
@@ -86,7 +86,7 @@ func TestDeleteHeld(t *testing.T) {
 	detach(t, "node-a", "web")
 	patch(t, v1alpha1.KindPool, "v4", `{"metadata":{"finalizers":["example.com/keep"]}}`)
 	o.run("", "delete", "ippool/v4", "--timeout", "100ms").ends(1,
-		"ippool/v4 is marked as deleted; waiting: finalizers that others have to remove: example.com/keep", "still there after 100ms", "delete it again to complete that").lacks("deleted\n")
+		"ippool/v4 is marked as deleted; waiting: finalizers that others have to remove: example.com/keep", "still exists after 100ms", "delete it again to complete that").lacks("deleted\n")
 	if left(t, v1alpha1.KindBlock)+left(t, v1alpha1.KindAffinity) != 0 {
 		t.Error("blocks or claims are left")
 	}

@@ -328,7 +328,7 @@ func TestNoRightToPods(t *testing.T) {
 	vanish(t, web)
 	const nodes, pods = "needs the verb list on nodes", "needs the verb get on pods"
 	o.run("", "check").ends(0, "0 problems", "Not checked", nodes)
-	o.run("", "who-has", a.String()).ends(0, "shop/web", "kept: whether its pod exists cannot be told", pods)
+	o.run("", "who-has", a.String()).ends(0, "shop/web", "Not released: it is unknown whether the pod exists", pods)
 	o.explain("pod shop/web").ends(0, a.String(), pods)
 	o.explain("node node-a").ends(0, "unknown", "the verb list on pods").lacks("is healthy")
 	o.run("", "release", a.String()).ends(1, "nothing was changed", pods)

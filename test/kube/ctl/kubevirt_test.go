@@ -104,7 +104,7 @@ var _ = Describe("the commands with KubeVirt and the operator's role", Ordered, 
 		Expect(found.Problems).To(ConsistOf(about("LeakedAddress", ofGone), about("DeadOwner", ofLost), about("HandleIncomplete", ofLost),
 			about("UsedByAnother", addr), about("OwnersNotSwapped", addr)))
 		o.explain("vm shop/db").ends(0, "has left the guest in pod", "used by pod shop/third").lacks("shop/lost")
-		run("show --addresses").ends(0, "deleted; goes: its VM is deleted; released 15m after the deletion")
+		run("show --addresses").ends(0, "deleted; Leaked: the VM was deleted. The IP is released 15m after the deletion")
 
 		file := filepath.Join(t.TempDir(), "report.json")
 		must(t, os.WriteFile(file, text, 0o600))
@@ -160,7 +160,7 @@ var _ = Describe("the commands with KubeVirt and the operator's role", Ordered, 
 		unknown := func(why string) {
 			GinkgoHelper()
 			run("check").ends(3, "UnknownVirtualMachines", why, "1 problem, 0 notices")
-			run("who-has %s", addr).ends(0, "whether its VM exists cannot be told", why)
+			run("who-has %s", addr).ends(0, "it is unknown whether the VM exists", why)
 			run("show --addresses").ends(0, "unknown", why)
 			o.explain("vm shop/db").ends(0, "VM shop/db, unknown", addr.String(), why)
 			run("release %s", addr).ends(1, "nothing was changed", why)

@@ -287,7 +287,7 @@ func TestSplitOfAHeldPool(t *testing.T) {
 	o.run("", "split", "ippool/v4", "--into", "2").ends(1, "its parts are active", "stays until other controllers have removed their finalizers")
 	attach(t, "node-b", "new", 1)
 	patch(t, v1alpha1.KindPool, "v4", `{"metadata":{"finalizers":null}}`)
-	o.run("", "split", "ippool/v4", "--into", "2").ends(0, "0 blocks and claims named anew")
+	o.run("", "split", "ippool/v4", "--into", "2").ends(0, "0 blocks and claims updated")
 	o.run("", "check").ends(0)
 }
 
@@ -303,7 +303,7 @@ func TestRenameNode(t *testing.T) {
 	dropNode(t, "ip-10-0-3-7")
 	node(t, "ip-10-0-3-7", "machine-8", false)
 	o.run("", rename...).ends(1, `is not the machine of worker-7`)
-	o.run("", append(rename, "--force", "--dry-run")...).ends(0, "nothing is recorded of node ip-10-0-3-7 (dry run)")
+	o.run("", append(rename, "--force", "--dry-run")...).ends(0, "node ip-10-0-3-7 has no records (dry run)")
 	n := 0
 	for killed := true; killed; {
 		n++
@@ -320,7 +320,7 @@ func TestRenameNode(t *testing.T) {
 		})
 		must(t, err)
 		killed = o.killedAt(n, rename...)
-		again := map[bool]string{true: "node ip-10-0-3-7 renamed to worker-7: ", false: "nothing is recorded of node ip-10-0-3-7: "}[killed]
+		again := map[bool]string{true: "node ip-10-0-3-7 renamed to worker-7: ", false: "node ip-10-0-3-7 has no records: "}[killed]
 		o.run("", rename...).ends(0, again)
 		at, err := c.AssignmentAttributes(t.Context(), web.Addr)
 		if err != nil || at.Active.Node != "worker-7" || at.Active.Pod != "web" || at.Seq <= web.Seq {

@@ -224,10 +224,10 @@ func TestWhoHas(t *testing.T) {
 	through, p := o.through(nil)
 	answers := strings.Split(through.run("", "who-has", mine.String(), left.String(), before.String(), now.String(), "10.64.9.9", "10.64.0.250", "192.0.2.7", "192.0.2.8").ends(0).out, "\n\n")
 	for i, want := range []string{
-		mine.String() + " shop/web kept: its pod exists",
-		left.String() + " shop/gone goes: its pod is gone, and its node; released soon",
-		before.String() + " shop/db goes: its pod is gone or has ended; released when that has been so for 15m (leakGracePeriod)",
-		now.String() + " shop/db kept: its pod exists",
+		mine.String() + " shop/web In use: the pod exists",
+		left.String() + " shop/gone Leaked: the pod and its node no longer exist. The IP is released soon",
+		before.String() + " shop/db Leaked: the pod was deleted or has finished. The IP is released after 15m (leakGracePeriod)",
+		now.String() + " shop/db In use: the pod exists",
 		"10.64.9.9 not managed in no pool",
 		"10.64.0.250 free used by pod shop/loose on node node-c check",
 		"192.0.2.7 not managed It is the address of node node-c",
@@ -254,7 +254,7 @@ func TestRelease(t *testing.T) {
 	o.apply(poolManifest("v4", "cidr: 10.64.0.0/24, blockSize: 28") + manifest(v1alpha1.KindConfiguration, "default", "ipCooldownSeconds: 600")).ends(0)
 	web, gone := start(t, "node-a", "web"), start(t, "node-a", "gone")
 	mine, left := add(t, web, 1)[0].Addr.String(), add(t, gone, 2)
-	o.run("", "release", mine, left[0].Addr.String()).ends(1, "nothing was changed", mine+" (pod shop/web) is kept: its pod exists; --force")
+	o.run("", "release", mine, left[0].Addr.String()).ends(1, "nothing was changed", mine+" (pod shop/web) is kept: the pod exists; --force")
 	vanish(t, gone)
 	o.run("", "release", mine, left[0].Addr.String()).ends(1, "nothing was changed", "shop/web").lacks("shop/gone")
 	o.run("", "release", left[0].Addr.String(), "--dry-run").ends(0, left[1].Addr.String()+" (pod shop/gone) would be released")
@@ -267,7 +267,7 @@ func TestRelease(t *testing.T) {
 	there := add(t, lost, 1)[0].Addr.String()
 	vanish(t, lost)
 	silence(t, "node-b")
-	o.run("", "release", there).ends(1, "nothing was changed", "(pod shop/lost) is kept: its pod is deleted, but may still run: its node is not Ready", corev1.TaintNodeOutOfService+"; --force")
+	o.run("", "release", there).ends(1, "nothing was changed", "(pod shop/lost) is kept: the pod was deleted, but may still run because its node is not Ready", corev1.TaintNodeOutOfService+"; --force")
 	o.run("", "check").lacks(there)
 	_, err := core(t).CoreV1().Nodes().Patch(t.Context(), "node-b", types.MergePatchType, []byte(`{"spec":{"taints":[{"key":"`+corev1.TaintNodeOutOfService+`","effect":"NoExecute"}]}}`), metav1.PatchOptions{})
 	must(t, err)
@@ -328,7 +328,7 @@ func TestReleaseFromReports(t *testing.T) {
 	text, err := os.ReadFile(one)
 	must(t, err)
 	must(t, os.WriteFile(one, []byte(strings.Replace(string(text), "kubernetes/", "kubernetes/0", 1)), 0o600))
-	o.run("", "release", "--from-report", one).ends(1, "nothing was changed", "is of another store")
+	o.run("", "release", "--from-report", one).ends(1, "nothing was changed", "is from another store")
 }
 
 // lasting is the age of a Lease that does not expire during the test.
@@ -388,7 +388,7 @@ func TestWithoutACollector(t *testing.T) {
 		for _, w := range want {
 			r.ends(0, "notice "+w)
 		}
-		o.run("", "who-has", a.Addr.String()).ends(0, "goes: its pod is gone or has ended; released when").lacks("no collector runs")
+		o.run("", "who-has", a.Addr.String()).ends(0, "Leaked: the pod was deleted or has finished. The IP is released after").lacks("no collector runs")
 	}
 	patch(t, v1alpha1.KindPool, "v4", `{"spec":{"natOutgoing":true}}`) // no collector admits it again
 	o.run("", "check").ends(3, "problem PoolStatusOutdated", "1 problem, 3 notices")
@@ -417,7 +417,7 @@ func TestReleaseComesTooLate(t *testing.T) {
 			if !met {
 				t.Error("nothing came in between")
 			}
-			o.run("", "who-has", a).ends(0, "shop/next", "kept: its pod exists")
+			o.run("", "who-has", a).ends(0, "shop/next", "In use: the pod exists")
 		})
 	}
 }

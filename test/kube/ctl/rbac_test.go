@@ -222,7 +222,7 @@ func TestOlderRoleOfOperators(t *testing.T) {
 		}
 	}
 	older := account(t, "older", rules)
-	older.run("", "check").ends(0, "whether a collector runs cannot be told: ", "needs the verbs get and list on the leases allod-gc")
+	older.run("", "check").ends(0, "it is unknown whether a collector runs: ", "needs the verbs get and list on the leases allod-gc")
 	lease(t, "gc-1", lasting)
 	older.run("", "check").ends(0).lacks("collector runs")
 }

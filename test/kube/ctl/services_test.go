@@ -90,7 +90,7 @@ var _ = Describe("the commands with LoadBalancer Services and the operator's rol
 		record("192.0.2.3", balancer{name: "new"}.create(t)) // its status is not written yet
 		record("192.0.2.4", block.Owner{})                   // by a user of the library
 		run("check").ends(0, "0 problems, 0 notices")
-		run("who-has 192.0.2.1 192.0.2.2").ends(0, "Service shop/web", "group shop/dns: tcp, udp", "kept: a Service has it").lacks("shown by")
+		run("who-has 192.0.2.1 192.0.2.2").ends(0, "Service shop/web", "group shop/dns: tcp, udp", "In use: a Service has this IP").lacks("shown by")
 		run("show --addresses -n shop -o json").ends(0, `"service": "web"`, `"sharingKey": "dns"`, `"udp"`)
 		run("show --borrowed").ends(0).lacks("192.0.2")
 		run("show tunnels").ends(0).lacks("load-balancer")
@@ -118,7 +118,7 @@ var _ = Describe("the commands with LoadBalancer Services and the operator's rol
 		record("192.0.2.3", block.Owner{Namespace: namespace, Service: "restored", ServiceUID: "before"})
 		found := run("check -o json").ends(3, "LeakedAddress", "within seconds", "PoolExhausted: its message", "ServiceAddressConflict",
 			"ServiceAddressUnrecorded", `"problems": 3`, `"notices": 1`)
-		o.explain("service shop/web").ends(0, "Condition: PoolExhausted: its message", "goes: no Service has it").lacks("lacks the condition")
+		o.explain("service shop/web").ends(0, "Condition: PoolExhausted: its message", "Leaked: no Service has this IP").lacks("lacks the condition")
 		o.explain("service shop/tcp").ends(0, "does not exist")
 		run("release 192.0.2.3").ends(1, "has it (shop/restored)")
 		file := filepath.Join(t.TempDir(), "report.json")
@@ -156,7 +156,7 @@ var _ = Describe("the commands with LoadBalancer Services and the operator's rol
 		o = account(t, "older", slices.DeleteFunc(granted(t), func(r rbacv1.PolicyRule) bool { return r.Resources[0] == "services" }))
 		const why = "needs the verb list on services"
 		run("check").ends(3, "UnknownServices", why, "1 problem, 0 notices")
-		run("who-has 192.0.2.1").ends(0, "cannot be told", why)
+		run("who-has 192.0.2.1").ends(0, "it is unknown whether", why)
 		run("show --addresses").ends(0, "group shop/dns", why)
 		o.explain("service shop/web").ends(0, "shop/web, Unknown", "192.0.2.1", why)
 		run("release 192.0.2.1").ends(1, "nothing was changed", why)

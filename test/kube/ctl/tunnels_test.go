@@ -131,7 +131,7 @@ problem KernelRefused: node node-b
 
 	It("configure warns of the nodes and pools for which WireGuard will not work", func() {
 		o.run("", "configure", "--wireguard-port", "51821").ends(0, "no effect while wireguard is Disabled")
-		o.run("", "configure", "--wireguard", "required", "--dry-run").ends(0, "without WireGuard now: node node-a", "through Preferred")
+		o.run("", "configure", "--wireguard", "required", "--dry-run").ends(0, "without WireGuard now: node node-a", "to lose no packets")
 		o.run("", "configure", "--wireguard", "preferred").ends(0, "unset -> Preferred").lacks("warning")
 		o.run("", "show", "tunnels").ends(0, "wireguard: Preferred", "EndpointOutdated: node node-a", "(wireguard, wireguard-v6)")
 
@@ -158,12 +158,12 @@ problem KernelRefused: node node-b
 			MatchRegexp(`10.64.0.1 +allocated +vxlan-tunnel-addr-node-a +- +allod-vxlan +node-a +v4`),
 			MatchRegexp(`fd00:64::1 +allocated +vxlan-v6-tunnel-addr-node-a +- +allod-vxlan +node-a +v6`)))
 		for _, addr := range a.TunnelAddresses() {
-			o.run("", "who-has", addr.String()).ends(0, "kept: its node exists")
+			o.run("", "who-has", addr.String()).ends(0, "In use: the node exists")
 			o.run("", "release", addr.String()).ends(1, "nothing was changed")
 		}
 		dropNode(t, "node-a")
 		o.run("", "check").ends(0, "LeakedAddress", "vxlan-tunnel-addr-node-a", "vxlan-v6-tunnel-addr-node-a")
-		o.run("", "who-has", "10.64.0.1").ends(0, "its node is gone")
+		o.run("", "who-has", "10.64.0.1").ends(0, "the node no longer exists")
 		o.run("", "release", "10.64.0.1", "fd00:64::1").ends(0, "released")
 	})
 
@@ -193,7 +193,7 @@ problem KernelRefused: node node-b
 		o.apply(manifest(v1alpha1.KindReservation, "gateway", "reservedCIDRs: [10.65.0.3/32]")).ends(0)
 		del(t, pod)
 		o.run("", "split", "ippool/small", "--into", "2", "--gateway", "10.65.0.3").ends(0, "10.65.0.2/31   10.65.0.3")
-		o.run("", "who-has", "10.65.0.2").ends(0, "small-1", "kept: its node exists")
+		o.run("", "who-has", "10.65.0.2").ends(0, "small-1", "In use: the node exists")
 		o.run("", "show", "tunnels", "--node", "node-b", "-o", "json").ends(0, "10.65.0.2/31")
 		o.run("", "check").ends(0)
 	})

@@ -164,7 +164,7 @@ func TestWrongConfigurationIsCorrected(t *testing.T) {
 	o.run("", "show", "--configuration").ends(0)
 	start(t, "node-a", "waits")
 	o.explain("pod shop/waits").ends(0, "every address would be borrowed; spec.")
-	o.run("", "configure", "--ip-cooldown=0").ends(2, faults[0], faults[1], "correct all that is wrong in one command")
+	o.run("", "configure", "--ip-cooldown=0").ends(2, faults[0], faults[1], "correct all errors in one command")
 	o.run("", "configure", "--strict-affinity", "--leak-grace-period=1h", "--ip-cooldown=0").ends(0, " -> ")
 	if got := object(t, v1alpha1.KindConfiguration, "default"); got.GetLabels()["team"] != "net" {
 		t.Errorf("labels %v", got.GetLabels())
@@ -236,7 +236,7 @@ func TestDeleteOfAnotherThanJudged(t *testing.T) {
 		}
 		return false
 	})
-	slow.run("", "delete", "ippool/v4").ends(1, "nothing was changed", "another pool of this name has been created meanwhile")
+	slow.run("", "delete", "ippool/v4").ends(1, "nothing was changed", "another pool with this name was created meanwhile")
 	wantCondition(t, "v4", admitted)
 }
 

@@ -107,7 +107,7 @@ func TestUninstallCluster(t *testing.T) {
 	}
 
 	for _, obstacle := range []struct{ message, remedy string }{
-		{"a move from flannel is under way", "annotate ipamconfigurations.ipam.allod.io default ipam.allod.io/move-flannel-"},
+		{"a migration from flannel is in progress", "annotate ipamconfigurations.ipam.allod.io default ipam.allod.io/move-flannel-"},
 		{"1 address is in use; .*\n10.9.0.2 .*default/web", "delete pod web --force"},
 		{"10.9.0.6 of ippool/small has no record, but pod default/unrecorded reports it", "delete pod unrecorded --force"},
 	} {

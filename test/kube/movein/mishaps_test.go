@@ -48,7 +48,7 @@ var _ = Describe("A move from Flannel", Ordered, func() {
 			return false
 		})
 		Expect(err).To(HaveOccurred())
-		Expect(out).To(ContainSubstring("the same command again continues the move"))
+		Expect(out).To(ContainSubstring("run the same command again to continue the migration"))
 		Expect(c.Server.Restart(c.ctx)).To(Succeed())
 		c.migrate("flannel")
 		Expect(c.states("flannel")).To(HaveEach("moved"))

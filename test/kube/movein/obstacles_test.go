@@ -49,7 +49,7 @@ var obstacles = []obstacle{
 			return func() { n.addAgentPod("allod") }
 		},
 		flags: []string{"--node", "node-a"},
-		says:  `node node-b what its node agent is older than this command, and knows neither the move nor "gateway: second"`,
+		says:  `node node-b what its node agent is older than this command, and knows neither the migration nor "gateway: second"`,
 	},
 	{
 		name: "a node without an agent",

@@ -200,7 +200,7 @@ var _ = Describe("A cluster with Flannel", Ordered, func() {
 		waiting := c.nodes[0]
 		Expect(waiting.StartAgent(c.ctx)).To(Succeed())
 		Expect(must(c.Operator.Holdings(c.ctx))).NotTo(ContainElement(And(HaveField("Node", waiting.Name), HaveField("Type", "workload"))))
-		Expect(must(c.admin().Must(c.ctx, "", "check"))).To(ContainSubstring("not known to be moved: node-a, node-c"))
+		Expect(must(c.admin().Must(c.ctx, "", "check"))).To(ContainSubstring("migration state unknown: node-a, node-c"))
 		Expect(must(c.Operator.Must(c.ctx, "", "check"))).To(ContainSubstring("the side of flannel was not compared"))
 	})
 

@@ -76,7 +76,7 @@ var _ = Describe("A sticky pod", func() {
 		Expect(c.run(ctx, "who-has", leaked)).To(containing("leaked", "is scaled down or deleted"))
 		Expect(c.run(ctx, "show", "--addresses")).To(containing(" retained ", " leaked ", "used, StatefulSet default/shrink"))
 		Expect(c.run(ctx, "check")).To(containing("LeakedAddress: address "+leaked, "RetainedAddresses", "0 problems"))
-		Expect(c.run(ctx, "release", inUse)).To(ContainSubstring("its pod exists"))
+		Expect(c.run(ctx, "release", inUse)).To(ContainSubstring("the pod exists"))
 
 		c.configure(ctx, hasty)
 		delete(s.first, 2)
@@ -118,7 +118,7 @@ var _ = Describe("A sticky pod", func() {
 		s.judge(ctx)
 
 		old = again(map[string]string{stickyKey: "None"})
-		Expect(explain(ctx, "change-0")).To(containing("does not get "+old, "is None", "a later pod with this name runs without it"))
+		Expect(explain(ctx, "change-0")).To(containing("does not get "+old, "is None", "a later pod with this name runs without this IP"))
 		c.configure(ctx, hasty)
 		c.passesUntil(ctx, func(g Gomega) { s.judgeOnce(ctx, g) })
 

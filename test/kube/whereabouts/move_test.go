@@ -93,7 +93,7 @@ func moveSpecs(c *cluster) {
 		Expect(c.operator.Must(c.ctx, "", "migrate", "status", "whereabouts")).To(And(ContainSubstring("waiting"), Not(ContainSubstring("moved"))))
 		c.whileReplacing(func() { c.measured("move", theirPools) })
 		c.judgeAllod()
-		Expect(c.operator.Must(c.ctx, "", "migrate", "status")).To(And(ContainSubstring("is under way"), Not(ContainSubstring("waiting"))))
+		Expect(c.operator.Must(c.ctx, "", "migrate", "status")).To(And(ContainSubstring("is in progress"), Not(ContainSubstring("waiting"))))
 		Expect(c.operator.Run(c.ctx, "", "check")).To(HaveField("Stdout", And(ContainSubstring("it is not finished"), Not(ContainSubstring("MoveConflict")))))
 		c.whileReplacing(func() { Expect(c.mustRun(run{}).writes).To(BeEmpty()) })
 	})
@@ -208,7 +208,7 @@ func moveSpecs(c *cluster) {
 		for _, flags := range [][]string{nil, {"--finish"}} {
 			Expect(c.mustRun(run{}, flags...).writes).To(BeEmpty())
 		}
-		Expect(c.run(run{}, "--rollback").Stdout).To(ContainSubstring("no way back"))
+		Expect(c.run(run{}, "--rollback").Stdout).To(ContainSubstring("cannot be rolled back"))
 		for _, n := range networks {
 			p := c.newPod(c.nodes[0], n)
 			p.config = n.config
