@@ -118,7 +118,7 @@ func (c *calls[K, V]) recordWatchStart(o metav1.ListOptions) {
 }
 
 // errBehind is returned by checkNotRestored.
-var errBehind = errors.New("the API server's revision has decreased, as after a restore from a backup")
+var errBehind = errors.New("the API server's revision has decreased: it may have been restored from a backup")
 
 // checkNotRestored returns errBehind if the revision of the API server is lower than the last revision
 // seen. A WATCH from that revision would send nothing until the server has reached it (case D11).

@@ -46,7 +46,7 @@ var networks = []struct{ name, text, want string }{
 	{"host bits", listWith(`"subnet": "10.1.0.1/24"`), `error: subnet "10.1.0.1/24" is not a CIDR`},
 	{"too small", listWith(`"subnet": "10.1.0.0/31"`), "error: four or more addresses"},
 	{"Calico's word", listWith(`"subnet": "usePodCidr"`), `error: subnet "usePodCidr"`},
-	{"gateway outside", listWith(`"subnet": "10.1.0.0/24", "gateway": "10.2.0.1"`), "error: no address of subnet"},
+	{"gateway outside", listWith(`"subnet": "10.1.0.0/24", "gateway": "10.2.0.1"`), "error: not an address of subnet"},
 	{"end before start", listWith(`"subnet": "10.1.0.0/24", "rangeStart": "10.1.0.9", "rangeEnd": "10.1.0.8"`), "error: comes before"},
 	{"two addresses of a family", listWith(`"ranges": [[{"subnet": "10.1.0.0/24"}], [{"subnet": "10.2.0.0/24"}]]`), "error: two IPv4 addresses"},
 	{"overlapping subnets", listWith(`"ranges": [[{"subnet": "10.1.0.0/24"}, {"subnet": "10.1.0.0/23"}]]`), "error: overlap"},
