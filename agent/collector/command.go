@@ -15,7 +15,7 @@ func Command(version string) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "gc",
 		Short: "Run the collector, which releases leaked IP addresses and activates pools",
-		Long: `Release leaked addresses, and admit pools, until stopped.
+		Long: `Release leaked addresses, and activate pools, until stopped.
 
 One replica works for the whole cluster: the one that holds the Lease. The others stand by.
 The collector releases the addresses of deleted pods and nodes, releases empty blocks,

@@ -100,8 +100,8 @@ func TestFiguresAreWrittenNowAndThen(t *testing.T) {
 		d.sees(0, use("a", "10.0.0.0/30", 3, 0))
 		d.want(
 			"0s a has 1 in use", "1m0s a has 3 in use",
-			"1m20s a has 4 in use", "1m20s Warning Exhausted of a: no address is left; add a pool, or see who has them: kubectl allod show addresses --pool a",
-			"1m40s a has 3 in use", "1m40s Normal Recovered of a: addresses are left")
+			"1m20s a has 4 in use", "1m20s Warning Exhausted of a: the pool is full; add a pool, or see who uses its IPs: kubectl allod show addresses --pool a",
+			"1m40s a has 3 in use", "1m40s Normal Recovered of a: the pool has free IP addresses")
 	})
 }
 

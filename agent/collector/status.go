@@ -83,7 +83,7 @@ func exhaustedCondition(p gc.PoolUse) metav1.Condition {
 	case p.OnlyBroadcastLeft:
 		return exhausted(reasonNoneLeft, "only the broadcast address is free, which no pod gets unless it asks for it; add a pool")
 	}
-	return exhausted(reasonNoneLeft, "no address is left; add a pool, or see who has them: kubectl allod show addresses --pool "+p.Pool.Name)
+	return exhausted(reasonNoneLeft, "the pool is full; add a pool, or see who uses its IPs: kubectl allod show addresses --pool "+p.Pool.Name)
 }
 
 // maxNamedOverlaps is the number of overlapping pools that a message names.

@@ -30,7 +30,7 @@ func installCommand(version string) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "install",
 		Short: "Install Allod's binaries, credential and CNI configuration on this host",
-		Long: `Put Allod on this host. In this order: allod-agent and allod in the folder of the
+		Long: `Install Allod on this host. In this order: allod-agent and allod in the directory of the
 CNI plugins; on a node of a cluster the credential of direct mode; the network
 configuration 10-allod.conflist, whose presence makes a node ready.
 
@@ -78,7 +78,7 @@ func uninstallCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "uninstall",
 		Short: "Remove Allod from this host, and restore the files that it replaced",
-		Long: `Take Allod off this host: first the links, routes and rules of the network between
+		Long: `Remove Allod from this host: first the links, routes and rules of the network between
 nodes and the WireGuard key, then the network configuration and the credential of direct
 mode, the directories /run/allod and /var/lib/allod, last allod-agent itself. The files that
 install replaced or renamed are put back.

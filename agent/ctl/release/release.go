@@ -47,7 +47,7 @@ func Command(ds store.Opener, host Host) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "release [ADDRESS...]",
 		Short: "Release leaked IP addresses",
-		Long: `Give addresses back: single ones, all of a handle, or those that reports of
+		Long: `Release IP addresses: single ones, all of a handle, or those that reports of
 "check -o json" call leaked. A collector does this by itself; use release where none
 runs, or when you cannot wait. The next owner gets the address after its cooldown.
 

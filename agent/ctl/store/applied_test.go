@@ -29,7 +29,7 @@ func TestNoteAdmitted(t *testing.T) {
 		t.Errorf("again: %+v", done)
 	}
 	warnOfInactivePools(done, []pool.Pool{snapshottest.Pool()})
-	if done[0].Warning != "is not active and assigns no IP addresses: NotAdmitted: nobody has looked at it yet" {
+	if done[0].Warning != "is not active and assigns no IP addresses: NotAdmitted: the collector has not activated it yet" {
 		t.Errorf("warning %q", done[0].Warning)
 	}
 }

@@ -270,7 +270,7 @@ func TestSplitGivenUp(t *testing.T) {
 		}
 	}
 	o.run("", "check").ends(0, "notice PoolSplit: pool v4", `"allod-agent split ippool/v4 --into N"`)
-	o.run("", "delete", "ippool/v4").ends(1, "nothing was changed", "it is being split", "delete first: v4-0, v4-1")
+	o.run("", "delete", "ippool/v4").ends(1, "nothing was changed", "it is being split", "first delete: v4-0, v4-1")
 	o.run("", "delete", "ippool/v4-0", "ippool/v4-1").ends(0)
 	o.run("", "check").ends(0).lacks("notice Pool", "notice Affinity")
 	wantCondition(t, "v4", admitted)

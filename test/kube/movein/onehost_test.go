@@ -119,7 +119,7 @@ var _ = Describe("host-local on one host", func() {
 		h.sh(ctx, `echo "$1" | sed 's/podman/back/; s/10.88/10.89/; s/"bridge"/"ptp"/' > /etc/cni/net.d/90-back.conf`, oldForm)
 		Expect(h.migrate(ctx, "status")).To(MatchRegexp(`is in progress(?s:.*)podman +moved.*\nback +waiting`))
 		Expect(h.migrate(ctx, "host-local --finish")).To(ContainSubstring("several networks of host-local: podman, back"))
-		Expect(h.migrate(ctx, "host-local --network back")).To(ContainSubstring(`"allod-agent migrate host-local --rollback --network back" goes back`))
+		Expect(h.migrate(ctx, "host-local --network back")).To(ContainSubstring(`"allod-agent migrate host-local --rollback --network back" rolls back`))
 		Expect(h.migrate(ctx, "host-local --network back --rollback")).To(HaveSuffix(succeeds))
 		h.sh(ctx, "rm /etc/cni/net.d/90-back.conf")
 		Expect(h.migrate(ctx, "host-local --finish")).To(HaveSuffix(succeeds))

@@ -207,7 +207,7 @@ var _ = Describe("An IPAMClaim", Ordered, func() {
 		Expect(vm.Delete(ctx)).To(Succeed())
 		deleteClaim(ctx, "db.storage")
 		Expect(afterAllGrace(ctx)).To(HaveLen(1), "breaks INV-2")
-		Expect(c.run(ctx, "who-has", ips[0].String())).To(ContainSubstring("IPAMClaim default/db.storage keeps it"))
+		Expect(c.run(ctx, "who-has", ips[0].String())).To(ContainSubstring("IPAMClaim default/db.storage keeps the IP"))
 
 		By("starting another VM with the same claim")
 		vm = must(kubevirt.CreateVM(ctx, lab.Namespace, "restored"))

@@ -72,7 +72,7 @@ var _ = Describe("A sticky pod", func() {
 		inUse, retained, leaked := s.first[0][0].String(), s.first[1][0].String(), s.first[2][0].String()
 		each(ten[1:3], func(i int) { s.stop(ctx, i) })
 		s.judge(ctx)
-		Expect(c.run(ctx, "who-has", retained)).To(containing("retained", "StatefulSet default/shrink keeps it", "allod-agent release "+retained))
+		Expect(c.run(ctx, "who-has", retained)).To(containing("retained", "StatefulSet default/shrink keeps the IP", "allod-agent release "+retained))
 		Expect(c.run(ctx, "who-has", leaked)).To(containing("leaked", "is scaled down or deleted"))
 		Expect(c.run(ctx, "show", "--addresses")).To(containing(" retained ", " leaked ", "used, StatefulSet default/shrink"))
 		Expect(c.run(ctx, "check")).To(containing("LeakedAddress: address "+leaked, "RetainedAddresses", "0 problems"))

@@ -56,7 +56,7 @@ var _ = Describe("Sets of 10 on 3 nodes, under ptp, bridge and macvlan", Ordered
 		}
 		c.configure(ctx, patient)
 		judge(ctx)
-		Expect(c.run(ctx, "check")).To(containing("0 problems", "RetainedAddresses: StatefulSet default/ptp", "no pod has (20)", "how to free one"))
+		Expect(c.run(ctx, "check")).To(containing("0 problems", "RetainedAddresses: StatefulSet default/ptp", "no pod has (20)", "how to release one"))
 
 		each(sets, func(s *set) { s.scale(ctx, 10) })
 		spread(ctx, 1)
