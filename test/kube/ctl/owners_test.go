@@ -374,8 +374,8 @@ func TestWithoutACollector(t *testing.T) {
 		for _, w := range want {
 			r.ends(3, "problem "+w)
 		}
-		o.run("", "who-has", a.Addr.String()).ends(0, "stays: its pod is gone or has ended, and no collector runs", why).lacks("goes", "released when")
-		o.explain("pod web -n %s", namespace).ends(0, "stays: its pod is gone", strings.TrimPrefix(why, "no "))
+		o.run("", "who-has", a.Addr.String()).ends(0, "Leaked: the pod was deleted or has finished. The IP is not released, because no collector runs", why).lacks("is released after")
+		o.explain("pod web -n %s", namespace).ends(0, "The IP is not released", strings.TrimPrefix(why, "no "))
 	}
 	none("no namespace has a Lease allod-gc)")
 	lease(t, "", time.Minute)
