@@ -84,7 +84,7 @@ var _ = Describe("A sticky pod", func() {
 
 		c.configure(ctx, patient)
 		deletePod(ctx, s.podName(0))
-		Expect(c.run(ctx, "who-has", inUse)).To(containing("allocated", "has not been removed yet"))
+		Expect(c.run(ctx, "who-has", inUse)).To(containing("allocated", "may still run"))
 		Expect(c.run(ctx, "release", inUse)).To(containing("may still run", "--force"))
 		next := s.schedule(ctx, 0, c.Nodes[0])
 		Expect(explain(ctx, next.Name)).To(containing("no CNI DEL", "leakGracePeriod", "out-of-service"))
