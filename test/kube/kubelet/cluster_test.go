@@ -53,6 +53,7 @@ type cluster struct {
 
 	t      testing.TB
 	server *apiserver.Server
+	egress *egress
 	core   kubernetes.Interface
 	store  *kubestore.Store
 	ledger *fixture.Ledger
@@ -81,7 +82,8 @@ func newClusterOn(t testing.TB, run string) *cluster {
 // newControlPlane starts a cluster without a node and without Allod. flags are for the API server.
 func newControlPlane(t testing.TB, flags ...string) *cluster {
 	t.Helper()
-	c := &cluster{t: t, server: apiserver.New(t, flags...), ledger: &fixture.Ledger{}, runtimeBin: containerdBin}
+	e := newEgress(t)
+	c := &cluster{t: t, server: apiserver.New(t, append(e.apiServerFlags(), flags...)...), egress: e, ledger: &fixture.Ledger{}, runtimeBin: containerdBin}
 	var err error
 	c.core, err = kubernetes.NewForConfig(c.server.Config())
 	must(t, err)
@@ -96,7 +98,7 @@ func newControlPlane(t testing.TB, flags ...string) *cluster {
 func (c *cluster) join(net fixture.Station, run string) *cluster {
 	c.t.Helper()
 	n := *c
-	n.host, n.known = newHost(c.t, c.server, net, run, c.runtimeBin), map[string]fixture.Sandbox{}
+	n.host, n.known = newHost(c.t, c.server, c.egress, net, run, c.runtimeBin), map[string]fixture.Sandbox{}
 	c.t.Cleanup(n.logs)
 	return &n
 }

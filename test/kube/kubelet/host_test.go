@@ -66,7 +66,7 @@ func alone(t testing.TB) fixture.Station {
 
 // newHost starts a machine whose kubelet joins the cluster, and removes it after the test. run
 // is the folder of the runtime's socket, and bin is [containerd.Config.Bin].
-func newHost(t testing.TB, s *apiserver.Server, net fixture.Station, run, bin string) *host {
+func newHost(t testing.TB, s *apiserver.Server, e *egress, net fixture.Station, run, bin string) *host {
 	t.Helper()
 	h := &host{t: t, net: net}
 	h.connect(s)
@@ -85,6 +85,7 @@ func newHost(t testing.TB, s *apiserver.Server, net fixture.Station, run, bin st
 	config := slices.Concat(kubeletConfig, []byte("containerRuntimeEndpoint: unix://"+run+"/containerd.sock\n"))
 	must(t, os.WriteFile(h.path("/var/lib/kubelet/config.yaml"), config, 0o600))
 	h.credential(s)
+	h.acceptAPIServer(e)
 	h.importImage(release.archive) // before the kubelet, which would pull the image for a DaemonSet
 	h.startKubelet()
 	t.Cleanup(func() {
@@ -137,6 +138,15 @@ func (h *host) credential(s *apiserver.Server) {
 		who.Impersonate, who.ImpersonateGroups = "system:node:"+h.net.Name, []string{"system:nodes"}
 	}
 	must(h.t, clientcmd.WriteToFile(*c, path))
+}
+
+// acceptAPIServer lets the API server reach the kubelet.
+func (h *host) acceptAPIServer(e *egress) {
+	h.t.Helper()
+	e.addNode(h.net)
+	certificate, err := os.ReadFile(e.certificateFile())
+	must(h.t, err)
+	must(h.t, os.WriteFile(h.path("/var/lib/kubelet/client-ca.crt"), certificate, 0o600))
 }
 
 func (h *host) startKubelet() {

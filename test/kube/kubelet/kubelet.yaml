@@ -1,6 +1,6 @@
 apiVersion: kubelet.config.k8s.io/v1beta1
 kind: KubeletConfiguration
-authentication: { anonymous: { enabled: false } }
+authentication: { anonymous: { enabled: false }, x509: { clientCAFile: /var/lib/kubelet/client-ca.crt } }
 staticPodPath: /var/lib/kubelet/manifests
 fileCheckFrequency: 1s
 syncFrequency: 10s
