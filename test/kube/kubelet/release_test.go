@@ -3,6 +3,8 @@
 package kubelet
 
 import (
+	"os/exec"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -67,6 +69,55 @@ var _ = Describe("A release on two nodes", Ordered, func() {
 		AfterEach(func(ctx SpecContext) {
 			expectPath(ctx, a.web, b.web, a.web)
 			expectPath(ctx, b.web, a.web, b.web)
+		})
+
+		It("passes helm test", func(ctx SpecContext) {
+			Expect(a.runHelmTest(ctx, admin)).To(ContainSubstring("2/2 ready"))
+		})
+
+		It("gives a viewer the status, and no way into the agents", func(ctx SpecContext) {
+			bindOperatorRoles(ctx, admin)
+			user := a.releasedPluginAs(ctx, viewer)
+			user.run(ctx, "kubectl allod status --wait", "kubectl allod map", "kubectl allod explain node node-b", "kubectl allod explain pod "+a.web.Name)
+			out, err := user.try(ctx, "kubectl allod ping "+a.web.Name+" "+b.web.Name)
+			Expect(err).To(HaveOccurred())
+			Expect(out).To(ContainSubstring("pods/exec"))
+		})
+
+		It("finds a blocked tunnel port with ping (situation 19)", func(ctx SpecContext) {
+			bindOperatorRoles(ctx, admin)
+			user, ping := a.releasedPluginAs(ctx, troubleshooter), "kubectl allod ping "+a.web.Name+" "+b.web.Name
+			user.run(ctx, ping)
+			const drop = "nft 'add table ip wall; add chain ip wall input { type filter hook input priority 0; }; add rule ip wall input udp dport 4789 drop'"
+			Expect(b.shell(drop)).Error().To(Succeed())
+			Expect(user.runForProblem(ctx, ping)).To(And(ContainSubstring("4789"), ContainSubstring(b.net.Name)))
+			Expect(b.shell("nft delete table ip wall")).Error().To(Succeed())
+			user.run(ctx, ping)
+		})
+
+		It("names the past owner of a free address (situation 12)", func(ctx SpecContext) {
+			bindOperatorRoles(ctx, admin)
+			b.run("brief")
+			ip, running := b.awaitStation("brief").IPs[0].String(), time.Now().Format(time.RFC3339Nano)
+			b.remove("brief")
+			b.awaitGone("brief")
+			user := a.releasedPluginAs(ctx, troubleshooter)
+			for _, flags := range []string{"", " --at " + running} {
+				Expect(user.run(ctx, "kubectl allod who-has "+ip+flags)).To(And(ContainSubstring("default/brief"), ContainSubstring(b.net.Name)))
+			}
+			Expect(admin.run(ctx, "kubectl logs -n kube-system -c agent "+b.agentPod())).To(MatchRegexp(`released.*` + ip))
+		})
+
+		It("writes a bug report with logs and routes, and without a token (situation 30)", func(ctx SpecContext) {
+			archive := filepath.Join(GinkgoT().TempDir(), "report.tar.gz")
+			bindOperatorRoles(ctx, admin)
+			a.releasedPluginAs(ctx, troubleshooter).run(ctx, "kubectl allod bugreport --file "+archive)
+			Expect(admin.run(ctx, "tar -tzf "+archive)).To(And(ContainSubstring(b.agentPod()), ContainSubstring("status")))
+			content := string(suite.Must(exec.CommandContext(ctx, "tar", "-xzOf", archive).Output()))
+			Expect(content).To(ContainSubstring("allod-vxlan"))
+			for _, secret := range []string{a.server.AdminToken(), "eyJhbGci"} { // the second begins every JSON web token
+				Expect(strings.Contains(content, secret)).To(BeFalse(), "the archive contains %s", secret)
+			}
 		})
 
 		It("replaces the agents with helm upgrade", func(ctx SpecContext) {
