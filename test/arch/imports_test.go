@@ -49,7 +49,7 @@ var layers = []layer{
 	{pkg: "ipam/datastore/follow", own: []string{"ipam/backoff", "ipam/datastore"}},
 	{pkg: "ipam/datastore/warm", own: append([]string{"ipam/backoff", "ipam/datastore/follow", "ipam/wake"}, domain...), libs: []string{"golang.org/x/sync/errgroup", "golang.org/x/sync/semaphore"}},
 	{pkg: "ipam/datastore/storetest", own: domain, libs: []string{"github.com/google/go-cmp/...", "pgregory.net/rapid"}},
-	{pkg: "ipam", own: domain, libs: []string{"go4.org/netipx", "golang.org/x/sync/errgroup", "k8s.io/utils/clock"}},
+	{pkg: "ipam", own: append([]string{"ipam/plaintext"}, domain...), libs: []string{"go4.org/netipx", "golang.org/x/sync/errgroup", "k8s.io/utils/clock"}},
 	{pkg: "vmipam", own: append([]string{"ipam", "ipam/multus"}, domain...), libs: []string{"golang.org/x/sync/semaphore"}},
 
 	{pkg: "gc/kubewatch", own: []string{"ipam/wake"}, libs: []string{"k8s.io/apimachinery/...", "k8s.io/client-go/tools/cache", "k8s.io/utils/clock"}},
