@@ -89,11 +89,11 @@ func (s *backend) Add(ctx context.Context, r agentapi.AddRequest) (reply agentap
 	defer func() { s.metrics.Assigned(resultOf(ctx, err), time.Since(began)) }()
 	// Wait for the gate before taking the turn, because the adopter may need the turn to open the gate.
 	if err := s.ready.wait(ctx, readyTimeout); err != nil {
-		return reply, &agentapi.Error{Code: agentapi.CodeTryAgain, Msg: fmt.Sprintf("ADD %s: %v", r.Attachment, err)}
+		return reply, &agentapi.Error{Code: agentapi.CodeTryAgain, Msg: fmt.Sprintf("%v (ADD %s)", err, r.Attachment)}
 	}
 	leave, err := s.turns.take(ctx, r.Attachment)
 	if err != nil {
-		return reply, fmt.Errorf("ADD %s: %w", r.Attachment, err)
+		return reply, fmt.Errorf("%w (ADD %s)", err, r.Attachment)
 	}
 	defer leave()
 	if err := direct.First(ctx, s.queue, r.Attachment, s.detach); err != nil {
@@ -122,7 +122,7 @@ func (s *backend) Add(ctx context.Context, r agentapi.AddRequest) (reply agentap
 	}
 	// The wait fails only for sticky addresses. They need no release here, because they stay with the pod.
 	if err := s.awaitNetwork(ctx, reply.Addresses); err != nil {
-		return agentapi.AddReply{}, &agentapi.Error{Code: agentapi.CodeTryAgain, Msg: fmt.Sprintf("ADD %s: %v", r.Attachment, err)}
+		return agentapi.AddReply{}, &agentapi.Error{Code: agentapi.CodeTryAgain, Msg: fmt.Sprintf("%v (ADD %s)", err, r.Attachment)}
 	}
 	return reply, nil
 }
@@ -217,7 +217,7 @@ func (s *backend) replayQueuedDel(ctx context.Context, a agentapi.Attachment) er
 func (s *backend) Check(ctx context.Context, r agentapi.CheckRequest) error {
 	leave, err := s.turns.take(ctx, r.Attachment)
 	if err != nil {
-		return fmt.Errorf("CHECK %s: %w", r.Attachment, err)
+		return fmt.Errorf("%w (CHECK %s)", err, r.Attachment)
 	}
 	defer leave()
 	unlock, err := s.lockHost(ctx)
