@@ -8,12 +8,17 @@ import (
 	"net"
 	"net/url"
 	"strings"
+
+	"github.com/allod/allod/ipam"
 )
 
 // explainAddError returns the error of a failed ADD, with its CNI code. The cause comes first and the attachment
 // last, because an Event may be cut off, and a container's ID alone has 64 characters.
 func (s *Service) explainAddError(r Informed, err error) error {
 	if s.Cluster != nil {
+		if len(r.Addrs) > 0 && errors.Is(err, ipam.ErrAddressInUse) {
+			err = fmt.Errorf("%w; ask for another address, or wait until its owner releases it", err)
+		}
 		err = clusterError{err}
 	}
 	if r.By == "" {

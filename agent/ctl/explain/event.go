@@ -84,7 +84,7 @@ func lastSandboxEvent(events []corev1.Event, pod *corev1.Pod, now time.Time) *Sa
 
 // runtimePrefix matches what the kubelet, containerd, CRI-O and libcni put before the error of a plugin.
 var runtimePrefix = regexp.MustCompile(`^(?:(?:\(combined from similar events\)|Failed to create pod sandbox|` +
-	`failed to setup network for sandbox "\w*"|failed to create pod network sandbox \S+|error adding pod \S+ to CNI network "[^"]*"|` +
+	`failed to setup network for sandbox "[^"]*"|failed to create pod network sandbox \S+|error adding pod \S+ to CNI network "[^"]*"|` +
 	`plugin type="[^"]*"(?: name="[^"]*")? failed \(add\)): |rpc error: code = \w+ desc = )+`)
 
 // formatAge formats the time since then as kubectl does. The clock of a node may be ahead.

@@ -131,6 +131,9 @@ func (p *Pool) describeForecast() string {
 	if f := p.BlockForecast; f.Result == resultGrowing {
 		text += fmt.Sprintf(" The free blocks last about %s, if nodes keep claiming %s a day.", f.describeDate(), formatRate(f.PerDay))
 	}
+	if p.Forecast.Result == resultGrowing {
+		text += " Add a pool before then."
+	}
 	return text
 }
 

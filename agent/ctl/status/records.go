@@ -100,6 +100,9 @@ func (f facts) findingOfProblems(group []view.Problem) Finding {
 		Cause: sentence(first.Object + ": " + first.What), Evidence: []string{sentence(first.Why)}, Next: sentence(first.Action),
 		stopsPods: first.Code == audit.PoolNotAllocatable || first.Code == audit.PoolInvalid,
 	}
+	if strings.HasPrefix(first.Action, "nothing") { // check prints an action behind the label "do".
+		found.Next = sentence("do " + first.Action)
+	}
 	var objects []string
 	for _, problem := range group {
 		objects = append(objects, problem.Object)
