@@ -17,6 +17,7 @@ type Daemon struct {
 	CallLog       string   // file with the calls of all its processes to the API server
 	Binary        string   // of the next process
 	Args          []string // the mode and the flags that every process has
+	Env           []string // further environment variables of the next process
 
 	start   func(flags []string) (*fixture.Mode, error)
 	earlier string // the log of the earlier processes
@@ -25,7 +26,7 @@ type Daemon struct {
 func (l *Lab) newDaemon(place fixture.Place, dir, mode string, args ...string) *Daemon {
 	d := &Daemon{CallLog: filepath.Join(dir, mode+".calls"), Binary: l.Operator.Binary, Args: append([]string{mode}, args...)}
 	d.start = func(flags []string) (*fixture.Mode, error) {
-		return fixture.StartModeIn(place, d.Binary, []string{"ALLOD_CALL_LOG=" + d.CallLog},
+		return fixture.StartModeIn(place, d.Binary, append([]string{"ALLOD_CALL_LOG=" + d.CallLog}, d.Env...),
 			mode, slices.Concat(d.Args[1:], []string{"--http-address", "127.0.0.1:0"}, flags)...)
 	}
 	l.atClose(d.Kill)

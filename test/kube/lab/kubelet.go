@@ -70,6 +70,10 @@ func (n *Node) publishAgentState(ctx context.Context, state corev1.ContainerStat
 	}
 	pod := n.AgentPod.DeepCopy()
 	pod.Status.Phase, pod.Status.Conditions = corev1.PodRunning, []corev1.PodCondition{ready}
+	pod.Status.PodIP, pod.Status.PodIPs = n.IPs[0].String(), nil // With hostNetwork a pod has the IPs of its node.
+	for _, a := range n.IPs {
+		pod.Status.PodIPs = append(pod.Status.PodIPs, corev1.PodIP{IP: a.String()})
+	}
 	pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "agent", State: state, Ready: state.Running != nil}}
 	pod, err := n.lab.Core.CoreV1().Pods(pod.Namespace).UpdateStatus(ctx, pod, metav1.UpdateOptions{})
 	if err == nil {
@@ -93,8 +97,8 @@ func (n *Node) SchedulePod(ctx context.Context, name string, annotations map[str
 		return nil, "", err
 	}
 	if failure := p.TryAdd(ctx); failure != nil {
-		// This is the wording of the kubelet and containerd.
-		refusal = fmt.Sprintf("Failed to create pod sandbox: rpc error: code = Unknown desc = failed to setup network for sandbox %q: %v", p.sandbox.ContainerID, failure)
+		// This is the wording of the kubelet and containerd. It lacks the prefix that the fixture's runtime adds.
+		refusal = fmt.Sprintf("Failed to create pod sandbox: rpc error: code = Unknown desc = failed to setup network for sandbox %q: %v", p.sandbox.ContainerID, errors.Unwrap(failure))
 		return p, refusal, n.recordEvent(ctx, object, corev1.EventTypeWarning, "FailedCreatePodSandBox", refusal)
 	}
 	if err := p.Attached(); err != nil {

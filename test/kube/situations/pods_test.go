@@ -77,7 +77,11 @@ var _ = Describe("A pod stays in ContainerCreating:", func() {
 
 	It("7. dual stack without an IPv6 pool", func(ctx SpecContext) {
 		install(ctx, node2, "ALLOD_FAMILIES=IPv4,IPv6")
-		DeferCleanup(func(ctx SpecContext) { install(ctx, node2) })
+		startAgent(ctx, node2)
+		DeferCleanup(func(ctx SpecContext) {
+			install(ctx, node2)
+			startAgent(ctx, node2)
+		})
 		startStuckPod(ctx, node2, "dual", nil)
 		awaitRootCause(ctx, answer{
 			code: "NoPoolOfFamily", state: "failed",
