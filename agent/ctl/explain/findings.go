@@ -71,7 +71,7 @@ func toSentence(clause string) string {
 func toClause(sentence string) string {
 	word, _, _ := strings.Cut(sentence, " ")
 	first, size := utf8.DecodeRuneInString(word)
-	isName := word == "Allod" || strings.ContainsFunc(word[size:], unicode.IsUpper)
+	isName := word == "Allod" || word == "Multus" || strings.ContainsFunc(word[size:], unicode.IsUpper)
 	if word == "" || isName {
 		return sentence
 	}

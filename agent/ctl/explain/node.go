@@ -141,7 +141,12 @@ func (k nodeCase) buildExplanation() *NodeExplanation {
 	switch {
 	case len(problems) > 0:
 		e.Findings.addAll(slices.Concat(explainWaiting(k.waiting), unknowns)...)
-		e.Summary = e.Findings.concludeWithCauses(fmt.Sprintf("node %s has %s: ", k.name, describeProblemCount(len(problems))), problems)
+		count := len(problems)
+		if k.isNotReadyAnEffect(n) {
+			count--
+		}
+		problems[0].What = k.omitName(problems[0].What)
+		e.Summary = e.Findings.concludeWithCauses(fmt.Sprintf("node %s has %s: ", k.name, describeProblemCount(count)), problems)
 	case len(k.waiting) > 0:
 		e.Summary = e.Findings.concludeWithCauses("no fault of node "+k.name+" was found, but ", append(explainWaiting(k.waiting), unknowns...))
 	case len(unknowns) > 0:
@@ -152,6 +157,19 @@ func (k nodeCase) buildExplanation() *NodeExplanation {
 		e.Summary = e.Findings.conclude("node "+k.name+" is healthy: its agent is ready, and its pods can get IP addresses", "")
 	}
 	return e
+}
+
+// isNotReadyAnEffect reports whether the kubelet misses the pod network, and another obstacle explains why.
+func (k nodeCase) isNotReadyAnEffect(n podNetwork) bool {
+	return strings.Contains(k.whyNotReady(), "NetworkPluginNotReady") && len(k.agentObstacles())+len(k.cniObstacles(n)) > 0
+}
+
+// omitName rewrites the start of a clause for a sentence that has named the node already.
+func (k nodeCase) omitName(clause string) string {
+	if rest, isSubject := strings.CutPrefix(clause, "node "+k.name+" "); isSubject {
+		return "it " + rest
+	}
+	return strings.TrimPrefix(clause, "on node "+k.name+", ")
 }
 
 func describeProblemCount(n int) string {

@@ -150,7 +150,11 @@ func (h nodeHealth) cniObstacles(n podNetwork) (all []Finding) {
 	configured := meta.FindStatusCondition(h.conditions(), v1alpha1.ConditionCNIConfigured)
 	switch {
 	case configured != nil && configured.Status == metav1.ConditionFalse:
-		all = append(all, Finding{What: "node " + h.name + " has a CNI problem: " + configured.Message})
+		f := Finding{What: "on node " + h.name + ", " + toClause(configured.Message)}
+		if configured.Reason == "PluginsMissing" {
+			f.Action = fmt.Sprintf("Delete the agent's pod: kubectl delete pod -n %s %s", plaintext.Argument(h.agent.Namespace), plaintext.Argument(h.agent.Pod))
+		}
+		all = append(all, f)
 	case len(n.MissingPlugins) > 0:
 		all = append(all, Finding{
 			"node " + h.name + " lacks the CNI plugins " + strings.Join(n.MissingPlugins, ", "),
@@ -186,7 +190,8 @@ func (h nodeHealth) adviseLog() string {
 // networkProblems returns the faults that keep the node's pods from reaching other nodes.
 func (h nodeHealth) networkProblems() (all []Finding) {
 	for _, p := range h.tunnels.Problems {
-		if p.Severity == audit.SeverityProblem {
+		isRepeated := p.Code == "NodeNotReady" && h.whyNotReady() != "" // see readinessObstacles
+		if p.Severity == audit.SeverityProblem && !isRepeated {
 			all = append(all, Finding{What: fmt.Sprintf("node %s has the network problem %s: %s", h.name, p.Code, p.Message)})
 		}
 	}

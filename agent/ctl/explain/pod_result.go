@@ -6,6 +6,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/view"
@@ -14,6 +17,7 @@ import (
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -101,11 +105,15 @@ func (k podCase) conclude(e *Explanation) {
 func (k podCase) concludeForeign(e *Explanation, predicate string) {
 	causes := k.health.startObstacles(k.network)
 	e.Findings.addAll(causes...)
-	action := ""
-	if k.network.usesOtherIPAM() {
+	isMisconfigured := meta.IsStatusConditionFalse(k.health.conditions(), v1alpha1.ConditionCNIConfigured)
+	recreate := fmt.Sprintf("recreate the pod. If it has a controller: kubectl delete pod -n %s %s", plaintext.Argument(e.Pod.Namespace), plaintext.Argument(e.Pod.Pod))
+	action := "Unless a migration is under way, " + recreate
+	switch {
+	case k.network.usesOtherIPAM() && !isMisconfigured:
 		e.Findings.addAll(k.explainOtherIPAM())
-	} else if len(causes) == 0 {
-		action = "If the pod started before Allod was installed on its node, create it again."
+		action = "Do nothing if that is intended. Otherwise make Allod the node's pod network, and recreate the pod."
+	case len(causes) > 0:
+		action = "Solve the node's problem below. Then " + recreate
 	}
 	e.conclude(predicate, action)
 }
@@ -114,9 +122,35 @@ func (k podCase) explainOtherIPAM() Finding {
 	return Finding{What: fmt.Sprintf("node %s uses another CNI plugin for eth0 (%s, network %s), which does not ask Allod for IPs", k.health.name, k.network.Plugin, k.network.Network)}
 }
 
-// concludeAllocated sets the result for a pod that has an address and does not report it.
+// recentEvent is how long a sandbox Event explains a pod's state. The kubelet writes a repeated Event only this often.
+const recentEvent = 5 * time.Minute
+
+// explainRecentEvent returns the pod's last sandbox failure, unless that is old.
+func (k podCase) explainRecentEvent(event *SandboxEvent) []Finding {
+	if event == nil {
+		return nil
+	}
+	if at, err := time.Parse(time.RFC3339, event.Time); err != nil || k.s.At.Sub(at) > recentEvent {
+		return nil
+	}
+	return []Finding{{
+		fmt.Sprintf("its sandbox failed %s ago: %s", event.Age, event.Message),
+		"The kubelet keeps retrying. See whether the failure repeats: " + describePodCommand(k.pod),
+	}}
+}
+
+// concludeAllocated sets the result for a pod that has an address and does not report it. A plugin that runs after
+// Allod can still fail.
 func (k podCase) concludeAllocated(e *Explanation, own []snapshot.Place) {
-	e.Findings.addAll(k.health.startObstacles(k.network)...)
+	causes := k.health.startObstacles(k.network)
+	if len(causes) == 0 { // The field "Last Event" shows it in any case.
+		causes = k.explainRecentEvent(e.Event)
+	}
+	if len(causes) > 0 {
+		e.Findings.add("Allod has allocated "+describeIPs(own)+" to the pod, which does not report it yet", "")
+		e.Summary = e.Findings.concludeWithCauses("pod "+e.name()+" has not started: ", causes)
+		return
+	}
 	e.conclude("has "+describeIPs(own)+", but does not report it yet, which is normal while its containers start",
 		"If this lasts, see its Events: "+describePodCommand(k.pod))
 }

@@ -362,7 +362,7 @@ func (e *PoolExplanation) writeTo(p page) {
 	fmt.Fprintln(p.w)
 	p.writeField("Pool", fmt.Sprintf("%s, %s, %s of /%d in use", e.Name, row.CIDR, output.Count(row.Blocks, "block"), row.BlockSize))
 	p.writeField("IPs", fmt.Sprintf("%s in use, %s free, %s cooling down, %s reserved", row.Allocated, row.Available, row.Cooling, row.Reserved))
-	p.writeField("Used for", fmt.Sprintf("allowedUses %v, assignmentMode %s", spec.AllowedUses, spec.AssignmentMode),
+	p.writeField("Used for", fmt.Sprintf("%s (allowedUses), assignmentMode %s", joinUses(spec.AllowedUses), spec.AssignmentMode),
 		output.Prefixed("named by the networks ", strings.Join(row.NamedBy, ", ")))
 	p.writeField("Gateway", cmp.Or(spec.Gateway, "none"))
 	p.writeField("Tunnel", fmt.Sprintf("vxlanMode %s, ipipMode %s", spec.VXLANMode, spec.IPIPMode))
@@ -387,4 +387,12 @@ func (e *PoolExplanation) writeTo(p page) {
 	}
 	p.writeField("Largest users", lines...)
 	p.writeFindings(e.Findings[1:])
+}
+
+func joinUses(uses []pool.Use) string {
+	names := make([]string, len(uses))
+	for i, use := range uses {
+		names[i] = string(use)
+	}
+	return strings.Join(names, ", ")
 }

@@ -54,6 +54,12 @@ type facts struct {
 	agents    map[string]agents.Agent
 	endpoints map[string]tunnel.Endpoint
 	topology  probe.Topology // with the affinities of the two nodes, and without Self
+	poolCIDRs []netip.Prefix // of all pools, also those that the topology lacks
+}
+
+// isForeign reports whether ip is a pod's IP that no pool contains.
+func (f facts) isForeign(ip netip.Addr) bool {
+	return ip.IsValid() && !slices.ContainsFunc(f.poolCIDRs, func(cidr netip.Prefix) bool { return cidr.Contains(ip) })
 }
 
 // isInRoutedPool reports whether ip is in a pool with a tunnel mode.
@@ -102,6 +108,7 @@ func readFacts(ctx context.Context, c *store.Cluster, from, to, namespace string
 	cluster := tunnel.Cluster{Affinities: f.topology.Affinities}
 	for _, p := range pools {
 		cluster.Pools = append(cluster.Pools, p.Value)
+		f.poolCIDRs = append(f.poolCIDRs, p.Value.Spec.CIDR)
 	}
 	needs, _ := cluster.Needs(tunnel.Node{})
 	f.topology.Pools = needs.Pools

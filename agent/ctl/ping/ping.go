@@ -150,12 +150,14 @@ type side struct {
 	question probe.Question
 	// isRouted is true if Allod has to provide the route to the other end.
 	isRouted bool
-	reply    *probe.Reply // nil if the agent was not asked, or err is set
-	err      error
+	// isForeign is true if the IP of this end's pod is in no pool.
+	isForeign bool
+	reply     *probe.Reply // nil if the agent was not asked, or err is set
+	err       error
 }
 
 func (f facts) newSide(own, other End, family pool.Family) *side {
-	s := &side{End: own, agent: f.agents[own.Node], question: probe.Question{LocalPod: own.ip(family)}}
+	s := &side{End: own, agent: f.agents[own.Node], question: probe.Question{LocalPod: own.ip(family)}, isForeign: f.isForeign(own.ip(family))}
 	if own.Node == other.Node {
 		return s
 	}

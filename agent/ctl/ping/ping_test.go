@@ -39,6 +39,7 @@ type world struct {
 func newWorld() *world {
 	w := &world{facts: facts{from: web, to: db, agents: map[string]agents.Agent{}, endpoints: map[string]tunnel.Endpoint{}}}
 	w.topology.Pools = tunnel.Pools{{Name: "pods", Spec: pool.Spec{CIDR: podRange, BlockSize: 24, VXLANMode: pool.Always}}}
+	w.poolCIDRs = []netip.Prefix{podRange}
 	for node, cidr := range blocks {
 		w.agents[node] = agents.Agent{Node: node, Namespace: "kube-system", Pod: "agent-" + node, Running: true}
 		e := tunnel.Endpoint{
@@ -115,21 +116,22 @@ func TestPing(t *testing.T) {
 		failed string // the first step that has failed
 		words  []string
 	}{
-		"pods":              {func(*world) {}, v1alpha1.PathOK, "", []string{"1450 bytes", "10.64.2.5 answers", "inside the pod"}},
-		"nodes":             {func(w *world) { w.from, w.to = End{Node: "a"}, End{Node: "b"} }, v1alpha1.PathOK, "", []string{"10.64.2.0 answers"}},
-		"pod to node":       {func(w *world) { w.to = End{Node: "b"} }, v1alpha1.PathOK, "", []string{"10.64.1.5 answers"}},
-		"one node":          {func(w *world) { w.to = neighbour }, v1alpha1.PathOK, "", []string{"10.64.1.6 answers"}},
-		"no tunnel":         {func(w *world) { w.topology.Pools = nil }, v1alpha1.PathOK, "", []string{"10.64.2.5 answers"}},
-		"blocked port":      {func(w *world) { w.isBlocked = true }, v1alpha1.PathTunnelBlocked, "tunnel", []string{"UDP port 4789"}},
-		"small MTU":         {func(w *world) { w.largest = 1350 }, v1alpha1.PathMTUTooSmall, "full size", []string{"1350", "ALLOD_MTU=1340"}},
-		"no route there":    {func(w *world) { w.lacksRoute = "a" }, v1alpha1.PathNoRoute, "route there", []string{"Node a", "10.64.2.0/24"}},
-		"no route back":     {func(w *world) { w.lacksRoute = "b" }, v1alpha1.PathNoRoute, "route back", []string{"Node b", "10.64.1.0/24"}},
-		"no route to a pod": {func(w *world) { w.lacksPodRoute = "b" }, v1alpha1.PathNoRoute, "pod's route", []string{"own pod shop/db"}},
-		"no agent pod":      {func(w *world) { delete(w.agents, "a") }, AgentDown, "agent", []string{"Node a", "10.64.2.0/24", "1450 bytes"}},
-		"crashing agent":    {func(w *world) { w.agents["b"], w.lacksRoute = crashing, "b" }, AgentDown, "agent", []string{"Init:CrashLoopBackOff", "1970", "agent-b"}},
-		"no permission":     {func(w *world) { w.askErr = errors.New("no pods/exec\x1b[2J") }, v1alpha1.PathUnknown, "", []string{"pods/exec"}},
-		"no forwarding":     {func(w *world) { w.dropsForwarded = true }, v1alpha1.PathUnknown, "", []string{"FORWARD"}},
-		"no endpoint":       {func(w *world) { clear(w.endpoints) }, v1alpha1.PathUnknown, "", []string{"TunnelEndpoint", "kubectl allod show tunnels"}},
+		"pods":               {func(*world) {}, v1alpha1.PathOK, "", []string{"1450 bytes", "10.64.2.5 answers", "inside the pod"}},
+		"nodes":              {func(w *world) { w.from, w.to = End{Node: "a"}, End{Node: "b"} }, v1alpha1.PathOK, "", []string{"10.64.2.0 answers"}},
+		"pod to node":        {func(w *world) { w.to = End{Node: "b"} }, v1alpha1.PathOK, "", []string{"10.64.1.5 answers"}},
+		"one node":           {func(w *world) { w.to = neighbour }, v1alpha1.PathOK, "", []string{"10.64.1.6 answers"}},
+		"no tunnel":          {func(w *world) { w.topology.Pools = nil }, v1alpha1.PathOK, "", []string{"10.64.2.5 answers"}},
+		"working foreign IP": {func(w *world) { w.poolCIDRs, w.topology.Pools = nil, nil }, v1alpha1.PathOK, "", []string{"in no pool"}},
+		"blocked port":       {func(w *world) { w.isBlocked = true }, v1alpha1.PathTunnelBlocked, "tunnel", []string{"UDP port 4789"}},
+		"small MTU":          {func(w *world) { w.largest = 1350 }, v1alpha1.PathMTUTooSmall, "full size", []string{"1350", "ALLOD_MTU=1340"}},
+		"no route there":     {func(w *world) { w.lacksRoute = "a" }, v1alpha1.PathNoRoute, "route there", []string{"Node a", "10.64.2.0/24"}},
+		"no route back":      {func(w *world) { w.lacksRoute = "b" }, v1alpha1.PathNoRoute, "route back", []string{"Node b", "10.64.1.0/24"}},
+		"no route to a pod":  {func(w *world) { w.lacksPodRoute = "b" }, v1alpha1.PathNoRoute, "pod's route", []string{"own pod shop/db"}},
+		"no agent pod":       {func(w *world) { delete(w.agents, "a") }, AgentDown, "agent", []string{"Node a", "10.64.2.0/24", "1450 bytes"}},
+		"crashing agent":     {func(w *world) { w.agents["b"], w.lacksRoute = crashing, "b" }, AgentDown, "agent", []string{"Init:CrashLoopBackOff", "1970", "agent-b"}},
+		"no permission":      {func(w *world) { w.askErr = errors.New("no pods/exec\x1b[2J") }, v1alpha1.PathUnknown, "", []string{"pods/exec"}},
+		"no forwarding":      {func(w *world) { w.dropsForwarded = true }, v1alpha1.PathUnknown, "", []string{"FORWARD"}},
+		"no endpoint":        {func(w *world) { clear(w.endpoints) }, v1alpha1.PathUnknown, "", []string{"TunnelEndpoint", "kubectl allod show tunnels"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld()
@@ -161,6 +163,37 @@ func TestPing(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestDefaultRouteAndForeignIP(t *testing.T) {
+	foreign := func(w *world) { w.poolCIDRs, w.topology.Pools = []netip.Prefix{blocks["a"]}, nil }
+	unrouted := func(w *world) { w.topology.Pools = nil }
+	for name, tt := range map[string]struct {
+		change      func(*world)
+		from, to    End
+		want, lacks string
+	}{
+		"to a foreign IP":     {foreign, web, db, "10.64.2.5 of pod shop/db is in no pool: it comes from another CNI plugin", "vxlanMode"},
+		"from a foreign IP":   {foreign, db, web, "explain pod shop/db", "vxlanMode"},
+		"pool without tunnel": {unrouted, web, db, "vxlanMode", "no pool"},
+	} {
+		w := newWorld()
+		w.from, w.to, w.lacksRoute = tt.from, tt.to, "a"
+		tt.change(w)
+		report, err := w.ping(t.Context(), w.ask)
+		if err != nil {
+			t.Fatal(err)
+		}
+		p := report.Paths[0]
+		if text := p.Cause + p.Remedy; p.Result != v1alpha1.PathUnknown || !strings.Contains(text, tt.want) || strings.Contains(text, tt.lacks) {
+			t.Errorf("%s: %+v", name, p)
+		}
+		for _, s := range p.Steps {
+			if s.State == OK && strings.Contains(s.Detail, "default") {
+				t.Errorf("%s: the default route is ok: %+v", name, s)
+			}
+		}
 	}
 }
 

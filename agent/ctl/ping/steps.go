@@ -63,6 +63,8 @@ func judge(family pool.Family, there, back *side) Path {
 	p.judgeAgent(there, back)
 	if there.Node != back.Node {
 		p.judgeAgent(back, there)
+		p.judgeForeignIP(there, back)
+		p.judgeForeignIP(back, there)
 		p.judgeRoute("route there", there, back)
 		p.judgeRoute("route back", back, there)
 	}
@@ -82,7 +84,49 @@ func judge(family pool.Family, there, back *side) Path {
 	} else {
 		p.judgeEcho(back, there)
 	}
+	p.judgeDefaultRoute(there, back)
+	p.judgeDefaultRoute(back, there)
 	return p
+}
+
+// reachesRemotePod reports whether the pod on the other node has answered the node of s.
+func (s *side) reachesRemotePod() bool {
+	return s.reply != nil && s.reply.RemotePod.Answer == probe.Echoed
+}
+
+func isDefault(r probe.Route) bool { return r.Link != "" && r.Prefix.Bits() <= 0 }
+
+// judgeForeignIP adds a step if the IP of the pod of s is in no pool. The other plugin may still carry its traffic.
+func (p *Path) judgeForeignIP(s, other *side) {
+	if !s.isForeign {
+		return
+	}
+	p.addStep("pod's IP", Unknown, "%s: %s is in no pool, so it comes from another CNI plugin", s.Pod, s.question.LocalPod)
+	if other.reply != nil && !other.reachesRemotePod() {
+		p.conclude(v1alpha1.PathUnknown, fmt.Sprintf("%s The pod does not answer ping from node %s.", s.describeForeignIP(), other.Node), s.adviseUnrouted())
+	}
+}
+
+func (s *side) describeForeignIP() string {
+	return fmt.Sprintf("The IP %s of pod %s is in no pool: it comes from another CNI plugin, so Allod does not route it.", s.question.LocalPod, s.Pod)
+}
+
+// adviseUnrouted returns the remedy if other nodes do not reach the pod of s, and Allod writes no routes to it.
+func (s *side) adviseUnrouted() string {
+	if s.isForeign {
+		return fmt.Sprintf(`Run "allod-agent explain pod %s" to see why the pod does not use Allod.`, s.Pod)
+	}
+	return "Allod writes no routes for this IP, so your own network must carry it. To use a tunnel, set nodeNetwork to Enabled and the pool's vxlanMode to Always."
+}
+
+// judgeDefaultRoute makes the result unknown if the node of s has only its default route to the other pod, and no
+// answer proves that a router carries the packets.
+func (p *Path) judgeDefaultRoute(s, other *side) {
+	if s.reply == nil || !isDefault(s.reply.RemotePod.Route) || s.reachesRemotePod() {
+		return
+	}
+	cause := fmt.Sprintf("Node %s has only its default route to pod %s, which does not answer ping from there.", s.Node, other.Pod)
+	p.conclude(v1alpha1.PathUnknown, cause, other.adviseUnrouted())
 }
 
 func (s *side) hasProbedTunnel() bool { return s.reply != nil && s.question.Target != nil }
@@ -147,6 +191,8 @@ func (p *Path) judgeRoute(name string, s, other *side) {
 	case route.Link == "" && failure != "":
 		p.addStep(name, Unknown, "on node %s: %s", s.Node, failure)
 		p.conclude(v1alpha1.PathUnknown, fmt.Sprintf("Node %s cannot look up its route: %s.", s.Node, failure), `Run "allod-agent show tunnels".`)
+	case isDefault(route) && !s.isRouted:
+		p.addStep(name, Unknown, "on node %s: only the default route (%s)", s.Node, route)
 	case route.Link != "" && !s.isRouted:
 		p.addStep(name, OK, "on node %s: %s (not written by Allod)", s.Node, route)
 	default:
@@ -156,13 +202,14 @@ func (p *Path) judgeRoute(name string, s, other *side) {
 			cause += fmt.Sprintf(` The packets take the route "%s", which is not Allod's.`, route)
 		}
 		if !s.isRouted {
-			remedy = unroutedRemedy
+			remedy = other.adviseUnrouted()
+		}
+		if other.isForeign {
+			cause = other.describeForeignIP() + " " + cause
 		}
 		p.conclude(v1alpha1.PathNoRoute, cause, remedy)
 	}
 }
-
-const unroutedRemedy = "Allod writes no routes for this IP, so your own network must carry it. To use a tunnel, set nodeNetwork to Enabled and the pool's vxlanMode to Always."
 
 // judgeLocalPod adds the step for the route from a node to its own pod.
 func (p *Path) judgeLocalPod(s *side) {
@@ -250,7 +297,7 @@ func (p *Path) judgeEcho(s, pod *side) {
 	case seen.Failure != "":
 		cause, remedy = fmt.Sprintf("Node %s cannot send probes: %s.", s.Node, seen.Failure), "Check that the agent's container has the capability NET_RAW."
 	case answersAtHome && !s.isRouted:
-		cause, remedy = cause+" It answers its own node.", unroutedRemedy
+		cause, remedy = cause+" It answers its own node.", pod.adviseUnrouted()
 	case answersAtHome:
 		cause += " It answers its own node, so a NetworkPolicy or a firewall on that node drops the forwarded packets."
 		remedy = fmt.Sprintf(`Check the pod's NetworkPolicies, and the FORWARD chain of node %s with "nft list ruleset". "allod-agent show tunnels" names the firewalls that the agent has found.`, pod.Node)

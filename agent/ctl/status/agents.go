@@ -85,8 +85,25 @@ func judgeAgents(f facts) Part {
 		p.add(f.silentAgentFinding(silent))
 	}
 	f.addNodesWithoutNetwork(&p)
+	summary := p.Summary
 	addVersions(&p, versions)
+	if n := f.countReadyButFailing(p); n > 0 { // This matters more than the version, and both would not fit.
+		p.Summary = fmt.Sprintf("%s, %d %s a problem", summary, n, verbFor(n, "has", "have"))
+	}
 	return p
+}
+
+// countReadyButFailing returns the number of nodes that have a ready agent and a failure in p.
+func (f facts) countReadyButFailing(p Part) int {
+	isFailing := map[string]bool{}
+	for _, found := range p.findings {
+		for _, name := range found.Nodes {
+			if agent := f.agents.value[name]; found.State == Failed && agent.Running && agent.Ready {
+				isFailing[name] = true
+			}
+		}
+	}
+	return len(isFailing)
 }
 
 func namesOf(nodes []node) []string {
@@ -123,6 +140,9 @@ func (f facts) conditionFinding(key conditionKey, messages []nodeMessage) Findin
 	if key.status != metav1.ConditionFalse {
 		found.State = Unknown
 		return found
+	}
+	if key.reason == "PluginsMissing" { // The message says which plugins a new agent pod installs.
+		found.Next, found.Command = "For node "+found.Nodes[0]+", run:", f.agentCommand("delete pod", node{name: found.Nodes[0]})
 	}
 	// An agent with another problem, such as a duplicate IP, still serves new pods.
 	cannotServe := slices.Contains([]string{"CredentialRefused", "PermissionDenied", "NotReady", "NetworkNotReady"}, key.reason)

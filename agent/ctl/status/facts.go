@@ -49,6 +49,7 @@ type facts struct {
 	collectorPods source[[]corev1.Pod]
 	tunnels       source[tunnels.List]
 	pods          source[[]pendingPod]
+	foreignPods   source[[]foreignPod]
 	services      source[[]*owners.Service]
 	kubeProxy     source[preflight.Facts]
 	// The last two are read only while an agent is down. They add evidence, and are empty if they cannot be read.

@@ -26,6 +26,7 @@ import (
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -119,6 +120,7 @@ func (f *facts) addService(class string, condition plan.Condition) *owners.Servi
 
 func TestJudge(t *testing.T) {
 	missingPlugins := []metav1.Condition{{Type: v1alpha1.ConditionCNIConfigured, Status: metav1.ConditionFalse, Reason: "PluginsMissing", Message: "CNI plugins are missing: loopback."}}
+	api := []foreignPod{{"shop", "api", "n3", "10.244.3.2"}}
 	for name, tt := range map[string]struct {
 		change   func(*testing.T, *facts)
 		healthy  bool
@@ -168,7 +170,7 @@ func TestJudge(t *testing.T) {
 				f.addPod("a", "n1", "failed to find plugin")
 				f.addPod("b", "n2", "unknown annotation")
 			},
-			parts: "Agents=failed Pods=failed", findings: "PluginsMissing PodsWaiting", words: []string{"loopback", "shop/a has waited for 26s.", "explain node n1"},
+			parts: "Agents=failed Pods=failed", findings: "PluginsMissing PodsWaiting", words: []string{"loopback", "On node n1: CNI", "shop/a has waited for 26s.", "kubectl -n kube-system delete pod agent-n1"},
 		},
 		"the runtime reads other directories": {
 			change: func(_ *testing.T, f *facts) {
@@ -295,6 +297,50 @@ func TestJudge(t *testing.T) {
 			},
 			healthy: true,
 		},
+		"another plugin wins on a node": {
+			change: func(_ *testing.T, f *facts) {
+				f.foreignPods.value, f.report("n3").CNI.Config = api, ""
+				f.report("n3").Conditions = []metav1.Condition{{Type: v1alpha1.ConditionCNIConfigured, Status: metav1.ConditionFalse, Reason: "OtherPluginPreferred", Message: "Pods do not use Allod."}}
+			},
+			parts: "Agents=failed Pods=failed", findings: "OtherPluginPreferred PodsOutsidePools", words: []string{"On node n3: Pods do not use Allod."},
+		},
+		"a pod has kept another plugin's IP": {
+			change: func(_ *testing.T, f *facts) {
+				f.foreignPods.value, f.snapshot.value.Config = api, &datastore.Config{NodeNetwork: datastore.NetworkEnabled}
+			},
+			parts: "Pods=failed", findings: "PodsOutsidePools", words: []string{"node n3", "shop/api (10.244.3.2)", "Recreate", "delete pod -n shop api"},
+		},
+		"another plugin's IP without the node network": {
+			change:  func(_ *testing.T, f *facts) { f.foreignPods.value = api },
+			healthy: true, parts: "Pods=warning", findings: "PodsOutsidePools",
+		},
+		"another plugin's IP during a migration": {
+			change: func(_ *testing.T, f *facts) {
+				f.foreignPods.value, f.audit.value.Problems = api, []view.Problem{{Code: audit.MoveUnderWay, Severity: audit.SeverityNotice}}
+			},
+			healthy: true, findings: "MoveUnderWay",
+		},
+		"Allod serves only secondary networks": {
+			change:  func(_ *testing.T, f *facts) { f.foreignPods.value, f.report("n3").CNI.Config = api, "" },
+			healthy: true,
+		},
+		"a pool selects no node": {
+			change:  func(_ *testing.T, f *facts) { f.addPool("zoned", "10.83.0.0/24").Spec.NodeSelector = "zone=b" },
+			healthy: true, parts: "Pools=warning", findings: "PoolSelectsNoNode", words: []string{"zoned", "zone=b"},
+		},
+		"the collector will release a leaked IP": {
+			change: func(_ *testing.T, f *facts) {
+				f.audit.value.Problems = []view.Problem{{Code: audit.LeakedAddress, Severity: audit.SeverityNotice, Action: "nothing: the collector releases it"}}
+			},
+			healthy: true, findings: "LeakedAddress", words: []string{"by itself"},
+		},
+		"the path MTU is named once": {
+			change: func(_ *testing.T, f *facts) {
+				p := &f.report("n1").Paths[0]
+				p.Result, p.Cause = v1alpha1.PathMTUTooSmall, "The path MTU is too small: pod packets of up to 1350 bytes pass."
+			},
+			parts: "Network=failed", findings: "PathMTUTooSmall", words: []string{"MTU is too small", "From n1 to n2: pod packets"},
+		},
 		"a Service of ours is not processed": {
 			change: func(_ *testing.T, f *facts) { f.addService(config.DefaultLoadBalancerClass, plan.Condition{}) },
 			parts:  "Services=failed", findings: "ServiceNotServed",
@@ -357,5 +403,38 @@ func TestJudge(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestSummaryCountsReadyAgentsWithAProblem(t *testing.T) {
+	f := healthyFacts(3)
+	for _, kind := range []string{v1alpha1.ConditionCNIConfigured, v1alpha1.ConditionSettingsValid} {
+		f.report("n1").Conditions = append(f.report("n1").Conditions, metav1.Condition{Type: kind, Status: metav1.ConditionFalse})
+	}
+	delete(f.agents.value, "n2")
+	if got := judgeAgents(f).Summary; got != "2/3 ready, 1 has a problem" {
+		t.Error(got)
+	}
+}
+
+func TestEventLosesItsSuffix(t *testing.T) {
+	const cause, add = "pool tiny is full (6 of 6)", "ADD eth0 of container 3a59 on network pods)"
+	for _, suffix := range []string{"", " (" + add, " (IPv4 for node n1, namespace shop) (requested by annotation a (of the pod); " + add} {
+		if got := (pendingPod{event: cause + suffix}).shortEvent(); got != cause {
+			t.Error(got)
+		}
+	}
+}
+
+func TestHasForeignIP(t *testing.T) {
+	pools := healthyFacts(1).snapshot.value.Pools
+	for ip, want := range map[string]bool{"": false, "10.64.0.5": false, "10.244.3.2": true} {
+		pod := &corev1.Pod{Status: corev1.PodStatus{PodIP: ip}}
+		if hasForeignIP(pod, pools) != want {
+			t.Errorf("%q: want %t", ip, want)
+		}
+		if pod.Spec.HostNetwork = true; hasForeignIP(pod, pools) {
+			t.Errorf("%q counts with hostNetwork", ip)
+		}
 	}
 }

@@ -162,7 +162,7 @@ func (f facts) addPaths(p *Part, paths []path) string {
 var pathCauses = map[v1alpha1.PathResult]string{
 	v1alpha1.PathUnknown:       "The probes prove nothing",
 	v1alpha1.PathTunnelBlocked: "The tunnel is blocked",
-	v1alpha1.PathMTUTooSmall:   "The path MTU is too small for pod traffic",
+	v1alpha1.PathMTUTooSmall:   "The path MTU is too small",
 	v1alpha1.PathNoRoute:       "A route to other pods is missing",
 	v1alpha1.PathUnreachable:   "A node is unreachable",
 }
@@ -181,7 +181,7 @@ func (f facts) pathFinding(paths []path) Finding {
 	}
 	found := Finding{
 		Code: "Path" + string(first.Result), State: Failed,
-		Evidence: []string{fmt.Sprintf("From %s to %s: %s", first.from, first.Peer, withFullStop(first.Cause))},
+		Evidence: []string{fmt.Sprintf("From %s to %s: %s", first.from, first.Peer, withFullStop(strings.TrimPrefix(first.Cause, cause+": ")))},
 		Next:     strings.TrimSpace(sentence(first.Remedy) + " Then test it:"),
 		Command:  fmt.Sprintf("%s ping node/%s node/%s", f.program, plaintext.Argument(first.from), plaintext.Argument(first.Peer)),
 	}

@@ -27,6 +27,7 @@ func judgePods(f facts, causes ...Part) Part {
 		return unreadPart(Pods, "pods or their Events", f.pods.err)
 	}
 	p := Part{Name: Pods, State: OK, Summary: "none waits for an IP"}
+	f.addForeignPods(&p)
 	waiting := f.listWaitingPods()
 	if len(waiting) == 0 {
 		return p
@@ -137,7 +138,12 @@ func (f facts) firstPoolIn(text string) string {
 // runtimePrefix is what the kubelet, the container runtime and libcni put before the error of a plugin.
 var runtimePrefix = regexp.MustCompile(`^.*(failed \(add\): |network for sandbox "[^"]*": )`)
 
-func (p pendingPod) shortEvent() string { return runtimePrefix.ReplaceAllString(p.event, "") }
+// requestSuffix is what Allod appends to an error about the request and the attachment. "explain pod" shows it.
+var requestSuffix = regexp.MustCompile(`( \(IPv[46] for [^()]*\))? \((requested by .*; )?ADD \S+ of container [^()]*\)`)
+
+func (p pendingPod) shortEvent() string {
+	return requestSuffix.ReplaceAllString(runtimePrefix.ReplaceAllString(p.event, ""), "")
+}
 
 var identifier = regexp.MustCompile(`[0-9a-f-]{12,}|[0-9]+`)
 

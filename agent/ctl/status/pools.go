@@ -46,6 +46,7 @@ func judgePools(f facts) Part {
 		standing := standings[u.Name]
 		if standing.Serves() {
 			active = append(active, u)
+			f.addPoolWithoutNodes(&p, s.Pools[i])
 			if u.Available.Sign() == 0 {
 				isFull[u.Name] = true
 			}
@@ -140,6 +141,19 @@ func (f facts) addInactivePool(p *Part, name string) {
 		Code: "PoolNotActive", State: Failed, Pools: []string{name}, stopsPods: true,
 		Cause: fmt.Sprintf("Pool %s is not active yet. The collector activates a new or changed pool within seconds.", name),
 		Next:  "If this lasts, read the collector's log, or activate the pool yourself:", Command: f.program + " apply -f POOL.yaml",
+	})
+}
+
+// addPoolWithoutNodes warns of an active pool whose nodeSelector matches no node. The nodes may be yet to come.
+func (f facts) addPoolWithoutNodes(p *Part, active pool.Pool) {
+	isSelected := func(n node) bool { return active.Excludes(pool.Node{Name: n.name, Labels: n.labels}) == "" }
+	if f.nodes.err != nil || len(f.nodes.value) == 0 || slices.ContainsFunc(f.nodes.value, isSelected) {
+		return
+	}
+	p.add(Finding{
+		Code: "PoolSelectsNoNode", State: Warning, Pools: []string{active.Name},
+		Cause: fmt.Sprintf("Pool %s is active, but its nodeSelector %q matches no node.", active.Name, active.Spec.NodeSelector),
+		Next:  "Correct the selector, or label the nodes:", Command: "kubectl get nodes --show-labels",
 	})
 }
 

@@ -102,6 +102,9 @@ func (f facts) findingOfProblems(group []view.Problem) Finding {
 	}
 	if strings.HasPrefix(first.Action, "nothing") { // check prints an action behind the label "do".
 		found.Next = sentence("do " + first.Action)
+		if first.Code == audit.LeakedAddress {
+			found.Evidence = []string{"The IP is unused, and becomes free again by itself."}
+		}
 	}
 	var objects []string
 	for _, problem := range group {

@@ -118,11 +118,9 @@ func findingOfMessages(messages []nodeMessage) Finding {
 		f.Nodes = append(f.Nodes, m.node)
 		areEqual = areEqual && m.text == first.text
 	}
-	// Agents put the cause at the start of a message, so the names of the nodes follow it.
-	f.Cause = sentence(first.text)
-	f.Evidence = []string{"This affects " + nameAll("node", f.Nodes) + "."}
+	f.Cause = "On " + nameAll("node", f.Nodes) + ": " + sentence(first.text)
 	if !areEqual {
-		f.Evidence[0] += " The details above are those of " + first.node + "."
+		f.Evidence = []string{"These details are those of " + first.node + "."}
 	}
 	return f
 }

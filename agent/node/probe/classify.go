@@ -88,8 +88,9 @@ func adviseMTU(o Observation) string {
 	// paths through such a switch one value.
 	mtu := o.Largest + overhead - o.overhead(tunnel.WireGuard)
 	mtu = max(mtu-mtu%10, o.Target.MinMTU)
-	return fmt.Sprintf(`Set ALLOD_MTU=%d, which fits every tunnel mode, in the ConfigMap allod (with Helm: --set agent.settings.ALLOD_MTU=%[1]d). `+
-		`Then restart the DaemonSet allod-agent, and after it the pods. Or raise the MTU of the network between the nodes to %d.`, mtu, o.FullSize()+overhead)
+	return fmt.Sprintf(`Raise the MTU of the network between the nodes to %d. `+
+		`If you cannot, set ALLOD_MTU=%d, which fits every tunnel mode, in the ConfigMap allod (with Helm: --set agent.settings.ALLOD_MTU=%[2]d). `+
+		`Then restart the DaemonSet allod-agent, and after it the pods.`, o.FullSize()+overhead, mtu)
 }
 
 func describeBlockedTunnel(o Observation) (cause, remedy string) {

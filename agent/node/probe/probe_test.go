@@ -170,7 +170,7 @@ func TestClassify(t *testing.T) {
 		"IPIP blocked":         {network{isBlocked: true, link: tunnel.IPIPLink}, v1alpha1.PathTunnelBlocked, "protocol 4"},
 		"WireGuard blocked":    {network{isBlocked: true, link: tunnel.WireGuardLink}, v1alpha1.PathTunnelBlocked, "UDP port 51820"},
 		"direct blocked":       {network{isBlocked: true, link: "eth0"}, v1alpha1.PathTunnelBlocked, "CrossSubnet"},
-		"narrow VXLAN":         {network{largest: 1350}, v1alpha1.PathMTUTooSmall, "ALLOD_MTU=1340"},
+		"narrow VXLAN":         {network{largest: 1350}, v1alpha1.PathMTUTooSmall, "to 1500. If you cannot, set ALLOD_MTU=1340"},
 		"narrow direct":        {network{largest: 1400, link: "eth0"}, v1alpha1.PathMTUTooSmall, "ALLOD_MTU=1340"},
 		"narrow router":        {network{largest: 1350, remembersMTU: true, routerComplains: true}, v1alpha1.PathMTUTooSmall, "ALLOD_MTU=1340"},
 		"remembered MTU":       {network{largest: 1350, remembersMTU: true}, v1alpha1.PathOK, ""},
@@ -198,7 +198,7 @@ func TestFirewallAloneIsNeverBlamedOnVXLAN(t *testing.T) {
 func TestNoAdviceGoesBelowTheMTUOfIPv6(t *testing.T) {
 	target := ChooseTargets(clusterOf("a", "b"))[0]
 	target.MinMTU = tunnel.MinMTU6
-	for largest, want := range map[int]string{1285: "ALLOD_MTU=1280", 1200: "Raise the MTU"} {
+	for largest, want := range map[int]string{1285: "ALLOD_MTU=1280", 1200: "cannot help"} {
 		if got := Classify(Measure(t.Context(), &network{largest: largest}, target, 0, DefaultPatience)); !strings.Contains(got.Remedy, want) {
 			t.Errorf("%d bytes pass: got %q, want %q", largest, got.Remedy, want)
 		}

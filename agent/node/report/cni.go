@@ -147,7 +147,7 @@ func (f cniFacts) judgeAllodNetwork(missing []string) metav1.Condition {
 	switch {
 	case len(missing) > 0:
 		return newCNICondition(metav1.ConditionFalse, "PluginsMissing",
-			"CNI plugins are missing in %s: %s. New pods cannot start. Delete the agent's pod on this node to reinstall allod, %s. "+
+			"CNI plugins are missing in %s: %s. New pods cannot start. Delete the node's agent pod to reinstall allod, %s. "+
 				"Get other plugins from https://github.com/containernetworking/plugins/releases or from their vendor.",
 			f.host.BinDir, strings.Join(missing, ", "), strings.Join(install.ReferencePlugins(), ", "))
 	case f.outdatedMultus != "":
@@ -192,7 +192,7 @@ func (f cniFacts) judgeOtherNetwork(network conflist, file string) metav1.Condit
 				"Install the main CNI plugin, or remove that setting.", f.host.ConfDir)
 	case !hasNetwork:
 		return newCNICondition(metav1.ConditionFalse, "NoConfiguration",
-			"There is no CNI configuration in %s, so new pods cannot start. Delete the agent's pod on this node to install it again. "+
+			"There is no CNI configuration in %s, so new pods cannot start. Delete the node's agent pod to install it again. "+
 				"If it stays missing, read the log of the container \"install\".", f.host.ConfDir)
 	case f.outdatedMultus != "":
 		return f.describeOutdatedMultus()
@@ -209,7 +209,7 @@ func (f cniFacts) judgeOtherNetwork(network conflist, file string) metav1.Condit
 
 func (f cniFacts) describeOutdatedMultus() metav1.Condition {
 	return newCNICondition(metav1.ConditionFalse, "MultusOutdated",
-		"Multus gives new pods an outdated network configuration, from %s. Restart the Multus pod on this node.", f.outdatedMultus)
+		"Multus gives new pods an outdated network configuration, from %s. Restart the node's Multus pod.", f.outdatedMultus)
 }
 
 func (f cniFacts) describeNotLoaded() metav1.Condition {

@@ -27,7 +27,7 @@ var _ = Describe("The installation:", func() {
 		startAgent(ctx, node2)
 		awaitRootCause(ctx, answer{
 			code: "UnknownSetting", state: "failed",
-			cause: []string{"ALLOD_MUT", "did you mean ALLOD_MTU?", "ConfigMap allod"}, evidence: []string{"node2"}, next: []string{"explain node node2"},
+			cause: []string{"ALLOD_MUT", "did you mean ALLOD_MTU?", "ConfigMap allod", "On node node2"}, next: []string{"explain node node2"},
 		})
 		Expect(node2.Agent.Log()).To(containAll("ALLOD_MUT", "ALLOD_MTU?"))
 	})
@@ -42,7 +42,7 @@ var _ = Describe("The installation:", func() {
 		startAgent(ctx, node2)
 		awaitRootCause(ctx, answer{
 			code: "OtherPluginPreferred", state: "failed",
-			cause: []string{"do not use Allod", file, "plugin flannel", "ALLOD_REPLACE=true"}, evidence: []string{"node2"}, next: []string{"explain node node2"},
+			cause: []string{"do not use Allod", file, "plugin flannel", "ALLOD_REPLACE=true", "On node node2"}, next: []string{"explain node node2"},
 		})
 	})
 

@@ -29,7 +29,7 @@ var _ = Describe("A pod stays in ContainerCreating:", func() {
 		DeferCleanup(os.Rename, plugin+".gone", plugin)
 		awaitRootCause(ctx, answer{
 			code: "PluginsMissing", state: "failed",
-			cause: []string{"loopback", "reinstall"}, evidence: []string{"node2"}, next: []string{"explain node node2"},
+			cause: []string{"loopback", "reinstall", "On node node2"}, next: []string{"delete pod " + node2.AgentPod.Name},
 		})
 	})
 

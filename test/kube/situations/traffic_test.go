@@ -66,7 +66,7 @@ var _ = Describe("The pods' traffic:", func() {
 		}
 		awaitRootCause(ctx, answer{
 			code: "KernelFeatureMissing", state: "failed",
-			cause: []string{"wireguard", "modprobe wireguard"}, evidence: []string{"node1, node2, node3"}, next: []string{"show tunnels"},
+			cause: []string{"wireguard", "modprobe wireguard", "node1, node2, node3"}, next: []string{"show tunnels"},
 		})
 	})
 })

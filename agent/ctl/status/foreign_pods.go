@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package status
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
+
+	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/plaintext"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// foreignPod is a running pod whose IP is in no pool.
+type foreignPod struct{ namespace, name, node, ip string }
+
+func readForeignPods(ctx context.Context, core coreclient.CoreV1Interface, pools []pool.Pool) (pods []foreignPod, err error) {
+	err = forEach(ctx, core.Pods(metav1.NamespaceAll).List, metav1.ListOptions{FieldSelector: "status.phase=Running"}, func(pod *corev1.Pod) {
+		if hasForeignIP(pod, pools) {
+			pods = append(pods, foreignPod{pod.Namespace, pod.Name, pod.Spec.NodeName, pod.Status.PodIP})
+		}
+	})
+	return pods, err
+}
+
+func hasForeignIP(pod *corev1.Pod, pools []pool.Pool) bool {
+	ip, err := netip.ParseAddr(pod.Status.PodIP)
+	if err != nil || pod.Spec.HostNetwork || pod.DeletionTimestamp != nil {
+		return false
+	}
+	return !slices.ContainsFunc(pools, func(p pool.Pool) bool { return p.Spec.CIDR.Contains(ip) })
+}
+
+// isBypassed reports whether the container runtime of a node uses another plugin, although it should use Allod.
+func isBypassed(report *v1alpha1.NodeReport) bool {
+	c := meta.FindStatusCondition(report.Status.Conditions, v1alpha1.ConditionCNIConfigured)
+	return c != nil && (c.Reason == "OtherPluginPreferred" || c.Reason == "OtherDirectory")
+}
+
+// addForeignPods reports the pods that have another plugin's IP on a node whose pods should use Allod. During a
+// migration such pods are expected.
+func (f facts) addForeignPods(p *Part) {
+	if f.foreignPods.err != nil {
+		p.add(unreadFinding("pods", f.foreignPods.err))
+		return
+	}
+	if slices.ContainsFunc(f.audit.value.Problems, func(problem view.Problem) bool { return problem.Code == audit.MoveUnderWay }) {
+		return
+	}
+	var byNode groups[string, foreignPod]
+	for _, pod := range f.foreignPods.value {
+		byNode.add(pod.node, pod)
+	}
+	found := Finding{Code: "PodsOutsidePools", State: Warning, Next: "Recreate each pod."}
+	// Without Allod's node network, whatever routes the pools may also route these pods.
+	isCutOff := f.snapshot.value.Settings().NodeNetwork == datastore.NetworkEnabled
+	var names []string
+	for _, n := range f.nodes.value {
+		report, pods := f.currentReport(n), byNode.values[n.name]
+		if report == nil || len(pods) == 0 {
+			continue
+		}
+		if isBypassed(report) {
+			isCutOff, found.Next = true, "Correct the node's CNI configuration first. Then recreate each pod."
+		} else if len(parseRequests(report.Status.CNI.Config)) == 0 { // Allod serves only secondary networks.
+			continue
+		}
+		found.Nodes = append(found.Nodes, n.name)
+		for _, pod := range pods {
+			names = append(names, fmt.Sprintf("%s/%s (%s)", pod.namespace, pod.name, pod.ip))
+		}
+	}
+	if len(names) == 0 {
+		return
+	}
+	if isCutOff && f.audit.err == nil { // Only the audit rules out a migration.
+		found.State = Failed
+	}
+	first, have := byNode.values[found.Nodes[0]][0], verbFor(len(names), "has", "have")
+	found.Cause = fmt.Sprintf("%s on %s %s an IP that is in no pool: %s.", output.Count(len(names), "pod"), nameAll("node", found.Nodes), have, output.FirstFew(names))
+	found.Evidence = []string{"Such an IP comes from another CNI plugin, and Allod does not route it."}
+	found.Next += " If it has a controller:"
+	found.Command = fmt.Sprintf("kubectl delete pod -n %s %s", plaintext.Argument(first.namespace), plaintext.Argument(first.name))
+	p.Summary = fmt.Sprintf("%d outside the pools", len(names))
+	p.add(found)
+}
