@@ -25,6 +25,10 @@ var secretPatterns = []struct {
 	{[]string{"eyj"}, regexp.MustCompile(`()eyJ[\w-]{8,}\.[\w-]*(?:\.[\w-]*)?`), ""}, // a JWT, also one that was cut off
 	{[]string{"bearer ", "basic "}, regexp.MustCompile(`(\bBearer |(?i:authorization\W{1,6}(?:basic|bearer) ))[\w.~+/=-]+`), ""},
 	{[]string{"@"}, regexp.MustCompile(`(://)[^/\s"]*@`), "@"},
+	// A password with a slash. The host and port of a URL without a password are followed by a slash at once.
+	{[]string{"@"}, regexp.MustCompile(`(://)[^/:\s"\[]*:\d*[^\d/\s"][^\s"]*@`), "@"},
+	// A block of YAML, whose line ends may be escaped. Its end is not known, so all indented lines are redacted.
+	{namedSecretHints, regexp.MustCompile(`(` + secretName + `:[ \t]*)[|>][+-]?(?:(?:\n|\\n)[ \t]+[^\n"\\]*)+`), ""},
 	// Multus prints a network configuration as a list of bytes in its errors.
 	{[]string{"stdindata"}, regexp.MustCompile(`(StdinData: ?\[)[\d ]+`), ""},
 }

@@ -15,6 +15,7 @@ func TestRedactText(t *testing.T) {
 		"Authorization: Bearer abc.PLANTED", "authorization: basic PLANTED==", `"Authorization":["Bearer PLANTED"]`,
 		"sent eyJhbGciOiJSUzI1NiJ9.PLANTED.PLANTED to", "eyJhbGciOiJSUzI1NiJ9.PLANTED",
 		"https://me:PLANTED@proxy:3128/", "http://me:p@PLANTED@proxy", "https://PLANTED@git.example.com",
+		"http://me:PLANTED/PLANTED@proxy", "password: |\n  PLANTED\n  PLANTED\nnext: 1", `"token: >-\n  PLANTED"`,
 		"token=PLANTED", "token: abcdef.PLANTED", "password: PLANTED", "--token PLANTED", "--client-secret=PLANTED",
 		"/path?access_token=PLANTED&x=1", "AWS_SECRET_ACCESS_KEY=PLANTED", "client-key-data: PLANTED",
 		`password="a \" PLANTED"`, `password='a PLANTED'`, `{"k8s_auth_token": "PLANTED"}`, `msg="conf {\"apiKey\":\"a PLANTED\"}"`,
@@ -34,6 +35,7 @@ func TestRedactTextKeepsTheEvidence(t *testing.T) {
 	for _, text := range []string{
 		`level=WARN err="renew the token: serviceaccounts \"allod-node\" is forbidden"`,
 		`create token: Post "https://10.96.0.1:443/api": connection refused`,
+		"https://registry.example.com:5000/allod@sha256:ab12",
 		"pod shop/db-secret: waiting for 10.64.0.7",
 		`publicKey=xTIBA5rboUvnH4htodjb6e697QjLERt1NAB4mZqp8Dg= image=example.com/allod@sha256:ab12`,
 	} {

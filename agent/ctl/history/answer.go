@@ -45,6 +45,7 @@ type evidence struct {
 }
 
 const (
+	noteOlderVersions    = "This is what the journal shows. It lacks whatever an older version of Allod did during a rollback."
 	noteNoRelease        = "The release is not in the journal. The host may have crashed, or the store was replaced."
 	noteNoReleaseOnNodes = `The release is not in a node's journal. Probably the collector or "allod-agent release" released the IP. ` +
 		"The collector logs its releases: kubectl logs -n kube-system -l app.kubernetes.io/component=gc --tail=-1"
@@ -88,9 +89,9 @@ func (ev evidence) answerAt(line timeline, at time.Time) Answer {
 	if len(a.Notes) > 0 {
 		return a
 	}
-	a.Result = Nobody
+	a.Result, a.Notes = Nobody, []string{noteOlderVersions}
 	if ev.isCluster {
-		a.Notes = []string{"All current nodes were asked. The journals of deleted nodes are not included."}
+		a.Notes = append(a.Notes, "All current nodes were asked. The journals of deleted nodes are not included.")
 	}
 	return a
 }

@@ -27,6 +27,9 @@ func ParseMoment(text string, now time.Time) (Moment, error) {
 		return Moment{}, fmt.Errorf("%q is in the future: it means %s, and now it is %s. For an earlier day, add the date: %q",
 			text, m.In(now.Location()).Format(time.RFC3339), now.Format(time.RFC3339), now.AddDate(0, 0, -1).Format("2006-01-02 15:04"))
 	}
+	if m.Before(time.Unix(0, 0)) {
+		return Moment{}, fmt.Errorf("%q is before 1970; check the year", text)
+	}
 	m.Time = m.Truncate(time.Second)
 	return m, nil
 }

@@ -28,6 +28,7 @@ func TestParseMoment(t *testing.T) {
 		{text: "1h ago", utc: "2026-12-27 13:00:00"},
 		{text: "-1h30m", utc: "2026-12-27 12:30:00"},
 		{text: "2d ago", utc: "2026-12-25 14:00:00"},
+		{text: "0001-01-01T00:00:00Z", refusal: "1970"},
 		{text: "15:01", refusal: "future"},
 		{text: "2026-10-25 02:30", refusal: "2026-10-25T02:30:00+02:00 or 2026-10-25T02:30:00+01:00"},
 		{text: "2026-03-29 02:30", refusal: "does not exist"},
