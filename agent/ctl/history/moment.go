@@ -25,13 +25,25 @@ func ParseMoment(text string, now time.Time) (Moment, error) {
 	}
 	if m.After(now) {
 		return Moment{}, fmt.Errorf("%q is in the future: it means %s, and now it is %s. For an earlier day, add the date: %q",
-			text, m.In(now.Location()).Format(time.RFC3339), now.Format(time.RFC3339), now.AddDate(0, 0, -1).Format("2006-01-02 15:04"))
+			text, m.In(now.Location()).Format(time.RFC3339), now.Format(time.RFC3339), yesterdayAt(m, now))
 	}
 	if m.Before(time.Unix(0, 0)) {
 		return Moment{}, fmt.Errorf("%q is before 1970; check the year", text)
 	}
 	m.Time = m.Truncate(time.Second)
 	return m, nil
+}
+
+// yesterdayAt returns the value of --at for the day before now, at the time of day of m.
+func yesterdayAt(m Moment, now time.Time) string {
+	layout := "15:04"
+	if m.Second() != 0 {
+		layout = time.TimeOnly
+	}
+	if !m.IsZoneAssumed {
+		layout += "Z07:00"
+	}
+	return now.In(m.Location()).AddDate(0, 0, -1).Format(time.DateOnly) + " " + m.Format(layout)
 }
 
 func parseAnyForm(text string, now time.Time) (Moment, error) {

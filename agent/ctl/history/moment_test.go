@@ -30,6 +30,8 @@ func TestParseMoment(t *testing.T) {
 		{text: "2d ago", utc: "2026-12-25 14:00:00"},
 		{text: "0001-01-01T00:00:00Z", refusal: "1970"},
 		{text: "15:01", refusal: "future"},
+		{text: "23:00", refusal: `"2026-12-26 23:00"`},
+		{text: "23:00:30Z", refusal: `"2026-12-26 23:00:30Z"`},
 		{text: "2026-10-25 02:30", refusal: "2026-10-25T02:30:00+02:00 or 2026-10-25T02:30:00+01:00"},
 		{text: "2026-03-29 02:30", refusal: "does not exist"},
 		{text: "1h", refusal: "not a clear"},

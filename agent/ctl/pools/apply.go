@@ -45,9 +45,12 @@ same manifests again to complete it.
 
 An object is replaced as a whole: a field that the manifest leaves out goes back to
 its default. Objects that no manifest names stay as they are. Labels, annotations and
-status in a manifest are ignored; those of the stored object stay.
+status in a manifest are ignored; those of the stored object stay. --dry-run lists
+each field that would change, with its old and its new value.
 
 On Kubernetes apply also activates the pools, and updates the labels of the affected blocks.
+It warns if a pool with IPs in use loses its tunnel or NAT, and if a pool contains
+addresses of nodes or Services.
 
 The cidr of a pool cannot change. Its blockSize cannot change while blocks of another
 size exist, and its gateway cannot become an address that is in use. A pool that
@@ -182,16 +185,24 @@ func validateSources(files []string) error {
 	return nil
 }
 
-// reportApplied prints the result for each object, the warnings, and the notes about the hosts.
+// reportApplied prints the result for each object, the warnings and the notes. A dry run also lists the changed fields.
 func reportApplied(out, errOut io.Writer, done []store.Applied, dryRun bool) error {
 	var lines, warnings strings.Builder
 	for _, a := range done {
 		fmt.Fprintf(&lines, "%s %s%s\n", a.Ref, a.Result, output.DryRunMark(dryRun))
+		if dryRun {
+			for _, change := range a.Changes {
+				fmt.Fprintf(&lines, "  %s\n", change)
+			}
+		}
 		if a.Warning != "" {
 			fmt.Fprintf(&warnings, "warning: %s %s\n", a.Ref, a.Warning)
 		}
-		if a.Note != "" {
-			fmt.Fprintf(&warnings, "note: %s %s\n", a.Ref, a.Note)
+		for _, risk := range a.Risks {
+			fmt.Fprintf(&warnings, "warning: %s %s\n", a.Ref, risk)
+		}
+		for _, note := range a.Notes {
+			fmt.Fprintf(&warnings, "note: %s %s\n", a.Ref, note)
 		}
 	}
 	if _, err := io.WriteString(out, lines.String()); err != nil {

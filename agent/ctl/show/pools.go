@@ -51,6 +51,9 @@ func (o *showOptions) listPools(cmd *cobra.Command, st store.Store, s snapshot.S
 	if warning := view.DescribeBlocksWithoutPool(s, cli.Program(cmd)); warning != "" {
 		l.notes = append(l.notes, warning)
 	}
+	if c, ok := st.Cluster(); ok && c.NodesError() != nil {
+		l.notes = append(l.notes, "note: a pool that is shown as OK may overlap the nodes, because they cannot be listed: "+c.NodesError().Error())
+	}
 	onlyEndsFree := poolsWithOnlyEndsFree(s)
 	asksForNetwork := false
 	for _, r := range rows {
@@ -91,6 +94,7 @@ func (o *showOptions) poolGrid(s snapshot.Snapshot, rows []view.PoolRow) output.
 			}
 			return r.State
 		},
+		"USABLE":    func(r row) string { return formatCount(o.format, r.Usable()) },
 		"TUNNEL":    func(r row) string { return r.Tunnel },
 		"NAT":       func(r row) string { return output.YesOrNo(r.NATOutgoing) },
 		"BLOCKSIZE": func(r row) string { return "/" + strconv.Itoa(r.BlockSize) },
@@ -109,6 +113,9 @@ func (o *showOptions) poolGrid(s snapshot.Snapshot, rows []view.PoolRow) output.
 	}
 	addUsageColumns(c, o.format, func(r row) view.Usage { return r.Usage })
 	header := "POOL CIDR STATUS TOTAL IN_USE COOLING RESERVED FREE TUNNEL NAT"
+	if o.format.isForPeople() { // USABLE is the number that map, explain and kubectl show.
+		header = "POOL CIDR STATUS USABLE IN_USE COOLING FREE RESERVED TUNNEL NAT"
+	}
 	if o.format != formatTable {
 		header += " BLOCKSIZE BLOCKS GATEWAY USES MODE NODE_SELECTOR NAMESPACE_SELECTOR"
 	}

@@ -101,9 +101,10 @@ one. The older flags, such as --addresses, list all namespaces.
 value. -o csv has these columns for a spreadsheet. -o netbox is CSV for the bulk import of
 NetBox: addresses as IP addresses, and pools, blocks and reservations as prefixes.
 
-TOTAL is the sum of IN USE, COOLING, RESERVED and FREE. FREE includes the first and the last
-address of an IPv4 pool. Under ptp a container can get only the first, and on a bridge or
-macvlan neither. The STATUS of a pool says whether it assigns addresses:
+USABLE is the sum of IN USE, COOLING and FREE. TOTAL, for blocks and in CSV, also counts
+RESERVED. FREE includes the first and the last address of an IPv4 pool. Under ptp a container
+can get only the first, and on a bridge or macvlan neither. The STATUS of a pool says whether
+it assigns addresses:
 
 ` + statusHelp() + `
 
@@ -114,9 +115,10 @@ again to remove the name.
 A reserved address is IN USE if it was assigned before the reservation, or as a static address.
 The OWNER of an address that Services share is "group NAMESPACE/KEY", followed by their names.
 
-"show tunnels" prints the last report of each agent, also of an agent that has stopped, and
-sends no packet. BLOCKS and HOST ROUTES count the blocks and single addresses that other nodes
-route to the node. STATE is Ready, or the node's first problem. A tunnel on standby only
+"show tunnels" prints what each agent has published, and the results of the agents' probes.
+It sends no packet itself. BLOCKS and HOST ROUTES count the blocks and single addresses that
+other nodes route to the node. STATE is Ready, or the node's first problem: a fault of its
+tunnel, an agent that is not running, or a broken path from the node. A tunnel on standby only
 receives, during a change of mode. More: docs/networking.md.`,
 		Example: `  allod-agent show pools
   allod-agent show addresses -n shop
@@ -157,7 +159,7 @@ func statusHelp() string {
 		fmt.Fprintf(&b, "    %-17s  %s\n", s.Status, s.Meaning)
 	}
 	fmt.Fprintf(&b, "    %-17s  has no address left for a pod\n", poolstate.Full)
-	fmt.Fprintf(&b, "    %-17s  assigns addresses, but contains some of nodes or Services", poolstate.OverlapsCluster)
+	fmt.Fprintf(&b, "    %-17s  assigns addresses, but a node or a Service has an address in it", poolstate.OverlapsCluster)
 	return b.String()
 }
 
@@ -317,7 +319,7 @@ func (o *showOptions) listTunnels(cmd *cobra.Command, st store.Store, s snapshot
 	if err != nil {
 		return listing{}, err
 	}
-	list := facts.List()
+	list := facts.List().WithProbes(tunnels.ReadProbes(cmd.Context(), c.Config))
 	if o.node != "" {
 		var known []string
 		for _, r := range list.Tunnels {
@@ -328,5 +330,6 @@ func (o *showOptions) listTunnels(cmd *cobra.Command, st store.Store, s snapshot
 		}
 		list = list.OfNode(o.node)
 	}
-	return listing{document: list, grid: list.Grid(o.format != formatTable), footer: list.Footer()}, nil
+	footer := list.Footer() + "\nTo check the whole cluster, run: " + cli.Program(cmd) + " status\n"
+	return listing{document: list, grid: list.Grid(o.format != formatTable), footer: footer}, nil
 }

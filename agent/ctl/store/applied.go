@@ -25,8 +25,10 @@ const (
 type Applied struct {
 	Ref     Ref
 	Result  string
-	Warning string // why the pool allocates nothing
-	Note    string // what to do on the hosts
+	Changes []string // the fields that differ from the stored object, as "NAME: OLD -> NEW"
+	Warning string   // why the pool allocates nothing
+	Risks   []string // how the pool may harm the traffic of pods
+	Notes   []string // what to do on the hosts, and what was not checked
 }
 
 // resultOfPool returns the result for a pool, nil if no manifest contains the pool.
@@ -68,7 +70,8 @@ func noteChangedGateways(done []Applied, was map[string]pool.Pool, pools []pool.
 		old, existed := was[p.Name]
 		isGatewayReplaced := existed && old.HasGateway() && old.Spec.Gateway != p.Spec.Gateway
 		if a != nil && isGatewayReplaced {
-			a.Note = fmt.Sprintf("has another gateway now. A bridge keeps the address of the old one (%s), %s", v1alpha1.FromPool(old).Spec.Gateway, RenewBridgeAdvice)
+			a.Notes = append(a.Notes, fmt.Sprintf("changes its gateway. Only if your network uses the bridge plugin (not ptp or macvlan): "+
+				"the bridge keeps the old gateway's address (%s), %s", v1alpha1.FromPool(old).Spec.Gateway, RenewBridgeAdvice))
 		}
 	}
 }

@@ -43,6 +43,7 @@ type Cluster struct {
 	client    *ipam.Client
 	// occupied is the result of OccupiedAddresses; nil before its first call.
 	occupied []pool.Occupied
+	nodesErr error // see NodesError
 }
 
 // OpenCluster returns the cluster of the kubeconfig in ds. It does not connect. The cluster logs to warnings.

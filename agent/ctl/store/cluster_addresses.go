@@ -24,6 +24,7 @@ func (c *Cluster) OccupiedAddresses(ctx context.Context) ([]pool.Occupied, error
 	if err != nil && !IsForbidden(err) {
 		return nil, err
 	}
+	c.nodesErr = err
 	services, err := c.ServiceAddresses(ctx)
 	if err != nil {
 		return nil, err
@@ -35,6 +36,9 @@ func (c *Cluster) OccupiedAddresses(ctx context.Context) ([]pool.Occupied, error
 	c.occupied = append(append([]pool.Occupied{}, services...), ofNodes...)
 	return c.occupied, nil
 }
+
+// NodesError returns the refusal because of which OccupiedAddresses has left out the nodes, or nil.
+func (c *Cluster) NodesError() error { return c.nodesErr }
 
 // NodeAddresses returns the addresses of the nodes, with those of their endpoints if the account may read them.
 func (c *Cluster) NodeAddresses(ctx context.Context, nodes []kubefacts.Node) (addrs []pool.Occupied, err error) {

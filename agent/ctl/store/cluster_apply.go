@@ -36,12 +36,14 @@ func (c *Cluster) Apply(ctx context.Context, objects []v1alpha1.Object, p *outpu
 		return nil, cli.NothingChanged(err)
 	}
 	done, err := c.writeAll(ctx, objects)
+	warnOfLostNetwork(done, before, objects)
 	if err != nil {
 		return done, err
 	}
 	if err := c.activateAndRelabel(ctx, before, objects, done, p); err != nil {
 		return done, fmt.Errorf("%w. Every object is stored, but pools may not be active yet; apply the same manifests again", err)
 	}
+	c.warnOfOverlaps(ctx, done, objects)
 	return done, nil
 }
 
@@ -112,11 +114,11 @@ func (c *Cluster) rehearseObjects(ctx context.Context, before snapshot.Snapshot,
 	errs := []error{err}
 	var done []Applied
 	for _, o := range objects {
-		verb, err := c.writeObject(ctx, c.dryRun.Store(), o)
+		a, err := c.writeObject(ctx, c.dryRun.Store(), o)
 		if err != nil {
 			errs = append(errs, cli.PrefixErrors(RefOf(o).String(), err))
 		}
-		done = append(done, Applied{Ref: RefOf(o), Result: verb})
+		done = append(done, a)
 	}
 	if err := errors.Join(errs...); err != nil {
 		return nil, err
@@ -128,15 +130,15 @@ func (c *Cluster) rehearseObjects(ctx context.Context, before snapshot.Snapshot,
 }
 
 // writeObject calls applyObject, and repeats it after a conflict with another writer.
-func (c *Cluster) writeObject(ctx context.Context, s datastore.Store, o v1alpha1.Object) (verb string, err error) {
+func (c *Cluster) writeObject(ctx context.Context, s datastore.Store, o v1alpha1.Object) (a Applied, err error) {
 	for range MaxAttempts {
-		verb, err = applyObject(ctx, s, o, map[string]pool.Pool{})
+		a, err = applyObject(ctx, s, o, map[string]pool.Pool{})
 		isConflict := errors.Is(err, datastore.ErrConflict) || errors.Is(err, datastore.ErrExists) || errors.Is(err, datastore.ErrNotFound)
 		if !isConflict {
 			break
 		}
 	}
-	return verb, c.Diagnose(err)
+	return a, c.Diagnose(err)
 }
 
 // writeAll writes the objects. After the first failure it stops, and names the objects that it did
@@ -144,9 +146,9 @@ func (c *Cluster) writeObject(ctx context.Context, s datastore.Store, o v1alpha1
 func (c *Cluster) writeAll(ctx context.Context, objects []v1alpha1.Object) ([]Applied, error) {
 	var done []Applied
 	for i, o := range objects {
-		verb, err := c.writeObject(ctx, c.Records.Store(), o)
+		a, err := c.writeObject(ctx, c.Records.Store(), o)
 		if err == nil {
-			done = append(done, Applied{Ref: RefOf(o), Result: verb})
+			done = append(done, a)
 			continue
 		}
 		outcome := "was not written"
@@ -256,5 +258,11 @@ func (c *Cluster) DryRunApply(ctx context.Context, objects []v1alpha1.Object, p 
 	if err != nil {
 		return nil, err
 	}
-	return c.rehearseObjects(ctx, before, objects)
+	done, err := c.rehearseObjects(ctx, before, objects)
+	if err != nil {
+		return nil, err
+	}
+	warnOfLostNetwork(done, before, objects)
+	c.warnOfOverlaps(ctx, done, objects)
+	return done, nil
 }

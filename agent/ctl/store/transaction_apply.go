@@ -24,13 +24,12 @@ func ApplyInTransaction(ctx context.Context, tx kv.Tx, objects []v1alpha1.Object
 	err := kv.Batch(tx, kv.Options{}, func(store datastore.Store) error {
 		var errs []error
 		for _, o := range objects {
-			r := RefOf(o)
-			verb, err := applyObject(ctx, store, o, was)
+			a, err := applyObject(ctx, store, o, was)
 			if err != nil {
-				errs = append(errs, cli.PrefixErrors(r.String(), err))
+				errs = append(errs, cli.PrefixErrors(a.Ref.String(), err))
 				continue
 			}
-			done = append(done, Applied{Ref: r, Result: verb})
+			done = append(done, a)
 		}
 		if len(errs) > 0 {
 			return errors.Join(errs...)

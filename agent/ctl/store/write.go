@@ -13,43 +13,53 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// applyObject creates or updates o, and returns the result for the operator, such as Created. If o is a pool that
-// exists already, it saves the stored version in was.
-func applyObject(ctx context.Context, s datastore.Store, o v1alpha1.Object, was map[string]pool.Pool) (string, error) {
+// applyObject creates or updates o, and returns the result for the operator. If o is a pool that exists already,
+// it saves the stored version in was.
+func applyObject(ctx context.Context, s datastore.Store, o v1alpha1.Object, was map[string]pool.Pool) (Applied, error) {
+	a := Applied{Ref: RefOf(o)}
 	switch o := o.(type) {
 	case *v1alpha1.IPPool:
 		p, err := o.Pool()
 		if err != nil {
-			return "", err
+			return a, err
 		}
-		return createOrUpdate(ctx, s.Pools, p.Name, func(old pool.Pool, exists bool) (pool.Pool, error) {
+		a.Result, err = createOrUpdate(ctx, s.Pools, p.Name, func(old pool.Pool, exists bool) (pool.Pool, error) {
 			next := old
 			next.Name, next.Spec = p.Name, p.Spec
 			if !exists {
 				return next, nil
 			}
 			was[next.Name] = old
+			a.Changes = listChanges(v1alpha1.FromPool(old).Spec, v1alpha1.FromPool(next).Spec)
 			return next, next.ValidateChange(old)
 		})
+		return a, err
 	case *v1alpha1.IPReservation:
 		r, err := o.Reservation()
 		if err != nil {
-			return "", err
+			return a, err
 		}
-		return createOrUpdate(ctx, s.Reservations, r.Name, replaceWith(r))
+		a.Result, err = createOrUpdate(ctx, s.Reservations, r.Name, func(old pool.Reservation, exists bool) (pool.Reservation, error) {
+			if exists {
+				a.Changes = listChanges(v1alpha1.FromReservation(old).Spec, v1alpha1.FromReservation(r).Spec)
+			}
+			return r, nil
+		})
+		return a, err
 	case *v1alpha1.IPAMConfiguration:
 		c, err := o.Config()
 		if err != nil {
-			return "", err
+			return a, err
 		}
-		return createOrUpdate(ctx, s.Config, datastore.DefaultConfig, replaceWith(c))
+		a.Result, err = createOrUpdate(ctx, s.Config, datastore.DefaultConfig, func(old datastore.Config, exists bool) (datastore.Config, error) {
+			if exists {
+				a.Changes = listChanges(v1alpha1.FromConfig(old).Spec, v1alpha1.FromConfig(c).Spec)
+			}
+			return c, nil
+		})
+		return a, err
 	}
-	return "", fmt.Errorf("kind %T cannot be applied", o)
-}
-
-// replaceWith returns a function for createOrUpdate that ignores the old value and returns v.
-func replaceWith[V any](v V) func(V, bool) (V, error) {
-	return func(V, bool) (V, error) { return v, nil }
+	return a, fmt.Errorf("kind %T cannot be applied", o)
 }
 
 // createOrUpdate writes one object, and returns the result for the operator, such as Created. next returns the

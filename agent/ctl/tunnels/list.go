@@ -5,6 +5,7 @@ package tunnels
 import (
 	"context"
 	"fmt"
+	"io"
 	"slices"
 	"strconv"
 	"strings"
@@ -27,6 +28,9 @@ type List struct {
 	Problems  []Problem               `json:"problems"`
 	// Unknown says why the Node objects were not compared with the endpoints.
 	Unknown string `json:"unknown,omitempty"`
+	// Paths are the results of the probes of all running agents. ProbesUnknown says why they could not be read.
+	Paths         []Path `json:"paths,omitempty"`
+	ProbesUnknown string `json:"probesUnknown,omitempty"`
 }
 
 // Row is a node in the output of "show tunnels".
@@ -46,6 +50,8 @@ type Row struct {
 	HostRoutes     []string `json:"hostRoutes"`
 	// State is Ready, Off for a node that needs no tunnel, or the code of the node's first problem.
 	State string `json:"state"`
+	// AgentNotRunning is the state of the agent's pod, or "no pod", if the node needs an agent and none is running.
+	AgentNotRunning string `json:"agentNotRunning,omitempty"`
 }
 
 // Problem is a problem or a notice in the output of "show tunnels".
@@ -78,10 +84,11 @@ func Read(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, p *output.
 	return f, c.Diagnose(err)
 }
 
-// OfNode returns the row of one node, with the node's and the cluster's problems.
+// OfNode returns the row of one node, with the node's and the cluster's problems, and the paths from and to it.
 func (l List) OfNode(node string) List {
 	l.Tunnels = slices.DeleteFunc(l.Tunnels, func(r Row) bool { return r.Node != node })
 	l.Problems = slices.DeleteFunc(l.Problems, func(p Problem) bool { return p.Nodes != nil && !slices.Contains(p.Nodes, node) })
+	l.Paths = slices.DeleteFunc(l.Paths, func(p Path) bool { return p.From != node && p.Peer != node })
 	for i, p := range l.Problems {
 		if p.Nodes != nil {
 			l.Problems[i].Nodes = []string{node}
@@ -93,6 +100,7 @@ func (l List) OfNode(node string) List {
 // Grid returns the table of the nodes. A wide table has more columns.
 func (l List) Grid(isWide bool) output.Grid {
 	var rows [][]string
+	states := l.tableStates()
 	for _, r := range l.Tunnels {
 		mtu := ""
 		if r.MTU != 0 {
@@ -104,7 +112,7 @@ func (l List) Grid(isWide bool) output.Grid {
 		}
 		row := []string{
 			r.Node, r.Underlay, strings.Join(tunnels, ","), strings.Join(r.Addresses, ","),
-			mtu, strconv.Itoa(len(r.Blocks)), strconv.Itoa(len(r.HostRoutes)), r.State,
+			mtu, strconv.Itoa(len(r.Blocks)), strconv.Itoa(len(r.HostRoutes)), states[r.Node],
 		}
 		if isWide {
 			row = append(row, strings.Join(r.Networks, ","), r.MAC, r.PublicKey)
@@ -130,17 +138,25 @@ func colorOfState(state string) output.Color {
 	return output.Red
 }
 
-// Footer returns the text below the table: the WireGuard mode and the problems.
+// Footer returns the text below the table: the WireGuard mode, the results of the probes, and the problems.
 func (l List) Footer() string {
 	w := new(strings.Builder)
 	fmt.Fprintf(w, "\nwireguard: %s\n", plaintext.Line(string(l.WireGuard)))
-	for _, p := range l.Problems { // any node may have written these texts
-		fmt.Fprintf(w, "\n%s %s: %s\n  %s\n", p.Severity, plaintext.Line(string(p.Code)), plaintext.Line(p.describeNodes()), plaintext.Line(p.Message))
+	fmt.Fprintf(w, "probes: %s\n", plaintext.Line(l.summarizeProbes()))
+	l.writeStoppedAgents(w)
+	for _, p := range l.Problems {
+		p.write(w)
 	}
+	l.writeBrokenPaths(w)
 	if l.Unknown != "" {
 		fmt.Fprintf(w, "\nThe Node objects were not compared: %s.\n", plaintext.Line(l.Unknown))
 	}
 	return w.String()
+}
+
+// write prints p as plain text, because any node may have written its parts.
+func (p Problem) write(w io.Writer) {
+	fmt.Fprintf(w, "\n%s %s: %s\n  %s\n", p.Severity, plaintext.Line(string(p.Code)), plaintext.Line(p.describeNodes()), plaintext.Line(p.Message))
 }
 
 func (p Problem) describeNodes() string {

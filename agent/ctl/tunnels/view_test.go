@@ -245,6 +245,7 @@ g      -           -                     -                      -      1        
 h      -           -                     -                      -      1        0             NoEndpoint
 
 wireguard: Disabled
+probes: no results
 
 problem Odd?: node b
   one?two?[2J

@@ -5,7 +5,6 @@ package view
 import (
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/allod/allod/agent/ctl/history"
 	"github.com/allod/allod/agent/ctl/output"
@@ -31,8 +30,6 @@ type HolderRow struct {
 	UsedBy []PodRow `json:"usedBy,omitempty"`
 	// ShownBy are the Services that show the address without owning it, as NAMESPACE/NAME.
 	ShownBy []string `json:"shownBy,omitempty"`
-	// ReleaseBy is the latest time at which a running collector releases a leaked address.
-	ReleaseBy string `json:"releaseBy,omitempty"`
 	// Advice says how to free an address that the collector will not release by itself.
 	Advice string `json:"advice,omitempty"`
 	// Warning says that other pods may be unable to reach the address.
@@ -65,7 +62,7 @@ func NewHolderRow(s snapshot.Snapshot, at snapshot.Place, j owners.Judgement) Ho
 		r.Reason = string(reason)
 		r.Why = j.DescribeReason(reason, at.Addr, at.Slot)
 		r.addOwnerState(at.Slot, j, verdict, reason)
-		r.addRelease(s.At, at.Slot, j, verdict, reason)
+		r.addRelease(at.Slot, j, verdict, reason)
 		r.Warning = WarnOfBroadcast(at)
 	case snapshot.StateCooling:
 		r.FreeAt = output.Time(at.Slot.FreeAt(s.Settings().IPCooldown))
@@ -81,16 +78,19 @@ func NewHolderRow(s snapshot.Snapshot, at snapshot.Place, j owners.Judgement) Ho
 }
 
 // addRelease says when a leaked address will be released, or how to free the address of a dead node.
-func (r *HolderRow) addRelease(now time.Time, s block.Slot, j owners.Judgement, verdict gc.Verdict, reason gc.Reason) {
+func (r *HolderRow) addRelease(s block.Slot, j owners.Judgement, verdict gc.Verdict, reason gc.Reason) {
 	if reason == gc.NodeSilent && r.Node != "" {
 		r.Advice = "Make sure that the machine is off. Then this command frees the IP: " +
 			"kubectl taint node " + plaintext.Argument(r.Node) + " node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"
 	}
 	waitsForGrace := verdict == gc.Candidate && reason != gc.SiblingIsInUse
-	if waitsForGrace && j.Collector.Presence == gc.Present {
-		// Only the collector knows when the grace period began. It has begun by now, so this is its latest end.
-		r.ReleaseBy = output.Time(now.Add(j.Policy.GraceOf(s.Type)))
-		r.AddReason("The IP will be released by " + r.ReleaseBy)
+	if !waitsForGrace || j.Collector.Presence != gc.Present {
+		return
+	}
+	// Only the collector knows when the grace period began, so no time of day can be given.
+	r.AddReason("That time counts from when the running collector first saw the leak")
+	if reason == gc.OwnerGone && s.Active.HasPod() && !gc.Outlives(s) {
+		r.AddReason("The node releases the IP sooner if it gets the pod's CNI DEL")
 	}
 }
 

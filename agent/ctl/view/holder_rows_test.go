@@ -68,7 +68,7 @@ func TestHolderText(t *testing.T) {
 		ordinal    int
 		want       string // "" for none of the three additions
 	}{
-		{name: "leaked", node: gc.Present, collector: running, ordinal: 1, want: "released by 2026-12-01T10:15:00Z"},
+		{name: "leaked", node: gc.Present, collector: running, ordinal: 1, want: "CNI DEL"},
 		{name: "leaked without a collector", node: gc.Present, collector: owners.Collector{Presence: gc.Absent}, ordinal: 1},
 		{name: "dead node", node: gc.Silent, ordinal: 1, want: "kubectl taint node node-a node.kubernetes.io/out-of-service=nodeshutdown:NoExecute\n"},
 		{name: "broadcast address", node: gc.Present, isOneBlock: true, ordinal: 7, want: "broadcast address"},
@@ -86,7 +86,10 @@ func TestHolderText(t *testing.T) {
 		row := NewHolderRow(s, at, j)
 		var text strings.Builder
 		HolderList{Addresses: []HolderRow{row}}.WriteTable(&text)
-		hasAddition := row.ReleaseBy+row.Advice+row.Warning != ""
+		hasAddition := row.Advice+row.Warning != "" || strings.Contains(row.Why, "CNI DEL")
+		if s.At = s.At.Add(time.Minute); NewHolderRow(s, at, j).Why != row.Why {
+			t.Errorf("%s: the answer moves with the clock: %s", tc.name, row.Why)
+		}
 		if !strings.Contains(text.String(), tc.want) || hasAddition != (tc.want != "") {
 			t.Errorf("%s: want %q in\n%s", tc.name, tc.want, &text)
 		}

@@ -26,6 +26,14 @@ type Usage struct {
 	Available string `json:"available"`
 }
 
+// Usable returns the number of addresses that are not reserved.
+func (u Usage) Usable() string {
+	var capacity, reserved big.Int
+	capacity.SetString(u.Capacity, 10)
+	reserved.SetString(u.Reserved, 10)
+	return capacity.Sub(&capacity, &reserved).String()
+}
+
 // PoolRow is a pool in the output of show.
 type PoolRow struct {
 	Name      string `json:"name"`

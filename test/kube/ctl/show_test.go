@@ -59,7 +59,8 @@ func TestShowPoolOverNodes(t *testing.T) {
 	must(t, server.Apply(t.Context(), []byte(`{apiVersion: v1, kind: Node, metadata: {name: inside}}`)))
 	_, err := core(t).CoreV1().Nodes().PatchStatus(t.Context(), "inside", []byte(`{"status":{"addresses":[{"type":"InternalIP","address":"10.99.0.11"}]}}`))
 	must(t, err)
-	o.apply(manifest(v1alpha1.KindConfiguration, "default", "nodeNetwork: Enabled") + poolManifest("lan", "cidr: 10.99.0.0/24, vxlanMode: Always")).ends(0)
+	o.apply(manifest(v1alpha1.KindConfiguration, "default", "nodeNetwork: Enabled")+poolManifest("lan", "cidr: 10.99.0.0/24, vxlanMode: Always")).
+		ends(0, "warning: ippool/lan", "10.99.0.11 of node inside")
 	o.run("", "show", "pools").ends(0, "OverlapsCluster", "VXLAN", "10.99.0.11", "node inside").lacks(" OK ")
 	nobody(t)
 }
@@ -73,7 +74,7 @@ func TestApplyDryRun(t *testing.T) {
 		poolManifest("new", "cidr: 10.66.0.0/24") + poolManifest("inner", "cidr: 10.64.0.0/25")
 	for _, flag := range []string{"--dry-run", "--dry-run=client", "--dry-run=server"} {
 		o.run(changes, "apply", "-f", "-", flag).
-			ends(0, "v4 configured (dry run)", "same unchanged (dry run)", "new created (dry run)", "warning: ippool/inner", "CIDROverlap").
+			ends(0, "v4 configured (dry run)", "natOutgoing: false -> true", "same unchanged (dry run)", "new created (dry run)", "warning: ippool/inner", "CIDROverlap").
 			lacks("warning: ippool/new", "warning: ippool/v4")
 	}
 	o.run(poolManifest("v4", "cidr: 10.70.0.0/24"), "apply", "-f", "-", "--dry-run").ends(1, "ippool/v4", "cidr").lacks("(dry run)")

@@ -93,20 +93,26 @@ var _ = Describe("A cluster with tunnels:", func() {
 		watched, calls := o.through(nil)
 		Expect(watched.run("", "show", "tunnels").ends(0).out).To(Equal(
 			`NODE     UNDERLAY    TUNNELS          TUNNEL ADDRESSES       MTU    BLOCKS   HOST ROUTES   STATE
-node-a   192.0.2.1   vxlan,vxlan-v6   10.64.0.1,fd00:64::1   1450   2        0             Ready
+node-a   192.0.2.1   vxlan,vxlan-v6   10.64.0.1,fd00:64::1   1450   2        0             AgentNotRunning
 node-b   192.0.2.2   vxlan,vxlan-v6   10.64.0.2,fd00:64::2   1450   0        1             KernelRefused
 
 wireguard: Disabled
+probes: no results
+
+problem AgentNotRunning: nodes node-a (no pod), node-b (no pod)
+  no agent runs there, so the row may be outdated and the node probes no paths
 
 problem KernelRefused: node node-b
   one?two?[2J
+
+To check the whole cluster, run: allod-agent status
 `))
 		_, writes := calls.take()
 		Expect(writes).To(BeEmpty(), "INV-12")
 
 		const onlyA = `{"wireguard": "Disabled", "problems": [], "tunnels": [{"node": "node-a", "underlay": "192.0.2.1", "addresses": ["10.64.0.1", "fd00:64::1"], ` +
 			`"networks": ["192.0.2.0/24"], "tunnels": ["vxlan", "vxlan-v6"], "standbyTunnels": [], ` +
-			`"mac": "66:00:00:00:00:01", "mtu": 1450, "blocks": ["10.64.0.0/28", "fd00:64::/124"], "hostRoutes": [], "state": "Ready"}]}`
+			`"mac": "66:00:00:00:00:01", "mtu": 1450, "blocks": ["10.64.0.0/28", "fd00:64::/124"], "hostRoutes": [], "state": "Ready", "agentNotRunning": "no pod"}]}`
 		Expect(o.run("", "show", "--tunnels", "--node", "node-a", "-o", "json").ends(0).out).To(MatchJSON(onlyA))
 		Expect(o.run("", "show", "tunnels", "--node", "node-a", "-o", "yaml").ends(0).out).To(MatchYAML(onlyA))
 		o.run("", "show", "tunnels", "--node", "node-x").ends(1, `node "node-x" not found`, "node-a")
@@ -125,6 +131,7 @@ problem KernelRefused: node node-b
 			return account(t, "no-"+resource, slices.DeleteFunc(granted(t), func(r rbacv1.PolicyRule) bool { return slices.Contains(r.Resources, resource) }))
 		}
 		without("nodes").run("", "show", "tunnels").ends(0, "node-a", "needs the verb list on nodes").lacks("NodeMissing")
+		without("nodereports").run("", "show", "tunnels").ends(0, "node-a", "probes: unknown", "nodereports")
 		without("tunnelendpoints").run("", "show", "tunnels").ends(1, "needs the verb list on tunnelendpoints")
 		without("tunnelendpoints").run("", "configure", "--wireguard", "Required").ends(0, "not checked for WireGuard", "unset -> Required")
 	})

@@ -50,7 +50,7 @@ var _ = Describe("The owners of addresses:", func() {
 		DeferCleanup(func(ctx SpecContext) error { return pod.Del(ctx) })
 		ip := pod.IPs[0].String()
 		kubectl(ctx, "delete", "pod", "lost", "--force") // No kubelet sends the DEL.
-		awaitText(ctx, "who-has "+ip, "default/lost", "node1", "Leaked", "15m", "leakGracePeriod", "will be released by 20")
+		awaitText(ctx, "who-has "+ip, "default/lost", "node1", "Leaked", "15m", "leakGracePeriod", "CNI DEL")
 		r := awaitAnswer(ctx, answer{code: "LeakedAddress", state: "note", cause: []string{ip, "default/lost"}, next: []string{"Do nothing", "collector"}})
 		Expect(r.Exit).To(BeZero(), "the collector will release it")
 	})

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package store
+
+import (
+	"cmp"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/ipam/plaintext"
+)
+
+// listChanges returns "NAME: OLD -> NEW" for each field in which two specs of package v1alpha1 differ.
+func listChanges[Spec any](old, next Spec) (changes []string) {
+	before, after := reflect.ValueOf(old), reflect.ValueOf(next)
+	for i := range before.NumField() {
+		from, to := formatField(before.Field(i)), formatField(after.Field(i))
+		if slices.Equal(from, to) {
+			continue
+		}
+		name, _, _ := strings.Cut(before.Type().Field(i).Tag.Get("json"), ",")
+		changes = append(changes, plaintext.Line(fmt.Sprintf("%s: %s -> %s", name, joinItems(from, to), joinItems(to, from))))
+	}
+	return changes
+}
+
+// formatField returns the items of a list, or else the value as the only item. A nil pointer has no items.
+func formatField(v reflect.Value) (items []string) {
+	v = reflect.Indirect(v)
+	if !v.IsValid() {
+		return nil
+	}
+	if v.Kind() != reflect.Slice {
+		return []string{fmt.Sprint(v.Interface())}
+	}
+	for i := range v.Len() {
+		items = append(items, fmt.Sprint(v.Index(i).Interface()))
+	}
+	return items
+}
+
+// joinItems formats one side of a change. Of a long list it names only the items that the other side lacks.
+func joinItems(items, other []string) string {
+	const maxListed = 8
+	if len(items) <= maxListed {
+		return cmp.Or(strings.Join(items, ", "), "unset")
+	}
+	own := slices.DeleteFunc(slices.Clone(items), func(item string) bool { return slices.Contains(other, item) })
+	return output.Count(len(items), "item") + output.Prefixed(" with ", output.FirstFew(own))
+}

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package store
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/internal/poolstate"
+	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/tunnel"
+)
+
+// poolsAmong returns the readable pools among objects.
+func poolsAmong(objects []v1alpha1.Object) (pools []pool.Pool) {
+	for _, o := range objects {
+		if manifest, isPool := o.(*v1alpha1.IPPool); isPool {
+			if p, err := manifest.Pool(); err == nil {
+				pools = append(pools, p)
+			}
+		}
+	}
+	return pools
+}
+
+// warnOfLostNetwork warns about pools that lose their tunnel or NAT while they have allocated addresses.
+func warnOfLostNetwork(done []Applied, before snapshot.Snapshot, objects []v1alpha1.Object) {
+	for _, p := range poolsAmong(objects) {
+		a := resultOfPool(done, p.Name)
+		old, existed := before.Pool(p.Name)
+		if a == nil || !existed {
+			continue
+		}
+		allocated := countAllocated(before, old)
+		if allocated == 0 {
+			continue
+		}
+		inUse := output.Count(allocated, "IP") + " in use"
+		if poolstate.Tunnel(old.Spec) != poolstate.NoTunnel && poolstate.Tunnel(p.Spec) == poolstate.NoTunnel {
+			setting := "vxlanMode: " + string(old.Spec.VXLANMode)
+			if old.Spec.IPIPMode == pool.Always || old.Spec.IPIPMode == pool.CrossSubnet {
+				setting = "ipipMode: " + string(old.Spec.IPIPMode)
+			}
+			a.Risks = append(a.Risks, fmt.Sprintf("loses its tunnel with %s: its pods cannot reach other nodes unless your network routes the pool. "+
+				"To keep the tunnel, apply the manifest with %q", inUse, setting))
+		}
+		if old.Spec.NATOutgoing && !p.Spec.NATOutgoing {
+			a.Risks = append(a.Risks, fmt.Sprintf("loses its NAT with %s: its pods cannot reach the outside unless your routers have a route back. "+
+				`To keep NAT, apply the manifest with "natOutgoing: true"`, inUse))
+		}
+	}
+}
+
+func countAllocated(s snapshot.Snapshot, p pool.Pool) (n int) {
+	for _, b := range s.Blocks {
+		if p.Spec.CIDR.Overlaps(b.CIDR) && s.InPool(p, b.Pool, b.CIDR) {
+			n += b.Counts().Allocated
+		}
+	}
+	return n
+}
+
+// warnOfOverlaps warns about pools that contain addresses of nodes or Services. If these cannot be read, it says so
+// in a note, because apply works without them.
+func (c *Cluster) warnOfOverlaps(ctx context.Context, done []Applied, objects []v1alpha1.Object) {
+	pools := poolsAmong(objects)
+	if len(pools) == 0 {
+		return
+	}
+	occupied, err := c.OccupiedAddresses(ctx)
+	if err == nil {
+		err = c.NodesError()
+	}
+	for _, p := range pools {
+		a := resultOfPool(done, p.Name)
+		if risk := describeOverlap(p, occupied, a.Result); risk != "" {
+			a.Risks = append(a.Risks, risk)
+		}
+		if err != nil {
+			a.Notes = append(a.Notes, "was not checked for overlaps with the nodes: "+output.OneLine(err))
+		}
+	}
+}
+
+// describeOverlap returns the warning for a pool that contains an occupied address, or "". A pool without a tunnel
+// may be meant to share the nodes' subnet, so it gets no warning while its result is Unchanged.
+func describeOverlap(p pool.Pool, occupied []pool.Occupied, result string) string {
+	if why := tunnel.Refusal(p, occupied); why != "" {
+		return "overlaps the cluster's own addresses: " + why
+	}
+	collisions := p.Collisions(pool.NewUnassignable(p, nil), occupied)
+	if len(collisions) == 0 || result == Unchanged {
+		return ""
+	}
+	return fmt.Sprintf("overlaps the cluster's own addresses: it contains %s. Allod reserves the IPs of nodes and Services, "+
+		"but not those of other machines in the subnet. Use another CIDR, or reserve their IPs with an IPReservation", collisions[0])
+}

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package store
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/allod/allod/gc/snapshot/snapshottest"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/pool"
+)
+
+func TestWarnOfLostNetwork(t *testing.T) {
+	for name, tc := range map[string]struct {
+		ipip         pool.TunnelMode
+		nat, isEmpty bool
+		want         []string
+	}{
+		"only the cidr":  {ipip: pool.Never, want: []string{"vxlanMode: Always", "natOutgoing: true"}},
+		"another tunnel": {ipip: pool.Always, want: []string{"natOutgoing: true"}},
+		"nothing lost":   {ipip: pool.Always, nat: true},
+		"no allocations": {ipip: pool.Never, isEmpty: true},
+	} {
+		before := snapshottest.Sound(t)
+		before.Pools[0].Spec.VXLANMode, before.Pools[0].Spec.NATOutgoing = pool.Always, true
+		if tc.isEmpty {
+			before.Blocks = nil
+		}
+		next := snapshottest.Pool()
+		next.Spec.IPIPMode, next.Spec.NATOutgoing = tc.ipip, tc.nat
+		done := []Applied{{Ref: Ref{KindPool, next.Name}}}
+		warnOfLostNetwork(done, before, []v1alpha1.Object{v1alpha1.FromPool(next)})
+		if !slices.EqualFunc(done[0].Risks, tc.want, strings.Contains) {
+			t.Errorf("%s: %q, want %q", name, done[0].Risks, tc.want)
+		}
+	}
+}
+
+func TestWarnOfOverlaps(t *testing.T) {
+	for _, tc := range []struct {
+		node, result string
+		vxlan        pool.TunnelMode
+		want         []string
+	}{
+		{"10.64.0.11/32", Unchanged, pool.Always, []string{"10.64.0.11 of node a overlaps pool default-v4"}},
+		{"10.64.0.11/32", Created, pool.Never, []string{"contains 10.64.0.11 of node a"}},
+		{"10.64.0.11/32", Unchanged, pool.Never, nil},
+		{"192.0.2.11/32", Created, pool.Always, nil},
+	} {
+		c := Cluster{occupied: []pool.Occupied{{CIDR: netip.MustParsePrefix(tc.node), By: "node a"}}}
+		p := snapshottest.Pool()
+		p.Spec.VXLANMode = tc.vxlan
+		done := []Applied{{Ref: Ref{KindPool, p.Name}, Result: tc.result}}
+		c.warnOfOverlaps(t.Context(), done, []v1alpha1.Object{v1alpha1.FromPool(p)})
+		if !slices.EqualFunc(done[0].Risks, tc.want, strings.Contains) || done[0].Notes != nil {
+			t.Errorf("%+v: %+v", tc, done[0])
+		}
+	}
+}
+
+func TestListChanges(t *testing.T) {
+	old, next := datastore.ConfigDefaults(), datastore.ConfigDefaults()
+	old.NodeNetwork, next.StrictAffinity = datastore.NetworkEnabled, true
+	got := listChanges(v1alpha1.FromConfig(old).Spec, v1alpha1.FromConfig(next).Spec)
+	if want := []string{"strictAffinity: false -> true", "nodeNetwork: Enabled -> unset"}; !slices.Equal(got, want) {
+		t.Errorf("%q, want %q", got, want)
+	}
+
+	var long pool.Reservation
+	for i := range 20 {
+		long.CIDRs = append(long.CIDRs, netip.MustParsePrefix(fmt.Sprintf("10.%d.0.0/24", i)))
+	}
+	got = listChanges(v1alpha1.FromReservation(long).Spec, v1alpha1.FromReservation(pool.Reservation{CIDRs: long.CIDRs[:19]}).Spec)
+	if want := []string{"reservedCIDRs: 20 items with 10.19.0.0/24 -> 19 items"}; !slices.Equal(got, want) {
+		t.Errorf("%q, want %q", got, want)
+	}
+}
