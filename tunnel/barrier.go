@@ -22,6 +22,8 @@ type Barrier struct {
 	// From and To have the ranges whose packets an earlier rule accepts. Perhaps has the ranges for which an
 	// earlier rule does so under a condition that Allod cannot judge, such as an interface.
 	From, To, Perhaps []netip.Prefix
+	// NeedsCertainty says that a range in Perhaps gets no warning. Any program may have made such a chain.
+	NeedsCertainty bool
 }
 
 // NFT is the [Barrier.Program] of a chain that iptables did not make.
@@ -35,9 +37,13 @@ func barrierProblems(barriers []Barrier, pools Pools) (problems []Problem) {
 	for _, b := range barriers {
 		before := len(commands)
 		for _, cidr := range pools.mergedRanges(b.Family, isRoutedOrHasNAT) {
+			isCertain := !slices.ContainsFunc(b.Perhaps, cidr.Overlaps)
+			if b.NeedsCertainty && !isCertain {
+				continue
+			}
 			missing := b.listCommands(cidr)
 			commands = append(commands, missing...)
-			if len(missing) > 0 && !slices.ContainsFunc(b.Perhaps, cidr.Overlaps) {
+			if len(missing) > 0 && isCertain {
 				reason, verb = ForwardingBlocked, "blocks"
 			}
 		}

@@ -70,7 +70,7 @@ var layers = []layer{
 
 	{pkg: "tunnel", own: append([]string{"ipam/datastore/v1alpha1"}, domain...), libs: []string{"go4.org/netipx", "k8s.io/apimachinery/..."}},
 	{pkg: "tunnel/tunneltest", own: append([]string{"tunnel"}, domain...)},
-	{pkg: "tunnel/kernel", own: []string{"ipam/pool", "tunnel"}, libs: []string{"github.com/google/nftables/...", "github.com/mdlayher/netlink", "github.com/vishvananda/netlink/...", "go4.org/netipx", "golang.org/x/sys/unix", "golang.zx2c4.com/wireguard/wgctrl/..."}},
+	{pkg: "tunnel/kernel", own: []string{"ipam/plaintext", "ipam/pool", "tunnel"}, libs: []string{"github.com/google/nftables/...", "github.com/mdlayher/netlink", "github.com/vishvananda/netlink/...", "go4.org/netipx", "golang.org/x/sys/unix", "golang.zx2c4.com/wireguard/wgctrl/..."}},
 
 	{pkg: "install", libs: []string{"github.com/google/renameio/v2"}},
 	{pkg: "agent/loadbalancer/plan", own: append([]string{"agent/annotation", "ipam"}, domain...)},

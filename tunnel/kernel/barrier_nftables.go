@@ -14,30 +14,59 @@ import (
 	"github.com/vishvananda/netlink/nl"
 	"golang.org/x/sys/unix"
 
+	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
 )
 
-// findNativeBarriers looks into the forward chains that the sample files of nftables have. Other chains are
-// not found, because a list of all chains includes the hundred thousand that kube-proxy can have.
+// maxListed limits the chains and sets of a family whose chains are listed. The kernel can only list all chains of a
+// family, kube-proxy can have a hundred thousand in ip and ip6, and each of its transactions causes a new list.
+const maxListed = 2000
+
+// findNativeBarriers looks into the chains on the forward hook that neither iptables nor firewalld manages.
 func findNativeBarriers(conn *nftables.Conn, f pool.Family) (barriers []tunnel.Barrier) {
-	for _, place := range []struct {
-		table *nftables.Table
-		name  string
-	}{
-		{&nftables.Table{Family: nftables.TableFamilyINet, Name: "filter"}, "inet filter forward"},
-		{tableOf(f, "filter"), ipName(f) + " filter forward"},
-	} {
-		c, err := conn.ListChain(place.table, "forward")
-		if err != nil || c.Hooknum == nil || *c.Hooknum != *nftables.ChainHookForward {
-			continue
-		}
-		b := tunnel.Barrier{Family: f, Program: tunnel.NFT, Chain: place.name}
-		if isBlocking(findBarrier(&b, readChain(conn, f, place.table, c.Name)), hasDropPolicy(c)) {
-			barriers = append(barriers, b)
+	for _, family := range []struct {
+		id   nftables.TableFamily
+		name string
+	}{{nftables.TableFamilyINet, "inet"}, {tableOf(f, "").Family, ipName(f)}} {
+		for _, c := range listForwardChains(conn, family.id) {
+			name := family.name + " " + plaintext.Argument(c.Table.Name) + " " + plaintext.Argument(c.Name)
+			isOfIptables := name == ipName(f)+" filter FORWARD" || name == ipName(f)+" mangle FORWARD"
+			if isOfIptables || c.Table.Name == "firewalld" {
+				continue
+			}
+			isOfSample := c.Table.Name == "filter" && c.Name == "forward"
+			b := tunnel.Barrier{Family: f, Program: tunnel.NFT, Chain: name, NeedsCertainty: !isOfSample}
+			if isBlocking(findBarrier(&b, readChain(conn, f, c.Table, c.Name)), hasDropPolicy(c)) {
+				barriers = append(barriers, b)
+			}
 		}
 	}
 	return barriers
+}
+
+// listForwardChains returns the chains of a family that forwarded packets enter. Beyond maxListed it finds only the
+// chain that the sample files of nftables have. What cannot be read counts as missing, see readRules.
+func listForwardChains(conn *nftables.Conn, family nftables.TableFamily) (chains []*nftables.Chain) {
+	tables, _ := conn.ListTablesOfFamily(family)
+	isActive, size := map[string]bool{}, uint32(0)
+	for _, t := range tables {
+		isActive[t.Name] = fromNetworkOrder(t.Flags)&unix.NFT_TABLE_F_DORMANT == 0
+		size += fromNetworkOrder(t.Use)
+	}
+	if size <= maxListed {
+		chains, _ = conn.ListChainsOfTableFamily(family)
+	} else if c, err := conn.ListChain(&nftables.Table{Family: family, Name: "filter"}, "forward"); err == nil {
+		chains = append(chains, c)
+	}
+	return slices.DeleteFunc(chains, func(c *nftables.Chain) bool {
+		return c.Hooknum == nil || *c.Hooknum != *nftables.ChainHookForward || !isActive[c.Table.Name]
+	})
+}
+
+// fromNetworkOrder corrects a number of a table, which the library reads in the host's byte order.
+func fromNetworkOrder(n uint32) uint32 {
+	return binary.BigEndian.Uint32(binary.NativeEndian.AppendUint32(nil, n))
 }
 
 func hasDropPolicy(c *nftables.Chain) bool {
@@ -76,12 +105,15 @@ func parseRule(conn *nftables.Conn, f pool.Family, stored *nftables.Rule) (r fil
 		case *expr.Bitwise:
 			mask = e.Mask
 		case *expr.Cmp:
-			if isState(loaded) {
+			// The library leaves out expressions that it does not know, so the next comparison can be about one of them.
+			compared := loaded
+			loaded = nil
+			if isState(compared) {
 				r.skipsNew = r.skipsNew || !matchesNew(mask, e)
 				continue
 			}
-			if meta, ok := loaded.(*expr.Meta); !ok || meta.Key != expr.MetaKeyNFPROTO {
-				r.noteComparison(f, loaded, mask, e)
+			if meta, ok := compared.(*expr.Meta); !ok || meta.Key != expr.MetaKeyNFPROTO {
+				r.noteComparison(f, compared, mask, e)
 				continue
 			}
 			namesFamily := bytes.Equal(e.Data, []byte{byte(tableOf(f, "").Family)})
@@ -93,14 +125,19 @@ func parseRule(conn *nftables.Conn, f pool.Family, stored *nftables.Rule) (r fil
 				return filterRule{}, ""
 			}
 		case *expr.Lookup:
-			target = r.noteLookup(conn, stored.Table, loaded, e)
+			target, loaded = r.noteLookup(conn, stored.Table, loaded, e), nil
 		case *expr.Match:
 			r.noteMatch(e.Info)
 		case *expr.Reject:
 			r.action = refuses
+		case *expr.Queue: // a program decides
+			r.action, r.hasCondition = accepts, true
 		case *expr.Target:
-			if e.Name == "REJECT" {
+			switch e.Name {
+			case "REJECT":
 				r.action = refuses
+			case "NFQUEUE":
+				r.action, r.hasCondition = accepts, true
 			}
 		case *expr.Verdict:
 			r.action, target = verdictActions[e.Kind], e.Chain

@@ -32,6 +32,14 @@ func nativeChain(content string) string {
 	return "nft 'table inet filter { chain forward { type filter hook forward priority 0; " + content + " }; }'"
 }
 
+// foreignChain returns a script that makes a forward chain with an unusual name.
+func foreignChain(family, content string) string {
+	return "nft 'table " + family + " corp { chain fw { type filter hook forward priority 0; " + content + " }; }'\n"
+}
+
+// manyChains makes as many chains as kube-proxy has in a large cluster.
+const manyChains = "nft add table ip proxy; for i in $(seq 21); do seq -f \"add chain ip proxy c$i-%g\" 100 | nft -f -; done\n"
+
 var _ = Describe("a final rule in FORWARD (case T62)", func() {
 	expectCommandsWork := func(ctx SpecContext, setup string) {
 		s := newNATSite(ctx)
@@ -103,6 +111,26 @@ var _ = Describe("a final rule in FORWARD (case T62)", func() {
 		Entry("a map of verdicts", "policy drop; ct state vmap { established : accept, new : accept };"),
 		Entry("a set of states", "ct state { new, established } accept; reject;"),
 		Entry("all but invalid packets", "policy drop; ct state != invalid accept;"),
+	)
+
+	DescribeTable("of an nft chain with any name gets commands that let pods through:", expectCommandsWork,
+		Entry("the policy", foreignChain("inet", "policy drop;")),
+		Entry("a rule in each family", foreignChain("ip", "ct state established accept; drop;")+foreignChain("ip6", "drop;")),
+	)
+
+	DescribeTable("of an nft chain with any name is reported only if it is certain:",
+		func(setup string, want ...tunnel.Reason) { Expect(reasonsAfter(setup)).To(ConsistOf(want)) },
+		Entry("another range is accepted", foreignChain("inet", "policy drop; ip saddr 172.16.0.0/12 accept;"), tunnel.ForwardingBlocked),
+		Entry("the policy accepts", foreignChain("inet", "tcp dport 25 drop;")),
+		Entry("an interface is accepted", foreignChain("inet", "policy drop; iifname eth7 accept;")),
+		Entry("a part of the pool is accepted", foreignChain("ip", "policy drop; ip saddr 10.64.0.0/24 accept;")),
+		Entry("an unknown expression accepts", foreignChain("inet", "policy drop; meta nfproto ipv4 rt mtu 1450 accept; meta nfproto ipv6 accept;")),
+		Entry("an unknown expression drops", foreignChain("inet", "ct state new rt mtu != 1450 drop;")),
+		Entry("the table is dormant", foreignChain("inet", "policy drop;")+"nft 'add table inet corp { flags dormant; }'"),
+		Entry("the hook is another", "nft 'table inet corp { chain forward { type filter hook input priority 0; policy drop; }; }'"),
+		Entry("inet is searched beside many chains", manyChains+foreignChain("inet", "policy drop;"), tunnel.ForwardingBlocked),
+		Entry("many chains are not listed", manyChains+foreignChain("ip", "policy drop;")),
+		Entry("the usual name is found among many chains", manyChains+strings.Replace(nativeChain("policy drop;"), "inet", "ip", 1), tunnel.ForwardingBlocked),
 	)
 
 	It("stays behind Allod's own rules when a pool is added", func() {
