@@ -146,7 +146,8 @@ func (f facts) findTarget(from, to string, family pool.Family) *probe.Target {
 // side is one end of a path, with what its node says about the other end.
 type side struct {
 	End
-	agent    agents.Agent // zero if the node has no agent pod
+	agent    agents.Agent     // zero if the node has no agent pod
+	problems []tunnel.Problem // the conditions of the node's TunnelEndpoint
 	question probe.Question
 	// isRouted is true if Allod has to provide the route to the other end.
 	isRouted bool
@@ -157,7 +158,7 @@ type side struct {
 }
 
 func (f facts) newSide(own, other End, family pool.Family) *side {
-	s := &side{End: own, agent: f.agents[own.Node], question: probe.Question{LocalPod: own.ip(family)}, isForeign: f.isForeign(own.ip(family))}
+	s := &side{End: own, agent: f.agents[own.Node], problems: f.endpoints[own.Node].Problems, question: probe.Question{LocalPod: own.ip(family)}, isForeign: f.isForeign(own.ip(family))}
 	if own.Node == other.Node {
 		return s
 	}
@@ -196,6 +197,15 @@ func (s *side) ask(ctx context.Context, ask askFunc) {
 	s.reply = &reply
 }
 
+func (r Report) describeSuccess() string {
+	if arePodsOfOneNode(r.From, r.To) {
+		return "Both pods answer their node. Forwarding between them was not tested."
+	}
+	return "The path works."
+}
+
+func arePodsOfOneNode(a, b End) bool { return a.Node == b.Node && a.Pod != "" && b.Pod != "" }
+
 func (r Report) writeText(w io.Writer, program string, width int) {
 	write := func(prefix, text string) {
 		// Advice gets the program's name before a line break can separate the name from its command.
@@ -214,7 +224,7 @@ func (r Report) writeText(w io.Writer, program string, width int) {
 		fmt.Fprintln(w)
 		switch p.Result {
 		case v1alpha1.PathOK:
-			write("", "The path works.")
+			write("", r.describeSuccess())
 		case v1alpha1.PathUnknown:
 			write("Unknown: ", p.Cause)
 		default:

@@ -31,7 +31,8 @@ var (
 type world struct {
 	facts
 	lacksRoute, lacksPodRoute string // a node
-	isBlocked, dropsForwarded bool
+	lacksLink, dropsForwarded string // a node
+	isBlocked                 bool
 	largest                   int
 	askErr                    error
 }
@@ -41,7 +42,7 @@ func newWorld() *world {
 	w.topology.Pools = tunnel.Pools{{Name: "pods", Spec: pool.Spec{CIDR: podRange, BlockSize: 24, VXLANMode: pool.Always}}}
 	w.poolCIDRs = []netip.Prefix{podRange}
 	for node, cidr := range blocks {
-		w.agents[node] = agents.Agent{Node: node, Namespace: "kube-system", Pod: "agent-" + node, Running: true}
+		w.agents[node] = agents.Agent{Node: node, Namespace: "kube-system", Pod: "agent-" + node, Running: true, Ready: true}
 		e := tunnel.Endpoint{
 			Node: node, Underlay: tunnel.Pair{V4: netip.AddrFrom4([4]byte{192, 0, 2, cidr.Addr().As4()[2]})}, MTU: 1450,
 			Active: tunnel.SetOf(tunnel.Type{Encap: tunnel.VXLAN, Family: pool.V4}),
@@ -53,6 +54,20 @@ func newWorld() *world {
 		})
 	}
 	return w
+}
+
+func (w *world) makeUnready(node string) {
+	a := w.agents[node]
+	a.Ready = false
+	w.agents[node] = a
+}
+
+// reportBarrier does what an agent does when it finds a firewall against forwarded packets.
+func (w *world) reportBarrier(node string) {
+	e := w.endpoints[node]
+	e.Report(tunnel.Problemf(tunnel.ForwardingBlocked, "a DROP in inet corp fw. Run: nft"))
+	w.endpoints[node] = e
+	w.makeUnready(node)
 }
 
 // ask does what "allod-agent query ping" does, on a simulated network.
@@ -74,9 +89,11 @@ type wire struct {
 	node string
 }
 
-func (w wire) LookUpRoute(_, to netip.Addr) (probe.Route, error) {
+func (w wire) LookUpRoute(from, to netip.Addr) (probe.Route, error) {
 	isLocal := blocks[w.node].Contains(to)
 	switch {
+	case from.IsValid() && w.lacksLink == w.node:
+		return probe.Route{}, probe.ErrNoTunnelIP
 	case isLocal && w.lacksPodRoute == w.node:
 		return probe.Route{}, nil
 	case isLocal:
@@ -91,9 +108,9 @@ func (w wire) Echo(_ context.Context, _, to netip.Addr, size int, _ time.Duratio
 	if !podRange.Contains(to) || blocks[w.node].Contains(to) {
 		return probe.Echoed, nil
 	}
-	isForwardDropped := w.dropsForwarded && to.As4()[3] != 0
+	isForwardDropped := blocks[w.dropsForwarded].Contains(to) && to.As4()[3] != 0
 	isTooLarge := w.largest != 0 && size > w.largest
-	if w.isBlocked || w.lacksRoute != "" || isForwardDropped || isTooLarge {
+	if w.isBlocked || w.lacksRoute != "" || w.lacksLink != "" || isForwardDropped || isTooLarge {
 		return probe.Silent, nil
 	}
 	return probe.Echoed, nil
@@ -119,7 +136,7 @@ func TestPing(t *testing.T) {
 		"pods":               {func(*world) {}, v1alpha1.PathOK, "", []string{"1450 bytes", "10.64.2.5 answers", "inside the pod"}},
 		"nodes":              {func(w *world) { w.from, w.to = End{Node: "a"}, End{Node: "b"} }, v1alpha1.PathOK, "", []string{"10.64.2.0 answers"}},
 		"pod to node":        {func(w *world) { w.to = End{Node: "b"} }, v1alpha1.PathOK, "", []string{"10.64.1.5 answers"}},
-		"one node":           {func(w *world) { w.to = neighbour }, v1alpha1.PathOK, "", []string{"10.64.1.6 answers"}},
+		"one node":           {func(w *world) { w.to = neighbour }, v1alpha1.PathOK, "", []string{"10.64.1.6 answers", "10.64.1.5 answers", "Forwarding between them was not tested"}},
 		"no tunnel":          {func(w *world) { w.topology.Pools = nil }, v1alpha1.PathOK, "", []string{"10.64.2.5 answers"}},
 		"working foreign IP": {func(w *world) { w.poolCIDRs, w.topology.Pools = nil, nil }, v1alpha1.PathOK, "", []string{"in no pool"}},
 		"blocked port":       {func(w *world) { w.isBlocked = true }, v1alpha1.PathTunnelBlocked, "tunnel", []string{"UDP port 4789"}},
@@ -130,7 +147,14 @@ func TestPing(t *testing.T) {
 		"no agent pod":       {func(w *world) { delete(w.agents, "a") }, AgentDown, "agent", []string{"Node a", "10.64.2.0/24", "1450 bytes"}},
 		"crashing agent":     {func(w *world) { w.agents["b"], w.lacksRoute = crashing, "b" }, AgentDown, "agent", []string{"Init:CrashLoopBackOff", "1970", "agent-b"}},
 		"no permission":      {func(w *world) { w.askErr = errors.New("no pods/exec\x1b[2J") }, v1alpha1.PathUnknown, "", []string{"pods/exec"}},
-		"no forwarding":      {func(w *world) { w.dropsForwarded = true }, v1alpha1.PathUnknown, "", []string{"FORWARD"}},
+		"no forwarding":      {func(w *world) { w.dropsForwarded = "b" }, v1alpha1.PathUnknown, "", []string{"FORWARD chain of node b"}},
+		"FROM drops":         {func(w *world) { w.dropsForwarded = "a" }, v1alpha1.PathUnknown, "", []string{"FORWARD chain of node a"}},
+		"barrier at FROM":    {func(w *world) { w.reportBarrier("a") }, ForwardingBlocked, "forwarding", []string{"firewall of node a", "inet corp fw"}},
+		"barrier at TO":      {func(w *world) { w.reportBarrier("b") }, ForwardingBlocked, "forwarding", []string{"firewall of node b"}},
+		"one node, barrier":  {func(w *world) { w.to = neighbour; w.reportBarrier("a") }, ForwardingBlocked, "forwarding", []string{"firewall of node a"}},
+		"unready agent":      {func(w *world) { w.makeUnready("b") }, v1alpha1.PathUnknown, "", []string{"unknown agent running on node b", "not ready"}},
+		"no link at TO":      {func(w *world) { w.lacksLink = "b"; w.makeUnready("b") }, TunnelMissing, "route back", []string{"link of node b", "agent-b"}},
+		"no link at FROM":    {func(w *world) { w.lacksLink = "a" }, TunnelMissing, "route there", []string{"link of node a"}},
 		"no endpoint":        {func(w *world) { clear(w.endpoints) }, v1alpha1.PathUnknown, "", []string{"TunnelEndpoint", "kubectl allod show tunnels"}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -5,15 +5,21 @@ package ping
 import (
 	"fmt"
 	"net/netip"
+	"strings"
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/node/probe"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/tunnel"
 )
 
-// AgentDown is the result if a node has no running agent. The other results are those of a probe.
-const AgentDown v1alpha1.PathResult = "AgentDown"
+// The results that ping has beside those of a probe.
+const (
+	AgentDown         v1alpha1.PathResult = "AgentDown"         // a node has no running agent
+	TunnelMissing     v1alpha1.PathResult = "TunnelMissing"     // no link of a node has its tunnel IP
+	ForwardingBlocked v1alpha1.PathResult = "ForwardingBlocked" // a node's TunnelEndpoint has this condition
+)
 
 // Path is the result for one IP family.
 type Path struct {
@@ -70,6 +76,7 @@ func judge(family pool.Family, there, back *side) Path {
 	}
 	p.judgeLocalPod(there)
 	p.judgeLocalPod(back)
+	p.judgeForwarding(there, back)
 	// An echo crosses the path in both directions, so the other node can stand in for one that cannot be asked.
 	switch {
 	case there.hasProbedTunnel():
@@ -79,11 +86,9 @@ func judge(family pool.Family, there, back *side) Path {
 	case there.isRouted || back.isRouted:
 		p.conclude(v1alpha1.PathUnknown, "The tunnel cannot be tested, because a node has no TunnelEndpoint or no tunnel IP.", `Run "allod-agent show tunnels" to see why.`)
 	}
-	if back.Pod != "" {
-		p.judgeEcho(there, back)
-	} else {
-		p.judgeEcho(back, there)
-	}
+	// A node's own packets skip its FORWARD chain, so only an echo from the other node tests that chain.
+	p.judgeEcho(there, back)
+	p.judgeEcho(back, there)
 	p.judgeDefaultRoute(there, back)
 	p.judgeDefaultRoute(back, there)
 	return p
@@ -147,6 +152,13 @@ func (s *side) destination() string {
 
 func (p *Path) judgeAgent(s, other *side) {
 	const name = "agent"
+	// The probes run in a process of their own, so they also answer for an agent that hangs.
+	if a := s.agent; s.reply != nil && !a.Ready {
+		p.addStep(name, Unknown, "running on node %s, but not ready since %s", s.Node, output.Time(a.Since))
+		p.conclude(v1alpha1.PathUnknown, fmt.Sprintf("The agent on node %s is not ready, so the node's routes may be outdated.", s.Node),
+			fmt.Sprintf(`Run "allod-agent explain node %s" to see why.`, s.Node))
+		return
+	}
 	if s.reply != nil {
 		p.addStep(name, OK, "running on node %s", s.Node)
 		return
@@ -186,6 +198,11 @@ func (p *Path) judgeRoute(name string, s, other *side) {
 		}
 	}
 	switch {
+	case s.reply.Path.LacksTunnelIP:
+		p.addStep(name, Failed, "on node %s: %s", s.Node, s.reply.Path.Failure)
+		p.conclude(TunnelMissing, fmt.Sprintf("The tunnel link of node %s is missing or has lost its address: %s.", s.Node, s.reply.Path.Failure),
+			fmt.Sprintf(`A working agent repairs the link within seconds. Run "allod-agent explain node %s". If the agent hangs, restart it with "kubectl delete pod -n %s %s".`,
+				s.Node, s.agent.Namespace, s.agent.Pod))
 	case route.IsAllods:
 		p.addStep(name, OK, "on node %s: %s", s.Node, route)
 	case route.Link == "" && failure != "":
@@ -229,6 +246,30 @@ func (p *Path) judgeLocalPod(s *side) {
 		p.addStep(name, Failed, "on node %s: %s for %s", s.Node, seen.Route, s.question.LocalPod)
 		p.conclude(v1alpha1.PathNoRoute, fmt.Sprintf("Node %s lacks the route to its own pod %s (%s).", s.Node, s.Pod, s.question.LocalPod),
 			"Delete the pod, so that it gets a new network. If that happens again, stop NetworkManager or systemd-networkd from managing the veth interfaces.")
+	}
+}
+
+// judgeForwarding adds a step for each node that reports a firewall against forwarded packets. No probe crosses the
+// FORWARD chain between two pods of one node, so there the step says that it is not tested.
+func (p *Path) judgeForwarding(there, back *side) {
+	const name = "forwarding"
+	sides, before := []*side{there}, len(p.Steps)
+	if back.Node != there.Node {
+		sides = append(sides, back)
+	}
+	for _, s := range sides {
+		for _, problem := range s.problems {
+			if problem.Reason != tunnel.ForwardingBlocked {
+				continue
+			}
+			finding, _, _ := strings.Cut(problem.Message, ". ") // the commands follow
+			p.addStep(name, Failed, "on node %s: %s", s.Node, finding)
+			p.conclude(ForwardingBlocked, fmt.Sprintf("The firewall of node %s drops forwarded packets (ForwardingBlocked): %s.", s.Node, finding),
+				`Run "allod-agent show tunnels" for the commands that let the pods' packets pass.`)
+		}
+	}
+	if len(p.Steps) == before && arePodsOfOneNode(there.End, back.End) {
+		p.addStep(name, Unknown, "not tested, because the packets of node %s skip its own FORWARD chain", there.Node)
 	}
 }
 

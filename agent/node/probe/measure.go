@@ -5,6 +5,7 @@ package probe
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"sync"
@@ -23,6 +24,9 @@ const (
 	// arpPatience is a little longer than the three seconds after which a kernel gives up on a neighbour.
 	arpPatience = 3500 * time.Millisecond
 )
+
+// ErrNoTunnelIP is the error of a Wire for a source that the node does not have.
+var ErrNoTunnelIP = errors.New("no interface has the node's tunnel IP")
 
 // Wire is the network of a node. Its methods are safe for concurrent use.
 type Wire interface {
@@ -87,6 +91,8 @@ type Observation struct {
 	Target Target `json:"target"`
 	// Failure says why the probes could not be sent.
 	Failure string `json:"failure,omitempty"`
+	// LacksTunnelIP says that the failure is ErrNoTunnelIP: the node's tunnel link or its address is gone.
+	LacksTunnelIP bool `json:"lacksTunnelIP,omitempty"`
 	// Route leads to the peer, unless Unrouted is set. Then it is what the kernel has for that range instead.
 	Route    Route        `json:"route"`
 	Unrouted netip.Prefix `json:"unrouted,omitzero"`
@@ -176,6 +182,7 @@ func (m *measurement) lookUpRoutes() {
 	lookUp := func(to netip.Addr) Route {
 		route, err := m.wire.LookUpRoute(m.Target.Source, to)
 		m.fail(err)
+		m.LacksTunnelIP = m.LacksTunnelIP || errors.Is(err, ErrNoTunnelIP)
 		return route
 	}
 	for _, block := range m.Target.Blocks {

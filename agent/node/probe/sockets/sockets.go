@@ -81,7 +81,7 @@ func checkSource(from netip.Addr) error {
 	}
 	routes, err := netlink.RouteGet(from.AsSlice())
 	if err != nil || len(routes) == 0 || routes[0].Type != unix.RTN_LOCAL {
-		return fmt.Errorf("no interface has the node's tunnel IP %s", from)
+		return fmt.Errorf("%w %s", probe.ErrNoTunnelIP, from)
 	}
 	return nil
 }
