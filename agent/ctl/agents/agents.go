@@ -7,6 +7,8 @@ package agents
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -31,6 +33,12 @@ type Agent struct {
 	State string
 	// Since is the time at which Ready last changed.
 	Since time.Time
+	// Changed is the time at which the pod was created, or began to terminate.
+	Changed time.Time
+	// Terminating is true if the pod is being deleted.
+	Terminating bool
+	// HasFailed is true if a container has crashed or cannot start. Of a terminating pod only a crash loop counts.
+	HasFailed bool
 }
 
 // Wrote reports whether the agent is running and r is its report. Any other report is outdated.
@@ -105,7 +113,20 @@ func describePod(pod *corev1.Pod) Agent {
 			a.State = "Init:" + reason
 		}
 	}
+	a.Changed = pod.CreationTimestamp.Time
+	a.HasFailed = pod.Status.Phase == corev1.PodFailed ||
+		slices.ContainsFunc(slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses), hasFailed)
+	if end := pod.DeletionTimestamp; end != nil {
+		a.Terminating, a.Changed, a.HasFailed = true, end.Time, strings.HasSuffix(a.State, "CrashLoopBackOff")
+		if grace := pod.DeletionGracePeriodSeconds; grace != nil { // The timestamp is the end of the grace period.
+			a.Changed = end.Add(-time.Duration(*grace) * time.Second)
+		}
+	}
 	return a
+}
+
+func hasFailed(c corev1.ContainerStatus) bool {
+	return c.RestartCount > 0 || !slices.Contains([]string{"", "ContainerCreating", "PodInitializing", "Completed"}, stopReason(c))
 }
 
 // stopReason returns why a container is not running, or "" if it is running.

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/node"
 	"github.com/allod/allod/gc"
@@ -240,7 +241,7 @@ func (k podCase) concludeWaiting(e *Explanation) {
 	if e.Event != nil {
 		action = "The kubelet keeps retrying. If the Event below repeats, it names the cause. " + k.health.adviseLog()
 	}
-	switch {
+	switch scheduled := owners.ScheduledAt(k.pod); {
 	case example == "":
 		e.conclude("has no IP address, and the cause is unknown, because the allocation could not be simulated", action)
 	case k.network.Assumed != "":
@@ -250,6 +251,10 @@ func (k podCase) concludeWaiting(e *Explanation) {
 			"Set the pool's spec.gateway if the network has isGateway or isDefaultGateway. "+action)
 	case !k.health.isKnownToStartPods():
 		e.conclude("has no IP address, and the cause is unknown: "+example+" is free, but its node could not be fully examined", action)
+	case e.Event == nil && !owners.HasSandbox(k.pod) && k.s.At.Sub(scheduled) > owners.SandboxPatience:
+		e.conclude(fmt.Sprintf("has no IP address after %s, although %s is free and no sandbox error was found: "+
+			"the CNI call may hang, the kubelet or container runtime may be stuck, or a volume is not ready", formatAge(k.s.At, scheduled), example),
+			"If no Event names a cause, look for a hung CNI plugin on node "+k.health.name+", and read the logs of its kubelet and runtime. "+action)
 	default:
 		if k.pod.Annotations[multusNetworks] != "" {
 			e.Findings.add("the pod's other networks ("+multusNetworks+") were not examined, and a failure there also keeps eth0 from getting an IP", "")

@@ -115,6 +115,11 @@ func TestWaitingPodCouldGetAnIPOnlyWithEvidence(t *testing.T) {
 		if !strings.Contains(e.Summary, tc.want) || strings.Contains(e.Summary, "could get") != (name == "healthy") {
 			t.Errorf("%s: want %q in %q", name, tc.want, e.Summary)
 		}
+		k.s.At = k.s.At.Add(71 * time.Second)
+		k.conclude(e)
+		if strings.Contains(e.Summary, "could get") || strings.Contains(e.Summary, "after 71s") != (name == "healthy") {
+			t.Errorf("%s, after 71s without an Event: %q", name, e.Summary)
+		}
 	}
 }
 

@@ -26,7 +26,7 @@ func judgeAgents(f facts) Part {
 	if f.agents.err != nil {
 		return unreadPart(Agents, "pods", f.agents.err)
 	}
-	var down, missing, unready, silent []node
+	var down, missing, starting, unready, silent []node
 	var stopped, versions groups[string, node]
 	var conditions groups[conditionKey, nodeMessage]
 	ready := 0
@@ -36,13 +36,15 @@ func judgeAgents(f facts) Part {
 		hasProblem := false
 		if report != nil {
 			versions.add(report.Status.Version, n)
-			hasProblem = addConditions(&conditions, n, report)
+			hasProblem = f.addConditions(&conditions, n, report)
 		}
 		switch {
 		case n.isDown: // The status of its pods is as old as the node's.
 			down = append(down, n)
 		case !hasPod:
 			missing = append(missing, n)
+		case f.isStarting(n):
+			starting = append(starting, n)
 		case !agent.Running:
 			stopped.add(agent.State, n)
 		case !agent.Ready:
@@ -76,6 +78,9 @@ func judgeAgents(f facts) Part {
 	for key, messages := range conditions.all {
 		p.add(f.conditionFinding(key, messages))
 	}
+	if len(starting) > 0 {
+		p.add(f.startingAgentFinding(starting))
+	}
 	if len(down) > 0 {
 		p.add(f.downNodeFinding(down))
 	}
@@ -106,6 +111,24 @@ func (f facts) countReadyButFailing(p Part) int {
 	return len(isFailing)
 }
 
+// startPatience is how long an agent pod may take to start or to terminate before that is a failure.
+const startPatience = 30 * time.Second
+
+// isStarting reports whether the agent of a node is in the middle of a normal start or restart.
+func (f facts) isStarting(n node) bool {
+	agent, hasPod := f.agents.value[n.name]
+	if !hasPod || agent.HasFailed || f.now.Sub(agent.Changed) >= startPatience {
+		return false
+	}
+	report := f.currentReport(n)
+	return agent.Terminating || !agent.Ready || (report != nil && slices.ContainsFunc(report.Status.Conditions, isUsualAtStart))
+}
+
+// isUsualAtStart reports whether a condition only says that an agent is not ready yet.
+func isUsualAtStart(c metav1.Condition) bool {
+	return c.Reason == "NotReady" || c.Reason == "NetworkNotReady"
+}
+
 func namesOf(nodes []node) []string {
 	names := make([]string, len(nodes))
 	for i, n := range nodes {
@@ -122,9 +145,9 @@ type conditionKey struct {
 
 // addConditions collects the conditions of a report that are not true, and reports whether one is false. The
 // probes belong to the part Network.
-func addConditions(to *groups[conditionKey, nodeMessage], n node, report *v1alpha1.NodeReport) (hasProblem bool) {
+func (f facts) addConditions(to *groups[conditionKey, nodeMessage], n node, report *v1alpha1.NodeReport) (hasProblem bool) {
 	for _, c := range report.Status.Conditions {
-		if c.Status == metav1.ConditionTrue || c.Type == v1alpha1.ConditionPeersReachable {
+		if c.Status == metav1.ConditionTrue || c.Type == v1alpha1.ConditionPeersReachable || (isUsualAtStart(c) && f.isStarting(n)) {
 			continue
 		}
 		to.add(conditionKey{c.Type, c.Reason, c.Status}, nodeMessage{n.name, cmp.Or(c.Message, c.Type+" is "+string(c.Status))})
@@ -238,9 +261,23 @@ func (f facts) unreadyAgentFinding(nodes []node) Finding {
 	names, agent := namesOf(nodes), f.agents.value[nodes[0].name]
 	return Finding{
 		Code: "AgentNotReady", State: Failed, Nodes: names, stopsPods: true,
-		Cause:    fmt.Sprintf("The agent is not ready on %s. It is starting, or cannot reach the API server.", nameAll("node", names)),
+		Cause:    fmt.Sprintf("The agent is not ready on %s. It hangs, cannot reach the API server, or is slow to start.", nameAll("node", names)),
 		Evidence: []string{fmt.Sprintf("Pod %s has not been ready since %s.", agent.Pod, f.timeAndAge(agent.Since))},
-		Next:     "Read its log:", Command: f.agentCommand("logs", nodes[0]),
+		Next:     "If its log has stopped, delete the pod. Read the log:", Command: f.agentCommand("logs", nodes[0]),
+	}
+}
+
+func (f facts) startingAgentFinding(nodes []node) Finding {
+	names, agent := namesOf(nodes), f.agents.value[nodes[0].name]
+	change := "was created"
+	if agent.Terminating {
+		change = "began to terminate"
+	}
+	return Finding{
+		Code: "AgentStarting", State: Unknown, Nodes: names,
+		Cause:    fmt.Sprintf("The agent is starting or being replaced on %s.", nameAll("node", names)),
+		Evidence: []string{fmt.Sprintf("Pod %s %s %s ago.", agent.Pod, change, f.age(agent.Changed))},
+		Next:     "Wait for it:", Command: f.program + " status --wait",
 	}
 }
 
@@ -248,9 +285,9 @@ func (f facts) silentAgentFinding(nodes []node) Finding {
 	names, agent := namesOf(nodes), f.agents.value[nodes[0].name]
 	return Finding{
 		Code: "ReportMissing", State: Unknown, Nodes: names,
-		Cause:    fmt.Sprintf("The agent has not reported its health on %s. It has just started, or is too old to report.", nameAll("node", names)),
+		Cause:    fmt.Sprintf("The agent has not reported its health on %s. It has just started, is too old to report, or its NodeReport was deleted.", nameAll("node", names)),
 		Evidence: []string{fmt.Sprintf("Pod %s runs the image %s.", agent.Pod, agent.Image)},
-		Next:     "Finish the upgrade, or read the agent's log:", Command: f.agentCommand("logs", nodes[0]),
+		Next:     "A deleted report returns within 4 minutes. Otherwise finish the upgrade, or read the agent's log:", Command: f.agentCommand("logs", nodes[0]),
 	}
 }
 
@@ -274,7 +311,7 @@ func (f facts) addNodesWithoutNetwork(p *Part) {
 	isExplained := nodesWithoutNewPods(*p)
 	var nodes []node
 	for _, n := range f.nodes.value {
-		if !n.isDown && !n.isReady && strings.Contains(n.whyUnready, "NetworkPluginNotReady") && isExplained[n.name] == nil {
+		if !n.isDown && !n.isReady && strings.Contains(n.whyUnready, "NetworkPluginNotReady") && isExplained[n.name] == nil && !f.isStarting(n) {
 			nodes = append(nodes, n)
 		}
 	}

@@ -35,7 +35,8 @@ step. status changes nothing.
 
 On Kubernetes it checks the agents, the collector, the pools, the network between the nodes,
 pods and Services that wait for an IP, the records, and kube-proxy's clusterCIDR. On one host
-it checks the store, the pools, the records against the containers, and the DEL queue.
+it checks the store, the pools, the records against the containers, the DEL queue, refused
+CNI ADDs, and the history journal.
 
 The exit code is 3 if a part has failed, or is unknown for lack of evidence: a permission is
 missing, a node is unreachable, or an agent has not reported. Warnings leave it at 0, and so do

@@ -15,6 +15,7 @@ import (
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/internal/preflight"
+	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
@@ -38,8 +39,9 @@ type facts struct {
 	snapshot    source[snapshot.Snapshot]
 	audit       source[view.Report]
 
-	// Only an embedded store has this fact.
-	queue source[Queue]
+	// Only an embedded store has these facts.
+	queue   source[Queue]
+	journal source[journal.Health]
 
 	// Only a cluster has these facts.
 	nodes         source[[]node] // the Linux nodes, by name
@@ -68,12 +70,13 @@ type node struct {
 	whyUnready string
 }
 
-// pendingPod is a scheduled pod that has no IP, and whose last Event about it blames the pod network.
+// pendingPod is a scheduled pod that has no IP and no sandbox.
 type pendingPod struct {
 	namespace, name, uid, node string
 	since                      time.Time
-	event                      string
+	event                      string // the last one about its sandbox, or ""
 	eventAt                    time.Time
+	hasOtherCause              bool // an Event shows that it waits for an image, a volume or a device
 }
 
 // currentReport returns the report of a node, or nil if it has none that can be trusted.
@@ -103,7 +106,7 @@ func judgeParts(f facts) []Part {
 		return []Part{judgeUnreachableStore(f)}
 	}
 	if f.isEmbedded {
-		return []Part{judgeEmbeddedStore(f), judgePools(f), judgeRecords(f), judgeQueue(f)}
+		return []Part{judgeEmbeddedStore(f), judgePools(f), judgeRecords(f), judgeQueue(f), judgeADDs(f), judgeJournal(f)}
 	}
 	agentPart, collectorPart, poolPart := judgeAgents(f), judgeCollector(f), judgePools(f)
 	podPart := judgePods(f, agentPart, collectorPart, poolPart)

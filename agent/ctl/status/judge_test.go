@@ -22,6 +22,7 @@ import (
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/loadbalancer/plan"
+	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
@@ -104,6 +105,13 @@ func (f *facts) addPod(name, node, event string) *pendingPod {
 	return &f.pods.value[len(f.pods.value)-1]
 }
 
+// addSlowPod adds a pod without a sandbox that has one Event.
+func (f *facts) addSlowPod(age time.Duration, reason, message string) {
+	pod := pendingPod{namespace: "shop", name: "slow", node: "n1", since: now.Add(-age)}
+	pod.noteEvent(&corev1.Event{Reason: reason, Message: message})
+	f.pods.value = append(f.pods.value, pod)
+}
+
 func (f *facts) changeAgent(node string, change func(*agents.Agent)) {
 	agent := f.agents.value[node]
 	change(&agent)
@@ -127,6 +135,7 @@ func TestJudge(t *testing.T) {
 		parts    string   // the parts that are neither ok nor unused
 		findings string   // their codes, in order
 		words    []string // in the first finding
+		network  string   // the end of that part's summary
 	}{
 		"a healthy cluster": {change: func(*testing.T, *facts) {}, healthy: true},
 		"an agent is missing, and the time of its end is unknown": {
@@ -148,11 +157,72 @@ func TestJudge(t *testing.T) {
 		},
 		"an agent is not ready and cannot say why": {
 			change: func(_ *testing.T, f *facts) { f.changeAgent("n2", func(a *agents.Agent) { a.Ready = false }) },
-			parts:  "Agents=failed", findings: "AgentNotReady",
+			parts:  "Agents=failed Network=unknown", findings: "AgentNotReady", words: []string{"hangs"}, network: "2/3 paths work, 1 unproven",
+		},
+		"an agent that is not ready says why, but its probes do not count": {
+			change: func(_ *testing.T, f *facts) {
+				f.changeAgent("n2", func(a *agents.Agent) { a.Ready = false })
+				f.report("n2").Conditions, f.report("n2").Paths[0].Result = missingPlugins, v1alpha1.PathTunnelBlocked
+			},
+			parts: "Agents=failed Network=unknown", findings: "PluginsMissing",
+		},
+		"agents are being replaced": {
+			change: func(_ *testing.T, f *facts) {
+				f.changeAgent("n1", func(a *agents.Agent) { a.Running, a.Ready, a.Changed = false, false, now.Add(-29*time.Second) })
+				f.nodes.value[0].isReady, f.nodes.value[0].whyUnready = false, "NetworkPluginNotReady"
+				f.changeAgent("n2", func(a *agents.Agent) { a.Terminating, a.Changed = true, now })
+				f.changeAgent("n3", func(a *agents.Agent) { a.Changed = now })
+				f.report("n3").Conditions = []metav1.Condition{{Type: v1alpha1.ConditionAgentHealthy, Status: metav1.ConditionFalse, Reason: "NotReady"}}
+			},
+			parts: "Agents=unknown Network=unknown", findings: "AgentStarting", words: []string{"n1, n2, n3", "29s"},
+		},
+		"a new agent is ready": {
+			change:  func(_ *testing.T, f *facts) { f.changeAgent("n1", func(a *agents.Agent) { a.Changed = now }) },
+			healthy: true,
+		},
+		"a new agent has crashed, and another takes too long": {
+			change: func(_ *testing.T, f *facts) {
+				f.changeAgent("n1", func(a *agents.Agent) { a.Running, a.Ready, a.HasFailed, a.Changed = false, false, true, now })
+				f.changeAgent("n2", func(a *agents.Agent) { a.Ready, a.Changed = false, now.Add(-31*time.Second) })
+			},
+			parts: "Agents=failed Network=unknown", findings: "AgentNotRunning AgentNotReady",
+		},
+		"a pod has no sandbox and no Event": {
+			change:  func(_ *testing.T, f *facts) { f.addSlowPod(71*time.Second, "SuccessfulAttachVolume", "") },
+			healthy: true, parts: "Pods=warning", findings: "PodsStalled", words: []string{"node n1", "71s", "may hang", "describe pod -n shop slow"},
+		},
+		"the runtime has given up on a sandbox": {
+			change: func(_ *testing.T, f *facts) {
+				f.addSlowPod(time.Hour, "FailedCreatePodSandBox", "context deadline exceeded")
+			},
+			healthy: true, parts: "Pods=warning", findings: "PodsStalled", words: []string{"deadline exceeded"},
+		},
+		"pods are new, or wait for an image or a volume": {
+			change: func(_ *testing.T, f *facts) {
+				f.addSlowPod(59*time.Second, "", "")
+				f.addSlowPod(time.Hour, "Pulling", "")
+				f.addSlowPod(time.Hour, "FailedMount", "")
+				f.addSlowPod(time.Hour, "FailedCreatePodSandBox", "failed to get sandbox image: network is unreachable")
+			},
+			healthy: true,
+		},
+		"the last ADD on one host was refused an hour ago": {
+			change: func(_ *testing.T, f *facts) {
+				f.isEmbedded, f.journal.value.Refusals = true, []journal.Entry{{Time: now.Add(-time.Hour), Error: "no gateway"}}
+			},
+			healthy: true, parts: "CNI ADDs=warning", findings: "ADDsRefused", words: []string{"no gateway"},
+		},
+		"ICMP is filtered everywhere": {
+			change: func(_ *testing.T, f *facts) {
+				for _, n := range f.nodes.value {
+					f.report(n.name).Paths[0].Result = v1alpha1.PathUnknown
+				}
+			},
+			healthy: true, parts: "Network=unknown", findings: "PathUnknown", network: "3 paths unproven",
 		},
 		"an older agent has no report": {
 			change: func(_ *testing.T, f *facts) { delete(f.reports.value, "n1") },
-			parts:  "Agents=unknown Network=unknown", findings: "ReportMissing", words: []string{"node n1"},
+			parts:  "Agents=unknown Network=unknown", findings: "ReportMissing", words: []string{"node n1", "4 minutes"},
 		},
 		"the CRD of the reports is missing": {
 			change: func(_ *testing.T, f *facts) {
@@ -387,6 +457,9 @@ func TestJudge(t *testing.T) {
 			r := judge(f)
 			var parts, codes []string
 			for _, p := range r.Parts {
+				if p.Name == Network && !strings.HasSuffix(p.Summary, tt.network) {
+					t.Errorf("the network's summary is %q, want %q", p.Summary, tt.network)
+				}
 				if !slices.Contains([]State{OK, Unused}, p.State) {
 					parts = append(parts, fmt.Sprintf("%s=%s", p.Name, p.State))
 				}

@@ -56,7 +56,7 @@ func (f facts) listTunnelKinds() (kinds []string) {
 func (f facts) addTunnelProblems(p *Part) {
 	hasNoAgent := map[string]bool{}
 	for _, n := range f.nodes.value {
-		hasNoAgent[n.name] = n.isDown || (f.agents.err == nil && !f.agents.value[n.name].Running)
+		hasNoAgent[n.name] = n.isDown || f.isStarting(n) || (f.agents.err == nil && !f.agents.value[n.name].Running)
 	}
 	type key struct {
 		code  tunnel.Reason
@@ -105,7 +105,8 @@ func (f facts) addClusterProblem(p *Part, problem tunnels.Problem) {
 
 // path is a probed path with the node that has probed it.
 type path struct {
-	from string
+	from    string
+	isStale bool // The agent is not ready. If it hangs, its last results stay in the report.
 	v1alpha1.PathProbe
 }
 
@@ -114,7 +115,7 @@ func (f facts) listPaths() (paths []path) {
 	for _, n := range f.nodes.value {
 		if report := f.currentReport(n); report != nil {
 			for _, probe := range report.Status.Paths {
-				paths = append(paths, path{n.name, probe})
+				paths = append(paths, path{n.name, !f.agents.value[n.name].Ready, probe})
 			}
 		}
 	}
@@ -138,9 +139,13 @@ func (f facts) addPaths(p *Part, paths []path) string {
 		isDown[n.name] = n.isDown
 	}
 	var byCause groups[cause, path]
-	working := 0
+	working, unproven := 0, 0
 	for _, each := range paths {
+		if each.isStale || each.Result == v1alpha1.PathUnknown {
+			unproven++
+		}
 		switch {
+		case each.isStale: // the part Agents says why
 		case each.Result == v1alpha1.PathOK:
 			working++
 		case !isDown[each.Peer]: // the part Agents reports a node that is down
@@ -155,7 +160,14 @@ func (f facts) addPaths(p *Part, paths []path) string {
 		p.worsen(Unknown)
 		return "not probed"
 	}
-	return fmt.Sprintf("%d/%d paths work", working, len(paths))
+	if unproven == len(paths) {
+		return output.Count(unproven, "path") + " unproven"
+	}
+	summary := fmt.Sprintf("%d/%d paths work", working, len(paths))
+	if unproven > 0 {
+		summary += fmt.Sprintf(", %d unproven", unproven)
+	}
+	return summary
 }
 
 // pathCauses has the start of the finding for each result of a probe.
@@ -220,7 +232,7 @@ func (f facts) addUnprobedNodes(p *Part) {
 	for _, n := range f.nodes.value {
 		report := f.currentReport(n)
 		switch {
-		case report == nil: // the part Agents says why
+		case report == nil || !f.agents.value[n.name].Ready: // the part Agents says why
 			p.worsen(Unknown)
 		case !slices.Contains(report.Status.Features, v1alpha1.FeatureProbes):
 			off = append(off, n.name)

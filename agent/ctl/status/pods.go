@@ -5,10 +5,12 @@ package status
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/plaintext"
 )
@@ -28,11 +30,12 @@ func judgePods(f facts, causes ...Part) Part {
 	}
 	p := Part{Name: Pods, State: OK, Summary: "none waits for an IP"}
 	f.addForeignPods(&p)
-	waiting := f.listWaitingPods()
-	if len(waiting) == 0 {
+	waiting, stalled := f.listWaitingPods(), f.listStalledPods()
+	count := len(waiting) + len(stalled)
+	if count == 0 {
 		return p
 	}
-	p.Summary = fmt.Sprintf("%d %s for an IP", len(waiting), verbFor(len(waiting), "waits", "wait"))
+	p.Summary = fmt.Sprintf("%d %s for an IP", count, verbFor(count, "waits", "wait"))
 
 	byNode, byPool := nodesWithoutNewPods(causes...), poolsWithoutNewPods(causes...)
 	var explained groups[*Finding, pendingPod]
@@ -63,11 +66,45 @@ func judgePods(f facts, causes ...Part) Part {
 		}
 		p.add(found)
 	}
+	if len(stalled) > 0 {
+		p.add(f.stalledPodFinding(stalled))
+	}
 	return p
 }
 
-// listWaitingPods leaves out the pods that got an IP after their Event. The kubelet publishes a pod's IP only when
-// it has pulled the images.
+// listStalledPods returns the pods that have lacked a sandbox for long, although no Event names a cause.
+func (f facts) listStalledPods() (stalled []pendingPod) {
+	for _, pod := range f.pods.value {
+		hasCause := pod.hasOtherCause || blamesNetwork(pod.event) || blamesImage(pod.event)
+		if !hasCause && f.now.Sub(pod.since) > owners.SandboxPatience {
+			stalled = append(stalled, pod)
+		}
+	}
+	return stalled
+}
+
+// stalledPodFinding is only a warning, because a slow volume looks the same until the kubelet's first Event about it.
+func (f facts) stalledPodFinding(pods []pendingPod) Finding {
+	first := pods[0]
+	found := Finding{
+		Code: "PodsStalled", State: Warning, Evidence: []string{f.describeWait(pods), "No error is recorded yet."},
+		Next:    "Look for a hung CNI plugin on node " + first.node + ", and read the logs of its kubelet and runtime. For the pod's volumes and Events:",
+		Command: fmt.Sprintf("kubectl describe pod -n %s %s", plaintext.Argument(first.namespace), plaintext.Argument(first.name)),
+	}
+	if first.event != "" {
+		found.Evidence[1] = "Its last Event says: " + withFullStop(plaintext.Shorten(first.shortEvent(), maxEventLength))
+	}
+	for _, pod := range pods {
+		found.Nodes = append(found.Nodes, pod.node)
+	}
+	slices.Sort(found.Nodes)
+	found.Nodes = slices.Compact(found.Nodes)
+	found.Cause = fmt.Sprintf("Pods get no sandbox on %s. The CNI call may hang, the kubelet or container runtime may be stuck, or a volume is slow.", nameAll("node", found.Nodes))
+	return found
+}
+
+// listWaitingPods returns the pods whose Event blames the network, unless they got an IP after it. The kubelet
+// publishes a pod's IP only when it has pulled the images.
 func (f facts) listWaitingPods() (waiting []pendingPod) {
 	if len(f.pods.value) == 0 {
 		return nil
@@ -82,7 +119,7 @@ func (f facts) listWaitingPods() (waiting []pendingPod) {
 	}
 	for _, pod := range f.pods.value {
 		// The time of an Event has no fraction of a second.
-		if allocatedAt[pod.uid].Before(pod.eventAt.Add(time.Second)) {
+		if blamesNetwork(pod.event) && allocatedAt[pod.uid].Before(pod.eventAt.Add(time.Second)) {
 			waiting = append(waiting, pod)
 		}
 	}

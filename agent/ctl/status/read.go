@@ -27,12 +27,18 @@ import (
 	"github.com/allod/allod/agent/internal/apiclient"
 	"github.com/allod/allod/agent/internal/preflight"
 	"github.com/allod/allod/agent/nodepod"
+	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
 // QueueReader is implemented by the embedded store, which has the DEL queue beside its file.
 type QueueReader interface {
 	ReadQueue() (Queue, error)
+}
+
+// JournalReader is implemented by the embedded store, which has the history journal beside its file.
+type JournalReader interface {
+	ReadJournalHealth(since time.Time) (journal.Health, error)
 }
 
 // reader gathers the facts of one store.
@@ -62,6 +68,9 @@ func (r reader) read(ctx context.Context) facts {
 	}
 	if embedded, ok := r.store.(QueueReader); ok {
 		f.queue = sourceOf(embedded.ReadQueue())
+	}
+	if embedded, ok := r.store.(JournalReader); ok {
+		f.journal = sourceOf(embedded.ReadJournalHealth(f.now.Add(-journalMemory)))
 	}
 	if isCluster {
 		r.readCluster(ctx, cluster, &f)
@@ -156,36 +165,34 @@ func readCollectorPods(ctx context.Context, core coreclient.CoreV1Interface) (po
 	return pods, err
 }
 
-// readPendingPods returns the scheduled pods that wait for the pod network, the oldest first. A pod that waits for a
-// volume or an image has no Event that blames the network.
+// podEvents selects the Events of pods, without the most frequent ones that say nothing about a sandbox.
+const podEvents = "involvedObject.kind=Pod,reason!=Scheduled,reason!=FailedScheduling,reason!=Created,reason!=Started,reason!=Killing,reason!=Unhealthy"
+
+// readPendingPods returns the scheduled pods that have no IP and no sandbox, the oldest first.
 func readPendingPods(ctx context.Context, core coreclient.CoreV1Interface) ([]pendingPod, error) {
 	byUID := map[string]*pendingPod{}
 	err := forEach(ctx, core.Pods(metav1.NamespaceAll).List, metav1.ListOptions{FieldSelector: "status.phase=Pending,spec.nodeName!="}, func(pod *corev1.Pod) {
-		if pod.Spec.HostNetwork || pod.Status.PodIP != "" || pod.DeletionTimestamp != nil {
+		if pod.Spec.HostNetwork || pod.Status.PodIP != "" || pod.DeletionTimestamp != nil || owners.HasSandbox(pod) {
 			return
 		}
-		since := cmp.Or(pod.Status.StartTime, &pod.CreationTimestamp).Time
-		byUID[string(pod.UID)] = &pendingPod{namespace: pod.Namespace, name: pod.Name, uid: string(pod.UID), node: pod.Spec.NodeName, since: since}
+		// The kubelet knows a static pod by the UID in this annotation of its mirror pod.
+		uid := cmp.Or(pod.Annotations[corev1.MirrorPodAnnotationKey], string(pod.UID))
+		byUID[uid] = &pendingPod{namespace: pod.Namespace, name: pod.Name, uid: uid, node: pod.Spec.NodeName, since: owners.ScheduledAt(pod)}
 	})
 	if err != nil || len(byUID) == 0 {
 		return nil, err
 	}
-	for _, reason := range []string{"NetworkNotReady", "FailedCreatePodSandBox"} {
-		err := forEach(ctx, core.Events(metav1.NamespaceAll).List, metav1.ListOptions{FieldSelector: "reason=" + reason}, func(e *corev1.Event) {
-			pod := byUID[string(e.InvolvedObject.UID)]
-			if pod != nil && !timeOfEvent(e).Before(pod.eventAt) {
-				pod.event, pod.eventAt = e.Message, timeOfEvent(e)
-			}
-		})
-		if err != nil {
-			return nil, err
+	err = forEach(ctx, core.Events(metav1.NamespaceAll).List, metav1.ListOptions{FieldSelector: podEvents}, func(e *corev1.Event) {
+		if pod := byUID[string(e.InvolvedObject.UID)]; pod != nil {
+			pod.noteEvent(e)
 		}
+	})
+	if err != nil {
+		return nil, err
 	}
 	var pods []pendingPod
 	for _, pod := range byUID {
-		if blamesNetwork(pod.event) {
-			pods = append(pods, *pod)
-		}
+		pods = append(pods, *pod)
 	}
 	slices.SortFunc(pods, func(a, b pendingPod) int {
 		return cmp.Or(a.since.Compare(b.since), strings.Compare(a.namespace, b.namespace), strings.Compare(a.name, b.name))
@@ -193,11 +200,26 @@ func readPendingPods(ctx context.Context, core coreclient.CoreV1Interface) ([]pe
 	return pods, nil
 }
 
-// blamesNetwork reports whether an Event says that a pod's network could not be set up. containerd, CRI-O and the
-// kubelet all use the word. A sandbox also fails if its pause image cannot be pulled.
-func blamesNetwork(event string) bool {
-	return strings.Contains(event, "network") && !strings.Contains(event, "sandbox image")
+// noteEvent keeps the last Event about the pod's sandbox, and whether the pod waits for something else.
+func (p *pendingPod) noteEvent(e *corev1.Event) {
+	switch e.Reason {
+	case "NetworkNotReady", "FailedCreatePodSandBox":
+		if !timeOfEvent(e).Before(p.eventAt) {
+			p.event, p.eventAt = e.Message, timeOfEvent(e)
+		}
+	case "Pulling", "Pulled", "FailedMount", "FailedAttachVolume", "FailedMapVolume", "FailedPrepareDynamicResources":
+		p.hasOtherCause = true
+	}
 }
+
+// blamesNetwork reports whether an Event says that a pod's network could not be set up. containerd, CRI-O and the
+// kubelet all use the word.
+func blamesNetwork(event string) bool {
+	return strings.Contains(event, "network") && !blamesImage(event)
+}
+
+// blamesImage reports whether an Event says that a sandbox has failed because its pause image cannot be pulled.
+func blamesImage(event string) bool { return strings.Contains(event, "sandbox image") }
 
 func timeOfEvent(e *corev1.Event) time.Time {
 	if e.LastTimestamp.IsZero() {

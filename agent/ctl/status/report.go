@@ -28,7 +28,7 @@ func (s State) severity() int {
 // PartName names a part of the report.
 type PartName string
 
-// The parts. A cluster has those from Agents to KubeProxy. One host has Store, Pools, Records and DELQueue.
+// The parts. A cluster has those from Agents to KubeProxy. One host has Pools, Records and those from Store on.
 const (
 	Agents    PartName = "Agents"
 	Collector PartName = "Collector"
@@ -41,6 +41,8 @@ const (
 	APIServer PartName = "API server" // the only part if the API server is unreachable
 	Store     PartName = "Store"
 	DELQueue  PartName = "DEL queue"
+	ADDs      PartName = "CNI ADDs"
+	Journal   PartName = "Journal"
 )
 
 // Report is the document that status writes as JSON or YAML.

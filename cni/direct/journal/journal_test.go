@@ -232,3 +232,24 @@ func FuzzRead(f *testing.F) {
 		}
 	})
 }
+
+func TestOnlyALaterADDOnItsNetworkSupersedesARefusal(t *testing.T) {
+	j := Journal{Dir: t.TempDir()}
+	for i, e := range []Entry{
+		{Event: Refused, Holder: Holder{Network: "old"}},
+		{Event: Gap, Since: epoch},
+		{Event: Allocated, Why: ByADD, Holder: Holder{Network: "broken"}},
+		{Event: Refused, Holder: Holder{Network: "broken"}},
+		{Event: Refused, Holder: Holder{Network: "repaired"}},
+		{Event: Allocated, Why: ByADD, Holder: Holder{Network: "repaired"}},
+		{Event: Released, Why: ByADD, Holder: Holder{Network: "broken"}},
+		{Event: Allocated, Why: ByRecovery, Holder: Holder{Network: "broken"}},
+	} {
+		e.Time = epoch.Add(time.Duration(i) * time.Second)
+		must(t, j.Append(e))
+	}
+	h, err := j.ReadHealth(epoch.Add(2 * time.Second))
+	if err != nil || len(h.Refusals) != 1 || h.Refusals[0].Network != "broken" || len(h.Gaps) > 0 {
+		t.Errorf("got %+v, error %v", h, err)
+	}
+}

@@ -32,16 +32,21 @@ type Period struct {
 
 // Read returns the entries about these addresses, oldest first. A journal that does not exist is empty.
 func (j Journal) Read(addrs []netip.Addr) (Extract, error) {
+	return j.readSeries(changes, func(e Entry) bool { return slices.Contains(addrs, e.Addr) })
+}
+
+// readSeries returns the entries of a series for which keep is true.
+func (j Journal) readSeries(s series, keep func(Entry) bool) (Extract, error) {
 	// Look for a marker first. A writer removes it only after it has appended the gap.
 	lostSince, hasLoss := j.findLoss()
 	dir, err := os.ReadDir(j.Dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return Extract{}, fmt.Errorf("cannot read the history journal: %w", err)
 	}
-	p := parser{addrs: addrs}
+	p := parser{keep: keep}
 	previous := 0
-	for _, number := range changes.listNumbers(dir) {
-		text, err := os.ReadFile(filepath.Join(j.Dir, changes.fileName(number)))
+	for _, number := range s.listNumbers(dir) {
+		text, err := os.ReadFile(filepath.Join(j.Dir, s.fileName(number)))
 		if errors.Is(err, fs.ErrNotExist) { // A writer has just rotated the files.
 			continue
 		}
@@ -60,10 +65,39 @@ func (j Journal) Read(addrs []netip.Addr) (Extract, error) {
 	return p.Extract, nil
 }
 
+// Health is what a journal knows about recent trouble.
+type Health struct {
+	// Refusals are the failed ADDs after which no ADD has succeeded on the same network, oldest first.
+	Refusals []Entry
+	Gaps     []Period
+}
+
+// ReadHealth returns the refusals and gaps since a time.
+func (j Journal) ReadHealth(since time.Time) (Health, error) {
+	refused, err := j.readSeries(refusals, func(e Entry) bool { return e.Event == Refused && !e.Time.Before(since) })
+	if err != nil {
+		return Health{}, err
+	}
+	added, err := j.readSeries(changes, func(e Entry) bool {
+		return e.Why == ByADD && slices.Contains([]Event{Allocated, Reassigned, Shared}, e.Event) && !e.Time.Before(since)
+	})
+	if err != nil {
+		return Health{}, err
+	}
+	lastSuccess := map[string]time.Time{}
+	for _, e := range added.Entries {
+		lastSuccess[e.Network] = e.Time
+	}
+	return Health{
+		Refusals: slices.DeleteFunc(refused.Entries, func(e Entry) bool { return lastSuccess[e.Network].After(e.Time) }),
+		Gaps:     slices.DeleteFunc(added.Gaps, func(gap Period) bool { return gap.Until.Before(since) }),
+	}, nil
+}
+
 // parser builds an Extract from the lines of a journal.
 type parser struct {
 	Extract
-	addrs     []netip.Addr
+	keep      func(Entry) bool
 	last      time.Time // of the last readable entry
 	isDamaged bool      // something is missing or unreadable after that entry
 }
@@ -85,7 +119,7 @@ func (p *parser) parseFile(text []byte) {
 		}
 		if e.Event == Gap {
 			p.Gaps = append(p.Gaps, Period{e.Since, e.Time})
-		} else if slices.Contains(p.addrs, e.Addr) {
+		} else if p.keep(e) {
 			p.Entries = append(p.Entries, e)
 		}
 	}

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package agents
+
+import (
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+func TestAStartOrStopIsNoFailure(t *testing.T) {
+	created := time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
+	deleted, grace := created.Add(time.Hour), int64(30)
+	for _, tc := range []struct {
+		reason                 string
+		restarts               int32
+		terminating, hasFailed bool
+	}{
+		{reason: "PodInitializing"},
+		{reason: "ErrImagePull", hasFailed: true},
+		{reason: "CrashLoopBackOff", hasFailed: true},
+		{restarts: 1, hasFailed: true},
+		{reason: "Error", restarts: 1, terminating: true},
+		{reason: "CrashLoopBackOff", terminating: true, hasFailed: true},
+	} {
+		pod := &corev1.Pod{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "agent"}}}}
+		pod.CreationTimestamp.Time = created
+		pod.Status.ContainerStatuses = []corev1.ContainerStatus{{
+			Name: "agent", RestartCount: tc.restarts, State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: tc.reason}},
+		}}
+		changed := created
+		if tc.terminating {
+			changed = deleted
+			pod.DeletionTimestamp, pod.DeletionGracePeriodSeconds = &metav1.Time{Time: deleted.Add(30 * time.Second)}, &grace
+		}
+		if a := describePod(pod); a.HasFailed != tc.hasFailed || a.Terminating != tc.terminating || !a.Changed.Equal(changed) {
+			t.Errorf("%+v: got %+v", tc, a)
+		}
+	}
+}

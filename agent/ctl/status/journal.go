@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package status
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/ipam/plaintext"
+)
+
+const (
+	// journalMemory is how long a refusal or a gap in the journal is reported.
+	journalMemory = 24 * time.Hour
+	// freshRefusal is how long a refusal is a failure. Nothing repeats an ADD on one host, so the cause of an older
+	// one may be gone.
+	freshRefusal = 10 * time.Minute
+)
+
+// judgeADDs reports the networks of one host whose last CNI ADD was refused.
+func judgeADDs(f facts) Part {
+	p := Part{Name: ADDs, State: OK, Summary: "no network fails"}
+	var byNetwork groups[string, journal.Entry]
+	for _, e := range f.journal.value.Refusals {
+		byNetwork.add(e.Network, e)
+	}
+	if count := len(f.journal.value.Refusals); count > 0 {
+		p.Summary = fmt.Sprintf("%d refused", count)
+	} else if f.journal.err != nil { // the part Journal says why
+		p.State, p.Summary = Unknown, "not recorded"
+	}
+	for network, refusals := range byNetwork.all {
+		last := refusals[len(refusals)-1]
+		found := Finding{
+			Code: "ADDsRefused", State: Failed,
+			Cause: fmt.Sprintf("A container got no IP on network %s: %s", network, withFullStop(plaintext.Shorten(last.Error, maxEventLength))),
+			Evidence: []string{fmt.Sprintf("Allod has refused %s there, the last at %s. None has succeeded since.",
+				output.Count(len(refusals), "CNI ADD"), f.timeAndAge(last.Time))},
+			Next: "Remove the cause, then start a container on that network. To list the pools:", Command: f.program + " show",
+		}
+		if f.now.Sub(last.Time) > freshRefusal {
+			found.State = Warning
+		}
+		p.add(found)
+	}
+	return p
+}
+
+// judgeJournal checks the history journal of one host. Containers get IPs without it, so its faults are warnings.
+func judgeJournal(f facts) Part {
+	p := Part{Name: Journal, State: OK, Summary: "no recent gap"}
+	switch gaps := f.journal.value.Gaps; {
+	case f.journal.err != nil:
+		p.Summary = "unusable"
+		p.add(Finding{
+			Code: "JournalUnusable", State: Warning,
+			Cause:    "The history journal cannot be read or written, so refused ADDs and past owners of IPs may be missing.",
+			Evidence: []string{sentence(output.OneLine(f.journal.err))},
+			Next:     "Run the command as root. Check that the path is a directory on a writable disk.",
+		})
+	case len(gaps) > 0:
+		last := gaps[len(gaps)-1]
+		p.Summary = "incomplete"
+		p.add(Finding{
+			Code: "JournalIncomplete", State: Warning,
+			Cause:    `The history journal has lost entries, so "who-has --at" has a gap.`,
+			Evidence: []string{fmt.Sprintf("The last gap is from %s to %s.", output.Time(last.From), f.timeAndAge(last.Until))},
+			Next:     "Check that the store's disk is writable and not full. This warning ends a day after the gap.",
+		})
+	}
+	return p
+}
