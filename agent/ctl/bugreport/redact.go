@@ -11,8 +11,8 @@ import (
 // redacted stands in the place of a value that may be secret.
 const redacted = "REDACTED"
 
-// secretName matches the end of a name whose value is a credential.
-const secretName = `(?i:(?:token|secret|credentials?|passw(?:or)?d|passphrase|(?:private|preshared|api|access|secret|client|etcd)[ _-]?key)(?:[_-]data)?)`
+// sensitiveName matches the end of a name whose value is a credential.
+const sensitiveName = `(?i:(?:token|secret|credentials?|passw(?:or)?d|passphrase|(?:private|preshared|api|access|secret|client|etcd)[ _-]?key)(?:[_-]data)?)`
 
 // secretPatterns match credentials in free text. The first group stays, and the rest of a match is redacted.
 var secretPatterns = []struct {
@@ -28,7 +28,7 @@ var secretPatterns = []struct {
 	// A password with a slash. The host and port of a URL without a password are followed by a slash at once.
 	{[]string{"@"}, regexp.MustCompile(`(://)[^/:\s"\[]*:\d*[^\d/\s"][^\s"]*@`), "@"},
 	// A block of YAML, whose line ends may be escaped. Its end is not known, so all indented lines are redacted.
-	{namedSecretHints, regexp.MustCompile(`(` + secretName + `:[ \t]*)[|>][+-]?(?:(?:\n|\\n)[ \t]+[^\n"\\]*)+`), ""},
+	{namedSecretHints, regexp.MustCompile(`(` + sensitiveName + `:[ \t]*)[|>][+-]?(?:(?:\n|\\n)[ \t]+[^\n"\\]*)+`), ""},
 	// Multus prints a network configuration as a list of bytes in its errors.
 	{[]string{"stdindata"}, regexp.MustCompile(`(StdinData: ?\[)[\d ]+`), ""},
 }
@@ -37,14 +37,14 @@ var (
 	namedSecretHints = []string{"token", "secret", "credential", "pass", "key"}
 	// namedSecret matches NAME=VALUE, NAME: VALUE and --NAME VALUE. The value is in escaped quotes, in double or
 	// single quotes, or bare. The groups are the name with the separator, and the value.
-	namedSecret = regexp.MustCompile(`(` + secretName + `\\*["']?[ \t]*[:=][ \t]*|--[\w-]*` + secretName + ` +)` +
+	namedSecret = regexp.MustCompile(`(` + sensitiveName + `\\*["']?[ \t]*[:=][ \t]*|--[\w-]*` + sensitiveName + ` +)` +
 		`(\\+".*?\\+"|"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|[^\s"'\\{\[][^\s"\\]*)`)
 	// errorChain matches the likes of "renew the token: connection refused", where the word is no value.
 	errorChain = regexp.MustCompile(`^(?:token|secret|credentials?|\w+ key): [A-Za-z][a-z]{0,15}:?$`)
 	// betweenStrings matches what lies between two strings in JSON. It looks like a value if the first ends in "token:".
 	betweenStrings = regexp.MustCompile(`^"[]}]*[,:][[{]*"$`)
-	secretFlag     = regexp.MustCompile(`^-[\w-]*` + secretName + `$`)
-	secretKey      = regexp.MustCompile(secretName + `$`)
+	secretFlag     = regexp.MustCompile(`^-[\w-]*` + sensitiveName + `$`)
+	secretKey      = regexp.MustCompile(sensitiveName + `$`)
 )
 
 // redactText returns text without the tokens, passwords and keys that can be recognised.
