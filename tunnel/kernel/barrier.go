@@ -6,9 +6,13 @@ import (
 	"iter"
 	"net"
 	"net/netip"
+	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/google/nftables/xt"
+	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
 
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
@@ -19,9 +23,20 @@ type filterRule struct {
 	source, destination netip.Prefix // zero: any address
 	skipsNew            bool         // the rule asks for a state that the first packet of a connection lacks
 	hasCondition        bool         // the rule has a condition that Allod cannot judge
+	foreignLink         string       // the rule is only for links whose names start so, see foreignLinks
 	comment             string
 	action              action
 	chain               iter.Seq[filterRule] // of a jump or goto
+}
+
+// foreignLinks matches the names of lo and of the bridges of other container and VM managers, and the part of such
+// a name that comes before a wildcard.
+var foreignLinks = regexp.MustCompile(`^(lo|docker_gwbridge|br-[0-9a-f]*|(docker|virbr|lxcbr|lxdbr|incusbr|podman)[0-9]*)$`)
+
+// barrier is a [tunnel.Barrier] whose field Perhaps still lacks the ranges behind foreign links.
+type barrier struct {
+	tunnel.Barrier
+	foreignLinks []string // of earlier rules that may accept
 }
 
 // action is what a rule does with a matching packet.
@@ -59,7 +74,7 @@ func (r filterRule) isIrrelevantToPods() bool {
 // findBarrier follows a pod's first packet through a forward chain. It returns accepts or refuses if a rule does
 // that to all packets. With any other result the chain's policy decides. It fills in b with the position of the
 // rule that ended the walk, and with the ranges that earlier rules may let pass.
-func findBarrier(b *tunnel.Barrier, chain iter.Seq[filterRule]) (end action) {
+func findBarrier(b *barrier, chain iter.Seq[filterRule]) (end action) {
 	position := 0
 	for r := range chain {
 		position++
@@ -83,7 +98,7 @@ func needsInsertedRules(end action, dropsByPolicy bool) bool {
 
 // followRule returns what r does with all packets, and notes in b the ranges that it may let pass. The kernel
 // refuses loops of jumps, so the recursion ends.
-func followRule(b *tunnel.Barrier, r filterRule) action {
+func followRule(b *barrier, r filterRule) action {
 	if r.isIrrelevantToPods() {
 		return proceeds
 	}
@@ -113,8 +128,12 @@ func followRule(b *tunnel.Barrier, r filterRule) action {
 
 // noteException notes in b which packets the conditional rule r may let pass. A rule that accepts by source alone
 // or by destination alone goes into From or To. Every rule also goes into Perhaps, as the whole family if it names
-// no address.
-func noteException(b *tunnel.Barrier, r filterRule) {
+// no address. A rule for a foreign link is left to [Kernel.completeBarrier].
+func noteException(b *barrier, r filterRule) {
+	if r.foreignLink != "" {
+		b.foreignLinks = append(b.foreignLinks, r.foreignLink)
+		return
+	}
 	isPlain := r.action == accepts && !r.hasCondition
 	switch {
 	case isPlain && !r.destination.IsValid():
@@ -127,10 +146,55 @@ func noteException(b *tunnel.Barrier, r filterRule) {
 		b.Perhaps = append(b.Perhaps, r.source)
 	case r.destination.IsValid():
 		b.Perhaps = append(b.Perhaps, r.destination)
-	case b.Family == pool.V4:
-		b.Perhaps = append(b.Perhaps, netip.PrefixFrom(netip.IPv4Unspecified(), 0))
 	default:
-		b.Perhaps = append(b.Perhaps, netip.PrefixFrom(netip.IPv6Unspecified(), 0))
+		b.Perhaps = append(b.Perhaps, wholeFamily(b.Family))
+	}
+}
+
+func wholeFamily(f pool.Family) netip.Prefix {
+	if f == pool.V4 {
+		return netip.PrefixFrom(netip.IPv4Unspecified(), 0)
+	}
+	return netip.PrefixFrom(netip.IPv6Unspecified(), 0)
+}
+
+// completeBarrier adds the ranges that are routed through the foreign links of b to Perhaps. So a rule for such a
+// link may let pods pass if the link has the default route or a route into a pool, or if the routes cannot be read.
+func (k *Kernel) completeBarrier(b barrier) tunnel.Barrier {
+	if len(b.foreignLinks) == 0 {
+		return b.Barrier
+	}
+	all := wholeFamily(b.Family)
+	links, err := k.dumpLinks()
+	if err != nil {
+		b.Perhaps = append(b.Perhaps, all)
+	}
+	for _, l := range links {
+		if !slices.ContainsFunc(b.foreignLinks, func(start string) bool { return strings.HasPrefix(l.Attrs().Name, start) }) {
+			continue
+		}
+		ranges, err := dumpRoutes(k, addressFamily(all.Addr()), netlink.Route{LinkIndex: l.Attrs().Index}, func(r *netlink.Route) netip.Prefix {
+			if r.Type != unix.RTN_UNICAST { // The kernel puts the blackhole routes of IPv6 on lo.
+				return netip.Prefix{}
+			}
+			if r.Dst == nil {
+				return all
+			}
+			return prefixOf(netlink.Addr{IPNet: r.Dst})
+		})
+		if err != nil {
+			ranges = []netip.Prefix{all}
+		}
+		b.Perhaps = append(b.Perhaps, slices.DeleteFunc(ranges, func(p netip.Prefix) bool { return !p.IsValid() })...)
+	}
+	return b.Barrier
+}
+
+// noteLink notes the condition that the incoming or outgoing link has a name, or a name that starts so.
+func (r *filterRule) noteLink(name []byte) {
+	r.hasCondition = true
+	if text := unix.ByteSliceToString(name); foreignLinks.MatchString(text) {
+		r.foreignLink = text
 	}
 }
 

@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"encoding/binary"
 	"iter"
-	"net/netip"
 	"slices"
 
 	"github.com/google/nftables"
@@ -24,7 +23,7 @@ import (
 const maxListed = 2000
 
 // findNativeBarriers looks into the chains on the forward hook that neither iptables nor firewalld manages.
-func findNativeBarriers(conn *nftables.Conn, f pool.Family) (barriers []tunnel.Barrier) {
+func findNativeBarriers(conn *nftables.Conn, f pool.Family) (barriers []barrier) {
 	for _, family := range []struct {
 		id   nftables.TableFamily
 		name string
@@ -36,7 +35,7 @@ func findNativeBarriers(conn *nftables.Conn, f pool.Family) (barriers []tunnel.B
 				continue
 			}
 			isOfSample := c.Table.Name == "filter" && c.Name == "forward"
-			b := tunnel.Barrier{Family: f, Program: tunnel.NFT, Chain: name, NeedsCertainty: !isOfSample}
+			b := barrier{Barrier: tunnel.Barrier{Family: f, Program: tunnel.NFT, Chain: name, NeedsCertainty: !isOfSample}}
 			if isBlocking(findBarrier(&b, readChain(conn, f, c.Table, c.Name)), hasDropPolicy(c)) {
 				barriers = append(barriers, b)
 			}
@@ -208,12 +207,15 @@ func parseVerdict(value []byte) (a action, target string) {
 }
 
 // noteComparison notes a comparison with the value that the rule has loaded. A test for equality of the source or
-// destination address becomes a prefix in r. Anything else is a condition that Allod cannot judge.
+// destination address becomes a prefix in r. Anything else but a link's name is a condition that Allod cannot judge.
 func (r *filterRule) noteComparison(f pool.Family, loaded expr.Any, mask []byte, cmp *expr.Cmp) {
-	like := netip.IPv6Unspecified()
-	if f == pool.V4 {
-		like = netip.IPv4Unspecified()
+	meta, isMeta := loaded.(*expr.Meta)
+	isLinkName := isMeta && (meta.Key == expr.MetaKeyIIFNAME || meta.Key == expr.MetaKeyOIFNAME)
+	if isLinkName && cmp.Op == expr.CmpOpEq && mask == nil {
+		r.noteLink(cmp.Data)
+		return
 	}
+	like := wholeFamily(f).Addr()
 	payload, isPayload := loaded.(*expr.Payload)
 	isEquality := isPayload && cmp.Op == expr.CmpOpEq
 	for _, s := range []side{source, destination} {

@@ -24,7 +24,7 @@ func (k *Kernel) Host(addrs tunnel.Pair) (h tunnel.Host, err error) {
 	if h.Advertised, err = k.findAcceptRANICs(h.NIC); err != nil {
 		return h, err
 	}
-	findFirewalls(&h)
+	k.findFirewalls(&h)
 	h.WireGuard, err = k.Sessions()
 	return h, err
 }
@@ -52,7 +52,7 @@ func (k *Kernel) findAcceptRANICs(nic string) ([]string, error) {
 
 // findFirewalls fills in the fields of h that describe the host's firewalls: ufw, firewalld, the FORWARD chains
 // that drop by policy, and the barriers. A chain or table that cannot be read counts as missing, see readRules.
-func findFirewalls(h *tunnel.Host) {
+func (k *Kernel) findFirewalls(h *tunnel.Host) {
 	const ufwChain, firewalldChain = "ufw-user-input", "INPUT_ZONES"
 	conn, err := dialNftables()
 	if err != nil {
@@ -72,20 +72,21 @@ func findFirewalls(h *tunnel.Host) {
 		}
 		hasUFW, hasFirewalld := hasChain(ufwChain), hasChain(firewalldChain)
 		h.UFW, h.Firewalld = h.UFW || hasUFW, h.Firewalld || hasFirewalld
-		h.Barriers = append(h.Barriers, findNativeBarriers(conn, f)...)
-		h.Barriers = append(h.Barriers, findMangleBarriers(conn, f)...)
+		for _, b := range slices.Concat(findNativeBarriers(conn, f), findMangleBarriers(conn, f)) {
+			h.Barriers = append(h.Barriers, k.completeBarrier(b))
+		}
 		if hasUFW { // ufw and firewalld end the chain with rules of their own, and have commands of their own
 			continue
 		}
-		b := tunnel.Barrier{Family: f, Program: ipName(f) + "tables-nft", Chain: forward.Name}
+		b := barrier{Barrier: tunnel.Barrier{Family: f, Program: ipName(f) + "tables-nft", Chain: forward.Name}}
 		end := findBarrier(&b, readChain(conn, f, forward.Table, forward.Name))
 		if !hasFirewalld && needsInsertedRules(end, slices.Contains(h.ForwardDrops, f)) {
-			h.Barriers = append(h.Barriers, b)
+			h.Barriers = append(h.Barriers, k.completeBarrier(b))
 		}
-		b = tunnel.Barrier{Family: f, Program: ipName(f) + "tables-legacy", Chain: forward.Name}
+		b = barrier{Barrier: tunnel.Barrier{Family: f, Program: ipName(f) + "tables-legacy", Chain: forward.Name}}
 		switch end := findBarrier(&b, legacy.readChain(f, legacy.forward)); {
 		case !hasFirewalld && needsInsertedRules(end, legacy.forwardDrops):
-			h.Barriers = append(h.Barriers, b)
+			h.Barriers = append(h.Barriers, k.completeBarrier(b))
 		case end != accepts && legacy.forwardDrops:
 			h.LegacyDrops = append(h.LegacyDrops, f)
 			h.LegacyAccepted = slices.Concat(h.LegacyAccepted, legacy.acceptedRanges(), intersectRanges(b.From, b.To))
@@ -94,10 +95,10 @@ func findFirewalls(h *tunnel.Host) {
 }
 
 // findMangleBarriers looks into the FORWARD chains of the table mangle, which packets pass before those of filter.
-func findMangleBarriers(conn *nftables.Conn, f pool.Family) (barriers []tunnel.Barrier) {
+func findMangleBarriers(conn *nftables.Conn, f pool.Family) (barriers []barrier) {
 	const table, chain = "mangle", "FORWARD"
 	check := func(variant string, rules iter.Seq[filterRule], dropsByPolicy bool) {
-		b := tunnel.Barrier{Family: f, Program: ipName(f) + "tables-" + variant + " -t " + table, Chain: chain}
+		b := barrier{Barrier: tunnel.Barrier{Family: f, Program: ipName(f) + "tables-" + variant + " -t " + table, Chain: chain}}
 		if isBlocking(findBarrier(&b, rules), dropsByPolicy) {
 			barriers = append(barriers, b)
 		}

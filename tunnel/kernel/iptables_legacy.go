@@ -163,7 +163,12 @@ func parseLegacyHeader(entry []byte, addressSize int) (r filterRule, jump action
 		jump = goesTo
 	}
 	if inversions != 0 {
-		return filterRule{hasCondition: true}, jump
+		r = filterRule{hasCondition: true}
+	}
+	for i := range 2 { // The first two bits of inversions belong to the incoming and the outgoing link.
+		if name := rest[i*unix.IFNAMSIZ:][:unix.IFNAMSIZ]; name[0] != 0 && inversions&(1<<i) == 0 {
+			r.noteLink(bytes.TrimRight(name, "+\x00")) // "+" is the wildcard
+		}
 	}
 	r.hasCondition = r.hasCondition || flags&^gotoFlag != 0 || slices.Max(rest[:interfaces+protocol]) != 0
 	return r, jump

@@ -33,7 +33,7 @@ func (k *Kernel) HaveRulesChanged(want tunnel.State, h tunnel.Host) bool {
 		return true
 	}
 	var now tunnel.Host
-	findFirewalls(&now)
+	k.findFirewalls(&now)
 	return !slices.Equal(now.ForwardDrops, h.ForwardDrops) || !reflect.DeepEqual(now.Barriers, h.Barriers)
 }
 

@@ -40,6 +40,9 @@ func foreignChain(family, content string) string {
 // manyChains makes as many chains as kube-proxy has in a large cluster.
 const manyChains = "nft add table ip proxy; for i in $(seq 21); do seq -f \"add chain ip proxy c$i-%g\" 100 | nft -f -; done\n"
 
+// foreignBridge is a script that makes the bridge of libvirt.
+const foreignBridge = "ip link add virbr0 up type bridge; ip address add 192.168.122.1/24 dev virbr0\n"
+
 var _ = Describe("a final rule in FORWARD (case T62)", func() {
 	expectCommandsWork := func(ctx SpecContext, setup string) {
 		s := newNATSite(ctx)
@@ -93,6 +96,9 @@ var _ = Describe("a final rule in FORWARD (case T62)", func() {
 			Entry("another range is accepted", "V -A FORWARD -s 172.16.0.0/12 -j ACCEPT; V -A FORWARD -j DROP", tunnel.ForwardingBlocked),
 			Entry("a part of the pool is accepted", "V -A FORWARD -s 10.64.0.0/16 -j ACCEPT; V -A FORWARD -d 10.64.0.0/16 -j ACCEPT; V -A FORWARD -j DROP", tunnel.HostFirewall),
 			Entry("interfaces are accepted", "V -A FORWARD -i veth+ -j ACCEPT; V -A FORWARD -j DROP", tunnel.HostFirewall),
+			Entry("Docker's bridges are accepted", "V -A FORWARD -i docker0 ! -o docker0 -j ACCEPT; V -A FORWARD -o br-+ -j ACCEPT; V -A FORWARD -j DROP", tunnel.ForwardingBlocked),
+			Entry("all but Docker's bridge is accepted", "V -A FORWARD ! -i docker0 -j ACCEPT; V -A FORWARD -j DROP", tunnel.HostFirewall),
+			Entry("it is for Docker's bridge", "V -A FORWARD -o docker0 -j DROP"),
 			Entry("all but one range is accepted", "V -A FORWARD ! -s 172.16.0.0/12 -j ACCEPT; V -A FORWARD -j DROP", tunnel.HostFirewall),
 		)
 	}
@@ -115,6 +121,7 @@ var _ = Describe("a final rule in FORWARD (case T62)", func() {
 
 	DescribeTable("of an nft chain with any name gets commands that let pods through:", expectCommandsWork,
 		Entry("the policy", foreignChain("inet", "policy drop;")),
+		Entry("the policy behind Docker's bridge", foreignChain("inet", "policy drop; ct state established,related accept; iifname docker0 accept;")),
 		Entry("a rule in each family", foreignChain("ip", "ct state established accept; drop;")+foreignChain("ip6", "drop;")),
 	)
 
@@ -123,6 +130,11 @@ var _ = Describe("a final rule in FORWARD (case T62)", func() {
 		Entry("another range is accepted", foreignChain("inet", "policy drop; ip saddr 172.16.0.0/12 accept;"), tunnel.ForwardingBlocked),
 		Entry("the policy accepts", foreignChain("inet", "tcp dport 25 drop;")),
 		Entry("an interface is accepted", foreignChain("inet", "policy drop; iifname eth7 accept;")),
+		Entry("a foreign bridge is accepted", foreignBridge+foreignChain("inet", `policy drop; iifname "virbr*" accept; oifname lo accept;`), tunnel.ForwardingBlocked),
+		Entry("the bridge has a route into the pool", foreignBridge+"ip route add 10.64.9.0/24 dev virbr0\n"+foreignChain("ip", `policy drop; iifname "virbr*" accept;`)),
+		Entry("the bridge has a default route", foreignBridge+"ip route add default via 192.168.122.2 metric 999\n"+foreignChain("ip", "policy drop; oifname virbr0 accept;")),
+		Entry("all but a foreign bridge is accepted", foreignChain("inet", "policy drop; iifname != docker0 accept;")),
+		Entry("a wildcard can match a veth", foreignChain("inet", `policy drop; iifname "v*" accept;`)),
 		Entry("a part of the pool is accepted", foreignChain("ip", "policy drop; ip saddr 10.64.0.0/24 accept;")),
 		Entry("an unknown expression accepts", foreignChain("inet", "policy drop; meta nfproto ipv4 rt mtu 1450 accept; meta nfproto ipv6 accept;")),
 		Entry("an unknown expression drops", foreignChain("inet", "ct state new rt mtu != 1450 drop;")),
