@@ -104,7 +104,7 @@ type Program struct {
 func NewRoot(p Program) *cobra.Command {
 	root := &cobra.Command{
 		Use:               p.Name,
-		Long:              p.About + "\n\nExit codes: 0 success, 1 error, 2 wrong usage, 3 the command found problems.",
+		Long:              p.About + "\n\nExit codes: 0 success, 1 error, 2 wrong usage,\n3 problems found (only status, check, ping and preflight).",
 		Version:           p.describeBuild(),
 		SilenceUsage:      true,
 		SilenceErrors:     true,

@@ -10,7 +10,7 @@ import (
 	"github.com/allod/allod/gc/snapshot"
 )
 
-// ErrProblems is returned by check and preflight after they have printed problems.
+// ErrProblems is returned by status, check, ping and preflight after they have printed problems.
 var ErrProblems = errors.New("check found problems")
 
 // NothingChanged says that the command changed nothing, and why. One error follows on the same

@@ -107,7 +107,7 @@ func (k podCase) concludeForeign(e *Explanation, predicate string) {
 	causes := k.health.startObstacles(k.network)
 	e.Findings.addAll(causes...)
 	isMisconfigured := meta.IsStatusConditionFalse(k.health.conditions(), v1alpha1.ConditionCNIConfigured)
-	recreate := fmt.Sprintf("recreate the pod. If it has a controller: kubectl delete pod -n %s %s", plaintext.Argument(e.Pod.Namespace), plaintext.Argument(e.Pod.Pod))
+	recreate := fmt.Sprintf("delete the pod, and create it again if it has no controller: kubectl delete pod -n %s %s", plaintext.Argument(e.Pod.Namespace), plaintext.Argument(e.Pod.Pod))
 	action := "Unless a migration is under way, " + recreate
 	switch {
 	case k.network.usesOtherIPAM() && !isMisconfigured:

@@ -196,11 +196,12 @@ func TestDefaultRouteAndForeignIP(t *testing.T) {
 	for name, tt := range map[string]struct {
 		change      func(*world)
 		from, to    End
+		result      v1alpha1.PathResult
 		want, lacks string
 	}{
-		"to a foreign IP":     {foreign, web, db, "10.64.2.5 of pod shop/db is in no pool: it comes from another CNI plugin", "vxlanMode"},
-		"from a foreign IP":   {foreign, db, web, "explain pod shop/db", "vxlanMode"},
-		"pool without tunnel": {unrouted, web, db, "vxlanMode", "no pool"},
+		"to a foreign IP":     {foreign, web, db, IPOutsidePools, "10.64.2.5 of pod shop/db is in no pool: it comes from another CNI plugin", "vxlanMode"},
+		"from a foreign IP":   {foreign, db, web, IPOutsidePools, "explain pod shop/db", "vxlanMode"},
+		"pool without tunnel": {unrouted, web, db, v1alpha1.PathUnknown, "vxlanMode", "no pool"},
 	} {
 		w := newWorld()
 		w.from, w.to, w.lacksRoute = tt.from, tt.to, "a"
@@ -210,7 +211,7 @@ func TestDefaultRouteAndForeignIP(t *testing.T) {
 			t.Fatal(err)
 		}
 		p := report.Paths[0]
-		if text := p.Cause + p.Remedy; p.Result != v1alpha1.PathUnknown || !strings.Contains(text, tt.want) || strings.Contains(text, tt.lacks) {
+		if text := p.Cause + p.Remedy; p.Result != tt.result || !strings.Contains(text, tt.want) || strings.Contains(text, tt.lacks) {
 			t.Errorf("%s: %+v", name, p)
 		}
 		for _, s := range p.Steps {

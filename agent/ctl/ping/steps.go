@@ -5,6 +5,7 @@ package ping
 import (
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 
 	"github.com/allod/allod/agent/ctl/output"
@@ -19,6 +20,7 @@ const (
 	AgentDown         v1alpha1.PathResult = "AgentDown"         // a node has no running agent
 	TunnelMissing     v1alpha1.PathResult = "TunnelMissing"     // no link of a node has its tunnel IP
 	ForwardingBlocked v1alpha1.PathResult = "ForwardingBlocked" // a node's TunnelEndpoint has this condition
+	IPOutsidePools    v1alpha1.PathResult = "IPOutsidePools"    // a pod has another CNI plugin's IP, and does not answer
 )
 
 // Path is the result for one IP family.
@@ -106,9 +108,14 @@ func (p *Path) judgeForeignIP(s, other *side) {
 	if !s.isForeign {
 		return
 	}
-	p.addStep("pod's IP", Unknown, "%s: %s is in no pool, so it comes from another CNI plugin", s.Pod, s.question.LocalPod)
+	state, result := Unknown, v1alpha1.PathUnknown
+	// Other answers mean that the pod is reachable, or that no ping has left the node.
+	if other.reply != nil && slices.Contains([]probe.Answer{probe.Silent, probe.Unreachable}, other.reply.RemotePod.Answer) {
+		state, result = Failed, IPOutsidePools
+	}
+	p.addStep("pod's IP", state, "%s: %s is in no pool, so it comes from another CNI plugin", s.Pod, s.question.LocalPod)
 	if other.reply != nil && !other.reachesRemotePod() {
-		p.conclude(v1alpha1.PathUnknown, fmt.Sprintf("%s The pod does not answer ping from node %s.", s.describeForeignIP(), other.Node), s.adviseUnrouted())
+		p.conclude(result, fmt.Sprintf("%s The pod does not answer ping from node %s.", s.describeForeignIP(), other.Node), s.adviseUnrouted())
 	}
 }
 

@@ -62,7 +62,7 @@ func (f facts) addForeignPods(p *Part) {
 	for _, pod := range f.foreignPods.value {
 		byNode.add(pod.node, pod)
 	}
-	found := Finding{Code: "PodsOutsidePools", State: Warning, Next: "Recreate each pod."}
+	found := Finding{Code: "PodsOutsidePools", State: Warning, Next: "Delete each pod."}
 	// Without Allod's node network, whatever routes the pools may also route these pods.
 	isCutOff := f.snapshot.value.Settings().NodeNetwork == datastore.NetworkEnabled
 	var names []string
@@ -72,7 +72,7 @@ func (f facts) addForeignPods(p *Part) {
 			continue
 		}
 		if isBypassed(report) {
-			isCutOff, found.Next = true, "Correct the node's CNI configuration first. Then recreate each pod."
+			isCutOff, found.Next = true, "Correct the node's CNI configuration first. Then delete each pod."
 		} else if len(parseRequests(report.Status.CNI.Config)) == 0 { // Allod serves only secondary networks.
 			continue
 		}
@@ -90,7 +90,7 @@ func (f facts) addForeignPods(p *Part) {
 	first, have := byNode.values[found.Nodes[0]][0], verbFor(len(names), "has", "have")
 	found.Cause = fmt.Sprintf("%s on %s %s an IP that is in no pool: %s.", output.Count(len(names), "pod"), nameAll("node", found.Nodes), have, output.FirstFew(names))
 	found.Evidence = []string{"Such an IP comes from another CNI plugin, and Allod does not route it."}
-	found.Next += " If it has a controller:"
+	found.Next += " A pod without a controller must be created again. For the first:"
 	found.Command = fmt.Sprintf("kubectl delete pod -n %s %s", plaintext.Argument(first.namespace), plaintext.Argument(first.name))
 	p.Summary = fmt.Sprintf("%d outside the pools", len(names))
 	p.add(found)

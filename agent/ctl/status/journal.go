@@ -4,10 +4,13 @@ package status
 
 import (
 	"fmt"
+	"math/big"
+	"regexp"
 	"time"
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/plaintext"
 )
 
@@ -21,7 +24,7 @@ const (
 
 // judgeADDs reports the networks of one host whose last CNI ADD was refused.
 func judgeADDs(f facts) Part {
-	p := Part{Name: ADDs, State: OK, Summary: "no network fails"}
+	p := Part{Name: ADDs, State: OK, Summary: "no open refusal"}
 	var byNetwork groups[string, journal.Entry]
 	for _, e := range f.journal.value.Refusals {
 		byNetwork.add(e.Network, e)
@@ -46,6 +49,23 @@ func judgeADDs(f facts) Part {
 		p.add(found)
 	}
 	return p
+}
+
+// fullPoolError matches the name of a full pool in a refusal, and the number of IPs that the network can use.
+var fullPoolError = regexp.MustCompile(`pool (\S+) is full: \d+ of (\d+) IPs`)
+
+// isRefusedAsFull reports whether an open refusal calls the pool full, and as many IPs are still taken. A network
+// may be unable to use IPs that the records show as free, such as the network and broadcast address on a bridge.
+func (f facts) isRefusedAsFull(u ipam.PoolUtilization) bool {
+	taken := new(big.Int).Add(u.Allocated, u.Cooling).String()
+	for _, e := range f.journal.value.Refusals {
+		for _, match := range fullPoolError.FindAllStringSubmatch(e.Error, -1) {
+			if match[1] == u.Name && match[2] == taken {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // judgeJournal checks the history journal of one host. Containers get IPs without it, so its faults are warnings.

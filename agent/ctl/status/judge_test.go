@@ -212,6 +212,20 @@ func TestJudge(t *testing.T) {
 			},
 			healthy: true, parts: "CNI ADDs=warning", findings: "ADDsRefused", words: []string{"no gateway"},
 		},
+		"a network on one host cannot use the rest of a pool": {
+			change: func(t *testing.T, f *facts) {
+				f.fillPool(t, f.addPool("p", "10.9.0.0/29"), 2)
+				f.isEmbedded, f.journal.value.Refusals = true, []journal.Entry{{Time: now, Error: "pool p is full: 2 of 2 IPs are in use"}}
+			},
+			parts: "Pools=warning CNI ADDs=failed", findings: "ADDsRefused PoolFull",
+		},
+		"a container has ended since the pool was full": {
+			change: func(t *testing.T, f *facts) {
+				f.fillPool(t, f.addPool("p", "10.9.0.0/29"), 1)
+				f.isEmbedded, f.journal.value.Refusals = true, []journal.Entry{{Time: now, Error: "pool p is full: 2 of 2 IPs are in use"}}
+			},
+			parts: "CNI ADDs=failed", findings: "ADDsRefused",
+		},
 		"ICMP is filtered everywhere": {
 			change: func(_ *testing.T, f *facts) {
 				for _, n := range f.nodes.value {
@@ -347,7 +361,7 @@ func TestJudge(t *testing.T) {
 			change: func(_ *testing.T, f *facts) {
 				f.tunnels.value.Problems = []tunnels.Problem{{Code: "KernelFeatureMissing", Severity: audit.SeverityProblem, Nodes: []string{"n1", "n2"}, Message: `run "modprobe wireguard"`}}
 			},
-			parts: "Network=failed", findings: "KernelFeatureMissing", words: []string{"modprobe wireguard", "n1, n2"},
+			parts: "Network=failed", findings: "KernelFeatureMissing", words: []string{"modprobe wireguard", "n1, n2"}, network: "VXLAN, 2 nodes have a problem",
 		},
 		"pods with one error are one finding": {
 			change: func(_ *testing.T, f *facts) {
@@ -378,7 +392,7 @@ func TestJudge(t *testing.T) {
 			change: func(_ *testing.T, f *facts) {
 				f.foreignPods.value, f.snapshot.value.Config = api, &datastore.Config{NodeNetwork: datastore.NetworkEnabled}
 			},
-			parts: "Pods=failed", findings: "PodsOutsidePools", words: []string{"node n3", "shop/api (10.244.3.2)", "Recreate", "delete pod -n shop api"},
+			parts: "Pods=failed", findings: "PodsOutsidePools", words: []string{"node n3", "shop/api (10.244.3.2)", "without a controller", "delete pod -n shop api"},
 		},
 		"another plugin's IP without the node network": {
 			change:  func(_ *testing.T, f *facts) { f.foreignPods.value = api },

@@ -3,6 +3,7 @@
 package status
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -26,18 +27,39 @@ func judgeNetwork(f facts) Part {
 	}
 	p := Part{Name: Network, State: Unused, Summary: "no tunnels"}
 	f.addTunnelProblems(&p)
+	failure := summarizeFailures(p.findings)
 	kinds := f.listTunnelKinds()
 	paths := f.listPaths()
 	if len(kinds) == 0 && len(paths) == 0 {
+		p.Summary += output.Prefixed(", ", failure)
 		return p
 	}
 	p.worsen(OK)
 	if len(kinds) == 0 {
 		kinds = []string{"direct"}
 	}
-	p.Summary = strings.Join(kinds, "+") + ", " + f.addPaths(&p, paths)
+	probed := f.addPaths(&p, paths)
+	p.Summary = strings.Join(kinds, "+") + ", " + cmp.Or(failure, probed)
 	f.addPoolsWithoutNAT(&p)
 	return p
+}
+
+// summarizeFailures counts the nodes of the failed findings. It returns "" if none has failed.
+func summarizeFailures(findings []*Finding) (summary string) {
+	nodes := map[string]bool{}
+	for _, found := range findings {
+		if found.State != Failed {
+			continue
+		}
+		summary = "the cluster has a problem"
+		for _, name := range found.Nodes {
+			nodes[name] = true
+		}
+	}
+	if len(nodes) == 0 {
+		return summary
+	}
+	return output.Count(len(nodes), "node") + verbFor(len(nodes), " has", " have") + " a problem"
 }
 
 // listTunnelKinds returns the kinds of tunnels through which any node sends.

@@ -40,7 +40,7 @@ func judgePools(f facts) Part {
 	var active []ipam.PoolUtilization
 	inactive := 0
 	for i, u := range s.Utilization(s.Reserved()).Pools {
-		if view.HasOnlyBroadcastLeft(s, s.Pools[i], u.Usage) { // No pod gets it, so it counts as reserved.
+		if view.HasOnlyBroadcastLeft(s, s.Pools[i], u.Usage) || f.isRefusedAsFull(u) { // No pod gets the rest, so it counts as reserved.
 			u.Reserved, u.Available = new(big.Int).Add(u.Reserved, u.Available), new(big.Int)
 		}
 		standing := standings[u.Name]

@@ -48,6 +48,8 @@ type cniFacts struct {
 
 	conf    install.PodConf // in host.ConfDir
 	confErr error
+	// hasOwnConf is false if Allod's network configuration is missing, as after an installation beside another plugin.
+	hasOwnConf bool
 	// outdatedMultus is the path of a Multus configuration that has missed a change of Allod's network.
 	outdatedMultus string
 	// isMissing reports whether host.BinDir lacks a plugin. It is false if the agent cannot see the directory.
@@ -69,6 +71,8 @@ func (r *Reporter) readCNIFacts(ctx context.Context) cniFacts {
 		f.conf, f.confErr = c.Host.ReadPodConf()
 	}
 	f.outdatedMultus, _ = c.Host.OutdatedMultusConf() // ReadPodConf has returned the same error.
+	_, errOwnConf := os.Stat(filepath.Join(c.Host.ConfDir, install.Conflist))
+	f.hasOwnConf = errOwnConf == nil
 	_, errBinDir := os.Stat(c.Host.BinDir)
 	f.isMissing = func(plugin string) bool {
 		// A link counts as a plugin, because it may lead to a directory that the agent cannot see.
@@ -147,9 +151,7 @@ func (f cniFacts) judgeAllodNetwork(missing []string) metav1.Condition {
 	switch {
 	case len(missing) > 0:
 		return newCNICondition(metav1.ConditionFalse, "PluginsMissing",
-			"CNI plugins are missing in %s: %s. New pods cannot start. Delete the node's agent pod to reinstall allod, %s. "+
-				"Get other plugins from https://github.com/containernetworking/plugins/releases or from their vendor.",
-			f.host.BinDir, strings.Join(missing, ", "), strings.Join(install.ReferencePlugins(), ", "))
+			"CNI plugins are missing in %s: %s. New pods cannot start. %s", f.host.BinDir, strings.Join(missing, ", "), adviseMissingPlugins(missing))
 	case f.outdatedMultus != "":
 		return f.describeOutdatedMultus()
 	case f.runtimeTellsDirs() && !f.runtimeSearches(f.host.BinDir) && !f.hasPods:
@@ -165,6 +167,25 @@ func (f cniFacts) judgeAllodNetwork(missing []string) metav1.Condition {
 		return newCNICondition(metav1.ConditionTrue, reasonOK, "The agent has checked only the files, because no container runtime has answered.")
 	}
 	return newCNICondition(metav1.ConditionTrue, reasonOK, "")
+}
+
+// adviseMissingPlugins says where each of the missing plugins comes from.
+func adviseMissingPlugins(missing []string) string {
+	var own, others, advice []string
+	for _, name := range missing {
+		if name == install.Plugin || slices.Contains(install.ReferencePlugins(), name) {
+			own = append(own, name)
+		} else {
+			others = append(others, name)
+		}
+	}
+	if len(own) > 0 {
+		advice = append(advice, "Delete the node's agent pod to reinstall "+strings.Join(own, ", ")+".")
+	}
+	if len(others) > 0 {
+		advice = append(advice, "Get "+strings.Join(others, ", ")+" from https://github.com/containernetworking/plugins/releases or from the vendor.")
+	}
+	return strings.Join(advice, " ")
 }
 
 // judgeOtherNetwork returns the condition for a node whose pods have another plugin's network, or none.
@@ -201,10 +222,15 @@ func (f cniFacts) judgeOtherNetwork(network conflist, file string) metav1.Condit
 			"Multus calls a main network that is not in %s, so the agent cannot tell whether pods use Allod. "+
 				"If Allod serves only secondary networks, set ALLOD_CONFLIST=none.", f.host.ConfDir)
 	}
+	cleanUp := "deleting it on the node is enough"
+	if !f.hasOwnConf {
+		cleanUp = "delete it on the node, and then the node's agent pod"
+	}
 	return newCNICondition(metav1.ConditionFalse, "OtherPluginPreferred",
-		"Pods do not use Allod, because the container runtime prefers %s (plugin %s). To make Allod the network of new pods, remove the other "+
-			"plugin and set ALLOD_REPLACE=true. To use Allod only for secondary networks or Services, or before a migration, set ALLOD_CONFLIST=none.",
-		cmp.Or(file, "the network "+network.Name), network.Plugins[0].Type)
+		"Pods do not use Allod, because the container runtime prefers %s (plugin %s). If its file is a leftover, %s. "+
+			"Otherwise remove the other plugin, and set ALLOD_REPLACE=true in the ConfigMap allod (Helm: agent.settings). "+
+			"To use Allod only for secondary networks or Services, or before a migration, set ALLOD_CONFLIST=none there.",
+		cmp.Or(file, "the network "+network.Name), network.Plugins[0].Type, cleanUp)
 }
 
 func (f cniFacts) describeOutdatedMultus() metav1.Condition {

@@ -79,12 +79,12 @@ func TestCNIConfigured(t *testing.T) {
 		},
 		{
 			name: "another plugin sorts first", confs: files{"05-calico.conflist": calicoConf, install.Conflist: allodConf},
-			status: "False", reason: "OtherPluginPreferred", file: "05-calico.conflist", words: []string{"05-calico.conflist", "ALLOD_REPLACE"},
+			status: "False", reason: "OtherPluginPreferred", file: "05-calico.conflist", words: []string{"05-calico.conflist", "is enough", "ALLOD_REPLACE", "ConfigMap allod", "agent.settings"},
 		},
 		{
 			name:   "the installation was held back",
 			confs:  files{"10-calico.conflist": calicoConf, "allod.d/installed.json": `{"files":["allod"],"beside":["10-calico.conflist"]}`},
-			status: "False", reason: "OtherPluginPreferred", file: "10-calico.conflist",
+			status: "False", reason: "OtherPluginPreferred", file: "10-calico.conflist", words: []string{"agent pod"},
 		},
 		{
 			name: "before a migration", confs: files{"10-flannel.conflist": `{"name":"cbr0","plugins":[{"type":"flannel"}]}`}, isSecondary: true,
@@ -147,6 +147,15 @@ func TestCNIConfigured(t *testing.T) {
 				t.Errorf("published configuration: %s", report.Config)
 			}
 		})
+	}
+}
+
+func TestOnlyForeignPluginsNeedADownload(t *testing.T) {
+	if got := adviseMissingPlugins([]string{"allod", "ptp"}); !strings.Contains(got, "reinstall allod, ptp") || strings.Contains(got, "https:") {
+		t.Error(got)
+	}
+	if got := adviseMissingPlugins([]string{"bridge", "loopback"}); !strings.Contains(got, "reinstall loopback.") || !strings.Contains(got, "bridge from https:") {
+		t.Error(got)
 	}
 }
 
