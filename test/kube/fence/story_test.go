@@ -19,6 +19,10 @@ var _ = It("Behind the fence two nodes share one block: ADD and DEL go on, and a
 	const cidr = "10.64.0.0/29"
 	Expect(c.Operator.Apply(ctx, lab.Pool("tiny", cidr, "blockSize: 29"))).To(Succeed())
 	mine, theirs := c.Nodes[0], c.Nodes[1]
+	// Other specs create the reports of these nodes. This cleanup runs after the agents have ended.
+	DeferCleanup(func(ctx SpecContext) error {
+		return c.Kinds.Resource(v1alpha1.Resource(v1alpha1.KindNodeReport)).DeleteCollection(ctx, metav1.DeleteOptions{}, metav1.ListOptions{})
+	})
 	for _, n := range c.Nodes {
 		Expect(n.StartAgent(ctx)).To(Succeed())
 		DeferCleanup(n.Agent.Kill)
