@@ -47,7 +47,14 @@ func (m machine) writeImage(ctx context.Context, w io.Writer) error {
 		return err
 	}
 	files := slices.Concat(m.files, libraries(ctx, append(programs, m.files...)))
-	for _, path := range append([]string{os.Getenv("ALLOD_BIN"), os.Getenv("CNI_PATH"), "testdata"}, toolData...) {
+	// The subdirectories of ALLOD_BIN hold releases, which do not fit into the guest's memory.
+	built, _ := os.ReadDir(os.Getenv("ALLOD_BIN")) // some tests need no built programs
+	for _, entry := range built {
+		if !entry.IsDir() {
+			files = append(files, filepath.Join(os.Getenv("ALLOD_BIN"), entry.Name()))
+		}
+	}
+	for _, path := range append([]string{os.Getenv("CNI_PATH"), "testdata"}, toolData...) {
 		if _, err := os.Stat(path); err == nil {
 			files = append(files, path)
 		}
