@@ -144,9 +144,11 @@ func Measure(ctx context.Context, wire Wire, t Target, lastLargest int, patience
 	}
 	source := cmp.Or(m.Route.Source, t.Source)
 	local, remote := m.UnderlayAddrs()
+	// The methods of Observation copy all of it, so they must not run while the legs write their results.
+	fullSize, overhead := m.FullSize(), m.overhead(m.Via().Encap)
 	var legs sync.WaitGroup
-	legs.Go(func() { m.Underlay = m.probeLeg(ctx, local, remote, m.FullSize()+m.overhead(m.Via().Encap)) })
-	m.Tunnel = m.probeLeg(ctx, source, t.Address, m.FullSize())
+	legs.Go(func() { m.Underlay = m.probeLeg(ctx, local, remote, fullSize+overhead) })
+	m.Tunnel = m.probeLeg(ctx, source, t.Address, fullSize)
 	legs.Wait()
 
 	switch m.Tunnel.Small {

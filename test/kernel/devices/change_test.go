@@ -47,7 +47,7 @@ var _ = Describe("a change of mode", func() {
 
 		s.Change(ctx, tunneltest.Preferred)
 		Expect(linkToPeer(m)).To(Equal(tunnel.WireGuardLink))
-		Expect(m.Endpoint().Problems).To(ConsistOf(machine.Problem(tunnel.NoTunnelAddress, "with the address of another tunnel")))
+		Expect(m.Endpoint().Problems).To(ConsistOf(machine.Problem(tunnel.NoTunnelAddress, "uses the address of another tunnel")))
 		fromHost := traffic.Between(m.Netns, s.Path().To)
 		Expect(fromHost.Works(ctx)).To(ConsistOf(all[0].Addr, all[1].Addr))
 
