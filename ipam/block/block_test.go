@@ -467,7 +467,7 @@ func TestCheckFindsEachFaultINV4INV15(t *testing.T) {
 		"short":             {func(b *Block) { b.slots = b.slots[:3] }, "3 slots for 4"},
 		"slot is free":      {set(Slot{State: Free}), "state free"},
 		"unknown state":     {set(Slot{State: 9}), "state unknown"},
-		"sequence above":    {set(Slot{State: Allocated, Handle: "h", Seq: math.MaxUint64}), "INV-15"},
+		"sequence above":    {set(Slot{State: Allocated, Handle: "h", Seq: math.MaxUint64}), "above the block's"},
 		"cooling, handle":   {set(Slot{State: Cooling, Handle: "h", Released: t0}), "still has handle"},
 		"cooling, no time":  {set(Slot{State: Cooling}), "without a release time"},
 		"CIDR of host bits": {func(b *Block) { b.CIDR = netip.MustParsePrefix("10.0.0.1/30") }, "host bits"},

@@ -104,6 +104,19 @@ var (
 	envText     = regexp.MustCompile(`\(env (\w+)\)`)
 )
 
+// commandSections returns the parts of a help text that list commands. Each group of commands has its own title.
+func commandSections(help string) (all string) {
+	_, afterUsage, _ := strings.Cut(help, "\nUsage:\n")
+	for _, section := range strings.Split(afterUsage, "\n\n")[1:] {
+		title, lines, _ := strings.Cut(section, "\n")
+		isOther := slices.Contains([]string{"Aliases:", "Examples:", "Flags:", "Global Flags:"}, title)
+		if strings.HasSuffix(title, ":") && !strings.HasPrefix(title, " ") && !isOther {
+			all += lines + "\n"
+		}
+	}
+	return all
+}
+
 // flags lists the commands with their flags, defaults and variables, from their help texts.
 func flags(t *testing.T, v version) []string {
 	var all []string
@@ -115,9 +128,7 @@ func flags(t *testing.T, v version) []string {
 		}
 		name := strings.Join(append([]string{"allod-agent"}, command...), " ")
 		all = append(all, name)
-		_, below, _ := strings.Cut(string(help), "\nAvailable Commands:\n")
-		below, _, _ = strings.Cut(below, "\n\n")
-		for _, m := range commandLine.FindAllStringSubmatch(below, -1) {
+		for _, m := range commandLine.FindAllStringSubmatch(commandSections(string(help)), -1) {
 			if m[1] != "help" {
 				visit(append(slices.Clone(command), m[1])...)
 			}
