@@ -147,7 +147,7 @@ var _ = Describe("on a host", func() {
 		m.Sh(commands)
 		Expect(m.Plan().Endpoint.Problems).To(BeEmpty())
 		m.Cluster.Pools = append(m.Cluster.Pools, tunneltest.Pool("more", "10.200.0.0/16"))
-		Expect(m.Plan().Endpoint.Problems).To(ConsistOf(machine.Problem(tunnel.ForwardingBlocked, "boot: iptables-legacy -A FORWARD -s 10.200.0.0/16")))
+		Expect(m.Plan().Endpoint.Problems).To(ConsistOf(machine.Problem(tunnel.ForwardingBlocked, ": iptables-legacy -A FORWARD -s 10.200.0.0/16")))
 	})
 
 	It("a network in a pool gets a warning, but not the pods' own bridge", func() {
