@@ -40,8 +40,8 @@ func (all *findings) addFaults(faults []audit.Finding) {
 	}
 }
 
-// conclude puts the result before all other findings, and returns its sentence.
-func (all *findings) conclude(what, action string) string {
+// setResult puts the result before all other findings, and returns its sentence.
+func (all *findings) setResult(what, action string) string {
 	*all = slices.Insert(*all, 0, Finding{toSentence(what), action})
 	return (*all)[0].What
 }
@@ -52,7 +52,7 @@ func (all *findings) concludeWithCauses(lead string, causes []Finding) string {
 	ordered.addAll(causes[1:]...)
 	ordered.addAll(*all...)
 	*all = ordered
-	return all.conclude(lead+toClause(causes[0].What), causes[0].Action)
+	return all.setResult(lead+toClause(causes[0].What), causes[0].Action)
 }
 
 // cannotTell returns the finding for something that could not be read. what starts the sentence.

@@ -71,7 +71,7 @@ func explainNode(ctx context.Context, st store.Store, s snapshot.Snapshot, name 
 	c, isCluster := st.Cluster()
 	if !isCluster {
 		e := &NodeExplanation{Node: name, State: "Unknown", Blocks: blocksOfNode(s, name)}
-		e.Summary = e.Findings.conclude("only the blocks of node "+name+" are known, because the embedded store of a single host has no agents",
+		e.Summary = e.Findings.setResult("only the blocks of node "+name+" are known, because the embedded store of a single host has no agents",
 			"For a cluster, add --datastore kubernetes. For this host: allod-agent status")
 		return e
 	}
@@ -152,9 +152,9 @@ func (k nodeCase) buildExplanation() *NodeExplanation {
 	case len(unknowns) > 0:
 		e.Summary = e.Findings.concludeWithCauses("no fault of node "+k.name+" was found, but ", unknowns)
 	case n.usesOtherIPAM():
-		e.Summary = e.Findings.conclude("node "+k.name+" is healthy, and another CNI plugin ("+n.Plugin+") provides its main pod network", "")
+		e.Summary = e.Findings.setResult("node "+k.name+" is healthy, and another CNI plugin ("+n.Plugin+") provides its main pod network", "")
 	default:
-		e.Summary = e.Findings.conclude("node "+k.name+" is healthy: its agent is ready, and its pods can get IP addresses", "")
+		e.Summary = e.Findings.setResult("node "+k.name+" is healthy: its agent is ready, and its pods can get IP addresses", "")
 	}
 	return e
 }

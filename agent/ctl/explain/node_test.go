@@ -82,7 +82,7 @@ func TestForeignIPHasANextStep(t *testing.T) {
 	for reason, want := range map[string]string{"OtherPluginPreferred": "kubectl delete pod -n shop api", "": "Do nothing"} {
 		h := reportingNode(reason, "Pods do not use Allod.")
 		e := &Explanation{Pod: view.PodRow{Namespace: "shop", Pod: "api"}, Reports: []string{"10.244.3.2"}}
-		podCase{pod: &corev1.Pod{}, health: h, network: h.network(snapshot.Snapshot{})}.conclude(e)
+		podCase{pod: &corev1.Pod{}, health: h, network: h.network(snapshot.Snapshot{})}.setResult(e)
 		if !strings.Contains(e.Findings[0].Action, want) {
 			t.Errorf("%q: %+v", reason, e.Findings)
 		}

@@ -47,9 +47,9 @@ func (e *Explanation) name() string {
 	return block.Owner{Namespace: e.Pod.Namespace, Pod: e.Pod.Pod}.PodName()
 }
 
-// conclude sets the result. predicate continues a sentence that starts with the pod.
-func (e *Explanation) conclude(predicate, action string) {
-	e.Summary = e.Findings.conclude("pod "+e.name()+" "+predicate, action)
+// setResult sets the result. predicate continues a sentence that starts with the pod.
+func (e *Explanation) setResult(predicate, action string) {
+	e.Summary = e.Findings.setResult("pod "+e.name()+" "+predicate, action)
 }
 
 // podCase is the input for the result of "explain pod". Its methods do no I/O.
@@ -101,13 +101,13 @@ func explainPod(ctx context.Context, st store.Store, s snapshot.Snapshot, namesp
 	}
 	if f := whyNoAddressNeeded(k.pod); f.What != "" {
 		e.Findings.addFaults(k.faults)
-		e.conclude(f.What, f.Action)
+		e.setResult(f.What, f.Action)
 		return e, nil
 	}
 	if err := readRequest(ctx, c, &k, e); err != nil {
 		return nil, c.Diagnose(err)
 	}
-	k.conclude(e)
+	k.setResult(e)
 	return e, nil
 }
 

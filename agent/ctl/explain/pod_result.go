@@ -28,10 +28,10 @@ func (k podCase) concludeFromRecords(e *Explanation) {
 	e.Findings.add("whether the pod exists is unknown: "+k.facts.Unknown, "")
 	allocated := k.allocated()
 	if len(allocated) > 0 {
-		e.conclude("has "+describeIPs(allocated)+" in Allod's records", "")
+		e.setResult("has "+describeIPs(allocated)+" in Allod's records", "")
 		return
 	}
-	e.conclude("has no IP address in Allod's records",
+	e.setResult("has no IP address in Allod's records",
 		"If it failed to start, the container runtime's log has the cause. List all IPs: allod-agent show addresses -A")
 }
 
@@ -55,18 +55,18 @@ func (k podCase) concludeGone(e *Explanation) {
 		if retention := describeRetention(owner); retention != "" {
 			e.Findings.add(retention, "")
 		}
-		e.conclude(fmt.Sprintf("does not exist, but %s retains %s for the next pod", owner.KeeperName(), describeIPs(retained)), action)
+		e.setResult(fmt.Sprintf("does not exist, but %s retains %s for the next pod", owner.KeeperName(), describeIPs(retained)), action)
 	case len(allocated) > 0:
-		e.conclude("does not exist, but still has "+describeIPs(allocated)+" in Allod's records", action)
+		e.setResult("does not exist, but still has "+describeIPs(allocated)+" in Allod's records", action)
 	case len(k.places) > 0:
-		e.conclude("does not exist, and Allod has released "+describeIPs(k.places), action)
+		e.setResult("does not exist, and Allod has released "+describeIPs(k.places), action)
 	default:
-		e.conclude("does not exist, and no IP address is recorded or retained for it", "Check the name and the namespace (-n). "+action)
+		e.setResult("does not exist, and no IP address is recorded or retained for it", "Check the name and the namespace (-n). "+action)
 	}
 }
 
-// conclude sets the result for a pod that is on a node and needs an address.
-func (k podCase) conclude(e *Explanation) {
+// setResult sets the result for a pod that is on a node and needs an address.
+func (k podCase) setResult(e *Explanation) {
 	var own []snapshot.Place
 	for i, a := range e.Addresses {
 		if isOfRunningPod(a) {
@@ -116,7 +116,7 @@ func (k podCase) concludeForeign(e *Explanation, predicate string) {
 	case len(causes) > 0:
 		action = "Solve the node's problem below. Then " + recreate
 	}
-	e.conclude(predicate, action)
+	e.setResult(predicate, action)
 }
 
 func (k podCase) explainOtherIPAM() Finding {
@@ -152,7 +152,7 @@ func (k podCase) concludeAllocated(e *Explanation, own []snapshot.Place) {
 		e.Summary = e.Findings.concludeWithCauses("pod "+e.name()+" has not started: ", causes)
 		return
 	}
-	e.conclude("has "+describeIPs(own)+", but does not report it yet, which is normal while its containers start",
+	e.setResult("has "+describeIPs(own)+", but does not report it yet, which is normal while its containers start",
 		"If this lasts, see its Events: "+describePodCommand(k.pod))
 }
 
@@ -186,7 +186,7 @@ func (k podCase) concludeRunning(e *Explanation, own []snapshot.Place) {
 		e.Summary = e.Findings.concludeWithCauses("pod "+e.name()+" "+has+", but ", problems)
 		return
 	}
-	e.conclude(has, "")
+	e.setResult(has, "")
 }
 
 // explainBroadcast returns a finding if other pods treat the address as the broadcast address of their subnet.
@@ -243,23 +243,23 @@ func (k podCase) concludeWaiting(e *Explanation) {
 	}
 	switch scheduled := owners.ScheduledAt(k.pod); {
 	case example == "":
-		e.conclude("has no IP address, and the cause is unknown, because the allocation could not be simulated", action)
+		e.setResult("has no IP address, and the cause is unknown, because the allocation could not be simulated", action)
 	case k.network.Assumed != "":
-		e.conclude("has no IP address, and the cause is unknown: with the assumed network configuration it would get "+example, action)
+		e.setResult("has no IP address, and the cause is unknown: with the assumed network configuration it would get "+example, action)
 	case k.network.Plugin == "bridge" && withoutGateway != "": // A report lacks the settings of the main plugin.
-		e.conclude("has no IP address, possibly because pool "+withoutGateway+" has no gateway, which a bridge with isGateway needs",
+		e.setResult("has no IP address, possibly because pool "+withoutGateway+" has no gateway, which a bridge with isGateway needs",
 			"Set the pool's spec.gateway if the network has isGateway or isDefaultGateway. "+action)
 	case !k.health.isKnownToStartPods():
-		e.conclude("has no IP address, and the cause is unknown: "+example+" is free, but its node could not be fully examined", action)
+		e.setResult("has no IP address, and the cause is unknown: "+example+" is free, but its node could not be fully examined", action)
 	case e.Event == nil && !owners.HasSandbox(k.pod) && k.s.At.Sub(scheduled) > owners.SandboxPatience:
-		e.conclude(fmt.Sprintf("has no IP address after %s, although %s is free and no sandbox error was found: "+
+		e.setResult(fmt.Sprintf("has no IP address after %s, although %s is free and no sandbox error was found: "+
 			"the CNI call may hang, the kubelet or container runtime may be stuck, or a volume is not ready", formatAge(k.s.At, scheduled), example),
 			"If no Event names a cause, look for a hung CNI plugin on node "+k.health.name+", and read the logs of its kubelet and runtime. "+action)
 	default:
 		if k.pod.Annotations[multusNetworks] != "" {
 			e.Findings.add("the pod's other networks ("+multusNetworks+") were not examined, and a failure there also keeps eth0 from getting an IP", "")
 		}
-		e.conclude("has no IP address yet, but its eth0 could get one now ("+example+", for example)", action)
+		e.setResult("has no IP address yet, but its eth0 could get one now ("+example+", for example)", action)
 	}
 }
 

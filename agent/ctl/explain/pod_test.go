@@ -111,12 +111,12 @@ func TestWaitingPodCouldGetAnIPOnlyWithEvidence(t *testing.T) {
 		k := podCase{pod: &corev1.Pod{}, health: h, network: h.network(snapshot.Snapshot{})}
 		k.add.assigned.V4 = []ipam.Assignment{{Addr: netip.MustParseAddr("10.0.0.5"), Pool: pool.Pool{Name: "v4"}}}
 		e := &Explanation{Pod: view.PodRow{Namespace: "shop", Pod: "web"}}
-		k.conclude(e)
+		k.setResult(e)
 		if !strings.Contains(e.Summary, tc.want) || strings.Contains(e.Summary, "could get") != (name == "healthy") {
 			t.Errorf("%s: want %q in %q", name, tc.want, e.Summary)
 		}
 		k.s.At = k.s.At.Add(71 * time.Second)
-		k.conclude(e)
+		k.setResult(e)
 		if strings.Contains(e.Summary, "could get") || strings.Contains(e.Summary, "after 71s") != (name == "healthy") {
 			t.Errorf("%s, after 71s without an Event: %q", name, e.Summary)
 		}

@@ -93,7 +93,7 @@ func explainPool(ctx context.Context, st store.Store, s snapshot.Snapshot, name 
 			action = "The existing pools are " + output.FirstFew(names) + "."
 		}
 		e := &PoolExplanation{Name: name}
-		e.Summary = e.Findings.conclude("pool "+name+" does not exist", action)
+		e.Summary = e.Findings.setResult("pool "+name+" does not exist", action)
 		return e
 	}
 	k := poolCase{s: s, pool: p}
@@ -202,7 +202,7 @@ func (k poolCase) buildExplanation() *PoolExplanation {
 	}
 	e.Findings.addAll(k.unread...)
 	result := k.decideResult(row, e.Nodes, len(faults))
-	e.Summary = e.Findings.conclude(result.What, result.Action)
+	e.Summary = e.Findings.setResult(result.What, result.Action)
 	return e
 }
 

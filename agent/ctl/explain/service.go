@@ -46,9 +46,9 @@ type ServiceExplanation struct {
 	Findings  findings         `json:"findings"`
 }
 
-// conclude sets the result. predicate continues a sentence that starts with the Service.
-func (e *ServiceExplanation) conclude(predicate, action string) {
-	e.Summary = e.Findings.conclude("Service "+path.Join(e.Namespace, e.Service)+" "+predicate, action)
+// setResult sets the result. predicate continues a sentence that starts with the Service.
+func (e *ServiceExplanation) setResult(predicate, action string) {
+	e.Summary = e.Findings.setResult("Service "+path.Join(e.Namespace, e.Service)+" "+predicate, action)
 }
 
 // explainService explains the addresses of a Service.
@@ -56,19 +56,19 @@ func explainService(ctx context.Context, st store.Store, s snapshot.Snapshot, na
 	e := &ServiceExplanation{Namespace: namespace, Service: name, Type: "Unknown", Shows: []string{}, Addresses: []view.HolderRow{}}
 	c, ok := st.Cluster()
 	if !ok {
-		e.conclude("is unknown, because the embedded store of a single host has no Services", "For a cluster, add --datastore kubernetes.")
+		e.setResult("is unknown, because the embedded store of a single host has no Services", "For a cluster, add --datastore kubernetes.")
 		return e, nil
 	}
 	svc := &owners.Service{Service: plan.Service{Namespace: namespace, Name: name}}
 	found, err := owners.ListServices(ctx, c, fields.Set{"metadata.namespace": namespace, "metadata.name": name})
 	switch {
 	case store.IsForbidden(err):
-		e.conclude("cannot be read, so only its recorded IPs are shown: "+output.OneLine(err), "")
+		e.setResult("cannot be read, so only its recorded IPs are shown: "+output.OneLine(err), "")
 	case err != nil:
 		return nil, c.Diagnose(err)
 	case len(found) == 0:
 		e.Type = "Gone"
-		e.conclude("does not exist", "List the Services: kubectl get services -n "+plaintext.Argument(namespace))
+		e.setResult("does not exist", "List the Services: kubectl get services -n "+plaintext.Argument(namespace))
 	default:
 		svc = found[0]
 		e.addServiceFields(svc)
@@ -124,7 +124,7 @@ func (e *ServiceExplanation) addServiceFields(svc *owners.Service) {
 // the collector knows which classes it serves.
 func (e *ServiceExplanation) addConclusion(svc *owners.Service, collector owners.Collector) {
 	if !svc.LoadBalancer {
-		e.conclude("gets no IP address from Allod, because its type is "+e.Type+", not LoadBalancer", "")
+		e.setResult("gets no IP address from Allod, because its type is "+e.Type+", not LoadBalancer", "")
 		return
 	}
 	if collector.Presence != gc.Present {
@@ -137,16 +137,16 @@ func (e *ServiceExplanation) addConclusion(svc *owners.Service, collector owners
 	const lacks = "lacks the condition " + plan.ConditionType
 	switch {
 	case svc.Condition.Waits():
-		e.conclude(fmt.Sprintf("is waiting for an IP address (%s): %s", e.Reason, e.Message), "")
+		e.setResult(fmt.Sprintf("is waiting for an IP address (%s): %s", e.Reason, e.Message), "")
 	case e.Reason != "":
-		e.conclude(state, "")
+		e.setResult(state, "")
 	case svc.Class != config.DefaultLoadBalancerClass:
-		e.conclude(fmt.Sprintf("%s and %s, most likely because its class (%s) is not served by Allod", state, lacks, cmp.Or(svc.Class, "none")),
+		e.setResult(fmt.Sprintf("%s and %s, most likely because its class (%s) is not served by Allod", state, lacks, cmp.Or(svc.Class, "none")),
 			fmt.Sprintf("Create the Service again with spec.loadBalancerClass %s, or add %q to the collector's load-balancer-classes.", config.DefaultLoadBalancerClass, svc.Class))
 	case collector.Presence == gc.Absent:
-		e.conclude(state+", and no collector (allod-gc) is running to assign IPs to Services", adviseCollector)
+		e.setResult(state+", and no collector (allod-gc) is running to assign IPs to Services", adviseCollector)
 	default:
-		e.conclude(state+" and "+lacks+": it is new, or the collector does not serve it or cannot write its status",
+		e.setResult(state+" and "+lacks+": it is new, or the collector does not serve it or cannot write its status",
 			"Check the Service's Events, the collector's log, and the collector's settings load-balancer-classes and load-balancer-withdraw.")
 	}
 }

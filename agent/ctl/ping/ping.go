@@ -109,7 +109,7 @@ func (f facts) ping(ctx context.Context, ask askFunc) (Report, error) {
 		asking.Go(func() { there.ask(ctx, ask) })
 		back.ask(ctx, ask)
 		asking.Wait()
-		report.Paths = append(report.Paths, judge(family, there, back))
+		report.Paths = append(report.Paths, judgePath(family, there, back))
 	}
 	if len(report.Paths) == 0 {
 		return report, fmt.Errorf(`%s and %s have no IP family in common. A node needs a tunnel IP to be tested; see "allod-agent show tunnels"`, f.from, f.to)

@@ -56,17 +56,17 @@ func (p *Path) addStep(name string, state State, format string, args ...any) {
 	p.Steps = append(p.Steps, Step{name, state, fmt.Sprintf(format, args...)})
 }
 
-// conclude sets the result, unless an earlier step has given one that is at least as bad.
-func (p *Path) conclude(result v1alpha1.PathResult, cause, remedy string) {
+// setResult sets the result, unless an earlier step has given one that is at least as bad.
+func (p *Path) setResult(result v1alpha1.PathResult, cause, remedy string) {
 	isFirstFault := probe.IsFault(result) && !probe.IsFault(p.Result)
 	if p.Result == v1alpha1.PathOK || isFirstFault {
 		p.Result, p.Cause, p.Remedy = result, cause, remedy
 	}
 }
 
-// judge turns the replies of the two nodes into steps and a result. Causes come before their effects: a node
+// judgePath turns the replies of the two nodes into steps and a result. Causes come before their effects: a node
 // without an agent lacks routes, and a missing route back looks like a blocked tunnel.
-func judge(family pool.Family, there, back *side) Path {
+func judgePath(family pool.Family, there, back *side) Path {
 	p := Path{Family: family.String(), Result: v1alpha1.PathOK}
 	p.judgeAgent(there, back)
 	if there.Node != back.Node {
@@ -86,7 +86,7 @@ func judge(family pool.Family, there, back *side) Path {
 	case back.hasProbedTunnel():
 		p.judgeTunnel(back, there)
 	case there.isRouted || back.isRouted:
-		p.conclude(v1alpha1.PathUnknown, "The tunnel cannot be tested, because a node has no TunnelEndpoint or no tunnel IP.", `Run "allod-agent show tunnels" to see why.`)
+		p.setResult(v1alpha1.PathUnknown, "The tunnel cannot be tested, because a node has no TunnelEndpoint or no tunnel IP.", `Run "allod-agent show tunnels" to see why.`)
 	}
 	// A node's own packets skip its FORWARD chain, so only an echo from the other node tests that chain.
 	p.judgeEcho(there, back)
@@ -115,7 +115,7 @@ func (p *Path) judgeForeignIP(s, other *side) {
 	}
 	p.addStep("pod's IP", state, "%s: %s is in no pool, so it comes from another CNI plugin", s.Pod, s.question.LocalPod)
 	if other.reply != nil && !other.reachesRemotePod() {
-		p.conclude(result, fmt.Sprintf("%s The pod does not answer ping from node %s.", s.describeForeignIP(), other.Node), s.adviseUnrouted())
+		p.setResult(result, fmt.Sprintf("%s The pod does not answer ping from node %s.", s.describeForeignIP(), other.Node), s.adviseUnrouted())
 	}
 }
 
@@ -138,7 +138,7 @@ func (p *Path) judgeDefaultRoute(s, other *side) {
 		return
 	}
 	cause := fmt.Sprintf("Node %s has only its default route to pod %s, which does not answer ping from there.", s.Node, other.Pod)
-	p.conclude(v1alpha1.PathUnknown, cause, other.adviseUnrouted())
+	p.setResult(v1alpha1.PathUnknown, cause, other.adviseUnrouted())
 }
 
 func (s *side) hasProbedTunnel() bool { return s.reply != nil && s.question.Target != nil }
@@ -162,7 +162,7 @@ func (p *Path) judgeAgent(s, other *side) {
 	// The probes run in a process of their own, so they also answer for an agent that hangs.
 	if a := s.agent; s.reply != nil && !a.Ready {
 		p.addStep(name, Unknown, "running on node %s, but not ready since %s", s.Node, output.Time(a.Since))
-		p.conclude(v1alpha1.PathUnknown, fmt.Sprintf("The agent on node %s is not ready, so the node's routes may be outdated.", s.Node),
+		p.setResult(v1alpha1.PathUnknown, fmt.Sprintf("The agent on node %s is not ready, so the node's routes may be outdated.", s.Node),
 			fmt.Sprintf(`Run "allod-agent explain node %s" to see why.`, s.Node))
 		return
 	}
@@ -172,7 +172,7 @@ func (p *Path) judgeAgent(s, other *side) {
 	}
 	if s.agent.Running {
 		p.addStep(name, Unknown, "could not be asked on node %s", s.Node)
-		p.conclude(v1alpha1.PathUnknown, "The path could not be tested: "+output.OneLine(s.err)+".", "Run \"allod-agent status\" for the results of the agents' own probes.")
+		p.setResult(v1alpha1.PathUnknown, "The path could not be tested: "+output.OneLine(s.err)+".", "Run \"allod-agent status\" for the results of the agents' own probes.")
 		return
 	}
 	detail := fmt.Sprintf("Node %s has no agent pod.", s.Node)
@@ -185,7 +185,7 @@ func (p *Path) judgeAgent(s, other *side) {
 	if s.Node != other.Node && s.isRouted {
 		detail += fmt.Sprintf(" Without an agent a node gets no routes to new blocks, so it may lack the route to %s.", s.destination())
 	}
-	p.conclude(AgentDown, detail, remedy)
+	p.setResult(AgentDown, detail, remedy)
 }
 
 // judgeRoute adds the step for the route from the node of s to the other end.
@@ -207,14 +207,14 @@ func (p *Path) judgeRoute(name string, s, other *side) {
 	switch {
 	case s.reply.Path.LacksTunnelIP:
 		p.addStep(name, Failed, "on node %s: %s", s.Node, s.reply.Path.Failure)
-		p.conclude(TunnelMissing, fmt.Sprintf("The tunnel link of node %s is missing or has lost its address: %s.", s.Node, s.reply.Path.Failure),
+		p.setResult(TunnelMissing, fmt.Sprintf("The tunnel link of node %s is missing or has lost its address: %s.", s.Node, s.reply.Path.Failure),
 			fmt.Sprintf(`A working agent repairs the link within seconds. Run "allod-agent explain node %s". If the agent hangs, restart it with "kubectl delete pod -n %s %s".`,
 				s.Node, s.agent.Namespace, s.agent.Pod))
 	case route.IsAllods:
 		p.addStep(name, OK, "on node %s: %s", s.Node, route)
 	case route.Link == "" && failure != "":
 		p.addStep(name, Unknown, "on node %s: %s", s.Node, failure)
-		p.conclude(v1alpha1.PathUnknown, fmt.Sprintf("Node %s cannot look up its route: %s.", s.Node, failure), `Run "allod-agent show tunnels".`)
+		p.setResult(v1alpha1.PathUnknown, fmt.Sprintf("Node %s cannot look up its route: %s.", s.Node, failure), `Run "allod-agent show tunnels".`)
 	case isDefault(route) && !s.isRouted:
 		p.addStep(name, Unknown, "on node %s: only the default route (%s)", s.Node, route)
 	case route.Link != "" && !s.isRouted:
@@ -231,7 +231,7 @@ func (p *Path) judgeRoute(name string, s, other *side) {
 		if other.isForeign {
 			cause = other.describeForeignIP() + " " + cause
 		}
-		p.conclude(v1alpha1.PathNoRoute, cause, remedy)
+		p.setResult(v1alpha1.PathNoRoute, cause, remedy)
 	}
 }
 
@@ -248,10 +248,10 @@ func (p *Path) judgeLocalPod(s *side) {
 		p.addStep(name, OK, "on node %s: %s", s.Node, seen.Route)
 	case seen.Route.Link == "" && seen.Failure != "":
 		p.addStep(name, Unknown, "on node %s: %s", s.Node, seen.Failure)
-		p.conclude(v1alpha1.PathUnknown, fmt.Sprintf("Node %s cannot look up its route: %s.", s.Node, seen.Failure), "Try again.")
+		p.setResult(v1alpha1.PathUnknown, fmt.Sprintf("Node %s cannot look up its route: %s.", s.Node, seen.Failure), "Try again.")
 	default:
 		p.addStep(name, Failed, "on node %s: %s for %s", s.Node, seen.Route, s.question.LocalPod)
-		p.conclude(v1alpha1.PathNoRoute, fmt.Sprintf("Node %s lacks the route to its own pod %s (%s).", s.Node, s.Pod, s.question.LocalPod),
+		p.setResult(v1alpha1.PathNoRoute, fmt.Sprintf("Node %s lacks the route to its own pod %s (%s).", s.Node, s.Pod, s.question.LocalPod),
 			"Delete the pod, so that it gets a new network. If that happens again, stop NetworkManager or systemd-networkd from managing the veth interfaces.")
 	}
 }
@@ -271,7 +271,7 @@ func (p *Path) judgeForwarding(there, back *side) {
 			}
 			finding, _, _ := strings.Cut(problem.Message, ". ") // the commands follow
 			p.addStep(name, Failed, "on node %s: %s", s.Node, finding)
-			p.conclude(ForwardingBlocked, fmt.Sprintf("The firewall of node %s drops forwarded packets (ForwardingBlocked): %s.", s.Node, finding),
+			p.setResult(ForwardingBlocked, fmt.Sprintf("The firewall of node %s drops forwarded packets (ForwardingBlocked): %s.", s.Node, finding),
 				`Run "allod-agent show tunnels" for the commands that let the pods' packets pass.`)
 		}
 	}
@@ -285,7 +285,7 @@ func (p *Path) judgeTunnel(s, other *side) {
 	o := s.reply.Path
 	verdict := probe.Classify(o)
 	if verdict.Result != v1alpha1.PathOK {
-		p.conclude(verdict.Result, fmt.Sprintf("%s This was measured from node %s to node %s.", verdict.Cause, s.Node, other.Node), verdict.Remedy)
+		p.setResult(verdict.Result, fmt.Sprintf("%s This was measured from node %s to node %s.", verdict.Cause, s.Node, other.Node), verdict.Remedy)
 	}
 	p.MTU = verdict.MTU
 	if o.Tunnel.Small == "" {
@@ -350,7 +350,7 @@ func (p *Path) judgeEcho(s, pod *side) {
 		cause += " It answers its own node, so a NetworkPolicy or a firewall on that node drops the forwarded packets."
 		remedy = fmt.Sprintf(`Check the pod's NetworkPolicies, and the FORWARD chain of node %s with "nft list ruleset". "allod-agent show tunnels" names the firewalls that the agent has found.`, pod.Node)
 	}
-	p.conclude(v1alpha1.PathUnknown, cause, remedy)
+	p.setResult(v1alpha1.PathUnknown, cause, remedy)
 }
 
 func describeAnswer(ip netip.Addr, a probe.Answer) string {

@@ -202,7 +202,7 @@ func (p *Pool) draw(t output.Terminal) (lines []string) {
 	}
 	addGap(drawnUpTo, endOf(p.spec.CIDR))
 
-	legend := []phrase{plain(p.describeCell(l.cellBits) + ":")}
+	legend := []phrase{unpainted(p.describeCell(l.cellBits) + ":")}
 	for _, g := range legendOrder {
 		if isShown[g] {
 			legend = append(legend, phrase{t.Paint(g.color, g.symbol) + " " + g.meaning, 2 + len(g.meaning)})

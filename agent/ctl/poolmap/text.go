@@ -20,7 +20,7 @@ type phrase struct {
 	width int
 }
 
-func plain(text string) phrase {
+func unpainted(text string) phrase {
 	text = plaintext.Line(text)
 	return phrase{text, utf8.RuneCountInString(text)}
 }
@@ -46,9 +46,9 @@ func (p *Pool) text(t output.Terminal, program string) string {
 	if p.usage.Cooling.Sign() > 0 {
 		use += ", " + p.Cooling + " cooling down"
 	}
-	state := plain(p.State)
+	state := unpainted(p.State)
 	state.text = t.Paint(view.ColorOfState(p.State), state.text)
-	lines := joinPhrases([]phrase{plain("Pool " + p.Name), plain(p.CIDR), state, plain(use)}, t.Width)
+	lines := joinPhrases([]phrase{unpainted("Pool " + p.Name), unpainted(p.CIDR), state, unpainted(use)}, t.Width)
 	lines = append(lines, p.draw(t)...)
 	lines = append(lines, "")
 
