@@ -114,6 +114,12 @@ spec:
           spec:
             description: IPPoolSpec has the settings of a pool.
             properties:
+              addressSpace:
+                description: |-
+                  AddressSpace names the isolated network of the pool. Pools of different address spaces may
+                  overlap. Empty means the default space. It cannot change.
+                maxLength: 63
+                type: string
               allowedUses:
                 description: |-
                   AllowedUses are the uses of the addresses: Workload, Tunnel, LoadBalancer. The default is
@@ -152,7 +158,8 @@ spec:
                   block.
                 type: integer
               cidr:
-                description: CIDR is the range of addresses. It cannot change.
+                description: CIDR is the subnet of the pool. It can change only to
+                  a CIDR that contains it or lies in it.
                 maxLength: 49
                 type: string
                 x-kubernetes-validations:
@@ -195,9 +202,10 @@ spec:
                     hosts cannot use; choose another range'
                   rule: '!isCIDR(self) || !(cidr(self).containsIP(''ff00::'') || cidr(''ff00::/8'').containsIP(cidr(self).ip()))'
                 - messageExpression: '''cannot change from '' + oldSelf + '' to ''
-                    + self + ''; create another pool'''
-                  rule: self == oldSelf || (isCIDR(self) && isCIDR(oldSelf) && cidr(self)
-                    in [cidr(oldSelf)])
+                    + self + ''; choose a CIDR that contains the old one or lies in
+                    it, or create another pool'''
+                  rule: self == oldSelf || (isCIDR(self) && isCIDR(oldSelf) && (cidr(self).containsIP(cidr(oldSelf).ip())
+                    || cidr(oldSelf).containsIP(cidr(self).ip())))
               disabled:
                 description: Disabled stops new assignments from the pool. Assigned
                   addresses stay.
@@ -271,6 +279,66 @@ spec:
                 - message: not a label selector; the part of a key before / has at
                     most 253 characters
                   rule: '!self.matches(r''[a-z0-9.-]{254}/'')'
+              ranges:
+                description: |-
+                  Ranges are the parts of the CIDR from which addresses are assigned. Without ranges, all of
+                  the CIDR is used. Ranges must not overlap, and have at most 128 entries of addresses together.
+                items:
+                  description: IPRange is a part of a pool with its own rules for
+                    who gets its addresses.
+                  properties:
+                    addresses:
+                      description: |-
+                        Addresses are CIDRs, single addresses, and ranges such as 192.0.2.21-192.0.2.139, which
+                        include both ends.
+                      items:
+                        maxLength: 96
+                        type: string
+                      maxItems: 128
+                      minItems: 1
+                      type: array
+                      x-kubernetes-list-type: atomic
+                    allowedUses:
+                      description: AllowedUses replaces the pool's allowedUses for
+                        this range.
+                      items:
+                        description: Use is one use of the addresses of a pool, see
+                          [pool.Use].
+                        maxLength: 32
+                        type: string
+                      maxItems: 5
+                      type: array
+                      x-kubernetes-list-type: atomic
+                    assignmentMode:
+                      description: |-
+                        AssignmentMode is Manual if only requests that name the range may use it, else Automatic.
+                        The default is Manual for a range with a name.
+                      maxLength: 64
+                      type: string
+                    name:
+                      description: Name lets pods, networks and Services ask for the
+                        range as "pool/name".
+                      maxLength: 63
+                      type: string
+                    namespaceSelector:
+                      description: NamespaceSelector selects the namespaces that may
+                        use the range, as a label selector.
+                      type: string
+                    podSelector:
+                      description: PodSelector selects the pods that may use the range,
+                        as a label selector.
+                      type: string
+                    serviceSelector:
+                      description: ServiceSelector selects the Services that may use
+                        the range, as a label selector.
+                      type: string
+                  required:
+                  - addresses
+                  type: object
+                maxItems: 128
+                minItems: 1
+                type: array
+                x-kubernetes-list-type: atomic
               vxlanMode:
                 description: VXLANMode is Never, the default, Always or CrossSubnet.
                 maxLength: 64
@@ -312,8 +380,8 @@ spec:
               rule: '!has(self.gateway) || !isIP(self.gateway) || !isCIDR(self.cidr)
                 || cidr(self.cidr).containsIP(self.gateway)'
             - fieldPath: .allowedUses
-              message: LoadBalancer cannot be combined with other uses; create a pool
-                of its own
+              message: LoadBalancer cannot be combined with other uses; give it a
+                pool or a range of its own
               rule: '!has(self.allowedUses) || !self.allowedUses.exists(u, u == ''LoadBalancer'')
                 || self.allowedUses.all(u, u == ''LoadBalancer'')'
             - fieldPath: .allowedUses
@@ -346,6 +414,23 @@ spec:
               IPPoolStatus has the result of admission and the use of the pool. The numbers are decimal
               text, because a pool may have more than 2^64 addresses.
             properties:
+              activeCIDR:
+                description: |-
+                  ActiveCIDR is the CIDR from which the pool gives out addresses. It differs from spec.cidr
+                  while a change waits; the condition EditPending then says why.
+                maxLength: 49
+                type: string
+              activeGeneration:
+                description: |-
+                  ActiveGeneration is the generation for which the condition Allocatable was last decided
+                  by a version that knows ranges and address spaces.
+                format: int64
+                type: integer
+              activeSpec:
+                description: |-
+                  ActiveSpec is the last active spec, as JSON. It stays in effect while a change of spec.cidr
+                  or spec.ranges waits.
+                type: string
               allocated:
                 type: string
               available:
@@ -418,6 +503,13 @@ spec:
                 x-kubernetes-list-type: map
               cooling:
                 type: string
+              formerCIDRs:
+                description: FormerCIDRs are the CIDRs that the pool had before it
+                  was widened or narrowed.
+                items:
+                  type: string
+                type: array
+                x-kubernetes-list-type: atomic
               nat:
                 description: 'NAT is spec.natOutgoing for kubectl get: yes or no.'
                 type: string
@@ -426,6 +518,13 @@ spec:
                   ObservedUID is the UID of the pool for which this status was written. A pool that is
                   restored with the status of another object gives out no addresses until it is activated again.
                 type: string
+              requiredFeatures:
+                description: RequiredFeatures are the features that a version of Allod
+                  must have to use the pool.
+                items:
+                  type: string
+                type: array
+                x-kubernetes-list-type: atomic
               reserved:
                 type: string
               state:

@@ -55,6 +55,12 @@ spec:
           spec:
             description: IPReservationSpec has the reserved CIDRs, which may overlap.
             properties:
+              addressSpace:
+                description: |-
+                  AddressSpace is the address space of the pools that the reservation applies to. Empty means
+                  the default space. It cannot change.
+                maxLength: 63
+                type: string
               reservedCIDRs:
                 description: ReservedCIDRs are the reserved CIDRs, of IPv4 and IPv6.
                 items:

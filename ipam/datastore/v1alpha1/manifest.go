@@ -228,7 +228,7 @@ func decodeObject(j []byte, defaultType metav1.TypeMeta) (Object, error) {
 // validateAndNormalize validates o. It also replaces the ranges and addresses of a reservation by CIDRs.
 func validateAndNormalize(o Object) error {
 	if p, ok := o.(*IPPool); ok && strings.Contains(p.Spec.CIDR, "-") {
-		return fmt.Errorf("spec.cidr: %q is a range, and a pool is one CIDR: name that, and reserve its other addresses with an %s", p.Spec.CIDR, KindReservation)
+		return fmt.Errorf("spec.cidr: %q is a range; set spec.cidr to the whole subnet, and add spec.ranges: [{addresses: [%[1]q]}]", p.Spec.CIDR)
 	}
 	r, ok := o.(*IPReservation)
 	if !ok {

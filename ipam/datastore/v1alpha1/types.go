@@ -54,14 +54,14 @@ type IPPool struct {
 // +kubebuilder:validation:XValidation:rule=`!has(self.blockSize) || self.blockSize == 0 || !isCIDR(self.cidr) || (self.blockSize >= (cidr(self.cidr).ip().family() == 4 ? (cidr(self.cidr).prefixLength() > 24 ? cidr(self.cidr).prefixLength() : 24) : (cidr(self.cidr).prefixLength() > 120 ? cidr(self.cidr).prefixLength() : 120)) && self.blockSize <= (cidr(self.cidr).ip().family() == 4 ? 32 : 128))`,messageExpression=`'does not fit ' + self.cidr + '; choose ' + (cidr(self.cidr).ip().family() == 4 ? (cidr(self.cidr).prefixLength() > 24 ? 'its own length' : '24') + ' to 32' : (cidr(self.cidr).prefixLength() > 120 ? 'its own length' : '120') + ' to 128') + ', or leave it out'`,fieldPath=.blockSize
 // +kubebuilder:validation:XValidation:rule=`!has(self.gateway) || !(self.gateway in ['first', 'second']) || !isCIDR(self.cidr) || (has(self.blockSize) && self.blockSize != 0 ? self.blockSize : (cidr(self.cidr).ip().family() == 4 ? (cidr(self.cidr).prefixLength() > 26 ? cidr(self.cidr).prefixLength() : 26) : (cidr(self.cidr).prefixLength() > 122 ? cidr(self.cidr).prefixLength() : 122))) != (cidr(self.cidr).ip().family() == 4 ? 32 : 128)`,messageExpression=`(self.gateway == 'first' ? '"first" takes the only address of' : '"second" needs more than one address in') + ' each block of /' + (cidr(self.cidr).ip().family() == 4 ? '32; set spec.blockSize to 31' : '128; set spec.blockSize to 127') + ' or less, or name one address'`,fieldPath=.gateway
 // +kubebuilder:validation:XValidation:rule=`!has(self.gateway) || !isIP(self.gateway) || !isCIDR(self.cidr) || cidr(self.cidr).containsIP(self.gateway)`,messageExpression=`self.gateway + ' is not in spec.cidr ' + self.cidr + '; choose an address of the pool, "first" or "second"'`,fieldPath=.gateway
-// +kubebuilder:validation:XValidation:rule=`!has(self.allowedUses) || !self.allowedUses.exists(u, u == 'LoadBalancer') || self.allowedUses.all(u, u == 'LoadBalancer')`,message=`LoadBalancer cannot be combined with other uses; create a pool of its own`,fieldPath=.allowedUses
+// +kubebuilder:validation:XValidation:rule=`!has(self.allowedUses) || !self.allowedUses.exists(u, u == 'LoadBalancer') || self.allowedUses.all(u, u == 'LoadBalancer')`,message=`LoadBalancer cannot be combined with other uses; give it a pool or a range of its own`,fieldPath=.allowedUses
 // +kubebuilder:validation:XValidation:rule=`!has(self.allowedUses) || !self.allowedUses.exists(u, u == 'LoadBalancer') || !has(self.nodeSelector) || self.nodeSelector.size() == 0`,message=`LoadBalancer addresses belong to no node; remove spec.nodeSelector`,fieldPath=.allowedUses
 // +kubebuilder:validation:XValidation:rule=`!has(self.allowedUses) || !self.allowedUses.exists(u, u == 'LoadBalancer') || !((has(self.ipipMode) && self.ipipMode in ['Always', 'CrossSubnet']) || (has(self.vxlanMode) && self.vxlanMode in ['Always', 'CrossSubnet']))`,message=`LoadBalancer addresses are not encapsulated; set spec.ipipMode and spec.vxlanMode to Never`,fieldPath=.allowedUses
 // +kubebuilder:validation:XValidation:rule=`!has(self.allowedUses) || !self.allowedUses.exists(u, u == 'Tunnel') || !has(self.namespaceSelector) || self.namespaceSelector.size() == 0`,message=`Tunnel addresses belong to no namespace; remove Tunnel or spec.namespaceSelector`,fieldPath=.allowedUses
 // +kubebuilder:validation:XValidation:rule=`!(has(self.ipipMode) && self.ipipMode in ['Always', 'CrossSubnet']) || !isCIDR(self.cidr) || cidr(self.cidr).ip().family() == 4`,message=`IPIP carries IPv4 only; set Never, and spec.vxlanMode if the pool needs a tunnel`,fieldPath=.ipipMode
 // +kubebuilder:validation:XValidation:rule=`!((has(self.ipipMode) && self.ipipMode in ['Always', 'CrossSubnet']) && (has(self.vxlanMode) && self.vxlanMode in ['Always', 'CrossSubnet']))`,message=`cannot be on together with spec.vxlanMode; set one of them to Never`,fieldPath=.ipipMode
 type IPPoolSpec struct {
-	// CIDR is the range of addresses. It cannot change.
+	// CIDR is the subnet of the pool. It can change only to a CIDR that contains it or lies in it.
 	//
 	// +kubebuilder:validation:MaxLength=49
 	// +kubebuilder:validation:XValidation:rule=`isCIDR(self)`,messageExpression=`self.contains('ffff:') ? self + ' is an IPv4-mapped IPv6 CIDR, or no CIDR; write it as IPv4, like 10.0.0.0/16' : '"' + self + '" is no CIDR such as 10.0.0.0/16'`
@@ -75,7 +75,7 @@ type IPPoolSpec struct {
 	// +kubebuilder:validation:XValidation:rule=`!isCIDR(self) || !(cidr(self).containsIP('::1') || cidr('::1/128').containsIP(cidr(self).ip()))`,messageExpression=`self + ' overlaps ::1/128 (loopback), which hosts cannot use; choose another range'`
 	// +kubebuilder:validation:XValidation:rule=`!isCIDR(self) || !(cidr(self).containsIP('fe80::') || cidr('fe80::/10').containsIP(cidr(self).ip()))`,messageExpression=`self + ' overlaps fe80::/10 (link-local), which hosts cannot use; choose another range'`
 	// +kubebuilder:validation:XValidation:rule=`!isCIDR(self) || !(cidr(self).containsIP('ff00::') || cidr('ff00::/8').containsIP(cidr(self).ip()))`,messageExpression=`self + ' overlaps ff00::/8 (multicast), which hosts cannot use; choose another range'`
-	// +kubebuilder:validation:XValidation:rule=`self == oldSelf || (isCIDR(self) && isCIDR(oldSelf) && cidr(self) in [cidr(oldSelf)])`,messageExpression=`'cannot change from ' + oldSelf + ' to ' + self + '; create another pool'`
+	// +kubebuilder:validation:XValidation:rule=`self == oldSelf || (isCIDR(self) && isCIDR(oldSelf) && (cidr(self).containsIP(cidr(oldSelf).ip()) || cidr(oldSelf).containsIP(cidr(self).ip())))`,messageExpression=`'cannot change from ' + oldSelf + ' to ' + self + '; choose a CIDR that contains the old one or lies in it, or create another pool'`
 	CIDR string `json:"cidr"`
 	// BlockSize is the prefix length of a block: 24 to 32 for IPv4 (default 26), 120 to 128 for
 	// IPv6 (default 122). If the prefix of the pool is longer than the default, the pool is one
@@ -141,6 +141,20 @@ type IPPoolSpec struct {
 	//
 	// +optional
 	NATOutgoing bool `json:"natOutgoing,omitempty"`
+	// Ranges are the parts of the CIDR from which addresses are assigned. Without ranges, all of
+	// the CIDR is used. Ranges must not overlap, and have at most 128 entries of addresses together.
+	//
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=128
+	Ranges []IPRange `json:"ranges,omitempty"`
+	// AddressSpace names the isolated network of the pool. Pools of different address spaces may
+	// overlap. Empty means the default space. It cannot change.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=63
+	AddressSpace string `json:"addressSpace,omitempty"`
 }
 
 // Use is one use of the addresses of a pool, see [pool.Use].
@@ -200,12 +214,39 @@ type IPPoolStatus struct {
 	//
 	// +optional
 	ObservedUID string `json:"observedUID,omitempty"`
+	// ActiveCIDR is the CIDR from which the pool gives out addresses. It differs from spec.cidr
+	// while a change waits; the condition EditPending then says why.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=49
+	ActiveCIDR string `json:"activeCIDR,omitempty"`
+	// ActiveSpec is the last active spec, as JSON. It stays in effect while a change of spec.cidr
+	// or spec.ranges waits.
+	//
+	// +optional
+	ActiveSpec string `json:"activeSpec,omitempty"`
+	// ActiveGeneration is the generation for which the condition Allocatable was last decided
+	// by a version that knows ranges and address spaces.
+	//
+	// +optional
+	ActiveGeneration int64 `json:"activeGeneration,omitempty"`
+	// FormerCIDRs are the CIDRs that the pool had before it was widened or narrowed.
+	//
+	// +optional
+	// +listType=atomic
+	FormerCIDRs []string `json:"formerCIDRs,omitempty"`
+	// RequiredFeatures are the features that a version of Allod must have to use the pool.
+	//
+	// +optional
+	// +listType=atomic
+	RequiredFeatures []string `json:"requiredFeatures,omitempty"`
 }
 
-// The types of a pool's conditions. Admission decides Allocatable; the collector reports the
-// others.
+// The types of a pool's conditions. Admission decides Allocatable and EditPending; the
+// collector reports the others.
 const (
 	ConditionAllocatable     = "Allocatable"
+	ConditionEditPending     = "EditPending"     // a change of the CIDR or the ranges is not in effect
 	ConditionExhausted       = "Exhausted"       // no address is left
 	ConditionOverlapping     = "Overlapping"     // another pool has some of the same addresses
 	ConditionOverlapsCluster = "OverlapsCluster" // nodes or Services have some addresses that the pool can give out
@@ -237,6 +278,12 @@ type IPReservationSpec struct {
 	// +kubebuilder:validation:items:XValidation:rule=`isCIDR(self)`,messageExpression=`self.contains('ffff:') ? self + ' is an IPv4-mapped IPv6 CIDR, or no CIDR; write it as IPv4, like 10.0.0.0/16' : '"' + self + '" is no CIDR such as 10.0.0.0/16'`
 	// +kubebuilder:validation:items:XValidation:rule=`!isCIDR(self) || cidr(self).masked() in [cidr(self)]`,messageExpression=`self + ' has host bits set; write them as 0'`
 	ReservedCIDRs []string `json:"reservedCIDRs,omitempty"`
+	// AddressSpace is the address space of the pools that the reservation applies to. Empty means
+	// the default space. It cannot change.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=63
+	AddressSpace string `json:"addressSpace,omitempty"`
 }
 
 // IPAMConfiguration has the settings of the cluster. Its name is "default". Set by an operator.
