@@ -108,16 +108,18 @@ func (a *adopter) requestComparisonLocked() {
 	a.requested.Notify()
 }
 
-// hasAddressIn reports whether a pod or a lost allocation has an address of the range.
-func (a *adopter) hasAddressIn(cidr netip.Prefix) bool {
+// listAddressesIn returns the addresses of the range that a pod or a lost allocation has.
+func (a *adopter) listAddressesIn(cidr netip.Prefix) []netip.Addr {
+	var addrs []netip.Addr
 	for _, p := range a.pods() {
-		if slices.ContainsFunc(reportedAddresses(p), cidr.Contains) {
-			return true
-		}
+		addrs = append(addrs, reportedAddresses(p)...)
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return slices.ContainsFunc(slices.Concat(a.lost, a.remembered), func(h ipam.Holding) bool { return cidr.Contains(h.Addr) })
+	for _, h := range slices.Concat(a.lost, a.remembered) {
+		addrs = append(addrs, h.Addr)
+	}
+	return slices.DeleteFunc(addrs, func(addr netip.Addr) bool { return !cidr.Contains(addr) })
 }
 
 // run compares at once, and after each request, until ctx ends. It also repeats a comparison that has
@@ -205,7 +207,7 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 	remembered := slices.Clone(a.remembered)
 	conflicting := a.conflicting
 	a.mu.Unlock()
-	awaitedPools := a.pools.listAwaited()
+	waiting := a.pools.listAwaited()
 	sandboxes, err := a.listReadySandboxes(ctx)
 	if err != nil {
 		a.log.DebugContext(ctx, "no container runtime can tell which addresses are in use: the pods' status decides", "err", err)
@@ -245,7 +247,7 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 			}
 		}
 	}
-	a.pools.setSurveyed(awaitedPools, unrecorded)
+	a.pools.setSurveyed(waiting, unrecorded)
 	return s, nil
 }
 

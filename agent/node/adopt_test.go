@@ -146,7 +146,7 @@ func newAdopter(l *adoptLibrary, pods ...kube.PodState) *adopter {
 			l.reported = append(l.reported, a)
 		},
 	}
-	a.pools = newPoolGate(a.gate, a.hasAddressIn, a.requestComparison)
+	a.pools = newPoolGate(a.gate, a.listAddressesIn, a.requestComparison)
 	return a
 }
 

@@ -91,7 +91,7 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 		return nil, err
 	}
 	ready := newGate()
-	pools := newPoolGate(ready, a.mayUse, func() { a.adopter.requestComparison() })
+	pools := newPoolGate(ready, a.listUsed, func() { a.adopter.requestComparison() })
 	guard := a.watchStore(store.Store(), pools, a.facts.Live().PodsOfSmallCluster, warm.Options{
 		Log: log, Join: a.lockHost, Changed: func() { a.network.Hurry() },
 		Vanished: func(netip.Prefix) { a.network.NoteLostAffinity() },

@@ -38,13 +38,14 @@ type lossyNode struct {
 	agent *Agent
 	stop  func()
 
-	mu        sync.Mutex
-	pods      map[string]kube.PodState // by UID
-	elsewhere []kube.PodState          // the pods of other nodes
-	isLarge   bool
-	podLists  int // how often the agent has read them
-	tunnels   []use
-	hangs     netip.Prefix // writes to the blocks in this range get no answer
+	mu         sync.Mutex
+	pods       map[string]kube.PodState // by UID
+	elsewhere  []kube.PodState          // the pods of other nodes
+	isLarge    bool
+	podLists   int // how often the agent has read them
+	tunnels    []use
+	tunnelsErr error        // fails each comparison
+	hangs      netip.Prefix // writes to the blocks in this range get no answer
 }
 
 func newLossyNode(t *testing.T) *lossyNode {
@@ -85,7 +86,7 @@ func (b hangingBlocks) Update(ctx context.Context, e datastore.Entry[netip.Prefi
 
 func (n *lossyNode) start() {
 	a := &Agent{settings: config.Node{Name: "node-a"}, log: slog.New(slog.DiscardHandler), adopter: newAdopter(&adoptLibrary{})}
-	pools := newPoolGate(a.adopter.gate, a.mayUse, a.adopter.requestComparison)
+	pools := newPoolGate(a.adopter.gate, a.listUsed, a.adopter.requestComparison)
 	store := n.store
 	store.Blocks = hangingBlocks{store.Blocks, n}
 	listPods := func(context.Context, int) (pods []kube.PodState, isSmall bool, err error) {
@@ -102,7 +103,10 @@ func (n *lossyNode) start() {
 		n.locked(func() { pods = slices.Collect(maps.Values(n.pods)) })
 		return pods
 	}
-	d.tunnels = func(context.Context) ([]use, error) { return n.tunnels, nil }
+	d.tunnels = func(context.Context) (_ []use, err error) {
+		n.locked(func() { err = n.tunnelsErr })
+		return n.tunnels, err
+	}
 	d.isGone = func(_ context.Context, o block.Owner) (bool, error) {
 		return !slices.ContainsFunc(d.pods(), func(p kube.PodState) bool { return p.Is(o.PodUID) }), nil
 	}
@@ -486,4 +490,38 @@ func TestOutdatedRecordGoesToTheRunningPod(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A pod that another plugin has served runs in the new part of a pool, and the comparison fails at first.
+func TestWidenedPoolServesWhileItIsCompared(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newLossyNode(t)
+		n.createPool("p", "10.0.0.0/31", 31)
+		foreign := netip.MustParseAddr("10.0.0.2")
+		n.report(adoptPod("u0", foreign.String(), nil))
+		n.run("u1")
+		n.locked(func() { n.tunnelsErr = memstore.ErrUnreachable })
+		e, err := n.store.Pools.Get(t.Context(), "p")
+		n.must(err)
+		e.Value.Spec.CIDR = netip.MustParsePrefix("10.0.0.0/30")
+		_, err = n.store.Pools.Update(t.Context(), e)
+		n.must(err)
+		synctest.Wait()
+		if _, isRecorded := n.slots()[foreign]; isRecorded {
+			t.Fatal("the record was written")
+		}
+		for _, uid := range []string{"u2", "u3"} {
+			if addr, err := n.add(uid); err != nil || addr == foreign {
+				t.Fatalf("%s gets %s, %v", uid, addr, err)
+			}
+		}
+		if addr, err := n.add("u4"); err == nil {
+			t.Fatalf("u4 gets %s, although the pool is full", addr)
+		}
+		n.locked(func() { n.tunnelsErr = nil })
+		settle()
+		if got := n.slots()[foreign]; got.Active.PodUID != "u0" {
+			t.Errorf("%s is recorded as %+v", foreign, got)
+		}
+	})
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/allod/allod/agent/node/report"
 	"github.com/allod/allod/install"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/pool"
 )
 
 // buildReporter makes the publisher of the node's NodeReport.
@@ -26,6 +27,9 @@ func (a *Agent) buildReporter(version string) (err error) {
 		Changed: func() { a.reporter.Hurry() }, Gauge: probe.NewGauge(a.registry), Log: a.log,
 	}
 	features := []string{v1alpha1.FeatureHistory}
+	for _, f := range pool.KnownFeatures() {
+		features = append(features, string(f))
+	}
 	var paths func() []v1alpha1.PathProbe
 	if a.prober.Interval != 0 {
 		features, paths = append(features, v1alpha1.FeatureProbes), a.prober.Results

@@ -35,7 +35,11 @@ func (a *Agent) watchStore(store datastore.Store, pools *poolGate, listPods podL
 	a.cache = warm.New(store, a.settings.Name, o)
 	a.others = newOtherNodes(a.settings.Name, a.cache.Store(), listPods, a.log)
 	return &ipam.Guard{
-		IsCompared: pools.isCompared, AwaitCompared: pools.awaitCompared, WasUsed: pools.hasVanished, Withheld: a.others.findUnrecorded,
+		IsCompared: pools.isCompared, AwaitCompared: pools.awaitCompared, WasUsed: pools.hasVanished,
+		Withheld: func(ctx context.Context, cidr netip.Prefix, uid string) ([]netip.Addr, error) {
+			ofOthers, err := a.others.findUnrecorded(ctx, cidr, uid)
+			return slices.Concat(ofOthers, pools.listWithheld()), err
+		},
 	}
 }
 
@@ -82,23 +86,23 @@ func (a *Agent) repairAffinities(ctx context.Context) error {
 	return a.lib.RepairHostAffinities(ctx, a.settings.Name)
 }
 
-// mayUse reports whether a pod, a tunnel link or a cached block of this node has an address of the range.
-func (a *Agent) mayUse(cidr netip.Prefix) bool {
+// listUsed returns the addresses of the range that a pod or a tunnel link of this node has, and one address of each
+// cached block in the range.
+func (a *Agent) listUsed(cidr netip.Prefix) []netip.Addr {
+	var used []netip.Addr
 	// The cache comes first, because a lost block moves from there to the adopter.
 	for _, e := range a.cache.LastSeen() {
 		if e.Key.Overlaps(cidr) {
-			return true
+			used = append(used, e.Key.Addr())
 		}
 	}
-	if a.adopter.hasAddressIn(cidr) {
-		return true
-	}
+	used = append(used, a.adopter.listAddressesIn(cidr)...)
 	for addr := range network.LinkAddresses() {
 		if cidr.Contains(addr) {
-			return true
+			used = append(used, addr)
 		}
 	}
-	return false
+	return used
 }
 
 // tunnelUses returns the addresses on the node's tunnel links.

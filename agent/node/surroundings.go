@@ -119,7 +119,9 @@ func (s Surroundings) Inform(ctx context.Context, r agentapi.AddRequest) (direct
 	if err != nil {
 		return none, badAnnotation(err)
 	}
-	informed := direct.Informed{AddRequest: request, By: by, Namespace: pool.Namespace{Name: r.Pod.Namespace, Labels: ns.Labels}}
+	informed := direct.Informed{
+		AddRequest: request, By: by, Namespace: pool.Namespace{Name: r.Pod.Namespace, Labels: ns.Labels}, PodLabels: pod.Labels,
+	}
 	keeping, err := asks.decideKeeping(r.IfName, r.Pod.Name, pod)
 	if err != nil {
 		return none, badAnnotation(err)

@@ -43,8 +43,9 @@ type Cluster interface {
 // Informed is an ADD request to which Cluster.Inform has applied the annotations.
 type Informed struct {
 	agentapi.AddRequest
-	Namespace pool.Namespace // of the pod; with labels if they are known
-	By        string         // the annotations that chose the pools, for messages; "" if none did
+	Namespace pool.Namespace    // of the pod; with labels if they are known
+	PodLabels map[string]string // for the podSelector of ranges; nil if they are unknown
+	By        string            // the annotations that chose the pools, for messages; "" if none did
 	// Attach, unless nil, serves the request instead of Library.Attach: the pod's addresses
 	// are sticky, or belong to its VM.
 	Attach func(context.Context, ipam.AttachRequest) (ipam.Assigned, error)
@@ -55,6 +56,8 @@ type Informed struct {
 type Service struct {
 	IPAM Library
 	Node pool.Node
+	// AddressSpace is the address space of IPAM's store, "" for the default space.
+	AddressSpace string
 	// Cluster is nil on a host without Kubernetes. Then the network configuration alone counts.
 	Cluster Cluster
 	// HostAddrs returns the addresses of this host's interfaces. No container gets one of them.
@@ -121,7 +124,7 @@ func (s *Service) AddUnless(ctx context.Context, r agentapi.AddRequest, abandone
 		AutoAssignRequest: ipam.AutoAssignRequest{
 			Num4: r.Num4, Num6: r.Num6,
 			Owner: toBlockOwner(r.Attachment, r.Pod), Host: s.Node, HostLabels: s.hostLabels(),
-			Namespace: informed.Namespace, Use: pool.UseWorkload,
+			Namespace: informed.Namespace, OwnerLabels: informed.PodLabels, Use: pool.UseWorkload,
 			Pools4: r.Pools4, Pools6: r.Pools6,
 			NeedGateway: r.NeedGateway, BlockMask: r.BlockMask,
 			Segment: r.Segment, HostAddrs: hostAddrs,
@@ -135,7 +138,7 @@ func (s *Service) AddUnless(ctx context.Context, r agentapi.AddRequest, abandone
 	if err != nil {
 		return agentapi.AddReply{}, s.explainAddError(informed, err)
 	}
-	return agentapi.AddReply{Addresses: toReplyAddresses(got), Asked: r.Differs(original)}, nil
+	return agentapi.AddReply{Addresses: toReplyAddresses(got), Asked: r.Differs(original), AddressSpace: s.AddressSpace}, nil
 }
 
 func (s *Service) checkPermitted(ctx context.Context, got ipam.Assigned) error {
@@ -187,6 +190,8 @@ func (s *Service) Check(ctx context.Context, r agentapi.CheckRequest) error {
 		Code:    agentapi.CodeMismatch,
 		Msg:     fmt.Sprintf("%s (CHECK %s)", strings.Join(wrong, "; "), r.Attachment),
 		Details: "the sandbox must be created again: delete the pod, or run DEL and ADD",
+
+		AddressSpace: s.AddressSpace,
 	}
 }
 
