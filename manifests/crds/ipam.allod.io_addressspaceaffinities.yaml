@@ -145,6 +145,14 @@ spec:
         required:
         - spec
         type: object
+        x-kubernetes-validations:
+        - message: 'metadata.name: an affinity is named after its address space, its
+            owner and its CIDR, as in blue.node-a.10-0-0-0-26'
+          rule: 'self.metadata.name.matches(''^[a-z0-9-]{1,63}[.]'') && (self.metadata.name.substring(self.metadata.name.indexOf(''.'')
+            + 1) == self.spec.name + ''.'' + (self.spec.cidr.startsWith('':'') ? ''0''
+            : "") + self.spec.cidr.replace(''.'', ''-'').replace('':'', ''-'').replace(''/'',
+            ''-'') || self.metadata.name.substring(self.metadata.name.indexOf(''.'')
+            + 1).matches(''^([a-z0-9][a-z0-9-]{0,199}-)?[a-z2-7]{52}$''))'
     served: true
     storage: true
     subresources: {}

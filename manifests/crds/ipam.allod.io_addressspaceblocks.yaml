@@ -128,6 +128,12 @@ spec:
         required:
         - spec
         type: object
+        x-kubernetes-validations:
+        - message: 'metadata.name: a block is named after its address space and its
+            CIDR, as in blue.10-0-0-0-26'
+          rule: 'self.metadata.name.matches(''^[a-z0-9-]{1,63}[.]'') && self.metadata.name.substring(self.metadata.name.indexOf(''.'')
+            + 1) == (self.spec.cidr.startsWith('':'') ? ''0'' : "") + self.spec.cidr.replace(''.'',
+            ''-'').replace('':'', ''-'').replace(''/'', ''-'')'
     served: true
     storage: true
     subresources: {}

@@ -89,6 +89,12 @@ spec:
         required:
         - spec
         type: object
+        x-kubernetes-validations:
+        - message: 'metadata.name: a handle is named after its address space and its
+            ID, with a dot between them'
+          rule: self.metadata.name.matches('^[a-z0-9-]{1,63}[.]') && (self.metadata.name.substring(self.metadata.name.indexOf('.')
+            + 1) == self.spec.handle || self.metadata.name.substring(self.metadata.name.indexOf('.')
+            + 1).matches('^([a-z0-9][a-z0-9-]{0,199}-)?[a-z2-7]{52}$'))
     served: true
     storage: true
     subresources: {}
