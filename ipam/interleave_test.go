@@ -211,7 +211,8 @@ func (p *play) inUse(err error) bool {
 func (x *explorer) pair(first, second string) {
 	before, _, _ := x.meet(x.world(), first, second, 1)
 	after, _, _ := x.meet(x.world(), first, second, 1000)
-	several := first == "replace pool" || second == "replace pool" // operations in a row: each may meet the other alone
+	// These are operations in a row, each of which may meet the other one alone.
+	several := slices.ContainsFunc([]string{"replace pool", "edit ranges", "widen", "narrow"}, func(op string) bool { return op == first || op == second })
 	p := x.world()
 	p.stale = 0
 	fresh, _, _ := x.meet(p, first, second, 1)
