@@ -62,6 +62,8 @@ type adopter struct {
 	tunnels    func(context.Context) ([]use, error)
 	// listPools returns all pools, read from the store.
 	listPools func(context.Context) ([]pool.Pool, error)
+	// readOtherSpaces returns the pools and this node's records in the other address spaces.
+	readOtherSpaces func(context.Context) (otherSpaces, error)
 	// repairAffinities confirms the affinities that the node's blocks have lost.
 	repairAffinities func(context.Context) error
 	// isGone reports whether the API server shows that a pod has ended.
@@ -83,6 +85,8 @@ type adopter struct {
 	// remembered are lost allocations that the store has not taken back: their pool is missing, for example.
 	remembered  []ipam.Holding
 	conflicting []use // addresses that belonged to another owner at the last comparison
+	// contested are the uses without a record at the last comparison, if another address space has their address too.
+	contested []use
 }
 
 // noteLoss notes allocations that the store has lost, shuts the gate, and starts a comparison.
@@ -110,13 +114,8 @@ func (a *adopter) requestComparisonLocked() {
 
 // listAddressesIn returns the addresses of the range that a pod or a lost allocation has.
 func (a *adopter) listAddressesIn(cidr netip.Prefix) []netip.Addr {
-	var addrs []netip.Addr
-	for _, p := range a.pods() {
-		addrs = append(addrs, reportedAddresses(p)...)
-	}
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	for _, h := range slices.Concat(a.lost, a.remembered) {
+	addrs := listAllReported(a.pods())
+	for _, h := range a.listLost() {
 		addrs = append(addrs, h.Addr)
 	}
 	return slices.DeleteFunc(addrs, func(addr netip.Addr) bool { return !cidr.Contains(addr) })
@@ -226,16 +225,24 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 		return s, err
 	}
 	pods := a.pods()
+	elsewhere, err := a.readOtherSpaces(ctx) // after the pods, so that it has the record of each new pod
+	if err != nil {
+		return s, err
+	}
+	pods = withoutRecorded(pods, elsewhere.held)
 	if sandboxes == nil {
 		// The sandbox of a remembered allocation may have ended long ago. Without a runtime only its pod can tell.
 		remembered = slices.DeleteFunc(remembered, func(h ipam.Holding) bool { return !useOf(h).isCurrent(pods) })
 	}
 	allLost := slices.Concat(remembered, lost)
-	uses := append(listUses(pods, sandboxes, allLost, a.network()), tunnels...)
+	network := a.network()
+	uses := append(listUses(pods, sandboxes, allLost, network), tunnels...)
 	uses = dropRecorded(uses, held)
+	a.setContested(elsewhere.listContested(pods, sandboxes, network, held))
 	s.numLost = len(lost)
 	// A lost allocation is remembered only while its address is in use and unrecorded.
 	s.remembered = slices.DeleteFunc(allLost, func(h ipam.Holding) bool { return !slices.Contains(uses, useOf(h)) })
+	elsewhere.markGuesses(uses, allLost)
 	if s.byPool, err = a.groupByPool(ctx, uses); err != nil {
 		return s, err
 	}
@@ -384,6 +391,8 @@ func (a *adopter) adoptAddress(ctx context.Context, u use) (result obs.Adoption,
 	case errors.Is(err, ipam.ErrNotInPool): // the address belongs to another plugin
 		return "", nil
 	case isTaken && (u.tunnel != "" || u.isFromAnnotation): // the link gets another address, and an annotation proves nothing
+		return "", nil
+	case isTaken && u.isGuess: // the pod may be in another address space
 		return "", nil
 	case isTaken && a.isKnownConflict(u):
 		return obs.Conflict, nil

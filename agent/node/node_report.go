@@ -73,7 +73,12 @@ func (a *Agent) listHealthChecks() []report.Check {
 		{Reason: "CredentialRefused", Run: a.rights.Credential},
 		{Reason: "PermissionDenied", Run: func(context.Context) error { return a.rights.State() }},
 		{Reason: "NotReady", FailsBriefly: true, Remedy: readLog, Run: func(ctx context.Context) error {
-			return a.backend.compared.wait(ctx, time.Millisecond)
+			for _, s := range a.spaces.list() {
+				if err := s.compared.wait(ctx, time.Millisecond); err != nil {
+					return err
+				}
+			}
+			return nil
 		}},
 		{Reason: "NetworkNotReady", FailsBriefly: true, Run: a.network.CheckReadyFile},
 		{Reason: "NetworkOutdated", FailsBriefly: true, Run: a.network.CheckLastPass},
@@ -85,7 +90,7 @@ func (a *Agent) listHealthChecks() []report.Check {
 
 // checkConflicts returns an error if a pod of this node uses an address that is allocated to another owner.
 func (a *Agent) checkConflicts(context.Context) error {
-	if a.adopter.countConflicts() == 0 {
+	if a.spaces.countConflicts() == 0 {
 		return nil
 	}
 	return errors.New(`a pod on this node uses an IP address that is allocated to another owner. Find the pod with "allod-agent check" and delete it`)
