@@ -28,7 +28,7 @@ func FromPool(p pool.Pool) *IPPool {
 	for _, r := range s.Ranges {
 		out.Spec.Ranges = append(out.Spec.Ranges, IPRange{
 			Name: r.Name, Addresses: convertStrings[string](r.Addresses),
-			NamespaceSelector: r.NamespaceSelector, PodSelector: r.PodSelector, ServiceSelector: r.ServiceSelector,
+			NamespaceSelector: Selector(r.NamespaceSelector), PodSelector: Selector(r.PodSelector), ServiceSelector: Selector(r.ServiceSelector),
 			AllowedUses: convertStrings[Use](r.AllowedUses), AssignmentMode: r.AssignmentMode,
 		})
 	}
@@ -62,7 +62,7 @@ func (o *IPPool) Pool() (pool.Pool, error) {
 	for i, part := range s.Ranges {
 		r.Spec.Ranges[i] = record.PoolRange{
 			Name: part.Name, Addresses: convertStrings[pool.Interval](part.Addresses),
-			NamespaceSelector: part.NamespaceSelector, PodSelector: part.PodSelector, ServiceSelector: part.ServiceSelector,
+			NamespaceSelector: string(part.NamespaceSelector), PodSelector: string(part.PodSelector), ServiceSelector: string(part.ServiceSelector),
 			AllowedUses: convertStrings[pool.Use](part.AllowedUses), AssignmentMode: part.AssignmentMode,
 		}
 	}
@@ -87,8 +87,9 @@ func (o *IPPool) Validate() error {
 	} else {
 		err = p.WithSpec(p.Written()).Validate()
 	}
-	return errors.Join(err,
-		checkSelectorLimits("nodeSelector", o.Spec.NodeSelector), checkSelectorLimits("namespaceSelector", o.Spec.NamespaceSelector))
+	return errors.Join(err, checkRangeLimits(o.Spec.Ranges),
+		checkSelectorLimits("nodeSelector", o.Spec.NodeSelector, maxSelector),
+		checkSelectorLimits("namespaceSelector", o.Spec.NamespaceSelector, maxSelector))
 }
 
 // FromReservation returns the stored form of r.

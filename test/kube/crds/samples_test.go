@@ -187,14 +187,17 @@ func changeRefused(old, o *unstructured.Unstructured) error {
 	if err != nil {
 		return err
 	}
-	from, ok := before.(*v1alpha1.IPPool)
-	if !ok {
-		return nil
+	switch from := before.(type) {
+	case *v1alpha1.IPPool:
+		p, errP := from.Pool()
+		q, errQ := after.(*v1alpha1.IPPool).Pool()
+		return errors.Join(errP, errQ, q.ValidateChange(p))
+	case *v1alpha1.IPReservation:
+		p, errP := from.Reservation()
+		q, errQ := after.(*v1alpha1.IPReservation).Reservation()
+		return errors.Join(errP, errQ, q.ValidateChange(p))
 	}
-	to := after.(*v1alpha1.IPPool)
-	p, errP := from.Pool()
-	q, errQ := to.Pool()
-	return errors.Join(errP, errQ, q.ValidateChange(p))
+	return nil
 }
 
 // The API server and the library accept every valid sample. The API server returns it
