@@ -266,11 +266,7 @@ func (m *Metrics) Collect(out chan<- prometheus.Metric) {
 func sumByNode(uses []NodeUse) map[string]NodeUse {
 	sums := map[string]NodeUse{}
 	for _, u := range uses {
-		sum := sums[u.Node]
-		sum.Blocks += u.Blocks
-		sum.InUse += u.InUse
-		sum.Borrowed += u.Borrowed
-		sums[u.Node] = sum
+		sums[u.Node] = sums[u.Node].Add(u)
 	}
 	return sums
 }
