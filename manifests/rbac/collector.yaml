@@ -37,7 +37,7 @@ rules:
   verbs: [get, list, watch, create, update, delete]   # create: for Services, and for a VM whose IPAMHandle was deleted
 - apiGroups: [ipam.allod.io]
   resources: [nodereports]
-  verbs: [list]                                       # a pool's new feature waits until all agents report it
+  verbs: [list, watch]                                # a pool's new feature waits until all agents report it
 - apiGroups: [kubevirt.io]
   resources: [virtualmachines, virtualmachineinstances]
   verbs: [get, list, watch]                           # used only while a VM has an address

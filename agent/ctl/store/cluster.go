@@ -17,6 +17,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/internal/apiclient"
+	"github.com/allod/allod/agent/internal/featuregate"
 	"github.com/allod/allod/agent/internal/inuse"
 	"github.com/allod/allod/agent/internal/reserve"
 	"github.com/allod/allod/agent/kube"
@@ -68,8 +69,10 @@ func OpenCluster(ds config.Datastore, warnings io.Writer) (*Cluster, error) {
 	if c.dryRun, err = kubestore.New(kubestore.DryRun(cfg), o); err != nil {
 		return nil, err
 	}
-	inUse := inuse.Cluster{API: cfg, Facts: c.listFacts}
-	c.client = ipam.New(reserve.BeforeActivation(c.Records.Store(), c.OccupiedAddresses), ipam.Options{Clock: c.Records, Log: log, InUse: inUse.Find})
+	inUse := inuse.Cluster{API: cfg, Facts: c.listFacts, Spaces: c.Records.Store().Spaces}
+	c.client = ipam.New(reserve.BeforeActivation(c.Records.Store(), c.OccupiedAddresses), ipam.Options{
+		Clock: c.Records, Log: log, InUse: inUse.Find, NodesLacking: c.findNodesLacking,
+	})
 	return c, nil
 }
 
@@ -82,6 +85,15 @@ func (c *Cluster) listFacts(ctx context.Context) (*kubefacts.Facts, error) {
 		return nil, fmt.Errorf("%w: %w", errCannotReadPods, err)
 	}
 	return facts, err
+}
+
+// findNodesLacking is an ipam.Options.NodesLacking for the client of any address space.
+func (c *Cluster) findNodesLacking(ctx context.Context, feature pool.Feature) ([]string, error) {
+	nodes, err := featuregate.Cluster{API: c.Config, Affinities: c.Records.Store().Affinities}.NodesLacking(ctx, feature)
+	if IsForbidden(err) {
+		return nil, fmt.Errorf("%w: %w", errCannotReadPods, err)
+	}
+	return nodes, err
 }
 
 // String implements Store.

@@ -23,6 +23,7 @@ import (
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
 )
@@ -32,10 +33,13 @@ type Cluster struct {
 	API *rest.Config
 	// Facts returns the pods and nodes.
 	Facts func(context.Context) (*kubefacts.Facts, error)
+	// Spaces has the records of the other address spaces.
+	Spaces *datastore.Spaces
 }
 
 // Find returns a booking for each address of the pools that a pod or a TunnelEndpoint reports. It is an
-// ipam.InUseFunc.
+// ipam.InUseFunc for the client of any address space. The pools must all be in one space, and Find leaves out the
+// addresses that belong to another.
 func (c Cluster) Find(ctx context.Context, pools []pool.Pool) (iter.Seq[ipam.Booking], error) {
 	pools, err := c.withoutMigrating(ctx, pools)
 	if err != nil || len(pools) == 0 {
@@ -56,6 +60,10 @@ func (c Cluster) Find(ctx context.Context, pools []pool.Pool) (iter.Seq[ipam.Boo
 	holders, current := facts.Reported(ranges.Contains)
 	if !current {
 		return nil, errors.Join(errors.New("the watch of pods is interrupted"), facts.Fault())
+	}
+	holders, err = withoutOtherSpaces(ctx, c.Spaces, pools[0].Spec.AddressSpace, ranges, holders)
+	if err != nil {
+		return nil, err
 	}
 	var endpoints []tunnel.Endpoint
 	if slices.ContainsFunc(pools, hasTunnel) {
