@@ -111,6 +111,14 @@ type PoolUse struct {
 	// OnlyBroadcastLeft says that the only available address is the pool's broadcast address. No pod gets it
 	// unasked, so the pool counts as exhausted.
 	OnlyBroadcastLeft bool
+	Ranges            []RangeUse // in the order of the spec
+}
+
+// RangeUse is the use of one range of a pool.
+type RangeUse struct {
+	Range             pool.AddressRange
+	Usage             pool.Usage
+	OnlyBroadcastLeft bool // as in PoolUse
 }
 
 // NoNode is the NodeUse.Node of the addresses of Services, of retained addresses and of VMs that have no

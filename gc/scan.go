@@ -447,7 +447,11 @@ func (p *pass) buildSnapshot() Snapshot {
 	}
 	for i, q := range p.pools {
 		use := PoolUse{Pool: q, Unassignable: p.unassignable[i], Usage: p.tallies[i].Usage(), Blocks: p.blocks[i]}
-		use.OnlyBroadcastLeft = p.hasOnlyBroadcastLeft(use)
+		use.OnlyBroadcastLeft = p.hasOnlyBroadcastLeft(use, use.Usage, q.Spec.CIDR.Contains)
+		for _, r := range q.Spec.Ranges {
+			usage := p.tallies[i].UsageIn(r)
+			use.Ranges = append(use.Ranges, RangeUse{r, usage, p.hasOnlyBroadcastLeft(use, usage, r.Contains)})
+		}
 		s.Pools = append(s.Pools, use)
 	}
 	for _, u := range p.use {
