@@ -108,8 +108,8 @@ func (p *play) editAndAdmit(c *Client, change func(*pool.Spec)) error {
 	return err
 }
 
-// narrow cuts the pool down to the block that node-a does not try first. It puts another pool with blocks of
-// another size in the place of the other one, and somebody takes all of that. As in replace, it comes late.
+// narrow cuts the pool down to its second block. It puts another pool with blocks of another size in the
+// place of the first one, and somebody takes all of that. As in replace, it comes late.
 func (p *play) narrow(c *Client, id string) error {
 	p.pass(pendingLifetime + time.Second)
 	if err := p.editAndAdmit(c, toCIDR(keptBlock)); err != nil {

@@ -67,7 +67,8 @@ func TestFaultInterleavings(t *testing.T) {
 			t.Parallel()
 			for i, first := range st.ops {
 				for j, second := range st.ops {
-					if (i+j+len(st.name))%every() != 0 || first == "restart" && second == "restart" { // of two sandboxes of one pod only one is alive
+					always := first == "narrow" && second == "given a" // needs Pool.AcceptsBlock
+					if !always && (i+j+len(st.name))%every() != 0 || first == "restart" && second == "restart" { // of two sandboxes of one pod only one is alive
 						continue
 					}
 					st.explore(t, first+"/"+second, func(x *explorer) { x.pair(first, second) })
