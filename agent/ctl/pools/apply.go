@@ -17,6 +17,7 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/cli"
+	"github.com/allod/allod/agent/ctl/convert"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -26,6 +27,7 @@ import (
 func ApplyCommand(ds store.Opener) *cobra.Command {
 	var files []string
 	var dryRun dryRunFlag
+	var converts bool
 	cmd := &cobra.Command{
 		Use:   "apply -f FILE",
 		Short: "Create or change pools, reservations and the configuration",
@@ -38,6 +40,11 @@ the datastore lacks, for example after the datastore was lost.
 
 A reservation may name ranges and addresses beside CIDRs: 192.0.2.21-192.0.2.139 is
 stored as the CIDRs that cover exactly this range.
+
+With --convert, each IPAddressPool of MetalLB and each CiliumLoadBalancerIPPool becomes
+a range with the same name. Ranges in one /24 (IPv6: /64) share an IPPool, which is named
+after that subnet, so convert all pools in one command. A warning names each field that
+is not carried over.
 
 Every object is read and checked first. When one is refused, nothing is changed.
 If a write to Kubernetes fails anyway, apply reports what was written; apply the
@@ -59,14 +66,16 @@ apply warns about it, the exit code is 0, and "check" reports a problem.`,
 		Example: `  allod-agent apply -f pools.yaml
   allod-agent apply -f pools.yaml --dry-run
   allod-agent apply -f /etc/allod/manifests -f site.yaml
+  allod-agent apply -f metallb-pools.yaml --convert
   kubectl get ippools.ipam.allod.io -o yaml | allod-agent apply --datastore bolt -f -`,
 		Args: cli.NoArgs("apply takes its manifests with -f"),
-		RunE: func(cmd *cobra.Command, _ []string) error { return runApply(cmd, ds, files, bool(dryRun)) },
+		RunE: func(cmd *cobra.Command, _ []string) error { return runApply(cmd, ds, files, bool(dryRun), converts) },
 	}
 	cmd.Flags().StringArrayVarP(&files, "filename", "f", nil,
 		"file or directory with manifests, - for standard input (repeatable, required)")
 	cmd.Flags().Var(&dryRun, "dry-run", "check the objects and print the results, but change nothing; =client and =server do the same")
 	cmd.Flags().Lookup("dry-run").NoOptDefVal = "true"
+	cmd.Flags().BoolVar(&converts, "convert", false, "make IPPools of the address pools of MetalLB and Cilium")
 	ds.Bind(cmd)
 	return cmd
 }
@@ -93,13 +102,18 @@ func (f *dryRunFlag) Set(s string) error {
 	return nil
 }
 
-func runApply(cmd *cobra.Command, ds store.Opener, files []string, dryRun bool) error {
+func runApply(cmd *cobra.Command, ds store.Opener, files []string, dryRun, converts bool) error {
 	if err := validateSources(files); err != nil {
 		return config.UsageError{Err: err}
 	}
 	ctx := cmd.Context()
+	var converter convert.Converter
+	foreign := convert.Refuse
+	if converts {
+		foreign = converter.Read
+	}
 	objects, err := readInterruptibly(ctx, func() ([]v1alpha1.Object, error) {
-		return readManifests(files, cmd.InOrStdin())
+		return readManifests(files, cmd.InOrStdin(), foreign, converter.Pools)
 	})
 	if err != nil {
 		return cli.NothingChanged(err)
@@ -107,6 +121,12 @@ func runApply(cmd *cobra.Command, ds store.Opener, files []string, dryRun bool) 
 	st, err := ds.OpenToChange(cmd)
 	if err != nil {
 		return err
+	}
+	for _, note := range converter.Notes {
+		fmt.Fprintln(cmd.ErrOrStderr(), "note:", note)
+	}
+	for _, warning := range converter.Warnings {
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", warning)
 	}
 	warnOfLabels(cmd.ErrOrStderr(), objects)
 	apply := st.Apply
