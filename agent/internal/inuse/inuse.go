@@ -12,7 +12,6 @@ import (
 	"log/slog"
 	"net/netip"
 	"slices"
-	"strings"
 
 	"go4.org/netipx"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -91,19 +90,12 @@ func IsFromReport(s block.Slot) bool {
 // withoutMigrating leaves out the pools of a migration that is under way. The migration records their
 // addresses with the sandboxes, and the old allocator still serves some of their DELs.
 func (c Cluster) withoutMigrating(ctx context.Context, pools []pool.Pool) ([]pool.Pool, error) {
-	sourceOf := func(p pool.Pool) (string, bool) { return strings.CutSuffix(p.Name, move.PoolName("", p.Spec.CIDR)) }
-	isFromMigration := func(p pool.Pool) bool {
-		_, ok := sourceOf(p)
-		return ok
-	}
+	isFromMigration := func(p pool.Pool) bool { return move.SourceOf(p) != "" }
 	if !slices.ContainsFunc(pools, isFromMigration) {
 		return pools, nil
 	}
 	records, err := move.ReadRecords(ctx, c.API)
-	return slices.DeleteFunc(slices.Clone(pools), func(p pool.Pool) bool {
-		source, ok := sourceOf(p)
-		return ok && records[source].Direction != ""
-	}), err
+	return slices.DeleteFunc(slices.Clone(pools), func(p pool.Pool) bool { return records[move.SourceOf(p)].Direction != "" }), err
 }
 
 func hasTunnel(p pool.Pool) bool {
