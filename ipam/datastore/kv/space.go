@@ -13,6 +13,7 @@ import (
 
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/internal/record"
+	"github.com/allod/allod/ipam/pool"
 )
 
 // spaceTables names, for each table of the default address space, the table that all other spaces share.
@@ -130,4 +131,15 @@ func listSpacesWithBlocks(tx Tx, node string) ([]string, error) {
 	}
 	slices.Sort(names)
 	return slices.Compact(names), nil
+}
+
+// TableInSpace returns the table that stands for Blocks, Affinities or Handles outside the default address
+// space. Its keys are SPACE/NAME. For other tables it returns "".
+func TableInSpace(table string) string { return spaceTables[table] }
+
+// DecodePool reads a value of the table Pools. A pool with a [pool.Feature] is stored in a form that other
+// decoders refuse.
+func DecodePool(raw []byte) (pool.Pool, error) {
+	_, p, err := record.DecodePool(raw)
+	return p, err
 }
