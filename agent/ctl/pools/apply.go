@@ -59,8 +59,12 @@ On Kubernetes apply also activates the pools, and updates the labels of the affe
 It warns if a pool with IPs in use loses its tunnel or NAT, and if a pool contains
 addresses of nodes or Services.
 
-The cidr of a pool cannot change. Its blockSize cannot change while blocks of another
-size exist, and its gateway cannot become an address that is in use. A pool that
+The cidr of a pool can be widened if that overlaps no other pool, and narrowed if no IP
+outside is in use. Its ranges can change at any time; no owner loses its IP. On Kubernetes
+the first ranges, and a pool in an address space, wait until all agents support them.
+
+The addressSpace cannot change. The blockSize cannot change while blocks of another
+size exist, and the gateway cannot become an address that is in use. A pool that
 overlaps an older pool, or blocks of another size, is stored but not active:
 apply warns about it, the exit code is 0, and "check" reports a problem.`,
 		Example: `  allod-agent apply -f pools.yaml
@@ -205,12 +209,13 @@ func validateSources(files []string) error {
 	return nil
 }
 
-// reportApplied prints the result for each object, the warnings and the notes. A dry run also lists the changed fields.
+// reportApplied prints the result for each object, the warnings and the notes. It lists the changed fields in a dry
+// run, and for a pool whose CIDR or ranges have changed.
 func reportApplied(out, errOut io.Writer, done []store.Applied, dryRun bool) error {
 	var lines, warnings strings.Builder
 	for _, a := range done {
 		fmt.Fprintf(&lines, "%s %s%s\n", a.Ref, a.Result, output.DryRunMark(dryRun))
-		if dryRun {
+		if dryRun || a.HasNewAddresses {
 			for _, change := range a.Changes {
 				fmt.Fprintf(&lines, "  %s\n", change)
 			}
