@@ -23,8 +23,7 @@ func (p *planner) planNAT(t *Table) {
 		return
 	}
 	isOutside := func(of pool.Pool) bool { return !isRouted(of) && len(scope.machinesIn(of.Spec.CIDR)) > 0 }
-	inside := scope.Pools.mergedRanges(t.Family, func(of pool.Pool) bool { return !isOutside(of) })
-	t.Exempt = append(scope.Pools.withoutServiceRanges(inside), multicastRange(t.Family))
+	t.Exempt = append(scope.Pools.mergedRanges(t.Family, func(of pool.Pool) bool { return !isOutside(of) }), multicastRange(t.Family))
 	t.ExemptWithin = scope.Pools.mergedRanges(t.Family, func(of pool.Pool) bool { return isOutside(of) && hasNATOutgoing(of) })
 
 	except, _ := p.cluster.Config.NATExcept.Prefixes() // the agent makes no plan from a faulty list
@@ -51,7 +50,7 @@ func (c Cluster) inactivePodPools(live []pool.Pool) (inactive Pools) {
 	}
 	for _, p := range c.Pools {
 		isOrOverlapsLive := slices.ContainsFunc(live, func(l pool.Pool) bool { return l.Spec.CIDR.Overlaps(p.Spec.CIDR) })
-		if !isOrOverlapsLive && p.Status.Reason != pool.ReasonCIDROverlap && !isOnlyForServices(p) {
+		if !isOrOverlapsLive && p.Status.Reason != pool.ReasonCIDROverlap && !isForServices(p) {
 			inactive = append(inactive, p)
 		}
 	}

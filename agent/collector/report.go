@@ -54,11 +54,10 @@ const (
 	opReserve   = "reserve the addresses of nodes and Services"
 	opEndpoints = "clean up TunnelEndpoints"
 	opNodes     = "write the status of a Node"
-	opSpaces    = "list the address spaces"
 )
 
-// reporter tells operators about the work of the gc.Runners of all address spaces. Metrics change at once. run
-// writes the status of pools and the Events, because these need calls.
+// reporter tells operators about the work of a gc.Runner. Metrics change at once. run writes the
+// status of pools and the Events, because these need calls.
 type reporter struct {
 	*gc.Metrics
 	// write is kubestore.Store's ReportPool.
@@ -72,9 +71,7 @@ type reporter struct {
 	changed  wake.Signal // pending after a new Snapshot
 
 	mu       sync.Mutex
-	bySpace  map[string]gc.Snapshot
-	last     gc.Snapshot              // of all spaces
-	awaited  map[string]bool          // the spaces without a pass since the IPAMClaims were last compared
+	last     gc.Snapshot
 	released map[string]releasedLeaks // by pool, since the pool's last Event
 }
 
@@ -85,10 +82,16 @@ type releasedLeaks struct {
 }
 
 func newReporter(m *gc.Metrics, log *slog.Logger) *reporter {
-	return &reporter{
-		Metrics: m, log: log, changed: wake.New(),
-		bySpace: map[string]gc.Snapshot{}, awaited: map[string]bool{}, released: map[string]releasedLeaks{},
-	}
+	return &reporter{Metrics: m, log: log, changed: wake.New(), released: map[string]releasedLeaks{}}
+}
+
+// Scanned implements gc.Observer.
+func (r *reporter) Scanned(s gc.Snapshot, took time.Duration) {
+	r.Metrics.Scanned(s, took)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.last = s
+	r.changed.Notify()
 }
 
 // Reclaimed implements gc.Observer.
@@ -141,7 +144,9 @@ func (r *reporter) run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		}
-		s, isAllNew := r.takeSnapshot()
+		r.mu.Lock()
+		s := r.last
+		r.mu.Unlock()
 		current := make(map[string]poolReport, len(s.Pools))
 		hadConflict := false
 		occupied, _ := r.occupied(ctx) // the reserver reports the error
@@ -156,8 +161,8 @@ func (r *reporter) run(ctx context.Context) error {
 		if err := r.overlaps.report(ctx, s, occupied); err != nil {
 			r.warn(ctx, opEvent, err)
 		}
-		// The old Snapshot of a space may lack the addresses of a new claim.
-		if isAllNew && r.claims != nil {
+		isNewSnapshot := retries == 0
+		if isNewSnapshot && r.claims != nil {
 			r.reportClaims(ctx, s)
 		}
 		previous, retry = current, nil

@@ -128,7 +128,6 @@ func newAdopter(l *adoptLibrary, pods ...kube.PodState) *adopter {
 	a := &adopter{
 		compared:         newGate(),
 		tunnels:          func(context.Context) ([]use, error) { return nil, nil },
-		readOtherSpaces:  func(context.Context) (otherSpaces, error) { return otherSpaces{}, nil },
 		repairAffinities: func(context.Context) error { return nil },
 		ipam:             l, node: pool.Node{Name: "node-a"}, network: func() string { return "net" }, gate: newGate(), log: slog.New(slog.DiscardHandler),
 		requested: wake.New(), pods: func() []kube.PodState { return pods },
@@ -147,7 +146,7 @@ func newAdopter(l *adoptLibrary, pods ...kube.PodState) *adopter {
 			l.reported = append(l.reported, a)
 		},
 	}
-	a.pools = newPoolGate(a.gate, a.listAddressesIn, a.requestComparison)
+	a.pools = newPoolGate(a.gate, a.hasAddressIn, a.requestComparison)
 	return a
 }
 

@@ -17,7 +17,6 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
@@ -49,8 +48,6 @@ type otherNodes struct {
 	store    datastore.Store
 	listPods podLister
 	log      *slog.Logger
-	// listElsewhere returns the records of these addresses in the other address spaces.
-	listElsewhere func(context.Context, []netip.Addr) ([]ipam.Holding, error)
 
 	started     sync.Once
 	hasSeenLoss atomic.Bool // since the last read began
@@ -112,7 +109,7 @@ func (o *otherNodes) isCurrentFor(cidr netip.Prefix, uid string) bool {
 // allocated. In a large cluster it finds none, and reads no block. It reads the pods before the blocks, because in
 // the other order a new pod would look unrecorded.
 func (o *otherNodes) compareWithStore(ctx context.Context) error {
-	pods, reported, err := o.listReported(ctx)
+	reported, err := o.listReported(ctx)
 	if err != nil {
 		return err
 	}
@@ -130,14 +127,6 @@ func (o *otherNodes) compareWithStore(ctx context.Context) error {
 			return slot.State == block.Allocated
 		})
 	}
-	elsewhere, err := o.listElsewhere(ctx, reported)
-	if err != nil {
-		return err
-	}
-	if len(elsewhere) > 0 {
-		remaining := listAllReported(withoutRecorded(pods, elsewhere))
-		reported = slices.DeleteFunc(reported, func(addr netip.Addr) bool { return !slices.Contains(remaining, addr) })
-	}
 	if len(reported) > 0 && len(o.unrecorded) == 0 {
 		o.log.InfoContext(ctx, "pods of other nodes have IP addresses that are not recorded; no new pod gets them", "count", len(reported), "addr", reported[0])
 	}
@@ -145,20 +134,24 @@ func (o *otherNodes) compareWithStore(ctx context.Context) error {
 	return nil
 }
 
-// listReported returns the pods of other nodes, and the addresses in active pools that they report. If the cluster
-// has too many pods, it sets o.isLarge and returns none.
-func (o *otherNodes) listReported(ctx context.Context) ([]kube.PodState, []netip.Addr, error) {
+// listReported returns the addresses in active pools that pods of other nodes report. If the cluster has too many
+// pods, it sets o.isLarge and returns none.
+func (o *otherNodes) listReported(ctx context.Context) (reported []netip.Addr, err error) {
 	pods, isSmall, err := o.listPods(ctx, maxComparedPods)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	o.isLarge = !isSmall
-	pods = slices.DeleteFunc(pods, func(p kube.PodState) bool { return p.Node == o.self })
+	for _, p := range pods {
+		if p.Node != o.self {
+			reported = append(reported, reportedAddresses(p)...)
+		}
+	}
 	pools, err := o.store.Pools.List(ctx, datastore.Query{MayBeStale: true})
 	if err != nil {
-		return nil, nil, fmt.Errorf("list IP pools: %w", err)
+		return nil, fmt.Errorf("list IP pools: %w", err)
 	}
-	return pods, slices.DeleteFunc(listAllReported(pods), func(addr netip.Addr) bool {
+	return slices.DeleteFunc(reported, func(addr netip.Addr) bool {
 		return !slices.ContainsFunc(pools, func(p datastore.Entry[string, pool.Pool]) bool {
 			return p.Value.Status.Allocatable && p.Value.Spec.CIDR.Contains(addr)
 		})

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 
@@ -56,6 +57,8 @@ func (c Conf) releaseUnlessReady(ctx context.Context, b agentapi.Backend, r agen
 	if notReady == nil {
 		return nil
 	}
-	releaseRefused(ctx, b, r)
+	if err := b.Del(ctx, agentapi.DelRequest{Attachment: r.Attachment, Pod: r.Pod}); err != nil {
+		slog.Warn("the addresses of a refused ADD stay allocated until the runtime's DEL", "err", err)
+	}
 	return notReady
 }

@@ -8,7 +8,6 @@ import (
 	"iter"
 	"log/slog"
 	"net/netip"
-	"slices"
 	"sync"
 
 	"k8s.io/apimachinery/pkg/fields"
@@ -196,7 +195,7 @@ type Pod struct {
 	Namespace, Name string
 	UID             string // as the container runtime knows it: a mirror pod has the UID of its static pod
 	Node            string
-	Addrs           []netip.Addr // all reported addresses, each once
+	Addrs           []netip.Addr // all reported addresses
 	HostNetwork     bool         // the addresses belong to the node
 	Annotated       int          // so many of the last Addrs are only in the annotation network-status
 }
@@ -213,12 +212,7 @@ func (f *Facts) Used() iter.Seq[Pod] {
 			if id == "" {
 				id = p.uid.String()
 			}
-			var addrs []netip.Addr
-			for _, a := range p.addrs() {
-				if !slices.Contains(addrs, a) {
-					addrs = append(addrs, a)
-				}
-			}
+			addrs := p.addrs()
 			used := Pod{
 				Namespace: p.namespace.Value(), Name: p.name, UID: id, Node: p.node.Value(),
 				Addrs: addrs, HostNetwork: p.hostNetwork, Annotated: len(addrs) - int(p.inStatus),

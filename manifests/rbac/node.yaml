@@ -23,13 +23,13 @@ rules:
   resources: [ipamconfigurations]
   verbs: [list]
 - apiGroups: [ipam.allod.io]
-  resources: [ipamblocks, addressspaceblocks]
+  resources: [ipamblocks]
   verbs: [get, list, create, update]
 - apiGroups: [ipam.allod.io]
-  resources: [blockaffinities, addressspaceaffinities]
+  resources: [blockaffinities]
   verbs: [get, list, create, update, delete]
 - apiGroups: [ipam.allod.io]
-  resources: [ipamhandles, addressspacehandles]       # they list the addresses of VMs
+  resources: [ipamhandles]                            # they list the addresses of VMs
   verbs: [get, create, update]
 - apiGroups: [kubevirt.io]
   resources: [virtualmachineinstances]

@@ -51,6 +51,3 @@ func ParseIPs(args []string) ([]netip.Addr, error) {
 	}
 	return addrs, nil
 }
-
-// WholeHostHelp is the help of the flag --whole-host.
-const WholeHostHelp = "allow running inside a system container (LXC, systemd-nspawn) that contains all containers which use the datastore"

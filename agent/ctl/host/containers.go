@@ -31,7 +31,7 @@ func (b embeddedStore) changePools(ctx context.Context, p *output.Progress, chan
 		return err
 	}
 	for _, m := range c.Recorded() {
-		p.Say("recorded %s%s, which is in use by %s", m.Addr, output.InSpace(m.AddressSpace), output.FirstFew(describeInterfaces(m)))
+		p.Say("recorded %s, which is in use by %s", m.Addr, output.FirstFew(describeInterfaces(m)))
 	}
 	if c.Unseen != nil && isRoot() {
 		p.Say("warning: some containers could not be seen, so their addresses may be given out again: %v", c.Unseen)
@@ -61,13 +61,9 @@ func (Machine) AuditInterfaces(ctx context.Context, path string, s snapshot.Snap
 		return nil, "", err
 	}
 	if len(c.Mismatches) > 0 { // A container may have started or stopped between reading the store and the interfaces.
-		type addressInSpace struct {
-			space string
-			addr  netip.Addr
-		}
-		seenBefore := map[addressInSpace]bool{}
+		seenBefore := map[netip.Addr]bool{}
 		for _, m := range c.Mismatches {
-			seenBefore[addressInSpace{m.AddressSpace, m.Addr}] = true
+			seenBefore[m.Addr] = true
 		}
 		if err := cli.WaitForSecondLook(ctx); err != nil {
 			return nil, "", err
@@ -75,19 +71,16 @@ func (Machine) AuditInterfaces(ctx context.Context, path string, s snapshot.Snap
 		if c, err = db.Compare(ctx); err != nil {
 			return nil, "", err
 		}
-		c.Mismatches = slices.DeleteFunc(c.Mismatches, func(m direct.Mismatch) bool { return !seenBefore[addressInSpace{m.AddressSpace, m.Addr}] })
+		c.Mismatches = slices.DeleteFunc(c.Mismatches, func(m direct.Mismatch) bool { return !seenBefore[m.Addr] })
 	}
-	uses := map[string][]audit.InterfaceUse{} // by address space
+	var uses []audit.InterfaceUse
 	for _, m := range c.Mismatches {
-		uses[m.AddressSpace] = append(uses[m.AddressSpace], audit.InterfaceUse{Addr: m.Addr, Interfaces: describeInterfaces(m)})
+		uses = append(uses, audit.InterfaceUse{Addr: m.Addr, Interfaces: describeInterfaces(m)})
 	}
 	if c.Unseen != nil {
 		unseen = c.Unseen.Error()
 	}
-	auditSpace := func(space snapshot.Snapshot) []audit.Finding {
-		return audit.Interfaces(space, uses[space.AddressSpace])
-	}
-	return snapshot.Gather(s.AsOf(s.At), auditSpace), unseen, nil
+	return audit.Interfaces(s.AsOf(s.At), uses), unseen, nil
 }
 
 // Addresses implements check.Host.

@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/move"
@@ -86,11 +85,11 @@ type nodeOptions struct {
 
 func (o *nodeOptions) addFlags(fs *pflag.FlagSet) {
 	o.flags = fs
-	fs.StringVar(&o.Network, "network", "", "without Kubernetes: name of the network; default: the only one that has host-local")
-	fs.StringVar(&o.confDir, "cni-conf-dir", config.DefaultConfDir, "without Kubernetes: directory of the network configurations")
-	fs.StringVar(&o.binDir, "cni-bin-dir", config.DefaultBinDir, "without Kubernetes: directory in which the runtime finds the plugin allod")
-	fs.StringVar(&o.lockFile, "lock-file", plugin.DefaultLockFile, "without Kubernetes: the host lock of the plugin")
-	fs.BoolVar(&o.wholeHost, "whole-host", false, "without Kubernetes: "+cli.WholeHostHelp)
+	fs.StringVar(&o.Network, "network", "", "bolt: name of the network; default: the only one that has host-local")
+	fs.StringVar(&o.confDir, "cni-conf-dir", config.DefaultConfDir, "bolt: directory of the network configurations")
+	fs.StringVar(&o.binDir, "cni-bin-dir", config.DefaultBinDir, "bolt: directory in which the runtime finds the plugin allod")
+	fs.StringVar(&o.lockFile, "lock-file", plugin.DefaultLockFile, "bolt: the host lock of the plugin")
+	fs.BoolVar(&o.wholeHost, "whole-host", false, "bolt: this container is a host, and all its containers run in it (LXC, systemd-nspawn)")
 }
 
 // newSource returns the source for a migration from the allocator name, on a cluster or on one host. It refuses

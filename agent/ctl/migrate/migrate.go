@@ -77,7 +77,7 @@ If the command is interrupted, run it again. More: docs/operations.md.`,
 		Args: cobra.ExactArgs(2),
 	}
 	fs := cmd.Flags()
-	fs.BoolVar(&force, "force", false, "on Kubernetes: do not compare the Node objects; nothing may run as OLD any more")
+	fs.BoolVar(&force, "force", false, "kubernetes: do not compare the Node objects; nothing may run as OLD any more")
 	fs.BoolVar(&r.Plan, "dry-run", false, "only print what would be done")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		r.From, r.To = args[0], args[1]
@@ -85,27 +85,6 @@ If the command is interrupted, run it again. More: docs/operations.md.`,
 	}
 	ds.Bind(cmd)
 	return cmd
-}
-
-// renameInAllSpaces renames the node in one address space after the other, and adds up the results.
-func renameInAllSpaces(ctx context.Context, st store.Store, r ipam.RenameNodeRequest, p *output.Progress) (sum ipam.RenamedNode, err error) {
-	s, err := st.Snapshot(ctx, p)
-	if err != nil {
-		return sum, err
-	}
-	for _, space := range s.Spaces() {
-		err := st.InSpace(space.AddressSpace).Change(ctx, r.Plan, func(ctx context.Context, c *ipam.Client) error {
-			got, err := c.RenameNode(ctx, r)
-			sum.Blocks += got.Blocks
-			sum.Claims += got.Claims
-			sum.Allocations += got.Allocations
-			return err
-		})
-		if err != nil {
-			return sum, err
-		}
-	}
-	return sum, nil
 }
 
 func runRenameNode(cmd *cobra.Command, ds store.Opener, r ipam.RenameNodeRequest, force bool) error {
@@ -121,7 +100,11 @@ func runRenameNode(cmd *cobra.Command, ds store.Opener, r ipam.RenameNodeRequest
 	}
 	p := output.NewProgress(cmd.ErrOrStderr())
 	r.Progress = func(done, of int) { p.Count("blocks and claims of node %s: %d of %d", r.From, done, of) }
-	got, err := renameInAllSpaces(cmd.Context(), st, r, p)
+	var got ipam.RenamedNode
+	err = st.Change(cmd.Context(), r.Plan, func(ctx context.Context, c *ipam.Client) error {
+		got, err = c.RenameNode(ctx, r)
+		return err
+	})
 	p.Clear()
 	switch {
 	case errors.Is(err, ipam.ErrInvalid):

@@ -61,22 +61,13 @@ type Cell struct {
 
 // summarizePools returns the figures of each pool of s. occupied is the result of view.OccupiedAddresses.
 func summarizePools(s snapshot.Snapshot, occupied []pool.Occupied) []Pool {
-	rows := map[string]view.PoolRow{}
-	for _, row := range view.PoolRows(s, occupied...) {
-		rows[row.Name] = row
-	}
-	return snapshot.Gather(s, func(space snapshot.Snapshot) []Pool { return summarizeSpace(space, rows) })
-}
-
-// summarizeSpace returns the figures of the pools of one address space. rows has the row of each pool by name.
-func summarizeSpace(s snapshot.Snapshot, rows map[string]view.PoolRow) []Pool {
 	reserved := s.Reserved()
 	usage := s.Utilization(reserved).Pools
 	pools := make([]Pool, len(s.Pools))
-	for i, p := range s.Pools {
+	for i, row := range view.PoolRows(s, occupied...) {
 		pools[i] = Pool{
-			PoolRow: rows[p.Name], Cells: []Cell{}, spec: p.Spec, usage: usage[i].Usage,
-			unassignable: pool.NewUnassignable(p, reserved), isAffinityStrict: s.Settings().StrictAffinity,
+			PoolRow: row, Cells: []Cell{}, spec: s.Pools[i].Spec, usage: usage[i].Usage,
+			unassignable: pool.NewUnassignable(s.Pools[i], reserved), isAffinityStrict: s.Settings().StrictAffinity,
 		}
 	}
 	for _, b := range s.Blocks {
@@ -90,10 +81,9 @@ func summarizeSpace(s snapshot.Snapshot, rows map[string]view.PoolRow) []Pool {
 		p := &pools[i]
 		p.Namespaces = p.rankUsers(func(o block.Owner) string { return o.Namespace })
 		p.Nodes = p.rankUsers(func(o block.Owner) string { return o.Node })
-		p.freeBlocks = p.countFreeBlocks(slices.DeleteFunc(slices.Clone(reserved), func(r pool.Reservation) bool { return r.IsGuardOf(s.Pools[i]) }))
+		p.freeBlocks = p.countFreeBlocks(reserved)
 		p.FreeBlocks = p.freeBlocks.String()
-		isForNodes := p.spec.Allows(pool.UseWorkload) || p.spec.Allows(pool.UseTunnel)
-		if !s.Embedded && isForNodes {
+		if !s.Embedded && !slices.Contains(p.spec.AllowedUses, pool.UseLoadBalancer) {
 			p.nodeRoom = p.countRoomForNodes()
 			p.RoomForNodes = p.nodeRoom.String()
 		}
@@ -124,21 +114,13 @@ func (p *Pool) rankUsers(nameOf func(block.Owner) string) []User {
 // isClaimed reports whether b is out of reach for a new node.
 func isClaimed(b snapshot.Block) bool { return !b.Affinity.IsZero() || !b.Empty() }
 
-// countFreeBlocks counts the blocks that are neither claimed, nor wholly reserved or outside the ranges.
+// countFreeBlocks counts the blocks that are neither claimed nor wholly reserved.
 func (p *Pool) countFreeBlocks(reserved []pool.Reservation) *big.Int {
 	var unclaimed, unusable netipx.IPSetBuilder
 	unclaimed.AddPrefix(p.spec.CIDR)
 	for _, b := range p.blocks {
 		if isClaimed(b) {
 			unclaimed.RemovePrefix(b.CIDR)
-		}
-	}
-	if len(p.spec.Ranges) > 0 {
-		unusable.AddPrefix(p.spec.CIDR)
-	}
-	for _, r := range p.spec.Ranges {
-		for _, interval := range r.Intervals() {
-			unusable.RemoveRange(interval)
 		}
 	}
 	for _, r := range reserved {

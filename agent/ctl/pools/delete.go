@@ -29,7 +29,7 @@ ipamconfig.
 
 A pool can be deleted when none of its addresses is allocated or cooling. To retire a
 pool that is in use, apply it with "disabled: true", wait until its pods are gone, then
-delete it. To change a pool's blockSize or addressSpace, delete it and apply the new one.
+delete it. To change a pool's cidr or blockSize, delete it and apply the new one.
 Addresses that are recorded only because pods of another CNI plugin report them do not keep
 a pool: delete releases them.
 
@@ -54,7 +54,7 @@ when the time is up. If the command is interrupted, run it again.`,
 		Args: cli.SomeArgs("name the objects to delete, for example ippool/default-v4"),
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return runDelete(cmd, ds, timeout, args) }
-	cmd.Flags().DurationVar(&timeout, "timeout", 30*time.Second, "on Kubernetes: how long to wait until a pool is gone")
+	cmd.Flags().DurationVar(&timeout, "timeout", 30*time.Second, "kubernetes: how long to wait until a pool is gone")
 	ds.Bind(cmd)
 	cmd.ValidArgsFunction = ds.Complete(store.RefNames)
 	return cmd

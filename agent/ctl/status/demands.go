@@ -5,7 +5,6 @@ package status
 import (
 	"encoding/json"
 	"fmt"
-	"net/netip"
 	"slices"
 	"strings"
 
@@ -24,7 +23,6 @@ type demand struct {
 // listDemands returns the demands of all nodes that have a current report and use Allod for their pods.
 func (f facts) listDemands() []demand {
 	s := f.snapshot.value
-	pools := s.AllPools()
 	requestsOf := map[string][]pool.Request{} // Most nodes have the same configuration.
 	var demands []demand
 	for _, n := range f.nodes.value {
@@ -40,7 +38,7 @@ func (f facts) listDemands() []demand {
 			r.Node = pool.Node{Name: n.name, Labels: n.labels}
 			r.Namespace = pool.Namespace{Name: "any"} // with unknown labels
 			r.NodeNetwork = s.Settings().NodeNetwork == datastore.NetworkEnabled
-			demands = append(demands, demand{r, pool.Select(pools, r)})
+			demands = append(demands, demand{r, pool.Select(s.Pools, r)})
 		}
 	}
 	return demands
@@ -54,7 +52,7 @@ func parseRequests(config string) (requests []pool.Request) {
 		Plugins []struct {
 			Type string
 			IPAM struct {
-				Type, Mask, AddressSpace       string
+				Type, Mask                     string
 				Families, IPv4Pools, IPv6Pools []string
 			}
 		}
@@ -72,7 +70,7 @@ func parseRequests(config string) (requests []pool.Request) {
 		}
 		for _, family := range families {
 			r := pool.Request{
-				Family: pool.V4, Requested: plugin.IPAM.IPv4Pools, Network: list.Name, Use: pool.UseWorkload, AddressSpace: plugin.IPAM.AddressSpace,
+				Family: pool.V4, Requested: plugin.IPAM.IPv4Pools, Network: list.Name, Use: pool.UseWorkload,
 				NeedGateway: plugin.Type == "ptp", // A report does not say whether a bridge is a gateway.
 				BlockMask:   plugin.IPAM.Mask == "block",
 			}
@@ -85,25 +83,21 @@ func parseRequests(config string) (requests []pool.Request) {
 	return requests
 }
 
-// findIrreplaceablePools returns the full pools and ranges for which some node has no other with a free IP.
-func (f facts) findIrreplaceablePools(demands []demand, isFull map[poolPart]bool) map[poolPart]bool {
+// findIrreplaceablePools returns the full pools for which some node has no other pool with a free IP.
+func (f facts) findIrreplaceablePools(demands []demand, isFull map[string]bool) map[string]bool {
 	if f.isEmbedded { // The network configurations of a host are unknown, so assume the default for each family.
 		for _, family := range []pool.Family{pool.V4, pool.V6} {
 			r := pool.Request{Family: family, Use: pool.UseWorkload}
 			demands = append(demands, demand{r, pool.Select(f.snapshot.value.Pools, r)})
 		}
 	}
-	irreplaceable := map[poolPart]bool{}
+	irreplaceable := map[string]bool{}
 	for _, d := range demands {
-		var parts []poolPart
-		for _, p := range d.selection.Pools {
-			parts = append(parts, listParts(p)...)
-		}
-		if slices.ContainsFunc(parts, func(part poolPart) bool { return !isFull[part] }) {
+		if slices.ContainsFunc(d.selection.Pools, func(p pool.Pool) bool { return !isFull[p.Name] }) {
 			continue
 		}
-		for _, part := range parts {
-			irreplaceable[part], irreplaceable[poolPart{pool: part.pool}] = true, true
+		for _, p := range d.selection.Pools {
+			irreplaceable[p.Name] = true
 		}
 	}
 	return irreplaceable
@@ -112,15 +106,11 @@ func (f facts) findIrreplaceablePools(demands []demand, isFull map[poolPart]bool
 // addPoolsWithoutGateway reports the pools that pods cannot use because their main plugin needs a gateway. A pool
 // that pods would not get by default may be meant for another network, so it counts only if a pod waits for it.
 func (f facts) addPoolsWithoutGateway(p *Part, demands []demand) {
-	pools := f.snapshot.value.AllPools()
-	for _, candidate := range pools {
-		if candidate.HasGateway() || !candidate.Spec.Allows(pool.UseWorkload) {
+	for _, candidate := range f.snapshot.value.Pools {
+		if candidate.HasGateway() || !slices.Contains(candidate.Spec.AllowedUses, pool.UseWorkload) {
 			continue
 		}
-		i := slices.IndexFunc(demands, func(d demand) bool {
-			isSameKind := d.request.Family == candidate.Family() && d.request.AddressSpace == candidate.Spec.AddressSpace
-			return d.request.NeedGateway && isSameKind
-		})
+		i := slices.IndexFunc(demands, func(d demand) bool { return d.request.NeedGateway && d.request.Family == candidate.Family() })
 		if i < 0 {
 			continue
 		}
@@ -134,7 +124,7 @@ func (f facts) addPoolsWithoutGateway(p *Part, demands []demand) {
 		}
 		withoutNeed := demands[i].request
 		withoutNeed.NeedGateway = false
-		if slices.ContainsFunc(pool.Select(pools, withoutNeed).Pools, func(p pool.Pool) bool { return p.Name == candidate.Name }) {
+		if slices.ContainsFunc(pool.Select(f.snapshot.value.Pools, withoutNeed).Pools, func(p pool.Pool) bool { return p.Name == candidate.Name }) {
 			found.State = Warning
 			if len(demands[i].selection.Pools) == 0 {
 				found.State = Failed
@@ -146,18 +136,15 @@ func (f facts) addPoolsWithoutGateway(p *Part, demands []demand) {
 
 // addUnservedNodes reports the nodes on which no pool can assign an IP of a family that their pods ask for.
 func (f facts) addUnservedNodes(p *Part, demands []demand) {
-	// A pool or a range with a selector for namespaces or pods serves those that it is meant for.
-	pools := slices.Clone(f.snapshot.value.AllPools())
-	for i, candidate := range pools {
-		pools[i].Spec = candidate.Spec.WithoutOwnerSelectors()
-	}
+	pools := f.snapshot.value.Pools
 	isExplained := poolsWithoutNewPods(*p)
 	var unserved groups[pool.Family, demand]
 	for _, d := range demands {
-		isServed := len(d.selection.Pools) > 0 || len(pool.Select(pools, d.request).Pools) > 0
+		// A pool with a namespaceSelector serves the pods that it is meant for.
+		isServed := len(d.selection.Pools) > 0 || d.selection.NeedNamespace
 		hasOtherCause := slices.ContainsFunc(d.selection.Skipped, func(s pool.Skipped) bool {
 			cause := isExplained[s.Pool]
-			return cause != nil && cause.State == Failed && !slices.Contains([]string{"PoolFull", "RangeFull"}, cause.Code)
+			return cause != nil && cause.State == Failed && cause.Code != "PoolFull"
 		})
 		if !isServed && !hasOtherCause {
 			unserved.add(d.request.Family, d)
@@ -189,19 +176,16 @@ func (f facts) addUnservedNodes(p *Part, demands []demand) {
 	}
 }
 
-// canServeByName reports whether pods get an IP if an annotation names a pool or a range. Some clusters have only
-// such pods.
+// canServeByName reports whether pods get an IP if an annotation names a pool. Some clusters have only such pods.
 func canServeByName(pools []pool.Pool, r pool.Request) bool {
 	if len(r.Requested) > 0 {
 		return false
 	}
 	for _, p := range pools {
 		r.Requested = append(r.Requested, p.Name)
-		for _, part := range p.Spec.Ranges {
-			r.Requested = append(r.Requested, p.Name+output.Prefixed("/", part.Name))
-		}
 	}
-	return len(pool.Select(pools, r).Pools) > 0
+	selection := pool.Select(pools, r)
+	return len(selection.Pools) > 0 || selection.NeedNamespace
 }
 
 // addPoolsOverNodes warns of a pool for routed pods that contains the IP of a node. The collector reserves that
@@ -218,10 +202,9 @@ func (f facts) addPoolsOverNodes(p *Part, demands []demand) {
 		if !isRouted[candidate.Name] || isReported {
 			continue
 		}
-		isAssignable := func(a netip.Addr) bool { return candidate.Spec.CIDR.Contains(a) && !candidate.Spec.IsOutsideRanges(a) }
 		var inside []string
 		for _, n := range f.nodes.value {
-			if i := slices.IndexFunc(n.addrs, isAssignable); i >= 0 {
+			if i := slices.IndexFunc(n.addrs, candidate.Spec.CIDR.Contains); i >= 0 {
 				inside = append(inside, n.addrs[i].String()+" of "+n.name)
 			}
 		}

@@ -24,20 +24,12 @@ func applyObject(ctx context.Context, s datastore.Store, o v1alpha1.Object, was 
 			return a, err
 		}
 		a.Result, err = createOrUpdate(ctx, s.Pools, p.Name, func(old pool.Pool, exists bool) (pool.Pool, error) {
-			next := old.WithSpec(p.Spec)
-			next.Name = p.Name
+			next := old
+			next.Name, next.Spec = p.Name, p.Spec
 			if !exists {
-				a.HasNewAddresses = true
 				return next, nil
 			}
 			was[next.Name] = old
-			if reflect.DeepEqual(old.Written(), p.Spec) {
-				return old, nil // with its edit, if that still waits
-			}
-			a.HasNewAddresses = !old.Written().HasSameAddresses(p.Spec)
-			if p.Spec.CIDR != old.Spec.CIDR && p.Spec.CIDR != old.Written().CIDR {
-				a.resize = fmt.Sprintf("from %v to %v", old.Spec.CIDR, p.Spec.CIDR)
-			}
 			a.Changes = listChanges(v1alpha1.FromPool(old).Spec, v1alpha1.FromPool(next).Spec)
 			return next, next.ValidateChange(old)
 		})
@@ -48,11 +40,10 @@ func applyObject(ctx context.Context, s datastore.Store, o v1alpha1.Object, was 
 			return a, err
 		}
 		a.Result, err = createOrUpdate(ctx, s.Reservations, r.Name, func(old pool.Reservation, exists bool) (pool.Reservation, error) {
-			if !exists {
-				return r, nil
+			if exists {
+				a.Changes = listChanges(v1alpha1.FromReservation(old).Spec, v1alpha1.FromReservation(r).Spec)
 			}
-			a.Changes = listChanges(v1alpha1.FromReservation(old).Spec, v1alpha1.FromReservation(r).Spec)
-			return r, r.ValidateChange(old)
+			return r, nil
 		})
 		return a, err
 	case *v1alpha1.IPAMConfiguration:

@@ -22,7 +22,6 @@ const (
 	configKey = annotation.Prefix + "whereabouts-config"
 	rangeKey  = annotation.Prefix + "whereabouts-range"
 	stageKey  = annotation.Prefix + "whereabouts-stage"
-	spaceKey  = annotation.Prefix + "whereabouts-address-space" // missing for the default space
 )
 
 // closedText and the range are spec.range of a closed IPPool. whereabouts cannot parse this text, and
@@ -65,7 +64,6 @@ type ipPool struct {
 	base       netip.Addr                 // the address of offset 0
 	cidr       netip.Prefix
 	stage      stage
-	space      string // the address space in Allod that takes the entries over
 	entries    map[netip.Addr]entry
 	unreadable map[string]entry // by key: entries without an address in cidr
 
@@ -100,7 +98,7 @@ func parseIPPool(o *unstructured.Unstructured) (*ipPool, error) {
 	if isClosed {
 		p.stage = finished // the finish removes the annotations
 		if saved, ok := o.GetAnnotations()[rangeKey]; ok {
-			p.rangeText, p.space = saved, o.GetAnnotations()[spaceKey]
+			p.rangeText = saved
 			p.stage = cmp.Or(stage(o.GetAnnotations()[stageKey]), closed)
 			if !slices.Contains([]stage{closed, booked, returned}, p.stage) {
 				return p, fmt.Errorf("annotation %s: unknown value %q", stageKey, p.stage)
@@ -165,12 +163,11 @@ func (p *ipPool) objectAt(to stage, entries map[netip.Addr]entry) *unstructured.
 		text = p.rangeText
 	}
 	o.Object["spec"] = map[string]any{"range": text, "allocations": allocations}
-	isClosed := to != open && to != finished
-	for key, value := range map[string]string{rangeKey: p.rangeText, stageKey: string(to), spaceKey: p.space} {
-		unstructured.RemoveNestedField(o.Object, "metadata", "annotations", key)
-		if isClosed && value != "" {
-			setAnnotation(o, key, value)
-		}
+	unstructured.RemoveNestedField(o.Object, "metadata", "annotations", rangeKey)
+	unstructured.RemoveNestedField(o.Object, "metadata", "annotations", stageKey)
+	if to != open && to != finished {
+		setAnnotation(o, rangeKey, p.rangeText)
+		setAnnotation(o, stageKey, string(to))
 	}
 	return o
 }

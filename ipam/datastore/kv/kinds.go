@@ -3,7 +3,6 @@
 package kv
 
 import (
-	"cmp"
 	"encoding/json"
 	"net/netip"
 	"slices"
@@ -68,12 +67,6 @@ func poolKind(e *engine) kind[string, pool.Pool] {
 func reservationKind(e *engine) kind[string, pool.Reservation] {
 	return kind[string, pool.Reservation]{
 		table: Reservations, Codec: record.Reservations(),
-		beforeWrite: func(_ Tx, _ record.Object, old, changed *pool.Reservation) error {
-			if old == nil || changed == nil {
-				return nil
-			}
-			return changed.ValidateChange(*old)
-		},
 		afterWrite: func(tx Tx, _ string, old, changed *pool.Reservation) error {
 			if e.admitLater {
 				return nil
@@ -84,13 +77,11 @@ func reservationKind(e *engine) kind[string, pool.Reservation] {
 					cidrs = append(cidrs, r.CIDRs...)
 				}
 			}
-			space := cmp.Or(changed, old).AddressSpace
-			if e.batches != nil {
-				b := e.batches.of(space)
-				b.relabel = append(b.relabel, cidrs...)
+			if e.batch != nil {
+				e.batch.relabel = append(e.batch.relabel, cidrs...)
 				return nil
 			}
-			return e.relabelBlocks(inSpace(tx, space), overlapsAny(cidrs), anyPool)
+			return e.relabelBlocks(tx, overlapsAny(cidrs), anyPool)
 		},
 	}
 }
@@ -101,6 +92,15 @@ func overlapsAny(cidrs []netip.Prefix) func(netip.Prefix) bool {
 
 func configKind() kind[string, datastore.Config] {
 	return kind[string, datastore.Config]{table: Config, Codec: record.Configs()}
+}
+
+func decodePool(raw []byte) (*record.Pool, pool.Pool, error) {
+	var o record.Pool
+	if err := json.Unmarshal(raw, &o); err != nil {
+		return nil, pool.Pool{}, err
+	}
+	p, err := o.Pool()
+	return &o, p, err
 }
 
 func decodeReservation(raw []byte) (*record.Reservation, pool.Reservation, error) {

@@ -57,7 +57,6 @@ func Run(t *testing.T, open func(t *testing.T) datastore.Store, opts ...Option) 
 		"OneCreatorWin": testOneCreatorWins,
 		"Refused":       testRefusals,
 		"PoolMetadata":  testPoolMetadata,
-		"Spaces":        testSpaces,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, open) })
 	}
@@ -187,7 +186,7 @@ func givenPool(p pool.Pool) any {
 		Name, Succeeds string
 		NamedBy        []string
 		Spec           pool.Spec
-	}{p.Name, p.Succeeds, p.NamedBy, p.Written()}
+	}{p.Name, p.Succeeds, p.NamedBy, p.Spec}
 }
 
 func poolFixture() fixture[string, pool.Pool] {

@@ -29,5 +29,4 @@ var _ = Describe("Moving from whereabouts", Ordered, func() {
 	BeforeAll(c.start)
 	Describe("a dry run", func() { obstacleSpecs(c) })
 	moveSpecs(c)
-	Describe("networks of one subnet", func() { sharedSubnetSpecs(c) })
 })
