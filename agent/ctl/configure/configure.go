@@ -213,7 +213,7 @@ What the settings mean, and which go together, is in docs/resources.md.
 	fs := cmd.Flags()
 	fs.BoolVar(&want.StrictAffinity, "strict-affinity", false, "never take an address from another host's block")
 	fs.BoolVar(&want.AutoAllocateBlocks, "auto-allocate-blocks", false, "a host may claim blocks by itself")
-	fs.IntVar(&want.MaxBlocksPerHost, "max-blocks-per-host", 0, "blocks that a host may have in the pools that serve a request; 0 is the default of 20")
+	fs.IntVar(&want.MaxBlocksPerHost, "max-blocks-per-host", 0, "how many blocks a host may claim, counted over the pools that a pod may use; 0 means the default, 20")
 	fs.DurationVar(&want.IPCooldown, "ip-cooldown", 0, "how long a released IP address waits before it is allocated again, 0s to 20m")
 	fs.DurationVar(&want.LeakGracePeriod, "leak-grace-period", 0, "how long an owner must be gone before its address is collected; 0s turns that off, except for VMs")
 	fs.Var((*persistence)(&want.KubeVirtVMAddressPersistence), "kubevirt-vm-address-persistence", "whether KubeVirt's VMs keep their addresses through restart and live migration: Enabled or Disabled")

@@ -53,7 +53,7 @@ More: docs/uninstall.md.`,
 	fs := cmd.Flags()
 	fs.BoolVar(&o.DryRun, "dry-run", false, "print the changes, and make none")
 	fs.StringSliceVar(&o.SkipNodes, "skip-node", nil, `leave Allod on this node, until you run "allod-agent uninstall" there; may be repeated`)
-	fs.BoolVar(&o.SkipAllNodes, "skip-all-nodes", false, "the same for every node")
+	fs.BoolVar(&o.SkipAllNodes, "skip-all-nodes", false, "like --skip-node, for every node")
 	ds.Bind(cmd)
 	return cmd
 }

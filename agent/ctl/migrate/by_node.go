@@ -61,7 +61,7 @@ func completeByNodeCommand(ds store.Opener, host Host, cmd *cobra.Command) *cobr
 	o := nodeOptions{ds: ds, host: host}
 	fs := cmd.Flags()
 	fs.StringSliceVar(&r.Nodes, "node", nil, "only this node; may be repeated")
-	fs.BoolVar(&o.NoProbe, "no-probe", false, "start no pod that checks each node, as when NetworkPolicies would drop its packets")
+	fs.BoolVar(&o.NoProbe, "no-probe", false, "skip the probe pod that checks each node; use this if NetworkPolicies would drop its packets")
 	if cmd.Name() == move.HostLocal {
 		o.addFlags(fs)
 	}
@@ -85,11 +85,11 @@ type nodeOptions struct {
 
 func (o *nodeOptions) addFlags(fs *pflag.FlagSet) {
 	o.flags = fs
-	fs.StringVar(&o.Network, "network", "", "bolt: name of the network; default: the only one that has host-local")
-	fs.StringVar(&o.confDir, "cni-conf-dir", config.DefaultConfDir, "bolt: directory of the network configurations")
-	fs.StringVar(&o.binDir, "cni-bin-dir", config.DefaultBinDir, "bolt: directory in which the runtime finds the plugin allod")
-	fs.StringVar(&o.lockFile, "lock-file", plugin.DefaultLockFile, "bolt: the host lock of the plugin")
-	fs.BoolVar(&o.wholeHost, "whole-host", false, "bolt: this container is a host, and all its containers run in it (LXC, systemd-nspawn)")
+	fs.StringVar(&o.Network, "network", "", "without Kubernetes, the name of the network; default: the only one that uses host-local")
+	fs.StringVar(&o.confDir, "cni-conf-dir", config.DefaultConfDir, "without Kubernetes, the directory of the network configurations")
+	fs.StringVar(&o.binDir, "cni-bin-dir", config.DefaultBinDir, "without Kubernetes, the directory in which the runtime finds the plugin allod")
+	fs.StringVar(&o.lockFile, "lock-file", plugin.DefaultLockFile, "without Kubernetes, the plugin's lock file")
+	fs.BoolVar(&o.wholeHost, "whole-host", false, "without Kubernetes, set this if the host is itself a system container, such as LXC or systemd-nspawn")
 }
 
 // newSource returns the source for a migration from the allocator name, on a cluster or on one host. It refuses

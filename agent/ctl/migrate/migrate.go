@@ -77,7 +77,7 @@ If the command is interrupted, run it again. More: docs/operations.md.`,
 		Args: cobra.ExactArgs(2),
 	}
 	fs := cmd.Flags()
-	fs.BoolVar(&force, "force", false, "kubernetes: do not compare the Node objects; nothing may run as OLD any more")
+	fs.BoolVar(&force, "force", false, "on Kubernetes, skip the checks of the Node objects; use this only if no machine runs under the name OLD")
 	fs.BoolVar(&r.Plan, "dry-run", false, "only print what would be done")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		r.From, r.To = args[0], args[1]

@@ -65,7 +65,7 @@ apply warns about it, the exit code is 0, and "check" reports a problem.`,
 	}
 	cmd.Flags().StringArrayVarP(&files, "filename", "f", nil,
 		"file or directory with manifests, - for standard input (repeatable, required)")
-	cmd.Flags().Var(&dryRun, "dry-run", "check the objects and print the results, but change nothing; =client and =server do the same")
+	cmd.Flags().Var(&dryRun, "dry-run", "check the objects and print the results, but change nothing; --dry-run=client and --dry-run=server do the same")
 	cmd.Flags().Lookup("dry-run").NoOptDefVal = "true"
 	ds.Bind(cmd)
 	return cmd

@@ -54,7 +54,7 @@ when the time is up. If the command is interrupted, run it again.`,
 		Args: cli.SomeArgs("name the objects to delete, for example ippool/default-v4"),
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return runDelete(cmd, ds, timeout, args) }
-	cmd.Flags().DurationVar(&timeout, "timeout", 30*time.Second, "kubernetes: how long to wait until a pool is gone")
+	cmd.Flags().DurationVar(&timeout, "timeout", 30*time.Second, "on Kubernetes, how long to wait until a pool is gone")
 	ds.Bind(cmd)
 	cmd.ValidArgsFunction = ds.Complete(store.RefNames)
 	return cmd

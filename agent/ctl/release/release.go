@@ -89,13 +89,13 @@ released.`,
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return o.run(cmd, args) }
 	fs := cmd.Flags()
 	fs.StringArrayVar(&o.handles, "handle", nil, "release all addresses of this handle (repeatable)")
-	fs.StringArrayVar(&o.reports, "from-report", nil, "file with the output of check -o json: release what is leaked in every report given (repeatable)")
+	fs.StringArrayVar(&o.reports, "from-report", nil, "release the IP addresses that this report of check -o json lists as leaked; if you give several reports, an address must be leaked in all of them")
 	fs.BoolVar(&o.force, "force", false, "also release addresses whose owner exists or cannot be looked up")
 	fs.BoolVar(&o.dryRun, "dry-run", false, "say what would be released, and change nothing")
-	fs.BoolVar(&o.stopped, "stopped", false, "release the addresses of this host's containers that do not run any more (embedded store)")
-	fs.BoolVar(&o.wholeHost, "whole-host", false, "with --stopped: this container is a host, and all its containers run in it (LXC, systemd-nspawn)")
+	fs.BoolVar(&o.stopped, "stopped", false, "without Kubernetes, release the IP addresses of this host's stopped containers")
+	fs.BoolVar(&o.wholeHost, "whole-host", false, "with --stopped, set this if the host is itself a system container, such as LXC or systemd-nspawn")
 	o.out.AddFlag(cmd)
-	fs.Lookup("output").Usage = "with --stopped: " + fs.Lookup("output").Usage
+	fs.Lookup("output").Usage = "format of the output of --stopped: " + fs.Lookup("output").Usage
 	o.ds.Bind(cmd)
 	return cmd
 }
