@@ -13,7 +13,6 @@ import (
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
-	"github.com/allod/allod/ipam/pool"
 )
 
 const (
@@ -213,8 +212,8 @@ func compareAffinities(x, y datastore.AffinityKey) int {
 	return cmp.Or(x.CIDR.Compare(y.CIDR), cmp.Compare(x.Owner.String(), y.Owner.String()))
 }
 
-// planNodesAndPools plans to release the affinities of nodes that are gone, to relabel the blocks in ranges whose
-// pool or reservations have changed, and to update the status of pools.
+// planNodesAndPools plans to release the affinities of nodes that are gone, and to relabel the blocks in ranges
+// whose pool or reservations have changed.
 func (p *pass) planNodesAndPools() {
 	affinitiesByNode := map[string]map[datastore.AffinityKey]bool{}
 	noteIfNodeGone := func(k datastore.AffinityKey) {
@@ -241,27 +240,4 @@ func (p *pass) planNodesAndPools() {
 	}
 	p.plan.Nodes = limitToBatch(p, gone, func(x, y GoneNode) int { return strings.Compare(x.Name, y.Name) })
 	p.plan.Relabel = slices.Clone(p.state.relabel)
-	p.plan.Admit = p.state.Unadmitted()
-}
-
-// Unadmitted reports whether pool.Admit would change the status of a pool, or whether a pool that
-// is marked as deleted can be removed. It is cheap enough to call after each change of a pool.
-func (s *State) Unadmitted() bool {
-	pools := make([]pool.Pool, 0, len(s.pools.items))
-	for _, q := range s.pools.items {
-		pools = append(pools, q)
-	}
-	ranges := make([]pool.Range, 0, len(s.blocks.items)+len(s.affinities.items))
-	for cidr, r := range s.blocks.items {
-		ranges = append(ranges, pool.Range{Pool: r.pool, CIDR: cidr})
-	}
-	for k, a := range s.affinities.items {
-		ranges = append(ranges, pool.Range{Pool: a.Pool, CIDR: k.CIDR})
-	}
-	for i, q := range pool.Reconcile(pools, ranges) {
-		if q.Status != pools[i].Status {
-			return true
-		}
-	}
-	return false
 }

@@ -4,6 +4,7 @@ package gc
 
 import (
 	"math/big"
+	"net/netip"
 	"slices"
 
 	"go4.org/netipx"
@@ -12,14 +13,14 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// hasOnlyBroadcastLeft reports whether the only available address of a pool is its broadcast address, which no pod
-// gets unasked. It is false for a pool that serves Services, because they can use every address.
-func (p *pass) hasOnlyBroadcastLeft(use PoolUse) bool {
+// hasOnlyBroadcastLeft reports whether the only available address in a part of a pool is the pool's broadcast
+// address, which no pod gets unasked. It is false if that address is for Services, because they can use it.
+func (p *pass) hasOnlyBroadcastLeft(use PoolUse, part pool.Usage, isInPart func(netip.Addr) bool) bool {
 	spec := use.Pool.Spec
-	if use.Usage.Available.Cmp(big.NewInt(1)) != 0 || slices.Contains(spec.AllowedUses, pool.UseLoadBalancer) {
+	last := netipx.PrefixLastIP(spec.CIDR)
+	if part.Available.Cmp(big.NewInt(1)) != 0 || !isInPart(last) || spec.AllowsAt(last, pool.UseLoadBalancer) {
 		return false
 	}
-	last := netipx.PrefixLastIP(spec.CIDR)
 	isBroadcast := pool.Role(spec.CIDR, last) != ""
 	if !isBroadcast || use.Unassignable.Contains(last) {
 		return false

@@ -54,9 +54,11 @@ func (r *Runner) carryOut(ctx context.Context, p Plan) (report func(*State) (mor
 		r.reportFailure(ctx, opRelabel, err)
 		relabelled = err == nil
 	}
+	admitted := false
 	if p.Admit {
 		_, err := r.Client.ReconcilePools(ctx)
 		r.reportFailure(ctx, opAdmit, err)
+		admitted = err == nil
 	}
 	return func(s *State) bool {
 		s.plans++
@@ -68,6 +70,9 @@ func (r *Runner) carryOut(ctx context.Context, p Plan) (report func(*State) (mor
 		}
 		if relabelled {
 			s.Relabelled(p.Relabel)
+		}
+		if admitted {
+			s.hints.tried = p.hints
 		}
 		return progressed && p.Cut
 	}

@@ -48,6 +48,13 @@ type LiveFacts interface {
 	Owner(ctx context.Context, h Holder) (Presence, error)
 }
 
+// InterfaceFacts are [Facts] that know for which interface a pod reports an address.
+type InterfaceFacts interface {
+	// IsOnOtherInterface reports whether the pod of h reports the address of h, but only for other interfaces
+	// than that of h. It must not do I/O.
+	IsOnOtherInterface(h Holder) bool
+}
+
 // VMFacts are [Facts] that know virtual machines. With other Facts every VM is Unknown.
 type VMFacts interface {
 	// VM returns the state of the VM that o names. It must not do I/O.

@@ -7,6 +7,8 @@ import (
 	"net/netip"
 	"slices"
 
+	"go4.org/netipx"
+
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -86,12 +88,22 @@ func (s *State) watchAffinity(c datastore.Change[datastore.AffinityKey, datastor
 
 // watchPool calls ApplyPool, and notes the range of a new pool for a comparison with the pods, once the pool has a
 // status. Activating a pool records the addresses that pods have in it, but not if the pool is disabled or an older
-// version has activated it.
+// version has activated it. The new part of a widened pool is noted too, for the pods that have started since its
+// admission looked.
 func (s *State) watchPool(c datastore.Change[string, pool.Pool]) {
 	before, after := s.pools.items[c.Entry.Key], c.Entry.Value
 	isNew := before.UID != after.UID || before.Status.ObservedGeneration == 0
 	if c.Kind == datastore.Put && isNew && after.Status.ObservedGeneration != 0 {
 		s.losses.addRange(after.Spec.CIDR)
+	}
+	if c.Kind == datastore.Put && !isNew {
+		var added netipx.IPSetBuilder
+		added.AddPrefix(after.Spec.CIDR)
+		added.RemovePrefix(before.Spec.CIDR)
+		set, _ := added.IPSet() // an invalid CIDR adds nothing
+		for _, cidr := range set.Prefixes() {
+			s.losses.addRange(cidr)
+		}
 	}
 	s.ApplyPool(c)
 }

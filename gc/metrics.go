@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/allod/allod/ipam/pool"
 )
 
 // The labels of blocks and addresses without a pool, of addresses without a recorded node, and of
@@ -158,15 +160,47 @@ func nodeDesc(name, help string) *prometheus.Desc {
 	return prometheus.NewDesc(name, help, []string{"ippool", "node"}, nil)
 }
 
+// usageDescs describes the gauges of a pool.Usage.
+type usageDescs struct{ size, allocated, cooling, reserved, available *prometheus.Desc }
+
+func newUsageDescs(prefix, noun string, labels ...string) usageDescs {
+	desc := func(name, help string) *prometheus.Desc {
+		return prometheus.NewDesc(prefix+name, "Addresses of the "+noun+help, labels, nil)
+	}
+	return usageDescs{
+		size:      desc("size", "."),
+		allocated: desc("allocated", " in use."),
+		cooling:   desc("cooling", " that are in cooldown after their release."),
+		reserved:  desc("reserved", " that are never allocated automatically, and are not in use."),
+		available: desc("available", " that can be allocated."),
+	}
+}
+
+func (d usageDescs) describe(out chan<- *prometheus.Desc) {
+	for _, desc := range []*prometheus.Desc{d.size, d.allocated, d.cooling, d.reserved, d.available} {
+		out <- desc
+	}
+}
+
+func (d usageDescs) collect(out chan<- prometheus.Metric, u pool.Usage, hasOnlyBroadcastLeft bool, labels ...string) {
+	if hasOnlyBroadcastLeft {
+		u.Available = new(big.Int)
+	}
+	for desc, n := range map[*prometheus.Desc]*big.Int{
+		d.size: u.Capacity, d.allocated: u.Allocated, d.cooling: u.Cooling, d.reserved: u.Reserved, d.available: u.Available,
+	} {
+		v, _ := n.Float64() // 53 bits are exact enough for a large IPv6 pool
+		out <- newSample(desc, prometheus.GaugeValue, v, labels)
+	}
+}
+
 // Operators know most of these names from other products. So the last one, a counter, does not end
 // in _total.
 var (
-	poolSize      = poolDesc("ipam_ippool_size", "Addresses of the pool.")
-	poolAllocated = poolDesc("ipam_ippool_allocated", "Addresses of the pool in use.")
-	poolCooling   = poolDesc("ipam_ippool_cooling", "Addresses of the pool that are in cooldown after their release.")
-	poolReserved  = poolDesc("ipam_ippool_reserved", "Addresses of the pool that are never allocated automatically, and are not in use.")
-	poolAvailable = poolDesc("ipam_ippool_available", "Addresses of the pool that can be allocated.")
-	poolServes    = poolDesc("ipam_ippool_allocatable", "1 if the pool allocates addresses, 0 if it is disabled, deleted or refused.")
+	poolUsage       = newUsageDescs("ipam_ippool_", "pool", "ippool")
+	rangeUsage      = newUsageDescs("ipam_ippool_range_", "range", "ippool", "range")
+	poolEditPending = poolDesc("ipam_ippool_edit_pending", "1 if a new CIDR or new ranges are not in effect yet, or a new pool waits for the agents.")
+	poolServes      = poolDesc("ipam_ippool_allocatable", "1 if the pool allocates addresses, 0 if it is disabled, deleted or refused.")
 
 	nodeBlocks     = nodeDesc("ipam_blocks", "Blocks, by the node that has them.")
 	nodeInUse      = nodeDesc("ipam_allocations_in_use", "Addresses in use, by the node that uses them.")
@@ -189,8 +223,10 @@ func (m *Metrics) Describe(out chan<- *prometheus.Desc) {
 	for _, c := range []prometheus.Collector{m.passes, m.failed, m.leads, m.oldest} {
 		c.Describe(out)
 	}
+	poolUsage.describe(out)
+	rangeUsage.describe(out)
 	for _, d := range []*prometheus.Desc{
-		poolSize, poolAllocated, poolCooling, poolReserved, poolAvailable, poolServes,
+		poolServes, poolEditPending,
 		nodeBlocks, nodeInUse, nodeBorrowed, nodeCandidates, nodeReclaimed, servedServices,
 	} {
 		out <- d
@@ -219,22 +255,7 @@ func (m *Metrics) Collect(out chan<- prometheus.Metric) {
 		out <- newSample(d, prometheus.GaugeValue, v, labels)
 	}
 	for _, p := range s.Pools {
-		available := p.Usage.Available
-		if p.OnlyBroadcastLeft {
-			available = new(big.Int)
-		}
-		for d, n := range map[*prometheus.Desc]*big.Int{
-			poolSize: p.Usage.Capacity, poolAllocated: p.Usage.Allocated, poolCooling: p.Usage.Cooling,
-			poolReserved: p.Usage.Reserved, poolAvailable: available,
-		} {
-			v, _ := n.Float64() // 53 bits are exact enough for a large IPv6 pool
-			gauge(d, v, p.Pool.Name)
-		}
-		serves := 0.0
-		if p.Pool.Status.Allocatable && !p.Pool.Deleting {
-			serves = 1
-		}
-		gauge(poolServes, serves, p.Pool.Name)
+		collectPool(out, p)
 	}
 	for _, u := range s.Nodes {
 		pool, node := cmp.Or(u.Pool, noPool), cmp.Or(u.Node, unknownNode)
@@ -262,15 +283,34 @@ func (m *Metrics) Collect(out chan<- prometheus.Metric) {
 	}
 }
 
+// collectPool sends the series of a pool and of its ranges.
+func collectPool(out chan<- prometheus.Metric, p PoolUse) {
+	name := p.Pool.Name
+	poolUsage.collect(out, p.Usage, p.OnlyBroadcastLeft, name)
+	seen := map[string]bool{} // An invalid pool can have a range twice, and a repeated series fails the whole scrape.
+	for _, r := range p.Ranges {
+		if label := r.Range.String(); !seen[label] {
+			seen[label] = true
+			rangeUsage.collect(out, r.Usage, r.OnlyBroadcastLeft, name, label)
+		}
+	}
+	for d, isTrue := range map[*prometheus.Desc]bool{
+		poolServes:      p.Pool.Status.Allocatable,
+		poolEditPending: p.Pool.Edit != nil || IsWaitingForAgents(p.Pool),
+	} {
+		v := 0.0
+		if isTrue && !p.Pool.Deleting {
+			v = 1
+		}
+		out <- newSample(d, prometheus.GaugeValue, v, []string{name})
+	}
+}
+
 // sumByNode adds up the blocks and addresses of each node over all pools.
 func sumByNode(uses []NodeUse) map[string]NodeUse {
 	sums := map[string]NodeUse{}
 	for _, u := range uses {
-		sum := sums[u.Node]
-		sum.Blocks += u.Blocks
-		sum.InUse += u.InUse
-		sum.Borrowed += u.Borrowed
-		sums[u.Node] = sum
+		sums[u.Node] = sums[u.Node].Add(u)
 	}
 	return sums
 }

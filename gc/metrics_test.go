@@ -194,3 +194,32 @@ ipam_blocks_per_node{node="no_affinity"} 1
 		}
 	}
 }
+
+// A range is full when only the broadcast address is left in it, although its pool has free addresses.
+func TestMetricsByRange(t *testing.T) {
+	c := newCluster(t)
+	spec := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/28"), BlockSize: 28, Ranges: []pool.AddressRange{
+		{Name: "shop", Addresses: []pool.Interval{"10.0.0.2-10.0.0.5"}},
+		{Addresses: []pool.Interval{"10.0.0.14-10.0.0.15"}},
+	}}
+	_, err := c.mem.Store().Pools.Create(t.Context(), "v4", pool.Pool{Name: "v4", Spec: spec.WithDefaults()})
+	c.must(err)
+	c.collect()
+	c.run("node-a", "web")
+	c.hear()
+	c.sees()
+	_, s := c.state.Scan(c.seen, epoch)
+	s.Pools[0].Ranges = append(s.Pools[0].Ranges, s.Pools[0].Ranges[0]) // as in an invalid pool
+	m := NewMetrics()
+	m.Scanned(s, 0)
+	compare(t, m, `
+# HELP ipam_ippool_range_allocated Addresses of the range in use.
+# TYPE ipam_ippool_range_allocated gauge
+ipam_ippool_range_allocated{ippool="v4",range="10.0.0.14-10.0.0.15"} 1
+ipam_ippool_range_allocated{ippool="v4",range="shop"} 0
+# HELP ipam_ippool_range_available Addresses of the range that can be allocated.
+# TYPE ipam_ippool_range_available gauge
+ipam_ippool_range_available{ippool="v4",range="10.0.0.14-10.0.0.15"} 0
+ipam_ippool_range_available{ippool="v4",range="shop"} 4
+`, "ipam_ippool_range_allocated", "ipam_ippool_range_available")
+}

@@ -66,9 +66,9 @@ type Plan struct {
 	Relabel []netip.Prefix
 	// Cut reports that there is more to do than the lists have.
 	Cut bool
-	// Admit reports that the status of a pool is not what pool.Admit decides, or that a pool
-	// marked as deleted can be removed.
+	// Admit reports that the admission of pools has work to do; see [State.Unadmitted].
 	Admit bool
+	hints int // admissionHints.count at the pass
 }
 
 // GoneNode is a node that is gone, with all its affinities. The name would not be enough: a search for
@@ -98,6 +98,8 @@ type Snapshot struct {
 	Claims []ClaimUse
 	// NodeNetwork: the node agents build the tunnels and the NAT that pools ask for.
 	NodeNetwork bool
+	// IsEmpty says that the store has no pool, block, affinity or handle.
+	IsEmpty bool
 }
 
 // PoolUse is the use of one pool.
@@ -109,6 +111,14 @@ type PoolUse struct {
 	// OnlyBroadcastLeft says that the only available address is the pool's broadcast address. No pod gets it
 	// unasked, so the pool counts as exhausted.
 	OnlyBroadcastLeft bool
+	Ranges            []RangeUse // in the order of the spec
+}
+
+// RangeUse is the use of one range of a pool.
+type RangeUse struct {
+	Range             pool.AddressRange
+	Usage             pool.Usage
+	OnlyBroadcastLeft bool // as in PoolUse
 }
 
 // NoNode is the NodeUse.Node of the addresses of Services, of retained addresses and of VMs that have no
@@ -123,4 +133,13 @@ type NodeUse struct {
 	InUse      int
 	Borrowed   int // addresses in use from blocks of other nodes
 	Candidates int // addresses in use whose owner is gone
+}
+
+// Add returns u with the counts of other added.
+func (u NodeUse) Add(other NodeUse) NodeUse {
+	u.Blocks += other.Blocks
+	u.InUse += other.InUse
+	u.Borrowed += other.Borrowed
+	u.Candidates += other.Candidates
+	return u
 }

@@ -30,6 +30,9 @@ type Options struct {
 	Observer Observer
 	// Hurry, unless nil, makes the next pass come early, for example because a node is gone.
 	Hurry <-chan struct{}
+	// AgentsChanged, unless nil, receives a value when the answer of ipam.Options.NodesLacking may have changed.
+	// Without it a pool that waits for the agents is checked every ten minutes.
+	AgentsChanged <-chan struct{}
 	// Workers is the number of live reads at the same time; 0 means DefaultWorkers.
 	Workers int
 	// InUse, unless nil, makes the Runner record the addresses in use again after the store has lost them.
@@ -168,7 +171,7 @@ func (r *Runner) loop(ctx context.Context, background *errgroup.Group) error {
 			visit(s)
 		case apply := <-r.changes:
 			apply(s)
-			if s.usage.isUrgent {
+			if s.usage.isUrgent || s.hints.isUrgent {
 				next.fireEarly(minPassInterval)
 			}
 			if s.poolChanged { // an operator waits for the result
@@ -178,6 +181,11 @@ func (r *Runner) loop(ctx context.Context, background *errgroup.Group) error {
 			}
 		case <-r.Hurry:
 			next.fireEarly(minPassInterval)
+		case <-r.AgentsChanged:
+			s.hints.noteAgents()
+			if s.hints.isUrgent {
+				next.fireEarly(minPassInterval)
+			}
 		case report := <-done:
 			isWorking = false
 			if report == nil { // the Plan was empty
@@ -194,7 +202,7 @@ func (r *Runner) loop(ctx context.Context, background *errgroup.Group) error {
 			plan := r.scan(s)
 			next.last = time.Now()
 			next.fireAfter(passInterval(s.Config().LeakGracePeriod))
-			if s.usage.isUrgent {
+			if s.usage.isUrgent || s.hints.isUrgent {
 				next.fireEarly(minPassInterval)
 			}
 			switch {
@@ -230,6 +238,7 @@ func (r *Runner) scan(s *State) Plan {
 	began := time.Now()
 	s.ahead = r.Clock.Now().Sub(began)
 	plan, snapshot := s.Scan(r.Facts, began)
+	plan.Admit = plan.Admit && r.Store.PoolStatus != nil // other stores decide admission with each write
 	s.usage.noteSnapshot(snapshot)
 	r.Observer.Scanned(snapshot, time.Since(began))
 	return plan

@@ -35,6 +35,7 @@ func (s *State) Scan(f Facts, now time.Time) (Plan, Snapshot) {
 	p.planCollection()
 	p.planAffinities()
 	p.planNodesAndPools()
+	p.planAdmission()
 	p.plan.Policy = p.policy
 	s.gone, s.idle = p.gone, p.idle
 	return p.plan, p.buildSnapshot()
@@ -386,7 +387,7 @@ func (p *pass) judgeUnreported() {
 			return
 		}
 		k := interfaceOfHolder(holder)
-		if last, asked := reported[k]; asked && slot.seq > last.seq && p.facts.Owners(holder)[0] == Present {
+		if last, asked := reported[k]; asked && slot.seq > last.seq && p.isReported(holder) {
 			reported[k] = newest{slot.seq, holder.ContainerID}
 		}
 	})
@@ -402,6 +403,15 @@ func (p *pass) judgeUnreported() {
 		verdict, reason := Classify(holder.Type, p.node(holder.Node).Presence, ownerIs, p.policy, p.now.Sub(absent.since))
 		p.recordVerdict(slot, &holder, verdict, reason, absent)
 	}
+}
+
+// isReported reports whether the pod of h reports its address. The same address on another interface does not count,
+// because it may be one of another address space.
+func (p *pass) isReported(h Holder) bool {
+	if interfaces, ok := p.facts.(InterfaceFacts); ok && interfaces.IsOnOtherInterface(h) {
+		return false
+	}
+	return p.facts.Owners(h)[0] == Present
 }
 
 // judgeStrandedTunnels decides on the tunnel addresses of nodes that are gone. The addresses of a node's pods are
@@ -433,10 +443,15 @@ func (p *pass) buildSnapshot() Snapshot {
 	s := Snapshot{
 		At: p.now, Policy: p.policy, Suspects: p.suspects, DeadOwners: p.deadOwners, Claims: p.claimUses(),
 		NodeNetwork: p.state.Config().NodeNetwork == datastore.NetworkEnabled,
+		IsEmpty:     len(p.pools)+len(p.state.blocks.items)+len(p.state.affinities.items)+len(p.state.intents.items) == 0,
 	}
 	for i, q := range p.pools {
 		use := PoolUse{Pool: q, Unassignable: p.unassignable[i], Usage: p.tallies[i].Usage(), Blocks: p.blocks[i]}
-		use.OnlyBroadcastLeft = p.hasOnlyBroadcastLeft(use)
+		use.OnlyBroadcastLeft = p.hasOnlyBroadcastLeft(use, use.Usage, q.Spec.CIDR.Contains)
+		for _, r := range q.Spec.Ranges {
+			usage := p.tallies[i].UsageIn(r)
+			use.Ranges = append(use.Ranges, RangeUse{r, usage, p.hasOnlyBroadcastLeft(use, usage, r.Contains)})
+		}
 		s.Pools = append(s.Pools, use)
 	}
 	for _, u := range p.use {

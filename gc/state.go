@@ -40,8 +40,10 @@ type State struct {
 	relabel []netip.Prefix
 	// ahead is the difference between the clock that stamps the store and the clock of this process.
 	ahead time.Duration
-	// poolChanged: an operator has changed a pool since the last pass, and waits for the result.
+	// poolChanged: an operator has changed a pool since the last pass and waits for the result, or the guard of a
+	// pool's ranges has changed.
 	poolChanged bool
+	hints       admissionHints
 	usage       usageChanges
 }
 
@@ -131,6 +133,9 @@ func (s *State) ApplyBlock(c datastore.Change[netip.Prefix, block.Block]) {
 	}
 	before := s.blocks.apply(c.Kind, c.Entry.Key, r)
 	s.usage.noteBlock(c.Entry.Key, before, r)
+	if r == nil || len(r.held) == 0 {
+		s.hints.noteUnused(c.Entry.Key)
+	}
 }
 
 // ApplyAffinity applies a change of an affinity.
@@ -140,6 +145,10 @@ func (s *State) ApplyAffinity(c datastore.Change[datastore.AffinityKey, datastor
 	a := c.Entry.Value
 	a.Pool, a.State = intern(a.Pool), datastore.AffinityState(intern(string(a.State)))
 	s.affinities.apply(c.Kind, k, a)
+	if c.Kind == datastore.Deleted {
+		s.hints.noteUnused(k.CIDR)
+		s.hints.noteAgents()
+	}
 }
 
 // ApplyPool applies a change of a pool. It notes whether an operator has changed the pool, and whether the blocks in
@@ -147,20 +156,45 @@ func (s *State) ApplyAffinity(c datastore.Change[datastore.AffinityKey, datastor
 func (s *State) ApplyPool(c datastore.Change[string, pool.Pool]) {
 	after := c.Entry.Value
 	before := s.pools.apply(c.Kind, c.Entry.Key, after)
+	if c.Kind == datastore.Deleted { // It may have been in the way of another pool or its edit.
+		for _, p := range s.pools.items {
+			s.poolChanged = s.poolChanged || p.Footprint().Overlaps(before.Spec.CIDR)
+		}
+	}
 	if c.Kind != datastore.Put {
 		return
 	}
-	if before.UID != after.UID || before.Generation != after.Generation || before.Deleting != after.Deleting {
+	hasNewSpec := before.Generation != after.Generation || editGeneration(before) != editGeneration(after)
+	if hasNewSpec || before.UID != after.UID || before.Deleting != after.Deleting {
 		s.poolChanged = true
+	}
+	// An older version may have activated the pool, and the agents may have changed before it began to wait.
+	hasNewStatus := before.Status != after.Status || before.IsSpecRecorded
+	lacksActiveSpec := after.Status.HasActiveSpec() && !after.IsSpecRecorded
+	beginsToWait := IsWaitingForAgents(after) && !IsWaitingForAgents(before)
+	if (hasNewStatus && lacksActiveSpec) || beginsToWait {
+		s.hints.count++
 	}
 	// A pool that is new in the list of a starting watch is relabelled, because reservations may have changed
 	// while no collector ran.
 	isFirstListed := before.UID == "" && s.pools.listed != nil
 	// The pools that replace a deleted pool may have its blocks now.
 	wasJustDeleted := !before.Deleting && after.Deleting
-	if isFirstListed || wasJustDeleted || before.Spec.Gateway != after.Spec.Gateway {
+	// An edit counts before it is accepted, because it withholds the broadcast address of a narrower CIDR.
+	hasSameAddresses := before.Spec.HasSameAddresses(after.Spec) && before.Written().CIDR == after.Written().CIDR
+	wasEdited := before.UID == after.UID && !hasSameAddresses
+	hasOtherGateway := before.Spec.Gateway != after.Spec.Gateway
+	if isFirstListed || wasJustDeleted || wasEdited || hasOtherGateway {
 		s.relabel = append(s.relabel, after.Spec.CIDR)
 	}
+}
+
+// editGeneration returns the generation of the edit of p, or 0 if it has none.
+func editGeneration(p pool.Pool) int64 {
+	if p.Edit == nil {
+		return 0
+	}
+	return p.Edit.Generation
 }
 
 // ApplyReservation applies a change of a reservation. It notes the old and the new ranges, because their blocks need
@@ -174,6 +208,7 @@ func (s *State) ApplyReservation(c datastore.Change[string, pool.Reservation]) {
 		}
 	}
 	before := s.reservations.apply(c.Kind, c.Entry.Key, c.Entry.Value)
+	s.poolChanged = s.poolChanged || before.IsGuard() // older versions leave the ranges until it is repaired
 	switch {
 	case c.Kind == datastore.Deleted:
 		s.relabel = append(s.relabel, before.CIDRs...)

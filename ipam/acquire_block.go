@@ -127,7 +127,7 @@ func (s *search) runAcquisitionSteps(ctx context.Context, p pool.Pool, cidr neti
 // checkPoolAllowsBlock returns an error if p has changed in the store, or if the block cidr would overlap
 // another pool or block. It is step 2 of acquireBlock.
 func (a *assigner) checkPoolAllowsBlock(ctx context.Context, p pool.Pool, cidr netip.Prefix) error {
-	if err := a.checkPoolUnchanged(ctx, p); err != nil {
+	if err := a.checkPoolUnchanged(ctx, p, cidr); err != nil {
 		return err
 	}
 	return a.checkNoOverlap(ctx, p, cidr)
@@ -229,8 +229,8 @@ func (a *assigner) highestSeq(cidr netip.Prefix) uint64 {
 }
 
 // checkPoolUnchanged reads the pool from the store, and returns errPoolClosed if it has changed since the
-// request read it or is being deleted.
-func (a *assigner) checkPoolUnchanged(ctx context.Context, p pool.Pool) error {
+// request read it, is being deleted, or is about to be narrowed so that it loses the block cidr.
+func (a *assigner) checkPoolUnchanged(ctx context.Context, p pool.Pool, cidr netip.Prefix) error {
 	e, err := a.client.store.Pools.Get(ctx, p.Name)
 	switch {
 	case errors.Is(err, datastore.ErrNotFound):
@@ -238,6 +238,8 @@ func (a *assigner) checkPoolUnchanged(ctx context.Context, p pool.Pool) error {
 	case err != nil:
 		return fmt.Errorf("read IP pool %s: %w", p.Name, err)
 	case e.Value.UID != p.UID || e.Value.Generation != p.Generation || e.Value.Deleting || e.Value.Status != p.Status:
+		return errPoolClosed
+	case !e.Value.AcceptsBlock(cidr):
 		return errPoolClosed
 	}
 	return nil

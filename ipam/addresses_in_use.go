@@ -89,13 +89,19 @@ func chooseHome(cidr netip.Prefix, affinities []affinityEntry, bookings []Bookin
 // recordBeforeActivation records the addresses that are already in use in the pools which the status writes
 // in grants are about to activate. A node agent sees only its own pods and may be down, so no node may
 // allocate from such a pool before that. The parts of a split pool are skipped, because they inherit its
-// records. The result maps the name of each pool that failed to its error.
+// records. Of a widened pool only the new part counts. The result maps the name of each pool that failed to its error.
 func (c *Client) recordBeforeActivation(ctx context.Context, r *admission, grants []statusWrite) map[string]error {
 	var pools []pool.Pool
+	var serving []netip.Prefix // the old parts of widened pools
 	for _, w := range grants {
 		p := r.entries[w.index].Value
 		isSuccessor := slices.ContainsFunc(r.entries, func(e poolEntry) bool { return p.SuccessorOf(e.Value) })
-		if !p.Status.Allocatable && !isSuccessor {
+		isWidened := w.want.Spec.CIDR.Bits() < p.Spec.CIDR.Bits()
+		if isWidened && p.Status.Allocatable {
+			serving = append(serving, p.Spec.CIDR)
+		}
+		if isWidened || (!p.Status.Allocatable && !isSuccessor) {
+			p.Spec = w.want.Spec // generation and status stay those that the store has
 			pools = append(pools, p)
 		}
 	}
@@ -103,7 +109,7 @@ func (c *Client) recordBeforeActivation(ctx context.Context, r *admission, grant
 		return nil
 	}
 	failed := map[string]error{}
-	bookings, errs, err := c.recordInPools(ctx, pools, r.blocks)
+	bookings, errs, err := c.recordInPools(ctx, pools, serving, r.blocks)
 	if err != nil {
 		for _, p := range pools {
 			failed[p.Name] = err
@@ -120,9 +126,11 @@ func (c *Client) recordBeforeActivation(ctx context.Context, r *admission, grant
 }
 
 // recordInPools asks Options.InUse for the addresses in use in pools, and records those that could otherwise
-// be given to a new pod. blocks has the existing blocks of the pools. It returns the bookings that it tried,
-// and one error for each.
-func (c *Client) recordInPools(ctx context.Context, pools []pool.Pool, blocks map[netip.Prefix]block.Block) ([]Booking, []error, error) {
+// be given to a new pod. It leaves out the ranges in except. blocks has the existing blocks of the pools. It
+// returns the bookings that it tried, and one error for each.
+func (c *Client) recordInPools(
+	ctx context.Context, pools []pool.Pool, except []netip.Prefix, blocks map[netip.Prefix]block.Block,
+) ([]Booking, []error, error) {
 	reported, err := c.inUse(ctx, pools)
 	if err != nil {
 		return nil, nil, err
@@ -131,7 +139,7 @@ func (c *Client) recordInPools(ctx context.Context, pools []pool.Pool, blocks ma
 	var bookings []Booking
 	for booking := range reported {
 		_, cidr, err := ofPools.blockOf(booking.Addr)
-		if err != nil {
+		if err != nil || slices.ContainsFunc(except, cidr.Overlaps) {
 			continue
 		}
 		if b, exists := blocks[cidr]; exists {

@@ -21,7 +21,7 @@ func (s *search) takeFromNewBlocks(ctx context.Context) error {
 	for _, affinity := range slices.Clone(s.host.affinities) {
 		_, exists := s.host.block(affinity.Key.CIDR)
 		p, isSelected := s.selectedPool(affinity.Key.CIDR)
-		if s.need == 0 || exists || !isSelected {
+		if s.need == 0 || exists || !isSelected || !p.AcceptsBlock(affinity.Key.CIDR) {
 			continue
 		}
 		if err := s.acquireAndTake(ctx, p, affinity.Key.CIDR, nil, s.tryAcquire); err != nil {
@@ -147,7 +147,7 @@ func (s *search) nextCandidate(taken []netip.Prefix) (pool.Pool, netip.Prefix, b
 		if s.closedPools[p.Name] {
 			continue
 		}
-		for cidr := range pool.Walk(p, s.host.name(), taken, s.excludedIn(p)) {
+		for cidr := range pool.Walk(p, s.host.name(), slices.Concat(taken, p.Closing()), s.excludedIn(p)) {
 			if s.hasRoomInNewBlock(p, cidr) {
 				return p, cidr, true
 			}

@@ -37,6 +37,9 @@ type Options struct {
 	// InUse, unless nil, makes ReconcilePools record the addresses in use in a pool before it
 	// activates the pool.
 	InUse InUseFunc
+	// NodesLacking, unless nil, returns the nodes whose agent does not report a feature. ReconcilePools lets no
+	// pool begin to use the feature while there is one.
+	NodesLacking func(context.Context, pool.Feature) ([]string, error)
 	// Changed, unless nil, is called for each address that the Client has allocated, released or given to
 	// another owner, after the store has confirmed the write. It gets the context of the request, and may be
 	// called concurrently. A write that ends with ErrUnknownOutcome is not reported.
@@ -73,6 +76,7 @@ type Client struct {
 	turns          *turns // nil without a cache
 	guard          *Guard
 	inUse          InUseFunc
+	nodesLacking   func(context.Context, pool.Feature) ([]string, error)
 
 	continueAcquisition func(finish func(context.Context) error) // see Warm.Continue; may be nil
 }
@@ -80,7 +84,7 @@ type Client struct {
 // New returns a Client on s.
 func New(s datastore.Store, o Options) *Client {
 	c := &Client{
-		store: s, clock: o.Clock, log: o.Log, soleHost: o.SoleHost, guard: o.Guard, inUse: o.InUse,
+		store: s, clock: o.Clock, log: o.Log, soleHost: o.SoleHost, guard: o.Guard, inUse: o.InUse, nodesLacking: o.NodesLacking,
 		cleanupTimeout: cmp.Or(o.CleanupTimeout, 10*time.Second),
 	}
 	if c.clock == nil {
@@ -97,6 +101,14 @@ func New(s datastore.Store, o Options) *Client {
 		c.continueAcquisition = o.Warm.Continue
 	}
 	return c
+}
+
+// addressSpace returns the address space of the client's store.
+func (c *Client) addressSpace() string {
+	if c.store.Spaces == nil {
+		return ""
+	}
+	return c.store.Spaces.Name
 }
 
 // hasCache reports whether the client has a cache of its host's blocks, see [Warm].

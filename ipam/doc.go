@@ -41,6 +41,7 @@
 //	guard.go                    protection against lost records
 //	booking.go                  recording addresses that are in use already
 //	pool_status.go, split.go,   administration of pools and nodes
+//	pool_edits.go, relabel.go,
 //	rename_node.go
 //
 // # Errors

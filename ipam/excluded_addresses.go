@@ -12,12 +12,13 @@ import (
 )
 
 // excludedIn returns the addresses of p that automatic assignment must skip for this request: reserved
-// addresses, gateways, and addresses that its interface or its host could not use (INV-13).
+// addresses, gateways, addresses outside its ranges, and those that its interface or its host could not use
+// (INV-13). p is a selected pool.
 func (a *assigner) excludedIn(p pool.Pool) pool.Unassignable {
 	u, ok := a.excluded[p.Name]
 	if !ok {
 		spareFirst := a.req.SpareFirst && p.Family() == pool.V4
-		u = a.view.unassignableIn(p).And(pool.Excluded{
+		u = a.view.unassignableIn(p).Within(p.Spec.Ranges).And(pool.Excluded{
 			First: a.req.Segment || spareFirst, Last: a.req.Segment || a.req.SpareLast, OfBlock: a.req.BlockMask,
 			Addrs: slices.Concat(a.req.HostAddrs, a.withheld),
 		})
@@ -39,6 +40,9 @@ func (a *assigner) checkUsable(p pool.Pool, cidr netip.Prefix, addr netip.Addr) 
 	}
 	if role := pool.Role(prefix, addr); role != "" && a.req.Segment {
 		return fmt.Errorf("%w: it is %s of %s, the interface's subnet; request another address", ErrReserved, role, prefix)
+	}
+	if role := p.FormerRole(addr); role != "" && a.req.Segment && !a.req.BlockMask {
+		return fmt.Errorf("%w: it is %s, the subnet of the pods that started before the pool was widened; request another address", ErrReserved, role)
 	}
 	if slices.Contains(a.req.HostAddrs, addr) {
 		return fmt.Errorf("%w: it is an address of node %s; request another address", ErrReserved, a.host.name())

@@ -59,6 +59,9 @@ type PoolReport struct {
 	// Barred is the number of further addresses that this request cannot have, decimal: the network and
 	// the broadcast address of its segment, and addresses of its host. "" for none.
 	Barred string
+	// Ranges names the ranges that serve the request, with commas between them; "" for a pool without ranges.
+	// All figures count only their addresses.
+	Ranges string
 }
 
 // Error begins with the cause. Then come the figures of each pool, the pools that were skipped, and the remedy.
@@ -112,7 +115,7 @@ func (e *ExhaustedError) describeHome() string { return cmp.Or(e.home, "node "+e
 // reserved nor barred.
 func (p PoolReport) describeFull(usable *big.Int) string {
 	if usable.Sign() == 0 {
-		return fmt.Sprintf("pool %s has no usable IP address (%s)", p.Name, p.describeRange())
+		return fmt.Sprintf("%s has no usable IP address (%s)", p.describeName(), p.describeRange())
 	}
 	inUse := new(big.Int).Sub(usable, big.NewInt(int64(p.Cooling)))
 	if inUse.Sign() < 0 { // an address may have been reserved while it cools down
@@ -122,12 +125,19 @@ func (p PoolReport) describeFull(usable *big.Int) string {
 	if p.Cooling > 0 {
 		cooling = fmt.Sprintf(" and %d cooling down", p.Cooling)
 	}
-	return fmt.Sprintf("pool %s is full: %v of %v IPs are in use%s (%s)", p.Name, inUse, usable, cooling, p.describeRange())
+	return fmt.Sprintf("%s is full: %v of %v IPs are in use%s (%s)", p.describeName(), inUse, usable, cooling, p.describeRange())
+}
+
+func (p PoolReport) describeName() string {
+	if p.Ranges == "" {
+		return "pool " + p.Name
+	}
+	return fmt.Sprintf("range %s of pool %s", p.Ranges, p.Name)
 }
 
 // describeBlocks gives the figures of the blocks of a pool that exist.
 func (p PoolReport) describeBlocks() string {
-	return fmt.Sprintf("pool %s has %d free and %d cooling IPs in its existing blocks (%s)", p.Name, p.Free, p.Cooling, p.describeRange())
+	return fmt.Sprintf("%s has %d free and %d cooling IPs in its existing blocks (%s)", p.describeName(), p.Free, p.Cooling, p.describeRange())
 }
 
 // describeRange returns the CIDR of a pool, and how many of its addresses the request cannot have.
@@ -157,6 +167,8 @@ func (e *ExhaustedError) hint() string {
 		return "set autoAllocateBlocks to true"
 	case e.Limit > 0:
 		return "raise maxBlocksPerHost, or add a pool"
+	case e.Strict && e.othersHaveFree && e.hasRanges():
+		return "set strictAffinity to false: a range can lie in the blocks of other nodes, so nodes must borrow"
 	case e.Strict && e.othersHaveFree:
 		return "set strictAffinity to false so that the node may borrow, add a pool, or use a smaller blockSize in a new pool"
 	}
@@ -165,15 +177,23 @@ func (e *ExhaustedError) hint() string {
 
 // hintForFullPools says how to get more free addresses.
 func (e *ExhaustedError) hintForFullPools() string {
+	grow := "widen or add a pool"
+	if e.hasRanges() {
+		grow = "add addresses to the range"
+	}
 	switch {
 	case !e.NextFree.IsZero():
-		return "wait, lower ipCooldownSeconds, or add a pool"
+		return "wait, lower ipCooldownSeconds, or " + grow
 	case e.soleHost:
-		return "add a pool, or free the addresses of containers that no longer run: " + releaseStopped
+		return grow + ", or free the addresses of containers that no longer run: " + releaseStopped
 	case len(e.Pools) == 1:
-		return `add a pool, or see who uses it: "allod-agent show addresses --pool ` + plaintext.Argument(e.Pools[0].Name) + `"`
+		return grow + `, or see who uses it: "allod-agent show addresses --pool ` + plaintext.Argument(e.Pools[0].Name) + `"`
 	}
-	return `add a pool, or see who uses them: "allod-agent show addresses"`
+	return grow + `, or see who uses them: "allod-agent show addresses"`
+}
+
+func (e *ExhaustedError) hasRanges() bool {
+	return slices.ContainsFunc(e.Pools, func(p PoolReport) bool { return p.Ranges != "" })
 }
 
 // Unwrap returns ErrExhausted and the error that stopped the search.
@@ -237,11 +257,12 @@ func (s *search) exhaustedError() error {
 // next address is free, whether other hosts have free addresses, and which blocks cannot be used.
 func (s *search) reportPool(p pool.Pool, e *ExhaustedError) PoolReport {
 	excluded := s.excludedIn(p)
-	reserved := s.view.unassignableIn(p).Count(p.Spec.CIDR)
+	reserved := s.view.unassignableIn(p).Within(p.Spec.Ranges).Count(p.Spec.CIDR)
 	barred := excluded.Count(p.Spec.CIDR)
 	e.usable[p.Name] = pool.UsageOf(p.Spec.CIDR, excluded, nil, nil).Available
 	barred.Sub(barred, reserved)
-	report := PoolReport{Name: p.Name, CIDR: p.Spec.CIDR.String(), Reserved: reserved.String()}
+	reserved.Sub(reserved, p.Spec.CountOutsideRanges())
+	report := PoolReport{Name: p.Name, CIDR: p.Spec.CIDR.String(), Reserved: reserved.String(), Ranges: listRanges(p.Spec.Ranges)}
 	if barred.Sign() > 0 {
 		report.Barred = barred.String()
 	}
@@ -250,7 +271,12 @@ func (s *search) reportPool(p pool.Pool, e *ExhaustedError) PoolReport {
 			continue
 		}
 		b, _ := seen.Value.Collect(s.client.clock.Now(), s.view.config.IPCooldown)
-		free, cooling := 0, b.Counts().Cooling
+		free, cooling := 0, 0
+		for addr, slot := range b.All() {
+			if slot.State == block.Cooling && !p.Spec.IsOutsideRanges(addr) {
+				cooling++
+			}
+		}
 		for addr := range b.Free() {
 			if !excluded.Contains(addr) {
 				free++
@@ -262,7 +288,8 @@ func (s *search) reportPool(p pool.Pool, e *ExhaustedError) PoolReport {
 		}
 		report.Free += free
 		report.Cooling += cooling
-		if freeAt, ok := b.NextFree(s.view.config.IPCooldown); ok && (e.NextFree.IsZero() || freeAt.Before(e.NextFree)) {
+		freeAt, ok := b.NextFree(s.view.config.IPCooldown)
+		if ok && cooling > 0 && (e.NextFree.IsZero() || freeAt.Before(e.NextFree)) {
 			e.NextFree = freeAt
 		}
 		if err := b.CanAllocate(); err != nil {
@@ -271,6 +298,19 @@ func (s *search) reportPool(p pool.Pool, e *ExhaustedError) PoolReport {
 		}
 	}
 	return report
+}
+
+// listRanges names the first few ranges.
+func listRanges(ranges []pool.AddressRange) string {
+	const most = 3
+	var names []string
+	for _, r := range ranges[:min(len(ranges), most)] {
+		names = append(names, r.String())
+	}
+	if len(ranges) > most {
+		return fmt.Sprintf("%s and %d more", strings.Join(names, ", "), len(ranges)-most)
+	}
+	return strings.Join(names, ", ")
 }
 
 // explainRefusal turns the error of a block about a given address into one for the caller, with the owner

@@ -148,10 +148,12 @@ func (a *assigner) familyRequestForAddr(addr netip.Addr) (familyRequest, error) 
 		return familyRequest{}, err
 	}
 	asked := a.req.familyRequestOf(addr).pools
-	w := familyRequest{family: pool.FamilyOf(addr), n: 1}
+	w := familyRequest{family: pool.FamilyOf(addr), n: 1, addr: addr}
 	for _, p := range a.view.pools {
 		if p.Spec.CIDR.Contains(addr) && p.Named(asked) {
-			w.pools = append(w.pools, p.Name)
+			for _, rangeName := range p.RequestedRanges(asked) { // so that a misspelt range is refused
+				w.pools = append(w.pools, strings.TrimSuffix(p.Name+"/"+rangeName, "/"))
+			}
 		}
 	}
 	switch {
@@ -253,7 +255,7 @@ func (s *search) checkMayAcquire(cidr netip.Prefix, seen *blockEntry) error {
 // createWithoutHome creates an empty block without a home, for a host that may use an address of the block
 // but may not acquire it. If the pool closes during the creation, the collector deletes the block.
 func (s *search) createWithoutHome(ctx context.Context, p pool.Pool, cidr netip.Prefix) (blockEntry, error) {
-	if err := errors.Join(s.checkPoolUnchanged(ctx, p), s.checkNoOverlap(ctx, p, cidr), s.listAffinities(ctx)); err != nil {
+	if err := errors.Join(s.checkPoolUnchanged(ctx, p, cidr), s.checkNoOverlap(ctx, p, cidr), s.listAffinities(ctx)); err != nil {
 		return blockEntry{}, err
 	}
 	lastSeq := s.highestSeq(cidr)

@@ -156,14 +156,14 @@ func (v *view) blocksToAcquire(host pool.Node, cidr netip.Prefix) (pool.Pool, []
 		return pool.Pool{}, nil, fmt.Errorf("%w: it has 2^%d blocks of /%d, at most %d can be claimed at once; name a smaller CIDR",
 			ErrInvalid, bits, p.Spec.BlockSize, maxBlocksAtOnce)
 	}
-	// A block serves every namespace and every use of its pool, so neither may keep the host from it.
+	// A block serves every namespace, use and range of its pool, so none may keep the host from it.
 	anyNamespace := p
-	anyNamespace.Spec.NamespaceSelector = ""
+	anyNamespace.Spec.NamespaceSelector, anyNamespace.Spec.Ranges = "", nil
 	use := pool.UseWorkload
 	if len(p.Spec.AllowedUses) > 0 {
 		use = p.Spec.AllowedUses[0]
 	}
-	sel := pool.Select(v.poolsWith(anyNamespace), pool.Request{Family: p.Family(), Requested: []string{p.Name}, Use: use, Node: host})
+	sel := pool.Select(v.poolsWith(anyNamespace), pool.Request{Family: p.Family(), Requested: []string{p.Name}, Use: use, Node: host, AddressSpace: p.Spec.AddressSpace})
 	if len(sel.Pools) == 0 {
 		return pool.Pool{}, nil, fmt.Errorf("%w: %s", ErrNoPool, strings.Join(describeSkipped(sel.Skipped), "; "))
 	}

@@ -123,6 +123,9 @@ func (p *play) wrongBlocks() (out []string) {
 			fail("block %s is in no pool", e.Key)
 			continue
 		}
+		if b.Counts().Allocated > 0 && !pl.HasBlock(b.CIDR) {
+			fail("block %s is in use, and pool %s has no such block", e.Key, pl.Name)
+		}
 		if b.Pool != pl.Name {
 			fail("block %s of pool %s is labelled %q", e.Key, pl.Name, b.Pool)
 		}

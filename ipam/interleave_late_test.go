@@ -40,7 +40,7 @@ func TestFaultInterleavingsLate(t *testing.T) {
 			t.Parallel()
 			for i, first := range slices.Concat(st.ops, []string{"split pool", "reclaim b"}) {
 				for j, second := range slices.Concat(removing, []string{st.ops[(i*5+3+s)%len(st.ops)]}) {
-					always := first == "attach a" && second == "replace pool" // has found most
+					always := first == "attach a" && (second == "replace pool" || second == "narrow") // can give an address twice
 					if !always && (i+j+s)%(every()*every()) != 0 || first == "restart" && second == "restart" {
 						continue
 					}

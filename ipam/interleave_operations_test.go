@@ -99,17 +99,51 @@ func (p *play) replace(c *Client, id string) error {
 	return nil
 }
 
+// editAndAdmit changes the spec of the pool, and has admission decide on the change.
+func (p *play) editAndAdmit(c *Client, change func(*pool.Spec)) error {
+	if err := p.edit("v4", change); err != nil {
+		return fmt.Errorf("%w: %w", errRefused, err)
+	}
+	_, err := c.ReconcilePools(p.t.Context())
+	return err
+}
+
+// narrow cuts the pool down to its second block. It puts another pool with blocks of another size in the
+// place of the first one, and somebody takes all of that. As in replace, it comes late.
+func (p *play) narrow(c *Client, id string) error {
+	p.pass(pendingLifetime + time.Second)
+	if err := p.editAndAdmit(c, toCIDR(keptBlock)); err != nil {
+		return err
+	}
+	spec := pool.Spec{CIDR: netip.MustParsePrefix(cutBlock), BlockSize: 31}
+	if _, err := p.mem.Store().Pools.Create(p.t.Context(), "rest", pool.Pool{Name: "rest", Spec: spec.WithDefaults()}); err != nil {
+		return fmt.Errorf("%w: %w", errRefused, err)
+	}
+	if _, err := c.ReconcilePools(p.t.Context()); err != nil {
+		return err
+	}
+	for i := range 2 {
+		r := request(pod(fmt.Sprint("node-", i), fmt.Sprint(id, i), fmt.Sprint(id, i)), 2, 0)
+		r.Pools4 = []string{"rest"}
+		_, _ = p.attach(c, r) // it is not admitted if the narrowing was refused
+	}
+	return nil
+}
+
+// The two blocks of a pool of 10.0.0.0/29.
+const cutBlock, keptBlock = "10.0.0.0/30", "10.0.0.4/30"
+
 // An operation is done by one process; id makes the pods that it creates its own.
 type operation struct {
 	name string
 	run  func(p *play, c *Client, id string) error
 }
 
-// removing are the operations that release, delete or replace blocks or pools. Each meets late writes of
+// removing are the operations that release, delete, replace or resize blocks or pools. Each meets late writes of
 // every operation, see TestFaultInterleavingsLate.
 var removing = []string{
 	"release a", "release a empty", "release b empty", "release all a", "release pool", "delete pool", "replace pool",
-	"disable pool", "split pool", "rename a", "reclaim b", "collect", "gc a", "collector",
+	"disable pool", "split pool", "rename a", "reclaim b", "collect", "gc a", "collector", "edit ranges", "widen", "narrow",
 }
 
 func operations() []operation {
@@ -263,6 +297,11 @@ func operations() []operation {
 			return nil
 		}},
 		{"replace pool", (*play).replace},
+		{"edit ranges", func(p *play, c *Client, _ string) error {
+			return p.editAndAdmit(c, func(s *pool.Spec) { s.Ranges = []pool.AddressRange{rangeOf("", "10.0.0.1-10.0.0.2")} })
+		}},
+		{"widen", func(p *play, c *Client, _ string) error { return p.editAndAdmit(c, toCIDR("10.0.0.0/28")) }},
+		{"narrow", (*play).narrow},
 		{"split pool", func(p *play, c *Client, _ string) error {
 			_, err := c.SplitPool(p.t.Context(), SplitRequest{Pool: "v4", Into: 2})
 			return err

@@ -16,6 +16,7 @@ func stages() []stage {
 		"ensure a", "claim b", "release all a", "release pool", "collect",
 		"auto b", "replace pool", "free handle a", "free addresses a", "change owner a", "windows c", "look",
 	}
+	editing := []string{"attach a", "attach b", "given a", "detach a", "ensure a", "edit ranges", "widen", "narrow", "reconcile"}
 	settings := func(set func(*datastore.Config)) func(*play) {
 		return func(p *play) { p.config(set) }
 	}
@@ -81,6 +82,11 @@ func stages() []stage {
 		{name: "admitted later, in use", setup: all((*play).admitLater, one, (*play).reconcile, used), ops: []string{
 			"attach a", "attach b", "detach a", "given a", "replace pool", "release pool", "delete pool", "reconcile",
 		}},
+		{name: "edited", setup: two, ops: editing},
+		{name: "edited, left", setup: all(two, left), ops: editing},
+		{name: "edited, admitted later", setup: all((*play).admitLater, two, (*play).reconcile), ops: editing},
+		{name: "edited, admitted later, left", setup: all((*play).admitLater, two, (*play).reconcile, left), ops: editing},
+		{name: "edited, admitted later, in use", setup: all((*play).admitLater, two, (*play).reconcile, used), ops: editing},
 		{name: "restarted", setup: all(one, restarted), ops: []string{
 			"restart", "late DEL", "dual b", "gc a", "release a", "release b empty", "attach b", "edit pool", "reserve", "attach a'",
 		}},

@@ -67,7 +67,8 @@ func TestFaultInterleavings(t *testing.T) {
 			t.Parallel()
 			for i, first := range st.ops {
 				for j, second := range st.ops {
-					if (i+j+len(st.name))%every() != 0 || first == "restart" && second == "restart" { // of two sandboxes of one pod only one is alive
+					always := first == "narrow" && second == "given a"                                           // needs Pool.AcceptsBlock
+					if !always && (i+j+len(st.name))%every() != 0 || first == "restart" && second == "restart" { // of two sandboxes of one pod only one is alive
 						continue
 					}
 					st.explore(t, first+"/"+second, func(x *explorer) { x.pair(first, second) })
@@ -211,7 +212,8 @@ func (p *play) inUse(err error) bool {
 func (x *explorer) pair(first, second string) {
 	before, _, _ := x.meet(x.world(), first, second, 1)
 	after, _, _ := x.meet(x.world(), first, second, 1000)
-	several := first == "replace pool" || second == "replace pool" // operations in a row: each may meet the other alone
+	// These are operations in a row, each of which may meet the other one alone.
+	several := slices.ContainsFunc([]string{"replace pool", "edit ranges", "widen", "narrow"}, func(op string) bool { return op == first || op == second })
 	p := x.world()
 	p.stale = 0
 	fresh, _, _ := x.meet(p, first, second, 1)

@@ -24,7 +24,7 @@ func (a *assigner) recordNamedPools(ctx context.Context) error {
 	for i, p := range a.view.pools {
 		asked := a.req.familyRequestOf(p.Spec.CIDR.Addr()).pools
 		isNamed := len(asked) > 0 && p.Named(asked)
-		if !isNamed || slices.Contains(p.NamedBy, network) || p.Deleting {
+		if !isNamed || slices.Contains(p.NamedBy, network) || p.Deleting || p.CheckFeatures() != nil {
 			continue
 		}
 		e, err := compareAndSwap(ctx, a.client.backoff, a.client.store.Pools, p.Name, nil, func(e poolEntry) (pool.Pool, bool, error) {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/fnv"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -61,7 +62,7 @@ func (s *search) reclaimOrBorrow(ctx context.Context) error {
 			return nil
 		}
 		p, ok := s.selectedPool(e.Key)
-		if !ok {
+		if !ok || !p.AcceptsBlock(e.Key) || !s.isInRanges(p, e.Key) {
 			continue
 		}
 		if err := s.borrowFrom(ctx, p, e); err != nil {
@@ -72,6 +73,11 @@ func (s *search) reclaimOrBorrow(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// isInRanges reports whether the block cidr has an address of the ranges that serve the request.
+func (s *search) isInRanges(p pool.Pool, cidr netip.Prefix) bool {
+	return len(p.Spec.Ranges) == 0 || !s.excludedIn(p).Covers(cidr)
 }
 
 // borrowFrom takes from a block that is not the host's.
@@ -95,7 +101,7 @@ func (s *search) checkMayBorrow(ctx context.Context, p pool.Pool, e blockEntry) 
 	if slices.ContainsFunc(s.allAffinities, func(a affinityEntry) bool { return isConfirmedFor(a, e) }) {
 		return nil
 	}
-	return s.checkPoolUnchanged(ctx, p)
+	return s.checkPoolUnchanged(ctx, p, e.Key)
 }
 
 // listOtherBlocks adds to s.otherBlocks the blocks of the selected pools that have one of these labels.
@@ -134,7 +140,7 @@ func (s *search) reclaimUnused(ctx context.Context) error {
 			return nil
 		}
 		p, ok := s.selectedPool(e.Key)
-		if !ok || s.closedPools[p.Name] {
+		if !ok || s.closedPools[p.Name] || !p.AcceptsBlock(e.Key) {
 			continue
 		}
 		b, _ := e.Value.Collect(s.client.clock.Now(), s.view.config.IPCooldown)

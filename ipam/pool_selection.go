@@ -39,6 +39,8 @@ func (a *assigner) selectWithKnownLabels(w familyRequest) pool.Selection {
 		NeedGateway: a.req.NeedGateway, BlockMask: a.req.BlockMask, Segment: a.req.Segment,
 		NodeNetwork:   a.view.config.NodeNetwork == datastore.NetworkEnabled && !a.client.soleHost, // a sole host has no tunnels
 		ReservedStart: reserved.StartOfBlock, ReservedEnd: reserved.EndOfBlock,
+		Owner: pool.Owner{Name: cmp.Or(a.req.Owner.Pod, a.req.Owner.Service), Labels: a.req.OwnerLabels},
+		Addr:  w.addr, AddressSpace: a.client.addressSpace(),
 	})
 }
 

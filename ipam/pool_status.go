@@ -32,10 +32,11 @@ func (t statusTable) Update(ctx context.Context, e poolEntry) (poolEntry, error)
 	return t.store(ctx, e)
 }
 
-// ReconcilePools decides the admission of every pool ([pool.Reconcile]) and stores each changed status. It
+// ReconcilePools decides the admission of every pool ([pool.Decide]) and stores each changed status. It
 // is for stores that do not decide admission with each write. A pool being deleted loses its finalizer, and
 // disappears, when it has no block and no affinity left, not even a pending one. With [Options].InUse a
-// pool becomes active only after the addresses in use are recorded in it.
+// pool becomes active only after the addresses in use are recorded in it. The same holds for the new part of
+// a widened pool. Before a pool is narrowed, the empty blocks outside are released.
 //
 // Everything is read consistently, pools first. A host writes its affinity before it reads the pool from
 // the store. So if these lists miss an affinity, its host finds the pool deleted or not admitted, and gives
@@ -52,6 +53,11 @@ func (c *Client) ReconcilePools(ctx context.Context) ([]pool.Pool, error) {
 		}
 		if c.store.PoolStatus == nil {
 			return r.pools(), nil
+		}
+		if c.releaseCutOffBlocks(ctx, r) {
+			if r, err = c.readAdmission(ctx); err != nil {
+				return nil, err
+			}
 		}
 		wrote, outdated, err := c.storeAdmission(ctx, r)
 		if err != nil {
@@ -82,8 +88,14 @@ func (c *Client) ReconcilePools(ctx context.Context) ([]pool.Pool, error) {
 type admission struct {
 	entries []poolEntry
 	ranges  []pool.Range // blocks and affinities
-	// blocks has the blocks in the ranges of pools that are not active.
-	blocks map[netip.Prefix]block.Block
+	// blocks has the blocks in the ranges of pools that are not active or have an edit.
+	blocks     map[netip.Prefix]block.Block
+	affinities []affinityEntry
+	// reservations are read before the pools; see storeGuard.
+	reservations    []reservationEntry
+	errReservations error
+	lacking         map[pool.Feature][]string // see Options.NodesLacking
+	errLacking      error                     // why lacking is incomplete
 }
 
 func (r *admission) pools() []pool.Pool {
@@ -101,9 +113,10 @@ func (r *admission) isDecisionStored(current []poolEntry) bool {
 	if len(current) != len(r.entries) {
 		return false
 	}
-	decided := r.decideStatuses()
+	decided := r.decide()
 	for i, e := range current {
-		if e.Key != r.entries[i].Key || !isSameForAdmission(e, r.entries[i]) || e.Value.Status != decided[i] {
+		isChecking := e.Value.Edit != nil && e.Value.Edit.Reason == pool.ReasonChecking // the next round decides
+		if isChecking || !isSameForAdmission(e, r.entries[i]) || !e.Value.HasSameDecision(decided[i]) {
 			return false
 		}
 	}
@@ -115,6 +128,8 @@ func (r *admission) isDecisionStored(current []poolEntry) bool {
 func (c *Client) readAdmission(ctx context.Context) (*admission, error) {
 	r := &admission{}
 	var err error
+	// An unreadable reservation must not keep a pool from being deleted. Only a guard needs the list.
+	r.reservations, r.errReservations = c.store.Reservations.List(ctx, datastore.Query{})
 	if r.entries, err = c.store.Pools.List(ctx, datastore.Query{Strict: true}); err != nil {
 		return nil, fmt.Errorf("list IP pools: %w", err)
 	}
@@ -122,6 +137,7 @@ func (c *Client) readAdmission(ctx context.Context) (*admission, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list affinities: %w", err)
 	}
+	r.affinities = affinities
 	for _, e := range affinities {
 		r.ranges = append(r.ranges, pool.Range{Pool: e.Value.Pool, CIDR: e.Key.CIDR})
 	}
@@ -129,24 +145,31 @@ func (c *Client) readAdmission(ctx context.Context) (*admission, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list blocks: %w", err)
 	}
-	inactive := slices.DeleteFunc(r.pools(), func(p pool.Pool) bool { return p.Status.Allocatable })
+	changing := slices.DeleteFunc(r.pools(), func(p pool.Pool) bool { return p.Status.Allocatable && p.Edit == nil })
 	r.blocks = map[netip.Prefix]block.Block{}
 	for _, e := range blocks {
 		r.ranges = append(r.ranges, pool.Range{Pool: e.Value.Pool, CIDR: e.Key})
-		if pool.OfBlock(inactive, e.Value.Pool, e.Key) >= 0 {
+		if slices.ContainsFunc(changing, func(p pool.Pool) bool { return p.Footprint().Overlaps(e.Key) }) {
 			r.blocks[e.Key] = e.Value
 		}
 	}
+	r.lacking, r.errLacking = c.findNodesLacking(ctx, changing)
 	return r, nil
 }
 
-// decideStatuses returns the status that each pool of r should have.
-func (r *admission) decideStatuses() []pool.Status {
-	out := make([]pool.Status, len(r.entries))
-	for i, p := range pool.Reconcile(r.pools(), r.ranges) {
-		out[i] = p.Status
+// decide returns the pools of r as admission wants them.
+func (r *admission) decide() []pool.Pool {
+	return pool.Decide(r.pools(), pool.Evidence{Ranges: r.ranges, IsAllocated: r.isAllocated, Lacking: r.lacking})
+}
+
+func (r *admission) isAllocated(addr netip.Addr) bool {
+	for cidr, b := range r.blocks {
+		if cidr.Contains(addr) {
+			slot, _ := b.Slot(addr)
+			return slot.State == block.Allocated
+		}
 	}
-	return out
+	return false
 }
 
 // storeAdmission writes each status that differs from the decision, at the revision of the pool that was
@@ -170,11 +193,19 @@ func (c *Client) storeAdmission(ctx context.Context, r *admission) (wrote, outda
 		if slices.ContainsFunc(w.after, func(name string) bool { return failed[name] }) {
 			continue // errs has the reason already
 		}
+		if r.errLacking != nil && len(seen.Value.NewFeatures()) > 0 {
+			failed[seen.Key] = true
+			errs = append(errs, fmt.Errorf("IP pool %s waits until the versions of the agents are known: %w", seen.Key, r.errLacking))
+			continue
+		}
 		if err := unrecorded[seen.Key]; err != nil {
 			errs = append(errs, fmt.Errorf("IP pool %s is not active until the IP addresses of running pods are recorded in it: %w", seen.Key, err))
 			continue
 		}
-		err := c.storeStatus(ctx, seen, w.want)
+		err := c.storeGuard(ctx, r, seen.Value, w.want)
+		if err == nil {
+			err = c.storeStatus(ctx, seen, w.want)
+		}
 		switch {
 		case err == nil:
 			wrote = true
@@ -182,7 +213,7 @@ func (c *Client) storeAdmission(ctx context.Context, r *admission) (wrote, outda
 			return wrote, true, errors.Join(errs...)
 		default:
 			failed[seen.Key] = true
-			errs = append(errs, fmt.Errorf("activate IP pool %s (%s): %w", seen.Key, cmp.Or(w.want.Reason, "none"), err))
+			errs = append(errs, fmt.Errorf("activate IP pool %s (%s): %w", seen.Key, cmp.Or(w.want.Status.Reason, "none"), err))
 		}
 	}
 	return wrote, false, errors.Join(errs...)
@@ -191,49 +222,62 @@ func (c *Client) storeAdmission(ctx context.Context, r *admission) (wrote, outda
 // statusWrite is the status to store for one pool.
 type statusWrite struct {
 	index int // into admission.entries
-	want  pool.Status
+	want  pool.Pool
 	after []string // the write is skipped if that of one of these pools has failed
 }
 
-// planWrites returns the status writes that admission needs. grant has the allocatable pools whose status
-// changes. refuse has the other pools whose status changes, and also each refused pool that overlaps one in
-// grant; storeAdmission explains why.
+// planWrites returns the status writes that admission needs. grant has the allocatable pools that need a
+// write, and the pools that get a wider CIDR. refuse has the other pools that need one, and also each refused
+// pool or edit that overlaps one in grant; storeAdmission explains why. An edited pool goes first in its
+// list, because a narrower CIDR may make room for another pool.
 func (r *admission) planWrites() (refuse, grant []statusWrite) {
-	decided := r.decideStatuses()
-	overlapsGrant := map[int]bool{}
+	decided := r.decide()
+	overlapsGrant, isGranted := map[int]bool{}, map[int]bool{}
 	for i, want := range decided {
 		seen := r.entries[i].Value
-		if !want.Allocatable || want == seen.Status {
+		isWidened := want.Spec.CIDR.Bits() < seen.Spec.CIDR.Bits()
+		if !(want.Status.Allocatable || isWidened) || !r.needsWrite(seen, want) {
 			continue
 		}
 		w := statusWrite{index: i, want: want}
 		for j, other := range r.entries {
-			if i != j && seen.Spec.CIDR.Overlaps(other.Value.Spec.CIDR) {
+			if i != j && want.Spec.CIDR.Overlaps(other.Value.Footprint()) {
 				w.after = append(w.after, other.Key)
 				overlapsGrant[j] = true
 			}
 		}
-		grant = append(grant, w)
+		isGranted[i] = true
+		if seen.Edit != nil {
+			grant = slices.Insert(grant, 0, w)
+		} else {
+			grant = append(grant, w)
+		}
 	}
 	for i, want := range decided {
-		if !want.Allocatable && (want != r.entries[i].Value.Status || overlapsGrant[i]) {
+		isRival := overlapsGrant[i] && (!want.Status.Allocatable || want.Edit != nil)
+		if !isGranted[i] && want.CheckFeatures() == nil && (isRival || r.needsWrite(r.entries[i].Value, want)) {
 			refuse = append(refuse, statusWrite{index: i, want: want})
 		}
 	}
 	return refuse, grant
 }
 
+// needsWrite reports whether the store lacks a part of the decision about a pool.
+func (r *admission) needsWrite(seen, want pool.Pool) bool {
+	_, isGuardWrong := pool.PlanGuard(seen, want, r.storedReservations())
+	isUnrecorded := want.IsSpecRecorded && !seen.IsSpecRecorded
+	return !seen.HasSameDecision(want) || isUnrecorded || (isGuardWrong && r.errReservations == nil)
+}
+
 // storeStatus stores the status of a pool that is still at the revision that was judged. It also succeeds
 // if the pool has got this status meanwhile. After any other change it returns ErrStale.
-func (c *Client) storeStatus(ctx context.Context, seen poolEntry, want pool.Status) error {
+func (c *Client) storeStatus(ctx context.Context, seen poolEntry, want pool.Pool) error {
 	table := statusTable{c.store.Pools, c.store.PoolStatus}
 	_, err := compareAndSwap(ctx, c.backoff, table, seen.Key, &seen, func(e poolEntry) (pool.Pool, bool, error) {
-		gotWantedStatus := e.Value.Status == want && want != seen.Value.Status
+		gotWantedStatus := e.Value.HasSameDecision(want) && !seen.Value.HasSameDecision(want)
 		switch {
 		case e.UID == seen.UID && e.Rev == seen.Rev:
-			next := e.Value
-			next.Status = want
-			return next, true, nil
+			return want, true, nil
 		case isSameForAdmission(e, seen) && gotWantedStatus:
 			return e.Value, false, nil // a reply was lost, or somebody else decided the same
 		}
@@ -245,92 +289,13 @@ func (c *Client) storeStatus(ctx context.Context, seen poolEntry, want pool.Stat
 // isSameForAdmission reports whether two versions of a pool are the same for admission, apart from the
 // status.
 func isSameForAdmission(a, b poolEntry) bool {
-	return a.UID == b.UID && a.Value.Generation == b.Value.Generation && a.Value.Deleting == b.Value.Deleting
+	return a.UID == b.UID && writtenGeneration(a.Value) == writtenGeneration(b.Value) && a.Value.Deleting == b.Value.Deleting
 }
 
-// RelabelBlocks recomputes the labels of the blocks that overlap one of the CIDRs, and returns the blocks
-// that it wrote. Call it after a change of a reservation, a gateway or a pool, which changes the assignable
-// addresses of the blocks (INV-13). Embedded stores do that themselves. Blocks and affinities also get the
-// name of the pool that they belong to ([pool.OfBlock]).
-//
-// Only changed labels are written. A block of a newer format is left to the version that wrote it. All
-// blocks are tried; the error joins the failures (case R14).
-func (c *Client) RelabelBlocks(ctx context.Context, within []netip.Prefix) ([]netip.Prefix, error) {
-	if len(within) == 0 {
-		return nil, nil
+// writtenGeneration returns the generation of [pool.Pool.Written].
+func writtenGeneration(p pool.Pool) int64 {
+	if p.Edit != nil {
+		return p.Edit.Generation
 	}
-	v, err := c.readView(ctx, datastore.Query{})
-	if err != nil {
-		return nil, err
-	}
-	isAffected := func(cidr netip.Prefix) bool { return slices.ContainsFunc(within, cidr.Overlaps) }
-	if !slices.ContainsFunc(v.pools, func(p pool.Pool) bool { return isAffected(p.Spec.CIDR) }) {
-		return nil, nil
-	}
-	blocks, err := c.store.Blocks.List(ctx, datastore.Query{}) // all blocks, because a label may name a deleted pool
-	if err != nil {
-		return nil, fmt.Errorf("list blocks: %w", err)
-	}
-	var wrote []netip.Prefix
-	var errs []error
-	for _, e := range blocks {
-		if !isAffected(e.Key) {
-			continue
-		}
-		if ctx.Err() != nil {
-			return wrote, errors.Join(append(errs, context.Cause(ctx))...)
-		}
-		done, err := c.relabelBlock(ctx, v, e)
-		if err != nil {
-			errs = append(errs, fmt.Errorf("label block %s: %w", e.Key, err))
-		} else if done {
-			wrote = append(wrote, e.Key)
-		}
-	}
-	affinities, err := c.store.Affinities.List(ctx, datastore.Query{})
-	if err != nil {
-		return wrote, errors.Join(append(errs, fmt.Errorf("list affinities: %w", err))...)
-	}
-	for _, e := range affinities {
-		if isAffected(e.Key.CIDR) {
-			errs = append(errs, c.relabelAffinity(ctx, v, e))
-		}
-	}
-	return wrote, errors.Join(errs...)
-}
-
-// relabelBlock corrects the labels of a block, and reports whether it had to write.
-func (c *Client) relabelBlock(ctx context.Context, v *view, seen blockEntry) (wrote bool, err error) {
-	_, err = c.changeBlock(ctx, seen.Key, &seen, func(e blockEntry) (block.Block, bool, error) {
-		wrote = false // only the last attempt counts
-		p, ok := v.poolOf(e.Value.Pool, e.Key)
-		if !ok || e.Value.Writable() != nil {
-			return e.Value, false, nil
-		}
-		next := v.withLabels(e.Value, p)
-		wrote = next.Pool != e.Value.Pool || next.Space != e.Value.Space
-		return next, wrote, nil
-	})
-	switch {
-	case errors.Is(err, datastore.ErrNotFound):
-		return false, nil
-	case err != nil:
-		return false, err
-	}
-	return wrote, nil
-}
-
-// relabelAffinity gives an affinity the name of the pool that it belongs to.
-func (c *Client) relabelAffinity(ctx context.Context, v *view, seen affinityEntry) error {
-	_, err := compareAndSwap(ctx, c.backoff, c.store.Affinities, seen.Key, &seen, func(e affinityEntry) (datastore.Affinity, bool, error) {
-		next := e.Value
-		if p, ok := v.poolOf(next.Pool, e.Key.CIDR); ok {
-			next.Pool = p.Name
-		}
-		return next, next != e.Value, nil
-	})
-	if err != nil && !errors.Is(err, datastore.ErrNotFound) {
-		return fmt.Errorf("affinity of %s for block %s: %w", seen.Key.Owner, seen.Key.CIDR, err)
-	}
-	return nil
+	return p.Generation
 }

@@ -29,11 +29,11 @@ func (c *Client) Ready(ctx context.Context, r AutoAssignRequest) error {
 	return err
 }
 
-// checkReady is one attempt of Ready, on the pools in a.view, whose namespace selectors it clears. Each family
+// checkReady is one attempt of Ready, on the pools in a.view, whose selectors for pods it clears. Each family
 // that the request asks for must have an assignable address. If it asks for none, one such family is enough.
 func (a *assigner) checkReady(ctx context.Context) error {
 	for i := range a.view.pools {
-		a.view.pools[i].Spec.NamespaceSelector = "" // it depends on the pod
+		a.view.pools[i].Spec = a.view.pools[i].Spec.WithoutOwnerSelectors()
 	}
 	oneIsEnough := a.req.Num4+a.req.Num6 == 0
 	var refused error

@@ -96,7 +96,7 @@ func (a *assigner) completeAcquisition(ctx context.Context, e blockEntry) error 
 // knows for the block, and all pools only if that one has changed or is unknown.
 func (a *assigner) livePoolOf(ctx context.Context, e blockEntry) (p pool.Pool, ok bool, err error) {
 	if p, ok = a.view.poolOf("", e.Key); ok {
-		if err := a.checkPoolUnchanged(ctx, p); !errors.Is(err, errPoolClosed) {
+		if err := a.checkPoolUnchanged(ctx, p, e.Key); !errors.Is(err, errPoolClosed) {
 			return p, true, err
 		}
 	}

@@ -25,12 +25,14 @@ type AutoAssignRequest struct {
 	Host  pool.Node   // where they are used; its name must not be empty
 	// Namespace is the owner's. The namespaceSelector of a pool goes by it.
 	Namespace pool.Namespace
-	Use       pool.Use // which pools may serve, by their allowedUses; default: UseWorkload
+	// OwnerLabels are the labels of the pod or the Service, for the selectors of ranges; nil if unknown.
+	OwnerLabels map[string]string
+	Use         pool.Use // which pools may serve, by their allowedUses; default: UseWorkload
 	// HostLabels and NamespaceLabels, unless nil, look up the labels that Host and
 	// Namespace do not carry. Each is called at most once for a request, and only if a
 	// pool that could otherwise serve it has a selector. An error fails the request.
 	HostLabels, NamespaceLabels func(context.Context) (map[string]string, error)
-	// Pools4 and Pools6 name the pools to use, by name or CIDR; empty means every
+	// Pools4 and Pools6 name the pools to use, by name, by CIDR or as "pool/range"; empty means every
 	// automatic pool. Selectors apply all the same.
 	Pools4, Pools6 []string
 	// MaxBlocksPerHost, unless 0, is the block limit for this request. It can only lower a configured
@@ -112,7 +114,7 @@ func validateOwnerNames(o block.Owner, node string) error {
 }
 
 func (r AutoAssignRequest) familyRequests() []familyRequest {
-	return []familyRequest{{pool.V4, r.Num4, r.Pools4}, {pool.V6, r.Num6, r.Pools6}}
+	return []familyRequest{{family: pool.V4, n: r.Num4, pools: r.Pools4}, {family: pool.V6, n: r.Num6, pools: r.Pools6}}
 }
 
 // mayUseAnyBlock reports whether the owner may have addresses outside the host's blocks, so that the request
@@ -136,4 +138,5 @@ type familyRequest struct {
 	family pool.Family
 	n      int
 	pools  []string
+	addr   netip.Addr // the address that the request names, if it does
 }

@@ -172,7 +172,7 @@ func (s *search) awaitTurn(ctx context.Context) (leave func(error), err error) {
 func (s *search) equivalenceKey() string {
 	var pools []string
 	for _, p := range s.sel.Pools {
-		pools = append(pools, p.Name)
+		pools = append(pools, fmt.Sprint(p.Name, p.Generation, p.Spec.Ranges))
 	}
 	return fmt.Sprint(s.want.family, s.need, pools, s.sel.Skipped, s.req.MaxBlocksPerHost, s.req.hostReservedOf(s.want.family), s.ensured != nil, s.view.config,
 		s.req.Segment, s.req.SpareFirst, s.req.SpareLast, s.req.BlockMask, s.req.HostAddrs)

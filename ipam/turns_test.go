@@ -15,7 +15,8 @@ import (
 // of a request that can exclude an address changes the kind of the search.
 func TestKindOfASearch(t *testing.T) {
 	others := []string{ // fields that exclude no address, or that act through the selected pools
-		"Num4", "Num6", "Handle", "Type", "Owner", "Host", "Namespace", "Use", "HostLabels", "NamespaceLabels", "Pools4", "Pools6", "NeedGateway",
+		"Num4", "Num6", "Handle", "Type", "Owner", "Host", "Namespace", "Use", "HostLabels", "NamespaceLabels", "OwnerLabels",
+		"Pools4", "Pools6", "NeedGateway",
 		"Reserved6", // of the other family
 	}
 	kind := func(r AutoAssignRequest) string {

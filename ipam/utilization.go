@@ -28,6 +28,13 @@ type PoolUtilization struct {
 	CIDR netip.Prefix
 	pool.Usage
 	Blocks []BlockUtilization // by address
+	Ranges []RangeUtilization // in the order of the spec
+}
+
+// RangeUtilization counts the addresses of one range of a pool.
+type RangeUtilization struct {
+	Range pool.AddressRange
+	pool.Usage
 }
 
 // BlockUtilization counts the addresses of one block.
@@ -95,6 +102,9 @@ func UtilizationOf(pools []pool.Pool, reserved []pool.Reservation, blocks []bloc
 	}
 	for i := range tallies {
 		out.Pools[i].Usage = tallies[i].Usage()
+		for _, r := range pools[i].Spec.Ranges {
+			out.Pools[i].Ranges = append(out.Pools[i].Ranges, RangeUtilization{r, tallies[i].UsageIn(r)})
+		}
 	}
 	return out
 }

@@ -62,10 +62,14 @@ func (c *Client) readView(ctx context.Context, q datastore.Query) (*view, error)
 	return v, nil
 }
 
-// unassignableIn returns the addresses of p that automatic assignment may not hand out (INV-13).
+// unassignableIn returns the addresses of p that automatic assignment may not hand out to anybody (INV-13).
 func (v *view) unassignableIn(p pool.Pool) pool.Unassignable {
 	u, ok := v.unassignable[p.Name]
 	if !ok {
+		// A selected pool has only the ranges of one request.
+		if i := slices.IndexFunc(v.pools, func(whole pool.Pool) bool { return whole.Name == p.Name }); i >= 0 {
+			p.Spec.Ranges = v.pools[i].Spec.Ranges
+		}
 		u = pool.NewUnassignable(p, v.reservations)
 		v.unassignable[p.Name] = u
 	}
@@ -114,9 +118,9 @@ func (v *view) blockOf(a netip.Addr) (pool.Pool, netip.Prefix, error) {
 
 // findPool returns the pool of a name or CIDR.
 func (v *view) findPool(want string) (pool.Pool, error) {
-	cidr, err := netip.ParsePrefix(want)
+	_, rangeName := pool.SplitReference(want)
 	for _, p := range v.pools {
-		if p.Name == want || (err == nil && p.Spec.CIDR == cidr.Masked()) {
+		if rangeName == "" && p.Named([]string{want}) {
 			return p, nil
 		}
 	}

@@ -3,6 +3,9 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
+- crds/ipam.allod.io_addressspaceaffinities.yaml
+- crds/ipam.allod.io_addressspaceblocks.yaml
+- crds/ipam.allod.io_addressspacehandles.yaml
 - crds/ipam.allod.io_blockaffinities.yaml
 - crds/ipam.allod.io_ipamblocks.yaml
 - crds/ipam.allod.io_ipamconfigurations.yaml

@@ -1,4 +1,4 @@
-# Refuses to delete an IPAMBlock with allocated addresses, because the block is their only record. Deleting the CRD does not
+# Refuses to delete a block with allocated addresses, because the block is their only record. Deleting the CRD does not
 # pass through admission, so Allod does not rely on this policy: see docs/security.md.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -11,7 +11,7 @@ spec:
     - apiGroups: [ipam.allod.io]
       apiVersions: ["*"]
       operations: [DELETE]
-      resources: [ipamblocks]
+      resources: [ipamblocks, addressspaceblocks]
   variables:
   # A line that cannot be read counts as allocated (ipam/block/line.go).
   - name: isEmpty

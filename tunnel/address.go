@@ -87,9 +87,10 @@ func (needs Needs) ChooseAddress(n Node, t Type) (c AddressChoice) {
 			continue
 		}
 
-		// Prefer an address in a pool that the node need not leave, and then the newest address.
+		// Prefer an address in a pool that the node need not leave, and then the newest address. An edit of
+		// the ranges does not make the node leave, because the pool would return the same address.
 		isRetiring := p.Deleting || p.Spec.Disabled
-		isLasting := !isRetiring && slices.Contains(p.Spec.AllowedUses, pool.UseTunnel)
+		isLasting := !isRetiring && p.Spec.Allows(pool.UseTunnel)
 		isBetter := isLasting
 		if isLasting == isBestLasting {
 			isBetter = cmp.Or(cmp.Compare(a.Seq, best.Seq), a.Addr.Compare(best.Addr)) > 0

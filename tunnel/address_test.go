@@ -26,6 +26,20 @@ func TestChooseAddress(t *testing.T) {
 		"a selector applies": {
 			func(in *input) { in.Held, in.Pools[0].Spec.NodeSelector = nil, "zone=a" }, choice{TakeFrom: []string{"w"}},
 		},
+		"only a range allows tunnels, and the address lies outside it": {
+			func(in *input) {
+				in.Pools[0].Spec.AllowedUses = []pool.Use{pool.UseWorkload}
+				in.Pools[0].Spec.Ranges = []pool.AddressRange{{Addresses: []pool.Interval{"10.65.0.0/24"}, AllowedUses: []pool.Use{pool.UseTunnel}}}
+			},
+			choice{Use: old},
+		},
+		"no range allows tunnels": {
+			func(in *input) {
+				forPods := pool.AddressRange{Addresses: []pool.Interval{"10.65.0.0/24"}, AllowedUses: []pool.Use{pool.UseWorkload}, AssignmentMode: pool.Automatic}
+				in.Held, in.Pools[0].Spec.Ranges = nil, []pool.AddressRange{forPods}
+			},
+			choice{TakeFrom: []string{"w"}},
+		},
 		"an address of another program is not used": {func(in *input) { in.Held[0].Active.IfName = "" }, choice{TakeFrom: []string{"v4", "w"}}},
 		"another Node object (cases T23, T30)":      {func(in *input) { in.UID = "new" }, choice{Confirm: old}},
 		"a disabled pool serves until another does": {func(in *input) { in.Pools[0].Spec.Disabled = true }, choice{Use: old, TakeFrom: []string{"w"}}},

@@ -23,7 +23,8 @@ func (p *planner) planNAT(t *Table) {
 		return
 	}
 	isOutside := func(of pool.Pool) bool { return !isRouted(of) && len(scope.machinesIn(of.Spec.CIDR)) > 0 }
-	t.Exempt = append(scope.Pools.mergedRanges(t.Family, func(of pool.Pool) bool { return !isOutside(of) }), multicastRange(t.Family))
+	inside := scope.Pools.mergedRanges(t.Family, func(of pool.Pool) bool { return !isOutside(of) })
+	t.Exempt = append(scope.Pools.withoutServiceRanges(inside), multicastRange(t.Family))
 	t.ExemptWithin = scope.Pools.mergedRanges(t.Family, func(of pool.Pool) bool { return isOutside(of) && hasNATOutgoing(of) })
 
 	except, _ := p.cluster.Config.NATExcept.Prefixes() // the agent makes no plan from a faulty list
@@ -50,7 +51,7 @@ func (c Cluster) inactivePodPools(live []pool.Pool) (inactive Pools) {
 	}
 	for _, p := range c.Pools {
 		isOrOverlapsLive := slices.ContainsFunc(live, func(l pool.Pool) bool { return l.Spec.CIDR.Overlaps(p.Spec.CIDR) })
-		if !isOrOverlapsLive && p.Status.Reason != pool.ReasonCIDROverlap && !isForServices(p) {
+		if !isOrOverlapsLive && p.Status.Reason != pool.ReasonCIDROverlap && !isOnlyForServices(p) {
 			inactive = append(inactive, p)
 		}
 	}

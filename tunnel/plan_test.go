@@ -217,6 +217,29 @@ func TestMasquerade(t *testing.T) {
 	wantSame(t, "exempt", texts(d.Tables[0].Exempt), []string{"10.64.0.0/10", "172.16.0.0/24", "224.0.0.0/4"})
 }
 
+// Case T37 in a pool that pods and Services share, whichever of the two uses is the pool's own.
+func TestRangeOfServicesIsOutsideThePodNetwork(t *testing.T) {
+	for _, use := range []pool.Use{pool.UseWorkload, pool.UseLoadBalancer} {
+		in := newInput()
+		routes := in.plan().Routes
+		lan := tunneltest.Pool("lan", "198.51.100.0/24")
+		lan.Spec.VXLANMode, lan.Spec.AllowedUses = pool.Never, []pool.Use{use}
+		lan.Spec.Ranges = []pool.AddressRange{
+			{Addresses: []pool.Interval{"198.51.100.10-198.51.100.20"}, AllowedUses: []pool.Use{pool.UseLoadBalancer}},
+			{Addresses: []pool.Interval{"198.51.100.21-198.51.100.30"}, AllowedUses: []pool.Use{pool.UseWorkload}},
+		}
+		own := in.Affinities[0]
+		own.Key.CIDR, own.Value.Pool = netip.MustParsePrefix("198.51.100.0/26"), lan.Name
+		in.Pools, in.Affinities = append(in.Pools, lan), append(in.Affinities, own)
+		d := in.plan()
+		wantSame(t, "routes", d.Routes, routes)
+		rules := d.Tables[0].NATRules()
+		wantSame(t, "to a Service", rules.Translate(addr("10.64.0.9"), addr("198.51.100.20")), true)
+		wantSame(t, "to a pod", rules.Translate(addr("10.64.0.9"), addr("198.51.100.21")), false)
+		wantSame(t, "from a pod", rules.Translate(addr("198.51.100.21"), addr("203.0.113.1")), true)
+	}
+}
+
 // Cases T4, T10, T72. The fixed address must not change, or an upgrade would cut off each node.
 func TestMACAddresses(t *testing.T) {
 	c := tunneltest.Cluster(5000)

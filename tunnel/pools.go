@@ -32,13 +32,33 @@ func isCrossSubnet(p *pool.Pool) bool {
 // to it, because their pods still run.
 type Pools []pool.Pool
 
-// podPools returns the pools of the pods' network. The pools of Services are no part of it (case T37).
+// podPools returns the pools of the pods' network. Pools that serve only Services are no part of it (case T37).
 func (c Cluster) podPools() Pools {
-	return slices.DeleteFunc(c.livePools(), isForServices)
+	return slices.DeleteFunc(c.livePools(), isOnlyForServices)
 }
 
-func isForServices(p pool.Pool) bool {
-	return slices.Contains(p.Spec.AllowedUses, pool.UseLoadBalancer)
+func isOnlyForServices(p pool.Pool) bool {
+	return p.Spec.Allows(pool.UseLoadBalancer) && !p.Spec.Allows(pool.UseWorkload) && !p.Spec.Allows(pool.UseTunnel)
+}
+
+// withoutServiceRanges returns the addresses of the prefixes that are in no range for Services. A pool with such
+// a range has no tunnel mode, so these ranges matter only for NAT.
+func (ps Pools) withoutServiceRanges(prefixes []netip.Prefix) (rest []netip.Prefix) {
+	var gaps []netip.Prefix
+	for _, p := range ps {
+		for _, r := range p.Spec.Ranges {
+			if !slices.Contains(p.Spec.UsesOf(r), pool.UseLoadBalancer) {
+				continue
+			}
+			for _, interval := range r.Intervals() {
+				gaps = interval.AppendPrefixes(gaps)
+			}
+		}
+	}
+	for _, prefix := range prefixes {
+		rest = append(rest, subtractPrefixes(prefix, gaps)...)
+	}
+	return rest
 }
 
 // livePools returns the pools that may have allocated addresses: those that are or were active, or have an

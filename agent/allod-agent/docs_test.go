@@ -120,7 +120,7 @@ func problemTable() string {
 func TestOutputDocsAreComplete(t *testing.T) {
 	doc := string(readFile(t, "../../docs/output.md"))
 	for section, types := range map[string][]any{
-		"### Pools":            {show.PoolList{}, view.PoolRow{}, view.Usage{}},
+		"### Pools":            {show.PoolList{}, view.PoolRow{}, view.RangeRow{}, view.Usage{}},
 		"### Blocks":           {show.BlockList{}, view.BlockRow{}},
 		"### Addresses":        {show.AddressList{}, view.AddressRow{}, view.AlternateRow{}},
 		"### Map":              {poolmap.List{}, poolmap.User{}, poolmap.Forecast{}, poolmap.Cell{}},

@@ -16,9 +16,12 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 	"sigs.k8s.io/yaml"
 
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/boltstore"
 	"github.com/allod/allod/ipam/datastore/kv"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/test/fixture"
 )
 
@@ -39,6 +42,7 @@ func TestScripts(t *testing.T) {
 		RequireExplicitExec: true,
 		RequireUniqueNames:  true,
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
+			"attach":        attach,
 			"code":          code,
 			"plant":         plant,
 			"scratch":       scratch,
@@ -104,6 +108,22 @@ func plant(ts *testscript.TestScript, neg bool, args []string) {
 		}
 		return nil
 	}))
+}
+
+// attach gives a container on node-a an IPv4 address, as an ADD does: attach STORE CONTAINER POOL [SPACE].
+func attach(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) < 3 || len(args) > 4 {
+		ts.Fatalf("usage: attach STORE CONTAINER POOL [SPACE]")
+	}
+	store := kv.New(boltstore.New(ts.MkAbs(args[0]), boltstore.Options{}), kv.Options{})
+	if len(args) == 4 {
+		store = store.Spaces.Open(args[3])
+	}
+	_, err := ipam.New(store, ipam.Options{SoleHost: true}).Attach(context.Background(), ipam.AttachRequest{AutoAssignRequest: ipam.AutoAssignRequest{
+		Num4: 1, Pools4: []string{args[2]}, Host: pool.Node{Name: "node-a"},
+		Owner: block.Owner{Network: "net", Pod: args[1], ContainerID: args[1], IfName: "eth0", Node: "node-a"},
+	}})
+	ts.Check(err)
 }
 
 // scratch stores an unreadable object: scratch STORE TABLE NAME TEXT.

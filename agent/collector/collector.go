@@ -22,6 +22,7 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/internal/apiclient"
+	"github.com/allod/allod/agent/internal/featuregate"
 	"github.com/allod/allod/agent/internal/inuse"
 	"github.com/allod/allod/agent/internal/reserve"
 	"github.com/allod/allod/agent/ipamclaim"
@@ -34,7 +35,7 @@ import (
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/kubestore"
-	"github.com/allod/allod/ipam/wake"
+	"github.com/allod/allod/ipam/pool"
 )
 
 // Collector is one replica of the collector. Call New to make one.
@@ -48,22 +49,22 @@ type Collector struct {
 	election *election
 
 	// On a replica that stands by, the fields below are unused and cost nothing.
-	facts     *kubefacts.Facts
-	runner    *gc.Runner
-	report    *reporter
-	services  *kubeservices.Cluster
-	balancer  *loadbalancer.Controller
-	reserver  *reserver
-	janitor   *endpointJanitor
-	endpoints *kube.Endpoints
-	passNow   wake.Signal // starts the next pass early
+	facts       *kubefacts.Facts
+	followPools func(context.Context) error
+	spaces      *spaceRunners
+	report      *reporter
+	services    *kubeservices.Cluster
+	balancer    *loadbalancer.Controller
+	reserver    *reserver
+	janitor     *endpointJanitor
+	endpoints   *kube.Endpoints
 }
 
 // New returns a Collector. It makes no API call and opens no port. API calls are logged to the file
 // callLog, unless that is empty.
 func New(o config.GC, version, callLog string, log *slog.Logger) (*Collector, error) {
-	c := &Collector{o: o, log: log, registry: prometheus.NewRegistry(), passNow: wake.New()}
-	c.process, c.metrics = obs.NewProcess(c.registry, version), gc.NewMetrics(opStatus, opEvent, opOwners, opVMs, opServices, opKeepers, opClaims, opReserve, opEndpoints, opNodes)
+	c := &Collector{o: o, log: log, registry: prometheus.NewRegistry()}
+	c.process, c.metrics = obs.NewProcess(c.registry, version), gc.NewMetrics(opStatus, opEvent, opOwners, opVMs, opServices, opKeepers, opClaims, opReserve, opEndpoints, opNodes, opSpaces)
 	c.metrics.PerNode = o.PerNodeMetrics
 	c.registry.MustRegister(c.metrics)
 
@@ -145,9 +146,21 @@ func (c *Collector) buildLeaderParts(cfg *rest.Config) error {
 	c.report.claims = &claimReporter{all: c.facts.Claims, write: claims.Report}
 	occupied := &occupants{waitNodes: c.awaitMachines, nodes: c.listMachines, services: serviceCIDRs.Occupied}
 	c.report.occupied, c.report.overlaps.write = occupied.list, newEventWriter(client).write
+	pools := &mirror[pool.Pool]{}
+	c.spaces = &spaceRunners{
+		task: newTask(spacesPause), pools: pools.list, withBlocks: store.Store().Spaces.WithBlocks, report: c.report,
+		running: map[string]spaceRunner{},
+	}
 	c.reserver = &reserver{
-		task: newTask(reserverPause), store: store.Store(), occupants: occupied, watchServices: serviceCIDRs.Watch,
-		serviceAddresses: c.services.Addresses, afterWrite: c.passNow.Notify, failed: c.report.warn, log: c.log,
+		task: newTask(reserverPause), store: store.Store(), pools: pools.list, occupants: occupied, watchServices: serviceCIDRs.Watch,
+		serviceAddresses: c.services.Addresses, afterWrite: c.spaces.hurry, failed: c.report.warn, log: c.log,
+	}
+	c.followPools = func(ctx context.Context) error {
+		pools.follow(ctx, store.Store().Spaces.Pools, "IP pools", c.log, func() {
+			c.reserver.wake()
+			c.spaces.wake()
+		})
+		return nil
 	}
 	c.services.OnChange = c.reserver.wake
 	c.janitor = &endpointJanitor{
@@ -161,27 +174,49 @@ func (c *Collector) buildLeaderParts(cfg *rest.Config) error {
 	c.facts.NodesChanged = func() {
 		c.reserver.wake()
 		c.janitor.wake()
+		c.spaces.noteAgents()
 	}
-	// The controller that assigns addresses to Services, and the runner that releases leaks.
+	// The controller that assigns addresses to Services, and the runners that release leaks.
 	storeForServices := store.Store()
 	storeForServices.Reservations = withOccupants{storeForServices.Reservations, occupied.list}
 	c.report.write, c.report.writeEvent = store.ReportPool, newEventWriter(client).writeForPool
-	inUse := inuse.Cluster{API: cfg, Facts: c.awaitFacts}.Find
-	ipamClient := ipam.New(reserve.BeforeActivation(store.Store(), occupied.list), ipam.Options{
+	inUse := inuse.Cluster{API: cfg, Facts: c.awaitFacts, Spaces: store.Store().Spaces}.Find
+	gate := featuregate.Cluster{API: cfg, Affinities: store.Store().Affinities, Nodes: c.awaitNodes}
+	c.spaces.watchAgents = func(ctx context.Context, changed func()) {
+		if err := gate.Watch(ctx, c.log, changed); err != nil {
+			c.log.WarnContext(ctx, "the agents are not watched", "err", err)
+		}
+	}
+	options := ipam.Options{
 		Clock: store, Log: c.log, Retried: c.process.Retried, InUse: inUse, Changed: serviceReporter{log: c.log}.logChange,
-	})
+		NodesLacking: gate.NodesLacking,
+	}
+	ipamClient := ipam.New(reserve.BeforeActivation(store.Store(), occupied.list), options)
 	c.balancer = loadbalancer.New(loadbalancer.Options{
 		Settings: plan.Settings{Classes: c.o.LoadBalancerClasses, Withdraw: c.o.LoadBalancerWithdraw},
 		Store:    storeForServices, Clock: store, Client: ipamClient,
 		Cluster: c.services, ServicesChanged: c.services.ServicesChanged, NamespacesChanged: c.services.NamespacesChanged,
 		Observer: serviceReporter{c.metrics, newEventWriter(client), c.log}, Log: c.log,
 	})
-	c.runner = gc.NewRunner(gc.Options{
-		Store: c.balancer.Tap(store.Store()), Clock: store, Client: ipamClient,
-		Facts: c.facts, Live: c.facts.Live(), Log: c.log, Observer: c.report, Hurry: c.passNow, Workers: c.o.ReleaseWorkers,
-		InUse: inUse,
-	})
+	c.spaces.newRunner = func(space string, o gc.Options) *gc.Runner {
+		o.Clock, o.Facts, o.Live, o.InUse, o.Workers = store, c.facts, c.facts.Live(), inUse, c.o.ReleaseWorkers
+		if space == "" {
+			o.Store, o.Client, o.Log = c.balancer.Tap(store.Store()), ipamClient, c.log
+			return gc.NewRunner(o)
+		}
+		inSpace := options
+		inSpace.Log = c.log.With("addressSpace", space)
+		o.Store, o.Log = store.Store().Spaces.Open(space), inSpace.Log
+		o.Client = ipam.New(o.Store, inSpace)
+		return gc.NewRunner(o)
+	}
 	return nil
+}
+
+// awaitNodes returns the nodes, once they have been listed.
+func (c *Collector) awaitNodes(ctx context.Context) ([]kubefacts.Node, error) {
+	facts, err := c.awaitFacts(ctx)
+	return facts.Nodes(), err
 }
 
 // awaitFacts waits for the first list of pods and nodes. It has a timeout, because the work that needs the facts
@@ -220,7 +255,8 @@ func (c *Collector) collect(ctx context.Context) error {
 	defer c.metrics.Lead(false)
 	g, ctx := errgroup.WithContext(ctx)
 	for _, part := range []func(context.Context) error{
-		c.facts.Run, c.runner.Run, c.report.run, c.startPasses, c.services.Run, c.serveServices, c.reserver.run, c.cleanEndpoints,
+		c.facts.Run, c.followPools, c.spaces.run, c.report.run, c.startPasses,
+		c.services.Run, c.serveServices, c.reserver.run, c.cleanEndpoints,
 	} {
 		g.Go(func() error { return part(ctx) })
 	}
@@ -230,7 +266,7 @@ func (c *Collector) collect(ctx context.Context) error {
 	return nil
 }
 
-// startPasses starts the next pass of the gc.Runner early when:
+// startPasses starts the next pass of each gc.Runner early when:
 //   - pods and nodes, VMs, or the keepers of sticky addresses have been listed for the first time,
 //   - a node was deleted,
 //   - a VM has adopted an instance, or
@@ -258,7 +294,7 @@ func (c *Collector) startPasses(ctx context.Context) error {
 			case <-ctx.Done():
 				return nil
 			}
-			c.passNow.Notify()
+			c.spaces.hurry()
 		}
 	})
 	return g.Wait()

@@ -54,10 +54,11 @@ const (
 	opReserve   = "reserve the addresses of nodes and Services"
 	opEndpoints = "clean up TunnelEndpoints"
 	opNodes     = "write the status of a Node"
+	opSpaces    = "list the address spaces"
 )
 
-// reporter tells operators about the work of a gc.Runner. Metrics change at once. run writes the
-// status of pools and the Events, because these need calls.
+// reporter tells operators about the work of the gc.Runners of all address spaces. Metrics change at once. run
+// writes the status of pools and the Events, because these need calls.
 type reporter struct {
 	*gc.Metrics
 	// write is kubestore.Store's ReportPool.
@@ -71,7 +72,9 @@ type reporter struct {
 	changed  wake.Signal // pending after a new Snapshot
 
 	mu       sync.Mutex
-	last     gc.Snapshot
+	bySpace  map[string]gc.Snapshot
+	last     gc.Snapshot              // of all spaces
+	awaited  map[string]bool          // the spaces without a pass since the IPAMClaims were last compared
 	released map[string]releasedLeaks // by pool, since the pool's last Event
 }
 
@@ -82,16 +85,10 @@ type releasedLeaks struct {
 }
 
 func newReporter(m *gc.Metrics, log *slog.Logger) *reporter {
-	return &reporter{Metrics: m, log: log, changed: wake.New(), released: map[string]releasedLeaks{}}
-}
-
-// Scanned implements gc.Observer.
-func (r *reporter) Scanned(s gc.Snapshot, took time.Duration) {
-	r.Metrics.Scanned(s, took)
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.last = s
-	r.changed.Notify()
+	return &reporter{
+		Metrics: m, log: log, changed: wake.New(),
+		bySpace: map[string]gc.Snapshot{}, awaited: map[string]bool{}, released: map[string]releasedLeaks{},
+	}
 }
 
 // Reclaimed implements gc.Observer.
@@ -144,9 +141,7 @@ func (r *reporter) run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		}
-		r.mu.Lock()
-		s := r.last
-		r.mu.Unlock()
+		s, isAllNew := r.takeSnapshot()
 		current := make(map[string]poolReport, len(s.Pools))
 		hadConflict := false
 		occupied, _ := r.occupied(ctx) // the reserver reports the error
@@ -161,8 +156,8 @@ func (r *reporter) run(ctx context.Context) error {
 		if err := r.overlaps.report(ctx, s, occupied); err != nil {
 			r.warn(ctx, opEvent, err)
 		}
-		isNewSnapshot := retries == 0
-		if isNewSnapshot && r.claims != nil {
+		// The old Snapshot of a space may lack the addresses of a new claim.
+		if isAllNew && r.claims != nil {
 			r.reportClaims(ctx, s)
 		}
 		previous, retry = current, nil

@@ -75,7 +75,7 @@ func (d *reporterTest) say(format string, args ...any) {
 
 // sees gives the reporter a Snapshot of these pools, and waits.
 func (d *reporterTest) sees(wait time.Duration, pools ...gc.PoolUse) {
-	d.Scanned(gc.Snapshot{At: time.Now(), Pools: pools}, time.Millisecond)
+	d.addSpace("", nil).Scanned(gc.Snapshot{At: time.Now(), Pools: pools}, time.Millisecond)
 	<-time.After(wait)
 	synctest.Wait()
 }

@@ -23,7 +23,9 @@ import (
 // reserver keeps the reservations of package reserve up to date. It makes no API call while they are correct.
 type reserver struct {
 	task
-	store     datastore.Store
+	store datastore.Store
+	// pools returns the pools of all address spaces, and whether the list is complete.
+	pools     func() ([]pool.Pool, bool)
 	occupants *occupants
 	// watchServices is kube.Services.Watch.
 	watchServices func(ctx context.Context, changed func()) error
@@ -33,7 +35,6 @@ type reserver struct {
 	failed           func(ctx context.Context, op string, err error)
 	log              *slog.Logger
 
-	pools        mirror[pool.Pool]
 	reservations mirror[pool.Reservation]
 }
 
@@ -43,7 +44,6 @@ const reserverPause = 100 * time.Millisecond
 // run works until ctx ends.
 func (r *reserver) run(ctx context.Context) error {
 	var watches sync.WaitGroup
-	watches.Go(func() { r.pools.follow(ctx, r.store.Pools, "IP pools", r.log, r.wake) })
 	watches.Go(func() { r.reservations.follow(ctx, r.store.Reservations, "IP reservations", r.log, r.wake) })
 	watches.Go(func() { r.followServices(ctx) })
 	r.repeat(ctx, r.reconcile)
@@ -53,7 +53,7 @@ func (r *reserver) run(ctx context.Context) error {
 
 // reconcile updates the reservations once, and reports whether nothing is left to retry.
 func (r *reserver) reconcile(ctx context.Context) (done bool) {
-	pools, poolsKnown := r.pools.list()
+	pools, poolsKnown := r.pools()
 	stored, storedKnown := r.reservations.list()
 	if !poolsKnown || !storedKnown {
 		return true // The watch wakes the task when the list is complete.

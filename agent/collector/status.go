@@ -89,12 +89,13 @@ func exhaustedCondition(p gc.PoolUse) metav1.Condition {
 // maxNamedOverlaps is the number of overlapping pools that a message names.
 const maxNamedOverlaps = 5
 
-// overlappingCondition returns the condition Overlapping, which is true if the CIDR of another pool overlaps that
-// of p.
+// overlappingCondition returns the condition Overlapping, which is true if the CIDR of another pool in the same
+// address space overlaps that of p.
 func overlappingCondition(p pool.Pool, all []gc.PoolUse) metav1.Condition {
 	var others []string
 	for _, o := range all {
-		if o.Pool.Name != p.Name && o.Pool.Spec.CIDR.Overlaps(p.Spec.CIDR) {
+		isNeighbour := o.Pool.Name != p.Name && o.Pool.Spec.AddressSpace == p.Spec.AddressSpace
+		if isNeighbour && o.Pool.Spec.CIDR.Overlaps(p.Spec.CIDR) {
 			others = append(others, fmt.Sprintf("%s (%v)", o.Pool.Name, o.Pool.Spec.CIDR))
 		}
 	}
@@ -112,6 +113,9 @@ func overlappingCondition(p pool.Pool, all []gc.PoolUse) metav1.Condition {
 // keeps the pool from getting its tunnel, or if the pool could assign such an address. The message does not count
 // the nodes, because each new or deleted node would then cause a write.
 func overlapsClusterCondition(p gc.PoolUse, occupied []pool.Occupied, nodeNetwork bool) metav1.Condition {
+	if p.Pool.Spec.AddressSpace != "" {
+		occupied = nil // nodes and Services are in the default space
+	}
 	why := tunnel.Refusal(p.Pool, occupied)
 	if why != "" && nodeNetwork {
 		return newCondition(p.Pool, v1alpha1.ConditionOverlapsCluster, true, reasonCluster, why)

@@ -18,6 +18,7 @@ import (
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/pool"
 )
 
 // The names of the sources, as the command line has them.
@@ -148,11 +149,10 @@ type Store interface {
 	MarkDeleted(ctx context.Context, pool string) error
 	// Change calls fn with a client of the store.
 	Change(ctx context.Context, fn func(context.Context, *ipam.Client) error) error
-}
-
-// PoolName names the pool, and the reservation, that a move makes for a range.
-func PoolName(source string, cidr netip.Prefix) string {
-	return source + "-" + strings.NewReplacer(":", "-", "/", "-").Replace(cidr.String())
+	// InSpace returns the Store whose Change works on another address space.
+	InSpace(name string) Store
+	// NodesLacking returns the nodes whose agent does not report a feature. An embedded store has none.
+	NodesLacking(ctx context.Context, feature pool.Feature) ([]string, error)
 }
 
 // FirstFew lists the first names, and counts the rest.

@@ -25,6 +25,10 @@ var agentAccess = []kube.Access{
 	// Only VMs need the next two.
 	{Group: v1alpha1.Group, Resource: v1alpha1.Resource(v1alpha1.KindHandle).Resource, Verbs: []string{"get", "create", "update"}, Optional: true},
 	{Group: vmipam.Group, Resource: vmipam.Instances, Verbs: []string{"get", "list", "watch"}, Optional: true},
+	// Only networks in an address space need the next three.
+	{Group: v1alpha1.Group, Resource: v1alpha1.Resource(v1alpha1.KindSpaceBlock).Resource, Verbs: []string{"get", "list", "create", "update"}, Optional: true},
+	{Group: v1alpha1.Group, Resource: v1alpha1.Resource(v1alpha1.KindSpaceAffinity).Resource, Verbs: []string{"get", "list", "watch", "create", "update", "delete"}, Optional: true},
+	{Group: v1alpha1.Group, Resource: v1alpha1.Resource(v1alpha1.KindSpaceHandle).Resource, Verbs: []string{"get", "create", "update"}, Optional: true},
 	// Only pods that name an IPAMClaim need the next two.
 	{Group: kubefacts.ClaimResource.Group, Resource: kubefacts.ClaimResource.Resource, Verbs: []string{"get"}, Optional: true},
 	{Group: kubefacts.ClaimResource.Group, Resource: kubefacts.ClaimResource.Resource + "/status", Verbs: []string{"update"}, Optional: true},

@@ -62,6 +62,8 @@ type adopter struct {
 	tunnels    func(context.Context) ([]use, error)
 	// listPools returns all pools, read from the store.
 	listPools func(context.Context) ([]pool.Pool, error)
+	// readOtherSpaces returns the pools and this node's records in the other address spaces.
+	readOtherSpaces func(context.Context) (otherSpaces, error)
 	// repairAffinities confirms the affinities that the node's blocks have lost.
 	repairAffinities func(context.Context) error
 	// isGone reports whether the API server shows that a pod has ended.
@@ -83,6 +85,8 @@ type adopter struct {
 	// remembered are lost allocations that the store has not taken back: their pool is missing, for example.
 	remembered  []ipam.Holding
 	conflicting []use // addresses that belonged to another owner at the last comparison
+	// contested are the uses without a record at the last comparison, if another address space has their address too.
+	contested []use
 }
 
 // noteLoss notes allocations that the store has lost, shuts the gate, and starts a comparison.
@@ -108,16 +112,13 @@ func (a *adopter) requestComparisonLocked() {
 	a.requested.Notify()
 }
 
-// hasAddressIn reports whether a pod or a lost allocation has an address of the range.
-func (a *adopter) hasAddressIn(cidr netip.Prefix) bool {
-	for _, p := range a.pods() {
-		if slices.ContainsFunc(reportedAddresses(p), cidr.Contains) {
-			return true
-		}
+// listAddressesIn returns the addresses of the range that a pod or a lost allocation has.
+func (a *adopter) listAddressesIn(cidr netip.Prefix) []netip.Addr {
+	addrs := listAllReported(a.pods())
+	for _, h := range a.listLost() {
+		addrs = append(addrs, h.Addr)
 	}
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return slices.ContainsFunc(slices.Concat(a.lost, a.remembered), func(h ipam.Holding) bool { return cidr.Contains(h.Addr) })
+	return slices.DeleteFunc(addrs, func(addr netip.Addr) bool { return !cidr.Contains(addr) })
 }
 
 // run compares at once, and after each request, until ctx ends. It also repeats a comparison that has
@@ -205,7 +206,7 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 	remembered := slices.Clone(a.remembered)
 	conflicting := a.conflicting
 	a.mu.Unlock()
-	awaitedPools := a.pools.listAwaited()
+	waiting := a.pools.listAwaited()
 	sandboxes, err := a.listReadySandboxes(ctx)
 	if err != nil {
 		a.log.DebugContext(ctx, "no container runtime can tell which addresses are in use: the pods' status decides", "err", err)
@@ -224,16 +225,24 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 		return s, err
 	}
 	pods := a.pods()
+	elsewhere, err := a.readOtherSpaces(ctx) // after the pods, so that it has the record of each new pod
+	if err != nil {
+		return s, err
+	}
+	pods = withoutRecorded(pods, elsewhere.held)
 	if sandboxes == nil {
 		// The sandbox of a remembered allocation may have ended long ago. Without a runtime only its pod can tell.
 		remembered = slices.DeleteFunc(remembered, func(h ipam.Holding) bool { return !useOf(h).isCurrent(pods) })
 	}
 	allLost := slices.Concat(remembered, lost)
-	uses := append(listUses(pods, sandboxes, allLost, a.network()), tunnels...)
+	network := a.network()
+	uses := append(listUses(pods, sandboxes, allLost, network), tunnels...)
 	uses = dropRecorded(uses, held)
+	a.setContested(elsewhere.listContested(pods, sandboxes, network, held))
 	s.numLost = len(lost)
 	// A lost allocation is remembered only while its address is in use and unrecorded.
 	s.remembered = slices.DeleteFunc(allLost, func(h ipam.Holding) bool { return !slices.Contains(uses, useOf(h)) })
+	elsewhere.markGuesses(uses, allLost)
 	if s.byPool, err = a.groupByPool(ctx, uses); err != nil {
 		return s, err
 	}
@@ -245,7 +254,7 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 			}
 		}
 	}
-	a.pools.setSurveyed(awaitedPools, unrecorded)
+	a.pools.setSurveyed(waiting, unrecorded)
 	return s, nil
 }
 
@@ -382,6 +391,8 @@ func (a *adopter) adoptAddress(ctx context.Context, u use) (result obs.Adoption,
 	case errors.Is(err, ipam.ErrNotInPool): // the address belongs to another plugin
 		return "", nil
 	case isTaken && (u.tunnel != "" || u.isFromAnnotation): // the link gets another address, and an annotation proves nothing
+		return "", nil
+	case isTaken && u.isGuess: // the pod may be in another address space
 		return "", nil
 	case isTaken && a.isKnownConflict(u):
 		return obs.Conflict, nil

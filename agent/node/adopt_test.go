@@ -128,6 +128,7 @@ func newAdopter(l *adoptLibrary, pods ...kube.PodState) *adopter {
 	a := &adopter{
 		compared:         newGate(),
 		tunnels:          func(context.Context) ([]use, error) { return nil, nil },
+		readOtherSpaces:  func(context.Context) (otherSpaces, error) { return otherSpaces{}, nil },
 		repairAffinities: func(context.Context) error { return nil },
 		ipam:             l, node: pool.Node{Name: "node-a"}, network: func() string { return "net" }, gate: newGate(), log: slog.New(slog.DiscardHandler),
 		requested: wake.New(), pods: func() []kube.PodState { return pods },
@@ -146,7 +147,7 @@ func newAdopter(l *adoptLibrary, pods ...kube.PodState) *adopter {
 			l.reported = append(l.reported, a)
 		},
 	}
-	a.pools = newPoolGate(a.gate, a.hasAddressIn, a.requestComparison)
+	a.pools = newPoolGate(a.gate, a.listAddressesIn, a.requestComparison)
 	return a
 }
 

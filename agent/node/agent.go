@@ -34,6 +34,7 @@ import (
 	"github.com/allod/allod/install"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/kubestore"
 	"github.com/allod/allod/ipam/datastore/warm"
 	"github.com/allod/allod/ipam/pool"
@@ -57,14 +58,12 @@ type Agent struct {
 	pace         *kube.Pace
 	acquisitions unfinishedAcquisitions
 
-	lib     *ipam.Client
-	vms     *vmipam.Client
-	cache   *warm.Store
+	store   *kubestore.Store
+	history *journal.Recorder
+	spaces  *spaces
 	facts   *kube.Facts
 	queue   *delqueue.Queue
 	backend *backend
-	adopter *adopter
-	others  *otherNodes
 	network *network.Network
 	monitor *vms.Monitor
 	sweeper *sweep.Sweeper // nil: no runtime is asked
@@ -83,55 +82,35 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 	if err := a.configureClient(version, callLog); err != nil {
 		return nil, err
 	}
-	store, err := kubestore.New(a.cfg, kubestore.Options{Log: log, ClaimsGoOn: true})
-	if err != nil {
+	var err error
+	if a.store, err = kubestore.New(a.cfg, kubestore.Options{Log: log, ClaimsGoOn: true}); err != nil {
 		return nil, err
 	}
 	if a.facts, err = kube.NewFacts(a.cfg, o.Name, log); err != nil {
 		return nil, err
 	}
-	ready := newGate()
-	pools := newPoolGate(ready, a.mayUse, func() { a.adopter.requestComparison() })
-	guard := a.watchStore(store.Store(), pools, a.facts.Live().PodsOfSmallCluster, warm.Options{
-		Log: log, Join: a.lockHost, Changed: func() { a.network.Hurry() },
-		Vanished: func(netip.Prefix) { a.network.NoteLostAffinity() },
-	})
-	guard.WasUsed = func(cidr netip.Prefix) bool { return pools.hasVanished(cidr) || a.network.HasPeerAddressIn(cidr) }
-	history := journal.NewQueuedRecorder(journal.OfNode(o.StateDir, o.LockFile), log)
-	a.lib = ipam.New(a.cache.Store(), ipam.Options{
-		Clock: store, Log: log, CleanupTimeout: cleanupTimeout, Retried: a.metrics.Retried, Guard: guard, Changed: history.Changed,
-		Warm: &ipam.Warm{Gather: writeInterval, Known: a.cache.Known, Batch: a.metrics.Wrote, Continue: a.acquisitions.add},
-	})
-	a.vms = vmipam.New(a.lib, a.cache.Store(), log)
+	a.history = journal.NewQueuedRecorder(journal.OfNode(o.StateDir, o.LockFile), log)
 	a.queue = delqueue.New(direct.QueueDir(o.StateDir), o.Name, log)
 	a.queue.Refusal = kube.Refusal
-	node := pool.Node{Name: o.Name}
+	a.spaces = newSpaces(a.store.Store(), o.Name, o.StateDir, a.facts.Pods, a.buildSpace, log)
 	a.backend = &backend{
-		Service: &direct.Service{
-			IPAM: a.lib, Node: node, Timeout: addTimeout, WithTimeout: a.pace.WithTimeout, HostAddrs: direct.HostAddrs, History: history,
-			Permits: newRangeGuard(node.Name, a.facts, a.facts.Live(), a.cfg).checkAddress,
-			Cluster: Surroundings{
-				Facts: a.facts, IPAM: a.lib, Node: node.Name, VMs: a.vms, Live: a.facts.Live(), PodLink: kernel.PodLink,
-				Claims: a.facts.Live().Claims, Clock: store, Log: log,
-			},
-			Lacks: func(ctx context.Context) error { return errors.Join(a.rights.Credential(ctx), a.queue.Writable()) },
-		},
-		lock: direct.HostLock{Path: o.LockFile}, invalidateCache: a.cache.Invalidate,
-		queue: a.queue, ready: ready, compared: newGate(), metrics: a.metrics, log: log,
+		spaces: a.spaces, lock: direct.HostLock{Path: o.LockFile}, invalidateCache: a.spaces.invalidate,
+		queue: a.queue, metrics: a.metrics, log: log,
 	}
-	if err := errors.Join(a.buildComparers(a.lib, node, pools), a.buildVMMonitor()); err != nil {
+	if err := errors.Join(a.buildSweeper(), a.buildVMMonitor()); err != nil {
 		return nil, err
 	}
+	defaultSpace := a.spaces.open("")
+	a.backend.space = defaultSpace
 	a.network, err = network.New(network.Agent{
-		Node: o.Name, Settings: o.Network, StateDir: o.StateDir, API: a.cfg, Cache: a.cache, IPAM: a.lib, LockHost: a.lockHost,
+		Node: o.Name, Settings: o.Network, StateDir: o.StateDir, API: a.cfg, Cache: defaultSpace.cache, IPAM: defaultSpace.lib, LockHost: a.lockHost,
 		WaitCompared: func(ctx context.Context) error { return a.backend.compared.wait(ctx, readyTimeout) },
 		Metrics:      network.NewMetrics(a.registry), WithTimeout: a.pace.WithTimeout, Log: log,
 	})
 	if err != nil {
 		return nil, err
 	}
-	a.backend.awaitNetwork = a.network.Await
-	a.backend.cachedAddresses = lastKnown{cache: a.cache, pods: a.facts.Pods}.answerRepeatedAdd
+	defaultSpace.awaitNetwork = a.network.Await
 	if o.DirectKubeconfig != "" {
 		credential := kube.Credential{Node: o.Name, Account: o.DirectAccount, Kubeconfig: o.DirectKubeconfig}
 		if a.token, err = kube.NewNodeToken(a.cfg, credential, log); err != nil {
@@ -142,8 +121,8 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 	if err := a.buildReporter(version); err != nil {
 		return nil, err
 	}
-	a.metrics.WatchMemory(a.cache.ReadAt)
-	a.metrics.WatchConflicts(a.adopter.countConflicts)
+	a.metrics.WatchMemory(defaultSpace.cache.ReadAt)
+	a.metrics.WatchConflicts(a.spaces.countConflicts)
 	a.metrics.WatchDelQueue(func() (obs.DelQueue, error) {
 		s, err := a.queue.Stats()
 		return obs.DelQueue{Length: s.Queued, Oldest: s.Oldest, DeadLetters: s.Dead}, err
@@ -182,9 +161,61 @@ func (a *Agent) configureClient(version, callLog string) (err error) {
 	return nil
 }
 
-// buildComparers makes the adopter, and the sweeper if a container runtime is configured. Both compare the store
-// with the node's pods and sandboxes.
-func (a *Agent) buildComparers(lib *ipam.Client, node pool.Node, pools *poolGate) error {
+// buildSpace makes the parts that serve the address space of store.
+func (a *Agent) buildSpace(store datastore.Store) *space {
+	name, node := store.Spaces.Name, pool.Node{Name: a.settings.Name}
+	s := &space{node: node.Name, log: a.log, dels: &a.backend.dels, ready: newGate(), compared: newGate()}
+	cacheOptions := warm.Options{Join: a.lockHost}
+	if name == "" {
+		s.linkAddresses = network.LinkAddresses
+		cacheOptions.Changed = func() { a.network.Hurry() }
+		cacheOptions.Vanished = func(netip.Prefix) { a.network.NoteLostAffinity() }
+	} else {
+		s.log = a.log.With("addressSpace", name)
+	}
+	cacheOptions.Log = s.log
+	guard := s.watchStore(store, a.facts.Live().PodsOfSmallCluster, cacheOptions)
+	s.others.listElsewhere = a.spaces.listRecordsOutside(name)
+	s.lib = ipam.New(s.cache.Store(), ipam.Options{
+		Clock: a.store, Log: s.log, CleanupTimeout: cleanupTimeout, Retried: a.metrics.Retried, Guard: guard, Changed: a.history.ChangedIn(name),
+		Warm: &ipam.Warm{Gather: writeInterval, Known: s.cache.Known, Batch: a.metrics.Wrote, Continue: a.acquisitions.add},
+	})
+	s.vms = vmipam.New(s.lib, s.cache.Store(), s.log)
+	s.cachedAddresses = lastKnown{cache: s.cache, pods: a.facts.Pods}.answerRepeatedAdd
+	around := Surroundings{
+		Facts: a.facts, IPAM: s.lib, AllSpaces: a.spaces.router, Node: node.Name, VMs: s.vms, Live: a.facts.Live(),
+		Claims: a.facts.Live().Claims, Clock: a.store, Log: s.log,
+	}
+	s.Service = &direct.Service{
+		IPAM: s.lib, Node: node, AddressSpace: name, Router: a.spaces.router, Timeout: addTimeout, WithTimeout: a.pace.WithTimeout, History: a.history,
+		Lacks: func(ctx context.Context) error { return errors.Join(a.rights.Credential(ctx), a.queue.Writable()) },
+	}
+	s.adopter = &adopter{
+		lockHost: a.lockHost, ipam: s.lib, node: node, network: a.podNetwork, pods: a.facts.Pods, sandboxes: a.listSandboxes, isDelQueued: a.queue.Has,
+		takeTurn: a.backend.turns.take, hadDel: a.backend.dels.hadDel, readOtherSpaces: a.spaces.readOthersThan(s),
+		tunnels:   func(context.Context) ([]use, error) { return nil, nil },
+		listPools: s.listPools, repairAffinities: s.repairAffinities, isGone: a.isGone,
+		waitSynced: func(ctx context.Context) error { return a.waitSynced(ctx, s) },
+		gate:       s.ready, pools: s.pools, compared: s.compared, log: s.log, requested: wake.New(),
+		report: func(r obs.Adoption) { a.metrics.Adopt(r, 1) },
+	}
+	if name == "" { // The host's addresses, tunnels and routes belong to the default space.
+		guard.WasUsed = func(cidr netip.Prefix) bool { return s.pools.hasVanished(cidr) || a.network.HasPeerAddressIn(cidr) }
+		around.PodLink = kernel.PodLink
+		s.HostAddrs = direct.HostAddrs
+		s.Permits = newRangeGuard(node.Name, a.facts, a.facts.Live(), a.cfg).checkAddress
+		s.adopter.tunnels = a.tunnelUses
+	}
+	s.Cluster = around
+	s.parts = []func(context.Context) error{
+		s.cache.Run, withCause(journal.ByRecovery, s.adopter.run),
+		withCause(journal.BySticky, func(ctx context.Context) error { return a.runStickyUpdates(ctx, s) }),
+	}
+	return s
+}
+
+// buildSweeper makes the sweeper, if a container runtime is configured.
+func (a *Agent) buildSweeper() error {
 	var runtimes []*sweep.Runtime
 	for _, socket := range a.settings.CRISockets() {
 		runtime, err := sweep.NewRuntime(socket)
@@ -193,39 +224,35 @@ func (a *Agent) buildComparers(lib *ipam.Client, node pool.Node, pools *poolGate
 		}
 		runtimes = append(runtimes, runtime)
 	}
-	sandboxes := func(context.Context) (map[string]sweep.Sandbox, error) { return nil, sweep.ErrNoSocket }
 	if runtimes == nil {
 		a.log.Info("no container runtime is configured (cri-socket): if a DEL is lost, its IP address stays allocated until the collector releases it")
-	} else {
-		a.sweeper = &sweep.Sweeper{
-			Runtimes: runtimes, Node: a.settings.Name, OwnPod: a.settings.PodUID,
-			Holdings: func(ctx context.Context) ([]sweep.Holding, error) { return a.listHoldings(ctx, lib) },
-			Release:  a.lockedReleaser(lib),
-			Detach:   a.backend.detachLost,
-			InFlight: a.isInFlight,
-			Report: func(counts map[sweep.Result]int) {
-				for result, n := range counts {
-					a.metrics.Swept(string(result), n)
-				}
-			},
-			Log: a.log,
-		}
-		sandboxes = a.sweeper.InUse
+		return nil
 	}
-	a.adopter = &adopter{
-		lockHost: a.lockHost, ipam: lib, node: node, network: a.podNetwork, pods: a.facts.Pods, sandboxes: sandboxes, isDelQueued: a.queue.Has,
-		takeTurn: a.backend.turns.take, hadDel: a.backend.dels.hadDel,
-		tunnels: a.tunnelUses, listPools: a.listPools, repairAffinities: a.repairAffinities, isGone: a.isGone,
-		waitSynced: a.waitSynced, gate: a.backend.ready, pools: pools, compared: a.backend.compared, log: a.log, requested: wake.New(),
-		report: func(r obs.Adoption) { a.metrics.Adopt(r, 1) },
+	a.sweeper = &sweep.Sweeper{
+		Runtimes: runtimes, Node: a.settings.Name, OwnPod: a.settings.PodUID,
+		Holdings: a.backend.listHoldings, Release: a.backend.releaseHoldings, Detach: a.backend.detachLost, InFlight: a.isInFlight,
+		Report: func(counts map[sweep.Result]int) {
+			for result, n := range counts {
+				a.metrics.Swept(string(result), n)
+			}
+		},
+		Log: a.log,
 	}
 	return nil
+}
+
+// listSandboxes returns the READY sandboxes by container ID, or an error if no runtime can tell.
+func (a *Agent) listSandboxes(ctx context.Context) (map[string]sweep.Sandbox, error) {
+	if a.sweeper == nil {
+		return nil, sweep.ErrNoSocket
+	}
+	return a.sweeper.InUse(ctx)
 }
 
 // buildVMMonitor makes the monitor of the node's VMs.
 func (a *Agent) buildVMMonitor() (err error) {
 	a.monitor = vms.New(vms.Agent{
-		Node: a.settings.Name, Pods: a.facts.Pods, Live: a.facts.Live(), IPAM: a.lib, VMs: a.vms,
+		Node: a.settings.Name, Pods: a.facts.Pods, Live: a.facts.Live(), Spaces: a.spaces.listForVMs,
 		LockHost: a.lockHost, InFlight: a.isInFlight, Promoted: a.metrics.Promoted, WithTimeout: a.pace.WithTimeout, Log: a.log,
 	})
 	a.facts.PodsChanged = a.monitor.Hurry
@@ -241,35 +268,6 @@ func (a *Agent) isInFlight(k block.Attachment) bool {
 // needs the lock.
 func (a *Agent) lockHost(ctx context.Context) (leave func(), err error) {
 	return a.backend.lockHost(ctx)
-}
-
-func (a *Agent) listHoldings(ctx context.Context, lib *ipam.Client) ([]sweep.Holding, error) {
-	leave, err := a.lockHost(ctx)
-	if err != nil {
-		return nil, err
-	}
-	defer leave()
-	held, err := lib.HostHoldings(ctx, a.settings.Name)
-	if err != nil {
-		return nil, err
-	}
-	out := make([]sweep.Holding, 0, len(held))
-	for _, h := range held {
-		out = append(out, sweep.Holding{Addr: h.Addr, Block: h.Block, BlockUID: h.BlockUID, Slot: h.Slot})
-	}
-	return out, nil
-}
-
-// lockedReleaser returns ReleaseIPs, called under the host lock.
-func (a *Agent) lockedReleaser(lib *ipam.Client) func(context.Context, []ipam.Release) (ipam.Released, error) {
-	return func(ctx context.Context, rs []ipam.Release) (ipam.Released, error) {
-		leave, err := a.lockHost(ctx)
-		if err != nil {
-			return ipam.Released{}, err
-		}
-		defer leave()
-		return lib.ReleaseIPs(ctx, rs)
-	}
 }
 
 // podNetwork returns the name of the network that the runtime passes in the DEL of a pod's first interface, or
@@ -292,10 +290,10 @@ func (a *Agent) podNetwork() string {
 
 // waitSynced waits until the cache and the node's pods are complete, because ADDs are decided on them (INV-14). It
 // also checks that the Node exists, and makes the first comparison of other nodes' pods with the store.
-func (a *Agent) waitSynced(ctx context.Context) error {
+func (a *Agent) waitSynced(ctx context.Context, s *space) error {
 	ctx, cancel := a.pace.WithTimeout(ctx, readyTimeout)
 	defer cancel()
-	if err := a.cache.WaitSynced(ctx); err != nil {
+	if err := s.cache.WaitSynced(ctx); err != nil {
 		if errors.Is(err, context.DeadlineExceeded) {
 			err = errors.New("the API server has not answered yet")
 		}
@@ -307,7 +305,7 @@ func (a *Agent) waitSynced(ctx context.Context) error {
 	if _, err := a.facts.Node(ctx, a.settings.Name); err != nil {
 		return fmt.Errorf("%w; is node-name the name of this node's Node object?", err)
 	}
-	a.others.compareAtStart(ctx)
+	s.others.compareAtStart(ctx)
 	return nil
 }
 
@@ -326,14 +324,14 @@ func (a *Agent) Run(ctx context.Context) error {
 	defer a.startJournal()()
 	g, ctx := errgroup.WithContext(ctx)
 	for _, part := range []func(context.Context) error{
-		a.cache.Run, a.facts.Run, a.rights.Run,
-		withCause(journal.ByRecovery, a.adopter.run), withCause(journal.ByTunnel, a.network.Run),
-		withCause(journal.ByMigration, a.monitor.Run), withCause(journal.BySticky, a.runStickyUpdates), a.reporter.Run, a.prober.Run,
+		a.spaces.run, a.facts.Run, a.rights.Run,
+		withCause(journal.ByTunnel, a.network.Run),
+		withCause(journal.ByMigration, a.monitor.Run), a.reporter.Run, a.prober.Run,
 		func(ctx context.Context) error { return a.queue.Run(ctx, a.backend.replayQueuedDel) },
 		func(ctx context.Context) error { return a.backend.finishAcquisitions(ctx, a.acquisitions) },
 		func(ctx context.Context) error { return a.pace.Run(ctx, a.reachAPIServer) },
 		func(ctx context.Context) error {
-			return agentapi.Serve(ctx, plugin, newHandoverBackend(a.backend, a.rights, a.cache), a.log)
+			return agentapi.Serve(ctx, plugin, newHandoverBackend(a.backend, a.rights), a.log)
 		},
 		func(ctx context.Context) error { return a.newHTTPServer().Serve(ctx, web) },
 	} {
@@ -376,7 +374,7 @@ func (a *Agent) checkPools(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return a.lib.Ready(ctx, ipam.AutoAssignRequest{
+	return a.backend.lib.Ready(ctx, ipam.AutoAssignRequest{
 		Host: a.backend.Node, HostLabels: a.backend.Cluster.NodeLabels, Use: pool.UseWorkload, HostAddrs: own,
 	})
 }

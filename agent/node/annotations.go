@@ -95,9 +95,10 @@ func (s sources) hasPlainRequest() bool {
 
 // forSecondaryInterface returns the sources that apply to r if Allod also serves the pod's first interface.
 // Plain annotations are meant for the first interface. So their addresses are dropped, and their pools too if
-// r itself names pools or addresses.
+// r itself names pools, addresses or an address space.
 func (s sources) forSecondaryInterface(r agentapi.AddRequest) sources {
 	out := slices.Clone(s)
+	impliesPools := len(r.Addrs) > 0 || r.AddressSpace != ""
 	for i, src := range out {
 		if src.entry != "" {
 			continue
@@ -105,10 +106,10 @@ func (s sources) forSecondaryInterface(r agentapi.AddRequest) sources {
 		src.isExclusive = false
 		src.values = maps.Clone(src.values)
 		delete(src.values, annotation.AddrsKey)
-		if len(r.Pools4) > 0 || len(r.Addrs) > 0 {
+		if len(r.Pools4) > 0 || impliesPools {
 			delete(src.values, annotation.IPv4PoolsKey)
 		}
-		if len(r.Pools6) > 0 || len(r.Addrs) > 0 {
+		if len(r.Pools6) > 0 || impliesPools {
 			delete(src.values, annotation.IPv6PoolsKey)
 		}
 		out[i] = src

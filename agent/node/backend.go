@@ -20,6 +20,7 @@ import (
 	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
 )
 
 // Limits of a request, counted from its turn. If the store does not answer, an ADD fails within ten
@@ -33,26 +34,20 @@ const (
 	turnTimeout    = 20 * time.Second // a DEL waits so long for another request of its attachment
 )
 
-// backend answers the requests on the agent's socket. It is a Service on the agent's cache, with
+// backend answers the requests on the agent's socket. It has a Service on a cache for each address space, and
 // the state between requests. Requests of one attachment are served one after the other. All
 // requests hold the host lock shared; direct mode holds it exclusively.
 type backend struct {
-	*direct.Service // its WithTimeout must be set
+	*space // the default space; its Service routes the requests
+	spaces *spaces
 
 	turns           turns
 	dels            servedDels
 	lock            direct.HostLock
 	invalidateCache func() // invalidates the cache after direct mode has written
 	queue           direct.Queue
-	ready           *gate
 	metrics         *obs.Metrics
 	log             *slog.Logger
-	// compared is shut while the adopter records addresses. ADDs wait only for ready.
-	compared *gate
-	// awaitNetwork, unless nil, waits until the node's network serves new addresses.
-	awaitNetwork func(context.Context, []agentapi.Address) error
-	// cachedAddresses, unless nil, returns the addresses of a repeated ADD without the store, or nil.
-	cachedAddresses func(context.Context, agentapi.AddRequest) []agentapi.Address
 
 	mu  sync.Mutex // guards gen
 	gen uint64     // generation of the host lock at which the cache was last valid
@@ -77,6 +72,31 @@ func (s *backend) lockHost(ctx context.Context) (leave func(), err error) {
 	return leave, nil
 }
 
+// findSpace returns an address space, or nil if it has not been started.
+func (s *backend) findSpace(name string) *space {
+	if name == "" {
+		return s.space
+	}
+	return s.spaces.find(name)
+}
+
+// openSpace returns the address space that a request names, and starts it if it has a pool and its records can be
+// read. A started space takes part in DELs, so one that fails would make the DELs of all networks fail.
+func (s *backend) openSpace(ctx context.Context, name string) (*space, error) {
+	if space := s.findSpace(name); space != nil {
+		return space, nil
+	}
+	ctx, cancel := s.WithTimeout(ctx, readyTimeout)
+	defer cancel()
+	if err := s.Router.CheckHasPool(ctx, name); err != nil {
+		return nil, err
+	}
+	if _, err := s.Router.Store.Open(name).Blocks.List(ctx, datastore.Query{Node: s.Node.Name}); err != nil {
+		return nil, fmt.Errorf("address space %s: %w", name, err)
+	}
+	return s.spaces.open(name), nil
+}
+
 // errRestored ends an ADD if the store turns out to be restored meanwhile. An address that such a
 // store calls free may be in use here.
 var errRestored = errors.New("the store has lost addresses of this node: the agent compares them first")
@@ -87,8 +107,12 @@ var errRestored = errors.New("the store has lost addresses of this node: the age
 func (s *backend) Add(ctx context.Context, r agentapi.AddRequest) (reply agentapi.AddReply, err error) {
 	began := time.Now()
 	defer func() { s.metrics.Assigned(resultOf(ctx, err), time.Since(began)) }()
+	space, err := s.openSpace(ctx, r.AddressSpace)
+	if err != nil {
+		return reply, direct.Coded(fmt.Errorf("%w (ADD %s)", err, r.Attachment))
+	}
 	// Wait for the gate before taking the turn, because the adopter may need the turn to open the gate.
-	if err := s.ready.wait(ctx, readyTimeout); err != nil {
+	if err := space.ready.wait(ctx, readyTimeout); err != nil {
 		return reply, &agentapi.Error{Code: agentapi.CodeTryAgain, Msg: fmt.Sprintf("%v (ADD %s)", err, r.Attachment)}
 	}
 	leave, err := s.turns.take(ctx, r.Attachment)
@@ -105,7 +129,7 @@ func (s *backend) Add(ctx context.Context, r agentapi.AddRequest) (reply agentap
 	}
 	defer unlock()
 	reply, err = s.AddUnless(ctx, r, func() error {
-		if s.ready.isShut() {
+		if space.ready.isShut() {
 			return errRestored
 		}
 		return context.Cause(ctx)
@@ -114,14 +138,14 @@ func (s *backend) Add(ctx context.Context, r agentapi.AddRequest) (reply agentap
 		// The address may have been taken over from an older sandbox of the pod, and is given back
 		// to it. That sandbox may have had its DEL meanwhile, and then needs another one (case S1).
 		s.dels.markAllUncertain()
-		return s.repeatInOutage(ctx, r, err)
+		return space.repeatInOutage(ctx, r, err)
 	}
 	s.dels.forget(r.Attachment, r.Pod.UID)
-	if s.awaitNetwork == nil {
+	if space.awaitNetwork == nil {
 		return reply, nil
 	}
 	// The wait fails only for sticky addresses. They need no release here, because they stay with the pod.
-	if err := s.awaitNetwork(ctx, reply.Addresses); err != nil {
+	if err := space.awaitNetwork(ctx, reply.Addresses); err != nil {
 		return agentapi.AddReply{}, &agentapi.Error{Code: agentapi.CodeTryAgain, Msg: fmt.Sprintf("%v (ADD %s)", err, r.Attachment)}
 	}
 	return reply, nil
@@ -130,7 +154,7 @@ func (s *backend) Add(ctx context.Context, r agentapi.AddRequest) (reply agentap
 // repeatInOutage answers a failed ADD from the cache, if the API server is unreachable and the sandbox has its
 // addresses from an earlier ADD. Otherwise it returns addErr, the error of the failed ADD. The caller holds the
 // attachment's turn and the host lock, and no DEL of the attachment is queued.
-func (s *backend) repeatInOutage(ctx context.Context, r agentapi.AddRequest, addErr error) (agentapi.AddReply, error) {
+func (s *space) repeatInOutage(ctx context.Context, r agentapi.AddRequest, addErr error) (agentapi.AddReply, error) {
 	if s.cachedAddresses == nil || !kube.IsOutage(addErr) || s.ready.isShut() {
 		return agentapi.AddReply{}, addErr
 	}
@@ -139,7 +163,7 @@ func (s *backend) repeatInOutage(ctx context.Context, r agentapi.AddRequest, add
 		return agentapi.AddReply{}, addErr
 	}
 	s.log.InfoContext(ctx, "a repeated ADD is answered without the API server", "namespace", r.Pod.Namespace, "pod", r.Pod.Name, "err", addErr)
-	return agentapi.AddReply{Addresses: addrs}, nil
+	return agentapi.AddReply{Addresses: addrs, AddressSpace: s.AddressSpace}, nil
 }
 
 // Del implements agentapi.Backend. It always completes (INV-10): if the store does not answer, the
@@ -215,6 +239,10 @@ func (s *backend) replayQueuedDel(ctx context.Context, a agentapi.Attachment) er
 
 // Check implements agentapi.Backend.
 func (s *backend) Check(ctx context.Context, r agentapi.CheckRequest) error {
+	space, err := s.openSpace(ctx, r.AddressSpace)
+	if err != nil {
+		return direct.Coded(fmt.Errorf("%w (CHECK %s)", err, r.Attachment))
+	}
 	leave, err := s.turns.take(ctx, r.Attachment)
 	if err != nil {
 		return fmt.Errorf("%w (CHECK %s)", err, r.Attachment)
@@ -225,9 +253,9 @@ func (s *backend) Check(ctx context.Context, r agentapi.CheckRequest) error {
 		return err
 	}
 	defer unlock()
-	wasComparing := s.compared.isShut()
+	wasComparing := space.compared.isShut()
 	err = s.Service.Check(ctx, r)
-	if err != nil && (wasComparing || s.compared.isShut()) { // a missing address may be assigned again in a moment (case D11)
+	if err != nil && (wasComparing || space.compared.isShut()) { // a missing address may be assigned again in a moment (case D11)
 		return &agentapi.Error{Code: agentapi.CodeTryAgain, Msg: fmt.Sprintf("%v; this node's addresses are still being compared with the store", err)}
 	}
 	return err

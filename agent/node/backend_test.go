@@ -37,10 +37,12 @@ func newBackend(s *direct.Service, dir string, changed func()) *backend {
 		s.WithTimeout = context.WithTimeout
 	}
 	out := &backend{
-		Service: s, lock: direct.HostLock{Path: filepath.Join(dir, "host.lock")}, invalidateCache: changed,
-		queue: delqueue.New(direct.QueueDir(dir), s.Node.Name, log), ready: newGate(), compared: newGate(),
+		space: &space{Service: s, node: s.Node.Name, log: log, ready: newGate(), compared: newGate()},
+		lock:  direct.HostLock{Path: filepath.Join(dir, "host.lock")}, invalidateCache: changed,
+		queue:   delqueue.New(direct.QueueDir(dir), s.Node.Name, log),
 		metrics: obs.NewMetrics(prometheus.NewRegistry(), "test"), log: log,
 	}
+	out.spaces = &spaces{opened: []*space{out.space}}
 	out.ready.openUnless(nil)
 	out.compared.openUnless(nil)
 	return out

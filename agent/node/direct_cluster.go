@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/netip"
+	"slices"
 	"sync"
 
 	"github.com/allod/allod/agent/config"
@@ -22,6 +23,7 @@ import (
 	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/kubestore"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel/kernel"
@@ -54,24 +56,42 @@ func (m DirectMode) newClusterBackend(c plugin.Conf, queue func(node string) *de
 	if err != nil {
 		return nil, kubeconfigError(err)
 	}
-	guard := &ipam.Guard{Withheld: withholdContainerAddresses()}
-	history := journal.NewRecorder(journal.OfNode(cmp.Or(c.StateDir, plugin.DefaultStateDir), c.LockFile), log)
-	lib := ipam.New(store.Store(), ipam.Options{Clock: store, CleanupTimeout: cleanupTimeout, Guard: guard, Changed: history.Changed})
+	stateDir := cmp.Or(c.StateDir, plugin.DefaultStateDir)
+	history := journal.NewRecorder(journal.OfNode(stateDir, c.LockFile), log)
+	var router *direct.Router
+	open := func(tables datastore.Store) direct.Space {
+		space := tables.Spaces.Name
+		guard := &ipam.Guard{Withheld: withholdContainerAddresses(router, space, name)}
+		lib := ipam.New(tables, ipam.Options{Clock: store, CleanupTimeout: cleanupTimeout, Guard: guard, Changed: history.ChangedIn(space)})
+		around := Surroundings{
+			Facts: reader, IPAM: lib, AllSpaces: router, Node: name, VMs: vmipam.New(lib, tables, log), Live: reader,
+			Claims: reader.Claims, Clock: store, Log: log,
+		}
+		s := &direct.Service{
+			IPAM: lib, Node: pool.Node{Name: name}, History: history, Timeout: addTimeout, WithTimeout: pace.WithTimeout, HostAddrs: config.InUse,
+		}
+		if space == "" { // The host's addresses and routes belong to the default space.
+			around.PodLink = kernel.PodLink
+			s.HostAddrs = addrsInUse
+			s.Permits = newRangeGuard(name, reader, reader, cfg).checkAddress
+		}
+		s.Cluster = around
+		return direct.Space{Service: s, Client: lib}
+	}
+	if c.AddressSpace != "" {
+		markSpacesUsed(stateDir)
+	}
+	spaces := store.Store().Spaces
+	router = direct.NewRouter(spaces, open, func(ctx context.Context) ([]string, error) {
+		if c.AddressSpace == "" && !hasUsedSpaces(stateDir) {
+			return nil, nil
+		}
+		return listSpacesWithBlocks(ctx, spaces, name)
+	})
 	dels := queue(name)
 	dels.Refusal = kube.Refusal
-	b := &direct.Locked{
-		Lock: direct.HostLock{Path: c.LockFile}, Queue: dels,
-		Service: direct.Service{
-			IPAM: lib, Node: pool.Node{Name: name}, History: history,
-			Cluster: Surroundings{
-				Facts: reader, IPAM: lib, Node: name, VMs: vmipam.New(lib, store.Store(), log), Live: reader, PodLink: kernel.PodLink,
-				Claims: reader.Claims, Clock: store, Log: log,
-			},
-			Timeout: addTimeout, WithTimeout: pace.WithTimeout, HostAddrs: addrsInUse,
-			Permits: newRangeGuard(name, reader, reader, cfg).checkAddress,
-			Lacks:   func(ctx context.Context) error { return errors.Join(kube.CheckCredential(ctx, cfg), dels.Writable()) },
-		},
-	}
+	b := &direct.Locked{Lock: direct.HostLock{Path: c.LockFile}, Queue: dels, Service: *router.Open("").Service}
+	b.Lacks = func(ctx context.Context) error { return errors.Join(kube.CheckCredential(ctx, cfg), dels.Writable()) }
 	if errName != nil {
 		// The node's name is not known, so the DEL searches the blocks of every node for the
 		// attachment.
@@ -80,22 +100,43 @@ func (m DirectMode) newClusterBackend(c plugin.Conf, queue func(node string) *de
 	return b, nil
 }
 
-// withholdContainerAddresses returns the function Withheld of an ipam.Guard. Direct mode may not list pods, so
-// the interfaces of the node's containers tell which addresses are in use. A process reads them once.
-func withholdContainerAddresses() func(context.Context, netip.Prefix, string) ([]netip.Addr, error) {
+// withholdContainerAddresses returns the function Withheld of the ipam.Guard of an address space. Direct mode may
+// not list pods, so the interfaces of the node's containers tell which addresses are in use. It reads them once.
+func withholdContainerAddresses(router *direct.Router, space, node string) func(context.Context, netip.Prefix, string) ([]netip.Addr, error) {
 	var once sync.Once
 	var addrs []netip.Addr
 	return func(ctx context.Context, _ netip.Prefix, _ string) ([]netip.Addr, error) {
 		once.Do(func() {
-			signs, _ := containers.Look(ctx, nil) // a container that cannot be read is protected by its record
-			for _, i := range signs.Interfaces {
-				if !i.OnHost {
-					addrs = append(addrs, i.Addr)
+			var elsewhere []ipam.Holding
+			_ = router.ForEach(ctx, func(s direct.Space) error { // without these records more addresses are withheld
+				if s.AddressSpace == space {
+					return nil
 				}
-			}
+				held, err := s.Client.HostHoldings(ctx, node)
+				elsewhere = append(elsewhere, held...)
+				return err
+			})
+			addrs = listContainerAddresses(ctx, elsewhere)
 		})
 		return addrs, context.Cause(ctx)
 	}
+}
+
+// listContainerAddresses returns the addresses on the interfaces of the node's containers, except for those that
+// one of the holdings records.
+func listContainerAddresses(ctx context.Context, except []ipam.Holding) (addrs []netip.Addr) {
+	var ids []string
+	for _, h := range except {
+		ids = append(ids, h.Active.ContainerID)
+	}
+	signs, _ := containers.Look(ctx, ids) // a container that cannot be read is protected by its record
+	for _, i := range signs.Interfaces {
+		isRecorded := slices.ContainsFunc(except, func(h ipam.Holding) bool { return h.Addr == i.Addr && direct.IsRecordedFor(i, h.Active) })
+		if !i.OnHost && !isRecorded {
+			addrs = append(addrs, i.Addr)
+		}
+	}
+	return addrs
 }
 
 // addrsInUse returns the addresses that no new sandbox may get. These are the addresses of the host's interfaces

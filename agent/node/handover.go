@@ -14,21 +14,12 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/ipam"
-	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/datastore"
 )
 
 // account tells whether the API server refuses the agent; kube.Rights implements it.
 type account interface {
 	IsCause(err error) bool
 	Revoked() error
-}
-
-// blockCache answers without the store; warm.Store implements it.
-type blockCache interface {
-	LastSeen() []datastore.Entry[netip.Prefix, block.Block]
-	ReadAt() time.Time
 }
 
 // handoverBackend is a backend that hands requests over to direct mode while the API server refuses the
@@ -40,17 +31,22 @@ type blockCache interface {
 type handoverBackend struct {
 	*backend
 	account account
-	cache   blockCache
 	warning rate.Sometimes
 
 	mu sync.Mutex
 	// deleted has the sequences of cached allocations whose DEL was handed over. The cache cannot learn
 	// of their release while the agent is refused.
-	deleted map[netip.Addr]uint64
+	deleted map[blockAddress]uint64
 }
 
-func newHandoverBackend(b *backend, a account, c blockCache) *handoverBackend {
-	return &handoverBackend{backend: b, account: a, cache: c, warning: rate.Sometimes{Interval: time.Minute}, deleted: map[netip.Addr]uint64{}}
+// blockAddress identifies an address among all address spaces.
+type blockAddress struct {
+	blockUID string
+	addr     netip.Addr
+}
+
+func newHandoverBackend(b *backend, a account) *handoverBackend {
+	return &handoverBackend{backend: b, account: a, warning: rate.Sometimes{Interval: time.Minute}, deleted: map[blockAddress]uint64{}}
 }
 
 // Add implements agentapi.Backend.
@@ -59,7 +55,7 @@ func (h *handoverBackend) Add(ctx context.Context, r agentapi.AddRequest) (agent
 	if err == nil {
 		return reply, nil
 	}
-	if !h.account.IsCause(err) || h.suspectsLoss() {
+	if !h.account.IsCause(err) || h.suspectsLoss(r.AddressSpace) {
 		h.History.Refused(ctx, h.Node.Name, r, err)
 		return reply, err
 	}
@@ -70,35 +66,34 @@ func (h *handoverBackend) Add(ctx context.Context, r agentapi.AddRequest) (agent
 // suspectsLoss reports whether the store may lack addresses that are in use: the agent has read the store, but has
 // yet to compare it with the running pods. Direct mode does not compare, so it must not allocate then. An agent
 // that has never read the store knows no more than direct mode does.
-func (h *handoverBackend) suspectsLoss() bool { return h.ready.isShut() && !h.cache.ReadAt().IsZero() }
+func (h *handoverBackend) suspectsLoss(space string) bool {
+	s := h.findSpace(space)
+	return s != nil && s.ready.isShut() && !s.cache.ReadAt().IsZero()
+}
 
 // inUseBesides returns the cached addresses of this node's other pods, that is, of all but the pod of r. It leaves
-// out addresses whose DEL was handed over.
+// out other address spaces, and addresses whose DEL was handed over.
 //
 // Direct mode must not assign these addresses, even if the store calls them free. The agent's token may be refused
 // because the cluster was restored from a backup, and that backup can lack the latest allocations.
 func (h *handoverBackend) inUseBesides(r agentapi.AddRequest) []netip.Addr {
+	space := h.findSpace(r.AddressSpace)
+	if space == nil {
+		return nil
+	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	var addrs []netip.Addr
-	for _, held := range h.cachedHoldings() {
+	for _, held := range space.listCachedHoldings() {
 		o := held.Active
 		samePod := o.ContainerID == r.ContainerID || (r.Pod.UID != "" && o.PodUID == r.Pod.UID)
-		hadDel := h.deleted[held.Addr] == held.Seq
+		hadDel := h.deleted[blockAddress{held.BlockUID, held.Addr}] == held.Seq
 		runsHere := o.Node == h.Node.Name && o.HasPod() && !hadDel
 		if runsHere && !samePod {
 			addrs = append(addrs, held.Addr)
 		}
 	}
 	return addrs
-}
-
-func (h *handoverBackend) cachedHoldings() []ipam.Holding {
-	var all []ipam.Holding
-	for _, e := range h.cache.LastSeen() {
-		all = append(all, ipam.HoldingsIn(e, h.Node.Name)...)
-	}
-	return all
 }
 
 // Del implements agentapi.Backend. The DEL is queued before it is handed over, so it completes even if
@@ -112,11 +107,11 @@ func (h *handoverBackend) Del(ctx context.Context, r agentapi.DelRequest) error 
 	h.dels.add(r, time.Now(), isCertain)
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for _, held := range h.cachedHoldings() {
-		// A record that was made from a pod's status has no container ID.
-		isRecordedByPod := held.Active.ContainerID == "" && r.Pod.UID != "" && held.Active.PodUID == r.Pod.UID
-		if isRecordedByPod || held.Holds(block.Attachment(r.Attachment)) {
-			h.deleted[held.Addr] = held.Seq
+	for _, space := range h.spaces.list() {
+		for _, held := range space.listCachedHoldings() {
+			if mayEndWith(held, r) {
+				h.deleted[blockAddress{held.BlockUID, held.Addr}] = held.Seq
+			}
 		}
 	}
 	return h.handOver(ctx, queuedBecause, nil)
@@ -125,7 +120,7 @@ func (h *handoverBackend) Del(ctx context.Context, r agentapi.DelRequest) error 
 // Check implements agentapi.Backend.
 func (h *handoverBackend) Check(ctx context.Context, r agentapi.CheckRequest) error {
 	err := h.backend.Check(ctx, r)
-	if !h.account.IsCause(err) || h.suspectsLoss() {
+	if !h.account.IsCause(err) || h.suspectsLoss(r.AddressSpace) {
 		return err
 	}
 	return h.handOver(ctx, err, nil)

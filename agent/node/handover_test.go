@@ -48,7 +48,7 @@ func (a cachingAgent) failWith(err error) {
 func TestHandover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := startCachingAgent(t)
-		h := newHandoverBackend(a.backend, refusedAccount{}, a.memory)
+		h := newHandoverBackend(a.backend, refusedAccount{})
 		first, second := a.mustAdd(t, addOf("c1", "u1")), a.mustAdd(t, addOf("c2", "u2"))
 		wantInUse := func(r agentapi.AddRequest, want ...netip.Addr) {
 			t.Helper()
@@ -82,7 +82,7 @@ func TestNoHandoverBeforeAComparison(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := startCachingAgent(t)
 		a.ready.shut()
-		_, err := newHandoverBackend(a.backend, refusedAccount{always: true}, a.memory).Add(t.Context(), addOf("c1", "u1"))
+		_, err := newHandoverBackend(a.backend, refusedAccount{always: true}).Add(t.Context(), addOf("c1", "u1"))
 		if err == nil || agentapi.HandoverOf(err) != nil {
 			t.Errorf("%v; want an error without a handover", err)
 		}

@@ -20,7 +20,7 @@ func (a *Agent) startJournal() (stop func()) {
 	stopping, stopped := make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(stopped)
-		a.backend.History.Run(stopping)
+		a.history.Run(stopping)
 	}()
 	return func() {
 		close(stopping)

@@ -5,7 +5,6 @@ package node
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"maps"
 	"net/netip"
 	"slices"
@@ -15,7 +14,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
@@ -35,16 +33,17 @@ type lossyNode struct {
 	t     *testing.T
 	mem   *memstore.Store
 	store datastore.Store
-	agent *Agent
+	agent *backend
 	stop  func()
 
-	mu        sync.Mutex
-	pods      map[string]kube.PodState // by UID
-	elsewhere []kube.PodState          // the pods of other nodes
-	isLarge   bool
-	podLists  int // how often the agent has read them
-	tunnels   []use
-	hangs     netip.Prefix // writes to the blocks in this range get no answer
+	mu         sync.Mutex
+	pods       map[string]kube.PodState // by UID
+	elsewhere  []kube.PodState          // the pods of other nodes
+	isLarge    bool
+	podLists   int // how often the agent has read them
+	tunnels    []use
+	tunnelsErr error        // fails each comparison
+	hangs      netip.Prefix // writes to the blocks in this range get no answer
 }
 
 func newLossyNode(t *testing.T) *lossyNode {
@@ -84,34 +83,50 @@ func (b hangingBlocks) Update(ctx context.Context, e datastore.Entry[netip.Prefi
 }
 
 func (n *lossyNode) start() {
-	a := &Agent{settings: config.Node{Name: "node-a"}, log: slog.New(slog.DiscardHandler), adopter: newAdopter(&adoptLibrary{})}
-	pools := newPoolGate(a.adopter.gate, a.mayUse, a.adopter.requestComparison)
 	store := n.store
 	store.Blocks = hangingBlocks{store.Blocks, n}
-	listPods := func(context.Context, int) (pods []kube.PodState, isSmall bool, err error) {
+	dir := n.t.TempDir()
+	b := newBackend(&direct.Service{Node: pool.Node{Name: "node-a"}}, dir, nil)
+	b.spaces = newSpaces(store, "node-a", dir, n.listPods, func(store datastore.Store) *space { return n.buildSpace(b, store) }, b.log)
+	b.space, b.invalidateCache = b.spaces.open(""), b.spaces.invalidate
+	ctx, cancel := context.WithCancel(n.t.Context())
+	var parts sync.WaitGroup
+	parts.Go(func() { _ = b.spaces.run(ctx) })
+	n.agent, n.stop = b, func() { cancel(); parts.Wait() }
+	synctest.Wait()
+}
+
+func (n *lossyNode) listPods() (pods []kube.PodState) {
+	n.locked(func() { pods = slices.Collect(maps.Values(n.pods)) })
+	return pods
+}
+
+// buildSpace is Agent.buildSpace without an API server.
+func (n *lossyNode) buildSpace(b *backend, store datastore.Store) *space {
+	d := newAdopter(&adoptLibrary{})
+	s := &space{node: "node-a", log: b.log, dels: &b.dels, adopter: d, ready: d.gate, compared: d.compared}
+	listAllPods := func(context.Context, int) (pods []kube.PodState, isSmall bool, err error) {
 		n.locked(func() { pods, n.podLists = slices.Clone(n.elsewhere), n.podLists+1 })
 		return pods, !n.isLarge, nil
 	}
-	guard := a.watchStore(store, pools, listPods, warm.Options{Vanished: func(netip.Prefix) {}})
-	a.lib = ipam.New(a.cache.Store(), ipam.Options{Guard: guard, Warm: &ipam.Warm{Known: a.cache.Known}})
-	a.backend = newBackend(&direct.Service{IPAM: a.lib, Node: pool.Node{Name: a.settings.Name}, Timeout: addTimeout}, n.t.TempDir(), a.cache.Invalidate)
-	d := a.adopter
-	a.backend.ready, a.backend.compared = d.gate, d.compared
-	d.ipam, d.pools, d.waitSynced, d.listPools, d.repairAffinities, d.hadDel = a.lib, pools, a.cache.WaitSynced, a.listPools, a.repairAffinities, a.backend.dels.hadDel
-	d.pods = func() (pods []kube.PodState) {
-		n.locked(func() { pods = slices.Collect(maps.Values(n.pods)) })
-		return pods
+	guard := s.watchStore(store, listAllPods, warm.Options{})
+	s.others.listElsewhere = b.spaces.listRecordsOutside(store.Spaces.Name)
+	s.lib = ipam.New(s.cache.Store(), ipam.Options{Guard: guard, Warm: &ipam.Warm{Known: s.cache.Known}})
+	s.Service = &direct.Service{
+		IPAM: s.lib, Node: pool.Node{Name: s.node}, AddressSpace: store.Spaces.Name, Router: b.spaces.router,
+		Timeout: addTimeout, WithTimeout: context.WithTimeout,
 	}
-	d.tunnels = func(context.Context) ([]use, error) { return n.tunnels, nil }
+	d.ipam, d.pools, d.waitSynced, d.listPools, d.repairAffinities, d.hadDel = s.lib, s.pools, s.cache.WaitSynced, s.listPools, s.repairAffinities, b.dels.hadDel
+	d.pods, d.readOtherSpaces = n.listPods, b.spaces.readOthersThan(s)
+	d.tunnels = func(context.Context) (_ []use, err error) {
+		n.locked(func() { err = n.tunnelsErr })
+		return n.tunnels, err
+	}
 	d.isGone = func(_ context.Context, o block.Owner) (bool, error) {
 		return !slices.ContainsFunc(d.pods(), func(p kube.PodState) bool { return p.Is(o.PodUID) }), nil
 	}
-	ctx, cancel := context.WithCancel(n.t.Context())
-	var parts sync.WaitGroup
-	parts.Go(func() { _ = a.cache.Run(ctx) })
-	parts.Go(func() { _ = d.run(ctx) })
-	n.agent, n.stop = a, func() { cancel(); parts.Wait() }
-	synctest.Wait()
+	s.parts = []func(context.Context) error{s.cache.Run, d.run}
+	return s
 }
 
 func (n *lossyNode) createPool(name, cidr string, blockSize int) {
@@ -125,7 +140,7 @@ func (n *lossyNode) report(p kube.PodState) { n.locked(func() { n.pods[p.UID] = 
 // add sends the ADD of a new pod, which does not report its address.
 func (n *lossyNode) add(uid string, pools ...string) (netip.Addr, error) {
 	n.report(kube.PodState{Namespace: "shop", Name: "pod-" + uid, Meta: kube.Meta{UID: uid}})
-	reply, err := n.agent.backend.Add(n.t.Context(), agentapi.AddRequest{
+	reply, err := n.agent.Add(n.t.Context(), agentapi.AddRequest{
 		Attachment: attachment(uid), Pod: agentapi.Pod{Namespace: "shop", Name: "pod-" + uid, UID: uid}, Num4: 1, Pools4: pools,
 		HostMask: true, // so that pods can get every address of a pool
 	})
@@ -147,7 +162,7 @@ func (n *lossyNode) run(uid string) netip.Addr {
 }
 
 func (n *lossyNode) del(uid string, a agentapi.Attachment) {
-	n.must(n.agent.backend.Del(n.t.Context(), agentapi.DelRequest{Attachment: a, Pod: agentapi.Pod{Namespace: "shop", Name: "pod-" + uid, UID: uid}}))
+	n.must(n.agent.Del(n.t.Context(), agentapi.DelRequest{Attachment: a, Pod: agentapi.Pod{Namespace: "shop", Name: "pod-" + uid, UID: uid}}))
 }
 
 func (n *lossyNode) slots() map[netip.Addr]block.Slot {
@@ -323,7 +338,7 @@ func TestLostBlockOfAnotherNodeIsNotClaimed(t *testing.T) {
 				}
 				settle()
 				for _, named := range [][]netip.Addr{nil, {theirs.V4[0].Addr}} {
-					if reply, err := n.agent.backend.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Num4: 1, Addrs: named}); err == nil {
+					if reply, err := n.agent.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Num4: 1, Addrs: named}); err == nil {
 						t.Errorf("got %v of the lost block, which breaks INV-1", reply.Addresses)
 					}
 				}
@@ -369,7 +384,7 @@ func TestUnrecordedAddressOfAnotherNodeIsWithheld(t *testing.T) {
 					<-time.After(2 * vanishedFor)
 
 					named := agentapi.AddRequest{Attachment: attachment("named"), Num4: 1, Addrs: []netip.Addr{theirs}}
-					if _, err := n.agent.backend.Add(t.Context(), named); err == nil {
+					if _, err := n.agent.Add(t.Context(), named); err == nil {
 						t.Fatalf("a pod that asks for %s gets it, which breaks INV-1", theirs)
 					}
 					for i := range 8 {
@@ -486,4 +501,38 @@ func TestOutdatedRecordGoesToTheRunningPod(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A pod that another plugin has served runs in the new part of a pool, and the comparison fails at first.
+func TestWidenedPoolServesWhileItIsCompared(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newLossyNode(t)
+		n.createPool("p", "10.0.0.0/31", 31)
+		foreign := netip.MustParseAddr("10.0.0.2")
+		n.report(adoptPod("u0", foreign.String(), nil))
+		n.run("u1")
+		n.locked(func() { n.tunnelsErr = memstore.ErrUnreachable })
+		e, err := n.store.Pools.Get(t.Context(), "p")
+		n.must(err)
+		e.Value.Spec.CIDR = netip.MustParsePrefix("10.0.0.0/30")
+		_, err = n.store.Pools.Update(t.Context(), e)
+		n.must(err)
+		synctest.Wait()
+		if _, isRecorded := n.slots()[foreign]; isRecorded {
+			t.Fatal("the record was written")
+		}
+		for _, uid := range []string{"u2", "u3"} {
+			if addr, err := n.add(uid); err != nil || addr == foreign {
+				t.Fatalf("%s gets %s, %v", uid, addr, err)
+			}
+		}
+		if addr, err := n.add("u4"); err == nil {
+			t.Fatalf("u4 gets %s, although the pool is full", addr)
+		}
+		n.locked(func() { n.tunnelsErr = nil })
+		settle()
+		if got := n.slots()[foreign]; got.Active.PodUID != "u0" {
+			t.Errorf("%s is recorded as %+v", foreign, got)
+		}
+	})
 }

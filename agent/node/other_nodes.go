@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
@@ -48,6 +49,8 @@ type otherNodes struct {
 	store    datastore.Store
 	listPods podLister
 	log      *slog.Logger
+	// listElsewhere returns the records of these addresses in the other address spaces.
+	listElsewhere func(context.Context, []netip.Addr) ([]ipam.Holding, error)
 
 	started     sync.Once
 	hasSeenLoss atomic.Bool // since the last read began
@@ -109,7 +112,7 @@ func (o *otherNodes) isCurrentFor(cidr netip.Prefix, uid string) bool {
 // allocated. In a large cluster it finds none, and reads no block. It reads the pods before the blocks, because in
 // the other order a new pod would look unrecorded.
 func (o *otherNodes) compareWithStore(ctx context.Context) error {
-	reported, err := o.listReported(ctx)
+	pods, reported, err := o.listReported(ctx)
 	if err != nil {
 		return err
 	}
@@ -127,6 +130,14 @@ func (o *otherNodes) compareWithStore(ctx context.Context) error {
 			return slot.State == block.Allocated
 		})
 	}
+	elsewhere, err := o.listElsewhere(ctx, reported)
+	if err != nil {
+		return err
+	}
+	if len(elsewhere) > 0 {
+		remaining := listAllReported(withoutRecorded(pods, elsewhere))
+		reported = slices.DeleteFunc(reported, func(addr netip.Addr) bool { return !slices.Contains(remaining, addr) })
+	}
 	if len(reported) > 0 && len(o.unrecorded) == 0 {
 		o.log.InfoContext(ctx, "pods of other nodes have IP addresses that are not recorded; no new pod gets them", "count", len(reported), "addr", reported[0])
 	}
@@ -134,24 +145,20 @@ func (o *otherNodes) compareWithStore(ctx context.Context) error {
 	return nil
 }
 
-// listReported returns the addresses in active pools that pods of other nodes report. If the cluster has too many
-// pods, it sets o.isLarge and returns none.
-func (o *otherNodes) listReported(ctx context.Context) (reported []netip.Addr, err error) {
+// listReported returns the pods of other nodes, and the addresses in active pools that they report. If the cluster
+// has too many pods, it sets o.isLarge and returns none.
+func (o *otherNodes) listReported(ctx context.Context) ([]kube.PodState, []netip.Addr, error) {
 	pods, isSmall, err := o.listPods(ctx, maxComparedPods)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	o.isLarge = !isSmall
-	for _, p := range pods {
-		if p.Node != o.self {
-			reported = append(reported, reportedAddresses(p)...)
-		}
-	}
+	pods = slices.DeleteFunc(pods, func(p kube.PodState) bool { return p.Node == o.self })
 	pools, err := o.store.Pools.List(ctx, datastore.Query{MayBeStale: true})
 	if err != nil {
-		return nil, fmt.Errorf("list IP pools: %w", err)
+		return nil, nil, fmt.Errorf("list IP pools: %w", err)
 	}
-	return slices.DeleteFunc(reported, func(addr netip.Addr) bool {
+	return pods, slices.DeleteFunc(listAllReported(pods), func(addr netip.Addr) bool {
 		return !slices.ContainsFunc(pools, func(p datastore.Entry[string, pool.Pool]) bool {
 			return p.Value.Status.Allocatable && p.Value.Spec.CIDR.Contains(addr)
 		})

@@ -24,51 +24,72 @@ const vanishedFor = 5 * time.Minute
 
 // poolGate is the gate for single pools. A pool is compared if the adopter has looked for addresses in
 // use since the pool became active, and has recorded those that it found in the pool.
+//
+// A compared pool stays open when it is widened. The addresses that the node uses in the new part are withheld
+// instead, until the adopter has recorded them.
 type poolGate struct {
-	gate              *gate                   // while it is shut, no pool is compared
-	mayUse            func(netip.Prefix) bool // reports whether the node may use an address of a range; it makes no call
-	requestComparison func()                  // starts a comparison
+	gate              *gate                           // while it is shut, no pool is compared
+	listUsed          func(netip.Prefix) []netip.Addr // returns the addresses of a range that the node may use; it makes no call
+	requestComparison func()                          // starts a comparison
 
 	mu         sync.Mutex
-	surveyed   map[string]bool      // by UID, for active pools; false until a comparison has included the pool
-	unrecorded map[netip.Addr]error // addresses in use that the store lacks, with the last error
-	why        error                // why the last comparison has not found the addresses in use
+	surveyed   map[string]bool         // by UID, for active pools; false until a comparison has included the pool
+	cidrs      map[string]netip.Prefix // by UID, for active pools: the CIDR as last seen
+	withheld   map[netip.Addr]bool     // addresses in use in the new part of a widened pool
+	unrecorded map[netip.Addr]error    // addresses in use that the store lacks, with the last error
+	why        error                   // why the last comparison has not found the addresses in use
 	vanished   map[netip.Prefix]time.Time
 	changed    chan struct{} // closed and replaced after each change that can open a pool
 }
 
-func newPoolGate(g *gate, mayUse func(netip.Prefix) bool, request func()) *poolGate {
+func newPoolGate(g *gate, listUsed func(netip.Prefix) []netip.Addr, request func()) *poolGate {
 	return &poolGate{
-		gate: g, mayUse: mayUse, requestComparison: request, changed: make(chan struct{}),
+		gate: g, listUsed: listUsed, requestComparison: request, changed: make(chan struct{}),
 		surveyed: map[string]bool{}, unrecorded: map[netip.Addr]error{}, vanished: map[netip.Prefix]time.Time{},
+		cidrs: map[string]netip.Prefix{}, withheld: map[netip.Addr]bool{},
 	}
 }
 
 // seePool keeps g.surveyed up to date with p. An inactive pool is forgotten. A pool that has just become active
-// waits for a comparison, which seePool starts, unless the node uses none of its addresses.
+// waits for a comparison, which seePool starts, unless the node uses none of its addresses. The new part of
+// a widened pool is compared under the same condition.
 func (g *poolGate) seePool(p pool.Pool) {
 	g.mu.Lock()
 	if !p.Status.Allocatable {
 		delete(g.surveyed, p.UID)
+		delete(g.cidrs, p.UID)
 		g.mu.Unlock()
 		return
 	}
-	_, known := g.surveyed[p.UID]
+	seen := g.cidrs[p.UID]
 	g.mu.Unlock()
-	if known {
+	if seen == p.Spec.CIDR {
 		return
 	}
-	used := g.mayUse(p.Spec.CIDR) // it takes other locks, so another goroutine may see the pool meanwhile
+	used := g.listUsed(p.Spec.CIDR) // it takes other locks, so another goroutine may see the pool meanwhile
 	g.mu.Lock()
-	if _, known := g.surveyed[p.UID]; !known {
-		g.surveyed[p.UID] = !used // in an unused pool there is nothing to find
+	if former, known := g.cidrs[p.UID]; known {
+		used = slices.DeleteFunc(used, former.Contains)
+		for _, addr := range used {
+			g.withheld[addr] = true
+		}
+	} else {
+		g.surveyed[p.UID] = len(used) == 0 // in an unused pool there is nothing to find
 		// The activation has recorded the addresses of the other nodes.
 		maps.DeleteFunc(g.vanished, func(cidr netip.Prefix, _ time.Time) bool { return p.Spec.CIDR.Overlaps(cidr) })
 	}
+	g.cidrs[p.UID] = p.Spec.CIDR
 	g.mu.Unlock()
-	if used {
+	if len(used) > 0 {
 		g.requestComparison()
 	}
+}
+
+// listWithheld returns the addresses that no new pod may get although their pool is compared.
+func (g *poolGate) listWithheld() []netip.Addr {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return slices.SortedFunc(maps.Keys(g.withheld), netip.Addr.Compare)
 }
 
 func (g *poolGate) isCompared(p pool.Pool) bool { return g.findObstacle(p) == nil }
@@ -87,7 +108,7 @@ func (g *poolGate) findObstacle(p pool.Pool) error {
 		return cmp.Or(g.why, errComparing)
 	}
 	for addr, err := range g.unrecorded {
-		if p.Spec.CIDR.Contains(addr) {
+		if p.Spec.CIDR.Contains(addr) && !g.withheld[addr] {
 			return cmp.Or(err, errComparing)
 		}
 	}
@@ -118,24 +139,30 @@ func (g *poolGate) awaitCompared(ctx context.Context, pools []pool.Pool) error {
 	}
 }
 
-// listAwaited returns the UIDs of the pools that wait for a comparison.
-func (g *poolGate) listAwaited() (uids []string) {
+// awaited is what waits for a comparison.
+type awaited struct {
+	pools    []string // UIDs
+	withheld []netip.Addr
+}
+
+func (g *poolGate) listAwaited() awaited {
+	waiting := awaited{withheld: g.listWithheld()}
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for uid, done := range g.surveyed {
 		if !done {
-			uids = append(uids, uid)
+			waiting.pools = append(waiting.pools, uid)
 		}
 	}
-	return uids
+	return waiting
 }
 
-// setSurveyed notes the result of a search for addresses in use. The pools with these UIDs, which listAwaited
-// returned before the search, now count as searched. unrecorded replaces the addresses that the store lacks; an
+// setSurveyed notes the result of a search for addresses in use. The pools and addresses that listAwaited
+// returned before the search now count as searched. unrecorded replaces the addresses that the store lacks; an
 // address that stays keeps its last error.
-func (g *poolGate) setSurveyed(uids []string, unrecorded []netip.Addr) {
+func (g *poolGate) setSurveyed(searched awaited, unrecorded []netip.Addr) {
 	g.updateAndNotify(func() {
-		for _, uid := range uids {
+		for _, uid := range searched.pools {
 			if _, active := g.surveyed[uid]; active {
 				g.surveyed[uid] = true
 			}
@@ -144,6 +171,11 @@ func (g *poolGate) setSurveyed(uids []string, unrecorded []netip.Addr) {
 		g.unrecorded = make(map[netip.Addr]error, len(unrecorded))
 		for _, addr := range unrecorded {
 			g.unrecorded[addr] = before[addr]
+		}
+		for _, addr := range searched.withheld {
+			if _, isUnrecorded := g.unrecorded[addr]; !isUnrecorded {
+				delete(g.withheld, addr)
+			}
 		}
 	})
 }
@@ -154,6 +186,7 @@ func (g *poolGate) setRecorded(addr netip.Addr, err error) {
 	g.updateAndNotify(func() {
 		if err == nil {
 			delete(g.unrecorded, addr)
+			delete(g.withheld, addr)
 		} else {
 			g.unrecorded[addr] = err
 		}

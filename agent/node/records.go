@@ -22,52 +22,60 @@ import (
 
 // This file connects the adopter to the cache, the API server and the kernel.
 
-// watchStore sets a.cache and a.others. It makes the cache report every sign of lost records to the adopter and to
-// pools, and returns the Guard with which allocations heed these signs.
-func (a *Agent) watchStore(store datastore.Store, pools *poolGate, listPods podLister, o warm.Options) *ipam.Guard {
-	o.Forgot, o.SawPool, o.Relisted = a.noteLostBlock, pools.seePool, a.reviewBlocks
+// watchStore sets s.cache, s.pools and s.others. It makes the cache report every sign of lost records to the adopter
+// and to s.pools, and returns the Guard with which allocations heed these signs.
+func (s *space) watchStore(store datastore.Store, listPods podLister, o warm.Options) *ipam.Guard {
+	pools := newPoolGate(s.ready, s.listUsed, func() { s.adopter.requestComparison() })
+	s.pools = pools
+	o.Forgot, o.SawPool, o.Relisted = s.noteLostBlock, pools.seePool, s.reviewBlocks
 	tellCaller := o.Vanished
 	o.Vanished = func(cidr netip.Prefix) {
-		tellCaller(cidr)
+		if tellCaller != nil {
+			tellCaller(cidr)
+		}
 		pools.setVanished(cidr)
-		a.others.suspectLoss()
+		s.others.suspectLoss()
 	}
-	a.cache = warm.New(store, a.settings.Name, o)
-	a.others = newOtherNodes(a.settings.Name, a.cache.Store(), listPods, a.log)
+	s.cache = warm.New(store, s.node, o)
+	s.others = newOtherNodes(s.node, s.cache.Store(), listPods, s.log)
 	return &ipam.Guard{
-		IsCompared: pools.isCompared, AwaitCompared: pools.awaitCompared, WasUsed: pools.hasVanished, Withheld: a.others.findUnrecorded,
+		IsCompared: pools.isCompared, AwaitCompared: pools.awaitCompared, WasUsed: pools.hasVanished,
+		Withheld: func(ctx context.Context, cidr netip.Prefix, uid string) ([]netip.Addr, error) {
+			ofOthers, err := s.others.findUnrecorded(ctx, cidr, uid)
+			return slices.Concat(ofOthers, pools.listWithheld(), s.adopter.listContested()), err
+		},
 	}
 }
 
 // noteLostBlock is called when the store has lost allocations in a block of this node. was is the block as
 // last known.
-func (a *Agent) noteLostBlock(was datastore.Entry[netip.Prefix, block.Block]) {
-	a.log.Warn("the store has lost a block or its latest changes: was it restored from a backup? The agent compares this node's addresses", "block", was.Key)
-	a.backend.dels.markAllUncertain()
-	a.others.suspectLoss()
-	a.adopter.noteLoss(ipam.HoldingsIn(was, a.settings.Name))
+func (s *space) noteLostBlock(was datastore.Entry[netip.Prefix, block.Block]) {
+	s.log.Warn("the store has lost a block or its latest changes: was it restored from a backup? The agent compares this node's addresses", "block", was.Key)
+	s.dels.markAllUncertain()
+	s.others.suspectLoss()
+	s.adopter.noteLoss(ipam.HoldingsIn(was, s.node))
 }
 
 // reviewBlocks starts a comparison if a block lacks its affinity, or has a record that the collector has
 // restored from the report of a pod. Only this node can add the sandbox to such a record.
-func (a *Agent) reviewBlocks(ctx context.Context) {
+func (s *space) reviewBlocks(ctx context.Context) {
 	hasIncomplete := func(e datastore.Entry[netip.Prefix, block.Block]) bool {
-		return slices.ContainsFunc(ipam.HoldingsIn(e, a.settings.Name), isIncomplete)
+		return slices.ContainsFunc(ipam.HoldingsIn(e, s.node), isIncomplete)
 	}
-	if slices.ContainsFunc(a.cache.LastSeen(), hasIncomplete) || a.hasLostAffinity(ctx) {
-		a.adopter.requestComparison()
+	if slices.ContainsFunc(s.cache.LastSeen(), hasIncomplete) || s.hasLostAffinity(ctx) {
+		s.adopter.requestComparison()
 	}
 }
 
 // hasLostAffinity reports whether a block of this node has allocations but no confirmed affinity, so that no other
 // node routes to it. It reads only the cache.
-func (a *Agent) hasLostAffinity(ctx context.Context) bool {
-	own := block.Host(a.settings.Name)
-	affinities, err := a.cache.Store().Affinities.List(ctx, datastore.Query{Owner: own, MayBeStale: true})
+func (s *space) hasLostAffinity(ctx context.Context) bool {
+	own := block.Host(s.node)
+	affinities, err := s.cache.Store().Affinities.List(ctx, datastore.Query{Owner: own, MayBeStale: true})
 	if err != nil {
 		return true // the repair reports the error
 	}
-	return slices.ContainsFunc(a.cache.LastSeen(), func(b datastore.Entry[netip.Prefix, block.Block]) bool {
+	return slices.ContainsFunc(s.cache.LastSeen(), func(b datastore.Entry[netip.Prefix, block.Block]) bool {
 		isConfirmed := slices.ContainsFunc(affinities, func(e datastore.Entry[datastore.AffinityKey, datastore.Affinity]) bool {
 			return e.Key.CIDR == b.Key && e.Value.State == datastore.Confirmed
 		})
@@ -75,30 +83,46 @@ func (a *Agent) hasLostAffinity(ctx context.Context) bool {
 	})
 }
 
-func (a *Agent) repairAffinities(ctx context.Context) error {
-	if !a.hasLostAffinity(ctx) {
+func (s *space) repairAffinities(ctx context.Context) error {
+	if !s.hasLostAffinity(ctx) {
 		return nil
 	}
-	return a.lib.RepairHostAffinities(ctx, a.settings.Name)
+	return s.lib.RepairHostAffinities(ctx, s.node)
 }
 
-// mayUse reports whether a pod, a tunnel link or a cached block of this node has an address of the range.
-func (a *Agent) mayUse(cidr netip.Prefix) bool {
+// listUsed returns the addresses of the range that a pod or a tunnel link of this node has, and one address of each
+// cached block in the range.
+func (s *space) listUsed(cidr netip.Prefix) []netip.Addr {
+	var used []netip.Addr
 	// The cache comes first, because a lost block moves from there to the adopter.
-	for _, e := range a.cache.LastSeen() {
+	for _, e := range s.cache.LastSeen() {
 		if e.Key.Overlaps(cidr) {
-			return true
+			used = append(used, e.Key.Addr())
 		}
 	}
-	if a.adopter.hasAddressIn(cidr) {
-		return true
+	used = append(used, s.adopter.listAddressesIn(cidr)...)
+	if s.linkAddresses == nil {
+		return used
 	}
-	for addr := range network.LinkAddresses() {
+	for addr := range s.linkAddresses() {
 		if cidr.Contains(addr) {
-			return true
+			used = append(used, addr)
 		}
 	}
-	return false
+	return used
+}
+
+// listPools reads the store, because the cache may lack pools.
+func (s *space) listPools(ctx context.Context) ([]pool.Pool, error) {
+	entries, err := s.cache.Store().Pools.List(ctx, datastore.Query{})
+	if err != nil {
+		return nil, fmt.Errorf("list IP pools: %w", err)
+	}
+	var pools []pool.Pool
+	for _, e := range entries {
+		pools = append(pools, e.Value)
+	}
+	return pools, nil
 }
 
 // tunnelUses returns the addresses on the node's tunnel links.
@@ -112,19 +136,6 @@ func (a *Agent) tunnelUses(ctx context.Context) (uses []use, err error) {
 		uses = append(uses, use{addr: addr, owner: node.AddressOwner(t), tunnel: t.AddressType()})
 	}
 	return uses, nil
-}
-
-// listPools reads the store, because the cache may lack pools.
-func (a *Agent) listPools(ctx context.Context) ([]pool.Pool, error) {
-	entries, err := a.cache.Store().Pools.List(ctx, datastore.Query{})
-	if err != nil {
-		return nil, fmt.Errorf("list IP pools: %w", err)
-	}
-	var pools []pool.Pool
-	for _, e := range entries {
-		pools = append(pools, e.Value)
-	}
-	return pools, nil
 }
 
 // isGone reports whether a pod has ended. A deleted pod may still run on a node that is not Ready.

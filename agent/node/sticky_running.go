@@ -29,7 +29,7 @@ const stickyInterval = 2 * time.Second
 
 // runStickyUpdates makes the ordinary addresses of running pods sticky if the pods ask for it, until ctx ends. So
 // a pod keeps the address that it had when it was annotated, or when the store was restored.
-func (a *Agent) runStickyUpdates(ctx context.Context) error {
+func (a *Agent) runStickyUpdates(ctx context.Context, s *space) error {
 	sometimes := rate.Sometimes{Interval: time.Minute}
 	for {
 		select {
@@ -37,9 +37,9 @@ func (a *Agent) runStickyUpdates(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		}
-		if err := a.makeAllSticky(ctx); err != nil && ctx.Err() == nil {
+		if err := a.makeAllSticky(ctx, s); err != nil && ctx.Err() == nil {
 			sometimes.Do(func() {
-				a.log.WarnContext(ctx, "a sticky pod would lose an address at its next restart; the agent tries again", "err", err)
+				s.log.WarnContext(ctx, "a sticky pod would lose an address at its next restart; the agent tries again", "err", err)
 			})
 		}
 	}
@@ -60,9 +60,9 @@ func canHaveKeeper(p kube.PodState) bool {
 
 // makeAllSticky calls makeSticky for each address of the pods that can have a keeper. It does nothing while
 // the adopter compares.
-func (a *Agent) makeAllSticky(ctx context.Context) error {
+func (a *Agent) makeAllSticky(ctx context.Context, s *space) error {
 	pods := slices.DeleteFunc(a.facts.Pods(), func(p kube.PodState) bool { return !canHaveKeeper(p) })
-	if len(pods) == 0 || a.backend.compared.isShut() {
+	if len(pods) == 0 || s.compared.isShut() {
 		return nil
 	}
 	ctx, cancel := a.pace.WithTimeout(ctx, addTimeout)
@@ -72,7 +72,7 @@ func (a *Agent) makeAllSticky(ctx context.Context) error {
 		return err
 	}
 	defer leave()
-	held, err := a.lib.OwnHoldings(ctx, a.settings.Name)
+	held, err := s.lib.OwnHoldings(ctx, a.settings.Name)
 	for _, h := range held {
 		i := slices.IndexFunc(pods, func(p kube.PodState) bool { return p.UID == h.Active.PodUID })
 		isPodAddress := h.Type == block.Workload || h.IsSticky()
@@ -82,13 +82,13 @@ func (a *Agent) makeAllSticky(ctx context.Context) error {
 		if isIncomplete(h) || a.isInFlight(h.Active.Attachment()) {
 			continue // the adopter or the request may still change the record
 		}
-		err = errors.Join(err, a.makeSticky(ctx, pods[i], h))
+		err = errors.Join(err, a.makeSticky(ctx, s, pods[i], h))
 	}
 	return err
 }
 
 // makeSticky makes one address sticky if its pod asks for it, or records a changed controller or retention.
-func (a *Agent) makeSticky(ctx context.Context, pod kube.PodState, h ipam.Holding) error {
+func (a *Agent) makeSticky(ctx context.Context, s *space, pod kube.PodState, h ipam.Holding) error {
 	ns, err := a.facts.Namespace(ctx, pod.Namespace)
 	if err != nil {
 		return err
@@ -105,18 +105,18 @@ func (a *Agent) makeSticky(ctx context.Context, pod kube.PodState, h ipam.Holdin
 			return nil // nothing has changed, or the address would have to move to another handle
 		}
 	} else {
-		tied, err := a.mayBeTiedToNodes(ctx, h)
+		tied, err := s.mayBeTiedToNodes(ctx, h)
 		if err != nil {
 			return err
 		}
 		if tied && !keeping.Pinned {
 			return nil
 		}
-		if err := a.releaseRetained(ctx, o, h.Addr); err != nil {
+		if err := s.releaseRetained(ctx, o, h.Addr); err != nil {
 			return err
 		}
 	}
-	_, err = a.lib.SetOwner(ctx, h.Addr, block.OwnerUpdate{Type: new(block.Sticky), Handle: new(o.StickyHandle()), Active: &o},
+	_, err = s.lib.SetOwner(ctx, h.Addr, block.OwnerUpdate{Type: new(block.Sticky), Handle: new(o.StickyHandle()), Active: &o},
 		block.OwnerPrecondition{Seq: h.Seq, Handle: h.Handle})
 	if errors.Is(err, ipam.ErrStale) {
 		return nil // the next look sees the new record
@@ -124,15 +124,15 @@ func (a *Agent) makeSticky(ctx context.Context, pod kube.PodState, h ipam.Holdin
 	if err != nil {
 		return fmt.Errorf("pod %s: %w", o.PodName(), err)
 	}
-	a.log.InfoContext(ctx, "an address in use is sticky from now on", "addr", h.Addr, "namespace", o.Namespace, "pod", o.Pod, "retention", o.Retention)
+	s.log.InfoContext(ctx, "an address in use is sticky from now on", "addr", h.Addr, "namespace", o.Namespace, "pod", o.Pod, "retention", o.Retention)
 	return nil
 }
 
 // releaseRetained releases the addresses that are still kept for o from an earlier pod, on the interface and in
 // the family of addr. addr is about to replace them. If both stayed, the next pod would get one or the other,
 // depending on its node.
-func (a *Agent) releaseRetained(ctx context.Context, o block.Owner, addr netip.Addr) error {
-	all, err := a.lib.StickyAddrs(ctx, o.StickyHandle())
+func (s *space) releaseRetained(ctx context.Context, o block.Owner, addr netip.Addr) error {
+	all, err := s.lib.StickyAddrs(ctx, o.StickyHandle())
 	var replaced []ipam.Release
 	for _, h := range all {
 		isSameInterface := h.Active.Network == o.Network && (h.Active.IfName == o.IfName || o.Keeper.IsClaim())
@@ -141,16 +141,16 @@ func (a *Agent) releaseRetained(ctx context.Context, o block.Owner, addr netip.A
 			replaced = append(replaced, h.Release())
 		}
 	}
-	_, errRelease := a.lib.ReleaseIPs(ctx, replaced)
+	_, errRelease := s.lib.ReleaseIPs(ctx, replaced)
 	return errors.Join(err, errRelease)
 }
 
 // mayBeTiedToNodes reports whether a setting may restrict the address to some nodes. Such an address is left
 // to the next ADD, whose error reaches the author of the pod. The cache answers.
-func (a *Agent) mayBeTiedToNodes(ctx context.Context, h ipam.Holding) (bool, error) {
+func (s *space) mayBeTiedToNodes(ctx context.Context, h ipam.Holding) (bool, error) {
 	cached := datastore.Query{MayBeStale: true}
-	configs, errConfig := a.cache.Store().Config.List(ctx, cached)
-	pools, errPools := a.cache.Store().Pools.List(ctx, cached)
+	configs, errConfig := s.cache.Store().Config.List(ctx, cached)
+	pools, errPools := s.cache.Store().Pools.List(ctx, cached)
 	placement := pool.Placement{StrictAffinity: len(configs) > 0 && configs[0].Value.StrictAffinity}
 	worksEverywhere := slices.ContainsFunc(pools, func(e datastore.Entry[string, pool.Pool]) bool {
 		return e.Value.Spec.CIDR.Contains(h.Addr) && !placement.CanDependOnNode(e.Value)

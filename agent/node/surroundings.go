@@ -51,6 +51,8 @@ type Surroundings struct {
 	Facts facts
 	IPAM  sandboxIPAM
 	Node  string
+	// AllSpaces, unless nil, finds the first interface of a sandbox in another address space than IPAM's.
+	AllSpaces *direct.Router
 	// VMs serves the pods of VMs, and reads KubeVirt's objects from Live. If VMs is nil, they are
 	// ordinary pods.
 	VMs  *vmipam.Client
@@ -61,7 +63,7 @@ type Surroundings struct {
 	Clock  clock.PassiveClock
 	Log    *slog.Logger
 	DryRun bool
-	// PodLink is kernel.PodLink, or nil in a process that does not run on the node.
+	// PodLink is kernel.PodLink, or nil outside the default address space and in a process that does not run on the node.
 	PodLink func(netip.Addr) (string, error)
 }
 
@@ -107,7 +109,11 @@ func (s Surroundings) Inform(ctx context.Context, r agentapi.AddRequest) (direct
 		return none, badAnnotation(err)
 	}
 	if r.IfName != FirstInterface && asks.hasPlainRequest() {
-		servesFirst, err := s.IPAM.SandboxHas(ctx, s.Node, r.ContainerID, FirstInterface)
+		sandboxHas := s.IPAM.SandboxHas
+		if s.AllSpaces != nil {
+			sandboxHas = s.AllSpaces.SandboxHas
+		}
+		servesFirst, err := sandboxHas(ctx, s.Node, r.ContainerID, FirstInterface)
 		if err != nil {
 			return none, err
 		}
@@ -119,7 +125,9 @@ func (s Surroundings) Inform(ctx context.Context, r agentapi.AddRequest) (direct
 	if err != nil {
 		return none, badAnnotation(err)
 	}
-	informed := direct.Informed{AddRequest: request, By: by, Namespace: pool.Namespace{Name: r.Pod.Namespace, Labels: ns.Labels}}
+	informed := direct.Informed{
+		AddRequest: request, By: by, Namespace: pool.Namespace{Name: r.Pod.Namespace, Labels: ns.Labels}, PodLabels: pod.Labels,
+	}
 	keeping, err := asks.decideKeeping(r.IfName, r.Pod.Name, pod)
 	if err != nil {
 		return none, badAnnotation(err)

@@ -25,6 +25,8 @@ type use struct {
 	tunnel block.Type
 	// isFromAnnotation is set if only an annotation shows the address. The pod's author can forge it.
 	isFromAnnotation bool
+	// isGuess is set if a pod reports the address, and another address space has a pool with it too.
+	isGuess bool
 }
 
 // useOf returns the use that an allocation records.
@@ -50,6 +52,13 @@ func reportedAddresses(p kube.PodState) []netip.Addr {
 	addrs := slices.Clone(p.IPs)
 	for _, r := range p.Secondary {
 		addrs = append(addrs, r.Addr)
+	}
+	return addrs
+}
+
+func listAllReported(pods []kube.PodState) (addrs []netip.Addr) {
+	for _, p := range pods {
+		addrs = append(addrs, reportedAddresses(p)...)
 	}
 	return addrs
 }

@@ -5,6 +5,7 @@ package obs
 import (
 	"encoding/json"
 	"fmt"
+	"net/netip"
 	"os"
 	"slices"
 	"strings"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
 )
 
@@ -120,6 +122,25 @@ var alertCases = []struct {
 		c.takeOver()
 		c.pass(5 * time.Minute)
 	}, fires: []string{"AllodPoolAlmostExhausted"}},
+	{name: "one range of a pool is full, and another collector takes over", do: func(c *cluster) {
+		single := pool.UsageOf(netip.MustParsePrefix("10.0.0.1/32"), pool.Unassignable{}, []netip.Addr{netip.MustParseAddr("10.0.0.1")}, nil)
+		c.gc.pools[0].Ranges = []gc.RangeUse{
+			{Range: pool.AddressRange{Name: "full"}, Usage: poolOf("", 0).Usage},
+			{Range: pool.AddressRange{Name: "roomy"}, Usage: poolOf("", 100).Usage},
+			{Range: pool.AddressRange{Name: "single"}, Usage: single},
+		}
+		c.pass(8 * time.Minute)
+		c.takeOver()
+		c.pass(5 * time.Minute)
+	}, fires: []string{"AllodRangeAlmostExhausted"}},
+	{name: "one edit waits during an upgrade, and another one for good while the collector changes", do: func(c *cluster) {
+		c.gc.pools = []gc.PoolUse{poolOf("v4", 100), poolOf("v6", 100)}
+		c.gc.pools[0].Pool.Edit, c.gc.pools[1].Pool.Edit = &pool.Edit{}, &pool.Edit{}
+		c.pass(20 * time.Minute)
+		c.gc.pools[0].Pool.Edit = nil
+		c.takeOver()
+		c.pass(15 * time.Minute)
+	}, fires: []string{"AllodPoolEditPending"}},
 	{name: "pods need an address of a pool that has none", do: func(c *cluster) {
 		c.a.adds[Exhausted] = 2
 		c.pass(10 * time.Minute)

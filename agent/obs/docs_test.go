@@ -39,7 +39,7 @@ func modes(t *testing.T) map[string]*prometheus.Registry {
 	m.PerNode = true
 	collector.MustRegister(m)
 	none := pool.UsageOf(netip.MustParsePrefix("10.0.0.0/24"), pool.Unassignable{}, nil, nil)
-	m.Scanned(gc.Snapshot{Pools: []gc.PoolUse{{Usage: none}}, Nodes: []gc.NodeUse{{}}}, time.Second)
+	m.Scanned(gc.Snapshot{Pools: []gc.PoolUse{{Usage: none, Ranges: []gc.RangeUse{{Usage: none}}}}, Nodes: []gc.NodeUse{{}}}, time.Second)
 	m.Services(map[string]int{"Assigned": 1})
 	return map[string]*prometheus.Registry{"metrics": node, "collector": collector}
 }

@@ -120,7 +120,7 @@ func (r *recording) scrape(t *testing.T, process prometheus.Gatherer, of map[str
 
 func (r *recording) add(name string, labels map[string]string, v float64) {
 	key := name
-	for _, l := range []string{"instance", "pod", "ippool", "node", "result", "op", "verb", "resource", "le", "condition"} { // all labels that exist
+	for _, l := range []string{"instance", "pod", "ippool", "range", "node", "result", "op", "verb", "resource", "le", "condition"} { // all labels that exist
 		key += "," + labels[l]
 	}
 	if r.series[key] == nil {

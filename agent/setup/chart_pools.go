@@ -22,24 +22,30 @@ import (
 
 var errUnusablePool = errors.New("no pool was created or changed: choose another range")
 
-// poolRange is the name and the CIDR of an IPPool.
+// poolRange has the fields of an IPPool that say where its addresses are.
 type poolRange struct {
-	name string
-	cidr netip.Prefix
+	name    string
+	space   string
+	cidr    netip.Prefix
+	gateway netip.Addr // invalid unless the gateway is one address
 }
 
-// rangeOf returns the name and the CIDR of a pool. It ignores an invalid CIDR, because the API server refuses
+// rangeOf reads these fields of a pool. It ignores an invalid CIDR, because the API server refuses
 // that with a better message.
 func rangeOf(ipPool *unstructured.Unstructured) poolRange {
-	text, _, _ := unstructured.NestedString(ipPool.Object, "spec", "cidr")
-	cidr, _ := netip.ParsePrefix(text)
-	return poolRange{ipPool.GetName(), cidr}
+	read := func(field string) string {
+		text, _, _ := unstructured.NestedString(ipPool.Object, "spec", field)
+		return text
+	}
+	cidr, _ := netip.ParsePrefix(read("cidr"))
+	gateway, _ := netip.ParseAddr(read("gateway"))
+	return poolRange{ipPool.GetName(), read("addressSpace"), cidr, gateway}
 }
 
-// checkPools refuses a new pool among objects that overlaps another pool or lies inside a range of Services. Such
-// a pool could never assign an IP address. It also refuses to give a tunnel or NAT to a pool that contains a node,
-// because pods would lose their NAT to the node's network. The API server accepts all these pools, so Helm would
-// report success, and the pool's CIDR could not be corrected afterwards.
+// checkPools refuses a new or widened pool among objects that overlaps another pool, and a new pool inside a range
+// of Services. Such a pool could never assign its new IP addresses. It also refuses a tunnel or NAT for a pool that
+// contains a node, because pods would lose their NAT to the node's network. The API server accepts all these pools,
+// so Helm would report success.
 func checkPools(ctx context.Context, client dynamic.Interface, services *kube.Services, objects []chartObject) error {
 	stored, err := client.Resource(v1alpha1.GroupVersion.WithResource("ippools")).List(ctx, metav1.ListOptions{})
 	if err != nil {
@@ -62,29 +68,49 @@ func checkPools(ctx context.Context, client dynamic.Interface, services *kube.Se
 		p := rangeOf(o.Unstructured)
 		i := slices.IndexFunc(stored.Items, func(old unstructured.Unstructured) bool { return old.GetName() == p.name })
 		exists := i >= 0
+		var old poolRange
+		if exists {
+			old = rangeOf(&stored.Items[i])
+		}
+		if err := checkGatewayStays(old, p); err != nil {
+			return err
+		}
 		hadTunnelOrNAT := exists && hasTunnelOrNAT(&stored.Items[i])
-		if hasTunnelOrNAT(o.Unstructured) && !hadTunnelOrNAT {
+		isWidened := p.cidr.Bits() < old.cidr.Bits()
+		if hasTunnelOrNAT(o.Unstructured) && (!hadTunnelOrNAT || isWidened) {
 			if err := checkNoNodeInside(ctx, client, p); err != nil {
 				return err
 			}
 		}
-		if exists {
-			continue
-		}
 		for _, other := range others {
-			if other.cidr.Overlaps(p.cidr) {
+			isNewOverlap := other.cidr.Overlaps(p.cidr) && !other.cidr.Overlaps(old.cidr)
+			if isNewOverlap && other.space == p.space {
 				return fmt.Errorf("pool %s (%s) overlaps pool %s (%s); %w", p.name, p.cidr, other.name, other.cidr, errUnusablePool)
 			}
 		}
 		for _, taken := range occupied {
 			containsPool := taken.CIDR.Overlaps(p.cidr) && taken.CIDR.Bits() <= p.cidr.Bits()
-			if containsPool {
+			if containsPool && !exists && p.space == "" {
 				return fmt.Errorf("pool %s (%s) lies inside %s; %w", p.name, p.cidr, taken, errUnusablePool)
 			}
 		}
 		others = append(others, p)
 	}
 	return nil
+}
+
+// checkGatewayStays refuses a new CIDR that moves the gateway, which the chart derives from the CIDR. Running pods
+// keep the old gateway, and a new pod could get its address.
+func checkGatewayStays(old, p poolRange) error {
+	isResized := p.cidr != old.cidr && p.cidr.Overlaps(old.cidr)
+	if !isResized || !old.gateway.IsValid() || p.gateway == old.gateway {
+		return nil
+	}
+	if !p.cidr.Contains(old.gateway) {
+		return fmt.Errorf("pool %s (%s) would not contain the gateway %s of its pods; %w", p.name, p.cidr, old.gateway, errUnusablePool)
+	}
+	return fmt.Errorf("pool %s (%s) would lose the gateway %s of its pods unless you set pools.%[1]s.gateway=%[3]s; %[4]w",
+		p.name, p.cidr, old.gateway, errUnusablePool)
 }
 
 func hasTunnelOrNAT(ipPool *unstructured.Unstructured) bool {

@@ -80,16 +80,26 @@ func (r *run) wouldRemovePlugin(ctx context.Context) (bool, error) {
 	return isNamed, err
 }
 
-// countAllocated returns the number of addresses in use in an embedded store.
+// countAllocated returns the number of addresses in use in all address spaces of an embedded store.
 func countAllocated(ctx context.Context, path string) (int, error) {
-	blocks, err := kv.New(boltstore.New(path, boltstore.Options{}), kv.Options{}).Blocks.List(ctx, datastore.Query{})
+	spaces := kv.New(boltstore.New(path, boltstore.Options{}), kv.Options{}).Spaces
+	names, err := spaces.WithBlocks(ctx, "")
+	if err != nil {
+		return 0, err
+	}
 	n := 0
-	for _, e := range blocks {
-		for _, s := range e.Value.All() {
-			if s.State == block.Allocated {
-				n++
+	for _, name := range append(names, "") {
+		blocks, err := spaces.Open(name).Blocks.List(ctx, datastore.Query{})
+		if err != nil {
+			return 0, err
+		}
+		for _, e := range blocks {
+			for _, s := range e.Value.All() {
+				if s.State == block.Allocated {
+					n++
+				}
 			}
 		}
 	}
-	return n, err
+	return n, nil
 }

@@ -22,7 +22,9 @@ import (
 // kinds are Allod's kinds, in the order of their deletion. IPAMBlock is first: while it exists, a run
 // reads all kinds to check the addresses.
 var kinds = []string{
-	v1alpha1.KindBlock, v1alpha1.KindAffinity, v1alpha1.KindHandle, v1alpha1.KindTunnelEndpoint, v1alpha1.KindNodeReport,
+	v1alpha1.KindBlock, v1alpha1.KindAffinity, v1alpha1.KindHandle,
+	v1alpha1.KindSpaceBlock, v1alpha1.KindSpaceAffinity, v1alpha1.KindSpaceHandle,
+	v1alpha1.KindTunnelEndpoint, v1alpha1.KindNodeReport,
 	v1alpha1.KindReservation, v1alpha1.KindConfiguration, v1alpha1.KindPool,
 }
 
@@ -131,7 +133,7 @@ func (r *uninstaller) removePoolFinalizers(ctx context.Context) (others []string
 		return nil, err
 	}
 	for _, p := range pools {
-		rest := slices.DeleteFunc(p.GetFinalizers(), func(f string) bool { return f == v1alpha1.PoolFinalizer })
+		rest := slices.DeleteFunc(p.GetFinalizers(), v1alpha1.IsPoolFinalizer)
 		others = append(others, rest...)
 		if len(rest) == len(p.GetFinalizers()) {
 			continue

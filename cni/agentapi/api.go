@@ -72,8 +72,8 @@ type AddRequest struct {
 	// Addrs are static addresses. If Addrs is not empty, it has exactly Num4 IPv4 and Num6
 	// IPv6 addresses, and the attachment gets exactly these.
 	Addrs []netip.Addr `json:"addrs,omitempty"`
-	// Pools4 and Pools6 are names or canonical CIDRs of pools, in order of preference. If
-	// empty, the address may come from any automatic pool.
+	// Pools4 and Pools6 are names or canonical CIDRs of pools, or "pool/range", in order of
+	// preference. If empty, the address may come from any automatic pool.
 	Pools4 []string `json:"pools4,omitempty"`
 	Pools6 []string `json:"pools6,omitempty"`
 	// NeedGateway means that the main plugin requires a gateway, so pools without one are not eligible.
@@ -91,6 +91,9 @@ type AddRequest struct {
 	// Gateways are the required gateways of the addresses. An older agent ignores this field,
 	// so the plugin calls CheckGateways on the reply.
 	Gateways []netip.Addr `json:"gateways,omitempty"`
+	// AddressSpace is the address space of the network, "" for the default space. An older agent
+	// ignores this field, so the plugin requires the same name in the reply.
+	AddressSpace string `json:"addressSpace,omitempty"`
 }
 
 // CheckGateways returns an error if a requested gateway is not the gateway of any address in
@@ -122,6 +125,8 @@ type AddReply struct {
 	// Asked replaces Num4, Num6 and Addrs of the request, if annotations of the pod or its
 	// namespace changed them. Otherwise Asked is nil.
 	Asked *Asked `json:"asked,omitempty"`
+	// AddressSpace is the address space in which the addresses are allocated.
+	AddressSpace string `json:"addressSpace,omitempty"`
 }
 
 // Asked is a request for Num4 IPv4 and Num6 IPv6 addresses, or for exactly Addrs.
@@ -146,6 +151,8 @@ type CheckRequest struct {
 	Attachment
 	Pod   Pod          `json:"pod,omitzero"`
 	Addrs []netip.Addr `json:"addrs"`
+	// AddressSpace is as in AddRequest. The plugin requires the same name in an Error with CodeMismatch.
+	AddressSpace string `json:"addressSpace,omitempty"`
 }
 
 // DelRequest asks for the release of an attachment. Pod is optional, and only of use for
@@ -196,6 +203,8 @@ type Error struct {
 	// Handover, unless nil, asks the plugin to serve the request in direct mode. An older plugin
 	// ignores the field, and reports the error.
 	Handover *Handover `json:"handover,omitempty"`
+	// AddressSpace is the address space in which a CHECK has found a mismatch.
+	AddressSpace string `json:"addressSpace,omitempty"`
 }
 
 // Handover is the agent's answer while the API server refuses its credential. Direct mode has a
@@ -238,7 +247,7 @@ func AsError(err error) *Error {
 		if err.Error() == e.Error() {
 			return e // nothing was wrapped around it
 		}
-		return &Error{Code: e.Code, Msg: err.Error(), Handover: e.Handover}
+		return &Error{Code: e.Code, Msg: err.Error(), Handover: e.Handover, AddressSpace: e.AddressSpace}
 	}
 	switch {
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled),

@@ -22,6 +22,7 @@ import (
 	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/boltstore"
 	"github.com/allod/allod/ipam/datastore/kv"
 	"github.com/allod/allod/ipam/pool"
@@ -30,8 +31,7 @@ import (
 // embeddedBackend serves one request from the embedded store.
 type embeddedBackend struct {
 	Locked
-	client *ipam.Client
-	netns  string // the path of the network namespace of the request's container
+	netns string // the path of the network namespace of the request's container
 }
 
 // newEmbeddedBackend returns the backend for the embedded store.
@@ -55,16 +55,17 @@ func newEmbeddedBackend(c plugin.Conf, queue *delqueue.Queue) (*embeddedBackend,
 	db.node = name
 	// Podman and nerdctl show the plugin's stderr to their user. So only warnings go there, and the journal is the log.
 	history := journal.NewRecorder(journal.OfStore(path), newStderrLoggerAt(slog.LevelWarn))
-	client := ipam.New(kv.New(db, kv.Options{}), ipam.Options{SoleHost: true, Changed: history.Changed})
-	b := &embeddedBackend{client: client, netns: c.Netns}
-	b.Locked = Locked{
-		Lock: HostLock{Path: c.LockFile}, Queue: queue, beforeDel: b.assignRecovered,
-		Service: Service{
-			IPAM: b.client, Node: pool.Node{Name: name}, HostAddrs: HostAddrs, History: history,
-			Lacks: func(ctx context.Context) error {
-				return errors.Join(checkStoreWritable(ctx, db, path), queue.Writable())
-			},
-		},
+	spaces := kv.New(db, kv.Options{}).Spaces
+	open := func(store datastore.Store) Space {
+		client := ipam.New(store, ipam.Options{SoleHost: true, Changed: history.ChangedIn(store.Spaces.Name)})
+		return Space{Client: client, Service: &Service{IPAM: client, Node: pool.Node{Name: name}, History: history}}
+	}
+	router := NewRouter(spaces, open, func(ctx context.Context) ([]string, error) { return spaces.WithBlocks(ctx, "") })
+	b := &embeddedBackend{netns: c.Netns}
+	b.Locked = Locked{Lock: HostLock{Path: c.LockFile}, Queue: queue, beforeDel: b.assignRecovered, Service: *router.Open("").Service}
+	b.HostAddrs = HostAddrs // They have nothing to do with the other spaces.
+	b.Lacks = func(ctx context.Context) error {
+		return errors.Join(checkStoreWritable(ctx, db, path), queue.Writable())
 	}
 	queue.Holds = b.hasAddresses
 	return b, nil
@@ -102,18 +103,24 @@ func (b *embeddedBackend) assignRecovered(ctx context.Context, r agentapi.DelReq
 	if !ok {
 		return b.releaseUnusedRecovered(ctx)
 	}
-	held, err := b.client.AttachmentIPs(ctx, toBlockAttachment(recovered), b.Node.Name)
-	if err != nil {
-		return fmt.Errorf("DEL %s: %w", r.Attachment, err)
-	}
 	handle := ipam.SandboxHandle(r.Network, r.ContainerID)
 	container := toBlockOwner(r.Attachment, r.Pod)
 	container.Node = b.Node.Name
-	for _, h := range held {
-		_, err := b.client.SetOwner(ctx, h.Addr, block.OwnerUpdate{Handle: &handle, Active: &container}, block.OwnerPrecondition{Seq: h.Seq})
+	err := b.Router.ForEach(ctx, func(s Space) error {
+		held, err := s.Client.AttachmentIPs(ctx, toBlockAttachment(recovered), b.Node.Name)
 		if err != nil {
-			return fmt.Errorf("DEL %s: %w", r.Attachment, err)
+			return err
 		}
+		for _, h := range held {
+			_, err := s.Client.SetOwner(ctx, h.Addr, block.OwnerUpdate{Handle: &handle, Active: &container}, block.OwnerPrecondition{Seq: h.Seq})
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return fmt.Errorf("DEL %s: %w", r.Attachment, err)
 	}
 	return nil
 }
@@ -121,7 +128,11 @@ func (b *embeddedBackend) assignRecovered(ctx context.Context, r agentapi.DelReq
 // releaseUnusedRecovered releases the recovered addresses that no interface has. If their namespace has
 // ended, no request can name their owner.
 func (b *embeddedBackend) releaseUnusedRecovered(ctx context.Context) error {
-	held, err := b.client.HostHoldings(ctx, b.Node.Name)
+	return b.Router.ForEach(ctx, func(s Space) error { return b.releaseUnusedRecoveredIn(ctx, s.Client) })
+}
+
+func (b *embeddedBackend) releaseUnusedRecoveredIn(ctx context.Context, client *ipam.Client) error {
+	held, err := client.HostHoldings(ctx, b.Node.Name)
 	if err != nil {
 		return fmt.Errorf("read the recovered addresses: %w", err)
 	}
@@ -139,7 +150,7 @@ func (b *embeddedBackend) releaseUnusedRecovered(ctx context.Context) error {
 			unused = append(unused, h.Release())
 		}
 	}
-	_, err = b.client.ReleaseIPs(ctx, unused)
+	_, err = client.ReleaseIPs(ctx, unused)
 	return err
 }
 
@@ -165,7 +176,7 @@ func (b *embeddedBackend) Check(ctx context.Context, r agentapi.CheckRequest) er
 	if !ok {
 		return err
 	}
-	held, lookupErr := b.client.AttachmentIPs(ctx, toBlockAttachment(recovered), b.Node.Name)
+	held, lookupErr := b.Router.Open(r.AddressSpace).Client.AttachmentIPs(ctx, toBlockAttachment(recovered), b.Node.Name)
 	if lookupErr != nil {
 		return Coded(lookupErr)
 	}
@@ -176,9 +187,13 @@ func (b *embeddedBackend) Check(ctx context.Context, r agentapi.CheckRequest) er
 }
 
 // hasAddresses reports whether the store has an address of the attachment.
-func (b *embeddedBackend) hasAddresses(ctx context.Context, a agentapi.Attachment) (bool, error) {
-	held, err := b.client.AttachmentIPs(ctx, toBlockAttachment(a), b.Node.Name)
-	return len(held) > 0, err
+func (b *embeddedBackend) hasAddresses(ctx context.Context, a agentapi.Attachment) (has bool, err error) {
+	err = b.Router.ForEach(ctx, func(s Space) error {
+		held, err := s.Client.AttachmentIPs(ctx, toBlockAttachment(a), b.Node.Name)
+		has = has || len(held) > 0
+		return err
+	})
+	return has, err
 }
 
 // checkStoreWritable returns an error if the embedded store at path cannot be written. A busy store is no

@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"strconv"
@@ -24,6 +25,9 @@ import (
 // from their interfaces. An interface tells neither the network's name nor the container's ID, so the
 // owner of a recovered address is the network namespace with the interface's name. A DEL names both.
 // Once no interface has the address, a DEL without a namespace, a GC or "release --stopped" releases it.
+//
+// An interface does not tell its address space either. So its address is recorded in every space that has a pool
+// with it, unless a space has a record that names the interface and its container.
 
 // recoveredNetwork is the network of recovered addresses. The CNI allows no network with this name.
 const recoveredNetwork = "_recovered"
@@ -38,6 +42,8 @@ func recoveredAttachment(namespace uint64, ifName string) block.Attachment {
 type Mismatch struct {
 	Addr       netip.Addr
 	Interfaces []containers.Interface // one for each network namespace with the address
+	// AddressSpace is the space of the pool, "" for the default space.
+	AddressSpace string
 
 	owner    block.Attachment // the owner to record; zero if recording would not help
 	replaces uint64           // the sequence of the wrong record, or 0
@@ -45,7 +51,7 @@ type Mismatch struct {
 
 // Comparison is the result of comparing an embedded store with the interfaces of this host.
 type Comparison struct {
-	Mismatches []Mismatch // by address
+	Mismatches []Mismatch // by address space and address
 	// Unseen, unless nil, says that some network namespaces could not be read.
 	Unseen error
 }
@@ -55,55 +61,70 @@ func (c Comparison) Recorded() []Mismatch {
 	return slices.DeleteFunc(slices.Clone(c.Mismatches), func(m Mismatch) bool { return m.owner == block.Attachment{} })
 }
 
-// records are the parts of a store that are compared with interfaces.
+// records are the parts of one address space that are compared with interfaces.
 type records struct {
+	space     string
+	others    []records                 // the other spaces, without their own others
 	pools     []pool.Pool               // the active and the disabled ones
 	allocated map[netip.Addr]block.Slot // without cooling addresses
 	// isOutdated is true if the store is an older copy, so an address may have had other owners since.
 	isOutdated bool
 }
 
-func readRecords(ctx context.Context, store datastore.Store) (records, error) {
-	r := records{allocated: map[netip.Addr]block.Slot{}}
+// readRecords returns the records of each address space that has a pool, in the order of their names.
+func readRecords(ctx context.Context, store *datastore.Spaces) ([]records, error) {
 	pools, err := store.Pools.List(ctx, datastore.Query{})
 	if err != nil {
-		return r, err
+		return nil, err
 	}
+	bySpace := map[string][]pool.Pool{}
 	for _, e := range pools {
-		if status := e.Value.Status; status.Allocatable || status.Reason == pool.ReasonDisabled {
-			r.pools = append(r.pools, e.Value)
+		if p := e.Value; p.Status.Allocatable || p.Status.Reason == pool.ReasonDisabled {
+			bySpace[p.Spec.AddressSpace] = append(bySpace[p.Spec.AddressSpace], p)
 		}
 	}
-	blocks, err := store.Blocks.List(ctx, datastore.Query{})
-	if err != nil {
-		return r, err
-	}
-	for _, e := range blocks {
-		for addr, slot := range e.Value.All() {
-			if slot.State == block.Allocated {
-				r.allocated[addr] = slot
+	var all []records
+	for _, space := range slices.Sorted(maps.Keys(bySpace)) {
+		blocks, err := store.Open(space).Blocks.List(ctx, datastore.Query{})
+		if err != nil {
+			return nil, err
+		}
+		r := records{space: space, pools: bySpace[space], allocated: map[netip.Addr]block.Slot{}}
+		for _, e := range blocks {
+			for addr, slot := range e.Value.All() {
+				if slot.State == block.Allocated {
+					r.allocated[addr] = slot
+				}
 			}
 		}
+		all = append(all, r)
 	}
-	return r, nil
+	return all, nil
 }
 
 // compareWithHost compares the store in tx with the interfaces of this host and its containers.
 func compareWithHost(ctx context.Context, tx kv.Tx, isOutdated bool) (Comparison, error) {
-	r, err := readRecords(ctx, kv.New(kv.Within(tx), kv.Options{}))
-	if err != nil || len(r.pools) == 0 {
+	spaces, err := readRecords(ctx, kv.New(kv.Within(tx), kv.Options{}).Spaces)
+	if err != nil || len(spaces) == 0 {
 		return Comparison{}, err
 	}
-	r.isOutdated = isOutdated
 	var ids []string
-	for _, slot := range r.allocated {
-		ids = append(ids, slot.Active.ContainerID)
+	for _, r := range spaces {
+		for _, slot := range r.allocated {
+			ids = append(ids, slot.Active.ContainerID)
+		}
 	}
 	signs, err := containers.Look(ctx, ids)
 	if signs.Unread == nil && len(signs.Addresses) == 0 { // Look has ended before it read any namespace.
 		signs.Unread = err
 	}
-	return Comparison{Mismatches: r.findMismatches(signs.Interfaces), Unseen: signs.Unread}, context.Cause(ctx)
+	c := Comparison{Unseen: signs.Unread}
+	for i, r := range spaces {
+		r.isOutdated = isOutdated
+		r.others = slices.Concat(spaces[:i], spaces[i+1:])
+		c.Mismatches = append(c.Mismatches, r.findMismatches(signs.Interfaces)...)
+	}
+	return c, context.Cause(ctx)
 }
 
 // findMismatches returns the addresses on which the records and the interfaces disagree. The
@@ -111,7 +132,7 @@ func compareWithHost(ctx context.Context, tx kv.Tx, isOutdated bool) (Comparison
 //
 //   - A container has it, and the store does not keep it for that container. Only this case gets an
 //     owner to record.
-//   - Several network namespaces have it.
+//   - Several network namespaces have it, and other address spaces do not account for that.
 //   - Only the host has it, but the store has allocated it to a sandbox.
 func (r records) findMismatches(interfaces []containers.Interface) []Mismatch {
 	isLocated := findLocatedContainers(interfaces)
@@ -121,19 +142,49 @@ func (r records) findMismatches(interfaces []containers.Interface) []Mismatch {
 		if !inPool {
 			continue
 		}
+		m.AddressSpace = r.space
+		var openSpaces int
+		m.Interfaces, openSpaces = r.dropOtherSpaces(m)
 		slot := r.allocated[m.Addr]
 		guests := slices.DeleteFunc(slices.Clone(m.Interfaces), func(i containers.Interface) bool { return i.OnHost })
-		needsRecord := len(guests) > 0 && !isGateway
+		mayBeApart := len(guests) <= 1+openSpaces // Each guest may be in a space of its own.
+		isOnHostToo := len(guests) > 0 && len(guests) < len(m.Interfaces)
+		isOwner := func(i containers.Interface) bool {
+			return slot.Active.Network != recoveredNetwork && r.isRecorded(slot, []containers.Interface{i}, isLocated[slot.Active.ContainerID])
+		}
+		hasOwner := mayBeApart && slices.ContainsFunc(guests, isOwner)
+		needsRecord := len(guests) > 0 && !isGateway && !hasOwner
 		if needsRecord && !r.isRecorded(slot, guests, isLocated[slot.Active.ContainerID]) {
 			m.owner = ownerFor(guests)
 			m.replaces = slot.Seq
 		}
-		isTakenByHost := len(guests) == 0 && ipam.SandboxOwns(slot)
-		if m.owner != (block.Attachment{}) || len(m.Interfaces) > 1 || isTakenByHost {
+		isTakenByHost := len(guests) == 0 && len(m.Interfaces) > 0 && ipam.SandboxOwns(slot)
+		if m.owner != (block.Attachment{}) || !mayBeApart || isOnHostToo || isTakenByHost {
 			found = append(found, m)
 		}
 	}
 	return found
+}
+
+// dropOtherSpaces returns the interfaces of m without those that are known to be in another address space. The
+// host is in the default space. openSpaces counts the other spaces that any of the remaining interfaces may be in.
+func (r records) dropOtherSpaces(m Mismatch) (remaining []containers.Interface, openSpaces int) {
+	remaining = slices.DeleteFunc(m.Interfaces, func(i containers.Interface) bool { return i.OnHost && r.space != "" })
+	for _, other := range r.others {
+		i := slices.IndexFunc(remaining, func(i containers.Interface) bool { return IsRecordedFor(i, other.allocated[m.Addr].Active) })
+		if i >= 0 {
+			remaining = slices.Delete(remaining, i, i+1)
+		} else if inPool, _ := other.locateInPools(m.Addr); inPool {
+			openSpaces++
+		}
+	}
+	return remaining, openSpaces
+}
+
+// IsRecordedFor reports whether o names the interface and its container. The interface comes from
+// [containers.Look], which was asked for the container of o.
+func IsRecordedFor(i containers.Interface, o block.Owner) bool {
+	return !i.OnHost && i.Name == o.IfName && slices.Contains(i.Containers, o.ContainerID)
 }
 
 // groupByAddress returns one candidate for each address, with the first interface of each network
@@ -211,19 +262,18 @@ func ownerFor(guests []containers.Interface) block.Attachment {
 
 // recordMismatches records the addresses in tx for the interfaces that have them.
 func recordMismatches(ctx context.Context, tx kv.Tx, node string, mismatches []Mismatch) error {
-	if len(mismatches) == 0 {
-		return nil
-	}
-	bookings := make([]ipam.Booking, len(mismatches))
-	for i, m := range mismatches {
-		bookings[i] = ipam.Booking{
+	bookings := map[string][]ipam.Booking{} // by address space
+	for _, m := range mismatches {
+		bookings[m.AddressSpace] = append(bookings[m.AddressSpace], ipam.Booking{
 			Addr: m.Addr, Type: block.Workload, Handle: ipam.SandboxHandle(m.owner.Network, m.owner.ContainerID), Replaces: m.replaces,
 			Owner: block.Owner{Network: m.owner.Network, ContainerID: m.owner.ContainerID, IfName: m.owner.IfName, Node: node},
-		}
+		})
 	}
-	client := ipam.New(kv.New(kv.Within(tx), kv.Options{}), ipam.Options{SoleHost: true})
-	if err := errors.Join(client.Book(ctx, pool.Node{Name: node}, bookings)...); err != nil {
-		return fmt.Errorf("record the addresses of running containers: %w", err)
+	for space, list := range bookings {
+		client := ipam.New(kv.New(kv.Within(tx), kv.Options{}).Spaces.Open(space), ipam.Options{SoleHost: true})
+		if err := errors.Join(client.Book(ctx, pool.Node{Name: node}, list)...); err != nil {
+			return fmt.Errorf("record the addresses of running containers: %w", err)
+		}
 	}
 	return nil
 }

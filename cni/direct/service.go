@@ -43,8 +43,9 @@ type Cluster interface {
 // Informed is an ADD request to which Cluster.Inform has applied the annotations.
 type Informed struct {
 	agentapi.AddRequest
-	Namespace pool.Namespace // of the pod; with labels if they are known
-	By        string         // the annotations that chose the pools, for messages; "" if none did
+	Namespace pool.Namespace    // of the pod; with labels if they are known
+	PodLabels map[string]string // for the podSelector of ranges; nil if they are unknown
+	By        string            // the annotations that chose the pools, for messages; "" if none did
 	// Attach, unless nil, serves the request instead of Library.Attach: the pod's addresses
 	// are sticky, or belong to its VM.
 	Attach func(context.Context, ipam.AttachRequest) (ipam.Assigned, error)
@@ -55,6 +56,10 @@ type Informed struct {
 type Service struct {
 	IPAM Library
 	Node pool.Node
+	// AddressSpace is the address space of IPAM's store, "" for the default space.
+	AddressSpace string
+	// Router leads to the other address spaces. Without one the Service serves every request from its own space.
+	Router *Router
 	// Cluster is nil on a host without Kubernetes. Then the network configuration alone counts.
 	Cluster Cluster
 	// HostAddrs returns the addresses of this host's interfaces. No container gets one of them.
@@ -96,6 +101,7 @@ func (s *Service) Add(ctx context.Context, r agentapi.AddRequest) (agentapi.AddR
 // AddUnless is Add with a check for a runtime that has given up. If abandoned returns an error,
 // the ADD releases its new addresses, and fails (see ipam.AttachRequest.Abandoned).
 func (s *Service) AddUnless(ctx context.Context, r agentapi.AddRequest, abandoned func() error) (agentapi.AddReply, error) {
+	s = s.serviceOf(r.AddressSpace)
 	ctx, cancel := s.withRequestTimeout(journal.WithCause(ctx, journal.ByADD))
 	defer cancel()
 	original := r
@@ -117,11 +123,11 @@ func (s *Service) AddUnless(ctx context.Context, r agentapi.AddRequest, abandone
 	if informed.Attach == nil {
 		informed.Attach = s.IPAM.Attach
 	}
-	got, err := informed.Attach(ctx, ipam.AttachRequest{
+	request := ipam.AttachRequest{
 		AutoAssignRequest: ipam.AutoAssignRequest{
 			Num4: r.Num4, Num6: r.Num6,
 			Owner: toBlockOwner(r.Attachment, r.Pod), Host: s.Node, HostLabels: s.hostLabels(),
-			Namespace: informed.Namespace, Use: pool.UseWorkload,
+			Namespace: informed.Namespace, OwnerLabels: informed.PodLabels, Use: pool.UseWorkload,
 			Pools4: r.Pools4, Pools6: r.Pools6,
 			NeedGateway: r.NeedGateway, BlockMask: r.BlockMask,
 			Segment: r.Segment, HostAddrs: hostAddrs,
@@ -131,11 +137,12 @@ func (s *Service) AddUnless(ctx context.Context, r agentapi.AddRequest, abandone
 		Accept: func(got ipam.Assigned) error {
 			return errors.Join(r.CheckGateways(toReplyAddresses(got)), s.checkPermitted(ctx, got))
 		},
-	})
+	}
+	got, err := s.attachInSpace(ctx, r, func() (ipam.Assigned, error) { return informed.Attach(ctx, request) })
 	if err != nil {
 		return agentapi.AddReply{}, s.explainAddError(informed, err)
 	}
-	return agentapi.AddReply{Addresses: toReplyAddresses(got), Asked: r.Differs(original)}, nil
+	return agentapi.AddReply{Addresses: toReplyAddresses(got), Asked: r.Differs(original), AddressSpace: s.AddressSpace}, nil
 }
 
 func (s *Service) checkPermitted(ctx context.Context, got ipam.Assigned) error {
@@ -163,6 +170,7 @@ func toReplyAddresses(got ipam.Assigned) []agentapi.Address {
 
 // Check implements agentapi.Backend. It never allocates (case R11).
 func (s *Service) Check(ctx context.Context, r agentapi.CheckRequest) error {
+	s = s.serviceOf(r.AddressSpace)
 	ctx, cancel := s.withRequestTimeout(ctx)
 	defer cancel()
 	held, err := s.IPAM.AttachmentIPs(ctx, toBlockAttachment(r.Attachment), s.Node.Name)
@@ -187,6 +195,8 @@ func (s *Service) Check(ctx context.Context, r agentapi.CheckRequest) error {
 		Code:    agentapi.CodeMismatch,
 		Msg:     fmt.Sprintf("%s (CHECK %s)", strings.Join(wrong, "; "), r.Attachment),
 		Details: "the sandbox must be created again: delete the pod, or run DEL and ADD",
+
+		AddressSpace: s.AddressSpace,
 	}
 }
 
@@ -221,8 +231,13 @@ func (s *Service) Del(ctx context.Context, r agentapi.DelRequest) error {
 func (s *Service) Release(ctx context.Context, r agentapi.DelRequest) ([]netip.Addr, error) {
 	ctx, cancel := s.withRequestTimeout(journal.WithCause(ctx, journal.ByDEL))
 	defer cancel()
-	had, err := s.IPAM.Detach(ctx, ipam.DetachRequest{
-		Attachment: toBlockAttachment(r.Attachment), Namespace: r.Pod.Namespace, Pod: r.Pod.Name, PodUID: r.Pod.UID, Node: s.Node.Name,
+	var had []netip.Addr
+	err := s.forEachLibrary(ctx, &r, func(lib Library) error {
+		released, err := lib.Detach(ctx, ipam.DetachRequest{
+			Attachment: toBlockAttachment(r.Attachment), Namespace: r.Pod.Namespace, Pod: r.Pod.Name, PodUID: r.Pod.UID, Node: s.Node.Name,
+		})
+		had = append(had, released...)
+		return err
 	})
 	if err != nil {
 		return nil, Coded(fmt.Errorf("DEL %s: %w", r.Attachment, err))
@@ -239,7 +254,11 @@ func (s *Service) GC(ctx context.Context, r agentapi.GCRequest) error {
 	for _, a := range r.Valid {
 		valid = append(valid, toBlockAttachment(a))
 	}
-	if _, err := s.IPAM.DetachOthers(journal.WithCause(ctx, journal.ByGC), r.Network, s.Node.Name, valid); err != nil {
+	err := s.forEachLibrary(ctx, nil, func(lib Library) error {
+		_, err := lib.DetachOthers(journal.WithCause(ctx, journal.ByGC), r.Network, s.Node.Name, valid)
+		return err
+	})
+	if err != nil {
 		return Coded(fmt.Errorf("GC of network %s: %w", r.Network, err))
 	}
 	return nil

@@ -19,7 +19,7 @@ type Conf struct {
 	Type       string // of the main plugin
 
 	Families    []Family // one or two, no duplicate
-	IPv4Pools   []string // names or canonical CIDRs
+	IPv4Pools   []string // names, pool/range, or canonical CIDRs
 	IPv6Pools   []string
 	Mask        Mask
 	Routes      []Route // nil: a default route for each family of the result
@@ -31,6 +31,9 @@ type Conf struct {
 	StateDir    string // "": the directory of the embedded store, or DefaultStateDir
 	ReadyFile   string // an ADD is refused until this file exists; "": none
 	Datastore   Datastore
+
+	// AddressSpace is the address space of the network's pools, "" for the default space.
+	AddressSpace string
 
 	// NeedGateway is true if the main plugin requires a gateway.
 	NeedGateway bool

@@ -82,15 +82,22 @@ func newPoolsParser(f Family) func([]string) ([]string, error) {
 	}
 }
 
-// parsePoolName accepts the name of an IPPool, or a CIDR of family f. It returns the CIDR in
+// parsePoolName accepts the name of an IPPool, "pool/range", or a CIDR of family f. It returns the CIDR in
 // canonical form.
 func parsePoolName(s string, f Family) (string, error) {
 	s = strings.TrimSpace(s)
-	if !strings.Contains(s, "/") {
-		_, err := netip.ParseAddr(s)
-		isAddress := err == nil
-		if isAddress || !isDNSSubdomain(s) {
-			return "", fmt.Errorf("%s is neither a pool's name nor a CIDR", quoteShort(s))
+	name, rangeName, hasSlash := strings.Cut(s, "/")
+	_, err := netip.ParseAddr(name)
+	isPoolName := err != nil && isDNSSubdomain(name)
+	isMistypedCIDR := hasSlash && strings.Contains(name, ".") && strings.Trim(s, "0123456789./") == ""
+	switch {
+	case !hasSlash && !isPoolName:
+		return "", fmt.Errorf("%s is neither a pool's name nor a CIDR", quoteShort(s))
+	case !hasSlash:
+		return s, nil
+	case isPoolName && !isMistypedCIDR:
+		if !isDNSLabel(rangeName) {
+			return "", fmt.Errorf("%s is not pool/range: the name of a range has %s", quoteShort(s), labelRule)
 		}
 		return s, nil
 	}
@@ -212,6 +219,17 @@ func parseNodeName(s string) (string, error) {
 	return s, nil
 }
 
+// parseAddressSpace accepts the same names as the field spec.addressSpace of a pool.
+func parseAddressSpace(s string) (string, error) {
+	switch {
+	case s == "default":
+		return "", errors.New(`: the default address space has no name; leave the field out`)
+	case s != "" && !isDNSLabel(s):
+		return "", fmt.Errorf(": %s is not the name of an address space (%s)", quoteShort(s), labelRule)
+	}
+	return s, nil
+}
+
 // parseStaticAddresses reads addresses with or without a prefix length. It drops the length,
 // because ipam.mask decides the prefix. Repeated addresses count once.
 func parseStaticAddresses(list []string) ([]netip.Addr, error) {
@@ -278,6 +296,10 @@ func isDNSSubdomain(s string) bool {
 	}
 	return len(s) <= 253
 }
+
+const labelRule = "at most 63 lower case letters, digits and '-'"
+
+func isDNSLabel(s string) bool { return isDNSSubdomain(s) && len(s) <= 63 && !strings.Contains(s, ".") }
 
 // quoteShort quotes a value for a message. It cuts a long value.
 func quoteShort(s string) string {

@@ -218,20 +218,21 @@ func (c *Conf) parseIPAM(raw json.RawMessage) error {
 	var ipamType string // only checked
 	const requiredField = "type"
 	return decodeObject("ipam", raw, fields{
-		"type":        newSetter(&ipamType, parseIPAMType),
-		"families":    newSetter(&c.Families, parseFamilies),
-		"ipv4Pools":   newSetter(&c.IPv4Pools, newPoolsParser(IPv4)),
-		"ipv6Pools":   newSetter(&c.IPv6Pools, newPoolsParser(IPv6)),
-		"mask":        newSetter(&c.Mask, oneOf(MaskPool, MaskBlock, MaskHost)),
-		"routes":      newSetter(&c.Routes, parseRoutes),
-		"dns":         c.DNS.parse,
-		"socket":      newSetter(&c.Socket, parseSocketPath),
-		"agentBinary": newSetter(&c.AgentBinary, parseAbsolutePath),
-		"nodeName":    keepError(&c.nodeNameErr, newSetter(&c.NodeName, parseNodeName)),
-		"lockFile":    newSetter(&c.LockFile, parseAbsolutePath),
-		"stateDir":    newSetter(&c.StateDir, parseAbsolutePath),
-		"readyFile":   newSetter(&c.ReadyFile, parseAbsolutePath),
-		"datastore":   keepError(&c.storeErr, c.Datastore.parse),
+		"type":         newSetter(&ipamType, parseIPAMType),
+		"families":     newSetter(&c.Families, parseFamilies),
+		"ipv4Pools":    newSetter(&c.IPv4Pools, newPoolsParser(IPv4)),
+		"ipv6Pools":    newSetter(&c.IPv6Pools, newPoolsParser(IPv6)),
+		"addressSpace": newSetter(&c.AddressSpace, parseAddressSpace),
+		"mask":         newSetter(&c.Mask, oneOf(MaskPool, MaskBlock, MaskHost)),
+		"routes":       newSetter(&c.Routes, parseRoutes),
+		"dns":          c.DNS.parse,
+		"socket":       newSetter(&c.Socket, parseSocketPath),
+		"agentBinary":  newSetter(&c.AgentBinary, parseAbsolutePath),
+		"nodeName":     keepError(&c.nodeNameErr, newSetter(&c.NodeName, parseNodeName)),
+		"lockFile":     newSetter(&c.LockFile, parseAbsolutePath),
+		"stateDir":     newSetter(&c.StateDir, parseAbsolutePath),
+		"readyFile":    newSetter(&c.ReadyFile, parseAbsolutePath),
+		"datastore":    keepError(&c.storeErr, c.Datastore.parse),
 	}, requiredField)
 }
 

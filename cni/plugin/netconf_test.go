@@ -64,6 +64,9 @@ func TestConf(t *testing.T) {
 		"pools by name and CIDR": {conf(`"ipv4Pools":["default-v4","10.0.0.0/8"],"ipv6Pools":["FD00:0::/64"]`), func(c *Conf) {
 			c.IPv4Pools, c.IPv6Pools = []string{"default-v4", "10.0.0.0/8"}, []string{"fd00::/64"}
 		}},
+		"ranges in an address space": {conf(`"addressSpace":"blue","ipv4Pools":["lan/team-a","lan.2/10"]`), func(c *Conf) {
+			c.AddressSpace, c.IPv4Pools = "blue", []string{"lan/team-a", "lan.2/10"}
+		}},
 		"no pools":  {conf(`"ipv4Pools":[],"ipv6Pools":[]`), func(*Conf) {}},
 		"mask":      {conf(`"mask":"block"`), func(c *Conf) { c.Mask = MaskBlock }},
 		"no routes": {conf(`"routes":[]`), func(c *Conf) { c.Routes = []Route{} }},
@@ -184,7 +187,7 @@ func TestConfErrorsNameTheField(t *testing.T) {
 		"no type":                 {`{"cniVersion":"1.1.0","name":"net","type":"macvlan","ipam":{}}`, "ipam.type: missing"},
 		"null type":               {`{"cniVersion":"1.1.0","name":"net","type":"macvlan","ipam":{"type":null}}`, "ipam.type: missing"},
 		"other type":              {`{"cniVersion":"1.1.0","name":"net","type":"macvlan","ipam":{"type":"host-local"}}`, `ipam.type: "host-local", want "allod"`},
-		"unknown field":           {conf(`"subnet":"10.0.0.0/8"`), "ipam.subnet: unknown field (known: agentBinary, datastore, dns, families,"},
+		"unknown field":           {conf(`"subnet":"10.0.0.0/8"`), "ipam.subnet: unknown field (known: addressSpace, agentBinary, datastore, dns, families,"},
 		"field in other case":     {conf(`"Mask":"pool"`), "ipam.Mask: unknown field"},
 		"families no list":        {conf(`"families":"IPv4"`), "ipam.families: is a JSON string, want a list"},
 		"families empty":          {conf(`"families":[]`), "ipam.families: empty"},
@@ -195,6 +198,8 @@ func TestConfErrorsNameTheField(t *testing.T) {
 		"pool an address":         {conf(`"ipv4Pools":["10.0.0.1"]`), `ipam.ipv4Pools[0]: "10.0.0.1" is neither`},
 		"pool in capitals":        {conf(`"ipv6Pools":["Default"]`), `ipam.ipv6Pools[0]: "Default" is neither`},
 		"pool no CIDR":            {conf(`"ipv4Pools":["10.0.0.0/33"]`), `ipam.ipv4Pools[0]: "10.0.0.0/33" is not a CIDR`},
+		"pool a mistyped CIDR":    {conf(`"ipv4Pools":["10.0.0/8"]`), `ipam.ipv4Pools[0]: "10.0.0/8" is not a CIDR`},
+		"range without a name":    {conf(`"ipv4Pools":["lan/"]`), `ipam.ipv4Pools[0]: "lan/" is not pool/range`},
 		"pool with host bits":     {conf(`"ipv4Pools":["10.0.0.1/8"]`), "ipam.ipv4Pools[0]: 10.0.0.1/8 has host bits set; the network is 10.0.0.0/8"},
 		"pool of other family":    {conf(`"ipv6Pools":["10.0.0.0/8"]`), "ipam.ipv6Pools[0]: 10.0.0.0/8 is IPv4"},
 		"mask":                    {conf(`"mask":"26"`), `ipam.mask: "26", want one of pool, block, host`},

@@ -126,6 +126,9 @@ func (p Plugin) serveAdd(ctx context.Context, call call) (types.Result, error) {
 		if reply, err = b.Add(ctx, r); err != nil {
 			return err
 		}
+		if err := releaseUnlessInSpace(ctx, b, r, reply); err != nil {
+			return err
+		}
 		return conf.releaseUnlessReady(ctx, b, r)
 	})
 	if err != nil {
@@ -159,7 +162,11 @@ func (p Plugin) serveCheck(ctx context.Context, call call) error {
 		return err
 	}
 	err = p.withBackend(ctx, c, requestTimeout, func(ctx context.Context, b agentapi.Backend) error { return b.Check(ctx, r) })
-	if err != nil && agentapi.AsError(err).Code != agentapi.CodeMismatch {
+	if err == nil {
+		return nil
+	}
+	// An older agent compares with the default address space, whichever space the request names.
+	if e := agentapi.AsError(err); e.Code != agentapi.CodeMismatch || e.AddressSpace != r.AddressSpace {
 		slog.Warn("CHECK succeeds without an answer from the store", "err", plaintext.Message(err.Error()))
 		return nil
 	}

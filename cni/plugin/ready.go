@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"log/slog"
 	"os"
 	"path/filepath"
 
@@ -57,8 +56,6 @@ func (c Conf) releaseUnlessReady(ctx context.Context, b agentapi.Backend, r agen
 	if notReady == nil {
 		return nil
 	}
-	if err := b.Del(ctx, agentapi.DelRequest{Attachment: r.Attachment, Pod: r.Pod}); err != nil {
-		slog.Warn("the addresses of a refused ADD stay allocated until the runtime's DEL", "err", err)
-	}
+	releaseRefused(ctx, b, r)
 	return notReady
 }

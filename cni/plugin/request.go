@@ -3,8 +3,10 @@
 package plugin
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
+	"log/slog"
 	"net/netip"
 	"slices"
 
@@ -37,7 +39,7 @@ func buildAddRequest(call call, c Conf, args cniArgs) (agentapi.AddRequest, erro
 		Attachment: attachmentOf(call, c), Pod: args.pod, Addrs: static,
 		Num4: want.Num4, Num6: want.Num6, Pools4: want.Pools4, Pools6: want.Pools6,
 		NeedGateway: want.NeedGateway, BlockMask: want.BlockMask, HostMask: c.Mask == MaskHost, Segment: want.Segment,
-		Gateways: asked.gateways,
+		Gateways: asked.gateways, AddressSpace: c.AddressSpace,
 	}, nil
 }
 
@@ -79,6 +81,27 @@ func checkReply(r agentapi.AddRequest, reply agentapi.AddReply) error {
 	return r.CheckGateways(reply.Addresses)
 }
 
+// releaseUnlessInSpace returns an error, and releases the addresses, if the reply does not confirm the address
+// space of r. An older agent ignores the space, and allocates from the default one.
+func releaseUnlessInSpace(ctx context.Context, b agentapi.Backend, r agentapi.AddRequest, reply agentapi.AddReply) error {
+	if reply.AddressSpace == r.AddressSpace {
+		return nil
+	}
+	releaseRefused(ctx, b, r)
+	return &agentapi.Error{
+		Code:    agentapi.CodeTryAgain,
+		Msg:     fmt.Sprintf("the node agent does not support ipam.addressSpace %q", r.AddressSpace),
+		Details: "upgrade allod-agent on this node",
+	}
+}
+
+// releaseRefused releases the addresses of an ADD that the backend has served and the plugin refuses.
+func releaseRefused(ctx context.Context, b agentapi.Backend, r agentapi.AddRequest) {
+	if err := b.Del(ctx, agentapi.DelRequest{Attachment: r.Attachment, Pod: r.Pod}); err != nil {
+		slog.Warn("the addresses of a refused ADD stay allocated until the runtime's DEL", "err", err)
+	}
+}
+
 // buildStatusRequest returns what the network asks for if a pod has no requests of its own. STATUS sends
 // it as it is, and an ADD starts from it.
 func buildStatusRequest(c Conf) agentapi.StatusRequest {
@@ -115,7 +138,7 @@ func buildCheckRequest(call call, c Conf, a cniArgs) (agentapi.CheckRequest, err
 	if conf.PrevResult == nil {
 		return agentapi.CheckRequest{}, bad("prevResult: missing; CHECK needs the result of the ADD")
 	}
-	r := agentapi.CheckRequest{Attachment: attachmentOf(call, c), Pod: a.pod}
+	r := agentapi.CheckRequest{Attachment: attachmentOf(call, c), Pod: a.pod, AddressSpace: c.AddressSpace}
 	for i, ip := range conf.PrevResult.IPs {
 		p, err := netip.ParsePrefix(ip.Address)
 		if err != nil {

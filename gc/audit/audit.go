@@ -15,14 +15,27 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// Objects returns the faults of the objects of a store, in a fixed order. occupied are the
-// addresses of machines and Services.
+// Objects returns the faults of the objects in all address spaces of a store, in a fixed order. occupied are the
+// addresses of machines and Services, which are in the default space.
 func Objects(s snapshot.Snapshot, occupied []pool.Occupied) []Finding {
+	return snapshot.Gather(s, func(space snapshot.Snapshot) []Finding {
+		if space.AddressSpace != "" {
+			return auditObjects(space, nil)
+		}
+		return auditObjects(space, occupied)
+	})
+}
+
+func auditObjects(s snapshot.Snapshot, occupied []pool.Occupied) []Finding {
 	a := newAudit(s)
-	a.reportUnreadableObjects()
+	if a.isDefaultSpace() {
+		a.reportUnreadableObjects()
+	}
 	a.checkPools(occupied)
 	a.checkReservations()
-	a.checkConfiguration()
+	if a.isDefaultSpace() {
+		a.checkConfiguration()
+	}
 	for _, b := range s.Blocks {
 		a.checkBlock(b)
 	}
@@ -37,24 +50,31 @@ func Objects(s snapshot.Snapshot, occupied []pool.Occupied) []Finding {
 
 // Owners returns the contradictions between a store and the pods, nodes and VMs of its cluster: leaked
 // addresses first, then used addresses, then VMs and sticky addresses, then missing nodes, then Services.
+// It covers one address space after the other.
 func Owners(s snapshot.Snapshot, f Facts) []Finding {
+	return snapshot.Gather(s, func(space snapshot.Snapshot) []Finding { return auditOwners(space, f) })
+}
+
+func auditOwners(s snapshot.Snapshot, f Facts) []Finding {
 	a := newAudit(s)
 	judged := scanTwice(s, f)
 	a.reportLeakedAddresses(f, judged.Suspects)
 	a.checkUsedAddresses(f)
 	a.reportUnknownVMs(f)
-	a.reportUnknownKeepers(f)
+	if a.isDefaultSpace() {
+		a.reportUnknownKeepers(f)
+	}
 	a.reportRetainedAddresses(f)
 	a.reportDeadOwners(f, judged.DeadOwners)
 	a.checkMigrations(f)
 	a.reportMissingNodes(f)
-	if services, ok := f.(ServiceFacts); ok {
+	if services, ok := f.(ServiceFacts); ok && a.isDefaultSpace() {
 		a.checkServices(services)
 	}
 	return a.findings
 }
 
-// audit collects the findings of one snapshot.
+// audit collects the findings of one address space.
 type audit struct {
 	snapshot.Snapshot
 	byCIDR        map[netip.Prefix]block.Block
@@ -89,6 +109,9 @@ func newAudit(s snapshot.Snapshot) *audit {
 	return a
 }
 
+// isDefaultSpace reports whether this audit is the one that also judges what all address spaces share.
+func (a *audit) isDefaultSpace() bool { return a.AddressSpace == "" }
+
 // adviseOnRestarts returns the sentences to append to an action that tells the operator to restart a pod. For each
 // kind of owner in s that keeps its address through a restart, they say how it gets a new address.
 func adviseOnRestarts(s snapshot.Snapshot) string {
@@ -117,7 +140,7 @@ func (a *audit) add(code Code, object, what string, args ...any) *Finding {
 		action += a.restartAdvice
 	}
 	a.findings = append(a.findings, Finding{
-		Code: code, Severity: k.severity, Object: object,
+		Code: code, Severity: k.severity, Object: object, AddressSpace: a.AddressSpace,
 		What: fmt.Sprintf(what, args...), Why: k.why, Action: withObjectName(action, object),
 	})
 	return &a.findings[len(a.findings)-1]
@@ -128,6 +151,12 @@ func (a *audit) checkPools(occupied []pool.Occupied) {
 	admitted := make(map[string]pool.Status, len(a.Pools)) // as pool.Admit decides now
 	for _, p := range pool.Admit(a.Pools, a.CIDRs()) {
 		admitted[p.Name] = p.Status
+	}
+	for _, p := range a.Pools { // The audit does not know the agents, so it trusts what admission says about them.
+		isWaiting := p.Status.Reason == pool.ReasonWaitingForAgents && p.Status.ObservedGeneration == p.Generation
+		if isWaiting && admitted[p.Name].Allocatable {
+			admitted[p.Name] = p.Status
+		}
 	}
 	standings := snapshot.Standings(a.Pools)
 	for _, p := range a.Pools {
@@ -154,6 +183,7 @@ func (a *audit) checkBlock(b snapshot.Block) {
 	if p, ok := a.byPool[b.Pool]; ok {
 		a.checkBlockInPool(b, p, object)
 		a.checkGateway(b, p)
+		a.reportOutsideRanges(b, p)
 	} else {
 		a.reportMissingPool(b, object)
 	}

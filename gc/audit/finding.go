@@ -22,6 +22,9 @@ type Finding struct {
 	Why      string
 	Action   string
 
+	// AddressSpace is the address space of the object, "" for the default space.
+	AddressSpace string
+
 	// Addr is the address that a finding of [Owners] is about. A missing node has none.
 	Addr netip.Addr
 	// Allocation is the allocation of that address, if there is one.
@@ -74,15 +77,15 @@ func Momentary(found []Finding) bool {
 // between objects that an earlier audit has found too.
 func Lasting(now, earlier []Finding) []Finding {
 	type finding struct {
-		code   Code
-		object string
+		code          Code
+		object, space string
 	}
 	seen := make(map[finding]bool, len(earlier))
 	for _, f := range earlier {
-		seen[finding{f.Code, f.Object}] = true
+		seen[finding{f.Code, f.Object, f.AddressSpace}] = true
 	}
 	return slices.DeleteFunc(slices.Clone(now), func(f Finding) bool {
-		isTrusted := kinds[f.Code].lasting || seen[finding{f.Code, f.Object}]
+		isTrusted := kinds[f.Code].lasting || seen[finding{f.Code, f.Object, f.AddressSpace}]
 		return !isTrusted
 	})
 }

@@ -14,7 +14,7 @@ func (a *audit) checkHandles() {
 	for _, at := range a.vms {
 		id := at.Slot.Handle
 		intent, exists := a.Handles[id]
-		unreadable := func(u snapshot.Unreadable) bool { return u.Object == snapshot.HandleObject(id) }
+		unreadable := func(u snapshot.Unreadable) bool { return u.Object == a.HandleObject(id) }
 		if slices.Contains(intent.Addrs, at.Addr) || slices.ContainsFunc(a.Unreadable, unreadable) {
 			continue
 		}

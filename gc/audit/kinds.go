@@ -43,6 +43,7 @@ const (
 	AffinityPending        Code = "AffinityPending"
 	AffinityStale          Code = "AffinityStale"
 	GatewayInUse           Code = "GatewayInUse"
+	OutsideRanges          Code = "OutsideRanges"
 	HostAddressInPool      Code = "HostAddressInPool"
 	OccupiedAddress        Code = "OccupiedAddress"
 	PoolInvalid            Code = "PoolInvalid"
@@ -216,6 +217,13 @@ var kinds = map[Code]advice{
 		why:      "the gateway and a pod have the same IP address, so neither can be reached reliably",
 		action:   "delete the pod, or give the pool another gateway",
 		restarts: true,
+	},
+	OutsideRanges: {
+		severity: SeverityNotice,
+		why:      "the IP is static, or older than the ranges; whoever manages the rest of the subnet may use it too",
+		action:   "nothing, if nobody else uses the IP: its owner keeps it. Otherwise delete the pod, or give the Service another address",
+		restarts: true,
+		lasting:  true,
 	},
 	HostAddressInPool: {
 		severity: SeverityProblem,

@@ -25,6 +25,9 @@ func (a *audit) checkLabels(b snapshot.Block, object string) {
 		want.Space = space
 	}
 	wanted := v1alpha1.FromBlock(want).Labels
+	if !a.isDefaultSpace() && !a.Embedded {
+		wanted[v1alpha1.LabelAddressSpace] = a.AddressSpace
+	}
 	stored := maps.Clone(b.Labels)
 	for _, labels := range []map[string]string{wanted, stored} { // older versions do not write the labels of VMs
 		maps.DeleteFunc(labels, func(key, _ string) bool { return strings.HasPrefix(key, v1alpha1.LabelVMPrefix) })

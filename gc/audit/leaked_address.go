@@ -39,7 +39,7 @@ func (a *audit) reportLeakedAddresses(f Facts, suspects []gc.Leak) {
 			}
 			found := a.add(LeakedAddress, "address "+addr.String(), "allocated to %s%s, and %s", slot.DescribeOwner(), since, describeLeak(l))
 			home, _ := a.PoolOf(b.Pool, b.CIDR)
-			found.Addr, found.Allocation, found.Reason = addr, &snapshot.Place{Addr: addr, Block: b, Slot: slot, Pool: home}, l.Reason
+			found.Addr, found.Allocation, found.Reason = addr, &snapshot.Place{Addr: addr, Block: b, Slot: slot, Pool: home, AddressSpace: a.AddressSpace}, l.Reason
 			if l.Reason == gc.InterfaceGone && !owner.IsPod(slot.Type) { // the owner exists, so a release needs --force
 				found.Action = withObjectName(unplugged, found.Object)
 			}

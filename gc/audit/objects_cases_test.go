@@ -112,6 +112,14 @@ var objectCases = []struct {
 		want: []finding{{GatewayInUse, "address 10.64.0.65", "it is the gateway of pool default-v4 and allocated to pod shop/web-0, handle net.3f9c"}},
 	},
 	{
+		name: "an address outside the ranges",
+		plant: func(_ *testing.T, s *stage) {
+			s.Pools[0].Spec.Ranges = []pool.AddressRange{{Addresses: []pool.Interval{"10.64.0.0-10.64.0.64", "10.64.0.66-10.64.255.255"}}}
+			s.Pools[0].Spec = s.Pools[0].Spec.WithDefaults()
+		},
+		want: []finding{{OutsideRanges, "address 10.64.0.65", "it is in no range of pool default-v4, and is allocated to pod shop/web-0 on node node-a"}},
+	},
+	{
 		name: "addresses of machines in a pool",
 		plant: func(_ *testing.T, s *stage) {
 			s.Pools[0].Spec.Gateway.Addr = netip.MustParseAddr("10.64.0.1")
@@ -314,7 +322,8 @@ var objectCases = []struct {
 		},
 		want: []finding{{
 			PoolNotAllocatable, "pool late",
-			"CIDROverlap: 10.64.128.0/17 overlaps pool default-v4 (10.64.0.0/16), which goes first; delete one of the two",
+			"CIDROverlap: 10.64.128.0/17 overlaps pool default-v4 (10.64.0.0/16), which goes first; delete one of the two. " +
+				"To share a subnet, give one pool spec.ranges: [{name: late, addresses: [FIRST-LAST]}, …]; on isolated networks, set spec.addressSpace",
 		}},
 	},
 	{

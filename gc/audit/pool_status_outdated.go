@@ -27,7 +27,7 @@ func describeOutdatedStatus(p pool.Pool, want pool.Status) string {
 		return fmt.Sprintf("status is %s for generation %d; it should be %s for generation %d",
 			have.Reason, have.ObservedGeneration, want.Reason, p.Generation)
 	case want.Finalizer && !have.Finalizer:
-		return "its finalizer " + v1alpha1.PoolFinalizer + " is missing"
+		return "its finalizer " + v1alpha1.FinalizerOf(p.Spec.AddressSpace) + " is missing"
 	}
 	return ""
 }

@@ -16,7 +16,7 @@ func (a *audit) checkPoolFinalizer(p pool.Pool, want pool.Status) {
 	isStatusCurrent := describeOutdatedStatus(p, want) == ""
 	lacksFinalizer := !p.Status.Finalizer && !a.Embedded
 	if isStatusCurrent && lacksFinalizer && a.hasBlocks(p) {
-		a.add(PoolUnprotected, "pool "+p.Name, "its finalizer %s is missing and blocks of it exist", v1alpha1.PoolFinalizer)
+		a.add(PoolUnprotected, "pool "+p.Name, "its finalizer %s is missing and blocks of it exist", v1alpha1.FinalizerOf(p.Spec.AddressSpace))
 	}
 }
 

@@ -121,7 +121,7 @@ func (a *audit) checkShownAddress(s Service, addr netip.Addr, places []snapshot.
 		found = a.add(ServiceAddressUnrecorded, object, "it shows %s, which is still allocated to %s", addr, snapshot.OwnerOf(slot))
 	case allocated:
 		found = a.add(ServiceAddressConflict, object, "it shows %s, which is allocated to %s", addr, slot.DescribeOwner())
-	case isSetAside, slices.Contains(at.Pool.Spec.AllowedUses, pool.UseLoadBalancer):
+	case isSetAside, at.Pool.Spec.AllowsAt(addr, pool.UseLoadBalancer):
 		found = a.add(ServiceAddressUnrecorded, object, "it shows %s, which is %s in the store", addr, at.State(a.Snapshot))
 	default:
 		found = a.add(ServiceAddressConflict, object, "it shows %s, which pool %s can give to a pod or a tunnel", addr, at.Pool.Name)

@@ -22,7 +22,7 @@ func (a *audit) checkUsedAddresses(f Facts) {
 	var pods []kubefacts.Pod
 	for p := range f.Used() {
 		if !p.HostNetwork {
-			pods = append(pods, p)
+			pods = append(pods, a.withAddressesOfSpace(p, finder))
 		}
 	}
 	slices.SortFunc(pods, func(x, y kubefacts.Pod) int { return strings.Compare(x.Namespace+"/"+x.Name, y.Namespace+"/"+y.Name) })
@@ -34,6 +34,24 @@ func (a *audit) checkUsedAddresses(f Facts) {
 		}
 	}
 	a.checkUsedTwice(f, pods, finder)
+}
+
+// withAddressesOfSpace returns p with only those of its addresses that may be of this address space.
+func (a *audit) withAddressesOfSpace(p kubefacts.Pod, finder snapshot.Finder) kubefacts.Pod {
+	pod := block.Owner{Namespace: p.Namespace, Pod: p.Name, PodUID: p.UID}
+	out := p
+	out.Addrs, out.Annotated = nil, 0
+	for i, addr := range p.Addrs {
+		isInSpace := a.isDefaultSpace() || len(finder.Find(addr)) > 0
+		if !isInSpace || finder.IsOfOtherSpace(addr, pod) {
+			continue
+		}
+		out.Addrs = append(out.Addrs, addr)
+		if i >= len(p.Addrs)-p.Annotated {
+			out.Annotated++
+		}
+	}
+	return out
 }
 
 // checkUsedAddress compares one address of a pod with the places that the store has for it.
@@ -70,7 +88,7 @@ func (a *audit) checkUsedAddress(f Facts, p kubefacts.Pod, addr netip.Addr, plac
 func (a *audit) isBlockUnreadable(addr netip.Addr, p pool.Pool) bool {
 	cidr, _ := p.BlockOf(addr)
 	return cidr.IsValid() && slices.ContainsFunc(a.Unreadable, func(u snapshot.Unreadable) bool {
-		return u.Object == snapshot.BlockObject(cidr)
+		return u.Object == a.BlockObject(cidr)
 	})
 }
 
@@ -112,7 +130,8 @@ type InterfaceUse struct {
 }
 
 // Interfaces returns a finding for each use. It leaves out a reserved address that is not allocated, because the
-// reservation says that something else gives the address out.
+// reservation says that something else gives the address out. The same holds for an address outside the ranges
+// of its pool. The uses must be of the address space of s.
 func Interfaces(s snapshot.Snapshot, uses []InterfaceUse) []Finding {
 	a, finder := newAudit(s), snapshot.NewFinder(s)
 	for _, use := range uses {
@@ -126,7 +145,7 @@ func Interfaces(s snapshot.Snapshot, uses []InterfaceUse) []Finding {
 		case at.Slot.State == block.Allocated:
 			found = a.add(UsedByAnother, object, "used by %s, and allocated to %s", users, snapshot.OwnerOf(at.Slot))
 			found.Allocation = &at
-		case isInReservation(s, use.Addr):
+		case isInReservation(s, use.Addr), at.Pool.Spec.IsOutsideRanges(use.Addr):
 			continue
 		case len(use.Interfaces) > 1:
 			found = a.add(UsedByAnother, object, "used by %s", users)

@@ -8,6 +8,7 @@ import (
 	"iter"
 	"log/slog"
 	"net/netip"
+	"slices"
 	"sync"
 
 	"k8s.io/apimachinery/pkg/fields"
@@ -195,7 +196,7 @@ type Pod struct {
 	Namespace, Name string
 	UID             string // as the container runtime knows it: a mirror pod has the UID of its static pod
 	Node            string
-	Addrs           []netip.Addr // all reported addresses
+	Addrs           []netip.Addr // all reported addresses, each once
 	HostNetwork     bool         // the addresses belong to the node
 	Annotated       int          // so many of the last Addrs are only in the annotation network-status
 }
@@ -212,7 +213,12 @@ func (f *Facts) Used() iter.Seq[Pod] {
 			if id == "" {
 				id = p.uid.String()
 			}
-			addrs := p.addrs()
+			var addrs []netip.Addr
+			for _, a := range p.addrs() {
+				if !slices.Contains(addrs, a) {
+					addrs = append(addrs, a)
+				}
+			}
 			used := Pod{
 				Namespace: p.namespace.Value(), Name: p.name, UID: id, Node: p.node.Value(),
 				Addrs: addrs, HostNetwork: p.hostNetwork, Annotated: len(addrs) - int(p.inStatus),

@@ -3,6 +3,7 @@
 package kubefacts
 
 import (
+	"cmp"
 	"encoding/hex"
 	"fmt"
 	"hash/maphash"
@@ -71,8 +72,8 @@ func podFromMetadata(o metav1.Object) pod {
 	return p
 }
 
-// podOf copies the needed fields of a pod. It keeps each reported address once: first those in the status, then
-// those in the annotation network-status.
+// podOf copies the needed fields of a pod. It keeps the addresses in the status, and then those in the annotation
+// network-status. An address is repeated only for another interface, whose network may be in another address space.
 func podOf(o *corev1.Pod) pod {
 	p := podFromMetadata(o)
 	p.node = unique.Make(o.Spec.NodeName)
@@ -92,8 +93,12 @@ func podOf(o *corev1.Pod) pod {
 	p.hasUnreadable = p.hasUnreadable || !ok
 	var addrs []netip.Addr
 	var interfaces strings.Builder
-	for i, r := range append(fromStatus, fromAnnotation...) {
-		if !slices.Contains(addrs, r.Addr) {
+	reported := append(fromStatus, fromAnnotation...)
+	for i, r := range reported {
+		isRepeat := slices.ContainsFunc(reported[:i], func(earlier ReportedAddress) bool {
+			return earlier.Addr == r.Addr && (r.Interface == "" || r.Interface == cmp.Or(earlier.Interface, firstInterface))
+		})
+		if !isRepeat {
 			addrs = append(addrs, r.Addr)
 			interfaces.WriteString(r.Interface + " ")
 			if i < len(fromStatus) {

@@ -15,7 +15,10 @@ import (
 // firstInterface has the addresses in the status of a pod.
 const firstInterface = "eth0"
 
-var _ gc.ReportFacts = (*Facts)(nil)
+var (
+	_ gc.ReportFacts    = (*Facts)(nil)
+	_ gc.InterfaceFacts = (*Facts)(nil)
+)
 
 // Reported implements gc.ReportFacts.
 func (f *Facts) Reported(wanted func(netip.Addr) bool) (holders iter.Seq[gc.Holder], current bool) {
@@ -52,6 +55,28 @@ func (p *namedPod) ownerOf(i int) block.Owner {
 		Namespace: p.namespace.Value(), Pod: p.name, PodUID: cmp.Or(p.static, p.uid.String()), Node: p.node.Value(),
 		IfName: cmp.Or(strings.Split(p.interfaces.Value(), " ")[i], firstInterface),
 	}
+}
+
+// IsOnOtherInterface implements gc.InterfaceFacts. An address that the annotation lists without an interface may be on
+// any of them.
+func (f *Facts) IsOnOtherInterface(h gc.Holder) bool {
+	p, exists, _ := f.pods.Get(keyOf(h.Namespace, h.Pod))
+	if !exists {
+		return false
+	}
+	interfaces := strings.Split(p.interfaces.Value(), " ")
+	isReported := false
+	for i, addr := range p.addrs() {
+		if addr != h.Addr {
+			continue
+		}
+		isUnnamed := i >= int(p.inStatus) && interfaces[i] == ""
+		if isUnnamed || cmp.Or(interfaces[i], firstInterface) == h.IfName {
+			return false
+		}
+		isReported = true
+	}
+	return isReported
 }
 
 // NodeUID returns the UID of a node, or "" if no such node is known.

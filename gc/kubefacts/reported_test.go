@@ -36,3 +36,27 @@ func TestReported(t *testing.T) {
 		t.Errorf("got %q, current %t; want %q", got, current, want)
 	}
 }
+
+// Networks in different address spaces can give a pod the same address.
+func TestSameAddressOnTwoInterfaces(t *testing.T) {
+	const status = `[{"interface":"eth0","ips":["10.0.0.5"]},{"interface":"net1","ips":["10.0.0.5"]},{"ips":["10.0.0.6"]}]`
+	f := still(t, []*corev1.Pod{web(uidA, reports("10.0.0.5"), annotated(multus.StatusKey, status))})
+	holders, _ := f.Reported(netip.MustParsePrefix("10.0.0.5/32").Contains)
+	reported := slices.Collect(holders)
+	if len(reported) != 2 || reported[0].IfName != "eth0" || reported[1].IfName != "net1" {
+		t.Fatalf("reported: %+v; want the address for eth0 and for net1", reported)
+	}
+	if used := slices.Collect(f.Used())[0]; len(used.Addrs) != 2 || used.Annotated != 1 {
+		t.Errorf("used: %+v; want each address once", used)
+	}
+	for _, tt := range []struct {
+		addr, ifName string
+		want         bool
+	}{{"10.0.0.5", "eth0", false}, {"10.0.0.5", "net1", false}, {"10.0.0.5", "net2", true}, {"10.0.0.6", "net2", false}, {"10.0.0.7", "net2", false}} {
+		h := reported[0]
+		h.Addr, h.IfName = netip.MustParseAddr(tt.addr), tt.ifName
+		if got := f.IsOnOtherInterface(h); got != tt.want {
+			t.Errorf("%s is on another interface than %s: %t", tt.addr, tt.ifName, got)
+		}
+	}
+}

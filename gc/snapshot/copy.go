@@ -18,44 +18,51 @@ import (
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
-// Copy returns a store in memory with the readable objects of s. Nothing written to the copy
-// reaches the store that s was read from. now is the clock of the copy.
+// Copy returns a store in memory with the readable objects of all address spaces, opened at that of s.
+// Nothing written to the copy reaches the store that s was read from. now is the clock of the copy.
 func (s Snapshot) Copy(ctx context.Context, now clock.PassiveClock) (datastore.Store, error) {
 	mem := memstore.New(memstore.Options{Clock: now, AdmitLater: true})
 	err := mem.Update(ctx, func(tx kv.Tx) error {
 		var errs []error
-		put := func(table, uid string, o metav1.Object) {
+		putIn := func(space, table, uid string, o metav1.Object) {
+			key := o.GetName()
+			if space != "" {
+				table, key = kv.TableInSpace(table), space+"/"+key
+			}
 			o.SetUID(types.UID(uid))
 			o.SetResourceVersion("1")
 			text, err := json.Marshal(o)
-			errs = append(errs, err, tx.Put(table, o.GetName(), text))
+			errs = append(errs, err, tx.Put(table, key, text))
 		}
-		for _, p := range s.Pools {
+		put := func(table, uid string, o metav1.Object) { putIn("", table, uid, o) }
+		for _, p := range s.AllPools() {
 			o := v1alpha1.FromPool(p)
 			if p.Deleting {
 				o.DeletionTimestamp = &metav1.Time{Time: s.At}
 			}
 			put(kv.Pools, p.UID, o)
 		}
-		for _, r := range s.Reservations {
+		for _, r := range s.AllReservations() {
 			put(kv.Reservations, r.Name, v1alpha1.FromReservation(r))
 		}
 		put(kv.Config, datastore.DefaultConfig, v1alpha1.FromConfig(s.Settings()))
-		for _, b := range s.Blocks {
-			put(kv.Blocks, b.UID, v1alpha1.FromBlock(b.Block))
-		}
-		for _, a := range s.Affinities {
-			o := v1alpha1.FromAffinity(a.Key, a.Affinity)
-			put(kv.Affinities, o.Name, o)
-		}
-		for id, h := range s.Handles {
-			o := v1alpha1.FromHandle(id, h)
-			put(kv.Handles, o.Name, o)
+		for _, space := range s.Spaces() {
+			for _, b := range space.Blocks {
+				putIn(space.AddressSpace, kv.Blocks, b.UID, v1alpha1.FromBlock(b.Block))
+			}
+			for _, a := range space.Affinities {
+				o := v1alpha1.FromAffinity(a.Key, a.Affinity)
+				putIn(space.AddressSpace, kv.Affinities, o.Name, o)
+			}
+			for id, h := range space.Handles {
+				o := v1alpha1.FromHandle(id, h)
+				putIn(space.AddressSpace, kv.Handles, o.Name, o)
+			}
 		}
 		return errors.Join(errs...)
 	})
 	if err != nil {
 		return datastore.Store{}, fmt.Errorf("copy of the store: %w", err)
 	}
-	return mem.Store(), nil
+	return mem.Store().Spaces.Open(s.AddressSpace), nil
 }

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
@@ -26,6 +27,8 @@ type Place struct {
 	Block Block      // zero: no block contains the address
 	Slot  block.Slot // zero: the address is free
 	Pool  pool.Pool  // without a name: no pool contains the address
+
+	AddressSpace string
 }
 
 // Find returns the places of an address: one for each block that contains it. If no block does,
@@ -35,7 +38,7 @@ func (s Snapshot) Find(addr netip.Addr) []Place {
 	if places := NewFinder(s).Find(addr); len(places) > 0 {
 		return places
 	}
-	return []Place{{Addr: addr}}
+	return []Place{{Addr: addr, AddressSpace: s.AddressSpace}}
 }
 
 // Where returns the allocated and cooling addresses that match, in the order of the blocks.
@@ -45,8 +48,23 @@ func (s Snapshot) Where(match func(block.Slot) bool) []Place {
 		for addr, slot := range b.All() {
 			if match(slot) {
 				p, _ := s.PoolOf(b.Pool, b.CIDR)
-				places = append(places, Place{Addr: addr, Block: b, Slot: slot, Pool: p})
+				places = append(places, Place{Addr: addr, Block: b, Slot: slot, Pool: p, AddressSpace: s.AddressSpace})
 			}
+		}
+	}
+	return places
+}
+
+// OutsideRanges returns the addresses of b that have an owner although they are in no range of its pool p. The
+// addresses that a node has set aside in each of its blocks have no owner.
+func (b Block) OutsideRanges(p pool.Pool) (places []Place) {
+	if len(p.Spec.Ranges) == 0 {
+		return nil
+	}
+	for addr, slot := range b.All() {
+		hasOwner := slot.State == block.Allocated && ipam.RulesOf(slot.Type).Owner != ipam.OwnerBlock
+		if hasOwner && p.Spec.IsOutsideRanges(addr) {
+			places = append(places, Place{Addr: addr, Block: b, Slot: slot, Pool: p, AddressSpace: p.Spec.AddressSpace})
 		}
 	}
 	return places
@@ -57,6 +75,7 @@ type Finder struct {
 	snapshot Snapshot
 	blocks   map[netip.Prefix][]int // indexes of snapshot.Blocks
 	bits     []int                  // the prefix lengths of the blocks
+	others   []Finder               // of the other address spaces
 }
 
 // NewFinder indexes the blocks of s.
@@ -69,6 +88,9 @@ func NewFinder(s Snapshot) Finder {
 		}
 	}
 	slices.Sort(f.bits)
+	for _, other := range s.others {
+		f.others = append(f.others, NewFinder(other))
+	}
 	return f
 }
 
@@ -81,7 +103,7 @@ func (f Finder) Find(addr netip.Addr) []Place {
 			continue // too long for the family
 		}
 		for _, i := range f.blocks[cidr] {
-			at := Place{Addr: addr, Block: f.snapshot.Blocks[i]}
+			at := Place{Addr: addr, Block: f.snapshot.Blocks[i], AddressSpace: f.snapshot.AddressSpace}
 			at.Slot, _ = at.Block.Slot(addr)
 			at.Pool, _ = f.snapshot.PoolOf(at.Block.Pool, at.Block.CIDR)
 			places = append(places, at)
@@ -92,7 +114,7 @@ func (f Finder) Find(addr netip.Addr) []Place {
 	}
 	for _, p := range f.snapshot.Pools {
 		if p.Spec.CIDR.Contains(addr) {
-			places = append(places, Place{Addr: addr, Pool: p})
+			places = append(places, Place{Addr: addr, Pool: p, AddressSpace: f.snapshot.AddressSpace})
 		}
 	}
 	return places
@@ -125,7 +147,7 @@ func (at Place) ReservedBy(rs []pool.Reservation) string {
 	}
 	for _, r := range rs {
 		for _, c := range r.CIDRs {
-			if c.Contains(at.Addr) {
+			if c.Contains(at.Addr) && !r.IsGuardOf(p) {
 				if r.Name == "" { // pool.SuccessorGateways
 					return "it is the gateway of a pool that takes over"
 				}
@@ -133,14 +155,33 @@ func (at Place) ReservedBy(rs []pool.Reservation) string {
 			}
 		}
 	}
-	return "it is the gateway of pool " + p.Name
+	cidr, _ := p.BlockOf(at.Addr)
+	switch {
+	case p.GatewayOf(cidr) == at.Addr:
+		return "it is the gateway of pool " + p.Name
+	case p.Spec.IsOutsideRanges(at.Addr):
+		return "it is outside the ranges of pool " + p.Name
+	case p.FormerRole(at.Addr) != "":
+		return "it is " + p.FormerRole(at.Addr) + ", a former CIDR of pool " + p.Name
+	}
+	return "a waiting edit makes it the broadcast address of pool " + p.Name
 }
 
 // OwnerOf names the owner of an allocated address for people. It is the text of [block.Slot.Owner].
 func OwnerOf(s block.Slot) string { return s.Owner().String() }
 
-// BlockObject returns the Object of an unreadable block.
+// BlockObject returns the Object of an unreadable block of the default address space.
 func BlockObject(cidr netip.Prefix) string { return "block " + v1alpha1.BlockName(cidr) }
 
-// HandleObject returns the Object of an unreadable IPAMHandle.
+// BlockObject returns the Object of an unreadable block of this address space.
+func (s Snapshot) BlockObject(cidr netip.Prefix) string {
+	return "block " + s.qualify(v1alpha1.BlockName(cidr))
+}
+
+// HandleObject returns the Object of an unreadable IPAMHandle of the default address space.
 func HandleObject(id block.HandleID) string { return "handle " + v1alpha1.HandleName(id) }
+
+// HandleObject returns the Object of an unreadable handle of this address space.
+func (s Snapshot) HandleObject(id block.HandleID) string {
+	return "handle " + s.qualify(v1alpha1.HandleName(id))
+}

@@ -5,12 +5,15 @@ package snapshot
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/codec"
 	"github.com/allod/allod/ipam/datastore/kv"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/pool"
 )
 
 // Read returns the content of a transaction. The caller sets At and Embedded.
@@ -18,6 +21,12 @@ func Read(tx kv.Tx) Snapshot {
 	var s Snapshot
 	for _, kind := range Kinds {
 		for name, raw := range tx.All(kind.Table) {
+			if kind.Table == kv.Pools {
+				if p, err := kv.DecodePool(raw); err == nil && p.Name == name && len(p.Features) > 0 {
+					s.addPool(p)
+					continue
+				}
+			}
 			kind.Add(&s, name, raw)
 		}
 	}
@@ -38,14 +47,14 @@ type Kind struct {
 // otherwise a pool and its first block could be created between the two lists, and the block
 // would seem to have no pool. Handles come after blocks, because an address is listed in its handle
 // before it becomes a VM's.
-var Kinds = []Kind{
+var Kinds = withKindsInSpaces([]Kind{
 	{v1alpha1.KindPool, kv.Pools, newAddFunc("pool", func(s *Snapshot, o *v1alpha1.IPPool) (string, func(), error) {
 		p, err := o.Pool()
-		return p.Name, func() { s.Pools = append(s.Pools, p) }, err
+		return p.Name, func() { s.addPool(p) }, err
 	})},
 	{v1alpha1.KindReservation, kv.Reservations, newAddFunc("reservation", func(s *Snapshot, o *v1alpha1.IPReservation) (string, func(), error) {
 		r, err := o.Reservation()
-		return r.Name, func() { s.Reservations = append(s.Reservations, r) }, err
+		return r.Name, func() { s.addReservation(r) }, err
 	})},
 	{v1alpha1.KindConfiguration, kv.Config, newAddFunc("configuration", func(s *Snapshot, text *json.RawMessage) (string, func(), error) {
 		_, c, _, err := codec.Config().Decode(*text) // as stores read it
@@ -63,6 +72,51 @@ var Kinds = []Kind{
 		id, h, err := o.Handle()
 		return v1alpha1.HandleName(id), func() { s.addHandle(id, h) }, err
 	})},
+})
+
+// withKindsInSpaces appends the kinds that stand for some of these kinds outside the default address space.
+func withKindsInSpaces(kinds []Kind) []Kind {
+	for _, plain := range kinds {
+		if v1alpha1.KindInSpace(plain.Resource) == "" {
+			continue
+		}
+		kinds = append(kinds, Kind{v1alpha1.KindInSpace(plain.Resource), kv.TableInSpace(plain.Table), func(s *Snapshot, key string, raw []byte) {
+			// The key is SPACE.NAME on an API server, and SPACE/NAME in an embedded store.
+			spaceName, name, isEmbedded := strings.Cut(key, "/")
+			if !isEmbedded {
+				spaceName, name, _ = strings.Cut(key, ".")
+			}
+			space := s.space(spaceName)
+			plain.Add(space, name, raw)
+			if space != s {
+				s.Unreadable, space.Unreadable = append(s.Unreadable, space.Unreadable...), nil
+			}
+		}})
+	}
+	return kinds
+}
+
+// IsInSpace reports whether only address spaces other than the default one have objects of this kind.
+func (k Kind) IsInSpace() bool {
+	return slices.ContainsFunc(Kinds, func(plain Kind) bool { return v1alpha1.KindInSpace(plain.Resource) == k.Resource })
+}
+
+func (s *Snapshot) addPool(p pool.Pool) {
+	space := s.space(p.Spec.AddressSpace)
+	space.Pools = append(space.Pools, p)
+}
+
+func (s *Snapshot) addReservation(r pool.Reservation) {
+	space := s.space(r.AddressSpace)
+	space.Reservations = append(space.Reservations, r)
+}
+
+// qualify returns the name that an object of this address space has on an API server.
+func (s Snapshot) qualify(name string) string {
+	if s.AddressSpace == "" {
+		return name
+	}
+	return v1alpha1.NameInSpace(s.AddressSpace, name)
 }
 
 func (s *Snapshot) addHandle(id block.HandleID, h datastore.Handle) {
@@ -86,14 +140,14 @@ func newAddFunc[T any](what string, value func(*Snapshot, *T) (name string, add 
 			switch {
 			case err != nil:
 				return err
-			case name != key:
+			case s.qualify(name) != s.qualify(key): // a long name is a hash on an API server
 				return fmt.Errorf("its content belongs to the name %s", name)
 			}
 			add()
 			return nil
 		}()
 		if err != nil {
-			s.Unreadable = append(s.Unreadable, Unreadable{Object: what + " " + key, Err: err})
+			s.Unreadable = append(s.Unreadable, Unreadable{Object: what + " " + s.qualify(key), Err: err})
 		}
 	}
 }

@@ -21,6 +21,9 @@ import (
 
 // Snapshot is the content of a datastore. An embedded store is read in one transaction. On an
 // API server each kind is one consistent list, and the kinds are read one after the other.
+//
+// Pools, Reservations, Blocks, Affinities and Handles are those of one address space, and so are the results
+// of the methods unless they say otherwise. Reading a store gives the default space; see [Snapshot.Spaces].
 type Snapshot struct {
 	Pools        []pool.Pool // by name
 	Reservations []pool.Reservation
@@ -31,6 +34,10 @@ type Snapshot struct {
 	Unreadable   []Unreadable
 	At           time.Time // by the clock that stamps the store
 	Embedded     bool      // read from an embedded store
+
+	AddressSpace string // "" for the default space
+	// others are the other address spaces, without the fields that all spaces share.
+	others []Snapshot
 }
 
 // Block is a stored block with its labels.
@@ -52,9 +59,12 @@ type Unreadable struct {
 	Err    error
 }
 
-// Sort brings the blocks into the order of their addresses.
+// Sort brings the blocks of all address spaces into the order of their addresses.
 func (s *Snapshot) Sort() {
 	slices.SortStableFunc(s.Blocks, func(a, b Block) int { return a.CIDR.Compare(b.CIDR) })
+	for i := range s.others {
+		s.others[i].Sort()
+	}
 }
 
 // Pool returns the pool with this name. Without one it returns a pool that has only the name,
@@ -76,16 +86,25 @@ func (s Snapshot) Settings() datastore.Config {
 }
 
 // AsOf returns the snapshot with all addresses free whose cooldown is over at now: an
-// assignment at that time would see it so.
+// assignment at that time would see it so. That holds for all address spaces.
 func (s Snapshot) AsOf(now time.Time) Snapshot {
 	cooldown := s.Settings().IPCooldown
-	s.Blocks = slices.Clone(s.Blocks)
-	for i, b := range s.Blocks {
-		if free, n := b.Collect(now, cooldown); n > 0 {
-			s.Blocks[i].Block = free
-		}
+	s.Blocks = collectBlocks(s.Blocks, now, cooldown)
+	s.others = slices.Clone(s.others)
+	for i, other := range s.others {
+		s.others[i].Blocks = collectBlocks(other.Blocks, now, cooldown)
 	}
 	return s
+}
+
+func collectBlocks(blocks []Block, now time.Time, cooldown time.Duration) []Block {
+	blocks = slices.Clone(blocks)
+	for i, b := range blocks {
+		if free, n := b.Collect(now, cooldown); n > 0 {
+			blocks[i].Block = free
+		}
+	}
+	return blocks
 }
 
 // PoolOf returns the pool that a block or affinity belongs to, see [pool.OfBlock]. name is the pool

@@ -12,6 +12,9 @@ import (
 // NotAdmitted is the status of a pool that has not been admitted since it was last changed.
 const NotAdmitted = "NotAdmitted"
 
+// UnknownFeature is the status of a pool that only a newer version can use.
+const UnknownFeature = "UnknownFeature"
+
 // Statuses are the possible values of [Standing.Status], each with its meaning.
 var Statuses = []struct{ Status, Meaning string }{
 	{pool.ReasonOK, "allocates IP addresses"},
@@ -20,6 +23,8 @@ var Statuses = []struct{ Status, Meaning string }{
 	{pool.ReasonCIDROverlap, "overlaps a pool that takes precedence"},
 	{pool.ReasonInvalid, "its spec is invalid"},
 	{pool.ReasonBlockSizeConflict, "has blocks of another size"},
+	{pool.ReasonWaitingForAgents, "uses a feature that the agents of some nodes lack"},
+	{UnknownFeature, "needs a newer version of Allod"},
 	{NotAdmitted, "new or changed, and not active yet"},
 }
 
@@ -38,17 +43,23 @@ func (s Standing) Intended() bool {
 // Standings returns the standing of each pool by name. [pool.Select] decides it, as it does for
 // an assignment (INV-13). The commands show, check and apply use these standings.
 func Standings(pools []pool.Pool) map[string]Standing {
-	// Without selectors and uses, Select skips a pool only because of its own state.
+	// Without selectors, uses and ranges, Select skips a pool only because of its own state.
 	open := slices.Clone(pools)
-	names := map[pool.Family][]string{}
+	type scope struct {
+		family pool.Family
+		space  string
+	}
+	names := map[scope][]string{}
 	for i := range open {
 		p := &open[i]
 		p.Spec.NodeSelector, p.Spec.NamespaceSelector, p.Spec.AllowedUses = "", "", []pool.Use{pool.UseWorkload}
-		names[p.Family()] = append(names[p.Family()], p.Name)
+		p.Spec.Ranges = nil
+		in := scope{p.Family(), p.Spec.AddressSpace}
+		names[in] = append(names[in], p.Name)
 	}
 	skipped := map[string]string{}
-	for family, requested := range names {
-		sel := pool.Select(open, pool.Request{Family: family, Requested: requested, Use: pool.UseWorkload})
+	for in, requested := range names {
+		sel := pool.Select(open, pool.Request{Family: in.family, AddressSpace: in.space, Requested: requested, Use: pool.UseWorkload})
 		for _, s := range sel.Skipped {
 			skipped[s.Pool] = s.Reason
 		}
@@ -67,6 +78,8 @@ func standingOf(p pool.Pool, skipped string) Standing {
 	switch {
 	case skipped == "":
 		return Standing{pool.ReasonOK, s.Message}
+	case p.CheckFeatures() != nil:
+		return Standing{UnknownFeature, skipped}
 	case p.Deleting:
 		return Standing{pool.ReasonTerminating, skipped}
 	case refused:

@@ -263,8 +263,11 @@ type Store struct {
 	Pools        Table[string, pool.Pool]
 	Reservations Table[string, pool.Reservation]
 	Config       Table[string, Config]
-	// PoolStatus stores e.Value.Status, and nothing else of e, with the preconditions and
-	// errors of Update. If it removes the finalizer of a pool that is marked as deleted, the
+	// Spaces is nil in a store that has only the default address space.
+	Spaces *Spaces
+
+	// PoolStatus stores what admission has decided for e.Value ([pool.Decide]), and not its
+	// spec, with the preconditions and errors of Update. If it removes the finalizer of a pool that is marked as deleted, the
 	// pool is deleted, unless another writer's finalizer holds it. The returned entry is then
 	// the last one.
 	PoolStatus func(ctx context.Context, e Entry[string, pool.Pool]) (Entry[string, pool.Pool], error)

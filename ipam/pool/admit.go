@@ -37,6 +37,9 @@ func Admit(pools []Pool, blocks []netip.Prefix) []Pool {
 	out := slices.Clone(pools)
 	for i := range out {
 		p := &out[i]
+		if p.CheckFeatures() != nil {
+			continue // only a version that knows the feature can judge the pool
+		}
 		s := Status{Finalizer: p.Status.Finalizer, ObservedGeneration: p.Generation}
 		s.Reason, s.Message = admissionReason(*p, winner[i], blocks)
 		s.Allocatable = s.Reason == ReasonOK
@@ -57,21 +60,28 @@ type Range struct {
 // a split is complete when the pool is gone.
 func Reconcile(pools []Pool, ranges []Range) []Pool {
 	used := make([]bool, len(pools))
-	cidrs := make([]netip.Prefix, 0, len(ranges))
 	for _, r := range ranges {
-		cidrs = append(cidrs, r.CIDR)
 		if i := beforeSuccession(pools, r.Pool, r.CIDR); i >= 0 {
 			used[i] = true
 		}
 	}
-	slices.SortFunc(cidrs, netip.Prefix.Compare)
-	out := Admit(pools, slices.Compact(cidrs)) // a block and its affinity count once
+	out := Admit(pools, distinctCIDRs(ranges))
 	for i := range out {
-		if out[i].Deleting && !used[i] {
+		if out[i].Deleting && !used[i] && out[i].CheckFeatures() == nil {
 			out[i].Status.Finalizer = false
 		}
 	}
 	return out
+}
+
+// distinctCIDRs returns the CIDRs of ranges, so that a block and its affinity count once.
+func distinctCIDRs(ranges []Range) []netip.Prefix {
+	cidrs := make([]netip.Prefix, len(ranges))
+	for i, r := range ranges {
+		cidrs[i] = r.CIDR
+	}
+	slices.SortFunc(cidrs, netip.Prefix.Compare)
+	return slices.Compact(cidrs)
 }
 
 // admissionReason returns the reason and the message of the status of p. winner is the overlapping pool that
@@ -81,20 +91,26 @@ func admissionReason(p Pool, winner *Pool, blocks []netip.Prefix) (reason, messa
 		return ReasonTerminating, "the pool is being deleted"
 	}
 	if winner != nil {
-		return ReasonCIDROverlap, fmt.Sprintf("%v overlaps pool %s (%v), which goes first; delete one of the two",
-			p.Spec.CIDR, winner.Name, winner.Spec.CIDR)
+		return ReasonCIDROverlap, fmt.Sprintf("%v overlaps pool %s (%v), which goes first; delete one of the two. "+
+			"To share a subnet, give one pool spec.ranges: [{name: %s, addresses: [FIRST-LAST]}, …]; on isolated networks, set spec.addressSpace",
+			p.Spec.CIDR, winner.Name, winner.Spec.CIDR, p.Name)
 	}
 	if err := p.Validate(); err != nil {
 		return ReasonInvalid, strings.ReplaceAll(err.Error(), "\n", "; ")
 	}
 	if other, n := findOtherSize(p, blocks); n > 0 {
-		return ReasonBlockSizeConflict, fmt.Sprintf("block %v has another size than spec.blockSize %d (blocks of other sizes: %d); set spec.blockSize to %d, or release them",
-			other, p.Spec.BlockSize, n, other.Bits())
+		return ReasonBlockSizeConflict, explainOtherSize(p, other, n)
 	}
 	if p.Spec.Disabled {
 		return ReasonDisabled, "spec.disabled is set"
 	}
 	return ReasonOK, "the pool hands out addresses"
+}
+
+// explainOtherSize describes the result of findOtherSize.
+func explainOtherSize(p Pool, first netip.Prefix, n int) string {
+	return fmt.Sprintf("block %v has another size than spec.blockSize %d (blocks of other sizes: %d); set spec.blockSize to %d, or release them",
+		first, p.Spec.BlockSize, n, first.Bits())
 }
 
 // findOtherSize returns the first block, by address, that reaches into p and is not
@@ -130,7 +146,7 @@ func overlapWinners(pools []Pool, mayShare func(p, holder Pool) bool) []*Pool {
 	var holders []*Pool
 	for _, p := range order {
 		rival := slices.IndexFunc(holders, func(h *Pool) bool {
-			if !h.Spec.CIDR.Overlaps(p.Spec.CIDR) {
+			if h.Spec.AddressSpace != p.Spec.AddressSpace || !h.Spec.CIDR.Overlaps(p.Spec.CIDR) {
 				return false
 			}
 			return mayShare == nil || !mayShare(*p, *h)
@@ -160,7 +176,7 @@ func precedence(p Pool) int {
 
 // hasGrantedRange reports whether admission has given the pool its range, so that it goes before overlapping
 // pools. The pool keeps the range while it is disabled, invalid or has blocks of another size. The
-// generation does not matter, because the CIDR of a pool cannot change.
+// generation does not matter, because a new CIDR is an [Edit] until admission accepts it.
 func hasGrantedRange(s Status) bool {
 	if !s.Finalizer {
 		return false

@@ -101,8 +101,19 @@ type Pool struct {
 	// NamedBy lists the networks that name the pool in their configuration, sorted. Only networks
 	// that have asked for an address are known. Other networks avoid the pool, see [Select].
 	NamedBy []string
-	Spec    Spec
-	Status  Status
+	// Spec is the spec in effect. While Edit is set, a store writes that instead; see [Pool.WithSpec].
+	Spec   Spec
+	Status Status
+
+	// The store gives the remaining fields, as admission has decided them.
+	Edit *Edit
+	// FormerCIDRs are the CIDRs that the pool had before it was widened or narrowed. They still name it.
+	FormerCIDRs []netip.Prefix
+	// Features are those that a version must know to use the pool; see [Pool.CheckFeatures].
+	Features []Feature
+	// IsSpecRecorded reports whether the store has Spec as the last active spec, so that it could serve
+	// during an edit. It is false in stores that decide admission with each write.
+	IsSpecRecorded bool
 }
 
 // Spec has the fields that an operator sets.
@@ -118,6 +129,10 @@ type Spec struct {
 	IPIPMode          TunnelMode
 	VXLANMode         TunnelMode
 	NATOutgoing       bool
+	Ranges            []AddressRange // nil: all of CIDR, for all who may use the pool
+	// AddressSpace names the isolated network of the pool. Pools of different spaces may overlap. It is ""
+	// for the default space, and cannot change.
+	AddressSpace string
 }
 
 // Reasons of a status, see [Admit]. Only ReasonOK goes with Allocatable.
@@ -142,8 +157,9 @@ type Status struct {
 // Reservation lists CIDRs that automatic assignment must not hand out. They may
 // overlap and nest.
 type Reservation struct {
-	Name  string
-	CIDRs []netip.Prefix
+	Name         string
+	CIDRs        []netip.Prefix
+	AddressSpace string // it applies only to the pools of this space
 }
 
 // ClusterReservation is the name of the reservation in which Allod keeps the addresses of nodes and the

@@ -9,7 +9,7 @@ import (
 )
 
 // Unassignable is the set of addresses that automatic assignment never hands out: reserved
-// addresses and gateways. Allocation, show and metrics share this definition (INV-13). Its size and
+// addresses, gateways, and addresses outside the pool's ranges. Allocation, show and metrics share this definition (INV-13). Its size and
 // the cost of its methods depend on the number of reservations in the pool, never on the size of
 // the pool (INV-16). It is a value and safe for concurrent reads; the zero value is empty.
 // [Unassignable.And] adds addresses that a single request cannot have.
@@ -36,6 +36,9 @@ func NewUnassignable(p Pool, rs []Reservation) Unassignable {
 		u.spans = append(u.spans, span{n, n})
 	}
 	for _, r := range rs {
+		if r.AddressSpace != p.Spec.AddressSpace || r.IsGuardOf(p) {
+			continue
+		}
 		for _, c := range r.CIDRs {
 			if !c.Overlaps(cidr) {
 				continue
@@ -45,18 +48,22 @@ func NewUnassignable(p Pool, rs []Reservation) Unassignable {
 			}
 		}
 	}
-	u.spans = mergeSpans(u.spans)
-	return u
+	u.spans = mergeSpans(append(u.spans, p.withheldByEdits()...))
+	return u.Within(p.Spec.Ranges)
 }
 
 // CountReserved counts the addresses of cidr that automatic assignment never hands out: the addresses of
-// the reservations, in a pool or not, and the gateways of the pools (INV-13). Each address counts once.
+// the reservations, in a pool or not, and what else is unassignable in the pools (INV-13). Each address
+// counts once. All pools and reservations must be of one address space.
 // With no pools it counts the reservations alone. The result is 0 if cidr is not valid.
 func CountReserved(cidr netip.Prefix, pools []Pool, reservations []Reservation) *big.Int {
 	cidr = cidr.Masked()
 	reservations = append(slices.Clip(reservations), SuccessorGateways(pools))
-	whole := Pool{Spec: Spec{CIDR: cidr, BlockSize: cidr.Bits()}}
-	total := NewUnassignable(whole, reservations).Count(cidr)
+	countListed := func(within netip.Prefix) *big.Int {
+		plain := Pool{Spec: Spec{CIDR: within, BlockSize: within.Bits(), AddressSpace: reservations[0].AddressSpace}}
+		return NewUnassignable(plain, reservations).Count(cidr)
+	}
+	total := countListed(cidr)
 
 	var counted []netip.Prefix
 	for _, p := range slices.SortedStableFunc(slices.Values(pools), ByAdmission) {
@@ -64,10 +71,9 @@ func CountReserved(cidr netip.Prefix, pools []Pool, reservations []Reservation) 
 			continue // a pool that overlaps an earlier one hands nothing out
 		}
 		counted = append(counted, p.Spec.CIDR)
-		// The difference between the two counts is the number of gateways that no reservation covers.
+		// Inside the pool, its own count replaces that of the reservations.
 		total.Add(total, NewUnassignable(p, reservations).Count(cidr))
-		p.Spec.Gateway = Gateway{}
-		total.Sub(total, NewUnassignable(p, reservations).Count(cidr))
+		total.Sub(total, countListed(p.Spec.CIDR))
 	}
 	return total
 }

@@ -26,10 +26,17 @@ type Namespace struct {
 	Labels map[string]string
 }
 
+// Owner is the pod or the Service of a request, for the selectors of ranges. Nil labels are unknown
+// ones, as for Node.
+type Owner struct {
+	Name   string
+	Labels map[string]string
+}
+
 // Request describes for whom and for which purpose addresses are wanted.
 type Request struct {
 	Family      Family
-	Requested   []string // names or CIDRs of pools, best first; empty: every Automatic pool
+	Requested   []string // names or CIDRs of pools, or "pool/range", best first; empty: every Automatic pool
 	Network     string   // the network that the addresses are for, or ""
 	Use         Use
 	Node        Node
@@ -41,6 +48,11 @@ type Request struct {
 	// ReservedStart and ReservedEnd count the ordinals that the node keeps for itself at both ends
 	// of each block. A block needs more ordinals than that.
 	ReservedStart, ReservedEnd int
+	Owner                      Owner
+	// Addr, if valid, is the address that the request names. Then only the range with this address counts.
+	Addr netip.Addr
+	// AddressSpace is the space of the network. A request in a space needs not name its Manual pools.
+	AddressSpace string
 }
 
 // Skipped says why a pool, or a requested name or CIDR, serves nothing.
@@ -48,7 +60,8 @@ type Skipped struct{ Pool, Reason string }
 
 // Selection is the answer to a [Request].
 type Selection struct {
-	Pools   []Pool    // in the order to try them
+	// Pools are in the order to try them. Each has only those of its ranges that serve the request.
+	Pools   []Pool
 	Skipped []Skipped // in the same order
 	// NeedNode and NeedNamespace: a pool was skipped only because the labels of the node or the
 	// namespace are unknown. With the labels it may serve.
@@ -61,11 +74,11 @@ type Selection struct {
 // request that names no pool avoids pools that only other networks name ([Pool.NamedBy]), unless no
 // other pool can serve it.
 //
-// The first of these checks that fails is the reason for skipping a pool: family; not being
+// The first of these checks that fails is the reason for skipping a pool: family; address space; known features; not being
 // deleted; not disabled; admitted for its generation; no overlap with a pool that goes first,
 // decided again over the pools given, because a new pool may not have been judged yet (case D10);
 // assignmentMode; allowedUses; gateway; no tunnels below a segment that nodes share; room in a
-// block beside the ordinals that the node reserves; nodeSelector; namespaceSelector. The checks that
+// block beside the ordinals that the node reserves; nodeSelector; namespaceSelector; ranges. The checks that
 // need labels come last: the caller may have to look the labels up, see [Selection].
 func Select(pools []Pool, r Request) Selection {
 	winner := overlapWinners(pools, nil)
@@ -77,19 +90,23 @@ func Select(pools []Pool, r Request) Selection {
 
 	var s Selection
 	judge := func(i int) {
-		reason := checkEligible(pools[i], winner[i], r)
+		p := pools[i]
+		reason := checkEligible(p, winner[i], r)
 		if reason == "" {
-			reason = s.checkSelectors(pools[i], r)
+			reason = s.checkSelectors(p, r)
+		}
+		if reason == "" {
+			p.Spec.Ranges, reason = s.selectRanges(p, p.RequestedRanges(r.Requested), r)
 		}
 		if reason != "" {
-			s.Skipped = append(s.Skipped, Skipped{pools[i].Name, reason})
+			s.Skipped = append(s.Skipped, Skipped{p.Name, reason})
 			return
 		}
-		s.Pools = append(s.Pools, pools[i])
+		s.Pools = append(s.Pools, p)
 	}
 	if len(r.Requested) == 0 {
 		for _, i := range byName {
-			if pools[i].Family() == r.Family {
+			if pools[i].Family() == r.Family && pools[i].Spec.AddressSpace == r.AddressSpace {
 				judge(i)
 			}
 		}
@@ -147,7 +164,7 @@ func explainMissingPool(pools []Pool, want string, r Request) string {
 		if p.PartOf(want) {
 			parts = append(parts, p.Name)
 		}
-		if p.Family() == r.Family && slices.Contains(p.Spec.AllowedUses, r.Use) {
+		if p.Family() == r.Family && p.Spec.AddressSpace == r.AddressSpace && p.Spec.Allows(r.Use) {
 			others = append(others, p.Name)
 		}
 	}
@@ -180,17 +197,17 @@ func (p Pool) PartOf(want string) bool {
 	return p.Succeeds != "" && (named || cidr.Contains(p.Spec.CIDR.Addr()))
 }
 
-// parsePoolReference returns a function that matches the pool with the name or CIDR want. If want is
-// malformed, it returns the reason instead.
+// parsePoolReference returns a function that matches the pool that want names: by its name, by its present
+// or a former CIDR, or as "pool/range". If want is malformed, it returns the reason instead.
 func parsePoolReference(want string) (match func(Pool) bool, reason string) {
-	if !strings.Contains(want, "/") { // no name contains a slash
-		return func(p Pool) bool { return p.Name == want }, ""
+	if name, _ := SplitReference(want); !strings.Contains(name, "/") { // no name contains a slash
+		return func(p Pool) bool { return p.Name == name }, ""
 	}
 	c, err := netip.ParsePrefix(want)
 	if err != nil {
-		return nil, "neither the name of a pool nor a CIDR"
+		return nil, "neither the name of a pool nor a CIDR nor pool/range"
 	}
-	return func(p Pool) bool { return p.Spec.CIDR == c.Masked() }, ""
+	return func(p Pool) bool { return p.Spec.CIDR == c.Masked() || slices.Contains(p.FormerCIDRs, c.Masked()) }, ""
 }
 
 // collectorActivates is the advice for a pool that nobody has activated.
@@ -202,6 +219,12 @@ func checkEligible(p Pool, winner *Pool, r Request) string {
 	switch s := p.Spec; {
 	case p.Family() != r.Family:
 		return fmt.Sprintf("it is an %v pool, but the request is for %v", p.Family(), r.Family)
+	case s.AddressSpace != r.AddressSpace && s.AddressSpace == "":
+		return fmt.Sprintf("it is in the default address space, but the network has ipam.addressSpace %q", r.AddressSpace)
+	case s.AddressSpace != r.AddressSpace:
+		return fmt.Sprintf(`it is in address space %s; it serves only networks whose configuration has "addressSpace": %[1]q under "ipam"`, s.AddressSpace)
+	case p.CheckFeatures() != nil:
+		return p.CheckFeatures().Error()
 	case p.Deleting:
 		return "it is being deleted"
 	case s.Disabled:
@@ -216,9 +239,9 @@ func checkEligible(p Pool, winner *Pool, r Request) string {
 		return fmt.Sprintf("it takes over from pool %s when that is deleted", winner.Name)
 	case winner != nil:
 		return fmt.Sprintf("it overlaps pool %s (%v), which takes precedence", winner.Name, winner.Spec.CIDR)
-	case len(r.Requested) == 0 && s.AssignmentMode == Manual:
+	case len(r.Requested) == 0 && s.AssignmentMode == Manual && s.AddressSpace == "":
 		return "it is used only by requests that name it (spec.assignmentMode Manual)"
-	case !slices.Contains(s.AllowedUses, r.Use):
+	case !s.Allows(r.Use):
 		return fmt.Sprintf("it does not allow the use %s (spec.allowedUses %v)", r.Use, s.AllowedUses)
 	}
 	return checkNetwork(p, r)
@@ -314,8 +337,23 @@ func checkBlockRoom(p Pool, r Request) string {
 		size, r.Node.Name, reserved)
 }
 
-// Named reports whether one of the requested names or CIDRs is p's; an empty list
-// names every pool.
+// RequestedRanges returns the name of the range for each entry of requested that names p, and "" for an
+// entry that names the pool as such. An empty list names every pool as such.
+func (p Pool) RequestedRanges(requested []string) []string {
+	if len(requested) == 0 {
+		return []string{""}
+	}
+	var names []string
+	for _, want := range requested {
+		if _, name := SplitReference(want); p.Named([]string{want}) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// Named reports whether one of the requested names or CIDRs is p's, or that of one of its ranges; an empty
+// list names every pool. It does not tell ranges apart, so an edit of the ranges takes no address away.
 func (p Pool) Named(requested []string) bool {
 	return len(requested) == 0 || slices.ContainsFunc(requested, func(want string) bool {
 		match, reason := parsePoolReference(want)

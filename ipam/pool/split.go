@@ -25,6 +25,9 @@ func Split(p Pool, n int, gateways []netip.Addr) ([]Pool, error) {
 	if n < 2 || n > MaxParts || n&(n-1) != 0 {
 		return nil, fmt.Errorf("cannot be split into %d: want a power of two, from 2 to %d", n, MaxParts)
 	}
+	if len(p.Written().Ranges) > 0 || p.Edit != nil {
+		return nil, errors.New("cannot be split: it has spec.ranges or an edit that is not active yet; divide it with ranges instead")
+	}
 	partBits := p.Spec.CIDR.Bits() + bits.TrailingZeros(uint(n))
 	if p.Spec.BlockSize == p.Spec.CIDR.Bits() {
 		return nil, fmt.Errorf("cannot be split into %d: the pool is a single block of /%d; retire it, and create pools for its parts", n, p.Spec.BlockSize)
@@ -86,10 +89,11 @@ func setGateways(p Pool, parts []Pool, gateways []netip.Addr) error {
 
 // SuccessorGateways returns the gateways of all successors ([Pool.SuccessorOf]) as a reservation, so that a
 // pool that is being split does not hand out the gateways of its parts. Pass it to [NewUnassignable] with
-// the other reservations (INV-13).
+// the other reservations (INV-13). The pools must be of one address space.
 func SuccessorGateways(pools []Pool) Reservation {
 	var r Reservation
 	for _, p := range pools {
+		r.AddressSpace = p.Spec.AddressSpace
 		if g := p.Spec.Gateway.Addr; p.Succeeds != "" && g.IsValid() {
 			r.CIDRs = append(r.CIDRs, netip.PrefixFrom(g, g.BitLen()))
 		}

@@ -87,6 +87,22 @@ func (t *Tally) recordOf(a netip.Addr) (*neighbours, uint64) {
 	return t.last, 1 << (n.lo & 63)
 }
 
+// UsageIn returns the figures of one range, as far as it lies in the CIDR.
+func (t *Tally) UsageIn(r AddressRange) Usage {
+	ranges := []AddressRange{r}
+	outside := Unassignable{pool: t.within}.Within(ranges)
+	part := NewTally(t.within, t.unassignable.Within(ranges))
+	for first, n := range t.seen {
+		inside := ^outside.bitmapAt(first)
+		part.seen[first] = &neighbours{n.allocated & inside, n.cooling & inside}
+	}
+	u := part.Usage()
+	numOutside := outside.Count(t.within)
+	u.Capacity.Sub(u.Capacity, numOutside)
+	u.Reserved.Sub(u.Reserved, numOutside)
+	return u
+}
+
 // Usage returns the figures of the CIDR.
 func (t *Tally) Usage() Usage {
 	if !t.within.IsValid() {

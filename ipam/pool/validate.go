@@ -41,7 +41,7 @@ var mapped = netip.PrefixFrom(netip.AddrFrom16([16]byte{10: 0xff, 11: 0xff}), 96
 // WithDefaults returns s with every empty field that has a default filled in.
 // blockSize becomes 26 or 122, or the pool's own length if that is longer, so
 // that the smallest pools are legal (case C5). allowedUses becomes Workload and
-// Tunnel, or Workload alone where a namespaceSelector rules tunnels out.
+// Tunnel, or Workload alone where a namespaceSelector or an address space rules tunnels out.
 func (s Spec) WithDefaults() Spec {
 	if s.BlockSize == 0 && s.CIDR.IsValid() {
 		s.BlockSize = max(s.CIDR.Bits(), defaultBlockSize4)
@@ -51,7 +51,7 @@ func (s Spec) WithDefaults() Spec {
 	}
 	if len(s.AllowedUses) == 0 {
 		s.AllowedUses = []Use{UseWorkload}
-		if s.NamespaceSelector == "" {
+		if s.NamespaceSelector == "" && s.AddressSpace == "" {
 			s.AllowedUses = append(s.AllowedUses, UseTunnel)
 		}
 	}
@@ -64,6 +64,10 @@ func (s Spec) WithDefaults() Spec {
 	if s.VXLANMode == "" {
 		s.VXLANMode = Never
 	}
+	s.Ranges = slices.Clone(s.Ranges)
+	for i, r := range s.Ranges {
+		s.Ranges[i] = r.withDefaults()
+	}
 	return s
 }
 
@@ -74,19 +78,44 @@ func (p Pool) Validate() error {
 	return errors.Join(append(p.Spec.validate(), labels.ValidateName(p.Name))...)
 }
 
-// ValidateChange returns an error if old must not be changed to p. The CIDR of a pool cannot
-// change: its blocks, and the addresses in them, would be in no pool. blockSize may change;
-// admission refuses the pool while blocks of another size exist (case C8).
+// ValidateChange returns an error if old must not be changed to p, whatever else the store has. The CIDR
+// can only become one that contains it or lies in it; [FindObstacle] has the further rules for that.
+// blockSize may change on its own; admission refuses the pool while blocks of another size exist (case C8).
 func (p Pool) ValidateChange(old Pool) error {
-	if p.Spec.CIDR != old.Spec.CIDR {
-		return fmt.Errorf("spec.cidr: cannot change from %v to %v; create another pool", old.Spec.CIDR, p.Spec.CIDR)
+	if err := old.CheckFeatures(); err != nil {
+		return fmt.Errorf("spec: cannot be changed: %w", err)
+	}
+	if p.Spec.AddressSpace != old.Spec.AddressSpace {
+		return errors.New("spec.addressSpace: cannot change; create another pool")
+	}
+	return p.validateResize(old.Spec)
+}
+
+// validateResize checks a change of the CIDR from that of old.
+func (p Pool) validateResize(old Spec) error {
+	switch next := p.Written(); {
+	case next.CIDR == old.CIDR:
+		return nil
+	case !next.CIDR.Overlaps(old.CIDR):
+		return fmt.Errorf("spec.cidr: cannot change from %v to %v; choose a CIDR that contains the old one or lies in it, or create another pool",
+			old.CIDR, next.CIDR)
+	case next.BlockSize != old.BlockSize && next.CIDR.Bits() <= old.BlockSize:
+		return fmt.Errorf("spec.blockSize: cannot change from %d to %d together with spec.cidr; set it to %[1]d", old.BlockSize, next.BlockSize)
+	}
+	return nil
+}
+
+// ValidateChange returns an error if old must not be changed to r.
+func (r Reservation) ValidateChange(old Reservation) error {
+	if r.AddressSpace != old.AddressSpace {
+		return errors.New("spec.addressSpace: cannot change; create another reservation")
 	}
 	return nil
 }
 
 // Validate returns everything that is wrong with r as joined errors.
 func (r Reservation) Validate() error {
-	errs := []error{labels.ValidateName(r.Name)}
+	errs := []error{labels.ValidateName(r.Name), ValidateAddressSpace("spec.addressSpace", r.AddressSpace)}
 	if len(r.CIDRs) == 0 {
 		errs = append(errs, errors.New("spec.reservedCIDRs: empty; name at least one CIDR"))
 	}
@@ -103,13 +132,15 @@ func (s Spec) validate() []error {
 	if err := s.validateCIDR(); err != nil {
 		errs = append(errs, err)
 	} else {
-		// These two can only be judged against a valid CIDR.
+		// These can only be judged against a valid CIDR.
 		errs = append(errs, s.validateBlockSize(), s.validateGateway())
+		errs = append(errs, s.validateRanges()...)
 	}
 	errs = append(errs,
 		validateSelector("spec.nodeSelector", s.NodeSelector),
 		validateSelector("spec.namespaceSelector", s.NamespaceSelector))
-	errs = append(errs, s.validateUses()...)
+	errs = append(errs, s.validateUses("spec.allowedUses", s.AllowedUses)...)
+	errs = append(errs, s.validateAddressSpace()...)
 	errs = append(errs, s.validateModes()...)
 	return errs
 }
@@ -202,25 +233,26 @@ func validateSelector(field, text string) error {
 	return fmt.Errorf("%s: %q: %w; %s", field, text, err, hint)
 }
 
-func (s Spec) validateUses() []error {
+// validateUses checks the uses of the pool or of one of its ranges.
+func (s Spec) validateUses(field string, uses []Use) []error {
 	var errs []error
 	add := func(format string, args ...any) {
-		errs = append(errs, fmt.Errorf("spec.allowedUses: "+format, args...))
+		errs = append(errs, fmt.Errorf(field+": "+format, args...))
 	}
-	if len(s.AllowedUses) == 0 {
+	if len(uses) == 0 {
 		add("empty; list Workload, Tunnel or LoadBalancer")
 	}
-	for i, u := range s.AllowedUses {
+	for i, u := range uses {
 		switch {
 		case u != UseWorkload && u != UseTunnel && u != UseLoadBalancer:
 			add("unknown use %q; use Workload, Tunnel or LoadBalancer", string(u))
-		case slices.Contains(s.AllowedUses[:i], u):
+		case slices.Contains(uses[:i], u):
 			add("%s is listed twice; remove one", u)
 		}
 	}
-	if slices.Contains(s.AllowedUses, UseLoadBalancer) {
-		if slices.ContainsFunc(s.AllowedUses, func(u Use) bool { return u != UseLoadBalancer }) {
-			add("LoadBalancer cannot be combined with other uses; create a pool of its own")
+	if slices.Contains(uses, UseLoadBalancer) {
+		if slices.ContainsFunc(uses, func(u Use) bool { return u != UseLoadBalancer }) {
+			add("LoadBalancer cannot be combined with other uses; give it a pool or a range of its own")
 		}
 		if s.NodeSelector != "" {
 			add("LoadBalancer addresses belong to no node; remove spec.nodeSelector")
@@ -229,7 +261,7 @@ func (s Spec) validateUses() []error {
 			add("LoadBalancer addresses are not encapsulated; set spec.ipipMode and spec.vxlanMode to Never")
 		}
 	}
-	if slices.Contains(s.AllowedUses, UseTunnel) && s.NamespaceSelector != "" {
+	if slices.Contains(uses, UseTunnel) && s.NamespaceSelector != "" {
 		add("Tunnel addresses belong to no namespace; remove Tunnel or spec.namespaceSelector")
 	}
 	return errs

@@ -195,13 +195,13 @@ func TestReservationValidate(t *testing.T) {
 		r    Reservation
 		want []string
 	}{
-		{"nested, both families", Reservation{"a", cidrs("10.0.0.0/8", "10.0.0.0/24", "10.0.0.7/32", "fd00::/64")}, nil},
-		{"anything may be reserved", Reservation{"a", cidrs("0.0.0.0/0", "255.255.255.255/32", "ff00::/8")}, nil},
-		{"nothing reserved", Reservation{"a", nil}, []string{"spec.reservedCIDRs: empty; name at least one CIDR"}},
-		{"each fault by its index", Reservation{"A", []netip.Prefix{cidr("10.0.0.0/8"), cidr("10.0.0.1/8"), {}}}, []string{
+		{"nested, both families", Reservation{Name: "a", CIDRs: cidrs("10.0.0.0/8", "10.0.0.0/24", "10.0.0.7/32", "fd00::/64")}, nil},
+		{"anything may be reserved", Reservation{Name: "a", CIDRs: cidrs("0.0.0.0/0", "255.255.255.255/32", "ff00::/8")}, nil},
+		{"nothing reserved", Reservation{Name: "a", CIDRs: nil}, []string{"spec.reservedCIDRs: empty; name at least one CIDR"}},
+		{"each fault by its index", Reservation{Name: "A", CIDRs: []netip.Prefix{cidr("10.0.0.0/8"), cidr("10.0.0.1/8"), {}}}, []string{
 			`metadata.name: "A"`, "spec.reservedCIDRs[1]: 10.0.0.1/8 has host bits set; write 10.0.0.0/8", "spec.reservedCIDRs[2]: missing or not a CIDR",
 		}},
-		{"IPv4-mapped", Reservation{"a", []netip.Prefix{netip.PrefixFrom(netip.MustParseAddr("::ffff:10.0.0.0"), 120)}}, []string{"spec.reservedCIDRs[0]: ::ffff:10.0.0.0/120 is an IPv4-mapped"}},
+		{"IPv4-mapped", Reservation{Name: "a", CIDRs: []netip.Prefix{netip.PrefixFrom(netip.MustParseAddr("::ffff:10.0.0.0"), 120)}}, []string{"spec.reservedCIDRs[0]: ::ffff:10.0.0.0/120 is an IPv4-mapped"}},
 	} {
 		t.Run(c.name, func(t *testing.T) { checkLines(t, c.r.Validate(), c.want) })
 	}
@@ -216,7 +216,11 @@ func TestValidateChange(t *testing.T) {
 	}{
 		{"nothing", old, nil},
 		{"case C8: the block size is admission's to judge", valid("a", "10.0.0.0/16", spec(func(s *Spec) { s.BlockSize = 28 })), nil},
-		{"CIDR", valid("a", "10.0.0.0/15"), []string{"spec.cidr: cannot change from 10.0.0.0/16 to 10.0.0.0/15"}},
+		{"a wider CIDR", valid("a", "10.0.0.0/15"), nil},
+		{"a narrower CIDR", valid("a", "10.0.128.0/17"), nil},
+		{"another CIDR", valid("a", "10.1.0.0/16"), []string{"spec.cidr: cannot change from 10.0.0.0/16 to 10.1.0.0/16"}},
+		{"CIDR and block size", valid("a", "10.0.0.0/15", blockSize(28)), []string{"spec.blockSize: cannot change from 26 to 28"}},
+		{"address space", valid("a", "10.0.0.0/16", inSpace("blue")), []string{"spec.addressSpace: cannot change"}},
 	} {
 		t.Run(c.name, func(t *testing.T) { checkLines(t, c.to.ValidateChange(old), c.want) })
 	}

@@ -77,6 +77,14 @@ spec:
       name: OverlapsCluster
       priority: 1
       type: string
+    - jsonPath: .status.conditions[?(@.type=="EditPending")].reason
+      name: Edit-Pending
+      priority: 1
+      type: string
+    - jsonPath: .spec.addressSpace
+      name: Address-Space
+      priority: 1
+      type: string
     - jsonPath: .spec.allowedUses
       name: Uses
       priority: 1
@@ -114,6 +122,19 @@ spec:
           spec:
             description: IPPoolSpec has the settings of a pool.
             properties:
+              addressSpace:
+                description: |-
+                  AddressSpace names the isolated network of the pool. Pools of different address spaces may
+                  overlap. Empty means the default space. It cannot change.
+                maxLength: 63
+                type: string
+                x-kubernetes-validations:
+                - messageExpression: '''"'' + self + ''" is no name; use at most 63
+                    lower-case letters, digits and inner hyphens'''
+                  rule: self.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?)?$')
+                - message: the default address space has no name; leave the field
+                    out, or choose another name than "default"
+                  rule: self != 'default'
               allowedUses:
                 description: |-
                   AllowedUses are the uses of the addresses: Workload, Tunnel, LoadBalancer. The default is
@@ -152,7 +173,8 @@ spec:
                   block.
                 type: integer
               cidr:
-                description: CIDR is the range of addresses. It cannot change.
+                description: CIDR is the subnet of the pool. It can change only to
+                  a CIDR that contains it or lies in it.
                 maxLength: 49
                 type: string
                 x-kubernetes-validations:
@@ -195,9 +217,10 @@ spec:
                     hosts cannot use; choose another range'
                   rule: '!isCIDR(self) || !(cidr(self).containsIP(''ff00::'') || cidr(''ff00::/8'').containsIP(cidr(self).ip()))'
                 - messageExpression: '''cannot change from '' + oldSelf + '' to ''
-                    + self + ''; create another pool'''
-                  rule: self == oldSelf || (isCIDR(self) && isCIDR(oldSelf) && cidr(self)
-                    in [cidr(oldSelf)])
+                    + self + ''; choose a CIDR that contains the old one or lies in
+                    it, or create another pool'''
+                  rule: self == oldSelf || (isCIDR(self) && isCIDR(oldSelf) && (cidr(self).containsIP(cidr(oldSelf).ip())
+                    || cidr(oldSelf).containsIP(cidr(self).ip())))
               disabled:
                 description: Disabled stops new assignments from the pool. Assigned
                   addresses stay.
@@ -271,6 +294,194 @@ spec:
                 - message: not a label selector; the part of a key before / has at
                     most 253 characters
                   rule: '!self.matches(r''[a-z0-9.-]{254}/'')'
+              ranges:
+                description: |-
+                  Ranges are the parts of the CIDR from which addresses are assigned. Without ranges, all of
+                  the CIDR is used. Ranges must not overlap, and have at most 128 entries of addresses together.
+                items:
+                  description: IPRange is a part of a pool with its own rules for
+                    who gets its addresses.
+                  properties:
+                    addresses:
+                      description: |-
+                        Addresses are CIDRs, single addresses, and ranges such as 192.0.2.21-192.0.2.139, which
+                        include both ends.
+                      items:
+                        maxLength: 96
+                        type: string
+                        x-kubernetes-validations:
+                        - messageExpression: '''"'' + self + ''" is no CIDR, address
+                            or range; write it like 192.0.2.0/28, 192.0.2.7 or 192.0.2.21-192.0.2.139'''
+                          rule: 'self.contains(''/'') ? isCIDR(self.trim()) : self.split(''-'',
+                            2).all(end, isIP(end.trim()))'
+                        - messageExpression: self + ' has host bits set; write them
+                            as 0'
+                          rule: '!isCIDR(self.trim()) || cidr(self.trim()).masked()
+                            in [cidr(self.trim())]'
+                      maxItems: 128
+                      minItems: 1
+                      type: array
+                      x-kubernetes-list-type: atomic
+                    allowedUses:
+                      description: AllowedUses replaces the pool's allowedUses for
+                        this range.
+                      items:
+                        description: Use is one use of the addresses of a pool, see
+                          [pool.Use].
+                        maxLength: 32
+                        type: string
+                      maxItems: 5
+                      type: array
+                      x-kubernetes-list-type: atomic
+                      x-kubernetes-validations:
+                      - messageExpression: '''unknown use "'' + self.filter(u, !(u
+                          in [''Workload'', ''Tunnel'', ''LoadBalancer'']))[0] + ''";
+                          use Workload, Tunnel or LoadBalancer'''
+                        rule: self.all(u, u in ['Workload', 'Tunnel', 'LoadBalancer'])
+                      - messageExpression: self.filter(u, self.filter(v, v == u).size()
+                          > 1)[0] + ' is listed twice; remove one'
+                        rule: self.all(u, self.filter(v, v == u).size() == 1)
+                      - message: LoadBalancer cannot be combined with other uses;
+                          give it a pool or a range of its own
+                        rule: '!(''LoadBalancer'' in self) || self.all(u, u == ''LoadBalancer'')'
+                    assignmentMode:
+                      description: |-
+                        AssignmentMode is Manual if only requests that name the range may use it, else Automatic.
+                        The default is Manual for a range with a name.
+                      maxLength: 64
+                      type: string
+                      x-kubernetes-validations:
+                      - messageExpression: '''unknown mode "'' + self + ''"; use Automatic
+                          or Manual'''
+                        rule: self in ['', 'Automatic', 'Manual']
+                    name:
+                      description: Name lets pods, networks and Services ask for the
+                        range as "pool/name".
+                      maxLength: 63
+                      type: string
+                      x-kubernetes-validations:
+                      - messageExpression: '''"'' + self + ''" is no name; use at
+                          most 63 lower-case letters, digits and inner hyphens'''
+                        rule: self.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?)?$')
+                    namespaceSelector:
+                      description: NamespaceSelector selects the namespaces that may
+                        use the range, as a label selector.
+                      maxLength: 512
+                      type: string
+                      x-kubernetes-validations:
+                      - messageExpression: '''not a label selector; '' + (self.contains(''all()'')
+                          ? ''leave it empty to select all'' : self.contains(''has('')
+                          ? ''write the key alone for "has the label", !key for "has
+                          not"'' : self.contains(''&&'') ? ''separate requirements
+                          with commas'' : self.contains(''||'') ? ''use "key in (a,
+                          b)"'' : self.contains("''") || self.contains(''"'') ? ''write
+                          values without quotes'' : ''use the Kubernetes syntax: key=value,
+                          key in (a, b), key, !key'')'
+                        rule: (self + ',').matches(r'^(([ \t\r\n]*(![ \t\r\n]*([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?|([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?([
+                          \t\r\n]*(=|==|!=)[ \t\r\n]*([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?|[
+                          \t\r\n]*[<>][ \t\r\n]*[0-9]{1,18}|[ \t\r\n]+(in|notin)[
+                          \t\r\n]*[(][ \t\r\n]*([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?[
+                          \t\r\n]*(,[ \t\r\n]*([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?[
+                          \t\r\n]*)*[)])?)[ \t\r\n]*,)+|[ \t\r\n]*,)$')
+                      - message: not a label selector; the part of a key before /
+                          has at most 253 characters
+                        rule: '!self.matches(r''[a-z0-9.-]{254}/'')'
+                    podSelector:
+                      description: PodSelector selects the pods that may use the range,
+                        as a label selector.
+                      maxLength: 512
+                      type: string
+                      x-kubernetes-validations:
+                      - messageExpression: '''not a label selector; '' + (self.contains(''all()'')
+                          ? ''leave it empty to select all'' : self.contains(''has('')
+                          ? ''write the key alone for "has the label", !key for "has
+                          not"'' : self.contains(''&&'') ? ''separate requirements
+                          with commas'' : self.contains(''||'') ? ''use "key in (a,
+                          b)"'' : self.contains("''") || self.contains(''"'') ? ''write
+                          values without quotes'' : ''use the Kubernetes syntax: key=value,
+                          key in (a, b), key, !key'')'
+                        rule: (self + ',').matches(r'^(([ \t\r\n]*(![ \t\r\n]*([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?|([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?([
+                          \t\r\n]*(=|==|!=)[ \t\r\n]*([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?|[
+                          \t\r\n]*[<>][ \t\r\n]*[0-9]{1,18}|[ \t\r\n]+(in|notin)[
+                          \t\r\n]*[(][ \t\r\n]*([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?[
+                          \t\r\n]*(,[ \t\r\n]*([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?[
+                          \t\r\n]*)*[)])?)[ \t\r\n]*,)+|[ \t\r\n]*,)$')
+                      - message: not a label selector; the part of a key before /
+                          has at most 253 characters
+                        rule: '!self.matches(r''[a-z0-9.-]{254}/'')'
+                    serviceSelector:
+                      description: ServiceSelector selects the Services that may use
+                        the range, as a label selector.
+                      maxLength: 512
+                      type: string
+                      x-kubernetes-validations:
+                      - messageExpression: '''not a label selector; '' + (self.contains(''all()'')
+                          ? ''leave it empty to select all'' : self.contains(''has('')
+                          ? ''write the key alone for "has the label", !key for "has
+                          not"'' : self.contains(''&&'') ? ''separate requirements
+                          with commas'' : self.contains(''||'') ? ''use "key in (a,
+                          b)"'' : self.contains("''") || self.contains(''"'') ? ''write
+                          values without quotes'' : ''use the Kubernetes syntax: key=value,
+                          key in (a, b), key, !key'')'
+                        rule: (self + ',').matches(r'^(([ \t\r\n]*(![ \t\r\n]*([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?|([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?([
+                          \t\r\n]*(=|==|!=)[ \t\r\n]*([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?|[
+                          \t\r\n]*[<>][ \t\r\n]*[0-9]{1,18}|[ \t\r\n]+(in|notin)[
+                          \t\r\n]*[(][ \t\r\n]*([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?[
+                          \t\r\n]*(,[ \t\r\n]*([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?[
+                          \t\r\n]*)*[)])?)[ \t\r\n]*,)+|[ \t\r\n]*,)$')
+                      - message: not a label selector; the part of a key before /
+                          has at most 253 characters
+                        rule: '!self.matches(r''[a-z0-9.-]{254}/'')'
+                  required:
+                  - addresses
+                  type: object
+                  x-kubernetes-validations:
+                  - fieldPath: .assignmentMode
+                    message: no request can name a range without a name; give it one
+                    rule: self.?assignmentMode.orValue("") != 'Manual' || self.?name.orValue("")
+                      != ""
+                maxItems: 128
+                minItems: 1
+                type: array
+                x-kubernetes-list-type: atomic
+                x-kubernetes-validations:
+                - messageExpression: '''has %d entries of addresses; at most 128 are
+                    allowed''.format([self.map(r, size(r.addresses)).sum()])'
+                  rule: self.map(r, size(r.addresses)).sum() <= 128
+                - messageExpression: '''%s is used twice; list all its addresses in
+                    one range''.format([self.filter(r, has(r.name) && r.name != ''''
+                    && !self.exists_one(other, has(other.name) && other.name == r.name))[0].name])'
+                  rule: '!self.exists(r, has(r.name) && r.name != '''' && !self.exists_one(other,
+                    has(other.name) && other.name == r.name))'
+                - message: addresses overlap or run backwards; an address can be in
+                    one range only
+                  messageExpression: '[self.map(r, r.addresses.join('',''))].map(lists,
+                    lists.join('','')).map(text, text.split('','', 128).filter(a,
+                    a.contains(''/'') ? isCIDR(a.trim()) : a.split(''-'', 2).all(end,
+                    isIP(end.trim()))).map(a, [a.trim(), a.split(''/'')[0].split(''-'',
+                    2)[0].trim()] + a.split(''/'')[0].split(''-'', 2).map(end, [string(ip(end.trim()))].map(s,
+                    s.replace(''::'', '':0:0:0:0:0:0:0:0:''.substring(0, 17 - 2 *
+                    size(s.findAll(''[0-9a-f]+''))))).map(s, s.findAll(''[0-9a-f]+'').map(n,
+                    ''0000''.substring(size(n)) + n)).map(numbers, numbers.join())[0]))).map(entries,
+                    (entries + []).map(x, [x[0]] + (x[0].contains(''/'') ? (entries
+                    + []).map(y, cidr(x[0]).containsIP(y[1]), y[0]) : (entries + []).map(y,
+                    x[2] <= y[2] && y[2] <= x[size(x) - 1], y[0]))).filter(found,
+                    size(found) != 2)).map(faults, (faults.filter(found, size(found)
+                    == 1) + faults)[0]).map(found, size(found) == 1 ? ''%s runs backwards;
+                    write the lower address first''.format([found[0]]) : ''%s overlaps
+                    %s; an address can be in one range only''.format([found[0], found[1]
+                    == found[0] ? found[2] : found[1]]))[0]'
+                  rule: '[self.map(r, r.addresses.join('',''))].map(lists, lists.join('','')).map(text,
+                    text.split('','', 128).filter(a, a.contains(''/'') ? isCIDR(a.trim())
+                    : a.split(''-'', 2).all(end, isIP(end.trim()))).map(a, [a.trim(),
+                    a.split(''/'')[0].split(''-'', 2)[0].trim()] + a.split(''/'')[0].split(''-'',
+                    2).map(end, [string(ip(end.trim()))].map(s, s.replace(''::'',
+                    '':0:0:0:0:0:0:0:0:''.substring(0, 17 - 2 * size(s.findAll(''[0-9a-f]+''))))).map(s,
+                    s.findAll(''[0-9a-f]+'').map(n, ''0000''.substring(size(n)) +
+                    n)).map(numbers, numbers.join())[0]))).all(entries, (entries +
+                    []).all(x, x[0].contains(''/'') ? (entries + []).exists_one(y,
+                    cidr(x[0]).containsIP(y[1])) : (entries + []).exists_one(y, x[2]
+                    <= y[2] && y[2] <= x[size(x) - 1])))'
               vxlanMode:
                 description: VXLANMode is Never, the default, Always or CrossSubnet.
                 maxLength: 64
@@ -312,8 +523,8 @@ spec:
               rule: '!has(self.gateway) || !isIP(self.gateway) || !isCIDR(self.cidr)
                 || cidr(self.cidr).containsIP(self.gateway)'
             - fieldPath: .allowedUses
-              message: LoadBalancer cannot be combined with other uses; create a pool
-                of its own
+              message: LoadBalancer cannot be combined with other uses; give it a
+                pool or a range of its own
               rule: '!has(self.allowedUses) || !self.allowedUses.exists(u, u == ''LoadBalancer'')
                 || self.allowedUses.all(u, u == ''LoadBalancer'')'
             - fieldPath: .allowedUses
@@ -341,11 +552,92 @@ spec:
                 to Never
               rule: '!((has(self.ipipMode) && self.ipipMode in [''Always'', ''CrossSubnet''])
                 && (has(self.vxlanMode) && self.vxlanMode in [''Always'', ''CrossSubnet'']))'
+            - fieldPath: .ranges
+              message: an address is not in spec.cidr
+              messageExpression: '''%s is not in spec.cidr %s; choose addresses of
+                the pool, or widen spec.cidr''.format([self.ranges.map(r, r.addresses.filter(a,
+                isCIDR(a.trim()) ? !cidr(self.cidr).containsIP(cidr(a.trim()).ip())
+                || cidr(a.trim()).prefixLength() < cidr(self.cidr).prefixLength()
+                : [a.find(''^[^-]*'').trim(), a.find(''[^-]*$'').trim()].exists(end,
+                isIP(end) && !cidr(self.cidr).containsIP(ip(end))))).filter(found,
+                size(found) > 0)[0][0], self.cidr])'
+              rule: '!has(self.ranges) || !isCIDR(self.cidr) || !self.ranges.exists(r,
+                r.addresses.exists(a, isCIDR(a.trim()) ? !cidr(self.cidr).containsIP(cidr(a.trim()).ip())
+                || cidr(a.trim()).prefixLength() < cidr(self.cidr).prefixLength()
+                : [a.find(''^[^-]*'').trim(), a.find(''[^-]*$'').trim()].exists(end,
+                isIP(end) && !cidr(self.cidr).containsIP(ip(end)))))'
+            - fieldPath: .ranges
+              message: LoadBalancer addresses belong to no node; remove spec.nodeSelector
+              rule: '!has(self.ranges) || !self.ranges.exists(r, has(r.allowedUses)
+                && ''LoadBalancer'' in r.allowedUses) || self.?nodeSelector.orValue("")
+                == ""'
+            - fieldPath: .ranges
+              message: LoadBalancer addresses are not encapsulated; set spec.ipipMode
+                and spec.vxlanMode to Never
+              rule: '!has(self.ranges) || !self.ranges.exists(r, has(r.allowedUses)
+                && ''LoadBalancer'' in r.allowedUses) || !(self.?ipipMode.orValue("")
+                in [''Always'', ''CrossSubnet''] || self.?vxlanMode.orValue("") in
+                [''Always'', ''CrossSubnet''])'
+            - fieldPath: .ranges
+              message: Tunnel addresses belong to no namespace; remove Tunnel or spec.namespaceSelector
+              rule: '!has(self.ranges) || !self.ranges.exists(r, has(r.allowedUses)
+                && ''Tunnel'' in r.allowedUses) || self.?namespaceSelector.orValue("")
+                == ""'
+            - fieldPath: .ranges
+              message: 'podSelector: the range is not for pods; remove the selector,
+                or set the range''s allowedUses to Workload'
+              rule: '!has(self.ranges) || self.ranges.all(r, r.?podSelector.orValue("")
+                == "" || (has(r.allowedUses) && size(r.allowedUses) > 0 ? ''Workload''
+                in r.allowedUses : !has(self.allowedUses) || size(self.allowedUses)
+                == 0 || ''Workload'' in self.allowedUses))'
+            - fieldPath: .ranges
+              message: 'serviceSelector: the range is not for Services; remove the
+                selector, or set the range''s allowedUses to LoadBalancer'
+              rule: '!has(self.ranges) || self.ranges.all(r, r.?serviceSelector.orValue("")
+                == "" || (has(r.allowedUses) && size(r.allowedUses) > 0 ? ''LoadBalancer''
+                in r.allowedUses : has(self.allowedUses) && ''LoadBalancer'' in self.allowedUses))'
+            - fieldPath: .assignmentMode
+              message: a pool in an address space serves only the networks of that
+                space; set Manual
+              rule: self.?addressSpace.orValue("") == "" || self.?assignmentMode.orValue("")
+                == 'Manual'
+            - fieldPath: .allowedUses
+              message: a pool in an address space is for pods only; set Workload
+              rule: self.?addressSpace.orValue("") == "" || ['Tunnel', 'LoadBalancer'].all(u,
+                !(has(self.allowedUses) && u in self.allowedUses) && !(has(self.ranges)
+                && self.ranges.exists(r, has(r.allowedUses) && u in r.allowedUses)))
+            - fieldPath: .addressSpace
+              message: nodes do not route an address space; remove spec.vxlanMode,
+                spec.ipipMode and spec.natOutgoing
+              rule: self.?addressSpace.orValue("") == "" || !((self.?ipipMode.orValue("")
+                in ['Always', 'CrossSubnet'] || self.?vxlanMode.orValue("") in ['Always',
+                'CrossSubnet']) || self.?natOutgoing.orValue(false))
+            - fieldPath: .addressSpace
+              message: cannot change; create another pool
+              rule: '(has(self.addressSpace) ? self.addressSpace : "") == (has(oldSelf.addressSpace)
+                ? oldSelf.addressSpace : "")'
           status:
             description: |-
               IPPoolStatus has the result of admission and the use of the pool. The numbers are decimal
               text, because a pool may have more than 2^64 addresses.
             properties:
+              activeCIDR:
+                description: |-
+                  ActiveCIDR is the CIDR from which the pool gives out addresses. It differs from spec.cidr
+                  while a change waits; the condition EditPending then says why.
+                maxLength: 49
+                type: string
+              activeGeneration:
+                description: |-
+                  ActiveGeneration is the generation for which the condition Allocatable was last decided
+                  by a version that knows ranges and address spaces.
+                format: int64
+                type: integer
+              activeSpec:
+                description: |-
+                  ActiveSpec is the last active spec, as JSON. It stays in effect while a change of spec.cidr
+                  or spec.ranges waits.
+                type: string
               allocated:
                 type: string
               available:
@@ -418,6 +710,13 @@ spec:
                 x-kubernetes-list-type: map
               cooling:
                 type: string
+              formerCIDRs:
+                description: FormerCIDRs are the CIDRs that the pool had before it
+                  was widened or narrowed.
+                items:
+                  type: string
+                type: array
+                x-kubernetes-list-type: atomic
               nat:
                 description: 'NAT is spec.natOutgoing for kubectl get: yes or no.'
                 type: string
@@ -426,6 +725,13 @@ spec:
                   ObservedUID is the UID of the pool for which this status was written. A pool that is
                   restored with the status of another object gives out no addresses until it is activated again.
                 type: string
+              requiredFeatures:
+                description: RequiredFeatures are the features that a version of Allod
+                  must have to use the pool.
+                items:
+                  type: string
+                type: array
+                x-kubernetes-list-type: atomic
               reserved:
                 type: string
               state:
@@ -446,6 +752,38 @@ spec:
         required:
         - spec
         type: object
+        x-kubernetes-validations:
+        - message: an older version of Allod cannot activate a pool with ranges, an
+            address space or a changed CIDR; upgrade the collector, and wait until
+            it has set status.activeGeneration
+          rule: '!(has(self.spec.ranges) || self.spec.?addressSpace.orValue("") !=
+            "" || (isCIDR(self.spec.cidr) && has(self.status) && has(self.status.activeCIDR)
+            && isCIDR(self.status.activeCIDR) && !(cidr(self.status.activeCIDR) in
+            [cidr(self.spec.cidr)]))) || !has(self.status) || !has(self.status.conditions)
+            || self.status.conditions.all(c, c.type != ''Allocatable'' || c.status
+            != ''True'' || c.?observedGeneration.orValue(0) == self.status.?activeGeneration.orValue(-1))'
+        - fieldPath: .spec.cidr
+          message: cannot change before this version of Allod has activated the pool;
+            upgrade the collector, or delete and recreate a pool that never was active
+          rule: '!isCIDR(self.spec.cidr) || !isCIDR(oldSelf.spec.cidr) || cidr(self.spec.cidr)
+            in [cidr(oldSelf.spec.cidr)] || oldSelf.?status.?activeSpec.orValue("")
+            != ""'
+        - fieldPath: .spec.blockSize
+          messageExpression: '[(oldSelf.spec.?blockSize.orValue(0) != 0 ? oldSelf.spec.blockSize
+            : [cidr(oldSelf.spec.cidr).prefixLength(), oldSelf.spec.cidr.contains('':'')
+            ? 122 : 26].max())].map(old, ''cannot change from %d to %d together with
+            spec.cidr; set it to %d''.format([old, (self.spec.?blockSize.orValue(0)
+            != 0 ? self.spec.blockSize : [cidr(self.spec.cidr).prefixLength(), self.spec.cidr.contains('':'')
+            ? 122 : 26].max()), old]))[0]'
+          rule: '!isCIDR(self.spec.cidr) || !isCIDR(oldSelf.spec.cidr) || cidr(self.spec.cidr)
+            in [cidr(oldSelf.spec.cidr)] || (has(oldSelf.status) && has(oldSelf.status.activeCIDR)
+            && isCIDR(oldSelf.status.activeCIDR) && !(cidr(oldSelf.status.activeCIDR)
+            in [cidr(oldSelf.spec.cidr)])) || !(cidr(self.spec.cidr).containsIP(cidr(oldSelf.spec.cidr).ip())
+            || cidr(oldSelf.spec.cidr).containsIP(cidr(self.spec.cidr).ip())) || [(oldSelf.spec.?blockSize.orValue(0)
+            != 0 ? oldSelf.spec.blockSize : [cidr(oldSelf.spec.cidr).prefixLength(),
+            oldSelf.spec.cidr.contains('':'') ? 122 : 26].max())].all(old, (self.spec.?blockSize.orValue(0)
+            != 0 ? self.spec.blockSize : [cidr(self.spec.cidr).prefixLength(), self.spec.cidr.contains('':'')
+            ? 122 : 26].max()) == old || cidr(self.spec.cidr).prefixLength() > old)'
     selectableFields:
     - jsonPath: .spec.cidr
     served: true

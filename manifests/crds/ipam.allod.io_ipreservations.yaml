@@ -55,6 +55,19 @@ spec:
           spec:
             description: IPReservationSpec has the reserved CIDRs, which may overlap.
             properties:
+              addressSpace:
+                description: |-
+                  AddressSpace is the address space of the pools that the reservation applies to. Empty means
+                  the default space. It cannot change.
+                maxLength: 63
+                type: string
+                x-kubernetes-validations:
+                - messageExpression: '''"'' + self + ''" is no name; use at most 63
+                    lower-case letters, digits and inner hyphens'''
+                  rule: self.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?)?$')
+                - message: the default address space has no name; leave the field
+                    out, or choose another name than "default"
+                  rule: self != 'default'
               reservedCIDRs:
                 description: ReservedCIDRs are the reserved CIDRs, of IPv4 and IPv6.
                 items:
@@ -74,6 +87,10 @@ spec:
             x-kubernetes-validations:
             - message: 'spec.reservedCIDRs: empty; name at least one CIDR'
               rule: has(self.reservedCIDRs) && size(self.reservedCIDRs) > 0
+            - fieldPath: .addressSpace
+              message: cannot change; create another reservation
+              rule: '(has(self.addressSpace) ? self.addressSpace : "") == (has(oldSelf.addressSpace)
+                ? oldSelf.addressSpace : "")'
         required:
         - spec
         type: object

@@ -52,6 +52,28 @@ spec:
         summary: 'IP pool {{ $labels.ippool }} will be full within a day'
         description: '{{ $value | humanizePercentage }} of the pool is free, and at the rate of the last six hours that lasts less than 24 hours. Add a pool, or see who uses it: kubectl allod show addresses --pool {{ $labels.ippool }}'
         runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodpoolfillingup
+    # A range of a single address is meant to be full.
+    - alert: AllodRangeAlmostExhausted
+      expr: |
+        max by (ippool, range) (
+          max_over_time(ipam_ippool_range_available{job=~".*allod.*"}[5m])
+            / (max_over_time(ipam_ippool_range_size{job=~".*allod.*"}[5m]) - min_over_time(ipam_ippool_range_reserved{job=~".*allod.*"}[5m]) > 1)
+        ) < 0.1
+        and on (ippool) min by (ippool) (min_over_time(ipam_ippool_allocatable{job=~".*allod.*"}[5m])) == 1
+      for: 5m
+      labels: { severity: warning }
+      annotations:
+        summary: 'Only {{ $value | humanizePercentage }} of range {{ $labels.range }} in IP pool {{ $labels.ippool }} is free'
+        description: 'Add addresses to the range. To see who uses the pool: kubectl allod show addresses --pool {{ $labels.ippool }}'
+        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodrangealmostexhausted
+    - alert: AllodPoolEditPending
+      expr: max by (ippool) (max_over_time(ipam_ippool_edit_pending{job=~".*allod.*"}[5m])) == 1
+      for: 30m
+      labels: { severity: warning }
+      annotations:
+        summary: 'The spec of IP pool {{ $labels.ippool }} has not taken effect'
+        description: 'The pool keeps its last active spec, if it has one. Its conditions name the cause: kubectl describe ippools.ipam.allod.io {{ $labels.ippool }}'
+        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodpooleditpending
     # A full pool or a wrong setting affects many nodes, so only the result "unavailable" has a node.
     - alert: AllodPodsWaitForAddresses
       expr: |

@@ -19,13 +19,13 @@ rules:
   resources: [ipreservations, ipamconfigurations]
   verbs: [list, watch]
 - apiGroups: [ipam.allod.io]
-  resources: [ipamblocks]
+  resources: [ipamblocks, addressspaceblocks]
   verbs: [get, list, create, update]
 - apiGroups: [ipam.allod.io]
-  resources: [blockaffinities]
+  resources: [blockaffinities, addressspaceaffinities]
   verbs: [get, list, watch, create, update, delete]
 - apiGroups: [ipam.allod.io]
-  resources: [ipamhandles]                            # they list the addresses of VMs
+  resources: [ipamhandles, addressspacehandles]       # they list the addresses of VMs
   verbs: [get, create, update]
 - apiGroups: [kubevirt.io]
   resources: [virtualmachineinstances]

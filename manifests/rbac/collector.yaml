@@ -22,19 +22,22 @@ rules:
   verbs: [list, watch]
 - apiGroups: [ipam.allod.io]
   resources: [ipreservations]
-  verbs: [list, watch, create, update, delete]        # it reserves the addresses of nodes and Services
+  verbs: [list, watch, create, update, delete]        # it reserves the addresses of nodes and Services, and those outside a pool's ranges
 - apiGroups: [ipam.allod.io]
   resources: [tunnelendpoints]
   verbs: [get, list, watch, patch, delete]            # patch, delete: the endpoints of dead and deleted nodes
 - apiGroups: [ipam.allod.io]
-  resources: [ipamblocks]
+  resources: [ipamblocks, addressspaceblocks]
   verbs: [get, list, watch, create, update, delete]   # create: for Services
 - apiGroups: [ipam.allod.io]
-  resources: [blockaffinities]
+  resources: [blockaffinities, addressspaceaffinities]
   verbs: [get, list, watch, create, update, delete]   # create: for Services, and for a block that lost its affinity in a crash
 - apiGroups: [ipam.allod.io]
-  resources: [ipamhandles]
+  resources: [ipamhandles, addressspacehandles]
   verbs: [get, list, watch, create, update, delete]   # create: for Services, and for a VM whose IPAMHandle was deleted
+- apiGroups: [ipam.allod.io]
+  resources: [nodereports]
+  verbs: [list, watch]                                # a pool's new feature waits until all agents report it
 - apiGroups: [kubevirt.io]
   resources: [virtualmachines, virtualmachineinstances]
   verbs: [get, list, watch]                           # used only while a VM has an address

@@ -12,6 +12,10 @@ spec:
       apiVersions: ["*"]
       operations: [CREATE, UPDATE, DELETE]
       resources: [blockaffinities, ipamblocks, ipamhandles, tunnelendpoints, nodereports]
+    - apiGroups: [ipam.allod.io]
+      apiVersions: ["*"]
+      operations: [CREATE, UPDATE, DELETE]
+      resources: [addressspaceaffinities, addressspaceblocks, addressspacehandles]
     - apiGroups: [""]
       apiVersions: [v1]
       operations: [CREATE]
@@ -28,8 +32,12 @@ spec:
   variables:
   - name: node
     expression: request.userInfo.extra['authentication.kubernetes.io/node-name'][0]
-  - name: resource
-    expression: request.resource.resource
+  - name: isInSpace
+    expression: request.resource.resource.startsWith('addressspace')
+  - name: resource                            # a record of an address space has the rules of its kind in the default space
+    expression: >-
+      !variables.isInSpace ? request.resource.resource :
+      {'addressspaceaffinities': 'blockaffinities', 'addressspaceblocks': 'ipamblocks', 'addressspacehandles': 'ipamhandles'}[request.resource.resource]
   - name: subject                             # the object that is written or deleted
     expression: "dyn(object != null ? object : oldObject)"
 
@@ -82,6 +90,12 @@ spec:
     reason: Forbidden
   - expression: variables.resource != 'ipamhandles' || !variables.subject.spec.handle.matches('^lb-[0-9a-f]{64}$')
     message: a node may not write the IPAMHandle of a Service
+    reason: Forbidden
+  # Lists find the records of an address space by this label. The rules of a CRD cannot read labels.
+  - expression: >-
+      !variables.isInSpace || object == null ||
+      dyn(object).metadata.?labels[?'ipam.allod.io/address-space'].orValue('') == dyn(object).metadata.name.split('.')[0]
+    message: a node may not label a record with another address space than its name has
     reason: Forbidden
   # Kubernetes deletes an object whose owner does not exist.
   - expression: >-

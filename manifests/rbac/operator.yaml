@@ -16,13 +16,13 @@ rules:
   resources: [ipreservations, ipamconfigurations]
   verbs: [get, list, create, update, delete]
 - apiGroups: [ipam.allod.io]
-  resources: [ipamblocks]
+  resources: [ipamblocks, addressspaceblocks]
   verbs: [get, list, create, update, delete]          # create: addresses of running pods in a new pool; update: labels; delete: blocks of a deleted pool
 - apiGroups: [ipam.allod.io]
-  resources: [blockaffinities]
+  resources: [blockaffinities, addressspaceaffinities]
   verbs: [get, list, create, update, delete]          # affinities of a deleted pool or a renamed node
 - apiGroups: [ipam.allod.io]
-  resources: [ipamhandles]
+  resources: [ipamhandles, addressspacehandles]
   verbs: [get, list, update, delete]                  # release: the handle of a VM
 - apiGroups: [ipam.allod.io]
   resources: [tunnelendpoints]

@@ -10,7 +10,10 @@ rules:
   resources: [ippools, ipreservations, ipamconfigurations, blockaffinities, ipamhandles, tunnelendpoints]
   verbs: [list]
 - apiGroups: [ipam.allod.io]
-  resources: [ipamblocks]
+  resources: [addressspaceaffinities, addressspacehandles]
+  verbs: [list]
+- apiGroups: [ipam.allod.io]
+  resources: [ipamblocks, addressspaceblocks]
   verbs: [get, list]
 # To find the owner of an address. Without these permissions the commands report that the owner is unknown.
 - apiGroups: [""]

@@ -67,6 +67,7 @@ func (c *cluster) collect(ctx context.Context, o *options) (versions string) {
 	for _, kind := range []string{
 		v1alpha1.KindPool, v1alpha1.KindReservation, v1alpha1.KindConfiguration, v1alpha1.KindAffinity,
 		v1alpha1.KindBlock, v1alpha1.KindHandle, v1alpha1.KindTunnelEndpoint, v1alpha1.KindNodeReport,
+		v1alpha1.KindSpaceAffinity, v1alpha1.KindSpaceBlock, v1alpha1.KindSpaceHandle,
 	} {
 		c.addList(ctx, v1alpha1.Resource(kind), "", metav1.ListOptions{}, nil)
 	}

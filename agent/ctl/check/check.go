@@ -37,7 +37,7 @@ func Command(ds store.Opener, host Host) *cobra.Command {
 		Use:   "check",
 		Short: "Check that the IP address records are consistent",
 		Long: `Check every record in the datastore, and report each inconsistency with its effect and what
-to do. Notices resolve themselves. check changes nothing. It does not test agents, pool usage
+to do. Notices need no action. check changes nothing. It does not test agents, pool usage
 or the network: "allod-agent status" does.
 
 On one host, check compares the records with the interfaces of the host and its containers.
@@ -177,7 +177,7 @@ func (a Auditor) auditCluster(ctx context.Context, c *store.Cluster, s snapshot.
 
 func writeReport(w io.Writer, r view.Report, program string) {
 	for _, p := range r.Problems {
-		fmt.Fprintf(w, "%s %s: %s\n", p.Severity, p.Code, plaintext.Line(p.Object))
+		fmt.Fprintf(w, "%s %s: %s\n", p.Severity, p.Code, plaintext.Line(p.Object+output.InSpace(p.AddressSpace)))
 		fmt.Fprintf(w, "  what  %s\n", plaintext.Line(p.What))
 		fmt.Fprintf(w, "  why   %s\n", p.Why)
 		fmt.Fprintf(w, "  do    %s\n\n", p.Action)

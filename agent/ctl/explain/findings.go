@@ -36,7 +36,7 @@ func (all *findings) addAll(more ...Finding) {
 // addFaults appends the findings of "check".
 func (all *findings) addFaults(faults []audit.Finding) {
 	for _, f := range faults {
-		all.add(f.Object+": "+f.What, f.Action)
+		all.add(f.Object+output.InSpace(f.AddressSpace)+": "+f.What, f.Action)
 	}
 }
 

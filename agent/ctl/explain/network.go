@@ -31,6 +31,7 @@ type CNIRow struct {
 	Families       []string `json:"families,omitempty"`
 	Pools          []string `json:"pools,omitempty"`
 	MissingPlugins []string `json:"missingPlugins,omitempty"`
+	AddressSpace   string   `json:"addressSpace,omitempty"`
 	// Assumed says why the real configuration is unknown. The other fields are then a guess.
 	Assumed string `json:"assumed,omitempty"`
 }
@@ -40,7 +41,7 @@ func (r *CNIRow) describe() []string {
 		return nil
 	}
 	text := fmt.Sprintf("network %s, plugin %s", r.Network, r.Plugin) + output.Prefixed(", ", strings.Join(r.Families, " and ")) +
-		output.Prefixed(", pools ", strings.Join(r.Pools, ", "))
+		output.Prefixed(", pools ", strings.Join(r.Pools, ", ")) + output.Prefixed(", address space ", r.AddressSpace)
 	if r.Assumed != "" {
 		return []string{"unknown: " + r.Assumed, "assumed: " + text}
 	}
@@ -109,7 +110,7 @@ func parseConflist(text string) (n podNetwork, isReadable bool) {
 	return n, true
 }
 
-// describeRequest copies the families and pools of the request to the row.
+// describeRequest copies the families, pools and address space of the request to the row.
 func (n *podNetwork) describeRequest() {
 	if n.request.Num4 > 0 {
 		n.Families = append(n.Families, pool.V4.String())
@@ -118,6 +119,7 @@ func (n *podNetwork) describeRequest() {
 		n.Families = append(n.Families, pool.V6.String())
 	}
 	n.Pools = slices.Concat(n.request.Pools4, n.request.Pools6)
+	n.AddressSpace = n.request.AddressSpace
 }
 
 // assumeNetwork returns the default configuration, which uses ptp. It takes the name and the families from the

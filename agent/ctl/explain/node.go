@@ -20,6 +20,7 @@ import (
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/internal/poolstate"
+	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -209,20 +210,20 @@ func (k nodeCase) judgePools(n podNetwork) (choices []PoolChoice, obstacles []Fi
 	if n.err != nil || k.node == nil {
 		return nil, nil
 	}
-	pools := slices.Clone(k.s.Pools)
-	for i := range pools {
-		pools[i].Spec.NamespaceSelector = ""
+	pools := slices.Clone(k.s.AllPools())
+	for i, p := range pools {
+		pools[i].Spec = p.Spec.WithoutOwnerSelectors()
 	}
-	isFull := map[string]bool{}
+	rows := map[string]view.PoolRow{}
 	for _, row := range view.PoolRows(k.s) {
-		isFull[row.Name] = row.State == poolstate.Full
+		rows[row.Name] = row
 	}
-	for _, r := range poolRequests(k.s, n.request, labelledNode(k.node.ObjectMeta), pool.Namespace{}) {
+	for _, r := range poolRequests(k.s, direct.Informed{AddRequest: n.request}, labelledNode(k.node.ObjectMeta)) {
 		selection := pool.Select(pools, r)
 		choices = append(choices, poolChoices(selection)...)
 		var full []string
 		for _, p := range selection.Pools {
-			if isFull[p.Name] {
+			if isFullFor(p, rows[p.Name]) {
 				full = append(full, p.Name)
 			}
 		}
@@ -247,9 +248,23 @@ func (k nodeCase) judgePools(n podNetwork) (choices []PoolChoice, obstacles []Fi
 		if !slices.Contains(n.Families, p.Family().String()) {
 			why = "the network configuration does not ask for " + p.Family().String()
 		}
+		if p.Spec.AddressSpace != n.AddressSpace {
+			why = "it is in another address space than the network"
+		}
 		choices = append(choices, PoolChoice{Name: p.Name, Why: why})
 	}
 	return choices, obstacles
+}
+
+// isFullFor reports whether a pool that pool.Select has returned, with only the ranges for a request, has no free IP.
+func isFullFor(selected pool.Pool, row view.PoolRow) bool {
+	if len(selected.Spec.Ranges) == 0 {
+		return row.State == poolstate.Full
+	}
+	return !slices.ContainsFunc(row.Ranges, func(have view.RangeRow) bool {
+		isSelected := slices.ContainsFunc(selected.Spec.Ranges, func(r pool.AddressRange) bool { return string(r.Addresses[0]) == have.Addresses[0] })
+		return isSelected && have.State != poolstate.Full
+	})
 }
 
 // labelledNode returns a node whose labels are never nil, which would mean that they are unknown.

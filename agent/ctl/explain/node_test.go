@@ -90,7 +90,7 @@ func TestForeignIPHasANextStep(t *testing.T) {
 }
 
 func TestUsesAreWords(t *testing.T) {
-	if got := joinUses([]pool.Use{pool.UseWorkload, pool.UseTunnel}); got != "Workload, Tunnel" {
+	if got := view.JoinUses([]pool.Use{pool.UseWorkload, pool.UseTunnel}, ", "); got != "Workload, Tunnel" {
 		t.Error(got)
 	}
 }

@@ -109,6 +109,7 @@ func (p page) writeAnnotations(annotations map[string]string) {
 func (p page) writeAllocations(label string, rows []view.HolderRow) {
 	for _, a := range rows {
 		record := fmt.Sprintf("%s (%s)", a.Address, a.TableState()) + output.Prefixed(" from pool ", a.Pool) +
+			output.Prefixed("/", a.Range) + output.InSpace(a.AddressSpace) +
 			output.Prefixed(", owner ", a.OwnerName()) + output.Prefixed(" on node ", a.Node)
 		place := a.IfName + output.Prefixed(" on network ", a.Network) + output.Prefixed(", container ", view.ShortContainerID(a.ContainerID))
 		p.writeField(label, record, strings.TrimLeft(place+output.Prefixed(", since ", a.Since), ", "), a.VMDetails, a.Why)
@@ -119,7 +120,7 @@ func (p page) writePoolChoices(choices []PoolChoice) {
 	var eligible, others []string
 	for _, c := range choices {
 		if c.Serves {
-			eligible = append(eligible, c.Name+" is eligible")
+			eligible = append(eligible, c.Name+" is eligible"+output.Prefixed(" with the ranges ", output.FirstFew(c.Ranges)))
 		} else {
 			others = append(others, c.Name+" is not eligible: "+c.Why)
 		}

@@ -71,7 +71,7 @@ type podCase struct {
 func explainPod(ctx context.Context, st store.Store, s snapshot.Snapshot, namespace, name string) (*Explanation, error) {
 	e := &Explanation{Pod: view.PodRow{Namespace: namespace, Pod: name}, State: "Unknown", Reports: []string{}, Addresses: []view.HolderRow{}}
 	isThisPod := func(o block.Owner) bool { return o.Pod == name && (o.Namespace == namespace || namespace == "") }
-	k := podCase{s: s, places: s.Where(func(s block.Slot) bool { return isThisPod(s.Active) || isThisPod(s.Alternate) })}
+	k := podCase{s: s, places: s.WhereInAllSpaces(func(s block.Slot) bool { return isThisPod(s.Active) || isThisPod(s.Alternate) })}
 
 	self := gc.Holder{Type: block.Workload, Owner: block.Owner{Namespace: namespace, Pod: name}}
 	var err error
@@ -172,7 +172,7 @@ func readRequest(ctx context.Context, c *store.Cluster, k *podCase, e *Explanati
 		return fmt.Errorf("cannot simulate the allocation for the pod: %w", err)
 	}
 	for _, r := range k.add.requests {
-		e.Pools = append(e.Pools, poolChoices(pool.Select(k.s.Pools, r))...)
+		e.Pools = append(e.Pools, poolChoices(pool.Select(k.s.AllPools(), r))...)
 	}
 	if len(k.awaitedPools()) > 0 {
 		k.collector = owners.ReadCollector(ctx, c)

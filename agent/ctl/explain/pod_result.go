@@ -80,7 +80,7 @@ func (k podCase) setResult(e *Explanation) {
 	var problems []Finding
 	for _, f := range k.faults {
 		if f.UsedBy != nil && f.Severity == audit.SeverityProblem {
-			problems = append(problems, Finding{f.Object + ": " + f.What, f.Action})
+			problems = append(problems, Finding{f.Object + output.InSpace(f.AddressSpace) + ": " + f.What, f.Action})
 		} else {
 			e.Findings.addFaults([]audit.Finding{f})
 		}
@@ -273,7 +273,7 @@ func (k podCase) explainFailedAdd(e *Explanation) Finding {
 		f.What = "with the assumed network configuration, " + toClause(f.What)
 	}
 	for _, r := range k.add.requests {
-		hasPool := slices.ContainsFunc(k.s.Pools, func(p pool.Pool) bool { return p.Family() == r.Family })
+		hasPool := slices.ContainsFunc(k.s.In(r.AddressSpace).Pools, func(p pool.Pool) bool { return p.Family() == r.Family })
 		if !hasPool && slices.Contains(k.network.Families, r.Family.String()) && k.network.Assumed == "" {
 			f.Action = fmt.Sprintf("The network configuration of node %s asks for %s, so all its new pods fail. Create an %[2]s pool, or remove the family (ALLOD_FAMILIES).", k.health.name, r.Family)
 			return f
@@ -284,7 +284,7 @@ func (k podCase) explainFailedAdd(e *Explanation) Finding {
 		return f
 	}
 	f.Action = "List the pools: allod-agent show"
-	if _, exists := k.s.Pool(choices[0].Name); exists && (choices[0].Serves || len(choices) == 1) {
+	if _, exists := k.s.OfPool(choices[0].Name).Pool(choices[0].Name); exists && (choices[0].Serves || len(choices) == 1) {
 		f.Action = "See the pool's settings and users: allod-agent explain pool " + plaintext.Argument(choices[0].Name)
 	}
 	return f
@@ -295,8 +295,8 @@ func (k podCase) awaitedPools() (names []string) {
 	if k.add.err == nil {
 		return nil
 	}
-	standings := snapshot.Standings(k.s.Pools)
-	for _, p := range k.s.Pools {
+	standings := snapshot.Standings(k.s.AllPools())
+	for _, p := range k.s.AllPools() {
 		isEligible := slices.ContainsFunc(k.add.requests, func(r pool.Request) bool {
 			r.NeedGateway = false // The missing collector is the first obstacle, even if another follows.
 			return isEligibleIfActive(p, r)

@@ -82,10 +82,11 @@ type poolCase struct {
 }
 
 func explainPool(ctx context.Context, st store.Store, s snapshot.Snapshot, name string) *PoolExplanation {
+	s = s.OfPool(name)
 	p, exists := s.Pool(name)
 	if !exists {
 		var names []string
-		for _, other := range s.Pools {
+		for _, other := range s.AllPools() {
 			names = append(names, other.Name)
 		}
 		action := "No pool exists. Create an IPPool: allod-agent apply -f FILE"
@@ -109,8 +110,10 @@ func readPoolCase(ctx context.Context, c *store.Cluster, k *poolCase) {
 	if k.nodes, err = listLabelledNodes(ctx, c); err != nil {
 		k.unread = append(k.unread, cannotTell("which nodes the pool selects or overlaps", err))
 	}
-	if k.occupied, err = c.OccupiedAddresses(ctx); err != nil {
-		k.unread = append(k.unread, cannotTell("whether the pool overlaps nodes or Services", err))
+	if k.s.AddressSpace == "" { // Nodes and Services have no address in another space.
+		if k.occupied, err = c.OccupiedAddresses(ctx); err != nil {
+			k.unread = append(k.unread, cannotTell("whether the pool overlaps nodes or Services", err))
+		}
 	}
 	if !snapshot.Standings(k.s.Pools)[k.pool.Name].Serves() {
 		k.collector = owners.ReadCollector(ctx, c)
@@ -143,7 +146,7 @@ func readPodsWaitingForPool(ctx context.Context, c *store.Cluster, k *poolCase) 
 		k.unread = append(k.unread, cannotTell("which pools the network configurations of the nodes name", err))
 	}
 	for _, w := range waiting {
-		request := requestOfPod(networkOf(k.s, w.Node, reports[w.Node], ""), w.PodRow)
+		request := requestOfPod(networkOf(k.s.In(""), w.Node, reports[w.Node], ""), w.PodRow)
 		informed, err := node.Surroundings{Facts: reader, Node: w.Node, Log: slog.New(slog.DiscardHandler)}.Inform(ctx, request)
 		if store.IsForbidden(err) {
 			return err
@@ -155,7 +158,7 @@ func readPodsWaitingForPool(ctx context.Context, c *store.Cluster, k *poolCase) 
 		if i := slices.IndexFunc(k.nodes, func(n pool.Node) bool { return n.Name == w.Node }); i >= 0 {
 			host = k.nodes[i]
 		}
-		if slices.ContainsFunc(poolRequests(k.s, informed.AddRequest, host, informed.Namespace), k.isWantedBy) {
+		if slices.ContainsFunc(poolRequests(k.s, informed, host), k.isWantedBy) {
 			k.waiting = append(k.waiting, w)
 		}
 	}
@@ -191,7 +194,10 @@ func (k poolCase) buildExplanation() *PoolExplanation {
 	if k.collector.Presence == gc.Unknown && k.collector.Note != "" {
 		e.Findings.add(k.collector.Note, "")
 	}
-	if slices.Contains(spec.AllowedUses, pool.UseWorkload) {
+	if edit := row.DescribeEdit(); edit != "" {
+		e.Findings.add(toClause(edit), "")
+	}
+	if spec.Allows(pool.UseWorkload) {
 		if !p.HasGateway() {
 			e.Findings.add("the pool has no gateway, so networks that need one cannot use it, such as the default network with ptp",
 				"Set spec.gateway to an unused IP of the pool.")
@@ -210,6 +216,8 @@ func (k poolCase) decideResult(row view.PoolRow, nodes *NodeCount, faults int) F
 	name := k.pool.Name
 	usable := new(big.Int).Sub(parseCount(row.Capacity), parseCount(row.Reserved))
 	use := fmt.Sprintf("%s of %s IPs are in use", row.Allocated, usable)
+	seeUsers := ", or see who uses it: allod-agent show addresses --pool " + plaintext.Argument(name)
+	fullRanges := row.FullRanges()
 	switch {
 	case row.Status == snapshot.NotAdmitted && k.collector.Presence == gc.Absent:
 		return explainMissingCollector(name)
@@ -218,7 +226,12 @@ func (k poolCase) decideResult(row view.PoolRow, nodes *NodeCount, faults int) F
 	case row.Status != pool.ReasonOK:
 		return Finding{What: fmt.Sprintf("pool %s is not active (%s): %s", name, row.Status, row.Message)}
 	case row.State == poolstate.Full:
-		return Finding{"pool " + name + " is full: " + row.StateDetails, "Add a pool, or see who uses it: allod-agent show addresses --pool " + plaintext.Argument(name)}
+		return Finding{"pool " + name + " is full: " + row.StateDetails, view.AdviseGrowth(len(row.Ranges)) + seeUsers}
+	case len(fullRanges) > 0:
+		return Finding{
+			fmt.Sprintf("pool %s is active, but has %s: %s", name, output.Count(len(fullRanges), "full range"), output.FirstFew(fullRanges)),
+			view.AdviseGrowth(len(row.Ranges)) + seeUsers,
+		}
 	case row.State == poolstate.OverlapsCluster:
 		return Finding{What: "pool " + name + " is active, but overlaps the cluster's own addresses: " + row.StateDetails}
 	case nodes != nil && nodes.Selected == 0 && k.pool.Spec.NodeSelector != "":
@@ -242,6 +255,9 @@ const adviseCollector = "Find out why it is down: kubectl get deployments,pods -
 // explainRouting says where the pods of a pool may not be able to connect. hasNetwork is whether the agents
 // maintain tunnels and NAT.
 func explainRouting(p pool.Pool, hasNetwork bool) (all []Finding) {
+	if p.Spec.AddressSpace != "" {
+		return nil // Such a pool is for an isolated network, and can have neither a tunnel nor NAT.
+	}
 	patch := "kubectl patch ippool " + plaintext.Argument(p.Name) + " --type merge -p "
 	hasTunnel := p.Spec.VXLANMode != pool.Never || p.Spec.IPIPMode != pool.Never
 	if !p.Spec.NATOutgoing {
@@ -286,7 +302,7 @@ func (k poolCase) listReservations() (all []string) {
 				cidrs = append(cidrs, cidr.String())
 			}
 		}
-		if len(cidrs) > 0 {
+		if len(cidrs) > 0 && !r.IsGuardOf(k.pool) {
 			all = append(all, r.Name+": "+output.FirstFew(cidrs))
 		}
 	}
@@ -300,7 +316,8 @@ func (k poolCase) listOverlaps() (all []string) {
 		}
 	}
 	for _, o := range k.occupied {
-		if o.CIDR.Overlaps(k.pool.Spec.CIDR) {
+		isOutsideRanges := o.CIDR.IsSingleIP() && k.pool.Spec.IsOutsideRanges(o.CIDR.Addr())
+		if o.CIDR.Overlaps(k.pool.Spec.CIDR) && !isOutsideRanges {
 			all = append(all, o.String())
 		}
 	}
@@ -360,9 +377,12 @@ func (e *PoolExplanation) writeTo(p page) {
 	}
 	row, spec := e.Pool, e.Settings
 	fmt.Fprintln(p.w)
-	p.writeField("Pool", fmt.Sprintf("%s, %s, %s of /%d in use", e.Name, row.CIDR, output.Count(row.Blocks, "block"), row.BlockSize))
+	p.writeField("Pool", fmt.Sprintf("%s, %s, %s of /%d in use", e.Name, row.CIDR+output.InSpace(row.AddressSpace), output.Count(row.Blocks, "block"), row.BlockSize))
 	p.writeField("IPs", fmt.Sprintf("%s in use, %s free, %s cooling down, %s reserved", row.Allocated, row.Available, row.Cooling, row.Reserved))
-	p.writeField("Used for", fmt.Sprintf("%s (allowedUses), assignmentMode %s", joinUses(spec.AllowedUses), spec.AssignmentMode),
+	for _, r := range row.Ranges {
+		p.writeField("Range", r.Describe(), fmt.Sprintf("for %s, assignmentMode %s", view.JoinUses(r.AllowedUses, ", "), r.AssignmentMode), r.DescribeSelectors())
+	}
+	p.writeField("Used for", fmt.Sprintf("%s (allowedUses), assignmentMode %s", view.JoinUses(spec.AllowedUses, ", "), spec.AssignmentMode),
 		output.Prefixed("named by the networks ", strings.Join(row.NamedBy, ", ")))
 	p.writeField("Gateway", cmp.Or(spec.Gateway, "none"))
 	p.writeField("Tunnel", fmt.Sprintf("vxlanMode %s, ipipMode %s", spec.VXLANMode, spec.IPIPMode))
@@ -387,12 +407,4 @@ func (e *PoolExplanation) writeTo(p page) {
 	}
 	p.writeField("Largest users", lines...)
 	p.writeFindings(e.Findings[1:])
-}
-
-func joinUses(uses []pool.Use) string {
-	names := make([]string, len(uses))
-	for i, use := range uses {
-		names[i] = string(use)
-	}
-	return strings.Join(names, ", ")
 }

@@ -56,7 +56,7 @@ func (r *rehearsal) Inform(ctx context.Context, req agentapi.AddRequest) (direct
 	in.Attach = func(ctx context.Context, a ipam.AttachRequest) (ipam.Assigned, error) {
 		host := a.Host
 		host.Labels, _ = r.NodeLabels(ctx) // without labels a selector matches nothing, and pool.Select says so
-		r.requests = poolRequests(r.s, in.AddRequest, host, in.Namespace)
+		r.requests = poolRequests(r.s, in, host)
 		r.assigned, r.err = attach(ctx, a)
 		return r.assigned, r.err
 	}
@@ -69,7 +69,7 @@ func rehearseAdd(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, pod
 	if err := s.Settings().Validate(); err != nil { // the copy of the store would hide the fault
 		return addResult{err: fmt.Errorf("%w: %w", ipam.ErrConfiguration, err)}, nil
 	}
-	copied, err := s.Copy(ctx, c.Records)
+	copied, err := s.In(n.request.AddressSpace).Copy(ctx, c.Records)
 	if err != nil {
 		return addResult{}, err
 	}
@@ -82,7 +82,7 @@ func rehearseAdd(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, pod
 		Facts: facts, IPAM: lib, Node: pod.Node, VMs: vmipam.New(lib, copied, nil), Live: facts,
 		Claims: facts.Claims, Clock: c.Records, Log: slog.New(slog.DiscardHandler), DryRun: true,
 	}}
-	agent := direct.Service{IPAM: lib, Node: pool.Node{Name: pod.Node}, Cluster: r}
+	agent := direct.Service{IPAM: lib, AddressSpace: n.request.AddressSpace, Node: pool.Node{Name: pod.Node}, Cluster: r}
 	_, err = agent.Add(ctx, requestOfPod(n, pod))
 
 	// A failure of Attach is a result, and so is an invalid annotation. A missing permission is the operator's, and
@@ -106,22 +106,27 @@ func requestOfPod(n podNetwork, pod view.PodRow) agentapi.AddRequest {
 
 // poolRequests returns the input of pool.Select for each family of an ADD (INV-13). A static address can only
 // come from a pool that contains it. The result is never nil.
-func poolRequests(s snapshot.Snapshot, add agentapi.AddRequest, host pool.Node, namespace pool.Namespace) []pool.Request {
+func poolRequests(s snapshot.Snapshot, add direct.Informed, host pool.Node) []pool.Request {
 	requests := []pool.Request{}
 	for _, family := range []pool.Family{pool.V4, pool.V6} {
 		count, requested := add.Num4, add.Pools4
 		if family == pool.V6 {
 			count, requested = add.Num6, add.Pools6
 		}
+		var static netip.Addr
 		if len(add.Addrs) > 0 {
-			requested = poolsContaining(s.Pools, add.Addrs, family)
+			requested = poolsContaining(s.In(add.AddressSpace).Pools, add.Addrs, family)
 			count = len(requested)
+		}
+		if i := slices.IndexFunc(add.Addrs, func(a netip.Addr) bool { return pool.FamilyOf(a) == family }); i >= 0 {
+			static = add.Addrs[i]
 		}
 		if count == 0 {
 			continue
 		}
 		requests = append(requests, pool.Request{
-			Family: family, Requested: requested, Network: add.Network, Use: pool.UseWorkload, Node: host, Namespace: namespace,
+			Family: family, Requested: requested, Network: add.Network, Use: pool.UseWorkload, Node: host, Namespace: add.Namespace,
+			Owner: pool.Owner{Name: add.Pod.Name, Labels: add.PodLabels}, Addr: static, AddressSpace: add.AddressSpace,
 			NeedGateway: add.NeedGateway, BlockMask: add.BlockMask, Segment: add.Segment,
 			NodeNetwork: s.Settings().NodeNetwork == datastore.NetworkEnabled,
 		})
@@ -145,11 +150,17 @@ type PoolChoice struct {
 	Name   string `json:"name"`
 	Serves bool   `json:"serves"`
 	Why    string `json:"why,omitempty"` // why not
+	// Ranges are those of the pool that serve the request.
+	Ranges []string `json:"ranges,omitempty"`
 }
 
 func poolChoices(selection pool.Selection) (choices []PoolChoice) {
 	for _, p := range selection.Pools {
-		choices = append(choices, PoolChoice{Name: p.Name, Serves: true})
+		choice := PoolChoice{Name: p.Name, Serves: true}
+		for _, r := range p.Spec.Ranges {
+			choice.Ranges = append(choice.Ranges, r.String())
+		}
+		choices = append(choices, choice)
 	}
 	for _, p := range selection.Skipped {
 		choices = append(choices, PoolChoice{Name: p.Pool, Why: p.Reason})

@@ -80,7 +80,7 @@ func explainClaims(ctx context.Context, c *store.Cluster, k stickyCase, e *Expla
 			continue
 		}
 		claimOwner := block.Owner{Namespace: k.owner.Namespace, Keeper: block.NewKeeper(block.ClaimKind, name)}
-		inUse := k.s.Where(func(s block.Slot) bool { return s.StickyHandle() == claimOwner.StickyHandle() && s.Active.Node != "" })
+		inUse := k.s.WhereInAllSpaces(func(s block.Slot) bool { return s.StickyHandle() == claimOwner.StickyHandle() && s.Active.Node != "" })
 		if len(inUse) > 0 && (k.pod.Is(inUse[0].Slot.Active.PodUID) || k.pod.Is(inUse[0].Slot.Alternate.PodUID)) {
 			continue // the pod has the claim's addresses
 		}
@@ -101,7 +101,7 @@ func explainClaims(ctx context.Context, c *store.Cluster, k stickyCase, e *Expla
 
 // explainInterfaces says for each interface of the pod whether its addresses will stay.
 func (k stickyCase) explainInterfaces() (all []Finding) {
-	ofPod := k.s.Where(func(s block.Slot) bool { return s.State == block.Allocated && k.pod.Is(s.Active.PodUID) })
+	ofPod := k.s.WhereInAllSpaces(func(s block.Slot) bool { return s.State == block.Allocated && k.pod.Is(s.Active.PodUID) })
 	for _, a := range k.attachmentsOf(ofPod) {
 		keeping, err := node.KeepingOf(a, k.owner.Pod, k.ns, k.pod)
 		if err != nil {
@@ -149,7 +149,7 @@ func isOnAttachment(o block.Owner, a agentapi.Attachment) bool {
 
 // findStickyAddresses returns the sticky addresses under the pod's name, also those that cool down.
 func (k stickyCase) findStickyAddresses(a agentapi.Attachment) []snapshot.Place {
-	return k.s.Where(func(s block.Slot) bool {
+	return k.s.WhereInAllSpaces(func(s block.Slot) bool {
 		o := s.Active
 		return s.Type == block.Sticky && o.Namespace == k.owner.Namespace && o.Pod == k.owner.Pod && isOnAttachment(o, a)
 	})
@@ -237,7 +237,7 @@ func (k stickyCase) explainKept(a agentapi.Attachment, keeping node.Keeping, her
 	}
 	for text := range strings.SplitSeq(s.Active.Replaces, ",") {
 		if old, err := netip.ParseAddr(text); err == nil {
-			all = append(all, Finding{What: fmt.Sprintf("interface %s did not get its previous IP %s, because %s", a.IfName, old, k.whyReplaced(old))})
+			all = append(all, Finding{What: fmt.Sprintf("interface %s did not get its previous IP %s, because %s", a.IfName, old, k.whyReplaced(here[0].AddressSpace, old))})
 		}
 	}
 	return all
@@ -256,8 +256,8 @@ func describeRetention(o block.Owner) string {
 
 // whyReplaced says why a pod could not have its earlier address. The reason is not stored, so it is inferred from
 // the pools.
-func (k stickyCase) whyReplaced(old netip.Addr) string {
-	p, ok := k.s.PoolOf("", netip.PrefixFrom(old, old.BitLen()))
+func (k stickyCase) whyReplaced(space string, old netip.Addr) string {
+	p, ok := k.s.In(space).PoolOf("", netip.PrefixFrom(old, old.BitLen()))
 	if !ok {
 		return "its IP pool was deleted"
 	}

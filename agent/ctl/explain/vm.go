@@ -85,7 +85,7 @@ func explainVM(ctx context.Context, st store.Store, s snapshot.Snapshot, n owner
 // findAddresses returns the addresses under the VM's name, and the addresses that its launchers have as
 // ordinary pods, by network and interface.
 func (v vmCase) findAddresses() []snapshot.Place {
-	places := v.s.Where(func(s block.Slot) bool {
+	places := v.s.WhereInAllSpaces(func(s block.Slot) bool {
 		o := s.Active
 		isInNamespace := o.Namespace == v.Namespace || v.Namespace == ""
 		isOfThisVM := o.VM == v.Name || slices.Contains(v.vmi.Pods, o.PodUID)
@@ -218,7 +218,7 @@ func readVMCase(ctx context.Context, c *store.Cluster, v *vmCase) (err error) {
 	v.Judgement = owners.Judge(v.s, o).WithCollector(ctx, c, places)
 
 	isOfOtherAddress := func(f audit.Finding) bool {
-		return !slices.ContainsFunc(places, func(at snapshot.Place) bool { return at.Addr == f.Addr })
+		return !slices.ContainsFunc(places, func(at snapshot.Place) bool { return at.Addr == f.Addr && at.AddressSpace == f.AddressSpace })
 	}
 	v.faults, err = owners.ConfirmFindings(ctx, c, v.s, slices.DeleteFunc(audit.Owners(v.s, o), isOfOtherAddress))
 	if err != nil {

@@ -45,7 +45,7 @@ func listWaitingPods(ctx context.Context, c *store.Cluster, s snapshot.Snapshot,
 	}
 	// A pod reports its IP only after its images are pulled, so the store has to be asked too.
 	hasIP := map[string]bool{}
-	for _, b := range s.Blocks {
+	for _, b := range s.AllBlocks() {
 		for _, slot := range b.All() {
 			for _, o := range []block.Owner{slot.Active, slot.Alternate} {
 				if slot.State == block.Allocated && o.Node != "" {

@@ -24,6 +24,8 @@ import (
 // Subject is an address that the operator asks about.
 type Subject struct {
 	Addr netip.Addr
+	// AddressSpace is "" for the default space.
+	AddressSpace string
 	// Record is the address's slot as it is stored. It names the last owner even after the cooldown has ended.
 	Record block.Slot
 	// BlockNode is the node that has the address's block, or "".
@@ -57,7 +59,9 @@ func (s Search) Run(ctx context.Context, subjects []Subject) ([]Answer, error) {
 	r := searchRun{Search: s, subjects: subjects, failures: map[string]error{}}
 	r.evidence = evidence{journals: map[string]journal.Extract{}, isCluster: s.ListNodes != nil}
 	for _, subject := range subjects {
-		r.addrs = append(r.addrs, subject.Addr)
+		if !slices.Contains(r.addrs, subject.Addr) { // A journal answers for all address spaces at once.
+			r.addrs = append(r.addrs, subject.Addr)
+		}
 	}
 	switch {
 	case r.isSettled():
@@ -89,7 +93,7 @@ type searchRun struct {
 }
 
 func (r *searchRun) answer(s Subject) Answer {
-	line := newTimeline(s.Addr, s.Record, r.journals)
+	line := newTimeline(s, r.journals)
 	var a Answer
 	if r.At.IsZero() {
 		a = r.answerLast(line, s.Record.State == block.Cooling)

@@ -4,7 +4,6 @@ package history
 
 import (
 	"cmp"
-	"net/netip"
 	"slices"
 	"time"
 
@@ -41,12 +40,12 @@ func (t Tenure) covers(at time.Time) bool {
 // timeline has the tenures of one address, oldest first.
 type timeline []Tenure
 
-// newTimeline returns the tenures of addr. record is its slot in the store, before any cooldown has been ended.
-func newTimeline(addr netip.Addr, record block.Slot, journals map[string]journal.Extract) timeline {
+// newTimeline returns the tenures of the address in its address space.
+func newTimeline(s Subject, journals map[string]journal.Extract) timeline {
 	var entries []journal.Entry
 	for _, j := range journals {
 		for _, e := range j.Entries {
-			if e.Addr == addr {
+			if e.Addr == s.Addr && e.AddressSpace == s.AddressSpace {
 				entries = append(entries, e)
 			}
 		}
@@ -57,7 +56,7 @@ func newTimeline(addr netip.Addr, record block.Slot, journals map[string]journal
 	for _, e := range entries {
 		line = line.withEntry(e)
 	}
-	return line.withRecord(record)
+	return line.withRecord(s.Record)
 }
 
 func toSecond(t time.Time) time.Time { return t.UTC().Truncate(time.Second) }

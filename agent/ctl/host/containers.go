@@ -31,7 +31,7 @@ func (b embeddedStore) changePools(ctx context.Context, p *output.Progress, chan
 		return err
 	}
 	for _, m := range c.Recorded() {
-		p.Say("recorded %s, which is in use by %s", m.Addr, output.FirstFew(describeInterfaces(m)))
+		p.Say("recorded %s%s, which is in use by %s", m.Addr, output.InSpace(m.AddressSpace), output.FirstFew(describeInterfaces(m)))
 	}
 	if c.Unseen != nil && isRoot() {
 		p.Say("warning: some containers could not be seen, so their addresses may be given out again: %v", c.Unseen)
@@ -61,9 +61,13 @@ func (Machine) AuditInterfaces(ctx context.Context, path string, s snapshot.Snap
 		return nil, "", err
 	}
 	if len(c.Mismatches) > 0 { // A container may have started or stopped between reading the store and the interfaces.
-		seenBefore := map[netip.Addr]bool{}
+		type addressInSpace struct {
+			space string
+			addr  netip.Addr
+		}
+		seenBefore := map[addressInSpace]bool{}
 		for _, m := range c.Mismatches {
-			seenBefore[m.Addr] = true
+			seenBefore[addressInSpace{m.AddressSpace, m.Addr}] = true
 		}
 		if err := cli.WaitForSecondLook(ctx); err != nil {
 			return nil, "", err
@@ -71,16 +75,19 @@ func (Machine) AuditInterfaces(ctx context.Context, path string, s snapshot.Snap
 		if c, err = db.Compare(ctx); err != nil {
 			return nil, "", err
 		}
-		c.Mismatches = slices.DeleteFunc(c.Mismatches, func(m direct.Mismatch) bool { return !seenBefore[m.Addr] })
+		c.Mismatches = slices.DeleteFunc(c.Mismatches, func(m direct.Mismatch) bool { return !seenBefore[addressInSpace{m.AddressSpace, m.Addr}] })
 	}
-	var uses []audit.InterfaceUse
+	uses := map[string][]audit.InterfaceUse{} // by address space
 	for _, m := range c.Mismatches {
-		uses = append(uses, audit.InterfaceUse{Addr: m.Addr, Interfaces: describeInterfaces(m)})
+		uses[m.AddressSpace] = append(uses[m.AddressSpace], audit.InterfaceUse{Addr: m.Addr, Interfaces: describeInterfaces(m)})
 	}
 	if c.Unseen != nil {
 		unseen = c.Unseen.Error()
 	}
-	return audit.Interfaces(s.AsOf(s.At), uses), unseen, nil
+	auditSpace := func(space snapshot.Snapshot) []audit.Finding {
+		return audit.Interfaces(space, uses[space.AddressSpace])
+	}
+	return snapshot.Gather(s.AsOf(s.At), auditSpace), unseen, nil
 }
 
 // Addresses implements check.Host.

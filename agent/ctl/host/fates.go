@@ -35,17 +35,13 @@ func decideFates(s snapshot.Snapshot, signs containers.Signs) []fate {
 	for id, by := range signs.Containers {
 		whyRunning[id] = "named by " + by
 	}
-	// First list the allocations. An address on an interface also shows that its container runs.
+	// First list the allocations. An address on an interface also shows that its container runs. An interface
+	// does not show its address space, so that counts for the owners in all spaces.
 	var out []fate
-	for _, b := range s.Blocks {
-		for addr, slot := range b.All() {
-			if slot.State != block.Allocated {
-				continue
-			}
-			out = append(out, fate{Leak: gc.Leak{Addr: addr, Block: b.CIDR, BlockUID: b.UID, Slot: slot}, row: view.NewAddressRow(s, b, addr, slot)})
-			if where, ok := signs.Addresses[addr]; ok && ipam.SandboxOwns(slot) {
-				whyRunning[slot.Active.ContainerID] = addr.String() + " is on an interface in " + where
-			}
+	for _, at := range s.WhereInAllSpaces(func(slot block.Slot) bool { return slot.State == block.Allocated }) {
+		out = append(out, fate{Leak: gc.Leak{Addr: at.Addr, Block: at.Block.CIDR, BlockUID: at.Block.UID, Slot: at.Slot}, row: view.PlaceRow(s, at)})
+		if where, ok := signs.Addresses[at.Addr]; ok && ipam.SandboxOwns(at.Slot) {
+			whyRunning[at.Slot.Active.ContainerID] = at.Addr.String() + " is on an interface in " + where
 		}
 	}
 	// Then decide on each, by the collector's rule.
@@ -78,7 +74,7 @@ func decideFates(s snapshot.Snapshot, signs containers.Signs) []fate {
 // containerIDs returns the containers that have addresses, some of them more than once.
 func containerIDs(s snapshot.Snapshot) []string {
 	var out []string
-	for _, b := range s.Blocks {
+	for _, b := range s.AllBlocks() {
 		for _, slot := range b.All() {
 			if slot.State == block.Allocated && ipam.SandboxOwns(slot) {
 				out = append(out, slot.Active.ContainerID)

@@ -60,22 +60,27 @@ func (Machine) ReleaseStopped(cmd *cobra.Command, o release.StoppedOptions) erro
 // reads or writes the store. So if a container starts again under the same ID, it either got its old
 // address before and counts as running, or it asks for an address afterwards.
 func (b embeddedStore) releaseStopped(ctx context.Context, rehearse bool) (s snapshot.Snapshot, fates []fate, err error) {
-	err = b.changeAddresses(ctx, rehearse, func(tx kv.Tx, client *ipam.Client) error {
+	err = b.changeAddresses(ctx, rehearse, func(tx kv.Tx, clientOf func(string) *ipam.Client) error {
 		s = snapshot.Read(tx)
 		signs, errUnseen := containers.Look(ctx, containerIDs(s))
 		fates = decideFates(s, signs)
-		byBlock := map[netip.Prefix][]gc.Leak{}
+		type blockKey struct {
+			space string
+			cidr  netip.Prefix
+		}
+		byBlock := map[blockKey][]gc.Leak{}
 		for _, f := range fates {
 			if f.result == fateRelease {
-				byBlock[f.Block] = append(byBlock[f.Block], f.Leak)
+				key := blockKey{f.row.AddressSpace, f.Block}
+				byBlock[key] = append(byBlock[key], f.Leak)
 			}
 		}
 		if errUnseen != nil && len(byBlock) > 0 {
 			return fmt.Errorf("whether a container still runs cannot be told: %w", errUnseen)
 		}
 		// No second look is needed, because nobody else can use the store during the transaction.
-		releaser := gc.Releaser{Client: client, Force: true}
-		for _, leaks := range byBlock { // one block at a time, because only one goroutine may use a transaction
+		for key, leaks := range byBlock { // one block at a time, because only one goroutine may use a transaction
+			releaser := gc.Releaser{Client: clientOf(key.space), Force: true}
 			for done, err := range releaser.Release(ctx, leaks) {
 				if err != nil {
 					return err
@@ -102,7 +107,7 @@ func writeFates(w io.Writer, fates []fate, rehearsed bool) {
 	for _, f := range fates {
 		counts[f.result]++
 		if f.result != fateInUse {
-			fmt.Fprintln(w, plaintext.Line(fmt.Sprintf("%s %s%s", release.DescribeAllocation(f.Leak), label[f.result], f.why)))
+			fmt.Fprintln(w, plaintext.Line(fmt.Sprintf("%s %s%s", release.DescribeAllocation(f.row.AddressSpace, f.Leak), label[f.result], f.why)))
 		}
 	}
 	fmt.Fprintf(w, "%d %s, %d in use, %d kept\n", counts[fateRelease], label[fateRelease], counts[fateInUse], counts[fateKeep])

@@ -35,13 +35,20 @@ type Machine struct{}
 
 // embeddedStore is the store of one host, in a file. It reads and changes everything in one transaction.
 type embeddedStore struct {
-	path string
+	path  string
+	space string // see InSpace
 	// isMigrating is set for a migration, which records the addresses of containers itself, with their real owners.
 	isMigrating bool
 }
 
 // OpenStore returns the embedded store in the file path. It does not open the file.
 func OpenStore(path string) store.Store { return embeddedStore{path: path} }
+
+// InSpace implements store.Store.
+func (b embeddedStore) InSpace(name string) store.Store {
+	b.space = name
+	return b
+}
 
 // String implements store.Store.
 func (b embeddedStore) String() string { return config.Bolt + " " + b.path }
@@ -65,7 +72,7 @@ func (b embeddedStore) Snapshot(ctx context.Context, _ *output.Progress) (snapsh
 	}
 	s.At = time.Now()
 	s.Embedded = true
-	return s, err
+	return s.In(b.space), err
 }
 
 // Apply implements store.Store. It creates the file if it does not exist, and writes all objects in one
@@ -90,6 +97,7 @@ func (b embeddedStore) Apply(ctx context.Context, objects []v1alpha1.Object, p *
 	case err != nil:
 		return nil, fmt.Errorf("%w (to apply the same manifests again is safe)", err)
 	}
+	store.AnnounceResizes(p, done)
 	return done, nil
 }
 
@@ -110,6 +118,7 @@ func (b embeddedStore) DryRunApply(ctx context.Context, objects []v1alpha1.Objec
 	if err != nil {
 		return nil, err
 	}
+	store.AnnounceResizes(p, done)
 	return done, nil
 }
 
@@ -145,26 +154,32 @@ var errRehearsed = errors.New("this was only a rehearsal")
 
 // Change implements store.Store. It runs fn in one transaction.
 func (b embeddedStore) Change(ctx context.Context, rehearse bool, fn func(context.Context, *ipam.Client) error) error {
-	return b.changeAddresses(ctx, rehearse, func(_ kv.Tx, client *ipam.Client) error { return fn(ctx, client) })
+	return b.changeAddresses(ctx, rehearse, func(_ kv.Tx, clientOf func(string) *ipam.Client) error { return fn(ctx, clientOf(b.space)) })
 }
 
-// changeAddresses is runTransaction with a client. It writes the client's changes to the journal after the commit.
-func (b embeddedStore) changeAddresses(ctx context.Context, rehearse bool, fn func(kv.Tx, *ipam.Client) error) error {
+// changeAddresses is runTransaction with a client for each address space. It writes their changes to the journal
+// after the commit.
+func (b embeddedStore) changeAddresses(ctx context.Context, rehearse bool, fn func(tx kv.Tx, clientOf func(space string) *ipam.Client) error) error {
 	var mu sync.Mutex
-	var changes []ipam.Change
-	collect := func(_ context.Context, c ipam.Change) {
-		mu.Lock()
-		defer mu.Unlock()
-		changes = append(changes, c)
-	}
+	changes := map[string][]ipam.Change{} // by address space
 	err := b.runTransaction(ctx, rehearse, func(tx kv.Tx) error {
-		return fn(tx, ipam.New(kv.New(kv.Within(tx), kv.Options{}), ipam.Options{SoleHost: true, Changed: collect}))
+		return fn(tx, func(space string) *ipam.Client {
+			collect := func(_ context.Context, c ipam.Change) {
+				mu.Lock()
+				defer mu.Unlock()
+				changes[space] = append(changes[space], c)
+			}
+			return ipam.New(kv.New(kv.Within(tx), kv.Options{}).Spaces.Open(space), ipam.Options{SoleHost: true, Changed: collect})
+		})
 	})
 	if err != nil || rehearse {
 		return err
 	}
-	for _, c := range changes {
-		b.recordChange(ctx, c)
+	for space, ofSpace := range changes {
+		b.space = space
+		for _, c := range ofSpace {
+			b.recordChange(ctx, c)
+		}
 	}
 	return nil
 }
@@ -189,7 +204,7 @@ func (b embeddedStore) runTransaction(ctx context.Context, rehearse bool, fn fun
 
 // Clients implements store.Store.
 func (b embeddedStore) Clients() (*ipam.Client, *vmipam.Client) {
-	s := kv.New(b.openToWrite(), kv.Options{})
+	s := kv.New(b.openToWrite(), kv.Options{}).Spaces.Open(b.space)
 	client := ipam.New(s, ipam.Options{SoleHost: true, Changed: b.recordChange})
 	return client, vmipam.New(client, s, nil)
 }
@@ -197,7 +212,7 @@ func (b embeddedStore) Clients() (*ipam.Client, *vmipam.Client) {
 // recordChange writes a change that a command has stored to the journal.
 func (b embeddedStore) recordChange(ctx context.Context, c ipam.Change) {
 	warnings := slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn, ReplaceAttr: plaintext.ReplaceAttr}))
-	journal.NewRecorder(journal.OfStore(b.path), warnings).Changed(journal.WithCause(ctx, journal.ByOperator), c)
+	journal.NewRecorder(journal.OfStore(b.path), warnings).ChangedIn(b.space)(journal.WithCause(ctx, journal.ByOperator), c)
 }
 
 // ReadJournal implements history.Local.

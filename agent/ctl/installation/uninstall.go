@@ -78,7 +78,7 @@ func runUninstallCluster(cmd *cobra.Command, ds store.Opener, o teardown.Options
 		if err != nil || !release {
 			return err
 		}
-		if err := r.Release(ctx, leaked); err != nil {
+		if err := r.Release(ctx, leaked...); err != nil {
 			return err
 		}
 		if r.Skipped > 0 {
@@ -97,7 +97,7 @@ func runUninstallCluster(cmd *cobra.Command, ds store.Opener, o teardown.Options
 
 // checkNoAddressInUse returns an error if an address of the cluster is in use, or may be (INV-2). Otherwise it returns
 // the leaked addresses. Tunnel addresses do not count, because they end with the nodes' links.
-func checkNoAddressInUse(ctx context.Context, c *store.Cluster, r *release.Releaser) ([]gc.Leak, error) {
+func checkNoAddressInUse(ctx context.Context, c *store.Cluster, r *release.Releaser) ([]release.Batch, error) {
 	if err := checkNoMigration(ctx, c); err != nil {
 		return nil, err
 	}
@@ -108,13 +108,18 @@ func checkNoAddressInUse(ctx context.Context, c *store.Cluster, r *release.Relea
 	if err := checkAllReadable(s); err != nil {
 		return nil, err
 	}
-	all := owners.FindAllocations(s, func(l gc.Leak) bool {
-		owner := ipam.RulesOf(l.Slot.Type).Owner
-		return owner != ipam.OwnerNode && owner != ipam.OwnerBlock
-	})
-	leaked, refused, err := r.SelectLeaked(ctx, s, all)
-	if err != nil {
-		return nil, err
+	var leaked []release.Batch
+	var refused []error
+	for _, space := range s.Spaces() {
+		all := owners.FindAllocations(space, func(l gc.Leak) bool {
+			owner := ipam.RulesOf(l.Slot.Type).Owner
+			return owner != ipam.OwnerNode && owner != ipam.OwnerBlock
+		})
+		batch, inUse, err := r.SelectLeaked(ctx, space, all)
+		if err != nil {
+			return nil, err
+		}
+		leaked, refused = append(leaked, batch), append(refused, inUse...)
 	}
 	if len(refused) == 0 {
 		o, err := owners.ReadAll(ctx, c, s, r.Progress)
@@ -124,7 +129,7 @@ func checkNoAddressInUse(ctx context.Context, c *store.Cluster, r *release.Relea
 		if o.Unknown != "" {
 			return nil, fmt.Errorf("it is unknown whether pods use addresses: %s", o.Unknown)
 		}
-		refused = findUnrecordedUses(s.Pools, o)
+		refused = findUnrecordedUses(s.AllPools(), o)
 	}
 	return leaked, joinInUseErrors(refused)
 }
@@ -149,7 +154,7 @@ func checkAllReadable(s snapshot.Snapshot) error {
 			return fmt.Errorf("%s cannot be read, and may have addresses in use: %w; %s", u.Object, u.Err, advice)
 		}
 	}
-	if unknown := s.Where(block.Slot.Unknown); len(unknown) > 0 {
+	if unknown := s.WhereInAllSpaces(block.Slot.Unknown); len(unknown) > 0 {
 		return fmt.Errorf("the record of %s cannot be read, and the address may be in use; %s", unknown[0].Addr, advice)
 	}
 	return nil

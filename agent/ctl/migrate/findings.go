@@ -32,8 +32,8 @@ func AddFindings(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, fou
 		if err != nil {
 			m.Unknown = output.OneLine(c.Diagnose(err))
 			// The other allocator may still serve any range for which the migration has created a pool.
-			for _, candidate := range s.Pools {
-				if candidate.Name == move.PoolName(name, candidate.Spec.CIDR) {
+			for _, candidate := range s.AllPools() {
+				if move.SourceOf(candidate) == name {
 					m.Foreign = append(m.Foreign, candidate.Spec.CIDR)
 				}
 			}

@@ -87,6 +87,27 @@ If the command is interrupted, run it again. More: docs/operations.md.`,
 	return cmd
 }
 
+// renameInAllSpaces renames the node in one address space after the other, and adds up the results.
+func renameInAllSpaces(ctx context.Context, st store.Store, r ipam.RenameNodeRequest, p *output.Progress) (sum ipam.RenamedNode, err error) {
+	s, err := st.Snapshot(ctx, p)
+	if err != nil {
+		return sum, err
+	}
+	for _, space := range s.Spaces() {
+		err := st.InSpace(space.AddressSpace).Change(ctx, r.Plan, func(ctx context.Context, c *ipam.Client) error {
+			got, err := c.RenameNode(ctx, r)
+			sum.Blocks += got.Blocks
+			sum.Claims += got.Claims
+			sum.Allocations += got.Allocations
+			return err
+		})
+		if err != nil {
+			return sum, err
+		}
+	}
+	return sum, nil
+}
+
 func runRenameNode(cmd *cobra.Command, ds store.Opener, r ipam.RenameNodeRequest, force bool) error {
 	st, err := ds.OpenToChange(cmd)
 	if err != nil {
@@ -100,11 +121,7 @@ func runRenameNode(cmd *cobra.Command, ds store.Opener, r ipam.RenameNodeRequest
 	}
 	p := output.NewProgress(cmd.ErrOrStderr())
 	r.Progress = func(done, of int) { p.Count("blocks and claims of node %s: %d of %d", r.From, done, of) }
-	var got ipam.RenamedNode
-	err = st.Change(cmd.Context(), r.Plan, func(ctx context.Context, c *ipam.Client) error {
-		got, err = c.RenameNode(ctx, r)
-		return err
-	})
+	got, err := renameInAllSpaces(cmd.Context(), st, r, p)
 	p.Clear()
 	switch {
 	case errors.Is(err, ipam.ErrInvalid):

@@ -10,11 +10,13 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/agent/internal/featuregate"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/pool"
 )
 
 // moveStore adapts a store.Store to move.Store.
@@ -44,18 +46,29 @@ func (m moveStore) Apply(ctx context.Context, rehearse bool, objects ...v1alpha1
 	return err
 }
 
-// Delete implements move.Store. It deletes those of the named objects that exist. A pool that is marked as deleted
-// can vanish at any moment, so after ErrNotFound it reads the store and tries again.
-func (m moveStore) Delete(ctx context.Context, pools, reservations []string) (err error) {
+// Delete implements move.Store. The pools go first, because the guard of an existing pool cannot be deleted.
+func (m moveStore) Delete(ctx context.Context, pools, reservations []string) error {
+	if err := m.deleteExisting(ctx, pools, nil); err != nil {
+		return err
+	}
+	return m.deleteExisting(ctx, nil, reservations)
+}
+
+// deleteExisting deletes those of the named objects that exist. A pool that is marked as deleted can vanish at any
+// moment, so after ErrNotFound it reads the store and tries again.
+func (m moveStore) deleteExisting(ctx context.Context, pools, reservations []string) (err error) {
+	if len(pools)+len(reservations) == 0 {
+		return nil
+	}
 	for range store.MaxAttempts {
 		s, errRead := m.Snapshot(ctx)
 		var refs []store.Ref
-		for _, p := range s.Pools {
+		for _, p := range s.AllPools() {
 			if slices.Contains(pools, p.Name) {
 				refs = append(refs, store.Ref{Kind: store.KindPool, Name: p.Name})
 			}
 		}
-		for _, r := range s.Reservations {
+		for _, r := range s.AllReservations() {
 			if slices.Contains(reservations, r.Name) {
 				refs = append(refs, store.Ref{Kind: store.KindReservation, Name: r.Name})
 			}
@@ -72,18 +85,30 @@ func (m moveStore) Delete(ctx context.Context, pools, reservations []string) (er
 }
 
 // MarkDeleted implements move.Store.
-func (m moveStore) MarkDeleted(ctx context.Context, pool string) error {
+func (m moveStore) MarkDeleted(ctx context.Context, name string) error {
 	c, ok := m.st.Cluster()
 	if !ok {
 		return errors.New("an embedded store cannot mark a pool as deleted")
 	}
-	return c.MarkPoolDeleted(ctx, pool)
+	return c.MarkPoolDeleted(ctx, name)
 }
 
 // Change implements move.Store.
 func (m moveStore) Change(ctx context.Context, fn func(context.Context, *ipam.Client) error) error {
 	const rehearse = false
 	return m.st.Change(ctx, rehearse, fn)
+}
+
+// InSpace implements move.Store.
+func (m moveStore) InSpace(name string) move.Store { return moveStore{m.st.InSpace(name), m.p} }
+
+// NodesLacking implements move.Store.
+func (m moveStore) NodesLacking(ctx context.Context, feature pool.Feature) ([]string, error) {
+	c, ok := m.st.Cluster()
+	if !ok {
+		return nil, nil
+	}
+	return featuregate.Cluster{API: c.Config, Affinities: c.Records.Store().Affinities}.NodesLacking(ctx, feature)
 }
 
 // NewMoveStore returns st as the store of a migration.

@@ -19,7 +19,7 @@ func whereaboutsCommand(ds store.Opener) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   move.Whereabouts,
 		Short: "Migrate from whereabouts without restarting pods",
-		Long: `Migrate every NetworkAttachmentDefinition that uses whereabouts to Allod. Each range becomes a pool,
+		Long: `Migrate every NetworkAttachmentDefinition that uses whereabouts to Allod. Each subnet becomes a pool,
 and running pods keep their addresses. New pods of these networks wait for some seconds: whereabouts
 is closed before Allod allocates an address.
 

@@ -77,3 +77,6 @@ func YesOrNo(b bool) string {
 	}
 	return "no"
 }
+
+// InSpace returns the words that follow an address or a block of an address space, or "" for the default space.
+func InSpace(name string) string { return Prefixed(" in address space ", name) }

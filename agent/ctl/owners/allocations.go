@@ -14,11 +14,10 @@ import (
 
 // place is one record of an address; an address may be in several blocks.
 type place struct {
+	space string
 	block netip.Prefix
 	addr  netip.Addr
 }
-
-func placeOf(l gc.Leak) place { return place{l.Block, l.Addr} }
 
 // FindAllocations returns the allocations that match, sorted so that those of a gc.Unit follow each other. An
 // allocation that cannot be read matches nothing. The type gc.Leak only locates an allocation here; it need

@@ -37,10 +37,14 @@ func ConfirmFindings(ctx context.Context, c *store.Cluster, s snapshot.Snapshot,
 			addrs = append(addrs, f.Addr)
 		}
 	}
-	s, err := rereadBlocks(ctx, c, s, addrs)
-	if err != nil {
-		return nil, c.Diagnose(err)
+	// A pod that seemed to use an address without a record may meanwhile have one in any address space.
+	for _, space := range s.Spaces() {
+		var err error
+		if s, err = rereadBlocks(ctx, c, s.In(space.AddressSpace), addrs); err != nil {
+			return nil, c.Diagnose(err)
+		}
 	}
+	s = s.In("")
 	o, err := Read(ctx, c, s, holders)
 	if err != nil {
 		return nil, err
@@ -91,7 +95,7 @@ func rereadBlocks(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, ad
 	g.SetLimit(maxParallelReads)
 	for i, cidr := range cidrs {
 		g.Go(func() error {
-			e, err := c.Records.Store().Blocks.Get(ctx, cidr)
+			e, err := c.Records.Store().Spaces.Open(s.AddressSpace).Blocks.Get(ctx, cidr)
 			_, isUnreadable := errors.AsType[*datastore.UnreadableError](err)
 			if isUnreadable || errors.Is(err, datastore.ErrNotFound) {
 				errs[i] = err
@@ -111,7 +115,7 @@ func rereadBlocks(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, ad
 		case errs[i] == nil:
 			s.Blocks = append(s.Blocks, b)
 		case !errors.Is(errs[i], datastore.ErrNotFound):
-			s.Unreadable = append(slices.Clone(s.Unreadable), snapshot.Unreadable{Object: snapshot.BlockObject(cidrs[i]), Err: errs[i]})
+			s.Unreadable = append(slices.Clone(s.Unreadable), snapshot.Unreadable{Object: s.BlockObject(cidrs[i]), Err: errs[i]})
 		}
 	}
 	s.Sort()

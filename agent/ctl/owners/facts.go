@@ -126,7 +126,7 @@ func Read(ctx context.Context, st store.Store, s snapshot.Snapshot, holders []gc
 }
 
 // ReadAll lists all pods and nodes. It lists the VMs, and the keepers of a kind, only if one of them has an
-// address in s.
+// address in any address space of s.
 func ReadAll(ctx context.Context, st store.Store, s snapshot.Snapshot, p *output.Progress) (Facts, error) {
 	c, ok := st.Cluster()
 	if !ok {
@@ -137,11 +137,11 @@ func ReadAll(ctx context.Context, st store.Store, s snapshot.Snapshot, p *output
 		return unknownIfForbidden(c, err)
 	}
 	o := Facts{existenceFacts: k}
-	vms := s.Where(block.Slot.OfVM)
+	vms := s.WhereInAllSpaces(block.Slot.OfVM)
 	if len(vms) > 0 {
 		o.vmFault = k.ListVMs(ctx)
 	}
-	o.keeperFault = k.ListKeepers(ctx, HoldersAt(s.Where(gc.Outlives)))
+	o.keeperFault = k.ListKeepers(ctx, HoldersAt(s.WhereInAllSpaces(gc.Outlives)))
 	migrating := slices.DeleteFunc(vms, func(at snapshot.Place) bool { return !at.Slot.Alternate.HasPod() })
 	return withInstances(ctx, c, o, HoldersAt(migrating))
 }

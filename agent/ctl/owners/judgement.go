@@ -26,28 +26,30 @@ type Judgement struct {
 	Collector Collector
 }
 
-// Judge applies the rule of the collector to the allocations of s.
+// Judge applies the rule of the collector to the allocations in all address spaces of s.
 func Judge(s snapshot.Snapshot, f audit.Facts) Judgement {
 	j := Judgement{Facts: f, Policy: gc.Policy{Grace: s.Settings().LeakGracePeriod}, suspects: map[place]gc.Leak{}}
-	for _, l := range audit.Suspects(s, f) {
-		j.suspects[placeOf(l)] = l
+	for _, space := range s.Spaces() {
+		for _, l := range audit.Suspects(space, f) {
+			j.suspects[place{space.AddressSpace, l.Block, l.Addr}] = l
+		}
 	}
 	return j
 }
 
 // Suspect returns the collector's suspicion of an allocation, or false if the allocation has an owner.
-func (j Judgement) Suspect(allocation gc.Leak) (gc.Leak, bool) {
-	l, ok := j.suspects[placeOf(allocation)]
+func (j Judgement) Suspect(space string, allocation gc.Leak) (gc.Leak, bool) {
+	l, ok := j.suspects[place{space, allocation.Block, allocation.Addr}]
 	return l, ok
 }
 
 // Classify returns what the collector decides now about the address a in the block b. gc.Classify looks at one
 // address alone. The suspects add what only a look at all addresses shows: a sibling that is in use, a newer
 // address of the same owner, and the pods that keep a tunnel address.
-func (j Judgement) Classify(b netip.Prefix, a netip.Addr, s block.Slot) (gc.Verdict, gc.Reason) {
+func (j Judgement) Classify(space string, b netip.Prefix, a netip.Addr, s block.Slot) (gc.Verdict, gc.Reason) {
 	h := gc.HolderOf(a, s)
 	node, owner := gc.PresenceOf(j.Facts, a, s)
-	suspect, isSuspect := j.suspects[place{b, a}]
+	suspect, isSuspect := j.suspects[place{space, b, a}]
 	isTunnel := ipam.RulesOf(h.Type).Owner == ipam.OwnerNode
 	switch {
 	case suspect.Reason == gc.SiblingIsInUse, isTunnel && isSuspect: // these depend on other addresses
@@ -65,7 +67,7 @@ func (j Judgement) Classify(b netip.Prefix, a netip.Addr, s block.Slot) (gc.Verd
 // Otherwise it makes no call.
 func (j Judgement) WithCollector(ctx context.Context, st store.Store, places []snapshot.Place) Judgement {
 	needsCollector := func(at snapshot.Place) bool {
-		_, reason := j.Classify(at.Block.CIDR, at.Addr, at.Slot)
+		_, reason := j.Classify(at.AddressSpace, at.Block.CIDR, at.Addr, at.Slot)
 		return at.Slot.State == block.Allocated && audit.NeedsCollector(reason)
 	}
 	if c, ok := st.Cluster(); ok && slices.ContainsFunc(places, needsCollector) {

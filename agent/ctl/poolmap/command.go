@@ -74,7 +74,7 @@ func run(cmd *cobra.Command, ds *store.Opener, out output.Format, args []string)
 	list := List{Pools: slices.DeleteFunc(summarizePools(s, occupied), func(p Pool) bool {
 		return len(names) > 0 && !slices.Contains(names, p.Name)
 	})}
-	if len(s.Pools)+len(s.Unreadable) == 0 {
+	if len(s.AllPools())+len(s.Unreadable) == 0 {
 		fmt.Fprintln(cmd.ErrOrStderr(), view.NoPoolsAdvice(cli.Program(cmd)))
 	}
 	if note := view.DescribeBlocksWithoutPool(s, cli.Program(cmd)); note != "" {

@@ -61,13 +61,22 @@ type Cell struct {
 
 // summarizePools returns the figures of each pool of s. occupied is the result of view.OccupiedAddresses.
 func summarizePools(s snapshot.Snapshot, occupied []pool.Occupied) []Pool {
+	rows := map[string]view.PoolRow{}
+	for _, row := range view.PoolRows(s, occupied...) {
+		rows[row.Name] = row
+	}
+	return snapshot.Gather(s, func(space snapshot.Snapshot) []Pool { return summarizeSpace(space, rows) })
+}
+
+// summarizeSpace returns the figures of the pools of one address space. rows has the row of each pool by name.
+func summarizeSpace(s snapshot.Snapshot, rows map[string]view.PoolRow) []Pool {
 	reserved := s.Reserved()
 	usage := s.Utilization(reserved).Pools
 	pools := make([]Pool, len(s.Pools))
-	for i, row := range view.PoolRows(s, occupied...) {
+	for i, p := range s.Pools {
 		pools[i] = Pool{
-			PoolRow: row, Cells: []Cell{}, spec: s.Pools[i].Spec, usage: usage[i].Usage,
-			unassignable: pool.NewUnassignable(s.Pools[i], reserved), isAffinityStrict: s.Settings().StrictAffinity,
+			PoolRow: rows[p.Name], Cells: []Cell{}, spec: p.Spec, usage: usage[i].Usage,
+			unassignable: pool.NewUnassignable(p, reserved), isAffinityStrict: s.Settings().StrictAffinity,
 		}
 	}
 	for _, b := range s.Blocks {
@@ -81,9 +90,10 @@ func summarizePools(s snapshot.Snapshot, occupied []pool.Occupied) []Pool {
 		p := &pools[i]
 		p.Namespaces = p.rankUsers(func(o block.Owner) string { return o.Namespace })
 		p.Nodes = p.rankUsers(func(o block.Owner) string { return o.Node })
-		p.freeBlocks = p.countFreeBlocks(reserved)
+		p.freeBlocks = p.countFreeBlocks(slices.DeleteFunc(slices.Clone(reserved), func(r pool.Reservation) bool { return r.IsGuardOf(s.Pools[i]) }))
 		p.FreeBlocks = p.freeBlocks.String()
-		if !s.Embedded && !slices.Contains(p.spec.AllowedUses, pool.UseLoadBalancer) {
+		isForNodes := p.spec.Allows(pool.UseWorkload) || p.spec.Allows(pool.UseTunnel)
+		if !s.Embedded && isForNodes {
 			p.nodeRoom = p.countRoomForNodes()
 			p.RoomForNodes = p.nodeRoom.String()
 		}
@@ -114,13 +124,21 @@ func (p *Pool) rankUsers(nameOf func(block.Owner) string) []User {
 // isClaimed reports whether b is out of reach for a new node.
 func isClaimed(b snapshot.Block) bool { return !b.Affinity.IsZero() || !b.Empty() }
 
-// countFreeBlocks counts the blocks that are neither claimed nor wholly reserved.
+// countFreeBlocks counts the blocks that are neither claimed, nor wholly reserved or outside the ranges.
 func (p *Pool) countFreeBlocks(reserved []pool.Reservation) *big.Int {
 	var unclaimed, unusable netipx.IPSetBuilder
 	unclaimed.AddPrefix(p.spec.CIDR)
 	for _, b := range p.blocks {
 		if isClaimed(b) {
 			unclaimed.RemovePrefix(b.CIDR)
+		}
+	}
+	if len(p.spec.Ranges) > 0 {
+		unusable.AddPrefix(p.spec.CIDR)
+	}
+	for _, r := range p.spec.Ranges {
+		for _, interval := range r.Intervals() {
+			unusable.RemoveRange(interval)
 		}
 	}
 	for _, r := range reserved {

@@ -48,7 +48,7 @@ func (p *Pool) text(t output.Terminal, program string) string {
 	}
 	state := unpainted(p.State)
 	state.text = t.Paint(view.ColorOfState(p.State), state.text)
-	lines := joinPhrases([]phrase{unpainted("Pool " + p.Name), unpainted(p.CIDR), state, unpainted(use)}, t.Width)
+	lines := joinPhrases([]phrase{unpainted("Pool " + p.Name), unpainted(p.CIDR + output.InSpace(p.AddressSpace)), state, unpainted(use)}, t.Width)
 	lines = append(lines, p.draw(t)...)
 	lines = append(lines, "")
 
@@ -62,12 +62,18 @@ func (p *Pool) text(t output.Terminal, program string) string {
 			label = ""
 		}
 	}
+	label := "Ranges"
+	for _, r := range p.Ranges {
+		addItem(label, r.Describe())
+		label = ""
+	}
 	addItem("Namespaces", describeUsers(p.Namespaces, t.Width-labelWidth))
 	addItem("Nodes", describeUsers(p.Nodes, t.Width-labelWidth))
 	if p.isActive() {
 		addItem("Room", p.describeRoom())
 		addItem("Forecast", p.describeForecast())
 	}
+	addItem("Edit", p.DescribeEdit())
 	if cause, step, _ := strings.Cut(p.Advice(program), "\n"); cause != "" {
 		addItem("Problem", cause)
 		addItem("", step)

@@ -17,6 +17,7 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/cli"
+	"github.com/allod/allod/agent/ctl/convert"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -26,6 +27,7 @@ import (
 func ApplyCommand(ds store.Opener) *cobra.Command {
 	var files []string
 	var dryRun dryRunFlag
+	var converts bool
 	cmd := &cobra.Command{
 		Use:   "apply -f FILE",
 		Short: "Create or change pools, reservations and the configuration",
@@ -38,6 +40,11 @@ the datastore lacks, for example after the datastore was lost.
 
 A reservation may name ranges and addresses beside CIDRs: 192.0.2.21-192.0.2.139 is
 stored as the CIDRs that cover exactly this range.
+
+With --convert, each IPAddressPool of MetalLB and each CiliumLoadBalancerIPPool becomes
+a range with the same name. Ranges in one /24 (IPv6: /64) share an IPPool, which is named
+after that subnet, so convert all pools in one command. A warning names each field that
+is not carried over.
 
 Every object is read and checked first. When one is refused, nothing is changed.
 If a write to Kubernetes fails anyway, apply reports what was written; apply the
@@ -52,21 +59,27 @@ On Kubernetes apply also activates the pools, and updates the labels of the affe
 It warns if a pool with IPs in use loses its tunnel or NAT, and if a pool contains
 addresses of nodes or Services.
 
-The cidr of a pool cannot change. Its blockSize cannot change while blocks of another
-size exist, and its gateway cannot become an address that is in use. A pool that
+The cidr of a pool can be widened if that overlaps no other pool, and narrowed if no IP
+outside is in use. Its ranges can change at any time; no owner loses its IP. On Kubernetes
+the first ranges, and a pool in an address space, wait until all agents support them.
+
+The addressSpace cannot change. The blockSize cannot change while blocks of another
+size exist, and the gateway cannot become an address that is in use. A pool that
 overlaps an older pool, or blocks of another size, is stored but not active:
 apply warns about it, the exit code is 0, and "check" reports a problem.`,
 		Example: `  allod-agent apply -f pools.yaml
   allod-agent apply -f pools.yaml --dry-run
   allod-agent apply -f /etc/allod/manifests -f site.yaml
+  allod-agent apply -f metallb-pools.yaml --convert
   kubectl get ippools.ipam.allod.io -o yaml | allod-agent apply --datastore bolt -f -`,
 		Args: cli.NoArgs("apply takes its manifests with -f"),
-		RunE: func(cmd *cobra.Command, _ []string) error { return runApply(cmd, ds, files, bool(dryRun)) },
+		RunE: func(cmd *cobra.Command, _ []string) error { return runApply(cmd, ds, files, bool(dryRun), converts) },
 	}
 	cmd.Flags().StringArrayVarP(&files, "filename", "f", nil,
 		"file or directory with manifests, - for standard input (repeatable, required)")
 	cmd.Flags().Var(&dryRun, "dry-run", "check the objects and print the results, but change nothing; --dry-run=client and --dry-run=server do the same")
 	cmd.Flags().Lookup("dry-run").NoOptDefVal = "true"
+	cmd.Flags().BoolVar(&converts, "convert", false, "make IPPools of the address pools of MetalLB and Cilium")
 	ds.Bind(cmd)
 	return cmd
 }
@@ -93,13 +106,18 @@ func (f *dryRunFlag) Set(s string) error {
 	return nil
 }
 
-func runApply(cmd *cobra.Command, ds store.Opener, files []string, dryRun bool) error {
+func runApply(cmd *cobra.Command, ds store.Opener, files []string, dryRun, converts bool) error {
 	if err := validateSources(files); err != nil {
 		return config.UsageError{Err: err}
 	}
 	ctx := cmd.Context()
+	var converter convert.Converter
+	foreign := convert.Refuse
+	if converts {
+		foreign = converter.Read
+	}
 	objects, err := readInterruptibly(ctx, func() ([]v1alpha1.Object, error) {
-		return readManifests(files, cmd.InOrStdin())
+		return readManifests(files, cmd.InOrStdin(), foreign, converter.Pools)
 	})
 	if err != nil {
 		return cli.NothingChanged(err)
@@ -107,6 +125,12 @@ func runApply(cmd *cobra.Command, ds store.Opener, files []string, dryRun bool) 
 	st, err := ds.OpenToChange(cmd)
 	if err != nil {
 		return err
+	}
+	for _, note := range converter.Notes {
+		fmt.Fprintln(cmd.ErrOrStderr(), "note:", note)
+	}
+	for _, warning := range converter.Warnings {
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", warning)
 	}
 	warnOfLabels(cmd.ErrOrStderr(), objects)
 	apply := st.Apply
@@ -185,12 +209,13 @@ func validateSources(files []string) error {
 	return nil
 }
 
-// reportApplied prints the result for each object, the warnings and the notes. A dry run also lists the changed fields.
+// reportApplied prints the result for each object, the warnings and the notes. It lists the changed fields in a dry
+// run, and for a pool whose CIDR or ranges have changed.
 func reportApplied(out, errOut io.Writer, done []store.Applied, dryRun bool) error {
 	var lines, warnings strings.Builder
 	for _, a := range done {
 		fmt.Fprintf(&lines, "%s %s%s\n", a.Ref, a.Result, output.DryRunMark(dryRun))
-		if dryRun {
+		if dryRun || a.HasNewAddresses {
 			for _, change := range a.Changes {
 				fmt.Fprintf(&lines, "  %s\n", change)
 			}

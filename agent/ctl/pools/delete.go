@@ -29,7 +29,7 @@ ipamconfig.
 
 A pool can be deleted when none of its addresses is allocated or cooling. To retire a
 pool that is in use, apply it with "disabled: true", wait until its pods are gone, then
-delete it. To change a pool's cidr or blockSize, delete it and apply the new one.
+delete it. To change a pool's blockSize or addressSpace, delete it and apply the new one.
 Addresses that are recorded only because pods of another CNI plugin report them do not keep
 a pool: delete releases them.
 

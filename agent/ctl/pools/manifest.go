@@ -17,8 +17,9 @@ import (
 
 // readManifests reads and validates the objects of all sources. A source is a file, a directory, or
 // "-" for stdin. Of a directory it reads *.yaml, *.yml and *.json by name, and no subdirectories. If
-// anything is wrong, it returns all errors together and no objects.
-func readManifests(sources []string, stdin io.Reader) ([]v1alpha1.Object, error) {
+// anything is wrong, it returns all errors together and no objects. foreign reads the objects of other
+// products, and converted then returns what has become of them.
+func readManifests(sources []string, stdin io.Reader, foreign v1alpha1.ForeignReader, converted func() ([]v1alpha1.Object, error)) ([]v1alpha1.Object, error) {
 	var (
 		objects []v1alpha1.Object
 		errs    []error
@@ -28,20 +29,25 @@ func readManifests(sources []string, stdin io.Reader) ([]v1alpha1.Object, error)
 	if err != nil {
 		errs = append(errs, err)
 	}
-	for _, f := range files {
-		list, err := readManifest(f, stdin)
+	add := func(origin string, list []v1alpha1.Object, err error) {
 		if err != nil {
 			errs = append(errs, err)
 		}
 		for _, o := range list {
 			if first, dup := seen[o.Ref()]; dup {
-				errs = append(errs, fmt.Errorf("%s: metadata.name: %s is already in %s", f, o.Ref(), first))
+				errs = append(errs, fmt.Errorf("%s: metadata.name: %s is already in %s", origin, o.Ref(), first))
 				continue
 			}
-			seen[o.Ref()] = f
+			seen[o.Ref()] = origin
 			objects = append(objects, o)
 		}
 	}
+	for _, f := range files {
+		list, err := readManifest(f, stdin, foreign)
+		add(f, list, err)
+	}
+	list, err := converted()
+	add("--convert", list, err)
 	if len(errs) > 0 {
 		return nil, errors.Join(errs...)
 	}
@@ -95,7 +101,7 @@ func manifestsIn(folder string) ([]string, error) {
 }
 
 // readManifest reads one file, or stdin. Each error begins with the name of the file.
-func readManifest(name string, stdin io.Reader) ([]v1alpha1.Object, error) {
+func readManifest(name string, stdin io.Reader, foreign v1alpha1.ForeignReader) ([]v1alpha1.Object, error) {
 	r := stdin
 	if name == "-" {
 		name = "standard input"
@@ -107,7 +113,7 @@ func readManifest(name string, stdin io.Reader) ([]v1alpha1.Object, error) {
 		defer func() { _ = f.Close() }() // read only
 		r = f
 	}
-	objects, err := v1alpha1.DecodeManifest(r)
+	objects, err := v1alpha1.DecodeMixedManifest(r, foreign)
 	if err != nil {
 		return nil, cli.PrefixErrors(name, err)
 	}

@@ -33,6 +33,7 @@ func SplitCommand(ds store.Opener) *cobra.Command {
 		Long: `Replace a pool by N pools of equal size, called NAME-0 and so on, with the same settings.
 N is a power of two, and no part may be smaller than a block. No address that is in use
 changes, and new pods get addresses all the time. IPReservations stay as they are.
+A pool with ranges cannot be split: add ranges to it instead.
 
 Afterwards the pool is gone. A pod, Service, namespace or network configuration that names it, or
 its CIDR, gets no address until it names the new pools.
@@ -92,6 +93,11 @@ func runSplit(cmd *cobra.Command, ds store.Opener, r ipam.SplitRequest) error {
 		return err
 	}
 	p := output.NewProgress(cmd.ErrOrStderr())
+	s, err := st.Snapshot(cmd.Context(), p)
+	if err != nil {
+		return cli.NothingChanged(err)
+	}
+	st = st.InSpace(s.OfPool(r.Pool).AddressSpace)
 	r.Progress = func(done, of int) { p.Count("updating blocks and claims: %d of %d", done, of) }
 	var got ipam.Split // the result of the latest call of split
 	split := func(plan bool) error {

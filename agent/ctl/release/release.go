@@ -19,6 +19,7 @@ type releaseOptions struct {
 	host          Host
 	handles       []string
 	reports       []string
+	space         string
 	force, dryRun bool
 
 	// The next three are flags of --stopped only.
@@ -57,6 +58,9 @@ together or not at all. An embedded store cannot tell whether an owner exists: t
 release needs --force. With --force an owner that still runs loses its address, and two
 pods then use it.
 
+If pools of several address spaces contain an address, name its space with --address-space.
+Handles, reports and --stopped cover all spaces.
+
 Unlike the collector, release does not wait for the grace period. After "kubectl delete pod
 --force", make sure that the pod's containers have stopped before you release its address.
 
@@ -90,6 +94,7 @@ released.`,
 	fs := cmd.Flags()
 	fs.StringArrayVar(&o.handles, "handle", nil, "release all addresses of this handle (repeatable)")
 	fs.StringArrayVar(&o.reports, "from-report", nil, "release the IP addresses that this report of check -o json lists as leaked; if you give several reports, an address must be leaked in all of them")
+	fs.StringVar(&o.space, "address-space", "", `address space of the addresses and handles; "default" names the default space`)
 	fs.BoolVar(&o.force, "force", false, "also release addresses whose owner exists or cannot be looked up")
 	fs.BoolVar(&o.dryRun, "dry-run", false, "say what would be released, and change nothing")
 	fs.BoolVar(&o.stopped, "stopped", false, "without Kubernetes, release the IP addresses of this host's stopped containers")
@@ -97,6 +102,7 @@ released.`,
 	o.out.AddFlag(cmd)
 	fs.Lookup("output").Usage = "format of the output of --stopped: " + fs.Lookup("output").Usage
 	o.ds.Bind(cmd)
+	o.ds.CompleteFlag(cmd, "address-space", store.SpaceNames)
 	return cmd
 }
 
@@ -127,7 +133,7 @@ func (o *releaseOptions) run(cmd *cobra.Command, args []string) error {
 		return cli.NothingChanged(err)
 	}
 	if hasNames {
-		err = r.releaseNamed(cmd.Context(), s, addrs, o.handles)
+		err = r.releaseNamed(cmd.Context(), s, addrs, o.handles, o.space)
 	} else {
 		err = r.releaseReported(cmd.Context(), s, reports)
 	}
@@ -146,6 +152,8 @@ func (o *releaseOptions) runStopped(cmd *cobra.Command) error {
 func (o *releaseOptions) validate(hasNames, hasOutputFlag bool) error {
 	hasReports := len(o.reports) > 0
 	switch {
+	case o.space != "" && !hasNames:
+		return errors.New("--address-space is for addresses and handles that are named")
 	case o.stopped && (hasNames || hasReports || o.force):
 		return errors.New("--stopped selects the addresses itself, and cannot be combined with addresses, --handle, --from-report or --force")
 	case o.stopped:

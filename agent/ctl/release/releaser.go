@@ -24,9 +24,16 @@ import (
 	"github.com/allod/allod/ipam/plaintext"
 )
 
-// DescribeAllocation names an address and its owner.
-func DescribeAllocation(l gc.Leak) string {
-	return fmt.Sprintf("%s (%s)", l.Addr, snapshot.OwnerOf(l.Slot))
+// DescribeAllocation names an address of an address space, and its owner.
+func DescribeAllocation(space string, l gc.Leak) string {
+	return fmt.Sprintf("%s%s (%s)", l.Addr, output.InSpace(space), snapshot.OwnerOf(l.Slot))
+}
+
+// Batch has the allocations to release in one address space.
+type Batch struct {
+	space  string
+	leaks  []gc.Leak
+	owners gc.LiveFacts // with which Release checks the owners again; nil with --force
 }
 
 // Releaser releases allocations of a store, and prints a line for each to Out.
@@ -34,7 +41,6 @@ type Releaser struct {
 	Store         store.Store
 	Out           io.Writer
 	Progress      *output.Progress
-	live          gc.LiveFacts // set by SelectLeaked
 	force, dryRun bool
 	released      int
 	Skipped       int   // allocations that were left alone
@@ -42,38 +48,58 @@ type Releaser struct {
 }
 
 // releaseNamed releases the addresses and handles that the operator has named. If one of them is refused, it
-// releases none. With an address it releases all addresses of the same gc.Unit (INV-9).
-func (r *Releaser) releaseNamed(ctx context.Context, s snapshot.Snapshot, addrs []netip.Addr, handles []string) error {
-	namedHandles := map[block.HandleID]bool{}
-	namedUnits := map[gc.Unit]bool{}
-	for _, h := range handles {
-		namedHandles[block.HandleID(h)] = true
+// releases none. With an address it releases all addresses of the same gc.Unit (INV-9). onlySpace is the value of
+// --address-space.
+func (r *Releaser) releaseNamed(ctx context.Context, s snapshot.Snapshot, addrs []netip.Addr, handles []string, onlySpace string) error {
+	spaces, err := selectSpaces(s, onlySpace)
+	if err != nil {
+		return cli.NothingChanged(err)
 	}
+	type unitInSpace struct {
+		space string
+		gc.Unit
+	}
+	namedUnits := map[unitInSpace]bool{}
 	var errs []error
 	for _, a := range addrs {
-		for _, at := range s.Find(a) {
+		places := s.FindInAllSpaces(a)
+		if onlySpace != "" {
+			places = spaces[0].Find(a)
+		}
+		if err := checkOneSpace(places); err != nil {
+			errs = append(errs, err)
+			continue
+		}
+		for _, at := range places {
 			switch row := view.PlaceRow(s, at); {
 			case row.UnknownOwner:
 				errs = append(errs, fmt.Errorf("%s: its record cannot be read (see \"allod-agent check\")", a))
 			case row.State == snapshot.StateAllocated:
-				namedUnits[gc.UnitOf(at.Slot)] = true
+				namedUnits[unitInSpace{at.AddressSpace, gc.UnitOf(at.Slot)}] = true
 			default:
-				r.Say("%s is not in use: %s", a, row.State)
+				r.Say("%s%s is not in use: %s", a, output.InSpace(at.AddressSpace), row.State)
 			}
 		}
 	}
-	all := owners.FindAllocations(s, func(l gc.Leak) bool { return namedHandles[l.Slot.Handle] || namedUnits[gc.UnitOf(l.Slot)] })
-	for _, id := range handles {
-		if !slices.ContainsFunc(all, func(l gc.Leak) bool { return l.Slot.Handle == block.HandleID(id) }) {
-			r.Say("handle %s has no address", id)
+
+	var batches []Batch
+	hasAddress := map[block.HandleID]bool{}
+	for _, space := range spaces {
+		all := owners.FindAllocations(space, func(l gc.Leak) bool {
+			return slices.Contains(handles, string(l.Slot.Handle)) || namedUnits[unitInSpace{space.AddressSpace, gc.UnitOf(l.Slot)}]
+		})
+		for _, l := range all {
+			hasAddress[l.Slot.Handle] = true
 		}
-	}
-	if !r.force {
-		var refused []error
-		var err error
-		if all, refused, err = r.SelectLeaked(ctx, s, all); err != nil {
+		if r.force {
+			batches = append(batches, Batch{space: space.AddressSpace, leaks: all})
+			continue
+		}
+		leaked, refused, err := r.SelectLeaked(ctx, space, all)
+		if err != nil {
 			return cli.NothingChanged(err)
 		}
+		batches = append(batches, leaked)
 		for _, why := range refused {
 			advice := "--force releases it anyway"
 			if errors.Is(why, errVMExists) {
@@ -84,10 +110,44 @@ func (r *Releaser) releaseNamed(ctx context.Context, s snapshot.Snapshot, addrs 
 			errs = append(errs, fmt.Errorf("%w; %s", why, advice))
 		}
 	}
+	for _, id := range handles {
+		if !hasAddress[block.HandleID(id)] {
+			r.Say("handle %s has no address", id)
+		}
+	}
 	if err := errors.Join(errs...); err != nil {
 		return cli.NothingChanged(err)
 	}
-	return r.Release(ctx, all)
+	return r.Release(ctx, batches...)
+}
+
+// selectSpaces returns the address space with this name on the command line, or all spaces for "".
+func selectSpaces(s snapshot.Snapshot, name string) ([]snapshot.Snapshot, error) {
+	if name == "" {
+		return s.Spaces(), nil
+	}
+	var known []string
+	for _, space := range s.Spaces() {
+		known = append(known, cmp.Or(space.AddressSpace, store.DefaultSpace))
+		if known[len(known)-1] == name {
+			return []snapshot.Snapshot{space}, nil
+		}
+	}
+	return nil, view.CheckKnown("address space", known, name)
+}
+
+// checkOneSpace returns an error if the places of an address are in several address spaces. That holds also if the
+// address is in use in only one of them, because the operator may mean an owner that has released it meanwhile.
+func checkOneSpace(places []snapshot.Place) error {
+	var names []string
+	for _, at := range places {
+		names = append(names, cmp.Or(at.AddressSpace, store.DefaultSpace))
+	}
+	if names = slices.Compact(names); len(names) == 1 {
+		return nil
+	}
+	return fmt.Errorf(`%s is in several address spaces (%s); choose one with --address-space ("allod-agent who-has %[1]s" shows the owners)`,
+		places[0].Addr, strings.Join(names, ", "))
 }
 
 // errVMExists is the reason to keep the address of a VM that exists; only --force takes it away. That holds
@@ -100,94 +160,110 @@ var errServiceHasIt = errors.New("a Service has it")
 
 // SelectLeaked returns the allocations that may be released without --force: those that are leaked by the rule of
 // the collector (INV-13), and retained sticky addresses that no pod waits for. refused has the reason to keep each
-// of the others. It also sets r.live, with which Release checks the owners again.
-func (r *Releaser) SelectLeaked(ctx context.Context, s snapshot.Snapshot, all []gc.Leak) (leaked []gc.Leak, refused []error, err error) {
+// of the others. all must be of the address space of s.
+func (r *Releaser) SelectLeaked(ctx context.Context, s snapshot.Snapshot, all []gc.Leak) (leaked Batch, refused []error, err error) {
 	o, err := owners.Read(ctx, r.Store, s, owners.HoldersOf(all))
 	if err != nil {
-		return nil, nil, err
+		return Batch{}, nil, err
 	}
-	r.live = o.Live()
+	space := s.AddressSpace
+	leaked = Batch{space: space, owners: o.Live()}
 	j := owners.Judge(s, o)
 	for _, a := range all {
 		if a.Slot.OfVM() && o.VM(a.Slot.Active).Is == gc.Present {
 			_, details := j.VMState(a.Slot)
-			why := fmt.Errorf("%s is kept: %w (%s)", DescribeAllocation(a), errVMExists, details)
-			if l, _ := j.Suspect(a); l.Reason == gc.InterfaceGone {
-				why = fmt.Errorf("%s is kept: its VM exists, and runs without it; the collector releases it if that lasts", DescribeAllocation(a))
+			why := fmt.Errorf("%s is kept: %w (%s)", DescribeAllocation(space, a), errVMExists, details)
+			if l, _ := j.Suspect(space, a); l.Reason == gc.InterfaceGone {
+				why = fmt.Errorf("%s is kept: its VM exists, and runs without it; the collector releases it if that lasts", DescribeAllocation(space, a))
 			}
 			refused = append(refused, why)
 			continue
 		}
-		if l, suspect := j.Suspect(a); suspect && l.Reason != gc.SiblingIsInUse {
-			leaked = append(leaked, l)
+		if l, suspect := j.Suspect(space, a); suspect && l.Reason != gc.SiblingIsInUse {
+			leaked.leaks = append(leaked.leaks, l)
 			continue
 		}
 		services := o.LoadBalancers.NamesKeeping(gc.HolderOf(a.Addr, a.Slot))
 		if a.Slot.OfService() && len(services) > 0 {
-			refused = append(refused, fmt.Errorf("%s is kept: %w (%s)", DescribeAllocation(a), errServiceHasIt, output.FirstFew(services)))
+			refused = append(refused, fmt.Errorf("%s is kept: %w (%s)", DescribeAllocation(space, a), errServiceHasIt, output.FirstFew(services)))
 			continue
 		}
-		_, reason := j.Classify(a.Block, a.Addr, a.Slot)
+		_, reason := j.Classify(space, a.Block, a.Addr, a.Slot)
 		if reason == gc.Retained && a.Slot.IsSticky() {
-			if why := checkRetainedIsUnwanted(a, o); why != nil {
+			if why := checkRetainedIsUnwanted(space, a, o); why != nil {
 				refused = append(refused, why)
 			} else {
 				a.Reason = reason
-				leaked = append(leaked, a)
+				leaked.leaks = append(leaked.leaks, a)
 			}
 			continue
 		}
 		_, why, _ := strings.Cut(j.DescribeReason(reason, a.Addr, a.Slot), ": ") // "kept" replaces the label, such as "In use"
-		refused = append(refused, fmt.Errorf("%s is kept: %s%s", DescribeAllocation(a), why, output.Prefixed(": ", o.WhyIncomplete())))
+		refused = append(refused, fmt.Errorf("%s is kept: %s%s", DescribeAllocation(space, a), why, output.Prefixed(": ", o.WhyIncomplete())))
 	}
 	return leaked, refused, nil
 }
 
 // checkRetainedIsUnwanted returns why a retained address needs --force, or nil. That its StatefulSet still exists
 // is no reason, because the operator accepts that the next pod gets a new address.
-func checkRetainedIsUnwanted(a gc.Leak, o owners.Facts) error {
+func checkRetainedIsUnwanted(space string, a gc.Leak, o owners.Facts) error {
 	switch pod := a.Slot.Active; {
 	case !a.Slot.Retained():
-		return fmt.Errorf("%s is kept: its pod no longer exists, but may still run because node %s has seen no CNI DEL; after a release the next pod gets another address", DescribeAllocation(a), pod.Node)
+		return fmt.Errorf("%s is kept: its pod no longer exists, but may still run because node %s has seen no CNI DEL; after a release the next pod gets another address", DescribeAllocation(space, a), pod.Node)
 	case pod.Keeper.IsClaim(): // any pod may be waiting for it
-		return fmt.Errorf("%s is kept: %s exists; delete the claim", DescribeAllocation(a), pod.KeeperName())
+		return fmt.Errorf("%s is kept: %s exists; delete the claim", DescribeAllocation(space, a), pod.KeeperName())
 	case o.Keeping(gc.HolderOf(a.Addr, a.Slot)).Successor != gc.Absent:
-		return fmt.Errorf("%s is kept: a new pod with this name waits for it", DescribeAllocation(a))
+		return fmt.Errorf("%s is kept: a new pod with this name waits for it", DescribeAllocation(space, a))
 	}
 	return nil
 }
 
 // Release releases the allocations as the collector does, all addresses of a gc.Unit together, and prints what
-// became of each. It stops after the first batch with a failure.
-func (r *Releaser) Release(ctx context.Context, all []gc.Leak) error {
-	// The operator does not wait for a grace period. It is 1 ns, because 0 would turn the collection off.
-	releaser := gc.Releaser{Live: r.live, Force: r.force, Policy: gc.Policy{Grace: 1}}
-	if !r.dryRun { // without clients the releaser only checks the owners
-		releaser.Client, releaser.VMs = r.Store.Clients()
+// became of each. It stops soon after the first failure.
+func (r *Releaser) Release(ctx context.Context, batches ...Batch) error {
+	total := 0
+	for _, b := range batches {
+		total += len(b.leaks)
 	}
-	for fates, err := range releaser.Release(ctx, all) {
+	for _, b := range batches {
+		if err := r.releaseBatch(ctx, b, total); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// releaseBatch releases the allocations of one address space. total counts those of all spaces.
+func (r *Releaser) releaseBatch(ctx context.Context, b Batch, total int) error {
+	space := b.space
+	// The operator does not wait for a grace period. It is 1 ns, because 0 would turn the collection off.
+	releaser := gc.Releaser{Live: b.owners, Force: r.force, Policy: gc.Policy{Grace: 1}}
+	if !r.dryRun { // without clients the releaser only checks the owners
+		releaser.Client, releaser.VMs = r.Store.InSpace(space).Clients()
+	}
+	for fates, err := range releaser.Release(ctx, b.leaks) {
 		var failed error // the first; the others most often are the same
 		for _, f := range fates {
 			switch {
 			case f.Owned():
-				r.reportSkipped(f.Leak, "by now it has an owner, or its node has changed")
+				r.reportSkipped(space, f.Leak, "by now it has an owner, or its node has changed")
 			case f.Err != nil:
 				failed = cmp.Or(failed, f.Err)
 			case r.dryRun:
 				r.released++
-				r.Say("%s would be released%s", DescribeAllocation(f.Leak), r.forceWarning(f.Slot))
+				r.Say("%s would be released%s", DescribeAllocation(space, f.Leak), r.forceWarning(f.Slot))
 			case f.Outcome == block.Released:
 				r.released++
-				r.Say("%s released%s", DescribeAllocation(f.Leak), r.forceWarning(f.Slot))
+				r.Say("%s released%s", DescribeAllocation(space, f.Leak), r.forceWarning(f.Slot))
 			default:
-				r.reportSkipped(f.Leak, f.Outcome.String())
+				r.reportSkipped(space, f.Leak, f.Outcome.String())
 			}
 		}
 		failed = cmp.Or(failed, err)
 		if failed != nil {
-			return fmt.Errorf("%d of %s released; run the same command again to release the rest: %w", r.released, output.CountIrregular(len(all), "address", "addresses"), r.Store.Diagnose(failed))
+			return fmt.Errorf("%d of %s released; run the same command again to release the rest: %w", r.released, output.CountIrregular(total, "address", "addresses"), r.Store.Diagnose(failed))
 		}
-		r.Progress.Count("released: %d of %d", r.released, len(all))
+		r.Progress.Count("released: %d of %d", r.released, total)
 	}
 	return nil
 }
@@ -209,9 +285,9 @@ func (r *Releaser) forceWarning(s block.Slot) string {
 	return ""
 }
 
-func (r *Releaser) reportSkipped(l gc.Leak, why string) {
+func (r *Releaser) reportSkipped(space string, l gc.Leak, why string) {
 	r.Skipped++
-	r.Say("%s skipped: %s", DescribeAllocation(l), why)
+	r.Say("%s skipped: %s", DescribeAllocation(space, l), why)
 }
 
 // Say writes a line of the result.

@@ -87,14 +87,14 @@ func checkSameStore(r view.Report, identity string) error {
 
 // allocationID identifies an allocation. It changes when the address is allocated again, or its block is
 // created again.
-type allocationID struct{ address, block, blockUID, sequence, handle, podUID string }
+type allocationID struct{ space, address, block, blockUID, sequence, handle, podUID string }
 
 func idOfRow(a view.AddressRow) allocationID {
-	return allocationID{a.Address, a.Block, a.BlockUID, a.Sequence, a.Handle, a.PodUID}
+	return allocationID{a.AddressSpace, a.Address, a.Block, a.BlockUID, a.Sequence, a.Handle, a.PodUID}
 }
 
-func idOfAllocation(l gc.Leak) allocationID {
-	return allocationID{l.Addr.String(), l.Block.String(), l.BlockUID, strconv.FormatUint(l.Slot.Seq, 10), string(l.Slot.Handle), l.Slot.Active.PodUID}
+func idOfAllocation(space string, l gc.Leak) allocationID {
+	return allocationID{space, l.Addr.String(), l.Block.String(), l.BlockUID, strconv.FormatUint(l.Slot.Seq, 10), string(l.Slot.Handle), l.Slot.Active.PodUID}
 }
 
 // leakedInAllReports returns the allocations that are leaked in every report.
@@ -125,6 +125,27 @@ func (r *Releaser) releaseReported(ctx context.Context, s snapshot.Snapshot, rep
 		}
 	}
 	leaked := leakedInAllReports(reports)
+	changed := len(leaked)
+	var batches []Batch
+	for _, space := range s.Spaces() {
+		batch, unchanged, err := r.selectReported(ctx, space, leaked)
+		if err != nil {
+			return cli.NothingChanged(err)
+		}
+		batches, changed = append(batches, batch), changed-unchanged
+	}
+	err := r.Release(ctx, batches...)
+	verb := "released"
+	if r.dryRun {
+		verb = "would be released"
+	}
+	r.Say("%d %s, %d skipped, %d no longer as reported", r.released, verb, r.Skipped, changed)
+	return err
+}
+
+// selectReported returns those of the leaked allocations that may be released in one address space, and prints why
+// it skips others. unchanged counts the leaked allocations that the space still has.
+func (r *Releaser) selectReported(ctx context.Context, s snapshot.Snapshot, leaked map[allocationID]bool) (batch Batch, unchanged int, err error) {
 	handles := map[block.HandleID]bool{}
 	for l := range leaked {
 		handles[block.HandleID(l.handle)] = true
@@ -133,9 +154,8 @@ func (r *Releaser) releaseReported(ctx context.Context, s snapshot.Snapshot, rep
 
 	// The addresses of a unit are released together, so one that is not in every report keeps them all (INV-9).
 	keptUnits := map[gc.Unit]bool{}
-	unchanged := 0
 	for _, l := range all {
-		if leaked[idOfAllocation(l)] {
+		if leaked[idOfAllocation(s.AddressSpace, l)] {
 			unchanged++
 		} else {
 			keptUnits[gc.UnitOf(l.Slot)] = true
@@ -146,24 +166,14 @@ func (r *Releaser) releaseReported(ctx context.Context, s snapshot.Snapshot, rep
 		switch {
 		case !keptUnits[gc.UnitOf(l.Slot)]:
 			candidates = append(candidates, l)
-		case leaked[idOfAllocation(l)]:
-			r.reportSkipped(l, "its handle has an address that is not in every report")
+		case leaked[idOfAllocation(s.AddressSpace, l)]:
+			r.reportSkipped(s.AddressSpace, l, "its handle has an address that is not in every report")
 		}
 	}
-	candidates, refused, err := r.SelectLeaked(ctx, s, candidates)
-	if err != nil {
-		return cli.NothingChanged(err)
-	}
+	batch, refused, err := r.SelectLeaked(ctx, s, candidates)
 	for _, why := range refused {
 		r.Skipped++
 		r.Say("skipped: %v", why)
 	}
-	err = r.Release(ctx, candidates)
-	changed := len(leaked) - unchanged
-	verb := "released"
-	if r.dryRun {
-		verb = "would be released"
-	}
-	r.Say("%d %s, %d skipped, %d no longer as reported", r.released, verb, r.Skipped, changed)
-	return err
+	return batch, unchanged, err
 }

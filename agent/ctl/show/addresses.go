@@ -85,8 +85,11 @@ func (o *showOptions) chooseNamespace(st store.Store) string {
 
 func (o *showOptions) addressGrid(s snapshot.Snapshot, rows []view.AddressRow) output.Grid {
 	type row = view.AddressRow
+	spaceOf := func(r row) string { return r.AddressSpace }
 	if o.format == formatNetBox {
-		return netBoxGrid("ADDRESS", netBoxAddresses(rows))
+		// NetBox has no record for a free address.
+		rows = slices.DeleteFunc(slices.Clone(rows), func(r row) bool { return r.State == snapshot.StateFree || r.State == snapshot.StateUnmanaged })
+		return withSpaces(netBoxGrid("ADDRESS", netBoxAddresses(rows)), o.format, rows, spaceOf)
 	}
 	c := columns[row]{
 		"ADDRESS":   func(r row) string { return r.Address },
@@ -137,7 +140,7 @@ func (o *showOptions) addressGrid(s snapshot.Snapshot, rows []view.AddressRow) o
 			g.Columns[i].CanShrink = !o.isFlagForm
 		}
 	}
-	return g
+	return withSpaces(g, o.format, rows, spaceOf)
 }
 
 // netBoxAddresses returns the rows for netBoxGrid. NetBox requires a prefix length, and that of a single host is
@@ -150,8 +153,6 @@ func netBoxAddresses(rows []view.AddressRow) (cells [][]string) {
 			status = "active"
 		case snapshot.StateCooling, view.StickyLeaked:
 			status = "deprecated"
-		case snapshot.StateFree, snapshot.StateUnmanaged:
-			continue // NetBox has no record for a free address.
 		}
 		addr, _ := netip.ParseAddr(r.Address) // The row was made of an address.
 		description := "Allod" + output.Prefixed(" pool ", r.Pool) + output.Prefixed(": ", r.OwnerName()) + output.Prefixed(" on ", r.Node)

@@ -107,6 +107,23 @@ func (c columns[R]) grid(header string, rows []R) output.Grid {
 	return g
 }
 
+// withSpaces adds a last column with the address space of each row of g, unless all are of the default space. NetBox
+// calls a space a VRF, and takes an empty one for its global table.
+func withSpaces[R any](g output.Grid, f format, rows []R, spaceOf func(R) string) output.Grid {
+	if !slices.ContainsFunc(rows, func(r R) bool { return spaceOf(r) != "" }) {
+		return g
+	}
+	title := "ADDRESS_SPACE"
+	if f == formatNetBox {
+		title = "VRF"
+	}
+	g.Columns = append(g.Columns, output.Column{Title: title})
+	for i, r := range rows {
+		g.Rows[i] = append(g.Rows[i], spaceOf(r))
+	}
+	return g
+}
+
 // netBoxGrid returns a table for the bulk import of NetBox, which refuses a column that it does not know. key is
 // "ADDRESS" or "PREFIX", and each row has that value, a status of NetBox and a description.
 func netBoxGrid(key string, rows [][]string) output.Grid {

@@ -24,17 +24,17 @@ const maxSingleLookups = 100
 // addOwnerStates looks up the owners of those rows that belong to a VM or have a keeper, and fills in their state
 // in place. It makes no call if there are no such rows.
 func addOwnerStates(s snapshot.Snapshot, cmd *cobra.Command, st store.Store, rows []view.AddressRow) (err error) {
-	type rowKey struct{ block, address string }
+	type rowKey struct{ space, block, address string }
 	rowsToFill := map[rowKey]*view.AddressRow{}
 	for i, r := range rows {
 		if r.IsOfVM() || r.Keeper != "" {
-			rowsToFill[rowKey{r.Block, r.Address}] = &rows[i]
+			rowsToFill[rowKey{r.AddressSpace, r.Block, r.Address}] = &rows[i]
 		}
 	}
 	rowOf := func(at snapshot.Place) *view.AddressRow {
-		return rowsToFill[rowKey{at.Block.CIDR.String(), at.Addr.String()}]
+		return rowsToFill[rowKey{at.AddressSpace, at.Block.CIDR.String(), at.Addr.String()}]
 	}
-	places := slices.DeleteFunc(s.Where(gc.Outlives), func(at snapshot.Place) bool { return rowOf(at) == nil })
+	places := slices.DeleteFunc(s.WhereInAllSpaces(gc.Outlives), func(at snapshot.Place) bool { return rowOf(at) == nil })
 	if len(places) == 0 {
 		return nil
 	}

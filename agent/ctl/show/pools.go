@@ -19,7 +19,6 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/internal/poolstate"
-	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -44,7 +43,10 @@ func (o *showOptions) listPools(cmd *cobra.Command, st store.Store, s snapshot.S
 	}
 	rows := slices.DeleteFunc(view.PoolRows(s, occupied...), func(r view.PoolRow) bool { return !o.isNamed(r.Name) || !o.isOfPool(r.Name) })
 	list := PoolList{Pools: rows, BlocksWithoutPool: view.BlocksWithoutPool(s)}
-	l := listing{document: list, grid: o.poolGrid(s, rows)}
+	l := listing{document: list, grid: withSpaces(o.poolGrid(s, rows), o.format, rows, func(r view.PoolRow) string { return r.AddressSpace })}
+	if ranges := o.rangeGrid(rows); len(ranges.Rows) > 0 && o.format.isForPeople() && !o.noHeaders {
+		l.footer = "\n" + ranges.Text(output.TerminalOf(cmd.OutOrStdout()), true)
+	}
 	if len(s.Unreadable) == 0 {
 		l.ifEmpty = view.NoPoolsAdvice(cli.Program(cmd))
 	}
@@ -54,11 +56,14 @@ func (o *showOptions) listPools(cmd *cobra.Command, st store.Store, s snapshot.S
 	if c, ok := st.Cluster(); ok && c.NodesError() != nil {
 		l.notes = append(l.notes, "note: a pool that is shown as OK may overlap the nodes, because they cannot be listed: "+c.NodesError().Error())
 	}
-	onlyEndsFree := poolsWithOnlyEndsFree(s)
+	onlyEndsFree := snapshot.Gather(s, poolsWithOnlyEndsFree)
 	asksForNetwork := false
 	for _, r := range rows {
 		if advice := r.Advice(cli.Program(cmd)); advice != "" && o.format.isForPeople() {
 			l.notes = append(l.notes, advice)
+		}
+		if edit := r.DescribeEdit(); edit != "" {
+			l.notes = append(l.notes, edit)
 		}
 		if r.State != poolstate.Full && slices.Contains(onlyEndsFree, r.Name) {
 			l.notes = append(l.notes, "note: pool "+r.Name+" is full for containers on a bridge, macvlan or ipvlan: only its network or broadcast address is free")
@@ -82,8 +87,8 @@ func (o *showOptions) poolGrid(s snapshot.Snapshot, rows []view.PoolRow) output.
 		return netBoxGrid("PREFIX", cells)
 	}
 	poolOf := func(r row) *v1alpha1.IPPool {
-		p, _ := s.Pool(r.Name)
-		return v1alpha1.FromPool(p)
+		p, _ := s.In(r.AddressSpace).Pool(r.Name)
+		return v1alpha1.FromPool(p.WithSpec(p.Spec)) // without an edit that is not in effect
 	}
 	c := columns[row]{
 		"POOL": func(r row) string { return r.Name },
@@ -124,6 +129,38 @@ func (o *showOptions) poolGrid(s snapshot.Snapshot, rows []view.PoolRow) output.
 	return g
 }
 
+// rangeGrid returns a table with the ranges of the pools.
+func (o *showOptions) rangeGrid(pools []view.PoolRow) output.Grid {
+	type row struct {
+		pool string
+		view.RangeRow
+	}
+	var rows []row
+	for _, p := range pools {
+		for _, r := range p.Ranges {
+			rows = append(rows, row{p.Name, r})
+		}
+	}
+	c := columns[row]{
+		"RANGE":     func(r row) string { return r.pool + output.Prefixed("/", r.Name) },
+		"ADDRESSES": func(r row) string { return strings.Join(r.Addresses, ",") },
+		"STATUS":    func(r row) string { return r.State },
+		"USABLE":    func(r row) string { return formatCount(o.format, r.Usable()) },
+		"USES":      func(r row) string { return view.JoinUses(r.AllowedUses, ",") },
+		"MODE":      func(r row) string { return string(r.AssignmentMode) },
+		"SELECTORS": row.DescribeSelectors,
+	}
+	addUsageColumns(c, o.format, func(r row) view.Usage { return r.Usage })
+	header := "RANGE ADDRESSES STATUS USABLE IN_USE COOLING FREE RESERVED"
+	if o.format == formatWide {
+		header += " USES MODE SELECTORS"
+	}
+	g := c.grid(header, rows)
+	g.Columns[1].CanShrink = o.format == formatTable
+	g.Columns[2].ColorOf = view.ColorOfState
+	return g
+}
+
 // addUsageColumns adds the columns of a view.Usage.
 func addUsageColumns[R any](c columns[R], f format, usageOf func(R) view.Usage) {
 	c["TOTAL"] = func(r R) string { return formatCount(f, usageOf(r).Capacity) }
@@ -148,12 +185,12 @@ func poolsWithOnlyEndsFree(s snapshot.Snapshot) []string {
 	var out []string
 	for i, u := range s.Utilization(s.Reserved()).Pools {
 		hasOneOrTwoFree := u.Available.Sign() > 0 && u.Available.Cmp(big.NewInt(2)) <= 0
-		if plan.ForServices(s.Pools[i]) || !hasOneOrTwoFree {
+		if !hasOneOrTwoFree {
 			continue
 		}
-		var ends pool.Reservation
+		ends := pool.Reservation{AddressSpace: s.AddressSpace}
 		for _, a := range []netip.Addr{u.CIDR.Addr(), netipx.PrefixLastIP(u.CIDR)} {
-			if pool.Role(u.CIDR, a) != "" {
+			if pool.Role(u.CIDR, a) != "" && !s.Pools[i].Spec.AllowsAt(a, pool.UseLoadBalancer) {
 				ends.CIDRs = append(ends.CIDRs, netip.PrefixFrom(a, a.BitLen()))
 			}
 		}
@@ -204,5 +241,6 @@ func (o *showOptions) listBlocks(_ *cobra.Command, _ store.Store, s snapshot.Sna
 		l.grid = c.grid("BLOCK POOL NODE IN_USE COOLING FREE AGE", rows)
 		l.grid.Columns[2].CanShrink = true
 	}
+	l.grid = withSpaces(l.grid, o.format, rows, func(r row) string { return r.AddressSpace })
 	return l, nil
 }

@@ -23,6 +23,10 @@ type ReservationRow struct {
 	ReservedCIDRs []string `json:"reservedCIDRs"`
 	// Pools are the pools that contain reserved addresses.
 	Pools []ReservedRow `json:"pools"`
+
+	AddressSpace string `json:"addressSpace,omitempty"`
+	// GuardOf is the pool for whose ranges Allod maintains the reservation. Only older versions obey it.
+	GuardOf string `json:"guardOf,omitempty"`
 }
 
 // ReservedRow counts the addresses of a pool that a reservation covers. Counts are decimal strings,
@@ -45,13 +49,17 @@ func reservationRows(s snapshot.Snapshot) []ReservationRow {
 	}
 	rows := []ReservationRow{}
 	for _, r := range s.Reservations {
-		row := ReservationRow{Name: r.Name, ReservedCIDRs: []string{}, Pools: []ReservedRow{}}
+		row := ReservationRow{Name: r.Name, ReservedCIDRs: []string{}, Pools: []ReservedRow{}, AddressSpace: s.AddressSpace}
 		for _, c := range r.CIDRs {
 			row.ReservedCIDRs = append(row.ReservedCIDRs, c.String())
 		}
 		for i, p := range s.Pools {
-			p.Spec.Gateway = pool.Gateway{} // so that only the reservation is counted
-			covered := pool.NewUnassignable(p, []pool.Reservation{r})
+			if store.IsGuardOfRanges(r.Name, p) {
+				row.GuardOf = p.Name
+			}
+			// Only the reservation is to be counted, so leave out whatever else withholds addresses.
+			plain := pool.Pool{Spec: pool.Spec{CIDR: p.Spec.CIDR, BlockSize: p.Spec.BlockSize, AddressSpace: s.AddressSpace}}
+			covered := pool.NewUnassignable(plain, []pool.Reservation{r})
 			numCovered := covered.Count(p.Spec.CIDR)
 			if numCovered.Sign() == 0 {
 				continue
@@ -88,7 +96,9 @@ func (o *showOptions) listReservations(_ *cobra.Command, _ store.Store, s snapsh
 	list := ReservationList{Reservations: []ReservationRow{}}
 	var known []string
 	var cells, prefixes [][]string
-	for _, r := range reservationRows(s) {
+	var spacesOfCells, spacesOfPrefixes []string
+	var notes []string
+	for _, r := range snapshot.Gather(s, reservationRows) {
 		known = append(known, r.Name)
 		r.Pools = slices.DeleteFunc(r.Pools, func(p ReservedRow) bool { return !o.isOfPool(p.Pool) })
 		isOutsidePool := o.pool != "" && len(r.Pools) == 0
@@ -96,31 +106,42 @@ func (o *showOptions) listReservations(_ *cobra.Command, _ store.Store, s snapsh
 			continue
 		}
 		list.Reservations = append(list.Reservations, r)
-		for _, cidr := range r.ReservedCIDRs {
+		name, exported := r.Name, r.ReservedCIDRs
+		if r.GuardOf != "" {
+			exported = nil // It also covers ranges whose addresses are assigned.
+		}
+		if r.GuardOf != "" && o.format.isForPeople() {
+			name += " (Allod's own)"
+			notes = append(notes, "note: "+r.Name+" only keeps older versions of Allod inside the ranges of pool "+r.GuardOf+". This version ignores it.")
+		}
+		for _, cidr := range exported {
 			prefixes = append(prefixes, []string{cidr, "reserved", "Allod reservation " + r.Name})
+			spacesOfPrefixes = append(spacesOfPrefixes, r.AddressSpace)
 		}
 		if len(r.Pools) == 0 {
 			r.Pools = []ReservedRow{{Reserved: "0", InUse: "0"}}
 		}
 		for _, p := range r.Pools {
-			row := []string{r.Name, p.Pool, p.CIDR, formatCount(o.format, p.Reserved), p.InUse}
+			row := []string{name, p.Pool, p.CIDR, formatCount(o.format, p.Reserved), p.InUse}
 			if o.format != formatTable {
 				row = append(row, strings.Join(r.ReservedCIDRs, ","))
 			}
 			cells = append(cells, row)
+			spacesOfCells = append(spacesOfCells, r.AddressSpace)
 		}
 	}
-	l := listing{document: list}
+	l := listing{document: list, notes: notes}
 	if !o.isFlagForm {
 		l.ifEmpty = "No reservations found" + o.describeFilters() + "."
 	}
 	switch o.format {
 	case formatNetBox:
-		l.grid = netBoxGrid("PREFIX", prefixes)
+		l.grid, spacesOfCells = netBoxGrid("PREFIX", prefixes), spacesOfPrefixes
 	case formatTable:
 		l.grid = output.NewGrid("RESERVATION POOL CIDR RESERVED IN_USE", cells)
 	default:
 		l.grid = output.NewGrid("RESERVATION POOL CIDR RESERVED IN_USE RESERVED_CIDRS", cells)
 	}
+	l.grid = withSpaces(l.grid, o.format, spacesOfCells, func(space string) string { return space })
 	return l, view.CheckKnown("reservation", known, o.names...)
 }

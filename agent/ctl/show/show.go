@@ -85,7 +85,7 @@ func Command(ds store.Opener) *cobra.Command {
 		Long: `List pools (the default), IP addresses, blocks, reservations, tunnels or settings.
 show never changes anything.
 
-  pools [NAME...]         each pool, how full it is, its tunnel and NAT
+  pools [NAME...]         each pool and its ranges, how full they are, its tunnel and NAT
   addresses [IP...]       each address that is in use or cooling down, and its owner
   blocks                  each block, and the node that has claimed it
   borrowed                each address that a node has from another node's block
@@ -111,6 +111,9 @@ it assigns addresses:
 "(for network lan)" after the STATUS means that network lan names the pool. Other networks
 avoid it while they can use another pool. After you have removed network lan, apply the pool
 again to remove the name.
+
+Addresses outside the ranges of a pool count as RESERVED. The column ADDRESS SPACE appears if
+a row is not in the default space; for NetBox it is the VRF.
 
 A reserved address is IN USE if it was assigned before the reservation, or as a static address.
 The OWNER of an address that Services share is "group NAMESPACE/KEY", followed by their names.

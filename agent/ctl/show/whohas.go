@@ -23,11 +23,11 @@ import (
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/pool"
 )
 
 // whoHas has the flags of the command who-has.
@@ -46,6 +46,7 @@ func WhoHasCommand(ds store.Opener) *cobra.Command {
 		Short: "Show who has an IP address, or who had it earlier",
 		Long: `Show who has an IP address, since when, and whether it will be released. For a free
 address, show its last owner. With --at, show who had the address at that time.
+There is an answer for each address space with a pool that contains the address.
 who-has never changes the datastore.
 
 Past owners come from a journal on each node, or beside the embedded store. On a cluster,
@@ -119,9 +120,13 @@ func (o *whoHas) run(cmd *cobra.Command, args []string) error {
 func findPlaces(s snapshot.Snapshot, addrs []netip.Addr) []snapshot.Place {
 	var places []snapshot.Place
 	for _, a := range addrs {
-		places = append(places, s.Find(a)...)
+		places = append(places, s.FindInAllSpaces(a)...)
 	}
 	return places
+}
+
+func isForServices(at snapshot.Place) bool {
+	return at.Pool.Spec.AllowsAt(at.Addr, pool.UseLoadBalancer)
 }
 
 // addHistory adds the past owners to the rows. stored has the place of each row. Without a time to answer for, only
@@ -134,7 +139,7 @@ func addHistory(ctx context.Context, rows []view.HolderRow, search history.Searc
 		if search.At.IsZero() && !needsLastOwner {
 			continue
 		}
-		subject := history.Subject{Addr: at.Addr, Record: at.Slot, OfServices: plan.ForServices(at.Pool)}
+		subject := history.Subject{Addr: at.Addr, AddressSpace: at.AddressSpace, Record: at.Slot, OfServices: isForServices(at)}
 		if at.Block.Affinity.Type == block.HostAffinity {
 			subject.BlockNode = at.Block.Affinity.Name
 		}
@@ -173,6 +178,17 @@ func addClusterIP(ctx context.Context, c *store.Cluster, row *view.HolderRow, ad
 	return err
 }
 
+// keepUsersOfSpace removes the pods that have the address of at from another address space.
+func keepUsersOfSpace(s snapshot.Snapshot, at snapshot.Place, users []kubefacts.Pod) []kubefacts.Pod {
+	finder := snapshot.NewFinder(s.In(at.AddressSpace))
+	return slices.DeleteFunc(users, func(p kubefacts.Pod) bool {
+		if p.HostNetwork {
+			return at.AddressSpace != ""
+		}
+		return finder.IsOfOtherSpace(at.Addr, block.Owner{Namespace: p.Namespace, Pod: p.Name, PodUID: p.UID})
+	})
+}
+
 // findHolders returns at least one row for each address, in the order of addrs. A row has the recorded owner, and
 // the pods and Services that use the address without owning it.
 func findHolders(ctx context.Context, st store.Store, s snapshot.Snapshot, addrs []netip.Addr) (view.HolderList, error) {
@@ -182,7 +198,7 @@ func findHolders(ctx context.Context, st store.Store, s snapshot.Snapshot, addrs
 		return view.HolderList{}, err
 	}
 	// A Service may show an address of a pool for Services although the address is not allocated to any Service.
-	hasServicePool := slices.ContainsFunc(places, func(at snapshot.Place) bool { return plan.ForServices(at.Pool) })
+	hasServicePool := slices.ContainsFunc(places, isForServices)
 	if o, err = owners.WithServices(ctx, st, o, hasServicePool); err != nil {
 		return view.HolderList{}, err
 	}
@@ -204,10 +220,10 @@ func findHolders(ctx context.Context, st store.Store, s snapshot.Snapshot, addrs
 			if at.Slot.OfVM() { // the launchers of the VM rightly report its address
 				users = slices.DeleteFunc(users, func(p kubefacts.Pod) bool { return audit.MayReport(o, p, at.Slot) })
 			}
-			row.AddUsers(users)
+			row.AddUsers(keepUsersOfSpace(s, at, users))
 		}
 		mayBeClusterIP := row.State == snapshot.StateUnmanaged || row.State == snapshot.StateReserved
-		if isCluster && mayBeClusterIP {
+		if isCluster && mayBeClusterIP && at.AddressSpace == "" {
 			if err := addClusterIP(ctx, c, &row, at.Addr); err != nil {
 				return view.HolderList{}, err
 			}

@@ -100,8 +100,8 @@ func (f facts) collectorDownFinding() Finding {
 		}
 		found.Evidence = append(found.Evidence, fmt.Sprintf("Pod %s/%s: %s.", pod.Namespace, pod.Name, state))
 	}
-	standings := snapshot.Standings(f.snapshot.value.Pools)
-	for _, p := range f.snapshot.value.Pools {
+	standings := snapshot.Standings(f.snapshot.value.AllPools())
+	for _, p := range f.snapshot.value.AllPools() {
 		if standings[p.Name].Status == snapshot.NotAdmitted {
 			found.Pools = append(found.Pools, p.Name)
 		}
@@ -114,5 +114,5 @@ func (f facts) collectorDownFinding() Finding {
 
 // isAwaitingActivation reports whether no collector has looked at a pool since its last change.
 func (f facts) isAwaitingActivation(poolName string) bool {
-	return snapshot.Standings(f.snapshot.value.Pools)[poolName].Status == snapshot.NotAdmitted
+	return snapshot.Standings(f.snapshot.value.AllPools())[poolName].Status == snapshot.NotAdmitted
 }

@@ -5,6 +5,7 @@ package status
 import (
 	"encoding/json"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -23,6 +24,7 @@ type demand struct {
 // listDemands returns the demands of all nodes that have a current report and use Allod for their pods.
 func (f facts) listDemands() []demand {
 	s := f.snapshot.value
+	pools := s.AllPools()
 	requestsOf := map[string][]pool.Request{} // Most nodes have the same configuration.
 	var demands []demand
 	for _, n := range f.nodes.value {
@@ -38,7 +40,7 @@ func (f facts) listDemands() []demand {
 			r.Node = pool.Node{Name: n.name, Labels: n.labels}
 			r.Namespace = pool.Namespace{Name: "any"} // with unknown labels
 			r.NodeNetwork = s.Settings().NodeNetwork == datastore.NetworkEnabled
-			demands = append(demands, demand{r, pool.Select(s.Pools, r)})
+			demands = append(demands, demand{r, pool.Select(pools, r)})
 		}
 	}
 	return demands
@@ -52,7 +54,7 @@ func parseRequests(config string) (requests []pool.Request) {
 		Plugins []struct {
 			Type string
 			IPAM struct {
-				Type, Mask                     string
+				Type, Mask, AddressSpace       string
 				Families, IPv4Pools, IPv6Pools []string
 			}
 		}
@@ -70,7 +72,7 @@ func parseRequests(config string) (requests []pool.Request) {
 		}
 		for _, family := range families {
 			r := pool.Request{
-				Family: pool.V4, Requested: plugin.IPAM.IPv4Pools, Network: list.Name, Use: pool.UseWorkload,
+				Family: pool.V4, Requested: plugin.IPAM.IPv4Pools, Network: list.Name, Use: pool.UseWorkload, AddressSpace: plugin.IPAM.AddressSpace,
 				NeedGateway: plugin.Type == "ptp", // A report does not say whether a bridge is a gateway.
 				BlockMask:   plugin.IPAM.Mask == "block",
 			}
@@ -83,21 +85,25 @@ func parseRequests(config string) (requests []pool.Request) {
 	return requests
 }
 
-// findIrreplaceablePools returns the full pools for which some node has no other pool with a free IP.
-func (f facts) findIrreplaceablePools(demands []demand, isFull map[string]bool) map[string]bool {
+// findIrreplaceablePools returns the full pools and ranges for which some node has no other with a free IP.
+func (f facts) findIrreplaceablePools(demands []demand, isFull map[poolPart]bool) map[poolPart]bool {
 	if f.isEmbedded { // The network configurations of a host are unknown, so assume the default for each family.
 		for _, family := range []pool.Family{pool.V4, pool.V6} {
 			r := pool.Request{Family: family, Use: pool.UseWorkload}
 			demands = append(demands, demand{r, pool.Select(f.snapshot.value.Pools, r)})
 		}
 	}
-	irreplaceable := map[string]bool{}
+	irreplaceable := map[poolPart]bool{}
 	for _, d := range demands {
-		if slices.ContainsFunc(d.selection.Pools, func(p pool.Pool) bool { return !isFull[p.Name] }) {
+		var parts []poolPart
+		for _, p := range d.selection.Pools {
+			parts = append(parts, listParts(p)...)
+		}
+		if slices.ContainsFunc(parts, func(part poolPart) bool { return !isFull[part] }) {
 			continue
 		}
-		for _, p := range d.selection.Pools {
-			irreplaceable[p.Name] = true
+		for _, part := range parts {
+			irreplaceable[part], irreplaceable[poolPart{pool: part.pool}] = true, true
 		}
 	}
 	return irreplaceable
@@ -106,11 +112,15 @@ func (f facts) findIrreplaceablePools(demands []demand, isFull map[string]bool) 
 // addPoolsWithoutGateway reports the pools that pods cannot use because their main plugin needs a gateway. A pool
 // that pods would not get by default may be meant for another network, so it counts only if a pod waits for it.
 func (f facts) addPoolsWithoutGateway(p *Part, demands []demand) {
-	for _, candidate := range f.snapshot.value.Pools {
-		if candidate.HasGateway() || !slices.Contains(candidate.Spec.AllowedUses, pool.UseWorkload) {
+	pools := f.snapshot.value.AllPools()
+	for _, candidate := range pools {
+		if candidate.HasGateway() || !candidate.Spec.Allows(pool.UseWorkload) {
 			continue
 		}
-		i := slices.IndexFunc(demands, func(d demand) bool { return d.request.NeedGateway && d.request.Family == candidate.Family() })
+		i := slices.IndexFunc(demands, func(d demand) bool {
+			isSameKind := d.request.Family == candidate.Family() && d.request.AddressSpace == candidate.Spec.AddressSpace
+			return d.request.NeedGateway && isSameKind
+		})
 		if i < 0 {
 			continue
 		}
@@ -124,7 +134,7 @@ func (f facts) addPoolsWithoutGateway(p *Part, demands []demand) {
 		}
 		withoutNeed := demands[i].request
 		withoutNeed.NeedGateway = false
-		if slices.ContainsFunc(pool.Select(f.snapshot.value.Pools, withoutNeed).Pools, func(p pool.Pool) bool { return p.Name == candidate.Name }) {
+		if slices.ContainsFunc(pool.Select(pools, withoutNeed).Pools, func(p pool.Pool) bool { return p.Name == candidate.Name }) {
 			found.State = Warning
 			if len(demands[i].selection.Pools) == 0 {
 				found.State = Failed
@@ -136,15 +146,18 @@ func (f facts) addPoolsWithoutGateway(p *Part, demands []demand) {
 
 // addUnservedNodes reports the nodes on which no pool can assign an IP of a family that their pods ask for.
 func (f facts) addUnservedNodes(p *Part, demands []demand) {
-	pools := f.snapshot.value.Pools
+	// A pool or a range with a selector for namespaces or pods serves those that it is meant for.
+	pools := slices.Clone(f.snapshot.value.AllPools())
+	for i, candidate := range pools {
+		pools[i].Spec = candidate.Spec.WithoutOwnerSelectors()
+	}
 	isExplained := poolsWithoutNewPods(*p)
 	var unserved groups[pool.Family, demand]
 	for _, d := range demands {
-		// A pool with a namespaceSelector serves the pods that it is meant for.
-		isServed := len(d.selection.Pools) > 0 || d.selection.NeedNamespace
+		isServed := len(d.selection.Pools) > 0 || len(pool.Select(pools, d.request).Pools) > 0
 		hasOtherCause := slices.ContainsFunc(d.selection.Skipped, func(s pool.Skipped) bool {
 			cause := isExplained[s.Pool]
-			return cause != nil && cause.State == Failed && cause.Code != "PoolFull"
+			return cause != nil && cause.State == Failed && !slices.Contains([]string{"PoolFull", "RangeFull"}, cause.Code)
 		})
 		if !isServed && !hasOtherCause {
 			unserved.add(d.request.Family, d)
@@ -176,16 +189,19 @@ func (f facts) addUnservedNodes(p *Part, demands []demand) {
 	}
 }
 
-// canServeByName reports whether pods get an IP if an annotation names a pool. Some clusters have only such pods.
+// canServeByName reports whether pods get an IP if an annotation names a pool or a range. Some clusters have only
+// such pods.
 func canServeByName(pools []pool.Pool, r pool.Request) bool {
 	if len(r.Requested) > 0 {
 		return false
 	}
 	for _, p := range pools {
 		r.Requested = append(r.Requested, p.Name)
+		for _, part := range p.Spec.Ranges {
+			r.Requested = append(r.Requested, p.Name+output.Prefixed("/", part.Name))
+		}
 	}
-	selection := pool.Select(pools, r)
-	return len(selection.Pools) > 0 || selection.NeedNamespace
+	return len(pool.Select(pools, r).Pools) > 0
 }
 
 // addPoolsOverNodes warns of a pool for routed pods that contains the IP of a node. The collector reserves that
@@ -202,9 +218,10 @@ func (f facts) addPoolsOverNodes(p *Part, demands []demand) {
 		if !isRouted[candidate.Name] || isReported {
 			continue
 		}
+		isAssignable := func(a netip.Addr) bool { return candidate.Spec.CIDR.Contains(a) && !candidate.Spec.IsOutsideRanges(a) }
 		var inside []string
 		for _, n := range f.nodes.value {
-			if i := slices.IndexFunc(n.addrs, candidate.Spec.CIDR.Contains); i >= 0 {
+			if i := slices.IndexFunc(n.addrs, isAssignable); i >= 0 {
 				inside = append(inside, n.addrs[i].String()+" of "+n.name)
 			}
 		}

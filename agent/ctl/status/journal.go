@@ -10,8 +10,8 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/cni/direct/journal"
-	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/plaintext"
+	"github.com/allod/allod/ipam/pool"
 )
 
 const (
@@ -51,16 +51,16 @@ func judgeADDs(f facts) Part {
 	return p
 }
 
-// fullPoolError matches the name of a full pool in a refusal, and the number of IPs that the network can use.
-var fullPoolError = regexp.MustCompile(`pool (\S+) is full: \d+ of (\d+) IPs`)
+// fullPoolError matches the name of a full range and pool in a refusal, and the number of IPs that the network can use.
+var fullPoolError = regexp.MustCompile(`(?:range (.+?) of )?pool (\S+) is full: \d+ of (\d+) IPs`)
 
 // isRefusedAsFull reports whether an open refusal calls the pool full, and as many IPs are still taken. A network
 // may be unable to use IPs that the records show as free, such as the network and broadcast address on a bridge.
-func (f facts) isRefusedAsFull(u ipam.PoolUtilization) bool {
+func (f facts) isRefusedAsFull(part poolPart, u pool.Usage) bool {
 	taken := new(big.Int).Add(u.Allocated, u.Cooling).String()
 	for _, e := range f.journal.value.Refusals {
 		for _, match := range fullPoolError.FindAllStringSubmatch(e.Error, -1) {
-			if match[1] == u.Name && match[2] == taken {
+			if part == (poolPart{match[2], match[1]}) && match[3] == taken {
 				return true
 			}
 		}

@@ -72,6 +72,21 @@ func (f *facts) addPool(name, text string) *pool.Pool {
 	return &s.Pools[len(s.Pools)-1]
 }
 
+// addRangedPool adds the pool lan with two ranges. The first has this name and three IPs, and the second has no name
+// unless the first has none.
+func (f *facts) addRangedPool(name string) *pool.Pool {
+	p := f.addPool("lan", "10.80.0.0/27")
+	p.Spec.Ranges = []pool.AddressRange{
+		{Name: name, Addresses: []pool.Interval{"10.80.0.2-10.80.0.4"}},
+		{Addresses: []pool.Interval{"10.80.0.10-10.80.0.20"}},
+	}
+	if name == "" {
+		p.Spec.Ranges[1].Name = "spare"
+	}
+	p.Spec = p.Spec.WithDefaults()
+	return p
+}
+
 func (f *facts) defaultPool() *pool.Pool { return &f.snapshot.value.Pools[0] }
 
 // fillPool allocates the first IPs of a pool that is one block, an hour ago. The pods have the UIDs u0, u1 and so on.
@@ -297,6 +312,34 @@ func TestJudge(t *testing.T) {
 		"a pool is nearly full": {
 			change:  func(t *testing.T, f *facts) { f.fillPool(t, f.addPool("small", "10.80.0.0/27"), 28) },
 			healthy: true, parts: "Pools=warning", findings: "PoolNearlyFull", words: []string{"90%", "3 of 31"},
+		},
+		"the only range that pods get unasked is full": {
+			change: func(t *testing.T, f *facts) {
+				f.snapshot.value.Pools = nil
+				f.fillPool(t, f.addRangedPool(""), 4)
+			},
+			parts: "Pools=failed", findings: "RangeFull", words: []string{"10.80.0.2-10.80.0.4 of pool lan is full (3/3)", "namespace shop (3)"},
+		},
+		"a range is full that pods must ask for": {
+			change: func(t *testing.T, f *facts) {
+				f.snapshot.value.Pools = nil
+				f.fillPool(t, f.addRangedPool("shop"), 4)
+			},
+			healthy: true, parts: "Pools=warning", findings: "RangeFull", words: []string{"Range shop of pool lan"},
+		},
+		"an edit waits for the agents": {
+			change: func(_ *testing.T, f *facts) {
+				p := f.defaultPool()
+				p.Edit = &pool.Edit{Spec: p.Spec, Reason: pool.ReasonWaitingForAgents, Message: "node n2 is older"}
+			},
+			healthy: true, parts: "Pools=warning", findings: "PoolEditPending", words: []string{"node n2 is older"},
+		},
+		"a rollback of the CRDs has removed the ranges": {
+			change: func(_ *testing.T, f *facts) {
+				f.snapshot.value.Reservations = []pool.Reservation{f.addRangedPool("shop").Guard()}
+				f.snapshot.value.Pools[1].Spec.Ranges = nil
+			},
+			healthy: true, parts: "Pools=warning", findings: "RangesLost", words: []string{"allod-ranges-lan"},
 		},
 		"a huge IPv6 pool": {change: func(_ *testing.T, f *facts) { f.addPool("v6", "fd00::/48") }, healthy: true},
 		"no pool selects a node": {

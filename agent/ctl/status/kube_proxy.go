@@ -61,5 +61,5 @@ func judgeKubeProxy(f facts) Part {
 
 func isTunnelledPodPool(p pool.Pool) bool {
 	hasTunnel := p.Spec.VXLANMode != pool.Never || p.Spec.IPIPMode != pool.Never
-	return hasTunnel && slices.Contains(p.Spec.AllowedUses, pool.UseWorkload)
+	return hasTunnel && p.Spec.Allows(pool.UseWorkload)
 }

@@ -110,7 +110,7 @@ func (f facts) listWaitingPods() (waiting []pendingPod) {
 		return nil
 	}
 	allocatedAt := map[string]time.Time{}
-	for _, b := range f.snapshot.value.Blocks {
+	for _, b := range f.snapshot.value.AllBlocks() {
 		for _, slot := range b.All() {
 			if slot.State == block.Allocated {
 				allocatedAt[slot.Active.PodUID] = slot.Since
@@ -165,7 +165,7 @@ var poolInText = regexp.MustCompile(`(?i)\bpool "?([a-z0-9](?:[a-z0-9.-]*[a-z0-9
 // firstPoolIn returns the first existing pool that an error names, or "". Later ones are only those that were skipped.
 func (f facts) firstPoolIn(text string) string {
 	for _, match := range poolInText.FindAllStringSubmatch(text, -1) {
-		if _, exists := f.snapshot.value.Pool(match[1]); exists {
+		if _, exists := f.snapshot.value.OfPool(match[1]).Pool(match[1]); exists {
 			return match[1]
 		}
 	}

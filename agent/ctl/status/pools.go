@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"math/big"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -28,27 +29,28 @@ func judgePools(f facts) Part {
 	}
 	s := f.snapshot.value
 	p := Part{Name: Pools, State: OK}
-	if len(s.Pools) == 0 {
+	pools := s.AllPools()
+	if len(pools) == 0 {
 		p.Summary = "none"
 		p.add(f.noPoolsFinding())
 		return p
 	}
 	f.addAuditFindings(&p)
 
-	standings := snapshot.Standings(s.Pools)
-	isFull := map[string]bool{}
+	standings := snapshot.Standings(pools)
+	isFull := map[poolPart]bool{}
 	var active []ipam.PoolUtilization
 	inactive := 0
-	for i, u := range s.Utilization(s.Reserved()).Pools {
-		if view.HasOnlyBroadcastLeft(s, s.Pools[i], u.Usage) || f.isRefusedAsFull(u) { // No pod gets the rest, so it counts as reserved.
-			u.Reserved, u.Available = new(big.Int).Add(u.Reserved, u.Available), new(big.Int)
-		}
+	for i, u := range snapshot.Gather(s, f.countAddresses) {
+		f.addPendingEdit(&p, pools[i])
 		standing := standings[u.Name]
 		if standing.Serves() {
 			active = append(active, u)
-			f.addPoolWithoutNodes(&p, s.Pools[i])
-			if u.Available.Sign() == 0 {
-				isFull[u.Name] = true
+			f.addPoolWithoutNodes(&p, pools[i])
+			f.addRangesWithoutLabels(&p, pools[i])
+			isFull[poolPart{pool: u.Name}] = u.Available.Sign() == 0
+			for _, r := range u.Ranges {
+				isFull[poolPart{u.Name, r.Range.String()}] = r.Available.Sign() == 0
 			}
 		}
 		if !standing.Intended() {
@@ -65,39 +67,74 @@ func judgePools(f facts) Part {
 	demands := f.listDemands()
 	isNeeded := f.findIrreplaceablePools(demands, isFull)
 	for _, u := range active {
-		if isFull[u.Name] {
-			p.add(f.fullPoolFinding(u, isNeeded[u.Name]))
-		} else if percentUsed(u.Usage) >= nearlyFull {
+		switch whole := (poolPart{pool: u.Name}); {
+		case isFull[whole]:
+			p.add(f.fullPoolFinding(u, isNeeded[whole]))
+		case len(u.Ranges) > 0:
+			f.addFullRanges(&p, u, isNeeded)
+		case percentUsed(u.Usage) >= nearlyFull:
 			p.add(f.nearlyFullFinding(u))
 		}
 	}
+	f.addLeftoverGuards(&p)
 	f.addPoolsWithoutGateway(&p, demands)
 	f.addUnservedNodes(&p, demands)
 	f.addPoolsOverNodes(&p, demands)
-	f.addBroadcastUsers(&p)
+	for _, space := range s.Spaces() {
+		f.addBroadcastUsers(&p, space)
+	}
 	if f.isEmbedded && len(active) == 0 {
 		p.add(Finding{
 			Code: "NoActivePool", State: Failed, Cause: "No pool is active, so no container gets an IP.",
 			Next: "See the status of each pool:", Command: f.program + " show",
 		})
 	}
-	p.Summary = summarizePools(active, len(s.Pools), len(isFull), inactive)
+	p.Summary = summarizePools(active, len(pools), inactive)
 	return p
+}
+
+// countAddresses counts the addresses of the pools of one address space, and of their ranges. Free addresses that no
+// pod would get count as reserved.
+func (f facts) countAddresses(s snapshot.Snapshot) []ipam.PoolUtilization {
+	reserveRest := func(u *pool.Usage) { u.Reserved, u.Available = new(big.Int).Add(u.Reserved, u.Available), new(big.Int) }
+	all := s.Utilization(s.Reserved()).Pools
+	for i, u := range all {
+		if view.HasOnlyBroadcastLeft(s, s.Pools[i], u.Usage) || f.isRefusedAsFull(poolPart{pool: u.Name}, u.Usage) {
+			reserveRest(&all[i].Usage)
+		}
+		for j, r := range u.Ranges {
+			if view.IsRangeFull(s, s.Pools[i], r) || f.isRefusedAsFull(poolPart{u.Name, r.Range.String()}, r.Usage) {
+				reserveRest(&u.Ranges[j].Usage)
+			}
+		}
+	}
+	return all
 }
 
 // nearlyFull is the percentage of used IPs from which status warns. The alert has the same threshold.
 const nearlyFull = 90
 
-func summarizePools(active []ipam.PoolUtilization, total, full, inactive int) string {
+func summarizePools(active []ipam.PoolUtilization, total, inactive int) string {
+	var full, fullRanges, fullest int
+	for _, u := range active {
+		fullest = max(fullest, percentUsed(u.Usage))
+		if u.Available.Sign() == 0 {
+			full++
+		}
+		for _, r := range u.Ranges {
+			fullest = max(fullest, percentUsed(r.Usage))
+			if r.Available.Sign() == 0 {
+				fullRanges++
+			}
+		}
+	}
 	switch {
 	case full > 0:
 		return fmt.Sprintf("%d of %d full", full, total)
+	case fullRanges > 0:
+		return output.Count(fullRanges, "range") + " full"
 	case inactive > 0 || len(active) == 0:
 		return fmt.Sprintf("%d of %d not active", total-len(active), total)
-	}
-	fullest := 0
-	for _, u := range active {
-		fullest = max(fullest, percentUsed(u.Usage))
 	}
 	return fmt.Sprintf("%d active, %s%d%% used", len(active), verbFor(len(active), "", "up to "), fullest)
 }
@@ -167,7 +204,7 @@ func (f facts) fullPoolFinding(u ipam.PoolUtilization, isNeeded bool) Finding {
 	found := Finding{
 		Code: "PoolFull", State: Warning, Pools: []string{u.Name}, stopsPods: true,
 		Cause: fmt.Sprintf("Pool %s is full (%s/%s).", u.Name, u.Allocated, countUsable(u.Usage)),
-		Next:  "Add a pool, or see who uses it:", Command: f.showAddressesCommand(u.Name),
+		Next:  view.AdviseGrowth(len(u.Ranges)) + ", or see who uses it:", Command: f.showAddressesCommand(u.Name),
 	}
 	if isNeeded {
 		found.State = Failed
@@ -177,7 +214,7 @@ func (f facts) fullPoolFinding(u ipam.PoolUtilization, isNeeded bool) Finding {
 		found.Next, found.Command = "Shrink the reservation, or add a pool:", f.program+" show reservations"
 		return found
 	}
-	users, firstRelease := f.inspectPool(u.Name)
+	users, firstRelease := f.inspectPool(u.Name, u.CIDR.Contains)
 	if u.Cooling.Sign() > 0 {
 		found.Cause = fmt.Sprintf("Pool %s is full (%s/%s in use, %s in cooldown).", u.Name, u.Allocated, countUsable(u.Usage), u.Cooling)
 		free := firstRelease.Add(f.snapshot.value.Settings().IPCooldown)
@@ -190,16 +227,17 @@ func (f facts) fullPoolFinding(u ipam.PoolUtilization, isNeeded bool) Finding {
 }
 
 // inspectPool returns the users of a pool with their number of IPs, the largest first, and the earliest release of
-// an IP that is still in cooldown.
-func (f facts) inspectPool(name string) (users []string, firstRelease time.Time) {
-	s := f.snapshot.value
+// an IP that is still in cooldown. It looks only at the IPs for which isCounted is true.
+func (f facts) inspectPool(name string, isCounted func(netip.Addr) bool) (users []string, firstRelease time.Time) {
+	s := f.snapshot.value.OfPool(name)
 	counts := map[string]int{}
 	for _, b := range s.Blocks {
 		if of, _ := s.PoolOf(b.Pool, b.CIDR); of.Name != name {
 			continue
 		}
-		for _, slot := range b.All() {
+		for addr, slot := range b.All() {
 			switch {
+			case !isCounted(addr):
 			case slot.State == block.Cooling:
 				if firstRelease.IsZero() || slot.Released.Before(firstRelease) {
 					firstRelease = slot.Released
@@ -229,9 +267,9 @@ func (f facts) nearlyFullFinding(u ipam.PoolUtilization) Finding {
 }
 
 // addBroadcastUsers warns of pods that have the broadcast address of their pool. Older versions assigned it.
-func (f facts) addBroadcastUsers(p *Part) {
-	finder := snapshot.NewFinder(f.snapshot.value)
-	for _, candidate := range f.snapshot.value.Pools {
+func (f facts) addBroadcastUsers(p *Part, s snapshot.Snapshot) {
+	finder := snapshot.NewFinder(s)
+	for _, candidate := range s.Pools {
 		for _, at := range finder.Find(netipx.PrefixLastIP(candidate.Spec.CIDR)) {
 			if at.Slot.State != block.Allocated || at.Pool.Name != candidate.Name || view.WarnOfBroadcast(at) == "" {
 				continue

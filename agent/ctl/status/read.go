@@ -97,7 +97,7 @@ func (r reader) readCluster(ctx context.Context, c *store.Cluster, f *facts) {
 	if f.snapshot.err != nil {
 		return
 	}
-	f.foreignPods = sourceOf(readForeignPods(ctx, core, f.snapshot.value.Pools))
+	f.foreignPods = sourceOf(readForeignPods(ctx, core, f.snapshot.value.AllPools()))
 	tunnelFacts, err := tunnels.Read(ctx, c, f.snapshot.value, r.progress)
 	if f.tunnels.err = err; err != nil {
 		return

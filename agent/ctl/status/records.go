@@ -97,7 +97,7 @@ func (f facts) findingOfProblems(group []view.Problem) Finding {
 	first := group[0]
 	found := Finding{
 		Code: string(first.Code), State: Note,
-		Cause: sentence(first.Object + ": " + first.What), Evidence: []string{sentence(first.Why)}, Next: sentence(first.Action),
+		Cause: sentence(first.Object + output.InSpace(first.AddressSpace) + ": " + first.What), Evidence: []string{sentence(first.Why)}, Next: sentence(first.Action),
 		stopsPods: first.Code == audit.PoolNotAllocatable || first.Code == audit.PoolInvalid,
 	}
 	if strings.HasPrefix(first.Action, "nothing") { // check prints an action behind the label "do".
@@ -108,12 +108,12 @@ func (f facts) findingOfProblems(group []view.Problem) Finding {
 	}
 	var objects []string
 	for _, problem := range group {
-		objects = append(objects, problem.Object)
+		objects = append(objects, problem.Object+output.InSpace(problem.AddressSpace))
 		if name := poolOfProblem(problem); name != "" {
 			found.Pools = append(found.Pools, name)
 		}
 	}
-	if p, exists := f.snapshot.value.Pool(poolOfProblem(first)); exists {
+	if p, exists := f.snapshot.value.In(first.AddressSpace).Pool(poolOfProblem(first)); exists {
 		found.Cause = sentence(fmt.Sprintf("%s (%s): %s", first.Object, p.Spec.CIDR, first.What))
 	}
 	if len(group) > 1 {

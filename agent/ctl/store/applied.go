@@ -29,6 +29,10 @@ type Applied struct {
 	Warning string   // why the pool allocates nothing
 	Risks   []string // how the pool may harm the traffic of pods
 	Notes   []string // what to do on the hosts, and what was not checked
+	// HasNewAddresses is true for a new pool, and for one whose CIDR or ranges change.
+	HasNewAddresses bool
+
+	resize string // "from CIDR to CIDR", if the CIDR changes
 }
 
 // resultOfPool returns the result for a pool, nil if no manifest contains the pool.
@@ -44,14 +48,29 @@ func resultOfPool(done []Applied, name string) *Applied {
 func warnOfSelectors(done []Applied, pools []pool.Pool) {
 	for _, p := range pools {
 		hasSelector := p.Spec.NodeSelector != "" || p.Spec.NamespaceSelector != ""
-		if a := resultOfPool(done, p.Name); a != nil && hasSelector {
+		a := resultOfPool(done, p.Name)
+		if a == nil {
+			continue
+		}
+		if hasSelector {
 			a.Warning = "assigns no IP addresses, because its selectors need labels and one host has none. Remove spec.nodeSelector and spec.namespaceSelector"
+		}
+		for _, r := range p.Spec.Ranges {
+			if r.NamespaceSelector != "" || r.PodSelector != "" {
+				a.Risks = append(a.Risks, fmt.Sprintf("assigns no IP addresses from range %v, because its selectors need labels and one host has none. Remove them", r))
+			}
 		}
 	}
 }
 
-// warnOfInactivePools warns about pools that allocate nothing although their operator has not disabled them.
+// warnOfInactivePools warns about pools that allocate nothing although their operator has not disabled them, and
+// about edits that are not in effect.
 func warnOfInactivePools(done []Applied, pools []pool.Pool) {
+	for _, p := range pools {
+		if a := resultOfPool(done, p.Name); a != nil && p.Edit != nil {
+			a.Warning = "keeps its former settings until the edit takes effect: " + DescribeEdit(*p.Edit)
+		}
+	}
 	for name, standing := range snapshot.Standings(pools) {
 		if a := resultOfPool(done, name); a != nil && !standing.Intended() {
 			a.Warning = "is not active and assigns no IP addresses: " + standing.Status + ": " + standing.Message
@@ -68,7 +87,7 @@ func noteChangedGateways(done []Applied, was map[string]pool.Pool, pools []pool.
 	for _, p := range pools {
 		a := resultOfPool(done, p.Name)
 		old, existed := was[p.Name]
-		isGatewayReplaced := existed && old.HasGateway() && old.Spec.Gateway != p.Spec.Gateway
+		isGatewayReplaced := existed && old.HasGateway() && old.Written().Gateway != p.Written().Gateway
 		if a != nil && isGatewayReplaced {
 			a.Notes = append(a.Notes, fmt.Sprintf("changes its gateway. Only if your network uses the bridge plugin (not ptp or macvlan): "+
 				"the bridge keeps the old gateway's address (%s), %s", v1alpha1.FromPool(old).Spec.Gateway, RenewBridgeAdvice))

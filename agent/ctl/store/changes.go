@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/plaintext"
 )
 
@@ -21,8 +22,7 @@ func listChanges[Spec any](old, next Spec) (changes []string) {
 		if slices.Equal(from, to) {
 			continue
 		}
-		name, _, _ := strings.Cut(before.Type().Field(i).Tag.Get("json"), ",")
-		changes = append(changes, plaintext.Line(fmt.Sprintf("%s: %s -> %s", name, joinItems(from, to), joinItems(to, from))))
+		changes = append(changes, plaintext.Line(fmt.Sprintf("%s: %s -> %s", nameField(before, i), joinItems(from, to), joinItems(to, from))))
 	}
 	return changes
 }
@@ -33,13 +33,39 @@ func formatField(v reflect.Value) (items []string) {
 	if !v.IsValid() {
 		return nil
 	}
+	if r, isRange := v.Interface().(v1alpha1.IPRange); isRange {
+		return []string{formatRange(r)}
+	}
 	if v.Kind() != reflect.Slice {
 		return []string{fmt.Sprint(v.Interface())}
 	}
 	for i := range v.Len() {
-		items = append(items, fmt.Sprint(v.Index(i).Interface()))
+		items = append(items, formatField(v.Index(i))...)
 	}
 	return items
+}
+
+// formatRange returns the fields of r that are set, as in a manifest.
+func formatRange(r v1alpha1.IPRange) string {
+	var fields []string
+	v := reflect.ValueOf(r)
+	for i := range v.NumField() {
+		if v.Field(i).IsZero() {
+			continue
+		}
+		text := strings.Join(formatField(v.Field(i)), ", ")
+		if v.Field(i).Kind() == reflect.Slice {
+			text = "[" + text + "]"
+		}
+		fields = append(fields, nameField(v, i)+": "+text)
+	}
+	return "{" + strings.Join(fields, ", ") + "}"
+}
+
+// nameField returns the name that field i of a struct has in a manifest.
+func nameField(v reflect.Value, i int) string {
+	name, _, _ := strings.Cut(v.Type().Field(i).Tag.Get("json"), ",")
+	return name
 }
 
 // joinItems formats one side of a change. Of a long list it names only the items that the other side lacks.

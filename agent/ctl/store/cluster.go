@@ -17,12 +17,14 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/internal/apiclient"
+	"github.com/allod/allod/agent/internal/featuregate"
 	"github.com/allod/allod/agent/internal/inuse"
 	"github.com/allod/allod/agent/internal/reserve"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/kubestore"
 	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
@@ -40,6 +42,8 @@ type Cluster struct {
 	Config    *rest.Config
 	Records   *kubestore.Store // Allod's own objects
 	dryRun    *kubestore.Store // the API server checks writes to it, and does not store them
+	log       *slog.Logger
+	space     string // see InSpace
 	client    *ipam.Client
 	// occupied is the result of OccupiedAddresses; nil before its first call.
 	occupied []pool.Occupied
@@ -68,10 +72,33 @@ func OpenCluster(ds config.Datastore, warnings io.Writer) (*Cluster, error) {
 	if c.dryRun, err = kubestore.New(kubestore.DryRun(cfg), o); err != nil {
 		return nil, err
 	}
-	inUse := inuse.Cluster{API: cfg, Facts: c.listFacts}
-	c.client = ipam.New(reserve.BeforeActivation(c.Records.Store(), c.OccupiedAddresses), ipam.Options{Clock: c.Records, Log: log, InUse: inUse.Find})
+	c.log = log
+	c.client = c.newClient()
 	return c, nil
 }
+
+// newClient returns the client for the address space of c.
+func (c *Cluster) newClient() *ipam.Client {
+	tables := reserve.BeforeActivation(c.Tables(), c.OccupiedAddresses)
+	inUse := inuse.Cluster{API: c.Config, Facts: c.listFacts, Spaces: c.Records.Store().Spaces}
+	return ipam.New(tables, ipam.Options{Clock: c.Records, Log: c.log, InUse: inUse.Find, NodesLacking: c.findNodesLacking})
+}
+
+// InSpace implements Store.
+func (c *Cluster) InSpace(name string) Store { return c.in(name) }
+
+func (c *Cluster) in(space string) *Cluster {
+	if space == c.space {
+		return c
+	}
+	other := *c
+	other.space = space
+	other.client = other.newClient()
+	return &other
+}
+
+// Tables returns the tables of the address space of c.
+func (c *Cluster) Tables() datastore.Store { return c.Records.Store().Spaces.Open(c.space) }
 
 // errCannotReadPods is the reason why an account cannot activate a pool. The collector activates it instead.
 var errCannotReadPods = errors.New("this account may not read pods and nodes")
@@ -82,6 +109,15 @@ func (c *Cluster) listFacts(ctx context.Context) (*kubefacts.Facts, error) {
 		return nil, fmt.Errorf("%w: %w", errCannotReadPods, err)
 	}
 	return facts, err
+}
+
+// findNodesLacking is an ipam.Options.NodesLacking for the client of any address space.
+func (c *Cluster) findNodesLacking(ctx context.Context, feature pool.Feature) ([]string, error) {
+	nodes, err := featuregate.Cluster{API: c.Config, Affinities: c.Records.Store().Affinities}.NodesLacking(ctx, feature)
+	if IsForbidden(err) {
+		return nil, fmt.Errorf("%w: %w", errCannotReadPods, err)
+	}
+	return nodes, err
 }
 
 // String implements Store.
@@ -114,6 +150,11 @@ func (c *Cluster) Snapshot(ctx context.Context, p *output.Progress) (snapshot.Sn
 	var s snapshot.Snapshot
 	for _, kind := range snapshot.Kinds {
 		raw, err := c.Records.Raw(ctx, kind.Resource, func(n int) { p.Count("reading %s: %d", kind.Table, n) })
+		// The CRDs and roles of an older installation lack these kinds. Then it has no address space either.
+		isUnavailable := apierrors.IsNotFound(err) || IsForbidden(err)
+		if isUnavailable && kind.IsInSpace() && len(s.AllPools()) == len(s.Pools) {
+			continue
+		}
 		if err != nil {
 			return snapshot.Snapshot{}, c.Diagnose(err)
 		}
@@ -123,7 +164,7 @@ func (c *Cluster) Snapshot(ctx context.Context, p *output.Progress) (snapshot.Sn
 	}
 	s.Sort()
 	s.At = c.Records.Now()
-	return s, nil
+	return s.In(c.space), nil
 }
 
 // Change implements Store. fn writes one object after the other. With rehearse the API server only
@@ -131,14 +172,14 @@ func (c *Cluster) Snapshot(ctx context.Context, p *output.Progress) (snapshot.Sn
 func (c *Cluster) Change(ctx context.Context, rehearse bool, fn func(context.Context, *ipam.Client) error) error {
 	client := c.client
 	if rehearse {
-		client = ipam.New(c.dryRun.Store(), ipam.Options{Clock: c.dryRun})
+		client = ipam.New(c.dryRun.Store().Spaces.Open(c.space), ipam.Options{Clock: c.dryRun})
 	}
 	return c.Diagnose(fn(ctx, client))
 }
 
 // Clients implements Store.
 func (c *Cluster) Clients() (*ipam.Client, *vmipam.Client) {
-	return c.client, vmipam.New(c.client, c.Records.Store(), nil)
+	return c.client, vmipam.New(c.client, c.Tables(), nil)
 }
 
 // Cluster implements Store.

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -32,9 +33,11 @@ func (c *Cluster) Apply(ctx context.Context, objects []v1alpha1.Object, p *outpu
 	if err != nil {
 		return nil, cli.NothingChanged(err)
 	}
-	if _, err := c.rehearseObjects(ctx, before, objects); err != nil {
+	rehearsed, err := c.rehearseObjects(ctx, before, objects)
+	if err != nil {
 		return nil, cli.NothingChanged(err)
 	}
+	AnnounceResizes(p, rehearsed)
 	done, err := c.writeAll(ctx, objects)
 	warnOfLostNetwork(done, before, objects)
 	if err != nil {
@@ -48,30 +51,25 @@ func (c *Cluster) Apply(ctx context.Context, objects []v1alpha1.Object, p *outpu
 }
 
 // checkRulesBetweenObjects checks the rules that the API server cannot check by itself. A pool must not be in
-// deletion, a new gateway must not be allocated, and a new block size must fit the existing blocks. before is the
-// content of the store. It returns the pools as they would be after the writes and their activation.
-func checkRulesBetweenObjects(before snapshot.Snapshot, objects []v1alpha1.Object) ([]pool.Pool, error) {
+// deletion, a new gateway must not be allocated, a new block size must fit the existing blocks, and a new CIDR must
+// have no obstacle. before is one address space of the store. It returns the pools of that space as they would be
+// after the writes and their activation.
+func checkRulesBetweenObjects(before snapshot.Snapshot, objects []v1alpha1.Object, lacking map[pool.Feature][]string) ([]pool.Pool, error) {
 	pools := slices.Clone(before.Pools) // as they would be afterwards
 	var errs []error
-	for _, o := range objects {
-		manifest, isPool := o.(*v1alpha1.IPPool)
-		if !isPool {
+	for _, next := range poolsAmong(objects) { // the write refuses an unreadable pool
+		if next.Spec.AddressSpace != before.AddressSpace {
 			continue
 		}
-		next, err := manifest.Pool()
-		if err != nil {
-			continue // the write refuses an unreadable pool
-		}
-
+		ref := Ref{KindPool, next.Name}
 		isGatewayNew := true
 		if i := slices.IndexFunc(pools, func(p pool.Pool) bool { return p.Name == next.Name }); i >= 0 {
 			old := pools[i]
 			if old.Deleting {
-				errs = append(errs, fmt.Errorf("%[1]s: it is being deleted; wait until it is gone (\"allod-agent delete %[1]s\" says what holds it), then apply it. If it was deleted by mistake, see docs/troubleshooting.md", RefOf(o)))
+				errs = append(errs, fmt.Errorf("%[1]s: it is being deleted; wait until it is gone (\"allod-agent delete %[1]s\" says what holds it), then apply it. If it was deleted by mistake, see docs/troubleshooting.md", ref))
 			}
 			isGatewayNew = old.Spec.Gateway != next.Spec.Gateway
-			next = withStoredFields(next, old)
-			pools[i] = next
+			pools[i] = withNewSpec(old, next.Spec)
 		} else {
 			next.Created = before.At
 			pools = append(pools, next)
@@ -79,29 +77,76 @@ func checkRulesBetweenObjects(before snapshot.Snapshot, objects []v1alpha1.Objec
 
 		if isGatewayNew && next.HasGateway() {
 			if err := kv.GatewayFree(next, before.Values()); err != nil {
-				errs = append(errs, fmt.Errorf("%s: %w", RefOf(o), err))
+				errs = append(errs, fmt.Errorf("%s: %w", ref, err))
 			}
 		}
 	}
-	pools = pool.Admit(pools, before.CIDRs())
+	pools = predictAdmission(before, pools, lacking)
+	for _, p := range pools {
+		ref := Ref{KindPool, p.Name}
+		if p.Edit == nil || !slices.Contains(refsOf(objects), ref) {
+			continue
+		}
+		// An edit may wait for the agents, and the write refuses an invalid one.
+		if !slices.Contains([]string{"", pool.ReasonChecking, pool.ReasonWaitingForAgents, pool.ReasonInvalid}, p.Edit.Reason) {
+			errs = append(errs, fmt.Errorf("%s: the edit cannot take effect: %s", ref, p.Edit.Message))
+		}
+	}
 	errs = append(errs, checkBlockSizeChanges(pools, poolsByName(before)))
 	return pools, errors.Join(errs...)
 }
 
-// withStoredFields returns p with those fields of the stored pool that a manifest does not change.
-func withStoredFields(p, stored pool.Pool) pool.Pool {
-	p.UID = stored.UID
-	p.Created = stored.Created
-	p.Generation = stored.Generation
-	p.Deleting = stored.Deleting
-	p.Status = stored.Status
-	p.Succeeds = stored.Succeeds
-	return p
+// withNewSpec returns the stored pool as admission finds it after its spec has been replaced.
+func withNewSpec(stored pool.Pool, spec pool.Spec) pool.Pool {
+	if !stored.Status.Finalizer || stored.Spec.HasSameAddresses(spec) {
+		return stored.WithSpec(spec)
+	}
+	stored.Edit = &pool.Edit{Spec: spec, Generation: stored.Generation + 1}
+	stored.Spec.Disabled = spec.Disabled
+	return stored
+}
+
+// predictAdmission returns the pools of one address space as admission will decide them. before has its blocks.
+func predictAdmission(before snapshot.Snapshot, pools []pool.Pool, lacking map[pool.Feature][]string) []pool.Pool {
+	finder := snapshot.NewFinder(before)
+	isAllocated := func(at snapshot.Place) bool { return at.Slot.State == block.Allocated }
+	ev := pool.Evidence{Lacking: lacking, IsAllocated: func(a netip.Addr) bool { return slices.ContainsFunc(finder.Find(a), isAllocated) }}
+	isInUse := map[netip.Prefix]bool{}
+	for _, b := range before.Blocks {
+		isInUse[b.CIDR] = b.Counts().Allocated > 0
+	}
+	for _, cidr := range before.CIDRs() {
+		// Admission releases the empty blocks that a narrower CIDR would cut off.
+		isCutOff := func(p pool.Pool) bool { return p.HasBlock(cidr) && !p.Written().CIDR.Overlaps(cidr) }
+		if isInUse[cidr] || !slices.ContainsFunc(pools, isCutOff) {
+			ev.Ranges = append(ev.Ranges, pool.Range{CIDR: cidr})
+		}
+	}
+	// A narrowed pool can make room for a widened one, whose refusal is first withdrawn and then decided again.
+	const rounds = 3
+	for range rounds {
+		pools = pool.Decide(pools, ev)
+	}
+	return pools
+}
+
+// predictNodesLacking returns the nodes whose agent lacks a feature of the pools among objects. It ignores
+// failures, because the result only serves a warning. Admission asks again, and holds a pool back if that fails.
+func (c *Cluster) predictNodesLacking(ctx context.Context, objects []v1alpha1.Object) map[pool.Feature][]string {
+	lacking := map[pool.Feature][]string{}
+	for _, p := range poolsAmong(objects) {
+		for _, feature := range p.Spec.Features() {
+			if _, isKnown := lacking[feature]; !isKnown {
+				lacking[feature], _ = c.findNodesLacking(ctx, feature)
+			}
+		}
+	}
+	return lacking
 }
 
 func poolsByName(s snapshot.Snapshot) map[string]pool.Pool {
-	out := make(map[string]pool.Pool, len(s.Pools))
-	for _, p := range s.Pools {
+	out := map[string]pool.Pool{}
+	for _, p := range s.AllPools() {
 		out[p.Name] = p
 	}
 	return out
@@ -110,8 +155,14 @@ func poolsByName(s snapshot.Snapshot) map[string]pool.Pool {
 // rehearseObjects checks the rules between objects, and asks the API server whether it would accept every write. It
 // returns the results that the writes would have. before is the content of the store.
 func (c *Cluster) rehearseObjects(ctx context.Context, before snapshot.Snapshot, objects []v1alpha1.Object) ([]Applied, error) {
-	pools, err := checkRulesBetweenObjects(before, objects)
-	errs := []error{err}
+	var pools []pool.Pool
+	var errs []error
+	lacking := c.predictNodesLacking(ctx, objects)
+	for _, space := range listAffectedSpaces(objects) {
+		predicted, err := checkRulesBetweenObjects(before.In(space), objects, lacking)
+		pools, errs = append(pools, predicted...), append(errs, err)
+	}
+	errs = append(errs, checkNoGuards(refsOf(objects), slices.Concat(before.AllPools(), pools)))
 	var done []Applied
 	for _, o := range objects {
 		a, err := c.writeObject(ctx, c.dryRun.Store(), o)
@@ -123,10 +174,35 @@ func (c *Cluster) rehearseObjects(ctx context.Context, before snapshot.Snapshot,
 	if err := errors.Join(errs...); err != nil {
 		return nil, err
 	}
-	noteActivatedPools(done, before.Pools, pools)
+	describeOutcome(done, before, objects, pools)
+	return done, nil
+}
+
+// listAffectedSpaces returns the default address space, and the spaces of the pools and reservations among objects.
+func listAffectedSpaces(objects []v1alpha1.Object) []string {
+	spaces := []string{""}
+	for _, p := range poolsAmong(objects) {
+		spaces = append(spaces, p.Spec.AddressSpace)
+	}
+	for _, r := range reservationsAfter(snapshot.Snapshot{}, objects) {
+		spaces = append(spaces, r.AddressSpace)
+	}
+	slices.Sort(spaces)
+	return slices.Compact(spaces)
+}
+
+// describeOutcome adds to done what follows from the pools of the affected address spaces after their activation.
+func describeOutcome(done []Applied, before snapshot.Snapshot, objects []v1alpha1.Object, pools []pool.Pool) {
+	noteActivatedPools(done, before.AllPools(), pools)
 	warnOfInactivePools(done, pools)
 	noteChangedGateways(done, poolsByName(before), pools)
-	return done, nil
+	noteHoldersOutsideRanges(done, before, poolsAmong(objects))
+	after := poolsByName(before)
+	for _, p := range pools {
+		after[p.Name] = p
+	}
+	byName := func(p, q pool.Pool) int { return strings.Compare(p.Name, q.Name) }
+	warnOfOtherSpaces(done, slices.SortedFunc(maps.Values(after), byName), reservationsAfter(before, objects))
 }
 
 // writeObject calls applyObject, and repeats it after a conflict with another writer.
@@ -157,47 +233,48 @@ func (c *Cluster) writeAll(ctx context.Context, objects []v1alpha1.Object) ([]Ap
 		}
 		text := fmt.Sprintf("%d of %d objects are written, %s %s", i, len(objects), RefOf(o), outcome)
 		if rest := objects[i+1:]; len(rest) > 0 {
-			text += ", " + joinObjectRefs(rest) + " not tried"
+			text += ", " + joinRefs(refsOf(rest)) + " not tried"
 		}
 		return done, fmt.Errorf("%w. %s. No pool was activated; it is safe to apply the same manifests again", err, text)
 	}
 	return done, nil
 }
 
-func joinObjectRefs(objects []v1alpha1.Object) string {
-	names := make([]string, len(objects))
-	for i, o := range objects {
-		names[i] = RefOf(o).String()
-	}
-	return strings.Join(names, ", ")
-}
-
 // activateAndRelabel activates the pools and writes the labels of the blocks. It does so for unchanged objects as
 // well: an earlier apply may have stored an object and then been cut short.
 func (c *Cluster) activateAndRelabel(ctx context.Context, before snapshot.Snapshot, objects []v1alpha1.Object, done []Applied, p *output.Progress) error {
-	p.Count("activating pools")
-	pools, err := c.client.ReconcilePools(ctx)
-	if errors.Is(err, errCannotReadPods) {
-		err = nil // warnOfInactivePools names the pools that wait for the collector
+	var pools []pool.Pool
+	var errs []error
+	for _, space := range listAffectedSpaces(objects) {
+		client := c.in(space).client
+		p.Count("activating pools")
+		decided, err := client.ReconcilePools(ctx)
+		if errors.Is(err, errCannotReadPods) {
+			err = nil // warnOfInactivePools names the pools that wait for the collector
+		}
+		p.Count("labelling blocks")
+		_, relabelErr := client.RelabelBlocks(ctx, affectedCIDRs(before.In(space), objects))
+		pools, errs = append(pools, decided...), append(errs, err, relabelErr)
 	}
-	p.Count("labelling blocks")
-	_, relabelErr := c.client.RelabelBlocks(ctx, affectedCIDRs(before, objects))
 	p.Clear()
-	noteActivatedPools(done, before.Pools, pools)
-	warnOfInactivePools(done, pools)
-	noteChangedGateways(done, poolsByName(before), pools)
-	if err := errors.Join(err, relabelErr); err != nil {
+	describeOutcome(done, before, objects, pools)
+	if err := errors.Join(errs...); err != nil {
 		return c.Diagnose(err)
 	}
 	return c.warnOfGatewaysInUse(ctx, before, done, pools)
 }
 
-// noteActivatedPools changes the result from Unchanged to Admitted for each pool that has just become active.
+// noteActivatedPools changes the result from Unchanged to Admitted for each pool that has just become active,
+// or whose waiting edit has just taken effect.
 func noteActivatedPools(done []Applied, before, now []pool.Pool) {
+	hasEdit := func(pools []pool.Pool, name string) bool {
+		return slices.ContainsFunc(pools, func(p pool.Pool) bool { return p.Name == name && p.Edit != nil })
+	}
 	was := snapshot.Standings(before)
 	for name, standing := range snapshot.Standings(now) {
 		becameActive := standing.Serves() && !was[name].Serves()
-		if a := resultOfPool(done, name); a != nil && a.Result == Unchanged && becameActive {
+		tookEffect := becameActive || (hasEdit(before, name) && !hasEdit(now, name))
+		if a := resultOfPool(done, name); a != nil && a.Result == Unchanged && tookEffect {
 			a.Result = Admitted
 		}
 	}
@@ -231,12 +308,12 @@ func affectedCIDRs(before snapshot.Snapshot, objects []v1alpha1.Object) []netip.
 func (c *Cluster) warnOfGatewaysInUse(ctx context.Context, before snapshot.Snapshot, done []Applied, pools []pool.Pool) error {
 	for _, p := range pools {
 		a := resultOfPool(done, p.Name)
-		old, existed := before.Pool(p.Name)
+		old, existed := before.OfPool(p.Name).Pool(p.Name)
 		isGatewayUnchanged := existed && old.Spec.Gateway == p.Spec.Gateway
 		if a == nil || !p.HasGateway() || isGatewayUnchanged {
 			continue
 		}
-		entries, err := c.Records.Store().Blocks.List(ctx, datastore.Query{Pool: p.Name, Strict: true})
+		entries, err := c.in(p.Spec.AddressSpace).Tables().Blocks.List(ctx, datastore.Query{Pool: p.Name, Strict: true})
 		if err != nil {
 			return c.Diagnose(err)
 		}
@@ -262,6 +339,7 @@ func (c *Cluster) DryRunApply(ctx context.Context, objects []v1alpha1.Object, p 
 	if err != nil {
 		return nil, err
 	}
+	AnnounceResizes(p, done)
 	warnOfLostNetwork(done, before, objects)
 	c.warnOfOverlaps(ctx, done, objects)
 	return done, nil

@@ -37,9 +37,10 @@ func (c *Cluster) Delete(ctx context.Context, refs []Ref, timeout time.Duration,
 	if err != nil {
 		return nil, cli.NothingChanged(err)
 	}
-	var errs []error
+	errs := []error{checkNoGuards(refs, before.AllPools())}
 	for _, r := range refs {
-		if err := errors.Join(checkDeletable(before, r), c.rehearseDelete(ctx, before, r)); err != nil {
+		space := findSpaceOf(before, r)
+		if err := errors.Join(checkDeletable(space, r), c.rehearseDelete(ctx, space, r)); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", r, c.Diagnose(err)))
 		}
 	}
@@ -48,7 +49,8 @@ func (c *Cluster) Delete(ctx context.Context, refs []Ref, timeout time.Duration,
 	}
 	var gone []Ref
 	for i, r := range refs {
-		if err := c.deleteObject(ctx, before, r, timeout, p); err != nil {
+		space := findSpaceOf(before, r)
+		if err := c.in(space.AddressSpace).deleteObject(ctx, space, r, timeout, p); err != nil {
 			if rest := refs[i+1:]; len(rest) > 0 {
 				err = fmt.Errorf("%w; not tried: %s", err, joinRefs(rest))
 			}
@@ -57,6 +59,19 @@ func (c *Cluster) Delete(ctx context.Context, refs []Ref, timeout time.Duration,
 		gone = append(gone, r)
 	}
 	return gone, nil
+}
+
+// findSpaceOf returns the snapshot of the address space that has the object r, or s if there is no such object.
+func findSpaceOf(s snapshot.Snapshot, r Ref) snapshot.Snapshot {
+	if r.Kind == KindPool {
+		return s.OfPool(r.Name)
+	}
+	for _, reservation := range s.AllReservations() {
+		if r == (Ref{KindReservation, reservation.Name}) {
+			return s.In(reservation.AddressSpace)
+		}
+	}
+	return s
 }
 
 func joinRefs(refs []Ref) string {
@@ -76,7 +91,7 @@ func checkDeletable(s snapshot.Snapshot, r Ref) error {
 	if !ok {
 		return nil // the dry run of the deletion reports the missing pool
 	}
-	if err := checkNotSplitting(s, p); err != nil {
+	if err := errors.Join(p.CheckFeatures(), checkNotSplitting(s, p)); err != nil {
 		return err
 	}
 	for _, u := range s.Unreadable {
@@ -299,7 +314,7 @@ func (c *Cluster) getMarkedPool(ctx context.Context, name, uid string) (*pool.Po
 
 // whyPoolRemains says why a pool that is marked as deleted still exists.
 func (c *Cluster) whyPoolRemains(ctx context.Context, p pool.Pool) (string, error) {
-	blocks, affinities, err := listBlocksAndAffinities(ctx, c.Records.Store(), p)
+	blocks, affinities, err := listBlocksAndAffinities(ctx, c.Tables(), p)
 	if err != nil {
 		return "", err
 	}
@@ -328,7 +343,7 @@ func (c *Cluster) foreignFinalizers(ctx context.Context, name string) ([]string,
 			Metadata metav1.ObjectMeta `json:"metadata"`
 		}
 		if err := json.Unmarshal(raw, &o); err == nil && o.Metadata.Name == name {
-			return slices.DeleteFunc(o.Metadata.Finalizers, func(f string) bool { return f == v1alpha1.PoolFinalizer }), nil
+			return slices.DeleteFunc(o.Metadata.Finalizers, v1alpha1.IsPoolFinalizer), nil
 		}
 	}
 	return nil, nil // gone by now

@@ -5,6 +5,7 @@ package store
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/internal/poolstate"
@@ -26,11 +27,24 @@ func poolsAmong(objects []v1alpha1.Object) (pools []pool.Pool) {
 	return pools
 }
 
+// reservationsAfter returns the reservations of all address spaces as they are once the objects are stored.
+func reservationsAfter(before snapshot.Snapshot, objects []v1alpha1.Object) []pool.Reservation {
+	all := slices.Clone(before.AllReservations())
+	for _, o := range objects {
+		if manifest, isReservation := o.(*v1alpha1.IPReservation); isReservation {
+			if r, err := manifest.Reservation(); err == nil {
+				all = append(slices.DeleteFunc(all, func(old pool.Reservation) bool { return old.Name == r.Name }), r)
+			}
+		}
+	}
+	return all
+}
+
 // warnOfLostNetwork warns about pools that lose their tunnel or NAT while they have allocated addresses.
 func warnOfLostNetwork(done []Applied, before snapshot.Snapshot, objects []v1alpha1.Object) {
 	for _, p := range poolsAmong(objects) {
 		a := resultOfPool(done, p.Name)
-		old, existed := before.Pool(p.Name)
+		old, existed := before.Pool(p.Name) // A pool in another address space has neither.
 		if a == nil || !existed {
 			continue
 		}
@@ -66,7 +80,7 @@ func countAllocated(s snapshot.Snapshot, p pool.Pool) (n int) {
 // warnOfOverlaps warns about pools that contain addresses of nodes or Services. If these cannot be read, it says so
 // in a note, because apply works without them.
 func (c *Cluster) warnOfOverlaps(ctx context.Context, done []Applied, objects []v1alpha1.Object) {
-	pools := poolsAmong(objects)
+	pools := slices.DeleteFunc(poolsAmong(objects), func(p pool.Pool) bool { return p.Spec.AddressSpace != "" })
 	if len(pools) == 0 {
 		return
 	}

@@ -27,17 +27,23 @@ func (c *Cluster) deleteUnreadablePool(ctx context.Context, e poolEntry) error {
 	if err := markDeleted(ctx, s, e); err != nil {
 		return err
 	}
-	affinities, err := s.Affinities.List(ctx, datastore.Query{Pool: name, Strict: true})
+	spaces, err := s.Spaces.WithBlocks(ctx, "") // The address space of the pool cannot be read either.
 	if err != nil {
 		return err
 	}
-	blocks, err := s.Blocks.List(ctx, datastore.Query{Pool: name, Strict: true})
-	if err != nil {
-		return err
-	}
-	if len(affinities)+len(blocks) > 0 {
-		return fmt.Errorf("it cannot be read, is marked as deleted, and %s and %s name it: correct it with kubectl edit ippools.%s %s, then delete it again",
-			output.Count(len(blocks), "block"), output.Count(len(affinities), "claim"), v1alpha1.Group, name)
+	for _, space := range append(spaces, "") {
+		affinities, err := s.Spaces.Open(space).Affinities.List(ctx, datastore.Query{Pool: name, Strict: true})
+		if err != nil {
+			return err
+		}
+		blocks, err := s.Spaces.Open(space).Blocks.List(ctx, datastore.Query{Pool: name, Strict: true})
+		if err != nil {
+			return err
+		}
+		if len(affinities)+len(blocks) > 0 {
+			return fmt.Errorf("it cannot be read, is marked as deleted, and %s and %s name it: correct it with kubectl edit ippools.%s %s, then delete it again",
+				output.Count(len(blocks), "block"), output.Count(len(affinities), "claim"), v1alpha1.Group, name)
+		}
 	}
 	marked, err := s.Pools.Get(ctx, name)
 	switch {

@@ -3,6 +3,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"maps"
@@ -99,11 +100,11 @@ func listObjectNames(ctx context.Context, st Store, kind string) (names []string
 	s, err := st.Snapshot(ctx, output.NewProgress(io.Discard))
 	switch kind {
 	case v1alpha1.KindPool:
-		for _, p := range s.Pools {
+		for _, p := range s.AllPools() {
 			names = append(names, p.Name)
 		}
 	case v1alpha1.KindReservation:
-		for _, r := range s.Reservations {
+		for _, r := range s.AllReservations() {
 			names = append(names, r.Name)
 		}
 	case v1alpha1.KindConfiguration:
@@ -128,10 +129,10 @@ func NodeNames(ctx context.Context, st Store) (names []string, err error) {
 	return names, c.Diagnose(err)
 }
 
-// RecordedNodes returns the sorted names of the nodes that have a block or an address in s.
+// RecordedNodes returns the sorted names of the nodes that have a block or an address in any address space of s.
 func RecordedNodes(s snapshot.Snapshot) []string {
 	nodes := map[string]bool{}
-	for _, b := range s.Blocks {
+	for _, b := range s.AllBlocks() {
 		if b.Affinity == block.Host(b.Affinity.Name) {
 			nodes[b.Affinity.Name] = true
 		}
@@ -148,11 +149,23 @@ func RecordedNodes(s snapshot.Snapshot) []string {
 func NamespaceNames(ctx context.Context, st Store) ([]string, error) {
 	s, err := st.Snapshot(ctx, output.NewProgress(io.Discard))
 	namespaces := map[string]bool{}
-	for _, b := range s.Blocks {
+	for _, b := range s.AllBlocks() {
 		for _, slot := range b.All() {
 			namespaces[slot.Active.Namespace] = true
 		}
 	}
 	delete(namespaces, "")
 	return slices.Collect(maps.Keys(namespaces)), err
+}
+
+// DefaultSpace stands for the default address space on the command line. No other space can have this name.
+const DefaultSpace = "default"
+
+// SpaceNames lists the address spaces.
+func SpaceNames(ctx context.Context, st Store) (names []string, err error) {
+	s, err := st.Snapshot(ctx, output.NewProgress(io.Discard))
+	for _, space := range s.Spaces() {
+		names = append(names, cmp.Or(space.AddressSpace, DefaultSpace))
+	}
+	return names, err
 }

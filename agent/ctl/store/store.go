@@ -20,12 +20,15 @@ import (
 )
 
 // Store is the datastore of a command: the embedded store of one host, or the API server of a cluster.
+// Snapshot, Change and Clients are for one address space, which is the default one after Open.
 type Store interface {
+	// InSpace returns the same store for another address space.
+	InSpace(name string) Store
 	// String names the store, for people.
 	String() string
 	// Identity names the store in a report of check, so that release can refuse the report of another store.
 	Identity(ctx context.Context) string
-	// Snapshot reads everything and changes nothing (INV-12).
+	// Snapshot reads everything and changes nothing (INV-12). The result leads to the other address spaces.
 	Snapshot(ctx context.Context, p *output.Progress) (snapshot.Snapshot, error)
 	// Apply writes the objects. It returns a result for each object that it wrote, also with an error.
 	Apply(ctx context.Context, objects []v1alpha1.Object, p *output.Progress) ([]Applied, error)

@@ -5,10 +5,10 @@ package store
 import (
 	"context"
 	"errors"
-	"maps"
 	"slices"
 
 	"github.com/allod/allod/agent/ctl/cli"
+	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/kv"
@@ -39,46 +39,49 @@ func ApplyInTransaction(ctx context.Context, tx kv.Tx, objects []v1alpha1.Object
 	if err != nil {
 		return done, err
 	}
-	entries, err := kv.New(kv.Within(tx), kv.Options{}).Pools.List(ctx, datastore.Query{})
+	pools, err := listAllPools(ctx, kv.New(kv.Within(tx), kv.Options{}))
 	if err != nil {
 		return done, err
 	}
-	pools := make([]pool.Pool, len(entries))
-	for i, e := range entries {
-		pools[i] = e.Value
-	}
+	after := snapshot.Read(tx)
+	noteHoldersOutsideRanges(done, after, poolsAmong(objects))
+	warnOfOtherSpaces(done, pools, after.AllReservations())
 	warnOfSelectors(done, pools)
 	warnOfInactivePools(done, pools)
 	noteChangedGateways(done, was, pools)
-	return done, checkBlockSizeChanges(pools, was)
+	return done, errors.Join(checkBlockSizeChanges(pools, was), checkNoGuards(refsOf(objects), pools))
+}
+
+// listAllPools returns the pools of all address spaces.
+func listAllPools(ctx context.Context, s datastore.Store) (pools []pool.Pool, err error) {
+	entries, err := s.Spaces.Pools.List(ctx, datastore.Query{})
+	for _, e := range entries {
+		pools = append(pools, e.Value)
+	}
+	return pools, err
 }
 
 // forgetUnusedNetworks removes a network from a pool's NamedBy if the network has no allocated address in that
 // pool. Such a network was deleted, or names another pool now, and must not keep other networks out for ever.
 func forgetUnusedNetworks(ctx context.Context, s datastore.Store, pools map[string]pool.Pool) error {
-	isNamed := func(p pool.Pool) bool { return len(p.NamedBy) > 0 }
-	if !slices.ContainsFunc(slices.Collect(maps.Values(pools)), isNamed) {
-		return nil
-	}
-	blocks, err := s.Blocks.List(ctx, datastore.Query{Strict: true})
-	if err != nil {
-		return err
-	}
-	type use struct{ pool, network string }
-	isUsed := map[use]bool{}
-	for _, e := range blocks {
-		for _, slot := range e.Value.All() {
-			if slot.State == block.Allocated {
-				isUsed[use{e.Value.Pool, slot.Active.Network}] = true
-			}
-		}
-	}
 	for name, p := range pools {
-		if !isNamed(p) {
+		if len(p.NamedBy) == 0 {
 			continue
 		}
-		_, err := createOrUpdate(ctx, s.Pools, name, func(p pool.Pool, _ bool) (pool.Pool, error) {
-			p.NamedBy = slices.DeleteFunc(slices.Clone(p.NamedBy), func(network string) bool { return !isUsed[use{name, network}] })
+		blocks, err := s.Spaces.Open(p.Spec.AddressSpace).Blocks.List(ctx, datastore.Query{Strict: true})
+		if err != nil {
+			return err
+		}
+		isUsed := map[string]bool{}
+		for _, e := range blocks {
+			for _, slot := range e.Value.All() {
+				if e.Value.Pool == name && slot.State == block.Allocated {
+					isUsed[slot.Active.Network] = true
+				}
+			}
+		}
+		_, err = createOrUpdate(ctx, s.Pools, name, func(p pool.Pool, _ bool) (pool.Pool, error) {
+			p.NamedBy = slices.DeleteFunc(slices.Clone(p.NamedBy), func(network string) bool { return !isUsed[network] })
 			return p, nil
 		})
 		if err != nil {

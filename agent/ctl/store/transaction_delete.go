@@ -16,7 +16,8 @@ import (
 // DeleteInTransaction deletes objects from s, which is a transaction of an embedded store. The error names
 // every refused object; the caller must then end the transaction without a write.
 func DeleteInTransaction(ctx context.Context, s datastore.Store, refs []Ref) error {
-	var errs []error
+	pools, _ := listAllPools(ctx, s) // An unreadable pool must not keep other objects from being deleted.
+	errs := []error{checkNoGuards(refs, pools)}
 	for _, r := range refs {
 		var err error
 		switch r.Kind {
@@ -40,6 +41,7 @@ func deletePoolInTransaction(ctx context.Context, s datastore.Store, name string
 	if err != nil {
 		return err
 	}
+	s = s.Spaces.Open(p.Value.Spec.AddressSpace)
 	cfg, err := ipam.New(s, ipam.Options{}).Config(ctx)
 	if err != nil {
 		return err

@@ -24,12 +24,20 @@ func applyObject(ctx context.Context, s datastore.Store, o v1alpha1.Object, was 
 			return a, err
 		}
 		a.Result, err = createOrUpdate(ctx, s.Pools, p.Name, func(old pool.Pool, exists bool) (pool.Pool, error) {
-			next := old
-			next.Name, next.Spec = p.Name, p.Spec
+			next := old.WithSpec(p.Spec)
+			next.Name = p.Name
 			if !exists {
+				a.HasNewAddresses = true
 				return next, nil
 			}
 			was[next.Name] = old
+			if reflect.DeepEqual(old.Written(), p.Spec) {
+				return old, nil // with its edit, if that still waits
+			}
+			a.HasNewAddresses = !old.Written().HasSameAddresses(p.Spec)
+			if p.Spec.CIDR != old.Spec.CIDR && p.Spec.CIDR != old.Written().CIDR {
+				a.resize = fmt.Sprintf("from %v to %v", old.Spec.CIDR, p.Spec.CIDR)
+			}
 			a.Changes = listChanges(v1alpha1.FromPool(old).Spec, v1alpha1.FromPool(next).Spec)
 			return next, next.ValidateChange(old)
 		})
@@ -40,10 +48,11 @@ func applyObject(ctx context.Context, s datastore.Store, o v1alpha1.Object, was 
 			return a, err
 		}
 		a.Result, err = createOrUpdate(ctx, s.Reservations, r.Name, func(old pool.Reservation, exists bool) (pool.Reservation, error) {
-			if exists {
-				a.Changes = listChanges(v1alpha1.FromReservation(old).Spec, v1alpha1.FromReservation(r).Spec)
+			if !exists {
+				return r, nil
 			}
-			return r, nil
+			a.Changes = listChanges(v1alpha1.FromReservation(old).Spec, v1alpha1.FromReservation(r).Spec)
+			return r, r.ValidateChange(old)
 		})
 		return a, err
 	case *v1alpha1.IPAMConfiguration:

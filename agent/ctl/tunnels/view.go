@@ -226,7 +226,7 @@ func (v View) nodeProblems(name string) (problems []tunnel.Problem) {
 
 // RoutedTo returns the node that gets the packets for an address through the tunnels, or "".
 func (v View) RoutedTo(at snapshot.Place) string {
-	if !v.IsRunning {
+	if !v.IsRunning || at.AddressSpace != "" {
 		return ""
 	}
 	return v.pools.NodeOf(at.Addr, v.Affinities, v.Endpoints)

@@ -54,10 +54,11 @@ type HolderList struct {
 
 // NewHolderRow returns the row of who-has for a place.
 func NewHolderRow(s snapshot.Snapshot, at snapshot.Place, j owners.Judgement) HolderRow {
+	s = s.In(at.AddressSpace)
 	r := HolderRow{AddressRow: PlaceRow(s, at)}
 	switch r.State {
 	case snapshot.StateAllocated:
-		verdict, reason := j.Classify(at.Block.CIDR, at.Addr, at.Slot)
+		verdict, reason := j.Classify(at.AddressSpace, at.Block.CIDR, at.Addr, at.Slot)
 		r.Verdict = verdict.String()
 		r.Reason = string(reason)
 		r.Why = j.DescribeReason(reason, at.Addr, at.Slot)

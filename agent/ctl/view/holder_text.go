@@ -49,12 +49,12 @@ type paragraphs struct {
 }
 
 func (p paragraphs) writePresent(r HolderRow) {
-	p.writeSentences("", r.Address+" is "+r.describeState()+".")
+	p.writeSentences("", r.name()+" is "+r.describeState()+".")
 	if r.State == snapshot.StateAllocated {
 		p.writeDetail("Since", r.Since)
 		p.writeDetail("Interface", describeInterface(journal.Holder{IfName: r.IfName, ContainerID: r.ContainerID, Network: r.Network}))
 	}
-	p.writeDetail("Pool", r.Pool+output.Prefixed(", block ", r.Block))
+	p.writeDetail("Pool", r.Pool+output.Prefixed(", range ", r.Range)+output.Prefixed(", block ", r.Block))
 	p.writeDetail("VM", strings.ReplaceAll(r.VMDetails, ", ", "; ")) // A line may then end after each pod.
 	p.writeDetail("Sticky", r.StickyDetails)
 	if r.Why != whyFree {
@@ -85,13 +85,13 @@ func (p paragraphs) writePast(r HolderRow) {
 	owners := strings.Join(names, ", and then to ")
 	switch a.Result {
 	case history.Held:
-		p.writeSentences("", fmt.Sprintf("At %s, %s was allocated to %s.", at, r.Address, owners))
+		p.writeSentences("", fmt.Sprintf("At %s, %s was allocated to %s.", at, r.name(), owners))
 	case history.Probably:
-		p.writeSentences("", fmt.Sprintf("At %s, %s was still allocated to %s, unless it had been released.", at, r.Address, owners))
+		p.writeSentences("", fmt.Sprintf("At %s, %s was still allocated to %s, unless it had been released.", at, r.name(), owners))
 	case history.Nobody:
-		p.writeSentences("", fmt.Sprintf("At %s, %s was not allocated.", at, r.Address))
+		p.writeSentences("", fmt.Sprintf("At %s, %s was not allocated.", at, r.name()))
 	default:
-		p.writeSentences("", fmt.Sprintf("It is not known who had %s at %s.", r.Address, at))
+		p.writeSentences("", fmt.Sprintf("It is not known who had %s at %s.", r.name(), at))
 	}
 	for _, t := range a.Owners {
 		p.writeDetail("Period", describePeriod(t))
@@ -112,6 +112,9 @@ func (p paragraphs) writeNotes(notes []string) {
 		p.writeDetail("Note", note)
 	}
 }
+
+// name returns the address, with its address space unless that is the default one.
+func (r HolderRow) name() string { return r.Address + output.InSpace(r.AddressSpace) }
 
 // describeState returns the words that follow "ADDRESS is".
 func (r HolderRow) describeState() string {

@@ -16,7 +16,6 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/internal/poolstate"
-	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -30,7 +29,7 @@ import (
 func OccupiedAddresses(ctx context.Context, st store.Store, s snapshot.Snapshot) ([]pool.Occupied, error) {
 	c, isCluster := st.Cluster()
 	isOfCluster := func(r pool.Reservation) bool { return r.IsPartOf(pool.ClusterReservation) }
-	if !isCluster || !slices.ContainsFunc(s.Reservations, isOfCluster) {
+	if !isCluster || !slices.ContainsFunc(s.In("").Reservations, isOfCluster) {
 		return nil, nil
 	}
 	return c.OccupiedAddresses(ctx)
@@ -62,7 +61,7 @@ func summarizePool(s snapshot.Snapshot, p pool.Pool, u pool.Usage, standing snap
 // unasked.
 func HasOnlyBroadcastLeft(s snapshot.Snapshot, p pool.Pool, u pool.Usage) bool {
 	last := netipx.PrefixLastIP(p.Spec.CIDR)
-	if u.Available.Cmp(big.NewInt(1)) != 0 || plan.ForServices(p) || pool.Role(p.Spec.CIDR, last) == "" {
+	if u.Available.Cmp(big.NewInt(1)) != 0 || p.Spec.AllowsAt(last, pool.UseLoadBalancer) || pool.Role(p.Spec.CIDR, last) == "" {
 		return false
 	}
 	return s.Find(last)[0].State(s) == snapshot.StateFree
@@ -94,14 +93,28 @@ func firstCooldownEnd(s snapshot.Snapshot, cidr netip.Prefix) (first time.Time) 
 // Advice says why the pool needs attention and what to do, or returns "". program is the name of this program.
 func (r PoolRow) Advice(program string) string {
 	switch r.State {
-	case pool.ReasonOK, pool.ReasonDisabled, pool.ReasonTerminating:
+	case pool.ReasonOK:
+		if full := r.FullRanges(); len(full) > 0 {
+			return fmt.Sprintf("Pool %s has %s: %s.\nAdd addresses to spec.ranges, or see who uses them: %s show addresses --pool %[1]s",
+				r.Name, output.Count(len(full), "full range"), output.FirstFew(full), program)
+		}
+		return ""
+	case pool.ReasonDisabled, pool.ReasonTerminating:
 		return ""
 	case poolstate.Full:
-		return fmt.Sprintf("Pool %s is full: %s.\nAdd a pool, or see who uses it: %s show addresses --pool %[1]s", r.Name, r.StateDetails, program)
+		return fmt.Sprintf("Pool %s is full: %s.\n%s, or see who uses it: %s show addresses --pool %[1]s", r.Name, r.StateDetails, AdviseGrowth(len(r.Ranges)), program)
 	case poolstate.OverlapsCluster:
 		return fmt.Sprintf("Pool %s overlaps the cluster's own addresses: %s.", r.Name, r.StateDetails)
 	}
 	return fmt.Sprintf("Pool %s is not active (%s): %s.\nFor the next step, run: %s check", r.Name, r.State, r.StateDetails, program)
+}
+
+// AdviseGrowth says how a pool with this number of ranges gets more addresses.
+func AdviseGrowth(ranges int) string {
+	if ranges > 0 {
+		return "Add addresses to spec.ranges"
+	}
+	return "Add a pool"
 }
 
 // NoPoolsAdvice says that there is no pool, and how to create one.
@@ -124,7 +137,7 @@ func DescribeBlocksWithoutPool(s snapshot.Snapshot, program string) string {
 // CheckPoolsExist returns an error that lists the pools of s if one of the names is not among them.
 func CheckPoolsExist(s snapshot.Snapshot, names ...string) error {
 	var known []string
-	for _, p := range s.Pools {
+	for _, p := range s.AllPools() {
 		known = append(known, p.Name)
 	}
 	return CheckKnown("pool", known, names...)
@@ -154,7 +167,7 @@ func ColorOfState(cell string) output.Color {
 		return output.Green
 	case snapshot.StateFree, snapshot.StateReserved, snapshot.StateUnmanaged:
 		return ""
-	case pool.ReasonDisabled, pool.ReasonTerminating, snapshot.NotAdmitted, snapshot.StateCooling, StickyRetained:
+	case pool.ReasonDisabled, pool.ReasonTerminating, pool.ReasonWaitingForAgents, snapshot.NotAdmitted, snapshot.StateCooling, StickyRetained:
 		return output.Yellow
 	}
 	return output.Red

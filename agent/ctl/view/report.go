@@ -49,6 +49,8 @@ type Problem struct {
 	Reason string `json:"reason,omitempty"`
 	// UsedBy is the pod that uses the address.
 	UsedBy *PodRow `json:"usedBy,omitempty"`
+
+	AddressSpace string `json:"addressSpace,omitempty"`
 }
 
 // PodRow is a pod in a report.
@@ -59,12 +61,16 @@ type PodRow struct {
 	Node      string `json:"node"`
 }
 
-// NewReport returns the report on s with these findings. It sets only Summary and Problems.
+// NewReport returns the report on all address spaces of s with these findings. It sets only Summary and Problems.
 func NewReport(s snapshot.Snapshot, found []audit.Finding) Report {
-	r := Report{Problems: []Problem{}, Summary: Summary{
-		Pools: len(s.Pools), Reservations: len(s.Reservations), Blocks: len(s.Blocks), Affinities: len(s.Affinities),
-	}}
-	for _, b := range s.Blocks {
+	r := Report{Problems: []Problem{}}
+	for _, space := range s.Spaces() {
+		r.Summary.Pools += len(space.Pools)
+		r.Summary.Reservations += len(space.Reservations)
+		r.Summary.Blocks += len(space.Blocks)
+		r.Summary.Affinities += len(space.Affinities)
+	}
+	for _, b := range s.AllBlocks() {
 		c := b.Counts()
 		r.Summary.Allocated += c.Allocated
 		r.Summary.Cooling += c.Cooling
@@ -83,6 +89,7 @@ func NewReport(s snapshot.Snapshot, found []audit.Finding) Report {
 func newProblem(s snapshot.Snapshot, f audit.Finding) Problem {
 	p := Problem{
 		Code: f.Code, Severity: f.Severity, Object: f.Object, What: f.What, Why: f.Why, Action: f.Action, Reason: string(f.Reason),
+		AddressSpace: f.AddressSpace,
 	}
 	if f.Allocation != nil {
 		row := PlaceRow(s, *f.Allocation)

@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/internal/poolstate"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"
@@ -51,6 +52,11 @@ type PoolRow struct {
 	NATOutgoing  bool   `json:"natOutgoing"`
 	// NamedBy are the networks that name the pool, if other networks do not get its addresses.
 	NamedBy []string `json:"namedBy,omitempty"`
+
+	AddressSpace string     `json:"addressSpace,omitempty"`
+	Ranges       []RangeRow `json:"ranges,omitempty"`
+	// PendingEdit says why a change of the CIDR or the ranges is not in effect.
+	PendingEdit string `json:"pendingEdit,omitempty"`
 }
 
 // BlockRow is a block in the output of show.
@@ -61,6 +67,8 @@ type BlockRow struct {
 	ClaimedAt string `json:"claimedAt,omitempty"`
 	Sequence  string `json:"sequence"`
 	Usage     `json:",inline"`
+
+	AddressSpace string `json:"addressSpace,omitempty"`
 }
 
 // AddressRow is an address in the output of show. For a cooling address it contains the last owner,
@@ -106,6 +114,10 @@ type AddressRow struct {
 	UnknownOwner bool `json:"unknownOwner,omitempty"`
 	// Line is the stored line of the address, if it does not parse.
 	Line string `json:"line,omitempty"`
+
+	AddressSpace string `json:"addressSpace,omitempty"`
+	// Range is the name of the pool's range that has the address.
+	Range string `json:"range,omitempty"`
 }
 
 func formatUsage(u pool.Usage) Usage {
@@ -114,16 +126,29 @@ func formatUsage(u pool.Usage) Usage {
 }
 
 // PoolRows returns a row for each pool. occupied are the addresses of nodes and Services, see OccupiedAddresses.
+// Like the other functions that return rows, it covers all address spaces.
 func PoolRows(s snapshot.Snapshot, occupied ...pool.Occupied) []PoolRow {
+	return snapshot.Gather(s, func(space snapshot.Snapshot) []PoolRow { return poolRowsOfSpace(space, occupied) })
+}
+
+func poolRowsOfSpace(s snapshot.Snapshot, occupied []pool.Occupied) []PoolRow {
+	if s.AddressSpace != "" {
+		occupied = nil // Nodes and Services are in the default space.
+	}
 	rows := make([]PoolRow, 0, len(s.Pools))
 	standings := snapshot.Standings(s.Pools)
 	for i, u := range s.Utilization(s.Reserved()).Pools {
 		p := s.Pools[i]
 		state, details := summarizePool(s, p, u.Usage, standings[p.Name], occupied)
+		edit := ""
+		if p.Edit != nil {
+			edit = store.DescribeEdit(*p.Edit)
+		}
 		rows = append(rows, PoolRow{
 			Name: p.Name, CIDR: p.Spec.CIDR.String(), BlockSize: p.Spec.BlockSize, Blocks: len(u.Blocks),
 			Usage: formatUsage(u.Usage), Status: standings[p.Name].Status, Message: standings[p.Name].Message, NamedBy: p.NamedBy,
 			State: state, StateDetails: details, Tunnel: poolstate.Tunnel(p.Spec), NATOutgoing: p.Spec.NATOutgoing,
+			AddressSpace: s.AddressSpace, Ranges: rangeRows(s, p, u.Ranges, standings[p.Name]), PendingEdit: edit,
 		})
 	}
 	return rows
@@ -132,16 +157,20 @@ func PoolRows(s snapshot.Snapshot, occupied ...pool.Occupied) []PoolRow {
 // BlocksWithoutPool returns the blocks without a pool.
 func BlocksWithoutPool(s snapshot.Snapshot) []string {
 	var out []string
-	for _, b := range s.Blocks {
-		if _, ok := s.PoolOf(b.Pool, b.CIDR); !ok {
-			out = append(out, b.CIDR.String())
+	for _, space := range s.Spaces() {
+		for _, b := range space.Blocks {
+			if _, ok := space.PoolOf(b.Pool, b.CIDR); !ok {
+				out = append(out, b.CIDR.String()+output.InSpace(space.AddressSpace))
+			}
 		}
 	}
 	return out
 }
 
 // BlockRows returns a row for each block.
-func BlockRows(s snapshot.Snapshot) []BlockRow {
+func BlockRows(s snapshot.Snapshot) []BlockRow { return snapshot.Gather(s, blockRowsOfSpace) }
+
+func blockRowsOfSpace(s snapshot.Snapshot) []BlockRow {
 	all := s.Utilization(s.Reserved())
 	usageOf := make(map[netip.Prefix]pool.Usage, len(s.Blocks))
 	for _, p := range append(all.Pools, ipam.PoolUtilization{Blocks: all.Orphans}) {
@@ -154,7 +183,7 @@ func BlockRows(s snapshot.Snapshot) []BlockRow {
 		p, _ := s.PoolOf(b.Pool, b.CIDR)
 		rows = append(rows, BlockRow{
 			CIDR: b.CIDR.String(), Pool: p.Name, Affinity: b.Affinity.String(), ClaimedAt: output.Time(b.ClaimedAt),
-			Sequence: strconv.FormatUint(b.Seq, 10), Usage: formatUsage(usageOf[b.CIDR]),
+			Sequence: strconv.FormatUint(b.Seq, 10), Usage: formatUsage(usageOf[b.CIDR]), AddressSpace: s.AddressSpace,
 		})
 	}
 	return rows
@@ -162,10 +191,18 @@ func BlockRows(s snapshot.Snapshot) []BlockRow {
 
 // AddressRows returns a row for each allocated or cooling address.
 func AddressRows(s snapshot.Snapshot) []AddressRow {
+	return rowsWhere(s, func(snapshot.Block, block.Slot) bool { return true })
+}
+
+func rowsWhere(s snapshot.Snapshot, match func(snapshot.Block, block.Slot) bool) []AddressRow {
 	rows := []AddressRow{}
-	for _, b := range s.Blocks {
-		for addr, slot := range b.All() {
-			rows = append(rows, NewAddressRow(s, b, addr, slot))
+	for _, space := range s.Spaces() {
+		for _, b := range space.Blocks {
+			for addr, slot := range b.All() {
+				if match(b, slot) {
+					rows = append(rows, NewAddressRow(space, b, addr, slot))
+				}
+			}
 		}
 	}
 	return rows
@@ -173,23 +210,16 @@ func AddressRows(s snapshot.Snapshot) []AddressRow {
 
 // BorrowedRows returns a row for each address that a node uses from the block of another node.
 func BorrowedRows(s snapshot.Snapshot) []AddressRow {
-	rows := []AddressRow{}
-	for _, b := range s.Blocks {
-		for addr, slot := range b.All() {
-			node := cmp.Or(slot.Active.Node, slot.Alternate.Node)
-			isBorrowed := node != "" && b.Affinity != block.Host(node)
-			if slot.State == block.Allocated && isBorrowed {
-				rows = append(rows, NewAddressRow(s, b, addr, slot))
-			}
-		}
-	}
-	return rows
+	return rowsWhere(s, func(b snapshot.Block, slot block.Slot) bool {
+		node := cmp.Or(slot.Active.Node, slot.Alternate.Node)
+		return slot.State == block.Allocated && node != "" && b.Affinity != block.Host(node)
+	})
 }
 
-// RowsOfAddress returns the rows of one address. There are several if blocks overlap.
+// RowsOfAddress returns the rows of one address. There are several if address spaces or blocks overlap.
 func RowsOfAddress(s snapshot.Snapshot, addr netip.Addr) []AddressRow {
 	var rows []AddressRow
-	for _, at := range s.Find(addr) {
+	for _, at := range s.FindInAllSpaces(addr) {
 		rows = append(rows, PlaceRow(s, at))
 	}
 	return rows
@@ -197,17 +227,18 @@ func RowsOfAddress(s snapshot.Snapshot, addr netip.Addr) []AddressRow {
 
 // PlaceRow returns the row of an address, which may be free.
 func PlaceRow(s snapshot.Snapshot, at snapshot.Place) AddressRow {
+	s = s.In(at.AddressSpace)
 	if at.Slot.State != block.Free {
 		return NewAddressRow(s, at.Block, at.Addr, at.Slot)
 	}
-	r := AddressRow{Address: at.Addr.String(), State: at.State(s), Pool: at.Pool.Name}
+	r := AddressRow{Address: at.Addr.String(), State: at.State(s), Pool: at.Pool.Name, AddressSpace: s.AddressSpace, Range: nameRangeOf(at.Pool, at.Addr)}
 	if at.Block.CIDR.IsValid() {
 		r.Block, r.BlockUID, r.Affinity = at.Block.CIDR.String(), at.Block.UID, at.Block.Affinity.String()
 	}
 	return r
 }
 
-// NewAddressRow returns the row of an allocated or cooling address in the block b.
+// NewAddressRow returns the row of an allocated or cooling address in the block b of the address space s.
 func NewAddressRow(s snapshot.Snapshot, b snapshot.Block, addr netip.Addr, slot block.Slot) AddressRow {
 	p, _ := s.PoolOf(b.Pool, b.CIDR)
 	r := AddressRow{
@@ -219,6 +250,7 @@ func NewAddressRow(s snapshot.Snapshot, b snapshot.Block, addr netip.Addr, slot 
 		VMUID: slot.Active.VMUID, Alternate: newAlternateRow(slot.Alternate),
 		Keeper: string(slot.Keeper()), Retention: string(slot.Active.Retention),
 		Service: slot.Active.Service, ServiceUID: slot.Active.ServiceUID, SharingKey: slot.Active.SharingKey,
+		AddressSpace: s.AddressSpace, Range: nameRangeOf(p, addr),
 	}
 	if slot.Seq != 0 {
 		r.Sequence = strconv.FormatUint(slot.Seq, 10)

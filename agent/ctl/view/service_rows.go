@@ -32,6 +32,9 @@ func GroupMembers(b owners.LoadBalancers, r AddressRow) (names []string) {
 
 // AddServices adds the members of a sharing group, and the Services that show the address without owning it.
 func (r *HolderRow) AddServices(b owners.LoadBalancers, at snapshot.Place) {
+	if at.AddressSpace != "" {
+		return // Services are in the default space.
+	}
 	r.Members = GroupMembers(b, r.AddressRow)
 	for _, s := range b.ShownBy[at.Addr] {
 		if !s.ForAudit().Owns(at.Slot) {

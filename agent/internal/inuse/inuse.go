@@ -12,7 +12,6 @@ import (
 	"log/slog"
 	"net/netip"
 	"slices"
-	"strings"
 
 	"go4.org/netipx"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -23,6 +22,7 @@ import (
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
 )
@@ -32,10 +32,13 @@ type Cluster struct {
 	API *rest.Config
 	// Facts returns the pods and nodes.
 	Facts func(context.Context) (*kubefacts.Facts, error)
+	// Spaces has the records of the other address spaces.
+	Spaces *datastore.Spaces
 }
 
 // Find returns a booking for each address of the pools that a pod or a TunnelEndpoint reports. It is an
-// ipam.InUseFunc.
+// ipam.InUseFunc for the client of any address space. The pools must all be in one space, and Find leaves out the
+// addresses that belong to another.
 func (c Cluster) Find(ctx context.Context, pools []pool.Pool) (iter.Seq[ipam.Booking], error) {
 	pools, err := c.withoutMigrating(ctx, pools)
 	if err != nil || len(pools) == 0 {
@@ -56,6 +59,10 @@ func (c Cluster) Find(ctx context.Context, pools []pool.Pool) (iter.Seq[ipam.Boo
 	holders, current := facts.Reported(ranges.Contains)
 	if !current {
 		return nil, errors.Join(errors.New("the watch of pods is interrupted"), facts.Fault())
+	}
+	holders, err = withoutOtherSpaces(ctx, c.Spaces, pools[0].Spec.AddressSpace, ranges, holders)
+	if err != nil {
+		return nil, err
 	}
 	var endpoints []tunnel.Endpoint
 	if slices.ContainsFunc(pools, hasTunnel) {
@@ -83,19 +90,12 @@ func IsFromReport(s block.Slot) bool {
 // withoutMigrating leaves out the pools of a migration that is under way. The migration records their
 // addresses with the sandboxes, and the old allocator still serves some of their DELs.
 func (c Cluster) withoutMigrating(ctx context.Context, pools []pool.Pool) ([]pool.Pool, error) {
-	sourceOf := func(p pool.Pool) (string, bool) { return strings.CutSuffix(p.Name, move.PoolName("", p.Spec.CIDR)) }
-	isFromMigration := func(p pool.Pool) bool {
-		_, ok := sourceOf(p)
-		return ok
-	}
+	isFromMigration := func(p pool.Pool) bool { return move.SourceOf(p) != "" }
 	if !slices.ContainsFunc(pools, isFromMigration) {
 		return pools, nil
 	}
 	records, err := move.ReadRecords(ctx, c.API)
-	return slices.DeleteFunc(slices.Clone(pools), func(p pool.Pool) bool {
-		source, ok := sourceOf(p)
-		return ok && records[source].Direction != ""
-	}), err
+	return slices.DeleteFunc(slices.Clone(pools), func(p pool.Pool) bool { return records[move.SourceOf(p)].Direction != "" }), err
 }
 
 func hasTunnel(p pool.Pool) bool {

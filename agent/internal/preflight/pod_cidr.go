@@ -89,8 +89,12 @@ func (f Facts) listPodPools() (cidrs []netip.Prefix) {
 	for _, p := range f.Pools {
 		spec := p.Spec.WithDefaults()
 		hasTunnel := spec.VXLANMode != pool.Never || spec.IPIPMode != pool.Never
-		isPodNetwork := hasTunnel || spec.AssignmentMode == pool.Automatic
-		if isPodNetwork && slices.Contains(spec.AllowedUses, pool.UseWorkload) {
+		servesUnasked := func(r pool.AddressRange) bool {
+			return r.AssignmentMode == pool.Automatic && slices.Contains(spec.UsesOf(r), pool.UseWorkload)
+		}
+		isAutomatic := spec.AssignmentMode == pool.Automatic && (len(spec.Ranges) == 0 || slices.ContainsFunc(spec.Ranges, servesUnasked))
+		isPodNetwork := hasTunnel || isAutomatic
+		if isPodNetwork && spec.Allows(pool.UseWorkload) {
 			cidrs = append(cidrs, spec.CIDR)
 		}
 	}

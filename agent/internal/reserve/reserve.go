@@ -57,13 +57,14 @@ func Changes(stored []pool.Reservation, pools []pool.Pool, occupied []pool.Occup
 	return wantedIn(pools, occupied).findChanges(stored)
 }
 
-// ServiceChanges is Changes for the addresses of single Services. It leaves out the pools for Services, whose
-// controller avoids these addresses itself.
+// ServiceChanges is Changes for the addresses of single Services. It leaves out the pools and ranges for Services,
+// whose controller avoids these addresses itself.
 func ServiceChanges(stored []pool.Reservation, pools []pool.Pool, addrs []netip.Addr) []pool.Reservation {
+	pools = withEdits(pools)
 	var cidrs []netip.Prefix
 	for _, a := range addrs {
 		isForPods := func(p pool.Pool) bool {
-			return p.Spec.CIDR.Contains(a) && !slices.Contains(p.Spec.AllowedUses, pool.UseLoadBalancer)
+			return p.Spec.CIDR.Contains(a) && !p.Spec.AllowsAt(a, pool.UseLoadBalancer)
 		}
 		if slices.ContainsFunc(pools, isForPods) {
 			cidrs = append(cidrs, netip.PrefixFrom(a, a.BitLen()))
@@ -72,12 +73,29 @@ func ServiceChanges(stored []pool.Reservation, pools []pool.Pool, addrs []netip.
 	return fillParts(servicesName, cidrs, partsOf(servicesName, stored))
 }
 
+// withEdits returns the pools that share their addresses with nodes and Services, which are those of the default
+// address space. A pool with an edit is returned with both specs, because the addresses in a wider CIDR must be
+// reserved before it takes effect.
+func withEdits(pools []pool.Pool) (out []pool.Pool) {
+	for _, p := range pools {
+		if p.Spec.AddressSpace != "" {
+			continue
+		}
+		out = append(out, p)
+		if p.Edit != nil {
+			out = append(out, p.WithSpec(p.Written()))
+		}
+	}
+	return out
+}
+
 // wantedCIDRs has the CIDRs for clusterName and underlayName.
 type wantedCIDRs map[string][]netip.Prefix
 
 // wantedIn returns the occupied CIDRs that overlap a pool, under clusterName. A single address that conflicts with
 // the pool's tunnel is also listed under underlayName.
 func wantedIn(pools []pool.Pool, occupied []pool.Occupied) wantedCIDRs {
+	pools = withEdits(pools)
 	w := wantedCIDRs{}
 	for _, o := range occupied {
 		for _, p := range pools {

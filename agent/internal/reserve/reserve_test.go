@@ -76,7 +76,7 @@ func TestSyncFollowsTheCluster(t *testing.T) {
 	wantText(t, "left out of blackholes", ServiceRanges(stored), "[10.64.200.0/24 of the Services]")
 
 	must(t, Sync(t.Context(), s, always(occupying("192.0.2.10/32"))))
-	wantText(t, "after the nodes have changed", storedIn(t, s), fmt.Sprint("[{allod-cluster-addresses [192.0.2.10/32]} ", foreign, "]"))
+	wantText(t, "after the nodes have changed", storedIn(t, s), fmt.Sprint("[{allod-cluster-addresses [192.0.2.10/32] } ", foreign, "]"))
 
 	must(t, Sync(t.Context(), s, always(nil)))
 	wantText(t, "without an overlap", storedIn(t, s), fmt.Sprint("[", foreign, "]"))
@@ -117,5 +117,28 @@ func TestPoolIsActivatedAfterTheReservation(t *testing.T) {
 
 	_, err = BeforeActivation(s, always(occupying("192.0.2.9/32"))).PoolStatus(t.Context(), lan)
 	must(t, err)
-	wantText(t, "reserved at the activation", atActivation, "[{allod-cluster-addresses [192.0.2.9/32 198.51.100.1/32]}]")
+	wantText(t, "reserved at the activation", atActivation, "[{allod-cluster-addresses [192.0.2.9/32 198.51.100.1/32] }]")
+}
+
+func TestWiderCIDRIsReservedBeforeItTakesEffect(t *testing.T) {
+	lan := poolOf("lan", "192.0.2.0/25", pool.Never)
+	lan.Edit = &pool.Edit{Spec: poolOf("lan", "192.0.2.0/24", pool.Never).Spec}
+	wantText(t, "reserved", Changes(nil, []pool.Pool{lan}, occupying("192.0.2.200/32"))[0].CIDRs, "[192.0.2.200/32]")
+}
+
+func TestAddressSpacesGetNoReservation(t *testing.T) {
+	blue := poolOf("blue", "192.0.2.0/24", pool.Never)
+	blue.Spec.AddressSpace = "blue"
+	wantText(t, "for nodes", Changes(nil, []pool.Pool{blue}, occupying("192.0.2.9/32")), "[]")
+	wantText(t, "for Services", ServiceChanges(nil, []pool.Pool{blue}, []netip.Addr{netip.MustParseAddr("192.0.2.9")}), "[]")
+}
+
+func TestServiceAddressesAreReservedInRangesForPods(t *testing.T) {
+	lan := poolOf("lan", "192.0.2.0/24", pool.Never)
+	lan.Spec.Ranges = []pool.AddressRange{
+		{Addresses: []pool.Interval{"192.0.2.0/25"}},
+		{Addresses: []pool.Interval{"192.0.2.128/25"}, AllowedUses: []pool.Use{pool.UseLoadBalancer}},
+	}
+	addrs := []netip.Addr{netip.MustParseAddr("192.0.2.9"), netip.MustParseAddr("192.0.2.200")}
+	wantText(t, "reserved", ServiceChanges(nil, []pool.Pool{lan}, addrs)[0].CIDRs, "[192.0.2.9/32]")
 }

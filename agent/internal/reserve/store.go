@@ -43,11 +43,11 @@ func SyncServices(ctx context.Context, s datastore.Store, pools []pool.Pool, add
 }
 
 // BeforeActivation returns s with one more step: no pool becomes allocatable before the occupied addresses
-// in it are reserved.
+// in it are reserved. It adds nothing for a pool outside the default address space.
 func BeforeActivation(s datastore.Store, occupied Source) datastore.Store {
 	storeStatus := s.PoolStatus
 	s.PoolStatus = func(ctx context.Context, e datastore.Entry[string, pool.Pool]) (datastore.Entry[string, pool.Pool], error) {
-		if e.Value.Status.Allocatable {
+		if e.Value.Status.Allocatable && e.Value.Spec.AddressSpace == "" {
 			if err := reserveInPool(ctx, s, e.Value, occupied); err != nil {
 				return e, fmt.Errorf("reserve the addresses of nodes and Services: %w", err)
 			}

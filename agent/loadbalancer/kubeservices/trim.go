@@ -28,7 +28,7 @@ func Trim(o *corev1.Service) plan.Service {
 	by := managersOf(o)
 	s := plan.Service{
 		Namespace: o.Namespace, Name: o.Name, UID: string(o.UID), Created: o.CreationTimestamp.Time, Deleting: o.DeletionTimestamp != nil,
-		Restored: o.Labels[plan.RestoredLabel] != "", Annotations: map[string]string{},
+		Restored: o.Labels[plan.RestoredLabel] != "", Annotations: map[string]string{}, Labels: o.Labels,
 		LoadBalancer: o.Spec.Type == corev1.ServiceTypeLoadBalancer, LoadBalancerIP: o.Spec.LoadBalancerIP,
 		Local: o.Spec.ExternalTrafficPolicy == corev1.ServiceExternalTrafficPolicyLocal, Selector: labels.Set(o.Spec.Selector).String(),
 		Origin: origin{o.ResourceVersion, o.Status, by},

@@ -22,7 +22,7 @@ func (d *decision) assignAddresses(m *member) {
 	}
 	var addrs []netip.Addr
 	for _, f := range m.Families {
-		a, problem := d.chooseAddress(m.owner, f)
+		a, problem := d.chooseAddress(m, f)
 		if a.IsValid() && !d.pools.satisfies(m.wishes[f], a) {
 			problem = groupMismatchCondition(m.wishes[f], a)
 		}
@@ -38,13 +38,15 @@ func (d *decision) assignAddresses(m *member) {
 	for _, a := range addrs {
 		m.owner.chosen[pool.FamilyOf(a)] = a
 		d.assignedTo[a] = m.owner
+		d.noteIfOutsideRanges(m, a)
 	}
 }
 
-// chooseAddress returns the address of one family for o, or why there is none. It prefers an address that o has
-// already and that satisfies its wish (cases L4, L7). Otherwise it takes the requested address or, without a
-// request, a former address of o or the next unused one.
-func (d *decision) chooseAddress(o *owner, f pool.Family) (netip.Addr, Condition) {
+// chooseAddress returns the address of one family for the owner of m, or why there is none. It prefers an address
+// that the owner has already and that satisfies its wish (cases L4, L7). Otherwise it takes the requested address
+// or, without a request, a former address of the owner or the next unused one.
+func (d *decision) chooseAddress(m *member, f pool.Family) (netip.Addr, Condition) {
+	o := m.owner
 	w := o.wishes[f]
 	for _, a := range append([]netip.Addr{o.chosen[f], o.current[f]}, d.byHandle[o.handle]...) {
 		if !d.pools.satisfies(w, a) || pool.FamilyOf(a) != f {
@@ -55,12 +57,12 @@ func (d *decision) chooseAddress(o *owner, f pool.Family) (netip.Addr, Condition
 			return a, Condition{}
 		}
 	}
-	missing := slices.IndexFunc(w.pools, func(name string) bool { return !d.pools.hasName(name) })
-	if missing >= 0 && o.current[f].IsValid() {
-		// The current address may be from the missing pool, so it is not replaced (case L5).
-		return netip.Addr{}, NoPool.because("IP pool %s does not exist; create it, or correct annotation %s", w.pools[missing], poolsKey[f])
+	if current := o.current[f]; current.IsValid() {
+		if why := d.pools.whyMustStay(w, current); why.Waits() {
+			return netip.Addr{}, why
+		}
 	}
-	eligible, skipped := d.eligiblePools(o, f)
+	eligible, skipped := d.eligiblePools(m, f)
 	switch {
 	case len(eligible) == 0:
 		return netip.Addr{}, noPoolCondition(f, w, skipped)
@@ -164,24 +166,27 @@ func (d *decision) describeUser(a netip.Addr) string {
 	return ""
 }
 
-// exhaustedCondition explains that the eligible pools are full (case L17).
+// exhaustedCondition explains that the eligible pools and ranges are full (case L17).
 func (d *decision) exhaustedCondition(f pool.Family, full pools, skipped []string) Condition {
 	var tried []string
-	advice := "delete a Service"
+	growth, advice := "add an IPPool with allowedUses [LoadBalancer]", "delete a Service"
 	for _, p := range full {
 		tally := pool.NewTally(p.Spec.CIDR, d.queueOf(p).unassignable)
 		u := tally.Usage()
-		tried = append(tried, fmt.Sprintf("IP pool %s, %s: %v reserved, the other %v in use or cooling down",
-			p.Name, p.Spec.CIDR, u.Reserved, new(big.Int).Sub(u.Capacity, u.Reserved)))
+		if len(p.Spec.Ranges) > 0 {
+			u, growth = tally.UsageIn(p.Spec.Ranges[0]), "add addresses to spec.ranges"
+		}
+		tried = append(tried, fmt.Sprintf("%s: %v reserved, the other %v in use or cooling down",
+			describePart(p), u.Reserved, new(big.Int).Sub(u.Capacity, u.Reserved)))
 		if u.Reserved.Sign() > 0 {
 			advice = "reserve fewer addresses, or delete a Service"
 		}
 		for _, b := range d.blocks {
-			if err := b.CanAllocate(); err != nil && p.HasBlock(b.CIDR) {
+			if err := b.CanAllocate(); err != nil && p.HasBlock(b.CIDR) && !d.queueOf(p).unassignable.Covers(b.CIDR) {
 				tried = append(tried, fmt.Sprintf("block %s counts as full: %v (see kubectl allod check)", b.CIDR, err))
 			}
 		}
 	}
-	return PoolExhausted.because("no %s address is free (%s); add an IPPool with allowedUses [LoadBalancer], or %s; the oldest waiting Service gets an address %.0f s after its release",
-		f, joinFirst(append(tried, skipped...), "; "), advice, max(d.Cooldown, block.ServiceCooldown).Seconds())
+	return PoolExhausted.because("no %s address is free (%s); %s, or %s; the oldest waiting Service gets an address %.0f s after its release",
+		f, joinFirst(append(tried, skipped...), "; "), growth, advice, max(d.Cooldown, block.ServiceCooldown).Seconds())
 }

@@ -13,7 +13,8 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// Home is the name in the virtual affinity of the Services' blocks, which belong to no node.
+// Home is the name in the virtual affinity of the Services' blocks, which belong to no node. In a pool that also
+// serves pods, Services and nodes borrow addresses from each other's blocks.
 const Home = "load-balancer"
 
 // inventory has the blocks at the time of a decision: addresses that have cooled down are free.
@@ -27,7 +28,7 @@ type inventory struct {
 	// byName also has the released addresses, and those of earlier Services, see withoutUID.
 	byName     map[block.Owner][]netip.Addr
 	nextChange time.Time             // see Plan.NextChange
-	queues     map[string]*freeQueue // by pool, made on first use
+	queues     map[string]*freeQueue // by describePart, made on first use
 }
 
 // newInventory indexes the slots of all blocks by address, by handle and by the owner's name.
@@ -87,8 +88,8 @@ func (k *inventory) checkBlockOpen(a netip.Addr) error {
 	return nil
 }
 
-// freeQueue has the free addresses of a pool in the order of their assignment: block by block, and in a block
-// the longest free first (INV-5). It grows by a new block only when it runs out (INV-16).
+// freeQueue has the free addresses of a pool or range in the order of their assignment: block by block, and in a
+// block the longest free first (INV-5). It grows by a new block only when it runs out (INV-16).
 type freeQueue struct {
 	pool         pool.Pool
 	unassignable pool.Unassignable
@@ -97,14 +98,15 @@ type freeQueue struct {
 }
 
 func (k *inventory) queueOf(p pool.Pool) *freeQueue {
-	if q, ok := k.queues[p.Name]; ok {
+	key := describePart(p)
+	if q, ok := k.queues[key]; ok {
 		return q
 	}
 	q := &freeQueue{pool: p, unassignable: pool.NewUnassignable(p, k.reservations)}
 	for _, b := range k.blocks {
 		q.addBlock(b)
 	}
-	k.queues[p.Name] = q
+	k.queues[key] = q
 	return q
 }
 

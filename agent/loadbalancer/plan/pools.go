@@ -11,8 +11,8 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// ForServices reports whether p is a pool for Services.
-func ForServices(p pool.Pool) bool { return slices.Contains(p.Spec.AllowedUses, pool.UseLoadBalancer) }
+// ForServices reports whether p, or one of its ranges, is for Services.
+func ForServices(p pool.Pool) bool { return p.Spec.Allows(pool.UseLoadBalancer) }
 
 // pools are all pools of the cluster.
 type pools []pool.Pool
@@ -28,20 +28,23 @@ func (ps pools) containing(a netip.Addr) (out pools) {
 }
 
 // canAdopt reports whether a Service may keep the address a, which is in its status but not allocated in any
-// block. The address must lie in a pool for Services, and not also in an active pool that is for other uses.
+// block. The address must lie in a pool or range for Services, and not also in an active pool that is for other uses.
 func (ps pools) canAdopt(a netip.Addr) bool {
 	around := ps.containing(a)
-	isActiveForOtherUse := func(p pool.Pool) bool { return !ForServices(p) && p.Status.Finalizer }
-	return slices.ContainsFunc(around, ForServices) && !slices.ContainsFunc(around, isActiveForOtherUse)
+	isForServices := func(p pool.Pool) bool { return p.Spec.AllowsAt(a, pool.UseLoadBalancer) }
+	isActiveForOtherUse := func(p pool.Pool) bool { return !isForServices(p) && p.Status.Finalizer }
+	return slices.ContainsFunc(around, isForServices) && !slices.ContainsFunc(around, isActiveForOtherUse)
 }
 
-// hasName reports whether a pool has this name or CIDR, or was split off the pool that had it.
+// hasName reports whether a pool has this name or CIDR, or was split off the pool that had it. Of
+// "pool/range" only the pool counts.
 func (ps pools) hasName(name string) bool {
-	return slices.ContainsFunc(ps, func(p pool.Pool) bool { return p.Named([]string{name}) || p.PartOf(name) })
+	poolName, _ := pool.SplitReference(name)
+	return slices.ContainsFunc(ps, func(p pool.Pool) bool { return p.Named([]string{name}) || p.PartOf(poolName) })
 }
 
-// satisfies reports whether a satisfies w. The state of a pool does not count: no change of a pool takes an
-// address away (case L5).
+// satisfies reports whether a satisfies w. Neither the state of a pool nor the addresses of its ranges count:
+// no change of a pool takes an address away (case L5).
 func (ps pools) satisfies(w wish, a netip.Addr) bool {
 	switch {
 	case w.addr.IsValid():
@@ -51,34 +54,54 @@ func (ps pools) satisfies(w wish, a netip.Addr) bool {
 	case len(w.pools) == 0:
 		return true
 	}
-	return slices.ContainsFunc(w.pools, ps.containing(a).hasName)
+	around := ps.containing(a)
+	return slices.ContainsFunc(w.pools, func(name string) bool {
+		return around.hasName(name) || len(around.findRanges(name, pool.FamilyOf(a))) > 0
+	})
 }
 
-// eligiblePools returns the pools from which o may get a new address (INV-13), and for a message the reasons
-// why other pools were skipped. If o asks for a specific address, only the pools that contain it count.
-func (d *decision) eligiblePools(o *owner, f pool.Family) (eligible pools, skipped []string) {
-	w := o.wishes[f]
-	r := pool.Request{
-		Family: f, Requested: w.pools, Use: pool.UseLoadBalancer,
-		Namespace: pool.Namespace{Name: o.Namespace, Labels: d.Namespaces[o.Namespace]},
+// eligiblePools returns the pools from which the owner of m may get a new address (INV-13), and for a message the
+// reasons why other pools were skipped. A pool with ranges is returned once for each eligible range, and has only
+// that range. If the owner asks for a specific address, only the pools that contain it count.
+func (d *decision) eligiblePools(m *member, f pool.Family) (eligible pools, skipped []string) {
+	w := m.owner.wishes[f]
+	var requests [][]string // one for each name, so that two ranges of a pool keep the requested order
+	if w.isZero() {
+		requests = append(requests, nil)
 	}
 	for _, p := range d.pools.containing(w.addr) {
-		r.Requested = append(r.Requested, p.Name)
+		requests = append(requests, []string{p.Name})
 	}
-	if w.addr.IsValid() && r.Requested == nil {
-		return nil, nil
+	for _, name := range w.pools {
+		requests = append(requests, d.pools.resolveName(name, f))
 	}
-	selection := pool.Select(d.pools, r)
-	for _, s := range selection.Skipped {
-		isThisServicePool := func(p pool.Pool) bool { return p.Name == s.Pool && ForServices(p) }
-		if !w.isZero() || slices.ContainsFunc(d.pools, isThisServicePool) {
-			skipped = append(skipped, fmt.Sprintf("IP pool %s: %s", s.Pool, s.Reason))
+
+	r := pool.Request{
+		Family: f, Use: pool.UseLoadBalancer, Addr: w.addr,
+		Namespace: pool.Namespace{Name: m.Namespace, Labels: d.Namespaces[m.Namespace]},
+		Owner:     pool.Owner{Name: m.Name, Labels: m.Labels},
+	}
+	if r.Owner.Labels == nil { // Select takes nil for unknown labels
+		r.Owner.Labels = map[string]string{}
+	}
+	needsNamespace := false
+	for _, r.Requested = range requests {
+		selection := pool.Select(d.pools, r)
+		for _, s := range selection.Skipped {
+			isThisServicePool := func(p pool.Pool) bool { return p.Name == s.Pool && ForServices(p) }
+			if !w.isZero() || slices.ContainsFunc(d.pools, isThisServicePool) {
+				skipped = append(skipped, fmt.Sprintf("IP pool %s: %s", s.Pool, s.Reason))
+			}
+		}
+		needsNamespace = needsNamespace || selection.NeedNamespace
+		for _, p := range selection.Pools {
+			eligible = append(eligible, splitByRange(p)...)
 		}
 	}
-	if selection.NeedNamespace { // the namespace's labels are not known yet, and may select another pool (INV-14)
+	if needsNamespace { // the namespace's labels are not known yet, and may select another pool (INV-14)
 		return nil, skipped
 	}
-	return selection.Pools, skipped
+	return eligible, skipped
 }
 
 // noPoolCondition explains that no pool is eligible.

@@ -16,7 +16,7 @@ import (
 // wish restricts the address of one family. The zero wish accepts every address.
 type wish struct {
 	addr  netip.Addr
-	pools []string // names or CIDRs, the best first
+	pools []string // names or CIDRs of pools, "pool/range", or names of ranges; the best first
 }
 
 func (w wish) isZero() bool { return w.equal(wish{}) }
@@ -86,7 +86,7 @@ func requestOf(s *Service, among pools) (request, error) {
 			r.addNote("annotation %s has no effect, because spec.ipFamilies lacks %s", poolsKey[f], f)
 		case !a.IsValid():
 			r.wishes[f] = wish{pools: names}
-			r.noteMissingPools(poolsKey[f], names, among)
+			r.noteMissingPools(f, names, among)
 		case !among.satisfies(wish{pools: names}, a): // case L24
 			errs = append(errs, fmt.Errorf("%s asks for %s, and annotation %s for %s; correct or remove one of the two",
 				setting, a, poolsKey[f], wish{pools: names}))
@@ -122,11 +122,13 @@ func checkKeys(s *Service) error {
 		annotation.AddrsKey, annotation.IPv4PoolsKey, annotation.IPv6PoolsKey, annotation.SharingKey))
 }
 
-// noteMissingPools notes the names that no pool has. They matter when the Service next needs an address.
-func (r *request) noteMissingPools(key string, names []string, among pools) {
+// noteMissingPools notes the names that no pool or range has. They matter when the Service next needs an address.
+func (r *request) noteMissingPools(f pool.Family, names []string, among pools) {
+	key := poolsKey[f]
 	for _, name := range names {
 		switch {
 		case slices.ContainsFunc(among, func(p pool.Pool) bool { return p.Named([]string{name}) }):
+		case len(among.findRanges(name, f)) > 0:
 		case among.hasName(name):
 			r.addNote("IP pool %s was split; name its parts in annotation %s", name, key)
 		default:

@@ -94,7 +94,7 @@ func (d *decision) waitForRestore(m *member) Condition {
 		case len(recorded) > 0 && d.lacksPool(recorded[0]):
 			return Restoring.because("the Service had %s, whose IP pool is missing or not active; restore the pool, or wait: "+
 				"the Service gets another address %.0f minutes after its creation", recorded[0], restoreWait.Minutes())
-		case len(recorded) == 0 && m.Restored && d.mayLackBlocks(m.owner, f):
+		case len(recorded) == 0 && m.Restored && d.mayLackBlocks(m, f):
 			return Restoring.because("the Service was restored from a backup, and no IPAMBlock records its %s address; restore the IPAMBlocks, "+
 				"or remove the label %s, or wait: the Service gets a new address %.0f minutes after its creation", f, RestoredLabel, restoreWait.Minutes())
 		}
@@ -111,10 +111,10 @@ func (d *decision) lacksPool(a netip.Addr) bool {
 	return hasBlock && !slices.ContainsFunc(d.pools.containing(a), isDecided)
 }
 
-// mayLackBlocks reports whether the blocks of the pools for o may still be missing because a restore is under
+// mayLackBlocks reports whether the blocks of the pools for m may still be missing because a restore is under
 // way. If a Service from outside the restore shows an address of these pools, their blocks exist already.
-func (d *decision) mayLackBlocks(o *owner, f pool.Family) bool {
-	from, _ := d.eligiblePools(o, f)
+func (d *decision) mayLackBlocks(m *member, f pool.Family) bool {
+	from, _ := d.eligiblePools(m, f)
 	isInPools := func(a netip.Addr) bool { return len(from.containing(a)) > 0 }
 	provesBlocksExist := func(s *Service) bool {
 		isBeingRestored := s.Restored && d.isNew(s)

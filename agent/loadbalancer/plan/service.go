@@ -21,6 +21,7 @@ type Service struct {
 	Deleting             bool              // only finalizers hold it
 	Restored             bool              // it has the label [RestoredLabel]
 	Annotations          map[string]string // those that [Reads] selects
+	Labels               map[string]string // for the serviceSelector of ranges
 
 	LoadBalancer   bool   // spec.type is LoadBalancer
 	Class          string // "": none

@@ -145,7 +145,7 @@ func (p *planner) refuseOldVersions() {
 	}
 }
 
-// planPools plans the creation of the missing pools and reservations of the nodes, and tries it with a dry run.
+// planPools plans the creation of the missing pools of the nodes, and tries it with a dry run.
 // With Flannel it covers all nodes, not only the given ones. Each gets its block at once, with an allocation in
 // it, so that no block of a waiting node looks unused (case X1).
 func (p *planner) planPools(ctx context.Context, nodes []*node) error {
@@ -154,13 +154,15 @@ func (p *planner) planPools(ctx context.Context, nodes []*node) error {
 	}
 	unfinished := slices.DeleteFunc(slices.Clone(nodes), func(n *node) bool { return n.State == move.Finished })
 	missing := p.findMissingObjects(unfinished)
-	if missing.terminating != nil {
-		p.addStep("complete the deletion of pools that a rollback has begun", func(ctx context.Context) error { return p.store.Delete(ctx, missing.terminating, nil) })
+	if err := p.RefuseOldAgents(ctx, p.store, missing.features); err != nil {
+		return err
+	}
+	if missing.terminating != nil || missing.leftovers != nil {
+		p.addStep("delete the pools and reservations that an interrupted command has left", func(ctx context.Context) error {
+			return p.store.Delete(ctx, missing.terminating, missing.leftovers)
+		})
 	}
 	var objects []v1alpha1.Object
-	for _, r := range missing.reservations { // first, because a pool hands out addresses as soon as it exists
-		objects = append(objects, v1alpha1.FromReservation(r))
-	}
 	for _, pool := range missing.pools {
 		objects = append(objects, v1alpha1.FromPool(p.withFlannelRouting(pool)))
 	}

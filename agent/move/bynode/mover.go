@@ -135,7 +135,7 @@ func (p *planner) addNodeStep(n *node, action onnode.Action, text string) {
 
 func (p *planner) runAction(ctx context.Context, n *node, action onnode.Action) error {
 	t := p.lookTask(n, p.Network)
-	t.Action, t.Direction = action, p.direction
+	t.Action, t.Direction, t.References = action, p.direction, p.listReferences(n)
 	_, err := p.runTask(ctx, n, t)
 	return err
 }

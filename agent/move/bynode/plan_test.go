@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"go4.org/netipx"
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/allod/allod/agent/move"
@@ -21,7 +22,14 @@ import (
 )
 
 // accepting is a store that accepts every rehearsal.
-type accepting struct{ move.Store }
+type accepting struct {
+	move.Store
+	oldNodes []string // their agents have no features
+}
+
+func (a accepting) NodesLacking(context.Context, pool.Feature) ([]string, error) {
+	return a.oldNodes, nil
+}
 
 func (accepting) Apply(context.Context, bool, ...v1alpha1.Object) error { return nil }
 
@@ -94,6 +102,14 @@ func TestForward(t *testing.T) {
 			p.stored.Pools[0].Spec.NodeSelector, p.nodes[0].chosen = selectorOf(p.nodes[0]), false
 		}, "is the pool of node a"},
 		{"two nodes with one host name", move.HostLocal, two, func(p *planner) { p.nodes[1].Labels = p.nodes[0].Labels }, "another node has the same"},
+		{"a range that an agent does not know", move.HostLocal, two, func(p *planner) {
+			p.store = accepting{oldNodes: []string{"b"}}
+			p.nodes[0].limitTo("10.244.0.8-10.244.0.80")
+		}, "node b the node agent does not report the feature Ranges"},
+		{"whole subnets need no feature", move.HostLocal, two, func(p *planner) { p.store = accepting{oldNodes: []string{"b"}} }, "create IPPool"},
+		{"a reservation of an older version without its pool", move.HostLocal, two, func(p *planner) {
+			p.stored.Reservations = []pool.Reservation{{Name: "host-local-10.244.0.0-24"}}
+		}, "an interrupted command has left\ncreate IPPool"},
 		{"X7: a run begins with the last probe", move.HostLocal, two, func(p *planner) {
 			p.nodes[0].State = move.Moved
 		}, "node a: start a pod, and let it reach older pods\nnode b: record"},
@@ -111,18 +127,55 @@ func TestForward(t *testing.T) {
 	}
 }
 
+// limitTo sets rangeStart and rangeEnd of the node's subnet.
+func (n *node) limitTo(spans ...string) {
+	n.Ranges[0].Spans = nil
+	for _, text := range spans {
+		n.Ranges[0].Spans = append(n.Ranges[0].Spans, netipx.MustParseIPRange(text))
+	}
+}
+
+func TestRangesOfHostLocal(t *testing.T) {
+	const name = "host-local-10.1.0.0-24"
+	for _, tt := range []struct {
+		name   string
+		spans  []string
+		stored []pool.Pool
+		want   string // the addresses of the pool's range, and what the network asks for
+	}{
+		{"all but the gateway", []string{"10.1.0.2-10.1.0.254"}, nil, "[] []"},
+		{"several spans", []string{"10.1.0.90-10.1.0.99", "10.1.0.8-10.1.0.80"}, nil, "[10.1.0.8-10.1.0.80 10.1.0.90-10.1.0.99] [" + name + "/my-net]"},
+		{"the pool of an older version", []string{"10.1.0.8-10.1.0.80"}, []pool.Pool{workloadPool(name, "10.1.0.0/24")}, "[] []"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			p := plannerFor(move.HostLocal, move.Forward, "10.1.0.0/24")
+			n := p.nodes[0]
+			n.Report.Network, p.stored.Pools = "My_net", tt.stored
+			n.limitTo(tt.spans...)
+			var intervals []pool.Interval
+			for _, r := range p.poolFor(n, n.Ranges[0]).Spec.Ranges {
+				intervals = append(intervals, r.Addresses...)
+			}
+			if got := fmt.Sprint(intervals, p.listReferences(n)[name]); got != tt.want {
+				t.Errorf("got %s, want %s", got, tt.want)
+			}
+		})
+	}
+}
+
 // A rollback of host-local deletes the pools of moved and of deleted nodes, and no others (INV-2).
 func TestRollbackKeepsThePoolsOfFinishedNodes(t *testing.T) {
 	p := plannerFor(move.HostLocal, move.Rollback, "10.1.0.0/24", "10.2.0.0/24", "10.3.0.0/24")
 	for _, n := range p.nodes {
 		of := p.poolFor(n, n.Ranges[0])
-		p.stored.Pools, p.stored.Reservations = append(p.stored.Pools, of), append(p.stored.Reservations, pool.Reservation{Name: of.Name})
+		p.stored.Pools, p.stored.Reservations = append(p.stored.Pools, of), append(p.stored.Reservations, pool.Reservation{Name: of.Name}, pool.Reservation{Name: pool.GuardName(of.Name)})
 	}
 	p.stored.Pools = append(p.stored.Pools, workloadPool("own", "10.9.0.0/16"))
 	p.nodes[0].State, p.nodes[1].State, p.nodes = move.Finished, move.Moved, p.nodes[:2]
 	pools, reservations := p.objectsToDelete()
 	const want = "host-local-10.2.0.0-24, host-local-10.3.0.0-24"
-	if poolNames(pools) != "IPPool "+want || move.FirstFew(reservations) != want {
+	const wantReserved = "host-local-10.2.0.0-24, allod-ranges-host-local-10.2.0.0-24, host-local-10.3.0.0-24, allod-ranges-host-local-10.3.0.0-24"
+	if poolNames(pools) != "IPPool "+want || move.FirstFew(reservations) != wantReserved {
 		t.Errorf("%s, and the reservations %v", poolNames(pools), reservations)
 	}
 }

@@ -53,6 +53,10 @@ func (s *survey) canSharePools() bool {
 
 // poolFor returns the pool for a range of a node. The pool is Manual, so that no other network takes an
 // address that the old allocator still gives out. It has the CIDR of the old range (case X8).
+//
+// If host-local hands out only a part of the subnet, that part is a range of the pool. The range is Automatic, so it
+// also serves a network that an older version has rewritten to name only the pool. An existing pool keeps its ranges.
+// If an older version has made it, it has a reservation instead.
 func (p *planner) poolFor(n *node, r hostlocal.Range) pool.Pool {
 	spec := pool.Spec{
 		CIDR: r.Subnet, BlockSize: onnode.BlockSize(r.Subnet), Gateway: pool.Gateway{Addr: r.Gateway}, AssignmentMode: pool.Manual,
@@ -65,19 +69,43 @@ func (p *planner) poolFor(n *node, r hostlocal.Range) pool.Pool {
 	case p.cluster != nil:
 		spec.NodeSelector = selectorOf(n)
 	}
-	return pool.Pool{Name: move.PoolName(p.source, spec.CIDR), Spec: spec}
+	name := move.PoolName(p.source, spec.CIDR)
+	switch stored, exists := p.stored.Pool(name); {
+	case exists && !stored.Deleting:
+		spec.Ranges = stored.Written().Ranges
+	case len(move.FindSurplus(r.Subnet, r.Gateway, r.Usable())) > 0:
+		spec.Ranges = []pool.AddressRange{move.NewRange(move.ShortName(n.Network), r.Usable())}
+		spec.Ranges[0].AssignmentMode = pool.Automatic
+	}
+	return pool.Pool{Name: name, Spec: spec}
+}
+
+// listReferences returns [onnode.Task.References] for a node.
+func (p *planner) listReferences(n *node) map[string][]string {
+	if p.flannel != nil {
+		return nil
+	}
+	references := map[string][]string{}
+	for _, r := range n.Ranges {
+		if want := p.poolFor(n, r); len(want.Spec.Ranges) > 0 {
+			references[want.Name] = move.ListReferences(want, r.Usable())
+		}
+	}
+	return references
 }
 
 func selectorOf(n *node) string { return corev1.LabelHostname + "=" + n.Labels[corev1.LabelHostname] }
 
 // missingObjects has the objects that are missing in the store.
 type missingObjects struct {
-	pools        []pool.Pool
-	reservations []pool.Reservation
-	terminating  []string // pools whose deletion an interrupted rollback has begun
+	pools       []pool.Pool
+	features    []pool.Feature // of the pools that do not exist yet
+	terminating []string       // pools whose deletion an interrupted rollback has begun
+	// leftovers are the reservations that an older version has written for pools that do not exist yet.
+	leftovers []string
 }
 
-// findMissingObjects returns the pools and reservations that must be written for the ranges of the nodes. It adds
+// findMissingObjects returns the pools that must be written for the ranges of the nodes. It adds
 // an obstacle for each range that does not fit its pool, or overlaps another pool or another node's range.
 func (p *planner) findMissingObjects(nodes []*node) (missing missingObjects) {
 	seen := map[string]bool{}
@@ -98,8 +126,12 @@ func (p *planner) findMissingObjects(nodes []*node) (missing missingObjects) {
 				continue
 			}
 			missing.pools = append(missing.pools, want)
-			if unused := r.Unused(); p.flannel == nil && len(unused) > 0 { // a bridge has no use for them
-				missing.reservations = append(missing.reservations, pool.Reservation{Name: want.Name, CIDRs: unused})
+			if exists && !stored.Deleting {
+				continue
+			}
+			missing.features = append(missing.features, want.Spec.Features()...)
+			if slices.ContainsFunc(p.stored.Reservations, func(v pool.Reservation) bool { return v.Name == want.Name }) {
+				missing.leftovers = append(missing.leftovers, want.Name)
 			}
 		}
 	}

@@ -102,12 +102,15 @@ func (p *planner) objectsToDelete() (pools []pool.Pool, reservations []string) {
 		}
 	}
 	for _, reservation := range p.stored.Reservations {
+		// Older versions have written a reservation with the name of the pool. The guard is deleted with its pool,
+		// unless a late write of the collector has brought it back.
+		isOfPool := func(name string) bool { return reservation.Name == name || reservation.Name == pool.GuardName(name) }
 		hasReservedRange := func(n *node) bool {
-			return slices.ContainsFunc(n.Ranges, func(own hostlocal.Range) bool { return reservation.Name == move.PoolName(p.source, own.Subnet) })
+			return slices.ContainsFunc(n.Ranges, func(own hostlocal.Range) bool { return isOfPool(move.PoolName(p.source, own.Subnet)) })
 		}
-		isOfDeletedPool := slices.ContainsFunc(pools, func(made pool.Pool) bool { return made.Name == reservation.Name })
+		isOfDeletedPool := slices.ContainsFunc(pools, func(made pool.Pool) bool { return isOfPool(made.Name) })
 		isOfMove := isOfDeletedPool || slices.ContainsFunc(p.nodes, hasReservedRange)
-		if isOfMove && !slices.Contains(kept, reservation.Name) {
+		if isOfMove && !slices.ContainsFunc(kept, isOfPool) {
 			reservations = append(reservations, reservation.Name)
 		}
 	}

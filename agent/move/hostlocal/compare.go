@@ -117,8 +117,7 @@ func (f Facts) Compare() (c Comparison) {
 		if !inRange || a == r.Gateway || hasAddress(c.Uses, a) {
 			continue
 		}
-		isOutsideSpans := slices.ContainsFunc(r.Unused(), func(p netip.Prefix) bool { return p.Contains(a) })
-		if !isOutsideSpans {
+		if r.Usable().Contains(a) {
 			c.Ownerless = append(c.Ownerless, a)
 			differs(a, conflicting, "an interface in %s has it, and neither side knows its owner; end that container", f.Interfaces[a])
 		}

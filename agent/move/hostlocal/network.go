@@ -46,15 +46,14 @@ func RangeOf(subnet netip.Prefix) Range {
 	return Range{Subnet: subnet, Gateway: first, Spans: []netipx.IPRange{netipx.IPRangeFrom(first, last)}}
 }
 
-// Unused returns the addresses of the subnet that are outside all spans.
-func (r Range) Unused() []netip.Prefix {
+// Usable returns the addresses of all spans.
+func (r Range) Usable() *netipx.IPSet {
 	var b netipx.IPSetBuilder
-	b.AddPrefix(r.Subnet)
 	for _, s := range r.Spans {
-		b.RemoveRange(s)
+		b.AddRange(s)
 	}
-	set, _ := b.IPSet() // an invalid span removes nothing
-	return set.Prefixes()
+	set, _ := b.IPSet() // an invalid span adds nothing
+	return set
 }
 
 // rangeText is a range as the configuration has it.
@@ -156,9 +155,10 @@ func (n Network) RangeWith(a netip.Addr) (Range, bool) {
 	return n.Ranges[i], true
 }
 
-// UnderAllod returns the same network with Allod in place of host-local. settings are further keys of
-// the ipam object. The name stays, because portmap finds the rules of a pod by it (case X14).
-func (n Network) UnderAllod(poolOf func(Range) string, settings conflist.Object) conflist.List {
+// UnderAllod returns the same network with Allod in place of host-local. referencesOf names the pool or its
+// ranges for a subnet, and settings are further keys of the ipam object. The name stays, because portmap finds the
+// rules of a pod by it (case X14).
+func (n Network) UnderAllod(referencesOf func(Range) []string, settings conflist.Object) conflist.List {
 	_, old := n.IPAM(Type)
 	ipam := conflist.Object{"type": "allod", "routes": []any{}} // without routes host-local gives no default route
 	if old["routes"] != nil {
@@ -169,7 +169,7 @@ func (n Network) UnderAllod(poolOf func(Range) string, settings conflist.Object)
 		family := pool.FamilyOf(r.Gateway)
 		key := fmt.Sprintf("ipv%dPools", family)
 		pools, known := ipam[key].([]string)
-		ipam[key] = append(pools, poolOf(r))
+		ipam[key] = append(pools, referencesOf(r)...)
 		if !known {
 			families = append(families, family.String())
 		}

@@ -28,19 +28,19 @@ func networkOf(text string) (Network, error) {
 }
 
 var networks = []struct{ name, text, want string }{
-	{"defaults", listWith(`"ranges": [[{"subnet": "10.1.0.0/24"}]]`), "10.1.0.0/24 via 10.1.0.1 without [10.1.0.0/32 10.1.0.255/32]"},
-	{"IPv6 has no broadcast address", listWith(`"subnet": "FD00:0::/64"`), "fd00::/64 via fd00::1 without [fd00::/128]"},
+	{"defaults", listWith(`"ranges": [[{"subnet": "10.1.0.0/24"}]]`), "10.1.0.0/24 via 10.1.0.1 has [10.1.0.1-10.1.0.254]"},
+	{"IPv6 has no broadcast address", listWith(`"subnet": "FD00:0::/64"`), "fd00::/64 via fd00::1 has [fd00::1-fd00::ffff:ffff:ffff:ffff]"},
 	{
 		"the old form is the first set", listWith(`"subnet": "10.1.0.0/24", "gateway": "10.1.0.254", "rangeStart": "10.1.0.128", "ranges": [[{"subnet": "fd00::/120"}]]`),
-		"10.1.0.0/24 via 10.1.0.254 without [10.1.0.0/25 10.1.0.255/32]; fd00::/120 via fd00::1 without [fd00::/128]",
+		"10.1.0.0/24 via 10.1.0.254 has [10.1.0.128-10.1.0.254]; fd00::/120 via fd00::1 has [fd00::1-fd00::ff]",
 	},
 	{
 		"ranges of one subnet", listWith(`"ranges": [[{"subnet": "10.1.0.0/24", "rangeEnd": "10.1.0.63"}, {"subnet": "10.1.0.0/24", "rangeStart": "10.1.0.128"}]]`),
-		"10.1.0.0/24 via 10.1.0.1 without [10.1.0.0/32 10.1.0.64/26 10.1.0.255/32]",
+		"10.1.0.0/24 via 10.1.0.1 has [10.1.0.1-10.1.0.63 10.1.0.128-10.1.0.254]",
 	},
 	{
 		"one plugin, byte order mark, CR LF, other case", "\ufeff{\r\n\"name\": \"n\", \"type\": \"ptp\",\r\n\"ipam\": {\"type\": \"host-local\", \"Subnet\": \"10.1.0.0/30\"}}\r\n",
-		"10.1.0.0/30 via 10.1.0.1 without [10.1.0.0/32 10.1.0.3/32]",
+		"10.1.0.0/30 via 10.1.0.1 has [10.1.0.1-10.1.0.2]",
 	},
 	{"no range", listWith(`"routes": []`), "error: neither ipam.subnet nor ipam.ranges"},
 	{"host bits", listWith(`"subnet": "10.1.0.1/24"`), `error: subnet "10.1.0.1/24" is not a CIDR`},
@@ -63,7 +63,7 @@ func TestNetworkOf(t *testing.T) {
 			n, err := networkOf(tt.text)
 			var got []string
 			for _, r := range n.Ranges {
-				got = append(got, fmt.Sprintf("%s via %s without %v", r.Subnet, r.Gateway, r.Unused()))
+				got = append(got, fmt.Sprintf("%s via %s has %v", r.Subnet, r.Gateway, r.Usable().Ranges()))
 			}
 			if part, fails := strings.CutPrefix(tt.want, "error: "); fails != (err != nil) || fails && !strings.Contains(err.Error(), part) || !fails && strings.Join(got, "; ") != tt.want {
 				t.Errorf("%q, %v; want %s", got, err, tt.want)
@@ -72,7 +72,7 @@ func TestNetworkOf(t *testing.T) {
 	}
 }
 
-func subnetName(r Range) string { return r.Subnet.String() }
+func subnetName(r Range) []string { return []string{r.Subnet.String()} }
 
 func TestX14UnderAllodKeepsNameAndKeys(t *testing.T) {
 	n, err := networkOf(listWith(`"dataDir": "/run/ipam", "ranges": [[{"subnet": "fd00::/64"}], [{"subnet": "10.1.0.0/24"}, {"subnet": "10.2.0.0/24"}]]`))

@@ -125,7 +125,7 @@ func (w *taskRun) buildReport(ctx context.Context) (Report, error) {
 		return Report{}, err
 	}
 	c := f.Compare()
-	r := Report{State: f.State, Multus: w.hasMultus, Ranges: w.network.Ranges, InUse: len(c.Uses), Booked: c.Booked, Guessed: c.Guessed}
+	r := Report{State: f.State, Multus: w.hasMultus, Network: w.network.Name, Ranges: w.network.Ranges, InUse: len(c.Uses), Booked: c.Booked, Guessed: c.Guessed}
 	var conflicts, harmless []move.Difference
 	for _, d := range c.Differences {
 		if d.Conflict {

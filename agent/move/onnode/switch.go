@@ -52,7 +52,7 @@ func (w *taskRun) moveToAllod(ctx context.Context) error {
 		settings["mask"] = "block"
 	}
 	maps.Copy(settings, w.Settings)
-	return w.writeFile(w.movedPath, w.network.UnderAllod(w.poolOf, settings).Text())
+	return w.writeFile(w.movedPath, w.network.UnderAllod(w.listReferences, settings).Text())
 }
 
 // moveBack copies Allod's records to host-local, closes Allod, opens host-local, and releases the records.
@@ -121,14 +121,19 @@ func checkNoConflict(f hostlocal.Facts) error {
 
 func (w *taskRun) hasSharedPools() bool { return w.Task.Flannel != nil && w.Task.Flannel.Shared }
 
-// poolOf names the pool for a range of the node. With shared pools, that is the pool of Flannel's whole network.
-func (w *taskRun) poolOf(r hostlocal.Range) string {
+// listReferences names the pool, or its ranges, for a subnet of the node. With shared pools, that is the pool of
+// Flannel's whole network.
+func (w *taskRun) listReferences(r hostlocal.Range) []string {
 	cidr := r.Subnet
 	if w.hasSharedPools() {
 		networks := w.Task.Flannel.Networks
 		cidr = networks[slices.IndexFunc(networks, cidr.Overlaps)]
 	}
-	return move.PoolName(w.Source(), cidr)
+	name := move.PoolName(w.Source(), cidr)
+	if references := w.References[name]; len(references) > 0 {
+		return references
+	}
+	return []string{name}
 }
 
 // recordAddresses makes Allod's records equal to the addresses in use.

@@ -38,6 +38,8 @@ type Task struct {
 	Direction move.Direction `json:"direction,omitempty"`
 	Network   string         `json:"network,omitempty"` // only on one host; "": its only network
 	Flannel   *Flannel       `json:"flannel,omitempty"` // nil: the source is host-local
+	// References has the entries for ipv4Pools or ipv6Pools, by the name of each pool that has ranges.
+	References map[string][]string `json:"references,omitempty"`
 	// Mounts has the host's path for each folder of the agent's container. The agent's settings name those folders.
 	Mounts map[string]string `json:"mounts,omitempty"`
 }
@@ -66,7 +68,8 @@ type Report struct {
 	Settled bool `json:"settled,omitempty"`
 	// Native is set if the node has Allod's own network, and nothing to move.
 	Native      bool              `json:"native,omitempty"`
-	Multus      bool              `json:"multus,omitempty"` // Multus calls the network
+	Multus      bool              `json:"multus,omitempty"`  // Multus calls the network
+	Network     string            `json:"network,omitempty"` // its name
 	Ranges      []hostlocal.Range `json:"ranges,omitempty"`
 	InUse       int               `json:"inUse,omitempty"`
 	Booked      int               `json:"booked,omitempty"`

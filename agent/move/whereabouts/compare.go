@@ -69,13 +69,13 @@ func (w *world) compareRange(r *addrRange) *comparison {
 	}
 	// Find Allod's allocation of each address. The later read has those that Allod made after the snapshot.
 	places := map[netip.Addr]snapshot.Place{}
-	for place := range allocationsIn(w.allod.Blocks, r.cidr) {
+	for place := range allocationsIn(w.allod.In(r.space).Blocks, r.cidr) {
 		places[place.Addr] = place
 		if c.candidates[place.Addr] == nil {
 			c.judgeAllodOnly(place)
 		}
 	}
-	for place := range allocationsIn(w.laterBlocks, r.cidr) {
+	for place := range allocationsIn(w.later.In(r.space).Blocks, r.cidr) {
 		if c.mayHaveServed && c.isCandidate(place.Addr, podNameOf(place.Slot.Active)) {
 			places[place.Addr] = place
 		}
@@ -100,7 +100,7 @@ func (w *world) maySnapshotLag(r *addrRange) bool {
 }
 
 func (c *comparison) addDifference(a netip.Addr, conflict bool, format string, args ...any) {
-	c.differences = append(c.differences, move.Difference{Part: c.r.cidr.String(), Addr: a, What: fmt.Sprintf(format, args...), Conflict: conflict})
+	c.differences = append(c.differences, move.Difference{Part: c.r.String(), Addr: a, What: fmt.Sprintf(format, args...), Conflict: conflict})
 }
 
 func (c *comparison) addObstacle(object, what, action string) {
@@ -118,6 +118,11 @@ func (c *comparison) isCandidate(a netip.Addr, pod string) bool {
 // networks are those that use the entry's IPPool. Either may be empty.
 func (c *comparison) ownerOf(p *pod, a netip.Addr, e entry, networks []*network) block.Owner {
 	shown, _ := p.reportOf(a)
+	for _, reported := range p.reports { // the pod may have the same address in another address space too
+		if reported.addr == a && c.r.hasNetwork(reported.network) {
+			shown = reported
+		}
+	}
 	o := block.Owner{Namespace: p.namespace, Pod: p.name, PodUID: p.uid, Node: p.node, ContainerID: e.ID, IfName: cmp.Or(e.IfName, shown.ifName)}
 	// An entry does not name its network, so the most likely one is recorded.
 	inPodStatus := filter(c.r.networks, func(n *network) bool { return n.hasName(shown.network) })
@@ -164,8 +169,7 @@ func (c *comparison) addReports(p *pod) {
 		if !c.r.cidr.Contains(reported.addr) || c.isCandidate(reported.addr, p.String()) {
 			continue
 		}
-		isOfRangeNetwork := slices.ContainsFunc(c.r.networks, func(n *network) bool { return n.hasName(reported.network) })
-		if !isOfRangeNetwork {
+		if !c.r.hasNetwork(reported.network) {
 			continue
 		}
 		c.candidates[reported.addr] = append(c.candidates[reported.addr], candidate{owner: c.ownerOf(p, reported.addr, entry{}, nil), isWeak: p.terminating})
@@ -195,7 +199,7 @@ func (c *comparison) addGuard(g guard) {
 	}
 }
 
-func (c *comparison) gateway() netip.Addr { return c.r.wantedPool(asEnabled).Spec.Gateway.Addr }
+func (c *comparison) gateway() netip.Addr { return c.r.spec.Gateway.Addr }
 
 // mayStillUse reports whether the pod of an allocation still runs with the address.
 func (c *comparison) mayStillUse(a netip.Addr, s block.Slot) bool {

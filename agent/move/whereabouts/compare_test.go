@@ -143,7 +143,7 @@ func TestPodThatStartsBetweenTheReads(t *testing.T) {
 	s.moved()
 	s.pod("young", "10.1.0.2")
 	s.allocate("10.1.0.2", owner("young"))
-	s.laterBlocks, s.allod.Blocks = s.allod.Blocks, nil
+	s.later, s.allod.Blocks = s.allod, nil
 	equal(t, "bookings", s.compare().bookings())
 }
 

@@ -29,9 +29,9 @@ func (s *Source) planFinish(w *world) move.Plan {
 		t.addDirectionStep("record the end of the rollback in the IPAMConfiguration")
 	}
 	if len(closedPools) > 0 {
-		if len(w.outdatedReservations(afterFinish)) > 0 {
+		if w.hasOutdatedReservation(afterFinish) {
 			t.addStep("let Allod use the slices without a node", withoutPods, func(ctx context.Context, w *world) error {
-				return s.applyObjects(ctx, w.outdatedReservations(afterFinish))
+				return s.updateReservations(ctx, w, afterFinish)
 			})
 		}
 		t.addStep("delete the OverlappingRangeIPReservations", withPods, func(ctx context.Context, w *world) error {
@@ -70,7 +70,7 @@ func (w *world) reviewFinish(plan *move.Plan) {
 	}
 	for _, r := range w.rangesInUse() {
 		if state, _ := w.stateOf(r); state != move.Moved {
-			plan.Refuse("range "+r.cidr.String(), fmt.Sprintf("it is %s, not moved", state), action)
+			plan.Refuse("range "+r.String(), fmt.Sprintf("it is %s, not moved", state), action)
 			continue
 		}
 		for _, d := range filter(w.compareRange(r).differences, func(d move.Difference) bool { return d.Conflict }) {

@@ -39,7 +39,7 @@ func (s *Source) planForward(w *world) move.Plan {
 		t.addDirectionStep("record the migration in the IPAMConfiguration")
 	}
 	if afterRollback || len(w.newPools()) > 0 {
-		t.addStep("create disabled pools and their reservations for "+cidrsOf(ranges), withoutPods, func(ctx context.Context, w *world) error {
+		t.addStep("create disabled pools for "+cidrsOf(ranges), withoutPods, func(ctx context.Context, w *world) error {
 			return s.applyObjects(ctx, w.newPools())
 		})
 	}
@@ -53,12 +53,15 @@ func (s *Source) planForward(w *world) move.Plan {
 	if afterRollback || len(w.ipPoolsAt(ranges, open, closed)) > 0 || slices.ContainsFunc(ranges, lacksBookings) {
 		t.addStep("record the last changes of whereabouts", withPods, s.bookClosedIPPools)
 	}
-	if afterRollback || len(w.objectsToEnable()) > 0 {
+	if afterRollback || w.hasOutdatedReservation(beforeFinish) || len(w.poolsToEnable()) > 0 {
 		t.addStep("enable the pools", withoutPods, func(ctx context.Context, w *world) error {
 			if err := w.checkNoIPPoolAt(open, closed, returned); err != nil {
 				return err
 			}
-			return s.applyObjects(ctx, w.objectsToEnable())
+			if err := s.updateReservations(ctx, w, beforeFinish); err != nil {
+				return err
+			}
+			return s.applyObjects(ctx, w.poolsToEnable())
 		})
 	}
 	if afterRollback || slices.ContainsFunc(w.networks, func(n *network) bool { return !n.moved }) {
@@ -74,7 +77,7 @@ func (s *Source) planForward(w *world) move.Plan {
 func cidrsOf(ranges []*addrRange) string {
 	var texts []string
 	for _, r := range ranges {
-		texts = append(texts, r.cidr.String())
+		texts = append(texts, r.String())
 	}
 	return move.FirstFew(texts)
 }
@@ -86,40 +89,54 @@ func (s *Source) applyObjects(ctx context.Context, objects []v1alpha1.Object) er
 	return s.store.Apply(ctx, forReal, objects...)
 }
 
-// newPools returns the objects to write before addresses are booked: a disabled pool for each range whose pool is
-// missing or has another gateway, and the missing reservations of ranges that Allod has not served yet.
+// newPools returns the objects to write before addresses are booked. For each range that Allod has not served yet,
+// these are its disabled pool, if that is missing or has another gateway or other ranges, and its missing reservation.
 func (w *world) newPools() (objects []v1alpha1.Object) {
-	for _, r := range w.rangesInUse() {
-		if p := r.wantedPool(asDisabled); r.pool == nil || r.pool.Spec.Gateway != p.Spec.Gateway {
-			objects = append(objects, v1alpha1.FromPool(p))
+	for _, r := range filter(w.rangesInUse(), func(r *addrRange) bool { return !r.mayHaveServed() }) {
+		if r.pool == nil || r.pool.Spec.Gateway != r.spec.Gateway || !r.pool.Spec.HasSameAddresses(r.spec) {
+			objects = append(objects, v1alpha1.FromPool(r.wantedPool(asDisabled)))
 		}
-		if w.reservedCIDRs(r) == nil && !r.mayHaveServed() {
-			objects = append(objects, v1alpha1.FromReservation(r.wantedReservation(beforeFinish)))
-		}
-	}
-	return objects
-}
-
-// objectsToEnable returns the objects whose write makes Allod serve: first the outdated reservations, then the
-// pools that do not serve yet, enabled.
-func (w *world) objectsToEnable() []v1alpha1.Object {
-	objects := w.outdatedReservations(beforeFinish)
-	for _, r := range w.rangesInUse() {
-		if !w.isServing(r) {
-			objects = append(objects, v1alpha1.FromPool(r.wantedPool(asEnabled)))
-		}
-	}
-	return objects
-}
-
-// outdatedReservations returns the reservations that the store lacks, or has with other addresses.
-func (w *world) outdatedReservations(wayBack bool) (objects []v1alpha1.Object) {
-	for _, r := range w.rangesInUse() {
-		if want := r.wantedReservation(wayBack); !slices.Equal(w.reservedCIDRs(r), want.CIDRs) {
+		if want := r.wantedReservation(beforeFinish); len(want.CIDRs) > 0 && w.reservedCIDRs(want.Name) == nil {
 			objects = append(objects, v1alpha1.FromReservation(want))
 		}
 	}
 	return objects
+}
+
+// poolsToEnable returns the pools that do not serve all their networks yet, enabled.
+func (w *world) poolsToEnable() (objects []v1alpha1.Object) {
+	for _, r := range filter(w.rangesInUse(), func(r *addrRange) bool { return !w.isServingAll(r) }) {
+		objects = append(objects, v1alpha1.FromPool(r.wantedPool(asEnabled)))
+	}
+	return objects
+}
+
+// outdatedReservations returns the reservations that the store lacks or has with other addresses, and the names of
+// those that are no longer needed.
+func (w *world) outdatedReservations(wayBack bool) (changed []v1alpha1.Object, needless []string) {
+	for _, r := range w.rangesInUse() {
+		switch want := r.wantedReservation(wayBack); {
+		case slices.Equal(w.reservedCIDRs(want.Name), want.CIDRs):
+		case len(want.CIDRs) == 0:
+			needless = append(needless, want.Name)
+		default:
+			changed = append(changed, v1alpha1.FromReservation(want))
+		}
+	}
+	return changed, needless
+}
+
+func (w *world) hasOutdatedReservation(wayBack bool) bool {
+	changed, needless := w.outdatedReservations(wayBack)
+	return len(changed)+len(needless) > 0
+}
+
+func (s *Source) updateReservations(ctx context.Context, w *world, wayBack bool) error {
+	changed, needless := w.outdatedReservations(wayBack)
+	if err := s.applyObjects(ctx, changed); err != nil {
+		return err
+	}
+	return s.store.Delete(ctx, nil, needless)
 }
 
 // checkNoIPPoolAt returns an error if a range lacks its pool of Allod, if it has an IPPool of whereabouts at one
@@ -128,7 +145,7 @@ func (w *world) outdatedReservations(wayBack bool) (objects []v1alpha1.Object) {
 func (w *world) checkNoIPPoolAt(stages ...stage) error {
 	for _, r := range w.rangesInUse() {
 		if r.pool == nil || r.hasIPPoolAt(stages...) {
-			return fmt.Errorf("the range %s of whereabouts has changed meanwhile", r.cidr)
+			return fmt.Errorf("the range %s of whereabouts has changed meanwhile", r)
 		}
 	}
 	return obstaclesError(w.unparsable)
@@ -164,11 +181,11 @@ func (s *Source) bookAddresses(ctx context.Context, w *world) error {
 		if err := obstaclesError(c.obstacles); err != nil {
 			return err
 		}
-		err := s.store.Change(ctx, func(ctx context.Context, client *ipam.Client) error {
+		err := s.store.InSpace(r.space).Change(ctx, func(ctx context.Context, client *ipam.Client) error {
 			hosts := groupByBlockNode(c.book, r.pool.Spec.BlockSize)
 			done := 0
 			for _, host := range slices.Sorted(maps.Keys(hosts)) {
-				s.progress("recording addresses of %s: %d of %d", r.cidr, done, len(c.book))
+				s.progress("recording addresses of %s: %d of %d", r, done, len(c.book))
 				errs := client.Book(ctx, pool.Node{Name: host}, hosts[host])
 				if i := slices.IndexFunc(errs, func(err error) bool { return err != nil }); i >= 0 {
 					return errs[i]
@@ -187,12 +204,15 @@ func (s *Source) bookAddresses(ctx context.Context, w *world) error {
 
 // rewriteDefinitions makes the NetworkAttachmentDefinitions call Allod, and saves their old configuration in
 // an annotation. It writes none of them if one cannot be rewritten.
-// It also writes none while an IPPool has entries that Allod has not taken over.
+// It also writes none while an IPPool has entries that Allod has not taken over, or a pool does not serve.
 func (s *Source) rewriteDefinitions(ctx context.Context, w *world) error {
 	errs := []error{w.checkNoIPPoolAt(open, closed, returned)}
+	for _, r := range filter(w.rangesInUse(), func(r *addrRange) bool { return !w.isServingAll(r) }) {
+		errs = append(errs, fmt.Errorf(`pool %s or its ranges are not active; "allod-agent status" says why`, r.poolName()))
+	}
 	var objects []*unstructured.Unstructured
 	for _, n := range filter(w.networks, func(n *network) bool { return !n.moved }) {
-		text, err := n.rewriteForAllod(w.poolOf)
+		text, err := w.rewriteNetwork(n)
 		o := n.object.DeepCopy()
 		setAnnotation(o, configKey, n.text)
 		errSet := unstructured.SetNestedField(o.Object, text, "spec", "config")

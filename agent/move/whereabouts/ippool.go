@@ -22,6 +22,7 @@ const (
 	configKey = annotation.Prefix + "whereabouts-config"
 	rangeKey  = annotation.Prefix + "whereabouts-range"
 	stageKey  = annotation.Prefix + "whereabouts-stage"
+	spaceKey  = annotation.Prefix + "whereabouts-address-space" // missing for the default space
 )
 
 // closedText and the range are spec.range of a closed IPPool. whereabouts cannot parse this text, and
@@ -64,6 +65,7 @@ type ipPool struct {
 	base       netip.Addr                 // the address of offset 0
 	cidr       netip.Prefix
 	stage      stage
+	space      string // the address space in Allod that takes the entries over
 	entries    map[netip.Addr]entry
 	unreadable map[string]entry // by key: entries without an address in cidr
 
@@ -98,7 +100,7 @@ func parseIPPool(o *unstructured.Unstructured) (*ipPool, error) {
 	if isClosed {
 		p.stage = finished // the finish removes the annotations
 		if saved, ok := o.GetAnnotations()[rangeKey]; ok {
-			p.rangeText = saved
+			p.rangeText, p.space = saved, o.GetAnnotations()[spaceKey]
 			p.stage = cmp.Or(stage(o.GetAnnotations()[stageKey]), closed)
 			if !slices.Contains([]stage{closed, booked, returned}, p.stage) {
 				return p, fmt.Errorf("annotation %s: unknown value %q", stageKey, p.stage)
@@ -163,11 +165,12 @@ func (p *ipPool) objectAt(to stage, entries map[netip.Addr]entry) *unstructured.
 		text = p.rangeText
 	}
 	o.Object["spec"] = map[string]any{"range": text, "allocations": allocations}
-	unstructured.RemoveNestedField(o.Object, "metadata", "annotations", rangeKey)
-	unstructured.RemoveNestedField(o.Object, "metadata", "annotations", stageKey)
-	if to != open && to != finished {
-		setAnnotation(o, rangeKey, p.rangeText)
-		setAnnotation(o, stageKey, string(to))
+	isClosed := to != open && to != finished
+	for key, value := range map[string]string{rangeKey: p.rangeText, stageKey: string(to), spaceKey: p.space} {
+		unstructured.RemoveNestedField(o.Object, "metadata", "annotations", key)
+		if isClosed && value != "" {
+			setAnnotation(o, key, value)
+		}
 	}
 	return o
 }

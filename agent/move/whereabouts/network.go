@@ -240,9 +240,19 @@ func (c config) gatewayIn(cidr netip.Prefix) netip.Addr {
 	return c.gateway
 }
 
-// rewriteForAllod returns the configuration with Allod in the place of whereabouts. poolOf names the pool of a
-// range. The error is the one with which Allod's plugin would refuse an ADD.
-func (c config) rewriteForAllod(poolOf func(netip.Prefix) string) (string, error) {
+// spanIn returns the span that overlaps cidr, or the zero span.
+func (c config) spanIn(cidr netip.Prefix) span {
+	for _, s := range c.spans {
+		if s.cidr.Overlaps(cidr) {
+			return s
+		}
+	}
+	return span{}
+}
+
+// rewriteForAllod returns the configuration with Allod in the place of whereabouts. referencesOf names the pool or
+// the ranges for a span. The error is the one with which Allod's plugin would refuse an ADD.
+func (c config) rewriteForAllod(space string, referencesOf func(span) []string) (string, error) {
 	ipam := map[string]any{"type": "allod", "mask": "pool", "routes": append([]any{}, c.routes...)} // no routes would mean a default route
 	var families []string
 	for _, s := range c.spans {
@@ -251,9 +261,12 @@ func (c config) rewriteForAllod(poolOf func(netip.Prefix) string) (string, error
 			family = "IPv4"
 		}
 		families = append(families, family)
-		ipam[strings.ToLower(family)+"Pools"] = []string{poolOf(s.cidr)}
+		ipam[strings.ToLower(family)+"Pools"] = referencesOf(s)
 	}
 	ipam["families"] = families
+	if space != "" {
+		ipam["addressSpace"] = space
+	}
 	if len(c.dns) > 0 {
 		ipam["dns"] = c.dns
 	}
@@ -264,6 +277,14 @@ func (c config) rewriteForAllod(poolOf func(netip.Prefix) string) (string, error
 	main := conflist.FindPlugin(d, move.Whereabouts)
 	main["ipam"] = ipam
 	return string(conflist.Encode(d)), plugin.Judge(conflist.Stdin(main, c.name, d["cniVersion"]))
+}
+
+// addressSpaceOf returns the address space that a rewritten configuration names.
+func addressSpaceOf(text string) string {
+	document, _ := conflist.ParseObject([]byte(text))
+	ipam, _ := conflist.FindPlugin(document, "allod")["ipam"].(conflist.Object)
+	space, _ := ipam["addressSpace"].(string)
+	return space
 }
 
 // restoreConfig puts the ipam object of the configuration original back into the configuration current. If nothing

@@ -35,7 +35,7 @@ func (w *world) reviewForward() move.Plan {
 			plan.Note("%s: %s", d.Addr, d.What)
 		}
 		if more := len(toNote) - maxNotes; more > 0 {
-			plan.Note(`range %s: "allod-agent migrate status" lists %d more such addresses`, r.cidr, more)
+			plan.Note(`range %s: "allod-agent migrate status" lists %d more such addresses`, r, more)
 		}
 	}
 	for _, node := range slices.Sorted(maps.Keys(nodes)) {
@@ -77,8 +77,11 @@ func (w *world) reviewNetwork(plan *move.Plan, n *network) {
 	if n.moved {
 		return
 	}
-	if _, err := n.rewriteForAllod(w.poolOf); err != nil {
+	if _, err := w.rewriteNetwork(n); err != nil {
 		plan.Refuse(n.String(), "Allod's plugin would refuse the "+err.Error(), "correct the configuration")
+	}
+	if n.space != "" {
+		plan.Note("%s gets the address space %s, because its network_name is used to tell equal addresses apart", n, n.space)
 	}
 	for _, s := range n.spans {
 		switch gateway := n.gatewayIn(s.cidr); {
@@ -105,13 +108,19 @@ func (w *world) reviewRange(plan *move.Plan, r *addrRange) {
 	for _, n := range r.networks[1:] {
 		switch {
 		case n.scope != first.scope:
-			plan.Refuse(n.String(), fmt.Sprintf("it shares the range %s with %s under another network_name, and Allod has each address once", r.cidr, first.ref),
-				"give one of the networks another range")
+			plan.Refuse(n.String(), fmt.Sprintf("it shares the range %s with %s under another network_name, and the migration has already put one of them into the default address space", r.cidr, first.ref),
+				"give the newer network a network_name that no other network has, or use --rollback and migrate again")
 		case n.gatewayIn(r.cidr) != first.gatewayIn(r.cidr):
 			plan.Refuse(n.String(), fmt.Sprintf("it shares the range %s with %s but not the gateway, and a pool has one gateway", r.cidr, first.ref),
 				"give both networks the same gateway")
-		case !n.moved:
-			plan.Note("%s and %s overlap: new pods of both get any of their addresses, with the mask of %s", first.ref, n.ref, r.cidr)
+		}
+	}
+	for _, n := range filter(r.networks, func(n *network) bool { return !n.moved }) {
+		if r.isWiderFor(n) {
+			plan.Note("%s: new pods can also get the addresses of other networks in pool %s", n, r.poolName())
+		}
+		if n.spanIn(r.cidr).cidr != r.cidr {
+			plan.Note("%s: new pods get the mask of %s, the larger subnet of another network", n, r.cidr)
 		}
 	}
 	if r.hasIPPoolAt(finished) {
@@ -136,7 +145,7 @@ func (w *world) reviewRange(plan *move.Plan, r *addrRange) {
 
 // foreignPools returns the pools that overlap r and are not its own (case X6).
 func (w *world) foreignPools(r *addrRange) []pool.Pool {
-	return filter(w.allod.Pools, func(p pool.Pool) bool {
+	return filter(w.allod.In(r.space).Pools, func(p pool.Pool) bool {
 		return p.Spec.CIDR.Overlaps(r.cidr) && (r.pool == nil || p.Name != r.pool.Name)
 	})
 }

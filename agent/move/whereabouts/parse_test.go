@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/netip"
 	"strings"
 	"testing"
 
@@ -58,7 +57,7 @@ func TestRewriteKeepsOtherKeysAndRestoreKeepsEdits(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	text, err := c.rewriteForAllod(func(p netip.Prefix) string { return fmt.Sprint("pool", p.Bits()) })
+	text, err := c.rewriteForAllod("", func(s span) []string { return []string{fmt.Sprint("pool", s.cidr.Bits())} })
 	const want = `{"cniVersion":"1.0.0","name":"office","plugins":[{"big":12345678901234567890,"ipam":{"families":["IPv6","IPv4"],` +
 		`"ipv4Pools":["pool24"],"ipv6Pools":["pool64"],"mask":"pool","routes":[],"type":"allod"},"mtu":1500,"type":"macvlan"},{"type":"a<b"}]}`
 	if got := strings.Join(strings.Fields(text), ""); got != want || err != nil {
@@ -90,7 +89,7 @@ func FuzzConfig(f *testing.F) {
 				}
 			}
 		}
-		after, _ := c.rewriteForAllod(func(netip.Prefix) string { return "pool" })
+		after, _ := c.rewriteForAllod("blue", func(span) []string { return []string{"pool"} })
 		if _, err := parseConfig(after, "lan"); !errors.Is(err, errOtherIPAM) {
 			t.Errorf("whereabouts is still in %s", after)
 		}

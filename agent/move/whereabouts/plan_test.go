@@ -3,7 +3,6 @@
 package whereabouts
 
 import (
-	"net/netip"
 	"strings"
 	"testing"
 
@@ -43,7 +42,6 @@ func TestObstaclesOfANetwork(t *testing.T) {
 		"plugin would refuse":               conf(two + `"routes": [{"dst": "x"}]`),
 		"must be a prefix length":           conf(two + `"node_slice_size": "big"`),
 		"no NodeSlicePool":                  conf(two + `"node_slice_size": "/28"`),
-		"under another network_name":        conf(`"range": "10.1.0.0/25", "network_name": "blue"`),
 		"with shop/lan but not the gateway": conf(`"range": "10.1.0.0/25"`),
 	} {
 		t.Run(want, func(t *testing.T) {
@@ -122,22 +120,6 @@ func TestX4X9OnlyMissingStepsArePlanned(t *testing.T) {
 	}
 }
 
-func TestOverlappingRangesBecomeOnePool(t *testing.T) {
-	s := newScene(t)
-	s.definitions = nil
-	s.define("low", `"range": "10.1.0.8-10.1.0.63/25"`)
-	s.define("high", `"range": "10.1.0.128-10.1.0.191/24"`)
-	s.sliced()
-	w := s.world()
-	equal(t, "pools", texts(w.ranges, (*addrRange).poolName), "whereabouts-10.1.0.0-24", "whereabouts-10.3.0.0-24")
-	reserved := func(i int, wayBack bool) []string {
-		return texts(w.ranges[i].wantedReservation(wayBack).CIDRs, netip.Prefix.String)
-	}
-	equal(t, "reserved", reserved(0, true), "10.1.0.0/29", "10.1.0.64/26", "10.1.0.192/26")
-	equal(t, "reserved with slices", reserved(1, true), "10.3.0.0/32", "10.3.0.128/25")
-	equal(t, "reserved after the finish", reserved(1, false), "10.3.0.0/32", "10.3.0.255/32")
-}
-
 func TestX10EntriesStayUntilTheyAreReplacedByAllods(t *testing.T) {
 	s := newScene(t)
 	s.lan("2=old", "3=web-0")
@@ -150,10 +132,11 @@ func TestX10EntriesStayUntilTheyAreReplacedByAllods(t *testing.T) {
 	s.allocate("10.1.0.2", owner("old"))
 	s.allocate("10.1.0.3", owner("web-0"))
 	s.allocate("10.1.0.70", owner("young"))
-	s.ipPoolObjects, _ = s.world().ipPoolsForRollback(s.allod.Blocks)
+	s.ipPoolObjects = s.handBack()
 	want := []string{"10.1.0.0-24 10.1.0.2 shop/old", "10.1.0.0-24 10.1.0.70 shop/young", "wide 10.1.1.44 shop/outside"}
 	equal(t, "handed back", entriesOf(t, s.ipPoolObjects), want...)
-	if again, _ := s.world().ipPoolsForRollback(s.allod.Blocks[1:]); len(again) > 0 {
+	s.allod.Blocks = s.allod.Blocks[1:]
+	if again := s.handBack(); len(again) > 0 {
 		t.Errorf("after the deletion of a block the entries are %v: breaks INV-2", entriesOf(t, again))
 	}
 }
@@ -165,8 +148,7 @@ func TestRollbackMakesDeletedIPPoolsAnew(t *testing.T) {
 	s.ipPoolObjects = nil
 	s.notReadyNodes = []string{"n1"}
 	s.allocate("10.1.0.2", owner("forced"))
-	objects, _ := s.world().ipPoolsForRollback(s.allod.Blocks)
-	equal(t, "handed back", entriesOf(t, objects), "10.1.0.0-24 10.1.0.2 shop/forced")
+	equal(t, "handed back", entriesOf(t, s.handBack()), "10.1.0.0-24 10.1.0.2 shop/forced")
 }
 
 func TestReservationsFitAfterARollback(t *testing.T) {

@@ -11,11 +11,13 @@ import (
 	"slices"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/pool"
 )
 
 // planRollback plans the way back to whereabouts: it disables Allod's pools, copies their allocations into the
@@ -68,9 +70,9 @@ func (w *world) objectsToDelete() (pools, reservations []string) {
 		if r.pool != nil {
 			pools = append(pools, r.poolName())
 		}
-		if w.reservedCIDRs(r) != nil {
-			reservations = append(reservations, r.poolName())
-		}
+		// The guard is deleted with its pool, unless a late write of the collector has brought it back.
+		names := []string{r.poolName(), pool.GuardName(r.poolName())}
+		reservations = append(reservations, filter(names, func(name string) bool { return w.reservedCIDRs(name) != nil })...)
 	}
 	return pools, reservations
 }
@@ -108,7 +110,7 @@ func (w *world) withoutSavedConfig(config func(now, original string) string) (ob
 func (w *world) reviewRollback(plan *move.Plan) {
 	plan.Obstacles = append(plan.Obstacles, w.damaged...)
 	w.refuseUnreadable(plan)
-	_, obstacles := w.ipPoolsForRollback(w.allod.Blocks)
+	_, obstacles := w.ipPoolsForRollback(func(space string) []snapshot.Block { return w.allod.In(space).Blocks })
 	plan.Obstacles = append(plan.Obstacles, obstacles...)
 	for _, r := range filter(w.rangesInUse(), func(r *addrRange) bool { return r.hasIPPoolAt(closed, booked, returned) }) {
 		for _, p := range w.foreignPools(r) {
@@ -123,21 +125,21 @@ func (w *world) reviewRollback(plan *move.Plan) {
 // IPPools that must be written, and an obstacle for each allocation that whereabouts cannot record. An IPPool at
 // the stage booked loses its old entries, which are outdated. One at the stage returned keeps them, because an
 // earlier attempt has written them and may have deleted their blocks.
-func (w *world) ipPoolsForRollback(blocks []snapshot.Block) (objects []*unstructured.Unstructured, obstacles []move.Obstacle) {
+func (w *world) ipPoolsForRollback(blocksIn func(space string) []snapshot.Block) (objects []*unstructured.Unstructured, obstacles []move.Obstacle) {
 	ranges := filter(w.rangesToReturn(), (*addrRange).mayHaveServed)
 	entries := map[*ipPool]map[netip.Addr]entry{}
 	pools := w.ipPoolsAt(ranges, open, closed, booked, returned)
 	for _, p := range pools {
 		entries[p] = map[netip.Addr]entry{}
 		for a, e := range p.entries {
-			isOutdated := p.stage == booked && slices.ContainsFunc(ranges, func(r *addrRange) bool { return r.cidr.Contains(a) })
+			isOutdated := p.stage == booked && slices.ContainsFunc(ranges, func(r *addrRange) bool { return r.space == p.space && r.cidr.Contains(a) })
 			if !isOutdated {
 				entries[p][a] = e
 			}
 		}
 	}
 	for _, r := range ranges {
-		for place := range allocationsIn(blocks, r.cidr) {
+		for place := range allocationsIn(blocksIn(r.space), r.cidr) {
 			o := place.Slot.Active
 			targets := r.ipPoolsFor(place.Addr, o.Network)
 			switch {
@@ -192,28 +194,25 @@ func (s *Source) handBack(ctx context.Context, w *world) error {
 	if i := slices.IndexFunc(ranges, (*addrRange).isEnabled); i >= 0 {
 		return fmt.Errorf("the pool %s was enabled meanwhile", ranges[i].poolName())
 	}
-	affinityKind, blockKind := v1alpha1.Resource(v1alpha1.KindAffinity), v1alpha1.Resource(v1alpha1.KindBlock)
-	affinities, err := s.list(ctx, affinityKind)
+	affinities, err := s.listRecords(ctx, v1alpha1.KindAffinity, ranges)
 	if err != nil {
 		return err
 	}
-	affinities = objectsInRanges(ranges, affinities)
-	if err := s.deleteObjects(ctx, affinityKind, filter(affinities, isUnconfirmed)); err != nil {
+	if err := s.deleteRecords(ctx, v1alpha1.KindAffinity, filter(affinities, isUnconfirmed)); err != nil {
 		return err
 	}
-	objects, err := s.list(ctx, blockKind)
+	objects, err := s.listRecords(ctx, v1alpha1.KindBlock, ranges)
 	if err != nil {
 		return err
 	}
-	objects = objectsInRanges(ranges, objects)
-	blocks, err := blocksOf(objects)
+	blocks, err := blocksBySpace(objects)
 	if err != nil {
 		return err
 	}
 	if err := s.readPods(ctx, &w.facts); err != nil {
 		return err
 	}
-	changed, obstacles := w.ipPoolsForRollback(blocks)
+	changed, obstacles := w.ipPoolsForRollback(func(space string) []snapshot.Block { return blocks[space] })
 	if err := obstaclesError(slices.Concat(w.damaged, obstacles)); err != nil {
 		return err
 	}
@@ -227,10 +226,10 @@ func (s *Source) handBack(ctx context.Context, w *world) error {
 			return err
 		}
 	}
-	if err := s.deleteObjects(ctx, blockKind, objects); err != nil {
+	if err := s.deleteRecords(ctx, v1alpha1.KindBlock, objects); err != nil {
 		return err
 	}
-	return s.deleteObjects(ctx, affinityKind, slices.DeleteFunc(affinities, isUnconfirmed))
+	return s.deleteRecords(ctx, v1alpha1.KindAffinity, slices.DeleteFunc(affinities, isUnconfirmed))
 }
 
 func (s *Source) deletePools(ctx context.Context, w *world) error {
@@ -243,22 +242,64 @@ func isUnconfirmed(affinity *unstructured.Unstructured) bool {
 	return state != string(datastore.Confirmed)
 }
 
-// objectsInRanges returns the blocks or affinities in the ranges.
-func objectsInRanges(ranges []*addrRange, objects []*unstructured.Unstructured) []*unstructured.Unstructured {
-	return filter(objects, func(o *unstructured.Unstructured) bool {
-		text, _, _ := unstructured.NestedString(o.Object, "spec", "cidr")
-		cidr, _ := netip.ParsePrefix(text)
-		return slices.ContainsFunc(ranges, func(r *addrRange) bool { return r.cidr.Overlaps(cidr) })
-	})
+// resourceOf returns the resource that has the blocks or affinities of an address space. kind is that of the default
+// space.
+func resourceOf(kind, space string) schema.GroupVersionResource {
+	if space != "" {
+		kind = v1alpha1.KindInSpace(kind)
+	}
+	return v1alpha1.Resource(kind)
 }
 
-func blocksOf(objects []*unstructured.Unstructured) (blocks []snapshot.Block, err error) {
+func spaceOfRecord(o *unstructured.Unstructured) string {
+	return o.GetLabels()[v1alpha1.LabelAddressSpace]
+}
+
+// listRecords returns the blocks or affinities in the ranges.
+func (s *Source) listRecords(ctx context.Context, kind string, ranges []*addrRange) (records []*unstructured.Unstructured, err error) {
+	isListed := map[schema.GroupVersionResource]bool{}
+	for _, r := range ranges {
+		resource := resourceOf(kind, r.space)
+		if isListed[resource] {
+			continue
+		}
+		isListed[resource] = true
+		objects, err := s.list(ctx, resource)
+		if err != nil {
+			return nil, err
+		}
+		records = append(records, objects...)
+	}
+	return filter(records, func(o *unstructured.Unstructured) bool {
+		text, _, _ := unstructured.NestedString(o.Object, "spec", "cidr")
+		cidr, _ := netip.ParsePrefix(text)
+		return slices.ContainsFunc(ranges, func(r *addrRange) bool { return r.overlaps(spaceOfRecord(o), cidr) })
+	}), nil
+}
+
+// deleteRecords deletes blocks or affinities of any address space by compare-and-swap.
+func (s *Source) deleteRecords(ctx context.Context, kind string, records []*unstructured.Unstructured) error {
+	byResource := map[schema.GroupVersionResource][]*unstructured.Unstructured{}
+	for _, o := range records {
+		resource := resourceOf(kind, spaceOfRecord(o))
+		byResource[resource] = append(byResource[resource], o)
+	}
+	for resource, objects := range byResource {
+		if err := s.deleteObjects(ctx, resource, objects); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func blocksBySpace(objects []*unstructured.Unstructured) (map[string][]snapshot.Block, error) {
+	blocks := map[string][]snapshot.Block{}
 	for _, o := range objects {
 		b, err := parseBlock(o)
 		if err != nil {
 			return nil, fmt.Errorf("read block %s: %w", o.GetName(), err)
 		}
-		blocks = append(blocks, b)
+		blocks[spaceOfRecord(o)] = append(blocks[spaceOfRecord(o)], b)
 	}
 	return blocks, nil
 }

@@ -139,13 +139,33 @@ func (s *scene) allocate(address string, o block.Owner) {
 // pools writes the pools and reservations of the move.
 func (s *scene) pools(disabled bool) {
 	w := s.world()
-	s.direction, s.allod.Pools, s.allod.Reservations = move.Forward, nil, nil
+	s.direction = move.Forward
+	for _, space := range s.allod.Spaces() {
+		s.inSpace(space.AddressSpace, func() { s.allod.Pools, s.allod.Reservations = nil, nil })
+	}
 	for _, r := range w.rangesInUse() {
 		p := r.wantedPool(disabled)
 		p.UID, p.Generation = p.Name, 1
-		s.allod.Pools, s.allod.Reservations = append(s.allod.Pools, p), append(s.allod.Reservations, r.wantedReservation(true))
+		s.inSpace(r.space, func() {
+			s.allod.Pools = pool.Admit(append(s.allod.Pools, p), nil)
+			if reservation := r.wantedReservation(beforeFinish); len(reservation.CIDRs) > 0 {
+				s.allod.Reservations = append(s.allod.Reservations, reservation)
+			}
+		})
 	}
-	s.allod.Pools = pool.Admit(s.allod.Pools, nil)
+}
+
+// inSpace calls change while s.allod is the snapshot of an address space.
+func (s *scene) inSpace(space string, change func()) {
+	s.allod = s.allod.In(space)
+	change()
+	s.allod = s.allod.In("")
+}
+
+// handBack returns the IPPools that a rollback writes.
+func (s *scene) handBack() []*unstructured.Unstructured {
+	objects, _ := s.world().ipPoolsForRollback(func(space string) []snapshot.Block { return s.allod.In(space).Blocks })
+	return objects
 }
 
 // advance writes all IPPools at a stage.
@@ -164,7 +184,7 @@ func (s *scene) moved() {
 	s.pools(false)
 	w := s.world()
 	for _, n := range w.networks {
-		text, _ := n.rewriteForAllod(w.poolOf)
+		text, _ := w.rewriteNetwork(n)
 		setAnnotation(n.object, configKey, n.text)
 		n.object.Object["spec"] = map[string]any{"config": text}
 	}

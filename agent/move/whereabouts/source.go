@@ -87,6 +87,9 @@ func (s *Source) Plan(ctx context.Context, r move.Request) (move.Plan, error) {
 		return s.planFinish(w), nil
 	}
 	plan := s.planForward(w)
+	if err := plan.RefuseOldAgents(ctx, s.store, w.listNewFeatures()); err != nil {
+		return plan, err
+	}
 	if objects := w.newPools(); len(plan.Obstacles) == 0 && len(objects) > 0 {
 		err = s.store.Apply(ctx, dryRun, objects...)
 	}
@@ -185,11 +188,9 @@ func (s *Source) readWorld(ctx context.Context, d readDepth) (*world, error) {
 	w := newWorld(f)
 	// A pod may show an address that Allod has assigned after the snapshot was taken.
 	if slices.ContainsFunc(w.ranges, w.maySnapshotLag) {
-		later, err := s.store.Snapshot(ctx)
-		if err != nil {
+		if w.later, err = s.store.Snapshot(ctx); err != nil {
 			return nil, err
 		}
-		w.laterBlocks = later.Blocks
 	}
 	return w, nil
 }

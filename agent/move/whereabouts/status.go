@@ -43,7 +43,7 @@ func (w *world) buildStatus() move.Status {
 				c.addDifference(p.cidr.Addr(), conflicting, "%s is open or missing, and Allod allocates the same addresses: run %q", p, move.Forward.Command(move.Whereabouts))
 			}
 		}
-		part := move.Part{Name: r.cidr.String(), Ranges: []netip.Prefix{r.cidr}, InUse: c.inUse, Booked: c.booked}
+		part := move.Part{Name: r.String(), Ranges: []netip.Prefix{r.cidr}, InUse: c.inUse, Booked: c.booked}
 		part.State, part.Detail = w.stateOf(r)
 		status.Parts = append(status.Parts, part)
 		status.Differences = append(status.Differences, c.differences...)

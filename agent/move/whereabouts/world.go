@@ -3,6 +3,7 @@
 package whereabouts
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"iter"
@@ -11,7 +12,6 @@ import (
 	"slices"
 	"strings"
 
-	"go4.org/netipx"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -30,10 +30,10 @@ type facts struct {
 	slicePools    []*unstructured.Unstructured
 	guardObjects  []*unstructured.Unstructured
 	allod         snapshot.Snapshot
-	laterBlocks   []snapshot.Block // read after the pods, if an address in use seemed to be missing
-	pods          map[string]*pod  // by namespace/name
-	agents        map[string]bool  // nodes with a running agent of Allod
-	notReadyNodes []string         // nodes that are not Ready
+	later         snapshot.Snapshot // read after the pods, if an address in use seemed to be missing
+	pods          map[string]*pod   // by namespace/name
+	agents        map[string]bool   // nodes with a running agent of Allod
+	notReadyNodes []string          // nodes that are not Ready
 }
 
 // world has the networks, IPPools and ranges that the facts describe. Its methods do no I/O.
@@ -41,7 +41,7 @@ type world struct {
 	facts
 	networks   []*network
 	ipPools    []*ipPool
-	ranges     []*addrRange    // by address
+	ranges     []*addrRange    // by address space and address
 	unparsable []move.Obstacle // objects that do not parse
 	damaged    []move.Obstacle // those of them that a move has written
 }
@@ -53,6 +53,7 @@ type network struct {
 	object *unstructured.Unstructured
 	moved  bool           // spec.config no longer names whereabouts
 	slices []netip.Prefix // those with a node
+	space  string         // the address space in Allod
 }
 
 func (n *network) String() string { return definitionName(n.ref) }
@@ -64,15 +65,37 @@ func (n *network) hasName(name string) bool {
 	return name == n.ref.String() || name == n.ref.name || name == n.config.name
 }
 
-// addrRange is a group of overlapping ranges of whereabouts. It becomes one pool of Allod.
+// addrRange is a group of overlapping ranges of whereabouts in one address space. It becomes one pool of Allod.
 type addrRange struct {
+	space    string
 	cidr     netip.Prefix
 	networks []*network
-	ipPools  []*ipPool  // all that overlap cidr, whatever their names (case X22)
+	ipPools  []*ipPool  // all of the space that overlap cidr, whatever their names (case X22)
 	pool     *pool.Pool // nil: it does not exist
+	spec     pool.Spec  // what the pool is to be
 }
 
-func (r *addrRange) poolName() string { return move.PoolName(move.Whereabouts, r.cidr) }
+func (r *addrRange) String() string {
+	if r.space == "" {
+		return r.cidr.String()
+	}
+	return fmt.Sprintf("%s (%s)", r.cidr, r.space)
+}
+
+func (r *addrRange) poolName() string { return move.PoolNameIn(r.space, move.Whereabouts, r.cidr) }
+
+func (r *addrRange) overlaps(space string, cidr netip.Prefix) bool {
+	return r.space == space && r.cidr.Overlaps(cidr)
+}
+
+// hasNetwork reports whether a name in a network-status means a network of r.
+func (r *addrRange) hasNetwork(name string) bool {
+	return slices.ContainsFunc(r.networks, func(n *network) bool { return n.hasName(name) })
+}
+
+func compareRanges(a, b *addrRange) int {
+	return cmp.Or(cmp.Compare(a.space, b.space), a.cidr.Compare(b.cidr))
+}
 
 func newWorld(f facts) *world {
 	w := &world{facts: f}
@@ -90,6 +113,7 @@ func newWorld(f facts) *world {
 	for _, n := range w.networks {
 		w.expectIPPools(n)
 	}
+	w.assignSpaces()
 	w.buildRanges()
 	return w
 }
@@ -186,39 +210,31 @@ func (w *world) expectIPPool(n *network, namespace string, s nodeSlice) {
 // buildRanges merges the overlapping CIDRs of the networks into w.ranges, and gives each range its networks, its
 // pool of Allod and its IPPools. A pool of an earlier command is a range too, even if its networks were deleted.
 func (w *world) buildRanges() {
-	var cidrs []netip.Prefix
+	var subnets []*addrRange
 	for _, n := range w.networks {
 		for _, s := range n.spans {
-			cidrs = append(cidrs, s.cidr)
+			subnets = append(subnets, &addrRange{space: n.space, cidr: s.cidr})
 		}
 	}
-	slices.SortFunc(cidrs, netip.Prefix.Compare) // a CIDR comes before those that it contains
-	for _, cidr := range cidrs {
-		if len(w.ranges) == 0 || !w.ranges[len(w.ranges)-1].cidr.Overlaps(cidr) {
-			w.ranges = append(w.ranges, &addrRange{cidr: cidr})
+	slices.SortFunc(subnets, compareRanges) // a CIDR comes before those that it contains
+	for _, r := range subnets {
+		if len(w.ranges) == 0 || !w.ranges[len(w.ranges)-1].overlaps(r.space, r.cidr) {
+			r.networks = filter(w.networks, func(n *network) bool { return n.space == r.space && n.spanIn(r.cidr).usable != nil })
+			w.ranges = append(w.ranges, r)
 		}
 	}
-	for _, r := range w.ranges {
-		for _, n := range w.networks {
-			if slices.ContainsFunc(n.spans, func(s span) bool { return s.cidr.Overlaps(r.cidr) }) {
-				r.networks = append(r.networks, n)
-			}
-		}
-	}
-	for _, p := range w.allod.Pools {
-		if p.Name != move.PoolName(move.Whereabouts, p.Spec.CIDR) || p.Spec.AssignmentMode != pool.Manual {
-			continue
-		}
-		i := slices.IndexFunc(w.ranges, func(r *addrRange) bool { return r.cidr == p.Spec.CIDR })
+	for _, p := range w.madePools() {
+		i := slices.IndexFunc(w.ranges, func(r *addrRange) bool { return r.poolName() == p.Name })
 		if i < 0 {
 			i = len(w.ranges)
-			w.ranges = append(w.ranges, &addrRange{cidr: p.Spec.CIDR})
+			w.ranges = append(w.ranges, &addrRange{space: p.Spec.AddressSpace, cidr: p.Spec.CIDR})
 		}
 		w.ranges[i].pool = &p
 	}
-	slices.SortStableFunc(w.ranges, func(a, b *addrRange) int { return a.cidr.Compare(b.cidr) })
+	slices.SortStableFunc(w.ranges, compareRanges)
 	for _, r := range w.ranges {
-		r.ipPools = filter(w.ipPools, func(p *ipPool) bool { return p.cidr.Overlaps(r.cidr) })
+		r.ipPools = filter(w.ipPools, func(p *ipPool) bool { return r.overlaps(p.space, p.cidr) })
+		r.spec = r.planSpec()
 	}
 }
 
@@ -234,13 +250,16 @@ func (w *world) rangesInUse() []*addrRange {
 // ipPoolsAt returns the IPPools of the ranges that are at one of the stages, each once.
 func (w *world) ipPoolsAt(ranges []*addrRange, stages ...stage) []*ipPool {
 	return filter(w.ipPools, func(p *ipPool) bool {
-		return slices.Contains(stages, p.stage) && slices.ContainsFunc(ranges, func(r *addrRange) bool { return r.cidr.Overlaps(p.cidr) })
+		return slices.Contains(stages, p.stage) && slices.ContainsFunc(ranges, func(r *addrRange) bool { return r.overlaps(p.space, p.cidr) })
 	})
 }
 
-// poolOf names the pool for a range of a network.
-func (w *world) poolOf(cidr netip.Prefix) string {
-	return filter(w.rangesInUse(), func(r *addrRange) bool { return r.cidr.Overlaps(cidr) })[0].poolName()
+// rewriteNetwork returns the configuration of n that calls Allod; see [config.rewriteForAllod].
+func (w *world) rewriteNetwork(n *network) (string, error) {
+	return n.rewriteForAllod(n.space, func(s span) []string {
+		r := filter(w.rangesInUse(), func(r *addrRange) bool { return r.overlaps(n.space, s.cidr) })[0]
+		return move.ListReferences(r.wantedPool(asEnabled), s.usable)
+	})
 }
 
 // hasIPPoolAt reports whether an IPPool of r is at one of the stages.
@@ -272,68 +291,12 @@ func (r *addrRange) isFinished() bool {
 }
 
 func (w *world) isServing(r *addrRange) bool {
-	return r.pool != nil && snapshot.Standings(w.allod.Pools)[r.poolName()].Serves()
+	return r.pool != nil && snapshot.Standings(w.allod.In(r.space).Pools)[r.poolName()].Serves()
 }
 
-// The values for the parameter disabled of wantedPool.
-const (
-	asDisabled = true
-	asEnabled  = false
-)
-
-// wantedPool returns the pool for r. A pool that has served keeps its spec, because the operator may have
-// changed it.
-func (r *addrRange) wantedPool(disabled bool) pool.Pool {
-	spec := pool.Spec{CIDR: r.cidr, AssignmentMode: pool.Manual, AllowedUses: []pool.Use{pool.UseWorkload}}.WithDefaults()
-	if r.pool != nil {
-		spec = r.pool.Spec
-	}
-	spec.Disabled = disabled
-	if !r.mayHaveServed() && len(r.networks) > 0 {
-		spec.Gateway = pool.Gateway{Addr: r.networks[0].gatewayIn(r.cidr)}
-	}
-	return pool.Pool{Name: r.poolName(), Spec: spec}
-}
-
-// The values for the parameter wayBack of wantedReservation. A rollback is possible only before --finish.
-const (
-	beforeFinish = true
-	afterFinish  = false
-)
-
-// wantedReservation returns the reservation for the addresses of r that no network hands out. While a rollback is
-// possible (wayBack), it also has the node slices that no node has yet. After a rollback a joining node would get
-// such a slice with an empty IPPool, so Allod must not have assigned its addresses.
-func (r *addrRange) wantedReservation(wayBack bool) pool.Reservation {
-	var reserved netipx.IPSetBuilder
-	reserved.AddPrefix(r.cidr)
-	for _, n := range r.networks {
-		var usable, sliced netipx.IPSetBuilder
-		for _, s := range n.spans {
-			usable.AddSet(s.usable)
-		}
-		if n.sliced && wayBack {
-			for _, cidr := range n.slices {
-				sliced.AddPrefix(cidr)
-			}
-			usable.Intersect(setOf(&sliced))
-		}
-		reserved.RemoveSet(setOf(&usable))
-	}
-	return pool.Reservation{Name: r.poolName(), CIDRs: setOf(&reserved).Prefixes()}
-}
-
-func setOf(b *netipx.IPSetBuilder) *netipx.IPSet {
-	set, _ := b.IPSet() // only invalid prefixes cause errors
-	return set
-}
-
-// reservedCIDRs returns the CIDRs of r's stored reservation.
-func (w *world) reservedCIDRs(r *addrRange) []netip.Prefix {
-	if i := slices.IndexFunc(w.allod.Reservations, func(v pool.Reservation) bool { return v.Name == r.poolName() }); i >= 0 {
-		return w.allod.Reservations[i].CIDRs
-	}
-	return nil
+// isServingAll reports whether the pool serves, and has the ranges of all networks of r in effect.
+func (w *world) isServingAll(r *addrRange) bool {
+	return w.isServing(r) && slices.EqualFunc(r.pool.Spec.Ranges, r.spec.Ranges, func(a, b pool.AddressRange) bool { return a.Name == b.Name })
 }
 
 // guardsIn returns the OverlappingRangeIPReservations for addresses of r.

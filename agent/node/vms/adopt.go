@@ -37,7 +37,7 @@ func (m *Monitor) adoptablePodUID(h ipam.Holding) string {
 func (m *Monitor) adoptAddresses(ctx context.Context, l launcher) error {
 	return m.withHostLock(ctx, func(ctx context.Context) (err error) {
 		for _, h := range l.held {
-			err = errors.Join(err, m.agent.VMs.Adopt(ctx, m.agent.Live, *l.Launcher, h))
+			err = errors.Join(err, l.vms.Adopt(ctx, m.agent.Live, *l.Launcher, h))
 		}
 		return err
 	})

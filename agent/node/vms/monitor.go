@@ -37,14 +37,19 @@ type Agent struct {
 	Node     string
 	Pods     func() []kube.PodState // a change must call [Monitor.Hurry]
 	Live     vmipam.Cluster
-	IPAM     *ipam.Client
-	VMs      *vmipam.Client
+	Spaces   func() []Space                                  // the address spaces in which the node has addresses
 	LockHost func(context.Context) (leave func(), err error) // takes the host lock, shared
 	InFlight func(block.Attachment) bool                     // reports whether a request is being served
 	Promoted func(error)                                     // counts an attempt
 	Log      *slog.Logger
 	// WithTimeout limits work that waits for the API server; see kube.Pace.
 	WithTimeout func(context.Context, time.Duration) (context.Context, context.CancelFunc)
+}
+
+// Space has the clients of one address space.
+type Space struct {
+	IPAM *ipam.Client
+	VMs  *vmipam.Client
 }
 
 // Arrivals is the watch of kube.WatchArrivals.
@@ -81,6 +86,7 @@ func (m *Monitor) Run(ctx context.Context) error {
 type launcher struct {
 	kube.PodState
 	held []ipam.Holding // those that the pass is about
+	vms  *vmipam.Client // of their address space
 }
 
 // listLaunchers returns the launchers that have not finished, by UID.
@@ -94,16 +100,24 @@ func (m *Monitor) listLaunchers() map[string]*launcher {
 	return all
 }
 
-// forEachLauncher groups the node's addresses by launcher, and calls serve for each launcher that has some.
+// forEachLauncher groups the node's addresses by address space and launcher, and calls serve for each group.
 // podOf returns the UID of the pod that an address counts for, or "".
 func (m *Monitor) forEachLauncher(ctx context.Context, podOf func(ipam.Holding) string, serve func(context.Context, launcher) error) error {
+	var g errgroup.Group
+	for _, s := range m.agent.Spaces() {
+		g.Go(func() error { return m.forEachLauncherIn(ctx, s, podOf, serve) })
+	}
+	return g.Wait()
+}
+
+func (m *Monitor) forEachLauncherIn(ctx context.Context, s Space, podOf func(ipam.Holding) string, serve func(context.Context, launcher) error) error {
 	launchers := m.listLaunchers()
 	if len(launchers) == 0 {
 		return nil
 	}
 	var held []ipam.Holding
 	err := m.withHostLock(ctx, func(ctx context.Context) (err error) {
-		held, err = m.agent.IPAM.OwnHoldings(ctx, m.agent.Node)
+		held, err = s.IPAM.OwnHoldings(ctx, m.agent.Node)
 		return err
 	})
 	if err != nil {
@@ -111,7 +125,7 @@ func (m *Monitor) forEachLauncher(ctx context.Context, podOf func(ipam.Holding) 
 	}
 	for _, h := range held {
 		if l := launchers[podOf(h)]; l != nil {
-			l.held = append(l.held, h)
+			l.held, l.vms = append(l.held, h), s.VMs
 		}
 	}
 	var g errgroup.Group

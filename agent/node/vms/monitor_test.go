@@ -45,10 +45,11 @@ func newScene(t *testing.T, node string) *scene {
 	}
 	s := &scene{faults: faults, gone: make(chan struct{}, 1), live: instance(vmipam.Migration{})}
 	lib := ipam.New(store, ipam.Options{})
+	spaces := []Space{{IPAM: lib, VMs: vmipam.New(lib, store, nil)}}
 	s.Monitor = New(Agent{
 		WithTimeout: context.WithTimeout,
 
-		Node: node, Pods: s.pods, Live: s, IPAM: lib, VMs: vmipam.New(lib, store, nil), Log: slog.New(slog.DiscardHandler),
+		Node: node, Pods: s.pods, Live: s, Spaces: func() []Space { return spaces }, Log: slog.New(slog.DiscardHandler),
 		LockHost: func(context.Context) (func(), error) { return func() {}, nil }, Promoted: func(error) {},
 	})
 	for _, pod := range []struct{ node, migration string }{{"a", ""}, {"b", "m"}} {
@@ -56,7 +57,7 @@ func newScene(t *testing.T, node string) *scene {
 		if pod.node == node {
 			s.pod = kube.PodState{Namespace: "shop", Name: node, Meta: kube.Meta{UID: node, Launcher: &launcher}}
 		}
-		got, err := s.agent.VMs.Attach(t.Context(), s, launcher, ipam.AttachRequest{AutoAssignRequest: ipam.AutoAssignRequest{
+		got, err := s.agent.Spaces()[0].VMs.Attach(t.Context(), s, launcher, ipam.AttachRequest{AutoAssignRequest: ipam.AutoAssignRequest{
 			Num4: 1, Host: pool.Node{Name: pod.node},
 			Owner: block.Owner{Network: "net", Namespace: "shop", Pod: pod.node, PodUID: pod.node, ContainerID: pod.node, IfName: "eth0"},
 		}})
@@ -66,7 +67,7 @@ func newScene(t *testing.T, node string) *scene {
 		s.addr = got.V4[0].Addr
 	}
 	if node == "a" {
-		if err := s.agent.VMs.EnsureActiveVMOwnerAttrs(t.Context(), s.addr, s.readOwners(t).Alternate); err != nil {
+		if err := s.agent.Spaces()[0].VMs.EnsureActiveVMOwnerAttrs(t.Context(), s.addr, s.readOwners(t).Alternate); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -117,7 +118,7 @@ func (w watch) Get(string) (vmi vmipam.Instance, is, current bool) {
 }
 
 func (s *scene) readOwners(t *testing.T) ipam.Attributes {
-	at, err := s.agent.IPAM.AssignmentAttributes(t.Context(), s.addr)
+	at, err := s.agent.Spaces()[0].IPAM.AssignmentAttributes(t.Context(), s.addr)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -54,7 +54,7 @@ func (m *Monitor) promoteDueAddresses(ctx context.Context, l launcher, mustReadV
 			if err != nil || !due {
 				return err
 			}
-			return m.promoteAlternate(ctx, h)
+			return m.promoteAlternate(ctx, l.vms, h)
 		})
 	}
 	return errors.Join(err, g.Wait())
@@ -98,9 +98,9 @@ func (m *Monitor) findInstance(ctx context.Context, l launcher, mustReadVMI bool
 }
 
 // promoteAlternate makes the alternate owner of h the active one, and counts and logs the result.
-func (m *Monitor) promoteAlternate(ctx context.Context, h ipam.Holding) error {
+func (m *Monitor) promoteAlternate(ctx context.Context, vms *vmipam.Client, h ipam.Holding) error {
 	o := h.Alternate
-	err := m.withHostLock(ctx, func(ctx context.Context) error { return m.agent.VMs.EnsureActiveVMOwnerAttrs(ctx, h.Addr, o) })
+	err := m.withHostLock(ctx, func(ctx context.Context) error { return vms.EnsureActiveVMOwnerAttrs(ctx, h.Addr, o) })
 	if errors.Is(err, vmipam.ErrNoAlternate) || errors.Is(err, vmipam.ErrOtherAlternate) {
 		return nil // the cache was outdated, and has the new owners from this read
 	}

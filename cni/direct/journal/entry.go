@@ -32,6 +32,8 @@ type Entry struct {
 	Event Event      `json:"event"`
 	Addr  netip.Addr `json:"addr,omitzero"`
 	Pool  string     `json:"pool,omitempty"`
+	// AddressSpace is empty for the default address space.
+	AddressSpace string `json:"addressSpace,omitempty"`
 	Holder
 	// Since is the time of the allocation, from the store. A release is therefore useful without the entry of its
 	// allocation.

@@ -56,9 +56,15 @@ func (r *Recorder) Run(stop <-chan struct{}) {
 }
 
 // Changed records a change of an address. It is meant for [ipam.Options.Changed].
-func (r *Recorder) Changed(ctx context.Context, c ipam.Change) {
-	if e, ok := describeChange(c); ok {
-		r.record(ctx, e)
+func (r *Recorder) Changed(ctx context.Context, c ipam.Change) { r.ChangedIn("")(ctx, c) }
+
+// ChangedIn returns the function Changed for the addresses of an address space.
+func (r *Recorder) ChangedIn(space string) func(context.Context, ipam.Change) {
+	return func(ctx context.Context, c ipam.Change) {
+		if e, ok := describeChange(c); ok {
+			e.AddressSpace = space
+			r.record(ctx, e)
+		}
 	}
 }
 
@@ -70,6 +76,7 @@ func (r *Recorder) Refused(ctx context.Context, node string, add agentapi.AddReq
 	shorten := func(s string) string { return plaintext.Shorten(s, maxText) }
 	r.record(WithCause(ctx, ByADD), Entry{
 		Event: Refused, Error: shorten(err.Error()), Pool: shorten(strings.Trim(strings.Join(add.Pools4, ",")+","+strings.Join(add.Pools6, ","), ",")),
+		AddressSpace: shorten(add.AddressSpace),
 		Holder: Holder{
 			Namespace: shorten(add.Pod.Namespace), Pod: shorten(add.Pod.Name), PodUID: shorten(add.Pod.UID), Node: node,
 			ContainerID: shorten(add.ContainerID), IfName: shorten(add.IfName), Network: shorten(add.Network),
@@ -106,6 +113,7 @@ func (e Entry) logAttrs() []slog.Attr {
 	}
 	for _, pair := range [...][2]string{
 		{"pool", e.Pool},
+		{"addressSpace", e.AddressSpace},
 		{"owner", e.Owner},
 		{"namespace", e.Namespace},
 		{"pod", e.Pod},

@@ -69,6 +69,23 @@ values.yaml IPPool/lan: {cidr: 192.0.2.0/25, assignmentMode: Manual}
 values.yaml IPPool/services: {cidr: 192.0.2.128/25, allowedUses: [LoadBalancer]}
 network.yaml IPAMConfiguration/default: {nodeNetwork: Enabled}`},
 
+		{values: `
+podCIDR: 10.64.0.0/16
+tunnelMode: None
+pools:
+  more: {cidr: 10.65.0.0/16, ranges: [addresses: [10.65.1.0/24]]}
+  team: {cidr: 10.66.0.0/16, ranges: [{name: a, addresses: [10.66.1.0/24], assignmentMode: Automatic}]}
+  lan: {cidr: 192.0.2.0/24, ranges: [{name: a, addresses: [192.0.2.8]}, {addresses: [192.0.2.9], allowedUses: [LoadBalancer]}]}
+  blue: {cidr: 192.0.2.0/24, addressSpace: blue, assignmentMode: Manual}`, want: `
+values.yaml IPAMConfiguration/default: {}
+values.yaml IPPool/default-v4: {cidr: 10.64.0.0/16, gateway: 10.64.0.1, vxlanMode: Never, ipipMode: Never, natOutgoing: true}
+values.yaml IPPool/more: {cidr: 10.65.0.0/16, ranges: [addresses: [10.65.1.0/24]], gateway: 10.65.0.1, vxlanMode: Never, ipipMode: Never, natOutgoing: true}
+values.yaml IPPool/team: {cidr: 10.66.0.0/16, ranges: [{name: a, addresses: [10.66.1.0/24], assignmentMode: Automatic}],
+  gateway: 10.66.0.1, vxlanMode: Never, ipipMode: Never, natOutgoing: true}
+values.yaml IPPool/lan: {cidr: 192.0.2.0/24, ranges: [{name: a, addresses: [192.0.2.8]}, {addresses: [192.0.2.9], allowedUses: [LoadBalancer]}]}
+values.yaml IPPool/blue: {cidr: 192.0.2.0/24, addressSpace: blue, assignmentMode: Manual}
+network.yaml IPAMConfiguration/default: {nodeNetwork: Enabled}`},
+
 		{values: "{pools: {lan: {cidr: 192.0.2.0/24}}, reservations: {routers: [192.0.2.0/29]}, configuration: {vxlanVNI: 16000000}}", want: `
 values.yaml IPAMConfiguration/default: {vxlanVNI: 16000000}
 values.yaml IPReservation/routers: {reservedCIDRs: [192.0.2.0/29]}

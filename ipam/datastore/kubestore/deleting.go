@@ -25,7 +25,7 @@ func (t *table[K, V]) checkDeleted(name string, answer []byte) error {
 	if err := json.Unmarshal(answer, &o); err != nil {
 		return fmt.Errorf("%s %s %s: answer: %w", verbDelete, t.codec.Kind, name, err)
 	}
-	holders := slices.DeleteFunc(o.Metadata.Finalizers, func(f string) bool { return f == v1alpha1.PoolFinalizer })
+	holders := slices.DeleteFunc(o.Metadata.Finalizers, v1alpha1.IsPoolFinalizer)
 	if o.Metadata.DeletionTimestamp == nil || len(holders) == 0 {
 		return nil
 	}

@@ -86,6 +86,8 @@ func adviceFor(verb, resource string, err error) string {
 	case apierrors.IsForbidden(err) && strings.Contains(err.Error(), "cannot "+verb+" resource"):
 		return fmt.Sprintf("; an RBAC permission is missing: a ClusterRole bound to this account needs the verb %s on %s in group %s",
 			verb, resource, v1alpha1.Group)
+	case apierrors.IsBadRequest(err) && strings.Contains(err.Error(), "unknown field"):
+		return "; the installed CRDs are older than this field: upgrade Allod first"
 	case apierrors.IsUnauthorized(err):
 		return "; the credential is unknown or has expired: renew the token in the kubeconfig"
 	case apierrors.IsNotFound(err):

@@ -42,19 +42,20 @@ func (t poolStatus) storeStatus(ctx context.Context, e poolEntry) (poolEntry, er
 		return poolEntry{}, fmt.Errorf("%s %s: %w", t.codec.Kind, e.Key, datastore.ErrConflict)
 	}
 	want := e.Value.Status
-	finalizers, err := planFinalizers(from, want.Finalizer)
+	decided := v1alpha1.FromPool(e.Value)
+	finalizers, err := planFinalizers(from, decided.Finalizers)
 	if err != nil {
 		return poolEntry{}, fmt.Errorf("%s %s: metadata.finalizers: %w", t.codec.Kind, e.Key, err)
 	}
-	conditions, err := t.planConditions(from, v1alpha1.FromPool(e.Value).Status.Conditions)
+	conditions, err := t.planConditions(from, decided.Status.Conditions, v1alpha1.ConditionEditPending)
 	if err != nil {
 		return poolEntry{}, fmt.Errorf("%s %s: status.conditions: %w", t.codec.Kind, e.Key, err)
 	}
-	status := map[string]any{}
+	status := planActiveSpec(from, e.UID, decided.Status)
 	if conditions != nil {
 		status["conditions"] = conditions
 	}
-	needsStatusWrite := conditions != nil || hasCopiedStatus(from, e.UID)
+	needsStatusWrite := len(status) > 0 || hasCopiedStatus(from, e.UID)
 	if finalizers == nil && !needsStatusWrite {
 		// There is nothing to store. But the revision has to change, so that no delayed write at e.Rev
 		// can be applied (INV-7).
@@ -71,6 +72,25 @@ func (t poolStatus) storeStatus(ctx context.Context, e poolEntry) (poolEntry, er
 		}
 	}
 	return t.patch(ctx, e, "status", nil, status)
+}
+
+// planActiveSpec returns the fields of a patch that stores the last active spec of want, and what belongs to
+// it. Without one in want the stored one stays, unless it was copied from another object.
+func planActiveSpec(from *origin, uid string, want v1alpha1.IPPoolStatus) map[string]any {
+	var have v1alpha1.IPPoolStatus
+	_ = json.Unmarshal(from.top["status"], &have) // what cannot be read is written again
+	fields := map[string]any{}
+	isSame := have.ActiveSpec == want.ActiveSpec && have.ActiveCIDR == want.ActiveCIDR && have.ActiveGeneration == want.ActiveGeneration
+	if !isSame && (want.ActiveSpec != "" || hasCopiedStatus(from, uid)) {
+		fields["activeSpec"], fields["activeCIDR"], fields["activeGeneration"] = want.ActiveSpec, want.ActiveCIDR, want.ActiveGeneration
+	}
+	if !slices.Equal(have.FormerCIDRs, want.FormerCIDRs) {
+		fields["formerCIDRs"] = want.FormerCIDRs
+	}
+	if !slices.Equal(have.RequiredFeatures, want.RequiredFeatures) {
+		fields["requiredFeatures"] = want.RequiredFeatures
+	}
+	return fields
 }
 
 // hasCopiedStatus reports whether the status was written for an object with another UID, as after a
@@ -112,28 +132,26 @@ func (t poolStatus) patch(ctx context.Context, e poolEntry, subresource string, 
 	return t.decodeAnswer(verbPatch, e.Key, raw, err)
 }
 
-// planFinalizers returns the object's finalizers with PoolFinalizer added or removed. It
+// planFinalizers returns the object's finalizers with ours replaced by want. It
 // returns nil if nothing has to change.
-func planFinalizers(from *origin, wantFinalizer bool) ([]string, error) {
+func planFinalizers(from *origin, want []string) ([]string, error) {
 	have := []string{}
 	if raw, ok := from.meta["finalizers"]; ok {
 		if err := json.Unmarshal(raw, &have); err != nil {
 			return nil, err
 		}
 	}
-	switch has := slices.Contains(have, v1alpha1.PoolFinalizer); {
-	case has == wantFinalizer:
+	ours := slices.DeleteFunc(slices.Clone(have), func(f string) bool { return !v1alpha1.IsPoolFinalizer(f) })
+	if slices.Equal(ours, want) {
 		return nil, nil
-	case wantFinalizer:
-		return append(have, v1alpha1.PoolFinalizer), nil
 	}
-	return slices.DeleteFunc(have, func(f string) bool { return f == v1alpha1.PoolFinalizer }), nil
+	return append(slices.DeleteFunc(have, v1alpha1.IsPoolFinalizer), want...), nil
 }
 
 // planConditions returns the conditions that an object should have: want, and the unchanged
 // conditions of other writers. It returns nil if the object has them already. The time of a
-// condition changes only with its status.
-func (t poolStatus) planConditions(from *origin, want []metav1.Condition) ([]any, error) {
+// condition changes only with its status. A condition of an optional type is removed unless want has it.
+func (t poolStatus) planConditions(from *origin, want []metav1.Condition, optional ...string) ([]any, error) {
 	var status struct {
 		Conditions []json.RawMessage `json:"conditions"`
 	}
@@ -144,6 +162,7 @@ func (t poolStatus) planConditions(from *origin, want []metav1.Condition) ([]any
 	}
 	now := metav1.NewTime(t.clock.Now().UTC().Truncate(time.Second))
 	unchanged := 0 // the number of wanted conditions that the object has already
+	removesOne := false
 	want = slices.Clone(want)
 	for i := range want {
 		want[i].LastTransitionTime = now
@@ -155,6 +174,10 @@ func (t poolStatus) planConditions(from *origin, want []metav1.Condition) ([]any
 			return nil, err
 		}
 		i := slices.IndexFunc(want, func(c metav1.Condition) bool { return c.Type == have.Type })
+		if i < 0 && slices.Contains(optional, have.Type) {
+			removesOne = true
+			continue
+		}
 		if i < 0 {
 			out = append(out, raw) // The condition belongs to another writer.
 			continue
@@ -168,7 +191,7 @@ func (t poolStatus) planConditions(from *origin, want []metav1.Condition) ([]any
 			want[i] = withOldTime
 		}
 	}
-	if unchanged == len(want) {
+	if unchanged == len(want) && !removesOne {
 		return nil, nil
 	}
 	for _, c := range want {

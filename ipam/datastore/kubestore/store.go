@@ -52,6 +52,8 @@ type Store struct {
 	base   base
 	clock  serverClock
 	http   *http.Client
+
+	resumesAffinityWatch bool // see Options.ClaimsGoOn
 }
 
 var _ clock.PassiveClock = (*Store)(nil)
@@ -85,10 +87,10 @@ func New(cfg *rest.Config, o Options) (*Store, error) {
 		b.log = slog.New(slog.DiscardHandler)
 	}
 	s.base = b
-	s.tables = newTables(b, o.ClaimsGoOn)
+	s.resumesAffinityWatch = o.ClaimsGoOn
 	s.pools = poolStatus{newTable(b, codec.Pools(), failOnUnreadable, reflect.TypeFor[v1alpha1.IPPoolSpec]()), s}
-	s.tables.Pools = s.pools.table
-	s.tables.PoolStatus = s.pools.storeStatus
+	s.pools.refusesUnknownFields = true
+	s.tables = s.tablesOf("")
 	return s, nil
 }
 
@@ -100,26 +102,13 @@ func statusCodecs() runtime.NegotiatedSerializer {
 	return serializer.NewCodecFactory(scheme).WithoutConversion()
 }
 
-// newTables returns all tables but that of the pools, which New adds.
-func newTables(b base, resumeAffinityWatch bool) datastore.Store {
-	affinities := newTable(b, codec.Affinities(), skipUnreadable, reflect.TypeFor[v1alpha1.BlockAffinitySpec]())
-	affinities.resumesWatch = resumeAffinityWatch
-	return datastore.Store{
-		Blocks:       newTable(b, codec.Blocks(), skipUnreadable, nil), // a block's spec keeps unknown fields itself
-		Affinities:   affinities,
-		Handles:      newTable(b, codec.Handles(), skipUnreadable, reflect.TypeFor[v1alpha1.IPAMHandleSpec]()),
-		Reservations: newTable(b, codec.Reservations(), failOnUnreadable, reflect.TypeFor[v1alpha1.IPReservationSpec]()),
-		Config:       newTable(b, codec.Config(), failOnUnreadable, reflect.TypeFor[v1alpha1.IPAMConfigurationSpec]()),
-	}
-}
-
 // These lines show the types of the tables.
 var (
 	_ datastore.Table[netip.Prefix, block.Block] = (*table[netip.Prefix, block.Block])(nil)
 	_ datastore.Table[string, pool.Pool]         = (*table[string, pool.Pool])(nil)
 )
 
-// Store returns the tables.
+// Store returns the tables of the default address space.
 func (s *Store) Store() datastore.Store { return s.tables }
 
 // Now returns the API server's time: the Date of its answers, continued with this machine's

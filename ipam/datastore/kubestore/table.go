@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -34,11 +35,15 @@ type base struct {
 
 type table[K comparable, V any] struct {
 	base
-	codec        codec.Codec[K, V]
-	resource     string
-	known        map[string]bool // fields of the spec that the value contains; nil: all
-	lenient      bool            // lists leave unreadable objects out, see the package comment
-	resumesWatch bool            // see Options.ClaimsGoOn
+	codec         codec.Codec[K, V]
+	resource      string
+	known         map[string]bool // fields of the spec that the value contains; nil: all
+	lenient       bool            // lists leave unreadable objects out, see the package comment
+	resumesWatch  bool            // see Options.ClaimsGoOn
+	queryKind     string          // the kind whose labels the objects have
+	spaceSelector string          // selects the objects of the table's address space; "" selects all
+	// refusesUnknownFields makes a write fail if the CRD is older than a field, instead of dropping the field.
+	refusesUnknownFields bool
 }
 
 // The values for table.lenient.
@@ -47,7 +52,20 @@ const skipUnreadable, failOnUnreadable = true, false
 // newTable returns the table of one kind. An update keeps the stored fields that the type spec lacks.
 // spec is nil if the value itself keeps unknown fields.
 func newTable[K comparable, V any](b base, c codec.Codec[K, V], lenient bool, spec reflect.Type) *table[K, V] {
-	return &table[K, V]{base: b, codec: c, resource: v1alpha1.Resource(c.Kind).Resource, known: knownFields(spec), lenient: lenient}
+	return &table[K, V]{base: b, codec: c, resource: v1alpha1.Resource(c.Kind).Resource, known: knownFields(spec), lenient: lenient, queryKind: c.Kind}
+}
+
+// selectorOf returns the label selector of a query.
+func (t *table[K, V]) selectorOf(q datastore.Query) string {
+	return strings.Trim(t.spaceSelector+","+v1alpha1.LabelSelector(t.queryKind, q), ",")
+}
+
+// withValidation returns the POST or PUT r with the table's rule for unknown fields.
+func (t *table[K, V]) withValidation(r *rest.Request) *rest.Request {
+	if t.refusesUnknownFields {
+		return r.Param("fieldValidation", metav1.FieldValidationStrict)
+	}
+	return r
 }
 
 // decodeEntry decodes a stored object. If the object is unreadable, it returns the result of
@@ -159,7 +177,7 @@ func (t *table[K, V]) Get(ctx context.Context, key K) (datastore.Entry[K, V], er
 
 // List implements datastore.Table.
 func (t *table[K, V]) List(ctx context.Context, q datastore.Query) ([]datastore.Entry[K, V], error) {
-	items, _, err := t.list(ctx, t.resource, v1alpha1.LabelSelector(t.codec.Kind, q), q.MayBeStale, nil)
+	items, _, err := t.list(ctx, t.resource, t.selectorOf(q), q.MayBeStale, nil)
 	if err != nil {
 		return nil, t.translateError(verbList, "", err)
 	}
@@ -203,7 +221,7 @@ func (t *table[K, V]) Create(ctx context.Context, key K, v V) (datastore.Entry[K
 	if err != nil {
 		return datastore.Entry[K, V]{}, datastore.Refused(fmt.Errorf("%s %s: encode: %w", t.codec.Kind, name, err))
 	}
-	raw, err := doWrite(ctx, t.api.Post().Resource(t.resource).Body(body))
+	raw, err := doWrite(ctx, t.withValidation(t.api.Post()).Resource(t.resource).Body(body))
 	return t.decodeAnswer(verbCreate, name, raw, err)
 }
 
@@ -250,7 +268,7 @@ func (t *table[K, V]) put(ctx context.Context, o metav1.Object, from *origin, e 
 	if err != nil {
 		return datastore.Entry[K, V]{}, datastore.Refused(fmt.Errorf("%s %s: encode: %w", t.codec.Kind, name, err))
 	}
-	r := t.api.Put().Resource(t.resource).Name(name).Body(body)
+	r := t.withValidation(t.api.Put()).Resource(t.resource).Name(name).Body(body)
 	if t.codec.Stored != nil {
 		r = r.SetHeader("Accept", metadataOnly)
 	}

@@ -67,7 +67,7 @@ func (w *watch[K, V]) yieldChange(kind datastore.ChangeKind, e datastore.Entry[K
 
 // yieldExisting lists the objects, yields each as a Put, and then yields Synced.
 func (w *watch[K, V]) yieldExisting(ctx context.Context) error {
-	items, rev, err := w.list(ctx, w.resource, "", consistentList, nil)
+	items, rev, err := w.list(ctx, w.resource, w.spaceSelector, consistentList, nil)
 	if err != nil {
 		return w.translateError(verbList, "", err)
 	}
@@ -114,7 +114,11 @@ func (w *watch[K, V]) streamChanges(ctx context.Context) error {
 	reopen := time.NewTimer(reopenEvery)
 	defer reopen.Stop()
 	began, timeout := time.Now(), (w.watchFor + rand.N(w.watchFor)).Truncate(time.Second)
-	stream, err := w.api.Get().Resource(w.resource).
+	request := w.api.Get().Resource(w.resource)
+	if w.spaceSelector != "" {
+		request = request.Param("labelSelector", w.spaceSelector)
+	}
+	stream, err := request.
 		Param("watch", "true").Param("resourceVersion", w.rev).Param("allowWatchBookmarks", "true").
 		Param("timeoutSeconds", strconv.Itoa(int(timeout.Seconds()))).
 		Stream(ctx)

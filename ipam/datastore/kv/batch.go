@@ -4,7 +4,9 @@ package kv
 
 import (
 	"context"
+	"maps"
 	"net/netip"
+	"slices"
 
 	"github.com/allod/allod/ipam/datastore"
 )
@@ -28,11 +30,20 @@ func (d openTx) Wait(ctx context.Context, _ uint64) error {
 // error the caller must discard the transaction.
 func Batch(tx Tx, o Options, write func(datastore.Store) error) error {
 	e := newEngine(Within(tx), o)
-	b := &batch{rank: map[string]int{}}
-	e.batch = b
-	if err := write(e.tables()); err != nil {
+	e.batches = batches{}
+	if err := write(e.tablesOf("")); err != nil {
 		return err
 	}
+	for _, space := range slices.Sorted(maps.Keys(e.batches)) {
+		if err := e.finishBatch(inSpace(tx, space), e.batches[space]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// finishBatch does the postponed work of the address space that tx shows.
+func (e *engine) finishBatch(tx Tx, b *batch) error {
 	if b.hasPoolChanges {
 		// Of overlapping new pools, the one that was written first gets the range.
 		if err := e.admitPoolsAgain(tx, b.rank); err != nil {
@@ -47,6 +58,16 @@ func Batch(tx Tx, o Options, write func(datastore.Store) error) error {
 		return nil
 	}
 	return e.relabelBlocks(tx, overlapsAny(b.relabel), anyPool)
+}
+
+// batches has the postponed work of each address space.
+type batches map[string]*batch
+
+func (all batches) of(space string) *batch {
+	if all[space] == nil {
+		all[space] = &batch{rank: map[string]int{}}
+	}
+	return all[space]
 }
 
 // batch is the work that [Batch] postpones until the end.

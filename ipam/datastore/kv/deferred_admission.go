@@ -4,7 +4,9 @@ package kv
 
 import (
 	"context"
+	"errors"
 	"reflect"
+	"slices"
 
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/internal/record"
@@ -33,14 +35,17 @@ func (e *engine) beforeDeferredPoolWrite(tx Tx, o record.Object, old, changed *p
 		return err
 	}
 	raw, _ := tx.Get(Pools, old.Name)
-	stored, _, err := decodePool(raw)
+	stored, _, err := record.DecodePool(raw)
 	if err != nil {
 		return err
 	}
 	toStore.Finalizers = stored.Finalizers
 	toStore.Status = stored.Status
 	toStore.DeletionTimestamp = stored.DeletionTimestamp
-	if !reflect.DeepEqual(old.Spec, changed.Spec) {
+	if old.Written().CIDR != changed.Spec.CIDR && stored.Status.ActiveSpec == "" {
+		return errors.New("spec.cidr: cannot change before the pool has been active; delete the pool, and create it again")
+	}
+	if !reflect.DeepEqual(old.Written(), changed.Spec) {
 		toStore.Generation = stored.Generation + 1
 	}
 	return nil
@@ -65,6 +70,17 @@ func (t deferredPools) Delete(ctx context.Context, e datastore.Entry[string, poo
 	})
 }
 
+// applyEdits writes the last active spec of p into the status. It removes the condition about an edit, which
+// applyAdmission adds again if p has one.
+func applyEdits(status *record.PoolStatus, p pool.Pool) {
+	wanted := record.FromPool(p).Status
+	status.FormerCIDRs, status.RequiredFeatures = wanted.FormerCIDRs, wanted.RequiredFeatures
+	if p.IsSpecRecorded {
+		status.ActiveSpec, status.ActiveCIDR, status.ActiveGeneration = wanted.ActiveSpec, wanted.ActiveCIDR, wanted.ActiveGeneration
+	}
+	status.Conditions = slices.DeleteFunc(status.Conditions, func(c record.Condition) bool { return c.Type == record.ConditionEditPending })
+}
+
 // storeStatus implements datastore.Store's PoolStatus. It deletes a pool that is marked as deleted
 // once the pool has no finalizer left.
 func (t deferredPools) storeStatus(ctx context.Context, e datastore.Entry[string, pool.Pool]) (datastore.Entry[string, pool.Pool], error) {
@@ -74,9 +90,9 @@ func (t deferredPools) storeStatus(ctx context.Context, e datastore.Entry[string
 		if err != nil {
 			return err
 		}
-		p := old.Value
-		p.Status = e.Value.Status
-		toStore := t.applyAdmission(o.(*record.Pool), p)
+		toStore := o.(*record.Pool)
+		applyEdits(&toStore.Status, e.Value)
+		toStore = t.applyAdmission(toStore, e.Value)
 		if toStore.DeletionTimestamp != nil && len(toStore.Finalizers) == 0 {
 			out = old
 			return tx.Delete(Pools, e.Key)

@@ -3,6 +3,7 @@
 package kv
 
 import (
+	"cmp"
 	"encoding/json"
 	"net/netip"
 	"slices"
@@ -67,6 +68,12 @@ func poolKind(e *engine) kind[string, pool.Pool] {
 func reservationKind(e *engine) kind[string, pool.Reservation] {
 	return kind[string, pool.Reservation]{
 		table: Reservations, Codec: record.Reservations(),
+		beforeWrite: func(_ Tx, _ record.Object, old, changed *pool.Reservation) error {
+			if old == nil || changed == nil {
+				return nil
+			}
+			return changed.ValidateChange(*old)
+		},
 		afterWrite: func(tx Tx, _ string, old, changed *pool.Reservation) error {
 			if e.admitLater {
 				return nil
@@ -77,11 +84,13 @@ func reservationKind(e *engine) kind[string, pool.Reservation] {
 					cidrs = append(cidrs, r.CIDRs...)
 				}
 			}
-			if e.batch != nil {
-				e.batch.relabel = append(e.batch.relabel, cidrs...)
+			space := cmp.Or(changed, old).AddressSpace
+			if e.batches != nil {
+				b := e.batches.of(space)
+				b.relabel = append(b.relabel, cidrs...)
 				return nil
 			}
-			return e.relabelBlocks(tx, overlapsAny(cidrs), anyPool)
+			return e.relabelBlocks(inSpace(tx, space), overlapsAny(cidrs), anyPool)
 		},
 	}
 }
@@ -92,15 +101,6 @@ func overlapsAny(cidrs []netip.Prefix) func(netip.Prefix) bool {
 
 func configKind() kind[string, datastore.Config] {
 	return kind[string, datastore.Config]{table: Config, Codec: record.Configs()}
-}
-
-func decodePool(raw []byte) (*record.Pool, pool.Pool, error) {
-	var o record.Pool
-	if err := json.Unmarshal(raw, &o); err != nil {
-		return nil, pool.Pool{}, err
-	}
-	p, err := o.Pool()
-	return &o, p, err
 }
 
 func decodeReservation(raw []byte) (*record.Reservation, pool.Reservation, error) {

@@ -70,7 +70,7 @@ const (
 
 // Tables returns the name of every table, for databases that create them ahead.
 func Tables() []string {
-	return []string{Blocks, Affinities, Handles, Pools, Reservations, Config}
+	return []string{Blocks, Affinities, Handles, Pools, Reservations, Config, spaceTables[Blocks], spaceTables[Affinities], spaceTables[Handles]}
 }
 
 // Options configure the engine.
@@ -92,8 +92,8 @@ var ErrRestored = errors.New("the store went back to an earlier revision")
 // ErrPoolInUse refuses the deletion of a pool that still has blocks or affinities.
 var ErrPoolInUse = errors.New("pool is in use")
 
-// New returns the tables over db.
-func New(db DB, o Options) datastore.Store { return newEngine(db, o).tables() }
+// New returns the tables of the default address space over db.
+func New(db DB, o Options) datastore.Store { return newEngine(db, o).tablesOf("") }
 
 func newEngine(db DB, o Options) *engine {
 	e := &engine{db: db, clock: o.Clock, newUID: o.NewUID, admitLater: o.AdmitLater}
@@ -106,7 +106,17 @@ func newEngine(db DB, o Options) *engine {
 	return e
 }
 
-func (e *engine) tables() datastore.Store {
+// tablesOf returns the tables of an address space. The DB of e must show all spaces.
+func (e *engine) tablesOf(space string) datastore.Store {
+	scoped := *e
+	scoped.db = spaceDB{e.db, space}
+	s := scoped.plainTables()
+	s.Spaces = scoped.spaces()
+	return s
+}
+
+// plainTables returns the tables with all that the DB of e shows.
+func (e *engine) plainTables() datastore.Store {
 	s := datastore.Store{
 		Blocks:       &table[netip.Prefix, block.Block]{engine: e, kind: blockKind(e)},
 		Affinities:   &table[datastore.AffinityKey, datastore.Affinity]{engine: e, kind: affinityKind(e)},
@@ -126,8 +136,8 @@ type engine struct {
 	db         DB
 	clock      clock.PassiveClock
 	newUID     func() string
-	admitLater bool   // see Options.AdmitLater
-	batch      *batch // nil outside of [Batch]
+	admitLater bool    // see Options.AdmitLater
+	batches    batches // nil outside of [Batch]
 }
 
 // now returns the time in whole seconds, which is the precision of stored objects.

@@ -61,6 +61,9 @@ func decodeCIDR(raw []byte) (netip.Prefix, error) {
 // putObject writes o at the revision this transaction will commit.
 func putObject(tx Tx, table, name string, o record.Object) error {
 	o.Metadata().ResourceVersion = strconv.FormatUint(tx.Rev()+1, 10)
+	if p, ok := o.(*record.Pool); ok {
+		o = p.Marked()
+	}
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)
 	enc.SetEscapeHTML(false) // unknown fields stay byte for byte

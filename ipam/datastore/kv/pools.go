@@ -26,7 +26,7 @@ type poolSet struct {
 func loadPools(tx Tx) (poolSet, error) {
 	s := poolSet{objects: map[string]*record.Pool{}}
 	for name, raw := range tx.All(Pools) {
-		o, p, err := decodePool(raw)
+		o, p, err := record.DecodePool(raw)
 		if err != nil {
 			return poolSet{}, fmt.Errorf("%s %s: stored object: %w", record.KindPool, name, err)
 		}
@@ -37,9 +37,10 @@ func loadPools(tx Tx) (poolSet, error) {
 }
 
 // beforePoolWrite is kind.beforeWrite for pools. It refuses the deletion of a pool that is in use, a new
-// gateway that is allocated, and an invalid change of the spec. It raises the generation if the spec has
+// gateway that is allocated, and a change of the spec that is invalid or has an obstacle. It raises the generation if the spec has
 // changed. The stored status and finalizers stay until admission runs.
 func (e *engine) beforePoolWrite(tx Tx, o record.Object, old, changed *pool.Pool) error {
+	tx = inSpace(tx, cmp.Or(old, changed).Spec.AddressSpace)
 	if changed == nil {
 		return e.checkPoolUnused(tx, *old)
 	}
@@ -57,11 +58,18 @@ func (e *engine) beforePoolWrite(tx Tx, o record.Object, old, changed *pool.Pool
 		return err
 	}
 	raw, _ := tx.Get(Pools, old.Name)
-	stored, _, err := decodePool(raw)
+	stored, _, err := record.DecodePool(raw)
 	if err != nil {
 		return err
 	}
 	toStore.Finalizers, toStore.Status = stored.Finalizers, stored.Status
+	if old.Spec.CIDR != changed.Spec.CIDR {
+		if err := e.resizePool(tx, *old, changed.Spec); err != nil {
+			return err
+		}
+		resized := pool.Pool{FormerCIDRs: old.FormerCIDRsAfter(changed.Spec.CIDR)}
+		toStore.Status.FormerCIDRs = record.FromPool(resized).Status.FormerCIDRs
+	}
 	if !reflect.DeepEqual(old.Spec, changed.Spec) {
 		toStore.Generation = stored.Generation + 1
 	}
@@ -71,6 +79,9 @@ func (e *engine) beforePoolWrite(tx Tx, o record.Object, old, changed *pool.Pool
 // checkPoolUnused returns ErrPoolInUse while a block or an affinity, even a pending one, belongs
 // to this pool.
 func (e *engine) checkPoolUnused(tx Tx, p pool.Pool) error {
+	if err := p.CheckFeatures(); err != nil { // it may have records that this version cannot see
+		return err
+	}
 	s, err := loadPools(tx)
 	if err != nil {
 		return err
@@ -116,14 +127,20 @@ func isWithin(inner, outer netip.Prefix) bool {
 	return inner.Bits() >= outer.Bits() && outer.Contains(inner.Addr())
 }
 
-// afterPoolWrite runs admission over all pools. For a new pool or a changed gateway it also computes the
-// labels of the pool's blocks again. Inside a [Batch] it only notes this work for the end.
+// afterPoolWrite runs admission over all pools. For a new pool or a changed gateway, CIDR or range it also
+// computes the labels of the pool's blocks again. Inside a [Batch] it only notes this work for the end.
 func (e *engine) afterPoolWrite(tx Tx, name string, old, changed *pool.Pool) error {
-	needsLabels := changed != nil && (old == nil || old.Spec.Gateway != changed.Spec.Gateway)
-	if e.batch != nil {
-		e.batch.notePool(name, old == nil)
+	space := cmp.Or(old, changed).Spec.AddressSpace
+	tx = inSpace(tx, space)
+	needsLabels := changed != nil && old == nil
+	if changed != nil && old != nil {
+		needsLabels = old.Spec.Gateway != changed.Spec.Gateway || !old.Spec.HasSameAddresses(changed.Spec)
+	}
+	if e.batches != nil {
+		b := e.batches.of(space)
+		b.notePool(name, old == nil)
 		if needsLabels {
-			e.batch.relabel = append(e.batch.relabel, changed.Spec.CIDR)
+			b.relabel = append(b.relabel, changed.Spec.CIDR)
 		}
 		return nil
 	}
@@ -190,7 +207,7 @@ func (e *engine) admitPoolsAgain(tx Tx, rank map[string]int) error {
 // The time of a condition changes only with its status.
 func (e *engine) applyAdmission(o *record.Pool, p pool.Pool) *record.Pool {
 	wanted := record.FromPool(p)
-	o.Finalizers = slices.DeleteFunc(slices.Clone(o.Finalizers), func(f string) bool { return f == record.PoolFinalizer })
+	o.Finalizers = slices.DeleteFunc(slices.Clone(o.Finalizers), record.IsPoolFinalizer)
 	o.Finalizers = append(o.Finalizers, wanted.Finalizers...)
 	for _, c := range wanted.Status.Conditions {
 		c.LastTransitionTime = record.Moment{Time: e.now()}

@@ -44,6 +44,7 @@ func testFields(t *testing.T, open Open) {
 	})
 	checkRoundTrip(t, s.Reservations, func(r pool.Reservation) any { return r }, map[string][]pool.Reservation{
 		"r": {{Name: "r", CIDRs: []netip.Prefix{mustCIDR("10.0.0.0/8"), mustCIDR("10.0.0.0/9")}}},
+		"s": {{Name: "s", CIDRs: []netip.Prefix{mustCIDR("10.0.0.0/8")}, AddressSpace: "other"}},
 	})
 	defaults := datastore.ConfigDefaults()
 	checkRoundTrip(t, s.Config, func(c datastore.Config) any { return c }, map[string][]datastore.Config{
@@ -60,8 +61,10 @@ func testFields(t *testing.T, open Open) {
 			{AutoAllocateBlocks: true}, // an update must remove the list
 		},
 	}, "Faults") // a configuration with faults must not be written
-	checkRoundTrip(t, s.Pools, givenPool, map[string][]pool.Pool{"p": poolSamples()},
-		"UID", "Generation", "Created", "Deleting", "Status") // set by the store: see testPoolMetadata
+	checkRoundTrip(t, s.Pools, givenPool, map[string][]pool.Pool{"p": poolSamples(), "ranged": {rangedPool()}},
+		"UID", "Generation", "Created", "Deleting", "Status", // set by the store: see testPoolMetadata
+		"Edit", "FormerCIDRs", "Features", "IsSpecRecorded") // decided by admission
+	checkAllFieldsSet(t, slices.Concat(rangedPool().Spec.Ranges, poolSamples()[1].Spec.Ranges))
 }
 
 // checkRoundTrip writes the samples of each key one after the other, and checks that each reads back
@@ -156,6 +159,11 @@ func poolSamples() []pool.Pool {
 	var out []pool.Pool
 	for _, change := range []func(*pool.Spec){
 		func(*pool.Spec) {},
+		func(s *pool.Spec) {
+			s.Ranges = []pool.AddressRange{{
+				Addresses: []pool.Interval{"10.20.1.0/24"}, ServiceSelector: "tier=edge", AllowedUses: []pool.Use{pool.UseLoadBalancer},
+			}}
+		},
 		func(s *pool.Spec) { s.Gateway = pool.Gateway{First: true} },
 		func(s *pool.Spec) { s.Gateway = pool.Gateway{Second: true} },
 		func(s *pool.Spec) { s.Gateway = pool.Gateway{Addr: netip.MustParseAddr("10.20.0.1")} },
@@ -170,4 +178,14 @@ func poolSamples() []pool.Pool {
 		out = append(out, pool.Pool{Name: "p", Spec: withDefaults(s), Succeeds: "the UID of another", NamedBy: []string{"back", "front, or \"lan\""}})
 	}
 	return out
+}
+
+// rangedPool returns a pool with ranges in an address space.
+func rangedPool() pool.Pool {
+	return pool.Pool{Name: "ranged", Spec: withDefaults(pool.Spec{
+		CIDR: mustCIDR("10.20.0.0/16"), AddressSpace: "other", AssignmentMode: pool.Manual, AllowedUses: []pool.Use{pool.UseWorkload},
+		Ranges: []pool.AddressRange{{
+			Name: "team-a", Addresses: []pool.Interval{"10.20.0.10-10.20.0.80", "10.20.0.99"}, NamespaceSelector: "team=a", PodSelector: "app=db",
+		}},
+	})}
 }

@@ -57,6 +57,7 @@ func Run(t *testing.T, open func(t *testing.T) datastore.Store, opts ...Option) 
 		"OneCreatorWin": testOneCreatorWins,
 		"Refused":       testRefusals,
 		"PoolMetadata":  testPoolMetadata,
+		"Spaces":        testSpaces,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, open) })
 	}
@@ -186,7 +187,7 @@ func givenPool(p pool.Pool) any {
 		Name, Succeeds string
 		NamedBy        []string
 		Spec           pool.Spec
-	}{p.Name, p.Succeeds, p.NamedBy, p.Spec}
+	}{p.Name, p.Succeeds, p.NamedBy, p.Written()}
 }
 
 func poolFixture() fixture[string, pool.Pool] {

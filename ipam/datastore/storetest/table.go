@@ -278,6 +278,9 @@ func testAliasing[K comparable, V any](t *testing.T, table datastore.Table[K, V]
 func cloneSlices[V any](v V) V {
 	out := v
 	forEachSlice(reflect.ValueOf(&out).Elem(), func(s reflect.Value) {
+		if s.IsNil() {
+			return
+		}
 		c := reflect.MakeSlice(s.Type(), s.Len(), s.Len())
 		reflect.Copy(c, s)
 		s.Set(c)

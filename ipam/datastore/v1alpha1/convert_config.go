@@ -23,7 +23,19 @@ func FromPool(p pool.Pool) *IPPool {
 		NodeSelector: Selector(s.NodeSelector), NamespaceSelector: Selector(s.NamespaceSelector),
 		AllowedUses: convertStrings[Use](s.AllowedUses), AssignmentMode: s.AssignmentMode,
 		Disabled: s.Disabled, IPIPMode: s.IPIPMode, VXLANMode: s.VXLANMode, NATOutgoing: s.NATOutgoing,
+		AddressSpace: s.AddressSpace,
 	}}
+	for _, r := range s.Ranges {
+		out.Spec.Ranges = append(out.Spec.Ranges, IPRange{
+			Name: r.Name, Addresses: convertStrings[string](r.Addresses),
+			NamespaceSelector: Selector(r.NamespaceSelector), PodSelector: Selector(r.PodSelector), ServiceSelector: Selector(r.ServiceSelector),
+			AllowedUses: convertStrings[Use](r.AllowedUses), AssignmentMode: r.AssignmentMode,
+		})
+	}
+	out.Status = IPPoolStatus{
+		ActiveCIDR: o.Status.ActiveCIDR, ActiveSpec: o.Status.ActiveSpec, ActiveGeneration: o.Status.ActiveGeneration,
+		FormerCIDRs: o.Status.FormerCIDRs, RequiredFeatures: convertStrings[string](o.Status.RequiredFeatures),
+	}
 	for _, c := range o.Status.Conditions {
 		out.Status.Conditions = append(out.Status.Conditions, metav1.Condition{
 			Type: c.Type, Status: metav1.ConditionStatus(c.Status), Reason: c.Reason, Message: c.Message,
@@ -42,8 +54,23 @@ func (o *IPPool) Pool() (pool.Pool, error) {
 		NodeSelector: string(s.NodeSelector), NamespaceSelector: string(s.NamespaceSelector),
 		AllowedUses: convertStrings[pool.Use](s.AllowedUses), AssignmentMode: s.AssignmentMode,
 		Disabled: s.Disabled, IPIPMode: s.IPIPMode, VXLANMode: s.VXLANMode, NATOutgoing: s.NATOutgoing,
+		AddressSpace: s.AddressSpace,
 	}}
-	r.Status.ObservedUID = o.Status.ObservedUID
+	if s.Ranges != nil {
+		r.Spec.Ranges = make([]record.PoolRange, len(s.Ranges))
+	}
+	for i, part := range s.Ranges {
+		r.Spec.Ranges[i] = record.PoolRange{
+			Name: part.Name, Addresses: convertStrings[pool.Interval](part.Addresses),
+			NamespaceSelector: string(part.NamespaceSelector), PodSelector: string(part.PodSelector), ServiceSelector: string(part.ServiceSelector),
+			AllowedUses: convertStrings[pool.Use](part.AllowedUses), AssignmentMode: part.AssignmentMode,
+		}
+	}
+	r.Status = record.PoolStatus{
+		ObservedUID: o.Status.ObservedUID,
+		ActiveCIDR:  o.Status.ActiveCIDR, ActiveSpec: o.Status.ActiveSpec, ActiveGeneration: o.Status.ActiveGeneration,
+		FormerCIDRs: o.Status.FormerCIDRs, RequiredFeatures: convertStrings[pool.Feature](o.Status.RequiredFeatures),
+	}
 	for _, c := range o.Status.Conditions {
 		r.Status.Conditions = append(r.Status.Conditions, record.Condition{
 			Type: c.Type, Status: string(c.Status), Reason: c.Reason, Message: c.Message, ObservedGeneration: c.ObservedGeneration,
@@ -58,10 +85,11 @@ func (o *IPPool) Validate() error {
 	if err != nil {
 		err = errors.Join(ValidateName(o.Name), err) // Without a value, Validate cannot check the name.
 	} else {
-		err = p.Validate()
+		err = p.WithSpec(p.Written()).Validate()
 	}
-	return errors.Join(err,
-		checkSelectorLimits("nodeSelector", o.Spec.NodeSelector), checkSelectorLimits("namespaceSelector", o.Spec.NamespaceSelector))
+	return errors.Join(err, checkRangeLimits(o.Spec.Ranges),
+		checkSelectorLimits("nodeSelector", o.Spec.NodeSelector, maxSelector),
+		checkSelectorLimits("namespaceSelector", o.Spec.NamespaceSelector, maxSelector))
 }
 
 // FromReservation returns the stored form of r.

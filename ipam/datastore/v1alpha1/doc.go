@@ -27,9 +27,19 @@ const (
 	KindBlock          = record.KindBlock
 	KindAffinity       = record.KindAffinity
 	KindHandle         = record.KindHandle
+	KindSpaceBlock     = "AddressSpaceBlock"
+	KindSpaceAffinity  = "AddressSpaceAffinity"
+	KindSpaceHandle    = "AddressSpaceHandle"
 	KindTunnelEndpoint = "TunnelEndpoint"
 	KindNodeReport     = "NodeReport"
 )
 
 // PoolFinalizer keeps a deleted pool in the store while blocks of the pool exist.
 const PoolFinalizer = record.PoolFinalizer
+
+// FinalizerOf returns the finalizer of the pools in an address space. For the default space it is
+// PoolFinalizer.
+func FinalizerOf(space string) string { return record.FinalizerOf(space) }
+
+// IsPoolFinalizer reports whether admission sets and removes the finalizer.
+func IsPoolFinalizer(name string) bool { return record.IsPoolFinalizer(name) }

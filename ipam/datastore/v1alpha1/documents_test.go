@@ -162,7 +162,7 @@ func TestLines(t *testing.T) {
 		"comment in JSON":             {strings.Replace(pool, "{", "{ // a", 1), "line 1: not JSON: invalid character '/'"},
 		"comment of C":                {"// pools\n" + pool, "line 1: not YAML: a comment begins with #"},
 		"fence of Markdown":           {"```yaml\n" + goodPool + "```\n", "line 1: not YAML: a line of ```"},
-		"pool of a range":             {strings.Replace(pool, "10.0.0.0/16", "10.0.0.5-10.0.0.9", 1), `line 5: IPPool/a: spec.cidr: "10.0.0.5-10.0.0.9" is a range, and a pool is one CIDR`},
+		"pool of a range":             {strings.Replace(pool, "10.0.0.0/16", "10.0.0.5-10.0.0.9", 1), `line 5: IPPool/a: spec.cidr: "10.0.0.5-10.0.0.9" is a range; set spec.cidr to the whole subnet, and add spec.ranges`},
 		"surrogates":                  {strings.Replace(pool, `"name"`, `"labels": {"a": "\ud83d\ude00"}, "nam"`, 1), `line 4: unknown field "metadata.nam"`},
 		"field of a list":             {"apiVersion: v1\nkind: List\nitem: []\n", `line 3: unknown field "item"`},
 	} {

@@ -15,6 +15,8 @@ const (
 	LabelSpace = record.LabelSpace
 	LabelEmpty = record.LabelEmpty
 	LabelOwner = record.LabelOwner
+	// LabelAddressSpace has the address space of an AddressSpaceBlock, AddressSpaceAffinity or AddressSpaceHandle.
+	LabelAddressSpace = record.LabelAddressSpace
 	// LabelVMPrefix begins the key of the label that a block has for each VM with an address in it.
 	LabelVMPrefix = record.VMPrefix
 

@@ -14,15 +14,17 @@ import (
 // The sizes that the CRDs allow, see the markers of the types. An API server refuses larger
 // objects, and so does Validate.
 const (
-	maxSelector     = 4096 // characters
-	maxDuration     = 64
-	maxNodeUID      = 128
-	maxSequence     = 20
-	maxTunnelName   = 32
-	maxReserved     = 4096 // items
-	maxHostRoutes   = 4096
-	maxTunnels      = 16
-	maxNumberDigits = 18 // of a number in a selector; such a number fits 64 bits
+	maxSelector      = 4096 // characters
+	maxRangeSelector = 512  // the API server checks three selectors in each of 128 ranges
+	maxInterval      = 96
+	maxDuration      = 64
+	maxNodeUID       = 128
+	maxSequence      = 20
+	maxTunnelName    = 32
+	maxReserved      = 4096 // items
+	maxHostRoutes    = 4096
+	maxTunnels       = 16
+	maxNumberDigits  = 18 // of a number in a selector; such a number fits 64 bits
 )
 
 func checkLength(field, text string, most int) error {
@@ -39,10 +41,25 @@ func checkCount(field string, n, most int) error {
 	return nil
 }
 
+func checkRangeLimits(ranges []IPRange) error {
+	var errs []error
+	for i, r := range ranges {
+		field := fmt.Sprintf("ranges[%d].", i)
+		errs = append(errs,
+			checkSelectorLimits(field+"namespaceSelector", r.NamespaceSelector, maxRangeSelector),
+			checkSelectorLimits(field+"podSelector", r.PodSelector, maxRangeSelector),
+			checkSelectorLimits(field+"serviceSelector", r.ServiceSelector, maxRangeSelector))
+		for j, interval := range r.Addresses {
+			errs = append(errs, checkLength(fmt.Sprintf("%saddresses[%d]", field, j), interval, maxInterval))
+		}
+	}
+	return errors.Join(errs...)
+}
+
 // checkSelectorLimits checks the limits that a parser of selectors does not check. It ignores a
 // selector that does not parse, because the validation of the pool's value reports that.
-func checkSelectorLimits(field string, s Selector) error {
-	if err := checkLength(field, string(s), maxSelector); err != nil {
+func checkSelectorLimits(field string, s Selector, most int) error {
+	if err := checkLength(field, string(s), most); err != nil {
 		return err
 	}
 	parsed, err := labels.ParseToRequirements(string(s))

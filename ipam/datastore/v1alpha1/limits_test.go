@@ -18,6 +18,11 @@ func TestValidateKnowsTheLimits(t *testing.T) {
 		o.Name = "p"
 		return o
 	}
+	ranged := func(interval, selector string) Object {
+		o := &IPPool{Spec: IPPoolSpec{CIDR: "10.0.0.0/16", Ranges: []IPRange{{Addresses: []string{interval}, PodSelector: Selector(selector)}}}}
+		o.Name = "p"
+		return o
+	}
 	reservation := func(n int) Object {
 		o := &IPReservation{}
 		o.Name = "r"
@@ -39,6 +44,9 @@ func TestValidateKnowsTheLimits(t *testing.T) {
 		{pool("a in (" + strings.Repeat("b,", maxSelector/2) + "b)"), "spec.nodeSelector: has 4104 characters; at most 4096 are read"},
 		{pool("a<" + strings.Repeat("9", 18) + ",b=" + strings.Repeat("9", 63)), ""},
 		{pool("b,a > 9223372036854775807"), "spec.nodeSelector: not a label selector; 9223372036854775807 has more than 18 digits"},
+		{ranged("10.0.0.1"+strings.Repeat(" ", maxInterval-8), strings.Repeat(" ", maxRangeSelector)), ""},
+		{ranged("10.0.0.1"+strings.Repeat(" ", maxInterval-7), ""), "spec.ranges[0].addresses[0]: has 97 characters; at most 96 are read"},
+		{ranged("10.0.0.1", strings.Repeat(" ", maxRangeSelector+1)), "spec.ranges[0].podSelector: has 513 characters; at most 512 are read"},
 		{reservation(maxReserved), ""},
 		{reservation(maxReserved + 1), "spec.reservedCIDRs: has 4097 entries; at most 4096 are read"},
 		{configuration(strings.Repeat("1h", 32)), ""},

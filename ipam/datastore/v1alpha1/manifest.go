@@ -56,7 +56,17 @@ func (o *IPAMConfiguration) objectMeta() *metav1.ObjectMeta { return &o.ObjectMe
 //
 // The error joins all errors; each begins with its line and names the field. After an error no
 // object is returned.
-func DecodeManifest(r io.Reader) ([]Object, error) {
+func DecodeManifest(r io.Reader) ([]Object, error) { return DecodeMixedManifest(r, nil) }
+
+// ForeignReader gets the type and the JSON of an object of another API group or version. It reports
+// whether it knows the type. An error that begins with the path of a field gets the line of that field.
+//
+// +kubebuilder:object:generate=false
+type ForeignReader func(t metav1.TypeMeta, object []byte) (isKnown bool, err error)
+
+// DecodeMixedManifest is [DecodeManifest] for a manifest that may also have objects of other products.
+// It passes these to foreign, and refuses those that foreign does not know.
+func DecodeMixedManifest(r io.Reader, foreign ForeignReader) ([]Object, error) {
 	data, err := io.ReadAll(io.LimitReader(r, MaxManifest+1))
 	if err != nil {
 		return nil, fmt.Errorf("read manifest: %w", err)
@@ -68,7 +78,7 @@ func DecodeManifest(r io.Reader) ([]Object, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := manifest{seen: map[string]int{}}
+	m := manifest{seen: map[string]int{}, foreign: foreign}
 	checker := yamlChecker{expandedSize: len(text)}
 	for _, d := range splitDocuments(text) {
 		values, err := d.decodeValues(&checker)
@@ -90,6 +100,7 @@ type manifest struct {
 	objects []Object
 	seen    map[string]int // the line of each object, by its Ref
 	errs    []error
+	foreign ForeignReader // may be nil
 }
 
 // part is a value in a document: an object, or a list of parts.
@@ -120,6 +131,13 @@ func (m *manifest) addPart(p part) {
 
 // addObject decodes and adds one object. It refuses a second object with the same kind and name.
 func (m *manifest) addObject(p part) error {
+	t := p.typ
+	hasType := kjson.UnmarshalCaseSensitivePreserveInts(p.json, &t) == nil
+	if hasType && t.APIVersion != APIVersion && m.foreign != nil {
+		if isKnown, err := m.foreign(t, p.json); isKnown {
+			return plainTypeError(err)
+		}
+	}
 	o, err := decodeObject(p.json, p.typ)
 	if err != nil {
 		return err
@@ -228,7 +246,7 @@ func decodeObject(j []byte, defaultType metav1.TypeMeta) (Object, error) {
 // validateAndNormalize validates o. It also replaces the ranges and addresses of a reservation by CIDRs.
 func validateAndNormalize(o Object) error {
 	if p, ok := o.(*IPPool); ok && strings.Contains(p.Spec.CIDR, "-") {
-		return fmt.Errorf("spec.cidr: %q is a range, and a pool is one CIDR: name that, and reserve its other addresses with an %s", p.Spec.CIDR, KindReservation)
+		return fmt.Errorf("spec.cidr: %q is a range; set spec.cidr to the whole subnet, and add spec.ranges: [{addresses: [%[1]q]}]", p.Spec.CIDR)
 	}
 	r, ok := o.(*IPReservation)
 	if !ok {

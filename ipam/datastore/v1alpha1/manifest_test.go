@@ -38,9 +38,10 @@ func TestDecodeManifest(t *testing.T) {
 		if d := diff(want, refs); d != "" {
 			t.Errorf("%s (-want +got):\n%s", name, d)
 		}
-		// The first pool and the configuration have every field set.
+		// The two pools together, and the configuration, have every field set.
 		p := objects[0].(*IPPool).Spec
-		p.NamespaceSelector = "given to the other pool"
+		other := objects[2].(*IPPool).Spec
+		p.NamespaceSelector, p.Ranges, p.AddressSpace = other.NamespaceSelector, other.Ranges, other.AddressSpace
 		covered(t, p)
 		covered(t, objects[3].(*IPAMConfiguration).Spec)
 	}

@@ -24,5 +24,15 @@ func AffinityName(k datastore.AffinityKey) string { return record.AffinityName(k
 // legal.
 func HandleName(id block.HandleID) string { return record.HandleName(id) }
 
+// NameInSpace returns the name of a block, affinity or handle in an address space, from its name in the
+// default space: <space>.<name>.
+func NameInSpace(space, name string) string { return record.NameInSpace(space, name) }
+
+// KindInSpace returns the kind that stands for KindBlock, KindAffinity or KindHandle outside the default
+// address space, and "" for other kinds.
+func KindInSpace(kind string) string {
+	return map[string]string{KindBlock: KindSpaceBlock, KindAffinity: KindSpaceAffinity, KindHandle: KindSpaceHandle}[kind]
+}
+
 // ValidateName returns the reason why name cannot be the name of an object, nil if it can.
 func ValidateName(name string) error { return labels.ValidateName(name) }

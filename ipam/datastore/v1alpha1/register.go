@@ -23,6 +23,9 @@ func AddToScheme(s *runtime.Scheme) error {
 		&IPAMBlock{}, &IPAMBlockList{},
 		&BlockAffinity{}, &BlockAffinityList{},
 		&IPAMHandle{}, &IPAMHandleList{},
+		&AddressSpaceBlock{}, &AddressSpaceBlockList{},
+		&AddressSpaceAffinity{}, &AddressSpaceAffinityList{},
+		&AddressSpaceHandle{}, &AddressSpaceHandleList{},
 		&TunnelEndpoint{}, &TunnelEndpointList{},
 		&NodeReport{}, &NodeReportList{},
 	)
@@ -37,6 +40,9 @@ var resources = map[string]string{
 	KindBlock:          "ipamblocks",
 	KindAffinity:       "blockaffinities",
 	KindHandle:         "ipamhandles",
+	KindSpaceBlock:     "addressspaceblocks",
+	KindSpaceAffinity:  "addressspaceaffinities",
+	KindSpaceHandle:    "addressspacehandles",
 	KindTunnelEndpoint: "tunnelendpoints",
 	KindNodeReport:     "nodereports",
 }

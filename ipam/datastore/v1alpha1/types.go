@@ -15,6 +15,11 @@ import (
 // endless cost for "a == b" and refuses the CRD. They avoid containsCIDR, which misses most subnets
 // in 1.31 and 1.32.
 //
+// Three rules of IPPool read its status. The first two keep an older collector from activating a spec that it
+// would misread; such a collector writes neither activeGeneration nor activeSpec. The third keeps the block size
+// while the CIDR changes. It does not apply while another CIDR waits, so that the operator can take that back.
+// Admission then compares the new spec with the active one.
+//
 // Deleting a CRD deletes all its records. The annotations of each CRD keep Argo CD, Flux and Helm from that.
 
 // IPPool is a range of addresses for pods, tunnels or Services. Set by an operator.
@@ -22,6 +27,9 @@ import (
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:scope=Cluster,shortName=ipp,categories=allod
 // +kubebuilder:metadata:annotations={"argocd.argoproj.io/sync-options=Prune=false,Delete=false","argocd.argoproj.io/compare-options=IgnoreExtraneous","helm.sh/resource-policy=keep","kustomize.toolkit.fluxcd.io/prune=disabled"}
+// +kubebuilder:validation:XValidation:rule=`!(has(self.spec.ranges) || self.spec.?addressSpace.orValue("") != "" || (isCIDR(self.spec.cidr) && has(self.status) && has(self.status.activeCIDR) && isCIDR(self.status.activeCIDR) && !(cidr(self.status.activeCIDR) in [cidr(self.spec.cidr)]))) || !has(self.status) || !has(self.status.conditions) || self.status.conditions.all(c, c.type != 'Allocatable' || c.status != 'True' || c.?observedGeneration.orValue(0) == self.status.?activeGeneration.orValue(-1))`,message=`an older version of Allod cannot activate a pool with ranges, an address space or a changed CIDR; upgrade the collector, and wait until it has set status.activeGeneration`
+// +kubebuilder:validation:XValidation:rule=`!isCIDR(self.spec.cidr) || !isCIDR(oldSelf.spec.cidr) || cidr(self.spec.cidr) in [cidr(oldSelf.spec.cidr)] || oldSelf.?status.?activeSpec.orValue("") != ""`,message=`cannot change before this version of Allod has activated the pool; upgrade the collector, or delete and recreate a pool that never was active`,fieldPath=.spec.cidr
+// +kubebuilder:validation:XValidation:rule=`!isCIDR(self.spec.cidr) || !isCIDR(oldSelf.spec.cidr) || cidr(self.spec.cidr) in [cidr(oldSelf.spec.cidr)] || (has(oldSelf.status) && has(oldSelf.status.activeCIDR) && isCIDR(oldSelf.status.activeCIDR) && !(cidr(oldSelf.status.activeCIDR) in [cidr(oldSelf.spec.cidr)])) || !(cidr(self.spec.cidr).containsIP(cidr(oldSelf.spec.cidr).ip()) || cidr(oldSelf.spec.cidr).containsIP(cidr(self.spec.cidr).ip())) || [(oldSelf.spec.?blockSize.orValue(0) != 0 ? oldSelf.spec.blockSize : [cidr(oldSelf.spec.cidr).prefixLength(), oldSelf.spec.cidr.contains(':') ? 122 : 26].max())].all(old, (self.spec.?blockSize.orValue(0) != 0 ? self.spec.blockSize : [cidr(self.spec.cidr).prefixLength(), self.spec.cidr.contains(':') ? 122 : 26].max()) == old || cidr(self.spec.cidr).prefixLength() > old)`,messageExpression=`[(oldSelf.spec.?blockSize.orValue(0) != 0 ? oldSelf.spec.blockSize : [cidr(oldSelf.spec.cidr).prefixLength(), oldSelf.spec.cidr.contains(':') ? 122 : 26].max())].map(old, 'cannot change from %d to %d together with spec.cidr; set it to %d'.format([old, (self.spec.?blockSize.orValue(0) != 0 ? self.spec.blockSize : [cidr(self.spec.cidr).prefixLength(), self.spec.cidr.contains(':') ? 122 : 26].max()), old]))[0]`,fieldPath=.spec.blockSize
 // +kubebuilder:subresource:status
 // +kubebuilder:selectablefield:JSONPath=`.spec.cidr`
 // +kubebuilder:printcolumn:name=CIDR,type=string,JSONPath=`.spec.cidr`
@@ -39,6 +47,8 @@ import (
 // +kubebuilder:printcolumn:name=Exhausted,type=string,JSONPath=`.status.conditions[?(@.type=="Exhausted")].status`,priority=1
 // +kubebuilder:printcolumn:name=Overlapping,type=string,JSONPath=`.status.conditions[?(@.type=="Overlapping")].status`,priority=1
 // +kubebuilder:printcolumn:name=OverlapsCluster,type=string,JSONPath=`.status.conditions[?(@.type=="OverlapsCluster")].status`,priority=1
+// +kubebuilder:printcolumn:name=Edit-Pending,type=string,JSONPath=`.status.conditions[?(@.type=="EditPending")].reason`,priority=1
+// +kubebuilder:printcolumn:name=Address-Space,type=string,JSONPath=`.spec.addressSpace`,priority=1
 // +kubebuilder:printcolumn:name=Uses,type=string,JSONPath=`.spec.allowedUses`,priority=1
 // +kubebuilder:printcolumn:name=Mode,type=string,JSONPath=`.spec.assignmentMode`,priority=1
 // +kubebuilder:printcolumn:name=Age,type=date,JSONPath=`.metadata.creationTimestamp`
@@ -54,14 +64,24 @@ type IPPool struct {
 // +kubebuilder:validation:XValidation:rule=`!has(self.blockSize) || self.blockSize == 0 || !isCIDR(self.cidr) || (self.blockSize >= (cidr(self.cidr).ip().family() == 4 ? (cidr(self.cidr).prefixLength() > 24 ? cidr(self.cidr).prefixLength() : 24) : (cidr(self.cidr).prefixLength() > 120 ? cidr(self.cidr).prefixLength() : 120)) && self.blockSize <= (cidr(self.cidr).ip().family() == 4 ? 32 : 128))`,messageExpression=`'does not fit ' + self.cidr + '; choose ' + (cidr(self.cidr).ip().family() == 4 ? (cidr(self.cidr).prefixLength() > 24 ? 'its own length' : '24') + ' to 32' : (cidr(self.cidr).prefixLength() > 120 ? 'its own length' : '120') + ' to 128') + ', or leave it out'`,fieldPath=.blockSize
 // +kubebuilder:validation:XValidation:rule=`!has(self.gateway) || !(self.gateway in ['first', 'second']) || !isCIDR(self.cidr) || (has(self.blockSize) && self.blockSize != 0 ? self.blockSize : (cidr(self.cidr).ip().family() == 4 ? (cidr(self.cidr).prefixLength() > 26 ? cidr(self.cidr).prefixLength() : 26) : (cidr(self.cidr).prefixLength() > 122 ? cidr(self.cidr).prefixLength() : 122))) != (cidr(self.cidr).ip().family() == 4 ? 32 : 128)`,messageExpression=`(self.gateway == 'first' ? '"first" takes the only address of' : '"second" needs more than one address in') + ' each block of /' + (cidr(self.cidr).ip().family() == 4 ? '32; set spec.blockSize to 31' : '128; set spec.blockSize to 127') + ' or less, or name one address'`,fieldPath=.gateway
 // +kubebuilder:validation:XValidation:rule=`!has(self.gateway) || !isIP(self.gateway) || !isCIDR(self.cidr) || cidr(self.cidr).containsIP(self.gateway)`,messageExpression=`self.gateway + ' is not in spec.cidr ' + self.cidr + '; choose an address of the pool, "first" or "second"'`,fieldPath=.gateway
-// +kubebuilder:validation:XValidation:rule=`!has(self.allowedUses) || !self.allowedUses.exists(u, u == 'LoadBalancer') || self.allowedUses.all(u, u == 'LoadBalancer')`,message=`LoadBalancer cannot be combined with other uses; create a pool of its own`,fieldPath=.allowedUses
+// +kubebuilder:validation:XValidation:rule=`!has(self.allowedUses) || !self.allowedUses.exists(u, u == 'LoadBalancer') || self.allowedUses.all(u, u == 'LoadBalancer')`,message=`LoadBalancer cannot be combined with other uses; give it a pool or a range of its own`,fieldPath=.allowedUses
 // +kubebuilder:validation:XValidation:rule=`!has(self.allowedUses) || !self.allowedUses.exists(u, u == 'LoadBalancer') || !has(self.nodeSelector) || self.nodeSelector.size() == 0`,message=`LoadBalancer addresses belong to no node; remove spec.nodeSelector`,fieldPath=.allowedUses
 // +kubebuilder:validation:XValidation:rule=`!has(self.allowedUses) || !self.allowedUses.exists(u, u == 'LoadBalancer') || !((has(self.ipipMode) && self.ipipMode in ['Always', 'CrossSubnet']) || (has(self.vxlanMode) && self.vxlanMode in ['Always', 'CrossSubnet']))`,message=`LoadBalancer addresses are not encapsulated; set spec.ipipMode and spec.vxlanMode to Never`,fieldPath=.allowedUses
 // +kubebuilder:validation:XValidation:rule=`!has(self.allowedUses) || !self.allowedUses.exists(u, u == 'Tunnel') || !has(self.namespaceSelector) || self.namespaceSelector.size() == 0`,message=`Tunnel addresses belong to no namespace; remove Tunnel or spec.namespaceSelector`,fieldPath=.allowedUses
 // +kubebuilder:validation:XValidation:rule=`!(has(self.ipipMode) && self.ipipMode in ['Always', 'CrossSubnet']) || !isCIDR(self.cidr) || cidr(self.cidr).ip().family() == 4`,message=`IPIP carries IPv4 only; set Never, and spec.vxlanMode if the pool needs a tunnel`,fieldPath=.ipipMode
 // +kubebuilder:validation:XValidation:rule=`!((has(self.ipipMode) && self.ipipMode in ['Always', 'CrossSubnet']) && (has(self.vxlanMode) && self.vxlanMode in ['Always', 'CrossSubnet']))`,message=`cannot be on together with spec.vxlanMode; set one of them to Never`,fieldPath=.ipipMode
+// +kubebuilder:validation:XValidation:rule=`!has(self.ranges) || !isCIDR(self.cidr) || !self.ranges.exists(r, r.addresses.exists(a, isCIDR(a.trim()) ? !cidr(self.cidr).containsIP(cidr(a.trim()).ip()) || cidr(a.trim()).prefixLength() < cidr(self.cidr).prefixLength() : [a.find('^[^-]*').trim(), a.find('[^-]*$').trim()].exists(end, isIP(end) && !cidr(self.cidr).containsIP(ip(end)))))`,message=`an address is not in spec.cidr`,messageExpression=`'%s is not in spec.cidr %s; choose addresses of the pool, or widen spec.cidr'.format([self.ranges.map(r, r.addresses.filter(a, isCIDR(a.trim()) ? !cidr(self.cidr).containsIP(cidr(a.trim()).ip()) || cidr(a.trim()).prefixLength() < cidr(self.cidr).prefixLength() : [a.find('^[^-]*').trim(), a.find('[^-]*$').trim()].exists(end, isIP(end) && !cidr(self.cidr).containsIP(ip(end))))).filter(found, size(found) > 0)[0][0], self.cidr])`,fieldPath=.ranges
+// +kubebuilder:validation:XValidation:rule=`!has(self.ranges) || !self.ranges.exists(r, has(r.allowedUses) && 'LoadBalancer' in r.allowedUses) || self.?nodeSelector.orValue("") == ""`,message=`LoadBalancer addresses belong to no node; remove spec.nodeSelector`,fieldPath=.ranges
+// +kubebuilder:validation:XValidation:rule=`!has(self.ranges) || !self.ranges.exists(r, has(r.allowedUses) && 'LoadBalancer' in r.allowedUses) || !(self.?ipipMode.orValue("") in ['Always', 'CrossSubnet'] || self.?vxlanMode.orValue("") in ['Always', 'CrossSubnet'])`,message=`LoadBalancer addresses are not encapsulated; set spec.ipipMode and spec.vxlanMode to Never`,fieldPath=.ranges
+// +kubebuilder:validation:XValidation:rule=`!has(self.ranges) || !self.ranges.exists(r, has(r.allowedUses) && 'Tunnel' in r.allowedUses) || self.?namespaceSelector.orValue("") == ""`,message=`Tunnel addresses belong to no namespace; remove Tunnel or spec.namespaceSelector`,fieldPath=.ranges
+// +kubebuilder:validation:XValidation:rule=`!has(self.ranges) || self.ranges.all(r, r.?podSelector.orValue("") == "" || (has(r.allowedUses) && size(r.allowedUses) > 0 ? 'Workload' in r.allowedUses : !has(self.allowedUses) || size(self.allowedUses) == 0 || 'Workload' in self.allowedUses))`,message=`podSelector: the range is not for pods; remove the selector, or set the range's allowedUses to Workload`,fieldPath=.ranges
+// +kubebuilder:validation:XValidation:rule=`!has(self.ranges) || self.ranges.all(r, r.?serviceSelector.orValue("") == "" || (has(r.allowedUses) && size(r.allowedUses) > 0 ? 'LoadBalancer' in r.allowedUses : has(self.allowedUses) && 'LoadBalancer' in self.allowedUses))`,message=`serviceSelector: the range is not for Services; remove the selector, or set the range's allowedUses to LoadBalancer`,fieldPath=.ranges
+// +kubebuilder:validation:XValidation:rule=`self.?addressSpace.orValue("") == "" || self.?assignmentMode.orValue("") == 'Manual'`,message=`a pool in an address space serves only the networks of that space; set Manual`,fieldPath=.assignmentMode
+// +kubebuilder:validation:XValidation:rule=`self.?addressSpace.orValue("") == "" || ['Tunnel', 'LoadBalancer'].all(u, !(has(self.allowedUses) && u in self.allowedUses) && !(has(self.ranges) && self.ranges.exists(r, has(r.allowedUses) && u in r.allowedUses)))`,message=`a pool in an address space is for pods only; set Workload`,fieldPath=.allowedUses
+// +kubebuilder:validation:XValidation:rule=`self.?addressSpace.orValue("") == "" || !((self.?ipipMode.orValue("") in ['Always', 'CrossSubnet'] || self.?vxlanMode.orValue("") in ['Always', 'CrossSubnet']) || self.?natOutgoing.orValue(false))`,message=`nodes do not route an address space; remove spec.vxlanMode, spec.ipipMode and spec.natOutgoing`,fieldPath=.addressSpace
+// +kubebuilder:validation:XValidation:rule=`(has(self.addressSpace) ? self.addressSpace : "") == (has(oldSelf.addressSpace) ? oldSelf.addressSpace : "")`,message=`cannot change; create another pool`,fieldPath=.addressSpace
 type IPPoolSpec struct {
-	// CIDR is the range of addresses. It cannot change.
+	// CIDR is the subnet of the pool. It can change only to a CIDR that contains it or lies in it.
 	//
 	// +kubebuilder:validation:MaxLength=49
 	// +kubebuilder:validation:XValidation:rule=`isCIDR(self)`,messageExpression=`self.contains('ffff:') ? self + ' is an IPv4-mapped IPv6 CIDR, or no CIDR; write it as IPv4, like 10.0.0.0/16' : '"' + self + '" is no CIDR such as 10.0.0.0/16'`
@@ -75,7 +95,7 @@ type IPPoolSpec struct {
 	// +kubebuilder:validation:XValidation:rule=`!isCIDR(self) || !(cidr(self).containsIP('::1') || cidr('::1/128').containsIP(cidr(self).ip()))`,messageExpression=`self + ' overlaps ::1/128 (loopback), which hosts cannot use; choose another range'`
 	// +kubebuilder:validation:XValidation:rule=`!isCIDR(self) || !(cidr(self).containsIP('fe80::') || cidr('fe80::/10').containsIP(cidr(self).ip()))`,messageExpression=`self + ' overlaps fe80::/10 (link-local), which hosts cannot use; choose another range'`
 	// +kubebuilder:validation:XValidation:rule=`!isCIDR(self) || !(cidr(self).containsIP('ff00::') || cidr('ff00::/8').containsIP(cidr(self).ip()))`,messageExpression=`self + ' overlaps ff00::/8 (multicast), which hosts cannot use; choose another range'`
-	// +kubebuilder:validation:XValidation:rule=`self == oldSelf || (isCIDR(self) && isCIDR(oldSelf) && cidr(self) in [cidr(oldSelf)])`,messageExpression=`'cannot change from ' + oldSelf + ' to ' + self + '; create another pool'`
+	// +kubebuilder:validation:XValidation:rule=`self == oldSelf || (isCIDR(self) && isCIDR(oldSelf) && (cidr(self).containsIP(cidr(oldSelf).ip()) || cidr(oldSelf).containsIP(cidr(self).ip())))`,messageExpression=`'cannot change from ' + oldSelf + ' to ' + self + '; choose a CIDR that contains the old one or lies in it, or create another pool'`
 	CIDR string `json:"cidr"`
 	// BlockSize is the prefix length of a block: 24 to 32 for IPv4 (default 26), 120 to 128 for
 	// IPv6 (default 122). If the prefix of the pool is longer than the default, the pool is one
@@ -94,11 +114,13 @@ type IPPoolSpec struct {
 	// all nodes.
 	//
 	// +optional
+	// +kubebuilder:validation:MaxLength=4096
 	NodeSelector Selector `json:"nodeSelector,omitempty"`
 	// NamespaceSelector selects the namespaces that may use the pool, as a label selector.
 	// Empty selects all namespaces.
 	//
 	// +optional
+	// +kubebuilder:validation:MaxLength=4096
 	NamespaceSelector Selector `json:"namespaceSelector,omitempty"`
 	// AllowedUses are the uses of the addresses: Workload, Tunnel, LoadBalancer. The default is
 	// Workload and Tunnel, or Workload alone with a namespaceSelector.
@@ -141,6 +163,25 @@ type IPPoolSpec struct {
 	//
 	// +optional
 	NATOutgoing bool `json:"natOutgoing,omitempty"`
+	// Ranges are the parts of the CIDR from which addresses are assigned. Without ranges, all of
+	// the CIDR is used. Ranges must not overlap, and have at most 128 entries of addresses together.
+	//
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=128
+	// +kubebuilder:validation:XValidation:rule=`self.map(r, size(r.addresses)).sum() <= 128`,messageExpression=`'has %d entries of addresses; at most 128 are allowed'.format([self.map(r, size(r.addresses)).sum()])`
+	// +kubebuilder:validation:XValidation:rule=`!self.exists(r, has(r.name) && r.name != '' && !self.exists_one(other, has(other.name) && other.name == r.name))`,messageExpression=`'%s is used twice; list all its addresses in one range'.format([self.filter(r, has(r.name) && r.name != '' && !self.exists_one(other, has(other.name) && other.name == r.name))[0].name])`
+	// +kubebuilder:validation:XValidation:rule=`[self.map(r, r.addresses.join(','))].map(lists, lists.join(',')).map(text, text.split(',', 128).filter(a, a.contains('/') ? isCIDR(a.trim()) : a.split('-', 2).all(end, isIP(end.trim()))).map(a, [a.trim(), a.split('/')[0].split('-', 2)[0].trim()] + a.split('/')[0].split('-', 2).map(end, [string(ip(end.trim()))].map(s, s.replace('::', ':0:0:0:0:0:0:0:0:'.substring(0, 17 - 2 * size(s.findAll('[0-9a-f]+'))))).map(s, s.findAll('[0-9a-f]+').map(n, '0000'.substring(size(n)) + n)).map(numbers, numbers.join())[0]))).all(entries, (entries + []).all(x, x[0].contains('/') ? (entries + []).exists_one(y, cidr(x[0]).containsIP(y[1])) : (entries + []).exists_one(y, x[2] <= y[2] && y[2] <= x[size(x) - 1])))`,message=`addresses overlap or run backwards; an address can be in one range only`,messageExpression=`[self.map(r, r.addresses.join(','))].map(lists, lists.join(',')).map(text, text.split(',', 128).filter(a, a.contains('/') ? isCIDR(a.trim()) : a.split('-', 2).all(end, isIP(end.trim()))).map(a, [a.trim(), a.split('/')[0].split('-', 2)[0].trim()] + a.split('/')[0].split('-', 2).map(end, [string(ip(end.trim()))].map(s, s.replace('::', ':0:0:0:0:0:0:0:0:'.substring(0, 17 - 2 * size(s.findAll('[0-9a-f]+'))))).map(s, s.findAll('[0-9a-f]+').map(n, '0000'.substring(size(n)) + n)).map(numbers, numbers.join())[0]))).map(entries, (entries + []).map(x, [x[0]] + (x[0].contains('/') ? (entries + []).map(y, cidr(x[0]).containsIP(y[1]), y[0]) : (entries + []).map(y, x[2] <= y[2] && y[2] <= x[size(x) - 1], y[0]))).filter(found, size(found) != 2)).map(faults, (faults.filter(found, size(found) == 1) + faults)[0]).map(found, size(found) == 1 ? '%s runs backwards; write the lower address first'.format([found[0]]) : '%s overlaps %s; an address can be in one range only'.format([found[0], found[1] == found[0] ? found[2] : found[1]]))[0]`
+	Ranges []IPRange `json:"ranges,omitempty"`
+	// AddressSpace names the isolated network of the pool. Pools of different address spaces may
+	// overlap. Empty means the default space. It cannot change.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=63
+	// +kubebuilder:validation:XValidation:rule=`self.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?)?$')`,messageExpression=`'"' + self + '" is no name; use at most 63 lower-case letters, digits and inner hyphens'`
+	// +kubebuilder:validation:XValidation:rule=`self != 'default'`,message=`the default address space has no name; leave the field out, or choose another name than "default"`
+	AddressSpace string `json:"addressSpace,omitempty"`
 }
 
 // Use is one use of the addresses of a pool, see [pool.Use].
@@ -150,7 +191,6 @@ type Use string
 
 // Selector is a label selector in the text form of Kubernetes.
 //
-// +kubebuilder:validation:MaxLength=4096
 // +kubebuilder:validation:XValidation:rule=`(self + ',').matches(r'^(([ \t\r\n]*(![ \t\r\n]*([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?|([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?([ \t\r\n]*(=|==|!=)[ \t\r\n]*([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?|[ \t\r\n]*[<>][ \t\r\n]*[0-9]{1,18}|[ \t\r\n]+(in|notin)[ \t\r\n]*[(][ \t\r\n]*([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?[ \t\r\n]*(,[ \t\r\n]*([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?[ \t\r\n]*)*[)])?)[ \t\r\n]*,)+|[ \t\r\n]*,)$')`,messageExpression=`'not a label selector; ' + (self.contains('all()') ? 'leave it empty to select all' : self.contains('has(') ? 'write the key alone for "has the label", !key for "has not"' : self.contains('&&') ? 'separate requirements with commas' : self.contains('||') ? 'use "key in (a, b)"' : self.contains("'") || self.contains('"') ? 'write values without quotes' : 'use the Kubernetes syntax: key=value, key in (a, b), key, !key')`
 // +kubebuilder:validation:XValidation:rule=`!self.matches(r'[a-z0-9.-]{254}/')`,message=`not a label selector; the part of a key before / has at most 253 characters`
 type Selector string
@@ -200,12 +240,39 @@ type IPPoolStatus struct {
 	//
 	// +optional
 	ObservedUID string `json:"observedUID,omitempty"`
+	// ActiveCIDR is the CIDR from which the pool gives out addresses. It differs from spec.cidr
+	// while a change waits; the condition EditPending then says why.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=49
+	ActiveCIDR string `json:"activeCIDR,omitempty"`
+	// ActiveSpec is the last active spec, as JSON. It stays in effect while a change of spec.cidr
+	// or spec.ranges waits.
+	//
+	// +optional
+	ActiveSpec string `json:"activeSpec,omitempty"`
+	// ActiveGeneration is the generation for which the condition Allocatable was last decided
+	// by a version that knows ranges and address spaces.
+	//
+	// +optional
+	ActiveGeneration int64 `json:"activeGeneration,omitempty"`
+	// FormerCIDRs are the CIDRs that the pool had before it was widened or narrowed.
+	//
+	// +optional
+	// +listType=atomic
+	FormerCIDRs []string `json:"formerCIDRs,omitempty"`
+	// RequiredFeatures are the features that a version of Allod must have to use the pool.
+	//
+	// +optional
+	// +listType=atomic
+	RequiredFeatures []string `json:"requiredFeatures,omitempty"`
 }
 
-// The types of a pool's conditions. Admission decides Allocatable; the collector reports the
-// others.
+// The types of a pool's conditions. Admission decides Allocatable and EditPending; the
+// collector reports the others.
 const (
 	ConditionAllocatable     = "Allocatable"
+	ConditionEditPending     = "EditPending"     // a change of the CIDR or the ranges is not in effect
 	ConditionExhausted       = "Exhausted"       // no address is left
 	ConditionOverlapping     = "Overlapping"     // another pool has some of the same addresses
 	ConditionOverlapsCluster = "OverlapsCluster" // nodes or Services have some addresses that the pool can give out
@@ -227,6 +294,7 @@ type IPReservation struct {
 // IPReservationSpec has the reserved CIDRs, which may overlap.
 //
 // +kubebuilder:validation:XValidation:rule=`has(self.reservedCIDRs) && size(self.reservedCIDRs) > 0`,message="spec.reservedCIDRs: empty; name at least one CIDR"
+// +kubebuilder:validation:XValidation:rule=`(has(self.addressSpace) ? self.addressSpace : "") == (has(oldSelf.addressSpace) ? oldSelf.addressSpace : "")`,message=`cannot change; create another reservation`,fieldPath=.addressSpace
 type IPReservationSpec struct {
 	// ReservedCIDRs are the reserved CIDRs, of IPv4 and IPv6.
 	//
@@ -237,6 +305,14 @@ type IPReservationSpec struct {
 	// +kubebuilder:validation:items:XValidation:rule=`isCIDR(self)`,messageExpression=`self.contains('ffff:') ? self + ' is an IPv4-mapped IPv6 CIDR, or no CIDR; write it as IPv4, like 10.0.0.0/16' : '"' + self + '" is no CIDR such as 10.0.0.0/16'`
 	// +kubebuilder:validation:items:XValidation:rule=`!isCIDR(self) || cidr(self).masked() in [cidr(self)]`,messageExpression=`self + ' has host bits set; write them as 0'`
 	ReservedCIDRs []string `json:"reservedCIDRs,omitempty"`
+	// AddressSpace is the address space of the pools that the reservation applies to. Empty means
+	// the default space. It cannot change.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=63
+	// +kubebuilder:validation:XValidation:rule=`self.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?)?$')`,messageExpression=`'"' + self + '" is no name; use at most 63 lower-case letters, digits and inner hyphens'`
+	// +kubebuilder:validation:XValidation:rule=`self != 'default'`,message=`the default address space has no name; leave the field out, or choose another name than "default"`
+	AddressSpace string `json:"addressSpace,omitempty"`
 }
 
 // IPAMConfiguration has the settings of the cluster. Its name is "default". Set by an operator.

@@ -1,5 +1,5 @@
 # Rule: LoadBalancer cannot be combined with other uses
-# API server: LoadBalancer cannot be combined with other uses; create a pool of its own
+# API server: LoadBalancer cannot be combined with other uses; give it a pool or a range of its own
 apiVersion: ipam.allod.io/v1alpha1
 kind: IPPool
 metadata:

@@ -49,6 +49,10 @@ var _ = Describe("LoadBalancer announcers:", Ordered, func() {
 		Expect(speaker.Ended()).To(Succeed(), "a dead speaker is silent too")
 	})
 
+	It("adjacent pools of MetalLB are converted, and the speaker announces all their addresses", func(ctx SpecContext) {
+		s.serveAdjacentPools(ctx, stockSpeaker)
+	})
+
 	It("Services move in from MetalLB's controller and keep their addresses", func(ctx SpecContext) {
 		By("MetalLB gives two Services the same addresses")
 		speaker, controller := s.startSpeaker(ctx, stockSpeaker), s.startController(ctx)

@@ -40,7 +40,8 @@ func startSite(ctx context.Context) *site {
 	s := &site{pools: map[string]netip.Prefix{}}
 	s.Lab = suite.Must(lab.Start(ctx, lab.Options{Programs: programs}))
 	DeferCleanup(s.Close)
-	s.admin = suite.Must(s.Server.Workstation(GinkgoT().TempDir(), nil))
+	plugin := map[string]string{"kubectl-allod": s.Operator.Binary} // allod-agent has all commands of the plugin
+	s.admin = suite.Must(s.Server.Workstation(GinkgoT().TempDir(), plugin))
 
 	pools := example("kind: IPPool")
 	for _, o := range suite.Must(apiserver.Decode([]byte(pools))) {

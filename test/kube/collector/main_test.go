@@ -55,6 +55,7 @@ type cluster struct {
 	raw     dynamic.Interface    // the same client, without our types
 	store   *kubestore.Store
 	library *ipam.Client // as a node's
+	space   string       // the address space of library and held
 	only    *replica     // unless nil, await starts it again after it has ended
 }
 
@@ -264,7 +265,7 @@ func (c *cluster) attach(t *testing.T, node, name, uid, of string) ipam.Assignme
 // held returns the owner of each address of a pool.
 func (c *cluster) held(t *testing.T, of string) map[string]string {
 	t.Helper()
-	blocks, err := c.store.Store().Blocks.List(t.Context(), datastore.Query{Pool: of, Strict: true})
+	blocks, err := c.store.Store().Spaces.Open(c.space).Blocks.List(t.Context(), datastore.Query{Pool: of, Strict: true})
 	must(t, err)
 	out := map[string]string{}
 	for _, b := range blocks {

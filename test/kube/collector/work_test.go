@@ -154,7 +154,9 @@ func TestPoolsAndLeaks(t *testing.T) {
 	c.leaveNetworkUnavailable(t)
 	used := rightsOf(t, r)
 	maps.Copy(used, c.repair(t))
-	if d := cmp.Diff(slices.DeleteFunc(slices.DeleteFunc(granted(t), onlyForVMs), onlyForKeepers), slices.Sorted(maps.Keys(used))); d != "" {
+	needed := slices.DeleteFunc(granted(t), func(right string) bool { return onlyForVMs(right) || onlyForKeepers(right) || onlyForNewerPools(right) })
+	maps.DeleteFunc(used, func(right string, _ bool) bool { return onlyForNewerPools(right) })
+	if d := cmp.Diff(needed, slices.Sorted(maps.Keys(used))); d != "" {
 		t.Errorf("granted against used (-granted +used):\n%s", d)
 	}
 }
@@ -258,6 +260,8 @@ func (c *cluster) leaveNetworkUnavailable(t *testing.T) {
 		}
 		return maps.Equal(got, want)
 	}, func() string { return fmt.Sprint(got, c.only.Log()) })
+	// The collector logs a call only after its reply.
+	c.await(t, "the call is logged", func() bool { return rightsOf(t, c.only)["patch nodes/status."] }, c.only.Log)
 }
 
 // loadBalancer makes the collector assign and release the address of a Service. Package

@@ -67,6 +67,7 @@ var fields = map[string]map[string][]any{
 		"disabled":          {true, false},
 	},
 	v1alpha1.KindReservation: {
+		"addressSpace":  {"", "blue", "default", "Blue", "a.b", "-a", "a-", "a\n", nines(63), nines(64)},
 		"reservedCIDRs": {[]any{}, []any{"10.0.0.0/8", "10.0.0.0/24"}, []any{"0.0.0.0/0", "ff00::/8"}, []any{"10.0.0.1/8"}, []any{"10.0.0.0/8", "x"}, []any{"::ffff:0:0/96"}, []any{""}, many(4096, "10.0.0.0/8"), many(4097, "10.0.0.0/8"), []any{long}},
 	},
 	v1alpha1.KindConfiguration: {

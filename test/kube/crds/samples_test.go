@@ -167,6 +167,8 @@ func libraryRefuses(o *unstructured.Unstructured) error {
 	case *v1alpha1.IPAMHandle:
 		_, _, err := obj.Handle()
 		return err
+	case *v1alpha1.AddressSpaceBlock, *v1alpha1.AddressSpaceAffinity, *v1alpha1.AddressSpaceHandle:
+		return nil // They have the specs of the kinds above.
 	case *v1alpha1.TunnelEndpoint:
 		return obj.Validate()
 	case *v1alpha1.NodeReport:
@@ -185,14 +187,17 @@ func changeRefused(old, o *unstructured.Unstructured) error {
 	if err != nil {
 		return err
 	}
-	from, ok := before.(*v1alpha1.IPPool)
-	if !ok {
-		return nil
+	switch from := before.(type) {
+	case *v1alpha1.IPPool:
+		p, errP := from.Pool()
+		q, errQ := after.(*v1alpha1.IPPool).Pool()
+		return errors.Join(errP, errQ, q.ValidateChange(p))
+	case *v1alpha1.IPReservation:
+		p, errP := from.Reservation()
+		q, errQ := after.(*v1alpha1.IPReservation).Reservation()
+		return errors.Join(errP, errQ, q.ValidateChange(p))
 	}
-	to := after.(*v1alpha1.IPPool)
-	p, errP := from.Pool()
-	q, errQ := to.Pool()
-	return errors.Join(errP, errQ, q.ValidateChange(p))
+	return nil
 }
 
 // The API server and the library accept every valid sample. The API server returns it
@@ -223,6 +228,7 @@ func TestValidSamples(t *testing.T) {
 	for _, kind := range []string{
 		v1alpha1.KindPool, v1alpha1.KindReservation, v1alpha1.KindConfiguration, v1alpha1.KindBlock,
 		v1alpha1.KindAffinity, v1alpha1.KindHandle, v1alpha1.KindTunnelEndpoint, v1alpha1.KindNodeReport,
+		v1alpha1.KindSpaceBlock, v1alpha1.KindSpaceAffinity, v1alpha1.KindSpaceHandle,
 	} {
 		if !kinds[kind] {
 			t.Errorf("no valid sample of %s", kind)

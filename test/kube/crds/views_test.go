@@ -27,6 +27,9 @@ var served = map[string]struct {
 	v1alpha1.KindBlock:          {"ipb", []string{"Name", "CIDR", "Affinity", "Pool", "Space", "Empty", "Age"}, false},
 	v1alpha1.KindAffinity:       {"ba", []string{"Name", "State", "Type", "Owner", "CIDR", "Pool", "Age"}, false},
 	v1alpha1.KindHandle:         {"iph", []string{"Name", "Handle", "Addresses", "Releasing", "Age"}, false},
+	v1alpha1.KindSpaceBlock:     {"", []string{"Name", "AddressSpace", "CIDR", "Affinity", "Pool", "Age"}, false},
+	v1alpha1.KindSpaceAffinity:  {"", []string{"Name", "AddressSpace", "State", "Owner", "CIDR", "Pool", "Age"}, false},
+	v1alpha1.KindSpaceHandle:    {"", []string{"Name", "AddressSpace", "Handle", "Addresses", "Age"}, false},
 	v1alpha1.KindNodeReport:     {"nr", []string{"Name", "Version", "Agent", "CNI", "Peers", "Age"}, false},
 	v1alpha1.KindTunnelEndpoint: {"te", []string{"Name", "Underlay", "VXLAN", "IPIP", "WireGuard", "Ready", "Reason", "Age"}, false},
 }
@@ -53,7 +56,7 @@ func TestServedKinds(t *testing.T) {
 	}
 	for kind, want := range served {
 		r := found[kind]
-		if r.Namespaced || r.Name != v1alpha1.Resource(kind).Resource || !slices.Equal(r.ShortNames, []string{want.short}) ||
+		if r.Namespaced || r.Name != v1alpha1.Resource(kind).Resource || !slices.Equal(r.ShortNames, strings.Fields(want.short)) ||
 			!slices.Equal(r.Categories, []string{"allod"}) || status[kind] != want.status {
 			t.Errorf("%s: %+v, status %v; want %+v", kind, r, status[kind], want)
 		}

@@ -45,7 +45,8 @@ func TestApplySamples(t *testing.T) {
 				if object.GetKind() != v1alpha1.KindPool || strings.Contains(first.err, "warning: ippool/"+name+" is not active and assigns no IP addresses: CIDROverlap") {
 					continue
 				}
-				if got := condition(t, name); got != admitted && got != "False Disabled" {
+				space, _, _ := unstructured.NestedString(object.Object, "spec", "addressSpace")
+				if got := condition(t, name); got != "True OK "+v1alpha1.FinalizerOf(space) && got != "False Disabled" {
 					t.Errorf("pool %s: %s\n%s", name, got, first.err)
 				}
 			}

@@ -130,10 +130,23 @@ func TestRoleOfOperators(t *testing.T) {
 
 	o.takeCalls()
 	for file, used := range map[string][]string{"operator.yaml": o.calls, "viewer.yaml": o.callsOfReaders} {
-		if d := cmp.Diff(grantsOf(t, rulesOf(t, file)), slices.Compact(slices.Sorted(slices.Values(used)))); d != "" {
+		if d := cmp.Diff(grantsOf(t, rulesOf(t, file)), slices.Compact(slices.Sorted(slices.Values(withCallsInSpaces(used))))); d != "" {
 			t.Errorf("%s: granted against used (-granted +used):\n%s", file, d)
 		}
 	}
+}
+
+// withCallsInSpaces adds the calls that the same commands make for the records of an address space.
+func withCallsInSpaces(calls []string) []string {
+	all := slices.Clone(calls)
+	for _, kind := range []string{v1alpha1.KindBlock, v1alpha1.KindAffinity, v1alpha1.KindHandle} {
+		for _, call := range calls {
+			if verb, isOfKind := strings.CutSuffix(call, " "+v1alpha1.Resource(kind).Resource); isOfKind {
+				all = append(all, verb+" "+v1alpha1.Resource(v1alpha1.KindInSpace(kind)).Resource)
+			}
+		}
+	}
+	return all
 }
 
 // grantsOf returns each verb and resource of the rules, sorted, in the form of callOf.

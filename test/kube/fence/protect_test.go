@@ -29,6 +29,9 @@ var _ = It("an administrator deletes a block with allocated addresses only after
 	Expect(deleteVersion()).To(refused)
 	Expect(blocks.DeleteCollection(ctx, metav1.DeleteOptions{DryRun: dryRun}, metav1.ListOptions{})).To(refused)
 
+	By("deleting a block of an address space")
+	Expect(tryDelete(ctx, c.Kinds, store(ctx, inSpace("blue", blockOf(me, pod(me)))))).To(refused)
+
 	By("rolling a migration from whereabouts back")
 	patch(`{"metadata":{"labels":{"ipam.allod.io/pool":"whereabouts-10.200.0.0-16"}}}`)
 	Expect(deleteBlock()).To(refused)

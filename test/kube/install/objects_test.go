@@ -53,7 +53,7 @@ func TestObjectsOfTheChart(t *testing.T) {
 	expect(apply("10.82.0.8/29", "cidr: 10.82.0.0/24", "--before-upgrade"), 1, changed)
 	expect(apply("10.82.0.8/29", "cidr: 10.81.0.0/24, fieldOfTheNextVersion: 1", "--before-upgrade"), 0, changed)
 
-	// The CIDR of a pool cannot change, so a pool that could never be used must not be created.
+	// A pool that could never be used must not be created.
 	const newPool = "\n- {apiVersion: ipam.allod.io/v1alpha1, kind: IPPool, metadata: {name: %s}, spec: {cidr: %s, natOutgoing: true}}"
 	nodeFile := filepath.Join(dir, "node.yaml")
 	must(t, os.WriteFile(nodeFile, []byte("{apiVersion: v1, kind: Node, metadata: {name: in-pool}, status: {addresses: [{type: InternalIP, address: 10.84.0.11}]}}"), 0o600))
@@ -82,4 +82,43 @@ func TestObjectsOfTheChart(t *testing.T) {
 	kubectl(`patch node in-pool --subresource status --type merge -p {"status":{"addresses":[{"type":"InternalIP","address":"10.81.0.11"}]}}`)
 	expect(apply("10.81.0.8/29", "cidr: 10.81.0.0/24"), 0, unrouted)
 	expect(apply("10.81.0.8/29", "cidr: 10.81.0.0/24, vxlanMode: Always"), 1, unrouted)
+}
+
+// The Job lets a pool grow unless that would harm pods, and compares pools only within their address space.
+func TestChartResizesPools(t *testing.T) {
+	dir := t.TempDir()
+	job := fixture.Agent{Binary: filepath.Join(binDir, "allod-agent"), Kubeconfig: filepath.Join(dir, "kubeconfig")}
+	must(t, server.Kubeconfig(job.Kubeconfig, server.AdminToken()))
+	kubectl := func(line string) {
+		t.Helper()
+		_, err := server.Kubectl(t.Context(), strings.Fields(line)...)
+		must(t, err)
+	}
+	apply := func(name, spec, cause string) {
+		t.Helper()
+		file := filepath.Join(dir, "values.yaml")
+		must(t, os.WriteFile(file, fmt.Appendf(nil, "- {apiVersion: ipam.allod.io/v1alpha1, kind: IPPool, metadata: {name: %s}, spec: {assignmentMode: Manual, %s}}", name, spec), 0o600))
+		out, err := job.Run(t.Context(), "", "install", "objects", file)
+		must(t, err)
+		if (out.Exit == 0) != (cause == "") || !strings.Contains(out.Stderr, cause) {
+			t.Errorf("%s {%s}: got %+v, want the error %q", name, spec, out, cause)
+		}
+	}
+	defer kubectl("delete ippool grows beside blue green --ignore-not-found --wait=false")
+	apply("grows", "cidr: 10.85.1.0/24, gateway: 10.85.1.1, natOutgoing: true", "")
+	apply("beside", "cidr: 10.85.2.0/24", "")
+	kubectl(`patch ippool grows --subresource status --type merge -p {"status":{"activeSpec":"{\"cidr\":\"10.85.1.0/24\"}"}}`)
+	must(t, server.Apply(t.Context(), []byte("{apiVersion: v1, kind: Node, metadata: {name: near-pool}}")))
+	defer kubectl("delete node near-pool")
+	kubectl(`patch node near-pool --subresource status --type merge -p {"status":{"addresses":[{"type":"InternalIP","address":"10.85.7.1"}]}}`)
+
+	apply("grows", "cidr: 10.85.0.0/23, gateway: 10.85.0.1, natOutgoing: true", "pools.grows.gateway=10.85.1.1")
+	apply("grows", "cidr: 10.85.1.128/25, gateway: 10.85.1.129, natOutgoing: true", "would not contain the gateway 10.85.1.1")
+	apply("grows", "cidr: 10.85.0.0/22, gateway: 10.85.1.1, natOutgoing: true", "overlaps pool beside")
+	apply("grows", "cidr: 10.85.0.0/21, gateway: 10.85.1.1, natOutgoing: true", "of node near-pool")
+	apply("grows", "cidr: 10.85.0.0/23, gateway: 10.85.1.1, natOutgoing: true", "")
+
+	apply("blue", "cidr: 10.85.2.0/24, addressSpace: blue", "")
+	apply("green", "cidr: 10.85.2.0/25, addressSpace: blue", "overlaps pool blue")
+	apply("green", "cidr: 10.96.4.0/24, addressSpace: green", "") // Services have these addresses in the default space.
 }

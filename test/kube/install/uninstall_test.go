@@ -122,8 +122,8 @@ func TestUninstallCluster(t *testing.T) {
 		kubectl(obstacle.remedy)
 	}
 
-	// The pool, the DaemonSet, the block, the Deployment, the Lease, eight CRDs, the pool's finalizer.
-	const allWrites = 14
+	// The pool, the DaemonSet, the block, the Deployment, the Lease, eleven CRDs, the pool's finalizer.
+	const allWrites = 17
 	failed := 0
 	for out := uninstall(); out.Exit != 0; out = uninstall() {
 		if failed++; failed > allWrites || !strings.Contains(out.Stderr, "run the same command again") {

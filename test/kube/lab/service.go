@@ -46,14 +46,17 @@ type Service struct {
 }
 
 // Expose creates a Service of type NodePort for the pod, with its EndpointSlices.
-func (p *Pod) Expose(ctx context.Context) (*Service, error) {
+func (p *Pod) Expose(ctx context.Context) (*Service, error) { return p.ExposeAs(ctx, p.Name) }
+
+// ExposeAs is Expose for a Service with another name than the pod.
+func (p *Pod) ExposeAs(ctx context.Context, name string) (*Service, error) {
 	core := p.Node.lab.Core
 	spec := corev1.ServiceSpec{Type: corev1.ServiceTypeNodePort}
 	var ports []discoveryv1.EndpointPort
 	for _, protocol := range []corev1.Protocol{corev1.ProtocolUDP, corev1.ProtocolTCP} {
-		name := strings.ToLower(string(protocol))
-		spec.Ports = append(spec.Ports, corev1.ServicePort{Name: name, Protocol: protocol, Port: fixture.EchoPort})
-		ports = append(ports, discoveryv1.EndpointPort{Name: &name, Protocol: &protocol, Port: new(int32(fixture.EchoPort))})
+		portName := strings.ToLower(string(protocol))
+		spec.Ports = append(spec.Ports, corev1.ServicePort{Name: portName, Protocol: protocol, Port: fixture.EchoPort})
+		ports = append(ports, discoveryv1.EndpointPort{Name: &portName, Protocol: &protocol, Port: new(int32(fixture.EchoPort))})
 	}
 	if len(p.IPs) > 1 {
 		spec.IPFamilyPolicy = new(corev1.IPFamilyPolicyRequireDualStack)
@@ -61,19 +64,19 @@ func (p *Pod) Expose(ctx context.Context) (*Service, error) {
 	for _, a := range p.IPs {
 		spec.IPFamilies = append(spec.IPFamilies, corev1.IPFamily(fixture.FamilyOf(a)))
 		_, err := core.DiscoveryV1().EndpointSlices(Namespace).Create(ctx, &discoveryv1.EndpointSlice{
-			ObjectMeta:  metav1.ObjectMeta{GenerateName: p.Name + "-", Labels: map[string]string{discoveryv1.LabelServiceName: p.Name}},
+			ObjectMeta:  metav1.ObjectMeta{GenerateName: name + "-", Labels: map[string]string{discoveryv1.LabelServiceName: name}},
 			AddressType: discoveryv1.AddressType(fixture.FamilyOf(a)),
 			Endpoints:   []discoveryv1.Endpoint{{Addresses: []string{a.String()}, NodeName: &p.Node.Name}},
 			Ports:       ports,
 		}, metav1.CreateOptions{})
 		if err != nil {
-			return nil, fmt.Errorf("expose %s: %w", p.Name, err)
+			return nil, fmt.Errorf("expose %s: %w", name, err)
 		}
 	}
 	object, err := core.CoreV1().Services(Namespace).Create(ctx,
-		&corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: p.Name}, Spec: spec}, metav1.CreateOptions{})
+		&corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: spec}, metav1.CreateOptions{})
 	if err != nil {
-		return nil, fmt.Errorf("expose %s: %w", p.Name, err)
+		return nil, fmt.Errorf("expose %s: %w", name, err)
 	}
 	s := &Service{NodePort: uint16(object.Spec.Ports[0].NodePort)} // equal ports get one NodePort
 	for _, text := range object.Spec.ClusterIPs {

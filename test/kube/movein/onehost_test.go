@@ -128,4 +128,24 @@ var _ = Describe("host-local on one host", func() {
 		h.start(ctx)
 		h.isClean(ctx)
 	})
+
+	It("keeps the ranges, and records a container outside them", func(ctx SpecContext) {
+		h := newOneHost(ctx)
+		outside, _ := h.start(ctx)
+		h.sh(ctx, `echo "$1" > /etc/cni/net.d/87-podman.conf`, strings.Replace(oldForm, `"subnet": "10.88.0.0/16"`, `"ranges": [[
+			{"subnet": "10.88.0.0/16", "rangeStart": "10.88.0.255", "rangeEnd": "10.88.1.0"},
+			{"subnet": "10.88.0.0/16", "rangeStart": "10.88.9.9", "rangeEnd": "10.88.9.9"}]]`, 1))
+		first, _ := h.start(ctx)
+		Expect(h.agent(ctx, `install --conflist none --from "$1"`)).To(HaveSuffix("exit 0"))
+		Expect(h.migrate(ctx, "host-local")).To(HaveSuffix("exit 0"))
+		Expect(h.sh(ctx, "cat /etc/cni/net.d/*-moved.conflist")).To(ContainSubstring(`"host-local-10.88.0.0-16/podman"`))
+		second, _ := h.start(ctx)
+		third, _ := h.start(ctx)
+		Expect([]string{first, second, third}).To(ConsistOf("10.88.0.255", "10.88.1.0", "10.88.9.9"))
+		h.isClean(ctx)
+
+		Expect(h.migrate(ctx, "host-local --rollback")).To(HaveSuffix("exit 0"))
+		Expect(strings.Fields(h.sh(ctx, "cd /var/lib/cni/networks/podman; ls -d 10.*"))).To(ConsistOf(outside, first, second, third))
+		Expect(h.agent(ctx, "show")).NotTo(ContainSubstring("10.88"))
+	})
 })

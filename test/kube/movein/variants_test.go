@@ -9,6 +9,7 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/test/fixture"
@@ -114,6 +115,12 @@ const ownNetwork = "pods"
 func (c *cluster) addHostLocalNode() *node {
 	GinkgoHelper()
 	n := c.addNode()
+	// A pool with ranges needs the NodeReport that the agent's present pod has written.
+	uid := string(must(c.Core.CoreV1().Pods(metav1.NamespaceSystem).Get(c.ctx, "allod-agent-"+n.Name, metav1.GetOptions{})).UID)
+	Expect(n.StartAgent(c.ctx, "--pod-uid", uid)).To(Succeed())
+	Eventually(func() (*unstructured.Unstructured, error) {
+		return c.Kinds.Resource(v1alpha1.Resource(v1alpha1.KindNodeReport)).Get(c.ctx, n.Name, metav1.GetOptions{})
+	}).Should(HaveField("Object", HaveKeyWithValue("status", HaveKeyWithValue("podUID", uid))))
 	v4, v6 := n.subnets[0], n.subnets[1]
 	n.write("20-pods.conflist", fmt.Sprintf(`{"cniVersion": "1.0.0", "name": %q, "plugins": [{"type": "ptp", "ipMasq": false, "ipam": {
 		"type": "host-local", "dataDir": %q, "routes": [{"dst": "0.0.0.0/0"}, {"dst": "::/0"}],
@@ -140,6 +147,7 @@ var _ = Describe("host-local", func() {
 
 		guests.during(func() { c.migrate("host-local") })
 		c.isSafe(ownNetwork)
+		Expect(os.ReadFile(b.path("20-pods-moved.conflist"))).To(And(ContainSubstring(`"host-local-10.244.1.0-24/pods"`), ContainSubstring(`"host-local-fd00-244-0-1---64"`)))
 		brief := b.addPod()
 		guests.during(func() { c.migrate("host-local", "--rollback") })
 		c.isSafe(ownNetwork)

@@ -88,7 +88,7 @@ func (c *cluster) empty() {
 	ctx := c.t.Context()
 	for _, kind := range []string{
 		v1alpha1.KindPool, v1alpha1.KindReservation, v1alpha1.KindConfiguration, v1alpha1.KindBlock, v1alpha1.KindAffinity, v1alpha1.KindHandle,
-		v1alpha1.KindNodeReport,
+		v1alpha1.KindSpaceBlock, v1alpha1.KindSpaceAffinity, v1alpha1.KindSpaceHandle, v1alpha1.KindNodeReport,
 	} {
 		all := c.kinds.Resource(v1alpha1.Resource(kind))
 		if kind == v1alpha1.KindPool { // finalizers hold the pools
@@ -143,8 +143,10 @@ func (c *cluster) cached() {
 }
 
 // library returns the library with the administrator's permissions.
-func (c *cluster) library() *ipam.Client {
-	return ipam.New(c.store.Store(), ipam.Options{Clock: c.store})
+func (c *cluster) library() *ipam.Client { return c.libraryOf("") }
+
+func (c *cluster) libraryOf(space string) *ipam.Client {
+	return ipam.New(c.store.Store().Spaces.Open(space), ipam.Options{Clock: c.store})
 }
 
 // object reads a stored object from the API server.

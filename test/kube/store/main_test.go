@@ -31,6 +31,7 @@ var (
 var kinds = []string{
 	v1alpha1.KindPool, v1alpha1.KindReservation, v1alpha1.KindConfiguration,
 	v1alpha1.KindBlock, v1alpha1.KindAffinity, v1alpha1.KindHandle,
+	v1alpha1.KindSpaceBlock, v1alpha1.KindSpaceAffinity, v1alpha1.KindSpaceHandle,
 }
 
 func TestMain(m *testing.M) {

@@ -150,6 +150,7 @@ func (c *cluster) start() {
 	c.slice()
 	c.fill(3)
 	c.seed(byForm(0, 9))
+	Eventually(func() []unstructured.Unstructured { return c.list(ours, "nodereports") }).Should(HaveLen(len(c.nodes)))
 }
 
 func (c *cluster) path(parts ...string) string {
@@ -179,8 +180,14 @@ func (c *cluster) addNode(name string, withAgent bool) {
 		Expect(c.server.Kubeconfig(c.path(name, "agent"), c.nodeToken("allod-agent", name))).To(Succeed())
 		c.daemon("node", "--node-name", name, "--kubeconfig", c.path(name, "agent"), "--socket", c.path(name, "socket"),
 			"--lock-file", c.path(name, "lock"), "--state-dir", c.path(name, "state"), "--cri-socket", "off", "--cni-conf-dir", c.path(name))
+		return
 	}
+	Expect(c.server.Apply(c.ctx, encode(object{ // as the node's agent would
+		"apiVersion": ours.String(), "kind": "NodeReport", "metadata": object{"name": name}, "status": object{"features": []string{"AddressSpaces", "Ranges"}},
+	}))).To(Succeed())
 }
+
+var agentLabels = map[string]string{"app.kubernetes.io/name": "allod", "app.kubernetes.io/component": "node"}
 
 func podOn(node string, meta metav1.ObjectMeta) *corev1.Pod {
 	return &corev1.Pod{ObjectMeta: meta, Spec: corev1.PodSpec{NodeName: node, Containers: []corev1.Container{{Name: "main", Image: "none"}}}}
@@ -188,8 +195,7 @@ func podOn(node string, meta metav1.ObjectMeta) *corev1.Pod {
 
 func (c *cluster) addAgentPod(node string) {
 	pods := c.core.CoreV1().Pods(metav1.NamespaceSystem)
-	labels := map[string]string{"app.kubernetes.io/name": "allod", "app.kubernetes.io/component": "node"}
-	o := suite.Must(pods.Create(c.ctx, podOn(node, metav1.ObjectMeta{Name: "allod-" + node, Labels: labels}), metav1.CreateOptions{}))
+	o := suite.Must(pods.Create(c.ctx, podOn(node, metav1.ObjectMeta{Name: "allod-" + node, Labels: agentLabels}), metav1.CreateOptions{}))
 	o.Status.Phase = corev1.PodRunning
 	suite.Must(pods.UpdateStatus(c.ctx, o, metav1.UpdateOptions{}))
 }

@@ -29,4 +29,5 @@ var _ = Describe("Moving from whereabouts", Ordered, func() {
 	BeforeAll(c.start)
 	Describe("a dry run", func() { obstacleSpecs(c) })
 	moveSpecs(c)
+	Describe("networks of one subnet", func() { sharedSubnetSpecs(c) })
 })

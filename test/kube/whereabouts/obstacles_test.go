@@ -22,7 +22,7 @@ func obstacleSpecs(c *cluster) {
 
 	It("names all obstacles at once, and the real run changes nothing either: case X6, case X21", func() {
 		define("typo", `"range": "10.40.0.0/33"`)
-		define("twin", `"range": "10.30.0.0/24", "network_name": "twin"`)
+		define("twin", `"range": "10.30.0.0/24", "network_name": "fast", "gateway": "10.30.0.1"`)
 
 		onGateway := c.newPod(c.nodes[0], define("routed", `"range": "10.50.0.0/24", "gateway": "10.50.0.1"`))
 		onGateway.config = c.configOf(onGateway.network)
@@ -44,14 +44,20 @@ func obstacleSpecs(c *cluster) {
 		Expect(c.core.CoreV1().Pods(metav1.NamespaceSystem).Delete(c.ctx, "allod-node-1", *metav1.NewDeleteOptions(0))).To(Succeed())
 		DeferCleanup(c.addAgentPod, "node-1")
 
+		unreported := podOn("node-3", metav1.ObjectMeta{Name: "older-agent", Labels: agentLabels})
+		unreported.Spec.HostNetwork = true
+		agents := c.core.CoreV1().Pods(metav1.NamespaceSystem)
+		suite.Must(agents.Create(c.ctx, unreported, metav1.CreateOptions{}))
+		DeferCleanup(func() error { return agents.Delete(c.ctx, unreported.Name, *metav1.NewDeleteOptions(0)) })
+
 		for _, flags := range [][]string{{"--dry-run"}, nil} {
 			r := c.run(run{}, flags...)
 			Expect(r.Exit).To(Equal(1))
 			Expect(r.writes).To(BeEmpty())
-			Expect(r.Stderr).To(ContainSubstring("6 obstacles"), r.Stdout)
+			Expect(r.Stderr).To(ContainSubstring("7 obstacles"), r.Stdout)
 			for _, object := range []string{
 				"NetworkAttachmentDefinition default/typo", "NetworkAttachmentDefinition default/twin", "pod default/" + onGateway.Pod,
-				"address " + first.result.Addrs()[0].String(), "IPPool mine of Allod", "node node-1",
+				"address " + first.result.Addrs()[0].String(), "IPPool mine of Allod", "node node-1", "node node-3",
 			} {
 				Expect(r.Stdout).To(ContainSubstring("obstacle " + object + "\n"))
 			}

@@ -3,205 +3,18 @@
 package record
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
 	"net/netip"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 )
-
-// Pool is an IPPool.
-type Pool struct {
-	Type
-	Meta   `json:"metadata"`
-	Spec   PoolSpec   `json:"spec"`
-	Status PoolStatus `json:"status,omitzero"`
-}
-
-// PoolSpec is described at v1alpha1.IPPoolSpec.
-type PoolSpec struct {
-	CIDR              string              `json:"cidr"`
-	BlockSize         int                 `json:"blockSize,omitempty"`
-	Gateway           string              `json:"gateway,omitempty"`
-	NodeSelector      string              `json:"nodeSelector,omitempty"`
-	NamespaceSelector string              `json:"namespaceSelector,omitempty"`
-	AllowedUses       []pool.Use          `json:"allowedUses,omitempty"`
-	AssignmentMode    pool.AssignmentMode `json:"assignmentMode,omitempty"`
-	Disabled          bool                `json:"disabled,omitempty"`
-	IPIPMode          pool.TunnelMode     `json:"ipipMode,omitempty"`
-	VXLANMode         pool.TunnelMode     `json:"vxlanMode,omitempty"`
-	NATOutgoing       bool                `json:"natOutgoing,omitempty"`
-}
-
-// PoolStatus is described at v1alpha1.IPPoolStatus.
-type PoolStatus struct {
-	Capacity   string      `json:"capacity,omitempty"`
-	Allocated  string      `json:"allocated,omitempty"`
-	Cooling    string      `json:"cooling,omitempty"`
-	Reserved   string      `json:"reserved,omitempty"`
-	Available  string      `json:"available,omitempty"`
-	State      string      `json:"state,omitempty"`
-	Used       string      `json:"used,omitempty"`
-	Tunnel     string      `json:"tunnel,omitempty"`
-	NAT        string      `json:"nat,omitempty"`
-	Conditions []Condition `json:"conditions,omitempty"`
-
-	ObservedUID string `json:"observedUID,omitempty"`
-}
-
-// ConditionAllocatable is the condition for the result of admission.
-const ConditionAllocatable = "Allocatable"
-
-// The values of a condition's status that this version writes.
-const (
-	ConditionTrue  = "True"
-	ConditionFalse = "False"
-)
-
-// Condition is one fact about a pool.
-type Condition struct {
-	Type               string `json:"type"`
-	Status             string `json:"status"`
-	ObservedGeneration int64  `json:"observedGeneration,omitempty"`
-	LastTransitionTime Moment `json:"lastTransitionTime"`
-	Reason             string `json:"reason"`
-	Message            string `json:"message"`
-}
-
-// Moment is a time in whole seconds. API servers accept forms of a time that Go does not:
-// "2026-12-01t10:00:00z". Any text that Go cannot parse reads as no time, because one bad time
-// must not make a pool unreadable.
-type Moment struct{ time.Time }
-
-// MarshalJSON writes null for no time.
-func (m Moment) MarshalJSON() ([]byte, error) {
-	if m.IsZero() {
-		return []byte("null"), nil
-	}
-	return json.Marshal(m.UTC().Format(time.RFC3339))
-}
-
-// UnmarshalJSON never fails.
-func (m *Moment) UnmarshalJSON(data []byte) error {
-	if m.Time.UnmarshalJSON(bytes.ToUpper(data)) != nil {
-		m.Time = time.Time{}
-	}
-	return nil
-}
-
-// FromPool returns the stored form of p, with its admission as finalizer and condition. It does
-// not write Deleting: only a call of Delete marks a pool as deleted.
-func FromPool(p pool.Pool) *Pool {
-	o := &Pool{
-		Type: typeOf(KindPool),
-		Meta: Meta{
-			Name: p.Name, Generation: p.Generation, CreationTimestamp: p.Created,
-		},
-		Spec: PoolSpec{
-			CIDR: p.Spec.CIDR.String(), BlockSize: p.Spec.BlockSize, Gateway: formatGateway(p.Spec.Gateway),
-			NodeSelector: p.Spec.NodeSelector, NamespaceSelector: p.Spec.NamespaceSelector,
-			AllowedUses: slices.Clone(p.Spec.AllowedUses), AssignmentMode: p.Spec.AssignmentMode,
-			Disabled: p.Spec.Disabled, IPIPMode: p.Spec.IPIPMode, VXLANMode: p.Spec.VXLANMode,
-			NATOutgoing: p.Spec.NATOutgoing,
-		},
-	}
-	o.UID = p.UID
-	o.Annotations = formatPoolAnnotations(p)
-	if p.Status.Finalizer {
-		o.Finalizers = []string{PoolFinalizer}
-	}
-	s := p.Status
-	isDecided := s.Allocatable || s.Reason != "" || s.Message != "" || s.ObservedGeneration != 0
-	if isDecided {
-		status := ConditionFalse
-		if s.Allocatable {
-			status = ConditionTrue
-		}
-		o.Status.Conditions = []Condition{{
-			Type: ConditionAllocatable, Status: status, Reason: s.Reason, Message: s.Message,
-			ObservedGeneration: s.ObservedGeneration,
-		}}
-	}
-	return o
-}
-
-// formatPoolAnnotations returns the annotations of a pool, nil for none.
-func formatPoolAnnotations(p pool.Pool) map[string]string {
-	var m map[string]string
-	if p.Succeeds != "" {
-		m = map[string]string{AnnotationSucceeds: p.Succeeds}
-	}
-	if names, err := json.Marshal(p.NamedBy); err == nil && len(p.NamedBy) > 0 {
-		if m == nil {
-			m = map[string]string{}
-		}
-		m[annotationNamedBy] = string(names)
-	}
-	return m
-}
-
-// parseNamedBy returns the sorted names of the networks that name a pool. An annotation that cannot be
-// read counts as empty, because the networks write their names again.
-func parseNamedBy(annotations map[string]string) []string {
-	list, ok := annotations[annotationNamedBy]
-	if !ok {
-		return nil
-	}
-	var names []string
-	if json.Unmarshal([]byte(list), &names) != nil || len(names) == 0 {
-		return nil
-	}
-	slices.Sort(names)
-	return slices.Compact(names)
-}
-
-// Pool returns the value of o with its defaults. The error names a field whose text cannot be
-// parsed; Validate of the value checks the other rules.
-func (o *Pool) Pool() (pool.Pool, error) {
-	var errs []error
-	s := o.Spec
-	p := pool.Pool{
-		Name: o.Name, UID: o.UID, Generation: o.Generation, Deleting: o.DeletionTimestamp != nil,
-		Succeeds: o.Annotations[AnnotationSucceeds], NamedBy: parseNamedBy(o.Annotations),
-		Spec: pool.Spec{
-			BlockSize: s.BlockSize, NodeSelector: s.NodeSelector, NamespaceSelector: s.NamespaceSelector,
-			AllowedUses: slices.Clone(s.AllowedUses), AssignmentMode: s.AssignmentMode, Disabled: s.Disabled,
-			IPIPMode: s.IPIPMode, VXLANMode: s.VXLANMode, NATOutgoing: s.NATOutgoing,
-		},
-		Status: pool.Status{Finalizer: slices.Contains(o.Finalizers, PoolFinalizer)},
-	}
-	if !o.CreationTimestamp.IsZero() {
-		p.Created = o.CreationTimestamp.UTC()
-	}
-	var err error
-	if p.Spec.CIDR, err = parseCIDR(s.CIDR); err != nil {
-		errs = append(errs, fmt.Errorf("spec.cidr: %w", err))
-	}
-	if p.Spec.Gateway, err = parseGateway(s.Gateway); err != nil {
-		errs = append(errs, fmt.Errorf("spec.gateway: %w", err))
-	}
-	// A backup tool can give a new object the status of an older one.
-	isCopied := o.Status.ObservedUID != "" && o.Status.ObservedUID != o.UID
-	for _, c := range o.Status.Conditions {
-		if c.Type == ConditionAllocatable && !isCopied {
-			p.Status.Allocatable = c.Status == ConditionTrue
-			p.Status.Reason, p.Status.Message, p.Status.ObservedGeneration = c.Reason, c.Message, c.ObservedGeneration
-		}
-	}
-	if errs != nil {
-		return pool.Pool{}, errors.Join(errs...)
-	}
-	p.Spec = p.Spec.WithDefaults()
-	return p, nil
-}
 
 // Reservation is an IPReservation.
 type Reservation struct {
@@ -213,11 +26,12 @@ type Reservation struct {
 // ReservationSpec is described at v1alpha1.IPReservationSpec.
 type ReservationSpec struct {
 	ReservedCIDRs []string `json:"reservedCIDRs,omitempty"`
+	AddressSpace  string   `json:"addressSpace,omitempty"`
 }
 
 // FromReservation returns the stored form of r.
 func FromReservation(r pool.Reservation) *Reservation {
-	o := &Reservation{Type: typeOf(KindReservation), Meta: Meta{Name: r.Name}}
+	o := &Reservation{Type: typeOf(KindReservation), Meta: Meta{Name: r.Name}, Spec: ReservationSpec{AddressSpace: r.AddressSpace}}
 	for _, c := range r.CIDRs {
 		o.Spec.ReservedCIDRs = append(o.Spec.ReservedCIDRs, c.String())
 	}
@@ -227,7 +41,7 @@ func FromReservation(r pool.Reservation) *Reservation {
 // Reservation returns the value of o.
 func (o *Reservation) Reservation() (pool.Reservation, error) {
 	var errs []error
-	r := pool.Reservation{Name: o.Name}
+	r := pool.Reservation{Name: o.Name, AddressSpace: o.Spec.AddressSpace}
 	for i, s := range o.Spec.ReservedCIDRs {
 		c, err := parseCIDR(s)
 		if err != nil {
@@ -385,39 +199,6 @@ func decodeConfig(raw []byte) (string, datastore.Config, Object, error) {
 		}
 	}
 	return o.Name, o.toValue(f).Safe(), &o, nil
-}
-
-const (
-	gatewayFirst  = "first"
-	gatewaySecond = "second"
-)
-
-func formatGateway(g pool.Gateway) string {
-	switch {
-	case g.First:
-		return gatewayFirst
-	case g.Second:
-		return gatewaySecond
-	case g.Addr.IsValid():
-		return g.Addr.String()
-	}
-	return ""
-}
-
-func parseGateway(s string) (pool.Gateway, error) {
-	switch s {
-	case "":
-		return pool.Gateway{}, nil
-	case gatewayFirst:
-		return pool.Gateway{First: true}, nil
-	case gatewaySecond:
-		return pool.Gateway{Second: true}, nil
-	}
-	a, err := netip.ParseAddr(s)
-	if err != nil || a.Zone() != "" {
-		return pool.Gateway{}, fmt.Errorf("%q is neither an address nor %q nor %q", s, gatewayFirst, gatewaySecond)
-	}
-	return pool.Gateway{Addr: a}, nil
 }
 
 func parseCIDR(s string) (netip.Prefix, error) {

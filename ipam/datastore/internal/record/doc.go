@@ -26,3 +26,19 @@ const (
 
 // PoolFinalizer keeps a deleted pool in the store while blocks of the pool exist.
 const PoolFinalizer = Group + "/pool"
+
+// SpacePoolFinalizer is the finalizer of a pool in an address space. Older versions do not know it. So their
+// collector, which cannot see the pool's blocks, does not remove it, and their agents take the pool for
+// inactive.
+const SpacePoolFinalizer = Group + "/address-space-pool"
+
+// FinalizerOf returns the finalizer of the pools in an address space.
+func FinalizerOf(space string) string {
+	if space == "" {
+		return PoolFinalizer
+	}
+	return SpacePoolFinalizer
+}
+
+// IsPoolFinalizer reports whether admission sets and removes the finalizer.
+func IsPoolFinalizer(name string) bool { return name == PoolFinalizer || name == SpacePoolFinalizer }

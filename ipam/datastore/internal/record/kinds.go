@@ -103,19 +103,15 @@ func Pools() Codec[string, pool.Pool] {
 	return Codec[string, pool.Pool]{
 		Kind: KindPool, Name: nameFromKey, Compare: strings.Compare,
 		Accept: func(name string, p pool.Pool) (string, pool.Pool, error) {
-			p.Spec = p.Spec.WithDefaults()
+			p = p.WithSpec(p.Written().WithDefaults())
 			p.Name = cmp.Or(p.Name, name)
-			err := errors.Join(checkSameName(KindPool, name, p.Name), p.Validate())
+			err := errors.Join(checkSameName(KindPool, name, p.Name), p.CheckFeatures(), p.Validate())
 			return name, p, datastore.Refused(err)
 		},
 		Encode: func(_ string, p pool.Pool) Object { return FromPool(p) },
 		Decode: func(raw []byte) (string, pool.Pool, Object, error) {
-			var o Pool
-			if err := json.Unmarshal(raw, &o); err != nil {
-				return "", pool.Pool{}, nil, err
-			}
-			p, err := o.Pool()
-			return p.Name, p, &o, err
+			o, p, err := DecodePool(raw)
+			return p.Name, p, o, err
 		},
 	}
 }

@@ -20,6 +20,8 @@ const (
 	LabelSpace = Group + "/space"
 	LabelEmpty = Group + "/empty"
 	LabelOwner = Group + "/owner"
+	// LabelAddressSpace has the address space of a record. LabelSpace is older, and is about free addresses.
+	LabelAddressSpace = Group + "/address-space"
 
 	nodePrefix = "node." + Group + "/"
 	podPrefix  = "pod." + Group + "/"
@@ -47,7 +49,7 @@ const (
 )
 
 // ownKeys are the labels and annotations that this version writes, except the labels of nodes, VMs and sticky addresses.
-var ownKeys = []string{LabelPool, LabelSpace, LabelEmpty, LabelOwner, annotationPool, AnnotationSucceeds, annotationNamedBy, AnnotationFence}
+var ownKeys = []string{LabelPool, LabelSpace, LabelEmpty, LabelOwner, LabelAddressSpace, annotationPool, AnnotationSucceeds, annotationNamedBy, AnnotationFence}
 
 // NodeLabel returns a label key for a node. Each block with the node's affinity, or with an
 // allocation of the node, has this label. The key has a hash of the node's name, because the

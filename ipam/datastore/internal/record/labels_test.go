@@ -81,7 +81,7 @@ func TestPoolLabelIsLegalAndReadsBack(t *testing.T) {
 func TestOwnIsWhatIsWritten(t *testing.T) {
 	owner := block.Host("node-a")
 	b := block.Block{CIDR: netip.MustParsePrefix("10.0.0.0/30"), Affinity: owner}.Relabel(strings.Repeat("p", 64), nil)
-	written := map[string]bool{AnnotationFence: true}
+	written := map[string]bool{AnnotationFence: true, LabelAddressSpace: true} // by kubestore
 	for _, o := range []Object{
 		FromBlock(b), FromAffinity(datastore.AffinityKey{Owner: owner, CIDR: b.CIDR}, datastore.Affinity{Pool: "v4"}), FromPool(pool.Pool{Succeeds: "u", NamedBy: []string{"front"}}),
 	} {

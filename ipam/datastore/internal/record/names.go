@@ -51,6 +51,16 @@ func HandleName(id block.HandleID) string {
 	return hashedName(string(id), string(id))
 }
 
+// NameInSpace returns the name of a block, affinity or handle in an address space, from its name in the
+// default space. The name of a space has no dot, so the result is unambiguous.
+func NameInSpace(space, name string) string {
+	joined := space + "." + name
+	if len(joined) <= maxName {
+		return joined
+	}
+	return space + "." + hashString(name)
+}
+
 // hashedName returns a legal object name. It begins with a legal form of readable, and ends with a
 // hash of identity, which makes it unique.
 func hashedName(readable, identity string) string {

@@ -19,7 +19,7 @@
 (root): the spec of each pool by its name, as JSON.
 
 If the chart makes the pod network, every pool that a pod can get unasked must work in it. Such a pool gets a
-gateway, the tunnel and NAT, unless its own values set these fields.
+gateway, the tunnel and NAT, unless its own values set these fields. A pool without ranges counts as one range.
 */}}
 {{- define "allod.pools" }}
 {{- $values := .Values }}{{ $pools := deepCopy ($values.pools | default dict) }}{{ $tunnel := $values.tunnelMode | default "VXLAN" }}
@@ -31,7 +31,13 @@ gateway, the tunnel and NAT, unless its own values set these fields.
 {{- end }}
 {{- range $name, $spec := $pools }}
 {{- if not ($spec | default dict).cidr }}{{ fail (printf "pools.%s has no cidr: set it" $name) }}{{ end }}
-{{- $isAutomatic := and (ne (toString $spec.assignmentMode) "Manual") (has "Workload" ($spec.allowedUses | default (list "Workload"))) }}
+{{- $hasAutomaticRange := false }}
+{{- range $spec.ranges | default (list dict) }}
+{{- $mode := .assignmentMode | default (empty .name | ternary "Automatic" "Manual") }}
+{{- $uses := .allowedUses | default $spec.allowedUses | default (list "Workload") }}
+{{- if and (eq $mode "Automatic") (has "Workload" $uses) }}{{ $hasAutomaticRange = true }}{{ end }}
+{{- end }}
+{{- $isAutomatic := and (ne (toString $spec.assignmentMode) "Manual") $hasAutomaticRange }}
 {{- if or (get $defaults $name) (and $isAutomatic (or $values.podCIDR $values.podCIDRv6)) }}
 {{- $familyValue := contains ":" $spec.cidr | ternary "podCIDRv6" "podCIDR" }}
 {{- if not (or (get $values $familyValue) $values.agent.networkConfig (hasKey ($values.agent.settings | default dict) "ALLOD_FAMILIES")) }}

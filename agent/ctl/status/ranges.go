@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package status
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/plaintext"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// poolPart names a range of a pool as pool.AddressRange.String does, or with an empty addressRange the whole pool.
+type poolPart struct{ pool, addressRange string }
+
+// listParts returns the ranges of a pool that pool.Select has returned, or the whole pool if it has none.
+func listParts(p pool.Pool) (parts []poolPart) {
+	for _, r := range p.Spec.Ranges {
+		parts = append(parts, poolPart{p.Name, r.String()})
+	}
+	if len(parts) == 0 {
+		return []poolPart{{pool: p.Name}}
+	}
+	return parts
+}
+
+// addFullRanges reports the ranges of a pool that are full or nearly full, although the pool has free IPs. As with
+// a pool, that is only a warning while nobody needs the range.
+func (f facts) addFullRanges(p *Part, u ipam.PoolUtilization, isNeeded map[poolPart]bool) {
+	for _, r := range u.Ranges {
+		name := fmt.Sprintf("Range %v of pool %s", r.Range, u.Name)
+		found := Finding{
+			Code: "RangeFull", State: Warning, Pools: []string{u.Name}, stopsPods: true,
+			Next: "Add addresses to the range, or see who uses it:", Command: f.showAddressesCommand(u.Name),
+		}
+		switch usable := countUsable(r.Usage); {
+		case percentUsed(r.Usage) < nearlyFull:
+			continue
+		case r.Available.Sign() > 0:
+			found.Code, found.stopsPods = "RangeNearlyFull", false
+			found.Cause = fmt.Sprintf("%s is %d%% full, with %s of %s IPs free.", name, percentUsed(r.Usage), r.Available, usable)
+		case usable.Sign() == 0:
+			found.Cause = name + " has only reserved IPs."
+			found.Next, found.Command = "Add addresses to the range, or shrink the reservation:", f.program+" show reservations"
+		case r.Cooling.Sign() > 0:
+			found.Cause = fmt.Sprintf("%s is full (%s/%s in use, %s in cooldown).", name, r.Allocated, usable, r.Cooling)
+		default:
+			found.Cause = fmt.Sprintf("%s is full (%s/%s).", name, r.Allocated, usable)
+		}
+		if isNeeded[poolPart{u.Name, r.Range.String()}] {
+			found.State = Failed
+		}
+		if users, _ := f.inspectPool(u.Name, r.Range.Contains); len(users) > 0 {
+			found.Evidence = []string{"Used by " + output.FirstFew(users) + "."}
+		}
+		p.add(found)
+	}
+}
+
+// addRangesWithoutLabels warns of the ranges that no container of a single host can use.
+func (f facts) addRangesWithoutLabels(p *Part, active pool.Pool) {
+	for _, r := range active.Spec.Ranges {
+		hasSelector := r.NamespaceSelector != "" || r.PodSelector != ""
+		if f.isEmbedded && hasSelector {
+			p.add(Finding{
+				Code: "RangeNeedsLabels", State: Warning, Pools: []string{active.Name},
+				Cause: fmt.Sprintf("Range %v of pool %s assigns no IPs, because its selectors need labels and one host has none.", r, active.Name),
+				Next:  "Remove the selectors from the range:", Command: f.program + " apply -f POOL.yaml",
+			})
+		}
+	}
+}
+
+// addPendingEdit warns of a change of the CIDR or the ranges that is not in effect.
+func (f facts) addPendingEdit(p *Part, edited pool.Pool) {
+	if edited.Edit == nil || edited.Deleting {
+		return
+	}
+	p.add(Finding{
+		Code: "PoolEditPending", State: Warning, Pools: []string{edited.Name},
+		Cause:    fmt.Sprintf("An edit of pool %s is not in effect, so its former settings apply.", edited.Name),
+		Evidence: []string{sentence(store.DescribeEdit(*edited.Edit))},
+		Next:     "Remove the obstacle, or undo the edit. For the settings in effect:", Command: f.program + " explain pool " + plaintext.Argument(edited.Name),
+	})
+}
+
+// addLeftoverGuards warns of the reservations that Allod has written for ranges that no pool has any more. That is
+// the state after a rollback of the CRDs, when the reservation alone keeps pods out of the rest of the subnet.
+func (f facts) addLeftoverGuards(p *Part) {
+	s := f.snapshot.value
+	for _, r := range s.Reservations {
+		isInUse := slices.ContainsFunc(s.AllPools(), func(of pool.Pool) bool { return store.IsGuardOfRanges(r.Name, of) })
+		if !r.IsGuard() || isInUse {
+			continue
+		}
+		p.add(Finding{
+			Code: "RangesLost", State: Warning,
+			Cause:    fmt.Sprintf("Reservation %s is left over from ranges that no pool has any more, and withholds their IPs.", r.Name),
+			Evidence: []string{"A rollback of the CRDs removes spec.ranges from all pools."},
+			Next:     "Apply the pool with its ranges again. Only if pods may get any IP of its CIDR, run:",
+			Command:  f.program + " delete ipreservation/" + plaintext.Argument(r.Name),
+		})
+	}
+}

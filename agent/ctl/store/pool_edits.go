@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package store
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// DescribeEdit says why an edit of a pool is not in effect.
+func DescribeEdit(e pool.Edit) string {
+	if e.Reason == "" {
+		return e.Explain()
+	}
+	return e.Reason + ": " + e.Explain()
+}
+
+// AnnounceResizes says for each pool whose CIDR changes what else has to change with it.
+func AnnounceResizes(p *output.Progress, done []Applied) {
+	for _, a := range done {
+		if a.resize == "" {
+			continue
+		}
+		p.Say("note: %s changes %s. Running pods keep their prefix length. Allod cannot change these for you:", a.Ref, a.resize)
+		p.Say("- kube-proxy's clusterCIDR (--cluster-cidr), if the pool is the pod network")
+		p.Say("- routers, and programs that announce the addresses, such as MetalLB or a BGP speaker")
+		p.Say(`- the address of a bridge with isGateway: no pod starts on it until you replace that address, or set "forceAddress": true`)
+	}
+}
+
+// noteHoldersOutsideRanges says how many owners have an address outside the new ranges of a pool.
+func noteHoldersOutsideRanges(done []Applied, s snapshot.Snapshot, pools []pool.Pool) {
+	for _, p := range pools {
+		a := resultOfPool(done, p.Name)
+		if a == nil || !a.HasNewAddresses {
+			continue
+		}
+		outside := 0
+		for _, b := range s.In(p.Spec.AddressSpace).Blocks {
+			if p.Spec.CIDR.Overlaps(b.CIDR) {
+				outside += len(b.OutsideRanges(p))
+			}
+		}
+		if outside > 0 {
+			a.Notes = append(a.Notes, fmt.Sprintf(`has %s in use outside its ranges. The owners keep their IPs; "allod-agent check" lists them`, output.Count(outside, "IP")))
+		}
+	}
+}
+
+// warnOfOtherSpaces warns about each applied reservation that contains addresses of a pool in another address
+// space, to which it does not apply. It stays silent if that pool never assigns these addresses anyway.
+func warnOfOtherSpaces(done []Applied, pools []pool.Pool, reservations []pool.Reservation) {
+	for _, r := range reservations {
+		i := slices.IndexFunc(done, func(a Applied) bool { return a.Ref == Ref{KindReservation, r.Name} })
+		if i < 0 {
+			continue
+		}
+		var wanted []pool.Occupied
+		for _, cidr := range r.CIDRs {
+			wanted = append(wanted, pool.Occupied{CIDR: cidr})
+		}
+		for _, p := range pools {
+			if p.Spec.AddressSpace == r.AddressSpace || len(p.Collisions(pool.NewUnassignable(p, reservations), wanted)) == 0 {
+				continue
+			}
+			setting := "without spec.addressSpace"
+			if p.Spec.AddressSpace != "" {
+				setting = "with spec.addressSpace: " + p.Spec.AddressSpace
+			}
+			done[i].Risks = append(done[i].Risks, fmt.Sprintf("does not apply to pool %s (%v), which is in another address space. "+
+				"To reserve the addresses there, create a reservation %s", p.Name, p.Spec.CIDR, setting))
+		}
+	}
+}
+
+// checkNoGuards refuses a change or the deletion of the reservations that belong to the ranges of these pools.
+// Admission would undo it, and this version would ignore the reservation meanwhile.
+func checkNoGuards(refs []Ref, pools []pool.Pool) error {
+	var errs []error
+	for _, r := range refs {
+		isGuarded := func(p pool.Pool) bool { return r.Kind == KindReservation && IsGuardOfRanges(r.Name, p) }
+		if i := slices.IndexFunc(pools, isGuarded); i >= 0 {
+			errs = append(errs, fmt.Errorf("%s: it is Allod's own, and keeps older versions inside the ranges of pool %s; "+
+				"leave it out, and change the pool's spec.ranges instead", r, pools[i].Name))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// IsGuardOfRanges reports whether admission maintains the reservation with this name for the ranges of p, which may
+// be those of a waiting edit.
+func IsGuardOfRanges(name string, p pool.Pool) bool {
+	return len(p.Spec.Ranges)+len(p.Written().Ranges) > 0 && name == pool.GuardName(p.Name)
+}

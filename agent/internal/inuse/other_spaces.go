@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package inuse
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"net/netip"
+	"slices"
+
+	"go4.org/netipx"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/allod/allod/gc"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+)
+
+// podAddress is an address on one interface of a pod.
+type podAddress struct {
+	addr           netip.Addr
+	podUID, ifName string
+}
+
+// withoutOtherSpaces returns those of the reported addresses in ranges that may belong to the address space.
+//
+// A pod's report does not name the space. An address belongs to another space if that one has a record of it for the
+// same pod and interface, with a container ID, because only the ADD or the node's agent writes such a record. Every
+// other address may belong to this space. A record too many is safe, and is released with its pod.
+func withoutOtherSpaces(
+	ctx context.Context, spaces *datastore.Spaces, space string, ranges *netipx.IPSet, reported iter.Seq[gc.Holder],
+) (iter.Seq[gc.Holder], error) {
+	others, err := spaces.Pools.List(ctx, datastore.Query{})
+	if err != nil {
+		return nil, fmt.Errorf("list IP pools: %w", err)
+	}
+	var holders []gc.Holder
+	elsewhere := map[podAddress]bool{}
+	hasOverlap := false
+	for _, e := range others {
+		p := e.Value
+		if p.Spec.AddressSpace == space || !ranges.OverlapsPrefix(p.Spec.CIDR) {
+			continue
+		}
+		if !hasOverlap { // The pods are read before the blocks, which then have the record of each pod.
+			holders, hasOverlap = slices.Collect(reported), true
+		}
+		blocks, err := spaces.Open(p.Spec.AddressSpace).Blocks.List(ctx, datastore.Query{Pool: p.Name})
+		if apierrors.IsForbidden(err) || apierrors.IsNotFound(err) {
+			continue // A space that lacks its CRDs or permissions must not stop the others.
+		}
+		if err != nil {
+			return nil, fmt.Errorf("list the blocks of IP pool %s, which has the same addresses: %w", p.Name, err)
+		}
+		for _, b := range blocks {
+			for addr, slot := range b.Value.All() {
+				for _, o := range []block.Owner{slot.Active, slot.Alternate} {
+					if slot.State == block.Allocated && o.ContainerID != "" {
+						elsewhere[podAddress{addr, o.PodUID, o.IfName}] = true
+					}
+				}
+			}
+		}
+	}
+	if !hasOverlap {
+		return reported, nil
+	}
+	return slices.Values(slices.DeleteFunc(holders, func(h gc.Holder) bool { return elsewhere[podAddress{h.Addr, h.PodUID, h.IfName}] })), nil
+}

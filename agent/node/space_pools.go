@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package node
+
+import (
+	"context"
+	"iter"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// This file tells whether address spaces are in use, without a call to the API server.
+
+type poolEntry = datastore.Entry[string, pool.Pool]
+
+// allPools is the table of the pools of all address spaces. The cache of the default space watches it, and ignores
+// the other pools. allPools keeps them, so that the agent needs no second watch.
+type allPools struct {
+	datastore.Table[string, pool.Pool]
+	// spacesChanged is called after a pool outside the default space has appeared or become active. The collector or
+	// a migration may have recorded addresses of this node in it.
+	spacesChanged func()
+
+	mu    sync.Mutex
+	pools map[string]poolEntry // nil until the first watch is complete
+}
+
+// Watch implements datastore.Table.
+func (t *allPools) Watch(ctx context.Context) iter.Seq2[datastore.Change[string, pool.Pool], error] {
+	return func(yield func(datastore.Change[string, pool.Pool], error) bool) {
+		seen := map[string]poolEntry{}
+		for c, err := range t.Table.Watch(ctx) {
+			if err == nil && t.applyChange(seen, c) {
+				t.spacesChanged()
+			}
+			if !yield(c, err) {
+				return
+			}
+		}
+	}
+}
+
+// applyChange applies c to the copy of one watch, which replaces the previous copy once it is complete. It reports
+// whether spacesChanged is due.
+func (t *allPools) applyChange(seen map[string]poolEntry, c datastore.Change[string, pool.Pool]) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	switch c.Kind {
+	case datastore.Synced:
+		t.pools = seen
+		return true
+	case datastore.Deleted:
+		delete(seen, c.Entry.Key)
+		return false
+	}
+	wasActive := seen[c.Entry.Key].Value.Status.Allocatable
+	seen[c.Entry.Key] = c.Entry
+	return c.Entry.Value.Spec.AddressSpace != "" && !wasActive
+}
+
+// listWatched is List, from the copy if the query allows that.
+func (t *allPools) listWatched(ctx context.Context, q datastore.Query) ([]poolEntry, error) {
+	t.mu.Lock()
+	isKnown := t.pools != nil
+	entries := slices.SortedFunc(maps.Values(t.pools), func(x, y poolEntry) int { return strings.Compare(x.Key, y.Key) })
+	t.mu.Unlock()
+	if !isKnown || !q.MayBeStale {
+		return t.List(ctx, q)
+	}
+	return entries, nil
+}
+
+// listOutside returns the pools of all address spaces but one, from the copy. isKnown is false if there is no copy yet.
+func (t *allPools) listOutside(space string) (pools []pool.Pool, isKnown bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, e := range t.pools {
+		if e.Value.Spec.AddressSpace != space {
+			pools = append(pools, e.Value)
+		}
+	}
+	return pools, t.pools != nil
+}
+
+// spacesMarker is an empty file in the state directory of a node that has used an address space. A DEL in direct
+// mode reads no pools. It looks for blocks in other spaces only if this file exists or its network names a space.
+const spacesMarker = "uses-address-spaces"
+
+// markSpacesUsed ignores errors, because the DEL of a network in a space does not depend on the marker.
+func markSpacesUsed(stateDir string) {
+	_ = os.MkdirAll(stateDir, 0o700)
+	_ = os.WriteFile(filepath.Join(stateDir, spacesMarker), nil, 0o600)
+}
+
+func hasUsedSpaces(stateDir string) bool {
+	_, err := os.Stat(filepath.Join(stateDir, spacesMarker))
+	return err == nil
+}
+
+// listSpacesWithBlocks returns the address spaces in which the node has blocks. An account that may not list them
+// has the permissions of an older version, and cannot have allocated there.
+func listSpacesWithBlocks(ctx context.Context, store *datastore.Spaces, node string) ([]string, error) {
+	names, err := store.WithBlocks(ctx, node)
+	if apierrors.IsForbidden(err) {
+		return nil, nil
+	}
+	return names, err
+}

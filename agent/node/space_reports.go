@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package node
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/sweep"
+	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// A pod reports its addresses without their address space. If a space has a complete record of an address, that is
+// one with the pod, the interface and a container ID, the other spaces ignore the report. Otherwise every space that
+// has a pool with the address records it, and the DEL or the collector releases all of these records. Such a record
+// is a guess. It gets no container ID, so that no other space takes it for a complete one.
+
+// otherSpaces is what one address space knows about the others.
+type otherSpaces struct {
+	own   string
+	pools []pool.Pool
+	held  []ipam.Holding // of this node
+}
+
+// readOthersThan returns the function readOtherSpaces for the adopter of s. The caller of that function holds the
+// host lock. A space that the API server refuses to show is left out, so that it does not stop the ADDs of s.
+func (all *spaces) readOthersThan(s *space) func(context.Context) (otherSpaces, error) {
+	return func(ctx context.Context) (otherSpaces, error) {
+		entries, err := all.pools.listWatched(ctx, datastore.Query{MayBeStale: true})
+		if err != nil {
+			return otherSpaces{}, fmt.Errorf("list IP pools: %w", err)
+		}
+		others := otherSpaces{own: s.AddressSpace}
+		for _, e := range entries {
+			if e.Value.Spec.AddressSpace != s.AddressSpace {
+				others.pools = append(others.pools, e.Value)
+			}
+		}
+		all.openReported() // a search may have run before the pods were known
+		if err := all.discoverIfDue(ctx); kube.IsOutage(err) {
+			return others, err
+		}
+		for _, other := range all.list() {
+			if other == s {
+				continue
+			}
+			held, err := other.lib.OwnHoldings(ctx, all.node)
+			if kube.IsOutage(err) {
+				return others, err
+			}
+			others.held = slices.Concat(others.held, held, other.adopter.listLost())
+		}
+		return others, nil
+	}
+}
+
+// listRecordsOutside returns the function listElsewhere for the otherNodes of an address space.
+func (all *spaces) listRecordsOutside(space string) func(context.Context, []netip.Addr) ([]ipam.Holding, error) {
+	return func(ctx context.Context, addrs []netip.Addr) (held []ipam.Holding, err error) {
+		pools, _ := all.pools.listOutside(space) // without these records more addresses are withheld
+		for _, p := range pools {
+			if !p.Status.Finalizer || !slices.ContainsFunc(addrs, p.Spec.CIDR.Contains) {
+				continue
+			}
+			blocks, err := all.store.Spaces.Open(p.Spec.AddressSpace).Blocks.List(ctx, datastore.Query{Pool: p.Name})
+			if err != nil {
+				return nil, fmt.Errorf("list the blocks of pool %s: %w", p.Name, err)
+			}
+			for _, e := range blocks {
+				for _, addr := range addrs {
+					if slot, _ := e.Value.Slot(addr); slot.State == block.Allocated {
+						held = append(held, ipam.Holding{Addr: addr, Attributes: ipam.Attributes{Slot: slot}})
+					}
+				}
+			}
+		}
+		return held, nil
+	}
+}
+
+// withoutRecorded returns the pods without those of their reported addresses of which held has a complete record.
+func withoutRecorded(pods []kube.PodState, held []ipam.Holding) []kube.PodState {
+	pods = slices.Clone(pods)
+	for i, p := range pods {
+		isRecorded := func(addr netip.Addr, ifName string) bool {
+			isComplete := func(o block.Owner) bool { return o.ContainerID != "" && o.IfName == ifName && p.Is(o.PodUID) }
+			return slices.ContainsFunc(held, func(h ipam.Holding) bool {
+				return h.Addr == addr && (isComplete(h.Active) || isComplete(h.Alternate))
+			})
+		}
+		pods[i].IPs = slices.DeleteFunc(slices.Clone(p.IPs), func(addr netip.Addr) bool { return isRecorded(addr, FirstInterface) })
+		pods[i].Secondary = slices.DeleteFunc(slices.Clone(p.Secondary), func(r kubefacts.ReportedAddress) bool { return isRecorded(r.Addr, r.Interface) })
+	}
+	return pods
+}
+
+// mayHave reports whether a reported address may belong to another space. Outside the default space that is always
+// so, because the pool of the default space may be among the lost objects.
+func (o otherSpaces) mayHave(addr netip.Addr) bool {
+	return o.own != "" || slices.ContainsFunc(o.pools, func(p pool.Pool) bool { return p.Spec.CIDR.Contains(addr) })
+}
+
+// markGuesses marks the uses that may belong to another space, and removes their container ID. A lost allocation
+// is no guess, because this space has had it.
+func (o otherSpaces) markGuesses(uses []use, lost []ipam.Holding) {
+	for i, u := range uses {
+		wasLost := slices.ContainsFunc(lost, func(h ipam.Holding) bool { return useOf(h) == u })
+		if u.tunnel == "" && !wasLost && o.mayHave(u.addr) {
+			uses[i].isGuess = true
+			uses[i].owner.ContainerID = ""
+		}
+	}
+}
+
+// listContested returns the reported addresses that may belong to another space, and that held lacks for their pod.
+// If two pods report one address, a space can record only one of them, and may pick the wrong one.
+func (o otherSpaces) listContested(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, network string, held []ipam.Holding) []use {
+	var contested []use
+	for _, p := range pods {
+		contested = append(contested, dropRecorded(listUses([]kube.PodState{p}, sandboxes, nil, network), held)...)
+	}
+	return slices.DeleteFunc(contested, func(u use) bool { return !o.mayHave(u.addr) })
+}
+
+func (a *adopter) setContested(uses []use) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.contested = uses
+}
+
+// listContested returns the contested addresses whose pods still use them. No new pod may get one, even after the
+// pod that is recorded for it has ended.
+func (a *adopter) listContested() (addrs []netip.Addr) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if len(a.contested) == 0 {
+		return nil
+	}
+	pods := a.pods()
+	a.contested = slices.DeleteFunc(a.contested, func(u use) bool {
+		reports := func(p kube.PodState) bool {
+			return p.Is(u.owner.PodUID) && slices.Contains(reportedAddresses(p), u.addr)
+		}
+		return a.hadDel(u.owner) || !slices.ContainsFunc(pods, reports)
+	})
+	for _, u := range a.contested {
+		addrs = append(addrs, u.addr)
+	}
+	return addrs
+}
+
+// listLost returns the allocations that the store has lost and not taken back.
+func (a *adopter) listLost() []ipam.Holding {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return slices.Concat(a.lost, a.remembered)
+}

@@ -1,0 +1,306 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package node
+
+import (
+	"context"
+	"log/slog"
+	"net/netip"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+	"golang.org/x/sync/semaphore"
+
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/vms"
+	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/warm"
+	"github.com/allod/allod/ipam/wake"
+	"github.com/allod/allod/tunnel"
+	"github.com/allod/allod/vmipam"
+)
+
+// space has the parts of the agent that exist once for each address space.
+type space struct {
+	*direct.Service // its WithTimeout must be set
+
+	node    string
+	log     *slog.Logger
+	dels    *servedDels // common to all spaces
+	cache   *warm.Store
+	lib     *ipam.Client
+	vms     *vmipam.Client
+	adopter *adopter
+	others  *otherNodes
+	pools   *poolGate
+	ready   *gate
+	// compared is shut while the adopter records addresses. ADDs wait only for ready.
+	compared *gate
+	// cachedAddresses, unless nil, returns the addresses of a repeated ADD without the store, or nil.
+	cachedAddresses func(context.Context, agentapi.AddRequest) []agentapi.Address
+	// awaitNetwork, unless nil, waits until the node's network serves new addresses.
+	awaitNetwork func(context.Context, []agentapi.Address) error
+	// linkAddresses, unless nil, returns the addresses of the node's tunnel links.
+	linkAddresses func() map[netip.Addr]tunnel.Type
+	// parts run from the start of the space until the agent stops.
+	parts []func(context.Context) error
+}
+
+// listCachedHoldings returns the node's allocations as they were last read or written. It makes no call.
+func (s *space) listCachedHoldings() []ipam.Holding {
+	var all []ipam.Holding
+	for _, e := range s.cache.LastSeen() {
+		all = append(all, ipam.HoldingsIn(e, s.node)...)
+	}
+	return all
+}
+
+// mayEndWith reports whether a DEL may release h. A record that was made from a pod's report has no container ID,
+// and may lack the interface.
+func mayEndWith(h ipam.Holding, r agentapi.DelRequest) bool {
+	isRecordedByPod := h.Active.ContainerID == "" && r.Pod.UID != "" && h.Active.PodUID == r.Pod.UID
+	return isRecordedByPod || h.Holds(block.Attachment(r.Attachment))
+}
+
+// discoverAgainAfter is the pause after a failed search for the node's address spaces.
+const discoverAgainAfter = 5 * time.Second
+
+// spaces has the address spaces that the agent serves. A space is started by its first request, or when the node
+// turns out to have blocks or pods in it. On a cluster whose pools are all in the default space, nothing here makes
+// a call.
+type spaces struct {
+	router   *direct.Router
+	store    datastore.Store // of the default space
+	pools    *allPools
+	node     string
+	stateDir string
+	pods     func() []kube.PodState // of this node
+	build    func(datastore.Store) *space
+	log      *slog.Logger
+
+	changed     wake.Signal         // pending if a space waits for its start, or a search is due
+	mustSearch  atomic.Bool         // another writer may have given the node blocks in a space
+	discovering *semaphore.Weighted // held during a search
+
+	mu     sync.Mutex
+	opened []*space // in the order of their start, so the default space is the first
+}
+
+// newSpaces makes no call. The caller opens the default space before any other.
+func newSpaces(store datastore.Store, node, stateDir string, pods func() []kube.PodState, build func(datastore.Store) *space, log *slog.Logger) *spaces {
+	all := &spaces{
+		store: store, node: node, stateDir: stateDir, pods: pods, build: build, log: log,
+		changed: wake.New(), discovering: semaphore.NewWeighted(1),
+	}
+	all.pools = &allPools{Table: store.Spaces.Pools, spacesChanged: all.requestSearch}
+	all.store.Pools = datastore.PoolsIn(all.pools, "")
+	all.router = &direct.Router{
+		Store: store.Spaces, ListPools: all.pools.listWatched, ListUsed: all.listUsed,
+		Open: func(name string) direct.Space {
+			s := all.open(name)
+			return direct.Space{Service: s.Service, Client: s.lib}
+		},
+	}
+	return all
+}
+
+func (all *spaces) list() []*space {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	return slices.Clone(all.opened)
+}
+
+// find returns a space, or nil if it has not been opened.
+func (all *spaces) find(name string) *space {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	return all.findLocked(name)
+}
+
+func (all *spaces) findLocked(name string) *space {
+	if i := slices.IndexFunc(all.opened, func(s *space) bool { return s.AddressSpace == name }); i >= 0 {
+		return all.opened[i]
+	}
+	return nil
+}
+
+// open returns a space. If it is new, run starts it.
+func (all *spaces) open(name string) *space {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if s := all.findLocked(name); s != nil {
+		return s
+	}
+	store := all.store
+	if name != "" {
+		store = store.Spaces.Open(name)
+		markSpacesUsed(all.stateDir)
+	}
+	s := all.build(store)
+	all.opened = append(all.opened, s)
+	all.changed.Notify()
+	return s
+}
+
+// run runs the parts of each space, and searches for further spaces, until ctx ends or a part fails.
+func (all *spaces) run(ctx context.Context) error {
+	g, ctx := errgroup.WithContext(ctx)
+	searchDue := wake.New()
+	g.Go(func() error { return all.runSearches(ctx, searchDue) })
+	for started := 0; ; {
+		for _, s := range all.list()[started:] {
+			for _, part := range s.parts {
+				g.Go(func() error { return part(ctx) })
+			}
+			started++
+		}
+		searchDue.Notify()
+		select {
+		case <-all.changed:
+		case <-ctx.Done():
+			return g.Wait()
+		}
+	}
+}
+
+func (all *spaces) runSearches(ctx context.Context, due wake.Signal) error {
+	var retry <-chan time.Time
+	for {
+		select {
+		case <-due:
+		case <-retry:
+		case <-ctx.Done():
+			return nil
+		}
+		retry = nil
+		limited, cancel := context.WithTimeout(ctx, adoptTimeout)
+		err := all.discoverIfDue(limited)
+		cancel()
+		if err != nil {
+			all.log.DebugContext(ctx, "this node's address spaces are not known yet", "err", err)
+			retry = time.After(discoverAgainAfter)
+		}
+	}
+}
+
+func (all *spaces) requestSearch() {
+	all.mustSearch.Store(true)
+	all.changed.Notify()
+}
+
+// invalidate must be called after direct mode has written.
+func (all *spaces) invalidate() {
+	for _, s := range all.list() {
+		s.cache.Invalidate()
+	}
+	all.requestSearch()
+}
+
+// discoverIfDue calls discover if requestSearch was called since the last search. It waits for a search that is
+// under way.
+func (all *spaces) discoverIfDue(ctx context.Context) error {
+	if !all.mayExist() {
+		return nil
+	}
+	if err := all.discovering.Acquire(ctx, 1); err != nil {
+		return err
+	}
+	defer all.discovering.Release(1)
+	if !all.mustSearch.Swap(false) {
+		return nil
+	}
+	err := all.discover(ctx)
+	if err != nil {
+		all.mustSearch.Store(true)
+	}
+	return err
+}
+
+// mayExist reports whether the node may have blocks outside the default space. The pools tell that once they are known.
+func (all *spaces) mayExist() bool {
+	others, isKnown := all.pools.listOutside("")
+	return len(others) > 0 || (!isKnown && hasUsedSpaces(all.stateDir))
+}
+
+// discover opens each space in which the node has blocks, or may have running pods.
+func (all *spaces) discover(ctx context.Context) error {
+	if !all.mayExist() {
+		return nil
+	}
+	all.openReported()
+	names, err := listSpacesWithBlocks(ctx, all.store.Spaces, all.node)
+	for _, name := range names {
+		all.open(name)
+	}
+	return err
+}
+
+// openReported opens each space that has an active pool with an address that a pod of this node reports. The node
+// has no block there if the store has lost it, and then only the adopter of that space can record the address again.
+func (all *spaces) openReported() {
+	pools, _ := all.pools.listOutside("")
+	if len(pools) == 0 {
+		return
+	}
+	reported := listAllReported(all.pods())
+	for _, p := range pools {
+		if p.Status.Allocatable && slices.ContainsFunc(reported, p.Spec.CIDR.Contains) {
+			all.open(p.Spec.AddressSpace)
+		}
+	}
+}
+
+// listUsed implements direct.Router.ListUsed. If a cache has the attachment of a DEL, the DEL needs no other space.
+// Otherwise only the store can prove that there is nothing to release (INV-10).
+func (all *spaces) listUsed(ctx context.Context, del *agentapi.DelRequest) (names []string, err error) {
+	usesSpaces := len(all.list()) > 1 || all.mayExist()
+	if del != nil && usesSpaces {
+		if names, ok := all.findAttachment(ctx, *del); ok {
+			return names, nil
+		}
+	}
+	err = all.discover(ctx)
+	for _, s := range all.list() {
+		names = append(names, s.AddressSpace)
+	}
+	return names, err
+}
+
+// findAttachment returns the spaces whose caches have something to release for a DEL. ok is false unless one of
+// them has the attachment itself.
+func (all *spaces) findAttachment(ctx context.Context, r agentapi.DelRequest) (names []string, ok bool) {
+	if all.discoverIfDue(ctx) != nil {
+		return nil, false
+	}
+	for _, s := range all.list() {
+		held, err := s.lib.OwnHoldings(ctx, all.node)
+		if err != nil || slices.ContainsFunc(held, func(h ipam.Holding) bool { return mayEndWith(h, r) }) {
+			names = append(names, s.AddressSpace)
+		}
+		ok = ok || slices.ContainsFunc(held, func(h ipam.Holding) bool { return h.Holds(block.Attachment(r.Attachment)) })
+	}
+	return names, ok
+}
+
+func (all *spaces) countConflicts() (n int) {
+	for _, s := range all.list() {
+		n += s.adopter.countConflicts()
+	}
+	return n
+}
+
+func (all *spaces) listForVMs() (list []vms.Space) {
+	for _, s := range all.list() {
+		list = append(list, vms.Space{IPAM: s.lib, VMs: s.vms})
+	}
+	return list
+}

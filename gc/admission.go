@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package gc
+
+import (
+	"maps"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/allod/allod/ipam/pool"
+)
+
+// admissionRecheck is the longest time between two admissions while a pool needs one whose result the State cannot
+// predict.
+const admissionRecheck = 10 * time.Minute
+
+// admissionHints limits the admissions that may change nothing, because each of them lists all blocks. The State
+// does not know the features of the agents, nor whether the CRD can store the active spec of a pool. So a pool that
+// waits for either causes one admission after each hint that the result may be another.
+type admissionHints struct {
+	count int       // all hints so far
+	tried int       // the count at the pass before the last successful admission
+	timed time.Time // when admissionRecheck last gave a hint
+	// isUrgent says that an obstacle may have gone since the last pass.
+	isUrgent bool
+	// narrowing are the CIDRs of the pools whose edit waited for blocks at the last pass.
+	narrowing []netip.Prefix
+	// hasNewFeatures says that a pool waited for the agents at the last pass, or was about to.
+	hasNewFeatures bool
+}
+
+// noteAgents notes that the agents, the nodes or the nodes with blocks have changed.
+func (h *admissionHints) noteAgents() {
+	if h.hasNewFeatures {
+		h.count++
+		h.isUrgent = true
+	}
+}
+
+// noteUnused notes that a block has no address any more, or that a block or an affinity was deleted.
+func (h *admissionHints) noteUnused(cidr netip.Prefix) {
+	h.isUrgent = h.isUrgent || slices.ContainsFunc(h.narrowing, cidr.Overlaps)
+}
+
+// planAdmission decides whether the Plan calls ipam.Client.ReconcilePools.
+func (p *pass) planAdmission() {
+	hints := &p.state.hints
+	hints.isUrgent, hints.narrowing, hints.hasNewFeatures = false, nil, false
+	if p.now.Sub(hints.timed) >= admissionRecheck {
+		hints.count++
+		hints.timed = p.now
+	}
+	p.plan.Admit, p.plan.hints = p.state.Unadmitted(), hints.count
+	for _, q := range p.pools {
+		hints.hasNewFeatures = hints.hasNewFeatures || len(q.NewFeatures()) > 0
+		if q.Edit != nil && q.Edit.Reason == pool.ReasonAddressesInUse {
+			hints.narrowing = append(hints.narrowing, q.Spec.CIDR)
+			p.planNarrowing(q)
+		}
+	}
+}
+
+// planNarrowing plans an admission if only empty blocks lie outside the narrower CIDR that q waits for, because
+// admission releases them.
+func (p *pass) planNarrowing(q pool.Pool) {
+	next := q.WithSpec(q.Written())
+	hasFree, hasCooling := false, false
+	for cidr, r := range p.state.blocks.items {
+		switch {
+		case !q.HasBlock(cidr) || next.HasBlock(cidr):
+		case len(r.held) > 0:
+			return
+		case p.isFree(r):
+			hasFree = true
+		default:
+			hasCooling = true
+		}
+	}
+	if hasCooling {
+		p.state.hints.isUrgent = true // The end of a cooldown changes no block.
+	} else if hasFree {
+		p.plan.Admit = true
+	}
+}
+
+// Unadmitted reports whether admission has something to store: another decision of [pool.Decide], the guard of a
+// pool's ranges, or a pool's active spec. It is cheap enough to call after each change of a pool.
+//
+// A pool that waits for the agents, or whose active spec an older CRD drops, counts only until the next admission has
+// succeeded. It counts again after a change that may have removed the obstacle.
+func (s *State) Unadmitted() bool {
+	pools := slices.Collect(maps.Values(s.pools.items))
+	reservations := slices.Collect(maps.Values(s.reservations.items))
+	evidence := pool.Evidence{
+		Ranges:      make([]pool.Range, 0, len(s.blocks.items)+len(s.affinities.items)),
+		IsAllocated: func(a netip.Addr) bool { return s.heldAt(a, pools) != nil },
+		Lacking:     map[pool.Feature][]string{},
+	}
+	for cidr, r := range s.blocks.items {
+		evidence.Ranges = append(evidence.Ranges, pool.Range{Pool: r.pool, CIDR: cidr})
+	}
+	for k, a := range s.affinities.items {
+		evidence.Ranges = append(evidence.Ranges, pool.Range{Pool: a.Pool, CIDR: k.CIDR})
+	}
+	// Assume that every new feature must wait. A pool whose status does not say so yet then needs an admission.
+	for _, feature := range pool.KnownFeatures() {
+		evidence.Lacking[feature] = []string{unknownNode}
+	}
+	for i, want := range pool.Decide(pools, evidence) {
+		stored := pools[i]
+		_, isGuardWrong := pool.PlanGuard(stored, want, reservations)
+		if isGuardWrong || !withoutWaitingNodes(stored).HasSameDecision(withoutWaitingNodes(want)) {
+			return true
+		}
+		isUnrecorded := want.IsSpecRecorded && !stored.IsSpecRecorded
+		if s.hints.count != s.hints.tried && (isUnrecorded || IsWaitingForAgents(stored)) {
+			return true
+		}
+	}
+	return false
+}
+
+// IsWaitingForAgents reports whether p, or its edit, is held back until all agents report its features.
+func IsWaitingForAgents(p pool.Pool) bool {
+	return p.Status.Reason == pool.ReasonWaitingForAgents || (p.Edit != nil && p.Edit.Reason == pool.ReasonWaitingForAgents)
+}
+
+// withoutWaitingNodes returns p without the messages that name the nodes for which it waits.
+func withoutWaitingNodes(p pool.Pool) pool.Pool {
+	if p.Status.Reason == pool.ReasonWaitingForAgents {
+		p.Status.Message = ""
+	}
+	if p.Edit != nil && p.Edit.Reason == pool.ReasonWaitingForAgents {
+		edit := *p.Edit
+		edit.Message = ""
+		p.Edit = &edit
+	}
+	return p
+}

@@ -1,0 +1,248 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package gc
+
+import (
+	"context"
+	"net/netip"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/ipam/wake"
+)
+
+// editedCluster has a running collector and the active pool "v4", 10.0.0.0/28 with two blocks.
+type editedCluster struct {
+	*reportingCluster
+	agentsChanged wake.Signal
+	hasOldAgent   atomic.Bool
+	hasOldCRD     atomic.Bool  // it drops the active spec
+	admissions    atomic.Int64 // each lists all blocks
+}
+
+// countedPools counts the strict lists, with which admission begins.
+type countedPools struct {
+	datastore.Table[string, pool.Pool]
+	count *atomic.Int64
+}
+
+func (t countedPools) List(ctx context.Context, q datastore.Query) ([]datastore.Entry[string, pool.Pool], error) {
+	if q.Strict {
+		t.count.Add(1)
+	}
+	return t.Table.List(ctx, q)
+}
+
+func testEdits(t *testing.T, hasOldCRD bool, test func(c *editedCluster)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		mem := memstore.New(memstore.Options{AdmitLater: true})
+		c := &editedCluster{reportingCluster: &reportingCluster{t: t, mem: mem, store: mem.Store(), pods: map[string]Holder{}}, agentsChanged: wake.New()}
+		c.hasOldCRD.Store(hasOldCRD)
+		store := c.store
+		store.Pools = countedPools{store.Pools, &c.admissions}
+		store.PoolStatus = func(ctx context.Context, e datastore.Entry[string, pool.Pool]) (datastore.Entry[string, pool.Pool], error) {
+			e.Value.IsSpecRecorded = e.Value.IsSpecRecorded && !c.hasOldCRD.Load()
+			return c.store.PoolStatus(ctx, e)
+		}
+		client := ipam.New(store, ipam.Options{InUse: c.inUse, NodesLacking: func(context.Context, pool.Feature) ([]string, error) {
+			if c.hasOldAgent.Load() {
+				return []string{"node-a"}, nil
+			}
+			return nil, nil
+		}})
+		r := NewRunner(Options{Store: store, Client: client, Facts: c, Live: livePods{c.reportingCluster}, InUse: c.inUse, AgentsChanged: c.agentsChanged})
+		ctx, cancel := context.WithCancel(t.Context())
+		var running sync.WaitGroup
+		defer running.Wait()
+		defer cancel()
+		running.Go(func() { _ = r.Run(ctx) })
+		c.createPool()
+		after(time.Minute)
+		test(c)
+	})
+}
+
+func (c *editedCluster) getPool() pool.Pool {
+	c.t.Helper()
+	synctest.Wait()
+	e, err := c.store.Pools.Get(c.t.Context(), "v4")
+	c.must(err)
+	return e.Value
+}
+
+// edit changes the pool, and returns it after the time in which the collector must have decided.
+func (c *editedCluster) edit(cidr string, ranges ...pool.AddressRange) pool.Pool {
+	c.t.Helper()
+	e, err := c.store.Pools.Get(c.t.Context(), "v4")
+	c.must(err)
+	e.Value = e.Value.WithSpec(pool.Spec{CIDR: netip.MustParsePrefix(cidr), BlockSize: 29, Ranges: ranges}.WithDefaults())
+	_, err = c.store.Pools.Update(c.t.Context(), e)
+	c.must(err)
+	after(changeDelay)
+	return c.getPool()
+}
+
+// wantQuiet fails if there are more than so many admissions in an hour in which nothing changes.
+func (c *editedCluster) wantQuiet(limit int64) {
+	c.t.Helper()
+	after(2 * time.Minute)
+	before := c.admissions.Load()
+	after(time.Hour)
+	if n := c.admissions.Load() - before; n > limit {
+		c.t.Errorf("%d admissions in an idle hour; want at most %d", n, limit)
+	}
+}
+
+const rechecksPerHour = int64(time.Hour / admissionRecheck)
+
+var firstAddresses = pool.AddressRange{Addresses: []pool.Interval{"10.0.0.1-10.0.0.3"}}
+
+func TestWideningRecordsTheNewPart(t *testing.T) {
+	testEdits(t, false, func(c *editedCluster) {
+		c.run("node-a", "old")
+		c.report("node-b", "foreign", netip.MustParseAddr("10.0.0.20"))
+		if p := c.edit("10.0.0.0/27"); p.Edit != nil {
+			c.t.Fatalf("the edit is not in effect: %+v", p.Edit)
+		}
+		c.wantRecorded()
+		c.wantQuiet(0)
+	})
+}
+
+func TestNarrowingFollowsTheLastPod(t *testing.T) {
+	testEdits(t, false, func(c *editedCluster) {
+		cfg := datastore.ConfigDefaults()
+		cfg.IPCooldown = 45 * time.Second
+		_, err := c.store.Config.Create(c.t.Context(), datastore.DefaultConfig, cfg)
+		c.must(err)
+		c.run("node-a", "outside", netip.MustParseAddr("10.0.0.9"))
+		if p := c.edit("10.0.0.0/29"); p.Edit == nil || p.Edit.Reason != pool.ReasonAddressesInUse {
+			c.t.Fatalf("the edit is %+v; want it refused", p.Edit)
+		}
+		c.wantQuiet(0)
+		c.end("outside")
+		after(cfg.IPCooldown + minPassInterval + 2*changeDelay)
+		if p := c.getPool(); p.Edit != nil || p.Spec.CIDR.Bits() != 29 {
+			c.t.Errorf("after the last pod has ended the pool has %v and the edit %+v", p.Spec.CIDR, p.Edit)
+		}
+	})
+}
+
+func TestWideningFollowsTheOverlappingPool(t *testing.T) {
+	testEdits(t, false, func(c *editedCluster) {
+		_, err := c.store.Pools.Create(c.t.Context(), "next", pool.Pool{Name: "next", Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.16/28")}.WithDefaults()})
+		c.must(err)
+		if p := c.edit("10.0.0.0/27"); p.Edit == nil || p.Edit.Reason != pool.ReasonCIDROverlap {
+			c.t.Fatalf("the edit is %+v; want it refused", p.Edit)
+		}
+		c.wantQuiet(0)
+		next, err := c.store.Pools.Get(c.t.Context(), "next")
+		c.must(err)
+		c.must(c.store.Pools.Delete(c.t.Context(), next))
+		after(3 * changeDelay)
+		if p := c.getPool(); p.Edit != nil {
+			c.t.Errorf("after the other pool is gone the edit is %+v", p.Edit)
+		}
+	})
+}
+
+func TestRangesWaitForAgentsAndKeepTheirGuard(t *testing.T) {
+	testEdits(t, false, func(c *editedCluster) {
+		c.run("node-a", "outside", netip.MustParseAddr("10.0.0.9"))
+		labelBefore := listAll(c.reportingCluster, c.store.Blocks)[0].Value.Space
+		c.hasOldAgent.Store(true)
+		if p := c.edit("10.0.0.0/28", firstAddresses); !IsWaitingForAgents(p) {
+			c.t.Fatalf("the edit is %+v; want it to wait", p.Edit)
+		}
+		c.wantQuiet(rechecksPerHour)
+		c.hasOldAgent.Store(false)
+		c.agentsChanged.Notify()
+		after(minPassInterval + 2*changeDelay)
+		if p := c.getPool(); len(p.Spec.Ranges) != 1 {
+			c.t.Fatalf("after the upgrade of the agent the edit is %+v", p.Edit)
+		}
+		if label := listAll(c.reportingCluster, c.store.Blocks)[0].Value.Space; label == labelBefore {
+			c.t.Errorf("the block outside the ranges still has the label %v", label)
+		}
+		c.wantQuiet(0)
+
+		guard := listAll(c.reportingCluster, c.store.Reservations)[0]
+		wantRepaired := func(damage string) {
+			after(changeDelay)
+			synctest.Wait()
+			if all := listAll(c.reportingCluster, c.store.Reservations); len(all) != 1 || !slices.Equal(all[0].Value.CIDRs, guard.Value.CIDRs) {
+				c.t.Errorf("after the guard was %s the reservations are %v", damage, all)
+			}
+			after(time.Minute)
+		}
+		changed := guard
+		changed.Value.CIDRs = guard.Value.CIDRs[:1]
+		_, err := c.store.Reservations.Update(c.t.Context(), changed)
+		c.must(err)
+		wantRepaired("changed")
+		deleteAll(c.reportingCluster, c.store.Reservations)
+		wantRepaired("deleted")
+	})
+}
+
+func TestActiveSpecIsRecordedOnceTheCRDHasIt(t *testing.T) {
+	testEdits(t, true, func(c *editedCluster) {
+		c.wantQuiet(rechecksPerHour)
+		c.hasOldCRD.Store(false)
+		after(admissionRecheck + maxPassInterval)
+		if !c.getPool().IsSpecRecorded {
+			c.t.Error("the active spec is not recorded")
+		}
+		c.wantQuiet(0)
+	})
+}
+
+// twoNetworks are the facts of a pod that reports only one address, and that for the interface reportedFor.
+type twoNetworks struct {
+	addr        netip.Addr
+	reportedFor string
+}
+
+func (twoNetworks) Node(string) Presence { return Present }
+
+func (f twoNetworks) Owners(of ...Holder) []Presence {
+	return Each(of, func(h Holder) Presence {
+		if h.Addr == f.addr {
+			return Present
+		}
+		return Unreported
+	})
+}
+
+func (f twoNetworks) IsOnOtherInterface(h Holder) bool {
+	return h.Addr == f.addr && h.IfName != f.reportedFor
+}
+
+// The address of a newer sandbox supersedes an older one, but not if the pod has it from another address space.
+func TestOtherInterfaceSupersedesNothing(t *testing.T) {
+	c := newCluster(t)
+	c.pool("v4", "10.0.0.0/28", 28)
+	newer := c.run("node-a", "web-0")
+	newer.ContainerID = "newer"
+	got, err := c.client().AutoAssign(t.Context(), ipam.AutoAssignRequest{
+		Num4: 1, Handle: "newer", Type: block.Workload, Host: pool.Node{Name: newer.Node}, Use: pool.UseWorkload, Owner: newer,
+	})
+	c.must(err)
+	c.hear()
+	for reportedFor, want := range map[string]int{"eth0": 1, "net1": 0} {
+		_, s := c.state.Scan(twoNetworks{got.V4[0].Addr, reportedFor}, epoch)
+		if len(s.Suspects) != want {
+			t.Errorf("with a report for %s the suspects are %v", reportedFor, s.Suspects)
+		}
+	}
+}

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kubestore
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"slices"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/codec"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+)
+
+// tablesOf returns the tables of an address space.
+func (s *Store) tablesOf(space string) datastore.Store {
+	affinities := newRecordTable(s.base, codec.Affinities(), space, reflect.TypeFor[v1alpha1.BlockAffinitySpec]())
+	affinities.resumesWatch = s.resumesAffinityWatch
+	reservations := newTable(s.base, codec.Reservations(), failOnUnreadable, reflect.TypeFor[v1alpha1.IPReservationSpec]())
+	reservations.refusesUnknownFields = true
+	return datastore.Store{
+		Blocks:       newRecordTable(s.base, codec.Blocks(), space, nil), // a block's spec keeps unknown fields itself
+		Affinities:   affinities,
+		Handles:      newRecordTable(s.base, codec.Handles(), space, reflect.TypeFor[v1alpha1.IPAMHandleSpec]()),
+		Pools:        datastore.PoolsIn(s.pools.table, space),
+		Reservations: datastore.ReservationsIn(reservations, space),
+		Config:       newTable(s.base, codec.Config(), failOnUnreadable, reflect.TypeFor[v1alpha1.IPAMConfigurationSpec]()),
+		PoolStatus:   s.pools.storeStatus,
+		Spaces: &datastore.Spaces{
+			Name: space, Open: s.tablesOf, Pools: s.pools.table, Reservations: reservations, WithBlocks: s.listSpacesWithBlocks,
+		},
+	}
+}
+
+// newRecordTable returns the table of blocks, affinities or handles in an address space. Outside the default
+// space they are objects of other kinds, which older versions never list. Their name begins with the name
+// of the space, and a label has it too.
+func newRecordTable[K comparable, V any](b base, c codec.Codec[K, V], space string, spec reflect.Type) *table[K, V] {
+	if space == "" {
+		return newTable(b, c, skipUnreadable, spec)
+	}
+	plain := c
+	c.Kind = v1alpha1.KindInSpace(plain.Kind)
+	c.Name = func(k K) string { return v1alpha1.NameInSpace(space, plain.Name(k)) }
+	c.Encode = func(k K, v V) metav1.Object {
+		o := plain.Encode(k, v)
+		o.SetName(c.Name(k))
+		labels := o.GetLabels()
+		if labels == nil {
+			labels = map[string]string{}
+		}
+		labels[v1alpha1.LabelAddressSpace] = space
+		o.SetLabels(labels)
+		o.(schema.ObjectKind).SetGroupVersionKind(v1alpha1.GroupVersion.WithKind(c.Kind)) // each of our objects has a TypeMeta
+		return o
+	}
+	t := newTable(b, c, skipUnreadable, spec)
+	t.queryKind = plain.Kind
+	t.spaceSelector = v1alpha1.LabelAddressSpace + "=" + space
+	return t
+}
+
+// listSpacesWithBlocks implements datastore.Spaces.WithBlocks. Without the CRD there is no such block.
+func (s *Store) listSpacesWithBlocks(ctx context.Context, node string) ([]string, error) {
+	const kind = v1alpha1.KindSpaceBlock
+	selector := v1alpha1.LabelSelector(v1alpha1.KindBlock, datastore.Query{Node: node})
+	items, _, err := s.base.list(ctx, v1alpha1.Resource(kind).Resource, selector, consistentList, nil)
+	if apierrors.IsNotFound(err) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, translateCallError(verbList, kind, "", err)
+	}
+	var names []string
+	for _, raw := range items {
+		var o metav1.PartialObjectMetadata
+		if err := json.Unmarshal(raw, &o); err != nil {
+			return nil, fmt.Errorf("%s %s: stored object: %w", kind, NameOf(raw), err)
+		}
+		if name := o.Labels[v1alpha1.LabelAddressSpace]; name != "" {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names), nil
+}

@@ -1,0 +1,308 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pool
+
+import (
+	"fmt"
+	"net/netip"
+	"reflect"
+	"slices"
+	"strings"
+
+	"go4.org/netipx"
+)
+
+// Edit is a new spec with another CIDR or other ranges that admission has not accepted yet. Until it does,
+// and for ever if it refuses the edit, the pool serves with its last active spec.
+type Edit struct {
+	Spec       Spec
+	Generation int64
+	// Reason and Message say why the edit is not in effect. Both are empty until admission has seen it.
+	Reason, Message string
+}
+
+// Further reasons of a status or of an [Edit].
+const (
+	// ReasonWaitingForAgents means that the agent of some node does not report a feature of the spec.
+	ReasonWaitingForAgents = "WaitingForAgents"
+	// ReasonAddressesInUse means that a narrower CIDR would cut off addresses or blocks.
+	ReasonAddressesInUse = "AddressesInUse"
+	// ReasonChecking means that the obstacle of an edit has gone, and admission is about to look again.
+	ReasonChecking = "Checking"
+)
+
+// IsRefused reports whether admission has found an obstacle.
+func (e Edit) IsRefused() bool { return e.Reason != "" && e.Reason != ReasonChecking }
+
+// Explain says why the edit is not in effect.
+func (e Edit) Explain() string {
+	if e.Message == "" {
+		return collectorActivates
+	}
+	return e.Message
+}
+
+// HasSameAddresses reports whether two specs have the same CIDR and the same ranges. Only a change of one
+// of these becomes an [Edit].
+func (s Spec) HasSameAddresses(other Spec) bool {
+	return s.CIDR == other.CIDR && reflect.DeepEqual(s.Ranges, other.Ranges)
+}
+
+// Written returns the spec as the operator wrote it, which stores keep. Disabled never waits for admission,
+// so it is always that of p.Spec.
+func (p Pool) Written() Spec {
+	if p.Edit == nil {
+		return p.Spec
+	}
+	s := p.Edit.Spec
+	s.Disabled = p.Spec.Disabled
+	return s
+}
+
+// WithSpec returns p for an update that replaces its spec, and so also a waiting edit.
+func (p Pool) WithSpec(s Spec) Pool {
+	p.Spec, p.Edit = s, nil
+	return p
+}
+
+// Footprint returns the addresses that p has or asks for: the wider of its active and its edited CIDR.
+func (p Pool) Footprint() netip.Prefix {
+	if written := p.Written().CIDR; written.Bits() < p.Spec.CIDR.Bits() {
+		return written
+	}
+	return p.Spec.CIDR
+}
+
+// changesBlocks reports whether the edit of p changes which blocks the pool can have.
+func (p Pool) changesBlocks() bool {
+	written := p.Written()
+	return written.CIDR != p.Spec.CIDR || written.BlockSize != p.Spec.BlockSize
+}
+
+// isEditSeenByOlderVersions reports whether the status says "active" for the generation of an edit that
+// still waits; see decideEdit.
+func (p Pool) isEditSeenByOlderVersions() bool {
+	return p.Edit != nil && p.Edit.Generation == p.Generation
+}
+
+// AcceptsBlock reports whether a host may begin to use the block cidr as far as an edit is concerned. A
+// host asks this after it has written its affinity. So while an edit is open, either admission sees the
+// affinity, or the host gives up a block that the edited pool would not have.
+func (p Pool) AcceptsBlock(cidr netip.Prefix) bool {
+	switch {
+	case p.Edit == nil:
+		return true
+	case p.Edit.IsRefused():
+		return p.contains(cidr)
+	}
+	return Pool{Spec: p.Edit.Spec}.HasBlock(cidr)
+}
+
+// Closing returns the parts of p in which [Pool.AcceptsBlock] accepts no block.
+func (p Pool) Closing() []netip.Prefix {
+	if p.Edit == nil || p.Edit.IsRefused() || !p.changesBlocks() {
+		return nil
+	}
+	var closing netipx.IPSetBuilder
+	closing.AddPrefix(p.Spec.CIDR)
+	if p.Edit.Spec.BlockSize == p.Spec.BlockSize {
+		closing.RemovePrefix(p.Edit.Spec.CIDR)
+	}
+	set, _ := closing.IPSet() // an invalid CIDR removes nothing
+	return set.Prefixes()
+}
+
+// Obstacle is the reason why a pool cannot get a new spec. The zero value is none.
+type Obstacle struct{ Reason, Message string }
+
+// FindObstacle returns what keeps p from getting the valid spec next. pools has all pools of its address
+// space, blocks the CIDRs of all blocks and affinities, and isAllocated may be nil if no address is.
+func FindObstacle(p Pool, next Spec, pools []Pool, blocks []netip.Prefix, isAllocated func(netip.Addr) bool) Obstacle {
+	if next.CIDR == p.Spec.CIDR && next.BlockSize == p.Spec.BlockSize {
+		return Obstacle{}
+	}
+	edited := Pool{Spec: next}
+	for _, other := range pools {
+		isInNewPart := other.Spec.CIDR.Overlaps(next.CIDR) && !p.contains(other.Spec.CIDR)
+		if other.Name != p.Name && isInNewPart && next.CIDR.Bits() < p.Spec.CIDR.Bits() {
+			return Obstacle{ReasonCIDROverlap, fmt.Sprintf("%v would overlap pool %s (%v); retire that pool, or set spec.cidr back to %v",
+				next.CIDR, other.Name, other.Spec.CIDR, p.Spec.CIDR)}
+		}
+	}
+	outside := slices.DeleteFunc(slices.Clone(blocks), func(b netip.Prefix) bool { return !p.contains(b) || edited.contains(b) })
+	if len(outside) > 0 {
+		return Obstacle{ReasonAddressesInUse, fmt.Sprintf("block %v is in use outside %v (such blocks: %d); move their pods, or set spec.cidr back to %v",
+			slices.MinFunc(outside, netip.Prefix.Compare), next.CIDR, len(outside), p.Spec.CIDR)}
+	}
+	if other, n := findOtherSize(edited, blocks); n > 0 {
+		return Obstacle{ReasonBlockSizeConflict, explainOtherSize(edited, other, n)}
+	}
+	if last, ok := p.newBroadcast(next); ok && isAllocated != nil && isAllocated(last) {
+		return Obstacle{ReasonAddressesInUse, fmt.Sprintf("%v is in use, and would be the broadcast address of %v; move its pod, or set spec.cidr back to %v",
+			last, next.CIDR, p.Spec.CIDR)}
+	}
+	return Obstacle{}
+}
+
+// newBroadcast returns the address that the narrower spec next would turn into the pods' broadcast address.
+func (p Pool) newBroadcast(next Spec) (netip.Addr, bool) {
+	last := netipx.PrefixLastIP(next.CIDR)
+	isNew := p.Spec.CIDR.Contains(last) && last != netipx.PrefixLastIP(p.Spec.CIDR)
+	return last, isNew && Role(next.CIDR, last) != "" && next.Allows(UseWorkload)
+}
+
+// FormerRole returns the special meaning that a has for pods that started before the pool was widened,
+// such as "the broadcast address of 10.0.0.0/24". They keep the old prefix length, so they could not reach
+// a pod with that address. The result is "" for an ordinary address.
+func (p Pool) FormerRole(a netip.Addr) string {
+	if !p.Spec.Allows(UseWorkload) || Role(p.Spec.CIDR, a) != "" {
+		return ""
+	}
+	for _, former := range p.FormerCIDRs {
+		if role := Role(former, a); role != "" && p.contains(former) {
+			return fmt.Sprintf("%s of %v", role, former)
+		}
+	}
+	return ""
+}
+
+// withheldByEdits returns the addresses that have a [Pool.FormerRole], or that an edit is about to make the
+// broadcast address.
+func (p Pool) withheldByEdits() []span {
+	var out []span
+	withhold := func(a netip.Addr) { out = append(out, span{numberOf(a), numberOf(a)}) }
+	for _, former := range p.FormerCIDRs {
+		for _, end := range []netip.Addr{former.Addr(), netipx.PrefixLastIP(former)} {
+			if p.FormerRole(end) != "" {
+				withhold(end)
+			}
+		}
+	}
+	if p.Edit != nil {
+		if last, ok := p.newBroadcast(p.Edit.Spec); ok {
+			withhold(last)
+		}
+	}
+	return out
+}
+
+// maxFormerCIDRs limits [Pool.FormerCIDRs]; the oldest are forgotten.
+const maxFormerCIDRs = 32
+
+// FormerCIDRsAfter returns the FormerCIDRs that p has once its CIDR is next.
+func (p Pool) FormerCIDRsAfter(next netip.Prefix) []netip.Prefix {
+	if next == p.Spec.CIDR {
+		return p.FormerCIDRs
+	}
+	former := slices.DeleteFunc(slices.Clone(p.FormerCIDRs), func(c netip.Prefix) bool { return c == next })
+	former = append(former, p.Spec.CIDR)
+	return former[max(0, len(former)-maxFormerCIDRs):]
+}
+
+// Evidence is what admission knows apart from the pools.
+type Evidence struct {
+	Ranges []Range // all blocks and affinities
+	// IsAllocated may be nil. It is asked only about the addresses of pools that have an edit.
+	IsAllocated func(netip.Addr) bool
+	// Lacking has the nodes whose agent does not report a feature. It is read only for pools with
+	// [Pool.NewFeatures].
+	Lacking map[Feature][]string
+}
+
+// NewFeatures returns the features of the written spec that are not in effect yet.
+func (p Pool) NewFeatures() []Feature {
+	features := p.Written().Features()
+	if p.Deleting {
+		return nil
+	}
+	if !p.IsSpecRecorded && p.Edit == nil && !hasGrantedRange(p.Status) {
+		return features
+	}
+	return slices.DeleteFunc(features, func(f Feature) bool { return slices.Contains(p.Spec.Features(), f) })
+}
+
+// Decide is the whole admission of a store in which it is a step of its own. It accepts or refuses each
+// [Edit], applies [Reconcile], and holds back new pools until all agents know their features. It returns the
+// pools in the order given, and does not change its arguments.
+func Decide(pools []Pool, ev Evidence) []Pool {
+	edited := slices.Clone(pools)
+	for i, p := range pools {
+		if p.Edit != nil && !p.Deleting && p.CheckFeatures() == nil {
+			edited[i] = decideEdit(p, pools, ev)
+		}
+	}
+	out := Reconcile(edited, ev.Ranges)
+	for i, was := range pools {
+		p := &out[i]
+		if was.CheckFeatures() != nil {
+			continue
+		}
+		if why := explainWaiting(was.NewFeatures(), ev.Lacking); why != "" && was.Edit == nil && p.Status.Allocatable {
+			p.Status = Status{Finalizer: was.Status.Finalizer, Reason: ReasonWaitingForAgents, Message: why, ObservedGeneration: p.Generation}
+		}
+		p.IsSpecRecorded = p.Status.HasActiveSpec()
+		p.Features = p.Spec.Features()
+		if p.isEditSeenByOlderVersions() && len(p.Edit.Spec.Ranges) > 0 && len(p.Spec.Ranges) == 0 {
+			p.Features = append(p.Features, FeatureRanges) // it has a guard
+		}
+	}
+	return out
+}
+
+// HasActiveSpec reports whether a store records the spec that this status was decided for as the last
+// active one.
+func (s Status) HasActiveSpec() bool {
+	return s.Finalizer && (s.Reason == ReasonOK || s.Reason == ReasonDisabled)
+}
+
+// HasSameDecision reports whether admission has nothing to store for a pool that it has read as p and
+// decided as q. It ignores whether the spec is recorded.
+func (p Pool) HasSameDecision(q Pool) bool {
+	if p.Status != q.Status || (p.Edit == nil) != (q.Edit == nil) {
+		return false
+	}
+	return p.Edit == nil || (p.Edit.Reason == q.Edit.Reason && p.Edit.Message == q.Edit.Message)
+}
+
+// decideEdit returns p with its edit in effect, or with the reason why it is not.
+func decideEdit(p Pool, pools []Pool, ev Evidence) Pool {
+	edit := *p.Edit
+	next := p.Written()
+	obstacle := findEditObstacle(p, pools, ev)
+	if obstacle == (Obstacle{}) && edit.IsRefused() && p.changesBlocks() {
+		// Hosts ignore a refused edit, so one may be acquiring a block that the lists have missed. Withdraw
+		// the refusal first, and decide on lists that are read afterwards.
+		obstacle = Obstacle{ReasonChecking, "the obstacle has gone, and the edit is being checked again"}
+	}
+	if obstacle == (Obstacle{}) {
+		p.FormerCIDRs = p.FormerCIDRsAfter(next.CIDR)
+		p.Generation = edit.Generation
+		return p.WithSpec(next)
+	}
+	edit.Reason, edit.Message = obstacle.Reason, obstacle.Message
+	p.Edit = &edit
+	if obstacle.Reason == ReasonWaitingForAgents && !p.changesBlocks() {
+		// An older agent reads the written spec, and uses the pool only if the status is for that generation.
+		// Its blocks are the same and the guard keeps it inside the ranges, so it may go on.
+		p.Generation = edit.Generation
+	}
+	return p
+}
+
+func findEditObstacle(p Pool, pools []Pool, ev Evidence) Obstacle {
+	next := Pool{Name: p.Name, Spec: p.Written()}
+	err := next.Validate()
+	if err == nil {
+		err = next.validateResize(p.Spec)
+	}
+	if err != nil {
+		return Obstacle{ReasonInvalid, strings.ReplaceAll(err.Error(), "\n", "; ")}
+	}
+	if obstacle := FindObstacle(p, next.Spec, pools, distinctCIDRs(ev.Ranges), ev.IsAllocated); obstacle != (Obstacle{}) {
+		return obstacle
+	}
+	if why := explainWaiting(p.NewFeatures(), ev.Lacking); why != "" {
+		return Obstacle{ReasonWaitingForAgents, why}
+	}
+	return Obstacle{}
+}

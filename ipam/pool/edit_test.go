@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pool
+
+import (
+	"net/netip"
+	"slices"
+	"testing"
+)
+
+// edited returns an active pool whose spec the operator has changed since.
+func edited(p Pool, change func(*Spec)) Pool {
+	was(ReasonOK)(&p)
+	p.IsSpecRecorded = true
+	next := p.Spec
+	change(&next)
+	p.Edit = &Edit{Spec: next.WithDefaults(), Generation: 2}
+	return p
+}
+
+func toCIDR(c string) func(*Spec) { return func(s *Spec) { s.CIDR = cidr(c) } }
+
+func TestDecideEdit(t *testing.T) {
+	lan := valid("lan", "10.0.0.0/23")
+	neighbour := valid("next", "10.0.2.0/24", was(ReasonOK))
+	addRange := func(s *Spec) { s.Ranges = []AddressRange{named("", "10.0.0.10-10.0.0.19")} }
+	blocks := func(ss ...string) (ev Evidence) {
+		for _, c := range cidrs(ss...) {
+			ev.Ranges = append(ev.Ranges, Range{Pool: "lan", CIDR: c})
+		}
+		return ev
+	}
+	oldAgent := Evidence{Lacking: map[Feature][]string{FeatureRanges: {"node-a"}}}
+	for _, c := range []struct {
+		name     string
+		pools    []Pool
+		evidence Evidence
+		want     string // the reason why the edit waits, or "" if it is in effect
+	}{
+		{"widen", []Pool{edited(lan, toCIDR("10.0.0.0/22"))}, blocks("10.0.1.0/26"), ""},
+		{"widen beside an older agent", []Pool{edited(lan, toCIDR("10.0.0.0/22"))}, oldAgent, ""},
+		{"widen over a pool", []Pool{edited(lan, toCIDR("10.0.0.0/22")), neighbour}, Evidence{}, ReasonCIDROverlap},
+		{"widen over blocks of another size", []Pool{edited(lan, toCIDR("10.0.0.0/22"))}, blocks("10.0.3.0/28"), ReasonBlockSizeConflict},
+		{"move", []Pool{edited(lan, toCIDR("10.9.0.0/23"))}, Evidence{}, ReasonInvalid},
+		{"narrow", []Pool{edited(lan, toCIDR("10.0.0.0/24"))}, blocks("10.0.0.0/26"), ""},
+		{"narrow past a block", []Pool{edited(lan, toCIDR("10.0.0.0/24"))}, blocks("10.0.1.0/26"), ReasonAddressesInUse},
+		{"narrow to a broadcast address in use", []Pool{edited(lan, toCIDR("10.0.0.0/24"))}, Evidence{
+			IsAllocated: func(a netip.Addr) bool { return a == netip.MustParseAddr("10.0.0.255") },
+		}, ReasonAddressesInUse},
+		{"add ranges", []Pool{edited(lan, addRange)}, blocks("10.0.1.0/26"), ""},
+		{"add ranges beside an older agent", []Pool{edited(lan, addRange)}, oldAgent, ReasonWaitingForAgents},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			before, decided := c.pools[0], Decide(c.pools, c.evidence)
+			got, wantSpec, reason := decided[0], before.Edit.Spec, ""
+			if got.Edit != nil {
+				wantSpec, reason = before.Spec, got.Edit.Reason
+			}
+			if reason != c.want || !got.Spec.HasSameAddresses(wantSpec) {
+				t.Errorf("pool has %v and the edit %+v; want the reason %q", got.Spec.CIDR, got.Edit, c.want)
+			}
+			for _, p := range decided {
+				if len(Select(decided, request(requested(p.Name))).Pools) != 1 {
+					t.Errorf("pool %s does not serve: %+v", p.Name, p.Status)
+				}
+			}
+		})
+	}
+}
+
+// Hosts ignore a refused edit, so the lists that show no obstacle may have missed a block in the making.
+func TestRefusedNarrowingIsCheckedTwice(t *testing.T) {
+	p := edited(valid("lan", "10.0.0.0/23"), toCIDR("10.0.0.0/24"))
+	outside := cidr("10.0.1.0/26")
+	accepts := []bool{p.AcceptsBlock(outside)}
+	for _, ev := range []Evidence{{Ranges: []Range{{Pool: "lan", CIDR: outside}}}, {}} {
+		p = Decide([]Pool{p}, ev)[0]
+		accepts = append(accepts, p.AcceptsBlock(outside))
+	}
+	if want := []bool{false, true, false}; !slices.Equal(accepts, want) || p.Edit == nil {
+		t.Fatalf("accepts the block: %v, with the edit %+v; want %v, and an edit that still waits", accepts, p.Edit, want)
+	}
+	if p = Decide([]Pool{p}, Evidence{})[0]; p.Spec.CIDR != cidr("10.0.0.0/24") {
+		t.Errorf("CIDR %v, edit %+v; want the narrower CIDR", p.Spec.CIDR, p.Edit)
+	}
+}
+
+func TestWidenedPoolKeepsItsFormerNameAndEnds(t *testing.T) {
+	p := Decide([]Pool{edited(valid("lan", "10.0.1.0/24"), toCIDR("10.0.0.0/22"))}, Evidence{})[0]
+	if s := Select([]Pool{p}, request(requested("10.0.1.0/24"))); len(s.Pools) != 1 {
+		t.Errorf("the former CIDR selects nothing: %v", s.Skipped)
+	}
+	u := NewUnassignable(p, nil)
+	for a, want := range map[string]bool{"10.0.0.255": false, "10.0.1.0": true, "10.0.1.1": false, "10.0.1.255": true, "10.0.2.0": false} {
+		if got := u.Contains(netip.MustParseAddr(a)); got != want {
+			t.Errorf("%s is withheld: %v, want %v", a, got, want)
+		}
+	}
+}
+
+func TestFeaturesHoldBackOnlyTheirPool(t *testing.T) {
+	ranged := valid("ranged", "10.1.0.0/24", ranges(named("", "10.1.0.10")))
+	fromNewerVersion := valid("newer", "10.2.0.0/24", was(ReasonOK))
+	fromNewerVersion.Features = []Feature{"Later"}
+	pools := []Pool{valid("plain", "10.0.0.0/24"), ranged, fromNewerVersion}
+
+	pools = Decide(pools, Evidence{Lacking: map[Feature][]string{FeatureRanges: {"node-a"}}})
+	if got := names(Select(pools, request()).Pools); !slices.Equal(got, []string{"plain"}) || pools[1].Status.Reason != ReasonWaitingForAgents {
+		t.Errorf("with an older agent %v serve, and the pool with ranges has %+v", got, pools[1].Status)
+	}
+	pools = Decide(pools, Evidence{})
+	pools = Decide(pools, Evidence{Lacking: map[Feature][]string{FeatureRanges: {"joins-later"}}})
+	if got := names(Select(pools, request()).Pools); !slices.Equal(got, []string{"plain", "ranged"}) {
+		t.Errorf("after an older agent has joined, %v serve", got)
+	}
+	if !pools[2].HasSameDecision(fromNewerVersion) || !slices.Equal(pools[2].Features, fromNewerVersion.Features) {
+		t.Errorf("the pool of a newer version was changed to %+v", pools[2])
+	}
+}
+
+func TestGuardOutlivesLostRanges(t *testing.T) {
+	p := Decide([]Pool{valid("lan", "10.0.0.0/24", ranges(named("", "10.0.0.0/25")))}, Evidence{})[0]
+	stored := []Reservation{p.Guard()}
+
+	removed := p
+	removed.Spec.Ranges = nil
+	if guard, differs := PlanGuard(p, removed, stored); !differs || len(guard.CIDRs) > 0 {
+		t.Errorf("the operator removed the ranges: guard %v, differs %v; want it deleted", guard.CIDRs, differs)
+	}
+	pruned := removed // older CRDs drop the ranges and the list of features
+	pruned.Features = nil
+	if _, differs := PlanGuard(pruned, pruned, stored); differs || !NewUnassignable(pruned, stored).Contains(netip.MustParseAddr("10.0.0.200")) {
+		t.Error("a rollback of the CRDs opens the addresses outside the ranges")
+	}
+}

@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pool
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"go4.org/netipx"
+)
+
+// Feature is something in the spec of a pool that an older version would ignore, and so misread the pool.
+type Feature string
+
+// The features of this version.
+const (
+	FeatureRanges        Feature = "Ranges"
+	FeatureAddressSpaces Feature = "AddressSpaces"
+)
+
+// KnownFeatures returns the features that this version supports.
+func KnownFeatures() []Feature { return []Feature{FeatureAddressSpaces, FeatureRanges} }
+
+// Features returns the features that s uses, sorted.
+func (s Spec) Features() []Feature {
+	var used []Feature
+	if s.AddressSpace != "" {
+		used = append(used, FeatureAddressSpaces)
+	}
+	if len(s.Ranges) > 0 {
+		used = append(used, FeatureRanges)
+	}
+	return used
+}
+
+// CheckFeatures returns an error if a newer version has marked p with a feature that this one does not
+// know. Such a pool is neither used nor changed.
+func (p Pool) CheckFeatures() error {
+	for _, f := range p.Features {
+		if !slices.Contains(KnownFeatures(), f) {
+			return fmt.Errorf("it needs the feature %q, which this version of Allod does not have; upgrade Allod", string(f))
+		}
+	}
+	return nil
+}
+
+// explainWaiting returns why a spec with these features cannot take effect, or "". lacking has the nodes
+// whose agent does not report each feature.
+func explainWaiting(features []Feature, lacking map[Feature][]string) string {
+	for _, f := range features {
+		if nodes := lacking[f]; len(nodes) > 0 {
+			return fmt.Sprintf("the agents of these nodes do not report the feature %s: %s (%d in all); upgrade or restart them",
+				f, listNames(slices.Clone(nodes)), len(nodes))
+		}
+	}
+	return ""
+}
+
+const (
+	guardPrefix = "allod-ranges-"
+	// maxGuardCIDRs is the size of the largest reservation that the API server accepts.
+	maxGuardCIDRs = 4096
+)
+
+// GuardName returns the name of the reservation that [Pool.Guard] returns for the pool with this name.
+func GuardName(poolName string) string {
+	const longest = 253
+	if len(guardPrefix)+len(poolName) > longest {
+		return fmt.Sprintf("%s%x", guardPrefix, sha256.Sum256([]byte(poolName)))
+	}
+	return guardPrefix + poolName
+}
+
+// IsGuard reports whether r has the name of a [Pool.Guard].
+func (r Reservation) IsGuard() bool { return strings.HasPrefix(r.Name, guardPrefix) }
+
+// IsGuardOf reports whether r only repeats the ranges of p for older versions, so that this version
+// ignores it. If p has lost its ranges, as after a rollback of the CRDs, r counts like any reservation.
+func (r Reservation) IsGuardOf(p Pool) bool {
+	return len(p.Spec.Ranges) > 0 && r.Name == GuardName(p.Name)
+}
+
+// Guard returns the reservation that keeps older versions inside the ranges of p. They ignore the ranges,
+// so it has every address that not all requests for the pool may get. The ranges of an edit that waits
+// for the agents count too. The reservation has no CIDRs if none is needed.
+//
+// A pool in an address space has none: older versions would apply it to the default space, and they
+// cannot serve a network of another space at all.
+func (p Pool) Guard() Reservation {
+	guard := Reservation{Name: GuardName(p.Name)}
+	if p.Spec.AddressSpace != "" {
+		return guard
+	}
+	closed := p.Spec.spansNotForAll()
+	if p.isEditSeenByOlderVersions() {
+		closed = append(closed, p.Edit.Spec.spansNotForAll()...)
+	}
+	for _, s := range mergeSpans(closed) {
+		guard.CIDRs = netipx.IPRangeFrom(s.lo.addr(p.Family()), s.hi.addr(p.Family())).AppendPrefixes(guard.CIDRs)
+	}
+	if len(guard.CIDRs) > maxGuardCIDRs {
+		guard.CIDRs = []netip.Prefix{p.Spec.CIDR}
+	}
+	return guard
+}
+
+// spansNotForAll returns the addresses that some request for the pool as such may not get.
+func (s Spec) spansNotForAll() []span {
+	if len(s.Ranges) == 0 {
+		return nil
+	}
+	isRestricted := func(r AddressRange) bool {
+		lacksUse := func(use Use) bool { return !slices.Contains(s.UsesOf(r), use) }
+		return r.AssignmentMode != Automatic || r.hasSelector() || slices.ContainsFunc(s.AllowedUses, lacksUse)
+	}
+	return spansOutside(s.CIDR, slices.DeleteFunc(slices.Clone(s.Ranges), isRestricted))
+}
+
+// PlanGuard returns the guard of p, and whether it differs from the one among the stored reservations. was
+// is p before the decision of admission. A guard without CIDRs is to be deleted. That happens only if
+// admission has written it for this pool, so the guard of ranges that a rollback has removed stays.
+func PlanGuard(was, p Pool, stored []Reservation) (guard Reservation, differs bool) {
+	guard = p.Guard()
+	if !p.Status.Finalizer { // the pool has never been active, or is about to disappear
+		guard.CIDRs = nil
+	}
+	i := slices.IndexFunc(stored, func(r Reservation) bool { return r.Name == guard.Name })
+	switch {
+	case p.CheckFeatures() != nil:
+		return guard, false
+	case i < 0:
+		return guard, len(guard.CIDRs) > 0
+	case len(guard.CIDRs) == 0:
+		return guard, slices.Contains(was.Features, FeatureRanges) || len(p.Spec.Ranges) > 0
+	}
+	return guard, !slices.Equal(stored[i].CIDRs, guard.CIDRs)
+}

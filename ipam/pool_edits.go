@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ipam
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// This file has the steps of ReconcilePools for pools whose CIDR or ranges change.
+
+type reservationEntry = datastore.Entry[string, pool.Reservation]
+
+// findNodesLacking asks Options.NodesLacking about each feature that one of the pools is about to use.
+func (c *Client) findNodesLacking(ctx context.Context, pools []pool.Pool) (map[pool.Feature][]string, error) {
+	lacking := map[pool.Feature][]string{}
+	if c.nodesLacking == nil {
+		return lacking, nil
+	}
+	for _, p := range pools {
+		for _, feature := range p.NewFeatures() {
+			if _, isKnown := lacking[feature]; isKnown {
+				continue
+			}
+			nodes, err := c.nodesLacking(ctx, feature)
+			if err != nil {
+				return lacking, err
+			}
+			lacking[feature] = nodes
+		}
+	}
+	return lacking, nil
+}
+
+func (r *admission) storedReservations() []pool.Reservation {
+	out := make([]pool.Reservation, len(r.reservations))
+	for i, e := range r.reservations {
+		out[i] = e.Value
+	}
+	return out
+}
+
+// storeGuard writes the reservation that keeps older versions inside the ranges of a pool, before its
+// status lets them use the pool. It returns ErrStale if another caller has written it since it was read.
+//
+// It also writes a guard that is correct already. The reservations are read before the pools, so a caller
+// that has decided on an older spec then fails to write its own guard late.
+func (c *Client) storeGuard(ctx context.Context, r *admission, seen, want pool.Pool) error {
+	guard, differs := pool.PlanGuard(seen, want, r.storedReservations())
+	if r.errReservations != nil && len(guard.CIDRs) > 0 {
+		return fmt.Errorf("list IP reservations: %w", r.errReservations)
+	}
+	i := slices.IndexFunc(r.reservations, func(e reservationEntry) bool { return e.Key == guard.Name })
+	var err error
+	switch {
+	case len(guard.CIDRs) == 0 && !differs:
+		return nil
+	case len(guard.CIDRs) == 0:
+		err = c.store.Reservations.Delete(ctx, r.reservations[i])
+	case i < 0:
+		_, err = c.store.Reservations.Create(ctx, guard.Name, guard)
+	default:
+		e := r.reservations[i]
+		e.Value = guard
+		_, err = c.store.Reservations.Update(ctx, e)
+	}
+	switch {
+	case isLostRace(err):
+		return ErrStale
+	case err != nil:
+		return fmt.Errorf("reserve the addresses outside its ranges: %w", err)
+	}
+	return nil
+}
+
+// releaseCutOffBlocks releases the blocks that a narrower CIDR would leave outside their pool, if none of
+// them has an address in use. Nodes keep empty blocks, so the edit would otherwise wait for ever. It reports
+// whether it has tried to release any. A block that stays is an obstacle, which the pool's condition names.
+func (c *Client) releaseCutOffBlocks(ctx context.Context, r *admission) bool {
+	var cutOff []netip.Prefix
+	for _, p := range r.pools() {
+		cutOff = append(cutOff, r.findUnusedCutOff(p)...)
+	}
+	if len(cutOff) == 0 {
+		return false
+	}
+	var keys []datastore.AffinityKey
+	for _, e := range r.affinities {
+		if slices.Contains(cutOff, e.Key.CIDR) {
+			keys = append(keys, e.Key)
+		}
+	}
+	var unused []blockEntry
+	for _, cidr := range cutOff {
+		e, err := c.store.Blocks.Get(ctx, cidr)
+		switch {
+		case err != nil: // it is gone, or the next decision finds it
+		case !e.Value.Affinity.IsZero():
+			keys = append(keys, datastore.AffinityKey{Owner: e.Value.Affinity, CIDR: cidr})
+		case e.Value.Empty():
+			unused = append(unused, e)
+		}
+	}
+	if err := c.releaseAffinities(ctx, sortedKeys(keys), unused, onlyIfEmpty); err != nil {
+		c.log.InfoContext(ctx, "a block outside the new CIDR of its pool is not released yet", "err", err)
+	}
+	return true
+}
+
+// findUnusedCutOff returns the blocks of p that lie outside the CIDR of its edit. It returns none if one of
+// them has an allocated address.
+func (r *admission) findUnusedCutOff(p pool.Pool) []netip.Prefix {
+	next := p.WithSpec(p.Written())
+	if next.Spec.CIDR.Bits() <= p.Spec.CIDR.Bits() || next.Validate() != nil || p.CheckFeatures() != nil {
+		return nil
+	}
+	var cutOff []netip.Prefix
+	for cidr, b := range r.blocks {
+		if !p.HasBlock(cidr) || next.HasBlock(cidr) {
+			continue
+		}
+		if b.Counts().Allocated > 0 {
+			return nil
+		}
+		cutOff = append(cutOff, cidr)
+	}
+	slices.SortFunc(cutOff, netip.Prefix.Compare)
+	return cutOff
+}

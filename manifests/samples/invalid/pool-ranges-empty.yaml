@@ -1,0 +1,10 @@
+# Rule: a list of ranges is not empty
+# API server: should have at least 1 items
+# Library: spec.ranges: empty
+apiVersion: ipam.allod.io/v1alpha1
+kind: IPPool
+metadata:
+  name: sample
+spec:
+  cidr: 192.0.2.0/24
+  ranges: []

@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package collector
+
+import (
+	"fmt"
+	"maps"
+	"net/netip"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// awaitPool waits until a pool is as wanted, and returns it.
+func (c *cluster) awaitPool(t *testing.T, name, what string, is func(pool.Pool) bool) (p pool.Pool) {
+	t.Helper()
+	c.await(t, name+" "+what, func() bool {
+		e, err := c.store.Store().Pools.Get(t.Context(), name)
+		must(t, err)
+		p = e.Value
+		return is(p)
+	}, func() string { return fmt.Sprintf("%+v, edit %+v", p, p.Edit) })
+	return p
+}
+
+func isActive(p pool.Pool) bool { return p.Status.Allocatable && p.Edit == nil }
+
+func isRefusedFor(reason string) func(pool.Pool) bool {
+	return func(p pool.Pool) bool { return p.Edit != nil && p.Edit.Reason == reason }
+}
+
+// agentPod creates the pod of a node's agent, and returns its UID.
+func (c *cluster) agentPod(t *testing.T, node string) string {
+	t.Helper()
+	p, err := c.core.CoreV1().Pods("default").Create(t.Context(), &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{
+			Name: "agent-" + node, Labels: map[string]string{"app.kubernetes.io/name": "allod", "app.kubernetes.io/component": "node"},
+		},
+		Spec: corev1.PodSpec{NodeName: node, HostNetwork: true, AutomountServiceAccountToken: new(false), Containers: []corev1.Container{{Name: "c", Image: "i"}}},
+	}, metav1.CreateOptions{})
+	must(t, err)
+	return string(p.UID)
+}
+
+// reportFeatures writes the NodeReport of a node's agent.
+func (c *cluster) reportFeatures(t *testing.T, node, podUID string, features ...pool.Feature) {
+	t.Helper()
+	list := strings.ReplaceAll(fmt.Sprint(features), " ", ", ")
+	must(t, c.server.Apply(t.Context(), fmt.Appendf(nil, "{apiVersion: %s, kind: %s, metadata: {name: %s}, status: {podUID: %q, features: %s}}",
+		v1alpha1.APIVersion, v1alpha1.KindNodeReport, node, podUID, list)))
+}
+
+// reportAddress puts an address into the status of a pod, which it creates if it does not exist.
+func (c *cluster) reportAddress(t *testing.T, node, name string, addr netip.Addr) {
+	t.Helper()
+	must(t, c.server.Apply(t.Context(), fmt.Appendf(nil, `{apiVersion: v1, kind: Pod, metadata: {name: %s, namespace: default},
+  spec: {nodeName: %s, automountServiceAccountToken: false, containers: [{name: c, image: i}]}}`, name, node)))
+	pods := c.core.CoreV1().Pods("default")
+	p, err := pods.Get(t.Context(), name, metav1.GetOptions{})
+	must(t, err)
+	p.Status.Phase, p.Status.PodIP, p.Status.PodIPs = corev1.PodRunning, addr.String(), []corev1.PodIP{{IP: addr.String()}}
+	_, err = pods.UpdateStatus(t.Context(), p, metav1.UpdateOptions{})
+	must(t, err)
+}
+
+// An edit that adds ranges waits for the one agent that lacks the feature, and the pool serves meanwhile.
+func TestRangesWaitForAgents(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	for _, node := range []string{"node-a", "node-b", "without-agent"} {
+		c.node(t, node)
+	}
+	c.reportFeatures(t, "node-a", c.agentPod(t, "node-a"), pool.KnownFeatures()...)
+	older := c.agentPod(t, "node-b")
+	c.reportFeatures(t, "node-b", older)
+	c.apply(t, v1alpha1.KindPool, "lan", "cidr: 10.1.0.0/24")
+	c.only = c.start(t, "only")
+	c.awaitPool(t, "lan", "is active", isActive)
+
+	c.apply(t, v1alpha1.KindPool, "lan", "cidr: 10.1.0.0/24, ranges: [{addresses: [10.1.0.10-10.1.0.19]}]")
+	why := c.awaitPool(t, "lan", "waits for the agents", isRefusedFor(pool.ReasonWaitingForAgents)).Edit.Message
+	if !strings.Contains(why, "node-b") || strings.Contains(why, "node-a") || strings.Contains(why, "without-agent") {
+		t.Errorf("the edit waits with the message %q; want it to name only node-b", why)
+	}
+	c.pod(t, "node-a", "meanwhile", "lan")
+	c.only.awaitMetric(`ipam_ippool_edit_pending{ippool="lan"}`, "1")
+
+	c.reportFeatures(t, "node-b", older, pool.KnownFeatures()...)
+	p := c.awaitPool(t, "lan", "has its ranges", isActive)
+	if got := c.pod(t, "node-b", "afterwards", "lan").Addr; p.Spec.IsOutsideRanges(got) || len(p.Spec.Ranges) != 1 {
+		t.Errorf("a pod got %v from the ranges %v", got, p.Spec.Ranges)
+	}
+	c.only.awaitMetric(`ipam_ippool_range_size{ippool="lan",range="10.1.0.10-10.1.0.19"}`, "10")
+	if used := rightsOf(t, c.only); !used["watch nodereports."+v1alpha1.Group] {
+		t.Error("the collector has not watched the NodeReports")
+	}
+}
+
+// The addresses of nodes and running pods in the new part of a pool are protected before it serves. A narrower CIDR
+// waits for the last pod outside it.
+func TestWideningAndNarrowing(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	c.node(t, "node-a")
+	c.setInternalIP(t, "node-a", "10.1.0.20")
+	c.reportAddress(t, "node-a", "foreign", netip.MustParseAddr("10.1.0.21"))
+	c.reportFeatures(t, "node-a", "", pool.KnownFeatures()...)
+	c.apply(t, v1alpha1.KindPool, "lan", "cidr: 10.1.0.0/28, blockSize: 29")
+	c.only = c.start(t, "only")
+	c.awaitPool(t, "lan", "is active", isActive)
+	first := c.pod(t, "node-a", "first", "lan").Addr.String()
+
+	c.apply(t, v1alpha1.KindPool, "lan", "cidr: 10.1.0.0/27, blockSize: 29")
+	c.awaitPool(t, "lan", "is wider", func(p pool.Pool) bool { return p.Spec.CIDR.Bits() == 27 })
+	if _, err := c.store.Store().Reservations.Get(t.Context(), pool.ClusterReservation); err != nil {
+		t.Errorf("the address of the node is not reserved: %v", err)
+	}
+	if got, want := c.held(t, "lan"), (map[string]string{first: "first", "10.1.0.21": "foreign"}); !maps.Equal(got, want) {
+		t.Errorf("after the widening the pool has %v, want %v", got, want)
+	}
+
+	c.apply(t, v1alpha1.KindPool, "lan", "cidr: 10.1.0.0/28, blockSize: 29")
+	c.awaitPool(t, "lan", "waits for the pod outside", isRefusedFor(pool.ReasonAddressesInUse))
+	must(t, c.core.CoreV1().Pods("default").Delete(t.Context(), "foreign", metav1.DeleteOptions{GracePeriodSeconds: new(int64(0))}))
+	c.awaitPool(t, "lan", "is narrower", func(p pool.Pool) bool { return isActive(p) && p.Spec.CIDR.Bits() == 28 })
+	if got, want := c.held(t, "lan"), (map[string]string{first: "first"}); !maps.Equal(got, want) {
+		t.Errorf("after the narrowing the pool has %v, want %v", got, want)
+	}
+	c.awaitReserved(t)
+}
