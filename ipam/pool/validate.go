@@ -99,6 +99,8 @@ func (p Pool) validateResize(old Spec) error {
 	case !next.CIDR.Overlaps(old.CIDR):
 		return fmt.Errorf("spec.cidr: cannot change from %v to %v; choose a CIDR that contains the old one or lies in it, or create another pool",
 			old.CIDR, next.CIDR)
+	case old.Gateway.Addr.IsValid() && next.Gateway != old.Gateway:
+		return fmt.Errorf("spec.gateway: cannot change together with spec.cidr, because running pods keep their gateway; set it to %v", old.Gateway.Addr)
 	case next.BlockSize != old.BlockSize && next.CIDR.Bits() <= old.BlockSize:
 		return fmt.Errorf("spec.blockSize: cannot change from %d to %d together with spec.cidr; set it to %[1]d", old.BlockSize, next.BlockSize)
 	}

@@ -612,6 +612,14 @@ spec:
               rule: self.?addressSpace.orValue("") == "" || !((self.?ipipMode.orValue("")
                 in ['Always', 'CrossSubnet'] || self.?vxlanMode.orValue("") in ['Always',
                 'CrossSubnet']) || self.?natOutgoing.orValue(false))
+            - fieldPath: .gateway
+              messageExpression: '''cannot change together with spec.cidr, because
+                running pods keep their gateway; set it to '' + oldSelf.gateway'
+              rule: '!has(oldSelf.gateway) || !isIP(oldSelf.gateway) || !isCIDR(self.cidr)
+                || !isCIDR(oldSelf.cidr) || cidr(self.cidr) in [cidr(oldSelf.cidr)]
+                || !(cidr(self.cidr).containsIP(cidr(oldSelf.cidr).ip()) || cidr(oldSelf.cidr).containsIP(cidr(self.cidr).ip()))
+                || (has(self.gateway) && isIP(self.gateway) && ip(self.gateway) in
+                [ip(oldSelf.gateway)])'
             - fieldPath: .addressSpace
               message: cannot change; create another pool
               rule: '(has(self.addressSpace) ? self.addressSpace : "") == (has(oldSelf.addressSpace)

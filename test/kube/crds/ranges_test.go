@@ -217,7 +217,7 @@ func TestLargestRanges(t *testing.T) {
 	}
 }
 
-// The API server and the library allow the same changes of the CIDR and the block size of an active pool.
+// The API server and the library allow the same changes of the CIDR, block size and gateway of an active pool.
 func TestServerAndLibraryAgreeOnResizing(t *testing.T) {
 	for _, specs := range [][]map[string]any{
 		{
@@ -235,6 +235,12 @@ func TestServerAndLibraryAgreeOnResizing(t *testing.T) {
 			{"cidr": "fd00::/63", "blockSize": int64(124)},
 			{"cidr": "fd00:0:0:1::/64"},
 			{"cidr": "fd00::10/124"},
+		},
+		{
+			{"cidr": "10.64.1.0/24", "gateway": "10.64.1.1"},
+			{"cidr": "10.64.0.0/23", "gateway": "10.64.1.1"},
+			{"cidr": "10.64.0.0/23", "gateway": "10.64.0.1"},
+			{"cidr": "10.64.0.0/23"},
 		},
 	} {
 		for _, from := range specs {
