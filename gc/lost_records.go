@@ -4,6 +4,7 @@ package gc
 
 import (
 	"iter"
+	"maps"
 	"net/netip"
 	"slices"
 
@@ -30,7 +31,7 @@ type losses struct {
 	// nodes had addresses in deleted or replaced blocks. Their agents do not watch blocks.
 	nodes map[string]bool
 	// contested are reported addresses that are recorded for another owner, with the sequence of
-	// that record. They are compared again when the record changes.
+	// that record. They are compared again when the record changes, and instead of a release.
 	contested map[netip.Addr]uint64
 }
 
@@ -39,6 +40,8 @@ func (l *losses) addRange(cidr netip.Prefix) {
 		l.ranges = append(l.ranges, cidr)
 	}
 }
+
+func (l *losses) addAddr(addr netip.Addr) { l.addRange(netip.PrefixFrom(addr, addr.BitLen())) }
 
 // addAllRanges is for a watch that has started again. Anything may have happened while it was broken.
 func (l *losses) addAllRanges() {
@@ -69,7 +72,7 @@ func (s *State) watchBlock(c datastore.Change[netip.Prefix, block.Block]) {
 		}
 		if slot, _ := after.Slot(addr); slot.State != block.Allocated || slot.Seq != seq {
 			delete(s.losses.contested, addr)
-			s.losses.addRange(netip.PrefixFrom(addr, addr.BitLen()))
+			s.losses.addAddr(addr)
 		}
 	}
 	s.ApplyBlock(c)
@@ -126,9 +129,10 @@ func (s *State) heldAt(addr netip.Addr, pools []pool.Pool) *packedSlot {
 // findUnrecorded returns the bookings for the wanted addresses that are in use and not recorded for their users.
 //
 // If a pod's address is recorded for another pod that is gone, the booking replaces that record: an older copy of
-// a block names such pods, and the collector would release their addresses. If it is recorded for any other owner,
-// the address is noted as contested.
+// a block names such pods, and the collector would release their addresses. An address that is recorded for
+// another owner is noted as contested.
 func (s *State) findUnrecorded(reported iter.Seq[ipam.Booking], wanted func(netip.Addr) bool, pools []pool.Pool, f Facts) (missing []ipam.Booking) {
+	maps.DeleteFunc(s.losses.contested, func(addr netip.Addr, _ uint64) bool { return wanted(addr) })
 	for booking := range reported {
 		if !wanted(booking.Addr) {
 			continue
@@ -146,7 +150,6 @@ func (s *State) findUnrecorded(reported iter.Seq[ipam.Booking], wanted func(neti
 		if hasHolderEnded {
 			booking.Replaces = record.seq
 			missing = append(missing, booking)
-			continue
 		}
 		s.losses.contested[booking.Addr] = record.seq
 	}

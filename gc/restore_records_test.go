@@ -11,6 +11,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -296,6 +297,37 @@ func TestContestedAddressPassesToItsOtherUser(t *testing.T) {
 		after(time.Second)
 		c.wantRecorded()
 	})
+}
+
+// The recorded pod ends without a DEL, as after a wrong guess of its address space.
+func TestContestedAddressIsNeverFree(t *testing.T) {
+	for name, ended := range map[string][]string{"the other pod runs": {"first"}, "both have ended": {"first", "second"}} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c := newReportingCluster(t)
+				addr := c.run("node-a", "first")
+				c.report("node-a", "second", addr)
+				c.stop()
+				c.startCollector()
+				var wasFree atomic.Bool
+				go func() {
+					for change := range c.store.Blocks.Watch(t.Context()) {
+						if slot, ok := change.Entry.Value.Slot(addr); ok && slot.State != block.Allocated {
+							wasFree.Store(true)
+						}
+					}
+				}()
+				for _, pod := range ended {
+					c.forget(pod)
+				}
+				after(time.Hour)
+				c.wantRecorded()
+				if want := len(ended) == 2; wasFree.Load() != want {
+					t.Errorf("the address was free: %v, want %v", wasFree.Load(), want)
+				}
+			})
+		})
+	}
 }
 
 // The block cannot be restored for now. Its affinity keeps the route, and keeps all nodes out of the range.

@@ -32,7 +32,13 @@ func (p *pass) planReleases() {
 	seed := maphash.MakeSeed()
 	byUnit := map[uint64][]int{} // indexes of p.suspects
 	for i := range p.suspects {
-		if l := &p.suspects[i]; l.Verdict == Leaked {
+		l := &p.suspects[i]
+		if _, isContested := p.state.losses.contested[l.Addr]; isContested && l.Verdict == Leaked {
+			// Another pod reports the address. A comparison hands it to that pod, without a moment in which it is free.
+			p.state.losses.addAddr(l.Addr)
+			l.Verdict = Candidate
+		}
+		if l.Verdict == Leaked {
 			k := hashUnit(UnitOf(l.Slot), seed)
 			byUnit[k] = append(byUnit[k], i)
 		}

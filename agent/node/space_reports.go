@@ -21,8 +21,8 @@ import (
 
 // A pod reports its addresses without their address space. If a space has a complete record of an address, that is
 // one with the pod, the interface and a container ID, the other spaces ignore the report. Otherwise every space that
-// has a pool with the address records it, and the DEL or the collector releases all of these records. Such a record
-// is a guess. It gets no container ID, so that no other space takes it for a complete one.
+// has a pool with the address records it as a guess. A guess gets no container ID, so that no other space takes
+// it for a complete record. The DEL releases the guess in its network's space, and the collector the others.
 
 // otherSpaces is what one address space knows about the others.
 type otherSpaces struct {

@@ -160,6 +160,8 @@ type CheckRequest struct {
 type DelRequest struct {
 	Attachment
 	Pod Pod `json:"pod,omitzero"`
+	// AddressSpace is that of the network. Only there does the request release addresses by Pod.
+	AddressSpace string `json:"addressSpace,omitempty"`
 }
 
 // StatusRequest has the fields that an AddRequest of the network would have. Only an older agent

@@ -21,7 +21,7 @@ type Space struct {
 }
 
 // Router connects the Services of a node's address spaces. ADD and CHECK go to the space that they name. DEL and
-// GC name none, so they go to each space in which the node may have addresses.
+// GC go to each space in which the node may have addresses, because the network's space may have changed.
 type Router struct {
 	// Store reads the records of other nodes.
 	Store *datastore.Spaces
@@ -119,10 +119,10 @@ func (s *Service) serviceOf(space string) *Service {
 	return s.Router.Open(space).Service
 }
 
-// forEachLibrary calls do with the library of each space in which a DEL, or with nil a GC, may release addresses.
-func (s *Service) forEachLibrary(ctx context.Context, del *agentapi.DelRequest, do func(Library) error) error {
+// forEachService calls do with the Service of each space in which a DEL, or with nil a GC, may release addresses.
+func (s *Service) forEachService(ctx context.Context, del *agentapi.DelRequest, do func(*Service) error) error {
 	if s.Router == nil {
-		return do(s.IPAM)
+		return do(s)
 	}
-	return s.Router.forEachOf(ctx, del, func(space Space) error { return do(space.IPAM) })
+	return s.Router.forEachOf(ctx, del, func(space Space) error { return do(space.Service) })
 }

@@ -138,7 +138,7 @@ func (s *Service) AddUnless(ctx context.Context, r agentapi.AddRequest, abandone
 			return errors.Join(r.CheckGateways(toReplyAddresses(got)), s.checkPermitted(ctx, got))
 		},
 	}
-	got, err := s.attachInSpace(ctx, r, func() (ipam.Assigned, error) { return informed.Attach(ctx, request) })
+	got, err := s.attachInSpace(ctx, informed, request)
 	if err != nil {
 		return agentapi.AddReply{}, s.explainAddError(informed, err)
 	}
@@ -232,10 +232,14 @@ func (s *Service) Release(ctx context.Context, r agentapi.DelRequest) ([]netip.A
 	ctx, cancel := s.withRequestTimeout(journal.WithCause(ctx, journal.ByDEL))
 	defer cancel()
 	var had []netip.Addr
-	err := s.forEachLibrary(ctx, &r, func(lib Library) error {
-		released, err := lib.Detach(ctx, ipam.DetachRequest{
-			Attachment: toBlockAttachment(r.Attachment), Namespace: r.Pod.Namespace, Pod: r.Pod.Name, PodUID: r.Pod.UID, Node: s.Node.Name,
-		})
+	err := s.forEachService(ctx, &r, func(space *Service) error {
+		detach := ipam.DetachRequest{Attachment: toBlockAttachment(r.Attachment), Node: s.Node.Name}
+		// In another space, a record without the sandbox is a wrong guess from the pod's report. It may be the
+		// only record of another pod's address, so the collector hands it over or releases it.
+		if s.Router == nil || space.AddressSpace == r.AddressSpace {
+			detach.Namespace, detach.Pod, detach.PodUID = r.Pod.Namespace, r.Pod.Name, r.Pod.UID
+		}
+		released, err := space.IPAM.Detach(ctx, detach)
 		had = append(had, released...)
 		return err
 	})
@@ -254,8 +258,8 @@ func (s *Service) GC(ctx context.Context, r agentapi.GCRequest) error {
 	for _, a := range r.Valid {
 		valid = append(valid, toBlockAttachment(a))
 	}
-	err := s.forEachLibrary(ctx, nil, func(lib Library) error {
-		_, err := lib.DetachOthers(journal.WithCause(ctx, journal.ByGC), r.Network, s.Node.Name, valid)
+	err := s.forEachService(ctx, nil, func(space *Service) error {
+		_, err := space.IPAM.DetachOthers(journal.WithCause(ctx, journal.ByGC), r.Network, s.Node.Name, valid)
 		return err
 	})
 	if err != nil {

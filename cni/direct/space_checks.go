@@ -47,55 +47,67 @@ func (r *Router) CheckHasPool(ctx context.Context, space string) error {
 	return err
 }
 
-// attachInSpace calls attach, unless the request's network is in the wrong address space. If attach finds no pool
+// attachInSpace calls r.Attach, unless the request's network is in the wrong address space. If that finds no pool
 // and one of another space may have been meant, the error says so.
-func (s *Service) attachInSpace(ctx context.Context, r agentapi.AddRequest, attach func() (ipam.Assigned, error)) (ipam.Assigned, error) {
+func (s *Service) attachInSpace(ctx context.Context, r Informed, request ipam.AttachRequest) (ipam.Assigned, error) {
 	if s.Router == nil {
-		return attach()
+		return r.Attach(ctx, request)
 	}
 	pools, err := s.Router.readPools(ctx, s.AddressSpace)
 	if err != nil {
 		return ipam.Assigned{}, err
 	}
-	if err := s.checkNetworkHasNotMoved(ctx, r.Network, pools); err != nil {
+	unchecked, err := s.findUncheckedPools(ctx, r.Network, pools)
+	if err == nil {
+		err = s.checkNetworkHasNotMoved(ctx, r.Network, unchecked)
+	}
+	if err != nil {
 		return ipam.Assigned{}, err
 	}
-	got, err := attach()
+	// Check again after the write. If two nodes start the network in different spaces, one of them sees the other.
+	accept := request.Accept
+	request.Accept = func(got ipam.Assigned) error {
+		return errors.Join(accept(got), s.checkNetworkHasNotMoved(ctx, r.Network, unchecked))
+	}
+	got, err := r.Attach(ctx, request)
 	for _, cause := range []error{ipam.ErrNoPool, ipam.ErrNotInPool} {
 		if !errors.Is(err, cause) {
 			continue
 		}
-		if reason := pools.explainWrongSpace(r); reason != "" {
+		if reason := pools.explainWrongSpace(r.AddRequest); reason != "" {
 			return got, fmt.Errorf("%w: %s", cause, reason)
 		}
 	}
 	return got, err
 }
 
-// checkNetworkHasNotMoved returns an error if sandboxes of the network have addresses in another space, in a pool
-// that overlaps one of this space. The network's addressSpace was then changed while it was in use, and this space
-// would give the same addresses out again on the same segment.
-//
-// Only the records of an ADD count. An address that a pod reports may be recorded in several spaces, and then has
-// no container ID.
-func (s *Service) checkNetworkHasNotMoved(ctx context.Context, network string, pools spacePools) error {
+// isOnNetwork reports whether an ADD of the network has allocated the slot. An address that a pod reports may be
+// recorded in several spaces, and then has no container ID.
+func isOnNetwork(slot block.Slot, network string) bool {
+	return slot.State == block.Allocated && slot.Active.Network == network && slot.Active.ContainerID != ""
+}
+
+// findUncheckedPools returns the pools of other spaces that overlap a pool of this one. It returns none if this node
+// has an address of the network here, because that ADD has passed checkNetworkHasNotMoved.
+func (s *Service) findUncheckedPools(ctx context.Context, network string, pools spacePools) ([]pool.Pool, error) {
 	overlapping := slices.DeleteFunc(slices.Clone(pools.others), func(other pool.Pool) bool {
 		hasBeenActive := other.Status.Finalizer
 		return !hasBeenActive || !slices.ContainsFunc(pools.own, func(p pool.Pool) bool { return p.Spec.CIDR.Overlaps(other.Spec.CIDR) })
 	})
 	if len(overlapping) == 0 {
-		return nil
-	}
-	isOnNetwork := func(slot block.Slot) bool {
-		return slot.State == block.Allocated && slot.Active.Network == network && slot.Active.ContainerID != ""
+		return nil, nil
 	}
 	held, err := s.Router.Open(s.AddressSpace).Client.OwnHoldings(ctx, s.Node.Name)
-	if err != nil {
-		return err
+	if err != nil || slices.ContainsFunc(held, func(h ipam.Holding) bool { return isOnNetwork(h.Slot, network) }) {
+		return nil, err
 	}
-	if slices.ContainsFunc(held, func(h ipam.Holding) bool { return isOnNetwork(h.Slot) }) {
-		return nil // An earlier ADD has passed this check.
-	}
+	return overlapping, nil
+}
+
+// checkNetworkHasNotMoved returns an error if sandboxes of the network have addresses in one of these pools of other
+// spaces. The network's addressSpace was then changed while it was in use, and this space would give the same
+// addresses out again on the same segment.
+func (s *Service) checkNetworkHasNotMoved(ctx context.Context, network string, overlapping []pool.Pool) error {
 	for _, p := range overlapping {
 		blocks, err := s.Router.Store.Open(p.Spec.AddressSpace).Blocks.List(ctx, datastore.Query{Pool: p.Name})
 		if err != nil {
@@ -103,7 +115,7 @@ func (s *Service) checkNetworkHasNotMoved(ctx context.Context, network string, p
 		}
 		for _, e := range blocks {
 			for addr, slot := range e.Value.All() {
-				if !isOnNetwork(slot) {
+				if !isOnNetwork(slot, network) {
 					continue
 				}
 				return &agentapi.Error{Code: agentapi.CodeBadConfig, Msg: fmt.Sprintf(

@@ -185,7 +185,7 @@ func (p Plugin) serveDel(ctx context.Context, call call) error {
 		for _, name := range c.names {
 			at := attachmentOf(call, c)
 			at.Network = name
-			errs = append(errs, b.Del(ctx, agentapi.DelRequest{Attachment: at, Pod: a.pod}))
+			errs = append(errs, b.Del(ctx, agentapi.DelRequest{Attachment: at, Pod: a.pod, AddressSpace: c.AddressSpace}))
 		}
 		return errors.Join(errs...)
 	})

@@ -186,5 +186,5 @@ func TestAgentAdoptsInASpace(t *testing.T) {
 	a.start()
 	c.awaitTwinOwners("after the loss", "web", "web", "web")
 	n.ok("DEL", n.confIn("blue", nil), web)
-	c.awaitTwinOwners("after the DEL", "", "", "")
+	c.awaitTwinOwners("after the DEL", "web", "", "web") // The wrong guesses may be the only records of other pods.
 }

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package direct
+
+import (
+	"context"
+	"net/netip"
+	"testing"
+
+	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// attachThrough is a Cluster that serves each ADD with its own function.
+type attachThrough func(context.Context, ipam.AttachRequest) (ipam.Assigned, error)
+
+func (f attachThrough) Inform(_ context.Context, r agentapi.AddRequest) (Informed, error) {
+	return Informed{AddRequest: r, Attach: f}, nil
+}
+
+func (attachThrough) NodeLabels(context.Context) (map[string]string, error) { return nil, nil }
+
+// Two nodes have different spaces for one network, and its first two ADDs overlap.
+func TestNetworkStartsInOnlyOneSpace(t *testing.T) {
+	spaces := memstore.New(memstore.Options{}).Store().Spaces
+	openOn := func(node, space string) Space {
+		spec := pool.Spec{
+			CIDR: netip.MustParsePrefix("10.0.0.0/28"), AddressSpace: space,
+			AssignmentMode: pool.Manual, AllowedUses: []pool.Use{pool.UseWorkload},
+		}
+		if _, err := spaces.Open(space).Pools.Create(t.Context(), space, pool.Pool{Name: space, Spec: spec.WithDefaults()}); err != nil {
+			t.Fatal(err)
+		}
+		return NewRouter(spaces, func(store datastore.Store) Space {
+			client := ipam.New(store, ipam.Options{})
+			return Space{&Service{IPAM: client, Node: pool.Node{Name: node}}, client}
+		}, nil).Open(space)
+	}
+	blue, red := openOn("node-a", "blue"), openOn("node-b", "red")
+
+	blue.Cluster = attachThrough(func(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, error) {
+		if _, err := red.Add(ctx, agentapi.AddRequest{Attachment: attachment("c2"), Num4: 1, AddressSpace: "red"}); err != nil {
+			t.Fatal(err)
+		}
+		return blue.Client.Attach(ctx, r)
+	})
+	got, err := blue.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Num4: 1, AddressSpace: "blue"})
+	if err == nil || agentapi.AsError(err).Code != agentapi.CodeBadConfig {
+		t.Errorf("the second ADD returned %v, %v; want it refused", got, err)
+	}
+	if held, err := blue.Client.HostHoldings(t.Context(), "node-a"); err != nil || len(held) > 0 {
+		t.Errorf("the refused ADD keeps %v, %v", held, err)
+	}
+}
