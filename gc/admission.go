@@ -109,12 +109,14 @@ func (s *State) Unadmitted() bool {
 	}
 	for i, want := range pool.Decide(pools, evidence) {
 		stored := pools[i]
-		_, isGuardWrong := pool.PlanGuard(stored, want, reservations)
-		if isGuardWrong || !withoutWaitingNodes(stored).HasSameDecision(withoutWaitingNodes(want)) {
+		// The guard of a pool in an address space depends on the pools of the default space, which the State lacks.
+		isInSpace := stored.Spec.AddressSpace != ""
+		_, isGuardWrong := pool.PlanGuard(stored, want, reservations, nil)
+		if (isGuardWrong && !isInSpace) || !withoutWaitingNodes(stored).HasSameDecision(withoutWaitingNodes(want)) {
 			return true
 		}
 		isUnrecorded := want.IsSpecRecorded && !stored.IsSpecRecorded
-		if s.hints.count != s.hints.tried && (isUnrecorded || IsWaitingForAgents(stored)) {
+		if s.hints.count != s.hints.tried && (isUnrecorded || isInSpace || IsWaitingForAgents(stored)) {
 			return true
 		}
 	}

@@ -37,12 +37,28 @@ func (c *Client) findNodesLacking(ctx context.Context, pools []pool.Pool) (map[p
 	return lacking, nil
 }
 
-func (r *admission) storedReservations() []pool.Reservation {
-	out := make([]pool.Reservation, len(r.reservations))
-	for i, e := range r.reservations {
-		out[i] = e.Value
+// listPoolsOfDefaultSpace returns the pools that the guards of another address space must leave out.
+func (c *Client) listPoolsOfDefaultSpace(ctx context.Context) (pools []pool.Pool, err error) {
+	if c.store.Spaces == nil || c.store.Spaces.Name == "" {
+		return nil, nil
 	}
-	return out
+	entries, err := datastore.PoolsIn(c.store.Spaces.Pools, "").List(ctx, datastore.Query{})
+	if err != nil {
+		return nil, fmt.Errorf("list the IP pools of the default address space: %w", err)
+	}
+	for _, e := range entries {
+		pools = append(pools, e.Value)
+	}
+	return pools, nil
+}
+
+// planGuard is [pool.PlanGuard] for the objects of r.
+func (r *admission) planGuard(seen, want pool.Pool) (guard pool.Reservation, differs bool) {
+	stored := make([]pool.Reservation, len(r.reservations))
+	for i, e := range r.reservations {
+		stored[i] = e.Value
+	}
+	return pool.PlanGuard(seen, want, stored, r.ofDefaultSpace)
 }
 
 // storeGuard writes the reservation that keeps older versions inside the ranges of a pool, before its
@@ -51,7 +67,7 @@ func (r *admission) storedReservations() []pool.Reservation {
 // It also writes a guard that is correct already. The reservations are read before the pools, so a caller
 // that has decided on an older spec then fails to write its own guard late.
 func (c *Client) storeGuard(ctx context.Context, r *admission, seen, want pool.Pool) error {
-	guard, differs := pool.PlanGuard(seen, want, r.storedReservations())
+	guard, differs := r.planGuard(seen, want)
 	if r.errReservations != nil && len(guard.CIDRs) > 0 {
 		return fmt.Errorf("list IP reservations: %w", r.errReservations)
 	}

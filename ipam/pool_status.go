@@ -94,6 +94,7 @@ type admission struct {
 	// reservations are read before the pools; see storeGuard.
 	reservations    []reservationEntry
 	errReservations error
+	ofDefaultSpace  []pool.Pool               // nil unless the store is that of another address space
 	lacking         map[pool.Feature][]string // see Options.NodesLacking
 	errLacking      error                     // why lacking is incomplete
 }
@@ -132,6 +133,9 @@ func (c *Client) readAdmission(ctx context.Context) (*admission, error) {
 	r.reservations, r.errReservations = c.store.Reservations.List(ctx, datastore.Query{})
 	if r.entries, err = c.store.Pools.List(ctx, datastore.Query{Strict: true}); err != nil {
 		return nil, fmt.Errorf("list IP pools: %w", err)
+	}
+	if r.ofDefaultSpace, err = c.listPoolsOfDefaultSpace(ctx); err != nil {
+		return nil, err
 	}
 	affinities, err := c.store.Affinities.List(ctx, datastore.Query{Strict: true})
 	if err != nil {
@@ -264,7 +268,7 @@ func (r *admission) planWrites() (refuse, grant []statusWrite) {
 
 // needsWrite reports whether the store lacks a part of the decision about a pool.
 func (r *admission) needsWrite(seen, want pool.Pool) bool {
-	_, isGuardWrong := pool.PlanGuard(seen, want, r.storedReservations())
+	_, isGuardWrong := r.planGuard(seen, want)
 	isUnrecorded := want.IsSpecRecorded && !seen.IsSpecRecorded
 	return !seen.HasSameDecision(want) || isUnrecorded || (isGuardWrong && r.errReservations == nil)
 }

@@ -237,7 +237,7 @@ func Decide(pools []Pool, ev Evidence) []Pool {
 		if was.CheckFeatures() != nil {
 			continue
 		}
-		if why := explainWaiting(was.NewFeatures(), ev.Lacking); why != "" && was.Edit == nil && p.Status.Allocatable {
+		if why := explainWaiting(was.NewFeatures(), ev.Lacking); why != "" && was.Edit == nil && p.Status.HasActiveSpec() {
 			p.Status = Status{Finalizer: was.Status.Finalizer, Reason: ReasonWaitingForAgents, Message: why, ObservedGeneration: p.Generation}
 		}
 		p.IsSpecRecorded = p.Status.HasActiveSpec()

@@ -22,6 +22,8 @@ func toCIDR(c string) func(*Spec) { return func(s *Spec) { s.CIDR = cidr(c) } }
 
 func TestDecideEdit(t *testing.T) {
 	lan := valid("lan", "10.0.0.0/23")
+	routed := lan
+	routed.Spec.Gateway.Addr = netip.MustParseAddr("10.0.0.1")
 	neighbour := valid("next", "10.0.2.0/24", was(ReasonOK))
 	addRange := func(s *Spec) { s.Ranges = []AddressRange{named("", "10.0.0.10-10.0.0.19")} }
 	blocks := func(ss ...string) (ev Evidence) {
@@ -41,6 +43,9 @@ func TestDecideEdit(t *testing.T) {
 		{"widen beside an older agent", []Pool{edited(lan, toCIDR("10.0.0.0/22"))}, oldAgent, ""},
 		{"widen over a pool", []Pool{edited(lan, toCIDR("10.0.0.0/22")), neighbour}, Evidence{}, ReasonCIDROverlap},
 		{"widen over blocks of another size", []Pool{edited(lan, toCIDR("10.0.0.0/22"))}, blocks("10.0.3.0/28"), ReasonBlockSizeConflict},
+		{"widen, and move the gateway", []Pool{edited(routed, func(s *Spec) {
+			s.CIDR, s.Gateway.Addr = cidr("10.0.0.0/22"), netip.MustParseAddr("10.0.2.1")
+		})}, Evidence{}, ReasonInvalid},
 		{"move", []Pool{edited(lan, toCIDR("10.9.0.0/23"))}, Evidence{}, ReasonInvalid},
 		{"narrow", []Pool{edited(lan, toCIDR("10.0.0.0/24"))}, blocks("10.0.0.0/26"), ""},
 		{"narrow past a block", []Pool{edited(lan, toCIDR("10.0.0.0/24"))}, blocks("10.0.1.0/26"), ReasonAddressesInUse},
@@ -118,18 +123,48 @@ func TestFeaturesHoldBackOnlyTheirPool(t *testing.T) {
 	}
 }
 
+func TestDisabledPoolWaitsForAgentsToo(t *testing.T) {
+	p := valid("ranged", "10.1.0.0/24", ranges(named("", "10.1.0.10")))
+	oldAgent := Evidence{Lacking: map[Feature][]string{FeatureRanges: {"node-a"}}}
+	for _, disabled := range []bool{true, false} {
+		p.Spec.Disabled = disabled
+		p.Generation++
+		p = Decide([]Pool{p}, oldAgent)[0]
+	}
+	if p.Status.Reason != ReasonWaitingForAgents {
+		t.Errorf("a pool that was created disabled has %+v after it is enabled", p.Status)
+	}
+}
+
+func TestGuardOfAddressSpaceSparesTheDefaultSpace(t *testing.T) {
+	p := valid("blue", "10.0.0.0/23", was(ReasonOK))
+	p.Spec.AddressSpace = "blue"
+	guard, _ := PlanGuard(p, p, nil, []Pool{valid("lan", "10.0.0.0/24")})
+	if want := cidrs("10.0.1.0/24"); !slices.Equal(guard.CIDRs, want) {
+		t.Errorf("guard %v, want %v", guard.CIDRs, want)
+	}
+	addr := netip.MustParseAddr("10.0.1.7")
+	if NewUnassignable(p, []Reservation{guard}).Contains(addr) {
+		t.Error("the guard withholds an address in its own space")
+	}
+	p.Spec.AddressSpace, guard.AddressSpace = "", "" // as an older version reads them
+	if !NewUnassignable(p, []Reservation{guard}).Contains(addr) {
+		t.Error("a version without address spaces would assign the addresses of the space")
+	}
+}
+
 func TestGuardOutlivesLostRanges(t *testing.T) {
 	p := Decide([]Pool{valid("lan", "10.0.0.0/24", ranges(named("", "10.0.0.0/25")))}, Evidence{})[0]
 	stored := []Reservation{p.Guard()}
 
 	removed := p
 	removed.Spec.Ranges = nil
-	if guard, differs := PlanGuard(p, removed, stored); !differs || len(guard.CIDRs) > 0 {
+	if guard, differs := PlanGuard(p, removed, stored, nil); !differs || len(guard.CIDRs) > 0 {
 		t.Errorf("the operator removed the ranges: guard %v, differs %v; want it deleted", guard.CIDRs, differs)
 	}
 	pruned := removed // older CRDs drop the ranges and the list of features
 	pruned.Features = nil
-	if _, differs := PlanGuard(pruned, pruned, stored); differs || !NewUnassignable(pruned, stored).Contains(netip.MustParseAddr("10.0.0.200")) {
+	if _, differs := PlanGuard(pruned, pruned, stored, nil); differs || !NewUnassignable(pruned, stored).Contains(netip.MustParseAddr("10.0.0.200")) {
 		t.Error("a rollback of the CRDs opens the addresses outside the ranges")
 	}
 }

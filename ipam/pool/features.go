@@ -77,21 +77,22 @@ func GuardName(poolName string) string {
 // IsGuard reports whether r has the name of a [Pool.Guard].
 func (r Reservation) IsGuard() bool { return strings.HasPrefix(r.Name, guardPrefix) }
 
-// IsGuardOf reports whether r only repeats the ranges of p for older versions, so that this version
-// ignores it. If p has lost its ranges, as after a rollback of the CRDs, r counts like any reservation.
+// IsGuardOf reports whether r only restricts p for older versions, so that this version ignores it. If p has
+// lost its ranges or its address space, as after a rollback of the CRDs, r counts like any reservation.
 func (r Reservation) IsGuardOf(p Pool) bool {
-	return len(p.Spec.Ranges) > 0 && r.Name == GuardName(p.Name)
+	return r.Name == GuardName(p.Name) && len(p.Spec.Features()) > 0
 }
 
 // Guard returns the reservation that keeps older versions inside the ranges of p. They ignore the ranges,
 // so it has every address that not all requests for the pool may get. The ranges of an edit that waits
 // for the agents count too. The reservation has no CIDRs if none is needed.
 //
-// A pool in an address space has none: older versions would apply it to the default space, and they
-// cannot serve a network of another space at all.
+// Older versions would take a pool in an address space for one of the default space, so its guard has the
+// whole CIDR.
 func (p Pool) Guard() Reservation {
-	guard := Reservation{Name: GuardName(p.Name)}
+	guard := Reservation{Name: GuardName(p.Name), AddressSpace: p.Spec.AddressSpace}
 	if p.Spec.AddressSpace != "" {
+		guard.CIDRs = []netip.Prefix{p.Spec.CIDR}
 		return guard
 	}
 	closed := p.Spec.spansNotForAll()
@@ -122,8 +123,14 @@ func (s Spec) spansNotForAll() []span {
 // PlanGuard returns the guard of p, and whether it differs from the one among the stored reservations. was
 // is p before the decision of admission. A guard without CIDRs is to be deleted. That happens only if
 // admission has written it for this pool, so the guard of ranges that a rollback has removed stays.
-func PlanGuard(was, p Pool, stored []Reservation) (guard Reservation, differs bool) {
+//
+// Older versions apply every reservation to the default space. So the guard of a pool in another space leaves
+// out the pools in ofDefaultSpace.
+func PlanGuard(was, p Pool, stored []Reservation, ofDefaultSpace []Pool) (guard Reservation, differs bool) {
 	guard = p.Guard()
+	if p.Spec.AddressSpace != "" {
+		guard.CIDRs = subtractPools(p.Spec.CIDR, ofDefaultSpace)
+	}
 	if !p.Status.Finalizer { // the pool has never been active, or is about to disappear
 		guard.CIDRs = nil
 	}
@@ -134,7 +141,18 @@ func PlanGuard(was, p Pool, stored []Reservation) (guard Reservation, differs bo
 	case i < 0:
 		return guard, len(guard.CIDRs) > 0
 	case len(guard.CIDRs) == 0:
-		return guard, slices.Contains(was.Features, FeatureRanges) || len(p.Spec.Ranges) > 0
+		return guard, len(was.Features)+len(p.Spec.Features()) > 0
 	}
 	return guard, !slices.Equal(stored[i].CIDRs, guard.CIDRs)
+}
+
+// subtractPools returns the parts of cidr that none of the pools has or asks for.
+func subtractPools(cidr netip.Prefix, pools []Pool) []netip.Prefix {
+	var rest netipx.IPSetBuilder
+	rest.AddPrefix(cidr)
+	for _, p := range pools {
+		rest.RemovePrefix(p.Footprint())
+	}
+	set, _ := rest.IPSet() // an invalid CIDR removes nothing
+	return set.Prefixes()
 }

@@ -132,6 +132,11 @@ var _ = !fromFirstRelease && Describe("Pools with ranges and address spaces", Or
 				Expect(c.exhaust(ctx, n, inRed)).NotTo(ContainElement(red.IPs[0].String()), "addresses of red on %s", n.Name)
 			}
 		}
+		if blue != nil { // A network without addressSpace cannot see the records of a space.
+			for _, name := range []string{"blue", "red"} {
+				Expect(c.exhaust(ctx, old, networkWith("plain", fixture.Object{"ipv4Pools": []string{name}}))).To(BeEmpty(), "addresses of pool %s", name)
+			}
+		}
 		c.servesOtherPools(ctx)
 	}
 	// awaitPass returns when the collector has activated a new pool, and so has judged all others.
