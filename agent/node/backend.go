@@ -158,12 +158,13 @@ func (s *space) repeatInOutage(ctx context.Context, r agentapi.AddRequest, addEr
 	if s.cachedAddresses == nil || !kube.IsOutage(addErr) || s.ready.isShut() {
 		return agentapi.AddReply{}, addErr
 	}
-	addrs := s.cachedAddresses(ctx, r)
-	if addrs == nil {
+	reply := s.cachedAddresses(ctx, r)
+	if reply == nil {
 		return agentapi.AddReply{}, addErr
 	}
 	s.log.InfoContext(ctx, "a repeated ADD is answered without the API server", "namespace", r.Pod.Namespace, "pod", r.Pod.Name, "err", addErr)
-	return agentapi.AddReply{Addresses: addrs, AddressSpace: s.AddressSpace}, nil
+	reply.AddressSpace = s.AddressSpace
+	return *reply, nil
 }
 
 // Del implements agentapi.Backend. It always completes (INV-10): if the store does not answer, the

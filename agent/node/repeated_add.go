@@ -28,7 +28,7 @@ type lastKnown struct {
 // The sandbox has these addresses already, so the answer gives nobody an address. A new sandbox of the same
 // pod is not served: the pod may have been deleted by force, and its address given to another pod, while only
 // this node was cut off. docs/design/node.md has all reasons.
-func (k lastKnown) answerRepeatedAdd(ctx context.Context, r agentapi.AddRequest) []agentapi.Address {
+func (k lastKnown) answerRepeatedAdd(ctx context.Context, r agentapi.AddRequest) *agentapi.AddReply {
 	// A launcher is not served: the target of a live migration may have moved its address to another node.
 	isOrdinaryPod := slices.ContainsFunc(k.pods(), func(p kube.PodState) bool { return p.Is(r.Pod.UID) && p.Launcher == nil })
 	if !isOrdinaryPod {
@@ -42,6 +42,7 @@ func (k lastKnown) answerRepeatedAdd(ctx context.Context, r agentapi.AddRequest)
 	for _, e := range entries {
 		pools = append(pools, e.Value)
 	}
+	var reply agentapi.AddReply
 	var got []agentapi.Address
 	for _, a := range k.cache.Untouched() {
 		if !a.Slot.Holds(block.Attachment(r.Attachment)) {
@@ -53,12 +54,14 @@ func (k lastKnown) answerRepeatedAdd(ctx context.Context, r agentapi.AddRequest)
 			return nil
 		}
 		got = append(got, agentapi.Address{Addr: a.Addr, Block: a.Block, Pool: pools[i].Spec.CIDR, Gateway: pools[i].GatewayOf(a.Block)})
+		reply.SetFormerCIDRs(pools[i].Spec.CIDR, pools[i].FormerCIDRs)
 	}
 	slices.SortFunc(got, func(x, y agentapi.Address) int { return x.Addr.Compare(y.Addr) })
 	if !satisfiesRequest(got, r) {
 		return nil
 	}
-	return got
+	reply.Addresses = got
+	return &reply
 }
 
 func allowsPool(r agentapi.AddRequest, p pool.Pool) bool {

@@ -45,8 +45,8 @@ type space struct {
 	ready   *gate
 	// compared is shut while the adopter records addresses. ADDs wait only for ready.
 	compared *gate
-	// cachedAddresses, unless nil, returns the addresses of a repeated ADD without the store, or nil.
-	cachedAddresses func(context.Context, agentapi.AddRequest) []agentapi.Address
+	// cachedAddresses, unless nil, returns the reply to a repeated ADD without the store, or nil.
+	cachedAddresses func(context.Context, agentapi.AddRequest) *agentapi.AddReply
 	// awaitNetwork, unless nil, waits until the node's network serves new addresses.
 	awaitNetwork func(context.Context, []agentapi.Address) error
 	// linkAddresses, unless nil, returns the addresses of the node's tunnel links.

@@ -127,6 +127,20 @@ type AddReply struct {
 	Asked *Asked `json:"asked,omitempty"`
 	// AddressSpace is the address space in which the addresses are allocated.
 	AddressSpace string `json:"addressSpace,omitempty"`
+	// FormerCIDRs has, by Address.Pool, the CIDRs that a pool had before it was widened or narrowed. An
+	// older agent sends none.
+	FormerCIDRs map[netip.Prefix][]netip.Prefix `json:"formerCIDRs,omitempty"`
+}
+
+// SetFormerCIDRs records the former CIDRs of a pool, if it has any.
+func (r *AddReply) SetFormerCIDRs(pool netip.Prefix, former []netip.Prefix) {
+	if len(former) == 0 {
+		return
+	}
+	if r.FormerCIDRs == nil {
+		r.FormerCIDRs = map[netip.Prefix][]netip.Prefix{}
+	}
+	r.FormerCIDRs[pool] = former
 }
 
 // Asked is a request for Num4 IPv4 and Num6 IPv6 addresses, or for exactly Addrs.

@@ -78,6 +78,7 @@ func TestEveryRequestArrivesAsSent(t *testing.T) {
 		{Addr: v4, Block: netip.MustParsePrefix("10.64.0.0/26"), Pool: netip.MustParsePrefix("10.64.0.0/16"), Gateway: netip.MustParseAddr("10.64.0.1")},
 		{Addr: v6, Block: netip.MustParsePrefix("fd00::/122"), Pool: netip.MustParsePrefix("fd00::/64")},
 	}}
+	reply.SetFormerCIDRs(reply.Addresses[0].Pool, []netip.Prefix{netip.MustParsePrefix("10.64.0.0/17")})
 	check := CheckRequest{Attachment: eth0, Pod: web0, Addrs: []netip.Addr{v4, v6}}
 	del := DelRequest{Attachment: eth0}
 	gc := GCRequest{Network: eth0.Network, Valid: []Attachment{eth0}}

@@ -142,7 +142,11 @@ func (s *Service) AddUnless(ctx context.Context, r agentapi.AddRequest, abandone
 	if err != nil {
 		return agentapi.AddReply{}, s.explainAddError(informed, err)
 	}
-	return agentapi.AddReply{Addresses: toReplyAddresses(got), Asked: r.Differs(original), AddressSpace: s.AddressSpace}, nil
+	reply := agentapi.AddReply{Addresses: toReplyAddresses(got), Asked: r.Differs(original), AddressSpace: s.AddressSpace}
+	for _, a := range got.All() {
+		reply.SetFormerCIDRs(a.Pool.Spec.CIDR, a.Pool.FormerCIDRs)
+	}
+	return reply, nil
 }
 
 func (s *Service) checkPermitted(ctx context.Context, got ipam.Assigned) error {
