@@ -49,6 +49,8 @@ type Conf struct {
 	addsDefaultRoute   bool // the main plugin adds a default route, unless a default route names a gateway
 	copiesDeviceRoutes bool // the main plugin copies the routes of its device
 
+	gatewayLink string // the link on which the bridge plugin sets the gateway; "": none
+
 	names []string // all different values of the key "name"; Name is the last
 	podRequest
 
@@ -124,6 +126,9 @@ const (
 	DefaultDatastorePath = "/var/lib/allod/ipam.db"
 	DefaultKubeconfig    = "/etc/cni/net.d/allod.d/kubeconfig"
 )
+
+// BridgeLockSuffix, appended to Conf.LockFile, names the lock that covers changes to the address of a bridge.
+const BridgeLockSuffix = ".bridge"
 
 // Choose returns the kind of store for direct mode: the configured one, else Kubernetes
 // if the kubeconfig exists, else the embedded store if its file exists. If neither exists,

@@ -3,6 +3,9 @@
 package plugin
 
 import (
+	"cmp"
+	"encoding/json"
+	"fmt"
 	"net/netip"
 	"slices"
 )
@@ -20,6 +23,21 @@ func (c *Conf) noteMainPlugin(n netconf) {
 	c.Segment = c.Type != "ptp" && !isRoutedIPVLAN
 	c.addsDefaultRoute = isBridge && isTrue(n.IsDefaultGateway)
 	c.copiesDeviceRoutes = c.Type == "host-device" && isTrue(n.UseInterfaceNetwork)
+	if isBridgeWithGateway {
+		c.gatewayLink = gatewayLinkOf(n)
+	}
+}
+
+// gatewayLinkOf returns the name of the link on which the bridge plugin sets the gateway. That is the bridge, or
+// with a VLAN a veth that leads to the bridge.
+func gatewayLinkOf(n netconf) string {
+	bridge := cmp.Or(lenientString(n.Bridge), "cni0")
+	var vlan int
+	_ = json.Unmarshal(n.VLAN, &vlan) // The bridge plugin reports an invalid value.
+	if vlan == 0 {
+		return bridge
+	}
+	return fmt.Sprintf("%s.%d", bridge, vlan)
 }
 
 // resultRoutes returns the routes of a result. gateways has the gateway of the first address

@@ -43,6 +43,8 @@ type netconf struct {
 	// Fields of main plugins.
 	IsGateway           json.RawMessage `json:"isGateway"`
 	IsDefaultGateway    json.RawMessage `json:"isDefaultGateway"`
+	Bridge              json.RawMessage `json:"bridge"`
+	VLAN                json.RawMessage `json:"vlan"`
 	Mode                json.RawMessage `json:"mode"`
 	UseInterfaceNetwork json.RawMessage `json:"useInterfaceNetwork"`
 }
@@ -56,7 +58,8 @@ func (v *allValues) UnmarshalJSON(raw []byte) error {
 	return nil
 }
 
-// topKeys are the keys of the top level that Allod reads.
+// topKeys are the keys of the top level that Allod reads, and refuses to find twice. Of a repeated "bridge"
+// or "vlan" it takes the last, as the bridge plugin does.
 func topKeys() []string {
 	return append([]string{
 		"cniVersion", "name", "type", "ipam", "runtimeConfig", "args", "prevResult",

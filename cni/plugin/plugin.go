@@ -4,7 +4,8 @@
 // and CNI_ARGS, sends a request to a Backend, and prints the result. The small
 // binary allod and direct mode (allod-agent cni) run this code with different
 // backends. The package chooses the mask of an address and nothing else about
-// addresses. It opens no store, and never logs or repeats its input.
+// addresses, and keeps that mask on a bridge's gateway when a pool is resized. It
+// opens no store, and never logs or repeats its input.
 package plugin
 
 import (
@@ -123,10 +124,14 @@ func (p Plugin) serveAdd(ctx context.Context, call call) (types.Result, error) {
 	var reply agentapi.AddReply
 	err = p.withBackend(ctx, conf, requestTimeout, func(ctx context.Context, b agentapi.Backend) error {
 		var err error
-		if reply, err = b.Add(ctx, r); err != nil {
-			return err
-		}
-		if err := releaseUnlessInSpace(ctx, b, r, reply); err != nil {
+		reply, err = conf.addAndResizeGateway(ctx, func() (agentapi.AddReply, error) {
+			reply, err := b.Add(ctx, r)
+			if err != nil {
+				return reply, err
+			}
+			return reply, releaseUnlessInSpace(ctx, b, r, reply)
+		})
+		if err != nil {
 			return err
 		}
 		return conf.releaseUnlessReady(ctx, b, r)

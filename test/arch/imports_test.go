@@ -61,7 +61,8 @@ var layers = []layer{
 	{pkg: "gc/kubefacts", own: append([]string{"gc", "gc/internal/owner", "gc/kubewatch", "ipam", "ipam/multus", "ipam/wake", "tunnel"}, domain...), libs: []string{"k8s.io/api/...", "k8s.io/apimachinery/...", "k8s.io/client-go/...", "k8s.io/utils/..."}},
 
 	{pkg: "cni/agentapi"},
-	{pkg: "cni/plugin", own: []string{"cni/agentapi", "ipam/plaintext"}, libs: []string{"github.com/containernetworking/cni/...", "go4.org/netipx"}},
+	{pkg: "cni/linkaddr", libs: []string{"go4.org/netipx", "golang.org/x/sys/unix"}},
+	{pkg: "cni/plugin", own: []string{"cni/agentapi", "cni/linkaddr", "ipam/datastore/filelock", "ipam/plaintext"}, libs: []string{"github.com/containernetworking/cni/...", "go4.org/netipx"}},
 	{pkg: "cni/direct/delqueue", own: []string{"cni/agentapi", "ipam", "ipam/backoff", "ipam/datastore", "ipam/datastore/filelock", "ipam/wake"}, libs: []string{"github.com/google/renameio/v2", "golang.org/x/sys/unix"}},
 	{pkg: "cni/direct/journal", own: []string{"cni/agentapi", "ipam", "ipam/block", "ipam/plaintext"}},
 	{pkg: "cni/direct/containers", libs: []string{"golang.org/x/sync/errgroup", "golang.org/x/sys/unix"}},

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build !linux
+
+package plugin
+
+import (
+	"context"
+
+	"github.com/allod/allod/cni/agentapi"
+)
+
+// addAndResizeGateway only calls add, because the plugin runs only on Linux.
+func (Conf) addAndResizeGateway(_ context.Context, add func() (agentapi.AddReply, error)) (agentapi.AddReply, error) {
+	return add()
+}
