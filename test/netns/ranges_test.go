@@ -74,68 +74,108 @@ var _ = DescribeTable("random ranges give the same addresses as with host-local:
 )
 
 // allocate takes addresses of a segment through the library, which is much faster than one ADD for each.
-func (r *rig) allocate(count int) {
+func (r *rig) allocate(l lan, count int) {
 	GinkgoHelper()
+	request := ipam.AutoAssignRequest{Handle: "others", Type: block.Workload, Host: pool.Node{Name: "node-a"}, Use: pool.UseWorkload, Segment: true}
+	if l.gateway.Is4() {
+		request.Num4 = count
+	} else {
+		request.Num6 = count
+	}
 	lib := ipam.New(kv.New(boltstore.New(r.agent.Store, boltstore.Options{}), kv.Options{}), ipam.Options{SoleHost: true})
-	Expect(lib.AutoAssign(r.ctx, ipam.AutoAssignRequest{
-		Num4: count, Handle: "others", Type: block.Workload, Host: pool.Node{Name: "node-a"}, Use: pool.UseWorkload, Segment: true,
-	})).Error().NotTo(HaveOccurred())
+	Expect(lib.AutoAssign(r.ctx, request)).Error().NotTo(HaveOccurred())
 }
 
-// widenGateway is what an operator does where the gateway has the pool's prefix length. In this order no packet is lost.
-const widenGateway = `ip address add 10.64.0.1/23 dev "$1" && ip address del 10.64.0.1/24 dev "$1"`
+// lan is a pool that is resized between 256 and 512 addresses.
+type lan struct {
+	family       string
+	gateway      netip.Addr
+	narrow, wide int // prefix lengths
+}
 
-var _ = Describe("a full /24 is widened under traffic", func() {
+var lans = []lan{
+	{"IPv4", netip.MustParseAddr("10.64.0.1"), 24, 23},
+	{"IPv6", netip.MustParseAddr("fd00:64::1"), 120, 119},
+}
+
+func (l lan) gatewayWith(bits int) netip.Prefix { return netip.PrefixFrom(l.gateway, bits) }
+
+func (l lan) cidr(bits int) netip.Prefix { return l.gatewayWith(bits).Masked() }
+
+func (l lan) manifest(bits int) string {
+	return poolManifest("lan", fmt.Sprintf(`cidr: "%s", gateway: "%s"`, l.cidr(bits), l.gateway))
+}
+
+func (l lan) ipam() object { return object{"families": []string{l.family}} }
+
+// newRouter connects a router with the gateway to the node's segment. Its subnet is wide from the start, because
+// the manual says to widen routers first.
+func newRouter(ctx context.Context, n *node, l lan) *fixture.Netns {
+	GinkgoHelper()
+	router := newNetns(workspace, "router")
+	Expect(fixture.Cable(n.net, "up0", router, "eth0")).To(Succeed())
+	Expect(n.net.Segment(segment, "up0")).To(Succeed())
+	Expect(router.AddAddr("eth0", l.gatewayWith(l.wide))).To(Succeed())
+	const forward = "echo 1 >/proc/sys/net/ipv4/ip_forward && echo 1 >/proc/sys/net/ipv6/conf/all/forwarding"
+	Expect(router.Run(ctx, forward)).Error().NotTo(HaveOccurred())
+	return router
+}
+
+var _ = Describe("a full pool of 256 addresses is widened under traffic", func() {
 	for _, main := range mainPlugins {
-		It("with "+main.name, func(ctx context.Context) {
-			r, n := newRig(poolManifest("lan", "cidr: 10.64.0.0/24, gateway: 10.64.0.1")), newNode()
-			list := r.network("lan", main.conf, nil)
-			gateway := n.net
-			if main.shared {
-				gateway = newNetns(workspace, "router")
-				Expect(fixture.Cable(n.net, "up0", gateway, "eth0")).To(Succeed())
-				Expect(n.net.Segment(segment, "up0")).To(Succeed())
-				Expect(gateway.Run(ctx, "ip address add 10.64.0.1/24 dev eth0 && echo 1 >/proc/sys/net/ipv4/ip_forward")).Error().NotTo(HaveOccurred())
-			}
-			old := []member{n.mustAttach(list, "old-0"), n.mustAttach(list, "old-1")}
-			r.allocate(248)
-			r.exhaust(r.plugin, r.conf(nil, fixture.Merge(object{"name": "lan", "mode": nil}, main.conf)), "no IP address is left")
-			before, err := r.agent.Holdings(ctx)
-			Expect(err).NotTo(HaveOccurred())
-			Expect(len(before)).To(BeNumerically(">=", 253))
-			streams := []*fixture.Stream{
-				startStream(old[0].ns, old[1].ns, old[1].addr()), startStream(old[0].ns, gateway, netip.MustParseAddr("10.64.0.1")),
-			}
-
-			Expect(r.agent.Apply(ctx, poolManifest("lan", "cidr: 10.64.0.0/23, gateway: 10.64.0.1"))).To(Succeed())
-			switch {
-			case main.shared:
-				Expect(gateway.Run(ctx, widenGateway, "eth0")).Error().NotTo(HaveOccurred())
-			case main.conf["isGateway"] == true:
-				early, err := n.attach(list, "early")
-				Expect(err).To(MatchError(ContainSubstring("already has an IP address different from 10.64.0.1/23")))
-				Expect(n.Del(ctx, list, early.sandbox)).To(Succeed())
-				Expect(gateway.Run(ctx, widenGateway, "cni0")).Error().NotTo(HaveOccurred())
-			}
-			next := n.mustAttach(list, "next")
-			Expect(netip.MustParsePrefix("10.64.1.0/24").Contains(next.addr())).To(BeTrue(), "%s is not in the new part", next.addr())
-			Expect(next.ns.Addrs("eth0")).To(ConsistOf(netip.PrefixFrom(next.addr(), 23)))
-			ping(next.ns, old[0].addr())
-			ping(old[1].ns, next.addr())
-
-			Expect(fixture.AwaitSent(ctx, 20, streams...)).To(Succeed())
-			_, lost := fixture.StopStreams(ctx, streams...)
-			Expect(lost).To(BeEmpty())
-			for _, p := range old {
-				Expect(p.ns.Addrs("eth0")).To(ConsistOf(netip.PrefixFrom(p.addr(), 24)))
-			}
-			r.settle()
-			after, err := r.agent.Holdings(ctx)
-			Expect(err).NotTo(HaveOccurred())
-			Expect(slices.DeleteFunc(after, func(h fixture.Holding) bool { return h.Pod == "next" })).To(Equal(before))
-		})
+		for _, l := range lans {
+			It("with "+main.name+" "+l.family, func(ctx context.Context) { widenFullPool(ctx, main, l) })
+		}
 	}
 })
+
+func widenFullPool(ctx context.Context, main mainPlugin, l lan) {
+	r, n := newRig(l.manifest(l.narrow)), newNode()
+	list := r.network("lan", main.conf, l.ipam())
+	gateway := n.net
+	if main.shared {
+		gateway = newRouter(ctx, n, l)
+	}
+	old := []member{n.mustAttach(list, "old-0"), n.mustAttach(list, "old-1")}
+	r.allocate(l, 248)
+	r.exhaust(r.plugin, r.conf(l.ipam(), fixture.Merge(object{"name": "lan", "mode": nil}, main.conf)), "no IP address is left")
+	before, err := r.agent.Holdings(ctx)
+	Expect(err).NotTo(HaveOccurred())
+	Expect(len(before)).To(BeNumerically(">=", 253))
+	streams := []*fixture.Stream{startStream(old[0].ns, old[1].ns, old[1].addr()), startStream(old[0].ns, gateway, l.gateway)}
+
+	Expect(r.agent.Apply(ctx, l.manifest(l.wide))).To(Succeed())
+	next := n.mustAttach(list, "next")
+	Expect(l.cidr(l.narrow).Contains(next.addr())).To(BeFalse(), "%s is not in the new part", next.addr())
+	Expect(next.ns.Addrs("eth0")).To(ConsistOf(netip.PrefixFrom(next.addr(), l.wide)))
+	ping(next.ns, old[0].addr())
+	ping(old[1].ns, next.addr())
+
+	expectNoLoss(ctx, streams...)
+	for _, p := range old {
+		Expect(p.ns.Addrs("eth0")).To(ConsistOf(netip.PrefixFrom(p.addr(), l.narrow)))
+		Expect(n.Check(ctx, list, p.sandbox)).To(Succeed())
+	}
+	r.settle()
+	after, err := r.agent.Holdings(ctx)
+	Expect(err).NotTo(HaveOccurred())
+	Expect(slices.DeleteFunc(after, func(h fixture.Holding) bool { return h.Pod == "next" })).To(Equal(before))
+
+	for _, p := range old {
+		Expect(n.Del(ctx, list, p.sandbox)).To(Succeed())
+	}
+	r.settle()
+	Expect(r.agent.Holdings(ctx)).To(HaveLen(len(before) + 1 - len(old)))
+	ping(next.ns, l.gateway)
+}
+
+// expectNoLoss lets the streams send some more packets, and stops them.
+func expectNoLoss(ctx context.Context, streams ...*fixture.Stream) {
+	GinkgoHelper()
+	Expect(fixture.AwaitSent(ctx, 20, streams...)).To(Succeed())
+	_, lost := fixture.StopStreams(ctx, streams...)
+	Expect(lost).To(BeEmpty())
+}
 
 // startStream starts an echo at an address of one namespace, and a stream to it from another.
 func startStream(from, to *fixture.Netns, addr netip.Addr) *fixture.Stream {
