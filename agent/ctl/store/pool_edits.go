@@ -29,7 +29,7 @@ func AnnounceResizes(p *output.Progress, done []Applied) {
 		p.Say("note: %s changes %s. Running pods keep their prefix length. Allod cannot change these for you:", a.Ref, a.resize)
 		p.Say("- kube-proxy's clusterCIDR (--cluster-cidr), if the pool is the pod network")
 		p.Say("- routers, and programs that announce the addresses, such as MetalLB or a BGP speaker")
-		p.Say(`- the address of a bridge with isGateway: no pod starts on it until you replace that address, or set "forceAddress": true`)
+		p.Say("- the address of a bridge that you configured yourself. With isGateway, the next ADD on each node updates the gateway")
 	}
 }
 
