@@ -28,11 +28,22 @@ func PoolNameIn(space, source string, cidr netip.Prefix) string {
 // SourceOf returns the source of the move that has made p, or "" if p has another name than a move gives.
 func SourceOf(p pool.Pool) string {
 	for _, source := range []string{Flannel, HostLocal, Whereabouts} {
-		if p.Name == PoolNameIn(p.Spec.AddressSpace, source, p.Spec.CIDR) {
+		if OriginalCIDR(p, source).IsValid() {
 			return source
 		}
 	}
 	return ""
+}
+
+// OriginalCIDR returns the CIDR with which a move from source has made p. The pool may have been widened or narrowed
+// since. The result is the zero Prefix if no such move has made p.
+func OriginalCIDR(p pool.Pool, source string) netip.Prefix {
+	for _, cidr := range append([]netip.Prefix{p.Spec.CIDR}, p.FormerCIDRs...) {
+		if p.Name == PoolNameIn(p.Spec.AddressSpace, source, cidr) {
+			return cidr
+		}
+	}
+	return netip.Prefix{}
 }
 
 // ShortName turns the name of a network into the name of a range or an address space. It leaves room for a suffix

@@ -180,7 +180,7 @@ func (p *planner) planNodeNetwork(nodes []*node) {
 	var pools []pool.Pool
 	var objects []v1alpha1.Object
 	for _, stored := range p.poolsMadeFor(p.source) {
-		want := p.withFlannelRouting(stored)
+		want := p.withFlannelRouting(stored.WithSpec(stored.Written())) // a waiting edit would be written in place of the spec
 		if !reflect.DeepEqual(want.Spec, stored.Spec) || stored.Status.ObservedGeneration != stored.Generation {
 			pools = append(pools, want)
 			objects = append(objects, v1alpha1.FromPool(want))

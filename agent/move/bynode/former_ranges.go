@@ -32,7 +32,7 @@ func (s *survey) findFormerRanges() {
 		if !isInFlannelNetwork || isInCurrentRange {
 			continue
 		}
-		if blockPool, _ := s.stored.PoolOf(b.Pool, b.CIDR); blockPool.Name != move.PoolName(move.Flannel, blockPool.Spec.CIDR) {
+		if blockPool, _ := s.stored.PoolOf(b.Pool, b.CIDR); move.SourceOf(blockPool) != move.Flannel {
 			continue // the move has not made this pool
 		}
 		if _, _, used := findPodAllocation(b); !used && n.State == move.Waiting {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"go4.org/netipx"
 	corev1 "k8s.io/api/core/v1"
@@ -16,6 +17,8 @@ import (
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/flannel"
 	"github.com/allod/allod/agent/move/hostlocal"
+	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
@@ -101,6 +104,9 @@ func TestForward(t *testing.T) {
 			p.stored.Pools = []pool.Pool{workloadPool("host-local-10.244.1.0-24", two[1])}
 			p.stored.Pools[0].Spec.NodeSelector, p.nodes[0].chosen = selectorOf(p.nodes[0]), false
 		}, "is the pool of node a"},
+		{"a pool that was widened over another node's subnet", move.HostLocal, two, func(p *planner) {
+			p.stored.Pools = []pool.Pool{widened(p.poolFor(p.nodes[0], p.nodes[0].Ranges[0]))}
+		}, "set its cidr back to 10.244.0.0/24"},
 		{"two nodes with one host name", move.HostLocal, two, func(p *planner) { p.nodes[1].Labels = p.nodes[0].Labels }, "another node has the same"},
 		{"a range that an agent does not know", move.HostLocal, two, func(p *planner) {
 			p.store = accepting{oldNodes: []string{"b"}}
@@ -177,6 +183,89 @@ func TestRollbackKeepsThePoolsOfFinishedNodes(t *testing.T) {
 	const wantReserved = "host-local-10.2.0.0-24, allod-ranges-host-local-10.2.0.0-24, host-local-10.3.0.0-24, allod-ranges-host-local-10.3.0.0-24"
 	if poolNames(pools) != "IPPool "+want || move.FirstFew(reservations) != wantReserved {
 		t.Errorf("%s, and the reservations %v", poolNames(pools), reservations)
+	}
+}
+
+// widened returns p with twice as many addresses.
+func widened(p pool.Pool) pool.Pool {
+	p.FormerCIDRs = []netip.Prefix{p.Spec.CIDR}
+	p.Spec.CIDR = netip.PrefixFrom(p.Spec.CIDR.Addr(), p.Spec.CIDR.Bits()-1).Masked()
+	return p
+}
+
+// afterWidening returns the planner for a moved node with the subnet 10.244.0.0/24, whose pool was widened.
+func afterWidening(source string, d move.Direction) *planner {
+	p := plannerFor(source, d, "10.244.0.0/24")
+	n := p.nodes[0]
+	n.State, p.hasSharedPools = move.Moved, p.canSharePools()
+	p.stored.Pools = []pool.Pool{widened(p.poolFor(n, n.Ranges[0]))}
+	return p
+}
+
+func TestWidenedPoolStaysThePoolOfTheMove(t *testing.T) {
+	for _, source := range []string{move.HostLocal, move.Flannel} {
+		t.Run(source, func(t *testing.T) {
+			p := afterWidening(source, move.Rollback)
+			n, made := p.nodes[0], p.stored.Pools[0]
+			if got := p.poolFor(n, n.Ranges[0]).Spec.CIDR; got != made.Spec.CIDR {
+				t.Errorf("a repeated move would change the CIDR from %s to %s", made.Spec.CIDR, got)
+			}
+			p.planRollback()
+			if !p.hasPool(n) || !strings.Contains(p.text(), "delete the pools") {
+				t.Errorf("the rollback leaves the pool:\n%s", p.text())
+			}
+
+			added := netipx.PrefixLastIP(made.Spec.CIDR).Prev()
+			b, err := block.New(netip.PrefixFrom(added, 24).Masked(), block.Host(n.name), 1, time.Now())
+			if err != nil {
+				t.Fatal(err)
+			}
+			owner := block.Owner{Network: "pods", ContainerID: "c", IfName: "eth0", Node: n.name}
+			if b, _, err = b.Assign(added, block.Request{Handle: "pods.c", Type: block.Workload, Owner: owner, Now: time.Now()}); err != nil {
+				t.Fatal(err)
+			}
+			p = afterWidening(source, move.Rollback)
+			p.stored.Blocks = []snapshot.Block{{Block: b}}
+			p.planRollback()
+			if !strings.Contains(p.text(), "from the widened IPPool "+made.Name) {
+				t.Errorf("the rollback abandons %s:\n%s", added, p.text())
+			}
+		})
+	}
+}
+
+// recording is a store that keeps the pools that are applied.
+type recording struct {
+	accepting
+	pools []*v1alpha1.IPPool
+}
+
+func (r *recording) Apply(_ context.Context, _ bool, objects ...v1alpha1.Object) error {
+	for _, o := range objects {
+		r.pools = append(r.pools, o.(*v1alpha1.IPPool))
+	}
+	return nil
+}
+
+func TestFinishGivesAWidenedPoolItsTunnel(t *testing.T) {
+	for _, isWaiting := range []bool{false, true} {
+		p, store := afterWidening(move.Flannel, move.Finish), &recording{}
+		p.store, p.flannel.isConfined = store, true
+		p.cluster = nil // so that a step does not read the record of the move
+		if stored := &p.stored.Pools[0]; isWaiting {
+			stored.Edit = &pool.Edit{Spec: stored.Spec}
+			stored.Spec.CIDR, stored.FormerCIDRs = stored.FormerCIDRs[0], nil
+		}
+		p.planNodeNetwork(nil)
+		if !strings.HasPrefix(p.text(), "set vxlanMode") {
+			t.Fatalf("edit waits: %t; steps:\n%s", isWaiting, p.text())
+		}
+		if err := p.Steps[0].Do(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if got := store.pools[0].Spec; got.CIDR != "10.244.0.0/15" || got.VXLANMode != pool.Always {
+			t.Errorf("edit waits: %t; wrote %+v", isWaiting, got)
+		}
 	}
 }
 

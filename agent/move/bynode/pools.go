@@ -18,7 +18,7 @@ import (
 
 // poolsMadeFor returns the stored pools that a move from a source has made.
 func (s *survey) poolsMadeFor(source string) []pool.Pool {
-	return slices.DeleteFunc(slices.Clone(s.stored.Pools), func(p pool.Pool) bool { return p.Name != move.PoolName(source, p.Spec.CIDR) })
+	return slices.DeleteFunc(slices.Clone(s.stored.Pools), func(p pool.Pool) bool { return move.SourceOf(p) != source })
 }
 
 // canSharePools reports whether each network of Flannel can be one pool, with each node's range as a block
@@ -55,8 +55,8 @@ func (s *survey) canSharePools() bool {
 // address that the old allocator still gives out. It has the CIDR of the old range (case X8).
 //
 // If host-local hands out only a part of the subnet, that part is a range of the pool. The range is Automatic, so it
-// also serves a network that an older version has rewritten to name only the pool. An existing pool keeps its ranges.
-// If an older version has made it, it has a reservation instead.
+// also serves a network that an older version has rewritten to name only the pool. If an older version has made the
+// pool, it has a reservation instead. An existing pool keeps its CIDR and its ranges, which the operator may have edited.
 func (p *planner) poolFor(n *node, r hostlocal.Range) pool.Pool {
 	spec := pool.Spec{
 		CIDR: r.Subnet, BlockSize: onnode.BlockSize(r.Subnet), Gateway: pool.Gateway{Addr: r.Gateway}, AssignmentMode: pool.Manual,
@@ -72,7 +72,7 @@ func (p *planner) poolFor(n *node, r hostlocal.Range) pool.Pool {
 	name := move.PoolName(p.source, spec.CIDR)
 	switch stored, exists := p.stored.Pool(name); {
 	case exists && !stored.Deleting:
-		spec.Ranges = stored.Written().Ranges
+		spec.CIDR, spec.Ranges = stored.Written().CIDR, stored.Written().Ranges
 	case len(move.FindSurplus(r.Subnet, r.Gateway, r.Usable())) > 0:
 		spec.Ranges = []pool.AddressRange{move.NewRange(move.ShortName(n.Network), r.Usable())}
 		spec.Ranges[0].AssignmentMode = pool.Automatic
@@ -167,10 +167,14 @@ func (p *planner) checkRangeFitsPool(n *node, r hostlocal.Range, want pool.Pool)
 // refuseOverlaps refuses the other pools in the range of want (case X6), and nodes whose own address is there.
 func (p *planner) refuseOverlaps(want pool.Pool) {
 	for _, other := range p.stored.Pools {
-		if other.Name != want.Name && other.Spec.CIDR.Overlaps(want.Spec.CIDR) {
-			p.Refuse("IPPool "+other.Name, fmt.Sprintf("its range %s, with blocks of /%d, overlaps the range %s of %s", other.Spec.CIDR, other.Spec.BlockSize, want.Spec.CIDR, p.source),
-				`delete it with "allod-agent delete ippool/`+other.Name+`": the migration makes its own pool`)
+		if other.Name == want.Name || !other.Spec.CIDR.Overlaps(want.Spec.CIDR) {
+			continue
 		}
+		action := `delete it with "allod-agent delete ippool/` + other.Name + `": the migration makes its own pool`
+		if original := move.OriginalCIDR(other, p.source); original.IsValid() && !original.Overlaps(want.Spec.CIDR) {
+			action = fmt.Sprintf("set its cidr back to %s", original)
+		}
+		p.Refuse("IPPool "+other.Name, fmt.Sprintf("its range %s, with blocks of /%d, overlaps the range %s of %s", other.Spec.CIDR, other.Spec.BlockSize, want.Spec.CIDR, p.source), action)
 	}
 	for _, n := range p.nodes {
 		if i := slices.IndexFunc(n.InternalIPs, want.Spec.CIDR.Contains); i >= 0 && p.flannel != nil {

@@ -32,6 +32,7 @@ func (p *planner) planRollback() {
 		}
 	}
 	nodes = slices.DeleteFunc(nodes, func(n *node) bool { return n.State == move.Finished })
+	p.refuseAddedAddresses(nodes)
 	pools, reservations := p.objectsToDelete()
 	due := slices.DeleteFunc(slices.Clone(nodes), func(n *node) bool { return n.State == move.Waiting && n.Settled })
 	isNothingLeft := pools == nil && reservations == nil && len(due) == 0
@@ -66,6 +67,29 @@ func (p *planner) planRollback() {
 	p.Done = p.source + " allocates the addresses again, and nothing of the " + p.moveName() + " is left"
 }
 
+// refuseAddedAddresses adds an obstacle for each address that one of the nodes has from the part by which its pool was
+// widened. The old allocator could neither record nor release it.
+func (p *planner) refuseAddedAddresses(nodes []*node) {
+	for _, made := range p.poolsMadeFor(p.source) {
+		original := move.OriginalCIDR(made, p.source)
+		if original == made.Spec.CIDR {
+			continue
+		}
+		for _, at := range p.stored.Where(isPodAllocation) {
+			isAdded := made.Spec.CIDR.Contains(at.Addr) && !original.Contains(at.Addr)
+			isUser := func(n *node) bool {
+				isOnNode := p.cluster == nil || at.Slot.Active.Node == n.name
+				return isOnNode && p.isPoolOf(n, made)
+			}
+			if isAdded && slices.ContainsFunc(nodes, isUser) {
+				p.Refuse("address "+at.Addr.String(),
+					fmt.Sprintf("%s has it from the widened IPPool %s, and %s knows only %s", snapshot.OwnerOf(at.Slot), made.Name, p.source, original),
+					fmt.Sprintf(`stop the owner, or use "allod-agent release" if it has ended; then set the pool's cidr back to %s`, original))
+			}
+		}
+	}
+}
+
 // hasPool reports whether a move has made a pool for the node.
 func (p *planner) hasPool(n *node) bool {
 	return slices.ContainsFunc(p.stored.Pools, func(of pool.Pool) bool { return p.isPoolOf(n, of) })
@@ -75,12 +99,12 @@ func (p *planner) hasPool(n *node) bool {
 // known, because the label in the pool's selector can change.
 func (p *planner) isPoolOf(n *node, candidate pool.Pool) bool {
 	switch {
-	case candidate.Name != move.PoolName(p.source, candidate.Spec.CIDR):
+	case move.SourceOf(candidate) != p.source:
 		return false
 	case p.hasSharedPools:
 		return true
 	case n.Ranges != nil:
-		return slices.Contains(n.subnets(), candidate.Spec.CIDR)
+		return slices.Contains(n.subnets(), move.OriginalCIDR(candidate, p.source))
 	case p.cluster == nil:
 		return !n.Native // the network could not be read, so any pool may be its own
 	}
@@ -160,10 +184,14 @@ func (p *planner) deletePools(ctx context.Context, nodes []*node, pools []pool.P
 	return err
 }
 
+func isPodAllocation(s block.Slot) bool {
+	return s.State == block.Allocated && ipam.RulesOf(s.Type).Owner != ipam.OwnerNode
+}
+
 // findPodAllocation returns an allocation of the block that is not the address of a link.
 func findPodAllocation(b snapshot.Block) (netip.Addr, block.Slot, bool) {
 	for a, s := range b.All() {
-		if s.State == block.Allocated && ipam.RulesOf(s.Type).Owner != ipam.OwnerNode {
+		if isPodAllocation(s) {
 			return a, s, true
 		}
 	}

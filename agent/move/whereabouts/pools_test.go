@@ -9,10 +9,13 @@ import (
 	"strings"
 	"testing"
 
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/dynamic/fake"
 	"pgregory.net/rapid"
 
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/conflist"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -226,4 +229,34 @@ func TestAddressSpaceStaysWhenNetworksComeAndGo(t *testing.T) {
 	s.ipPoolObjects = nil
 	s.inSpace("red", func() { s.allod.Pools = nil })
 	equal(t, "at the end of a rollback", s.layout(), want[1])
+}
+
+func TestWidenedPoolStaysThePoolOfTheMove(t *testing.T) {
+	const name = "whereabouts-10.1.0.0-24"
+	s := newScene(t)
+	s.moved()
+	p := &s.allod.Pools[0]
+	p.Spec.CIDR, p.FormerCIDRs = prefix("10.1.0.0/23"), []netip.Prefix{p.Spec.CIDR}
+	for _, d := range []move.Direction{move.Forward, move.Finish, move.Rollback} {
+		equal(t, "obstacles to "+string(d), s.plan(d).Obstacles)
+	}
+	equal(t, "steps after the move", texts(s.plan(move.Forward).Steps, func(s move.Step) string { return s.Text }))
+	pools, _ := s.world().objectsToDelete()
+	equal(t, "deleted by a rollback", pools, name)
+
+	added := newObject(v1alpha1.Resource(v1alpha1.KindBlock), v1alpha1.KindBlock, ref{name: "10-1-1-0-26"})
+	added.Object["spec"] = map[string]any{"cidr": "10.1.1.0/26"}
+	source := &Source{api: fake.NewSimpleDynamicClient(runtime.NewScheme(), added)}
+	if blocks, err := source.listRecords(t.Context(), v1alpha1.KindBlock, s.world().rangesToReturn()); err != nil || len(blocks) != 1 {
+		t.Errorf("a rollback deletes %d blocks of the added part, want 1: %v", len(blocks), err)
+	}
+
+	s.pod("late", "10.1.1.7")
+	s.allocate("10.1.1.7", owner("late"))
+	equal(t, "obstacles to the finish", s.plan(move.Finish).Obstacles)
+	expectObstacle(t, s.plan(move.Rollback), "no IPPool of whereabouts can record its address 10.1.1.7")
+
+	s.definitions = nil
+	pools, _ = s.world().objectsToDelete()
+	equal(t, "deleted without a network", pools, name)
 }

@@ -139,7 +139,7 @@ func (w *world) ipPoolsForRollback(blocksIn func(space string) []snapshot.Block)
 		}
 	}
 	for _, r := range ranges {
-		for place := range allocationsIn(blocksIn(r.space), r.cidr) {
+		for place := range allocationsIn(blocksIn(r.space), r.servedCIDR()) {
 			o := place.Slot.Active
 			targets := r.ipPoolsFor(place.Addr, o.Network)
 			switch {
@@ -273,7 +273,7 @@ func (s *Source) listRecords(ctx context.Context, kind string, ranges []*addrRan
 	return filter(records, func(o *unstructured.Unstructured) bool {
 		text, _, _ := unstructured.NestedString(o.Object, "spec", "cidr")
 		cidr, _ := netip.ParsePrefix(text)
-		return slices.ContainsFunc(ranges, func(r *addrRange) bool { return r.overlaps(spaceOfRecord(o), cidr) })
+		return slices.ContainsFunc(ranges, func(r *addrRange) bool { return r.space == spaceOfRecord(o) && r.servedCIDR().Overlaps(cidr) })
 	}), nil
 }
 

@@ -88,6 +88,14 @@ func (r *addrRange) overlaps(space string, cidr netip.Prefix) bool {
 	return r.space == space && r.cidr.Overlaps(cidr)
 }
 
+// servedCIDR returns the CIDR in which Allod may have records for r. It is wider than r.cidr if the pool was widened.
+func (r *addrRange) servedCIDR() netip.Prefix {
+	if r.pool != nil && r.pool.Spec.CIDR.Bits() < r.cidr.Bits() {
+		return r.pool.Spec.CIDR
+	}
+	return r.cidr
+}
+
 // hasNetwork reports whether a name in a network-status means a network of r.
 func (r *addrRange) hasNetwork(name string) bool {
 	return slices.ContainsFunc(r.networks, func(n *network) bool { return n.hasName(name) })
@@ -227,7 +235,7 @@ func (w *world) buildRanges() {
 		i := slices.IndexFunc(w.ranges, func(r *addrRange) bool { return r.poolName() == p.Name })
 		if i < 0 {
 			i = len(w.ranges)
-			w.ranges = append(w.ranges, &addrRange{space: p.Spec.AddressSpace, cidr: p.Spec.CIDR})
+			w.ranges = append(w.ranges, &addrRange{space: p.Spec.AddressSpace, cidr: move.OriginalCIDR(p, move.Whereabouts)})
 		}
 		w.ranges[i].pool = &p
 	}
