@@ -28,19 +28,34 @@ type claimReporter struct {
 // correction is a report for one revision of a claim.
 type correction struct{ uid, revision, report string }
 
-// correctStatuses compares the status of each IPAMClaim with its addresses in uses, and writes a correction if the
-// previous call found the same difference. uses must come from a new Snapshot.
-func (r *claimReporter) correctStatuses(ctx context.Context, uses []gc.ClaimUse) (failed error) {
+// claimNews says which IPAMClaims may be judged again. An old Snapshot must not count twice, because it may lack the
+// addresses of a new claim.
+type claimNews struct {
+	// uses come from new Snapshots. A claim with addresses needs only the Snapshot of its own address space.
+	uses []gc.ClaimUse
+	// isAllNew says that every space has had a pass since it was last true. Only that shows that a claim has no
+	// address, because a claim does not name its space.
+	isAllNew bool
+}
+
+// correctStatuses compares the status of each IPAMClaim with its addresses in uses, which are those of all address
+// spaces. It writes a correction if the previous news about the claim showed the same difference.
+func (r *claimReporter) correctStatuses(ctx context.Context, uses []gc.ClaimUse, news claimNews) (failed error) {
 	type name struct{ namespace, claim, network string }
 	reports := map[name]ipamclaim.Report{}
 	for _, u := range uses {
 		reports[name{u.Namespace, u.Name, u.Network}] = ipamclaim.Report{Addrs: u.Addrs, Pod: u.Pod}
 	}
+	isUseNew := map[name]bool{}
+	for _, u := range news.uses {
+		isUseNew[name{u.Namespace, u.Name, u.Network}] = true
+	}
 	dueBefore := r.due
 	r.due = map[correction]bool{}
 	for _, o := range r.all() {
 		claim := ipamclaim.Claim{Unstructured: o}
-		report, hasAddrs := reports[name{o.GetNamespace(), o.GetName(), claim.Network()}]
+		key := name{o.GetNamespace(), o.GetName(), claim.Network()}
+		report, hasAddrs := reports[key]
 		if !hasAddrs && !claim.Allocated() { // not used yet, or another IPAM's
 			continue
 		}
@@ -49,10 +64,13 @@ func (r *claimReporter) correctStatuses(ctx context.Context, uses []gc.ClaimUse)
 		}
 		c := correction{string(o.GetUID()), o.GetResourceVersion(), fmt.Sprint(report)}
 		written, wasDue := dueBefore[c]
-		r.due[c] = written
+		hasNews := isUseNew[key] || (!hasAddrs && news.isAllNew)
+		if wasDue || hasNews {
+			r.due[c] = written
+		}
 		// A new correction waits for the next Snapshot. A written one is not repeated, because an older
 		// CRD drops part of each write, and the status would never match.
-		if !wasDue || written {
+		if !hasNews || !wasDue || written {
 			continue
 		}
 		err := r.write(ctx, claim, report)

@@ -14,7 +14,9 @@ import (
 	"github.com/allod/allod/gc"
 )
 
-func TestClaimsAreCorrected(t *testing.T) {
+// claimsToCorrect returns a claimReporter that appends the names of the claims that it writes to written, and the
+// addresses of its claims. The status of the claims "restored" and "released" is wrong.
+func claimsToCorrect(written *[]string) (*claimReporter, []gc.ClaimUse) {
 	addrs := []netip.Prefix{netip.MustParsePrefix("10.0.0.5/24")}
 	claim := func(name string, status map[string]any) *unstructured.Unstructured {
 		return &unstructured.Unstructured{Object: map[string]any{
@@ -28,18 +30,23 @@ func TestClaimsAreCorrected(t *testing.T) {
 	all := []*unstructured.Unstructured{
 		served("right"), claim("restored", nil), served("released"), claim("unused", nil), claim("foreign", map[string]any{"ips": []any{"192.0.2.1/24"}}),
 	}
-	var written []string
-	r := claimReporter{
+	r := &claimReporter{
 		all: func() []*unstructured.Unstructured { return all },
 		write: func(_ context.Context, c ipamclaim.Claim, _ ipamclaim.Report) error {
-			written = append(written, c.GetName())
+			*written = append(*written, c.GetName())
 			return nil
 		},
 	}
 	uses := []gc.ClaimUse{{Namespace: "shop", Name: "right", Network: "lan", Addrs: addrs}, {Namespace: "shop", Name: "restored", Network: "lan", Addrs: addrs}}
+	return r, uses
+}
+
+func TestClaimsAreCorrected(t *testing.T) {
+	var written []string
+	r, uses := claimsToCorrect(&written)
 	for pass, want := range [][]string{nil, {"restored", "released"}, nil} {
 		written = nil
-		if err := r.correctStatuses(t.Context(), uses); err != nil || !slices.Equal(written, want) {
+		if err := r.correctStatuses(t.Context(), uses, claimNews{uses: uses, isAllNew: true}); err != nil || !slices.Equal(written, want) {
 			t.Errorf("pass %d has written %v, %v; want %v", pass, written, err, want)
 		}
 	}

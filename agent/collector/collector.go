@@ -64,7 +64,7 @@ type Collector struct {
 // callLog, unless that is empty.
 func New(o config.GC, version, callLog string, log *slog.Logger) (*Collector, error) {
 	c := &Collector{o: o, log: log, registry: prometheus.NewRegistry()}
-	c.process, c.metrics = obs.NewProcess(c.registry, version), gc.NewMetrics(opStatus, opEvent, opOwners, opVMs, opServices, opKeepers, opClaims, opReserve, opEndpoints, opNodes, opSpaces)
+	c.process, c.metrics = obs.NewProcess(c.registry, version), gc.NewMetrics(opStatus, opEvent, opOwners, opVMs, opServices, opKeepers, opClaims, opReserve, opEndpoints, opNodes, opSpaces, opReadSpace)
 	c.metrics.PerNode = o.PerNodeMetrics
 	c.registry.MustRegister(c.metrics)
 

@@ -55,6 +55,7 @@ const (
 	opEndpoints = "clean up TunnelEndpoints"
 	opNodes     = "write the status of a Node"
 	opSpaces    = "list the address spaces"
+	opReadSpace = "read an address space" // while this fails, nothing is collected in that space
 )
 
 // reporter tells operators about the work of the gc.Runners of all address spaces. Metrics change at once. run
@@ -71,11 +72,13 @@ type reporter struct {
 	log      *slog.Logger
 	changed  wake.Signal // pending after a new Snapshot
 
-	mu       sync.Mutex
-	bySpace  map[string]gc.Snapshot
-	last     gc.Snapshot              // of all spaces
-	awaited  map[string]bool          // the spaces without a pass since the IPAMClaims were last compared
-	released map[string]releasedLeaks // by pool, since the pool's last Event
+	mu        sync.Mutex
+	bySpace   map[string]gc.Snapshot
+	last      gc.Snapshot              // of all spaces
+	awaited   map[string]bool          // the spaces without a pass since claimNews.isAllNew was last true
+	newClaims map[string][]gc.ClaimUse // by space, from the passes since the last takeSnapshot
+	lastPass  map[string]time.Time     // by space; before the first pass, the start of the Runner
+	released  map[string]releasedLeaks // by pool, since the pool's last Event
 }
 
 // releasedLeaks counts the released leaks of a pool and describes the first ones.
@@ -88,6 +91,7 @@ func newReporter(m *gc.Metrics, log *slog.Logger) *reporter {
 	return &reporter{
 		Metrics: m, log: log, changed: wake.New(),
 		bySpace: map[string]gc.Snapshot{}, awaited: map[string]bool{}, released: map[string]releasedLeaks{},
+		newClaims: map[string][]gc.ClaimUse{}, lastPass: map[string]time.Time{},
 	}
 }
 
@@ -141,7 +145,7 @@ func (r *reporter) run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		}
-		s, isAllNew := r.takeSnapshot()
+		s, news := r.takeSnapshot()
 		current := make(map[string]poolReport, len(s.Pools))
 		hadConflict := false
 		occupied, _ := r.occupied(ctx) // the reserver reports the error
@@ -156,10 +160,8 @@ func (r *reporter) run(ctx context.Context) error {
 		if err := r.overlaps.report(ctx, s, occupied); err != nil {
 			r.warn(ctx, opEvent, err)
 		}
-		// The old Snapshot of a space may lack the addresses of a new claim.
-		if isAllNew && r.claims != nil {
-			r.reportClaims(ctx, s)
-		}
+		r.reportClaims(ctx, s, news)
+		r.reportStuckSpaces(ctx)
 		previous, retry = current, nil
 		if hadConflict && retries < maxConflictRetries {
 			retry = time.After(conflictRetryDelay)
@@ -167,8 +169,12 @@ func (r *reporter) run(ctx context.Context) error {
 	}
 }
 
-func (r *reporter) reportClaims(ctx context.Context, s gc.Snapshot) {
-	if err := r.claims.correctStatuses(ctx, s.Claims); err != nil {
+func (r *reporter) reportClaims(ctx context.Context, s gc.Snapshot, news claimNews) {
+	hasNews := news.isAllNew || len(news.uses) > 0
+	if r.claims == nil || !hasNews {
+		return
+	}
+	if err := r.claims.correctStatuses(ctx, s.Claims, news); err != nil {
 		r.warn(ctx, opClaims, err)
 	}
 }

@@ -4,6 +4,8 @@ package collector
 
 import (
 	"cmp"
+	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -23,7 +25,7 @@ type spaceObserver struct {
 func (r *reporter) addSpace(space string, onEmpty func()) gc.Observer {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.awaited[space] = true
+	r.awaited[space], r.lastPass[space] = true, time.Now()
 	return spaceObserver{r, space, onEmpty}
 }
 
@@ -33,6 +35,8 @@ func (r *reporter) removeSpace(space string) {
 	defer r.mu.Unlock()
 	delete(r.bySpace, space)
 	delete(r.awaited, space)
+	delete(r.newClaims, space)
+	delete(r.lastPass, space)
 }
 
 // isSpaceEmpty reports whether the last pass in a space has found neither a pool nor a record.
@@ -46,7 +50,7 @@ func (r *reporter) isSpaceEmpty(space string) bool {
 func (o spaceObserver) Scanned(s gc.Snapshot, took time.Duration) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.bySpace[o.space] = s
+	o.bySpace[o.space], o.newClaims[o.space], o.lastPass[o.space] = s, s.Claims, time.Now()
 	delete(o.awaited, o.space)
 	o.last = joinSnapshots(s, o.bySpace)
 	o.Metrics.Scanned(o.last, took)
@@ -56,18 +60,37 @@ func (o spaceObserver) Scanned(s gc.Snapshot, took time.Duration) {
 	}
 }
 
-// takeSnapshot returns the last Snapshots of all spaces as one. isAllNew says that every space has had a pass since
-// the last call that returned true.
-func (r *reporter) takeSnapshot() (s gc.Snapshot, isAllNew bool) {
+// takeSnapshot returns the last Snapshots of all spaces as one, and what they newly tell about the IPAMClaims.
+func (r *reporter) takeSnapshot() (gc.Snapshot, claimNews) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if len(r.awaited) > 0 {
-		return r.last, false
+	news := claimNews{isAllNew: len(r.awaited) == 0}
+	for _, uses := range r.newClaims {
+		news.uses = append(news.uses, uses...)
 	}
-	for space := range r.bySpace {
-		r.awaited[space] = true
+	clear(r.newClaims)
+	if news.isAllNew {
+		for space := range r.bySpace {
+			r.awaited[space] = true
+		}
 	}
-	return r.last, true
+	return r.last, news
+}
+
+// stuckAfter is the time without a pass after which a space counts as stuck. Passes are at most five minutes apart.
+const stuckAfter = 15 * time.Minute
+
+// reportStuckSpaces counts a failure for each space that has had no pass for a long time. The metric with the time of
+// the last pass does not show such a space, because the passes of the other spaces renew it.
+func (r *reporter) reportStuckSpaces(ctx context.Context) {
+	r.mu.Lock()
+	lastPass := maps.Clone(r.lastPass)
+	r.mu.Unlock()
+	for space, at := range lastPass {
+		if age := time.Since(at); age > stuckAfter {
+			r.warn(ctx, opReadSpace, fmt.Errorf("the records of address space %q have not been readable for %v", cmp.Or(space, "default"), age.Round(time.Minute)))
+		}
+	}
 }
 
 // joinSnapshots returns one Snapshot with the lists of all, and the time and the settings of latest, which is one of

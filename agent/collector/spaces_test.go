@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -112,8 +113,52 @@ func TestClaimsWaitForEverySpace(t *testing.T) {
 		want bool
 	}{{plain, false}, {blue, true}, {plain, false}, {plain, false}, {blue, true}} {
 		step.pass.Scanned(gc.Snapshot{}, 0)
-		if _, isAllNew := r.takeSnapshot(); isAllNew != step.want {
-			t.Errorf("after pass %d all Snapshots are new: %t", i, isAllNew)
+		if _, news := r.takeSnapshot(); news.isAllNew != step.want {
+			t.Errorf("after pass %d all Snapshots are new: %t", i, news.isAllNew)
 		}
 	}
+}
+
+// The space blue cannot be read at first. It may have the addresses of the claim "released".
+func TestUnreadableSpaceDoesNotStopTheOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var written []string
+		var uses []gc.ClaimUse
+		var logged strings.Builder
+		r := newReporter(gc.NewMetrics(), slog.New(slog.NewTextHandler(&logged, nil)))
+		r.claims, uses = claimsToCorrect(&written)
+		r.occupied = func(context.Context) ([]pool.Occupied, error) { return nil, nil }
+		spaces := map[string]gc.Observer{"": r.addSpace("", nil), "blue": r.addSpace("blue", nil), "red": r.addSpace("red", nil)}
+		defer startUntilStopped(t.Context(), func(ctx context.Context) { _ = r.run(ctx) })()
+		wantWritten := func(passes []string, want ...string) {
+			t.Helper()
+			written = nil
+			for _, space := range passes {
+				s := gc.Snapshot{At: time.Now()}
+				if space == "red" {
+					s.Claims = uses
+				}
+				spaces[space].Scanned(s, 0)
+				synctest.Wait()
+			}
+			if !slices.Equal(written, want) {
+				t.Errorf("passes in %q have written %q, want %q", passes, written, want)
+			}
+		}
+
+		wantWritten([]string{"red", "", ""}) // one Snapshot of red is not enough
+		wantWritten([]string{"red"}, "restored")
+		wantWritten([]string{"", "red", "", "red"})
+
+		time.Sleep(stuckAfter)
+		wantWritten([]string{"", "red"})
+		time.Sleep(time.Minute)
+		wantWritten([]string{""})
+		wantWritten([]string{"blue", "red", ""})
+		wantWritten([]string{"blue"}, "released")
+
+		if got := logged.String(); strings.Count(got, opReadSpace) != 1 || !strings.Contains(got, "blue") {
+			t.Errorf("want one failure for blue, got:\n%s", got)
+		}
+	})
 }
