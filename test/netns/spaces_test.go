@@ -136,3 +136,62 @@ var _ = It("a deleted embedded store gets back the addresses of containers in ev
 		r.add(r.conf(nil, nil), pod(name))
 	}
 })
+
+var _ = Describe("commands on a host with one subnet in two address spaces", func() {
+	const plain, blue = 0, 1
+	var r *running
+	BeforeEach(func() {
+		r = newRunning(object{"type": "bridge", "bridge": "br0"})
+		Expect(os.Remove(r.agent.Store)).To(Succeed())
+		r.command(0, twinPools, "apply", "-f", "-")
+		r.networks = []*libcni.NetworkConfigList{
+			plain: r.host.network("plain", object{"type": "bridge", "bridge": "br0"}, object{"nodeName": nil}),
+			blue:  r.host.network("blue", object{"type": "bridge", "bridge": "br1"}, object{"nodeName": nil, "addressSpace": "blue"}),
+		}
+	})
+	// startTwins starts two containers with 10.64.0.10, whose namespaces tell their IDs.
+	startTwins := func() (sandboxes [2]fixture.Sandbox) {
+		GinkgoHelper()
+		for network := range sandboxes {
+			var err error
+			sandboxes[network], err = r.sandbox(r.ctx, fixture.Digest(fmt.Sprint("twin", network)), network)
+			Expect(err).NotTo(HaveOccurred())
+		}
+		return sandboxes
+	}
+
+	It("check believes the record of a container that it cannot identify", func() {
+		r.network = r.networks[blue]
+		r.start("c1")
+		r.command(0, "", "check")
+	})
+
+	It("check reports an IP that only the other space has recorded, for another container", func() {
+		startTwins()
+		r.command(0, "", "release", "10.64.0.10", "--force", "--address-space", "blue")
+		Expect(r.command(3, "", "check")).To(And(
+			ContainSubstring("UsedNotAllocated: address 10.64.0.10 in address space blue"), ContainSubstring("1 problem,")))
+	})
+
+	DescribeTable("release --stopped releases only the IP of the stopped container:", func(stopped int, want string) {
+		twins := startTwins()
+		r.said(r.stopped(), "0 released, 2 in use, 0 kept")
+		r.sh(`umount --lazy "$1"; rm "$1"`, twins[stopped].Netns)
+		out := r.stopped()
+		r.said(out, "1 released, 1 in use, 0 kept")
+		Expect(out.Stdout).To(HavePrefix(want))
+		r.said(r.stopped(), "0 released, 1 in use, 0 kept")
+	},
+		Entry("in the default space", plain, "10.64.0.10 ("),
+		Entry("in blue", blue, "10.64.0.10 in address space blue ("),
+	)
+
+	It("release --stopped keeps both IPs if the running container cannot be identified (INV-2)", func() {
+		r.network = r.networks[plain]
+		r.start("c1")
+		r.vanish("c1")
+		r.network = r.networks[blue]
+		r.start("c2")
+		r.said(r.stopped(), "0 released, 2 in use, 0 kept")
+	})
+})

@@ -77,6 +77,10 @@ func (Machine) AuditInterfaces(ctx context.Context, path string, s snapshot.Snap
 		}
 		c.Mismatches = slices.DeleteFunc(c.Mismatches, func(m direct.Mismatch) bool { return !seenBefore[addressInSpace{m.AddressSpace, m.Addr}] })
 	}
+	if len(c.Mismatches) > 0 && len(s.Spaces()) > 1 {
+		signs, _ := containers.Look(ctx, containerIDs(s)) // c.Unseen has what cannot be seen
+		c.Mismatches = slices.DeleteFunc(c.Mismatches, func(m direct.Mismatch) bool { return mayBeOfOtherSpaces(m, s, signs) })
+	}
 	uses := map[string][]audit.InterfaceUse{} // by address space
 	for _, m := range c.Mismatches {
 		uses[m.AddressSpace] = append(uses[m.AddressSpace], audit.InterfaceUse{Addr: m.Addr, Interfaces: describeInterfaces(m)})
@@ -88,6 +92,29 @@ func (Machine) AuditInterfaces(ctx context.Context, path string, s snapshot.Snap
 		return audit.Interfaces(space, uses[space.AddressSpace])
 	}
 	return snapshot.Gather(s.AsOf(s.At), auditSpace), unseen, nil
+}
+
+// mayBeOfOtherSpaces reports whether other address spaces have a record for each interface of m, while the space of m
+// has none. Not every interface tells its container. As within one space, a record is then believed unless its
+// container is found in another network namespace.
+func mayBeOfOtherSpaces(m direct.Mismatch, s snapshot.Snapshot, signs containers.Signs) bool {
+	if slices.ContainsFunc(m.Interfaces, func(i containers.Interface) bool { return i.OnHost }) {
+		return false // the host is in the default space
+	}
+	believed := 0
+	for _, at := range s.FindInAllSpaces(m.Addr) {
+		isOfContainer := func(i containers.Interface) bool {
+			return !i.OnHost && slices.Contains(i.Containers, at.Slot.Active.ContainerID)
+		}
+		switch {
+		case !isAllocated(at.Slot):
+		case at.AddressSpace == m.AddressSpace:
+			return false
+		case !slices.ContainsFunc(signs.Interfaces, isOfContainer):
+			believed++
+		}
+	}
+	return believed >= len(m.Interfaces)
 }
 
 // Addresses implements check.Host.

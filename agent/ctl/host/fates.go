@@ -3,9 +3,12 @@
 package host
 
 import (
+	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/direct/containers"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/snapshot"
@@ -36,11 +39,14 @@ func decideFates(s snapshot.Snapshot, signs containers.Signs) []fate {
 		whyRunning[id] = "named by " + by
 	}
 	// First list the allocations. An address on an interface also shows that its container runs. An interface
-	// does not show its address space, so that counts for the owners in all spaces.
+	// does not show its address space, so that counts for the owners in all spaces, unless the interface is known to
+	// be another owner's.
 	var out []fate
-	for _, at := range s.WhereInAllSpaces(func(slot block.Slot) bool { return slot.State == block.Allocated }) {
+	owners := ownersByAddress(s)
+	for _, at := range s.WhereInAllSpaces(isAllocated) {
 		out = append(out, fate{Leak: gc.Leak{Addr: at.Addr, Block: at.Block.CIDR, BlockUID: at.Block.UID, Slot: at.Slot}, row: view.PlaceRow(s, at)})
-		if where, ok := signs.Addresses[at.Addr]; ok && ipam.SandboxOwns(at.Slot) {
+		where, isOnInterface := signs.Addresses[at.Addr]
+		if isOnInterface && ipam.SandboxOwns(at.Slot) && !isOnlyOnInterfacesOfOthers(at, owners[at.Addr], signs) {
 			whyRunning[at.Slot.Active.ContainerID] = at.Addr.String() + " is on an interface in " + where
 		}
 	}
@@ -69,6 +75,37 @@ func decideFates(s snapshot.Snapshot, signs containers.Signs) []fate {
 		}
 	}
 	return out
+}
+
+func isAllocated(slot block.Slot) bool { return slot.State == block.Allocated }
+
+// ownersByAddress returns the owners of each allocated address: at most one for each address space.
+func ownersByAddress(s snapshot.Snapshot) map[netip.Addr][]block.Owner {
+	owners := map[netip.Addr][]block.Owner{}
+	for _, at := range s.WhereInAllSpaces(isAllocated) {
+		owners[at.Addr] = append(owners[at.Addr], at.Slot.Active)
+	}
+	return owners
+}
+
+// isOnlyOnInterfacesOfOthers reports whether every interface with the address of an allocation is recorded for another
+// of the address's owners.
+func isOnlyOnInterfacesOfOthers(at snapshot.Place, owners []block.Owner, signs containers.Signs) bool {
+	if len(owners) < 2 {
+		return false
+	}
+	isPlaceExplained := false // signs.Addresses also covers namespaces that signs.Interfaces leaves out
+	for _, i := range signs.Interfaces {
+		if i.Addr != at.Addr {
+			continue
+		}
+		isOwner := func(o block.Owner) bool { return direct.IsRecordedFor(i, o) }
+		if isOwner(at.Slot.Active) || !slices.ContainsFunc(owners, isOwner) {
+			return false
+		}
+		isPlaceExplained = isPlaceExplained || i.Place == signs.Addresses[at.Addr]
+	}
+	return isPlaceExplained
 }
 
 // containerIDs returns the containers that have addresses, some of them more than once.
