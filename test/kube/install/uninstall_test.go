@@ -70,6 +70,35 @@ spec:
   - 3 allocated lan.dead 1796119320000000003 type=workload since=2026-12-01T10:02:00Z net=lan pod=default/gone cid=dead if=eth0 node=node-a
 `
 
+// inUseInBlue has a pod in another address space with 10.9.0.3, which is leaked in the default space.
+const inUseInBlue = `
+apiVersion: v1
+kind: Pod
+metadata: {name: db, namespace: default}
+spec: {nodeName: node-a, containers: [{name: c, image: none}]}
+---
+apiVersion: ipam.allod.io/v1alpha1
+kind: IPPool
+metadata: {name: blue}
+spec: {cidr: 10.9.0.0/29, blockSize: 29, addressSpace: blue, assignmentMode: Manual, allowedUses: [Workload], disabled: true}
+---
+apiVersion: ipam.allod.io/v1alpha1
+kind: AddressSpaceBlock
+metadata:
+  name: blue.10-9-0-0-29
+  annotations: {ipam.allod.io/allow-deletion: "true"}
+  labels: {ipam.allod.io/address-space: blue, ipam.allod.io/pool: blue, ipam.allod.io/space: free, ipam.allod.io/empty: "false"}
+spec:
+  format: 1
+  cidr: 10.9.0.0/29
+  affinity: host:node-a
+  claimedAt: "2026-12-01T10:00:00Z"
+  sequence: 1796119320000000003
+  queue: 0-2,4-7
+  slots:
+  - 3 allocated blue.beef 1796119320000000003 type=workload since=2026-12-01T10:02:00Z net=blue pod=default/db cid=beef if=net1 node=node-a
+`
+
 // The cluster's part of uninstall-cluster: it refuses while an address is in use (INV-2), and completes
 // a run that has failed at any write. test/kube/kubelet has the nodes' part.
 func TestUninstallCluster(t *testing.T) {
@@ -78,6 +107,7 @@ func TestUninstallCluster(t *testing.T) {
 	must(t, err)
 	must(t, own.ApplyFile(ctx, files...))
 	must(t, own.Apply(ctx, []byte(strings.NewReplacer("FINALIZER", v1alpha1.PoolFinalizer, "TUNNEL", string(block.VXLANTunnel)).Replace(inUse))))
+	must(t, own.Apply(ctx, []byte(inUseInBlue)))
 	kubectl := func(line string) string {
 		t.Helper()
 		out, err := own.Kubectl(ctx, strings.Fields(line)...)
@@ -108,7 +138,8 @@ func TestUninstallCluster(t *testing.T) {
 
 	for _, obstacle := range []struct{ message, remedy string }{
 		{"a migration from flannel is in progress", "annotate ipamconfigurations.ipam.allod.io default ipam.allod.io/move-flannel-"},
-		{"1 address is in use; .*\n10.9.0.2 .*default/web", "delete pod web --force"},
+		{"2 addresses are in use; .*\n10.9.0.2 .*default/web", "delete pod web --force"},
+		{"1 address is in use; .*\n10.9.0.3 in address space blue .*default/db", "delete addressspaceblocks blue.10-9-0-0-29"},
 		{"10.9.0.6 of ippool/small has no record, but pod default/unrecorded reports it", "delete pod unrecorded --force"},
 	} {
 		out := uninstall()
@@ -122,7 +153,7 @@ func TestUninstallCluster(t *testing.T) {
 		kubectl(obstacle.remedy)
 	}
 
-	// The pool, the DaemonSet, the block, the Deployment, the Lease, eleven CRDs, the pool's finalizer.
+	// The enabled pool, the DaemonSet, the block, the Deployment, the Lease, eleven CRDs, the pool's finalizer.
 	const allWrites = 17
 	failed := 0
 	for out := uninstall(); out.Exit != 0; out = uninstall() {
