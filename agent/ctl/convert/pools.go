@@ -35,7 +35,7 @@ func (c *Converter) Pools() (objects []v1alpha1.Object, err error) {
 		if err := o.Validate(); err != nil {
 			errs = append(errs, fmt.Errorf("the addresses in %v cannot become an IPPool: %w", subnet, err))
 		}
-		objects = append(objects, o)
+		objects, c.made = append(objects, o), append(c.made, o)
 	}
 	for _, s := range c.sources {
 		c.warnOfChoice(s, subnets)

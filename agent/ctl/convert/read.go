@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 	kjson "sigs.k8s.io/json"
 
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -26,6 +27,7 @@ type Converter struct {
 	Warnings, Notes []string
 
 	sources []*source
+	made    []*v1alpha1.IPPool // the results of Pools
 }
 
 // source is a foreign pool.

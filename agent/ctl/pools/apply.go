@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"maps"
 	"slices"
 	"strconv"
@@ -43,8 +44,9 @@ stored as the CIDRs that cover exactly this range.
 
 With --convert, each IPAddressPool of MetalLB and each CiliumLoadBalancerIPPool becomes
 a range with the same name. Ranges in one /24 (IPv6: /64) share an IPPool, which is named
-after that subnet, so convert all pools in one command. A warning names each field that
-is not carried over.
+after that subnet. If that IPPool exists, it keeps its other fields and the ranges that the
+input does not name, and its cidr only grows. A warning names each field that is not
+carried over.
 
 Every object is read and checked first. When one is refused, nothing is changed.
 If a write to Kubernetes fails anyway, apply reports what was written; apply the
@@ -126,6 +128,11 @@ func runApply(cmd *cobra.Command, ds store.Opener, files []string, dryRun, conve
 	if err != nil {
 		return err
 	}
+	if converts {
+		if err := mergeWithStored(ctx, st, &converter, output.NewProgress(cmd.ErrOrStderr())); err != nil {
+			return cli.NothingChanged(err)
+		}
+	}
 	for _, note := range converter.Notes {
 		fmt.Fprintln(cmd.ErrOrStderr(), "note:", note)
 	}
@@ -139,6 +146,19 @@ func runApply(cmd *cobra.Command, ds store.Opener, files []string, dryRun, conve
 	}
 	done, err := apply(ctx, objects, output.NewProgress(cmd.ErrOrStderr()))
 	return errors.Join(reportApplied(cmd.OutOrStdout(), cmd.ErrOrStderr(), done, dryRun), err)
+}
+
+// mergeWithStored keeps the converted pools from replacing what earlier commands have stored under their names.
+func mergeWithStored(ctx context.Context, st store.Store, converter *convert.Converter, p *output.Progress) error {
+	s, err := st.Snapshot(ctx, p)
+	p.Clear()
+	if _, isCluster := st.Cluster(); !isCluster && errors.Is(err, fs.ErrNotExist) {
+		return nil // apply creates the store
+	}
+	if err != nil {
+		return err
+	}
+	return converter.MergeWithStored(s.AllPools())
 }
 
 // toolDomains are the domains of the annotations that kubectl and Allod add by themselves, and of those
