@@ -91,6 +91,11 @@ values.yaml IPAMConfiguration/default: {vxlanVNI: 16000000}
 values.yaml IPReservation/routers: {reservedCIDRs: [192.0.2.0/29]}
 values.yaml IPPool/lan: {cidr: 192.0.2.0/24}`},
 
+		{values: "reservations: {plain: [10.0.0.0/29], printers: {addressSpace: blue, reservedCIDRs: [10.0.0.16/30]}}", want: `
+values.yaml IPAMConfiguration/default: {}
+values.yaml IPReservation/plain: {reservedCIDRs: [10.0.0.0/29]}
+values.yaml IPReservation/printers: {addressSpace: blue, reservedCIDRs: [10.0.0.16/30]}`},
+
 		{values: "{pools: {own: {cidr: 10.0.0.0/8, vxlanMode: Always}}, configuration: {nodeNetwork: Disabled}}", want: `
 values.yaml IPAMConfiguration/default: {}
 values.yaml IPPool/own: {cidr: 10.0.0.0/8, vxlanMode: Always}

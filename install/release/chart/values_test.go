@@ -215,6 +215,7 @@ func TestBadValuesAreRefused(t *testing.T) {
 		"apiServer: {host: 'https://a:6443'}":            "host",
 		"monitoring: {alerts: {AllodNone: false}}":       "AllodNone",
 		"extraObjects: [{apiVersion: ipam.allod.io/v1}]": "use the values pools",
+		"reservations: {a: {addressSpace: blue}}":        "reservedCIDRs",
 		"replicas: 1":                                    "replicas",
 		"agent: {setings: {}}":                           "setings",
 		"agent: {settings: {log-level: debug}}":          "log-level",

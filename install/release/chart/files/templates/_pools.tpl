@@ -83,8 +83,9 @@ nodeNetwork has a file of its own, because pools stay when they leave the values
 {{- if or $pools $values.reservations $configuration }}
 {{- $nodeNetwork := get $configuration "nodeNetwork" }}{{ $_ := unset $configuration "nodeNetwork" }}
 {{- $objects := list (include "allod.resource" (list "IPAMConfiguration" "default" $configuration) | fromJson) }}
-{{- range $name, $cidrs := $values.reservations }}
-{{- $objects = append $objects (include "allod.resource" (list "IPReservation" $name (dict "reservedCIDRs" $cidrs)) | fromJson) }}
+{{- range $name, $spec := $values.reservations }}
+{{- if kindIs "slice" $spec }}{{ $spec = dict "reservedCIDRs" $spec }}{{ end }}
+{{- $objects = append $objects (include "allod.resource" (list "IPReservation" $name $spec) | fromJson) }}
 {{- end }}
 {{- range $name, $spec := $pools }}
 {{- $objects = append $objects (include "allod.resource" (list "IPPool" $name $spec) | fromJson) }}
