@@ -99,7 +99,7 @@ func (g *rangeGuard) podCIDRs(ctx context.Context, uid string) ([]string, error)
 // the old allocator serves a node.
 func migrationOf(p pool.Pool) string {
 	for _, source := range []string{move.Flannel, move.HostLocal} {
-		if p.Spec.AssignmentMode == pool.Manual && p.Name == move.PoolName(source, p.Spec.CIDR) {
+		if p.Spec.AssignmentMode == pool.Manual && move.SourceOf(p) == source {
 			return source
 		}
 	}
