@@ -216,11 +216,6 @@ spec:
                 - messageExpression: self + ' overlaps ff00::/8 (multicast), which
                     hosts cannot use; choose another range'
                   rule: '!isCIDR(self) || !(cidr(self).containsIP(''ff00::'') || cidr(''ff00::/8'').containsIP(cidr(self).ip()))'
-                - messageExpression: '''cannot change from '' + oldSelf + '' to ''
-                    + self + ''; choose a CIDR that contains the old one or lies in
-                    it, or create another pool'''
-                  rule: self == oldSelf || (isCIDR(self) && isCIDR(oldSelf) && (cidr(self).containsIP(cidr(oldSelf).ip())
-                    || cidr(oldSelf).containsIP(cidr(self).ip())))
               disabled:
                 description: Disabled stops new assignments from the pool. Assigned
                   addresses stay.
@@ -770,6 +765,13 @@ spec:
             [cidr(self.spec.cidr)]))) || !has(self.status) || !has(self.status.conditions)
             || self.status.conditions.all(c, c.type != ''Allocatable'' || c.status
             != ''True'' || c.?observedGeneration.orValue(0) == self.status.?activeGeneration.orValue(-1))'
+        - fieldPath: .spec.cidr
+          messageExpression: '''cannot change from '' + oldSelf.spec.cidr + '' to
+            '' + self.spec.cidr + ''; choose a CIDR that contains the old one or lies
+            in it, or create another pool'''
+          rule: self.spec.cidr == oldSelf.spec.cidr || self.spec.cidr == oldSelf.?status.?activeCIDR.orValue("")
+            || (isCIDR(self.spec.cidr) && isCIDR(oldSelf.spec.cidr) && (cidr(self.spec.cidr).containsIP(cidr(oldSelf.spec.cidr).ip())
+            || cidr(oldSelf.spec.cidr).containsIP(cidr(self.spec.cidr).ip())))
         - fieldPath: .spec.cidr
           message: cannot change before this version of Allod has activated the pool;
             upgrade the collector, or delete and recreate a pool that never was active

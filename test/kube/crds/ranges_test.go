@@ -32,7 +32,7 @@ func compareVerdicts(t *testing.T, spec map[string]any) (isAccepted bool, err er
 	t.Helper()
 	o := newPool(spec)
 	server, library := dry(t, o, o.GetName()), libraryRefuses(o)
-	differs := fmt.Errorf("%.2000v\nthe API server says: %.2000v\nthe library says: %.2000v", spec, server, library)
+	differs := fmt.Errorf("%.2000v\nthe API server says: %.2000s\nthe library says: %.2000s", spec, fmt.Sprint(server), fmt.Sprint(library))
 	if (server == nil) != (library == nil) {
 		return false, differs
 	}
@@ -265,5 +265,20 @@ func TestServerAndLibraryAgreeOnResizing(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+// An edit that admission has refused can be taken back, even if it lies far from the active CIDR.
+func TestServerAcceptsTheActiveCIDRAgain(t *testing.T) {
+	edited := store(t, newPool(map[string]any{"cidr": "10.64.1.0/24"}))
+	edited.Object["status"] = map[string]any{"activeCIDR": "10.64.0.0/24", "activeSpec": "{}"}
+	edited, err := resource(t, edited).UpdateStatus(t.Context(), edited, metav1.UpdateOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	back := newPool(map[string]any{"cidr": "10.64.0.0/24"})
+	back.SetResourceVersion(edited.GetResourceVersion())
+	if _, err := resource(t, back).Update(t.Context(), back, metav1.UpdateOptions{}); err != nil {
+		t.Error(err)
 	}
 }
