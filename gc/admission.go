@@ -109,7 +109,7 @@ func (s *State) Unadmitted() bool {
 	}
 	for i, want := range pool.Decide(pools, evidence) {
 		stored := pools[i]
-		// The guard of a pool in an address space depends on the pools of the default space, which the State lacks.
+		// The guard of a pool in an address space is in the default space and depends on its pools. The State lacks both.
 		isInSpace := stored.Spec.AddressSpace != ""
 		_, isGuardWrong := pool.PlanGuard(stored, want, reservations, nil)
 		if (isGuardWrong && !isInSpace) || !withoutWaitingNodes(stored).HasSameDecision(withoutWaitingNodes(want)) {

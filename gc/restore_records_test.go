@@ -311,8 +311,8 @@ func TestContestedAddressIsNeverFree(t *testing.T) {
 				c.startCollector()
 				var wasFree atomic.Bool
 				go func() {
-					for change := range c.store.Blocks.Watch(t.Context()) {
-						if slot, ok := change.Entry.Value.Slot(addr); ok && slot.State != block.Allocated {
+					for change, err := range c.store.Blocks.Watch(t.Context()) {
+						if slot, ok := change.Entry.Value.Slot(addr); err == nil && ok && slot.State != block.Allocated {
 							wasFree.Store(true)
 						}
 					}

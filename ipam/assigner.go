@@ -29,7 +29,7 @@ type assigner struct {
 	allAffinities    []affinityEntry
 	hasAllAffinities bool
 	unknownWrites    []*blockWrite                // writes of unknown outcome, which rollBack fences
-	excluded         map[string]pool.Unassignable // by pool name, see excludedIn
+	excluded         map[string]pool.Unassignable // by pool and ranges, see excludedIn
 	withheld         []netip.Addr                 // see Guard.Withheld
 
 	fromCache bool // the host's blocks are from the cache, see [Warm]

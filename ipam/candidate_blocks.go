@@ -143,7 +143,7 @@ func (s *search) unavailableBlocks() []netip.Prefix {
 // nextCandidate returns the next block to try, in the host's own order of the pools' blocks, and skips
 // those in taken.
 func (s *search) nextCandidate(taken []netip.Prefix) (pool.Pool, netip.Prefix, bool) {
-	for _, p := range s.sel.Pools {
+	for _, p := range s.sel.InOrderOf(s.want.pools) {
 		if s.closedPools[p.Name] {
 			continue
 		}

@@ -15,7 +15,11 @@ import (
 // addresses, gateways, addresses outside its ranges, and those that its interface or its host could not use
 // (INV-13). p is a selected pool.
 func (a *assigner) excludedIn(p pool.Pool) pool.Unassignable {
-	u, ok := a.excluded[p.Name]
+	key := p.Name
+	for _, r := range p.Spec.Ranges { // a request may try several parts of one pool
+		key += "/" + r.String()
+	}
+	u, ok := a.excluded[key]
 	if !ok {
 		spareFirst := a.req.SpareFirst && p.Family() == pool.V4
 		u = a.view.unassignableIn(p).Within(p.Spec.Ranges).And(pool.Excluded{
@@ -25,7 +29,7 @@ func (a *assigner) excludedIn(p pool.Pool) pool.Unassignable {
 		if a.excluded == nil {
 			a.excluded = make(map[string]pool.Unassignable)
 		}
-		a.excluded[p.Name] = u
+		a.excluded[key] = u
 	}
 	return u
 }

@@ -39,7 +39,7 @@ func (c *Client) findNodesLacking(ctx context.Context, pools []pool.Pool) (map[p
 
 // listPoolsOfDefaultSpace returns the pools that the guards of another address space must leave out.
 func (c *Client) listPoolsOfDefaultSpace(ctx context.Context) (pools []pool.Pool, err error) {
-	if c.store.Spaces == nil || c.store.Spaces.Name == "" {
+	if c.addressSpace() == "" {
 		return nil, nil
 	}
 	entries, err := datastore.PoolsIn(c.store.Spaces.Pools, "").List(ctx, datastore.Query{})

@@ -130,7 +130,11 @@ func (c *Client) readAdmission(ctx context.Context) (*admission, error) {
 	r := &admission{}
 	var err error
 	// An unreadable reservation must not keep a pool from being deleted. Only a guard needs the list.
-	r.reservations, r.errReservations = c.store.Reservations.List(ctx, datastore.Query{})
+	guards := c.store.Reservations
+	if c.addressSpace() != "" {
+		guards = datastore.ReservationsIn(c.store.Spaces.Reservations, "")
+	}
+	r.reservations, r.errReservations = guards.List(ctx, datastore.Query{})
 	if r.entries, err = c.store.Pools.List(ctx, datastore.Query{Strict: true}); err != nil {
 		return nil, fmt.Errorf("list IP pools: %w", err)
 	}
@@ -240,7 +244,7 @@ func (r *admission) planWrites() (refuse, grant []statusWrite) {
 	for i, want := range decided {
 		seen := r.entries[i].Value
 		isWidened := want.Spec.CIDR.Bits() < seen.Spec.CIDR.Bits()
-		if !(want.Status.Allocatable || isWidened) || !r.needsWrite(seen, want) {
+		if (!want.Status.Allocatable && !isWidened) || !r.needsWrite(seen, want) {
 			continue
 		}
 		w := statusWrite{index: i, want: want}

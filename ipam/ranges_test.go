@@ -109,6 +109,36 @@ func TestRangesGiveExactlyTheirAddresses(t *testing.T) {
 	})
 }
 
+func TestRangesAreTriedInTheRequestedOrder(t *testing.T) {
+	for _, order := range [][]string{{"lan/a", "lan/b"}, {"lan/b", "lan/a"}} {
+		w := newWorld(t)
+		w.pool("lan", "10.0.0.0/24", withRanges(26, rangeOf("a", "10.0.0.10"), rangeOf("b", "10.0.0.20")))
+		for _, name := range order {
+			r := request(pod("node-a", name[4:], name[4:]), 1, 0)
+			r.Pools4 = order
+			got, err := w.attach(w.c, r)
+			if want := map[string]string{"lan/a": "[10.0.0.10]", "lan/b": "[10.0.0.20]"}[name]; err != nil || fmt.Sprint(got) != want {
+				t.Errorf("%v gave %v, %v; want %s", order, got, err, want)
+			}
+		}
+	}
+}
+
+func TestStaticAddressStaysOutOfOtherRanges(t *testing.T) {
+	for _, c := range []struct {
+		asks, addr string
+		isAllowed  bool
+	}{{"lan/a", "10.0.0.10", true}, {"lan/a", "10.0.0.20", false}, {"lan/a", "10.0.0.30", true}, {"lan", "10.0.0.20", true}} {
+		w := newWorld(t)
+		w.pool("lan", "10.0.0.0/24", withRanges(26, rangeOf("a", "10.0.0.10"), rangeOf("b", "10.0.0.20")))
+		r := request(pod("node-a", "web", "web"), 1, 0)
+		r.Pools4, r.Addrs = []string{c.asks}, []netip.Addr{netip.MustParseAddr(c.addr)}
+		if _, err := w.attach(w.c, r); (err == nil) != c.isAllowed {
+			t.Errorf("%s from %s: %v; want it allowed: %v", c.addr, c.asks, err, c.isAllowed)
+		}
+	}
+}
+
 func TestAddFromARangeIsOneWrite(t *testing.T) {
 	w := newWorld(t)
 	w.pool("lan", "10.0.0.0/24", withRanges(26, rangeOf("", "10.0.0.70-10.0.0.80")))

@@ -78,13 +78,14 @@ func (a *assigner) takeNew(ctx context.Context, w familyRequest) (err error) {
 }
 
 // newSearch selects the pools for w. If the cached pools cannot serve it, they are read again from the
-// store before the request fails (INV-10).
+// store before the request fails (INV-10). So is a pool whose guard applies, because the two are read at
+// different times, and the pool may have been given its ranges, or lost them, in between.
 func (a *assigner) newSearch(ctx context.Context, w familyRequest) (*search, error) {
 	sel, err := a.selectCompared(ctx, w)
 	if err != nil {
 		return nil, err
 	}
-	if len(sel.Pools) == 0 && !a.view.live {
+	if (len(sel.Pools) == 0 && !a.view.live) || slices.ContainsFunc(sel.Pools, a.view.isClosedByGuard) {
 		if err := a.refreshView(ctx); err != nil {
 			return nil, err
 		}
@@ -184,9 +185,9 @@ func (s *search) selectedPool(cidr netip.Prefix) (pool.Pool, bool) {
 	return pool.Pool{}, false
 }
 
-// takeFromOwnBlocks takes from the blocks that this host has, in pool order.
+// takeFromOwnBlocks takes from the blocks that this host has, in the order of the pools and ranges.
 func (s *search) takeFromOwnBlocks(ctx context.Context) error {
-	for _, p := range s.sel.Pools {
+	for _, p := range s.sel.InOrderOf(s.want.pools) {
 		for _, e := range slices.Clone(s.host.blocks) {
 			if s.need == 0 {
 				return nil

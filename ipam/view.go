@@ -76,6 +76,11 @@ func (v *view) unassignableIn(p pool.Pool) pool.Unassignable {
 	return u
 }
 
+// isClosedByGuard reports whether p has the guard of ranges that it lacks.
+func (v *view) isClosedByGuard(p pool.Pool) bool {
+	return slices.ContainsFunc(v.reservations, func(r pool.Reservation) bool { return r.IsGuard() && r.AppliesTo(p) })
+}
+
 // poolOf returns the pool that a block or an affinity belongs to ([pool.OfBlock]). name is the pool that it
 // names, or "" to go by the range alone. ok is false if no pool contains cidr.
 func (v *view) poolOf(name string, cidr netip.Prefix) (p pool.Pool, ok bool) {

@@ -147,7 +147,7 @@ func (at Place) ReservedBy(rs []pool.Reservation) string {
 	}
 	for _, r := range rs {
 		for _, c := range r.CIDRs {
-			if c.Contains(at.Addr) && !r.IsGuardOf(p) {
+			if c.Contains(at.Addr) && r.AppliesTo(p) {
 				if r.Name == "" { // pool.SuccessorGateways
 					return "it is the gateway of a pool that takes over"
 				}

@@ -147,9 +147,31 @@ func TestGuardOfAddressSpaceSparesTheDefaultSpace(t *testing.T) {
 	if NewUnassignable(p, []Reservation{guard}).Contains(addr) {
 		t.Error("the guard withholds an address in its own space")
 	}
-	p.Spec.AddressSpace, guard.AddressSpace = "", "" // as an older version reads them
+	if NewUnassignable(valid("later", "10.0.1.0/24"), []Reservation{guard}).Contains(addr) {
+		t.Error("the guard withholds an address of another pool")
+	}
+	p.Spec.AddressSpace = "" // as after a rollback of the CRDs
 	if !NewUnassignable(p, []Reservation{guard}).Contains(addr) {
-		t.Error("a version without address spaces would assign the addresses of the space")
+		t.Error("a pool that has lost its space assigns the addresses of that space")
+	}
+}
+
+// Every new range has a selector, so the final guard closes the whole pool.
+func TestPoolServesUntilItsFirstRangesTakeEffect(t *testing.T) {
+	undecided := edited(valid("lan", "10.0.0.0/24"), func(s *Spec) {
+		s.Ranges = []AddressRange{named("", "10.0.0.10-10.0.0.19")}
+		s.Ranges[0].NamespaceSelector = "team=a"
+	})
+	waiting := Decide([]Pool{undecided}, Evidence{Lacking: map[Feature][]string{FeatureRanges: {"node-a"}}})[0]
+	accepted := Decide([]Pool{undecided}, Evidence{})[0]
+	for name, u := range map[string]Unassignable{
+		"while the edit waits":          NewUnassignable(waiting, []Reservation{waiting.Guard()}),
+		"for an older version":          NewUnassignable(valid("lan", "10.0.0.0/24"), []Reservation{waiting.Guard()}),
+		"between the guard and the end": NewUnassignable(undecided, []Reservation{accepted.Guard()}),
+	} {
+		if inside, outside := netip.MustParseAddr("10.0.0.10"), netip.MustParseAddr("10.0.0.20"); u.Contains(inside) || !u.Contains(outside) {
+			t.Errorf("%s: withholds %v: %v, and %v: %v", name, inside, u.Contains(inside), outside, u.Contains(outside))
+		}
 	}
 }
 

@@ -77,10 +77,13 @@ func GuardName(poolName string) string {
 // IsGuard reports whether r has the name of a [Pool.Guard].
 func (r Reservation) IsGuard() bool { return strings.HasPrefix(r.Name, guardPrefix) }
 
-// IsGuardOf reports whether r only restricts p for older versions, so that this version ignores it. If p has
-// lost its ranges or its address space, as after a rollback of the CRDs, r counts like any reservation.
-func (r Reservation) IsGuardOf(p Pool) bool {
-	return r.Name == GuardName(p.Name) && len(p.Spec.Features()) > 0
+// AppliesTo reports whether r withholds its addresses in p. A guard is for older versions. This version heeds it only
+// if its pool has lost its ranges or its address space, as after a rollback of the CRDs.
+func (r Reservation) AppliesTo(p Pool) bool {
+	if r.IsGuard() {
+		return r.Name == GuardName(p.Name) && len(p.Spec.Features())+len(p.Written().Features()) == 0
+	}
+	return r.AddressSpace == p.Spec.AddressSpace
 }
 
 // Guard returns the reservation that keeps older versions inside the ranges of p. They ignore the ranges,
@@ -88,16 +91,16 @@ func (r Reservation) IsGuardOf(p Pool) bool {
 // for the agents count too. The reservation has no CIDRs if none is needed.
 //
 // Older versions would take a pool in an address space for one of the default space, so its guard has the
-// whole CIDR.
+// whole CIDR. Every guard is in the default space, so that a rollback of the CRDs cannot change it.
 func (p Pool) Guard() Reservation {
-	guard := Reservation{Name: GuardName(p.Name), AddressSpace: p.Spec.AddressSpace}
+	guard := Reservation{Name: GuardName(p.Name)}
 	if p.Spec.AddressSpace != "" {
 		guard.CIDRs = []netip.Prefix{p.Spec.CIDR}
 		return guard
 	}
 	closed := p.Spec.spansNotForAll()
 	if p.isEditSeenByOlderVersions() {
-		closed = append(closed, p.Edit.Spec.spansNotForAll()...)
+		closed = append(closed, p.Edit.Spec.spansClosedWhileWaiting()...)
 	}
 	for _, s := range mergeSpans(closed) {
 		guard.CIDRs = netipx.IPRangeFrom(s.lo.addr(p.Family()), s.hi.addr(p.Family())).AppendPrefixes(guard.CIDRs)
@@ -120,12 +123,32 @@ func (s Spec) spansNotForAll() []span {
 	return spansOutside(s.CIDR, slices.DeleteFunc(slices.Clone(s.Ranges), isRestricted))
 }
 
+// spansClosedWhileWaiting returns the addresses that no version assigns while the edit s waits. The pool must go on
+// serving, so if none of the new ranges is for all requests, all of them stay open.
+func (s Spec) spansClosedWhileWaiting() []span {
+	closed := s.spansNotForAll()
+	if slices.Equal(closed, []span{spanOf(s.CIDR)}) {
+		return spansOutside(s.CIDR, s.Ranges)
+	}
+	return closed
+}
+
+// withheldUntilRanges returns what this version withholds in place of the guard while the first ranges of p wait.
+// The guard may be their final one already, which can close the whole pool.
+func (p Pool) withheldUntilRanges() []span {
+	if len(p.Spec.Ranges) > 0 || p.Edit == nil || p.Spec.AddressSpace != "" {
+		return nil
+	}
+	next := p.Edit.Spec
+	next.CIDR = p.Spec.CIDR
+	return next.spansClosedWhileWaiting()
+}
+
 // PlanGuard returns the guard of p, and whether it differs from the one among the stored reservations. was
 // is p before the decision of admission. A guard without CIDRs is to be deleted. That happens only if
 // admission has written it for this pool, so the guard of ranges that a rollback has removed stays.
 //
-// Older versions apply every reservation to the default space. So the guard of a pool in another space leaves
-// out the pools in ofDefaultSpace.
+// The guard of a pool in an address space leaves out the pools in ofDefaultSpace, which older versions must serve.
 func PlanGuard(was, p Pool, stored []Reservation, ofDefaultSpace []Pool) (guard Reservation, differs bool) {
 	guard = p.Guard()
 	if p.Spec.AddressSpace != "" {

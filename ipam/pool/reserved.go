@@ -36,7 +36,10 @@ func NewUnassignable(p Pool, rs []Reservation) Unassignable {
 		u.spans = append(u.spans, span{n, n})
 	}
 	for _, r := range rs {
-		if r.AddressSpace != p.Spec.AddressSpace || r.IsGuardOf(p) {
+		if r.IsGuard() && r.Name == GuardName(p.Name) {
+			u.spans = append(u.spans, p.withheldUntilRanges()...)
+		}
+		if !r.AppliesTo(p) {
 			continue
 		}
 		for _, c := range r.CIDRs {

@@ -22,14 +22,12 @@ func (s *Selection) selectRanges(p Pool, names []string, r Request) (ranges []Ad
 		if len(reasons) == len(names) {
 			return nil, strings.Join(reasons, "; ")
 		}
-		return p.Spec.Ranges, s.checkGivenAddr(p, r)
+		return p.Spec.Ranges, s.checkGivenAddr(p, names, r)
 	}
 
 	var unasked []string
 	for _, candidate := range p.Spec.Ranges {
-		isNamed := candidate.Name != "" && slices.Contains(names, candidate.Name)
-		isAutomatic := candidate.AssignmentMode == Automatic && slices.Contains(names, "")
-		if !isNamed && !isAutomatic {
+		if !slices.ContainsFunc(names, candidate.isMeantBy) {
 			unasked = append(unasked, candidate.Name)
 			continue
 		}
@@ -54,8 +52,12 @@ func (s *Selection) selectRanges(p Pool, names []string, r Request) (ranges []Ad
 
 // checkGivenAddr returns why r may not have the address that it names, or "". An address outside the
 // ranges is allowed like a reserved one: the operator who names it knows the network.
-func (s *Selection) checkGivenAddr(p Pool, r Request) string {
+// A request that names only ranges may not have an address of another range.
+func (s *Selection) checkGivenAddr(p Pool, names []string, r Request) string {
 	if inRange, ok := p.Spec.RangeOf(r.Addr); ok {
+		if !slices.Contains(names, "") && !slices.Contains(names, inRange.Name) {
+			return fmt.Sprintf("%v is in its range %v, and the request names only %s", r.Addr, inRange, listNames(slices.Clone(names)))
+		}
 		return s.checkRange(p, inRange, r)
 	}
 	if !slices.Contains(p.Spec.AllowedUses, r.Use) {
@@ -101,4 +103,34 @@ func explainMissingRange(p Pool, name string) string {
 		return fmt.Sprintf("it has no range %q; add it to spec.ranges", name)
 	}
 	return fmt.Sprintf("it has no range %q; add it to spec.ranges, or use one of: %s", name, listNames(names))
+}
+
+// InOrderOf returns the selected pools in the order of the request that they were selected for. If it names several
+// ranges of a pool, the pool comes once for each name, with only the ranges that this name means.
+func (s Selection) InOrderOf(requested []string) []Pool {
+	hasSeveralRanges := func(p Pool) bool { return len(p.Spec.Ranges) > 1 }
+	if len(requested) < 2 || !slices.ContainsFunc(s.Pools, hasSeveralRanges) {
+		return s.Pools
+	}
+	var parts []Pool
+	for _, want := range requested {
+		_, name := SplitReference(want)
+		isOther := func(r AddressRange) bool { return !r.isMeantBy(name) }
+		for _, p := range s.Pools {
+			part := p
+			part.Spec.Ranges = slices.DeleteFunc(slices.Clone(p.Spec.Ranges), isOther)
+			if p.Named([]string{want}) && (len(part.Spec.Ranges) > 0 || len(p.Spec.Ranges) == 0) {
+				parts = append(parts, part)
+			}
+		}
+	}
+	return parts
+}
+
+// isMeantBy reports whether a request for the range with this name means r. The name "" asks for the pool as such.
+func (r AddressRange) isMeantBy(name string) bool {
+	if name == "" {
+		return r.AssignmentMode == Automatic
+	}
+	return r.Name == name
 }

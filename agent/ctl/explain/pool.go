@@ -302,7 +302,7 @@ func (k poolCase) listReservations() (all []string) {
 				cidrs = append(cidrs, cidr.String())
 			}
 		}
-		if len(cidrs) > 0 && !r.IsGuardOf(k.pool) {
+		if len(cidrs) > 0 && r.AppliesTo(k.pool) {
 			all = append(all, r.Name+": "+output.FirstFew(cidrs))
 		}
 	}

@@ -90,7 +90,7 @@ func summarizeSpace(s snapshot.Snapshot, rows map[string]view.PoolRow) []Pool {
 		p := &pools[i]
 		p.Namespaces = p.rankUsers(func(o block.Owner) string { return o.Namespace })
 		p.Nodes = p.rankUsers(func(o block.Owner) string { return o.Node })
-		p.freeBlocks = p.countFreeBlocks(slices.DeleteFunc(slices.Clone(reserved), func(r pool.Reservation) bool { return r.IsGuardOf(s.Pools[i]) }))
+		p.freeBlocks = p.countFreeBlocks(slices.DeleteFunc(slices.Clone(reserved), func(r pool.Reservation) bool { return !r.AppliesTo(s.Pools[i]) }))
 		p.FreeBlocks = p.freeBlocks.String()
 		isForNodes := p.spec.Allows(pool.UseWorkload) || p.spec.Allows(pool.UseTunnel)
 		if !s.Embedded && isForNodes {

@@ -119,7 +119,7 @@ func TestResize(t *testing.T) {
 	o.apply(lan("10.9.0.0/22")).ends(0, "cidr: 10.9.0.0/23 -> 10.9.0.0/22", "kube-proxy", "routers", "bridge", "prefix length").lacks("warning")
 	o.run("", "show", "addresses", "-A").onOneLine().ends(0, "10.9.3.7 allocated shop/foreign")
 
-	o.apply(lan("10.9.0.0/24")).ends(1, "nothing was changed", "block 10.9.3.0/26 is in use outside 10.9.0.0/24")
+	o.apply(lan("10.9.0.0/24")).ends(1, "nothing was changed", "block 10.9.3.0/26 is in use, and does not lie inside 10.9.0.0/24")
 	o.apply(lan("10.9.3.0/24")).ends(0, "changes from 10.9.0.0/22 to 10.9.3.0/24").lacks("warning")
 	o.apply(lan("10.10.0.0/24")).ends(1, "nothing was changed", "cidr")
 	wantCondition(t, "lan", admitted)

@@ -217,6 +217,7 @@ var _ = !fromFirstRelease && Describe("Pools with ranges and address spaces", Or
 		checkNothingOutside(ctx)
 
 		By("applying the pools again")
+		c.run(ctx, "kubectl delete ippools.ipam.allod.io blue red") // They have lost their space, which cannot change.
 		c.apply(ctx, lan+spaces)
 		Expect(c.join(ctx, old, networkWith("db", fixture.Object{"ipv4Pools": []string{"lan/db"}})).IPs[0].String()).To(Equal("10.72.0.20"))
 		Expect(c.join(ctx, old, inBlue).IPs[0].String()).To(Equal("10.73.0.9"))
@@ -235,5 +236,5 @@ var _ = It("The released version refuses an embedded store that has a pool with 
 	Expect(os.ReadFile(store)).To(Equal(before))
 
 	Expect(run(today, lab.Pool("lan", "10.72.0.0/24", "assignmentMode: Manual"), "apply", "-f", "-")).To(Succeed())
-	Expect(run(released, "", "show", "pools")).To(Succeed())
+	Expect(run(released, "", "show", "--pools")).To(Succeed())
 })
