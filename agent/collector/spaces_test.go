@@ -68,7 +68,7 @@ func TestRunnersFollowTheSpaces(t *testing.T) {
 		defer startUntilStopped(ctx, func(ctx context.Context) { _ = s.run(ctx) })()
 		wantRunning := func(want ...string) {
 			t.Helper()
-			time.Sleep(time.Hour)
+			<-time.After(time.Hour)
 			synctest.Wait()
 			if got := slices.Sorted(maps.Keys(s.running)); !slices.Equal(got, want) {
 				t.Errorf("the spaces %q have a Runner, want %q", got, want)

@@ -159,9 +159,10 @@ func TestReportWithoutARecordCountsInAllSpaces(t *testing.T) {
 		if conflicts := n.agent.spaces.countConflicts(); conflicts != 0 {
 			t.Errorf("%d conflicts, although the pods may be in different spaces", conflicts)
 		}
-		n.del("u1", secondInterface("blue", "u1"))
-		n.wantOwners("after the DEL", "", "", "")
-		if err := n.addIn("red", "u3"); err == nil {
+		pod := agentapi.Pod{Namespace: "shop", Name: "pod-u1", UID: "u1"}
+		n.must(n.agent.Del(t.Context(), agentapi.DelRequest{Attachment: secondInterface("blue", "u1"), Pod: pod, AddressSpace: "blue"}))
+		n.wantOwners("after the DEL", "u1", "", "u1") // The wrong guess in red is the only record of u2's address.
+		if err := n.addIn("blue", "u3"); err == nil {
 			t.Error("a new pod got the address of the pod without a record")
 		}
 	})

@@ -131,7 +131,7 @@ func TestMetricsLint(t *testing.T) {
 		for _, f := range families {
 			for _, m := range f.GetMetric() {
 				for _, l := range m.GetLabel() {
-					allowed := []string{"ippool", "node", "result", "op", "verb", "resource", "condition"}
+					allowed := []string{"ippool", "range", "node", "result", "op", "verb", "resource", "condition"}
 					if strings.HasPrefix(f.GetName(), "ipam_") && f.GetName() != "ipam_build_info" && !slices.Contains(allowed, l.GetName()) {
 						t.Errorf("%s: %s has the label %s", mode, f.GetName(), l.GetName())
 					}

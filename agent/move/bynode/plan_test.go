@@ -156,7 +156,7 @@ func TestRangesOfHostLocal(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			p := plannerFor(move.HostLocal, move.Forward, "10.1.0.0/24")
 			n := p.nodes[0]
-			n.Report.Network, p.stored.Pools = "My_net", tt.stored
+			n.Network, p.stored.Pools = "My_net", tt.stored
 			n.limitTo(tt.spans...)
 			var intervals []pool.Interval
 			for _, r := range p.poolFor(n, n.Ranges[0]).Spec.Ranges {
