@@ -144,6 +144,18 @@ func TestConvert(t *testing.T) {
 	}
 }
 
+func TestAvoidBuggyIPsKeepsAnIntervalInOnePool(t *testing.T) {
+	for interval, pieces := range map[string]int{"10.1.0.0/17": 128, "10.1.0.250-10.1.1.5": 2} {
+		ranges, warnings, err := convertText(metalLB("a", "avoidBuggyIPs: true, addresses: ["+interval+"]"))
+		if err != nil || len(warnings) > 0 || len(ranges) != 1 {
+			t.Fatalf("%s: got %d IPPools, warnings %q and error %v, want one IPPool", interval, len(ranges), warnings, err)
+		}
+		if got := strings.Count(ranges[0], "-10.1."); got != pieces {
+			t.Errorf("%s: got %d intervals, want %d: %s", interval, got, pieces, ranges[0])
+		}
+	}
+}
+
 func TestRefusals(t *testing.T) {
 	first := metalLB("a", "addresses: [10.0.0.0/28]")
 	for want, manifest := range map[string]string{

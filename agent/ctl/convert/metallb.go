@@ -40,7 +40,10 @@ func (s *source) readMetalLB(object []byte) error {
 		}
 		usable := []netipx.IPRange{interval}
 		if o.Spec.AvoidBuggyIPs && interval.From().Is4() {
-			usable = s.withoutBuggyIPs(interval)
+			usable = toSet(s.withoutBuggyIPs(interval)).Ranges()
+		}
+		if len(usable) > 1 {
+			s.extents = append(s.extents, netipx.IPRangeFrom(usable[0].From(), usable[len(usable)-1].To()))
 		}
 		s.addresses = append(s.addresses, usable...)
 	}

@@ -48,7 +48,7 @@ func (c *Converter) Pools() (objects []v1alpha1.Object, err error) {
 func (c *Converter) findSubnets() []netip.Prefix {
 	var all []netip.Prefix
 	for _, s := range c.sources {
-		for _, interval := range s.addresses {
+		for _, interval := range slices.Concat(s.addresses, s.extents) {
 			longest := subnetBits6
 			if interval.From().Is4() {
 				longest = subnetBits4

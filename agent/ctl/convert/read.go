@@ -37,8 +37,10 @@ type source struct {
 	meta      metav1.ObjectMeta
 	rules     pool.AddressRange // without addresses
 	addresses []netipx.IPRange
-	rank      int // ranges with a lower rank are tried first; 0 if the product has no preference for the pool
-	warnings  []string
+	// extents are the intervals that avoidBuggyIPs has cut into pieces. The pieces of each stay in one IPPool.
+	extents  []netipx.IPRange
+	rank     int // ranges with a lower rank are tried first; 0 if the product has no preference for the pool
+	warnings []string
 }
 
 func (s *source) warn(format string, args ...any) {
