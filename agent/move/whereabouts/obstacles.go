@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/util/validation"
+
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -151,8 +153,8 @@ func (w *world) foreignPools(r *addrRange) []pool.Pool {
 }
 
 // reviewIPPools adds the obstacles and notes for the IPPools of whereabouts. In the IPPools that the move has yet
-// to take over, it refuses unreadable entries, and notes an IPPool that no network uses. It also notes an IPPool
-// with entries that stays with whereabouts because it is outside all ranges.
+// to take over, it refuses invalid names and unreadable entries, and notes an IPPool that no network uses. It also
+// notes an IPPool with entries that stays with whereabouts because it is outside all ranges.
 func (w *world) reviewIPPools(plan *move.Plan) {
 	toTakeOver := w.ipPoolsAt(w.rangesInUse(), open, closed) // at any later stage Allod has taken the entries over
 	for _, p := range w.ipPools {
@@ -162,6 +164,13 @@ func (w *world) reviewIPPools(plan *move.Plan) {
 				plan.Note("%s is in no network's range and stays with whereabouts, whose reconciler stops while any IPPool is closed", p)
 			}
 			continue
+		}
+		// The migration must create a missing IPPool to close it. whereabouts puts network_name into the name as it is.
+		if len(validation.IsDNS1123Subdomain(p.name)) > 0 {
+			for _, n := range p.users {
+				plan.Refuse(n.String(), fmt.Sprintf("whereabouts cannot serve it, because %q is not a valid name for an IPPool", p.name),
+					`delete the network, or give it a short network_name of lowercase letters, digits and "-"`)
+			}
 		}
 		for _, key := range slices.Sorted(maps.Keys(p.unreadable)) {
 			plan.Refuse(p.String(), fmt.Sprintf("the offset %q of pod %s is not an address of %s, or is 2^63 or more, which whereabouts cannot read", key, p.unreadable[key].Pod, p.rangeText),

@@ -211,6 +211,14 @@ func TestAddressSpacesKeepEqualAddressesApart(t *testing.T) {
 	equal(t, "handed back", entriesOf(t, s.handBack()), "blue-10.1.0.0-24 10.1.0.2 shop/a", "red-10.1.0.0-24 10.1.0.2 shop/b", "red-10.1.0.0-25 10.1.0.2 shop/b")
 }
 
+func TestInvalidIPPoolNameIsAnObstacle(t *testing.T) {
+	for _, name := range []string{"Blue_Net", "blue.", strings.Repeat("b", 250)} {
+		s := emptyScene(t)
+		s.define("blue", fmt.Sprintf(`"range": "10.1.0.0/24", "network_name": %q`, name))
+		expectObstacle(t, s.plan(move.Forward), "is not a valid name for an IPPool")
+	}
+}
+
 func TestAddressSpaceStaysWhenNetworksComeAndGo(t *testing.T) {
 	s := emptyScene(t)
 	s.define("blue", `"range": "10.1.0.0/24", "network_name": "blue"`)
