@@ -32,6 +32,7 @@ func (p *planner) planFinish(ctx context.Context) error {
 	p.refuseNodes(nodes)
 	p.refuseUnmoved(nodes)
 	p.planFinishRecord()
+	p.planRangeEdits(nodes) // an interrupted rollback may have locked a range
 	p.planNodeSwitches(nodes)
 	for _, n := range nodes {
 		p.addNodeStep(n, onnode.Clean, "remove the old network configuration, and the files of ended sandboxes")

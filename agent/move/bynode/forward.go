@@ -41,6 +41,7 @@ func (p *planner) planForward(ctx context.Context) error {
 	if err := p.planPools(ctx, nodes); err != nil {
 		return err
 	}
+	p.planRangeEdits(nodes)
 	p.planNodeSwitches(nodes)
 	p.Done = fmt.Sprintf("Allod allocates the addresses of %s. %q rolls back, and %q ends the migration", p.describeNodes(nodes), p.commandLine(move.Rollback), p.commandLine(move.Finish))
 	if rest := p.nodesWhere(func(n *node) bool { return !n.chosen }); len(rest) > 0 {

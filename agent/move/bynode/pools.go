@@ -77,6 +77,9 @@ func (p *planner) poolFor(n *node, r hostlocal.Range) pool.Pool {
 		spec.Ranges = []pool.AddressRange{move.NewRange(move.ShortName(n.Network), r.Usable())}
 		spec.Ranges[0].AssignmentMode = pool.Automatic
 	}
+	if p.cluster == nil && len(spec.Ranges) > 0 {
+		spec.Ranges = p.arrangeRanges(n, r, spec.Ranges)
+	}
 	return pool.Pool{Name: name, Spec: spec}
 }
 

@@ -33,10 +33,11 @@ func (p *planner) planRollback() {
 	}
 	nodes = slices.DeleteFunc(nodes, func(n *node) bool { return n.State == move.Finished })
 	p.refuseAddedAddresses(nodes)
+	p.planRangeEdits(nodes)
 	pools, reservations := p.objectsToDelete()
 	due := slices.DeleteFunc(slices.Clone(nodes), func(n *node) bool { return n.State == move.Waiting && n.Settled })
 	isNothingLeft := pools == nil && reservations == nil && len(due) == 0
-	if p.record.Direction == "" && isNothingLeft {
+	if p.record.Direction == "" && isNothingLeft && len(p.Steps) == 0 {
 		p.Done = "no " + p.moveName() + " is in progress; nothing to do"
 		return
 	}
@@ -79,7 +80,7 @@ func (p *planner) refuseAddedAddresses(nodes []*node) {
 			isAdded := made.Spec.CIDR.Contains(at.Addr) && !original.Contains(at.Addr)
 			isUser := func(n *node) bool {
 				isOnNode := p.cluster == nil || at.Slot.Active.Node == n.name
-				return isOnNode && p.isPoolOf(n, made)
+				return isOnNode && p.isPoolOf(n, made) && !n.hasNeighbour(at.Slot.Active.Network)
 			}
 			if isAdded && slices.ContainsFunc(nodes, isUser) {
 				p.Refuse("address "+at.Addr.String(),
@@ -112,12 +113,12 @@ func (p *planner) isPoolOf(n *node, candidate pool.Pool) bool {
 }
 
 // objectsToDelete returns the pools and reservations that a rollback deletes. The pools of finished nodes stay, and on
-// one host the pools of other networks.
+// one host the pools that other networks use.
 func (p *planner) objectsToDelete() (pools []pool.Pool, reservations []string) {
 	var kept []string
 	for _, made := range p.poolsMadeFor(p.source) {
 		i := slices.IndexFunc(p.nodes, func(n *node) bool { return p.isPoolOf(n, made) })
-		isOfOtherNetwork := i < 0 && p.cluster == nil
+		isOfOtherNetwork := p.cluster == nil && (i < 0 || p.nodes[i].isNeededByNeighbour(move.OriginalCIDR(made, p.source)))
 		isOfFinishedNode := i >= 0 && p.nodes[i].State == move.Finished && !p.hasSharedPools
 		if isOfOtherNetwork || isOfFinishedNode {
 			kept = append(kept, made.Name)
@@ -161,6 +162,9 @@ func (p *planner) deletePools(ctx context.Context, nodes []*node, pools []pool.P
 				return err
 			}
 		}
+	}
+	if err := p.releaseRecovered(ctx, nodes, pools); err != nil {
+		return err
 	}
 	stored, err := p.store.Snapshot(ctx)
 	if err != nil {

@@ -36,6 +36,11 @@ type Pod struct {
 type Facts struct {
 	Node, NodeUID string
 	Network       Network
+	// OtherNetworks are the names of the host's other networks, whose leases and allocations are not this network's
+	// even in its subnet. Any further name may be a former name of this network. It is nil on a cluster.
+	OtherNetworks []string
+	// SharesSubnet is set if one of the other networks uses a subnet of this one.
+	SharesSubnet bool
 	// The leases are the truth while State is Waiting, else Allod's records.
 	State     move.State
 	Leases    []Lease            // also those in the folders of other networks
@@ -68,7 +73,9 @@ type Comparison struct {
 	Booked  int   // the uses that Allod has recorded
 	Guessed int   // the uses that may be an ADD under way, or a leftover
 	// Ownerless are addresses of interfaces that neither side could record.
-	Ownerless   []netip.Addr
+	Ownerless []netip.Addr
+	// Lent are the addresses in the network's spans that Allod has allocated to other networks.
+	Lent        []Use
 	Differences []move.Difference
 }
 
@@ -112,9 +119,25 @@ func (f Facts) Compare() (c Comparison) {
 			c.Booked++
 		}
 	}
+	recorded, leased := f.usesOfOtherNetworks()
+	for _, u := range recorded {
+		if hasAddress(c.Uses, u.Addr) {
+			differs(u.Addr, conflicting, "%s of network %s has it too; end one of the two containers", u, u.Owner.Network)
+		}
+		if f.Network.HandsOut(u.Addr) {
+			c.Lent = append(c.Lent, u)
+		}
+	}
+	for _, u := range leased {
+		mayBeGivenTwice := f.Network.HandsOut(u.Addr) || hasAddress(c.Uses, u.Addr)
+		if mayBeGivenTwice && !hasAddress(recorded, u.Addr) {
+			differs(u.Addr, conflicting, "%s of network %s has it, and it belongs to this network; end that container", u, u.Owner.Network)
+		}
+	}
+	known := slices.Concat(c.Uses, recorded, leased)
 	for _, a := range slices.SortedFunc(maps.Keys(f.Interfaces), netip.Addr.Compare) {
 		r, inRange := f.Network.RangeWith(a)
-		if !inRange || a == r.Gateway || hasAddress(c.Uses, a) {
+		if !inRange || a == r.Gateway || hasAddress(known, a) {
 			continue
 		}
 		if r.Usable().Contains(a) {
@@ -123,6 +146,38 @@ func (f Facts) Compare() (c Comparison) {
 		}
 	}
 	return c
+}
+
+// usesOfOtherNetworks returns the allocations of the host's other networks. Before the migration it also returns the
+// leases of their running containers, which Allod cannot know.
+func (f Facts) usesOfOtherNetworks() (recorded, leased []Use) {
+	for _, h := range f.Held {
+		if f.isOtherNetwork(h.Active.Network) {
+			recorded = append(recorded, Use{h.Addr, h.Active})
+		}
+	}
+	for _, l := range f.Leases {
+		isLive := f.isOtherNetwork(l.Network) && f.Sandboxes[l.ContainerID].Ready
+		if isLive && f.State == move.Waiting {
+			leased = append(leased, Use{l.Addr, block.Owner{Network: l.Network, ContainerID: l.ContainerID}})
+		}
+	}
+	return recorded, leased
+}
+
+func (f Facts) isOtherNetwork(name string) bool { return slices.Contains(f.OtherNetworks, name) }
+
+// isOfOtherNetwork reports whether an allocation belongs to another network of the host. One that the plugin has
+// recovered from an interface does not name its network, so in a shared subnet its address decides.
+func (f Facts) isOfOtherNetwork(h ipam.Holding) bool {
+	switch {
+	case f.isOtherNetwork(h.Active.Network):
+		return true
+	case h.Active.Network == f.Network.Name || !f.SharesSubnet:
+		return false
+	}
+	isLeased := slices.ContainsFunc(f.Leases, func(l Lease) bool { return l.Addr == h.Addr && l.Network == f.Network.Name })
+	return !isLeased && !f.Network.HandsOut(h.Addr)
 }
 
 func (u Use) String() string {
@@ -141,6 +196,8 @@ func (f Facts) leasedUses(differs func(netip.Addr, bool, string, ...any)) (uses 
 		u := Use{l.Addr, f.ownerOf(l.ContainerID, l.IfName)}
 		mayHaveSandbox := listed || f.isYoung(l)
 		switch {
+		case f.isOtherNetwork(l.Network):
+			continue
 		case l.Network != f.Network.Name: // the network may have had that name before
 			isDuplicate := slices.Contains(uses, u) || f.hasLease(u)
 			if s.Ready && inRange && !isDuplicate {
@@ -278,11 +335,12 @@ func (f Facts) hasLease(u Use) bool {
 // that cannot reach the runtime records no container ID.
 func (u Use) leaseID() string { return cmp.Or(u.Owner.ContainerID, u.Owner.PodUID) }
 
-// sandboxHoldings returns the allocations of pods and VMs in the network's ranges.
+// sandboxHoldings returns the allocations of pods and VMs in the network's ranges, except those of other networks.
 func (f Facts) sandboxHoldings() []ipam.Holding {
 	return slices.DeleteFunc(slices.Clone(f.Held), func(h ipam.Holding) bool {
 		_, inRange := f.Network.RangeWith(h.Addr)
-		return !inRange || ipam.RulesOf(h.Type).AtDEL == ipam.NoSandbox
+		isOwn := inRange && !f.isOfOtherNetwork(h)
+		return !isOwn || ipam.RulesOf(h.Type).AtDEL == ipam.NoSandbox
 	})
 }
 

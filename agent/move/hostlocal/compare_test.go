@@ -102,6 +102,33 @@ func (s *scene) wants(t *testing.T, want string) {
 	}
 }
 
+func TestOtherNetworkOfTheSubnet(t *testing.T) {
+	other := block.Owner{Network: "other", ContainerID: "b"}
+	for name, tt := range map[string]struct {
+		scene     *scene
+		conflicts int
+	}{
+		"its lease outside the spans":     {sceneIn(move.Waiting).lease(300, "other/b", 0).runs("b"), 0},
+		"its lease inside the spans":      {sceneIn(move.Waiting).lease(9, "other/b", 0).runs("b"), 1},
+		"its allocation":                  {sceneIn(move.Waiting).holdsFor(9, block.Workload, other), 0},
+		"its allocation of a leased IP":   {sceneIn(move.Waiting).holdsFor(9, block.Workload, other).lease(9, "a", 0).runs("a"), 1},
+		"its allocation after the switch": {sceneIn(move.Moved).holdsFor(9, block.Workload, other).runs("b"), 0},
+	} {
+		tt.scene.OtherNetworks = []string{"other"}
+		conflicts := 0
+		for _, d := range tt.scene.Compare().Differences {
+			if d.Conflict {
+				conflicts++
+			}
+		}
+		_, release := tt.scene.ToAllod()
+		write, _ := tt.scene.ToHostLocal()
+		if conflicts != tt.conflicts || release != nil || write != nil {
+			t.Errorf("%s: got %d conflicts, releases %v and leases %v, want only %d conflicts", name, conflicts, release, write, tt.conflicts)
+		}
+	}
+}
+
 func TestX17OnlyKnownSandboxesAreBooked(t *testing.T) {
 	sceneIn(move.Waiting).lease(2, "web", time.Hour).runs("web", 2).lease(3, "db", time.Hour).stopped("db").
 		lease(4, "before-the-boot", time.Hour).lease(5, "", 0).lease(300, "of-an-old-range", 0).

@@ -155,6 +155,12 @@ func (n Network) RangeWith(a netip.Addr) (Range, bool) {
 	return n.Ranges[i], true
 }
 
+// HandsOut reports whether a lies in one of the network's spans.
+func (n Network) HandsOut(a netip.Addr) bool {
+	r, ok := n.RangeWith(a)
+	return ok && r.Usable().Contains(a)
+}
+
 // UnderAllod returns the same network with Allod in place of host-local. referencesOf names the pool or its
 // ranges for a subnet, and settings are further keys of the ipam object. The name stays, because portmap finds the
 // rules of a pod by it (case X14).

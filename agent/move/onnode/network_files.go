@@ -32,6 +32,9 @@ type networkFiles struct {
 	plugin    flannel.Plugin // only with Flannel
 	envErr    error          // why subnet.env does not describe the node
 	hasMultus bool
+	// otherNetworks and neighbours are set by findNeighbours.
+	otherNetworks []string
+	neighbours    []Neighbour
 }
 
 func (f networkFiles) leaseDir() string { return filepath.Join(f.network.DataDir, f.network.Name) }
@@ -67,7 +70,10 @@ func (w *taskRun) findNetwork() error {
 	if err != nil {
 		return err
 	}
-	return w.parseOldConf()
+	if err := w.parseOldConf(); err != nil {
+		return err
+	}
+	return w.findNeighbours()
 }
 
 // oldFileOf returns the path of the old configuration of a moved network, or "" if not even its copy exists.

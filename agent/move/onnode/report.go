@@ -63,14 +63,17 @@ func (w *taskRun) readMovedConf() (conflist.List, error) {
 func (w *taskRun) lastFile() string { return filepath.Join(w.leaseDir(), hostlocal.LastFile) }
 
 // isHostLocalClosed reports whether host-local refuses every ADD.
-func (w *taskRun) isHostLocalClosed() bool {
-	info, err := os.Lstat(w.lastFile())
+func (w *taskRun) isHostLocalClosed() bool { return isClosed(w.network) }
+
+func isClosed(n hostlocal.Network) bool {
+	info, err := os.Lstat(filepath.Join(n.DataDir, n.Name, hostlocal.LastFile))
 	return err == nil && info.IsDir()
 }
 
 // readFacts reads host-local's leases, Allod's allocations, and last their owners. See [hostlocal.Facts] for why.
 func (w *taskRun) readFacts(ctx context.Context) (f hostlocal.Facts, err error) {
 	f = hostlocal.Facts{Node: w.Node.Name, NodeUID: w.NodeUID, Network: w.network, Now: time.Now()}
+	f.OtherNetworks, f.SharesSubnet = w.otherNetworks, len(w.neighbours) > 0
 	if f.State, err = w.readState(); err != nil {
 		return f, err
 	}
@@ -126,6 +129,7 @@ func (w *taskRun) buildReport(ctx context.Context) (Report, error) {
 	}
 	c := f.Compare()
 	r := Report{State: f.State, Multus: w.hasMultus, Network: w.network.Name, Ranges: w.network.Ranges, InUse: len(c.Uses), Booked: c.Booked, Guessed: c.Guessed}
+	r.Neighbours = w.neighbours
 	var conflicts, harmless []move.Difference
 	for _, d := range c.Differences {
 		if d.Conflict {
@@ -161,9 +165,7 @@ func (w *taskRun) findObstacles(state move.State) (found []obstacle, err error) 
 	if w.Plugin != "" && !exists(w.Plugin) {
 		found = append(found, w.newObstacle(`run "allod-agent install --conflist none", or set --cni-bin-dir`, "the plugin %s does not exist", w.Plugin))
 	}
-	if other := w.findOverlappingNetwork(); other != "" {
-		found = append(found, w.newObstacle("remove that network, or give it another range", "network %s takes addresses of the same range from host-local", other))
-	}
+	found = append(found, w.checkNeighbours()...)
 	k, err := kernel.Open(kernel.SysctlDir)
 	if err != nil {
 		return nil, err
@@ -213,25 +215,4 @@ func (w *taskRun) strayAddress(bridge *kernel.ForeignLink) (netip.Prefix, bool) 
 		}
 	}
 	return netip.Prefix{}, false
-}
-
-// findOverlappingNetwork returns the file of another host-local network whose ranges overlap this network's, or
-// "". That network would go on handing out the same addresses. On a cluster the result is always "", because the
-// runtime of a node uses only one network.
-func (w *taskRun) findOverlappingNetwork() string {
-	confs, _ := install.Host{ConfDir: w.ConfDir}.Confs() // findNetwork has read them without an error
-	for _, c := range confs {
-		text, _ := os.ReadFile(filepath.Join(w.ConfDir, c.File))
-		list, err := conflist.Parse(text)
-		if w.Cluster || c.Name == w.network.Name || err != nil {
-			continue
-		}
-		other, _ := hostlocal.NetworkOf(list)
-		for _, r := range other.Ranges {
-			if slices.ContainsFunc(w.network.Ranges, func(own hostlocal.Range) bool { return own.Subnet.Overlaps(r.Subnet) }) {
-				return c.File
-			}
-		}
-	}
-	return ""
 }

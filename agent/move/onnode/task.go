@@ -77,6 +77,16 @@ type Report struct {
 	Obstacles   []move.Obstacle   `json:"obstacles,omitempty"`   // to Move and to the finish
 	Differences []move.Difference `json:"differences,omitempty"` // conflicts first
 	Omitted     int               `json:"omitted,omitempty"`     // further differences
+	Neighbours  []Neighbour       `json:"-"`                     // only on one host
+}
+
+// Neighbour is a range of another network of the host, in a subnet that overlaps one of the migrated network.
+type Neighbour struct {
+	// Range has no spans if the network names the subnet's pool, and has no old configuration.
+	hostlocal.Range
+	Network string
+	// UsesHostLocal is set if host-local still allocates for the network. Otherwise the network needs the pool.
+	UsesHostLocal bool
 }
 
 // maxReport is the kubelet's limit for the termination message of a container.

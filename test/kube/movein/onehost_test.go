@@ -21,6 +21,8 @@ type oneHost struct {
 	runtime *fixture.Runtime
 	ledger  fixture.Ledger
 	serial  int
+	// chosen begins the file name of the network for new containers; "": the first network.
+	chosen string
 }
 
 // oldForm is a network with host-local's old keys, in a file of one plugin.
@@ -55,7 +57,7 @@ func (h *oneHost) migrate(ctx context.Context, args string) string {
 
 func (h *oneHost) network(ctx context.Context) *libcni.NetworkConfigList {
 	GinkgoHelper()
-	text := h.sh(ctx, `cd /etc/cni/net.d; cat "$(LC_ALL=C ls | grep -E '[.]conf(list)?$' | head -n 1)"`)
+	text := h.sh(ctx, `cd /etc/cni/net.d; cat "$(LC_ALL=C ls | grep -E "^$1.*[.]conf(list)?$" | head -n 1)"`, h.chosen)
 	if !strings.Contains(text, "plugins") {
 		text = `{"cniVersion": "0.4.0", "name": "podman", "plugins": [` + text + `]}`
 	}
@@ -71,7 +73,9 @@ func (h *oneHost) start(ctx context.Context) (addr string, end func()) {
 	h.sh(ctx, `touch "$1"; unshare --net="$1" true`, s.Netns)
 	addr = must(h.runtime.Add(ctx, h.network(ctx), s)).IPs[0].Address.IP.String()
 	h.ledger.Added(s, netip.MustParseAddr(addr))
+	chosen := h.chosen
 	return addr, func() {
+		h.chosen = chosen
 		h.ledger.Ends(s)
 		Expect(h.runtime.Del(ctx, h.network(ctx), s)).To(Succeed())
 		h.sh(ctx, `umount "$1"; rm "$1"`, s.Netns)
@@ -126,6 +130,79 @@ var _ = Describe("host-local on one host", func() {
 		Expect(h.migrate(ctx, "host-local --rollback")).To(ContainSubstring("cannot be rolled back"))
 		endFirst()
 		h.start(ctx)
+		h.isClean(ctx)
+	})
+
+	It("migrates two networks of one subnet one by one", func(ctx SpecContext) {
+		const succeeds = "exit 0"
+		h := newOneHost(ctx)
+		h.sh(ctx, "rm /etc/cni/net.d/*")
+		define := func(name, ipam string) {
+			h.sh(ctx, `echo "$2" > /etc/cni/net.d/$1.conflist`, name,
+				`{"cniVersion": "1.0.0", "name": "`+name+`", "plugins": [{"type": "bridge", "ipam": {"type": "host-local", `+ipam+`}}]}`)
+		}
+		start := func(network string) (string, func()) {
+			h.chosen = network
+			return h.start(ctx)
+		}
+		migrate := func(args string) string { return h.migrate(ctx, "host-local --network "+args) }
+		// callStatic calls Allod for a container of network A that asks for an IP of network B.
+		callStatic := func(command string) string {
+			return h.sh(ctx, `echo "$2" | CNI_COMMAND=$1 CNI_CONTAINERID=static CNI_NETNS=/run/netns/static CNI_IFNAME=eth0 CNI_PATH=/opt/cni/bin \
+				CNI_ARGS=IP=10.8.0.29 /opt/cni/bin/allod && echo done || echo refused`, command,
+				`{"cniVersion": "1.0.0", "name": "A", "type": "bridge", "ipam": {"type": "allod", "datastore": {"type": "bolt"}, "ipv4Pools": ["host-local-10.8.0.0-24/a"]}}`)
+		}
+		leases := func(network string) []string {
+			return strings.Fields(h.sh(ctx, `cd /var/lib/cni/networks/$1; ls -d 10.*`, network))
+		}
+		Expect(h.agent(ctx, `install --conflist none --from "$1"`)).To(HaveSuffix(succeeds))
+		define("A", `"subnet": "10.8.0.0/24", "rangeStart": "10.8.0.10", "rangeEnd": "10.8.0.12"`)
+		for cause, ipam := range map[string]string{
+			"networks A and B overlap":       `"subnet": "10.8.0.0/24", "rangeStart": "10.8.0.12"`,
+			"gateways 10.8.0.1 and 10.8.0.2": `"subnet": "10.8.0.0/24", "rangeStart": "10.8.0.20", "gateway": "10.8.0.2"`,
+			"subnets 10.8.0.0/24 and":        `"subnet": "10.8.0.0/23", "rangeStart": "10.8.0.20"`,
+		} {
+			define("B", ipam)
+			Expect(migrate("A")).To(And(ContainSubstring(cause), HaveSuffix("exit 1")))
+		}
+		Expect(h.sh(ctx, "ls /var/lib/allod")).To(BeEmpty())
+		define("B", `"subnet": "10.8.0.0/24", "rangeStart": "10.8.0.20", "rangeEnd": "10.8.0.22"`)
+		a1, endA1 := start("A")
+		b1, _ := start("B")
+
+		Expect(migrate("A")).To(HaveSuffix(succeeds))
+		Expect(h.agent(ctx, "show addresses")).To(And(ContainSubstring(a1), Not(ContainSubstring(b1))))
+		a2, _ := start("A")
+		b2, _ := start("B")
+		define("B", `"subnet": "10.8.0.0/24", "rangeStart": "10.8.0.20", "rangeEnd": "10.8.0.29"`)
+		Expect(migrate("B")).To(HaveSuffix(succeeds))
+		b3, _ := start("B")
+		Expect([]string{a1, a2}).To(HaveEach(MatchRegexp(`^10.8.0.1[0-2]$`)))
+		Expect([]string{b1, b2, b3}).To(HaveEach(MatchRegexp(`^10.8.0.2\d$`)))
+		h.isClean(ctx)
+
+		Expect(callStatic("ADD")).To(ContainSubstring("10.8.0.29/"))
+		Expect(migrate("B --rollback")).To(And(ContainSubstring("of network A has it"), HaveSuffix("exit 1")))
+		Expect(callStatic("DEL")).To(ContainSubstring("done"))
+		Expect(migrate("B --rollback")).To(HaveSuffix(succeeds))
+		Expect(leases("B")).To(ConsistOf(b1, b2, b3))
+		Expect(callStatic("ADD")).To(ContainSubstring("refused"))
+		Expect(migrate("A --rollback")).To(HaveSuffix(succeeds))
+		Expect(leases("A")).To(ConsistOf(a1, a2))
+		Expect(h.agent(ctx, "show")).NotTo(ContainSubstring("10.8.0"))
+
+		Expect(migrate("A")).To(HaveSuffix(succeeds))
+		Expect(callStatic("ADD")).To(ContainSubstring("refused"))
+		Expect(migrate("A --finish")).To(HaveSuffix(succeeds))
+		Expect(migrate("B")).To(HaveSuffix(succeeds))
+		h.sh(ctx, "rm /etc/cni/net.d/A.conflist.before-allod")
+		Expect(migrate("B --rollback")).To(HaveSuffix(succeeds))
+		endA1()
+		start("A")
+		start("B")
+		Expect(migrate("B")).To(HaveSuffix(succeeds))
+		Expect(migrate("B --finish")).To(HaveSuffix(succeeds))
+		start("B")
 		h.isClean(ctx)
 	})
 
