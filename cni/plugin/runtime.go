@@ -182,7 +182,7 @@ func (c *Conf) parseRange(at string, r jsonRange) (netip.Prefix, error) {
 			return netip.Prefix{}, fmt.Errorf("%s.%s: %w", at, end.name, err)
 		}
 		if !slices.Contains(end.allowed, a) {
-			return netip.Prefix{}, fmt.Errorf("%s.%s: a range within a pool is not supported; create an IPPool of these addresses, or reserve the others with an IPReservation", at, end.name)
+			return netip.Prefix{}, fmt.Errorf("%s.%s: a request cannot define a range; add a named range to spec.ranges of the IPPool, and ask for POOL/RANGE in ipam.ipv4Pools or ipam.ipv6Pools", at, end.name)
 		}
 	}
 	if r.Gateway != "" {
