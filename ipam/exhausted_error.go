@@ -300,12 +300,21 @@ func (s *search) reportPool(p pool.Pool, e *ExhaustedError) PoolReport {
 	return report
 }
 
+// DescribeRange names a range for people. A range without a name is called by its first entry and the number of
+// its other entries, such as "10.0.0.0-10.0.0.3 (+2 more)".
+func DescribeRange(r pool.AddressRange) string {
+	if r.Name != "" || len(r.Addresses) <= 1 {
+		return r.String()
+	}
+	return fmt.Sprintf("%v (+%d more)", r, len(r.Addresses)-1)
+}
+
 // listRanges names the first few ranges.
 func listRanges(ranges []pool.AddressRange) string {
 	const most = 3
 	var names []string
 	for _, r := range ranges[:min(len(ranges), most)] {
-		names = append(names, r.String())
+		names = append(names, DescribeRange(r))
 	}
 	if len(ranges) > most {
 		return fmt.Sprintf("%s and %d more", strings.Join(names, ", "), len(ranges)-most)

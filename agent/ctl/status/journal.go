@@ -52,7 +52,8 @@ func judgeADDs(f facts) Part {
 }
 
 // fullPoolError matches the name of a full range and pool in a refusal, and the number of IPs that the network can use.
-var fullPoolError = regexp.MustCompile(`(?:range (.+?) of )?pool (\S+) is full: \d+ of (\d+) IPs`)
+// The name of the range excludes the number of further entries that ipam.DescribeRange adds.
+var fullPoolError = regexp.MustCompile(`(?:range (.+?)(?: \(\+\d+ more\))? of )?pool (\S+) is full: \d+ of (\d+) IPs`)
 
 // isRefusedAsFull reports whether an open refusal calls the pool full, and as many IPs are still taken. A network
 // may be unable to use IPs that the records show as free, such as the network and broadcast address on a bridge.

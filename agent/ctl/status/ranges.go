@@ -31,7 +31,7 @@ func listParts(p pool.Pool) (parts []poolPart) {
 // a pool, that is only a warning while nobody needs the range.
 func (f facts) addFullRanges(p *Part, u ipam.PoolUtilization, isNeeded map[poolPart]bool) {
 	for _, r := range u.Ranges {
-		name := fmt.Sprintf("Range %v of pool %s", r.Range, u.Name)
+		name := fmt.Sprintf("Range %s of pool %s", ipam.DescribeRange(r.Range), u.Name)
 		found := Finding{
 			Code: "RangeFull", State: Warning, Pools: []string{u.Name}, stopsPods: true,
 			Next: "Add addresses to the range, or see who uses it:", Command: f.showAddressesCommand(u.Name),
@@ -67,7 +67,7 @@ func (f facts) addRangesWithoutLabels(p *Part, active pool.Pool) {
 		if f.isEmbedded && hasSelector {
 			p.add(Finding{
 				Code: "RangeNeedsLabels", State: Warning, Pools: []string{active.Name},
-				Cause: fmt.Sprintf("Range %v of pool %s assigns no IPs, because its selectors need labels and one host has none.", r, active.Name),
+				Cause: fmt.Sprintf("Range %s of pool %s assigns no IPs, because its selectors need labels and one host has none.", ipam.DescribeRange(r), active.Name),
 				Next:  "Remove the selectors from the range:", Command: f.program + " apply -f POOL.yaml",
 			})
 		}
