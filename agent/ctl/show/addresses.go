@@ -37,7 +37,8 @@ func (o *showOptions) listAddresses(cmd *cobra.Command, st store.Store, s snapsh
 	}
 	rows = slices.DeleteFunc(rows, func(r view.AddressRow) bool {
 		isOnNode := o.node == "" || r.Node == o.node || r.AlternateOrZero().Node == o.node
-		return !isOnNode || !o.isOfPool(r.Pool)
+		isSelected := o.isOfPool(r.Pool) || o.isOfPool(r.Pool+output.Prefixed("/", r.Range))
+		return !isOnNode || !isSelected
 	})
 	inAllNamespaces := len(rows)
 	namespace := o.chooseNamespace(st)

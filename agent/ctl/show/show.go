@@ -139,7 +139,7 @@ receives, during a change of mode. More: docs/networking.md.`,
 		fs.Bool(name, false, `older form of "show `+name+`"`)
 	}
 	fs.StringVar(&o.ip, "ip", "", `older form of "show address IP"`)
-	fs.StringVar(&o.pool, "pool", "", "list only what belongs to this pool")
+	fs.StringVar(&o.pool, "pool", "", "list only what belongs to this pool; for addresses also POOL/RANGE")
 	fs.StringVar(&o.node, "node", "", "list only the addresses, blocks or tunnels of this node")
 	fs.StringVarP(&o.namespace, "namespace", "n", "", "list only the addresses of this namespace; default: that of the context")
 	fs.BoolVarP(&o.allNamespaces, "all-namespaces", "A", false, "list the addresses of all namespaces, and those without one")
@@ -251,10 +251,8 @@ func (o *showOptions) run(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	if o.pool != "" {
-		if err := view.CheckPoolsExist(s, o.pool); err != nil {
-			return errors.Join(err, cli.CheckComplete(s))
-		}
+	if err := o.checkPoolExists(s); err != nil {
+		return errors.Join(err, cli.CheckComplete(s))
 	}
 	if err := o.checkNodeExists(cmd, st, s); err != nil {
 		return err
@@ -270,6 +268,18 @@ func (o *showOptions) run(cmd *cobra.Command) error {
 		return err
 	}
 	return cli.CheckComplete(s)
+}
+
+// checkPoolExists returns an error if --pool names nothing that the subject can be filtered by. Only addresses
+// belong to a range: a block or a reservation can span several.
+func (o *showOptions) checkPoolExists(s snapshot.Snapshot) error {
+	switch {
+	case o.pool == "":
+		return nil
+	case o.subject == subjectAddresses, o.subject == subjectBorrowed:
+		return view.CheckPoolOrRangeExists(s, o.pool)
+	}
+	return view.CheckPoolsExist(s, o.pool)
 }
 
 // checkNodeExists returns an error if neither the records nor the cluster know the node of the flag.

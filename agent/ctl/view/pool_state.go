@@ -134,13 +134,38 @@ func DescribeBlocksWithoutPool(s snapshot.Snapshot, program string) string {
 	return fmt.Sprintf("warning: these blocks are in no pool: %s. For the next step, run: %s check", output.FirstFew(blocks), program)
 }
 
-// CheckPoolsExist returns an error that lists the pools of s if one of the names is not among them.
+// CheckPoolsExist returns an error that lists the pools of s if one of the names is not among them. For a
+// range of a pool, the error says to name the pool.
 func CheckPoolsExist(s snapshot.Snapshot, names ...string) error {
 	var known []string
 	for _, p := range s.AllPools() {
 		known = append(known, p.Name)
 	}
+	for _, name := range names {
+		if poolName, rangeName := pool.SplitReference(name); rangeName != "" && slices.Contains(known, poolName) {
+			return fmt.Errorf("%q names a range, but only a whole pool can be shown here; name the pool: %s", name, poolName)
+		}
+	}
 	return CheckKnown("pool", known, names...)
+}
+
+// CheckPoolOrRangeExists is like CheckPoolsExist for one name, which may also be POOL/RANGE.
+func CheckPoolOrRangeExists(s snapshot.Snapshot, name string) error {
+	poolName, rangeName := pool.SplitReference(name)
+	if err := CheckPoolsExist(s, poolName); err != nil || rangeName == "" {
+		return err
+	}
+	p, _ := s.OfPool(poolName).Pool(poolName)
+	var known []string
+	for _, r := range p.Spec.Ranges {
+		if r.Name != "" {
+			known = append(known, poolName+"/"+r.Name)
+		}
+	}
+	if len(known) == 0 {
+		return fmt.Errorf("range %q not found: pool %s has no named ranges", name, poolName)
+	}
+	return CheckKnown("range", known, name)
 }
 
 // CheckKnown returns an error that lists the known names if one of the names is not among them.
