@@ -124,9 +124,27 @@ func (o *showOptions) poolGrid(s snapshot.Snapshot, rows []view.PoolRow) output.
 	if o.format != formatTable {
 		header += " BLOCKSIZE BLOCKS GATEWAY USES MODE NODE_SELECTOR NAMESPACE_SELECTOR"
 	}
+	hasRanges := slices.ContainsFunc(rows, func(r row) bool { return len(r.Ranges) > 0 })
+	if o.format == formatCSV && hasRanges { // CSV has no room for a second table.
+		c["RANGES"] = joinRanges
+		header += " RANGES"
+	}
 	g := c.grid(header, rows)
 	g.Columns[2].ColorOf = view.ColorOfState
 	return g
+}
+
+// joinRanges returns the ranges of a pool for one cell, such as "10.0.0.8/29 shop=10.0.0.20-10.0.0.29,10.0.0.40".
+func joinRanges(p view.PoolRow) string {
+	var ranges []string
+	for _, r := range p.Ranges {
+		text := strings.Join(r.Addresses, ",")
+		if r.Name != "" {
+			text = r.Name + "=" + text
+		}
+		ranges = append(ranges, text)
+	}
+	return strings.Join(ranges, " ")
 }
 
 // rangeGrid returns a table with the ranges of the pools.
