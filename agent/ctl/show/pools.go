@@ -20,6 +20,7 @@ import (
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/internal/poolstate"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -67,6 +68,8 @@ func (o *showOptions) listPools(cmd *cobra.Command, st store.Store, s snapshot.S
 		}
 		if r.State != poolstate.Full && slices.Contains(onlyEndsFree, r.Name) {
 			l.notes = append(l.notes, "note: pool "+r.Name+" is full for containers on a bridge, macvlan or ipvlan: only its network or broadcast address is free")
+		} else {
+			l.notes = append(l.notes, noteRangesWithOnlyEndsFree(s.In(r.AddressSpace), r)...)
 		}
 		asksForNetwork = asksForNetwork || r.NATOutgoing || r.Tunnel != poolstate.NoTunnel
 	}
@@ -218,6 +221,29 @@ func poolsWithOnlyEndsFree(s snapshot.Snapshot) []string {
 		}
 	}
 	return out
+}
+
+// noteRangesWithOnlyEndsFree returns a note for each range of a pool that is not Full, but whose only free addresses
+// are the network address and the broadcast address of the pool. s is the address space of the pool.
+func noteRangesWithOnlyEndsFree(s snapshot.Snapshot, row view.PoolRow) (notes []string) {
+	p, _ := s.Pool(row.Name)
+	for i, r := range row.Ranges {
+		if r.State != pool.ReasonOK {
+			continue
+		}
+		freeEnds := 0
+		for _, a := range []netip.Addr{p.Spec.CIDR.Addr(), netipx.PrefixLastIP(p.Spec.CIDR)} {
+			isUnusable := pool.Role(p.Spec.CIDR, a) != "" && !p.Spec.AllowsAt(a, pool.UseLoadBalancer)
+			if isUnusable && p.Spec.Ranges[i].Contains(a) && s.Find(a)[0].State(s) == snapshot.StateFree {
+				freeEnds++
+			}
+		}
+		if r.Available == strconv.Itoa(freeEnds) {
+			notes = append(notes, fmt.Sprintf("note: range %s of pool %s is full for containers on a bridge, macvlan or ipvlan: only the pool's network or broadcast address is free",
+				ipam.DescribeRange(p.Spec.Ranges[i]), p.Name))
+		}
+	}
+	return notes
 }
 
 // BlockList is the document of "show blocks" in JSON and YAML.
