@@ -162,6 +162,7 @@ func statusHelp() string {
 		fmt.Fprintf(&b, "    %-17s  %s\n", s.Status, s.Meaning)
 	}
 	fmt.Fprintf(&b, "    %-17s  has no address left for a pod\n", poolstate.Full)
+	fmt.Fprintf(&b, "    %-17s  assigns addresses, but an edit of its CIDR or ranges is not in effect\n", poolstate.EditPending)
 	fmt.Fprintf(&b, "    %-17s  assigns addresses, but a node or a Service has an address in it", poolstate.OverlapsCluster)
 	return b.String()
 }

@@ -45,7 +45,7 @@ func summarizePool(s snapshot.Snapshot, p pool.Pool, u pool.Usage, standing snap
 		overlap = fmt.Sprintf("it contains %s, which is not reserved yet", collisions[0])
 	}
 	isFull := u.Available.Sign() == 0 || HasOnlyBroadcastLeft(s, p, u)
-	state = poolstate.Of(standing.Status, isFull, overlap != "")
+	state = poolstate.WithEdit(poolstate.Of(standing.Status, isFull, overlap != ""), p.Edit)
 	switch state {
 	case pool.ReasonOK:
 		return state, ""
@@ -53,6 +53,8 @@ func summarizePool(s snapshot.Snapshot, p pool.Pool, u pool.Usage, standing snap
 		return state, describeFullPool(s, p, u)
 	case poolstate.OverlapsCluster:
 		return state, overlap
+	case poolstate.EditPending:
+		return state, store.DescribeEdit(*p.Edit) + output.Prefixed("; the pool also overlaps the cluster's own addresses: ", overlap)
 	}
 	return state, standing.Message
 }
@@ -93,7 +95,7 @@ func firstCooldownEnd(s snapshot.Snapshot, cidr netip.Prefix) (first time.Time) 
 // Advice says why the pool needs attention and what to do, or returns "". program is the name of this program.
 func (r PoolRow) Advice(program string) string {
 	switch r.State {
-	case pool.ReasonOK:
+	case pool.ReasonOK, poolstate.EditPending: // DescribeEdit explains the edit.
 		if full := r.FullRanges(); len(full) > 0 {
 			return fmt.Sprintf("Pool %s has %s: %s.\nAdd addresses to spec.ranges, or see who uses them: %s show addresses --pool %[1]s",
 				r.Name, output.Count(len(full), "full range"), output.FirstFew(full), program)
@@ -192,7 +194,7 @@ func ColorOfState(cell string) output.Color {
 		return output.Green
 	case snapshot.StateFree, snapshot.StateReserved, snapshot.StateUnmanaged:
 		return ""
-	case pool.ReasonDisabled, pool.ReasonTerminating, pool.ReasonWaitingForAgents, snapshot.NotAdmitted, snapshot.StateCooling, StickyRetained:
+	case pool.ReasonDisabled, pool.ReasonTerminating, pool.ReasonWaitingForAgents, poolstate.EditPending, snapshot.NotAdmitted, snapshot.StateCooling, StickyRetained:
 		return output.Yellow
 	}
 	return output.Red

@@ -45,7 +45,8 @@ type PoolRow struct {
 	// Status says whether the pool is active, and Message says why not.
 	Status  string `json:"status"`
 	Message string `json:"message,omitempty"`
-	// State is Status, or Full or OverlapsCluster for an active pool. StateDetails has the evidence, for people.
+	// State is Status, or Full, EditPending or OverlapsCluster for an active pool.
+	// StateDetails has the evidence, for people.
 	State        string `json:"state"`
 	StateDetails string `json:"stateDetails,omitempty"`
 	Tunnel       string `json:"tunnel"`

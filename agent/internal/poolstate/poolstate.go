@@ -14,6 +14,7 @@ import (
 const (
 	Full            = "Full"
 	OverlapsCluster = "OverlapsCluster"
+	EditPending     = "EditPending"
 )
 
 // Of returns the state of a pool. activation is pool.ReasonOK, or the reason why the pool is not active.
@@ -27,6 +28,18 @@ func Of(activation string, isFull, overlapsCluster bool) string {
 		return OverlapsCluster
 	}
 	return pool.ReasonOK
+}
+
+// WithEdit returns the state of a pool whose edit is e, which may be nil. state is the result of Of.
+//
+// kubectl prints the edited CIDR next to the state, so the state must say when that CIDR is not in effect. An edit
+// that admission has yet to decide does not count, because most are accepted within a moment.
+func WithEdit(state string, e *pool.Edit) string {
+	assignsAddresses := state == pool.ReasonOK || state == OverlapsCluster
+	if assignsAddresses && e != nil && e.IsRefused() {
+		return EditPending
+	}
+	return state
 }
 
 // NoTunnel is the result of Tunnel for a pool without one.
