@@ -221,8 +221,7 @@ var kinds = map[Code]advice{
 	OutsideRanges: {
 		severity: SeverityNotice,
 		why:      "the IP is static, or older than the ranges; whoever manages the rest of the subnet may use it too",
-		action:   "nothing, if nobody else uses the IP: its owner keeps it. Otherwise delete the pod, or give the Service another address",
-		restarts: true,
+		action:   "nothing, if nobody else uses the IP: its owner keeps it", // reportOutsideRanges adds how the owner moves
 		lasting:  true,
 	},
 	HostAddressInPool: {

@@ -3,7 +3,10 @@
 package audit
 
 import (
+	"strings"
+
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -12,5 +15,19 @@ func (a *audit) reportOutsideRanges(b snapshot.Block, p pool.Pool) {
 	for _, at := range b.OutsideRanges(p) {
 		found := a.add(OutsideRanges, "address "+at.Addr.String(), "it is in no range of pool %s, and is allocated to %s", p.Name, at.Slot.DescribeOwner())
 		found.Addr, found.Allocation = at.Addr, &at
+		found.Action += ". Otherwise add the IP to a range; or, " + adviseOnLeaving(at)
 	}
+}
+
+// adviseOnLeaving says how the owner of an address outside the ranges gets another one.
+func adviseOnLeaving(at snapshot.Place) string {
+	if ipam.RulesOf(at.Slot.Type).Owner == ipam.OwnerNode {
+		// A node keeps its tunnel IP for as long as the pool allows tunnel IPs, whatever the ranges are.
+		return "to give all nodes new tunnel IPs, add another pool that has a tunnel, and remove Tunnel from allowedUses of pool " +
+			at.Pool.Name + " and of its ranges"
+	}
+	if _, newAddress := AdviceFor(at.Slot); newAddress != "" {
+		return strings.ReplaceAll(newAddress, "ADDRESS", at.Addr.String())
+	}
+	return "to give the pod a new address, remove its request for a static IP if it has one, and delete the pod"
 }
