@@ -3,6 +3,7 @@
 package audit
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/allod/allod/gc/snapshot"
@@ -10,10 +11,14 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// reportOutsideRanges reports the owners whose address is in none of the ranges of its pool.
+// reportOutsideRanges reports the owners whose address is in none of the ranges that its pool has for them.
 func (a *audit) reportOutsideRanges(b snapshot.Block, p pool.Pool) {
 	for _, at := range b.OutsideRanges(p) {
-		found := a.add(OutsideRanges, "address "+at.Addr.String(), "it is in no range of pool %s, and is allocated to %s", p.Name, at.Slot.DescribeOwner())
+		where := "no range of pool " + p.Name
+		if r, isInRange := p.Spec.RangeOf(at.Addr); isInRange {
+			where = fmt.Sprintf("range %v of pool %s, which allows only %v", r, p.Name, p.Spec.UsesOf(r))
+		}
+		found := a.add(OutsideRanges, "address "+at.Addr.String(), "it is in %s, and is allocated to %s", where, at.Slot.DescribeOwner())
 		found.Addr, found.Allocation = at.Addr, &at
 		found.Action += ". Otherwise add the IP to a range; or, " + adviseOnLeaving(at)
 	}

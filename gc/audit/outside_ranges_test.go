@@ -33,3 +33,15 @@ func TestAdviceOutsideRangesFitsTheOwner(t *testing.T) {
 		})
 	}
 }
+
+func TestPodInARangeForServicesIsReported(t *testing.T) {
+	for use, want := range map[pool.Use]bool{pool.UseWorkload: false, pool.UseLoadBalancer: true} {
+		s, _ := snapshottest.WithVM(t, "1 allocated handle 5 type=workload net=net pod=shop/web-0 uid=u1 cid=c1 if=eth0 node=node-a")
+		s.Pools[0].Spec.Ranges = []pool.AddressRange{
+			{Addresses: []pool.Interval{"10.64.0.65"}, AllowedUses: []pool.Use{use}}, {Addresses: []pool.Interval{"10.64.0.66-10.64.0.255"}},
+		}
+		if got := slices.ContainsFunc(Objects(s, nil), func(f Finding) bool { return f.Code == OutsideRanges }); got != want {
+			t.Errorf("a pod in a range for %s is reported: %v, want %v", use, got, want)
+		}
+	}
+}

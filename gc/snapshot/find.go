@@ -55,19 +55,36 @@ func (s Snapshot) Where(match func(block.Slot) bool) []Place {
 	return places
 }
 
-// OutsideRanges returns the addresses of b that have an owner although they are in no range of its pool p. The
-// addresses that a node has set aside in each of its blocks have no owner.
+// OutsideRanges returns the addresses of b that have an owner although they are in no range of its pool p that
+// allows the owner's use. The addresses that a node has set aside in each of its blocks have no owner.
 func (b Block) OutsideRanges(p pool.Pool) (places []Place) {
 	if len(p.Spec.Ranges) == 0 {
 		return nil
 	}
 	for addr, slot := range b.All() {
-		hasOwner := slot.State == block.Allocated && ipam.RulesOf(slot.Type).Owner != ipam.OwnerBlock
-		if hasOwner && p.Spec.IsOutsideRanges(addr) {
+		owner := ipam.RulesOf(slot.Type).Owner
+		if slot.State != block.Allocated || owner == ipam.OwnerBlock {
+			continue
+		}
+		if use, isKnown := useOf(owner); p.Spec.IsOutsideRanges(addr) || (isKnown && !p.Spec.AllowsAt(addr, use)) {
 			places = append(places, Place{Addr: addr, Block: b, Slot: slot, Pool: p, AddressSpace: p.Spec.AddressSpace})
 		}
 	}
 	return places
+}
+
+// useOf returns the use for which an owner gets its addresses.
+func useOf(owner ipam.OwnerKind) (use pool.Use, isKnown bool) {
+	switch owner {
+	case ipam.OwnerPod, ipam.OwnerVM:
+		return pool.UseWorkload, true
+	case ipam.OwnerService:
+		return pool.UseLoadBalancer, true
+	case ipam.OwnerNode:
+		return pool.UseTunnel, true
+	default:
+		return "", false
+	}
 }
 
 // Finder finds many addresses in one snapshot.
