@@ -98,7 +98,7 @@ func TestRangesChoosePools(t *testing.T) {
 	}
 	for top, want := range map[string]string{
 		ranges(`[[{"subnet":"10.1.0.0/16","rangeStart":"10.1.2.0"}]]`):    "runtimeConfig.ipRanges[0][0].rangeStart: a request cannot define a range; add a named range to spec.ranges of the IPPool, and ask for POOL/RANGE",
-		ranges(`[[{"subnet":"10.1.0.0/16","rangeEnd":"10.1.2.0"}]]`):      "IPReservation",
+		ranges(`[[{"subnet":"10.1.0.0/16","rangeEnd":"10.1.2.0"}]]`):      "POOL/RANGE",
 		ranges(`[[{"subnet":"10.1.0.0/16"}],[{"subnet":"10.2.0.0/16"}]]`): "[1]: a second IPv4 address",
 		ranges(`[[{"subnet":"10.1.0.0/16"},{"subnet":"fd00::/64"}]]`):     "fd00::/64 is IPv6, the one before is not",
 		ranges(`[[]]`):                                     "[0]: empty",
