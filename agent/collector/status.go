@@ -57,7 +57,8 @@ func stateOf(p pool.Pool, s v1alpha1.IPPoolStatus) string {
 		activation = p.Status.Reason
 	}
 	isTrue := func(kind string) bool { return statusOfCondition(s, kind) == metav1.ConditionTrue }
-	return poolstate.Of(activation, isTrue(v1alpha1.ConditionExhausted), isTrue(v1alpha1.ConditionOverlapsCluster))
+	state := poolstate.Of(activation, isTrue(v1alpha1.ConditionExhausted), isTrue(v1alpha1.ConditionOverlapsCluster))
+	return poolstate.WithEdit(state, p.Edit)
 }
 
 func newCondition(p pool.Pool, kind string, isTrue bool, reason, message string) metav1.Condition {

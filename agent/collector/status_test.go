@@ -144,3 +144,14 @@ func TestSummaryOfStatus(t *testing.T) {
 		}
 	}
 }
+
+// kubectl prints the edited CIDR beside the state.
+func TestStateShowsARefusedEdit(t *testing.T) {
+	for reason, want := range map[string]string{"": "OK", pool.ReasonCIDROverlap: "EditPending"} {
+		p := use("lan", "10.0.0.0/24", 1, 0)
+		p.Pool.Edit = &pool.Edit{Spec: p.Pool.Spec, Reason: reason}
+		if got := statusOf(p, gc.Snapshot{Pools: []gc.PoolUse{p}}, nil).State; got != want {
+			t.Errorf("with an edit of the reason %q the state is %s, want %s", reason, got, want)
+		}
+	}
+}

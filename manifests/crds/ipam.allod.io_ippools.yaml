@@ -739,8 +739,8 @@ spec:
                 type: string
               state:
                 description: |-
-                  State sums up the conditions for kubectl get: OK, Full, OverlapsCluster, or the reason why
-                  the pool is not allocatable. Programs should read the conditions.
+                  State sums up the conditions for kubectl get: OK, Full, EditPending, OverlapsCluster, or the
+                  reason why the pool is not allocatable. Programs should read the conditions.
                 type: string
               tunnel:
                 description: Tunnel sums up spec.vxlanMode and spec.ipipMode for kubectl

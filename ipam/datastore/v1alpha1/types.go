@@ -209,8 +209,8 @@ type IPPoolStatus struct {
 	Reserved string `json:"reserved,omitempty"`
 	// +optional
 	Available string `json:"available,omitempty"`
-	// State sums up the conditions for kubectl get: OK, Full, OverlapsCluster, or the reason why
-	// the pool is not allocatable. Programs should read the conditions.
+	// State sums up the conditions for kubectl get: OK, Full, EditPending, OverlapsCluster, or the
+	// reason why the pool is not allocatable. Programs should read the conditions.
 	//
 	// +optional
 	State string `json:"state,omitempty"`
