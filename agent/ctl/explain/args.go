@@ -86,6 +86,9 @@ func parseArgs(args []string, namespaceFlag string) (target, error) {
 		}
 		t.namespace, t.name = namespace, name
 	}
+	if t.kind == kindPool {
+		t.name, _, _ = strings.Cut(t.name, "/") // The explanation of a pool covers its ranges.
+	}
 	if t.name == "" || strings.Contains(t.name, "/") {
 		return target{}, fmt.Errorf("%q is not the name of a %s", args[1], t.kind)
 	}

@@ -82,7 +82,6 @@ type poolCase struct {
 }
 
 func explainPool(ctx context.Context, st store.Store, s snapshot.Snapshot, name string) *PoolExplanation {
-	name, _ = pool.SplitReference(name) // The explanation of a pool covers its ranges.
 	s = s.OfPool(name)
 	p, exists := s.Pool(name)
 	if !exists {
