@@ -16,19 +16,37 @@ import (
 
 // MergeWithStored changes the objects that [Converter.Pools] has returned, so that they take nothing from the stored
 // pools with their names. Such a pool keeps its other fields, and the ranges that the input does not name. Its CIDR
-// only grows.
+// only grows. It refuses an object that overlaps a stored pool with another name, and so could never be active.
 func (c *Converter) MergeWithStored(stored []pool.Pool) error {
 	var errs []error
 	for _, o := range c.made {
 		i := slices.IndexFunc(stored, func(p pool.Pool) bool { return p.Name == o.Name })
-		if i < 0 {
-			continue
+		var err error
+		if i >= 0 {
+			err = c.mergePool(o, stored[i].Written())
 		}
-		if err := c.mergePool(o, stored[i].Written()); err != nil {
+		if err == nil {
+			err = checkOverlapsNoOther(o, stored)
+		}
+		if err != nil {
 			errs = append(errs, fmt.Errorf("ippool/%s: %w", o.Name, err))
 		}
 	}
 	return errors.Join(errs...)
+}
+
+func checkOverlapsNoOther(o *v1alpha1.IPPool, stored []pool.Pool) error {
+	converted, err := o.Pool()
+	if err != nil {
+		return err
+	}
+	for _, p := range stored {
+		if p.Name != o.Name && p.Spec.AddressSpace == "" && p.Spec.CIDR.Overlaps(converted.Spec.CIDR) {
+			return fmt.Errorf("%v would overlap pool %s (%v); add the addresses to spec.ranges of that pool yourself, split at the edges of its CIDR",
+				converted.Spec.CIDR, p.Name, p.Spec.CIDR)
+		}
+	}
+	return nil
 }
 
 // mergePool gives o the stored spec, with the addresses and ranges of both.
