@@ -146,11 +146,11 @@ var _ = Describe("host-local on one host", func() {
 			return h.start(ctx)
 		}
 		migrate := func(args string) string { return h.migrate(ctx, "host-local --network "+args) }
-		// callStatic calls Allod for a container of network A that asks for an IP of network B.
+		// callStatic calls Allod for a container of network A that names the whole pool, and asks for an IP of network B.
 		callStatic := func(command string) string {
 			return h.sh(ctx, `echo "$2" | CNI_COMMAND=$1 CNI_CONTAINERID=static CNI_NETNS=/run/netns/static CNI_IFNAME=eth0 CNI_PATH=/opt/cni/bin \
 				CNI_ARGS=IP=10.8.0.29 /opt/cni/bin/allod && echo done || echo refused`, command,
-				`{"cniVersion": "1.0.0", "name": "A", "type": "bridge", "ipam": {"type": "allod", "datastore": {"type": "bolt"}, "ipv4Pools": ["host-local-10.8.0.0-24/a"]}}`)
+				`{"cniVersion": "1.0.0", "name": "A", "type": "bridge", "ipam": {"type": "allod", "datastore": {"type": "bolt"}, "ipv4Pools": ["host-local-10.8.0.0-24"]}}`)
 		}
 		leases := func(network string) []string {
 			return strings.Fields(h.sh(ctx, `cd /var/lib/cni/networks/$1; ls -d 10.*`, network))
