@@ -20,7 +20,7 @@ func (a *audit) reportOutsideRanges(b snapshot.Block, p pool.Pool) {
 		}
 		found := a.add(OutsideRanges, "address "+at.Addr.String(), "it is in %s, and is allocated to %s", where, at.Slot.DescribeOwner())
 		found.Addr, found.Allocation = at.Addr, &at
-		found.Action += ". Otherwise add the IP to a range; or, " + adviseOnLeaving(at)
+		found.Action += ". Otherwise add the IP to a range for its owner; or, " + adviseOnLeaving(at)
 	}
 }
 

@@ -42,7 +42,7 @@ type ReservedRow struct {
 
 // reservationRows returns a row for each reservation. For each pool that the reservation touches, the row counts
 // the covered addresses, and those of them that are allocated.
-func reservationRows(s snapshot.Snapshot) []ReservationRow {
+func reservationRows(s snapshot.Snapshot, allPools []pool.Pool) []ReservationRow {
 	poolOfBlock := make([]int, len(s.Blocks))
 	for i, b := range s.Blocks {
 		poolOfBlock[i] = pool.OfBlock(s.Pools, b.Pool, b.CIDR)
@@ -53,12 +53,12 @@ func reservationRows(s snapshot.Snapshot) []ReservationRow {
 		for _, c := range r.CIDRs {
 			row.ReservedCIDRs = append(row.ReservedCIDRs, c.String())
 		}
+		if i := slices.IndexFunc(allPools, func(p pool.Pool) bool { return store.IsGuardOfRanges(r.Name, p) }); i >= 0 {
+			row.GuardOf = allPools[i].Name
+		}
 		for i, p := range s.Pools {
-			if store.IsGuardOfRanges(r.Name, p) {
-				row.GuardOf = p.Name
-			}
 			// Only the reservation is to be counted, so leave out whatever else withholds addresses.
-			plain := pool.Pool{Spec: pool.Spec{CIDR: p.Spec.CIDR, BlockSize: p.Spec.BlockSize, AddressSpace: s.AddressSpace}}
+			plain := pool.Pool{Name: p.Name, Spec: pool.Spec{CIDR: p.Spec.CIDR, BlockSize: p.Spec.BlockSize, AddressSpace: s.AddressSpace}}
 			covered := pool.NewUnassignable(plain, []pool.Reservation{r})
 			numCovered := covered.Count(p.Spec.CIDR)
 			if numCovered.Sign() == 0 {
@@ -98,7 +98,7 @@ func (o *showOptions) listReservations(_ *cobra.Command, _ store.Store, s snapsh
 	var cells, prefixes [][]string
 	var spacesOfCells, spacesOfPrefixes []string
 	var notes []string
-	for _, r := range snapshot.Gather(s, reservationRows) {
+	for _, r := range snapshot.Gather(s, func(space snapshot.Snapshot) []ReservationRow { return reservationRows(space, s.AllPools()) }) {
 		known = append(known, r.Name)
 		r.Pools = slices.DeleteFunc(r.Pools, func(p ReservedRow) bool { return !o.isOfPool(p.Pool) })
 		isOutsidePool := o.pool != "" && len(r.Pools) == 0
@@ -112,7 +112,7 @@ func (o *showOptions) listReservations(_ *cobra.Command, _ store.Store, s snapsh
 		}
 		if r.GuardOf != "" && o.format.isForPeople() {
 			name += " (Allod's own)"
-			notes = append(notes, "note: "+r.Name+" only keeps older versions of Allod inside the ranges of pool "+r.GuardOf+". This version ignores it.")
+			notes = append(notes, "note: "+r.Name+" only limits what older versions of Allod assign from pool "+r.GuardOf+". This version ignores it.")
 		}
 		for _, cidr := range exported {
 			prefixes = append(prefixes, []string{cidr, "reserved", "Allod reservation " + r.Name})
