@@ -33,6 +33,9 @@ type Options struct {
 	// AgentsChanged, unless nil, receives a value when the answer of ipam.Options.NodesLacking may have changed.
 	// Without it a pool that waits for the agents is checked every ten minutes.
 	AgentsChanged <-chan struct{}
+	// DefaultPoolsChanged, unless nil, receives a value when the CIDRs of the default address space have changed.
+	// The guards of the pools of other spaces depend on them. Without it they are checked every ten minutes.
+	DefaultPoolsChanged <-chan struct{}
 	// Workers is the number of live reads at the same time; 0 means DefaultWorkers.
 	Workers int
 	// InUse, unless nil, makes the Runner record the addresses in use again after the store has lost them.
@@ -186,6 +189,9 @@ func (r *Runner) loop(ctx context.Context, background *errgroup.Group) error {
 			if s.hints.isUrgent {
 				next.fireEarly(minPassInterval)
 			}
+		case <-r.DefaultPoolsChanged:
+			s.hints.count++
+			next.fireEarly(minPassInterval)
 		case report := <-done:
 			isWorking = false
 			if report == nil { // the Plan was empty

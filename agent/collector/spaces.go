@@ -5,6 +5,7 @@ package collector
 import (
 	"context"
 	"maps"
+	"net/netip"
 	"slices"
 	"sync"
 	"time"
@@ -34,7 +35,8 @@ type spaceRunners struct {
 	report      *reporter
 
 	hasListedBlocks bool
-	stopAgentWatch  func() // nil while no pool waits for the agents
+	defaultCIDRs    map[netip.Prefix]bool // of the pools of the default space, at the last reconcile
+	stopAgentWatch  func()                // nil while no pool waits for the agents
 
 	mu      sync.Mutex
 	running map[string]spaceRunner // only reconcile writes it
@@ -42,8 +44,8 @@ type spaceRunners struct {
 
 // spaceRunner controls the Runner of one space.
 type spaceRunner struct {
-	hurry, agentsChanged wake.Signal
-	stop                 func()
+	hurry, agentsChanged, defaultPoolsChanged wake.Signal
+	stop                                      func()
 }
 
 // spacesPause is short, because the first pool of a space is not active until its Runner has started.
@@ -75,6 +77,7 @@ func (s *spaceRunners) reconcile(ctx context.Context) (done bool) {
 		}
 	}
 	s.startRunners(ctx, slices.Collect(maps.Keys(wanted)))
+	s.noteDefaultPools(pools)
 	s.setAgentWatch(ctx, slices.ContainsFunc(pools, gc.IsWaitingForAgents))
 	if s.hasListedBlocks {
 		return true
@@ -99,8 +102,10 @@ func (s *spaceRunners) startRunners(ctx context.Context, spaces []string) {
 		if _, isRunning := s.running[space]; isRunning {
 			continue
 		}
-		r := spaceRunner{hurry: wake.New(), agentsChanged: wake.New()}
-		runner := s.newRunner(space, gc.Options{Observer: s.report.addSpace(space, s.wake), Hurry: r.hurry, AgentsChanged: r.agentsChanged})
+		r := spaceRunner{hurry: wake.New(), agentsChanged: wake.New(), defaultPoolsChanged: wake.New()}
+		runner := s.newRunner(space, gc.Options{
+			Observer: s.report.addSpace(space, s.wake), Hurry: r.hurry, AgentsChanged: r.agentsChanged, DefaultPoolsChanged: r.defaultPoolsChanged,
+		})
 		r.stop = startUntilStopped(ctx, func(ctx context.Context) {
 			_ = runner.Run(ctx) // the only error is the end of ctx
 		})
@@ -114,6 +119,25 @@ func (s *spaceRunners) stopRunner(space string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.running, space)
+}
+
+// noteDefaultPools tells the Runners of the other spaces if the default space has gained or lost addresses.
+func (s *spaceRunners) noteDefaultPools(pools []pool.Pool) {
+	cidrs := map[netip.Prefix]bool{}
+	for _, p := range pools {
+		if p.Spec.AddressSpace == "" {
+			cidrs[p.Footprint()] = true
+		}
+	}
+	if maps.Equal(cidrs, s.defaultCIDRs) {
+		return
+	}
+	s.defaultCIDRs = cidrs
+	for space, r := range s.running {
+		if space != "" {
+			r.defaultPoolsChanged.Notify()
+		}
+	}
 }
 
 // setAgentWatch starts or stops the watch of the agents. It runs only while a pool waits for them, because every

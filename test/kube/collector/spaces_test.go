@@ -47,6 +47,14 @@ func TestAddressSpaces(t *testing.T) {
 		c.awaitConditions(t, name, "Allocatable=True OK", "Exhausted=False AddressesLeft", "Overlapping=False NoOverlap", "OverlapsCluster=False NoOverlap")
 	}
 	c.awaitReserved(t)
+	awaitGuard := func(isWanted bool) {
+		t.Helper()
+		c.await(t, fmt.Sprint("the guard of green exists: ", isWanted), func() bool {
+			_, err := c.store.Store().Reservations.Get(t.Context(), pool.GuardName("green"))
+			return (err == nil) == isWanted
+		}, c.only.Log)
+	}
+	awaitGuard(true)
 
 	live := green.pod(t, "node-a", "live", "green").Addr
 	c.reportAddress(t, "node-a", "live", live)
@@ -63,6 +71,10 @@ func TestAddressSpaces(t *testing.T) {
 	if want := (map[string]string{"blue": "map[]", "green": fmt.Sprintf("map[%v:live]", live), "plain": "map[]"}); !maps.Equal(got, want) {
 		t.Errorf("the pools have %v, want %v", got, want)
 	}
+
+	awaitGuard(false) // Older agents must go on serving the pool of the default space.
+	c.remove(t, v1alpha1.KindPool, "plain")
+	awaitGuard(true)
 
 	c.remove(t, v1alpha1.KindPool, "blue")
 	c.await(t, "the pool and its metrics are gone", func() bool {

@@ -214,7 +214,7 @@ func (c *cluster) awaitReserved(t *testing.T, want ...string) {
 		got = nil
 		for _, r := range all {
 			for _, cidr := range r.Value.CIDRs {
-				if strings.HasPrefix(r.Key, "allod-") {
+				if strings.HasPrefix(r.Key, "allod-") && !r.Value.IsGuard() {
 					got = append(got, cidr.String())
 				}
 			}
