@@ -156,11 +156,12 @@ func TestGuardOfAddressSpaceSparesTheDefaultSpace(t *testing.T) {
 	}
 }
 
-// Every new range has a selector, so the final guard closes the whole pool.
+// No new range is for all pods, so the final guard closes the whole pool.
 func TestPoolServesUntilItsFirstRangesTakeEffect(t *testing.T) {
 	undecided := edited(valid("lan", "10.0.0.0/24"), func(s *Spec) {
-		s.Ranges = []AddressRange{named("", "10.0.0.10-10.0.0.19")}
+		s.Ranges = []AddressRange{named("", "10.0.0.10-10.0.0.19"), named("services", "10.0.0.20")}
 		s.Ranges[0].NamespaceSelector = "team=a"
+		s.Ranges[1].AllowedUses = []Use{UseLoadBalancer}
 	})
 	waiting := Decide([]Pool{undecided}, Evidence{Lacking: map[Feature][]string{FeatureRanges: {"node-a"}}})[0]
 	accepted := Decide([]Pool{undecided}, Evidence{})[0]

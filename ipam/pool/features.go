@@ -124,13 +124,18 @@ func (s Spec) spansNotForAll() []span {
 }
 
 // spansClosedWhileWaiting returns the addresses that no version assigns while the edit s waits. The pool must go on
-// serving, so if none of the new ranges is for all requests, all of them stay open.
+// serving, so if none of the new ranges is for all requests, those for pods stay open. In a pool for Services, those
+// for Services do.
 func (s Spec) spansClosedWhileWaiting() []span {
 	closed := s.spansNotForAll()
-	if slices.Equal(closed, []span{spanOf(s.CIDR)}) {
-		return spansOutside(s.CIDR, s.Ranges)
+	if !slices.Equal(closed, []span{spanOf(s.CIDR)}) {
+		return closed
 	}
-	return closed
+	use := UseWorkload
+	if slices.Contains(s.AllowedUses, UseLoadBalancer) {
+		use = UseLoadBalancer
+	}
+	return spansOutside(s.CIDR, slices.DeleteFunc(slices.Clone(s.Ranges), func(r AddressRange) bool { return !slices.Contains(s.UsesOf(r), use) }))
 }
 
 // withheldUntilRanges returns what this version withholds in place of the guard while the first ranges of p wait.
