@@ -131,7 +131,7 @@ type InterfaceUse struct {
 
 // Interfaces returns a finding for each use. It leaves out a reserved address that is not allocated, because the
 // reservation says that something else gives the address out. The same holds for an address outside the ranges
-// of its pool. The uses must be of the address space of s.
+// that its pool has for containers. The uses must be of the address space of s.
 func Interfaces(s snapshot.Snapshot, uses []InterfaceUse) []Finding {
 	a, finder := newAudit(s), snapshot.NewFinder(s)
 	for _, use := range uses {
@@ -145,7 +145,7 @@ func Interfaces(s snapshot.Snapshot, uses []InterfaceUse) []Finding {
 		case at.Slot.State == block.Allocated:
 			found = a.add(UsedByAnother, object, "used by %s, and allocated to %s", users, snapshot.OwnerOf(at.Slot))
 			found.Allocation = &at
-		case isInReservation(s, use.Addr), at.Pool.Spec.IsOutsideRanges(use.Addr):
+		case isInReservation(s, use.Addr), isInNoRangeForContainers(at.Pool.Spec, use.Addr):
 			continue
 		case len(use.Interfaces) > 1:
 			found = a.add(UsedByAnother, object, "used by %s", users)
@@ -155,6 +155,10 @@ func Interfaces(s snapshot.Snapshot, uses []InterfaceUse) []Finding {
 		found.Addr = use.Addr
 	}
 	return a.findings
+}
+
+func isInNoRangeForContainers(spec pool.Spec, addr netip.Addr) bool {
+	return spec.IsOutsideRanges(addr) || (len(spec.Ranges) > 0 && !spec.AllowsAt(addr, pool.UseWorkload))
 }
 
 func isInReservation(s snapshot.Snapshot, addr netip.Addr) bool {

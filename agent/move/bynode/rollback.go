@@ -21,10 +21,14 @@ import (
 // pools and reservations of the move, and restores the IPAMConfiguration.
 func (p *planner) planRollback() {
 	nodes := p.nodesWhere(func(n *node) bool { return n.chosen && (n.State != move.Unknown || p.hasPool(n)) })
+	// After a resize a bridge may have another prefix length, with which the old allocator's ADDs would fail.
+	wasResized := slices.ContainsFunc(p.poolsMadeFor(p.source), func(made pool.Pool) bool { return len(made.FormerCIDRs) > 0 })
 	for _, n := range nodes {
-		switch {
-		case n.State == move.Unknown: // the other obstacles do not bar the way back
+		if n.State == move.Unknown || wasResized { // otherwise obstacles do not bar the way back
 			p.Obstacles = append(p.Obstacles, n.Obstacles...)
+		}
+		switch {
+		case n.State == move.Unknown:
 		case n.State == move.Finished && !n.Native && !p.isForAllNodes:
 			p.Refuse("node "+n.name, "its migration is finished, and cannot be rolled back", "leave the node out")
 		case n.Multus && n.State != move.Finished:

@@ -174,6 +174,7 @@ var _ = Describe("host-local on one host", func() {
 		Expect(h.agent(ctx, "show addresses")).To(And(ContainSubstring(a1), Not(ContainSubstring(b1))))
 		a2, _ := start("A")
 		b2, _ := start("B")
+		Expect(h.agent(ctx, "check")).NotTo(ContainSubstring("UsedNotAllocated"))
 		define("B", `"subnet": "10.8.0.0/24", "rangeStart": "10.8.0.20", "rangeEnd": "10.8.0.29"`)
 		Expect(migrate("B")).To(HaveSuffix(succeeds))
 		b3, _ := start("B")
@@ -204,6 +205,30 @@ var _ = Describe("host-local on one host", func() {
 		Expect(migrate("B --finish")).To(HaveSuffix(succeeds))
 		start("B")
 		h.isClean(ctx)
+	})
+
+	It("refuses a rollback while the bridge has the prefix length of a widened pool", func(ctx SpecContext) {
+		h := newOneHost(ctx)
+		h.sh(ctx, `rm /etc/cni/net.d/*; echo "$1" > /etc/cni/net.d/A.conflist`, `{"cniVersion": "1.0.0", "name": "A", "plugins": [
+			{"type": "bridge", "isGateway": true, "ipam": {"type": "host-local", "subnet": "10.8.0.0/24"}}]}`)
+		h.chosen = "A"
+		resize := func(cidr string) {
+			GinkgoHelper()
+			Expect(h.agent(ctx, `apply -f - <<END
+{apiVersion: ipam.allod.io/v1alpha1, kind: IPPool, metadata: {name: host-local-10.8.0.0-24},
+ spec: {cidr: `+cidr+`, gateway: 10.8.0.1, blockSize: 24, assignmentMode: Manual}}
+END
+true`)).To(ContainSubstring("configured"))
+			h.start(ctx)
+		}
+		Expect(h.agent(ctx, `install --conflist none --from "$1"`)).To(HaveSuffix("exit 0"))
+		h.start(ctx)
+		Expect(h.migrate(ctx, "host-local")).To(HaveSuffix("exit 0"))
+		resize("10.8.0.0/23")
+		Expect(h.migrate(ctx, "host-local --rollback")).To(And(ContainSubstring("10.8.0.1/23"), HaveSuffix("exit 1")))
+		resize("10.8.0.0/24")
+		Expect(h.migrate(ctx, "host-local --rollback")).To(HaveSuffix("exit 0"))
+		h.start(ctx)
 	})
 
 	It("keeps the ranges, and records a container outside them", func(ctx SpecContext) {
