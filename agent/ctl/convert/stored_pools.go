@@ -32,7 +32,24 @@ func (c *Converter) MergeWithStored(stored []pool.Pool) error {
 			errs = append(errs, fmt.Errorf("ippool/%s: %w", o.Name, err))
 		}
 	}
+	c.warnOfFormerRanges(stored)
 	return errors.Join(errs...)
+}
+
+// warnOfFormerRanges warns of the stored ranges that have the name of a source, in pools that the input does not change.
+func (c *Converter) warnOfFormerRanges(stored []pool.Pool) {
+	for _, p := range stored {
+		if slices.ContainsFunc(c.made, func(o *v1alpha1.IPPool) bool { return o.Name == p.Name }) {
+			continue
+		}
+		for _, r := range p.Spec.Ranges {
+			isNamesake := slices.ContainsFunc(c.sources, func(s *source) bool { return s.rules.Name == r.Name })
+			if isNamesake && slices.Contains(p.Spec.UsesOf(r), pool.UseLoadBalancer) {
+				c.Warnings = append(c.Warnings, fmt.Sprintf("ippool/%s: its range %s %v is no longer in the input, and still serves; remove it from the pool",
+					p.Name, r.Name, r.Addresses))
+			}
+		}
+	}
 }
 
 func checkOverlapsNoOther(o *v1alpha1.IPPool, stored []pool.Pool) error {

@@ -85,7 +85,7 @@ func checkNoGuards(refs []Ref, pools []pool.Pool) error {
 	for _, r := range refs {
 		isGuarded := func(p pool.Pool) bool { return r.Kind == KindReservation && IsGuardOfRanges(r.Name, p) }
 		if i := slices.IndexFunc(pools, isGuarded); i >= 0 {
-			errs = append(errs, fmt.Errorf("%s: it is Allod's own, and keeps older versions inside the ranges of pool %s; "+
+			errs = append(errs, fmt.Errorf("%s: it is Allod's own, and limits what older versions assign from pool %s; "+
 				"leave it out, and change the pool's spec.ranges instead", r, pools[i].Name))
 		}
 	}
