@@ -125,3 +125,12 @@ func (p *Plan) RefuseOldAgents(ctx context.Context, store Store, features []pool
 	}
 	return nil
 }
+
+// LockRange closes a range to containers, because a network of the host still takes its addresses from host-local.
+// It then allows only tunnel addresses, which one host never asks for.
+func LockRange(r *pool.AddressRange) { r.AllowedUses = []pool.Use{pool.UseTunnel} }
+
+// IsLocked reports whether r is as [LockRange] leaves it.
+func IsLocked(r pool.AddressRange) bool {
+	return slices.Equal(r.AllowedUses, []pool.Use{pool.UseTunnel})
+}

@@ -5,9 +5,11 @@ package store
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/allod/allod/agent/ctl/cli"
+	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -49,7 +51,22 @@ func ApplyInTransaction(ctx context.Context, tx kv.Tx, objects []v1alpha1.Object
 	warnOfSelectors(done, pools)
 	warnOfInactivePools(done, pools)
 	noteChangedGateways(done, was, pools)
-	return done, errors.Join(checkBlockSizeChanges(pools, was), checkNoGuards(refsOf(objects), pools))
+	return done, errors.Join(checkBlockSizeChanges(pools, was), checkSharedSubnetsStay(pools, was), checkNoGuards(refsOf(objects), pools))
+}
+
+// checkSharedSubnetsStay refuses a new CIDR for a pool that shares its subnet with a network of host-local. Their
+// bridge would get the new prefix length, and every ADD of that network would fail.
+func checkSharedSubnetsStay(pools []pool.Pool, was map[string]pool.Pool) error {
+	var errs []error
+	for _, p := range pools {
+		old, existed := was[p.Name]
+		i := slices.IndexFunc(old.Spec.Ranges, move.IsLocked)
+		if existed && i >= 0 && old.Spec.CIDR != p.Spec.CIDR && move.SourceOf(old) == move.HostLocal {
+			errs = append(errs, fmt.Errorf("%s: spec.cidr: cannot change while the network of range %v uses host-local; migrate that network first, or remove it and its range",
+				Ref{KindPool, p.Name}, old.Spec.Ranges[i]))
+		}
+	}
+	return errors.Join(errs...)
 }
 
 // listAllPools returns the pools of all address spaces.

@@ -19,15 +19,8 @@ import (
 )
 
 // On one host, the networks of a subnet share its pool, and each has a range in it. They are migrated one by one.
-// While host-local allocates for a network, its range is locked: it allows only tunnel addresses, which one host never
-// asks for. Leaving the range out, or reserving it, would not stop a container of another network from getting one of
-// its addresses as a static IP.
-
-func lockRange(r *pool.AddressRange) { r.AllowedUses = []pool.Use{pool.UseTunnel} }
-
-func isLocked(r pool.AddressRange) bool {
-	return slices.Equal(r.AllowedUses, []pool.Use{pool.UseTunnel})
-}
+// While host-local allocates for a network, its range is locked. Leaving the range out, or reserving it, would not stop
+// a container of another network from getting one of its addresses as a static IP.
 
 // hasAddressesOf reports whether a range of a pool has some of the addresses that host-local hands out from old.
 func hasAddressesOf(r pool.AddressRange, old hostlocal.Range) bool {
@@ -52,7 +45,7 @@ func (p *planner) arrangeRanges(n *node, own hostlocal.Range, existing []pool.Ad
 		// The configurations of host-local may have changed since their ranges were locked, so those are made again.
 		ranges = slices.DeleteFunc(ranges, func(r pool.AddressRange) bool {
 			isNamedByNeighbour := func(other onnode.Neighbour) bool { return !other.UsesHostLocal && hasAddressesOf(r, other.Range) }
-			return isLocked(r) && !slices.ContainsFunc(neighbours, isNamedByNeighbour)
+			return move.IsLocked(r) && !slices.ContainsFunc(neighbours, isNamedByNeighbour)
 		})
 	}
 	addIfMissing := func(network string, old hostlocal.Range) {
@@ -63,7 +56,7 @@ func (p *planner) arrangeRanges(n *node, own hostlocal.Range, existing []pool.Ad
 		for i := 2; slices.ContainsFunc(ranges, func(r pool.AddressRange) bool { return r.Name == added.Name }); i++ {
 			added.Name = fmt.Sprintf("%s-%d", move.ShortName(network), i)
 		}
-		lockRange(&added)
+		move.LockRange(&added)
 		ranges = append(ranges, added)
 	}
 	if n.State != move.Moved || isRollback {
@@ -79,8 +72,8 @@ func (p *planner) arrangeRanges(n *node, own hostlocal.Range, existing []pool.Ad
 		case !hasAddressesOf(r, own):
 			continue
 		case isRollback:
-			lockRange(&ranges[i])
-		case isLocked(r):
+			move.LockRange(&ranges[i])
+		case move.IsLocked(r):
 			ranges[i].AllowedUses = nil
 		}
 	}
@@ -122,7 +115,7 @@ func (p *planner) planRangeEdit(n *node, own hostlocal.Range, stored pool.Pool) 
 		text = fmt.Sprintf("lock the range of network %s in IPPool %s", n.Network, stored.Name)
 	}
 	isSame := func(a, b pool.AddressRange) bool {
-		return a.Name == b.Name && isLocked(a) == isLocked(b) && slices.Equal(a.Addresses, b.Addresses)
+		return a.Name == b.Name && move.IsLocked(a) == move.IsLocked(b) && slices.Equal(a.Addresses, b.Addresses)
 	}
 	if slices.EqualFunc(ranges, spec.Ranges, isSame) {
 		return

@@ -50,6 +50,15 @@ func (h *oneHost) agent(ctx context.Context, args string) string {
 	return strings.TrimSpace(out)
 }
 
+// resize applies the pool of the subnet 10.8.0.0/24 with another CIDR, and returns the command's output.
+func (h *oneHost) resize(ctx context.Context, cidr string) string {
+	GinkgoHelper()
+	h.sh(ctx, `echo "$1" > /var/lib/allod/pool.yaml`, `{apiVersion: ipam.allod.io/v1alpha1, kind: IPPool, metadata: {name: host-local-10.8.0.0-24},
+		spec: {cidr: `+cidr+`, gateway: 10.8.0.1, blockSize: 24, assignmentMode: Manual}}`)
+	defer h.sh(ctx, "rm /var/lib/allod/pool.yaml")
+	return h.agent(ctx, "apply -f /var/lib/allod/pool.yaml")
+}
+
 func (h *oneHost) migrate(ctx context.Context, args string) string {
 	GinkgoHelper()
 	return h.agent(ctx, "migrate "+args+" --datastore bolt --whole-host")
@@ -175,6 +184,7 @@ var _ = Describe("host-local on one host", func() {
 		a2, _ := start("A")
 		b2, _ := start("B")
 		Expect(h.agent(ctx, "check")).NotTo(ContainSubstring("UsedNotAllocated"))
+		Expect(h.resize(ctx, "10.8.0.0/23")).To(ContainSubstring("while the network of range b uses host-local"))
 		define("B", `"subnet": "10.8.0.0/24", "rangeStart": "10.8.0.20", "rangeEnd": "10.8.0.29"`)
 		Expect(migrate("B")).To(HaveSuffix(succeeds))
 		b3, _ := start("B")
@@ -214,11 +224,7 @@ var _ = Describe("host-local on one host", func() {
 		h.chosen = "A"
 		resize := func(cidr string) {
 			GinkgoHelper()
-			Expect(h.agent(ctx, `apply -f - <<END
-{apiVersion: ipam.allod.io/v1alpha1, kind: IPPool, metadata: {name: host-local-10.8.0.0-24},
- spec: {cidr: `+cidr+`, gateway: 10.8.0.1, blockSize: 24, assignmentMode: Manual}}
-END
-true`)).To(ContainSubstring("configured"))
+			Expect(h.resize(ctx, cidr)).To(ContainSubstring("configured"))
 			h.start(ctx)
 		}
 		Expect(h.agent(ctx, `install --conflist none --from "$1"`)).To(HaveSuffix("exit 0"))
