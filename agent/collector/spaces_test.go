@@ -150,9 +150,9 @@ func TestUnreadableSpaceDoesNotStopTheOthers(t *testing.T) {
 		wantWritten([]string{"red"}, "restored")
 		wantWritten([]string{"", "red", "", "red"})
 
-		time.Sleep(stuckAfter)
+		<-time.After(stuckAfter)
 		wantWritten([]string{"", "red"})
-		time.Sleep(time.Minute)
+		<-time.After(time.Minute)
 		wantWritten([]string{""})
 		wantWritten([]string{"blue", "red", ""})
 		wantWritten([]string{"blue"}, "released")
