@@ -15,7 +15,7 @@ import (
 // sharedLAN returns a pool with a range for pods, and a range for the Services with a label.
 func sharedLAN(cidr, forServices string) string {
 	return lab.Manifest("IPPool", "lan", fmt.Sprintf(`cidr: %s, %s, ranges: [{addresses: [10.205.0.10-10.205.0.20]},
-  {name: public, addresses: [%s], allowedUses: [LoadBalancer], serviceSelector: tier=public}]`, cidr, manual, forServices))
+  {name: storefront, addresses: [%s], allowedUses: [LoadBalancer], serviceSelector: tier=public}]`, cidr, manual, forServices))
 }
 
 var _ = Describe("LoadBalancer Service", func() {
@@ -23,14 +23,14 @@ var _ = Describe("LoadBalancer Service", func() {
 		n := withReplica()
 		small.apply(sharedLAN("10.205.0.0/24", "10.205.0.21"))
 		public := func(s *corev1.Service) { s.Labels = map[string]string{"tier": "public"} }
-		web := n.create("web", fromPool("lan/public"))
+		web := n.create("web", fromPool("lan/storefront"))
 		Expect(web.awaitReason("NoPool")).To(ContainSubstring(`serviceSelector "tier=public"`))
 		small.awaitSilence() // otherwise a pass for an earlier change could find the label
 		web.change(public)
 		web.awaitAddrs("10.205.0.21")
 
-		late := n.create("late", fromPool("public"), public)
-		Expect(late.awaitReason("PoolExhausted")).To(ContainSubstring("range public"))
+		late := n.create("late", fromPool("storefront"), public)
+		Expect(late.awaitReason("PoolExhausted")).To(ContainSubstring("range storefront"))
 		small.apply(sharedLAN("10.205.0.0/23", "10.205.1.7"))
 		late.awaitAddrs("10.205.1.7")
 		small.awaitPass()
