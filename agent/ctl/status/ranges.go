@@ -98,9 +98,9 @@ func (f facts) addLeftoverGuards(p *Part) {
 		}
 		p.add(Finding{
 			Code: "RangesLost", State: Warning,
-			Cause:    fmt.Sprintf("Reservation %s is left over from ranges that no pool has any more, and withholds their IPs.", r.Name),
-			Evidence: []string{"A rollback of the CRDs removes spec.ranges from all pools."},
-			Next:     "Apply the pool with its ranges again. Only if pods may get any IP of its CIDR, run:",
+			Cause:    fmt.Sprintf("Reservation %s is left over from ranges or an address space that no pool has any more, and withholds their IPs.", r.Name),
+			Evidence: []string{"A rollback of the CRDs removes spec.ranges and spec.addressSpace from all pools."},
+			Next:     "Apply the pool with its ranges again; if it had an address space, delete it with kubectl first. Only if pods may get any IP of its CIDR, run:",
 			Command:  f.program + " delete ipreservation/" + plaintext.Argument(r.Name),
 		})
 	}
