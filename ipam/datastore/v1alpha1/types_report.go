@@ -72,6 +72,9 @@ const (
 	ConditionSettingsValid = "SettingsValid"
 	// ConditionPeersReachable is false if a probe has found a broken path to another node.
 	ConditionPeersReachable = "PeersReachable"
+	// ConditionNetworkPolicyEnforced is false if Allod's policy enforcer is installed and does not work on the
+	// node. A node without that enforcer does not have the condition.
+	ConditionNetworkPolicyEnforced = "NetworkPolicyEnforced"
 )
 
 // The features that a NodeReport can list.
