@@ -1,4 +1,4 @@
 # The static binaries that `make build` made; they need nothing else.
 FROM scratch
-COPY bin/allod bin/allod-agent bin/loopback bin/portmap bin/ptp /
+COPY bin/allod bin/allod-agent bin/kube-network-policies bin/loopback bin/portmap bin/ptp /
 ENTRYPOINT ["/allod-agent"]

@@ -99,6 +99,9 @@ CNI_PKGS := $(shell sed -n 's/^\t_ "\(.*\)"$$/\1/p' test/tools/cniplugins/tools.
 # A release has three of them. By "+allod", `allod-agent install` knows the copies that it may update.
 BUNDLED_PKGS    := $(filter %/ptp %/portmap %/loopback,$(CNI_PKGS))
 BUNDLED_LDFLAGS := -s -w -X $(CNI_MOD)/pkg/utils/buildversion.BuildVersion=$(CNI_VER)+allod
+# The image also has kube-network-policies, which enforces NetworkPolicies. A module of its own pins it.
+ENFORCER_DIR := install/enforcer
+ENFORCER_PKG := sigs.k8s.io/kube-network-policies/cmd/kube-network-policies/standard
 
 # Tests and the demo find the reference CNI plugins through CNI_PATH.
 # They fail, and name `make cni-plugins`, if it is not set or the folder is not there.
@@ -193,11 +196,12 @@ help: ## list the targets (default)
 	  /^[a-z-]+:.*## / { printf "  %-22s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
 
 .PHONY: build
-build: ## bin/allod (CNI IPAM plugin), bin/allod-agent, and the reference plugins ptp, portmap and loopback; all static
+build: ## bin/allod (CNI IPAM plugin), bin/allod-agent, the reference plugins ptp, portmap and loopback, and kube-network-policies; all static
 	@mkdir -p $(BIN)
 	go build -ldflags "$(LDFLAGS)" -o $(BIN)/allod ./cni/allod
 	go build -ldflags "$(LDFLAGS)" -o $(BIN)/allod-agent ./agent/allod-agent
 	go build -C test/tools/cniplugins -ldflags "$(BUNDLED_LDFLAGS)" -o $(abspath $(BIN))/ $(BUNDLED_PKGS)
+	go build -C $(ENFORCER_DIR) -ldflags "-s -w" -o $(abspath $(BIN))/kube-network-policies $(ENFORCER_PKG)
 
 .PHONY: kubectl-allod
 kubectl-allod: ## bin/kubectl-allod, the plugin for kubectl; GOOS and GOARCH select another system
@@ -313,7 +317,7 @@ test-kubelet: release-native helm cni-plugins etcd kube-apiserver kubectl kubele
 	@$(TIER) -name kubelet -race=false $(or $(SELECT),-run '^(A release|Multus) ') ./test/kube/kubelet
 
 .PHONY: test-kernel
-test-kernel: build cni-plugins etcd kube-apiserver vm ## IPIP, WireGuard and changes of mode in Debian's kernel under QEMU; RUN=regexp selects (root)
+test-kernel: build cni-plugins etcd kube-apiserver kube-proxy vm ## IPIP, WireGuard, changes of mode and NetworkPolicies in Debian's kernel under QEMU; RUN=regexp selects (root)
 	@$(KERNEL_TIER) $(SELECT) $(KERNEL_PKGS)
 
 .PHONY: arch
@@ -330,6 +334,7 @@ verify: $(FUMPT) $(CRDGEN) ## formatting, generated files, go.mod, dependency li
 	  { echo 'generated files are not up to date (make generate)' >&2; exit 1; }
 	go mod tidy -diff
 	go -C $(RELEASE_DIR) mod tidy -diff
+	go -C $(ENFORCER_DIR) mod tidy -diff
 	go test ./test/arch -run '^TestDependency'
 
 .PHONY: lint
@@ -345,6 +350,7 @@ licences: ## every dependency has a known and permitted licence
 vulncheck: $(VULNCHECK) ## known vulnerabilities that the binaries or the release program reach; needs the network, or VULNDB=file:///folder
 	$(VULNCHECK) $(VULNDB:%=-db %) ./cni/allod ./agent/allod-agent ./agent/kubectl-allod
 	$(VULNCHECK) $(VULNDB:%=-db %) -C test/tools/cniplugins $(BUNDLED_PKGS)
+	$(VULNCHECK) $(VULNDB:%=-db %) -C $(ENFORCER_DIR) $(ENFORCER_PKG)
 	$(VULNCHECK) $(VULNDB:%=-db %) -C $(RELEASE_DIR) ./...
 
 .PHONY: fuzz
