@@ -63,8 +63,8 @@ func assemble(in input) ([]archive.File, error) {
 	return append(files, buildChecksumFile(files)), nil
 }
 
-// kubernetesFiles returns install.yaml, the default pool and the chart. They are made one after the
-// other, because kustomize has global state.
+// kubernetesFiles returns install.yaml, network-policy.yaml, the default pool and the chart. They are made one
+// after the other, because kustomize has global state.
 func (in input) kubernetesFiles() ([]archive.File, error) {
 	objects, err := in.manifests.Render(manifests.Overlay{Edition: in.edition})
 	if err != nil {
@@ -73,6 +73,14 @@ func (in input) kubernetesFiles() ([]archive.File, error) {
 	install, err := objects.AsYaml()
 	if err != nil {
 		return nil, fmt.Errorf("make install.yaml: %w", err)
+	}
+	enforcer, err := in.manifests.RenderEnforcer(manifests.Overlay{Edition: in.edition})
+	if err != nil {
+		return nil, err
+	}
+	networkPolicy, err := enforcer.AsYaml()
+	if err != nil {
+		return nil, fmt.Errorf("make network-policy.yaml: %w", err)
 	}
 	pool, err := in.manifests.File("default-pool.yaml")
 	if err != nil {
@@ -83,7 +91,12 @@ func (in input) kubernetesFiles() ([]archive.File, error) {
 		return nil, fmt.Errorf("make the chart: %w", err)
 	}
 	packed, err := archive.TarGz(archive.Below("allod", chartFiles...), in.created)
-	return []archive.File{{Path: "install.yaml", Data: install}, pool, {Path: "allod-" + in.edition.Number() + ".tgz", Data: packed}}, err
+	return []archive.File{
+		{Path: "install.yaml", Data: install},
+		{Path: "network-policy.yaml", Data: networkPolicy},
+		pool,
+		{Path: "allod-" + in.edition.Number() + ".tgz", Data: packed},
+	}, err
 }
 
 // fileName returns a name like allod_0.1.0_linux_amd64.
@@ -117,7 +130,8 @@ func (in input) recipes(p platform) []recipe {
 		{"allod-" + number + "." + rpmArch[p.arch] + ".rpm", pack(packages.RPM)},
 		{name + ".tar.gz", func() ([]byte, error) { return archive.TarGz(archive.Below(name, in.tarballFiles(p)...), in.created) }},
 		{name + ".cdx.json", func() ([]byte, error) {
-			return sbom.Document(in.edition.Version, append(in.looseBinaries(p), p.plugins...), p.modules, in.created)
+			programs := slices.Concat(in.looseBinaries(p), p.plugins, []archive.File{p.enforcer})
+			return sbom.Document(in.edition.Version, programs, p.modules, in.created)
 		}},
 		{name + ".licenses.txt", func() ([]byte, error) {
 			own, thirdParty := p.licences[0], p.licences[1]
@@ -147,7 +161,8 @@ func (in input) samples() []archive.File {
 func (in input) buildImage() ([]byte, error) {
 	var platforms []image.Platform
 	for _, p := range in.platforms {
-		platforms = append(platforms, image.Platform{Arch: p.arch, Files: slices.Concat(p.binaries, p.plugins, archive.Below("licenses", p.licences...))})
+		files := slices.Concat(p.binaries, p.plugins, []archive.File{p.enforcer}, archive.Below("licenses", p.licences...))
+		platforms = append(platforms, image.Platform{Arch: p.arch, Files: files})
 	}
 	return image.Archive(in.edition, platforms, in.created)
 }

@@ -71,9 +71,11 @@ func TestChecksumsCoverEveryFile(t *testing.T) {
 }
 
 func TestInstallYAMLIsTheKustomization(t *testing.T) {
-	want := sh(t, root, `"$KUBECTL" kustomize manifests | sed "s|image: allod$|image: $ALLOD_RELEASE_IMAGE|"`)
-	if diff := cmp.Diff(want, string(must[[]byte](t)(os.ReadFile(released(t, "install.yaml"))))); diff != "" {
-		t.Errorf("-kubectl kustomize +install.yaml:\n%s", diff)
+	for file, dir := range map[string]string{"install.yaml": "manifests", "network-policy.yaml": "manifests/network-policy"} {
+		want := sh(t, root, `"$KUBECTL" kustomize "$1" | sed "s|image: allod$|image: $ALLOD_RELEASE_IMAGE|"`, dir)
+		if diff := cmp.Diff(want, string(must[[]byte](t)(os.ReadFile(released(t, file))))); diff != "" {
+			t.Errorf("-kubectl kustomize +%s:\n%s", file, diff)
+		}
 	}
 	sh(t, root, `cmp manifests/default-pool.yaml "$1"`, released(t, "default-pool.yaml"))
 	sh(t, root, `HOME=$2 "$HELM" template allod "$1" | grep -F "image: $ALLOD_RELEASE_IMAGE"`, released(t, "allod-*.tgz"), t.TempDir())
@@ -144,10 +146,14 @@ func TestSBOMAndNoticesListTheLinkedModules(t *testing.T) {
 	for _, c := range *bom.Components {
 		components[c.BOMRef] = c
 	}
-	const plugins = "github.com/containernetworking/plugins"
-	version := components["ptp"].Version
-	if components["pkg:golang/"+plugins+"@"+version].Licenses == nil || !bytes.Contains(notices, []byte(plugins+" "+version+": ")) {
-		t.Errorf("the module of ptp %s has no licence in the SBOM, or no notice", version)
+	for program, module := range map[string]string{
+		"ptp":                   "github.com/containernetworking/plugins",
+		"kube-network-policies": "sigs.k8s.io/kube-network-policies",
+	} {
+		version := components[program].Version
+		if components["pkg:golang/"+module+"@"+version].Licenses == nil || !bytes.Contains(notices, []byte(module+" "+version+": ")) {
+			t.Errorf("the module of %s %s has no licence in the SBOM, or no notice", program, version)
+		}
 	}
 	for _, name := range []string{"allod", "allod-agent"} {
 		file := binary(t, name)

@@ -50,6 +50,7 @@ type platform struct {
 	arch     string
 	binaries []archive.File
 	plugins  []archive.File // the reference CNI plugins
+	enforcer archive.File   // kube-network-policies, which only the image has
 	modules  []licences.Module
 	licences []archive.File // Allod's licence, and the notices of the modules
 }
@@ -87,8 +88,8 @@ func readInput(ctx context.Context, r request) (input, error) {
 	return in, err
 }
 
-// readPlatform reads the binaries, reference plugins and licences of one architecture. It fails if a
-// binary was built for another release, or a module's licence is not permitted.
+// readPlatform reads the binaries, reference plugins, enforcer and licences of one architecture. It fails
+// if a binary was built for another release, or a module's licence is not permitted.
 func readPlatform(ctx context.Context, r request, arch string) (platform, error) {
 	p := platform{arch: arch}
 	if rpmArch[arch] == "" {
@@ -110,6 +111,10 @@ func readPlatform(ctx context.Context, r request, arch string) (platform, error)
 		p.plugins = append(p.plugins, plugin)
 	}
 	var err error
+	// The enforcer is built unchanged, so it has no version of ours. The SBOM compares its modules with the source.
+	if p.enforcer, err = readBinary(filepath.Join(r.binaries, arch, "kube-network-policies"), "linux", arch, anyVersion); err != nil {
+		return p, err
+	}
 	if p.modules, err = listShippedModules(ctx, r.root, arch); err != nil {
 		return p, err
 	}
@@ -128,20 +133,30 @@ func readLicences(root string, modules []licences.Module) ([]archive.File, error
 	return files, licences.Judge(modules, licences.Shipped)
 }
 
-// listShippedModules returns the modules of Allod's binaries, followed by those that only the reference plugins use.
+// listShippedModules returns the modules of Allod's binaries, followed by those that only the reference plugins or
+// the enforcer use.
 func listShippedModules(ctx context.Context, root, arch string) ([]licences.Module, error) {
-	modules, err := licences.List(ctx, licences.Query{Dir: root, Arch: arch, Patterns: licences.Programs})
-	if err != nil {
-		return nil, err
-	}
-	ofPlugins, err := licences.List(ctx, licences.Query{Dir: filepath.Join(root, licences.PluginsDir), Arch: arch, Patterns: licences.Plugins})
-	for _, m := range ofPlugins {
-		if !slices.ContainsFunc(modules, func(listed licences.Module) bool { return reflect.DeepEqual(listed, m) }) {
-			modules = append(modules, m)
+	var modules []licences.Module
+	for _, query := range []licences.Query{
+		{Dir: root, Arch: arch, Patterns: licences.Programs},
+		{Dir: filepath.Join(root, licences.PluginsDir), Arch: arch, Patterns: licences.Plugins},
+		{Dir: filepath.Join(root, licences.EnforcerDir), Arch: arch, Patterns: licences.Enforcer},
+	} {
+		used, err := licences.List(ctx, query)
+		if err != nil {
+			return nil, err
+		}
+		for _, m := range used {
+			if !slices.ContainsFunc(modules, func(listed licences.Module) bool { return reflect.DeepEqual(listed, m) }) {
+				modules = append(modules, m)
+			}
 		}
 	}
-	return modules, err
+	return modules, nil
 }
+
+// anyVersion turns off the check of a binary's version.
+const anyVersion = ""
 
 func readBinary(file, goos, arch, version string) (archive.File, error) {
 	explain := func(err error) error {
@@ -169,7 +184,7 @@ func checkBinary(data []byte, goos, arch, version string) error {
 		}
 	}
 	// The linker ends the text of -X with a zero byte.
-	if !bytes.Contains(data, []byte(version+"\x00")) {
+	if version != anyVersion && !bytes.Contains(data, []byte(version+"\x00")) {
 		return fmt.Errorf("it does not have the version %s", version)
 	}
 	return nil

@@ -56,6 +56,12 @@ var Plugins = []string{
 	"github.com/containernetworking/plugins/plugins/main/ptp",
 }
 
+// EnforcerDir is the directory of the module that pins kube-network-policies, below the repository's root.
+const EnforcerDir = "install/enforcer"
+
+// Enforcer has the package of kube-network-policies, which the image has.
+var Enforcer = []string{"sigs.k8s.io/kube-network-policies/cmd/kube-network-policies/standard"}
+
 var legalFile = regexp.MustCompile(`(?i)^((un)?licen[cs]e|copying|notice|patents)([-._][\w.-]*)?$`)
 
 // otherSuffixes mark source code, and the licence of a module's documents, which no program contains.

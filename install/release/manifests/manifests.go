@@ -40,8 +40,19 @@ func (f Folder) File(name string) (archive.File, error) {
 
 // Render returns the objects, in the order of kubectl.
 func (f Folder) Render(o Overlay) (resmap.ResMap, error) {
+	return f.renderKustomization("manifests", o)
+}
+
+// RenderEnforcer returns the optional objects that enforce NetworkPolicies. They serve no metrics outside their
+// node, so monitoring does not change them.
+func (f Folder) RenderEnforcer(o Overlay) (resmap.ResMap, error) {
+	o.Monitoring = false
+	return f.renderKustomization("manifests/network-policy", o)
+}
+
+func (f Folder) renderKustomization(dir string, o Overlay) (resmap.ResMap, error) {
 	k := types.Kustomization{
-		Resources: []string{"../manifests"},
+		Resources: []string{"../" + dir},
 		Namespace: o.Namespace,
 		Images:    []types.Image{{Name: "allod", NewName: o.Edition.Repository, NewTag: o.Edition.Tag}},
 	}
@@ -62,7 +73,7 @@ func (f Folder) Render(o Overlay) (resmap.ResMap, error) {
 	options.Reorder = krusty.ReorderOptionUnspecified
 	objects, err := krusty.MakeKustomizer(options).Run(memory, "/overlay")
 	if err != nil {
-		return nil, fmt.Errorf("render the manifests: %w; `kubectl kustomize manifests` must work", err)
+		return nil, fmt.Errorf("render the manifests: %w; `kubectl kustomize %s` must work", err, dir)
 	}
 	return objects, nil
 }

@@ -55,11 +55,11 @@ func kustomization() (k kustomized, err error) {
 
 // kustomization.yaml lists every manifest, and TestMain has applied them strictly. The
 // manifests for monitoring are not in it, because many clusters lack their kinds. Nor is the
-// default pool, because an upgrade must start no tunnel.
+// default pool or the enforcer, because an upgrade must start no tunnel and enforce no policy.
 func TestKustomizationIsComplete(t *testing.T) {
 	var want []string
 	err := filepath.WalkDir(manifest(""), func(path string, d fs.DirEntry, err error) error {
-		if err == nil && d.IsDir() && (d.Name() == "samples" || d.Name() == "monitoring") {
+		if err == nil && d.IsDir() && slices.Contains([]string{"samples", "monitoring", "network-policy"}, d.Name()) {
 			return filepath.SkipDir
 		}
 		if err == nil && !d.IsDir() && d.Name() != "kustomization.yaml" && d.Name() != "default-pool.yaml" {

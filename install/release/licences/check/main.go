@@ -40,6 +40,7 @@ func run(ctx context.Context, root string) error {
 		{"kubectl-allod for macOS", licences.Query{Dir: root, OS: "darwin", Arch: "arm64", Patterns: licences.KubectlPlugin}, licences.Shipped},
 		{"kubectl-allod for Windows", licences.Query{Dir: root, OS: "windows", Arch: "amd64", Patterns: licences.KubectlPlugin}, licences.Shipped},
 		{"the reference plugins", licences.Query{Dir: filepath.Join(root, licences.PluginsDir), Arch: "amd64", Patterns: licences.Plugins}, licences.Shipped},
+		{"kube-network-policies", licences.Query{Dir: filepath.Join(root, licences.EnforcerDir), Arch: "amd64", Patterns: licences.Enforcer}, licences.Shipped},
 		{"the tests", licences.Query{Dir: root, Arch: "amd64", Patterns: everything}, licences.Unshipped},
 		{"the release program", licences.Query{Dir: filepath.Join(root, "install", "release"), Arch: "amd64", Patterns: everything}, licences.Unshipped},
 	} {
