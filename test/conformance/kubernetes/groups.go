@@ -27,9 +27,11 @@ var groups = []group{
 	{name: "services", pattern: `^\[sig-network\] Services `, families: ipv4Only},
 	{name: "conntrack", pattern: `^\[sig-network\] Conntrack `, families: ipv4Only},
 	{name: "other", families: ipv4Only},
-	// This is the last group of its cluster, because some specs of the other groups write the status
-	// of a LoadBalancer Service themselves.
+	// This group runs after those above, because some of their specs write the status of a
+	// LoadBalancer Service themselves.
 	{name: "loadbalancer", pattern: `\[Feature:LoadBalancer\]`, families: ipv4Only, prepare: (*cluster).installLoadBalancer},
+	// This is the last group of its cluster, so that the others test Allod without the optional enforcer.
+	{name: "netpol", pattern: `\[Feature:NetworkPolicy\]`, families: ipv4Only, prepare: (*cluster).installEnforcer},
 	{name: "dualstack", pattern: `\[Feature:IPv6DualStack\]`, families: fixture.DualStack},
 }
 
@@ -41,7 +43,6 @@ type exclusion struct {
 
 // exclusions has every [sig-network] spec that does not run. An entry that matches no spec fails the run.
 var exclusions = []exclusion{
-	{`\[Feature:NetworkPolicy\]`, "Allod does not enforce NetworkPolicies."},
 	{`should handle load balancer cleanup finalizer`, "Allod sets no finalizer on a Service, so that it never blocks a deletion."},
 	{`connectivity disruption during rolling update`, "The spec waits ten minutes for pods to shut down, and measures the announcer and kube-proxy."},
 	{

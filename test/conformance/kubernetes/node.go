@@ -43,7 +43,7 @@ func (c *cluster) bootNode(ctx context.Context, underlay *fixture.Underlay, name
 		return err
 	}
 	n.runtime, err = containerd.Start(ctx, c.workspace, containerd.Config{
-		Node: netns, Bin: c.programs.containerd, CNIConf: cniConfDir, CNIBin: cniBinDir,
+		Node: netns, Bin: c.programs.containerd, CNIConf: cniConfDir, CNIBin: cniBinDir, NRI: true,
 		Own:    []string{cniConfDir, cniBinDir, "/run", "/var/lib", "/var/log"},
 		Shared: append(c.programs.listNodeDirs(), c.keyDir),
 	})
