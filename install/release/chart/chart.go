@@ -4,7 +4,7 @@
 //
 // The chart has each object as a data file below objects/, which Helm does not evaluate, so braces
 // in CEL and in alerts need no escapes. The templates in files/templates print these objects, and
-// apply the values to the DaemonSet and the Deployment. Only objects that the manifests lack are
+// apply the values to the DaemonSets and the Deployment. Only objects that the manifests lack are
 // templates: the settings, the hook that creates pools, the test, and the ServiceMonitor.
 package chart
 
@@ -40,8 +40,12 @@ func Files(e edition.Edition, folder manifests.Folder) ([]archive.File, error) {
 	if err != nil {
 		return nil, err
 	}
+	enforcer, err := folder.RenderEnforcer(manifests.Overlay{Edition: e, Namespace: namespaceMark})
+	if err != nil {
+		return nil, err
+	}
 	crds := slices.DeleteFunc(plain.Resources(), func(r *resource.Resource) bool { return !isCRD(r) })
-	files, err := fixedFiles(e, defaults{plain.Resources(), monitored.Resources()})
+	files, err := fixedFiles(e, defaults{plain: slices.Concat(plain.Resources(), enforcer.Resources()), monitored: monitored.Resources()})
 	if err != nil {
 		return nil, err
 	}
@@ -49,6 +53,7 @@ func Files(e edition.Edition, folder manifests.Folder) ([]archive.File, error) {
 		"crds":      crds,
 		"plain":     slices.DeleteFunc(plain.Resources(), isCRD),
 		"monitored": slices.DeleteFunc(monitored.Resources(), isCRD),
+		"enforcer":  enforcer.Resources(),
 	} {
 		for _, r := range objects {
 			text, err := r.AsYAML()

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -96,7 +97,10 @@ func render(t *testing.T, chart, namespace, values string, flags ...string) obje
 // The namespace is replaced as text, because kubectl's kustomize also gives one to admission policies.
 func kustomize(t *testing.T, folder manifests.Folder, namespace string, lines ...string) objects {
 	t.Helper()
-	lines = append(lines, "resources: [../manifests]", "images: [{name: allod, newName: registry.example.com/allod, newTag: v1.2.3}]")
+	if !slices.ContainsFunc(lines, func(line string) bool { return strings.HasPrefix(line, "resources:") }) {
+		lines = append(lines, "resources: [../manifests]")
+	}
+	lines = append(lines, "images: [{name: allod, newName: registry.example.com/allod, newTag: v1.2.3}]")
 	overlay := archive.File{Path: "overlay/kustomization.yaml", Data: []byte(strings.Join(lines, "\n"))}
 	dir := writeFiles(t, append(archive.Below("manifests", folder...), overlay)...)
 	text := must[[]byte](t)(tool(t, "KUBECTL", "kustomize", filepath.Join(dir, "overlay")))

@@ -26,6 +26,11 @@ func TestChartHasTheObjectsOfTheManifests(t *testing.T) {
 			namespace: "ipam", values: "monitoring: {enabled: true}",
 			overlay: []string{"components: [../manifests/monitoring]"},
 		},
+		"enforcer and monitoring": {
+			namespace: "ipam", values: "{networkPolicy: {enabled: true}, monitoring: {enabled: true}}",
+			overlay: []string{"resources: [../manifests, ../manifests/network-policy]", "components: [../manifests/monitoring]"},
+		},
+		"values of an enforcer that is off": {namespace: "ipam", values: "networkPolicy: {failOpen: false}"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if diff := cmp.Diff(kustomize(t, folder, tt.namespace, tt.overlay...), render(t, chart, tt.namespace, tt.values)); diff != "" {

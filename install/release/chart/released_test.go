@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
 	"sigs.k8s.io/yaml"
 
 	"github.com/allod/allod/install/release/archive"
@@ -77,6 +78,21 @@ var probes = map[string]string{
 	"collector.podAnnotations":    "{probe: a}",
 	"monitoring.enabled":          "true",
 	"monitoring.labels":           "{probe: a}",
+
+	"networkPolicy.enabled":           "true",
+	"networkPolicy.failOpen":          "false",
+	"networkPolicy.sourceFilter":      "false",
+	"networkPolicy.allowedSources":    "{probe: [10.7.0.0/16]}",
+	"networkPolicy.nriDir":            "/probe/nri",
+	"networkPolicy.settings":          "{PROBE_TEXT: a, PROBE_NUMBER: 1000000, PROBE_BOOL: true}",
+	"networkPolicy.resources":         "{requests: {cpu: 7}, limits: {probe: 7}}",
+	"networkPolicy.nodeSelector":      "{probe: a}",
+	"networkPolicy.tolerations":       "[{key: probe, operator: Exists}]",
+	"networkPolicy.affinity":          "{nodeAffinity: {probe: a}}",
+	"networkPolicy.priorityClassName": "probe",
+	"networkPolicy.updateStrategy":    "{type: probe}",
+	"networkPolicy.podLabels":         "{probe: a}",
+	"networkPolicy.podAnnotations":    "{probe: a}",
 }
 
 // effect is what one value changes in the rendered objects.
@@ -100,14 +116,24 @@ func TestReleasedValues(t *testing.T) {
 		t.Run(filepath.Base(filepath.Dir(dir)), func(t *testing.T) {
 			// Many users keep an edited copy of the whole file.
 			values := must[[]byte](t)(os.ReadFile(dir + "/values.yaml"))
-			if render(t, chart, "ipam", string(values))[hookJob] != nil {
+			upgraded := render(t, chart, "ipam", string(values))
+			if upgraded[hookJob] != nil {
 				t.Error("an upgrade with unchanged values would apply pools")
 			}
 
 			// With --reuse-values, the released values replace the chart's defaults.
 			files := must[[]archive.File](t)(Files(testEdition, realManifests(t)))
 			files[slices.IndexFunc(files, func(f archive.File) bool { return f.Path == "values.yaml" })].Data = values
-			render(t, writeFiles(t, files...), "ipam", "{podCIDR: 10.64.0.0/16, monitoring: {enabled: true}}")
+			reusing := writeFiles(t, files...)
+			reused := render(t, reusing, "ipam", "{podCIDR: 10.64.0.0/16, monitoring: {enabled: true}}")
+			if upgraded[enforcer] != nil || reused[enforcer] != nil {
+				t.Error("an upgrade with unchanged values would enforce NetworkPolicies")
+			}
+			const enforce = "{networkPolicy: {enabled: true}, image: {repository: allod, tag: any}}"
+			fresh, late := render(t, chart, "ipam", enforce), render(t, reusing, "ipam", enforce)
+			if diff := cmp.Diff(fresh[enforcer], late[enforcer]); diff != "" {
+				t.Errorf("the enforcer (-new installation +with reused values):\n%s", diff)
+			}
 
 			effects := parseYAML[map[string]effect](t, must[[]byte](t)(os.ReadFile(dir+"/effects.yaml")))
 			for name, want := range effects {
@@ -138,6 +164,9 @@ func recordChart(t *testing.T, checkout, dir string) {
 		setValue(e.Values, name, parseYAML[any](t, []byte(probes[name])))
 		if strings.HasPrefix(name, "monitoring.") {
 			setValue(e.Values, "monitoring.enabled", true)
+		}
+		if strings.HasPrefix(name, "networkPolicy.") {
+			setValue(e.Values, "networkPolicy.enabled", true)
 		}
 		if name == "tunnelMode" || name == "natOutgoing" {
 			setValue(e.Values, "podCIDR", probes["podCIDR"])

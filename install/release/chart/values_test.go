@@ -14,6 +14,7 @@ import (
 const (
 	agent     = "DaemonSet/allod-agent"
 	collector = "Deployment/allod-gc"
+	enforcer  = "DaemonSet/allod-network-policy"
 )
 
 const allValues = `
@@ -48,6 +49,21 @@ collector:
   updateStrategy: {type: Recreate}
   podLabels: {team: ops}
   podAnnotations: {note: collector}
+networkPolicy:
+  enabled: true
+  failOpen: false
+  sourceFilter: false
+  allowedSources: {vpn: [10.8.0.0/24, "fd00:8::/64"], lab: [0.0.0.0/0, "::/0"], withdrawn: null}
+  nriDir: /k3s/nri
+  settings: {ALLOD_SOURCE_FILTER: true}
+  resources: {requests: null, limits: {memory: 3Gi}}
+  nodeSelector: {rack: c}
+  tolerations: []
+  affinity: {podAffinity: {}}
+  priorityClassName: middle
+  updateStrategy: {rollingUpdate: {maxUnavailable: 5}}
+  podLabels: {team: security}
+  podAnnotations: {note: enforcer}
 monitoring: {enabled: true, labels: {release: prometheus}, interval: 15s}
 `
 
@@ -94,6 +110,20 @@ func TestValuesTakeEffect(t *testing.T) {
 		{pod(collector, "spec", "priorityClassName"), "low"},
 		{at(got[agent], "spec", "updateStrategy"), "{type: OnDelete}"},
 		{at(got[collector], "spec", "strategy"), "{type: Recreate}"},
+		{at(got["ConfigMap/allod-enforcer"], "data"), `{ALLOD_FAIL_OPEN: "false", ALLOD_SOURCE_FILTER: "true",
+		  ALLOD_ALLOWED_SOURCES: "lab=0.0.0.0/0,lab=::/0,vpn=10.8.0.0/24,vpn=fd00:8::/64"}`},
+		{pod(enforcer, "spec", "containers", 0, "image"), "mirror.example.com:5000/allod:2"},
+		{pod(enforcer, "spec", "imagePullSecrets"), "[{name: login}]"},
+		{pod(enforcer, "spec", "volumes"), "[{name: nri, hostPath: {path: /k3s/nri, type: DirectoryOrCreate}}]"},
+		{pod(enforcer, "spec", "containers", 0, "volumeMounts"), "[{name: nri, mountPath: /var/run/nri, readOnly: true}]"},
+		{pod(enforcer, "spec", "containers", 0, "resources"), "{limits: {memory: 3Gi}}"},
+		{pod(enforcer, "spec", "nodeSelector"), "{rack: c, kubernetes.io/os: linux}"},
+		{pod(enforcer, "spec", "tolerations"), "null"},
+		{pod(enforcer, "spec", "affinity"), "{podAffinity: {}}"},
+		{pod(enforcer, "spec", "priorityClassName"), "middle"},
+		{pod(enforcer, "metadata", "labels", "team"), "security"},
+		{pod(enforcer, "metadata", "annotations", "note"), "enforcer"},
+		{at(got[enforcer], "spec", "updateStrategy"), "{rollingUpdate: {maxUnavailable: 5}}"},
 		{at(got["PodMonitor/allod"], "spec", "podMetricsEndpoints", 0, "interval"), "15s"},
 		{at(got["PodMonitor/allod"], "metadata", "labels", "release"), "prometheus"},
 		{at(got["PrometheusRule/allod"], "metadata", "labels", "release"), "prometheus"},
@@ -108,7 +138,18 @@ func TestValuesTakeEffect(t *testing.T) {
 	}
 }
 
-func TestValuesForBothPrograms(t *testing.T) {
+func TestEnforcerWithoutNRIAndSourceFilter(t *testing.T) {
+	got := render(t, pack(t, realManifests(t)), "ipam", `networkPolicy: {enabled: true, nriDir: "", sourceFilter: false}`)
+	spec := at(got[enforcer], "spec", "template", "spec")
+	if at(spec, "volumes") != nil || at(spec, "containers", 0, "volumeMounts") != nil {
+		t.Errorf("the enforcer still has a mount: %v", spec)
+	}
+	if diff := cmp.Diff(map[string]any{"ALLOD_SOURCE_FILTER": "false"}, got["ConfigMap/allod-enforcer"]["data"]); diff != "" {
+		t.Errorf("settings (-want +got):\n%s", diff)
+	}
+}
+
+func TestValuesForAllPrograms(t *testing.T) {
 	got := render(t, pack(t, realManifests(t)), "ipam", `
 podCIDR: 10.64.0.0/16
 apiServer: {host: "2001:db8::1", port: 7445}
@@ -116,6 +157,7 @@ logLevel: debug
 collector: {settings: {ALLOD_LOG_LEVEL: warn}}
 global: {imageRegistry: "mirror.example.com:5000/cache"}
 commonLabels: {team: net}
+networkPolicy: {enabled: true}
 monitoring: {enabled: true, kind: ServiceMonitor}
 extraObjects:
 - {apiVersion: v1, kind: ConfigMap, metadata: {name: plain}, data: {a: "{{ stays }}"}}
@@ -124,7 +166,7 @@ extraObjects:
   ---
   {apiVersion: v1, kind: ConfigMap, metadata: {name: second}}
 `)
-	for name, level := range map[string]string{"ConfigMap/allod": "debug", "ConfigMap/allod-collector": "warn"} {
+	for name, level := range map[string]string{"ConfigMap/allod": "debug", "ConfigMap/allod-collector": "warn", "ConfigMap/allod-enforcer": "debug"} {
 		want := map[string]any{"KUBERNETES_SERVICE_HOST": "2001:db8::1", "KUBERNETES_SERVICE_PORT": "7445", "ALLOD_LOG_LEVEL": level}
 		if diff := cmp.Diff(want, got[name]["data"]); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
@@ -135,7 +177,7 @@ extraObjects:
 			t.Errorf("%s must have the common label, and its selector must not", name)
 		}
 	}
-	for _, workload := range []string{agent, collector, hookJob} {
+	for _, workload := range []string{agent, collector, enforcer, hookJob} {
 		pod := at(got[workload], "spec", "template")
 		if image := at(pod, "spec", "containers", 0, "image"); image != "mirror.example.com:5000/cache/allod:v1.2.3" {
 			t.Errorf("%s has the image %s", workload, image)
@@ -179,15 +221,16 @@ func TestDigestPinsTheImage(t *testing.T) {
 
 func TestChangedSettingsRestartOnlyTheirPods(t *testing.T) {
 	chart := pack(t, realManifests(t))
-	const form = "{agent: {settings: {ALLOD_MTU: %d}, networkConfig: '%s'}, collector: {settings: {ALLOD_API_RATE: %d}}}"
-	before := render(t, chart, "ipam", fmt.Sprintf(form, 1400, "a", 50))
+	const form = "{agent: {settings: {ALLOD_MTU: %d}, networkConfig: '%s'}, collector: {settings: {ALLOD_API_RATE: %d}}, networkPolicy: {enabled: true, failOpen: %t}}"
+	before := render(t, chart, "ipam", fmt.Sprintf(form, 1400, "a", 50, true))
 	for values, restarted := range map[string]string{
-		fmt.Sprintf(form, 1300, "a", 50): agent,
-		fmt.Sprintf(form, 1400, "b", 50): agent,
-		fmt.Sprintf(form, 1400, "a", 60): collector,
+		fmt.Sprintf(form, 1300, "a", 50, true):  agent,
+		fmt.Sprintf(form, 1400, "b", 50, true):  agent,
+		fmt.Sprintf(form, 1400, "a", 60, true):  collector,
+		fmt.Sprintf(form, 1400, "a", 50, false): enforcer,
 	} {
 		after := render(t, chart, "ipam", values)
-		for _, workload := range []string{agent, collector} {
+		for _, workload := range []string{agent, collector, enforcer} {
 			if changed := !cmp.Equal(at(before[workload], "spec", "template"), at(after[workload], "spec", "template")); changed != (workload == restarted) {
 				t.Errorf("%s: the pods of %s restart: %t", values, workload, changed)
 			}
@@ -202,6 +245,14 @@ func TestBadValuesAreRefused(t *testing.T) {
 		"{podCIDRv6: 'fd00::/104', pools: {four: {cidr: 10.64.0.0/16}}}":                      "podCIDR is not set",
 		"extraObjects: ['{kind: IPPool, apiVersion: ipam.allod.io/v1}']":                      "use the values pools",
 		"extraObjects: [{apiVersion: v1, kind: List, items: [apiVersion: ipam.allod.io/v1]}]": "use the values pools",
+
+		"networkPolicy: {enable: true}":                           "enable",
+		"networkPolicy: {failOpen: 'false'}":                      "failOpen",
+		"networkPolicy: {nriDir: run/nri}":                        "nriDir",
+		"networkPolicy: {allowedSources: [vpn=10.8.0.0/24]}":      "allowedSources",
+		"networkPolicy: {allowedSources: {vpn: [10.8.0.1]}}":      "allowedSources",
+		"networkPolicy: {allowedSources: {vpn: [10.300.0.0/16]}}": "allowedSources",
+		"networkPolicy: {allowedSources: {'a=b': [10.8.0.0/24]}}": "a=b",
 
 		"pools: {default-v4: {cidr: 10.64.0.0/16}}":      "set podCIDR",
 		"podCIDR: 10.64.1.0/16":                          "host bits",

@@ -41,7 +41,7 @@
 {{- end }}
 
 {{- /*
-(root, settings): the data of a ConfigMap, as JSON. The settings win over the values for both programs.
+(root, settings): the data of a ConfigMap, as JSON. The settings win over the values for all programs.
 toString would write 1000000 as 1e+06.
 
 After `helm upgrade --reuse-values`, values that the older chart did not have are missing. So all templates
@@ -83,4 +83,16 @@ must accept that.
 {{- if ne $agent.cniConfDir "/etc/cni/net.d" }}{{ $_ := set $data "ALLOD_CNI_CONF_DIR" $agent.cniConfDir }}{{ end }}
 {{- with $agent.networkConfig }}{{ $_ := set $data "network.conflist" . }}{{ end }}
 {{- toJson $data }}
+{{- end }}
+
+{{- /* (root): the data of the enforcer's ConfigMap, as JSON. A value that is missing leaves the program's default. */}}
+{{- define "allod.enforcerSettings" }}
+{{- $values := .Values.networkPolicy }}{{ $data := dict }}{{ $sources := list }}
+{{- if not (dig "failOpen" true $values) }}{{ $_ := set $data "ALLOD_FAIL_OPEN" "false" }}{{ end }}
+{{- if not (dig "sourceFilter" true $values) }}{{ $_ := set $data "ALLOD_SOURCE_FILTER" "false" }}{{ end }}
+{{- range $namespace, $cidrs := $values.allowedSources }}
+{{- range $cidrs }}{{ $sources = append $sources (printf "%s=%s" $namespace .) }}{{ end }}
+{{- end }}
+{{- with $sources }}{{ $_ := set $data "ALLOD_ALLOWED_SOURCES" (join "," .) }}{{ end }}
+{{- merge (include "allod.settings" (list . $values.settings) | fromJson) $data | toJson }}
 {{- end }}

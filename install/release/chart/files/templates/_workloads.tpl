@@ -28,9 +28,32 @@
 {{- toYaml $object }}
 {{- end }}
 
-{{- /* Applies the values that agent and collector have in common to a pod template. Prints nothing. */}}
+{{- /* (root, text of the enforcer's DaemonSet): the DaemonSet with the values. */}}
+{{- define "allod.enforcer" }}
+{{- $root := first . }}{{ $values := deepCopy $root.Values.networkPolicy }}
+{{- $object := last . | fromYaml }}{{ $spec := $object.spec.template.spec }}{{ $container := first $spec.containers }}
+{{- /* After `helm upgrade --reuse-values` the defaults are missing. Without its tolerations the enforcer would skip nodes. */}}
+{{- range $name, $default := dict "resources" $container.resources "nodeSelector" $spec.nodeSelector "tolerations" $spec.tolerations }}
+{{- if not (hasKey $values $name) }}{{ $_ := set $values $name $default }}{{ end }}
+{{- end }}
+{{- include "allod.pod" (dict "root" $root "part" "networkPolicy" "values" $values "pod" $object.spec.template "settings" (include "allod.enforcerSettings" $root)) }}
+{{- with $values.updateStrategy }}{{ $_ := set $object.spec "updateStrategy" . }}{{ end }}
+{{- /* The NRI directory is the only volume. In the container it always has the path at which the program looks for it. */}}
+{{- $nri := (first $spec.volumes).hostPath }}
+{{- with dig "nriDir" $nri.path $values }}
+{{- $_ := set $nri "path" . }}
+{{- else }}
+{{- $_ := unset $spec "volumes" }}{{ $_ := unset $container "volumeMounts" }}
+{{- end }}
+{{- toYaml $object }}
+{{- end }}
+
+{{- /*
+Applies the values that all workloads have in common to a pod template. Prints nothing. "part" names the workload's
+group of values, and the optional "values" replaces that group.
+*/}}
 {{- define "allod.pod" }}
-{{- $values := get .root.Values .part }}{{ $image := .root.Values.image }}{{ $spec := .pod.spec }}{{ $part := .part }}{{ $root := .root }}
+{{- $values := .values | default (get .root.Values .part) }}{{ $image := .root.Values.image }}{{ $spec := .pod.spec }}{{ $part := .part }}{{ $root := .root }}
 {{- range concat ($spec.initContainers | default list) $spec.containers }}
 {{- $_ := set . "image" (include "allod.image" $root) }}
 {{- include "allod.put" (list . "imagePullPolicy" $image.pullPolicy) }}

@@ -1,5 +1,7 @@
 {{- /* Without settings the chart has no ConfigMap, so an operator may create it with kubectl. */}}
-{{- range $name, $data := dict "allod" (include "allod.agentSettings" .) "allod-collector" (include "allod.collectorSettings" .) }}
+{{- $settings := dict "allod" (include "allod.agentSettings" .) "allod-collector" (include "allod.collectorSettings" .) }}
+{{- if (.Values.networkPolicy).enabled }}{{ $_ := set $settings "allod-enforcer" (include "allod.enforcerSettings" .) }}{{ end }}
+{{- range $name, $data := $settings }}
 {{- with fromJson $data }}
 ---
 apiVersion: v1
