@@ -23,6 +23,7 @@ const (
 	ComponentLabel = "app.kubernetes.io/component"
 	OfAgent        = "node"
 	OfCollector    = "gc"
+	OfEnforcer     = "network-policy"
 )
 
 // HostRoot is the path at which a pod mounts the root folder of its host.

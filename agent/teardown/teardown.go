@@ -61,6 +61,7 @@ func Run(ctx context.Context, cfg *rest.Config, o Options) error {
 		r.disablePools,
 		func(ctx context.Context) error { return r.stopAgents(ctx, in) },
 		unused,
+		r.stopEnforcers, // only now, so that a pod that has started in the meantime keeps its policies
 		func(ctx context.Context) error { return r.cleanNodes(ctx, in) },
 		unused,
 		r.stopCollectors,

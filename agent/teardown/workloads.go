@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 
+	appsv1 "k8s.io/api/apps/v1"
 	coordinationv1 "k8s.io/api/coordination/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -29,7 +30,22 @@ func selectComponent(component string) metav1.ListOptions {
 // stopAgents ends the pods of the node agent with a node selector that matches no node. It does not delete
 // the DaemonSet, because a repeated run needs it as the model for the pods that clean the nodes.
 func (r *uninstaller) stopAgents(ctx context.Context, in installation) error {
-	for _, set := range in.agents {
+	return r.stopDaemonSets(ctx, nodepod.OfAgent, in.agents)
+}
+
+// stopEnforcers ends the pods that enforce NetworkPolicies. It must run before the nodes are cleaned, because
+// an enforcer would write its rules again.
+func (r *uninstaller) stopEnforcers(ctx context.Context) error {
+	sets, err := r.apps.DaemonSets("").List(ctx, selectComponent(nodepod.OfEnforcer))
+	if err != nil {
+		return fmt.Errorf("list DaemonSets: %w", err)
+	}
+	return r.stopDaemonSets(ctx, nodepod.OfEnforcer, sets.Items)
+}
+
+// stopDaemonSets makes the DaemonSets of a component select no node, and waits for their pods to end.
+func (r *uninstaller) stopDaemonSets(ctx context.Context, component string, sets []appsv1.DaemonSet) error {
+	for _, set := range sets {
 		if set.Spec.Template.Spec.NodeSelector[stopLabel] != "" {
 			continue
 		}
@@ -42,7 +58,7 @@ func (r *uninstaller) stopAgents(ctx context.Context, in installation) error {
 			return err
 		}
 	}
-	return r.waitForPodsToEnd(ctx, nodepod.OfAgent, r.isSkipped)
+	return r.waitForPodsToEnd(ctx, component, r.isSkipped)
 }
 
 // stopCollectors scales the collectors to zero, and waits for their pods to end. It must run before the Lease

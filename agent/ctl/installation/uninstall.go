@@ -36,10 +36,10 @@ func UninstallClusterCommand(ds store.Opener) *cobra.Command {
 		Long: `Take Allod out of a cluster in which no address is in use. While a pod, a VM or a Service
 has an address from Allod, the command names it and changes nothing.
 
-In this order the command disables the pools, stops the node agents, runs "allod-agent
-uninstall" on every node, stops the collector, and deletes the collector's Lease and Allod's
-CRDs with all pools and records. Afterwards delete the manifests with the tool that has
-installed them: kubectl or Helm.
+In this order the command disables the pools, stops the node agents and the enforcers of
+NetworkPolicies, runs "allod-agent uninstall" on every node, stops the collector, and deletes
+the collector's Lease and Allod's CRDs with all pools and records. Afterwards delete the
+manifests with the tool that has installed them: kubectl or Helm.
 
 The command starts short-lived pods on the nodes, also with --dry-run, so it needs an
 administrator's account. After any interruption run the same command again.
