@@ -24,7 +24,7 @@ import (
 // site is an operator's installation in its own namespace, with its own names. Each step is a
 // kustomization on top of the last one.
 var site = []string{`
-resources: [BELOW, operator.yaml]
+resources: [BELOW, BELOW/network-policy, operator.yaml]
 namespace: lab
 images: [{ name: allod, newName: registry.example.com/allod, newTag: v1 }]
 configMapGenerator:
@@ -93,6 +93,7 @@ func TestOwnNamespaceAndNames(t *testing.T) {
 	core, err := kubernetes.NewForConfig(server.Config())
 	must(t, err)
 	ds, gc := applySite(t, core)
+	checkEnforcerPermissions(t, "a-allod-network-policy-z")
 	n := unpacked(t, "node-site")
 	n.mustInstall() // of an installation with the default names, which is moved
 	n.ds = ds

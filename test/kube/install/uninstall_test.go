@@ -106,6 +106,7 @@ func TestUninstallCluster(t *testing.T) {
 	files, err := resources()
 	must(t, err)
 	must(t, own.ApplyFile(ctx, files...))
+	must(t, own.ApplyFile(ctx, manifest("network-policy/daemonset.yaml")))
 	must(t, own.Apply(ctx, []byte(strings.NewReplacer("FINALIZER", v1alpha1.PoolFinalizer, "TUNNEL", string(block.VXLANTunnel)).Replace(inUse))))
 	must(t, own.Apply(ctx, []byte(inUseInBlue)))
 	kubectl := func(line string) string {
@@ -153,8 +154,8 @@ func TestUninstallCluster(t *testing.T) {
 		kubectl(obstacle.remedy)
 	}
 
-	// The enabled pool, the DaemonSet, the block, the Deployment, the Lease, eleven CRDs, the pool's finalizer.
-	const allWrites = 17
+	// The enabled pool, two DaemonSets, the block, the Deployment, the Lease, eleven CRDs, the pool's finalizer.
+	const allWrites = 18
 	failed := 0
 	for out := uninstall(); out.Exit != 0; out = uninstall() {
 		if failed++; failed > allWrites || !strings.Contains(out.Stderr, "run the same command again") {
