@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"strings"
 	"time"
+	"unicode/utf8"
 )
 
 // MaxIPCooldown is the longest cooldown that may be configured.
@@ -22,6 +23,9 @@ const maxVNI, maxPort = 1<<24 - 1, 1<<16 - 1
 
 // maxNATExcept limits [Config.NATExcept], because each entry is a rule in the kernel of every node.
 const maxNATExcept = 256
+
+// maxEnforcerName is the greatest number of characters in [Config.NetworkPolicyEnforcer].
+const maxEnforcerName = 64
 
 // CIDRList is a list of CIDRs with commas between them. It is not a slice, so that a [Config] can be
 // compared with ==. The zero value is the empty list.
@@ -81,6 +85,7 @@ func (c Config) Validate() error {
 		{"wireguard", f.WireGuard},
 		{"wireguardPort", f.WireGuardPort},
 		{"natExcept", f.NATExcept},
+		{"networkPolicyEnforcer", f.NetworkPolicyEnforcer},
 	} {
 		if of.fault != "" {
 			errs = append(errs, fmt.Errorf("spec.%s: %s", of.field, of.fault))
@@ -122,6 +127,9 @@ func (c Config) findFaults() ConfigFaults {
 		f.NATExcept = err.Error()
 	} else if len(except) > maxNATExcept {
 		f.NATExcept = fmt.Sprintf("has %d entries; at most %d are allowed", len(except), maxNATExcept)
+	}
+	if n := utf8.RuneCountInString(c.NetworkPolicyEnforcer); n > maxEnforcerName {
+		f.NetworkPolicyEnforcer = fmt.Sprintf("has %d characters; at most %d are allowed", n, maxEnforcerName)
 	}
 	return f
 }

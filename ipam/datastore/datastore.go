@@ -198,6 +198,7 @@ type Config struct {
 	WireGuard                    WireGuardMode
 	WireGuardPort                int      // 0 means DefaultWireGuardPort
 	NATExcept                    CIDRList // destinations that see the addresses of pods, although their pool has natOutgoing
+	NetworkPolicyEnforcer        string   // the name of another program that enforces NetworkPolicies
 	// Faults is empty if the configuration may be written. A stored configuration that
 	// breaks a rule is returned with its faults, see [Config.Safe].
 	Faults ConfigFaults
@@ -210,6 +211,7 @@ type ConfigFaults struct {
 	KubeVirtVMAddressPersistence, IPCooldown, LeakGracePeriod string
 	NodeNetwork, VXLANVNI, VXLANPort                          string
 	WireGuard, WireGuardPort, NATExcept                       string
+	NetworkPolicyEnforcer                                     string
 }
 
 // NodeNetwork says whether the node agents build the tunnels and the NAT that pools ask for. With

@@ -125,6 +125,13 @@ spec:
                 maxItems: 256
                 type: array
                 x-kubernetes-list-type: atomic
+              networkPolicyEnforcer:
+                description: |-
+                  NetworkPolicyEnforcer is the name of another program that enforces NetworkPolicies, such as
+                  kube-router. Any text turns off Allod's warning that policies are not enforced. Allod does
+                  not check that the program runs.
+                maxLength: 64
+                type: string
               nodeNetwork:
                 description: |-
                   NodeNetwork says whether the node agents build the tunnels and the NAT that pools ask for.

@@ -94,8 +94,9 @@ spec:
                 type: object
               conditions:
                 description: |-
-                  Conditions are AgentHealthy, CNIConfigured, SettingsValid and PeersReachable. The message of a
-                  condition that is not True gives the cause and what to do.
+                  Conditions are AgentHealthy, CNIConfigured, SettingsValid and PeersReachable. A node with Allod's
+                  policy enforcer also has NetworkPolicyEnforced. The message of a condition that is not True gives
+                  the cause and what to do.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.

@@ -22,6 +22,7 @@ import (
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/plaintext"
 )
 
 // setting is a field of the IPAMConfiguration.
@@ -122,6 +123,14 @@ var settings = []setting{
 		func(c datastore.Config) string { return cmp.Or(string(c.NATExcept), "none") },
 		func(c *datastore.Config) *string { return &c.Faults.NATExcept },
 	},
+	{
+		"network-policy-enforcer", "networkPolicyEnforcer",
+		func(to *datastore.Config, from datastore.Config) {
+			to.NetworkPolicyEnforcer = from.NetworkPolicyEnforcer
+		},
+		func(c datastore.Config) string { return cmp.Or(plaintext.Line(c.NetworkPolicyEnforcer), "unset") },
+		func(c *datastore.Config) *string { return &c.Faults.NetworkPolicyEnforcer },
+	},
 }
 
 // NoteClusterSettings tells the operator of an embedded store that nothing reads the network settings of c.
@@ -137,6 +146,9 @@ func NoteClusterSettings(w io.Writer, st store.Store, c datastore.Config) {
 	}
 	if c.NATExcept != "" {
 		fmt.Fprintln(w, "note: natExcept has no effect without a cluster")
+	}
+	if c.NetworkPolicyEnforcer != "" {
+		fmt.Fprintln(w, "note: networkPolicyEnforcer has no effect without a cluster")
 	}
 }
 
@@ -230,6 +242,7 @@ What the settings mean, and which go together, is in docs/resources.md.
 		want.NATExcept = datastore.CIDRList(strings.Join(append(want.NATExcept.Items(), items...), ","))
 		return nil
 	})
+	fs.StringVar(&want.NetworkPolicyEnforcer, "network-policy-enforcer", "", "`name` of another program that enforces NetworkPolicies; \"\" unsets it")
 	fs.BoolVar(&dryRun, "dry-run", false, "only print what would change")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		var given []setting

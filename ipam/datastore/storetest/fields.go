@@ -58,6 +58,7 @@ func testFields(t *testing.T, open Open) {
 			{AutoAllocateBlocks: true, NodeNetwork: datastore.NetworkDisabled, WireGuard: datastore.WireGuardDisabled},
 			{AutoAllocateBlocks: true, WireGuard: datastore.WireGuardRequired, WireGuardPort: 51821},
 			{AutoAllocateBlocks: true, NATExcept: "192.168.0.0/16,fd00::/8"},
+			{AutoAllocateBlocks: true, NetworkPolicyEnforcer: "kube-router"},
 			{AutoAllocateBlocks: true}, // an update must remove the list
 		},
 	}, "Faults") // a configuration with faults must not be written

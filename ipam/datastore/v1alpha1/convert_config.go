@@ -128,6 +128,7 @@ func FromConfig(c datastore.Config) *IPAMConfiguration {
 		IPCooldownSeconds:            s.IPCooldownSeconds, LeakGracePeriod: s.LeakGracePeriod,
 		NodeNetwork: s.NodeNetwork, VXLANVNI: s.VXLANVNI, VXLANPort: s.VXLANPort,
 		WireGuard: s.WireGuard, WireGuardPort: s.WireGuardPort, NATExcept: natExcept,
+		NetworkPolicyEnforcer: s.NetworkPolicyEnforcer,
 	}}
 }
 
@@ -145,6 +146,7 @@ func (o *IPAMConfiguration) Config() (datastore.Config, error) {
 		IPCooldownSeconds:            s.IPCooldownSeconds, LeakGracePeriod: s.LeakGracePeriod,
 		NodeNetwork: s.NodeNetwork, VXLANVNI: s.VXLANVNI, VXLANPort: s.VXLANPort,
 		WireGuard: s.WireGuard, WireGuardPort: s.WireGuardPort, NATExcept: natExcept,
+		NetworkPolicyEnforcer: s.NetworkPolicyEnforcer,
 	}}).Config()
 }
 

@@ -236,6 +236,7 @@ func TestConfigRoundTrip(t *testing.T) {
 			WireGuard:                    rapid.SampledFrom([]datastore.WireGuardMode{"", datastore.WireGuardDisabled, datastore.WireGuardRequired}).Draw(t, "wireguard"),
 			WireGuardPort:                rapid.Int().Draw(t, "wireguard port"),
 			NATExcept:                    rapid.SampledFrom([]datastore.CIDRList{"", "0.0.0.0/0", "fd00::/8,10.0.0.0/8"}).Draw(t, "nat except"),
+			NetworkPolicyEnforcer:        rapid.SampledFrom([]string{"", "kube-router"}).Draw(t, "enforcer"),
 		}
 		got, err := rejson(t, FromConfig(c)).Config()
 		if err != nil || got != c {
@@ -407,6 +408,8 @@ func TestConfigRules(t *testing.T) {
 		"exception with host bits":    {IPAMConfigurationSpec{NATExcept: &[]string{"10.0.0.1/8"}}, "spec.natExcept"},
 		"empty exception":             {IPAMConfigurationSpec{NATExcept: &[]string{""}}, "spec.natExcept"},
 		"two exceptions in one item":  {IPAMConfigurationSpec{NATExcept: &[]string{"10.0.0.0/8,::/0"}}, "spec.natExcept"},
+		"longest enforcer":            {IPAMConfigurationSpec{NetworkPolicyEnforcer: strings.Repeat("é", 64)}, ""},
+		"enforcer too long":           {IPAMConfigurationSpec{NetworkPolicyEnforcer: strings.Repeat("é", 65)}, "spec.networkPolicyEnforcer"},
 		"persistence of another case": {IPAMConfigurationSpec{KubeVirtVMAddressPersistence: "enabled"}, "spec.kubeVirtVMAddressPersistence"},
 	} {
 		t.Run(name, func(t *testing.T) {

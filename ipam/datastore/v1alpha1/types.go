@@ -417,6 +417,13 @@ type IPAMConfigurationSpec struct {
 	// +kubebuilder:validation:items:XValidation:rule=`isCIDR(self)`,messageExpression=`self.contains('ffff:') ? self + ' is an IPv4-mapped IPv6 CIDR, or no CIDR; write it as IPv4, like 10.0.0.0/16' : '"' + self + '" is no CIDR such as 10.0.0.0/16'`
 	// +kubebuilder:validation:items:XValidation:rule=`!isCIDR(self) || cidr(self).masked() in [cidr(self)]`,messageExpression=`self + ' has host bits set; write them as 0'`
 	NATExcept *[]string `json:"natExcept,omitempty"`
+	// NetworkPolicyEnforcer is the name of another program that enforces NetworkPolicies, such as
+	// kube-router. Any text turns off Allod's warning that policies are not enforced. Allod does
+	// not check that the program runs.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=64
+	NetworkPolicyEnforcer string `json:"networkPolicyEnforcer,omitempty"`
 }
 
 // Persistence says whether VMs keep their addresses over a restart.

@@ -52,8 +52,9 @@ type NodeReportStatus struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=64
 	Paths []PathProbe `json:"paths,omitempty"`
-	// Conditions are AgentHealthy, CNIConfigured, SettingsValid and PeersReachable. The message of a
-	// condition that is not True gives the cause and what to do.
+	// Conditions are AgentHealthy, CNIConfigured, SettingsValid and PeersReachable. A node with Allod's
+	// policy enforcer also has NetworkPolicyEnforced. The message of a condition that is not True gives
+	// the cause and what to do.
 	//
 	// +optional
 	// +listType=map

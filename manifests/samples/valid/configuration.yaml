@@ -16,3 +16,4 @@ spec:
   wireguard: Preferred
   wireguardPort: 51821
   natExcept: [192.168.0.0/16, "fd00:1::/32"]
+  networkPolicyEnforcer: kube-router

@@ -81,6 +81,7 @@ var fields = map[string]map[string][]any{
 		"wireguard":                    {"", "Disabled", "Preferred", "Required", "required", long},
 		"wireguardPort":                {int64(0), int64(1), int64(4789), int64(65535), int64(65536), int64(-1), int64(math.MaxInt64)},
 		"vxlanPort":                    {int64(0), int64(1), int64(51820), int64(65535), int64(65536), int64(-1), int64(math.MaxInt64)},
+		"networkPolicyEnforcer":        {"", "kube-router", "Calico (Felix)", strings.Repeat("é", 64), strings.Repeat("é", 65)},
 		"natExcept": {
 			[]any{},
 			[]any{"10.0.0.0/8", "10.0.0.0/24", "FD00::/8"},

@@ -77,6 +77,7 @@ type ConfigSpec struct {
 	WireGuard                    string   `json:"wireguard,omitempty"`
 	WireGuardPort                int      `json:"wireguardPort,omitempty"`
 	NATExcept                    []string `json:"natExcept,omitempty"`
+	NetworkPolicyEnforcer        string   `json:"networkPolicyEnforcer,omitempty"`
 }
 
 // The values of KubeVirtVMAddressPersistence. Enabled is the default.
@@ -102,6 +103,7 @@ func FromConfig(c datastore.Config) *Config {
 			LeakGracePeriod:              c.LeakGracePeriod.String(),
 			NodeNetwork:                  string(c.NodeNetwork), VXLANVNI: c.VXLANVNI, VXLANPort: c.VXLANPort,
 			WireGuard: string(c.WireGuard), WireGuardPort: c.WireGuardPort, NATExcept: c.NATExcept.Items(),
+			NetworkPolicyEnforcer: c.NetworkPolicyEnforcer,
 		},
 	}
 }
@@ -128,6 +130,7 @@ func (o *Config) toValue(f datastore.ConfigFaults) datastore.Config {
 	c.VXLANPort = s.VXLANPort
 	c.WireGuard = datastore.WireGuardMode(s.WireGuard)
 	c.WireGuardPort = s.WireGuardPort
+	c.NetworkPolicyEnforcer = s.NetworkPolicyEnforcer
 	c.NATExcept = datastore.CIDRList(strings.Join(s.NATExcept, ","))
 	for _, item := range s.NATExcept { // the joined text hides an item that is empty or has a comma
 		if _, err := parseCIDR(item); err != nil {
@@ -191,6 +194,7 @@ func decodeConfig(raw []byte) (string, datastore.Config, Object, error) {
 		{"wireguard", "not a string", &o.Spec.WireGuard, &f.WireGuard},
 		{"wireguardPort", "not a number", &o.Spec.WireGuardPort, &f.WireGuardPort},
 		{"natExcept", "not a list of CIDRs", &o.Spec.NATExcept, &f.NATExcept},
+		{"networkPolicyEnforcer", "not a string", &o.Spec.NetworkPolicyEnforcer, &f.NetworkPolicyEnforcer},
 	} {
 		if text, ok := fields[field.name]; ok && json.Unmarshal(text, field.value) != nil {
 			*field.fault = fmt.Sprintf("%s is %s", text, field.complaint)
