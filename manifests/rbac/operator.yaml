@@ -47,6 +47,9 @@ rules:
 - apiGroups: [networking.k8s.io]
   resources: [servicecidrs]
   verbs: [list]                                       # to find a pool with addresses of Services
+- apiGroups: [networking.k8s.io]
+  resources: [networkpolicies]
+  verbs: [list]                                       # status: does any exist?
 - apiGroups: [""]
   resources: [namespaces]
   verbs: [get]                                        # annotations of a pod's namespace; the cluster's identity in a report

@@ -144,10 +144,11 @@ type conditionKey struct {
 }
 
 // addConditions collects the conditions of a report that are not true, and reports whether one is false. The
-// probes belong to the part Network.
+// probes belong to the part Network, and the enforcer to the part Policies.
 func (f facts) addConditions(to *groups[conditionKey, nodeMessage], n node, report *v1alpha1.NodeReport) (hasProblem bool) {
 	for _, c := range report.Status.Conditions {
-		if c.Status == metav1.ConditionTrue || c.Type == v1alpha1.ConditionPeersReachable || (isUsualAtStart(c) && f.isStarting(n)) {
+		isOfOtherPart := c.Type == v1alpha1.ConditionPeersReachable || c.Type == v1alpha1.ConditionNetworkPolicyEnforced
+		if c.Status == metav1.ConditionTrue || isOfOtherPart || (isUsualAtStart(c) && f.isStarting(n)) {
 			continue
 		}
 		to.add(conditionKey{c.Type, c.Reason, c.Status}, nodeMessage{n.name, cmp.Or(c.Message, c.Type+" is "+string(c.Status))})
@@ -201,22 +202,11 @@ func (f facts) missingAgentFinding(nodes []node) Finding {
 	if isExact {
 		found.Evidence = []string{fmt.Sprintf("The last agent of %s was stopped at %s.", first, f.timeAndAge(since))}
 	} else {
-		since = lastChange(report)
+		since = report.LastWrite()
 		found.Evidence = []string{fmt.Sprintf("The last report of %s is from %s.", first, f.timeAndAge(since))}
 	}
 	found.Evidence = append(found.Evidence, f.describeMissingRoutes(first, since, isExact)...)
 	return found
-}
-
-// lastChange returns the last time at which the agent that wrote a report is known to have run.
-func lastChange(report *v1alpha1.NodeReport) time.Time {
-	last := report.CreationTimestamp.Time
-	for _, write := range report.ManagedFields {
-		if write.Time != nil && write.Time.After(last) {
-			last = write.Time.Time
-		}
-	}
-	return last
 }
 
 // describeMissingRoutes names the routed blocks that other nodes have claimed since the agent of a node stopped.

@@ -34,9 +34,9 @@ func Command(ds store.Opener, host check.Host) *cobra.Command {
 step. status changes nothing.
 
 On Kubernetes it checks the agents, the collector, the pools, the network between the nodes,
-pods and Services that wait for an IP, the records, and kube-proxy's clusterCIDR. On one host
-it checks the store, the pools, the records against the containers, the DEL queue, refused
-CNI ADDs, and the history journal.
+pods and Services that wait for an IP, the records, kube-proxy's clusterCIDR, and whether
+NetworkPolicies are enforced. On one host it checks the store, the pools, the records against
+the containers, the DEL queue, refused CNI ADDs, and the history journal.
 
 The exit code is 3 if a part has failed, or is unknown for lack of evidence: a permission is
 missing, a node is unreachable, or an agent has not reported. Warnings leave it at 0, and so do

@@ -54,6 +54,7 @@ type facts struct {
 	foreignPods   source[[]foreignPod]
 	services      source[[]*owners.Service]
 	kubeProxy     source[preflight.Facts]
+	hasPolicies   source[bool] // a NetworkPolicy exists
 	// The last two are read only while an agent is down. They add evidence, and are empty if they cannot be read.
 	agentStops  map[string]time.Time // by the UID of the agent's pod
 	blockClaims map[netip.Prefix]time.Time
@@ -110,5 +111,6 @@ func judgeParts(f facts) []Part {
 	}
 	agentPart, collectorPart, poolPart := judgeAgents(f), judgeCollector(f), judgePools(f)
 	podPart := judgePods(f, agentPart, collectorPart, poolPart)
-	return []Part{agentPart, collectorPart, poolPart, judgeNetwork(f), podPart, judgeServices(f), judgeRecords(f), judgeKubeProxy(f)}
+	parts := []Part{agentPart, collectorPart, poolPart, judgeNetwork(f), podPart, judgeServices(f), judgeRecords(f), judgeKubeProxy(f)}
+	return append(parts, judgePolicies(f)...)
 }

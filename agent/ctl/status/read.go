@@ -94,6 +94,7 @@ func (r reader) readCluster(ctx context.Context, c *store.Cluster, f *facts) {
 	f.pods = sourceOf(readPendingPods(ctx, core))
 	f.services = sourceOf(owners.ListServices(ctx, c, fields.Set{"spec.type": string(corev1.ServiceTypeLoadBalancer)}))
 	f.kubeProxy = sourceOf(preflight.ReadKubeProxy(ctx, core, sample))
+	f.hasPolicies = sourceOf(readHasPolicies(ctx, c.Config))
 	if f.snapshot.err != nil {
 		return
 	}

@@ -28,7 +28,7 @@ func (s State) severity() int {
 // PartName names a part of the report.
 type PartName string
 
-// The parts. A cluster has those from Agents to KubeProxy. One host has Pools, Records and those from Store on.
+// The parts. A cluster has those from Agents to Policies. One host has Pools, Records and those from Store on.
 const (
 	Agents    PartName = "Agents"
 	Collector PartName = "Collector"
@@ -38,6 +38,7 @@ const (
 	Services  PartName = "Services"
 	Records   PartName = "Records"
 	KubeProxy PartName = "kube-proxy"
+	Policies  PartName = "Policies"   // only if the cluster has NetworkPolicies or Allod's enforcer
 	APIServer PartName = "API server" // the only part if the API server is unreachable
 	Store     PartName = "Store"
 	DELQueue  PartName = "DEL queue"

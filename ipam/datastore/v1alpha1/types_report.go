@@ -2,7 +2,11 @@
 
 package v1alpha1
 
-import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+import (
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
 
 // NodeReport is the health report of the agent on the node with the same name. The agent writes it only
 // when it changes, so it is outdated while the agent is not running. "kubectl allod status" takes that
@@ -21,6 +25,17 @@ type NodeReport struct {
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 	// +optional
 	Status NodeReportStatus `json:"status,omitzero"`
+}
+
+// LastWrite returns the time at which the report was created or last changed.
+func (r *NodeReport) LastWrite() time.Time {
+	last := r.CreationTimestamp.Time
+	for _, write := range r.ManagedFields {
+		if write.Time != nil && write.Time.After(last) {
+			last = write.Time.Time
+		}
+	}
+	return last
 }
 
 // NodeReportStatus is the content of a NodeReport. It is not a subresource, because only the agent writes the object.

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package status
+
+import (
+	"context"
+	"fmt"
+
+	networkingv1 "k8s.io/api/networking/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/rest"
+
+	"github.com/allod/allod/agent/internal/apiclient"
+	"github.com/allod/allod/agent/internal/enforcement"
+)
+
+// readHasPolicies reports whether any NetworkPolicy exists. It reads the metadata of at most one.
+func readHasPolicies(ctx context.Context, cfg *rest.Config) (bool, error) {
+	api, err := apiclient.Metadata(cfg)
+	if err != nil {
+		return false, err
+	}
+	page, err := api.Resource(networkingv1.SchemeGroupVersion.WithResource("networkpolicies")).List(ctx, metav1.ListOptions{Limit: 1})
+	if err != nil {
+		return false, err
+	}
+	return len(page.Items) > 0, nil
+}
+
+// judgePolicies checks that NetworkPolicies are enforced. It returns no part for a cluster that has neither policies
+// nor Allod's enforcer.
+func judgePolicies(f facts) []Part {
+	for _, needed := range []struct {
+		what string
+		err  error
+	}{{"nodes", f.nodes.err}, {"NodeReports", f.reports.err}, {theRecords, f.snapshot.err}} {
+		switch {
+		case needed.err != nil && f.hasPolicies.value:
+			return []Part{unreadPart(Policies, needed.what, needed.err)}
+		case needed.err != nil: // Other parts report the error.
+			return nil
+		}
+	}
+	known := enforcement.Facts{HasPolicies: f.hasPolicies.value, Config: f.snapshot.value.Settings(), Now: f.now}
+	for _, n := range f.nodes.value {
+		if report := f.reports.value[n.name]; report != nil && n.isReady {
+			reported := enforcement.NodeOf(report)
+			reported.Name, reported.IsOutdated = n.name, f.currentReport(n) == nil
+			known.Nodes = append(known.Nodes, reported)
+		}
+	}
+	v := enforcement.Judge(known)
+	other := known.Config.NetworkPolicyEnforcer
+	mayHaveGaps := f.hasPolicies.err != nil && other == "" && v.Enforcing < v.Nodes
+	if !known.HasPolicies && !v.HasEnforcer && !mayHaveGaps {
+		return nil
+	}
+
+	p := Part{Name: Policies, State: OK, Summary: fmt.Sprintf("enforced on %d/%d nodes", v.Enforcing, v.Nodes)}
+	switch {
+	case other != "":
+		p.State, p.Summary = Unused, "left to "+other
+	case len(known.Nodes) == 0:
+		p.State, p.Summary = Unknown, "no node has reported"
+	case v.Nodes == 0:
+		p.State, p.Summary = Unused, "left to another network"
+	case v.Has(enforcement.NotInstalled):
+		p.Summary = "not enforced"
+	case v.Enforcing < v.Nodes && len(v.Problems) == 0 && known.HasPolicies: // The part Agents reports the outdated reports.
+		p.State = Unknown
+	}
+	if mayHaveGaps {
+		unread := unreadFinding("NetworkPolicies", f.hasPolicies.err)
+		// The roles of an older version lack this permission, and an upgrade must not change the exit code.
+		unread.Tolerated = apierrors.IsForbidden(f.hasPolicies.err)
+		p.Summary = "cannot be read"
+		p.add(unread)
+	}
+	for _, problem := range v.Problems {
+		found := Finding{Code: problem.Code(), State: stateOfPolicyProblem(problem), Cause: problem.Cause(), Nodes: problem.Nodes}
+		found.Next, found.Command = problem.Advice(f.program)
+		p.add(found)
+	}
+	return []Part{p}
+}
+
+// stateOfPolicyProblem returns Failed only if the operator has installed Allod's enforcer and policies depend on it.
+// A cluster that has always run without enforcement gets a warning, so that an upgrade does not change its exit code.
+func stateOfPolicyProblem(p enforcement.Problem) State {
+	isEnforcerAtFault := p.Kind == enforcement.Broken || p.Kind == enforcement.Missing
+	switch {
+	case p.Kind == enforcement.Starting:
+		return Note
+	case p.IsGap && isEnforcerAtFault:
+		return Failed
+	}
+	return Warning
+}

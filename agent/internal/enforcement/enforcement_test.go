@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package enforcement
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+)
+
+var now = time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
+
+// node returns a node with ptp that has had a condition, such as "False/EnforcerDown" or "", for age.
+func node(name, condition string, age time.Duration) Node {
+	status, reason, _ := strings.Cut(condition, "/")
+	return Node{Name: name, Plugin: "ptp", Status: metav1.ConditionStatus(status), Reason: reason, Since: now.Add(-age)}
+}
+
+// summarize returns the problems as "Code[a b]", with "!" after each gap.
+func summarize(v Verdict) string {
+	var all []string
+	for _, p := range v.Problems {
+		text := fmt.Sprint(p.Code(), p.Nodes)
+		if p.IsGap {
+			text += "!"
+		}
+		all = append(all, text)
+	}
+	return strings.Join(all, " ")
+}
+
+func TestJudge(t *testing.T) {
+	const long, short = StartPatience, StartPatience - time.Second
+	works, broken := node("a", "True/OK", long), node("b", "False/KernelUnsupported", 0)
+	with := func(n Node, plugin string) Node {
+		n.Plugin = plugin
+		return n
+	}
+	for name, tt := range map[string]struct {
+		nodes      []Node
+		noPolicies bool
+		other      string
+		want       string
+		unenforced int
+	}{
+		"no enforcer":               {nodes: []Node{node("b", "", long), node("a", "", 0)}, want: "PoliciesNotEnforced[a b]!", unenforced: 2},
+		"no enforcer and no policy": {nodes: []Node{node("a", "", long)}, noPolicies: true},
+		"another enforcer":          {nodes: []Node{node("a", "", long)}, other: "kube-router"},
+		"another network":           {nodes: []Node{with(node("a", "", long), "calico")}},
+		"all nodes enforce":         {nodes: []Node{works}},
+		"half of a migration":       {nodes: []Node{works, with(node("b", "", long), "")}},
+		"a node is left out":        {nodes: []Node{works, node("b", "", long)}, want: "EnforcerMissing[b]!", unenforced: 1},
+		"a kernel lacks a module":   {nodes: []Node{works, broken}, want: "KernelUnsupported[b]!", unenforced: 1},
+		"a fault without policies":  {nodes: []Node{broken, node("c", "", long)}, noPolicies: true, want: "KernelUnsupported[b]"},
+		"a fault beside another enforcer": {
+			nodes: []Node{node("a", "False/OtherEnforcer", long)}, other: "kube-router", want: "OtherEnforcer[a]",
+		},
+		"a rolling restart": {
+			nodes: []Node{works, node("b", "", short), node("c", "False/EnforcerDown", short), node("d", "Unknown/Starting", short)},
+			want:  "EnforcerStarting[b c d]",
+		},
+		"a restart that does not end": {
+			nodes: []Node{node("b", "", long), node("d", "Unknown/Starting", long), node("c", "False/EnforcerDown", long)},
+			want:  "EnforcerDown[c]! Starting[d]! EnforcerMissing[b]!", unenforced: 3,
+		},
+		"a restart on the only node": {nodes: []Node{node("a", "", short).After(works)}, want: "EnforcerStarting[a]"},
+		"a crash loop": {
+			nodes: []Node{node("a", "Unknown/Starting", 0).After(node("a", "False/EnforcerDown", long))}, want: "Starting[a]!", unenforced: 1,
+		},
+		"a clock that is a day ahead": {nodes: []Node{node("a", "False/EnforcerDown", -24*time.Hour)}, want: "EnforcerDown[a]!", unenforced: 1},
+		"warnings of working enforcers": {
+			nodes: []Node{node("a", "True/NoNRI", 0), node("b", "True/ForgedSource", 0)}, noPolicies: true, want: "ForgedSource[b] NoNRI[a]",
+		},
+		"macvlan as the main network": {nodes: []Node{with(works, "macvlan")}, want: "EnforcerBypassed[a]!", unenforced: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := Facts{HasPolicies: !tt.noPolicies, Config: datastore.Config{NetworkPolicyEnforcer: tt.other}, Nodes: tt.nodes, Now: now}
+			for range 2 {
+				if v := Judge(f); summarize(v) != tt.want || v.CountUnenforced() != tt.unenforced {
+					t.Errorf("got %q with %d nodes, want %q with %d", summarize(v), v.CountUnenforced(), tt.want, tt.unenforced)
+				}
+				slices.Reverse(f.Nodes)
+			}
+		})
+	}
+}
+
+func TestWhoseNetwork(t *testing.T) {
+	const multus = `{"plugins": [{"type": "multus-shim"}]}`
+	for name, tt := range map[string]struct {
+		config, reason string
+		// Allod is the pods' network with the setting nodeNetwork, and without it.
+		with, without bool
+	}{
+		"ptp":                      {config: `{"plugins": [{"type": "ptp", "ipam": {"type": "allod"}}, {"type": "portmap"}]}`, with: true, without: true},
+		"bridge":                   {config: `{"plugins": [{"type": "bridge", "ipam": {"type": "allod"}}]}`, with: true, without: true},
+		"the IPAM of Calico":       {config: `{"plugins": [{"type": "calico", "ipam": {"type": "allod"}}]}`},
+		"another IPAM":             {config: `{"plugins": [{"type": "ptp", "ipam": {"type": "host-local"}}]}`},
+		"second networks":          {config: multus, reason: "OtherPodNetwork"},
+		"Multus hides the network": {config: multus, reason: "MultusNetworkUnknown", with: true},
+		"no file":                  {reason: "NoConfiguration", with: true},
+	} {
+		n := NodeOf(&v1alpha1.NodeReport{Status: v1alpha1.NodeReportStatus{
+			CNI: v1alpha1.CNIReport{Config: tt.config}, Conditions: []metav1.Condition{{Type: v1alpha1.ConditionCNIConfigured, Reason: tt.reason}},
+		}})
+		for setting, want := range map[datastore.NodeNetwork]bool{datastore.NetworkEnabled: tt.with, "": tt.without} {
+			if got := n.isOnAllodNetwork(datastore.Config{NodeNetwork: setting}); got != want {
+				t.Errorf("%s with nodeNetwork %q: got %t", name, setting, got)
+			}
+		}
+	}
+}
+
+func TestCauseNamesFewNodesAndTheModule(t *testing.T) {
+	f := Facts{HasPolicies: true, Now: now}
+	for i := range 5000 {
+		n := node(fmt.Sprintf("n%04d", i), "False/KernelUnsupported", 0)
+		n.Message = fmt.Sprintf("Load the module nft_queue (kernel 6.%d).", i)
+		f.Nodes = append(f.Nodes, n)
+	}
+	cause := Judge(f).Problems[0].Cause()
+	for _, word := range []string{"5000 nodes (n0000, ", "4995 more", "nft_queue (kernel 6.0)", "those of n0000"} {
+		if !strings.Contains(cause, word) {
+			t.Errorf("%q lacks %q", cause, word)
+		}
+	}
+}
