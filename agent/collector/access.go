@@ -37,6 +37,7 @@ func requiredAccess(o config.GC) []kube.Access {
 		optional(v1alpha1.Resource(v1alpha1.KindSpaceAffinity), "get", "list", "watch", "create", "update", "delete"),
 		optional(v1alpha1.Resource(v1alpha1.KindSpaceHandle), "get", "list", "watch", "create", "update", "delete"),
 		optional(v1alpha1.Resource(v1alpha1.KindNodeReport), "list", "watch"),
+		optional(policyResource, "list", "watch"),
 		optional(kubefacts.VMResource, "get", "list", "watch"),
 		optional(kubefacts.VMIResource, "get", "list", "watch"),
 		optional(kubefacts.StatefulSetResource, "get", "list", "watch"),

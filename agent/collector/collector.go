@@ -58,13 +58,14 @@ type Collector struct {
 	reserver    *reserver
 	janitor     *endpointJanitor
 	endpoints   *kube.Endpoints
+	policies    *policyChecker
 }
 
 // New returns a Collector. It makes no API call and opens no port. API calls are logged to the file
 // callLog, unless that is empty.
 func New(o config.GC, version, callLog string, log *slog.Logger) (*Collector, error) {
 	c := &Collector{o: o, log: log, registry: prometheus.NewRegistry()}
-	c.process, c.metrics = obs.NewProcess(c.registry, version), gc.NewMetrics(opStatus, opEvent, opOwners, opVMs, opServices, opKeepers, opClaims, opReserve, opEndpoints, opNodes, opSpaces, opReadSpace)
+	c.process, c.metrics = obs.NewProcess(c.registry, version), gc.NewMetrics(opStatus, opEvent, opOwners, opVMs, opServices, opKeepers, opClaims, opReserve, opEndpoints, opNodes, opSpaces, opReadSpace, opPolicies)
 	c.metrics.PerNode = o.PerNodeMetrics
 	c.registry.MustRegister(c.metrics)
 
@@ -171,7 +172,11 @@ func (c *Collector) buildLeaderParts(cfg *rest.Config) error {
 		return err
 	}
 	c.janitor.endpoints = c.endpoints
+	if c.policies, err = c.newPolicyChecker(cfg, store.Store().Config, newEventWriter(client)); err != nil {
+		return err
+	}
 	c.facts.NodesChanged = func() {
+		c.policies.wake()
 		c.reserver.wake()
 		c.janitor.wake()
 		c.spaces.noteAgents()
@@ -256,7 +261,7 @@ func (c *Collector) collect(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	for _, part := range []func(context.Context) error{
 		c.facts.Run, c.followPools, c.spaces.run, c.report.run, c.startPasses,
-		c.services.Run, c.serveServices, c.reserver.run, c.cleanEndpoints,
+		c.services.Run, c.serveServices, c.reserver.run, c.cleanEndpoints, c.policies.run,
 	} {
 		g.Go(func() error { return part(ctx) })
 	}

@@ -19,7 +19,7 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// eventWriter writes Events about pools and Services. client-go's correlator joins Events with the same text and
+// eventWriter writes Events about objects such as pools and Services. client-go's correlator joins Events with the same text and
 // limits the number for each object. client-go's recorder is not used: it writes from a goroutine
 // that nobody can wait for, so it could write without the lease. Calls about different objects may
 // run at the same time.

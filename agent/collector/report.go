@@ -54,6 +54,7 @@ const (
 	opReserve   = "reserve the addresses of nodes and Services"
 	opEndpoints = "clean up TunnelEndpoints"
 	opNodes     = "write the status of a Node"
+	opPolicies  = "check that NetworkPolicies are enforced"
 	opSpaces    = "list the address spaces"
 	opReadSpace = "read an address space" // while this fails, nothing is collected in that space
 )

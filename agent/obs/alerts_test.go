@@ -335,6 +335,19 @@ var alertCases = []struct {
 		c.a.paths.WithLabelValues("NoRoute").Set(0)
 		c.pass(10 * time.Minute)
 	}},
+	{name: "policies are not enforced, and another collector takes over", do: func(c *cluster) {
+		c.gc.unenforced.Set(2)
+		c.pass(7 * time.Minute)
+		c.takeOver()
+		c.gc.unenforced.Set(2)
+		c.pass(5 * time.Minute)
+	}, fires: []string{"AllodNetworkPoliciesNotEnforced"}},
+	{name: "the enforcer is installed five minutes after the first policy", do: func(c *cluster) {
+		c.gc.unenforced.Set(2)
+		c.pass(5 * time.Minute)
+		c.gc.unenforced.Set(0)
+		c.pass(15 * time.Minute)
+	}},
 	{name: "Calico exports leaks under the same names", do: func(c *cluster) {
 		calico := c.collector("c", "calico-kube-controllers")
 		calico.leads, calico.pools, calico.nodes = true, c.gc.pools, c.gc.nodes

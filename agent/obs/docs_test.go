@@ -17,6 +17,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"sigs.k8s.io/yaml"
 
+	"github.com/allod/allod/agent/internal/enforcement"
 	"github.com/allod/allod/agent/node/network"
 	"github.com/allod/allod/agent/node/probe"
 	"github.com/allod/allod/agent/node/report"
@@ -38,6 +39,7 @@ func modes(t *testing.T) map[string]*prometheus.Registry {
 	p.calls.WithLabelValues("get", "pods")
 	m.PerNode = true
 	collector.MustRegister(m)
+	enforcement.NewGauge(collector)
 	none := pool.UsageOf(netip.MustParsePrefix("10.0.0.0/24"), pool.Unassignable{}, nil, nil)
 	m.Scanned(gc.Snapshot{Pools: []gc.PoolUse{{Usage: none, Ranges: []gc.RangeUse{{Usage: none}}}}, Nodes: []gc.NodeUse{{}}}, time.Second)
 	m.Services(map[string]int{"Assigned": 1})

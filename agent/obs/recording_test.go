@@ -21,6 +21,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
+	"github.com/allod/allod/agent/internal/enforcement"
 	"github.com/allod/allod/agent/node/network"
 	"github.com/allod/allod/agent/node/report"
 	"github.com/allod/allod/gc"
@@ -237,12 +238,14 @@ type simCollector struct {
 	nodes  []gc.NodeUse
 	leaks  func() []time.Duration // for each leak the time since its owner was gone; may be nil
 	failed int                    // in a minute
+
+	unenforced prometheus.Gauge
 }
 
 // collector starts a replica that stands by. It replaces the node's present one.
 func (r *recording) collector(node, pod string) *simCollector {
 	registry := prometheus.NewRegistry()
-	c := &simCollector{Metrics: gc.NewMetrics("watch"), node: node}
+	c := &simCollector{Metrics: gc.NewMetrics("watch"), node: node, unenforced: enforcement.NewGauge(registry)}
 	registry.MustRegister(c.Metrics)
 	r.targets[node+":12465"] = target{pod: pod, process: registry, each: func() {
 		c.Lead(c.leads)

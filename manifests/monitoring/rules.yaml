@@ -231,6 +231,15 @@ spec:
         summary: '{{ $value }} nodes send unencrypted pod traffic, although WireGuard is preferred'
         description: 'A node lacks WireGuard, or a firewall blocks its UDP port. To see the node and the cause: kubectl allod show tunnels'
         runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodtrafficnotencrypted
+    # The collector leaves out enforcers that are restarting. The range bridges a change of its leader.
+    - alert: AllodNetworkPoliciesNotEnforced
+      expr: max(max_over_time(ipam_network_policy_unenforced_nodes{job=~".*allod.*"}[3m])) > 0
+      for: 10m
+      labels: { severity: warning }
+      annotations:
+        summary: 'NetworkPolicies are not enforced on {{ $value }} nodes'
+        description: 'Allod''s policy enforcer is not installed or does not work there. To see the nodes and what to do: kubectl allod status'
+        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodnetworkpoliciesnotenforced
     - alert: AllodKernelFeatureMissing
       expr: max by (namespace, instance, node) (max_over_time(ipam_tunnel_kernel_feature_missing{job=~".*allod.*"}[5m])) > 0
       for: 10m

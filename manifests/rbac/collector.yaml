@@ -37,7 +37,7 @@ rules:
   verbs: [get, list, watch, create, update, delete]   # create: for Services, and for a VM whose IPAMHandle was deleted
 - apiGroups: [ipam.allod.io]
   resources: [nodereports]
-  verbs: [list, watch]                                # a pool's new feature waits until all agents report it
+  verbs: [list, watch]                                # the features of the agents, and whether they enforce NetworkPolicies
 - apiGroups: [kubevirt.io]
   resources: [virtualmachines, virtualmachineinstances]
   verbs: [get, list, watch]                           # used only while a VM has an address
@@ -62,8 +62,11 @@ rules:
 - apiGroups: [networking.k8s.io]
   resources: [servicecidrs]
   verbs: [list, watch]                                # to find a pool with addresses of Services
+- apiGroups: [networking.k8s.io]
+  resources: [networkpolicies]
+  verbs: [list, watch]                                # metadata only, to warn if nothing enforces them
 # Events about pools are in the namespace "default", because pools have no namespace. Events about a
-# Service are in its namespace.
+# Service or a NetworkPolicy are in its namespace.
 - apiGroups: [""]
   resources: [events]
   verbs: [create, patch]

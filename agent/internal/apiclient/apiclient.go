@@ -9,6 +9,7 @@ import (
 	"regexp"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/runtime/serializer"
 	"k8s.io/client-go/dynamic"
@@ -19,6 +20,8 @@ import (
 	core "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/rest"
+
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
 var userinfo = regexp.MustCompile(`://[^/\s"'@]*@`)
@@ -90,6 +93,15 @@ func REST(cfg *rest.Config, group schema.GroupVersion, codecs serializer.CodecFa
 	cfg.AcceptContentTypes, cfg.ContentType = contentType, contentType
 	cfg.NegotiatedSerializer = codecs.WithoutConversion()
 	return newClient(cfg, rest.RESTClientFor)
+}
+
+// AllodREST is [REST] for Allod's own group.
+func AllodREST(cfg *rest.Config) (*rest.RESTClient, error) {
+	own := runtime.NewScheme()
+	if err := v1alpha1.AddToScheme(own); err != nil {
+		return nil, err
+	}
+	return REST(cfg, v1alpha1.GroupVersion, serializer.NewCodecFactory(own), runtime.ContentTypeJSON)
 }
 
 // CoreREST is [REST] for the core group.

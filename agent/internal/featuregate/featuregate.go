@@ -15,7 +15,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/runtime/serializer"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
 
@@ -147,11 +146,7 @@ func (c Cluster) newSources(log *slog.Logger, changed func()) (*kubewatch.Object
 	if err != nil {
 		return nil, nil, err
 	}
-	scheme := runtime.NewScheme()
-	if err := v1alpha1.AddToScheme(scheme); err != nil {
-		return nil, nil, err
-	}
-	own, err := apiclient.REST(c.API, v1alpha1.GroupVersion, serializer.NewCodecFactory(scheme), runtime.ContentTypeJSON)
+	own, err := apiclient.AllodREST(c.API)
 	if err != nil {
 		return nil, nil, err
 	}
