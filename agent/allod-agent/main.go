@@ -15,6 +15,7 @@ import (
 	"github.com/allod/allod/agent/collector"
 	"github.com/allod/allod/agent/ctl"
 	"github.com/allod/allod/agent/ctl/host"
+	"github.com/allod/allod/agent/netpol"
 	"github.com/allod/allod/agent/node"
 	"github.com/allod/allod/agent/node/query"
 	"github.com/allod/allod/agent/setup"
@@ -42,7 +43,7 @@ If something does not work, start with "allod-agent status".`,
 		OpenEmbedded: host.OpenStore,
 	})
 	// These commands do not have the flags of the operator's commands.
-	modes := append(setup.Commands(version), node.Command(version), node.DirectCommand(version), query.Command(), collector.Command(version))
+	modes := append(setup.Commands(version), node.Command(version), node.DirectCommand(version), query.Command(), collector.Command(version), netpol.Command(version))
 	ctl.AddGroup(root, "Run on a host or node", modes...)
 	return root
 }

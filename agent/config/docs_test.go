@@ -22,7 +22,7 @@ func TestModeDocs(t *testing.T) {
 		t.Fatal(err)
 	}
 	fresh := string(raw)
-	for mode, settings := range map[string][]setting{"node": new(Node).settings(), "gc": new(GC).settings()} {
+	for mode, settings := range map[string][]setting{"node": new(Node).settings(), "gc": new(GC).settings(), "network-policy": new(NetworkPolicy).settings()} {
 		start, end := "<!-- generated: "+mode+" -->\n", "<!-- end -->\n"
 		before, rest, found := strings.Cut(fresh, start)
 		_, after, closed := strings.Cut(rest, end)

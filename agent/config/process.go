@@ -28,7 +28,7 @@ func (p *Process) settings(httpAddress string) []setting {
 // Log returns the settings of the log.
 func (p *Process) Log() (level slog.Level, format string) { return p.LogLevel, p.LogFormat }
 
-// Mode is implemented by the settings of a long-running mode: Node and GC.
+// Mode is implemented by the settings of a long-running mode: Node, GC and NetworkPolicy.
 type Mode interface {
 	slog.LogValuer
 	Load(cmd *cobra.Command) error

@@ -166,7 +166,7 @@ func parseFile(path string, raw []byte, all []setting) (map[string]fileSetting, 
 	// The content of a YAML mapping alternates between keys and values.
 	for i := 0; i+1 < len(top.Content); i += 2 {
 		key, value := top.Content[i], top.Content[i+1]
-		list, isList := decodeClasses(known[key.Value], value)
+		list, isList := decodeList(known[key.Value], value)
 		problem := ""
 		switch first, isRepeated := lines[key.Value]; {
 		case known[key.Value] == nil:
@@ -187,10 +187,9 @@ func parseFile(path string, raw []byte, all []setting) (map[string]fileSetting, 
 	return lines, errors.Join(errs...)
 }
 
-// decodeClasses returns the entries of node, if target takes a list and node is a YAML list of strings.
-func decodeClasses(target value, node *yaml.Node) (list Classes, ok bool) {
-	_, takesList := target.(field[Classes])
-	if !takesList || node.Kind != yaml.SequenceNode {
+// decodeList returns the entries of node, if target takes a list and node is a YAML list of strings.
+func decodeList(target value, node *yaml.Node) (list Classes, ok bool) {
+	if !takesList(target) || node.Kind != yaml.SequenceNode {
 		return nil, false
 	}
 	if err := node.Decode(&list); err != nil {
@@ -199,12 +198,19 @@ func decodeClasses(target value, node *yaml.Node) (list Classes, ok bool) {
 	return list, len(list) == len(node.Content) // Decode drops null entries.
 }
 
+func takesList(v value) bool {
+	switch v.(type) {
+	case field[Classes], field[SourceGrants]:
+		return true
+	}
+	return false
+}
+
 // textSettings returns the names of the settings whose value is text, even if it looks like a number.
 func textSettings(all []setting) []string {
 	var names []string
 	for _, s := range all {
-		switch s.value.(type) {
-		case field[string], field[Classes]:
+		if _, isText := s.value.(field[string]); isText || takesList(s.value) {
 			names = append(names, s.name)
 		}
 	}

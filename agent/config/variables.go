@@ -56,7 +56,7 @@ func unknownVariablesIn(environment []string) (warnings []string) {
 // knownVariables returns the variables of all commands, because the containers of a pod share one ConfigMap.
 func knownVariables() []string {
 	names := []string{EnvConfig, EnvDatastore, EnvDatastorePath, EnvKubeconfig, EnvCallLog, agentapi.EnvInUse}
-	for _, s := range slices.Concat(new(Node).settings(), new(GC).settings()) {
+	for _, s := range slices.Concat(new(Node).settings(), new(GC).settings(), new(NetworkPolicy).settings()) {
 		names = append(names, s.envName())
 	}
 	for _, flagAndVariable := range installEnv {

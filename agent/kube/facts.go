@@ -50,12 +50,6 @@ func NewFacts(cfg *rest.Config, node string, log *slog.Logger) (*Facts, error) {
 	if err != nil {
 		return nil, err
 	}
-	// The kubelet asks for the same form. So the API server encodes each change once for both.
-	whole, err := apiclient.CoreREST(cfg, runtime.ContentTypeProtobuf)
-	if err != nil {
-		return nil, err
-	}
-	pods := cache.NewListWatchFromClient(whole, "pods", "", fields.OneTermEqualSelector("spec.nodeName", node))
 	self := metadataListWatch(live.client, "nodes", fields.OneTermEqualSelector("metadata.name", node))
 	namespaces := metadataListWatch(live.client, "namespaces", fields.Everything())
 	f := &Facts{
@@ -64,7 +58,10 @@ func NewFacts(cfg *rest.Config, node string, log *slog.Logger) (*Facts, error) {
 		namespaces:     kubewatch.New(watchSource("namespaces", namespaces, trimMetadata, log)),
 		namespaceAsked: make(chan struct{}),
 	}
-	ofPods := watchSource("pods", pods, podStateOf, log)
+	ofPods, err := PodSource(cfg, node, log)
+	if err != nil {
+		return nil, err
+	}
 	ofPods.Changed = func() {
 		if f.PodsChanged != nil {
 			f.PodsChanged()
@@ -72,6 +69,17 @@ func NewFacts(cfg *rest.Config, node string, log *slog.Logger) (*Facts, error) {
 	}
 	f.pods = kubewatch.New(ofPods)
 	return f, nil
+}
+
+// PodSource describes the watch of the pods of one node, by namespace/name.
+func PodSource(cfg *rest.Config, node string, log *slog.Logger) (kubewatch.Source[string, PodState], error) {
+	// The kubelet asks for the same form. So the API server encodes each change once for both.
+	whole, err := apiclient.CoreREST(cfg, runtime.ContentTypeProtobuf)
+	if err != nil {
+		return kubewatch.Source[string, PodState]{}, err
+	}
+	pods := cache.NewListWatchFromClient(whole, "pods", "", fields.OneTermEqualSelector("spec.nodeName", node))
+	return watchSource("pods", pods, podStateOf, log), nil
 }
 
 // Live returns the Reader for questions that no watch may answer.

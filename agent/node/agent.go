@@ -21,6 +21,7 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/netpol"
 	"github.com/allod/allod/agent/node/network"
 	"github.com/allod/allod/agent/node/probe"
 	"github.com/allod/allod/agent/node/report"
@@ -72,6 +73,7 @@ type Agent struct {
 
 	reporter *report.Reporter
 	prober   *probe.Prober
+	enforcer *netpol.Observer
 }
 
 // NewAgent returns an Agent. It makes no call and does not listen. callLog is the file of the log
@@ -326,7 +328,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	for _, part := range []func(context.Context) error{
 		a.spaces.run, a.facts.Run, a.rights.Run,
 		withCause(journal.ByTunnel, a.network.Run),
-		withCause(journal.ByMigration, a.monitor.Run), a.reporter.Run, a.prober.Run,
+		withCause(journal.ByMigration, a.monitor.Run), a.reporter.Run, a.prober.Run, a.enforcer.Run,
 		func(ctx context.Context) error { return a.queue.Run(ctx, a.backend.replayQueuedDel) },
 		func(ctx context.Context) error { return a.backend.finishAcquisitions(ctx, a.acquisitions) },
 		func(ctx context.Context) error { return a.pace.Run(ctx, a.reachAPIServer) },

@@ -12,6 +12,7 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/netpol"
 	"github.com/allod/allod/agent/node/probe"
 	"github.com/allod/allod/agent/node/probe/sockets"
 	"github.com/allod/allod/agent/node/report"
@@ -26,6 +27,7 @@ func (a *Agent) buildReporter(version string) (err error) {
 		Interval: a.settings.Network.ProbeInterval, Wire: sockets.Wire{}, Topology: a.network.Topology,
 		Changed: func() { a.reporter.Hurry() }, Gauge: probe.NewGauge(a.registry), Log: a.log,
 	}
+	a.enforcer = &netpol.Observer{Facts: a.facts, Changed: func() { a.reporter.Hurry() }, Log: a.log}
 	features := []string{v1alpha1.FeatureHistory}
 	for _, f := range pool.KnownFeatures() {
 		features = append(features, string(f))
@@ -36,7 +38,7 @@ func (a *Agent) buildReporter(version string) (err error) {
 	}
 	a.reporter, err = report.New(report.Agent{
 		Node: a.settings.Name, Version: version, PodUID: a.settings.PodUID,
-		Features: features, Paths: paths,
+		Features: features, Paths: paths, Enforcer: a.enforcer.State,
 		NodeUID: func(ctx context.Context) (string, error) {
 			node, err := a.facts.Node(ctx, a.settings.Name)
 			return node.UID, err

@@ -127,13 +127,33 @@ func (s side) loadAddress(like netip.Addr) *expr.Payload {
 // matchPrefix matches packets whose address is in p. It uses no set, because iptables cannot list a chain
 // with sets.
 func (s side) matchPrefix(p netip.Prefix) rule {
-	mask := netipx.PrefixIPNet(p).Mask
-	return rule{
-		s.loadAddress(p.Addr()),
-		&expr.Bitwise{SourceRegister: 1, DestRegister: 1, Len: uint32(len(mask)), Mask: mask, Xor: make([]byte, len(mask))},
-		matchBytes(p.Addr().AsSlice()),
-	}
+	return rule{s.loadAddress(p.Addr()), keepBits(netipx.PrefixIPNet(p).Mask), matchBytes(p.Addr().AsSlice())}
 }
+
+func matchProtocol(protocol byte) rule {
+	return rule{&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: 1}, matchBytes([]byte{protocol})}
+}
+
+func loadTransport(offset, size uint32) *expr.Payload {
+	return &expr.Payload{DestRegister: 1, Base: expr.PayloadBaseTransportHeader, Offset: offset, Len: size}
+}
+
+func keepBits(mask []byte) *expr.Bitwise {
+	return &expr.Bitwise{SourceRegister: 1, DestRegister: 1, Len: uint32(len(mask)), Mask: mask, Xor: make([]byte, len(mask))}
+}
+
+// paddedName returns a link's name as a register holds it.
+func paddedName(link string) []byte {
+	name := make([]byte, unix.IFNAMSIZ)
+	copy(name, link)
+	return name
+}
+
+func differsFrom(data []byte) *expr.Cmp { return &expr.Cmp{Op: expr.CmpOpNeq, Register: 1, Data: data} }
+
+func goTo(chain string) rule { return rule{&expr.Verdict{Kind: expr.VerdictGoto, Chain: chain}} }
+
+func dropVerdict() *expr.Verdict { return &expr.Verdict{Kind: expr.VerdictDrop} }
 
 func matchBytes(data []byte) *expr.Cmp { return &expr.Cmp{Op: expr.CmpOpEq, Register: 1, Data: data} }
 

@@ -37,6 +37,15 @@ type chain struct {
 	rules []rule
 }
 
+func addChains(conn *nftables.Conn, chains ...chain) {
+	for _, c := range chains {
+		conn.AddChain(c.Chain)
+		for _, r := range c.rules {
+			conn.AddRule(&nftables.Rule{Table: c.Table, Chain: c.Chain, Exprs: r})
+		}
+	}
+}
+
 // chainsOf returns the content of t.
 func chainsOf(t tunnel.Table) (chains []chain) {
 	add := func(name string, kind nftables.ChainType, hook *nftables.ChainHook, priority nftables.ChainPriority, rules []rule) {
@@ -64,12 +73,10 @@ func chainsOf(t tunnel.Table) (chains []chain) {
 func masqueradeRules(t tunnel.Table) (rules []rule) {
 	masquerade := &expr.Masq{FullyRandom: t.RandomPorts}
 	for _, a := range t.Sources {
-		name := make([]byte, unix.IFNAMSIZ)
-		copy(name, a.Link)
 		rules = append(rules, slices.Concat( // oifname LINK fib saddr type local ip saddr != SOURCE masquerade
-			rule{&expr.Meta{Key: expr.MetaKeyOIFNAME, Register: 1}, matchBytes(name)},
+			rule{&expr.Meta{Key: expr.MetaKeyOIFNAME, Register: 1}, matchBytes(paddedName(a.Link))},
 			matchOwnSource(),
-			rule{source.loadAddress(a.Prefix.Addr()), &expr.Cmp{Op: expr.CmpOpNeq, Register: 1, Data: a.Prefix.Addr().AsSlice()}, masquerade},
+			rule{source.loadAddress(a.Prefix.Addr()), differsFrom(a.Prefix.Addr().AsSlice()), masquerade},
 		))
 	}
 	return append(rules, natRules(t, masquerade)...)
@@ -124,7 +131,7 @@ func untranslatedRules(t tunnel.Table) []rule {
 // missedRules drop a pod's packets. The first counter is for tracked connections, see [CountStuckPackets], and
 // the second for invalid and untracked packets.
 func missedRules() []rule {
-	drop := &expr.Verdict{Kind: expr.VerdictDrop}
+	drop := dropVerdict()
 	return []rule{
 		append(matchOwnSource(), acceptVerdict()), // gateways and tunnel addresses lie in pools too
 		append(matchDirection(originalDirection), &expr.Counter{}, drop),
@@ -148,15 +155,11 @@ func notrackRules(t tunnel.Table) []rule {
 	if t.Port == 0 {
 		return nil
 	}
-	udp := func(offset, size uint32) *expr.Payload {
-		return &expr.Payload{DestRegister: 1, Base: expr.PayloadBaseTransportHeader, Offset: offset, Len: size}
-	}
-	return []rule{{
-		&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: 1}, matchBytes([]byte{unix.IPPROTO_UDP}),
-		udp(2, 2), matchBytes(binary.BigEndian.AppendUint16(nil, uint16(t.Port))), // the destination port
-		udp(8, 8), matchBytes(binary.BigEndian.AppendUint32([]byte{0x08, 0, 0, 0}, uint32(t.VNI)<<8)), // the VXLAN header
+	return []rule{append(matchProtocol(unix.IPPROTO_UDP),
+		loadTransport(2, 2), matchBytes(binary.BigEndian.AppendUint16(nil, uint16(t.Port))), // the destination port
+		loadTransport(8, 8), matchBytes(binary.BigEndian.AppendUint32([]byte{0x08, 0, 0, 0}, uint32(t.VNI)<<8)), // the VXLAN header
 		&expr.Notrack{},
-	}}
+	)}
 }
 
 // readTable returns Allod's table of a family: the wanted Table if the kernel has exactly its chains and rules,
@@ -205,12 +208,7 @@ func putTable(old *tunnel.Table, t tunnel.Table) error {
 		}
 		conn.DelTable(table)
 		conn.AddTable(table)
-		for _, c := range chainsOf(t) {
-			conn.AddChain(c.Chain)
-			for _, r := range c.rules {
-				conn.AddRule(&nftables.Rule{Table: table, Chain: c.Chain, Exprs: r})
-			}
-		}
+		addChains(conn, chainsOf(t)...)
 		return nil
 	})
 	if isAny(err, unix.ENOENT, unix.EOPNOTSUPP, unix.EPROTONOSUPPORT, unix.EAFNOSUPPORT) {

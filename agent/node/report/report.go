@@ -13,9 +13,11 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
+	"github.com/allod/allod/agent/netpol"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/wake"
@@ -46,6 +48,8 @@ type Agent struct {
 	// Paths returns the latest results of the probes, in a stable order. It must not block. Call
 	// [Reporter.Hurry] when they change. If Paths is nil, the agent does not probe.
 	Paths func() []v1alpha1.PathProbe
+	// Enforcer returns the state of the node's policy enforcer. It must not block. It may be nil.
+	Enforcer func() netpol.State
 
 	API      *rest.Config
 	Registry prometheus.Registerer
@@ -120,13 +124,22 @@ func (r *Reporter) collectStatus(ctx context.Context, agentHealthy metav1.Condit
 		peersReachable = judgePaths(paths)
 	}
 	cni, cniConfigured := r.readCNIFacts(ctx).judge()
+	conditions := []metav1.Condition{agentHealthy, cniConfigured, judgeSettings(r.agent.IgnoredSettings), peersReachable}
+	if r.agent.Enforcer != nil {
+		if s := r.agent.Enforcer(); s != (netpol.State{}) {
+			conditions = append(conditions, newCondition(v1alpha1.ConditionNetworkPolicyEnforced, s.Status, s.Reason, s.Message))
+		}
+	}
 	return v1alpha1.NodeReportStatus{
 		Version: r.agent.Version, PodUID: r.agent.PodUID, Features: r.agent.Features, CNI: cni, Paths: fitPaths(paths),
-		Conditions: []metav1.Condition{agentHealthy, cniConfigured, judgeSettings(r.agent.IgnoredSettings), peersReachable},
+		Conditions: conditions,
 	}
 }
 
 func (r *Reporter) setGauge(conditions []metav1.Condition) {
+	if meta.FindStatusCondition(conditions, v1alpha1.ConditionNetworkPolicyEnforced) == nil {
+		r.gauge.DeleteLabelValues(v1alpha1.ConditionNetworkPolicyEnforced)
+	}
 	for _, c := range conditions {
 		var failed float64
 		if c.Status == metav1.ConditionFalse {

@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package netpol
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/ipam/plaintext"
+)
+
+const (
+	programName = "kube-network-policies"
+	// queueNumber differs from the program's default, so that another copy of it can be told from ours.
+	queueNumber = 12466
+	// nriSocket is where the program looks for the container runtime.
+	nriSocket = "/var/run/nri/nri.sock"
+)
+
+func findProgram() (string, error) {
+	self, err := os.Executable()
+	if err != nil {
+		return "", err
+	}
+	path := filepath.Join(filepath.Dir(self), programName)
+	if _, err := exec.LookPath(path); err != nil {
+		return "", fmt.Errorf("the program %s is missing or not executable; run this command from Allod's image, which has it", path)
+	}
+	return path, nil
+}
+
+// arguments never lets the program fail open, because it would then also allow what overflows its queue, and any
+// pod could flood its way past a policy. The supervisor fails open in its place.
+func arguments(settings config.NetworkPolicy) []string {
+	return []string{
+		"--hostname-override=" + settings.NodeName, "--kubeconfig=" + settings.Kubeconfig, "--fail-open=false",
+		"--nfqueue-id=" + strconv.Itoa(queueNumber), "--metrics-bind-address=" + settings.EnforcerMetricsAddress,
+	}
+}
+
+// child is one run of kube-network-policies.
+type child struct {
+	started time.Time
+	// kill ends it without its own cleanup, which would open all connections.
+	kill  context.CancelFunc
+	ended chan struct{}
+	err   error // valid after ended is closed
+
+	mu   sync.Mutex
+	news news
+}
+
+// startChild calls changed after the child has ended. The child outlives ctx.
+func startChild(ctx context.Context, path string, args []string, log *slog.Logger, changed func()) *child {
+	ctx, kill := context.WithCancel(context.WithoutCancel(ctx))
+	c := &child{started: time.Now(), kill: kill, ended: make(chan struct{})}
+	go func() {
+		defer changed()
+		defer close(c.ended)
+		// The kernel sends Pdeathsig when the thread ends that started the process.
+		runtime.LockOSThread()
+		defer runtime.UnlockOSThread()
+		cmd := exec.CommandContext(ctx, path, args...)
+		cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setpgid: true}
+		var output io.Reader
+		if output, c.err = cmd.StderrPipe(); c.err != nil {
+			return
+		}
+		if c.err = cmd.Start(); c.err != nil {
+			return
+		}
+		c.followLog(ctx, bufio.NewReader(output), log.With("component", programName))
+		c.err = cmd.Wait()
+	}()
+	return c
+}
+
+func (c *child) followLog(ctx context.Context, output *bufio.Reader, log *slog.Logger) {
+	for {
+		line, err := output.ReadString('\n')
+		if line = strings.TrimSpace(line); line != "" {
+			level, text := parseLogLine(line)
+			log.Log(ctx, level, text)
+			c.mu.Lock()
+			c.news = c.news.after(level, text)
+			c.mu.Unlock()
+		}
+		if err != nil {
+			return
+		}
+	}
+}
+
+func (c *child) hasEnded() bool {
+	select {
+	case <-c.ended:
+		return true
+	default:
+		return false
+	}
+}
+
+func (c *child) stop() {
+	c.kill()
+	<-c.ended
+}
+
+func (c *child) latestNews() news {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.news
+}
+
+var klogHeader = regexp.MustCompile(`^([IWEF])\d{4} [^\]]*\] ?`)
+
+// parseLogLine lowers the program's information to debug, because it writes two lines for each change of a pod.
+func parseLogLine(line string) (level slog.Level, text string) {
+	header := klogHeader.FindStringSubmatch(line)
+	switch {
+	case header == nil: // a panic
+		return slog.LevelWarn, line
+	case header[1] == "I":
+		return slog.LevelDebug, line[len(header[0]):]
+	case header[1] == "W":
+		return slog.LevelWarn, line[len(header[0]):]
+	}
+	return slog.LevelError, line[len(header[0]):]
+}
+
+// news is what the program has said about itself. Its log is the only source.
+type news struct {
+	hasNRI       bool
+	lacksNRIIPs  bool // the runtime does not pass the addresses of pods
+	hasLeftNRI   bool // it no longer tries to connect
+	hasFailed    bool // it keeps running, but judges no packet
+	latestReason string
+}
+
+func (n news) after(level slog.Level, text string) news {
+	const maxReason = 300
+	switch {
+	case strings.HasPrefix(text, "Synchronized state with the runtime"):
+		n.hasNRI = true
+	case strings.HasPrefix(text, "Connection to the runtime lost"):
+		n.hasNRI = false
+	case strings.HasPrefix(text, "nri plugin exited, restart to"):
+		n.hasNRI, n.hasLeftNRI = false, true
+	case strings.HasPrefix(text, "can not get network namespace"):
+		n.lacksNRIIPs = true
+	case strings.Contains(text, "dataplane controller failed"):
+		n.hasFailed = true
+	}
+	if level == slog.LevelError || strings.HasPrefix(text, "panic:") {
+		n.latestReason = plaintext.Shorten(text, maxReason)
+	}
+	return n
+}
+
+// explain adds the program's last error to cause.
+func (n news) explain(cause string) string {
+	if n.latestReason == "" {
+		return cause
+	}
+	return cause + "; its last error: " + n.latestReason
+}

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package netpol runs kube-network-policies on a node, and adds what that program lacks: a filter against
+// forged source addresses, protection for new pods, repair of lost rules, and a report of its state.
+// docs/design/network-policy.md has the reasons.
+package netpol
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/spf13/cobra"
+	"golang.org/x/sync/errgroup"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/obs"
+)
+
+// Command returns "allod-agent network-policy".
+func Command(version string) *cobra.Command {
+	var settings config.NetworkPolicy
+	cmd := &cobra.Command{
+		Use:   "network-policy",
+		Short: "Enforce NetworkPolicies on this node",
+		Long: `Enforce NetworkPolicies on this node, until stopped.
+
+It runs the program kube-network-policies from its own directory, and drops packets that
+pods send from addresses that are not theirs. More: docs/network-policy.md.`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			log, callLog, err := obs.Begin(cmd, version, &settings)
+			if err != nil {
+				return err
+			}
+			return run(cmd.Context(), settings, version, callLog, log)
+		},
+	}
+	settings.AddFlags(cmd)
+	return cmd
+}
+
+func run(ctx context.Context, settings config.NetworkPolicy, version, callLog string, log *slog.Logger) error {
+	agent := "allod-agent/" + version + " (network-policy)"
+	cfg, err := kube.InCluster(agent) // a kubeconfig replaces both results
+	if settings.Kubeconfig != "" {
+		cfg, err = kube.Config(settings.Kubeconfig, agent)
+	}
+	if err != nil {
+		return err
+	}
+	registry := prometheus.NewRegistry()
+	cfg.Wrap(obs.NewProcess(registry, version).CountCalls)
+	if callLog != "" {
+		if err := kube.LogCalls(cfg, callLog); err != nil {
+			return err
+		}
+	}
+	s, err := newSupervisor(settings, cfg, log)
+	if err != nil {
+		return err
+	}
+	defer s.kernel.Close()
+	socket, err := listenForAgent(ctx)
+	if err != nil {
+		return err
+	}
+	defer socket.Close()
+	web, err := new(net.ListenConfig).Listen(ctx, "tcp", settings.HTTPAddress)
+	if err != nil {
+		return fmt.Errorf("http-address: %w", err)
+	}
+	server := obs.Server{Metrics: registry, Pprof: settings.Pprof, Log: log, Ready: []obs.Check{
+		{Name: "enforcer", Run: func(context.Context) error {
+			if state := s.currentState(); state.Status != metav1.ConditionTrue {
+				return errors.New(state.Message)
+			}
+			return nil
+		}},
+	}}
+	go answerAgent(socket, s.currentState) // until the rules are dealt with, and the socket is closed
+	g, ctx := errgroup.WithContext(ctx)
+	g.Go(func() error { s.pods.Run(ctx); return nil })
+	g.Go(func() error { return server.Serve(ctx, web) })
+	g.Go(func() error { return s.run(ctx) })
+	return g.Wait()
+}

@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package netpol
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"time"
+
+	"golang.org/x/sys/unix"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// State is the content of the NodeReport's condition NetworkPolicyEnforced. The zero State means that the node
+// has no enforcer.
+type State struct {
+	Status  metav1.ConditionStatus `json:"status"`
+	Reason  string                 `json:"reason"`
+	Message string                 `json:"message"`
+}
+
+func starting() State {
+	return State{metav1.ConditionUnknown, "Starting", "The enforcer is starting."}
+}
+
+func down(cause string) State {
+	return State{metav1.ConditionFalse, "EnforcerDown", cause + ". Read the log of the pod allod-network-policy on this node."}
+}
+
+// socketName is where the enforcer tells the node agent its State. The socket is abstract, so the two pods need
+// no shared directory, and the enforcer needs no permission to write to the API server.
+const socketName = "@allod-network-policy"
+
+// socketTimeout limits each end's wait for the other.
+const socketTimeout = 5 * time.Second
+
+func listenForAgent(ctx context.Context) (net.Listener, error) {
+	socket, err := new(net.ListenConfig).Listen(ctx, "unix", socketName)
+	if errors.Is(err, unix.EADDRINUSE) {
+		return nil, fmt.Errorf("another enforcer runs on this node, and holds the socket %s; stop it first", socketName)
+	}
+	return socket, err
+}
+
+// answerAgent writes the state to each connection, until socket is closed.
+func answerAgent(socket net.Listener, state func() State) {
+	for {
+		conn, err := socket.Accept()
+		if err != nil {
+			return
+		}
+		_ = conn.SetDeadline(time.Now().Add(socketTimeout))
+		_ = json.NewEncoder(conn).Encode(state()) // the agent asks again
+		_ = conn.Close()
+	}
+}
+
+// errNotRunning means that no enforcer listens at the socket.
+var errNotRunning = errors.New("the enforcer is not running")
+
+func askEnforcer(ctx context.Context) (s State, err error) {
+	const maxAnswer = 16 << 10
+	conn, err := (&net.Dialer{Timeout: socketTimeout}).DialContext(ctx, "unix", socketName)
+	if errors.Is(err, unix.ECONNREFUSED) {
+		return s, errNotRunning
+	}
+	if err != nil {
+		return s, err
+	}
+	defer conn.Close()
+	if unixConn, ok := conn.(*net.UnixConn); !ok || !hasOwnUser(unixConn) {
+		return s, errNotRunning // any process in the node's network can take the name
+	}
+	_ = conn.SetDeadline(time.Now().Add(socketTimeout))
+	err = json.NewDecoder(io.LimitReader(conn, maxAnswer)).Decode(&s)
+	return s, err
+}
+
+// hasOwnUser reports whether the other end of conn runs as the same user as this process.
+func hasOwnUser(conn *net.UnixConn) (isSame bool) {
+	if raw, err := conn.SyscallConn(); err == nil {
+		_ = raw.Control(func(fd uintptr) {
+			peer, err := unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED)
+			isSame = err == nil && int(peer.Uid) == os.Geteuid()
+		})
+	}
+	return isSame
+}

@@ -1,0 +1,280 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package netpol
+
+import (
+	"context"
+	"log/slog"
+	"reflect"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/metadata"
+	"k8s.io/client-go/rest"
+
+	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/internal/apiclient"
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/ipam/wake"
+	"github.com/allod/allod/tunnel/kernel"
+)
+
+const (
+	daemonSetName = "allod-network-policy"
+	// passInterval is the time between two comparisons with the kernel.
+	passInterval = 2 * time.Second
+	// shortInterval replaces passInterval while kube-network-policies starts or seems to have lost its rules.
+	shortInterval = 100 * time.Millisecond
+	// moduleInterval is the time between two searches for a missing kernel module.
+	moduleInterval = 30 * time.Second
+)
+
+// supervisor keeps the node's rules and kube-network-policies in the wanted state.
+type supervisor struct {
+	settings config.NetworkPolicy
+	api      metadata.Interface
+	pods     *kubewatch.Objects[string, kube.PodState]
+	kernel   *kernel.Kernel
+	log      *slog.Logger
+	wake     wake.Signal
+
+	knowsPods atomic.Bool
+	state     atomic.Pointer[State]
+
+	// The rest belongs to the goroutine of run.
+	enforcer    enforcer
+	missing     kernel.MissingModules
+	missingAsOf time.Time
+	written     *kernel.PolicyTable // nil before the first write
+	owners      owners
+	forgers     forgers
+}
+
+func newSupervisor(settings config.NetworkPolicy, cfg *rest.Config, log *slog.Logger) (s *supervisor, err error) {
+	s = &supervisor{settings: settings, log: log, wake: wake.New()}
+	s.state.Store(new(starting()))
+	s.enforcer = enforcer{args: arguments(settings), log: log, changed: s.wake.Notify}
+	if s.enforcer.path, err = findProgram(); err != nil {
+		return nil, err
+	}
+	if s.api, err = apiclient.Metadata(cfg); err != nil {
+		return nil, err
+	}
+	pods, err := kube.PodSource(cfg, settings.NodeName, log)
+	if err != nil {
+		return nil, err
+	}
+	pods.Changed, pods.Otherwise = s.wake.Notify, "until they are, new pods get no allowed sources"
+	s.pods = kubewatch.New(pods)
+	s.kernel, err = kernel.Open(kernel.SysctlDir)
+	return s, err
+}
+
+func (s *supervisor) currentState() State { return *s.state.Load() }
+
+// run makes passes until ctx ends. No error of a pass ends it.
+func (s *supervisor) run(ctx context.Context) error {
+	go func() {
+		if s.pods.Wait(ctx) == nil {
+			s.knowsPods.Store(true)
+			s.wake.Notify()
+		}
+	}()
+	for {
+		state, err := s.pass(ctx, time.Now())
+		if err != nil {
+			state = down("The enforcer has failed: " + err.Error())
+		}
+		s.setState(ctx, state)
+		pause := passInterval
+		if c := s.enforcer.child; c != nil && !s.enforcer.progress.isEnforcing() && (s.enforcer.progress.hasEnforced || time.Since(c.started) < startLimit) {
+			pause = shortInterval
+		}
+		select {
+		case <-time.After(pause):
+		case <-s.wake:
+		case <-ctx.Done():
+			return s.shutDown(context.WithoutCancel(ctx))
+		}
+	}
+}
+
+func (s *supervisor) setState(ctx context.Context, state State) {
+	if *s.state.Swap(&state) == state {
+		return
+	}
+	level := slog.LevelInfo
+	if state.Message != "" && state.Status != metav1.ConditionUnknown {
+		level = slog.LevelWarn
+	}
+	s.log.Log(ctx, level, "state of enforcement", "enforced", state.Status, "reason", state.Reason, "detail", state.Message)
+}
+
+// pass compares the kernel with the wanted state once, and corrects it.
+func (s *supervisor) pass(ctx context.Context, now time.Time) (State, error) {
+	if err := s.findMissingModules(now); err != nil {
+		return State{}, err
+	}
+	if !s.missing.AllowSourceFilter() {
+		return unsupported(s.missing), nil
+	}
+	// The queues come first: the program opens its queue after it has written its rules.
+	queues, err := kernel.ReadPacketQueues()
+	if err != nil {
+		return State{}, err
+	}
+	rules, err := s.readRules()
+	if err != nil {
+		return State{}, err
+	}
+	if s.written == nil && !rules.HasOwnTable && rules.HasEnforcerTable && len(queues) > 0 {
+		return State{metav1.ConditionFalse, "OtherEnforcer", "Another copy of kube-network-policies runs on this node. " +
+			"Remove it, or turn Allod's enforcer off and name the other one in spec.networkPolicyEnforcer of the IPAMConfiguration."}, nil
+	}
+	queue, readsQueue := queues[queueNumber]
+	s.enforcer.review(sample{at: now, hasRules: rules.HasEnforcerRules, readsQueue: readsQueue, queue: queue})
+	if s.settings.FailOpen && s.enforcer.child == nil && rules.HasEnforcerTable {
+		if err := kernel.RemoveEnforcerTable(); err != nil {
+			return State{}, err
+		}
+	}
+	if !s.knowsPods.Load() {
+		return s.waitForPods(rules)
+	}
+	if err := s.updateTable(rules, now); err != nil {
+		return State{}, err
+	}
+	if len(s.missing) > 0 {
+		return unsupported(s.missing), nil
+	}
+	s.enforcer.startIfDue(ctx, now)
+	state := s.enforcer.state(now)
+	if forged := s.forgers.describe(); forged != "" && state.Status == metav1.ConditionTrue {
+		state.Reason, state.Message = "ForgedSource", strings.TrimSpace(forged+" "+state.Message)
+	}
+	return state, nil
+}
+
+func (s *supervisor) findMissingModules(now time.Time) error {
+	if !s.missingAsOf.IsZero() && (len(s.missing) == 0 || now.Sub(s.missingAsOf) < moduleInterval) {
+		return nil
+	}
+	missing, err := kernel.FindMissingModules()
+	if err == nil {
+		s.missing, s.missingAsOf = missing, now
+	}
+	return err
+}
+
+func unsupported(missing kernel.MissingModules) State {
+	return State{
+		metav1.ConditionFalse, "KernelUnsupported",
+		"The kernel lacks the module " + strings.Join(missing, ", ") + ", so this node ignores NetworkPolicies. Install the module, or use a kernel that has it.",
+	}
+}
+
+func (s *supervisor) readRules() (kernel.PolicyState, error) {
+	if s.written == nil {
+		return kernel.ReadPolicyState(kernel.PolicyTable{})
+	}
+	return kernel.ReadPolicyState(*s.written)
+}
+
+// baseTable returns the part of the table that does not depend on pods.
+func (s *supervisor) baseTable() kernel.PolicyTable {
+	t := kernel.PolicyTable{FailsOpen: s.settings.FailOpen}
+	if len(s.missing) == 0 {
+		t.Queue = queueNumber
+	}
+	return t
+}
+
+// waitForPods leaves the table of the previous run in place, because its grants cannot be worked out yet. A
+// table that would hold back connections against the settings, or fail to, is replaced.
+func (s *supervisor) waitForPods(rules kernel.PolicyState) (State, error) {
+	if failsOpen := rules.FailsOpen || !rules.HasOwnTable; failsOpen != s.settings.FailOpen {
+		if err := s.write(nil, s.baseTable()); err != nil {
+			return State{}, err
+		}
+	}
+	if err := s.pods.Fault(); err != nil {
+		return down("The enforcer cannot read the pods of this node: " + err.Error()), nil
+	}
+	return starting(), nil
+}
+
+func (s *supervisor) updateTable(rules kernel.PolicyState, now time.Time) error {
+	links, tunnels, err := s.kernel.ReadPolicyLinks()
+	if err != nil {
+		return err
+	}
+	if s.written != nil {
+		for _, pod := range s.forgers.note(rules.Forged, s.owners, now) {
+			s.log.Warn("dropped packets with a source address that is not the pod's own", "pod", pod)
+		}
+	}
+	before := s.owners
+	s.owners = findOwners(before, links, s.pods.All(), now)
+	settle := settling{knownBefore: s.enforcer.knowsPodsBefore(now)}
+	if rules.HasEnforcerRules {
+		settle.already = slices.DeleteFunc(rules.Settled, func(link string) bool { return before != nil && before[link] != s.owners[link] })
+	}
+	want := s.baseTable()
+	want.FiltersSources, want.Tunnels = s.settings.SourceFilter, tunnels
+	want.Links = planLinks(links, s.owners, s.settings.AllowedSources, settle)
+	switch {
+	case s.written != nil && !rules.IsIntact:
+		s.log.Warn("another program has changed or removed the table inet allod-policy; writing it again")
+		return s.write(nil, want)
+	case reflect.DeepEqual(s.written, &want):
+		return nil
+	}
+	return s.write(s.written, want)
+}
+
+func (s *supervisor) write(old *kernel.PolicyTable, t kernel.PolicyTable) error {
+	err := kernel.PutPolicyTable(old, t)
+	if err != nil && old != nil { // the table may be damaged in a way that IsIntact does not show
+		err = kernel.PutPolicyTable(nil, t)
+	}
+	if err != nil {
+		return err
+	}
+	s.written, s.forgers.counters = &t, nil // the new table counts from zero
+	return nil
+}
+
+// shutDown stops the program. The rules stay for the next pod, unless none will come.
+func (s *supervisor) shutDown(ctx context.Context) error {
+	isTurnedOff := s.isTurnedOff(ctx)
+	s.enforcer.stop()
+	switch {
+	case isTurnedOff && s.written != nil:
+		s.log.Info("the DaemonSet is deleted; removing the rules")
+		return kernel.RemovePolicyTables()
+	case isTurnedOff:
+		return RemoveRules()
+	case s.settings.FailOpen && s.written != nil:
+		return kernel.RemoveEnforcerTable()
+	}
+	return nil
+}
+
+// isTurnedOff reports whether the DaemonSet is deleted. A refusal counts as well, because the account and its
+// permissions are deleted along with it.
+func (s *supervisor) isTurnedOff(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	daemonSets := s.api.Resource(schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "daemonsets"})
+	ds, err := daemonSets.Namespace(s.settings.Namespace).Get(ctx, daemonSetName, metav1.GetOptions{})
+	if err != nil {
+		return apierrors.IsNotFound(err) || apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err)
+	}
+	return ds.DeletionTimestamp != nil
+}
