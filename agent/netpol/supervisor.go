@@ -144,10 +144,18 @@ func (s *supervisor) pass(ctx context.Context, now time.Time) (State, error) {
 			return State{}, err
 		}
 	}
-	if !s.knowsPods.Load() {
-		return s.waitForPods(rules)
+	links, other, err := s.kernel.ReadPolicyLinks()
+	if err != nil {
+		return State{}, err
 	}
-	if err := s.updateTable(rules, now); err != nil {
+	base := kernel.PolicyTable{FailsOpen: s.settings.FailOpen, Other: other}
+	if len(s.missing) == 0 {
+		base.Queue = queueNumber
+	}
+	if !s.knowsPods.Load() {
+		return s.waitForPods(base, rules)
+	}
+	if err := s.updateTable(base, links, rules, now); err != nil {
 		return State{}, err
 	}
 	if len(s.missing) > 0 {
@@ -186,20 +194,11 @@ func (s *supervisor) readRules() (kernel.PolicyState, error) {
 	return kernel.ReadPolicyState(*s.written)
 }
 
-// baseTable returns the part of the table that does not depend on pods.
-func (s *supervisor) baseTable() kernel.PolicyTable {
-	t := kernel.PolicyTable{FailsOpen: s.settings.FailOpen}
-	if len(s.missing) == 0 {
-		t.Queue = queueNumber
-	}
-	return t
-}
-
 // waitForPods leaves the table of the previous run in place, because its grants cannot be worked out yet. A
 // table that would hold back connections against the settings, or fail to, is replaced.
-func (s *supervisor) waitForPods(rules kernel.PolicyState) (State, error) {
+func (s *supervisor) waitForPods(base kernel.PolicyTable, rules kernel.PolicyState) (State, error) {
 	if failsOpen := rules.FailsOpen || !rules.HasOwnTable; failsOpen != s.settings.FailOpen {
-		if err := s.write(nil, s.baseTable()); err != nil {
+		if err := s.write(nil, base); err != nil {
 			return State{}, err
 		}
 	}
@@ -209,11 +208,8 @@ func (s *supervisor) waitForPods(rules kernel.PolicyState) (State, error) {
 	return starting(), nil
 }
 
-func (s *supervisor) updateTable(rules kernel.PolicyState, now time.Time) error {
-	links, tunnels, err := s.kernel.ReadPolicyLinks()
-	if err != nil {
-		return err
-	}
+// updateTable adds what depends on pods to want, and writes the result if the kernel does not have it.
+func (s *supervisor) updateTable(want kernel.PolicyTable, links []kernel.PodVeth, rules kernel.PolicyState, now time.Time) error {
 	if s.written != nil {
 		for _, pod := range s.forgers.note(rules.Forged, s.owners, now) {
 			s.log.Warn("dropped packets with a source address that is not the pod's own", "pod", pod)
@@ -225,8 +221,7 @@ func (s *supervisor) updateTable(rules kernel.PolicyState, now time.Time) error 
 	if rules.HasEnforcerRules {
 		settle.already = slices.DeleteFunc(rules.Settled, func(link string) bool { return before != nil && before[link] != s.owners[link] })
 	}
-	want := s.baseTable()
-	want.FiltersSources, want.Tunnels = s.settings.SourceFilter, tunnels
+	want.FiltersSources = s.settings.SourceFilter
 	want.Links = planLinks(links, s.owners, s.settings.AllowedSources, settle)
 	switch {
 	case s.written != nil && !rules.IsIntact:

@@ -15,15 +15,11 @@ import (
 	"github.com/allod/allod/tunnel"
 )
 
-// ptp calls the node's end of a pod's veth "veth" and 8 hexadecimal digits. Docker uses 7.
+// ptp calls the node's end of a pod's veth "veth" and 8 hexadecimal digits.
 const (
 	podLinkPrefix     = "veth"
 	podLinkNameLength = 12
 )
-
-func isPodLinkName(name string) bool {
-	return strings.HasPrefix(name, podLinkPrefix) && len(name) == podLinkNameLength
-}
 
 // PodVeth is the node's end of a veth that leads to a pod.
 type PodVeth struct {
@@ -34,14 +30,14 @@ type PodVeth struct {
 
 // ReadPolicyLinks returns the links that a PolicyTable is about, in a stable order. Ports of bridges are left
 // out, because the rules see the bridge in their place.
-func (k *Kernel) ReadPolicyLinks() (veths []PodVeth, tunnels Tunnels, err error) {
+func (k *Kernel) ReadPolicyLinks() (veths []PodVeth, other OtherLinks, err error) {
 	links, err := k.dumpLinks()
 	if err != nil {
-		return nil, tunnels, fmt.Errorf("read links: %w", err)
+		return nil, other, fmt.Errorf("read links: %w", err)
 	}
 	routes, err := k.dumpPodRoutes(unix.AF_UNSPEC)
 	if err != nil {
-		return nil, tunnels, err
+		return nil, other, err
 	}
 	slices.SortFunc(links, func(a, b netlink.Link) int { return cmp.Compare(a.Attrs().Index, b.Attrs().Index) })
 	namespaceOf := map[int]int{} // by the index of the link
@@ -51,10 +47,13 @@ func (k *Kernel) ReadPolicyLinks() (veths []PodVeth, tunnels Tunnels, err error)
 		vxlan, isVXLAN := link.(*netlink.Vxlan)
 		switch encap := tunnel.EncapOf(attrs.Name); {
 		case encap == tunnel.VXLAN && isVXLAN:
-			tunnels.VXLAN = append(tunnels.VXLAN, VXLANSegment{vxlan.Port, vxlan.VxlanId})
+			other.VXLAN = append(other.VXLAN, VXLANSegment{vxlan.Port, vxlan.VxlanId})
 		case encap == tunnel.IPIP:
-			tunnels.HasIPIP = true
-		case isPodLinkName(attrs.Name) && attrs.MasterIndex == 0 && attrs.NetNsID >= 0:
+			other.HasIPIP = true
+		case !strings.HasPrefix(attrs.Name, podLinkPrefix) || attrs.MasterIndex != 0:
+		case len(attrs.Name) != podLinkNameLength:
+			other.Foreign = append(other.Foreign, attrs.Name)
+		case attrs.NetNsID >= 0:
 			namespaceOf[attrs.Index] = attrs.NetNsID
 			podLinks = append(podLinks, attrs)
 		}
@@ -68,6 +67,6 @@ func (k *Kernel) ReadPolicyLinks() (veths []PodVeth, tunnels Tunnels, err error)
 	for _, l := range podLinks {
 		veths = append(veths, PodVeth{l.Name, addrsIn[l.NetNsID]})
 	}
-	tunnels.VXLAN = slices.Compact(tunnels.VXLAN)
-	return veths, tunnels, nil
+	other.VXLAN = slices.Compact(other.VXLAN)
+	return veths, other, nil
 }

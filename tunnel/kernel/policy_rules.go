@@ -15,9 +15,9 @@ import (
 // PolicyTable is the content of the table "inet allod-policy". docs/design/network-policy.md explains its rules.
 type PolicyTable struct {
 	Links []PolicyLink
-	// FiltersSources drops what a pod sends from an address that is not its own, or into one of Tunnels.
+	Other OtherLinks
+	// FiltersSources drops what a pod sends from an address that is not its own, or into one of Allod's tunnels.
 	FiltersSources bool
-	Tunnels        Tunnels
 	// Queue is the enforcer's packet queue. It gets the new connections of all links of pods that are not
 	// settled, also of those that Links lacks. With 0 no packet is queued.
 	Queue uint16
@@ -35,8 +35,11 @@ type PolicyLink struct {
 	IsSettled bool
 }
 
-// Tunnels describes the packets that Allod's links unpack without authentication.
-type Tunnels struct {
+// OtherLinks describes the links that lead to no pod.
+type OtherLinks struct {
+	// Foreign have names that start like those of pods' links. The rules leave them alone.
+	Foreign []string
+	// Allod's links of these two types unpack packets without authentication.
 	VXLAN   []VXLANSegment
 	HasIPIP bool
 }
@@ -44,9 +47,10 @@ type Tunnels struct {
 // VXLANSegment identifies the packets of a VXLAN link.
 type VXLANSegment struct{ Port, VNI int }
 
-// The set of the table, and its chains that have no hook.
+// The sets of the table, and its chains that have no hook.
 const (
 	settledSet     = "settled"
+	foreignSet     = "foreign"
 	failOpenChain  = "fail-open" // empty; it records PolicyTable.FailsOpen for other processes
 	forgedChain    = "forged"
 	linkLocalChain = "link-local"
@@ -127,13 +131,13 @@ func (t PolicyTable) tunnelRules() (rules []rule) {
 			rules = append(rules, append(matchInputLink(l.Name), acceptVerdict()))
 		}
 	}
-	for _, v := range t.Tunnels.VXLAN {
+	for _, v := range t.Other.VXLAN {
 		rules = append(rules, slices.Concat(matchProtocol(unix.IPPROTO_UDP), rule{
 			loadTransport(2, 2), matchBytes(binary.BigEndian.AppendUint16(nil, uint16(v.Port))),
 			loadTransport(12, 3), matchBytes(binary.BigEndian.AppendUint32(nil, uint32(v.VNI))[1:]),
 		}, goTo(forgedChain)))
 	}
-	if t.Tunnels.HasIPIP {
+	if t.Other.HasIPIP {
 		rules = append(rules, slices.Concat(matchFamily(unix.NFPROTO_IPV4), matchProtocol(unix.IPPROTO_IPIP), goTo(forgedChain)))
 	}
 	return rules
@@ -181,23 +185,17 @@ func matchUnsettled(link expr.MetaKey) rule {
 	return slices.Concat(
 		rule{&expr.Ct{Key: expr.CtKeySTATE, Register: 1}, keepBits(states), differsFrom(make([]byte, len(states)))},
 		matchPodLink(link),
-		rule{&expr.Meta{Key: link, Register: 1}, &expr.Lookup{SourceRegister: 1, SetName: settledSet, Invert: true}},
+		matchAbsentFrom(settledSet, link),
 	)
 }
 
-// matchPodLink matches the names for which isPodLinkName is true.
+// matchPodLink cannot test the length of the name, because nft prints such a rule in a form that it cannot load.
 func matchPodLink(link expr.MetaKey) rule {
-	name := &expr.Meta{Key: link, Register: 1}
-	byteAt := func(i int) expr.Any {
-		mask := make([]byte, unix.IFNAMSIZ)
-		mask[i] = 0xff
-		return keepBits(mask)
-	}
-	return rule{
-		name, matchBytes([]byte(podLinkPrefix)),
-		name, byteAt(podLinkNameLength - 1), differsFrom(paddedName("")),
-		name, byteAt(podLinkNameLength), matchBytes(paddedName("")),
-	}
+	return append(rule{&expr.Meta{Key: link, Register: 1}, matchBytes([]byte(podLinkPrefix))}, matchAbsentFrom(foreignSet, link)...)
+}
+
+func matchAbsentFrom(set string, link expr.MetaKey) rule {
+	return rule{&expr.Meta{Key: link, Register: 1}, &expr.Lookup{SourceRegister: 1, SetName: set, Invert: true}}
 }
 
 // matchRouteBack matches if the route to the packet's source leads to the link on which it came.

@@ -111,26 +111,41 @@ func PutPolicyTable(old *PolicyTable, t PolicyTable) error {
 	keepsChains := old != nil && slices.EqualFunc(old.chains(), chains, func(a, b chain) bool { return a.Name == b.Name })
 	return explainPolicyError("write", runTransaction(func(conn *nftables.Conn) error {
 		table := policyTable()
-		set := &nftables.Set{Table: table, Name: settledSet, KeyType: nftables.TypeIFName, KeyByteOrder: binaryutil.NativeEndian}
 		if keepsChains {
 			conn.FlushTable(table)
-			conn.FlushSet(set)
 		} else {
 			deleteIfPresent(conn, table)
 			conn.AddTable(table)
 		}
-		var settled []nftables.SetElement
+		var settled []string
 		for _, l := range t.Links {
 			if l.IsSettled {
-				settled = append(settled, nftables.SetElement{Key: paddedName(l.Name)})
+				settled = append(settled, l.Name)
 			}
 		}
-		if err := conn.AddSet(set, settled); err != nil {
+		err := errors.Join(putLinkSet(conn, settledSet, settled), putLinkSet(conn, foreignSet, t.Other.Foreign))
+		addChains(conn, chains...)
+		return err
+	}))
+}
+
+func putLinkSet(conn *nftables.Conn, name string, links []string) error {
+	set := &nftables.Set{Table: policyTable(), Name: name, KeyType: nftables.TypeIFName, KeyByteOrder: binaryutil.NativeEndian}
+	if err := conn.AddSet(set, nil); err != nil {
+		return err
+	}
+	conn.FlushSet(set)
+	const perMessage = 1000 // a netlink attribute holds 64 KiB
+	for some := range slices.Chunk(links, perMessage) {
+		elements := make([]nftables.SetElement, len(some))
+		for i, link := range some {
+			elements[i].Key = paddedName(link)
+		}
+		if err := conn.SetAddElements(set, elements); err != nil {
 			return err
 		}
-		addChains(conn, chains...)
-		return nil
-	}))
+	}
+	return nil
 }
 
 // RemoveEnforcerTable deletes the table of kube-network-policies. All connections then pass.

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package netpol
+
+import (
+	"log/slog"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/allod/allod/tunnel/kernel"
+)
+
+func TestWhenTheProgramIsRestarted(t *testing.T) {
+	at := func(d time.Duration, hasRules, readsQueue bool, waiting, answered uint32) sample {
+		return sample{t0.Add(d), hasRules, readsQueue, kernel.PacketQueue{Waiting: waiting, Answered: answered}}
+	}
+	working := at(0, true, true, 0, 5)
+	for name, c := range map[string]struct {
+		samples []sample
+		want    bool
+	}{
+		"slow start":           {[]sample{at(0, false, false, 0, 0), at(time.Hour, false, false, 0, 0)}, false},
+		"idle":                 {[]sample{working, at(time.Hour, true, true, 0, 5)}, false},
+		"busy":                 {[]sample{working, at(time.Minute, true, true, 900, 6), at(2*time.Minute, true, true, 900, 7)}, false},
+		"replacing its table":  {[]sample{working, at(time.Minute, false, true, 0, 5), at(time.Minute+time.Second, true, true, 0, 5)}, false},
+		"flushed":              {[]sample{working, at(time.Second, false, true, 0, 5), at(2*time.Second, false, true, 0, 5)}, true},
+		"could not write":      {[]sample{at(0, false, true, 0, 0), at(time.Second, false, true, 0, 0)}, true},
+		"hangs with a backlog": {[]sample{working, at(time.Second, true, true, 1, 5), at(time.Minute, true, true, 9, 5)}, true},
+	} {
+		var p progress
+		var got bool
+		for _, s := range c.samples {
+			p = p.after(s)
+			got = got || p.fault() != ""
+		}
+		if got != c.want {
+			t.Errorf("%s: restart is %t", name, got)
+		}
+	}
+}
+
+func TestCrashesAreReportedAndSpacedOut(t *testing.T) {
+	e := enforcer{path: "/bin/sh", args: []string{"-c", "echo 'panic: boom' >&2; exit 2"}, log: slog.New(slog.DiscardHandler), changed: func() {}}
+	now := time.Now()
+	for _, wantPause := range []time.Duration{0, time.Second, 2 * time.Second, 4 * time.Second} {
+		if e.startIfDue(t.Context(), now); e.child == nil {
+			t.Fatal("the program was not started")
+		}
+		<-e.child.ended
+		if reason := e.child.latestNews().latestReason; reason != "panic: boom" {
+			t.Errorf("the reason is %q", reason)
+		}
+		e.review(sample{at: now})
+		if s := e.state(now); s.Status != metav1.ConditionFalse {
+			t.Errorf("the state is %v", s)
+		}
+		if e.startIfDue(t.Context(), now.Add(wantPause-1)); e.child != nil {
+			t.Fatalf("the program was started again in less than %s", wantPause)
+		}
+		now = now.Add(wantPause)
+	}
+}
+
+func TestNRIFollowsTheLog(t *testing.T) {
+	var n news
+	for _, c := range []struct {
+		line               string
+		hasNRI, hasLeftNRI bool
+	}{
+		{"I1228 10:00:00.000000      17 nri_resolver.go:1] Synchronized state with the runtime (3 pods, 4 containers)...", true, false},
+		{"I1228 10:00:01.000000      17 nri_resolver.go:1] Connection to the runtime lost, exiting...", false, false},
+		{"I1228 10:00:01.000000      17 nri_resolver.go:1] nri plugin exited, retrying 9 times in 5 seconds: EOF", false, false},
+		{"I1228 10:00:51.000000      17 nri_resolver.go:1] nri plugin exited, restart to reconnnect: EOF", false, true}, //nolint:misspell // the program's spelling
+	} {
+		if n = n.after(parseLogLine(c.line)); n.hasNRI != c.hasNRI || n.hasLeftNRI != c.hasLeftNRI {
+			t.Errorf("after %q: %+v", c.line, n)
+		}
+	}
+}
