@@ -22,9 +22,9 @@ import (
 	"github.com/allod/allod/tunnel"
 )
 
-// runtimeDirs are the directories of container runtimes that the DaemonSet mounts, relative to /run.
+// runtimeDirs are the directories of container runtimes that the DaemonSets mount, relative to /run.
 // The kubelet creates the missing ones. Each directory is listed before its parent.
-var runtimeDirs = []string{"containerd", "crio", "k3s/containerd", "k3s"}
+var runtimeDirs = []string{"containerd", "crio", "k3s/containerd", "k3s", "nri"}
 
 // readyFileName is the name of the ready file in the manifests.
 const readyFileName = "network-ready"

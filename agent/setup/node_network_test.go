@@ -15,6 +15,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/install"
 	"github.com/allod/allod/tunnel"
+	"github.com/allod/allod/tunnel/kernel"
 )
 
 // runOn returns a run on an empty host whose network card has the MTU nic, and the run's output.
@@ -30,6 +31,7 @@ func runOn(t *testing.T, nic int, s config.Install) (*run, *strings.Builder) {
 		return tunnel.Underlay{Addrs: node.Destination(), NIC: "eth0", MTU: nic}, nil
 	}
 	r.clearKernel = func(bool) ([]tunnel.Change, error) { return nil, nil }
+	r.readPolicyRules = func(kernel.PolicyTable) (kernel.PolicyState, error) { return kernel.PolicyState{}, nil }
 	return r, out
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/netpol"
 	"github.com/allod/allod/install"
 	"github.com/allod/allod/tunnel"
 	"github.com/allod/allod/tunnel/kernel"
@@ -79,9 +80,9 @@ func uninstallCommand() *cobra.Command {
 		Use:   "uninstall",
 		Short: "Remove Allod from this host, and restore the files that it replaced",
 		Long: `Remove Allod from this host: first the links, routes and rules of the network between
-nodes and the WireGuard key, then the network configuration and the credential of direct
-mode, the directories /run/allod and /var/lib/allod, last allod-agent itself. The files that
-install replaced or renamed are put back.
+nodes, the rules for NetworkPolicies and the WireGuard key, then the network configuration and
+the credential of direct mode, the directories /run/allod and /var/lib/allod, last allod-agent
+itself. The files that install replaced or renamed are put back.
 
 The embedded store stays unless you add --purge, and queued releases always stay. For each
 file that stays the command prints the reason, and the command that removes the file.
@@ -124,8 +125,10 @@ type run struct {
 	// removed has the files that uninstall has reported as removed. After a dry run they still exist.
 	removed []string
 
-	findUnderlay func(node tunnel.NodeAddresses, s tunnel.Selector, peers []netip.Addr) (tunnel.Underlay, error)
-	clearKernel  func(dryRun bool) ([]tunnel.Change, error)
+	findUnderlay      func(node tunnel.NodeAddresses, s tunnel.Selector, peers []netip.Addr) (tunnel.Underlay, error)
+	clearKernel       func(dryRun bool) ([]tunnel.Change, error)
+	readPolicyRules   func(kernel.PolicyTable) (kernel.PolicyState, error)
+	removePolicyRules func() error
 }
 
 // newRun returns a run with the settings s that reports changes on the standard output of cmd, and notes and
@@ -134,6 +137,7 @@ func newRun(cmd *cobra.Command, s config.Install) *run {
 	r := &run{
 		settings: s, packageDirs: []string{"/usr/lib/cni", "/usr/libexec/cni"},
 		findUnderlay: kernel.FindUnderlay, clearKernel: kernel.Remove,
+		readPolicyRules: kernel.ReadPolicyState, removePolicyRules: netpol.RemoveRules,
 	}
 	r.note = func(format string, args ...any) { fmt.Fprintf(cmd.ErrOrStderr(), "note: "+format+"\n", args...) }
 	r.options = install.Options{

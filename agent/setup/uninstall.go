@@ -4,7 +4,9 @@ package setup
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,6 +15,7 @@ import (
 	"github.com/allod/allod/install"
 	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/tunnel"
+	"github.com/allod/allod/tunnel/kernel"
 )
 
 // uninstall removes Allod from this host. It removes the installed files last, because this program is one
@@ -32,6 +35,9 @@ func (r *run) uninstall(ctx context.Context) error {
 	}
 	if err := r.removeNodeNetwork(); err != nil {
 		return err
+	}
+	if err := r.removePolicyTables(); err != nil {
+		return fmt.Errorf("%w; Allod stays installed: remove the cause, and run the command again", err)
 	}
 	if err := r.removeFile(r.keyFile()); err != nil {
 		return fmt.Errorf("WireGuard key: %w; Allod stays installed: remove the file, and run the command again", err)
@@ -158,6 +164,31 @@ func (r *run) removeNodeNetwork() error {
 	})
 	if hadKey && !exists(r.keyFile()) {
 		r.options.Warn("the node has used WireGuard, but %s does not exist: to remove the private key, give the agent's --state-dir", r.keyFile())
+	}
+	return nil
+}
+
+// removePolicyTables removes the nftables tables of Allod's enforcer, and reports each. Without Allod's own table,
+// the table of kube-network-policies belongs to another installation of that program, and stays.
+func (r *run) removePolicyTables() error {
+	rules, err := r.readPolicyRules(kernel.PolicyTable{})
+	if errors.Is(err, fs.ErrPermission) {
+		return nil // A user without privileges sees no rules, and may still uninstall from directories of their own.
+	}
+	if err != nil || !rules.HasOwnTable {
+		return err
+	}
+	if !r.settings.DryRun {
+		if err := r.removePolicyRules(); err != nil {
+			return err
+		}
+	}
+	r.sayRemoved("nftables table inet allod-policy")
+	if rules.HasEnforcerTable {
+		r.sayRemoved("nftables table inet kube-network-policies")
+	}
+	if !r.isClusterWide {
+		r.options.Warn("an enforcer of NetworkPolicies that still runs writes its rules again")
 	}
 	return nil
 }

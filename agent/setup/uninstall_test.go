@@ -20,6 +20,7 @@ import (
 	"github.com/allod/allod/ipam/datastore/filelock"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
+	"github.com/allod/allod/tunnel/kernel"
 )
 
 // Case T57, with 5,000 other nodes.
@@ -40,6 +41,34 @@ func TestUninstallSummary(t *testing.T) {
 		want += "warning: an agent that still runs builds the network again, and other nodes send packets here until you delete the Node or its TunnelEndpoint\n"
 		if out.String() != want {
 			t.Errorf("got\n%swant\n%s", out, want)
+		}
+	}
+}
+
+func TestUninstallRemovesPolicyRules(t *testing.T) {
+	both := kernel.PolicyState{HasOwnTable: true, HasEnforcerTable: true}
+	for name, tt := range map[string]struct {
+		rules              kernel.PolicyState
+		readErr, removeErr error
+		dryRun, removes    bool
+		says               string
+	}{
+		"both tables":                  {rules: both, removes: true, says: "removed nftables table inet kube-network-policies\n"},
+		"a dry run":                    {rules: both, dryRun: true, says: "would remove nftables table inet allod-policy\n"},
+		"another installation's table": {rules: kernel.PolicyState{HasEnforcerTable: true}, says: "nothing"},
+		"no privileges":                {readErr: os.ErrPermission, says: "nothing"},
+		"a failure":                    {rules: both, removeErr: os.ErrInvalid, removes: true},
+	} {
+		r, out := runOn(t, 1500, config.Install{DryRun: tt.dryRun})
+		removed := false
+		r.readPolicyRules = func(kernel.PolicyTable) (kernel.PolicyState, error) { return tt.rules, tt.readErr }
+		r.removePolicyRules = func() error {
+			removed = true
+			return tt.removeErr
+		}
+		err := r.uninstall(t.Context())
+		if !errors.Is(err, tt.removeErr) || removed != tt.removes || !strings.Contains(out.String(), tt.says) {
+			t.Errorf("%s: error %v, rules removed: %t, output:\n%s", name, err, removed, out)
 		}
 	}
 }
@@ -99,7 +128,7 @@ func TestUninstallRemovesOnlyItsOwnReadyFile(t *testing.T) {
 func lived(t *testing.T, r *run) string {
 	t.Helper()
 	run, state := r.settings.RunDir, r.settings.StateDir
-	for _, dir := range []string{run, run + "/../crio", run + "/../k3s/containerd", run + "/../containerd", state + "/del/dead", state + "/del/tmp", state + "/history"} {
+	for _, dir := range []string{run, run + "/../crio", run + "/../nri", run + "/../k3s/containerd", run + "/../containerd", state + "/del/dead", state + "/del/tmp", state + "/history"} {
 		must(t, os.MkdirAll(dir, 0o700))
 	}
 	for _, file := range []string{
