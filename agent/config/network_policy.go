@@ -13,6 +13,7 @@ import (
 type NetworkPolicy struct {
 	NodeName               string
 	Namespace              string // of the enforcer's DaemonSet
+	DaemonSet              string
 	Kubeconfig             string // "": the cluster in which the enforcer's pod runs
 	FailOpen               bool
 	SourceFilter           bool
@@ -28,6 +29,7 @@ func (n *NetworkPolicy) settings() []setting {
 	return append([]setting{
 		{"node-name", "", field[string]{&n.NodeName, parseNodeName}, "name of this node's Node object; required"},
 		{"namespace", "kube-system", field[string]{&n.Namespace, parseNamespace}, "namespace of the enforcer's DaemonSet"},
+		{"daemonset", "allod-network-policy", field[string]{&n.DaemonSet, parseObjectName}, "name of that DaemonSet"},
 		{"kubeconfig", "", field[string]{&n.Kubeconfig, parseInputPath}, "kubeconfig for the API server; default: the service account of the enforcer's pod"},
 		{"fail-open", "true", field[bool]{&n.FailOpen, parseBool}, "allow all connections while the enforcer is down"},
 		{"source-filter", "true", field[bool]{&n.SourceFilter, parseBool}, "drop packets that a pod sends from an address that is not its own"},

@@ -94,8 +94,9 @@ func (o *Observer) observe(ctx context.Context, now time.Time) State {
 	return down("The enforcer is not running")
 }
 
+// isEnforcerPod also recognises a pod whose name has a prefix or suffix from kustomize.
 func isEnforcerPod(p kube.PodState) bool {
-	return p.HostNetwork && !p.Terminal && p.Labels["app.kubernetes.io/component"] == "network-policy" && strings.HasPrefix(p.Name, daemonSetName+"-")
+	return p.HostNetwork && !p.Terminal && p.Labels["app.kubernetes.io/component"] == "network-policy" && strings.Contains(p.Name, "allod-network-policy")
 }
 
 // clearLeftovers deals with the rules of an enforcer that is not running.

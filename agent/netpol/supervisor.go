@@ -26,7 +26,6 @@ import (
 )
 
 const (
-	daemonSetName = "allod-network-policy"
 	// passInterval is the time between two comparisons with the kernel.
 	passInterval = 2 * time.Second
 	// shortInterval replaces passInterval while kube-network-policies starts or seems to have lost its rules.
@@ -267,7 +266,7 @@ func (s *supervisor) isTurnedOff(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	daemonSets := s.api.Resource(schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "daemonsets"})
-	ds, err := daemonSets.Namespace(s.settings.Namespace).Get(ctx, daemonSetName, metav1.GetOptions{})
+	ds, err := daemonSets.Namespace(s.settings.Namespace).Get(ctx, s.settings.DaemonSet, metav1.GetOptions{})
 	if err != nil {
 		return apierrors.IsNotFound(err) || apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err)
 	}

@@ -46,6 +46,8 @@ spec:
           valueFrom: { configMapKeyRef: { name: allod, key: KUBERNETES_SERVICE_HOST, optional: true } }
         - name: KUBERNETES_SERVICE_PORT
           valueFrom: { configMapKeyRef: { name: allod, key: KUBERNETES_SERVICE_PORT, optional: true } }
+        - name: ALLOD_DAEMONSET               # namePrefix also changes this name (../renames.yaml)
+          value: allod-network-policy
         readinessProbe:
           httpGet: { host: 127.0.0.1, port: 12466, path: /readyz }
           initialDelaySeconds: 1             # without the delay, every start causes a warning event

@@ -27,6 +27,10 @@ func checkEnforcerPermissions(t *testing.T, daemonSet string) {
 		}
 		return rows
 	}
+	const setting = `jsonpath={.spec.template.spec.containers[0].env[?(@.name=="ALLOD_DAEMONSET")].value}`
+	if asked := kubectl("get", "daemonset", daemonSet, "-o", setting); asked != daemonSet {
+		t.Errorf("the enforcer asks for the DaemonSet %q, so it would remove its rules at every update", asked)
+	}
 	account := kubectl("get", "daemonset", daemonSet, "-o", "jsonpath={.spec.template.spec.serviceAccountName}")
 	ofEveryAccount := listPermissions("without-roles")
 	got := slices.DeleteFunc(listPermissions(account), func(row string) bool { return slices.Contains(ofEveryAccount, row) })

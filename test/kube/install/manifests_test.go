@@ -152,7 +152,7 @@ func TestPrivileges(t *testing.T) {
 			t.Error("it sees the processes of the host")
 		}
 	}
-	needs := map[string][]corev1.Capability{"install": {"DAC_OVERRIDE"}, "agent": {"NET_ADMIN", "NET_RAW"}}
+	needs := map[string][]corev1.Capability{"install": {"DAC_OVERRIDE"}, "agent": {"NET_ADMIN", "NET_RAW"}, "enforcer": {"NET_ADMIN"}}
 	for _, c := range containers(t) {
 		s := c.SecurityContext
 		if !slices.Equal(s.Capabilities.Add, needs[c.Name]) {

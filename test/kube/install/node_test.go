@@ -92,12 +92,14 @@ func read(t *testing.T, name string, into any) {
 	must(t, runtime.DefaultUnstructuredConverter.FromUnstructuredWithValidation(objects[0].Object, into, true))
 }
 
-// podSpecs returns the pod specs of the node agent and of the collector.
+// podSpecs returns the pod specs of the node agent, the collector and the enforcer.
 func podSpecs(t *testing.T) []corev1.PodSpec {
 	t.Helper()
 	gc := &appsv1.Deployment{}
 	read(t, "collector.yaml", gc)
-	return []corev1.PodSpec{daemonSet(t).Spec.Template.Spec, gc.Spec.Template.Spec}
+	enforcer := &appsv1.DaemonSet{}
+	read(t, "network-policy/daemonset.yaml", enforcer)
+	return []corev1.PodSpec{daemonSet(t).Spec.Template.Spec, gc.Spec.Template.Spec, enforcer.Spec.Template.Spec}
 }
 
 // pod prepares a container of the DaemonSet on this node, as its kubelet does.
