@@ -246,6 +246,8 @@ func TestBadValuesAreRefused(t *testing.T) {
 		"extraObjects: ['{kind: IPPool, apiVersion: ipam.allod.io/v1}']":                      "use the values pools",
 		"extraObjects: [{apiVersion: v1, kind: List, items: [apiVersion: ipam.allod.io/v1]}]": "use the values pools",
 
+		"networkPolicy: {enabled: true, allowedSources: {vpn: [10.8.0.1/24]}}": "host bits",
+
 		"networkPolicy: {enable: true}":                           "enable",
 		"networkPolicy: {failOpen: 'false'}":                      "failOpen",
 		"networkPolicy: {nriDir: run/nri}":                        "nriDir",

@@ -91,7 +91,10 @@ must accept that.
 {{- if not (dig "failOpen" true $values) }}{{ $_ := set $data "ALLOD_FAIL_OPEN" "false" }}{{ end }}
 {{- if not (dig "sourceFilter" true $values) }}{{ $_ := set $data "ALLOD_SOURCE_FILTER" "false" }}{{ end }}
 {{- range $namespace, $cidrs := $values.allowedSources }}
-{{- range $cidrs }}{{ $sources = append $sources (printf "%s=%s" $namespace .) }}{{ end }}
+{{- range $cidrs }}
+{{- $_ := include "allod.gateway" . }}{{/* It fails for host bits, with which the enforcer would not start. */}}
+{{- $sources = append $sources (printf "%s=%s" $namespace .) }}
+{{- end }}
 {{- end }}
 {{- with $sources }}{{ $_ := set $data "ALLOD_ALLOWED_SOURCES" (join "," .) }}{{ end }}
 {{- merge (include "allod.settings" (list . $values.settings) | fromJson) $data | toJson }}
