@@ -83,6 +83,7 @@ func run(ctx context.Context, settings config.NetworkPolicy, version, callLog st
 			return nil
 		}},
 	}}
+	log.Info("serving", "http", web.Addr().String())
 	go answerAgent(socket, s.currentState) // until the rules are dealt with, and the socket is closed
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { s.pods.Run(ctx); return nil })

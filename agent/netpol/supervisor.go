@@ -182,7 +182,7 @@ func (s *supervisor) findMissingModules(now time.Time) error {
 func unsupported(missing kernel.MissingModules) State {
 	return State{
 		metav1.ConditionFalse, "KernelUnsupported",
-		"The kernel lacks the module " + strings.Join(missing, ", ") + ", so this node ignores NetworkPolicies. Install the module, or use a kernel that has it.",
+		"The kernel lacks the module " + strings.Join(missing, ", ") + ". Install the module, or use a kernel that has it.",
 	}
 }
 
