@@ -145,6 +145,7 @@ func parseLogLine(line string) (level slog.Level, text string) {
 type news struct {
 	hasNRI       bool
 	lacksNRIIPs  bool // the runtime does not pass the addresses of pods
+	missedNRI    bool // the runtime was there, but did not take the registration
 	hasLeftNRI   bool // it no longer tries to connect
 	hasFailed    bool // it keeps running, but judges no packet
 	latestReason string
@@ -159,6 +160,8 @@ func (n news) after(level slog.Level, text string) news {
 		n.hasNRI = false
 	case strings.HasPrefix(text, "nri plugin exited, restart to"):
 		n.hasNRI, n.hasLeftNRI = false, true
+	case strings.HasPrefix(text, "nri plugin exited") && strings.Contains(text, "failed to register"):
+		n.missedNRI = true
 	case strings.HasPrefix(text, "can not get network namespace"):
 		n.lacksNRIIPs = true
 	case strings.Contains(text, "dataplane controller failed"):

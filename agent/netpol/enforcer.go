@@ -23,6 +23,8 @@ const (
 	stallLimit = 15 * time.Second
 	// maxRestartDelay limits the pause between runs. A run that lasts as long resets the pause.
 	maxRestartDelay = 30 * time.Second
+	// nriRetryInterval spaces out the restarts for a runtime that is too slow, because each interrupts enforcement.
+	nriRetryInterval = 10 * time.Minute
 )
 
 // enforcer keeps kube-network-policies running.
@@ -35,9 +37,10 @@ type enforcer struct {
 	child    *child // nil while it does not run
 	progress progress
 	// failure is why the last run ended. It is "" once a run enforces.
-	failure   string
-	delay     time.Duration
-	nextStart time.Time
+	failure      string
+	delay        time.Duration
+	nextStart    time.Time
+	lastNRIRetry time.Time
 }
 
 // sample is what the kernel shows of the program at one time.
@@ -99,6 +102,8 @@ func (e *enforcer) review(s sample) {
 		fault = "could not open its packet queue"
 	case news.hasLeftNRI && isNewerThan(nriSocket, e.child.started):
 		fault = "must connect to the container runtime again"
+	case news.hasLeftNRI && news.missedNRI && s.at.Sub(e.lastNRIRetry) >= nriRetryInterval:
+		fault, e.lastNRIRetry = "could not register with the container runtime", s.at
 	}
 	if fault == "" {
 		if e.progress.isEnforcing() {

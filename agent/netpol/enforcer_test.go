@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/onsi/gomega"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/tunnel/kernel"
@@ -60,6 +61,26 @@ func TestCrashesAreReportedAndSpacedOut(t *testing.T) {
 			t.Fatalf("the program was started again in less than %s", wantPause)
 		}
 		now = now.Add(wantPause)
+	}
+}
+
+// After one registration has timed out, the program repeats it on the closed connection.
+func TestFailedRegistrationIsRetriedRarely(t *testing.T) {
+	const script = `echo "I1228 1 x.go:1] nri plugin exited, retrying 9 times in 5 seconds: failed to register with NRI/Runtime: context deadline exceeded" >&2
+echo "I1228 1 x.go:1] nri plugin exited, restart to connect: ttrpc: closed" >&2; exec sleep 1000`
+	e := enforcer{path: "/bin/sh", args: []string{"-c", script}, log: slog.New(slog.DiscardHandler), changed: func() {}}
+	defer e.stop()
+	now := time.Now()
+	for _, c := range []struct {
+		after       time.Duration
+		wantRestart bool
+	}{{0, true}, {time.Minute, false}, {nriRetryInterval, true}} {
+		e.startIfDue(t.Context(), now.Add(c.after))
+		gomega.NewWithT(t).Eventually(func() bool { return e.child.latestNews().hasLeftNRI }, time.Minute).Should(gomega.BeTrue())
+		e.review(sample{at: now.Add(c.after), hasRules: true, readsQueue: true})
+		if isStopped := e.child == nil; isStopped != c.wantRestart {
+			t.Errorf("after %s: restart is %t", c.after, isStopped)
+		}
 	}
 }
 
