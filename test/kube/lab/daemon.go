@@ -11,7 +11,7 @@ import (
 	"github.com/allod/allod/test/fixture"
 )
 
-// Daemon is a node agent or the collector. It can start again after its end.
+// Daemon is a node agent, a policy enforcer or the collector. It can start again after its end.
 type Daemon struct {
 	*fixture.Mode          // the latest process; nil before the first Start
 	CallLog       string   // file with the calls of all its processes to the API server

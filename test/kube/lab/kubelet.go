@@ -85,8 +85,7 @@ func (n *Node) publishAgentState(ctx context.Context, state corev1.ContainerStat
 // SchedulePod creates a Pod object with annotations, and sends one ADD. If that succeeds, the Pod is Running with its
 // IPs. Otherwise the Pod stays Pending, and refusal is the text of its FailedCreatePodSandBox Event.
 func (n *Node) SchedulePod(ctx context.Context, name string, annotations map[string]string) (p *Pod, refusal string, err error) {
-	pods := n.lab.Core.CoreV1().Pods(Namespace)
-	object, err := pods.Create(ctx, &corev1.Pod{
+	object, err := n.lab.Core.CoreV1().Pods(Namespace).Create(ctx, &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: annotations},
 		Spec:       corev1.PodSpec{NodeName: n.Name, Containers: []corev1.Container{{Name: "echo", Image: "none"}}},
 	}, metav1.CreateOptions{})
@@ -104,12 +103,27 @@ func (n *Node) SchedulePod(ctx context.Context, name string, annotations map[str
 	if err := p.Attached(); err != nil {
 		return nil, "", err
 	}
+	return p, "", p.PublishIPs(ctx)
+}
+
+// PublishIPs makes the Pod object Running, with the pod's IPs in its status.
+func (p *Pod) PublishIPs(ctx context.Context) error {
+	return p.Node.lab.publishIPs(ctx, p.sandbox.Namespace, p.Name, p.IPs)
+}
+
+func (l *Lab) publishIPs(ctx context.Context, namespace, name string, ips fixture.IPs) error {
+	pods := l.Core.CoreV1().Pods(namespace)
+	object, err := pods.Get(ctx, name, metav1.GetOptions{})
+	if err != nil {
+		return err
+	}
 	object.ResourceVersion, object.Status.Phase = "", corev1.PodRunning
-	for _, a := range p.IPs {
+	object.Status.PodIP, object.Status.PodIPs = "", nil
+	for _, a := range ips {
 		object.Status.PodIPs = append(object.Status.PodIPs, corev1.PodIP{IP: a.String()})
 	}
 	_, err = pods.UpdateStatus(ctx, object, metav1.UpdateOptions{})
-	return p, "", err
+	return err
 }
 
 func (n *Node) recordEvent(ctx context.Context, pod *corev1.Pod, eventType, reason, message string) error {

@@ -199,7 +199,10 @@ func (l *Lab) Describe(ctx context.Context) string {
 		if n.proxy != nil {
 			fmt.Fprintln(&text, n.proxy.LastLines(10))
 		}
-		add(n.Run(ctx, `ip -brief address; ip -4 route; ip -6 route; ip neighbour; nft list ruleset 2>&1 | sed -n '/^table .* allod/,/^}/p'`))
+		if n.Enforcer != nil {
+			fmt.Fprintln(&text, n.Enforcer.Log())
+		}
+		add(n.Run(ctx, `ip -brief address; ip -4 route; ip -6 route; ip neighbour; nft list ruleset 2>&1 | sed -En '/^table .* (allod|kube-network-policies)/,/^}/p'`))
 	}
 	return text.String()
 }

@@ -14,6 +14,12 @@ func Manifest(kind, name, spec string) string {
 	return fmt.Sprintf("---\napiVersion: ipam.allod.io/v1alpha1\nkind: %s\nmetadata: {name: %s}\nspec: {%s}\n", kind, name, spec)
 }
 
+// NamespaceManifest returns a YAML document with a namespace and the account that its pods need.
+func NamespaceManifest(name string) string {
+	return fmt.Sprintf("---\napiVersion: v1\nkind: Namespace\nmetadata: {name: %s}\n"+
+		"---\napiVersion: v1\nkind: ServiceAccount\nmetadata: {name: default, namespace: %[1]s}\n", name)
+}
+
 // Pool returns the manifest of a pool with further fields. The second address is the gateway.
 func Pool(name, cidr, fields string) string {
 	gateway := netip.MustParsePrefix(cidr).Addr().Next()

@@ -37,6 +37,7 @@ type Node struct {
 	MTU    int             // of new pods: it fits every tunnel
 
 	AgentPod *corev1.Pod // of StartAgentPod; nil if the node has none
+	Enforcer *Daemon     // of StartEnforcer; nil if the node has none
 
 	lab       *Lab
 	runtime   *fixture.Runtime
@@ -177,6 +178,16 @@ func (n *Node) Endpoint(ctx context.Context) (*v1alpha1.TunnelEndpoint, error) {
 	}
 	var e v1alpha1.TunnelEndpoint
 	return &e, runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &e)
+}
+
+// Report reads the node's NodeReport.
+func (n *Node) Report(ctx context.Context) (*v1alpha1.NodeReport, error) {
+	o, err := n.lab.Kinds.Resource(v1alpha1.Resource(v1alpha1.KindNodeReport)).Get(ctx, n.Name, metav1.GetOptions{})
+	if err != nil {
+		return nil, err
+	}
+	var r v1alpha1.NodeReport
+	return &r, runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &r)
 }
 
 // TunnelIPs reads the addresses of the VXLAN link from the kernel.

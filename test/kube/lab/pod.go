@@ -34,15 +34,10 @@ type Pod struct {
 // AddPod starts a pod with an address of each family of the lab, or with static addresses. Like a
 // kubelet, AddPod repeats an ADD after "try again later", unless the node is not Open.
 func (n *Node) AddPod(ctx context.Context, name string, static ...netip.Addr) (*Pod, error) {
-	p, err := n.newPod(ctx, name)
+	p, err := n.NewPod(ctx, metav1.ObjectMeta{Name: name}, static...)
 	if err != nil {
 		return nil, fmt.Errorf("pod %s on %s: %w", name, n.Name, err)
 	}
-	var texts []string
-	for _, a := range static {
-		texts = append(texts, a.String())
-	}
-	p.sandbox.IP = strings.Join(texts, ",")
 	if err := p.Add(ctx); err != nil {
 		return nil, errors.Join(err, p.Delete(ctx))
 	}
@@ -66,15 +61,25 @@ func (p *Pod) Attached() (err error) {
 	return err
 }
 
-func (n *Node) newPod(ctx context.Context, name string) (*Pod, error) {
-	object, err := n.lab.Core.CoreV1().Pods(Namespace).Create(ctx, &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: name},
+// NewPod creates a Pod object and its sandbox, which will ask for the static addresses. It sends no ADD.
+func (n *Node) NewPod(ctx context.Context, metadata metav1.ObjectMeta, static ...netip.Addr) (*Pod, error) {
+	object, err := n.lab.Core.CoreV1().Pods(cmp.Or(metadata.Namespace, Namespace)).Create(ctx, &corev1.Pod{
+		ObjectMeta: metadata,
 		Spec:       corev1.PodSpec{NodeName: n.Name, Containers: []corev1.Container{{Name: "echo", Image: "none"}}},
 	}, metav1.CreateOptions{})
 	if err != nil {
 		return nil, err
 	}
-	return n.Sandbox(ctx, object)
+	p, err := n.Sandbox(ctx, object)
+	if err != nil {
+		return nil, err
+	}
+	var texts []string
+	for _, a := range static {
+		texts = append(texts, a.String())
+	}
+	p.sandbox.IP = strings.Join(texts, ",")
+	return p, nil
 }
 
 // Sandbox makes a new sandbox for a Pod object that exists, in any namespace. It sends no ADD.
@@ -104,6 +109,18 @@ func (p *Pod) Use(network Network, ifName string) (err error) {
 	p.sandbox.IfName = ifName
 	p.network, err = p.Node.conflist(network)
 	return err
+}
+
+// MapHostPort adds portmap to the sandbox's network, with a UDP port of the node that leads to the pod's echo.
+// Call it before Add.
+func (p *Pod) MapHostPort(port uint16) error {
+	portmap, err := libcni.NetworkPluginConfFromBytes([]byte(`{"type": "portmap", "capabilities": {"portMappings": true}}`))
+	if err != nil {
+		return err
+	}
+	p.network.Plugins = append(p.network.Plugins, portmap)
+	p.sandbox.Caps = fixture.Object{"portMappings": []fixture.Object{{"hostPort": port, "containerPort": fixture.EchoPort, "protocol": "udp"}}}
+	return nil
 }
 
 // CNI returns the sandbox as the runtime names it to the plugins.
