@@ -12,9 +12,7 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	"github.com/onsi/gomega/types"
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/test/fixture"
@@ -26,13 +24,11 @@ const fastProbes = "--probe-interval=250ms"
 // pathsOf returns a function that reads the results of a node's probes from its NodeReport.
 func (c cluster) pathsOf(n *lab.Node) func(context.Context) ([]v1alpha1.PathProbe, error) {
 	return func(ctx context.Context) ([]v1alpha1.PathProbe, error) {
-		o, err := c.Kinds.Resource(v1alpha1.Resource(v1alpha1.KindNodeReport)).Get(ctx, n.Name, metav1.GetOptions{})
+		r, err := n.Report(ctx)
 		if err != nil {
 			return nil, err
 		}
-		var r v1alpha1.NodeReport
-		err = runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &r)
-		return r.Status.Paths, err
+		return r.Status.Paths, nil
 	}
 }
 
@@ -183,12 +179,8 @@ var _ = Describe("the probes", Ordered, func() {
 	})
 
 	It("let ping find pods and nodes by name and IP, and name a node without an agent pod", func(ctx SpecContext) {
-		pods := c.Core.CoreV1().Pods(lab.Namespace)
-		for _, p := range []*lab.Pod{podA, podB} { // as a kubelet does
-			object := must(pods.Get(ctx, p.Name, metav1.GetOptions{}))
-			object.Status.PodIPs = []corev1.PodIP{{IP: p.IP(fixture.IPv4).String()}, {IP: p.IP(fixture.IPv6).String()}}
-			must(pods.UpdateStatus(ctx, object, metav1.UpdateOptions{}))
-		}
+		Expect(podA.PublishIPs(ctx)).To(Succeed())
+		Expect(podB.PublishIPs(ctx)).To(Succeed())
 		for to, families := range map[string]int{"db": 2, "default/db": 2, "node/node-b": 2, "node-b": 2, podB.IP(fixture.IPv4).String(): 1, podB.IP(fixture.IPv6).String(): 1} {
 			out := must(c.Operator.Run(ctx, "", "ping", "pod/web", to, "-o", "json"))
 			Expect(out.Exit).To(Equal(3), out.Stderr)
