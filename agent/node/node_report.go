@@ -10,6 +10,8 @@ import (
 	"slices"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/netpol"
@@ -38,7 +40,11 @@ func (a *Agent) buildReporter(version string) (err error) {
 	}
 	a.reporter, err = report.New(report.Agent{
 		Node: a.settings.Name, Version: version, PodUID: a.settings.PodUID,
-		Features: features, Paths: paths, Enforcer: a.enforcer.State,
+		Features: features, Paths: paths,
+		Enforcer: func() metav1.Condition {
+			s := a.enforcer.State()
+			return metav1.Condition{Status: s.Status, Reason: s.Reason, Message: s.Message}
+		},
 		NodeUID: func(ctx context.Context) (string, error) {
 			node, err := a.facts.Node(ctx, a.settings.Name)
 			return node.UID, err

@@ -17,7 +17,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
-	"github.com/allod/allod/agent/netpol"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/wake"
@@ -48,8 +47,9 @@ type Agent struct {
 	// Paths returns the latest results of the probes, in a stable order. It must not block. Call
 	// [Reporter.Hurry] when they change. If Paths is nil, the agent does not probe.
 	Paths func() []v1alpha1.PathProbe
-	// Enforcer returns the state of the node's policy enforcer. It must not block. It may be nil.
-	Enforcer func() netpol.State
+	// Enforcer returns the content of the condition NetworkPolicyEnforced, which is empty if the node has no
+	// policy enforcer. It must not block. It may be nil.
+	Enforcer func() metav1.Condition
 
 	API      *rest.Config
 	Registry prometheus.Registerer
@@ -126,8 +126,8 @@ func (r *Reporter) collectStatus(ctx context.Context, agentHealthy metav1.Condit
 	cni, cniConfigured := r.readCNIFacts(ctx).judge()
 	conditions := []metav1.Condition{agentHealthy, cniConfigured, judgeSettings(r.agent.IgnoredSettings), peersReachable}
 	if r.agent.Enforcer != nil {
-		if s := r.agent.Enforcer(); s != (netpol.State{}) {
-			conditions = append(conditions, newCondition(v1alpha1.ConditionNetworkPolicyEnforced, s.Status, s.Reason, s.Message))
+		if c := r.agent.Enforcer(); c.Status != "" {
+			conditions = append(conditions, newCondition(v1alpha1.ConditionNetworkPolicyEnforced, c.Status, c.Reason, c.Message))
 		}
 	}
 	return v1alpha1.NodeReportStatus{
