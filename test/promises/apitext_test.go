@@ -54,12 +54,16 @@ func apiText(pkg *types.Package, moved homes) (string, error) {
 	for _, path := range slices.Sorted(maps.Keys(w.imports)) {
 		head += fmt.Sprintf("import %s %q\n", w.imports[path], path)
 	}
-	text, err := format.Source([]byte(head + "\n" + w.out.String()))
+	text, err := format.Source([]byte(head + "\n" + inventedName.ReplaceAllString(w.out.String(), "")))
 	if err != nil {
 		return "", fmt.Errorf("API of %s: %w", pkg.Path(), err)
 	}
 	return string(text), nil
 }
+
+// inventedName matches the names that the compiler gives to the unnamed results of a function that ranges over an
+// iterator. They are not valid Go.
+var inventedName = regexp.MustCompile(`#rv\d+ `)
 
 func (w *apiWriter) object(o types.Object) {
 	switch o := o.(type) {
