@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -106,7 +107,14 @@ var _ = Describe("One Helm command on a new cloud cluster", Ordered, func() {
 			Expect(listRecords(ctx, admin)).To(Equal(before))
 			admin.run(ctx, upgrade("--set configuration.ipCooldownSeconds=7"))
 			Expect(c.kubectl("get", "ipamconfiguration/default", "-o", "jsonpath={.spec}")).To(MatchJSON(`{"ipCooldownSeconds": 7, "nodeNetwork": "Enabled"}`))
-			admin.run(ctx, "helm rollback allod 1 -n kube-system --wait", "helm uninstall allod -n kube-system --wait")
+			admin.run(ctx, "helm rollback allod 1 -n kube-system --wait")
+			// Without --wait, because the enforcers are not ready on a kernel without nft_queue.
+			admin.run(ctx, "helm upgrade allod "+release.chart+" -n kube-system --reset-then-reuse-values --set networkPolicy.enabled=true")
+			Eventually(b.network, patience, time.Second).Should(ContainSubstring(ownPolicyTable))
+			admin.run(ctx, "helm uninstall allod -n kube-system --wait")
+			for _, n := range []*member{a, b} {
+				Eventually(n.network, patience, time.Second).ShouldNot(ContainSubstring(ownPolicyTable))
+			}
 			Expect(listRecords(ctx, admin)).To(Equal(before), "breaks INV-2")
 			Expect(c.kubectl("get", "clusterroles,clusterrolebindings,serviceaccounts,configmaps,jobs", "-A", "-o", "name")).NotTo(ContainSubstring("allod"))
 			echo(a.web)

@@ -22,8 +22,8 @@ import (
 )
 
 const (
-	// controlled selects the pods of Allod's DaemonSet and Deployment.
-	controlled = "app.kubernetes.io/name=allod,app.kubernetes.io/component in (node,gc)"
+	// controlled selects the pods of Allod's DaemonSets and Deployment.
+	controlled = "app.kubernetes.io/name=allod,app.kubernetes.io/component in (node,gc,network-policy)"
 	// revisionLabel has the digest of the template that a pod was made of.
 	revisionLabel = "controller-revision-hash"
 )
@@ -85,7 +85,7 @@ func (w workloads) next() (create []*corev1.Pod, remove []corev1.Pod, settled bo
 	for _, p := range w.pods {
 		want := missing[p.Name]
 		delete(missing, p.Name)
-		available = available && isReady(&p) && p.DeletionTimestamp == nil
+		available = available && isAvailable(&p) && p.DeletionTimestamp == nil
 		switch {
 		case p.DeletionTimestamp != nil:
 		case want == nil:
@@ -98,6 +98,15 @@ func (w workloads) next() (create []*corev1.Pod, remove []corev1.Pod, settled bo
 		return slices.Collect(maps.Values(missing)), remove, false
 	}
 	return nil, outdated[:min(1, len(outdated))], len(outdated) == 0
+}
+
+// isAvailable reports whether a rollout may go on past a pod. An enforcer only has to run, because it is never
+// ready on a kernel without nft_queue, and the nodes have the machine's kernel.
+func isAvailable(p *corev1.Pod) bool {
+	if p.Labels["app.kubernetes.io/component"] == "network-policy" {
+		return p.Status.Phase == corev1.PodRunning
+	}
+	return isReady(p)
 }
 
 // runControllers does the work of the controllers and of the scheduler for Allod's DaemonSet and

@@ -25,6 +25,9 @@ echo 1 >/proc/sys/net/ipv4/conf/eth0/proxy_arp
 mkdir /run/allod /var/lib/allod
 touch /opt/cni/bin/allod /etc/cni/net.d/canary`
 
+// ownPolicyTable is how nft lists the table that the enforcer writes on every kernel.
+const ownPolicyTable = "table inet allod-policy"
+
 // `make test-cluster` selects these specs by the first words of their name.
 var _ = Describe("A release on two nodes", Ordered, func() {
 	var (
@@ -42,6 +45,15 @@ var _ = Describe("A release on two nodes", Ordered, func() {
 		c.runControllers()
 		before = firstInventory(ctx, nodes)
 	})
+
+	enableEnforcer := func(ctx SpecContext) {
+		GinkgoHelper()
+		admin.run(ctx, "helm upgrade allod "+release.chart+" -n kube-system --reset-then-reuse-values --set networkPolicy.enabled=true")
+		Expect(a.awaitRollout()).To(HaveLen(6))
+		for _, n := range nodes {
+			Eventually(n.network, patience, 200*time.Millisecond).Should(ContainSubstring(ownPolicyTable))
+		}
+	}
 
 	It("starts agents and collectors with helm install", func(ctx SpecContext) {
 		admin.run(ctx, "helm install allod "+release.chart+" -n kube-system")
@@ -143,6 +155,22 @@ var _ = Describe("A release on two nodes", Ordered, func() {
 			}
 		})
 
+		It("writes the enforcer's rules while networkPolicy.enabled is true, and leaves none afterwards", func(ctx SpecContext) {
+			enableEnforcer(ctx)
+			expectPath(ctx, a.web, b.web, a.web)
+			// The kernel decides which. The tests' runtime has no NRI.
+			const reason = `jsonpath={.status.conditions[?(@.type=="NetworkPolicyEnforced")].reason}`
+			Eventually(a.kubectl, patience, time.Second).WithArguments("get", "nodereport", b.net.Name, "-o", reason).Should(BeElementOf("NoNRI", "KernelUnsupported"))
+
+			admin.run(ctx, "helm upgrade allod "+release.chart+" -n kube-system --reset-then-reuse-values --set networkPolicy.enabled=false")
+			Expect(a.awaitRollout()).To(HaveLen(4))
+			// The enforcers themselves must have removed the rules, although Helm has deleted their permissions. The
+			// agents would do it later, but `helm uninstall` leaves no agent.
+			for _, n := range nodes {
+				Expect(n.network()).NotTo(Or(ContainSubstring(ownPolicyTable), ContainSubstring("table inet kube-network-policies")))
+			}
+		})
+
 		It("refuses to be uninstalled", func(ctx SpecContext) {
 			out, err := admin.try(ctx, "kubectl allod uninstall-cluster")
 			Expect(err).To(HaveOccurred(), "breaks INV-2")
@@ -151,8 +179,9 @@ var _ = Describe("A release on two nodes", Ordered, func() {
 	})
 
 	It("leaves only what the manual names after the manual's steps to uninstall (case T57)", func(ctx SpecContext) {
+		enableEnforcer(ctx)
 		installed := differences(before, suite.Must(takeInventory(ctx, nodes)))
-		for _, thing := range []string{"cluster ippools.ipam.allod.io", "cluster leases", "link allod-vxlan", "nftables table ip allod", "file /run/allod", "file /var/lib/allod"} {
+		for _, thing := range []string{"cluster ippools.ipam.allod.io", "cluster leases", "link allod-vxlan", "nftables table ip allod", ownPolicyTable, "file /run/allod", "file /var/lib/allod"} {
 			Expect(installed).To(ContainElement(ContainSubstring(thing)))
 		}
 		Expect(admin.run(ctx, uninstallSteps("Helm")...)).NotTo(Or(ContainSubstring(" stay"), ContainSubstring("warning: ")))
