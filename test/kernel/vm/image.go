@@ -54,7 +54,7 @@ func (m machine) writeImage(ctx context.Context, w io.Writer) error {
 			files = append(files, filepath.Join(os.Getenv("ALLOD_BIN"), entry.Name()))
 		}
 	}
-	for _, path := range append([]string{os.Getenv("CNI_PATH"), "testdata"}, toolData...) {
+	for _, path := range append([]string{os.Getenv("CNI_PATH"), os.Getenv("KUBE_PROXY"), filepath.Join(root, "manifests", "network-policy"), "testdata"}, toolData...) {
 		if _, err := os.Stat(path); err == nil {
 			files = append(files, path)
 		}
@@ -101,7 +101,7 @@ func libraries(ctx context.Context, programs []string) (paths []string) {
 func (m machine) script(root, dir string) string {
 	words := []string{"env", "-C", dir, "ALLOD_ROOT=" + root}
 	for _, v := range os.Environ() {
-		if strings.HasPrefix(v, "ALLOD_") || strings.HasPrefix(v, "CNI_PATH=") {
+		if strings.HasPrefix(v, "ALLOD_") || strings.HasPrefix(v, "CNI_PATH=") || strings.HasPrefix(v, "KUBE_PROXY=") {
 			words = append(words, v)
 		}
 	}
