@@ -50,6 +50,7 @@ type supervisor struct {
 	enforcer    enforcer
 	missing     kernel.MissingModules
 	missingAsOf time.Time
+	needsLabels bool
 	written     *kernel.PolicyTable // nil before the first write
 	owners      owners
 	forgers     forgers
@@ -149,7 +150,7 @@ func (s *supervisor) pass(ctx context.Context, now time.Time) (State, error) {
 	}
 	base := kernel.PolicyTable{FailsOpen: s.settings.FailOpen, Other: other}
 	if len(s.missing) == 0 {
-		base.Queue = queueNumber
+		base.Queue, base.LabelsAccepted = queueNumber, s.needsLabels
 	}
 	if !s.knowsPods.Load() {
 		return s.waitForPods(base, rules)
@@ -174,7 +175,7 @@ func (s *supervisor) findMissingModules(now time.Time) error {
 	}
 	missing, err := kernel.FindMissingModules()
 	if err == nil {
-		s.missing, s.missingAsOf = missing, now
+		s.missing, s.missingAsOf, s.needsLabels = missing, now, kernel.IgnoresLabelsInVerdicts()
 	}
 	return err
 }

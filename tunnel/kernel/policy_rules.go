@@ -23,6 +23,8 @@ type PolicyTable struct {
 	Queue uint16
 	// FailsOpen lets packets pass while no program reads Queue.
 	FailsOpen bool
+	// LabelsAccepted does for the enforcer what its verdicts cannot, see [IgnoresLabelsInVerdicts].
+	LabelsAccepted bool
 }
 
 // PolicyLink is the node's end of a pod's veth.
@@ -83,6 +85,9 @@ func (t PolicyTable) chains() (chains []chain) {
 	}
 	if t.Queue != 0 {
 		chains = append(chains, t.queueChains()...)
+	}
+	if t.LabelsAccepted {
+		chains = append(chains, labelChain())
 	}
 	return chains
 }
@@ -157,9 +162,23 @@ func (t PolicyTable) queueChains() []chain {
 		// Local destinations are judged here, because kube-proxy's IPVS mode translates them after prerouting.
 		hookedChain("new-pod-to-node", nftables.ChainHookInput, *nftables.ChainPriorityNATSource+2, slices.Concat(fromNewPod, rule{queue})),
 		hookedChain("new-pod-ingress", nftables.ChainHookPostrouting, *nftables.ChainPriorityNATSource-4,
-			rule{&expr.Meta{Key: expr.MetaKeySKUID, Register: 1}, matchBytes(make([]byte, 4)), acceptVerdict()}, // the kubelet's probes
+			acceptRoot(), // the kubelet's probes
 			slices.Concat(toNewPod, rule{queue})),
 	}
+}
+
+// labelChain comes after all queues, so it labels only the connections that they have accepted. Without the label,
+// the enforcer would judge each reply as a new connection.
+func labelChain() chain {
+	label := make([]byte, 16)
+	label[3] = 1 << 4 // how kube-network-policies encodes its label 100
+	return hookedChain("label-accepted", nftables.ChainHookPostrouting, *nftables.ChainPriorityNATSource-3,
+		acceptRoot(), // the node's ICMP errors are not judged, and must not revive a connection that was cut
+		rule{&expr.Immediate{Register: 1, Data: label}, &expr.Ct{Key: expr.CtKeyLABELS, Register: 1, SourceRegister: true}})
+}
+
+func acceptRoot() rule {
+	return rule{&expr.Meta{Key: expr.MetaKeySKUID, Register: 1}, matchBytes(make([]byte, 4)), acceptVerdict()}
 }
 
 // malformedRules drop packets that crash kube-network-policies v1.1.1: a TCP header that is cut off, and an

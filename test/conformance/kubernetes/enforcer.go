@@ -24,19 +24,8 @@ const xtablesImage = "allod.test/allod-xtables:1"
 //go:embed xtables.sh
 var xtablesScript string
 
-// labelRules stand in for the kernel option NETFILTER_NETLINK_GLUE_CT, which a kernel without
-// nft_queue may also lack. kube-network-policies labels a connection in its verdict, so that replies
-// are not judged, and without the option the kernel ignores that label. This chain comes after all
-// queues, so it labels only what they have accepted. nft calls the program's label 28.
-const labelRules = `table inet conformance {
-	chain label-accepted {
-		type filter hook postrouting priority srcnat - 3
-		ct label set 28
-	}
-}`
-
 // installEnforcer applies the release's network-policy.yaml. On a kernel without nft_queue, the
-// enforcer's pods get xtablesImage in place of the release's image, and the nodes get labelRules.
+// enforcer's pods get xtablesImage in place of the release's image. Nothing else differs.
 func (c *cluster) installEnforcer(ctx context.Context) error {
 	manifest, err := os.ReadFile(filepath.Join(c.programs.release, "network-policy.yaml"))
 	if err != nil {
@@ -45,8 +34,8 @@ func (c *cluster) installEnforcer(ctx context.Context) error {
 	if hasNftQueue(ctx) {
 		printProgress("the enforcer is the release's, unchanged")
 	} else {
-		printProgress("the enforcer is rebuilt for the xtables target NFQUEUE, and a rule labels its connections, because this kernel has no nft_queue")
-		if err := c.replaceNftQueue(ctx); err != nil {
+		printProgress("the enforcer is rebuilt to use the xtables target NFQUEUE, because this kernel has no nft_queue")
+		if err := c.loadXtablesImage(ctx); err != nil {
 			return err
 		}
 		manifest = bytes.ReplaceAll(manifest, []byte(c.programs.releaseImage), []byte(xtablesImage))
@@ -63,8 +52,7 @@ func hasNftQueue(ctx context.Context) bool {
 	return exec.CommandContext(ctx, "unshare", "--net", "nft", rules).Run() == nil
 }
 
-// replaceNftQueue gives each node xtablesImage and labelRules.
-func (c *cluster) replaceNftQueue(ctx context.Context) error {
+func (c *cluster) loadXtablesImage(ctx context.Context) error {
 	dir := filepath.Join(c.workspace.Dir, "xtables")
 	if out, err := exec.CommandContext(ctx, "sh", "-euc", xtablesScript, "sh", dir).CombinedOutput(); err != nil {
 		return fmt.Errorf("rebuild the enforcer: %w\n%s", err, out)
@@ -80,9 +68,6 @@ func (c *cluster) replaceNftQueue(ctx context.Context) error {
 	for _, n := range c.nodes {
 		if err := n.runtime.LoadImage(ctx, xtablesImage, files, "/allod-agent"); err != nil {
 			return err
-		}
-		if out, err := n.runtime.Command(ctx, "nft", labelRules).CombinedOutput(); err != nil {
-			return fmt.Errorf("add the rule that labels connections on %s: %w\n%s", n.name, err, out)
 		}
 	}
 	return nil
