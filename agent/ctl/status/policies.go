@@ -90,8 +90,8 @@ func judgePolicies(f facts) []Part {
 func stateOfPolicyProblem(p enforcement.Problem) State {
 	isEnforcerAtFault := p.Kind == enforcement.Broken || p.Kind == enforcement.Missing
 	switch {
-	case p.Kind == enforcement.Starting:
-		return Note
+	case p.Kind == enforcement.Starting: // It may still fail, so --wait must not end before.
+		return Unknown
 	case p.IsGap && isEnforcerAtFault:
 		return Failed
 	}

@@ -36,7 +36,8 @@ func TestPolicies(t *testing.T) {
 		},
 		"a node is left out": {conditions: []string{works}, part: "failed: enforced on 1/2 nodes", findings: "EnforcerMissing[n2]", unhealthy: true},
 		"a rolling restart": {
-			conditions: []string{"Unknown/Starting", "False/EnforcerDown"}, part: "ok: enforced on 0/2 nodes", findings: "EnforcerStarting[n1 n2]",
+			conditions: []string{"Unknown/Starting", "False/EnforcerDown"}, part: "unknown: enforced on 0/2 nodes", findings: "EnforcerStarting[n1 n2]",
+			unhealthy: true,
 		},
 		"warnings": {
 			conditions: []string{"True/NoNRI", "True/ForgedSource"}, part: "warning: enforced on 2/2 nodes", findings: "ForgedSource[n2] NoNRI[n1]",
