@@ -7,11 +7,14 @@ import (
 	"errors"
 	"net"
 	"net/netip"
+	"strconv"
 	"syscall"
 	"time"
 
+	"github.com/containernetworking/plugins/pkg/netlinksafe"
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -94,6 +97,23 @@ func awaitDropped(ctx context.Context, pod *lab.Pod, sources fixture.IPs, receiv
 	}
 }
 
+// wrapForTunnel makes a pod wrap its IPv4 packets from source in VXLAN, and send them to the tunnel of a node.
+func wrapForTunnel(ctx context.Context, pod *lab.Pod, source netip.Addr, n *lab.Node) {
+	GinkgoHelper()
+	var tunnel *netlink.Vxlan
+	Expect(n.Do(func() error {
+		link, err := netlinksafe.LinkByName(n.Tunnel)
+		tunnel, _ = link.(*netlink.Vxlan)
+		return err
+	})).To(Succeed())
+	must(pod.Run(ctx, `
+		ip link add wrap up type vxlan id $1 dstport $2 remote $3
+		ip neighbour add 172.21.0.1 dev wrap lladdr $4
+		ip route add default via 172.21.0.1 dev wrap onlink table 9
+		ip rule add from $5 lookup 9`,
+		strconv.Itoa(tunnel.VxlanId), strconv.Itoa(tunnel.Port), n.IP(fixture.IPv4).String(), tunnel.HardwareAddr.String(), source.String()))
+}
+
 // These specs need no packet queue, so they run on every kernel. test/kernel/policy tests the policies.
 var _ = Describe("the enforcer's source filter", Ordered, func() {
 	const (
@@ -108,6 +128,7 @@ var _ = Describe("the enforcer's source filter", Ordered, func() {
 		receivers                 []fixture.Station // a pod of each node, and node-a itself
 
 		granted    = fixture.IPs{netip.MustParseAddr("172.20.0.9"), netip.MustParseAddr("fd00:20::9")}
+		wrapped    = fixture.IPs{netip.MustParseAddr("172.20.2.9")} // forger sends it inside VXLAN
 		notGranted = fixture.IPs{netip.MustParseAddr("172.20.1.9"), netip.MustParseAddr("fd00:20:0:1::9")}
 	)
 	startPod := func(ctx context.Context, n *lab.Node, namespace, name string) *lab.Pod {
@@ -124,6 +145,7 @@ var _ = Describe("the enforcer's source filter", Ordered, func() {
 		forger, router, neighbour = startPod(ctx, a, lab.Namespace, "forger"), startPod(ctx, a, "routers", "router"), startPod(ctx, a, lab.Namespace, "neighbour")
 		victim, remote = startPod(ctx, b, lab.Namespace, "victim"), startPod(ctx, b, lab.Namespace, "remote")
 		receivers = []fixture.Station{neighbour.Station, remote.Station, a.Station}
+		wrapForTunnel(ctx, forger, wrapped[0], a)
 		// Namespaces inherit the machine's rp_filter, which would drop forged IPv4 packets without Allod.
 		for _, s := range []*fixture.Netns{a.Netns, b.Netns, neighbour.Netns, remote.Netns} {
 			must(s.Run(ctx, "for file in /proc/sys/net/ipv4/conf/*/rp_filter; do echo 0 >$file; done"))
@@ -135,6 +157,7 @@ var _ = Describe("the enforcer's source filter", Ordered, func() {
 			awaitDelivered(ctx, forger, sources, receivers...)
 		}
 		awaitDelivered(ctx, router, notGranted, receivers...)
+		awaitDelivered(ctx, forger, wrapped, neighbour.Station, remote.Station)
 		Eventually(ctx, a.PolicyCondition).Should(BeZero())
 	})
 
@@ -145,6 +168,10 @@ var _ = Describe("the enforcer's source filter", Ordered, func() {
 		for _, sources := range []fixture.IPs{router.IPs, victim.IPs, granted} {
 			awaitDropped(ctx, forger, sources, receivers...)
 		}
+	})
+
+	It("drops a forged packet that a pod wraps for the tunnel of its node", func(ctx SpecContext) {
+		awaitDropped(ctx, forger, wrapped, neighbour.Station, remote.Station)
 	})
 
 	It("has the NodeReport name the forging pod, or the module that the kernel lacks", func(ctx SpecContext) {
