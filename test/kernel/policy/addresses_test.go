@@ -3,15 +3,40 @@
 package policy
 
 import (
+	"net"
+	"net/netip"
+
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/fixture/traffic"
 	"github.com/allod/allod/test/kube/lab"
 )
+
+// test/kube/network tests the source filter itself. This spec needs a kernel on which policies are enforced.
+func (c *cluster) itNamesForgers() {
+	It("name a pod that forges its source address in the NodeReport", func(ctx SpecContext) {
+		forged := netip.MustParsePrefix("172.20.0.9/32")
+		Expect(c.strangerA.AddAddr("lo", forged)).To(Succeed())
+		Expect(c.strangerA.Do(func() error {
+			conn, err := net.DialUDP("udp", &net.UDPAddr{IP: forged.Addr().AsSlice()}, net.UDPAddrFromAddrPort(fixture.EchoAt(c.server.IP(fixture.IPv4))))
+			if err != nil {
+				return err
+			}
+			defer conn.Close()
+			_, err = conn.Write([]byte("hello"))
+			return err
+		})).To(Succeed())
+		Eventually(ctx, c.a.PolicyCondition).Should(And(HaveField("Status", metav1.ConditionTrue),
+			HaveField("Reason", "ForgedSource"), HaveField("Message", ContainSubstring("from: default/stranger-a."))))
+		// No other pod has been taken for a forger, whether it was new, moved or deleted.
+		Expect(c.b.PolicyCondition(ctx)).To(HaveField("Reason", "OK"))
+	})
+}
 
 func (c *cluster) itFollowsAddresses() {
 	It("follow a sticky address to another node", func(ctx SpecContext) {

@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"syscall"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -132,8 +131,8 @@ func (n *node) deletePod(ctx context.Context, p *lab.Pod) {
 	Expect(n.nri.remove(ctx, p)).To(Succeed())
 }
 
-// killEngine kills kube-network-policies, which is the only child process of the node's enforcer.
-func (n *node) killEngine() {
+// enginePID finds kube-network-policies, which is the only child process of the node's enforcer.
+func (n *node) enginePID() int {
 	GinkgoHelper()
 	var children []string
 	for _, file := range must(filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", n.Enforcer.PID()))) {
@@ -141,7 +140,7 @@ func (n *node) killEngine() {
 		children = append(children, strings.Fields(string(text))...)
 	}
 	Expect(children).To(HaveLen(1))
-	Expect(syscall.Kill(must(strconv.Atoi(children[0])), syscall.SIGKILL)).To(Succeed())
+	return must(strconv.Atoi(children[0]))
 }
 
 func (n *node) listTables(ctx context.Context) (string, error) { return n.Run(ctx, "nft list tables") }

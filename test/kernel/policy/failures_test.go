@@ -4,11 +4,13 @@ package policy
 
 import (
 	"sync"
+	"syscall"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/fixture/traffic"
 )
 
@@ -26,6 +28,22 @@ func (c *cluster) localVerdicts() verdicts {
 }
 
 func (c *cluster) itSurvivesFailures() {
+	// kube-network-policies v1.1.1 reads beyond the end of these packets, and its crash would open the node.
+	It("hold when a pod sends a packet whose TCP header is cut off", func(ctx SpecContext) {
+		v := c.localVerdicts()
+		c.createUsualPolicies(ctx)
+		v.await(ctx)
+		before := c.a.enginePID()
+		send := func(network string, family fixture.Family, payload []byte) {
+			must(traffic.Dial(c.strangerA.Netns, network, c.server.IP(family).String()).Write(payload))
+		}
+		send("ip4:6", fixture.IPv4, make([]byte, 8))
+		send("ip6:6", fixture.IPv6, make([]byte, 8))
+		send("ip6:44", fixture.IPv6, []byte{syscall.IPPROTO_TCP, 0, 0, 0, 0, 0, 0, 1}) // only a fragment header
+		Expect(v.check(ctx)).To(Succeed())
+		Expect(c.a.enginePID()).To(Equal(before), "kube-network-policies has restarted")
+	})
+
 	It("come back after another program has flushed the ruleset", func(ctx SpecContext) {
 		v := c.localVerdicts()
 		c.createUsualPolicies(ctx)
@@ -49,8 +67,8 @@ func (c *cluster) itSurvivesFailures() {
 			c.b.Line.Revive()
 		})
 		defer reconnect()
-		c.a.killEngine()
-		c.b.killEngine()
+		Expect(syscall.Kill(c.a.enginePID(), syscall.SIGKILL)).To(Succeed())
+		Expect(syscall.Kill(c.b.enginePID(), syscall.SIGKILL)).To(Succeed())
 		down := verdicts{
 			allowed: []traffic.Path{to(c.friendA, c.server.IPs), to(c.strangerA, c.server.IPs), to(c.strangerB, c.Outside.IPs)},
 			denied:  []traffic.Path{to(c.friendB, c.borrower.IPs), to(c.strangerB, c.borrower.IPs)},

@@ -37,6 +37,7 @@ var _ = Describe("NetworkPolicies", Ordered, ContinueOnFailure, func() {
 		})
 		c.itEnforcesOnEveryPath(fixture.WireGuard)
 	})
+	c.itNamesForgers()
 	c.itSurvivesFailures()
 	if *exhaustive {
 		c.itCoversNewPodsLateWithoutNRI()

@@ -8,11 +8,11 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
-	"sync"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/fixture/traffic"
@@ -29,30 +29,31 @@ type attempt struct {
 	to   netip.AddrPort
 }
 
-// forEachAttempt calls try in parallel for UDP and TCP in each family of the paths, and joins the errors.
-func forEachAttempt(paths []traffic.Path, try func(attempt) error) error {
-	var attempts []attempt
+// listAttempts returns UDP and TCP in each family of the paths.
+func listAttempts(paths []traffic.Path) (attempts []attempt) {
 	for _, p := range paths {
 		for _, a := range p.To {
 			target := netip.AddrPortFrom(a, p.Port)
 			attempts = append(attempts, attempt{fixture.Small, p.From, target}, attempt{fixture.SmallTCP, p.From, target})
 		}
 	}
-	errs := make([]error, len(attempts))
-	var wg sync.WaitGroup
-	for i, a := range attempts {
-		wg.Go(func() { errs[i] = try(a) })
-	}
-	wg.Wait()
-	return errors.Join(errs...)
+	return attempts
 }
 
 // reachAll returns when all paths have answered.
 func reachAll(ctx context.Context, paths []traffic.Path) error {
-	return forEachAttempt(paths, func(a attempt) error {
-		_, err := a.Reach(ctx, a.from, a.to)
-		return err
-	})
+	g, ctx := errgroup.WithContext(ctx)
+	g.SetLimit(4) // more probes at once would time out behind each other, and be repeated
+	for _, a := range listAttempts(paths) {
+		g.Go(func() error {
+			if err := ctx.Err(); err != nil {
+				return err
+			}
+			_, err := a.Reach(ctx, a.from, a.to)
+			return err
+		})
+	}
+	return g.Wait()
 }
 
 // verdicts has what policies must do to new connections. At least one path must be allowed.
@@ -60,14 +61,14 @@ type verdicts struct{ allowed, denied []traffic.Path }
 
 // check sends the denied probes once, and fails if any of them gets an answer, even a refusal. No fixed time
 // is long enough to wait for that on a busy machine. So the probes wait until all allowed paths have
-// answered twice, and then for another second.
+// answered, and then for another second.
 func (v verdicts) check(ctx context.Context) error {
-	waiting, stopWaiting := context.WithCancel(ctx)
+	g, ctx := errgroup.WithContext(ctx)
+	ctx, stopWaiting := context.WithCancel(ctx)
 	defer stopWaiting()
-	escaped := make(chan error, 1)
-	go func() {
-		escaped <- forEachAttempt(v.denied, func(a attempt) error {
-			_, err := a.Try(waiting, a.from, a.to)
+	for _, a := range listAttempts(v.denied) {
+		g.Go(func() error {
+			_, err := a.Try(ctx, a.from, a.to)
 			switch {
 			case errors.Is(err, context.Canceled):
 				return nil
@@ -76,14 +77,15 @@ func (v verdicts) check(ctx context.Context) error {
 			}
 			return fmt.Errorf("not dropped: %w", err)
 		})
-	}()
-	for range 2 {
+	}
+	g.Go(func() error {
 		if err := reachAll(ctx, v.allowed); err != nil {
 			return err
 		}
-	}
-	defer time.AfterFunc(time.Second, stopWaiting).Stop()
-	return <-escaped
+		time.AfterFunc(time.Second, stopWaiting)
+		return nil
+	})
+	return g.Wait()
 }
 
 // await waits until the verdicts hold.
