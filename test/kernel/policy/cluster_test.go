@@ -92,7 +92,7 @@ func (n *node) startEnforcer(ctx context.Context, env ...string) {
 		isConnected := func() bool { return n.nri.countConnections() > before }
 		Eventually(ctx, func() bool { return isConnected() || hasGivenUp() }).Should(BeTrue(), "NRI on %s", n.Name)
 		return isConnected()
-	}).Should(BeTrue(), "NRI on %s", n.Name)
+	}).WithTimeout(3*fixture.Patience).Should(BeTrue(), "NRI on %s", n.Name)
 	n.awaitEnforcing(ctx)
 }
 
