@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -152,6 +153,15 @@ func NoteClusterSettings(w io.Writer, st store.Store, c datastore.Config) {
 	}
 }
 
+// checkEnforcerName refuses words that are meant as a switch, because any name ends the warnings about policies.
+func checkEnforcerName(name string) error {
+	switches := []string{"none", "unset", "null", "no", "off", "false", "disabled", "yes", "on", "true", "enabled", "allod"}
+	if slices.Contains(switches, strings.ToLower(name)) || strings.HasPrefix(name, "-") {
+		return errors.New(`it does not name another program; use "" to unset the name, or turn on Allod's own enforcer (docs/network-policy.md)`)
+	}
+	return nil
+}
+
 // setIgnoringCase returns the setter of a flag that accepts the known values in any letter case. Other text
 // is kept, for Config.Validate to refuse.
 func setIgnoringCase[T ~string](to *T, known ...T) func(string) error {
@@ -242,7 +252,10 @@ What the settings mean, and which go together, is in docs/resources.md.
 		want.NATExcept = datastore.CIDRList(strings.Join(append(want.NATExcept.Items(), items...), ","))
 		return nil
 	})
-	fs.StringVar(&want.NetworkPolicyEnforcer, "network-policy-enforcer", "", "`name` of another program that enforces NetworkPolicies; \"\" unsets it")
+	fs.Func("network-policy-enforcer", "`name` of another program that enforces NetworkPolicies; \"\" unsets it", func(name string) error {
+		want.NetworkPolicyEnforcer = strings.TrimSpace(name)
+		return checkEnforcerName(want.NetworkPolicyEnforcer)
+	})
 	fs.BoolVar(&dryRun, "dry-run", false, "only print what would change")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		var given []setting

@@ -134,6 +134,9 @@ func (k nodeCase) buildExplanation() *NodeExplanation {
 	if c := meta.FindStatusCondition(e.Conditions, v1alpha1.ConditionSettingsValid); c != nil && c.Status == metav1.ConditionFalse {
 		problems = append(problems, Finding{What: "the agent ignores a setting: " + c.Message})
 	}
+	if c := meta.FindStatusCondition(e.Conditions, v1alpha1.ConditionNetworkPolicyEnforced); c != nil && c.Status == metav1.ConditionFalse {
+		problems = append(problems, Finding{What: "NetworkPolicies are not enforced: " + c.Message})
+	}
 	unknowns := slices.Concat(k.unknowns(), k.unread)
 	if n.Assumed != "" {
 		unknowns = slices.Insert(unknowns, 0, Finding{What: "the network configuration is unknown: " + n.Assumed})

@@ -54,6 +54,7 @@ type facts struct {
 	foreignPods   source[[]foreignPod]
 	services      source[[]*owners.Service]
 	kubeProxy     source[preflight.Facts]
+	enforcerPods  []corev1.Pod
 	hasPolicies   source[bool] // a NetworkPolicy exists
 	// The last two are read only while an agent is down. They add evidence, and are empty if they cannot be read.
 	agentStops  map[string]time.Time // by the UID of the agent's pod

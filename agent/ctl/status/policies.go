@@ -5,6 +5,7 @@ package status
 import (
 	"context"
 	"fmt"
+	"time"
 
 	networkingv1 "k8s.io/api/networking/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -43,10 +44,18 @@ func judgePolicies(f facts) []Part {
 		}
 	}
 	known := enforcement.Facts{HasPolicies: f.hasPolicies.value, Config: f.snapshot.value.Settings(), Now: f.now}
+	podSince := map[string]time.Time{} // by node
+	for _, pod := range f.enforcerPods {
+		podSince[pod.Spec.NodeName] = pod.CreationTimestamp.Time
+	}
 	for _, n := range f.nodes.value {
 		if report := f.reports.value[n.name]; report != nil && n.isReady {
 			reported := enforcement.NodeOf(report)
 			reported.Name, reported.IsOutdated = n.name, f.currentReport(n) == nil
+			if since, hasPod := podSince[n.name]; hasPod && reported.Status == "" { // The report lags behind.
+				reported.Status, reported.Reason, reported.Since = metav1.ConditionUnknown, "EnforcerDown", since
+				reported.Message = "The node agent has not reported on the enforcer's pod."
+			}
 			known.Nodes = append(known.Nodes, reported)
 		}
 	}

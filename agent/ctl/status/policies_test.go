@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/ipam/datastore"
@@ -36,8 +37,17 @@ func TestPolicies(t *testing.T) {
 		},
 		"a node is left out": {conditions: []string{works}, part: "failed: enforced on 1/2 nodes", findings: "EnforcerMissing[n2]", unhealthy: true},
 		"a rolling restart": {
-			conditions: []string{"Unknown/Starting", "False/EnforcerDown"}, part: "unknown: enforced on 0/2 nodes", findings: "EnforcerStarting[n1 n2]",
+			conditions: []string{"Unknown/Starting", "Unknown/Starting"}, part: "unknown: enforced on 0/2 nodes", findings: "EnforcerStarting[n1 n2]",
 			unhealthy: true,
+		},
+		"a dead enforcer": {
+			conditions: []string{works, "False/EnforcerDown"}, part: "failed: enforced on 1/2 nodes", findings: "EnforcerDown[n2]", unhealthy: true,
+		},
+		"a pod that is not reported yet": {
+			conditions: []string{works}, part: "unknown: enforced on 1/2 nodes", findings: "EnforcerStarting[n2]", unhealthy: true,
+			change: func(f *facts) {
+				f.enforcerPods = []corev1.Pod{{ObjectMeta: metav1.ObjectMeta{CreationTimestamp: metav1.NewTime(now)}, Spec: corev1.PodSpec{NodeName: "n2"}}}
+			},
 		},
 		"warnings": {
 			conditions: []string{"True/NoNRI", "True/ForgedSource"}, part: "warning: enforced on 2/2 nodes", findings: "ForgedSource[n2] NoNRI[n1]",

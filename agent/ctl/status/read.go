@@ -90,7 +90,8 @@ func (r reader) readCluster(ctx context.Context, c *store.Cluster, f *facts) {
 	f.agents = sourceOf(agents.List(ctx, c.Config))
 	f.reports = sourceOf(agents.Reports(ctx, c.Config))
 	f.collector = owners.ReadCollector(ctx, c)
-	f.collectorPods = sourceOf(readCollectorPods(ctx, core))
+	f.collectorPods = sourceOf(readOwnPods(ctx, core, nodepod.OfCollector))
+	f.enforcerPods, _ = readOwnPods(ctx, core, "network-policy") // The part Collector reports the error.
 	f.pods = sourceOf(readPendingPods(ctx, core))
 	f.services = sourceOf(owners.ListServices(ctx, c, fields.Set{"spec.type": string(corev1.ServiceTypeLoadBalancer)}))
 	f.kubeProxy = sourceOf(preflight.ReadKubeProxy(ctx, core, sample))
@@ -156,8 +157,8 @@ func describeNode(whole *corev1.Node) node {
 	return n
 }
 
-func readCollectorPods(ctx context.Context, core coreclient.CoreV1Interface) (pods []corev1.Pod, err error) {
-	options := metav1.ListOptions{LabelSelector: nodepod.NameLabel + "=allod," + nodepod.ComponentLabel + "=" + nodepod.OfCollector}
+func readOwnPods(ctx context.Context, core coreclient.CoreV1Interface, component string) (pods []corev1.Pod, err error) {
+	options := metav1.ListOptions{LabelSelector: nodepod.NameLabel + "=allod," + nodepod.ComponentLabel + "=" + component}
 	err = forEach(ctx, core.Pods(metav1.NamespaceAll).List, options, func(pod *corev1.Pod) {
 		if pod.Spec.HostNetwork { // Anybody can give a pod these labels.
 			pods = append(pods, *pod)

@@ -18,11 +18,8 @@ import (
 // StartPatience is how long the enforcer of a node may take to start or to be replaced.
 const StartPatience = 2 * time.Minute
 
-// The reasons of the condition NetworkPolicyEnforced that Judge treats specially.
-const (
-	reasonOK   = "OK"
-	reasonDown = "EnforcerDown"
-)
+// reasonOK is the reason of a condition NetworkPolicyEnforced that has no warning.
+const reasonOK = "OK"
 
 // Facts are the input of Judge.
 type Facts struct {
@@ -78,7 +75,6 @@ func Judge(f Facts) Verdict {
 		isAtRisk := isOwn && isNeeded
 		// The time may come from the node's clock. One that is far ahead must not hide a fault.
 		isRecent := f.Now.Sub(n.Since).Abs() < StartPatience
-		mayBeStarting := n.Status == metav1.ConditionUnknown || n.Reason == reasonDown
 
 		switch {
 		case isAtRisk && n.isBypassed():
@@ -87,7 +83,7 @@ func Judge(f Facts) Verdict {
 			if n.Reason != reasonOK {
 				v.add(n, Problem{Kind: Caution, Reason: n.Reason})
 			}
-		case mayBeStarting && isRecent:
+		case n.Status == metav1.ConditionUnknown && isRecent:
 			v.add(n, Problem{Kind: Starting})
 		case n.hasEnforcer():
 			v.add(n, Problem{Kind: Broken, Reason: n.Reason, IsGap: isAtRisk})

@@ -64,7 +64,7 @@ func TestJudge(t *testing.T) {
 		},
 		"a rolling restart": {
 			nodes: []Node{works, node("b", "", short), node("c", "False/EnforcerDown", short), node("d", "Unknown/Starting", short)},
-			want:  "EnforcerStarting[b c d]",
+			want:  "EnforcerDown[c]! EnforcerStarting[b d]", unenforced: 1,
 		},
 		"a restart that does not end": {
 			nodes: []Node{node("b", "", long), node("d", "Unknown/Starting", long), node("c", "False/EnforcerDown", long)},

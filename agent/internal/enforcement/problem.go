@@ -73,7 +73,7 @@ func (p Problem) Cause() string {
 	case Bypassed:
 		return notEnforced + ", because the packets of the CNI plugin " + p.Reason + " bypass Allod's policy enforcer."
 	case Starting:
-		return "The policy enforcer is starting or being replaced on " + nodes + "."
+		return "The policy enforcer is starting, or has just been stopped, on " + nodes + "."
 	case Caution:
 		return "The policy enforcer warns on " + nodes + ": " + message
 	case Broken:
@@ -90,7 +90,7 @@ func (p Problem) Advice(program string) (next, command string) {
 	configure := program + " configure --network-policy-enforcer NAME"
 	switch p.Kind {
 	case NotInstalled:
-		return "Set the Helm value networkPolicy.enabled=true, or apply network-policy.yaml. " + nameOther, configure
+		return "Set the Helm value networkPolicy.enabled=true; without Helm, apply network-policy.yaml. " + nameOther, configure
 	case Bypassed:
 		return "Use the plugin ptp for the pods' main network. " + nameOther, configure
 	case Missing:
