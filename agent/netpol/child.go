@@ -19,6 +19,8 @@ import (
 	"syscall"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/ipam/plaintext"
 )
@@ -90,13 +92,24 @@ func startChild(ctx context.Context, path string, args []string, log *slog.Logge
 }
 
 func (c *child) followLog(ctx context.Context, output *bufio.Reader, log *slog.Logger) {
+	// A pod can cause an error with each packet.
+	const linesPerSecond, burst = 1, 200
+	limiter, skipped := rate.NewLimiter(linesPerSecond, burst), 0
 	for {
 		line, err := output.ReadString('\n')
 		if line = strings.TrimSpace(line); line != "" {
 			level, text := parseLogLine(line)
-			log.Log(ctx, level, text)
+			switch {
+			case level > slog.LevelDebug && !limiter.Allow():
+				skipped++
+			case skipped > 0 && level > slog.LevelDebug:
+				log.Log(ctx, level, text, "lines-skipped", skipped)
+				skipped = 0
+			default:
+				log.Log(ctx, level, text)
+			}
 			c.mu.Lock()
-			c.news = c.news.after(level, text)
+			c.news = c.news.after(level, text).withRefusal(text, time.Now())
 			c.mu.Unlock()
 		}
 		if err != nil {
@@ -131,6 +144,8 @@ var klogHeader = regexp.MustCompile(`^([IWEF])\d{4} [^\]]*\] ?`)
 func parseLogLine(line string) (level slog.Level, text string) {
 	header := klogHeader.FindStringSubmatch(line)
 	switch {
+	case header == nil && strings.Contains(line, " level=info "): // the NRI library
+		return slog.LevelDebug, line
 	case header == nil: // a panic
 		return slog.LevelWarn, line
 	case header[1] == "I":
@@ -149,6 +164,7 @@ type news struct {
 	hasLeftNRI   bool // it no longer tries to connect
 	hasFailed    bool // it keeps running, but judges no packet
 	latestReason string
+	refusedAt    time.Time // when the API server last refused one of its watches
 }
 
 func (n news) after(level slog.Level, text string) news {
@@ -169,6 +185,14 @@ func (n news) after(level slog.Level, text string) news {
 	}
 	if level == slog.LevelError || strings.HasPrefix(text, "panic:") {
 		n.latestReason = plaintext.Shorten(text, maxReason)
+	}
+	return n
+}
+
+func (n news) withRefusal(text string, now time.Time) news {
+	isRefusal := strings.Contains(text, "forbidden") || strings.Contains(text, "Unauthorized")
+	if isRefusal && strings.Contains(text, "Failed to watch") {
+		n.refusedAt = now
 	}
 	return n
 }

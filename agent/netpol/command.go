@@ -66,11 +66,9 @@ func run(ctx context.Context, settings config.NetworkPolicy, version, callLog st
 		return err
 	}
 	defer s.kernel.Close()
-	socket, err := listenForAgent(ctx)
-	if err != nil {
+	if err := checkNoOtherEnforcer(ctx); err != nil {
 		return err
 	}
-	defer socket.Close()
 	web, err := new(net.ListenConfig).Listen(ctx, "tcp", settings.HTTPAddress)
 	if err != nil {
 		return fmt.Errorf("http-address: %w", err)
@@ -84,7 +82,10 @@ func run(ctx context.Context, settings config.NetworkPolicy, version, callLog st
 		}},
 	}}
 	log.Info("serving", "http", web.Addr().String())
-	go answerAgent(socket, s.currentState) // until the rules are dealt with, and the socket is closed
+	// The agent takes a closed socket for a dead enforcer, so it stays open until the rules are dealt with.
+	untilEnd, end := context.WithCancel(context.WithoutCancel(ctx))
+	defer end()
+	go serveState(untilEnd, s.currentState, log)
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { s.pods.Run(ctx); return nil })
 	g.Go(func() error { return server.Serve(ctx, web) })

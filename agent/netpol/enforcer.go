@@ -21,8 +21,12 @@ const (
 	lostRulesLimit = 300 * time.Millisecond
 	// stallLimit is how long packets may wait while the program answers none.
 	stallLimit = 15 * time.Second
-	// maxRestartDelay limits the pause between runs. A run that lasts as long resets the pause.
+	// maxRestartDelay limits the pause between runs.
 	maxRestartDelay = 30 * time.Second
+	// stableRun is how long a run must last to end a series of failures.
+	stableRun = time.Minute
+	// refusalMemory is longer than the program's longest pause between two attempts to watch.
+	refusalMemory = 70 * time.Second
 	// nriRetryInterval spaces out the restarts for a runtime that is too slow, because each interrupts enforcement.
 	nriRetryInterval = 10 * time.Minute
 )
@@ -36,7 +40,7 @@ type enforcer struct {
 
 	child    *child // nil while it does not run
 	progress progress
-	// failure is why the last run ended. It is "" once a run enforces.
+	// failure is why the last run ended. It is "" once a run enforces, or in a series of failures, once a run is stable.
 	failure      string
 	delay        time.Duration
 	nextStart    time.Time
@@ -105,14 +109,14 @@ func (e *enforcer) review(s sample) {
 	case news.hasLeftNRI && news.missedNRI && s.at.Sub(e.lastNRIRetry) >= nriRetryInterval:
 		fault, e.lastNRIRetry = "could not register with the container runtime", s.at
 	}
+	if s.at.Sub(e.child.started) >= stableRun {
+		e.delay = 0
+	}
 	if fault == "" {
-		if e.progress.isEnforcing() {
+		if e.progress.isEnforcing() && e.delay <= time.Second {
 			e.failure = ""
 		}
 		return
-	}
-	if s.at.Sub(e.child.started) >= maxRestartDelay {
-		e.delay = 0
 	}
 	e.stop()
 	e.failure, e.nextStart = news.explain(programName+" "+fault), s.at.Add(e.delay)
@@ -158,6 +162,9 @@ func (e *enforcer) state(now time.Time) State {
 		return starting()
 	}
 	switch news := e.child.latestNews(); {
+	case now.Sub(news.refusedAt) < refusalMemory:
+		return State{metav1.ConditionFalse, "EnforcerDown", "The API server refuses the enforcer's account, so the enforcer misses changes of " +
+			"policies and pods. Apply its permissions again, with Helm or network-policy.yaml."}
 	case !e.progress.hasEnforced && now.Sub(e.child.started) > startLimit:
 		return down(news.explain(programName + " has not finished starting"))
 	case !e.progress.hasEnforced:

@@ -64,6 +64,37 @@ func TestCrashesAreReportedAndSpacedOut(t *testing.T) {
 	}
 }
 
+func TestShortRunsDoNotEndAFailure(t *testing.T) {
+	e := enforcer{path: "/bin/sleep", args: []string{"1000"}, log: slog.New(slog.DiscardHandler), changed: func() {}}
+	defer e.stop()
+	statusAfter := func(d time.Duration) metav1.ConditionStatus {
+		e.review(sample{at: time.Now().Add(d), hasRules: true, readsQueue: true})
+		return e.state(time.Now()).Status
+	}
+	for crashes, want := range []metav1.ConditionStatus{metav1.ConditionTrue, metav1.ConditionTrue, metav1.ConditionFalse} {
+		if crashes > 0 {
+			e.child.stop()
+			e.review(sample{at: e.child.started})
+		}
+		e.startIfDue(t.Context(), e.nextStart)
+		e.child.started = time.Now().Add(time.Hour) // so that the test's own duration cannot make the run stable
+		if got := statusAfter(0); got != want {
+			t.Errorf("after %d crashes the status is %s", crashes, got)
+		}
+	}
+	if got := statusAfter(time.Hour + stableRun); got != metav1.ConditionTrue {
+		t.Errorf("after a stable run the status is %s", got)
+	}
+}
+
+func TestRefusedWatchIsAFailure(t *testing.T) {
+	const line = `"Failed to watch" err="failed to list *v1.NetworkPolicy: networkpolicies.networking.k8s.io is forbidden"`
+	e := enforcer{child: &child{started: t0, news: news{hasNRI: true}.withRefusal(line, t0)}, progress: progress{hasEnforced: true}}
+	if during, after := e.state(t0.Add(time.Minute)), e.state(t0.Add(refusalMemory)); during.Status != metav1.ConditionFalse || after.Status != metav1.ConditionTrue {
+		t.Errorf("the states are %v and %v", during, after)
+	}
+}
+
 // After one registration has timed out, the program repeats it on the closed connection.
 func TestFailedRegistrationIsRetriedRarely(t *testing.T) {
 	const script = `echo "I1228 1 x.go:1] nri plugin exited, retrying 9 times in 5 seconds: failed to register with NRI/Runtime: context deadline exceeded" >&2

@@ -66,6 +66,22 @@ func findOwners(before owners, links []kernel.PodVeth, pods []kube.PodState, now
 	return found
 }
 
+// addressesWithoutLink returns the addresses of live pods that no link leads to. ptp has not connected these pods.
+func addressesWithoutLink(links []kernel.PodVeth, pods []kube.PodState) (addrs []netip.Addr) {
+	hasLink := map[netip.Addr]bool{}
+	for _, link := range links {
+		for _, a := range link.Addrs {
+			hasLink[a] = true
+		}
+	}
+	for _, p := range pods {
+		if !p.HostNetwork && !p.Terminal && !p.Deleting {
+			addrs = append(addrs, p.IPs...)
+		}
+	}
+	return slices.DeleteFunc(addrs, func(a netip.Addr) bool { return hasLink[a] })
+}
+
 // settling decides which links are left to the rules of kube-network-policies.
 type settling struct {
 	// already are the links that stay settled.
@@ -88,7 +104,7 @@ func planLinks(links []kernel.PodVeth, known owners, grants config.SourceGrants,
 		for _, g := range grants {
 			if g.Namespace == pod.namespace {
 				l.Sources = append(l.Sources, g.Range)
-				l.MayTunnel = l.MayTunnel || g.Range.Bits() == 0
+				l.MayTunnel = l.MayTunnel || g.Range == netip.PrefixFrom(netip.IPv4Unspecified(), 0)
 			}
 		}
 		planned[i] = l

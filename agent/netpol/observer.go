@@ -67,7 +67,9 @@ func (o *Observer) Run(ctx context.Context) error {
 
 func (o *Observer) observe(ctx context.Context, now time.Time) State {
 	state, err := askEnforcer(ctx)
-	isRunning := !errors.Is(err, errNotRunning)
+	queues, _ := kernel.ReadPacketQueues() // without them, the socket alone decides
+	_, isJudging := queues[queueNumber]
+	isRunning := isJudging || !errors.Is(err, errNotRunning)
 	hasPod := slices.ContainsFunc(o.Facts.Pods(), isEnforcerPod)
 	if isRunning || hasPod {
 		o.isClean = false
@@ -79,8 +81,9 @@ func (o *Observer) observe(ctx context.Context, now time.Time) State {
 		o.lastAnswer = now
 		return state
 	}
-	if !isRunning && !o.isClean {
-		o.clearLeftovers(hasPod, now.Sub(o.lastSign) >= restartGrace)
+	isFrozen := !isJudging && now.Sub(o.lastAnswer) >= restartGrace
+	if (!isRunning || isFrozen) && !o.isClean {
+		o.clearLeftovers(hasPod || isRunning, now.Sub(o.lastSign) >= restartGrace)
 	}
 	switch {
 	case o.isClean:
@@ -100,11 +103,11 @@ func isEnforcerPod(p kube.PodState) bool {
 }
 
 // clearLeftovers deals with the rules of an enforcer that is not running.
-func (o *Observer) clearLeftovers(hasPod, isTurnedOff bool) {
+func (o *Observer) clearLeftovers(isExpected, isTurnedOff bool) {
 	rules, err := kernel.ReadPolicyState(kernel.PolicyTable{})
 	switch {
 	case err != nil || !rules.HasOwnTable: // an agent that does not connect nodes may not read rules
-		o.isClean = !hasPod
+		o.isClean = !isExpected
 		return
 	case isTurnedOff:
 		o.Log.Info("the node no longer has a policy enforcer; removing its rules")

@@ -8,11 +8,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"net"
 	"os"
 	"time"
 
 	"golang.org/x/sys/unix"
+	"golang.org/x/time/rate"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
@@ -25,11 +27,11 @@ type State struct {
 }
 
 func starting() State {
-	return State{metav1.ConditionUnknown, "Starting", "The enforcer is starting."}
+	return State{metav1.ConditionUnknown, "Starting", "The enforcer is starting, or has just been stopped."}
 }
 
 func down(cause string) State {
-	return State{metav1.ConditionFalse, "EnforcerDown", cause + ". Read the log of the pod allod-network-policy on this node."}
+	return State{metav1.ConditionFalse, "EnforcerDown", cause + ". Read the log of the enforcer's pod on this node."}
 }
 
 // socketName is where the enforcer tells the node agent its State. The socket is abstract, so the two pods need
@@ -39,20 +41,40 @@ const socketName = "@allod-network-policy"
 // socketTimeout limits each end's wait for the other.
 const socketTimeout = 5 * time.Second
 
-func listenForAgent(ctx context.Context) (net.Listener, error) {
-	socket, err := new(net.ListenConfig).Listen(ctx, "unix", socketName)
-	if errors.Is(err, unix.EADDRINUSE) {
-		return nil, fmt.Errorf("another enforcer runs on this node, and holds the socket %s; stop it first", socketName)
+// checkNoOtherEnforcer returns an error if an enforcer answers at the socket.
+func checkNoOtherEnforcer(ctx context.Context) error {
+	if _, err := askEnforcer(ctx); !errors.Is(err, errNotRunning) {
+		return fmt.Errorf("another enforcer runs on this node, and holds the socket %s; stop it first", socketName)
 	}
-	return socket, err
+	return nil
 }
 
-// answerAgent writes the state to each connection, until socket is closed.
-func answerAgent(socket net.Listener, state func() State) {
+// serveState tells the state to each caller, until ctx ends. Any process can hold the socket's name, so a failure
+// to listen does not stop enforcement.
+func serveState(ctx context.Context, state func() State, log *slog.Logger) {
+	warn := rate.Sometimes{Interval: 10 * time.Minute}
+	for {
+		err := listenAndAnswer(ctx, state)
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(passInterval):
+			warn.Do(func() { log.Error("cannot tell the node agent the enforcer's state; trying again", "err", err) })
+		}
+	}
+}
+
+func listenAndAnswer(ctx context.Context, state func() State) error {
+	socket, err := new(net.ListenConfig).Listen(ctx, "unix", socketName)
+	if err != nil {
+		return err
+	}
+	defer socket.Close()
+	defer context.AfterFunc(ctx, func() { _ = socket.Close() })()
 	for {
 		conn, err := socket.Accept()
 		if err != nil {
-			return
+			return err
 		}
 		_ = conn.SetDeadline(time.Now().Add(socketTimeout))
 		_ = json.NewEncoder(conn).Encode(state()) // the agent asks again

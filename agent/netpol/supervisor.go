@@ -50,7 +50,6 @@ type supervisor struct {
 	enforcer    enforcer
 	missing     kernel.MissingModules
 	missingAsOf time.Time
-	needsLabels bool
 	written     *kernel.PolicyTable // nil before the first write
 	owners      owners
 	forgers     forgers
@@ -135,7 +134,7 @@ func (s *supervisor) pass(ctx context.Context, now time.Time) (State, error) {
 	}
 	if s.written == nil && !rules.HasOwnTable && rules.HasEnforcerTable && len(queues) > 0 {
 		return State{metav1.ConditionFalse, "OtherEnforcer", "Another copy of kube-network-policies runs on this node. " +
-			"Remove it, or turn Allod's enforcer off and name the other one in spec.networkPolicyEnforcer of the IPAMConfiguration."}, nil
+			"Remove it, or turn Allod's enforcer off and name the other one with \"allod-agent configure --network-policy-enforcer\"."}, nil
 	}
 	queue, readsQueue := queues[queueNumber]
 	s.enforcer.review(sample{at: now, hasRules: rules.HasEnforcerRules, readsQueue: readsQueue, queue: queue})
@@ -150,7 +149,7 @@ func (s *supervisor) pass(ctx context.Context, now time.Time) (State, error) {
 	}
 	base := kernel.PolicyTable{FailsOpen: s.settings.FailOpen, Other: other}
 	if len(s.missing) == 0 {
-		base.Queue, base.LabelsAccepted = queueNumber, s.needsLabels
+		base.Queue = queueNumber
 	}
 	if !s.knowsPods.Load() {
 		return s.waitForPods(base, rules)
@@ -162,11 +161,28 @@ func (s *supervisor) pass(ctx context.Context, now time.Time) (State, error) {
 		return unsupported(s.missing), nil
 	}
 	s.enforcer.startIfDue(ctx, now)
-	state := s.enforcer.state(now)
-	if forged := s.forgers.describe(); forged != "" && state.Status == metav1.ConditionTrue {
-		state.Reason, state.Message = "ForgedSource", strings.TrimSpace(forged+" "+state.Message)
+	return s.addFindings(s.enforcer.state(now), links), nil
+}
+
+// addFindings returns the state of the node, given that of kube-network-policies.
+func (s *supervisor) addFindings(state State, links []kernel.PodVeth) State {
+	if state.Status != metav1.ConditionTrue {
+		return state
 	}
-	return state, nil
+	for _, a := range addressesWithoutLink(links, s.pods.All()) {
+		if bridge := s.kernel.FindUnfilteredBridge(a); bridge != "" {
+			return State{metav1.ConditionFalse, "BridgeNotFiltered", "Packets between the pods on the bridge " + bridge + " bypass the enforcer. " +
+				"Load the module br_netfilter, and set the sysctls net.bridge.bridge-nf-call-iptables and bridge-nf-call-ip6tables to 1."}
+		}
+	}
+	forged := s.forgers.describe()
+	if forged == "" {
+		return state
+	}
+	if state.Message != "" {
+		forged += " A second problem: " + state.Message
+	}
+	return State{metav1.ConditionTrue, "ForgedSource", forged}
 }
 
 func (s *supervisor) findMissingModules(now time.Time) error {
@@ -175,7 +191,7 @@ func (s *supervisor) findMissingModules(now time.Time) error {
 	}
 	missing, err := kernel.FindMissingModules()
 	if err == nil {
-		s.missing, s.missingAsOf, s.needsLabels = missing, now, kernel.IgnoresLabelsInVerdicts()
+		s.missing, s.missingAsOf = missing, now
 	}
 	return err
 }

@@ -6,6 +6,9 @@ import (
 	"cmp"
 	"fmt"
 	"net/netip"
+	"os"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -16,10 +19,9 @@ import (
 )
 
 // ptp calls the node's end of a pod's veth "veth" and 8 hexadecimal digits.
-const (
-	podLinkPrefix     = "veth"
-	podLinkNameLength = 12
-)
+const podLinkPrefix = "veth"
+
+var podLinkName = regexp.MustCompile("^" + podLinkPrefix + "[0-9a-f]{8}$")
 
 // PodVeth is the node's end of a veth that leads to a pod.
 type PodVeth struct {
@@ -51,7 +53,7 @@ func (k *Kernel) ReadPolicyLinks() (veths []PodVeth, other OtherLinks, err error
 		case encap == tunnel.IPIP:
 			other.HasIPIP = true
 		case !strings.HasPrefix(attrs.Name, podLinkPrefix) || attrs.MasterIndex != 0:
-		case len(attrs.Name) != podLinkNameLength:
+		case !podLinkName.MatchString(attrs.Name):
 			other.Foreign = append(other.Foreign, attrs.Name)
 		case attrs.NetNsID >= 0:
 			namespaceOf[attrs.Index] = attrs.NetNsID
@@ -69,4 +71,25 @@ func (k *Kernel) ReadPolicyLinks() (veths []PodVeth, other OtherLinks, err error
 	}
 	other.VXLAN = slices.Compact(other.VXLAN)
 	return veths, other, nil
+}
+
+// FindUnfilteredBridge returns the name of the bridge behind which a lies, if packets between the ports of that
+// bridge miss the rules for a's family. Otherwise it returns "".
+func (k *Kernel) FindUnfilteredBridge(a netip.Addr) string {
+	routes, err := k.nl.RouteGet(a.AsSlice())
+	if err != nil || len(routes) == 0 || routes[0].Gw != nil {
+		return ""
+	}
+	link, err := k.nl.LinkByIndex(routes[0].LinkIndex)
+	if err != nil || link.Type() != "bridge" {
+		return ""
+	}
+	sysctl := "bridge-nf-call-iptables"
+	if a.Is6() {
+		sysctl = "bridge-nf-call-ip6tables"
+	}
+	if value, _ := os.ReadFile(filepath.Join("/proc/sys/net/bridge", sysctl)); strings.TrimSpace(string(value)) == "1" {
+		return ""
+	}
+	return link.Attrs().Name
 }

@@ -3,7 +3,6 @@
 package kernel
 
 import (
-	"encoding/binary"
 	"errors"
 	"slices"
 
@@ -64,36 +63,22 @@ func tryRule(r rule) error {
 
 // tryQueueSocket sends nfnetlink_queue an obsolete command, which it acknowledges and ignores.
 func tryQueueSocket() error {
-	const command, bindFamily = 1, 3
-	err := configureUnusedQueue(netlink.Attribute{Type: command, Data: []byte{bindFamily, 0, 0, 0}})
-	if errors.Is(err, unix.EINVAL) { // the answer for an unknown subsystem
-		return unix.EOPNOTSUPP
-	}
-	return err
-}
-
-// IgnoresLabelsInVerdicts reports whether the kernel lacks the option NETFILTER_NETLINK_GLUE_CT. The kernel checks
-// for it before it looks for the queue.
-func IgnoresLabelsInVerdicts() bool {
-	const mask, flags, withConntrack = 4, 5, 2
-	value := binary.BigEndian.AppendUint32(nil, withConntrack)
-	return errors.Is(configureUnusedQueue(netlink.Attribute{Type: mask, Data: value}, netlink.Attribute{Type: flags, Data: value}), unix.EOPNOTSUPP)
-}
-
-func configureUnusedQueue(attributes ...netlink.Attribute) error {
-	const configure = 2
+	const configure, commandAttribute, bindFamily = 2, 1, 3
 	conn, err := netlink.Dial(unix.NETLINK_NETFILTER, nil)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	body, err := netlink.MarshalAttributes(attributes)
+	command, err := netlink.MarshalAttributes([]netlink.Attribute{{Type: commandAttribute, Data: []byte{bindFamily, 0, 0, 0}}})
 	if err != nil {
 		return err
 	}
 	_, err = conn.Execute(netlink.Message{
 		Header: netlink.Header{Type: unix.NFNL_SUBSYS_QUEUE<<8 | configure, Flags: netlink.Request | netlink.Acknowledge},
-		Data:   append([]byte{unix.AF_UNSPEC, unix.NFNETLINK_V0, 0xff, 0xff}, body...),
+		Data:   append([]byte{unix.AF_UNSPEC, unix.NFNETLINK_V0, 0, 0}, command...),
 	})
+	if errors.Is(err, unix.EINVAL) { // the answer for an unknown subsystem
+		return unix.EOPNOTSUPP
+	}
 	return err
 }

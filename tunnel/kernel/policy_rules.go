@@ -23,8 +23,6 @@ type PolicyTable struct {
 	Queue uint16
 	// FailsOpen lets packets pass while no program reads Queue.
 	FailsOpen bool
-	// LabelsAccepted does for the enforcer what its verdicts cannot, see [IgnoresLabelsInVerdicts].
-	LabelsAccepted bool
 }
 
 // PolicyLink is the node's end of a pod's veth.
@@ -84,10 +82,7 @@ func (t PolicyTable) chains() (chains []chain) {
 		chains = append(chains, t.sourceChains()...)
 	}
 	if t.Queue != 0 {
-		chains = append(chains, t.queueChains()...)
-	}
-	if t.LabelsAccepted {
-		chains = append(chains, labelChain())
+		chains = append(chains, slices.Concat(t.queueChains(), t.connectionChains())...)
 	}
 	return chains
 }
@@ -148,16 +143,24 @@ func (t PolicyTable) tunnelRules() (rules []rule) {
 	return rules
 }
 
-func (t PolicyTable) queueChains() []chain {
-	queue := &expr.Queue{Num: t.Queue}
+func (t PolicyTable) queue() *expr.Queue {
 	if t.FailsOpen {
-		queue.Flag = expr.QueueFlagBypass
+		return &expr.Queue{Num: t.Queue, Flag: expr.QueueFlagBypass}
 	}
+	return &expr.Queue{Num: t.Queue}
+}
+
+func (t PolicyTable) queueChains() []chain {
+	queue := t.queue()
 	fromNewPod, toNewPod := matchUnsettled(expr.MetaKeyIIFNAME), matchUnsettled(expr.MetaKeyOIFNAME)
 	isForwarded := rule{&expr.Fib{Register: 1, FlagDADDR: true, ResultADDRTYPE: true}, differsFrom(binary.NativeEndian.AppendUint32(nil, unix.RTN_LOCAL))}
 	// The priorities put each chain right after the enforcer's chain at the same hook.
 	return []chain{
 		hookedChain("malformed", nftables.ChainHookPrerouting, *nftables.ChainPriorityRaw+1, malformedRules()...),
+		// The enforcer never judges neighbour discovery, whatever it carries. Real discovery is never routed.
+		hookedChain("routed-discovery", nftables.ChainHookForward, *nftables.ChainPriorityFilter,
+			slices.Concat(matchNeighbourDiscovery(), matchPodLink(expr.MetaKeyIIFNAME), rule{dropVerdict()}),
+			slices.Concat(matchNeighbourDiscovery(), matchPodLink(expr.MetaKeyOIFNAME), rule{dropVerdict()})),
 		hookedChain("new-pod-egress", nftables.ChainHookPrerouting, *nftables.ChainPriorityNATDest+6, slices.Concat(fromNewPod, isForwarded, rule{queue})),
 		// Local destinations are judged here, because kube-proxy's IPVS mode translates them after prerouting.
 		hookedChain("new-pod-to-node", nftables.ChainHookInput, *nftables.ChainPriorityNATSource+2, slices.Concat(fromNewPod, rule{queue})),
@@ -167,14 +170,39 @@ func (t PolicyTable) queueChains() []chain {
 	}
 }
 
-// labelChain comes after all queues, so it labels only the connections that they have accepted. Without the label,
-// the enforcer would judge each reply as a new connection.
-func labelChain() chain {
-	label := make([]byte, 16)
-	label[3] = 1 << 4 // how kube-network-policies encodes its label 100
-	return hookedChain("label-accepted", nftables.ChainHookPostrouting, *nftables.ChainPriorityNATSource-3,
-		acceptRoot(), // the node's ICMP errors are not judged, and must not revive a connection that was cut
-		rule{&expr.Immediate{Register: 1, Data: label}, &expr.Ct{Key: expr.CtKeyLABELS, Register: 1, SourceRegister: true}})
+// Two conntrack labels, as bits of the fourth byte. The enforcer passes connections with its own label, and removes
+// that label from those that a new policy denies. Allod's label stays, and so shows that a connection was cut.
+const (
+	enforcersLabel = 1 << 4 // how kube-network-policies encodes its label 100
+	allodsLabel    = 1 << 5
+)
+
+func labelsOf(bits byte) []byte {
+	labels := make([]byte, 16)
+	labels[3] = bits
+	return labels
+}
+
+func acceptedLabels() []byte { return labelsOf(enforcersLabel | allodsLabel) }
+
+// connectionChains label each connection that has passed all queues, and stop both directions of one that was cut.
+//
+// The enforcer judges a reply without its label as a new connection. So it would drop the replies of connections
+// that began while it was down, and revive a connection that was cut if the reverse one is allowed. Its own
+// labelling also needs the kernel option NETFILTER_NETLINK_GLUE_CT.
+func (t PolicyTable) connectionChains() []chain {
+	label := rule{&expr.Immediate{Register: 1, Data: acceptedLabels()}, &expr.Ct{Key: expr.CtKeyLABELS, Register: 1, SourceRegister: true}}
+	isCut := rule{&expr.Ct{Key: expr.CtKeyLABELS, Register: 1}, keepBits(acceptedLabels()), matchBytes(labelsOf(allodsLabel))}
+	fromPod := slices.Concat(matchPodLink(expr.MetaKeyIIFNAME), matchDirection(originalDirection))
+	const nat = 100 // the priority of source NAT; the enforcer has nat-5 in postrouting, and nat+1 in input
+	return []chain{
+		hookedChain("cut-replies", nftables.ChainHookPostrouting, nat-6, slices.Concat(isCut, matchDirection(replyDirection), rule{dropVerdict()})),
+		// At this hook the enforcer itself judges only first packets.
+		hookedChain("cut-to-node", nftables.ChainHookInput, nat+3, slices.Concat(fromPod, isCut, rule{t.queue()})),
+		hookedChain("label-to-node", nftables.ChainHookInput, nat+4, slices.Concat(fromPod, label)),
+		// Root's packets, which include the node's ICMP errors, were not judged.
+		hookedChain("label-accepted", nftables.ChainHookPostrouting, nat-3, acceptRoot(), label),
+	}
 }
 
 func acceptRoot() rule {
@@ -227,6 +255,13 @@ func matchLinkControl() rule {
 	const multicastListenerQuery = 130
 	return slices.Concat(matchFamily(unix.NFPROTO_IPV6), matchProtocol(unix.IPPROTO_ICMPV6),
 		rule{loadTransport(0, 1), &expr.Cmp{Op: expr.CmpOpGte, Register: 1, Data: []byte{multicastListenerQuery}}})
+}
+
+func matchNeighbourDiscovery() rule {
+	const routerSolicitation, redirect = 133, 137
+	return slices.Concat(matchFamily(unix.NFPROTO_IPV6), matchProtocol(unix.IPPROTO_ICMPV6), rule{
+		loadTransport(0, 1), &expr.Range{Op: expr.CmpOpEq, Register: 1, FromData: []byte{routerSolicitation}, ToData: []byte{redirect}},
+	})
 }
 
 func matchSource(p netip.Prefix) rule {
