@@ -124,7 +124,7 @@ func TestNRIFollowsTheLog(t *testing.T) {
 		{"I1228 10:00:00.000000      17 nri_resolver.go:1] Synchronized state with the runtime (3 pods, 4 containers)...", true, false},
 		{"I1228 10:00:01.000000      17 nri_resolver.go:1] Connection to the runtime lost, exiting...", false, false},
 		{"I1228 10:00:01.000000      17 nri_resolver.go:1] nri plugin exited, retrying 9 times in 5 seconds: EOF", false, false},
-		{"I1228 10:00:51.000000      17 nri_resolver.go:1] nri plugin exited, restart to reconnnect: EOF", false, true}, //nolint:misspell // the program's spelling
+		{"I1228 10:00:51.000000      17 nri_resolver.go:1] nri plugin exited, restart to reconnnect: EOF", false, true},
 	} {
 		if n = n.after(parseLogLine(c.line)); n.hasNRI != c.hasNRI || n.hasLeftNRI != c.hasLeftNRI {
 			t.Errorf("after %q: %+v", c.line, n)

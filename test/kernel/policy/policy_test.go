@@ -26,6 +26,7 @@ var _ = Describe("NetworkPolicies", Ordered, ContinueOnFailure, func() {
 		c.itFollowsSelectors()
 		c.itFollowsAddresses()
 		c.itCoversNewPods()
+		c.itCutsOpenConnections()
 	})
 	Describe("over WireGuard", func() {
 		BeforeAll(func(ctx SpecContext) {
