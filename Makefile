@@ -159,7 +159,7 @@ endef
 # The race detector needs a C compiler and libc's headers.
 need-cc = $(call need,gcc -E -include stdlib.h -x c /dev/null,gcc libc6-dev)
 # Tests build networks with these programs. Allod itself needs none of them.
-need-net = $(call need,PATH=$$PATH:/usr/sbin:/sbin hash ip nft iptables-nft ethtool,iproute2 nftables iptables ethtool)
+need-net = $(call need,PATH=$$PATH:/usr/sbin:/sbin hash ip nft iptables-nft ethtool conntrack,iproute2 nftables iptables ethtool conntrack)
 
 # A container runtime for the tests, which start it themselves: the package must not.
 define need-containerd

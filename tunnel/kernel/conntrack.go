@@ -19,6 +19,30 @@ import (
 	"github.com/allod/allod/tunnel"
 )
 
+// The names of the kernel's headers that the libraries lack.
+const (
+	ctaHelp        = 5
+	ctaNATSrc      = 6
+	ctaNATDst      = 13
+	ctaTupleMaster = 14
+	ctaTupleZone   = 3
+
+	ctaNATV4MinIP      = 1
+	ctaNATProto        = 3
+	ctaNATV6MinIP      = 4
+	ctaProtoNATPortMin = 1
+
+	ipsSeenReply = 1 << 1
+	ipsSrcNAT    = 1 << 4
+	ipsDstNAT    = 1 << 5
+	ipsSeqAdjust = 1 << 6
+	ipsDying     = 1 << 9
+	ipsOffload   = 1 << 14
+
+	tcpConntrackEstablished = 3
+	tcpFlagBeLiberal        = 1 << 3
+)
+
 // flow is an entry of connection tracking.
 type flow struct {
 	source       netip.Addr // of the first packet, as it came
@@ -124,7 +148,6 @@ func deleteFlow(f pool.Family, entry []byte) error {
 
 // parseFlow decodes an entry of connection tracking. ok is false if the entry is malformed or lacks an address.
 func parseFlow(entry []byte) (f flow, ok bool) {
-	const seenReply = 1 << 1 // IPS_SEEN_REPLY
 	attrs, err := netlink.NewAttributeDecoder(entry)
 	if err != nil {
 		return f, false
@@ -138,7 +161,7 @@ func parseFlow(entry []byte) (f flow, ok bool) {
 		case nl.CTA_TUPLE_REPLY:
 			attrs.Nested(reply.decode)
 		case nl.CTA_STATUS:
-			f.isAnswered = attrs.Uint32()&seenReply != 0
+			f.isAnswered = attrs.Uint32()&ipsSeenReply != 0
 		}
 	}
 	// The reply tuple shows the translations: its source is the real destination, and it goes to the new source.
@@ -147,13 +170,37 @@ func parseFlow(entry []byte) (f flow, ok bool) {
 	return f, attrs.Err() == nil && f.source.IsValid() && f.destination.IsValid()
 }
 
-// tuple has the addresses of one direction of a flow.
-type tuple struct{ source, destination netip.Addr }
+// tuple is one direction of a flow.
+type tuple struct {
+	source, destination         netip.Addr
+	sourcePort, destinationPort uint16
+	protocol                    uint8
+	zone                        uint16 // of this direction alone
+}
 
 func (t *tuple) decode(attrs *netlink.AttributeDecoder) error {
 	for attrs.Next() {
-		if attrs.Type() == nl.CTA_TUPLE_IP {
+		switch attrs.Type() {
+		case nl.CTA_TUPLE_IP:
 			attrs.Nested(t.decodeAddresses)
+		case nl.CTA_TUPLE_PROTO:
+			attrs.Nested(t.decodeProtocol)
+		case ctaTupleZone:
+			t.zone = attrs.Uint16()
+		}
+	}
+	return nil
+}
+
+func (t *tuple) decodeProtocol(attrs *netlink.AttributeDecoder) error {
+	for attrs.Next() {
+		switch attrs.Type() {
+		case nl.CTA_PROTO_NUM:
+			t.protocol = attrs.Uint8()
+		case nl.CTA_PROTO_SRC_PORT:
+			t.sourcePort = attrs.Uint16()
+		case nl.CTA_PROTO_DST_PORT:
+			t.destinationPort = attrs.Uint16()
 		}
 	}
 	return nil
