@@ -53,6 +53,8 @@ type supervisor struct {
 	written     *kernel.PolicyTable // nil before the first write
 	owners      owners
 	forgers     forgers
+	// lacksLabels means that connections may have begun while the kernel did not have Allod's table.
+	lacksLabels bool
 }
 
 func newSupervisor(settings config.NetworkPolicy, cfg *rest.Config, log *slog.Logger) (s *supervisor, err error) {
@@ -136,6 +138,7 @@ func (s *supervisor) pass(ctx context.Context, now time.Time) (State, error) {
 		return State{metav1.ConditionFalse, "OtherEnforcer", "Another copy of kube-network-policies runs on this node. " +
 			"Remove it, or turn Allod's enforcer off and name the other one with \"allod-agent configure --network-policy-enforcer\"."}, nil
 	}
+	s.lacksLabels = s.lacksLabels || !rules.HasOwnTable
 	queue, readsQueue := queues[queueNumber]
 	s.enforcer.review(sample{at: now, hasRules: rules.HasEnforcerRules, readsQueue: readsQueue, queue: queue})
 	if s.settings.FailOpen && s.enforcer.child == nil && rules.HasEnforcerTable {
@@ -160,8 +163,26 @@ func (s *supervisor) pass(ctx context.Context, now time.Time) (State, error) {
 	if len(s.missing) > 0 {
 		return unsupported(s.missing), nil
 	}
+	if s.lacksLabels && s.enforcer.child == nil { // the next start cuts the connections that a policy denies
+		s.labelOpenConnections(links)
+	}
 	s.enforcer.startIfDue(ctx, now)
 	return s.addFindings(s.enforcer.state(now), links), nil
+}
+
+// labelOpenConnections tries only once, because each failure can cost a connection.
+func (s *supervisor) labelOpenConnections(links []kernel.PodVeth) {
+	s.lacksLabels = false
+	pods := addressesWithoutLink(links, s.pods.All())
+	for _, link := range links {
+		pods = append(pods, link.Addrs...)
+	}
+	count, err := kernel.LabelOpenConnections(pods)
+	if err != nil {
+		s.log.Warn("cannot label all open connections; if one hangs, restart its pod", "labelled", count, "error", err)
+		return
+	}
+	s.log.Info("labelled the open connections of pods", "labelled", count)
 }
 
 // addFindings returns the state of the node, given that of kube-network-policies.
