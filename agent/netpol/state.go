@@ -88,7 +88,8 @@ var errNotRunning = errors.New("the enforcer is not running")
 func askEnforcer(ctx context.Context) (s State, err error) {
 	const maxAnswer = 16 << 10
 	conn, err := (&net.Dialer{Timeout: socketTimeout}).DialContext(ctx, "unix", socketName)
-	if errors.Is(err, unix.ECONNREFUSED) {
+	// EAGAIN means a full backlog. Any process can hold the name that way, without showing its user.
+	if errors.Is(err, unix.ECONNREFUSED) || errors.Is(err, unix.EAGAIN) {
 		return s, errNotRunning
 	}
 	if err != nil {
