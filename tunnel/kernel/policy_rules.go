@@ -193,13 +193,13 @@ func acceptedLabels() []byte { return labelsOf(enforcersLabel | allodsLabel) }
 func (t PolicyTable) connectionChains() []chain {
 	label := rule{&expr.Immediate{Register: 1, Data: acceptedLabels()}, &expr.Ct{Key: expr.CtKeyLABELS, Register: 1, SourceRegister: true}}
 	isCut := rule{&expr.Ct{Key: expr.CtKeyLABELS, Register: 1}, keepBits(acceptedLabels()), matchBytes(labelsOf(allodsLabel))}
-	fromPod := slices.Concat(matchPodLink(expr.MetaKeyIIFNAME), matchDirection(originalDirection))
+	fromClient := matchDirection(originalDirection) // on any link, because a pod can be behind a bridge
 	const nat = 100 // the priority of source NAT; the enforcer has nat-5 in postrouting, and nat+1 in input
 	return []chain{
 		hookedChain("cut-replies", nftables.ChainHookPostrouting, nat-6, slices.Concat(isCut, matchDirection(replyDirection), rule{dropVerdict()})),
 		// At this hook the enforcer itself judges only first packets.
-		hookedChain("cut-to-node", nftables.ChainHookInput, nat+3, slices.Concat(fromPod, isCut, rule{t.queue()})),
-		hookedChain("label-to-node", nftables.ChainHookInput, nat+4, slices.Concat(fromPod, label)),
+		hookedChain("cut-to-node", nftables.ChainHookInput, nat+3, slices.Concat(fromClient, isCut, rule{t.queue()})),
+		hookedChain("label-to-node", nftables.ChainHookInput, nat+4, slices.Concat(fromClient, label)),
 		// Root's packets, which include the node's ICMP errors, were not judged.
 		hookedChain("label-accepted", nftables.ChainHookPostrouting, nat-3, acceptRoot(), label),
 	}
