@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync/atomic"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -35,6 +36,7 @@ type cluster struct {
 	server, friendA, strangerA   *lab.Pod // on a
 	borrower, friendB, strangerB *lab.Pod // on b; borrower is a server with addresses from the blocks of a
 	toServer, toStrangerB        *lab.Service
+	oldFeed                      *atomic.Int64 // from strangerA to friendA, opened before any enforcer ran
 }
 
 // node is a node with an enforcer.
@@ -65,6 +67,7 @@ func (c *cluster) start(ctx context.Context) {
 	Eventually(ctx, c.b.Endpoint).Should(HaveField("Spec.HostRoutes", HaveLen(len(borrowed))), "borrowed addresses")
 	c.toServer, c.toStrangerB = must(c.server.Expose(ctx)), must(c.strangerB.Expose(ctx))
 
+	c.oldFeed = openFeed(ctx, c.strangerA, c.friendA.Netns, c.friendA.IP(fixture.IPv4))
 	c.a.startEnforcer(ctx)
 	c.b.startEnforcer(ctx, failClosed)
 	for _, p := range []*lab.Pod{c.server, c.friendA, c.strangerA, c.borrower, c.friendB, c.strangerB} {

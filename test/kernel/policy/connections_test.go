@@ -48,6 +48,31 @@ func openFeed(ctx context.Context, from *lab.Pod, server *fixture.Netns, a netip
 	return reads
 }
 
+// awaitCut waits until the denied feeds are silent for as long as the allowed one needs for fifty reads.
+func awaitCut(ctx context.Context, allowed *atomic.Int64, denied ...*atomic.Int64) {
+	GinkgoHelper()
+	countDenied := func() (reads int64) {
+		for _, feed := range denied {
+			reads += feed.Load()
+		}
+		return reads
+	}
+	Eventually(ctx, func() int64 {
+		before := countDenied()
+		Eventually(ctx, allowed.Load).Should(BeNumerically(">", allowed.Load()+50), "the allowed connection")
+		return countDenied() - before
+	}).Should(BeZero(), "reads on the denied connections")
+}
+
+func (c *cluster) itKeepsOldConnections() {
+	// The policies deny the reverse connection, so its packets pass only as replies.
+	It("keep an allowed connection that was open before enforcement began", func(ctx SpecContext) {
+		c.createUsualPolicies(ctx)
+		verdicts{allowed: []traffic.Path{to(c.strangerA, c.friendA.IPs)}, denied: []traffic.Path{to(c.friendA, c.strangerA.IPs)}}.await(ctx)
+		Eventually(ctx, c.oldFeed.Load).Should(BeNumerically(">", c.oldFeed.Load()+10))
+	})
+}
+
 func (c *cluster) itCutsOpenConnections() {
 	It("cut denied connections on which the server keeps sending, and keep an allowed one", func(ctx SpecContext) {
 		c.usualVerdicts().awaitAllOpen(ctx)
@@ -55,12 +80,7 @@ func (c *cluster) itCutsOpenConnections() {
 		toPod := openFeed(ctx, c.strangerA, c.server.Netns, c.server.IP(fixture.IPv6))
 		toNode := openFeed(ctx, c.friendA, c.a.Netns, c.a.IPs[0])
 		c.createUsualPolicies(ctx)
-		countDenied := func() int64 { return toPod.Load() + toNode.Load() }
-		Eventually(ctx, func() int64 {
-			before := countDenied()
-			Eventually(ctx, allowed.Load).Should(BeNumerically(">", allowed.Load()+50), "the allowed connection")
-			return countDenied() - before
-		}).Should(BeZero(), "reads on the denied connections")
+		awaitCut(ctx, allowed, toPod, toNode)
 	})
 
 	// kube-network-policies does not judge these packets.

@@ -74,9 +74,12 @@ func (c *cluster) itSurvivesFailures() {
 			denied:  []traffic.Path{to(c.friendB, c.borrower.IPs), to(c.strangerB, c.borrower.IPs)},
 		}
 		Expect(down.check(ctx)).To(Succeed())
+		allowed := openFeed(ctx, c.strangerA, c.friendA.Netns, c.friendA.IP(fixture.IPv4))
+		denied := openFeed(ctx, c.strangerA, c.server.Netns, c.server.IP(fixture.IPv4))
 
 		reconnect()
 		v.await(ctx)
+		awaitCut(ctx, allowed, denied)
 		for _, n := range []*node{c.a, c.b} {
 			Eventually(ctx, n.PolicyCondition).Should(HaveField("Status", metav1.ConditionTrue), n.Name)
 		}

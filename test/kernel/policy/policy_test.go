@@ -22,6 +22,7 @@ var _ = Describe("NetworkPolicies", Ordered, ContinueOnFailure, func() {
 	})
 
 	Describe("over VXLAN", func() {
+		c.itKeepsOldConnections() // first, because other specs deny that connection
 		c.itEnforcesOnEveryPath(fixture.VXLAN)
 		c.itFollowsSelectors()
 		c.itFollowsAddresses()
