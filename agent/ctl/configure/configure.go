@@ -155,7 +155,7 @@ func NoteClusterSettings(w io.Writer, st store.Store, c datastore.Config) {
 
 // checkEnforcerName refuses words that are meant as a switch, because any name ends the warnings about policies.
 func checkEnforcerName(name string) error {
-	switches := []string{"none", "unset", "null", "no", "off", "false", "disabled", "yes", "on", "true", "enabled", "allod"}
+	switches := []string{"none", "unset", "null", "no", "off", "false", "disabled", "yes", "on", "true", "enabled", `""`, "allod", "allod-network-policy"}
 	if slices.Contains(switches, strings.ToLower(name)) || strings.HasPrefix(name, "-") {
 		return errors.New(`it does not name another program; use "" to unset the name, or turn on Allod's own enforcer (docs/network-policy.md)`)
 	}
