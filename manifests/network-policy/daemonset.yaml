@@ -53,7 +53,7 @@ spec:
           initialDelaySeconds: 1             # without the delay, every start causes a warning event
           periodSeconds: 5
         resources:
-          requests: { cpu: 50m, memory: 64Mi }
+          requests: { cpu: 50m, memory: 96Mi }
         securityContext:
           allowPrivilegeEscalation: false
           readOnlyRootFilesystem: true
