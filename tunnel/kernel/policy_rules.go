@@ -194,7 +194,7 @@ func (t PolicyTable) connectionChains() []chain {
 	label := rule{&expr.Immediate{Register: 1, Data: acceptedLabels()}, &expr.Ct{Key: expr.CtKeyLABELS, Register: 1, SourceRegister: true}}
 	isCut := rule{&expr.Ct{Key: expr.CtKeyLABELS, Register: 1}, keepBits(acceptedLabels()), matchBytes(labelsOf(allodsLabel))}
 	fromClient := matchDirection(originalDirection) // on any link, because a pod can be behind a bridge
-	const nat = 100 // the priority of source NAT; the enforcer has nat-5 in postrouting, and nat+1 in input
+	const nat = 100                                 // the priority of source NAT; the enforcer has nat-5 in postrouting, and nat+1 in input
 	return []chain{
 		hookedChain("cut-replies", nftables.ChainHookPostrouting, nat-6, slices.Concat(isCut, matchDirection(replyDirection), rule{dropVerdict()})),
 		// At this hook the enforcer itself judges only first packets.
