@@ -45,9 +45,9 @@ func findProgram() (string, error) {
 	return path, nil
 }
 
-// arguments never lets the program fail open, because it would then also allow what overflows its queue, and any
+// buildArguments never lets the program fail open, because it would then also allow what overflows its queue, and any
 // pod could flood its way past a policy. The supervisor fails open in its place.
-func arguments(settings config.NetworkPolicy) []string {
+func buildArguments(settings config.NetworkPolicy) []string {
 	return []string{
 		"--hostname-override=" + settings.NodeName, "--kubeconfig=" + settings.Kubeconfig, "--fail-open=false",
 		"--nfqueue-id=" + strconv.Itoa(queueNumber), "--metrics-bind-address=" + settings.EnforcerMetricsAddress,
@@ -109,7 +109,7 @@ func (c *child) followLog(ctx context.Context, output *bufio.Reader, log *slog.L
 				log.Log(ctx, level, text)
 			}
 			c.mu.Lock()
-			c.news = c.news.after(level, text).withRefusal(text, time.Now())
+			c.news = c.news.withLogLine(level, text).withRefusal(text, time.Now())
 			c.mu.Unlock()
 		}
 		if err != nil {
@@ -167,7 +167,7 @@ type news struct {
 	refusedAt    time.Time // when the API server last refused one of its watches
 }
 
-func (n news) after(level slog.Level, text string) news {
+func (n news) withLogLine(level slog.Level, text string) news {
 	const maxReason = 300
 	switch {
 	case strings.HasPrefix(text, "Synchronized state with the runtime"):
@@ -197,8 +197,8 @@ func (n news) withRefusal(text string, now time.Time) news {
 	return n
 }
 
-// explain adds the program's last error to cause.
-func (n news) explain(cause string) string {
+// appendLastError adds the program's last error to cause.
+func (n news) appendLastError(cause string) string {
 	if n.latestReason == "" {
 		return cause
 	}

@@ -64,7 +64,7 @@ type progress struct {
 	answered time.Time
 }
 
-func (p progress) after(s sample) progress {
+func (p progress) withSample(s sample) progress {
 	switch {
 	case s.hasRules && s.readsQueue:
 		p.hasEnforced, p.lostSince = true, time.Time{}
@@ -80,8 +80,8 @@ func (p progress) after(s sample) progress {
 
 func (p progress) isEnforcing() bool { return p.latest.hasRules && p.latest.readsQueue }
 
-// fault returns why the program must be restarted, or "". It does not write lost rules again by itself.
-func (p progress) fault() string {
+// findFault returns why the program must be restarted, or "". It does not write lost rules again by itself.
+func (p progress) findFault() string {
 	switch {
 	case !p.lostSince.IsZero() && p.latest.at.Sub(p.lostSince) > lostRulesLimit:
 		return "has lost its rules"
@@ -91,14 +91,14 @@ func (p progress) fault() string {
 	return ""
 }
 
-// review ends a run that has failed.
-func (e *enforcer) review(s sample) {
+// stopIfFailed ends a run that has failed.
+func (e *enforcer) stopIfFailed(s sample) {
 	if e.child == nil {
 		return
 	}
-	e.progress = e.progress.after(s)
+	e.progress = e.progress.withSample(s)
 	news := e.child.latestNews()
-	fault := e.progress.fault()
+	fault := e.progress.findFault()
 	switch {
 	case e.child.hasEnded():
 		fault = fmt.Sprintf("has ended (%v)", e.child.err)
@@ -119,7 +119,7 @@ func (e *enforcer) review(s sample) {
 		return
 	}
 	e.stop()
-	e.failure, e.nextStart = news.explain(programName+" "+fault), s.at.Add(e.delay)
+	e.failure, e.nextStart = news.appendLastError(programName+" "+fault), s.at.Add(e.delay)
 	e.log.Error(e.failure, "restart-in", e.delay)
 	e.delay = min(max(2*e.delay, time.Second), maxRestartDelay)
 }
@@ -156,19 +156,19 @@ func (e *enforcer) knowsPodsBefore(now time.Time) time.Time {
 
 func (e *enforcer) state(now time.Time) State {
 	if e.failure != "" {
-		return down(e.failure)
+		return downState(e.failure)
 	}
 	if e.child == nil {
-		return starting()
+		return startingState()
 	}
 	switch news := e.child.latestNews(); {
 	case now.Sub(news.refusedAt) < refusalMemory:
 		return State{metav1.ConditionFalse, "EnforcerDown", "The API server refuses the enforcer's account, so the enforcer misses changes of " +
 			"policies and pods. Apply its permissions again, with Helm or network-policy.yaml."}
 	case !e.progress.hasEnforced && now.Sub(e.child.started) > startLimit:
-		return down(news.explain(programName + " has not finished starting"))
+		return downState(news.appendLastError(programName + " has not finished starting"))
 	case !e.progress.hasEnforced:
-		return starting()
+		return startingState()
 	case !news.hasNRI || news.lacksNRIIPs:
 		return State{metav1.ConditionTrue, "NoNRI", "The container runtime does not announce the addresses of new pods, so a new pod escapes " +
 			"its policies until its status has its address. Use containerd 2.1 or later, or CRI-O, with NRI turned on."}

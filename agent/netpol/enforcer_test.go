@@ -33,8 +33,8 @@ func TestWhenTheProgramIsRestarted(t *testing.T) {
 		var p progress
 		var got bool
 		for _, s := range c.samples {
-			p = p.after(s)
-			got = got || p.fault() != ""
+			p = p.withSample(s)
+			got = got || p.findFault() != ""
 		}
 		if got != c.want {
 			t.Errorf("%s: restart is %t", name, got)
@@ -53,7 +53,7 @@ func TestCrashesAreReportedAndSpacedOut(t *testing.T) {
 		if reason := e.child.latestNews().latestReason; reason != "panic: boom" {
 			t.Errorf("the reason is %q", reason)
 		}
-		e.review(sample{at: now})
+		e.stopIfFailed(sample{at: now})
 		if s := e.state(now); s.Status != metav1.ConditionFalse {
 			t.Errorf("the state is %v", s)
 		}
@@ -68,13 +68,13 @@ func TestShortRunsDoNotEndAFailure(t *testing.T) {
 	e := enforcer{path: "/bin/sleep", args: []string{"1000"}, log: slog.New(slog.DiscardHandler), changed: func() {}}
 	defer e.stop()
 	statusAfter := func(d time.Duration) metav1.ConditionStatus {
-		e.review(sample{at: time.Now().Add(d), hasRules: true, readsQueue: true})
+		e.stopIfFailed(sample{at: time.Now().Add(d), hasRules: true, readsQueue: true})
 		return e.state(time.Now()).Status
 	}
 	for crashes, want := range []metav1.ConditionStatus{metav1.ConditionTrue, metav1.ConditionTrue, metav1.ConditionFalse} {
 		if crashes > 0 {
 			e.child.stop()
-			e.review(sample{at: e.child.started})
+			e.stopIfFailed(sample{at: e.child.started})
 		}
 		e.startIfDue(t.Context(), e.nextStart)
 		e.child.started = time.Now().Add(time.Hour) // so that the test's own duration cannot make the run stable
@@ -108,7 +108,7 @@ echo "I1228 1 x.go:1] nri plugin exited, restart to connect: ttrpc: closed" >&2;
 	}{{0, true}, {time.Minute, false}, {nriRetryInterval, true}} {
 		e.startIfDue(t.Context(), now.Add(c.after))
 		gomega.NewWithT(t).Eventually(func() bool { return e.child.latestNews().hasLeftNRI }, time.Minute).Should(gomega.BeTrue())
-		e.review(sample{at: now.Add(c.after), hasRules: true, readsQueue: true})
+		e.stopIfFailed(sample{at: now.Add(c.after), hasRules: true, readsQueue: true})
 		if isStopped := e.child == nil; isStopped != c.wantRestart {
 			t.Errorf("after %s: restart is %t", c.after, isStopped)
 		}
@@ -126,7 +126,7 @@ func TestNRIFollowsTheLog(t *testing.T) {
 		{"I1228 10:00:01.000000      17 nri_resolver.go:1] nri plugin exited, retrying 9 times in 5 seconds: EOF", false, false},
 		{"I1228 10:00:51.000000      17 nri_resolver.go:1] nri plugin exited, restart to reconnnect: EOF", false, true},
 	} {
-		if n = n.after(parseLogLine(c.line)); n.hasNRI != c.hasNRI || n.hasLeftNRI != c.hasLeftNRI {
+		if n = n.withLogLine(parseLogLine(c.line)); n.hasNRI != c.hasNRI || n.hasLeftNRI != c.hasLeftNRI {
 			t.Errorf("after %q: %+v", c.line, n)
 		}
 	}

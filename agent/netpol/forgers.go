@@ -19,8 +19,8 @@ type forgers struct {
 	lastSeen map[string]time.Time // by the sender's name
 }
 
-// note takes the kernel's counters by link, and returns the senders that were not reported so far.
-func (f *forgers) note(counters map[string]uint64, known owners, now time.Time) (added []string) {
+// recordCounters takes the kernel's counters by link, and returns the senders that were not reported so far.
+func (f *forgers) recordCounters(counters map[string]uint64, known owners, now time.Time) (added []string) {
 	if f.lastSeen == nil {
 		f.lastSeen = map[string]time.Time{}
 	}

@@ -87,16 +87,16 @@ func TestForgerIsReportedOnceAndForgotten(t *testing.T) {
 	known := findOwners(nil, oneLink, []kube.PodState{podIn("a")}, t0)
 	counters := func(n uint64) map[string]uint64 { return map[string]uint64{oneLink[0].Name: n, "veth0000000f": n} }
 	var f forgers
-	if added := f.note(counters(0), known, t0); added != nil || f.describe() != "" {
+	if added := f.recordCounters(counters(0), known, t0); added != nil || f.describe() != "" {
 		t.Errorf("without a dropped packet, %v are reported", added)
 	}
-	if added := f.note(counters(1), known, t0); !slices.Equal(added, []string{"a/p"}) {
+	if added := f.recordCounters(counters(1), known, t0); !slices.Equal(added, []string{"a/p"}) {
 		t.Errorf("the senders are %v", added)
 	}
-	if added := f.note(counters(2), known, t0.Add(time.Minute)); added != nil || f.describe() == "" {
+	if added := f.recordCounters(counters(2), known, t0.Add(time.Minute)); added != nil || f.describe() == "" {
 		t.Errorf("a second packet adds %v, and the report is %q", added, f.describe())
 	}
-	if f.note(counters(2), known, t0.Add(time.Minute+forgerMemory)); f.describe() != "" {
+	if f.recordCounters(counters(2), known, t0.Add(time.Minute+forgerMemory)); f.describe() != "" {
 		t.Errorf("the report stays: %s", f.describe())
 	}
 }

@@ -89,12 +89,12 @@ func (o *Observer) observe(ctx context.Context, now time.Time) State {
 	case o.isClean:
 		o.lastAnswer = now // a new pod gets the whole grace
 		return State{}
-	case now.Sub(o.lastAnswer) < restartGrace || !isRunning && !hasPod:
-		return starting()
+	case now.Sub(o.lastAnswer) < restartGrace || (!isRunning && !hasPod):
+		return startingState()
 	case isRunning:
-		return down("The enforcer does not answer")
+		return downState("The enforcer does not answer")
 	}
-	return down("The enforcer is not running")
+	return downState("The enforcer is not running")
 }
 
 // isEnforcerPod also recognises a pod whose name has a prefix or suffix from kustomize.

@@ -26,11 +26,11 @@ type State struct {
 	Message string                 `json:"message"`
 }
 
-func starting() State {
+func startingState() State {
 	return State{metav1.ConditionUnknown, "Starting", "The enforcer is starting, or has just been stopped."}
 }
 
-func down(cause string) State {
+func downState(cause string) State {
 	return State{metav1.ConditionFalse, "EnforcerDown", cause + ". Read the log of the enforcer's pod on this node."}
 }
 

@@ -59,8 +59,8 @@ type supervisor struct {
 
 func newSupervisor(settings config.NetworkPolicy, cfg *rest.Config, log *slog.Logger) (s *supervisor, err error) {
 	s = &supervisor{settings: settings, log: log, wake: wake.New()}
-	s.state.Store(new(starting()))
-	s.enforcer = enforcer{args: arguments(settings), log: log, changed: s.wake.Notify}
+	s.state.Store(new(startingState()))
+	s.enforcer = enforcer{args: buildArguments(settings), log: log, changed: s.wake.Notify}
 	if s.enforcer.path, err = findProgram(); err != nil {
 		return nil, err
 	}
@@ -88,9 +88,9 @@ func (s *supervisor) run(ctx context.Context) error {
 		}
 	}()
 	for {
-		state, err := s.pass(ctx, time.Now())
+		state, err := s.reconcile(ctx, time.Now())
 		if err != nil {
-			state = down("The enforcer has failed: " + err.Error())
+			state = downState("The enforcer has failed: " + err.Error())
 		}
 		s.setState(ctx, state)
 		pause := passInterval
@@ -117,13 +117,13 @@ func (s *supervisor) setState(ctx context.Context, state State) {
 	s.log.Log(ctx, level, "state of enforcement", "enforced", state.Status, "reason", state.Reason, "detail", state.Message)
 }
 
-// pass compares the kernel with the wanted state once, and corrects it.
-func (s *supervisor) pass(ctx context.Context, now time.Time) (State, error) {
+// reconcile compares the kernel with the wanted state once, and corrects it.
+func (s *supervisor) reconcile(ctx context.Context, now time.Time) (State, error) {
 	if err := s.findMissingModules(now); err != nil {
 		return State{}, err
 	}
 	if !s.missing.AllowSourceFilter() {
-		return unsupported(s.missing), nil
+		return unsupportedState(s.missing), nil
 	}
 	// The queues come first: the program opens its queue after it has written its rules.
 	queues, err := kernel.ReadPacketQueues()
@@ -140,7 +140,7 @@ func (s *supervisor) pass(ctx context.Context, now time.Time) (State, error) {
 	}
 	s.lacksLabels = s.lacksLabels || !rules.HasOwnTable
 	queue, readsQueue := queues[queueNumber]
-	s.enforcer.review(sample{at: now, hasRules: rules.HasEnforcerRules, readsQueue: readsQueue, queue: queue})
+	s.enforcer.stopIfFailed(sample{at: now, hasRules: rules.HasEnforcerRules, readsQueue: readsQueue, queue: queue})
 	if s.settings.FailOpen && s.enforcer.child == nil && rules.HasEnforcerTable {
 		if err := kernel.RemoveEnforcerTable(); err != nil {
 			return State{}, err
@@ -161,7 +161,7 @@ func (s *supervisor) pass(ctx context.Context, now time.Time) (State, error) {
 		return State{}, err
 	}
 	if len(s.missing) > 0 {
-		return unsupported(s.missing), nil
+		return unsupportedState(s.missing), nil
 	}
 	if s.lacksLabels && s.enforcer.child == nil { // the next start cuts the connections that a policy denies
 		s.labelOpenConnections(links)
@@ -217,7 +217,7 @@ func (s *supervisor) findMissingModules(now time.Time) error {
 	return err
 }
 
-func unsupported(missing kernel.MissingModules) State {
+func unsupportedState(missing kernel.MissingModules) State {
 	return State{
 		metav1.ConditionFalse, "KernelUnsupported",
 		"The kernel lacks the module " + strings.Join(missing, ", ") + ". Install the module, or use a kernel that has it.",
@@ -240,15 +240,15 @@ func (s *supervisor) waitForPods(base kernel.PolicyTable, rules kernel.PolicySta
 		}
 	}
 	if err := s.pods.Fault(); err != nil {
-		return down("The enforcer cannot read the pods of this node: " + err.Error()), nil
+		return downState("The enforcer cannot read the pods of this node: " + err.Error()), nil
 	}
-	return starting(), nil
+	return startingState(), nil
 }
 
 // updateTable adds what depends on pods to want, and writes the result if the kernel does not have it.
 func (s *supervisor) updateTable(want kernel.PolicyTable, links []kernel.PodVeth, rules kernel.PolicyState, now time.Time) error {
 	if s.written != nil {
-		for _, pod := range s.forgers.note(rules.Forged, s.owners, now) {
+		for _, pod := range s.forgers.recordCounters(rules.Forged, s.owners, now) {
 			s.log.Warn("dropped packets with a source address that is not the pod's own", "pod", pod)
 		}
 	}

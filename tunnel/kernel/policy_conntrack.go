@@ -33,7 +33,7 @@ func LabelOpenConnections(pods []netip.Addr) (count int, err error) {
 	dump.AddData(&nl.Nfgenmsg{NfgenFamily: unix.AF_UNSPEC})
 	err = dump.ExecuteIter(unix.NETLINK_NETFILTER, 0, func(message []byte) bool {
 		c, ok := parseConnection(message[nl.SizeofNfgenmsg:])
-		if !ok || !c.needsLabels() || !slices.Contains(pods, c.original.source) && !slices.Contains(pods, c.reply.source) {
+		if !ok || !c.needsLabels() || (!slices.Contains(pods, c.original.source) && !slices.Contains(pods, c.reply.source)) {
 			return true
 		}
 		var isReplaced bool
@@ -111,7 +111,7 @@ func (c connection) needsLabels() bool {
 	if c.hasLabels || c.hasHelper || c.status&(ipsSeqAdjust|ipsOffload|ipsDying) != 0 {
 		return false
 	}
-	return c.tcpState == tcpConntrackEstablished || c.original.protocol == unix.IPPROTO_UDP && c.status&ipsSeenReply != 0
+	return c.tcpState == tcpConntrackEstablished || (c.original.protocol == unix.IPPROTO_UDP && c.status&ipsSeenReply != 0)
 }
 
 // replaceEntry deletes the entry that was read as message, and creates c. One send carries both requests, so that
