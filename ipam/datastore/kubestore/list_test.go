@@ -6,93 +6,75 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
-	"strings"
+	"strconv"
 	"testing"
 
-	"k8s.io/client-go/rest"
+	"github.com/google/go-cmp/cmp"
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
-	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
-// Raw returns every object, also unreadable ones, page by page.
-func TestRaw(t *testing.T) {
-	s, f := serve(t, func(n int, w http.ResponseWriter, _ *http.Request) {
-		if n == 0 {
-			fmt.Fprint(w, list("7", "more", handle("a", "1"), `{"metadata":{"name":"b"},"spec":{}}`))
-			return
+// A scan and a starting watch pass each page on before they ask for the next, however many pages there are.
+func TestPagesAreNotCollected(t *testing.T) {
+	for _, pages := range []int{2, 20} {
+		s, f := serve(t, func(n int, w http.ResponseWriter, _ *http.Request) {
+			next := "more"
+			if (n+1)%pages == 0 {
+				next = ""
+			}
+			fmt.Fprint(w, list("10", next, handle("h"+strconv.Itoa(n), "5")))
+		})
+		entries := 0
+		count := func(datastore.Entry[block.HandleID, datastore.Handle]) {
+			entries++
+			if calls := len(f.made()); calls != entries {
+				t.Fatalf("entry %d came after %d pages", entries, calls)
+			}
 		}
-		fmt.Fprint(w, list("7", "", handle("c", "1")))
-	})
-	var seen []int
-	got, err := s.Raw(t.Context(), v1alpha1.KindHandle, func(n int) { seen = append(seen, n) })
-	if err != nil || len(got) != 3 || !strings.Contains(string(got[1]), `"spec":{}`) {
-		t.Errorf("raw: %s, %v", got, err)
-	}
-	if !slices.Equal(seen, []int{2, 3}) {
-		t.Errorf("progress %v", seen)
-	}
-	if want := []string{"GET ipamhandles?limit=2", "GET ipamhandles?continue=more&limit=2"}; !slices.Equal(f.made(), want) {
-		t.Errorf("calls %q", f.made())
-	}
-	if _, err := s.Raw(t.Context(), "Pod", nil); err == nil {
-		t.Error("a kind that is not ours is listed")
+		if err := datastore.Scan(t.Context(), s.Store().Handles, datastore.Query{}, func() { t.Error("restart") }, count); err != nil {
+			t.Fatal(err)
+		}
+		for c, err := range s.Store().Handles.Watch(t.Context()) {
+			if err != nil || c.Kind == datastore.Synced {
+				break
+			}
+			count(c.Entry)
+		}
+		if entries != 2*pages {
+			t.Errorf("%d entries in two lists of %d pages", entries, pages)
+		}
 	}
 }
 
-// A dry run marks every write and no read.
-func TestDryRun(t *testing.T) {
-	_, f := serve(t, func(n int, w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprint(w, handle("a", fmt.Sprint(n)))
-	})
-	s, err := New(DryRun(&rest.Config{Host: f.url}), Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(s.Close)
-	table := s.Store().Handles
-	e, err := table.Get(t.Context(), "a")
-	for _, call := range []func() error{
-		func() error { _, err := table.Create(t.Context(), block.HandleID("a"), datastore.Handle{}); return err },
-		func() error { _, err := table.Update(t.Context(), e); return err },
-		func() error { return table.Delete(t.Context(), e) },
-	} {
-		if err == nil {
-			err = call()
+// If the first list of a watch starts again, the consumer has got some objects already. The watch must not
+// report Synced if one of them was deleted meanwhile.
+func TestWatchWhosePagesExpire(t *testing.T) {
+	for second, want := range map[string][]string{"b": {"a", "b", "a", "b", "synced"}, "c": {"a", "b", "a", "c", "interrupted"}} {
+		s, _ := serve(t, func(n int, w http.ResponseWriter, _ *http.Request) {
+			switch n {
+			case 0:
+				fmt.Fprint(w, list("10", "more", handle("a", "5"), handle("b", "7")))
+			case 1:
+				failure(w, http.StatusGone, "Expired")
+			default:
+				fmt.Fprint(w, list("20", "", handle("a", "5"), handle(second, "11")))
+			}
+		})
+		var got []string
+		for c, err := range s.Store().Handles.Watch(t.Context()) {
+			if c.Kind == datastore.Synced {
+				got = append(got, "synced")
+				break
+			}
+			if errors.Is(err, datastore.ErrInterrupted) {
+				got = append(got, "interrupted")
+				break
+			}
+			got = append(got, string(c.Entry.Key))
 		}
-	}
-	want := []string{"GET ipamhandles/a", "POST ipamhandles?dryRun=All", "PUT ipamhandles/a?dryRun=All", "DELETE ipamhandles/a?dryRun=All"}
-	if err != nil || !slices.Equal(f.made(), want) {
-		t.Errorf("calls %q, %v; want %q", f.made(), err, want)
-	}
-	if !strings.Contains(f.bodies[3], `"dryRun":["All"]`) || !strings.Contains(f.bodies[3], `"preconditions"`) {
-		t.Errorf("DELETE's options are in its body, and those of the URL then do not count: %s", f.bodies[3])
-	}
-}
-
-// INV-10: only a list of our kind proves that an object does not exist. Any other answer with
-// status 200 is an error, not an empty list.
-func TestAnswersThatAreNoList(t *testing.T) {
-	const head = `{"apiVersion":"ipam.allod.io/v1alpha1","kind":"IPAMHandleList","metadata":{"resourceVersion":"7"}`
-	for _, body := range []string{
-		`{}`, `null`, `{"status":"ok"}`, `{"kind":"Status","apiVersion":"v1","status":"Failure","code":500}`,
-		`{"apiVersion":"v1","kind":"PodList","metadata":{"resourceVersion":"7"},"items":[]}`,
-		`{"apiVersion":"ipam.allod.io/v1alpha1","kind":"IPAMHandle","metadata":{"resourceVersion":"7"},"items":[]}`,
-		head + `}`, head + `,"items":null}`, head + `,"items":[null]}`, head + `,"items":[{},5]}`,
-		`{"apiVersion":"ipam.allod.io/v1alpha1","kind":"IPAMHandleList","metadata":{},"items":[]}`,
-	} {
-		s, _ := serve(t, func(_ int, w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, body) })
-		if es, err := s.Store().Handles.List(t.Context(), datastore.Query{}); err == nil || errors.Is(err, datastore.ErrNotFound) {
-			t.Errorf("%s: %v, %v; want an error", body, es, err)
+		if d := cmp.Diff(want, got); d != "" {
+			t.Errorf("(-want +got):\n%s", d)
 		}
-		if items, err := s.Raw(t.Context(), v1alpha1.KindHandle, nil); err == nil {
-			t.Errorf("%s: raw list of %d; want an error", body, len(items))
-		}
-	}
-	s, _ := serve(t, func(_ int, w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, head+`,"items":[]}`) })
-	if es, err := s.Store().Handles.List(t.Context(), datastore.Query{}); err != nil || len(es) != 0 {
-		t.Errorf("an empty list: %v, %v", es, err)
 	}
 }

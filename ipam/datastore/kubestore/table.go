@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"log/slog"
 	"reflect"
-	"slices"
 	"strings"
 	"time"
 
@@ -173,36 +172,6 @@ func (t *table[K, V]) Get(ctx context.Context, key K) (datastore.Entry[K, V], er
 		return datastore.Entry[K, V]{}, fmt.Errorf("%s %s: holds %v, not %v", t.codec.Kind, name, e.Key, key)
 	}
 	return e, nil
-}
-
-// List implements datastore.Table.
-func (t *table[K, V]) List(ctx context.Context, q datastore.Query) ([]datastore.Entry[K, V], error) {
-	items, _, err := t.list(ctx, t.resource, t.selectorOf(q), q.MayBeStale, nil)
-	if err != nil {
-		return nil, t.translateError(verbList, "", err)
-	}
-	var out []datastore.Entry[K, V]
-	var unreadable []error
-	for _, raw := range items {
-		e, err := t.decodeEntry(raw)
-		switch {
-		case err == nil:
-			out = append(out, e)
-		case t.lenient && !q.Strict:
-			t.logUnreadable(ctx, err)
-		default:
-			unreadable = append(unreadable, err)
-		}
-	}
-	switch n := len(unreadable); n {
-	case 0:
-	case 1:
-		return nil, unreadable[0]
-	default:
-		return nil, fmt.Errorf("%w (and %d more that cannot be read)", unreadable[0], n-1)
-	}
-	slices.SortFunc(out, func(a, b datastore.Entry[K, V]) int { return t.codec.Compare(a.Key, b.Key) })
-	return out, nil
 }
 
 func (t *table[K, V]) logUnreadable(ctx context.Context, why error) {

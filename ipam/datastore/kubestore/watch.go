@@ -9,7 +9,9 @@ import (
 	"fmt"
 	"io"
 	"iter"
+	"maps"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"time"
 
@@ -65,17 +67,34 @@ func (w *watch[K, V]) yieldChange(kind datastore.ChangeKind, e datastore.Entry[K
 	return nil
 }
 
-// yieldExisting lists the objects, yields each as a Put, and then yields Synced.
+// yieldExisting lists the objects page by page, yields each as a Put, and then yields Synced.
 func (w *watch[K, V]) yieldExisting(ctx context.Context) error {
-	items, rev, err := w.list(ctx, w.resource, w.spaceSelector, consistentList, nil)
+	var abandoned []string // the objects that were yielded before the list had to start again
+	restart := func() {
+		abandoned = slices.Collect(maps.Keys(w.seen))
+		clear(w.seen)
+	}
+	var yieldErr error
+	rev, err := w.readPages(ctx, w.resource, w.spaceSelector, consistentList, restart, func(page []json.RawMessage) error {
+		for i, raw := range page {
+			if yieldErr = w.yieldPut(ctx, raw); yieldErr != nil {
+				return yieldErr
+			}
+			page[i] = nil // frees the text; the consumer may keep the values
+		}
+		return nil
+	})
+	if yieldErr != nil {
+		return yieldErr
+	}
 	if err != nil {
 		return w.translateError(verbList, "", err)
 	}
-	for i, raw := range items {
-		if err := w.yieldPut(ctx, raw); err != nil {
-			return err
+	for _, name := range abandoned {
+		// No event would report the deletion of this object, so the consumer must start again.
+		if _, exists := w.seen[name]; !exists {
+			return w.translateError(verbList, "", datastore.ErrInterrupted)
 		}
-		items[i] = nil // frees the text; the consumer may keep the values
 	}
 	w.rev = rev
 	return w.yieldChange(datastore.Synced, datastore.Entry[K, V]{})
