@@ -81,9 +81,7 @@ func (e *Endpoints) Publish(ctx context.Context, want tunnel.Endpoint) (wrote bo
 func (e *Endpoints) write(ctx context.Context, want tunnel.Endpoint) (*v1alpha1.TunnelEndpoint, error) {
 	last := e.written.Swap(nil)
 	if last != nil && last.Name == want.Node && !tunnel.EndpointOf(last).Equal(want) {
-		next := last.DeepCopy()
-		want.WriteTo(next, time.Now())
-		updated, err := e.client.Update(ctx, next, metav1.UpdateOptions{})
+		updated, err := e.update(ctx, last.DeepCopy(), want)
 		wasOutdated := apierrors.IsConflict(err) || apierrors.IsNotFound(err)
 		if !wasOutdated {
 			return updated, err
@@ -101,7 +99,13 @@ func (e *Endpoints) write(ctx context.Context, want tunnel.Endpoint) (*v1alpha1.
 		e.written.Store(o)
 		return nil, nil
 	}
+	return e.update(ctx, o, want)
+}
+
+// update writes want into the stored object o. It clears managedFields, which every node would read and none uses.
+func (e *Endpoints) update(ctx context.Context, o *v1alpha1.TunnelEndpoint, want tunnel.Endpoint) (*v1alpha1.TunnelEndpoint, error) {
 	want.WriteTo(o, time.Now())
+	o.ManagedFields = []metav1.ManagedFieldsEntry{{}} // One empty entry clears the list. No entry would keep it.
 	return e.client.Update(ctx, o, metav1.UpdateOptions{})
 }
 
@@ -132,7 +136,7 @@ func (e *Endpoints) SetNotReady(ctx context.Context, node string, notReady bool)
 	if notReady {
 		value = `"true"`
 	}
-	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%s}}}`, tunnel.NotReadyAnnotation, value)
+	patch := fmt.Appendf(nil, `{"metadata":{"managedFields":[{}],"annotations":{%q:%s}}}`, tunnel.NotReadyAnnotation, value)
 	if _, err := e.client.Patch(ctx, node, types.MergePatchType, patch, metav1.PatchOptions{}); err != nil && !apierrors.IsNotFound(err) {
 		return fmt.Errorf("annotate TunnelEndpoint %s: %w", node, kubewatch.Advised(err, "the verb patch on "+endpointsResource))
 	}

@@ -78,6 +78,7 @@ var layers = []layer{
 	{pkg: "agent/...", own: []string{"agent/...", "cni/agentapi", "cni/direct/...", "cni/plugin", "gc/...", "install", "ipam/...", "tunnel/...", "vmipam"}, libs: anyLib},
 	{pkg: "test/kube/facts", own: []string{"test/...", "agent/kube"}, libs: anyLib}, // they test that package
 	{pkg: "test/kube/ctl", own: []string{"test/...", "agent/kube", "cni/...", "gc/...", "ipam/...", "tunnel/...", "vmipam"}, libs: anyLib},
+	{pkg: "test/kube/store", own: []string{"test/...", "agent/kube", "ipam/...", "tunnel"}, libs: anyLib},
 	{pkg: "test/kube/kubelet", own: []string{"test/...", "ipam/...", "agent/node/sweep"}, libs: anyLib},
 	{pkg: "test/cri", own: []string{"test/...", "ipam/...", "agent/node/sweep"}, libs: anyLib},
 	{pkg: "test/...", own: []string{"test/...", "cni/...", "gc/...", "ipam/...", "tunnel/...", "vmipam"}, libs: anyLib},

@@ -18,6 +18,9 @@
 // returns them unchanged. (The API server itself drops fields of a spec that its CRD does not
 // have. Blocks keep all fields.)
 //
+// An update of a block, an affinity or a handle also clears metadata.managedFields. Only the
+// library writes these kinds, and every reader would pay for the list of their writers.
+//
 // An API server does not write an unchanged object, and its revision stays. Then an earlier
 // request with that revision, whose answer was lost, could still be applied (INV-7). So Update
 // repeats such a PUT with an annotation.

@@ -69,7 +69,17 @@ func originOf(raw []byte, o metav1.Object, known map[string]bool) (*origin, erro
 	for _, f := range []string{"apiVersion", "kind", "metadata", "spec"} {
 		delete(top, f)
 	}
+	out.top, out.meta, out.spec = nilIfEmpty(out.top), nilIfEmpty(out.meta), nilIfEmpty(out.spec)
 	return out, nil
+}
+
+// nilIfEmpty returns nil for a map without fields. An emptied map keeps its memory, and callers keep the
+// origins of thousands of objects.
+func nilIfEmpty(f fields) fields {
+	if len(f) == 0 {
+		return nil
+	}
+	return f
 }
 
 // knownFields returns the JSON names of the fields of a spec, nil for nil.
@@ -109,6 +119,9 @@ func (from *origin) render(o metav1.Object, uid string, rev datastore.Rev) ([]by
 	}
 	if annotations := v1alpha1.Adopt(o.GetAnnotations(), from.annotations); len(annotations) > 0 {
 		meta["annotations"] = annotations
+	}
+	if managed := o.GetManagedFields(); len(managed) > 0 {
+		meta["managedFields"] = managed
 	}
 	if uid != "" {
 		meta["uid"], meta["resourceVersion"] = uid, rev

@@ -42,10 +42,21 @@ func (s *Store) tablesOf(space string) datastore.Store {
 // space they are objects of other kinds, which older versions never list. Their name begins with the name
 // of the space, and a label has it too.
 func newRecordTable[K comparable, V any](b base, c codec.Codec[K, V], space string, spec reflect.Type) *table[K, V] {
-	if space == "" {
-		return newTable(b, c, skipUnreadable, spec)
+	t := newTable(b, codecInSpace(c, space), skipUnreadable, spec)
+	t.clearsManagedFields = true
+	t.queryKind = c.Kind
+	if space != "" {
+		t.spaceSelector = v1alpha1.LabelAddressSpace + "=" + space
 	}
-	plain := c
+	return t
+}
+
+// codecInSpace returns the codec for the records of an address space. plain is that of the default space.
+func codecInSpace[K comparable, V any](plain codec.Codec[K, V], space string) codec.Codec[K, V] {
+	if space == "" {
+		return plain
+	}
+	c := plain
 	c.Kind = v1alpha1.KindInSpace(plain.Kind)
 	c.Name = func(k K) string { return v1alpha1.NameInSpace(space, plain.Name(k)) }
 	c.Encode = func(k K, v V) metav1.Object {
@@ -60,10 +71,7 @@ func newRecordTable[K comparable, V any](b base, c codec.Codec[K, V], space stri
 		o.(schema.ObjectKind).SetGroupVersionKind(v1alpha1.GroupVersion.WithKind(c.Kind)) // each of our objects has a TypeMeta
 		return o
 	}
-	t := newTable(b, c, skipUnreadable, spec)
-	t.queryKind = plain.Kind
-	t.spaceSelector = v1alpha1.LabelAddressSpace + "=" + space
-	return t
+	return c
 }
 
 // listSpacesWithBlocks implements datastore.Spaces.WithBlocks. Without the CRD there is no such block.

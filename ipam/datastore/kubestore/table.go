@@ -43,6 +43,8 @@ type table[K comparable, V any] struct {
 	spaceSelector string          // selects the objects of the table's address space; "" selects all
 	// refusesUnknownFields makes a write fail if the CRD is older than a field, instead of dropping the field.
 	refusesUnknownFields bool
+	// clearsManagedFields makes an update remove metadata.managedFields, see the package comment.
+	clearsManagedFields bool
 }
 
 // The values for table.lenient.
@@ -214,6 +216,9 @@ func (t *table[K, V]) Update(ctx context.Context, e datastore.Entry[K, V]) (data
 	}
 	if err != nil {
 		return datastore.Entry[K, V]{}, fmt.Errorf("%s %s: %w", t.codec.Kind, o.GetName(), err)
+	}
+	if t.clearsManagedFields {
+		o.SetManagedFields([]metav1.ManagedFieldsEntry{{}}) // One empty entry clears the list. No entry would keep it.
 	}
 	out, err := t.put(ctx, o, from, e)
 	if err != nil || out.Rev != e.Rev {
