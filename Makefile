@@ -294,13 +294,15 @@ test-release: release-native helm kubectl ## the release program, the files that
 test-fault: ## the library against every fault at every write (tests named *Fault*)
 	@$(TIER) -name fault -race=false -run Fault ./ipam/...
 
+# A new embedded store records the IPs in every network namespace of the machine, also those of another package's
+# tests. So the packages take turns.
 .PHONY: test-netns
 test-netns: build cni-plugins ## the built plugin under the reference plugins in network namespaces, and a real containerd; RUN=regexp selects (root)
 	$(need-cc)
 	$(need-net)
 	$(need-containerd)
 	@[ "$$(id -u)" = 0 ] || { echo "test-netns makes network namespaces: run it as root" >&2; exit 1; }
-	@$(TIER) -name netns $(SELECT) $(NETNS_PKGS)
+	@$(TIER) -name netns -serial $(SELECT) $(NETNS_PKGS)
 
 # These tests drive built programs, so the race detector would watch little but the tests themselves.
 # `make nightly` runs them with it.

@@ -96,6 +96,7 @@ func TestRangesGiveExactlyTheirAddresses(t *testing.T) {
 			return
 		}
 		w := newWorld(t)
+		w.config(func(c *datastore.Config) { c.MaxBlocksPerHost = 64 }) // a block can be a single address
 		p := w.pool("lan", cidr.String(), withRanges(cidr.Addr().BitLen()-rapid.IntRange(0, 6).Draw(rt, "block bits"), used...))
 		for i, r := range rs {
 			got, err := w.exhaust(strings.TrimSuffix("lan/"+r.Name, "/"), p.Family())

@@ -26,6 +26,7 @@ type selection struct {
 	list      bool     // print the name and result of each test
 	exec      string   // the program that runs the test binaries; "" = none
 	race      bool     // use the race detector
+	serial    bool     // run one package at a time
 }
 
 // args returns the arguments of go test.
@@ -35,9 +36,12 @@ func (s selection) args() []string {
 	if s.race {
 		args = append(args, "-race")
 	}
-	if s.exec != "" {
+	switch {
+	case s.exec != "":
 		args = append(args, "-exec="+s.exec)
-	} else {
+	case s.serial:
+		args = append(args, "-p=1")
+	default:
 		// Many tests wait for servers and timers, so one package more than cores keeps the cores busy.
 		args = append(args, "-p="+strconv.Itoa(runtime.GOMAXPROCS(0)+1))
 	}

@@ -46,6 +46,7 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	flags.StringVar(&s.skip, "skip", "", "as of go test")
 	flags.StringVar(&s.exec, "exec", "", "as of go test")
 	flags.BoolVar(&s.race, "race", true, "as of go test")
+	flags.BoolVar(&s.serial, "serial", false, "run one package at a time")
 	flags.IntVar(&s.count, "count", 0, "as of go test")
 	flags.DurationVar(&s.timeout, "timeout", 30*time.Minute, "as of go test; a busy machine needs more than its 10 minutes")
 	if err := flags.Parse(args); err != nil {
