@@ -3,8 +3,8 @@
 // Package agentapi is the protocol between the CNI plugin and the node agent: one
 // request and one reply per CNI verb, as Go values (Backend) and as HTTP/JSON over a
 // unix socket (Client, Handler). The package does not know network configurations,
-// masks or stores, and knows pools only by name. It imports the standard library
-// only, because the size of the plugin is limited.
+// masks or stores, and knows pools only by name. It depends on the standard library
+// only.
 //
 // Version skew: plugin and agent are replaced one after the other, so either may
 // be one minor version older. Both sides ignore unknown JSON fields. The zero value
@@ -14,271 +14,71 @@
 // each version, in testdata.
 package agentapi
 
-import (
-	"context"
-	"errors"
-	"fmt"
-	"net/netip"
-	"slices"
+import protocol "github.com/allod/allod/cni/internal/agentapi"
+
+// The types are declared in an internal package, so that the plugin can use them without linking the
+// server. Their fields and methods are documented there.
+type (
+	// Backend serves the CNI verbs. Client, the node agent's service and direct mode implement it.
+	Backend = protocol.Backend
+	// Client is a Backend that calls the agent over a unix socket. It never repeats a request.
+	Client = protocol.Client
+	// Attachment identifies one interface of one sandbox on one network.
+	Attachment = protocol.Attachment
+	// Pod identifies the pod, as far as the runtime does.
+	Pod = protocol.Pod
+	// AddRequest asks for addresses, all or none.
+	AddRequest = protocol.AddRequest
+	// AddReply has the attachment's addresses.
+	AddReply = protocol.AddReply
+	// Address is one assigned address, with the prefixes that the mask is chosen from.
+	Address = protocol.Address
+	// Asked is what a pod asks for after its annotations have changed the request.
+	Asked = protocol.Asked
+	// CheckRequest has the addresses of the attachment's interface.
+	CheckRequest = protocol.CheckRequest
+	// DelRequest asks for the release of an attachment.
+	DelRequest = protocol.DelRequest
+	// GCRequest lists all attachments of a network that are still in use on this node.
+	GCRequest = protocol.GCRequest
+	// StatusRequest has the fields that an AddRequest of the network would have.
+	StatusRequest = protocol.StatusRequest
+	// Error is an error with its CNI code.
+	Error = protocol.Error
+	// Handover asks the plugin to serve a request in direct mode.
+	Handover = protocol.Handover
 )
-
-// Backend serves the CNI verbs. Client, the node agent's service and direct mode
-// implement it. Methods may be called concurrently, and end when ctx ends. AsError
-// returns the CNI error code of an error.
-type Backend interface {
-	// Add gives the attachment its addresses. It is idempotent per attachment.
-	Add(ctx context.Context, r AddRequest) (AddReply, error)
-	// Check compares the attachment's addresses in the store with r.Addrs, and returns
-	// CodeMismatch if they differ. Any other error means that they could not be compared. It
-	// writes nothing.
-	Check(ctx context.Context, r CheckRequest) error
-	// Del releases the attachment's addresses. If the attachment has none, Del succeeds
-	// (INV-10).
-	Del(ctx context.Context, r DelRequest) error
-	// GC releases this node's attachments of r.Network, except those in r.Valid.
-	GC(ctx context.Context, r GCRequest) error
-	// Status returns CodeNotAvailable if a lasting fault of this node keeps it from serving an
-	// Add.
-	Status(ctx context.Context, r StatusRequest) error
-}
-
-// Attachment identifies one interface of one sandbox on one network. Every request has
-// an Attachment, except GC and STATUS. No field is empty.
-type Attachment struct {
-	Network     string `json:"network"`
-	ContainerID string `json:"containerID"`
-	IfName      string `json:"ifName"`
-}
-
-// String returns a description for messages.
-func (a Attachment) String() string {
-	return fmt.Sprintf("%s of container %s on network %s", a.IfName, a.ContainerID, a.Network)
-}
-
-// Pod identifies the pod, as far as the runtime does. Runtimes other than Kubernetes
-// send no field, and an old kubelet sends no UID.
-type Pod struct {
-	Namespace string `json:"namespace,omitempty"`
-	Name      string `json:"name,omitempty"`
-	UID       string `json:"uid,omitempty"`
-}
-
-// AddRequest asks for Num4 IPv4 and Num6 IPv6 addresses, all or none (INV-11).
-type AddRequest struct {
-	Attachment
-	Pod  Pod `json:"pod,omitzero"`
-	Num4 int `json:"num4,omitempty"`
-	Num6 int `json:"num6,omitempty"`
-	// Addrs are static addresses. If Addrs is not empty, it has exactly Num4 IPv4 and Num6
-	// IPv6 addresses, and the attachment gets exactly these.
-	Addrs []netip.Addr `json:"addrs,omitempty"`
-	// Pools4 and Pools6 are names or canonical CIDRs of pools, or "pool/range", in order of
-	// preference. If empty, the address may come from any automatic pool.
-	Pools4 []string `json:"pools4,omitempty"`
-	Pools6 []string `json:"pools6,omitempty"`
-	// NeedGateway means that the main plugin requires a gateway, so pools without one are not eligible.
-	NeedGateway bool `json:"needGateway,omitempty"`
-	// BlockMask means that the address will be configured with its block's prefix length, so the
-	// gateway must be in the same block.
-	BlockMask bool `json:"blockMask,omitempty"`
-	// HostMask means that the address will be configured as a prefix of one address, which has no
-	// broadcast address. An older agent ignores this field.
-	HostMask bool `json:"hostMask,omitempty"`
-	// Segment means that the interface will be on a layer-2 segment that several hosts or containers
-	// share (bridge, macvlan, ipvlan). There the first and the last address of a prefix have
-	// a special meaning. Segment is never set with a prefix of one address.
-	Segment bool `json:"segment,omitempty"`
-	// Gateways are the required gateways of the addresses. An older agent ignores this field,
-	// so the plugin calls CheckGateways on the reply.
-	Gateways []netip.Addr `json:"gateways,omitempty"`
-	// AddressSpace is the address space of the network, "" for the default space. An older agent
-	// ignores this field, so the plugin requires the same name in the reply.
-	AddressSpace string `json:"addressSpace,omitempty"`
-}
-
-// CheckGateways returns an error if a requested gateway is not the gateway of any address in
-// got. The gateway of an address is set in its pool.
-func (r AddRequest) CheckGateways(got []Address) error {
-	for _, g := range r.Gateways {
-		if !slices.ContainsFunc(got, func(a Address) bool { return a.Gateway == g }) {
-			return &Error{
-				Code:    CodeBadConfig,
-				Msg:     fmt.Sprintf("the runtime asks for gateway %s, by GATEWAY in CNI_ARGS or by runtimeConfig.ipRanges, but the address's pool has another gateway", g),
-				Details: "set the pool's gateway to this address, or name the address as gw in ipam.routes",
-			}
-		}
-	}
-	return nil
-}
-
-// Address is one assigned address, with the prefixes that the mask is chosen from.
-type Address struct {
-	Addr    netip.Addr   `json:"addr"`
-	Block   netip.Prefix `json:"block"`
-	Pool    netip.Prefix `json:"pool"`
-	Gateway netip.Addr   `json:"gateway,omitzero"` // zero: none
-}
-
-// AddReply has the attachment's addresses.
-type AddReply struct {
-	Addresses []Address `json:"addresses"`
-	// Asked replaces Num4, Num6 and Addrs of the request, if annotations of the pod or its
-	// namespace changed them. Otherwise Asked is nil.
-	Asked *Asked `json:"asked,omitempty"`
-	// AddressSpace is the address space in which the addresses are allocated.
-	AddressSpace string `json:"addressSpace,omitempty"`
-	// FormerCIDRs has, by Address.Pool, the CIDRs that a pool had before it was widened or narrowed. An
-	// older agent sends none.
-	FormerCIDRs map[netip.Prefix][]netip.Prefix `json:"formerCIDRs,omitempty"`
-}
-
-// SetFormerCIDRs records the former CIDRs of a pool, if it has any.
-func (r *AddReply) SetFormerCIDRs(pool netip.Prefix, former []netip.Prefix) {
-	if len(former) == 0 {
-		return
-	}
-	if r.FormerCIDRs == nil {
-		r.FormerCIDRs = map[netip.Prefix][]netip.Prefix{}
-	}
-	r.FormerCIDRs[pool] = former
-}
-
-// Asked is a request for Num4 IPv4 and Num6 IPv6 addresses, or for exactly Addrs.
-type Asked struct {
-	Num4  int          `json:"num4,omitempty"`
-	Num6  int          `json:"num6,omitempty"`
-	Addrs []netip.Addr `json:"addrs,omitempty"`
-}
-
-// Differs compares r with was, the same request before annotations changed it. It returns what r
-// asks for, or nil if both ask for the same addresses.
-func (r AddRequest) Differs(was AddRequest) *Asked {
-	if r.Num4 == was.Num4 && r.Num6 == was.Num6 && slices.Equal(r.Addrs, was.Addrs) {
-		return nil
-	}
-	return &Asked{Num4: r.Num4, Num6: r.Num6, Addrs: r.Addrs}
-}
-
-// CheckRequest has the addresses of the attachment's interface, from prevResult. The store
-// must have exactly these addresses for the attachment.
-type CheckRequest struct {
-	Attachment
-	Pod   Pod          `json:"pod,omitzero"`
-	Addrs []netip.Addr `json:"addrs"`
-	// AddressSpace is as in AddRequest. The plugin requires the same name in an Error with CodeMismatch.
-	AddressSpace string `json:"addressSpace,omitempty"`
-}
-
-// DelRequest asks for the release of an attachment. Pod is optional, and only of use for
-// handles in the workload form.
-type DelRequest struct {
-	Attachment
-	Pod Pod `json:"pod,omitzero"`
-	// AddressSpace is that of the network. Only there does the request release addresses by Pod.
-	AddressSpace string `json:"addressSpace,omitempty"`
-}
-
-// StatusRequest has the fields that an AddRequest of the network would have. Only an older agent
-// uses these fields: it checks whether such an Add can succeed. An older plugin sends all fields
-// zero, which means any address.
-type StatusRequest struct {
-	Num4        int      `json:"num4,omitempty"`
-	Num6        int      `json:"num6,omitempty"`
-	Pools4      []string `json:"pools4,omitempty"`
-	Pools6      []string `json:"pools6,omitempty"`
-	NeedGateway bool     `json:"needGateway,omitempty"`
-	BlockMask   bool     `json:"blockMask,omitempty"`
-	Segment     bool     `json:"segment,omitempty"`
-}
-
-// GCRequest lists all attachments of a network that are still in use on this node. An empty
-// Valid means that no attachment is in use. nil means that the list is unknown, and is
-// refused (INV-2). Every entry belongs to Network.
-type GCRequest struct {
-	Network string       `json:"network"`
-	Valid   []Attachment `json:"valid"`
-}
 
 // The CNI error codes in use.
 const (
-	CodeBadEnvironment uint = 4   // CNI_ARGS and the like
-	CodeUndecodable    uint = 6   // not JSON, or not of the right shape
-	CodeBadConfig      uint = 7   // the network configuration must be changed
-	CodeTryAgain       uint = 11  // the same request may succeed later
-	CodeNotAvailable   uint = 50  // STATUS: a lasting fault keeps this node from serving an ADD
-	CodeMismatch       uint = 100 // CHECK: the store has other addresses for the interface
-	CodeInternal       uint = 999 // any other error
+	CodeBadEnvironment = protocol.CodeBadEnvironment // CNI_ARGS and the like
+	CodeUndecodable    = protocol.CodeUndecodable    // not JSON, or not of the right shape
+	CodeBadConfig      = protocol.CodeBadConfig      // the network configuration must be changed
+	CodeTryAgain       = protocol.CodeTryAgain       // the same request may succeed later
+	CodeNotAvailable   = protocol.CodeNotAvailable   // STATUS: a lasting fault keeps this node from serving an ADD
+	CodeMismatch       = protocol.CodeMismatch       // CHECK: the store has other addresses for the interface
+	CodeInternal       = protocol.CodeInternal       // any other error
 )
 
-// Error is an error with its CNI code. Msg tells the failed action and its object. Details
-// tells the reason and the remedy.
-type Error struct {
-	Code    uint   `json:"code"`
-	Msg     string `json:"msg"`
-	Details string `json:"details,omitempty"`
-	// Handover, unless nil, asks the plugin to serve the request in direct mode. An older plugin
-	// ignores the field, and reports the error.
-	Handover *Handover `json:"handover,omitempty"`
-	// AddressSpace is the address space in which a CHECK has found a mismatch.
-	AddressSpace string `json:"addressSpace,omitempty"`
-}
-
-// Handover is the agent's answer while the API server refuses its credential. Direct mode has a
-// credential of its own. The agent has stopped working on the request, so no request is served twice.
-//
-// A DEL with a Handover has succeeded: the agent has queued it, and direct mode can complete it sooner.
-type Handover struct {
-	// InUse are the addresses that the agent knows other pods of the node to have. An ADD must not get
-	// one of them, even if the store has lost their records.
-	InUse []netip.Addr `json:"inUse,omitempty"`
-}
-
 // EnvInUse passes Handover.InUse from the plugin to direct mode, as addresses with commas between them.
-const EnvInUse = "ALLOD_IN_USE"
-
-// HandoverOf returns the Handover in err, or nil.
-func HandoverOf(err error) *Handover {
-	if e, ok := errors.AsType[*Error](err); ok {
-		return e.Handover
-	}
-	return nil
-}
-
-// Error joins message and details.
-func (e *Error) Error() string {
-	if e.Details == "" {
-		return e.Msg
-	}
-	return e.Msg + ": " + e.Details
-}
-
-// AsError returns err with a CNI code. If err is or wraps an *Error, the code stays the same,
-// and the message is the whole text of err. If the agent sent no reply, or the context
-// ended, the code is CodeTryAgain. Any other error gets CodeInternal. AsError(nil) is nil.
-func AsError(err error) *Error {
-	if err == nil {
-		return nil
-	}
-	if e, ok := errors.AsType[*Error](err); ok {
-		if err.Error() == e.Error() {
-			return e // nothing was wrapped around it
-		}
-		return &Error{Code: e.Code, Msg: err.Error(), Handover: e.Handover, AddressSpace: e.AddressSpace}
-	}
-	switch {
-	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled),
-		errors.Is(err, ErrNotConnected), errors.Is(err, ErrNoAnswer):
-		return &Error{Code: CodeTryAgain, Msg: err.Error()}
-	default:
-		return &Error{Code: CodeInternal, Msg: err.Error()}
-	}
-}
+const EnvInUse = protocol.EnvInUse
 
 // Errors that a Client wraps if the agent sent no valid reply.
 var (
 	// ErrNotConnected means that connecting failed, so the agent received no byte of the request.
-	ErrNotConnected = errors.New("not connected")
+	ErrNotConnected = protocol.ErrNotConnected
 	// ErrNoAnswer means that the client connected, but received no valid reply. The agent may have
 	// served the request.
-	ErrNoAnswer = errors.New("no answer")
+	ErrNoAnswer = protocol.ErrNoAnswer
 )
+
+// NewClient returns a client for the agent that listens on socket. NewClient does not connect.
+func NewClient(socket string) *Client { return protocol.NewClient(socket) }
+
+// HandoverOf returns the Handover in err, or nil.
+func HandoverOf(err error) *Handover { return protocol.HandoverOf(err) }
+
+// AsError returns err with a CNI code. If err is or wraps an *Error, the code stays the same,
+// and the message is the whole text of err. If the agent sent no reply, or the context
+// ended, the code is CodeTryAgain. Any other error gets CodeInternal. AsError(nil) is nil.
+func AsError(err error) *Error { return protocol.AsError(err) }

@@ -20,6 +20,8 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+
+	protocol "github.com/allod/allod/cni/internal/agentapi"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -178,7 +180,7 @@ func (p pipes) Addr() net.Addr { return &net.UnixAddr{Name: "pipe"} }
 func TestOnlyTheArrivalOfARequestIsLimited(t *testing.T) {
 	const whole = `{"network":"n","containerID":"c","ifName":"eth0"}`
 	header := func(length int) string {
-		return fmt.Sprintf("POST %s HTTP/1.1\r\nHost: agent\r\nContent-Type: %s\r\nContent-Length: %d\r\n\r\n", pathDel, contentType, length)
+		return fmt.Sprintf("POST %s HTTP/1.1\r\nHost: agent\r\nContent-Type: %s\r\nContent-Length: %d\r\n\r\n", protocol.PathDel, protocol.ContentType, length)
 	}
 	for name, tt := range map[string]struct {
 		sent string

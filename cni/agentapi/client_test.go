@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	protocol "github.com/allod/allod/cni/internal/agentapi"
 )
 
 // recorder is a Backend that records the last request and returns a fixed reply.
@@ -177,7 +179,7 @@ func TestOnlyAFailedConnectIsNotConnected(t *testing.T) {
 		"not JSON":                {peer(response("200 OK", "{]"), 1), outcome{noAnswer: true}},
 		"two values":              {peer(response("200 OK", "{}{}"), 1), outcome{noAnswer: true}},
 		"bad address":             {peer(response("200 OK", `{"addresses":[{"addr":"x"}]}`), 1), outcome{noAnswer: true}},
-		"reply too long":          {peer(response("200 OK", `{"x":"`+strings.Repeat("x", maxReply)+`"}`), 1), outcome{noAnswer: true}},
+		"reply too long":          {peer(response("200 OK", `{"x":"`+strings.Repeat("x", protocol.MaxReply)+`"}`), 1), outcome{noAnswer: true}},
 		"unknown verb":            {peer(response("404 Not Found", "404 page not found"), 1), outcome{noAnswer: true}},
 		"error without code":      {peer(response("500 Oh", `{"msg":"x"}`), 1), outcome{noAnswer: true}},
 		"error":                   {peer(response("422 Oh", `{"code":11,"msg":"full"}`), 1), outcome{}},
@@ -316,33 +318,33 @@ func TestHandlerRefuses(t *testing.T) {
 		status                          int
 		message                         string
 	}{
-		"GET":                   {"GET", pathAdd, contentType, ok, 405, "method"},
-		"no content type":       {"POST", pathAdd, "", ok, 415, "content type"},
-		"form":                  {"POST", pathAdd, "application/x-www-form-urlencoded", ok, 415, "content type"},
-		"not JSON":              {"POST", pathAdd, contentType, "{", 400, "body"},
-		"no body":               {"POST", pathAdd, contentType, "", 400, "body"},
-		"two values":            {"POST", pathAdd, contentType, ok + ok, 400, "body"},
-		"too long":              {"POST", pathAdd, contentType, strings.Repeat(" ", maxRequest) + ok, 400, "longer"},
-		"wrong type":            {"POST", pathAdd, contentType, `{"num4":"1"}`, 400, "num4"},
-		"no network":            {"POST", pathDel, contentType, `{}`, 400, "network"},
-		"no container":          {"POST", pathDel, contentType, `{"network":"n"}`, 400, "containerID"},
-		"no interface":          {"POST", pathDel, contentType, `{"network":"n","containerID":"c"}`, 400, "ifName"},
-		"nothing asked":         {"POST", pathAdd, contentType, `{"network":"n","containerID":"c","ifName":"eth0"}`, 400, "num4"},
-		"too many":              {"POST", pathAdd, contentType, `{"network":"n","containerID":"c","ifName":"eth0","num4":65}`, 400, "num4"},
-		"negative":              {"POST", pathAdd, contentType, `{"network":"n","containerID":"c","ifName":"eth0","num4":2,"num6":-1}`, 400, "num6"},
-		"counts differ":         {"POST", pathAdd, contentType, `{"network":"n","containerID":"c","ifName":"eth0","num4":1,"addrs":["fd00::1"]}`, 400, "addrs"},
-		"empty address":         {"POST", pathAdd, contentType, `{"network":"n","containerID":"c","ifName":"eth0","num6":1,"addrs":[""]}`, 400, "addrs[0]"},
-		"mapped address":        {"POST", pathAdd, contentType, `{"network":"n","containerID":"c","ifName":"eth0","num6":1,"addrs":["::ffff:10.0.0.1"]}`, 400, "addrs[0]"},
-		"twice":                 {"POST", pathAdd, contentType, `{"network":"n","containerID":"c","ifName":"eth0","num4":2,"addrs":["10.0.0.1","10.0.0.1"]}`, 400, "addrs[1]"},
-		"check of nothing":      {"POST", pathCheck, contentType, `{"network":"n","containerID":"c","ifName":"eth0"}`, 400, "addrs"},
-		"INV-2: no valid list":  {"POST", pathGC, contentType, `{"network":"n"}`, 400, "valid: missing"},
-		"INV-2: null list":      {"POST", pathGC, contentType, `{"network":"n","valid":null}`, 400, "valid: missing"},
-		"INV-2: hole in list":   {"POST", pathGC, contentType, `{"network":"n","valid":[{"network":"n","containerID":"c"}]}`, 400, "valid[0].ifName"},
-		"INV-2: other network":  {"POST", pathGC, contentType, `{"network":"n","valid":[{"network":"m","containerID":"c","ifName":"eth0"}]}`, 400, "valid[0].network"},
-		"gc without a network":  {"POST", pathGC, contentType, `{"valid":[]}`, 400, "network"},
-		"status wants a value":  {"POST", pathStatus, contentType, ``, 400, "body"},
-		"newer peer's field":    {"POST", pathAdd, contentType, strings.TrimSuffix(ok, "}") + `,"colour":"red"}`, 200, ""},
-		"content type's detail": {"POST", pathAdd, contentType + "; charset=utf-8", ok, 200, ""},
+		"GET":                   {"GET", protocol.PathAdd, protocol.ContentType, ok, 405, "method"},
+		"no content type":       {"POST", protocol.PathAdd, "", ok, 415, "content type"},
+		"form":                  {"POST", protocol.PathAdd, "application/x-www-form-urlencoded", ok, 415, "content type"},
+		"not JSON":              {"POST", protocol.PathAdd, protocol.ContentType, "{", 400, "body"},
+		"no body":               {"POST", protocol.PathAdd, protocol.ContentType, "", 400, "body"},
+		"two values":            {"POST", protocol.PathAdd, protocol.ContentType, ok + ok, 400, "body"},
+		"too long":              {"POST", protocol.PathAdd, protocol.ContentType, strings.Repeat(" ", protocol.MaxRequest) + ok, 400, "longer"},
+		"wrong type":            {"POST", protocol.PathAdd, protocol.ContentType, `{"num4":"1"}`, 400, "num4"},
+		"no network":            {"POST", protocol.PathDel, protocol.ContentType, `{}`, 400, "network"},
+		"no container":          {"POST", protocol.PathDel, protocol.ContentType, `{"network":"n"}`, 400, "containerID"},
+		"no interface":          {"POST", protocol.PathDel, protocol.ContentType, `{"network":"n","containerID":"c"}`, 400, "ifName"},
+		"nothing asked":         {"POST", protocol.PathAdd, protocol.ContentType, `{"network":"n","containerID":"c","ifName":"eth0"}`, 400, "num4"},
+		"too many":              {"POST", protocol.PathAdd, protocol.ContentType, `{"network":"n","containerID":"c","ifName":"eth0","num4":65}`, 400, "num4"},
+		"negative":              {"POST", protocol.PathAdd, protocol.ContentType, `{"network":"n","containerID":"c","ifName":"eth0","num4":2,"num6":-1}`, 400, "num6"},
+		"counts differ":         {"POST", protocol.PathAdd, protocol.ContentType, `{"network":"n","containerID":"c","ifName":"eth0","num4":1,"addrs":["fd00::1"]}`, 400, "addrs"},
+		"empty address":         {"POST", protocol.PathAdd, protocol.ContentType, `{"network":"n","containerID":"c","ifName":"eth0","num6":1,"addrs":[""]}`, 400, "addrs[0]"},
+		"mapped address":        {"POST", protocol.PathAdd, protocol.ContentType, `{"network":"n","containerID":"c","ifName":"eth0","num6":1,"addrs":["::ffff:10.0.0.1"]}`, 400, "addrs[0]"},
+		"twice":                 {"POST", protocol.PathAdd, protocol.ContentType, `{"network":"n","containerID":"c","ifName":"eth0","num4":2,"addrs":["10.0.0.1","10.0.0.1"]}`, 400, "addrs[1]"},
+		"check of nothing":      {"POST", protocol.PathCheck, protocol.ContentType, `{"network":"n","containerID":"c","ifName":"eth0"}`, 400, "addrs"},
+		"INV-2: no valid list":  {"POST", protocol.PathGC, protocol.ContentType, `{"network":"n"}`, 400, "valid: missing"},
+		"INV-2: null list":      {"POST", protocol.PathGC, protocol.ContentType, `{"network":"n","valid":null}`, 400, "valid: missing"},
+		"INV-2: hole in list":   {"POST", protocol.PathGC, protocol.ContentType, `{"network":"n","valid":[{"network":"n","containerID":"c"}]}`, 400, "valid[0].ifName"},
+		"INV-2: other network":  {"POST", protocol.PathGC, protocol.ContentType, `{"network":"n","valid":[{"network":"m","containerID":"c","ifName":"eth0"}]}`, 400, "valid[0].network"},
+		"gc without a network":  {"POST", protocol.PathGC, protocol.ContentType, `{"valid":[]}`, 400, "network"},
+		"status wants a value":  {"POST", protocol.PathStatus, protocol.ContentType, ``, 400, "body"},
+		"newer peer's field":    {"POST", protocol.PathAdd, protocol.ContentType, strings.TrimSuffix(ok, "}") + `,"colour":"red"}`, 200, ""},
+		"content type's detail": {"POST", protocol.PathAdd, protocol.ContentType + "; charset=utf-8", ok, 200, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := &recorder{}
@@ -360,7 +362,7 @@ func TestHandlerRefuses(t *testing.T) {
 				t.Errorf("reached the backend: %+v", b.got)
 			}
 			var e Error
-			if err := decodeLimited(w.Body, maxReply, &e); err != nil || e.Code != CodeUndecodable {
+			if err := protocol.DecodeLimited(w.Body, protocol.MaxReply, &e); err != nil || e.Code != CodeUndecodable {
 				t.Errorf("body %v, %+v", err, e)
 			}
 			if !strings.Contains(e.Details, c.message) {

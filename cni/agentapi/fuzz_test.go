@@ -5,15 +5,16 @@ package agentapi
 import (
 	"bytes"
 	"context"
-	"io"
 	"net/http"
 	"net/http/httptest"
 	"testing"
+
+	protocol "github.com/allod/allod/cni/internal/agentapi"
 )
 
 // FuzzRequest: for any body, the backend gets valid requests only.
 func FuzzRequest(f *testing.F) {
-	paths := []string{pathAdd, pathCheck, pathDel, pathGC, pathStatus}
+	paths := []string{protocol.PathAdd, protocol.PathCheck, protocol.PathDel, protocol.PathGC, protocol.PathStatus}
 	for i, body := range []string{
 		`{"network":"n","containerID":"c","ifName":"eth0","num4":1,"pod":{"namespace":"a","name":"b","uid":"c"}}`,
 		`{"network":"n","containerID":"c","ifName":"eth0","addrs":["10.0.0.1","fd00::1%eth0"]}`,
@@ -26,7 +27,7 @@ func FuzzRequest(f *testing.F) {
 	f.Add(uint8(3), []byte(`{"network":"n","valid":null}`))
 	f.Fuzz(func(t *testing.T, which uint8, body []byte) {
 		r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, paths[int(which)%len(paths)], bytes.NewReader(body))
-		r.Header.Set("Content-Type", contentType)
+		r.Header.Set("Content-Type", protocol.ContentType)
 		w := httptest.NewRecorder()
 		Handler(strictBackend{t}).ServeHTTP(w, r)
 		if w.Code != http.StatusOK && w.Code != http.StatusBadRequest {
@@ -83,32 +84,3 @@ func (b strictBackend) GC(_ context.Context, r GCRequest) error {
 }
 
 func (b strictBackend) Status(context.Context, StatusRequest) error { return nil }
-
-// FuzzReply: for any response, the client returns a valid reply or an error with a code. An error
-// of the agent is never a success.
-func FuzzReply(f *testing.F) {
-	f.Add(200, []byte(`{"addresses":[{"addr":"10.0.0.1","block":"10.0.0.0/26","pool":"10.0.0.0/16","gateway":"10.0.0.1"}]}`))
-	f.Add(200, []byte(`{"addresses":[{"addr":"","block":"","pool":""}]}`))
-	f.Add(422, []byte(`{"code":11,"msg":"full","details":"x"}`))
-	f.Add(404, []byte(`404 page not found`))
-	f.Fuzz(func(t *testing.T, status int, body []byte) {
-		c := &Client{socket: "/s", http: http.Client{Transport: canned{status, body}}}
-		_, err := c.Add(t.Context(), AddRequest{Attachment: eth0, Num4: 1})
-		if err == nil && status != http.StatusOK {
-			t.Errorf("status %d is success", status)
-		}
-		if err != nil && AsError(err).Code == 0 {
-			t.Errorf("no code: %v", err)
-		}
-	})
-}
-
-// canned is a transport with the same response to every request.
-type canned struct {
-	status int
-	body   []byte
-}
-
-func (c canned) RoundTrip(r *http.Request) (*http.Response, error) {
-	return &http.Response{StatusCode: c.status, Header: http.Header{}, Body: io.NopCloser(bytes.NewReader(c.body)), Request: r}, nil
-}

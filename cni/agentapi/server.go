@@ -15,6 +15,8 @@ import (
 	"net/http"
 	"sync"
 	"time"
+
+	protocol "github.com/allod/allod/cni/internal/agentapi"
 )
 
 const (
@@ -31,20 +33,22 @@ const (
 // the connection. Responses other than 200 carry an Error.
 func Handler(b Backend) http.Handler {
 	mux := http.NewServeMux()
-	registerVerb(mux, pathAdd, b.Add)
-	registerVerb(mux, pathCheck, func(ctx context.Context, r CheckRequest) (emptyMessage, error) {
-		return emptyMessage{}, b.Check(ctx, r)
+	registerVerb(mux, protocol.PathAdd, b.Add)
+	registerVerb(mux, protocol.PathCheck, func(ctx context.Context, r CheckRequest) (protocol.EmptyMessage, error) {
+		return protocol.EmptyMessage{}, b.Check(ctx, r)
 	})
-	registerVerb(mux, pathDel, func(ctx context.Context, r DelRequest) (delReply, error) {
+	registerVerb(mux, protocol.PathDel, func(ctx context.Context, r DelRequest) (protocol.DelReply, error) {
 		err := b.Del(ctx, r)
 		if HandoverOf(err) != nil {
-			return delReply{Queued: AsError(err)}, nil
+			return protocol.DelReply{Queued: AsError(err)}, nil
 		}
-		return delReply{}, err
+		return protocol.DelReply{}, err
 	})
-	registerVerb(mux, pathGC, func(ctx context.Context, r GCRequest) (emptyMessage, error) { return emptyMessage{}, b.GC(ctx, r) })
-	registerVerb(mux, pathStatus, func(ctx context.Context, r StatusRequest) (emptyMessage, error) {
-		return emptyMessage{}, b.Status(ctx, r)
+	registerVerb(mux, protocol.PathGC, func(ctx context.Context, r GCRequest) (protocol.EmptyMessage, error) {
+		return protocol.EmptyMessage{}, b.GC(ctx, r)
+	})
+	registerVerb(mux, protocol.PathStatus, func(ctx context.Context, r StatusRequest) (protocol.EmptyMessage, error) {
+		return protocol.EmptyMessage{}, b.Status(ctx, r)
 	})
 	return mux
 }
@@ -102,14 +106,14 @@ func serveUntil(ctx context.Context, l net.Listener, b Backend, log *slog.Logger
 
 // registerVerb adds a handler that decodes and validates a request, passes it to serve, and writes the
 // reply or the error.
-func registerVerb[Q request, R any](mux *http.ServeMux, path string, serve func(context.Context, Q) (R, error)) {
+func registerVerb[Q protocol.Request, R any](mux *http.ServeMux, path string, serve func(context.Context, Q) (R, error)) {
 	mux.HandleFunc(path, func(w http.ResponseWriter, httpRequest *http.Request) {
 		var decoded Q
 		if status, err := readRequest(w, httpRequest, &decoded); err != nil {
 			writeResponse(w, status, &Error{Code: CodeUndecodable, Msg: "request " + path, Details: err.Error()})
 			return
 		}
-		if err := decoded.validate(); err != nil {
+		if err := protocol.Validate(decoded); err != nil {
 			writeResponse(w, http.StatusBadRequest, &Error{Code: CodeUndecodable, Msg: "request " + path, Details: err.Error()})
 			return
 		}
@@ -128,10 +132,10 @@ func readRequest(w http.ResponseWriter, r *http.Request, q any) (status int, err
 		w.Header().Set("Allow", http.MethodPost)
 		return http.StatusMethodNotAllowed, fmt.Errorf("method %s: want POST", r.Method)
 	}
-	if mt, _, err := mime.ParseMediaType(r.Header.Get("Content-Type")); err != nil || mt != contentType {
-		return http.StatusUnsupportedMediaType, fmt.Errorf("content type: want %s", contentType)
+	if mt, _, err := mime.ParseMediaType(r.Header.Get("Content-Type")); err != nil || mt != protocol.ContentType {
+		return http.StatusUnsupportedMediaType, fmt.Errorf("content type: want %s", protocol.ContentType)
 	}
-	if err := decodeLimited(r.Body, maxRequest, q); err != nil {
+	if err := protocol.DecodeLimited(r.Body, protocol.MaxRequest, q); err != nil {
 		return http.StatusBadRequest, fmt.Errorf("body: %w", err)
 	}
 	return 0, nil
@@ -145,7 +149,7 @@ func writeResponse(w http.ResponseWriter, status int, v any) {
 		http.Error(w, "encode reply: "+err.Error(), http.StatusInternalServerError)
 		return
 	}
-	w.Header().Set("Content-Type", contentType)
+	w.Header().Set("Content-Type", protocol.ContentType)
 	w.WriteHeader(status)
 	_, _ = w.Write(body)
 }

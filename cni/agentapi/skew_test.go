@@ -6,8 +6,8 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
@@ -17,6 +17,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	protocol "github.com/allod/allod/cni/internal/agentapi"
 )
 
 // exchange is a recorded request with its response.
@@ -111,7 +113,10 @@ func TestPeersOfAnotherVersion(t *testing.T) {
 			})
 			t.Run(name+" of an agent that is "+version, func(t *testing.T) {
 				agent := &scripted{t: t, status: peer.Status, answer: peer.Answer}
-				reply, err := c.ask(t.Context(), &Client{http: http.Client{Transport: agent}})
+				server := &httptest.Server{Listener: listen(t), Config: &http.Server{Handler: agent}}
+				server.Start()
+				reply, err := c.ask(t.Context(), NewClient(server.Listener.Addr().String()))
+				server.Close() // waits for the handler
 				if diff := cmp.Diff(c.reply, reply, compare) + cmp.Diff(c.err, AsError(err)); diff != "" {
 					t.Errorf("the plugin reads (-meant +read):\n%s", diff)
 				}
@@ -126,7 +131,7 @@ func TestPeersOfAnotherVersion(t *testing.T) {
 // An older plugin knows no handover. It must take a DEL that the agent has queued for a success.
 func TestQueuedDelIsASuccessOnTheWire(t *testing.T) {
 	agent := &recorder{err: &Error{Code: CodeTryAgain, Msg: "token refused", Handover: &Handover{}}}
-	if status, answer := post(t, Handler(agent), pathDel, DelRequest{Attachment: eth0}); status != http.StatusOK {
+	if status, answer := post(t, Handler(agent), protocol.PathDel, DelRequest{Attachment: eth0}); status != http.StatusOK {
 		t.Errorf("status %d: %v", status, answer)
 	}
 }
@@ -137,7 +142,7 @@ func post(t *testing.T, h http.Handler, path string, request any) (status int, a
 	body, err := json.Marshal(request)
 	must(t, err)
 	r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, path, bytes.NewReader(body))
-	r.Header.Set("Content-Type", contentType)
+	r.Header.Set("Content-Type", protocol.ContentType)
 	w := httptest.NewRecorder()
 	h.ServeHTTP(w, r)
 	must(t, json.Unmarshal(w.Body.Bytes(), &answer))
@@ -154,12 +159,13 @@ type scripted struct {
 	got  any
 }
 
-func (s *scripted) RoundTrip(r *http.Request) (*http.Response, error) {
+func (s *scripted) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.path = r.URL.Path
-	must(s.t, json.NewDecoder(r.Body).Decode(&s.got))
-	body, err := json.Marshal(s.answer)
-	must(s.t, err)
-	return &http.Response{StatusCode: s.status, Header: http.Header{}, Body: io.NopCloser(bytes.NewReader(body)), Request: r}, nil
+	err := json.NewDecoder(r.Body).Decode(&s.got)
+	w.WriteHeader(s.status)
+	if err := errors.Join(err, json.NewEncoder(w).Encode(s.answer)); err != nil {
+		s.t.Error(err)
+	}
 }
 
 // withMore returns the JSON value v with an unknown field in every object.

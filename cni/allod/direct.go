@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/internal/agentapi"
 	"github.com/allod/allod/cni/plugin"
 )
 

@@ -11,8 +11,8 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/internal/agentapi"
 	"github.com/allod/allod/cni/plugin"
 )
 

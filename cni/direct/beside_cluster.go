@@ -10,7 +10,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/internal/agentapi"
 	"github.com/allod/allod/cni/plugin"
 )
 

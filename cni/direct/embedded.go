@@ -15,10 +15,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct/containers"
 	"github.com/allod/allod/cni/direct/delqueue"
 	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/cni/internal/agentapi"
 	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"

@@ -9,9 +9,9 @@ import (
 	"errors"
 	"time"
 
-	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct/delqueue"
 	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/cni/internal/agentapi"
 	"github.com/allod/allod/cni/plugin"
 )
 

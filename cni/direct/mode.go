@@ -11,8 +11,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct/delqueue"
+	"github.com/allod/allod/cni/internal/agentapi"
 	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/ipam/plaintext"
 )

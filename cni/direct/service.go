@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/cni/internal/agentapi"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"

@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/internal/agentapi"
 	"github.com/allod/allod/cni/linkaddr"
 	"github.com/allod/allod/ipam/datastore/filelock"
 )

@@ -14,7 +14,7 @@ import (
 	"github.com/containernetworking/cni/pkg/utils"
 	"github.com/containernetworking/cni/pkg/version"
 
-	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/internal/agentapi"
 )
 
 // call is one request of a runtime: the environment and the standard input that the CNI

@@ -8,7 +8,7 @@ import (
 	"io/fs"
 	"net/netip"
 
-	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/internal/agentapi"
 )
 
 // Conf is a decoded network configuration, with defaults filled in: the whole ipam

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/internal/agentapi"
 )
 
 // launcherPrefix starts the name of every pod in which KubeVirt runs a VM.

@@ -60,14 +60,15 @@ var layers = []layer{
 	{pkg: "gc/audit", own: append([]string{"ipam", "ipam/plaintext", "gc", "gc/internal/owner", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1", "tunnel", "vmipam"}, domain...)},
 	{pkg: "gc/kubefacts", own: append([]string{"gc", "gc/internal/owner", "gc/kubewatch", "ipam", "ipam/multus", "ipam/wake", "tunnel"}, domain...), libs: []string{"k8s.io/api/...", "k8s.io/apimachinery/...", "k8s.io/client-go/...", "k8s.io/utils/..."}},
 
-	{pkg: "cni/agentapi"},
+	{pkg: "cni/internal/agentapi"},
+	{pkg: "cni/agentapi", own: []string{"cni/internal/agentapi"}},
 	{pkg: "cni/linkaddr", libs: []string{"go4.org/netipx", "golang.org/x/sys/unix"}},
-	{pkg: "cni/plugin", own: []string{"cni/agentapi", "cni/linkaddr", "ipam/datastore/filelock", "ipam/plaintext"}, libs: []string{"github.com/containernetworking/cni/...", "go4.org/netipx"}},
-	{pkg: "cni/direct/delqueue", own: []string{"cni/agentapi", "ipam", "ipam/backoff", "ipam/datastore", "ipam/datastore/filelock", "ipam/wake"}, libs: []string{"github.com/google/renameio/v2", "golang.org/x/sys/unix"}},
-	{pkg: "cni/direct/journal", own: []string{"cni/agentapi", "ipam", "ipam/block", "ipam/plaintext"}},
+	{pkg: "cni/plugin", own: []string{"cni/internal/agentapi", "cni/linkaddr", "ipam/datastore/filelock", "ipam/plaintext"}, libs: []string{"github.com/containernetworking/cni/...", "go4.org/netipx"}},
+	{pkg: "cni/direct/delqueue", own: []string{"cni/internal/agentapi", "ipam", "ipam/backoff", "ipam/datastore", "ipam/datastore/filelock", "ipam/wake"}, libs: []string{"github.com/google/renameio/v2", "golang.org/x/sys/unix"}},
+	{pkg: "cni/direct/journal", own: []string{"cni/internal/agentapi", "ipam", "ipam/block", "ipam/plaintext"}},
 	{pkg: "cni/direct/containers", libs: []string{"golang.org/x/sync/errgroup", "golang.org/x/sys/unix"}},
-	{pkg: "cni/direct", own: append([]string{"cni/agentapi", "cni/direct/containers", "cni/direct/delqueue", "cni/direct/journal", "cni/plugin", "ipam", "ipam/datastore/boltstore", "ipam/datastore/filelock", "ipam/datastore/kv", "ipam/plaintext"}, domain...)},
-	{pkg: "cni/allod", own: []string{"cni/agentapi", "cni/direct", "cni/plugin"}, libs: []string{"github.com/containernetworking/cni/...", "golang.org/x/sys/unix"}},
+	{pkg: "cni/direct", own: append([]string{"cni/internal/agentapi", "cni/direct/containers", "cni/direct/delqueue", "cni/direct/journal", "cni/plugin", "ipam", "ipam/datastore/boltstore", "ipam/datastore/filelock", "ipam/datastore/kv", "ipam/plaintext"}, domain...)},
+	{pkg: "cni/allod", own: []string{"cni/internal/agentapi", "cni/direct", "cni/plugin"}, libs: []string{"github.com/containernetworking/cni/...", "golang.org/x/sys/unix"}},
 
 	{pkg: "tunnel", own: append([]string{"ipam/datastore/v1alpha1"}, domain...), libs: []string{"go4.org/netipx", "k8s.io/apimachinery/..."}},
 	{pkg: "tunnel/tunneltest", own: append([]string{"tunnel"}, domain...)},
@@ -95,7 +96,7 @@ var soleImporter = map[string]string{"agent/ctl/host": "agent/allod-agent"}
 
 // notInBinary has the packages that must not be in a binary.
 var notInBinary = map[string][]string{
-	"cni/allod":           {"k8s.io/client-go/...", "k8s.io/apimachinery/...", "k8s.io/klog/...", "testing"},
+	"cni/allod":           {"k8s.io/client-go/...", "k8s.io/apimachinery/...", "k8s.io/klog/...", "testing", "net/http", "crypto/tls"},
 	"agent/kubectl-allod": {"testing", module + "/agent/ctl/host", module + "/agent/collector", module + "/agent/setup"},
 	"agent/allod-agent":   {"testing", "pgregory.net/rapid/...", "github.com/google/go-cmp/..."},
 }
@@ -256,8 +257,8 @@ func TestBinaries(t *testing.T) {
 			t.Error(found)
 		}
 	}
-	bad := []listed{{ImportPath: "k8s.io/client-go/rest"}, {ImportPath: "k8s.io/klog/v2"}, {ImportPath: "testing"}, {ImportPath: "testing/iotest"}, {ImportPath: "fmt"}}
-	if found := judgeBinary("cni/allod", bad); len(found) != 3 {
-		t.Errorf("the rule finds %q in %v, want 3", found, bad)
+	bad := []listed{{ImportPath: "k8s.io/client-go/rest"}, {ImportPath: "k8s.io/klog/v2"}, {ImportPath: "testing"}, {ImportPath: "testing/iotest"}, {ImportPath: "fmt"}, {ImportPath: "net/http"}}
+	if found := judgeBinary("cni/allod", bad); len(found) != 4 {
+		t.Errorf("the rule finds %q in %v, want 4", found, bad)
 	}
 }

@@ -10,53 +10,65 @@ import (
 	"net/netip"
 )
 
-// The paths of the verbs, for POST. v1 is the version of the conventions in the package
-// comment. New fields and verbs do not change it.
+// The paths of the verbs, for POST. v1 is the version of the conventions in the comment of
+// package cni/agentapi. New fields and verbs do not change it.
 const (
-	pathAdd    = "/v1/add"
-	pathCheck  = "/v1/check"
-	pathDel    = "/v1/del"
-	pathGC     = "/v1/gc"
-	pathStatus = "/v1/status"
+	PathAdd    = "/v1/add"
+	PathCheck  = "/v1/check"
+	PathDel    = "/v1/del"
+	PathGC     = "/v1/gc"
+	PathStatus = "/v1/status"
 )
 
 const (
-	contentType = "application/json"
-	// maxRequest and maxReply are in bytes. A request has room for a GC list of about 20,000
+	// ContentType is the type of every request and reply.
+	ContentType = "application/json"
+	// MaxRequest and MaxReply are in bytes. A request has room for a GC list of about 20,000
 	// attachments.
-	maxRequest = 4 << 20
-	maxReply   = 1 << 20
+	MaxRequest = 4 << 20
+	MaxReply   = 1 << 20
 	// maxAddrs is the highest number of addresses of each family in a request.
 	maxAddrs = 64
 )
 
-// emptyMessage is an empty request or reply.
-type emptyMessage struct{}
+// EmptyMessage is an empty request or reply.
+type EmptyMessage struct{}
 
-func (emptyMessage) validate() error { return nil }
-
-// delReply is the reply to a DEL that has succeeded. If the agent has only queued the DEL, Queued is an
+// DelReply is the reply to a DEL that has succeeded. If the agent has only queued the DEL, Queued is an
 // error with a Handover. It is sent with status 200, because an older plugin must report success.
-type delReply struct {
+type DelReply struct {
 	Queued *Error `json:"queued,omitempty"`
 }
 
-// request is decoded JSON. validate returns an error if its fields contradict each other or
-// the rules of the protocol.
-type request interface{ validate() error }
+// Request is the request of any verb.
+type Request interface{ validate() error }
 
-// decodeLimited reads exactly one JSON value of at most limit bytes from r into v. It ignores
-// unknown fields (see the package comment).
-func decodeLimited(r io.Reader, limit int64, v any) error {
-	data, err := io.ReadAll(io.LimitReader(r, limit+1))
+// Validate returns an error if the fields of r contradict each other or the rules of the protocol.
+func Validate(r Request) error { return r.validate() }
+
+// DecodeLimited reads exactly one JSON value of at most limit bytes from r into v. It ignores
+// unknown fields, because the other side may be newer.
+func DecodeLimited(r io.Reader, limit int64, v any) error {
+	data, err := readLimited(r, limit)
 	if err != nil {
 		return err
 	}
-	if int64(len(data)) > limit {
-		return fmt.Errorf("longer than %d bytes", limit)
-	}
 	return json.Unmarshal(data, v)
 }
+
+// readLimited reads r to its end, which must come after at most limit bytes.
+func readLimited(r io.Reader, limit int64) ([]byte, error) {
+	data, err := io.ReadAll(io.LimitReader(r, limit+1))
+	if err != nil {
+		return nil, err
+	}
+	if int64(len(data)) > limit {
+		return nil, tooLongError(limit)
+	}
+	return data, nil
+}
+
+func tooLongError(limit int64) error { return fmt.Errorf("longer than %d bytes", limit) }
 
 func (a Attachment) validate() error {
 	switch {
