@@ -54,7 +54,7 @@ func stateOf(s snapshot.Snapshot, cfg datastore.Config) *gc.State {
 		applyPut(state.ApplyAffinity, datastore.Entry[datastore.AffinityKey, datastore.Affinity]{Key: f.Key, Value: f.Affinity})
 	}
 	for _, b := range s.Blocks {
-		applyPut(state.ApplyBlock, datastore.Entry[netip.Prefix, block.Block]{Key: b.CIDR, Value: b.Block, UID: b.UID})
+		applyPut(state.ApplyBlock, datastore.Entry[netip.Prefix, block.Block]{Key: b.CIDR, Value: b.Whole(), UID: b.UID})
 	}
 	applySynced(state.ApplyConfig)
 	applySynced(state.ApplyPool)

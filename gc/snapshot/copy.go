@@ -48,7 +48,7 @@ func (s Snapshot) Copy(ctx context.Context, now clock.PassiveClock) (datastore.S
 		put(kv.Config, datastore.DefaultConfig, v1alpha1.FromConfig(s.Settings()))
 		for _, space := range s.Spaces() {
 			for _, b := range space.Blocks {
-				putIn(space.AddressSpace, kv.Blocks, b.UID, v1alpha1.FromBlock(b.Block))
+				putIn(space.AddressSpace, kv.Blocks, b.UID, v1alpha1.FromBlock(b.Whole()))
 			}
 			for _, a := range space.Affinities {
 				o := v1alpha1.FromAffinity(a.Key, a.Affinity)

@@ -66,7 +66,7 @@ var Kinds = withKindsInSpaces([]Kind{
 	})},
 	{v1alpha1.KindBlock, kv.Blocks, newAddFunc("block", func(s *Snapshot, o *v1alpha1.IPAMBlock) (string, func(), error) {
 		b, err := o.Block()
-		return v1alpha1.BlockName(b.CIDR), func() { s.Blocks = append(s.Blocks, Block{b, string(o.UID), o.Labels}) }, err
+		return v1alpha1.BlockName(b.CIDR), func() { s.Blocks = append(s.Blocks, Block{Block: b, UID: string(o.UID), Labels: o.Labels}) }, err
 	})},
 	{v1alpha1.KindHandle, kv.Handles, newAddFunc("handle", func(s *Snapshot, o *v1alpha1.IPAMHandle) (string, func(), error) {
 		id, h, err := o.Handle()

@@ -45,6 +45,7 @@ type Block struct {
 	block.Block
 	UID    string
 	Labels map[string]string
+	pods   []podFields // by ordinal; nil unless the block is compact, see [Snapshot.Compact]
 }
 
 // Affinity is a stored affinity of a block, with its key.
@@ -132,14 +133,18 @@ func (s Snapshot) Reserved() []pool.Reservation {
 
 // Utilization counts the addresses of the pools, in the order of Pools, and of the blocks.
 func (s Snapshot) Utilization(reserved []pool.Reservation) ipam.Utilization {
-	return ipam.UtilizationOf(s.Pools, reserved, s.Values())
+	blocks := make([]block.Block, len(s.Blocks))
+	for i, b := range s.Blocks {
+		blocks[i] = b.Block // counting needs no owners, so a compact block will do
+	}
+	return ipam.UtilizationOf(s.Pools, reserved, blocks)
 }
 
 // Values returns the blocks without their UIDs and stored labels.
 func (s Snapshot) Values() []block.Block {
 	out := make([]block.Block, len(s.Blocks))
 	for i, b := range s.Blocks {
-		out[i] = b.Block
+		out[i] = b.Whole()
 	}
 	return out
 }
