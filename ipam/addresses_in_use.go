@@ -129,7 +129,7 @@ func (c *Client) recordBeforeActivation(ctx context.Context, r *admission, grant
 // be given to a new pod. It leaves out the ranges in except. blocks has the existing blocks of the pools. It
 // returns the bookings that it tried, and one error for each.
 func (c *Client) recordInPools(
-	ctx context.Context, pools []pool.Pool, except []netip.Prefix, blocks map[netip.Prefix]block.Block,
+	ctx context.Context, pools []pool.Pool, except []netip.Prefix, blocks map[netip.Prefix]blockUse,
 ) ([]Booking, []error, error) {
 	reported, err := c.inUse(ctx, pools)
 	if err != nil {
@@ -142,11 +142,8 @@ func (c *Client) recordInPools(
 		if err != nil || slices.ContainsFunc(except, cidr.Overlaps) {
 			continue
 		}
-		if b, exists := blocks[cidr]; exists {
-			s, _ := b.Slot(booking.Addr)
-			if s.State == block.Allocated || b.CanAllocate() != nil {
-				continue
-			}
+		if b := blocks[cidr]; b.isClosed || slices.Contains(b.allocated, booking.Addr) {
+			continue
 		}
 		bookings = append(bookings, booking)
 	}

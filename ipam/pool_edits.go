@@ -106,9 +106,9 @@ func (c *Client) releaseCutOffBlocks(ctx context.Context, r *admission) bool {
 		return false
 	}
 	var keys []datastore.AffinityKey
-	for _, e := range r.affinities {
-		if slices.Contains(cutOff, e.Key.CIDR) {
-			keys = append(keys, e.Key)
+	for _, k := range r.affinities {
+		if slices.Contains(cutOff, k.CIDR) {
+			keys = append(keys, k)
 		}
 	}
 	var unused []blockEntry
@@ -140,7 +140,7 @@ func (r *admission) findUnusedCutOff(p pool.Pool) []netip.Prefix {
 		if !p.HasBlock(cidr) || next.HasBlock(cidr) {
 			continue
 		}
-		if b.Counts().Allocated > 0 {
+		if len(b.allocated) > 0 {
 			return nil
 		}
 		cutOff = append(cutOff, cidr)

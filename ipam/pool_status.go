@@ -88,15 +88,32 @@ func (c *Client) ReconcilePools(ctx context.Context) ([]pool.Pool, error) {
 type admission struct {
 	entries []poolEntry
 	ranges  []pool.Range // blocks and affinities
-	// blocks has the blocks in the ranges of pools that are not active or have an edit.
-	blocks     map[netip.Prefix]block.Block
-	affinities []affinityEntry
+	// blocks has the blocks in the ranges of pools that may become active or have an edit.
+	blocks     map[netip.Prefix]blockUse
+	affinities []datastore.AffinityKey
 	// reservations are read before the pools; see storeGuard.
 	reservations    []reservationEntry
 	errReservations error
 	ofDefaultSpace  []pool.Pool               // nil unless the store is that of another address space
 	lacking         map[pool.Feature][]string // see Options.NodesLacking
 	errLacking      error                     // why lacking is incomplete
+}
+
+// blockUse is the part of a block that admission needs. The whole blocks of a large pool take hundreds of megabytes.
+type blockUse struct {
+	cidr      netip.Prefix
+	allocated []netip.Addr
+	isClosed  bool // see block.Block.CanAllocate
+}
+
+func newBlockUse(e blockEntry) blockUse {
+	use := blockUse{cidr: e.Key, isClosed: e.Value.CanAllocate() != nil}
+	for addr, slot := range e.Value.All() {
+		if slot.State == block.Allocated {
+			use.allocated = append(use.allocated, addr)
+		}
+	}
+	return use
 }
 
 func (r *admission) pools() []pool.Pool {
@@ -125,7 +142,7 @@ func (r *admission) isDecisionStored(current []poolEntry) bool {
 }
 
 // readAdmission lists pools, affinities and blocks, in this order. An unreadable object fails the list,
-// because it may be the reason to refuse a pool.
+// because it may be the reason to refuse a pool. Of a block outside the changing pools, the CIDR and the pool are enough.
 func (c *Client) readAdmission(ctx context.Context) (*admission, error) {
 	r := &admission{}
 	var err error
@@ -141,25 +158,30 @@ func (c *Client) readAdmission(ctx context.Context) (*admission, error) {
 	if r.ofDefaultSpace, err = c.listPoolsOfDefaultSpace(ctx); err != nil {
 		return nil, err
 	}
-	affinities, err := c.store.Affinities.List(ctx, datastore.Query{Strict: true})
+	restart := func() { r.affinities, r.ranges = nil, nil }
+	err = datastore.Scan(ctx, c.store.Affinities, datastore.Query{Strict: true}, restart, func(e affinityEntry) {
+		r.affinities = append(r.affinities, e.Key)
+		r.ranges = append(r.ranges, pool.Range{Pool: e.Value.Pool, CIDR: e.Key.CIDR})
+	})
 	if err != nil {
 		return nil, fmt.Errorf("list affinities: %w", err)
 	}
-	r.affinities = affinities
-	for _, e := range affinities {
-		r.ranges = append(r.ranges, pool.Range{Pool: e.Value.Pool, CIDR: e.Key.CIDR})
+	changing := slices.DeleteFunc(r.pools(), func(p pool.Pool) bool { return p.Status.Allocatable && p.Edit == nil })
+	var footprints []netip.Prefix
+	for _, p := range changing {
+		if mayBecomeActive := !p.Deleting && !p.Spec.Disabled; mayBecomeActive || p.Edit != nil {
+			footprints = append(footprints, p.Footprint())
+		}
 	}
-	blocks, err := c.store.Blocks.List(ctx, datastore.Query{Strict: true})
+	const strict = true
+	blocks, err := readBlocksIn(ctx, c, footprints, strict, func(e blockEntry) (blockUse, bool) { return newBlockUse(e), true })
 	if err != nil {
 		return nil, fmt.Errorf("list blocks: %w", err)
 	}
-	changing := slices.DeleteFunc(r.pools(), func(p pool.Pool) bool { return p.Status.Allocatable && p.Edit == nil })
-	r.blocks = map[netip.Prefix]block.Block{}
-	for _, e := range blocks {
-		r.ranges = append(r.ranges, pool.Range{Pool: e.Value.Pool, CIDR: e.Key})
-		if slices.ContainsFunc(changing, func(p pool.Pool) bool { return p.Footprint().Overlaps(e.Key) }) {
-			r.blocks[e.Key] = e.Value
-		}
+	r.ranges = append(r.ranges, blocks.all...)
+	r.blocks = make(map[netip.Prefix]blockUse, len(blocks.kept))
+	for _, use := range blocks.kept {
+		r.blocks[use.cidr] = use
 	}
 	r.lacking, r.errLacking = c.findNodesLacking(ctx, changing)
 	return r, nil
@@ -173,8 +195,7 @@ func (r *admission) decide() []pool.Pool {
 func (r *admission) isAllocated(addr netip.Addr) bool {
 	for cidr, b := range r.blocks {
 		if cidr.Contains(addr) {
-			slot, _ := b.Slot(addr)
-			return slot.State == block.Allocated
+			return slices.Contains(b.allocated, addr)
 		}
 	}
 	return false

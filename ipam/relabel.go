@@ -33,48 +33,70 @@ func (c *Client) RelabelBlocks(ctx context.Context, within []netip.Prefix) ([]ne
 	if !slices.ContainsFunc(v.pools, func(p pool.Pool) bool { return isAffected(p.Spec.CIDR) }) {
 		return nil, nil
 	}
-	blocks, err := c.store.Blocks.List(ctx, datastore.Query{}) // all blocks, because a label may name a deleted pool
+	const strict = false
+	held := 0
+	blocks, err := readBlocksIn(ctx, c, within, strict, func(e blockEntry) (mislabelledBlock, bool) {
+		if _, differs := v.correctLabels(e); !differs {
+			return mislabelledBlock{}, false
+		}
+		if held++; held > maxHeldBlocks {
+			return mislabelledBlock{cidr: e.Key}, true
+		}
+		return mislabelledBlock{cidr: e.Key, seen: &e}, true
+	})
 	if err != nil {
 		return nil, fmt.Errorf("list blocks: %w", err)
 	}
+	slices.SortFunc(blocks.kept, func(a, b mislabelledBlock) int { return a.cidr.Compare(b.cidr) })
 	var wrote []netip.Prefix
 	var errs []error
-	for _, e := range blocks {
-		if !isAffected(e.Key) {
-			continue
-		}
+	for _, b := range blocks.kept {
 		if ctx.Err() != nil {
 			return wrote, errors.Join(append(errs, context.Cause(ctx))...)
 		}
-		done, err := c.relabelBlock(ctx, v, e)
+		done, err := c.relabelBlock(ctx, v, b.cidr, b.seen)
 		if err != nil {
-			errs = append(errs, fmt.Errorf("label block %s: %w", e.Key, err))
+			errs = append(errs, fmt.Errorf("label block %s: %w", b.cidr, err))
 		} else if done {
-			wrote = append(wrote, e.Key)
+			wrote = append(wrote, b.cidr)
 		}
 	}
-	affinities, err := c.store.Affinities.List(ctx, datastore.Query{})
+	affinities, err := datastore.ListAs(ctx, c.store.Affinities, datastore.Query{}, func(e affinityEntry) (affinityEntry, bool) {
+		p, ok := v.poolOf(e.Value.Pool, e.Key.CIDR)
+		return e, ok && p.Name != e.Value.Pool && isAffected(e.Key.CIDR)
+	})
 	if err != nil {
 		return wrote, errors.Join(append(errs, fmt.Errorf("list affinities: %w", err))...)
 	}
 	for _, e := range affinities {
-		if isAffected(e.Key.CIDR) {
-			errs = append(errs, c.relabelAffinity(ctx, v, e))
-		}
+		errs = append(errs, c.relabelAffinity(ctx, v, e))
 	}
 	return wrote, errors.Join(errs...)
 }
 
-// relabelBlock corrects the labels of a block, and reports whether it had to write.
-func (c *Client) relabelBlock(ctx context.Context, v *view, seen blockEntry) (wrote bool, err error) {
-	_, err = c.changeBlock(ctx, seen.Key, &seen, func(e blockEntry) (block.Block, bool, error) {
-		wrote = false // only the last attempt counts
-		p, ok := v.poolOf(e.Value.Pool, e.Key)
-		if !ok || e.Value.Writable() != nil {
-			return e.Value, false, nil
-		}
-		next := v.withLabels(e.Value, p)
-		wrote = next.Pool != e.Value.Pool || next.Space != e.Value.Space
+// maxHeldBlocks limits the memory of RelabelBlocks. It reads each further block again before the write.
+const maxHeldBlocks = 256
+
+// mislabelledBlock is a block whose labels were wrong when it was read.
+type mislabelledBlock struct {
+	cidr netip.Prefix
+	seen *blockEntry // nil if the block must be read again
+}
+
+// correctLabels returns the block of e with the right labels, and whether it has to be written.
+func (v *view) correctLabels(e blockEntry) (next block.Block, differs bool) {
+	p, ok := v.poolOf(e.Value.Pool, e.Key)
+	if !ok || e.Value.Writable() != nil {
+		return e.Value, false
+	}
+	next = v.withLabels(e.Value, p)
+	return next, next.Pool != e.Value.Pool || next.Space != e.Value.Space
+}
+
+// relabelBlock corrects the labels of a block, and reports whether it had to write. seen may be nil.
+func (c *Client) relabelBlock(ctx context.Context, v *view, cidr netip.Prefix, seen *blockEntry) (wrote bool, err error) {
+	_, err = c.changeBlock(ctx, cidr, seen, func(e blockEntry) (next block.Block, differs bool, err error) {
+		next, wrote = v.correctLabels(e) // only the last attempt counts
 		return next, wrote, nil
 	})
 	switch {

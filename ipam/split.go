@@ -278,7 +278,7 @@ func (s *poolSplit) moveBlock(ctx context.Context, v *view, e blockEntry) error 
 	if err := e.Value.Writable(); err != nil {
 		return err // relabelBlock would skip the block silently, and the original pool would never go
 	}
-	if _, err := s.client.relabelBlock(ctx, v, e); err != nil {
+	if _, err := s.client.relabelBlock(ctx, v, e.Key, &e); err != nil {
 		return fmt.Errorf("label block %s: %w", e.Key, err)
 	}
 	return nil

@@ -4,6 +4,8 @@ package datastore
 
 import (
 	"context"
+
+	"github.com/allod/allod/ipam/pool"
 )
 
 // Scanner is a Table that can read a list without holding all of it in memory. Call [Scan] or [ListAs], which
@@ -45,4 +47,11 @@ func ListAs[K comparable, V, R any](ctx context.Context, t Table[K, V], q Query,
 		return nil, err
 	}
 	return out, nil
+}
+
+// RangeLister is a Table of blocks that can list them without their contents.
+type RangeLister interface {
+	// ListRanges returns the CIDR and the pool of every block, also of an unreadable one. The list is
+	// consistent. If the CIDR of a block cannot be told, the error is an *UnreadableError.
+	ListRanges(ctx context.Context) ([]pool.Range, error)
 }

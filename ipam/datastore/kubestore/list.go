@@ -112,16 +112,24 @@ type page struct {
 	Items    *[]json.RawMessage `json:"items"`
 }
 
+// metadataList is the kind of a list that has only the metadata of its objects.
+const metadataList = "PartialObjectMetadataList"
+
 // decodePage reads one page. An answer that is not a complete list of our API version is an error,
 // whatever its status code. Otherwise it would read as an empty list, and the caller would conclude that
 // no object exists (INV-10).
-func decodePage(raw []byte) (items []json.RawMessage, meta metav1.ListMeta, err error) {
+func (b base) decodePage(raw []byte) (items []json.RawMessage, meta metav1.ListMeta, err error) {
 	var p page
 	if err := json.Unmarshal(raw, &p); err != nil {
 		return nil, p.Metadata, fmt.Errorf("answer: %w", err)
 	}
+	isOfMetadata := b.listsMetadata && p.APIVersion == metav1.SchemeGroupVersion.String() && p.Kind == metadataList
+	isOfObjects := p.APIVersion == v1alpha1.APIVersion && strings.HasSuffix(p.Kind, "List")
+	if isOfMetadata && p.Items == nil { // the API server writes null for an empty list of this kind
+		p.Items = &[]json.RawMessage{}
+	}
 	switch {
-	case p.APIVersion != v1alpha1.APIVersion || !strings.HasSuffix(p.Kind, "List"):
+	case !isOfObjects && !isOfMetadata:
 		return nil, p.Metadata, fmt.Errorf("answer: it is not a list of %s (apiVersion %.40q, kind %.40q); check the server's address", v1alpha1.APIVersion, p.APIVersion, p.Kind)
 	case p.Items == nil || p.Metadata.ResourceVersion == "":
 		return nil, p.Metadata, errors.New("answer: a list without items or resourceVersion; something between here and the API server has changed it")
@@ -165,6 +173,9 @@ func (b base) readPages(
 	next := ""      // the continue token of the next page
 	for {
 		r := b.api.Get().Resource(resource)
+		if b.listsMetadata {
+			r = r.SetHeader("Accept", "application/json;as="+metadataList+";g=meta.k8s.io;v=v1,application/json")
+		}
 		if selector != "" {
 			r = r.Param("labelSelector", selector)
 		}
@@ -188,7 +199,7 @@ func (b base) readPages(
 		if err != nil {
 			return "", err
 		}
-		items, meta, err := decodePage(raw)
+		items, meta, err := b.decodePage(raw)
 		if err != nil {
 			return "", err
 		}

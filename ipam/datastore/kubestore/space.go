@@ -25,7 +25,7 @@ func (s *Store) tablesOf(space string) datastore.Store {
 	reservations := newTable(s.base, codec.Reservations(), failOnUnreadable, reflect.TypeFor[v1alpha1.IPReservationSpec]())
 	reservations.refusesUnknownFields = true
 	return datastore.Store{
-		Blocks:       newRecordTable(s.base, codec.Blocks(), space, nil), // a block's spec keeps unknown fields itself
+		Blocks:       blockTable{newRecordTable(s.base, codec.Blocks(), space, nil)}, // a block's spec keeps unknown fields itself
 		Affinities:   affinities,
 		Handles:      newRecordTable(s.base, codec.Handles(), space, reflect.TypeFor[v1alpha1.IPAMHandleSpec]()),
 		Pools:        datastore.PoolsIn(s.pools.table, space),

@@ -30,6 +30,8 @@ type base struct {
 	page     int
 	log      *slog.Logger
 	watchFor time.Duration // the shortest time-out of a WATCH
+	// listsMetadata makes readPages ask for the metadata of the objects only.
+	listsMetadata bool
 }
 
 type table[K comparable, V any] struct {

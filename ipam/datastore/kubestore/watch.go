@@ -108,7 +108,7 @@ func (w *watch[K, V]) checkNotRestored(ctx context.Context) error {
 	if err != nil {
 		return w.translateError(verbList, "", err)
 	}
-	_, meta, err := decodePage(raw)
+	_, meta, err := w.decodePage(raw)
 	if err != nil {
 		return w.translateError(verbList, "", err)
 	}

@@ -57,3 +57,8 @@ func Selects(kind string, q datastore.Query) bool { return record.Selects(kind, 
 // Adopt returns the labels or annotations for an update of an object: a copy of updated, and the keys of
 // stored that other writers have set (see [Own]).
 func Adopt(updated, stored map[string]string) map[string]string { return record.Adopt(updated, stored) }
+
+// PoolName returns the name of the pool that a block with these labels and annotations names.
+func PoolName(labels, annotations map[string]string) string {
+	return record.PoolName(labels, annotations)
+}

@@ -112,8 +112,8 @@ func longPoolNameAnnotation(pool string) map[string]string {
 	return map[string]string{annotationPool: pool}
 }
 
-// poolName returns the name of the pool from labels and annotations, the reverse of PoolLabel.
-func poolName(labels, annotations map[string]string) string {
+// PoolName returns the name of the pool from labels and annotations, the reverse of PoolLabel.
+func PoolName(labels, annotations map[string]string) string {
 	if full := annotations[annotationPool]; full != "" && PoolLabel(full) == labels[LabelPool] {
 		return full
 	}

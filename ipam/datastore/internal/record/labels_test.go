@@ -70,7 +70,7 @@ func TestPoolLabelIsLegalAndReadsBack(t *testing.T) {
 			return
 		}
 		l := blockLabels(block.Labels{Pool: name})
-		if got := poolName(l, longPoolNameAnnotation(name)); got != name {
+		if got := PoolName(l, longPoolNameAnnotation(name)); got != name {
 			t.Fatalf("%q reads back as %q", name, got)
 		}
 	})

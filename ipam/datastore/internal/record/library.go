@@ -37,7 +37,7 @@ func (o *Block) Block() (block.Block, error) {
 		return block.Block{}, fmt.Errorf("%s %s: spec.cidr: %w", KindBlock, o.Name, err)
 	}
 	b.Deleting = o.DeletionTimestamp != nil
-	name := poolName(o.Labels, o.Annotations)
+	name := PoolName(o.Labels, o.Annotations)
 	switch space := block.Space(o.Labels[LabelSpace]); space {
 	case block.SpaceFree, block.SpaceCooling, block.SpaceReserved, block.SpaceFull:
 		b.Pool, b.Space = name, space
