@@ -74,8 +74,8 @@ func newFacts(s *server, which *cache.ListWatch, log *slog.Logger) *Facts {
 		server:  s,
 		keepers: newKeepers(s, log),
 		virt:    newKubeVirt(s.vmListWatch(), s.instanceListWatch(), log),
-		pods:    kubewatch.New(kubewatch.Source[key, *namedPod]{Resource: pods, Server: which, Trim: trimPod, Latest: true, Otherwise: otherwise, Log: log}),
 	}
+	f.pods = kubewatch.New(kubewatch.Source[key, *namedPod]{Resource: pods, Server: which, Trim: f.trimPod, Latest: true, Otherwise: otherwise, Log: log})
 	f.nodes = kubewatch.New(kubewatch.Source[string, Node]{
 		Resource: nodes, Server: s.nodeListWatch(), Trim: trimNode, Latest: true, Otherwise: otherwise, Log: log, Same: Node.equal,
 		Changed: func() {

@@ -278,3 +278,23 @@ func TestUsed(t *testing.T) {
 		break
 	}
 }
+
+// A new list shares the unchanged pods with the old one, and takes over every change.
+func TestRelistSharesUnchangedPods(t *testing.T) {
+	const id = "95f1c7a2-0d0b-4c1e-9b55-000000000001"
+	addrs := reports("10.0.0.1", "fd00::1", "10.1.0.1")
+	f := still(t, []*corev1.Pod{web(id, addrs)})
+	known := f.pods.All()[0]
+	if _, again, _ := f.trimPod(web(id, addrs)); again != known {
+		t.Error("an unchanged pod was copied")
+	}
+	for name, changed := range map[string]*corev1.Pod{
+		"UID":           web("95f1c7a2-0d0b-4c1e-9b55-000000000002", addrs),
+		"phase":         web(id, addrs, in(corev1.PodFailed)),
+		"third address": web(id, reports("10.0.0.1", "fd00::1", "10.1.0.2")),
+	} {
+		if _, got, _ := f.trimPod(changed); got == known {
+			t.Errorf("the new %s was lost", name)
+		}
+	}
+}

@@ -46,6 +46,12 @@ func (u uid) String() string {
 // pod has the needed fields of a pod, the most used ones first. It must not refer to any part of
 // the API object, because 150,000 such objects take gigabytes.
 type pod struct {
+	podFields
+	more []netip.Addr // the reported addresses that do not fit into first
+}
+
+// podFields are the fields of a pod that == can compare.
+type podFields struct {
 	uid           uid
 	hasUnreadable bool // some of the reported addresses could not be read
 	hostNetwork   bool
@@ -53,21 +59,22 @@ type pod struct {
 	running       bool // it reports the addresses of a sandbox
 	deleting      bool
 	inStatus      uint8         // so many of the addresses come from the status, and the rest from an annotation
-	first         [2]netip.Addr // reported addresses on all networks; the rest is in more
-	more          []netip.Addr
-	static        string // only for a mirror pod: the UID of its static pod, which the container runtime uses
+	first         [2]netip.Addr // reported addresses on all networks
+	static        string        // only for a mirror pod: the UID of its static pod, which the container runtime uses
 	node          unique.Handle[string]
 	// interfaces has the interface of each reported address, each with a space after it. The name
 	// is empty for an address in the pod's status.
 	interfaces unique.Handle[string]
 }
 
+func (p *pod) equal(o *pod) bool { return p.podFields == o.podFields && slices.Equal(p.more, o.more) }
+
 // configHash is the annotation of a mirror pod with the UID of its static pod.
 const configHash = "kubernetes.io/config.hash"
 
 // podFromMetadata returns a pod with the fields that the metadata has.
 func podFromMetadata(o metav1.Object) pod {
-	p := pod{static: strings.Clone(o.GetAnnotations()[configHash]), deleting: o.GetDeletionTimestamp() != nil}
+	p := pod{podFields: podFields{static: strings.Clone(o.GetAnnotations()[configHash]), deleting: o.GetDeletionTimestamp() != nil}}
 	p.uid, _ = parseUID(string(o.GetUID()))
 	return p
 }
@@ -120,12 +127,18 @@ type namedPod struct {
 	name      string
 }
 
-func trimPod(o metav1.Object) (key, *namedPod, bool) {
-	p, ok := o.(*corev1.Pod)
+// trimPod copies the needed fields of a pod. For an unchanged pod it returns the copy that f has, so that a new list
+// does not hold every pod twice.
+func (f *Facts) trimPod(o metav1.Object) (key, *namedPod, bool) {
+	whole, ok := o.(*corev1.Pod)
 	if !ok {
 		return 0, nil, false
 	}
-	return keyOf(p.Namespace, p.Name), &namedPod{podOf(p), unique.Make(p.Namespace), strings.Clone(p.Name)}, true
+	k, p, namespace := keyOf(whole.Namespace, whole.Name), podOf(whole), unique.Make(whole.Namespace)
+	if known, exists, _ := f.pods.Get(k); exists && known.namespace == namespace && known.name == whole.Name && known.equal(&p) {
+		return k, known, true
+	}
+	return k, &namedPod{p, namespace, strings.Clone(whole.Name)}, true
 }
 
 // key is a hash of namespace and name. A pass looks up a million owners, and spends most of this
