@@ -212,9 +212,8 @@ func compareAffinities(x, y datastore.AffinityKey) int {
 	return cmp.Or(x.CIDR.Compare(y.CIDR), cmp.Compare(x.Owner.String(), y.Owner.String()))
 }
 
-// planNodesAndPools plans to release the affinities of nodes that are gone, and to relabel the blocks in ranges
-// whose pool or reservations have changed.
-func (p *pass) planNodesAndPools() {
+// planGoneNodes plans to release the affinities of nodes that are gone.
+func (p *pass) planGoneNodes() {
 	affinitiesByNode := map[string]map[datastore.AffinityKey]bool{}
 	noteIfNodeGone := func(k datastore.AffinityKey) {
 		name := hostOf(k.Owner)
@@ -239,5 +238,4 @@ func (p *pass) planNodesAndPools() {
 		gone = append(gone, aged[GoneNode]{item: GoneNode{name, slices.SortedFunc(maps.Keys(keys), compareAffinities)}})
 	}
 	p.plan.Nodes = limitToBatch(p, gone, func(x, y GoneNode) int { return strings.Compare(x.Name, y.Name) })
-	p.plan.Relabel = slices.Clone(p.state.relabel)
 }

@@ -21,6 +21,7 @@ type blockRecord struct {
 	uid      string
 	affinity block.Affinity
 	pool     string
+	space    block.Space
 	seq      uint64
 	vacant   bool // only ordinals reserved by the host are allocated
 	closed   bool // being deleted, or in a format that this version must not write
@@ -66,7 +67,7 @@ func newBlockRecord(e datastore.Entry[netip.Prefix, block.Block]) *blockRecord {
 	// settled is the block after all its cooldowns have ended.
 	settled, _ := b.Collect(time.Unix(0, math.MaxInt64), 0)
 	r := &blockRecord{
-		cidr: b.CIDR, uid: strings.Clone(e.UID), seq: b.Seq, pool: intern(b.Pool),
+		cidr: b.CIDR, uid: strings.Clone(e.UID), seq: b.Seq, pool: intern(b.Pool), space: block.Space(intern(string(b.Space))),
 		affinity: block.Affinity{Type: block.AffinityType(intern(string(b.Affinity.Type))), Name: intern(b.Affinity.Name)},
 		vacant:   settled.Empty(), closed: b.CanAllocate() != nil,
 	}

@@ -34,7 +34,8 @@ func (s *State) Scan(f Facts, now time.Time) (Plan, Snapshot) {
 	p.planIntents()
 	p.planCollection()
 	p.planAffinities()
-	p.planNodesAndPools()
+	p.planGoneNodes()
+	p.planRelabel()
 	p.planAdmission()
 	p.plan.Policy = p.policy
 	s.gone, s.idle = p.gone, p.idle

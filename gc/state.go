@@ -38,6 +38,8 @@ type State struct {
 	plans int
 	// relabel are the ranges in which pods may get other addresses than before.
 	relabel []netip.Prefix
+	// labelsToCheck are the ranges in which that may have happened while no collector ran.
+	labelsToCheck []netip.Prefix
 	// ahead is the difference between the clock that stamps the store and the clock of this process.
 	ahead time.Duration
 	// poolChanged: an operator has changed a pool since the last pass and waits for the result, or the guard of a
@@ -175,16 +177,18 @@ func (s *State) ApplyPool(c datastore.Change[string, pool.Pool]) {
 	if (hasNewStatus && lacksActiveSpec) || beginsToWait {
 		s.hints.count++
 	}
-	// A pool that is new in the list of a starting watch is relabelled, because reservations may have changed
-	// while no collector ran.
-	isFirstListed := before.UID == "" && s.pools.listed != nil
+	// Reservations may have changed while no collector ran.
+	if isFirstListed := before.UID == "" && s.pools.listed != nil; isFirstListed {
+		s.labelsToCheck = append(s.labelsToCheck, after.Spec.CIDR)
+		return
+	}
 	// The pools that replace a deleted pool may have its blocks now.
 	wasJustDeleted := !before.Deleting && after.Deleting
 	// An edit counts before it is accepted, because it withholds the broadcast address of a narrower CIDR.
 	hasSameAddresses := before.Spec.HasSameAddresses(after.Spec) && before.Written().CIDR == after.Written().CIDR
 	wasEdited := before.UID == after.UID && !hasSameAddresses
 	hasOtherGateway := before.Spec.Gateway != after.Spec.Gateway
-	if isFirstListed || wasJustDeleted || wasEdited || hasOtherGateway {
+	if wasJustDeleted || wasEdited || hasOtherGateway {
 		s.relabel = append(s.relabel, after.Spec.CIDR)
 	}
 }
@@ -212,6 +216,8 @@ func (s *State) ApplyReservation(c datastore.Change[string, pool.Reservation]) {
 	switch {
 	case c.Kind == datastore.Deleted:
 		s.relabel = append(s.relabel, before.CIDRs...)
+	case c.Kind == datastore.Put && len(before.CIDRs) == 0 && s.reservations.listed != nil:
+		s.labelsToCheck = append(s.labelsToCheck, c.Entry.Value.CIDRs...)
 	case c.Kind == datastore.Put && !slices.Equal(before.CIDRs, c.Entry.Value.CIDRs):
 		s.relabel = append(s.relabel, before.CIDRs...)
 		s.relabel = append(s.relabel, c.Entry.Value.CIDRs...)

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package gc
+
+import (
+	"net/netip"
+	"strconv"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// A collector that starts with correct labels has no work, so it reads no block beside its watch.
+func TestStartReadsBlocksOnce(t *testing.T) {
+	for _, nodes := range []int{2, 20} {
+		c := newCluster(t)
+		c.pool("v4", "10.0.0.0/24", 30)
+		_, err := c.mem.Store().Reservations.Create(t.Context(), "r", pool.Reservation{Name: "r", CIDRs: []netip.Prefix{netip.MustParsePrefix("10.0.0.7/32")}})
+		c.must(err)
+		for i := range nodes {
+			c.run("node-"+strconv.Itoa(i), "web-"+strconv.Itoa(i))
+		}
+		c.state = NewState()
+		if plan, _ := c.collect(); !plan.Empty() {
+			t.Errorf("%d nodes: the first plan is %+v", nodes, plan)
+		}
+	}
+}
+
+// An affinity that names another pool than its own is corrected at the start too.
+func TestStartCorrectsThePoolOfAnAffinity(t *testing.T) {
+	c := newCluster(t)
+	c.pool("v4", "10.0.0.0/24", 30)
+	c.run("node-a", "web")
+	affinities, key := c.mem.Store().Affinities, datastore.AffinityKey{Owner: block.Host("node-a"), CIDR: c.blocks()[0].CIDR}
+	e, err := affinities.Get(t.Context(), key)
+	c.must(err)
+	e.Value.Pool = "former"
+	_, err = affinities.Update(t.Context(), e)
+	c.must(err)
+	c.state = NewState()
+	c.collect()
+	if e, err := affinities.Get(t.Context(), key); err != nil || e.Value.Pool != "v4" {
+		t.Errorf("affinity %+v, %v", e.Value, err)
+	}
+}
+
+// INV-13: the State expects the label that the library writes.
+func TestComputeSpaceAgreesWithRelabel(t *testing.T) {
+	cidr, now := netip.MustParsePrefix("10.0.0.4/30"), time.Unix(1, 0)
+	p := pool.Pool{Name: "v4", Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24"), BlockSize: 30}.WithDefaults()}
+	rapid.Check(t, func(r *rapid.T) {
+		b, err := block.New(cidr, block.Host("node-a"), 1, now)
+		if err != nil {
+			r.Fatal(err)
+		}
+		var reserved pool.Reservation
+		for i := range b.Size() {
+			if rapid.Bool().Draw(r, "reserved") {
+				reserved.CIDRs = append(reserved.CIDRs, netip.PrefixFrom(b.Addr(i), 32))
+			}
+			handle := block.HandleID("h" + strconv.Itoa(i))
+			state := rapid.SampledFrom([]block.State{block.Free, block.Allocated, block.Cooling}).Draw(r, "state")
+			if state != block.Free {
+				b, _ = b.Allocate(block.Request{N: 1, Handle: handle, Type: block.Workload, Now: now, Owner: block.Owner{Node: "node-a"}})
+			}
+			if state == block.Cooling {
+				b, _ = b.ReleaseHandle(handle, now)
+			}
+		}
+		u := pool.NewUnassignable(p, []pool.Reservation{reserved})
+		want := b.Relabel(p.Name, func(a netip.Addr) bool { return !u.Contains(a) }).Space
+		if got := newBlockRecord(datastore.Entry[netip.Prefix, block.Block]{Key: cidr, Value: b}).computeSpace(u); got != want {
+			r.Fatalf("%s, want %s", got, want)
+		}
+	})
+}
