@@ -62,15 +62,11 @@ func (c Cluster) NodesLacking(ctx context.Context, feature pool.Feature) ([]stri
 	if err := pods.Fill(ctx, func(int) {}); err != nil {
 		return nil, err
 	}
-	affinities, err := c.Affinities.List(ctx, datastore.Query{})
+	withBlocks, err := datastore.ListAs(ctx, c.Affinities, datastore.Query{}, func(e datastore.Entry[datastore.AffinityKey, datastore.Affinity]) (string, bool) {
+		return e.Key.Owner.Name, e.Key.Owner.Type == block.HostAffinity
+	})
 	if err != nil {
 		return nil, fmt.Errorf("list affinities: %w", err)
-	}
-	var withBlocks []string
-	for _, e := range affinities {
-		if e.Key.Owner.Type == block.HostAffinity {
-			withBlocks = append(withBlocks, e.Key.Owner.Name)
-		}
 	}
 	unreported := findUnreported(feature, pods.All(), withBlocks, reports.All())
 	if len(unreported) == 0 {

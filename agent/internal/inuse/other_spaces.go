@@ -8,6 +8,7 @@ import (
 	"iter"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"go4.org/netipx"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -46,20 +47,16 @@ func withoutOtherSpaces(
 		if !hasOverlap { // The pods are read before the blocks, which then have the record of each pod.
 			holders, hasOverlap = slices.Collect(reported), true
 		}
-		blocks, err := spaces.Open(p.Spec.AddressSpace).Blocks.List(ctx, datastore.Query{Pool: p.Name})
+		ofBlocks, err := datastore.ListAs(ctx, spaces.Open(p.Spec.AddressSpace).Blocks, datastore.Query{Pool: p.Name}, findSandboxAddresses)
 		if apierrors.IsForbidden(err) || apierrors.IsNotFound(err) {
 			continue // A space that lacks its CRDs or permissions must not stop the others.
 		}
 		if err != nil {
 			return nil, fmt.Errorf("list the blocks of IP pool %s, which has the same addresses: %w", p.Name, err)
 		}
-		for _, b := range blocks {
-			for addr, slot := range b.Value.All() {
-				for _, o := range []block.Owner{slot.Active, slot.Alternate} {
-					if slot.State == block.Allocated && o.ContainerID != "" {
-						elsewhere[podAddress{addr, o.PodUID, o.IfName}] = true
-					}
-				}
+		for _, addrs := range ofBlocks {
+			for _, a := range addrs {
+				elsewhere[a] = true
 			}
 		}
 	}
@@ -67,4 +64,16 @@ func withoutOtherSpaces(
 		return reported, nil
 	}
 	return slices.Values(slices.DeleteFunc(holders, func(h gc.Holder) bool { return elsewhere[podAddress{h.Addr, h.PodUID, h.IfName}] })), nil
+}
+
+// findSandboxAddresses returns the addresses of a block that are recorded with a container ID, and whether there are any.
+func findSandboxAddresses(e datastore.Entry[netip.Prefix, block.Block]) (addrs []podAddress, hasAny bool) {
+	for addr, slot := range e.Value.All() {
+		for _, o := range []block.Owner{slot.Active, slot.Alternate} {
+			if slot.State == block.Allocated && o.ContainerID != "" {
+				addrs = append(addrs, podAddress{addr, strings.Clone(o.PodUID), strings.Clone(o.IfName)}) // the text of the block can be freed
+			}
+		}
+	}
+	return addrs, len(addrs) > 0
 }
