@@ -5,6 +5,7 @@
 package direct
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -31,6 +32,7 @@ import (
 // embeddedBackend serves one request from the embedded store.
 type embeddedBackend struct {
 	Locked
+	db    kv.DB
 	netns string // the path of the network namespace of the request's container
 }
 
@@ -61,7 +63,7 @@ func newEmbeddedBackend(c plugin.Conf, queue *delqueue.Queue) (*embeddedBackend,
 		return Space{Client: client, Service: &Service{IPAM: client, Node: pool.Node{Name: name}, History: history}}
 	}
 	router := NewRouter(spaces, open, func(ctx context.Context) ([]string, error) { return spaces.WithBlocks(ctx, "") })
-	b := &embeddedBackend{netns: c.Netns}
+	b := &embeddedBackend{db: db, netns: c.Netns}
 	b.Locked = Locked{Lock: HostLock{Path: c.LockFile}, Queue: queue, beforeDel: b.assignRecovered, Service: *router.Open("").Service}
 	b.HostAddrs = HostAddrs // They have nothing to do with the other spaces.
 	b.Lacks = func(ctx context.Context) error {
@@ -99,6 +101,13 @@ func (b *embeddedBackend) findRecovered(ifName string) (agentapi.Attachment, boo
 func (b *embeddedBackend) assignRecovered(ctx context.Context, r agentapi.DelRequest) error {
 	ctx, cancel := b.withRequestTimeout(journal.WithCause(ctx, journal.ByDEL))
 	defer cancel()
+	mayHaveAny, err := mayHaveRecovered(ctx, b.db)
+	if err != nil {
+		return fmt.Errorf("DEL %s: %w", r.Attachment, err)
+	}
+	if !mayHaveAny {
+		return nil
+	}
 	recovered, ok := b.findRecovered(r.IfName)
 	if !ok {
 		return b.releaseUnusedRecovered(ctx)
@@ -106,7 +115,7 @@ func (b *embeddedBackend) assignRecovered(ctx context.Context, r agentapi.DelReq
 	handle := ipam.SandboxHandle(r.Network, r.ContainerID)
 	container := toBlockOwner(r.Attachment, r.Pod)
 	container.Node = b.Node.Name
-	err := b.Router.ForEach(ctx, func(s Space) error {
+	err = b.Router.ForEach(ctx, func(s Space) error {
 		held, err := s.Client.AttachmentIPs(ctx, toBlockAttachment(recovered), b.Node.Name)
 		if err != nil {
 			return err
@@ -123,6 +132,20 @@ func (b *embeddedBackend) assignRecovered(ctx context.Context, r agentapi.DelReq
 		return fmt.Errorf("DEL %s: %w", r.Attachment, err)
 	}
 	return nil
+}
+
+// mayHaveRecovered returns false if no address space has a recovered address. Most stores never have one, so it
+// searches the text of the blocks instead of decoding them. The network's name has no character that a store escapes.
+func mayHaveRecovered(ctx context.Context, db kv.DB) (found bool, err error) {
+	err = db.View(ctx, func(tx kv.Tx) error {
+		for _, table := range []string{kv.Blocks, kv.TableInSpace(kv.Blocks)} {
+			for _, text := range tx.All(table) {
+				found = found || bytes.Contains(text, []byte(recoveredNetwork))
+			}
+		}
+		return nil
+	})
+	return found, err
 }
 
 // releaseUnusedRecovered releases the recovered addresses that no interface has. If their namespace has

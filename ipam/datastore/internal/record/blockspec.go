@@ -57,11 +57,7 @@ func (s *BlockSpec) UnmarshalJSON(data []byte) error {
 			return fmt.Errorf("spec: %w", err)
 		}
 		key, _ := t.(string) // a key of an object is always a string
-		var raw json.RawMessage
-		if err := dec.Decode(&raw); err != nil {
-			return fmt.Errorf("spec.%s: %w", key, err)
-		}
-		if err := out.setField(key, raw); err != nil {
+		if err := out.decodeField(key, dec); err != nil {
 			return fmt.Errorf("spec.%s: %w", key, err)
 		}
 	}
@@ -69,8 +65,16 @@ func (s *BlockSpec) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// setField decodes one field of the spec. It keeps an unknown field in Extra.
-func (s *BlockSpec) setField(key string, raw json.RawMessage) error {
+// decodeField reads the value of one field of the spec from dec. It keeps an unknown field in Extra.
+func (s *BlockSpec) decodeField(key string, dec *json.Decoder) error {
+	if key == "slots" { // They are nearly all of the text, and a RawMessage would have them parsed twice.
+		s.Slots = nil
+		return dec.Decode(&s.Slots)
+	}
+	var raw json.RawMessage
+	if err := dec.Decode(&raw); err != nil {
+		return err
+	}
 	switch key {
 	case "format":
 		return json.Unmarshal(raw, &s.Format)
@@ -91,9 +95,6 @@ func (s *BlockSpec) setField(key string, raw json.RawMessage) error {
 		s.Sequence = n.String()
 	case "queue":
 		return json.Unmarshal(raw, &s.Queue)
-	case "slots":
-		s.Slots = nil
-		return json.Unmarshal(raw, &s.Slots)
 	default:
 		var b bytes.Buffer
 		if err := json.Compact(&b, raw); err != nil {
