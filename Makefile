@@ -138,12 +138,13 @@ WRITES   ?= 100
 SOAK     ?= 60s
 # Packages whose tests make network namespaces, those that start an API server, and every
 # other one but test/arch. The packages that need a kubelet, the released version, a whole
-# release or the virtual machine are in none of them, nor are those of `make conformance`.
+# release or the virtual machine are in none of them, nor are those of `make conformance`
+# and `make bench-scale`.
 KERNEL_PKGS = $$(go list ./test/kernel/... | grep -v '/vm$$')
-HOST_PKGS   = go list ./... | grep -v -P '/kubelet$$|/upgrade$$|/test/release$$|/test/conformance/|/test/kernel/(?!vm$$)'
+HOST_PKGS   = go list ./... | grep -v -P '/kubelet$$|/upgrade$$|/test/release$$|/test/bench/scale$$|/test/conformance/|/test/kernel/(?!vm$$)'
 NETNS_PKGS := ./test/netns/... ./test/fixture/... ./test/cri/...
 # The longest packages start first, so that no core is idle at the end.
-KUBE_PKGS   = $(addprefix ./test/kube/,movein node network whereabouts ctl sticky) $$(go list ./test/kube/... ./test/bench/... | grep -v -E '/(kubelet|upgrade)$$')
+KUBE_PKGS   = $(addprefix ./test/kube/,movein node network whereabouts ctl sticky) $$(go list ./test/kube/... ./test/bench/... | grep -v -E '/(kubelet|upgrade|scale)$$')
 UNIT_PKGS   = $$($(HOST_PKGS) | grep -v -x -F -f <(go list $(NETNS_PKGS) $(KUBE_PKGS) ./test/arch))
 
 # One lost download must not end a run.
@@ -369,6 +370,12 @@ fuzz: ## each fuzz target for FUZZTIME (20s)
 bench: build cni-plugins etcd kube-apiserver whereabouts ## figures of the design, each against another of the same run: ROUNDS (10) of WRITES (100)
 	go test ./test/bench -count=1 -v -timeout 60m -long -rounds=$(ROUNDS) -writes=$(WRITES)
 
+.PHONY: bench-scale
+bench-scale: build cni-plugins etcd kube-apiserver ## the cost of agent, collector and commands at two sizes of a cluster; RUN=regexp selects, SCALE has flags, MEASURE=DIR has other programs (root)
+	$(need-net)
+	PATH=$$PATH:/usr/sbin:/sbin ALLOD_BIN=$(abspath $(or $(MEASURE),$(BIN))) \
+	  go test -C test/bench/scale -count=1 -v -timeout 0 -run $(call quote,$(value RUN)) $(SCALE)
+
 .PHONY: soak
 soak: build cni-plugins etcd kube-apiserver ## all CNI verbs at random for SOAK (60s) while agents and API server are killed; ALLOD_SEED repeats (root)
 	go test ./agent/node -run '^TestAtRandom$$' -count=1 -v -timeout 0 -random=$(SOAK)
@@ -459,6 +466,7 @@ nightly: verify lint build cni-plugins kube-apiserver kubectl kube-proxy etcd me
 	$(TIER) -name rapid -timeout 60m $$pkgs -rapid.checks=$(CHECKS)
 	@$(MAKE) --no-print-directory soak SOAK=10m
 	@$(MAKE) --no-print-directory hammer hammer-services hammer-recovery hammer-flannel hammer-whereabouts
+	@$(MAKE) --no-print-directory bench-scale SCALE='-shrink=20 -samples=4 -churn=5s -idle=5s'
 	@$(MAKE) --no-print-directory kubelet-test upgrade-test release-test conformance
 	@$(MAKE) --no-print-directory upgrade-test RELEASED=186699b
 	@$(MAKE) --no-print-directory fuzz FUZZTIME=5m

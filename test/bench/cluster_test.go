@@ -4,6 +4,7 @@ package bench
 
 import (
 	"fmt"
+	"net/netip"
 	"testing"
 
 	"golang.org/x/sync/errgroup"
@@ -105,6 +106,12 @@ func (c *cluster) others(nodes int) error {
 		})
 	}
 	return g.Wait()
+}
+
+// nthBlock returns a block of the pool "cluster".
+func nthBlock(i int) netip.Prefix {
+	n := i << 6
+	return netip.PrefixFrom(netip.AddrFrom4([4]byte{10, byte(n >> 16), byte(n >> 8), byte(n)}), 26)
 }
 
 // node makes a Node object and returns a token of an account that is bound to it.

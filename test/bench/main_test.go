@@ -19,11 +19,10 @@ import (
 
 // The length of the measurements; `make bench` sets all of them.
 var (
-	long    = flag.Bool("long", false, "measure at the sizes that the design names")
-	rounds  = flag.Int("rounds", 3, "rounds, in each of which everything is measured in turn")
-	writes  = flag.Int("writes", 50, "writes of one round")
-	largest = flag.Int("nodes", 1000, "with -long: the largest cluster of TestSizing")
-	host    = flag.Bool("host", false, "start no API server: for -run TestOneHost")
+	long   = flag.Bool("long", false, "measure at the sizes that the design names")
+	rounds = flag.Int("rounds", 3, "rounds, in each of which everything is measured in turn")
+	writes = flag.Int("writes", 50, "writes of one round")
+	host   = flag.Bool("host", false, "start no API server: for -run TestOneHost")
 )
 
 // These are prepared once for all tests.
@@ -64,19 +63,14 @@ func prepare(m *testing.M) (code int, err error) {
 	}), nil
 }
 
-// installOn applies the objects of a cluster with Allod.
-func installOn(ctx context.Context, s *apiserver.Server) error {
+// install prepares the shared server. It adds a CRD of blocks in other forms that only this package uses.
+func install(ctx context.Context) error {
 	files, errC := filepath.Glob(filepath.Join(programs.Root, "manifests", "crds", "*.yaml"))
 	rbac, errR := filepath.Glob(filepath.Join(programs.Root, "manifests", "rbac", "*.yaml"))
 	if err := errors.Join(errC, errR); err != nil {
 		return err
 	}
-	return s.ApplyFile(ctx, append(files, rbac...)...)
-}
-
-// install prepares the shared server. It adds a CRD of blocks in other forms that only this package uses.
-func install(ctx context.Context) error {
-	if err := installOn(ctx, server); err != nil {
+	if err := server.ApplyFile(ctx, append(files, rbac...)...); err != nil {
 		return err
 	}
 	path := filepath.Join(programs.Root, "manifests", "crds", "ipam.allod.io_ipamblocks.yaml")

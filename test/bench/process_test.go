@@ -57,11 +57,8 @@ func (found *budgets) starts(t *testing.T, rivals []*contender) {
 
 func ratio(a, b time.Duration) float64 { return float64(a) / float64(b) }
 
-// The measures of memory in a process's status.
-const (
-	rssAnon = "RssAnon" // without the pages of the program's file
-	peakRSS = "VmHWM"   // with these pages, and the most so far
-)
+// rssAnon is the measure of memory that leaves out the pages of the program's file.
+const rssAnon = "RssAnon"
 
 // memory returns a measure of a process in MiB.
 func memory(t *testing.T, pid int, measure string) float64 {

@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package scale
+
+import (
+	"encoding/json"
+	"fmt"
+	"iter"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	authenticationv1 "k8s.io/api/authentication/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/rest"
+
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/kube/apiserver"
+)
+
+const (
+	namespace = "shop"
+	podPool   = "pods"
+)
+
+// baseManifest is the default pool of the manifests with a larger CIDR, and the accounts of pods and operators.
+const baseManifest = `
+apiVersion: v1
+kind: Namespace
+metadata: {name: shop}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata: {name: default, namespace: shop}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata: {name: operator, namespace: kube-system}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata: {name: operator}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: allod-operator}
+subjects: [{kind: ServiceAccount, name: operator, namespace: kube-system}]
+---
+apiVersion: ipam.allod.io/v1alpha1
+kind: IPAMConfiguration
+metadata: {name: default}
+spec: {nodeNetwork: Enabled, maxBlocksPerHost: 200}
+---
+apiVersion: ipam.allod.io/v1alpha1
+kind: IPPool
+metadata: {name: pods}
+spec: {cidr: 10.128.0.0/9, gateway: 10.128.0.1, vxlanMode: Always, natOutgoing: true}
+`
+
+// cluster is an API server with Allod's manifests and an active pool.
+type cluster struct {
+	*testing.T
+	server *apiserver.Server
+	core   *kubernetes.Clientset
+	work   *fixture.Workspace
+}
+
+func newCluster(t *testing.T) *cluster {
+	printProgress("%s: starting an API server", t.Name())
+	c := &cluster{T: t, server: apiserver.New(t)}
+	var err error
+	c.work, err = fixture.OpenWorkspace()
+	c.must(err)
+	t.Cleanup(func() { c.must(c.work.Close()) })
+	c.core, err = kubernetes.NewForConfig(c.server.Config())
+	c.must(err)
+	for _, pattern := range []string{"crds/*.yaml", "rbac/*.yaml", "daemonset.yaml", "collector.yaml"} {
+		files, err := filepath.Glob(filepath.Join(programs.Root, "manifests", pattern))
+		c.must(err)
+		c.must(c.server.ApplyFile(t.Context(), files...))
+	}
+	c.must(c.server.Apply(t.Context(), []byte(baseManifest)))
+	collector := c.startCollector()
+	c.awaitActivePool(collector, podPool)
+	collector.stop()
+	return c
+}
+
+func (c *cluster) must(err error) {
+	c.Helper()
+	if err != nil {
+		c.Fatal(err)
+	}
+}
+
+// writeKubeconfig returns the path of a kubeconfig for an account of kube-system.
+func (c *cluster) writeKubeconfig(account string) string {
+	request := &authenticationv1.TokenRequest{Spec: authenticationv1.TokenRequestSpec{ExpirationSeconds: new(int64(24 * 3600))}}
+	token, err := c.core.CoreV1().ServiceAccounts(metav1.NamespaceSystem).CreateToken(c.Context(), account, request, metav1.CreateOptions{})
+	c.must(err)
+	path := filepath.Join(c.work.Dir, account)
+	c.must(c.server.Kubeconfig(path, token.Status.Token))
+	return path
+}
+
+func (c *cluster) startCollector() process {
+	return c.startProcess(fixture.Here, "gc", "--kubeconfig", c.writeKubeconfig("allod-gc"))
+}
+
+func (c *cluster) awaitActivePool(collector process, name string) {
+	collector.await("the pool "+name+" is active", 100*time.Millisecond, func() bool {
+		var p v1alpha1.IPPool
+		return c.read(v1alpha1.KindPool, name, &p) == nil && meta.IsStatusConditionTrue(p.Status.Conditions, "Allocatable")
+	})
+}
+
+// forKind directs a request to one of Allod's kinds. An empty name means the whole kind.
+func forKind(request *rest.Request, kind, name string) *rest.Request {
+	return request.AbsPath("apis", v1alpha1.APIVersion, v1alpha1.Resource(kind).Resource, name)
+}
+
+// read decodes one of Allod's objects, or their list if the name is empty.
+func (c *cluster) read(kind, name string, into any) error {
+	text, err := forKind(c.core.RESTClient().Get(), kind, name).DoRaw(c.Context())
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(text, into)
+}
+
+// create creates one of Allod's objects through the API server.
+func (c *cluster) create(o apiserver.Object) {
+	text, err := json.Marshal(o)
+	c.must(err)
+	kind := o.GetObjectKind().GroupVersionKind().Kind
+	c.must(forKind(c.core.RESTClient().Post(), kind, "").Body(text).Do(c.Context()).Error())
+}
+
+// fill writes objects into etcd, and returns when the API server's caches have them. It returns
+// the size of Allod's records among them, as JSON.
+func (c *cluster) fill(what string, objects iter.Seq[apiserver.Object]) (recordBytes int) {
+	printProgress("filling etcd: %s", what)
+	lists := map[string]bool{"/api/v1/nodes": true, "/api/v1/pods": true, "/api/v1/services": true}
+	c.must(c.server.Fill(c.Context(), func(yield func(apiserver.Object) bool) {
+		for o := range objects {
+			if kind := o.GetObjectKind().GroupVersionKind(); kind.GroupVersion().String() == v1alpha1.APIVersion {
+				lists["/apis/"+v1alpha1.APIVersion+"/"+v1alpha1.Resource(kind.Kind).Resource] = true
+				text, err := json.Marshal(o)
+				c.must(err)
+				recordBytes += len(text)
+			}
+			if !yield(o) {
+				return
+			}
+		}
+	}))
+	// While a cache is loading, the API server refuses lists with a selector.
+	for path := range lists {
+		fixture.Await(c.T, "the API server has cached "+path, func() bool {
+			list := c.core.RESTClient().Get().AbsPath(path).Param("resourceVersion", "0").Param("labelSelector", "none")
+			return list.Do(c.Context()).Error() == nil
+		}, nil)
+	}
+	return recordBytes
+}
+
+// writeFile writes a file below the workspace, and returns its directory.
+func (c *cluster) writeFile(name, text string) string {
+	path := filepath.Join(c.work.Dir, name)
+	c.must(os.MkdirAll(filepath.Dir(path), 0o700))
+	c.must(os.WriteFile(path, []byte(strings.TrimSpace(text)), 0o600))
+	return filepath.Dir(path)
+}
+
+// count formats a size as the documents do.
+func count(n int) string {
+	if n < 1000 {
+		return fmt.Sprint(n)
+	}
+	return fmt.Sprintf("%s,%03d", count(n/1000), n%1000)
+}
+
+// reportTo makes a subtest the one that fails, until restore is called.
+func (c *cluster) reportTo(t *testing.T) (restore func()) {
+	parent := c.T
+	c.T = t
+	return func() { c.T = parent }
+}
