@@ -25,10 +25,11 @@ const (
 // History remembers across the plans of one node when each tunnel was last used, and how long each
 // wait has lasted. The zero value is ready for use. Losing a History, as in a restart, drops no packet.
 type History struct {
-	inUse Set                // in the last plan
-	left  map[Type]time.Time // when each type was last in use
-	since map[wait]time.Time
-	heard map[string]Traffic // by node, as of its last answer
+	inUse  Set                // in the last plan
+	left   map[Type]time.Time // when each type was last in use
+	since  map[wait]time.Time
+	heard  map[string]Traffic // by node, as of its last answer
+	silent []wait             // as of the last plan for the whole cluster
 }
 
 // Recent returns the value for [Node.Recent].
@@ -49,8 +50,11 @@ func (h *History) Record(d *Desired, published []Problem, now time.Time) (unsett
 	h.inUse = d.inUse
 	unsettled = d.Endpoint.Active&^d.inUse != 0 // a tunnel lingers
 
+	if !d.isExcerpt {
+		h.silent = h.findSilentPeers(d.encryption)
+	}
 	since, lasting := make(map[wait]time.Time, len(d.waits)), map[Reason][]wait{}
-	for _, w := range append(h.findSilentPeers(d.encryption), d.waits...) {
+	for _, w := range slices.Concat(h.silent, d.waits) {
 		began, known := h.since[w]
 		// At the first call, a wait that was published before keeps the zero time, so it counts as lasting.
 		wasReported := h.since == nil && slices.ContainsFunc(published, func(p Problem) bool { return p.Reason == d.describeWait(w, 1).Reason })
@@ -93,7 +97,7 @@ func (h *History) findSilentPeers(e encryption) (waits []wait) {
 func (d *Desired) reportWaits(lasting map[Reason][]wait) {
 	rank := func(w wait) uint32 { return crc32.ChecksumIEEE([]byte(w.name)) }
 	d.Silent = len(lasting[PeerSilent])
-	if d.Silent*silentShare < len(d.Peers) {
+	if d.Silent*silentShare < d.encryption.peers {
 		delete(lasting, PeerSilent)
 	}
 	for _, reason := range slices.Sorted(maps.Keys(lasting)) {

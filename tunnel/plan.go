@@ -61,6 +61,8 @@ type Desired struct {
 	// a host route that it does not reach.
 	Reached, Unreachable int
 	Silent               int // the WireGuard peers that no longer answer; set by [History.Record]
+	// RouteCounts counts the routes to other nodes, by encapsulation.
+	RouteCounts [Direct + 1]int
 	// Outranked has the host routes of other nodes that win an address of this node. Most likely
 	// a VM has moved or the address was released, so the node should read its blocks again.
 	Outranked []HostRoute
@@ -72,6 +74,8 @@ type Desired struct {
 	needs         Needs
 	blocks, hosts routeTargets
 	alternates    []netip.Addr // see [Allocation.isAlternate]
+	isEntangled   bool         // see [planner.findEntanglement]
+	isExcerpt     bool         // State and the sessions cover only some peers, see [Tracker]
 }
 
 // planner has the input of a plan, and the results that later steps need.
@@ -102,6 +106,7 @@ func Plan(c Cluster, n Node) *Desired {
 	}
 	d.Endpoint.Report(n.Host.firewallProblems(needs.Pools, d.Links)...)
 	d.Endpoint.Report(barrierProblems(n.Host.Barriers, needs.Pools)...)
+	d.isEntangled = p.findEntanglement()
 	return d
 }
 

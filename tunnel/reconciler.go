@@ -137,20 +137,22 @@ func (r *Reconciler) Masquerades(want State) bool {
 
 // tryWriteWithoutRead tries to reach want without a read, and reports whether it did.
 func (r *Reconciler) tryWriteWithoutRead(want State, o *Outcome) bool {
-	if !r.exact {
+	if !r.exact || !r.tryWriteChanges(Diff(r.have, want), o) {
 		return false
 	}
-	changes := Diff(r.have, want)
+	r.have = want
+	return true
+}
+
+// tryWriteChanges makes the changes unless they have side effects, and reports whether all were made.
+func (r *Reconciler) tryWriteChanges(changes []Change, o *Outcome) bool {
 	if slices.ContainsFunc(changes, hasSideEffects) {
 		return false
 	}
 	const isLastRound = false // after a failure the caller goes on with converge
 	r.writeChanges(changes, isLastRound, o)
-	if o.Failed != nil {
-		return false
-	}
-	r.have = want
-	return true
+	r.exact = o.Failed == nil
+	return r.exact
 }
 
 // hasSideEffects reports whether the kernel may drop other objects because of c. A new MAC address

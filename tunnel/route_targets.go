@@ -155,6 +155,17 @@ func (d *Desired) Covers(a netip.Addr, in netip.Prefix) bool {
 	return cmp.Or(d.hosts[singleIPPrefix(a)].node, d.blocks[in].node) == d.Endpoint.Node || slices.Contains(d.alternates, a)
 }
 
+// DependsOn reports whether the plan may change when the node gets or loses the allocation a. It does not for an
+// ordinary pod whose address the route to its block already leads here.
+func (d *Desired) DependsOn(a Allocation) bool {
+	p := d.needs.Pools.poolOf(a.Block)
+	if p == nil || p.Deleting || a.Type.Migrates() || a.IsTunnelAddress() {
+		return true
+	}
+	_, hasHostRoute := d.hosts[singleIPPrefix(a.Addr)]
+	return isRouted(*p) && (hasHostRoute || d.blocks[a.Block].node != d.Endpoint.Node)
+}
+
 // Leads reports whether other nodes send the packets for this very allocation to the node, or need no route.
 // published says whether the endpoint of the plan is stored.
 func (d *Desired) Leads(a Allocation, published bool) bool {

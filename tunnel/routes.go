@@ -29,6 +29,7 @@ func (p *planner) planRoutes(peers []peer) (taken Set) {
 			_, borrowed := p.hosts[part]
 			if part == dst || !borrowed {
 				p.Routes = append(p.Routes, p.buildRoute(part, t, to))
+				p.RouteCounts[t.Encap]++
 			}
 		}
 	}

@@ -20,6 +20,7 @@ type wait struct {
 type encryption struct {
 	port      int
 	keepalive time.Duration
+	peers     int // on the link
 	sessions  []session
 }
 
@@ -81,7 +82,7 @@ func (p *planner) noteModeChangeWaits() {
 func (d *Desired) describeWait(w wait, count int) Problem {
 	const nodeAdvice = "look at that node's conditions, start or upgrade its agent, or delete its Node if the machine is gone"
 	portAdvice := fmt.Sprintf("open UDP port %d between the nodes, and check that the node and its agent run", d.encryption.port)
-	if count > 1 && count == len(d.Peers) {
+	if count > 1 && count == d.encryption.peers {
 		portAdvice = fmt.Sprintf("no other node answers either, so check the clock of the reporting node, and open its UDP port %d", d.encryption.port)
 	}
 	reason, effect := NotEncrypted, "are not encrypted"

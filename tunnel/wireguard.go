@@ -64,6 +64,7 @@ func (p *planner) planWireGuard(peers []peer) {
 			Keepalive: keepalive, Allowed: allowed[to.Node],
 		})
 	}
+	p.encryption.peers = len(p.Peers)
 }
 
 // allowedPrefixesByNode returns the addresses from which each node may send. They include the node's blocks in

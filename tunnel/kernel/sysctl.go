@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"golang.org/x/sys/unix"
@@ -29,6 +30,11 @@ func (k *Kernel) readSysctls(want []tunnel.Sysctl) (have []tunnel.Sysctl) {
 		have = append(have, tunnel.Sysctl{Path: s.Path, Value: k.readSysctl(s.Path)})
 	}
 	return have
+}
+
+// HaveSysctlsChanged reports whether a sysctl differs from want.
+func (k *Kernel) HaveSysctlsChanged(want []tunnel.Sysctl) bool {
+	return !slices.Equal(k.readSysctls(want), want)
 }
 
 // writeExistingFile is like os.WriteFile, but neither creates nor truncates the file.
