@@ -168,7 +168,7 @@ func (c *Collector) buildLeaderParts(cfg *rest.Config) error {
 		task: newTask(janitorPause), nodes: c.facts.Nodes, liveNode: c.facts.Live().Node, failed: c.report.warn,
 		markAvailable: nodeConditions{client.Nodes(), c.log}.markAvailable,
 	}
-	if c.endpoints, err = kube.NewEndpoints(cfg, c.janitor.wake, c.log); err != nil {
+	if c.endpoints, err = kube.NewEndpoints(cfg, func(string) { c.janitor.wake() }, c.log); err != nil {
 		return err
 	}
 	c.janitor.endpoints = c.endpoints

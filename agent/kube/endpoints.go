@@ -35,8 +35,9 @@ type Endpoints struct {
 
 const endpointsResource = "tunnelendpoints"
 
-// NewEndpoints makes no call. changed, unless nil, is called after each change.
-func NewEndpoints(cfg *rest.Config, changed func(), log *slog.Logger) (*Endpoints, error) {
+// NewEndpoints makes no call. changed, unless nil, is called with the node of each endpoint that may have changed;
+// see [kubewatch.Source.KeyChanged].
+func NewEndpoints(cfg *rest.Config, changed func(node string), log *slog.Logger) (*Endpoints, error) {
 	scheme := runtime.NewScheme()
 	if err := v1alpha1.AddToScheme(scheme); err != nil {
 		return nil, err
@@ -51,7 +52,7 @@ func NewEndpoints(cfg *rest.Config, changed func(), log *slog.Logger) (*Endpoint
 			Resource: endpointsResource, Server: cache.NewFilteredListWatchFromClient(api, endpointsResource, "", func(*metav1.ListOptions) {}),
 			Trim:      trimByName(tunnel.EndpointOf),
 			Latest:    true, // a stale list would take routes away (case T21)
-			Otherwise: "until they are, the routes to other nodes stay as they are", Log: log, Changed: changed,
+			Otherwise: "until they are, the routes to other nodes stay as they are", Log: log, KeyChanged: changed,
 		}),
 	}, nil
 }

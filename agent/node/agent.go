@@ -170,7 +170,9 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 	cacheOptions := warm.Options{Join: a.lockHost}
 	if name == "" {
 		s.linkAddresses = network.LinkAddresses
-		cacheOptions.Changed = func() { a.network.Hurry() }
+		cacheOptions.Changed = func() { a.network.NoteBlockChange() }
+		cacheOptions.Watched = func() { a.network.Hurry() }
+		cacheOptions.AffinityChanged = func(key datastore.AffinityKey) { a.network.NoteAffinityChange(key) }
 		cacheOptions.Vanished = func(netip.Prefix) { a.network.NoteLostAffinity() }
 	} else {
 		s.log = a.log.With("addressSpace", name)

@@ -35,6 +35,9 @@ type Source[K comparable, V any] struct {
 	Log       *slog.Logger
 	// Changed, unless nil, is called after each change of the objects. It must not block.
 	Changed func()
+	// KeyChanged, unless nil, is called before Changed with the key of each object that may have been added,
+	// changed or deleted. It must neither block nor use the Objects.
+	KeyChanged func(K)
 	// Same, unless nil, reports that a change of one object is not worth a call of Changed. An object
 	// that does not exist is the zero V.
 	Same func(before, after V) bool
@@ -57,6 +60,9 @@ type Objects[K comparable, V any] struct {
 func New[K comparable, V any](of Source[K, V]) *Objects[K, V] {
 	if of.Changed == nil {
 		of.Changed = func() {}
+	}
+	if of.KeyChanged == nil {
+		of.KeyChanged = func(K) {}
 	}
 	if of.Same == nil {
 		of.Same = func(V, V) bool { return false }
@@ -131,6 +137,11 @@ func (w *Objects[K, V]) replace(items map[K]V) {
 	defer w.mu.Unlock()
 	if w.items == nil {
 		close(w.synced)
+	}
+	for _, m := range []map[K]V{w.items, items} {
+		for k := range m {
+			w.source.KeyChanged(k)
+		}
 	}
 	w.items, w.current = items, true
 }

@@ -121,6 +121,7 @@ func (s store[K, V]) Add(o any) error {
 	s.mu.Lock()
 	before := s.items[e.key]
 	s.items[e.key] = e.value
+	s.source.KeyChanged(e.key)
 	s.mu.Unlock()
 	if !s.source.Same(before, e.value) {
 		s.source.Changed()
@@ -140,6 +141,7 @@ func (s store[K, V]) Delete(o any) error {
 	s.mu.Lock()
 	before := s.items[e.key]
 	delete(s.items, e.key)
+	s.source.KeyChanged(e.key)
 	s.mu.Unlock()
 	s.gone.Notify()
 	if !s.source.Same(before, *new(V)) {

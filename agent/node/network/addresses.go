@@ -41,9 +41,7 @@ type attempt struct {
 // listHeld returns all allocations of the node, as last seen.
 func (a *addresses) listHeld() (all []tunnel.Allocation) {
 	for _, e := range a.agent.Cache.LastSeen() {
-		for _, h := range ipam.HoldingsIn(e, a.agent.Node) {
-			all = append(all, tunnel.Allocation{Addr: h.Addr, Block: h.Block, BlockUID: h.BlockUID, Slot: h.Slot})
-		}
+		all = append(all, allocationsIn(e, a.agent.Node)...)
 	}
 	return all
 }

@@ -30,21 +30,25 @@ const (
 
 // losses notices objects that were deleted between two passes.
 type losses struct {
-	hasLostAffinity  atomic.Bool // a release is no loss, so the number of affinities cannot tell
-	pools, endpoints int         // as the last pass has counted them
-	pauses           int         // in a row
-	lacksAffinities  bool        // affinities are being lost, or all of them are lost
-	planned          []pool.Pool // of the last plan
+	hasLostAffinity atomic.Bool  // a release is no loss, so the number of affinities cannot tell
+	counts          objectCounts // of the last pass
+	pauses          int          // in a row
+	lacksAffinities bool         // affinities are being lost, or all of them are lost
+	planned         []pool.Pool  // of the last plan
 }
+
+// objectCounts are the numbers of objects in a cluster.
+type objectCounts struct{ pools, endpoints, affinities int }
 
 // NoteLostAffinity tells the Network that an affinity was deleted without a release.
 func (n *Network) NoteLostAffinity() { n.losses.hasLostAffinity.Store(true) }
 
 // awaitFurtherLosses reports whether the pass must begin again, because objects are being deleted and its input
-// may be incomplete. That is so if c has lost objects, in which case it first waits for lossPause, or if the agent
+// may be incomplete. That is so if the cluster has lost objects, in which case it first waits for lossPause, or if the agent
 // is comparing the node's addresses with the store.
 func (n *Network) awaitFurtherLosses(ctx context.Context, c tunnel.Cluster) bool {
-	if n.losses.needsPause(c) {
+	endpoints, affinities := n.sources.tracker.Count()
+	if n.losses.needsPause(objectCounts{len(c.Pools), endpoints, affinities}) {
 		select {
 		case <-time.After(lossPause):
 		case <-ctx.Done():
@@ -60,14 +64,14 @@ func (n *Network) awaitFurtherLosses(ctx context.Context, c tunnel.Cluster) bool
 
 // needsPause reports whether an affinity, a pool or an endpoint was lost since the last call. After maxLossPauses
 // such calls in a row it reports false once. It also keeps l.lacksAffinities up to date.
-func (l *losses) needsPause(c tunnel.Cluster) bool {
+func (l *losses) needsPause(c objectCounts) bool {
 	hasLostAffinity := l.hasLostAffinity.Swap(false)
 	l.lacksAffinities = l.lacksAffinities || hasLostAffinity
-	isSmaller := hasLostAffinity || len(c.Pools) < l.pools || len(c.Endpoints) < l.endpoints
-	l.pools, l.endpoints = len(c.Pools), len(c.Endpoints)
+	isSmaller := hasLostAffinity || c.pools < l.counts.pools || c.endpoints < l.counts.endpoints
+	l.counts = c
 	if !isSmaller || l.pauses == maxLossPauses {
 		l.pauses = 0
-		if len(c.Affinities) > 0 {
+		if c.affinities > 0 {
 			l.lacksAffinities = false
 		}
 		return false
@@ -79,11 +83,11 @@ func (l *losses) needsPause(c tunnel.Cluster) bool {
 // addLostPools returns the pools of c, plus the pools of the last plan that were removed by force while pods may
 // run in them. Such a pool is marked as being deleted, so its pods keep routes and NAT. The result is remembered
 // for the next call.
-func (l *losses) addLostPools(c tunnel.Cluster, held []tunnel.Allocation) []pool.Pool {
+func (l *losses) addLostPools(c tunnel.Cluster, tracker *tunnel.Tracker, held []tunnel.Allocation) []pool.Pool {
 	all := slices.Clone(c.Pools)
 	for _, lost := range l.planned {
 		isReplaced := slices.ContainsFunc(c.Pools, func(p pool.Pool) bool { return p.Spec.CIDR.Overlaps(lost.Spec.CIDR) })
-		if !isReplaced && mayHavePods(lost, c, held) {
+		if !isReplaced && mayHavePods(lost, tracker.Whole(c), held) {
 			lost.Deleting, lost.Status.Allocatable = true, false
 			all = append(all, lost)
 		}

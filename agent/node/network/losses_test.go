@@ -2,20 +2,16 @@
 
 package network
 
-import (
-	"testing"
-
-	"github.com/allod/allod/tunnel"
-)
+import "testing"
 
 func TestEndlessLossesDoNotStopAllPasses(t *testing.T) {
 	var l losses
-	c := tunnel.Cluster{Endpoints: make([]tunnel.Endpoint, 2*maxLossPauses)}
+	c := objectCounts{endpoints: 2 * maxLossPauses}
 	if l.needsPause(c) {
 		t.Error("the first pass pauses")
 	}
 	pauses := 0
-	for c.Endpoints = c.Endpoints[1:]; l.needsPause(c); c.Endpoints = c.Endpoints[1:] {
+	for c.endpoints--; l.needsPause(c); c.endpoints-- {
 		pauses++
 	}
 	if pauses != maxLossPauses {
@@ -26,7 +22,7 @@ func TestEndlessLossesDoNotStopAllPasses(t *testing.T) {
 // The cache reports a deleted affinity before it removes it.
 func TestLossOfAllAffinitiesLastsUntilOneReturns(t *testing.T) {
 	var l losses
-	one, none := tunnel.Cluster{Affinities: make([]tunnel.Affinity, 1)}, tunnel.Cluster{}
+	one, none := objectCounts{affinities: 1}, objectCounts{}
 	if l.needsPause(one) || l.needsPause(none) || l.lacksAffinities {
 		t.Error("a released affinity counts as lost")
 	}

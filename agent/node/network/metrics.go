@@ -80,14 +80,8 @@ func (m *Metrics) Passed(plan *tunnel.Desired, err error) {
 	m.peers.WithLabelValues("routed").Set(float64(plan.Reached))
 	m.peers.WithLabelValues("unreachable").Set(float64(plan.Unreachable))
 	m.peers.WithLabelValues("silent").Set(float64(plan.Silent))
-	var routes [tunnel.Direct + 1]float64
-	for _, r := range plan.Routes {
-		if r.Link != "" && !r.Detour {
-			routes[tunnel.EncapOf(r.Link)]++
-		}
-	}
-	for encap, count := range routes {
-		m.routes.WithLabelValues(tunnel.Encap(encap).String()).Set(count)
+	for encap, count := range plan.RouteCounts {
+		m.routes.WithLabelValues(tunnel.Encap(encap).String()).Set(float64(count))
 	}
 	m.problems.Set(faults)
 	m.missing.Set(gaugeByReason[tunnel.KernelFeatureMissing])

@@ -13,7 +13,6 @@ import (
 	"log/slog"
 	"math"
 	"net/netip"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -24,6 +23,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/move/flannel"
 	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/warm"
 	"github.com/allod/allod/ipam/wake"
 	"github.com/allod/allod/tunnel"
@@ -44,6 +44,10 @@ const (
 	repairDelay = 250 * time.Millisecond
 	// queuedRoutes is the number of deleted routes that can wait for the loop. More cause a resync.
 	queuedRoutes = 256
+	// nodesPerResync stretches the time between resyncs, whose cost grows with the cluster: each so many nodes add
+	// the interval of the setting, up to maxResyncStretch. So resyncs take the same share of the CPU at each size.
+	nodesPerResync   = 250
+	maxResyncStretch = 10 * time.Minute
 	// callTimeout limits each step that waits for the API server, because repairs of the kernel wait for it.
 	callTimeout = 10 * time.Second
 )
@@ -54,7 +58,7 @@ type Agent struct {
 	Settings config.Network
 	StateDir string // for the private key
 	API      *rest.Config
-	Cache    *warm.Store // its Options.Changed must call [Network.Hurry]
+	Cache    *warm.Store // its Options must call Hurry, NoteBlockChange and NoteAffinityChange
 	IPAM     *ipam.Client
 	// WaitCompared waits until the cache is complete, and the store has all addresses that are in use
 	// on the node. After a few seconds it returns the reason why this is not so.
@@ -71,34 +75,40 @@ type Agent struct {
 type Network struct {
 	agent             Agent
 	wake, linkChanged wake.Signal       // pending after an object or a link has changed
+	blockChanged      wake.Signal       // pending after a block of the node was read or written
 	deletedRoutes     chan netip.Prefix // the destinations of Allod's routes that anyone has deleted
 	podRoutes         deletedPodRoutes
 	last              atomic.Pointer[report]
 	losses            losses
 
 	// Only passes use the rest.
-	sources      *sources
-	addresses    addresses
-	publisher    publisher
-	kernel       *kernel.Kernel // nil until a pass needs it
-	reconciler   tunnel.Reconciler
-	history      tunnel.History
-	arrivals     tunnel.Arrivals
-	departures   tunnel.Departures
-	host         tunnel.Host // as of the last resync
-	underlay     underlay
-	flannel      flannel.Node // as of the last pass that saw the Node
-	mode         mode         // of the last pass
-	resyncDue    time.Time    // of the next resync
-	rulesDue     time.Time    // of the next look at nftables and at podRoutes
-	flowsChecked bool         // no flow can have missed its NAT since the last cleanup
-	stuckPackets uint64       // as of the last resync
+	sources       *sources
+	addresses     addresses
+	publisher     publisher
+	kernel        *kernel.Kernel // nil until a pass needs it
+	reconciler    tunnel.Reconciler
+	history       tunnel.History
+	arrivals      tunnel.Arrivals
+	departures    tunnel.Departures
+	host          tunnel.Host // as of the last resync
+	underlay      underlay
+	flannel       flannel.Node // as of the last pass that saw the Node
+	mode          mode         // of the last pass
+	blocks        seenBlocks
+	removedRoutes map[netip.Prefix]bool // the agent's own removals whose events have not arrived yet
+	sessionsRead  bool                  // no link was written and no WireGuard peer removed since host.WireGuard was read
+	timerDue      time.Time             // of the next timed pass
+	resyncDue     time.Time             // of the next resync
+	rulesDue      time.Time             // of the next look at nftables and at podRoutes
+	flowsChecked  bool                  // no flow can have missed its NAT since the last cleanup
+	stuckPackets  uint64                // as of the last resync
 }
 
 // New returns a Network. It makes no call; Run does.
 func New(a Agent) (*Network, error) {
 	n := &Network{agent: a, addresses: addresses{agent: a}, wake: wake.New(), linkChanged: wake.New()}
-	n.deletedRoutes = make(chan netip.Prefix, queuedRoutes)
+	n.blockChanged, n.deletedRoutes = wake.New(), make(chan netip.Prefix, queuedRoutes)
+	n.blocks, n.removedRoutes = seenBlocks{}, map[netip.Prefix]bool{}
 	n.last.Store(&report{err: errors.New("the agent is still setting up the node's network"), outdated: make(chan struct{})})
 	var err error
 	n.sources, err = newSources(a, n.Hurry)
@@ -108,6 +118,16 @@ func New(a Agent) (*Network, error) {
 
 // Hurry asks for a pass. It does not block.
 func (n *Network) Hurry() { n.wake.Notify() }
+
+// NoteBlockChange asks for a pass if a block of the node has changed in a way that concerns the network. It does
+// not block.
+func (n *Network) NoteBlockChange() { n.blockChanged.Notify() }
+
+// NoteAffinityChange asks for a pass for an affinity that the cache has added, changed or removed. It does not block.
+func (n *Network) NoteAffinityChange(key datastore.AffinityKey) {
+	n.sources.changedAffinities.add(key)
+	n.Hurry()
+}
 
 // Run makes passes until ctx ends. No error ends it (cases T12, T59), and at its end the kernel
 // stays as it is (case T19).
@@ -137,15 +157,20 @@ func (n *Network) runPasses(ctx context.Context) {
 	initialBackoff := wait.Backoff{Duration: minPassInterval, Factor: 2, Jitter: 2, Cap: 5 * time.Second, Steps: math.MaxInt}
 	retries := initialBackoff
 	for ctx.Err() == nil {
-		resync := !time.Now().Before(n.resyncDue)
-		r := n.runPass(ctx, resync)
+		kind := eventPass
+		switch now := time.Now(); {
+		case !now.Before(n.resyncDue):
+			kind = resyncPass
+			clear(n.removedRoutes) // an event may have been lost
+		case !now.Before(n.timerDue):
+			kind = timedPass
+		}
+		r := n.runPass(ctx, kind)
 		if ctx.Err() != nil {
 			return
 		}
 		n.storeReport(ctx, r)
-		if resync {
-			n.resyncDue = time.Now().Add(n.agent.Settings.Resync)
-		}
+		n.scheduleTimedPasses(kind, r)
 		if r.err != nil {
 			n.resyncWithin(retries.Step())
 		} else {
@@ -153,6 +178,28 @@ func (n *Network) runPasses(ctx context.Context) {
 		}
 		n.waitForNextPass(ctx)
 	}
+}
+
+// scheduleTimedPasses sets the times of the next timed pass and the next resync, after a pass of this kind with the
+// result r. In a small cluster every timed pass is a resync.
+func (n *Network) scheduleTimedPasses(kind passKind, r *report) {
+	now, interval := time.Now(), n.agent.Settings.Resync
+	if kind >= timedPass {
+		n.timerDue = now.Add(interval)
+	}
+	if kind == resyncPass {
+		nodes, _ := n.sources.tracker.Count()
+		n.resyncDue = now.Add(stretchResync(interval, nodes))
+	}
+	// Forwarding that another program has turned off is an outage, and cheap to notice.
+	if kind == timedPass && r.plan != nil && n.kernel.HaveSysctlsChanged(r.plan.Sysctls) {
+		n.resyncWithin(0)
+	}
+}
+
+// stretchResync returns the time between two resyncs in a cluster of this size.
+func stretchResync(interval time.Duration, nodes int) time.Duration {
+	return max(interval, min(interval*time.Duration(nodes/nodesPerResync), maxResyncStretch))
 }
 
 // waitForNextPass returns when the next pass is due, or ctx has ended. While it waits, it restores deleted routes
@@ -178,17 +225,21 @@ func (n *Network) waitForNextPass(ctx context.Context) {
 			}
 			continue
 		case dst := <-n.deletedRoutes:
-			// The agent's own deletions arrive here too, but the plan no longer has their destinations.
-			if r.plan != nil && slices.ContainsFunc(r.plan.Routes, func(route tunnel.Route) bool { return route.Dst == dst }) {
+			if r.plan != nil && !n.removedRoutes[dst] {
 				n.resyncWithin(repairDelay)
 			}
+			delete(n.removedRoutes, dst)
 			continue
+		case <-n.blockChanged:
+			if r.err == nil && !n.haveAllocationsChanged() {
+				continue
+			}
 		case <-n.linkChanged:
 			n.resyncWithin(linkSettleTime)
 			continue
 		case <-n.wake:
 		case <-polled:
-		case <-time.After(time.Until(n.resyncDue)):
+		case <-time.After(min(time.Until(n.timerDue), time.Until(n.resyncDue))):
 		case <-ctx.Done():
 			return
 		}
@@ -205,7 +256,7 @@ func (n *Network) resyncWithin(d time.Duration) {
 }
 
 // watchKernel asks for a resync when a tunnel's link, an underlay address or its interface changes. It passes
-// deleted routes to waitForNextPass, which has the plan and so can tell whether the agent deleted them itself.
+// deleted routes to waitForNextPass, which can tell whether the agent deleted them itself.
 func (n *Network) watchKernel(ctx context.Context) {
 	err := kernel.Watch(ctx, func(e kernel.Event) {
 		switch {

@@ -5,6 +5,7 @@ package network
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -89,6 +90,67 @@ func TestChangesShareAPass(t *testing.T) {
 			t.Errorf("%d passes, want the first one and ten or eleven for a second of changes", got)
 		}
 	})
+}
+
+// The blocks of ordinary pods change many times a second, and no route depends on that.
+func TestOnlyAllocationsThatChangeRoutesNeedAPass(t *testing.T) {
+	n := idleNetwork(t, "", nil)
+	n.storeReport(t.Context(), &report{plan: tunnel.Plan(tunneltest.Cluster(2), tunneltest.Node(0))})
+	blocks := n.agent.Cache.Store().Blocks
+	const own, foreign = "10.64.0.0/26", "10.64.1.0/26"
+	pod := func(ordinal int, more string) string {
+		return fmt.Sprintf("%d allocated web-%[1]d %[1]d node=node-0%s", ordinal, more)
+	}
+	for _, step := range []struct {
+		what, cidr string
+		slots      []string
+		needsPass  bool
+	}{
+		{"a new block", own, []string{pod(5, "")}, true},
+		{"an ADD", own, []string{pod(5, ""), pod(6, "")}, false},
+		{"a DEL", own, []string{pod(6, "")}, false},
+		{"the ADD of a VM", own, []string{pod(6, ""), pod(7, " type=vm")}, true},
+		{"an ADD beside the VM", own, []string{pod(6, ""), pod(7, " type=vm"), pod(8, "")}, false},
+		{"a first borrowed address", foreign, []string{pod(5, "")}, true},
+		{"a second one", foreign, []string{pod(5, ""), pod(6, "")}, true},
+		{"the DEL of one", foreign, []string{pod(6, "")}, true},
+		{"the DEL of the other", foreign, nil, true},
+	} {
+		b, err := block.Decode(block.Wire{CIDR: step.cidr, Sequence: "9", Slots: step.slots})
+		if err != nil {
+			t.Fatal(err)
+		}
+		e, err := blocks.Get(t.Context(), b.CIDR)
+		if e.Value = b; err == nil {
+			_, err = blocks.Update(t.Context(), e)
+		} else {
+			_, err = blocks.Create(t.Context(), b.CIDR, b)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := n.haveAllocationsChanged(); got != step.needsPass {
+			t.Errorf("%s needs a pass: %v, want %v", step.what, got, step.needsPass)
+		}
+	}
+}
+
+func TestResyncsTakeTheSameShareAtEachSize(t *testing.T) {
+	for _, c := range []struct {
+		interval time.Duration
+		nodes    int
+		want     time.Duration
+	}{
+		{10 * time.Second, 0, 10 * time.Second},
+		{10 * time.Second, 499, 10 * time.Second},
+		{10 * time.Second, 5000, 200 * time.Second},
+		{10 * time.Second, 20000, 10 * time.Minute},
+		{time.Hour, 20000, time.Hour},
+	} {
+		if got := stretchResync(c.interval, c.nodes); got != c.want {
+			t.Errorf("%+v: got %v", c, got)
+		}
+	}
 }
 
 func TestAwait(t *testing.T) {

@@ -38,8 +38,17 @@ func (m mode) next(setting datastore.NodeNetwork, held []tunnel.Allocation) mode
 	return m
 }
 
-// runPass brings the node's network in line with the cluster. Only a resync reads the kernel.
-func (n *Network) runPass(ctx context.Context, resync bool) *report {
+// passKind says why a pass runs. Each kind does all that the kinds before it do.
+type passKind uint8
+
+const (
+	eventPass  passKind = iota // an object has changed
+	timedPass                  // also catches up with the writes of direct mode, and with stuck connections
+	resyncPass                 // also plans the whole cluster, and reads the kernel
+)
+
+// runPass brings the node's network in line with the cluster.
+func (n *Network) runPass(ctx context.Context, kind passKind) *report {
 	// A plan from incomplete data would remove routes that are in use (INV-14, case T18).
 	if err := n.agent.WaitCompared(ctx); err != nil {
 		r := n.last.Load().withError(err)
@@ -50,10 +59,14 @@ func (n *Network) runPass(ctx context.Context, resync bool) *report {
 	if err != nil {
 		return n.last.Load().withError(err)
 	}
-	n.mode = n.mode.next(config.NodeNetwork, n.addresses.listHeld())
+	var held []tunnel.Allocation
+	if n.mode != building { // else gatherInput reads them
+		held = n.blocks.replace(n.agent.Cache.LastSeen(), n.agent.Node)
+	}
+	n.mode = n.mode.next(config.NodeNetwork, held)
 	switch n.mode {
 	case building:
-		return n.build(ctx, config, resync)
+		return n.build(ctx, config, kind)
 	case removing:
 		return &report{err: errors.Join(n.removeNetwork(ctx), n.createReadyFile())}
 	default:
@@ -64,8 +77,8 @@ func (n *Network) runPass(ctx context.Context, resync bool) *report {
 // build assigns the tunnel addresses, writes the kernel, publishes the endpoint, and releases the
 // tunnel addresses that are no longer used. Every start and every change takes this one path (case
 // T65).
-func (n *Network) build(ctx context.Context, config datastore.Config, resync bool) *report {
-	c, node, err := n.gatherInput(ctx, config, resync)
+func (n *Network) build(ctx context.Context, config datastore.Config, kind passKind) *report {
+	c, node, err := n.gatherInput(ctx, config, kind)
 	if err != nil {
 		return n.last.Load().withError(err)
 	}
@@ -73,23 +86,24 @@ func (n *Network) build(ctx context.Context, config datastore.Config, resync boo
 		return n.publishFlannelEndpoint(ctx, node)
 	}
 	if n.awaitFurtherLosses(ctx, c) {
-		return n.runPass(ctx, resync)
+		return n.runPass(ctx, kind)
 	}
-	needs, _ := c.Needs(node)
+	tracker := &n.sources.tracker
+	needs := tracker.Needs(c, node)
 	if err := n.checkOwnRecords(ctx, node, needs); err != nil {
 		return n.last.Load().withError(err)
 	}
 	assigned, errAssign := n.addresses.assignMissing(ctx, needs, node)
-	const noResync = false // the first gatherInput has done the reads of a resync
-	for assigned {         // the node has another allocation, and perhaps another block
-		if c, node, err = n.gatherInput(ctx, config, noResync); err != nil {
+	for assigned { // the node has another allocation, and perhaps another block
+		// The first gatherInput has done the reads of a resync.
+		if c, node, err = n.gatherInput(ctx, config, eventPass); err != nil {
 			return n.last.Load().withError(err)
 		}
-		needs, _ = c.Needs(node)
+		needs = tracker.Needs(c, node)
 		assigned, errAssign = n.addresses.assignMissing(ctx, needs, node) // a pool may have changed meanwhile
 	}
 	if n.awaitFurtherLosses(ctx, c) { // the calls above may have taken a while
-		return n.runPass(ctx, resync)
+		return n.runPass(ctx, kind)
 	}
 	var keyProblems []tunnel.Problem
 	if needs.Types().Uses(tunnel.WireGuard) {
@@ -97,11 +111,13 @@ func (n *Network) build(ctx context.Context, config datastore.Config, resync boo
 	}
 
 	node.Departing = n.departures.Update(node, n.kernel.HasPodRoute)
-	plan := n.reconciler.Follow(c, node, func(want tunnel.State) tunnel.Outcome { return n.writeKernel(ctx, want, resync) })
+	began := time.Now()
+	plan, outcome := tracker.Follow(&n.reconciler, c, node, kind == resyncPass)
+	n.noteWrites(ctx, outcome, time.Since(began))
 	announcing := n.announceGateways(ctx, node)
 	hasReread, errReread := n.addresses.rereadIfOutranked(ctx, plan.Outranked)
 	if hasReread { // the plan was most likely outdated, so neither its host routes nor its problems are published
-		return n.build(ctx, config, noResync)
+		return n.build(ctx, config, eventPass)
 	}
 	plan.Endpoint.Report(keyProblems...)
 	plan.Endpoint.Report(n.underlay.problems...)
@@ -113,7 +129,7 @@ func (n *Network) build(ctx context.Context, config datastore.Config, resync boo
 	var errReady error
 	if n.reconciler.Masquerades(plan.State) {
 		errReady = n.createReadyFile()
-		n.recoverFlows(ctx, plan.Tables, resync)
+		n.recoverFlows(ctx, plan.Tables, kind >= timedPass)
 	}
 
 	err = n.publisher.publish(ctx, plan.Endpoint)
@@ -122,9 +138,10 @@ func (n *Network) build(ctx context.Context, config datastore.Config, resync boo
 		err = n.addresses.releaseSurplus(ctx, needs, node, n.reconciler.MayUse)
 	}
 	unsettled = unsettled || announcing || len(node.Departing) > 0
+	near := tracker.Successors(node.Name, 2*probe.MaxPeers) // some of them may have no tunnel
 	topology := probe.Topology{
-		Version: probe.Version{EndpointChanges: n.sources.changesRead, Blocks: len(c.Affinities), Routes: len(plan.Routes)},
-		Self:    plan.Endpoint, Config: config, Pools: needs.Pools, Endpoints: c.Endpoints, Affinities: c.Affinities,
+		Version: probe.Version{Changes: n.sources.changes, Routes: plan.RouteCounts},
+		Self:    plan.Endpoint, Config: config, Pools: needs.Pools, Endpoints: near.Endpoints, Affinities: near.Affinities,
 	}
 	return &report{plan: plan, topology: topology, host: n.host, published: stored, unsettled: unsettled, err: errors.Join(errAssign, errReread, errReady, err)}
 }
@@ -132,8 +149,8 @@ func (n *Network) build(ctx context.Context, config datastore.Config, resync boo
 // recoverFlows deletes the conntrack entries of flows that began while rules or routes were missing, so that their
 // next packet gets NAT. It does so only after a sign of such flows, and once after a start, because the last
 // process may have died between its repair and this step. It only logs an error, since new flows work.
-func (n *Network) recoverFlows(ctx context.Context, tables []tunnel.Table, resync bool) {
-	if resync { // another program can remove and restore the rules before the agent looks
+func (n *Network) recoverFlows(ctx context.Context, tables []tunnel.Table, isTimed bool) {
+	if isTimed { // another program can remove and restore the rules before the agent looks
 		stuck := kernel.CountStuckPackets(tables)
 		n.flowsChecked = n.flowsChecked && stuck == n.stuckPackets
 		n.stuckPackets = stuck
@@ -165,23 +182,24 @@ func (n *Network) announceGateways(ctx context.Context, node tunnel.Node) bool {
 	return more
 }
 
-// gatherInput returns the input of the plan.
-func (n *Network) gatherInput(ctx context.Context, config datastore.Config, resync bool) (c tunnel.Cluster, node tunnel.Node, err error) {
-	if err := errors.Join(n.openKernel(), n.sources.waitUntilComplete(ctx, resync)); err != nil {
+// gatherInput returns the input of the plan. The endpoints and affinities are not in c, but in the tracker.
+func (n *Network) gatherInput(ctx context.Context, config datastore.Config, kind passKind) (c tunnel.Cluster, node tunnel.Node, err error) {
+	if err := errors.Join(n.openKernel(), n.sources.waitUntilComplete(ctx, kind >= timedPass)); err != nil {
 		return c, node, err
 	}
 	// Read the allocations before the affinities, so that an address in a new block does not look borrowed.
-	node = tunnel.Node{Name: n.agent.Node, Held: n.addresses.listHeld(), Recent: n.history.Recent(time.Now()), Options: n.agent.Settings.Options}
+	held := n.blocks.replace(n.agent.Cache.LastSeen(), n.agent.Node)
+	node = tunnel.Node{Name: n.agent.Node, Held: held, Recent: n.history.Recent(time.Now()), Options: n.agent.Settings.Options}
 	if c, err = n.sources.readCluster(ctx, config); err != nil {
 		return c, node, err
 	}
-	c.Pools = n.losses.addLostPools(c, node.Held)
+	c.Pools = n.losses.addLostPools(c, &n.sources.tracker, node.Held)
 	// Without its Node the node has no UID. So it uses no tunnel address: the collector releases it.
 	self, _, _ := n.sources.self.Get(node.Name)
 	if self.UID != "" {
 		n.flannel = self.Flannel
 	}
-	if err := n.updateHost(self, c.Endpoints, resync); err != nil {
+	if err := n.updateHost(self, kind == resyncPass); err != nil {
 		return c, node, err
 	}
 	if n.host.NIC == "" && node.MTU == 0 { // while the interface is missing, the link stays as it was published
@@ -199,8 +217,12 @@ func (n *Network) removeNetwork(ctx context.Context) error {
 	if err := n.openKernel(); err != nil {
 		return err
 	}
-	const resync = true // read the kernel, to find everything that is left
-	if err := errors.Join(n.writeKernel(ctx, tunnel.State{}, resync).Failed...); err != nil {
+	n.sources.stopTracking()
+	n.reconciler = tunnel.Reconciler{Kernel: n.kernel} // it reads the kernel, to find everything that is left
+	began := time.Now()
+	outcome := n.reconciler.Update(tunnel.State{})
+	n.noteWrites(ctx, outcome, time.Since(began))
+	if err := errors.Join(outcome.Failed...); err != nil {
 		return err
 	}
 	if err := n.publisher.withdraw(ctx); err != nil {
@@ -224,25 +246,29 @@ func (n *Network) openKernel() (err error) {
 	return err
 }
 
-// writeKernel brings the kernel into the state want, and logs and counts the changes. After a write of a table or
-// a repair, it has recoverFlows look for flows without NAT.
-func (n *Network) writeKernel(ctx context.Context, want tunnel.State, resync bool) tunnel.Outcome {
-	began := time.Now()
-	sync := n.reconciler.Update
-	if resync {
-		sync = n.reconciler.Resync
-	}
-	o := sync(want)
-	n.agent.Metrics.Synced(o, time.Since(began))
+// noteWrites logs and counts the changes of the kernel, and notes what they have made outdated. After a write of a
+// table or a repair, recoverFlows has to look for flows without NAT.
+func (n *Network) noteWrites(ctx context.Context, o tunnel.Outcome, took time.Duration) {
+	n.agent.Metrics.Synced(o, took)
 	for _, c := range o.Written {
 		n.agent.Log.DebugContext(ctx, "written to the kernel", "change", c)
-		if c.Object().Kind() == tunnel.KindTable {
+		switch object := c.Object().(type) {
+		case tunnel.Table:
 			n.flowsChecked = false
+		case tunnel.Link:
+			n.sessionsRead = false
+		case tunnel.Peer:
+			n.sessionsRead = n.sessionsRead && c.New != nil
+		case tunnel.Route:
+			if c.New == nil {
+				n.removedRoutes[object.Dst] = true
+			} else {
+				delete(n.removedRoutes, object.Dst)
+			}
 		}
 	}
 	if len(o.Repaired) > 0 {
 		n.flowsChecked = false
 		n.agent.Log.WarnContext(ctx, "another program had changed the node's network; the agent has repaired it", "changes", len(o.Repaired), "first", o.Repaired[0].String())
 	}
-	return o
 }

@@ -90,9 +90,9 @@ func (n *Network) restorePodRoutes(ctx context.Context) {
 	if len(deleted) == 0 {
 		return
 	}
-	for _, held := range n.addresses.listHeld() {
-		route, isDeleted := deleted[held.Addr]
-		if !isDeleted {
+	for addr, route := range deleted {
+		held, isHeld := findAllocation(n.agent.Cache, n.agent.Node, addr)
+		if !isHeld {
 			continue
 		}
 		isRestored, err := n.kernel.RestorePodRoute(route)

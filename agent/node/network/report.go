@@ -19,7 +19,7 @@ import (
 type report struct {
 	plan             *tunnel.Desired // the last one that was carried out; nil: the node has no network
 	host             tunnel.Host     // for which it was made
-	topology         probe.Topology  // from which it was made
+	topology         probe.Topology  // the part of its input that the probes need
 	unsettled        bool            // see tunnel.History.Record, tunnel.Arrivals.Due and tunnel.Departures.Update
 	err              error           // why the pass has to be repeated
 	published        bool            // the plan's endpoint is stored
@@ -63,7 +63,7 @@ func (n *Network) storeReport(ctx context.Context, r *report) {
 	}
 }
 
-// Topology returns the objects of the last plan, for the probes.
+// Topology returns the objects of the nodes to probe, as of the last plan.
 func (n *Network) Topology() probe.Topology { return n.last.Load().topology }
 
 // Check returns the faults that the last pass has met.
@@ -112,12 +112,11 @@ func (n *Network) Await(ctx context.Context, addrs []agentapi.Address) error {
 // lacksRoute reports whether a is a sticky address, and other nodes do not know yet that it is on this node. The
 // route of an earlier sandbox does not count, because the next pass may be about to withdraw it.
 func (n *Network) lacksRoute(r *report, a agentapi.Address) bool {
-	for _, h := range n.addresses.listHeld() {
-		if h.Addr == a.Addr && h.Type.PassesToNextPod() {
-			return r.plan == nil || !r.plan.Leads(h, r.published)
-		}
+	h, isHeld := findAllocation(n.agent.Cache, n.agent.Node, a.Addr)
+	if !isHeld || !h.Type.PassesToNextPod() {
+		return false
 	}
-	return false
+	return r.plan == nil || !r.plan.Leads(h, r.published)
 }
 
 // isServing reports whether an ADD of addrs has nothing to wait for after the pass of r.

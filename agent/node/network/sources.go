@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -33,9 +32,11 @@ type sources struct {
 	self          *kubewatch.Objects[string, kube.OwnNode]
 	watchesNeeded chan struct{} // closed when the watches are to start
 	startWatches  sync.Once
-	// endpointChanges counts the changes of endpoints. changesRead is its value at the last readCluster.
-	endpointChanges atomic.Uint64
-	changesRead     uint64
+
+	changedEndpoints  changedKeys[string]
+	changedAffinities changedKeys[datastore.AffinityKey]
+	tracker           tunnel.Tracker // has the endpoints and affinities as of the last readCluster
+	changes           uint64         // how many changes the tracker has been given
 
 	services    *kube.Services
 	ranges      []pool.Occupied
@@ -45,8 +46,8 @@ type sources struct {
 func newSources(a Agent, changed func()) (*sources, error) {
 	s := &sources{agent: a, watchesNeeded: make(chan struct{})}
 	var errs [3]error
-	s.endpoints, errs[0] = kube.NewEndpoints(a.API, func() {
-		s.endpointChanges.Add(1)
+	s.endpoints, errs[0] = kube.NewEndpoints(a.API, func(node string) {
+		s.changedEndpoints.add(node)
 		changed()
 	}, a.Log)
 	s.self, errs[1] = kube.WatchOwnNode(a.API, a.Node, changed, a.Log)
@@ -55,7 +56,7 @@ func newSources(a Agent, changed func()) (*sources, error) {
 }
 
 // waitUntilComplete starts the watches on its first call, and waits until all objects have been read (INV-14).
-func (s *sources) waitUntilComplete(ctx context.Context, resync bool) error {
+func (s *sources) waitUntilComplete(ctx context.Context, isTimed bool) error {
 	s.startWatches.Do(func() { close(s.watchesNeeded) })
 	ctx, cancel := s.agent.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -64,7 +65,7 @@ func (s *sources) waitUntilComplete(ctx context.Context, resync bool) error {
 			return err
 		}
 	}
-	if resync {
+	if isTimed {
 		// This reads the node's blocks if direct mode has written. After an error the blocks count
 		// as they were last seen.
 		_ = s.agent.Cache.WaitSynced(ctx)
@@ -103,11 +104,11 @@ func (s *sources) readConfig(ctx context.Context) (datastore.Config, error) {
 	return datastore.ConfigDefaults(), err
 }
 
-// readCluster returns the cached objects from which a plan is made. It returns an error if a network setting of
-// the configuration is faulty.
+// readCluster gives the tracker the endpoints and affinities that have changed, and returns the other cached objects
+// from which a plan is made. It returns an error if a network setting of the configuration is faulty.
 func (s *sources) readCluster(ctx context.Context, config datastore.Config) (tunnel.Cluster, error) {
-	s.changesRead = s.endpointChanges.Load()
-	c := tunnel.Cluster{Config: config, Endpoints: s.endpoints.All()}
+	c := tunnel.Cluster{Config: config}
+	s.trackEndpoints()
 	if f := config.Faults; cmp.Or(f.VXLANVNI, f.VXLANPort, f.WireGuard, f.WireGuardPort, f.NATExcept) != "" {
 		return c, fmt.Errorf("correct the IPAMConfiguration: %w", config.Validate())
 	}
@@ -128,6 +129,52 @@ func (s *sources) readCluster(ctx context.Context, config datastore.Config) (tun
 		reservations = append(reservations, e.Value)
 	}
 	c.Underlays, c.Services = reserve.Underlays(reservations), append(reserve.ServiceRanges(reservations), s.ranges...)
-	c.Affinities, err = store.Affinities.List(ctx, cached)
-	return c, err
+	return c, s.trackAffinities(ctx)
+}
+
+func (s *sources) trackEndpoints() {
+	nodes, isFirst := s.changedEndpoints.take()
+	if isFirst {
+		for _, e := range s.endpoints.All() {
+			s.tracker.SetEndpoint(e.Node, &e)
+		}
+	}
+	for node := range nodes {
+		s.changes++
+		if e, exists, _ := s.endpoints.Get(node); exists {
+			s.tracker.SetEndpoint(node, &e)
+		} else {
+			s.tracker.SetEndpoint(node, nil)
+		}
+	}
+}
+
+func (s *sources) trackAffinities(ctx context.Context) error {
+	keys, isFirst := s.changedAffinities.take()
+	if isFirst {
+		all, err := s.agent.Cache.Store().Affinities.List(ctx, cached)
+		if err != nil {
+			s.changedAffinities.reset()
+			return err
+		}
+		for _, e := range all {
+			s.tracker.SetAffinity(e.Key, &e.Value)
+		}
+	}
+	for key := range keys {
+		s.changes++
+		if a, exists := s.agent.Cache.KnownAffinity(key); exists {
+			s.tracker.SetAffinity(key, &a)
+		} else {
+			s.tracker.SetAffinity(key, nil)
+		}
+	}
+	return nil
+}
+
+// stopTracking empties the tracker. The next readCluster fills it again.
+func (s *sources) stopTracking() {
+	s.changedEndpoints.reset()
+	s.changedAffinities.reset()
+	s.tracker = tunnel.Tracker{}
 }

@@ -19,16 +19,24 @@ type underlay struct {
 }
 
 // updateHost brings n.host up to date. It reads all facts of the machine only in a resync, and after the
-// addresses of the Node have changed.
-func (n *Network) updateHost(self kube.OwnNode, endpoints []tunnel.Endpoint, resync bool) (err error) {
+// addresses of the Node have changed. Reading WireGuard's sessions takes a dump of all peers, so an ordinary pass
+// does that only if they may have changed.
+func (n *Network) updateHost(self kube.OwnNode, resync bool) (err error) {
 	published, exists, _ := n.sources.endpoints.Get(n.agent.Node)
 	if exists {
 		n.underlay.keepsInterfaceMTU = published.MTU != 0 && !published.FollowsPath
 	}
-	if resync || !self.Equal(n.underlay.node) {
-		err = n.readHost(self, cmp.Or(published.Chosen(), n.host.Underlay), endpoints)
-	} else {
+	needsHost := resync || !self.Equal(n.underlay.node)
+	needsSessions := !n.sessionsRead || n.last.Load().unsettled
+	switch {
+	case needsHost:
+		err = n.readHost(self, cmp.Or(published.Chosen(), n.host.Underlay))
+	case needsSessions:
 		n.host.WireGuard, err = n.kernel.Sessions()
+	}
+	if needsHost || needsSessions {
+		n.sessionsRead = err == nil
+		n.sources.tracker.SetSessions(n.host.WireGuard)
 	}
 	// The link of Flannel is bound to its interface, and cannot have a larger MTU.
 	n.host.FollowsPath = !n.underlay.keepsInterfaceMTU && n.flannel.Stage == ""
@@ -37,7 +45,7 @@ func (n *Network) updateHost(self kube.OwnNode, endpoints []tunnel.Endpoint, res
 
 // readHost chooses the underlay address, and reads the facts of the machine into n.host and n.underlay. previous
 // is the last choice. After an error nothing has changed.
-func (n *Network) readHost(self kube.OwnNode, previous tunnel.Underlay, endpoints []tunnel.Endpoint) error {
+func (n *Network) readHost(self kube.OwnNode, previous tunnel.Underlay) error {
 	chosen, problems, err := n.kernel.ChooseUnderlay(self.NodeAddresses, n.agent.Settings.Underlay, previous)
 	if err != nil {
 		return err
@@ -49,6 +57,7 @@ func (n *Network) readHost(self kube.OwnNode, previous tunnel.Underlay, endpoint
 	if err != nil {
 		return err
 	}
+	endpoints := n.sources.endpoints.All()
 	peers := make([]netip.Addr, 0, len(endpoints))
 	for i := range endpoints {
 		if e := &endpoints[i]; e.Node != n.agent.Node {

@@ -29,7 +29,7 @@ var podRange = netip.MustParsePrefix("10.64.0.0/16")
 // clusterOf returns a cluster in which each node has one block, as the first node sees it.
 func clusterOf(names ...string) Topology {
 	t := Topology{
-		Version: Version{Blocks: len(names)},
+		Version: Version{Changes: uint64(len(names))},
 		Pools:   tunnel.Pools{{Name: "pods", Spec: pool.Spec{CIDR: podRange, BlockSize: 24, VXLANMode: pool.Always}}},
 	}
 	for i, name := range names {

@@ -88,8 +88,8 @@ func (p *Prober) Run(ctx context.Context) error {
 	}
 }
 
-// runRound probes all paths. It looks at the whole cluster only if that has changed, or if a route has just been
-// found missing: the version stays the same when one block is released and another is claimed.
+// runRound probes all paths. It chooses the targets again only if the cluster has changed, or if a route has just
+// been found missing.
 func (p *Prober) runRound(ctx context.Context) {
 	t := p.Topology()
 	mayBeOutdated := t.Version != p.version

@@ -45,7 +45,7 @@ type Target struct {
 
 // Topology has the objects from which targets are chosen. The zero Topology has no targets.
 type Topology struct {
-	// Version changes when an endpoint, or the number of blocks or routes, has changed.
+	// Version changes when an endpoint, an affinity or the number of routes has changed.
 	Version    Version
 	Self       tunnel.Endpoint
 	Config     datastore.Config
@@ -56,8 +56,8 @@ type Topology struct {
 
 // Version lets a Prober see in constant time that its targets are still current.
 type Version struct {
-	EndpointChanges uint64
-	Blocks, Routes  int
+	Changes uint64
+	Routes  [tunnel.Direct + 1]int
 }
 
 // ChooseTargets returns the paths that a node probes: those to its successors on the ring of sorted node names.

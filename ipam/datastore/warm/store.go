@@ -34,6 +34,11 @@ type Options struct {
 	// Changed, unless nil, is called after a watch has yielded a change, and after a block was
 	// read or written. Changed must not block.
 	Changed func()
+	// Watched, unless nil, is called after a watch has yielded a change. It must not block.
+	Watched func()
+	// AffinityChanged, unless nil, is called when the cache adds, changes or removes an affinity; see
+	// [Store.KnownAffinity]. It must neither block nor use the Store.
+	AffinityChanged func(datastore.AffinityKey)
 	// SawPool, unless nil, is called with each version of a pool that the watch yields. A deleted
 	// pool has no Status.
 	SawPool func(pool.Pool)
@@ -95,6 +100,15 @@ func New(s datastore.Store, node string, o Options) *Store {
 	if w.relisted == nil {
 		w.relisted = func(context.Context) {}
 	}
+	if o.Watched != nil {
+		w.changed = func() {
+			o.Watched()
+			o.Changed()
+		}
+	}
+	if o.AffinityChanged != nil {
+		w.affinities.keyChanged = o.AffinityChanged
+	}
 	w.attachObservers(o)
 	w.affinities.selects = selectsAffinity
 	own := block.Host(node)
@@ -123,6 +137,14 @@ func (s *Store) Store() datastore.Store { return s.tables }
 // Known returns a block from the cache. It returns false if the store has to be asked.
 func (s *Store) Known(cidr netip.Prefix) (datastore.Entry[netip.Prefix, block.Block], bool) {
 	return s.blocks.cachedOne(cidr)
+}
+
+// KnownAffinity returns an affinity from the cache, and whether the cache has it.
+func (s *Store) KnownAffinity(key datastore.AffinityKey) (datastore.Affinity, bool) {
+	s.affinities.mu.Lock()
+	defer s.affinities.mu.Unlock()
+	e, exists := s.affinities.items[key]
+	return e.Value, exists
 }
 
 // LastSeen returns the node's blocks as they were last read or written, in no order. It never asks

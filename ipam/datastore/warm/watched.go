@@ -21,7 +21,8 @@ type watched[K comparable, V any] struct {
 	trim    func(*datastore.Entry[K, V]) // removes unused parts of an entry; may be nil
 	// observe, unless nil, gets each change of the watch with the entry that the copy had before. It
 	// returns true if the node's blocks must be listed again. See notifyObserver.
-	observe func(before datastore.Entry[K, V], c datastore.Change[K, V]) (needsRelist bool)
+	observe    func(before datastore.Entry[K, V], c datastore.Change[K, V]) (needsRelist bool)
+	keyChanged func(K) // is called under mu with each key whose entry may have changed
 
 	mu     sync.Mutex
 	items  map[K]datastore.Entry[K, V]
@@ -34,7 +35,7 @@ type watched[K comparable, V any] struct {
 }
 
 func newWatched[K comparable, V any](t datastore.Table[K, V], order func(x, y K) int) *watched[K, V] {
-	return &watched[K, V]{Table: t, order: order, synced: make(chan struct{}), deleted: make(map[string]datastore.Rev)}
+	return &watched[K, V]{Table: t, order: order, keyChanged: func(K) {}, synced: make(chan struct{}), deleted: make(map[string]datastore.Rev)}
 }
 
 // List implements datastore.Table.
@@ -112,6 +113,9 @@ func (t *watched[K, V]) addIfNewer(m map[K]datastore.Entry[K, V], e datastore.En
 	if t.trim != nil {
 		t.trim(&e)
 	}
+	if m[e.Key].Rev != e.Rev {
+		t.keyChanged(e.Key)
+	}
 	m[e.Key] = e
 }
 
@@ -120,6 +124,7 @@ func (t *watched[K, V]) remove(e datastore.Entry[K, V]) {
 	for _, m := range []map[K]datastore.Entry[K, V]{t.items, t.next} {
 		if m[e.Key].UID == e.UID { // else the object was created again since
 			delete(m, e.Key)
+			t.keyChanged(e.Key)
 		}
 	}
 }
@@ -163,6 +168,11 @@ func (t *watched[K, V]) replaceCopy() (hadCopy bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	hadCopy = t.items != nil
+	for _, m := range []map[K]datastore.Entry[K, V]{t.items, t.next} {
+		for key := range m {
+			t.keyChanged(key)
+		}
+	}
 	t.items, t.next = maps.Clone(t.next), nil // the clone has no spare room
 	if !hadCopy {
 		close(t.synced)
