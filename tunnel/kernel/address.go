@@ -16,19 +16,19 @@ import (
 // readAddresses returns all addresses on Allod's links (cases T12, T13), but not the link-local one
 // that the kernel makes.
 func (k *Kernel) readAddresses() (have []tunnel.Address, err error) {
-	all, err := k.dumpAddresses()
-	for _, a := range all {
-		link, prefix := k.ownLinkName(a.LinkIndex), prefixOf(a)
-		isLinkLocal := prefix.Addr().Is6() && prefix.Addr().IsLinkLocalUnicast()
-		if link == "" || isLinkLocal {
-			continue
+	for _, index := range k.ownLinkIndexes() {
+		all, err := k.dumpAddressesOf(index, func(p netip.Prefix) bool { return p.Addr().Is4() || !p.Addr().IsLinkLocalUnicast() })
+		if err != nil {
+			return nil, err
 		}
-		const flags = unix.IFA_F_PERMANENT | unix.IFA_F_DEPRECATED | unix.IFA_F_DADFAILED
-		hasOtherFlags := a.Flags&flags != unix.IFA_F_PERMANENT
-		isAltered := hasOtherFlags || a.Scope != unix.RT_SCOPE_UNIVERSE || a.Peer != nil
-		have = append(have, tunnel.Address{Link: link, Prefix: prefix, Altered: isAltered})
+		for _, a := range all {
+			const flags = unix.IFA_F_PERMANENT | unix.IFA_F_DEPRECATED | unix.IFA_F_DADFAILED
+			hasOtherFlags := a.Flags&flags != unix.IFA_F_PERMANENT
+			isAltered := hasOtherFlags || a.Scope != unix.RT_SCOPE_UNIVERSE || a.Peer != nil
+			have = append(have, tunnel.Address{Link: k.names[index], Prefix: prefixOf(a), Altered: isAltered})
+		}
 	}
-	return have, err
+	return have, nil
 }
 
 func prefixOf(a netlink.Addr) netip.Prefix {

@@ -5,10 +5,11 @@ package kernel
 import (
 	"errors"
 	"fmt"
-	"syscall"
+	"net/netip"
+	"slices"
 
 	"github.com/vishvananda/netlink"
-	"github.com/vishvananda/netlink/nl"
+	"go4.org/netipx"
 	"golang.org/x/sys/unix"
 
 	"github.com/allod/allod/tunnel"
@@ -42,8 +43,55 @@ func (k *Kernel) linkByName(name string) (netlink.Link, error) {
 	return l, nil
 }
 
+// anyLink stands for the index of every link.
+const anyLink = 0
+
 func (k *Kernel) dumpAddresses() ([]netlink.Addr, error) {
-	return retryInterruptedDump(func() ([]netlink.Addr, error) { return k.nl.AddrList(nil, netlink.FAMILY_ALL) })
+	return k.dumpAddressesOf(anyLink, func(netip.Prefix) bool { return true })
+}
+
+// dumpAddressesOf returns those addresses of a link for which matters is true. The others cost no memory.
+func (k *Kernel) dumpAddressesOf(link int, matters func(netip.Prefix) bool) ([]netlink.Addr, error) {
+	// struct ifaddrmsg: family, length of the prefix, flags, scope, index of the link
+	filter := native.AppendUint32(make([]byte, 4), uint32(link))
+	return retryInterruptedDump(func() (all []netlink.Addr, err error) {
+		err = k.socket.dump(unix.RTM_GETADDR, filter, func(m message) {
+			a := netlink.Addr{Flags: int(m[2]), Scope: int(m[3]), LinkIndex: int(m[4:].uint32())}
+			var prefix, peer netip.Prefix
+			var local netip.Addr
+			for kind, value := range m.attributes(unix.SizeofIfAddrmsg) {
+				switch kind {
+				case unix.IFA_ADDRESS:
+					prefix = netip.PrefixFrom(value.addr(), int(m[1]))
+				case unix.IFA_LOCAL:
+					local = value.addr()
+				case unix.IFA_FLAGS:
+					a.Flags = int(value.uint32())
+				}
+			}
+			if local.IsValid() && local != prefix.Addr() { // then IFA_ADDRESS is the other end of the link
+				prefix, peer = netip.PrefixFrom(local, local.BitLen()), prefix
+			}
+			isOnLink := link == anyLink || link == a.LinkIndex
+			if !isOnLink || !prefix.IsValid() || !matters(prefix) {
+				return
+			}
+			a.IPNet = netipx.PrefixIPNet(prefix)
+			if peer.IsValid() {
+				a.Peer = netipx.PrefixIPNet(peer)
+			}
+			all = append(all, a)
+		})
+		return all, ignoreDeletedLink(err)
+	})
+}
+
+// ignoreDeletedLink lets the dump of a link that has just been deleted be empty.
+func ignoreDeletedLink(err error) error {
+	if errors.Is(err, unix.ENODEV) {
+		return nil
+	}
+	return err
 }
 
 func (k *Kernel) dumpRoutingRules() ([]netlink.Rule, error) {
@@ -73,45 +121,60 @@ func dumpRoutes[T any](k *Kernel, family int, filter netlink.Route, convert func
 	})
 }
 
-// neighbourMessage is a neighbour or an FDB entry.
-type neighbourMessage struct {
-	link      string
-	permanent bool
-	attrs     []syscall.NetlinkRouteAttr
+// neighbourEntry is a neighbour or an FDB entry.
+type neighbourEntry struct {
+	link        string
+	addr        netip.Addr
+	mac         tunnel.MAC
+	isPermanent bool
+	hasOwnPath  bool // an FDB entry has a port, a VNI or an interface of its own
 }
 
-// dumpNeighbours calls convert for the entries on Allod's links. The library's own dump drops the
-// port and the interface of an FDB entry.
-func dumpNeighbours[T any](k *Kernel, family uint8, convert func(neighbourMessage) (T, bool)) ([]T, error) {
-	return retryInterruptedDump(func() (all []T, err error) {
-		req := nl.NewNetlinkRequest(unix.RTM_GETNEIGH, unix.NLM_F_DUMP)
-		req.AddData(&netlink.Ndmsg{Family: family})
-		var parseErr error
-		err = req.ExecuteIter(unix.NETLINK_ROUTE, unix.RTM_NEWNEIGH, func(b []byte) bool {
-			// struct ndmsg: family, padding, index of the link, state, flags, type
-			index := int(nl.NativeEndian().Uint32(b[4:]))
-			state, flags := nl.NativeEndian().Uint16(b[8:]), b[10]
-			m := neighbourMessage{link: k.ownLinkName(index), permanent: state&unix.NUD_PERMANENT != 0}
-			isOfBridge := family == unix.AF_BRIDGE && flags&unix.NTF_SELF == 0
-			if m.link == "" || isOfBridge {
-				return true
-			}
-			m.attrs, parseErr = nl.ParseRouteAttr(b[unix.SizeofNdMsg:])
-			if entry, ok := convert(m); ok {
-				all = append(all, entry)
-			}
-			return parseErr == nil
+// dumpNeighbours calls convert for the entries on Allod's links, of which there are about size. The library's own dump
+// drops the port and the interface of an FDB entry.
+func dumpNeighbours[T any](k *Kernel, family uint8, size int, convert func(neighbourEntry) (T, bool)) (entries []T, err error) {
+	entries = slices.Grow(entries, size)
+	for _, index := range k.ownLinkIndexes() {
+		// struct ndmsg: family, padding, index of the link, state, flags, type
+		filter := make(message, unix.SizeofNdMsg)
+		filter[0] = family
+		if family == unix.AF_BRIDGE {
+			native.PutUint32(filter[4:], uint32(index))
+		} else {
+			filter = filter.withNumber(unix.NDA_IFINDEX, uint32(index))
+		}
+		before, link := entries, k.names[index]
+		entries, err = retryInterruptedDump(func() ([]T, error) {
+			all := before
+			err := k.socket.dump(unix.RTM_GETNEIGH, filter, func(m message) {
+				isOfBridge := family == unix.AF_BRIDGE && m[10]&unix.NTF_SELF == 0
+				if int(m[4:].uint32()) != index || isOfBridge {
+					return
+				}
+				if entry, ok := convert(neighbourEntryOf(link, m)); ok {
+					all = append(all, entry)
+				}
+			})
+			return all, ignoreDeletedLink(err)
 		})
-		return all, errors.Join(err, parseErr)
-	})
-}
-
-// attr returns the value of an attribute, or nil.
-func (m neighbourMessage) attr(kind uint16) []byte {
-	for _, a := range m.attrs {
-		if a.Attr.Type == kind {
-			return a.Value
+		if err != nil {
+			return nil, err
 		}
 	}
-	return nil
+	return entries, nil
+}
+
+func neighbourEntryOf(link string, m message) neighbourEntry {
+	e := neighbourEntry{link: link, isPermanent: native.Uint16(m[8:])&unix.NUD_PERMANENT != 0}
+	for kind, value := range m.attributes(unix.SizeofNdMsg) {
+		switch kind {
+		case unix.NDA_DST:
+			e.addr = value.addr().Unmap()
+		case unix.NDA_LLADDR:
+			e.mac = tunnel.MACFrom(value)
+		case unix.NDA_PORT, unix.NDA_VNI, unix.NDA_IFINDEX:
+			e.hasOwnPath = true
+		}
+	}
+	return e
 }

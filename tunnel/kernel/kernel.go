@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package kernel reads and writes Allod's objects in Linux: links, addresses, neighbours, peers and
-// routes by netlink, rules by nftables, and sysctls. It decides nothing, and never changes an object
+// Package kernel reads and writes Allod's objects in Linux: links, addresses, neighbours, peers, routes
+// and their nexthops by netlink, rules by nftables, and sysctls. It plans nothing, and never changes an object
 // without Allod's marks (see [tunnel.Protocol]), but for [Kernel.AnnounceGateway]. It runs no
 // program, because the image has none.
 //
@@ -29,26 +29,36 @@ type Kernel struct {
 	// strict lets the kernel filter dumps of routes, so foreign routes cost next to nothing (case
 	// T75). Some other calls of the library fail on such a socket.
 	strict     *netlink.Handle
+	socket     *socket
 	sysctlDir  string
 	wg         *wgctrl.Client             // nil until it is needed
-	names      map[int]string             // of all links, by index, as of the last Read
+	names      map[int]string             // of Allod's links as of the last Read, and of the others that were needed since
 	received   map[tunnel.PublicKey]int64 // the bytes from each peer, as of the last Read
 	paths      map[netip.Addr]tunnel.Path // to each peer, as of the last NarrowestPath
 	netfilter  *mdnetlink.Conn            // nil until it is needed
 	generation []byte                     // of nftables, as of the last HaveRulesChanged
+
+	gateways      gatewayTable
+	lastNexthopID uint32
+	lacksNexthops bool
 }
 
 var _ tunnel.Kernel = (*Kernel)(nil)
 
 // Open opens the sockets, which needs no privilege. sysctlDir is SysctlDir, or another mount of it.
 func Open(sysctlDir string) (*Kernel, error) {
-	k := &Kernel{sysctlDir: sysctlDir, names: map[int]string{}}
+	k := &Kernel{sysctlDir: sysctlDir, names: map[int]string{}, gateways: gatewayTable{}}
 	var err error
 	if k.nl, err = openHandle(); err != nil {
 		return nil, err
 	}
 	if k.strict, err = openHandle(); err != nil {
 		k.nl.Close()
+		return nil, err
+	}
+	if k.socket, err = openSocket(unix.NETLINK_ROUTE); err != nil {
+		k.nl.Close()
+		k.strict.Close()
 		return nil, err
 	}
 	_ = k.strict.SetStrictCheck(true) // before Linux 4.20 the library filters
@@ -71,13 +81,14 @@ func openHandle() (*netlink.Handle, error) {
 func (k *Kernel) Close() {
 	k.nl.Close()
 	k.strict.Close()
+	k.socket.close()
 	k.closeWireGuard()
 	if k.netfilter != nil {
 		_ = k.netfilter.Close()
 	}
 }
 
-// Read implements tunnel.Kernel.
+// Read implements tunnel.Kernel. If want has a link, Read also deletes the nexthop objects that no route needs.
 func (k *Kernel) Read(want tunnel.State) (tunnel.State, error) {
 	have := tunnel.State{Sysctls: k.readSysctls(want.Sysctls)}
 	have.Tables, have.Firewalls = readRules(want)
@@ -88,16 +99,16 @@ func (k *Kernel) Read(want tunnel.State) (tunnel.State, error) {
 	if have.Addresses, err = k.readAddresses(); err != nil {
 		return have, fmt.Errorf("read addresses: %w", err)
 	}
-	if have.FDB, err = k.readFDB(); err != nil {
+	if have.FDB, err = k.readFDB(len(want.FDB)); err != nil {
 		return have, fmt.Errorf("read FDB entries: %w", err)
 	}
-	if have.Neighbours, err = k.readNeighbours(); err != nil {
+	if have.Neighbours, err = k.readNeighbours(len(want.Neighbours)); err != nil {
 		return have, fmt.Errorf("read neighbours: %w", err)
 	}
 	if have.Peers, err = k.readWireGuard(have.Links, want); err != nil {
 		return have, fmt.Errorf("read WireGuard peers: %w", err)
 	}
-	if have.Routes, err = k.readRoutes(); err != nil {
+	if have.Routes, err = k.readRoutes(want); err != nil {
 		return have, fmt.Errorf("read routes: %w", err)
 	}
 	if have.RoutingRules, err = k.readRoutingRules(); err != nil {

@@ -3,8 +3,10 @@
 package kernel
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"slices"
 
@@ -23,30 +25,66 @@ func (k *Kernel) ownLinkName(index int) string {
 	return ""
 }
 
-// lookUpLink returns a link in the form that calls of the library need.
-func (k *Kernel) lookUpLink(name string) (*netlink.Device, error) {
-	for index, linkName := range k.names {
-		if linkName == name {
-			return &netlink.Device{LinkAttrs: netlink.LinkAttrs{Name: name, Index: index}}, nil
-		}
-	}
-	return nil, tunnel.ErrNoLink
+// ownLinkIndexes returns the indexes of Allod's links, in ascending order.
+func (k *Kernel) ownLinkIndexes() []int {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(k.names)), func(index int) bool { return k.ownLinkName(index) == "" })
 }
 
-// readLinks returns the links of Allod, and notes the names of all links in k.names. A wanted VXLAN link that
-// someone has renamed is returned under its wanted name and without an MTU, so that it is created again.
-func (k *Kernel) readLinks(want []tunnel.Link) (have []tunnel.Link, err error) {
-	all, err := k.dumpLinks()
+// linkName returns the name of any link, or "" if it does not exist.
+func (k *Kernel) linkName(index int) string {
+	name, isKnown := k.names[index]
+	if isKnown || index == 0 {
+		return name
+	}
+	if l, err := k.nl.LinkByIndex(index); err == nil {
+		name = l.Attrs().Name
+	}
+	k.names[index] = name
+	return name
+}
+
+// lookUpLink returns a link in the form that calls of the library need.
+func (k *Kernel) lookUpLink(name string) (*netlink.Device, error) {
+	index, err := k.linkIndex(name)
 	if err != nil {
 		return nil, err
 	}
-	clear(k.names)
-	for _, l := range all {
-		k.names[l.Attrs().Index] = l.Attrs().Name
-		if k.ownLinkName(l.Attrs().Index) == "" {
+	return &netlink.Device{LinkAttrs: netlink.LinkAttrs{Name: name, Index: index}}, nil
+}
+
+// linkIndex asks the kernel only for a foreign link, and only once after each Read.
+func (k *Kernel) linkIndex(name string) (int, error) {
+	for index, linkName := range k.names {
+		if linkName == name {
+			return index, nil
+		}
+	}
+	if tunnel.EncapOf(name) != tunnel.Direct {
+		return 0, tunnel.ErrNoLink
+	}
+	l, err := k.linkByName(name)
+	if l == nil {
+		return 0, cmp.Or(err, tunnel.ErrNoLink)
+	}
+	k.names[l.Attrs().Index] = name
+	return l.Attrs().Index, nil
+}
+
+// readLinks returns the links of Allod, and notes their names in k.names. It asks for each by its name, because a
+// dump would include the veths of all pods. A wanted VXLAN link that someone has renamed is returned under its wanted
+// name and without an MTU, so that it is created again.
+func (k *Kernel) readLinks(want []tunnel.Link) (have []tunnel.Link, err error) {
+	names := map[int]string{}
+	for _, name := range []string{tunnel.VXLANLink, tunnel.VXLANV6Link, tunnel.IPIPLink, tunnel.WireGuardLink} {
+		l, err := k.linkByName(name)
+		if err != nil {
+			return nil, err
+		}
+		if l == nil || l.Attrs().Name != name { // the kernel also finds a link by an alternative name
 			continue
 		}
-		inherited := slices.ContainsFunc(want, func(w tunnel.Link) bool { return w.Inherited && w.Name == l.Attrs().Name })
+		names[l.Attrs().Index] = name
+		inherited := slices.ContainsFunc(want, func(w tunnel.Link) bool { return w.Inherited && w.Name == name })
 		if v, ok := l.(*netlink.Vxlan); ok && inherited {
 			// Hide that the link is bound to an interface. It would be created again, and lose packets.
 			v.VtepDevIndex = 0
@@ -56,14 +94,22 @@ func (k *Kernel) readLinks(want []tunnel.Link) (have []tunnel.Link, err error) {
 		have = append(have, present)
 	}
 	for _, w := range want { // a renamed link holds the VNI, and is known by its MAC address
+		if w.Encap() != tunnel.VXLAN || slices.ContainsFunc(have, func(l tunnel.Link) bool { return l.Name == w.Name }) {
+			continue
+		}
+		all, err := k.dumpLinks()
+		if err != nil {
+			return nil, err
+		}
 		i := slices.IndexFunc(all, func(l netlink.Link) bool {
 			return l.Type() == "vxlan" && tunnel.MACFrom(l.Attrs().HardwareAddr) == w.MAC
 		})
-		if _, err := k.lookUpLink(w.Name); err != nil && i >= 0 {
+		if i >= 0 {
 			have = append(have, tunnel.Link{Name: w.Name})
-			k.names[all[i].Attrs().Index] = w.Name
+			names[all[i].Attrs().Index] = w.Name
 		}
 	}
+	k.names = names
 	return have, nil
 }
 
@@ -188,6 +234,7 @@ func (k *Kernel) removeLink(l tunnel.Link) error {
 	if err != nil {
 		return err
 	}
+	k.removeNexthopRoutes(l.Name)
 	delete(k.names, link.Index)
 	return k.nl.LinkDel(link)
 }

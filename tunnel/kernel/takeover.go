@@ -89,14 +89,15 @@ func (k *Kernel) routesOf(filter netlink.Route) ([]netlink.Route, error) {
 // gateway.
 func (k *Kernel) RemoveReplacedRoutes(networks []netip.Prefix) (removed int, err error) {
 	own, errOwn := k.routesOf(netlink.Route{Protocol: tunnel.Protocol})
-	const anyLink = 0
 	foreign, err := k.foreignRoutes(anyLink)
 	if err = errors.Join(errOwn, err); err != nil {
 		return 0, err
 	}
 	var b netipx.IPSetBuilder
 	for _, r := range own {
-		if dst, ok := netipx.FromStdIPNet(r.Dst); ok && r.Gw != nil {
+		// If nexthop_compat_mode is 0, a route with a nexthop object shows neither link nor gateway.
+		hasHiddenGateway := r.Type == unix.RTN_UNICAST && r.LinkIndex == 0 && r.MultiPath == nil
+		if dst, ok := netipx.FromStdIPNet(r.Dst); ok && (r.Gw != nil || hasHiddenGateway) {
 			b.AddPrefix(dst)
 		}
 	}

@@ -84,12 +84,15 @@ func (k *Kernel) readInterfaceAddresses() (have []tunnel.InterfaceAddress, err e
 // readInterfaces returns a Host with Underlay, Segments, Subnets and StrictRPFilter.
 func (k *Kernel) readInterfaces(addrs tunnel.Pair) (tunnel.Host, error) {
 	h := tunnel.Host{Underlay: tunnel.Underlay{Addrs: addrs}}
-	all, err := k.dumpAddresses()
+	isSubnet := func(p netip.Prefix) bool { return !p.IsSingleIP() && p.Addr().IsGlobalUnicast() }
+	all, err := k.dumpAddressesOf(anyLink, func(p netip.Prefix) bool { // this leaves out the addresses of the pods' veths
+		return isSubnet(p) || p.Contains(addrs.V4) || p.Addr() == addrs.V6
+	})
 	if err != nil {
 		return h, fmt.Errorf("read addresses: %w", err)
 	}
 	for _, a := range all {
-		if p := prefixOf(a); !p.IsSingleIP() && p.Addr().IsGlobalUnicast() {
+		if p := prefixOf(a); isSubnet(p) {
 			h.Subnets = append(h.Subnets, p)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"math"
 	"net/netip"
 	"slices"
 
@@ -18,7 +19,8 @@ import (
 )
 
 // Event names a link or an address that was created, changed or deleted, or a route of Allod or of a pod that
-// was deleted. The zero Event says that events were lost (case T63).
+// was deleted. The zero Event says that events were lost (case T63), or that another program has deleted or
+// replaced a nexthop object of Allod. The kernel sends no events for the routes that it deletes with a nexthop.
 type Event struct {
 	Link  string
 	Addr  netip.Addr
@@ -35,7 +37,7 @@ func (e Event) Concerns(h tunnel.Host) bool {
 		return slices.Contains(h.Addrs.All(), e.Addr)
 	}
 	switch e.Link {
-	case "", h.NIC, h.Path.NIC: // an event without a link is about a route, or says that events were lost
+	case "", h.NIC, h.Path.NIC: // an event without a link is about a route or a nexthop, or says that events were lost
 		return true
 	}
 	isTunnel := tunnel.EncapOf(e.Link) != tunnel.Direct
@@ -50,6 +52,8 @@ func Watch(ctx context.Context, changed func(Event)) error {
 		return fmt.Errorf("watch links: %w", err)
 	}
 	defer conn.Close()
+	_ = conn.JoinGroup(unix.RTNLGRP_NEXTHOP) // Linux before 5.3 has no nexthop objects
+	dropAdditions(conn)
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	for {
 		messages, err := conn.Receive()
@@ -68,6 +72,10 @@ func Watch(ctx context.Context, changed func(Event)) error {
 				if e, matters := deletedRouteOf(m); matters {
 					changed(e)
 				}
+			case unix.RTM_NEWNEXTHOP, unix.RTM_DELNEXTHOP:
+				if isNexthopDrift(m) {
+					changed(Event{})
+				}
 			default:
 				changed(eventOf(m))
 			}
@@ -75,9 +83,40 @@ func Watch(ctx context.Context, changed func(Event)) error {
 	}
 }
 
+// dropAdditions makes the kernel drop the events for new routes and new nexthops. A first sync causes tens of thousands,
+// which would overflow the socket. If the filter cannot be set, Watch ignores those events itself.
+func dropAdditions(conn *netlink.Conn) {
+	const typeOffset, flagsOffset = 4, 6 // in struct nlmsghdr
+	const load, jump = unix.BPF_LD | unix.BPF_H | unix.BPF_ABS, unix.BPF_JMP | unix.BPF_K
+	asLoaded := func(v uint16) uint32 { return uint32(binary.BigEndian.Uint16(native.AppendUint16(nil, v))) }
+	program := []unix.SockFilter{ // Jt and Jf are the numbers of instructions to skip
+		{Code: load, K: typeOffset},
+		{Code: jump | unix.BPF_JEQ, K: asLoaded(unix.RTM_NEWROUTE), Jt: 3},
+		{Code: jump | unix.BPF_JEQ, K: asLoaded(unix.RTM_NEWNEXTHOP), Jf: 3},
+		{Code: load, K: flagsOffset},
+		{Code: jump | unix.BPF_JSET, K: asLoaded(unix.NLM_F_REPLACE), Jt: 1},
+		{Code: unix.BPF_RET, K: 0},              // drop
+		{Code: unix.BPF_RET, K: math.MaxUint32}, // keep
+	}
+	if raw, err := conn.SyscallConn(); err == nil {
+		_ = raw.Control(func(fd uintptr) {
+			_ = unix.SetsockoptSockFprog(int(fd), unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: uint16(len(program)), Filter: &program[0]})
+		})
+	}
+}
+
+// isNexthopDrift reports whether another program has deleted or replaced a nexthop of Allod. An event has the flags
+// and the sequence number of its request. Allod never replaces a nexthop, and marks its deletions, see removeNexthop.
+func isNexthopDrift(m netlink.Message) bool {
+	n, isOwn := nexthopOf(m.Data)
+	if m.Header.Type == unix.RTM_DELNEXTHOP {
+		return isOwn && m.Header.Sequence != n.id
+	}
+	return m.Header.Flags&unix.NLM_F_REPLACE != 0 && isInNexthopIDRange(n.id) // the protocol is already the new one
+}
+
 // deletedRouteOf returns the event for a route that has Allod's protocol, or looks like that of a pod.
 func deletedRouteOf(m netlink.Message) (e Event, matters bool) {
-	const lengthOffset, tableOffset, protocolOffset = 1, 4, 5 // in struct rtmsg
 	if len(m.Data) < unix.SizeofRtMsg {
 		return e, false
 	}
@@ -85,12 +124,12 @@ func deletedRouteOf(m netlink.Message) (e Event, matters bool) {
 	if err != nil {
 		return e, false
 	}
-	dst := netip.PrefixFrom(addrOf(attrs[unix.RTA_DST].Value), int(m.Data[lengthOffset]))
-	if m.Data[protocolOffset] == tunnel.Protocol {
+	dst := netip.PrefixFrom(addrOf(attrs[unix.RTA_DST].Value), int(m.Data[routeDstBits]))
+	if m.Data[routeProtocol] == tunnel.Protocol {
 		return Event{Route: dst}, dst.IsValid()
 	}
 	link, gateway := attrs[unix.RTA_OIF].Value, attrs[unix.RTA_GATEWAY].Value
-	isOfMainPlugin := m.Data[protocolOffset] == unix.RTPROT_BOOT && m.Data[tableOffset] == unix.RT_TABLE_MAIN
+	isOfMainPlugin := m.Data[routeProtocol] == unix.RTPROT_BOOT && m.Data[routeTable] == unix.RT_TABLE_MAIN
 	isToNeighbour := dst.IsSingleIP() && link != nil && gateway == nil
 	if !isOfMainPlugin || !isToNeighbour {
 		return e, false

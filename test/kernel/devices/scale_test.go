@@ -3,6 +3,7 @@
 package devices
 
 import (
+	"context"
 	"flag"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -22,3 +23,8 @@ var _ = DescribeTable("remote nodes cost calls only for their changes:",
 	Entry("WireGuard Required, dual stack", tunneltest.Required, 2, machine.Costs{Node: 1, Prefix: 2, Handshake: 1}),
 	Entry("WireGuard Preferred beside VXLAN, dual stack", tunneltest.Preferred, 2, machine.Costs{Node: 4, Prefix: 2, Handshake: 2}),
 )
+
+// test/netns/kernel has the other specs of nexthop objects.
+var _ = It("IPIP routes with nexthop objects lose no packet in an upgrade and a downgrade", func(ctx context.Context) {
+	machine.ExpectNexthopsToCarry(ctx, tunneltest.IPIP)
+})

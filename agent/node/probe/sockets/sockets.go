@@ -52,6 +52,11 @@ func (Wire) LookUpRoute(from, to netip.Addr) (probe.Route, error) {
 	if len(r.MultiPath) > 0 {
 		r.LinkIndex, r.Gw = r.MultiPath[0].LinkIndex, r.MultiPath[0].Gw
 	}
+	if r.LinkIndex == 0 { // if nexthop_compat_mode is 0, only the path of a packet shows what a nexthop object contains
+		if paths, _ := netlink.RouteGetWithOptions(to.AsSlice(), &netlink.RouteGetOptions{SrcAddr: from.AsSlice()}); len(paths) > 0 {
+			r.LinkIndex, r.Gw = paths[0].LinkIndex, paths[0].Gw
+		}
+	}
 	link, err := netlink.LinkByIndex(r.LinkIndex)
 	if err != nil {
 		return probe.Route{}, fmt.Errorf("read the interface of the route to %s: %w", to, err)
