@@ -23,7 +23,7 @@ import (
 var update = flag.Bool("update", false, "rewrite docs/design/dependencies/*.txt")
 
 // maxPlugin is the largest size of bin/allod in bytes. It is executed for every pod.
-const maxPlugin = 10 << 20
+const maxPlugin = 8 << 20
 
 // binaries has the packages of the binaries, with their names in the Makefile.
 var binaries = map[string]string{"cni/allod": "allod", "agent/allod-agent": "allod-agent", "agent/kubectl-allod": "kubectl-allod"}
