@@ -140,6 +140,8 @@ func (a *assigner) readAffinities(ctx context.Context, isServed func(*assigner, 
 	}
 	if q.Owner.IsZero() {
 		a.allAffinities, a.hasAllAffinities = list, true
+	} else {
+		a.host.affinities = make([]affinityEntry, 0, len(list))
 	}
 	for _, e := range list {
 		if e.Key.Owner == a.host.home {

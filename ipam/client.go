@@ -74,6 +74,7 @@ type Client struct {
 	soleHost       bool
 	commits        *groupCommitter
 	turns          *turns // nil without a cache
+	demand         demand
 	guard          *Guard
 	inUse          InUseFunc
 	nodesLacking   func(context.Context, pool.Feature) ([]string, error)

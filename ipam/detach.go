@@ -43,7 +43,8 @@ func (c *Client) Detach(ctx context.Context, r DetachRequest) ([]netip.Addr, err
 			}
 			return s.Holds(r.Attachment) || (isAdopted(s.Active) && s.Handle == WorkloadHandle(r.Namespace, r.Pod))
 		},
-		cleared: func(o block.Owner) bool { return o.Attachment() == r.Attachment || isAdopted(o) },
+		cleared:  func(o block.Owner) bool { return o.Attachment() == r.Attachment || isAdopted(o) },
+		mayMatch: func(b block.Block) bool { return b.HasOwner("", r.ContainerID, r.PodUID) },
 	}
 	q := c.queryForNode(r.Node)
 	if c.hasCache() && q.Node != "" {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -36,13 +37,12 @@ func (c *Client) AttachmentIPs(ctx context.Context, a block.Attachment, node str
 // SandboxHas reports whether an interface of a sandbox on a node has an address, of any network. In
 // the node agent this costs no call, because memory has every allocation of the node.
 func (c *Client) SandboxHas(ctx context.Context, node, containerID, ifName string) (bool, error) {
-	q := c.queryForNode(node)
-	q.MayBeStale = c.hasCache()
-	isSandbox := func(o block.Owner) bool {
-		return containerID != "" && o.ContainerID == containerID && o.IfName == ifName
-	}
-	got, err := c.assignmentsWhere(ctx, q, func(s block.Slot) bool { return isSandbox(s.Active) || isSandbox(s.Alternate) })
-	return len(got) > 0, err
+	list, err := c.listHostBlocks(ctx, node, c.hasCache())
+	isSandbox := func(o block.Owner) bool { return o.ContainerID == containerID && o.IfName == ifName }
+	match := func(s block.Slot) bool { return isSandbox(s.Active) || isSandbox(s.Alternate) }
+	return slices.ContainsFunc(list, func(e blockEntry) bool {
+		return e.Value.HasOwner("", containerID, "") && len(assignmentsIn(e, match)) > 0
+	}), err
 }
 
 // Holding is an allocated address with its record.
@@ -63,25 +63,50 @@ func (c *Client) OwnHoldings(ctx context.Context, node string) ([]Holding, error
 	return c.hostHoldings(ctx, node, c.hasCache())
 }
 
+// HasOwnHolding reports whether match accepts the record of one of the addresses that OwnHoldings would return.
+// It stops at the first, and copies none of the others.
+func (c *Client) HasOwnHolding(ctx context.Context, node string, match func(block.Slot) bool) (bool, error) {
+	list, err := c.listHostBlocks(ctx, node, c.hasCache())
+	for _, e := range list {
+		for _, s := range e.Value.All() {
+			if isHeldOn(s, node) && match(s) {
+				return true, nil
+			}
+		}
+	}
+	return false, err
+}
+
 func (c *Client) hostHoldings(ctx context.Context, node string, cached bool) ([]Holding, error) {
+	list, err := c.listHostBlocks(ctx, node, cached)
+	var out []Holding
+	for _, e := range list {
+		out = append(out, HoldingsIn(e, node)...)
+	}
+	return out, err
+}
+
+// listHostBlocks returns the blocks that belong to a node or have one of its addresses, or none and an error.
+func (c *Client) listHostBlocks(ctx context.Context, node string, cached bool) ([]blockEntry, error) {
 	q := c.queryForNode(node)
 	q.MayBeStale = cached
 	list, err := c.store.Blocks.List(ctx, q)
 	if err != nil {
 		return nil, fmt.Errorf("list blocks of node %s: %w", node, err)
 	}
-	var out []Holding
-	for _, e := range list {
-		out = append(out, HoldingsIn(e, node)...)
-	}
-	return out, nil
+	return list, nil
+}
+
+// isHeldOn reports whether s is allocated to a known owner on the node.
+func isHeldOn(s block.Slot, node string) bool {
+	return s.State == block.Allocated && !s.Unknown() && (s.Active.Node == node || s.Alternate.Node == node)
 }
 
 // HoldingsIn returns the addresses of one block that are allocated for a node.
 func HoldingsIn(e datastore.Entry[netip.Prefix, block.Block], node string) []Holding {
 	var out []Holding
 	for a, s := range e.Value.All() {
-		if s.State == block.Allocated && !s.Unknown() && (s.Active.Node == node || s.Alternate.Node == node) {
+		if isHeldOn(s, node) {
 			out = append(out, Holding{Addr: a, Attributes: Attributes{Slot: s, Block: e.Key, BlockUID: e.UID}})
 		}
 	}

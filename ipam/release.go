@@ -160,6 +160,8 @@ type releaseFilter struct {
 	// cleared, unless nil, selects sandboxes to remove from the records of sticky and VM addresses. These
 	// addresses stay allocated.
 	cleared func(block.Owner) bool
+	// mayMatch, unless nil, returns false for blocks in which the other two select nothing. It only saves time.
+	mayMatch func(block.Block) bool
 }
 
 // apply releases the addresses of b that f.released selects, and removes the sandboxes that f.cleared
@@ -196,6 +198,9 @@ func (f releaseFilter) apply(b, listed block.Block, now time.Time) (next block.B
 
 // matches reports whether f selects anything in b.
 func (f releaseFilter) matches(b block.Block, now time.Time) bool {
+	if f.mayMatch != nil && !f.mayMatch(b) {
+		return false
+	}
 	_, _, changed := f.apply(b, b, now) // no allocation is too new, because b is its own listed state
 	return changed
 }

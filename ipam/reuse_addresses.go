@@ -133,8 +133,15 @@ func (a *assigner) hasEnoughHoldings(w familyRequest) bool {
 // Among the owner's the newest come first, because the runtime was told of those. An older one can exist if
 // a plugin process died and its write arrived after the next ADD had read the block.
 func (a *assigner) findHoldings() []holding {
+	handle := a.req.Handle
+	if a.isForSandbox() {
+		handle = "" // isSameOwner does not compare it
+	}
 	var ours, stale []holding
 	for _, e := range a.host.blocks {
+		if !e.Value.HasOwner(handle, a.req.Owner.ContainerID, a.req.Owner.PodUID) {
+			continue
+		}
 		for addr, s := range e.Value.All() {
 			if s.State != block.Allocated || s.Unknown() {
 				continue
@@ -157,9 +164,14 @@ func (a *assigner) findHoldings() []holding {
 	return append(ours, stale...)
 }
 
+// isForSandbox reports whether the owner of the request is known by its attachment, and not by its handle.
+func (a *assigner) isForSandbox() bool {
+	return a.req.Type.EndsWithSandbox() && a.req.Owner.ContainerID != ""
+}
+
 // isSameOwner reports whether s belongs to the owner of the request.
 func (a *assigner) isSameOwner(s block.Slot) bool {
-	if a.req.Type.EndsWithSandbox() && a.req.Owner.ContainerID != "" {
+	if a.isForSandbox() {
 		return s.Holds(a.req.Owner.Attachment())
 	}
 	anyInterface := a.req.sticky != nil && a.req.Owner.Keeper.IsClaim() // an IPAMClaim stands for one interface, whatever its name

@@ -185,27 +185,6 @@ func (s *search) selectedPool(cidr netip.Prefix) (pool.Pool, bool) {
 	return pool.Pool{}, false
 }
 
-// takeFromOwnBlocks takes from the blocks that this host has, in the order of the pools and ranges.
-func (s *search) takeFromOwnBlocks(ctx context.Context) error {
-	for _, p := range s.sel.InOrderOf(s.want.pools) {
-		for _, e := range slices.Clone(s.host.blocks) {
-			if s.need == 0 {
-				return nil
-			}
-			if !s.host.hasAcquired(e) || !p.HasBlock(e.Key) {
-				continue
-			}
-			if err := s.takeFromBlock(ctx, p, e, s.isOwnBlock); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
-// isOwnBlock reports whether b names the host.
-func (s *search) isOwnBlock(b block.Block) bool { return b.Affinity == s.host.home }
-
 // takeFromBlock takes addresses from a block that exists. allowed is asked before each attempt whether the
 // host may still take from the block; it must be pure. It is no error if the block is gone, was replaced,
 // or has no address for the request.

@@ -97,8 +97,9 @@ func (s *Service) findUncheckedPools(ctx context.Context, network string, pools 
 	if len(overlapping) == 0 {
 		return nil, nil
 	}
-	held, err := s.Router.Open(s.AddressSpace).Client.OwnHoldings(ctx, s.Node.Name)
-	if err != nil || slices.ContainsFunc(held, func(h ipam.Holding) bool { return isOnNetwork(h.Slot, network) }) {
+	client := s.Router.Open(s.AddressSpace).Client
+	hasAddress, err := client.HasOwnHolding(ctx, s.Node.Name, func(slot block.Slot) bool { return isOnNetwork(slot, network) })
+	if err != nil || hasAddress {
 		return nil, err
 	}
 	return overlapping, nil

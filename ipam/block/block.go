@@ -179,6 +179,25 @@ func (b Block) All() iter.Seq2[netip.Addr, Slot] {
 	}
 }
 
+// HasOwner reports whether an allocation of b has this handle, or an owner with this container ID or pod UID. An
+// empty argument matches nothing. Unlike a loop over All it copies no slot, so it is the cheap way to skip the
+// blocks that have nothing of one owner.
+func (b Block) HasOwner(h HandleID, containerID, podUID string) bool {
+	isNamed := func(o *Owner) bool {
+		return (containerID != "" && o.ContainerID == containerID) || (podUID != "" && o.PodUID == podUID)
+	}
+	for _, s := range b.slots {
+		if s == nil || s.State != Allocated {
+			continue
+		}
+		hasHandle := h != "" && s.Handle == h
+		if hasHandle || isNamed(&s.Active) || isNamed(&s.Alternate) {
+			return true
+		}
+	}
+	return false
+}
+
 // Free yields the free addresses, longest free first.
 func (b Block) Free() iter.Seq[netip.Addr] {
 	return func(yield func(netip.Addr) bool) {
