@@ -38,7 +38,7 @@ type blocks struct {
 	clock         uint64 // number of changes to the cache: an answer to an earlier request is ignored
 	cached        map[netip.Prefix]cachedBlock
 	complete      bool                 // cached has every allocation of the node
-	listedAt      time.Time            // start of the last list of all blocks that succeeded
+	comparedAt    time.Time            // start of the last read of all blocks that succeeded
 	invalidations uint64               // number of calls of invalidate
 	updating      map[netip.Prefix]int // number of this node's updates without an answer yet
 
@@ -126,15 +126,20 @@ func (t *blocks) cachedList() (out []blockEntry, ok bool) {
 	if !t.complete {
 		return nil, false
 	}
-	for _, known := range t.cached {
+	var cidrs []netip.Prefix // entries are large, so their keys are sorted instead
+	for cidr, known := range t.cached {
 		if known.status.isDoubtful() {
 			return nil, false
 		}
 		if !known.unused {
-			out = append(out, known.entry)
+			cidrs = append(cidrs, cidr)
 		}
 	}
-	slices.SortFunc(out, func(x, y blockEntry) int { return x.Key.Compare(y.Key) })
+	slices.SortFunc(cidrs, netip.Prefix.Compare)
+	out = slices.Grow(out, len(cidrs))
+	for _, cidr := range cidrs {
+		out = append(out, t.cached[cidr].entry)
+	}
 	return out, true
 }
 
@@ -220,13 +225,11 @@ func (t *blocks) listAll(ctx context.Context) ([]blockEntry, error) {
 			list = append(list, e)
 		}
 	}
+	t.noteCompared(startedAt)
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.invalidations == invalidationsBefore {
 		t.complete = true
-	}
-	if startedAt.After(t.listedAt) {
-		t.listedAt = startedAt
 	}
 	return list, nil
 }

@@ -19,5 +19,6 @@
 // The store may have been restored from a backup if a block with allocations of the node is
 // read again and has a lower sequence or another UID, or does not exist. Then the cache calls
 // Options.Forgot. It also reads the blocks soon after a watch was interrupted. Then a missing
-// allocation is another sign, unless the allocation was just released.
+// allocation is another sign, unless the allocation was just released. Without any cause it
+// reads the blocks at intervals, by name; see [Store.Reread].
 package warm

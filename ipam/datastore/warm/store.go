@@ -45,7 +45,7 @@ type Options struct {
 	// Vanished, unless nil, is called when another node has lost a confirmed affinity without
 	// releasing it.
 	Vanished func(cidr netip.Prefix)
-	// Relisted, unless nil, is called after the cache has listed the node's blocks without a
+	// Relisted, unless nil, is called after the cache has read the node's blocks without a
 	// request. SawPool, Vanished and Relisted must not block.
 	Relisted func(context.Context)
 }
@@ -112,6 +112,8 @@ func New(s datastore.Store, node string, o Options) *Store {
 	w.attachObservers(o)
 	w.affinities.selects = selectsAffinity
 	own := block.Host(node)
+	w.affinities.isOwn = func(k datastore.AffinityKey) bool { return k.Owner == own }
+	w.affinities.selectsOnlyOwn = func(q datastore.Query) bool { return q.Owner == own }
 	w.affinities.trim = func(e *datastore.Entry[datastore.AffinityKey, datastore.Affinity]) {
 		if e.Key.Owner != own { // this node does not write affinities of others
 			e.Origin = nil
@@ -161,13 +163,13 @@ func (s *Store) LastSeen() []datastore.Entry[netip.Prefix, block.Block] {
 	return out
 }
 
-// ReadAt returns the start of the last list that compared the node's blocks with the cache. Whatever the
+// ReadAt returns the start of the last read that compared all blocks of the node with the cache. Whatever the
 // store had lost before that time has been reported to Options.Forgot. The time is zero before the first
-// list.
+// such read.
 func (s *Store) ReadAt() time.Time {
 	s.blocks.mu.Lock()
 	defer s.blocks.mu.Unlock()
-	return s.blocks.listedAt
+	return s.blocks.comparedAt
 }
 
 // Invalidate must be called after another process of the node may have written. The cache then
@@ -195,7 +197,7 @@ func (s *Store) onResync() {
 }
 
 const (
-	// relistEvery is the shortest interval between two lists of the node's blocks without a
+	// relistEvery is the shortest interval between two checks of the node's blocks without a
 	// cause. So a node without requests also notices a restored store.
 	relistEvery = 10 * time.Minute
 	// resyncPause is the pause after the first watch has started again. The other watches can start
@@ -207,10 +209,11 @@ const (
 	relistTimeout                     = 20 * time.Second
 )
 
-// runRelists lists the node's blocks at intervals, after another writer has changed an affinity of the
-// node, and soon after a watch was interrupted. The store may have been restored, and may then show
+// runRelists checks the node's blocks at intervals. It lists them after another writer has changed an affinity
+// of the node, and soon after a watch was interrupted. The store may have been restored, and may then show
 // addresses as free that are in use on this node (case D11).
 func (s *Store) runRelists(ctx context.Context) error {
+	var schedule checkSchedule
 	for {
 		interrupted := false
 		select {
@@ -222,7 +225,7 @@ func (s *Store) runRelists(ctx context.Context) error {
 			}
 		case <-s.disturbed:
 		case <-time.After(relistEvery + rand.N(relistEvery/2)):
-			s.blocks.invalidate()
+			s.checkBlocks(ctx, &schedule)
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}

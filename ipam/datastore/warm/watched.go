@@ -23,11 +23,17 @@ type watched[K comparable, V any] struct {
 	// returns true if the node's blocks must be listed again. See notifyObserver.
 	observe    func(before datastore.Entry[K, V], c datastore.Change[K, V]) (needsRelist bool)
 	keyChanged func(K) // is called under mu with each key whose entry may have changed
+	// isOwn and selectsOnlyOwn, unless nil, recognise the node's own objects and the queries for them. Each ADD
+	// makes such a query, which must not look at the objects of all nodes.
+	isOwn          func(K) bool
+	selectsOnlyOwn func(datastore.Query) bool
 
 	mu     sync.Mutex
 	items  map[K]datastore.Entry[K, V]
 	next   map[K]datastore.Entry[K, V] // the new copy while a watch starts
 	synced chan struct{}               // closed when items is complete for the first time
+	// ownKeys has the keys of all own objects in items and next, and may have more.
+	ownKeys map[K]bool
 	// deleted has the last revision, by UID, of each object that this node has deleted. A watch
 	// can still yield earlier changes of these objects. An entry is removed when the watch
 	// yields the deletion, or starts again.
@@ -35,7 +41,10 @@ type watched[K comparable, V any] struct {
 }
 
 func newWatched[K comparable, V any](t datastore.Table[K, V], order func(x, y K) int) *watched[K, V] {
-	return &watched[K, V]{Table: t, order: order, keyChanged: func(K) {}, synced: make(chan struct{}), deleted: make(map[string]datastore.Rev)}
+	return &watched[K, V]{
+		Table: t, order: order, keyChanged: func(K) {}, synced: make(chan struct{}),
+		ownKeys: make(map[K]bool), deleted: make(map[string]datastore.Rev),
+	}
 }
 
 // List implements datastore.Table.
@@ -46,13 +55,22 @@ func (t *watched[K, V]) List(ctx context.Context, q datastore.Query) ([]datastor
 		return t.Table.List(ctx, q)
 	}
 	defer t.mu.Unlock()
-	var out []datastore.Entry[K, V]
-	for _, e := range t.items {
-		if t.selects == nil || t.selects(q, e) {
-			out = append(out, e)
+	candidates := maps.Keys(t.items)
+	if t.selectsOnlyOwn != nil && t.selectsOnlyOwn(q) {
+		candidates = maps.Keys(t.ownKeys)
+	}
+	var keys []K // entries are large, so their keys are sorted instead
+	for key := range candidates {
+		e, ok := t.items[key]
+		if ok && (t.selects == nil || t.selects(q, e)) {
+			keys = append(keys, key)
 		}
 	}
-	slices.SortFunc(out, func(x, y datastore.Entry[K, V]) int { return t.order(x.Key, y.Key) })
+	slices.SortFunc(keys, t.order)
+	out := slices.Grow([]datastore.Entry[K, V](nil), len(keys))
+	for _, key := range keys {
+		out = append(out, t.items[key])
+	}
 	return out, nil
 }
 
@@ -117,6 +135,9 @@ func (t *watched[K, V]) addIfNewer(m map[K]datastore.Entry[K, V], e datastore.En
 		t.keyChanged(e.Key)
 	}
 	m[e.Key] = e
+	if t.isOwn != nil && t.isOwn(e.Key) {
+		t.ownKeys[e.Key] = true
+	}
 }
 
 // remove deletes e from the present copy and from the next one. The caller holds t.mu.
@@ -126,6 +147,11 @@ func (t *watched[K, V]) remove(e datastore.Entry[K, V]) {
 			delete(m, e.Key)
 			t.keyChanged(e.Key)
 		}
+	}
+	_, isInItems := t.items[e.Key]
+	_, isInNext := t.next[e.Key]
+	if !isInItems && !isInNext {
+		delete(t.ownKeys, e.Key)
 	}
 }
 
