@@ -1,29 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build linux
+
 package direct
 
 import (
 	"fmt"
-	"net"
 	"net/netip"
-	"slices"
+
+	"github.com/allod/allod/cni/linkaddr"
 )
 
 // HostAddrs returns the addresses of all interfaces of this host, sorted and without duplicates.
 // With ptp the host has many interfaces with the gateway's address, one for each container.
 func HostAddrs() ([]netip.Addr, error) {
-	addrs, err := net.InterfaceAddrs()
+	addrs, err := linkaddr.ListHost()
 	if err != nil {
-		return nil, fmt.Errorf("list the addresses of this host: %w", err)
+		return nil, fmt.Errorf("read the interfaces of this host: %w", err)
 	}
-	out := make([]netip.Addr, 0, len(addrs))
-	for _, a := range addrs {
-		if n, ok := a.(*net.IPNet); ok {
-			if ip, ok := netip.AddrFromSlice(n.IP); ok {
-				out = append(out, ip.Unmap())
-			}
-		}
-	}
-	slices.SortFunc(out, netip.Addr.Compare)
-	return slices.Compact(out), nil
+	return addrs, nil
 }

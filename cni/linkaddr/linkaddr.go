@@ -2,7 +2,7 @@
 
 //go:build linux
 
-// Package linkaddr reads the IP addresses of a link, and changes the prefix length of one while it is in use.
+// Package linkaddr reads the IP addresses of links, and changes the prefix length of one while it is in use.
 // It knows no pools, and takes no lock. It writes its few netlink messages itself, because the size of the
 // plugin is limited.
 package linkaddr

@@ -81,20 +81,11 @@ func encodeTemporaryRoute(index uint32, subnet netip.Prefix) []byte {
 
 // decodeAddress returns the address in m, if m announces an address of the link with this index.
 func decodeAddress(m syscall.NetlinkMessage, index uint32) (netip.Prefix, bool) {
-	if m.Header.Type != unix.RTM_NEWADDR || len(m.Data) < unix.SizeofIfAddrmsg {
+	a, ok := decodeAssignment(m)
+	if !ok || m.Header.Type != unix.RTM_NEWADDR || a.link != index {
 		return netip.Prefix{}, false
 	}
-	if binary.NativeEndian.Uint32(m.Data[4:]) != index {
-		return netip.Prefix{}, false
-	}
-	attributes, _ := syscall.ParseNetlinkRouteAttr(&m) // A malformed message has none.
-	for _, a := range attributes {
-		if a.Attr.Type == unix.IFA_ADDRESS {
-			ip, ok := netip.AddrFromSlice(a.Value)
-			return netip.PrefixFrom(ip, int(m.Data[1])), ok
-		}
-	}
-	return netip.Prefix{}, false
+	return netip.PrefixFrom(a.peer, int(a.bits)), a.peer.IsValid()
 }
 
 // findLinkIndex asks for one link. net.InterfaceByName would list all, and a node has one for each pod.
@@ -114,30 +105,43 @@ func findLinkIndex(link string) (uint32, error) {
 	return request.Uint32(), nil
 }
 
-// listAddresses repeats a dump that the kernel marks as interrupted, because it may lack addresses.
-func listAddresses(index uint32) ([]netip.Prefix, error) {
+// dumpAddresses returns the addresses of all links. It repeats a dump that the kernel marks as interrupted, because
+// it may lack addresses. If all are interrupted, it returns their messages together, and isComplete is false.
+func dumpAddresses() (messages []syscall.NetlinkMessage, isComplete bool, err error) {
 	isInterrupted := func(m syscall.NetlinkMessage) bool { return m.Header.Flags&unix.NLM_F_DUMP_INTR != 0 }
 	for range maxDumps {
 		dump, err := syscall.NetlinkRIB(unix.RTM_GETADDR, unix.AF_UNSPEC)
 		if err != nil {
-			return nil, fmt.Errorf("list addresses: %w", err)
+			return nil, false, fmt.Errorf("list addresses: %w", err)
 		}
-		messages, err := syscall.ParseNetlinkMessage(dump)
+		latest, err := syscall.ParseNetlinkMessage(dump)
 		if err != nil {
-			return nil, fmt.Errorf("list addresses: %w", err)
+			return nil, false, fmt.Errorf("list addresses: %w", err)
 		}
-		if slices.ContainsFunc(messages, isInterrupted) {
-			continue
+		if !slices.ContainsFunc(latest, isInterrupted) {
+			return latest, true, nil
 		}
-		var addrs []netip.Prefix
-		for _, m := range messages {
-			if a, ok := decodeAddress(m, index); ok {
-				addrs = append(addrs, a)
-			}
-		}
-		return addrs, nil
+		messages = append(messages, latest...)
 	}
-	return nil, errors.New("list addresses: they keep changing")
+	return messages, false, nil
+}
+
+// listAddresses returns the addresses of one link.
+func listAddresses(index uint32) ([]netip.Prefix, error) {
+	messages, isComplete, err := dumpAddresses()
+	if err != nil {
+		return nil, err
+	}
+	if !isComplete {
+		return nil, errors.New("list addresses: they keep changing")
+	}
+	var addrs []netip.Prefix
+	for _, m := range messages {
+		if a, ok := decodeAddress(m, index); ok {
+			addrs = append(addrs, a)
+		}
+	}
+	return addrs, nil
 }
 
 // addIPv6AndWait adds the address p, which body encodes, and waits until the kernel announces it. The kernel

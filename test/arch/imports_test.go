@@ -67,7 +67,7 @@ var layers = []layer{
 	{pkg: "cni/direct/delqueue", own: []string{"cni/internal/agentapi", "ipam", "ipam/backoff", "ipam/datastore", "ipam/datastore/filelock", "ipam/wake"}, libs: []string{"github.com/google/renameio/v2", "golang.org/x/sys/unix"}},
 	{pkg: "cni/direct/journal", own: []string{"cni/internal/agentapi", "ipam", "ipam/block", "ipam/plaintext"}},
 	{pkg: "cni/direct/containers", libs: []string{"golang.org/x/sync/errgroup", "golang.org/x/sys/unix"}},
-	{pkg: "cni/direct", own: append([]string{"cni/internal/agentapi", "cni/direct/containers", "cni/direct/delqueue", "cni/direct/journal", "cni/plugin", "ipam", "ipam/datastore/boltstore", "ipam/datastore/filelock", "ipam/datastore/kv", "ipam/plaintext"}, domain...)},
+	{pkg: "cni/direct", own: append([]string{"cni/internal/agentapi", "cni/direct/containers", "cni/direct/delqueue", "cni/direct/journal", "cni/linkaddr", "cni/plugin", "ipam", "ipam/datastore/boltstore", "ipam/datastore/filelock", "ipam/datastore/kv", "ipam/plaintext"}, domain...)},
 	{pkg: "cni/allod", own: []string{"cni/internal/agentapi", "cni/direct", "cni/plugin"}, libs: []string{"github.com/containernetworking/cni/...", "golang.org/x/sys/unix"}},
 
 	{pkg: "tunnel", own: append([]string{"ipam/datastore/v1alpha1"}, domain...), libs: []string{"go4.org/netipx", "k8s.io/apimachinery/..."}},
@@ -76,7 +76,7 @@ var layers = []layer{
 
 	{pkg: "install", libs: []string{"github.com/google/renameio/v2"}},
 	{pkg: "agent/loadbalancer/plan", own: append([]string{"agent/annotation", "ipam"}, domain...)},
-	{pkg: "agent/...", own: []string{"agent/...", "cni/agentapi", "cni/direct/...", "cni/plugin", "gc/...", "install", "ipam/...", "tunnel/...", "vmipam"}, libs: anyLib},
+	{pkg: "agent/...", own: []string{"agent/...", "cni/agentapi", "cni/direct/...", "cni/linkaddr", "cni/plugin", "gc/...", "install", "ipam/...", "tunnel/...", "vmipam"}, libs: anyLib},
 	{pkg: "test/kube/facts", own: []string{"test/...", "agent/kube"}, libs: anyLib}, // they test that package
 	{pkg: "test/kube/ctl", own: []string{"test/...", "agent/kube", "cni/...", "gc/...", "ipam/...", "tunnel/...", "vmipam"}, libs: anyLib},
 	{pkg: "test/kube/store", own: []string{"test/...", "agent/kube", "ipam/...", "tunnel"}, libs: anyLib},
