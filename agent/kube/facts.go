@@ -30,9 +30,9 @@ import (
 //
 // The methods are safe for concurrent use.
 type Facts struct {
-	// PodsChanged, unless nil, is called after each change of the node's pods. Set it before Run. It
-	// must not block.
-	PodsChanged func()
+	// LaunchersChanged, unless nil, is called after each change of a pod of the node that runs a VM, and after
+	// each list of the pods. Set it before Run. It must not block.
+	LaunchersChanged func()
 
 	live       *Reader
 	pods       *kubewatch.Objects[string, PodState]
@@ -62,9 +62,10 @@ func NewFacts(cfg *rest.Config, node string, log *slog.Logger) (*Facts, error) {
 	if err != nil {
 		return nil, err
 	}
+	ofPods.Same = func(before, after PodState) bool { return before.Launcher == nil && after.Launcher == nil }
 	ofPods.Changed = func() {
-		if f.PodsChanged != nil {
-			f.PodsChanged()
+		if f.LaunchersChanged != nil {
+			f.LaunchersChanged()
 		}
 	}
 	f.pods = kubewatch.New(ofPods)

@@ -32,6 +32,7 @@ import (
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/direct/delqueue"
 	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/cni/linkaddr"
 	"github.com/allod/allod/install"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -58,6 +59,7 @@ type Agent struct {
 	cfg          *rest.Config
 	pace         *kube.Pace
 	acquisitions unfinishedAcquisitions
+	hostAddrs    linkaddr.Host
 
 	store   *kubestore.Store
 	history *journal.Recorder
@@ -206,7 +208,7 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 	if name == "" { // The host's addresses, tunnels and routes belong to the default space.
 		guard.WasUsed = func(cidr netip.Prefix) bool { return s.pools.hasVanished(cidr) || a.network.HasPeerAddressIn(cidr) }
 		around.PodLink = kernel.PodLink
-		s.HostAddrs = direct.HostAddrs
+		s.HostAddrs = a.hostAddrs.List
 		s.Permits = newRangeGuard(node.Name, a.facts, a.facts.Live(), a.cfg).checkAddress
 		s.adopter.tunnels = a.tunnelUses
 	}
@@ -259,7 +261,7 @@ func (a *Agent) buildVMMonitor() (err error) {
 		Node: a.settings.Name, Pods: a.facts.Pods, Live: a.facts.Live(), Spaces: a.spaces.listForVMs,
 		LockHost: a.lockHost, InFlight: a.isInFlight, Promoted: a.metrics.Promoted, WithTimeout: a.pace.WithTimeout, Log: a.log,
 	})
-	a.facts.PodsChanged = a.monitor.Hurry
+	a.facts.LaunchersChanged = a.monitor.Hurry
 	a.monitor.Arrivals, err = kube.WatchArrivals(a.cfg, a.settings.Name, a.monitor.Hurry, a.log)
 	return err
 }
@@ -325,6 +327,7 @@ func (a *Agent) Run(ctx context.Context) error {
 		return fmt.Errorf("http-address: %w", err)
 	}
 	defer web.Close()
+	defer a.hostAddrs.Close()
 	defer a.startJournal()()
 	g, ctx := errgroup.WithContext(ctx)
 	for _, part := range []func(context.Context) error{
@@ -374,7 +377,7 @@ func (a *Agent) reachAPIServer(ctx context.Context) error { return kube.Reach(ct
 // checkPools returns an error if no pool serves the pods of this node. It does not check whether
 // addresses are free.
 func (a *Agent) checkPools(ctx context.Context) error {
-	own, err := direct.HostAddrs()
+	own, err := a.hostAddrs.List()
 	if err != nil {
 		return err
 	}

@@ -5,6 +5,8 @@
 package node
 
 import (
+	"container/list"
+	"slices"
 	"sync"
 	"time"
 
@@ -17,44 +19,91 @@ const rememberDelsFor = 15 * time.Minute
 
 // servedDels remembers the sandboxes that had a DEL, for two purposes. After the store was restored,
 // allocations of these sandboxes, and addresses in their pods' status, are not in use. And further
-// DELs of a sandbox need no call: kubelet and containerd send each DEL three times. The zero value
-// is ready.
+// DELs of a sandbox need no call: kubelet and containerd send each DEL three times.
+//
+// A busy node has more than 100,000 of them, so no method looks at the DELs of other pods, except to
+// forget those that have expired. The zero value is ready.
 type servedDels struct {
-	mu   sync.Mutex
-	dels map[agentapi.DelRequest]servedDel
+	mu          sync.Mutex
+	byAge       list.List // of *servedDel, the oldest first
+	byContainer delIndex
+	byPod       delIndex // by UID; without the DELs that name none
+	epoch       uint64   // the number of calls of markAllUncertain
 }
 
 type servedDel struct {
-	at time.Time
+	request agentapi.DelRequest
+	at      time.Time
 	// certain: the DEL released addresses, and nothing can have been written for the sandbox since.
 	// A DEL that found nothing is not certain, because a lost write of an earlier ADD may land
-	// after it.
+	// after it. The field counts only while epoch is that of the servedDels.
 	certain bool
+	epoch   uint64
+	place   *list.Element // in byAge
+}
+
+// delIndex has the DELs of each container or pod.
+type delIndex map[string][]*servedDel
+
+func (x delIndex) remove(key string, d *servedDel) {
+	x[key] = slices.DeleteFunc(x[key], func(other *servedDel) bool { return other == d })
+	if len(x[key]) == 0 {
+		delete(x, key)
+	}
 }
 
 // add remembers a DEL, and forgets old ones. certain is explained at servedDel.
 func (e *servedDels) add(r agentapi.DelRequest, now time.Time, certain bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.dels == nil {
-		e.dels = make(map[agentapi.DelRequest]servedDel)
+	if e.byContainer == nil {
+		e.byContainer, e.byPod = delIndex{}, delIndex{}
 	}
-	for old, d := range e.dels {
-		if now.Sub(d.at) > rememberDelsFor {
-			delete(e.dels, old)
+	for e.byAge.Len() > 0 {
+		oldest, _ := e.byAge.Front().Value.(*servedDel)
+		if now.Sub(oldest.at) <= rememberDelsFor {
+			break
+		}
+		e.remove(oldest)
+	}
+	if earlier := e.find(r); earlier != nil {
+		e.remove(earlier)
+	}
+	d := &servedDel{request: r, at: now, certain: certain, epoch: e.epoch}
+	d.place = e.byAge.PushBack(d)
+	e.byContainer[r.ContainerID] = append(e.byContainer[r.ContainerID], d)
+	if r.Pod.UID != "" {
+		e.byPod[r.Pod.UID] = append(e.byPod[r.Pod.UID], d)
+	}
+}
+
+// find returns the DEL with this request, or nil. The caller holds e.mu.
+func (e *servedDels) find(r agentapi.DelRequest) *servedDel {
+	for _, d := range e.byContainer[r.ContainerID] {
+		if d.request == r {
+			return d
 		}
 	}
-	e.dels[r] = servedDel{at: now, certain: certain}
+	return nil
+}
+
+// remove forgets one DEL. The caller holds e.mu.
+func (e *servedDels) remove(d *servedDel) {
+	e.byAge.Remove(d.place)
+	e.byContainer.remove(d.request.ContainerID, d)
+	e.byPod.remove(d.request.Pod.UID, d)
 }
 
 // forget removes the DELs of an attachment that has addresses again, and the DELs of its pod.
 func (e *servedDels) forget(a agentapi.Attachment, podUID string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	for r := range e.dels {
-		isSamePod := podUID != "" && r.Pod.UID == podUID
-		if r.Attachment == a || isSamePod {
-			delete(e.dels, r)
+	for _, d := range slices.Clone(e.byPod[podUID]) {
+		e.remove(d)
+	}
+	for _, d := range slices.Clone(e.byContainer[a.ContainerID]) {
+		if d.request.Attachment == a {
+			e.remove(d)
 		}
 	}
 }
@@ -63,27 +112,25 @@ func (e *servedDels) forget(a agentapi.Attachment, podUID string) {
 func (e *servedDels) markAllUncertain() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	for r, d := range e.dels {
-		e.dels[r] = servedDel{at: d.at}
-	}
+	e.epoch++
 }
 
 // isComplete reports whether the same DEL was served for certain, so that nothing is left to release.
 func (e *servedDels) isComplete(r agentapi.DelRequest) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return e.dels[r].certain
+	d := e.find(r)
+	return d != nil && d.certain && d.epoch == e.epoch
 }
 
 // hadDel reports whether the sandbox of o had a DEL. If o names no sandbox, any sandbox of its pod counts.
 func (e *servedDels) hadDel(o block.Owner) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	for r := range e.dels {
-		isSamePod := o.PodUID != "" && r.Pod.UID == o.PodUID
-		if r.Attachment == agentapi.Attachment(o.Attachment()) || (o.ContainerID == "" && isSamePod) {
-			return true
-		}
+	if o.ContainerID == "" && len(e.byPod[o.PodUID]) > 0 {
+		return true
 	}
-	return false
+	return slices.ContainsFunc(e.byContainer[o.ContainerID], func(d *servedDel) bool {
+		return d.request.Attachment == agentapi.Attachment(o.Attachment())
+	})
 }

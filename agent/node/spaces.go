@@ -282,7 +282,13 @@ func (all *spaces) findAttachment(ctx context.Context, r agentapi.DelRequest) (n
 		return nil, false
 	}
 	for _, s := range all.list() {
-		held, err := s.lib.OwnHoldings(ctx, all.node)
+		blocks, err := s.cache.Store().Blocks.List(ctx, datastore.Query{Node: all.node, MayBeStale: true})
+		var held []ipam.Holding
+		for _, e := range blocks {
+			if e.Value.HasOwner("", r.ContainerID, r.Pod.UID) {
+				held = append(held, ipam.HoldingsIn(e, all.node)...)
+			}
+		}
 		if err != nil || slices.ContainsFunc(held, func(h ipam.Holding) bool { return mayEndWith(h, r) }) {
 			names = append(names, s.AddressSpace)
 		}

@@ -61,7 +61,12 @@ func canHaveKeeper(p kube.PodState) bool {
 // makeAllSticky calls makeSticky for each address of the pods that can have a keeper. It does nothing while
 // the adopter compares.
 func (a *Agent) makeAllSticky(ctx context.Context, s *space) error {
-	pods := slices.DeleteFunc(a.facts.Pods(), func(p kube.PodState) bool { return !canHaveKeeper(p) })
+	pods := map[string]kube.PodState{} // by UID
+	for _, p := range a.facts.Pods() {
+		if canHaveKeeper(p) {
+			pods[p.UID] = p
+		}
+	}
 	if len(pods) == 0 || s.compared.isShut() {
 		return nil
 	}
@@ -74,15 +79,15 @@ func (a *Agent) makeAllSticky(ctx context.Context, s *space) error {
 	defer leave()
 	held, err := s.lib.OwnHoldings(ctx, a.settings.Name)
 	for _, h := range held {
-		i := slices.IndexFunc(pods, func(p kube.PodState) bool { return p.UID == h.Active.PodUID })
+		pod, isListed := pods[h.Active.PodUID]
 		isPodAddress := h.Type == block.Workload || h.IsSticky()
-		if i < 0 || !isPodAddress {
+		if !isListed || !isPodAddress {
 			continue
 		}
 		if isIncomplete(h) || a.isInFlight(h.Active.Attachment()) {
 			continue // the adopter or the request may still change the record
 		}
-		err = errors.Join(err, a.makeSticky(ctx, s, pods[i], h))
+		err = errors.Join(err, a.makeSticky(ctx, s, pod, h))
 	}
 	return err
 }

@@ -25,7 +25,10 @@ func (s *backend) listHoldings(ctx context.Context) (all []sweep.Holding, err er
 	}
 	defer leave()
 	err = s.Router.ForEach(ctx, func(space direct.Space) error {
-		held, err := space.Client.HostHoldings(ctx, s.Node.Name)
+		if err := s.findSpace(space.AddressSpace).cache.Reread(ctx); err != nil {
+			return err
+		}
+		held, err := space.Client.OwnHoldings(ctx, s.Node.Name)
 		for _, h := range held {
 			all = append(all, sweep.Holding{Addr: h.Addr, Block: h.Block, BlockUID: h.BlockUID, Slot: h.Slot})
 		}
