@@ -68,7 +68,7 @@ func TestServices(t *testing.T) {
 		})
 		s.collector.awaitQuiet(3 * time.Second)
 		record("collector's start, "+at, fmt.Sprintf("%.1f s of CPU", s.collector.readCPU().Seconds()))
-		if writes := s.takeCalls(audit, "services")["patch"]; writes > 1 {
+		if writes := s.takeCalls(audit, "/services/web-")["patch"]; writes > 0 {
 			t.Fatalf("the collector has corrected %.0f synthetic Services:\n%s", writes, s.collector.Log())
 		}
 
