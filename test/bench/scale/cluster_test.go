@@ -138,18 +138,14 @@ func (c *cluster) create(o apiserver.Object) {
 	c.must(forKind(c.core.RESTClient().Post(), kind, "").Body(text).Do(c.Context()).Error())
 }
 
-// fill writes objects into etcd, and returns when the API server's caches have them. It returns
-// the size of Allod's records among them, as JSON.
-func (c *cluster) fill(what string, objects iter.Seq[apiserver.Object]) (recordBytes int) {
+// fill writes objects into etcd, and returns when the API server's caches have them.
+func (c *cluster) fill(what string, objects iter.Seq[apiserver.Object]) {
 	printProgress("filling etcd: %s", what)
 	lists := map[string]bool{"/api/v1/nodes": true, "/api/v1/pods": true, "/api/v1/services": true}
 	c.must(c.server.Fill(c.Context(), func(yield func(apiserver.Object) bool) {
 		for o := range objects {
 			if kind := o.GetObjectKind().GroupVersionKind(); kind.GroupVersion().String() == v1alpha1.APIVersion {
 				lists["/apis/"+v1alpha1.APIVersion+"/"+v1alpha1.Resource(kind.Kind).Resource] = true
-				text, err := json.Marshal(o)
-				c.must(err)
-				recordBytes += len(text)
 			}
 			if !yield(o) {
 				return
@@ -163,7 +159,6 @@ func (c *cluster) fill(what string, objects iter.Seq[apiserver.Object]) (recordB
 			return list.Do(c.Context()).Error() == nil
 		}, nil)
 	}
-	return recordBytes
 }
 
 // writeFile writes a file below the workspace, and returns its directory.

@@ -3,6 +3,7 @@
 package scale
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
@@ -30,15 +31,20 @@ func TestCollector(t *testing.T) {
 	n, m := c.newNode(podsPerNode, podsPerNode)
 	n.agent.stop()
 	c.must(c.core.CoreV1().Pods(namespace).Delete(t.Context(), realNode.podName(podsPerNode), *metav1.NewDeleteOptions(0)))
-	next, recordBytes := nodeNumber(1), 0
+	for _, o := range m.makeWholeNode(1) {
+		if kind := o.GetObjectKind().GroupVersionKind(); kind.GroupVersion().String() == v1alpha1.APIVersion {
+			text, err := json.Marshal(o)
+			c.must(err)
+			record("one "+kind.Kind+" as JSON", count(len(text))+" bytes")
+		}
+	}
+	next := nodeNumber(1)
 	for _, size := range []int{1000, 5000} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
 			defer c.reportTo(t)()
 			nodes := shrunk(size, 10)
-			at := count(nodes) + " nodes"
-			recordBytes += c.fill(at, generate(next, nodeNumber(nodes), m.makeWholeNode))
+			c.fill(count(nodes)+" nodes", generate(next, nodeNumber(nodes), m.makeWholeNode))
 			next = nodeNumber(nodes)
-			record("Allod's records as JSON, "+at, fmt.Sprintf("%.1f MB", float64(recordBytes)/1e6))
 			t.Run("collector", func(t *testing.T) {
 				defer c.reportTo(t)()
 				c.measureCollector(nodes)

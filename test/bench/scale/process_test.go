@@ -77,10 +77,21 @@ func (p process) awaitQuiet(window time.Duration) {
 	for range 20 {
 		before := p.readCPU()
 		<-time.After(window)
-		if p.readCPU()-before < window/50 {
+		if p.readCPU()-before < window/50 && !p.isRunnable() {
 			return
 		}
 	}
+}
+
+// isRunnable reports whether a thread runs or waits for a core. On a busy machine, a process with
+// work to do can get no CPU for a whole window.
+func (p process) isRunnable() bool {
+	files, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", p.PID()))
+	p.c.must(err)
+	return slices.ContainsFunc(files, func(file string) bool {
+		stat, _ := os.ReadFile(file) // the thread may have ended
+		return strings.Contains(string(stat), ") R ")
+	})
 }
 
 // costs are the CPU times of several samples, in milliseconds.

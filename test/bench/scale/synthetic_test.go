@@ -83,6 +83,7 @@ func (n nodeNumber) makePod(i int) *corev1.Pod {
 		Spec:   corev1.PodSpec{NodeName: n.name(), Containers: []corev1.Container{{Name: "web", Image: "registry.example/web:1.2.3"}}},
 		Status: corev1.PodStatus{Phase: corev1.PodPending},
 	}
+	pod.GenerateName = "web-7d4b9c6f5d-"
 	pod.Labels = map[string]string{"app": "web", "pod-template-hash": "7d4b9c6f5d"}
 	pod.OwnerReferences = []metav1.OwnerReference{
 		{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: "web-7d4b9c6f5d", UID: makeUID("web"), Controller: new(true)},
