@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"sync"
 
 	"github.com/vishvananda/netlink"
 	"go4.org/netipx"
@@ -18,23 +19,6 @@ import (
 	"github.com/allod/allod/tunnel"
 )
 
-// withWireGuard calls do with a client. A client that was opened before the kernel module was loaded
-// sees no link. So callers make sure that the link exists, and the client is discarded after any error.
-func (k *Kernel) withWireGuard(do func(*wgctrl.Client) error) (err error) {
-	if k.wg == nil {
-		if k.wg, err = wgctrl.New(); err != nil {
-			return err
-		}
-	}
-	if err = do(k.wg); err != nil {
-		k.closeWireGuard()
-	}
-	if errors.Is(err, fs.ErrNotExist) {
-		return tunnel.ErrNoLink
-	}
-	return err
-}
-
 func (k *Kernel) closeWireGuard() {
 	if k.wg != nil {
 		_ = k.wg.Close()
@@ -42,21 +26,24 @@ func (k *Kernel) closeWireGuard() {
 	}
 }
 
-// readWireGuardDevice returns an empty device if the link has vanished, or the process may not read it. A write
-// then tells the reason.
-func (k *Kernel) readWireGuardDevice() (d *wgtypes.Device, err error) {
-	err = k.withWireGuard(func(c *wgctrl.Client) (err error) { d, err = c.Device(tunnel.WireGuardLink); return err })
-	if isAny(err, tunnel.ErrNoLink, fs.ErrPermission) {
-		return new(wgtypes.Device), nil
-	}
-	return d, err
-}
-
-func (k *Kernel) configureWireGuard(config wgtypes.Config) error {
-	if _, err := k.lookUpLink(tunnel.WireGuardLink); err != nil {
+// configureWireGuard writes to the WireGuard link. A client that was opened before the kernel module was loaded
+// sees no link. So the link must exist first, and the client is discarded after any error.
+func (k *Kernel) configureWireGuard(config wgtypes.Config) (err error) {
+	if _, err := k.linkIndex(tunnel.WireGuardLink); err != nil {
 		return err
 	}
-	return k.withWireGuard(func(c *wgctrl.Client) error { return c.ConfigureDevice(tunnel.WireGuardLink, config) })
+	if k.wg == nil {
+		if k.wg, err = wgctrl.New(); err != nil {
+			return err
+		}
+	}
+	if err = k.wg.ConfigureDevice(tunnel.WireGuardLink, config); err != nil {
+		k.closeWireGuard()
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return tunnel.ErrNoLink
+	}
+	return err
 }
 
 // Sessions returns the part of [Kernel.Host] that changes without an event.
@@ -69,14 +56,13 @@ func (k *Kernel) Sessions() (s tunnel.Sessions, err error) {
 	if err != nil {
 		return s, fmt.Errorf("read link %s: %w", tunnel.WireGuardLink, err)
 	}
-	s = tunnel.Sessions{Key: tunnel.PrivateKeyOf(d.PrivateKey), Handshaken: make(map[tunnel.PublicKey]bool, len(d.Peers))}
+	s = tunnel.Sessions{Key: tunnel.PrivateKeyOf(d.key), Handshaken: make(map[tunnel.PublicKey]bool, len(d.peers))}
 	if l.Attrs().Flags&net.FlagUp == 0 { // the kernel has dropped the sessions, but keeps their times
 		return s, nil
 	}
-	s.Traffic = make(map[tunnel.PublicKey]tunnel.Traffic, len(d.Peers))
-	for _, p := range d.Peers {
-		s.Traffic[tunnel.PublicKey(p.PublicKey)] = tunnel.Traffic{Sent: p.TransmitBytes, Received: p.ReceiveBytes}
-		s.Handshaken[tunnel.PublicKey(p.PublicKey)] = !p.LastHandshakeTime.IsZero()
+	s.Traffic = make(map[tunnel.PublicKey]tunnel.Traffic, len(d.peers))
+	for _, p := range d.peers {
+		s.Traffic[p.Key], s.Handshaken[p.Key] = p.traffic, p.hasHandshake
 	}
 	return s, nil
 }
@@ -93,45 +79,36 @@ func (k *Kernel) readWireGuard(links []tunnel.Link, want tunnel.State) (peers []
 		return nil, err
 	}
 	l := &links[i]
-	l.Port, l.Key, l.Altered = d.ListenPort, tunnel.PrivateKeyOf(d.PrivateKey), l.Altered || d.FirewallMark != 0
+	l.Port, l.Key, l.Altered = d.port, tunnel.PrivateKeyOf(d.key), l.Altered || d.hasFirewallMark
 
-	intended, received := make(map[tunnel.PublicKey]netip.AddrPort, len(want.Peers)), make(map[tunnel.PublicKey]int64, len(d.Peers))
+	intended, received := make(map[tunnel.PublicKey]netip.AddrPort, len(want.Peers)), make(map[tunnel.PublicKey]int64, len(d.peers))
 	for _, p := range want.Peers {
 		intended[p.Key] = p.Endpoint
 	}
-	for _, present := range d.Peers {
-		p := peerOf(present)
-		received[p.Key] = present.ReceiveBytes
+	podNetwork := sync.OnceValue(func() *netipx.IPSet {
+		var b netipx.IPSetBuilder
+		for _, r := range want.Routes {
+			b.AddPrefix(r.Dst)
+		}
+		set, _ := b.IPSet() // all prefixes are valid
+		return set
+	})
+	peers = slices.Grow(peers, len(d.peers))
+	for _, present := range d.peers {
+		p := present.Peer
+		slices.SortFunc(p.Allowed, tunnel.ComparePrefixes)
+		received[p.Key] = present.traffic.Received
 		// WireGuard answers to the address from which a peer sends. Such an endpoint fits as long as
 		// packets arrive (case T52), unless it leads into the pods' network (case T53).
 		hasRoamed := p.Endpoint != intended[p.Key]
 		isReceiving := received[p.Key] > k.received[p.Key]
-		if hasRoamed && isReceiving {
-			isInPodNetwork := slices.ContainsFunc(want.Routes, func(r tunnel.Route) bool { return r.Dst.Contains(p.Endpoint.Addr()) })
-			if !isInPodNetwork {
-				p.Endpoint = intended[p.Key] // so that Diff leaves the peer alone
-			}
+		if hasRoamed && isReceiving && !podNetwork().Contains(p.Endpoint.Addr()) {
+			p.Endpoint = intended[p.Key] // so that Diff leaves the peer alone
 		}
 		peers = append(peers, p)
 	}
 	k.received = received
 	return peers, nil
-}
-
-func peerOf(p wgtypes.Peer) tunnel.Peer {
-	out := tunnel.Peer{Key: tunnel.PublicKey(p.PublicKey), Keepalive: p.PersistentKeepaliveInterval, Altered: p.PresharedKey != wgtypes.Key{}}
-	if p.Endpoint != nil {
-		out.Endpoint = netip.AddrPortFrom(addrOf(p.Endpoint.IP), uint16(p.Endpoint.Port))
-	}
-	for i := range p.AllowedIPs {
-		if prefix, ok := netipx.FromStdIPNet(&p.AllowedIPs[i]); ok && prefix.IsValid() {
-			out.Allowed = append(out.Allowed, prefix)
-		} else { // an IPv4-mapped prefix, which the library cannot write
-			out.Altered = true
-		}
-	}
-	slices.SortFunc(out.Allowed, tunnel.ComparePrefixes)
-	return out
 }
 
 // putWireGuard sets the link up last. So a link that is up has its key and its port.

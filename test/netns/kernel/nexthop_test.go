@@ -88,6 +88,11 @@ var _ = Describe("nexthop objects", func() {
 		m.Restart()
 		Expect(m.Resync().Written).To(BeEmpty())
 
+		By("the hand-over from Flannel deletes the route that such a route has replaced")
+		m.Sh("ip route add 10.67.237.0/24 via 192.0.5.248 dev eth0")
+		flannel := []netip.Prefix{netip.MustParsePrefix("10.64.0.0/10")}
+		Expect(machine.Inside(m, func() (int, error) { return m.Kernel.RemoveReplacedRoutes(flannel) })).To(Equal(1))
+
 		By("a second block shares the nexthop, and a borrowed IP uses none")
 		m.Cluster.Affinities = append(m.Cluster.Affinities, tunneltest.Affinity("node-1005", "10.100.0.0/26", 1))
 		m.Cluster.Endpoints[1005].HostRoutes = []tunnel.HostRoute{{Addr: netip.MustParseAddr("10.101.0.5")}}
