@@ -159,12 +159,12 @@ func (a *assigner) ensurePendingAffinity(ctx context.Context, poolName string, c
 // home. If the block exists, the host takes it over if acquire allows that. If not, createOrTakeOver
 // returns the block as it is, and errOtherHome.
 func (s *search) createOrTakeOver(ctx context.Context, p pool.Pool, cidr netip.Prefix, seen *blockEntry, acquire acquireFunc) (blockEntry, error) {
-	if err := s.listAffinities(ctx); err != nil {
-		return blockEntry{}, err
-	}
 	// An affinity with a higher sequence than the block counts as that of a later block, so the block must
 	// reach affinitySeq. A new block also starts above every block that an earlier attempt saw or planned.
-	affinitySeq := s.highestSeq(cidr)
+	affinitySeq, err := s.readHighestSeq(ctx, p, cidr)
+	if err != nil {
+		return blockEntry{}, err
+	}
 	lastSeq := affinitySeq
 	e, err := createOrUpdate(ctx, s.client.backoff, s.client.store.Blocks, cidr, seen,
 		func() (block.Block, error) {
@@ -213,6 +213,28 @@ func (s *search) prepareForWrite(b block.Block, p pool.Pool) block.Block {
 		b, _ = s.client.reserveHostOrdinals(b, s.req.hostReservedOf(s.want.family), s.host.name())
 	}
 	return s.view.withLabels(b, p)
+}
+
+// readHighestSeq returns the highest block sequence among the affinities for the block cidr of p. A virtual
+// home that only records given addresses reads just the affinities of p, because those of the pods' pools
+// are far more numerous. The part of a split pool is an exception: its affinities may still name the whole.
+func (a *assigner) readHighestSeq(ctx context.Context, p pool.Pool, cidr netip.Prefix) (uint64, error) {
+	needsOnlyPool := a.isVirtual() && a.req.inUse && isAdmitted(p) && p.Succeeds == ""
+	if !needsOnlyPool {
+		err := a.listAffinities(ctx)
+		return a.highestSeq(cidr), err
+	}
+	ofPool, err := a.client.store.Affinities.List(ctx, datastore.Query{Pool: p.Name, MayBeStale: true})
+	if err != nil {
+		return 0, fmt.Errorf("list affinities of IP pool %s: %w", p.Name, err)
+	}
+	seq := a.highestSeq(cidr)
+	for _, e := range ofPool {
+		if e.Key.CIDR == cidr {
+			seq = max(seq, e.Value.BlockSeq)
+		}
+	}
+	return seq, nil
 }
 
 // highestSeq returns the highest block sequence among the affinities for cidr that the request has read.

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -69,7 +70,24 @@ func (c *Client) startBooking(ctx context.Context, r AssignRequest) (*assigner, 
 	if err := a.refreshView(ctx); err != nil {
 		return nil, err
 	}
+	if a.isVirtual() { // see readVirtualAffinity
+		return a, nil
+	}
 	return a, a.readAffinities(ctx, needsNoBlock)
+}
+
+// readVirtualAffinity reads the affinity of a virtual home for the block cidr. Such a home may have any
+// number of blocks, so its other affinities do not matter.
+func (a *assigner) readVirtualAffinity(ctx context.Context, cidr netip.Prefix) error {
+	e, err := a.client.store.Affinities.Get(ctx, a.host.affinityKey(cidr))
+	switch {
+	case errors.Is(err, datastore.ErrNotFound):
+		return nil
+	case err != nil:
+		return fmt.Errorf("read the affinity of %s: %w", a.host, err)
+	}
+	a.host.rememberAffinity(e)
+	return nil
 }
 
 // bookAll records the bookings block by block for the home of r, and returns one error for each booking.
@@ -117,6 +135,11 @@ func (b Booking) validate() error {
 // bookInBlock records the bookings with the given indexes, which are all in the block cidr. It stores the
 // error of each booking in errs. The error that it returns applies to all of them.
 func (a *assigner) bookInBlock(ctx context.Context, cidr netip.Prefix, bookings []Booking, indexes []int, errs []error) error {
+	if a.isVirtual() {
+		if err := a.readVirtualAffinity(ctx, cidr); err != nil {
+			return err
+		}
+	}
 	for range maxRounds {
 		s, p, err := a.newSearchForAddr(ctx, bookings[indexes[0]].Addr)
 		if err != nil {
