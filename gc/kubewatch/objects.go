@@ -41,6 +41,16 @@ type Source[K comparable, V any] struct {
 	// Same, unless nil, reports that a change of one object is not worth a call of Changed. An object
 	// that does not exist is the zero V.
 	Same func(before, after V) bool
+	// Observe, unless nil, is called after each event of the watch, in their order. It must not block.
+	Observe func(Event[K, V])
+}
+
+// Event is the change of one object, or a new list of all objects.
+type Event[K comparable, V any] struct {
+	IsList          bool // the other fields are zero
+	Key             K
+	Before, After   V      // the zero V if the object does not exist
+	ResourceVersion string // of the change
 }
 
 // Objects are the trimmed copies of the objects of a [Source]. They are empty before Run, Fill or
@@ -66,6 +76,9 @@ func New[K comparable, V any](of Source[K, V]) *Objects[K, V] {
 	}
 	if of.Same == nil {
 		of.Same = func(V, V) bool { return false }
+	}
+	if of.Observe == nil {
+		of.Observe = func(Event[K, V]) {}
 	}
 	return &Objects[K, V]{source: of, synced: make(chan struct{}), gone: wake.New()}
 }

@@ -109,6 +109,7 @@ func (s store[K, V]) Replace(list []any, _ string) error {
 		items[e.key] = e.value
 	}
 	s.replace(items)
+	s.source.Observe(Event[K, V]{IsList: true})
 	return nil
 }
 
@@ -123,6 +124,7 @@ func (s store[K, V]) Add(o any) error {
 	s.items[e.key] = e.value
 	s.source.KeyChanged(e.key)
 	s.mu.Unlock()
+	s.source.Observe(Event[K, V]{Key: e.key, Before: before, After: e.value, ResourceVersion: resourceVersionOf(o)})
 	if !s.source.Same(before, e.value) {
 		s.source.Changed()
 	}
@@ -144,10 +146,19 @@ func (s store[K, V]) Delete(o any) error {
 	s.source.KeyChanged(e.key)
 	s.mu.Unlock()
 	s.gone.Notify()
+	s.source.Observe(Event[K, V]{Key: e.key, Before: before, ResourceVersion: resourceVersionOf(o)})
 	if !s.source.Same(before, *new(V)) {
 		s.source.Changed()
 	}
 	return nil
+}
+
+// resourceVersionOf returns the resource version of the object of an event, which arrives untrimmed.
+func resourceVersionOf(o any) string {
+	if m, ok := o.(metav1.Object); ok {
+		return m.GetResourceVersion()
+	}
+	return ""
 }
 
 // Resync implements cache.ReflectorStore: there is nothing to repeat.
