@@ -34,6 +34,7 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/kubestore"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -163,12 +164,16 @@ func (c *Collector) buildLeaderParts(cfg *rest.Config) error {
 		})
 		return nil
 	}
-	c.services.OnChange = c.reserver.wake
+	c.services.OnAddresses = c.reserver.noteServiceAddresses
 	c.janitor = &endpointJanitor{
 		task: newTask(janitorPause), nodes: c.facts.Nodes, liveNode: c.facts.Live().Node, failed: c.report.warn,
 		markAvailable: nodeConditions{client.Nodes(), c.log}.markAvailable,
 	}
-	if c.endpoints, err = kube.NewEndpoints(cfg, func(string) { c.janitor.wake() }, c.log); err != nil {
+	endpointsChanged := func(string) {
+		occupied.forgetCIDRs()
+		c.janitor.wake()
+	}
+	if c.endpoints, err = kube.NewEndpoints(cfg, endpointsChanged, c.log); err != nil {
 		return err
 	}
 	c.janitor.endpoints = c.endpoints
@@ -176,6 +181,7 @@ func (c *Collector) buildLeaderParts(cfg *rest.Config) error {
 		return err
 	}
 	c.facts.NodesChanged = func() {
+		occupied.forgetCIDRs()
 		c.policies.wake()
 		c.reserver.wake()
 		c.janitor.wake()
@@ -183,7 +189,7 @@ func (c *Collector) buildLeaderParts(cfg *rest.Config) error {
 	}
 	// The controller that assigns addresses to Services, and the runners that release leaks.
 	storeForServices := store.Store()
-	storeForServices.Reservations = withOccupants{storeForServices.Reservations, occupied.list}
+	storeForServices.Reservations = withOccupants{storeForServices.Reservations, occupied.listCIDRs}
 	c.report.write, c.report.writeEvent = store.ReportPool, newEventWriter(client).writeForPool
 	inUse := inuse.Cluster{API: cfg, Facts: c.awaitFacts, Spaces: store.Store().Spaces}.Find
 	gate := featuregate.Cluster{API: cfg, Affinities: store.Store().Affinities, Nodes: c.awaitNodes}
@@ -199,7 +205,11 @@ func (c *Collector) buildLeaderParts(cfg *rest.Config) error {
 	ipamClient := ipam.New(reserve.BeforeActivation(store.Store(), occupied.list), options)
 	c.balancer = loadbalancer.New(loadbalancer.Options{
 		Settings: plan.Settings{Classes: c.o.LoadBalancerClasses, Withdraw: c.o.LoadBalancerWithdraw},
-		Store:    storeForServices, Clock: store, Client: ipamClient,
+		Store:    storeForServices, Clock: store,
+		NewClient: func(tracked datastore.Store) *ipam.Client {
+			tracked.Reservations = store.Store().Reservations // a booking does not need the addresses of all nodes
+			return ipam.New(tracked, options)
+		},
 		Cluster: c.services, ServicesChanged: c.services.ServicesChanged, NamespacesChanged: c.services.NamespacesChanged,
 		Observer: serviceReporter{c.metrics, newEventWriter(client), c.log}, Log: c.log,
 	})

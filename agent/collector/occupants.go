@@ -4,7 +4,9 @@ package collector
 
 import (
 	"context"
+	"net/netip"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -23,6 +25,10 @@ type occupants struct {
 	ranges       []pool.Occupied            // the Service CIDRs
 	byNode       map[string][]pool.Occupied // the last result of nodeAddresses
 	rangesReadAt time.Time                  // when ranges was read; zero if it is outdated
+
+	cidrs           []netip.Prefix // the last result of listCIDRs
+	cidrsListedAt   time.Time
+	areCIDRsCurrent atomic.Bool
 }
 
 // occupantsTimeout limits the wait for the addresses, because the activation of pools waits for them.
@@ -41,6 +47,28 @@ func (o *occupants) list(ctx context.Context) ([]pool.Occupied, error) {
 	}
 	return append(append([]pool.Occupied{}, ranges...), o.nodeAddresses()...), nil
 }
+
+// listCIDRs returns the CIDRs of list. It returns the same slice until one of them may have changed, so that a new
+// Service costs nothing for each node. It is not safe for concurrent use with itself.
+func (o *occupants) listCIDRs(ctx context.Context) ([]netip.Prefix, error) {
+	wasCurrent := o.areCIDRsCurrent.Swap(true) // before the list, so that a change during it is not lost
+	if wasCurrent && time.Since(o.cidrsListedAt) < recheckInterval {
+		return o.cidrs, nil
+	}
+	occupied, err := o.list(ctx)
+	if err != nil {
+		o.forgetCIDRs()
+		return nil, err
+	}
+	o.cidrs, o.cidrsListedAt = make([]netip.Prefix, len(occupied)), time.Now()
+	for i, occupant := range occupied {
+		o.cidrs[i] = occupant.CIDR
+	}
+	return o.cidrs, nil
+}
+
+// forgetCIDRs makes the next call of listCIDRs look at the nodes again. It does not block.
+func (o *occupants) forgetCIDRs() { o.areCIDRsCurrent.Store(false) }
 
 // nodeAddresses returns the addresses of all nodes. A Node that shows none keeps its previous ones,
 // because that happens while its cloud controller is failing.
@@ -80,6 +108,7 @@ func (o *occupants) forgetServices() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.rangesReadAt = time.Time{}
+	o.forgetCIDRs()
 }
 
 // awaitMachines waits until nodes and endpoints have been listed. It does not wait for endpoints that the

@@ -61,13 +61,38 @@ func TestNodeWithoutAddressesKeepsItsLastOnes(t *testing.T) {
 	}
 }
 
+// The nodes are looked at once for each change of them, and not for each Service.
 func TestServicesAvoidAddressesThatAreNotReservedYet(t *testing.T) {
-	node := netip.MustParsePrefix("192.0.2.9/32")
-	table := withOccupants{memstore.New(memstore.Options{}).Store().Reservations, func(context.Context) ([]pool.Occupied, error) {
-		return []pool.Occupied{{CIDR: node}}, nil
-	}}
-	got, err := table.List(t.Context(), datastore.Query{})
-	if err != nil || len(got) != 1 || !slices.Contains(got[0].Value.CIDRs, node) {
-		t.Errorf("reservations %v, error %v", got, err)
+	var nodes []kubefacts.Node
+	looks := 0
+	o := &occupants{
+		waitNodes: func(context.Context) error { return nil },
+		nodes:     func() []kubefacts.Node { looks++; return nodes },
+		services:  func(context.Context) ([]pool.Occupied, error) { return nil, nil },
+	}
+	table := withOccupants{memstore.New(memstore.Options{}).Store().Reservations, o.listCIDRs}
+	for _, node := range []netip.Prefix{netip.MustParsePrefix("192.0.2.9/32"), netip.MustParsePrefix("192.0.2.10/32")} {
+		nodes = append(nodes, kubefacts.Node{Name: node.String(), Addrs: []netip.Addr{node.Addr()}})
+		o.forgetCIDRs()
+		for range 3 {
+			got, err := table.List(t.Context(), datastore.Query{})
+			if err != nil || len(got) != 1 || !slices.Contains(got[0].Value.CIDRs, node) || looks != len(nodes) {
+				t.Errorf("reservations %v, error %v, after %d looks at %d nodes", got, err, looks, len(nodes))
+			}
+		}
+	}
+}
+
+func TestOnlyAddressesOfPodPoolsWakeTheReserver(t *testing.T) {
+	pools := []pool.Pool{
+		{Name: "pods", Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/16"), AllowedUses: []pool.Use{pool.UseWorkload}}},
+		{Name: "services", Spec: pool.Spec{CIDR: netip.MustParsePrefix("192.0.2.0/24"), AllowedUses: []pool.Use{pool.UseLoadBalancer}}},
+	}
+	for addr, want := range map[string]bool{"10.0.0.1": true, "192.0.2.1": false, "198.51.100.1": false} {
+		r := &reserver{task: newTask(0), pools: func() ([]pool.Pool, bool) { return pools, true }}
+		r.noteServiceAddresses([]netip.Addr{netip.MustParseAddr(addr)})
+		if got := r.changed.IsPending(); got != want {
+			t.Errorf("%s wakes the reserver: %t, want %t", addr, got, want)
+		}
 	}
 }

@@ -86,6 +86,15 @@ func (r *reserver) reserveServices(ctx context.Context, stored []pool.Reservatio
 	return reserve.SyncServices(ctx, r.store, pools, addrs)
 }
 
+// noteServiceAddresses wakes the task if one of the addresses of a changed Service may need a reservation, or if
+// addrs is empty. A pass looks at all nodes and Services, which an ordinary LoadBalancer IP is not worth.
+func (r *reserver) noteServiceAddresses(addrs []netip.Addr) {
+	pools, isComplete := r.pools()
+	if len(addrs) == 0 || !isComplete || len(reserve.ServiceChanges(nil, pools, addrs)) > 0 {
+		r.wake()
+	}
+}
+
 // followServices watches the ServiceCIDRs until ctx ends. Without the watch, as on Kubernetes before 1.33,
 // the ranges are still read every recheckInterval.
 func (r *reserver) followServices(ctx context.Context) {
@@ -145,7 +154,7 @@ func (m *mirror[V]) list() (items []V, complete bool) {
 // Service gets no address of a new node, even before the reserver has written.
 type withOccupants struct {
 	datastore.Table[string, pool.Reservation]
-	occupied reserve.Source
+	occupied func(context.Context) ([]netip.Prefix, error)
 }
 
 // List implements datastore.Table. It adds one reservation, which is not stored, with the addresses of nodes and
@@ -159,9 +168,6 @@ func (t withOccupants) List(ctx context.Context, q datastore.Query) ([]datastore
 	if err != nil {
 		return nil, err
 	}
-	unstored := datastore.Entry[string, pool.Reservation]{Value: pool.Reservation{Name: pool.ClusterReservation}}
-	for _, o := range occupied {
-		unstored.Value.CIDRs = append(unstored.Value.CIDRs, o.CIDR)
-	}
+	unstored := datastore.Entry[string, pool.Reservation]{Value: pool.Reservation{Name: pool.ClusterReservation, CIDRs: occupied}}
 	return append(stored, unstored), nil
 }

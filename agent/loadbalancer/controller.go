@@ -5,8 +5,10 @@ package loadbalancer
 import (
 	"cmp"
 	"context"
+	"errors"
 	"log/slog"
 	"math"
+	"net/netip"
 	"time"
 
 	"golang.org/x/time/rate"
@@ -23,8 +25,12 @@ import (
 type Cluster interface {
 	// Services returns the Services for [plan.State]. It reads those of type LoadBalancer consistently.
 	Services(ctx context.Context) ([]*plan.Service, error)
-	// Namespaces returns the labels of each namespace. They may be from a cache.
-	Namespaces() map[string]map[string]string
+	// TakeChanges returns the changes since the last call of TakeChanges or Services. It makes no call.
+	TakeChanges() plan.ServiceChanges
+	// ServicesIn reads the LoadBalancer Service with this name consistently, or all of the namespace if name is "".
+	ServicesIn(ctx context.Context, namespace, name string) ([]*plan.Service, error)
+	// NamespaceLabels returns the labels of a namespace, or nil if it is unknown. They may be from a cache.
+	NamespaceLabels(name string) map[string]string
 	// WriteStatus returns datastore.ErrConflict if the Service has changed since it was read, or is gone.
 	WriteStatus(ctx context.Context, s plan.Status) error
 }
@@ -41,37 +47,48 @@ type Observer interface {
 // Options configure a Controller. Only the channels may be nil.
 type Options struct {
 	plan.Settings
-	Store   datastore.Store
-	Client  *ipam.Client       // on the same store
-	Clock   clock.PassiveClock // the same as in Client
-	Cluster Cluster
+	Store datastore.Store
+	// NewClient returns a client on the given store, which is Store with some tables wrapped.
+	NewClient func(datastore.Store) *ipam.Client
+	Clock     clock.PassiveClock // the same as in that client
+	Cluster   Cluster
 	// ServicesChanged and NamespacesChanged receive a value after a change.
 	ServicesChanged, NamespacesChanged <-chan struct{}
 	Observer                           Observer
 	Log                                *slog.Logger
 }
 
-// Controller makes the passes. It carries no decision from one pass to the next. Two Controllers at the
-// same time do no harm, because every write depends on the object that was read (INV-7, INV-8).
+// Controller makes the passes. A full pass reads everything, and a partial pass decides only about what the
+// watches have reported since. Two Controllers at the same time do no harm, because every write depends on the
+// object that was read (INV-7, INV-8).
 type Controller struct {
 	Options
-	watch    *storeWatch
-	setbacks setbacks
-	released plan.Released
+	watch   *storeWatch
+	mirror  *mirror
+	tracked datastore.Store // Store, with reads and writes that update the mirror
+	client  *ipam.Client    // on tracked
+
+	setbacks     setbacks
+	released     plan.Released
+	lastFullPass time.Time
 }
 
 // New returns a Controller. It makes no call.
 func New(o Options) *Controller {
-	return &Controller{Options: o, watch: newStoreWatch(), setbacks: setbacks{}}
+	c := &Controller{Options: o, watch: newStoreWatch(), mirror: &mirror{}, setbacks: setbacks{}}
+	c.tracked = c.mirror.track(o.Store)
+	c.client = o.NewClient(c.tracked)
+	return c
 }
 
 const (
-	// Passes are rate-limited: after a burst of passBurst, one runs every passEvery. This also limits the
-	// load if another program keeps undoing our writes.
-	passEvery, passBurst = time.Second, 8
+	// Passes are rate-limited, so that each takes several changes together: after a burst of passBurst, one runs
+	// every passEvery. Passes that list everything or write have the lower limit of costlyPassEvery, which also
+	// bounds the load if another program keeps undoing our writes.
+	passEvery, costlyPassEvery, passBurst = 100 * time.Millisecond, time.Second, 8
 	// firstRetry and lastRetry bound the pause after a failed pass, unless something changes.
 	firstRetry, lastRetry = time.Second, 30 * time.Second
-	// resync is the longest time between two passes.
+	// resync is the longest time between two full passes.
 	resync = 5 * time.Minute
 
 	// maxPlanAge is how long a pass works on one plan. It then drops the remaining steps, so that a long plan
@@ -87,11 +104,20 @@ func (c *Controller) Run(ctx context.Context) error {
 	case <-ctx.Done():
 	}
 	pace := rate.NewLimiter(rate.Every(passEvery), passBurst)
+	costlyPace := rate.NewLimiter(rate.Every(costlyPassEvery), passBurst)
 	initialBackoff := wait.Backoff{Duration: firstRetry, Factor: 2, Cap: lastRetry, Steps: math.MaxInt}
 	retries := initialBackoff
 	for pace.Wait(ctx) == nil {
 		wake.Clear(c.watch.changed, c.ServicesChanged, c.NamespacesChanged) // the pass sees these changes
-		p, err := c.Pass(ctx)
+		p, err := c.PartialPass(ctx)
+		needsFullPass := errors.Is(err, errOutdated)
+		if (needsFullPass || len(p.Steps) > 0) && costlyPace.Wait(ctx) != nil {
+			break
+		}
+		if needsFullPass {
+			wake.Clear(c.watch.changed, c.ServicesChanged, c.NamespacesChanged)
+			p, err = c.Pass(ctx)
+		}
 		switch {
 		case ctx.Err() != nil: // pace.Wait ends the loop
 		case err != nil:
@@ -100,10 +126,10 @@ func (c *Controller) Run(ctx context.Context) error {
 			c.waitForChange(ctx, p, retries.Step())
 		case len(p.Steps) == 0: // after a plan with steps, the next pass follows without waiting for a change
 			retries = initialBackoff
-			c.waitForChange(ctx, p, resync)
+			c.waitForChange(ctx, p, time.Until(c.nextFullPass()))
 		}
 	}
-	<-ctx.Done() // pace.Wait also fails shortly before a deadline
+	<-ctx.Done() // a limiter also fails shortly before a deadline
 	return context.Cause(ctx)
 }
 
@@ -126,17 +152,42 @@ func (c *Controller) waitForChange(ctx context.Context, p plan.Plan, limit time.
 	}
 }
 
-// Pass reads, decides and writes once. If the Plan has steps, another pass is due. A write that has lost
-// against another writer is no error, unless it loses again and again. Steps that fail do not stop the
-// others (case D15). Pass is not safe for concurrent use.
+// Pass makes a full pass: it reads, decides and writes once. If the Plan has steps, another pass is due. A write
+// that has lost against another writer is no error, unless it loses again and again. Steps that fail do not stop
+// the others (case D15). Passes are not safe for concurrent use.
 func (c *Controller) Pass(ctx context.Context) (plan.Plan, error) {
-	state, err := c.readState(ctx)
+	c.mirror.markOutdated()
+	c.watch.selectBlocks(func(netip.Prefix) bool { return true }) // which of them matter is not known yet
+	c.watch.takeChanges()                                         // the lists include them
+	given, err := c.readSetup(ctx)
 	if err != nil {
 		return plan.Plan{}, err
 	}
-	state.Released = c.released
-	p := plan.Decide(state)
-	c.released = p.Released
+	state, err := c.readState(ctx, given)
+	if err != nil {
+		return plan.Plan{}, err
+	}
+	index, p := plan.NewIndex(state)
+	c.mirror.index, c.mirror.setup = index, given
+	c.watch.selectBlocks(index.Territory().Overlaps)
+	c.released, c.lastFullPass = p.Released, time.Now() // the index keeps p.Released up to date
+	c.setbacks.forgetUnplanned(p.Steps)
+	return p, c.carryOut(ctx, p)
+}
+
+// PartialPass is [Controller.Pass] for what has changed since the last pass. If a full pass is needed instead,
+// it writes nothing and returns errOutdated.
+func (c *Controller) PartialPass(ctx context.Context) (plan.Plan, error) {
+	p, err := c.planPartially(ctx)
+	if err != nil {
+		c.mirror.markOutdated()
+		return plan.Plan{}, err
+	}
+	return p, c.carryOut(ctx, p)
+}
+
+// carryOut reports a plan, and writes as many of its steps as maxPlanAge allows.
+func (c *Controller) carryOut(ctx context.Context, p plan.Plan) (err error) {
 	c.Observer.Planned(p)
 	began := time.Now()
 	for i, steps := range c.setbacks.splitIntoChunks(p.Steps) {
@@ -150,5 +201,5 @@ func (c *Controller) Pass(ctx context.Context) (plan.Plan, error) {
 		}
 		err = cmp.Or(err, c.writeSteps(ctx, steps))
 	}
-	return p, err
+	return err
 }

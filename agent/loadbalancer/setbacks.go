@@ -32,21 +32,26 @@ type setback struct {
 // isFresh reports whether the owner of s has no unsuccessful attempt on record.
 func (b setbacks) isFresh(s plan.Step) bool { return b[s.Handle].attempts == 0 }
 
-// splitIntoChunks groups the steps into chunks, in the order in which they are written. Steps whose last attempt
-// failed come last, in small chunks and the least recently tried first, so that they delay no other Service. It
-// also forgets the setbacks of owners that no longer have a step.
-func (b setbacks) splitIntoChunks(steps []plan.Step) [][]plan.Step {
-	var fresh, failed []plan.Step
+// forgetUnplanned forgets the setbacks of owners that have no step in a full pass.
+func (b setbacks) forgetUnplanned(steps []plan.Step) {
 	planned := map[block.HandleID]bool{}
 	for _, s := range steps {
 		planned[s.Handle] = true
+	}
+	maps.DeleteFunc(b, func(h block.HandleID, _ setback) bool { return !planned[h] })
+}
+
+// splitIntoChunks groups the steps into chunks, in the order in which they are written. Steps whose last attempt
+// failed come last, in small chunks and the least recently tried first, so that they delay no other Service.
+func (b setbacks) splitIntoChunks(steps []plan.Step) [][]plan.Step {
+	var fresh, failed []plan.Step
+	for _, s := range steps {
 		if b.isFresh(s) {
 			fresh = append(fresh, s)
 		} else {
 			failed = append(failed, s)
 		}
 	}
-	maps.DeleteFunc(b, func(h block.HandleID, _ setback) bool { return !planned[h] })
 	slices.SortStableFunc(failed, func(x, y plan.Step) int { return b[x.Handle].last.Compare(b[y.Handle].last) })
 	return slices.AppendSeq(slices.Collect(slices.Chunk(fresh, chunkSize)), slices.Chunk(failed, workers))
 }

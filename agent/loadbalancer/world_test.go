@@ -3,6 +3,7 @@
 package loadbalancer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -38,7 +39,7 @@ const (
 	shop     = "shop" // the namespace of a Service, unless an edit changes it
 )
 
-// world has a store, and plays the API server for Services. Origin of a Service is its resource version.
+// world has a store, and plays the API server for Services.
 type world struct {
 	t        reporter
 	mem      *memstore.Store
@@ -46,12 +47,20 @@ type world struct {
 	settings plan.Settings
 	changed  chan struct{}
 
-	mu       sync.Mutex
-	services map[string]*plan.Service // by name; a change replaces the value
-	labels   map[string]map[string]string
-	version  int
-	events   []string // "name reason"
-	oracle   oracle
+	mu         sync.Mutex
+	services   map[string]*plan.Service // by name; a change replaces the value
+	labels     map[string]map[string]string
+	version    int
+	history    []serviceEvent
+	events     []string // "name reason"
+	oracle     oracle
+	isUnjudged bool
+}
+
+// serviceEvent is an event of the watch of Services. The Service is nil after its deletion.
+type serviceEvent struct {
+	uid     string
+	service *plan.Service
 }
 
 func newWorld(t reporter) *world {
@@ -154,19 +163,25 @@ func (w *world) put(s plan.Service, edits ...edit) {
 		edit(&s)
 	}
 	w.version++
-	s.Origin, w.services[s.Name] = w.version, &s
+	s.Version, w.services[s.Name] = fmt.Sprint(w.version), &s
+	w.history = append(w.history, serviceEvent{s.UID, &s})
 	w.announce()
 }
 
 func (w *world) remove(name string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	if s := w.services[name]; s != nil {
+		w.history = append(w.history, serviceEvent{uid: s.UID})
+	}
 	delete(w.services, name)
 	w.announce()
 }
 
 func (w *world) announce() {
-	w.oracle.saw(w.all(), w.clock.Now())
+	if !w.isUnjudged {
+		w.oracle.saw(w.all(), w.clock.Now())
+	}
 	select {
 	case w.changed <- struct{}{}:
 	default:
@@ -223,14 +238,20 @@ type leader struct {
 	refuse           func(*plan.Service) error // unless nil, it is asked before each write of a status
 	statuses, passes atomic.Int64
 	late             []plan.Status // guarded by the world's lock
+	// taken is the number of events in the world's history that the leader knows. Unless delivered is nil, the
+	// watch lags and has delivered only that many.
+	taken                   int
+	delivered               *int
+	fullReads, servicesRead int
 }
 
 func (w *world) leader() *leader {
 	store, faults := w.mem.Client("leader")
 	l := &leader{w: w, faults: faults, statusFaults: map[int]memstore.Fault{}}
 	l.Controller = New(Options{
-		Settings: w.settings, Store: store, Client: ipam.New(store, ipam.Options{Clock: w.clock}), Clock: w.clock,
-		Cluster: l, ServicesChanged: w.changed, Observer: l, Log: slog.New(slog.DiscardHandler),
+		Settings: w.settings, Store: store, Clock: w.clock,
+		NewClient: func(s datastore.Store) *ipam.Client { return ipam.New(s, ipam.Options{Clock: w.clock}) },
+		Cluster:   l, ServicesChanged: w.changed, Observer: l, Log: slog.New(slog.DiscardHandler),
 	})
 	return l
 }
@@ -247,12 +268,46 @@ func (l *leader) Services(ctx context.Context) ([]*plan.Service, error) {
 	}
 	l.w.mu.Lock()
 	defer l.w.mu.Unlock()
-	return slices.DeleteFunc(l.w.all(), func(s *plan.Service) bool {
-		return !s.LoadBalancer && s.Condition.Reason == "" && len(s.ExternalIPs) == 0
-	}), nil
+	l.taken = len(l.w.history)
+	l.fullReads++
+	l.servicesRead += len(l.w.services)
+	return slices.DeleteFunc(l.w.all(), isIrrelevant), nil
 }
 
-func (l *leader) Namespaces() map[string]map[string]string { return l.w.labels }
+func isIrrelevant(s *plan.Service) bool {
+	return s == nil || (!s.LoadBalancer && s.Condition.Reason == "" && len(s.ExternalIPs) == 0)
+}
+
+func (l *leader) TakeChanges() plan.ServiceChanges {
+	l.w.mu.Lock()
+	defer l.w.mu.Unlock()
+	changes := plan.ServiceChanges{Services: map[string]*plan.Service{}}
+	for ; l.taken < *cmp.Or(l.delivered, new(len(l.w.history))); l.taken++ {
+		e := l.w.history[l.taken]
+		changes.Services[e.uid] = e.service
+		if isIrrelevant(e.service) {
+			changes.Services[e.uid] = nil
+		}
+	}
+	return changes
+}
+
+func (l *leader) ServicesIn(ctx context.Context, namespace, name string) ([]*plan.Service, error) {
+	if err := l.call(ctx); err != nil {
+		return nil, err
+	}
+	l.w.mu.Lock()
+	defer l.w.mu.Unlock()
+	found := []*plan.Service{l.w.services[name]}
+	if name == "" {
+		found = l.w.all()
+	}
+	found = slices.DeleteFunc(found, func(s *plan.Service) bool { return s == nil || !s.LoadBalancer || s.Namespace != namespace })
+	l.servicesRead += len(found)
+	return found, nil
+}
+
+func (l *leader) NamespaceLabels(name string) map[string]string { return l.w.labels[name] }
 
 func (l *leader) WriteStatus(ctx context.Context, s plan.Status) error {
 	err := l.call(ctx)
@@ -296,15 +351,20 @@ func (l *leader) deliver() {
 func (w *world) writeStatus(s plan.Status) error {
 	now := w.services[s.Service.Name]
 	switch {
-	case now == nil || now.Origin != s.Service.Origin:
+	case now == nil || now.Version != s.Service.Version:
 		return datastore.ErrConflict
 	case s.Moves() && now.OtherWriter != "":
 		w.oracle.fault("%s: the list of another field manager was overwritten", now)
 	}
+	apply := func(next *plan.Service) { next.Shown, next.Condition = s.Addrs, s.Condition }
+	if w.isUnjudged {
+		w.put(*now, apply)
+		return nil
+	}
 	if withdrawn := w.settings.Withdraw && len(s.Addrs) == 0; !withdrawn {
 		w.oracle.judgeWrite(now, s.Addrs, w.all(), w.clock.Now())
 	}
-	w.put(*now, func(next *plan.Service) { next.Shown, next.Condition = s.Addrs, s.Condition })
+	w.put(*now, apply)
 	w.oracle.judgeSlots(w.all(), w.slots())
 	return nil
 }

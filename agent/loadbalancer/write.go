@@ -8,11 +8,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/datastore"
 )
 
 // WriteFailed is the reason of the Event about a write that has failed.
@@ -44,6 +46,9 @@ func (c *Controller) writeSteps(ctx context.Context, steps []plan.Step) (err err
 		for _, t := range tasks {
 			if t.err == nil {
 				continue
+			}
+			if !errors.Is(t.err, errServiceChanged) { // the store may differ from the mirror
+				c.mirror.markOutdated()
 			}
 			if isFailure := c.setbacks.recordSetback(t.Handle, t.err); !isFailure {
 				continue
@@ -81,11 +86,11 @@ func (c *Controller) writeIntent(ctx context.Context, s *plan.Step) (err error) 
 	switch intent := s.Intent; {
 	case intent == nil: // the handle is up to date
 	case intent.Rev == "": // the handle does not exist
-		_, err = c.Store.Handles.Create(ctx, intent.Key, intent.Value)
+		_, err = c.tracked.Handles.Create(ctx, intent.Key, intent.Value)
 	case len(intent.Value.Addrs) == 0:
-		err = c.Store.Handles.Delete(ctx, *intent)
+		err = c.tracked.Handles.Delete(ctx, *intent)
 	default:
-		_, err = c.Store.Handles.Update(ctx, *intent)
+		_, err = c.tracked.Handles.Update(ctx, *intent)
 	}
 	if err != nil {
 		return fmt.Errorf("write IPAMHandle %s: %w", s.Intent.Key, err)
@@ -106,7 +111,7 @@ func (c *Controller) bookAddresses(ctx context.Context, tasks []*task) {
 	if len(bookings) == 0 {
 		return
 	}
-	for i, err := range c.Client.BookVirtual(ctx, plan.Home, bookings) {
+	for i, err := range c.client.BookVirtual(ctx, plan.Home, bookings) {
 		taskOf[i].err = cmp.Or(taskOf[i].err, err)
 	}
 }
@@ -117,7 +122,7 @@ func (c *Controller) writeStatuses(ctx context.Context, step *plan.Step) error {
 	var errs []error
 	var unwritten []plan.Status
 	for _, s := range step.Statuses {
-		if err := c.Cluster.WriteStatus(ctx, s); err != nil {
+		if err := c.writeStatus(ctx, s); err != nil {
 			unwritten = append(unwritten, s)
 			errs = append(errs, fmt.Errorf("write the status of Service %s: %w", s.Service, err))
 		} else if s.Condition.Reason != "" && !s.Fence {
@@ -126,6 +131,24 @@ func (c *Controller) writeStatuses(ctx context.Context, step *plan.Step) error {
 	}
 	step.Statuses = unwritten
 	return errors.Join(errs...)
+}
+
+// errServiceChanged marks the conflict of a status. The watch will deliver the Service, so no full pass is needed.
+var errServiceChanged = errors.New("the Service has changed")
+
+// writeStatus writes one status. No partial pass decides about the Service again until the watch has delivered its
+// next version, and with it every earlier change of any Service.
+func (c *Controller) writeStatus(ctx context.Context, s plan.Status) error {
+	err := c.Cluster.WriteStatus(ctx, s)
+	isConflict := errors.Is(err, datastore.ErrConflict)
+	c.mirror.update(func(x *plan.Index) bool {
+		x.Await(s.Service, time.Now())
+		return err == nil || isConflict
+	})
+	if isConflict {
+		return fmt.Errorf("%w: %w", errServiceChanged, err)
+	}
+	return err
 }
 
 // releaseAddresses releases the addresses of all tasks with one call. A task gets the error only if one of
@@ -137,7 +160,7 @@ func (c *Controller) releaseAddresses(ctx context.Context, tasks []*task) {
 			releases = append(releases, h.Release())
 		}
 	}
-	released, err := c.Client.ReleaseIPs(ctx, releases)
+	released, err := c.client.ReleaseIPs(ctx, releases)
 	for _, t := range tasks {
 		for _, h := range t.Releases {
 			if slices.Contains(released.Retry, h.Release()) {

@@ -10,7 +10,7 @@ import (
 	"log/slog"
 	"maps"
 	"net/netip"
-	"reflect"
+	"slices"
 
 	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
@@ -34,13 +34,15 @@ type Cluster struct {
 	// ServicesChanged and NamespacesChanged are notified after a change that may concern addresses.
 	ServicesChanged, NamespacesChanged wake.Signal
 
-	// OnChange, unless nil, is called whenever ServicesChanged is notified. Set it before Run.
-	OnChange func()
+	// OnAddresses, unless nil, is called after a change of the result of [Cluster.Addresses]. It gets the
+	// addresses that the changed Service had and has, or nil after a new list of all Services. Set it before Run.
+	OnAddresses func(addrs []netip.Addr)
 
 	client core.CoreV1Interface
 	// services has nil for a Service that is of another type, and has neither our condition nor external IPs.
 	services   *kubewatch.Objects[string, *plan.Service]
 	namespaces *kubewatch.Objects[string, pool.Namespace]
+	changes    changeLog
 }
 
 // New returns a Cluster. It makes no call.
@@ -54,25 +56,43 @@ func New(cfg *rest.Config, log *slog.Logger) (*Cluster, error) {
 	const otherwise = "until they are, LoadBalancer Services may lack addresses"
 	c := &Cluster{client: client, ServicesChanged: wake.New(), NamespacesChanged: wake.New()}
 	c.services = kubewatch.New(kubewatch.Source[string, *plan.Service]{
-		Resource: "services", Server: c.listWatch("services", fields.Everything()), Trim: trimService,
-		Changed: c.noteChange, Same: isSameService, Otherwise: otherwise, Log: log,
+		Resource: "services", Server: c.listWatch("services"), Trim: trimService,
+		Observe: c.noteService, Otherwise: otherwise, Log: log,
 	})
 	c.namespaces = kubewatch.New(kubewatch.Source[string, pool.Namespace]{
-		Resource: "namespaces", Server: c.listWatch("namespaces", fields.Everything()), Trim: trimNamespace,
-		Changed: c.NamespacesChanged.Notify, Same: func(x, y pool.Namespace) bool { return maps.Equal(x.Labels, y.Labels) }, Otherwise: otherwise, Log: log,
+		Resource: "namespaces", Server: c.listWatch("namespaces"), Trim: trimNamespace,
+		Changed: c.noteNamespace, Same: func(x, y pool.Namespace) bool { return maps.Equal(x.Labels, y.Labels) }, Otherwise: otherwise, Log: log,
 	})
 	return c, nil
 }
 
-func (c *Cluster) noteChange() {
+func (c *Cluster) noteService(e kubewatch.Event[string, *plan.Service]) {
+	if !e.IsList && e.Before == nil && e.After == nil {
+		return
+	}
+	c.changes.addService(e)
 	c.ServicesChanged.Notify()
-	if c.OnChange != nil {
-		c.OnChange()
+	before, after := addressesOf(e.Before), addressesOf(e.After)
+	if c.OnAddresses != nil && (e.IsList || !slices.Equal(before, after)) {
+		c.OnAddresses(append(before, after...))
 	}
 }
 
-func (c *Cluster) listWatch(resource string, which fields.Selector) *cache.ListWatch {
-	return cache.NewListWatchFromClient(c.client.RESTClient(), resource, metav1.NamespaceAll, which)
+func (c *Cluster) noteNamespace() {
+	c.changes.addNamespace()
+	c.NamespacesChanged.Notify()
+}
+
+// TakeChanges implements loadbalancer.Cluster.
+func (c *Cluster) TakeChanges() plan.ServiceChanges {
+	changes := c.changes.take()
+	_, _, isCurrent := c.services.Get("") // any key tells whether the watch is current
+	changes.IsIncomplete = changes.IsIncomplete || !isCurrent
+	return changes
+}
+
+func (c *Cluster) listWatch(resource string) *cache.ListWatch {
+	return cache.NewListWatchFromClient(c.client.RESTClient(), resource, metav1.NamespaceAll, fields.Everything())
 }
 
 // trimService returns a Service's entry in the watch. The entry is nil if the Service cannot matter to a plan.
@@ -86,17 +106,6 @@ func trimService(o metav1.Object) (uid string, trimmed *plan.Service, ok bool) {
 		trimmed = new(Trim(s))
 	}
 	return string(o.GetUID()), trimmed, true
-}
-
-// isSameService reports whether two entries of the watch are equal apart from Origin, which changes with every
-// write.
-func isSameService(x, y *plan.Service) bool {
-	if x == nil || y == nil {
-		return x == y
-	}
-	before, after := *x, *y
-	before.Origin, after.Origin = nil, nil
-	return reflect.DeepEqual(before, after)
 }
 
 func trimNamespace(o metav1.Object) (string, pool.Namespace, bool) {
@@ -126,22 +135,57 @@ func (c *Cluster) WaitSynced(ctx context.Context) error {
 // Services implements loadbalancer.Cluster. It lists the Services of type LoadBalancer from the API server.
 // Services of other types come from the watch, because they can be many and get no address.
 func (c *Cluster) Services(ctx context.Context) ([]*plan.Service, error) {
-	live := kubewatch.New(kubewatch.Source[string, *plan.Service]{
-		Resource: "services", Server: c.listWatch("services", fields.OneTermEqualSelector("spec.type", string(corev1.ServiceTypeLoadBalancer))), Trim: trimService,
-	})
-	if err := live.Fill(ctx, func(int) {}); err != nil {
+	c.changes.take() // the list includes them
+	all, version, err := c.listLoadBalancers(ctx, metav1.NamespaceAll, "")
+	if err != nil {
 		return nil, err
 	}
-	all := live.All()
-	for _, s := range c.services.All() {
-		if s == nil || s.LoadBalancer {
-			continue
+	listed := make(map[string]bool, len(all))
+	for i, s := range all {
+		listed[s.UID] = true
+		if watched, _, _ := c.services.Get(s.UID); watched != nil && watched.Version == s.Version {
+			all[i] = watched // the caller keeps the list, and one copy is enough
 		}
-		if _, isLoadBalancerNow, _ := live.Get(s.UID); !isLoadBalancerNow {
+	}
+	c.changes.startAfter(version, listed)
+	for _, s := range c.services.All() {
+		if s != nil && !s.LoadBalancer && !listed[s.UID] {
 			all = append(all, s)
 		}
 	}
 	return all, nil
+}
+
+// ServicesIn implements loadbalancer.Cluster. It uses a list even for one name, so that it needs no further
+// permission.
+func (c *Cluster) ServicesIn(ctx context.Context, namespace, name string) ([]*plan.Service, error) {
+	found, _, err := c.listLoadBalancers(ctx, namespace, name)
+	return found, err
+}
+
+// listLoadBalancers lists Services of type LoadBalancer consistently, and returns the resource version of the list.
+// An empty namespace or name selects all.
+func (c *Cluster) listLoadBalancers(ctx context.Context, namespace, name string) (found []*plan.Service, version string, err error) {
+	which := fields.Set{"spec.type": string(corev1.ServiceTypeLoadBalancer)}
+	if name != "" {
+		which[metav1.ObjectNameField] = name
+	}
+	live := kubewatch.New(kubewatch.Source[string, *plan.Service]{
+		Resource: "services", Trim: trimService,
+		Server: &cache.ListWatch{ListWithContextFunc: func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
+			o.FieldSelector = which.String()
+			page, err := c.client.Services(namespace).List(ctx, o)
+			if err != nil {
+				return nil, err
+			}
+			version = page.ResourceVersion
+			return page, nil
+		}},
+	})
+	if err := live.Fill(ctx, func(int) {}); err != nil {
+		return nil, "", err
+	}
+	return live.All(), version, nil
 }
 
 // Addresses returns the external IPs and the load balancer addresses of all Services. If isCurrent is false, some
@@ -149,19 +193,20 @@ func (c *Cluster) Services(ctx context.Context) ([]*plan.Service, error) {
 func (c *Cluster) Addresses() (addrs []netip.Addr, isCurrent bool) {
 	_, _, isCurrent = c.services.Get("") // any key tells whether the watch is current
 	for _, s := range c.services.All() {
-		if s != nil {
-			addrs = append(addrs, s.ExternalIPs...)
-			addrs = append(addrs, s.Shown...)
-		}
+		addrs = append(addrs, addressesOf(s)...)
 	}
 	return addrs, isCurrent
 }
 
-// Namespaces implements loadbalancer.Cluster.
-func (c *Cluster) Namespaces() map[string]map[string]string {
-	labels := map[string]map[string]string{}
-	for _, n := range c.namespaces.All() {
-		labels[n.Name] = n.Labels
+func addressesOf(s *plan.Service) []netip.Addr {
+	if s == nil {
+		return nil
 	}
-	return labels
+	return slices.Concat(s.ExternalIPs, s.Shown)
+}
+
+// NamespaceLabels implements loadbalancer.Cluster.
+func (c *Cluster) NamespaceLabels(name string) map[string]string {
+	n, _, _ := c.namespaces.Get(name)
+	return n.Labels
 }

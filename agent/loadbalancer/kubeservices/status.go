@@ -40,7 +40,7 @@ func (c *Cluster) WriteStatus(ctx context.Context, s plan.Status) error {
 	}
 	body, err := json.Marshal(map[string]any{
 		"apiVersion": "v1", "kind": "Service", "status": status,
-		"metadata": map[string]string{"name": s.Service.Name, "uid": s.Service.UID, "resourceVersion": read.resourceVersion},
+		"metadata": map[string]string{"name": s.Service.Name, "uid": s.Service.UID, "resourceVersion": s.Service.Version},
 	})
 	if err != nil {
 		return err

@@ -18,8 +18,7 @@ import (
 
 // origin is the part of a Service that a write of its status needs.
 type origin struct {
-	resourceVersion string
-	status          corev1.ServiceStatus
+	status corev1.ServiceStatus
 	managers
 }
 
@@ -27,11 +26,12 @@ type origin struct {
 func Trim(o *corev1.Service) plan.Service {
 	by := managersOf(o)
 	s := plan.Service{
-		Namespace: o.Namespace, Name: o.Name, UID: string(o.UID), Created: o.CreationTimestamp.Time, Deleting: o.DeletionTimestamp != nil,
+		Namespace: o.Namespace, Name: o.Name, UID: string(o.UID), Version: o.ResourceVersion,
+		Created: o.CreationTimestamp.Time, Deleting: o.DeletionTimestamp != nil,
 		Restored: o.Labels[plan.RestoredLabel] != "", Annotations: map[string]string{}, Labels: o.Labels,
 		LoadBalancer: o.Spec.Type == corev1.ServiceTypeLoadBalancer, LoadBalancerIP: o.Spec.LoadBalancerIP,
 		Local: o.Spec.ExternalTrafficPolicy == corev1.ServiceExternalTrafficPolicyLocal, Selector: labels.Set(o.Spec.Selector).String(),
-		Origin: origin{o.ResourceVersion, o.Status, by},
+		Origin: origin{o.Status, by},
 	}
 	if class := o.Spec.LoadBalancerClass; class != nil {
 		s.Class = *class

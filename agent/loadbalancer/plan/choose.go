@@ -101,13 +101,13 @@ func (d *decision) formerAddress(o *owner, from pools) netip.Addr {
 // when all pools have no other.
 func (d *decision) chooseUnused(from pools) netip.Addr {
 	isTaken := func(a netip.Addr) bool {
-		return d.assignedTo[a] != nil || d.shownBy[a] != nil || d.intendedFor[a] != "" || d.isExternalIP[a]
+		return d.assignedTo[a] != nil || d.shownBy[a] != nil || d.intendedFor[a] != "" || d.isExternalIP[a] || d.isTakenElsewhere(a)
 	}
 	var firstReleased, firstRequested netip.Addr
 	for _, p := range from {
 		for a := range d.queueOf(p).freeAddresses(isTaken) {
 			switch {
-			case d.isRequested[a]:
+			case d.isRequested[a], d.isRequestedElsewhere(a):
 				firstRequested = cmp.Or(firstRequested, a)
 			case d.released[a].State == block.Cooling:
 				firstReleased = cmp.Or(firstReleased, a)
@@ -181,7 +181,8 @@ func (d *decision) exhaustedCondition(f pool.Family, full pools, skipped []strin
 		if u.Reserved.Sign() > 0 {
 			advice = "reserve fewer addresses, or delete a Service"
 		}
-		for _, b := range d.blocks {
+		for i := range d.blocks {
+			b := &d.blocks[i].Value
 			if err := b.CanAllocate(); err != nil && p.HasBlock(b.CIDR) && !d.queueOf(p).unassignable.Covers(b.CIDR) {
 				tried = append(tried, fmt.Sprintf("block %s counts as full: %v (see kubectl allod check)", b.CIDR, err))
 			}

@@ -33,10 +33,11 @@ type State struct {
 	Reservations []pool.Reservation
 	Intents      []Intent
 	// Blocks are the blocks of the pools for Services, and all other blocks with a Service's address.
-	Blocks []datastore.Entry[netip.Prefix, block.Block]
+	Blocks []BlockEntry
 	// Services are those of type LoadBalancer, of every class, and all others that have a Condition.
-	Services   []*Service
-	Namespaces map[string]map[string]string // the labels of each
+	Services []*Service
+	// NamespaceLabels, unless nil, returns the labels of a namespace, or nil if it is unknown.
+	NamespaceLabels func(name string) map[string]string
 	// Released is that of the leader's last Plan, or nil. It only affects the choice among free addresses.
 	Released Released
 }
@@ -69,12 +70,25 @@ type decision struct {
 	isRequested  map[netip.Addr]bool   // a Service asks for the address
 	isExternalIP map[netip.Addr]bool   // a Service has the address in spec.externalIPs
 	assignedTo   map[netip.Addr]*owner // the result so far
+	// whole, unless nil, has all records. The State then has only some Services and intents, see Index.Decide.
+	whole *Index
 }
 
 // Decide returns the writes that bring s closer to the Services' requests. After the writes it is
 // called again, until the Plan has no Steps. Decide does not change s.
 func Decide(s State) Plan {
-	d := newDecision(s)
+	p, _ := newDecision(s, newInventory(s)).decide()
+	return p
+}
+
+// outcome is the result of a decision for a served Service.
+type outcome struct {
+	service *Service
+	reason  Reason // see Plan.Services
+	waits   bool
+}
+
+func (d *decision) decide() (Plan, []outcome) {
 	members := d.buildMembers()
 	owners := d.buildOwners(members) // every Service keeps its addresses before any gets a new one (case L1)
 	for _, m := range members {
@@ -85,16 +99,18 @@ func Decide(s State) Plan {
 	}
 
 	p := Plan{Services: map[Reason]int{}, NextChange: d.nextChange, Released: d.released}
+	outcomes := make([]outcome, 0, len(members))
 	for _, o := range slices.Concat(d.deletedOwners(owners), owners) {
 		var statuses []Status
 		for _, m := range o.members {
 			status := d.waitForFormerMembers(m, d.statusOf(m))
+			result := outcome{service: m.Service, reason: Pending, waits: status.Condition.Waits()}
 			if status.isUpToDate() {
-				p.Services[status.Condition.Reason]++
-			} else {
-				p.Services[Pending]++
+				result.reason = status.Condition.Reason
 			}
-			p.Waiting = p.Waiting || status.Condition.Waits()
+			outcomes = append(outcomes, result)
+			p.Services[result.reason]++
+			p.Waiting = p.Waiting || result.waits
 			statuses = append(statuses, status)
 		}
 		p.Steps = append(p.Steps, d.stepOf(o, statuses))
@@ -105,13 +121,13 @@ func Decide(s State) Plan {
 		}
 	}
 	p.Steps = urgentFirst(p.Steps)
-	return p
+	return p, outcomes
 }
 
-func newDecision(s State) *decision {
+func newDecision(s State, k *inventory) *decision {
 	s.Services = slices.SortedFunc(slices.Values(s.Services), compareByAge)
 	d := &decision{
-		State: s, inventory: newInventory(s), pools: s.Pools,
+		State: s, inventory: k, pools: s.Pools,
 		intents: map[block.HandleID]Intent{}, shownBy: map[netip.Addr][]*Service{}, intendedFor: map[netip.Addr]block.HandleID{},
 		isExternalIP: map[netip.Addr]bool{}, isRequested: map[netip.Addr]bool{}, assignedTo: map[netip.Addr]*owner{}, candidates: map[block.HandleID][]*Service{},
 	}

@@ -19,7 +19,9 @@ const Home = "load-balancer"
 
 // inventory has the blocks at the time of a decision: addresses that have cooled down are free.
 type inventory struct {
-	blocks       []block.Block
+	blocks       []BlockEntry // as they are stored
+	now          time.Time
+	cooldown     time.Duration
 	reservations []pool.Reservation
 	slots        map[netip.Addr]block.Slot
 	released     Released
@@ -33,36 +35,55 @@ type inventory struct {
 
 // newInventory indexes the slots of all blocks by address, by handle and by the owner's name.
 func newInventory(s State) *inventory {
-	k := &inventory{
-		reservations: append(slices.Clip(s.Reservations), pool.SuccessorGateways(s.Pools)),
-		slots:        map[netip.Addr]block.Slot{}, byHandle: map[block.HandleID][]netip.Addr{}, queues: map[string]*freeQueue{},
-		released: releasedIn(s), byName: map[block.Owner][]netip.Addr{},
-	}
+	k := newEmptyInventory(s, releasedIn(s))
 	for a, slot := range k.released {
-		k.byName[withoutUID(slot.Active)] = append(k.byName[withoutUID(slot.Active)], a)
+		k.addName(a, slot)
 	}
 	for _, e := range s.Blocks {
 		b, _ := e.Value.Collect(s.Now, s.Cooldown)
-		k.blocks = append(k.blocks, b)
 		if at, ok := b.NextFree(s.Cooldown); ok {
 			k.expectChange(at)
 		}
 		for a, slot := range b.All() {
-			k.slots[a] = slot
-			if isServiceSlot(slot) {
-				k.byHandle[slot.Handle] = append(k.byHandle[slot.Handle], a)
-				k.byName[withoutUID(slot.Active)] = append(k.byName[withoutUID(slot.Active)], a)
-			}
+			k.addSlot(a, slot)
 		}
 	}
 	return k
 }
 
-// expectChange notes a time at which a pass may decide differently, although no object has changed.
-func (k *inventory) expectChange(at time.Time) {
-	if k.nextChange.IsZero() || at.Before(k.nextChange) {
-		k.nextChange = at
+// newEmptyInventory returns an inventory that knows the blocks of s, and has indexed no slot yet.
+func newEmptyInventory(s State, released Released) *inventory {
+	return &inventory{
+		blocks: s.Blocks, now: s.Now, cooldown: s.Cooldown, reservations: append(slices.Clip(s.Reservations), pool.SuccessorGateways(s.Pools)),
+		slots: map[netip.Addr]block.Slot{}, byHandle: map[block.HandleID][]netip.Addr{}, queues: map[string]*freeQueue{},
+		released: released, byName: map[block.Owner][]netip.Addr{},
 	}
+}
+
+func (k *inventory) addSlot(a netip.Addr, slot block.Slot) {
+	k.slots[a] = slot
+	if isServiceSlot(slot) {
+		k.byHandle[slot.Handle] = append(k.byHandle[slot.Handle], a)
+		k.addName(a, slot)
+	}
+}
+
+func (k *inventory) addName(a netip.Addr, slot block.Slot) {
+	name := withoutUID(slot.Active)
+	k.byName[name] = append(k.byName[name], a)
+}
+
+// expectChange notes a time at which a pass may decide differently, although no object has changed.
+func (k *inventory) expectChange(at time.Time) { k.nextChange = earlier(k.nextChange, at) }
+
+// blockOf returns the block that contains a, or nil.
+func (k *inventory) blockOf(a netip.Addr) *BlockEntry {
+	for i := len(k.blocks) - 1; i >= 0; i-- { // of two overlapping blocks the later one has set the slot
+		if k.blocks[i].Key.Contains(a) {
+			return &k.blocks[i]
+		}
+	}
+	return nil
 }
 
 // isServiceSlot reports whether a slot is allocated to a Service or a sharing group by this controller. All other
@@ -82,8 +103,8 @@ func HasServiceAddress(b block.Block) bool {
 
 // checkBlockOpen returns an error if the block that contains a exists and cannot allocate addresses.
 func (k *inventory) checkBlockOpen(a netip.Addr) error {
-	if i := slices.IndexFunc(k.blocks, func(b block.Block) bool { return b.Contains(a) }); i >= 0 {
-		return k.blocks[i].CanAllocate()
+	if e := k.blockOf(a); e != nil {
+		return e.Value.CanAllocate()
 	}
 	return nil
 }
@@ -93,7 +114,10 @@ func (k *inventory) checkBlockOpen(a netip.Addr) error {
 type freeQueue struct {
 	pool         pool.Pool
 	unassignable pool.Unassignable
-	blocks       []netip.Prefix
+	inventory    *inventory
+	blocksRead   int // the number of the inventory's blocks whose addresses have been added
+	newBlocks    []netip.Prefix
+	isExhausted  bool // the pool has no unused block left
 	addrs        []netip.Addr
 }
 
@@ -102,30 +126,44 @@ func (k *inventory) queueOf(p pool.Pool) *freeQueue {
 	if q, ok := k.queues[key]; ok {
 		return q
 	}
-	q := &freeQueue{pool: p, unassignable: pool.NewUnassignable(p, k.reservations)}
-	for _, b := range k.blocks {
-		q.addBlock(b)
-	}
+	q := &freeQueue{pool: p, unassignable: pool.NewUnassignable(p, k.reservations), inventory: k}
 	k.queues[key] = q
 	return q
 }
 
 func (q *freeQueue) addBlock(b block.Block) {
-	q.blocks = append(q.blocks, b.CIDR)
 	if q.pool.HasBlock(b.CIDR) && b.CanAllocate() == nil {
+		b, _ = b.Collect(q.inventory.now, q.inventory.cooldown)
 		q.addrs = append(q.addrs, slices.DeleteFunc(slices.Collect(b.Free()), q.unassignable.Contains)...)
 	}
 }
 
-// addNewBlock adds the addresses of the pool's next unused block to the queue, without storing the block. It
-// returns false if the pool has no block left.
-func (q *freeQueue) addNewBlock() bool {
-	for cidr := range pool.Walk(q.pool, Home, q.blocks, q.unassignable) {
+// grow adds the addresses of the next block that has any. After the stored blocks that is the pool's next unused
+// block, which grow does not store. It returns false if the pool has no block left.
+func (q *freeQueue) grow() bool {
+	stored := q.inventory.blocks
+	for before := len(q.addrs); q.blocksRead < len(stored); {
+		q.addBlock(stored[q.blocksRead].Value)
+		q.blocksRead++
+		if len(q.addrs) > before {
+			return true
+		}
+	}
+	if q.isExhausted {
+		return false
+	}
+	taken := slices.Clone(q.newBlocks)
+	for i := range stored {
+		taken = append(taken, stored[i].Key)
+	}
+	for cidr := range pool.Walk(q.pool, Home, taken, q.unassignable) {
 		if b, err := block.New(cidr, block.Affinity{}, 0, time.Time{}); err == nil {
+			q.newBlocks = append(q.newBlocks, cidr)
 			q.addBlock(b)
 			return true
 		}
 	}
+	q.isExhausted = true
 	return false
 }
 
@@ -133,7 +171,7 @@ func (q *freeQueue) addNewBlock() bool {
 // removes taken addresses from the queue for good.
 func (q *freeQueue) freeAddresses(taken func(netip.Addr) bool) iter.Seq[netip.Addr] {
 	return func(yield func(netip.Addr) bool) {
-		for i := 0; i < len(q.addrs) || q.addNewBlock(); {
+		for i := 0; i < len(q.addrs) || q.grow(); {
 			a := q.addrs[i]
 			if taken(a) {
 				q.addrs = slices.Delete(q.addrs, i, i+1)

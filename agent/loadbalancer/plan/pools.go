@@ -78,8 +78,11 @@ func (d *decision) eligiblePools(m *member, f pool.Family) (eligible pools, skip
 
 	r := pool.Request{
 		Family: f, Use: pool.UseLoadBalancer, Addr: w.addr,
-		Namespace: pool.Namespace{Name: m.Namespace, Labels: d.Namespaces[m.Namespace]},
+		Namespace: pool.Namespace{Name: m.Namespace},
 		Owner:     pool.Owner{Name: m.Name, Labels: m.Labels},
+	}
+	if d.NamespaceLabels != nil {
+		r.Namespace.Labels = d.NamespaceLabels(m.Namespace)
 	}
 	if r.Owner.Labels == nil { // Select takes nil for unknown labels
 		r.Owner.Labels = map[string]string{}

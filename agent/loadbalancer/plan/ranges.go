@@ -7,6 +7,8 @@ import (
 	"net/netip"
 	"slices"
 
+	"go4.org/netipx"
+
 	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -33,6 +35,23 @@ func (ps pools) resolveName(name string, f pool.Family) []string {
 		return ranges
 	}
 	return []string{name}
+}
+
+// addRangesForServices adds the addresses that p can allocate to Services.
+func addRangesForServices(to *netipx.IPSetBuilder, p pool.Pool) {
+	if len(p.Spec.Ranges) == 0 {
+		to.AddPrefix(p.Spec.CIDR)
+	}
+	for _, r := range p.Spec.Ranges {
+		if !slices.Contains(p.Spec.UsesOf(r), pool.UseLoadBalancer) {
+			continue
+		}
+		for _, interval := range r.Addresses {
+			if addrs, err := interval.Parse(); err == nil { // an invalid interval has no addresses
+				to.AddRange(addrs)
+			}
+		}
+	}
 }
 
 // splitByRange returns a copy of p for each of its ranges, or p itself if it has none.

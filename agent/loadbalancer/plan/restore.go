@@ -38,14 +38,19 @@ func releasedIn(s State) Released {
 	maps.Copy(released, s.Released)
 	for _, e := range s.Blocks {
 		for a, slot := range e.Value.All() {
-			delete(released, a)
-			if slot.State == block.Cooling && ipam.IsServiceHandle(slot.LastHandle) {
-				released[a] = slot
-			}
+			released.note(a, slot)
 		}
 	}
 	maps.DeleteFunc(released, func(_ netip.Addr, slot block.Slot) bool { return s.Now.Sub(slot.Released) > rememberFor })
 	return released
+}
+
+// note brings r up to date with the slot of a, which is not free.
+func (r Released) note(a netip.Addr, slot block.Slot) {
+	delete(r, a)
+	if slot.State == block.Cooling && ipam.IsServiceHandle(slot.LastHandle) {
+		r[a] = slot
+	}
 }
 
 // withoutUID returns the part of an owner that a restore leaves unchanged.
@@ -84,7 +89,7 @@ func (k *inventory) predecessorAt(o *owner, a netip.Addr) block.HandleID {
 // the zero Condition. Without the wait it would get another address than before, and a block that is created now
 // would keep the backup's block out.
 func (d *decision) waitForRestore(m *member) Condition {
-	if len(m.Shown) > 0 || !d.isNew(m.Service) {
+	if len(m.Shown) > 0 || !m.isNew(d.Now) {
 		return Condition{}
 	}
 	for _, f := range m.Families {
@@ -102,13 +107,12 @@ func (d *decision) waitForRestore(m *member) Condition {
 	return Condition{}
 }
 
-func (d *decision) isNew(s *Service) bool { return d.Now.Before(s.Created.Add(restoreWait)) }
+func (s *Service) isNew(now time.Time) bool { return now.Before(s.Created.Add(restoreWait)) }
 
 // lacksPool reports whether a lies in a block whose pool has yet to be created or activated.
 func (d *decision) lacksPool(a netip.Addr) bool {
 	isDecided := func(p pool.Pool) bool { return p.Status.Allocatable || p.Spec.Disabled || p.Deleting }
-	hasBlock := slices.ContainsFunc(d.blocks, func(b block.Block) bool { return b.Contains(a) })
-	return hasBlock && !slices.ContainsFunc(d.pools.containing(a), isDecided)
+	return d.blockOf(a) != nil && !slices.ContainsFunc(d.pools.containing(a), isDecided)
 }
 
 // mayLackBlocks reports whether the blocks of the pools for m may still be missing because a restore is under
@@ -117,8 +121,8 @@ func (d *decision) mayLackBlocks(m *member, f pool.Family) bool {
 	from, _ := d.eligiblePools(m, f)
 	isInPools := func(a netip.Addr) bool { return len(from.containing(a)) > 0 }
 	provesBlocksExist := func(s *Service) bool {
-		isBeingRestored := s.Restored && d.isNew(s)
+		isBeingRestored := s.Restored && s.isNew(d.Now)
 		return !isBeingRestored && slices.ContainsFunc(s.Shown, isInPools)
 	}
-	return len(from) > 0 && !slices.ContainsFunc(d.Services, provesBlocksExist)
+	return len(from) > 0 && !d.hasService(provesBlocksExist)
 }

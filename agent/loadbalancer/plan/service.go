@@ -17,6 +17,7 @@ import (
 // Service is the part of a Service that decides about its addresses.
 type Service struct {
 	Namespace, Name, UID string
+	Version              string // changes with every write; compare for equality only
 	Created              time.Time
 	Deleting             bool              // only finalizers hold it
 	Restored             bool              // it has the label [RestoredLabel]
@@ -75,6 +76,17 @@ func (s *Service) Keeps(a netip.Addr, o block.Owner) bool {
 }
 
 func (s *Service) isShowing(a netip.Addr) bool { return slices.Contains(s.Shown, a) }
+
+// ServiceChanges is what a watch has seen since it was last asked.
+type ServiceChanges struct {
+	// Services has the last version of each changed Service, by UID. It is nil if the Service no longer belongs
+	// into a [State]. With these changes a State has all Services as they were at one moment.
+	Services map[string]*Service
+	// NamespacesChanged reports that a namespace has other labels, or is new.
+	NamespacesChanged bool
+	// IsIncomplete reports that changes are missing, because the watch is or was broken.
+	IsIncomplete bool
+}
 
 // compareByAge puts the oldest Service first. Creation times have whole seconds, so names decide often.
 func compareByAge(x, y *Service) int {

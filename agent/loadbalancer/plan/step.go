@@ -26,6 +26,19 @@ type Step struct {
 	Releases []ipam.Holding
 }
 
+// MovedWithoutBooking returns the addresses in the old and new statuses of the Services whose addresses change,
+// except for those that the step books.
+func (s Step) MovedWithoutBooking() (addrs []netip.Addr) {
+	for _, status := range s.Statuses {
+		if status.Moves() {
+			addrs = sortedUnion(addrs, status.Addrs, status.Service.Shown)
+		}
+	}
+	return slices.DeleteFunc(addrs, func(a netip.Addr) bool {
+		return slices.ContainsFunc(s.Bookings, func(b ipam.Booking) bool { return b.Addr == a })
+	})
+}
+
 // stepOf returns the writes for one owner: bookings for the addresses that it needs, the statuses of its members,
 // releases of the addresses that it no longer needs, and its intent, which lists all these addresses.
 func (d *decision) stepOf(o *owner, statuses []Status) Step {
@@ -95,10 +108,8 @@ func (d *decision) addFences(step *Step) {
 // holdingOf returns the allocation of a with its identity (INV-8).
 func (d *decision) holdingOf(a netip.Addr) ipam.Holding {
 	h := ipam.Holding{Addr: a, Attributes: ipam.Attributes{Slot: d.slots[a]}}
-	for _, e := range d.Blocks {
-		if e.Key.Contains(a) {
-			h.Block, h.BlockUID = e.Key, e.UID
-		}
+	if e := d.blockOf(a); e != nil {
+		h.Block, h.BlockUID = e.Key, e.UID
 	}
 	return h
 }

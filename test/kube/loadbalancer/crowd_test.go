@@ -113,10 +113,16 @@ func crowdSpecs() {
 		Expect(c.measure(fmt.Sprint(rest, " at rest"), func() { <-time.After(rest) })).To(BeEmpty())
 	})
 
-	It("costs four writes for one more Service", func() {
-		create := func() { c.teams[0].create("one-more", fromPool("fixed")).awaitReason(assigned) } // its blocks have room
+	It("costs four writes for one more Service, and no list of all Services or handles", func() {
+		var start time.Time
+		create := func() {
+			start = time.Now()
+			c.teams[0].create("one-more", fromPool("fixed")).awaitReason(assigned) // its blocks have room
+		}
 		Expect(c.measure("one new Service", create)).To(HaveExactElements(
 			HaveSuffix("/ipamhandles"), ContainSubstring("/ipamblocks/"), HaveSuffix("/one-more/status"), HaveSuffix("/events")))
+		isFullRead := func(c call) bool { return c.String() == "list services" || c.String() == "list ipamhandles" }
+		Expect(only(c.traffic.since(start), isFullRead)).To(BeEmpty())
 	})
 
 	Describe("stays as it is while the leader is killed at every write of", func() { scriptSpecs(&c) })
