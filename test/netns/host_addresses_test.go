@@ -32,25 +32,25 @@ var _ = Describe("the agent's list of the host's addresses", func() {
 	BeforeEach(func(ctx context.Context) {
 		n, host = newNode(), &linkaddr.Host{}
 		DeferCleanup(host.Close)
-		run(ctx, "ip link add a up type veth peer name b && ip link set b up && ip addr add 10.9.0.1/32 dev a")
+		run(ctx, "ip link add veth0 up type veth peer name veth1 && ip link set veth1 up && ip addr add 10.9.0.1/32 dev veth0")
 		Expect(listWith(host.List)).To(ContainElement(ip("10.9.0.1")))
 	})
 
 	It("has each change in its next answer", func(ctx context.Context) {
-		run(ctx, "ip addr add 10.9.0.1/32 dev b && ip addr add 10.9.0.2 peer 10.9.0.3 dev a && ip addr add fd09::1/64 dev a && ip addr add fe80::9/64 dev a")
+		run(ctx, "ip addr add 10.9.0.1/32 dev veth1 && ip addr add 10.9.0.2 peer 10.9.0.3 dev veth0 && ip addr add fd09::1/64 dev veth0 && ip addr add fe80::9/64 dev veth0")
 		for _, list := range []func() ([]netip.Addr, error){host.List, linkaddr.ListHost} {
 			Expect(listWith(list)).To(And(ContainElements(ip("10.9.0.2"), ip("fd09::1")), Not(ContainElement(ip("10.9.0.3")))))
 		}
 		Expect(listWith(host.List)).NotTo(ContainElement(ip("fe80::9")))
-		run(ctx, "ip addr del 10.9.0.1/32 dev a")
+		run(ctx, "ip addr del 10.9.0.1/32 dev veth0")
 		Expect(listWith(host.List)).To(ContainElement(ip("10.9.0.1")), "the other link still has it")
-		run(ctx, "ip link del a")
+		run(ctx, "ip link del veth0")
 		Expect(listWith(host.List)).NotTo(ContainElement(BeElementOf(ip("10.9.0.1"), ip("10.9.0.2"), ip("fd09::1"))))
 	})
 
 	It("misses no change if the kernel's queue overflows", func(ctx context.Context) {
-		run(ctx, `{ for i in $(seq 2000); do echo addr add 10.9.0.2/32 dev b; echo addr del 10.9.0.2/32 dev b; done
-			echo addr add 10.9.0.4/32 dev b; echo addr del 10.9.0.1/32 dev a; } | ip -batch -`)
+		run(ctx, `{ for i in $(seq 2000); do echo addr add 10.9.0.2/32 dev veth1; echo addr del 10.9.0.2/32 dev veth1; done
+			echo addr add 10.9.0.4/32 dev veth1; echo addr del 10.9.0.1/32 dev veth0; } | ip -batch -`)
 		addrs := listWith(host.List)
 		Expect(addrs).To(ContainElement(ip("10.9.0.4")))
 		Expect(addrs).NotTo(ContainElement(BeElementOf(ip("10.9.0.1"), ip("10.9.0.2"))))
