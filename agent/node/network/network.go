@@ -13,6 +13,7 @@ import (
 	"log/slog"
 	"math"
 	"net/netip"
+	"runtime/debug"
 	"sync/atomic"
 	"time"
 
@@ -189,7 +190,11 @@ func (n *Network) scheduleTimedPasses(kind passKind, r *report) {
 	}
 	if kind == resyncPass {
 		nodes, _ := n.sources.tracker.Count()
-		n.resyncDue = now.Add(stretchResync(interval, nodes))
+		pause := stretchResync(interval, nodes)
+		n.resyncDue = now.Add(pause)
+		if pause > interval && r.err == nil {
+			debug.FreeOSMemory() // the garbage of a large resync would otherwise stay resident until the next one
+		}
 	}
 	// Forwarding that another program has turned off is an outage, and cheap to notice.
 	if kind == timedPass && r.plan != nil && n.kernel.HaveSysctlsChanged(r.plan.Sysctls) {
