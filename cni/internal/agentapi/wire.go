@@ -23,10 +23,10 @@ const (
 const (
 	// ContentType is the type of every request and reply.
 	ContentType = "application/json"
-	// MaxRequest and MaxReply are in bytes. A request has room for a GC list of about 20,000
-	// attachments.
+	// MaxRequest is in bytes. A request has room for a GC list of about 20,000 attachments.
 	MaxRequest = 4 << 20
-	MaxReply   = 1 << 20
+	// MaxReply is in bytes.
+	MaxReply = 1 << 20
 	// maxAddrs is the highest number of addresses of each family in a request.
 	maxAddrs = 64
 )
