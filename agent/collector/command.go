@@ -3,11 +3,17 @@
 package collector
 
 import (
+	"runtime/debug"
+
 	"github.com/spf13/cobra"
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/obs"
 )
+
+// heapGrowthPercent is the default of GOGC. Nearly all of the heap is the lasting copy of blocks and pods, and
+// Go's own default would reserve as much again for garbage.
+const heapGrowthPercent = 50
 
 // Command returns "allod-agent gc".
 func Command(version string) *cobra.Command {
@@ -26,6 +32,9 @@ docs/how-it-works.md.`,
 			log, callLog, err := obs.Begin(cmd, version, &o)
 			if err != nil {
 				return err
+			}
+			if !config.HasGoMemorySettings() {
+				debug.SetGCPercent(heapGrowthPercent)
 			}
 			c, err := New(o, version, callLog, log)
 			if err != nil {
