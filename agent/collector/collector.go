@@ -119,9 +119,13 @@ func newElection(cfg *rest.Config, o config.GC, log *slog.Logger) (*election, er
 	}}}, nil
 }
 
+// pageSize is the number of objects in a page of a list. A full block has 25 kB, and a page is in memory several
+// times while it is decoded.
+const pageSize = 200
+
 // buildLeaderParts creates the parts of the collector that only the holder of the lease uses.
 func (c *Collector) buildLeaderParts(cfg *rest.Config) error {
-	store, err := kubestore.New(cfg, kubestore.Options{Log: c.log})
+	store, err := kubestore.New(cfg, kubestore.Options{Log: c.log, PageSize: pageSize})
 	if err != nil {
 		return err
 	}

@@ -108,7 +108,7 @@ func (w *Objects[K, V]) GetAll(keys []K) (vs []V, current bool) {
 func (w *Objects[K, V]) All() []V {
 	w.mu.RLock()
 	defer w.mu.RUnlock()
-	return slices.Collect(maps.Values(w.items))
+	return slices.AppendSeq(slices.Grow([]V(nil), len(w.items)), maps.Values(w.items))
 }
 
 // Wait returns when the first list is complete. If ctx ends before, the error contains the fault
