@@ -115,7 +115,11 @@ func makeSandbox(pod int) agentapi.AddRequest {
 
 // add sends an ADD through the socket, and checks that the sandbox got an IP of the pool.
 func (n *node) add(sandbox agentapi.AddRequest) (netip.Addr, error) {
-	reply, err := n.socket.Add(n.Context(), sandbox)
+	var reply agentapi.AddReply
+	err := repeatWhileBusy(func() (err error) {
+		reply, err = n.socket.Add(n.Context(), sandbox)
+		return err
+	})
 	if err != nil {
 		return netip.Addr{}, fmt.Errorf("ADD of %s: %w", sandbox.Pod.Name, err)
 	}
@@ -126,7 +130,21 @@ func (n *node) add(sandbox agentapi.AddRequest) (netip.Addr, error) {
 }
 
 func (n *node) del(sandbox agentapi.AddRequest) error {
-	return n.socket.Del(n.Context(), agentapi.DelRequest{Attachment: sandbox.Attachment, Pod: sandbox.Pod})
+	return repeatWhileBusy(func() error {
+		return n.socket.Del(n.Context(), agentapi.DelRequest{Attachment: sandbox.Attachment, Pod: sandbox.Pod})
+	})
+}
+
+// repeatWhileBusy repeats a request that ran out of time, as a runtime does. An overloaded agent then
+// misses a budget instead of failing the test.
+func repeatWhileBusy(request func() error) (err error) {
+	for range 20 {
+		err = request()
+		if err == nil || agentapi.AsError(err).Code != agentapi.CodeTryAgain {
+			break
+		}
+	}
+	return err
 }
 
 // runPods starts pods as a kubelet would, until that many are running.

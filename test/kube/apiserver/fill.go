@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"path"
 	"strings"
+	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -25,6 +26,9 @@ const (
 	maxPuts     = 128
 	maxPutBytes = 1 << 20
 )
+
+// loadTimeout limits the start after Fill, in which the API server decodes every object.
+const loadTimeout = 15 * time.Minute
 
 // builtinFolders has the folder in etcd of each built-in kind that Fill can write.
 var builtinFolders = map[string]string{"Node": "minions", "Pod": "pods", "Service": "services/specs", "IPAddress": "ipaddresses"}
@@ -67,7 +71,12 @@ func (s *Server) Fill(ctx context.Context, objects iter.Seq[Object]) error {
 	if err := s.commit(ctx, puts); err != nil {
 		return err
 	}
-	return s.Restart(ctx)
+	ctx, cancel := context.WithTimeout(ctx, loadTimeout)
+	defer cancel()
+	if err := s.launchAPI(); err != nil {
+		return err
+	}
+	return s.waitReady(ctx)
 }
 
 // encodeForEtcd encodes a built-in kind as protobuf and a custom resource as JSON, as the API server does.
