@@ -101,6 +101,11 @@ func TestPoolChangesReadOnlyTheirBlocks(t *testing.T) {
 		wantReads("a reserved block", "10.0.0.0/24", 1, 1)
 		w.reserve("all", "10.0.0.0/15")
 		wantReads("a reserved pool", "10.0.0.0/15", blocks+max(0, blocks-1-maxHeldBlocks), blocks-1)
+		w.create(nil, w.edit("large", func(s *pool.Spec) { s.CIDR = netip.MustParsePrefix("10.0.0.0/14") }))
+		wantReads("a wider pool", "10.9.0.0/24", 0, 0)
+		if e, err := w.mem.Store().Pools.Get(t.Context(), "large"); err != nil || e.Value.Spec.CIDR.Bits() != 14 {
+			t.Errorf("the pool is not wider: %+v, %v", e.Value, err)
+		}
 		w.deletePool("large")
 		wantReads("a deleted pool with blocks", "10.9.0.0/24", 0, 0)
 		if s, _ := w.statusOf("large"); !s.Finalizer {

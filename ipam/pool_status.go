@@ -10,6 +10,8 @@ import (
 	"net/netip"
 	"slices"
 
+	"go4.org/netipx"
+
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
@@ -167,14 +169,8 @@ func (c *Client) readAdmission(ctx context.Context) (*admission, error) {
 		return nil, fmt.Errorf("list affinities: %w", err)
 	}
 	changing := slices.DeleteFunc(r.pools(), func(p pool.Pool) bool { return p.Status.Allocatable && p.Edit == nil })
-	var footprints []netip.Prefix
-	for _, p := range changing {
-		if mayBecomeActive := !p.Deleting && !p.Spec.Disabled; mayBecomeActive || p.Edit != nil {
-			footprints = append(footprints, p.Footprint())
-		}
-	}
 	const strict = true
-	blocks, err := readBlocksIn(ctx, c, footprints, strict, func(e blockEntry) (blockUse, bool) { return newBlockUse(e), true })
+	blocks, err := readBlocksIn(ctx, c, findRangesToRead(changing), strict, func(e blockEntry) (blockUse, bool) { return newBlockUse(e), true })
 	if err != nil {
 		return nil, fmt.Errorf("list blocks: %w", err)
 	}
@@ -185,6 +181,32 @@ func (c *Client) readAdmission(ctx context.Context) (*admission, error) {
 	}
 	r.lacking, r.errLacking = c.findNodesLacking(ctx, changing)
 	return r, nil
+}
+
+// findRangesToRead returns the ranges in which admission needs the contents of the blocks: where a pool may become
+// active, and the pools with an edit. Of an active pool that gets wider only the new part counts.
+func findRangesToRead(changing []pool.Pool) (ranges []netip.Prefix) {
+	for _, p := range changing {
+		written := p.Written().CIDR
+		isWidened := written.Bits() < p.Spec.CIDR.Bits() && written.Overlaps(p.Spec.CIDR)
+		mayBecomeActive := !p.Deleting && !p.Spec.Disabled
+		switch {
+		case isWidened && p.Status.Allocatable:
+			ranges = append(ranges, subtractPrefix(written, p.Spec.CIDR)...)
+		case mayBecomeActive || p.Edit != nil:
+			ranges = append(ranges, p.Footprint())
+		}
+	}
+	return ranges
+}
+
+// subtractPrefix returns the parts of wide that lie outside narrow.
+func subtractPrefix(wide, narrow netip.Prefix) []netip.Prefix {
+	var rest netipx.IPSetBuilder
+	rest.AddPrefix(wide)
+	rest.RemovePrefix(narrow)
+	set, _ := rest.IPSet() // an invalid CIDR adds nothing
+	return set.Prefixes()
 }
 
 // decide returns the pools of r as admission wants them.
