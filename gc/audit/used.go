@@ -19,12 +19,7 @@ import (
 // all pools come from somewhere else, and are left out. Then it reports the addresses that several pods use.
 func (a *audit) checkUsedAddresses(f Facts) {
 	finder := snapshot.NewFinder(a.Snapshot)
-	var pods []kubefacts.Pod
-	for p := range f.Used() {
-		if !p.HostNetwork {
-			pods = append(pods, a.withAddressesOfSpace(p, finder))
-		}
-	}
+	pods := a.findDoubtfulPods(f, finder)
 	slices.SortFunc(pods, func(x, y kubefacts.Pod) int { return strings.Compare(x.Namespace+"/"+x.Name, y.Namespace+"/"+y.Name) })
 	for _, p := range pods {
 		for _, addr := range p.Addrs {
@@ -34,6 +29,45 @@ func (a *audit) checkUsedAddresses(f Facts) {
 		}
 	}
 	a.checkUsedTwice(f, pods, finder)
+}
+
+// findDoubtfulPods returns the pods with an address that is not allocated to them, or that another pod reports too.
+// The others cannot cause a finding, and are too many to keep.
+func (a *audit) findDoubtfulPods(f Facts, finder snapshot.Finder) (pods []kubefacts.Pod) {
+	isShared := map[netip.Addr]bool{}
+	for p := range f.Used() {
+		if p.HostNetwork {
+			continue
+		}
+		for _, addr := range p.Addrs {
+			_, wasSeen := isShared[addr]
+			isShared[addr] = wasSeen
+		}
+	}
+	for p := range f.Used() {
+		if p.HostNetwork {
+			continue
+		}
+		p = a.withAddressesOfSpace(p, finder)
+		isDoubtful := func(addr netip.Addr) bool {
+			if isShared[addr] {
+				return true
+			}
+			places := finder.Find(addr)
+			return len(places) > 0 && !isRecordedFor(f, p, places)
+		}
+		if slices.ContainsFunc(p.Addrs, isDoubtful) {
+			pods = append(pods, p)
+		}
+	}
+	return pods
+}
+
+// isRecordedFor reports whether one of the places of an address is allocated to the pod, or to an unknown owner.
+func isRecordedFor(f Facts, p kubefacts.Pod, places []snapshot.Place) bool {
+	return slices.ContainsFunc(places, func(at snapshot.Place) bool {
+		return at.Slot.State == block.Allocated && (at.Slot.Unknown() || isAllocatedToPod(f, p, at.Addr, at.Slot))
+	})
 }
 
 // withAddressesOfSpace returns p with only those of its addresses that may be of this address space.
@@ -56,13 +90,12 @@ func (a *audit) withAddressesOfSpace(p kubefacts.Pod, finder snapshot.Finder) ku
 
 // checkUsedAddress compares one address of a pod with the places that the store has for it.
 func (a *audit) checkUsedAddress(f Facts, p kubefacts.Pod, addr netip.Addr, places []snapshot.Place) {
+	if isRecordedFor(f, p, places) {
+		return
+	}
 	var other *snapshot.Place // allocated to somebody else
 	for i, at := range places {
-		switch s := at.Slot; {
-		case s.State != block.Allocated:
-		case s.Unknown(), isAllocatedToPod(f, p, addr, s):
-			return
-		default:
+		if at.Slot.State == block.Allocated {
 			other = &places[i]
 		}
 	}
