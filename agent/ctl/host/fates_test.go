@@ -46,7 +46,7 @@ func TestFates(t *testing.T) {
 		"an interface has what is no sandbox": {containers.Signs{Addresses: on("10.64.0.70")}, "released released released kept kept kept"},
 	} {
 		var got []string
-		shown := slices.DeleteFunc(view.AddressRows(s), func(r view.AddressRow) bool { return r.State != snapshot.StateAllocated })
+		shown := slices.DeleteFunc(slices.Collect(view.AddressRows(s)), func(r view.AddressRow) bool { return r.State != snapshot.StateAllocated })
 		for i, f := range decideFates(s, tc.signs) {
 			if diff := cmp.Diff(shown[i], f.row); diff != "" {
 				t.Errorf("%s: %s (-show +release):\n%s", name, f.Addr, diff)

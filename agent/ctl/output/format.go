@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"iter"
 	"strings"
 	"text/tabwriter"
 	"unicode"
@@ -73,10 +74,52 @@ func (f Format) Write(w io.Writer, v any, table func(io.Writer)) error {
 		table(&buf)
 		text = plaintext.Lines(buf.String())
 	}
-	if _, err := io.WriteString(w, text); err != nil {
-		return fmt.Errorf("write output: %w", err)
+	_, err := io.WriteString(w, text)
+	return describeWriteError(err)
+}
+
+// WriteList prints the JSON or YAML document whose only field is a list of the items. The text is that of
+// [Format.Write], but only a few items are in memory at a time.
+func WriteList[T any](w io.Writer, f Format, field string, items iter.Seq[T]) error {
+	// Each batch is formatted as a whole document. Only the first keeps its head, and only the last its tail.
+	head, separator, tail := field+":\n", "", ""
+	if f == JSON {
+		head, separator, tail = "{\n  \""+field+"\": [\n", ",\n", "\n  ]\n}\n"
 	}
-	return nil
+	const batchSize = 500
+	batch, before := make([]T, 0, batchSize), head
+	writeBatch := func() error {
+		var text strings.Builder
+		if err := f.Write(&text, map[string][]T{field: batch}, nil); err != nil {
+			return err
+		}
+		_, err := io.WriteString(w, before+strings.TrimSuffix(strings.TrimPrefix(text.String(), head), tail))
+		batch, before = batch[:0], separator
+		return describeWriteError(err)
+	}
+	for item := range items {
+		if len(batch) == batchSize {
+			if err := writeBatch(); err != nil {
+				return err
+			}
+		}
+		batch = append(batch, item)
+	}
+	if len(batch) == 0 {
+		return f.Write(w, map[string][]T{field: batch}, nil)
+	}
+	if err := writeBatch(); err != nil {
+		return err
+	}
+	_, err := io.WriteString(w, tail)
+	return describeWriteError(err)
+}
+
+func describeWriteError(err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("write output: %w", err)
 }
 
 // WriteColumns prints aligned rows. Each word of header is the title of a column; "_" becomes a blank.

@@ -3,9 +3,12 @@
 package output
 
 import (
+	"bufio"
 	"encoding/csv"
 	"fmt"
 	"io"
+	"iter"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -17,6 +20,25 @@ import (
 type Grid struct {
 	Columns []Column
 	Rows    [][]string
+	// LazyRows, unless nil, takes the place of Rows. It makes the rows again for each pass, so that a long table
+	// takes no memory.
+	LazyRows iter.Seq[[]string]
+}
+
+// All yields the rows.
+func (g Grid) All() iter.Seq[[]string] {
+	if g.LazyRows != nil {
+		return g.LazyRows
+	}
+	return slices.Values(g.Rows)
+}
+
+// IsEmpty reports whether g has no rows.
+func (g Grid) IsEmpty() bool {
+	for range g.All() {
+		return false
+	}
+	return true
 }
 
 // Column describes a column of a Grid.
@@ -42,49 +64,66 @@ const (
 	minShrunkWidth     = 16
 )
 
-// Text returns the aligned rows. Empty cells show "-".
+// Text returns what WriteText writes.
 func (g Grid) Text(t Terminal, withHeader bool) string {
-	var lines [][]string
-	if withHeader {
-		var titles []string
-		for _, c := range g.Columns {
-			titles = append(titles, strings.ReplaceAll(c.Title, "_", " "))
-		}
-		lines = append(lines, titles)
-	}
-	for _, row := range g.Rows {
-		cells := make([]string, len(row))
-		for i, cell := range row {
-			cells[i] = formatCell(cell)
-		}
-		lines = append(lines, cells)
-	}
+	var text strings.Builder
+	_ = g.WriteText(&text, t, withHeader) // a write to memory does not fail
+	return text.String()
+}
+
+// WriteText writes the aligned rows. Empty cells show "-".
+func (g Grid) WriteText(w io.Writer, t Terminal, withHeader bool) error {
+	formatTitle := func(title string) string { return strings.ReplaceAll(title, "_", " ") }
+	lines := g.formatLines(withHeader, formatTitle, formatCell)
 	widths, gap := g.fitColumns(lines, t)
 
-	var text strings.Builder
-	for n, cells := range lines {
-		isHeader := withHeader && n == 0
+	out := bufio.NewWriter(w) // it keeps the first error for Flush
+	isHeader := withHeader
+	for cells := range lines {
 		for i, cell := range cells {
 			shown := plaintext.Shorten(cell, widths[i])
 			padding := widths[i] - utf8.RuneCountInString(shown) + gap
 			if colorOf := g.Columns[i].ColorOf; colorOf != nil && !isHeader && colorOf(cell) != "" {
 				shown = t.Paint(colorOf(cell), shown)
 			}
-			text.WriteString(shown)
-			if i < len(cells)-1 {
-				text.WriteString(strings.Repeat(" ", padding))
+			if i == len(cells)-1 {
+				padding = 0
+			}
+			fmt.Fprint(out, shown, strings.Repeat(" ", padding))
+		}
+		fmt.Fprintln(out)
+		isHeader = false
+	}
+	return describeWriteError(out.Flush())
+}
+
+// formatLines yields the formatted cells of the header, if it is wanted, and of each row.
+func (g Grid) formatLines(withHeader bool, formatTitle, formatCell func(string) string) iter.Seq[[]string] {
+	return func(yield func([]string) bool) {
+		var titles []string
+		for _, c := range g.Columns {
+			titles = append(titles, formatTitle(c.Title))
+		}
+		if withHeader && !yield(titles) {
+			return
+		}
+		for row := range g.All() {
+			cells := make([]string, len(row))
+			for i, cell := range row {
+				cells[i] = formatCell(cell)
+			}
+			if !yield(cells) {
+				return
 			}
 		}
-		text.WriteByte('\n')
 	}
-	return text.String()
 }
 
 // fitColumns returns the width of each column and the gap between them. If the lines are too wide for t, it first
 // narrows the gap, and then the widest of the columns that can shrink.
-func (g Grid) fitColumns(lines [][]string, t Terminal) (widths []int, gap int) {
+func (g Grid) fitColumns(lines iter.Seq[[]string], t Terminal) (widths []int, gap int) {
 	widths = make([]int, len(g.Columns))
-	for _, cells := range lines {
+	for cells := range lines {
 		for i, cell := range cells {
 			widths[i] = max(widths[i], utf8.RuneCountInString(cell))
 		}
@@ -114,27 +153,15 @@ func (g Grid) fitColumns(lines [][]string, t Terminal) (widths []int, gap int) {
 
 // WriteCSV writes the rows in the format of RFC 4180, with the titles in lower case. No cell is shortened.
 func (g Grid) WriteCSV(w io.Writer, withHeader bool) error {
-	var records [][]string
-	if withHeader {
-		var titles []string
-		for _, c := range g.Columns {
-			titles = append(titles, strings.ToLower(c.Title))
-		}
-		records = append(records, titles)
-	}
-	for _, row := range g.Rows {
-		cells := make([]string, len(row))
-		for i, cell := range row {
-			cells[i] = formatCSVCell(cell)
-		}
-		records = append(records, cells)
-	}
 	out := csv.NewWriter(w)
 	out.UseCRLF = true
-	if err := out.WriteAll(records); err != nil {
-		return fmt.Errorf("write output: %w", err)
+	for cells := range g.formatLines(withHeader, strings.ToLower, formatCSVCell) {
+		if err := out.Write(cells); err != nil {
+			return describeWriteError(err)
+		}
 	}
-	return nil
+	out.Flush()
+	return describeWriteError(out.Error())
 }
 
 // formatCSVCell returns s as text that neither steers a terminal nor starts a formula in a spreadsheet. Tabs, line

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"io"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -66,4 +67,23 @@ const hostileName = "a\x1b[2J\nforged\u009b\u202e\U000e0041"
 
 func hasUnprintable(text string) bool {
 	return strings.ContainsFunc(text, func(r rune) bool { return r != '\n' && !unicode.IsPrint(r) })
+}
+
+func TestWriteListWritesTheSameAsWrite(t *testing.T) {
+	type item struct {
+		Name  string   `json:"name"`
+		Lines []string `json:"lines"`
+	}
+	for _, f := range []Format{JSON, YAML} {
+		for _, n := range []int{0, 1, 500, 501} {
+			items := slices.Repeat([]item{{"<a>\u200b", []string{strings.Repeat("long ", 30), "two\nlines"}}}, n)
+			var got, want strings.Builder
+			if err := f.Write(&want, map[string][]item{"items": items}, nil); err != nil {
+				t.Fatal(err)
+			}
+			if err := WriteList(&got, f, "items", slices.Values(items)); err != nil || got.String() != want.String() {
+				t.Errorf("%s of %d items: %v\n%.500s", f, n, err, got.String())
+			}
+		}
+	}
 }

@@ -4,6 +4,8 @@ package show
 
 import (
 	"fmt"
+	"io"
+	"iter"
 	"net/netip"
 	"slices"
 	"time"
@@ -17,40 +19,89 @@ import (
 	"github.com/allod/allod/gc/snapshot"
 )
 
-// AddressList is the document of "show addresses" in JSON and YAML.
+// AddressList is the document of "show addresses" in JSON and YAML. listAddresses writes it in batches.
 type AddressList struct {
 	Addresses []view.AddressRow `json:"addresses"`
 }
 
-// listAddresses lists the subjects addresses and borrowed.
-func (o *showOptions) listAddresses(cmd *cobra.Command, st store.Store, s snapshot.Snapshot) (listing, error) {
-	var rows []view.AddressRow
+// rowKey identifies a row. An address can be in several spaces and blocks.
+type rowKey struct{ space, block, address string }
+
+func keyOfRow(r view.AddressRow) rowKey { return rowKey{r.AddressSpace, r.Block, r.Address} }
+
+// selectRows yields the rows that the arguments, --pool and --node select, in all namespaces.
+func (o *showOptions) selectRows(s snapshot.Snapshot) iter.Seq[view.AddressRow] {
+	rows := view.AddressRows(s)
 	switch {
 	case len(o.ips) > 0:
+		var named []view.AddressRow
 		for _, ip := range o.ips {
-			rows = append(rows, view.RowsOfAddress(s, ip)...)
+			named = append(named, view.RowsOfAddress(s, ip)...)
 		}
+		rows = slices.Values(named)
 	case o.subject == subjectBorrowed:
 		rows = view.BorrowedRows(s)
-	default:
-		rows = view.AddressRows(s)
 	}
-	rows = slices.DeleteFunc(rows, func(r view.AddressRow) bool {
+	return keepRows(rows, func(r view.AddressRow) bool {
 		isOnNode := o.node == "" || r.Node == o.node || r.AlternateOrZero().Node == o.node
 		isSelected := o.isOfPool(r.Pool) || o.isOfPool(r.Pool+output.Prefixed("/", r.Range))
-		return !isOnNode || !isSelected
+		return isOnNode && isSelected
 	})
-	inAllNamespaces := len(rows)
-	namespace := o.chooseNamespace(st)
-	rows = slices.DeleteFunc(rows, func(r view.AddressRow) bool { return namespace != "" && r.Namespace != namespace })
-	if err := addOwnerStates(s, cmd, st, rows); err != nil {
+}
+
+func keepRows(rows iter.Seq[view.AddressRow], isKept func(view.AddressRow) bool) iter.Seq[view.AddressRow] {
+	return func(yield func(view.AddressRow) bool) {
+		for r := range rows {
+			if isKept(r) && !yield(r) {
+				return
+			}
+		}
+	}
+}
+
+// listAddresses lists the subjects addresses and borrowed. A row takes 600 bytes, so it keeps only the rows that
+// need a look at their owner, and makes the others again whenever they are needed.
+func (o *showOptions) listAddresses(cmd *cobra.Command, st store.Store, s snapshot.Snapshot) (listing, error) {
+	selected, namespace := o.selectRows(s), o.chooseNamespace(st)
+	isInNamespace := func(r view.AddressRow) bool { return namespace == "" || r.Namespace == namespace }
+	var detailed []view.AddressRow
+	indexOf := map[rowKey]int{} // in detailed
+	inAllNamespaces, listed, hasSpaces := 0, 0, false
+	for r := range selected {
+		inAllNamespaces++
+		if !isInNamespace(r) {
+			continue
+		}
+		listed++
+		if r.AddressSpace != "" && (o.format != formatNetBox || isForNetBox(r)) {
+			hasSpaces = true
+		}
+		if _, isRepeated := indexOf[keyOfRow(r)]; !isRepeated && (r.IsOfVM() || r.Keeper != "" || r.SharingKey != "") {
+			indexOf[keyOfRow(r)] = len(detailed)
+			detailed = append(detailed, r)
+		}
+	}
+	if err := addOwnerStates(s, cmd, st, detailed); err != nil {
 		return listing{}, err
 	}
-	if err := addGroupMembers(cmd, st, rows); err != nil {
+	if err := addGroupMembers(cmd, st, detailed); err != nil {
 		return listing{}, err
+	}
+	rows := func(yield func(view.AddressRow) bool) {
+		for r := range keepRows(selected, isInNamespace) {
+			if i, isDetailed := indexOf[keyOfRow(r)]; isDetailed {
+				r = detailed[i]
+			}
+			if !yield(r) {
+				return
+			}
+		}
 	}
 
-	l := listing{document: AddressList{Addresses: rows}, grid: o.addressGrid(s, rows)}
+	l := listing{
+		writeDocument: func(w io.Writer, f output.Format) error { return output.WriteList(w, f, "addresses", rows) },
+		grid:          o.addressGrid(s, rows, detailed, hasSpaces),
+	}
 	if o.isFlagForm {
 		return l, nil
 	}
@@ -62,9 +113,9 @@ func (o *showOptions) listAddresses(cmd *cobra.Command, st store.Store, s snapsh
 	if namespace != "" {
 		l.ifEmpty += fmt.Sprintf(" Use -A for all namespaces (%s).", output.CountIrregular(inAllNamespaces, "address", "addresses"))
 	}
-	isPartialExport := o.namespace == "" && !o.format.isForPeople() && len(rows) > 0 && len(rows) < inAllNamespaces
+	isPartialExport := o.namespace == "" && !o.format.isForPeople() && listed > 0 && listed < inAllNamespaces
 	if isPartialExport {
-		l.notes = append(l.notes, fmt.Sprintf("note: this is only namespace %s (%d of %d addresses). Use -A for all namespaces.", namespace, len(rows), inAllNamespaces))
+		l.notes = append(l.notes, fmt.Sprintf("note: this is only namespace %s (%d of %d addresses). Use -A for all namespaces.", namespace, listed, inAllNamespaces))
 	}
 	return l, nil
 }
@@ -84,13 +135,12 @@ func (o *showOptions) chooseNamespace(st store.Store) string {
 	return c.Namespace
 }
 
-func (o *showOptions) addressGrid(s snapshot.Snapshot, rows []view.AddressRow) output.Grid {
+// addressGrid returns the table of the rows. Only those that are also in detailed can have details of their owner.
+func (o *showOptions) addressGrid(s snapshot.Snapshot, rows iter.Seq[view.AddressRow], detailed []view.AddressRow, hasSpaces bool) output.Grid {
 	type row = view.AddressRow
-	spaceOf := func(r row) string { return r.AddressSpace }
-	if o.format == formatNetBox {
-		// NetBox has no record for a free address.
-		rows = slices.DeleteFunc(slices.Clone(rows), func(r row) bool { return r.State == snapshot.StateFree || r.State == snapshot.StateUnmanaged })
-		return withSpaces(netBoxGrid("ADDRESS", netBoxAddresses(rows)), o.format, rows, spaceOf)
+	spaceTitle, spaceColumn := o.format.spaceTitle(), ""
+	if hasSpaces {
+		spaceColumn = " " + spaceTitle
 	}
 	c := columns[row]{
 		"ADDRESS":   func(r row) string { return r.Address },
@@ -108,11 +158,16 @@ func (o *showOptions) addressGrid(s snapshot.Snapshot, rows []view.AddressRow) o
 		"SINCE":     func(r row) string { return r.Since },
 		"AGE":       func(r row) string { return formatAge(r.Since, s.At) },
 		"VM":        func(r row) string { return r.VMDetails },
+		spaceTitle:  func(r row) string { return r.AddressSpace },
 		"STICKY":    func(r row) string { return r.StickyDetails },
+	}
+	if o.format == formatNetBox {
+		c["ADDRESS"], c["STATUS"], c["DESCRIPTION"] = netBoxAddress, netBoxStatus, netBoxDescription
+		return c.lazyGrid("ADDRESS STATUS DESCRIPTION"+spaceColumn, keepRows(rows, isForNetBox))
 	}
 	details := "" // the columns that only some owners fill
 	for _, title := range []string{"VM", "STICKY"} {
-		if slices.ContainsFunc(rows, func(r row) bool { return c[title](r) != "" }) {
+		if slices.ContainsFunc(detailed, func(r row) bool { return c[title](r) != "" }) {
 			details += " " + title
 		}
 	}
@@ -132,7 +187,7 @@ func (o *showOptions) addressGrid(s snapshot.Snapshot, rows []view.AddressRow) o
 	default:
 		header = "ADDRESS STATE OWNER NODE POOL AGE"
 	}
-	g := c.grid(header, rows)
+	g := c.lazyGrid(header+spaceColumn, rows)
 	for i, column := range g.Columns {
 		switch column.Title {
 		case "STATE":
@@ -141,25 +196,32 @@ func (o *showOptions) addressGrid(s snapshot.Snapshot, rows []view.AddressRow) o
 			g.Columns[i].CanShrink = !o.isFlagForm
 		}
 	}
-	return withSpaces(g, o.format, rows, spaceOf)
+	return g
 }
 
-// netBoxAddresses returns the rows for netBoxGrid. NetBox requires a prefix length, and that of a single host is
-// right in every network.
-func netBoxAddresses(rows []view.AddressRow) (cells [][]string) {
-	for _, r := range rows {
-		status := "reserved"
-		switch r.TableState() {
-		case snapshot.StateAllocated:
-			status = "active"
-		case snapshot.StateCooling, view.StickyLeaked:
-			status = "deprecated"
-		}
-		addr, _ := netip.ParseAddr(r.Address) // The row was made of an address.
-		description := "Allod" + output.Prefixed(" pool ", r.Pool) + output.Prefixed(": ", r.OwnerName()) + output.Prefixed(" on ", r.Node)
-		cells = append(cells, []string{netip.PrefixFrom(addr, addr.BitLen()).String(), status, description})
+// isForNetBox is false for a free address, for which NetBox has no record.
+func isForNetBox(r view.AddressRow) bool {
+	return r.State != snapshot.StateFree && r.State != snapshot.StateUnmanaged
+}
+
+// netBoxAddress adds the prefix length that NetBox requires. That of a single host is right in every network.
+func netBoxAddress(r view.AddressRow) string {
+	addr, _ := netip.ParseAddr(r.Address) // The row was made of an address.
+	return netip.PrefixFrom(addr, addr.BitLen()).String()
+}
+
+func netBoxStatus(r view.AddressRow) string {
+	switch r.TableState() {
+	case snapshot.StateAllocated:
+		return "active"
+	case snapshot.StateCooling, view.StickyLeaked:
+		return "deprecated"
 	}
-	return cells
+	return "reserved"
+}
+
+func netBoxDescription(r view.AddressRow) string {
+	return fitNetBoxDescription("Allod" + output.Prefixed(" pool ", r.Pool) + output.Prefixed(": ", r.OwnerName()) + output.Prefixed(" on ", r.Node))
 }
 
 // formatAge returns the time from a result of output.Time until now, as kubectl prints it.

@@ -5,6 +5,7 @@ package show
 import (
 	"fmt"
 	"io"
+	"iter"
 	"slices"
 	"strings"
 
@@ -44,10 +45,21 @@ func (f *format) Set(s string) error {
 // isForPeople reports whether the format is an aligned table.
 func (f *format) isForPeople() bool { return *f == formatTable || *f == formatWide }
 
+// spaceTitle returns the title of the column with the address space. NetBox calls a space a VRF, and takes an empty
+// one for its global table.
+func (f *format) spaceTitle() string {
+	if *f == formatNetBox {
+		return "VRF"
+	}
+	return "ADDRESS_SPACE"
+}
+
 // listing is the result of show in all its formats.
 type listing struct {
-	document any         // for JSON and YAML
-	grid     output.Grid // for the other formats
+	document any // for JSON and YAML
+	// writeDocument, unless nil, writes a document that is too long to keep.
+	writeDocument func(io.Writer, output.Format) error
+	grid          output.Grid // for the other formats
 	// footer is printed below an aligned table that has a header. The other formats but JSON and YAML print it as a note.
 	footer string
 	// ifEmpty is printed on standard error in place of an aligned table without rows, as kubectl does.
@@ -58,10 +70,14 @@ type listing struct {
 // write prints l in the format of the flags.
 func (o *showOptions) write(out, errOut io.Writer, l listing) error {
 	var err error
-	isEmpty := len(l.grid.Rows) == 0 && l.ifEmpty != ""
+	isEmpty := l.ifEmpty != "" && l.grid.IsEmpty()
 	switch {
 	case o.format == formatJSON, o.format == formatYAML:
-		err = output.Format(o.format).Write(out, l.document, nil)
+		if l.writeDocument != nil {
+			err = l.writeDocument(out, output.Format(o.format))
+		} else {
+			err = output.Format(o.format).Write(out, l.document, nil)
+		}
 		l.footer = "" // The document has its content.
 	case !o.format.isForPeople():
 		err = l.grid.WriteCSV(out, !o.noHeaders)
@@ -71,12 +87,14 @@ func (o *showOptions) write(out, errOut io.Writer, l listing) error {
 		if o.format == formatWide {
 			t.Interactive = false // so that no cell is shortened
 		}
-		text := l.grid.Text(t, !o.noHeaders)
-		if !o.noHeaders {
-			text, l.footer = text+l.footer, ""
+		if err := l.grid.WriteText(out, t, !o.noHeaders); err != nil {
+			return err
 		}
-		if _, err = io.WriteString(out, text); err != nil {
-			err = fmt.Errorf("write output: %w", err)
+		if !o.noHeaders {
+			if _, err := io.WriteString(out, l.footer); err != nil {
+				return fmt.Errorf("write output: %w", err)
+			}
+			l.footer = ""
 		}
 	}
 	if err != nil {
@@ -99,38 +117,56 @@ type columns[R any] map[string]func(R) string
 func (c columns[R]) grid(header string, rows []R) output.Grid {
 	g := output.NewGrid(header, make([][]string, len(rows)))
 	for i, row := range rows {
-		g.Rows[i] = make([]string, len(g.Columns))
-		for j, column := range g.Columns {
-			g.Rows[i][j] = c[column.Title](row)
+		g.Rows[i] = c.fill(g.Columns, row)
+	}
+	return g
+}
+
+// lazyGrid is like grid for rows that are too many to keep.
+func (c columns[R]) lazyGrid(header string, rows iter.Seq[R]) output.Grid {
+	g := output.NewGrid(header, nil)
+	g.LazyRows = func(yield func([]string) bool) {
+		for row := range rows {
+			if !yield(c.fill(g.Columns, row)) {
+				return
+			}
 		}
 	}
 	return g
 }
 
-// withSpaces adds a last column with the address space of each row of g, unless all are of the default space. NetBox
-// calls a space a VRF, and takes an empty one for its global table.
+// fill returns the cells of one row.
+func (c columns[R]) fill(shown []output.Column, row R) []string {
+	cells := make([]string, len(shown))
+	for i, column := range shown {
+		cells[i] = c[column.Title](row)
+	}
+	return cells
+}
+
+// withSpaces adds a last column with the address space of each row of g, unless all are of the default space.
 func withSpaces[R any](g output.Grid, f format, rows []R, spaceOf func(R) string) output.Grid {
 	if !slices.ContainsFunc(rows, func(r R) bool { return spaceOf(r) != "" }) {
 		return g
 	}
-	title := "ADDRESS_SPACE"
-	if f == formatNetBox {
-		title = "VRF"
-	}
-	g.Columns = append(g.Columns, output.Column{Title: title})
+	g.Columns = append(g.Columns, output.Column{Title: f.spaceTitle()})
 	for i, r := range rows {
 		g.Rows[i] = append(g.Rows[i], spaceOf(r))
 	}
 	return g
 }
 
-// netBoxGrid returns a table for the bulk import of NetBox, which refuses a column that it does not know. key is
-// "ADDRESS" or "PREFIX", and each row has that value, a status of NetBox and a description.
-func netBoxGrid(key string, rows [][]string) output.Grid {
-	const maxDescription = 200 // NetBox's limit
+// netBoxGrid returns a table for the bulk import of NetBox, which refuses a column that it does not know. Each row has
+// a prefix, a status of NetBox and a description.
+func netBoxGrid(rows [][]string) output.Grid {
 	for _, row := range rows {
-		// Each description starts with a word of ours. Without semicolons, CSV adds no character to it.
-		row[2] = plaintext.Shorten(strings.ReplaceAll(row[2], ";", ","), maxDescription)
+		row[2] = fitNetBoxDescription(row[2])
 	}
-	return output.NewGrid(key+" STATUS DESCRIPTION", rows)
+	return output.NewGrid("PREFIX STATUS DESCRIPTION", rows)
+}
+
+func fitNetBoxDescription(text string) string {
+	const maxDescription = 200 // NetBox's limit
+	// Each description starts with a word of ours. Without semicolons, CSV adds no character to it.
+	return plaintext.Shorten(strings.ReplaceAll(text, ";", ","), maxDescription)
 }

@@ -24,11 +24,10 @@ const maxSingleLookups = 100
 // addOwnerStates looks up the owners of those rows that belong to a VM or have a keeper, and fills in their state
 // in place. It makes no call if there are no such rows.
 func addOwnerStates(s snapshot.Snapshot, cmd *cobra.Command, st store.Store, rows []view.AddressRow) (err error) {
-	type rowKey struct{ space, block, address string }
 	rowsToFill := map[rowKey]*view.AddressRow{}
 	for i, r := range rows {
 		if r.IsOfVM() || r.Keeper != "" {
-			rowsToFill[rowKey{r.AddressSpace, r.Block, r.Address}] = &rows[i]
+			rowsToFill[keyOfRow(r)] = &rows[i]
 		}
 	}
 	rowOf := func(at snapshot.Place) *view.AddressRow {

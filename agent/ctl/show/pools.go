@@ -87,7 +87,7 @@ func (o *showOptions) poolGrid(s snapshot.Snapshot, rows []view.PoolRow) output.
 		for _, r := range rows {
 			cells = append(cells, []string{r.CIDR, "container", "Allod pool " + r.Name})
 		}
-		return netBoxGrid("PREFIX", cells)
+		return netBoxGrid(cells)
 	}
 	poolOf := func(r row) *v1alpha1.IPPool {
 		p, _ := s.In(r.AddressSpace).Pool(r.Name)
@@ -276,7 +276,7 @@ func (o *showOptions) listBlocks(_ *cobra.Command, _ store.Store, s snapshot.Sna
 		for _, r := range rows {
 			cells = append(cells, []string{r.CIDR, "active", "Allod block of " + cmp.Or(c["NODE"](r), "no node") + ", pool " + r.Pool})
 		}
-		l.grid = netBoxGrid("PREFIX", cells)
+		l.grid = netBoxGrid(cells)
 	case o.format != formatTable:
 		l.grid = c.grid("BLOCK POOL NODE TOTAL IN_USE COOLING RESERVED FREE CLAIMED", rows)
 	case o.isFlagForm:

@@ -136,7 +136,7 @@ func (o *showOptions) listReservations(_ *cobra.Command, _ store.Store, s snapsh
 	}
 	switch o.format {
 	case formatNetBox:
-		l.grid, spacesOfCells = netBoxGrid("PREFIX", prefixes), spacesOfPrefixes
+		l.grid, spacesOfCells = netBoxGrid(prefixes), spacesOfPrefixes
 	case formatTable:
 		l.grid = output.NewGrid("RESERVATION POOL CIDR RESERVED IN_USE", cells)
 	default:

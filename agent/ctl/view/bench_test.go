@@ -5,6 +5,7 @@ package view
 import (
 	"fmt"
 	"net/netip"
+	"slices"
 	"testing"
 	"time"
 
@@ -62,7 +63,7 @@ func BenchmarkVerbs(b *testing.B) {
 	}
 	for name, verb := range map[string]func(){
 		"check": func() { audit.Objects(s, nil); audit.Owners(s, c) },
-		"show":  func() { PoolRows(s); BlockRows(s); AddressRows(s) },
+		"show":  func() { PoolRows(s); BlockRows(s); _ = slices.Collect(AddressRows(s)) },
 		"whoHas": func() {
 			j := owners.Judge(s, c)
 			NewHolderRow(s, s.Find(netip.MustParseAddr("10.0.99.1"))[0], j)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/big"
 	"net/netip"
+	"slices"
 	"testing"
 	"time"
 
@@ -173,7 +174,7 @@ func (w *world) check(rt *rapid.T) {
 	if int(allocated) != r.Summary.Allocated || int(cooling) != r.Summary.Cooling {
 		rt.Errorf("show counts %d allocated, %d cooling; check %d, %d", allocated, cooling, r.Summary.Allocated, r.Summary.Cooling)
 	}
-	if rows := AddressRows(s); len(rows) != r.Summary.Allocated+r.Summary.Cooling {
+	if rows := slices.Collect(AddressRows(s)); len(rows) != r.Summary.Allocated+r.Summary.Cooling {
 		rt.Errorf("show lists %d addresses, check counts %d", len(rows), r.Summary.Allocated+r.Summary.Cooling)
 	}
 	if lost := BlocksWithoutPool(s); len(lost) > 0 {

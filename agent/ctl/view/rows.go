@@ -4,6 +4,7 @@ package view
 
 import (
 	"cmp"
+	"iter"
 	"math/big"
 	"net/netip"
 	"strconv"
@@ -190,27 +191,27 @@ func blockRowsOfSpace(s snapshot.Snapshot) []BlockRow {
 	return rows
 }
 
-// AddressRows returns a row for each allocated or cooling address.
-func AddressRows(s snapshot.Snapshot) []AddressRow {
+// AddressRows yields a row for each allocated or cooling address.
+func AddressRows(s snapshot.Snapshot) iter.Seq[AddressRow] {
 	return rowsWhere(s, func(snapshot.Block, block.Slot) bool { return true })
 }
 
-func rowsWhere(s snapshot.Snapshot, match func(snapshot.Block, block.Slot) bool) []AddressRow {
-	rows := []AddressRow{}
-	for _, space := range s.Spaces() {
-		for _, b := range space.Blocks {
-			for addr, slot := range b.All() {
-				if match(b, slot) {
-					rows = append(rows, NewAddressRow(space, b, addr, slot))
+func rowsWhere(s snapshot.Snapshot, match func(snapshot.Block, block.Slot) bool) iter.Seq[AddressRow] {
+	return func(yield func(AddressRow) bool) {
+		for _, space := range s.Spaces() {
+			for _, b := range space.Blocks {
+				for addr, slot := range b.All() {
+					if match(b, slot) && !yield(NewAddressRow(space, b, addr, slot)) {
+						return
+					}
 				}
 			}
 		}
 	}
-	return rows
 }
 
-// BorrowedRows returns a row for each address that a node uses from the block of another node.
-func BorrowedRows(s snapshot.Snapshot) []AddressRow {
+// BorrowedRows yields a row for each address that a node uses from the block of another node.
+func BorrowedRows(s snapshot.Snapshot) iter.Seq[AddressRow] {
 	return rowsWhere(s, func(b snapshot.Block, slot block.Slot) bool {
 		node := cmp.Or(slot.Active.Node, slot.Alternate.Node)
 		return slot.State == block.Allocated && node != "" && b.Affinity != block.Host(node)

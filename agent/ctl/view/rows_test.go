@@ -4,6 +4,7 @@ package view
 
 import (
 	"net/netip"
+	"slices"
 	"testing"
 
 	"github.com/allod/allod/gc/audit"
@@ -43,13 +44,13 @@ func FuzzSnapshot(f *testing.F) {
 				t.Fatalf("%+v is about nobody", found)
 			}
 		}
-		if rows := AddressRows(s); len(rows) != r.Summary.Allocated+r.Summary.Cooling {
+		if rows := slices.Collect(AddressRows(s)); len(rows) != r.Summary.Allocated+r.Summary.Cooling {
 			t.Fatalf("show lists %d addresses, check counts %d + %d", len(rows), r.Summary.Allocated, r.Summary.Cooling)
 		}
 		PoolRows(s)
 		BlockRows(s)
 		BlocksWithoutPool(s)
-		for _, row := range AddressRows(s) {
+		for row := range AddressRows(s) {
 			addr, err := netip.ParseAddr(row.Address)
 			if err != nil || len(RowsOfAddress(s, addr)) == 0 {
 				t.Fatalf("row %+v: %v", row, err)
