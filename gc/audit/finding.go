@@ -59,6 +59,10 @@ func (f Finding) Holders() []gc.Holder {
 	return out
 }
 
+// AdvisesRestart reports whether the action is to restart a pod. Such an action also says how VMs and sticky pods get
+// a new address, if the audited snapshot has any.
+func (f Finding) AdvisesRestart() bool { return kinds[f.Code].restarts }
+
 // ownerKind returns the kind of owner of the finding's allocation. Without an allocation the kind is unknown.
 func (f Finding) ownerKind() *owner.Kind {
 	if f.Allocation == nil {

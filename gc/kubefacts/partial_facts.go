@@ -133,6 +133,9 @@ func (s *Some) Node(name string) gc.Presence {
 	return s.facts.Node(name)
 }
 
+// Nodes returns those of the nodes that were read that exist, in no order.
+func (s *Some) Nodes() []Node { return s.facts.Nodes() }
+
 // Owners implements gc.Facts.
 func (s *Some) Owners(of ...gc.Holder) []gc.Presence { return gc.Each(of, s.ownerPresence) }
 

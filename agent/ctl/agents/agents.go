@@ -46,6 +46,9 @@ func (a Agent) Wrote(r *v1alpha1.NodeReport) bool {
 	return a.Running && r != nil && r.Status.PodUID == a.UID
 }
 
+// agentLabels selects the pods of the agents.
+const agentLabels = nodepod.NameLabel + "=allod," + nodepod.ComponentLabel + "=" + nodepod.OfAgent
+
 // List returns the agents of all nodes, by the name of the node.
 func List(ctx context.Context, cfg *rest.Config) (map[string]Agent, error) {
 	return list(ctx, cfg, fields.Everything())
@@ -66,10 +69,8 @@ func list(ctx context.Context, cfg *rest.Config, selector fields.Selector) (map[
 	pages := pager.New(func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
 		return core.Pods(metav1.NamespaceAll).List(ctx, o)
 	})
-	options := metav1.ListOptions{
-		LabelSelector: nodepod.NameLabel + "=allod," + nodepod.ComponentLabel + "=" + nodepod.OfAgent,
-		FieldSelector: selector.String(),
-	}
+	pages.PageBufferSize = 0 // The default keeps ten more pages in memory.
+	options := metav1.ListOptions{LabelSelector: agentLabels, FieldSelector: selector.String()}
 	byNode := map[string]Agent{}
 	err = pages.EachListItem(ctx, options, func(o runtime.Object) error {
 		pod, _ := o.(*corev1.Pod)

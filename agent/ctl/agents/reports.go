@@ -4,33 +4,44 @@ package agents
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/rest"
-	"k8s.io/client-go/tools/pager"
 
+	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/internal/apiclient"
+	"github.com/allod/allod/ipam/datastore/kubestore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
 // Reports returns the reports of all nodes, by the name of the node. Use Agent.Wrote to tell whether one is current.
-func Reports(ctx context.Context, cfg *rest.Config) (map[string]*v1alpha1.NodeReport, error) {
-	api, err := apiclient.Dynamic(cfg)
-	if err != nil {
-		return nil, err
-	}
-	pages := pager.New(func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
-		return api.Resource(v1alpha1.Resource(v1alpha1.KindNodeReport)).List(ctx, o)
-	})
+func Reports(ctx context.Context, c *store.Cluster) (map[string]*v1alpha1.NodeReport, error) {
+	return searchReports(ctx, c, func([]byte) bool { return true })
+}
+
+// ReportsAbout is like Reports, but returns only the reports that may have a probe of the path to a node.
+func ReportsAbout(ctx context.Context, c *store.Cluster, node string) (map[string]*v1alpha1.NodeReport, error) {
+	return searchReports(ctx, c, func(object []byte) bool { return store.HasWord(object, node) })
+}
+
+func searchReports(ctx context.Context, c *store.Cluster, matches func(object []byte) bool) (map[string]*v1alpha1.NodeReport, error) {
 	byNode := map[string]*v1alpha1.NodeReport{}
-	err = pages.EachListItem(ctx, metav1.ListOptions{}, func(o runtime.Object) error {
-		object, _ := o.(*unstructured.Unstructured)
-		report, err := decodeReport(object)
-		byNode[object.GetName()] = report
-		return err
+	err := c.Search(ctx, store.Selection{Kind: v1alpha1.KindNodeReport}, func(object []byte) error {
+		if !matches(object) {
+			return nil
+		}
+		report := new(v1alpha1.NodeReport)
+		if err := json.Unmarshal(object, report); err != nil {
+			return fmt.Errorf("NodeReport %s is malformed: %w", kubestore.NameOf(object), err)
+		}
+		for i := range report.ManagedFields { // LastWrite needs only their times.
+			report.ManagedFields[i].FieldsV1 = nil
+		}
+		byNode[report.Name] = report
+		return nil
 	})
 	if err != nil {
 		return nil, fmt.Errorf("cannot list the NodeReports: %w", err)
@@ -48,10 +59,6 @@ func Report(ctx context.Context, cfg *rest.Config, node string) (*v1alpha1.NodeR
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the NodeReport of node %s: %w", node, err)
 	}
-	return decodeReport(object)
-}
-
-func decodeReport(object *unstructured.Unstructured) (*v1alpha1.NodeReport, error) {
 	report := new(v1alpha1.NodeReport)
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, report); err != nil {
 		return nil, fmt.Errorf("NodeReport %s is malformed: %w", object.GetName(), err)

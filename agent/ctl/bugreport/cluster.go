@@ -79,7 +79,7 @@ func (c *cluster) collect(ctx context.Context, o *options) (versions string) {
 	var err error
 	facts.agents, err = agents.List(ctx, c.Config)
 	c.archive.noteMissing("the logs and routes of the nodes", err)
-	facts.reports, err = agents.Reports(ctx, c.Config)
+	facts.reports, err = agents.Reports(ctx, c.Cluster)
 	c.archive.noteMissing("the versions of the agents", err)
 
 	namespace := cmp.Or(o.namespace, facts.findNamespace())

@@ -63,7 +63,7 @@ The exit code is 3 if there is a problem, and 0 if there is none or there are on
 			}
 			p := output.NewProgress(cmd.ErrOrStderr())
 			defer p.Clear()
-			s, err := st.Snapshot(cmd.Context(), p)
+			s, err := store.ReadCompact(cmd.Context(), st, p)
 			if err != nil {
 				return err
 			}
@@ -150,7 +150,7 @@ func (a Auditor) auditCluster(ctx context.Context, c *store.Cluster, s snapshot.
 			return view.Report{}, err
 		}
 		if audit.Momentary(objectFindings) {
-			if s, err = c.Snapshot(ctx, a.Progress); err != nil {
+			if s, err = store.ReadCompact(ctx, c, a.Progress); err != nil {
 				return view.Report{}, err
 			}
 			objectFindings = audit.Lasting(audit.Objects(s, occupied), objectFindings)

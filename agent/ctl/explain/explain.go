@@ -14,7 +14,6 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/gc/snapshot"
 )
 
 // Command returns the command explain.
@@ -52,14 +51,18 @@ namespace matches containers in every namespace.`,
 		if err != nil {
 			return config.UsageError{Err: err}
 		}
-		st, s, err := ds.Read(cmd)
+		st, err := ds.Open(cmd)
+		if err != nil {
+			return err
+		}
+		part, err := store.ReadPart(cmd.Context(), st, output.NewProgress(cmd.ErrOrStderr()))
 		if err != nil {
 			return err
 		}
 		if c, isCluster := st.Cluster(); isCluster {
 			t.namespace = cmp.Or(t.namespace, c.Namespace)
 		}
-		doc, err := explainTarget(cmd.Context(), st, s, t)
+		doc, err := explainTarget(cmd.Context(), st, part, t)
 		// A failed read may have become a finding. An interrupted command must not print that as its result.
 		if err := cmp.Or(err, cmd.Context().Err()); err != nil {
 			return err
@@ -69,7 +72,7 @@ namespace matches containers in every namespace.`,
 		if err := out.Write(cmd.OutOrStdout(), doc, writeText); err != nil {
 			return err
 		}
-		return cli.CheckComplete(s)
+		return cli.CheckComplete(part.Stored())
 	}
 	cmd.ValidArgsFunction = completeArgs(&ds, &namespaceFlag)
 	cmd.Flags().StringVarP(&namespaceFlag, "namespace", "n", "", "namespace of the pod, Service or VM; default: that of the context")
@@ -82,16 +85,21 @@ namespace matches containers in every namespace.`,
 // document is an explanation. It is encoded as JSON or YAML, or writes itself as text.
 type document interface{ writeTo(page) }
 
-func explainTarget(ctx context.Context, st store.Store, s snapshot.Snapshot, t target) (document, error) {
+// explainTarget adds the records that the explanation needs to part, and returns the explanation.
+func explainTarget(ctx context.Context, st store.Store, part *store.Part, t target) (document, error) {
 	switch t.kind {
+	case kindPod:
+		return explainPod(ctx, st, part, t.namespace, t.name)
 	case kindNode:
-		return explainNode(ctx, st, s, t.name), nil
-	case kindPool:
-		return explainPool(ctx, st, s, t.name), nil
-	case kindVM:
-		return explainVM(ctx, st, s, owners.VMName{Namespace: t.namespace, Name: t.name})
+		return explainNode(ctx, st, part, t.name)
 	case kindService:
-		return explainService(ctx, st, s, t.namespace, t.name)
+		return explainService(ctx, st, part, t.namespace, t.name)
+	case kindVM:
+		return explainVM(ctx, st, part, owners.VMName{Namespace: t.namespace, Name: t.name})
 	}
-	return explainPod(ctx, st, s, t.namespace, t.name)
+	// The explanation of a pool counts all its addresses, and looks for the waiting pods of all nodes.
+	if err := part.AddEverything(ctx); err != nil {
+		return nil, err
+	}
+	return explainPool(ctx, st, part.Snapshot(), t.name), nil
 }

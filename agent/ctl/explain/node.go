@@ -68,37 +68,52 @@ type nodeCase struct {
 	unread   []Finding // why incoming or waiting is unknown
 }
 
-func explainNode(ctx context.Context, st store.Store, s snapshot.Snapshot, name string) *NodeExplanation {
+func explainNode(ctx context.Context, st store.Store, part *store.Part, name string) (*NodeExplanation, error) {
+	if err := part.AddNode(ctx, name); err != nil {
+		return nil, err
+	}
+	s := part.Snapshot()
 	c, isCluster := st.Cluster()
 	if !isCluster {
 		e := &NodeExplanation{Node: name, State: "Unknown", Blocks: blocksOfNode(s, name)}
 		e.Summary = e.Findings.setResult("only the blocks of node "+name+" are known, because the embedded store of a single host has no agents",
 			"For a cluster, add --datastore kubernetes. For this host: allod-agent status")
-		return e
+		return e, nil
 	}
-	k := nodeCase{nodeHealth: readNodeHealth(ctx, c, s, name), s: s}
-	var err error
+	k := nodeCase{nodeHealth: readNodeHealth(ctx, c, s, name)}
+	network, err := readNetwork(ctx, part, k.nodeHealth)
+	if err != nil {
+		return nil, err
+	}
+	if err := readFreeSpace(ctx, part, k.selectPools(s, network)); err != nil {
+		return nil, err
+	}
+	k.s = part.Snapshot()
 	if k.incoming, err = readIncomingPaths(ctx, c, name); err != nil {
 		k.unread = append(k.unread, cannotTell("whether other nodes reach this node", err))
 	}
 	if k.waiting, err = listWaitingPods(ctx, c, s, name); err != nil {
 		k.unread = append(k.unread, cannotTell("whether pods are waiting for an IP address", err))
 	}
-	return k.buildExplanation()
+	return k.buildExplanation(), nil
 }
 
 // readIncomingPaths returns the results of the running agents that probe a node.
 func readIncomingPaths(ctx context.Context, c *store.Cluster, name string) (paths []PathRow, err error) {
-	reports, err := agents.Reports(ctx, c.Config)
+	reports, err := agents.ReportsAbout(ctx, c, name)
 	if err != nil {
 		return nil, err
 	}
-	agentOf, err := agents.List(ctx, c.Config)
-	if err != nil {
+	if len(reports) == 0 { // Without the permission to list the agents, the result is unknown all the same.
+		_, _, err := agents.OnNode(ctx, c.Config, name)
 		return nil, err
 	}
 	for _, from := range slices.Sorted(maps.Keys(reports)) {
-		if agentOf[from].Wrote(reports[from]) {
+		agent, _, err := agents.OnNode(ctx, c.Config, from)
+		if err != nil {
+			return nil, err
+		}
+		if agent.Wrote(reports[from]) {
 			rows := pathRows(from, reports[from].Status.Paths)
 			paths = append(paths, slices.DeleteFunc(rows, func(r PathRow) bool { return r.Peer != name })...)
 		}
@@ -207,23 +222,39 @@ func (k nodeCase) agentRow() *AgentRow {
 	return row
 }
 
+// familySelection has the pools that are eligible for one address family.
+type familySelection struct {
+	pool.Selection
+	family pool.Family
+}
+
+// selectPools selects the pools for a pod of the node without annotations, in a namespace that the pool selects.
+func (h nodeHealth) selectPools(s snapshot.Snapshot, n podNetwork) (selections []familySelection) {
+	if n.err != nil || h.node == nil {
+		return nil
+	}
+	pools := slices.Clone(s.AllPools())
+	for i, p := range pools {
+		pools[i].Spec = p.Spec.WithoutOwnerSelectors()
+	}
+	for _, r := range poolRequests(s, direct.Informed{AddRequest: n.request}, labelledNode(h.node.ObjectMeta)) {
+		selections = append(selections, familySelection{pool.Select(pools, r), r.Family})
+	}
+	return selections
+}
+
 // judgePools says which pools are eligible for a pod without annotations, in a namespace that the pool selects.
 // It returns an obstacle for each family in which such a pod would get no IP.
 func (k nodeCase) judgePools(n podNetwork) (choices []PoolChoice, obstacles []Finding) {
 	if n.err != nil || k.node == nil {
 		return nil, nil
 	}
-	pools := slices.Clone(k.s.AllPools())
-	for i, p := range pools {
-		pools[i].Spec = p.Spec.WithoutOwnerSelectors()
-	}
 	rows := map[string]view.PoolRow{}
 	for _, row := range view.PoolRows(k.s) {
 		rows[row.Name] = row
 	}
-	for _, r := range poolRequests(k.s, direct.Informed{AddRequest: n.request}, labelledNode(k.node.ObjectMeta)) {
-		selection := pool.Select(pools, r)
-		choices = append(choices, poolChoices(selection)...)
+	for _, selection := range k.selectPools(k.s, n) {
+		choices = append(choices, poolChoices(selection.Selection)...)
 		var full []string
 		for _, p := range selection.Pools {
 			if isFullFor(p, rows[p.Name]) {
@@ -233,17 +264,17 @@ func (k nodeCase) judgePools(n podNetwork) (choices []PoolChoice, obstacles []Fi
 		switch {
 		case len(selection.Pools) == 0:
 			obstacles = append(obstacles, Finding{
-				fmt.Sprintf("its pods need an %s address, and no %[1]s pool is eligible, so only pods that name a pool can start", r.Family),
-				fmt.Sprintf("Create an %s pool that selects the node, or correct one of the pools: allod-agent show", r.Family),
+				fmt.Sprintf("its pods need an %s address, and no %[1]s pool is eligible, so only pods that name a pool can start", selection.family),
+				fmt.Sprintf("Create an %s pool that selects the node, or correct one of the pools: allod-agent show", selection.family),
 			})
 		case len(full) == len(selection.Pools):
 			obstacles = append(obstacles, Finding{
-				fmt.Sprintf("all of its %s pools are full (%s)", r.Family, output.FirstFew(full)),
+				fmt.Sprintf("all of its %s pools are full (%s)", selection.family, output.FirstFew(full)),
 				"Add a pool, or see who uses the IPs: allod-agent explain pool " + plaintext.Argument(full[0]),
 			})
 		}
 	}
-	for _, p := range pools {
+	for _, p := range k.s.AllPools() {
 		if slices.ContainsFunc(choices, func(c PoolChoice) bool { return c.Name == p.Name }) {
 			continue
 		}

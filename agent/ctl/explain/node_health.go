@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -50,7 +49,7 @@ func readNodeHealth(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, 
 	h.node, h.nodeErr = readNode(ctx, c, name)
 	h.agent, _, h.agentErr = agents.OnNode(ctx, c.Config, name)
 	h.report, h.reportErr = agents.Report(ctx, c.Config, name)
-	network, err := tunnels.Read(ctx, c, s, output.NewProgress(io.Discard))
+	network, err := tunnels.ReadNode(ctx, c, s, name)
 	h.hasNetwork, h.endpointErr = network.View().IsRunning, err
 	if err == nil {
 		h.tunnels = network.List().OfNode(name)

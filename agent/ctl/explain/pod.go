@@ -68,10 +68,15 @@ type podCase struct {
 }
 
 // explainPod explains the addresses of a pod. The namespace "" matches containers of every namespace.
-func explainPod(ctx context.Context, st store.Store, s snapshot.Snapshot, namespace, name string) (*Explanation, error) {
+func explainPod(ctx context.Context, st store.Store, part *store.Part, namespace, name string) (*Explanation, error) {
 	e := &Explanation{Pod: view.PodRow{Namespace: namespace, Pod: name}, State: "Unknown", Reports: []string{}, Addresses: []view.HolderRow{}}
-	isThisPod := func(o block.Owner) bool { return o.Pod == name && (o.Namespace == namespace || namespace == "") }
-	k := podCase{s: s, places: s.WhereInAllSpaces(func(s block.Slot) bool { return isThisPod(s.Active) || isThisPod(s.Alternate) })}
+	if c, isCluster := st.Cluster(); isCluster {
+		if err := readPodRecords(ctx, c, part, namespace, name); err != nil {
+			return nil, err
+		}
+	}
+	s := part.Snapshot()
+	k := podCase{s: s, places: placesOfPod(s, namespace, name)}
 
 	self := gc.Holder{Type: block.Workload, Owner: block.Owner{Namespace: namespace, Pod: name}}
 	var err error
@@ -96,7 +101,7 @@ func explainPod(ctx context.Context, st store.Store, s snapshot.Snapshot, namesp
 	}
 	c, _ := st.Cluster() // only a cluster knows pods
 	e.addPodFields(k)
-	if k.faults, err = readFaults(ctx, c, k, j); err != nil {
+	if k.faults, err = readFaults(ctx, c, part, k, j); err != nil {
 		return nil, err
 	}
 	if f := whyNoAddressNeeded(k.pod); f.What != "" {
@@ -104,11 +109,17 @@ func explainPod(ctx context.Context, st store.Store, s snapshot.Snapshot, namesp
 		e.setResult(f.What, f.Action)
 		return e, nil
 	}
-	if err := readRequest(ctx, c, &k, e); err != nil {
+	if err := readRequest(ctx, c, part, &k, e); err != nil {
 		return nil, c.Diagnose(err)
 	}
 	k.setResult(e)
 	return e, nil
+}
+
+// placesOfPod returns the allocated and cooling addresses under the name of a pod.
+func placesOfPod(s snapshot.Snapshot, namespace, name string) []snapshot.Place {
+	isThisPod := func(o block.Owner) bool { return o.Pod == name && (o.Namespace == namespace || namespace == "") }
+	return s.WhereInAllSpaces(func(s block.Slot) bool { return isThisPod(s.Active) || isThisPod(s.Alternate) })
 }
 
 // addPodFields adds what the pod's object says.
@@ -132,12 +143,15 @@ func (e *Explanation) addPodFields(k podCase) {
 }
 
 // readFaults returns the faults that check would report about the pod's addresses.
-func readFaults(ctx context.Context, c *store.Cluster, k podCase, j owners.Judgement) ([]audit.Finding, error) {
+func readFaults(ctx context.Context, c *store.Cluster, part *store.Part, k podCase, j owners.Judgement) ([]audit.Finding, error) {
+	if err := readUsedAddresses(ctx, part, k.facts); err != nil {
+		return nil, err
+	}
 	// Findings about a whole node, or about all retained addresses, say nothing about this pod.
-	faults := slices.DeleteFunc(audit.Owners(k.s, k.facts), func(f audit.Finding) bool {
+	faults := slices.DeleteFunc(audit.Owners(part.Snapshot(), k.facts), func(f audit.Finding) bool {
 		return f.Code == audit.NodeMissing || f.Code == audit.RetainedAddresses
 	})
-	faults, err := owners.ConfirmFindings(ctx, c, k.s, faults)
+	faults, err := owners.ConfirmFindings(ctx, c, part.Snapshot(), faults)
 	if err != nil {
 		return nil, err
 	}
@@ -149,12 +163,17 @@ func readFaults(ctx context.Context, c *store.Cluster, k podCase, j owners.Judge
 
 // readRequest reads the pod's Events, node and annotations, and rehearses its ADD. A missing permission is no
 // error: it goes into k.unread.
-func readRequest(ctx context.Context, c *store.Cluster, k *podCase, e *Explanation) (err error) {
+func readRequest(ctx context.Context, c *store.Cluster, part *store.Part, k *podCase, e *Explanation) (err error) {
 	if e.Event, err = readSandboxEvent(ctx, c, k.pod, k.s.At); err != nil {
 		k.unread = append(k.unread, cannotTell("the pod's last sandbox Event", err))
 	}
-	k.health = readNodeHealth(ctx, c, k.s, e.Pod.Node)
-	k.network = k.health.network(k.s)
+	if err := part.AddNode(ctx, e.Pod.Node); err != nil { // The pod may have been scheduled just now.
+		return err
+	}
+	k.health = readNodeHealth(ctx, c, part.Snapshot(), e.Pod.Node)
+	if k.network, err = readNetwork(ctx, part, k.health); err != nil {
+		return err
+	}
 	e.CNI = &k.network.CNIRow
 	k.unread = append(k.unread, k.health.unknowns()...)
 
@@ -162,7 +181,11 @@ func readRequest(ctx context.Context, c *store.Cluster, k *podCase, e *Explanati
 	hasVMAddresses := slices.ContainsFunc(e.Addresses, view.HolderRow.IsOfVM) // they come before any pool
 	canRehearse := k.network.err == nil && !hasVMAddresses && !k.health.isMissing()
 	if err == nil && canRehearse {
-		k.add, err = rehearseAdd(ctx, c, k.s, e.Pod, k.network)
+		k.add, err = rehearseAdd(ctx, c, part.Snapshot(), e.Pod, k.network)
+		isWaiting := len(e.Reports) == 0 && !slices.ContainsFunc(e.Addresses, isOfRunningPod)
+		if err == nil && isWaiting { // Of other pods only the eligible pools are shown.
+			k.add, err = completeRehearsal(ctx, c, part, *k, e.Pod)
+		}
 	}
 	if store.IsForbidden(err) {
 		k.unread = append(k.unread, cannotTell("what the pod would get", err))

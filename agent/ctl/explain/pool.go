@@ -141,7 +141,7 @@ func readPodsWaitingForPool(ctx context.Context, c *store.Cluster, k *poolCase) 
 	if err != nil {
 		return err
 	}
-	reports, err := agents.Reports(ctx, c.Config)
+	reports, err := agents.Reports(ctx, c)
 	if err != nil {
 		k.unread = append(k.unread, cannotTell("which pools the network configurations of the nodes name", err))
 	}

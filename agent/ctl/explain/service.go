@@ -52,7 +52,7 @@ func (e *ServiceExplanation) setResult(predicate, action string) {
 }
 
 // explainService explains the addresses of a Service.
-func explainService(ctx context.Context, st store.Store, s snapshot.Snapshot, namespace, name string) (*ServiceExplanation, error) {
+func explainService(ctx context.Context, st store.Store, part *store.Part, namespace, name string) (*ServiceExplanation, error) {
 	e := &ServiceExplanation{Namespace: namespace, Service: name, Type: "Unknown", Shows: []string{}, Addresses: []view.HolderRow{}}
 	c, ok := st.Cluster()
 	if !ok {
@@ -74,6 +74,10 @@ func explainService(ctx context.Context, st store.Store, s snapshot.Snapshot, na
 		e.addServiceFields(svc)
 		e.addConclusion(svc, owners.ReadCollector(ctx, c))
 	}
+	if err := readServiceRecords(ctx, part, svc); err != nil {
+		return nil, err
+	}
+	s := part.Snapshot()
 	places := placesOfService(s, svc)
 	o, err := owners.Read(ctx, c, s, owners.HoldersAt(places))
 	if err != nil {

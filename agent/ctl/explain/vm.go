@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"path"
 	"slices"
 
@@ -69,14 +68,14 @@ type vmCase struct {
 }
 
 // explainVM explains the addresses of a VM.
-func explainVM(ctx context.Context, st store.Store, s snapshot.Snapshot, n owners.VMName) (*VMExplanation, error) {
-	v := vmCase{VMName: n, s: s, Judgement: owners.Judgement{Facts: owners.Unknown("")}}
+func explainVM(ctx context.Context, st store.Store, part *store.Part, n owners.VMName) (*VMExplanation, error) {
+	v := vmCase{VMName: n, s: part.Snapshot(), Judgement: owners.Judgement{Facts: owners.Unknown("")}}
 	c, ok := st.Cluster()
 	if !ok {
 		v.unknown = "the embedded store of a single host has no VMs. For a cluster, add --datastore kubernetes"
 		return v.buildExplanation(), nil
 	}
-	if err := readVMCase(ctx, c, &v); err != nil {
+	if err := readVMCase(ctx, c, part, &v); err != nil {
 		return nil, err
 	}
 	return v.buildExplanation(), nil
@@ -195,9 +194,12 @@ func (e *VMExplanation) writeTo(p page) {
 	p.writeFindings(e.Findings)
 }
 
-// readVMCase reads the input of "explain vm" into v, which has only the name and the snapshot. If the API server
+// readVMCase reads the input of "explain vm" into v, which has only the name. If the API server
 // refuses a read, v.unknown says so, and there is no error.
-func readVMCase(ctx context.Context, c *store.Cluster, v *vmCase) (err error) {
+func readVMCase(ctx context.Context, c *store.Cluster, part *store.Part, v *vmCase) (err error) {
+	if err := readVMRecords(ctx, c, part, v); err != nil {
+		return err
+	}
 	if v.vmUID, v.vmi, err = readVM(ctx, c, v.VMName); err != nil {
 		if _, answered := errors.AsType[*apierrors.StatusError](err); !answered {
 			return c.Diagnose(err)
@@ -220,6 +222,10 @@ func readVMCase(ctx context.Context, c *store.Cluster, v *vmCase) (err error) {
 	isOfOtherAddress := func(f audit.Finding) bool {
 		return !slices.ContainsFunc(places, func(at snapshot.Place) bool { return at.Addr == f.Addr && at.AddressSpace == f.AddressSpace })
 	}
+	if err := readRecordsForAdvice(ctx, part, slices.DeleteFunc(audit.Objects(v.s, nil), isOfOtherAddress)); err != nil {
+		return err
+	}
+	v.s = part.Snapshot()
 	v.faults, err = owners.ConfirmFindings(ctx, c, v.s, slices.DeleteFunc(audit.Owners(v.s, o), isOfOtherAddress))
 	if err != nil {
 		return err
@@ -229,7 +235,7 @@ func readVMCase(ctx context.Context, c *store.Cluster, v *vmCase) (err error) {
 		v.Collector = owners.ReadCollector(ctx, c)
 	}
 
-	err = readNodesAndTunnels(ctx, c, v)
+	err = readNodesAndTunnels(ctx, c, v, places)
 	if store.IsForbidden(err) {
 		v.unknown = output.OneLine(err)
 		return nil
@@ -238,11 +244,11 @@ func readVMCase(ctx context.Context, c *store.Cluster, v *vmCase) (err error) {
 }
 
 // readNodesAndTunnels sets v.nodes and v.network.
-func readNodesAndTunnels(ctx context.Context, c *store.Cluster, v *vmCase) (err error) {
+func readNodesAndTunnels(ctx context.Context, c *store.Cluster, v *vmCase, places []snapshot.Place) (err error) {
 	if v.nodes, err = listLabelledNodes(ctx, c); err != nil {
 		return c.Diagnose(err)
 	}
-	v.network, err = tunnels.Read(ctx, c, v.s, output.NewProgress(io.Discard))
+	v.network, err = tunnels.ReadRoutes(ctx, c, v.s, places)
 	return err
 }
 

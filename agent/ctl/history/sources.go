@@ -7,9 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"net/netip"
-	"slices"
 
 	"k8s.io/client-go/rest"
 
@@ -38,19 +36,18 @@ func NewSearch(st store.Store) Search {
 	}}
 }
 
-// nodeJournals reads the journals of a cluster through its node agents. Call list before ask.
-type nodeJournals struct {
-	cfg    *rest.Config
-	agents map[string]agents.Agent
-}
+// nodeJournals reads the journals of a cluster through its node agents.
+type nodeJournals struct{ cfg *rest.Config }
 
-func (n *nodeJournals) list(ctx context.Context) (nodes []string, err error) {
-	n.agents, err = agents.List(ctx, n.cfg)
-	return slices.Collect(maps.Keys(n.agents)), err
+func (n *nodeJournals) list(ctx context.Context) ([]string, error) {
+	return agents.ListNodes(ctx, n.cfg)
 }
 
 func (n *nodeJournals) ask(ctx context.Context, node string, addrs []netip.Addr) (journal.Extract, error) {
-	agent, found := n.agents[node]
+	agent, found, err := agents.OnNode(ctx, n.cfg, node)
+	if err != nil {
+		return journal.Extract{}, err
+	}
 	if !found {
 		return journal.Extract{}, fmt.Errorf("node %s has no agent pod, or does not exist; see: kubectl get pods -A -o wide -l app.kubernetes.io/name=allod", node)
 	}

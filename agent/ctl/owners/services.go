@@ -13,6 +13,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/tools/cache"
 
 	"github.com/allod/allod/agent/config"
@@ -51,12 +52,12 @@ func (s *Service) ForAudit() audit.Service {
 
 // ListServices returns the Services whose fields have these values, sorted by namespace and name.
 func ListServices(ctx context.Context, c *store.Cluster, which fields.Set) ([]*Service, error) {
-	api, err := apiclient.Core(c.Config)
+	api, err := apiclient.CoreREST(c.Config, runtime.ContentTypeProtobuf)
 	if err != nil {
 		return nil, err
 	}
 	list := kubewatch.New(kubewatch.Source[string, *Service]{
-		Resource: "services", Server: cache.NewListWatchFromClient(api.RESTClient(), "services", metav1.NamespaceAll, which.AsSelector()),
+		Resource: "services", Server: cache.NewListWatchFromClient(api, "services", metav1.NamespaceAll, which.AsSelector()),
 		Trim: func(o metav1.Object) (string, *Service, bool) {
 			s, ok := o.(*corev1.Service)
 			if !ok {

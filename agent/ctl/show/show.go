@@ -333,7 +333,7 @@ func (o *showOptions) listTunnels(cmd *cobra.Command, st store.Store, s snapshot
 	if err != nil {
 		return listing{}, err
 	}
-	list := facts.List().WithProbes(tunnels.ReadProbes(cmd.Context(), c.Config))
+	list := facts.List().WithProbes(tunnels.ReadProbes(cmd.Context(), c))
 	if o.node != "" {
 		var known []string
 		for _, r := range list.Tunnels {

@@ -94,13 +94,12 @@ func (o *whoHas) run(cmd *cobra.Command, args []string) error {
 	if at.IsZoneAssumed {
 		progress.Say("--at has no time zone, so local time is assumed: %s", at.Format("2006-01-02 15:04:05 MST (-07:00)"))
 	}
-	// The stored blocks still name the last owners of addresses whose cooldown has ended.
-	stored, err := st.Snapshot(cmd.Context(), progress)
-	progress.Clear()
+	part, err := readAddresses(cmd.Context(), st, addrs, progress)
 	if err != nil {
 		return err
 	}
-	s := stored.AsOf(stored.At)
+	// The stored blocks still name the last owners of addresses whose cooldown has ended.
+	stored, s := part.Stored(), part.Snapshot()
 	list, err := findHolders(cmd.Context(), st, s, addrs)
 	if err != nil {
 		return err
@@ -115,6 +114,18 @@ func (o *whoHas) run(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	return cli.CheckComplete(s)
+}
+
+// readAddresses reads the records that decide who has the addresses, and whether the collector releases them.
+func readAddresses(ctx context.Context, st store.Store, addrs []netip.Addr, progress *output.Progress) (*store.Part, error) {
+	part, err := store.ReadPart(ctx, st, progress)
+	if err != nil {
+		return nil, err
+	}
+	if err := part.AddAddresses(ctx, addrs...); err != nil {
+		return nil, err
+	}
+	return part, part.AddRelatives(ctx, findPlaces(part.Stored(), addrs))
 }
 
 func findPlaces(s snapshot.Snapshot, addrs []netip.Addr) []snapshot.Place {

@@ -55,7 +55,7 @@ func (r reader) read(ctx context.Context) facts {
 	defer r.progress.Clear()
 	cluster, isCluster := r.store.Cluster()
 	f := facts{program: r.program, storeName: r.store.String(), now: time.Now(), isEmbedded: !isCluster}
-	s, err := r.store.Snapshot(ctx, r.progress)
+	s, err := store.ReadCompact(ctx, r.store, r.progress)
 	isRefusal := store.IsForbidden(err) || apierrors.IsNotFound(err)
 	if err != nil && !isRefusal {
 		f.unreachable = err
@@ -88,7 +88,7 @@ func (r reader) readCluster(ctx context.Context, c *store.Cluster, f *facts) {
 	var sample []corev1.Node
 	f.nodes.value, sample, f.nodes.err = readNodes(ctx, core)
 	f.agents = sourceOf(agents.List(ctx, c.Config))
-	f.reports = sourceOf(agents.Reports(ctx, c.Config))
+	f.reports = sourceOf(agents.Reports(ctx, c))
 	f.collector = owners.ReadCollector(ctx, c)
 	f.collectorPods = sourceOf(readOwnPods(ctx, core, nodepod.OfCollector))
 	f.enforcerPods, _ = readOwnPods(ctx, core, "network-policy") // The part Collector reports the error.
@@ -114,6 +114,7 @@ func (r reader) readCluster(ctx context.Context, c *store.Cluster, f *facts) {
 // forEach lists objects page by page, and calls visit for each. T is the type of the list's items.
 func forEach[T any, L runtime.Object](ctx context.Context, list func(context.Context, metav1.ListOptions) (L, error), options metav1.ListOptions, visit func(*T)) error {
 	pages := pager.New(func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) { return list(ctx, o) })
+	pages.PageBufferSize = 0 // The default keeps ten more pages in memory.
 	return pages.EachListItem(ctx, options, func(o runtime.Object) error {
 		if item, ok := any(o).(*T); ok {
 			visit(item)

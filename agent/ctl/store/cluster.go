@@ -5,6 +5,7 @@ package store
 import (
 	"context"
 	"crypto/tls"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -41,6 +42,7 @@ type Cluster struct {
 	Namespace string
 	Config    *rest.Config
 	Records   *kubestore.Store // Allod's own objects
+	api       *rest.RESTClient // for Search
 	dryRun    *kubestore.Store // the API server checks writes to it, and does not store them
 	log       *slog.Logger
 	space     string // see InSpace
@@ -70,6 +72,11 @@ func OpenCluster(ds config.Datastore, warnings io.Writer) (*Cluster, error) {
 		return nil, err
 	}
 	if c.dryRun, err = kubestore.New(kubestore.DryRun(cfg), o); err != nil {
+		return nil, err
+	}
+	uncompressed := rest.CopyConfig(cfg)
+	uncompressed.DisableCompression = true // gzip would take most of the time of a search, on both sides
+	if c.api, err = apiclient.AllodREST(uncompressed); err != nil {
 		return nil, err
 	}
 	c.log = log
@@ -147,24 +154,37 @@ func (c *Cluster) Diagnose(err error) error {
 
 // Snapshot implements Store. Each kind is one consistent list, see snapshot.Kinds for the order.
 func (c *Cluster) Snapshot(ctx context.Context, p *output.Progress) (snapshot.Snapshot, error) {
+	return c.readKinds(ctx, snapshot.Kinds, p, func(*snapshot.Snapshot) {})
+}
+
+// readKinds lists the kinds one after the other. It decodes each page, and calls afterPage, before it reads the next.
+func (c *Cluster) readKinds(ctx context.Context, kinds []snapshot.Kind, p *output.Progress, afterPage func(*snapshot.Snapshot)) (snapshot.Snapshot, error) {
 	var s snapshot.Snapshot
-	for _, kind := range snapshot.Kinds {
-		raw, err := c.Records.Raw(ctx, kind.Resource, func(n int) { p.Count("reading %s: %d", kind.Table, n) })
-		// The CRDs and roles of an older installation lack these kinds. Then it has no address space either.
-		isUnavailable := apierrors.IsNotFound(err) || IsForbidden(err)
-		if isUnavailable && kind.IsInSpace() && len(s.AllPools()) == len(s.Pools) {
-			continue
-		}
-		if err != nil {
+	for _, kind := range kinds {
+		before, count := s.Clone(), 0
+		restart := func() { s, count = before.Clone(), 0 }
+		err := c.Records.ScanRaw(ctx, kind.Resource, datastore.Query{}, restart, func(page []json.RawMessage) {
+			for _, text := range page {
+				kind.Add(&s, kubestore.NameOf(text), text)
+			}
+			afterPage(&s)
+			count += len(page)
+			p.Count("reading %s: %d", kind.Table, count)
+		})
+		if err != nil && !isAbsentKind(s, kind, err) {
 			return snapshot.Snapshot{}, c.Diagnose(err)
-		}
-		for _, text := range raw {
-			kind.Add(&s, kubestore.NameOf(text), text)
 		}
 	}
 	s.Sort()
 	s.At = c.Records.Now()
 	return s.In(c.space), nil
+}
+
+// isAbsentKind reports whether a list has failed with err only because the CRDs and roles of an older installation
+// lack the kinds of address spaces. Then s has no pool in such a space either.
+func isAbsentKind(s snapshot.Snapshot, kind snapshot.Kind, err error) bool {
+	isUnavailable := apierrors.IsNotFound(err) || IsForbidden(err)
+	return isUnavailable && kind.IsInSpace() && len(s.AllPools()) == len(s.Pools)
 }
 
 // Change implements Store. fn writes one object after the other. With rehearse the API server only

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"runtime/debug"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -94,7 +95,24 @@ func (o *Opener) OpenToChange(cmd *cobra.Command) (Store, error) {
 	return st, nil
 }
 
-// Read opens the store and reads it. In the snapshot all addresses are free whose
+// By default Go lets the heap grow to twice the live data. A command that holds a whole cluster trades some CPU for
+// a lower peak.
+const defaultGCPercent, gcPercent = 100, 40
+
+// ReadCompact is Store.Snapshot for a command that only reports. It keeps the blocks of a cluster compact, see
+// snapshot.Snapshot.Compact, and makes this process collect its garbage earlier.
+func ReadCompact(ctx context.Context, st Store, p *output.Progress) (snapshot.Snapshot, error) {
+	c, isCluster := st.Cluster()
+	if !isCluster {
+		return st.Snapshot(ctx, p)
+	}
+	if previous := debug.SetGCPercent(gcPercent); previous != defaultGCPercent {
+		debug.SetGCPercent(previous) // the user has set GOGC
+	}
+	return c.readKinds(ctx, snapshot.Kinds, p, (*snapshot.Snapshot).Compact)
+}
+
+// Read opens the store and reads it with ReadCompact. In the snapshot all addresses are free whose
 // cooldown is over.
 func (o *Opener) Read(cmd *cobra.Command) (Store, snapshot.Snapshot, error) {
 	st, err := o.Open(cmd)
@@ -102,7 +120,7 @@ func (o *Opener) Read(cmd *cobra.Command) (Store, snapshot.Snapshot, error) {
 		return nil, snapshot.Snapshot{}, err
 	}
 	p := output.NewProgress(cmd.ErrOrStderr())
-	s, err := st.Snapshot(cmd.Context(), p)
+	s, err := ReadCompact(cmd.Context(), st, p)
 	p.Clear()
 	return st, s.AsOf(s.At), err
 }

@@ -66,10 +66,7 @@ type Problem struct {
 // Read adds the endpoints, Services and Nodes of the cluster to s. It reads the Nodes last, so the Node of an
 // endpoint or a block is missing only if it was deleted (case D1).
 func Read(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, p *output.Progress) (Facts, error) {
-	f := Facts{Cluster: tunnel.Cluster{Config: s.Settings(), Pools: s.Pools}}
-	for _, a := range s.Affinities {
-		f.Affinities = append(f.Affinities, tunnel.Affinity{Key: a.Key, Value: a.Affinity})
-	}
+	f := factsOf(s)
 	var err error
 	if f.Endpoints, err = c.ListEndpoints(ctx, func(n int) { p.Count("reading tunnel endpoints: %d", n) }); err != nil {
 		return f, c.Diagnose(err)
@@ -82,6 +79,14 @@ func Read(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, p *output.
 		f.unknown, err = err.Error(), nil
 	}
 	return f, c.Diagnose(err)
+}
+
+func factsOf(s snapshot.Snapshot) Facts {
+	f := Facts{Cluster: tunnel.Cluster{Config: s.Settings(), Pools: s.Pools}}
+	for _, a := range s.Affinities {
+		f.Affinities = append(f.Affinities, tunnel.Affinity{Key: a.Key, Value: a.Affinity})
+	}
+	return f
 }
 
 // OfNode returns the row of one node, with the node's and the cluster's problems, and the paths from and to it.

@@ -9,10 +9,9 @@ import (
 	"io"
 	"slices"
 
-	"k8s.io/client-go/rest"
-
 	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/plaintext"
 )
@@ -37,9 +36,9 @@ type Probes struct {
 
 // ReadProbes reads the agents and their reports. A failure is part of the result, because the tunnels can be
 // listed without them.
-func ReadProbes(ctx context.Context, cfg *rest.Config) (p Probes) {
-	if p.agents, p.err = agents.List(ctx, cfg); p.err == nil {
-		p.reports, p.err = agents.Reports(ctx, cfg)
+func ReadProbes(ctx context.Context, c *store.Cluster) (p Probes) {
+	if p.agents, p.err = agents.List(ctx, c.Config); p.err == nil {
+		p.reports, p.err = agents.Reports(ctx, c)
 	}
 	return p
 }

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package show
+
+import (
+	"io"
+	"net/netip"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/store/clustertest"
+	"github.com/allod/allod/gc/snapshot"
+)
+
+// who-has gives the same answer as from the whole store. Unless the case is odd, it reads as many objects in a large
+// cluster as in a small one.
+func TestWhoHasReadsOnlyWhatItNeeds(t *testing.T) {
+	small, large := clustertest.NewCluster(t, clustertest.Sizes[0]), clustertest.NewCluster(t, clustertest.Sizes[1])
+	progress := output.NewProgress(io.Discard)
+	whole, err := small.Cluster.Snapshot(t.Context(), progress)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, tc := range []struct {
+		name, address, shows string
+		isOdd                bool
+	}{
+		{name: "ordinary", address: "10.64.20.2", shows: "OwnerExists"},
+		{name: "free", address: "10.64.20.3", shows: "10.64.20.0/28"},
+		{name: "in no block", address: "10.64.250.3", shows: "state: free"},
+		{name: "of a node", address: "172.16.0.3", shows: "unmanaged"},
+		{name: "borrowed", address: "10.64.200.1", shows: "borrower"},
+		{name: "leaked", address: "10.64.200.3", shows: "OwnerGone"},
+		{name: "of an earlier sandbox", address: "10.64.200.4", shows: "OwnerHasAnother"},
+		{name: "in two blocks", address: "10.64.4.2", shows: "twin"},
+		{name: "in a block of another size", address: "10.64.4.40", shows: "wide"},
+		{name: "in no pool", address: "10.99.0.1", shows: "stray"},
+		{name: "tunnel of a deleted node", address: "10.64.204.1", shows: "NodeHasPods"},
+		{name: "in three spaces", address: "10.64.0.2", shows: "addressSpace: lost"},
+		{name: "used without a record", address: "10.64.11.9", shows: "squatter"},
+		{name: "sticky", address: "10.64.206.1", shows: "db-0"},
+		{name: "of a Service", address: "192.0.2.1", shows: "front"},
+		{name: "of a VM without its handle", address: "10.64.207.1", shows: "guest", isOdd: true},
+		{name: "handle on two nodes", address: "10.65.0.1", shows: "SiblingIsInUse", isOdd: true},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			addrs := []netip.Addr{netip.MustParseAddr(tc.address)}
+			answerFrom := func(server *clustertest.Server, s snapshot.Snapshot) string {
+				list, err := findHolders(t.Context(), server.Cluster, s, addrs)
+				if err != nil {
+					t.Fatal(err)
+				}
+				var text strings.Builder
+				if err := output.YAML.Write(&text, list, nil); err != nil {
+					t.Fatal(err)
+				}
+				return text.String()
+			}
+			ask := func(server *clustertest.Server) (answer string, objects int) {
+				server.TakeSent()
+				part, err := readAddresses(t.Context(), server.Cluster, addrs, progress)
+				if err != nil {
+					t.Fatal(err)
+				}
+				answer = answerFrom(server, part.Snapshot())
+				return answer, server.TakeSent()
+			}
+			got, few := ask(small)
+			if d := cmp.Diff(answerFrom(small, whole.AsOf(whole.At)), got); d != "" || !strings.Contains(got, tc.shows) {
+				t.Errorf("want %q in %s(-whole store +part):\n%s", tc.shows, got, d)
+			}
+			if _, many := ask(large); many != few && !tc.isOdd {
+				t.Errorf("it reads %d objects of the small cluster, and %d of the large one", few, many)
+			}
+		})
+	}
+}

@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package clustertest is a read-only API server in memory, for tests that count what a command reads.
+package clustertest
+
+import (
+	"cmp"
+	"encoding/json"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/fields"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+)
+
+// Server answers GET and LIST, with selectors and pages.
+type Server struct {
+	Cluster *store.Cluster
+
+	t       testing.TB
+	mu      sync.Mutex
+	objects map[string][]unstructured.Unstructured // by resource, sorted by name
+	sent    map[string]int                         // objects, by resource
+}
+
+// NewServer returns a server without objects, which ends with the test.
+func NewServer(t testing.TB) *Server {
+	s := &Server{t: t, objects: map[string][]unstructured.Unstructured{}, sent: map[string]int{}}
+	api := httptest.NewServer(http.HandlerFunc(s.serve))
+	t.Cleanup(api.Close)
+	path := filepath.Join(t.TempDir(), "kubeconfig")
+	s.must(os.WriteFile(path, []byte(`{current-context: c, contexts: [{name: c, context: {cluster: c}}], clusters: [{name: c, cluster: {server: "`+api.URL+`"}}]}`), 0o600))
+	var err error
+	s.Cluster, err = store.OpenCluster(config.Datastore{Kubeconfig: path}, io.Discard)
+	s.must(err)
+	return s
+}
+
+func (s *Server) must(err error) {
+	s.t.Helper()
+	if err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+// Put stores an object, which must have its kind, in the place of any with its name.
+func (s *Server) Put(object any) {
+	text, err := json.Marshal(object)
+	s.must(err)
+	var o unstructured.Unstructured
+	s.must(o.UnmarshalJSON(text))
+	resource := cmp.Or(v1alpha1.Resource(o.GetKind()).Resource, strings.ToLower(o.GetKind())+"s")
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	all := s.objects[resource]
+	i, exists := slices.BinarySearchFunc(all, o.GetName(), func(x unstructured.Unstructured, name string) int { return strings.Compare(x.GetName(), name) })
+	if exists {
+		all = slices.Delete(all, i, i+1)
+	}
+	s.objects[resource] = slices.Insert(all, i, o)
+}
+
+// TakeSent returns the number of objects that were sent since the last call, without those of some resources.
+func (s *Server) TakeSent(except ...string) (n int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for resource, count := range s.sent {
+		if !slices.Contains(except, resource) {
+			n += count
+		}
+	}
+	clear(s.sent)
+	return n
+}
+
+var listKinds = map[string]string{"pods": "PodList", "nodes": "NodeList", "services": "ServiceList", "events": "EventList", "leases": "LeaseList"}
+
+func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	path := strings.Split(strings.Trim(r.URL.Path, "/"), "/")[1:]
+	version, path := path[0], path[1:]
+	if version != "v1" { // it is a group
+		version, path = version+"/"+path[0], path[1:]
+	}
+	if len(path) > 2 { // Names are unique among all namespaces.
+		path = path[2:]
+	}
+	resource, query := path[0], r.URL.Query()
+	byLabels, err := labels.Parse(query.Get("labelSelector"))
+	if err != nil {
+		s.t.Error(err)
+		return
+	}
+	byFields := fields.ParseSelectorOrDie(query.Get("fieldSelector"))
+	items := []any{}
+	for _, o := range s.objects[resource] {
+		if (len(path) == 1 || o.GetName() == path[1]) && byLabels.Matches(labels.Set(o.GetLabels())) && hasFields(o, byFields) {
+			items = append(items, o.Object)
+		}
+	}
+
+	w.Header().Set("Content-Type", "application/json")
+	var answer any
+	switch {
+	case len(path) == 1:
+		first, _ := strconv.Atoi(query.Get("continue"))
+		items = items[first:]
+		meta := metav1.ListMeta{ResourceVersion: "1"}
+		if limit, _ := strconv.Atoi(query.Get("limit")); limit > 0 && limit < len(items) {
+			items, meta.Continue = items[:limit], strconv.Itoa(first+limit)
+		}
+		answer = map[string]any{"apiVersion": version, "kind": cmp.Or(listKinds[resource], kindOf(s.objects[resource])+"List"), "metadata": meta, "items": items}
+	case len(items) == 1:
+		answer = items[0]
+	default:
+		status := apierrors.NewNotFound(schema.GroupResource{Resource: resource}, path[1]).Status()
+		status.APIVersion, status.Kind = "v1", "Status"
+		answer = status
+		w.WriteHeader(http.StatusNotFound)
+	}
+	s.sent[resource] += len(items)
+	_ = json.NewEncoder(w).Encode(answer) // the client reports a lost answer
+}
+
+func kindOf(objects []unstructured.Unstructured) string {
+	if len(objects) == 0 {
+		return v1alpha1.KindTunnelEndpoint // Of the other kinds, clients check only that they get a list.
+	}
+	return objects[0].GetKind()
+}
+
+func hasFields(o unstructured.Unstructured, selector fields.Selector) bool {
+	values := fields.Set{}
+	for _, r := range selector.Requirements() {
+		values[r.Field], _, _ = unstructured.NestedString(o.Object, strings.Split(r.Field, ".")...)
+	}
+	return selector.Matches(values)
+}
