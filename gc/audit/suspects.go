@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/internal/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -22,12 +23,49 @@ func Suspects(s snapshot.Snapshot, f gc.Facts) []gc.Leak { return scanTwice(s, f
 func scanTwice(s snapshot.Snapshot, f gc.Facts) gc.Snapshot {
 	cfg := s.Settings()
 	cfg.LeakGracePeriod = graceOf(s)
+	s.Blocks = findBlocksToJudge(s.Blocks, f)
 	state := stateOf(s, cfg)
 	// The collector releases an address when two passes, a grace period apart, find its owner gone.
 	first := time.Unix(0, 0)
 	state.Scan(f, first)
 	_, second := state.Scan(f, first.Add(cfg.LeakGracePeriod+time.Hour)) // other grace periods are shorter than an hour
 	return second
+}
+
+// findBlocksToJudge leaves out the blocks that cannot change the verdict on any suspect, because a State of all
+// blocks takes as much memory as the snapshot. It keeps each block with an allocation that is not plainly in use, or
+// that has the handle or the pod of such an allocation (INV-9).
+func findBlocksToJudge(blocks []snapshot.Block, f gc.Facts) (kept []snapshot.Block) {
+	handles, pods := map[block.HandleID]bool{}, map[string]bool{}
+	for _, b := range blocks {
+		for addr, slot := range b.All() {
+			if slot.State == block.Allocated && !isPlainlyInUse(f, addr, slot) {
+				handles[slot.Handle], pods[slot.Active.PodUID] = true, true
+			}
+		}
+	}
+	delete(pods, "")
+	for _, b := range blocks {
+		for _, slot := range b.All() {
+			if slot.State == block.Allocated && (handles[slot.Handle] || pods[slot.Active.PodUID]) {
+				kept = append(kept, b)
+				break
+			}
+		}
+	}
+	return kept
+}
+
+// isPlainlyInUse reports whether an allocation is on a Ready node, and is that of its tunnel or of a running pod.
+func isPlainlyInUse(f gc.Facts, addr netip.Addr, slot block.Slot) bool {
+	if slot.Active.Node == "" || f.Node(slot.Active.Node) != gc.Present {
+		return false
+	}
+	if owner.IsTunnel(slot.Type) {
+		return true
+	}
+	isOfOrdinaryPod := slot.Type.EndsWithSandbox() && slot.Active.VM == "" && !slot.Unknown()
+	return isOfOrdinaryPod && f.Owners(gc.HolderOf(addr, slot))[0] == gc.Present
 }
 
 // graceOf returns the grace period. If the collection is off, it returns the default: check

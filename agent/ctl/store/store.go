@@ -97,7 +97,7 @@ func (o *Opener) OpenToChange(cmd *cobra.Command) (Store, error) {
 
 // By default Go lets the heap grow to twice the live data. A command that holds a whole cluster trades some CPU for
 // a lower peak.
-const defaultGCPercent, gcPercent = 100, 40
+const defaultGCPercent, gcPercent = 100, 25
 
 // ReadCompact is Store.Snapshot for a command that only reports. It keeps the blocks of a cluster compact, see
 // snapshot.Snapshot.Compact, and makes this process collect its garbage earlier.
