@@ -8,8 +8,6 @@ import (
 	"reflect"
 	"slices"
 
-	"go4.org/netipx"
-
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -65,29 +63,18 @@ func (m member) stakes() (marks []mark) {
 	return marks
 }
 
-// cell is a range of 256 addresses. A node finds the host routes into its blocks by their cells, which takes one
-// lookup for a usual block instead of one for each address.
+// cell is a range of 256 addresses, which is the size of the largest block.
 type cell netip.Prefix
 
-func cellOf(a netip.Addr) cell { return cell(netip.PrefixFrom(a, a.BitLen()-8).Masked()) }
-
-// cellsOf returns the cells of a block. A block has at most 4,096 addresses, so a longer range is cut there.
-func cellsOf(block netip.Prefix) (marks []mark) {
-	const maxCells = 16
-	for a := block.Addr(); block.Contains(a) && len(marks) < maxCells; {
-		c := cellOf(a)
-		marks = append(marks, markOf(c))
-		a = netipx.PrefixLastIP(netip.Prefix(c)).Next()
-	}
-	return marks
-}
+// cellOf returns the mark of the cell with an address. By it a node finds all host routes into a block in one lookup.
+func cellOf(a netip.Addr) mark { return markOf(cell(netip.PrefixFrom(a, a.BitLen()-8).Masked())) }
 
 // indexedMarks returns the stakes of m, and the cells of its host routes.
 func (m member) indexedMarks() []mark {
 	marks := m.stakes()
 	if m.endpoint != nil {
 		for _, r := range m.endpoint.HostRoutes {
-			marks = append(marks, markOf(cellOf(r.Addr)))
+			marks = append(marks, cellOf(r.Addr))
 		}
 	}
 	slices.Sort(marks)

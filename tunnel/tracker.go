@@ -125,13 +125,13 @@ func (t *Tracker) cutExcerpt(shared Cluster, n Node) (before, after Cluster, ok 
 	}
 	// A host route of another node can contend with any address in a block that this node uses.
 	for _, a := range slices.Concat(t.byName[n.Name].affinities, t.before[n.Name].affinities) {
-		marks = append(marks, cellsOf(a.Key.CIDR)...)
+		marks = append(marks, cellOf(a.Key.CIDR.Addr()))
 	}
 	for _, held := range [][]Allocation{t.last.node.Held, n.Held} {
 		for i := range held {
 			marks = append(marks, markOf(singleIPPrefix(held[i].Addr)))
 			if i == 0 || held[i].Block != held[i-1].Block {
-				marks = append(append(marks, markOf(held[i].Block)), cellsOf(held[i].Block)...)
+				marks = append(marks, markOf(held[i].Block), cellOf(held[i].Addr))
 			}
 		}
 	}

@@ -18,14 +18,35 @@ import (
 	"github.com/allod/allod/tunnel"
 )
 
-// Event names a link or an address that was created, changed or deleted, or a route of Allod or of a pod that
-// was deleted. The zero Event says that events were lost (case T63), or that another program has deleted or
+// Event names a link or an address that was created, changed or deleted, or one of these that was deleted: a route
+// of Allod or of a pod, or a neighbour or FDB entry on a tunnel's link. The zero Event says that events were lost (case T63), or that another program has deleted or
 // replaced a nexthop object of Allod. The kernel sends no events for the routes that it deletes with a nexthop.
 type Event struct {
 	Link  string
 	Addr  netip.Addr
 	Route netip.Prefix // the destination; Allod itself may have deleted the route
 	Pod   PodRoute
+	// Neighbour and FDB are the keys of deleted entries. Allod itself may have deleted them.
+	Neighbour netip.Addr
+	FDB       tunnel.MAC
+}
+
+// IsDeletion reports whether e is about a deleted route of Allod, neighbour or FDB entry.
+func (e Event) IsDeletion() bool {
+	return e.Route.IsValid() || e.Neighbour.IsValid() || e.FDB != tunnel.MAC{}
+}
+
+// DeletionOf returns the Event that the deletion of o causes, and false if o is of a kind without such events.
+func DeletionOf(o tunnel.Object) (Event, bool) {
+	switch o := o.(type) {
+	case tunnel.Route:
+		return Event{Route: o.Dst}, true
+	case tunnel.Neighbour:
+		return Event{Neighbour: o.Addr}, true
+	case tunnel.FDBEntry:
+		return Event{FDB: o.MAC}, true
+	}
+	return Event{}, false
 }
 
 // Concerns reports whether e may have outdated h, or a link or a route of Allod.
@@ -37,7 +58,7 @@ func (e Event) Concerns(h tunnel.Host) bool {
 		return slices.Contains(h.Addrs.All(), e.Addr)
 	}
 	switch e.Link {
-	case "", h.NIC, h.Path.NIC: // an event without a link is about a route or a nexthop, or says that events were lost
+	case "", h.NIC, h.Path.NIC: // an event without a link is about a deletion, or says that events were lost
 		return true
 	}
 	isTunnel := tunnel.EncapOf(e.Link) != tunnel.Direct
@@ -46,7 +67,8 @@ func (e Event) Concerns(h tunnel.Host) bool {
 
 // Watch calls changed for each event, until ctx ends.
 func Watch(ctx context.Context, changed func(Event)) error {
-	const groups = unix.RTMGRP_LINK | unix.RTMGRP_IPV4_IFADDR | unix.RTMGRP_IPV6_IFADDR | unix.RTMGRP_IPV4_ROUTE | unix.RTMGRP_IPV6_ROUTE
+	const groups = unix.RTMGRP_LINK | unix.RTMGRP_IPV4_IFADDR | unix.RTMGRP_IPV6_IFADDR | unix.RTMGRP_NEIGH |
+		unix.RTMGRP_IPV4_ROUTE | unix.RTMGRP_IPV6_ROUTE
 	conn, err := netlink.Dial(unix.NETLINK_ROUTE, &netlink.Config{Groups: groups})
 	if err != nil {
 		return fmt.Errorf("watch links: %w", err)
@@ -68,6 +90,11 @@ func Watch(ctx context.Context, changed func(Event)) error {
 		for _, m := range messages {
 			switch m.Header.Type {
 			case unix.RTM_NEWROUTE: // nearly always of a new pod, of a routing daemon, or of Allod itself
+			case unix.RTM_NEWNEIGH: // of any neighbour that changes its state
+			case unix.RTM_DELNEIGH:
+				if e, matters := deletedEntryOf(conn, m.Data); matters {
+					changed(e)
+				}
 			case unix.RTM_DELROUTE:
 				if e, matters := deletedRouteOf(m); matters {
 					changed(e)
@@ -83,14 +110,15 @@ func Watch(ctx context.Context, changed func(Event)) error {
 	}
 }
 
-// dropAdditions makes the kernel drop the events for new routes and new nexthops. A first sync causes tens of thousands,
-// which would overflow the socket. If the filter cannot be set, Watch ignores those events itself.
+// dropAdditions makes the kernel drop the events for new routes, neighbours and nexthops. A first sync causes tens of
+// thousands, which would overflow the socket. If the filter cannot be set, Watch ignores those events itself.
 func dropAdditions(conn *netlink.Conn) {
 	const typeOffset, flagsOffset = 4, 6 // in struct nlmsghdr
 	const load, jump = unix.BPF_LD | unix.BPF_H | unix.BPF_ABS, unix.BPF_JMP | unix.BPF_K
 	asLoaded := func(v uint16) uint32 { return uint32(binary.BigEndian.Uint16(native.AppendUint16(nil, v))) }
 	program := []unix.SockFilter{ // Jt and Jf are the numbers of instructions to skip
 		{Code: load, K: typeOffset},
+		{Code: jump | unix.BPF_JEQ, K: asLoaded(unix.RTM_NEWNEIGH), Jt: 4},
 		{Code: jump | unix.BPF_JEQ, K: asLoaded(unix.RTM_NEWROUTE), Jt: 3},
 		{Code: jump | unix.BPF_JEQ, K: asLoaded(unix.RTM_NEWNEXTHOP), Jf: 3},
 		{Code: load, K: flagsOffset},
@@ -113,6 +141,37 @@ func isNexthopDrift(m netlink.Message) bool {
 		return isOwn && m.Header.Sequence != n.id
 	}
 	return m.Header.Flags&unix.NLM_F_REPLACE != 0 && isInNexthopIDRange(n.id) // the protocol is already the new one
+}
+
+// deletedEntryOf returns the event for a neighbour or FDB entry on a tunnel's link.
+func deletedEntryOf(conn *netlink.Conn, m message) (e Event, matters bool) {
+	const indexOffset = 4 // in struct ndmsg, which begins with the family
+	if len(m) < unix.SizeofNdMsg {
+		return e, false
+	}
+	entry := neighbourEntryOf(lookUpLinkName(conn, m[indexOffset:].uint32()), m)
+	if m[0] == unix.AF_BRIDGE {
+		e.FDB = entry.mac
+	} else {
+		e.Neighbour = entry.addr
+	}
+	return e, e.IsDeletion() && tunnel.EncapOf(entry.link) != tunnel.Direct
+}
+
+// lookUpLinkName returns the name of a link in the network namespace of conn, or "" if the link does not exist.
+func lookUpLinkName(conn *netlink.Conn, index uint32) (name string) {
+	raw, err := conn.SyscallConn()
+	if err != nil {
+		return ""
+	}
+	_ = raw.Control(func(fd uintptr) { // fails only for a closed socket
+		var request unix.Ifreq
+		request.SetUint32(index)
+		if unix.IoctlIfreq(int(fd), unix.SIOCGIFNAME, &request) == nil {
+			name = request.Name()
+		}
+	})
+	return name
 }
 
 // deletedRouteOf returns the event for a route that has Allod's protocol, or looks like that of a pod.

@@ -12,7 +12,6 @@ import (
 	"errors"
 	"log/slog"
 	"math"
-	"net/netip"
 	"runtime/debug"
 	"sync/atomic"
 	"time"
@@ -43,8 +42,8 @@ const (
 	// repairDelay is the longest time until the agent acts on a deleted route or a change of nftables. It also
 	// limits the passes while another program undoes each repair.
 	repairDelay = 250 * time.Millisecond
-	// queuedRoutes is the number of deleted routes that can wait for the loop. More cause a resync.
-	queuedRoutes = 256
+	// queuedDeletions is the number of deleted routes and entries that can wait for the loop. More cause a resync.
+	queuedDeletions = 256
 	// nodesPerResync stretches the time between resyncs, whose cost grows with the cluster: each so many nodes add
 	// the interval of the setting, up to maxResyncStretch. So resyncs take the same share of the CPU at each size.
 	nodesPerResync   = 250
@@ -77,39 +76,39 @@ type Network struct {
 	agent             Agent
 	wake, linkChanged wake.Signal       // pending after an object or a link has changed
 	blockChanged      wake.Signal       // pending after a block of the node was read or written
-	deletedRoutes     chan netip.Prefix // the destinations of Allod's routes that anyone has deleted
+	deletions         chan kernel.Event // of Allod's routes, neighbours and FDB entries, by anyone
 	podRoutes         deletedPodRoutes
 	last              atomic.Pointer[report]
 	losses            losses
 
 	// Only passes use the rest.
-	sources       *sources
-	addresses     addresses
-	publisher     publisher
-	kernel        *kernel.Kernel // nil until a pass needs it
-	reconciler    tunnel.Reconciler
-	history       tunnel.History
-	arrivals      tunnel.Arrivals
-	departures    tunnel.Departures
-	host          tunnel.Host // as of the last resync
-	underlay      underlay
-	flannel       flannel.Node // as of the last pass that saw the Node
-	mode          mode         // of the last pass
-	blocks        seenBlocks
-	removedRoutes map[netip.Prefix]bool // the agent's own removals whose events have not arrived yet
-	sessionsRead  bool                  // no link was written and no WireGuard peer removed since host.WireGuard was read
-	timerDue      time.Time             // of the next timed pass
-	resyncDue     time.Time             // of the next resync
-	rulesDue      time.Time             // of the next look at nftables and at podRoutes
-	flowsChecked  bool                  // no flow can have missed its NAT since the last cleanup
-	stuckPackets  uint64                // as of the last resync
+	sources      *sources
+	addresses    addresses
+	publisher    publisher
+	kernel       *kernel.Kernel // nil until a pass needs it
+	reconciler   tunnel.Reconciler
+	history      tunnel.History
+	arrivals     tunnel.Arrivals
+	departures   tunnel.Departures
+	host         tunnel.Host // as of the last resync
+	underlay     underlay
+	flannel      flannel.Node // as of the last pass that saw the Node
+	mode         mode         // of the last pass
+	blocks       seenBlocks
+	ownDeletions map[kernel.Event]bool // the agent's own deletions whose events have not arrived yet
+	sessionsRead bool                  // no link was written and no WireGuard peer removed since host.WireGuard was read
+	timerDue     time.Time             // of the next timed pass
+	resyncDue    time.Time             // of the next resync
+	rulesDue     time.Time             // of the next look at nftables and at podRoutes
+	flowsChecked bool                  // no flow can have missed its NAT since the last cleanup
+	stuckPackets uint64                // as of the last resync
 }
 
 // New returns a Network. It makes no call; Run does.
 func New(a Agent) (*Network, error) {
 	n := &Network{agent: a, addresses: addresses{agent: a}, wake: wake.New(), linkChanged: wake.New()}
-	n.blockChanged, n.deletedRoutes = wake.New(), make(chan netip.Prefix, queuedRoutes)
-	n.blocks, n.removedRoutes = seenBlocks{}, map[netip.Prefix]bool{}
+	n.blockChanged, n.deletions = wake.New(), make(chan kernel.Event, queuedDeletions)
+	n.blocks, n.ownDeletions = seenBlocks{}, map[kernel.Event]bool{}
 	n.last.Store(&report{err: errors.New("the agent is still setting up the node's network"), outdated: make(chan struct{})})
 	var err error
 	n.sources, err = newSources(a, n.Hurry)
@@ -162,7 +161,7 @@ func (n *Network) runPasses(ctx context.Context) {
 		switch now := time.Now(); {
 		case !now.Before(n.resyncDue):
 			kind = resyncPass
-			clear(n.removedRoutes) // an event may have been lost
+			clear(n.ownDeletions) // an event may have been lost
 		case !now.Before(n.timerDue):
 			kind = timedPass
 		}
@@ -229,11 +228,11 @@ func (n *Network) waitForNextPass(ctx context.Context) {
 				n.resyncWithin(0)
 			}
 			continue
-		case dst := <-n.deletedRoutes:
-			if r.plan != nil && !n.removedRoutes[dst] {
+		case e := <-n.deletions:
+			if r.plan != nil && !n.ownDeletions[e] {
 				n.resyncWithin(repairDelay)
 			}
-			delete(n.removedRoutes, dst)
+			delete(n.ownDeletions, e)
 			continue
 		case <-n.blockChanged:
 			if r.err == nil && !n.haveAllocationsChanged() {
@@ -261,15 +260,15 @@ func (n *Network) resyncWithin(d time.Duration) {
 }
 
 // watchKernel asks for a resync when a tunnel's link, an underlay address or its interface changes. It passes
-// deleted routes to waitForNextPass, which can tell whether the agent deleted them itself.
+// deletions to waitForNextPass, which can tell whether the agent has made them itself.
 func (n *Network) watchKernel(ctx context.Context) {
 	err := kernel.Watch(ctx, func(e kernel.Event) {
 		switch {
 		case e.Pod.Addr.IsValid():
 			n.podRoutes.add(e.Pod)
-		case e.Route.IsValid():
+		case e.IsDeletion():
 			select {
-			case n.deletedRoutes <- e.Route:
+			case n.deletions <- e:
 			default:
 				n.linkChanged.Notify()
 			}

@@ -252,19 +252,18 @@ func (n *Network) noteWrites(ctx context.Context, o tunnel.Outcome, took time.Du
 	n.agent.Metrics.Synced(o, took)
 	for _, c := range o.Written {
 		n.agent.Log.DebugContext(ctx, "written to the kernel", "change", c)
-		switch object := c.Object().(type) {
+		switch c.Object().(type) {
 		case tunnel.Table:
 			n.flowsChecked = false
 		case tunnel.Link:
 			n.sessionsRead = false
 		case tunnel.Peer:
 			n.sessionsRead = n.sessionsRead && c.New != nil
-		case tunnel.Route:
-			if c.New == nil {
-				n.removedRoutes[object.Dst] = true
-			} else {
-				delete(n.removedRoutes, object.Dst)
-			}
+		}
+		if e, hasEvent := kernel.DeletionOf(c.Object()); hasEvent && c.New == nil {
+			n.ownDeletions[e] = true
+		} else {
+			delete(n.ownDeletions, e)
 		}
 	}
 	if len(o.Repaired) > 0 {

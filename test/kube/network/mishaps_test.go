@@ -55,6 +55,19 @@ var _ = Describe("after a mishap", Ordered, func() {
 		}
 	})
 
+	DescribeTable("deleted entries of peers return without a timed resync", func(ctx SpecContext, kind, script string) {
+		repairs := metric(third, `ipam_tunnel_drift_repaired_total{op="`+kind+`"}`)
+		for range 2 { // the first repair may still come from an earlier event
+			before := must(repairs(ctx))
+			must(third.Run(ctx, script))
+			Eventually(ctx, repairs).Should(BeNumerically(">", before))
+			traffic.Between(third.Netns, p.podA.IPs).Works(ctx)
+		}
+	},
+		Entry("neighbours", "neighbour", "ip neigh flush dev allod-vxlan nud permanent"),
+		Entry("an FDB entry", "fdb", `bridge fdb del "$(bridge fdb show dev allod-vxlan | head -c 17)" dev allod-vxlan`),
+	)
+
 	It("the deleted route to a local pod returns", func(ctx SpecContext) {
 		pod := must(third.AddPod(ctx, "unrouted"))
 		traffic.Between(p.podA.Netns, pod.IPs).Works(ctx)
