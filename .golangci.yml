@@ -90,8 +90,8 @@ linters:
       - path: ^(agent/config/|cni/plugin/call\.go$)
         linters: [forbidigo]
         text: os\.(Getenv|LookupEnv)
-      # This file repeats interrupted dumps itself, and never returns a part of one.
-      - path: ^tunnel/kernel/dump\.go$
+      # These files repeat interrupted dumps themselves, and never return a part of one.
+      - path: ^tunnel/kernel/(dump|socket)\.go$
         linters: [forbidigo]
         text: netlinksafe
       # A bug report keeps a part of a dump, and says that it is one.

@@ -113,11 +113,11 @@ func attachScenarios() []scenario {
 			w.mustAttach(pod("node-b", "u0", "c0"), 0, 1)
 		}, run: attachRun(request(a, 1, 1)), want: ErrExhausted, refused: func(w *world, c *Client) error { return w.detach(c, a) }},
 		{name: "one host, of a pool that the network names", setup: small, run: func(w *world, c *Client) error {
-			sole := *c
-			sole.soleHost = true
+			c.soleHost = true
+			defer func() { c.soleHost = false }()
 			r := request(a, 1, 0)
 			r.Pools4 = []string{"v4"}
-			_, err := w.attach(&sole, r)
+			_, err := w.attach(c, r)
 			return err
 		}, after: func(w *world) {
 			if e, err := w.mem.Store().Pools.Get(w.t.Context(), "v4"); err != nil || !slices.Equal(e.Value.NamedBy, []string{"net"}) {

@@ -88,7 +88,9 @@ func TestRepliesOfEverySize(t *testing.T) {
 	l := listen(t)
 	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var size, pieces int
-		fmt.Sscanf(r.URL.Path, "/%d/%d", &size, &pieces)
+		if _, err := fmt.Sscanf(r.URL.Path, "/%d/%d", &size, &pieces); err != nil {
+			t.Errorf("path %s: %v", r.URL.Path, err)
+		}
 		for range pieces {
 			_, _ = w.Write(bytes.Repeat([]byte{'x'}, size))
 			if pieces > 1 {
