@@ -32,7 +32,7 @@ func (n *Network) settings() []setting {
 		{"vxlan-checksum-offload", "true", field[bool]{&n.ChecksumOffload, parseBool}, "offload checksums of tunnelled packets to the network card; set it to false if ping works between nodes but TCP does not"},
 		{"wireguard-keepalive", "0s", field[time.Duration]{&n.Keepalive, parseKeepalive}, "interval of WireGuard keepalives, such as 25s, for stateful firewalls and NAT; 0s turns them off"},
 		{"nat-random-ports", "true", field[bool]{&n.RandomPorts, parseBool}, "give masqueraded connections a random source port"},
-		{"network-resync", "10s", field[time.Duration]{&n.Resync, parseResync}, "how often the agent checks and repairs its links, routes and rules, 100ms to 1h; longer from 500 nodes on"},
+		{"network-resync", "10s", field[time.Duration]{&n.Resync, parseResync}, "how often the agent checks and repairs its links, routes and rules, 100ms to 1h; large clusters multiply it by nodes/250, up to 10m"},
 		{"probe-interval", "10s", field[time.Duration]{&n.ProbeInterval, parseProbeInterval}, "time between two rounds of probes to up to 8 other nodes, 100ms to 1h; 0s turns the probes off"},
 		{"sysctl-dir", sysctlDir, field[string]{&n.SysctlDir, parseAbsolutePath}, "directory with a writable mount of the host's " + sysctlDir},
 		{"ready-file", "", field[string]{&n.ReadyFile, parseOptionalPath}, "file to create when the node's network is set up, for ipam.readyFile of the network configuration; default: none"},
