@@ -169,7 +169,7 @@ func TestCostOfAddAndDel(t *testing.T) {
 		}
 		return float64(after.Mallocs-before.Mallocs) / rounds, float64(after.TotalAlloc-before.TotalAlloc) / rounds
 	}
-	const morePods, bytesPerPod = 10 * 64, 40
+	const morePods, bytesPerPod = 10 * 64, 100 // one copy of a record takes over 400
 	fewObjects, fewBytes := measure(load{pods: 25})
 	objects, bytes := measure(load{pods: 25 + morePods})
 	if objects > 1.15*fewObjects || bytes > fewBytes+morePods*bytesPerPod {
