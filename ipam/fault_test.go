@@ -310,6 +310,13 @@ func otherScenarios() []scenario {
 			}
 			return err
 		}},
+		{method: "HasOwnHolding", name: "two blocks", setup: both, reads: true, run: func(w *world, c *Client) error {
+			has, err := c.HasOwnHolding(w.t.Context(), "node-a", func(block.Slot) bool { return true })
+			if err == nil && !has {
+				w.t.Error("node-a holds nothing")
+			}
+			return err
+		}},
 		{method: "OwnHoldings", name: "two blocks", setup: both, reads: true, run: func(w *world, c *Client) error {
 			got, err := c.OwnHoldings(w.t.Context(), "node-a")
 			if err == nil && len(got) != 5 {
