@@ -34,9 +34,9 @@ var markSeed = maphash.MakeSeed()
 
 func markOf[T comparable](value T) mark { return mark(maphash.Comparable(markSeed, value)) }
 
-// stakes returns a mark for each thing that only one node can have: an address, a block, a MAC address or a key. The
+// listStakes returns a mark for each thing that only one node can have: an address, block, MAC address or key. The
 // plan for one peer depends on another peer only if the two have a stake in common.
-func (m member) stakes() (marks []mark) {
+func (m member) listStakes() (marks []mark) {
 	for _, a := range m.affinities {
 		marks = append(marks, markOf(a.Key.CIDR))
 	}
@@ -71,7 +71,7 @@ func cellOf(a netip.Addr) mark { return markOf(cell(netip.PrefixFrom(a, a.BitLen
 
 // indexedMarks returns the stakes of m, and the cells of its host routes.
 func (m member) indexedMarks() []mark {
-	marks := m.stakes()
+	marks := m.listStakes()
 	if m.endpoint != nil {
 		for _, r := range m.endpoint.HostRoutes {
 			marks = append(marks, cellOf(r.Addr))
@@ -138,7 +138,7 @@ func (ms *members) findRivals(nodes []string, marks []mark) (found []string) {
 		add(ms.byMark[k])
 	}
 	for i := 0; i < len(found); i++ { // found grows meanwhile
-		for _, k := range ms.byName[found[i]].stakes() {
+		for _, k := range ms.byName[found[i]].listStakes() {
 			add(ms.byMark[k])
 		}
 	}

@@ -121,7 +121,7 @@ func (t *Tracker) cutExcerpt(shared Cluster, n Node) (before, after Cluster, ok 
 	// The earlier objects of a node are no longer in the index, so their stakes are looked up here.
 	var marks []mark
 	for _, old := range t.before {
-		marks = append(marks, old.stakes()...)
+		marks = append(marks, old.listStakes()...)
 	}
 	// A host route of another node can contend with any address in a block that this node uses.
 	for _, a := range slices.Concat(t.byName[n.Name].affinities, t.before[n.Name].affinities) {
@@ -179,7 +179,7 @@ func (t *Tracker) Follow(r *Reconciler, shared Cluster, n Node, resync bool) (*D
 	var o Outcome
 	if !resync && r.exact {
 		if d, changes, ok := t.planChanges(shared, n); ok && r.tryWriteChanges(changes, &o) {
-			t.remember(shared, n, d)
+			t.rememberPlan(shared, n, d)
 			return d, o
 		}
 	}
@@ -197,11 +197,11 @@ func (t *Tracker) Follow(r *Reconciler, shared Cluster, n Node, resync bool) (*D
 		return step
 	})
 	n.Broken = r.broken
-	t.remember(shared, n, d)
+	t.rememberPlan(shared, n, d)
 	return d, o
 }
 
-func (t *Tracker) remember(shared Cluster, n Node, d *Desired) {
+func (t *Tracker) rememberPlan(shared Cluster, n Node, d *Desired) {
 	t.last, t.before = &basis{shared: shared, node: n, plan: *d}, map[string]member{}
 }
 
