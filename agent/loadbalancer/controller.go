@@ -76,7 +76,7 @@ type Controller struct {
 // New returns a Controller. It makes no call.
 func New(o Options) *Controller {
 	c := &Controller{Options: o, watch: newStoreWatch(), mirror: &mirror{}, setbacks: setbacks{}}
-	c.tracked = c.mirror.track(o.Store)
+	c.tracked = c.mirror.trackStore(o.Store)
 	c.client = o.NewClient(c.tracked)
 	return c
 }

@@ -41,8 +41,8 @@ func (m *mirror) update(change func(x *plan.Index) (ok bool)) {
 	}
 }
 
-// track returns s with tables whose reads and writes of single blocks and intents update the mirror.
-func (m *mirror) track(s datastore.Store) datastore.Store {
+// trackStore returns s with tables whose reads and writes of single blocks and intents update the mirror.
+func (m *mirror) trackStore(s datastore.Store) datastore.Store {
 	s.Blocks = trackedTable[netip.Prefix, block.Block]{s.Blocks, m, putBlock}
 	s.Handles = trackedTable[block.HandleID, datastore.Handle]{s.Handles, m, putIntent}
 	return s

@@ -160,7 +160,7 @@ func (x *Index) Await(s *Service, since time.Time) {
 // AwaitsSince returns the start of the longest wait for a Service, or the zero Time.
 func (x *Index) AwaitsSince() (first time.Time) {
 	for _, since := range x.awaited {
-		first = earlier(first, since)
+		first = chooseEarlier(first, since)
 	}
 	return first
 }
@@ -241,7 +241,7 @@ func (x *Index) PutBlock(e BlockEntry) {
 			x.base.Released.note(a, slot)
 		}
 		if slot.State == block.Cooling {
-			x.nextChange = earlier(x.nextChange, slot.FreeAt(x.base.Cooldown))
+			x.nextChange = chooseEarlier(x.nextChange, slot.FreeAt(x.base.Cooldown))
 		}
 		x.touched[linkOf(a)] = true
 		x.linkSlot(a, slot)
@@ -276,8 +276,8 @@ func (x *Index) linkSlot(a netip.Addr, slot block.Slot) {
 // WakeWaiting makes the next decision include all Services that lack an address.
 func (x *Index) WakeWaiting() { x.mayBeFreed = true }
 
-// earlier returns the earlier of two times. The zero Time stands for never.
-func earlier(x, y time.Time) time.Time {
+// chooseEarlier returns the earlier of two times. The zero Time stands for never.
+func chooseEarlier(x, y time.Time) time.Time {
 	if x.IsZero() || (!y.IsZero() && y.Before(x)) {
 		return y
 	}

@@ -74,7 +74,7 @@ func (k *inventory) addName(a netip.Addr, slot block.Slot) {
 }
 
 // expectChange notes a time at which a pass may decide differently, although no object has changed.
-func (k *inventory) expectChange(at time.Time) { k.nextChange = earlier(k.nextChange, at) }
+func (k *inventory) expectChange(at time.Time) { k.nextChange = chooseEarlier(k.nextChange, at) }
 
 // blockOf returns the block that contains a, or nil.
 func (k *inventory) blockOf(a netip.Addr) *BlockEntry {

@@ -30,7 +30,7 @@ func (x *Index) Decide(now time.Time) Plan {
 	d := newDecision(s, x.inventoryOf(s, sortedUnion(addrs)))
 	d.whole = x
 	p, outcomes := d.decide()
-	x.nextChange = earlier(x.nextChange, p.NextChange)
+	x.nextChange = chooseEarlier(x.nextChange, p.NextChange)
 	x.noteResult(p, outcomes, now)
 	p.Services, p.Waiting, p.NextChange = maps.Clone(x.counts), len(x.waiting) > 0, x.nextChange
 	return p
@@ -44,7 +44,7 @@ func (x *Index) touchWaiting(now time.Time) {
 		for _, e := range x.base.Blocks {
 			b, _ := e.Value.Collect(now, x.base.Cooldown)
 			if at, ok := b.NextFree(x.base.Cooldown); ok {
-				x.nextChange = earlier(x.nextChange, at)
+				x.nextChange = chooseEarlier(x.nextChange, at)
 			}
 		}
 	}

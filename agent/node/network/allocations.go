@@ -60,12 +60,12 @@ func (seen seenBlocks) update(blocks []blockEntry, node string, matters func(tun
 	if len(seen) == len(blocks) {
 		return hasChanged
 	}
-	seen.replace(blocks, node) // the node has lost a block
+	seen.replaceAndListHeld(blocks, node) // the node has lost a block
 	return true
 }
 
-// replace replaces the blocks, and returns the node's allocations in them.
-func (seen seenBlocks) replace(blocks []blockEntry, node string) (all []tunnel.Allocation) {
+// replaceAndListHeld replaces the blocks, and returns the node's allocations in them.
+func (seen seenBlocks) replaceAndListHeld(blocks []blockEntry, node string) (all []tunnel.Allocation) {
 	clear(seen)
 	for _, e := range blocks {
 		seen[e.Key] = e

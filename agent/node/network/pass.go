@@ -61,7 +61,7 @@ func (n *Network) runPass(ctx context.Context, kind passKind) *report {
 	}
 	var held []tunnel.Allocation
 	if n.mode != building { // else gatherInput reads them
-		held = n.blocks.replace(n.agent.Cache.LastSeen(), n.agent.Node)
+		held = n.blocks.replaceAndListHeld(n.agent.Cache.LastSeen(), n.agent.Node)
 	}
 	n.mode = n.mode.next(config.NodeNetwork, held)
 	switch n.mode {
@@ -188,7 +188,7 @@ func (n *Network) gatherInput(ctx context.Context, config datastore.Config, kind
 		return c, node, err
 	}
 	// Read the allocations before the affinities, so that an address in a new block does not look borrowed.
-	held := n.blocks.replace(n.agent.Cache.LastSeen(), n.agent.Node)
+	held := n.blocks.replaceAndListHeld(n.agent.Cache.LastSeen(), n.agent.Node)
 	node = tunnel.Node{Name: n.agent.Node, Held: held, Recent: n.history.Recent(time.Now()), Options: n.agent.Settings.Options}
 	if c, err = n.sources.readCluster(ctx, config); err != nil {
 		return c, node, err
