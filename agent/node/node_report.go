@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+// SPDX-License-Identifier: Apache-2.0
+
 //go:build linux
 
 package node
@@ -27,7 +29,7 @@ import (
 func (a *Agent) buildReporter(version string) (err error) {
 	a.prober = &probe.Prober{
 		Interval: a.settings.Network.ProbeInterval, Wire: sockets.Wire{}, Topology: a.network.Topology,
-		Changed: func() { a.reporter.Hurry() }, Gauge: probe.NewGauge(a.registry), Log: a.log,
+		Changed: a.notePathChange, Gauge: probe.NewGauge(a.registry), Log: a.log,
 	}
 	a.enforcer = &netpol.Observer{Facts: a.facts, Changed: func() { a.reporter.Hurry() }, Log: a.log}
 	features := []string{v1alpha1.FeatureHistory}
@@ -102,4 +104,12 @@ func (a *Agent) checkConflicts(context.Context) error {
 		return nil
 	}
 	return errors.New(`a pod on this node uses an IP address that is allocated to another owner. Find the pod with "allod-agent check" and delete it`)
+}
+
+// notePathChange publishes the results of the probes, and has the network look for the cause of a fault.
+func (a *Agent) notePathChange() {
+	a.reporter.Hurry()
+	if slices.ContainsFunc(a.prober.Results(), func(p v1alpha1.PathProbe) bool { return probe.IsFault(p.Result) }) {
+		a.network.NoteBrokenPath()
+	}
 }

@@ -10,6 +10,7 @@ import (
 	"math"
 	"net/netip"
 	"slices"
+	"syscall"
 
 	"github.com/mdlayher/netlink"
 	"github.com/vishvananda/netlink/nl"
@@ -19,8 +20,9 @@ import (
 )
 
 // Event names a link or an address that was created, changed or deleted, or one of these that was deleted: a route
-// of Allod or of a pod, or a neighbour or FDB entry on a tunnel's link. The zero Event says that events were lost (case T63), or that another program has deleted or
-// replaced a nexthop object of Allod. The kernel sends no events for the routes that it deletes with a nexthop.
+// of Allod or of a pod, or a neighbour or FDB entry on a tunnel's link. The zero Event says that events were lost
+// (case T63), or that another program has deleted or replaced a nexthop object of Allod. The kernel sends no events
+// for the routes that it deletes with a nexthop.
 type Event struct {
 	Link  string
 	Addr  netip.Addr
@@ -29,6 +31,9 @@ type Event struct {
 	// Neighbour and FDB are the keys of deleted entries. Allod itself may have deleted them.
 	Neighbour netip.Addr
 	FDB       tunnel.MAC
+	// Replaced is the destination of a route that another program has written over an earlier one. The kernel does
+	// not say whose the earlier one was.
+	Replaced netip.Prefix
 }
 
 // IsDeletion reports whether e is about a deleted route of Allod, neighbour or FDB entry.
@@ -51,7 +56,7 @@ func DeletionOf(o tunnel.Object) (Event, bool) {
 
 // Concerns reports whether e may have outdated h, or a link or a route of Allod.
 func (e Event) Concerns(h tunnel.Host) bool {
-	if e.Pod.Addr.IsValid() {
+	if e.Pod.Addr.IsValid() || e.Replaced.IsValid() {
 		return false
 	}
 	if e.Addr.IsValid() {
@@ -89,7 +94,10 @@ func Watch(ctx context.Context, changed func(Event)) error {
 		}
 		for _, m := range messages {
 			switch m.Header.Type {
-			case unix.RTM_NEWROUTE: // nearly always of a new pod, of a routing daemon, or of Allod itself
+			case unix.RTM_NEWROUTE:
+				if e, matters := replacedRouteOf(m); matters {
+					changed(e)
+				}
 			case unix.RTM_NEWNEIGH: // of any neighbour that changes its state
 			case unix.RTM_DELNEIGH:
 				if e, matters := deletedEntryOf(conn, m.Data); matters {
@@ -110,8 +118,9 @@ func Watch(ctx context.Context, changed func(Event)) error {
 	}
 }
 
-// dropAdditions makes the kernel drop the events for new routes, neighbours and nexthops. A first sync causes tens of
-// thousands, which would overflow the socket. If the filter cannot be set, Watch ignores those events itself.
+// dropAdditions makes the kernel drop the events for new neighbours, and for routes and nexthops that replace no
+// other. A first sync causes tens of thousands, which would overflow the socket. If the filter cannot be set, Watch
+// ignores those events itself.
 func dropAdditions(conn *netlink.Conn) {
 	const typeOffset, flagsOffset = 4, 6 // in struct nlmsghdr
 	const load, jump = unix.BPF_LD | unix.BPF_H | unix.BPF_ABS, unix.BPF_JMP | unix.BPF_K
@@ -119,7 +128,7 @@ func dropAdditions(conn *netlink.Conn) {
 	program := []unix.SockFilter{ // Jt and Jf are the numbers of instructions to skip
 		{Code: load, K: typeOffset},
 		{Code: jump | unix.BPF_JEQ, K: asLoaded(unix.RTM_NEWNEIGH), Jt: 4},
-		{Code: jump | unix.BPF_JEQ, K: asLoaded(unix.RTM_NEWROUTE), Jt: 3},
+		{Code: jump | unix.BPF_JEQ, K: asLoaded(unix.RTM_NEWROUTE), Jt: 1},
 		{Code: jump | unix.BPF_JEQ, K: asLoaded(unix.RTM_NEWNEXTHOP), Jf: 3},
 		{Code: load, K: flagsOffset},
 		{Code: jump | unix.BPF_JSET, K: asLoaded(unix.NLM_F_REPLACE), Jt: 1},
@@ -174,18 +183,31 @@ func lookUpLinkName(conn *netlink.Conn, index uint32) (name string) {
 	return name
 }
 
+// parseRouteEvent returns the destination and the attributes of a route. The destination is invalid for a default
+// route, and for a message that cannot be parsed.
+func parseRouteEvent(m netlink.Message) (dst netip.Prefix, attrs map[uint16]syscall.NetlinkRouteAttr) {
+	if len(m.Data) < unix.SizeofRtMsg {
+		return dst, nil
+	}
+	attrs, _ = nl.ParseRouteAttrAsMap(m.Data[unix.SizeofRtMsg:])
+	return netip.PrefixFrom(addrOf(attrs[unix.RTA_DST].Value), int(m.Data[routeDstBits])), attrs
+}
+
+// replacedRouteOf returns the event for a route of another protocol that may have taken the place of one of Allod.
+func replacedRouteOf(m netlink.Message) (e Event, matters bool) {
+	dst, _ := parseRouteEvent(m)
+	isReplacement := dst.IsValid() && m.Header.Flags&unix.NLM_F_REPLACE != 0
+	return Event{Replaced: dst}, isReplacement && m.Data[routeProtocol] != tunnel.Protocol
+}
+
 // deletedRouteOf returns the event for a route that has Allod's protocol, or looks like that of a pod.
 func deletedRouteOf(m netlink.Message) (e Event, matters bool) {
-	if len(m.Data) < unix.SizeofRtMsg {
+	dst, attrs := parseRouteEvent(m)
+	if !dst.IsValid() {
 		return e, false
 	}
-	attrs, err := nl.ParseRouteAttrAsMap(m.Data[unix.SizeofRtMsg:])
-	if err != nil {
-		return e, false
-	}
-	dst := netip.PrefixFrom(addrOf(attrs[unix.RTA_DST].Value), int(m.Data[routeDstBits]))
 	if m.Data[routeProtocol] == tunnel.Protocol {
-		return Event{Route: dst}, dst.IsValid()
+		return Event{Route: dst}, true
 	}
 	link, gateway := attrs[unix.RTA_OIF].Value, attrs[unix.RTA_GATEWAY].Value
 	isOfMainPlugin := m.Data[routeProtocol] == unix.RTPROT_BOOT && m.Data[routeTable] == unix.RT_TABLE_MAIN

@@ -76,6 +76,7 @@ type Network struct {
 	agent             Agent
 	wake, linkChanged wake.Signal       // pending after an object or a link has changed
 	blockChanged      wake.Signal       // pending after a block of the node was read or written
+	driftSuspected    wake.Signal       // pending after a sign that a route or an entry may have been overwritten
 	deletions         chan kernel.Event // of Allod's routes, neighbours and FDB entries, by anyone
 	podRoutes         deletedPodRoutes
 	last              atomic.Pointer[report]
@@ -107,7 +108,7 @@ type Network struct {
 // New returns a Network. It makes no call; Run does.
 func New(a Agent) (*Network, error) {
 	n := &Network{agent: a, addresses: addresses{agent: a}, wake: wake.New(), linkChanged: wake.New()}
-	n.blockChanged, n.deletions = wake.New(), make(chan kernel.Event, queuedDeletions)
+	n.blockChanged, n.driftSuspected, n.deletions = wake.New(), wake.New(), make(chan kernel.Event, queuedDeletions)
 	n.blocks, n.ownDeletions = seenBlocks{}, map[kernel.Event]bool{}
 	n.last.Store(&report{err: errors.New("the agent is still setting up the node's network"), outdated: make(chan struct{})})
 	var err error
@@ -128,6 +129,10 @@ func (n *Network) NoteAffinityChange(key datastore.AffinityKey) {
 	n.sources.changedAffinities.add(key)
 	n.Hurry()
 }
+
+// NoteBrokenPath makes the next timed pass a resync, because the cause may be in this node's kernel. It does not
+// block.
+func (n *Network) NoteBrokenPath() { n.driftSuspected.Notify() }
 
 // Run makes passes until ctx ends. No error ends it (cases T12, T59), and at its end the kernel
 // stays as it is (case T19).
@@ -241,6 +246,9 @@ func (n *Network) waitForNextPass(ctx context.Context) {
 		case <-n.linkChanged:
 			n.resyncWithin(linkSettleTime)
 			continue
+		case <-n.driftSuspected: // not at once, because a routing daemon may replace its own routes all the time
+			n.resyncWithin(time.Until(n.timerDue))
+			continue
 		case <-n.wake:
 		case <-polled:
 		case <-time.After(min(time.Until(n.timerDue), time.Until(n.resyncDue))):
@@ -266,6 +274,8 @@ func (n *Network) watchKernel(ctx context.Context) {
 		switch {
 		case e.Pod.Addr.IsValid():
 			n.podRoutes.add(e.Pod)
+		case e.Replaced.IsValid():
+			n.driftSuspected.Notify()
 		case e.IsDeletion():
 			select {
 			case n.deletions <- e:

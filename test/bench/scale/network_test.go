@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+// SPDX-License-Identifier: Apache-2.0
+
 package scale
 
 import (
@@ -74,6 +76,9 @@ func TestNetwork(t *testing.T) {
 			record("agent's memory, "+at, fmt.Sprintf("%.0f MiB at the peak, %.0f MiB at the end",
 				n.agent.readMemory(peakMemory), n.agent.readMemory(residentMemory)))
 			n.agent.saveProfile("agent "+at, "heap")
+			if size == 20_000 {
+				n.measureRepairs(m, at)
+			}
 			n.agent.stop()
 			found[size] = figures
 		})
@@ -172,4 +177,32 @@ func (n *node) measureIdle(at string) {
 	recordLimit("idle agent, "+at+": resident memory", n.agent.readMemory(residentMemory), 64, "MiB")
 	record("idle agent, "+at+": anonymous memory", fmt.Sprintf("%.0f MiB", n.agent.readMemory(anonymousMemory)))
 	n.agent.startCPUProfile("idle " + at)()
+}
+
+// measureRepairs measures how long faults last that cause no deletion. The periodic resync is ten minutes away.
+func (n *node) measureRepairs(m *models, at string) {
+	const probed, other = nodeNumber(1), nodeNumber(probedPeers + 1)
+	for _, fault := range []struct{ what, script, repaired string }{
+		{"forwarding turned off", "echo 0 >/proc/sys/net/ipv4/ip_forward", "grep 1 /proc/sys/net/ipv4/ip_forward"},
+		{
+			"a replaced route",
+			fmt.Sprintf("ip route replace %s metric 2048 dev eth0", m.chooseBlock(other)),
+			fmt.Sprintf("ip route get %s | grep %s", m.chooseBlock(other).Addr(), tunnelLink),
+		},
+		{
+			"a replaced neighbour of a probed node",
+			fmt.Sprintf("ip neighbour replace %s dev %s lladdr 02:00:00:00:00:07", probed.underlayIP(), tunnelLink),
+			fmt.Sprintf("ip neighbour get %s dev %s | grep %s", probed.underlayIP(), tunnelLink, probed.mac()),
+		},
+	} {
+		_, err := n.host.Run(n.Context(), fault.script)
+		n.must(err)
+		start := time.Now()
+		n.agent.await("the agent repairs "+fault.what, 250*time.Millisecond, func() bool {
+			_, err := n.host.Run(n.Context(), fault.repaired)
+			return err == nil
+		})
+		record("repair of "+fault.what+", "+at, fmt.Sprintf("%.0f s", time.Since(start).Seconds()))
+		n.agent.awaitQuiet(time.Second)
+	}
 }

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+// SPDX-License-Identifier: Apache-2.0
+
 package kernel
 
 import (
@@ -166,4 +168,31 @@ var _ = It("the watch of links goes on after it has lost events (case T63)", fun
 	Eventually(events, fixture.Patience).Should(Receive(HaveField("Link", "cable")))
 	stop()
 	Expect(<-ended).To(Succeed())
+})
+
+var _ = It("the watch tells of routes that another protocol has replaced, and of no new ones", func(ctx context.Context) {
+	m := machine.Lone("")
+	m.Resync()
+	events := make(chan kernel.Event, 1000)
+	go func() { _ = m.Do(func() error { return kernel.Watch(ctx, func(e kernel.Event) { events <- e }) }) }()
+	mtu := 2000
+	changeCable := func() chan kernel.Event {
+		mtu++
+		m.Sh(fmt.Sprint("ip link set cable mtu ", mtu))
+		return events
+	}
+	Eventually(changeCable, fixture.Patience).Should(Receive(HaveField("Link", "cable")))
+
+	m.Sh(fmt.Sprintf(driftNames, m.Cluster.Endpoints[1].MAC) + `
+ip route add 10.9.0.0/26 dev eth0; ip route replace 10.9.1.0/26 dev eth0; ip route replace $R4 $VIA4
+ip route replace $R4 $VIA4 proto static; ip route replace $R6 $VIA6 proto static`)
+	var replaced []string
+	Eventually(func() []string {
+		for len(events) > 0 {
+			if e := <-events; e.Replaced.IsValid() {
+				replaced = append(replaced, e.Replaced.String())
+			}
+		}
+		return replaced
+	}, fixture.Patience).Should(Equal([]string{"10.64.1.0/26", "fd00:64::100/122"}))
 })
