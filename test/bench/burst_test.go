@@ -77,7 +77,7 @@ func (s series) quantile(q float64) time.Duration {
 func (s series) worst() cost {
 	var w cost
 	for _, b := range s {
-		w = cost{max(w.reads, b.cost.reads), max(w.writes, b.cost.writes), max(w.bytes, b.cost.bytes)}
+		w = cost{reads: max(w.reads, b.cost.reads), writes: max(w.writes, b.cost.writes), bytes: max(w.bytes, b.cost.bytes)}
 	}
 	return w
 }
@@ -119,6 +119,7 @@ func (found *budgets) bursts(t *testing.T, size sizes, rivals []*contender) {
 		measured{}.pair(t, c, 1)
 	}
 	all := measured{}
+	var starts series
 	for range *rounds {
 		for _, n := range size.bursts {
 			for i := range size.singles {
@@ -131,6 +132,7 @@ func (found *budgets) bursts(t *testing.T, size sizes, rivals []*contender) {
 				if n == 1 {
 					custom.write()
 					builtIn.write()
+					starts = append(starts, rivals[0].at(t, "VERSION", 1))
 				}
 			}
 		}
@@ -150,6 +152,7 @@ func (found *budgets) bursts(t *testing.T, size sizes, rivals []*contender) {
 	tab.print(t.Output())
 
 	agent, crowd := rivals[0], size.bursts[len(size.bursts)-1]
+	printPartsOfAdd(t, all[key(agent, "ADD", 1)], starts, median(custom.took))
 	for _, verb := range verbs {
 		c := all[key(agent, verb, 1)].worst()
 		found.add("API calls of a warm "+verb, float64(c.reads+c.writes), 1, "")
@@ -158,6 +161,23 @@ func (found *budgets) bursts(t *testing.T, size sizes, rivals []*contender) {
 	together := all[key(agent, "ADD", crowd)]
 	found.add(fmt.Sprintf("%d ADDs at once against host-local", crowd), ratio(together.wall(), all[key(rivals[2], "ADD", crowd)].wall()), 1.5, "×")
 	found.add(fmt.Sprintf("API writes of %d ADDs at once", crowd), float64(together.worst().writes), 12, "")
+}
+
+// printPartsOfAdd shows where the time of a single ADD goes. No change of the agent can save the first two parts.
+func printPartsOfAdd(t *testing.T, adds, starts series, opaqueWrite time.Duration) {
+	t.Helper()
+	var writes []time.Duration
+	for _, b := range adds {
+		writes = append(writes, b.cost.writing)
+	}
+	tab := table{{"part of one ADD", "median", "against the opaque write"}}
+	addPart := func(name string, took time.Duration) {
+		tab.row(name, milliseconds(took), fmt.Sprintf("%.2f×", ratio(took, opaqueWrite)))
+	}
+	addPart("the plugin's process (VERSION)", starts.wall())
+	addPart("the write, inside the API server", median(writes))
+	addPart("the rest: socket, agent, TLS", adds.wall()-starts.wall()-median(writes))
+	tab.print(t.Output())
 }
 
 // far measures simultaneous ADDs over a slow connection to the API server. The ADDs share their

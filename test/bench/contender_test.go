@@ -12,6 +12,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/kube/apiserver"
@@ -184,6 +185,7 @@ subjects: [{kind: ServiceAccount, name: whereabouts, namespace: kube-system}]
 type cost struct {
 	reads, writes int
 	bytes         int64
+	writing       time.Duration // the API server's time for the writes
 }
 
 // spent returns the contender's cost while do ran, from the audit log and the bytes on its
@@ -215,6 +217,7 @@ func (c *contender) calls(t *testing.T) (n cost) {
 			n.reads++
 		default:
 			n.writes++
+			n.writing += call.Ended.Sub(call.Began)
 		}
 	}
 	return n

@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"time"
 )
 
 // auditPolicy records the end of each call, except the calls of the administrator, who is the
@@ -32,6 +33,9 @@ type Audited struct {
 	Verb string // as RBAC calls it
 	User struct{ Username string }
 	URI  string `json:"requestURI"`
+
+	Began time.Time `json:"requestReceivedTimestamp"`
+	Ended time.Time `json:"stageTimestamp"`
 }
 
 // Audit makes the server record all calls except the administrator's. It restarts the API
