@@ -93,6 +93,9 @@ type members struct {
 func (ms *members) put(node string, m member) (old member, hasChanged bool) {
 	old = ms.byName[node]
 	if reflect.DeepEqual(old, m) {
+		if m.endpoint != nil {
+			ms.byName[node] = m // the caller keeps this endpoint, and has dropped the equal one
+		}
 		return old, false
 	}
 	if ms.byName == nil {

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -27,7 +28,8 @@ import (
 // Endpoints are the TunnelEndpoints of a cluster, by node. Run watches them, and Fill reads them
 // once. The methods are safe for concurrent use.
 type Endpoints struct {
-	*kubewatch.Objects[string, tunnel.Endpoint]
+	// Objects has pointers, so that a tunnel.Tracker needs no copy of its own. Nobody may write through them.
+	*kubewatch.Objects[string, *tunnel.Endpoint]
 	client *gentype.Client[*v1alpha1.TunnelEndpoint]
 	// written is the answer to the last write of Publish. The next write begins with it, and needs no read.
 	written atomic.Pointer[v1alpha1.TunnelEndpoint]
@@ -48,13 +50,32 @@ func NewEndpoints(cfg *rest.Config, changed func(node string), log *slog.Logger)
 	}
 	return &Endpoints{
 		client: gentype.NewClient(endpointsResource, api, runtime.NewParameterCodec(scheme), "", func() *v1alpha1.TunnelEndpoint { return new(v1alpha1.TunnelEndpoint) }),
-		Objects: kubewatch.New(kubewatch.Source[string, tunnel.Endpoint]{
+		Objects: kubewatch.New(kubewatch.Source[string, *tunnel.Endpoint]{
 			Resource: endpointsResource, Server: cache.NewFilteredListWatchFromClient(api, endpointsResource, "", func(*metav1.ListOptions) {}),
-			Trim:      trimByName(tunnel.EndpointOf),
+			Trim:      trimByName(func(o *v1alpha1.TunnelEndpoint) *tunnel.Endpoint { return new(tunnel.EndpointOf(o)) }),
 			Latest:    true, // a stale list would take routes away (case T21)
 			Otherwise: "until they are, the routes to other nodes stay as they are", Log: log, KeyChanged: changed,
 		}),
 	}, nil
+}
+
+// Get is [kubewatch.Objects.Get], but returns a copy.
+func (e *Endpoints) Get(node string) (endpoint tunnel.Endpoint, exists, isCurrent bool) {
+	shared, exists, isCurrent := e.Objects.Get(node)
+	if exists {
+		endpoint = *shared
+	}
+	return endpoint, exists, isCurrent
+}
+
+// All returns copies of all endpoints, in no order.
+func (e *Endpoints) All() []tunnel.Endpoint {
+	shared := e.Objects.All()
+	all := slices.Grow([]tunnel.Endpoint(nil), len(shared))
+	for _, endpoint := range shared {
+		all = append(all, *endpoint)
+	}
+	return all
 }
 
 // Publish stores want, unless it is stored already. It reports whether it wrote.

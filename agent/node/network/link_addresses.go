@@ -34,7 +34,7 @@ func LinkAddresses() map[netip.Addr]tunnel.Type {
 
 // HasPeerAddressIn reports whether the TunnelEndpoint of another node has a tunnel address in the range.
 func (n *Network) HasPeerAddressIn(cidr netip.Prefix) bool {
-	return slices.ContainsFunc(n.sources.endpoints.All(), func(e tunnel.Endpoint) bool {
+	return slices.ContainsFunc(n.sources.endpoints.Objects.All(), func(e *tunnel.Endpoint) bool {
 		return e.Node != n.agent.Node && slices.ContainsFunc(e.TunnelAddresses(), cidr.Contains)
 	})
 }

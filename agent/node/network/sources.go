@@ -135,17 +135,14 @@ func (s *sources) readCluster(ctx context.Context, config datastore.Config) (tun
 func (s *sources) trackEndpoints() {
 	nodes, isFirst := s.changedEndpoints.take()
 	if isFirst {
-		for _, e := range s.endpoints.All() {
-			s.tracker.SetEndpoint(e.Node, &e)
+		for _, e := range s.endpoints.Objects.All() {
+			s.tracker.SetEndpoint(e.Node, e)
 		}
 	}
 	for node := range nodes {
 		s.changes++
-		if e, exists, _ := s.endpoints.Get(node); exists {
-			s.tracker.SetEndpoint(node, &e)
-		} else {
-			s.tracker.SetEndpoint(node, nil)
-		}
+		e, _, _ := s.endpoints.Objects.Get(node)
+		s.tracker.SetEndpoint(node, e)
 	}
 }
 

@@ -57,10 +57,10 @@ func (n *Network) readHost(self kube.OwnNode, previous tunnel.Underlay) error {
 	if err != nil {
 		return err
 	}
-	endpoints := n.sources.endpoints.All()
+	endpoints := n.sources.endpoints.Objects.All()
 	peers := make([]netip.Addr, 0, len(endpoints))
-	for i := range endpoints {
-		if e := &endpoints[i]; e.Node != n.agent.Node {
+	for _, e := range endpoints {
+		if e.Node != n.agent.Node {
 			peers = append(peers, e.Underlay.First())
 		}
 	}
