@@ -189,10 +189,12 @@ func (m *measurement) lookUpRoutes() {
 	}
 	for _, block := range m.Target.Blocks {
 		// One IP of a block can belong to a machine or be borrowed, and then has another route.
-		first, last := lookUp(block.Addr()), lookUp(netipx.PrefixLastIP(block))
-		switch {
-		case first.IsAllods:
+		first := lookUp(block.Addr())
+		if first.IsAllods {
 			m.Route = first
+			continue
+		}
+		switch last := lookUp(netipx.PrefixLastIP(block)); {
 		case last.IsAllods:
 			m.Route = last
 		case !first.Prefix.IsSingleIP() && !last.Prefix.IsSingleIP():

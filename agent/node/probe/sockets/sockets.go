@@ -57,17 +57,30 @@ func (Wire) LookUpRoute(from, to netip.Addr) (probe.Route, error) {
 			r.LinkIndex, r.Gw = paths[0].LinkIndex, paths[0].Gw
 		}
 	}
-	link, err := netlink.LinkByIndex(r.LinkIndex)
+	link, err := readLinkName(r.LinkIndex)
 	if err != nil {
 		return probe.Route{}, fmt.Errorf("read the interface of the route to %s: %w", to, err)
 	}
-	route := probe.Route{Link: link.Attrs().Name, MTU: r.MTU, IsAllods: r.Protocol == tunnel.Protocol}
+	route := probe.Route{Link: link, MTU: r.MTU, IsAllods: r.Protocol == tunnel.Protocol}
 	route.Gateway, _ = netipx.FromStdIP(r.Gw)
 	route.Source, _ = netipx.FromStdIP(r.Src)
 	if r.Dst != nil {
 		route.Prefix, _ = netipx.FromStdIPNet(r.Dst)
 	}
 	return route, nil
+}
+
+// readLinkName is much cheaper than netlink.LinkByIndex, which reads all settings and counters of the link.
+func readLinkName(index int) (string, error) {
+	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|socketFlags, 0)
+	if err != nil {
+		return "", err
+	}
+	defer func() { _ = unix.Close(fd) }()
+	var request unix.Ifreq
+	request.SetUint32(uint32(index))
+	err = unix.IoctlIfreq(fd, unix.SIOCGIFNAME, &request)
+	return request.Name(), err
 }
 
 // LookUpPathMTU implements probe.Wire.
