@@ -149,6 +149,14 @@ func (f *Facts) WaitSynced(ctx context.Context) error { return f.pods.Wait(ctx) 
 // list is empty even if the node has pods.
 func (f *Facts) Pods() []PodState { return f.pods.All() }
 
+// SelectPods is Pods, but copies only the pods that match. matches must neither block nor use the Facts.
+func (f *Facts) SelectPods(matches func(PodState) bool) []PodState { return f.pods.Select(matches) }
+
+// Launchers returns the pods of the node that run a VM.
+func (f *Facts) Launchers() []PodState {
+	return f.SelectPods(func(p PodState) bool { return p.Launcher != nil })
+}
+
 // Pod returns the pod with this name. The runtime knows the pod by uid. If the watch has a pod with
 // another UID, or uid is "", Pod returns the object that the API server has now. The caller
 // compares the UIDs (case D2).

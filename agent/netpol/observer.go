@@ -6,11 +6,11 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
 
+	"github.com/allod/allod/agent/internal/beat"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/tunnel/kernel"
 )
@@ -58,7 +58,7 @@ func (o *Observer) Run(ctx context.Context) error {
 			o.Changed()
 		}
 		select {
-		case <-time.After(passInterval):
+		case <-time.After(beat.UntilNext(passInterval)):
 		case <-ctx.Done():
 			return nil
 		}
@@ -70,7 +70,7 @@ func (o *Observer) observe(ctx context.Context, now time.Time) State {
 	queues, _ := kernel.ReadPacketQueues() // without them, the socket alone decides
 	_, isJudging := queues[queueNumber]
 	isRunning := isJudging || !errors.Is(err, errNotRunning)
-	hasPod := slices.ContainsFunc(o.Facts.Pods(), isEnforcerPod)
+	hasPod := len(o.Facts.SelectPods(isEnforcerPod)) > 0
 	if isRunning || hasPod {
 		o.isClean = false
 	}

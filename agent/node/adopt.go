@@ -334,11 +334,11 @@ func (a *adopter) recordAll(ctx context.Context, s survey) error {
 // countConflicts returns the number of addresses that are in use on this node and belong to another
 // owner. A conflict ends when its pod ends or reports another address. The log names the pod.
 func (a *adopter) countConflicts() (n int) {
-	pods := a.pods()
+	pods := sync.OnceValue(a.pods) // there is hardly ever a conflict
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, u := range a.conflicting {
-		if u.isCurrent(pods) {
+		if u.isCurrent(pods()) {
 			n++
 		}
 	}

@@ -258,7 +258,7 @@ func (a *Agent) listSandboxes(ctx context.Context) (map[string]sweep.Sandbox, er
 // buildVMMonitor makes the monitor of the node's VMs.
 func (a *Agent) buildVMMonitor() (err error) {
 	a.monitor = vms.New(vms.Agent{
-		Node: a.settings.Name, Pods: a.facts.Pods, Live: a.facts.Live(), Spaces: a.spaces.listForVMs,
+		Node: a.settings.Name, Pods: a.facts.Launchers, Live: a.facts.Live(), Spaces: a.spaces.listForVMs,
 		LockHost: a.lockHost, InFlight: a.isInFlight, Promoted: a.metrics.Promoted, WithTimeout: a.pace.WithTimeout, Log: a.log,
 	})
 	a.facts.LaunchersChanged = a.monitor.Hurry

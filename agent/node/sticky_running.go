@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"github.com/allod/allod/agent/internal/beat"
 	"github.com/allod/allod/agent/ipamclaim"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
@@ -33,7 +34,7 @@ func (a *Agent) runStickyUpdates(ctx context.Context, s *space) error {
 	sometimes := rate.Sometimes{Interval: time.Minute}
 	for {
 		select {
-		case <-time.After(stickyInterval):
+		case <-time.After(beat.UntilNext(stickyInterval)):
 		case <-ctx.Done():
 			return nil
 		}
@@ -62,10 +63,8 @@ func canHaveKeeper(p kube.PodState) bool {
 // the adopter compares.
 func (a *Agent) makeAllSticky(ctx context.Context, s *space) error {
 	pods := map[string]kube.PodState{} // by UID
-	for _, p := range a.facts.Pods() {
-		if canHaveKeeper(p) {
-			pods[p.UID] = p
-		}
+	for _, p := range a.facts.SelectPods(canHaveKeeper) {
+		pods[p.UID] = p
 	}
 	if len(pods) == 0 || s.compared.isShut() {
 		return nil

@@ -111,6 +111,18 @@ func (w *Objects[K, V]) All() []V {
 	return slices.AppendSeq(slices.Grow([]V(nil), len(w.items)), maps.Values(w.items))
 }
 
+// Select returns the objects that match, in no order. matches must neither block nor use the Objects.
+func (w *Objects[K, V]) Select(matches func(V) bool) (selected []V) {
+	w.mu.RLock()
+	defer w.mu.RUnlock()
+	for _, v := range w.items {
+		if matches(v) {
+			selected = append(selected, v)
+		}
+	}
+	return selected
+}
+
 // Wait returns when the first list is complete. If ctx ends before, the error contains the fault
 // of the list.
 func (w *Objects[K, V]) Wait(ctx context.Context) error {

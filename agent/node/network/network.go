@@ -21,6 +21,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/internal/beat"
 	"github.com/allod/allod/agent/move/flannel"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
@@ -227,7 +228,7 @@ func (n *Network) waitForNextPass(ctx context.Context) {
 		}
 		select {
 		case <-rulesDue:
-			n.rulesDue = time.Now().Add(repairDelay)
+			n.rulesDue = time.Now().Add(beat.UntilNext(repairDelay))
 			n.restorePodRoutes(ctx)
 			if n.kernel.HaveRulesChanged(r.plan.State, r.host) {
 				n.resyncWithin(0)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/allod/allod/agent/internal/beat"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -71,7 +72,7 @@ func (p *Prober) Run(ctx context.Context) error {
 	}
 	rounds := time.NewTicker(p.Interval)
 	defer rounds.Stop()
-	newPaths := time.NewTicker(newPathDelay)
+	newPaths := time.NewTimer(beat.UntilNext(newPathDelay))
 	defer newPaths.Stop()
 	for {
 		select {
@@ -84,6 +85,7 @@ func (p *Prober) Run(ctx context.Context) error {
 				p.chooseTargets(t)
 			}
 			p.probePaths(ctx, (*path).isNew)
+			newPaths.Reset(beat.UntilNext(newPathDelay))
 		}
 	}
 }

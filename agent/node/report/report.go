@@ -17,6 +17,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
+	"github.com/allod/allod/agent/internal/beat"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/wake"
@@ -107,7 +108,7 @@ func (r *Reporter) Run(ctx context.Context) error {
 			r.publisher.publish(ctx, status, time.Now())
 		}
 		select {
-		case <-time.After(pause):
+		case <-time.After(beat.UntilNext(pause)):
 		case <-r.wake:
 		case <-ctx.Done():
 			return nil

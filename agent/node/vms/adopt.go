@@ -7,6 +7,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/allod/allod/agent/internal/beat"
 	"github.com/allod/allod/ipam"
 )
 
@@ -16,7 +17,7 @@ func (m *Monitor) runAdoptions(ctx context.Context) {
 	warn := m.newWarner(ctx, "a VM would lose an address at its next stop; the agent tries again")
 	for {
 		select {
-		case <-time.After(pollInterval):
+		case <-time.After(beat.UntilNext(pollInterval)):
 			warn(m.forEachLauncher(ctx, m.adoptablePodUID, m.adoptAddresses))
 		case <-ctx.Done():
 			return

@@ -35,7 +35,7 @@ const (
 // Agent has the parts of the node agent that a Monitor uses.
 type Agent struct {
 	Node     string
-	Pods     func() []kube.PodState // a change of a launcher must call [Monitor.Hurry]
+	Pods     func() []kube.PodState // at least the launchers; a change of one must call [Monitor.Hurry]
 	Live     vmipam.Cluster
 	Spaces   func() []Space                                  // the address spaces in which the node has addresses
 	LockHost func(context.Context) (leave func(), err error) // takes the host lock, shared

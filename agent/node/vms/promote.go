@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/allod/allod/agent/internal/beat"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
@@ -22,7 +23,7 @@ import (
 // shows that the guest has arrived.
 func (m *Monitor) runPromotions(ctx context.Context, startWatch func()) {
 	warn := m.newWarner(ctx, "the address of a VM may not have followed its migration; the agent tries again")
-	timed := time.NewTicker(pollInterval)
+	timed := time.NewTimer(beat.UntilNext(pollInterval))
 	defer timed.Stop()
 	for started := false; ; started = true {
 		mustReadVMI := true
@@ -31,6 +32,7 @@ func (m *Monitor) runPromotions(ctx context.Context, startWatch func()) {
 			mustReadVMI = !started // a migration may have ended while no agent ran
 		case <-m.Arrivals.Gone(): // the last state of a VMI may have been skipped
 		case <-timed.C:
+			timed.Reset(beat.UntilNext(pollInterval))
 		case <-ctx.Done():
 			return
 		}

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package beat makes the periodic checks of a process run at the same moments. Waking an idle process costs more
+// CPU than most checks do.
+package beat
+
+import (
+	"math/rand/v2"
+	"time"
+)
+
+// phase keeps the processes of a cluster out of step, because a check may call the API server.
+var phase = rand.N(time.Hour)
+
+// UntilNext returns the time until the next beat of an interval: more than zero, and at most the interval. Each beat of
+// an interval is also a beat of the intervals that divide it.
+func UntilNext(interval time.Duration) time.Duration {
+	return interval - (time.Duration(time.Now().UnixNano())+phase)%interval
+}
