@@ -3,8 +3,6 @@
 package collector
 
 import (
-	"runtime/debug"
-
 	"github.com/spf13/cobra"
 
 	"github.com/allod/allod/agent/config"
@@ -33,9 +31,7 @@ docs/how-it-works.md.`,
 			if err != nil {
 				return err
 			}
-			if !config.HasGoMemorySettings() {
-				debug.SetGCPercent(heapGrowthPercent)
-			}
+			config.LimitHeapGrowth(heapGrowthPercent)
 			c, err := New(o, version, callLog, log)
 			if err != nil {
 				return err

@@ -2,7 +2,15 @@
 
 package config
 
-import "os"
+import (
+	"os"
+	"runtime/debug"
+)
 
-// HasGoMemorySettings reports whether the environment tells the Go runtime when to collect garbage.
-func HasGoMemorySettings() bool { return os.Getenv("GOGC") != "" || os.Getenv("GOMEMLIMIT") != "" }
+// LimitHeapGrowth makes this process collect its garbage when the heap has grown by percent, unless the environment
+// sets GOGC or GOMEMLIMIT. It trades CPU for a lower peak, because Go's default lets the heap double.
+func LimitHeapGrowth(percent int) {
+	if os.Getenv("GOGC") == "" && os.Getenv("GOMEMLIMIT") == "" {
+		debug.SetGCPercent(percent)
+	}
+}

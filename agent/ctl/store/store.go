@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"runtime/debug"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -95,9 +94,8 @@ func (o *Opener) OpenToChange(cmd *cobra.Command) (Store, error) {
 	return st, nil
 }
 
-// By default Go lets the heap grow to twice the live data. A command that holds a whole cluster trades some CPU for
-// a lower peak.
-const defaultGCPercent, gcPercent = 100, 25
+// heapGrowthPercent is the default of GOGC for a command that holds a whole cluster.
+const heapGrowthPercent = 15
 
 // ReadCompact is Store.Snapshot for a command that only reports. It keeps the blocks of a cluster compact, see
 // snapshot.Snapshot.Compact, and makes this process collect its garbage earlier.
@@ -106,9 +104,7 @@ func ReadCompact(ctx context.Context, st Store, p *output.Progress) (snapshot.Sn
 	if !isCluster {
 		return st.Snapshot(ctx, p)
 	}
-	if previous := debug.SetGCPercent(gcPercent); previous != defaultGCPercent {
-		debug.SetGCPercent(previous) // the user has set GOGC
-	}
+	config.LimitHeapGrowth(heapGrowthPercent)
 	return c.readKinds(ctx, snapshot.Kinds, p, (*snapshot.Snapshot).Compact)
 }
 
