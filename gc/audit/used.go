@@ -4,6 +4,7 @@ package audit
 
 import (
 	"fmt"
+	"hash/maphash"
 	"net/netip"
 	"slices"
 	"strings"
@@ -34,14 +35,16 @@ func (a *audit) checkUsedAddresses(f Facts) {
 // findDoubtfulPods returns the pods with an address that is not allocated to them, or that another pod reports too.
 // The others cannot cause a finding, and are too many to keep.
 func (a *audit) findDoubtfulPods(f Facts, finder snapshot.Finder) (pods []kubefacts.Pod) {
-	isShared := map[netip.Addr]bool{}
+	// Short hashes take a fifth of the memory of the addresses. A collision only makes two more pods doubtful.
+	seed, isShared := maphash.MakeSeed(), map[uint32]bool{}
+	hash := func(addr netip.Addr) uint32 { return uint32(maphash.Comparable(seed, addr)) }
 	for p := range f.Used() {
 		if p.HostNetwork {
 			continue
 		}
 		for _, addr := range p.Addrs {
-			_, wasSeen := isShared[addr]
-			isShared[addr] = wasSeen
+			_, wasSeen := isShared[hash(addr)]
+			isShared[hash(addr)] = wasSeen
 		}
 	}
 	for p := range f.Used() {
@@ -50,7 +53,7 @@ func (a *audit) findDoubtfulPods(f Facts, finder snapshot.Finder) (pods []kubefa
 		}
 		p = a.withAddressesOfSpace(p, finder)
 		isDoubtful := func(addr netip.Addr) bool {
-			if isShared[addr] {
+			if isShared[hash(addr)] {
 				return true
 			}
 			places := finder.Find(addr)

@@ -110,9 +110,12 @@ func (f facts) listWaitingPods() (waiting []pendingPod) {
 		return nil
 	}
 	allocatedAt := map[string]time.Time{}
+	for _, pod := range f.pods.value {
+		allocatedAt[pod.uid] = time.Time{}
+	}
 	for _, b := range f.snapshot.value.AllBlocks() {
 		for _, slot := range b.All() {
-			if slot.State == block.Allocated {
+			if _, isPending := allocatedAt[slot.Active.PodUID]; isPending && slot.State == block.Allocated {
 				allocatedAt[slot.Active.PodUID] = slot.Since
 			}
 		}
