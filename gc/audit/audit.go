@@ -26,6 +26,13 @@ func Objects(s snapshot.Snapshot, occupied []pool.Occupied) []Finding {
 	})
 }
 
+// Pools returns those findings of [Objects] that come from the pools of the address space of s.
+func Pools(s snapshot.Snapshot, occupied []pool.Occupied) []Finding {
+	a := newAudit(s)
+	a.checkPools(occupied)
+	return a.findings
+}
+
 func auditObjects(s snapshot.Snapshot, occupied []pool.Occupied) []Finding {
 	a := newAudit(s)
 	if a.isDefaultSpace() {

@@ -31,14 +31,27 @@ const sharedHandle = "compacted"
 // Compact makes the blocks of all address spaces take a fifth of the memory. The ordinary pods of a block then
 // share one slot in the embedded block.Block, which still has the right counts, labels and nodes. [Block.All],
 // [Block.Slot] and [Block.Whole] return the slots as they were. Blocks that are compact already cost nothing.
-func (s *Snapshot) Compact() {
+func (s *Snapshot) Compact() { s.changeWholeBlocks((*Block).compact) }
+
+// ForgetPods calls visit with each block that is not compact yet. Then it compacts the block, and keeps of its
+// ordinary pods only the network, the interface and the node. That is enough to count addresses.
+func (s *Snapshot) ForgetPods(visit func(Block)) {
+	s.changeWholeBlocks(func(b *Block) {
+		visit(*b)
+		b.compact()
+		b.pods = []podFields{}
+	})
+}
+
+// changeWholeBlocks calls change with the blocks of all address spaces that are not compact.
+func (s *Snapshot) changeWholeBlocks(change func(*Block)) {
 	for i := range s.Blocks {
 		if s.Blocks[i].pods == nil {
-			s.Blocks[i].compact()
+			change(&s.Blocks[i])
 		}
 	}
 	for i := range s.others {
-		s.others[i].Compact()
+		s.others[i].changeWholeBlocks(change)
 	}
 }
 

@@ -3,6 +3,7 @@
 package snapshot
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -133,7 +134,7 @@ func newAddFunc[T any](what string, value func(*Snapshot, *T) (name string, add 
 	return func(s *Snapshot, key string, raw []byte) {
 		err := func() error {
 			o := new(T)
-			if err := json.Unmarshal(raw, o); err != nil {
+			if err := decodeObject(raw, o); err != nil {
 				return fmt.Errorf("not the JSON of its kind: %w", err)
 			}
 			name, add, err := value(s, o)
@@ -150,4 +151,31 @@ func newAddFunc[T any](what string, value func(*Snapshot, *T) (name string, add 
 			s.Unreadable = append(s.Unreadable, Unreadable{Object: what + " " + s.qualify(key), Err: err})
 		}
 	}
+}
+
+// decodeObject is json.Unmarshal. The lines of a block are nearly all of the text of a store, and package json would
+// pass over them four times. So they are cut out before, unless anything about them is unusual.
+func decodeObject(raw []byte, into any) error {
+	const begin, placeholder, end = `"slots":["`, "?", `"]`
+	o, isBlock := into.(*v1alpha1.IPAMBlock)
+	head, rest, _ := bytes.Cut(raw, []byte(begin))
+	text, tail, hasLines := bytes.Cut(rest, []byte(end))
+	if !isBlock || !hasLines || bytes.Contains(tail, []byte(`"slots"`)) {
+		return json.Unmarshal(raw, into)
+	}
+	var lines []string
+	for line := range bytes.SplitSeq(text, []byte(`","`)) {
+		if slices.ContainsFunc(line, func(c byte) bool { return c < ' ' || c > '~' || c == '"' || c == '\\' }) {
+			return json.Unmarshal(raw, into)
+		}
+		lines = append(lines, string(line))
+	}
+	var short v1alpha1.IPAMBlock
+	err := json.Unmarshal(slices.Concat(head, []byte(begin+placeholder+end), tail), &short)
+	if err != nil || !slices.Equal(short.Spec.Slots, []string{placeholder}) {
+		return json.Unmarshal(raw, into)
+	}
+	*o = short
+	o.Spec.Slots = lines
+	return nil
 }

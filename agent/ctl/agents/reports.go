@@ -22,9 +22,10 @@ func Reports(ctx context.Context, c *store.Cluster) (map[string]*v1alpha1.NodeRe
 	return searchReports(ctx, c, func([]byte) bool { return true })
 }
 
-// ReportsAbout is like Reports, but returns only the reports that may have a probe of the path to a node.
-func ReportsAbout(ctx context.Context, c *store.Cluster, node string) (map[string]*v1alpha1.NodeReport, error) {
-	return searchReports(ctx, c, func(object []byte) bool { return store.HasWord(object, node) })
+// ReportsAbout is like Reports, but returns only the reports that may be of one of the nodes, or have a probe of
+// the path to it.
+func ReportsAbout(ctx context.Context, c *store.Cluster, nodes ...string) (map[string]*v1alpha1.NodeReport, error) {
+	return searchReports(ctx, c, func(object []byte) bool { return store.HasWord(object, nodes...) })
 }
 
 func searchReports(ctx context.Context, c *store.Cluster, matches func(object []byte) bool) (map[string]*v1alpha1.NodeReport, error) {

@@ -97,9 +97,5 @@ func explainTarget(ctx context.Context, st store.Store, part *store.Part, t targ
 	case kindVM:
 		return explainVM(ctx, st, part, owners.VMName{Namespace: t.namespace, Name: t.name})
 	}
-	// The explanation of a pool counts all its addresses, and looks for the waiting pods of all nodes.
-	if err := part.AddEverything(ctx); err != nil {
-		return nil, err
-	}
-	return explainPool(ctx, st, part.Snapshot(), t.name), nil
+	return explainPool(ctx, st, part, t.name)
 }

@@ -92,7 +92,7 @@ func explainNode(ctx context.Context, st store.Store, part *store.Part, name str
 	if k.incoming, err = readIncomingPaths(ctx, c, name); err != nil {
 		k.unread = append(k.unread, cannotTell("whether other nodes reach this node", err))
 	}
-	if k.waiting, err = listWaitingPods(ctx, c, s, name); err != nil {
+	if k.waiting, err = listWaitingPods(ctx, c, part, name); err != nil {
 		k.unread = append(k.unread, cannotTell("whether pods are waiting for an IP address", err))
 	}
 	return k.buildExplanation(), nil

@@ -74,15 +74,16 @@ type PoolUser struct {
 type poolCase struct {
 	s         snapshot.Snapshot
 	pool      pool.Pool
-	nodes     []pool.Node // nil if unknown
+	users     map[PoolUser]int // the number of IPs, by kind and name
+	nodes     []pool.Node      // nil if unknown
 	occupied  []pool.Occupied
 	collector owners.Collector
 	waiting   []WaitingPod
 	unread    []Finding
 }
 
-func explainPool(ctx context.Context, st store.Store, s snapshot.Snapshot, name string) *PoolExplanation {
-	s = s.OfPool(name)
+func explainPool(ctx context.Context, st store.Store, part *store.Part, name string) (*PoolExplanation, error) {
+	s := part.Snapshot().OfPool(name)
 	p, exists := s.Pool(name)
 	if !exists {
 		var names []string
@@ -95,17 +96,20 @@ func explainPool(ctx context.Context, st store.Store, s snapshot.Snapshot, name 
 		}
 		e := &PoolExplanation{Name: name}
 		e.Summary = e.Findings.setResult("pool "+name+" does not exist", action)
-		return e
+		return e, nil
 	}
 	k := poolCase{s: s, pool: p}
 	if c, isCluster := st.Cluster(); isCluster {
-		readPoolCase(ctx, c, &k)
+		readPoolCase(ctx, c, part, &k)
 	}
-	return k.buildExplanation()
+	if err := readPoolRecords(ctx, part, &k); err != nil {
+		return nil, err
+	}
+	return k.buildExplanation(), nil
 }
 
 // readPoolCase adds what only a cluster has to k.
-func readPoolCase(ctx context.Context, c *store.Cluster, k *poolCase) {
+func readPoolCase(ctx context.Context, c *store.Cluster, part *store.Part, k *poolCase) {
 	var err error
 	if k.nodes, err = listLabelledNodes(ctx, c); err != nil {
 		k.unread = append(k.unread, cannotTell("which nodes the pool selects or overlaps", err))
@@ -118,7 +122,7 @@ func readPoolCase(ctx context.Context, c *store.Cluster, k *poolCase) {
 	if !snapshot.Standings(k.s.Pools)[k.pool.Name].Serves() {
 		k.collector = owners.ReadCollector(ctx, c)
 	}
-	if err := readPodsWaitingForPool(ctx, c, k); err != nil {
+	if err := readPodsWaitingForPool(ctx, c, part, k); err != nil {
 		k.unread = append(k.unread, cannotTell("whether pods are waiting for the pool", err))
 	}
 }
@@ -128,8 +132,8 @@ const maxExaminedPods = 50
 
 // readPodsWaitingForPool sets k.waiting to the waiting pods that name the pool or an IP in it, or for which it is
 // eligible.
-func readPodsWaitingForPool(ctx context.Context, c *store.Cluster, k *poolCase) error {
-	waiting, err := listWaitingPods(ctx, c, k.s, "")
+func readPodsWaitingForPool(ctx context.Context, c *store.Cluster, part *store.Part, k *poolCase) error {
+	waiting, err := listWaitingPods(ctx, c, part, "")
 	if err != nil || len(waiting) == 0 {
 		return err
 	}
@@ -141,12 +145,20 @@ func readPodsWaitingForPool(ctx context.Context, c *store.Cluster, k *poolCase) 
 	if err != nil {
 		return err
 	}
-	reports, err := agents.Reports(ctx, c)
+	if err := readSamples(ctx, part); err != nil {
+		return err
+	}
+	s := part.Snapshot()
+	var nodeNames []string
+	for _, w := range waiting {
+		nodeNames = append(nodeNames, w.Node)
+	}
+	reports, err := agents.ReportsAbout(ctx, c, nodeNames...)
 	if err != nil {
 		k.unread = append(k.unread, cannotTell("which pools the network configurations of the nodes name", err))
 	}
 	for _, w := range waiting {
-		request := requestOfPod(networkOf(k.s.In(""), w.Node, reports[w.Node], ""), w.PodRow)
+		request := requestOfPod(networkOf(s, w.Node, reports[w.Node], ""), w.PodRow)
 		informed, err := node.Surroundings{Facts: reader, Node: w.Node, Log: slog.New(slog.DiscardHandler)}.Inform(ctx, request)
 		if store.IsForbidden(err) {
 			return err
@@ -189,7 +201,7 @@ func (k poolCase) buildExplanation() *PoolExplanation {
 	}
 	e.Findings.addAll(explainWaiting(k.waiting)...)
 	isOfOtherObject := func(f audit.Finding) bool { return f.Object != "pool "+p.Name }
-	faults := slices.DeleteFunc(audit.Objects(k.s, k.occupied), isOfOtherObject)
+	faults := slices.DeleteFunc(audit.Pools(k.s, k.occupied), isOfOtherObject)
 	e.Findings.addFaults(audit.WithCollector(faults, k.collector.Presence, k.s.Settings().LeakGracePeriod))
 	if k.collector.Presence == gc.Unknown && k.collector.Note != "" {
 		e.Findings.add(k.collector.Note, "")
@@ -327,26 +339,27 @@ func (k poolCase) listOverlaps() (all []string) {
 // userKinds are the kinds of PoolUser, in the order of the output.
 var userKinds = []string{"namespace", "node", "network"}
 
+// countUsers adds the IPs of a block to k.users, if it is of the pool.
+func (k poolCase) countUsers(b snapshot.Block) {
+	if !k.s.InPool(k.pool, b.Pool, b.CIDR) {
+		return
+	}
+	for _, slot := range b.All() {
+		if slot.State != block.Allocated {
+			continue
+		}
+		for i, name := range []string{slot.Active.Namespace, slot.Active.Node, slot.Active.Network} {
+			k.users[PoolUser{Kind: userKinds[i], Name: strings.Clone(name)}]++ // The clone lets go of the stored line.
+		}
+	}
+}
+
 // listLargestUsers returns the five largest users of each kind.
 func (k poolCase) listLargestUsers() (all []PoolUser) {
 	const most = 5
-	counts := map[PoolUser]int{}
-	for _, b := range k.s.Blocks {
-		if !k.s.InPool(k.pool, b.Pool, b.CIDR) {
-			continue
-		}
-		for _, slot := range b.All() {
-			if slot.State != block.Allocated {
-				continue
-			}
-			for i, name := range []string{slot.Active.Namespace, slot.Active.Node, slot.Active.Network} {
-				counts[PoolUser{Kind: userKinds[i], Name: name}]++
-			}
-		}
-	}
 	for _, userKind := range userKinds {
 		var users []PoolUser
-		for u, n := range counts {
+		for u, n := range k.users {
 			if u.Kind == userKind && u.Name != "" {
 				users = append(users, PoolUser{u.Kind, u.Name, n})
 			}

@@ -115,12 +115,18 @@ func readNetwork(ctx context.Context, part *store.Part, h nodeHealth) (podNetwor
 	if n := h.network(s); n.Assumed == "" || commonestUse(s, h.name) != (networkUse{}) {
 		return n, nil
 	}
-	for _, p := range s.Pools {
+	err := readSamples(ctx, part)
+	return h.network(part.Snapshot()), err
+}
+
+// readSamples adds the blocks from which assumeNetwork guesses.
+func readSamples(ctx context.Context, part *store.Part) error {
+	for _, p := range part.Stored().Pools {
 		if err := part.AddSample(ctx, "", datastore.Query{Pool: p.Name}, sampledBlocks); err != nil {
-			return podNetwork{}, err
+			return err
 		}
 	}
-	return h.network(part.Snapshot()), nil
+	return nil
 }
 
 // readFreeSpace adds the blocks that tell whether the selected pools are full. Any block with free addresses proves
@@ -238,6 +244,20 @@ func completeRehearsal(ctx context.Context, c *store.Cluster, part *store.Part, 
 		return addResult{}, err
 	}
 	return rehearseAfter(part.AddBlocks(ctx, ofBlocks...))
+}
+
+// readPoolRecords adds the blocks and affinities of the pool, and sets k.s and k.users. It comes after all other
+// reads of records. Only the blocks tell the users, and the pool's status is outdated while no collector runs.
+func readPoolRecords(ctx context.Context, part *store.Part, k *poolCase) error {
+	cidr := k.pool.Spec.CIDR
+	isRival := func(other pool.Pool) bool { return other.Name != k.pool.Name && other.Spec.CIDR.Overlaps(cidr) }
+	if k.pool.Edit != nil || slices.ContainsFunc(k.s.Pools, isRival) {
+		cidr = netip.Prefix{} // Blocks outside the pool can decide whether it is active.
+	}
+	k.users = map[PoolUser]int{}
+	err := part.AddRange(ctx, k.s.AddressSpace, cidr, k.countUsers)
+	k.s = part.Snapshot().In(k.s.AddressSpace)
+	return err
 }
 
 // readVMRecords adds the addresses of a VM and of its launchers, with the affinities of their blocks, and sets v.s.

@@ -13,6 +13,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/store/clustertest"
+	"github.com/allod/allod/ipam/block"
 )
 
 func explainAsJSON(t *testing.T, s *clustertest.Server, object string, readsEverything bool) string {
@@ -54,10 +55,12 @@ func TestReadsOnlyWhatItNeeds(t *testing.T) {
 		{object: "node/node-1", shows: "10.64.202.0/28"},
 		{object: "node/node-5", shows: "10.99.0.0/27"},
 		{object: "node/node-12", shows: "shop/waits"},
+		{object: "node/node-15", shows: "10.64.208.0/28"},
 		{object: "node/new", shows: `"network": "net"`},
 		{object: "node/deleted", shows: "10.64.204.0/28"},
 		{object: "service/front", shows: `"state": "allocated"`},
 		{object: "pod/moved", shows: "10.64.203.1", isOdd: true},
+		{object: "pod/web-15", shows: "10.64.208.0", isOdd: true},
 		{object: "pod/leaked", shows: "10.64.200.3", isOdd: true},
 		{object: "pod/ended", shows: "10.64.200.2", isOdd: true},
 		{object: "pod/db-0", shows: "10.64.206.1", isOdd: true},
@@ -67,6 +70,10 @@ func TestReadsOnlyWhatItNeeds(t *testing.T) {
 		{object: "pod/first", shows: "would get 10.64.", isOdd: true},
 		{object: "pod/static", shows: "web-13", isOdd: true},
 		{object: "service/old", shows: "192.0.2.2", isOdd: true},
+		{object: "pool/v4", shows: "waits", isOdd: true},
+		{object: "pool/tiny", shows: "crowded", isOdd: true},
+		{object: "pool/second", shows: "node-8", isOdd: true},
+		{object: "pool/blue", shows: "node-9", isOdd: true},
 		{object: "vm/guest", shows: "10.64.207.1", isOdd: true},
 	} {
 		t.Run(tc.object, func(t *testing.T) {
@@ -86,5 +93,29 @@ func TestReadsOnlyWhatItNeeds(t *testing.T) {
 				t.Errorf("it reads %d objects of the small cluster, and %d of the large one", few, many)
 			}
 		})
+	}
+}
+
+// A pool's explanation decodes no more blocks of other pools in a large cluster than in a small one, and keeps
+// the pods of no more blocks.
+func TestPoolKeepsOnlyWhatItNeeds(t *testing.T) {
+	countKept := func(nodes int, poolName string) (blocks, pods int) {
+		s := clustertest.NewCluster(t, nodes)
+		part, err := store.ReadPart(t.Context(), s.Cluster, output.NewProgress(io.Discard))
+		if err == nil {
+			_, err = explainPool(t.Context(), s.Cluster, part, poolName)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		return len(part.Stored().Blocks), len(part.Stored().Where(func(s block.Slot) bool { return s.Active.Pod != "" }))
+	}
+	few, _ := countKept(clustertest.Sizes[0], "second")
+	if many, _ := countKept(clustertest.Sizes[1], "second"); many > few {
+		t.Errorf("it decodes %d blocks of the small cluster, and %d of the large one", few, many)
+	}
+	_, few = countKept(clustertest.Sizes[0], "v4")
+	if _, many := countKept(clustertest.Sizes[1], "v4"); many > few {
+		t.Errorf("it keeps %d pods of the small cluster, and %d of the large one", few, many)
 	}
 }

@@ -19,8 +19,8 @@ import (
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/internal/apiclient"
 	"github.com/allod/allod/gc/kubewatch"
-	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/plaintext"
 )
 
@@ -34,7 +34,7 @@ type WaitingPod struct {
 func (p WaitingPod) name() string { return p.Namespace + "/" + p.Pod }
 
 // listWaitingPods returns the waiting pods of a node, oldest first. The node "" stands for all nodes.
-func listWaitingPods(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, nodeName string) ([]WaitingPod, error) {
+func listWaitingPods(ctx context.Context, c *store.Cluster, part *store.Part, nodeName string) ([]WaitingPod, error) {
 	core, err := apiclient.Core(c.Config)
 	if err != nil {
 		return nil, err
@@ -43,9 +43,30 @@ func listWaitingPods(ctx context.Context, c *store.Cluster, s snapshot.Snapshot,
 	if nodeName != "" {
 		selector["spec.nodeName"] = nodeName
 	}
+	pages := pager.New(func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
+		return core.Pods(metav1.NamespaceAll).List(ctx, o)
+	})
+	var waiting []WaitingPod
+	var ofNodes []datastore.Query
+	now := part.Stored().At
+	err = pages.EachListItem(ctx, metav1.ListOptions{FieldSelector: selector.AsSelector().String()}, func(o runtime.Object) error {
+		p, _ := o.(*corev1.Pod)
+		if p.Status.PodIP == "" && whyNoAddressNeeded(p).What == "" {
+			row := view.PodRow{Namespace: p.Namespace, Pod: p.Name, PodUID: string(p.UID), Node: p.Spec.NodeName}
+			waiting = append(waiting, WaitingPod{row, formatAge(now, p.CreationTimestamp.Time), p.CreationTimestamp.Time})
+			ofNodes = append(ofNodes, datastore.Query{Node: row.Node})
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, kubewatch.Advised(err, "the verb list on pods")
+	}
 	// A pod reports its IP only after its images are pulled, so the store has to be asked too.
+	if err := part.AddBlocks(ctx, ofNodes...); err != nil {
+		return nil, err
+	}
 	hasIP := map[string]bool{}
-	for _, b := range s.AllBlocks() {
+	for _, b := range part.Stored().AllBlocks() {
 		for _, slot := range b.All() {
 			for _, o := range []block.Owner{slot.Active, slot.Alternate} {
 				if slot.State == block.Allocated && o.Node != "" {
@@ -54,22 +75,7 @@ func listWaitingPods(ctx context.Context, c *store.Cluster, s snapshot.Snapshot,
 			}
 		}
 	}
-	pages := pager.New(func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
-		return core.Pods(metav1.NamespaceAll).List(ctx, o)
-	})
-	var waiting []WaitingPod
-	err = pages.EachListItem(ctx, metav1.ListOptions{FieldSelector: selector.AsSelector().String()}, func(o runtime.Object) error {
-		p, _ := o.(*corev1.Pod)
-		lacksIP := p.Status.PodIP == "" && !hasIP[string(p.UID)]
-		if lacksIP && whyNoAddressNeeded(p).What == "" {
-			row := view.PodRow{Namespace: p.Namespace, Pod: p.Name, PodUID: string(p.UID), Node: p.Spec.NodeName}
-			waiting = append(waiting, WaitingPod{row, formatAge(s.At, p.CreationTimestamp.Time), p.CreationTimestamp.Time})
-		}
-		return nil
-	})
-	if err != nil {
-		return nil, kubewatch.Advised(err, "the verb list on pods")
-	}
+	waiting = slices.DeleteFunc(waiting, func(p WaitingPod) bool { return hasIP[p.PodUID] })
 	slices.SortFunc(waiting, func(x, y WaitingPod) int {
 		return cmp.Or(x.created.Compare(y.created), cmp.Compare(x.name(), y.name()))
 	})

@@ -74,9 +74,9 @@ func OpenCluster(ds config.Datastore, warnings io.Writer) (*Cluster, error) {
 	if c.dryRun, err = kubestore.New(kubestore.DryRun(cfg), o); err != nil {
 		return nil, err
 	}
-	uncompressed := rest.CopyConfig(cfg)
-	uncompressed.DisableCompression = true // gzip would take most of the time of a search, on both sides
-	if c.api, err = apiclient.AllodREST(uncompressed); err != nil {
+	forSearch := rest.CopyConfig(cfg)
+	forSearch.NextProtos = []string{"http/1.1"} // The flow control of HTTP/2 would take a third of the CPU of a search.
+	if c.api, err = apiclient.AllodREST(forSearch); err != nil {
 		return nil, err
 	}
 	c.log = log
@@ -165,7 +165,7 @@ func (c *Cluster) readKinds(ctx context.Context, kinds []snapshot.Kind, p *outpu
 		restart := func() { s, count = before.Clone(), 0 }
 		err := c.Records.ScanRaw(ctx, kind.Resource, datastore.Query{}, restart, func(page []json.RawMessage) {
 			for _, text := range page {
-				kind.Add(&s, kubestore.NameOf(text), text)
+				kind.Add(&s, findName(text), text)
 			}
 			afterPage(&s)
 			count += len(page)

@@ -16,7 +16,6 @@ import (
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
-	"github.com/allod/allod/ipam/datastore/kubestore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -28,9 +27,10 @@ type Part struct {
 	progress *output.Progress
 	asked    map[Selection]bool
 
-	mu    sync.Mutex // guards the rest while the API server is asked
-	s     snapshot.Snapshot
-	added map[objectName]bool
+	mu     sync.Mutex // guards the rest while the API server is asked
+	s      snapshot.Snapshot
+	added  map[objectName]bool
+	shrink func(*snapshot.Snapshot) // is called after each new object
 }
 
 type objectName struct{ kind, name string }
@@ -38,7 +38,7 @@ type objectName struct{ kind, name string }
 // ReadPart begins a Part. The progress is cleared after each read.
 func ReadPart(ctx context.Context, st Store, progress *output.Progress) (*Part, error) {
 	defer progress.Clear()
-	p := &Part{progress: progress, asked: map[Selection]bool{}, added: map[objectName]bool{}}
+	p := &Part{progress: progress, asked: map[Selection]bool{}, added: map[objectName]bool{}, shrink: (*snapshot.Snapshot).Compact}
 	var err error
 	if c, isCluster := st.Cluster(); isCluster {
 		p.cluster = c
@@ -226,6 +226,21 @@ func (p *Part) AddBlocksOfPoolsWith(ctx context.Context, pools []string, words .
 	return p.addMatching(ctx, []Selection{of}, func(o []byte) bool { return HasWord(o, words...) })
 }
 
+// AddRange adds the blocks and affinities of an address space that overlap cidr, or all of them if cidr is zero. It
+// calls visit with each block of that space that p has afterwards. The new blocks then forget their ordinary pods,
+// see [snapshot.Snapshot.ForgetPods], so this must be the last addition.
+func (p *Part) AddRange(ctx context.Context, space string, cidr netip.Prefix, visit func(snapshot.Block)) error {
+	for _, b := range p.s.In(space).Blocks {
+		visit(b)
+	}
+	p.shrink = func(s *snapshot.Snapshot) { s.ForgetPods(visit) }
+	selections := []Selection{{Kind: kindIn(space, v1alpha1.KindBlock)}, {Kind: kindIn(space, v1alpha1.KindAffinity)}}
+	return p.addMatching(ctx, selections, func(o []byte) bool {
+		isInSpace := space == "" || strings.HasPrefix(findName(o), v1alpha1.NameInSpace(space, ""))
+		return isInSpace && mayOverlap(o, cidr)
+	})
+}
+
 // kindIn returns the kind that stands for a kind of the default address space in a space.
 func kindIn(space, kind string) string {
 	if space == "" {
@@ -241,11 +256,17 @@ func selectByName(kind, space, name string) Selection {
 	return Selection{Kind: kindIn(space, kind), Name: name}
 }
 
+// labelOfEvery has, by kind, a label that Allod gives to every record.
+var labelOfEvery = map[string]string{v1alpha1.KindBlock: v1alpha1.LabelSpace, v1alpha1.KindAffinity: v1alpha1.LabelOwner}
+
 // selectByLabels returns the selections for the queries in all address spaces. It leaves out empty queries.
+// It also selects the records that were created without their labels, because any query could mean them.
 func selectByLabels(kind string, queries ...datastore.Query) (selections []Selection) {
 	for _, q := range queries {
 		if labels := v1alpha1.LabelSelector(kind, q); labels != "" {
-			selections = append(selections, Selection{Kind: kind, Labels: labels}, Selection{Kind: v1alpha1.KindInSpace(kind), Labels: labels})
+			for _, of := range []string{kind, v1alpha1.KindInSpace(kind)} {
+				selections = append(selections, Selection{Kind: of, Labels: labels}, Selection{Kind: of, Labels: "!" + labelOfEvery[kind]})
+			}
 		}
 	}
 	return selections
@@ -315,10 +336,10 @@ func (p *Part) addMatching(ctx context.Context, selections []Selection, matches 
 }
 
 func (p *Part) addObject(kind snapshot.Kind, object []byte) {
-	name := objectName{kind.Resource, kubestore.NameOf(object)}
+	name := objectName{kind.Resource, findName(object)}
 	if !p.added[name] {
 		p.added[name] = true
 		kind.Add(&p.s, name.name, object)
-		p.s.Compact()
+		p.shrink(&p.s)
 	}
 }

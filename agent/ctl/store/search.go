@@ -8,6 +8,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -17,6 +19,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/ipam/datastore/kubestore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -46,6 +49,9 @@ func (c *Cluster) Search(ctx context.Context, of Selection, visit func(object []
 	}
 	for {
 		r := c.api.Get().Resource(resource).Param("limit", strconv.Itoa(limit))
+		if of.Kind == v1alpha1.KindBlock || of.Kind == v1alpha1.KindSpaceBlock {
+			r = r.SetHeader("Accept-Encoding", "identity") // Blocks are full of random IDs, on which gzip is slow.
+		}
 		if of.Name != "" {
 			r = r.Param("fieldSelector", fields.OneTermEqualSelector(metav1.ObjectNameField, of.Name).String())
 		}
@@ -152,6 +158,24 @@ func findStringEnd(text []byte, start int) int {
 			return i
 		}
 	}
+}
+
+// findName is [kubestore.NameOf]. It skips the spec if the metadata comes first, as it does from an API server.
+func findName(object []byte) string {
+	head, _, _ := bytes.Cut(object, []byte(`,"spec":{`))
+	if name := kubestore.NameOf(slices.Concat(head, []byte("}"))); name != "" {
+		return name
+	}
+	return kubestore.NameOf(object)
+}
+
+// mayOverlap reports whether the JSON of a block or affinity may have a CIDR that overlaps cidr. Any may if cidr is zero.
+func mayOverlap(object []byte, cidr netip.Prefix) bool {
+	key := []byte(`"cidr":"`)
+	_, rest, _ := bytes.Cut(object, key)
+	text, rest, _ := bytes.Cut(rest, []byte(`"`))
+	own, err := netip.ParsePrefix(string(text))
+	return err != nil || !cidr.IsValid() || own.Overlaps(cidr) || bytes.Contains(rest, key)
 }
 
 // HasWord reports whether one of the words may be in the JSON of an object, as a whole value or as the end of one

@@ -118,7 +118,7 @@ func (f *Facts) newFilterFor(own tunnel.Endpoint) func(object []byte) bool {
 	if own.MAC != (tunnel.MAC{}) {
 		addresses = append(addresses, own.MAC.String())
 	}
-	hasField := func(object []byte, name string) bool { return bytes.Contains(object, []byte(`"`+name+`":"`)) }
+	hasField := func(object []byte, name string) bool { return bytes.Contains(object, []byte(name+`":"`)) }
 	return func(object []byte) bool {
 		isOfOtherFamily := own.Node != "" && hasField(object, "underlayAddress") != own.Underlay.V4.IsValid()
 		keepsWireGuard := f.Config.WireGuard == "" && store.HasWord(object, string(datastore.WireGuardPreferred), string(datastore.WireGuardRequired))

@@ -78,6 +78,13 @@ func NewCluster(t testing.TB, n int) *Server {
 	s.putPod("intruder", "node-10", "10.64.11.2", nil)
 	// A stopped VM has an address.
 	s.putBlock("", "v4", "10.64.207.0/28", block.Host("node-11"), "1 allocated net.shop-guest 5 type=vm net=net pod=shop/ if=eth0 vm=guest vmuid="+string(uidOf("guest")))
+	// A block was created by hand, without labels or an affinity. It has a second address of web-15.
+	s.Put(&v1alpha1.IPAMBlock{
+		TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.APIVersion, Kind: v1alpha1.KindBlock}, ObjectMeta: metaOf("", "10-64-208-0-28"),
+		Spec: v1alpha1.IPAMBlockSpec{
+			Format: 1, CIDR: "10.64.208.0/28", Affinity: "host:node-15", Sequence: "5", Queue: "1-15", Slots: []string{podLine(0, "web-15", "node-15")},
+		},
+	})
 	// Pods wait: on a node with a block, on a new node, for a used address, and for a full pool.
 	s.PutNode("new", 250)
 	s.putAgent("new")
