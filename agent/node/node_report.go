@@ -106,10 +106,11 @@ func (a *Agent) checkConflicts(context.Context) error {
 	return errors.New(`a pod on this node uses an IP address that is allocated to another owner. Find the pod with "allod-agent check" and delete it`)
 }
 
-// notePathChange publishes the results of the probes, and has the network look for the cause of a fault.
+// notePathChange publishes the results of the probes, and has the network look for the cause of any but OK. A wrong
+// neighbour entry, for example, gives Unknown, because the peer still answers ARP.
 func (a *Agent) notePathChange() {
 	a.reporter.Hurry()
-	if slices.ContainsFunc(a.prober.Results(), func(p v1alpha1.PathProbe) bool { return probe.IsFault(p.Result) }) {
-		a.network.NoteBrokenPath()
+	if slices.ContainsFunc(a.prober.Results(), func(p v1alpha1.PathProbe) bool { return p.Result != v1alpha1.PathOK }) {
+		a.network.NoteFailedProbe()
 	}
 }

@@ -131,9 +131,9 @@ func (n *Network) NoteAffinityChange(key datastore.AffinityKey) {
 	n.Hurry()
 }
 
-// NoteBrokenPath makes the next timed pass a resync, because the cause may be in this node's kernel. It does not
+// NoteFailedProbe makes the next timed pass a resync, because the cause may be in this node's kernel. It does not
 // block.
-func (n *Network) NoteBrokenPath() { n.driftSuspected.Notify() }
+func (n *Network) NoteFailedProbe() { n.driftSuspected.Notify() }
 
 // Run makes passes until ctx ends. No error ends it (cases T12, T59), and at its end the kernel
 // stays as it is (case T19).

@@ -186,8 +186,8 @@ func (n *node) measureRepairs(m *models, at string) {
 		{"forwarding turned off", "echo 0 >/proc/sys/net/ipv4/ip_forward", "grep 1 /proc/sys/net/ipv4/ip_forward"},
 		{
 			"a replaced route",
-			fmt.Sprintf("ip route replace %s metric 2048 dev eth0", m.chooseBlock(other)),
-			fmt.Sprintf("ip route get %s | grep %s", m.chooseBlock(other).Addr(), tunnelLink),
+			fmt.Sprintf("ip route replace %s metric 2048 dev %s", m.chooseBlock(other), tunnelLink),
+			fmt.Sprintf("ip route get %s | grep -w 'via %s'", m.chooseBlock(other).Addr(), other.underlayIP()),
 		},
 		{
 			"a replaced neighbour of a probed node",
