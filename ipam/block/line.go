@@ -23,9 +23,9 @@ import (
 // The known keys, in the order they are written: type, since (allocated),
 // released and last (cooling), then the active owner (net, pod as
 // namespace/name, uid, cid, if, node, vm, vmi, nodeuid, vmuid, migration, svc,
-// svcuid, sharing, keeper, retention, named, replaces), then the alternate owner
-// with "alt-" before each of those keys. Fields with other keys are kept
-// verbatim, after the known ones.
+// svcuid, sharing, keeper, retention, named, replaces, mac, claim), then the
+// alternate owner with "alt-" before each of those keys. Fields with other keys
+// are kept verbatim, after the known ones.
 
 const altPrefix = "alt-"
 
@@ -98,6 +98,8 @@ func (w *lineWriter) writeOwner(prefix string, o Owner) {
 	w.writeField(prefix+"retention", string(o.Retention))
 	w.writeField(prefix+"named", o.Named)
 	w.writeField(prefix+"replaces", o.Replaces)
+	w.writeField(prefix+"mac", o.MAC)
+	w.writeField(prefix+"claim", o.Claim)
 }
 
 var errLine = errors.New("slot line")
@@ -258,6 +260,10 @@ func ownerFieldSetter(o *Owner, key string) (setter, bool) {
 		return textSetter(&o.Named), true
 	case "replaces":
 		return textSetter(&o.Replaces), true
+	case "mac":
+		return textSetter(&o.MAC), true
+	case "claim":
+		return textSetter(&o.Claim), true
 	}
 	return nil, false
 }

@@ -39,6 +39,8 @@ type Owner struct {
 	Retention    Retention
 	Named        string // the families whose pools or addresses the request of a sticky pod named: "IPv4,IPv6"
 	Replaces     string // sticky addresses that did not suit this pod, separated by commas; for people
+	MAC          string // of the stranger that has a [Foreign] address
+	Claim        string // name of the ResourceClaim of a [DRA] address, in Namespace
 }
 
 // ServiceName names the Service or the sharing group for people. "" for other owners.

@@ -18,6 +18,8 @@ const (
 	WireguardV6     Type = "wireguardV6TunnelAddress"
 	LoadBalancer    Type = "loadBalancer"
 	WindowsReserved Type = "windowsReserved"
+	Foreign         Type = "foreign" // a machine that Allod does not manage has answered a probe for the address
+	DRA             Type = "dra"     // a pod's network device from Dynamic Resource Allocation
 )
 
 // lifecycle says how an address relates to sandboxes. Code that serves all types asks for the lifecycle and
@@ -25,7 +27,7 @@ const (
 type lifecycle uint8
 
 const (
-	withoutSandbox lifecycle = iota // Services, tunnels and unknown types (INV-2)
+	withoutSandbox lifecycle = iota // Services, tunnels, strangers, DRA devices and unknown types (INV-2)
 	endsWithSandbox
 	passesToNextPod
 	migrates
