@@ -29,6 +29,7 @@ type AssignRequest struct {
 	releaseSurplus bool                 // set by Attach
 	accept         func(Assigned) error // set by Attach; may be nil
 	sticky         *Sticky              // set by Attach for a sticky pod
+	willProbe      func(netip.Addr)     // see AttachRequest.WillProbe
 }
 
 // AssignResult are the addresses of one owner.
@@ -112,6 +113,9 @@ func (c *Client) assignOnce(ctx context.Context, r AssignRequest, fromCache bool
 	if err := a.checkConfig(ctx); err != nil {
 		return AssignResult{}, err
 	}
+	if err := a.expireStrangers(ctx); err != nil {
+		return AssignResult{}, err
+	}
 	if err := a.recordNamedPools(ctx); err != nil {
 		return AssignResult{}, err
 	}
@@ -122,6 +126,7 @@ func (c *Client) assignOnce(ctx context.Context, r AssignRequest, fromCache bool
 	if err != nil {
 		return AssignResult{}, a.rollBack(ctx, err)
 	}
+	a.announceNewAddresses()
 	return AssignResult{a.result(), surplus}, nil
 }
 

@@ -23,6 +23,9 @@ type AttachRequest struct {
 	Accept func(Assigned) error
 	// Sticky, unless nil, makes the addresses outlive the pod.
 	Sticky *Sticky
+	// WillProbe, unless nil, says that the caller probes the addresses before anybody uses them. Addrs may then
+	// name the address of a stranger. WillProbe is called with each address that the owner did not have before.
+	WillProbe func(netip.Addr)
 }
 
 // Attach is [Client.Assign] for an interface of a sandbox (network, container ID, interface name), and
@@ -46,7 +49,7 @@ func (c *Client) Attach(ctx context.Context, r AttachRequest) (Assigned, error) 
 		r.Handle, r.Type = o.StickyHandle(), block.Sticky
 	}
 	got, err := c.Assign(ctx, AssignRequest{
-		AutoAssignRequest: r.AutoAssignRequest, Addrs: r.Addrs, releaseSurplus: true, sticky: r.Sticky,
+		AutoAssignRequest: r.AutoAssignRequest, Addrs: r.Addrs, releaseSurplus: true, sticky: r.Sticky, willProbe: r.WillProbe,
 		accept: func(got Assigned) error {
 			if r.Accept != nil {
 				if err := r.Accept(got); err != nil {

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"net/netip"
+	"sync"
 	"time"
 
 	"k8s.io/utils/clock"
@@ -75,6 +76,7 @@ type Client struct {
 	commits        *groupCommitter
 	turns          *turns // nil without a cache
 	demand         demand
+	strangers      sync.Mutex // held by RecordStrangers, so that each call counts the records of the others
 	guard          *Guard
 	inUse          InUseFunc
 	nodesLacking   func(context.Context, pool.Feature) ([]string, error)

@@ -331,7 +331,7 @@ func (s *search) explainRefusal(b block.Block, a netip.Addr, err error) error {
 		return fmt.Errorf("%w by an owner that cannot be read (see \"allod-agent check\")", ErrAddressInUse)
 	case errors.Is(err, block.ErrInUse):
 		hint := ""
-		if s.client.soleHost {
+		if s.client.soleHost && !slot.IsForeign() {
 			hint = "; if that container no longer runs: " + releaseStopped
 		}
 		who := slot.DescribeOwner()

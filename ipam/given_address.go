@@ -95,7 +95,9 @@ func (a *assigner) tryGiven(ctx context.Context, addr netip.Addr) error {
 	}
 	w := a.newWrite(p, e, a.guardTake(p, func(b block.Block) (block.Block, []block.Allocation, error) {
 		blockReq := a.req.blockRequest(1, a.client, nil)
-		blockReq.InUse = a.req.inUse
+		slot, _ := b.Slot(addr)
+		asksStrangerAgain := a.req.willProbe != nil && slot.Type == block.Foreign
+		blockReq.InUse = a.req.inUse || asksStrangerAgain
 		next, got, err := b.Assign(addr, blockReq)
 		if err != nil {
 			return b, nil, s.explainRefusal(b, addr, err)

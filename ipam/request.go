@@ -102,7 +102,7 @@ func validateOwnerNames(o block.Owner, node string) error {
 		"interface": o.IfName, "VM": o.VM, "VMI UID": o.VMIUID, "node UID": o.NodeUID, "node": node,
 		"VM UID": o.VMUID, "migration UID": o.MigrationUID, "Service": o.Service, "Service UID": o.ServiceUID, "sharing group": o.SharingKey,
 		"keeper's kind": o.Keeper.Kind(), "keeper": o.Keeper.Name(), "retention": string(o.Retention), "named families": o.Named, "replaced addresses": o.Replaces,
-		"MAC address": o.MAC, "ResourceClaim": o.Claim,
+		"MAC address": o.MAC, "probing node": o.SeenFrom, "ResourceClaim": o.Claim,
 	} {
 		if len(s) > maxName {
 			return fmt.Errorf("%w: the name of the %s has %d bytes, at most %d are recorded", ErrInvalid, what, len(s), maxName)

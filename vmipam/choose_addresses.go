@@ -234,7 +234,7 @@ func (a arrival) checkFit(s ipam.Located) pool.Fit {
 // requestForMissing returns the request for the addresses that have does not cover, and whether any is
 // missing.
 func (a arrival) requestForMissing(have []ipam.Located) (r ipam.AttachRequest, lacks bool) {
-	r = ipam.AttachRequest{AutoAssignRequest: a.AutoAssignRequest}
+	r = ipam.AttachRequest{AutoAssignRequest: a.AutoAssignRequest, WillProbe: a.WillProbe}
 	if len(a.Addrs) > 0 {
 		r.Addrs = filter(a.Addrs, func(addr netip.Addr) bool { return !slices.Contains(addrsOf(have), addr) })
 		return r, len(r.Addrs) > 0

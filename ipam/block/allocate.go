@@ -23,7 +23,7 @@ type Request struct {
 	Type   Type
 	Owner  Owner
 	Now    time.Time
-	// InUse: the owner uses the address already, so that it cannot be cooling. Assign only.
+	// InUse: the owner uses the address already, so that it cannot be cooling or a stranger's. Assign only.
 	InUse bool
 	// Usable reports whether automatic assignment may hand an address out (INV-13); nil allows
 	// every address. Assign does not call it.
@@ -73,7 +73,8 @@ func (b Block) Assign(a netip.Addr, r Request) (Block, Allocation, error) {
 		return b, Allocation{}, fmt.Errorf("%s in block %s: %w", a, b.CIDR, ErrNotInBlock)
 	}
 	if s := b.slots[i]; s != nil {
-		if s.State == Allocated {
+		replacesStranger := r.InUse && s.IsForeign() // a pod whose record was lost answers probes too
+		if s.State == Allocated && !replacesStranger {
 			return b, Allocation{}, fmt.Errorf("%s: %w", a, ErrInUse)
 		}
 		hasLastHandle := r.Handle != "" && r.Handle == s.LastHandle

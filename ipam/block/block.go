@@ -228,7 +228,7 @@ func (b Block) Counts() Counts {
 }
 
 // Empty reports whether nothing is allocated or cooling apart from
-// Windows-reserved ordinals.
+// Windows-reserved ordinals and the records of strangers.
 func (b Block) Empty() bool {
 	for _, s := range b.slots {
 		if s != nil && (s.State != Allocated || s.Type.lifecycle() != endsWithBlock) {

@@ -25,7 +25,8 @@ const (
 	KindVM           = "VM"
 	KindService      = "Service"
 	KindSharingGroup = "sharing group"
-	KindHandle       = "handle" // the record names no object; a tunnel address is an example
+	KindStranger     = "the unknown machine" // its name is its MAC address
+	KindHandle       = "handle"              // the record names no object; a tunnel address is an example
 )
 
 // String names the owner for people, for example "pod shop/web-0". The text is safe for a terminal.
@@ -50,6 +51,8 @@ func (s Slot) Owner() OwnerRef {
 		return OwnerRef{}
 	case s.Type == VM && o.VM != "":
 		return OwnerRef{KindVM, o.Namespace, o.VM, o.VMUID}
+	case s.Type == Foreign:
+		return OwnerRef{Kind: KindStranger, Name: o.MAC}
 	case s.namesService():
 		return o.serviceRef()
 	case o.Pod != "":

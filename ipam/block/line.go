@@ -23,8 +23,8 @@ import (
 // The known keys, in the order they are written: type, since (allocated),
 // released and last (cooling), then the active owner (net, pod as
 // namespace/name, uid, cid, if, node, vm, vmi, nodeuid, vmuid, migration, svc,
-// svcuid, sharing, keeper, retention, named, replaces, mac, claim), then the
-// alternate owner with "alt-" before each of those keys. Fields with other keys
+// svcuid, sharing, keeper, retention, named, replaces, mac, seenfrom, claim), then
+// the alternate owner with "alt-" before each of those keys. Fields with other keys
 // are kept verbatim, after the known ones.
 
 const altPrefix = "alt-"
@@ -99,6 +99,7 @@ func (w *lineWriter) writeOwner(prefix string, o Owner) {
 	w.writeField(prefix+"named", o.Named)
 	w.writeField(prefix+"replaces", o.Replaces)
 	w.writeField(prefix+"mac", o.MAC)
+	w.writeField(prefix+"seenfrom", o.SeenFrom)
 	w.writeField(prefix+"claim", o.Claim)
 }
 
@@ -262,6 +263,8 @@ func ownerFieldSetter(o *Owner, key string) (setter, bool) {
 		return textSetter(&o.Replaces), true
 	case "mac":
 		return textSetter(&o.MAC), true
+	case "seenfrom":
+		return textSetter(&o.SeenFrom), true
 	case "claim":
 		return textSetter(&o.Claim), true
 	}

@@ -40,6 +40,7 @@ type Owner struct {
 	Named        string // the families whose pools or addresses the request of a sticky pod named: "IPv4,IPv6"
 	Replaces     string // sticky addresses that did not suit this pod, separated by commas; for people
 	MAC          string // of the stranger that has a [Foreign] address
+	SeenFrom     string // the node whose probe the stranger answered; unlike Node, it gets no route
 	Claim        string // name of the ResourceClaim of a [DRA] address, in Namespace
 }
 

@@ -27,7 +27,7 @@ const (
 type lifecycle uint8
 
 const (
-	withoutSandbox lifecycle = iota // Services, tunnels, strangers, DRA devices and unknown types (INV-2)
+	withoutSandbox lifecycle = iota // Services, tunnels, DRA devices and unknown types (INV-2)
 	endsWithSandbox
 	passesToNextPod
 	migrates
@@ -43,7 +43,7 @@ func (t Type) lifecycle() lifecycle {
 		return passesToNextPod
 	case VM:
 		return migrates
-	case WindowsReserved:
+	case WindowsReserved, Foreign:
 		return endsWithBlock
 	default:
 		return withoutSandbox
@@ -74,6 +74,9 @@ func (s Slot) OfService() bool { return s.State == Allocated && s.namesService()
 func (s Slot) namesService() bool {
 	return s.Type == LoadBalancer && (s.Active.ServiceUID != "" || s.Active.SharingKey != "")
 }
+
+// IsForeign reports whether the address is recorded for a stranger, a machine that has answered a probe.
+func (s Slot) IsForeign() bool { return s.State == Allocated && s.Type == Foreign && !s.Unknown() }
 
 // IsSticky reports whether the address is allocated to a pod and its keeper. Users of the library may
 // write the type without a keeper; such an owner is unknown (INV-2).

@@ -11,6 +11,7 @@ func TestLifecycles(t *testing.T) {
 		Sticky:          {passesToNextPod: true},
 		VM:              {migrates: true},
 		WindowsReserved: {endsWithBlock: true},
+		Foreign:         {endsWithBlock: true},
 		LoadBalancer:    {},
 		IPIPTunnel:      {},
 		VXLANTunnel:     {},
