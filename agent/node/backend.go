@@ -107,6 +107,7 @@ var errRestored = errors.New("the store has lost addresses of this node: the age
 func (s *backend) Add(ctx context.Context, r agentapi.AddRequest) (reply agentapi.AddReply, err error) {
 	began := time.Now()
 	defer func() { s.metrics.Assigned(resultOf(ctx, err), time.Since(began)) }()
+	s.metrics.FoundStrangers(len(r.Probe.NewStrangers()))
 	space, err := s.openSpace(ctx, r.AddressSpace)
 	if err != nil {
 		return reply, direct.Coded(fmt.Errorf("%w (ADD %s)", err, r.Attachment))
@@ -155,7 +156,8 @@ func (s *backend) Add(ctx context.Context, r agentapi.AddRequest) (reply agentap
 // addresses from an earlier ADD. Otherwise it returns addErr, the error of the failed ADD. The caller holds the
 // attachment's turn and the host lock, and no DEL of the attachment is queued.
 func (s *space) repeatInOutage(ctx context.Context, r agentapi.AddRequest, addErr error) (agentapi.AddReply, error) {
-	if s.cachedAddresses == nil || !kube.IsOutage(addErr) || s.ready.isShut() {
+	wantsOtherAddress := len(r.Probe.NewStrangers()) > 0
+	if s.cachedAddresses == nil || wantsOtherAddress || !kube.IsOutage(addErr) || s.ready.isShut() {
 		return agentapi.AddReply{}, addErr
 	}
 	reply := s.cachedAddresses(ctx, r)
@@ -164,6 +166,9 @@ func (s *space) repeatInOutage(ctx context.Context, r agentapi.AddRequest, addEr
 	}
 	s.log.InfoContext(ctx, "a repeated ADD is answered without the API server", "namespace", r.Pod.Namespace, "pod", r.Pod.Name, "err", addErr)
 	reply.AddressSpace = s.AddressSpace
+	if r.Probe != nil {
+		reply.Probe = &agentapi.ProbeOrder{} // the sandbox has had the addresses, so none is probed
+	}
 	return *reply, nil
 }
 

@@ -35,6 +35,12 @@ type (
 	Address = protocol.Address
 	// Asked is what a pod asks for after its annotations have changed the request.
 	Asked = protocol.Asked
+	// ProbeOrder says which addresses of an AddReply the plugin must probe.
+	ProbeOrder = protocol.ProbeOrder
+	// ProbeReport has the results of the probes of one ADD.
+	ProbeReport = protocol.ProbeReport
+	// Stranger is a machine that has answered a probe for an address.
+	Stranger = protocol.Stranger
 	// CheckRequest has the addresses of the attachment's interface.
 	CheckRequest = protocol.CheckRequest
 	// DelRequest asks for the release of an attachment.

@@ -138,11 +138,11 @@ func (s *Service) AddUnless(ctx context.Context, r agentapi.AddRequest, abandone
 			return errors.Join(r.CheckGateways(toReplyAddresses(got)), s.checkPermitted(ctx, got))
 		},
 	}
-	got, err := s.attachInSpace(ctx, informed, request)
+	got, order, err := s.attachForProbe(ctx, informed, request)
 	if err != nil {
 		return agentapi.AddReply{}, s.explainAddError(informed, err)
 	}
-	reply := agentapi.AddReply{Addresses: toReplyAddresses(got), Asked: r.Differs(original), AddressSpace: s.AddressSpace}
+	reply := agentapi.AddReply{Addresses: toReplyAddresses(got), Asked: r.Differs(original), AddressSpace: s.AddressSpace, Probe: order}
 	for _, a := range got.All() {
 		reply.SetFormerCIDRs(a.Pool.Spec.CIDR, a.Pool.FormerCIDRs)
 	}

@@ -27,6 +27,7 @@ type call struct {
 	ifName      string
 	args        string // CNI_ARGS
 	pluginPath  string // CNI_PATH
+	wasProbing  bool   // see envProbing
 	stdin       []byte
 }
 
@@ -42,6 +43,7 @@ func readCall(stdin io.Reader) (call, error) {
 		ifName:      os.Getenv("CNI_IFNAME"),
 		args:        os.Getenv("CNI_ARGS"),
 		pluginPath:  os.Getenv("CNI_PATH"),
+		wasProbing:  os.Getenv(envProbing) != "",
 	}
 	if c.verb == "" || c.verb == "VERSION" {
 		return c, nil

@@ -35,6 +35,9 @@ type Conf struct {
 	// AddressSpace is the address space of the network's pools, "" for the default space.
 	AddressSpace string
 
+	// Probe is true if an ADD asks the segment whether its addresses are in use.
+	Probe bool
+
 	// NeedGateway is true if the main plugin requires a gateway.
 	NeedGateway bool
 	// Segment is true if the main plugin puts the interface on a shared layer-2 segment.

@@ -92,6 +92,7 @@ func parseConf(stdin []byte, how strictness) (Conf, error) {
 	}
 	c.CNIVersion = cmp.Or(c.CNIVersion, "0.1.0") // version 0.1.0 had no key cniVersion
 	c.noteMainPlugin(n)
+	errs = append(errs, c.checkCanProbe())
 	for _, key := range duplicateKeys(stdin, topKeys()) {
 		errs = append(errs, c.noteDuplicate(key))
 	}
@@ -227,6 +228,7 @@ func (c *Conf) parseIPAM(raw json.RawMessage) error {
 		"ipv6Pools":    newSetter(&c.IPv6Pools, newPoolsParser(IPv6)),
 		"addressSpace": newSetter(&c.AddressSpace, parseAddressSpace),
 		"mask":         newSetter(&c.Mask, oneOf(MaskPool, MaskBlock, MaskHost)),
+		"probe":        newSetter(&c.Probe, func(b bool) (bool, error) { return b, nil }),
 		"routes":       newSetter(&c.Routes, parseRoutes),
 		"dns":          c.DNS.parse,
 		"socket":       newSetter(&c.Socket, parseSocketPath),

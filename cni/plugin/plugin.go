@@ -125,11 +125,10 @@ func (p Plugin) serveAdd(ctx context.Context, call call) (types.Result, error) {
 	err = p.withBackend(ctx, conf, requestTimeout, func(ctx context.Context, b agentapi.Backend) error {
 		var err error
 		reply, err = conf.addAndResizeGateway(ctx, func() (agentapi.AddReply, error) {
-			reply, err := b.Add(ctx, r)
-			if err != nil {
-				return reply, err
+			if conf.Probe {
+				return addAndProbe(ctx, call, b, r)
 			}
-			return reply, releaseUnlessInSpace(ctx, b, r, reply)
+			return addInSpace(ctx, b, r)
 		})
 		if err != nil {
 			return err

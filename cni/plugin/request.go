@@ -81,6 +81,15 @@ func checkReply(r agentapi.AddRequest, reply agentapi.AddReply) error {
 	return r.CheckGateways(reply.Addresses)
 }
 
+// addInSpace sends r to b, and checks the address space of the reply.
+func addInSpace(ctx context.Context, b agentapi.Backend, r agentapi.AddRequest) (agentapi.AddReply, error) {
+	reply, err := b.Add(ctx, r)
+	if err != nil {
+		return reply, err
+	}
+	return reply, releaseUnlessInSpace(ctx, b, r, reply)
+}
+
 // releaseUnlessInSpace returns an error, and releases the addresses, if the reply does not confirm the address
 // space of r. An older agent ignores the space, and allocates from the default one.
 func releaseUnlessInSpace(ctx context.Context, b agentapi.Backend, r agentapi.AddRequest, reply agentapi.AddReply) error {

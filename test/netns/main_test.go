@@ -22,7 +22,7 @@ var (
 )
 
 var _ = BeforeSuite(func(ctx SpecContext) {
-	programs, remove, err := fixture.FindPrograms(ctx, "test-netns", "ptp", "bridge", "macvlan", "host-local")
+	programs, remove, err := fixture.FindPrograms(ctx, "test-netns", "ptp", "bridge", "macvlan", "host-device", "host-local")
 	DeferCleanup(remove)
 	Expect(err).NotTo(HaveOccurred())
 	binDir, cniDir = programs.Bin, programs.Plugins

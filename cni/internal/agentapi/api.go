@@ -88,6 +88,9 @@ type AddRequest struct {
 	// AddressSpace is the address space of the network, "" for the default space. An older agent
 	// ignores this field, so the plugin requires the same name in the reply.
 	AddressSpace string `json:"addressSpace,omitempty"`
+	// Probe, unless nil, says that the plugin probes the addresses. An older agent ignores this field, and sends
+	// no AddReply.Probe.
+	Probe *ProbeReport `json:"probe,omitempty"`
 }
 
 // CheckGateways returns an error if a requested gateway is not the gateway of any address in
@@ -124,6 +127,8 @@ type AddReply struct {
 	// FormerCIDRs has, by Address.Pool, the CIDRs that a pool had before it was widened or narrowed. An
 	// older agent sends none.
 	FormerCIDRs map[netip.Prefix][]netip.Prefix `json:"formerCIDRs,omitempty"`
+	// Probe answers AddRequest.Probe.
+	Probe *ProbeOrder `json:"probe,omitempty"`
 }
 
 // SetFormerCIDRs records the former CIDRs of a pool, if it has any.

@@ -89,6 +89,9 @@ func (r AddRequest) validate() error {
 	if !isValidCount(r.Num4) || !isValidCount(r.Num6) || r.Num4+r.Num6 == 0 {
 		return fmt.Errorf("num4, num6: %d and %d: want 0 to %d each, one at least", r.Num4, r.Num6, maxAddrs)
 	}
+	if err := r.Probe.validate(); err != nil {
+		return err
+	}
 	if len(r.Addrs) == 0 {
 		return nil
 	}

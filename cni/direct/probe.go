@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package direct
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/cni/internal/agentapi"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+)
+
+// probeLibrary has the further methods of ipam.Client that an ADD with a probe needs. Library is released, so it
+// cannot get them.
+type probeLibrary interface {
+	OwnHoldings(ctx context.Context, node string) ([]ipam.Holding, error)
+	RecordStrangers(ctx context.Context, r ipam.StrangerReport) error
+}
+
+// attachForProbe is attachInSpace. If the plugin probes, it first records the strangers that the plugin has found,
+// and also returns the addresses that are to be probed next.
+func (s *Service) attachForProbe(ctx context.Context, r Informed, request ipam.AttachRequest) (none ipam.Assigned, _ *agentapi.ProbeOrder, _ error) {
+	lib, canProbe := s.IPAM.(probeLibrary)
+	if r.Probe == nil || !canProbe {
+		got, err := s.attachInSpace(ctx, r, request)
+		return got, nil, err
+	}
+	if err := s.recordStrangers(ctx, lib, r.AddRequest); err != nil {
+		return none, nil, err
+	}
+	before, err := lib.OwnHoldings(ctx, s.Node.Name)
+	if err != nil {
+		return none, nil, err
+	}
+	var allocated []netip.Addr
+	request.WillProbe = func(addr netip.Addr) { allocated = append(allocated, addr) }
+	got, err := s.attachInSpace(ctx, r, request)
+	if err != nil {
+		return none, nil, err
+	}
+
+	pod := request.Owner
+	pod.Node = s.Node.Name
+	order := &agentapi.ProbeOrder{}
+	for _, a := range got.All() {
+		wasOfPod := func(h ipam.Holding) bool {
+			return h.Addr == a.Addr && (h.Holds(pod.Attachment()) || slices.ContainsFunc(h.Sandboxes(), pod.SamePod))
+		}
+		if slices.Contains(allocated, a.Addr) {
+			order.New = append(order.New, a.Addr)
+			continue
+		}
+		if slices.ContainsFunc(before, wasOfPod) {
+			continue
+		}
+		record, err := s.IPAM.AssignmentAttributes(ctx, a.Addr)
+		if err != nil {
+			return none, nil, err
+		}
+		if isMigrating := len(record.Sandboxes()) > 1; !isMigrating {
+			order.Kept = append(order.Kept, a.Addr)
+		}
+	}
+	return got, order, nil
+}
+
+// recordStrangers records the strangers of r. It returns an error if r asks for the address of one of them.
+func (s *Service) recordStrangers(ctx context.Context, lib probeLibrary, r agentapi.AddRequest) error {
+	if len(r.Probe.Found) == 0 {
+		return nil
+	}
+	report := ipam.StrangerReport{
+		Attachment: block.Attachment(r.Attachment), Node: s.Node.Name, MACs: map[netip.Addr]string{}, Unanswered: r.Probe.Unanswered,
+	}
+	for _, stranger := range slices.Concat(r.Probe.Earlier, r.Probe.Found) {
+		report.MACs[stranger.Addr] = stranger.MAC
+	}
+	if err := lib.RecordStrangers(ctx, report); err != nil {
+		return err
+	}
+	for _, stranger := range r.Probe.Found {
+		if slices.Contains(r.Addrs, stranger.Addr) {
+			return fmt.Errorf("%s; remove the address from that machine, or request another address", stranger)
+		}
+	}
+	return nil
+}

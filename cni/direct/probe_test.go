@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package direct
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	clocktesting "k8s.io/utils/clock/testing"
+
+	"github.com/allod/allod/cni/internal/agentapi"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/vmipam"
+)
+
+const strangerMAC = "02:00:00:00:00:01"
+
+func probingService(t *testing.T, cidr string, blockSize int, o ipam.Options) (*Service, datastore.Store) {
+	t.Helper()
+	store := memstore.New(memstore.Options{}).Store()
+	spec := pool.Spec{CIDR: netip.MustParsePrefix(cidr), BlockSize: blockSize}
+	if _, err := store.Pools.Create(t.Context(), "v4", pool.Pool{Name: "v4", Spec: spec.WithDefaults()}); err != nil {
+		t.Fatal(err)
+	}
+	return &Service{IPAM: ipam.New(store, o), Node: pool.Node{Name: "node-a"}}, store
+}
+
+// addAgainst plays the plugin on a segment where one machine answers for the first n addresses.
+func addAgainst(ctx context.Context, s *Service, id string, n int) (agentapi.AddReply, error) {
+	r := agentapi.AddRequest{Attachment: attachment(id), Num4: 1, HostMask: true, Probe: &agentapi.ProbeReport{}}
+	for ; ; n-- {
+		reply, err := s.Add(ctx, r)
+		if err != nil || n == 0 {
+			return reply, err
+		}
+		found := []agentapi.Stranger{{Addr: reply.Probe.New[0], MAC: strangerMAC}}
+		r.Probe = &agentapi.ProbeReport{Found: found, Earlier: slices.Concat(r.Probe.Earlier, r.Probe.Found)}
+	}
+}
+
+// Without the records of the other ADDs, each would record one address and then find the pool exhausted.
+func TestProxyLeavesNoRecord(t *testing.T) {
+	for cidr, blockSize := range map[string]int{"10.0.0.0/27": 29, "10.0.0.0/24": 26} {
+		s, store := probingService(t, cidr, blockSize, ipam.Options{})
+		s.Timeout = time.Hour
+		for attempt := range 2 {
+			var pods sync.WaitGroup
+			for i := range 110 {
+				pods.Go(func() {
+					_, err := addAgainst(t.Context(), s, fmt.Sprint(attempt, "-", i), 16)
+					if !errors.Is(err, ipam.ErrProxyARP) && !errors.Is(err, ipam.ErrExhausted) {
+						t.Errorf("%s: %v", cidr, err)
+					}
+				})
+			}
+			pods.Wait()
+			blocks, err := store.Blocks.List(t.Context(), datastore.Query{})
+			for _, e := range blocks {
+				if n := e.Value.Counts(); n.Allocated+n.Cooling > 0 {
+					t.Errorf("block %s has %+v", e.Key, n)
+				}
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+}
+
+func TestStrangerExpiresOnOneHost(t *testing.T) {
+	for passed, isExpired := range map[time.Duration]bool{59 * time.Minute: false, time.Hour: true, -time.Hour: true} {
+		clock := clocktesting.NewFakePassiveClock(time.Now())
+		s, _ := probingService(t, "10.0.0.0/31", 31, ipam.Options{SoleHost: true, Clock: clock})
+		if _, err := addAgainst(t.Context(), s, "first", 1); err != nil {
+			t.Fatal(err)
+		}
+		clock.SetTime(clock.Now().Add(passed))
+		_, err := s.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("second"), Num4: 1, HostMask: true})
+		if (err == nil) != isExpired {
+			t.Errorf("after %v: %v", passed, err)
+		}
+	}
+}
+
+// A pod whose record was lost answers a probe. Its node must still be able to record it again.
+func TestPodReplacesStranger(t *testing.T) {
+	s, _ := probingService(t, "10.0.0.0/31", 31, ipam.Options{})
+	if _, err := addAgainst(t.Context(), s, "first", 1); err != nil {
+		t.Fatal(err)
+	}
+	for _, isInUse := range []bool{false, true} {
+		_, err := s.IPAM.(*ipam.Client).AssignIP(t.Context(), ipam.AssignIPRequest{
+			AutoAssignRequest: ipam.AutoAssignRequest{Handle: "lost", Type: block.Workload, Host: s.Node},
+			Addr:              netip.MustParseAddr("10.0.0.0"), InUse: isInUse,
+		})
+		if (err == nil) != isInUse {
+			t.Errorf("in use %t: %v", isInUse, err)
+		}
+	}
+}
+
+// oneVM is a cluster whose pods are the launchers of one VM.
+type oneVM struct {
+	Cluster
+	vms       *vmipam.Client
+	migration string
+}
+
+func (c *oneVM) Inform(_ context.Context, r agentapi.AddRequest) (Informed, error) {
+	return Informed{AddRequest: r, Attach: func(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, error) {
+		r.HostLabels = nil
+		return c.vms.Attach(ctx, c, vmipam.Launcher{VMI: "db", VMIUID: "i1", MigrationUID: c.migration}, r)
+	}}, nil
+}
+
+func (*oneVM) Instance(context.Context, string, string) (vmipam.Instance, error) {
+	return vmipam.Instance{Namespace: "shop", Name: "db", UID: "i1", VMUID: "v1", Node: "node-a"}, nil
+}
+
+func (*oneVM) Fate(context.Context, block.Owner) (vmipam.Fate, error) { return vmipam.Alive, nil }
+
+func TestProbeOrderOfVM(t *testing.T) {
+	s, store := probingService(t, "10.0.0.0/29", 29, ipam.Options{})
+	cluster := &oneVM{vms: vmipam.New(s.IPAM.(*ipam.Client), store, nil)}
+	s.Cluster = cluster
+	first, second := netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("10.0.0.2")
+	expect := func(pod, sandbox string, report agentapi.ProbeReport, addr netip.Addr, want agentapi.ProbeOrder) {
+		t.Helper()
+		reply, err := s.Add(t.Context(), agentapi.AddRequest{
+			Attachment: attachment(sandbox), Pod: agentapi.Pod{Namespace: "shop", Name: pod, UID: pod}, Num4: 1, Segment: true, Probe: &report,
+		})
+		if err != nil || reply.Addresses[0].Addr != addr || !slices.Equal(reply.Probe.New, want.New) || !slices.Equal(reply.Probe.Kept, want.Kept) {
+			t.Fatalf("%s in %s: %+v with %+v, %v; want %s with %+v", pod, sandbox, reply, reply.Probe, err, addr, want)
+		}
+	}
+	var none agentapi.ProbeReport
+	expect("first", "c1", none, first, agentapi.ProbeOrder{New: []netip.Addr{first}})
+	found := agentapi.ProbeReport{Found: []agentapi.Stranger{{Addr: first, MAC: strangerMAC}}}
+	expect("first", "c1", found, second, agentapi.ProbeOrder{New: []netip.Addr{second}})
+	expect("first", "c2", none, second, agentapi.ProbeOrder{})
+	if err := s.Del(t.Context(), agentapi.DelRequest{Attachment: attachment("c2")}); err != nil {
+		t.Fatal(err)
+	}
+	expect("restarted", "c3", none, second, agentapi.ProbeOrder{Kept: []netip.Addr{second}})
+	s.Node.Name, cluster.migration = "node-b", "m1"
+	expect("target", "c4", none, second, agentapi.ProbeOrder{})
+}

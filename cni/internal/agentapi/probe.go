@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package agentapi
+
+import (
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+)
+
+// ProbeOrder says which addresses of an AddReply the plugin must probe. It leaves out those that the pod had
+// before or shares with the source of its migration, because their rightful user would answer.
+type ProbeOrder struct {
+	// New were allocated for this request. If one is in use, the plugin reports that in another AddRequest.
+	New []netip.Addr `json:"new,omitempty"`
+	// Kept were retained for the pod or its VM. If one is in use, the ADD fails.
+	Kept []netip.Addr `json:"kept,omitempty"`
+}
+
+// ProbeReport has the results for the New addresses of all earlier replies of one ADD. It is empty in the first
+// request. The backend records the strangers, and replies with other addresses in place of theirs.
+type ProbeReport struct {
+	// Found are the strangers of the last reply, and Earlier those that were reported before.
+	Found   []Stranger `json:"found,omitempty"`
+	Earlier []Stranger `json:"earlier,omitempty"`
+	// Unanswered are the addresses for which nobody has answered.
+	Unanswered []netip.Addr `json:"unanswered,omitempty"`
+}
+
+// Stranger is a machine that has answered a probe for an address.
+type Stranger struct {
+	Addr netip.Addr `json:"addr"`
+	MAC  string     `json:"mac"`
+}
+
+// String says what the probe has found.
+func (s Stranger) String() string {
+	return fmt.Sprintf("%s is in use by another machine on the network, with MAC address %s", s.Addr, s.MAC)
+}
+
+// NewStrangers returns Found. p may be nil.
+func (p *ProbeReport) NewStrangers() []Stranger {
+	if p == nil {
+		return nil
+	}
+	return p.Found
+}
+
+func (p *ProbeReport) validate() error {
+	if p == nil {
+		return nil
+	}
+	for _, s := range slices.Concat(p.Found, p.Earlier) {
+		if mac, err := net.ParseMAC(s.MAC); err != nil || mac.String() != s.MAC || !s.Addr.IsValid() {
+			return fmt.Errorf("probe: %q with %.40q: want an IP address and a MAC address in lower case", s.Addr, s.MAC)
+		}
+	}
+	return nil
+}
