@@ -51,6 +51,7 @@ const (
 	NodeSilent       = owner.NodeSilent
 	CollectionOff    = owner.CollectionOff
 	Retained         = owner.Retained
+	Expires          = owner.Expires
 	SiblingIsInUse   = owner.SiblingIsInUse
 	OwnerGone        = owner.OwnerGone
 	OwnerHasAnother  = owner.OwnerHasAnother

@@ -124,6 +124,10 @@ func (r *Runner) releaseLeaks(ctx context.Context, p Plan) (failed map[allocatio
 }
 
 func (r *Runner) reportReclaimed(ctx context.Context, l Leak) {
+	if l.Reason == Expires { // nothing has leaked
+		r.Log.InfoContext(ctx, "the record of an address has expired", "addr", l.Addr, "owner", l.Slot.Owner().String(), "pool", l.Pool)
+		return
+	}
 	r.Observer.Reclaimed(l)
 	o := l.Slot.Active
 	r.Log.LogAttrs(ctx, slog.LevelInfo, "leaked address released", slog.Any("addr", l.Addr), slog.String("reason", string(l.Reason)),

@@ -19,6 +19,9 @@ type Policy struct {
 // GraceOf returns how long the owner of an allocation must have been gone.
 func (p Policy) GraceOf(t block.Type) time.Duration {
 	kind := owner.KindOf(t)
+	if kind.Lifetime > 0 {
+		return kind.Lifetime
+	}
 	if p.Grace <= 0 {
 		return kind.GraceIfOff
 	}
@@ -78,6 +81,10 @@ func Classify(t block.Type, node, ownerIs Presence, p Policy, gone time.Duration
 		return Kept, UnknownType
 	case owner.IsHostReservation(t):
 		return Kept, Reserved
+	case kind.Lifetime > 0 && gone < kind.Lifetime: // gone is the age of the allocation
+		return Kept, Expires
+	case kind.Lifetime > 0:
+		return Leaked, Expires
 	case owner.IsTunnel(t):
 		return classifyTunnel(node, ownerIs)
 	}

@@ -112,6 +112,8 @@ type PoolUse struct {
 	// unasked, so the pool counts as exhausted.
 	OnlyBroadcastLeft bool
 	Ranges            []RangeUse // in the order of the spec
+	// Strangers are the addresses that probes have found in use, in no particular order.
+	Strangers []ipam.Holding
 }
 
 // RangeUse is the use of one range of a pool.

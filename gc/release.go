@@ -167,6 +167,9 @@ func (r Releaser) confirmLeaks(ctx context.Context, fates []Fate) (failed []erro
 // if it is. It always reads the node, because the cached node may be old.
 func (r Releaser) confirmLeak(ctx context.Context, live *liveReads, l Leak) error {
 	h := HolderOf(l.Addr, l.Slot)
+	if owner.KindOf(h.Type).Lifetime > 0 { // no object could contradict the age
+		return nil
+	}
 	if kind := owner.KindOf(h.Type); kind.OutlivesPod() {
 		return r.confirmOutliving(ctx, live, l, kind)
 	}

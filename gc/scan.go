@@ -69,6 +69,7 @@ type pass struct {
 	holders      []Holder                   // of the current block
 	unusualSlots map[netip.Addr]*block.Slot // all allocations but those of ordinary pods; an intent lists no others
 	deadOwners   []DeadOwner
+	strangers    map[string][]ipam.Holding // by pool
 	adopted      []aged[ipam.Holding]
 	plan         Plan
 
@@ -102,8 +103,8 @@ func newPass(s *State, f Facts, now time.Time) *pass {
 	p := &pass{
 		state: s, facts: f, now: now, storeNow: now.Add(s.ahead), policy: Policy{Grace: cfg.LeakGracePeriod}, cooldown: cfg.IPCooldown,
 		gone: make(map[allocationID]absence, len(s.gone)), idle: make(map[idleID]time.Time, len(s.idle)),
-		blocks: make([]int, len(s.pools.items)),
-		nodes:  map[string]*nodePass{}, use: map[nodeOfPool]*NodeUse{}, unusualSlots: map[netip.Addr]*block.Slot{},
+		blocks: make([]int, len(s.pools.items)), strangers: map[string][]ipam.Holding{},
+		nodes: map[string]*nodePass{}, use: map[nodeOfPool]*NodeUse{}, unusualSlots: map[netip.Addr]*block.Slot{},
 	}
 	reservations := make([]pool.Reservation, 0, len(s.reservations.items))
 	for _, r := range s.reservations.items {
@@ -181,6 +182,10 @@ func (p *pass) judgeBlock(r *blockRecord) {
 			if kind := owner.KindOf(holder.Type); kind.OutlivesPod() {
 				p.countMovable(poolName, s, host)
 				p.judgeOutliving(slot, holder, kind)
+				continue
+			}
+			if owner.KindOf(holder.Type).Lifetime > 0 {
+				p.judgeExpiring(slot, holder)
 				continue
 			}
 			if owner.CanLackNode(s) { // a Service, which never has a node
@@ -447,7 +452,7 @@ func (p *pass) buildSnapshot() Snapshot {
 		IsEmpty:     len(p.pools)+len(p.state.blocks.items)+len(p.state.affinities.items)+len(p.state.intents.items) == 0,
 	}
 	for i, q := range p.pools {
-		use := PoolUse{Pool: q, Unassignable: p.unassignable[i], Usage: p.tallies[i].Usage(), Blocks: p.blocks[i]}
+		use := PoolUse{Pool: q, Unassignable: p.unassignable[i], Usage: p.tallies[i].Usage(), Blocks: p.blocks[i], Strangers: p.strangers[q.Name]}
 		use.OnlyBroadcastLeft = p.hasOnlyBroadcastLeft(use, use.Usage, q.Spec.CIDR.Contains)
 		for _, r := range q.Spec.Ranges {
 			usage := p.tallies[i].UsageIn(r)

@@ -15,7 +15,7 @@ spec:
   variables:
   # A line that cannot be read counts as allocated (ipam/block/line.go).
   - name: isEmpty
-    expression: dyn(oldObject).?spec.?slots.orValue([]).all(line, line.matches('^[0-9]+ cooling ') || line.contains(' type=windowsReserved'))
+    expression: dyn(oldObject).?spec.?slots.orValue([]).all(line, line.matches('^[0-9]+ cooling ') || line.contains(' type=windowsReserved') || line.contains(' type=foreign '))
   - name: isAllowed
     expression: dyn(oldObject).metadata.?annotations[?'ipam.allod.io/allow-deletion'].orValue('') == 'true'
   # The rollback to whereabouts, also that of older versions, deletes each block at the version that it has copied.

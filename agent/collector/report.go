@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/netip"
 	"reflect"
 	"slices"
 	"strings"
@@ -128,7 +129,8 @@ func describeLeak(l gc.Leak) string {
 type poolReport struct {
 	status      v1alpha1.IPPoolStatus
 	written     time.Time
-	leakEventAt time.Time // time of the last Event about leaks
+	leakEventAt time.Time             // time of the last Event about leaks
+	strangers   map[netip.Addr]uint64 // the sequences of the records of strangers that have had their Event
 }
 
 // run writes the status of pools and IPAMClaims, and the Events, for each new Snapshot until ctx ends. If the
@@ -156,6 +158,7 @@ func (r *reporter) run(ctx context.Context) error {
 				hadConflict = true
 			}
 			r.reportLeaks(ctx, &report, p.Pool, s.At)
+			r.reportStrangers(ctx, &report, p)
 			current[p.Pool.UID] = report
 		}
 		if err := r.overlaps.report(ctx, s, occupied); err != nil {

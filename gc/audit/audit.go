@@ -48,6 +48,7 @@ func auditObjects(s snapshot.Snapshot, occupied []pool.Occupied) []Finding {
 	}
 	a.checkOverlappingBlocks()
 	a.checkOccupiedAddresses(occupied)
+	a.reportForeignAddresses()
 	for _, f := range s.Affinities {
 		a.checkAffinity(f)
 	}

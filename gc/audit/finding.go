@@ -21,6 +21,8 @@ type Finding struct {
 	What     string
 	Why      string
 	Action   string
+	// Manifest is the YAML that Action says to apply, or "".
+	Manifest string
 
 	// AddressSpace is the address space of the object, "" for the default space.
 	AddressSpace string

@@ -66,6 +66,7 @@ const (
 	UnknownVirtualMachines Code = "UnknownVirtualMachines"
 	RetainedAddresses      Code = "RetainedAddresses"
 	UnknownKeepers         Code = "UnknownKeepers"
+	ForeignAddresses       Code = "ForeignAddresses"
 
 	ServiceWaits             Code = "ServiceWaits"
 	ServiceAddressConflict   Code = "ServiceAddressConflict"
@@ -336,6 +337,12 @@ var kinds = map[Code]advice{
 		severity: SeverityProblem,
 		why:      "the addresses of VMs are not checked; if the collector cannot read VMs either, a deleted VM keeps its addresses",
 		action:   "if a permission is missing, apply the manifests again. If KubeVirt was removed permanently, run \"allod-agent release --force\" for each IP of a VM (\"allod-agent show --addresses\" lists them)",
+		lasting:  true,
+	},
+	ForeignAddresses: {
+		severity: SeverityNotice,
+		why:      "no pod gets these IPs for an hour. After that, a pod can get one while its machine is off or asleep",
+		action:   `if the machines keep their IPs, apply the IPReservation that "allod-agent check" prints`,
 		lasting:  true,
 	},
 	RetainedAddresses: {

@@ -20,7 +20,7 @@ func (a *audit) reportLeakedAddresses(f Facts, suspects []gc.Leak) {
 	}
 	leaks := map[place]gc.Leak{}
 	for _, l := range suspects {
-		if l.Reason != gc.SiblingIsInUse {
+		if l.Reason != gc.SiblingIsInUse && l.Reason != gc.Expires {
 			leaks[place{l.Block, l.Addr}] = l
 		}
 	}

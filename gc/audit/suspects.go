@@ -28,7 +28,7 @@ func scanTwice(s snapshot.Snapshot, f gc.Facts) gc.Snapshot {
 	// The collector releases an address when two passes, a grace period apart, find its owner gone.
 	first := time.Unix(0, 0)
 	state.Scan(f, first)
-	_, second := state.Scan(f, first.Add(cfg.LeakGracePeriod+time.Hour)) // other grace periods are shorter than an hour
+	_, second := state.Scan(f, first.Add(cfg.LeakGracePeriod+time.Hour)) // other grace periods and lifetimes are at most an hour
 	return second
 }
 

@@ -63,7 +63,7 @@ func (b Block) OutsideRanges(p pool.Pool) (places []Place) {
 	}
 	for addr, slot := range b.All() {
 		owner := ipam.RulesOf(slot.Type).Owner
-		if slot.State != block.Allocated || owner == ipam.OwnerBlock {
+		if slot.State != block.Allocated || owner == ipam.OwnerBlock || slot.IsForeign() {
 			continue
 		}
 		if use, isKnown := useOf(owner); p.Spec.IsOutsideRanges(addr) || (isKnown && !p.Spec.AllowsAt(addr, use)) {

@@ -117,19 +117,20 @@ spec:
       variables.affinityBefore == variables.ownAffinity && variables.affinityAfter == '' ||
       variables.affinityAfter == variables.ownAffinity && (variables.affinityBefore == '' ||
         variables.affinityBefore.startsWith('host:') &&
-        variables.linesBefore.all(line, line.matches('^[0-9]+ cooling ') || line.contains(' type=windowsReserved')))
+        variables.linesBefore.all(line, line.matches('^[0-9]+ cooling ') || line.contains(' type=windowsReserved') || line.contains(' type=foreign ')))
     message: a node may not change the affinity of this block in this way
     reason: Forbidden
   # A node may change:
   # - free and cooling slots, and its own;
   # - addresses that follow a pod from node to node: those of VMs and their launchers, and sticky ones;
+  # - the records of machines that have answered a probe, which belong to no node;
   # - the ordinals that the last owner of a block had reserved;
   # - the order of any slot's fields, because the version 791aff3 writes the fields that it does not know last.
   - expression: >-
       !variables.writesBlock || variables.changes.all(slot,
         size(slot.was) == 0 || size(slot.was) > 1 && slot.was[1] == 'cooling' ||
         sets.intersects(variables.ownFields, slot.was) ||
-        'type=vm' in slot.was || 'type=sticky' in slot.was ||
+        'type=vm' in slot.was || 'type=sticky' in slot.was || 'type=foreign' in slot.was ||
         slot.was.exists(word, word.startsWith('pod=') && word.contains('/virt-launcher-')) ||
         'type=windowsReserved' in slot.was && variables.affinityAfter != variables.affinityBefore ||
         size(slot.was) == size(slot.now) && size(slot.was) > 3 && [1, 2, 3].all(i, slot.was[i] == slot.now[i]) &&

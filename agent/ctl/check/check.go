@@ -181,6 +181,9 @@ func writeReport(w io.Writer, r view.Report, program string) {
 		fmt.Fprintf(w, "  what  %s\n", plaintext.Line(p.What))
 		fmt.Fprintf(w, "  why   %s\n", p.Why)
 		fmt.Fprintf(w, "  do    %s\n\n", p.Action)
+		if p.Manifest != "" {
+			fmt.Fprintln(w, p.Manifest)
+		}
 	}
 	if r.Unknown != "" {
 		fmt.Fprintf(w, "Not checked: whether the owners of the IPs exist (%s)\n", plaintext.Line(r.Unknown))

@@ -32,8 +32,9 @@ var (
 	glyphInUse    = glyph{"█", "in use", output.Green}
 	glyphCooling  = glyph{"~", "cooling down", output.Yellow}
 	glyphReserved = glyph{"x", "reserved", output.Faint}
+	glyphStranger = glyph{"!", "another machine", output.Red}
 
-	legendOrder = []glyph{glyphFree, glyphEmpty, glyphLow, glyphMedium, glyphHigh, glyphFull, glyphInUse, glyphCooling, glyphReserved}
+	legendOrder = []glyph{glyphFree, glyphEmpty, glyphLow, glyphMedium, glyphHigh, glyphFull, glyphInUse, glyphCooling, glyphReserved, glyphStranger}
 )
 
 const (
@@ -165,6 +166,8 @@ func (p *Pool) glyphOf(cell netip.Prefix, use cellUse) glyph {
 		return glyphFree
 	case isAddress && use.allocated == 0:
 		return glyphCooling
+	case isAddress && slices.Contains(p.Strangers, cell.Addr()):
+		return glyphStranger
 	case isAddress:
 		return glyphInUse
 	case isAtMost(1):

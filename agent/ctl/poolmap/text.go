@@ -69,6 +69,11 @@ func (p *Pool) text(t output.Terminal, program string) string {
 	}
 	addItem("Namespaces", describeUsers(p.Namespaces, t.Width-labelWidth))
 	addItem("Nodes", describeUsers(p.Nodes, t.Width-labelWidth))
+	var strangers []string
+	for _, addr := range p.Strangers {
+		strangers = append(strangers, addr.String())
+	}
+	addItem("Strangers", output.Prefixed("Other machines use ", output.FirstFew(strangers)))
 	if p.isActive() {
 		addItem("Room", p.describeRoom())
 		addItem("Forecast", p.describeForecast())

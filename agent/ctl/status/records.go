@@ -76,7 +76,7 @@ func (f facts) addAuditFindings(p *Part) (problems int) {
 	var byCode groups[key, view.Problem]
 	for _, problem := range f.audit.value.Problems {
 		isOfInterest := problem.Severity == audit.SeverityProblem ||
-			slices.Contains([]audit.Code{audit.LeakedAddress, audit.MoveUnderWay, audit.PoolTerminating}, problem.Code)
+			slices.Contains([]audit.Code{audit.LeakedAddress, audit.MoveUnderWay, audit.PoolTerminating, audit.ForeignAddresses}, problem.Code)
 		if isOfInterest && f.partOfProblem(problem) == p.Name {
 			byCode.add(key{problem.Code, problem.Severity}, problem)
 		}

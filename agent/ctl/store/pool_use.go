@@ -66,6 +66,8 @@ func checkPoolUnused(p pool.Pool, blocks []block.Block, now time.Time, cooldown 
 // for a block that has neither and still is not empty, because its records are unreadable.
 func countUsed(blocks []block.Block, now time.Time, cooldown time.Duration) (allocated, cooling int, err error) {
 	for _, b := range blocks {
+		// The records of strangers are deleted with their block.
+		b, _ = b.ReleaseWhere(func(_ netip.Addr, s block.Slot) bool { return s.IsForeign() }, now.Add(-cooldown))
 		b, _ = b.Collect(now, cooldown)
 		counts := b.Counts()
 		allocated += counts.Allocated

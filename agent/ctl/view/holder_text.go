@@ -123,6 +123,8 @@ func (r HolderRow) describeState() string {
 		return "the ClusterIP of Service " + r.ClusterIPOf
 	case r.State == snapshot.StateAllocated && r.Sticky == StickyRetained:
 		return "retained for " + r.describeOwner()
+	case r.State == snapshot.StateAllocated && r.MAC != "":
+		return "used by a machine that Allod does not manage, with MAC " + r.MAC + ", seen from node " + r.SeenFrom
 	case r.State == snapshot.StateAllocated:
 		return "allocated to " + r.describeOwner()
 	case r.State == snapshot.StateCooling:
@@ -141,7 +143,7 @@ func (r HolderRow) describeOwner() string {
 	switch {
 	case r.UnknownOwner:
 		name = "an unknown owner"
-	case hasKind:
+	case hasKind, r.MAC != "":
 	case r.Pod != "":
 		name = "pod " + name
 	case r.ContainerID != "":

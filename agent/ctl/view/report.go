@@ -42,6 +42,8 @@ type Problem struct {
 	What     string         `json:"what"`
 	Why      string         `json:"why"`
 	Action   string         `json:"action"`
+	// Manifest is the YAML that Action says to apply.
+	Manifest string `json:"manifest,omitempty"`
 	// Allocation is the allocation of the address in the store. "release --from-report" releases
 	// exactly this allocation.
 	Allocation *AddressRow `json:"allocation,omitempty"`
@@ -89,7 +91,7 @@ func NewReport(s snapshot.Snapshot, found []audit.Finding) Report {
 func newProblem(s snapshot.Snapshot, f audit.Finding) Problem {
 	p := Problem{
 		Code: f.Code, Severity: f.Severity, Object: f.Object, What: f.What, Why: f.Why, Action: f.Action, Reason: string(f.Reason),
-		AddressSpace: f.AddressSpace,
+		AddressSpace: f.AddressSpace, Manifest: f.Manifest,
 	}
 	if f.Allocation != nil {
 		row := PlaceRow(s, *f.Allocation)

@@ -103,6 +103,9 @@ type AddressRow struct {
 	Service    string        `json:"service,omitempty"`
 	ServiceUID string        `json:"serviceUID,omitempty"`
 	SharingKey string        `json:"sharingKey,omitempty"`
+	// MAC is that of the machine that has answered a probe, and SeenFrom the node that has sent the probe.
+	MAC      string `json:"mac,omitempty"`
+	SeenFrom string `json:"seenFrom,omitempty"`
 	// Members are the Services of the sharing group that show the address.
 	Members  []string `json:"members,omitempty"`
 	Pool     string   `json:"pool,omitempty"`
@@ -252,7 +255,7 @@ func NewAddressRow(s snapshot.Snapshot, b snapshot.Block, addr netip.Addr, slot 
 		VMUID: slot.Active.VMUID, Alternate: newAlternateRow(slot.Alternate),
 		Keeper: string(slot.Keeper()), Retention: string(slot.Active.Retention),
 		Service: slot.Active.Service, ServiceUID: slot.Active.ServiceUID, SharingKey: slot.Active.SharingKey,
-		AddressSpace: s.AddressSpace, Range: nameRangeOf(p, addr),
+		AddressSpace: s.AddressSpace, Range: nameRangeOf(p, addr), MAC: slot.Active.MAC, SeenFrom: slot.Active.SeenFrom,
 	}
 	if slot.Seq != 0 {
 		r.Sequence = strconv.FormatUint(slot.Seq, 10)
@@ -270,6 +273,8 @@ func (r AddressRow) OwnerName() string {
 	switch {
 	case r.UnknownOwner:
 		return "?"
+	case r.MAC != "":
+		return "machine " + r.MAC
 	case r.VM != "":
 		return "VM " + r.Namespace + "/" + r.VM
 	case r.SharingKey != "":

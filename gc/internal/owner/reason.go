@@ -19,6 +19,7 @@ const (
 	NodeSilent       Reason = "NodeSilent"     // the owner is deleted, but may still run, because its node is not Ready
 	CollectionOff    Reason = "CollectionOff"  // the owner is gone, and leakGracePeriod is 0
 	Retained         Reason = "Retained"       // no pod has the address, and its keeper keeps it for the next one
+	Expires          Reason = "Expires"        // the owner cannot be looked up, and the record has a fixed lifetime; also comes with a Leaked
 	SiblingIsInUse   Reason = "SiblingIsInUse" // another address of the same handle is kept (INV-9); comes with a Candidate
 	OwnerGone        Reason = "OwnerGone"
 	OwnerHasAnother  Reason = "OwnerHasAnother"  // the owner has a newer address for the same interface

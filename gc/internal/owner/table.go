@@ -28,6 +28,7 @@ var Table = []Row{
 	{block.VXLANV6Tunnel, &tunnel},
 	{block.WireguardTunnel, &tunnel},
 	{block.WireguardV6, &tunnel},
+	{block.Foreign, &stranger},
 	{block.WindowsReserved, &hostReservation},
 }
 
@@ -54,6 +55,9 @@ type Kind struct {
 	GraceIfOff time.Duration
 	// NoGrace says that an address is leaked as soon as its owner is gone.
 	NoGrace bool
+	// Lifetime is set for a kind whose owners cannot be looked up. Their allocations are released at this age,
+	// whatever the settings and the nodes are, and do not count as leaks.
+	Lifetime time.Duration
 
 	// Explain returns the kind's own words for a reason, or "" if the usual words fit. The text can have the
 	// placeholders OWNER, GRACE, KEEPER and ADDRESS.

@@ -41,6 +41,7 @@ var _ = It("an administrator deletes a block with allocated addresses only after
 	for slots, outcome := range map[string]OmegaMatcher{
 		`null`: Succeed(),
 		`["5 cooling - 7 type=workload released=2026-12-01T10:03:11Z", "6 allocated windows 8 type=windowsReserved"]`: Succeed(),
+		`["5 allocated foreign.a 8 type=foreign mac=02:00:00:00:00:01"]`:                                              Succeed(),
 		`["5 haunted"]`: refused,
 	} {
 		patch(`{"spec":{"slots":` + slots + `}}`)

@@ -65,6 +65,7 @@ const (
 	free     = ""
 	service  = "5 allocated lb-1 7 type=loadBalancer svc=web svcuid=s1"
 	reserved = "5 allocated windows 7 type=windowsReserved node=" + other
+	stranger = "5 allocated foreign.a 8 type=foreign net=pods mac=02:00:00:00:00:01 seenfrom=" + other
 	unread   = "5 what is this"
 	// neighbour is in every block of the table of slots, and never changes.
 	neighbour = "6 allocated pods.c2 8 type=workload net=pods pod=shop/db node=" + third
@@ -95,6 +96,8 @@ var _ = Describe("A node's token", func() {
 			Expect(tryUpdate(ctx, asMyNode, stored, blockOf(owner, lines(now+"\n"+neighbour)...))).To(outcome)
 		},
 		Entry("borrows a free slot", free, pod(me), allowed),
+		Entry("gives its slot to a machine that has answered a probe", pod(me), stranger, allowed),
+		Entry("takes the slot of such a machine, to probe again", stranger, pod(me), allowed),
 		Entry("releases its own slot", pod(me), cooling(me), allowed),
 		Entry("collects another node's cooled slot", cooling(other), free, allowed),
 		Entry("collects and takes a cooled slot with one write", cooling(other), pod(me), allowed),
@@ -113,6 +116,7 @@ var _ = Describe("A node's token", func() {
 		Entry("keeps a line that it cannot read", unread+"\n"+unread, unread+"\n"+unread+"\n7"+pod(me)[1:], allowed),
 
 		Entry("releases no slot of another node", pod(other), cooling(other), notItsOwn),
+		Entry("gives no slot of another node to a stranger", pod(other), stranger, notItsOwn),
 		Entry("drops no slot of another node", pod(other), free, notItsOwn),
 		Entry("takes no slot of another node", pod(other), pod(me), notItsOwn),
 		Entry("does not join the slot of another node", pod(other), pod(other)+" alt-node="+me, notItsOwn),
@@ -147,6 +151,7 @@ var _ = Describe("A node's token", func() {
 			stored := store(ctx, blockOf(from, lines(was)...))
 			Expect(tryUpdate(ctx, asMyNode, stored, blockOf(to, lines(now)...))).To(outcome)
 		},
+		Entry("of another node, with only a stranger", other, stranger, me, free, true),
 		Entry("without an owner, even if others use it", "", pod(other), me, pod(other), true),
 		Entry("of another node, if it is empty", other, free, me, free, true),
 		Entry("of another node, if its last slot has cooled", other, cooling(other), me, free, true),

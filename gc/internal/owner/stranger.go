@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package owner
+
+import (
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+)
+
+// stranger is a machine that has answered a probe for an address. Only another probe can tell whether it is still
+// there, so its record expires, and the address is probed again when its turn comes.
+var stranger = Kind{
+	Noun:      ipam.OwnerStranger,
+	IsNamedBy: block.Slot.IsForeign,
+	Lifetime:  ipam.StrangerLifetime,
+	Advice: Advice{
+		Stays:      "The IPs of machines that have answered a probe stay recorded for an hour",
+		NewAddress: `to forget such a machine now, run "allod-agent release --force ADDRESS"`,
+	},
+}

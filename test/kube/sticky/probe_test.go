@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package sticky
+
+import (
+	"net/netip"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/kube/lab"
+)
+
+var _ = It("ipam.probe replaces a new address that is in use, and keeps a retained one", func(ctx SpecContext) {
+	const mac = "02:00:00:00:41:01"
+	a, b := c.Nodes[0], c.Nodes[1]
+	c.apply(ctx, lab.Pool("probed", "10.142.0.0/28", "blockSize: 28, assignmentMode: Manual"))
+	probed := onSegment("probed", macvlan.Main)
+	probed.IPAM["probe"] = true
+	machine := must(c.NewNetns("printer"))
+	must(c.Plug(ctx, machine, fixture.NIC{Name: "eth0", Subnet: fixture.SecondSubnet}))
+	must(machine.Run(ctx, "ip link set eth0 address "+mac+"; ip address add 10.142.0.1/28 dev eth0; ip address add 10.142.0.3/28 dev eth0"))
+	createClaim(ctx, "probed", "probed")
+	claimant := func(name string, n *lab.Node) *lab.Pod {
+		networks := `[{"name": "probed", "namespace": "infra", "interface": "net1", "ipam-claim-reference": "probed"}]`
+		return sandbox(ctx, n, plainPod(ctx, name, n, map[string]string{"k8s.v1.cni.cncf.io/networks": networks}), probed, "net1")
+	}
+
+	By("asking the agent")
+	first := claimant("probe-first", a)
+	Expect(first.Add(ctx)).To(Succeed())
+	Expect(first.IPs).To(ConsistOf(netip.MustParseAddr("10.142.0.2")))
+	_, metrics, err := a.Agent.Get(ctx, "/metrics")
+	Expect(metrics, err).To(ContainSubstring("ipam_foreign_addresses_total 1\n"))
+
+	By("borrowing in direct mode")
+	b.Agent.Kill()
+	direct := sandbox(ctx, b, plainPod(ctx, "probe-direct", b, nil), probed, "net1")
+	Expect(direct.Add(ctx)).To(Succeed())
+	Expect(direct.IPs).To(ConsistOf(netip.MustParseAddr("10.142.0.4")))
+	c.startAgent(ctx, b)
+	Expect(c.run(ctx, "who-has", "10.142.0.3")).To(containing(mac, "node-b"))
+	Expect(c.run(ctx, "check")).To(containing("0 problems", "ForeignAddresses", "10.142.0.3/32"))
+	c.passesUntil(ctx, func(g Gomega) {
+		events := must(c.Core.CoreV1().Events(metav1.NamespaceDefault).List(ctx, metav1.ListOptions{FieldSelector: "reason=ForeignAddresses"}))
+		g.Expect(events.Items).To(ContainElement(HaveField("Message", ContainSubstring("10.142.0.3 (MAC "+mac))))
+	})
+
+	By("finding the retained address in use")
+	Expect(first.Delete(ctx)).To(Succeed())
+	must(machine.Run(ctx, "ip address add 10.142.0.2/28 dev eth0"))
+	second := claimant("probe-second", a)
+	Expect(second.TryAdd(ctx)).To(MatchError(containing("10.142.0.2", mac, "stays reserved")))
+	must(machine.Run(ctx, "ip address flush dev eth0"))
+	Expect(second.Add(ctx)).To(Succeed())
+	Expect(second.IPs).To(Equal(first.IPs))
+
+	Expect(second.Delete(ctx)).To(Succeed())
+	Expect(direct.Delete(ctx)).To(Succeed())
+	deleteClaim(ctx, "probed")
+	must(c.Operator.Must(ctx, "", "release", "10.142.0.1", "10.142.0.3"))
+	c.awaitEmpty(ctx)
+})
