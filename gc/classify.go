@@ -120,14 +120,15 @@ func Classify(t block.Type, node, ownerIs Presence, p Policy, gone time.Duration
 	}
 
 	isMachineOff := reason == NodeOutOfService || reason == NodeGone
+	grace := p.GraceOf(t)
 	switch {
 	case kind.OutlivesPod(): // the owner may come back on another node, so its grace period always holds
 	case isMachineOff, kind.NoGrace:
-		p.Grace = 0 // for these kinds GraceOf then returns 0, so the address is leaked at once
-	case p.Grace <= 0:
+		grace = 0
+	case grace <= 0:
 		return Kept, CollectionOff
 	}
-	if gone < p.GraceOf(t) {
+	if gone < grace {
 		return Candidate, reason
 	}
 	return Leaked, reason

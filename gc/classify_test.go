@@ -47,6 +47,12 @@ func TestClassify(t *testing.T) {
 		{"a static pod whose node may be there", block.Workload, Unknown, NodeBound, grace, time.Hour, Kept, StaticPod},
 		{"a static pod whose node is gone", block.Workload, Absent, NodeBound, grace, 0, Leaked, NodeGone},
 
+		{"a device of a pod that is gone", block.DRA, Present, Absent, Policy{Grace: time.Second}, time.Second, Leaked, OwnerGone},
+		{"a device while collection is off", block.DRA, Present, Absent, Policy{}, 4 * time.Minute, Candidate, OwnerGone},
+		{"the same for long enough", block.DRA, Present, Absent, Policy{}, 5 * time.Minute, Leaked, OwnerGone},
+		{"a device on a silent node", block.DRA, Silent, Absent, Policy{}, time.Hour, Kept, NodeSilent},
+		{"a device on a node that is out of service", block.DRA, OutOfService, Absent, Policy{}, 0, Leaked, NodeOutOfService},
+
 		{"a VM moves", block.VM, Present, Absent, Policy{Grace: time.Minute}, 4 * time.Minute, Candidate, OwnerGone},
 		{"a VM is gone", block.VM, Present, Absent, Policy{Grace: time.Minute}, 5 * time.Minute, Leaked, OwnerGone},
 		{"a VM is gone, with a longer grace period", block.VM, Present, Absent, grace, 5 * time.Minute, Candidate, OwnerGone},

@@ -10,6 +10,7 @@ import (
 
 	"go4.org/netipx"
 
+	"github.com/allod/allod/gc/internal/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -143,10 +144,10 @@ func (s *State) findUnrecorded(reported iter.Seq[ipam.Booking], wanted func(neti
 			continue
 		}
 		holder := record.holder(booking.Addr)
-		if !booking.Type.EndsWithSandbox() || holder.PodUID == booking.Owner.PodUID {
+		if !owner.EndsWithPod(booking.Type) || holder.PodUID == booking.Owner.PodUID {
 			continue
 		}
-		hasHolderEnded := holder.Type.EndsWithSandbox() && f.Owners(holder)[0] == Absent && f.Node(holder.Node) != Silent
+		hasHolderEnded := owner.EndsWithPod(holder.Type) && f.Owners(holder)[0] == Absent && f.Node(holder.Node) != Silent
 		if hasHolderEnded {
 			booking.Replaces = record.seq
 			missing = append(missing, booking)

@@ -24,12 +24,13 @@ type AssignRequest struct {
 	// for example block.Affinity{Type: block.VirtualAffinity, Name: "load-balancer"}, needs no host. It has
 	// no block limit, and strictAffinity and autoAllocateBlocks do not apply to it.
 	Home block.Affinity
+	// Accept, unless nil, judges the addresses. With its error the request fails, and releases those that it took.
+	Accept func(Assigned) error
 
-	inUse          bool                 // see AssignIPRequest.InUse
-	releaseSurplus bool                 // set by Attach
-	accept         func(Assigned) error // set by Attach; may be nil
-	sticky         *Sticky              // set by Attach for a sticky pod
-	willProbe      func(netip.Addr)     // see AttachRequest.WillProbe
+	inUse          bool             // see AssignIPRequest.InUse
+	releaseSurplus bool             // set by Attach
+	sticky         *Sticky          // set by Attach for a sticky pod
+	willProbe      func(netip.Addr) // see AttachRequest.WillProbe
 }
 
 // AssignResult are the addresses of one owner.
@@ -158,8 +159,8 @@ func (a *assigner) serveRequest(ctx context.Context) ([]Release, error) {
 	if err := a.checkNoRivalClaim(ctx); err != nil {
 		return nil, err
 	}
-	if a.req.accept != nil {
-		if err := a.req.accept(a.result()); err != nil {
+	if a.req.Accept != nil {
+		if err := a.req.Accept(a.result()); err != nil {
 			return nil, err
 		}
 	}

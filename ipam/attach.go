@@ -50,7 +50,7 @@ func (c *Client) Attach(ctx context.Context, r AttachRequest) (Assigned, error) 
 	}
 	got, err := c.Assign(ctx, AssignRequest{
 		AutoAssignRequest: r.AutoAssignRequest, Addrs: r.Addrs, releaseSurplus: true, sticky: r.Sticky, willProbe: r.WillProbe,
-		accept: func(got Assigned) error {
+		Accept: func(got Assigned) error {
 			if r.Accept != nil {
 				if err := r.Accept(got); err != nil {
 					return err

@@ -64,6 +64,8 @@ var allocationTypes = []struct {
 	{block.Workload, TypeRules{Owner: OwnerPod, handle: func(o block.Owner) block.HandleID { return SandboxHandle(o.Network, o.ContainerID) }}},
 	// After its pod the address belongs to the pod's keeper.
 	{block.Sticky, TypeRules{Owner: OwnerPod, handle: block.Owner.StickyHandle}},
+	// The node agent forms the handle from the UIDs of the ResourceClaim and the pod.
+	{block.DRA, TypeRules{Owner: OwnerPod}},
 	// While a VM restarts or migrates, it can be without a pod.
 	{block.VM, TypeRules{Owner: OwnerVM, MinGrace: 5 * time.Minute, anywhere: true}},
 	{block.LoadBalancer, TypeRules{Owner: OwnerService, anywhere: true, handle: ServiceHandle}},

@@ -6,6 +6,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/internal/dra"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -43,6 +44,7 @@ func requiredAccess(o config.GC) []kube.Access {
 		optional(kubefacts.StatefulSetResource, "get", "list", "watch"),
 		optional(kubefacts.ClaimResource, "get", "list", "watch"),
 		optional(kubefacts.ClaimResource.GroupVersion().WithResource("ipamclaims/status"), "update"),
+		optional(dra.ClaimResource, "list"),
 		optional(v1alpha1.Resource(v1alpha1.KindBlock), "create"),
 		optional(schema.GroupVersionResource{Resource: "services"}, "list", "watch"),
 		optional(schema.GroupVersionResource{Resource: "services/status"}, "patch"),

@@ -49,6 +49,7 @@ type Node struct {
 	PodUID           string // of the agent's own pod; "": the agent does not run in a pod
 	Kubeconfig       string // "": the cluster in which the agent's pod runs
 	Socket           string
+	DRANETSocket     string // "": DRANET is not served
 	LockFile         string
 	StateDir         string
 	CRISocket        string // a path; Off; "": the usual paths
@@ -69,6 +70,7 @@ func (n *Node) settings() []setting {
 		{"pod-uid", "", field[string]{&n.PodUID, parseString}, "UID of the agent's own pod, used to identify the node's container runtime; default: use any running pod with an IP address from Allod"},
 		{"kubeconfig", "", field[string]{&n.Kubeconfig, parseInputPath}, "kubeconfig for the API server; default: the service account of the agent's pod"},
 		{"socket", plugin.DefaultSocket, field[string]{&n.Socket, parseAbsolutePath}, "Unix socket on which the agent serves the CNI plugin"},
+		{"dranet-socket", "", field[string]{&n.DRANETSocket, parseOptionalPath}, "Unix socket on which the agent serves the profile webhook of DRANET; default: none"},
 		{"lock-file", plugin.DefaultLockFile, field[string]{&n.LockFile, parseAbsolutePath}, "lock file that the agent shares with direct mode"},
 		{"state-dir", plugin.DefaultStateDir, field[string]{&n.StateDir, parseAbsolutePath}, "directory for queued releases, the IP address history and the WireGuard key; it must survive a reboot"},
 		{"cri-socket", "", field[string]{&n.CRISocket, parseCRISocket}, "socket of the container runtime, or " + Off + "; default: the socket of containerd, CRI-O or k3s that runs this node's pods"},
@@ -104,6 +106,9 @@ func (n *Node) Validate() error {
 	}
 	if n.LockFile == n.Socket+".lock" {
 		errs = append(errs, n.sources.wrapError("lock-file", errors.New("the socket already uses this lock file; choose another path")))
+	}
+	if n.DRANETSocket != "" && (n.DRANETSocket == n.Socket || n.DRANETSocket+".lock" == n.LockFile) {
+		errs = append(errs, n.sources.wrapError("dranet-socket", errors.New("the CNI plugin's socket or lock file has this path; choose another one")))
 	}
 	return errors.Join(errs...)
 }

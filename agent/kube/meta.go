@@ -82,10 +82,12 @@ type PodState struct {
 	Meta
 	IPs []netip.Addr // from its status
 	// Secondary are the addresses of its other interfaces, from Multus. The pod's author can forge them.
-	Secondary   []kubefacts.ReportedAddress
-	HostNetwork bool // the pod uses the node's addresses and has none of its own
-	Terminal    bool // phase Succeeded or Failed: no container starts again
-	Deleting    bool // being deleted; its containers may still run
+	Secondary []kubefacts.ReportedAddress
+	// ResourceClaims are the names of its claims for devices, in its namespace.
+	ResourceClaims []string
+	HostNetwork    bool // the pod uses the node's addresses and has none of its own
+	Terminal       bool // phase Succeeded or Failed: no container starts again
+	Deleting       bool // being deleted; its containers may still run
 }
 
 func podStateOf(p *corev1.Pod) PodState {
@@ -96,6 +98,7 @@ func podStateOf(p *corev1.Pod) PodState {
 		Deleting:    p.DeletionTimestamp != nil,
 	}
 	s.Node = p.Spec.NodeName
+	s.ResourceClaims = listResourceClaims(p)
 	for _, ip := range p.Status.PodIPs {
 		if a, err := netip.ParseAddr(ip.IP); err == nil { // an invalid address can only come from the runtime, and is left out
 			s.IPs = append(s.IPs, a)
@@ -108,4 +111,22 @@ func podStateOf(p *corev1.Pod) PodState {
 		}
 	}
 	return s
+}
+
+// listResourceClaims returns the claims that a pod names, and those that Kubernetes has made for it.
+func listResourceClaims(p *corev1.Pod) (names []string) {
+	for _, c := range p.Spec.ResourceClaims {
+		if c.ResourceClaimName != nil {
+			names = append(names, *c.ResourceClaimName)
+		}
+	}
+	for _, c := range p.Status.ResourceClaimStatuses {
+		if c.ResourceClaimName != nil {
+			names = append(names, *c.ResourceClaimName)
+		}
+	}
+	if c := p.Status.ExtendedResourceClaimStatus; c != nil {
+		names = append(names, c.ResourceClaimName)
+	}
+	return names
 }

@@ -5,6 +5,7 @@ package kube
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strconv"
 
@@ -122,9 +123,17 @@ func (r *Reader) WholeNode(ctx context.Context, name string) (*corev1.Node, erro
 func (r *Reader) metaOrError(m *metav1.PartialObjectMetadata, resource, what string, err error) (Meta, error) {
 	switch {
 	case apierrors.IsNotFound(err) && !apierrors.IsUnexpectedServerError(err):
-		return Meta{}, fmt.Errorf("the API server %s has no %s", r.server, what)
+		return Meta{}, notFoundError{fmt.Errorf("the API server %s has no %s", r.server, what)}
 	case err != nil:
 		return Meta{}, fmt.Errorf("read %s: %w", what, kubewatch.Advised(err, "the verb get on "+resource))
 	}
 	return metaOf(m), nil
+}
+
+type notFoundError struct{ error }
+
+// IsMissing reports whether err says that a pod, a namespace or a node does not exist.
+func IsMissing(err error) bool {
+	_, ok := errors.AsType[notFoundError](err)
+	return ok
 }

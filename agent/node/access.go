@@ -5,6 +5,7 @@
 package node
 
 import (
+	"github.com/allod/allod/agent/internal/dra"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -32,6 +33,8 @@ var agentAccess = []kube.Access{
 	// Only pods that name an IPAMClaim need the next two.
 	{Group: kubefacts.ClaimResource.Group, Resource: kubefacts.ClaimResource.Resource, Verbs: []string{"get"}, Optional: true},
 	{Group: kubefacts.ClaimResource.Group, Resource: kubefacts.ClaimResource.Resource + "/status", Verbs: []string{"update"}, Optional: true},
+	// Only the devices of DRANET need the next one.
+	{Group: dra.ClaimResource.Group, Resource: dra.ClaimResource.Resource, Verbs: []string{"get", "list"}, Optional: true},
 	// Only "status" and "explain" need the report.
 	{Group: v1alpha1.Group, Resource: v1alpha1.Resource(v1alpha1.KindNodeReport).Resource, Verbs: []string{"get", "create", "update"}, Optional: true},
 	// Only the network between nodes needs the rest.

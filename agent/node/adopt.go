@@ -60,6 +60,8 @@ type adopter struct {
 	network    func() string // name of the network whose addresses the kubelet reports; "": they are not Allod's
 	pods       func() []kube.PodState
 	tunnels    func(context.Context) ([]use, error)
+	// devices, unless nil, returns the addresses that the ResourceClaims of these pods report.
+	devices func(context.Context, []kube.PodState) ([]use, error)
 	// listPools returns all pools, read from the store.
 	listPools func(context.Context) ([]pool.Pool, error)
 	// readOtherSpaces returns the pools and this node's records in the other address spaces.
@@ -87,6 +89,7 @@ type adopter struct {
 	conflicting []use // addresses that belonged to another owner at the last comparison
 	// contested are the uses without a record at the last comparison, if another address space has their address too.
 	contested []use
+	claimed   []use // the result of devices at the last comparison
 }
 
 // noteLoss notes allocations that the store has lost, shuts the gate, and starts a comparison.
@@ -112,11 +115,16 @@ func (a *adopter) requestComparisonLocked() {
 	a.requested.Notify()
 }
 
-// listAddressesIn returns the addresses of the range that a pod or a lost allocation has.
+// listAddressesIn returns the addresses of the range that a pod, its device or a lost allocation has.
 func (a *adopter) listAddressesIn(cidr netip.Prefix) []netip.Addr {
 	addrs := listAllReported(a.pods())
 	for _, h := range a.listLost() {
 		addrs = append(addrs, h.Addr)
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for _, u := range a.claimed {
+		addrs = append(addrs, u.addr)
 	}
 	return slices.DeleteFunc(addrs, func(addr netip.Addr) bool { return !cidr.Contains(addr) })
 }
@@ -236,8 +244,11 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 	}
 	allLost := slices.Concat(remembered, lost)
 	network := a.network()
-	uses := append(listUses(pods, sandboxes, allLost, network), tunnels...)
-	uses = dropRecorded(uses, held)
+	uses, err := a.addDeviceUses(ctx, listUses(pods, sandboxes, allLost, network), pods, sandboxes)
+	if err != nil {
+		return s, err
+	}
+	uses = dropRecorded(append(uses, tunnels...), held)
 	a.setContested(elsewhere.listContested(pods, sandboxes, network, held))
 	s.numLost = len(lost)
 	// A lost allocation is remembered only while its address is in use and unrecorded.
@@ -320,7 +331,7 @@ func (a *adopter) recordAll(ctx context.Context, s survey) error {
 	defer a.mu.Unlock()
 	a.lost = a.lost[s.numLost:] // later losses wait for the next comparison
 	a.remembered = slices.DeleteFunc(s.remembered, func(h ipam.Holding) bool {
-		return results[useOf(h)] == obs.Adopted || a.hadDel(h.Active)
+		return results[useOf(h)] == obs.Adopted || a.hasEndedWithDel(useOf(h))
 	})
 	a.conflicting = nil
 	for u, result := range results {
@@ -378,7 +389,7 @@ func (a *adopter) adoptAddress(ctx context.Context, u use) (result obs.Adoption,
 			return "", err
 		}
 	}
-	if a.hadDel(u.owner) {
+	if a.hasEndedWithDel(u) {
 		return "", nil
 	}
 	err = a.writeRecord(ctx, u)
@@ -409,6 +420,9 @@ func (a *adopter) adoptAddress(ctx context.Context, u use) (result obs.Adoption,
 	return result, nil
 }
 
+// hasEndedWithDel reports whether a DEL has ended the use. A device keeps its address from sandbox to sandbox.
+func (a *adopter) hasEndedWithDel(u use) bool { return !u.isOfDevice() && a.hadDel(u.owner) }
+
 // writeRecord writes an address in use into the store. If the address of a pod is allocated already, it tries to
 // correct that record instead.
 //
@@ -416,9 +430,9 @@ func (a *adopter) adoptAddress(ctx context.Context, u use) (result obs.Adoption,
 // nothing from a later pod with the same name. runStickyUpdates makes it sticky again.
 func (a *adopter) writeRecord(ctx context.Context, u use) error {
 	u.owner.Node = a.node.Name
-	handle, owner := ordinaryRecord(u.owner)
+	kind, handle, owner := u.describeRecord()
 	r := ipam.AutoAssignRequest{
-		Handle: handle, Type: block.Workload, Owner: owner, Host: a.node,
+		Handle: handle, Type: kind, Owner: owner, Host: a.node,
 		Namespace: pool.Namespace{Name: owner.Namespace}, Use: pool.UseWorkload,
 	}
 	if u.tunnel != "" {

@@ -20,8 +20,10 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/internal/dra"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/netpol"
+	"github.com/allod/allod/agent/node/dranet"
 	"github.com/allod/allod/agent/node/network"
 	"github.com/allod/allod/agent/node/probe"
 	"github.com/allod/allod/agent/node/report"
@@ -67,6 +69,7 @@ type Agent struct {
 	facts   *kube.Facts
 	queue   *delqueue.Queue
 	backend *backend
+	devices *deviceBackend // nil: DRANET is not served
 	network *network.Network
 	monitor *vms.Monitor
 	sweeper *sweep.Sweeper // nil: no runtime is asked
@@ -101,6 +104,10 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 		spaces: a.spaces, lock: direct.HostLock{Path: o.LockFile}, invalidateCache: a.spaces.invalidate,
 		queue: a.queue, metrics: a.metrics, log: log,
 	}
+	if o.DRANETSocket != "" {
+		a.devices = &deviceBackend{backend: a.backend, facts: a.facts, queue: delqueue.New(dra.QueueDir(o.StateDir), o.Name, log)}
+		a.devices.queue.Refusal = kube.Refusal
+	}
 	if err := errors.Join(a.buildSweeper(), a.buildVMMonitor()); err != nil {
 		return nil, err
 	}
@@ -128,10 +135,25 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 	a.metrics.WatchMemory(defaultSpace.cache.ReadAt)
 	a.metrics.WatchConflicts(a.spaces.countConflicts)
 	a.metrics.WatchDelQueue(func() (obs.DelQueue, error) {
-		s, err := a.queue.Stats()
-		return obs.DelQueue{Length: s.Queued, Oldest: s.Oldest, DeadLetters: s.Dead}, err
+		var sum obs.DelQueue
+		for _, q := range a.listQueues() {
+			s, err := q.Stats()
+			if err != nil {
+				return sum, err
+			}
+			sum = obs.DelQueue{Length: sum.Length + s.Queued, Oldest: max(sum.Oldest, s.Oldest), DeadLetters: sum.DeadLetters + s.Dead}
+		}
+		return sum, nil
 	})
 	return a, nil
+}
+
+// listQueues returns the queues of the releases that wait for the store.
+func (a *Agent) listQueues() []*delqueue.Queue {
+	if a.devices == nil {
+		return []*delqueue.Queue{a.queue}
+	}
+	return []*delqueue.Queue{a.queue, a.devices.queue}
 }
 
 // configureClient sets a.cfg and a.rights: it reads the configuration of the API server, and wraps its transport
@@ -180,7 +202,11 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 		s.log = a.log.With("addressSpace", name)
 	}
 	cacheOptions.Log = s.log
-	guard := s.watchStore(store, a.facts.Live().PodsOfSmallCluster, cacheOptions)
+	listPods := podLister(a.facts.Live().PodsOfSmallCluster)
+	if a.devices != nil {
+		listPods = a.withDeviceAddresses(name, listPods)
+	}
+	guard := s.watchStore(store, listPods, cacheOptions)
 	s.others.listElsewhere = a.spaces.listRecordsOutside(name)
 	s.lib = ipam.New(s.cache.Store(), ipam.Options{
 		Clock: a.store, Log: s.log, CleanupTimeout: cleanupTimeout, Retried: a.metrics.Retried, Guard: guard, Changed: a.history.ChangedIn(name),
@@ -204,6 +230,11 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 		waitSynced: func(ctx context.Context) error { return a.waitSynced(ctx, s) },
 		gate:       s.ready, pools: s.pools, compared: s.compared, log: s.log, requested: wake.New(),
 		report: func(r obs.Adoption) { a.metrics.Adopt(r, 1) },
+	}
+	if a.devices != nil {
+		s.adopter.devices = func(ctx context.Context, pods []kube.PodState) ([]use, error) {
+			return a.listDeviceUses(ctx, name, pods)
+		}
 	}
 	if name == "" { // The host's addresses, tunnels and routes belong to the default space.
 		guard.WasUsed = func(cidr netip.Prefix) bool { return s.pools.hasVanished(cidr) || a.network.HasPeerAddressIn(cidr) }
@@ -327,6 +358,13 @@ func (a *Agent) Run(ctx context.Context) error {
 		return fmt.Errorf("http-address: %w", err)
 	}
 	defer web.Close()
+	var webhook net.Listener
+	if a.devices != nil {
+		if webhook, err = agentapi.Listen(a.settings.DRANETSocket); err != nil {
+			return fmt.Errorf("dranet-socket: %w", err)
+		}
+		defer webhook.Close()
+	}
 	defer a.hostAddrs.Close()
 	defer a.startJournal()()
 	g, ctx := errgroup.WithContext(ctx)
@@ -346,6 +384,10 @@ func (a *Agent) Run(ctx context.Context) error {
 	}
 	if a.sweeper != nil {
 		g.Go(func() error { return a.sweeper.Run(journal.WithCause(ctx, journal.BySweep)) })
+	}
+	if a.devices != nil {
+		g.Go(func() error { return agentapi.ServeHandler(ctx, webhook, dranet.NewHandler(a.devices), a.log) })
+		g.Go(func() error { return a.devices.queue.Run(ctx, a.devices.replayQueued) })
 	}
 	if a.token != nil {
 		g.Go(func() error { return a.token.Run(ctx) })
@@ -367,7 +409,7 @@ func (a *Agent) newHTTPServer() obs.Server {
 		{Name: "api-server", Warns: true, Run: a.reachAPIServer},
 		{Name: "pools", Warns: true, Run: a.checkPools},
 		{Name: "network", Warns: true, Run: a.network.Check},
-		{Name: "del-queue", Warns: true, Run: func(context.Context) error { return checkDelQueue(a.queue) }},
+		{Name: "del-queue", Warns: true, Run: func(context.Context) error { return checkDelQueue(a.listQueues()...) }},
 	}}
 }
 
@@ -386,14 +428,16 @@ func (a *Agent) checkPools(ctx context.Context) error {
 	})
 }
 
-// checkDelQueue returns an error if the queue cannot be read or written, or has given up a release.
-func checkDelQueue(q *delqueue.Queue) error {
-	s, err := q.Stats()
-	if err := errors.Join(err, q.Writable()); err != nil {
-		return err
-	}
-	if s.Dead > 0 {
-		return fmt.Errorf("%d releases have failed permanently: their IP addresses stay allocated; the agent's log has the cause", s.Dead)
+// checkDelQueue returns an error if a queue cannot be read or written, or has given up a release.
+func checkDelQueue(queues ...*delqueue.Queue) error {
+	for _, q := range queues {
+		s, err := q.Stats()
+		if err := errors.Join(err, q.Writable()); err != nil {
+			return err
+		}
+		if s.Dead > 0 {
+			return fmt.Errorf("%d releases have failed permanently: their IP addresses stay allocated; the agent's log has the cause", s.Dead)
+		}
 	}
 	return nil
 }

@@ -24,8 +24,8 @@ func (a *adopter) correctRecord(ctx context.Context, u use) (ok bool, err error)
 	if u.isRecordedIn(record) {
 		return true, nil
 	}
-	handle, owner := ordinaryRecord(u.owner)
-	update := block.OwnerUpdate{Type: new(block.Workload), Handle: &handle, Active: &owner, Alternate: &block.Owner{}}
+	kind, handle, owner := u.describeRecord()
+	update := block.OwnerUpdate{Type: &kind, Handle: &handle, Active: &owner, Alternate: &block.Owner{}}
 	if !u.isUsedBy(record.Active) {
 		if outdated, err := a.isOutdated(ctx, record); err != nil || !outdated {
 			return false, err
@@ -45,7 +45,8 @@ func (a *adopter) correctRecord(ctx context.Context, u use) (ok bool, err error)
 // isOutdated reports whether all pods of a record have ended, and this node may change the record. The
 // collector corrects the ordinary addresses of other nodes.
 func (a *adopter) isOutdated(ctx context.Context, record ipam.Holding) (bool, error) {
-	isOwn := record.Type.EndsWithSandbox() && record.Active.Node == a.node.Name
+	endsWithPod := record.Type.EndsWithSandbox() || useOf(record).isOfDevice()
+	isOwn := endsWithPod && record.Active.Node == a.node.Name
 	if record.Unknown() || (!isOwn && !record.Outlives()) {
 		return false, nil
 	}

@@ -6,6 +6,7 @@ package node
 
 import (
 	"context"
+	"fmt"
 	"iter"
 	"maps"
 	"os"
@@ -91,6 +92,19 @@ func (t *allPools) listOutside(space string) (pools []pool.Pool, isKnown bool) {
 		}
 	}
 	return pools, t.pools != nil
+}
+
+// listAllPools returns the pools of all address spaces.
+func (all *spaces) listAllPools(ctx context.Context, q datastore.Query) ([]pool.Pool, error) {
+	entries, err := all.pools.listWatched(ctx, q)
+	if err != nil {
+		return nil, fmt.Errorf("list IP pools: %w", err)
+	}
+	var pools []pool.Pool
+	for _, e := range entries {
+		pools = append(pools, e.Value)
+	}
+	return pools, nil
 }
 
 // spacesMarker is an empty file in the state directory of a node that has used an address space. A DEL in direct

@@ -114,7 +114,7 @@ func (o otherSpaces) mayHave(addr netip.Addr) bool {
 func (o otherSpaces) markGuesses(uses []use, lost []ipam.Holding) {
 	for i, u := range uses {
 		wasLost := slices.ContainsFunc(lost, func(h ipam.Holding) bool { return useOf(h) == u })
-		if u.tunnel == "" && !wasLost && o.mayHave(u.addr) {
+		if u.tunnel == "" && !u.isOfDevice() && !wasLost && o.mayHave(u.addr) {
 			uses[i].isGuess = true
 			uses[i].owner.ContainerID = ""
 		}

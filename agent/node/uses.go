@@ -23,6 +23,8 @@ type use struct {
 	owner block.Owner
 	// tunnel is the type of a tunnel address, and "" for the address of a pod.
 	tunnel block.Type
+	// deviceHandle is the handle of an address on a DRA device, and else "".
+	deviceHandle block.HandleID
 	// isFromAnnotation is set if only an annotation shows the address. The pod's author can forge it.
 	isFromAnnotation bool
 	// isGuess is set if a pod reports the address, and another address space has a pool with it too.
@@ -30,14 +32,20 @@ type use struct {
 }
 
 // useOf returns the use that an allocation records.
-func useOf(h ipam.Holding) use { return use{addr: h.Addr, owner: h.Active} }
+func useOf(h ipam.Holding) use {
+	u := use{addr: h.Addr, owner: h.Active}
+	if h.Type == block.DRA {
+		u.deviceHandle = h.Handle
+	}
+	return u
+}
 
 // isIncomplete reports whether h lacks the network and the sandbox, because it comes from a pod's report.
 func isIncomplete(h ipam.Holding) bool { return inuse.IsFromReport(h.Slot) }
 
 // isCurrent reports whether the pod of u still exists, and reports no other address instead.
 func (u use) isCurrent(pods []kube.PodState) bool {
-	belongsInStatus := u.owner.IfName == "" || u.owner.IfName == FirstInterface
+	belongsInStatus := !u.isOfDevice() && (u.owner.IfName == "" || u.owner.IfName == FirstInterface)
 	return slices.ContainsFunc(pods, func(p kube.PodState) bool {
 		reportsOtherAddress := belongsInStatus && len(p.IPs) > 0 && !slices.Contains(p.IPs, u.addr)
 		return p.Is(u.owner.PodUID) && !p.Terminal && !reportsOtherAddress
@@ -88,6 +96,9 @@ func listUses(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, lost []i
 		}
 		if ready && ipam.RulesOf(h.Type).AtDEL != ipam.NoSandbox && !isIncomplete(h) {
 			add(useOf(h))
+		}
+		if u := useOf(h); u.isOfDevice() && mayUseDevices(u.owner.PodUID, pods, sandboxes) {
+			add(u)
 		}
 	}
 	slices.Reverse(out)

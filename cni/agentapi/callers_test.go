@@ -197,7 +197,7 @@ func TestOnlyTheArrivalOfARequestIsLimited(t *testing.T) {
 				ctx, cancel := context.WithCancel(t.Context())
 				l := newPipes()
 				served := make(chan error)
-				go func() { served <- serveUntil(ctx, l, slow{}, slog.New(slog.DiscardHandler)) }()
+				go func() { served <- serveUntil(ctx, l, Handler(slow{}), slog.New(slog.DiscardHandler)) }()
 				mine, theirs := net.Pipe()
 				l.conns <- theirs
 				start := time.Now()

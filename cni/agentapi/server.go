@@ -58,9 +58,23 @@ func Handler(b Backend) http.Handler {
 // error is nil if ctx ended and all requests finished. Only root and the user of this process
 // may call.
 func Serve(ctx context.Context, l net.Listener, b Backend, log *slog.Logger) error {
+	return ServeHandler(ctx, l, Handler(b), log)
+}
+
+type acceptedAtKey struct{}
+
+// AcceptedAt returns the time at which the connection of a request was accepted. Each request has its own
+// connection, so these times have the order in which the callers connected. Requests may be served in another order.
+func AcceptedAt(ctx context.Context) time.Time {
+	at, _ := ctx.Value(acceptedAtKey{}).(time.Time)
+	return at
+}
+
+// ServeHandler is Serve for another protocol.
+func ServeHandler(ctx context.Context, l net.Listener, h http.Handler, log *slog.Logger) error {
 	own, ok := l.(*listener)
 	if !ok { // l is not from Listen, so there is no file to watch.
-		return serveUntil(ctx, limitCallers(l, maxConns, log), b, log)
+		return serveUntil(ctx, limitCallers(l, maxConns, log), h, log)
 	}
 	ctx, end := context.WithCancel(ctx)
 	var (
@@ -71,21 +85,24 @@ func Serve(ctx context.Context, l net.Listener, b Backend, log *slog.Logger) err
 		defer end()
 		removed = own.watchFile(ctx)
 	})
-	err := serveUntil(ctx, limitCallers(l, maxConns, log), b, log)
+	err := serveUntil(ctx, limitCallers(l, maxConns, log), h, log)
 	end()
 	watching.Wait()
 	return errors.Join(removed, err)
 }
 
 // serveUntil serves until ctx ends or Accept fails. Running requests then get drainTimeout to finish.
-func serveUntil(ctx context.Context, l net.Listener, b Backend, log *slog.Logger) error {
+func serveUntil(ctx context.Context, l net.Listener, h http.Handler, log *slog.Logger) error {
 	running := context.WithoutCancel(ctx) // running requests may finish after the end of ctx
 	srv := &http.Server{
-		Handler:        Handler(b),
+		Handler:        h,
 		ReadTimeout:    readTimeout,
 		MaxHeaderBytes: maxHeader,
 		ErrorLog:       slog.NewLogLogger(log.Handler(), slog.LevelWarn),
 		BaseContext:    func(net.Listener) context.Context { return running },
+		ConnContext: func(ctx context.Context, _ net.Conn) context.Context {
+			return context.WithValue(ctx, acceptedAtKey{}, time.Now())
+		},
 	}
 	srv.SetKeepAlivesEnabled(false) // an idle connection would occupy a slot
 	stop := context.AfterFunc(ctx, func() { _ = l.Close() })

@@ -185,6 +185,9 @@ func (f *Facts) ownerPresence(h *gc.Holder, p *namedPod, current bool) gc.Presen
 		known = &p.pod
 	}
 	is := podPresence(known, h.PodUID, h.Addr)
+	if is == gc.Unreported && owner.KindOf(h.Type).NotInStatus {
+		is = gc.Present
+	}
 	if !current && is != gc.Present && is != gc.Terminating {
 		return gc.Unknown
 	}

@@ -58,6 +58,7 @@ type podFields struct {
 	finished      bool // Succeeded or Failed; both are final
 	running       bool // it reports the addresses of a sandbox
 	deleting      bool
+	hasClaims     bool          // it has ResourceClaims
 	inStatus      uint8         // so many of the addresses come from the status, and the rest from an annotation
 	first         [2]netip.Addr // reported addresses on all networks
 	static        string        // only for a mirror pod: the UID of its static pod, which the container runtime uses
@@ -86,6 +87,7 @@ func podOf(o *corev1.Pod) pod {
 	p.node = unique.Make(o.Spec.NodeName)
 	p.hostNetwork = o.Spec.HostNetwork
 	p.finished = o.Status.Phase == corev1.PodSucceeded || o.Status.Phase == corev1.PodFailed
+	p.hasClaims = len(o.Spec.ResourceClaims) > 0 || o.Status.ExtendedResourceClaimStatus != nil
 	p.running = len(o.Status.PodIPs) > 0
 	var fromStatus []ReportedAddress
 	for _, ip := range o.Status.PodIPs {

@@ -84,3 +84,13 @@ func (f *Facts) NodeUID(name string) string {
 	n, _, _ := f.nodes.Get(name)
 	return n.UID
 }
+
+// NodesOfPodsWithClaims returns, by the pod's UID, the node of each pod that has ResourceClaims and has not finished.
+// Such a pod may have addresses that only its claims report.
+func (f *Facts) NodesOfPodsWithClaims() map[string]string {
+	nodes := map[string]string{}
+	for _, p := range f.pods.Select(func(p *namedPod) bool { return p.hasClaims && !p.finished }) {
+		nodes[p.uid.String()] = p.node.Value()
+	}
+	return nodes
+}

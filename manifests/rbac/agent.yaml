@@ -48,6 +48,9 @@ rules:
 - apiGroups: [ipam.allod.io]
   resources: [nodereports]
   verbs: [get, create, update]
+- apiGroups: [resource.k8s.io]
+  resources: [resourceclaims]
+  verbs: [get, list]                                  # used only with dranet-socket, to restore lost records
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

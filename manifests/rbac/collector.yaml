@@ -73,6 +73,9 @@ rules:
 - apiGroups: [""]
   resources: [nodes/status]
   verbs: [patch]                                      # to clear a stale condition NetworkUnavailable
+- apiGroups: [resource.k8s.io]
+  resources: [resourceclaims]
+  verbs: [list]                                       # to restore lost records; used only while a pod has a claim
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

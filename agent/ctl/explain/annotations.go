@@ -77,7 +77,7 @@ func (e *Explanation) addNetworks(ns, pod kube.Meta) {
 			attachment.IfName = alternate.IfName
 		}
 		isOwner := isAlternate || pod.Is(a.PodUID)
-		if a.State == snapshot.StateAllocated && isOwner && !slices.Contains(joined, attachment) {
+		if a.State == snapshot.StateAllocated && isOwner && a.ResourceClaim == "" && !slices.Contains(joined, attachment) {
 			joined = append(joined, attachment)
 		}
 	}

@@ -158,7 +158,8 @@ func commonestUse(s snapshot.Snapshot, nodeName string) networkUse {
 		for addr, slot := range b.All() {
 			o := slot.Active
 			isOnNode := nodeName == "" || o.Node == nodeName
-			if slot.State != block.Allocated || !isOnNode || o.IfName != node.FirstInterface {
+			isOnFirstInterface := o.IfName == node.FirstInterface && o.Claim == ""
+			if slot.State != block.Allocated || !isOnNode || !isOnFirstInterface {
 				continue
 			}
 			total[o.Network]++

@@ -112,6 +112,9 @@ func (p page) writeAllocations(label string, rows []view.HolderRow) {
 			output.Prefixed("/", a.Range) + output.InSpace(a.AddressSpace) +
 			output.Prefixed(", owner ", a.OwnerName()) + output.Prefixed(" on node ", a.Node)
 		place := a.IfName + output.Prefixed(" on network ", a.Network) + output.Prefixed(", container ", view.ShortContainerID(a.ContainerID))
+		if a.ResourceClaim != "" {
+			place = view.DescribeDevice(a.IfName, a.ResourceClaim, a.Network)
+		}
 		p.writeField(label, record, strings.TrimLeft(place+output.Prefixed(", since ", a.Since), ", "), a.VMDetails, a.Why)
 	}
 }

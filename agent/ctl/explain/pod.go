@@ -247,6 +247,9 @@ func isOfRunningPod(a view.HolderRow) bool {
 	if a.IsOfVM() {
 		return true
 	}
+	if a.ResourceClaim != "" {
+		return false // a device has its address before the pod has a sandbox, and the pod never reports it
+	}
 	if a.Sticky != "" && a.Node == "" {
 		return false // the pod has had a DEL, and needs another ADD
 	}

@@ -101,7 +101,9 @@ func explainClaims(ctx context.Context, c *store.Cluster, k stickyCase, e *Expla
 
 // explainInterfaces says for each interface of the pod whether its addresses will stay.
 func (k stickyCase) explainInterfaces() (all []Finding) {
-	ofPod := k.s.WhereInAllSpaces(func(s block.Slot) bool { return s.State == block.Allocated && k.pod.Is(s.Active.PodUID) })
+	ofPod := k.s.WhereInAllSpaces(func(s block.Slot) bool {
+		return s.State == block.Allocated && k.pod.Is(s.Active.PodUID) && s.Active.Claim == "" // no annotation applies to a DRA device
+	})
 	for _, a := range k.attachmentsOf(ofPod) {
 		keeping, err := node.KeepingOf(a, k.owner.Pod, k.ns, k.pod)
 		if err != nil {

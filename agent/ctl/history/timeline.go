@@ -84,7 +84,8 @@ func (l timeline) withEntry(e journal.Entry) timeline {
 	if open := l.lastIfOpen(); open == nil || !open.allocated.Equal(e.Since) {
 		// The allocation is in no journal at hand, but the entry says when it was made.
 		earlier := Tenure{Holder: e.Holder, From: toSecond(e.Since), allocated: e.Since}
-		if e.Event != journal.Released || !e.Type.EndsWithSandbox() {
+		hadOnePod := e.Type.EndsWithSandbox() || e.Claim != ""
+		if e.Event != journal.Released || !hadOnePod {
 			earlier.Holder = withoutSandbox(e.Holder)
 		}
 		l = append(l, earlier)
@@ -100,7 +101,7 @@ func (l timeline) withEntry(e journal.Entry) timeline {
 
 // withoutSandbox returns the part of h that holds for a whole allocation, although it has passed from pod to pod.
 func withoutSandbox(h journal.Holder) journal.Holder {
-	return journal.Holder{Type: h.Type, Owner: h.Owner, Namespace: h.Namespace, Network: h.Network, IfName: h.IfName}
+	return journal.Holder{Type: h.Type, Owner: h.Owner, Namespace: h.Namespace, Network: h.Network, IfName: h.IfName, Claim: h.Claim}
 }
 
 // withRecord adds what the store knows: the current owner, or the last owner and the time of the release.

@@ -159,6 +159,7 @@ func (o *showOptions) addressGrid(s snapshot.Snapshot, rows iter.Seq[view.Addres
 		"AGE":       func(r row) string { return formatAge(r.Since, s.At) },
 		"VM":        func(r row) string { return r.VMDetails },
 		spaceTitle:  func(r row) string { return r.AddressSpace },
+		"CLAIM":     func(r row) string { return r.ResourceClaim },
 		"STICKY":    func(r row) string { return r.StickyDetails },
 	}
 	if o.format == formatNetBox {
@@ -166,7 +167,7 @@ func (o *showOptions) addressGrid(s snapshot.Snapshot, rows iter.Seq[view.Addres
 		return c.lazyGrid("ADDRESS STATUS DESCRIPTION"+spaceColumn, keepRows(rows, isForNetBox))
 	}
 	details := "" // the columns that only some owners fill
-	for _, title := range []string{"VM", "STICKY"} {
+	for _, title := range []string{"VM", "STICKY", "CLAIM"} {
 		if slices.ContainsFunc(detailed, func(r row) bool { return c[title](r) != "" }) {
 			details += " " + title
 		}

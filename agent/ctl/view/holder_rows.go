@@ -90,7 +90,7 @@ func (r *HolderRow) addRelease(s block.Slot, j owners.Judgement, verdict gc.Verd
 	}
 	// Only the collector knows when the grace period began, so no time of day can be given.
 	r.AddReason("That time counts from when the running collector first saw the leak")
-	if reason == gc.OwnerGone && s.Active.HasPod() && !gc.Outlives(s) {
+	if reason == gc.OwnerGone && s.Active.HasPod() && s.Type.EndsWithSandbox() {
 		r.AddReason("The node releases the IP sooner if it gets the pod's CNI DEL")
 	}
 }

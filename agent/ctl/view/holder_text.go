@@ -52,7 +52,7 @@ func (p paragraphs) writePresent(r HolderRow) {
 	p.writeSentences("", r.name()+" is "+r.describeState()+".")
 	if r.State == snapshot.StateAllocated {
 		p.writeDetail("Since", r.Since)
-		p.writeDetail("Interface", describeInterface(journal.Holder{IfName: r.IfName, ContainerID: r.ContainerID, Network: r.Network}))
+		p.writeDetail("Interface", describeInterface(journal.Holder{IfName: r.IfName, ContainerID: r.ContainerID, Network: r.Network, Claim: r.ResourceClaim}))
 	}
 	p.writeDetail("Pool", r.Pool+output.Prefixed(", range ", r.Range)+output.Prefixed(", block ", r.Block))
 	p.writeDetail("VM", strings.ReplaceAll(r.VMDetails, ", ", "; ")) // A line may then end after each pod.
@@ -154,7 +154,15 @@ func (r HolderRow) describeOwner() string {
 	return name + output.Prefixed(" on node ", r.Node)
 }
 
+// DescribeDevice names the DRA device that has an address.
+func DescribeDevice(device, claim, profile string) string {
+	return "device " + device + " of ResourceClaim " + claim + ", with profile " + profile
+}
+
 func describeInterface(h journal.Holder) string {
+	if h.Claim != "" {
+		return DescribeDevice(h.IfName, h.Claim, h.Network)
+	}
 	parts := []string{h.IfName, output.Prefixed("of container ", ShortContainerID(h.ContainerID)), output.Prefixed("on network ", h.Network)}
 	return strings.Join(strings.Fields(strings.Join(parts, " ")), " ")
 }

@@ -123,6 +123,8 @@ type AddressRow struct {
 	AddressSpace string `json:"addressSpace,omitempty"`
 	// Range is the name of the pool's range that has the address.
 	Range string `json:"range,omitempty"`
+	// ResourceClaim is set for the address of a DRA device. IfName is then the device, and Network its profile.
+	ResourceClaim string `json:"resourceClaim,omitempty"`
 }
 
 func formatUsage(u pool.Usage) Usage {
@@ -250,7 +252,8 @@ func NewAddressRow(s snapshot.Snapshot, b snapshot.Block, addr netip.Addr, slot 
 		Address: addr.String(), State: snapshot.StateAllocated, Type: string(slot.Type), Handle: string(slot.Handle),
 		Network: slot.Active.Network, Namespace: slot.Active.Namespace, Pod: slot.Active.Pod, PodUID: slot.Active.PodUID,
 		ContainerID: slot.Active.ContainerID, IfName: slot.Active.IfName, Node: slot.Active.Node, VM: slot.Active.VM,
-		Pool: p.Name, Block: b.CIDR.String(), BlockUID: b.UID, Affinity: b.Affinity.String(),
+		ResourceClaim: slot.Active.Claim,
+		Pool:          p.Name, Block: b.CIDR.String(), BlockUID: b.UID, Affinity: b.Affinity.String(),
 		Since: output.Time(slot.Since), UnknownOwner: slot.Unknown(), Line: slot.Raw,
 		VMUID: slot.Active.VMUID, Alternate: newAlternateRow(slot.Alternate),
 		Keeper: string(slot.Keeper()), Retention: string(slot.Active.Retention),

@@ -36,9 +36,9 @@ type Cluster struct {
 	Spaces *datastore.Spaces
 }
 
-// Find returns a booking for each address of the pools that a pod or a TunnelEndpoint reports. It is an
-// ipam.InUseFunc for the client of any address space. The pools must all be in one space, and Find leaves out the
-// addresses that belong to another.
+// Find returns a booking for each address of the pools that a pod, a ResourceClaim or a TunnelEndpoint reports.
+// It is an ipam.InUseFunc for the client of any address space. The pools must all be in one space, and Find
+// leaves out the addresses that belong to another.
 func (c Cluster) Find(ctx context.Context, pools []pool.Pool) (iter.Seq[ipam.Booking], error) {
 	pools, err := c.withoutMigrating(ctx, pools)
 	if err != nil || len(pools) == 0 {
@@ -70,6 +70,10 @@ func (c Cluster) Find(ctx context.Context, pools []pool.Pool) (iter.Seq[ipam.Boo
 			return nil, err
 		}
 	}
+	devices, err := c.listDeviceBookings(ctx, facts, pools[0].Spec.AddressSpace, ranges.Contains)
+	if err != nil {
+		return nil, err
+	}
 	tunnels := tunnelBookings(endpoints, facts.NodeUID, ranges.Contains)
 	return func(yield func(ipam.Booking) bool) {
 		for h := range holders {
@@ -77,7 +81,7 @@ func (c Cluster) Find(ctx context.Context, pools []pool.Pool) (iter.Seq[ipam.Boo
 				return
 			}
 		}
-		slices.Values(tunnels)(yield)
+		slices.Values(slices.Concat(devices, tunnels))(yield)
 	}, nil
 }
 

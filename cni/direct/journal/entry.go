@@ -53,6 +53,7 @@ type Holder struct {
 	IfName      string     `json:"ifName,omitempty"`
 	Network     string     `json:"network,omitempty"`
 	Node        string     `json:"node,omitempty"`
+	Claim       string     `json:"resourceClaim,omitempty"`
 }
 
 // HolderOf returns the active owner of an allocated address, or the last owner of a cooling one.
@@ -60,7 +61,7 @@ func HolderOf(s block.Slot) Holder {
 	o := s.Active
 	h := Holder{
 		Type: s.Type, Owner: s.Owner().String(), Namespace: o.Namespace, Pod: o.Pod, PodUID: o.PodUID,
-		ContainerID: o.ContainerID, IfName: o.IfName, Network: o.Network, Node: o.Node,
+		ContainerID: o.ContainerID, IfName: o.IfName, Network: o.Network, Node: o.Node, Claim: o.Claim,
 	}
 	if s.Owner().Kind == block.KindHandle && o.ContainerID != "" {
 		h.Owner = "container " + o.ContainerID[:min(len(o.ContainerID), shortID)]
@@ -118,6 +119,8 @@ const (
 	ByTunnel    Cause = "tunnel"
 	ByMigration Cause = "VM migration"
 	BySticky    Cause = "sticky annotation"
+	ByPrepare   Cause = "DRA prepare"
+	ByUnprepare Cause = "DRA unprepare"
 	ByOperator  Cause = "operator command"
 )
 

@@ -22,6 +22,7 @@ var Table = []Row{
 	{block.Workload, &pod},
 	{block.VM, &virtualMachine},
 	{block.Sticky, &stickyPod},
+	{block.DRA, &podDevice},
 	{block.LoadBalancer, &service},
 	{block.IPIPTunnel, &tunnel},
 	{block.VXLANTunnel, &tunnel},
@@ -47,6 +48,9 @@ type Kind struct {
 	Observe func(Lookup, netip.Addr, *block.Slot) Observation
 	// Unit returns the unit of an allocation that IsNamedBy accepts. Without it the unit is the handle.
 	Unit func(block.Slot) Unit
+
+	// NotInStatus says that a pod never reports the address, so its other addresses prove nothing.
+	NotInStatus bool
 
 	// MinGrace is the shortest grace period. A longer leakGracePeriod counts instead.
 	MinGrace time.Duration

@@ -69,6 +69,7 @@ var probes = map[string]string{
 	"agent.podAnnotations":        "{probe: a}",
 	"agent.extraVolumes":          "[{name: probe, hostPath: {path: /probe}}]",
 	"agent.extraVolumeMounts":     "[{name: probe, mountPath: /probe}]",
+	"agent.dranet.enabled":        "true",
 	"collector.settings":          "{PROBE_TEXT: a, PROBE_NUMBER: 1000000, PROBE_BOOL: true}",
 	"collector.replicas":          "7",
 	"collector.resources":         "{requests: {cpu: 7}, limits: {memory: 7Gi}}",

@@ -154,7 +154,10 @@ func TestPoolsAndLeaks(t *testing.T) {
 	c.leaveNetworkUnavailable(t)
 	used := rightsOf(t, r)
 	maps.Copy(used, c.repair(t))
-	needed := slices.DeleteFunc(granted(t), func(right string) bool { return onlyForVMs(right) || onlyForKeepers(right) || onlyForNewerPools(right) })
+	needed := slices.DeleteFunc(granted(t), func(right string) bool {
+		isForDevices := strings.Contains(right, " resourceclaims") // TestDevicesAfterLostRecords in test/kube/node needs it
+		return onlyForVMs(right) || onlyForKeepers(right) || onlyForNewerPools(right) || isForDevices
+	})
 	maps.DeleteFunc(used, func(right string, _ bool) bool { return onlyForNewerPools(right) })
 	if d := cmp.Diff(needed, slices.Sorted(maps.Keys(used))); d != "" {
 		t.Errorf("granted against used (-granted +used):\n%s", d)

@@ -45,6 +45,10 @@ func pod(node string) string {
 	return "5 allocated pods.c1 7 type=workload net=pods pod=shop/web uid=u1 cid=c1 if=eth0 node=" + node
 }
 
+func device(node string) string {
+	return "5 allocated dra.c1.u1 7 type=dra net=allod.io/fabric pod=shop/train uid=u1 if=0000:8a:00.0 node=" + node + " claim=nic"
+}
+
 func cooling(node string) string {
 	return "5 cooling - 7 type=workload released=2026-12-01T10:00:00Z last=pods.c1 net=pods pod=shop/web node=" + node
 }
@@ -99,6 +103,11 @@ var _ = Describe("A node's token", func() {
 		Entry("gives its slot to a machine that has answered a probe", pod(me), stranger, allowed),
 		Entry("takes the slot of such a machine, to probe again", stranger, pod(me), allowed),
 		Entry("releases its own slot", pod(me), cooling(me), allowed),
+		Entry("borrows a free slot for a DRA device", free, device(me), allowed),
+		Entry("releases its own DRA device", device(me), cooling(me), allowed),
+		Entry("releases the DRA device of another node", device(other), cooling(other), notItsOwn),
+		Entry("takes the DRA device of another node", device(other), device(me), notItsOwn),
+		Entry("records a DRA device for another node", free, device(other), forged),
 		Entry("collects another node's cooled slot", cooling(other), free, allowed),
 		Entry("collects and takes a cooled slot with one write", cooling(other), pod(me), allowed),
 		Entry("lowers a release time in the future", cooling(other), strings.Replace(cooling(other), "T10", "T09", 1), allowed),

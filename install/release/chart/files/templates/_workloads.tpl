@@ -5,11 +5,17 @@
 {{- $text := last . | replace "/opt/cni/bin" "<bin>" | replace "/etc/cni/net.d" "<conf>" }}
 {{- $object := $text | replace "<bin>" $values.cniBinDir | replace "<conf>" $values.cniConfDir | fromYaml }}
 {{- $spec := $object.spec.template.spec }}
+{{- $container := first $spec.containers }}
+{{- if dig "dranet" "enabled" false $values }}
+{{- $dir := "/var/run/dranet" }}
+{{- $_ := set $container "env" (append $container.env (dict "name" "ALLOD_DRANET_SOCKET" "value" (print $dir "/webhook.sock"))) }}
+{{- $_ := set $container "volumeMounts" (append $container.volumeMounts (dict "name" "dranet" "mountPath" $dir)) }}
+{{- $_ := set $spec "volumes" (append $spec.volumes (dict "name" "dranet" "hostPath" (dict "path" $dir "type" "DirectoryOrCreate"))) }}
+{{- end }}
 {{- include "allod.pod" (dict "root" $root "part" "agent" "pod" $object.spec.template "settings" (include "allod.agentSettings" $root)) }}
 {{- with $values.updateStrategy }}{{ $_ := set $object.spec "updateStrategy" . }}{{ end }}
 {{- include "allod.put" (list (first $spec.initContainers) "resources" $values.installResources) }}
 {{- $_ := set $spec "volumes" (concat $spec.volumes ($values.extraVolumes | default list)) }}
-{{- $container := first $spec.containers }}
 {{- $_ := set $container "volumeMounts" (concat $container.volumeMounts ($values.extraVolumeMounts | default list)) }}
 {{- toYaml $object }}
 {{- end }}

@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package node
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/allod/allod/agent/internal/dra"
+	"github.com/allod/allod/agent/node/dranet"
+	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+)
+
+// keyOfAddress identifies one address of a release, in the queue and among the answers. It includes the profile,
+// because two devices of a claim can have the same address in different address spaces.
+func keyOfAddress(r dranet.Release, addr netip.Addr) agentapi.Attachment {
+	return agentapi.Attachment{Network: string(r.Profile), ContainerID: r.ClaimUID, IfName: addr.String()}
+}
+
+// Release implements dranet.Backend. DRANET never repeats a release, so one that the store does not accept is queued.
+func (d *deviceBackend) Release(ctx context.Context, r dranet.Release) error {
+	began := time.Now()
+	ctx = context.WithoutCancel(journal.WithCause(ctx, journal.ByUnprepare))
+	turnCtx, cancelTurn := context.WithTimeout(ctx, turnTimeout)
+	defer cancelTurn()
+	leave, err := d.backend.turns.take(turnCtx, turnOfClaim(r.ClaimUID))
+	if err != nil {
+		// Without the turn, a queued release could undo an allocation that is being answered.
+		d.backend.log.WarnContext(ctx, "DRANET's release is left to the collector", "addr", r.Addrs[0], "err", err)
+		return err
+	}
+	defer leave()
+	r.Addrs = d.answers.dropAnsweredLater(r, agentapi.AcceptedAt(ctx))
+	releaseCtx, cancelRelease := context.WithTimeout(ctx, delTimeout)
+	defer cancelRelease()
+	why := d.releaseNow(releaseCtx, r)
+	d.backend.metrics.Released(resultOf(ctx, why), time.Since(began))
+	if why == nil {
+		return nil
+	}
+	for _, addr := range r.Addrs {
+		err = errors.Join(err, direct.Later(d.queue, agentapi.DelRequest{Attachment: keyOfAddress(r, addr)}, why))
+	}
+	return err
+}
+
+// releaseNow releases those addresses of r that this node has recorded for its claim and profile.
+func (d *deviceBackend) releaseNow(ctx context.Context, r dranet.Release) error {
+	ctx, cancel := d.backend.WithTimeout(ctx, delTimeout)
+	defer cancel()
+	leave, err := d.backend.lockHost(ctx)
+	if err != nil {
+		return err
+	}
+	defer leave()
+	remaining := len(r.Addrs)
+	// The cache usually has all addresses. Only the store can prove that there is nothing more to release (INV-10).
+	type lister func(*ipam.Client, context.Context, string) ([]ipam.Holding, error)
+	for _, listHoldings := range []lister{(*ipam.Client).OwnHoldings, (*ipam.Client).HostHoldings} {
+		if remaining <= 0 {
+			break
+		}
+		err := d.backend.Router.ForEach(ctx, func(s direct.Space) error {
+			held, err := listHoldings(s.Client, ctx, d.backend.Node.Name)
+			if err != nil {
+				return err
+			}
+			var releases []ipam.Release
+			for _, h := range held {
+				isOfClaim := h.Type == block.DRA && h.Handle == dra.Handle(r.ClaimUID, h.Active.PodUID)
+				if isOfClaim && h.Active.Network == string(r.Profile) && slices.Contains(r.Addrs, h.Addr) {
+					releases = append(releases, h.Release())
+				}
+			}
+			released, err := s.Client.ReleaseIPs(ctx, releases)
+			for _, outcome := range released.Outcomes {
+				if outcome == block.Released {
+					remaining--
+				}
+			}
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// releaseQueued serves one entry of the queue. The caller holds the claim's turn.
+func (d *deviceBackend) releaseQueued(ctx context.Context, entry agentapi.DelRequest) error {
+	addr, _ := netip.ParseAddr(entry.IfName) // the zero address of a damaged entry matches no record
+	return d.releaseNow(ctx, dranet.Release{ClaimUID: entry.ContainerID, Profile: dra.Profile(entry.Network), Addrs: []netip.Addr{addr}})
+}
+
+// replayQueued completes the queued release of one address.
+func (d *deviceBackend) replayQueued(ctx context.Context, key agentapi.Attachment) error {
+	leave, err := d.backend.turns.take(ctx, turnOfClaim(key.ContainerID))
+	if err != nil {
+		return err
+	}
+	defer leave()
+	return d.queue.Complete(journal.WithCause(ctx, journal.ByUnprepare), key, d.releaseQueued)
+}
+
+// completeQueued completes the queued releases of the addresses of r, and reports whether there were any. The caller
+// holds the claim's turn, but not the host lock.
+func (d *deviceBackend) completeQueued(ctx context.Context, r dranet.Release) (wasQueued bool, err error) {
+	for _, addr := range r.Addrs {
+		err := d.queue.Complete(journal.WithCause(ctx, journal.ByUnprepare), keyOfAddress(r, addr), func(ctx context.Context, entry agentapi.DelRequest) error {
+			wasQueued = true
+			return d.releaseQueued(ctx, entry)
+		})
+		if err != nil {
+			return false, err
+		}
+	}
+	return wasQueued, nil
+}
+
+// answeredAddresses remembers when DRANET last asked for each address. If the agent stalls, DRANET gives up on a
+// release and prepares the claim again. The agent then finds both requests waiting, and may serve the release last.
+// The order in which it has accepted their connections is the order in which DRANET has sent them.
+//
+// The zero value is ready.
+type answeredAddresses struct {
+	mu      sync.Mutex
+	askedAt map[agentapi.Attachment]time.Time
+}
+
+// add notes the addresses of an answer, and forgets those that no waiting release can be older than.
+func (a *answeredAddresses) add(answer dranet.Release, askedAt time.Time) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.askedAt == nil {
+		a.askedAt = map[agentapi.Attachment]time.Time{}
+	}
+	maps.DeleteFunc(a.askedAt, func(_ agentapi.Attachment, at time.Time) bool { return askedAt.Sub(at) > rememberDelsFor })
+	for _, addr := range answer.Addrs {
+		if key := keyOfAddress(answer, addr); askedAt.After(a.askedAt[key]) {
+			a.askedAt[key] = askedAt
+		}
+	}
+}
+
+// dropAnsweredLater returns the addresses of r without those that DRANET has asked for again after it sent r.
+func (a *answeredAddresses) dropAnsweredLater(r dranet.Release, sentAt time.Time) (addrs []netip.Addr) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for _, addr := range r.Addrs {
+		if key := keyOfAddress(r, addr); !a.askedAt[key].After(sentAt) {
+			delete(a.askedAt, key)
+			addrs = append(addrs, addr)
+		}
+	}
+	return addrs
+}
