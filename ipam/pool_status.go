@@ -111,7 +111,7 @@ type blockUse struct {
 func newBlockUse(e blockEntry) blockUse {
 	use := blockUse{cidr: e.Key, isClosed: e.Value.CanAllocate() != nil}
 	for addr, slot := range e.Value.All() {
-		if slot.State == block.Allocated {
+		if slot.State == block.Allocated && !slot.IsForeign() { // a stranger holds up no edit of the pool
 			use.allocated = append(use.allocated, addr)
 		}
 	}

@@ -4,7 +4,9 @@ package ipam
 
 import (
 	"net/netip"
-	"time"
+
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
 )
 
 func strangerScenarios() []scenario {
@@ -21,20 +23,15 @@ func strangerScenarios() []scenario {
 		}
 	}
 	record := func(w *world, c *Client) error { return c.RecordStrangers(w.t.Context(), report) }
-	// expire frees the records, because the scenario must end with nothing allocated.
-	expire := func(w *world) {
-		for addr := range report.MACs {
-			if got, err := w.c.AssignmentAttributes(w.t.Context(), addr); err != nil || !got.IsForeign() {
-				w.t.Errorf("%s: %+v, %v", addr, got, err)
-			}
+	recordAndRelease := func(w *world, c *Client) error {
+		if err := record(w, c); err != nil {
+			return err
 		}
-		w.pass(StrangerLifetime + time.Second)
-		w.c.soleHost = true
-		defer func() { w.c.soleHost = false }()
-		w.mustAttach(a, 4, 0)
+		_, err := c.releaseWhere(w.t.Context(), datastore.Query{}, releaseFilter{released: block.Slot.IsForeign})
+		return err
 	}
 	return []scenario{
-		{method: "RecordStrangers", name: "two addresses", setup: attach(2), run: record, after: expire},
+		{method: "RecordStrangers", name: "two addresses", setup: attach(2), run: recordAndRelease},
 		{
 			method: "RecordStrangers", name: "a proxy", setup: attach(3), run: record, want: ErrProxyARP,
 			refused: func(w *world, c *Client) error { return w.detach(c, a) },

@@ -220,7 +220,7 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 	}
 	s.Service = &direct.Service{
 		IPAM: s.lib, Node: node, AddressSpace: name, Router: a.spaces.router, Timeout: addTimeout, WithTimeout: a.pace.WithTimeout, History: a.history,
-		Lacks: func(ctx context.Context) error { return errors.Join(a.rights.Credential(ctx), a.queue.Writable()) },
+		Lacks: func(ctx context.Context) error { return errors.Join(a.rights.Credential(ctx), a.queue.Writable()) }, IsDelQueued: a.queue.Has,
 	}
 	s.adopter = &adopter{
 		lockHost: a.lockHost, ipam: s.lib, node: node, network: a.podNetwork, pods: a.facts.Pods, sandboxes: a.listSandboxes, isDelQueued: a.queue.Has,

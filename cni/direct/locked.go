@@ -72,7 +72,9 @@ func (d *Locked) addUnderLock(ctx context.Context, r agentapi.AddRequest) (reply
 		if err := abandoned(); err != nil {
 			return err
 		}
-		reply, err = d.AddUnless(ctx, r, abandoned)
+		service := d.Service
+		service.IsDelQueued = d.Queue.Has
+		reply, err = service.AddUnless(ctx, r, abandoned)
 		return err
 	})
 	return reply, err

@@ -22,7 +22,9 @@ type probeLibrary interface {
 
 // attachForProbe is attachInSpace. If the plugin probes, it first records the strangers that the plugin has found,
 // and also returns the addresses that are to be probed next.
-func (s *Service) attachForProbe(ctx context.Context, r Informed, request ipam.AttachRequest) (none ipam.Assigned, _ *agentapi.ProbeOrder, _ error) {
+func (s *Service) attachForProbe(
+	ctx context.Context, r Informed, request ipam.AttachRequest, isDelQueued func(agentapi.Attachment) (bool, error),
+) (none ipam.Assigned, _ *agentapi.ProbeOrder, _ error) {
 	lib, canProbe := s.IPAM.(probeLibrary)
 	if r.Probe == nil || !canProbe {
 		got, err := s.attachInSpace(ctx, r, request)
@@ -31,7 +33,7 @@ func (s *Service) attachForProbe(ctx context.Context, r Informed, request ipam.A
 	if err := s.recordStrangers(ctx, lib, r.AddRequest); err != nil {
 		return none, nil, err
 	}
-	before, err := lib.OwnHoldings(ctx, s.Node.Name)
+	had, err := s.listAddressesOfPod(ctx, lib, request.Owner, isDelQueued)
 	if err != nil {
 		return none, nil, err
 	}
@@ -42,29 +44,56 @@ func (s *Service) attachForProbe(ctx context.Context, r Informed, request ipam.A
 		return none, nil, err
 	}
 
-	pod := request.Owner
-	pod.Node = s.Node.Name
 	order := &agentapi.ProbeOrder{}
 	for _, a := range got.All() {
-		wasOfPod := func(h ipam.Holding) bool {
-			return h.Addr == a.Addr && (h.Holds(pod.Attachment()) || slices.ContainsFunc(h.Sandboxes(), pod.SamePod))
-		}
 		if slices.Contains(allocated, a.Addr) {
 			order.New = append(order.New, a.Addr)
 			continue
 		}
-		if slices.ContainsFunc(before, wasOfPod) {
+		if slices.Contains(had, a.Addr) {
 			continue
 		}
 		record, err := s.IPAM.AssignmentAttributes(ctx, a.Addr)
-		if err != nil {
+		switch {
+		case err != nil:
 			return none, nil, err
-		}
-		if isMigrating := len(record.Sandboxes()) > 1; !isMigrating {
+		case len(record.Sandboxes()) > 1: // the source of the migration has it
+		case record.Outlives():
 			order.Kept = append(order.Kept, a.Addr)
+		default:
+			order.New = append(order.New, a.Addr)
 		}
 	}
 	return got, order, nil
+}
+
+// listAddressesOfPod returns the addresses that the interface has in this or an earlier sandbox of its pod. A sandbox
+// with a queued DEL does not count: its ADD may have failed because a stranger has answered for the address.
+func (s *Service) listAddressesOfPod(
+	ctx context.Context, lib probeLibrary, pod block.Owner, isDelQueued func(agentapi.Attachment) (bool, error),
+) (addrs []netip.Addr, _ error) {
+	held, err := lib.OwnHoldings(ctx, s.Node.Name)
+	if err != nil {
+		return nil, err
+	}
+	pod.Node = s.Node.Name
+	for _, h := range held {
+		for _, sandbox := range h.Sandboxes() {
+			if sandbox.Attachment() != pod.Attachment() && !sandbox.SamePod(pod) {
+				continue
+			}
+			hasEnded := false
+			if isDelQueued != nil {
+				if hasEnded, err = isDelQueued(agentapi.Attachment(sandbox.Attachment())); err != nil {
+					return nil, err
+				}
+			}
+			if !hasEnded {
+				addrs = append(addrs, h.Addr)
+			}
+		}
+	}
+	return addrs, nil
 }
 
 // recordStrangers records the strangers of r. It returns an error if r asks for the address of one of them.

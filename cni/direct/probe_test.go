@@ -109,6 +109,20 @@ func TestPodReplacesStranger(t *testing.T) {
 	}
 }
 
+// If the store was unreachable after a conflict, the failed sandbox still has the stranger's address.
+func TestAddressOfFailedSandboxIsProbed(t *testing.T) {
+	s, _ := probingService(t, "10.0.0.0/29", 29, ipam.Options{})
+	s.IsDelQueued = func(a agentapi.Attachment) (bool, error) { return a == attachment("failed"), nil }
+	for _, sandbox := range []string{"failed", "next"} {
+		reply, err := s.Add(t.Context(), agentapi.AddRequest{
+			Attachment: attachment(sandbox), Pod: agentapi.Pod{Namespace: "shop", Name: "web", UID: "u1"}, Num4: 1, Segment: true, Probe: &agentapi.ProbeReport{},
+		})
+		if err != nil || !slices.Equal(reply.Probe.New, []netip.Addr{netip.MustParseAddr("10.0.0.1")}) {
+			t.Errorf("%s: %+v, %v", sandbox, reply.Probe, err)
+		}
+	}
+}
+
 // oneVM is a cluster whose pods are the launchers of one VM.
 type oneVM struct {
 	Cluster

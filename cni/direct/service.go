@@ -68,6 +68,8 @@ type Service struct {
 	// Permits, unless nil, checks each address of an ADD. If it returns an error, the ADD fails and keeps
 	// no new address.
 	Permits func(context.Context, ipam.Assignment) error
+	// IsDelQueued, unless nil, reports whether the DEL of an attachment waits for the store.
+	IsDelQueued func(agentapi.Attachment) (bool, error)
 	// Lacks returns an error if this node lacks a credential or a directory for queued DELs. Only
 	// lasting faults count. A nil func means that the node needs neither.
 	Lacks func(context.Context) error
@@ -101,6 +103,7 @@ func (s *Service) Add(ctx context.Context, r agentapi.AddRequest) (agentapi.AddR
 // AddUnless is Add with a check for a runtime that has given up. If abandoned returns an error,
 // the ADD releases its new addresses, and fails (see ipam.AttachRequest.Abandoned).
 func (s *Service) AddUnless(ctx context.Context, r agentapi.AddRequest, abandoned func() error) (agentapi.AddReply, error) {
+	isDelQueued := s.IsDelQueued // all address spaces have one queue
 	s = s.serviceOf(r.AddressSpace)
 	ctx, cancel := s.withRequestTimeout(journal.WithCause(ctx, journal.ByADD))
 	defer cancel()
@@ -138,7 +141,7 @@ func (s *Service) AddUnless(ctx context.Context, r agentapi.AddRequest, abandone
 			return errors.Join(r.CheckGateways(toReplyAddresses(got)), s.checkPermitted(ctx, got))
 		},
 	}
-	got, order, err := s.attachForProbe(ctx, informed, request)
+	got, order, err := s.attachForProbe(ctx, informed, request, isDelQueued)
 	if err != nil {
 		return agentapi.AddReply{}, s.explainAddError(informed, err)
 	}

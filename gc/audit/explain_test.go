@@ -20,7 +20,7 @@ import (
 func TestReasonsHaveWords(t *testing.T) {
 	said := map[gc.Reason]bool{gc.SiblingIsInUse: true} // which Scan finds, not Classify
 	types := []block.Type{
-		"", "newer", block.Workload, block.VM, block.Sticky, block.LoadBalancer, block.WindowsReserved,
+		"", "newer", block.Workload, block.VM, block.Sticky, block.LoadBalancer, block.WindowsReserved, block.Foreign,
 		block.IPIPTunnel, block.VXLANTunnel, block.VXLANV6Tunnel, block.WireguardTunnel, block.WireguardV6,
 	}
 	for _, typ := range types {

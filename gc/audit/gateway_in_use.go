@@ -11,7 +11,7 @@ import (
 // checkGateway reports a gateway of p that is allocated in b.
 func (a *audit) checkGateway(b snapshot.Block, p pool.Pool) {
 	gateway := p.GatewayOf(b.CIDR)
-	if s, ok := b.Slot(gateway); gateway.IsValid() && ok && s.State == block.Allocated {
+	if s, ok := b.Slot(gateway); gateway.IsValid() && ok && s.State == block.Allocated && !s.IsForeign() {
 		owner := snapshot.OwnerOf(s)
 		if s.Active.Pod != "" {
 			owner += ", handle " + string(s.Handle)

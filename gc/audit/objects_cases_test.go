@@ -69,6 +69,14 @@ var objectCases = []struct {
 		}},
 	},
 	{
+		name: "a machine has answered a probe",
+		plant: func(t *testing.T, s *stage) {
+			const line = "1 allocated foreign.10.64.0.65 1020 type=foreign mac=02:00:00:00:00:01"
+			s.Blocks[0] = snapshottest.Stored(t, snapshottest.Wire(func(w *block.Wire) { w.Slots[0] = line }))
+		},
+		want: []finding{{ForeignAddresses, "pool default-v4", "other machines use 1 of its IPs: 10.64.0.65 (MAC 02:00:00:00:00:01)"}},
+	},
+	{
 		name: "allocated without a handle",
 		plant: func(t *testing.T, s *stage) {
 			s.Blocks[0] = snapshottest.Stored(t, snapshottest.Wire(func(w *block.Wire) { w.Slots[0] = "1 allocated - 1020 type=workload" }))

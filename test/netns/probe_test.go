@@ -268,6 +268,8 @@ var _ = Describe("ipam.probe", func() {
 		l.sh(machine, "ip address flush dev eth0")
 		Expect(add("late", "10.141.0.20")).To(Succeed())
 		Expect(l.command("who-has", "10.141.0.21")).To(ContainSubstring(lanMAC(20)))
+		Expect(l.agent.Apply(l.ctx, strings.Replace(lanPools, "blockSize: 24", "blockSize: 24, gateway: 10.141.0.21", 1))).To(Succeed())
+		l.clean()
 		l.command("delete", "ippool/lan4")
 	})
 

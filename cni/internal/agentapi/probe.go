@@ -12,7 +12,7 @@ import (
 // ProbeOrder says which addresses of an AddReply the plugin must probe. It leaves out those that the pod had
 // before or shares with the source of its migration, because their rightful user would answer.
 type ProbeOrder struct {
-	// New were allocated for this request. If one is in use, the plugin reports that in another AddRequest.
+	// New were allocated for this request, or for a sandbox that has ended. If one is in use, the plugin reports that in another AddRequest.
 	New []netip.Addr `json:"new,omitempty"`
 	// Kept were retained for the pod or its VM. If one is in use, the ADD fails.
 	Kept []netip.Addr `json:"kept,omitempty"`

@@ -317,8 +317,8 @@ func checkGatewayFree(tx Tx, p pool.Pool) error {
 func GatewayFree(p pool.Pool, blocks []block.Block) error {
 	for _, b := range blocks {
 		gateway := p.GatewayOf(b.CIDR)
-		if isWithin(b.CIDR, p.Spec.CIDR) && isAllocated(&b, gateway) {
-			s, _ := b.Slot(gateway)
+		s, _ := b.Slot(gateway)
+		if isWithin(b.CIDR, p.Spec.CIDR) && isAllocated(&b, gateway) && !s.IsForeign() { // a probe finds the router too
 			return gatewayInUseError(gateway, s)
 		}
 	}

@@ -34,6 +34,15 @@ var _ = It("ipam.probe finds the neighbours of ipvlan and vlan, each on its own 
 
 	node, neighbour := newNetns("node"), newNetns("neighbour")
 	Expect(fixture.Cable(node, "up0", neighbour, "eth0")).To(Succeed())
+	runtime := fixture.NewRuntime(node, []string{programs.Bin, programs.Plugins}, dir, GinkgoWriter)
+	configure := func(main string) []byte {
+		return fmt.Appendf(nil, `{"cniVersion": "1.1.0", "name": "lan", %s, "master": "up0", "ipam": {
+			"type": "allod", "probe": true, "families": ["IPv4", "IPv6"], "routes": [], "lockFile": %q, "datastore": {"path": %q}}}`,
+			main, filepath.Join(dir, "host.lock"), agent.Store)
+	}
+	// The first call records the addresses of all namespaces on this machine, so it must come before the neighbour's.
+	first := fixture.Call{Verb: "DEL", Sandbox: fixture.Sandbox{ContainerID: "nobody"}, Config: configure(`"type": "vlan"`)}
+	Expect(suite.Must(fixture.Plugin{Binary: filepath.Join(programs.Bin, "allod")}.Run(ctx, first)).Err()).To(Succeed())
 	suite.Must(neighbour.Run(ctx, `echo 1 >/proc/sys/net/ipv4/conf/all/arp_ignore; ip -batch - <<END
 link add link eth0 name tagged up type vlan id 7
 address add 10.143.0.1/26 dev eth0
@@ -42,11 +51,8 @@ address add 10.143.0.2/26 dev tagged
 address add 10.143.0.3/26 dev tagged
 address add fd00:143::3/122 dev tagged nodad
 END`))
-	runtime := fixture.NewRuntime(node, []string{programs.Bin, programs.Plugins}, dir, GinkgoWriter)
 	for i, main := range []string{`"type": "ipvlan"`, `"type": "vlan", "vlanId": 7`} {
-		network := suite.Must(fixture.Network(fmt.Appendf(nil, `{"cniVersion": "1.1.0", "name": "lan", "plugins": [{%s, "master": "up0", "ipam": {
-			"type": "allod", "probe": true, "families": ["IPv4", "IPv6"], "routes": [], "lockFile": %q, "datastore": {"path": %q}}}]}`,
-			main, filepath.Join(dir, "host.lock"), agent.Store)))
+		network := suite.Must(fixture.Network(fmt.Appendf(nil, `{"cniVersion": "1.1.0", "name": "lan", "plugins": [%s]}`, configure(main))))
 		name := fmt.Sprint("pod-", i)
 		pod := newNetns(name)
 		suite.Must(runtime.Add(ctx, network, fixture.Sandbox{ContainerID: name, Netns: pod.Path}))

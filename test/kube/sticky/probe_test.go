@@ -21,45 +21,44 @@ var _ = It("ipam.probe replaces a new address that is in use, and keeps a retain
 	probed.IPAM["probe"] = true
 	machine := must(c.NewNetns("printer"))
 	must(c.Plug(ctx, machine, fixture.NIC{Name: "eth0", Subnet: fixture.SecondSubnet}))
-	must(machine.Run(ctx, "ip link set eth0 address "+mac+"; ip address add 10.142.0.1/28 dev eth0; ip address add 10.142.0.3/28 dev eth0"))
-	createClaim(ctx, "probed", "probed")
-	claimant := func(name string, n *lab.Node) *lab.Pod {
-		networks := `[{"name": "probed", "namespace": "infra", "interface": "net1", "ipam-claim-reference": "probed"}]`
-		return sandbox(ctx, n, plainPod(ctx, name, n, map[string]string{"k8s.v1.cni.cncf.io/networks": networks}), probed, "net1")
-	}
+	// Direct mode skips the addresses on all interfaces of this host, so the second one is a local route.
+	must(machine.Run(ctx, "ip link set eth0 address "+mac+"; ip address add 10.142.0.2/28 dev eth0; ip route add local 10.142.0.4 dev eth0"))
+	set := newSet(ctx, "probed", probed, "Retain")
+	successor := func() *lab.Pod { return sandbox(ctx, a, set.schedule(ctx, 0, a), probed, "eth0") }
 
 	By("asking the agent")
-	first := claimant("probe-first", a)
+	first := successor()
 	Expect(first.Add(ctx)).To(Succeed())
-	Expect(first.IPs).To(ConsistOf(netip.MustParseAddr("10.142.0.2")))
+	Expect(first.IPs).To(ConsistOf(netip.MustParseAddr("10.142.0.3")))
 	_, metrics, err := a.Agent.Get(ctx, "/metrics")
 	Expect(metrics, err).To(ContainSubstring("ipam_foreign_addresses_total 1\n"))
 
 	By("borrowing in direct mode")
 	b.Agent.Kill()
-	direct := sandbox(ctx, b, plainPod(ctx, "probe-direct", b, nil), probed, "net1")
+	direct := sandbox(ctx, b, plainPod(ctx, "probe-direct", b, nil), probed, "eth0")
 	Expect(direct.Add(ctx)).To(Succeed())
-	Expect(direct.IPs).To(ConsistOf(netip.MustParseAddr("10.142.0.4")))
+	Expect(direct.IPs).To(ConsistOf(netip.MustParseAddr("10.142.0.5")))
 	c.startAgent(ctx, b)
-	Expect(c.run(ctx, "who-has", "10.142.0.3")).To(containing(mac, "node-b"))
-	Expect(c.run(ctx, "check")).To(containing("0 problems", "ForeignAddresses", "10.142.0.3/32"))
+	Expect(c.run(ctx, "who-has", "10.142.0.4")).To(containing(mac, "node-b"))
+	Expect(c.run(ctx, "check")).To(containing("0 problems", "ForeignAddresses", "10.142.0.4/32"))
 	c.passesUntil(ctx, func(g Gomega) {
 		events := must(c.Core.CoreV1().Events(metav1.NamespaceDefault).List(ctx, metav1.ListOptions{FieldSelector: "reason=ForeignAddresses"}))
-		g.Expect(events.Items).To(ContainElement(HaveField("Message", ContainSubstring("10.142.0.3 (MAC "+mac))))
+		g.Expect(events.Items).To(ContainElement(HaveField("Message", ContainSubstring("10.142.0.4 (MAC "+mac))))
 	})
 
 	By("finding the retained address in use")
 	Expect(first.Delete(ctx)).To(Succeed())
-	must(machine.Run(ctx, "ip address add 10.142.0.2/28 dev eth0"))
-	second := claimant("probe-second", a)
-	Expect(second.TryAdd(ctx)).To(MatchError(containing("10.142.0.2", mac, "stays reserved")))
+	must(machine.Run(ctx, "ip address add 10.142.0.3/28 dev eth0"))
+	second := successor()
+	Expect(second.TryAdd(ctx)).To(MatchError(containing("10.142.0.3", mac, "stays reserved")))
+	Expect(second.Del(ctx)).To(Succeed())
 	must(machine.Run(ctx, "ip address flush dev eth0"))
 	Expect(second.Add(ctx)).To(Succeed())
 	Expect(second.IPs).To(Equal(first.IPs))
 
 	Expect(second.Delete(ctx)).To(Succeed())
 	Expect(direct.Delete(ctx)).To(Succeed())
-	deleteClaim(ctx, "probed")
-	must(c.Operator.Must(ctx, "", "release", "10.142.0.1", "10.142.0.3"))
+	set.delete(ctx)
+	must(c.Operator.Must(ctx, "", "release", "10.142.0.2", "10.142.0.4"))
 	c.awaitEmpty(ctx)
 })
