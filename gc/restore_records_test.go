@@ -351,3 +351,20 @@ func TestAffinityOfAMissingBlockStaysWhilePodsRun(t *testing.T) {
 		}
 	})
 }
+
+// An older copy of a block has an address for the DRA device of an ended pod, and another pod's device uses it now.
+func TestOutdatedRecordOfADeviceIsReplaced(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newReportingCluster(t)
+		c.stop()
+		client, addr := ipam.New(c.store, ipam.Options{}), netip.MustParseAddr("10.0.0.1")
+		deviceOf := func(pod string) block.Owner { return block.Owner{Pod: pod, PodUID: pod, Node: "node-a", Claim: "nic"} }
+		c.must(client.RecordInUse(t.Context(), []ipam.Booking{{Addr: addr, Type: block.DRA, Handle: "dra.old", Owner: deviceOf("old")}})[0])
+		c.pods["heir"] = Holder{Type: block.DRA, Owner: deviceOf("heir"), Addr: addr}
+		c.startCollector()
+		after(time.Second)
+		if got, err := client.AssignmentAttributes(t.Context(), addr); err != nil || got.Active != deviceOf("heir") {
+			t.Errorf("the record is %+v, %v", got, err)
+		}
+	})
+}

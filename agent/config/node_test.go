@@ -135,6 +135,10 @@ func TestNodeLoadErrors(t *testing.T) {
 			args: []string{"--node-name=a", "--mtu=100", "--network-resync=0s"},
 			want: []string{`--mtu: "100" is not a valid MTU; use a number from 576`, `--network-resync: "0s" is invalid; use a duration from 100ms`},
 		},
+		"one socket for two": {
+			args: []string{"--node-name=a", "--socket=/x"}, file: "dranet-socket: /x",
+			want: []string{"f:1: dranet-socket: the CNI plugin's socket or lock file has this path"},
+		},
 		"one lock for two": {
 			args: []string{"--node-name=a", "--socket=/x"}, file: "lock-file: /x.lock",
 			want: []string{"f:1: lock-file: the socket already uses this lock file"},

@@ -5,6 +5,7 @@ package node
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net/netip"
 	"slices"
@@ -47,6 +48,13 @@ func TestInUse(t *testing.T) {
 	}
 	none := map[string]sweep.Sandbox{}
 	running := adoptPod("u1", "10.0.0.1", nil)
+	var devices []ipam.Holding // of a pod that is starting, a pod that has ended, and a pod that the API server has forgotten
+	for i, uid := range []string{"u1", "u2", "u3"} {
+		h := heldBy(uid, "", fmt.Sprint("10.8.0.", i+1))
+		h.Type, h.Handle = block.DRA, "dra.claim"
+		devices = append(devices, h)
+	}
+	withDevices := []kube.PodState{{Meta: kube.Meta{UID: "u1"}}, {Meta: kube.Meta{UID: "u2"}, Terminal: true}}
 	for _, tt := range []struct {
 		name      string
 		pods      []kube.PodState
@@ -56,6 +64,9 @@ func TestInUse(t *testing.T) {
 	}{
 		{name: "a pod that runs", pods: []kube.PodState{running}, sandboxes: sandbox("c1", "u1"), want: []string{"10.0.0.1 u1 c1 eth0"}},
 		{name: "its sandbox has ended", pods: []kube.PodState{running}, sandboxes: none},
+		{name: "lost devices", pods: withDevices, sandboxes: none, lost: devices, want: []string{"10.8.0.1 u1  net1"}},
+		{name: "lost devices, one in a sandbox", pods: withDevices, sandboxes: sandbox("c3", "u3"), lost: devices, want: []string{"10.8.0.1 u1  net1", "10.8.0.3 u3  net1"}},
+		{name: "lost devices, no runtime", pods: withDevices, lost: devices, want: []string{"10.8.0.1 u1  net1", "10.8.0.3 u3  net1"}},
 		{name: "no runtime", pods: []kube.PodState{running}, want: []string{"10.0.0.1 u1  "}},
 		{name: "no runtime, the pod has ended", pods: []kube.PodState{adoptPod("u1", "10.0.0.1", func(p *kube.PodState) { p.Terminal = true })}},
 		{name: "no runtime, it is being deleted", pods: []kube.PodState{adoptPod("u1", "10.0.0.1", func(p *kube.PodState) { p.Deleting = true })}},

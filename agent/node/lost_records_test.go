@@ -42,6 +42,7 @@ type lossyNode struct {
 	isLarge    bool
 	podLists   int // how often the agent has read them
 	tunnels    []use
+	claimed    []use
 	tunnelsErr error        // fails each comparison
 	hangs      netip.Prefix // writes to the blocks in this range get no answer
 }
@@ -118,6 +119,7 @@ func (n *lossyNode) buildSpace(b *backend, store datastore.Store) *space {
 	}
 	d.ipam, d.pools, d.waitSynced, d.listPools, d.repairAffinities, d.hadDel = s.lib, s.pools, s.cache.WaitSynced, s.listPools, s.repairAffinities, b.dels.hadDel
 	d.pods, d.readOtherSpaces = n.listPods, b.spaces.readOthersThan(s)
+	d.devices = n.listClaimed
 	d.tunnels = func(context.Context) (_ []use, err error) {
 		n.locked(func() { err = n.tunnelsErr })
 		return n.tunnels, err

@@ -12,12 +12,12 @@ import (
 // Present they become notices, because some pod or node has always just gone on a busy cluster.
 //
 // grace is the configured grace period. 0 turns the collection off, and the action for a leaked address then
-// says so. The collector still releases the addresses of VMs, Services and sticky pods, and those on nodes that
-// are gone or out of service.
+// says so. The collector still releases the addresses of VMs, Services, sticky pods and DRA devices, and those on
+// nodes that are gone or out of service.
 func WithCollector(found []Finding, collector gc.Presence, grace time.Duration) []Finding {
 	for i, f := range found {
 		action := kinds[f.Code].collected
-		isReleasedWhileOff := f.Reason == gc.NodeGone || f.Reason == gc.NodeOutOfService || f.ownerKind().OutlivesPod()
+		isReleasedWhileOff := f.Reason == gc.NodeGone || f.Reason == gc.NodeOutOfService || f.ownerKind().GraceIfOff > 0
 		switch {
 		case action == "": // the collector does not correct this fault
 		case f.Code == LeakedAddress && f.ownerKind().NoGrace: // the address of a Service

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package node
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/allod/allod/agent/internal/dra"
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// listClaimed returns n.claimed, as if ResourceClaims reported it.
+func (n *lossyNode) listClaimed(context.Context, []kube.PodState) (uses []use, _ error) {
+	n.locked(func() { uses = n.claimed })
+	return uses, nil
+}
+
+// prepareDevice gives a new pod a device with the address, and returns its record.
+func (n *lossyNode) prepareDevice(uid string, addr netip.Addr) ipam.Holding {
+	n.report(kube.PodState{Namespace: "shop", Name: "pod-" + uid, Meta: kube.Meta{UID: uid}, ResourceClaims: []string{"nic"}})
+	owner := block.Owner{Network: "allod.io/p", Namespace: "shop", Pod: "pod-" + uid, PodUID: uid, IfName: "eth0", Node: "node-a", Claim: "nic"}
+	request := ipam.AutoAssignRequest{Type: block.DRA, Handle: dra.Handle("c1", uid), Owner: owner, Host: pool.Node{Name: "node-a"}}
+	_, err := n.agent.lib.AssignIP(n.t.Context(), ipam.AssignIPRequest{AutoAssignRequest: request, Addr: addr})
+	n.must(err)
+	return ipam.Holding{Addr: addr, Attributes: ipam.Attributes{Slot: n.slots()[addr]}}
+}
+
+// A running agent needs no ResourceClaim to record a device again. A restarted one has nothing else.
+func TestDeviceKeepsItsAddressAfterALoss(t *testing.T) {
+	for name, lose := range map[string]func(n *lossyNode, empty, older memstore.State){
+		"blocks": func(n *lossyNode, _, _ memstore.State) { wipe(n, n.store.Blocks) },
+		"an older copy, which has the address for an ended pod": func(n *lossyNode, _, older memstore.State) { n.mem.Restore(older) },
+		"everything, and the pool returns later": func(n *lossyNode, empty, _ memstore.State) {
+			n.mem.Restore(empty)
+			if n.agent == nil {
+				n.start()
+			}
+			<-time.After(time.Hour)
+			n.createPool("p", "10.0.0.0/29", 30)
+		},
+	} {
+		for _, restarts := range []bool{false, true} {
+			t.Run(fmt.Sprintf("%s, the agent restarts: %t", name, restarts), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					n := newLossyNode(t)
+					empty, addr := n.mem.Snapshot(), netip.MustParseAddr("10.0.0.1")
+					n.createPool("p", "10.0.0.0/29", 29)
+					ended := n.prepareDevice("ended", addr)
+					older := n.mem.Snapshot()
+					_, err := n.agent.lib.ReleaseByHandle(t.Context(), ended.Handle, "node-a")
+					n.must(err)
+					n.locked(func() { delete(n.pods, "ended") })
+					settle()
+					want := n.prepareDevice("u1", addr)
+					n.del("u1", attachment("u1")) // The pod's sandbox is being replaced.
+					if restarts {
+						n.stop()
+						n.agent, n.claimed = nil, []use{useOf(want)}
+					}
+					synctest.Wait()
+					lose(n, empty, older)
+					if n.agent == nil {
+						n.start()
+					}
+					for i := range 7 {
+						if n.run(fmt.Sprint("new-", i)) == addr {
+							t.Fatal("a new pod has the device's address, which breaks INV-1")
+						}
+					}
+					settle()
+					if got := n.slots()[addr]; got.Type != block.DRA || got.Handle != want.Handle || got.Active != want.Active {
+						t.Errorf("the record is %+v, want %+v", got, want.Slot)
+					}
+				})
+			})
+		}
+	}
+}
