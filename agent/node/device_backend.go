@@ -46,17 +46,17 @@ func turnOfClaim(uid string) agentapi.Attachment { return agentapi.Attachment{Co
 func (d *deviceBackend) Allocate(ctx context.Context, a dranet.Allocation) ([]netip.Prefix, error) {
 	began := time.Now()
 	prefixes, err := d.allocateAddresses(ctx, a)
+	if errors.Is(err, ipam.ErrAddressInUse) {
+		err = fmt.Errorf(`%w; if its pod is gone, wait for the collector, or run "kubectl allod release ADDRESS"`, err)
+	}
 	if err != nil {
 		err = direct.Coded(fmt.Errorf("%w (device %s of ResourceClaim %s/%s)", err, a.Owner.IfName, a.Owner.Namespace, a.Owner.Claim))
-		refused := agentapi.AddRequest{Attachment: agentapi.Attachment(a.Owner.Attachment()), Pod: podOf(a.Owner)}
+		pod := agentapi.Pod{Namespace: a.Owner.Namespace, Name: a.Owner.Pod, UID: a.Owner.PodUID}
+		refused := agentapi.AddRequest{Attachment: agentapi.Attachment(a.Owner.Attachment()), Pod: pod}
 		d.backend.History.Refused(ctx, d.backend.Node.Name, refused, err)
 	}
 	d.backend.metrics.Assigned(resultOf(ctx, err), time.Since(began))
 	return prefixes, err
-}
-
-func podOf(o block.Owner) agentapi.Pod {
-	return agentapi.Pod{Namespace: o.Namespace, Name: o.Pod, UID: o.PodUID}
 }
 
 func (d *deviceBackend) allocateAddresses(ctx context.Context, a dranet.Allocation) ([]netip.Prefix, error) {
@@ -143,9 +143,9 @@ func (d *deviceBackend) buildRequest(ctx context.Context, a dranet.Allocation, s
 	case !pod.Is(owner.PodUID):
 		return r, dranet.Refusal{Status: http.StatusConflict, Cause: fmt.Errorf(
 			"pod %s was replaced: it has UID %s, and the claim is reserved for UID %s", owner.PodName(), pod.UID, owner.PodUID)}
-	}
-	if err := checkSameNode(podOf(owner), pod, node.Name); err != nil {
-		return r, err
+	case pod.Node != "" && pod.Node != node.Name:
+		return r, dranet.Refusal{Status: http.StatusBadRequest, Cause: fmt.Errorf(
+			"pod %s is on node %s, but this agent serves node %s; check its setting node-name", owner.PodName(), pod.Node, node.Name)}
 	}
 	namespace, err := d.facts.Namespace(ctx, owner.Namespace)
 	if err != nil {

@@ -86,6 +86,8 @@ func TestRequestsThatReachNoBackend(t *testing.T) {
 		{"two consumers", allocatePath, "[{", "[{}, {", http.StatusBadRequest, "2 consumers"},
 		{"no pod", allocatePath, `"pods"`, `"podgroups"`, http.StatusBadRequest, "for a pod"},
 		{"no device", allocatePath, `"eth1"`, `""`, http.StatusBadRequest, "device"},
+		{"a long device name", allocatePath, "eth1", strings.Repeat("e", 1000), http.StatusBadRequest, "device"},
+		{"a line break in a UID", allocatePath, "p1", `p\n1`, http.StatusBadRequest, "UID"},
 		{"another provider", allocatePath, "allod.io/", "example.com/", http.StatusNotFound, "allod.io/POOL"},
 		{"no pool", allocatePath, "/fabric", "/", http.StatusBadRequest, "POOL/RANGE"},
 		{"no range", allocatePath, "/fabric", "/fabric/", http.StatusBadRequest, "POOL/RANGE"},

@@ -12,13 +12,14 @@ import (
 
 	"github.com/allod/allod/agent/internal/dra"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/plaintext"
 )
 
 const (
 	// maxStatic is the number of addresses that the status of a ResourceClaim can report for a device.
 	maxStatic = 16
-	// maxUID is far above the 36 bytes of the UIDs that the API server makes.
-	maxUID = 128
+	// maxIdentifier is far above the length of a UID, a PCI address, a link's name or a MAC address.
+	maxIdentifier = 128
 )
 
 // body has the fields of DRANET's requests that Allod reads. Unknown fields are ignored.
@@ -84,7 +85,9 @@ func decodeBody(data []byte) (b body, err error) {
 	return b, nil
 }
 
-func isUID(text string) bool { return text != "" && len(text) <= maxUID }
+func isIdentifier(text string) bool {
+	return text != "" && len(text) <= maxIdentifier && plaintext.Line(text) == text
+}
 
 // parseAllocation reads the body of GetProfileConfig.
 func parseAllocation(data []byte) (Allocation, error) {
@@ -96,7 +99,7 @@ func parseAllocation(data []byte) (Allocation, error) {
 		return Allocation{}, errors.New("the request has no claim, so the pod is unknown: Allod needs DRANET 1.5 or later")
 	}
 	meta, consumers := b.Claim.Metadata, b.Claim.Status.ReservedFor
-	if !dra.IsName(meta.Namespace) || !dra.IsName(meta.Name) || !isUID(meta.UID) {
+	if !dra.IsName(meta.Namespace) || !dra.IsName(meta.Name) || !isIdentifier(meta.UID) {
 		return Allocation{}, errors.New("the claim lacks a valid namespace, name or UID; send the whole ResourceClaim")
 	}
 	if len(consumers) != 1 {
@@ -104,13 +107,13 @@ func parseAllocation(data []byte) (Allocation, error) {
 	}
 	pod := consumers[0]
 	isPod := pod.APIGroup == "" && pod.Resource == "pods"
-	if !isPod || !dra.IsName(pod.Name) || !isUID(pod.UID) {
+	if !isPod || !dra.IsName(pod.Name) || !isIdentifier(pod.UID) {
 		return Allocation{}, errors.New("the claim is not reserved for a pod with a valid name and UID; give each pod its own ResourceClaim")
 	}
 	// The PCI address comes first, because the kernel's name can change at a reboot.
 	device := cmp.Or(b.Device.PCIAddress, b.Device.Name, b.Device.MAC)
-	if device == "" {
-		return Allocation{}, errors.New("the device has no PCI address, name or MAC address, so a repeated request could not be recognized")
+	if !isIdentifier(device) {
+		return Allocation{}, errors.New("the device has no valid PCI address, name or MAC address, so a repeated request could not be recognized")
 	}
 	profile, err := dra.ParseProfile(b.Config.Profile)
 	if err != nil {
@@ -143,7 +146,7 @@ func parseRelease(data []byte) (Release, error) {
 	if err != nil {
 		return Release{}, err
 	}
-	if !isUID(b.ClaimUID) {
+	if !isIdentifier(b.ClaimUID) {
 		return Release{}, errors.New("the request has no valid claim_uid, so nothing is released")
 	}
 	texts := b.Config.Interface.Addresses
