@@ -68,8 +68,8 @@ func (c *Client) RecordStrangers(ctx context.Context, r StrangerReport) error {
 		isOfReport := r.MACs[addr] != "" || slices.Contains(r.Unanswered, addr)
 		return (s.IsForeign() && s.Active.MAC == proxy) || (isOfReport && s.Holds(r.Attachment))
 	})
-	return errors.Join(fmt.Errorf("%w: the machine %s answers for all of %v; turn the proxy off for this subnet, "+
-		"or reserve that machine's addresses, or remove ipam.probe", ErrProxyARP, proxy, answered), err)
+	return errors.Join(fmt.Errorf("%w, or one machine with many addresses: %s answers for all of %v; turn the proxy off "+
+		"for this subnet, or reserve that machine's addresses", ErrProxyARP, proxy, answered), err)
 }
 
 // listBlocksOfReport returns the blocks of the node, and the others that have a stranger of r. A block from which the

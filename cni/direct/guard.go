@@ -99,7 +99,7 @@ func (g *GuardedDB) Update(ctx context.Context, fn func(kv.Tx) error) error {
 			}
 			mayBeIncomplete := own == rolledBack && c.Unseen != nil
 			if len(c.Recorded()) > 0 || mayBeIncomplete {
-				newStderrLogger().Warn("the store was replaced, so the addresses of running containers are recorded again",
+				newStderrLogger().Warn("the store lacked addresses that are in use on this host, so they are recorded now",
 					"addresses", len(c.Recorded()), "err", c.Unseen)
 			}
 		}

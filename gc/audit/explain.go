@@ -27,7 +27,7 @@ var reasonTexts = map[gc.Reason]string{
 	gc.OwnerNotKnown:    "Not released: it is unknown whether the OWNER exists",
 	gc.StaticPod:        "In use: a static pod keeps its IP as long as its node exists",
 	gc.Retained:         "Retained: KEEPER keeps the IP for the next pod; delete the claim to release it",
-	gc.Expires:          `In use: that machine has answered a probe. The record expires after GRACE; "allod-agent check" prints an IPReservation`,
+	gc.Expires:          `In use: that machine has answered a probe. The record expires after GRACE; unless the IP is reserved, "allod-agent check" prints an IPReservation`,
 	gc.SiblingIsInUse:   "Not released: the OWNER no longer exists, but another IP of the same handle is in use",
 	gc.CollectionOff:    "Leaked: the OWNER was deleted or has finished. The IP is not released, because leakGracePeriod is 0",
 	gc.OwnerGone:        "Leaked: the OWNER was deleted or has finished. The IP is released after GRACE (leakGracePeriod)",

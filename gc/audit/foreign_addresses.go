@@ -37,8 +37,8 @@ func (a *audit) reportForeignAddresses() {
 	}
 }
 
-// formatReservation returns an IPReservation for cidrs of p. It repeats the entries of an earlier one with its name,
-// which it replaces when it is applied.
+// formatReservation returns a YAML document with an IPReservation for cidrs of p. It repeats the entries of an earlier
+// one with its name, which it replaces when it is applied.
 func (a *audit) formatReservation(p pool.Pool, cidrs []netip.Prefix) string {
 	name := "foreign-" + p.Name
 	for _, r := range a.Reservations {
@@ -48,7 +48,7 @@ func (a *audit) formatReservation(p pool.Pool, cidrs []netip.Prefix) string {
 	}
 	slices.SortFunc(cidrs, netip.Prefix.Compare)
 	var text strings.Builder
-	fmt.Fprintf(&text, "apiVersion: %s\nkind: IPReservation\nmetadata:\n  name: %q\nspec:\n", v1alpha1.APIVersion, name)
+	fmt.Fprintf(&text, "---\napiVersion: %s\nkind: IPReservation\nmetadata:\n  name: %q\nspec:\n", v1alpha1.APIVersion, name)
 	if p.Spec.AddressSpace != "" {
 		fmt.Fprintf(&text, "  addressSpace: %q\n", p.Spec.AddressSpace)
 	}

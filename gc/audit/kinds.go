@@ -341,7 +341,7 @@ var kinds = map[Code]advice{
 	},
 	ForeignAddresses: {
 		severity: SeverityNotice,
-		why:      "no pod gets these IPs for an hour. After that, a pod can get one while its machine is off or asleep",
+		why:      "Allod skips these IPs for an hour. After that, a pod can get one while its machine is off or asleep",
 		action:   `if the machines keep their IPs, apply the IPReservation that "allod-agent check" prints`,
 		lasting:  true,
 	},

@@ -61,6 +61,9 @@ func decideFates(s snapshot.Snapshot, signs containers.Signs) []fate {
 			owner = gc.Present
 		}
 		out[i].result, out[i].why = fateKeep, "it was not given to a container; release it by name"
+		if f.Slot.IsForeign() {
+			out[i].why = "that machine has answered a probe; the record expires by itself"
+		}
 		// A stopped container gets no grace period. Because 0 would turn the collection off, the period is
 		// 1 ns, and the owner counts as gone for that long.
 		const grace = time.Nanosecond

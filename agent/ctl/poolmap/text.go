@@ -73,7 +73,7 @@ func (p *Pool) text(t output.Terminal, program string) string {
 	for _, addr := range p.Strangers {
 		strangers = append(strangers, addr.String())
 	}
-	addItem("Strangers", output.Prefixed("Other machines use ", output.FirstFew(strangers)))
+	addItem("Conflicts", output.Prefixed("Other machines use ", output.FirstFew(strangers)))
 	if p.isActive() {
 		addItem("Room", p.describeRoom())
 		addItem("Forecast", p.describeForecast())
