@@ -47,6 +47,8 @@ MULTUS_MOD := gopkg.in/k8snetworkplumbingwg/multus-cni.v4
 MULTUS_VER := $(call modver,test/tools/multus/go.mod,$(MULTUS_MOD))
 KUBEVIRT_MOD := kubevirt.io/kubevirt
 KUBEVIRT_VER := $(call modver,test/tools/kubevirt/go.mod,$(KUBEVIRT_MOD))
+DRANET_MOD := sigs.k8s.io/dranet
+DRANET_VER := $(call modver,test/tools/dranet/go.mod,$(DRANET_MOD))
 HELM_MOD := helm.sh/helm/v4
 HELM_VER := $(call modver,test/tools/helm/go.mod,$(HELM_MOD))
 COREDNS_VER := $(call modver,test/tools/coredns/go.mod,github.com/coredns/coredns)
@@ -68,6 +70,9 @@ export MULTUS_BIN := $(TOOLS)/multus-$(MULTUS_VER)/bin
 export VIRT_API := $(TOOLS)/kubevirt-$(KUBEVIRT_VER)/bin/virt-api
 export VIRT_CONTROLLER := $(TOOLS)/kubevirt-$(KUBEVIRT_VER)/bin/virt-controller
 export VIRT_MANIFESTS := $(TOOLS)/kubevirt-$(KUBEVIRT_VER)/bin/virt-manifests-$(firstword $(shell cksum test/tools/kubevirt/main.go))
+# test/kube/kubelet runs DRANET, and test/kube/dranet its webhook client. That program is ours, so its text is part of its version.
+export DRANET_BIN := $(TOOLS)/dranet-$(DRANET_VER)/bin
+export DRANET_CLIENT := $(DRANET_BIN)/dranet-client-$(firstword $(shell cksum test/tools/dranet/main.go))
 # Only test/kube/kubelet starts these. The other tests take Debian's containerd.
 export KUBELET := $(TOOLS)/kubernetes-$(KUBE_VER)/bin/kubelet
 export CONTAINERD_BIN := $(TOOLS)/containerd-$(CTRD_VER)/bin
@@ -308,7 +313,7 @@ test-netns: build cni-plugins ## the built plugin under the reference plugins in
 # These tests drive built programs, so the race detector would watch little but the tests themselves.
 # `make nightly` runs them with it.
 .PHONY: test-kube
-test-kube: build cni-plugins etcd kube-apiserver kubectl kube-proxy metallb flannel whereabouts ## CRDs, store, agents and the pod network on a real API server that the tests start; RUN=regexp selects (root)
+test-kube: build cni-plugins etcd kube-apiserver kubectl kube-proxy metallb flannel whereabouts dranet-client ## CRDs, store, agents and the pod network on a real API server that the tests start; RUN=regexp selects (root)
 	$(need-net)
 	@[ "$$(id -u)" = 0 ] || { echo "test-kube makes network namespaces: run it as root" >&2; exit 1; }
 	@$(TIER) -name kube -race=false $(SELECT) $(KUBE_PKGS)
@@ -382,15 +387,15 @@ soak: build cni-plugins etcd kube-apiserver ## all CNI verbs at random for SOAK 
 	go test ./test/kube/node -run '^TestAgentSoak$$' -count=1 -v -timeout 0 -soak=$(SOAK)
 
 .PHONY: kubelet-test
-kubelet-test: build release-native released-chart helm cni-plugins etcd kube-apiserver kubectl kubelet containerd multus flannel $(KUBE_BIN)/kube-controller-manager $(KUBE_BIN)/kube-scheduler ## the manifests on nodes with a real kubelet and containerd, which are killed; RUN=regexp selects (root)
+kubelet-test: build release-native released-chart helm cni-plugins etcd kube-apiserver kubectl kubelet containerd multus flannel dranet $(KUBE_BIN)/kube-controller-manager $(KUBE_BIN)/kube-scheduler ## the manifests on nodes with a real kubelet and containerd, which are killed; RUN=regexp selects (root)
 	$(need-cc)
 	$(need-net)
 	$(need-containerd)
 	@$(TIER) -name kubelet -timeout 60m $(SELECT) ./test/kube/kubelet
 
 .PHONY: conformance
-conformance: ## other projects' suites and heavy programs: conformance-kubernetes and conformance-kubevirt (root; docs/design/testing.md)
-	@$(MAKE) --no-print-directory --keep-going conformance-kubernetes conformance-kubevirt
+conformance: ## other projects' suites and heavy programs: conformance-kubernetes, conformance-kubevirt and conformance-dranet (root; docs/design/testing.md)
+	@$(MAKE) --no-print-directory --keep-going conformance-kubernetes conformance-kubevirt conformance-dranet
 
 .PHONY: conformance-kubernetes
 conformance-kubernetes: release-native cni-plugins etcd kube-apiserver kubectl kubelet kube-proxy containerd metallb kube-e2e ## Kubernetes' own network specs on two nodes; GROUP=a,b and RUN=regexp select (root; docs/design/testing.md)
@@ -430,6 +435,12 @@ conformance-kubevirt: build cni-plugins etcd kube-apiserver kubevirt ## KubeVirt
 	$(need-net)
 	@$(TIER) -name kubevirt -timeout 30m -count=1 $(SELECT) ./test/conformance/kubevirt
 
+.PHONY: conformance-dranet
+conformance-dranet: build release-native helm cni-plugins etcd kube-apiserver kubectl kubelet containerd dranet $(KUBE_BIN)/kube-controller-manager $(KUBE_BIN)/kube-scheduler ## the real DRANET gives a pod an interface with an address from Allod (root)
+	$(need-net)
+	$(need-containerd)
+	@$(TIER) -name dranet -race=false -timeout 30m -count=1 -run '^DRANET ' ./test/kube/kubelet
+
 .PHONY: hammer
 hammer: build etcd kube-apiserver ## 300 nodes of 30 pods come and go beside two collectors, the leading one killed twice (root)
 	go test ./test/kube/collector -run '^TestHammer$$' -count=1 -v -timeout 0 -hammer.nodes=300 -hammer.pods=30
@@ -452,8 +463,13 @@ hammer-flannel: build cni-plugins etcd kube-apiserver kubectl flannel ## 5 nodes
 hammer-whereabouts: build etcd kube-apiserver whereabouts ## 50 nodes of 30 pods move from the real whereabouts and back, while the command is killed (root)
 	@$(TIER) -name whereabouts -timeout 60m -count=1 ./test/kube/whereabouts -exhaustive
 
+.PHONY: hammer-dranet
+hammer-dranet: build cni-plugins etcd kube-apiserver dranet-client ## 10,000 claims through a /24 with DRANET's webhook client, while agents are killed and releases are lost (root)
+	$(need-net)
+	@$(TIER) -name claims -race=false -timeout 60m -count=1 ./test/kube/dranet -exhaustive
+
 .PHONY: nightly
-nightly: verify lint build cni-plugins kube-apiserver kubectl kube-proxy etcd metallb flannel whereabouts promrules vm ## long forms: COUNT (5) shuffled runs, CHECKS (10000) rapid checks, 5 min a fuzz target
+nightly: verify lint build cni-plugins kube-apiserver kubectl kube-proxy etcd metallb flannel whereabouts dranet-client promrules vm ## long forms: COUNT (5) shuffled runs, CHECKS (10000) rapid checks, 5 min a fuzz target
 	$(need-cc)
 	$(need-net)
 	@for dir in test/tools/*; do (cd $$dir && go mod tidy -diff); done
@@ -465,7 +481,7 @@ nightly: verify lint build cni-plugins kube-apiserver kubectl kube-proxy etcd me
 	[ -n "$$pkgs" ] || { echo "no test uses rapid" >&2; exit 1; }; \
 	$(TIER) -name rapid -timeout 60m $$pkgs -rapid.checks=$(CHECKS)
 	@$(MAKE) --no-print-directory soak SOAK=10m
-	@$(MAKE) --no-print-directory hammer hammer-services hammer-recovery hammer-flannel hammer-whereabouts
+	@$(MAKE) --no-print-directory hammer hammer-services hammer-recovery hammer-flannel hammer-whereabouts hammer-dranet
 	@$(MAKE) --no-print-directory bench-scale SCALE='-shrink=20 -samples=4 -churn=5s -idle=5s'
 	@$(MAKE) --no-print-directory kubelet-test upgrade-test release-test conformance
 	@$(MAKE) --no-print-directory upgrade-test RELEASED=186699b
@@ -474,7 +490,7 @@ nightly: verify lint build cni-plugins kube-apiserver kubectl kube-proxy etcd me
 ##@ Tools (each built once)
 
 .PHONY: tools
-tools: cni-plugins etcd kube-apiserver kubectl kube-proxy metallb flannel whereabouts multus helm kubelet containerd kernel ## all that `make test-cluster` runs beside our own binaries
+tools: cni-plugins etcd kube-apiserver kubectl kube-proxy metallb flannel whereabouts dranet-client multus helm kubelet containerd kernel ## all that `make test-cluster` runs beside our own binaries
 
 .PHONY: cni-plugins
 cni-plugins: $(addprefix $(CNI_BIN)/,$(notdir $(CNI_PKGS))) ## the reference CNI plugins, 25 s
@@ -502,6 +518,12 @@ multus: $(addprefix $(MULTUS_BIN)/,multus multus-shim multus-daemon thin_entrypo
 
 .PHONY: kubevirt
 kubevirt: $(VIRT_CONTROLLER) $(VIRT_API) $(VIRT_MANIFESTS) ## KubeVirt's virt-controller, virt-api and manifests, 4 min
+
+.PHONY: dranet
+dranet: $(DRANET_BIN)/dranet $(DRANET_BIN)/install.yaml ## DRANET and its manifest, 3 min
+
+.PHONY: dranet-client
+dranet-client: $(DRANET_CLIENT) ## calls a webhook with DRANET's client, 10 s after `make build`
 
 .PHONY: kubelet
 kubelet: $(KUBELET) ## the kubelet of the tests, 4 min of two cores
@@ -590,6 +612,16 @@ $(VIRT_API) $(VIRT_CONTROLLER):
 
 $(VIRT_MANIFESTS):
 	$(call build-once,-C test/tools/kubevirt,.)
+
+$(DRANET_BIN)/install.yaml:
+	@dir=$$(cd test/tools/dranet && go mod download $(DRANET_MOD) && go list -m -f '{{.Dir}}' $(DRANET_MOD)) && \
+	  install -D -m 644 $$dir/$(@F) $@
+
+$(DRANET_BIN)/dranet:
+	$(call build-once,-C test/tools/dranet,$(DRANET_MOD)/cmd/dranet)
+
+$(DRANET_CLIENT):
+	$(call build-once,-C test/tools/dranet,.)
 
 flannel-dir = $$(cd test/tools/flannel && go mod download $(FLANNEL_MOD) && go list -m -f '{{.Dir}}' $(FLANNEL_MOD))
 

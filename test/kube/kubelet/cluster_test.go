@@ -59,6 +59,7 @@ type cluster struct {
 	ledger *fixture.Ledger
 	known  map[string]fixture.Sandbox // the sandboxes in the ledger, by container ID
 
+	nri        bool   // whether the containerd of nodes that join serves NRI
 	runtimeBin string // directory of the containerd of nodes that join; "": Debian's containerd 1.6
 }
 
@@ -98,7 +99,7 @@ func newControlPlane(t testing.TB, flags ...string) *cluster {
 func (c *cluster) join(net fixture.Station, run string) *cluster {
 	c.t.Helper()
 	n := *c
-	n.host, n.known = newHost(c.t, c.server, c.egress, net, run, c.runtimeBin), map[string]fixture.Sandbox{}
+	n.host, n.known = newHost(c.t, c.server, c.egress, net, run, c.runtimeBin, c.nri), map[string]fixture.Sandbox{}
 	c.t.Cleanup(n.logs)
 	return &n
 }

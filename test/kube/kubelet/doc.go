@@ -2,9 +2,9 @@
 
 // Package kubelet tests Allod under a real kubelet. A node in its own network namespace, with a
 // real containerd, runs the manifests as pods. The kubelet has the permissions of a node and no
-// others. The tests do the work of controllers and scheduler, except those of chart_test.go, which run
-// the real ones. The specs of chart_test.go, release_test.go, multus_test.go, network_test.go and
-// move_test.go have two such nodes. All nodes have the image of `make release-native`.
+// others. The tests do the work of controllers and scheduler, except those of chart_test.go and
+// dranet_test.go, which run the real ones. The specs of chart_test.go, release_test.go, multus_test.go,
+// network_test.go and move_test.go have two such nodes. All nodes have the image of `make release-native`.
 //
 // `make kubelet-test` runs the tests. `make test-cluster` runs only release_test.go, a release from its
 // installation with Helm to its removal, and multus_test.go. `go test -artifacts` saves the logs of

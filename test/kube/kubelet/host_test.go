@@ -65,13 +65,13 @@ func alone(t testing.TB) fixture.Station {
 }
 
 // newHost starts a machine whose kubelet joins the cluster, and removes it after the test. run
-// is the folder of the runtime's socket, and bin is [containerd.Config.Bin].
-func newHost(t testing.TB, s *apiserver.Server, e *egress, net fixture.Station, run, bin string) *host {
+// is the folder of the runtime's socket, and bin and nri are those of [containerd.Config].
+func newHost(t testing.TB, s *apiserver.Server, e *egress, net fixture.Station, run, bin string, nri bool) *host {
 	t.Helper()
 	h := &host{t: t, net: net}
 	h.connect(s)
 	h.runtime = containerd.New(t, workspace, containerd.Config{
-		Node: net.Netns, Bin: bin, CNIConf: confDir, CNIBin: binDir, Run: run,
+		Node: net.Netns, Bin: bin, CNIConf: confDir, CNIBin: binDir, Run: run, NRI: nri,
 		Own: ownFolders, Shared: []string{programs.Root},
 	})
 	must(t, h.runtime.MakeCgroup())
