@@ -4,6 +4,7 @@ package direct
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -40,6 +41,9 @@ func (s *Service) attachForProbe(
 	var allocated []netip.Addr
 	request.WillProbe = func(addr netip.Addr) { allocated = append(allocated, addr) }
 	got, err := s.attachInSpace(ctx, r, request)
+	if errors.Is(err, ipam.ErrExhausted) {
+		err = fmt.Errorf(`%w; IPs that have answered a probe count as in use for an hour, and "allod-agent check" lists them`, err)
+	}
 	if err != nil {
 		return none, nil, err
 	}
@@ -50,7 +54,7 @@ func (s *Service) attachForProbe(
 			order.New = append(order.New, a.Addr)
 			continue
 		}
-		if slices.Contains(had, a.Addr) {
+		if slices.Contains(had, a.Addr) && !r.Probe.WasInterrupted {
 			continue
 		}
 		record, err := s.IPAM.AssignmentAttributes(ctx, a.Addr)

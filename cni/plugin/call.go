@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+// SPDX-License-Identifier: Apache-2.0
+
 package plugin
 
 import (
@@ -27,7 +29,6 @@ type call struct {
 	ifName      string
 	args        string // CNI_ARGS
 	pluginPath  string // CNI_PATH
-	wasProbing  bool   // see envProbing
 	stdin       []byte
 }
 
@@ -43,7 +44,6 @@ func readCall(stdin io.Reader) (call, error) {
 		ifName:      os.Getenv("CNI_IFNAME"),
 		args:        os.Getenv("CNI_ARGS"),
 		pluginPath:  os.Getenv("CNI_PATH"),
-		wasProbing:  os.Getenv(envProbing) != "",
 	}
 	if c.verb == "" || c.verb == "VERSION" {
 		return c, nil

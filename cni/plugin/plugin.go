@@ -126,7 +126,7 @@ func (p Plugin) serveAdd(ctx context.Context, call call) (types.Result, error) {
 		var err error
 		reply, err = conf.addAndResizeGateway(ctx, func() (agentapi.AddReply, error) {
 			if conf.Probe {
-				return addAndProbe(ctx, call, b, r)
+				return conf.addAndProbe(ctx, b, r)
 			}
 			return addInSpace(ctx, b, r)
 		})
@@ -189,7 +189,11 @@ func (p Plugin) serveDel(ctx context.Context, call call) error {
 		for _, name := range c.names {
 			at := attachmentOf(call, c)
 			at.Network = name
-			errs = append(errs, b.Del(ctx, agentapi.DelRequest{Attachment: at, Pod: a.pod, AddressSpace: c.AddressSpace}))
+			err := b.Del(ctx, agentapi.DelRequest{Attachment: at, Pod: a.pod, AddressSpace: c.AddressSpace})
+			if err == nil && c.Probe {
+				c.probeMarkerOf(at, a.pod).remove()
+			}
+			errs = append(errs, err)
 		}
 		return errors.Join(errs...)
 	})

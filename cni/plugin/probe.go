@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+// SPDX-License-Identifier: Apache-2.0
+
 package plugin
 
 import (
@@ -7,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"os"
 	"slices"
 	"time"
 
@@ -21,10 +22,6 @@ const (
 	maxProbeRounds = 16
 	// releaseTimeout limits the release after a failed ADD, whose own time may be over.
 	releaseTimeout = 10 * time.Second
-	// envProbing is set once an ADD has addresses that are not known to be unused. If the agent stops then, allod
-	// replaces itself by direct mode, which starts the ADD again. That would look like a repeated ADD, which
-	// is not probed.
-	envProbing = "ALLOD_PROBING"
 )
 
 // checkCanProbe refuses ipam.probe for a main plugin without a shared segment.
@@ -37,26 +34,26 @@ func (c Conf) checkCanProbe() error {
 
 // addAndProbe is addInSpace for a network with ipam.probe. It returns only addresses for which nobody has answered.
 // If it fails after the backend has allocated addresses, it releases them.
-func addAndProbe(ctx context.Context, call call, b agentapi.Backend, r agentapi.AddRequest) (reply agentapi.AddReply, err error) {
-	mustRelease := call.wasProbing
+func (c Conf) addAndProbe(ctx context.Context, b agentapi.Backend, r agentapi.AddRequest) (reply agentapi.AddReply, err error) {
+	marker := c.probeMarkerOf(r.Attachment, r.Pod)
+	r.Probe = &agentapi.ProbeReport{WasInterrupted: marker.exists()}
+	mustRelease := r.Probe.WasInterrupted
 	defer func() {
-		if err != nil && mustRelease {
+		if err == nil {
+			marker.remove()
+		} else if mustRelease {
 			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
 			defer cancel()
 			releaseRefused(ctx, b, r)
 		}
 	}()
-	if call.wasProbing {
-		return reply, tryAgainError("the node agent stopped serving this ADD during the probe", "the runtime will try again")
-	}
-	link := probe.NewLink(call.netns, call.ifName)
+	link := probe.NewLink(c.Netns, r.IfName)
 	defer func() {
 		if closeErr := link.Close(); err == nil && closeErr != nil {
 			err = probeError(closeErr)
 		}
 	}()
 
-	r.Probe = &agentapi.ProbeReport{}
 	for round := 0; ; round++ {
 		if reply, err = addInSpace(ctx, b, r); err != nil {
 			return reply, err
@@ -72,7 +69,7 @@ func addAndProbe(ctx context.Context, call call, b agentapi.Backend, r agentapi.
 				fmt.Sprintf("%d IP addresses in a row are in use by other machines on the network; %s", maxProbeRounds, r.Probe.Found[0]),
 				`the next attempt tries other addresses; "allod-agent check" prints an IPReservation for those that were found`)
 		}
-		if err := os.Setenv(envProbing, "1"); err != nil {
+		if err := marker.create(); err != nil {
 			return reply, err
 		}
 		macs, err := link.Probe(ctx, targets)

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+// SPDX-License-Identifier: Apache-2.0
+
 package netns
 
 import (
@@ -345,14 +347,36 @@ var _ = Describe("ipam.probe", func() {
 			Expect(suite.Must(addOnNode(conf(nil), s).Result()).Addrs()).To(ConsistOf(lanAddrs(11)[0]))
 		})
 
-		It("releases the address if the probe fails, or if the ADD starts again in direct mode", func() {
+		It("releases the address if the probe fails", func() {
 			Expect(addOnNode(conf(nil), s).Err()).To(MatchError(ContainSubstring("has not created it")))
 			l.counts(0, 1)
-			l.add(conf(object{"probe": nil}), s)
-			l.plugin.Env = []string{"ALLOD_PROBING=1"}
-			l.refused("ADD", conf(nil), s, agentapi.CodeTryAgain, "during the probe")
-			l.counts(0, 2)
 		})
+
+		DescribeTable("probes again after a plugin that was killed in its probe, without a DEL", func(nextSandbox func() string) {
+			l.addMachine(10, lanAddrs(10)[0])
+			connect()
+			l.sh(l.node.net, "ip link set pod0 down") // Without a carrier, the probe waits.
+			ctx, kill := context.WithCancel(l.ctx)
+			defer kill()
+			ended := make(chan error, 1)
+			go func() {
+				ended <- l.node.net.Do(func() error {
+					_, err := l.plugin.Run(ctx, fixture.Call{Verb: "ADD", Sandbox: s, Config: conf(nil)})
+					return err
+				})
+			}()
+			Eventually(func() string { return l.sh(own, "ip link show eth0") }).WithTimeout(fixture.Patience).Should(ContainSubstring("NO-CARRIER"))
+			kill()
+			<-ended
+			l.counts(1, 0)
+
+			l.sh(l.node.net, "ip link set pod0 up")
+			s.ContainerID = nextSandbox()
+			Expect(suite.Must(addOnNode(conf(nil), s).Result()).Addrs()).To(ConsistOf(lanAddrs(11)[0]))
+		},
+			Entry("in the same sandbox", func() string { return s.ContainerID }),
+			Entry("in the pod's next sandbox", func() string { return "next" }),
+		)
 
 		It("is refused without a shared segment", func() {
 			for _, main := range []object{{"type": "ptp"}, {"type": "ipvlan", "mode": "l3s"}} {

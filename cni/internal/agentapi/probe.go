@@ -18,7 +18,7 @@ type ProbeOrder struct {
 	Kept []netip.Addr `json:"kept,omitempty"`
 }
 
-// ProbeReport has the results for the New addresses of all earlier replies of one ADD. It is empty in the first
+// ProbeReport has the results for the New addresses of all earlier replies of one ADD. It has none in the first
 // request. The backend records the strangers, and replies with other addresses in place of theirs.
 type ProbeReport struct {
 	// Found are the strangers of the last reply, and Earlier those that were reported before.
@@ -26,6 +26,8 @@ type ProbeReport struct {
 	Earlier []Stranger `json:"earlier,omitempty"`
 	// Unanswered are the addresses for which nobody has answered.
 	Unanswered []netip.Addr `json:"unanswered,omitempty"`
+	// WasInterrupted says that an earlier ADD has ended during its probe, so the pod's addresses must be probed again.
+	WasInterrupted bool `json:"wasInterrupted,omitempty"`
 }
 
 // Stranger is a machine that has answered a probe for an address.

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// SPDX-License-Identifier: Apache-2.0
+
+package plugin
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/allod/allod/cni/internal/agentapi"
+)
+
+// probeMarker is the path of an empty file that exists while an interface of a pod has addresses whose probe has not
+// finished. The plugin may be killed meanwhile, or replace itself by direct mode. The next ADD would then look like a
+// repeated one, which is not probed.
+type probeMarker string
+
+// probeMarkerOf returns the same marker for all sandboxes of a pod, because a new one takes over the addresses.
+func (c Conf) probeMarkerOf(a agentapi.Attachment, pod agentapi.Pod) probeMarker {
+	key := sha256.Sum256(fmt.Appendf(nil, "%q", []string{a.Network, a.IfName, cmp.Or(pod.UID, a.ContainerID)}))
+	return probeMarker(fmt.Sprintf("%s.probing-%x", c.LockFile, key[:16]))
+}
+
+func (m probeMarker) exists() bool {
+	_, err := os.Lstat(string(m))
+	return err == nil
+}
+
+func (m probeMarker) create() error {
+	if err := errors.Join(os.MkdirAll(filepath.Dir(string(m)), 0o755), os.WriteFile(string(m), nil, 0o600)); err != nil {
+		return tryAgainError("ipam.probe: "+err.Error(), "make the directory of ipam.lockFile writable")
+	}
+	return nil
+}
+
+// remove ignores errors, because a marker that stays only costs another probe.
+func (m probeMarker) remove() { _ = os.Remove(string(m)) }
