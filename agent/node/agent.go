@@ -105,7 +105,9 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 		queue: a.queue, metrics: a.metrics, log: log,
 	}
 	if o.DRANETSocket != "" {
-		a.devices = &deviceBackend{backend: a.backend, facts: a.facts, queue: delqueue.New(dra.QueueDir(o.StateDir), o.Name, log)}
+		a.devices = &deviceBackend{
+			backend: a.backend, facts: a.facts, sandboxes: a.listSandboxes, queue: delqueue.New(dra.QueueDir(o.StateDir), o.Name, log),
+		}
 		a.devices.queue.Refusal = kube.Refusal
 	}
 	if err := errors.Join(a.buildSweeper(), a.buildVMMonitor()); err != nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/allod/allod/agent/internal/dra"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/dranet"
+	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/direct/delqueue"
@@ -31,6 +32,8 @@ import (
 type deviceBackend struct {
 	backend *backend
 	facts   facts
+	// sandboxes returns the READY sandboxes by container ID, or an error if no runtime can tell.
+	sandboxes func(context.Context) (map[string]sweep.Sandbox, error)
 	// queue has the releases that the store has not accepted. It has its own directory, because direct mode and older
 	// agents would take such an entry for the DEL of an unknown sandbox, and drop it.
 	queue   *delqueue.Queue

@@ -55,8 +55,25 @@ func (d *deviceBackend) Release(ctx context.Context, r dranet.Release) error {
 	return err
 }
 
-// releaseNow releases those addresses of r that this node has recorded for its claim and profile.
+// runtimeTimeout limits the question to the container runtime before a release. It is a small part of delTimeout.
+const runtimeTimeout = time.Second
+
+// listRunningPods returns the UIDs of the pods with a READY sandbox. It is empty if no runtime can tell.
+func (d *deviceBackend) listRunningPods(ctx context.Context) map[string]bool {
+	ctx, cancel := context.WithTimeout(ctx, runtimeTimeout)
+	defer cancel()
+	sandboxes, _ := d.sandboxes(ctx)
+	isRunning := map[string]bool{}
+	for _, s := range sandboxes {
+		isRunning[s.PodUID] = true
+	}
+	return isRunning
+}
+
+// releaseNow releases those addresses of r that this node has recorded for its claim and profile. It keeps those of
+// a running pod: the kubelet stops a pod before it gives up the devices, so such a release is an earlier pod's.
 func (d *deviceBackend) releaseNow(ctx context.Context, r dranet.Release) error {
+	isRunning := d.listRunningPods(ctx)
 	ctx, cancel := d.backend.WithTimeout(ctx, delTimeout)
 	defer cancel()
 	leave, err := d.backend.lockHost(ctx)
@@ -79,7 +96,13 @@ func (d *deviceBackend) releaseNow(ctx context.Context, r dranet.Release) error 
 			var releases []ipam.Release
 			for _, h := range held {
 				isOfClaim := h.Type == block.DRA && h.Handle == dra.Handle(r.ClaimUID, h.Active.PodUID)
-				if isOfClaim && h.Active.Network == string(r.Profile) && slices.Contains(r.Addrs, h.Addr) {
+				switch {
+				case !isOfClaim || h.Active.Network != string(r.Profile) || !slices.Contains(r.Addrs, h.Addr):
+				case isRunning[h.Active.PodUID]:
+					d.backend.log.WarnContext(ctx, "DRANET's release is ignored, because the pod is running",
+						"addr", h.Addr, "namespace", h.Active.Namespace, "pod", h.Active.Pod)
+					remaining--
+				default:
 					releases = append(releases, h.Release())
 				}
 			}

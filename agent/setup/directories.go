@@ -78,7 +78,8 @@ func (r *run) removeStateAndRunDirs(ctx context.Context) error {
 	}
 	markers, _ := filepath.Glob(r.inRunDir(direct.MarkerPattern)) // a bad pattern matches nothing
 	own := slices.Concat(markers, []string{r.inRunDir(plugin.DefaultSocket), r.inRunDir(readyFileName), r.inRunDir(journal.MarkerName), r.socketLockPath(), hostLock})
-	own = append(own, hostLock+plugin.BridgeLockSuffix)
+	probes, _ := filepath.Glob(hostLock + plugin.ProbeMarkerInfix + "*")
+	own = append(append(own, probes...), hostLock+plugin.BridgeLockSuffix)
 	return r.removeDir(r.settings.RunDir, own, nil)
 }
 

@@ -15,6 +15,9 @@ import (
 	"github.com/allod/allod/cni/internal/agentapi"
 )
 
+// ProbeMarkerInfix follows Conf.LockFile in the names of the files that mark unfinished probes.
+const ProbeMarkerInfix = ".probing-"
+
 // probeMarker is the path of an empty file that exists while an interface of a pod has addresses whose probe has not
 // finished. The plugin may be killed meanwhile, or replace itself by direct mode. The next ADD would then look like a
 // repeated one, which is not probed.
@@ -23,7 +26,7 @@ type probeMarker string
 // probeMarkerOf returns the same marker for all sandboxes of a pod, because a new one takes over the addresses.
 func (c Conf) probeMarkerOf(a agentapi.Attachment, pod agentapi.Pod) probeMarker {
 	key := sha256.Sum256(fmt.Appendf(nil, "%q", []string{a.Network, a.IfName, cmp.Or(pod.UID, a.ContainerID)}))
-	return probeMarker(fmt.Sprintf("%s.probing-%x", c.LockFile, key[:16]))
+	return probeMarker(fmt.Sprintf("%s%s%x", c.LockFile, ProbeMarkerInfix, key[:16]))
 }
 
 func (m probeMarker) exists() bool {

@@ -5,11 +5,14 @@ package kubelet
 import (
 	"context"
 	"fmt"
+	"net"
+	"net/http"
 	"net/netip"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -158,6 +161,19 @@ var _ = Describe("DRANET with the manual's example", Ordered, func() {
 		startPod(ctx)
 		Expect(admin.run(ctx, "kubectl allod who-has "+address.String())).To(ContainSubstring(pod.Name))
 		admin.run(ctx, "kubectl allod check")
+	})
+
+	It("keeps the address if a release comes while the pod runs", func(ctx SpecContext) {
+		claim := suite.Must(node.core.ResourceV1().ResourceClaims(metav1.NamespaceDefault).List(ctx, metav1.ListOptions{})).Items[0]
+		body := fmt.Sprintf(`{"claim_uid": %q, "config": {"profile": "allod.io/fabric", "interface": {"addresses": ["%s/24"]}}}`, claim.UID, address)
+		client := http.Client{Transport: &http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+			return new(net.Dialer).DialContext(ctx, "unix", node.path("/run/dranet/webhook.sock"))
+		}}}
+		answer := suite.Must(client.Do(suite.Must(http.NewRequestWithContext(ctx, http.MethodPost, "http://agent/ReleaseProfileConfig", strings.NewReader(body)))))
+		defer answer.Body.Close()
+		Expect(answer.StatusCode).To(Equal(http.StatusOK))
+		Expect(listDeviceAddresses(ctx)).To(ConsistOf(HaveField("Address", address)), "breaks INV-2")
+		Expect(admin.run(ctx, "kubectl -n kube-system logs daemonset/allod-agent")).To(ContainSubstring("release is ignored"))
 	})
 
 	// The collector would wait for 15 minutes, so only DRANET's release can pass this spec.
