@@ -476,6 +476,7 @@ nightly: verify lint build cni-plugins kube-apiserver kubectl kube-proxy etcd me
 	@$(TIER) -name repeat -count=$(COUNT) -timeout 60m $$($(HOST_PKGS))
 	@$(KERNEL_TIER) -count=$(COUNT) $(KERNEL_PKGS)
 	@$(KERNEL_TIER) -count=1 ./test/kernel/policy -exhaustive
+	@$(KERNEL_TIER) -count=1 -run "^ipam.probe " ./test/kernel/devices -long
 	@$(TIER) -name timelines ./test/kube/kubevirt -exhaustive
 	@pkgs=$$(go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' $$($(HOST_PKGS)) | awk '/pgregory.net\/rapid/ { print $$1 }'); \
 	[ -n "$$pkgs" ] || { echo "no test uses rapid" >&2; exit 1; }; \

@@ -16,34 +16,56 @@ import (
 )
 
 // The other main plugins are tested in test/netns, whose kernel may lack these two kinds of link.
-var _ = It("ipam.probe finds the neighbours of ipvlan and vlan, each on its own VLAN", func(ctx context.Context) {
-	programs, remove, err := fixture.FindPrograms(ctx, "test-kernel", "ipvlan", "vlan")
-	DeferCleanup(remove)
-	Expect(err).NotTo(HaveOccurred())
-	work := suite.Must(fixture.OpenWorkspace())
-	DeferCleanup(work.Close)
-	newNetns := func(name string) *fixture.Netns {
+var _ = Describe("ipam.probe", func() {
+	var (
+		work    *fixture.Workspace
+		runtime *fixture.Runtime
+		far     *fixture.Netns // at the other end of the node's cable
+		dir     string
+	)
+	newNetns := func(ctx context.Context, name string) *fixture.Netns {
 		n := suite.Must(work.NewNetns(name))
 		Expect(n.SkipDAD(ctx)).To(Succeed())
 		return n
 	}
-	dir := GinkgoT().TempDir()
-	agent := fixture.Agent{Binary: filepath.Join(programs.Bin, "allod-agent"), Store: filepath.Join(dir, "ipam.db")}
-	const pool = "---\n{apiVersion: ipam.allod.io/v1alpha1, kind: IPPool, metadata: {name: %s}, spec: {cidr: %q}}\n"
-	Expect(agent.Apply(ctx, fmt.Sprintf(pool+pool, "v4", "10.143.0.0/26", "v6", "fd00:143::/122"))).To(Succeed())
-
-	node, neighbour := newNetns("node"), newNetns("neighbour")
-	Expect(fixture.Cable(node, "up0", neighbour, "eth0")).To(Succeed())
-	runtime := fixture.NewRuntime(node, []string{programs.Bin, programs.Plugins}, dir, GinkgoWriter)
 	configure := func(main string) []byte {
 		return fmt.Appendf(nil, `{"cniVersion": "1.1.0", "name": "lan", %s, "master": "up0", "ipam": {
 			"type": "allod", "probe": true, "families": ["IPv4", "IPv6"], "routes": [], "lockFile": %q, "datastore": {"path": %q}}}`,
-			main, filepath.Join(dir, "host.lock"), agent.Store)
+			main, filepath.Join(dir, "host.lock"), filepath.Join(dir, "ipam.db"))
 	}
-	// The first call records the addresses of all namespaces on this machine, so it must come before the neighbour's.
-	first := fixture.Call{Verb: "DEL", Sandbox: fixture.Sandbox{ContainerID: "nobody"}, Config: configure(`"type": "vlan"`)}
-	Expect(suite.Must(fixture.Plugin{Binary: filepath.Join(programs.Bin, "allod")}.Run(ctx, first)).Err()).To(Succeed())
-	suite.Must(neighbour.Run(ctx, `echo 1 >/proc/sys/net/ipv4/conf/all/arp_ignore; ip -batch - <<END
+	// The pools have the 20 addresses from 1 to 20.
+	addrsOf := func(n int) []netip.Prefix {
+		return []netip.Prefix{netip.MustParsePrefix(fmt.Sprintf("10.143.0.%d/26", n)), netip.MustParsePrefix(fmt.Sprintf("fd00:143::%x/122", n))}
+	}
+	startPod := func(ctx context.Context, name, main string) ([]netip.Prefix, error) {
+		network := suite.Must(fixture.Network(fmt.Appendf(nil, `{"cniVersion": "1.1.0", "name": "lan", "plugins": [%s]}`, configure(main))))
+		pod := newNetns(ctx, name)
+		suite.Must(runtime.Add(ctx, network, fixture.Sandbox{ContainerID: name, Netns: pod.Path}))
+		return pod.Addrs("eth0")
+	}
+
+	BeforeEach(func(ctx context.Context) {
+		programs, remove, err := fixture.FindPrograms(ctx, "test-kernel", "ipvlan", "vlan")
+		DeferCleanup(remove)
+		Expect(err).NotTo(HaveOccurred())
+		work, dir = suite.Must(fixture.OpenWorkspace()), GinkgoT().TempDir()
+		DeferCleanup(work.Close)
+		agent := fixture.Agent{Binary: filepath.Join(programs.Bin, "allod-agent"), Store: filepath.Join(dir, "ipam.db")}
+		const pool = "---\n{apiVersion: ipam.allod.io/v1alpha1, kind: IPPool, metadata: {name: %s}, spec: {cidr: %q, ranges: [{addresses: [%q]}]}}\n"
+		Expect(agent.Apply(ctx, fmt.Sprintf(pool+pool,
+			"v4", "10.143.0.0/26", "10.143.0.1-10.143.0.20", "v6", "fd00:143::/122", "fd00:143::1-fd00:143::14"))).To(Succeed())
+
+		node := newNetns(ctx, "node")
+		far = newNetns(ctx, "far")
+		Expect(fixture.Cable(node, "up0", far, "eth0")).To(Succeed())
+		runtime = fixture.NewRuntime(node, []string{programs.Bin, programs.Plugins}, dir, GinkgoWriter)
+		// The first call records the addresses of all namespaces on this machine, so it must come before the neighbours'.
+		first := fixture.Call{Verb: "DEL", Sandbox: fixture.Sandbox{ContainerID: "nobody"}, Config: configure(`"type": "vlan"`)}
+		Expect(suite.Must(fixture.Plugin{Binary: filepath.Join(programs.Bin, "allod")}.Run(ctx, first)).Err()).To(Succeed())
+	})
+
+	It("finds the neighbours of ipvlan and vlan, each on its own VLAN", func(ctx context.Context) {
+		suite.Must(far.Run(ctx, `echo 1 >/proc/sys/net/ipv4/conf/all/arp_ignore; ip -batch - <<END
 link add link eth0 name tagged up type vlan id 7
 address add 10.143.0.1/26 dev eth0
 address add fd00:143::1/122 dev eth0 nodad
@@ -51,13 +73,42 @@ address add 10.143.0.2/26 dev tagged
 address add 10.143.0.3/26 dev tagged
 address add fd00:143::3/122 dev tagged nodad
 END`))
-	for i, main := range []string{`"type": "ipvlan"`, `"type": "vlan", "vlanId": 7`} {
-		network := suite.Must(fixture.Network(fmt.Appendf(nil, `{"cniVersion": "1.1.0", "name": "lan", "plugins": [%s]}`, configure(main))))
-		name := fmt.Sprint("pod-", i)
-		pod := newNetns(name)
-		suite.Must(runtime.Add(ctx, network, fixture.Sandbox{ContainerID: name, Netns: pod.Path}))
-		want := 2 + 2*i
-		Expect(pod.Addrs("eth0")).To(ContainElements(
-			netip.MustParsePrefix(fmt.Sprintf("10.143.0.%d/26", want)), netip.MustParsePrefix(fmt.Sprintf("fd00:143::%d/122", want))), main)
-	}
+		Expect(startPod(ctx, "pod-0", `"type": "ipvlan"`)).To(ContainElements(addrsOf(2)))
+		Expect(startPod(ctx, "pod-1", `"type": "vlan", "vlanId": 7`)).To(ContainElements(addrsOf(4)))
+	})
+
+	It("gives ipvlan pods the addresses that five neighbours leave of 20; with -long, all 15", func(ctx context.Context) {
+		suite.Must(far.Run(ctx, "ip link add sw up type bridge; ip link set eth0 master sw"))
+		plugIn := func(name string, addrs []netip.Prefix) *fixture.Netns {
+			machine := newNetns(ctx, name)
+			Expect(fixture.Cable(far, name, machine, "eth0")).To(Succeed())
+			suite.Must(far.Run(ctx, "ip link set "+name+" master sw"))
+			for _, a := range addrs {
+				Expect(machine.AddAddr("eth0", a)).To(Succeed())
+			}
+			return machine
+		}
+		watcher := plugIn("watcher", addrsOf(60))
+		var streams []*fixture.Stream
+		for n := 1; n <= 5; n++ {
+			machine := plugIn(fmt.Sprint("machine-", n), addrsOf(n))
+			for _, a := range addrsOf(n) {
+				DeferCleanup(suite.Must(machine.Echo(a.Addr())))
+				if *long {
+					s := suite.Must(fixture.StartStream(ctx, watcher, netip.AddrPortFrom(a.Addr(), fixture.EchoPort)))
+					DeferCleanup(s.Close)
+					streams = append(streams, s)
+				}
+			}
+		}
+		last := 6
+		if *long {
+			last = 20
+		}
+		for n := 6; n <= last; n++ {
+			Expect(startPod(ctx, fmt.Sprint("pod-", n), `"type": "ipvlan"`)).To(ContainElements(addrsOf(n)))
+		}
+		_, lost := fixture.StopStreams(ctx, streams...)
+		Expect(lost).To(BeEmpty())
+	})
 })

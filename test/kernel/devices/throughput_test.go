@@ -18,7 +18,7 @@ import (
 	"github.com/allod/allod/tunnel/tunneltest"
 )
 
-var long = flag.Bool("long", false, "measure the throughput with more rounds and more data, and also each tunnel without rules")
+var long = flag.Bool("long", false, "measure the throughput with more rounds and more data, and also each tunnel without rules; probe for 15 pods")
 
 // The scripts connect the pods as an administrator would. The links have Allod's names, so that Allod's
 // rules fit. $1 is the number of the node, and $2 that of its peer.
