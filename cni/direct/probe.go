@@ -50,7 +50,7 @@ func (s *Service) attachForProbe(
 
 	order := &agentapi.ProbeOrder{}
 	for _, a := range got.All() {
-		if slices.Contains(allocated, a.Addr) {
+		if slices.Contains(allocated, a.Addr) || slices.Contains(r.Probe.Unprobed, a.Addr) {
 			order.New = append(order.New, a.Addr)
 			continue
 		}

@@ -191,7 +191,7 @@ func (p Plugin) serveDel(ctx context.Context, call call) error {
 			at.Network = name
 			err := b.Del(ctx, agentapi.DelRequest{Attachment: at, Pod: a.pod, AddressSpace: c.AddressSpace})
 			if err == nil && c.Probe {
-				c.probeMarkerOf(at, a.pod).remove()
+				c.probeMarkerOf(at, a.pod).removeAfterDel(at.ContainerID)
 			}
 			errs = append(errs, err)
 		}

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// SPDX-License-Identifier: Apache-2.0
-
 package plugin
 
 import (
@@ -36,8 +34,8 @@ func (c Conf) checkCanProbe() error {
 // If it fails after the backend has allocated addresses, it releases them.
 func (c Conf) addAndProbe(ctx context.Context, b agentapi.Backend, r agentapi.AddRequest) (reply agentapi.AddReply, err error) {
 	marker := c.probeMarkerOf(r.Attachment, r.Pod)
-	r.Probe = &agentapi.ProbeReport{WasInterrupted: marker.exists()}
-	mustRelease := r.Probe.WasInterrupted
+	unfinished, mustRelease := marker.read()
+	r.Probe = &agentapi.ProbeReport{WasInterrupted: mustRelease, Unprobed: unfinished.New}
 	defer func() {
 		if err == nil {
 			marker.remove()
@@ -69,7 +67,7 @@ func (c Conf) addAndProbe(ctx context.Context, b agentapi.Backend, r agentapi.Ad
 				fmt.Sprintf("%d IP addresses in a row are in use by other machines on the network; %s", maxProbeRounds, r.Probe.Found[0]),
 				`the next attempt tries other addresses; "allod-agent check" prints an IPReservation for those that were found`)
 		}
-		if err := marker.create(); err != nil {
+		if err := marker.write(unfinishedProbe{ContainerID: r.ContainerID, New: order.New}); err != nil {
 			return reply, err
 		}
 		macs, err := link.Probe(ctx, targets)
@@ -90,7 +88,8 @@ func (c Conf) addAndProbe(ctx context.Context, b agentapi.Backend, r agentapi.Ad
 				return reply, oldAgentError(stranger)
 			case isInUse && !isNew:
 				return reply, tryAgainError(stranger.String(),
-					"the address stays reserved for this pod or VM; stop its earlier pod if that still runs, or remove the address from that machine")
+					`the address stays reserved for this pod or VM; stop its earlier pod if that still runs, remove the address from `+
+						`that machine, or give the address up with "allod-agent release --force `+addr.String()+`"`)
 			case isInUse:
 				next.Found = append(next.Found, stranger)
 			case isNew:

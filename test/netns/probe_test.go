@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// SPDX-License-Identifier: Apache-2.0
-
 package netns
 
 import (
@@ -352,9 +350,9 @@ var _ = Describe("ipam.probe", func() {
 			l.counts(0, 1)
 		})
 
-		DescribeTable("probes again after a plugin that was killed in its probe, without a DEL", func(nextSandbox func() string) {
-			l.addMachine(10, lanAddrs(10)[0])
-			connect()
+		killInProbe := func() {
+			GinkgoHelper()
+			l.sh(own, "ip link set eth0 down")
 			l.sh(l.node.net, "ip link set pod0 down") // Without a carrier, the probe waits.
 			ctx, kill := context.WithCancel(l.ctx)
 			defer kill()
@@ -369,13 +367,25 @@ var _ = Describe("ipam.probe", func() {
 			kill()
 			<-ended
 			l.counts(1, 0)
-
 			l.sh(l.node.net, "ip link set pod0 up")
-			s.ContainerID = nextSandbox()
+		}
+
+		DescribeTable("probes again after a plugin that was killed in its probe", func(meanwhile func()) {
+			l.addMachine(10, lanAddrs(10)[0])
+			connect()
+			killInProbe()
+			meanwhile()
 			Expect(suite.Must(addOnNode(conf(nil), s).Result()).Addrs()).To(ConsistOf(lanAddrs(11)[0]))
 		},
-			Entry("in the same sandbox", func() string { return s.ContainerID }),
-			Entry("in the pod's next sandbox", func() string { return "next" }),
+			Entry("in the same sandbox", func() {}),
+			Entry("in the pod's next sandbox", func() { s.ContainerID = "next" }),
+			Entry("after a second kill, and the first sandbox's DEL", func() {
+				first := s
+				s.ContainerID = "second"
+				killInProbe()
+				l.ok("DEL", conf(nil), first)
+				s.ContainerID = "third"
+			}),
 		)
 
 		It("is refused without a shared segment", func() {

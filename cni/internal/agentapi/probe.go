@@ -28,6 +28,8 @@ type ProbeReport struct {
 	Unanswered []netip.Addr `json:"unanswered,omitempty"`
 	// WasInterrupted says that an earlier ADD has ended during its probe, so the pod's addresses must be probed again.
 	WasInterrupted bool `json:"wasInterrupted,omitempty"`
+	// Unprobed were the New addresses of that ADD.
+	Unprobed []netip.Addr `json:"unprobed,omitempty"`
 }
 
 // Stranger is a machine that has answered a probe for an address.
