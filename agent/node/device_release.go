@@ -62,7 +62,10 @@ const runtimeTimeout = time.Second
 func (d *deviceBackend) listRunningPods(ctx context.Context) map[string]bool {
 	ctx, cancel := context.WithTimeout(ctx, runtimeTimeout)
 	defer cancel()
-	sandboxes, _ := d.sandboxes(ctx)
+	sandboxes, err := d.sandboxes(ctx)
+	if err != nil {
+		d.backend.log.DebugContext(ctx, "no container runtime can tell whether a pod still runs: DRANET's release is served", "err", err)
+	}
 	isRunning := map[string]bool{}
 	for _, s := range sandboxes {
 		isRunning[s.PodUID] = true

@@ -241,6 +241,10 @@ func (k podCase) concludeWaiting(e *Explanation) {
 	if e.Event != nil {
 		action = "The kubelet keeps retrying. If the Event below repeats, it names the cause. " + k.health.adviseLog()
 	}
+	if len(k.pod.Spec.ResourceClaims) > 0 {
+		e.Findings.add("the pod has ResourceClaims, and gets no sandbox until their devices are prepared",
+			`Read their Events with "kubectl describe resourceclaim -n `+plaintext.Argument(k.pod.Namespace)+`".`)
+	}
 	switch scheduled := owners.ScheduledAt(k.pod); {
 	case example == "":
 		e.setResult("has no IP address, and the cause is unknown, because the allocation could not be simulated", action)

@@ -43,6 +43,9 @@ func ParseProfile(text string) (Profile, error) {
 	}
 	for _, name := range Profile(text).listNames() {
 		poolName, rangeName, hasRange := strings.Cut(name, "/")
+		if strings.HasPrefix(name, profilePrefix) {
+			return "", fmt.Errorf("the profile has %q twice; write it once, as in %[1]sPOOL,POOL", profilePrefix)
+		}
 		if !IsName(poolName) || (hasRange && !IsName(rangeName)) {
 			return "", fmt.Errorf("%q in the profile is neither POOL nor POOL/RANGE; write %sPOOL[,POOL] without spaces", name, profilePrefix)
 		}
