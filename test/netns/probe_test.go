@@ -365,7 +365,7 @@ var _ = Describe("ipam.probe", func() {
 			}()
 			Eventually(func() string { return l.sh(own, "ip link show eth0") }).WithTimeout(fixture.Patience).Should(ContainSubstring("NO-CARRIER"))
 			kill()
-			<-ended
+			Eventually(ended).WithTimeout(fixture.Patience).Should(Receive())
 			l.counts(1, 0)
 			l.sh(l.node.net, "ip link set pod0 up")
 		}
@@ -390,7 +390,7 @@ var _ = Describe("ipam.probe", func() {
 
 		It("is refused without a shared segment", func() {
 			for _, main := range []object{{"type": "ptp"}, {"type": "ipvlan", "mode": "l3s"}} {
-				l.refused("ADD", l.conf(object{"probe": true}, main), s, agentapi.CodeBadConfig, "ipam.probe")
+				_ = l.refused("ADD", l.conf(object{"probe": true}, main), s, agentapi.CodeBadConfig, "ipam.probe")
 			}
 		})
 
