@@ -142,7 +142,8 @@ func fullBlock() block.Block {
 		return prefix + "net=net " + prefix + "pod=shop/db-0 " + prefix + "uid=u1 " + prefix + "cid=c1 " + prefix + "if=eth0 " +
 			prefix + "node=node-a " + prefix + "vm=db " + prefix + "vmi=i1 " + prefix + "nodeuid=nu1 " + prefix + "vmuid=v1 " + prefix + "migration=m1 " +
 			prefix + "svc=web " + prefix + "svcuid=s1 " + prefix + "sharing=dns " +
-			prefix + "keeper=StatefulSet.apps/db " + prefix + "retention=Release " + prefix + "named=IPv4 " + prefix + "replaces=10.1.0.5"
+			prefix + "keeper=StatefulSet.apps/db " + prefix + "retention=Release " + prefix + "named=IPv4 " + prefix + "replaces=10.1.0.5" +
+			" " + prefix + "mac=02:00:00:00:00:01 " + prefix + "seenfrom=node-b " + prefix + "claim=nic"
 	}
 	return mustBlock(block.Wire{
 		Format: 1, CIDR: "10.9.0.0/29", Affinity: "host:node-a", ClaimedAt: "2026-12-01T10:00:00.000000001Z",
