@@ -259,9 +259,11 @@ func (c *groupCommitter) writeBatch(ctx context.Context, key netip.Prefix, batch
 	}
 }
 
-// startingBlock returns the copy of the block on which a batch is tried first, or nil if a change has no
-// hint and the block must be read. It prefers the cache, which has the result of the previous batch and so
-// may be newer than the callers' hints.
+// startingBlock returns the copy of the block on which a batch is tried first, or nil if the block must be read.
+// It prefers the cache, which has the result of the previous batch and so may be newer than the callers' hints.
+//
+// A hint serves only if all callers have it. In a copy that is older than its caller's, a release finds nothing to
+// do. If the batch then writes nothing, no conflict reveals that, and the address leaks.
 func (c *groupCommitter) startingBlock(key netip.Prefix, batch []*queuedChange) *blockEntry {
 	if slices.ContainsFunc(batch, func(m *queuedChange) bool { return m.hint == nil }) {
 		return nil
@@ -269,7 +271,11 @@ func (c *groupCommitter) startingBlock(key netip.Prefix, batch []*queuedChange) 
 	if e, ok := c.known(key); ok {
 		return &e
 	}
-	return batch[len(batch)-1].hint
+	hint := batch[0].hint
+	if slices.ContainsFunc(batch, func(m *queuedChange) bool { return m.hint.UID != hint.UID || m.hint.Rev != hint.Rev }) {
+		return nil
+	}
+	return hint
 }
 
 // combineChanges returns the change that makes the changes of a batch, one after the other. If one of them

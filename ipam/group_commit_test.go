@@ -10,6 +10,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
 )
@@ -82,4 +83,43 @@ func addInOneBatch(t *testing.T, requests int, after func(int, memstore.Op, *mem
 	close(queued)
 	wg.Wait()
 	return errs[1:]
+}
+
+// A change that finds nothing to do writes nothing, so no conflict would show that the batch has begun with a copy
+// from before the allocation. The DEL would succeed, and the address leak (INV-3).
+func TestBatchDoesNotDecideOnAnOlderCopy(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.pool("v4", "10.0.0.0/28", size(28))
+		w.mustAttach(pod("node-a", "u1", "c1"), 1, 0)
+		older := w.blocks()[0]
+		ended := pod("node-a", "u2", "c2")
+		addr := w.mustAttach(ended, 1, 0)[0]
+
+		queued := make(chan struct{})
+		changeNothing := func() {
+			_, err := w.c.changeBlock(t.Context(), older.Key, &older, func(e blockEntry) (block.Block, bool, error) {
+				<-queued
+				return e.Value, false, nil
+			})
+			if err != nil {
+				t.Error(err)
+			}
+		}
+		del := func() {
+			if err := w.detach(w.c, ended); err != nil {
+				t.Error(err)
+			}
+		}
+		var callers sync.WaitGroup
+		for _, call := range []func(){changeNothing, del, changeNothing} { // the last two queue up behind the first
+			callers.Go(call)
+			synctest.Wait()
+		}
+		close(queued)
+		callers.Wait()
+		if s, _ := w.block("10.0.0.0/28").Slot(addr); s.State == block.Allocated {
+			t.Errorf("%s is still allocated after its DEL", addr)
+		}
+	})
 }
