@@ -13,15 +13,18 @@ import (
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
 )
 
 // StrangerLifetime is the time after which the record of a stranger is released.
 const StrangerLifetime = time.Hour
 
-// A machine that has answered for proxyAddresses addresses of one family within proxyWindow counts as a proxy.
+// A machine that has answered for proxyAddresses addresses of one family within proxyWindow counts as a proxy. If no
+// further address is left to try, proxyLastAddresses are enough.
 const (
-	proxyAddresses = 3
-	proxyWindow    = time.Minute
+	proxyAddresses     = 3
+	proxyLastAddresses = 2
+	proxyWindow        = time.Minute
 )
 
 // ErrProxyARP says that one machine answers for so many addresses that it probably answers for all.
@@ -35,15 +38,17 @@ type StrangerReport struct {
 	MACs map[netip.Addr]string
 	// Unanswered are the ADD's other new addresses.
 	Unanswered []netip.Addr
+	// Exhausted is the family, if any, of which the ADD has found no further address.
+	Exhausted pool.Family
 }
 
 // RecordStrangers changes the owner of each address that has answered a probe, from the attachment to the
 // stranger. The next Attach then allocates other addresses. An address that the attachment does not have stays
 // as it is, so the call may be repeated.
 //
-// A proxy would turn the whole pool into such records. So if one MAC address has answered for three addresses,
-// RecordStrangers frees all its records and the report's addresses, and returns ErrProxyARP. It counts the recent
-// records of other ADDs too, because many ADDs at once would fill the pool before any had seen three addresses.
+// A proxy would turn the whole pool into such records. So if one MAC address has answered for three addresses, or for
+// the last two, RecordStrangers frees all its records and the report's addresses, and returns ErrProxyARP. It counts
+// the recent records of other ADDs too, because many ADDs at once would fill the pool before any had seen three.
 func (c *Client) RecordStrangers(ctx context.Context, r StrangerReport) error {
 	for _, mac := range r.MACs {
 		if err := validateOwnerNames(block.Owner{MAC: mac}, r.Node); err != nil {
@@ -112,7 +117,8 @@ func (r StrangerReport) findProxy(blocks []blockEntry, now time.Time) (mac strin
 		answered = slices.DeleteFunc(slices.SortedFunc(maps.Keys(recent), netip.Addr.Compare), func(addr netip.Addr) bool {
 			return recent[addr] != mac || addr.Is4() != reported.Is4()
 		})
-		if len(answered) >= proxyAddresses {
+		wereLast := pool.FamilyOf(reported) == r.Exhausted
+		if len(answered) >= proxyAddresses || (wereLast && len(answered) >= proxyLastAddresses) {
 			return mac, answered
 		}
 	}

@@ -41,11 +41,8 @@ func (s *Service) attachForProbe(
 	var allocated []netip.Addr
 	request.WillProbe = func(addr netip.Addr) { allocated = append(allocated, addr) }
 	got, err := s.attachInSpace(ctx, r, request)
-	if errors.Is(err, ipam.ErrExhausted) {
-		err = fmt.Errorf(`%w; IPs that have answered a probe count as in use for an hour, and "allod-agent check" lists them`, err)
-	}
 	if err != nil {
-		return none, nil, err
+		return none, nil, s.checkForProxyOnExhaustion(ctx, lib, r.AddRequest, err)
 	}
 
 	order := &agentapi.ProbeOrder{}
@@ -105,13 +102,7 @@ func (s *Service) recordStrangers(ctx context.Context, lib probeLibrary, r agent
 	if len(r.Probe.Found) == 0 {
 		return nil
 	}
-	report := ipam.StrangerReport{
-		Attachment: block.Attachment(r.Attachment), Node: s.Node.Name, MACs: map[netip.Addr]string{}, Unanswered: r.Probe.Unanswered,
-	}
-	for _, stranger := range slices.Concat(r.Probe.Earlier, r.Probe.Found) {
-		report.MACs[stranger.Addr] = stranger.MAC
-	}
-	if err := lib.RecordStrangers(ctx, report); err != nil {
+	if err := lib.RecordStrangers(ctx, s.reportOf(r)); err != nil {
 		return err
 	}
 	for _, stranger := range r.Probe.Found {
@@ -120,4 +111,33 @@ func (s *Service) recordStrangers(ctx context.Context, lib probeLibrary, r agent
 		}
 	}
 	return nil
+}
+
+// checkForProxyOnExhaustion returns the error for an ADD whose allocation has failed with err. If the ADD's strangers
+// have exhausted the pools, it reports them again, because a proxy must not keep the last addresses.
+func (s *Service) checkForProxyOnExhaustion(ctx context.Context, lib probeLibrary, r agentapi.AddRequest, err error) error {
+	var exhausted *ipam.ExhaustedError
+	if !errors.As(err, &exhausted) {
+		return err
+	}
+	if len(r.Probe.Found) > 0 {
+		report := s.reportOf(r)
+		report.Exhausted = exhausted.Family
+		if err := lib.RecordStrangers(ctx, report); err != nil {
+			return err
+		}
+		err = fmt.Errorf("%w; %s", err, r.Probe.Found[0])
+	}
+	return fmt.Errorf(`%w; IPs that have answered a probe count as in use for an hour, and "allod-agent check" lists them`, err)
+}
+
+// reportOf returns all that the probes of r have found so far.
+func (s *Service) reportOf(r agentapi.AddRequest) ipam.StrangerReport {
+	report := ipam.StrangerReport{
+		Attachment: block.Attachment(r.Attachment), Node: s.Node.Name, MACs: map[netip.Addr]string{}, Unanswered: r.Probe.Unanswered,
+	}
+	for _, stranger := range slices.Concat(r.Probe.Earlier, r.Probe.Found) {
+		report.MACs[stranger.Addr] = stranger.MAC
+	}
+	return report
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -74,6 +75,32 @@ func TestProxyLeavesNoRecord(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+	}
+}
+
+func TestProxyLeavesTheLastTwoAddressesFree(t *testing.T) {
+	s, _ := probingService(t, "10.0.0.0/31", 31, ipam.Options{})
+	if _, err := addAgainst(t.Context(), s, "behind-proxy", 16); !errors.Is(err, ipam.ErrProxyARP) {
+		t.Errorf("with the proxy: %v", err)
+	}
+	for _, id := range []string{"first", "second"} {
+		if _, err := addAgainst(t.Context(), s, id, 0); err != nil {
+			t.Errorf("%s, without the proxy: %v", id, err)
+		}
+	}
+}
+
+// One answer is no sign of a proxy, so the record stays, and the error names the machine.
+func TestStrangerOnTheLastAddress(t *testing.T) {
+	s, _ := probingService(t, "10.0.0.0/31", 31, ipam.Options{})
+	if _, err := addAgainst(t.Context(), s, "first", 0); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := addAgainst(t.Context(), s, "second", 1); !errors.Is(err, ipam.ErrExhausted) || !strings.Contains(err.Error(), strangerMAC) {
+		t.Errorf("the ADD that found the stranger: %v", err)
+	}
+	if _, err := addAgainst(t.Context(), s, "third", 0); !errors.Is(err, ipam.ErrExhausted) {
+		t.Errorf("the next ADD: %v", err)
 	}
 }
 

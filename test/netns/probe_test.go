@@ -284,6 +284,14 @@ var _ = Describe("ipam.probe", func() {
 		}
 	})
 
+	It("leaves a pool of two addresses free if one machine answers for both", func() {
+		l := newLAN(strings.Replace(lanPools, "10.141.0.29", "10.141.0.11", 1)+longCooldown, onMacvlan)
+		l.sh(l.addMachine(1, lanAddrs(1)...), "ip link set lo up; ip route add local 10.141.0.0/24 dev lo")
+		_, errs := l.startPods("web-", 1, l.probed(nil))
+		Expect(errs).To(HaveEach(MatchError(And(ContainSubstring("proxy ARP"), ContainSubstring(lanMAC(1))))))
+		l.counts(0, 0)
+	})
+
 	It("lets the kernel announce the address to a neighbour that knows an older MAC address", func() {
 		l := newLAN(lanPools, onMacvlan)
 		neighbour := l.addMachine(1, lanAddrs(1)...)
