@@ -56,7 +56,7 @@ func (d *deviceBackend) Allocate(ctx context.Context, a dranet.Allocation) ([]ne
 		err = direct.Coded(fmt.Errorf("%w (device %s of ResourceClaim %s/%s)", err, a.Owner.IfName, a.Owner.Namespace, a.Owner.Claim))
 		pod := agentapi.Pod{Namespace: a.Owner.Namespace, Name: a.Owner.Pod, UID: a.Owner.PodUID}
 		refused := agentapi.AddRequest{Attachment: agentapi.Attachment(a.Owner.Attachment()), Pod: pod}
-		d.backend.History.Refused(ctx, d.backend.Node.Name, refused, err)
+		d.backend.History.Refused(journal.WithCause(ctx, journal.ByPrepare), d.backend.Node.Name, refused, err)
 	}
 	d.backend.metrics.Assigned(resultOf(ctx, err), time.Since(began))
 	return prefixes, err

@@ -275,5 +275,8 @@ func (e *Explanation) writeTo(p page) {
 	p.writeField("Interfaces", interfaces...)
 	p.writeAllocations("Allocation", e.Addresses)
 	p.writePoolChoices(e.Pools)
+	if len(e.Pools) > 0 && slices.ContainsFunc(e.Addresses, func(a view.HolderRow) bool { return a.ResourceClaim != "" }) {
+		p.writeField("Note", "these pools are for eth0; the profile of a device names its own pools")
+	}
 	p.writeFindings(e.Findings[1:])
 }

@@ -5,6 +5,7 @@ package explain
 import (
 	"errors"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -119,6 +120,20 @@ func TestWaitingPodCouldGetAnIPOnlyWithEvidence(t *testing.T) {
 		k.setResult(e)
 		if strings.Contains(e.Summary, "could get") || strings.Contains(e.Summary, "after 71s") != (name == "healthy") {
 			t.Errorf("%s, after 71s without an Event: %q", name, e.Summary)
+		}
+	}
+}
+
+func TestWaitingPodPointsToItsResourceClaims(t *testing.T) {
+	for _, claims := range [][]corev1.PodResourceClaim{nil, {{Name: "nic"}}} {
+		k := podCase{pod: &corev1.Pod{Spec: corev1.PodSpec{ResourceClaims: claims}}}
+		k.pod.Namespace = "shop"
+		k.health = nodeHealth{name: "n1", node: &corev1.Node{}, agent: agents.Agent{Pod: "allod-1", Running: true, Ready: true}}
+		e := &Explanation{Pod: view.PodRow{Namespace: "shop", Pod: "web"}}
+		k.setResult(e)
+		pointsToClaims := func(f Finding) bool { return strings.Contains(f.Action, "kubectl describe resourceclaim -n shop") }
+		if slices.ContainsFunc(e.Findings, pointsToClaims) != (claims != nil) {
+			t.Errorf("with the claims %v: %+v", claims, e.Findings)
 		}
 	}
 }

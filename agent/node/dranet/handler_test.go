@@ -91,6 +91,7 @@ func TestRequestsThatReachNoBackend(t *testing.T) {
 		{"another provider", allocatePath, "allod.io/", "example.com/", http.StatusNotFound, "allod.io/POOL"},
 		{"no pool", allocatePath, "/fabric", "/", http.StatusBadRequest, "POOL/RANGE"},
 		{"no range", allocatePath, "/fabric", "/fabric/", http.StatusBadRequest, "POOL/RANGE"},
+		{"the prefix before each pool", allocatePath, "/fabric", "/fabric,allod.io/fabric6", http.StatusBadRequest, "twice"},
 		{"a long profile", allocatePath, "/fabric", "/" + strings.Repeat("a,", 200) + "a", http.StatusBadRequest, "fewer pools"},
 		{"DHCP", allocatePath, "{}", `{"addressing": "DHCP"}`, http.StatusBadRequest, "DHCP"},
 		{"the older field for DHCP", allocatePath, "{}", `{"dhcp": true}`, http.StatusBadRequest, "DHCP"},

@@ -88,6 +88,7 @@ func TestDevices(t *testing.T) {
 	wantOutput("explain pod train -n "+namespace, "has no IP address", described)
 	conf := n.conf(nil, nil)
 	c.runs(first.pod, n.add(conf, first.pod).Addrs()[0].String())
+	wantOutput("explain pod train -n "+namespace, "names its own pools")
 	wantOutput("who-has "+addr, "pod "+namespace+"/train", described)
 	wantOutput("show addresses -A -o json", `"resourceClaim": "train"`)
 	if text := wantOutput("check"); strings.Contains(text, addr) {
@@ -109,6 +110,11 @@ func TestDevices(t *testing.T) {
 	c.awaitDevices("after the release of one device", &second)
 	fixture.Await(t, "the history has the release", func() bool { return strings.Contains(n.readJournal(), `"why":"DRA unprepare"`) }, a.logged)
 	wantWords(t, "the history", n.readJournal(), `"why":"DRA prepare"`, `"resourceClaim":"train"`, `"event":"refused"`)
+	for entry := range strings.Lines(n.readJournal()) {
+		if strings.Contains(entry, `"event":"refused"`) {
+			wantWords(t, "a refusal in the history", entry, `"why":"DRA prepare"`)
+		}
+	}
 }
 
 // A release is queued while the store does not accept it, and survives the agent. It does not free an address
