@@ -39,11 +39,11 @@ func NewLink(netns, name string) *Link { return &Link{netns: netns, name: name} 
 // only Close may be called.
 func (l *Link) Probe(ctx context.Context, addrs []netip.Addr) (map[netip.Addr]MAC, error) {
 	if l.socket == nil {
-		if err := l.prepare(ctx); err != nil {
+		if err := l.makeReady(ctx); err != nil {
 			return nil, fmt.Errorf("interface %s: %w", l.name, err)
 		}
 	}
-	found, err := l.socket.probe(ctx, addrs)
+	found, err := l.socket.findOwners(ctx, addrs)
 	if err != nil {
 		return nil, fmt.Errorf("interface %s: %w", l.name, err)
 	}
@@ -66,8 +66,8 @@ func (l *Link) Close() error {
 
 func (l *Link) closeLater(fd int) { l.undo = append(l.undo, func() error { return unix.Close(fd) }) }
 
-// prepare makes the link ready to send, and opens l.socket.
-func (l *Link) prepare(ctx context.Context) error {
+// makeReady waits until the link can send, and opens l.socket.
+func (l *Link) makeReady(ctx context.Context) error {
 	host, err := openRouteSocket()
 	if err != nil {
 		return err
@@ -135,7 +135,7 @@ func (l *Link) openSocket(index int, own MAC) error {
 	}
 	l.closeLater(fd)
 	l.socket = &packetSocket{fd: fd, index: index, own: own}
-	return l.socket.bind()
+	return l.socket.startReceiving()
 }
 
 // suspendIPv6 turns IPv6 off on the link until Close. Otherwise the link would get a link-local address while it

@@ -44,7 +44,7 @@ func (s routeSocket) findIndex(name string) (int, error) {
 }
 
 func (s routeSocket) readLink(index int) (linkState, error) {
-	body, err := s.exchange(unix.RTM_GETLINK, 0, unix.IfInfomsg{Index: int32(index)})
+	body, err := s.sendLinkRequest(unix.RTM_GETLINK, 0, unix.IfInfomsg{Index: int32(index)})
 	if err != nil {
 		return linkState{}, err
 	}
@@ -57,13 +57,13 @@ func (s routeSocket) setUp(index int, isUp bool) error {
 	if isUp {
 		link.Flags = unix.IFF_UP
 	}
-	_, err := s.exchange(unix.RTM_SETLINK, unix.NLM_F_ACK, link)
+	_, err := s.sendLinkRequest(unix.RTM_SETLINK, unix.NLM_F_ACK, link)
 	return err
 }
 
-// exchange sends a request about one link, and returns the body of its only answer. The kernel answers before the
+// sendLinkRequest sends a request about one link, and returns the body of its only answer. The kernel answers before the
 // write returns, so the read cannot block.
-func (s routeSocket) exchange(kind, flags uint16, link unix.IfInfomsg) ([]byte, error) {
+func (s routeSocket) sendLinkRequest(kind, flags uint16, link unix.IfInfomsg) ([]byte, error) {
 	request, err := binary.Append(nil, binary.NativeEndian, struct {
 		Header unix.NlMsghdr
 		Link   unix.IfInfomsg

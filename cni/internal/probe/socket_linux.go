@@ -29,9 +29,9 @@ type packetSocket struct {
 	own       MAC
 }
 
-// bind starts the reception. The filter keeps the other traffic of a busy link from filling the socket's buffer.
+// startReceiving binds the socket. The filter keeps the other traffic of a busy link from filling the socket's buffer.
 // It also drops tagged frames, because the same address on another VLAN is no conflict.
-func (s *packetSocket) bind() error {
+func (s *packetSocket) startReceiving() error {
 	const (
 		loadWord, loadHalf, loadByte = unix.BPF_LD | unix.BPF_ABS | unix.BPF_W, unix.BPF_LD | unix.BPF_ABS | unix.BPF_H, unix.BPF_LD | unix.BPF_ABS | unix.BPF_B
 		ifEqual, ifAnyBit            = unix.BPF_JMP | unix.BPF_JEQ, unix.BPF_JMP | unix.BPF_JSET
@@ -76,8 +76,8 @@ func (s *packetSocket) joinGroups(addr netip.Addr) error {
 	return nil
 }
 
-// probe asks for all addresses at once. It ends early if all are in use.
-func (s *packetSocket) probe(ctx context.Context, addrs []netip.Addr) (map[netip.Addr]MAC, error) {
+// findOwners asks for all addresses at once. It ends early if all are in use.
+func (s *packetSocket) findOwners(ctx context.Context, addrs []netip.Addr) (map[netip.Addr]MAC, error) {
 	for _, addr := range addrs {
 		if !addr.Is6() {
 			continue
