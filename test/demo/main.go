@@ -11,7 +11,6 @@ package main
 
 import (
 	"context"
-	_ "embed"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -26,9 +25,6 @@ import (
 	"github.com/allod/allod/test/fixture"
 )
 
-//go:embed pools.yaml
-var pools string
-
 func main() {
 	os.Exit(stage.Main("demo", run))
 }
@@ -37,7 +33,7 @@ func main() {
 type demo struct {
 	programs   fixture.Programs
 	workspace  *fixture.Workspace
-	operator   fixture.Agent
+	store      store
 	runtime    *fixture.Runtime
 	network    *libcni.NetworkConfigList
 	containers []container
@@ -54,22 +50,19 @@ func run(ctx context.Context, programs fixture.Programs) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, workspace.Close()) }()
-	d := &demo{
-		programs: programs, workspace: workspace,
-		operator: fixture.Agent{Binary: filepath.Join(programs.Bin, "allod-agent"), Store: filepath.Join(workspace.Dir, "ipam.db")},
-	}
+	d := &demo{programs: programs, workspace: workspace}
 	err = stage.Play(ctx,
-		stage.Step{Title: "apply: create an IPv4 and an IPv6 pool in a temporary embedded store", Run: d.prepareHost},
+		stage.Step{Title: "pools: create an IPv4 and an IPv6 pool in a temporary embedded store", Run: d.prepareHost},
 		stage.Step{Title: "ADD: ptp asks allod for the addresses of three containers", Run: d.startContainers},
 		stage.Step{Title: "ADD: a fourth container asks for an address that is in use", Run: d.askForUsedAddress},
 		stage.Step{Title: "ping: the containers reach each other", Run: d.pingPairs},
-		stage.Step{Title: "show: the owner of each address", Run: d.showAddresses},
+		stage.Step{Title: "records: the owner of each address", Run: d.showAddresses},
 		stage.Step{Title: "CHECK and DEL: the containers still have their addresses, and release them", Run: d.removeContainers},
 	)
 	if err != nil {
 		return err
 	}
-	return stage.CountAllocated(ctx, d.operator)
+	return stage.CountAllocated(d.store.listAllocated(ctx))
 }
 
 func (d *demo) prepareHost(ctx context.Context) error {
@@ -77,22 +70,23 @@ func (d *demo) prepareHost(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	storePath := filepath.Join(d.workspace.Dir, "ipam.db")
+	if d.store, err = createStore(ctx, storePath); err != nil {
+		return err
+	}
 	d.runtime = fixture.NewRuntime(host, []string{d.programs.Bin, d.programs.Plugins}, filepath.Join(d.workspace.Dir, "results"), os.Stderr)
 	conflist, err := json.Marshal(fixture.Object{"cniVersion": "1.0.0", "name": "demo", "plugins": []fixture.Object{{
 		"type": "ptp",
 		"ipam": fixture.Object{
 			"type": "allod", "families": []string{"IPv4", "IPv6"}, "nodeName": "host",
-			"datastore": fixture.Object{"path": d.operator.Store}, "lockFile": filepath.Join(d.workspace.Dir, "host.lock"),
+			"datastore": fixture.Object{"path": storePath}, "lockFile": filepath.Join(d.workspace.Dir, "host.lock"),
 		},
 	}}})
 	if err != nil {
 		return err
 	}
-	if d.network, err = fixture.Network(conflist); err != nil {
-		return err
-	}
-	fmt.Println("  $ allod-agent apply -f test/demo/pools.yaml")
-	return stage.Indent(d.operator.Must(ctx, pools, "apply", "-f", "-"))
+	d.network, err = fixture.Network(conflist)
+	return err
 }
 
 // newNetns makes a network namespace whose IPv6 addresses are usable at once.
@@ -163,7 +157,11 @@ func (d *demo) pingPairs(ctx context.Context) error {
 }
 
 func (d *demo) showAddresses(ctx context.Context) error {
-	return stage.Command(ctx, d.operator, "show", "--addresses")
+	holdings, err := d.store.listAllocated(ctx)
+	for _, h := range holdings {
+		fmt.Printf("  %-12s belongs to %s of %s\n", h.Address, h.IfName, h.ContainerID)
+	}
+	return err
 }
 
 func (d *demo) removeContainers(ctx context.Context) error {

@@ -26,11 +26,13 @@ var _ = Describe("The demonstration on one host", Ordered, func() {
 		Expect(fixture.BuildPackage(ctx, suite.Must(fixture.ModuleRoot(ctx)), "./test/demo", binary)).To(Succeed())
 	})
 
-	// The environment names no API server, and the run must leave no workspace.
+	// The demonstration gets only the plugin and no API server, and it must leave no workspace.
 	runDemo := func(ctx SpecContext, env ...string) (string, error) {
 		GinkgoHelper()
+		pluginOnly := GinkgoT().TempDir()
+		Expect(os.WriteFile(filepath.Join(pluginOnly, "allod"), suite.Must(os.ReadFile(filepath.Join(binDir, "allod"))), 0o755)).To(Succeed())
 		cmd := exec.CommandContext(ctx, binary)
-		cmd.Env = append(append(os.Environ(), "ALLOD_BIN="+binDir, "KUBE_APISERVER=", "ETCD="), env...)
+		cmd.Env = append(append(os.Environ(), "ALLOD_BIN="+pluginOnly, "KUBE_APISERVER=", "ETCD="), env...)
 		out, err := cmd.CombinedOutput()
 		Expect(filepath.Glob(fmt.Sprintf("%s/%d-*", fixture.WorkspaceRoot, cmd.Process.Pid))).To(BeEmpty())
 		return string(out), err

@@ -46,7 +46,7 @@ func (d *demo) run(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	return stage.CountAllocated(ctx, d.Operator)
+	return stage.CountAllocated(d.Operator.Holdings(ctx))
 }
 
 func (d *demo) start(ctx context.Context) (err error) {

@@ -93,24 +93,19 @@ func IsDELSkipped(pod string) bool { return os.Getenv("PLANT") == "1" && pod == 
 
 // CountAllocated prints the number of allocated addresses as the last line. If any is left, the error
 // names the owners.
-func CountAllocated(ctx context.Context, operator fixture.Agent) error {
-	used, err := operator.Usage(ctx)
+func CountAllocated(holdings []fixture.Holding, err error) error {
 	if err != nil {
 		return err
 	}
-	fmt.Printf("\n%d allocated\n", used.Allocated)
-	if used.Allocated == 0 {
-		return nil
-	}
-	holdings, err := operator.Holdings(ctx)
-	if err != nil {
-		return err
-	}
-	errs := []error{fmt.Errorf("%d addresses are left", used.Allocated)}
+	var left []error
 	for _, h := range holdings {
 		if h.State == fixture.Allocated {
-			errs = append(errs, fmt.Errorf("  %s belongs to %s (container %s)", h.Address, h.Pod, h.ContainerID))
+			left = append(left, fmt.Errorf("  %s belongs to %s (container %s)", h.Address, h.Pod, h.ContainerID))
 		}
 	}
-	return errors.Join(errs...)
+	fmt.Printf("\n%d allocated\n", len(left))
+	if len(left) > 0 {
+		return fmt.Errorf("%d addresses are left\n%w", len(left), errors.Join(left...))
+	}
+	return nil
 }
