@@ -3,7 +3,6 @@
 package ipam
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -30,13 +29,10 @@ import (
 //	situation   stages, in interleave_stages_test.go
 //	rule        play.faults, in interleave_judge_test.go
 
-// interleaveEvery thins out what is explored, and the race detector's build does so
-// further. All of it, minutes: go test ./ipam -run Interleavings -interleave.every=1
-var interleaveEvery = 4
+// The default is the short form for `make test`. `make test-fault` passes 4, and `make nightly` passes 1.
+var interleaveEvery = flag.Int("interleave.every", 17, "explore every n-th pair of operations")
 
-var interleaveFlag = flag.Int("interleave.every", 0, "explore every n-th pair of operations; 0: the default")
-
-func every() int { return cmp.Or(*interleaveFlag, interleaveEvery) }
+func every() int { return *interleaveEvery }
 
 // A stage is a situation in which operations meet. Every run begins from it.
 type stage struct {

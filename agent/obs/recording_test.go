@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build integration
+
 package obs
 
 import (
@@ -12,7 +14,6 @@ import (
 	"math/big"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -169,18 +170,12 @@ func (r *recording) alerts(t *testing.T, program string) []alert {
 	return fired
 }
 
-// promrules returns the program that evaluates rules: PROMRULES, which the Makefile sets, or a
-// program built here.
+// promrules returns the path of the program that evaluates rules.
 func promrules(t *testing.T) string {
 	t.Helper()
-	if path := os.Getenv("PROMRULES"); path != "" {
-		return path // `make promrules` builds it
-	}
-	path := filepath.Join(t.TempDir(), "promrules")
-	cmd := exec.CommandContext(t.Context(), "go", "build", "-C", "../../test/tools/promrules", "-o", path, ".")
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("build promrules: %v\n%s", err, out)
+	path := os.Getenv("PROMRULES")
+	if path == "" {
+		t.Fatal("PROMRULES is not set: run `make test-programs`")
 	}
 	return path
 }

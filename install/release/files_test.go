@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build integration
+
 package main
 
 import (
@@ -40,7 +42,7 @@ func released(t *testing.T, pattern string) string {
 	t.Helper()
 	found, _ := filepath.Glob(filepath.Join(os.Getenv("ALLOD_RELEASE"), pattern))
 	if os.Getenv("ALLOD_RELEASE") == "" || len(found) != 1 {
-		t.Fatalf("$ALLOD_RELEASE/%s matches %q: run `make test-release`", pattern, found)
+		t.Fatalf("$ALLOD_RELEASE/%s matches %q: run `make test-chart`", pattern, found)
 	}
 	return found[0]
 }

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build integration
+
 package main
 
 import (
@@ -47,7 +49,7 @@ func TestSpecs(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Setenv("ALLOD_TIER_MARKS", t.TempDir())
 			t.Setenv("ALLOD_TIER_CASE", name)
-			args := []string{"-name=tier", "-list"}
+			args := []string{"-name=tier", "-race", "-list"}
 			if tt.flag != "" {
 				args = append(args, tt.flag)
 			}

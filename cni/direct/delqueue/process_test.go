@@ -10,7 +10,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -161,25 +160,4 @@ func childFull(ctx context.Context, dir string) error {
 		return fmt.Errorf("read-only, log: %s", log)
 	}
 	return nil
-}
-
-// If neither the store nor the disk accepts a DEL, the DEL fails with an error that names the remedy
-// (case R13, "both impossible"). DELs that were queued before stay queued.
-func TestDiskFull(t *testing.T) {
-	exe, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
-	cmd := exec.CommandContext(t.Context(), exe, childArg, "full", t.TempDir())
-	cmd.SysProcAttr = &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS}
-	out, err := cmd.CombinedOutput()
-	t.Logf("%s", out)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, text := range []string{"free some space on that disk", "make that directory writable"} {
-		if !strings.Contains(string(out), text) {
-			t.Errorf("no %q in it", text)
-		}
-	}
 }

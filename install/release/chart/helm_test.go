@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build integration
+
 package chart
 
 import (
@@ -67,7 +69,7 @@ func pack(t *testing.T, folder manifests.Folder) string {
 func tool(t *testing.T, variable string, args ...string) ([]byte, error) {
 	t.Helper()
 	if os.Getenv(variable) == "" {
-		t.Fatalf("%s is not set: run `make test-release`", variable)
+		t.Fatalf("%s is not set: run `make test-chart`", variable)
 	}
 	cmd := exec.CommandContext(t.Context(), os.Getenv(variable), args...)
 	cmd.Env = []string{"HOME=" + t.TempDir()}

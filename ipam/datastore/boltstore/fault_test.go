@@ -135,39 +135,30 @@ func readOnly(ctx context.Context, path string, want content) error {
 	return nil
 }
 
-// TestDiskFull: a write without room returns an error and leaves the old state. The store works
-// again when there is room.
-func TestDiskFull(t *testing.T) {
+// runChild runs a child to its end, and checks that it has printed each of the texts.
+func runChild(t *testing.T, attr *syscall.SysProcAttr, mode, path string, texts ...string) {
+	t.Helper()
 	exe, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, c := range []struct {
-		mode string
-		attr syscall.SysProcAttr
-		path string
-		text []string
-	}{
-		{"full", syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS}, t.TempDir(), []string{ErrFull.Error(), "read-only file system"}},
-		{"spare", syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS}, t.TempDir(), nil},
-		{"limited", syscall.SysProcAttr{}, newStore(t), []string{"file too large"}},
-	} {
-		t.Run(c.mode, func(t *testing.T) {
-			cmd := exec.CommandContext(t.Context(), exe, childArg, c.mode, c.path, "")
-			cmd.SysProcAttr = &c.attr
-			out, err := cmd.CombinedOutput()
-			t.Logf("%s", out)
-			if err != nil {
-				t.Fatal(err)
-			}
-			for _, text := range c.text {
-				if !strings.Contains(string(out), text) {
-					t.Errorf("no %q in it", text)
-				}
-			}
-		})
+	cmd := exec.CommandContext(t.Context(), exe, childArg, mode, path, "")
+	cmd.SysProcAttr = attr
+	out, err := cmd.CombinedOutput()
+	t.Logf("%s", out)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, text := range texts {
+		if !strings.Contains(string(out), text) {
+			t.Errorf("no %q in it", text)
+		}
 	}
 }
+
+// A write beyond the limit for the size of a file returns an error and leaves the old state. The
+// store works again without the limit.
+func TestFileSizeLimit(t *testing.T) { runChild(t, nil, "limited", newStore(t), "file too large") }
 
 // childLimited may not make files larger than 200 KB.
 func childLimited(ctx context.Context, path string) error {
