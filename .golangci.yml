@@ -4,6 +4,7 @@ version: "2"
 
 run:
   timeout: 30m # with empty caches it compiles and analyses all dependencies
+  build-tags: [integration] # the tests that need root or another program
 
 linters:
   default: none

@@ -6,44 +6,80 @@ on:
     tags: ["v*"]
   pull_request:
   schedule:
-  - cron: "17 4 * * 1" # new vulnerabilities appear without a commit
+  - cron: "17 4 * * *" # make nightly; new vulnerabilities also appear without a commit
+  workflow_dispatch:
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  test:
-    name: ${{ matrix.command }}
+  # The README promises that this needs only Go, and no root.
+  unit:
+    name: go test ./...
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
-    strategy:
-      fail-fast: false
-      matrix:
-        command: [.ci/run, make conformance, make upgrade-test, make release-test]
+    timeout-minutes: 30
     steps:
     - uses: actions/checkout@v5
       with:
-        fetch-depth: 0 # upgrade-test builds the released version from the history
+        persist-credentials: false
+    - uses: actions/setup-go@v6
+      with:
+        go-version-file: go.mod
+    - run: go test ./...
+
+  # The suites are listed in one place, test/suites.mk. A scheduled or manual run takes the parts of `make nightly`.
+  plan:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    outputs:
+      commands: ${{ steps.list.outputs.commands }}
+    steps:
+    - uses: actions/checkout@v5
+      with:
+        persist-credentials: false
+    - id: list
+      env:
+        LIST: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 'list-nightly' || 'list-suites' }}
+      run: |
+        commands=$(make --silent "$LIST" | jq --compact-output --raw-input '[".ci/run"] + (split(" ") | map("make " + .))')
+        echo "commands=$commands" >>"$GITHUB_OUTPUT"
+
+  test:
+    name: ${{ matrix.command }}
+    needs: plan
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360
+    strategy:
+      fail-fast: false
+      matrix:
+        command: ${{ fromJSON(needs.plan.outputs.commands) }}
+    steps:
+    - uses: actions/checkout@v5
+      with:
+        fetch-depth: 0 # some suites build a released version from the history
         persist-credentials: false
     - uses: actions/cache@v4
       with:
-        path: .tools
+        path: ~/tools
         key: tools-${{ matrix.command }}-${{ hashFiles('go.mod', 'go.tools.mod', 'test/tools/**') }}
     - name: Allow many network namespaces
       run: |
         sudo sysctl -w net.ipv{4,6}.neigh.default.gc_thresh{2,3}=65536 fs.inotify.max_user_instances=8192
     # The tests need Debian and root. /tmp is a volume, because they put overlays there.
+    # The image has no micromamba, so these jobs build the pinned Kubernetes, and keep it in the cache.
     - name: Run in Debian
       env:
         COMMAND: ${{ matrix.command }}
       run: |
-        trap 'sudo chown -R "$(id -u)" .' EXIT
-        sudo chown -R root .
+        mkdir -p ~/tools
+        trap 'sudo chown -R "$(id -u)" . ~/tools' EXIT
+        sudo chown -R root . ~/tools
         docker run --rm --init --privileged --cgroupns host --volume /tmp --volume "$PWD:/src" --workdir /src \
+          --volume ~/tools:/root/.cache/allod \
           "golang:$(sed -n 's/^go //p' go.mod)-bookworm" bash -c "$COMMAND"
 
   release:

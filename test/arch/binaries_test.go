@@ -3,10 +3,7 @@
 package arch
 
 import (
-	"bytes"
-	"debug/elf"
 	"encoding/json"
-	"errors"
 	"flag"
 	"os"
 	"os/exec"
@@ -15,15 +12,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 )
 
 var update = flag.Bool("update", false, "rewrite docs/design/dependencies/*.txt")
-
-// maxPlugin is the largest size of bin/allod in bytes. It is executed for every pod.
-const maxPlugin = 8 << 20
 
 // binaries has the packages of the binaries, with their names in the Makefile.
 var binaries = map[string]string{"cni/allod": "allod", "agent/allod-agent": "allod-agent", "agent/kubectl-allod": "kubectl-allod"}
@@ -144,77 +137,4 @@ func TestDependencyReasons(t *testing.T) {
 	if found := judgeReasons([]string{"a.org/a", "empty.org/e"}, bad); len(found) != 3 {
 		t.Errorf("the rule finds %q, want a double, a stale and a missing row", found)
 	}
-}
-
-func runMake(t *testing.T, args ...string) string {
-	t.Helper()
-	cmd := exec.CommandContext(t.Context(), "make", append([]string{"--no-print-directory"}, args...)...)
-	cmd.Dir = root
-	for _, e := range os.Environ() {
-		if !strings.HasPrefix(e, "MAKE") && !strings.HasPrefix(e, "MFLAGS") { // from a make that runs this test
-			cmd.Env = append(cmd.Env, e)
-		}
-	}
-	out, err := cmd.CombinedOutput()
-	if err != nil {
-		t.Fatalf("make %s: %v\n%s", strings.Join(args, " "), err, out)
-	}
-	return string(out)
-}
-
-// CI keeps .tools, and its clones have newer files. That must not build a tool again.
-func TestToolsAreBuiltOnce(t *testing.T) {
-	tools := "TOOLS=" + t.TempDir()
-	built := regexp.MustCompile(`mv "\$tmp" (\S+)`).FindAllStringSubmatch(runMake(t, "-n", "tools", tools), -1)
-	if len(built) < 8 {
-		t.Fatalf("make tools builds %q", built)
-	}
-	for _, b := range built {
-		if err := errors.Join(os.MkdirAll(filepath.Dir(b[1]), 0o755), os.WriteFile(b[1], nil, 0o600), os.Chtimes(b[1], time.Time{}, time.Unix(1, 0))); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if out := runMake(t, "-n", "tools", tools); strings.Contains(out, "building") {
-		t.Errorf("built again:\n%s", out)
-	}
-}
-
-// The binaries are built by the Makefile's own rule.
-func TestBinariesAsBuilt(t *testing.T) {
-	const version = "v0.0.0-arch-test"
-	dir := t.TempDir()
-	runMake(t, "build", "kubectl-allod", "BIN="+dir, "VERSION="+version)
-	for _, name := range binaries {
-		file := filepath.Join(dir, name)
-		data, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Logf("%s: %.1f MB", name, float64(len(data))/(1<<20))
-		if name == "allod" && len(data) > maxPlugin {
-			t.Errorf("%s has %d bytes, at most %d", name, len(data), maxPlugin)
-		}
-		if !bytes.Contains(data, []byte(version)) {
-			t.Errorf("%s does not carry the version: is main.version still a string variable?", name)
-		}
-		f, err := elf.NewFile(bytes.NewReader(data))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if slices.ContainsFunc(f.Progs, func(p *elf.Prog) bool { return p.Type == elf.PT_INTERP }) {
-			t.Errorf("%s is not static", name)
-		}
-		if bytes.Contains(data, []byte(cwd(t))) {
-			t.Errorf("%s names the folder it was built in", name)
-		}
-	}
-}
-
-func cwd(t *testing.T) string {
-	t.Helper()
-	dir, err := filepath.Abs(root)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return dir
 }

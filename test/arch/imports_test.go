@@ -112,10 +112,10 @@ type listed struct {
 	Module       *struct{ Path string }
 }
 
-// goList runs go list with the settings of the binaries: for linux, without cgo.
+// goList runs go list with the settings of the binaries: for linux, without cgo. It includes the opt-in tests.
 func goList(t *testing.T, args ...string) []listed {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), "go", append([]string{"list", "-json=ImportPath,Standard,Imports,TestImports,XTestImports,Module"}, args...)...)
+	cmd := exec.CommandContext(t.Context(), "go", append([]string{"list", "-tags=integration", "-json=ImportPath,Standard,Imports,TestImports,XTestImports,Module"}, args...)...)
 	cmd.Dir = root
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux")
 	var stderr bytes.Buffer

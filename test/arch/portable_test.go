@@ -54,7 +54,7 @@ func listFilesFor(t *testing.T, system string, args ...string) []listedFiles {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "go", append([]string{"list", "-e", "-deps", "-json=ImportPath,Dir,Export,GoFiles,Error"}, args...)...)
 	cmd.Dir = root
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS="+system)
+	cmd.Env = append(os.Environ(), "GOOS="+system) // other settings would compile every library again
 	out, err := cmd.Output()
 	if err != nil {
 		t.Fatalf("go list %q: %v", args, err)

@@ -9,7 +9,6 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
-	"runtime"
 	"slices"
 	"strconv"
 	"time"
@@ -26,24 +25,17 @@ type selection struct {
 	list      bool     // print the name and result of each test
 	exec      string   // the program that runs the test binaries; "" = none
 	race      bool     // use the race detector
-	serial    bool     // run one package at a time
 }
 
 // args returns the arguments of go test.
 func (s selection) args() []string {
 	// The linter runs the checks of go vet.
-	args := []string{"test", "-json", "-vet=off", "-shuffle=on", "-timeout=" + s.timeout.String()}
+	args := []string{"test", "-json", "-vet=off", "-timeout=" + s.timeout.String()}
 	if s.race {
 		args = append(args, "-race")
 	}
-	switch {
-	case s.exec != "":
+	if s.exec != "" {
 		args = append(args, "-exec="+s.exec)
-	case s.serial:
-		args = append(args, "-p=1")
-	default:
-		// Many tests wait for servers and timers, so one package more than cores keeps the cores busy.
-		args = append(args, "-p="+strconv.Itoa(runtime.GOMAXPROCS(0)+1))
 	}
 	if s.run != "" {
 		args = append(args, "-run="+s.run)

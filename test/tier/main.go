@@ -5,10 +5,11 @@
 // failed test may run again, alone, up to two times (see again.go). A Ginkgo spec counts as a
 // test (see specs.go).
 //
-//	go run ./test/tier -name unit -skip Fault ./ipam/...
-//	go run ./test/tier -table .tools/test-summary
+//	go run ./test/tier -name unit -summary summary.json ./ipam/...
+//	go run ./test/tier -table summary.json
 //
-// It must not decide which tests belong to a tier: the Makefile does.
+// Other flags of go test, such as -tags and -shuffle, are passed in GOFLAGS. The command must not decide
+// which tests belong to a tier: test/suites.mk does.
 package main
 
 import (
@@ -45,8 +46,7 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	flags.BoolVar(&s.list, "list", false, "print the name and result of each test")
 	flags.StringVar(&s.skip, "skip", "", "as of go test")
 	flags.StringVar(&s.exec, "exec", "", "as of go test")
-	flags.BoolVar(&s.race, "race", true, "as of go test")
-	flags.BoolVar(&s.serial, "serial", false, "run one package at a time")
+	flags.BoolVar(&s.race, "race", false, "as of go test")
 	flags.IntVar(&s.count, "count", 0, "as of go test")
 	flags.DurationVar(&s.timeout, "timeout", 30*time.Minute, "as of go test; a busy machine needs more than its 10 minutes")
 	if err := flags.Parse(args); err != nil {
@@ -64,7 +64,7 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 		s.packages, s.flags = s.packages[:i], s.packages[i:]
 	}
 	if *name == "" || len(s.packages) == 0 {
-		return errors.New("usage: tier -name NAME [-summary FILE] [-list, -run, -skip, -count, -timeout, -exec, -race=false] PACKAGES [FLAGS OF THE TESTS]")
+		return errors.New("usage: tier -name NAME [-summary FILE] [-list, -run, -skip, -count, -timeout, -exec, -race] PACKAGES [FLAGS OF THE TESTS]")
 	}
 
 	start := time.Now()

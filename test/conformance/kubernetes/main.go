@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Command kubernetes runs the [sig-network] specs of Kubernetes' e2e suite on two nodes with a real
-// kubelet and containerd, on which Allod is installed from a release. `make conformance-kubernetes`
+// kubelet and containerd, on which Allod is installed from a release. `make conformance`
 // builds the programs and runs it. See docs/design/testing.md.
 //
 // The nodes and the suite run in network namespaces without an uplink, and their name server is
@@ -38,7 +38,7 @@ func main() {
 	flag.StringVar(&o.logDir, "logs", "bin/conformance/kubernetes-logs", "directory for the logs, which replace those of the last run")
 	flag.Parse()
 
-	// SIGPIPE is in the list so that `make conformance-kubernetes | head` also removes the cluster.
+	// SIGPIPE is in the list so that `make conformance | head` also removes the cluster.
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 	err := run(ctx, o)
 	stop()

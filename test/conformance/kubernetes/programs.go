@@ -22,7 +22,7 @@ type programs struct {
 func findPrograms() (programs, error) {
 	p := programs{releaseImage: os.Getenv("ALLOD_RELEASE_IMAGE")}
 	if os.Geteuid() != 0 {
-		return p, errors.New("namespaces need root: run `make conformance-kubernetes` as root")
+		return p, errors.New("namespaces need root: run `make conformance` as root")
 	}
 	for variable, path := range map[string]*string{
 		"ETCD": &p.etcd, "KUBE_APISERVER": &p.apiServer, "KUBELET": &p.kubelet, "KUBE_PROXY": &p.kubeProxy, "KUBECTL": &p.kubectl,
@@ -31,7 +31,7 @@ func findPrograms() (programs, error) {
 	} {
 		*path = os.Getenv(variable)
 		if _, err := os.Stat(*path); err != nil {
-			return p, fmt.Errorf("%s does not name an existing file: run `make conformance-kubernetes`: %w", variable, err)
+			return p, fmt.Errorf("%s does not name an existing file: run `make conformance`: %w", variable, err)
 		}
 	}
 	return p, nil

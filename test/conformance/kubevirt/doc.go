@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package kubevirt tests Allod with KubeVirt's real virt-controller and virt-api, on a lab of three
-// nodes. Run it with `make conformance-kubevirt`.
+// nodes. Run it with `make test-kubevirt`.
 //
 // virt-controller creates and deletes every VM instance (VMI) and launcher pod, and drives the
 // migrations. virt-api defaults and validates the objects. The specs act as the user, and play the

@@ -158,7 +158,7 @@ func (k *installation) describeLogs() string {
 func findProgram(variable string) string {
 	GinkgoHelper()
 	path := os.Getenv(variable)
-	Expect(path).To(BeARegularFile(), "%s does not name a program: run `make conformance-kubevirt`", variable)
+	Expect(path).To(BeARegularFile(), "%s does not name a program: run `make test-kubevirt`", variable)
 	return path
 }
 

@@ -32,7 +32,7 @@ func Check(ctx context.Context) error {
 	}
 	for _, kind := range []string{"vxlan", "ipip", "wireguard"} {
 		if err := run(ctx, "modprobe", kind); err != nil {
-			return fmt.Errorf("the guest's kernel has no %s links (remove .tools/kernel-* to fetch it again): %w", kind, err)
+			return fmt.Errorf("the guest's kernel has no %s links (remove the directory that ALLOD_KERNEL names to fetch it again): %w", kind, err)
 		}
 	}
 	return nil

@@ -36,7 +36,7 @@ type site struct {
 }
 
 func startSite(ctx context.Context) *site {
-	programs, remove, err := fixture.FindPrograms(ctx, "test-kube", "ptp")
+	programs, remove, err := fixture.FindPrograms(ctx, "test-announcers", "ptp")
 	DeferCleanup(remove)
 	Expect(err).NotTo(HaveOccurred())
 	s := &site{pools: map[string]netip.Prefix{}}

@@ -21,7 +21,7 @@ import (
 func (c *cluster) startRealControllers(admin workstation) {
 	GinkgoHelper()
 	dir := os.Getenv("KUBE_BIN")
-	Expect(fixture.NeedFiles(dir, "make kubelet-test", "kube-controller-manager", "kube-scheduler")).To(Succeed())
+	Expect(fixture.NeedFiles(dir, "make test-kubelet", "kube-controller-manager", "kube-scheduler")).To(Succeed())
 	for name, flags := range map[string][]string{
 		// The long grace period keeps a busy machine from turning the nodes NotReady.
 		"kube-controller-manager": {"--node-monitor-grace-period=5m", "--flex-volume-plugin-dir=" + GinkgoT().TempDir()},

@@ -6,7 +6,7 @@
 // dranet_test.go, which run the real ones. The specs of chart_test.go, release_test.go, multus_test.go,
 // network_test.go and move_test.go have two such nodes. All nodes have the image of `make release-native`.
 //
-// `make kubelet-test` runs the tests. `make test-cluster` runs only release_test.go, a release from its
-// installation with Helm to its removal, and multus_test.go. `go test -artifacts` saves the logs of
-// kubelet, containerd and Allod, and the warnings among the events.
+// `make test-smoke` runs release_test.go, `make test-multus` and `make test-dranet` run the files of those
+// names, and `make test-kubelet` runs the rest. `go test -artifacts` saves the logs of kubelet, containerd
+// and Allod, and the warnings among the events.
 package kubelet

@@ -99,7 +99,7 @@ func (c *cluster) applyDRAExample(ctx context.Context) *corev1.Pod {
 	return &pod
 }
 
-// `make conformance-dranet` selects these specs by the first word of their name.
+// `make test-dranet` selects these specs by the first word of their name.
 var _ = Describe("DRANET with the manual's example", Ordered, func() {
 	var (
 		node      *member

@@ -36,11 +36,11 @@ func findRelease(folder string) (releaseFiles, error) {
 	archives, _ := filepath.Glob(filepath.Join(r.folder, "allod_*_image.tar")) // a bad pattern matches nothing
 	charts, _ := filepath.Glob(filepath.Join(r.folder, "allod-*.tgz"))
 	if len(archives) != 1 || len(charts) != 1 || r.image == "" {
-		return r, fmt.Errorf("%q is no release with one image and one chart, or ALLOD_RELEASE_IMAGE is not set: run `make kubelet-test`", folder)
+		return r, fmt.Errorf("%q is no release with one image and one chart, or ALLOD_RELEASE_IMAGE is not set: run `make test-kubelet`", folder)
 	}
 	r.archive, r.chart = archives[0], charts[0]
 	if _, err := os.Stat(r.helm); err != nil {
-		return r, fmt.Errorf("HELM is no built helm: run `make kubelet-test`: %w", err)
+		return r, fmt.Errorf("HELM is no built helm: run `make test-kubelet`: %w", err)
 	}
 	return r, nil
 }
@@ -59,14 +59,14 @@ func TestMain(m *testing.M) {
 
 func run(m *testing.M) (code int, err error) {
 	var remove func()
-	programs, remove, err = fixture.FindPrograms(context.Background(), "kubelet-test", mainPlugins...)
+	programs, remove, err = fixture.FindPrograms(context.Background(), "test-kubelet", mainPlugins...)
 	defer remove()
 	if err != nil {
 		return 0, err
 	}
 	kubeletBinary = os.Getenv("KUBELET")
 	if _, err := os.Stat(kubeletBinary); err != nil {
-		return 0, fmt.Errorf("KUBELET is no built kubelet: run `make kubelet-test`: %w", err)
+		return 0, fmt.Errorf("KUBELET is no built kubelet: run `make test-kubelet`: %w", err)
 	}
 	containerdBin = os.Getenv("CONTAINERD_BIN")
 	if err := fixture.NeedFiles(containerdBin, "make containerd", "containerd", "containerd-shim-runc-v2", "ctr"); err != nil {

@@ -168,7 +168,7 @@ func (m multusCluster) deletePods() {
 }
 
 // Multus runs as the pods of its own DaemonSet, and the real kubelet and containerd call it.
-// `make test-cluster` selects these specs by the first word of their name.
+// `make test-multus` selects these specs by the first word of their name.
 var _ = DescribeTableSubtree("Multus", Ordered, ContinueOnFailure, func(form, manifest string) {
 	var m multusCluster
 	keepsCopy := form == "thin"

@@ -30,7 +30,7 @@ touch /opt/cni/bin/allod /etc/cni/net.d/canary`
 // ownPolicyTable is how nft lists the table that the enforcer writes on every kernel.
 const ownPolicyTable = "table inet allod-policy"
 
-// `make test-cluster` selects these specs by the first words of their name.
+// `make test-smoke` selects these specs by the first words of their name.
 var _ = Describe("A release on two nodes", Ordered, func() {
 	var (
 		a, b   *member

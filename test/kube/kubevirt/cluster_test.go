@@ -36,7 +36,7 @@ type cluster struct {
 }
 
 func newCluster(ctx context.Context) *cluster {
-	programs, remove, err := fixture.FindPrograms(ctx, "test-kube", "ptp")
+	programs, remove, err := fixture.FindPrograms(ctx, "test-kubevirt", "ptp")
 	DeferCleanup(remove)
 	Expect(err).NotTo(HaveOccurred())
 	c := &cluster{patience: fixture.Patience}

@@ -36,7 +36,7 @@ var (
 
 var _ = BeforeSuite(func(ctx SpecContext) {
 	suite.BePatient(50 * time.Millisecond)
-	found, remove, err := fixture.FindPrograms(ctx, "test-kube", "bridge", "ptp", "host-local", "portmap")
+	found, remove, err := fixture.FindPrograms(ctx, "test-migrations", "bridge", "ptp", "host-local", "portmap")
 	DeferCleanup(remove)
 	Expect(err).NotTo(HaveOccurred())
 	programs, flannelBin = found, must(apiserver.Program("FLANNEL_BIN", "flannel"))

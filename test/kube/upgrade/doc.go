@@ -2,6 +2,6 @@
 
 // Package upgrade tests the way from a released version to this one, and back.
 //
-// `make upgrade-test` runs the tests. `make test` does not, because they need the history of the
+// `make test-upgrade` runs the tests. `make test` does not, because they need the history of the
 // repository. RELEASED=COMMIT chooses the release.
 package upgrade

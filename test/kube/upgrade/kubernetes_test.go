@@ -23,7 +23,7 @@ var serverRefusal = regexp.MustCompile(`(?m)^# API server: (.*)$`)
 
 // These specs use only today's version. They are meant for any API server:
 //
-//	make upgrade-test RUN=Kubernetes KUBE_APISERVER=/path/to/kube-apiserver
+//	make test-upgrade RUN=Kubernetes KUBE_APISERVER=/path/to/kube-apiserver
 var _ = Describe("This version of Kubernetes", Ordered, func() {
 	var c *cluster
 	BeforeAll(func(ctx SpecContext) {

@@ -39,13 +39,13 @@ var released, today = &version{name: "the released version"}, &version{name: "to
 var _ = BeforeSuite(func(ctx SpecContext) {
 	suite.BePatient(50 * time.Millisecond)
 
-	found, remove, err := fixture.FindPrograms(ctx, "upgrade-test", "ptp", "portmap")
+	found, remove, err := fixture.FindPrograms(ctx, "test-upgrade", "ptp", "portmap")
 	DeferCleanup(remove)
 	Expect(err).NotTo(HaveOccurred())
 	today.Programs = found
 
 	root := os.Getenv("ALLOD_RELEASED")
-	Expect(root).NotTo(BeEmpty(), "ALLOD_RELEASED is not set to the tree of the released version: run `make upgrade-test`")
+	Expect(root).NotTo(BeEmpty(), "ALLOD_RELEASED is not set to the tree of the released version: run `make test-upgrade`")
 	released.Programs = fixture.Programs{Root: root, Bin: filepath.Join(root, "bin"), Plugins: found.Plugins}
 	Expect(fixture.NeedFiles(released.Bin, "make released", "allod", "allod-agent")).To(Succeed())
 })

@@ -122,7 +122,7 @@ type cluster struct {
 
 func (c *cluster) start() {
 	ctx, cancel := context.WithCancel(context.Background())
-	programs, remove, err := fixture.FindPrograms(ctx, "test-kube")
+	programs, remove, err := fixture.FindPrograms(ctx, "test-migrations")
 	DeferCleanup(remove)
 	Expect(err).NotTo(HaveOccurred())
 	c.ctx, c.dir, c.bin = ctx, suite.Must(os.MkdirTemp("", "move-")), programs.Bin

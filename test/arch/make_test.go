@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build integration
+
+package arch
+
+import (
+	"bytes"
+	"debug/elf"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// maxPlugin is the largest size of bin/allod in bytes. It is executed for every pod.
+const maxPlugin = 8 << 20
+
+// tryMake runs make without the variables of the make that runs this test, and adds env.
+func tryMake(t *testing.T, env []string, args ...string) (string, error) {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), "make", append([]string{"--no-print-directory"}, args...)...)
+	cmd.Dir = root
+	isForGo := regexp.MustCompile(`^(PATH|HOME|TMPDIR|XDG_CACHE_HOME|GO[A-Z0-9]*|(?i:https?_proxy|no_proxy)|SSL_CERT_[A-Z]+)=`).MatchString
+	cmd.Env = append(slices.DeleteFunc(os.Environ(), func(e string) bool { return !isForGo(e) }), env...)
+	out, err := cmd.CombinedOutput()
+	return string(out), err
+}
+
+func runMake(t *testing.T, args ...string) string {
+	t.Helper()
+	out, err := tryMake(t, nil, args...)
+	if err != nil {
+		t.Fatalf("make %s: %v\n%s", strings.Join(args, " "), err, out)
+	}
+	return out
+}
+
+// The binaries are built by the Makefile's own rule.
+func TestBinariesAsBuilt(t *testing.T) {
+	const version = "v0.0.0-arch-test"
+	dir := t.TempDir()
+	runMake(t, "build", "kubectl-allod", "BIN="+dir, "VERSION="+version)
+	for _, name := range binaries {
+		file := filepath.Join(dir, name)
+		data, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Logf("%s: %.1f MB", name, float64(len(data))/(1<<20))
+		if name == "allod" && len(data) > maxPlugin {
+			t.Errorf("%s has %d bytes, at most %d", name, len(data), maxPlugin)
+		}
+		if !bytes.Contains(data, []byte(version)) {
+			t.Errorf("%s does not carry the version: is main.version still a string variable?", name)
+		}
+		f, err := elf.NewFile(bytes.NewReader(data))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if slices.ContainsFunc(f.Progs, func(p *elf.Prog) bool { return p.Type == elf.PT_INTERP }) {
+			t.Errorf("%s is not static", name)
+		}
+		if bytes.Contains(data, []byte(cwd(t))) {
+			t.Errorf("%s names the folder it was built in", name)
+		}
+	}
+}
+
+func cwd(t *testing.T) string {
+	t.Helper()
+	dir, err := filepath.Abs(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}

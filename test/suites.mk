@@ -1,0 +1,342 @@
+# The tests. docs/design/testing.md describes each suite.
+#
+# A test that needs root or another program has the build tag "integration", and its package is in one
+# of the lists below. TestEveryTestHasASuite in test/arch checks that.
+
+# What .ci/run runs after `make test`, and what `make test-all` adds. The public workflow has a job for each heavy suite.
+CI_SUITES    := verify lint licences test-race test-fault ci-tools test-programs test-netns test-kube test-chart test-smoke
+HEAVY_SUITES := test-kubelet test-multus test-kernel test-migrations test-announcers test-dranet test-kubevirt test-upgrade test-release
+
+# In a list, the longest packages come first, so that no core is idle at the end.
+programs.packages   := ./test/arch ./test/tier ./agent/obs ./install ./ipam/datastore/boltstore ./cni/direct/delqueue
+netns.packages      := ./test/netns ./test/netns/kernel ./test/cri ./test/fixture
+kube.packages       := $(addprefix ./test/kube/,node network ctl sticky collector install loadbalancer recovery situations store crds facts fence apiserver) ./test/bench
+kubelet.packages    := ./test/kube/kubelet
+kernel.packages     := $(addprefix ./test/kernel/,devices cluster policy guest)
+migrations.packages := ./test/kube/movein ./test/kube/whereabouts
+announcers.packages := ./test/kube/announcers
+dranet.packages     := ./test/kube/dranet
+kubevirt.packages   := ./test/conformance/kubevirt ./test/kube/kubevirt
+upgrade.packages    := ./test/kube/upgrade
+release.packages    := ./test/release
+# test-chart, bench-scale and conformance name these themselves.
+other.packages      := ./$(RELEASE_DIR)/... ./test/bench/scale ./test/tools/kubernetes/suite
+
+# A package is concurrent if it uses a lock, an atomic value or a group of goroutines.
+RACE_PKGS = $$(go list -f '{{range .Imports}}{{if eq . "sync" "sync/atomic" "golang.org/x/sync/errgroup"}}{{println $$.ImportPath}}{{end}}{{end}}' ./... | grep -v /test/ | uniq)
+
+# RUN=regexp selects tests and specs by name. Neither make nor the shell may expand the pattern.
+unexport RUN
+SELECT   := $(if $(value RUN),-list -run $(call quote,$(value RUN)))
+FUZZTIME ?= 20s
+CHECKS   ?= 10000
+COUNT    ?= 5
+ROUNDS   ?= 10
+WRITES   ?= 100
+SOAK     ?= 60s
+
+# Each tier appends its result to the file SUMMARY, if that is set.
+TIER = go run ./test/tier -summary '$(SUMMARY)'
+# Go cannot know which programs a test runs, so the result of an opt-in test is never taken from its cache.
+# Many of these tests wait for servers and timers, so one package more than cores keeps the cores busy.
+AT_ONCE     = $$(($$(nproc) + 1))
+OPT_IN      = GOFLAGS="$(GOFLAGS) -tags=integration -p=$(AT_ONCE)"
+OPT_IN_TIER = $(OPT_IN) $(TIER) -count=1 -timeout 60m $(TIER_FLAGS)
+OPT_IN_TEST = go test -tags=integration -count=1 -v -timeout 0
+# $(call suite,name,flags of the tier)
+suite = $(OPT_IN_TIER) -name $(1) $(2) $(SELECT) $($(1).packages)
+
+# $(call run-all,targets): runs all targets, also after a failure. It ends with the flaky tests, and with the
+# minutes of each target. A target whose name begins with "test" writes its own row, which also counts its tests.
+define run-all
+@[ -n "$${SUMMARY-}" ] || { export SUMMARY=$$(mktemp); trap 'rm -f "$$SUMMARY"' EXIT; }; \
+failed=; \
+for target in $(1); do \
+  start=$$(date +%s); \
+  $(MAKE) --no-print-directory $$target || failed+=" $$target"; \
+  [[ $$target == test* ]] || printf '{"name":"%s","seconds":%d}\n' $$target $$(( $$(date +%s) - start )) >> "$$SUMMARY"; \
+done; \
+go run ./test/tier -table "$$SUMMARY"; \
+[ -z "$$failed" ] || { echo "failed:$$failed" >&2; exit 1; }
+endef
+
+# This comes first among the prerequisites, so that a user does not wait for builds before the refusal.
+.PHONY: root
+root:
+	@[ "$$(id -u)" = 0 ] || { echo "'make $(MAKECMDGOALS)' makes namespaces, which needs root: run it as root, or run 'make test'" >&2; exit 1; }
+
+##@ Test
+
+.PHONY: test
+test: ## the unit tests, with short forms of the fault tests; needs only Go; RUN=regexp selects
+	@$(TIER) -name unit $(SELECT) ./...
+
+.PHONY: ci
+ci: root ## what .ci/run runs after `make test`: the static checks, and the suites up to test-smoke (root)
+	$(call run-all,$(CI_SUITES))
+
+.PHONY: test-all
+test-all: root ## `make test`, `make ci` and every heavy suite, with the pinned Kubernetes (root)
+	$(call run-all,test $(CI_SUITES) $(HEAVY_SUITES))
+
+.PHONY: list-suites list-packages
+list-suites:
+	@echo $(HEAVY_SUITES)
+list-packages:
+	@echo $(foreach target,$(CI_SUITES) $(HEAVY_SUITES),$($(target:test-%=%).packages)) $(other.packages)
+
+##@ Static checks
+
+.PHONY: verify
+verify: $(FUMPT) $(CRDGEN) ## formatting, generated files and go.mod; changes nothing
+	@bad=$$($(FUMPT) -l .); \
+	  [ -z "$$bad" ] || { printf 'not formatted (make fmt):\n%s\n' "$$bad" >&2; exit 1; }
+	@tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && $(call crdgen,$$tmp,$$tmp/crds) && \
+	  diff -u $(API_DIR)/zz_generated.deepcopy.go $$tmp/zz_generated.deepcopy.go && diff -ru $(CRD_DIR) $$tmp/crds || \
+	  { echo 'generated files are not up to date (make generate)' >&2; exit 1; }
+	go mod tidy -diff
+	go -C $(RELEASE_DIR) mod tidy -diff
+	go -C $(ENFORCER_DIR) mod tidy -diff
+
+.PHONY: lint
+lint: golangci-lint ## golangci-lint with .golangci.yml, which includes all checks of go vet, also on the opt-in tests
+	$(GOLANGCI_LINT) run --allow-serial-runners ./...
+	cd $(RELEASE_DIR) && $(GOLANGCI_LINT) run --allow-serial-runners ./...
+
+.PHONY: licences
+licences: ## every dependency has a known and permitted licence
+	@$(call release-run,./licences/check) $(ROOT)
+
+.PHONY: vulncheck
+vulncheck: $(VULNCHECK) ## known vulnerabilities that the binaries or the release program reach; needs the network, or VULNDB=file:///folder
+	$(VULNCHECK) $(VULNDB:%=-db %) ./cni/allod ./agent/allod-agent ./agent/kubectl-allod
+	$(VULNCHECK) $(VULNDB:%=-db %) -C test/tools/cniplugins $(BUNDLED_PKGS)
+	$(VULNCHECK) $(VULNDB:%=-db %) -C $(ENFORCER_DIR) $(ENFORCER_PKG)
+	$(VULNCHECK) $(VULNDB:%=-db %) -C $(RELEASE_DIR) ./...
+
+##@ The suites of CI (RUN=regexp selects tests and specs)
+
+KUBE_TOOLS    := build cni-plugins etcd kube-apiserver kubectl
+KUBELET_TOOLS := $(KUBE_TOOLS) release-native helm kubelet containerd
+
+.PHONY: ci-tools
+ci-tools: $(KUBELET_TOOLS) kube-proxy promrules
+
+# The fault tests choose the order of all store calls themselves, so the race detector has little to find
+# and makes them many times slower. `make nightly` runs them with it.
+.PHONY: test-race
+test-race: ## the unit tests of the concurrent packages, with the race detector
+	$(need-cc)
+	@$(TIER) -name race -race -skip '^TestFault' $(SELECT) $(RACE_PKGS)
+
+.PHONY: test-fault
+test-fault: ## the library against every fault at every write, with more interleavings than in `make test`
+	@$(TIER) -name fault $(or $(SELECT),-run '^TestFault') ./ipam -interleave.every=4
+
+.PHONY: test-programs
+test-programs: root promrules ## the tests beside the code that need root, make, a C compiler, systemd or Prometheus (root)
+	$(need-cc)
+	$(call need,hash systemd-analyze,systemd)
+	@$(call suite,programs)
+
+.PHONY: test-netns
+test-netns: root build cni-plugins ## the built plugin under the reference plugins in network namespaces, and a real containerd (root)
+	$(need-cc)
+	$(need-net)
+	$(need-containerd)
+	@$(call suite,netns,-race -exec "'$(ROOT)/test/netns/isolate.sh'")
+
+# The suites from here on drive built programs, so the race detector would watch little but the tests themselves.
+.PHONY: test-kube
+test-kube: root $(KUBE_TOOLS) kube-proxy ## CRDs, store, agents, collector, commands and the pod network on a real API server (root)
+	$(need-net)
+	@$(call suite,kube)
+
+.PHONY: test-chart
+test-chart: release-native helm kubectl ## the release program, the files that it makes, and the chart with the real Helm
+	@$(OPT_IN) go run -exec 'env -C $(RELEASE_DIR)' ./test/tier -summary '$(SUMMARY)' -name chart -count=1 $(SELECT) ./...
+
+# $(call kubelet-specs,name of the suite,the first words of its specs)
+define kubelet-specs
+$(need-net)
+$(need-containerd)
+@$(OPT_IN_TIER) -name $(1) $(or $(SELECT),-run '^$(2) ') $(kubelet.packages)
+endef
+
+.PHONY: test-smoke
+test-smoke: root $(KUBELET_TOOLS) ## a release on two nodes with a real kubelet, from helm install to an empty cluster (root)
+	$(call kubelet-specs,smoke,A release)
+
+##@ The heavy suites (root; RUN=regexp selects tests and specs)
+
+# This suite has all tests of the package that the three suites with kubelet-specs leave.
+.PHONY: test-kubelet
+test-kubelet: root $(KUBELET_TOOLS) kube-controllers released-chart flannel ## installations and upgrades on nodes with a real kubelet and containerd, which are killed
+	$(need-net)
+	$(need-containerd)
+	@$(call suite,kubelet) -ginkgo.skip='^kubelet (A release|Multus|DRANET) '
+
+.PHONY: test-multus
+test-multus: root $(KUBELET_TOOLS) multus ## thin and thick Multus from their own manifests
+	$(call kubelet-specs,multus,Multus)
+
+.PHONY: test-kernel
+test-kernel nightly-kernel: AT_ONCE = $$(nproc)
+test-kernel: root $(KUBE_TOOLS) kube-proxy vm ## IPIP, WireGuard, changes of mode and NetworkPolicies in Debian's kernel under QEMU
+	@$(call suite,kernel,-exec $(VM))
+
+.PHONY: test-migrations
+test-migrations: root $(KUBE_TOOLS) flannel whereabouts ## migrations from the real Flannel, host-local and whereabouts
+	$(need-net)
+	@$(call suite,migrations)
+
+.PHONY: test-announcers
+test-announcers: root $(KUBE_TOOLS) kube-proxy metallb ## LoadBalancer IPs with the real MetalLB
+	$(need-net)
+	@$(call suite,announcers)
+
+.PHONY: test-dranet test-dranet-client
+test-dranet: root $(if $(SELECT),,test-dranet-client) $(KUBELET_TOOLS) kube-controllers dranet ## test-dranet-client; then the real DRANET gives a pod an interface with an address from Allod
+	$(call kubelet-specs,dranet-kubelet,DRANET)
+
+test-dranet-client: root $(KUBE_TOOLS) dranet-client ## claims through DRANET's real webhook client
+	$(need-net)
+	@$(call suite,dranet)
+
+.PHONY: test-kubevirt
+test-kubevirt: root $(KUBE_TOOLS) kubevirt ## recorded timelines of VMs; KubeVirt's real virt-controller starts, restarts, migrates and deletes VMs
+	$(need-net)
+	@$(call suite,kubevirt)
+
+.PHONY: test-upgrade
+test-upgrade: root $(KUBE_TOOLS) released ## from the released version to this one and back, under load; RELEASED=COMMIT starts from an older one
+	$(need-net)
+	@$(call suite,upgrade)
+
+.PHONY: test-release
+test-release: root ## `make release` twice gives the same bytes; the packages and podman on a host without systemctl
+	$(need-net)
+	@apt-cache show podman >/dev/null 2>&1 || $(APT) update -q </dev/null
+	@$(call suite,release)
+
+VM := $(ALLOD_BIN)/test/vm
+
+.PHONY: vm
+vm: kernel ## bin/test/vm, which runs a program in Debian's kernel
+	$(need-net)
+	$(call need,PATH=$$PATH:/usr/sbin:/sbin hash qemu-system-x86_64 wg modprobe,qemu-system-x86 wireguard-tools kmod)
+	go build -ldflags "-s -w" -o $(VM) ./test/kernel/vm
+
+.PHONY: record-release
+record-release: root $(KUBE_TOOLS) released helm ## write test/promises/testdata/COMMIT with the code of RELEASED=COMMIT (root)
+	$(need-net)
+	@[ "$(origin RELEASED)" = "command line" ] || { echo "no release is named: run 'make record-release RELEASED=COMMIT'" >&2; exit 1; }
+	$(MAKE) --no-print-directory -C $(ALLOD_RELEASED) release-native
+	go test -tags=integration -count=1 ./test/kube/upgrade -ginkgo.focus='Every kind of owner' -ginkgo.fail-on-empty -record $(RELEASED)
+	go test -count=1 ./test/promises -run '^TestRecord$$' -record $(RELEASED)
+	go test -C $(RELEASE_DIR) -tags=integration -count=1 ./chart -run '^TestReleasedValues$$' -record $(RELEASED)
+
+##@ Long tests and measurements
+
+.PHONY: conformance
+conformance: root release-native cni-plugins etcd kube-apiserver kubectl kubelet kube-proxy kube-controllers containerd metallb kube-e2e ## Kubernetes' own network specs on two nodes; GROUP=a,b and RUN=regexp select (root; docs/design/testing.md)
+	$(need-net)
+	$(call need,PATH=$$PATH:/usr/sbin:/sbin hash runc conntrack curl dig nc.openbsd wget,runc conntrack curl bind9-dnsutils netcat-openbsd wget)
+	$(call need,hash busybox,busybox-static)
+	@go build -o $(BIN)/conformance/kubernetes ./test/conformance/kubernetes
+	@PATH=$$PATH:/usr/sbin:/sbin exec $(BIN)/conformance/kubernetes -logs $(BIN)/conformance/kubernetes-logs -group $(call quote,$(GROUP)) -run $(call quote,$(value RUN))
+
+.PHONY: fuzz
+fuzz: ## each fuzz target for FUZZTIME (20s)
+	@targets=$$(go test -list '^Fuzz' ./... | awk '/^Fuzz/ { name[n++] = $$1; next } \
+	  /^ok/ { for (i = 0; i < n; i++) print $$2, name[i]; n = 0; next } !/no test files/ { print > "/dev/stderr" }'); \
+	[ -n "$$targets" ] || { echo "no fuzz target found" >&2; exit 1; }; \
+	while read -r pkg name; do \
+	  echo "== $$pkg $$name"; \
+	  go test -run '^$$' -fuzz "^$$name$$" -fuzztime $(FUZZTIME) "$$pkg" </dev/null; \
+	done <<< "$$targets"
+
+.PHONY: bench
+bench: build cni-plugins etcd kube-apiserver whereabouts ## figures of the design, each against another of the same run: ROUNDS (10) of WRITES (100)
+	$(OPT_IN_TEST) ./test/bench -long -rounds=$(ROUNDS) -writes=$(WRITES)
+
+.PHONY: bench-scale
+bench-scale: root build cni-plugins etcd kube-apiserver ## the cost of agent, collector and commands at two sizes of a cluster; RUN=regexp selects, SCALE has flags, MEASURE=DIR has other programs (root)
+	$(need-net)
+	PATH=$$PATH:/usr/sbin:/sbin ALLOD_BIN=$(abspath $(or $(MEASURE),$(BIN))) \
+	  $(OPT_IN_TEST) ./test/bench/scale -run $(call quote,$(value RUN)) $(SCALE)
+
+.PHONY: soak
+soak: root build cni-plugins etcd kube-apiserver ## all CNI verbs at random for SOAK (60s) while agents and API server are killed; ALLOD_SEED repeats (root)
+	$(OPT_IN_TEST) ./agent/node -run '^TestAtRandom$$' -random=$(SOAK)
+	$(OPT_IN_TEST) ./test/kube/node -run '^TestAgentSoak$$' -soak=$(SOAK)
+
+.PHONY: hammer
+hammer: root build etcd kube-apiserver ## 300 nodes of 30 pods come and go beside two collectors, the leading one killed twice (root)
+	$(OPT_IN_TEST) ./test/kube/collector -run '^TestHammer$$' -hammer.nodes=300 -hammer.pods=30
+
+.PHONY: hammer-services
+hammer-services: build etcd kube-apiserver kubectl ## 1,000 LoadBalancer Services beside two collectors, the leading one killed at its writes; ALLOD_SEED repeats
+	@$(OPT_IN_TIER) -name services ./test/kube/loadbalancer -exhaustive
+
+.PHONY: hammer-recovery
+hammer-recovery: root $(KUBE_TOOLS) ## each kind of object is deleted, restored or created again under running pods; RUN=regexp selects, ALLOD_SEED repeats (root)
+	$(need-net)
+	@$(OPT_IN_TIER) -name recovery -timeout 90m $(SELECT) ./test/kube/recovery -exhaustive -ginkgo.timeout=90m
+
+.PHONY: hammer-flannel
+hammer-flannel: root $(KUBE_TOOLS) flannel ## 5 nodes of 20 pods move from the real Flannel and back, killed after every write (root)
+	$(need-net)
+	@$(OPT_IN_TIER) -name flannel ./test/kube/movein -exhaustive
+
+.PHONY: hammer-whereabouts
+hammer-whereabouts: root build etcd kube-apiserver whereabouts ## 50 nodes of 30 pods move from the real whereabouts and back, while the command is killed (root)
+	@$(OPT_IN_TIER) -name whereabouts ./test/kube/whereabouts -exhaustive
+
+.PHONY: hammer-dranet
+hammer-dranet: root build cni-plugins etcd kube-apiserver dranet-client ## 10,000 claims through a /24 with DRANET's webhook client, while agents are killed and releases are lost (root)
+	$(need-net)
+	@$(OPT_IN_TIER) -name claims ./test/kube/dranet -exhaustive
+
+# Together these take longer than one job of the public workflow may, so each has its own.
+NIGHTLY := nightly-repeat nightly-random nightly-kernel nightly-cluster nightly-fuzz hammer-recovery hammer-flannel conformance
+
+.PHONY: nightly list-nightly
+nightly: root ## the long forms: COUNT (5) shuffled runs, CHECKS (10000) rapid checks, the hammers, fuzzing, conformance (root)
+	$(call run-all,$(NIGHTLY))
+list-nightly:
+	@echo $(NIGHTLY)
+
+.PHONY: nightly-repeat
+nightly-repeat: $(KUBE_TOOLS) kube-proxy promrules
+	$(need-cc)
+	$(need-net)
+	@for dir in test/tools/*/; do (cd $$dir && go mod tidy -diff); done
+	@GOFLAGS="$(GOFLAGS) -shuffle=on" $(TIER) -name repeat -race -count=$(COUNT) -timeout 120m ./...
+	@GOFLAGS="$(GOFLAGS) -shuffle=on" $(MAKE) --no-print-directory test-netns test-kube TIER_FLAGS=-race
+
+.PHONY: nightly-random
+nightly-random:
+	@$(TIER) -name interleavings -timeout 60m -run '^TestFault' ./ipam -interleave.every=1
+	@pkgs=$$(go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' ./... | awk '/pgregory.net\/rapid/ { print $$1 }'); \
+	[ -n "$$pkgs" ] || { echo "no test uses rapid" >&2; exit 1; }; \
+	$(TIER) -name rapid -timeout 120m $$pkgs -rapid.checks=$(CHECKS)
+
+.PHONY: nightly-kernel
+nightly-kernel: $(KUBE_TOOLS) kube-proxy vm
+	@$(call suite,kernel,-exec $(VM) -count=$(COUNT))
+	@$(OPT_IN_TIER) -name policy -exec $(VM) ./test/kernel/policy -exhaustive
+	@$(OPT_IN_TIER) -name probes -exec $(VM) -run "^ipam.probe " ./test/kernel/devices -long
+
+.PHONY: nightly-cluster
+nightly-cluster: $(KUBE_TOOLS)
+	$(need-net)
+	@$(OPT_IN_TIER) -name timelines ./test/kube/kubevirt -exhaustive
+	@$(MAKE) --no-print-directory soak SOAK=10m
+	@$(MAKE) --no-print-directory hammer hammer-services hammer-whereabouts hammer-dranet
+	@$(MAKE) --no-print-directory bench-scale SCALE='-shrink=20 -samples=4 -churn=5s -idle=5s'
+	@for commit in 791aff3 186699b; do $(MAKE) --no-print-directory test-upgrade RELEASED=$$commit; done
+
+.PHONY: nightly-fuzz
+nightly-fuzz:
+	@$(MAKE) --no-print-directory fuzz FUZZTIME=5m
