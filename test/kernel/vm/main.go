@@ -3,7 +3,7 @@
 // Command vm runs a program in Debian's kernel under QEMU, and ends with the program's exit code.
 // The processor is emulated, so the machine needs neither KVM nor kernel modules of its own.
 //
-//	go test -exec vm ./test/kernel/...
+//	go test -tags integration -exec vm ./test/kernel/...
 //	vm sh -c 'ip link add wg0 type wireguard'
 //
 // ALLOD_KERNEL names the folder that `make kernel` fills. The guest gets copies of some files under
