@@ -77,10 +77,13 @@ func TestGraceIsOfTheOwner(t *testing.T) {
 		seen []same // every five minutes
 		want int    // leaks in the end
 	}{
-		"the node was gone before":  {[]same{{Absent, Present}, {Absent, Present}, {Absent, Present}, {Absent, Present}, {Present, Absent}}, 0},
-		"the watch breaks":          {[]same{{Present, Absent}, {Present, Unknown}, {Present, Absent}, {Present, Absent}}, 1},
-		"it is broken for long":     {[]same{{Present, Absent}, {Present, Unknown}, {Present, Unknown}, {Present, Unknown}, {Present, Absent}}, 0}, // the node may have been silent
-		"it was a node that breaks": {[]same{{Absent, Unknown}, {Present, Unknown}, {Present, Unknown}, {Present, Absent}}, 0},
+		"the node was gone before":           {[]same{{Absent, Present}, {Absent, Present}, {Absent, Present}, {Absent, Present}, {Present, Absent}}, 0},
+		"the watch breaks":                   {[]same{{Present, Absent}, {Present, Unknown}, {Present, Absent}, {Present, Absent}}, 1},
+		"it is broken for long":              {[]same{{Present, Absent}, {Present, Unknown}, {Present, Unknown}, {Present, Unknown}, {Present, Absent}}, 0}, // the node may have been silent
+		"the pod was seen again":             {[]same{{Present, Absent}, {Present, Absent}, {Present, Present}, {Present, Absent}}, 0},
+		"the node is unknown, and then back": {[]same{{Absent, Absent}, {Absent, Absent}, {Unknown, Absent}, {Present, Absent}}, 0},
+		"the node stays unknown":             {[]same{{Absent, Absent}, {Unknown, Absent}, {Unknown, Absent}, {Unknown, Absent}}, 1},
+		"it was a node that breaks":          {[]same{{Absent, Unknown}, {Present, Unknown}, {Present, Unknown}, {Present, Absent}}, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t)

@@ -180,6 +180,26 @@ func TestShortGracePeriodCollectsSooner(t *testing.T) {
 	}
 }
 
+// A block without a node is deleted only when it is empty, may be written, and no request can be at work on it.
+func TestAbandonedBlockIsCollected(t *testing.T) {
+	empty, err := block.New(netip.MustParsePrefix("10.0.0.0/30"), block.Affinity{}, 1, epoch)
+	if err != nil {
+		t.Fatal(err)
+	}
+	used, _ := empty.Allocate(block.Request{N: 1, Handle: "h", Type: block.Workload, Now: epoch})
+	closed := empty
+	closed.Deleting = true
+	for name, b := range map[string]block.Block{"empty": empty, "used": used, "closed": closed, "owned": empty.WithAffinity(block.Host("node-a"), epoch)} {
+		s := NewState()
+		s.ApplyBlock(put(b.CIDR, "b1", b))
+		for _, age := range []time.Duration{0, longestRequest - 1, longestRequest} {
+			if plan, _ := s.Scan(same{Present, Present}, epoch.Add(age)); (len(plan.Collect) > 0) != (name == "empty" && age == longestRequest) {
+				t.Errorf("%s, after %v: collects %v", name, age, plan.Collect)
+			}
+		}
+	}
+}
+
 // Cooled addresses are collected if no node does it. A release time in the future is lowered (case
 // C10).
 func TestColdBlocks(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/vmipam"
 )
 
 func TestClassify(t *testing.T) {
@@ -57,6 +58,8 @@ func TestClassify(t *testing.T) {
 		{"a VM is gone", block.VM, Present, Absent, Policy{Grace: time.Minute}, 5 * time.Minute, Leaked, OwnerGone},
 		{"a VM is gone, with a longer grace period", block.VM, Present, Absent, grace, 5 * time.Minute, Candidate, OwnerGone},
 		{"a VM that may exist, case D20", block.VM, Present, Unknown, grace, time.Hour, Kept, OwnerNotKnown},
+		{"a stranger", block.Foreign, Absent, Absent, grace, time.Hour - 1, Kept, Expires},
+		{"a stranger after its lifetime", block.Foreign, Unknown, Unknown, Policy{}, time.Hour, Leaked, Expires},
 		{"a service", block.LoadBalancer, Unknown, Unknown, grace, time.Hour, Kept, OwnerNotKnown},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -146,6 +149,28 @@ func TestClassifyByNode(t *testing.T) {
 					}
 				}
 			}
+		}
+	}
+}
+
+// An ADD may take the IP of the previous pod only if that pod cannot run any more (INV-1).
+func TestFateOf(t *testing.T) {
+	for _, tt := range []struct {
+		node, pod Presence
+		want      vmipam.Fate
+	}{
+		{Absent, Absent, vmipam.Ended},
+		{OutOfService, Absent, vmipam.Ended},
+		{Present, Absent, vmipam.Ending},
+		{Unknown, Absent, vmipam.Ending},
+		{Silent, Absent, vmipam.Silent},
+		{Absent, Present, vmipam.Alive},
+		{Absent, Terminating, vmipam.Alive},
+		{Absent, Unknown, vmipam.Alive},
+		{OutOfService, NodeBound, vmipam.Alive},
+	} {
+		if got := FateOf(tt.node, tt.pod); got != tt.want {
+			t.Errorf("node %v, pod %v: %v, want %v", tt.node, tt.pod, got, tt.want)
 		}
 	}
 }

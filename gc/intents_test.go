@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/kv"
@@ -76,5 +77,37 @@ func TestReleaseOfVMIsCompleted(t *testing.T) {
 		g.state = NewState()
 		g.passes(vmGrace)
 		g.has()
+	}
+}
+
+// An intent is repaired only if the blocks prove it wrong. An unreadable record may be the VM's (INV-2), and the
+// intent of a Service is written before its slots.
+func TestWhichIntentsAreRepaired(t *testing.T) {
+	listsFirst := datastore.Handle{Addrs: []netip.Addr{addrAt(0)}}
+	for name, tt := range map[string]struct {
+		handle block.HandleID
+		intent datastore.Handle
+		slot   block.Slot
+		want   int
+	}{
+		"it is empty":               {vmHandle, datastore.Handle{}, podSlot("c1"), 1},
+		"it lists a tunnel":         {vmHandle, listsFirst, tunnelSlot(), 1},
+		"it lists an unreadable IP": {vmHandle, datastore.Handle{Addrs: listsFirst.Addrs, Releasing: true}, block.Slot{State: block.Allocated, Raw: "?"}, 0},
+		"it is of a Service":        {ipam.ServiceHandle(block.Owner{}), listsFirst, podSlot("c1"), 0},
+	} {
+		for _, isSynced := range []bool{false, true} {
+			s := NewState()
+			putBlocks(t, s, "b1", allocated{Slot: tt.slot})
+			s.ApplyHandle(put(tt.handle, "h1", tt.intent))
+			want := 0
+			if isSynced {
+				s.ApplyHandle(datastore.Change[block.HandleID, datastore.Handle]{Kind: datastore.Synced})
+				want = tt.want
+			}
+			first, _ := s.Scan(same{}, epoch)
+			if plan, _ := s.Scan(same{}, epoch.Add(intentDelay)); len(first.Intents) > 0 || len(plan.Intents) != want {
+				t.Errorf("%s, in sync: %t: planned %v, and then %v", name, isSynced, first.Intents, plan.Intents)
+			}
+		}
 	}
 }

@@ -259,3 +259,51 @@ func TestCollectorWithAnotherClock(t *testing.T) {
 		c.wait(12 * time.Minute)
 	}
 }
+
+// No pass runs while a kind is unread. Without the configuration, for example, it would use a shorter grace period
+// than the operator has chosen (INV-14).
+func TestNoPassOnPartialState(t *testing.T) {
+	for _, table := range []string{kv.Blocks, kv.Affinities, kv.Pools, kv.Reservations, kv.Config} {
+		synctest.Test(t, func(t *testing.T) {
+			_, saw := running(t, noLivePods{}, failsFor(table))
+			saw.mu.Lock()
+			defer saw.mu.Unlock()
+			if saw.passes > 0 {
+				t.Errorf("%d passes without %s", saw.passes, table)
+			}
+		})
+	}
+}
+
+// failsFor returns a hook that fails every call for a table.
+func failsFor(table string) func(context.Context, memstore.Op) error {
+	return func(_ context.Context, op memstore.Op) error {
+		if op.Table == table {
+			return errNoAnswer
+		}
+		return nil
+	}
+}
+
+// Once waits for the longest grace period and then releases the leaks. It releases nothing if it cannot read the
+// whole store.
+func TestOnce(t *testing.T) {
+	for _, unread := range []string{"", kv.Config} {
+		g := newGuest(t, 2*time.Hour)
+		g.remove()
+		g.run("node-a", "web")
+		g.sees()
+		s, faults := g.mem.Client("collector")
+		faults.Hook(failsFor(unread))
+		r := NewRunner(Options{Store: s, Client: g.client(), Clock: g.clock, Facts: g.seen, Live: live{g.cluster}})
+		if err := r.Once(t.Context(), g.wait); unread != "" {
+			if g.has(g.addr); !errors.Is(err, errNoAnswer) {
+				t.Errorf("without %s: %v", unread, err)
+			}
+		} else {
+			g.must(err)
+			g.has()
+			g.must(g.verify(false))
+		}
+	}
+}

@@ -188,4 +188,7 @@ func TestKeeperWants(t *testing.T) {
 			t.Errorf("%+v: got %t", tt, got)
 		}
 	}
+	if !(Keeper{Network: "net"}).Wants(block.Owner{Network: "net", Keeper: block.NewKeeper(block.ClaimKind, "camera")}) {
+		t.Error("a claim does not keep the address of its network")
+	}
 }

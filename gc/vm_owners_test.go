@@ -96,3 +96,22 @@ func TestAdoptedInstanceKeepsItsAddress(t *testing.T) {
 	g.passes(time.Hour)
 	g.has(g.addr)
 }
+
+// A record without a UID never shows that its VM is gone (INV-2). Only the recorded instance can be adopted.
+func TestVMOf(t *testing.T) {
+	for name, tt := range map[string]struct {
+		recorded block.Owner
+		vmi      VMI
+		want     VM
+	}{
+		"no UID is recorded":      {block.Owner{}, VMI{}, VM{}},
+		"the recorded instance":   {block.Owner{VMUID: "vm-1", VMIUID: "vmi-1"}, VMI{UID: "vmi-1", VMUID: "vm-2"}, VM{Is: Present, AdoptedBy: "vm-2"}},
+		"a bare instance":         {block.Owner{VMUID: "vmi-1"}, VMI{UID: "vmi-1", VMUID: "vm-2"}, VM{Is: Present, AdoptedBy: "vm-2"}},
+		"it still has its VM":     {block.Owner{VMUID: "vm-1", VMIUID: "vmi-1"}, VMI{UID: "vmi-1", VMUID: "vm-1"}, VM{Is: Present}},
+		"the instance of another": {block.Owner{VMUID: "vm-1", VMIUID: "vmi-1"}, VMI{UID: "vmi-2", VMUID: "vm-2"}, VM{Is: Present}},
+	} {
+		if got := VMOf(tt.recorded, "", tt.vmi); got.Is != tt.want.Is || got.AdoptedBy != tt.want.AdoptedBy {
+			t.Errorf("%s: %+v, want %+v", name, got, tt.want)
+		}
+	}
+}

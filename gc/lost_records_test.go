@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package gc
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"net/netip"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/kv"
+	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// heirOf returns the booking for another pod that reports a.
+func heirOf(a netip.Addr, of block.Type) ipam.Booking {
+	return ipam.Booking{Addr: a, Type: of, Handle: "heir", Owner: block.Owner{Namespace: "shop", Pod: "heir", PodUID: "heir", Node: "node-a"}}
+}
+
+// A report displaces only the record of an ordinary pod that has certainly ended (INV-1, INV-2).
+func TestWhichRecordAReportReplaces(t *testing.T) {
+	pools := []pool.Pool{{Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/16"), BlockSize: 24}}}
+	for name, tt := range map[string]struct {
+		slot     block.Slot
+		facts    same
+		reporter block.Type
+		want     bool
+	}{
+		"the pod has ended":        {podSlot("c1"), same{Present, Absent}, block.Workload, true},
+		"the pod runs":             {podSlot("c1"), same{Present, Present}, block.Workload, false},
+		"the pod is unknown":       {podSlot("c1"), same{Present, Unknown}, block.Workload, false},
+		"its node is silent":       {podSlot("c1"), same{Silent, Absent}, block.Workload, false},
+		"the IP is sticky":         {podSlot("c1", isSticky), same{Present, Absent}, block.Workload, false},
+		"the IP is a VM's":         {podSlot("c1", isOfVM), same{Present, Absent}, block.Workload, false},
+		"a tunnel reports it":      {podSlot("c1"), same{Present, Absent}, block.IPIPTunnel, false},
+		"the record is of the pod": {podSlot("c1", func(s *block.Slot) { s.Active.PodUID = "heir" }), same{Present, Absent}, block.Workload, false},
+	} {
+		s := NewState()
+		putBlocks(t, s, "b1", allocated{Slot: tt.slot})
+		reported := slices.Values([]ipam.Booking{heirOf(addrAt(0), tt.reporter), heirOf(addrAt(1), tt.reporter)})
+		got := s.findUnrecorded(reported, func(a netip.Addr) bool { return a == addrAt(0) }, pools, tt.facts)
+		if tt.want != (len(got) > 0) || (tt.want && (len(got) != 1 || got[0].Replaces != 1)) {
+			t.Errorf("%s: %+v", name, got)
+		}
+	}
+}
+
+// The cache may lack a new pod, so its record is replaced only after live reads (INV-2). Every failure is returned,
+// because only then is the comparison repeated.
+func TestReplacementIsConfirmed(t *testing.T) {
+	for name, tt := range map[string]struct {
+		pod    Presence
+		broken string
+		want   error
+	}{
+		"the pod has ended":           {Absent, "", nil},
+		"the pod runs":                {Present, "", ipam.ErrAddressInUse},
+		"the pod is being deleted":    {Terminating, "", ipam.ErrAddressInUse},
+		"the pod cannot be read":      {Unknown, "", errNoAnswer},
+		"the block cannot be read":    {Present, "once", errNoAnswer},
+		"the block cannot be written": {Absent, "writes", errNoAnswer},
+	} {
+		g := &guest{cluster: newCluster(t)}
+		g.pool("v4", "10.0.0.0/24", 28)
+		booking := heirOf(g.ledger[g.run("node-a", "web").PodUID][0], block.Workload)
+		booking.Replaces = g.slot(booking.Addr).Seq
+		s, faults := g.mem.Client("collector")
+		calls := 0
+		faults.Hook(func(_ context.Context, op memstore.Op) error {
+			if op.Table != kv.Blocks {
+				return nil
+			}
+			if calls++; (tt.broken == "once" && calls == 1) || (tt.broken == "writes" && op.Write > 0) {
+				return errNoAnswer
+			}
+			return nil
+		})
+		r := NewRunner(Options{Store: s, Client: ipam.New(s, ipam.Options{Clock: g.clock}), Live: script{node: Present, pod: tt.pod}})
+		err := errors.Join(r.recordMissing(t.Context(), []ipam.Booking{booking})...)
+		if got := g.slot(booking.Addr).Active.Pod; !errors.Is(err, tt.want) || (got == "heir") != (tt.want == nil) {
+			t.Errorf("%s: %v, and the IP is recorded for %s", name, err, got)
+		}
+	}
+}
+
+// Each sign of a loss leads to a comparison, or an IP in use could be allocated again (INV-1). Nothing else does,
+// because a late status would bring released IPs back.
+func TestSignsOfALoss(t *testing.T) {
+	type blockChange = datastore.Change[netip.Prefix, block.Block]
+	type affinityChange = datastore.Change[datastore.AffinityKey, datastore.Affinity]
+	affinityDeleted := func(state datastore.AffinityState) func(*State, block.Block) {
+		return func(s *State, b block.Block) {
+			c := put(datastore.AffinityKey{Owner: b.Affinity, CIDR: b.CIDR}, "", datastore.Affinity{State: state})
+			c.Kind = datastore.Deleted
+			s.watchAffinity(c)
+		}
+	}
+	poolChanged := func(edit func(*pool.Pool)) func(*State, block.Block) {
+		return func(s *State, _ block.Block) {
+			p := s.pools.items["v4"]
+			edit(&p)
+			s.watchPool(put("v4", p.UID, p))
+		}
+	}
+	written := func(uid string, seqDelta int) func(*State, block.Block) {
+		return func(s *State, b block.Block) {
+			b.Seq += uint64(seqDelta)
+			s.watchBlock(put(b.CIDR, cmp.Or(uid, s.blocks.items[b.CIDR].uid), b))
+		}
+	}
+	contested := func(seqDelta uint64) func(*State, block.Block) {
+		return func(s *State, b block.Block) {
+			slot, _ := b.Slot(addrAt(0))
+			s.losses.contested[addrAt(0)] = slot.Seq - seqDelta
+			s.losses.contested[addrAt(256)] = 1 // in another block
+			written("", 1)(s, b)
+		}
+	}
+	const cidr, all = "[10.0.0.0/28]", "[0.0.0.0/0 ::/0]"
+	for name, tt := range map[string]struct {
+		event func(*State, block.Block)
+		want  string
+	}{
+		"a block is written":            {written("", 1), "[]"},
+		"a block is created again":      {written("other", 1), cidr},
+		"a block is an older copy":      {written("", -1), cidr},
+		"a contested record stays":      {contested(0), "[]"},
+		"a contested record changes":    {contested(1), "[10.0.0.0/32]"},
+		"blocks are listed again":       {func(s *State, _ block.Block) { s.watchBlock(blockChange{Kind: datastore.Synced}) }, all},
+		"affinities are listed again":   {func(s *State, _ block.Block) { s.watchAffinity(affinityChange{Kind: datastore.Synced}) }, all},
+		"a confirmed affinity vanishes": {affinityDeleted(datastore.Confirmed), cidr},
+		"an affinity is released":       {affinityDeleted(datastore.PendingDeletion), "[]"},
+		"a pool is written":             {poolChanged(func(*pool.Pool) {}), "[]"},
+		"a pool is created again":       {poolChanged(func(p *pool.Pool) { p.UID = "other" }), cidr},
+		"a pool is widened":             {poolChanged(func(p *pool.Pool) { p.Spec.CIDR = netip.MustParsePrefix("10.0.0.0/27") }), "[10.0.0.16/28]"},
+		"a new pool gets a status": {func(s *State, b block.Block) {
+			poolChanged(func(p *pool.Pool) { p.Status.ObservedGeneration = 0 })(s, b)
+			poolChanged(func(p *pool.Pool) { p.Status.ObservedGeneration = 1 })(s, b)
+		}, cidr},
+		"the pool of a loss is deleted": {poolChanged(func(p *pool.Pool) { p.UID, p.Deleting = "other", true }), "[]"},
+		"a watch is starting":           {func(s *State, b block.Block) { written("other", 1)(s, b); s.watchBlock(blockChange{}) }, "[]"},
+	} {
+		c := newCluster(t)
+		c.pool("v4", "10.0.0.0/28", 28)
+		c.run("node-a", "web")
+		c.hear()
+		tt.event(c.state, c.blocks()[0])
+		due, pools := c.state.takeLosses()
+		if len(pools) == 0 { // nothing is compared without a pool
+			due.ranges = nil
+		}
+		if got := fmt.Sprint(due.ranges); got != tt.want {
+			t.Errorf("%s: compares %s, want %s", name, got, tt.want)
+		}
+	}
+}
+
+// A comparison that fails is repeated, or the lost IPs would stay free (INV-1).
+func TestFailedComparisonIsRepeated(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newReportingCluster(t)
+		c.run("node-a", "a1")
+		c.setFault(errNoAnswer)
+		deleteAll(c, c.store.Blocks)
+		after(time.Second)
+		c.setFault(nil)
+		after(minPassInterval)
+		c.wantRecorded()
+	})
+}
+
+// reporting are Facts whose pods report these IPs.
+type reporting struct {
+	same
+	holders []Holder
+	current bool
+}
+
+func (r reporting) Reported(func(netip.Addr) bool) (iter.Seq[Holder], bool) {
+	return slices.Values(r.holders), r.current
+}
+
+// The affinity of a lost block keeps other nodes out of its range for as long as a pod may use it (INV-1).
+func TestAffinityOfALostBlock(t *testing.T) {
+	on := func(node string, i int) []Holder { return []Holder{{Owner: block.Owner{Node: node}, Addr: addrAt(i)}} }
+	for name, tt := range map[string]struct {
+		facts reporting
+		stays bool
+	}{
+		"a pod reports an IP":        {reporting{same{node: Present}, on("node-a", 1), true}, true},
+		"its node is silent":         {reporting{same{node: Silent}, on("node-a", 1), true}, true},
+		"pods are not known":         {reporting{same{node: Present}, nil, false}, true},
+		"the IP is in another block": {reporting{same{node: Present}, on("node-a", 256), true}, false},
+		"the pod is on another node": {reporting{same{node: Present}, on("node-b", 1), true}, false},
+		"its node is out of service": {reporting{same{node: OutOfService}, on("node-a", 1), true}, false},
+		"its node is deleted":        {reporting{same{node: Absent}, on("node-a", 1), true}, false},
+	} {
+		s := NewState()
+		key := datastore.AffinityKey{Owner: block.Host("node-a"), CIDR: netip.PrefixFrom(addrAt(0), 24)}
+		s.ApplyAffinity(put(key, "a1", datastore.Affinity{State: datastore.Confirmed}))
+		s.Scan(tt.facts, epoch)
+		if plan, _ := s.Scan(tt.facts, epoch.Add(time.Hour)); (len(plan.Claims) == 0) != tt.stays {
+			t.Errorf("%s: releases %v", name, plan.Claims)
+		}
+	}
+}
