@@ -139,6 +139,7 @@ func TestOwner(t *testing.T) {
 
 		{"without a UID: its name is there", web(uidA), holder(""), gc.Present},
 		{"without a UID: it has finished", web(uidA, in(corev1.PodFailed)), holder(""), gc.Absent},
+		{"without a UID: it is a static pod", web(uidA, mirror), holder(""), gc.Present},
 		{"without a UID: gone", nil, holder(""), gc.Absent},
 
 		{"case S6: a static pod", web(uidA, mirror), holder(hashA), gc.Present},
@@ -203,6 +204,15 @@ func TestOwnerWithoutNodes(t *testing.T) {
 	f.nodes.Run(ctx)
 	if got := f.Owners(holder(uidA))[0]; got != gc.Unknown {
 		t.Errorf("nodes are not watched: %v; want %v", got, gc.Unknown)
+	}
+}
+
+// While pods are not watched, a missing pod may have been created since (INV-2).
+func TestOwnerWithoutPods(t *testing.T) {
+	f := served(t, nil)
+	fill(t, f.nodes)
+	if got := f.Owners(holder(uidA))[0]; got != gc.Unknown {
+		t.Errorf("%v; want %v", got, gc.Unknown)
 	}
 }
 

@@ -3,13 +3,17 @@
 package kubefacts
 
 import (
+	"context"
 	"net/netip"
+	"sync/atomic"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/multus"
 )
 
@@ -32,6 +36,120 @@ func TestSuccessor(t *testing.T) {
 	} {
 		if got := new(podOf(&tt.pod)).presenceAsSuccessor(gc.Holder{Addr: netip.MustParseAddr("10.0.0.1")}); got != tt.want {
 			t.Errorf("%s: %v, want %v", name, got, tt.want)
+		}
+	}
+}
+
+const (
+	set     = block.Keeper(block.StatefulSetKind + "/web")
+	claim   = block.Keeper(block.ClaimKind + "/web")
+	cluster = block.Keeper("Cluster.example.com/web")
+	setPath = "/apps/v1/namespaces/shop/statefulsets/web"
+)
+
+// kept returns the holder of a sticky IP of shop/web on the network net.
+func kept(by block.Keeper) gc.Holder {
+	return holder(uidA, func(h *gc.Holder) { h.Type, h.Keeper, h.Network = block.Sticky, by, "net" })
+}
+
+func statefulSet(start, replicas int64) *unstructured.Unstructured {
+	return object("StatefulSet", "web", uidA, map[string]any{"spec": map[string]any{"replicas": replicas, "ordinals": map[string]any{"start": start}}})
+}
+
+func claimFor(network string) *unstructured.Unstructured {
+	return object("IPAMClaim", "web", uidA, map[string]any{"spec": map[string]any{"network": network}})
+}
+
+// A keeper or a successor is gone only while the watch of its kind works (INV-2).
+func TestKeeping(t *testing.T) {
+	clusterScoped := object("Cluster", "web", uidA, nil)
+	clusterScoped.SetNamespace("")
+	scaled := kept(set)
+	scaled.Pod, scaled.Retention = "web-6", block.ReleaseWhenScaled
+	for name, tt := range map[string]struct {
+		h            gc.Holder
+		keepers      []any
+		want, broken gc.Keeping
+	}{
+		"the set exists":              {kept(set), []any{statefulSet(0, 0)}, keeping(gc.Present, gc.Present), keeping(gc.Present, gc.Unknown)},
+		"the set is deleted":          {kept(set), nil, keeping(gc.Absent, gc.Present), gc.Keeping{}},
+		"the set has the ordinal":     {scaled, []any{statefulSet(5, 2)}, keeping(gc.Present, gc.Absent), keeping(gc.Present, gc.Unknown)},
+		"the set is scaled down":      {scaled, []any{statefulSet(5, 1)}, keeping(gc.Absent, gc.Absent), gc.Keeping{}},
+		"the keeper has no namespace": {kept(cluster), []any{clusterScoped}, keeping(gc.Present, gc.Present), keeping(gc.Present, gc.Unknown)},
+		"the claim exists":            {kept(claim), []any{claimFor("net")}, keeping(gc.Present, gc.Absent), keeping(gc.Present, gc.Absent)},
+		"it names another network":    {kept(claim), []any{claimFor("other")}, keeping(gc.Absent, gc.Absent), keeping(gc.Unknown, gc.Absent)},
+	} {
+		f := served(t, nil)
+		keepers := f.keepers.cacheOf(tt.h.Keeper.Kind())
+		fill(t, keepers, tt.keepers...)
+		fill(t, f.pods, web(uidB))
+		if got := f.Keeping(tt.h); got != tt.want {
+			t.Errorf("%s: %+v, want %+v", name, got, tt.want)
+		}
+		if len(keepers.asked) == 0 { // without a watch the keeper would stay unknown, and its IP would leak
+			t.Errorf("%s: the question starts no watch", name)
+		}
+		keepers.Run(ended(t))
+		f.pods.Run(ended(t))
+		if got := f.Keeping(tt.h); got != tt.broken {
+			t.Errorf("%s, with broken watches: %+v, want %+v", name, got, tt.broken)
+		}
+	}
+}
+
+func keeping(keeper, successor gc.Presence) gc.Keeping {
+	return gc.Keeping{Keeper: keeper, Successor: successor}
+}
+
+// ended returns a context with which a watch ends at once.
+func ended(t *testing.T) context.Context {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	return ctx
+}
+
+// inOrder returns two objects for serving. The second cannot be read before the first.
+func inOrder(first, second any) (any, any) {
+	var wasRead atomic.Bool
+	return func() any { wasRead.Store(true); return first }, func() any {
+		if !wasRead.Load() {
+			return garbage
+		}
+		return second
+	}
+}
+
+// A keeper is gone only if the API server says so at the keeper's own path. A failed read or a missing kind proves
+// nothing (INV-2).
+func TestLiveKeeping(t *testing.T) {
+	discovery := func(path string, resources ...metav1.APIResource) map[string]any {
+		return map[string]any{
+			"/apis/example.com":    metav1.APIGroup{Versions: []metav1.GroupVersionForDiscovery{{GroupVersion: "example.com/v1", Version: "v1"}}},
+			"/apis/example.com/v1": metav1.APIResourceList{APIResources: resources},
+			path:                   object("Cluster", "web", uidA, nil),
+		}
+	}
+	const namespaced = "/apis/example.com/v1/namespaces/shop/clusters/web"
+	clusters := metav1.APIResource{Name: "clusters", Kind: "Cluster", Namespaced: true}
+	others := []metav1.APIResource{{Name: "backups", Kind: "Backup"}, {Name: "clusters/status", Kind: "Cluster"}}
+	theSet, itsPod := inOrder(statefulSet(0, 1), typed(web(uidB, reports("10.0.0.6"))))
+	for name, tt := range map[string]struct {
+		by      block.Keeper
+		objects map[string]any
+		want    gc.Keeping
+	}{
+		"both are gone":            {set, nil, keeping(gc.Absent, gc.Absent)},
+		"both exist":               {set, map[string]any{setPath: theSet, podPath: itsPod}, keeping(gc.Present, gc.Unplugged)},
+		"the set cannot be read":   {set, map[string]any{setPath: garbage}, gc.Keeping{}},
+		"the pod cannot be read":   {set, map[string]any{podPath: garbage}, gc.Keeping{}},
+		"a claim has no successor": {claim, map[string]any{"/shop/ipamclaims/web": claimFor("net"), podPath: itsPod}, keeping(gc.Present, gc.Absent)},
+		"another controller":       {cluster, discovery(namespaced, append(others, clusters)...), keeping(gc.Present, gc.Absent)},
+		"one without a namespace":  {cluster, discovery("/v1/clusters/web", metav1.APIResource{Name: "clusters", Kind: "Cluster"}), keeping(gc.Present, gc.Absent)},
+		"its kind is missing":      {cluster, discovery(namespaced, others...), gc.Keeping{}},
+		"its group is missing":     {cluster, nil, gc.Keeping{}},
+	} {
+		if got, err := served(t, tt.objects).Live().Keeping(t.Context(), kept(tt.by)); got != tt.want || (err != nil) != (tt.want == gc.Keeping{}) {
+			t.Errorf("%s: %+v, %v; want %+v", name, got, err, tt.want)
 		}
 	}
 }

@@ -5,6 +5,7 @@ package kubefacts
 import (
 	"encoding/json"
 	"log/slog"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -12,11 +13,15 @@ import (
 	"testing"
 
 	"golang.org/x/sync/errgroup"
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/ipam/block"
 )
 
 // answering returns the live side of an API server that gives the same response to every call.
@@ -61,6 +66,7 @@ func TestWhatIsNoProof(t *testing.T) {
 		{"another server", text, "404 page not found", 404, "check the server's address"},
 		{"an API server without pods", object, status(t, noPath), 404, "check the server's address"},
 		{"another pod", object, status(t, apierrors.NewNotFound(group, "db")), 404, "not found"},
+		{"another kind", object, status(t, apierrors.NewNotFound(schema.GroupResource{Resource: "namespaces"}, "web")), 404, "not found"},
 		{"forbidden", object, status(t, apierrors.NewForbidden(group, "web", nil)), 403, "needs the verb get on"},
 		{"no credential", object, status(t, apierrors.NewUnauthorized("")), 401, "renew"},
 		{"broken", text, "", 500, "read "},
@@ -121,7 +127,83 @@ func TestNothingRecorded(t *testing.T) {
 			t.Errorf("%s: %v, %v", name, got, err)
 		}
 	}
+	if got, err := l.VM(t.Context(), block.Owner{VM: "db", VMUID: uidA}); got.Is != gc.Unknown || err == nil {
+		t.Errorf("a VM without a namespace: %v, %v", got, err)
+	}
 	if got, err := l.Node(t.Context(), ""); got != gc.Unknown || err == nil || calls.Load() != 0 {
 		t.Errorf("no node: %v, %v after %d calls", got, err, calls.Load())
+	}
+}
+
+const (
+	podPath = "/namespaces/shop/pods/web"
+	garbage = "no object" // makes a read fail
+)
+
+// served returns Facts that have read nothing yet from a server with these objects.
+func served(t *testing.T, objects map[string]any) *Facts {
+	t.Helper()
+	cfg, _ := serving(t, objects)
+	f, err := New(cfg, slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return f
+}
+
+// fill gives a cache its first list.
+func fill(t *testing.T, cache interface{ Set([]any) error }, objects ...any) {
+	t.Helper()
+	if err := cache.Set(objects); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func typed(p *corev1.Pod) *corev1.Pod {
+	p.TypeMeta = metav1.TypeMeta{APIVersion: "v1", Kind: "Pod"}
+	return p
+}
+
+func listOf(kind string, items ...any) map[string]any {
+	return map[string]any{"apiVersion": "v1", "kind": kind, "items": items}
+}
+
+// object returns an object of the namespace shop, with further fields.
+func object(kind, name, id string, fields map[string]any) *unstructured.Unstructured {
+	u := &unstructured.Unstructured{Object: map[string]any{
+		"apiVersion": "example.com/v1", "kind": kind, "metadata": map[string]any{"namespace": "shop", "name": name, "uid": id},
+	}}
+	maps.Copy(u.Object, fields)
+	return u
+}
+
+// The API server decides whether a pod exists. The cache adds only that the same pod has finished (INV-2).
+func TestLiveOwner(t *testing.T) {
+	failed, moved := in(corev1.PodFailed), reports("10.0.0.6")
+	for name, tt := range map[string]struct {
+		cached *corev1.Pod
+		live   any
+		want   gc.Presence
+	}{
+		"the cache lacks it":          {nil, typed(web(uidA)), gc.Present},
+		"it is being deleted":         {nil, typed(web(uidA, deleted)), gc.Terminating},
+		"its name is another's":       {web(uidA), typed(web(uidB)), gc.Absent},
+		"it has finished":             {web(uidA, failed), typed(web(uidA, failed)), gc.Absent},
+		"an earlier pod had finished": {web(uidB, failed), typed(web(uidA)), gc.Present},
+		"it still reports another IP": {web(uidA, moved), typed(web(uidA, moved)), gc.Unreported},
+		"it reports the IP by now":    {web(uidA, moved), typed(web(uidA, reports("10.0.0.5"))), gc.Present},
+		"its status cannot be read":   {web(uidA, moved), garbage, gc.Unknown},
+	} {
+		f := served(t, map[string]any{podPath: tt.live})
+		fill(t, f.nodes)
+		if tt.cached != nil {
+			fill(t, f.pods, tt.cached)
+		}
+		l := f.Live()
+		for range 2 { // only a pod that is gone may be remembered
+			if got, err := l.Owner(t.Context(), holder(uidA)); got != tt.want || (err != nil) != (tt.want == gc.Unknown) {
+				t.Errorf("%s: %v, %v; want %v", name, got, err, tt.want)
+			}
+		}
 	}
 }

@@ -68,6 +68,23 @@ func TestNodePresence(t *testing.T) {
 	}
 }
 
+// The IPs of a deleted node would leak if a live read could not confirm the deletion (INV-3).
+func TestDeletedNodeIsAbsent(t *testing.T) {
+	if got, err := served(t, nil).Live().Node(t.Context(), "a"); got != gc.Absent || err != nil {
+		t.Errorf("%v, %v", got, err)
+	}
+}
+
+// A node that stops answering, is created again or gets an address counts as changed.
+func TestChangesOfANode(t *testing.T) {
+	addrs := []netip.Addr{netip.MustParseAddr("192.0.2.1")}
+	for i, n := range []Node{{}, {Is: gc.Silent}, {UID: uidA}, {Addrs: addrs}, {Internal: addrs}, {Underlay: addrs}, {NetworkUnavailable: "x"}} {
+		if n.equal(Node{}) != (i == 0) {
+			t.Errorf("%+v is compared wrongly", n)
+		}
+	}
+}
+
 func TestNodeAddresses(t *testing.T) {
 	f := still(t, nil)
 	if err := f.nodes.Set([]any{

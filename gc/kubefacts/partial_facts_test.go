@@ -22,7 +22,8 @@ import (
 	"github.com/allod/allod/ipam/block"
 )
 
-// serving answers a GET with the object whose key is the end of the path.
+// serving answers a GET with the object whose key is the end of the path or of the query. An object may be a
+// func() any, which is called for each GET.
 func serving(t *testing.T, objects map[string]any) (cfg *rest.Config, calls *atomic.Int64) {
 	t.Helper()
 	calls = &atomic.Int64{}
@@ -30,7 +31,10 @@ func serving(t *testing.T, objects map[string]any) (cfg *rest.Config, calls *ato
 		calls.Add(1)
 		w.Header().Set("Content-Type", "application/json")
 		for suffix, o := range objects {
-			if strings.HasSuffix(r.URL.Path, suffix) {
+			if strings.HasSuffix(r.URL.Path, suffix) || strings.HasSuffix(r.URL.RawQuery, suffix) {
+				if get, ok := o.(func() any); ok {
+					o = get()
+				}
 				_ = json.NewEncoder(w).Encode(o)
 				return
 			}
@@ -113,8 +117,62 @@ func TestRead(t *testing.T) {
 
 // If one object cannot be read, Read returns an error. Otherwise the object would count as deleted.
 func TestReadFails(t *testing.T) {
-	cfg, _ := serving(t, map[string]any{"/nodes/node-1": "no object"})
-	if s, err := Read(t.Context(), cfg, []gc.Holder{holder(uidA)}); err == nil {
-		t.Errorf("%+v", s)
+	for _, broken := range []string{"/nodes/node-1", "/pods/web"} {
+		cfg, _ := serving(t, map[string]any{broken: garbage})
+		if s, err := Read(t.Context(), cfg, []gc.Holder{holder(uidA)}); err == nil {
+			t.Errorf("%s: %+v", broken, s)
+		}
+	}
+}
+
+// A VM, keeper or successor counts as gone only if it was asked for, and its read has succeeded (INV-2).
+func TestReadVMsAndKeepers(t *testing.T) {
+	holders := []gc.Holder{{Type: block.VM, Owner: db}, kept(set)}
+	for name, tt := range map[string]struct {
+		objects     map[string]any
+		holders     []gc.Holder
+		want, later gc.Presence
+	}{
+		"they are gone":       {nil, holders, gc.Absent, gc.Absent},
+		"they exist":          {map[string]any{vmPath: object("VirtualMachine", "db", uidA, nil), setPath: statefulSet(0, 1), podPath: typed(web(uidB))}, holders, gc.Present, gc.Present},
+		"they cannot be read": {map[string]any{vmPath: garbage, setPath: garbage}, holders, gc.Unknown, gc.Absent},
+		"nobody has asked":    {nil, nil, gc.Unknown, gc.Unknown},
+	} {
+		cfg, _ := serving(t, tt.objects)
+		s, err := Read(t.Context(), cfg, tt.holders)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if vm, keeping := s.VM(db), s.Keeping(kept(set)); vm.Is != tt.want || keeping != (gc.Keeping{Keeper: tt.want, Successor: tt.later}) {
+			t.Errorf("%s: %+v, %+v", name, vm, keeping)
+		}
+	}
+}
+
+// A list that has failed must not look like a cluster without pods or nodes (INV-14).
+func TestListFails(t *testing.T) {
+	for _, broken := range []string{"", "/v1/pods", "/v1/nodes"} {
+		objects := map[string]any{"/v1/pods": listOf("PodList"), "/v1/nodes": listOf("NodeList")}
+		delete(objects, broken)
+		cfg, _ := serving(t, objects)
+		if _, err := List(t.Context(), cfg, func(int) {}); (err == nil) != (broken == "") {
+			t.Errorf("without %q: %v", broken, err)
+		}
+	}
+}
+
+// VMs and keepers count as gone only after their lists have succeeded (INV-2).
+func TestListVMsAndKeepers(t *testing.T) {
+	lists := map[string]any{"/virtualmachines": listOf("List"), "/virtualmachineinstances": listOf("List"), "/statefulsets": listOf("List")}
+	for want, objects := range map[gc.Presence]map[string]any{gc.Absent: lists, gc.Unknown: {"/virtualmachineinstances": listOf("List")}} {
+		f := served(t, objects)
+		for _, err := range []error{f.ListVMs(t.Context()), f.ListKeepers(t.Context(), []gc.Holder{kept(set)})} {
+			if (err != nil) != (want == gc.Unknown) {
+				t.Errorf("want %v: %v", want, err)
+			}
+		}
+		if vm, keeper := f.VM(db).Is, f.Keeping(kept(set)).Keeper; vm != want || keeper != want {
+			t.Errorf("the VM is %v, and the keeper %v; want %v", vm, keeper, want)
+		}
 	}
 }

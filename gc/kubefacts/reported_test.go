@@ -35,6 +35,9 @@ func TestReported(t *testing.T) {
 	if !slices.Equal(got, want) || !current {
 		t.Errorf("got %q, current %t; want %q", got, current, want)
 	}
+	if _, current := served(t, nil).Reported(netip.Addr.IsValid); current {
+		t.Error("the reports count as complete before the first list of pods")
+	}
 }
 
 // Networks in different address spaces can give a pod the same address.
@@ -57,6 +60,19 @@ func TestSameAddressOnTwoInterfaces(t *testing.T) {
 		h.Addr, h.IfName = netip.MustParseAddr(tt.addr), tt.ifName
 		if got := f.IsOnOtherInterface(h); got != tt.want {
 			t.Errorf("%s is on another interface than %s: %t", tt.addr, tt.ifName, got)
+		}
+	}
+}
+
+// The IPs of devices are restored only for the pods that are listed here (INV-1).
+func TestNodesOfPodsWithClaims(t *testing.T) {
+	claims := func(p *corev1.Pod) { p.Spec.ResourceClaims = []corev1.PodResourceClaim{{Name: "nic"}} }
+	extended := func(p *corev1.Pod) { p.Status.ExtendedResourceClaimStatus = &corev1.PodExtendedResourceClaimStatus{} }
+	for p, want := range map[*corev1.Pod]string{
+		web(uidA): "", web(uidA, claims): "node-1", web(uidA, extended): "node-1", web(uidA, claims, in(corev1.PodFailed)): "",
+	} {
+		if got := still(t, []*corev1.Pod{p}).NodesOfPodsWithClaims()[uidA]; got != want {
+			t.Errorf("%+v: %q, want %q", p, got, want)
 		}
 	}
 }

@@ -5,6 +5,8 @@ package kubefacts
 import (
 	"context"
 	"log/slog"
+	"maps"
+	"net/netip"
 	"reflect"
 	"sync"
 	"sync/atomic"
@@ -12,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -77,4 +80,89 @@ func TestVMsAreWatchedOnDemand(t *testing.T) {
 			<-time.After(idleTimeout + time.Second)
 		}
 	})
+}
+
+const (
+	vmPath  = "/namespaces/shop/virtualmachines/db"
+	vmiPath = "/namespaces/shop/virtualmachineinstances/db"
+)
+
+// runningInstance returns the instance of db on node-1, with a controller of this kind unless that is "".
+func runningInstance(controller string) *unstructured.Unstructured {
+	vmi := object("VirtualMachineInstance", "db", uidB, map[string]any{"status": map[string]any{"phase": "Running", "nodeName": "node-1"}})
+	if controller != "" {
+		vmi.SetOwnerReferences([]metav1.OwnerReference{{Kind: controller, UID: "vm-2", Controller: new(true)}})
+	}
+	return vmi
+}
+
+// A VM is gone only if both kinds are known, and neither has an object with its name (INV-2).
+func TestCachedVM(t *testing.T) {
+	none, vm := []any{}, []any{object("VirtualMachine", "db", "vm-2", nil)}
+	for name, tt := range map[string]struct {
+		vms, instances []any // nil: not read yet
+		of             block.Owner
+		want           gc.VM
+	}{
+		"both are gone":               {none, none, db, gc.VM{Is: gc.Absent}},
+		"the record has no name":      {none, none, block.Owner{Namespace: "shop", VMUID: uidA}, gc.VM{}},
+		"the record has no namespace": {none, none, block.Owner{VM: "db", VMUID: uidA}, gc.VM{}},
+		"VMs are not known":           {nil, none, db, gc.VM{}},
+		"instances are not known":     {none, nil, db, gc.VM{}},
+		"it is stopped":               {vm, none, db, gc.VM{Is: gc.Present}},
+		"a VM has adopted it":         {vm, []any{runningInstance("VirtualMachine")}, db, gc.VM{Is: gc.Present, AdoptedBy: "vm-2"}},
+		"a replica set controls it":   {none, []any{runningInstance("VirtualMachineInstanceReplicaSet")}, db, gc.VM{Is: gc.Present}},
+	} {
+		f := served(t, nil)
+		if tt.vms != nil {
+			fill(t, f.virt.vms, tt.vms...)
+		}
+		if tt.instances != nil {
+			fill(t, f.virt.instances, tt.instances...)
+		}
+		if got := f.VM(tt.of); !reflect.DeepEqual(got, tt.want) {
+			t.Errorf("%s: %+v, want %+v", name, got, tt.want)
+		}
+	}
+}
+
+// A guest that counts as running can lose an IP that it does not use. So its launcher must run on a Ready node, and
+// every read must succeed (INV-2).
+func TestLiveVM(t *testing.T) {
+	const nodePath, launchers = "/nodes/node-1", "labelSelector=kubevirt.io%2Fcreated-by%3D" + uidB
+	nodeThatIs := func(ready corev1.ConditionStatus) *corev1.Node {
+		n := node("node-1", ready)
+		n.TypeMeta = metav1.TypeMeta{APIVersion: "v1", Kind: "Node"}
+		return n
+	}
+	launcher := func(change ...func(*corev1.Pod)) any { return listOf("PodList", web(uidA, change...)) }
+	exists := gc.VM{Is: gc.Present}
+	runs := gc.VM{Is: gc.Present, Running: uidB, Reported: []netip.Addr{netip.MustParseAddr("10.0.0.5")}}
+	for name, tt := range map[string]struct {
+		changed map[string]any // nil deletes the object
+		want    gc.VM
+	}{
+		"it runs":                       {nil, runs},
+		"it is stopped":                 {map[string]any{vmiPath: nil}, exists},
+		"only the instance is left":     {map[string]any{vmPath: nil, vmiPath: runningInstance("")}, runs},
+		"both are gone":                 {map[string]any{vmPath: nil, vmiPath: nil}, gc.VM{Is: gc.Absent}},
+		"it is starting":                {map[string]any{vmiPath: object("VirtualMachineInstance", "db", uidB, map[string]any{"status": map[string]any{"nodeName": "node-1"}})}, exists},
+		"its node is silent":            {map[string]any{nodePath: nodeThatIs(corev1.ConditionUnknown)}, exists},
+		"its node is deleted":           {map[string]any{nodePath: nil}, exists},
+		"its launcher has finished":     {map[string]any{launchers: launcher(in(corev1.PodSucceeded))}, exists},
+		"its launcher is being deleted": {map[string]any{launchers: launcher(deleted)}, exists},
+		"its launcher is elsewhere":     {map[string]any{launchers: launcher(func(p *corev1.Pod) { p.Spec.NodeName = "node-2" })}, exists},
+		"the VM cannot be read":         {map[string]any{vmPath: garbage, vmiPath: nil}, gc.VM{}},
+		"the instance cannot be read":   {map[string]any{vmPath: nil, vmiPath: garbage}, gc.VM{}},
+		"the node cannot be read":       {map[string]any{nodePath: garbage}, gc.VM{}},
+		"the launchers cannot be read":  {map[string]any{launchers: garbage}, gc.VM{}},
+	} {
+		objects := map[string]any{nodePath: nodeThatIs(corev1.ConditionTrue), launchers: launcher(reports("10.0.0.5"))}
+		objects[vmPath], objects[vmiPath] = inOrder(object("VirtualMachine", "db", uidA, nil), runningInstance(""))
+		maps.Copy(objects, tt.changed)
+		maps.DeleteFunc(objects, func(_ string, o any) bool { return o == nil })
+		if got, err := served(t, objects).Live().VM(t.Context(), db); !reflect.DeepEqual(got, tt.want) || (err != nil) != (tt.want.Is == gc.Unknown) {
+			t.Errorf("%s: %+v, %v; want %+v", name, got, err, tt.want)
+		}
+	}
 }
