@@ -180,6 +180,26 @@ func TestShortGracePeriodCollectsSooner(t *testing.T) {
 	}
 }
 
+// The block decides whose it is (INV-6). A node that it does not name loses its affinity, and a deleted node loses
+// all that it has, whether only the affinity or only the block records it (INV-3).
+func TestAffinitiesThatDisagreeWithTheirBlock(t *testing.T) {
+	key := func(node string, at int) datastore.AffinityKey {
+		return datastore.AffinityKey{Owner: block.Host(node), CIDR: netip.PrefixFrom(addrAt(at), 24)}
+	}
+	all := []allocated{{podSlot("c1", onNodeB), Present}}
+	s := NewState()
+	putBlocks(t, s, "b1", all...) // of node-a
+	for _, k := range []datastore.AffinityKey{key("node-b", 0), key("node-a", 256)} {
+		s.ApplyAffinity(put(k, "", datastore.Affinity{State: datastore.Confirmed}))
+	}
+	s.Scan(cached{Absent, all}, epoch)
+	plan, _ := s.Scan(cached{Absent, all}, epoch.Add(longestRequest))
+	ofGoneNode := []datastore.AffinityKey{key("node-a", 0), key("node-a", 256)}
+	if !slices.Contains(plan.Claims, key("node-b", 0)) || len(plan.Repair) > 0 || len(plan.Nodes) != 1 || !slices.Equal(plan.Nodes[0].Claims, ofGoneNode) {
+		t.Errorf("plan: %+v", plan)
+	}
+}
+
 // A block without a node is deleted only when it is empty, may be written, and no request can be at work on it.
 func TestAbandonedBlockIsCollected(t *testing.T) {
 	empty, err := block.New(netip.MustParsePrefix("10.0.0.0/30"), block.Affinity{}, 1, epoch)

@@ -90,7 +90,8 @@ func TestLeakIsConfirmed(t *testing.T) {
 		{"an operator releases an unplugged IP", stoppedVM, InterfaceGone, script{vm: VM{Is: Present, Running: "vmi-1"}}, nil},
 	} {
 		l := Leak{Addr: addrAt(0), Slot: tt.slot, Reason: tt.reason, GoneFor: time.Hour}
-		if got := confirm(t, tt.live, l)[0]; !errors.Is(got, tt.want) {
+		wantOwned := tt.want != nil && !errors.Is(tt.want, errNoAnswer)
+		if got := confirm(t, tt.live, l)[0]; !errors.Is(got, tt.want) || (Fate{Err: got}).Owned() != wantOwned {
 			t.Errorf("%s: got %v, want %v", tt.name, got, tt.want)
 		}
 	}

@@ -93,6 +93,7 @@ func TestWhichIntentsAreRepaired(t *testing.T) {
 		"it is empty":               {vmHandle, datastore.Handle{}, podSlot("c1"), 1},
 		"it lists a tunnel":         {vmHandle, listsFirst, tunnelSlot(), 1},
 		"it lists an unreadable IP": {vmHandle, datastore.Handle{Addrs: listsFirst.Addrs, Releasing: true}, block.Slot{State: block.Allocated, Raw: "?"}, 0},
+		"its handle is not a VM's":  {"tunnel", datastore.Handle{Addrs: listsFirst.Addrs, Releasing: true}, tunnelSlot(), 0},
 		"it is of a Service":        {ipam.ServiceHandle(block.Owner{}), listsFirst, podSlot("c1"), 0},
 	} {
 		for _, isSynced := range []bool{false, true} {

@@ -46,10 +46,10 @@ func TestWhichRecordAReportReplaces(t *testing.T) {
 		"the record is of the pod": {podSlot("c1", func(s *block.Slot) { s.Active.PodUID = "heir" }), same{Present, Absent}, block.Workload, false},
 	} {
 		s := NewState()
-		putBlocks(t, s, "b1", allocated{Slot: tt.slot})
-		reported := slices.Values([]ipam.Booking{heirOf(addrAt(0), tt.reporter), heirOf(addrAt(1), tt.reporter)})
-		got := s.findUnrecorded(reported, func(a netip.Addr) bool { return a == addrAt(0) }, pools, tt.facts)
-		if tt.want != (len(got) > 0) || (tt.want && (len(got) != 1 || got[0].Replaces != 1)) {
+		putBlocks(t, s, "b1", allocated{Slot: tunnelSlot()}, allocated{Slot: tt.slot})
+		reported := slices.Values([]ipam.Booking{heirOf(addrAt(1), tt.reporter), heirOf(addrAt(2), tt.reporter)})
+		got := s.findUnrecorded(reported, func(a netip.Addr) bool { return a == addrAt(1) }, pools, tt.facts)
+		if tt.want != (len(got) > 0) || (tt.want && (len(got) != 1 || got[0].Replaces != 2)) {
 			t.Errorf("%s: %+v", name, got)
 		}
 	}
@@ -162,6 +162,16 @@ func TestSignsOfALoss(t *testing.T) {
 		if got := fmt.Sprint(due.ranges); got != tt.want {
 			t.Errorf("%s: compares %s, want %s", name, got, tt.want)
 		}
+	}
+}
+
+// An IP that another pod reports is compared again instead of being released, so it is never free (INV-1).
+func TestContestedAddressIsNotPlanned(t *testing.T) {
+	s := NewState()
+	putBlocks(t, s, "b1", allocated{Slot: podSlot("c1")})
+	s.losses.contested[addrAt(0)] = 1
+	if plan, _ := s.Scan(same{Absent, Absent}, epoch); len(plan.Leaks) > 0 || fmt.Sprint(s.losses.ranges) != "[10.0.0.0/32]" {
+		t.Errorf("releases %v, and compares %v", leakedOf(plan), s.losses.ranges)
 	}
 }
 

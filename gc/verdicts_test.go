@@ -28,6 +28,7 @@ func podSlot(sandbox string, edits ...func(*block.Slot)) block.Slot {
 func isSticky(s *block.Slot)  { s.Type, s.Active.Keeper = block.Sticky, web }
 func isOfVM(s *block.Slot)    { s.Type, s.Active.VM, s.Active.VMUID = block.VM, "db", "vm-1" }
 func hasNoPod(s *block.Slot)  { s.Active = s.Active.WithoutPod() }
+func onNodeB(s *block.Slot)   { s.Active.Node = "node-b" }
 func hasNoNode(s *block.Slot) { s.Active.Node = "" }
 
 func hasHandle(h block.HandleID) func(*block.Slot) { return func(s *block.Slot) { s.Handle = h } }
@@ -71,7 +72,8 @@ func put[K comparable, V any](key K, uid string, v V) datastore.Change[K, V] {
 	return datastore.Change[K, V]{Kind: datastore.Put, Entry: datastore.Entry[K, V]{Key: key, UID: uid, Value: v}}
 }
 
-// cached are Facts about the allocations of putBlocks. Every VM and keeper is gone, and every node but node-a is Ready.
+// cached are Facts about the allocations of putBlocks. Every node but node-a is Ready. Every keeper is gone, and
+// so is every VM but the one with the name "stopped".
 type cached struct {
 	node Presence
 	all  []allocated
@@ -88,7 +90,7 @@ func (c cached) Owners(of ...Holder) []Presence {
 	return Each(of, func(h Holder) Presence { return c.all[int(h.Addr.As4()[2])<<8|int(h.Addr.As4()[3])].pod })
 }
 
-func (cached) VM(block.Owner) VM                { return VM{Is: Absent} }
+func (cached) VM(o block.Owner) VM              { return VM{Is: presence(o.VM == "stopped")} }
 func (cached) Keeping(Holder) Keeping           { return Keeping{Keeper: Absent, Successor: Absent} }
 func (cached) IsOnOtherInterface(h Holder) bool { return h.ContainerID == "elsewhere" }
 
@@ -101,11 +103,15 @@ func leakedOf(p Plan) (leaked []int) {
 	return leaked
 }
 
-// planAfterGrace returns the plan of the second of two passes that are half an hour apart.
+// planAfterGrace returns the plan of the second of two passes that are half an hour apart. Unless the node
+// is deleted, the first must release nothing.
 func planAfterGrace(t *testing.T, f cached) Plan {
+	t.Helper()
 	s := NewState()
 	putBlocks(t, s, "b1", f.all...)
-	s.Scan(f, epoch)
+	if first, _ := s.Scan(f, epoch); f.node != Absent && len(first.Leaks) > 0 {
+		t.Errorf("%v are leaked without a grace period", leakedOf(first))
+	}
 	plan, _ := s.Scan(f, epoch.Add(30*time.Minute))
 	return plan
 }
@@ -152,19 +158,19 @@ func TestOnlyANewerSandboxSupersedes(t *testing.T) {
 // The node is deleted. It keeps its tunnel IP and its blocks while anything may still run there (INV-2, INV-9).
 func TestWhatADeletedNodeLoses(t *testing.T) {
 	tunnel, gone := allocated{Slot: tunnelSlot()}, allocated{podSlot("c1"), Absent}
-	onNodeB := func(s *block.Slot) { s.Active.Node = "node-b" }
 	for name, tt := range map[string]struct {
 		all         []allocated
 		leaked      []int
 		losesBlocks bool
 	}{
-		"two tunnels":           {[]allocated{tunnel, {Slot: podSlot("", func(s *block.Slot) { s.Type = block.VXLANTunnel })}}, []int{0, 1}, true},
-		"a host reservation":    {[]allocated{tunnel, {Slot: podSlot("c1", func(s *block.Slot) { s.Type = block.WindowsReserved })}}, []int{0}, true},
-		"a deleted pod":         {[]allocated{tunnel, gone}, []int{1}, true},
-		"a deleted VM":          {[]allocated{tunnel, {podSlot("c1", isOfVM), Absent}}, []int{1}, true},
-		"a pod":                 {[]allocated{tunnel, {podSlot("c1"), Present}}, nil, false},
-		"a pod with another IP": {[]allocated{tunnel, {podSlot("c1"), Unreported}}, nil, false},
-		"a launcher":            {[]allocated{tunnel, {podSlot("c1", isOfVM), Present}}, nil, false},
+		"two tunnels":                          {[]allocated{tunnel, {Slot: podSlot("", func(s *block.Slot) { s.Type = block.VXLANTunnel })}}, []int{0, 1}, true},
+		"a host reservation":                   {[]allocated{tunnel, {Slot: podSlot("c1", func(s *block.Slot) { s.Type = block.WindowsReserved })}}, []int{0}, true},
+		"a deleted pod":                        {[]allocated{tunnel, gone}, []int{1}, true},
+		"a deleted VM":                         {[]allocated{tunnel, {podSlot("c1", isOfVM), Absent}}, []int{1}, true},
+		"a dead launcher of a VM that is kept": {[]allocated{tunnel, {podSlot("c1", isOfVM, func(s *block.Slot) { s.Active.VM = "stopped" }), Absent}}, nil, true},
+		"a pod":                                {[]allocated{tunnel, {podSlot("c1"), Present}}, nil, false},
+		"a pod with another IP":                {[]allocated{tunnel, {podSlot("c1"), Unreported}}, nil, false},
+		"a launcher":                           {[]allocated{tunnel, {podSlot("c1", isOfVM), Present}}, nil, false},
 		"the target of a VM without a UID": {[]allocated{tunnel, {podSlot("c1", onNodeB, func(s *block.Slot) {
 			s.Type, s.Alternate = block.VM, podSlot("c2").Active
 		}), Absent}}, nil, false},
@@ -177,6 +183,18 @@ func TestWhatADeletedNodeLoses(t *testing.T) {
 		plan := planAfterGrace(t, cached{Absent, tt.all})
 		if got := leakedOf(plan); !slices.Equal(got, tt.leaked) || (len(plan.Nodes) > 0) != tt.losesBlocks {
 			t.Errorf("%s: leaked %v, want %v; nodes to clear: %v", name, got, tt.leaked, plan.Nodes)
+		}
+	}
+}
+
+// Each IP is judged by its own node, also in a block that has the IPs of several. A node that exists keeps its
+// tunnel IP and its blocks, even without pods (INV-2).
+func TestSilentNodeLosesNothing(t *testing.T) {
+	borrowed := allocated{podSlot("c1", onNodeB), Absent}
+	for _, own := range [][]allocated{nil, {{Slot: tunnelSlot()}}, {{podSlot("c2"), Absent}}} {
+		plan := planAfterGrace(t, cached{Silent, append([]allocated{borrowed}, own...)})
+		if !slices.Equal(leakedOf(plan), []int{0}) || len(plan.Nodes) > 0 {
+			t.Errorf("with %+v: leaked %v; nodes to clear: %v", own, leakedOf(plan), plan.Nodes)
 		}
 	}
 }

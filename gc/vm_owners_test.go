@@ -115,3 +115,16 @@ func TestVMOf(t *testing.T) {
 		}
 	}
 }
+
+// The target of a migration does not inherit the grace period of its source, because it may still be stopping.
+func TestEachDeadOwnerHasItsOwnGrace(t *testing.T) {
+	g := newGuest(t, vmGrace)
+	target := g.target()
+	g.vanish(g.pod)
+	g.passes(vmGrace - 1)
+	g.vanish(target)
+	g.passes(1)
+	if s := g.slot(g.addr); s.Active.HasPod() || s.Alternate != target {
+		t.Errorf("the allocation is %+v", s)
+	}
+}

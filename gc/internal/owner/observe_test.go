@@ -71,6 +71,9 @@ func TestObserveVM(t *testing.T) {
 				return byName[h.Pod].pod
 			},
 			Keeping: func(h Holder) Keeping {
+				if len(tt.claim) == 0 {
+					t.Errorf("%s: asked for a claim", tt.name)
+				}
 				if h.Keeper != claim || h.Namespace != "shop" {
 					return Keeping{Keeper: Absent}
 				}
