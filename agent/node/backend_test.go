@@ -178,6 +178,33 @@ func TestEnded(t *testing.T) {
 	}
 }
 
+// The DEL of one interface says nothing about the sandbox's other interfaces (INV-1, INV-3).
+func TestDelCountsOnlyForItsOwnRequest(t *testing.T) {
+	var e servedDels
+	second := with(attachment("c1"), func(a *agentapi.Attachment) { a.IfName = "net1" })
+	e.add(del("c1"), time.Now(), true)
+	e.forget(second, "")
+	withPod := agentapi.DelRequest{Attachment: attachment("c1"), Pod: agentapi.Pod{UID: "u1"}}
+	if !e.isComplete(del("c1")) || e.isComplete(agentapi.DelRequest{Attachment: second}) || e.isComplete(withPod) || e.hadDel(owner(second, agentapi.Pod{})) {
+		t.Error("the DEL is forgotten, or is taken for another")
+	}
+	if e.add(del("c1"), time.Now(), false); e.isComplete(del("c1")) {
+		t.Error("the earlier of two DELs counts")
+	}
+}
+
+// The agent may not know the node's addresses yet, so the ADD must not even write (INV-14).
+func TestAddWaitsForTheFirstComparison(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, _, faults := service(t)
+		b := newBackend(s, t.TempDir(), func() {})
+		b.ready.shut()
+		if _, err := b.Add(t.Context(), addOf("c1", "u1")); err == nil || faults.Writes() > 0 {
+			t.Errorf("got %v after %d writes", err, faults.Writes())
+		}
+	})
+}
+
 // counting counts the DELs that reach the library.
 type counting struct {
 	direct.Library

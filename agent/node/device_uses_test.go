@@ -6,11 +6,15 @@ package node
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
+	"net/http"
 	"net/netip"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	corev1 "k8s.io/api/core/v1"
 
 	"github.com/allod/allod/agent/internal/dra"
 	"github.com/allod/allod/agent/kube"
@@ -34,6 +38,82 @@ func (n *lossyNode) prepareDevice(uid string, addr netip.Addr) ipam.Holding {
 	_, err := n.agent.lib.AssignIP(n.t.Context(), ipam.AssignIPRequest{AutoAssignRequest: request, Addr: addr})
 	n.must(err)
 	return ipam.Holding{Addr: addr, Attributes: ipam.Attributes{Slot: n.slots()[addr]}}
+}
+
+// claimOf returns a ResourceClaim that reports an address for the device of a pod.
+func claimOf(uid, profile, addr string) json.RawMessage {
+	return fmt.Appendf(nil, `{"metadata": {"namespace": "shop", "name": "nic", "uid": "c1"}, "status": {
+		"reservedFor": [{"resource": "pods", "name": "pod-%s", "uid": %[1]q}],
+		"allocation": {"devices": {
+			"results": [{"request": "a", "driver": "dra.net", "pool": "n", "device": "eth1"}],
+			"config": [{"opaque": {"driver": "dra.net", "parameters": {"profile": %q}}}]}},
+		"devices": [{"driver": "dra.net", "pool": "n", "device": "eth1", "networkData": {"ips": ["%s/29"]}}]}}`, uid, profile, addr)
+}
+
+const (
+	claimPath     = "/apis/resource.k8s.io/v1/namespaces/shop/resourceclaims/nic"
+	allClaimsPath = "/apis/resource.k8s.io/v1/resourceclaims"
+)
+
+func podWithDevice(uid string) *corev1.Pod {
+	p := newPod(uid)
+	p.Spec.ResourceClaims = []corev1.PodResourceClaim{{Name: "nic", ResourceClaimName: new("nic")}}
+	return p
+}
+
+// Only a ResourceClaim tells a restarted agent of a device's address (INV-1). A claim outlives its pods (INV-3).
+func TestAddressOfAResourceClaimIsRecorded(t *testing.T) {
+	for name, tt := range map[string]struct {
+		claim json.RawMessage
+		phase corev1.PodPhase
+		want  []string // in the default space, in blue and in red
+	}{
+		"its pod runs":                  {claimOf("u1", "allod.io/lan", twinAddress.String()), corev1.PodRunning, []string{"u1", "", ""}},
+		"its pool is in another space":  {claimOf("u1", "allod.io/lanblue", twinAddress.String()), corev1.PodRunning, []string{"", "u1", ""}},
+		"its pool has another name now": {claimOf("u1", "allod.io/gone", twinAddress.String()), corev1.PodRunning, []string{"u1", "", ""}},
+		"its pod has ended":             {claimOf("u1", "allod.io/lan", twinAddress.String()), corev1.PodSucceeded, []string{"", "", ""}},
+		"another pod has the claim":     {claimOf("u2", "allod.io/lan", twinAddress.String()), corev1.PodRunning, []string{"", "", ""}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onWiredNode(t, func(n *wiredNode) {
+				wipe(n.lossyNode, n.lossyNode.store.Pools)
+				n.createTwins()
+				p := podWithDevice("u1")
+				p.Status.Phase = tt.phase
+				n.putPod(p)
+				n.api.set(claimPath, tt.claim)
+				n.start()
+				n.wantOwners("after the start", tt.want...)
+				if got := n.record(twinAddress); got.State == block.Allocated && (got.Type != block.DRA || got.Handle != dra.Handle("c1", "u1")) {
+					t.Errorf("the record is %+v", got)
+				}
+			})
+		})
+	}
+}
+
+// A ResourceClaim that cannot be read may report any address (INV-14).
+func TestNewPodGetsNoAddressOfAnUnrecordedDevice(t *testing.T) {
+	list := map[string]any{"items": []any{claimOf("u1", "allod.io/p", "10.0.0.2")}}
+	for name, tt := range map[string]struct {
+		node, path string
+		answer     any
+	}{
+		"unreadable, on this node":    {"node-a", claimPath, http.StatusServiceUnavailable},
+		"unreadable, on another node": {"node-b", allClaimsPath, http.StatusServiceUnavailable},
+		"on another node":             {"node-b", allClaimsPath, list},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onWiredNode(t, func(n *wiredNode) {
+				p := podWithDevice("u1")
+				p.Spec.NodeName = tt.node
+				n.putPod(p)
+				n.api.set(tt.path, tt.answer)
+				n.start()
+				n.wantNeverAssigned("10.0.0.2")
+			})
+		})
+	}
 }
 
 // A running agent needs no ResourceClaim to record a device again. A restarted one has nothing else.

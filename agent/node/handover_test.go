@@ -9,6 +9,7 @@ import (
 	"slices"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct/delqueue"
@@ -85,6 +86,47 @@ func TestNoHandoverBeforeAComparison(t *testing.T) {
 		_, err := newHandoverBackend(a.backend, refusedAccount{always: true}).Add(t.Context(), addOf("c1", "u1"))
 		if err == nil || agentapi.HandoverOf(err) != nil {
 			t.Errorf("%v; want an error without a handover", err)
+		}
+		r := agentapi.CheckRequest{Attachment: attachment("c1"), Addrs: []netip.Addr{netip.MustParseAddr("10.0.0.1")}}
+		if err := newHandoverBackend(a.backend, refusedAccount{always: true}).Check(t.Context(), r); err == nil || agentapi.HandoverOf(err) != nil {
+			t.Errorf("CHECK: %v; want an error without a handover", err)
+		}
+	})
+}
+
+// A runtime may pass no pod UID. Direct mode must then still learn of all other sandboxes (INV-1), and a sandbox
+// that it has served again must not count as deleted.
+func TestHandoverWithoutPodUIDs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := startCachingAgent(t)
+		h := newHandoverBackend(a.backend, refusedAccount{})
+		first := a.mustAdd(t, agentapi.AddRequest{Attachment: attachment("c1"), Num4: 1})
+		a.mustAdd(t, agentapi.AddRequest{Attachment: attachment("c2"), Num4: 1})
+		a.dels.add(del("c2"), time.Now(), false)
+		a.failWith(datastore.Refused(errToken))
+		_, err := h.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c2"), Num4: 1})
+		if got := agentapi.HandoverOf(err); got == nil || !slices.Equal(got.InUse, []netip.Addr{first}) {
+			t.Errorf("handover %v, want one with %s: %v", got, first, err)
+		}
+		if a.dels.hadDel(owner(attachment("c2"), agentapi.Pod{})) {
+			t.Error("the sandbox counts as deleted")
+		}
+		if err := h.GC(t.Context(), agentapi.GCRequest{Network: "net", Valid: []agentapi.Attachment{}}); agentapi.HandoverOf(err) == nil {
+			t.Errorf("GC: %v, want a handover", err)
+		}
+	})
+}
+
+// A DEL that was handed over has released nothing yet, so its replay must reach the store (INV-3).
+func TestHandedOverDelIsReplayed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := startCachingAgent(t)
+		a.mustAdd(t, addOf("c1", "u1"))
+		a.failWith(datastore.Refused(errToken))
+		_ = newHandoverBackend(a.backend, refusedAccount{}).Del(t.Context(), del("c1"))
+		a.failWith(nil)
+		if err := a.replayQueuedDel(t.Context(), attachment("c1")); err != nil || len(held(t, a.mem)) > 0 {
+			t.Errorf("held by %v, %v", held(t, a.mem), err)
 		}
 	})
 }

@@ -26,17 +26,19 @@ type migratedNode struct {
 	podCIDRs  []string
 	migration string // the source in the record; "": no migration is under way
 	err       error  // of the read of the record
+	errSelf   error  // of the read of the Node's metadata
+	errNode   error  // of the read of the whole Node
 	reads     int
 }
 
-func (m *migratedNode) Node(context.Context, string) (kube.Meta, error) { return m.self, nil }
+func (m *migratedNode) Node(context.Context, string) (kube.Meta, error) { return m.self, m.errSelf }
 
 func (m *migratedNode) guard() *rangeGuard {
 	return &rangeGuard{
 		node: "a", facts: m,
 		readNode: func(context.Context, string) (*corev1.Node, error) {
 			m.reads++
-			return &corev1.Node{ObjectMeta: metav1.ObjectMeta{UID: types.UID(m.self.UID)}, Spec: corev1.NodeSpec{PodCIDRs: m.podCIDRs}}, nil
+			return &corev1.Node{ObjectMeta: metav1.ObjectMeta{UID: types.UID(m.self.UID)}, Spec: corev1.NodeSpec{PodCIDRs: m.podCIDRs}}, m.errNode
 		},
 		records: func(context.Context) (map[string]move.Record, error) {
 			m.reads++
@@ -69,6 +71,9 @@ func TestMigratedNodeStaysInItsPodCIDRs(t *testing.T) {
 		"no migration":                  {migratedNode{podCIDRs: other}, flannel, false},
 		"a migration of another source": {migratedNode{migration: move.Whereabouts, podCIDRs: other}, flannel, false},
 		"an unreadable record":          {migratedNode{podCIDRs: other, err: errors.New("timeout")}, flannel, true},
+		"unreadable metadata":           {migratedNode{migration: move.HostLocal, errSelf: errors.New("timeout")}, hostLocal, true},
+		"unreadable pod CIDRs":          {migratedNode{migration: move.HostLocal, self: registeredAgain, errNode: errors.New("timeout")}, hostLocal, true},
+		"the pool serves all nodes":     {migratedNode{migration: move.Flannel}, with(flannel, func(a *ipam.Assignment) { a.Pool.Spec.AssignmentMode = pool.Automatic }), false},
 		"a pool of another network":     {migratedNode{migration: move.Flannel, podCIDRs: other}, assignedFrom("storage", "10.9.0.0/24", "10.9.0.7"), false},
 
 		"host-local, another pod CIDR":        {migratedNode{migration: move.HostLocal, podCIDRs: other, self: registeredAgain}, hostLocal, true},
@@ -93,5 +98,11 @@ func TestPodCIDRsAreReadOnceForEachRegistration(t *testing.T) {
 	n.self.UID, n.podCIDRs = "second", []string{"10.244.2.0/24"}
 	if g.checkAddress(t.Context(), got) == nil {
 		t.Error("the running agent still uses the former pod CIDR: breaks INV-1")
+	}
+	n.self.UID, n.podCIDRs = "third", nil
+	_ = g.checkAddress(t.Context(), got)
+	n.podCIDRs = []string{"10.244.1.0/24"}
+	if err := g.checkAddress(t.Context(), got); err != nil {
+		t.Errorf("the pod CIDR was set after the first ADD: %v", err)
 	}
 }

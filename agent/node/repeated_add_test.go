@@ -3,6 +3,7 @@
 package node
 
 import (
+	"context"
 	"net/netip"
 	"net/url"
 	"reflect"
@@ -17,6 +18,7 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/vmipam"
 )
 
@@ -39,8 +41,18 @@ func TestRepeatedAddInAnOutage(t *testing.T) {
 		"another sandbox in its block had a DEL": {served: true, during: func(s scene) {
 			_ = s.Del(s.t.Context(), del("other"))
 		}},
-		"new sandbox":        {during: func(s scene) { s.r.ContainerID = "c2" }},
-		"another pod UID":    {during: func(s scene) { s.r.Pod.UID, s.pod.UID = "u2", "u2" }},
+		"new sandbox":       {during: func(s scene) { s.r.ContainerID = "c2" }},
+		"another pod UID":   {during: func(s scene) { s.r.Pod.UID, s.pod.UID = "u2", "u2" }},
+		"another IPv6 pool": {during: func(s scene) { s.r.Pools6 = []string{"lan"} }},
+		"no IPv4 address":   {during: func(s scene) { s.r.Num4 = 0 }},
+		"another gateway":   {during: func(s scene) { s.r.Gateways = []netip.Addr{netip.MustParseAddr("10.9.9.9")} }},
+		"its pools by name": {served: true, during: func(s scene) { s.r.Pools4, s.r.Pools6 = []string{"v4"}, []string{"v6"} }},
+		"a stranger has the address": {during: func(s scene) {
+			s.r.Probe = &agentapi.ProbeReport{Found: []agentapi.Stranger{{Addr: s.memory.Untouched()[0].Addr, MAC: "02:00:00:00:00:01"}}}
+		}},
+		"a loss shows meanwhile": {during: func(s scene) {
+			s.faults.Hook(func(context.Context, memstore.Op) error { s.ready.shut(); return down })
+		}},
 		"the pod is gone":    {during: func(s scene) { s.pod.UID = "u2" }},
 		"launcher of a VM":   {during: func(s scene) { s.pod.Launcher = &vmipam.Launcher{} }},
 		"one family less":    {during: func(s scene) { s.r.Num6 = 0 }},
@@ -93,6 +105,23 @@ func TestRepeatedAddInAnOutage(t *testing.T) {
 					t.Errorf("got %v, %v; want served: %t, with %v", again, err, tt.served, first)
 				}
 			})
+		})
+	}
+}
+
+// The agent's own wiring answers from the cache, and only for the pod that the record names (INV-1).
+func TestRepeatedAddInAnOutageChecksThePod(t *testing.T) {
+	for uid, isServed := range map[string]bool{"u1": true, "u2": false} {
+		onWiredNode(t, func(n *wiredNode) {
+			n.putPod(newPod("u2"))
+			n.start()
+			want := n.runPod(newPod("u1"))
+			settle()
+			r := addOf("u1", uid)
+			got := n.agent.cachedAddresses(n.t.Context(), r)
+			if (got != nil) != isServed || (isServed && got.Addresses[0].Addr != want) {
+				t.Errorf("pod %s gets %v, want %s only for u1", uid, got, want)
+			}
 		})
 	}
 }

@@ -1,0 +1,330 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package node
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/netip"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// wantNeverAssigned fills the pool p with new pods, of which none may get addr.
+func (n *wiredNode) wantNeverAssigned(addr string) {
+	n.t.Helper()
+	for i := range 8 {
+		if got, _ := n.addPod(newPod(fmt.Sprint("new", i))); got.String() == addr {
+			n.t.Fatalf("a new pod got %s, which breaks INV-1", addr)
+		}
+	}
+}
+
+// The store lacks an address that is in use when the agent starts (INV-1, INV-14).
+func TestNewPodGetsNoAddressInUse(t *testing.T) {
+	const used = "10.0.0.2"
+	elsewhere := newPod("u1", used)
+	elsewhere.Spec.NodeName = "node-b"
+	for name, prepare := range map[string]func(*wiredNode){
+		"a pod of this node has it": func(n *wiredNode) { n.putPod(newPod("u1", used)) },
+		"the pods of this node are not known yet": func(n *wiredNode) {
+			n.putPod(newPod("u1", used))
+			n.api.set(podWatchPath, http.StatusServiceUnavailable)
+		},
+		"a pod of another node has it":           func(n *wiredNode) { n.putPod(elsewhere) },
+		"the pods of other nodes cannot be read": func(n *wiredNode) { n.api.set(allPodsPath, http.StatusServiceUnavailable) },
+		"the node's name may be wrong":           func(n *wiredNode) { n.api.set(nodePath, nil) },
+		"the host has it":                        func(n *wiredNode) { n.ownAddrs = []netip.Addr{netip.MustParseAddr(used)} },
+	} {
+		t.Run(name, func(t *testing.T) {
+			onWiredNode(t, func(n *wiredNode) {
+				prepare(n)
+				n.start()
+				n.wantNeverAssigned(used)
+			})
+		})
+	}
+}
+
+// The comparison fails, so only the wait for it keeps the pool's addresses from new pods (INV-1).
+func TestNewPoolWaitsForItsComparison(t *testing.T) {
+	onWiredNode(t, func(n *wiredNode) {
+		wipe(n.lossyNode, n.lossyNode.store.Pools)
+		n.putPod(newPod("u1", "10.0.0.2"))
+		n.start()
+		n.api.set(nodePath, http.StatusServiceUnavailable)
+		n.createPool("p", "10.0.0.0/29", 29)
+		n.wantNeverAssigned("10.0.0.2")
+		n.setNodeReady(corev1.ConditionTrue)
+		settle()
+		if got := n.record(netip.MustParseAddr("10.0.0.2")); got.Active.PodUID != "u1" || got.Active.Network != ipam.DefaultNetwork {
+			t.Errorf("the record is %+v, want one for the running pod", got)
+		}
+		n.runPod(newPod("u2"))
+	})
+}
+
+// The record of a running pod's address names another pod. A pod that may still run keeps it (INV-2).
+func TestRecordIsTakenOnlyFromAnEndedPod(t *testing.T) {
+	const earlier = "00000000-0000-0000-0000-000000000001" // any other form is the UID of a static pod
+	for name, tt := range map[string]struct {
+		prepare func(*wiredNode)
+		want    string
+	}{
+		"it is gone":                         {func(*wiredNode) {}, "u1"},
+		"it exists":                          {func(n *wiredNode) { n.putPod(newPod(earlier)) }, earlier},
+		"it cannot be read":                  {func(n *wiredNode) { n.api.set(podPath("pod-"+earlier), http.StatusServiceUnavailable) }, earlier},
+		"it is gone, and its node is silent": {func(n *wiredNode) { n.setNodeReady(corev1.ConditionUnknown) }, earlier},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onWiredNode(t, func(n *wiredNode) {
+				addr := n.book("10.0.0.2", block.Workload, "net.u0", sandboxOwner(earlier))
+				n.putPod(newPod("u1", addr.String()))
+				tt.prepare(n)
+				n.start()
+				if got := n.record(addr).Active.PodUID; got != tt.want {
+					t.Errorf("the owner is %q, want %q", got, tt.want)
+				}
+			})
+		})
+	}
+}
+
+// A pod's status and the runtime's list can be older than a DEL. A record made from them would leak (INV-3).
+func TestAddressIsNotRecordedAgainAfterItsDel(t *testing.T) {
+	a := agentapi.Attachment{Network: ipam.DefaultNetwork, ContainerID: "u1", IfName: FirstInterface}
+	for name, del := range map[string]func(*wiredNode){
+		"served": func(n *wiredNode) { n.del("u1", a) },
+		"queued": func(n *wiredNode) { n.must(n.queue.Put(agentapi.DelRequest{Attachment: a}, memstore.ErrUnreachable)) },
+		"handed over": func(n *wiredNode) {
+			n.onCall(failAll)
+			_ = newHandoverBackend(n.agent, refusedAccount{always: true}).Del(n.t.Context(), agentapi.DelRequest{Attachment: a})
+			n.onCall(nil)
+			n.must(n.queue.Complete(n.t.Context(), a, func(context.Context, agentapi.DelRequest) error { return nil }))
+		},
+		"in progress": func(n *wiredNode) {
+			_, err := n.agent.turns.take(n.t.Context(), a)
+			n.must(err)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onWiredNode(t, func(n *wiredNode) {
+				n.setReady("u1")
+				n.start()
+				n.putPod(newPod("u1", "10.0.0.2"))
+				del(n)
+				n.agent.adopter.requestComparison()
+				settle()
+				if got := n.slots(); len(got) > 0 {
+					t.Errorf("recorded: %v", got)
+				}
+			})
+		})
+	}
+}
+
+// Each of these would work beside direct mode without the host lock, or overlap with an ADD without the turn.
+func TestWorkNeedsTheHostLockAndTheTurn(t *testing.T) {
+	own := attachment("u1")
+	for name, tt := range map[string]struct {
+		hasTurn, isQueued bool // isQueued: it succeeds by leaving the DEL in the queue
+		do                func(context.Context, *wiredNode) error
+	}{
+		"ADD": {hasTurn: true, do: func(ctx context.Context, n *wiredNode) error {
+			_, err := n.agent.Add(ctx, addOf("u1", "u1"))
+			return err
+		}},
+		"CHECK": {hasTurn: true, do: func(ctx context.Context, n *wiredNode) error {
+			return n.agent.Check(ctx, agentapi.CheckRequest{Attachment: own, Addrs: []netip.Addr{netip.MustParseAddr("10.0.0.2")}})
+		}},
+		"DEL":        {hasTurn: true, isQueued: true, do: func(ctx context.Context, n *wiredNode) error { return n.agent.Del(ctx, del("u1")) }},
+		"a lost DEL": {hasTurn: true, do: func(ctx context.Context, n *wiredNode) error { return n.agent.detachLost(ctx, block.Attachment(own)) }},
+		"a queued DEL": {hasTurn: true, do: func(ctx context.Context, n *wiredNode) error {
+			n.must(n.queue.Put(del("u1"), memstore.ErrUnreachable))
+			return n.agent.replayQueuedDel(ctx, own)
+		}},
+		"GC": {do: func(ctx context.Context, n *wiredNode) error {
+			return n.agent.GC(ctx, agentapi.GCRequest{Network: "net", Valid: []agentapi.Attachment{}})
+		}},
+		"the sweep's list": {do: func(ctx context.Context, n *wiredNode) error {
+			_, err := n.agent.listHoldings(ctx)
+			return err
+		}},
+		"the sweep's release": {do: func(ctx context.Context, n *wiredNode) error {
+			_, err := n.agent.releaseHoldings(ctx, []ipam.Release{n.agent.listCachedHoldings()[0].Release()})
+			return err
+		}},
+		"an acquisition": {do: func(ctx context.Context, n *wiredNode) error {
+			return n.agent.finishAcquisition(ctx, func(context.Context) error { return nil })
+		}},
+	} {
+		for _, obstacle := range []string{"nothing", "the lock", "the turn"} {
+			if obstacle == "the turn" && !tt.hasTurn {
+				continue
+			}
+			t.Run(name+" is stopped by "+obstacle, func(t *testing.T) {
+				onWiredNode(t, func(n *wiredNode) {
+					addr := n.book("10.0.0.2", block.Workload, "net.u1", sandboxOwner("u1"))
+					n.putPod(newPod("u1"))
+					n.start()
+					ctx, cancel := context.WithTimeout(n.t.Context(), time.Minute)
+					defer cancel()
+					switch obstacle {
+					case "nothing":
+						n.must(tt.do(ctx, n))
+						if isLocked(n.agent.lock) || n.isInFlight(block.Attachment(own)) {
+							t.Error("the lock or the turn is still held")
+						}
+						return
+					case "the lock":
+						n.replaceByFile(n.agent.lock.Path)
+					case "the turn":
+						_, err := n.agent.turns.take(ctx, own)
+						n.must(err)
+					}
+					err := tt.do(ctx, n)
+					isQueued, _ := n.queue.Has(own)
+					if (err == nil) != tt.isQueued || (tt.isQueued && !isQueued) || n.record(addr).Active.PodUID != "u1" {
+						t.Errorf("got %v, queued: %t, and the record %+v", err, isQueued, n.record(addr))
+					}
+				})
+			})
+		}
+	}
+}
+
+// The DEL would otherwise be replayed later, and release the address of a running sandbox (INV-2).
+func TestAddCompletesItsQueuedDelFirst(t *testing.T) {
+	onWiredNode(t, func(n *wiredNode) {
+		n.start()
+		n.runPod(newPod("u1"))
+		n.onCall(failWrites)
+		n.del("u1", attachment("u1"))
+		if addr, err := n.addPod(newPod("u1")); err == nil {
+			t.Errorf("got %s while the DEL is queued", addr)
+		}
+		n.onCall(nil)
+		addr := n.runPod(newPod("u1"))
+		n.must(n.agent.replayQueuedDel(n.t.Context(), attachment("u1")))
+		if got := n.record(addr).Active; got != sandboxOwner("u1") || n.agent.dels.hadDel(got) {
+			t.Errorf("the owner is %+v, or it still counts as deleted", got)
+		}
+	})
+}
+
+// A DEL may report success only if it has released the address or is in the queue (INV-3).
+func TestDelIsNeverLost(t *testing.T) {
+	onWiredNode(t, func(n *wiredNode) {
+		n.start()
+		addr := n.runPod(newPod("u1"))
+		n.onCall(failWrites)
+		n.replaceByFile(direct.QueueDir(n.dir))
+		if err := newHandoverBackend(n.agent, refusedAccount{always: true}).Del(n.t.Context(), del("u1")); err == nil || agentapi.HandoverOf(err) != nil {
+			t.Errorf("without a store and a queue: %v, want a plain error", err)
+		}
+		n.onCall(nil)
+		abandoned, cancel := context.WithCancel(n.t.Context())
+		cancel()
+		if err := n.agent.Del(abandoned, del("u1")); err != nil || n.record(addr).State == block.Allocated {
+			t.Errorf("the DEL of a caller that has gone: %v, and the record is %+v", err, n.record(addr))
+		}
+	})
+}
+
+// The runtime has made its list before it sent the ADD that is in flight (INV-2).
+func TestGCKeepsAttachmentsInFlight(t *testing.T) {
+	onWiredNode(t, func(n *wiredNode) {
+		n.start()
+		listed, inFlight, lost := n.runPod(newPod("u1")), n.runPod(newPod("u2")), n.runPod(newPod("u3"))
+		_, err := n.agent.turns.take(n.t.Context(), attachment("u2"))
+		n.must(err)
+		if err := n.agent.GC(n.t.Context(), agentapi.GCRequest{Network: "net"}); err == nil || len(n.slots()) != 3 {
+			t.Errorf("GC without a list: %v, and %v are left", err, n.slots())
+		}
+		n.must(n.agent.GC(n.t.Context(), agentapi.GCRequest{Network: "net", Valid: []agentapi.Attachment{attachment("u1")}}))
+		for addr, want := range map[netip.Addr]string{listed: "u1", inFlight: "u2", lost: ""} {
+			if got := n.record(addr).Active.PodUID; got != want {
+				t.Errorf("%s belongs to %q, want %q", addr, got, want)
+			}
+		}
+	})
+}
+
+// The cache lacks what direct mode has written. A repeated ADD would get a second address.
+func TestAddSeesTheWritesOfDirectMode(t *testing.T) {
+	onWiredNode(t, func(n *wiredNode) {
+		n.start()
+		n.runPod(newPod("u1"))
+		settle()
+		release, err := n.agent.lock.Exclusive(n.t.Context())
+		n.must(err)
+		want := n.book("10.0.0.5", block.Workload, "net.u2", sandboxOwner("u2"))
+		release()
+		leave, err := n.lockHost(n.t.Context())
+		n.must(err)
+		held, err := n.agent.lib.OwnHoldings(n.t.Context(), "node-a")
+		leave()
+		if got := n.runPod(newPod("u2")); got != want || len(held) != 2 || err != nil {
+			t.Errorf("got %s, want %s; the agent knew %d addresses, %v", got, want, len(held), err)
+		}
+	})
+}
+
+// The node has other pod CIDRs than before, or none, and the old allocator may use the former ones elsewhere (INV-1).
+func TestAddChecksThePoolOfAMigration(t *testing.T) {
+	onWiredNode(t, func(n *wiredNode) {
+		spec := pool.Spec{CIDR: netip.MustParsePrefix("10.244.0.0/16"), AssignmentMode: pool.Manual}.WithDefaults()
+		name := move.PoolName(move.Flannel, spec.CIDR)
+		_, err := n.lossyNode.store.Pools.Create(n.t.Context(), name, pool.Pool{Name: name, Spec: spec})
+		n.must(err)
+		n.putPod(newPod("u1"))
+		n.start()
+		n.api.set(nodePath, http.StatusServiceUnavailable)
+		r := addOf("u1", "u1")
+		r.Pools4 = []string{name}
+		if reply, err := n.agent.Add(n.t.Context(), r); err == nil || len(n.slots()) > 0 {
+			t.Errorf("got %v, although the node's pod CIDRs are unknown", reply.Addresses)
+		}
+	})
+}
+
+func TestRequestsOfOneAttachmentTakeTurns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var all turns
+		try := func(id string) (func(), error) {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			return all.take(ctx, attachment(id))
+		}
+		leaveFirst, _ := try("c1")
+		if _, err := try("c2"); err != nil {
+			t.Errorf("another attachment: %v", err)
+		}
+		next := make(chan func())
+		go func() { leave, _ := all.take(t.Context(), attachment("c1")); next <- leave }()
+		synctest.Wait()
+		leaveFirst()
+		leaveSecond := <-next
+		for range 2 { // a request that gives up must not end the turn of another
+			if _, err := try("c1"); err == nil || !all.isInFlight(attachment("c1")) {
+				t.Fatal("two requests have the turn")
+			}
+		}
+		leaveSecond()
+		if all.isInFlight(attachment("c1")) || len(all.listInFlight("net")) != 1 || len(all.listInFlight("other")) != 0 {
+			t.Errorf("in flight: %v, want only c2", all.keys)
+		}
+	})
+}

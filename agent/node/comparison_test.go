@@ -1,0 +1,232 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package node
+
+import (
+	"context"
+	"net/netip"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/sweep"
+	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// runningAdopter returns the adopter of a node on which pod u1 has the unrecorded address 10.0.0.1 in sandbox c1.
+func runningAdopter(l *adoptLibrary) *adopter {
+	a := newAdopter(l, adoptPod("u1", "10.0.0.1", nil))
+	a.sandboxes = func(context.Context) (map[string]sweep.Sandbox, error) {
+		return map[string]sweep.Sandbox{"c1": {ID: "c1", PodUID: "u1"}}, nil
+	}
+	return a
+}
+
+// A step that has failed proves nothing, so the pool stays shut and no loss is forgotten (INV-1, INV-14).
+func TestFailedComparisonOpensNoPool(t *testing.T) {
+	down := memstore.ErrUnreachable
+	failLock := func(call int) func(*adopter, *adoptLibrary) {
+		return func(a *adopter, _ *adoptLibrary) {
+			calls := 0
+			a.lockHost = func(context.Context) (func(), error) {
+				if calls++; calls == call {
+					return nil, down
+				}
+				return func() {}, nil
+			}
+		}
+	}
+	for name, fail := range map[string]func(*adopter, *adoptLibrary){
+		"the caches":           func(a *adopter, _ *adoptLibrary) { a.waitSynced = func(context.Context) error { return down } },
+		"the lock for reading": failLock(1),
+		"the lock for writing": failLock(2),
+		"the records":          func(_ *adopter, l *adoptLibrary) { l.faults = 1 },
+		"the tunnels": func(a *adopter, _ *adoptLibrary) {
+			a.tunnels = func(context.Context) ([]use, error) { return nil, down }
+		},
+		"the other spaces": func(a *adopter, _ *adoptLibrary) {
+			a.readOtherSpaces = func(context.Context) (otherSpaces, error) { return otherSpaces{}, down }
+		},
+		"the devices": func(a *adopter, _ *adoptLibrary) {
+			a.devices = func(context.Context, []kube.PodState) ([]use, error) { return nil, down }
+		},
+		"the pools": func(a *adopter, _ *adoptLibrary) {
+			a.listPools = func(context.Context) ([]pool.Pool, error) { return nil, down }
+		},
+		"the turn": func(a *adopter, _ *adoptLibrary) {
+			a.takeTurn = func(context.Context, agentapi.Attachment) (func(), error) { return nil, down }
+		},
+		"the DEL queue": func(a *adopter, _ *adoptLibrary) {
+			a.isDelQueued = func(agentapi.Attachment) (bool, error) { return false, down }
+		},
+		"the write": func(_ *adopter, l *adoptLibrary) { l.answers = map[string]error{"10.0.0.1": down} },
+		"the read of another owner's record": func(a *adopter, l *adoptLibrary) {
+			l.answers = map[string]error{"10.0.0.1": ipam.ErrAddressInUse}
+			a.ipam = unreadableRecords{l}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := &adoptLibrary{}
+			a, p := runningAdopter(l), activePool("a", "10.0.0.0/24")
+			a.pools.seePool(p)
+			a.noteLoss([]ipam.Holding{heldBy("u1", "c1", "10.0.0.1")})
+			fail(a, l)
+			if err := a.compareWithStore(t.Context()); err == nil || a.pools.isCompared(p) || len(a.listLost()) != 1 {
+				t.Errorf("got %v; the pool is open: %t, and the losses are %v", err, a.pools.isCompared(p), a.listLost())
+			}
+		})
+	}
+}
+
+type unreadableRecords struct{ *adoptLibrary }
+
+func (unreadableRecords) Locate(context.Context, ...netip.Addr) ([]ipam.Located, error) {
+	return nil, memstore.ErrUnreachable
+}
+
+// The comparison has read the store before the second loss, so only the next one may open the gates (INV-1).
+func TestLossDuringAComparisonNeedsAnother(t *testing.T) {
+	l := &adoptLibrary{}
+	a := runningAdopter(l)
+	a.noteLoss([]ipam.Holding{heldBy("u1", "c1", "10.0.0.1")})
+	a.tunnels = func(context.Context) ([]use, error) {
+		a.tunnels = func(context.Context) ([]use, error) { return nil, nil }
+		a.noteLoss([]ipam.Holding{heldBy("u1", "c1", "10.0.0.2")})
+		return nil, nil
+	}
+	for _, isDone := range []bool{false, true} {
+		err := a.compareWithStore(t.Context())
+		if err != nil || a.gate.isShut() == isDone || a.compared.isShut() == isDone || slices.Contains(l.assigned, "10.0.0.2 net.c1") != isDone {
+			t.Fatalf("done: %t: %v; shut: %t and %t; assigned %v", isDone, err, a.gate.isShut(), a.compared.isShut(), l.assigned)
+		}
+	}
+	if len(a.listLost()) > 0 {
+		t.Errorf("recorded addresses still count as lost: %v", a.listLost())
+	}
+	if a.noteLoss(nil); !a.gate.isShut() || !a.compared.isShut() {
+		t.Error("a gate is open after a loss")
+	}
+}
+
+// The other owner may release the address, and then it must be recorded before a new pod gets it (INV-1).
+func TestConflictIsRetriedAndStopsNoAdd(t *testing.T) {
+	for _, taken := range []error{ipam.ErrAddressInUse, ipam.ErrAddressCooling} {
+		synctest.Test(t, func(t *testing.T) {
+			l := &adoptLibrary{answers: map[string]error{"10.0.0.1": taken}}
+			a := runningAdopter(l)
+			go func() { _ = a.run(t.Context()) }()
+			settle()
+			if !a.pools.isCompared(activePool("a", "10.1.0.0/24")) || a.countConflicts() != 1 {
+				t.Errorf("%v: shut, or %d conflicts", taken, a.countConflicts())
+			}
+			l.mu.Lock()
+			l.answers = nil
+			l.mu.Unlock()
+			<-time.After(time.Minute)
+			if n := a.countConflicts(); n != 0 {
+				t.Errorf("%v: %d conflicts after the address has become free", taken, n)
+			}
+		})
+	}
+}
+
+// The store refuses a lost record at first. It is written later only if its pod still uses the address (INV-1, INV-3).
+func TestLostRecordIsRememberedWhileItIsInUse(t *testing.T) {
+	const addr = "10.9.0.1"
+	for name, tt := range map[string]struct {
+		since func(*adopter)
+		want  bool
+	}{
+		"its sandbox runs":                {func(*adopter) {}, true},
+		"the API server has lost its pod": {func(a *adopter) { a.pods = func() []kube.PodState { return nil } }, true},
+		"its sandbox has ended": {func(a *adopter) {
+			a.sandboxes = func(context.Context) (map[string]sweep.Sandbox, error) { return map[string]sweep.Sandbox{}, nil }
+		}, false},
+		"no runtime can tell, and its pod runs": {func(a *adopter) {
+			a.sandboxes = func(context.Context) (map[string]sweep.Sandbox, error) {
+				return map[string]sweep.Sandbox{}, sweep.ErrUnproven
+			}
+		}, true},
+		"no runtime can tell, and its pod is gone": {func(a *adopter) {
+			a.sandboxes, a.pods = newAdopter(nil).sandboxes, func() []kube.PodState { return nil }
+		}, false},
+		"it had a DEL": {func(a *adopter) { a.hadDel = func(block.Owner) bool { return true } }, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := &adoptLibrary{answers: map[string]error{addr: ipam.ErrNoPool}}
+			a := runningAdopter(l)
+			a.noteLoss([]ipam.Holding{heldBy("u1", "c1", addr)})
+			errFirst := a.compareWithStore(t.Context())
+			l.answers, l.assigned = nil, nil
+			tt.since(a)
+			if err := a.compareWithStore(t.Context()); errFirst != nil || err != nil || slices.Contains(l.assigned, addr+" net.c1") != tt.want || len(a.listLost()) > 0 {
+				t.Errorf("%v, %v: assigned %v, want it among them: %t; remembered: %v", errFirst, err, l.assigned, tt.want, a.listLost())
+			}
+		})
+	}
+}
+
+// A record for a VM that runs elsewhere would name the wrong node.
+func TestLostRecordOfAVMReturnsOnlyOnItsNode(t *testing.T) {
+	here, elsewhere := heldBy("u1", "c1", "10.0.0.1"), heldBy("u2", "c2", "10.0.0.2")
+	here.Type, here.Active.Node = block.VM, "node-a"
+	elsewhere.Type, elsewhere.Active.Node = block.VM, "node-b"
+	l := &adoptLibrary{}
+	a := newAdopter(l)
+	a.noteLoss([]ipam.Holding{here, elsewhere})
+	if err := a.compareWithStore(t.Context()); err != nil || !slices.Equal(l.assigned, []string{"10.0.0.1 net.c1"}) {
+		t.Errorf("assigned %v, %v", l.assigned, err)
+	}
+}
+
+// Another plugin serves the network of a disabled pool, so no DEL would release the record (INV-3).
+func TestAnnotationCountsOnlyInAnActivePool(t *testing.T) {
+	l := &adoptLibrary{}
+	a := newAdopter(l, adoptPod("u1", "10.0.0.1", func(p *kube.PodState) {
+		p.Secondary = []kubefacts.ReportedAddress{{Addr: netip.MustParseAddr("10.0.0.2"), Interface: "net1", Definition: "lan"}}
+	}))
+	if err := a.compareWithStore(t.Context()); err != nil || !slices.Equal(l.assigned, []string{"10.0.0.1 shop.pod-u1"}) {
+		t.Errorf("assigned %v, %v", l.assigned, err)
+	}
+}
+
+// A restored record must not take over the sticky addresses of a later pod with the same name (INV-1).
+func TestRestoredRecordIsOrdinaryUnlessItIsAVMs(t *testing.T) {
+	plain := sandboxOwner("u1")
+	kept := plain
+	kept.Keeper, kept.Retention, kept.Named, kept.Replaces = "StatefulSet.apps/db", block.RetainWhenScaled, "IPv4", "10.0.0.9"
+	vm := kept
+	vm.VM = "vm"
+	for from, want := range map[block.Owner]block.Owner{kept: plain, vm: vm} {
+		if kind, handle, got := (use{owner: from}).describeRecord(); kind != block.Workload || handle != "net.u1" || got != want {
+			t.Errorf("got %s %s %+v, want %+v", kind, handle, got, want)
+		}
+	}
+}
+
+// The tunnel's record names the node, so the address leaks or is released early without it. A link whose address
+// has another owner gets a new one, and displaces nobody.
+func TestTunnelAddressIsRecordedOnlyIfItIsFree(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newLossyNode(t)
+		n.stop()
+		n.createPool("p", "10.0.0.0/29", 29)
+		free, taken := netip.MustParseAddr("10.0.0.1"), n.book("10.0.0.2", block.Workload, "net.u0", sandboxOwner("u0"))
+		link := block.Owner{Node: "node-a", NodeUID: "uid"}
+		n.tunnels = []use{{addr: free, owner: link, tunnel: block.VXLANTunnel}, {addr: taken, owner: link, tunnel: block.IPIPTunnel}}
+		n.start()
+		if got := n.record(free); got.Handle != ipam.TunnelHandle(block.VXLANTunnel, "node-a") || got.Active != link {
+			t.Errorf("the free address is recorded as %+v", got)
+		}
+		if got := n.record(taken); got.Active != sandboxOwner("u0") || len(n.agent.adopter.conflicting) > 0 {
+			t.Errorf("the other is recorded as %+v, with conflicts %v", got, n.agent.adopter.conflicting)
+		}
+	})
+}

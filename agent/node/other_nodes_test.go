@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package node
+
+import (
+	"context"
+	"log/slog"
+	"net/netip"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/datastore/memstore"
+)
+
+// neighbours is a cluster whose pod of node-b reports 10.0.0.2, which is not recorded.
+type neighbours struct {
+	*otherNodes
+	faults            *memstore.Faults
+	pods              []kube.PodState
+	isSmall           bool
+	errPods, errOther error
+}
+
+func newNeighbours(t *testing.T) *neighbours {
+	_, mem, _ := service(t)
+	store, faults := mem.Client("agent")
+	c := &neighbours{faults: faults, isSmall: true}
+	c.otherNodes = newOtherNodes("node-a", store, func(context.Context, int) ([]kube.PodState, bool, error) {
+		return slices.Clone(c.pods), c.isSmall, c.errPods
+	}, slog.New(slog.DiscardHandler))
+	c.listElsewhere = func(context.Context, []netip.Addr) ([]ipam.Holding, error) { return nil, c.errOther }
+	return c
+}
+
+func (c *neighbours) startPod() {
+	c.pods = []kube.PodState{adoptPod("u1", "10.0.0.2", func(p *kube.PodState) { p.Node = "node-b" })}
+}
+
+// An earlier result must not hide an address that has lost its record since (INV-1).
+func TestWhenPodsOfOtherNodesAreComparedAgain(t *testing.T) {
+	cidr := netip.MustParsePrefix("10.0.0.0/30")
+	for name, tt := range map[string]struct {
+		isLarge, isSeen, isLost bool
+		after                   time.Duration
+		uid                     string
+	}{
+		"after a loss":                       {isSeen: true, isLost: true, uid: "first"},
+		"a young block was replaced":         {isSeen: true, uid: "second"},
+		"an unseen block may be from before": {after: youngFor, uid: "first"},
+		"a large cluster has shrunk":         {isLarge: true, after: largeFor, uid: "first"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newNeighbours(t)
+			c.isSmall = !tt.isLarge
+			c.compareAtStart(t.Context())
+			if tt.isSeen {
+				_, _ = c.findUnrecorded(t.Context(), cidr, "first")
+			}
+			if tt.isLost {
+				c.suspectLoss()
+			}
+			c.isSmall = true
+			c.startPod()
+			<-time.After(tt.after)
+			for range 2 {
+				if got, err := c.findUnrecorded(t.Context(), cidr, tt.uid); err != nil || len(got) != 1 {
+					t.Errorf("%s: withheld: %v, %v", name, got, err)
+				}
+			}
+		})
+	}
+}
+
+// A failed read shows no address, and must not use up the sign of a loss (INV-14).
+func TestFailedComparisonOfOtherNodesIsRepeated(t *testing.T) {
+	for name, fail := range map[string]func(*neighbours){
+		"pods":         func(c *neighbours) { c.errPods = memstore.ErrUnreachable },
+		"pools":        func(c *neighbours) { c.faults.PlanRead(c.faults.Reads()+1, memstore.ErrUnreachable) },
+		"blocks":       func(c *neighbours) { c.faults.PlanRead(c.faults.Reads()+2, memstore.ErrUnreachable) },
+		"other spaces": func(c *neighbours) { c.errOther = memstore.ErrUnreachable },
+	} {
+		c := newNeighbours(t)
+		c.compareAtStart(t.Context())
+		c.startPod()
+		c.suspectLoss()
+		fail(c)
+		if got, err := c.findUnrecorded(t.Context(), netip.Prefix{}, ""); err == nil {
+			t.Errorf("%s: withheld: %v, want an error", name, got)
+		}
+		c.errPods, c.errOther = nil, nil
+		if got, err := c.findUnrecorded(t.Context(), netip.Prefix{}, ""); err != nil || len(got) != 1 {
+			t.Errorf("%s, the next attempt: withheld: %v, %v", name, got, err)
+		}
+	}
+}
+
+// A record in another address space accounts only for its own pod.
+func TestRecordElsewhereLeavesOtherPodsWithheld(t *testing.T) {
+	for uid, want := range map[string]int{"u1": 0, "u2": 1} {
+		c := newNeighbours(t)
+		c.startPod()
+		c.listElsewhere = func(context.Context, []netip.Addr) ([]ipam.Holding, error) {
+			return []ipam.Holding{with(heldBy(uid, "c1", "10.0.0.2"), func(h *ipam.Holding) { h.Active.IfName = FirstInterface })}, nil
+		}
+		if got, err := c.findUnrecorded(t.Context(), netip.Prefix{}, ""); err != nil || len(got) != want {
+			t.Errorf("a record for %s: withheld: %v, %v", uid, got, err)
+		}
+	}
+}

@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package node
+
+import (
+	"context"
+	"errors"
+	"net/netip"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/tunnel"
+)
+
+func activePool(uid, cidr string) pool.Pool {
+	return pool.Pool{UID: uid, Spec: pool.Spec{CIDR: netip.MustParsePrefix(cidr)}, Status: pool.Status{Allocatable: true}}
+}
+
+// gateOver returns the poolGate of a node that uses the addresses, and the number of comparisons that it requests.
+func gateOver(used ...netip.Addr) (g *poolGate, requests *int) {
+	open, requests := newGate(), new(int)
+	open.openUnless(nil)
+	listUsed := func(cidr netip.Prefix) []netip.Addr {
+		return slices.DeleteFunc(slices.Clone(used), func(a netip.Addr) bool { return !cidr.Contains(a) })
+	}
+	return newPoolGate(open, listUsed, func() { *requests++ }), requests
+}
+
+// A pool that opened earlier would give the address of a running pod to a new one (INV-1, INV-14).
+func TestPoolOpensWhenItsAddressesAreRecorded(t *testing.T) {
+	addr := netip.MustParseAddr("10.0.0.1")
+	g, requests := gateOver(addr)
+	used, unused := activePool("a", "10.0.0.0/24"), activePool("b", "10.1.0.0/24")
+	inactive := used
+	inactive.Status.Allocatable = false
+	search := g.listAwaited()
+	for _, step := range []struct {
+		name     string
+		do       func()
+		isOpen   bool
+		requests int
+	}{
+		{"a request reads it before the watch", func() {}, false, 1},
+		{"a search ends that began before", func() { g.setSurveyed(search, nil) }, false, 1},
+		{"a search finds an address", func() { g.setSurveyed(g.listAwaited(), []netip.Addr{addr}) }, false, 1},
+		{"its write fails", func() { g.setRecorded(addr, memstore.ErrUnreachable) }, false, 1},
+		{"it is recorded", func() { g.setRecorded(addr, nil) }, true, 1},
+		{"a later search finds it again", func() { g.setSurveyed(g.listAwaited(), []netip.Addr{addr}) }, false, 1},
+		{"its pod has ended", func() { g.setSurveyed(g.listAwaited(), nil) }, true, 1},
+		{"the pool is disabled and enabled", func() { g.seePool(inactive) }, false, 2},
+		{"the same during a search", func() {
+			search = g.listAwaited()
+			g.seePool(inactive)
+			g.setSurveyed(search, nil)
+		}, false, 3},
+		{"a search finds nothing", func() { g.setSurveyed(g.listAwaited(), nil) }, true, 3},
+		{"the pool is created again", func() { used.UID = "c" }, false, 4},
+	} {
+		step.do()
+		if got := g.isCompared(used); got != step.isOpen || *requests != step.requests || !g.isCompared(unused) {
+			t.Fatalf("%s: open: %t after %d requests, and the unused pool: %t", step.name, got, *requests, g.isCompared(unused))
+		}
+	}
+	if g.gate.shut(); g.isCompared(unused) {
+		t.Error("a pool is open after a loss")
+	}
+}
+
+func TestWidenedPoolWithholdsAddressesUntilTheyAreRecorded(t *testing.T) {
+	old, recorded, ended := netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("10.0.1.1"), netip.MustParseAddr("10.0.1.2")
+	g, requests := gateOver(old, recorded, ended)
+	g.seePool(activePool("a", "10.0.0.0/24"))
+	g.setSurveyed(g.listAwaited(), nil)
+	wide, earlier := activePool("a", "10.0.0.0/23"), g.listAwaited()
+	for _, step := range []struct {
+		name string
+		do   func()
+		want []netip.Addr
+	}{
+		{"it is widened", func() { g.seePool(wide) }, []netip.Addr{recorded, ended}},
+		{"a search ends that began before", func() { g.setSurveyed(earlier, nil) }, []netip.Addr{recorded, ended}},
+		{"a search finds one", func() { g.setSurveyed(g.listAwaited(), []netip.Addr{recorded}) }, []netip.Addr{recorded}},
+		{"its write fails", func() { g.setRecorded(recorded, memstore.ErrUnreachable) }, []netip.Addr{recorded}},
+		{"it is recorded", func() { g.setRecorded(recorded, nil) }, nil},
+	} {
+		step.do()
+		if got := g.listWithheld(); !slices.Equal(got, step.want) || !g.isCompared(wide) || *requests != 2 {
+			t.Fatalf("%s: %v are withheld, want %v; open: %t after %d requests", step.name, got, step.want, g.isCompared(wide), *requests)
+		}
+	}
+}
+
+func TestAddWaitsUntilOneOfItsPoolsIsCompared(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		first := netip.MustParseAddr("10.0.0.1")
+		g, _ := gateOver(first, netip.MustParseAddr("10.1.0.1"))
+		pools := []pool.Pool{activePool("a", "10.0.0.0/24"), activePool("b", "10.1.0.0/24")}
+		time.AfterFunc(time.Second, func() { g.setError(memstore.ErrUnreachable) })
+		if g.awaitCompared(t.Context(), pools) == nil {
+			t.Error("the wait has succeeded without a comparison")
+		}
+		time.AfterFunc(time.Second, func() { g.setSurveyed(g.listAwaited(), []netip.Addr{first}) })
+		if err := g.awaitCompared(t.Context(), pools); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+func TestGateStaysShutForACallerThatHasGone(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if err := newGate().wait(ctx, time.Hour); !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v", err)
+	}
+}
+
+// The pods of the other node still have the block's addresses (INV-1).
+func TestVanishedBlockIsAvoidedUntilItCanBeRestored(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g, _ := gateOver()
+		widened, activated := netip.MustParsePrefix("10.0.0.0/26"), netip.MustParsePrefix("10.1.0.0/26")
+		g.seePool(activePool("a", "10.0.0.0/24"))
+		g.setVanished(widened)
+		g.setVanished(activated)
+		g.seePool(activePool("a", "10.0.0.0/23"))
+		g.seePool(activePool("b", "10.1.0.0/24"))
+		if <-time.After(vanishedFor); !g.hasVanished(widened) || g.hasVanished(activated) {
+			t.Errorf("avoided: %v, want only %s", g.vanished, widened)
+		}
+		if <-time.After(time.Second); g.hasVanished(widened) {
+			t.Error("the block is avoided for ever")
+		}
+	})
+}
+
+// A pool in which the node uses nothing opens without a comparison, so each kind of use must be noticed (INV-1).
+func TestEachKindOfUseHoldsUpANewPool(t *testing.T) {
+	addr := netip.MustParseAddr("10.0.0.1")
+	lost := []ipam.Holding{heldBy("u1", "c1", addr.String())}
+	for name, prepare := range map[string]func(*lossyNode){
+		"a pod's status": func(n *lossyNode) { n.report(adoptPod("u1", addr.String(), nil)) },
+		"a second interface": func(n *lossyNode) {
+			n.report(kube.PodState{Secondary: []kubefacts.ReportedAddress{{Addr: addr}}})
+		},
+		"a lost record":       func(n *lossyNode) { n.agent.adopter.lost = lost },
+		"a remembered record": func(n *lossyNode) { n.agent.adopter.remembered = lost },
+		"a device": func(n *lossyNode) {
+			n.claimed = []use{{addr: addr}}
+			n.must(n.agent.adopter.compareWithStore(n.t.Context()))
+		},
+		"a tunnel link": func(n *lossyNode) {
+			n.agent.linkAddresses = func() map[netip.Addr]tunnel.Type { return map[netip.Addr]tunnel.Type{addr: {}} }
+		},
+		"a cached block": func(n *lossyNode) {
+			n.createPool("p", "10.0.0.0/29", 29)
+			n.book(addr.String(), block.Workload, "net.u1", sandboxOwner("u1"))
+			settle()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				n := newLossyNode(t)
+				prepare(n)
+				n.stop()
+				if g := n.agent.pools; g.isCompared(activePool("a", "10.0.0.0/24")) || !g.isCompared(activePool("b", "10.1.0.0/24")) {
+					t.Errorf("compared: %v, want only b", g.surveyed)
+				}
+			})
+		})
+	}
+}

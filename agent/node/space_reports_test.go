@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package node
+
+import (
+	"context"
+	"net/netip"
+	"net/url"
+	"slices"
+	"syscall"
+	"testing"
+
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// A space that wrongly ignores a report gives the pod's address to a new pod (INV-1).
+func TestOnlyACompleteRecordAccountsForAReport(t *testing.T) {
+	complete := with(heldBy("u1", "c1", "10.0.0.1"), func(h *ipam.Holding) { h.Active.IfName = FirstInterface })
+	for name, tt := range map[string]struct {
+		change    func(*ipam.Holding)
+		isIgnored bool
+	}{
+		"complete":                  {func(*ipam.Holding) {}, true},
+		"the target of a migration": {func(h *ipam.Holding) { h.Active, h.Alternate = block.Owner{}, h.Active }, true},
+		"a guess":                   {func(h *ipam.Holding) { h.Active.ContainerID = "" }, false},
+		"another interface":         {func(h *ipam.Holding) { h.Active.IfName = "net1" }, false},
+		"another pod":               {func(h *ipam.Holding) { h.Active.PodUID = "u2" }, false},
+		"another address":           {func(h *ipam.Holding) { h.Addr = h.Addr.Next() }, false},
+	} {
+		pods := []kube.PodState{adoptPod("u1", "10.0.0.1", nil)}
+		got := listAllReported(withoutRecorded(pods, []ipam.Holding{with(complete, tt.change)}))
+		if (len(got) == 0) != tt.isIgnored || !slices.Equal(pods[0].IPs, []netip.Addr{complete.Addr}) {
+			t.Errorf("%s: %v are left, and the caller's pod has %v", name, got, pods[0].IPs)
+		}
+	}
+}
+
+// Another space would take a guess with a container ID for the truth, and leave the address free (INV-1).
+func TestGuessLosesItsSandbox(t *testing.T) {
+	h := heldBy("u1", "c1", "10.0.0.1")
+	overlapping := otherSpaces{pools: []pool.Pool{activePool("a", "10.0.0.0/24")}}
+	for name, tt := range map[string]struct {
+		others  otherSpaces
+		u       use
+		lost    []ipam.Holding
+		isGuess bool
+	}{
+		"another space has such a pool": {overlapping, useOf(h), []ipam.Holding{heldBy("u2", "c2", "10.0.0.1")}, true},
+		"outside the default space":     {otherSpaces{own: "blue"}, useOf(h), nil, true},
+		"the other pools lie elsewhere": {otherSpaces{pools: []pool.Pool{activePool("a", "10.1.0.0/24")}}, useOf(h), nil, false},
+		"this space has had it":         {overlapping, useOf(h), []ipam.Holding{h}, false},
+		"a tunnel":                      {overlapping, with(useOf(h), func(u *use) { u.tunnel = block.VXLANTunnel }), nil, false},
+		"a device":                      {overlapping, with(useOf(h), func(u *use) { u.deviceHandle = "dra.c" }), nil, false},
+	} {
+		uses := []use{tt.u}
+		if tt.others.markGuesses(uses, tt.lost); uses[0].isGuess != tt.isGuess || (uses[0].owner.ContainerID == "") != tt.isGuess {
+			t.Errorf("%s: got %+v", name, uses[0])
+		}
+	}
+}
+
+func TestContestedAddressIsWithheldWhileItsPodUsesIt(t *testing.T) {
+	for name, tt := range map[string]struct {
+		pod    kube.PodState
+		hadDel bool
+		want   int
+	}{
+		"it runs":                    {pod: adoptPod("u1", "10.0.0.1", nil), want: 1},
+		"it had a DEL":               {pod: adoptPod("u1", "10.0.0.1", nil), hadDel: true},
+		"it reports another address": {pod: adoptPod("u1", "10.0.0.2", nil)},
+		"it is gone":                 {pod: adoptPod("u2", "10.0.0.1", nil)},
+	} {
+		a := newAdopter(nil, tt.pod)
+		a.hadDel = func(block.Owner) bool { return tt.hadDel }
+		a.setContested([]use{useOf(heldBy("u1", "c1", "10.0.0.1"))})
+		if got := a.listContested(); len(got) != tt.want {
+			t.Errorf("%s: withheld: %v", name, got)
+		}
+	}
+}
+
+// Direct mode has served a pod in a space that the agent has not opened. Its DEL must not end before that space has
+// been searched (INV-3, INV-10).
+func TestDelFindsASpaceThatTheAgentHasNotOpened(t *testing.T) {
+	for name, hasCachedRecord := range map[string]bool{"alone": false, "beside a cached record": true} {
+		t.Run(name, func(t *testing.T) {
+			onWiredNode(t, func(n *wiredNode) {
+				spaces := *n.lossyNode.store.Spaces
+				listSpaces, isDown := spaces.WithBlocks, false
+				spaces.WithBlocks = func(ctx context.Context, node string) (_ []string, err error) {
+					n.locked(func() {
+						if isDown {
+							err = &url.Error{Err: syscall.ECONNREFUSED}
+						}
+					})
+					if err != nil {
+						return nil, err
+					}
+					return listSpaces(ctx, node)
+				}
+				n.lossyNode.store.Spaces = &spaces
+				wipe(n.lossyNode, n.lossyNode.store.Pools)
+				n.createTwins()
+				n.start()
+				if hasCachedRecord {
+					n.runPod(newPod("u1"))
+				}
+				n.locked(func() { isDown = true })
+				release, err := n.agent.lock.Exclusive(n.t.Context())
+				n.must(err)
+				(&lossyNode{t: n.t, store: spaces.Open("blue")}).book(twinAddress.String(), block.Workload, "net.u1", sandboxOwner("u1"))
+				release()
+				n.must(n.agent.Del(n.t.Context(), del("u1")))
+				if _, err := n.spaces.readOthersThan(n.agent.space)(n.t.Context()); err == nil {
+					t.Error("a comparison has gone on without the other spaces")
+				}
+				n.locked(func() { isDown = false })
+				n.must(n.agent.replayQueuedDel(n.t.Context(), attachment("u1")))
+				n.wantOwners("after the DEL", "", "", "")
+				if !hasUsedSpaces(n.dir) {
+					t.Error("a DEL in direct mode would not search the other spaces")
+				}
+			})
+		})
+	}
+}
+
+// Until the pools are known, only the marker tells that a DEL must search other spaces (INV-3).
+func TestMarkerStandsInForUnknownPools(t *testing.T) {
+	all := &spaces{pools: &allPools{}, stateDir: t.TempDir()}
+	if markSpacesUsed(all.stateDir); !all.mayExist() {
+		t.Error("the other spaces are not searched")
+	}
+}
+
+func TestWhichRecordMayEndWithADel(t *testing.T) {
+	ofPod := agentapi.DelRequest{Attachment: agentapi.Attachment{Network: "net", ContainerID: "c1", IfName: "net1"}, Pod: agentapi.Pod{UID: "u1"}}
+	for _, tt := range []struct {
+		uid, container string
+		r              agentapi.DelRequest
+		want           bool
+	}{
+		{"u1", "c1", ofPod, true},
+		{"u1", "", ofPod, true},
+		{"u1", "c2", ofPod, false},
+		{"u2", "", ofPod, false},
+		{"", "", agentapi.DelRequest{Attachment: ofPod.Attachment}, false},
+	} {
+		if got := mayEndWith(with(heldBy(tt.uid, tt.container, "10.0.0.1"), func(h *ipam.Holding) { h.Handle = "h" }), tt.r); got != tt.want {
+			t.Errorf("%+v: got %t", tt, got)
+		}
+	}
+}
+
+// The interface has its record in blue, and one from its report in the space that the DEL names (INV-3).
+func TestDelReleasesTheGuessBesideItsRecord(t *testing.T) {
+	inTwins(t, func(n *lossyNode) {
+		n.must(n.addIn("blue", "u1"))
+		n.stop()
+		n.book(twinAddress.String(), block.Workload, "shop.pod-u1", with(sandboxOwner("u1"), func(o *block.Owner) { o.ContainerID, o.IfName = "", "net1" }))
+		n.start()
+		settle()
+		n.del("u1", secondInterface("blue", "u1"))
+		n.wantOwners("after the DEL", "", "", "")
+	})
+}
+
+// A space that is started takes part in all DELs, so a wrong name must start none.
+func TestSpaceWithoutAPoolIsNotStarted(t *testing.T) {
+	inTwins(t, func(n *lossyNode) {
+		if err := n.addIn("green", "u1"); err == nil || n.agent.findSpace("green") != nil {
+			t.Errorf("got %v, and the spaces are %v", err, n.agent.spaces.list())
+		}
+	})
+}
+
+// Another writer has changed the record, and the sweep must judge what the store has now (INV-8).
+func TestSweepReadsTheStore(t *testing.T) {
+	onWiredNode(t, func(n *wiredNode) {
+		n.start()
+		addr := n.runPod(newPod("u1"))
+		settle()
+		n.giveTo(addr, sandboxOwner("u2"))
+		blocks, err := n.lossyNode.store.Blocks.List(n.t.Context(), datastore.Query{})
+		n.must(err)
+		got, err := n.agent.listHoldings(n.t.Context())
+		if err != nil || len(got) != 1 || got[0].Slot != n.record(addr) || got[0].BlockUID != blocks[0].UID || got[0].Block != blocks[0].Key {
+			t.Errorf("got %+v, %v", got, err)
+		}
+		stale := n.agent.listCachedHoldings()[0].Release()
+		stale.Seq--
+		n.onCall(failAll)
+		if got, err := n.agent.listHoldings(n.t.Context()); err == nil {
+			t.Errorf("without the store: got %+v", got)
+		}
+		n.onCall(nil)
+		if got, err := n.agent.releaseHoldings(n.t.Context(), []ipam.Release{stale}); err != nil || got.Outcomes[0] == block.Released {
+			t.Errorf("an outdated release: %v, %v", got, err)
+		}
+	})
+}
