@@ -5,15 +5,19 @@
 package direct
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/netip"
 	"path/filepath"
+	"slices"
 	"testing"
 
+	"github.com/allod/allod/cni/direct/containers"
 	"github.com/allod/allod/cni/internal/agentapi"
 	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/boltstore"
 	"github.com/allod/allod/ipam/datastore/kv"
 	"github.com/allod/allod/ipam/pool"
@@ -65,5 +69,56 @@ func TestLookForRecoveredDecodesNoBlock(t *testing.T) {
 	}
 	if few, many := allocations(1), allocations(60); many > few+30 {
 		t.Errorf("%.0f allocations with 60 addresses, and %.0f with one", many, few)
+	}
+}
+
+func listEmbedded(t *testing.T, b *embeddedBackend, space string) []ipam.Holding {
+	t.Helper()
+	held, err := b.Router.Open(space).Client.HostHoldings(t.Context(), b.Node.Name)
+	must(t, err)
+	return held
+}
+
+// A recovered address names only a network namespace and an interface. Their DEL releases it (INV-3), and no other
+// DEL does (INV-2). The test's own namespace stands for the container's.
+func TestRecoveredAddressEndsWithItsInterface(t *testing.T) {
+	const netns = "/proc/self/ns/net"
+	namespace, err := containers.NamespaceAt(netns)
+	must(t, err)
+	for _, space := range []string{"", "blue"} {
+		b := embeddedWith(t, space, "net", 1)
+		b.netns = netns
+		own := netip.MustParseAddr("10.201.0.10")
+		var mismatches []Mismatch
+		for i, owner := range []block.Attachment{
+			recoveredAttachment(namespace, "eth0"), recoveredAttachment(namespace, "eth1"), recoveredAttachment(namespace+1, "eth0"),
+		} {
+			mismatches = append(mismatches, Mismatch{Addr: netip.AddrFrom4([4]byte{10, 201, 0, byte(10 + i)}), AddressSpace: space, owner: owner})
+		}
+		must(t, b.db.Update(t.Context(), func(tx kv.Tx) error { return recordMismatches(t.Context(), tx, b.Node.Name, mismatches) }))
+
+		s := twoStores{Backend: Refusing{Why: errors.ErrUnsupported, Release: func(context.Context, agentapi.DelRequest) error { return nil }}, embedded: b}
+		for addr, matches := range map[netip.Addr]bool{own: true, own.Next(): false} {
+			r := agentapi.CheckRequest{Attachment: attachment("c1"), Addrs: []netip.Addr{addr}, AddressSpace: space}
+			if err := s.Check(t.Context(), r); (err == nil) != matches {
+				t.Errorf("space %q: CHECK of %s: %v", space, addr, err)
+			}
+		}
+		must(t, s.Del(t.Context(), del("c1")))
+		if left := listEmbedded(t, b, space); len(left) != 3 || slices.ContainsFunc(left, func(h ipam.Holding) bool { return h.Addr == own }) {
+			t.Errorf("space %q: left after the DEL: %v", space, left)
+		}
+	}
+}
+
+// An ordinary address is on no interface between its ADD and the end of the main plugin (INV-2).
+func TestOrdinaryAddressNeedsNoInterface(t *testing.T) {
+	b := embeddedWith(t, "", "net", 1)
+	must(t, b.releaseUnusedRecovered(t.Context()))
+	if len(listEmbedded(t, b, "")) != 1 {
+		t.Error("the address was released")
+	}
+	if b.HostAddrs == nil || b.Queue.Holds == nil || !b.db.(*GuardedDB).isPlugin {
+		t.Error("the backend would ignore the host's addresses, the DELs of older versions, or a replaced store")
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -268,5 +269,87 @@ func TestAddWithoutReader(t *testing.T) {
 	code := plugin.Plugin{Backend: func(context.Context, plugin.Conf) (agentapi.Backend, error) { return d, nil }}.Main(t.Context())
 	if got := held(t, mem); code == 0 || !taken || len(got) != 0 {
 		t.Errorf("exit code %d, an address was taken: %t, and it is held by %v", code, taken, got)
+	}
+}
+
+// Without the exclusive lock, a request would write beside the agent, whose cache would not notice (INV-1).
+func TestRequestsHoldTheHostLock(t *testing.T) {
+	for name, do := range map[string]func(*Locked) error{
+		"ADD": func(d *Locked) error {
+			_, err := d.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c2"), Num4: 1})
+			return err
+		},
+		"DEL": func(d *Locked) error { return d.Del(t.Context(), del("c1")) },
+		"GC": func(d *Locked) error {
+			return d.GC(t.Context(), agentapi.GCRequest{Network: "net", Valid: []agentapi.Attachment{}})
+		},
+		"a queued DEL": func(d *Locked) error {
+			must(t, d.Queue.Put(del("c1"), nil))
+			return First(t.Context(), d.Queue, attachment("c1"), d.delUnderLock)
+		},
+	} {
+		s, _, faults := service(t)
+		add(t, s, "c1")
+		d, before := onHost(t, s), faults.Writes()
+		isShut := func() bool {
+			f, err := os.Open(d.Lock.Path)
+			must(t, err)
+			defer f.Close()
+			return syscall.Flock(int(f.Fd()), syscall.LOCK_SH|syscall.LOCK_NB) != nil
+		}
+		must(t, os.WriteFile(d.Lock.Path, []byte("foreign"), 0o600))
+		err := do(d)
+		if isQueued, _ := d.Queue.Has(attachment("c1")); (err == nil && !isQueued) || faults.Writes() > before {
+			t.Errorf("%s without a usable lock: %v after %d writes", name, err, faults.Writes()-before)
+		}
+		must(t, os.WriteFile(d.Lock.Path, nil, 0o600))
+		faults.Hook(func(_ context.Context, o memstore.Op) error {
+			if !isShut() {
+				t.Errorf("%s: %s without the lock", name, o)
+			}
+			return nil
+		})
+		if err := do(d); err != nil || faults.Writes() == before || isShut() {
+			t.Errorf("%s: %v after %d writes; still locked: %t", name, err, faults.Writes()-before, isShut())
+		}
+	}
+}
+
+// The step before a DEL finds the recovered addresses, so a DEL that skipped it would be lost (INV-3).
+func TestDelIsQueuedIfItsFirstStepFails(t *testing.T) {
+	s, mem, _ := service(t)
+	add(t, s, "c1")
+	d := onHost(t, s)
+	d.beforeDel = func(context.Context, agentapi.DelRequest) error { return memstore.ErrUnreachable }
+	must(t, d.Del(t.Context(), del("c1")))
+	if isQueued, _ := d.Queue.Has(attachment("c1")); !isQueued || len(held(t, mem)) != 1 {
+		t.Errorf("queued: %t, and held by %v", isQueued, held(t, mem))
+	}
+}
+
+// The runtime may have sent its DEL already, so nothing else would release the address (INV-3).
+func TestCancelledAddKeepsNoAddress(t *testing.T) {
+	s, mem, _ := service(t)
+	d := onHost(t, s)
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	d.IPAM = leaving{d.IPAM, cancel}
+	if _, err := d.Add(ctx, agentapi.AddRequest{Attachment: attachment("c1"), Num4: 1}); err == nil || len(held(t, mem)) > 0 {
+		t.Errorf("%v, and held by %v", err, held(t, mem))
+	}
+}
+
+// The queued DEL shows that the ADD of the earlier sandbox may have failed on a stranger's address (INV-1).
+func TestDirectModeProbesTheAddressOfAQueuedDel(t *testing.T) {
+	s, _ := probingService(t, "10.0.0.0/29", 29, ipam.Options{})
+	d := onHost(t, s)
+	for _, sandbox := range []string{"failed", "next"} {
+		reply, err := d.Add(t.Context(), agentapi.AddRequest{
+			Attachment: attachment(sandbox), Pod: agentapi.Pod{Namespace: "shop", Name: "web", UID: "u1"}, Num4: 1, Probe: &agentapi.ProbeReport{},
+		})
+		if err != nil || len(reply.Probe.New) != 1 {
+			t.Errorf("%s: %+v, %v", sandbox, reply.Probe, err)
+		}
+		must(t, d.Queue.Put(del(sandbox), nil))
 	}
 }

@@ -150,6 +150,53 @@ func TestAddressOfFailedSandboxIsProbed(t *testing.T) {
 	}
 }
 
+// An address that is not probed may be a stranger's (INV-1). The sandbox has one from an earlier ADD.
+func TestWhenAnAddressIsProbedAgain(t *testing.T) {
+	addr := []netip.Addr{netip.MustParseAddr("10.0.0.1")}
+	for name, tt := range map[string]struct {
+		report   agentapi.ProbeReport
+		errQueue error
+		want     []netip.Addr
+	}{
+		"its probe was complete":    {},
+		"its probe was interrupted": {report: agentapi.ProbeReport{WasInterrupted: true}, want: addr},
+		"it is listed as unprobed":  {report: agentapi.ProbeReport{Unprobed: addr}, want: addr},
+		"the queue cannot be read":  {errQueue: memstore.ErrUnreachable},
+	} {
+		s, _ := probingService(t, "10.0.0.0/29", 29, ipam.Options{})
+		s.IsDelQueued = func(agentapi.Attachment) (bool, error) { return false, tt.errQueue }
+		r := agentapi.AddRequest{Attachment: attachment("c1"), Addrs: addr}
+		_, err := s.Add(t.Context(), r)
+		must(t, err)
+		r.Probe = &tt.report
+		if reply, err := s.Add(t.Context(), r); (err != nil) != (tt.errQueue != nil) || (err == nil && !slices.Equal(reply.Probe.New, tt.want)) {
+			t.Errorf("%s: %+v, %v", name, reply.Probe, err)
+		}
+	}
+}
+
+// The ADD would otherwise answer with the stranger's address again (INV-1).
+func TestAddFailsIfAStrangerKeepsItsAddress(t *testing.T) {
+	for _, isStatic := range []bool{false, true} {
+		s, _, faults := service(t)
+		addr := add(t, s, "c1").Addr
+		r := agentapi.AddRequest{Attachment: attachment("c1"), Num4: 1, Probe: &agentapi.ProbeReport{Found: []agentapi.Stranger{{Addr: addr, MAC: strangerMAC}}}}
+		if isStatic {
+			r.Addrs = []netip.Addr{addr}
+		} else {
+			faults.Hook(func(_ context.Context, o memstore.Op) error {
+				if o.Write > 0 {
+					return datastore.Refused(memstore.ErrUnreachable)
+				}
+				return nil
+			})
+		}
+		if reply, err := s.Add(t.Context(), r); err == nil {
+			t.Errorf("static: %t: got %v", isStatic, reply.Addresses)
+		}
+	}
+}
+
 // oneVM is a cluster whose pods are the launchers of one VM.
 type oneVM struct {
 	Cluster

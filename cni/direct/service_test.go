@@ -14,6 +14,7 @@ import (
 
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -265,5 +266,50 @@ func TestHostAddrs(t *testing.T) {
 	}
 	if lo := netip.MustParseAddr("127.0.0.1"); !slices.Contains(got, lo) {
 		t.Errorf("%v lacks %s", got, lo)
+	}
+}
+
+// The DEL, the sweep and the collector find a record by these fields (INV-2, INV-3).
+func TestAddRecordsItsOwner(t *testing.T) {
+	s, _, _ := service(t)
+	reply, err := s.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Pod: agentapi.Pod{Namespace: "shop", Name: "web", UID: "u1"}, Num4: 1})
+	must(t, err)
+	want := block.Owner{Network: "net", ContainerID: "c1", IfName: "eth0", Namespace: "shop", Pod: "web", PodUID: "u1", Node: "node-a"}
+	if got, err := s.IPAM.AssignmentAttributes(t.Context(), reply.Addresses[0].Addr); err != nil || got.Active != want {
+		t.Errorf("the owner is %+v, %v", got.Active, err)
+	}
+}
+
+// unreadablePod is a Cluster that cannot read the pod of an ADD.
+type unreadablePod struct {
+	attachThrough
+	err error
+}
+
+func (c unreadablePod) Inform(_ context.Context, r agentapi.AddRequest) (Informed, error) {
+	return Informed{AddRequest: r}, c.err
+}
+
+// An address that has not passed each check may be in use elsewhere (INV-1).
+func TestAddThatCannotBeCheckedKeepsNoAddress(t *testing.T) {
+	for name, change := range map[string]func(*Service){
+		"the pod cannot be read":           func(s *Service) { s.Cluster = unreadablePod{err: memstore.ErrUnreachable} },
+		"the pod is refused":               func(s *Service) { s.Cluster = unreadablePod{err: &agentapi.Error{Code: agentapi.CodeBadConfig}} },
+		"the host's addresses are unknown": func(s *Service) { s.HostAddrs = func() ([]netip.Addr, error) { return nil, errors.ErrUnsupported } },
+		"the second address is not permitted": func(s *Service) {
+			calls := 0
+			s.Permits = func(context.Context, ipam.Assignment) error {
+				if calls++; calls > 1 {
+					return errors.ErrUnsupported
+				}
+				return nil
+			}
+		},
+	} {
+		s, mem, _ := service(t)
+		change(s)
+		if _, err := s.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Num4: 2}); err == nil || len(held(t, mem)) > 0 {
+			t.Errorf("%s: %v, and held by %v", name, err, held(t, mem))
+		}
 	}
 }
