@@ -18,6 +18,7 @@ import (
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -325,6 +326,76 @@ func TestRequestsOfOneAttachmentTakeTurns(t *testing.T) {
 		leaveSecond()
 		if all.isInFlight(attachment("c1")) || len(all.listInFlight("net")) != 1 || len(all.listInFlight("other")) != 0 {
 			t.Errorf("in flight: %v, want only c2", all.keys)
+		}
+	})
+}
+
+// The older copy has the address again, so the repeated DEL has something to release (INV-3).
+func TestRepeatedDelReachesARestoredStore(t *testing.T) {
+	onWiredNode(t, func(n *wiredNode) {
+		n.start()
+		addr := n.runPod(newPod("u1"))
+		older := n.mem.Snapshot()
+		n.runPod(newPod("u2"))
+		n.del("u1", attachment("u1"))
+		settle()
+		n.mem.Restore(older)
+		settle()
+		if n.del("u1", attachment("u1")); n.record(addr).State == block.Allocated {
+			t.Errorf("the record is %+v", n.record(addr))
+		}
+	})
+}
+
+// Only this node can add the sandbox to a record that the collector has restored. The sweep needs it (INV-3).
+func TestRunningAgentCompletesTheCollectorsRecord(t *testing.T) {
+	onWiredNode(t, func(n *wiredNode) {
+		n.setReady("u1")
+		n.start()
+		n.runPod(newPod("u0"))
+		n.putPod(newPod("u1", "10.0.0.5"))
+		addr := n.book("10.0.0.5", block.Workload, "shop.pod-u1", with(sandboxOwner("u1"), func(o *block.Owner) { o.Network, o.ContainerID = "", "" }))
+		<-time.After(time.Hour)
+		if got := n.record(addr); got.Active.ContainerID != "u1" {
+			t.Errorf("the record is %+v", got)
+		}
+	})
+}
+
+// Another node has lost its block and its affinity. Its pods may have addresses there, or in blocks of this node (INV-1).
+func TestLossOfAnotherNodeIsHeeded(t *testing.T) {
+	onWiredNode(t, func(n *wiredNode) {
+		_, err := ipam.New(n.lossyNode.store, ipam.Options{}).AutoAssign(n.t.Context(), ipam.AutoAssignRequest{
+			Num4: 1, Handle: "h", Type: block.Workload, Host: pool.Node{Name: "node-b"},
+		})
+		n.must(err)
+		n.start()
+		wipe(n.lossyNode, n.lossyNode.store.Blocks)
+		wipe(n.lossyNode, n.lossyNode.store.Affinities)
+		settle()
+		if !n.agent.others.hasSeenLoss.Load() {
+			t.Error("the pods of other nodes would not be compared again")
+		}
+		if addr, err := n.addPod(newPod("u1")); err == nil {
+			t.Errorf("got %s of the lost block", addr)
+		}
+	})
+}
+
+// Without its affinity, no other node routes to the block, or knows that it is in use after a further loss.
+func TestOneOfTwoAffinitiesIsRepaired(t *testing.T) {
+	onWiredNode(t, func(n *wiredNode) {
+		n.createPool("q", "10.1.0.0/29", 29)
+		n.book("10.0.0.1", block.Workload, "net.u1", sandboxOwner("u1"))
+		n.book("10.1.0.1", block.Workload, "net.u2", sandboxOwner("u2"))
+		n.start()
+		affinities := n.lossyNode.store.Affinities
+		list, err := affinities.List(n.t.Context(), datastore.Query{})
+		n.must(err)
+		n.must(affinities.Delete(n.t.Context(), list[0]))
+		settle()
+		if got, err := affinities.Get(n.t.Context(), list[0].Key); err != nil || got.Value.State != datastore.Confirmed {
+			t.Errorf("got %+v, %v", got, err)
 		}
 	})
 }

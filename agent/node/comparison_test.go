@@ -218,14 +218,15 @@ func TestTunnelAddressIsRecordedOnlyIfItIsFree(t *testing.T) {
 		n := newLossyNode(t)
 		n.stop()
 		n.createPool("p", "10.0.0.0/29", 29)
-		free, taken := netip.MustParseAddr("10.0.0.1"), n.book("10.0.0.2", block.Workload, "net.u0", sandboxOwner("u0"))
+		retained := with(stickyOwner("u0"), func(o *block.Owner) { o.Node, o.ContainerID = "", "" })
+		free, taken := netip.MustParseAddr("10.0.0.1"), n.book("10.0.0.2", block.Sticky, "shop.db-0", retained)
 		link := block.Owner{Node: "node-a", NodeUID: "uid"}
 		n.tunnels = []use{{addr: free, owner: link, tunnel: block.VXLANTunnel}, {addr: taken, owner: link, tunnel: block.IPIPTunnel}}
 		n.start()
 		if got := n.record(free); got.Handle != ipam.TunnelHandle(block.VXLANTunnel, "node-a") || got.Active != link {
 			t.Errorf("the free address is recorded as %+v", got)
 		}
-		if got := n.record(taken); got.Active != sandboxOwner("u0") || len(n.agent.adopter.conflicting) > 0 {
+		if got := n.record(taken); got.Active != retained || len(n.agent.adopter.conflicting) > 0 {
 			t.Errorf("the other is recorded as %+v, with conflicts %v", got, n.agent.adopter.conflicting)
 		}
 	})

@@ -56,6 +56,9 @@ func TestDeviceReleaseFreesOnlyItsOwnAddress(t *testing.T) {
 			o.Node = "node-a"
 			r.Addrs = append(r.Addrs, n.book("10.0.0.5", block.DRA, dra.Handle("c1", "u1"), o))
 		}},
+		"the cache has an older record": {change: func(n *wiredNode, r *dranet.Release) {
+			n.giveTo(r.Addrs[0], with(n.record(r.Addrs[0]).Active, func(o *block.Owner) { o.IfName = "eth2" }))
+		}},
 		"a record of another type": {isKept: true, change: func(n *wiredNode, r *dranet.Release) {
 			_, err := ipam.New(n.lossyNode.store, ipam.Options{}).SetOwner(n.t.Context(), r.Addrs[0],
 				block.OwnerUpdate{Type: new(block.Workload)}, block.OwnerPrecondition{Seq: n.record(r.Addrs[0]).Seq})

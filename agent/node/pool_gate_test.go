@@ -41,6 +41,11 @@ func TestPoolOpensWhenItsAddressesAreRecorded(t *testing.T) {
 	used, unused := activePool("a", "10.0.0.0/24"), activePool("b", "10.1.0.0/24")
 	inactive := used
 	inactive.Status.Allocatable = false
+	wantInactiveShut := func() {
+		if g.isCompared(inactive) {
+			t.Error("an inactive pool is open")
+		}
+	}
 	search := g.listAwaited()
 	for _, step := range []struct {
 		name     string
@@ -55,11 +60,14 @@ func TestPoolOpensWhenItsAddressesAreRecorded(t *testing.T) {
 		{"it is recorded", func() { g.setRecorded(addr, nil) }, true, 1},
 		{"a later search finds it again", func() { g.setSurveyed(g.listAwaited(), []netip.Addr{addr}) }, false, 1},
 		{"its pod has ended", func() { g.setSurveyed(g.listAwaited(), nil) }, true, 1},
-		{"the pool is disabled and enabled", func() { g.seePool(inactive) }, false, 2},
+		{"the write of a former conflict fails", func() { g.setRecorded(addr, memstore.ErrUnreachable) }, false, 1},
+		{"the conflict is back", func() { g.setRecorded(addr, nil) }, true, 1},
+		{"the pool is disabled and enabled", wantInactiveShut, false, 2},
 		{"the same during a search", func() {
 			search = g.listAwaited()
 			g.seePool(inactive)
 			g.setSurveyed(search, nil)
+			wantInactiveShut()
 		}, false, 3},
 		{"a search finds nothing", func() { g.setSurveyed(g.listAwaited(), nil) }, true, 3},
 		{"the pool is created again", func() { used.UID = "c" }, false, 4},

@@ -41,8 +41,15 @@ func TestRepeatedAddInAnOutage(t *testing.T) {
 		"another sandbox in its block had a DEL": {served: true, during: func(s scene) {
 			_ = s.Del(s.t.Context(), del("other"))
 		}},
-		"new sandbox":       {during: func(s scene) { s.r.ContainerID = "c2" }},
-		"another pod UID":   {during: func(s scene) { s.r.Pod.UID, s.pod.UID = "u2", "u2" }},
+		"new sandbox":     {during: func(s scene) { s.r.ContainerID = "c2" }},
+		"another pod UID": {during: func(s scene) { s.r.Pod.UID, s.pod.UID = "u2", "u2" }},
+		"its addresses by name": {served: true, during: func(s scene) {
+			for _, a := range s.memory.Untouched() {
+				if a.Slot.Active.ContainerID == "c1" {
+					s.r.Addrs = append(s.r.Addrs, a.Addr)
+				}
+			}
+		}},
 		"another IPv6 pool": {during: func(s scene) { s.r.Pools6 = []string{"lan"} }},
 		"no IPv4 address":   {during: func(s scene) { s.r.Num4 = 0 }},
 		"another gateway":   {during: func(s scene) { s.r.Gateways = []netip.Addr{netip.MustParseAddr("10.9.9.9")} }},

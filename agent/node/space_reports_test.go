@@ -204,3 +204,48 @@ func TestSweepReadsTheStore(t *testing.T) {
 		}
 	})
 }
+
+// The pools appear after the pod. Each space that may have its address must record it, and as a guess (INV-1).
+func TestReportIsAGuessInEachNewSpace(t *testing.T) {
+	for _, hasTwins := range []bool{true, false} {
+		onWiredNode(t, func(n *wiredNode) {
+			wipe(n.lossyNode, n.lossyNode.store.Pools)
+			n.setReady("u1")
+			n.putPod(newPod("u1", twinAddress.String()))
+			n.start()
+			want := []string{"", "u1", ""}
+			spec := pool.Spec{CIDR: netip.PrefixFrom(twinAddress, 32), AddressSpace: "blue", AssignmentMode: pool.Manual}
+			_, err := n.lossyNode.store.Spaces.Pools.Create(n.t.Context(), "lanblue", pool.Pool{Name: "lanblue", Spec: spec.WithDefaults()})
+			n.must(err)
+			settle()
+			if hasTwins {
+				n.createPool("lan", spec.CIDR.String(), 32)
+				want[0] = "u1"
+				settle()
+			}
+			n.wantOwners("after the comparisons", want...)
+			for _, s := range n.spaces.list() {
+				for _, h := range s.listCachedHoldings() {
+					if h.Active.ContainerID != "" {
+						t.Errorf("space %q has the record %+v", s.AddressSpace, h.Slot)
+					}
+				}
+			}
+		})
+	}
+}
+
+// No cache has the attachment, so only the store can show that there is nothing to release (INV-10).
+func TestDelInSpacesReadsTheStore(t *testing.T) {
+	onWiredNode(t, func(n *wiredNode) {
+		spec := pool.Spec{CIDR: netip.MustParsePrefix("10.1.0.0/29"), AddressSpace: "blue", AssignmentMode: pool.Manual}
+		_, err := n.lossyNode.store.Spaces.Pools.Create(n.t.Context(), "blue", pool.Pool{Name: "blue", Spec: spec.WithDefaults()})
+		n.must(err)
+		n.book("10.0.0.1", block.Workload, "net.u0", with(sandboxOwner("u1"), func(o *block.Owner) { o.IfName = "net1" }))
+		n.start()
+		addr := n.book("10.0.0.2", block.Workload, "net.u1", sandboxOwner("u1"))
+		if n.del("u1", attachment("u1")); n.record(addr).State == block.Allocated {
+			t.Errorf("the record is %+v", n.record(addr))
+		}
+	})
+}

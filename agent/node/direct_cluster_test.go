@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/node/sweep"
+	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/direct/delqueue"
+	"github.com/allod/allod/cni/plugin"
+	"github.com/allod/allod/ipam/block"
+)
+
+// refusingCluster writes the kubeconfig of a server that refuses every call, and returns its path.
+func refusingCluster(t *testing.T) string {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusUnauthorized) }))
+	t.Cleanup(server.Close)
+	path := filepath.Join(t.TempDir(), "kubeconfig")
+	text := fmt.Appendf(nil, `{"current-context": "c", "contexts": [{"name": "c", "context": {"cluster": "c"}}], "clusters": [{"name": "c", "cluster": {"server": %q}}]}`, server.URL)
+	if err := os.WriteFile(path, text, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+func directModeOn(t *testing.T, node string) (agentapi.Backend, *delqueue.Queue) {
+	dir, log := t.TempDir(), slog.New(slog.DiscardHandler)
+	c := plugin.Conf{NodeName: node, StateDir: dir, LockFile: filepath.Join(dir, "host.lock")}
+	c.Datastore.Kubeconfig = refusingCluster(t)
+	queue := delqueue.New(direct.QueueDir(dir), node, log)
+	b, err := DirectMode{}.newClusterBackend(c, func(string) *delqueue.Queue { return queue }, log)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return b, queue
+}
+
+// The agent names these addresses because a restored store may call them free (INV-1).
+func TestDirectModeAvoidsTheAddressesOfAHandover(t *testing.T) {
+	b, _ := directModeOn(t, "node-a")
+	d := b.(*direct.Locked)
+	for _, s := range []*direct.Service{&d.Service, d.Router.Open("blue").Service} {
+		t.Setenv(agentapi.EnvInUse, "192.0.2.7")
+		if got, err := s.HostAddrs(); err != nil || !slices.Contains(got, netip.MustParseAddr("192.0.2.7")) {
+			t.Errorf("space %q avoids %v, %v", s.AddressSpace, got, err)
+		}
+		t.Setenv(agentapi.EnvInUse, "damaged")
+		if _, err := s.HostAddrs(); err == nil {
+			t.Errorf("space %q ignores a damaged list", s.AddressSpace)
+		}
+	}
+	if d.Permits == nil || d.Cluster.(Surroundings).PodLink == nil {
+		t.Error("the pod CIDRs of a migration, or the routes to earlier sandboxes, are not checked")
+	}
+}
+
+// An address under a wrong node name would be released while it is in use (INV-2). A DEL needs no name (INV-10).
+func TestDirectModeWithoutANodeNameServesOnlyDels(t *testing.T) {
+	b, queue := directModeOn(t, "")
+	if _, isRefusing := b.(direct.Refusing); !isRefusing {
+		t.Fatalf("got a %T", b)
+	}
+	err := b.Del(t.Context(), del("c1"))
+	if isQueued, _ := queue.Has(attachment("c1")); err != nil || !isQueued {
+		t.Errorf("%v, queued: %t", err, isQueued)
+	}
+}
+
+// The sweep and direct mode must share the agent's turns, lock and queue (INV-2, INV-3).
+func TestPartsOfTheAgentShareTheirState(t *testing.T) {
+	dir := t.TempDir()
+	a, err := NewAgent(config.Node{
+		Name: "node-a", PodUID: "own", Kubeconfig: refusingCluster(t), StateDir: dir, LockFile: filepath.Join(dir, "host.lock"),
+		CRISocket: filepath.Join(dir, "cri.sock"), DRANETSocket: filepath.Join(dir, "dranet.sock"), ConfDir: dir, BinDir: dir,
+	}, "test", "", slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = a.sweeper.Runtimes[0].Close() }()
+	if _, err := a.backend.turns.take(t.Context(), attachment("c1")); err != nil {
+		t.Fatal(err)
+	}
+	if s := a.sweeper; !s.InFlight(block.Attachment(attachment("c1"))) || s.InFlight(block.Attachment(attachment("c2"))) || s.OwnPod != "own" || s.Node != "node-a" {
+		t.Errorf("the sweeper is %+v", s)
+	}
+	if s, around := a.backend.space, a.backend.Cluster.(Surroundings); s.linkAddresses == nil || s.IsDelQueued == nil || around.VMs == nil || around.AllSpaces == nil {
+		t.Error("the default space would overlook tunnel links, queued DELs, VMs or other spaces")
+	}
+	for _, list := range []func(context.Context) (map[string]sweep.Sandbox, error){a.backend.adopter.sandboxes, a.devices.sandboxes, new(Agent).listSandboxes} {
+		if got, err := list(t.Context()); err == nil {
+			t.Errorf("without a runtime the sandboxes are %v", got)
+		}
+	}
+	if err := errors.Join(a.backend.queue.Put(del("c1"), nil), a.devices.queue.Put(del("device"), nil)); err != nil {
+		t.Fatal(err)
+	}
+	for id, want := range map[string]bool{"c1": true, "device": false} {
+		if got, _ := delqueue.New(direct.QueueDir(dir), "node-a", a.log).Has(attachment(id)); got != want {
+			t.Errorf("direct mode finds the release of %s: %t", id, got)
+		}
+	}
+	release, err := direct.HostLock{Path: a.settings.LockFile}.Exclusive(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	release()
+	a.spaces.mustSearch.Store(false)
+	leave, err := a.lockHost(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if leave(); !a.spaces.mustSearch.Load() {
+		t.Error("the agent has not noticed direct mode")
+	}
+}
