@@ -399,3 +399,14 @@ func TestOneOfTwoAffinitiesIsRepaired(t *testing.T) {
 		}
 	})
 }
+
+// A write of an earlier ADD may land after a DEL that found nothing, so the next DEL must look again (INV-3).
+func TestDelThatFoundNothingIsRepeated(t *testing.T) {
+	s, mem, _ := service(t)
+	b := newBackend(s, t.TempDir(), func() {})
+	errFirst := b.Del(t.Context(), del("c1"))
+	add(t, s, "c1")
+	if err := b.Del(t.Context(), del("c1")); errFirst != nil || err != nil || len(held(t, mem)) > 0 {
+		t.Errorf("%v, %v, and held by %v", errFirst, err, held(t, mem))
+	}
+}

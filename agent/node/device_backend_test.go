@@ -319,3 +319,24 @@ func TestDeviceGetsItsStaticAddressInItsSpace(t *testing.T) {
 		n.wantOwners("after the release", "", "", "")
 	})
 }
+
+// An address of another pool belongs to another segment. One release frees both families (INV-3).
+func TestDeviceGetsBothFamiliesFromItsProfile(t *testing.T) {
+	onWiredNode(t, func(n *wiredNode) {
+		n.createPool("six", "fd00::/125", 125)
+		n.createPool("z4", "10.1.0.0/29", 29)
+		n.createPool("z6", "fd01::/125", 125)
+		n.putPod(newPod("u1"))
+		n.start()
+		a := deviceOf("u1")
+		a.Profile, a.Owner.Network = "allod.io/z4,z6", "allod.io/z4,z6"
+		got, err := n.devices.Allocate(n.t.Context(), a)
+		if err != nil || len(got) != 2 || got[0].Masked().String() != "10.1.0.0/29" || got[1].Masked().String() != "fd01::/125" {
+			t.Fatalf("got %v, %v", got, err)
+		}
+		n.must(n.devices.Release(n.t.Context(), dranet.Release{ClaimUID: a.ClaimUID, Profile: a.Profile, Addrs: []netip.Addr{got[0].Addr(), got[1].Addr()}}))
+		if left := n.slots(); len(left) > 0 {
+			t.Errorf("left: %v", left)
+		}
+	})
+}

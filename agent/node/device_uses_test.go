@@ -92,6 +92,18 @@ func TestAddressOfAResourceClaimIsRecorded(t *testing.T) {
 	}
 }
 
+// Only the same pod's use of the same address makes a claim's report needless (INV-1).
+func TestClaimAddsItsAddressToOtherUses(t *testing.T) {
+	claimed := with(useOf(heldBy("u1", "", "10.0.0.1")), func(u *use) { u.deviceHandle = "dra.c1.u1" })
+	a := newAdopter(nil)
+	a.devices = func(context.Context, []kube.PodState) ([]use, error) { return []use{claimed}, nil }
+	for known, want := range map[use]int{claimed: 1, useOf(heldBy("u2", "", "10.0.0.1")): 2, useOf(heldBy("u1", "", "10.0.0.2")): 2} {
+		if got, err := a.addDeviceUses(t.Context(), []use{known}, nil, nil); err != nil || len(got) != want {
+			t.Errorf("beside %+v: got %v, %v", known, got, err)
+		}
+	}
+}
+
 // A ResourceClaim that cannot be read may report any address (INV-14).
 func TestNewPodGetsNoAddressOfAnUnrecordedDevice(t *testing.T) {
 	list := map[string]any{"items": []any{claimOf("u1", "allod.io/p", "10.0.0.2")}}

@@ -198,6 +198,9 @@ func TestSweepReadsTheStore(t *testing.T) {
 		if got, err := n.agent.listHoldings(n.t.Context()); err == nil {
 			t.Errorf("without the store: got %+v", got)
 		}
+		if got, err := n.agent.releaseHoldings(n.t.Context(), []ipam.Release{n.agent.listCachedHoldings()[0].Release()}); err == nil {
+			t.Errorf("a release without the store: got %+v", got)
+		}
 		n.onCall(nil)
 		if got, err := n.agent.releaseHoldings(n.t.Context(), []ipam.Release{stale}); err != nil || got.Outcomes[0] == block.Released {
 			t.Errorf("an outdated release: %v, %v", got, err)

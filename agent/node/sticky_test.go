@@ -148,7 +148,11 @@ func TestAddressOfARunningPodBecomesSticky(t *testing.T) {
 		prepare func(*wiredNode, *corev1.Pod)
 		want    block.Type
 	}{
-		"it asks for it":        {func(*wiredNode, *corev1.Pod) {}, block.Sticky},
+		"it asks for it": {func(*wiredNode, *corev1.Pod) {}, block.Sticky},
+		"its record has no interface": {func(n *wiredNode, _ *corev1.Pod) {
+			n.giveTo(addr, with(ordinary, func(o *block.Owner) { o.IfName = "" }))
+			n.start()
+		}, block.Sticky},
 		"it does not ask":       {func(_ *wiredNode, p *corev1.Pod) { clear(p.Annotations) }, block.Workload},
 		"a faulty annotation":   {func(_ *wiredNode, p *corev1.Pod) { p.Annotations[annotation.PinnedKey] = "?" }, block.Workload},
 		"it is being deleted":   {func(_ *wiredNode, p *corev1.Pod) { p.DeletionTimestamp = new(metav1.Now()) }, block.Workload},
@@ -238,4 +242,48 @@ func TestStickyRecordFollowsItsPodWithinItsHandle(t *testing.T) {
 			t.Errorf("the record was %+v, and is %+v", changed, got)
 		}
 	})
+}
+
+func launcherPod(uid string) *corev1.Pod {
+	p := newPod(uid)
+	p.Labels = map[string]string{"kubevirt.io": "virt-launcher"}
+	p.OwnerReferences = []metav1.OwnerReference{{APIVersion: "kubevirt.io/v1", Kind: "VirtualMachineInstance", Name: "vm", UID: "vmi", Controller: new(true)}}
+	return p
+}
+
+// A launcher gets no ordinary address in place of its VM's, and none that an earlier sandbox still has (INV-1).
+func TestAddOfALauncher(t *testing.T) {
+	for _, tt := range []struct {
+		keepsAddresses bool // then the ADD needs the VMI, which does not exist
+		routedTo       string
+		isServed       bool
+	}{{isServed: true}, {keepsAddresses: true}, {routedTo: "veth0"}} {
+		onWiredNode(t, func(n *wiredNode) {
+			config := datastore.Config{AutoAllocateBlocks: true, KubeVirtVMAddressPersistence: tt.keepsAddresses}
+			_, err := n.lossyNode.store.Config.Create(n.t.Context(), datastore.DefaultConfig, config)
+			n.must(err)
+			n.routedTo = tt.routedTo
+			n.start()
+			if _, err := n.addPod(launcherPod("u1")); (err == nil) != tt.isServed || (len(n.slots()) > 0) != tt.isServed {
+				t.Errorf("%+v: %v, and the records are %v", tt, err, n.slots())
+			}
+		})
+	}
+}
+
+// The claim takes the address of an ordinary pod, in place of its earlier one (INV-3). That of a launcher must stay
+// free to become its VM's.
+func TestAddressOfARunningPodJoinsItsClaim(t *testing.T) {
+	for p, want := range map[*corev1.Pod]block.HandleID{newPod("u1"): "claim/shop/db", launcherPod("u1"): "net.u1"} {
+		onWiredNode(t, func(n *wiredNode) {
+			retained := block.Owner{Network: "net", Namespace: "shop", Pod: "old", PodUID: "u0", IfName: "net1", Keeper: block.ClaimKind + "/db"}
+			earlier, addr := n.book("10.0.0.1", block.Sticky, "claim/shop/db", retained), n.book("10.0.0.2", block.Workload, "net.u1", sandboxOwner("u1"))
+			p.Annotations[multus.DefaultNetworkKey] = `[{"name": "net", "ipam-claim-reference": "db"}]`
+			n.putPod(p)
+			n.start()
+			if got := n.record(addr); got.Handle != want || n.record(earlier).Handle == want {
+				t.Errorf("the records are %+v and %+v, want only the first with handle %s", got, n.record(earlier), want)
+			}
+		})
+	}
 }

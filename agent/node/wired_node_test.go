@@ -149,9 +149,8 @@ func newPod(uid string, addrs ...string) *corev1.Pod {
 type wiredNode struct {
 	*lossyNode
 	*Agent
-	api    *apiServer
-	dir    string
-	faults *memstore.Faults
+	api *apiServer
+	dir string
 
 	// lossyNode.mu guards these fields.
 	readySandboxes map[string]sweep.Sandbox // nil: no runtime can tell
@@ -216,7 +215,7 @@ func (n *wiredNode) start() {
 	var parts sync.WaitGroup
 	parts.Go(func() { _ = a.spaces.run(ctx) })
 	parts.Go(func() { _ = a.facts.Run(ctx) })
-	n.Agent, n.agent, n.faults, n.stop = a, a.backend, faults, func() { cancel(); parts.Wait() }
+	n.Agent, n.agent, n.stop = a, a.backend, func() { cancel(); parts.Wait() }
 	settle()
 }
 
