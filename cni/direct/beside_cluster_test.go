@@ -52,6 +52,18 @@ func TestDelReachesTheStoreOfItsAttachment(t *testing.T) {
 	}
 }
 
+// The runtime repeats only a request that has failed (INV-3).
+func TestFailureOfTheEmbeddedStoreIsReported(t *testing.T) {
+	cluster, _, _ := service(t)
+	s := twoStores{Backend: cluster, embedded: embeddedWith(t, "", "net", 1)}
+	must(t, os.WriteFile(s.embedded.Lock.Path, []byte("foreign"), 0o600))
+	must(t, os.WriteFile(QueueDir(filepath.Dir(s.embedded.Lock.Path)), nil, 0o600))
+	errDel, errGC := s.Del(t.Context(), del("c")), s.GC(t.Context(), agentapi.GCRequest{Network: "net", Valid: []agentapi.Attachment{}})
+	if errDel == nil || errGC == nil {
+		t.Errorf("without a lock and a queue: DEL: %v; GC: %v", errDel, errGC)
+	}
+}
+
 // Other nodes would not know of a pod's address from the embedded store (INV-1).
 func TestOnlyPodsUseTheClustersStore(t *testing.T) {
 	cluster, mem, _ := service(t)

@@ -104,10 +104,34 @@ func TestRecoveredAddressEndsWithItsInterface(t *testing.T) {
 				t.Errorf("space %q: CHECK of %s: %v", space, addr, err)
 			}
 		}
+		g := b.db.(*GuardedDB)
+		writable := g.DB
+		g.DB = readOnlyDB{writable}
+		if b.assignRecovered(t.Context(), del("c1")) == nil {
+			t.Errorf("space %q: a DEL goes on without its recovered address", space)
+		}
+		g.DB = writable
 		must(t, s.Del(t.Context(), del("c1")))
 		if left := listEmbedded(t, b, space); len(left) != 3 || slices.ContainsFunc(left, func(h ipam.Holding) bool { return h.Addr == own }) {
 			t.Errorf("space %q: left after the DEL: %v", space, left)
 		}
+	}
+}
+
+type readOnlyDB struct{ kv.DB }
+
+func (readOnlyDB) Update(context.Context, func(kv.Tx) error) error { return errors.ErrUnsupported }
+
+// The DEL would go to the cluster's store if a later space hid the address (INV-3).
+func TestAddressInAnySpaceCounts(t *testing.T) {
+	n := newTwins(t)
+	n.book("blue", "net", "c1")
+	b := &embeddedBackend{Locked: Locked{Service: *n.Service}, netns: filepath.Join(t.TempDir(), "ended")}
+	if has, err := b.hasAddresses(t.Context(), attachment("c1")); !has || err != nil {
+		t.Errorf("got %t, %v", has, err)
+	}
+	if got, ok := b.findRecovered("eth0"); ok {
+		t.Errorf("a namespace that has ended stands for %v", got)
 	}
 }
 

@@ -88,6 +88,10 @@ func TestFindMismatchesAmongSpaces(t *testing.T) {
 		o := block.Owner{Network: "net", ContainerID: id, IfName: ifName}
 		return map[netip.Addr]block.Slot{addr: {State: block.Allocated, Type: block.Workload, Handle: ipam.SandboxHandle("net", id), Active: o}}
 	}
+	recovered := map[netip.Addr]block.Slot{addr: {
+		State: block.Allocated, Type: block.Workload, Handle: ipam.SandboxHandle(recoveredNetwork, "netns-2"),
+		Active: block.Owner{Network: recoveredNetwork, ContainerID: "netns-2", IfName: "eth0"},
+	}}
 	c1 := containers.Interface{Addr: addr, Name: "eth0", Namespace: 2, Containers: []string{"c1"}}
 	c2 := containers.Interface{Addr: addr, Name: "eth0", Namespace: 3, Containers: []string{"c2"}}
 	host := containers.Interface{Addr: addr, Name: "eth0", Namespace: 1, OnHost: true, Containers: []string{"c1"}}
@@ -104,6 +108,7 @@ func TestFindMismatchesAmongSpaces(t *testing.T) {
 		"red has another container":     {nil, records{pools: pools, allocated: recordOf("c2", "eth0")}, on{c1}, []string{"netns-2"}},
 		"red has one of two":            {nil, records{pools: pools, allocated: recordOf("c1", "eth0")}, on{c1, c2}, []string{"netns-3"}},
 		"the second may be in red":      {recordOf("c1", "eth0"), records{pools: pools}, on{c1, c2}, nil},
+		"either of two may be in red":   {recovered, records{pools: pools}, on{c1, c2}, []string{"shared-10.0.0.5"}},
 		"the second cannot be in red":   {recordOf("c1", "eth0"), records{}, on{c1, c2}, []string{"shared-10.0.0.5"}},
 		"the host is in no other space": {recordOf("c1", "eth0"), records{}, on{host, c1}, nil},
 	} {
@@ -199,6 +204,12 @@ func TestGuardKeepsItsDoubt(t *testing.T) {
 	}
 	g.DB = inner
 	expect("an unfinished comparison", rolledBack)
+
+	ctx, cancel = context.WithCancel(t.Context())
+	defer cancel()
+	if _, err := g.Recover(ctx, func(kv.Tx) error { cancel(); return nil }); err == nil {
+		t.Error("a change is kept without the comparison after it")
+	}
 }
 
 // cancellingDB cancels a context at the start of each write.

@@ -313,3 +313,27 @@ func TestAddThatCannotBeCheckedKeepsNoAddress(t *testing.T) {
 		}
 	}
 }
+
+// asksFor is a Cluster whose pod has an annotation with a static address.
+type asksFor struct {
+	attachThrough
+	addr netip.Addr
+}
+
+func (c asksFor) Inform(_ context.Context, r agentapi.AddRequest) (Informed, error) {
+	r.Addrs = []netip.Addr{c.addr}
+	return Informed{AddRequest: r}, nil
+}
+
+// A second pod that asks for the same address must be refused, and not get another one (INV-1).
+func TestAddServesWhatTheAnnotationsAskFor(t *testing.T) {
+	s, _, _ := service(t)
+	want := netip.MustParseAddr("10.0.0.6")
+	s.Cluster = asksFor{addr: want}
+	if got := add(t, s, "c1"); got.Addr != want {
+		t.Errorf("got %s, want %s", got.Addr, want)
+	}
+	if got, err := s.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c2"), Num4: 1}); !errors.Is(err, ipam.ErrAddressInUse) {
+		t.Errorf("the second pod: %v, %v", got, err)
+	}
+}

@@ -488,3 +488,46 @@ func TestInUse(t *testing.T) {
 		})
 	}
 }
+
+// A sticky address that loses its sandbox may move to another pod, so only a sandbox that is gone is taken off (INV-1).
+func TestOnlyALostSandboxLeavesItsStickyAddress(t *testing.T) {
+	sticky := func(id string) Holding {
+		return held(func(h *Holding) { h.Slot.Type, h.Slot.Active.ContainerID = block.Sticky, id })
+	}
+	var detached []string
+	s := Sweeper{Detach: func(_ context.Context, a block.Attachment) error {
+		if detached = append(detached, a.ContainerID); a.ContainerID == "fails" {
+			return memstore.ErrUnreachable
+		}
+		return nil
+	}}
+	results := []Result{Live, Young, Failed, gone, gone}
+	err := s.detachOutliving(t.Context(), []Holding{sticky("live"), sticky("young"), sticky("unknown"), sticky("fails"), sticky("gone")}, results)
+	// A result that stayed gone would have the address released.
+	if want := []Result{Live, Young, Failed, Failed, Retained}; err == nil || !slices.Equal(results, want) || !slices.Equal(detached, []string{"fails", "gone"}) {
+		t.Errorf("got %v and %v, want %v; detached: %v", err, results, want, detached)
+	}
+}
+
+// A part of the addresses may lack the young one that keeps its sandbox's others (INV-9, INV-14).
+func TestNothingIsDecidedOnAFailedRead(t *testing.T) {
+	bubble(t, func(w *testNode) {
+		w.run("alive")
+		w.add("crashed", "u")
+		w.sweeper.OwnPod = ""
+		w.sweeper.Holdings = func(ctx context.Context) ([]Holding, error) {
+			some, _ := w.holdings(ctx)
+			return some, memstore.ErrUnreachable
+		}
+		w.sweep(func() { after(minAge + 2*period) })
+		w.wantHeld("afterwards", "alive", "crashed")
+		if got, err := w.sweeper.InUse(w.Context()); err == nil {
+			w.Errorf("without the store: in use: %v", got)
+		}
+		w.sweeper.OwnPod = "own"
+		w.cri.hook(func() error { return status.Error(codes.Internal, "down") }, nil)
+		if got, err := w.sweeper.InUse(w.Context()); err == nil {
+			w.Errorf("without the runtime: in use: %v", got)
+		}
+	})
+}

@@ -96,3 +96,34 @@ func TestEachAttachmentHasItsOwnEntry(t *testing.T) {
 		}
 	}
 }
+
+// An ADD would go on before its queued DEL, which would then release the new address (INV-2).
+func TestUnreadableQueueIsNotEmpty(t *testing.T) {
+	for _, path := range []string{"del", "del/dead"} {
+		dir := t.TempDir()
+		path = filepath.Join(dir, path)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, nil, 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		q, _ := newQueue(filepath.Join(dir, "del"))
+		_, errHas := q.Has(request(1).Attachment)
+		errComplete := q.Complete(t.Context(), request(1).Attachment, func(context.Context, agentapi.DelRequest) error { return nil })
+		if errHas == nil || errComplete == nil {
+			t.Errorf("%s is a file: Has: %v; Complete: %v", path, errHas, errComplete)
+		}
+	}
+}
+
+// A copied disk brings the DELs of another node, whose sandboxes may still run there (INV-2).
+func TestDrainLeavesOutTheDelsOfAnotherNode(t *testing.T) {
+	dir := t.TempDir()
+	q, j := newQueue(dir)
+	for _, node := range []string{"node-b", "node-a"} {
+		put(t, New(dir, node, newLog(j)), 1)
+		isServed := false
+		completedAny := q.Drain(t.Context(), func(context.Context, agentapi.DelRequest) error { isServed = true; return nil })
+		if isServed != (node == "node-a") || (isServed && !completedAny) {
+			t.Errorf("a DEL of %s: served: %t, reported: %t", node, isServed, completedAny)
+		}
+	}
+}
