@@ -452,7 +452,7 @@ func TestNewerFormat(t *testing.T) {
 }
 
 // Check must be able to fail, or no test that calls it says anything.
-func TestCheckFindsEachFaultINV4INV15(t *testing.T) {
+func TestCheckFindsEachViolationINV4INV15(t *testing.T) {
 	good, _ := mustNew(t, "10.0.0.0/30").Allocate(Request{N: 1, Handle: "h", Now: t0})
 	set := func(s Slot) func(*Block) { return func(b *Block) { b.slots[0] = &s } }
 	for name, tc := range map[string]struct {
