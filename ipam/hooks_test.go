@@ -55,3 +55,28 @@ func takeAddress(w *world, node string) func(context.Context, memstore.Op) error
 	return once(func(op memstore.Op) bool { return op.Verb == memstore.Update && strings.EqualFold(op.Table, "blocks") },
 		func(context.Context, memstore.Op) { w.mustAttach(pod(node, "quick", "quick"), 1, 0) })
 }
+
+func isCall(verb memstore.Verb, table string) func(memstore.Op) bool {
+	return func(op memstore.Op) bool { return op.Verb == verb && op.Table == table }
+}
+
+// interrupt runs act before the client's first call of this kind. The test fails if there is no such call.
+func (w *world) interrupt(f *memstore.Faults, verb memstore.Verb, table string, act func()) {
+	reached := false
+	f.Hook(once(isCall(verb, table), func(context.Context, memstore.Op) {
+		reached = true
+		act()
+	}))
+	w.t.Cleanup(func() {
+		if !reached {
+			w.t.Errorf("the client made no call %s %s", verb, table)
+		}
+	})
+}
+
+// interrupted returns a new process, and runs act before its first call of this kind.
+func (w *world) interrupted(verb memstore.Verb, table string, act func()) *Client {
+	c, f := w.process("interrupted")
+	w.interrupt(f, verb, table, act)
+	return c
+}

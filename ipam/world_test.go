@@ -245,3 +245,73 @@ func (w *world) claims() {
 		}
 	}
 }
+
+func addrOf(s string) netip.Addr { return netip.MustParseAddr(s) }
+
+// smallWorld has the pool v4, which is the single block 10.0.0.0/30.
+func smallWorld(t *testing.T) *world {
+	t.Helper()
+	w := newWorld(t)
+	w.pool("v4", "10.0.0.0/30", size(30))
+	return w
+}
+
+// slot returns the record of addr, or the zero Slot if addr is free.
+func (w *world) slot(addr netip.Addr) block.Slot {
+	w.t.Helper()
+	for _, e := range w.blocks() {
+		if s, ok := e.Value.Slot(addr); ok {
+			return s
+		}
+	}
+	return block.Slot{}
+}
+
+// record stores an allocation with the type, the handle and the owners of s, in a block of node-a.
+func (w *world) record(addr netip.Addr, s block.Slot) {
+	w.t.Helper()
+	booking := Booking{Addr: addr, Type: s.Type, Handle: s.Handle, Owner: s.Active}
+	w.create(nil, w.c.Book(w.t.Context(), pool.Node{Name: "node-a"}, []Booking{booking})[0])
+	if !s.Alternate.IsZero() {
+		w.setOwner(addr, block.OwnerUpdate{Alternate: &s.Alternate})
+	}
+}
+
+func (w *world) setOwner(addr netip.Addr, u block.OwnerUpdate) {
+	w.t.Helper()
+	w.create(w.c.SetOwner(w.t.Context(), addr, u, block.OwnerPrecondition{Seq: w.slot(addr).Seq}))
+}
+
+// loseBlocks deletes all blocks, and leaves their affinities.
+func (w *world) loseBlocks() {
+	w.t.Helper()
+	for _, e := range w.blocks() {
+		w.create(nil, w.mem.Store().Blocks.Delete(w.t.Context(), e))
+	}
+}
+
+// recreateBlocks replaces each block by another object with the same content, as the restore of a backup does.
+func (w *world) recreateBlocks() {
+	w.t.Helper()
+	before := w.blocks()
+	w.loseBlocks()
+	for _, e := range before {
+		w.create(w.mem.Store().Blocks.Create(w.t.Context(), e.Key, e.Value))
+	}
+}
+
+// putAffinity stores an affinity of a node as it is given.
+func (w *world) putAffinity(node, cidr string, a datastore.Affinity) {
+	w.t.Helper()
+	key := datastore.AffinityKey{Owner: block.Host(node), CIDR: netip.MustParsePrefix(cidr)}
+	w.create(createOrUpdate(w.t.Context(), w.c.backoff, w.mem.Store().Affinities, key, nil, constantValue(a),
+		func(affinityEntry) (datastore.Affinity, bool, error) { return a, true, nil }))
+}
+
+// putBlock stores an empty block of the pool v4, without an affinity.
+func (w *world) putBlock(cidr string, home block.Affinity) {
+	w.t.Helper()
+	b, err := w.c.newBlock(netip.MustParsePrefix(cidr), home, 0)
+	w.create(nil, err)
+	w.create(w.mem.Store().Blocks.Create(w.t.Context(), b.CIDR, b.Relabel("v4", nil)))
+}

@@ -1,0 +1,266 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ipam
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"net/netip"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/ipam/pool"
+)
+
+func (w *world) guarded(g Guard) (*Client, *memstore.Faults) {
+	s, f := w.mem.Client("guarded")
+	return New(s, Options{Clock: w.clock, Guard: &g}), f
+}
+
+// comparing returns a Guard that does not wait for the comparison.
+func comparing(isCompared func(pool.Pool) bool) Guard {
+	return Guard{IsCompared: isCompared, AwaitCompared: func(context.Context, []pool.Pool) error { return nil }}
+}
+
+// newAddressRequests ask for any address, and for a certain one, of the block 10.0.0.0/30.
+func newAddressRequests() map[string]AttachRequest {
+	o := pod("node-a", "new", "new")
+	return map[string]AttachRequest{"automatic": request(o, 1, 0), "static": with(request(o, 0, 0), "10.0.0.2")}
+}
+
+// inUse returns the booking of a sandbox's address.
+func inUse(addr string, o block.Owner) Booking {
+	return Booking{Addr: addrOf(addr), Type: block.Workload, Handle: SandboxHandle(o.Network, o.ContainerID), Owner: o}
+}
+
+// recordOnNodeA records the address 10.0.0.2 of a running pod, which no Guard may prevent.
+func (w *world) recordOnNodeA(c *Client) {
+	w.t.Helper()
+	w.create(c.AssignIP(w.t.Context(), AssignIPRequest{AutoAssignRequest: auto("node-a", "running", 1, 0), Addr: addrOf("10.0.0.2"), InUse: true}))
+}
+
+// A running pod uses each withheld address, so a new pod must not get it (INV-1).
+func TestWithheldAddressesAreNotAssigned(t *testing.T) {
+	w, o := newWorld(t), pod("node-a", "u1", "c1")
+	w.pool("v4", "10.0.0.0/29", size(30))
+	c, _ := w.guarded(Guard{Withheld: func(ctx context.Context, cidr netip.Prefix, uid string) ([]netip.Addr, error) {
+		e, err := w.mem.Store().Blocks.Get(ctx, cidr)
+		if e.UID != uid {
+			t.Errorf("the Guard is asked about the block %q, and %s is %q", uid, cidr, e.UID)
+		}
+		return []netip.Addr{cidr.Addr(), block.AddrAt(cidr, 2)}, err
+	}})
+	if got := w.mustGet(c, request(o, 4, 0)); fmt.Sprint(got) != "[10.0.0.1 10.0.0.3 10.0.0.5 10.0.0.7]" {
+		t.Errorf("got %v, want the odd addresses", got)
+	}
+	for name, want := range map[string]error{"automatic": ErrExhausted, "static": errWithheld} {
+		if got, err := w.attach(c, newAddressRequests()[name]); !errors.Is(err, want) {
+			t.Errorf("%s: %v, %v; want %v", name, got, err, want)
+		}
+	}
+	w.verify()
+	w.recordOnNodeA(c)
+}
+
+// While it is unknown which addresses the running pods use, no new pod gets one (INV-1).
+func TestNoNewAddressWhileRunningPodsAreUnknown(t *testing.T) {
+	errUnknown := errors.New("the running pods are unknown")
+	for name, tt := range map[string]struct {
+		guard Guard
+		want  error
+	}{
+		"the withheld addresses cannot be read": {Guard{Withheld: func(context.Context, netip.Prefix, string) ([]netip.Addr, error) { return nil, errUnknown }}, errUnknown},
+		"the wait for the comparison fails": {Guard{
+			IsCompared: func(pool.Pool) bool { return true }, AwaitCompared: func(context.Context, []pool.Pool) error { return errUnknown },
+		}, errUnknown},
+		"the pool is not compared": {comparing(func(pool.Pool) bool { return false }), errNotCompared},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := smallWorld(t)
+			c, _ := w.guarded(tt.guard)
+			for kind, r := range newAddressRequests() {
+				if got, err := w.attach(c, r); !errors.Is(err, tt.want) {
+					t.Errorf("%s: %v, %v; want %v", kind, got, err, tt.want)
+				}
+			}
+			if tt.guard.IsCompared != nil && len(w.blocks()) > 0 {
+				t.Error("a block was created, in which the addresses of running pods would be free")
+			}
+			w.verify()
+			w.recordOnNodeA(c)
+		})
+	}
+}
+
+func TestOnlyComparedPoolsServe(t *testing.T) {
+	for _, compared := range []string{"v4", "other"} {
+		w := smallWorld(t)
+		w.pool("other", "10.1.0.0/30", size(30))
+		c, _ := w.guarded(comparing(func(p pool.Pool) bool { return p.Name == compared }))
+		if got, err := c.Attach(t.Context(), newAddressRequests()["automatic"]); err != nil || got.V4[0].Pool.Name != compared {
+			t.Errorf("got %v, %v; want an address of pool %s", addrs(got.All()), err, compared)
+		}
+	}
+}
+
+// The agent often notices the loss of records only when a write has failed. The next attempt must not take an
+// address that only looks free (INV-1).
+func TestComparisonIsCheckedAtEachAttempt(t *testing.T) {
+	for name, r := range newAddressRequests() {
+		t.Run(name, func(t *testing.T) {
+			w, isCompared := smallWorld(t), true
+			w.mustAttach(pod("node-a", "u0", "c0"), 1, 0)
+			c, f := w.guarded(comparing(func(pool.Pool) bool { return isCompared }))
+			f.Plan(1, memstore.Conflict)
+			w.interrupt(f, memstore.Update, "blocks", func() { isCompared = false })
+			if got, err := w.attach(c, r); !errors.Is(err, errNotCompared) {
+				t.Errorf("got %v, %v", got, err)
+			}
+			w.verify()
+		})
+	}
+}
+
+// A block that is created again has all its addresses free, although pods may still use them (INV-1).
+func TestLostBlockIsNotCreatedAgain(t *testing.T) {
+	const cidr = "10.0.0.0/30"
+	compared, used := comparing(func(pool.Pool) bool { return true }), Guard{WasUsed: func(p netip.Prefix) bool { return p.String() == cidr }}
+	for name, tt := range map[string]struct {
+		guard      Guard
+		node, cidr string // of an affinity
+		state      datastore.AffinityState
+		isLost     bool
+	}{
+		"another node had it":                 {Guard{}, "node-b", cidr, datastore.Confirmed, true},
+		"another node had it, pool compared":  {compared, "node-b", cidr, datastore.Confirmed, true},
+		"this node had it":                    {Guard{}, "node-a", cidr, datastore.Confirmed, true},
+		"this node had it, pool compared":     {compared, "node-a", cidr, datastore.Confirmed, false},
+		"another node only began to claim it": {Guard{}, "node-b", cidr, datastore.Pending, false},
+		"another block is lost":               {Guard{}, "node-b", "10.9.0.0/30", datastore.Confirmed, false},
+		"another block has a sign of use":     {Guard{WasUsed: func(netip.Prefix) bool { return false }}, "node-b", "10.9.0.0/30", datastore.Confirmed, false},
+		"there is another sign of use":        {used, "node-b", "10.9.0.0/30", datastore.Confirmed, true},
+	} {
+		for kind, r := range newAddressRequests() {
+			t.Run(name+", "+kind, func(t *testing.T) {
+				w := smallWorld(t)
+				w.putAffinity(tt.node, tt.cidr, datastore.Affinity{State: tt.state, Pool: "v4", BlockSeq: 1})
+				c, _ := w.guarded(tt.guard)
+				got, err := w.attach(c, r)
+				isRefused := errors.Is(err, ErrExhausted) || errors.Is(err, errBlockLost)
+				if isRefused != tt.isLost || (len(w.blocks()) == 0) != tt.isLost {
+					t.Errorf("got %v, %v, and %d blocks exist", got, err, len(w.blocks()))
+				}
+				if tt.isLost {
+					w.recordOnNodeA(c)
+					w.mustGet(c, newAddressRequests()["automatic"])
+				}
+			})
+		}
+	}
+}
+
+// The report of a pod can arrive after its DEL, and would leak the address (INV-3). The report of any other pod
+// must be recorded, or the address would be given out again (INV-1).
+func TestLateReportOfAReleasedAddress(t *testing.T) {
+	ended := pod("node-a", "u1", "c1")
+	for reporter, want := range map[block.Owner]block.State{
+		ended: block.Cooling, pod("node-a", "u2", "c2"): block.Allocated, pod("node-b", "u1", "c1"): block.Allocated,
+	} {
+		w := smallWorld(t)
+		addr := w.mustAttach(ended, 1, 0)[0]
+		w.mustDetach(ended)
+		report := []Booking{inUse(addr.String(), reporter)}
+		w.create(nil, w.c.RecordInUse(t.Context(), report)[0])
+		if got := w.slot(addr).State; got != want {
+			t.Errorf("after the report of %s on %s the address is %s, want %s", reporter.PodUID, reporter.Node, got, want)
+		}
+		w.create(nil, w.c.Book(t.Context(), pool.Node{Name: reporter.Node}, report)[0]) // a node's own knowledge is never late
+		if got := w.slot(addr); got.State != block.Allocated || got.Active != reporter {
+			t.Errorf("after the booking of %s on %s the record is %+v", reporter.PodUID, reporter.Node, got)
+		}
+	}
+}
+
+// A booking succeeds only if the record is its own in every respect (INV-1).
+func TestBookingDisplacesNobody(t *testing.T) {
+	for name, change := range map[string]func(*Booking){
+		"another handle": func(b *Booking) { b.Handle = "other" },
+		"another type":   func(b *Booking) { b.Type = block.Sticky },
+		"another owner":  func(b *Booking) { b.Owner.PodUID = "other" },
+	} {
+		w, o := smallWorld(t), pod("node-a", "u1", "c1")
+		booking := inUse(w.mustAttach(o, 1, 0)[0].String(), o)
+		change(&booking)
+		if err := w.c.RecordInUse(t.Context(), []Booking{booking})[0]; !errors.Is(err, ErrAddressInUse) {
+			t.Errorf("%s: %v, want ErrAddressInUse", name, err)
+		}
+		w.verify()
+		booking.Replaces = w.slot(booking.Addr).Seq
+		w.create(nil, w.c.RecordInUse(t.Context(), []Booking{booking})[0])
+		if s := w.slot(booking.Addr); s.Handle != booking.Handle || s.Type != booking.Type || s.Active != booking.Owner {
+			t.Errorf("%s: with the sequence of the record, the booking leaves %+v", name, s)
+		}
+	}
+}
+
+// A pool, or the new part of a widened pool, must not serve before the addresses of running pods are recorded in
+// it (INV-1).
+func TestPoolServesOnlyAfterItsAddressesInUseAreRecorded(t *testing.T) {
+	running := pod("node-b", "u1", "c1")
+	for kind, prepare := range map[string]func(*world){
+		"a new pool": func(w *world) { w.pool("v4", "10.0.0.0/29", size(30)) },
+		"a widened pool": func(w *world) {
+			w.pool("v4", "10.0.0.0/30", size(30))
+			w.reconcile()
+			w.create(nil, w.edit("v4", toCIDR("10.0.0.0/29")))
+		},
+	} {
+		for _, failure := range []string{"nothing", "the list of pods", "the record"} {
+			t.Run(kind+", "+failure+" fails", func(t *testing.T) {
+				w := newWorld(t)
+				w.admitLater()
+				prepare(w)
+				s, f := w.mem.Client("collector")
+				f.Hook(func(_ context.Context, op memstore.Op) error {
+					if failure == "the record" && isCall(memstore.Update, "blocks")(op) {
+						return datastore.Refused(errMayNot)
+					}
+					return nil
+				})
+				c := New(s, Options{Clock: w.clock, InUse: func(context.Context, []pool.Pool) (iter.Seq[Booking], error) {
+					if failure == "the list of pods" {
+						return nil, errMayNot
+					}
+					rival := inUse("10.0.0.5", pod("node-c", "u2", "c2")) // the address is safe with either owner
+					return slices.Values([]Booking{inUse("192.0.2.1", running), inUse("10.0.0.5", running), rival}), nil
+				}})
+				_, err := c.ReconcilePools(t.Context())
+				_, errStatic := w.attach(w.c, with(request(pod("node-a", "u3", "c3"), 0, 0), "10.0.0.6"))
+				if failure != "nothing" {
+					if !errors.Is(err, errMayNot) || errStatic == nil {
+						t.Errorf("admission: %v; an ADD: %v; want both to fail", err, errStatic)
+					}
+					return
+				}
+				w.create(nil, errors.Join(err, errStatic))
+				w.ledger[running.Attachment()] = []netip.Addr{addrOf("10.0.0.5")}
+				w.verify()
+			})
+		}
+	}
+}
+
+// A running pod must be recorded even with an address that a new pod would not get (INV-1).
+func TestAddressInUseIsRecordedDuringItsCooldown(t *testing.T) {
+	w := smallWorld(t)
+	w.config(func(c *datastore.Config) { c.IPCooldown = time.Minute })
+	w.left(newAddressRequests()["static"])
+	w.reserve(pool.ClusterReservation, "10.0.0.2/32")
+	w.recordOnNodeA(w.c)
+}
