@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -120,6 +121,80 @@ func TestBatchDoesNotDecideOnAnOlderCopy(t *testing.T) {
 		callers.Wait()
 		if s, _ := w.block("10.0.0.0/28").Slot(addr); s.State == block.Allocated {
 			t.Errorf("%s is still allocated after its DEL", addr)
+		}
+	})
+}
+
+// A batch begins with a copy of the block only if no caller can know a newer one. Otherwise a release could find
+// nothing to do, and its address would leak (INV-3).
+func TestStartingBlockOfABatch(t *testing.T) {
+	hint, cached := &blockEntry{UID: "a", Rev: "1"}, blockEntry{UID: "a", Rev: "3"}
+	for name, tt := range map[string]struct {
+		second   *blockEntry
+		isCached bool
+		want     datastore.Rev // "" if the block is read
+	}{
+		"the same copy":              {hint, false, "1"},
+		"the same copy, and a cache": {hint, true, "3"},
+		"another revision":           {&blockEntry{UID: "a", Rev: "2"}, false, ""},
+		"another object":             {&blockEntry{UID: "b", Rev: "1"}, false, ""},
+		"no copy, and a cache":       {nil, true, ""},
+	} {
+		c := groupCommitter{known: func(netip.Prefix) (blockEntry, bool) { return cached, tt.isCached }}
+		var got datastore.Rev
+		if e := c.startingBlock(netip.Prefix{}, []*queuedChange{{hint: hint}, {hint: tt.second}}); e != nil {
+			got = e.Rev
+		}
+		if got != tt.want {
+			t.Errorf("%s: the batch begins with revision %q, want %q", name, got, tt.want)
+		}
+	}
+}
+
+// Each change of a batch builds on those before it (INV-1). A change that has failed, that asks for no write, or whose
+// caller has gone leaves nothing in the block (INV-3).
+func TestBatchStoresOnlyItsSuccessfulChanges(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.pool("v4", "10.0.0.0/29", size(29))
+		w.putBlock("10.0.0.0/29", block.Affinity{})
+		gone, giveUp := context.WithCancel(t.Context())
+		queued := make(chan struct{})
+		var callers sync.WaitGroup
+		for _, tt := range []struct {
+			handle    block.HandleID
+			ctx       context.Context
+			write     bool
+			err, want error
+		}{
+			{"leader", t.Context(), true, nil, nil},
+			{"first", t.Context(), true, nil, nil},
+			{"failed", t.Context(), true, errMayNot, errMayNot},
+			{"gone", gone, true, nil, context.Canceled},
+			{"second", t.Context(), true, nil, nil},
+			{"no write", t.Context(), false, nil, nil},
+		} {
+			callers.Go(func() {
+				_, err := w.c.changeBlock(tt.ctx, netip.MustParsePrefix("10.0.0.0/29"), nil, func(e blockEntry) (block.Block, bool, error) {
+					<-queued
+					next, _ := e.Value.Allocate(block.Request{N: 1, Type: block.Workload, Handle: tt.handle, Now: epoch})
+					return next, tt.write, tt.err
+				})
+				if !errors.Is(err, tt.want) {
+					t.Errorf("%s: %v, want %v", tt.handle, err, tt.want)
+				}
+			})
+			synctest.Wait()
+		}
+		giveUp()
+		close(queued)
+		callers.Wait()
+		var got []block.HandleID
+		for _, s := range w.block("10.0.0.0/29").All() {
+			got = append(got, s.Handle)
+		}
+		if fmt.Sprint(got) != "[leader first second]" {
+			t.Errorf("the block has %v", got)
 		}
 	})
 }
