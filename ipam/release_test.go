@@ -166,6 +166,9 @@ func TestUnreadableIsAlive(t *testing.T) {
 	if released, err := w.c.ReleaseByHandle(t.Context(), SandboxHandle("net", "c1"), ""); err != nil || len(released) != 0 {
 		t.Errorf("released %v, %v of a line that cannot be read", released, err)
 	}
+	if found, err := w.c.IPsByHandle(t.Context(), "", ""); err != nil || len(found) != 0 {
+		t.Errorf("the empty handle has %v, %v", found, err)
+	}
 	got, err := w.c.ReleaseIPs(t.Context(), []Release{{Release: block.Release{Addr: first}}})
 	if err != nil || got.Outcomes[0] != block.UnknownOwner {
 		t.Errorf("got %+v, %v; want UnknownOwner", got, err)

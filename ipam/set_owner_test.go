@@ -35,11 +35,17 @@ func TestSetOwner(t *testing.T) {
 		{"the alternate owner differs", "10.0.0.1", update{Active: &target}, before{Active: &source, Alternate: &none}, ErrStale},
 		{"the handle differs", "10.0.0.0", update{Active: &target}, before{Active: &source, Alternate: &none, Handle: "x"}, ErrStale},
 		{"the sequence differs", "10.0.0.0", update{Active: &target}, before{Seq: 7}, ErrStale},
+		{"only the type", "10.0.0.0", update{Type: new(block.VM)}, before{Active: &source, Alternate: &none}, nil},
+		{"the same owner under another handle", "10.0.0.0", update{Active: &source}, before{Seq: 7, Handle: "x"}, ErrStale},
+		{"the same owner beside another alternate", "10.0.0.1", update{Active: &source}, before{Active: &source, Alternate: &none}, ErrStale},
+		{"the last owner of a released address", "10.0.0.2", update{Active: &other}, before{Active: &other, Alternate: &none}, ErrStale},
 		{"free address", "10.0.0.3", update{Active: &target}, before{Seq: 7}, ErrStale},
 		{"block that does not exist", "10.0.0.5", update{Active: &target}, before{Seq: 7}, ErrStale},
 		{"no pool", "192.0.2.1", update{Active: &target}, before{Seq: 7}, ErrNotInPool},
 		{"nothing to change", "10.0.0.0", update{}, before{Seq: 7}, ErrInvalid},
 		{"no handle left", "10.0.0.0", update{Handle: &empty}, before{Seq: 7}, ErrInvalid},
+		{"no type left", "10.0.0.0", update{Type: new(block.Type(""))}, before{Seq: 7}, ErrInvalid},
+		{"only the alternate owner is known", "10.0.0.0", update{Active: &target}, before{Alternate: &none}, ErrInvalid},
 		{"only one owner is known", "10.0.0.0", update{Active: &target}, before{Active: &source}, ErrInvalid},
 	}
 	for _, tt := range tests {
@@ -50,6 +56,7 @@ func TestSetOwner(t *testing.T) {
 				t.Fatal(err)
 			}
 			w.create(w.c.SetOwner(t.Context(), netip.MustParseAddr("10.0.0.1"), update{Alternate: &target}, before{Active: &source, Alternate: &none}))
+			w.left(with(request(other, 0, 0), "10.0.0.2"))
 			addr := netip.MustParseAddr(tt.addr)
 			was, _ := w.block("10.0.0.0/30").Slot(addr)
 			got, err := w.c.SetOwner(t.Context(), addr, tt.u, tt.p)
