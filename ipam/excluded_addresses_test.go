@@ -164,3 +164,22 @@ func TestGivenAndExcluded(t *testing.T) {
 		w.verify()
 	}
 }
+
+// The ends of a segment are no addresses for a host. With the block's mask each block is a segment, and a widened
+// pool still has pods in the segment that it was before.
+func TestEndsOfOtherSegmentsAreNotGivenOnRequest(t *testing.T) {
+	w := newWorld(t)
+	w.pool("v4", "10.0.0.0/29", firstIsGateway)
+	w.pool("wide", "10.1.0.0/29", size(30))
+	w.mustGet(w.c, with(request(pod("node-a", "u0", "c0"), 0, 0), "10.1.0.1"))
+	w.create(nil, w.edit("wide", toCIDR("10.1.0.0/28")))
+	for addr, hasBlockMask := range map[string]bool{"10.0.0.3": true, "10.1.0.7": false} {
+		r := with(request(pod("node-a", addr, addr), 0, 0), addr)
+		r.Segment, r.BlockMask = true, hasBlockMask
+		if _, err := w.attach(w.c, r); !errors.Is(err, ErrReserved) {
+			t.Errorf("%s: %v, want ErrReserved", addr, err)
+		}
+		r.Segment, r.BlockMask = false, false
+		w.mustGet(w.c, r)
+	}
+}

@@ -8,9 +8,11 @@ import (
 	"net/netip"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -292,4 +294,133 @@ func TestBlockOfAPoolThatIsGone(t *testing.T) {
 			t.Errorf("wrote %v, %v: labels %+v", got, err, b.Labels())
 		}
 	})
+}
+
+// reconcileRefusing runs admission on a store that refuses the writes of one object.
+func (w *world) reconcileRefusing(table string, o Options, isRefused func(key string) bool) error {
+	s, f := w.mem.Client("collector")
+	f.Hook(func(_ context.Context, op memstore.Op) error {
+		if op.Write > 0 && op.Table == table && isRefused(op.Key) {
+			return datastore.Refused(errMayNot)
+		}
+		return nil
+	})
+	o.Clock = w.clock
+	return errorOf(New(s, o).ReconcilePools(w.t.Context()))
+}
+
+// Another collector may be about to activate the overlapping pool. Only a write of that pool rules this out, so it
+// is needed even if the pool's status stays the same (INV-1).
+func TestPoolIsActivatedOnlyAfterItsRivalIsWritten(t *testing.T) {
+	w := newWorld(t)
+	w.admitLater()
+	w.pool("first", "10.0.0.0/29", size(30))
+	w.pool("rival", "10.0.0.0/29", size(31))
+	for _, refused := range []string{"rival", "first", "rival"} { // the second round stores the rival's status
+		err := w.reconcileRefusing("pools", Options{}, func(key string) bool { return key == refused })
+		if s, _ := w.statusOf("first"); !errors.Is(err, errMayNot) || s.Allocatable {
+			t.Fatalf("the write of %s fails: %v, and the pool is %+v", refused, err, s)
+		}
+	}
+	w.reconcile()
+	w.wantStatus(map[string]string{"first": pool.ReasonOK, "rival": pool.ReasonCIDROverlap})
+}
+
+// An older agent ignores ranges, and would give out the addresses of other machines. So a pool with ranges waits for
+// the reservation of the rest, and for all agents to know ranges (INV-1).
+func TestPoolWithRangesWaitsForItsGuards(t *testing.T) {
+	lacking := func(err error, nodes ...string) Options {
+		return Options{NodesLacking: func(context.Context, pool.Feature) ([]string, error) { return nodes, err }}
+	}
+	for name, tt := range map[string]struct {
+		options             Options
+		isRefused, isActive bool
+	}{
+		"nothing is in the way":      {lacking(nil), false, true},
+		"an agent is older":          {lacking(nil, "node-b"), false, false},
+		"the versions are unknown":   {lacking(errMayNot), false, false},
+		"the reservation is refused": {lacking(nil), true, false},
+	} {
+		w := newWorld(t)
+		w.admitLater()
+		w.pool("lan", "10.0.0.0/28", withRanges(30, rangeOf("pods", "10.0.0.4/30")))
+		err := w.reconcileRefusing("reservations", tt.options, func(string) bool { return tt.isRefused })
+		if s, _ := w.statusOf("lan"); s.Allocatable != tt.isActive {
+			t.Errorf("%s: %v, and the pool is %+v", name, err, s)
+		}
+	}
+}
+
+// A decision holds only for the pool as it was read. Even a write that changes nothing must fail after another
+// collector's, or two overlapping pools could both become active (INV-1).
+func TestStatusIsStoredOnlyForThePoolThatWasJudged(t *testing.T) {
+	rewrite := func(w *world) {
+		e, err := w.mem.Store().Pools.Get(t.Context(), "v4")
+		w.create(nil, err)
+		e.Value.Status.Finalizer = !e.Value.Status.Finalizer
+		e, err = w.mem.Store().PoolStatus(t.Context(), e)
+		w.create(nil, err)
+		e.Value.Status.Finalizer = !e.Value.Status.Finalizer
+		w.create(w.mem.Store().PoolStatus(t.Context(), e))
+	}
+	for name, tt := range map[string]struct {
+		isDecided bool // the write would change nothing
+		rival     func(*world)
+		want      error
+	}{
+		"nothing happens":             {false, func(*world) {}, nil},
+		"a rival decides the same":    {false, (*world).reconcile, nil},
+		"a rival writes the pool":     {false, rewrite, ErrStale},
+		"a rival confirms the status": {true, rewrite, ErrStale},
+		"it is activated and deleted": {false, func(w *world) { w.reconcile(); w.deletePool("v4") }, ErrStale},
+		"it is activated and edited": {false, func(w *world) {
+			w.reconcile()
+			w.editPool("v4", func(s *pool.Spec) { s.BlockSize = 31 })
+		}, ErrStale},
+		"it is replaced": {false, func(w *world) {
+			w.deletePool("v4")
+			w.pool("v4", "10.0.0.0/29", size(30))
+			w.reconcile()
+		}, ErrStale},
+	} {
+		w := newWorld(t)
+		w.admitLater()
+		w.pool("v4", "10.0.0.0/29", size(30))
+		if tt.isDecided {
+			w.reconcile()
+		}
+		r, err := w.c.readAdmission(t.Context())
+		w.create(nil, err)
+		tt.rival(w)
+		if err := w.c.storeStatus(t.Context(), r.entries[0], r.decide()[0]); !errors.Is(err, tt.want) {
+			t.Errorf("%s: %v, want %v", name, err, tt.want)
+		}
+	}
+}
+
+// A narrower CIDR takes a block from its node only if it lies outside, and no block outside is in use (INV-2).
+func TestNarrowingReleasesOnlyUnusedBlocksOutside(t *testing.T) {
+	for when, wantHomes := range map[string]int{"never": 1, "before": 3, "meanwhile": 2} {
+		w := newWorld(t)
+		w.admitLater()
+		w.pool("v4", "10.0.0.0/28", size(30))
+		w.reconcile()
+		w.left(with(request(pod("node-a", "u0", "c0"), 0, 0), "10.0.0.1", "10.0.0.9", "10.0.0.13"))
+		start := func() { w.mustGet(w.c, with(request(pod("node-a", "u1", "c1"), 0, 0), "10.0.0.10")) }
+		w.create(nil, w.edit("v4", toCIDR("10.0.0.0/29")))
+		w.pass(time.Hour)
+		c := w.c
+		switch when {
+		case "before":
+			start()
+		case "meanwhile":
+			c = w.interrupted(memstore.Get, "affinities", start)
+		}
+		w.create(c.ReconcilePools(t.Context()))
+		if homes := len(slices.DeleteFunc(w.blocks(), func(e blockEntry) bool { return e.Value.Affinity.IsZero() })); homes != wantHomes {
+			t.Errorf("a pod starts outside %s: %d blocks have a home, want %d", when, homes, wantHomes)
+		}
+		w.verify()
+		w.claims()
+	}
 }
