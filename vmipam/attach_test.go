@@ -12,6 +12,7 @@ import (
 
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
@@ -154,6 +155,8 @@ func TestAddressesOfTheNextPod(t *testing.T) {
 			s.restart(s.otherPool(), func(r *ipam.AttachRequest) { r.Pools4 = []string{"v4", "other"} })
 		}, "old old", 2},
 		{"target of an orphan (case K41)", func(s *secondADD) { s.vm.changeOwner(""); s.target() }, "old old", 2},
+		{"target without IPv6", func(s *secondADD) { s.target(func(r *ipam.AttachRequest) { r.Num6 = 0 }) }, "old", 2},
+		{"VM of its name in another namespace", func(s *secondADD) { s.do(s.stop(s.vm)); s.pod = s.start(s.create("x", "b-c"), nodeB) }, "new new", 4},
 		{"target without persistence", func(s *secondADD) { s.togglePersistence(); s.target() }, "new new", 4},
 		{"target after a target on a deleted node", func(s *secondADD) { s.targetByForce(gc.Absent) }, "old old", 2},
 		{"target after a sandbox without persistence", func(s *secondADD) { s.target(); s.leaveOrdinarySandbox() }, "old old", 2},
@@ -223,6 +226,21 @@ func TestRefusedADD(t *testing.T) {
 			s.do(s.stop(s.vm))
 			s.pod, s.options = s.start(s.create("a-b", "c"), nodeB), []option{asksFor(s.had...)}
 		}, ipam.ErrAddressInUse, "VM a-b/c"},
+		{"the address of a VM in another namespace", func(s *secondADD) {
+			s.do(s.stop(s.vm))
+			s.pod, s.options = s.start(s.create("x", "b-c"), nodeB), []option{asksFor(s.had...)}
+		}, ipam.ErrAddressInUse, "VM x/b-c"},
+		{"the address of an ordinary pod", func(s *secondADD) {
+			other := s.newPod(nodeA)
+			s.do(s.add(other))
+			s.restart(asksFor(other.uses[podNet]...))
+		}, ipam.ErrAddressInUse, "VM a/b-c"},
+		{"the old pod runs on the same node", func(s *secondADD) {
+			s.vm = s.create("a", "d")
+			s.do(s.add(s.start(s.vm, nodeC)))
+			s.vm.deleteInstance()
+			s.pod = s.start(s.vm, nodeC)
+		}, vmipam.ErrOwnerRuns, "has not ended"},
 		{"the pod of a deleted VM with its name", func(s *secondADD) { s.vm.uid = "other"; s.restartByForce(gc.Silent) }, vmipam.ErrOwnerRuns, "out-of-service"},
 		{"not accepted", func(s *secondADD) {
 			s.restart(s.otherPool(), func(r *ipam.AttachRequest) { r.Accept = func(ipam.Assigned) error { return errCaller } })
@@ -240,7 +258,7 @@ func TestRefusedADD(t *testing.T) {
 			if err == nil || tt.err != nil && !errors.Is(err, tt.err) || !strings.Contains(err.Error(), tt.says) {
 				s.t.Errorf("%v; want %v with %q", err, tt.err, tt.says)
 			}
-			if held, err := s.plain.lib.HostHoldings(s.t.Context(), nodeB); err != nil || len(held) > 0 {
+			if held, err := s.plain.lib.HostHoldings(s.t.Context(), nodeB); err != nil || len(held) > 0 || s.read().names(s.pod) {
 				s.t.Errorf("breaks INV-3: the refused pod has %v (%v)", held, err)
 			}
 		})
@@ -292,4 +310,89 @@ func TestInterfacesOnOneNetwork(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The pod may be running when its ADD is repeated, so a failure must leave it its addresses (INV-2).
+func TestFailedRepetitionKeepsTheAddresses(t *testing.T) {
+	inWorld(t, func(w *world) {
+		refuse := func(r *ipam.AttachRequest) { r.Accept = func(ipam.Assigned) error { return errRefused } }
+		guest := w.runningVM().guest
+		if _, err := w.attach(w.plain, guest, podNet, refuse); !errors.Is(err, errRefused) {
+			t.Errorf("got %v", err)
+		}
+		w.checkActive(guest)
+	})
+}
+
+// The time of an ADD runs out after its writes. No DEL may follow, so the ADD must still undo them (INV-3).
+func TestADDIsUndoneAfterItsContextEnded(t *testing.T) {
+	for _, claim := range []string{"", "camera"} {
+		inWorld(t, func(w *world) {
+			w.num6 = 0
+			w.do(w.add(w.newPod(nodeA))) // the address of another pod does not make the ADD a repetition
+			p := w.start(w.create("a", "b-c"), nodeA)
+			ctx, cancel := context.WithCancel(w.t.Context())
+			defer cancel()
+			r := firstRequest(p)
+			r.Abandoned = func() error {
+				for _, s := range w.read().slots {
+					if s.Type == block.VM {
+						cancel()
+					}
+				}
+				if claim != "" {
+					return nil // the search for a rival fails instead
+				}
+				return ctx.Err()
+			}
+			withClaim(claim)(&r)
+			_, err := w.plain.Attach(ctx, w, p.Launcher, r)
+			if s := w.read(); !errors.Is(err, context.Canceled) || s.names(p) || (claim != "" && len(s.slots) > 1) {
+				t.Errorf("claim %q: %v, and the store has\n%s", claim, err, s)
+			}
+		})
+	}
+}
+
+// A running launcher keeps the addresses of its VM when persistence is disabled, also in a new sandbox (INV-2).
+func TestLauncherKeepsItsAddressesWithoutPersistence(t *testing.T) {
+	inWorld(t, func(w *world) {
+		guest := w.runningVM().guest
+		had := guest.uses[podNet]
+		w.togglePersistence()
+		w.newSandbox(guest)
+		if got, err := w.attach(w.plain, guest, podNet); err != nil || !slices.Equal(got, had) {
+			t.Errorf("got %v, %v; want %v", got, err, had)
+		}
+	})
+}
+
+// A stopped VM has addresses on two networks. The ADD of one network neither gets nor releases those of the other (INV-2).
+func TestADDLeavesOtherNetworksAlone(t *testing.T) {
+	for _, ifName := range []string{"eth0", "net1"} {
+		inWorld(t, func(w *world) {
+			v := w.create("a", "b-c")
+			v.interfaces = map[string]string{"blue": "eth0"}
+			had := w.run(v).guest.uses["blue"]
+			w.do(w.stop(v))
+			v.interfaces = map[string]string{podNet: ifName}
+			got, err := w.attach(w.plain, w.start(v, nodeA), podNet)
+			if err != nil || slices.Contains(had, got[0]) {
+				t.Errorf("%s gets %v, %v; the other network has %v", ifName, got, err, had)
+			}
+		})
+	}
+}
+
+// A launcher has an ordinary address, and its repeated ADD asks for a second family too. The address in use must
+// not be released as a surplus of the request for the second one (INV-2).
+func TestOrdinaryAddressStaysWhenAFamilyIsAdded(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.num6 = 0
+		guest := w.olderVM().guest
+		w.num6 = 1
+		if got, err := w.attach(w.plain, guest, podNet); err != nil || len(got) != 2 || got[0] != guest.uses[podNet][0] {
+			t.Errorf("got %v, %v after %v", got, err, guest.uses[podNet])
+		}
+	})
 }

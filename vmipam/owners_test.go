@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net/netip"
 	"testing"
+	"time"
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
@@ -35,6 +36,17 @@ func TestDue(t *testing.T) {
 		{"only the annotation", target, func(i *instance) { *i = instance{} }, true, true},
 		{"a source with its old annotation", source, func(*instance) {}, true, false},
 		{"a source after a failure", source, func(i *instance) { i.Migration.Failed = true }, false, true},
+		{"a source after a failed post-copy", source, func(i *instance) { i.Migration.Failed, i.Migration.PostCopy = true, true }, false, false},
+		{"a source of a finished instance", source, func(i *instance) { i.Migration.Failed, i.Finished = true, true }, false, false},
+		{"a source on another node", source, func(i *instance) { i.Migration.Failed, i.Node = true, nodeC }, false, false},
+		{"a source whose target is lost", source, func(i *instance) { i.Migration.Failed, i.Migration.TargetLost = true, time.Unix(1, 0) }, false, false},
+		{"on the target's node before the switch", target, func(i *instance) { i.Migration.Ready, i.Node = false, nodeB }, false, false},
+		{"the next source after its switch", target, func(i *instance) {
+			i.Node, i.Migration = nodeB, vmipam.Migration{UID: "next", SourcePod: "target", Ready: true}
+		}, false, false},
+		{"the annotation after an earlier failure", target, func(i *instance) { i.Migration.UID, i.Migration.Failed = "old", true }, true, true},
+		{"the annotation before the instance", target, func(i *instance) { i.Migration.Ready = false }, true, true},
+		{"a source before the switch", source, func(i *instance) { i.Migration.Ready = false }, false, false},
 		{"an earlier source after a failure", source, func(i *instance) { i.Migration.Failed, i.Migration.SourcePod = true, "other" }, false, false},
 	} {
 		vmi := instance{UID: "vmi", Node: nodeA, Migration: vmipam.Migration{UID: "m", SourcePod: "source", TargetPod: "target", TargetNode: nodeB, Ready: true}}
@@ -98,6 +110,93 @@ func TestDELOfADeletedVM(t *testing.T) {
 			if s := w.read(); !s.belongsTo(addr, v) || s.slots[addr].Active.HasPod() {
 				w.t.Errorf("want %s with the VM and without a pod, have\n%s", addr, s)
 			}
+		}
+	})
+}
+
+// The source of a migration whose target is lost has the guest only if it outlives the time that it needs to exit.
+func TestSourceResumesAfterAMinute(t *testing.T) {
+	lost, source := time.Unix(1000, 0), block.Owner{Pod: "source", Node: nodeA, VMIUID: "vmi"}
+	vmi := vmipam.Instance{UID: "vmi", Node: nodeA, Migration: vmipam.Migration{UID: "m", SourcePod: "source", Failed: true, TargetLost: lost}}
+	for after, want := range map[time.Duration]bool{time.Minute - time.Second: false, time.Minute: true} {
+		if got := vmi.RunsAt(source, lost.Add(after)); got != want {
+			t.Errorf("after %v the source has the guest: %t", after, got)
+		}
+	}
+}
+
+// Only a pod that has certainly ended gives way, so neither does one whose fate is unknown (INV-1, INV-2).
+func TestOnlyAnEndedPodIsNoObstacle(t *testing.T) {
+	for _, fate := range []vmipam.Fate{0, vmipam.Silent, vmipam.Ended, vmipam.Ending, 99} {
+		if obstacle := fate.Obstacle(block.Owner{}); (obstacle == "") != (fate == vmipam.Ended) {
+			t.Errorf("fate %d: the obstacle is %q", fate, obstacle)
+		}
+	}
+}
+
+// ClearOwner must not take the pod off an ordinary address, whose DEL would then release nothing (INV-3).
+func TestClearOwnerLeavesAnOrdinaryAddress(t *testing.T) {
+	inWorld(t, func(w *world) {
+		p := w.newPod(nodeA)
+		w.do(w.add(p))
+		w.must(w.plain.ClearOwner(w.t.Context(), p.uses[podNet][0], p.owner(podNet)))
+		w.checkActive(p)
+	})
+}
+
+// A new sandbox takes the place of the old one between the read and the write of ClearOwner, and stays (INV-8).
+func TestClearOwnerLeavesANewerSandbox(t *testing.T) {
+	for _, isTarget := range []bool{false, true} {
+		for k, reached := 1, true; reached; k++ {
+			inWorld(t, func(w *world) {
+				w.num6 = 0
+				v := w.runningVM()
+				p := v.guest
+				if isTarget {
+					p = w.migrate(v, nodeB)
+					w.do(w.add(p))
+				}
+				addr, old := p.uses[podNet][0], p.owner(podNet)
+				w.newSandbox(p)
+				reached = w.interleave(func(by process) error { return by.ClearOwner(w.t.Context(), addr, old) }, k, w.add(p))
+			})
+		}
+	}
+}
+
+// Adopt and Rebind work from a record that was read earlier, and leave it alone if it has changed since (INV-8).
+func TestAdoptLeavesAChangedRecord(t *testing.T) {
+	for name, change := range map[string]func(*block.Slot){
+		"handle": func(s *block.Slot) { s.Handle = "earlier" },
+		"owner":  func(s *block.Slot) { s.Active.PodUID = "earlier" },
+	} {
+		inWorld(t, func(w *world) {
+			guest, ctx := w.olderVM().guest, w.t.Context()
+			held, err := w.plain.lib.HostHoldings(ctx, nodeA)
+			w.must(err)
+			before := w.read().String()
+			change(&held[0].Slot)
+			w.must(w.plain.Adopt(ctx, w, guest.Launcher, held[0]))
+			w.must(w.plain.Rebind(ctx, held[0], "other"))
+			w.togglePersistence()
+			w.must(w.plain.Adopt(ctx, w, guest.Launcher, held[1]))
+			if after := w.read().String(); after != before {
+				t.Errorf("another %s: the store went from\n%s\nto\n%s", name, before, after)
+			}
+		})
+	}
+}
+
+// The collector judges an address by the UID of its VM, so both owners must get the new one (INV-2).
+func TestRebindDuringAMigration(t *testing.T) {
+	inWorld(t, func(w *world) {
+		v := w.switchedVM()
+		found, err := w.plain.lib.Locate(w.t.Context(), v.guest.uses[podNet]...)
+		w.must(err)
+		w.must(w.plain.Rebind(w.t.Context(), found[0].Holding, "new"))
+		rebound, other := w.read().slots[found[0].Addr], w.read().slots[found[1].Addr]
+		if rebound.Active.VMUID != "new" || rebound.Alternate.VMUID != "new" || other != found[1].Slot {
+			t.Errorf("only %s was handed over, and the store has\n%s", found[0].Addr, w.read())
 		}
 	})
 }

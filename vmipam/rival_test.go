@@ -3,11 +3,13 @@
 package vmipam_test
 
 import (
+	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
 	"testing"
 
+	"github.com/allod/allod/gc"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
@@ -79,5 +81,81 @@ func (w *world) checkOneWinner(before stored, given []netip.Addr) {
 		if isGiven != ofClaim || (!isGiven && !existed) {
 			w.t.Fatalf("breaks INV-3: only %s was given, and the store has\n%s", given[0], now)
 		}
+	}
+}
+
+// withClaim names an IPAMClaim; "" names none.
+func withClaim(name string) option {
+	return func(r *ipam.AttachRequest) {
+		if name != "" {
+			r.Owner.Keeper = block.NewKeeper(block.ClaimKind, name)
+		}
+	}
+}
+
+// A VM has run with the claim "camera". Its address passes on with the claim and with nothing else, and only after
+// its pod has ended (INV-1, INV-2).
+func TestWhoGetsTheAddressOfAClaim(t *testing.T) {
+	for name, tt := range map[string]struct {
+		vm, claim, network string
+		first              string // what has become of the first VM's pod
+		want               error
+		isSame             bool
+	}{
+		"another VM":                      {"two", "camera", podNet, "stopped", nil, true},
+		"another VM, without persistence": {"two", "camera", podNet, "persistence off", nil, true},
+		"another VM, the pod had no DEL":  {"two", "camera", podNet, "node deleted", nil, true},
+		"another VM, while the pod runs":  {"two", "camera", podNet, "runs", vmipam.ErrOwnerRuns, false},
+		"another VM on another network":   {"two", "camera", "blue", "runs", nil, false},
+		"the VM with another claim":       {"one", "other", podNet, "stopped", nil, false},
+		"the VM without a claim":          {"one", "", podNet, "stopped", nil, true},
+		"the target of the VM":            {"one", "camera", podNet, "migrates", nil, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				w.num6 = 0
+				v := w.create("shop", "one")
+				had, err := w.attach(w.plain, w.start(v, nodeA), podNet, withClaim("camera"))
+				w.must(err)
+				v.boot()
+				switch tt.first {
+				case "persistence off":
+					w.togglePersistence()
+					fallthrough
+				case "stopped":
+					w.do(w.stop(v))
+				case "node deleted":
+					w.stop(v)
+					w.nodes[nodeA] = gc.Absent
+				}
+				if tt.vm != v.name {
+					v = w.create("shop", tt.vm)
+					v.interfaces = map[string]string{tt.network: "eth0"}
+				}
+				launch := w.start
+				if tt.first == "migrates" {
+					launch = w.migrate
+				}
+				got, err := w.attach(w.plain, launch(v, nodeB), tt.network, withClaim(tt.claim))
+				if !errors.Is(err, tt.want) || slices.Equal(got, had) != tt.isSame || w.read().slots[had[0]].StickyHandle() != "claim/shop/camera" {
+					t.Errorf("got %v, %v after %v, and the store has\n%s", got, err, had, w.read())
+				}
+			})
+		})
+	}
+}
+
+// A claim keeps its address for the next pod, so a VM must not give the claim a second one (INV-1).
+func TestClaimOfAStoppedPodServesNoVM(t *testing.T) {
+	for network, want := range map[string]error{podNet: ipam.ErrInvalid, "blue": nil} {
+		inWorld(t, func(w *world) {
+			p, v := w.newPod(nodeA), w.create("shop", "one")
+			w.do(w.addWithClaim(p), w.del(p))
+			w.end(p)
+			v.interfaces = map[string]string{network: "eth0"}
+			if got, err := w.attach(w.plain, w.start(v, nodeB), network, withClaim("camera")); !errors.Is(err, want) {
+				t.Errorf("on %s: got %v, %v; want %v", network, got, err, want)
+			}
+		})
 	}
 }

@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package vmipam
+
+import (
+	"net/netip"
+	"testing"
+
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// An ADD takes over the address of its own pod or VM without asking whether anybody runs. So a name, or a field that
+// is empty on both sides, must not make two owners the same (INV-1).
+func TestWhichOwnersAreTheSame(t *testing.T) {
+	type owner = block.Owner
+	for name, tt := range map[string]struct {
+		a, b             owner
+		pod, sandbox, vm bool
+	}{
+		"one sandbox":           {owner{PodUID: "u", ContainerID: "c"}, owner{PodUID: "u", ContainerID: "c"}, true, true, false},
+		"two sandboxes":         {owner{PodUID: "u", ContainerID: "c"}, owner{PodUID: "u", ContainerID: "d"}, true, false, false},
+		"two interfaces":        {owner{PodUID: "u", IfName: "eth0"}, owner{PodUID: "u", IfName: "net1"}, true, false, false},
+		"a sandbox without UID": {owner{PodUID: "u", ContainerID: "c"}, owner{ContainerID: "c"}, true, false, false},
+		"two adopted pods":      {owner{Pod: "p", PodUID: "u"}, owner{Pod: "p", PodUID: "v"}, false, false, false},
+		"two pods without UID":  {owner{Pod: "p", ContainerID: "c"}, owner{Pod: "p", ContainerID: "d"}, false, false, false},
+		"a restored VM":         {owner{PodUID: "u", VM: "db", VMUID: "1"}, owner{VM: "db", VMUID: "2"}, false, false, true},
+		"two VMs":               {owner{PodUID: "u", VM: "db", VMUID: "1"}, owner{VM: "web", VMUID: "1"}, false, false, false},
+		"two namespaces":        {owner{PodUID: "u", Namespace: "a", VM: "db", VMUID: "1"}, owner{VM: "db", VMUID: "1"}, false, false, false},
+		"a VM without UID":      {owner{PodUID: "u", VM: "db"}, owner{VM: "db", VMUID: "1"}, false, false, false},
+	} {
+		if pod, sandbox, vm := isPod(tt.a)(tt.b), isSandbox(tt.a)(tt.b), isSameVM(tt.a, tt.b); pod != tt.pod || sandbox != tt.sandbox || vm != tt.vm {
+			t.Errorf("%s: the same pod %t, sandbox %t, VM %t", name, pod, sandbox, vm)
+		}
+	}
+}
+
+// Only the source and the target of one migration may share an address (INV-1).
+func TestWhichPodIsTheSource(t *testing.T) {
+	for name, tt := range map[string]struct {
+		change func(*arrival, *block.Owner)
+		want   bool
+	}{
+		"the launcher on the VMI's node":  {func(*arrival, *block.Owner) {}, true},
+		"a launcher with an ordinary IP":  {func(_ *arrival, o *block.Owner) { o.VMIUID, o.PodUID = "", "listed" }, true},
+		"another pod on that node":        {func(_ *arrival, o *block.Owner) { o.VMIUID = "" }, false},
+		"a launcher of an earlier run":    {func(_ *arrival, o *block.Owner) { o.VMIUID = "earlier" }, false},
+		"a launcher on another node":      {func(_ *arrival, o *block.Owner) { o.Node = "node-c" }, false},
+		"the new pod is no target":        {func(a *arrival, _ *block.Owner) { a.launcher.MigrationUID = "" }, false},
+		"the guest has arrived":           {func(a *arrival, _ *block.Owner) { a.launcher.Arrived = true }, false},
+		"the new pod is on the same node": {func(a *arrival, _ *block.Owner) { a.Host.Name = "node-a" }, false},
+	} {
+		a := arrival{launcher: Launcher{MigrationUID: "m"}, vmi: Instance{UID: "vmi", Node: "node-a", Pods: []string{"listed"}}}
+		a.Host.Name = "node-b"
+		o := block.Owner{PodUID: "u", VMIUID: "vmi", Node: "node-a"}
+		tt.change(&a, &o)
+		if got := a.isSource(o); got != tt.want {
+			t.Errorf("%s: it is the source: %t", name, got)
+		}
+	}
+}
+
+// launcherOn returns the first interface of a pod of the run vmiUID.
+func launcherOn(node, uid, vmiUID string) block.Owner {
+	return block.Owner{
+		Network: "pods", IfName: "eth0", Namespace: "shop", Pod: uid, PodUID: uid, ContainerID: uid, Node: node, VM: "db", VMUID: "vm", VMIUID: vmiUID,
+	}
+}
+
+// arrivalOnNodeB is the ADD of the pod "new". With a migration it is the target, and the guest runs in "source".
+func arrivalOnNodeB(migrationUID string) arrival {
+	a := arrival{
+		launcher: Launcher{MigrationUID: migrationUID, Interfaces: []string{"eth0", "net1"}},
+		vmi:      Instance{Name: "db", UID: "vmi", VMUID: "vm", Node: "node-a", Pods: []string{"listed"}, Migration: Migration{SourcePod: "source"}},
+	}
+	a.Num4, a.Host.Name, a.Owner = 1, "node-b", launcherOn("node-b", "new", "vmi")
+	return a
+}
+
+func changed(o block.Owner, change func(*block.Owner)) block.Owner {
+	change(&o)
+	return o
+}
+
+// A pod that an ADD takes off an address is no longer protected by it. So the other pod of a migration must stay (INV-2),
+// and every other pod must go, which makes the ADD ask whether it has ended (INV-1).
+func TestOwnersAfterAnADD(t *testing.T) {
+	me, source := launcherOn("node-b", "new", "vmi"), launcherOn("node-a", "source", "vmi")
+	other, earlier := launcherOn("node-c", "other", "vmi"), launcherOn("node-c", "earlier", "earlier")
+	waiting := changed(me, func(o *block.Owner) { o.MigrationUID = "m" })
+	oldSandbox := func(o *block.Owner) { o.ContainerID = "old" }
+	for name, tt := range map[string]struct {
+		migration     string
+		before, after owners
+	}{
+		"a target":                        {"m", owners{active: source}, owners{source, waiting}},
+		"a target after a missed switch":  {"m", owners{other, source}, owners{source, waiting}},
+		"a target without its source":     {"m", owners{earlier, other}, owners{active: me}},
+		"a promoted target":               {"m", owners{changed(me, oldSandbox), source}, owners{me, source}},
+		"a former source":                 {"", owners{other, changed(me, oldSandbox)}, owners{other, me}},
+		"a target's new sandbox":          {"m", owners{source, changed(waiting, oldSandbox)}, owners{source, waiting}},
+		"a source after its DEL":          {"", owners{me.WithoutPod(), other}, owners{me, other}},
+		"a start after an earlier target": {"", owners{earlier.WithoutPod(), earlier}, owners{active: me}},
+	} {
+		if got := arrivalOnNodeB(tt.migration).ownersAfterAdd(block.Slot{Active: tt.before.active, Alternate: tt.before.alternate}); got != tt.after {
+			t.Errorf("%s: the owners are %+v, want %+v", name, got, tt.after)
+		}
+	}
+}
+
+// The interface keeps the address that is in use and releases the others (INV-3). It neither takes nor releases one
+// that belongs to another interface, network or running pod (INV-1, INV-2).
+func TestWhatAnInterfaceKeepsAndReleases(t *testing.T) {
+	const keeps, releases, leaves = "keeps", "releases", "leaves"
+	me, source := launcherOn("node-b", "new", "vmi"), launcherOn("node-a", "source", "vmi")
+	stopped, camera := me.WithoutPod(), block.NewKeeper(block.ClaimKind, "camera")
+	named := func(o block.Owner, ifName string) block.Owner {
+		return changed(o, func(o *block.Owner) { o.IfName = ifName })
+	}
+	restarted := changed(me, func(o *block.Owner) { o.ContainerID = "old" })
+	claimed := changed(stopped, func(o *block.Owner) { o.Keeper = camera })
+	onBlue := changed(stopped, func(o *block.Owner) { o.Network = "blue" })
+	for name, tt := range map[string]struct {
+		migration    string
+		isRequested  bool   // the request names the first address
+		older, newer owners // of two addresses; the second has the higher sequence
+		want         [2]string
+	}{
+		"two unused ones":                {"", false, owners{active: stopped}, owners{active: stopped}, [2]string{releases, keeps}},
+		"its sandbox has one":            {"", false, owners{active: me}, owners{active: restarted}, [2]string{keeps, releases}},
+		"its pod has one":                {"", false, owners{active: restarted}, owners{active: stopped}, [2]string{keeps, releases}},
+		"its claim has one":              {"", false, owners{active: claimed}, owners{active: stopped}, [2]string{keeps, releases}},
+		"one is of an earlier VM":        {"", false, owners{active: stopped}, owners{active: changed(stopped, func(o *block.Owner) { o.VMUID = "old" })}, [2]string{keeps, releases}},
+		"an earlier run has the surplus": {"", false, owners{active: me}, owners{active: launcherOn("node-c", "earlier", "earlier")}, [2]string{keeps, releases}},
+		"the guest has one":              {"m", false, owners{active: source}, owners{active: launcherOn("node-a", "dead", "vmi")}, [2]string{keeps, leaves}},
+		"another interface and network":  {"", false, owners{active: named(stopped, "net1")}, owners{active: onBlue}, [2]string{leaves, leaves}},
+		"a spare one":                    {"", false, owners{active: stopped}, owners{active: named(stopped, "gone")}, [2]string{keeps, leaves}},
+		"a spare one on another network": {"", false, owners{active: named(me, "gone")}, owners{active: named(onBlue, "gone")}, [2]string{leaves, leaves}},
+		"the pod's other interface":      {"m", false, owners{source, named(me, "net1")}, owners{stopped, named(source, "net1")}, [2]string{leaves, leaves}},
+		"requested and unused":           {"", true, owners{active: named(stopped, "net1")}, owners{active: stopped}, [2]string{keeps, releases}},
+		"requested and in use":           {"", true, owners{active: named(me, "net1")}, owners{active: named(stopped, "net1")}, [2]string{leaves, leaves}},
+	} {
+		var slots []ipam.Located
+		for i, o := range []owners{tt.older, tt.newer} {
+			s := ipam.Located{Pool: pool.Pool{Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/26")}.WithDefaults()}}
+			s.Addr = block.AddrAt(s.Pool.Spec.CIDR, i+1)
+			s.Slot = block.Slot{State: block.Allocated, Type: block.VM, Handle: "h", Seq: uint64(i), Active: o.active, Alternate: o.alternate}
+			slots = append(slots, s)
+		}
+		a := arrivalOnNodeB(tt.migration)
+		a.Owner.Keeper = camera
+		if tt.isRequested {
+			a.Addrs = []netip.Addr{slots[0].Addr}
+		}
+		chosen, err := a.chooseAddrs(slots)
+		got := [2]string{leaves, leaves}
+		for _, s := range chosen.keep {
+			got[s.Seq] = keeps
+		}
+		for _, s := range a.releasableSurplus(chosen) {
+			got[s.Seq] = releases
+		}
+		if err != nil || got != tt.want {
+			t.Errorf("%s: got %v, %v; want %v", name, got, err, tt.want)
+		}
+	}
+}
+
+// Every pod with an address of the claim is a rival, unless it belongs to this run or has ended (INV-1).
+func TestWhichPodIsARival(t *testing.T) {
+	ended := launcherOn("node-c", "ended", "earlier")
+	for o, want := range map[block.Owner]bool{
+		launcherOn("node-c", "stranger", "other"): true,
+		launcherOn("node-c", "stranger", ""):      true,
+		launcherOn("node-a", "source", "vmi"):     false,
+		launcherOn("node-a", "listed", ""):        false,
+		ended:                                     false,
+	} {
+		var h ipam.Holding
+		h.Active = o
+		if _, got := arrivalOnNodeB("").findRival([]ipam.Holding{h}, []block.Owner{ended}); got != want {
+			t.Errorf("pod %s of the run %q is a rival: %t", o.Pod, o.VMIUID, got)
+		}
+	}
+}
