@@ -5,6 +5,7 @@ package ipam
 import (
 	"context"
 	"errors"
+	"maps"
 	"net/netip"
 	"strings"
 	"testing"
@@ -26,9 +27,13 @@ func failEachCall(t *testing.T, isChosen func(scenario) bool) {
 		}
 		t.Run(s.method+"/"+s.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
+				w := newWorld(t)
+				s.setup(w)
+				stored, now, ledger := w.mem.Snapshot(), w.clock.Now(), w.ledger
 				for call := 1; ; call++ {
-					w := newWorld(t)
-					s.setup(w)
+					w.mem.Restore(stored)
+					w.clock.SetTime(now)
+					w.ledger = maps.Clone(ledger)
 					c, f := w.process("refused")
 					var failed memstore.Op
 					f.Hook(func(_ context.Context, op memstore.Op) error {
@@ -154,6 +159,10 @@ func TestUnreadableObjectIsNotAbsent(t *testing.T) {
 	rename := func(w *world, c *Client) error {
 		return errorOf(c.RenameNode(w.t.Context(), RenameNodeRequest{From: "node-a", To: "node-b"}))
 	}
+	split := func(w *world, c *Client) error {
+		w.pool("v6", "fd00::/120", size(122))
+		return errorOf(c.SplitPool(w.t.Context(), SplitRequest{Pool: "v6", Into: 2, Plan: true}))
+	}
 	for name, tt := range map[string]struct {
 		spoil func(*datastore.Store)
 		run   func(*world, *Client) error
@@ -164,6 +173,9 @@ func TestUnreadableObjectIsNotAbsent(t *testing.T) {
 		"an affinity that may overlap":    {affinities, keep},
 		"a block of a renamed node":       {blocks, rename},
 		"an affinity of a renamed node":   {affinities, rename},
+		"a block of a split pool":         {blocks, split},
+		"an affinity of a split pool":     {affinities, split},
+		"a pool that may overlap a part":  {pools, split},
 		"a pool that may overlap another": {pools, func(w *world, c *Client) error { return errorOf(c.ReconcilePools(w.t.Context())) }},
 	} {
 		t.Run(name, func(t *testing.T) {
