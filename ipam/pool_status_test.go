@@ -326,6 +326,69 @@ func TestPoolIsActivatedOnlyAfterItsRivalIsWritten(t *testing.T) {
 	w.wantStatus(map[string]string{"first": pool.ReasonOK, "rival": pool.ReasonCIDROverlap})
 }
 
+// widenTowardsNewPool edits the active pool "wide", and then creates the pool "new" in the part that the edit adds.
+// It returns what a collector has read between the two.
+func (w *world) widenTowardsNewPool() *admission {
+	w.admitLater()
+	w.pool("wide", "10.0.0.0/29", size(30))
+	w.reconcile()
+	w.create(nil, w.edit("wide", toCIDR("10.0.0.0/28")))
+	early, err := w.c.readAdmission(w.t.Context())
+	w.create(nil, err)
+	w.pool("new", "10.0.0.8/29", size(31))
+	return early
+}
+
+// One collector widens a pool, while another activates a new pool in the added part. Only one may succeed (INV-1).
+func TestWideningRacesANewPool(t *testing.T) {
+	for _, first := range []string{"wide", "new"} {
+		w := newWorld(t)
+		early := w.widenTowardsNewPool()
+		late, err := w.c.readAdmission(t.Context())
+		w.create(nil, err)
+		order := []*admission{early, late}
+		if first == "new" {
+			slices.Reverse(order)
+		}
+		for _, r := range order {
+			_, _, err := w.c.storeAdmission(t.Context(), r)
+			w.create(nil, err)
+		}
+		wide, err := w.mem.Store().Pools.Get(t.Context(), "wide")
+		w.create(nil, err)
+		if s, _ := w.statusOf("new"); s.Allocatable != (first == "new") || (wide.Value.Spec.CIDR.Bits() == 28) != (first == "wide") {
+			t.Errorf("%s is first: one pool has %v, and the other is %+v", first, wide.Value.Spec.CIDR, s)
+		}
+	}
+}
+
+// A pool with a refused edit is a rival too, even if the refusal is stored already (INV-1).
+func TestPoolIsActivatedOnlyAfterAWideningIsRefused(t *testing.T) {
+	w := newWorld(t)
+	w.widenTowardsNewPool()
+	for _, refused := range []string{"wide", "new", "wide"} { // the second round stores the refusal
+		err := w.reconcileRefusing("pools", Options{}, func(key string) bool { return key == refused })
+		if s, _ := w.statusOf("new"); !errors.Is(err, errMayNot) || s.Allocatable {
+			t.Fatalf("the write of %s fails: %v, and the pool is %+v", refused, err, s)
+		}
+	}
+}
+
+// The IP of a running pod must not become the broadcast address of its pool.
+func TestNarrowingWaitsForItsBroadcastAddress(t *testing.T) {
+	for addr, wantBits := range map[string]int{"10.0.0.6": 29, "10.0.0.7": 28} {
+		w := newWorld(t)
+		w.admitLater()
+		w.pool("v4", "10.0.0.0/28", size(30))
+		w.reconcile()
+		w.mustGet(w.c, with(request(pod("node-a", "u1", "c1"), 0, 0), "10.0.0.1", addr))
+		w.create(nil, w.edit("v4", toCIDR("10.0.0.0/29")))
+		if got, err := w.c.ReconcilePools(t.Context()); err != nil || got[0].Spec.CIDR.Bits() != wantBits {
+			t.Errorf("a pod has %s: got %+v, %v", addr, got, err)
+		}
+	}
+}
+
 // An older agent ignores ranges, and would give out the addresses of other machines. So a pool with ranges waits for
 // the reservation of the rest, and for all agents to know ranges (INV-1).
 func TestPoolWithRangesWaitsForItsGuards(t *testing.T) {

@@ -5,10 +5,13 @@ package ipam
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
 )
 
@@ -38,6 +41,87 @@ func TestRenameNodeGoesOnWithTheOthers(t *testing.T) {
 	w.verify()
 	w.claims()
 	w.renamed()
+}
+
+// However a renaming ends, the home of a block has an affinity, which keeps other hosts out of the range if the block
+// is lost (INV-1). The other name has none unless it may still become the home.
+func TestDisturbedRenameKeepsTheRightAffinity(t *testing.T) {
+	const cidr = "10.0.0.0/30"
+	beforeBlockWrite := func(act func(*world)) func(*world, *memstore.Faults) {
+		return func(w *world, f *memstore.Faults) { w.interrupt(f, memstore.Update, "blocks", func() { act(w) }) }
+	}
+	failBlockWrites := func(err error) func(*world, *memstore.Faults) {
+		return func(_ *world, f *memstore.Faults) {
+			f.Hook(func(_ context.Context, op memstore.Op) error {
+				if isCall(memstore.Update, "blocks")(op) {
+					return err
+				}
+				return nil
+			})
+		}
+	}
+	changeBlock := func(change func(block.Block) block.Block) func(*world) {
+		return func(w *world) {
+			e := w.blocks()[0]
+			e.Value = change(e.Value)
+			w.create(w.mem.Store().Blocks.Update(w.t.Context(), e))
+		}
+	}
+	for name, tt := range map[string]struct {
+		disturb      func(*world, *memstore.Faults)
+		ofOld, ofNew datastore.AffinityState // "": that name has no affinity
+	}{
+		"the write is refused":   {failBlockWrites(datastore.Refused(errMayNot)), datastore.Confirmed, ""},
+		"the write has no reply": {failBlockWrites(memstore.ErrUnreachable), datastore.Confirmed, datastore.Pending},
+		"the new affinity cannot be confirmed": {func(_ *world, f *memstore.Faults) {
+			f.Hook(func(_ context.Context, op memstore.Op) error {
+				if isCall(memstore.Update, "affinities")(op) && strings.Contains(op.Key, "node-z") {
+					return datastore.Refused(errMayNot)
+				}
+				return nil
+			})
+		}, datastore.Confirmed, datastore.Pending},
+		"the block is lost": {beforeBlockWrite((*world).loseBlocks), "", datastore.Confirmed},
+		"the block gets another home": {
+			beforeBlockWrite(changeBlock(func(b block.Block) block.Block { return b.WithAffinity(block.Host("node-b"), epoch) })), "", "",
+		},
+		"a request may still create the block": {func(w *world, _ *memstore.Faults) {
+			w.loseBlocks()
+			w.putAffinity("node-a", cidr, datastore.Affinity{State: datastore.Pending, Pool: "v4", PendingSince: epoch})
+		}, datastore.Pending, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				w := smallWorld(t)
+				w.mustAttach(pod("node-a", "u1", "c1"), 1, 0)
+				c, f := w.process("operator")
+				tt.disturb(w, f)
+				_, err := c.RenameNode(t.Context(), RenameNodeRequest{From: "node-a", To: "node-z"})
+				ofOld, _ := w.affinity("node-a", cidr)
+				ofNew, _ := w.affinity("node-z", cidr)
+				if (err == nil) != (tt.ofOld == "") || ofOld.State != tt.ofOld || ofNew.State != tt.ofNew {
+					t.Errorf("got %v; the old name has %+v, and the new one %+v", err, ofOld, ofNew)
+				}
+			})
+		})
+	}
+}
+
+// The collector releases the IPs of the old name once that Node is deleted. So a renaming must fail if any is left (INV-2).
+func TestRenameFailsWhileTheOldNameIsInUse(t *testing.T) {
+	w := newWorld(t)
+	w.pool("v4", "10.0.0.0/26", size(26))
+	c, f := w.process("operator")
+	f.Hook(func(_ context.Context, op memstore.Op) error {
+		if isCall(memstore.List, "blocks")(op) {
+			id := fmt.Sprint("p", op.Index)
+			w.mustAttach(pod("node-a", id, id), 1, 0)
+		}
+		return nil
+	})
+	if _, err := c.RenameNode(t.Context(), RenameNodeRequest{From: "node-a", To: "node-z"}); !errors.Is(err, ErrContention) {
+		t.Errorf("got %v", err)
+	}
 }
 
 func TestRenameNodeRefuses(t *testing.T) {

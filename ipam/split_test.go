@@ -161,6 +161,10 @@ func TestSplitRefusals(t *testing.T) {
 			w.pool("v4", "10.0.0.0/28", size(30))
 			w.pool("v4-1", "10.1.0.0/28", size(30))
 		}, 2, "there is a pool v4-1 (10.1.0.0/28), which is not that part of it"},
+		"another pool has the name and the range of a part": {func(w *world) {
+			w.pool("v4", "10.0.0.0/28", size(30))
+			w.pool("v4-1", "10.0.0.8/29", size(31))
+		}, 2, "v4-1"},
 		"a gateway that was asked for is in use": {func(w *world) {
 			fixed(w)
 			w.create(w.attach(w.c, with(request(pod("node-a", "u1", "c1"), 0, 0), "10.0.0.10")))
@@ -301,6 +305,74 @@ func TestSplitOfAPoolThatIsChanged(t *testing.T) {
 	w.wantStatus(map[string]string{"v4": pool.ReasonOK, "v4-0": pool.ReasonCIDROverlap, "v4-1": pool.ReasonCIDROverlap})
 	w.mustAttach(pod("node-a", "u1", "c1"), 1, 0)
 	w.verify()
+}
+
+// An operator interferes while the parts are created. The split must not delete a pool whose blocks would then
+// belong to no part, or to a pool with other blocks (INV-1).
+func TestDisturbedSplitLeavesThePoolOpen(t *testing.T) {
+	for name, disturb := range map[string]func(*world){
+		"a part is deleted":           func(w *world) { w.deletePool("v4-0") },
+		"a part gets other blocks":    func(w *world) { w.editPool("v4-0", size(30)) },
+		"another pool takes its name": func(w *world) { w.pool("v4-1", "10.1.0.0/29", size(31)) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := splittable(t)
+			c, f := w.process("operator")
+			f.Hook(once(func(op memstore.Op) bool { return op.Verb == memstore.Create && op.Key == "v4-1" }, func(context.Context, memstore.Op) { disturb(w) }))
+			if err := w.split(c); err == nil {
+				t.Error("the split has succeeded")
+			}
+			w.wantStatus(map[string]string{"v4": pool.ReasonOK})
+		})
+	}
+}
+
+// The split deletes only the pool that it has planned for, and not a new one with that name.
+func TestSplitLeavesAReplacedPool(t *testing.T) {
+	w := newWorld(t)
+	w.admitLater()
+	w.pool("v4", "10.0.0.0/28", size(30))
+	w.create(nil, w.split(w.interrupted(memstore.Delete, "pools", func() {
+		w.deletePool("v4")
+		w.reconcile()
+		w.pool("v4", "10.1.0.0/28", size(30))
+	})))
+	w.wantStatus(map[string]string{"v4": pool.ReasonOK, "v4-0": pool.ReasonOK, "v4-1": pool.ReasonOK})
+}
+
+// The same call completes a split that has stopped before or after the pool was marked as deleted.
+func TestStoppedSplitIsCompleted(t *testing.T) {
+	for _, isRefused := range []func(memstore.Op) bool{isCall(memstore.Delete, "pools"), isCall(memstore.Update, "blocks")} {
+		w := splittable(t)
+		c, f := w.process("operator")
+		f.Hook(func(_ context.Context, op memstore.Op) error {
+			if isRefused(op) {
+				return datastore.Refused(errMayNot)
+			}
+			return nil
+		})
+		if err := w.split(c); !errors.Is(err, errMayNot) {
+			t.Fatalf("got %v", err)
+		}
+		w.create(nil, w.split(w.c))
+		w.handedOver()
+		w.verify()
+	}
+}
+
+// Without its finalizer the pool would disappear before its blocks belong to the parts.
+func TestSplitPoolOutlivesItsBlocks(t *testing.T) {
+	w := splittable(t)
+	s, err := w.c.planSplit(t.Context(), SplitRequest{Pool: "v4", Into: 2})
+	w.create(nil, err)
+	e, err := w.mem.Store().Pools.Get(t.Context(), "v4")
+	w.create(nil, err)
+	e.Value.Status.Finalizer = false
+	w.create(w.mem.Store().PoolStatus(t.Context(), e))
+	w.create(nil, s.closeWhole(t.Context()))
+	if e, err := w.mem.Store().Pools.Get(t.Context(), "v4"); err != nil || !e.Value.Deleting {
+		t.Errorf("got %+v, %v", e.Value, err)
+	}
 }
 
 // The parts of a disabled pool are disabled, and no other pool gets the range.

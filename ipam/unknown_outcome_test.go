@@ -295,3 +295,26 @@ func TestLostWriteOutweighsALaterError(t *testing.T) {
 		}
 	})
 }
+
+// updatedBlocks is a table of blocks that records the entry of its last update.
+type updatedBlocks struct {
+	datastore.Table[netip.Prefix, block.Block]
+	last blockEntry
+}
+
+func (u *updatedBlocks) Update(ctx context.Context, e blockEntry) (blockEntry, error) {
+	u.last = e
+	return u.Table.Update(ctx, e)
+}
+
+// The UID and the revision are the preconditions of a write (INV-8). A cluster's store also needs the Origin.
+func TestWriteNamesTheObjectThatWasRead(t *testing.T) {
+	w := smallWorld(t)
+	w.mustAttach(pod("node-a", "u1", "c1"), 1, 0)
+	read, table := w.blocks()[0], &updatedBlocks{Table: w.mem.Store().Blocks}
+	read.Origin = "labels"
+	w.create(compareAndSwap(t.Context(), w.c.backoff, table, read.Key, &read, func(e blockEntry) (block.Block, bool, error) { return e.Value, true, nil }))
+	if got := table.last; got.UID != read.UID || got.Rev != read.Rev || got.Origin != read.Origin {
+		t.Errorf("wrote %+v after reading %+v", got, read)
+	}
+}
