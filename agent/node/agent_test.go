@@ -362,6 +362,35 @@ func TestRunningAgentCompletesTheCollectorsRecord(t *testing.T) {
 	})
 }
 
+// The cache also reads blocks when no request has taken the host lock. It must notice direct mode then too, or it
+// would never learn of the new record, and could not restore it after a loss (INV-1).
+func TestCacheNoticesDirectModeWithoutARequest(t *testing.T) {
+	onWiredNode(t, func(n *wiredNode) {
+		n.start()
+		n.runPod(newPod("u1"))
+		settle()
+		release, err := n.agent.lock.Exclusive(n.t.Context())
+		n.must(err)
+		n.book("10.0.0.5", block.Workload, "net.u2", sandboxOwner("u2"))
+		release()
+		n.must(n.agent.cache.WaitSynced(n.t.Context()))
+		if got := n.agent.listCachedHoldings(); len(got) != 2 {
+			t.Errorf("the cache has %+v", got)
+		}
+	})
+}
+
+// The collector judges a tunnel address by the UID of its Node, so none is recorded without that (INV-2).
+func TestTunnelUsesNeedTheNode(t *testing.T) {
+	onWiredNode(t, func(n *wiredNode) {
+		n.api.set(nodePath, http.StatusServiceUnavailable)
+		n.start()
+		if got, err := n.agent.adopter.tunnels(n.t.Context()); err == nil {
+			t.Errorf("got %+v", got)
+		}
+	})
+}
+
 // Another node has lost its block and its affinity. Its pods may have addresses there, or in blocks of this node (INV-1).
 func TestLossOfAnotherNodeIsHeeded(t *testing.T) {
 	onWiredNode(t, func(n *wiredNode) {

@@ -37,8 +37,14 @@ func refusingCluster(t *testing.T) string {
 }
 
 func directModeOn(t *testing.T, node string) (agentapi.Backend, *delqueue.Queue) {
-	dir, log := t.TempDir(), slog.New(slog.DiscardHandler)
+	return directModeIn(t, t.TempDir(), node, "")
+}
+
+// directModeIn returns the backend for a request in an address space, on a node with the state directory dir.
+func directModeIn(t *testing.T, dir, node, space string) (agentapi.Backend, *delqueue.Queue) {
+	log := slog.New(slog.DiscardHandler)
 	c := plugin.Conf{NodeName: node, StateDir: dir, LockFile: filepath.Join(dir, "host.lock")}
+	c.AddressSpace = space
 	c.Datastore.Kubeconfig = refusingCluster(t)
 	queue := delqueue.New(direct.QueueDir(dir), node, log)
 	b, err := DirectMode{}.newClusterBackend(c, func(string) *delqueue.Queue { return queue }, log)
@@ -64,6 +70,32 @@ func TestDirectModeAvoidsTheAddressesOfAHandover(t *testing.T) {
 	}
 	if d.Permits == nil || d.Cluster.(Surroundings).PodLink == nil {
 		t.Error("the pod CIDRs of a migration, or the routes to earlier sandboxes, are not checked")
+	}
+}
+
+// A DEL need not name its address space (INV-10). Once the node has used another space, every request must ask the
+// store for the node's spaces (INV-3). This store refuses, so an error shows that it was asked.
+func TestDirectModeRemembersOtherSpaces(t *testing.T) {
+	dir := t.TempDir()
+	for i, space := range []string{"", "blue", ""} {
+		b, _ := directModeIn(t, dir, "node-a", space)
+		d := b.(*direct.Locked)
+		if _, err := d.Router.ListUsed(t.Context(), nil); (err != nil) != (i > 0) {
+			t.Errorf("request %d: got %v", i, err)
+		}
+		if d.Lock.Path != filepath.Join(dir, "host.lock") || d.Node.Name != "node-a" {
+			t.Errorf("request %d has the lock %q, and the node %q", i, d.Lock.Path, d.Node.Name)
+		}
+	}
+}
+
+// A search that was cut short may have missed a container that has the address (INV-1).
+func TestUnfinishedSearchForContainersFails(t *testing.T) {
+	b, _ := directModeOn(t, "node-a")
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if got, err := withholdContainerAddresses(b.(*direct.Locked).Router, "", "node-a")(ctx, netip.Prefix{}, ""); err == nil {
+		t.Errorf("got %v", got)
 	}
 }
 

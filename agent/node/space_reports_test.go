@@ -12,9 +12,11 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -127,6 +129,35 @@ func TestDelFindsASpaceThatTheAgentHasNotOpened(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+// The blocks of the default space cannot be read. They may have a record that a DEL in blue must release (INV-3), or
+// one that accounts for the report of a pod (INV-1).
+func TestUnreadableSpaceIsNotEmpty(t *testing.T) {
+	onWiredNode(t, func(n *wiredNode) {
+		wipe(n.lossyNode, n.lossyNode.store.Pools)
+		n.createTwins()
+		(&lossyNode{t: n.t, store: n.lossyNode.store.Spaces.Open("blue")}).book(twinAddress.String(), block.Workload, "net.u1", sandboxOwner("u1"))
+		n.start()
+		n.onCall(func(memstore.Op) error { return &url.Error{Err: syscall.ECONNREFUSED} })
+		n.agent.cache.Invalidate()
+		if names, ok := n.spaces.findAttachment(n.t.Context(), del("u1")); ok && !slices.Contains(names, "") {
+			t.Errorf("the DEL searches only %q", names)
+		}
+		if got, err := n.spaces.readOthersThan(n.spaces.find("blue"))(n.t.Context()); err == nil {
+			t.Errorf("a comparison goes on with %+v", got)
+		}
+	})
+}
+
+// Without the pools of the other spaces, a guess would pass for a certain record (INV-1).
+func TestComparisonNeedsThePoolsOfOtherSpaces(t *testing.T) {
+	store, faults := memstore.New(memstore.Options{}).Client("agent")
+	faults.PlanRead(1, memstore.ErrUnreachable)
+	all := &spaces{pools: &allPools{Table: store.Pools}, stateDir: t.TempDir()}
+	if got, err := all.readOthersThan(&space{Service: &direct.Service{}})(t.Context()); err == nil {
+		t.Errorf("got %+v", got)
 	}
 }
 

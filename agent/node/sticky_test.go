@@ -7,6 +7,8 @@ import (
 	"errors"
 	"net/http"
 	"net/netip"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -14,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/ipam"
@@ -21,6 +24,7 @@ import (
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/multus"
+	"github.com/allod/allod/vmipam"
 )
 
 // stickyPod returns the pod db-0 of a StatefulSet.
@@ -111,19 +115,22 @@ func TestRestoredStickyPodGetsNoNewAddress(t *testing.T) {
 	})
 }
 
+var ipamClaimPath = "/apis/" + kubefacts.ClaimResource.GroupVersion().String() + "/namespaces/shop/ipamclaims/db"
+
+// claimFor returns the IPAMClaim at ipamClaimPath.
+func claimFor(network string) any {
+	return map[string]any{
+		"apiVersion": kubefacts.ClaimResource.GroupVersion().String(), "kind": "IPAMClaim",
+		"metadata": map[string]any{"namespace": "shop", "name": "db"}, "spec": map[string]any{"network": network},
+	}
+}
+
 // The collector releases the addresses of a claim that does not exist, so a pod must get none (INV-2).
 func TestAddNeedsItsIPAMClaim(t *testing.T) {
-	path := "/apis/" + kubefacts.ClaimResource.GroupVersion().String() + "/namespaces/shop/ipamclaims/db"
-	claimFor := func(network string) any {
-		return map[string]any{
-			"apiVersion": kubefacts.ClaimResource.GroupVersion().String(), "kind": "IPAMClaim",
-			"metadata": map[string]any{"namespace": "shop", "name": "db"}, "spec": map[string]any{"network": network},
-		}
-	}
 	for name, claim := range map[string]any{"served": claimFor("net"), "missing": nil, "forbidden": http.StatusForbidden, "of another network": claimFor("lan")} {
 		t.Run(name, func(t *testing.T) {
 			onWiredNode(t, func(n *wiredNode) {
-				n.api.set(path, claim)
+				n.api.set(ipamClaimPath, claim)
 				n.start()
 				p := newPod("u1")
 				p.Annotations[multus.DefaultNetworkKey] = `[{"name": "net", "ipam-claim-reference": "db"}]`
@@ -132,6 +139,39 @@ func TestAddNeedsItsIPAMClaim(t *testing.T) {
 					t.Errorf("got %v, and the records are %v", err, n.slots())
 				}
 			})
+		})
+	}
+}
+
+// A VM goes on without an IPAMClaim that it can never use. Its record must not name that claim, because the collector
+// would release the address together with it (INV-2). The VM waits for a claim that may still appear.
+func TestVMGoesOnWithoutAnUnusableClaim(t *testing.T) {
+	const keeper block.Keeper = block.ClaimKind + "/db"
+	for name, tt := range map[string]struct {
+		claim any
+		vm    string
+		want  []block.Keeper // of the request that is served, if any
+	}{
+		"served":                    {claimFor("net"), "vm", []block.Keeper{keeper}},
+		"of another network":        {claimFor("lan"), "vm", []block.Keeper{""}},
+		"forbidden":                 {http.StatusForbidden, "vm", []block.Keeper{""}},
+		"the VM's name is too long": {nil, strings.Repeat("v", 64), []block.Keeper{""}},
+		"missing":                   {nil, strings.Repeat("v", 63), nil},
+		"unreadable":                {http.StatusServiceUnavailable, "vm", nil},
+	} {
+		onWiredNode(t, func(n *wiredNode) {
+			n.api.set(ipamClaimPath, tt.claim)
+			n.start()
+			var got []block.Keeper
+			serve := n.agent.Cluster.(Surroundings).attachClaim(keeper, kube.Meta{Launcher: &vmipam.Launcher{VMI: tt.vm}},
+				func(_ context.Context, r ipam.AttachRequest) (ipam.Assigned, error) {
+					got = append(got, r.Owner.Keeper)
+					return ipam.Assigned{}, nil
+				})
+			_, err := serve(n.t.Context(), ipam.AttachRequest{AutoAssignRequest: ipam.AutoAssignRequest{Owner: sandboxOwner("u1")}})
+			if !slices.Equal(got, tt.want) || (err == nil) != (tt.want != nil) {
+				t.Errorf("%s: got %q, %v", name, got, err)
+			}
 		})
 	}
 }
