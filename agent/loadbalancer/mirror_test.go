@@ -77,6 +77,24 @@ func TestMirrorIsOutdated(t *testing.T) {
 		"another leader has booked an IP":   func(w *world, f *follower) { w.book(a1, booking); f.catchUp() },
 		"the same in a new block":           func(w *world, f *follower) { w.book(b0, booking); f.catchUp() },
 		"another leader has released an IP": func(w *world, f *follower) { releaseWeb(w); f.catchUp() },
+		"a restored store uses a revision again": func(w *world, f *follower) {
+			w.book(a1, booking)
+			e, err := w.mem.Store().Blocks.Get(w.t.Context(), netip.MustParsePrefix(a0+"/30"))
+			w.must(err)
+			e.Rev = f.mirror.index.Block(e.Key).Rev
+			f.watch.noteBlock(datastore.Change[netip.Prefix, block.Block]{Kind: datastore.Put, Entry: e})
+		},
+		"an older version of the block comes back": func(w *world, f *follower) {
+			ctx, blocks := w.t.Context(), w.mem.Store().Blocks
+			backup, err := blocks.Get(ctx, netip.MustParsePrefix(a0+"/30"))
+			w.must(err)
+			w.create("new")
+			f.finish()
+			backup.Rev = f.mirror.index.Block(backup.Key).Rev
+			_, err = blocks.Update(ctx, backup)
+			w.must(err)
+			f.catchUp()
+		},
 		"the block is deleted": func(w *world, f *follower) {
 			e, err := w.mem.Store().Blocks.Get(w.t.Context(), netip.MustParsePrefix(a0+"/30"))
 			w.must(errors.Join(err, w.mem.Store().Blocks.Delete(w.t.Context(), e)))
@@ -168,11 +186,26 @@ func TestMirrorFollowsBlocks(t *testing.T) {
 		f.mustPass()
 		w.expect("new", a2+","+b0+"1", plan.Assigned)
 	})
-	atRest(t, "a block is restored", func(w *world, f *follower) {
+	atRest(t, "an event is older than the last full pass", func(w *world, f *follower) {
+		w.book(a1, ofPod)
+		w.book(a2, ofPod)
+		_, err := f.Pass(w.t.Context())
+		w.must(err)
+		f.advance("blocks", 1)
+		w.create("new")
+		f.catchUp("services")
+		f.mustPass()
+		w.expect("new", a3, plan.Assigned)
+	})
+	atRest(t, "a block is restored with a lower sequence number", func(w *world, f *follower) {
 		ctx, blocks := w.t.Context(), w.mem.Store().Blocks
-		e, err := blocks.Get(ctx, netip.MustParsePrefix(a0+"/30"))
+		backup, err := blocks.Get(ctx, netip.MustParsePrefix(a0+"/30"))
+		w.must(err)
+		w.book(a1, ofPod)
+		f.finish()
+		e, err := blocks.Get(ctx, backup.Key)
 		w.must(errors.Join(err, blocks.Delete(ctx, e)))
-		_, err = blocks.Create(ctx, e.Key, e.Value)
+		_, err = blocks.Create(ctx, backup.Key, backup.Value)
 		w.must(err)
 		w.remove("web")
 		f.catchUp()

@@ -111,6 +111,9 @@ func TestShownAddress(t *testing.T) {
 		"it asks for a second family":   {[]given{service("a", shows(2), ofFamilies(pool.V4, pool.V6)), recorded("a", 2)}, "a: a[2]NoPool"},
 		"it drops the family":           {[]given{service("a", shows(2), ofFamilies(pool.V6)), recorded("a", 2)}, "a: a[]NoPool"},
 		"it asks for a free one":        {[]given{service("a", shows(2), asks(1)), recorded("a", 2)}, "a: intent[1 2] new[1] a[1]"},
+		"it drops the family, and a younger Service shows the IP too": {
+			[]given{service("a", shows(2), ofFamilies(pool.V6)), service("b", shows(2))}, "a: a[]NoPool; b: intent[2] adopt[2]",
+		},
 		"another program wrote it": {
 			[]given{service("a", shows(9), func(s *Service) { s.OtherWriter = "other" })}, "a: intent[0] new[0] a[9]StatusConflict",
 		},
