@@ -220,6 +220,32 @@ func TestAbandonedBlockIsCollected(t *testing.T) {
 	}
 }
 
+// A block that seems empty keeps its affinity if it may not be written, or if a wrong clock hides when its last IP
+// was released. Otherwise the next owner of the range could assign an IP that is not free (INV-1).
+func TestOnlyAFreeBlockLosesItsAffinity(t *testing.T) {
+	key := datastore.AffinityKey{Owner: block.Affinity{Type: block.VirtualAffinity, Name: "services"}, CIDR: netip.MustParsePrefix("10.0.0.0/30")}
+	empty, err := block.New(key.CIDR, key.Owner, 1, epoch)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, change := range map[string]func(*blockRecord){
+		"free":   func(*blockRecord) {},
+		"closed": func(r *blockRecord) { r.closed = true },
+		"released in the future": func(r *blockRecord) {
+			r.cooling = []coolingSlot{newCoolingSlot(0, block.Slot{Released: epoch.Add(2 * time.Hour)})}
+		},
+	} {
+		s := NewState()
+		s.ApplyBlock(put(key.CIDR, "b1", empty))
+		s.ApplyAffinity(put(key, "", datastore.Affinity{State: datastore.Confirmed}))
+		change(s.blocks.items[key.CIDR])
+		s.Scan(same{Present, Present}, epoch)
+		if plan, _ := s.Scan(same{Present, Present}, epoch.Add(time.Hour)); slices.Contains(plan.Claims, key) != (name == "free") {
+			t.Errorf("%s: releases %v", name, plan.Claims)
+		}
+	}
+}
+
 // Cooled addresses are collected if no node does it. A release time in the future is lowered (case
 // C10).
 func TestColdBlocks(t *testing.T) {
