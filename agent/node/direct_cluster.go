@@ -124,14 +124,19 @@ func withholdContainerAddresses(router *direct.Router, space, node string) func(
 
 // listContainerAddresses returns the addresses on the interfaces of the node's containers, except for those that
 // one of the holdings records.
-func listContainerAddresses(ctx context.Context, except []ipam.Holding) (addrs []netip.Addr) {
+func listContainerAddresses(ctx context.Context, except []ipam.Holding) []netip.Addr {
 	var ids []string
 	for _, h := range except {
 		ids = append(ids, h.Active.ContainerID)
 	}
 	signs, _ := containers.Look(ctx, ids) // a container that cannot be read is protected by its record
-	for _, i := range signs.Interfaces {
-		isRecorded := slices.ContainsFunc(except, func(h ipam.Holding) bool { return h.Addr == i.Addr && direct.IsRecordedFor(i, h.Active) })
+	return listUnrecorded(signs.Interfaces, except)
+}
+
+// listUnrecorded returns the addresses of the containers' interfaces that none of the holdings records.
+func listUnrecorded(interfaces []containers.Interface, holdings []ipam.Holding) (addrs []netip.Addr) {
+	for _, i := range interfaces {
+		isRecorded := slices.ContainsFunc(holdings, func(h ipam.Holding) bool { return h.Addr == i.Addr && direct.IsRecordedFor(i, h.Active) })
 		if !i.OnHost && !isRecorded {
 			addrs = append(addrs, i.Addr)
 		}

@@ -19,8 +19,10 @@ import (
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/direct/containers"
 	"github.com/allod/allod/cni/direct/delqueue"
 	"github.com/allod/allod/cni/plugin"
+	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -156,5 +158,27 @@ func TestPartsOfTheAgentShareTheirState(t *testing.T) {
 	}
 	if leave(); !a.spaces.mustSearch.Load() {
 		t.Error("the agent has not noticed direct mode")
+	}
+}
+
+// Direct mode withholds a container's address unless a record has this address for this very interface (INV-1).
+func TestListUnrecorded(t *testing.T) {
+	addr := netip.MustParseAddr("10.0.0.5")
+	record := ipam.Holding{Addr: addr}
+	record.Active = block.Owner{ContainerID: "c1", IfName: "eth0"}
+	for name, tt := range map[string]struct {
+		on         containers.Interface
+		isWithheld bool
+	}{
+		"recorded":          {containers.Interface{Addr: addr, Name: "eth0", Containers: []string{"c1"}}, false},
+		"on the host":       {containers.Interface{Addr: addr, Name: "eth0", OnHost: true}, false},
+		"another address":   {containers.Interface{Addr: addr.Next(), Name: "eth0", Containers: []string{"c1"}}, true},
+		"another interface": {containers.Interface{Addr: addr, Name: "net1", Containers: []string{"c1"}}, true},
+		"another container": {containers.Interface{Addr: addr, Name: "eth0"}, true},
+	} {
+		got := listUnrecorded([]containers.Interface{tt.on}, []ipam.Holding{record})
+		if slices.Contains(got, tt.on.Addr) != tt.isWithheld {
+			t.Errorf("%s: withholds %v", name, got)
+		}
 	}
 }

@@ -118,13 +118,18 @@ func compareWithHost(ctx context.Context, tx kv.Tx, isOutdated bool) (Comparison
 	if signs.Unread == nil && len(signs.Addresses) == 0 { // Look has ended before it read any namespace.
 		signs.Unread = err
 	}
+	return compareSpaces(spaces, signs, isOutdated), context.Cause(ctx)
+}
+
+// compareSpaces compares the records of each address space with the interfaces.
+func compareSpaces(spaces []records, signs containers.Signs, isOutdated bool) Comparison {
 	c := Comparison{Unseen: signs.Unread}
 	for i, r := range spaces {
 		r.isOutdated = isOutdated
 		r.others = slices.Concat(spaces[:i], spaces[i+1:])
 		c.Mismatches = append(c.Mismatches, r.findMismatches(signs.Interfaces)...)
 	}
-	return c, context.Cause(ctx)
+	return c
 }
 
 // findMismatches returns the addresses on which the records and the interfaces disagree. The

@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"testing"
 	"time"
@@ -296,4 +297,54 @@ func TestGuardNoticesAnotherFile(t *testing.T) {
 	addPools(boltstore.New(otherPath, boltstore.Options{}), "198.18.1.0/24", "198.18.2.0/24", "198.18.3.0/24", "198.18.4.0/24", "198.18.5.0/24", "198.18.6.0/24")
 	must(os.Rename(otherPath, path))
 	expect("a change to a store with a higher revision", rolledBack)
+}
+
+// Each space is compared with a view of the other spaces, and as an older copy if the store is one (INV-1).
+func TestCompareSpaces(t *testing.T) {
+	addr, pools := netip.MustParseAddr("10.0.0.5"), []pool.Pool{{Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24")}.WithDefaults()}}
+	owner := block.Owner{Network: "net", ContainerID: "c1", IfName: "eth0"}
+	slot := block.Slot{State: block.Allocated, Type: block.Workload, Handle: ipam.SandboxHandle("net", "c1"), Active: owner}
+	spaces := []records{{space: "blue", pools: pools, allocated: map[netip.Addr]block.Slot{addr: slot}}, {space: "red", pools: pools}}
+	for name, tt := range map[string]struct {
+		containers []string // of the one interface that has the address
+		isOutdated bool
+		want       []string // the spaces in which the address must be recorded
+	}{
+		"blue names the container":   {containers: []string{"c1"}},
+		"the container is unknown":   {want: []string{"red"}},
+		"the same, in an older copy": {isOutdated: true, want: []string{"blue", "red"}},
+	} {
+		signs := containers.Signs{
+			Interfaces: []containers.Interface{{Addr: addr, Name: "eth0", Namespace: 2, Containers: tt.containers}},
+			Unread:     os.ErrPermission,
+		}
+		c := compareSpaces(spaces, signs, tt.isOutdated)
+		var got []string
+		for _, m := range c.Recorded() {
+			got = append(got, m.AddressSpace)
+		}
+		if !slices.Equal(got, tt.want) || c.Unseen == nil {
+			t.Errorf("%s: recorded in %q, want %q; unseen: %v", name, got, tt.want, c.Unseen)
+		}
+	}
+}
+
+// A recovered address is released only if every namespace was read, and none has it (INV-2, INV-3). The release
+// names the record that was seen (INV-8).
+func TestFindUnused(t *testing.T) {
+	used, unused := ipam.Holding{Addr: netip.MustParseAddr("10.0.0.5")}, ipam.Holding{Addr: netip.MustParseAddr("10.0.0.6")}
+	unused.Seq = 7
+	seen := map[netip.Addr]string{used.Addr: "network namespace 2"}
+	for name, tt := range map[string]struct {
+		signs containers.Signs
+		want  []ipam.Release
+	}{
+		"all were read":    {containers.Signs{Addresses: seen}, []ipam.Release{unused.Release()}},
+		"one was not read": {containers.Signs{Addresses: seen, Unread: os.ErrPermission}, nil},
+		"none was read":    {},
+	} {
+		if got := findUnused([]ipam.Holding{used, unused}, tt.signs); !reflect.DeepEqual(got, tt.want) {
+			t.Errorf("%s: releases %+v, want %+v", name, got, tt.want)
+		}
+	}
 }
