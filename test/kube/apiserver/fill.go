@@ -3,13 +3,10 @@
 package apiserver
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"iter"
-	"net/http"
 	"path"
 	"strings"
 	"time"
@@ -19,12 +16,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/serializer/protobuf"
 	"k8s.io/client-go/kubernetes/scheme"
-)
-
-// etcd refuses a transaction of more than 128 operations or 1.5 MiB.
-const (
-	maxPuts     = 128
-	maxPutBytes = 1 << 20
 )
 
 // loadTimeout limits the start after Fill, in which the API server decodes every object.
@@ -39,20 +30,12 @@ type Object interface {
 	runtime.Object
 }
 
-// etcdPut is an operation of a transaction, in the form of etcd's JSON gateway.
-type etcdPut struct {
-	Put struct {
-		Key   []byte `json:"key"`
-		Value []byte `json:"value"`
-	} `json:"requestPut"`
-}
-
 // Fill stops the API server, writes objects directly into etcd, and starts the API server again.
 // That is far cheaper than a request for each object. Nothing is validated or defaulted, so each
 // object needs its UID and creation time, and must have no resource version.
 func (s *Server) Fill(ctx context.Context, objects iter.Seq[Object]) error {
 	s.Kill()
-	var puts []etcdPut
+	var puts []etcdOperation
 	size := 0
 	for o := range objects {
 		put, err := encodeForEtcd(o)
@@ -60,7 +43,7 @@ func (s *Server) Fill(ctx context.Context, objects iter.Seq[Object]) error {
 			return fmt.Errorf("encode %s: %w", o.GetName(), err)
 		}
 		puts, size = append(puts, put), size+len(put.Put.Value)
-		if len(puts) < maxPuts && size < maxPutBytes {
+		if len(puts) < maxOperations && size < maxPutBytes {
 			continue
 		}
 		if err := s.commit(ctx, puts); err != nil {
@@ -80,7 +63,7 @@ func (s *Server) Fill(ctx context.Context, objects iter.Seq[Object]) error {
 }
 
 // encodeForEtcd encodes a built-in kind as protobuf and a custom resource as JSON, as the API server does.
-func encodeForEtcd(o Object) (put etcdPut, err error) {
+func encodeForEtcd(o Object) (put etcdOperation, err error) {
 	kind := o.GetObjectKind().GroupVersionKind()
 	folder, isBuiltin := builtinFolders[kind.Kind]
 	switch {
@@ -95,26 +78,4 @@ func encodeForEtcd(o Object) (put etcdPut, err error) {
 	}
 	put.Put.Key = []byte(path.Join("/registry", folder, o.GetNamespace(), o.GetName()))
 	return put, err
-}
-
-// commit sends one transaction to etcd.
-func (s *Server) commit(ctx context.Context, puts []etcdPut) error {
-	body, err := json.Marshal(map[string][]etcdPut{"success": puts})
-	if err != nil {
-		return err
-	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://127.0.0.1:"+s.ports[0].number+"/v3/kv/txn", bytes.NewReader(body))
-	if err != nil {
-		return err
-	}
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return fmt.Errorf("write to etcd: %w", err)
-	}
-	defer response.Body.Close()
-	answer, err := io.ReadAll(response.Body)
-	if response.StatusCode != http.StatusOK {
-		return fmt.Errorf("write to etcd: %s: %s", response.Status, answer)
-	}
-	return err
 }

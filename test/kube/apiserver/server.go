@@ -37,6 +37,7 @@ type Server struct {
 	etcdArgs   []string
 	binary     string   // of the API server
 	args       []string // the arguments of binary
+	baseline   baseline // only of a Pool's server
 
 	mu  sync.Mutex // guards api
 	api *fixture.Process

@@ -21,6 +21,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/version"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/tools/clientcmd"
@@ -62,10 +63,15 @@ func client(t *testing.T, token string) *kubernetes.Clientset {
 	return c
 }
 
-func TestVersionIsTheClients(t *testing.T) {
-	v, err := client(t, server.AdminToken()).Discovery().ServerVersion()
-	if err != nil || !strings.HasPrefix(v.GitVersion, "v1.37.") {
-		t.Errorf("version %+v, error %v; want v1.37", v, err)
+// A server that was built without its version reports v0.0.0. The README names the oldest supported version.
+func TestVersionIsSupported(t *testing.T) {
+	info, err := client(t, server.AdminToken()).Discovery().ServerVersion()
+	if err != nil {
+		t.Fatal(err)
+	}
+	v, err := version.ParseSemantic(info.GitVersion)
+	if err != nil || !v.AtLeast(version.MajorMinor(1, 31)) {
+		t.Errorf("version %s, error %v; want v1.31 or later", info.GitVersion, err)
 	}
 }
 
@@ -117,9 +123,7 @@ func TestUnknownTokenIsRefused(t *testing.T) {
 	}
 }
 
-func TestApply(t *testing.T) {
-	ctx := t.Context()
-	const crd = `
+const thingCRD = `
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata: {name: things.test.example.org}
@@ -133,11 +137,14 @@ spec:
       storage: true
       schema: {openAPIV3Schema: {type: object, properties: {size: {type: integer, maximum: 3}}}}
 `
+
+func TestApply(t *testing.T) {
+	ctx := t.Context()
 	thing := func(fields string) []byte {
 		return []byte("---\n# a comment\n---\napiVersion: test.example.org/v1\nkind: Thing\nmetadata: {name: a}\n" + fields)
 	}
 	path := filepath.Join(t.TempDir(), "crd.yaml")
-	if err := os.WriteFile(path, append([]byte(crd), thing("size: 1\n")...), 0o600); err != nil {
+	if err := os.WriteFile(path, append([]byte(thingCRD), thing("size: 1\n")...), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for range 2 { // a second time changes nothing

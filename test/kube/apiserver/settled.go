@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sync/errgroup"
 	authenticationv1 "k8s.io/api/authentication/v1"
 	authorizationv1 "k8s.io/api/authorization/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -18,6 +19,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/rest"
 )
 
 // An API server answers many calls from caches. They follow the store a moment later, or
@@ -109,30 +111,34 @@ func (s *Server) AwaitRoles(ctx context.Context) error {
 	return nil
 }
 
-// AwaitCaches returns when stale lists contain the present state of the store.
+// AwaitCaches returns when stale lists contain the present state of the store. It waits for all
+// resources at once, because an idle cache learns the store's revision only every 100 ms.
 func (s *Server) AwaitCaches(ctx context.Context, resources ...schema.GroupVersionResource) error {
-	client, err := dynamic.NewForConfig(s.Config())
+	config := s.Config()
+	config.WarningHandler = rest.NoWarnings{} // Some resources are deprecated.
+	client, err := dynamic.NewForConfig(config)
 	if err != nil {
 		return err
 	}
+	var group errgroup.Group
 	for _, r := range resources {
-		all := client.Resource(r)
-		now, err := all.List(ctx, metav1.ListOptions{Limit: 1})
-		if err != nil {
-			return err
-		}
-		err = await(ctx, "the API server's cache of "+r.Resource, func(ctx context.Context) (fault, err error) {
-			_, err = all.List(ctx, metav1.ListOptions{ResourceVersion: now.GetResourceVersion(), ResourceVersionMatch: metav1.ResourceVersionMatchNotOlderThan})
-			if apierrors.IsTimeout(err) || apierrors.IsTooManyRequests(err) { // the server has waited for its cache
-				return err, nil
-			}
-			return nil, err
+		group.Go(func() error {
+			// Nothing matches the selector, so the answers have only a revision.
+			all, options := client.Resource(r), metav1.ListOptions{LabelSelector: "test.allod.io/none"}
+			return await(ctx, "the API server's cache of "+r.Resource, func(ctx context.Context) (fault, err error) {
+				list, err := all.List(ctx, options)
+				if err == nil {
+					options.ResourceVersion, options.ResourceVersionMatch = list.GetResourceVersion(), metav1.ResourceVersionMatchNotOlderThan
+					_, err = all.List(ctx, options)
+				}
+				if apierrors.IsTimeout(err) || apierrors.IsTooManyRequests(err) { // the server has waited for its cache
+					return err, nil
+				}
+				return nil, err
+			})
 		})
-		if err != nil {
-			return err
-		}
 	}
-	return nil
+	return group.Wait()
 }
 
 // AwaitToken returns when the API server accepts the token, or, if taken is false, when it
