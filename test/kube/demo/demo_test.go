@@ -2,7 +2,7 @@
 
 //go:build integration
 
-package network
+package demo
 
 import (
 	"fmt"
@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
+	"testing"
+	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -18,15 +20,25 @@ import (
 	"github.com/onsi/gomega/gexec"
 
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/fixture/suite"
 )
+
+func TestDemo(t *testing.T) { suite.Run(t, "demo") }
 
 // demoPatience is the limit for a whole run, which waits for many events.
 const demoPatience = 3 * fixture.Patience
 
 var _ = Describe("the demonstration", Ordered, ContinueOnFailure, func() {
-	var binary string
+	var (
+		programs fixture.Programs
+		binary   string
+	)
 
 	BeforeAll(func(ctx SpecContext) {
+		suite.BePatient(50 * time.Millisecond)
+		found, remove, err := fixture.FindPrograms(ctx, "test-kube", "ptp")
+		DeferCleanup(remove)
+		programs = suite.Must(found, err)
 		dir := GinkgoT().TempDir()
 		Expect(os.Chmod(dir, 0o755)).To(Succeed()) // for the user without root
 		binary = filepath.Join(dir, "demo")
@@ -37,7 +49,7 @@ var _ = Describe("the demonstration", Ordered, ContinueOnFailure, func() {
 		cmd := exec.Command(binary)
 		cmd.Env = append(append(os.Environ(), "ALLOD_BIN="+programs.Bin), env...)
 		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: user}
-		run := must(gexec.Start(cmd, GinkgoWriter, GinkgoWriter))
+		run := suite.Must(gexec.Start(cmd, GinkgoWriter, GinkgoWriter))
 		DeferCleanup(func() { run.Kill().Wait() })
 		return run
 	}

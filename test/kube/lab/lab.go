@@ -25,14 +25,23 @@ import (
 // Namespace is the namespace of the pods and Services that the lab creates.
 const Namespace = metav1.NamespaceDefault
 
-// serviceRanges are the addresses of Services, whatever the families of the lab.
-const serviceRanges = "10.96.0.0/16,fd00:96::/112"
+// serviceRanges is the flag with the addresses of Services, whatever the families of the lab.
+const serviceRanges = "--service-cluster-ip-range=10.96.0.0/16,fd00:96::/112"
 
 // Options describe a lab.
 type Options struct {
 	fixture.Programs
 	Families []fixture.Family // of nodes, pods, Services and the outside; none means both
 	Remote   string           // URL of a ControlPlanes; "" means that API server and collector run here
+	Servers  *apiserver.Pool  // of NewServers; nil means that the lab starts its own API server
+}
+
+// NewServers returns a pool of API servers for a package that runs several labs. The caller closes it.
+func NewServers(programs fixture.Programs) *apiserver.Pool {
+	return &apiserver.Pool{
+		Flags:   []string{serviceRanges},
+		Prepare: func(ctx context.Context, s *apiserver.Server) error { return installManifests(ctx, s, programs.Root) },
+	}
 }
 
 // Lab is a cluster. A process can have one lab at a time, because the lab takes its workspace.
@@ -82,13 +91,25 @@ func (l *Lab) start(ctx context.Context) (err error) {
 	return l.startControlPlane(ctx)
 }
 
-// startControlPlane starts the API server with further flags, and the collector.
-func (l *Lab) startControlPlane(ctx context.Context, flags ...string) (err error) {
-	if l.Server, err = apiserver.Start(ctx, l.work.Dir, append(flags, "--service-cluster-ip-range="+serviceRanges)...); err != nil {
+// startServer borrows an API server from Options.Servers, or starts one with further flags.
+func (l *Lab) startServer(ctx context.Context, flags []string) (err error) {
+	if l.Servers != nil {
+		if l.Server, err = l.Servers.Get(ctx); err != nil {
+			return err
+		}
+		l.atClose(func() { l.Servers.Put(l.Server) })
+		return nil
+	}
+	if l.Server, err = apiserver.Start(ctx, l.work.Dir, append(flags, serviceRanges)...); err != nil {
 		return err
 	}
 	l.atClose(l.Server.Stop)
-	if err := l.install(ctx); err != nil {
+	return installManifests(ctx, l.Server, l.Root)
+}
+
+// startControlPlane starts the API server with further flags, and the collector.
+func (l *Lab) startControlPlane(ctx context.Context, flags ...string) error {
+	if err := l.startServer(ctx, flags); err != nil {
 		return err
 	}
 	if err := l.connect(ctx); err != nil {
@@ -132,17 +153,17 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: allod-op
 subjects: [{kind: ServiceAccount, name: operator, namespace: kube-system}]
 `
 
-func (l *Lab) install(ctx context.Context) error {
+func installManifests(ctx context.Context, s *apiserver.Server, root string) error {
 	for _, folder := range []string{"crds", "rbac"} {
-		files, err := filepath.Glob(filepath.Join(l.Root, "manifests", folder, "*.yaml"))
+		files, err := filepath.Glob(filepath.Join(root, "manifests", folder, "*.yaml"))
 		if err != nil {
 			return err
 		}
-		if err := l.Server.ApplyFile(ctx, files...); err != nil {
+		if err := s.ApplyFile(ctx, files...); err != nil {
 			return err
 		}
 	}
-	return l.Server.Apply(ctx, []byte(accounts))
+	return s.Apply(ctx, []byte(accounts))
 }
 
 // kubeconfig writes a kubeconfig for an account of kube-system, and returns its path.

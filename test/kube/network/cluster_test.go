@@ -29,11 +29,11 @@ var _ = JustAfterEach(func(ctx SpecContext) {
 	}
 })
 
-// emptyCluster starts a cluster without pools and nodes. No family means both. The start takes some
-// seconds, so let the specs of an Ordered container share a cluster from BeforeAll.
+// emptyCluster starts a cluster without pools and nodes. No family means both. Nodes and their agents
+// are slow to start, so let the specs of an Ordered container share a cluster from BeforeAll.
 func emptyCluster(ctx context.Context, families ...fixture.Family) cluster {
 	GinkgoHelper()
-	l := must(lab.Start(ctx, lab.Options{Programs: programs, Families: families}))
+	l := must(lab.Start(ctx, lab.Options{Programs: programs, Servers: servers, Families: families}))
 	running = l
 	DeferCleanup(func() error {
 		running = nil

@@ -13,11 +13,16 @@ import (
 
 	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/fixture/suite"
+	"github.com/allod/allod/test/kube/apiserver"
+	"github.com/allod/allod/test/kube/lab"
 )
 
 func TestNetwork(t *testing.T) { suite.Run(t, "network") }
 
-var programs fixture.Programs
+var (
+	programs fixture.Programs
+	servers  *apiserver.Pool
+)
 
 var _ = BeforeSuite(func(ctx SpecContext) {
 	suite.BePatient(50 * time.Millisecond)
@@ -26,6 +31,8 @@ var _ = BeforeSuite(func(ctx SpecContext) {
 	DeferCleanup(remove)
 	Expect(err).NotTo(HaveOccurred())
 	programs = found
+	servers = lab.NewServers(programs)
+	DeferCleanup(servers.Close)
 })
 
 // must is short for suite.Must.

@@ -43,7 +43,7 @@ type cluster struct {
 
 func newCluster(ctx context.Context, random *rand.Rand) *cluster {
 	GinkgoHelper()
-	c := &cluster{Lab: must(lab.Start(ctx, lab.Options{Programs: programs})), random: random, services: map[string]netip.Addr{}}
+	c := &cluster{Lab: must(lab.Start(ctx, lab.Options{Programs: programs, Servers: servers})), random: random, services: map[string]netip.Addr{}}
 	DeferCleanup(func(ctx SpecContext) error {
 		if CurrentSpecReport().Failed() {
 			GinkgoWriter.Println(c.Describe(ctx))
