@@ -37,6 +37,9 @@ var (
 	raw        dynamic.Interface // the administrator's client, without our types
 )
 
+// withoutCRDs has the API servers on which Allod is not installed.
+var withoutCRDs apiserver.Pool
+
 // TestMain takes the binaries from ALLOD_BIN, which the Makefile sets. Without ALLOD_BIN it
 // builds them.
 func TestMain(m *testing.M) {
@@ -45,6 +48,7 @@ func TestMain(m *testing.M) {
 		panic(err)
 	}
 	code := apiserver.Main(m, func(ctx context.Context, s *apiserver.Server) error { return prepare(ctx, s, dir) })
+	withoutCRDs.Close()
 	_ = os.RemoveAll(dir) // in the folder for temporary files
 	os.Exit(code)
 }

@@ -16,8 +16,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 	"sigs.k8s.io/yaml"
-
-	"github.com/allod/allod/test/kube/apiserver"
 )
 
 // The parts of a new cluster of kubeadm, each with the places that the cases change.
@@ -69,9 +67,8 @@ spec:
 `
 )
 
-// The API server is this test's own, because it must not have Allod's CRDs.
 func TestPreflightNamesEachObstacle(t *testing.T) {
-	s := apiserver.New(t)
+	s := withoutCRDs.Use(t)
 	cfg := s.Config()
 	cfg.QPS = -1
 	client, err := kubernetes.NewForConfig(cfg)

@@ -20,7 +20,6 @@ import (
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
-	"github.com/allod/allod/test/kube/apiserver"
 )
 
 // show lists pools, blocks and addresses of a store in use. Neither show nor check writes to
@@ -195,15 +194,17 @@ func TestShowProgressOnTerminal(t *testing.T) {
 // words, and the exit code is 1.
 func TestNoAPIServer(t *testing.T) {
 	with(t, "unknown").run("", "show").ends(1, "the credential is unknown or has expired")
-	s := apiserver.New(t)
+	s := withoutCRDs.Use(t)
+	line, err := s.Line(t.Context())
+	must(t, err)
 	path := filepath.Join(t.TempDir(), "kubeconfig")
-	must(t, s.Kubeconfig(path, s.AdminToken()))
+	must(t, line.Kubeconfig(path, s.AdminToken()))
 	o := &operator{t, path}
 	for _, args := range [][]string{{"show"}, {"check"}, {"delete", "ippool/v4"}} {
 		o.run("", args...).ends(1, "manifests/crds")
 	}
 	o.apply(poolManifest("v4", "cidr: 10.64.0.0/24")).ends(1, "nothing was changed", "manifests/crds")
-	s.Stop()
+	line.Close()
 	for _, args := range [][]string{{"show"}, {"check"}, {"delete", "ippool/v4"}} {
 		o.run("", args...).ends(1, "cannot be reached; is it running")
 	}

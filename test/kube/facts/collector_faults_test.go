@@ -14,13 +14,12 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/test/fixture"
-	"github.com/allod/allod/test/kube/apiserver"
 )
 
 // INV-2, INV-14: while the API server is away, no pod and no node counts as deleted. Then the
 // watches continue by themselves, and yield the changes.
 func TestNothingGoesWithoutServer(t *testing.T) {
-	s := apiserver.New(t)
+	s := servers.Use(t)
 	c := newCluster(t, s)
 	o := know(t, s.Config()).synced()
 	first, gone := c.add("first", nil), c.add("gone", nil)
@@ -56,7 +55,7 @@ func TestNothingGoesWithoutServer(t *testing.T) {
 // After a restored backup the API server's revision is lower than the last one seen. A WATCH
 // from that revision would yield nothing.
 func TestRestoredBackup(t *testing.T) {
-	s := apiserver.New(t)
+	s := servers.Use(t)
 	c := newCluster(t, s)
 	kept := c.add("kept", nil)
 	must(t, s.Backup(t.Context()))

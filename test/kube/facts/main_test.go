@@ -22,13 +22,18 @@ import (
 	"github.com/allod/allod/test/kube/apiserver"
 )
 
-var server *apiserver.Server // for all tests without a server of their own
+var (
+	server  *apiserver.Server // shared by most tests
+	servers apiserver.Pool    // for the tests that kill, restore or fill their API server
+)
 
 func TestMain(m *testing.M) {
-	os.Exit(apiserver.Main(m, func(_ context.Context, s *apiserver.Server) error {
+	code := apiserver.Main(m, func(_ context.Context, s *apiserver.Server) error {
 		server = s
 		return nil
-	}))
+	})
+	servers.Close()
+	os.Exit(code)
 }
 
 func must(t testing.TB, err error) {

@@ -15,14 +15,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/test/fixture"
-	"github.com/allod/allod/test/kube/apiserver"
 )
 
 // Case E9: the cache keeps only a small part of the pods of a full node and of the namespaces
 // of a large cluster. The limit is twice the first measurement.
 func TestMemory(t *testing.T) {
 	const pods, namespaces, limit = 110, 2000, 4 << 20
-	s := apiserver.New(t) // a server of its own, because its namespaces are never deleted
+	s := servers.Use(t)
 	c := newCluster(t, s)
 	bulk := map[string]string{"kubectl.kubernetes.io/last-applied-configuration": strings.Repeat("x", 8<<10)}
 	for i := range pods {

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/allod/allod/test/fixture"
-	"github.com/allod/allod/test/kube/apiserver"
 )
 
 // The API server is killed and comes back. Meanwhile nothing is answered from the cache, which
@@ -19,7 +18,7 @@ import (
 // the changes of that time are known. The new server does not have the old revisions (410
 // Gone), so all objects are listed again.
 func TestServerRestarts(t *testing.T) {
-	s := apiserver.New(t)
+	s := servers.Use(t)
 	c := newCluster(t, s)
 	first := c.pod("first", nil)
 	o := observe(c, s.Config()).synced()

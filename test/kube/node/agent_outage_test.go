@@ -20,7 +20,6 @@ import (
 
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/test/fixture"
-	"github.com/allod/allod/test/kube/apiserver"
 )
 
 // line gives the programs of the node a separate connection to the API server. It must be
@@ -41,8 +40,7 @@ func (n *node) line() *fixture.Line {
 // holds with an agent and without one. When the server is back, all programs recover by
 // themselves, and the next agent executes the DELs that were queued without an agent.
 func TestOutage(t *testing.T) {
-	server := apiserver.New(t)
-	must(t, install(t.Context(), server))
+	server := servers.Use(t)
 	for _, name := range []string{"killed", "silent"} {
 		t.Run(name, func(t *testing.T) {
 			c := clusterOn(t, server)

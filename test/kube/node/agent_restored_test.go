@@ -22,7 +22,6 @@ import (
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/test/fixture"
-	"github.com/allod/allod/test/kube/apiserver"
 )
 
 // Case D11: etcd is restored from a backup while a hundred pods run. Half of them got their
@@ -31,8 +30,7 @@ import (
 func TestStoreRestoredUnderRunningPods(t *testing.T) {
 	for name, restart := range map[string]bool{"the agent runs on": false, "the agent is started anew": true} {
 		t.Run(name, func(t *testing.T) {
-			s := apiserver.New(t)
-			must(t, install(t.Context(), s))
+			s := servers.Use(t)
 			restoredUnderPods(clusterOn(t, s), restart)
 		})
 	}
@@ -120,8 +118,7 @@ func (c *cluster) runs(s fixture.Sandbox, addr string) {
 // sequence shows the restore. No pod starts. Each agent finds by itself that the addresses of
 // its pods are free in the store.
 func TestStoreRestoredAndWrittenUnderIdleNodes(t *testing.T) {
-	s := apiserver.New(t)
-	must(t, install(t.Context(), s))
+	s := servers.Use(t)
 	c := clusterOn(t, s)
 	c.pools(poolManifest("v4", "cidr: 10.0.0.0/24, blockSize: 28"))
 	const each = 4

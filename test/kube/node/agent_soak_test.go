@@ -22,7 +22,6 @@ import (
 
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/test/fixture"
-	"github.com/allod/allod/test/kube/apiserver"
 )
 
 var soakFlag = flag.Duration("soak", 8*time.Second, "how long TestAgentSoak has its workers at work")
@@ -44,8 +43,7 @@ func TestAgentSoak(t *testing.T) {
 	seed, err := fixture.Seed()
 	must(t, err)
 	t.Logf("ALLOD_SEED=%d", seed)
-	server := apiserver.New(t)
-	must(t, install(t.Context(), server))
+	server := servers.Use(t)
 	c := clusterOn(t, server)
 	c.pools(soakPools)
 	k := &soak{c: c, took: newTimes()}

@@ -25,6 +25,9 @@ var (
 	shared     *apiserver.Server
 )
 
+// servers are for the tests that kill or restore their API server.
+var servers = &apiserver.Pool{Prepare: install}
+
 func TestMain(m *testing.M) {
 	code, err := prepare(m)
 	if err != nil {
@@ -45,6 +48,7 @@ func prepare(m *testing.M) (code int, err error) {
 		return 0, err
 	}
 	defer func() { err = errors.Join(err, workspace.Close()) }()
+	defer servers.Close()
 	return apiserver.Main(m, func(ctx context.Context, s *apiserver.Server) error {
 		shared = s
 		return install(ctx, s)

@@ -15,15 +15,13 @@ import (
 	"k8s.io/client-go/tools/clientcmd/api"
 
 	"github.com/allod/allod/test/fixture"
-	"github.com/allod/allod/test/kube/apiserver"
 )
 
 // The API server is killed, and there is no agent. Meanwhile ADDs are refused, to be tried
 // again, and DELs are queued (INV-10). If an ADD was interrupted by the kill and is repeated,
 // it gets one address, and nothing leaks.
 func TestAPIServerGone(t *testing.T) {
-	s := apiserver.New(t)
-	must(t, install(t.Context(), s))
+	s := servers.Use(t)
 	c := clusterOn(t, s)
 	c.pools(poolManifest("v4", "cidr: 10.0.0.0/26, blockSize: 29"))
 	const each = 6
