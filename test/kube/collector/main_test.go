@@ -17,6 +17,7 @@ import (
 	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
 
@@ -45,8 +46,23 @@ func TestMain(m *testing.M) {
 	}
 	moduleRoot, agentPath = programs.Root, filepath.Join(programs.Bin, "allod-agent")
 	code := m.Run()
+	servers.Close()
 	remove()
 	os.Exit(code)
+}
+
+var servers = &apiserver.Pool{Prepare: install}
+
+// install applies the CRDs, the collector's permissions, and the account that pods need.
+func install(ctx context.Context, s *apiserver.Server) error {
+	files, err := filepath.Glob(filepath.Join(moduleRoot, "manifests", "crds", "*.yaml"))
+	if err != nil {
+		return err
+	}
+	if err := s.ApplyFile(ctx, append(files, rbacFile())...); err != nil {
+		return err
+	}
+	return s.Apply(ctx, []byte("{apiVersion: v1, kind: ServiceAccount, metadata: {name: default}}"))
 }
 
 // cluster is an API server with the manifests of the collector, for one test.
@@ -64,14 +80,9 @@ type cluster struct {
 // newCluster starts a cluster in which leaked addresses are released soon.
 func newCluster(t *testing.T) *cluster {
 	t.Helper()
-	c := &cluster{server: apiserver.New(t)}
-	files, err := filepath.Glob(filepath.Join(moduleRoot, "manifests", "crds", "*.yaml"))
-	must(t, err)
-	must(t, c.server.ApplyFile(t.Context(), append(files, rbacFile())...))
+	c := &cluster{server: servers.Use(t)}
+	var err error
 	c.core, err = kubernetes.NewForConfig(c.server.Config())
-	must(t, err)
-	account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: "default"}} // pods need it
-	_, err = c.core.CoreV1().ServiceAccounts("default").Create(t.Context(), account, metav1.CreateOptions{})
 	must(t, err)
 	c.raw, err = dynamic.NewForConfig(c.server.Config())
 	must(t, err)
@@ -98,11 +109,21 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// await waits as the function await does, and starts the only replica again if it has lost its
-// lease.
+// awaitSlowly is fixture.Await with fewer looks. A pass of the collector can be a minute away, and
+// frequent reads in that time would cost more CPU time than the test itself.
+func awaitSlowly(t *testing.T, what string, is func() bool, why func() string) {
+	t.Helper()
+	err := wait.PollUntilContextTimeout(context.Background(), 200*time.Millisecond, fixture.Patience, true,
+		func(context.Context) (bool, error) { return is(), nil })
+	if err != nil {
+		t.Fatalf("not so after %v: %s\n%s", fixture.Patience, what, why())
+	}
+}
+
+// await waits for a condition, and starts the only replica again if it has lost its lease.
 func (c *cluster) await(t *testing.T, what string, is func() bool, why func() string) {
 	t.Helper()
-	fixture.Await(t, what, func() bool {
+	awaitSlowly(t, what, func() bool {
 		if c.only != nil {
 			c.only.revive()
 		}
@@ -206,7 +227,7 @@ func (r *replica) metric(series string) string {
 
 func (r *replica) awaitMetric(series, want string) {
 	r.t.Helper()
-	fixture.Await(r.t, r.name+" has "+series+" "+want, func() bool {
+	awaitSlowly(r.t, r.name+" has "+series+" "+want, func() bool {
 		r.revive()
 		return r.metric(series) == want
 	}, func() string { return r.metric(series) })
