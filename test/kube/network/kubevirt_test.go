@@ -167,8 +167,8 @@ var _ = Describe("packets for a KubeVirt VM", Ordered, func() {
 	})
 
 	It("move soon after the ready timestamp", func(ctx SpecContext) {
-		const atOnce = 5 // KubeVirt's default limit for a cluster
-		rounds := max(1, must(strconv.Atoi(cmp.Or(os.Getenv("MIGRATIONS"), "50")))/atOnce)
+		const atOnce = 5                                                                   // KubeVirt's default limit for a cluster
+		rounds := max(1, must(strconv.Atoi(cmp.Or(os.Getenv("MIGRATIONS"), "15")))/atOnce) // In three rounds each VM visits every node.
 		var vms [atOnce]*vm
 		routed, answered := make([]time.Duration, atOnce*rounds), make([]time.Duration, atOnce*rounds)
 		node := func(i int) *lab.Node { return site.Nodes[i%len(site.Nodes)] }

@@ -127,8 +127,14 @@ var _ = Describe("after a mishap", Ordered, func() {
 	It("a pool that loses its finalizer, as by kubectl replace, loses no packet", func(ctx SpecContext) {
 		t := traffic.Start(ctx, p.across(), p.fromHost())
 		p.kubectl(ctx, "patch", "ippool", "v4", "--type=merge", "-p", `{"metadata":{"finalizers":null}}`)
+		awaitPasses(ctx, p.a)
+		awaitPasses(ctx, p.b)
+		t.Flow(ctx)
+		// A new pool starts a pass of the collector, which would otherwise come up to a minute later.
+		Expect(p.Server.Apply(ctx, []byte(lab.Pool("spare", "10.99.0.0/24", "assignmentMode: Manual")))).To(Succeed())
 		p.kubectl(ctx, "wait", "ippool", "v4", "--for=jsonpath={.metadata.finalizers[0]}", "--timeout=2m")
 		t.LostNothing(ctx)
+		p.run(ctx, "delete", "ippool/spare")
 	})
 
 	It("a tunnel address that was released by force leaves the link when a pod gets it (case T30)", func(ctx SpecContext) {
