@@ -249,6 +249,27 @@ func TestRefutedDeadOwnerWaitsAgain(t *testing.T) {
 	}
 }
 
+// A node that is back may still run a deleted pod, however long the node was gone or out of service. That time is no
+// part of the grace period, so the pod stays in its allocation, and no other pod can take the IP (INV-1).
+func TestDeadOwnerStaysWhenItsNodeIsBack(t *testing.T) {
+	for _, off := range []Presence{Absent, OutOfService} {
+		for _, now := range []Presence{off, Present} {
+			g := newGuest(t, vmGrace)
+			g.vanish(g.pod)
+			g.nodes["node-a"] = off
+			g.hear()
+			g.sees()
+			g.state.Scan(g.seen, g.clock.Now()) // This plan is not carried out, as when the store refuses writes.
+			g.wait(2 * vmGrace)
+			g.nodes["node-a"] = now
+			plan, _ := g.pass(g.mem.Store())
+			if stays := g.slot(g.addr).Active == g.pod; len(plan.DeadOwners) != 1 || stays != (now == Present) {
+				t.Errorf("the node was %v and is %v: planned %d dead owners, and the pod stays: %t", off, now, len(plan.DeadOwners), stays)
+			}
+		}
+	}
+}
+
 // An allocation gets the UID of another VM only if a live read confirms the adoption.
 func TestAdoptionIsConfirmed(t *testing.T) {
 	for liveOwner, want := range map[string]string{"vm-2": "vm-2", "vm-1": "vm-1", "": "vm-1"} {
