@@ -325,6 +325,25 @@ func TestServicesAreReadLast(t *testing.T) {
 	}
 }
 
+// A sharing group has lost its last member, and another leader gives its address to a new member before each read of
+// a full pass in turn. That leader need not write the group's intent, so no conflict stops the pass. Only the order of
+// the reads keeps it from releasing the address (INV-2).
+func TestNewMemberOfAnEmptyGroupKeepsItsAddress(t *testing.T) {
+	const reads = 6
+	for k := range reads {
+		w := smallWorld(t)
+		w.serve("old", shares("k", 80))
+		w.remove("old")
+		l := w.leader()
+		l.interrupt(func(op memstore.Op) bool { return op.Index == k+1 }, func() { w.serve("web", shares("k", 80)) })
+		_, err := l.Pass(t.Context())
+		w.must(err)
+		if _, isAllocated := w.slots()[netip.MustParseAddr(a0)]; !isAllocated || w.shows("web") != a0 {
+			t.Errorf("before read %d: web shows %q, and %v are allocated; want %s in both", k+1, w.shows("web"), w.slots(), a0)
+		}
+	}
+}
+
 // queriedBlocks is a table of blocks that records the query of its last list.
 type queriedBlocks struct {
 	datastore.Table[netip.Prefix, block.Block]
