@@ -10,7 +10,7 @@ HEAVY_SUITES := test-kubelet test-multus test-kernel test-migrations test-announ
 # In a list, the longest packages come first, so that no core is idle at the end.
 programs.packages   := ./test/arch ./test/tier ./agent/obs ./install ./ipam/datastore/boltstore ./cni/direct/delqueue
 netns.packages      := ./test/netns ./test/netns/kernel ./test/cri ./test/fixture
-kube.packages       := $(addprefix ./test/kube/,node network ctl sticky collector install loadbalancer recovery situations store crds facts fence apiserver) ./test/bench
+kube.packages       := $(addprefix ./test/kube/,node network ctl sticky collector install loadbalancer recovery situations store crds facts fence demo apiserver) ./test/bench
 kubelet.packages    := ./test/kube/kubelet
 kernel.packages     := $(addprefix ./test/kernel/,devices cluster policy guest)
 migrations.packages := ./test/kube/movein ./test/kube/whereabouts
@@ -332,6 +332,7 @@ nightly-kernel: $(KUBE_TOOLS) kube-proxy vm
 nightly-cluster: $(KUBE_TOOLS)
 	$(need-net)
 	@$(OPT_IN_TIER) -name timelines ./test/kube/kubevirt -exhaustive
+	@MIGRATIONS=50 $(OPT_IN_TIER) -name live-migrations -run 'move soon after the ready' ./test/kube/network
 	@$(MAKE) --no-print-directory soak SOAK=10m
 	@$(MAKE) --no-print-directory hammer hammer-services hammer-whereabouts hammer-dranet
 	@$(MAKE) --no-print-directory bench-scale SCALE='-shrink=20 -samples=4 -churn=5s -idle=5s'

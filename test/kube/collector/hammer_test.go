@@ -72,7 +72,7 @@ func TestHammer(t *testing.T) {
 	}
 	began := time.Now()
 	for left := len(h.judge().Leaks); left > 0; { // any number of leaks is allowed, but it must fall
-		awaitSlowly(t, "less is leaked", func() bool {
+		fixture.Await(t, "less is leaked", func() bool {
 			before := left
 			left = len(h.judge().Leaks)
 			return left < before

@@ -89,7 +89,7 @@ func handedOver(t *testing.T, c *cluster) {
 		t.Error("nothing is left to do: it was not told while it worked")
 	}
 	next.awaitLeading()
-	awaitSlowly(t, "all leaks are released", func() bool { return len(c.held(t, "v4")) == 0 }, next.Log)
+	fixture.Await(t, "all leaks are released", func() bool { return len(c.held(t, "v4")) == 0 }, next.Log)
 	next.End(syscall.SIGTERM)
 }
 

@@ -17,7 +17,6 @@ import (
 	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
 
@@ -109,21 +108,10 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// awaitSlowly is fixture.Await with fewer looks. A pass of the collector can be a minute away, and
-// frequent reads in that time would cost more CPU time than the test itself.
-func awaitSlowly(t *testing.T, what string, is func() bool, why func() string) {
-	t.Helper()
-	err := wait.PollUntilContextTimeout(context.Background(), 200*time.Millisecond, fixture.Patience, true,
-		func(context.Context) (bool, error) { return is(), nil })
-	if err != nil {
-		t.Fatalf("not so after %v: %s\n%s", fixture.Patience, what, why())
-	}
-}
-
 // await waits for a condition, and starts the only replica again if it has lost its lease.
 func (c *cluster) await(t *testing.T, what string, is func() bool, why func() string) {
 	t.Helper()
-	awaitSlowly(t, what, func() bool {
+	fixture.Await(t, what, func() bool {
 		if c.only != nil {
 			c.only.revive()
 		}
@@ -227,7 +215,7 @@ func (r *replica) metric(series string) string {
 
 func (r *replica) awaitMetric(series, want string) {
 	r.t.Helper()
-	awaitSlowly(r.t, r.name+" has "+series+" "+want, func() bool {
+	fixture.Await(r.t, r.name+" has "+series+" "+want, func() bool {
 		r.revive()
 		return r.metric(series) == want
 	}, func() string { return r.metric(series) })
