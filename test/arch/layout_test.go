@@ -14,7 +14,7 @@ import (
 var topLevel = strings.Fields(`
 	go.mod go.sum go.tools.mod go.tools.sum Makefile Dockerfile
 	README.md LICENSE CONTRIBUTING.md CHANGELOG.md SECURITY.md docs
-	cni agent ipam gc vmipam tunnel install manifests test`)
+	cni agent ipam gc vmipam tunnel install manifests test internal`)
 
 // notKept is build output in .gitignore.
 var notKept = []string{"bin"}
