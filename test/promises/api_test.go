@@ -44,8 +44,7 @@ func TestGoAPI(t *testing.T) {
 			seen[message] = true
 			if knownDifferences[message] == "" {
 				t.Errorf("a program written against the library of %s no longer compiles: %s\n"+
-					"Keep exported names as they were. Add a better name beside the old one, which stays as a deprecated alias. "+
-					"Put a new method into a new interface.", r.Commit, message)
+					"Keep exported names as they were. A type may move to an internal package if its name stays as an alias.", r.Commit, message)
 			}
 		}
 	}
@@ -210,12 +209,63 @@ func readTexts(t *testing.T, r recorded.Release) texts {
 }
 
 func recordAPI(t *testing.T, v version) {
-	pkgs, _ := compiled(t, v.dir)
+	for path, text := range describeAPI(t, v.dir) {
+		write(t, v.data.Path(root, "api"+strings.TrimPrefix(path, module)+".txt"), []byte(text))
+	}
+}
+
+// describeAPI returns the API of the promised packages of the module in dir.
+func describeAPI(t *testing.T, dir string) texts {
+	t.Helper()
+	pkgs, _ := compiled(t, dir)
+	all, aliased := texts{}, findInternalAliases(pkgs)
 	for _, pkg := range pkgs {
-		text, err := apiText(pkg, nil)
+		text, err := apiText(pkg, aliased)
 		if err != nil {
 			t.Fatal(err)
 		}
-		write(t, v.data.Path(root, "api"+strings.TrimPrefix(pkg.Path(), module)+".txt"), []byte(text))
+		all[pkg.Path()] = text
+	}
+	return all
+}
+
+// findInternalAliases makes the first exported alias of each internal type its home. The fields and
+// methods of such a type are promised, but the internal package is not recorded.
+func findInternalAliases(pkgs []*types.Package) homes {
+	aliased := homes{}
+	for _, pkg := range pkgs {
+		for _, name := range pkg.Scope().Names() {
+			o, ok := pkg.Scope().Lookup(name).(*types.TypeName)
+			if !ok || !o.Exported() {
+				continue
+			}
+			named, ok := types.Unalias(o.Type()).(*types.Named)
+			if ok && isInternal(named.Obj().Pkg()) && aliased[place(named)] == "" {
+				aliased[place(named)] = pkg.Path() + "." + name
+			}
+		}
+	}
+	return aliased
+}
+
+func isInternal(pkg *types.Package) bool {
+	return isInModule(pkg) && strings.Contains(pkg.Path()+"/", "/internal/")
+}
+
+// The recorder leaves out internal packages, but not the types that an alias exports from them.
+func TestInternalPackagesAreNotRecorded(t *testing.T) {
+	dir := t.TempDir()
+	for file, text := range map[string]string{
+		"go.mod":                  "module " + module + "\n",
+		"internal/top.go":         "package internal; func Top() {}",
+		"internal/shared/a.go":    "package shared; type Entry struct{ Key string }; func Helper() {}",
+		"ipam/internal/deep/a.go": "package deep; func Deep() {}",
+		"ipam/a.go":               `package ipam; import "` + module + `/internal/shared"; type Entry = shared.Entry`,
+	} {
+		write(t, filepath.Join(dir, file), []byte(text))
+	}
+	want := texts{module + "/ipam": "package ipam\n\ntype Entry struct{ Key string }\n"}
+	if got := describeAPI(t, dir); !maps.Equal(got, want) {
+		t.Errorf("recorded %q, want %q", got, want)
 	}
 }

@@ -37,10 +37,32 @@ func forEachRelease(t *testing.T, test func(*testing.T, recorded.Release)) {
 	}
 }
 
+// forEachReleaseWith leaves out the releases that lack a feature.
+func forEachReleaseWith(t *testing.T, f recorded.Feature, test func(*testing.T, recorded.Release)) {
+	if !recorded.Newest().Has(f) {
+		t.Fatalf("the newest release is recorded without %s", f)
+	}
+	for _, r := range recorded.Releases() {
+		if r.Has(f) {
+			t.Run(r.Commit, func(t *testing.T) { test(t, r) })
+		}
+	}
+}
+
 // build compiles today's binaries once.
 var build = sync.OnceValue(func() error {
-	return errors.Join(track(), fixture.Build(context.Background(), today.dir, today.bin))
+	return errors.Join(track(), fixture.Build(context.Background(), today.dir, today.bin), writeBundledPlugins(today.bin))
 })
+
+// writeBundledPlugins writes scripts in place of the reference plugins that a release has beside allod-agent.
+// The install command only asks them for their version and copies them, and the real ones are slow to build.
+func writeBundledPlugins(dir string) (err error) {
+	for _, name := range []string{"loopback", "portmap", "ptp"} {
+		script := "#!/bin/sh\necho 'CNI " + name + " plugin v1.0.0+allod'\necho 'CNI protocol versions supported: 1.0.0, 1.1.0'\n"
+		err = errors.Join(err, os.WriteFile(filepath.Join(dir, name), []byte(script), 0o755))
+	}
+	return err
+}
 
 // track opens the folders of the module. `go test` repeats a cached result until a file or folder
 // changes that the test has opened. It does not notice the files that only the compilers read.

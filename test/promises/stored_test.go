@@ -21,8 +21,11 @@ import (
 
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct/delqueue"
+	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/boltstore"
+	"github.com/allod/allod/ipam/datastore/codec"
 	"github.com/allod/allod/ipam/datastore/kv"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/test/promises/recorded"
@@ -52,11 +55,14 @@ func goCommand(t *testing.T, dir, verb string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// copyStore copies the embedded store of a release, and returns the path of the copy.
+// copyStore copies the embedded store of a release with its journal, and returns the path of the copy.
 func copyStore(t *testing.T, r recorded.Release) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "ipam.db")
 	write(t, path, read(t, r.Path(root, "ipam.db")))
+	if r.Has(recorded.Journal) {
+		copyDir(t, path+".history", r.Path(root, "ipam.db.history"))
+	}
 	return path
 }
 
@@ -89,15 +95,28 @@ func encodeJSON(t *testing.T, v any) []byte {
 	return text
 }
 
-// listRecords prints both stores of a release with the library in dir. The keys are the stores' files.
+// listRecords prints both stores of a release with the library in dir. The keys are the files of the listings.
 func listRecords(t *testing.T, dir string, r recorded.Release) map[string][]byte {
 	t.Helper()
-	isOutsideStore := func(o unstructured.Unstructured) bool { return isEndpoint(o) || o.GetKind() == v1alpha1.KindNodeReport }
-	resources := slices.DeleteFunc(readResources(t, r), isOutsideStore)
-	return map[string][]byte{
-		"ipam.db":        runProgram(t, dir, "reader", nil, copyStore(t, r)),
-		"resources.yaml": runProgram(t, dir, "reader", encodeJSON(t, map[string]any{"items": resources})),
+	all := map[string][]byte{}
+	for program, file := range r.Listings("ipam.db") {
+		all[file] = runProgram(t, dir, program, nil, copyStore(t, r))
 	}
+	for program, file := range r.Listings("resources.yaml") {
+		resources := readResources(t, r)
+		if program == "reader" {
+			resources = slices.DeleteFunc(resources, isUnknownToReader)
+		}
+		all[file] = runProgram(t, dir, program, encodeJSON(t, map[string]any{"items": resources}))
+	}
+	return all
+}
+
+// isUnknownToReader reports whether testdata/reader would refuse an object. Other programs and tests read these kinds.
+func isUnknownToReader(o unstructured.Unstructured) bool {
+	return slices.Contains([]string{
+		v1alpha1.KindTunnelEndpoint, v1alpha1.KindNodeReport, v1alpha1.KindSpaceBlock, v1alpha1.KindSpaceAffinity, v1alpha1.KindSpaceHandle,
+	}, o.GetKind())
 }
 
 func recordStored(t *testing.T, v version) {
@@ -105,8 +124,9 @@ func recordStored(t *testing.T, v version) {
 	runProgram(t, v.dir, "writer", nil, dir)
 	write(t, v.data.Path(root, "ipam.db"), read(t, dir+"/ipam.db"))
 	copyDir(t, v.data.Path(root, "del"), dir+"/del")
+	copyDir(t, v.data.Path(root, "ipam.db.history"), dir+"/ipam.db.history")
 	for file, listing := range listRecords(t, v.dir, v.data) {
-		write(t, v.data.Path(root, file+".json"), listing)
+		write(t, v.data.Path(root, file), listing)
 	}
 }
 
@@ -114,8 +134,8 @@ func recordStored(t *testing.T, v version) {
 func TestStoredRecords(t *testing.T) {
 	forEachRelease(t, func(t *testing.T, r recorded.Release) {
 		for file, today := range listRecords(t, root, r) {
-			for _, found := range lacking(t, read(t, r.Path(root, file+".json")), today) {
-				t.Errorf("%s, written by %s, is read differently today: record%s\nEvery stored record must keep its meaning: fix the decoder.", file, r.Commit, found)
+			for _, found := range lacking(t, read(t, r.Path(root, file)), today) {
+				t.Errorf("the store in %s, written by %s, is read differently today: record%s\nEvery stored record must keep its meaning: fix the decoder.", file, r.Commit, found)
 			}
 		}
 	})
@@ -124,7 +144,7 @@ func TestStoredRecords(t *testing.T) {
 // Every owner in the embedded store of a released version can find and release its addresses.
 func TestStoredOwners(t *testing.T) {
 	forEachRelease(t, func(t *testing.T, r recorded.Release) {
-		r.CheckOwners(t, openStore(t, copyStore(t, r)), read(t, r.Path(root, "ipam.db.json")))
+		r.CheckOwners(t, openStore(t, copyStore(t, r)), r.ReadListings(t, root, "ipam.db")...)
 	})
 }
 
@@ -132,8 +152,14 @@ func TestStoredOwners(t *testing.T) {
 func TestWriter(t *testing.T) {
 	dir := t.TempDir()
 	runProgram(t, root, "writer", nil, dir)
-	listing := runProgram(t, root, "reader", nil, dir+"/ipam.db")
-	recorded.Release{Commit: "today's version", Owners: recorded.Newest().Owners}.CheckOwners(t, openStore(t, dir+"/ipam.db"), listing)
+	next := recorded.Newest()
+	next.Commit = "today's version"
+	var listings [][]byte
+	for program := range next.Listings("ipam.db") {
+		listings = append(listings, runProgram(t, root, program, nil, dir+"/ipam.db"))
+	}
+	next.CheckOwners(t, openStore(t, dir+"/ipam.db"), listings...)
+	checkJournal(t, journal.OfStore(dir+"/ipam.db"), dir+"/ipam.db.history")
 }
 
 // Today's agent understands every field that the agent of a released version published for its peers.
@@ -156,16 +182,67 @@ func TestStoredEndpoints(t *testing.T) {
 	})
 }
 
+// Today's types have every field that the agent of a released version reported about its node.
+func TestStoredReports(t *testing.T) {
+	forEachReleaseWith(t, recorded.NodeReports, func(t *testing.T, r recorded.Release) {
+		reports := slices.DeleteFunc(readResources(t, r), func(o unstructured.Unstructured) bool { return o.GetKind() != v1alpha1.KindNodeReport })
+		if len(reports) == 0 {
+			t.Fatal("no NodeReport is recorded")
+		}
+		for _, o := range reports {
+			stored := encodeJSON(t, o.Object)
+			for _, found := range lacking(t, stored, encodeJSON(t, parseYAML[v1alpha1.NodeReport](t, stored))) {
+				t.Errorf("NodeReport %s, written by %s, is read differently today: %s", o.GetName(), r.Commit, found)
+			}
+		}
+	})
+}
+
+// drainQueue returns the requests that today's queue of a node finds in a copy of a recorded directory.
+func drainQueue(t *testing.T, recordedDir, node string) (got []agentapi.DelRequest) {
+	t.Helper()
+	dir := filepath.Join(t.TempDir(), "queue")
+	copyDir(t, dir, recordedDir)
+	delqueue.New(dir, node, slog.New(slog.DiscardHandler)).Drain(t.Context(), func(_ context.Context, r agentapi.DelRequest) error {
+		got = append(got, r)
+		return nil
+	})
+	return got
+}
+
+// A release that the agent of a released version queued for DRANET still names the record of its device. The entry
+// has the profile as its network, the claim's UID as its container, and the address as its interface.
+// test/kube/upgrade shows that today's agent completes it.
+func TestStoredDeviceQueue(t *testing.T) {
+	forEachReleaseWith(t, recorded.DeviceQueue, func(t *testing.T, r recorded.Release) {
+		queued := drainQueue(t, r.Path(root, "node/dranet-releases"), "node-c")
+		if len(queued) != 1 {
+			t.Fatalf("today's queue finds %+v, want one release", queued)
+		}
+		entry := queued[0]
+		for _, o := range readResources(t, r) {
+			if o.GetKind() != v1alpha1.KindBlock {
+				continue
+			}
+			_, b, _, err := codec.Blocks().Decode(encodeJSON(t, o.Object))
+			if err != nil {
+				t.Fatal(err)
+			}
+			for addr, s := range b.All() {
+				isOfClaim := s.Type == block.DRA && string(s.Handle) == "dra."+entry.ContainerID+"."+s.Active.PodUID
+				if s.State == block.Allocated && isOfClaim && s.Active.Network == entry.Network && addr.String() == entry.IfName {
+					return
+				}
+			}
+		}
+		t.Errorf("the queued release %+v names no device in resources.yaml", entry)
+	})
+}
+
 // A DEL that a released version queued is done after an upgrade.
 func TestStoredQueue(t *testing.T) {
 	forEachRelease(t, func(t *testing.T, r recorded.Release) {
-		dir := filepath.Join(t.TempDir(), "del")
-		copyDir(t, dir, r.Path(root, "del"))
-		var got []agentapi.DelRequest
-		delqueue.New(dir, "node-a", slog.New(slog.DiscardHandler)).Drain(t.Context(), func(_ context.Context, r agentapi.DelRequest) error {
-			got = append(got, r)
-			return nil
-		})
+		got := drainQueue(t, r.Path(root, "del"), "node-a")
 		want := []agentapi.DelRequest{{
 			Attachment: agentapi.Attachment{Network: "pods", ContainerID: "aaaa01", IfName: "eth0"},
 			Pod:        agentapi.Pod{Namespace: "shop", Name: "web-0", UID: "11111111-2222-3333-4444-555555555501"},

@@ -42,11 +42,17 @@ func TestReleasedObjects(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer s.Close()
-			// A restored pool starts again at generation 1, so it must be activated again.
-			if _, err := ipam.New(s.Store(), ipam.Options{}).ReconcilePools(t.Context()); err != nil {
+			spaces, err := s.Store().Spaces.WithBlocks(t.Context(), "")
+			if err != nil {
 				t.Fatal(err)
 			}
-			r.CheckOwners(t, s.Store(), readRecorded(t, r, "resources.yaml.json"))
+			// A restored pool starts again at generation 1, so it must be activated again.
+			for _, space := range append(spaces, "") {
+				if _, err := ipam.New(s.Store().Spaces.Open(space), ipam.Options{}).ReconcilePools(t.Context()); err != nil {
+					t.Fatal(err)
+				}
+			}
+			r.CheckOwners(t, s.Store(), r.ReadListings(t, filepath.Dir(manifests), "resources.yaml")...)
 		})
 	}
 }
@@ -76,7 +82,7 @@ func restoreObjects(t *testing.T, s *apiserver.Server, list []byte) {
 		t.Fatal(err)
 	}
 	for _, o := range objects.Items {
-		got, err := restoreObject(t, client.Resource(v1alpha1.Resource(o.GetKind())), o.DeepCopy())
+		got, err := restoreObject(t, client.Resource(v1alpha1.Resource(o.GetKind())), &o)
 		if err != nil {
 			t.Fatalf("%s %s: %v", o.GetKind(), o.GetName(), err)
 		}
@@ -88,6 +94,8 @@ func restoreObjects(t *testing.T, s *apiserver.Server, list []byte) {
 	}
 }
 
+// restoreObject creates o with its status. It changes the observedUID of o to the new UID, because a pool keeps its
+// UID in an upgrade. Allod would otherwise take the status for a copy, and ignore the pool's former CIDRs.
 func restoreObject(t *testing.T, r dynamic.ResourceInterface, o *unstructured.Unstructured) (*unstructured.Unstructured, error) {
 	o.SetResourceVersion("")
 	o.SetUID("")
@@ -97,6 +105,9 @@ func restoreObject(t *testing.T, r dynamic.ResourceInterface, o *unstructured.Un
 	}
 	if o.Object["status"] == nil || got.Object["status"] != nil { // no status subresource is involved
 		return got, nil
+	}
+	if status, _ := o.Object["status"].(map[string]any); status["observedUID"] != nil {
+		status["observedUID"] = string(got.GetUID())
 	}
 	got.Object["status"] = o.Object["status"]
 	return r.UpdateStatus(t.Context(), got, metav1.UpdateOptions{FieldValidation: metav1.FieldValidationStrict})

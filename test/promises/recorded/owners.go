@@ -3,6 +3,7 @@
 package recorded
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -10,9 +11,10 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
+	gocmp "github.com/google/go-cmp/cmp"
 
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -35,6 +37,8 @@ const (
 	Service      OwnerKind = "Service"
 	SharingGroup OwnerKind = "sharing group"
 	Tunnel       OwnerKind = "tunnel"
+	Device       OwnerKind = "device"      // of DRANET
+	Stranger     OwnerKind = "stranger"    // a machine that has answered a probe
 	Other        OwnerKind = "other owner" // a program that uses the library has chosen the handle
 )
 
@@ -54,117 +58,189 @@ func classifyOwner(addr netip.Addr, s block.Slot) OwnerKind {
 		return SharingGroup
 	case s.OfService():
 		return Service
+	case s.Type == block.DRA:
+		return Device
+	case s.IsForeign():
+		return Stranger
 	case tunnel.Allocation{Addr: addr, Slot: s}.IsTunnelAddress():
 		return Tunnel
 	}
 	return Other
 }
 
-// owner has the addresses of one handle, and one of their slots as the release read it.
-type owner struct {
-	kind  OwnerKind
-	slot  block.Slot
-	addrs []netip.Addr // in order
+// place is an address in an address space.
+type place struct {
+	space string
+	addr  netip.Addr
 }
 
-// parseOwners reads the output of testdata/reader.
-func parseOwners(listing []byte) ([]owner, error) {
-	var records []struct{ Slots map[netip.Addr]block.Slot }
-	if err := json.Unmarshal(listing, &records); err != nil {
-		return nil, fmt.Errorf("parse the recorded listing: %w", err)
+func comparePlaces(a, b place) int {
+	return cmp.Or(cmp.Compare(a.space, b.space), a.addr.Compare(b.addr))
+}
+
+// owner has the addresses of one handle in one address space, and one of their slots as the release read it.
+type owner struct {
+	kind  OwnerKind
+	space string
+	slot  block.Slot
+	addrs []netip.Addr // in order
+	pools []string     // the IPv4 pools that its requests name
+}
+
+func (o owner) String() string {
+	return fmt.Sprintf("the %s with the handle %s in the address space %q", o.kind, o.slot.Handle, o.space)
+}
+
+// parseListings reads the output of testdata/reader and testdata/spacereader.
+func parseListings(listings [][]byte) ([]owner, []pool.Pool, error) {
+	slots, pools := map[place]block.Slot{}, map[string]pool.Pool{}
+	for _, listing := range listings {
+		var records []struct {
+			Space, Kind string
+			Value       json.RawMessage
+			Slots       map[netip.Addr]block.Slot
+		}
+		if err := json.Unmarshal(listing, &records); err != nil {
+			return nil, nil, fmt.Errorf("parse the recorded listing: %w", err)
+		}
+		for _, r := range records {
+			for addr, s := range r.Slots {
+				slots[place{r.Space, addr}] = s
+			}
+			if r.Kind == "IPPool" {
+				var p pool.Pool
+				if err := json.Unmarshal(r.Value, &p); err != nil {
+					return nil, nil, fmt.Errorf("parse a recorded pool: %w", err)
+				}
+				pools[p.Name] = p
+			}
+		}
 	}
-	slots := map[netip.Addr]block.Slot{}
-	for _, r := range records {
-		maps.Copy(slots, r.Slots)
-	}
-	var owners []owner
-	for _, addr := range slices.SortedFunc(maps.Keys(slots), netip.Addr.Compare) {
-		s := slots[addr]
+	sortedPools := slices.SortedFunc(maps.Values(pools), func(a, b pool.Pool) int { return cmp.Compare(a.Name, b.Name) })
+	return groupByOwner(slots, sortedPools), sortedPools, nil
+}
+
+func groupByOwner(slots map[place]block.Slot, pools []pool.Pool) (owners []owner) {
+	for _, at := range slices.SortedFunc(maps.Keys(slots), comparePlaces) {
+		s := slots[at]
 		if s.State != block.Allocated || s.Type == block.WindowsReserved { // the block owns the latter
 			continue
 		}
-		i := slices.IndexFunc(owners, func(o owner) bool { return o.slot.Handle == s.Handle })
+		i := slices.IndexFunc(owners, func(o owner) bool { return o.space == at.space && o.slot.Handle == s.Handle })
 		if i < 0 {
 			i = len(owners)
-			owners = append(owners, owner{kind: classifyOwner(addr, s), slot: s})
+			owners = append(owners, owner{kind: classifyOwner(at.addr, s), space: at.space, slot: s})
 		}
-		owners[i].addrs = append(owners[i].addrs, addr)
+		owners[i].addrs = append(owners[i].addrs, at.addr)
+		// The pools of an address space are Manual, so the plugin names them in each request.
+		for _, p := range pools {
+			if at.space != "" && p.Spec.AddressSpace == at.space && p.Spec.CIDR.Contains(at.addr) {
+				owners[i].pools = append(owners[i].pools, p.Name)
+			}
+		}
 	}
-	return owners, nil
+	return owners
 }
 
-// CheckOwners uses up a store that holds the records of the release. listing is what testdata/reader
-// printed for these records with the library of the release.
+// CheckOwners uses up a store that holds the records of the release. listings are what the programs of
+// [Release.Listings] printed for these records with the library of the release.
 //
 // First every address is looked up by its block's labels. That must precede all writes, because a write
-// replaces the labels of the release with today's. Then a new pod gets addresses, and none of them may
-// be in use. Then each recorded owner makes its usual request, which must return the recorded addresses.
-// Then it releases them, and every other address must stay. The requests are built from the owner's
-// identity, so a change in how a handle is derived from it makes the check fail.
-func (r Release) CheckOwners(t *testing.T, store datastore.Store, listing []byte) {
+// replaces the labels of the release with today's. Then new pods get addresses, also from ranges, widened pools
+// and address spaces, and none of them may be in use. Then each recorded owner makes its usual request, which
+// must return the recorded addresses. Then it releases them, and every other address of every space must stay. The
+// requests are built from the owner's identity, so a change in how a handle is derived from it makes the check fail.
+func (r Release) CheckOwners(t *testing.T, store datastore.Store, listings ...[]byte) {
 	t.Helper()
-	owners, err := parseOwners(listing)
+	owners, pools, err := parseListings(listings)
 	if err != nil {
 		t.Fatal(err)
 	}
+	names := listPoolNames(pools)
+	r.checkComplete(t, owners, names)
+
+	want := map[place]block.HandleID{}
+	for _, o := range owners {
+		if err := newClient(store, o.space).findByLabels(t.Context(), o); err != nil {
+			t.Fatalf("the addresses of %s, stored by %s, are not found today: %v", o, r.Commit, err)
+		}
+		for _, addr := range o.addrs {
+			want[place{o.space, addr}] = o.slot.Handle
+		}
+	}
+	if err := addNewPods(t.Context(), store, owners, names, want); err != nil {
+		t.Fatalf("ADD of a new pod to the records of %s: %v", r.Commit, err)
+	}
+	for _, o := range owners {
+		if err := newClient(store, o.space).requestAndRelease(t.Context(), o); err != nil {
+			t.Fatalf("%s, stored by %s, cannot use its addresses %v today: %v", o, r.Commit, o.addrs, err)
+		}
+		for _, addr := range o.addrs {
+			delete(want, place{o.space, addr})
+		}
+		got, err := listAllocated(t.Context(), store)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if diff := gocmp.Diff(want, got); diff != "" {
+			t.Fatalf("%s, stored by %s, has released its addresses. A missing address breaks INV-2, an extra one breaks INV-3 (-want +got):\n%s",
+				o, r.Commit, diff)
+		}
+	}
+}
+
+// checkComplete fails the test if the records lack something that the release is said to have.
+func (r Release) checkComplete(t *testing.T, owners []owner, names []poolName) {
+	t.Helper()
 	for _, kind := range r.Owners {
 		if !slices.ContainsFunc(owners, func(o owner) bool { return o.kind == kind }) {
 			t.Errorf("no address in the records of %s is recognized as that of a %s", r.Commit, kind)
 		}
 	}
-	lib := ipam.New(store, ipam.Options{})
-	c := client{store: store, lib: lib, vms: vmipam.New(lib, store, nil)}
-	want := map[netip.Addr]block.HandleID{}
-	for _, o := range owners {
-		if err := c.findByLabels(t.Context(), o); err != nil {
-			t.Fatalf("the addresses of the %s with the handle %s, stored by %s, are not found today: %v", o.kind, o.slot.Handle, r.Commit, err)
+	for _, f := range []Feature{Ranges, WidenedPool, AddressSpaces} {
+		hasOwner := func(n poolName) bool {
+			return n.feature == f && slices.ContainsFunc(owners, func(o owner) bool { return o.space == n.space && n.contains(o.addrs[0]) })
 		}
-		for _, addr := range o.addrs {
-			want[addr] = o.slot.Handle
-		}
-	}
-	if err := c.addNewPod(t.Context(), owners, want); err != nil {
-		t.Fatalf("ADD of a new pod to the records of %s: %v", r.Commit, err)
-	}
-	for _, o := range owners {
-		name := fmt.Sprintf("the %s with the handle %s, stored by %s,", o.kind, o.slot.Handle, r.Commit)
-		if err := c.requestAndRelease(t.Context(), o); err != nil {
-			t.Fatalf("%s cannot use its addresses %v today: %v", name, o.addrs, err)
-		}
-		for _, addr := range o.addrs {
-			delete(want, addr)
-		}
-		got, err := c.listAllocated(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
-		if diff := cmp.Diff(want, got); diff != "" {
-			t.Fatalf("%s has released its addresses. A missing address breaks INV-2, an extra one breaks INV-3 (-want +got):\n%s", name, diff)
+		if r.Has(f) && !slices.ContainsFunc(names, hasOwner) {
+			t.Errorf("no address in the records of %s is recognized as one in %s", r.Commit, f)
 		}
 	}
 }
 
-// client performs the operations of all kinds of owners with today's library.
+// client performs the operations of all kinds of owners in one address space, with today's library.
 type client struct {
 	store datastore.Store
 	lib   *ipam.Client
 	vms   *vmipam.Client
 }
 
+func newClient(all datastore.Store, space string) client {
+	store := all.Spaces.Open(space)
+	lib := ipam.New(store, ipam.Options{})
+	return client{store: store, lib: lib, vms: vmipam.New(lib, store, nil)}
+}
+
 // otherNode has no record in any recorded store. Owners that can move request their addresses there,
 // so that they cannot find them in the node's own blocks.
 const otherNode = "node-new"
 
-func (c client) listAllocated(ctx context.Context) (map[netip.Addr]block.HandleID, error) {
-	blocks, err := c.store.Blocks.List(ctx, datastore.Query{Strict: true})
+// listAllocated returns the handles of the allocated addresses in all address spaces.
+func listAllocated(ctx context.Context, store datastore.Store) (map[place]block.HandleID, error) {
+	spaces, err := store.Spaces.WithBlocks(ctx, "")
 	if err != nil {
 		return nil, err
 	}
-	all := map[netip.Addr]block.HandleID{}
-	for _, b := range blocks {
-		for addr, s := range b.Value.All() {
-			if s.State == block.Allocated && s.Type != block.WindowsReserved {
-				all[addr] = s.Handle
+	all := map[place]block.HandleID{}
+	for _, space := range append(spaces, "") {
+		blocks, err := store.Spaces.Open(space).Blocks.List(ctx, datastore.Query{Strict: true})
+		if err != nil {
+			return nil, err
+		}
+		for _, b := range blocks {
+			for addr, s := range b.Value.All() {
+				if s.State == block.Allocated && s.Type != block.WindowsReserved {
+					all[place{space, addr}] = s.Handle
+				}
 			}
 		}
 	}
@@ -197,24 +273,33 @@ func (c client) findByLabels(ctx context.Context, o owner) error {
 	return nil
 }
 
-// addNewPod allocates from the recorded blocks of the first pod's node, and adds the result to inUse.
-func (c client) addNewPod(ctx context.Context, owners []owner, inUse map[netip.Addr]block.HandleID) error {
-	i := slices.IndexFunc(owners, func(o owner) bool { return o.kind == Pod })
-	if i < 0 {
+// addNewPods starts pods on the node of the first recorded pod: one that names no pool, and one for each of
+// the names. It adds their addresses to inUse.
+func addNewPods(ctx context.Context, store datastore.Store, owners []owner, names []poolName, inUse map[place]block.HandleID) error {
+	first := slices.IndexFunc(owners, func(o owner) bool { return o.kind == Pod })
+	if first < 0 {
 		return errors.New("no pod is recorded")
 	}
-	got, err := c.lib.Attach(ctx, ipam.AttachRequest{AutoAssignRequest: ipam.AutoAssignRequest{
-		Num4: 1, Num6: 1, Host: pool.Node{Name: owners[i].slot.Active.Node},
-		Owner: block.Owner{Network: "pods", ContainerID: "new", IfName: "eth0"},
-	}})
-	if err != nil {
-		return err
-	}
-	for _, a := range got.All() {
-		if handle, taken := inUse[a.Addr]; taken {
-			return fmt.Errorf("it got %v, which %s has: breaks INV-1", a.Addr, handle)
+	anyPool := poolName{contains: netip.Addr.IsValid}
+	for i, n := range append([]poolName{anyPool}, names...) {
+		pod := block.Owner{Network: "pods", ContainerID: fmt.Sprint("new-", i), IfName: "eth0"}
+		r := ipam.AutoAssignRequest{Num4: 1, Num6: 1, Host: pool.Node{Name: owners[first].slot.Active.Node}, Owner: pod}
+		if n.name != "" {
+			r.Num6, r.Pools4 = 0, []string{n.name}
 		}
-		inUse[a.Addr] = ipam.SandboxHandle("pods", "new")
+		got, err := newClient(store, n.space).lib.Attach(ctx, ipam.AttachRequest{AutoAssignRequest: r})
+		if err != nil {
+			return fmt.Errorf("it names the pools %q: %w", r.Pools4, err)
+		}
+		for _, a := range got.All() {
+			if !n.contains(a.Addr) {
+				return fmt.Errorf("it got %v, which is outside %s", a.Addr, n.name)
+			}
+			if handle, taken := inUse[place{n.space, a.Addr}]; taken {
+				return fmt.Errorf("it got %v, which %s has: breaks INV-1", a.Addr, handle)
+			}
+			inUse[place{n.space, a.Addr}] = ipam.SandboxHandle(pod.Network, pod.ContainerID)
+		}
 	}
 	return nil
 }
@@ -243,6 +328,10 @@ func (c client) requestAndRelease(ctx context.Context, o owner) error {
 		r := ipam.AssignRequest{AutoAssignRequest: o.buildRequest(node.AddressOwner(kind), node.Name)}
 		r.Type, r.Use, r.Handle = kind.AddressType(), pool.UseTunnel, ipam.TunnelHandle(kind.AddressType(), node.Name)
 		return c.assignAndRelease(ctx, o, r)
+	case Device:
+		return c.prepareAndReleaseDevice(ctx, o)
+	case Stranger:
+		return c.avoidAndReleaseStranger(ctx, o)
 	default:
 		_, err := c.lib.ReleaseByHandle(ctx, o.slot.Handle, "")
 		return err
@@ -251,7 +340,7 @@ func (c client) requestAndRelease(ctx context.Context, o owner) error {
 
 // buildRequest asks for as many addresses as o has. It does not name them.
 func (o owner) buildRequest(who block.Owner, node string) ipam.AutoAssignRequest {
-	r := ipam.AutoAssignRequest{Owner: who, Host: pool.Node{Name: node}}
+	r := ipam.AutoAssignRequest{Owner: who, Host: pool.Node{Name: node}, Pools4: o.pools}
 	for _, addr := range o.addrs {
 		if addr.Is4() {
 			r.Num4++
@@ -376,5 +465,53 @@ func (c client) assignAndRelease(ctx context.Context, o owner, r ipam.AssignRequ
 		return err
 	}
 	_, err = c.lib.ReleaseByHandle(ctx, r.Handle, r.Host.Name)
+	return err
+}
+
+// prepareAndReleaseDevice makes the calls of the agent's webhook. The recorded profile names one IPv4 pool.
+//
+// The slot lacks the UID of the claim, so the handle cannot be derived here. In test/kube/upgrade, today's agent
+// derives it for a device of the released one.
+func (c client) prepareAndReleaseDevice(ctx context.Context, o owner) error {
+	device := o.slot.Active
+	r := ipam.AssignRequest{AutoAssignRequest: o.buildRequest(device, device.Node)}
+	r.Type, r.Handle, r.Segment = block.DRA, o.slot.Handle, true
+	r.Pools4 = []string{strings.TrimPrefix(device.Network, "allod.io/")}
+	got, err := c.lib.Assign(ctx, r)
+	if err != nil {
+		return err
+	}
+	if err := o.checkAssigned(got.Assigned); err != nil {
+		return err
+	}
+	held, err := c.lib.HostHoldings(ctx, device.Node)
+	if err != nil {
+		return err
+	}
+	var releases []ipam.Release
+	for _, h := range held {
+		if h.Type == block.DRA && h.Handle == r.Handle {
+			releases = append(releases, h.Release())
+		}
+	}
+	_, err = c.lib.ReleaseIPs(ctx, releases)
+	return err
+}
+
+// avoidAndReleaseStranger checks that no pod gets the stranger's address, and then releases it as the collector does.
+func (c client) avoidAndReleaseStranger(ctx context.Context, o owner) error {
+	pod := block.Owner{Network: o.slot.Active.Network, ContainerID: "asks-for-stranger", IfName: "eth0"}
+	_, err := c.lib.Attach(ctx, ipam.AttachRequest{AutoAssignRequest: o.buildRequest(pod, o.slot.Active.SeenFrom), Addrs: o.addrs})
+	if !errors.Is(err, ipam.ErrAddressInUse) {
+		return errors.Join(errors.New("a pod that asks for the address is not told that it is in use"), err)
+	}
+	found, err := c.lib.AssignmentAttributes(ctx, o.addrs[0])
+	if err != nil {
+		return err
+	}
+	if !found.IsForeign() || found.Active.MAC == "" {
+		return fmt.Errorf("its record is %+v, want a stranger with a MAC address", found.Slot)
+	}
+	_, err = c.lib.ReleaseIPs(ctx, []ipam.Release{ipam.Holding{Addr: o.addrs[0], Attributes: found}.Release()})
 	return err
 }

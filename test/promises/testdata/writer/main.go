@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Command writer creates the embedded store ipam.db and the DEL queue del in the directory that it is
-// given. The store gets an address of every kind of owner. To record a release, it is compiled with
-// the library of that release. Extend it when the library can store something new.
+// Command writer creates the embedded store ipam.db, its journal, and the DEL queue del in the directory
+// that it is given. The store gets an address of every kind of owner. To record a release, it is compiled
+// with the library of that release. So it uses only exported names of the newest release, and writes
+// every file through them. Extend it when a release can store something new.
 //
-// The calls in outputs_test.go name the pools, the pods and the addresses of node-a.
+// The calls in outputs_test.go and journal_test.go name its pools, pods and addresses.
 package main
 
 import (
@@ -20,6 +21,7 @@ import (
 
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct/delqueue"
+	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -30,7 +32,18 @@ import (
 	"github.com/allod/allod/vmipam"
 )
 
-var ctx = context.Background()
+// The journal records the cause in the context of each change.
+var (
+	ctx    = journal.WithCause(context.Background(), journal.ByADD)
+	delCtx = journal.WithCause(context.Background(), journal.ByDEL)
+)
+
+// yesterday is the library's clock. Cooldowns and the records of strangers have expired when the release
+// is recorded, so the recorded outputs do not change as time passes.
+type yesterday struct{}
+
+func (yesterday) Now() time.Time                    { return time.Now().Add(-24 * time.Hour) }
+func (y yesterday) Since(t time.Time) time.Duration { return y.Now().Sub(t) }
 
 func main() {
 	log.SetFlags(log.Lshortfile)
@@ -38,7 +51,11 @@ func main() {
 	check(boltstore.Create(ctx, path))
 	store, err := boltstore.OpenStore(ctx, path, boltstore.Options{}, kv.Options{})
 	check(err)
-	lib := ipam.New(store, ipam.Options{})
+	history := journal.NewRecorder(journal.OfStore(path), slog.New(slog.DiscardHandler))
+	lib := ipam.New(store, ipam.Options{Clock: yesterday{}, Changed: history.Changed})
+
+	// A journal has a gap after a time in which it could not be written.
+	check(journal.OfStore(path).Append(journal.Entry{Time: time.Now().UTC(), Event: journal.Gap, Since: time.Now().UTC().Add(-time.Minute)}))
 
 	configure(lib, store)
 	addPods(lib)
@@ -46,6 +63,19 @@ func main() {
 	addVMs(lib, vmipam.New(lib, store, nil))
 	addServices(lib)
 	addTunnels(lib)
+	addRanges(lib, store)
+	addStranger(lib)
+	addDevice(lib)
+	addWidenedPool(lib, store, history)
+	for _, space := range []string{"blue", "red"} {
+		s := store.Spaces.Open(space)
+		addSpace(ipam.New(s, ipam.Options{Clock: yesterday{}, Changed: history.ChangedIn(space)}), s, space)
+	}
+	history.Refused(ctx, "node-a", agentapi.AddRequest{
+		Attachment: agentapi.Attachment{Network: "green", ContainerID: "aaaa99", IfName: "net1"},
+		Pod:        agentapi.Pod{Namespace: "shop", Name: "refused", UID: "uid-refused"},
+		Pools4:     []string{"green"}, AddressSpace: "green",
+	}, errors.New("address space green has no pool"))
 
 	web := newPod("web-0", 1)
 	check(delqueue.New(filepath.Join(os.Args[1], "del"), "node-a", slog.Default()).Put(agentapi.DelRequest{
@@ -74,8 +104,7 @@ func configure(lib *ipam.Client, store datastore.Store) {
 		"bridges":  {CIDR: cidr("10.67.0.0/16"), BlockSize: 24, AssignmentMode: pool.Manual, Gateway: pool.Gateway{Second: true}},
 		"services": {CIDR: cidr("192.0.2.0/28"), BlockSize: 28, AllowedUses: []pool.Use{pool.UseLoadBalancer}},
 	} {
-		_, err := store.Pools.Create(ctx, name, pool.Pool{Name: name, Spec: spec.WithDefaults()})
-		check(err)
+		createPool(store, name, spec)
 	}
 	_, err := store.Reservations.Create(ctx, "ends", pool.Reservation{Name: "ends", CIDRs: []netip.Prefix{cidr("10.64.0.0/30"), cidr("fd00:64::/128")}})
 	check(err)
@@ -84,6 +113,11 @@ func configure(lib *ipam.Client, store datastore.Store) {
 		IPCooldown: 20 * time.Minute, LeakGracePeriod: 25 * time.Minute,
 		NodeNetwork: datastore.NetworkEnabled, VXLANVNI: 42, VXLANPort: 8472, WireGuard: datastore.WireGuardPreferred, WireGuardPort: 51821,
 	}))
+}
+
+func createPool(store datastore.Store, name string, spec pool.Spec) {
+	_, err := store.Pools.Create(ctx, name, pool.Pool{Name: name, Spec: spec.WithDefaults()})
+	check(err)
 }
 
 func newPod(name string, n int) block.Owner {
@@ -108,7 +142,7 @@ func attach(lib *ipam.Client, r ipam.AttachRequest) {
 }
 
 func detach(lib *ipam.Client, pod block.Owner) {
-	_, err := lib.Detach(ctx, ipam.DetachRequest{Attachment: pod.Attachment()})
+	_, err := lib.Detach(delCtx, ipam.DetachRequest{Attachment: pod.Attachment()})
 	check(err)
 }
 
@@ -191,8 +225,88 @@ func addTunnels(lib *ipam.Client) {
 			if t.Family == pool.V6 {
 				r.Num4, r.Num6 = 0, 1
 			}
-			_, err := lib.Assign(ctx, ipam.AssignRequest{AutoAssignRequest: r})
+			_, err := lib.Assign(journal.WithCause(context.Background(), journal.ByTunnel), ipam.AssignRequest{AutoAssignRequest: r})
 			check(err)
 		}
 	}
+}
+
+// newLANRequest asks for one IPv4 address of a pool or range, on a second network.
+func newLANRequest(pod block.Owner, network, poolName string, static ...string) ipam.AttachRequest {
+	pod.Network, pod.IfName = network, "net1"
+	r := newRequest(pod, "node-b", static...)
+	r.Num6, r.Pools4, r.Segment = 0, []string{poolName}, true
+	return r
+}
+
+// addRanges sets every field of a range, and writes intervals in all three forms.
+func addRanges(lib *ipam.Client, store datastore.Store) {
+	createPool(store, "lan", pool.Spec{
+		CIDR: netip.MustParsePrefix("10.68.0.0/24"), Gateway: pool.Gateway{Addr: netip.MustParseAddr("10.68.0.1")}, AssignmentMode: pool.Manual,
+		Ranges: []pool.AddressRange{
+			{Addresses: []pool.Interval{"10.68.0.100-10.68.0.199"}},
+			{Name: "db", Addresses: []pool.Interval{"10.68.0.20", "10.68.0.30"}},
+			{
+				Name: "team", Addresses: []pool.Interval{"10.68.0.40-10.68.0.50"}, AssignmentMode: pool.Automatic,
+				NamespaceSelector: "team=a", PodSelector: "app=web",
+			},
+			{Name: "vips", Addresses: []pool.Interval{"10.68.0.240/29"}, AllowedUses: []pool.Use{pool.UseLoadBalancer}, ServiceSelector: "public"},
+		},
+	})
+	attach(lib, newLANRequest(newPod("in-range", 30), "lan", "lan/db"))
+}
+
+// addStranger plays a pod with ipam.probe, for whose first address a printer answers.
+func addStranger(lib *ipam.Client) {
+	r := newLANRequest(newPod("prober", 31), "lan", "lan", "10.68.0.100")
+	attach(lib, r)
+	check(lib.RecordStrangers(ctx, ipam.StrangerReport{
+		Attachment: r.Owner.Attachment(), Node: r.Host.Name, MACs: map[netip.Addr]string{r.Addrs[0]: "02:00:00:00:00:01"},
+	}))
+	r.Addrs = nil
+	attach(lib, r)
+}
+
+// addDevice makes the request of the agent's webhook for DRANET.
+func addDevice(lib *ipam.Client) {
+	device := newPod("trainer", 32)
+	device.Network, device.IfName, device.ContainerID, device.Claim = "allod.io/lan", "0000:8a:00.0", "", "trainer-nic"
+	_, err := lib.Assign(journal.WithCause(context.Background(), journal.ByPrepare), ipam.AssignRequest{AutoAssignRequest: ipam.AutoAssignRequest{
+		Type: block.DRA, Handle: block.HandleID("dra.uid-trainer-nic." + device.PodUID), Owner: device,
+		Num4: 1, Pools4: []string{"lan"}, Host: pool.Node{Name: "node-b"}, Segment: true,
+	}})
+	check(err)
+}
+
+// addWidenedPool leaves a pod in the old part of a pool, and one in the new part. The address of the latter had
+// another owner before, whom only the journal remembers.
+func addWidenedPool(lib *ipam.Client, store datastore.Store, history *journal.Recorder) {
+	createPool(store, "widened", pool.Spec{CIDR: netip.MustParsePrefix("10.69.0.0/25"), AssignmentMode: pool.Manual})
+	attach(lib, newLANRequest(newPod("early", 33), "widened", "widened"))
+	p, err := store.Pools.Get(ctx, "widened")
+	check(err)
+	p.Value.Spec.CIDR = netip.MustParsePrefix("10.69.0.0/24")
+	_, err = store.Pools.Update(ctx, p)
+	check(err)
+
+	former := newLANRequest(newPod("former-tenant", 34), "widened", "widened", "10.69.0.130")
+	attach(lib, former)
+	detach(lib, former.Owner)
+	today := ipam.New(store, ipam.Options{Changed: history.Changed}) // For this client the cooldown is over.
+	attach(today, newLANRequest(newPod("late", 35), "widened", "widened", "10.69.0.130"))
+}
+
+// addSpace fills an address space. Every space gets the same addresses. A VM is the owner that has a handle record.
+func addSpace(lib *ipam.Client, store datastore.Store, space string) {
+	createPool(store, space, pool.Spec{
+		CIDR: netip.MustParsePrefix("10.73.0.0/24"), AddressSpace: space, AssignmentMode: pool.Manual, AllowedUses: []pool.Use{pool.UseWorkload},
+	})
+	_, err := store.Reservations.Create(ctx, space, pool.Reservation{Name: space, AddressSpace: space, CIDRs: []netip.Prefix{netip.MustParsePrefix("10.73.0.0/29")}})
+	check(err)
+	attach(lib, newLANRequest(newPod("tenant", 40), space, space, "10.73.0.8"))
+
+	r := newLANRequest(newPod("virt-launcher-tenant-a", 41), space, space)
+	cluster := runningVM{vmipam.Instance{Namespace: "shop", Name: "tenant", UID: "vmi-tenant", VMUID: "vm-tenant", Node: "node-b"}}
+	_, err = vmipam.New(lib, store, nil).Attach(ctx, cluster, vmipam.Launcher{VMI: "tenant", VMIUID: "vmi-tenant", Interfaces: []string{r.Owner.IfName}}, r)
+	check(err)
 }
