@@ -31,6 +31,10 @@ func (v *version) agent() string { return filepath.Join(v.Bin, "allod-agent") }
 // gives addresses only to pods, so other specs apply to it than to later releases.
 var fromFirstRelease = filepath.Base(os.Getenv("ALLOD_RELEASED")) == "allod-791aff3"
 
+// fromBeforeRanges says that the released version is 791aff3 or 186699b. These know no ranges, address spaces,
+// strangers or devices, so the specs check that they do no harm to such records.
+var fromBeforeRanges = fromFirstRelease || filepath.Base(os.Getenv("ALLOD_RELEASED")) == "allod-186699b"
+
 func (v *version) isFirstRelease() bool { return v == released && fromFirstRelease }
 
 // BeforeSuite finds the programs.
@@ -39,7 +43,7 @@ var released, today = &version{name: "the released version"}, &version{name: "to
 var _ = BeforeSuite(func(ctx SpecContext) {
 	suite.BePatient(50 * time.Millisecond)
 
-	found, remove, err := fixture.FindPrograms(ctx, "test-upgrade", "ptp", "portmap")
+	found, remove, err := fixture.FindPrograms(ctx, "test-upgrade", "ptp", "portmap", "macvlan")
 	DeferCleanup(remove)
 	Expect(err).NotTo(HaveOccurred())
 	today.Programs = found

@@ -22,7 +22,7 @@ import (
 	"github.com/allod/allod/test/promises/recorded"
 )
 
-var record = flag.String("record", "", "save the custom resources of the released version in test/promises, under this commit")
+var record = flag.String("record", "", "save the custom resources and the files of a node of the released version in test/promises, under this commit")
 
 var _ = !fromFirstRelease && It("Every kind of owner keeps the addresses that the released version gave it", func(ctx SpecContext) {
 	c := newCluster(ctx, released)
@@ -61,17 +61,35 @@ spec: {type: LoadBalancer, loadBalancerClass: ipam.allod.io/loadbalancer, ports:
 		c.keep(block.LoadBalancer, services[name])
 	}
 	Eventually(ctx, b.Endpoint).Should(HaveField("Spec.HostRoutes", Not(BeEmpty())))
-	c.judge(ctx)
-	if *record != "" {
-		c.load.paused(func() { c.saveResources(ctx, recorded.Release{Commit: *record}.Path(today.Root, "resources.yaml")) })
+	var second *secondNetworks
+	if !fromBeforeRanges {
+		second = c.startSecondNetworks(ctx, kubevirt)
 	}
+	c.judge(ctx)
+	c.load.paused(func() {
+		if second != nil {
+			second.queueReleaseAndCrash(ctx)
+		}
+		if *record != "" {
+			r := recorded.Release{Commit: *record}
+			c.saveResources(ctx, r.Path(today.Root, "resources.yaml"))
+			saveNodeFiles(second.node, r.Path(today.Root, "node"))
+		}
+	})
 
+	if second != nil {
+		c.applyManifests(ctx, today)
+		second.completeQueuedRelease(ctx)
+	}
 	c.changeTo(ctx, today, collectorFirst)
 	Expect(c.startSticky(ctx, b, 1).IPs).To(Equal(retained.IPs), "addresses of the sticky pod on another node")
 	Expect(c.startClaimant(ctx, b, "next", "printer").IPs).To(Equal(claimant.IPs), "addresses of the claim on another node")
 	Expect(c.startVM(ctx, a, stopped.VM).launcher.IPs).To(Equal(stopped.launcher.IPs), "addresses of the VM on another node")
 	for name, addr := range services {
 		Expect(c.serviceAddress(ctx, name)).To(Equal(addr), "address of Service %s", name)
+	}
+	if second != nil {
+		second.findAndRelease(ctx)
 	}
 	c.judge(ctx)
 })
@@ -91,4 +109,16 @@ func (c *cluster) saveResources(ctx context.Context, path string) {
 	text := c.run(ctx, `kubectl get "$(kubectl api-resources --api-group=ipam.allod.io -o name | paste -s -d ,)" -o yaml`)
 	Expect(os.MkdirAll(filepath.Dir(path), 0o755)).To(Succeed())
 	Expect(os.WriteFile(path, []byte(text), 0o644)).To(Succeed())
+}
+
+// saveNodeFiles replaces the directory to with the journal of a node and its queued releases of devices.
+func saveNodeFiles(n *lab.Node, to string) {
+	GinkgoHelper()
+	Expect(os.RemoveAll(to)).To(Succeed())
+	for dir, pattern := range map[string]string{"history": "*.jsonl", "dranet-releases": "*.json"} {
+		Expect(os.MkdirAll(filepath.Join(to, dir), 0o755)).To(Succeed())
+		for _, file := range must(filepath.Glob(filepath.Join(n.StateDir(), dir, pattern))) {
+			Expect(os.WriteFile(filepath.Join(to, dir, filepath.Base(file)), must(os.ReadFile(file)), 0o644)).To(Succeed())
+		}
+	}
 }

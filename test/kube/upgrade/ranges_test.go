@@ -28,10 +28,11 @@ var (
 		"assignmentMode: Manual, ranges: [{addresses: [10.72.0.63-10.72.0.65]}, {name: db, addresses: [10.72.0.20-10.72.0.21]}]")
 	forEverybody = []string{"10.72.0.63", "10.72.0.64", "10.72.0.65"}
 	spaces       = poolInSpace("blue") + poolInSpace("red")
+	cidrOfSpaces = netip.MustParsePrefix("10.73.0.0/24")
 )
 
 func poolInSpace(name string) string {
-	return lab.Pool(name, "10.73.0.0/24", "assignmentMode: Manual, allowedUses: [Workload], ranges: [{addresses: [10.73.0.8/31]}], addressSpace: "+name)
+	return lab.Pool(name, cidrOfSpaces.String(), "assignmentMode: Manual, allowedUses: [Workload], ranges: [{addresses: [10.73.0.8/31]}], addressSpace: "+name)
 }
 
 // networkWith returns an IPv4 network with further fields of ipam.
@@ -108,7 +109,7 @@ func (c *cluster) servesOtherPools(ctx context.Context) {
 	}
 }
 
-var _ = !fromFirstRelease && Describe("Pools with ranges and address spaces", Ordered, func() {
+var _ = fromBeforeRanges && !fromFirstRelease && Describe("Pools with ranges and address spaces", Ordered, func() {
 	var (
 		c         *cluster
 		a, b, old *lab.Node
@@ -226,7 +227,7 @@ var _ = !fromFirstRelease && Describe("Pools with ranges and address spaces", Or
 	})
 })
 
-var _ = It("The released version refuses an embedded store that has a pool with ranges, and opens it again without", func(ctx SpecContext) {
+var _ = fromBeforeRanges && It("The released version refuses an embedded store that has a pool with ranges, and opens it again without", func(ctx SpecContext) {
 	store := filepath.Join(GinkgoT().TempDir(), "allod.db")
 	run := func(v *version, stdin string, args ...string) error {
 		_, err := fixture.Agent{Binary: v.agent(), Store: store}.Must(ctx, stdin, args...)
@@ -239,4 +240,16 @@ var _ = It("The released version refuses an embedded store that has a pool with 
 
 	Expect(run(today, lab.Pool("lan", "10.72.0.0/24", "assignmentMode: Manual"), "apply", "-f", "-")).To(Succeed())
 	Expect(run(released, "", "show", "--pools")).To(Succeed())
+})
+
+var _ = !fromBeforeRanges && It("The released version keeps the ranges and address spaces in today's embedded store", func(ctx SpecContext) {
+	store := filepath.Join(GinkgoT().TempDir(), "allod.db")
+	older, newer := fixture.Agent{Binary: released.agent(), Store: store}, fixture.Agent{Binary: today.agent(), Store: store}
+	Expect(newer.Apply(ctx, lan+spaces)).To(Succeed())
+	before := must(newer.Must(ctx, "", "show", "pools", "-o", "json"))
+	Expect(before).To(And(ContainSubstring("10.72.0.20"), ContainSubstring("addressSpace")))
+
+	Expect(older.Apply(ctx, lab.Manifest(v1alpha1.KindPool, "other", "cidr: 10.74.0.0/24"))).To(Succeed())
+	must(older.Must(ctx, "", "delete", "ippool/other"))
+	Expect(newer.Must(ctx, "", "show", "pools", "-o", "json")).To(Equal(before))
 })

@@ -21,7 +21,7 @@ var _ = Describe("A cluster of the released version, under load,", Ordered, func
 		c.startLoad(ctx)
 	})
 
-	It("keeps the address of a DRA device after its pod has ended", func(ctx SpecContext) {
+	_ = fromBeforeRanges && It("keeps the address of a DRA device after its pod has ended", func(ctx SpecContext) {
 		store := must(kubestore.New(c.Server.Config(), kubestore.Options{}))
 		defer store.Close()
 		library, n := ipam.New(store.Store(), ipam.Options{Clock: store}), c.Nodes[0]
