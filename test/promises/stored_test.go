@@ -48,10 +48,10 @@ func runProgram(t *testing.T, dir, name string, stdin []byte, args ...string) []
 	return out
 }
 
-// goCommand uses the settings of fixture.Build, so that no package is compiled twice.
+// goCommand keeps the settings of the environment, as fixture.Build does, so that no package is compiled twice.
 func goCommand(t *testing.T, dir, verb string, args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(t.Context(), "go", append([]string{verb, "-trimpath"}, args...)...)
-	cmd.Dir, cmd.Env, cmd.Stderr = dir, append(os.Environ(), "CGO_ENABLED=0"), new(bytes.Buffer)
+	cmd := exec.CommandContext(t.Context(), "go", append([]string{verb, "-buildvcs=false"}, args...)...)
+	cmd.Dir, cmd.Stderr = dir, new(bytes.Buffer)
 	return cmd
 }
 
