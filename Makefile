@@ -71,8 +71,8 @@ plugin: ## only bin/allod
 .PHONY: build
 build: plugin ## bin/allod (CNI IPAM plugin), bin/allod-agent, the reference plugins ptp, portmap and loopback, and kube-network-policies; all static
 	go build -ldflags "$(LDFLAGS)" -o $(BIN)/allod-agent ./agent/allod-agent
-	go build -C test/tools/cniplugins -ldflags "$(BUNDLED_LDFLAGS)" -o $(abspath $(BIN))/ $(BUNDLED_PKGS)
-	go build -C $(ENFORCER_DIR) -ldflags "-s -w" -o $(abspath $(BIN))/kube-network-policies $(ENFORCER_PKG)
+	go build -C test/tools/cniplugins -ldflags "$(BUNDLED_LDFLAGS)" -o '$(abspath $(BIN))/' $(BUNDLED_PKGS)
+	go build -C $(ENFORCER_DIR) -ldflags "-s -w" -o '$(abspath $(BIN))/kube-network-policies' $(ENFORCER_PKG)
 
 .PHONY: kubectl-allod
 kubectl-allod: ## bin/kubectl-allod, the plugin for kubectl; GOOS and GOARCH select another system

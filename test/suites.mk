@@ -5,25 +5,29 @@
 
 # What .ci/run runs after `make test`, and what `make test-all` adds. The public workflow has a job for each heavy suite.
 CI_SUITES    := verify lint licences test-race test-fault ci-tools test-programs test-netns test-kube test-chart test-smoke
-HEAVY_SUITES := test-kubelet test-multus test-kernel test-migrations test-announcers test-dranet test-kubevirt test-upgrade test-release
+HEAVY_SUITES := test-kubelet test-multus test-kernel test-migrations test-announcers test-dranet-client test-dranet \
+  test-kubevirt test-upgrade test-release
 
 # In a list, the longest packages come first, so that no core is idle at the end.
-programs.packages   := ./test/arch ./test/tier ./agent/obs ./install ./ipam/datastore/boltstore ./cni/direct/delqueue
-netns.packages      := ./test/netns ./test/netns/kernel ./test/cri ./test/fixture
-kube.packages       := $(addprefix ./test/kube/,node network ctl sticky collector install loadbalancer recovery situations store crds facts fence demo apiserver) ./test/bench
-kubelet.packages    := ./test/kube/kubelet
-kernel.packages     := $(addprefix ./test/kernel/,devices cluster policy guest)
-migrations.packages := ./test/kube/movein ./test/kube/whereabouts
-announcers.packages := ./test/kube/announcers
-dranet.packages     := ./test/kube/dranet
-kubevirt.packages   := ./test/conformance/kubevirt ./test/kube/kubevirt
-upgrade.packages    := ./test/kube/upgrade
-release.packages    := ./test/release
+programs.packages      := ./test/arch ./test/tier ./agent/obs ./install ./ipam/datastore/boltstore ./cni/direct/delqueue
+netns.packages         := ./test/netns ./test/netns/kernel ./test/cri ./test/fixture
+kube.packages          := $(addprefix ./test/kube/,node network ctl sticky collector install loadbalancer recovery situations store crds facts fence demo apiserver) ./test/bench
+kubelet.packages       := ./test/kube/kubelet
+kernel.packages        := $(addprefix ./test/kernel/,devices cluster policy guest)
+migrations.packages    := ./test/kube/movein ./test/kube/whereabouts
+announcers.packages    := ./test/kube/announcers
+dranet-client.packages := ./test/kube/dranet
+kubevirt.packages      := ./test/conformance/kubevirt ./test/kube/kubevirt
+upgrade.packages       := ./test/kube/upgrade
+release.packages       := ./test/release
 # test-chart, bench-scale and conformance name these themselves.
-other.packages      := ./$(RELEASE_DIR)/... ./test/bench/scale ./test/tools/kubernetes/suite
+other.packages         := ./$(RELEASE_DIR)/... ./test/bench/scale ./test/tools/kubernetes/suite
 
-# A package is concurrent if it uses a lock, an atomic value or a group of goroutines.
-RACE_PKGS = $$(go list -f '{{range .Imports}}{{if eq . "sync" "sync/atomic" "golang.org/x/sync/errgroup"}}{{println $$.ImportPath}}{{end}}{{end}}' ./... | grep -v /test/ | uniq)
+# A package of the product is concurrent if it starts a goroutine, or uses a lock or an atomic value.
+RACE_PKGS = $$(grep -rlE --include='*.go' --exclude='*_test.go' '^\s*go [a-z]|"sync(/atomic)?"$$|/errgroup"$$' . | \
+  grep -vE '^./(test|$(RELEASE_DIR))/|/testdata/' | xargs dirname | sort -u)
+# $(call using-rapid,packages): those whose tests draw random cases.
+using-rapid = $$(go list -tags=integration -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' $(1) | awk '/pgregory.net\/rapid/ { print $$1 }')
 
 # RUN=regexp selects tests and specs by name. Neither make nor the shell may expand the pattern.
 unexport RUN
@@ -36,7 +40,7 @@ WRITES   ?= 100
 SOAK     ?= 60s
 
 # Each tier appends its result to the file SUMMARY, if that is set.
-TIER = go run ./test/tier -summary '$(SUMMARY)'
+TIER = go run ./test/tier -summary '$(abspath $(SUMMARY))'
 # Go cannot know which programs a test runs, so the result of an opt-in test is never taken from its cache.
 # Many of these tests wait for servers and timers, so one package more than cores keeps the cores busy.
 AT_ONCE     = $$(($$(nproc) + 1))
@@ -154,7 +158,7 @@ test-kube: root $(KUBE_TOOLS) kube-proxy ## CRDs, store, agents, collector, comm
 
 .PHONY: test-chart
 test-chart: release-native helm kubectl ## the release program, the files that it makes, and the chart with the real Helm
-	@$(OPT_IN) go run -exec 'env -C $(RELEASE_DIR)' ./test/tier -summary '$(SUMMARY)' -name chart -count=1 $(SELECT) ./...
+	@$(OPT_IN) go run -exec 'env -C $(RELEASE_DIR)' ./test/tier -summary '$(abspath $(SUMMARY))' -name chart -count=1 $(TIER_FLAGS) $(SELECT) ./...
 
 # $(call kubelet-specs,name of the suite,the first words of its specs)
 define kubelet-specs
@@ -195,13 +199,14 @@ test-announcers: root $(KUBE_TOOLS) kube-proxy metallb ## LoadBalancer IPs with 
 	$(need-net)
 	@$(call suite,announcers)
 
-.PHONY: test-dranet test-dranet-client
-test-dranet: root $(if $(SELECT),,test-dranet-client) $(KUBELET_TOOLS) kube-controllers dranet ## test-dranet-client; then the real DRANET gives a pod an interface with an address from Allod
-	$(call kubelet-specs,dranet-kubelet,DRANET)
+.PHONY: test-dranet
+test-dranet: root $(KUBELET_TOOLS) kube-controllers dranet ## the real DRANET gives a pod an interface with an address from Allod
+	$(call kubelet-specs,dranet,DRANET)
 
+.PHONY: test-dranet-client
 test-dranet-client: root $(KUBE_TOOLS) dranet-client ## claims through DRANET's real webhook client
 	$(need-net)
-	@$(call suite,dranet)
+	@$(call suite,dranet-client)
 
 .PHONY: test-kubevirt
 test-kubevirt: root $(KUBE_TOOLS) kubevirt ## recorded timelines of VMs; KubeVirt's real virt-controller starts, restarts, migrates and deletes VMs
@@ -299,7 +304,7 @@ hammer-dranet: root build cni-plugins etcd kube-apiserver dranet-client ## 10,00
 	@$(OPT_IN_TIER) -name claims ./test/kube/dranet -exhaustive
 
 # Together these take longer than one job of the public workflow may, so each has its own.
-NIGHTLY := nightly-repeat nightly-random nightly-kernel nightly-cluster nightly-fuzz hammer-recovery hammer-flannel conformance
+NIGHTLY := nightly-repeat nightly-race nightly-random nightly-kernel nightly-cluster nightly-fuzz hammer-recovery hammer-flannel conformance
 
 .PHONY: nightly list-nightly
 nightly: root ## the long forms: COUNT (5) shuffled runs, CHECKS (10000) rapid checks, the hammers, fuzzing, conformance (root)
@@ -308,19 +313,22 @@ list-nightly:
 	@echo $(NIGHTLY)
 
 .PHONY: nightly-repeat
-nightly-repeat: $(KUBE_TOOLS) kube-proxy promrules
+nightly-repeat:
 	$(need-cc)
-	$(need-net)
 	@for dir in test/tools/*/; do (cd $$dir && go mod tidy -diff); done
 	@GOFLAGS="$(GOFLAGS) -shuffle=on" $(TIER) -name repeat -race -count=$(COUNT) -timeout 120m ./...
-	@GOFLAGS="$(GOFLAGS) -shuffle=on" $(MAKE) --no-print-directory test-netns test-kube TIER_FLAGS=-race
+	@GOFLAGS="$(GOFLAGS) -shuffle=on" $(MAKE) --no-print-directory test-programs test-netns test-kube TIER_FLAGS='-race -count=$(COUNT)'
+
+.PHONY: nightly-race
+nightly-race:
+	$(need-cc)
+	@GOFLAGS="$(GOFLAGS) -shuffle=on" $(MAKE) --no-print-directory --keep-going test-chart $(filter-out test-kernel,$(HEAVY_SUITES)) TIER_FLAGS=-race
 
 .PHONY: nightly-random
-nightly-random:
+nightly-random: $(KUBE_TOOLS)
 	@$(TIER) -name interleavings -timeout 60m -run '^TestFault' ./ipam -interleave.every=1
-	@pkgs=$$(go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' ./... | awk '/pgregory.net\/rapid/ { print $$1 }'); \
-	[ -n "$$pkgs" ] || { echo "no test uses rapid" >&2; exit 1; }; \
-	$(TIER) -name rapid -timeout 120m $$pkgs -rapid.checks=$(CHECKS)
+	@$(TIER) -name rapid -timeout 120m $(call using-rapid,$$(go list ./... | grep -v /test/kube/)) -rapid.checks=$(CHECKS)
+	@$(OPT_IN_TIER) -name rapid-kube -timeout 120m $(call using-rapid,$(kube.packages)) -rapid.checks=$(CHECKS)
 
 .PHONY: nightly-kernel
 nightly-kernel: $(KUBE_TOOLS) kube-proxy vm

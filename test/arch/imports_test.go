@@ -115,6 +115,7 @@ type listed struct {
 // goList runs go list with the settings of the binaries: for linux, without cgo. It includes the opt-in tests.
 func goList(t *testing.T, args ...string) []listed {
 	t.Helper()
+	sources(t) // Go repeats a cached result unless a file has changed that the test itself has opened.
 	cmd := exec.CommandContext(t.Context(), "go", append([]string{"list", "-tags=integration", "-json=ImportPath,Standard,Imports,TestImports,XTestImports,Module"}, args...)...)
 	cmd.Dir = root
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux")

@@ -58,10 +58,10 @@ func TestToolsAreBuiltOnce(t *testing.T) {
 // The order is the variable, the cache, conda-forge, the source.
 func TestWhereAProgramComesFrom(t *testing.T) {
 	dir := t.TempDir()
-	cache, micromamba, own := "TOOLS="+dir+"/cache", dir+"/micromamba", dir+"/own/kube-apiserver"
+	cache, micromamba, own := "XDG_CACHE_HOME="+dir, dir+"/micromamba", dir+"/own/kube-apiserver"
 	putProgram(t, own, "")
 	putProgram(t, micromamba, `while [ "$1" != --prefix ]; do shift; done; mkdir -p "$2/bin" && touch "$2/bin/kube-apiserver"`)
-	fromConda, fromSource := dir+"/cache/conda-kubernetes-", dir+"/cache/kubernetes-v"
+	fromConda, fromSource := dir+"/allod/conda-kubernetes-", dir+"/allod/kubernetes-v"
 
 	// Each step starts with the cache that the earlier steps have left.
 	for _, step := range []struct {
@@ -76,9 +76,11 @@ func TestWhereAProgramComesFrom(t *testing.T) {
 		{name: "the variable", env: "KUBE_APISERVER=" + own, path: own},
 		{name: "the variable on the command line", args: "KUBE_APISERVER=" + own, path: own},
 		{name: "a name in PATH", env: "PATH=" + dir + "/own:" + os.Getenv("PATH"), args: "KUBE_APISERVER=kube-apiserver", path: own},
+		{name: "a space in the cache's path", env: "XDG_CACHE_HOME=" + dir + "/a b", path: "XDG_CACHE_HOME", fails: true},
+		{name: "a release that can move", args: "RELEASED=HEAD", path: "RELEASED=HEAD", fails: true},
 		{name: "the variable names nothing", env: "KUBE_APISERVER=" + own + "-old", path: own + "-old", fails: true},
 	} {
-		out, err := tryMake(t, []string{step.env}, append(strings.Fields(step.args), cache, "kube-apiserver")...)
+		out, err := tryMake(t, []string{cache, step.env}, append(strings.Fields(step.args), "kube-apiserver")...)
 		if (err != nil) != step.fails || !strings.Contains(out, step.path) {
 			t.Errorf("%s: error %v, want %s in:\n%s", step.name, err, step.path, out)
 		}

@@ -7,7 +7,10 @@
 #   4. a build from the source that test/tools pins.
 # A path in the cache contains the version, so a program that is there is never out of date.
 
-TOOLS := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/allod
+TOOLS := $(abspath $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/allod)
+ifneq ($(words $(TOOLS)),1)
+$(error the path of the cache has a space, which make cannot handle: set XDG_CACHE_HOME to a directory without one)
+endif
 MICROMAMBA ?= $(shell command -v micromamba)
 
 # The versions that are taken from conda-forge. Its Kubernetes is older than the pinned one.
@@ -115,6 +118,9 @@ CRDGEN    := $(TOOLS)/controller-gen-$(CRDGEN_VER)/bin/controller-gen
 
 # test/kube/upgrade starts from the released version: its manifests, and its programs in bin.
 RELEASED := 6287438
+ifneq ($(shell [[ '$(RELEASED)' =~ ^[0-9a-f]{7,40}$$ ]] || echo no),)
+$(error RELEASED=$(RELEASED) is not the hash of a commit, so the cache could not tell its versions apart: give the hash)
+endif
 export ALLOD_RELEASED := $(TOOLS)/allod-$(RELEASED)
 # test/kube/kubelet upgrades from the files of the first release that has a chart.
 CHART_RELEASED := 186699b
@@ -148,13 +154,16 @@ define need-containerd
   $(APT) update -q </dev/null && $(APT) install -q -y --no-install-recommends containerd runc </dev/null; }
 endef
 
+# A tool runs on this machine, also if the user builds Allod for another one.
+FOR_HOST := GOOS= GOARCH=
+
 # $(call build-once,module folder or flags for go,package,ldflags[,test]): into a
 # temporary file beside the target, then one rename: a target is whole or absent.
 define build-once
 @mkdir -p $(@D)
 @echo "building $(@F) (once; kept in $(@D))"
 @tmp=$@.$$$$ && trap 'rm -f "$$tmp"' EXIT && \
-  go $(or $(4),build) $(1) -ldflags "-s -w $(3)" -o "$$tmp" $(2) && mv "$$tmp" $@
+  $(FOR_HOST) go $(or $(4),build) $(1) -ldflags "-s -w $(3)" -o "$$tmp" $(2) && mv "$$tmp" $@
 endef
 
 # $(call install-once,packages of conda-forge): like build-once. The target is in bin of the new directory.
@@ -263,7 +272,7 @@ kernel: $(ALLOD_KERNEL)/vmlinuz ## Debian's cloud kernel for `make test-kernel`,
 
 $(ALLOD_RELEASED_CHART)/SHA256SUMS:
 	$(MAKE) --no-print-directory released RELEASED=$(CHART_RELEASED)
-	$(MAKE) --no-print-directory -C $(TOOLS)/allod-$(CHART_RELEASED) release-native BIN=bin
+	flock $(TOOLS)/allod-$(CHART_RELEASED) $(MAKE) --no-print-directory -C $(TOOLS)/allod-$(CHART_RELEASED) release-native BIN=bin
 
 $(KERNEL_DIR)/vmlinuz:
 	$(call need,PATH=$$PATH:/usr/sbin:/sbin hash depmod,kmod)
@@ -272,8 +281,8 @@ $(KERNEL_DIR)/vmlinuz:
 $(ALLOD_RELEASED)/bin/allod-agent:
 	@git cat-file -e $(RELEASED) 2>/dev/null || { echo "this clone lacks the commit $(RELEASED): run 'git fetch --unshallow'" >&2; exit 1; }
 	@mkdir -p $(TOOLS) && src=$$(mktemp -d $(ALLOD_RELEASED).XXXXXX) && trap 'rm -rf "$$src"' EXIT && \
-	  git archive $(RELEASED) | tar -x -C $$src && $(MAKE) --no-print-directory -C $$src build BIN=bin VERSION=$(RELEASED) && \
-	  rm -rf $(ALLOD_RELEASED) && mv $$src $(ALLOD_RELEASED)
+	  git archive $(RELEASED) | tar -x -C $$src && $(MAKE) --no-print-directory -C $$src build $(FOR_HOST) BIN=bin VERSION=$(RELEASED) && \
+	  { [ -e $@ ] || { rm -rf $(ALLOD_RELEASED) && mv $$src $(ALLOD_RELEASED); }; }
 
 $(CNI_DIR)/%:
 	$(call build-once,-C test/tools/cniplugins,$(filter %/$*,$(CNI_PKGS)),-X $(CNI_MOD)/pkg/utils/buildversion.BuildVersion=$(CNI_VER))
@@ -340,7 +349,7 @@ $(FLANNEL_DIR)/flanneld:
 	@echo "building $(@F) (once; kept in $(@D))"
 	@dir=$(flannel-dir) && src=$$(mktemp -d) && tmp=$@.$$$$ && trap 'rm -rf "$$src" "$$tmp"' EXIT && \
 	  cp -r --no-preserve=mode $$dir/. $$src && sed -i -E '/pkg\/backend\/(tencentvpc|udp)"/d' $$src/main.go && \
-	  go build -C $$src -ldflags "-s -w -X $(FLANNEL_MOD)/pkg/version.Version=$(FLANNEL_VER)" -o "$$tmp" . && \
+	  $(FOR_HOST) go build -C $$src -ldflags "-s -w -X $(FLANNEL_MOD)/pkg/version.Version=$(FLANNEL_VER)" -o "$$tmp" . && \
 	  mv "$$tmp" $@
 
 KUBE_PROGRAMS := kube-apiserver kube-proxy kubectl kubelet kube-controller-manager kube-scheduler

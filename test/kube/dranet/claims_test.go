@@ -161,7 +161,7 @@ var _ = It("Claims through a /24 get no address twice and leave none, although a
 	if *exhaustive {
 		claims, kills = 10_000, 50
 	}
-	programs, remove, err := fixture.FindPrograms(ctx, "test-dranet", "ptp")
+	programs, remove, err := fixture.FindPrograms(ctx, "test-dranet-client", "ptp")
 	DeferCleanup(remove)
 	Expect(err).NotTo(HaveOccurred())
 	c := &churn{Lab: suite.Must(lab.Start(ctx, lab.Options{Programs: programs, Families: []fixture.Family{fixture.IPv4}}))}

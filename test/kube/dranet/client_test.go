@@ -46,7 +46,7 @@ type answer struct {
 func startClient(node *lab.Node) *client {
 	GinkgoHelper()
 	program := os.Getenv("DRANET_CLIENT")
-	Expect(program).To(BeARegularFile(), "DRANET_CLIENT is no built program: run `make test-dranet`")
+	Expect(program).To(BeARegularFile(), "DRANET_CLIENT is no built program: run `make test-dranet-client`")
 	cmd := exec.Command(program, socketOf(node))
 	cmd.Stderr = GinkgoWriter
 	in, out := suite.Must(cmd.StdinPipe()), suite.Must(cmd.StdoutPipe())
