@@ -28,6 +28,10 @@ func serviceOwner(a netip.Addr) string { return "the Service with " + a.String()
 
 func tunnelOwner(node string) string { return "the tunnel of " + node }
 
+// staleAffinityAge is the time after which the collector deletes an affinity without a block. Such an affinity is
+// left if a lost block had no address in use, and `check` reports it until then.
+const staleAffinityAge = 3 * time.Minute
+
 // awaitAgreement waits until the store has exactly the addresses that are in use, and `check` has no
 // problem to report.
 //
@@ -48,7 +52,7 @@ func (c *cluster) awaitAgreement(ctx context.Context) {
 		}
 		_, err := c.Operator.Must(ctx, "", "check")
 		return err
-	}).WithPolling(time.Second).Should(Succeed())
+	}).WithTimeout(fixture.Patience + staleAffinityAge).WithPolling(time.Second).Should(Succeed())
 }
 
 // wakeCollector changes a pool, which starts a pass within a second.
