@@ -5,13 +5,14 @@
 
 # What .ci/run runs after `make test`, and what `make test-all` adds. The public workflow has a job for each heavy suite.
 CI_SUITES    := verify lint licences test-race test-fault ci-tools test-programs test-netns test-kube test-chart test-smoke
-HEAVY_SUITES := test-kubelet test-multus test-kernel test-migrations test-announcers test-dranet-client test-dranet \
-  test-kubevirt test-upgrade test-release
+HEAVY_SUITES := test-scenarios test-kubelet test-multus test-kernel test-migrations test-announcers \
+  test-dranet-client test-dranet test-kubevirt test-upgrade test-release
 
 # In a list, the longest packages come first, so that no core is idle at the end.
 programs.packages      := ./test/arch ./test/tier ./agent/obs ./install ./ipam/datastore/boltstore ./cni/direct/delqueue
 netns.packages         := ./test/netns ./test/netns/kernel ./test/cri ./test/fixture
-kube.packages          := $(addprefix ./test/kube/,node network ctl sticky collector install loadbalancer recovery situations store crds facts fence demo apiserver) ./test/bench
+kube.packages          := $(addprefix ./test/kube/,node network ctl collector store install crds facts apiserver fence)
+scenarios.packages     := $(addprefix ./test/kube/,sticky recovery situations loadbalancer demo) ./test/bench
 kubelet.packages       := ./test/kube/kubelet
 kernel.packages        := $(addprefix ./test/kernel/,devices cluster policy guest)
 migrations.packages    := ./test/kube/movein ./test/kube/whereabouts
@@ -42,8 +43,8 @@ SOAK     ?= 60s
 # Each tier appends its result to the file SUMMARY, if that is set.
 TIER = go run ./test/tier -summary '$(abspath $(SUMMARY))'
 # Go cannot know which programs a test runs, so the result of an opt-in test is never taken from its cache.
-# Many of these tests wait for servers and timers, so one package more than cores keeps the cores busy.
-AT_ONCE     = $$(($$(nproc) + 1))
+# Many of these tests wait for servers and timers, so two packages more than cores keep the cores busy.
+AT_ONCE     = $$(($$(nproc) + 2))
 OPT_IN      = GOFLAGS="$(GOFLAGS) -tags=integration -p=$(AT_ONCE)"
 OPT_IN_TIER = $(OPT_IN) $(TIER) -count=1 -timeout 60m $(TIER_FLAGS)
 OPT_IN_TEST = go test -tags=integration -count=1 -v -timeout 0
@@ -172,6 +173,11 @@ test-smoke: root $(KUBELET_TOOLS) ## a release on two nodes with a real kubelet,
 	$(call kubelet-specs,smoke,A release)
 
 ##@ The heavy suites (root; RUN=regexp selects tests and specs)
+
+.PHONY: test-scenarios
+test-scenarios: root $(KUBE_TOOLS) kube-proxy ## sticky IPs, Services, lost records, diagnoses, `make demo-cluster` and short benchmarks on a real API server
+	$(need-net)
+	@$(call suite,scenarios)
 
 # This suite has all tests of the package that the three suites with kubelet-specs leave.
 .PHONY: test-kubelet

@@ -36,7 +36,7 @@ var _ = Describe("the demonstration", Ordered, ContinueOnFailure, func() {
 
 	BeforeAll(func(ctx SpecContext) {
 		suite.BePatient(50 * time.Millisecond)
-		found, remove, err := fixture.FindPrograms(ctx, "test-kube", "ptp")
+		found, remove, err := fixture.FindPrograms(ctx, "test-scenarios", "ptp")
 		DeferCleanup(remove)
 		programs = suite.Must(found, err)
 		dir := GinkgoT().TempDir()

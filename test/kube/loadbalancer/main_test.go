@@ -33,7 +33,7 @@ var (
 )
 
 var _ = BeforeSuite(func(ctx SpecContext) {
-	found, remove, err := fixture.FindPrograms(ctx, "test-kube")
+	found, remove, err := fixture.FindPrograms(ctx, "test-scenarios")
 	DeferCleanup(remove)
 	Expect(err).NotTo(HaveOccurred())
 	programs = found

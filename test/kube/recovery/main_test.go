@@ -29,7 +29,7 @@ var (
 
 var _ = BeforeSuite(func(ctx SpecContext) {
 	suite.BePatient(200 * time.Millisecond)
-	found, remove, err := fixture.FindPrograms(ctx, "test-kube", "ptp")
+	found, remove, err := fixture.FindPrograms(ctx, "test-scenarios", "ptp")
 	DeferCleanup(remove)
 	programs = must(found, err)
 	servers = lab.NewServers(programs)

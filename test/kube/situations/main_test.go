@@ -31,7 +31,7 @@ var (
 
 var _ = BeforeSuite(func(ctx SpecContext) {
 	suite.BePatient(200 * time.Millisecond)
-	programs, remove, err := fixture.FindPrograms(ctx, "test-kube", "ptp")
+	programs, remove, err := fixture.FindPrograms(ctx, "test-scenarios", "ptp")
 	DeferCleanup(remove)
 	Expect(err).NotTo(HaveOccurred())
 	cluster = must(lab.Start(ctx, lab.Options{Programs: programs, Families: []fixture.Family{fixture.IPv4}}))

@@ -22,7 +22,7 @@ var c *cluster
 
 var _ = BeforeSuite(func(ctx SpecContext) {
 	suite.BePatient(50 * time.Millisecond)
-	programs, remove, err := fixture.FindPrograms(ctx, "test-kube", "ptp", "bridge", "macvlan")
+	programs, remove, err := fixture.FindPrograms(ctx, "test-scenarios", "ptp", "bridge", "macvlan")
 	DeferCleanup(remove)
 	Expect(err).NotTo(HaveOccurred())
 	c = newCluster(ctx, programs)
