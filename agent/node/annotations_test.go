@@ -54,6 +54,7 @@ func TestAnnotated(t *testing.T) {
 		{"an empty value", nil, kv{annotation.IPv4PoolsKey: " , "}, base, "0 entries"},
 		{"a list without quotes", nil, kv{annotation.IPv4PoolsKey: "[a]"}, base, "or plain values"},
 		{"each key on its own", kv{annotation.IPv6PoolsKey: `["ns6"]`}, kv{annotation.FamiliesKey: `["IPv6"]`}, with(func(r *agentapi.AddRequest) { r.Num4, r.Num6, r.Pools6 = 0, 1, []string{"ns6"} }), ""},
+		{"the pod's families go before the namespace's", kv{annotation.FamiliesKey: `["IPv6"]`}, kv{annotation.FamiliesKey: `["IPv4"]`}, base, ""},
 		{"dual stack", kv{annotation.FamiliesKey: `["IPv4","IPv6"]`}, nil, with(func(r *agentapi.AddRequest) { r.Num6 = 1 }), ""},
 		{"given addresses decide the families", kv{annotation.FamiliesKey: `["IPv4"]`}, kv{annotation.AddrsKey: `["fd00::5","10.0.0.5","10.0.0.6"]`}, with(func(r *agentapi.AddRequest) {
 			r.Num4, r.Num6, r.Pools4 = 2, 1, nil

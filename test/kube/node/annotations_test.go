@@ -55,15 +55,11 @@ func TestAnnotationPrecedence(t *testing.T) {
 		want    []string
 	}{
 		{"nothing said", nil, nil, nil, []string{"10.1."}},
-		{"the configuration's pool", nil, nil, configured, []string{"10.2."}},
 		{"the namespace's pool", nil, map[string]string{ipv4Pools: `["ns"]`}, configured, []string{"10.3."}},
 		{"the pod's pool", map[string]string{ipv4Pools: `["pod"]`}, map[string]string{ipv4Pools: `["ns"]`}, configured, []string{"10.4."}},
-		{"a pool by its CIDR", map[string]string{ipv4Pools: `["10.4.0.0/24"]`}, nil, nil, []string{"10.4."}},
 		{"the configuration's families", nil, nil, dual, []string{"10.1.", "fd00:6:"}},
 		{"the namespace's families", nil, map[string]string{ipFamilies: `["IPv6"]`}, dual, []string{"fd00:6:"}},
-		{"the pod's families", map[string]string{ipFamilies: `["IPv4"]`}, map[string]string{ipFamilies: `["IPv6"]`}, dual, []string{"10.1."}},
 		{"the pod's families, the namespace's pool", map[string]string{ipFamilies: `["IPv4","IPv6"]`}, map[string]string{ipv4Pools: `["ns"]`, ipv6Pools: `["six"]`}, nil, []string{"10.3.", "fd00:6:"}},
-		{"given addresses", map[string]string{ipAddrs: `["10.4.0.9"]`}, nil, nil, []string{"10.4.0.9"}},
 		{
 			"several given addresses of both families",
 			map[string]string{ipAddrs: `["10.4.0.20","10.4.0.21","fd00:6::20","fd00:6::21"]`},
@@ -115,7 +111,7 @@ func TestGivenByTheRuntime(t *testing.T) {
 }
 
 // An invalid annotation is refused, and the error names it. A pod must not silently get another
-// address than the requested one.
+// address than the requested one. The ways in which a value can be malformed are tested in agent/node.
 func TestWrongAnnotations(t *testing.T) {
 	c := newCluster(t)
 	c.pools(choice)
@@ -127,14 +123,7 @@ func TestWrongAnnotations(t *testing.T) {
 	}{
 		{"broken JSON", map[string]string{ipv4Pools: "[pod]"}, nil, []string{"pod annotation " + ipv4Pools, "JSON"}},
 		{"no JSON in the namespace", nil, map[string]string{ipv6Pools: "{}"}, []string{"namespace annotation " + ipv6Pools, "JSON"}},
-		{"no list", map[string]string{ipv4Pools: `"pod"`}, nil, []string{"pod annotation " + ipv4Pools}},
-		{"an empty list", map[string]string{ipFamilies: `[]`}, nil, []string{"pod annotation " + ipFamilies}},
-		{"a family that does not exist", map[string]string{ipFamilies: `["IPv5"]`}, nil, []string{"pod annotation " + ipFamilies, "IPv5"}},
-		{"no address", map[string]string{ipAddrs: `["10.4.0"]`}, nil, []string{"pod annotation " + ipAddrs, "10.4.0"}},
-		{"addresses of a namespace", nil, map[string]string{ipAddrs: `["10.4.0.9"]`}, []string{"namespace annotation " + ipAddrs}},
-		{"a network twice", map[string]string{ofNetworks: `{"lan": {}, "lan": {"ipv4pools": ["pod"]}}`}, nil, []string{"pod annotation " + ofNetworks, `duplicate field "lan"`}},
 		{"no interface is called so", map[string]string{ofNetworks: `{"typo@eth0": {}}`}, nil, []string{"no entry for eth0", "typo@eth0"}},
-		{"addresses of a namespace for a network", nil, map[string]string{ofNetworks: `{"lan": {"ipAddrs": ["10.4.0.9"]}}`}, []string{"namespace annotation " + ofNetworks}},
 		{"a pool that does not exist", map[string]string{ipv4Pools: `["typo"]`}, nil, []string{"typo"}},
 		{"a pool of the other family", map[string]string{ipv4Pools: `["six"]`}, nil, []string{"six"}},
 		{"an address of no pool", map[string]string{ipAddrs: `["10.9.0.9"]`}, nil, []string{"10.9.0.9"}},
