@@ -90,6 +90,7 @@ func TestWaitingPodCouldGetAnIPOnlyWithEvidence(t *testing.T) {
 		"CNI unknown":       {setCondition(1, metav1.ConditionUnknown), "cause is unknown"},
 		"missing plugins":   {func(h *nodeHealth) { h.report.Status.CNI.MissingPlugins = []string{"loopback", "ptp"} }, "loopback, ptp"},
 		"other IPAM":        {replace("allod", "host-local"), "another CNI plugin"},
+		"other IPAM's type": {replace(`"ptp","ipam":{"type":"allod"}`, `"macvlan","ipam":{"type":"dhcp"}`), "macvlan"},
 		"invalid config":    {replace(`"allod"`, `"allod","mask":"nonsense"`), "ipam.mask"},
 		"bridge":            {replace("ptp", "bridge"), "isGateway"},
 		"Multus":            {replace(`"ptp","ipam":{"type":"allod"}`, `"multus-shim"`), "assumed"},

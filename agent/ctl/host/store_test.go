@@ -3,8 +3,10 @@
 package host
 
 import (
+	"bytes"
 	"io"
 	"net/netip"
+	"os"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -12,6 +14,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/boltstore"
@@ -20,6 +23,13 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
 // A pool that is applied again is left to the networks that use it, and to no others.
 func TestApplyForgetsNetworksWithoutAddresses(t *testing.T) {
 	st := embeddedStore{path: filepath.Join(t.TempDir(), "ipam.db")}
@@ -27,9 +37,7 @@ func TestApplyForgetsNetworksWithoutAddresses(t *testing.T) {
 	apply := func() string {
 		t.Helper()
 		done, err := st.Apply(t.Context(), []v1alpha1.Object{v1alpha1.FromPool(p)}, output.NewProgress(io.Discard))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		return done[0].Result
 	}
 	apply()
@@ -39,21 +47,17 @@ func TestApplyForgetsNetworksWithoutAddresses(t *testing.T) {
 		r := ipam.AttachRequest{AutoAssignRequest: ipam.AutoAssignRequest{
 			Num4: 1, Owner: o, Host: pool.Node{Name: "host"}, Use: pool.UseWorkload, Pools4: []string{"lan"},
 		}}
-		if _, err := lib.Attach(t.Context(), r); err != nil {
-			t.Fatal(err)
-		}
+		_, err := lib.Attach(t.Context(), r)
+		must(t, err)
 		if network == "goes" {
-			if _, err := lib.Detach(t.Context(), ipam.DetachRequest{Attachment: o.Attachment(), Node: "host"}); err != nil {
-				t.Fatal(err)
-			}
+			_, err := lib.Detach(t.Context(), ipam.DetachRequest{Attachment: o.Attachment(), Node: "host"})
+			must(t, err)
 		}
 	}
 	named := func() []string {
 		t.Helper()
 		s, err := st.Snapshot(t.Context(), nil)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		return view.PoolRows(s)[0].NamedBy
 	}
 	if got := named(); !slices.Equal(got, []string{"goes", "stays"}) {
@@ -64,5 +68,42 @@ func TestApplyForgetsNetworksWithoutAddresses(t *testing.T) {
 	}
 	if got := named(); !slices.Equal(got, []string{"stays"}) {
 		t.Errorf("after apply named by %v", got)
+	}
+}
+
+// Every valid sample of an operator's objects can be applied. Its pools are then active, unless they are disabled
+// or overlap, as two of pool-bounds.yaml do.
+func TestApplySamples(t *testing.T) {
+	files, err := filepath.Glob("../../../manifests/samples/valid/[prc]*.yaml") // pools, reservations and configurations
+	if err != nil || len(files) < 10 {
+		t.Fatalf("%d samples, error %v", len(files), err)
+	}
+	for _, file := range files {
+		t.Run(filepath.Base(file), func(t *testing.T) {
+			text, err := os.ReadFile(file)
+			must(t, err)
+			objects, err := v1alpha1.DecodeManifest(bytes.NewReader(text))
+			must(t, err)
+			st := embeddedStore{path: filepath.Join(t.TempDir(), "ipam.db")}
+			for _, want := range []string{store.Created, store.Unchanged} {
+				done, err := st.Apply(t.Context(), objects, output.NewProgress(io.Discard))
+				must(t, err)
+				if len(done) != len(objects) || slices.ContainsFunc(done, func(a store.Applied) bool { return a.Result != want }) {
+					t.Errorf("%+v, want each %s", done, want)
+				}
+			}
+			s, err := st.Snapshot(t.Context(), nil)
+			must(t, err)
+			for _, p := range s.AllPools() {
+				if p.Status.Allocatable == p.Spec.Disabled && p.Status.Reason != pool.ReasonCIDROverlap {
+					t.Errorf("pool %s: %+v", p.Name, p.Status)
+				}
+			}
+			for _, found := range audit.Objects(s, nil) {
+				if found.Severity == audit.SeverityProblem && found.Code != audit.PoolNotAllocatable {
+					t.Errorf("%+v", found)
+				}
+			}
+		})
 	}
 }

@@ -134,6 +134,10 @@ func TestFindings(t *testing.T) {
 			f.addDaemonSet("allod-agent", "allod").Volumes = cniDirectory
 			f.DaemonSets[1].Labels = map[string]string{"app.kubernetes.io/name": "allod"}
 		}},
+		"k3s that only a kubelet's version shows": {change: func(f *Facts) {
+			f.becomeRancher("k3s")
+			f.Version, f.Nodes[0].Status.NodeInfo.KubeletVersion = "v1.34.3", f.Version
+		}, want: "problem OtherCNIPlugin", names: "k3s"},
 		"k3s after Flannel was turned off": {change: func(f *Facts) {
 			f.becomeRancher("k3s", "--flannel-backend", "none")
 			f.annotateAsFlannel()

@@ -7,7 +7,6 @@ package ctl
 import (
 	"encoding/json"
 	"net/http"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -18,46 +17,25 @@ import (
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
-	"github.com/allod/allod/test/kube/apiserver"
 )
 
-// Every valid sample of an operator's objects can be applied. Each pool is then admitted, or
-// apply prints a warning about it.
+// The API server's defaults and omissions do not make a second apply see a change. These samples
+// have empty, missing and set fields of each kind. agent/ctl/host applies all samples.
 func TestApplySamples(t *testing.T) {
-	o := administrator(t)
-	files, err := filepath.Glob(filepath.Join(moduleRoot, "manifests", "samples", "valid", "*.yaml"))
-	must(t, err)
-	n := 0
-	for _, file := range files {
-		base := filepath.Base(file)
-		if !strings.HasPrefix(base, "pool-") && !strings.HasPrefix(base, "reservation") && !strings.HasPrefix(base, "configuration") {
-			continue
-		}
-		n++
-		t.Run(base, func(t *testing.T) {
-			empty(t)
-			o := &operator{t, o.kubeconfig}
-			text, err := os.ReadFile(file)
-			must(t, err)
-			objects, err := apiserver.Decode(text)
-			must(t, err)
-			first := o.run("", "apply", "-f", file).ends(0, "datastore: kubernetes https://127.0.0.1:", "(context test)", " created").lacks("embedded store")
-			for _, object := range objects {
-				name := object.GetName()
-				if object.GetKind() != v1alpha1.KindPool || strings.Contains(first.err, "warning: ippool/"+name+" is not active and assigns no IP addresses: CIDROverlap") {
-					continue
-				}
-				space, _, _ := unstructured.NestedString(object.Object, "spec", "addressSpace")
-				if got := condition(t, name); got != "True OK "+v1alpha1.FinalizerOf(space) && got != "False Disabled" {
-					t.Errorf("pool %s: %s\n%s", name, got, first.err)
-				}
+	for sample, want := range map[string]string{
+		"pool-empty-fields": admitted, "pool-full": "False Disabled", "pool-ranges": admitted, "pool-space": "True OK " + v1alpha1.FinalizerOf("blue"),
+		"configuration": "", "configuration-bounds": "", "configuration-defaults": "", "reservation": "",
+	} {
+		t.Run(sample, func(t *testing.T) {
+			o := administrator(t)
+			file := filepath.Join(moduleRoot, "manifests", "samples", "valid", sample+".yaml")
+			o.run("", "apply", "-f", file).ends(0, "datastore: kubernetes https://127.0.0.1:", "(context test)", " created").lacks("embedded store")
+			if want != "" {
+				wantCondition(t, "sample", want)
 			}
 			o.run("", "apply", "-f", file).ends(0, " unchanged").lacks("configured", "created")
-			o.run("", "check").ends(map[bool]int{false: 0, true: 3}[strings.Contains(first.err, "CIDROverlap")])
+			o.run("", "check").ends(0)
 		})
-	}
-	if n < 10 {
-		t.Errorf("%d samples only", n)
 	}
 }
 
@@ -170,7 +148,6 @@ func TestApplyRefused(t *testing.T) {
 	}
 	for name, tt := range map[string]struct{ manifest, want string }{
 		"not valid":               {manifest(v1alpha1.KindReservation, "r", "reservedCIDRs: [x]"), `spec.reservedCIDRs[0]: "x" is no CIDR`},
-		"the CIDR":                {poolManifest("v4", "cidr: 10.66.0.0/24"), "spec.cidr: cannot change from 10.64.0.0/24 to 10.66.0.0/24"},
 		"case C8: the block size": {poolManifest("v4", "cidr: 10.64.0.0/24, blockSize: 30"), "spec.blockSize: cannot change from 28 to 30 now: block " + got.Block.String()},
 		"a gateway in use":        {poolManifest("v4", "cidr: 10.64.0.0/24, blockSize: 28, gateway: "+got.Addr.String()), "spec.gateway: " + got.Addr.String() + " is in use by pod shop/web on node node-a"},
 	} {

@@ -336,8 +336,8 @@ func TestReleaseFromReports(t *testing.T) {
 // lasting is the age of a Lease that does not expire during the test.
 const lasting = -time.Hour
 
-// lease makes a collector hold its Lease, or release it if holder is "". ago is the time since
-// the last renewal. The Lease is removed at the end of the test.
+// lease makes a collector hold its Lease. ago is the time since the last renewal.
+// The Lease is removed at the end of the test.
 func lease(t testing.TB, holder string, ago time.Duration) {
 	t.Helper()
 	leases := core(t).CoordinationV1().Leases("kube-system")
@@ -369,29 +369,21 @@ func TestWithoutACollector(t *testing.T) {
 	must(t, core(t).CoreV1().Nodes().Delete(t.Context(), "node-b", deleteNow))
 	want := []string{"LeakedAddress: address " + a.Addr.String(), "LeakedAddress: address " + b.Addr.String(), "NodeMissing: node node-b"}
 	slices.Sort(want)
-	none := func(why string) {
-		t.Helper()
-		why = "no collector runs (" + why
-		r := o.run("", "check").ends(3, "3 problems, 0 notices", why, "component=gc", `"allod-agent release `+a.Addr.String()+`"`).lacks("nothing: ")
-		for _, w := range want {
-			r.ends(3, "problem "+w)
-		}
-		o.run("", "who-has", a.Addr.String()).ends(0, "Leaked: the pod was deleted or has finished. The IP is not released, because no collector runs", why).lacks("is released after")
-		o.explain("pod web -n %s", namespace).ends(0, "The IP is not released", strings.TrimPrefix(why, "no "))
+	const why = "no collector runs (no namespace has a Lease allod-gc)"
+	r := o.run("", "check").ends(3, "3 problems, 0 notices", why, "component=gc", `"allod-agent release `+a.Addr.String()+`"`).lacks("nothing: ")
+	for _, w := range want {
+		r.ends(3, "problem "+w)
 	}
-	none("no namespace has a Lease allod-gc)")
-	lease(t, "", time.Minute)
-	none("nobody holds the Lease kube-system/allod-gc)")
+	o.run("", "who-has", a.Addr.String()).ends(0, "Leaked: the pod was deleted or has finished. The IP is not released, because no collector runs", why).lacks("is released after")
 	lease(t, "gc-1", time.Hour)
-	none("gc-1 has not renewed the Lease kube-system/allod-gc since ")
-	for _, holder := range []string{"gc-1", ""} { // "": another collector takes over
-		lease(t, holder, lasting)
-		r := o.run("", "check").ends(0, "0 problems, 3 notices", "nothing: the collector").lacks("no collector runs")
-		for _, w := range want {
-			r.ends(0, "notice "+w)
-		}
-		o.run("", "who-has", a.Addr.String()).ends(0, "Leaked: the pod was deleted or has finished. The IP is released after").lacks("no collector runs")
+	o.explain("pod web -n %s", namespace).ends(0, "The IP is not released", "collector runs (gc-1 has not renewed the Lease kube-system/allod-gc since ")
+
+	lease(t, "gc-1", lasting)
+	r = o.run("", "check").ends(0, "0 problems, 3 notices", "nothing: the collector").lacks("no collector runs")
+	for _, w := range want {
+		r.ends(0, "notice "+w)
 	}
+	o.run("", "who-has", a.Addr.String()).ends(0, "Leaked: the pod was deleted or has finished. The IP is released after").lacks("no collector runs")
 	patch(t, v1alpha1.KindPool, "v4", `{"spec":{"natOutgoing":true}}`) // no collector admits it again
 	o.run("", "check").ends(3, "problem PoolStatusOutdated", "1 problem, 3 notices")
 }

@@ -23,8 +23,7 @@ const (
 	preflightNode = `
 apiVersion: v1
 kind: Node
-metadata: {name: node-a, annotations: {}}
-spec: {taints: []}
+metadata: {name: node-a}
 status:
   addresses: [{type: InternalIP, address: 192.0.2.11}]
   nodeInfo: {kubeletVersion: v1.34.3, containerRuntimeVersion: "containerd://2.1.4"}
@@ -43,7 +42,7 @@ data: {ClusterConfiguration: "networking: {podSubnet: 10.244.0.0/16}"}
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: kube-proxy, namespace: kube-system}
-data: {config.conf: "{clusterCIDR: 10.244.0.0/16, detectLocalMode: ''}"}
+data: {config.conf: "{clusterCIDR: 10.244.0.0/16}"}
 ---
 apiVersion: apps/v1
 kind: DaemonSet
@@ -67,6 +66,7 @@ spec:
 `
 )
 
+// There is one obstacle for each kind of object that preflight reads. The rules are tested in agent/internal/preflight.
 func TestPreflightNamesEachObstacle(t *testing.T) {
 	s := withoutCRDs.Use(t)
 	cfg := s.Config()
@@ -98,14 +98,10 @@ func TestPreflightNamesEachObstacle(t *testing.T) {
 		names  string
 	}{
 		"Cilium":                   {change: []string{"node-exporter", "quay.io/cilium/cilium:v1.18.0"}, exit: 3, code: "OtherCNIPlugin", names: "default/other"},
-		"k3s with its Flannel":     {change: []string{"v1.34.3", "v1.34.3+k3s1", "annotations: {}", `annotations: {k3s.io/node-args: '["server"]'}`}, exit: 3, code: "OtherCNIPlugin", names: "/var/lib/rancher/k3s/data/cni"},
-		"an old containerd":        {change: []string{"2.1.4", "1.5.9"}, exit: 3, code: "RuntimeTooOld", names: "node-a"},
 		"a node in the pod CIDR":   {change: []string{"192.0.2.11", "10.244.0.11"}, exit: 3, code: "PodCIDROverlap", names: "10.244.0.11 of node node-a"},
 		"Services in the pod CIDR": {change: []string{"10.244.0.0/16", "10.96.0.0/12"}, exit: 3, code: "PodCIDROverlap", names: "10.96.0.0/16 of ServiceCIDR kubernetes"},
 		"kube-proxy's clusterCIDR": {flags: []string{"--pod-cidr", "10.64.0.0/16"}, exit: 3, code: "KubeProxyClusterCIDR", names: "10.244.0.0/16"},
-		"kube-proxy's mode":        {change: []string{"''", "NodeCIDR"}, exit: 3, code: "KubeProxyDetectLocalMode", names: "NodeCIDR"},
 		"Pod Security":             {change: []string{"privileged", "restricted"}, exit: 3, code: "PodSecurity", names: "restricted"},
-		"a taint on every node":    {change: []string{"taints: []", "taints: [{key: dedicated, effect: NoSchedule}]"}, exit: 3, code: "NoNodeForCollector", names: "dedicated"},
 		"NetworkUnavailable":       {change: []string{`"False"`, `"True"`}, code: "NetworkUnavailable", names: "node-a"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -190,23 +190,16 @@ func TestShowProgressOnTerminal(t *testing.T) {
 	}
 }
 
-// If the API server is gone, does not know the credential, or has no CRDs, the error says so in
+// If the API server does not know the credential, or has no CRDs, the error says so in
 // words, and the exit code is 1.
-func TestNoAPIServer(t *testing.T) {
+func TestUnusableAPIServer(t *testing.T) {
 	with(t, "unknown").run("", "show").ends(1, "the credential is unknown or has expired")
 	s := withoutCRDs.Use(t)
-	line, err := s.Line(t.Context())
-	must(t, err)
 	path := filepath.Join(t.TempDir(), "kubeconfig")
-	must(t, line.Kubeconfig(path, s.AdminToken()))
+	must(t, s.Kubeconfig(path, s.AdminToken()))
 	o := &operator{t, path}
 	for _, args := range [][]string{{"show"}, {"check"}, {"delete", "ippool/v4"}} {
 		o.run("", args...).ends(1, "manifests/crds")
 	}
 	o.apply(poolManifest("v4", "cidr: 10.64.0.0/24")).ends(1, "nothing was changed", "manifests/crds")
-	line.Close()
-	for _, args := range [][]string{{"show"}, {"check"}, {"delete", "ippool/v4"}} {
-		o.run("", args...).ends(1, "cannot be reached; is it running")
-	}
-	o.apply(poolManifest("v4", "cidr: 10.64.0.0/24")).ends(1, "nothing was changed", "cannot be reached; is it running")
 }

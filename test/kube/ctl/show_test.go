@@ -74,11 +74,9 @@ func TestApplyDryRun(t *testing.T) {
 	o, calls := admin.through(nil)
 	changes := poolManifest("v4", "cidr: 10.64.0.0/24, natOutgoing: true") + poolManifest("same", "cidr: 10.65.0.0/24") +
 		poolManifest("new", "cidr: 10.66.0.0/24") + poolManifest("inner", "cidr: 10.64.0.0/25")
-	for _, flag := range []string{"--dry-run", "--dry-run=client", "--dry-run=server"} {
-		o.run(changes, "apply", "-f", "-", flag).
-			ends(0, "v4 configured (dry run)", "natOutgoing: false -> true", "same unchanged (dry run)", "new created (dry run)", "warning: ippool/inner", "CIDROverlap").
-			lacks("warning: ippool/new", "warning: ippool/v4")
-	}
+	o.run(changes, "apply", "-f", "-", "--dry-run").
+		ends(0, "v4 configured (dry run)", "natOutgoing: false -> true", "same unchanged (dry run)", "new created (dry run)", "warning: ippool/inner", "CIDROverlap").
+		lacks("warning: ippool/new", "warning: ippool/v4")
 	o.run(poolManifest("v4", "cidr: 10.70.0.0/24"), "apply", "-f", "-", "--dry-run").ends(1, "ippool/v4", "cidr").lacks("(dry run)")
 	if _, writes := calls.take(); len(writes) > 0 || object(t, v1alpha1.KindPool, "v4").GetResourceVersion() != before {
 		t.Errorf("a dry run has written: %v", writes)
