@@ -5,6 +5,7 @@
 package main
 
 import (
+	"os"
 	"strings"
 	"testing"
 )
@@ -49,6 +50,7 @@ func TestSpecs(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Setenv("ALLOD_TIER_MARKS", t.TempDir())
 			t.Setenv("ALLOD_TIER_CASE", name)
+			t.Setenv("GOFLAGS", os.Getenv("GOFLAGS")+" -count=1") // Go's cache does not see that variable, which is read before the tests.
 			args := []string{"-name=tier", "-race", "-list"}
 			if tt.flag != "" {
 				args = append(args, tt.flag)
