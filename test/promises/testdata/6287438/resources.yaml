@@ -3,17 +3,17 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: AddressSpaceAffinity
   metadata:
-    creationTimestamp: "2026-12-29T15:39:52Z"
+    creationTimestamp: "2026-12-29T16:46:38Z"
     generation: 2
     labels:
       ipam.allod.io/address-space: blue
       ipam.allod.io/owner: zts7kdvjfk3c5yrlqkiifrpb673aqli4rmu32tr3intjshzwhd7a
       ipam.allod.io/pool: blue
     name: blue.node-c.10-73-0-0-24
-    resourceVersion: "1127"
-    uid: 4ea87678-6cfa-4c15-9086-5580ce9b03c0
+    resourceVersion: "1113"
+    uid: 7853f7d3-999e-4904-84f8-3594b64404ea
   spec:
-    blockSequence: "1798558792870902539"
+    blockSequence: "1798562798884918048"
     cidr: 10.73.0.0/24
     name: node-c
     pool: blue
@@ -22,17 +22,17 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: AddressSpaceAffinity
   metadata:
-    creationTimestamp: "2026-12-29T15:39:54Z"
+    creationTimestamp: "2026-12-29T16:46:39Z"
     generation: 2
     labels:
       ipam.allod.io/address-space: red
       ipam.allod.io/owner: zts7kdvjfk3c5yrlqkiifrpb673aqli4rmu32tr3intjshzwhd7a
       ipam.allod.io/pool: red
     name: red.node-c.10-73-0-0-24
-    resourceVersion: "1156"
-    uid: f677ba06-e7da-4dbc-a3f9-727e660f82d9
+    resourceVersion: "1154"
+    uid: d851b05d-1f38-4219-90eb-7b9beb988a6e
   spec:
-    blockSequence: "1798558794508970964"
+    blockSequence: "1798562799527515752"
     cidr: 10.73.0.0/24
     name: node-c
     pool: red
@@ -41,7 +41,7 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: AddressSpaceBlock
   metadata:
-    creationTimestamp: "2026-12-29T15:39:52Z"
+    creationTimestamp: "2026-12-29T16:46:39Z"
     generation: 4
     labels:
       ipam.allod.io/address-space: blue
@@ -51,27 +51,27 @@ items:
       node.ipam.allod.io/bewnlyu5xfshqgwhkiebiyt3bzlbl643atknf2gob3wyxxex2mma: ""
       vm.ipam.allod.io/it4o5gtbksrrv66qlxneirqi3x2i3yvtbqo7s4vrxvybpoft2ldq: ""
     name: blue.10-73-0-0-24
-    resourceVersion: "1186"
-    uid: 5f608661-5741-4920-a224-f79c03b09ff8
+    resourceVersion: "1174"
+    uid: 9852a105-ffe6-47eb-a3ca-dc3c5eda8723
   spec:
     affinity: host:node-c
     cidr: 10.73.0.0/24
-    claimedAt: "2026-12-29T15:39:52.870899573Z"
+    claimedAt: "2026-12-29T16:46:38.884915253Z"
     format: 1
     queue: 1,3-255
-    sequence: 1798558796203534554
+    sequence: 1798562799910850796
     slots:
-    - 0 allocated blue.guest-2-95 1798558792992803079 type=workload since=2026-12-29T15:39:52Z
-      net=blue pod=default/guest-2 uid=28964ce0-3628-4b13-ad14-f74d04b1b687 cid=guest-2-95
+    - 0 allocated blue.guest-2-96 1798562799014742514 type=workload since=2026-12-29T16:46:39Z
+      net=blue pod=default/guest-2 uid=7ac8acf1-c70d-411d-93b8-6a08ffdc24df cid=guest-2-96
       if=net1 node=node-c
-    - 2 allocated blue.default-tenant 1798558796203534554 type=vm since=2026-12-29T15:39:56Z
-      net=blue pod=default/virt-launcher-tenant-cgxmh uid=97d90ba3-e379-400c-ac49-b8330f3c5224
-      cid=virt-launcher-tenant-cgxmh-103 if=eth0 node=node-c vm=tenant vmi=02743a86-68c4-4474-b06c-15f2da414369
-      vmuid=f78e8949-1b47-44ef-a4cd-f23990c63dcb
+    - 2 allocated blue.default-tenant 1798562799910850796 type=vm since=2026-12-29T16:46:39Z
+      net=blue pod=default/virt-launcher-tenant-svp5v uid=3179313c-b25e-4e7c-a9dd-0d09581fa290
+      cid=virt-launcher-tenant-svp5v-106 if=eth0 node=node-c vm=tenant vmi=767bf296-c66b-4018-827c-dc19d0f6d63c
+      vmuid=0a4c8130-9f2c-484c-af41-e4ad3170566f
 - apiVersion: ipam.allod.io/v1alpha1
   kind: AddressSpaceBlock
   metadata:
-    creationTimestamp: "2026-12-29T15:39:54Z"
+    creationTimestamp: "2026-12-29T16:46:39Z"
     generation: 2
     labels:
       ipam.allod.io/address-space: red
@@ -80,29 +80,29 @@ items:
       ipam.allod.io/space: free
       node.ipam.allod.io/bewnlyu5xfshqgwhkiebiyt3bzlbl643atknf2gob3wyxxex2mma: ""
     name: red.10-73-0-0-24
-    resourceVersion: "1160"
-    uid: 4c1a6e4d-b26e-41ee-9ce4-14d28b8be7c5
+    resourceVersion: "1157"
+    uid: 95ad45a8-0e21-40bf-9661-26208413078a
   spec:
     affinity: host:node-c
     cidr: 10.73.0.0/24
-    claimedAt: "2026-12-29T15:39:54.508968219Z"
+    claimedAt: "2026-12-29T16:46:39.527512666Z"
     format: 1
     queue: 1-255
-    sequence: 1798558794745387255
+    sequence: 1798562799569867066
     slots:
-    - 0 allocated red.guest-3-99 1798558794745387255 type=workload since=2026-12-29T15:39:54Z
-      net=red pod=default/guest-3 uid=168d1471-ae22-487b-ad1e-1936ab1752f3 cid=guest-3-99
+    - 0 allocated red.guest-3-100 1798562799569867066 type=workload since=2026-12-29T16:46:39Z
+      net=red pod=default/guest-3 uid=59bee6f6-c078-4c45-9f69-9cca1092588e cid=guest-3-100
       if=net1 node=node-c
 - apiVersion: ipam.allod.io/v1alpha1
   kind: AddressSpaceHandle
   metadata:
-    creationTimestamp: "2026-12-29T15:39:56Z"
+    creationTimestamp: "2026-12-29T16:46:39Z"
     generation: 1
     labels:
       ipam.allod.io/address-space: blue
     name: blue.blue.default-tenant
-    resourceVersion: "1185"
-    uid: 49ca0709-70d9-4f0d-b0e5-9c1ec0396e7b
+    resourceVersion: "1172"
+    uid: 5eb81cc1-ad39-44dc-8ece-04c421469ca8
   spec:
     addresses:
     - 10.73.0.2
@@ -110,16 +110,16 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: BlockAffinity
   metadata:
-    creationTimestamp: "2026-12-29T15:39:35Z"
+    creationTimestamp: "2026-12-29T16:46:33Z"
     generation: 2
     labels:
       ipam.allod.io/owner: pwtomr3dij34vo6uqgt2i7mcfekasc7h7ir5aiqh3dd3s75ly3yq
       ipam.allod.io/pool: services
     name: load-balancer-10-70-0-0-28-gipeunwdpqurukrft6guc6n263ndgjl2qycncrqtoe37pk43fgyq
-    resourceVersion: "836"
-    uid: f6a0b7d9-5d84-43e9-a1e1-9d34808add34
+    resourceVersion: "782"
+    uid: 01b81d90-938c-49aa-a937-e030af457653
   spec:
-    blockSequence: "1798558775838927925"
+    blockSequence: "1798562793742748822"
     cidr: 10.70.0.0/28
     name: load-balancer
     pool: services
@@ -128,16 +128,16 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: BlockAffinity
   metadata:
-    creationTimestamp: "2026-12-29T15:39:15Z"
+    creationTimestamp: "2026-12-29T16:46:25Z"
     generation: 2
     labels:
       ipam.allod.io/owner: yac4jcjcskaylepwn6yab4n4bhbx67zi5ndv6ly3kbkb7afofpxq
       ipam.allod.io/pool: default-v4
     name: node-a.10-64-159-120-29
     resourceVersion: "340"
-    uid: 1dcdcded-94c6-42ae-b35b-9fc80243e127
+    uid: f4bb312d-1681-4a1b-ba06-9e1c5fc7b448
   spec:
-    blockSequence: "1798558756021150169"
+    blockSequence: "1798562785119433643"
     cidr: 10.64.159.120/29
     name: node-a
     pool: default-v4
@@ -146,16 +146,16 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: BlockAffinity
   metadata:
-    creationTimestamp: "2026-12-29T15:39:26Z"
+    creationTimestamp: "2026-12-29T16:46:30Z"
     generation: 2
     labels:
       ipam.allod.io/owner: yac4jcjcskaylepwn6yab4n4bhbx67zi5ndv6ly3kbkb7afofpxq
       ipam.allod.io/pool: default-v4
     name: node-a.10-64-159-128-29
-    resourceVersion: "551"
-    uid: d6ff3746-baee-4219-a6b8-187873788321
+    resourceVersion: "545"
+    uid: 8ac53060-69c1-41cf-8441-7c3bb09958b2
   spec:
-    blockSequence: "1798558766585553422"
+    blockSequence: "1798562790427561629"
     cidr: 10.64.159.128/29
     name: node-a
     pool: default-v4
@@ -164,16 +164,16 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: BlockAffinity
   metadata:
-    creationTimestamp: "2026-12-29T15:39:16Z"
+    creationTimestamp: "2026-12-29T16:46:25Z"
     generation: 2
     labels:
       ipam.allod.io/owner: yac4jcjcskaylepwn6yab4n4bhbx67zi5ndv6ly3kbkb7afofpxq
       ipam.allod.io/pool: default-v6
     name: node-a.fd00-64--9f78-125
     resourceVersion: "344"
-    uid: eb2c280d-1b7d-40a6-9beb-5192ca5e9d17
+    uid: b8667593-2974-48eb-bc28-4757fe8c81ff
   spec:
-    blockSequence: "1798558756088573417"
+    blockSequence: "1798562785261970449"
     cidr: fd00:64::9f78/125
     name: node-a
     pool: default-v6
@@ -182,16 +182,16 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: BlockAffinity
   metadata:
-    creationTimestamp: "2026-12-29T15:39:25Z"
+    creationTimestamp: "2026-12-29T16:46:29Z"
     generation: 2
     labels:
       ipam.allod.io/owner: yac4jcjcskaylepwn6yab4n4bhbx67zi5ndv6ly3kbkb7afofpxq
       ipam.allod.io/pool: default-v6
     name: node-a.fd00-64--9f80-125
-    resourceVersion: "516"
-    uid: 3fa563b0-4cc0-46d3-b9c8-f607282ff82e
+    resourceVersion: "493"
+    uid: eb42ec2c-6e29-4772-8899-db7ae7a28b02
   spec:
-    blockSequence: "1798558765416172659"
+    blockSequence: "1798562789909135231"
     cidr: fd00:64::9f80/125
     name: node-a
     pool: default-v6
@@ -200,16 +200,34 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: BlockAffinity
   metadata:
-    creationTimestamp: "2026-12-29T15:39:17Z"
+    creationTimestamp: "2026-12-29T16:46:37Z"
+    generation: 2
+    labels:
+      ipam.allod.io/owner: yac4jcjcskaylepwn6yab4n4bhbx67zi5ndv6ly3kbkb7afofpxq
+      ipam.allod.io/pool: default-v6
+    name: node-a.fd00-64--9f88-125
+    resourceVersion: "1035"
+    uid: 0b8fa872-8e55-4a6a-b5ec-fbf9b8dec4e2
+  spec:
+    blockSequence: "1798562797612617684"
+    cidr: fd00:64::9f88/125
+    name: node-a
+    pool: default-v6
+    state: confirmed
+    type: host
+- apiVersion: ipam.allod.io/v1alpha1
+  kind: BlockAffinity
+  metadata:
+    creationTimestamp: "2026-12-29T16:46:26Z"
     generation: 2
     labels:
       ipam.allod.io/owner: zf3fn7bowjj42kgm7qk5hachu4xoobirhwtrthgasyt4tye2rava
       ipam.allod.io/pool: default-v4
     name: node-b.10-64-30-128-29
-    resourceVersion: "354"
-    uid: 81b51b5f-b446-4293-ba04-8966396e0553
+    resourceVersion: "352"
+    uid: 9b6f0bbb-6ec8-4e82-aec1-981291bfd7fe
   spec:
-    blockSequence: "1798558757193156504"
+    blockSequence: "1798562786195455645"
     cidr: 10.64.30.128/29
     name: node-b
     pool: default-v4
@@ -218,16 +236,16 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: BlockAffinity
   metadata:
-    creationTimestamp: "2026-12-29T15:39:31Z"
+    creationTimestamp: "2026-12-29T16:46:32Z"
     generation: 2
     labels:
       ipam.allod.io/owner: zf3fn7bowjj42kgm7qk5hachu4xoobirhwtrthgasyt4tye2rava
       ipam.allod.io/pool: default-v4
     name: node-b.10-64-30-136-29
-    resourceVersion: "714"
-    uid: 6a9a151b-6e05-4d2a-9761-8e0836ff417a
+    resourceVersion: "660"
+    uid: 1a59483c-5714-4e62-80fa-e7b0e3f9d9c2
   spec:
-    blockSequence: "1798558771630568524"
+    blockSequence: "1798562792249146952"
     cidr: 10.64.30.136/29
     name: node-b
     pool: default-v4
@@ -236,16 +254,16 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: BlockAffinity
   metadata:
-    creationTimestamp: "2026-12-29T15:39:17Z"
+    creationTimestamp: "2026-12-29T16:46:26Z"
     generation: 2
     labels:
       ipam.allod.io/owner: zf3fn7bowjj42kgm7qk5hachu4xoobirhwtrthgasyt4tye2rava
       ipam.allod.io/pool: default-v6
     name: node-b.fd00-64--1e80-125
-    resourceVersion: "358"
-    uid: ae6b0469-6fbb-4956-a09c-1d7472f6f2e4
+    resourceVersion: "356"
+    uid: ad900dd3-03ee-4332-bee5-6863dfb0f003
   spec:
-    blockSequence: "1798558757266424211"
+    blockSequence: "1798562786312573106"
     cidr: fd00:64::1e80/125
     name: node-b
     pool: default-v6
@@ -254,16 +272,16 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: BlockAffinity
   metadata:
-    creationTimestamp: "2026-12-29T15:39:25Z"
+    creationTimestamp: "2026-12-29T16:46:29Z"
     generation: 2
     labels:
       ipam.allod.io/owner: zf3fn7bowjj42kgm7qk5hachu4xoobirhwtrthgasyt4tye2rava
       ipam.allod.io/pool: default-v6
     name: node-b.fd00-64--1e88-125
-    resourceVersion: "512"
-    uid: 6952f394-6626-4dd3-998a-c1882f040daa
+    resourceVersion: "498"
+    uid: a674872e-5075-4fc2-b7b7-aa5ab21b98f9
   spec:
-    blockSequence: "1798558765282886952"
+    blockSequence: "1798562789947242146"
     cidr: fd00:64::1e88/125
     name: node-b
     pool: default-v6
@@ -272,16 +290,16 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: BlockAffinity
   metadata:
-    creationTimestamp: "2026-12-29T15:39:18Z"
+    creationTimestamp: "2026-12-29T16:46:27Z"
     generation: 2
     labels:
       ipam.allod.io/owner: zts7kdvjfk3c5yrlqkiifrpb673aqli4rmu32tr3intjshzwhd7a
       ipam.allod.io/pool: default-v4
     name: node-c.10-64-216-112-29
-    resourceVersion: "367"
-    uid: 5439a06a-6814-4e6b-8644-d99b7454746f
+    resourceVersion: "366"
+    uid: 4191ab52-8f35-4cc5-bece-85f9c5f21649
   spec:
-    blockSequence: "1798558758490611662"
+    blockSequence: "1798562787173750946"
     cidr: 10.64.216.112/29
     name: node-c
     pool: default-v4
@@ -290,16 +308,16 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: BlockAffinity
   metadata:
-    creationTimestamp: "2026-12-29T15:39:36Z"
+    creationTimestamp: "2026-12-29T16:46:34Z"
     generation: 2
     labels:
       ipam.allod.io/owner: zts7kdvjfk3c5yrlqkiifrpb673aqli4rmu32tr3intjshzwhd7a
       ipam.allod.io/pool: default-v4
     name: node-c.10-64-216-120-29
-    resourceVersion: "852"
-    uid: cfe1b657-8009-489a-b1ac-63592b57d6df
+    resourceVersion: "857"
+    uid: 75505abf-4a6c-4f79-af7e-8455464a7461
   spec:
-    blockSequence: "1798558776303545844"
+    blockSequence: "1798562794758616296"
     cidr: 10.64.216.120/29
     name: node-c
     pool: default-v4
@@ -308,16 +326,16 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: BlockAffinity
   metadata:
-    creationTimestamp: "2026-12-29T15:39:19Z"
+    creationTimestamp: "2026-12-29T16:46:27Z"
     generation: 2
     labels:
       ipam.allod.io/owner: zts7kdvjfk3c5yrlqkiifrpb673aqli4rmu32tr3intjshzwhd7a
       ipam.allod.io/pool: scarce
     name: node-c.10-65-0-0-27
-    resourceVersion: "395"
-    uid: b358a050-31a0-4960-bd15-8f8db66e7c3c
+    resourceVersion: "396"
+    uid: 67cc398d-de5b-4f94-b57a-306225796e8a
   spec:
-    blockSequence: "1798558759868442995"
+    blockSequence: "1798562787578104523"
     cidr: 10.65.0.0/27
     name: node-c
     pool: scarce
@@ -326,16 +344,16 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: BlockAffinity
   metadata:
-    creationTimestamp: "2026-12-29T15:39:51Z"
+    creationTimestamp: "2026-12-29T16:46:38Z"
     generation: 2
     labels:
       ipam.allod.io/owner: zts7kdvjfk3c5yrlqkiifrpb673aqli4rmu32tr3intjshzwhd7a
       ipam.allod.io/pool: lan
     name: node-c.10-72-0-0-26
-    resourceVersion: "1102"
-    uid: 86bb5901-e1de-495e-9240-28bace29b132
+    resourceVersion: "1083"
+    uid: 39951aec-7fb5-4b25-bbc8-dafc13dbdcba
   spec:
-    blockSequence: "1798558791644709936"
+    blockSequence: "1798562798324636136"
     cidr: 10.72.0.0/26
     name: node-c
     pool: lan
@@ -344,16 +362,16 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: BlockAffinity
   metadata:
-    creationTimestamp: "2026-12-29T15:40:09Z"
+    creationTimestamp: "2026-12-29T16:46:43Z"
     generation: 2
     labels:
       ipam.allod.io/owner: zts7kdvjfk3c5yrlqkiifrpb673aqli4rmu32tr3intjshzwhd7a
       ipam.allod.io/pool: lan
     name: node-c.10-72-0-64-26
-    resourceVersion: "1375"
-    uid: 865019e4-4622-4e87-b5c4-c3ce0685339f
+    resourceVersion: "1429"
+    uid: 2428e49b-fb5c-4985-a00b-4c98d5722278
   spec:
-    blockSequence: "1798558809279887656"
+    blockSequence: "1798562803632347979"
     cidr: 10.72.0.64/26
     name: node-c
     pool: lan
@@ -362,16 +380,16 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: BlockAffinity
   metadata:
-    creationTimestamp: "2026-12-29T15:39:56Z"
+    creationTimestamp: "2026-12-29T16:46:40Z"
     generation: 2
     labels:
       ipam.allod.io/owner: zts7kdvjfk3c5yrlqkiifrpb673aqli4rmu32tr3intjshzwhd7a
       ipam.allod.io/pool: widened
     name: node-c.10-75-0-0-26
-    resourceVersion: "1202"
-    uid: fe42cf82-7dab-4247-85ee-aed306b0a583
+    resourceVersion: "1190"
+    uid: 8129e3bc-5657-4b59-8898-6cecc5a4c8aa
   spec:
-    blockSequence: "1798558796815461028"
+    blockSequence: "1798562800193472288"
     cidr: 10.75.0.0/26
     name: node-c
     pool: widened
@@ -380,16 +398,16 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: BlockAffinity
   metadata:
-    creationTimestamp: "2026-12-29T15:40:06Z"
+    creationTimestamp: "2026-12-29T16:46:43Z"
     generation: 2
     labels:
       ipam.allod.io/owner: zts7kdvjfk3c5yrlqkiifrpb673aqli4rmu32tr3intjshzwhd7a
       ipam.allod.io/pool: probed
     name: node-c.10-76-0-0-28
-    resourceVersion: "1343"
-    uid: 147bb0f2-ba94-4521-ac98-815b8b3052aa
+    resourceVersion: "1381"
+    uid: 6697ce35-d257-4405-a2c2-f4c7b13900ee
   spec:
-    blockSequence: "1798558807088351826"
+    blockSequence: "1798562803119827144"
     cidr: 10.76.0.0/28
     name: node-c
     pool: probed
@@ -398,16 +416,16 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: BlockAffinity
   metadata:
-    creationTimestamp: "2026-12-29T15:39:18Z"
+    creationTimestamp: "2026-12-29T16:46:27Z"
     generation: 2
     labels:
       ipam.allod.io/owner: zts7kdvjfk3c5yrlqkiifrpb673aqli4rmu32tr3intjshzwhd7a
       ipam.allod.io/pool: default-v6
     name: node-c.fd00-64--d870-125
-    resourceVersion: "371"
-    uid: 826ce277-634f-4a0b-90ee-357fd70ef1ee
+    resourceVersion: "370"
+    uid: 281356d8-ec5b-48a9-8f2e-f615753db07e
   spec:
-    blockSequence: "1798558759021877112"
+    blockSequence: "1798562787196860700"
     cidr: fd00:64::d870/125
     name: node-c
     pool: default-v6
@@ -416,16 +434,16 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: BlockAffinity
   metadata:
-    creationTimestamp: "2026-12-29T15:39:25Z"
+    creationTimestamp: "2026-12-29T16:46:30Z"
     generation: 2
     labels:
       ipam.allod.io/owner: zts7kdvjfk3c5yrlqkiifrpb673aqli4rmu32tr3intjshzwhd7a
       ipam.allod.io/pool: default-v6
     name: node-c.fd00-64--d878-125
-    resourceVersion: "520"
-    uid: 1db86e7e-19a4-44e0-b596-8337d9c4add0
+    resourceVersion: "512"
+    uid: 653d3d3e-4a02-4ded-802d-af6332b2aa61
   spec:
-    blockSequence: "1798558765500836327"
+    blockSequence: "1798562790081764584"
     cidr: fd00:64::d878/125
     name: node-c
     pool: default-v6
@@ -434,199 +452,205 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPAMBlock
   metadata:
-    creationTimestamp: "2026-12-29T15:39:16Z"
-    generation: 40
+    creationTimestamp: "2026-12-29T16:46:25Z"
+    generation: 31
+    labels:
+      ipam.allod.io/empty: "false"
+      ipam.allod.io/pool: default-v4
+      ipam.allod.io/space: cooling
+      node.ipam.allod.io/mzlq74c2eb2aimee2swksqut54dhkmg55fh7j2jlrwcfsjj6w54q: ""
+      node.ipam.allod.io/spxtprqvoe4cekzbuqv6kimd2cgxltkp5ve4ds52k4nqnju6hgsa: ""
+      pod.ipam.allod.io/xcfs7zypaxxfdv6pvokxalnn35wnkrjff4b2qijg73lg7sgdbo4a: ""
+      pod.ipam.allod.io/yfcc2fenwngdgaor7ujirvotdcpprjctykon2yc6xbomzdqjywaq: ""
+    name: 10-64-159-120-29
+    resourceVersion: "1401"
+    uid: 8c97659a-536a-4954-9c8f-2d44ae7ee7d7
+  spec:
+    affinity: host:node-a
+    cidr: 10.64.159.120/29
+    claimedAt: "2026-12-29T16:46:25.119432271Z"
+    format: 1
+    queue: ""
+    sequence: 1798562803197687478
+    slots:
+    - 0 allocated k8s-pod-network.steady-node-a-1 1798562785171928759 type=workload
+      since=2026-12-29T16:46:25Z net=k8s-pod-network pod=default/steady-node-a uid=3acd4776-c23f-4bab-9a02-120c8f71e976
+      cid=steady-node-a-1 if=eth0 node=node-a
+    - 1 allocated claim/default/printer 1798562791907634952 type=sticky since=2026-12-29T16:46:31Z
+      net=k8s-pod-network pod=default/ends uid=d7d6ba9b-18d2-4c35-b930-91203e446eab
+      if=eth0 keeper=IPAMClaim.k8s.cni.cncf.io/printer
+    - 2 allocated vxlan-tunnel-addr-node-a 1798562789146353554 type=vxlanTunnelAddress
+      since=2026-12-29T16:46:29Z if=allod-vxlan node=node-a nodeuid=508af09b-7b47-4c69-a51e-7c852d8ef778
+    - 3 allocated k8s-pod-network.load-node-a-29-113 1798562800839138547 type=workload
+      since=2026-12-29T16:46:40Z net=k8s-pod-network pod=default/load-node-a-29 uid=b16bff4a-9a9f-45f2-8e8f-3e8896b79efa
+      cid=load-node-a-29-113 if=eth0 node=node-a
+    - 4 allocated k8s-pod-network.load-node-a-31-119 1798562801718982641 type=workload
+      since=2026-12-29T16:46:41Z net=k8s-pod-network pod=default/load-node-a-31 uid=8eefe0c8-d38c-4c6a-9eda-ded518961b25
+      cid=load-node-a-31-119 if=eth0 node=node-a
+    - 5 cooling - 1798562793616169721 type=workload released=2026-12-29T16:46:43.358660809Z
+      last=k8s-pod-network.load-node-a-14-63 net=k8s-pod-network pod=default/load-node-a-14
+      uid=5161c948-4b9d-4b7d-8d8a-dd45c476ff43 cid=load-node-a-14-63 if=eth0 node=node-a
+    - 6 allocated default.db-0 1798562790397790755 type=sticky since=2026-12-29T16:46:30Z
+      net=k8s-pod-network pod=default/db-0 uid=1fe164e8-7f9e-4532-a626-11473e678d21
+      cid=db-0-39 if=eth0 node=node-b keeper=StatefulSet.apps/db retention=Retain
+    - 7 allocated k8s-pod-network.load-node-a-34-129 1798562803197687478 type=workload
+      since=2026-12-29T16:46:43Z net=k8s-pod-network pod=default/load-node-a-34 uid=2c91ace6-26d2-47e3-9178-5cf8670296a1
+      cid=load-node-a-34-129 if=eth0 node=node-a
+- apiVersion: ipam.allod.io/v1alpha1
+  kind: IPAMBlock
+  metadata:
+    creationTimestamp: "2026-12-29T16:46:30Z"
+    generation: 25
     labels:
       ipam.allod.io/empty: "false"
       ipam.allod.io/pool: default-v4
       ipam.allod.io/space: free
       node.ipam.allod.io/mzlq74c2eb2aimee2swksqut54dhkmg55fh7j2jlrwcfsjj6w54q: ""
       pod.ipam.allod.io/oihukwhxgv7pgz4wafvact23kmovhp54qcqtzjr7wkaibx2e26wa: ""
-    name: 10-64-159-120-29
-    resourceVersion: "1435"
-    uid: 4ac8e231-894f-4b8d-9974-ce8e0887d0bb
-  spec:
-    affinity: host:node-a
-    cidr: 10.64.159.120/29
-    claimedAt: "2026-12-29T15:39:16.02112391Z"
-    format: 1
-    queue: "6"
-    sequence: 1798558817554111751
-    slots:
-    - 0 allocated k8s-pod-network.steady-node-a-1 1798558756057481105 type=workload
-      since=2026-12-29T15:39:16Z net=k8s-pod-network pod=default/steady-node-a uid=f639c6e9-f009-4aa5-956d-9e0063fe5ef2
-      cid=steady-node-a-1 if=eth0 node=node-a
-    - 1 allocated k8s-pod-network.load-node-a-28-113 1798558801764904580 type=workload
-      since=2026-12-29T15:40:01Z net=k8s-pod-network pod=default/load-node-a-28 uid=d95b0cd8-5dd3-4661-82a4-ca27c2b6b56a
-      cid=load-node-a-28-113 if=eth0 node=node-a
-    - 2 allocated claim/default/camera 1798558769398317270 type=sticky since=2026-12-29T15:39:29Z
-      net=k8s-pod-network pod=default/runs uid=520551eb-2b1c-4ab9-bd6d-65ff40094130
-      cid=runs-49 if=eth0 node=node-a keeper=IPAMClaim.k8s.cni.cncf.io/camera
-    - 3 allocated k8s-pod-network.load-node-a-32-129 1798558817554111751 type=workload
-      since=2026-12-29T15:40:17Z net=k8s-pod-network pod=default/load-node-a-32 uid=faeaea8a-4037-4bf3-92d6-e9c494832ba7
-      cid=load-node-a-32-129 if=eth0 node=node-a
-    - 4 allocated k8s-pod-network.load-node-a-26-106 1798558797031143161 type=workload
-      since=2026-12-29T15:39:57Z net=k8s-pod-network pod=default/load-node-a-26 uid=bfe914a6-a407-4c2e-8dd0-9fd9e61506c7
-      cid=load-node-a-26-106 if=eth0 node=node-a
-    - 5 allocated vxlan-tunnel-addr-node-a 1798558763491193979 type=vxlanTunnelAddress
-      since=2026-12-29T15:39:23Z if=allod-vxlan node=node-a nodeuid=40e00a01-0866-4c4d-91a3-3c9ccba62e25
-    - 7 allocated k8s-pod-network.load-node-a-31-125 1798558810088339531 type=workload
-      since=2026-12-29T15:40:10Z net=k8s-pod-network pod=default/load-node-a-31 uid=54109597-d1c9-4286-af26-6ba1f5ce432d
-      cid=load-node-a-31-125 if=eth0 node=node-a
-- apiVersion: ipam.allod.io/v1alpha1
-  kind: IPAMBlock
-  metadata:
-    creationTimestamp: "2026-12-29T15:39:26Z"
-    generation: 16
-    labels:
-      ipam.allod.io/empty: "false"
-      ipam.allod.io/pool: default-v4
-      ipam.allod.io/space: free
-      node.ipam.allod.io/mzlq74c2eb2aimee2swksqut54dhkmg55fh7j2jlrwcfsjj6w54q: ""
-      node.ipam.allod.io/spxtprqvoe4cekzbuqv6kimd2cgxltkp5ve4ds52k4nqnju6hgsa: ""
       pod.ipam.allod.io/vv76lw7c3s3zieddj2xmn6n2k4dknypchnn7gcg4djyxs4mzjvva: ""
-      pod.ipam.allod.io/xcfs7zypaxxfdv6pvokxalnn35wnkrjff4b2qijg73lg7sgdbo4a: ""
-      pod.ipam.allod.io/yfcc2fenwngdgaor7ujirvotdcpprjctykon2yc6xbomzdqjywaq: ""
     name: 10-64-159-128-29
-    resourceVersion: "1310"
-    uid: cb3d1f3a-1bff-4196-98e4-25806a423b77
+    resourceVersion: "1473"
+    uid: eb85f61b-715e-4459-b1ba-aef6e9e2ed08
   spec:
     affinity: host:node-a
     cidr: 10.64.159.128/29
-    claimedAt: "2026-12-29T15:39:26.585550908Z"
+    claimedAt: "2026-12-29T16:46:30.427560457Z"
     format: 1
-    queue: 2,4,5
-    sequence: 1798558804494998036
+    queue: 0,3
+    sequence: 1798562804150507111
     slots:
-    - 0 allocated default.db-0 1798558767496638469 type=sticky since=2026-12-29T15:39:26Z
-      net=k8s-pod-network pod=default/db-0 uid=0dd686bf-5817-4bf6-9abe-d2f0965ad3ca
-      cid=db-0-43 if=eth0 node=node-b keeper=StatefulSet.apps/db retention=Retain
-    - 1 allocated default.db-1 1798558768802312813 type=sticky since=2026-12-29T15:39:28Z
-      net=k8s-pod-network pod=default/db-1 uid=899bbd59-5452-4af5-b9c6-651bf907aa00
+    - 1 allocated default.db-1 1798562790827560490 type=sticky since=2026-12-29T16:46:30Z
+      net=k8s-pod-network pod=default/db-1 uid=a18e7dfe-e7e7-4615-a242-769e4ea934f7
       if=eth0 keeper=StatefulSet.apps/db retention=Retain
-    - 3 allocated claim/default/printer 1798558770783584790 type=sticky since=2026-12-29T15:39:30Z
-      net=k8s-pod-network pod=default/ends uid=5b39e09d-111f-4eb5-bdaf-80731abc0818
-      if=eth0 keeper=IPAMClaim.k8s.cni.cncf.io/printer
-    - 6 allocated k8s-pod-network.load-node-a-25-101 1798558795047176612 type=workload
-      since=2026-12-29T15:39:55Z net=k8s-pod-network pod=default/load-node-a-25 uid=503db263-dfe2-43f8-badd-30323f148cc3
-      cid=load-node-a-25-101 if=eth0 node=node-a
-    - 7 allocated k8s-pod-network.load-node-a-29-116 1798558804494998036 type=workload
-      since=2026-12-29T15:40:04Z net=k8s-pod-network pod=default/load-node-a-29 uid=1e84527f-5614-4dac-85aa-d7033d05e57d
-      cid=load-node-a-29-116 if=eth0 node=node-a
+    - 2 allocated claim/default/camera 1798562791181396159 type=sticky since=2026-12-29T16:46:31Z
+      net=k8s-pod-network pod=default/runs uid=ec41772c-88e2-4ba5-a456-66c2ad09e045
+      cid=runs-46 if=eth0 node=node-a keeper=IPAMClaim.k8s.cni.cncf.io/camera
+    - 4 allocated k8s-pod-network.load-node-a-28-109 1798562800332165235 type=workload
+      since=2026-12-29T16:46:40Z net=k8s-pod-network pod=default/load-node-a-28 uid=c79ca5e8-bbc2-4309-874a-8d2de8df2de8
+      cid=load-node-a-28-109 if=eth0 node=node-a
+    - 5 allocated k8s-pod-network.load-node-a-32-122 1798562802096366415 type=workload
+      since=2026-12-29T16:46:42Z net=k8s-pod-network pod=default/load-node-a-32 uid=f1a77d17-54a4-4376-aa6f-f6d3af60e645
+      cid=load-node-a-32-122 if=eth0 node=node-a
+    - 6 allocated k8s-pod-network.load-node-a-35-132 1798562803653581149 type=workload
+      since=2026-12-29T16:46:43Z net=k8s-pod-network pod=default/load-node-a-35 uid=73c820f6-681f-453d-8b0f-acd81e38c492
+      cid=load-node-a-35-132 if=eth0 node=node-a
+    - 7 cooling - 1798562804150507111 type=workload released=2026-12-29T16:46:46.906712044Z
+      last=k8s-pod-network.bait-1-135 net=k8s-pod-network pod=default/bait-1 uid=d4af798b-7310-4e8d-b709-2114cdf9d2a6
+      cid=bait-1-135 if=eth0 node=node-a
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPAMBlock
   metadata:
-    creationTimestamp: "2026-12-29T15:39:18Z"
-    generation: 42
+    creationTimestamp: "2026-12-29T16:46:27Z"
+    generation: 40
     labels:
       ipam.allod.io/empty: "false"
       ipam.allod.io/pool: default-v4
-      ipam.allod.io/space: free
+      ipam.allod.io/space: cooling
       node.ipam.allod.io/bewnlyu5xfshqgwhkiebiyt3bzlbl643atknf2gob3wyxxex2mma: ""
     name: 10-64-216-112-29
-    resourceVersion: "1380"
-    uid: 1b623f7f-c04b-48da-ad18-cbecfe81a398
+    resourceVersion: "1506"
+    uid: d08c506f-ef4f-4a37-976e-316bef938be6
   spec:
     affinity: host:node-c
     cidr: 10.64.216.112/29
-    claimedAt: "2026-12-29T15:39:18.490608957Z"
+    claimedAt: "2026-12-29T16:46:27.173749634Z"
     format: 1
-    queue: "3"
-    sequence: 1798558809728479565
+    queue: ""
+    sequence: 1798562808044087914
     slots:
-    - 0 allocated k8s-pod-network.steady-node-c-3 1798558758533566007 type=workload
-      since=2026-12-29T15:39:18Z net=k8s-pod-network pod=default/steady-node-c uid=ae3de23b-b84f-44bb-bbdc-802b01afc031
+    - 0 allocated k8s-pod-network.steady-node-c-3 1798562787182408360 type=workload
+      since=2026-12-29T16:46:27Z net=k8s-pod-network pod=default/steady-node-c uid=279b2556-a10c-4c1e-8445-b343bb3923d9
       cid=steady-node-c-3 if=eth0 node=node-c
-    - 1 allocated k8s-pod-network.load-node-c-28-111 1798558799379390454 type=workload
-      since=2026-12-29T15:39:59Z net=k8s-pod-network pod=default/load-node-c-28 uid=33e36466-3ad3-43b2-af18-b7ebf823d81d
-      cid=load-node-c-28-111 if=eth0 node=node-c
-    - 2 allocated k8s-pod-network.load-node-c-29-114 1798558801852430211 type=workload
-      since=2026-12-29T15:40:01Z net=k8s-pod-network pod=default/load-node-c-29 uid=1aeb114b-1c09-4730-8791-df388234784a
-      cid=load-node-c-29-114 if=eth0 node=node-c
-    - 4 allocated k8s-pod-network.load-node-c-26-104 1798558795858808788 type=workload
-      since=2026-12-29T15:39:55Z net=k8s-pod-network pod=default/load-node-c-26 uid=d1b643b8-dc72-45fb-b08a-8a419908c65b
-      cid=load-node-c-26-104 if=eth0 node=node-c
-    - 5 allocated k8s-pod-network.load-node-c-32-123 1798558809728479565 type=workload
-      since=2026-12-29T15:40:09Z net=k8s-pod-network pod=default/load-node-c-32 uid=d8cfe2d6-5ede-4828-9c16-470cc9e3d894
+    - 1 allocated k8s-pod-network.load-node-c-28-112 1798562800780450310 type=workload
+      since=2026-12-29T16:46:40Z net=k8s-pod-network pod=default/load-node-c-28 uid=5136a096-6538-4609-9cab-380fcfe06965
+      cid=load-node-c-28-112 if=eth0 node=node-c
+    - 2 allocated vxlan-tunnel-addr-node-c 1798562789151060100 type=vxlanTunnelAddress
+      since=2026-12-29T16:46:29Z if=allod-vxlan node=node-c nodeuid=9610eb32-673f-4af8-84b7-5bd4cb262a30
+    - 3 cooling - 1798562801280311355 type=workload released=2026-12-29T16:46:48.203129368Z
+      last=k8s-pod-network.load-node-c-29-116 net=k8s-pod-network pod=default/load-node-c-29
+      uid=1133d16d-efa1-4c81-a869-b0b01995ac4a cid=load-node-c-29-116 if=eth0 node=node-c
+    - 4 allocated k8s-pod-network.load-node-c-31-120 1798562801973361466 type=workload
+      since=2026-12-29T16:46:41Z net=k8s-pod-network pod=default/load-node-c-31 uid=800c9749-13a9-4d10-a079-32d4fd089f05
+      cid=load-node-c-31-120 if=eth0 node=node-c
+    - 5 allocated k8s-pod-network.load-node-c-35-134 1798562803800669574 type=workload
+      since=2026-12-29T16:46:43Z net=k8s-pod-network pod=default/load-node-c-35 uid=6563db9c-2fc1-4a06-830d-e5a4b504ee88
+      cid=load-node-c-35-134 if=eth0 node=node-c
+    - 6 allocated k8s-pod-network.load-node-c-32-123 1798562802425639991 type=workload
+      since=2026-12-29T16:46:42Z net=k8s-pod-network pod=default/load-node-c-32 uid=2d7c5fcb-4ac2-4473-a07e-717554b06bb3
       cid=load-node-c-32-123 if=eth0 node=node-c
-    - 6 allocated vxlan-tunnel-addr-node-c 1798558763632988285 type=vxlanTunnelAddress
-      since=2026-12-29T15:39:23Z if=allod-vxlan node=node-c nodeuid=f3ce5f55-cbbe-45ff-81b6-00390d50bb9d
-    - 7 allocated k8s-pod-network.load-node-c-31-121 1798558807158309165 type=workload
-      since=2026-12-29T15:40:07Z net=k8s-pod-network pod=default/load-node-c-31 uid=53a243ef-cfa2-4f19-a0cd-5e5bbc604379
-      cid=load-node-c-31-121 if=eth0 node=node-c
+    - 7 allocated k8s-pod-network.load-node-c-37-139 1798562808044087914 type=workload
+      since=2026-12-29T16:46:48Z net=k8s-pod-network pod=default/load-node-c-37 uid=7f9e2be1-1263-44a4-916e-09218f3e9730
+      cid=load-node-c-37-139 if=eth0 node=node-c
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPAMBlock
   metadata:
-    creationTimestamp: "2026-12-29T15:39:36Z"
-    generation: 5
+    creationTimestamp: "2026-12-29T16:46:34Z"
+    generation: 8
     labels:
       ipam.allod.io/empty: "false"
       ipam.allod.io/pool: default-v4
       ipam.allod.io/space: free
       node.ipam.allod.io/bewnlyu5xfshqgwhkiebiyt3bzlbl643atknf2gob3wyxxex2mma: ""
     name: 10-64-216-120-29
-    resourceVersion: "1446"
-    uid: 70750356-6801-4191-88d2-d1beb84c99ce
+    resourceVersion: "1406"
+    uid: a17049b7-2d81-4c8c-8d06-3f02b1fdeb04
   spec:
     affinity: host:node-c
     cidr: 10.64.216.120/29
-    claimedAt: "2026-12-29T15:39:36.30354358Z"
+    claimedAt: "2026-12-29T16:46:34.758615014Z"
     format: 1
-    queue: 2-7,0
-    sequence: 1798558793970125708
+    queue: 4-7,0-2
+    sequence: 1798562803363527575
     slots:
-    - 1 cooling - 1798558793970125708 type=workload released=2026-12-29T15:40:18.775778327Z
-      last=k8s-pod-network.load-node-c-25-100 net=k8s-pod-network pod=default/load-node-c-25
-      uid=fb35bddb-ae35-4c99-bd78-cb9d6315d016 cid=load-node-c-25-100 if=eth0 node=node-c
+    - 3 allocated k8s-pod-network.load-node-c-34-130 1798562803363527575 type=workload
+      since=2026-12-29T16:46:43Z net=k8s-pod-network pod=default/load-node-c-34 uid=be9e92f3-3be1-40c3-bd0d-cda33a365438
+      cid=load-node-c-34-130 if=eth0 node=node-c
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPAMBlock
   metadata:
-    creationTimestamp: "2026-12-29T15:39:17Z"
-    generation: 42
+    creationTimestamp: "2026-12-29T16:46:26Z"
+    generation: 38
     labels:
       ipam.allod.io/empty: "false"
       ipam.allod.io/pool: default-v4
-      ipam.allod.io/space: cooling
+      ipam.allod.io/space: free
       node.ipam.allod.io/spxtprqvoe4cekzbuqv6kimd2cgxltkp5ve4ds52k4nqnju6hgsa: ""
     name: 10-64-30-128-29
-    resourceVersion: "1447"
-    uid: d50272c2-d74e-4bfb-a9fc-57f13548ec18
+    resourceVersion: "1483"
+    uid: a9b31f55-d467-4f4f-85e2-0d6a2450452b
   spec:
     affinity: host:node-b
     cidr: 10.64.30.128/29
-    claimedAt: "2026-12-29T15:39:17.19315411Z"
+    claimedAt: "2026-12-29T16:46:26.195453952Z"
     format: 1
-    queue: ""
-    sequence: 1798558809130443288
+    queue: "7"
+    sequence: 1798562807705773235
     slots:
-    - 0 allocated k8s-pod-network.steady-node-b-2 1798558757220518051 type=workload
-      since=2026-12-29T15:39:17Z net=k8s-pod-network pod=default/steady-node-b uid=cb0bf189-48ea-4155-8239-abd32da725b5
+    - 0 allocated k8s-pod-network.steady-node-b-2 1798562786247898292 type=workload
+      since=2026-12-29T16:46:26Z net=k8s-pod-network pod=default/steady-node-b uid=91d8f259-9b55-4579-8ed9-71b2098b1faf
       cid=steady-node-b-2 if=eth0 node=node-b
-    - 1 allocated k8s-pod-network.load-node-b-28-110 1798558799026065954 type=workload
-      since=2026-12-29T15:39:59Z net=k8s-pod-network pod=default/load-node-b-28 uid=6533aa76-774f-4911-859d-66330da8f0a0
-      cid=load-node-b-28-110 if=eth0 node=node-b
-    - 2 allocated k8s-pod-network.load-node-b-29-112 1798558801103458350 type=workload
-      since=2026-12-29T15:40:01Z net=k8s-pod-network pod=default/load-node-b-29 uid=a4798b9e-29f0-4f5b-9e35-4b397854093d
-      cid=load-node-b-29-112 if=eth0 node=node-b
-    - 3 cooling - 1798558793248587448 type=workload released=2026-12-29T15:40:18.850265089Z
-      last=k8s-pod-network.load-node-b-25-98 net=k8s-pod-network pod=default/load-node-b-25
-      uid=73022136-5efa-42d5-8b91-b812f455c3cc cid=load-node-b-25-98 if=eth0 node=node-b
-    - 4 allocated k8s-pod-network.load-node-b-26-102 1798558795209619823 type=workload
-      since=2026-12-29T15:39:55Z net=k8s-pod-network pod=default/load-node-b-26 uid=ec588479-8634-4c6c-bc9d-7a28a98c8b07
-      cid=load-node-b-26-102 if=eth0 node=node-b
-    - 5 allocated vxlan-tunnel-addr-node-b 1798558763541891425 type=vxlanTunnelAddress
-      since=2026-12-29T15:39:23Z if=allod-vxlan node=node-b nodeuid=e8e5d478-c051-445d-8b6c-2fec9f3e7937
-    - 6 allocated k8s-pod-network.load-node-b-32-122 1798558809130443288 type=workload
-      since=2026-12-29T15:40:09Z net=k8s-pod-network pod=default/load-node-b-32 uid=6976417e-f5b2-4e2e-a543-cd93d891b494
-      cid=load-node-b-32-122 if=eth0 node=node-b
-    - 7 allocated k8s-pod-network.load-node-b-31-118 1798558806182891128 type=workload
-      since=2026-12-29T15:40:06Z net=k8s-pod-network pod=default/load-node-b-31 uid=56c4452d-0b21-4403-8f42-1017fe7399a8
-      cid=load-node-b-31-118 if=eth0 node=node-b
+    - 1 allocated k8s-pod-network.load-node-b-28-111 1798562800752865724 type=workload
+      since=2026-12-29T16:46:40Z net=k8s-pod-network pod=default/load-node-b-28 uid=9090e2cc-a39b-4e01-a953-da43bee9e095
+      cid=load-node-b-28-111 if=eth0 node=node-b
+    - 2 allocated vxlan-tunnel-addr-node-b 1798562789155297285 type=vxlanTunnelAddress
+      since=2026-12-29T16:46:29Z if=allod-vxlan node=node-b nodeuid=fd3a4dcb-bdfe-46b0-b61e-ac6ad530e5f4
+    - 3 allocated k8s-pod-network.load-node-b-29-114 1798562801196068097 type=workload
+      since=2026-12-29T16:46:41Z net=k8s-pod-network pod=default/load-node-b-29 uid=ed019f5d-87dd-4614-a9b6-33482b824619
+      cid=load-node-b-29-114 if=eth0 node=node-b
+    - 4 allocated k8s-pod-network.load-node-b-31-121 1798562802052735362 type=workload
+      since=2026-12-29T16:46:42Z net=k8s-pod-network pod=default/load-node-b-31 uid=5c7dedc4-821e-428d-9a21-61e23f4f54f8
+      cid=load-node-b-31-121 if=eth0 node=node-b
+    - 5 allocated k8s-pod-network.load-node-b-35-138 1798562807705773235 type=workload
+      since=2026-12-29T16:46:47Z net=k8s-pod-network pod=default/load-node-b-35 uid=4f10c232-3a67-48ae-900a-378b6d978edb
+      cid=load-node-b-35-138 if=eth0 node=node-b
+    - 6 allocated k8s-pod-network.load-node-b-32-124 1798562802510848264 type=workload
+      since=2026-12-29T16:46:42Z net=k8s-pod-network pod=default/load-node-b-32 uid=0c66603b-d62b-4f93-92e3-756387ccddaa
+      cid=load-node-b-32-124 if=eth0 node=node-b
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPAMBlock
   metadata:
-    creationTimestamp: "2026-12-29T15:39:31Z"
-    generation: 11
+    creationTimestamp: "2026-12-29T16:46:32Z"
+    generation: 14
     labels:
       ipam.allod.io/empty: "false"
       ipam.allod.io/pool: default-v4
@@ -636,37 +660,34 @@ items:
       vm.ipam.allod.io/m7f2rd3jgd6o6kv7mr7qrgd5nzjg7tmsclh6hocif5lvzk2i7qua: ""
       vm.ipam.allod.io/nhnnshbnoybrnotrcqdo3q43sr6dco44khw3eo6cewotp3lodwoq: ""
     name: 10-64-30-136-29
-    resourceVersion: "1354"
-    uid: 0a262f72-577b-44ab-a9a2-6d6e341ada84
+    resourceVersion: "1417"
+    uid: bb2662ba-85d2-409c-a3ac-34cdf5464072
   spec:
     affinity: host:node-b
     cidr: 10.64.30.136/29
-    claimedAt: "2026-12-29T15:39:31.630565459Z"
+    claimedAt: "2026-12-29T16:46:32.249145149Z"
     format: 1
-    queue: 4-7
-    sequence: 1798558789922142785
+    queue: 6,7,2-4
+    sequence: 1798562803516900735
     slots:
-    - 0 allocated k8s-pod-network.default-stopped 1798558772484703560 type=vm since=2026-12-29T15:39:31Z
-      net=k8s-pod-network pod=default/ if=eth0 vm=stopped vmi=5db5bec1-a3a7-4293-a2a6-7e0ad56077b3
-      vmuid=65bba99e-7e2f-47c2-ad21-f9d7f5ac248c
-    - 1 allocated k8s-pod-network.default-migrating 1798558774609455522 type=vm since=2026-12-29T15:39:33Z
-      net=k8s-pod-network pod=default/virt-launcher-migrating-68lcf uid=41e3ec62-5020-4e32-b447-699b0cd01bb6
-      cid=virt-launcher-migrating-68lcf-62 if=eth0 node=node-b vm=migrating vmi=f9cc959c-54d4-4390-a7fc-d980d8a33d6a
-      vmuid=68e51ae1-ad09-4140-a689-2c534987d86b alt-net=k8s-pod-network alt-pod=default/virt-launcher-migrating-dtzpk
-      alt-uid=4b5f02cb-7f1f-488b-8c34-01f2e985c10d alt-cid=virt-launcher-migrating-dtzpk-65
-      alt-if=eth0 alt-node=node-a alt-vm=migrating alt-vmi=f9cc959c-54d4-4390-a7fc-d980d8a33d6a
-      alt-vmuid=68e51ae1-ad09-4140-a689-2c534987d86b alt-migration=1bf627ff-01ea-4d80-bade-f2911f0922dc
-    - 2 cooling - 1798558775899970037 type=workload released=2026-12-29T15:39:52.818193192Z
-      last=k8s-pod-network.load-node-b-16-69 net=k8s-pod-network pod=default/load-node-b-16
-      uid=ff8bb9d7-9950-4333-923f-1b09e99bd640 cid=load-node-b-16-69 if=eth0 node=node-b
-    - 3 cooling - 1798558789922142785 type=workload released=2026-12-29T15:40:08.282208596Z
-      last=k8s-pod-network.load-node-b-23-89 net=k8s-pod-network pod=default/load-node-b-23
-      uid=79825169-a59a-44f1-8100-08b99b346098 cid=load-node-b-23-89 if=eth0 node=node-b
+    - 0 allocated k8s-pod-network.default-stopped 1798562792556860296 type=vm since=2026-12-29T16:46:32Z
+      net=k8s-pod-network pod=default/ if=eth0 vm=stopped vmi=e4278057-a165-4346-9762-44ad8913835c
+      vmuid=c1ad5835-0266-464f-b7c8-fd7f1c05a5c0
+    - 1 allocated k8s-pod-network.default-migrating 1798562793338226861 type=vm since=2026-12-29T16:46:32Z
+      net=k8s-pod-network pod=default/virt-launcher-migrating-98rdm uid=b30e551d-ec51-49e6-a3ce-bc1d02aa526b
+      cid=virt-launcher-migrating-98rdm-57 if=eth0 node=node-b vm=migrating vmi=500bf6c2-3f21-4a8e-8a61-7d3373f308fd
+      vmuid=ebb4e9ce-34ca-405b-83a3-058691f4f041 alt-net=k8s-pod-network alt-pod=default/virt-launcher-migrating-mh7v4
+      alt-uid=df49b3cc-be6e-4ea8-9093-3623f40d01f2 alt-cid=virt-launcher-migrating-mh7v4-60
+      alt-if=eth0 alt-node=node-a alt-vm=migrating alt-vmi=500bf6c2-3f21-4a8e-8a61-7d3373f308fd
+      alt-vmuid=ebb4e9ce-34ca-405b-83a3-058691f4f041 alt-migration=947aa76f-d285-41cf-904a-2b8d63b1aa93
+    - 5 allocated k8s-pod-network.load-node-b-34-131 1798562803516900735 type=workload
+      since=2026-12-29T16:46:43Z net=k8s-pod-network pod=default/load-node-b-34 uid=4a8f6cc3-6e03-4ea7-919f-f326d6775aa4
+      cid=load-node-b-34-131 if=eth0 node=node-b
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPAMBlock
   metadata:
-    creationTimestamp: "2026-12-29T15:39:19Z"
-    generation: 63
+    creationTimestamp: "2026-12-29T16:46:27Z"
+    generation: 69
     labels:
       ipam.allod.io/empty: "false"
       ipam.allod.io/pool: scarce
@@ -675,73 +696,73 @@ items:
       node.ipam.allod.io/mzlq74c2eb2aimee2swksqut54dhkmg55fh7j2jlrwcfsjj6w54q: ""
       node.ipam.allod.io/spxtprqvoe4cekzbuqv6kimd2cgxltkp5ve4ds52k4nqnju6hgsa: ""
     name: 10-65-0-0-27
-    resourceVersion: "1451"
-    uid: 0fc6ab5f-236c-4840-8328-d7ad65a8735d
+    resourceVersion: "1496"
+    uid: 466b2aab-158c-4129-b622-ece64691b525
   spec:
     affinity: host:node-c
     cidr: 10.65.0.0/27
-    claimedAt: "2026-12-29T15:39:19.868440861Z"
+    claimedAt: "2026-12-29T16:46:27.57810314Z"
     format: 1
-    queue: 1,31,6,7,9,8,10-26
-    sequence: 1798558817596014644
+    queue: 1,31,9,12,10,11,14,13,15-25,27,26,28,30
+    sequence: 1798562807776942266
     slots:
-    - 0 allocated k8s-pod-network.load-node-b-30-115 1798558803866177303 type=workload
-      since=2026-12-29T15:40:03Z net=k8s-pod-network pod=default/load-node-b-30 uid=3e87fee4-bc9e-438e-9db8-1f806f8cede9
-      cid=load-node-b-30-115 if=eth0 node=node-b
-    - 2 allocated k8s-pod-network.load-node-a-30-120 1798558807163112083 type=workload
-      since=2026-12-29T15:40:07Z net=k8s-pod-network pod=default/load-node-a-30 uid=eadd451b-035d-412b-a321-c38002f9cd3b
-      cid=load-node-a-30-120 if=eth0 node=node-a
-    - 3 allocated k8s-pod-network.load-node-c-30-117 1798558804588112066 type=workload
-      since=2026-12-29T15:40:04Z net=k8s-pod-network pod=default/load-node-c-30 uid=98bcfcb8-93be-4354-ab2a-4689b46a0e2e
-      cid=load-node-c-30-117 if=eth0 node=node-c
-    - 4 allocated k8s-pod-network.load-node-b-33-128 1798558817596014644 type=workload
-      since=2026-12-29T15:40:17Z net=k8s-pod-network pod=default/load-node-b-33 uid=2d86f03b-f54c-43f5-9da6-58d61190c04e
-      cid=load-node-b-33-128 if=eth0 node=node-b
-    - 5 allocated k8s-pod-network.load-node-c-33-127 1798558817340103066 type=workload
-      since=2026-12-29T15:40:17Z net=k8s-pod-network pod=default/load-node-c-33 uid=6978b669-88a9-4042-851f-b2276974d96d
-      cid=load-node-c-33-127 if=eth0 node=node-c
-    - 27 cooling - 1798558793101519127 type=workload released=2026-12-29T15:40:19.064807826Z
-      last=k8s-pod-network.load-node-a-24-97 net=k8s-pod-network pod=default/load-node-a-24
-      uid=e3ca68c3-a876-46e9-8219-1fd37839d989 cid=load-node-a-24-97 if=eth0 node=node-a
-    - 28 allocated k8s-pod-network.load-node-b-27-107 1798558797439038618 type=workload
-      since=2026-12-29T15:39:57Z net=k8s-pod-network pod=default/load-node-b-27 uid=faceb6fc-9397-4ecc-8385-fa85f832ce18
-      cid=load-node-b-27-107 if=eth0 node=node-b
-    - 29 allocated k8s-pod-network.load-node-c-27-108 1798558797932591866 type=workload
-      since=2026-12-29T15:39:57Z net=k8s-pod-network pod=default/load-node-c-27 uid=cd891fde-18c5-4be2-9a07-001904f5cda5
-      cid=load-node-c-27-108 if=eth0 node=node-c
-    - 30 allocated k8s-pod-network.load-node-a-27-109 1798558799064296262 type=workload
-      since=2026-12-29T15:39:59Z net=k8s-pod-network pod=default/load-node-a-27 uid=3adc23a6-aa4e-437c-beba-39834d6ab86a
-      cid=load-node-a-27-109 if=eth0 node=node-a
+    - 0 allocated k8s-pod-network.load-node-c-30-118 1798562801585853748 type=workload
+      since=2026-12-29T16:46:41Z net=k8s-pod-network pod=default/load-node-c-30 uid=5bae4a52-43f2-4110-b590-6cf4552450fd
+      cid=load-node-c-30-118 if=eth0 node=node-c
+    - 2 allocated k8s-pod-network.load-node-b-30-117 1798562801647702832 type=workload
+      since=2026-12-29T16:46:41Z net=k8s-pod-network pod=default/load-node-b-30 uid=3d6bcb52-0fc3-4afa-a240-0abc39555299
+      cid=load-node-b-30-117 if=eth0 node=node-b
+    - 3 allocated k8s-pod-network.load-node-a-30-115 1798562801317696887 type=workload
+      since=2026-12-29T16:46:41Z net=k8s-pod-network pod=default/load-node-a-30 uid=ab6eec14-ba22-4072-8e12-62b6f4acb816
+      cid=load-node-a-30-115 if=eth0 node=node-a
+    - 4 allocated k8s-pod-network.load-node-a-33-125 1798562802691395433 type=workload
+      since=2026-12-29T16:46:42Z net=k8s-pod-network pod=default/load-node-a-33 uid=9d672249-121e-4728-bcf9-145b0cad2329
+      cid=load-node-a-33-125 if=eth0 node=node-a
+    - 5 allocated k8s-pod-network.load-node-c-33-126 1798562802922375366 type=workload
+      since=2026-12-29T16:46:42Z net=k8s-pod-network pod=default/load-node-c-33 uid=4ae56b3d-980e-44d7-b0bb-336dc100d8a5
+      cid=load-node-c-33-126 if=eth0 node=node-c
+    - 6 allocated k8s-pod-network.load-node-b-33-127 1798562803001026303 type=workload
+      since=2026-12-29T16:46:43Z net=k8s-pod-network pod=default/load-node-b-33 uid=275c774b-59ad-4687-9692-4b0c5f35bb8c
+      cid=load-node-b-33-127 if=eth0 node=node-b
+    - 7 allocated k8s-pod-network.load-node-c-36-137 1798562807673335815 type=workload
+      since=2026-12-29T16:46:47Z net=k8s-pod-network pod=default/load-node-c-36 uid=76d7b00c-2d6d-448f-a372-c4301b9c66f4
+      cid=load-node-c-36-137 if=eth0 node=node-c
+    - 8 allocated k8s-pod-network.load-node-a-36-136 1798562807776942266 type=workload
+      since=2026-12-29T16:46:47Z net=k8s-pod-network pod=default/load-node-a-36 uid=9988d72d-2623-44d2-8d60-1f5edd217f67
+      cid=load-node-a-36-136 if=eth0 node=node-a
+    - 29 cooling - 1798562800367450039 type=workload released=2026-12-29T16:46:48.031006651Z
+      last=k8s-pod-network.load-node-b-27-108 net=k8s-pod-network pod=default/load-node-b-27
+      uid=bf111880-09a1-4bcc-bfe7-fa37efcf3b2e cid=load-node-b-27-108 if=eth0 node=node-b
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPAMBlock
   metadata:
-    creationTimestamp: "2026-12-29T15:39:35Z"
+    creationTimestamp: "2026-12-29T16:46:33Z"
     generation: 3
     labels:
       ipam.allod.io/empty: "false"
       ipam.allod.io/pool: services
       ipam.allod.io/space: free
     name: 10-70-0-0-28
-    resourceVersion: "855"
-    uid: fd29fd64-1b24-42fe-be84-f0a4b4dc5313
+    resourceVersion: "799"
+    uid: e25abba1-642b-4f71-a957-ead98fad594b
   spec:
     affinity: virtual:load-balancer
     cidr: 10.70.0.0/28
-    claimedAt: "2026-12-29T15:39:35.838926382Z"
+    claimedAt: "2026-12-29T16:46:33.7427473Z"
     format: 1
     queue: 2-15
-    sequence: 1798558776497238694
+    sequence: 1798562793955775315
     slots:
-    - 0 allocated lb-b16780e34be18ee5f57666cefa3b52505c2a6e601db9bfee1b8cb8e0c072a8ee
-      1798558775928206574 type=loadBalancer since=2026-12-29T15:39:35Z pod=default/
-      svc=web svcuid=1b17a64e-cccf-4464-9526-2c1ef0c6c018
+    - 0 allocated lb-01bda51778aaa5afc442514d0bfb157f0a6cbc385c24965d8601ecb1c22cca77
+      1798562793759786781 type=loadBalancer since=2026-12-29T16:46:33Z pod=default/
+      svc=web svcuid=4e5575d1-4ecf-44ee-9074-4d90b36f91ee
     - 1 allocated lb-60ac3cfdd52479c26f7e09465a079635b7accb16746f86e05a670bd136d9ed82
-      1798558776497238694 type=loadBalancer since=2026-12-29T15:39:36Z pod=default/
+      1798562793955775315 type=loadBalancer since=2026-12-29T16:46:33Z pod=default/
       sharing=dns
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPAMBlock
   metadata:
-    creationTimestamp: "2026-12-29T15:39:51Z"
+    creationTimestamp: "2026-12-29T16:46:38Z"
     generation: 3
     labels:
       ipam.allod.io/empty: "false"
@@ -749,26 +770,26 @@ items:
       ipam.allod.io/space: free
       node.ipam.allod.io/bewnlyu5xfshqgwhkiebiyt3bzlbl643atknf2gob3wyxxex2mma: ""
     name: 10-72-0-0-26
-    resourceVersion: "1359"
-    uid: 924e3804-7dbf-4009-b59b-3eb460c9e319
+    resourceVersion: "1419"
+    uid: 9f4ae17c-07ae-4a69-8f67-426e329631d3
   spec:
     affinity: host:node-c
     cidr: 10.72.0.0/26
-    claimedAt: "2026-12-29T15:39:51.644706579Z"
+    claimedAt: "2026-12-29T16:46:38.324634132Z"
     format: 1
     queue: 0-19,21-62
-    sequence: 1798558808516449137
+    sequence: 1798562803522923183
     slots:
-    - 20 allocated db.guest-1-93 1798558791802216681 type=workload since=2026-12-29T15:39:51Z
-      net=db pod=default/guest-1 uid=b47627bd-b0c2-4848-88fe-a4842f2c270f cid=guest-1-93
+    - 20 allocated db.guest-1-95 1798562798382512862 type=workload since=2026-12-29T16:46:38Z
+      net=db pod=default/guest-1 uid=74fbc008-80b4-4314-a106-00b2c4fd631b cid=guest-1-95
       if=net1 node=node-c
-    - 63 allocated dra.claim-of-trainer.0acfb21e-0f63-4eea-b6a6-ffdd4e91d2f6 1798558808516449137
-      type=dra since=2026-12-29T15:40:08Z net=allod.io/lan pod=default/trainer uid=0acfb21e-0f63-4eea-b6a6-ffdd4e91d2f6
+    - 63 allocated dra.claim-of-trainer.588957a7-b9b8-44a3-b161-8ef79c245ede 1798562803522923183
+      type=dra since=2026-12-29T16:46:43Z net=allod.io/lan pod=default/trainer uid=588957a7-b9b8-44a3-b161-8ef79c245ede
       if=0000:8a:00.0 node=node-c claim=trainer
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPAMBlock
   metadata:
-    creationTimestamp: "2026-12-29T15:40:09Z"
+    creationTimestamp: "2026-12-29T16:46:43Z"
     generation: 2
     labels:
       ipam.allod.io/empty: "false"
@@ -776,23 +797,23 @@ items:
       ipam.allod.io/space: free
       node.ipam.allod.io/bewnlyu5xfshqgwhkiebiyt3bzlbl643atknf2gob3wyxxex2mma: ""
     name: 10-72-0-64-26
-    resourceVersion: "1379"
-    uid: 29b99290-8bf3-4ecf-9933-802d7a0c5b78
+    resourceVersion: "1431"
+    uid: 37c4db95-e03f-4395-ab29-b0e48a83c253
   spec:
     affinity: host:node-c
     cidr: 10.72.0.64/26
-    claimedAt: "2026-12-29T15:40:09.279884189Z"
+    claimedAt: "2026-12-29T16:46:43.632346316Z"
     format: 1
     queue: 1-63
-    sequence: 1798558809539112817
+    sequence: 1798562803656858239
     slots:
-    - 0 allocated dra.claim-of-leaver.a671be3b-8f0c-4058-a394-359a226cd9cf 1798558809539112817
-      type=dra since=2026-12-29T15:40:09Z net=allod.io/lan pod=default/leaver uid=a671be3b-8f0c-4058-a394-359a226cd9cf
+    - 0 allocated dra.claim-of-leaver.bc1e8e08-6508-431a-b23c-8a29b61264ab 1798562803656858239
+      type=dra since=2026-12-29T16:46:43Z net=allod.io/lan pod=default/leaver uid=bc1e8e08-6508-431a-b23c-8a29b61264ab
       if=0000:8a:00.0 node=node-c claim=leaver
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPAMBlock
   metadata:
-    creationTimestamp: "2026-12-29T15:39:56Z"
+    creationTimestamp: "2026-12-29T16:46:40Z"
     generation: 2
     labels:
       ipam.allod.io/empty: "false"
@@ -800,23 +821,23 @@ items:
       ipam.allod.io/space: free
       node.ipam.allod.io/bewnlyu5xfshqgwhkiebiyt3bzlbl643atknf2gob3wyxxex2mma: ""
     name: 10-75-0-0-26
-    resourceVersion: "1205"
-    uid: 4ba9b27c-4033-44c2-9d17-65fa9c995a3b
+    resourceVersion: "1192"
+    uid: bc29e9c4-8efd-43b6-929c-d866a5e40810
   spec:
     affinity: host:node-c
     cidr: 10.75.0.0/26
-    claimedAt: "2026-12-29T15:39:56.81545677Z"
+    claimedAt: "2026-12-29T16:46:40.193468431Z"
     format: 1
     queue: 1-63
-    sequence: 1798558796960965488
+    sequence: 1798562800226072287
     slots:
-    - 0 allocated widened.guest-4-105 1798558796960965488 type=workload since=2026-12-29T15:39:56Z
-      net=widened pod=default/guest-4 uid=062fdd07-1c3d-4a14-bc7f-3e884d2ab926 cid=guest-4-105
+    - 0 allocated widened.guest-4-107 1798562800226072287 type=workload since=2026-12-29T16:46:40Z
+      net=widened pod=default/guest-4 uid=e754550a-c481-4380-9f3f-f03994d94129 cid=guest-4-107
       if=net1 node=node-c
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPAMBlock
   metadata:
-    creationTimestamp: "2026-12-29T15:40:07Z"
+    creationTimestamp: "2026-12-29T16:46:43Z"
     generation: 4
     labels:
       ipam.allod.io/empty: "false"
@@ -824,71 +845,70 @@ items:
       ipam.allod.io/space: free
       node.ipam.allod.io/bewnlyu5xfshqgwhkiebiyt3bzlbl643atknf2gob3wyxxex2mma: ""
     name: 10-76-0-0-28
-    resourceVersion: "1351"
-    uid: 3e684e3a-7772-48d7-8d16-0aa4f6c051ca
+    resourceVersion: "1389"
+    uid: 0e0eb288-5733-47b9-9502-ad283751d64e
   spec:
     affinity: host:node-c
     cidr: 10.76.0.0/28
-    claimedAt: "2026-12-29T15:40:07.088349021Z"
+    claimedAt: "2026-12-29T16:46:43.119825301Z"
     format: 1
     queue: 0,1,4-15
-    sequence: 1798558807890304524
+    sequence: 1798562803214328306
     slots:
-    - 2 allocated foreign.10.76.0.2 1798558807726372249 type=foreign since=2026-12-29T15:40:07Z
+    - 2 allocated foreign.10.76.0.2 1798562803193766430 type=foreign since=2026-12-29T16:46:43Z
       net=probed mac=02:00:00:00:00:01 seenfrom=node-c
-    - 3 allocated probed.guest-5-119 1798558807890304524 type=workload since=2026-12-29T15:40:07Z
-      net=probed pod=default/guest-5 uid=bbdfabd2-a2ca-436c-8e31-eb69897b5086 cid=guest-5-119
+    - 3 allocated probed.guest-5-128 1798562803214328306 type=workload since=2026-12-29T16:46:43Z
+      net=probed pod=default/guest-5 uid=20f95421-6abb-4d05-b08f-6f42d77e9507 cid=guest-5-128
       if=net1 node=node-c
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPAMBlock
   metadata:
-    creationTimestamp: "2026-12-29T15:39:17Z"
-    generation: 41
+    creationTimestamp: "2026-12-29T16:46:26Z"
+    generation: 43
     labels:
       ipam.allod.io/empty: "false"
       ipam.allod.io/pool: default-v6
-      ipam.allod.io/space: full
+      ipam.allod.io/space: cooling
       node.ipam.allod.io/spxtprqvoe4cekzbuqv6kimd2cgxltkp5ve4ds52k4nqnju6hgsa: ""
-      vm.ipam.allod.io/nhnnshbnoybrnotrcqdo3q43sr6dco44khw3eo6cewotp3lodwoq: ""
     name: fd00-64--1e80-125
-    resourceVersion: "1330"
-    uid: 515f4ef2-3e14-42d8-a559-5d26afbe038b
+    resourceVersion: "1497"
+    uid: cc163f05-4dbb-4d4d-8257-74526f7eb46d
   spec:
     affinity: host:node-b
     cidr: fd00:64::1e80/125
-    claimedAt: "2026-12-29T15:39:17.266421917Z"
+    claimedAt: "2026-12-29T16:46:26.312571443Z"
     format: 1
     queue: ""
-    sequence: 1798558806307446506
+    sequence: 1798562802061542697
     slots:
-    - 0 allocated k8s-pod-network.steady-node-b-2 1798558757307076629 type=workload
-      since=2026-12-29T15:39:17Z net=k8s-pod-network pod=default/steady-node-b uid=cb0bf189-48ea-4155-8239-abd32da725b5
+    - 0 allocated k8s-pod-network.steady-node-b-2 1798562786372554919 type=workload
+      since=2026-12-29T16:46:26Z net=k8s-pod-network pod=default/steady-node-b uid=91d8f259-9b55-4579-8ed9-71b2098b1faf
       cid=steady-node-b-2 if=eth0 node=node-b
-    - 1 allocated k8s-pod-network.load-node-b-27-107 1798558797541888225 type=workload
-      since=2026-12-29T15:39:57Z net=k8s-pod-network pod=default/load-node-b-27 uid=faceb6fc-9397-4ecc-8385-fa85f832ce18
-      cid=load-node-b-27-107 if=eth0 node=node-b
-    - 2 allocated k8s-pod-network.load-node-b-28-110 1798558799068257148 type=workload
-      since=2026-12-29T15:39:59Z net=k8s-pod-network pod=default/load-node-b-28 uid=6533aa76-774f-4911-859d-66330da8f0a0
-      cid=load-node-b-28-110 if=eth0 node=node-b
-    - 3 allocated k8s-pod-network.load-node-b-29-112 1798558801355118566 type=workload
-      since=2026-12-29T15:40:01Z net=k8s-pod-network pod=default/load-node-b-29 uid=a4798b9e-29f0-4f5b-9e35-4b397854093d
-      cid=load-node-b-29-112 if=eth0 node=node-b
-    - 4 allocated k8s-pod-network.load-node-b-30-115 1798558803960755770 type=workload
-      since=2026-12-29T15:40:03Z net=k8s-pod-network pod=default/load-node-b-30 uid=3e87fee4-bc9e-438e-9db8-1f806f8cede9
-      cid=load-node-b-30-115 if=eth0 node=node-b
-    - 5 allocated vxlan-v6-tunnel-addr-node-b 1798558763645524250 type=vxlanV6TunnelAddress
-      since=2026-12-29T15:39:23Z if=allod-vxlan node=node-b nodeuid=e8e5d478-c051-445d-8b6c-2fec9f3e7937
-    - 6 allocated k8s-pod-network.default-stopped 1798558772524046193 type=vm since=2026-12-29T15:39:31Z
-      net=k8s-pod-network pod=default/ if=eth0 vm=stopped vmi=5db5bec1-a3a7-4293-a2a6-7e0ad56077b3
-      vmuid=65bba99e-7e2f-47c2-ad21-f9d7f5ac248c
-    - 7 allocated k8s-pod-network.load-node-b-31-118 1798558806307446506 type=workload
-      since=2026-12-29T15:40:06Z net=k8s-pod-network pod=default/load-node-b-31 uid=56c4452d-0b21-4403-8f42-1017fe7399a8
-      cid=load-node-b-31-118 if=eth0 node=node-b
+    - 1 cooling - 1798562800402835742 type=workload released=2026-12-29T16:46:48.048401238Z
+      last=k8s-pod-network.load-node-b-27-108 net=k8s-pod-network pod=default/load-node-b-27
+      uid=bf111880-09a1-4bcc-bfe7-fa37efcf3b2e cid=load-node-b-27-108 if=eth0 node=node-b
+    - 2 allocated k8s-pod-network.load-node-b-28-111 1798562800783035176 type=workload
+      since=2026-12-29T16:46:40Z net=k8s-pod-network pod=default/load-node-b-28 uid=9090e2cc-a39b-4e01-a953-da43bee9e095
+      cid=load-node-b-28-111 if=eth0 node=node-b
+    - 3 allocated vxlan-v6-tunnel-addr-node-b 1798562789185649840 type=vxlanV6TunnelAddress
+      since=2026-12-29T16:46:29Z if=allod-vxlan node=node-b nodeuid=fd3a4dcb-bdfe-46b0-b61e-ac6ad530e5f4
+    - 4 allocated k8s-pod-network.load-node-b-29-114 1798562801209462063 type=workload
+      since=2026-12-29T16:46:41Z net=k8s-pod-network pod=default/load-node-b-29 uid=ed019f5d-87dd-4614-a9b6-33482b824619
+      cid=load-node-b-29-114 if=eth0 node=node-b
+    - 5 allocated k8s-pod-network.load-node-b-30-117 1798562801665685672 type=workload
+      since=2026-12-29T16:46:41Z net=k8s-pod-network pod=default/load-node-b-30 uid=3d6bcb52-0fc3-4afa-a240-0abc39555299
+      cid=load-node-b-30-117 if=eth0 node=node-b
+    - 6 allocated k8s-pod-network.load-node-b-31-121 1798562802061542697 type=workload
+      since=2026-12-29T16:46:42Z net=k8s-pod-network pod=default/load-node-b-31 uid=5c7dedc4-821e-428d-9a21-61e23f4f54f8
+      cid=load-node-b-31-121 if=eth0 node=node-b
+    - 7 cooling - 1798562793688778361 type=workload released=2026-12-29T16:46:43.359304897Z
+      last=k8s-pod-network.load-node-b-14-64 net=k8s-pod-network pod=default/load-node-b-14
+      uid=3b29feb8-bf60-4b42-a209-f81fb88dc3c5 cid=load-node-b-14-64 if=eth0 node=node-b
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPAMBlock
   metadata:
-    creationTimestamp: "2026-12-29T15:39:25Z"
-    generation: 29
+    creationTimestamp: "2026-12-29T16:46:29Z"
+    generation: 31
     labels:
       ipam.allod.io/empty: "false"
       ipam.allod.io/pool: default-v6
@@ -896,212 +916,237 @@ items:
       node.ipam.allod.io/mzlq74c2eb2aimee2swksqut54dhkmg55fh7j2jlrwcfsjj6w54q: ""
       node.ipam.allod.io/spxtprqvoe4cekzbuqv6kimd2cgxltkp5ve4ds52k4nqnju6hgsa: ""
       vm.ipam.allod.io/m7f2rd3jgd6o6kv7mr7qrgd5nzjg7tmsclh6hocif5lvzk2i7qua: ""
+      vm.ipam.allod.io/nhnnshbnoybrnotrcqdo3q43sr6dco44khw3eo6cewotp3lodwoq: ""
     name: fd00-64--1e88-125
-    resourceVersion: "1449"
-    uid: 92894358-1ce9-4790-9189-3acc43bdb5fc
+    resourceVersion: "1485"
+    uid: 05d2eadf-f91a-47ab-8a91-594e8bd70fb5
   spec:
     affinity: host:node-b
     cidr: fd00:64::1e88/125
-    claimedAt: "2026-12-29T15:39:25.282884487Z"
+    claimedAt: "2026-12-29T16:46:29.947240904Z"
     format: 1
-    queue: 0,2,3
-    sequence: 1798558817662693325
+    queue: 5,6
+    sequence: 1798562807723971900
     slots:
-    - 1 cooling - 1798558793383524914 type=workload released=2026-12-29T15:40:18.985344872Z
-      last=k8s-pod-network.load-node-b-25-98 net=k8s-pod-network pod=default/load-node-b-25
-      uid=73022136-5efa-42d5-8b91-b812f455c3cc cid=load-node-b-25-98 if=eth0 node=node-b
-    - 4 allocated k8s-pod-network.default-migrating 1798558774492092721 type=vm since=2026-12-29T15:39:33Z
-      net=k8s-pod-network pod=default/virt-launcher-migrating-68lcf uid=41e3ec62-5020-4e32-b447-699b0cd01bb6
-      cid=virt-launcher-migrating-68lcf-62 if=eth0 node=node-b vm=migrating vmi=f9cc959c-54d4-4390-a7fc-d980d8a33d6a
-      vmuid=68e51ae1-ad09-4140-a689-2c534987d86b alt-net=k8s-pod-network alt-pod=default/virt-launcher-migrating-dtzpk
-      alt-uid=4b5f02cb-7f1f-488b-8c34-01f2e985c10d alt-cid=virt-launcher-migrating-dtzpk-65
-      alt-if=eth0 alt-node=node-a alt-vm=migrating alt-vmi=f9cc959c-54d4-4390-a7fc-d980d8a33d6a
-      alt-vmuid=68e51ae1-ad09-4140-a689-2c534987d86b alt-migration=1bf627ff-01ea-4d80-bade-f2911f0922dc
-    - 5 allocated k8s-pod-network.load-node-b-26-102 1798558795332810332 type=workload
-      since=2026-12-29T15:39:55Z net=k8s-pod-network pod=default/load-node-b-26 uid=ec588479-8634-4c6c-bc9d-7a28a98c8b07
-      cid=load-node-b-26-102 if=eth0 node=node-b
-    - 6 allocated k8s-pod-network.load-node-b-32-122 1798558809279321334 type=workload
-      since=2026-12-29T15:40:09Z net=k8s-pod-network pod=default/load-node-b-32 uid=6976417e-f5b2-4e2e-a543-cd93d891b494
-      cid=load-node-b-32-122 if=eth0 node=node-b
-    - 7 allocated k8s-pod-network.load-node-b-33-128 1798558817662693325 type=workload
-      since=2026-12-29T15:40:17Z net=k8s-pod-network pod=default/load-node-b-33 uid=2d86f03b-f54c-43f5-9da6-58d61190c04e
-      cid=load-node-b-33-128 if=eth0 node=node-b
+    - 0 allocated k8s-pod-network.load-node-b-34-131 1798562803551548354 type=workload
+      since=2026-12-29T16:46:43Z net=k8s-pod-network pod=default/load-node-b-34 uid=4a8f6cc3-6e03-4ea7-919f-f326d6775aa4
+      cid=load-node-b-34-131 if=eth0 node=node-b
+    - 1 allocated k8s-pod-network.load-node-b-33-127 1798562803006252462 type=workload
+      since=2026-12-29T16:46:43Z net=k8s-pod-network pod=default/load-node-b-33 uid=275c774b-59ad-4687-9692-4b0c5f35bb8c
+      cid=load-node-b-33-127 if=eth0 node=node-b
+    - 2 allocated k8s-pod-network.load-node-b-35-138 1798562807723971900 type=workload
+      since=2026-12-29T16:46:47Z net=k8s-pod-network pod=default/load-node-b-35 uid=4f10c232-3a67-48ae-900a-378b6d978edb
+      cid=load-node-b-35-138 if=eth0 node=node-b
+    - 3 allocated k8s-pod-network.default-stopped 1798562792581576923 type=vm since=2026-12-29T16:46:32Z
+      net=k8s-pod-network pod=default/ if=eth0 vm=stopped vmi=e4278057-a165-4346-9762-44ad8913835c
+      vmuid=c1ad5835-0266-464f-b7c8-fd7f1c05a5c0
+    - 4 allocated k8s-pod-network.default-migrating 1798562793304348435 type=vm since=2026-12-29T16:46:32Z
+      net=k8s-pod-network pod=default/virt-launcher-migrating-98rdm uid=b30e551d-ec51-49e6-a3ce-bc1d02aa526b
+      cid=virt-launcher-migrating-98rdm-57 if=eth0 node=node-b vm=migrating vmi=500bf6c2-3f21-4a8e-8a61-7d3373f308fd
+      vmuid=ebb4e9ce-34ca-405b-83a3-058691f4f041 alt-net=k8s-pod-network alt-pod=default/virt-launcher-migrating-mh7v4
+      alt-uid=df49b3cc-be6e-4ea8-9093-3623f40d01f2 alt-cid=virt-launcher-migrating-mh7v4-60
+      alt-if=eth0 alt-node=node-a alt-vm=migrating alt-vmi=500bf6c2-3f21-4a8e-8a61-7d3373f308fd
+      alt-vmuid=ebb4e9ce-34ca-405b-83a3-058691f4f041 alt-migration=947aa76f-d285-41cf-904a-2b8d63b1aa93
+    - 7 allocated k8s-pod-network.load-node-b-32-124 1798562802523317486 type=workload
+      since=2026-12-29T16:46:42Z net=k8s-pod-network pod=default/load-node-b-32 uid=0c66603b-d62b-4f93-92e3-756387ccddaa
+      cid=load-node-b-32-124 if=eth0 node=node-b
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPAMBlock
   metadata:
-    creationTimestamp: "2026-12-29T15:39:16Z"
-    generation: 40
-    labels:
-      ipam.allod.io/empty: "false"
-      ipam.allod.io/pool: default-v6
-      ipam.allod.io/space: cooling
-      node.ipam.allod.io/mzlq74c2eb2aimee2swksqut54dhkmg55fh7j2jlrwcfsjj6w54q: ""
-      pod.ipam.allod.io/oihukwhxgv7pgz4wafvact23kmovhp54qcqtzjr7wkaibx2e26wa: ""
-    name: fd00-64--9f78-125
-    resourceVersion: "1421"
-    uid: 8b8166f9-e1ea-4e94-a97e-84baaad245a0
-  spec:
-    affinity: host:node-a
-    cidr: fd00:64::9f78/125
-    claimedAt: "2026-12-29T15:39:16.088572004Z"
-    format: 1
-    queue: ""
-    sequence: 1798558812199471733
-    slots:
-    - 0 allocated k8s-pod-network.steady-node-a-1 1798558756110860027 type=workload
-      since=2026-12-29T15:39:16Z net=k8s-pod-network pod=default/steady-node-a uid=f639c6e9-f009-4aa5-956d-9e0063fe5ef2
-      cid=steady-node-a-1 if=eth0 node=node-a
-    - 1 allocated k8s-pod-network.load-node-a-27-109 1798558799159674399 type=workload
-      since=2026-12-29T15:39:59Z net=k8s-pod-network pod=default/load-node-a-27 uid=3adc23a6-aa4e-437c-beba-39834d6ab86a
-      cid=load-node-a-27-109 if=eth0 node=node-a
-    - 2 allocated k8s-pod-network.load-node-a-28-113 1798558801939658597 type=workload
-      since=2026-12-29T15:40:01Z net=k8s-pod-network pod=default/load-node-a-28 uid=d95b0cd8-5dd3-4661-82a4-ca27c2b6b56a
-      cid=load-node-a-28-113 if=eth0 node=node-a
-    - 3 allocated claim/default/camera 1798558769452380265 type=sticky since=2026-12-29T15:39:29Z
-      net=k8s-pod-network pod=default/runs uid=520551eb-2b1c-4ab9-bd6d-65ff40094130
-      cid=runs-49 if=eth0 node=node-a keeper=IPAMClaim.k8s.cni.cncf.io/camera
-    - 4 allocated k8s-pod-network.load-node-a-31-125 1798558810249386516 type=workload
-      since=2026-12-29T15:40:10Z net=k8s-pod-network pod=default/load-node-a-31 uid=54109597-d1c9-4286-af26-6ba1f5ce432d
-      cid=load-node-a-31-125 if=eth0 node=node-a
-    - 5 allocated vxlan-v6-tunnel-addr-node-a 1798558763602949005 type=vxlanV6TunnelAddress
-      since=2026-12-29T15:39:23Z if=allod-vxlan node=node-a nodeuid=40e00a01-0866-4c4d-91a3-3c9ccba62e25
-    - 6 cooling - 1798558812199471733 type=workload released=2026-12-29T15:40:15.343217802Z
-      last=k8s-pod-network.bait-12-126 net=k8s-pod-network pod=default/bait-12 uid=5abe2283-8873-4749-be20-b1abd44498c6
-      cid=bait-12-126 if=eth0 node=node-a
-    - 7 allocated k8s-pod-network.load-node-a-30-120 1798558807351804666 type=workload
-      since=2026-12-29T15:40:07Z net=k8s-pod-network pod=default/load-node-a-30 uid=eadd451b-035d-412b-a321-c38002f9cd3b
-      cid=load-node-a-30-120 if=eth0 node=node-a
-- apiVersion: ipam.allod.io/v1alpha1
-  kind: IPAMBlock
-  metadata:
-    creationTimestamp: "2026-12-29T15:39:25Z"
-    generation: 32
-    labels:
-      ipam.allod.io/empty: "false"
-      ipam.allod.io/pool: default-v6
-      ipam.allod.io/space: cooling
-      node.ipam.allod.io/mzlq74c2eb2aimee2swksqut54dhkmg55fh7j2jlrwcfsjj6w54q: ""
-      node.ipam.allod.io/spxtprqvoe4cekzbuqv6kimd2cgxltkp5ve4ds52k4nqnju6hgsa: ""
-      pod.ipam.allod.io/vv76lw7c3s3zieddj2xmn6n2k4dknypchnn7gcg4djyxs4mzjvva: ""
-      pod.ipam.allod.io/xcfs7zypaxxfdv6pvokxalnn35wnkrjff4b2qijg73lg7sgdbo4a: ""
-      pod.ipam.allod.io/yfcc2fenwngdgaor7ujirvotdcpprjctykon2yc6xbomzdqjywaq: ""
-    name: fd00-64--9f80-125
-    resourceVersion: "1454"
-    uid: 7a9d0ee5-59b4-4de2-b756-cc848033a773
-  spec:
-    affinity: host:node-a
-    cidr: fd00:64::9f80/125
-    claimedAt: "2026-12-29T15:39:25.416169623Z"
-    format: 1
-    queue: ""
-    sequence: 1798558817700454233
-    slots:
-    - 0 allocated k8s-pod-network.load-node-a-25-101 1798558795252769846 type=workload
-      since=2026-12-29T15:39:55Z net=k8s-pod-network pod=default/load-node-a-25 uid=503db263-dfe2-43f8-badd-30323f148cc3
-      cid=load-node-a-25-101 if=eth0 node=node-a
-    - 1 allocated k8s-pod-network.load-node-a-32-129 1798558817700454233 type=workload
-      since=2026-12-29T15:40:17Z net=k8s-pod-network pod=default/load-node-a-32 uid=faeaea8a-4037-4bf3-92d6-e9c494832ba7
-      cid=load-node-a-32-129 if=eth0 node=node-a
-    - 2 allocated k8s-pod-network.load-node-a-26-106 1798558797128085521 type=workload
-      since=2026-12-29T15:39:57Z net=k8s-pod-network pod=default/load-node-a-26 uid=bfe914a6-a407-4c2e-8dd0-9fd9e61506c7
-      cid=load-node-a-26-106 if=eth0 node=node-a
-    - 3 allocated default.db-0 1798558767445320651 type=sticky since=2026-12-29T15:39:26Z
-      net=k8s-pod-network pod=default/db-0 uid=0dd686bf-5817-4bf6-9abe-d2f0965ad3ca
-      cid=db-0-43 if=eth0 node=node-b keeper=StatefulSet.apps/db retention=Retain
-    - 4 allocated default.db-1 1798558768890772737 type=sticky since=2026-12-29T15:39:28Z
-      net=k8s-pod-network pod=default/db-1 uid=899bbd59-5452-4af5-b9c6-651bf907aa00
-      if=eth0 keeper=StatefulSet.apps/db retention=Retain
-    - 5 allocated k8s-pod-network.load-node-a-29-116 1798558804635490688 type=workload
-      since=2026-12-29T15:40:04Z net=k8s-pod-network pod=default/load-node-a-29 uid=1e84527f-5614-4dac-85aa-d7033d05e57d
-      cid=load-node-a-29-116 if=eth0 node=node-a
-    - 6 allocated claim/default/printer 1798558770847094439 type=sticky since=2026-12-29T15:39:30Z
-      net=k8s-pod-network pod=default/ends uid=5b39e09d-111f-4eb5-bdaf-80731abc0818
-      if=eth0 keeper=IPAMClaim.k8s.cni.cncf.io/printer
-    - 7 cooling - 1798558793174684912 type=workload released=2026-12-29T15:40:19.226209325Z
-      last=k8s-pod-network.load-node-a-24-97 net=k8s-pod-network pod=default/load-node-a-24
-      uid=e3ca68c3-a876-46e9-8219-1fd37839d989 cid=load-node-a-24-97 if=eth0 node=node-a
-- apiVersion: ipam.allod.io/v1alpha1
-  kind: IPAMBlock
-  metadata:
-    creationTimestamp: "2026-12-29T15:39:19Z"
+    creationTimestamp: "2026-12-29T16:46:25Z"
     generation: 43
     labels:
       ipam.allod.io/empty: "false"
       ipam.allod.io/pool: default-v6
-      ipam.allod.io/space: full
-      node.ipam.allod.io/bewnlyu5xfshqgwhkiebiyt3bzlbl643atknf2gob3wyxxex2mma: ""
-    name: fd00-64--d870-125
-    resourceVersion: "1384"
-    uid: 2d9e6440-a559-4c77-a296-c1d1a7220348
+      ipam.allod.io/space: free
+      node.ipam.allod.io/mzlq74c2eb2aimee2swksqut54dhkmg55fh7j2jlrwcfsjj6w54q: ""
+      pod.ipam.allod.io/xcfs7zypaxxfdv6pvokxalnn35wnkrjff4b2qijg73lg7sgdbo4a: ""
+    name: fd00-64--9f78-125
+    resourceVersion: "1487"
+    uid: d3dd16ca-e7b0-4e08-9fae-9d0e8fc54f01
   spec:
-    affinity: host:node-c
-    cidr: fd00:64::d870/125
-    claimedAt: "2026-12-29T15:39:19.021874668Z"
+    affinity: host:node-a
+    cidr: fd00:64::9f78/125
+    claimedAt: "2026-12-29T16:46:25.261968956Z"
     format: 1
-    queue: ""
-    sequence: 1798558809860407447
+    queue: "7"
+    sequence: 1798562807793301642
     slots:
-    - 0 allocated k8s-pod-network.steady-node-c-3 1798558759069429790 type=workload
-      since=2026-12-29T15:39:19Z net=k8s-pod-network pod=default/steady-node-c uid=ae3de23b-b84f-44bb-bbdc-802b01afc031
-      cid=steady-node-c-3 if=eth0 node=node-c
-    - 1 allocated k8s-pod-network.load-node-c-27-108 1798558798010315067 type=workload
-      since=2026-12-29T15:39:58Z net=k8s-pod-network pod=default/load-node-c-27 uid=cd891fde-18c5-4be2-9a07-001904f5cda5
-      cid=load-node-c-27-108 if=eth0 node=node-c
-    - 2 allocated k8s-pod-network.load-node-c-28-111 1798558799438127594 type=workload
-      since=2026-12-29T15:39:59Z net=k8s-pod-network pod=default/load-node-c-28 uid=33e36466-3ad3-43b2-af18-b7ebf823d81d
-      cid=load-node-c-28-111 if=eth0 node=node-c
-    - 3 allocated k8s-pod-network.load-node-c-29-114 1798558801949171013 type=workload
-      since=2026-12-29T15:40:01Z net=k8s-pod-network pod=default/load-node-c-29 uid=1aeb114b-1c09-4730-8791-df388234784a
-      cid=load-node-c-29-114 if=eth0 node=node-c
-    - 4 allocated k8s-pod-network.load-node-c-31-121 1798558807340225783 type=workload
-      since=2026-12-29T15:40:07Z net=k8s-pod-network pod=default/load-node-c-31 uid=53a243ef-cfa2-4f19-a0cd-5e5bbc604379
-      cid=load-node-c-31-121 if=eth0 node=node-c
-    - 5 allocated k8s-pod-network.load-node-c-32-123 1798558809860407447 type=workload
-      since=2026-12-29T15:40:09Z net=k8s-pod-network pod=default/load-node-c-32 uid=d8cfe2d6-5ede-4828-9c16-470cc9e3d894
-      cid=load-node-c-32-123 if=eth0 node=node-c
-    - 6 allocated vxlan-v6-tunnel-addr-node-c 1798558763871371866 type=vxlanV6TunnelAddress
-      since=2026-12-29T15:39:23Z if=allod-vxlan node=node-c nodeuid=f3ce5f55-cbbe-45ff-81b6-00390d50bb9d
-    - 7 allocated k8s-pod-network.load-node-c-30-117 1798558804702821492 type=workload
-      since=2026-12-29T15:40:04Z net=k8s-pod-network pod=default/load-node-c-30 uid=98bcfcb8-93be-4354-ab2a-4689b46a0e2e
-      cid=load-node-c-30-117 if=eth0 node=node-c
+    - 0 allocated k8s-pod-network.steady-node-a-1 1798562785310788549 type=workload
+      since=2026-12-29T16:46:25Z net=k8s-pod-network pod=default/steady-node-a uid=3acd4776-c23f-4bab-9a02-120c8f71e976
+      cid=steady-node-a-1 if=eth0 node=node-a
+    - 1 allocated k8s-pod-network.load-node-a-36-136 1798562807793301642 type=workload
+      since=2026-12-29T16:46:47Z net=k8s-pod-network pod=default/load-node-a-36 uid=9988d72d-2623-44d2-8d60-1f5edd217f67
+      cid=load-node-a-36-136 if=eth0 node=node-a
+    - 2 allocated claim/default/printer 1798562791925220968 type=sticky since=2026-12-29T16:46:31Z
+      net=k8s-pod-network pod=default/ends uid=d7d6ba9b-18d2-4c35-b930-91203e446eab
+      if=eth0 keeper=IPAMClaim.k8s.cni.cncf.io/printer
+    - 3 allocated vxlan-v6-tunnel-addr-node-a 1798562789166156277 type=vxlanV6TunnelAddress
+      since=2026-12-29T16:46:29Z if=allod-vxlan node=node-a nodeuid=508af09b-7b47-4c69-a51e-7c852d8ef778
+    - 4 allocated k8s-pod-network.load-node-a-29-113 1798562800867759004 type=workload
+      since=2026-12-29T16:46:40Z net=k8s-pod-network pod=default/load-node-a-29 uid=b16bff4a-9a9f-45f2-8e8f-3e8896b79efa
+      cid=load-node-a-29-113 if=eth0 node=node-a
+    - 5 allocated k8s-pod-network.load-node-a-30-115 1798562801324695550 type=workload
+      since=2026-12-29T16:46:41Z net=k8s-pod-network pod=default/load-node-a-30 uid=ab6eec14-ba22-4072-8e12-62b6f4acb816
+      cid=load-node-a-30-115 if=eth0 node=node-a
+    - 6 allocated k8s-pod-network.load-node-a-31-119 1798562801729675501 type=workload
+      since=2026-12-29T16:46:41Z net=k8s-pod-network pod=default/load-node-a-31 uid=8eefe0c8-d38c-4c6a-9eda-ded518961b25
+      cid=load-node-a-31-119 if=eth0 node=node-a
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPAMBlock
   metadata:
-    creationTimestamp: "2026-12-29T15:39:25Z"
-    generation: 21
+    creationTimestamp: "2026-12-29T16:46:29Z"
+    generation: 33
+    labels:
+      ipam.allod.io/empty: "false"
+      ipam.allod.io/pool: default-v6
+      ipam.allod.io/space: free
+      node.ipam.allod.io/mzlq74c2eb2aimee2swksqut54dhkmg55fh7j2jlrwcfsjj6w54q: ""
+      node.ipam.allod.io/spxtprqvoe4cekzbuqv6kimd2cgxltkp5ve4ds52k4nqnju6hgsa: ""
+      pod.ipam.allod.io/oihukwhxgv7pgz4wafvact23kmovhp54qcqtzjr7wkaibx2e26wa: ""
+      pod.ipam.allod.io/vv76lw7c3s3zieddj2xmn6n2k4dknypchnn7gcg4djyxs4mzjvva: ""
+      pod.ipam.allod.io/yfcc2fenwngdgaor7ujirvotdcpprjctykon2yc6xbomzdqjywaq: ""
+    name: fd00-64--9f80-125
+    resourceVersion: "1432"
+    uid: 8dc69e1e-fed6-4ac1-bb14-b1b5b9ed87e6
+  spec:
+    affinity: host:node-a
+    cidr: fd00:64::9f80/125
+    claimedAt: "2026-12-29T16:46:29.909134299Z"
+    format: 1
+    queue: "3"
+    sequence: 1798562803681971745
+    slots:
+    - 0 allocated k8s-pod-network.load-node-a-35-132 1798562803681971745 type=workload
+      since=2026-12-29T16:46:43Z net=k8s-pod-network pod=default/load-node-a-35 uid=73c820f6-681f-453d-8b0f-acd81e38c492
+      cid=load-node-a-35-132 if=eth0 node=node-a
+    - 1 allocated default.db-0 1798562790381437590 type=sticky since=2026-12-29T16:46:30Z
+      net=k8s-pod-network pod=default/db-0 uid=1fe164e8-7f9e-4532-a626-11473e678d21
+      cid=db-0-39 if=eth0 node=node-b keeper=StatefulSet.apps/db retention=Retain
+    - 2 allocated k8s-pod-network.load-node-a-33-125 1798562802702053328 type=workload
+      since=2026-12-29T16:46:42Z net=k8s-pod-network pod=default/load-node-a-33 uid=9d672249-121e-4728-bcf9-145b0cad2329
+      cid=load-node-a-33-125 if=eth0 node=node-a
+    - 4 allocated default.db-1 1798562790878659928 type=sticky since=2026-12-29T16:46:30Z
+      net=k8s-pod-network pod=default/db-1 uid=a18e7dfe-e7e7-4615-a242-769e4ea934f7
+      if=eth0 keeper=StatefulSet.apps/db retention=Retain
+    - 5 allocated claim/default/camera 1798562791202138283 type=sticky since=2026-12-29T16:46:31Z
+      net=k8s-pod-network pod=default/runs uid=ec41772c-88e2-4ba5-a456-66c2ad09e045
+      cid=runs-46 if=eth0 node=node-a keeper=IPAMClaim.k8s.cni.cncf.io/camera
+    - 6 allocated k8s-pod-network.load-node-a-28-109 1798562800359956187 type=workload
+      since=2026-12-29T16:46:40Z net=k8s-pod-network pod=default/load-node-a-28 uid=c79ca5e8-bbc2-4309-874a-8d2de8df2de8
+      cid=load-node-a-28-109 if=eth0 node=node-a
+    - 7 allocated k8s-pod-network.load-node-a-34-129 1798562803209735359 type=workload
+      since=2026-12-29T16:46:43Z net=k8s-pod-network pod=default/load-node-a-34 uid=2c91ace6-26d2-47e3-9178-5cf8670296a1
+      cid=load-node-a-34-129 if=eth0 node=node-a
+- apiVersion: ipam.allod.io/v1alpha1
+  kind: IPAMBlock
+  metadata:
+    creationTimestamp: "2026-12-29T16:46:37Z"
+    generation: 4
+    labels:
+      ipam.allod.io/empty: "false"
+      ipam.allod.io/pool: default-v6
+      ipam.allod.io/space: free
+      node.ipam.allod.io/mzlq74c2eb2aimee2swksqut54dhkmg55fh7j2jlrwcfsjj6w54q: ""
+    name: fd00-64--9f88-125
+    resourceVersion: "1320"
+    uid: c9fa2ec2-e618-48ce-9f20-c8cb4fd49d4e
+  spec:
+    affinity: host:node-a
+    cidr: fd00:64::9f88/125
+    claimedAt: "2026-12-29T16:46:37.612615449Z"
+    format: 1
+    queue: 2-7,0
+    sequence: 1798562802113585634
+    slots:
+    - 1 allocated k8s-pod-network.load-node-a-32-122 1798562802113585634 type=workload
+      since=2026-12-29T16:46:42Z net=k8s-pod-network pod=default/load-node-a-32 uid=f1a77d17-54a4-4376-aa6f-f6d3af60e645
+      cid=load-node-a-32-122 if=eth0 node=node-a
+- apiVersion: ipam.allod.io/v1alpha1
+  kind: IPAMBlock
+  metadata:
+    creationTimestamp: "2026-12-29T16:46:27Z"
+    generation: 46
+    labels:
+      ipam.allod.io/empty: "false"
+      ipam.allod.io/pool: default-v6
+      ipam.allod.io/space: cooling
+      node.ipam.allod.io/bewnlyu5xfshqgwhkiebiyt3bzlbl643atknf2gob3wyxxex2mma: ""
+    name: fd00-64--d870-125
+    resourceVersion: "1507"
+    uid: 3ecee13f-009e-43f5-9e4e-5e108ecd07b9
+  spec:
+    affinity: host:node-c
+    cidr: fd00:64::d870/125
+    claimedAt: "2026-12-29T16:46:27.196859758Z"
+    format: 1
+    queue: ""
+    sequence: 1798562807703848931
+    slots:
+    - 0 allocated k8s-pod-network.steady-node-c-3 1798562787205867559 type=workload
+      since=2026-12-29T16:46:27Z net=k8s-pod-network pod=default/steady-node-c uid=279b2556-a10c-4c1e-8445-b343bb3923d9
+      cid=steady-node-c-3 if=eth0 node=node-c
+    - 1 allocated k8s-pod-network.load-node-c-36-137 1798562807703848931 type=workload
+      since=2026-12-29T16:46:47Z net=k8s-pod-network pod=default/load-node-c-36 uid=76d7b00c-2d6d-448f-a372-c4301b9c66f4
+      cid=load-node-c-36-137 if=eth0 node=node-c
+    - 2 allocated k8s-pod-network.load-node-c-28-112 1798562800807776690 type=workload
+      since=2026-12-29T16:46:40Z net=k8s-pod-network pod=default/load-node-c-28 uid=5136a096-6538-4609-9cab-380fcfe06965
+      cid=load-node-c-28-112 if=eth0 node=node-c
+    - 3 allocated vxlan-v6-tunnel-addr-node-c 1798562789175561453 type=vxlanV6TunnelAddress
+      since=2026-12-29T16:46:29Z if=allod-vxlan node=node-c nodeuid=9610eb32-673f-4af8-84b7-5bd4cb262a30
+    - 4 cooling - 1798562801290377551 type=workload released=2026-12-29T16:46:48.220811404Z
+      last=k8s-pod-network.load-node-c-29-116 net=k8s-pod-network pod=default/load-node-c-29
+      uid=1133d16d-efa1-4c81-a869-b0b01995ac4a cid=load-node-c-29-116 if=eth0 node=node-c
+    - 5 allocated k8s-pod-network.load-node-c-30-118 1798562801601623147 type=workload
+      since=2026-12-29T16:46:41Z net=k8s-pod-network pod=default/load-node-c-30 uid=5bae4a52-43f2-4110-b590-6cf4552450fd
+      cid=load-node-c-30-118 if=eth0 node=node-c
+    - 6 allocated k8s-pod-network.load-node-c-31-120 1798562802000447850 type=workload
+      since=2026-12-29T16:46:42Z net=k8s-pod-network pod=default/load-node-c-31 uid=800c9749-13a9-4d10-a079-32d4fd089f05
+      cid=load-node-c-31-120 if=eth0 node=node-c
+    - 7 allocated k8s-pod-network.load-node-c-35-134 1798562803814271089 type=workload
+      since=2026-12-29T16:46:43Z net=k8s-pod-network pod=default/load-node-c-35 uid=6563db9c-2fc1-4a06-830d-e5a4b504ee88
+      cid=load-node-c-35-134 if=eth0 node=node-c
+- apiVersion: ipam.allod.io/v1alpha1
+  kind: IPAMBlock
+  metadata:
+    creationTimestamp: "2026-12-29T16:46:30Z"
+    generation: 25
     labels:
       ipam.allod.io/empty: "false"
       ipam.allod.io/pool: default-v6
       ipam.allod.io/space: free
       node.ipam.allod.io/bewnlyu5xfshqgwhkiebiyt3bzlbl643atknf2gob3wyxxex2mma: ""
     name: fd00-64--d878-125
-    resourceVersion: "1448"
-    uid: 5a18834f-e006-49b1-8f6a-dda06ef47e42
+    resourceVersion: "1499"
+    uid: ca26b0a3-6460-4205-93c1-3c54e75f21c4
   spec:
     affinity: host:node-c
     cidr: fd00:64::d878/125
-    claimedAt: "2026-12-29T15:39:25.500834134Z"
+    claimedAt: "2026-12-29T16:46:30.081762761Z"
     format: 1
-    queue: 3-7
-    sequence: 1798558817424407708
+    queue: 6,7,0,2
+    sequence: 1798562808061947664
     slots:
-    - 0 cooling - 1798558794063559388 type=workload released=2026-12-29T15:40:18.892462805Z
-      last=k8s-pod-network.load-node-c-25-100 net=k8s-pod-network pod=default/load-node-c-25
-      uid=fb35bddb-ae35-4c99-bd78-cb9d6315d016 cid=load-node-c-25-100 if=eth0 node=node-c
-    - 1 allocated k8s-pod-network.load-node-c-33-127 1798558817424407708 type=workload
-      since=2026-12-29T15:40:17Z net=k8s-pod-network pod=default/load-node-c-33 uid=6978b669-88a9-4042-851f-b2276974d96d
-      cid=load-node-c-33-127 if=eth0 node=node-c
-    - 2 allocated k8s-pod-network.load-node-c-26-104 1798558795999361844 type=workload
-      since=2026-12-29T15:39:55Z net=k8s-pod-network pod=default/load-node-c-26 uid=d1b643b8-dc72-45fb-b08a-8a419908c65b
-      cid=load-node-c-26-104 if=eth0 node=node-c
+    - 1 allocated k8s-pod-network.load-node-c-37-139 1798562808061947664 type=workload
+      since=2026-12-29T16:46:48Z net=k8s-pod-network pod=default/load-node-c-37 uid=7f9e2be1-1263-44a4-916e-09218f3e9730
+      cid=load-node-c-37-139 if=eth0 node=node-c
+    - 3 allocated k8s-pod-network.load-node-c-32-123 1798562802430615000 type=workload
+      since=2026-12-29T16:46:42Z net=k8s-pod-network pod=default/load-node-c-32 uid=2d7c5fcb-4ac2-4473-a07e-717554b06bb3
+      cid=load-node-c-32-123 if=eth0 node=node-c
+    - 4 allocated k8s-pod-network.load-node-c-33-126 1798562802943579086 type=workload
+      since=2026-12-29T16:46:42Z net=k8s-pod-network pod=default/load-node-c-33 uid=4ae56b3d-980e-44d7-b0bb-336dc100d8a5
+      cid=load-node-c-33-126 if=eth0 node=node-c
+    - 5 allocated k8s-pod-network.load-node-c-34-130 1798562803390837234 type=workload
+      since=2026-12-29T16:46:43Z net=k8s-pod-network pod=default/load-node-c-34 uid=be9e92f3-3be1-40c3-bd0d-cda33a365438
+      cid=load-node-c-34-130 if=eth0 node=node-c
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPAMConfiguration
   metadata:
-    creationTimestamp: "2026-12-29T15:39:14Z"
+    creationTimestamp: "2026-12-29T16:46:23Z"
     generation: 2
     name: default
-    resourceVersion: "463"
-    uid: 4708bc69-147b-4fcf-9d15-9fccd03e4b40
+    resourceVersion: "427"
+    uid: 6fcfe9de-20df-4981-b817-fd3df9fe98ee
   spec:
     autoAllocateBlocks: true
     kubeVirtVMAddressPersistence: Enabled
@@ -1110,11 +1155,11 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPAMHandle
   metadata:
-    creationTimestamp: "2026-12-29T15:39:33Z"
+    creationTimestamp: "2026-12-29T16:46:32Z"
     generation: 1
     name: k8s-pod-network.default-migrating
-    resourceVersion: "770"
-    uid: e42ffeb5-d5fa-4629-ba11-0616299b9963
+    resourceVersion: "713"
+    uid: 3b9977d6-e786-4157-a7d4-ce1b56aa0fd7
   spec:
     addresses:
     - 10.64.30.137
@@ -1123,50 +1168,50 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPAMHandle
   metadata:
-    creationTimestamp: "2026-12-29T15:39:31Z"
+    creationTimestamp: "2026-12-29T16:46:32Z"
     generation: 1
     name: k8s-pod-network.default-stopped
-    resourceVersion: "721"
-    uid: 66af17a3-0286-4c5b-a73f-23be1209e53e
+    resourceVersion: "668"
+    uid: 1d3b5f5e-784c-4f87-9087-a16fa2614d5a
   spec:
     addresses:
     - 10.64.30.136
-    - fd00:64::1e86
+    - fd00:64::1e8b
     handle: k8s-pod-network.default-stopped
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPAMHandle
   metadata:
-    creationTimestamp: "2026-12-29T15:39:36Z"
+    creationTimestamp: "2026-12-29T16:46:33Z"
+    generation: 1
+    name: lb-01bda51778aaa5afc442514d0bfb157f0a6cbc385c24965d8601ecb1c22cca77
+    resourceVersion: "772"
+    uid: 7bd7bac7-f7c8-4d16-8cbd-ae15007662f9
+  spec:
+    addresses:
+    - 10.70.0.0
+    handle: lb-01bda51778aaa5afc442514d0bfb157f0a6cbc385c24965d8601ecb1c22cca77
+- apiVersion: ipam.allod.io/v1alpha1
+  kind: IPAMHandle
+  metadata:
+    creationTimestamp: "2026-12-29T16:46:33Z"
     generation: 1
     name: lb-60ac3cfdd52479c26f7e09465a079635b7accb16746f86e05a670bd136d9ed82
-    resourceVersion: "846"
-    uid: 930eb895-61a2-48a6-9091-d969174d0aef
+    resourceVersion: "790"
+    uid: 03c09313-81dc-48c2-966d-2d1df24bd455
   spec:
     addresses:
     - 10.70.0.1
     handle: lb-60ac3cfdd52479c26f7e09465a079635b7accb16746f86e05a670bd136d9ed82
 - apiVersion: ipam.allod.io/v1alpha1
-  kind: IPAMHandle
-  metadata:
-    creationTimestamp: "2026-12-29T15:39:35Z"
-    generation: 1
-    name: lb-b16780e34be18ee5f57666cefa3b52505c2a6e601db9bfee1b8cb8e0c072a8ee
-    resourceVersion: "827"
-    uid: f49fbb48-30eb-4cb8-9efa-432426623a38
-  spec:
-    addresses:
-    - 10.70.0.0
-    handle: lb-b16780e34be18ee5f57666cefa3b52505c2a6e601db9bfee1b8cb8e0c072a8ee
-- apiVersion: ipam.allod.io/v1alpha1
   kind: IPPool
   metadata:
-    creationTimestamp: "2026-12-29T15:39:38Z"
+    creationTimestamp: "2026-12-29T16:46:34Z"
     finalizers:
     - ipam.allod.io/address-space-pool
     generation: 1
     name: blue
-    resourceVersion: "953"
-    uid: 1e2a49f1-4795-4c1a-9ffd-25e93a50fed0
+    resourceVersion: "1051"
+    uid: 642d28f3-60a1-46db-b806-65a6d6aa7b36
   spec:
     addressSpace: blue
     allowedUses:
@@ -1183,25 +1228,25 @@ items:
     available: "239"
     capacity: "256"
     conditions:
-    - lastTransitionTime: "2026-12-29T15:39:41Z"
+    - lastTransitionTime: "2026-12-29T16:46:36Z"
       message: the pool hands out addresses
       observedGeneration: 1
       reason: OK
       status: "True"
       type: Allocatable
-    - lastTransitionTime: "2026-12-29T15:39:43Z"
+    - lastTransitionTime: "2026-12-29T16:46:37Z"
       message: the pool has free IP addresses
       observedGeneration: 1
       reason: AddressesLeft
       status: "False"
       type: Exhausted
-    - lastTransitionTime: "2026-12-29T15:39:43Z"
+    - lastTransitionTime: "2026-12-29T16:46:37Z"
       message: the pool overlaps no other pool
       observedGeneration: 1
       reason: NoOverlap
       status: "False"
       type: Overlapping
-    - lastTransitionTime: "2026-12-29T15:39:43Z"
+    - lastTransitionTime: "2026-12-29T16:46:37Z"
       message: the pool cannot allocate the IP of a node or a Service
       observedGeneration: 1
       reason: NoOverlap
@@ -1209,7 +1254,7 @@ items:
       type: OverlapsCluster
     cooling: "0"
     nat: "no"
-    observedUID: 1e2a49f1-4795-4c1a-9ffd-25e93a50fed0
+    observedUID: 642d28f3-60a1-46db-b806-65a6d6aa7b36
     requiredFeatures:
     - AddressSpaces
     reserved: "17"
@@ -1219,13 +1264,13 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPPool
   metadata:
-    creationTimestamp: "2026-12-29T15:39:14Z"
+    creationTimestamp: "2026-12-29T16:46:24Z"
     finalizers:
     - ipam.allod.io/pool
     generation: 2
     name: default-v4
-    resourceVersion: "458"
-    uid: d69425b9-2a3b-4158-b267-3ea1c4332c24
+    resourceVersion: "570"
+    uid: fa8d2c0b-2d18-44cb-8761-5c04bf4e6361
   spec:
     allowedUses:
     - Workload
@@ -1245,25 +1290,25 @@ items:
     available: "65529"
     capacity: "65536"
     conditions:
-    - lastTransitionTime: "2026-12-29T15:39:14Z"
+    - lastTransitionTime: "2026-12-29T16:46:24Z"
       message: the pool hands out addresses
       observedGeneration: 2
       reason: OK
       status: "True"
       type: Allocatable
-    - lastTransitionTime: "2026-12-29T15:39:15Z"
+    - lastTransitionTime: "2026-12-29T16:46:25Z"
       message: the pool has free IP addresses
       observedGeneration: 2
       reason: AddressesLeft
       status: "False"
       type: Exhausted
-    - lastTransitionTime: "2026-12-29T15:39:15Z"
+    - lastTransitionTime: "2026-12-29T16:46:25Z"
       message: the pool overlaps no other pool
       observedGeneration: 2
       reason: NoOverlap
       status: "False"
       type: Overlapping
-    - lastTransitionTime: "2026-12-29T15:39:15Z"
+    - lastTransitionTime: "2026-12-29T16:46:25Z"
       message: the pool cannot allocate the IP of a node or a Service
       observedGeneration: 2
       reason: NoOverlap
@@ -1271,7 +1316,7 @@ items:
       type: OverlapsCluster
     cooling: "0"
     nat: "yes"
-    observedUID: d69425b9-2a3b-4158-b267-3ea1c4332c24
+    observedUID: fa8d2c0b-2d18-44cb-8761-5c04bf4e6361
     reserved: "1"
     state: OK
     tunnel: VXLAN
@@ -1279,13 +1324,13 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPPool
   metadata:
-    creationTimestamp: "2026-12-29T15:39:14Z"
+    creationTimestamp: "2026-12-29T16:46:24Z"
     finalizers:
     - ipam.allod.io/pool
     generation: 2
     name: default-v6
-    resourceVersion: "510"
-    uid: d4923775-1fd7-44dc-b7a7-d51044fefa23
+    resourceVersion: "578"
+    uid: 9f2c8201-4d18-4623-b534-567d5b76a091
   spec:
     allowedUses:
     - Workload
@@ -1301,29 +1346,29 @@ items:
     activeCIDR: fd00:64::/112
     activeGeneration: 2
     activeSpec: '{"cidr":"fd00:64::/112","blockSize":125,"gateway":"fd00:64::1","allowedUses":["Workload","Tunnel"],"assignmentMode":"Automatic","ipipMode":"Never","vxlanMode":"Always","natOutgoing":true}'
-    allocated: "15"
-    available: "65520"
+    allocated: "9"
+    available: "65526"
     capacity: "65536"
     conditions:
-    - lastTransitionTime: "2026-12-29T15:39:14Z"
+    - lastTransitionTime: "2026-12-29T16:46:24Z"
       message: the pool hands out addresses
       observedGeneration: 2
       reason: OK
       status: "True"
       type: Allocatable
-    - lastTransitionTime: "2026-12-29T15:39:15Z"
+    - lastTransitionTime: "2026-12-29T16:46:25Z"
       message: the pool has free IP addresses
       observedGeneration: 2
       reason: AddressesLeft
       status: "False"
       type: Exhausted
-    - lastTransitionTime: "2026-12-29T15:39:15Z"
+    - lastTransitionTime: "2026-12-29T16:46:25Z"
       message: the pool overlaps no other pool
       observedGeneration: 2
       reason: NoOverlap
       status: "False"
       type: Overlapping
-    - lastTransitionTime: "2026-12-29T15:39:15Z"
+    - lastTransitionTime: "2026-12-29T16:46:25Z"
       message: the pool cannot allocate the IP of a node or a Service
       observedGeneration: 2
       reason: NoOverlap
@@ -1331,21 +1376,21 @@ items:
       type: OverlapsCluster
     cooling: "0"
     nat: "yes"
-    observedUID: d4923775-1fd7-44dc-b7a7-d51044fefa23
+    observedUID: 9f2c8201-4d18-4623-b534-567d5b76a091
     reserved: "1"
     state: OK
     tunnel: VXLAN
-    used: 15/65535
+    used: 9/65535
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPPool
   metadata:
-    creationTimestamp: "2026-12-29T15:39:38Z"
+    creationTimestamp: "2026-12-29T16:46:34Z"
     finalizers:
     - ipam.allod.io/pool
     generation: 1
     name: lan
-    resourceVersion: "960"
-    uid: 771837ab-05cb-4b31-98b0-470b907f17fe
+    resourceVersion: "1056"
+    uid: e69e5d8c-8d16-4407-8560-0428a3fe9b9b
   spec:
     assignmentMode: Manual
     cidr: 10.72.0.0/24
@@ -1364,25 +1409,25 @@ items:
     available: "5"
     capacity: "256"
     conditions:
-    - lastTransitionTime: "2026-12-29T15:39:42Z"
+    - lastTransitionTime: "2026-12-29T16:46:35Z"
       message: the pool hands out addresses
       observedGeneration: 1
       reason: OK
       status: "True"
       type: Allocatable
-    - lastTransitionTime: "2026-12-29T15:39:43Z"
+    - lastTransitionTime: "2026-12-29T16:46:37Z"
       message: the pool has free IP addresses
       observedGeneration: 1
       reason: AddressesLeft
       status: "False"
       type: Exhausted
-    - lastTransitionTime: "2026-12-29T15:39:43Z"
+    - lastTransitionTime: "2026-12-29T16:46:37Z"
       message: the pool overlaps no other pool
       observedGeneration: 1
       reason: NoOverlap
       status: "False"
       type: Overlapping
-    - lastTransitionTime: "2026-12-29T15:39:43Z"
+    - lastTransitionTime: "2026-12-29T16:46:37Z"
       message: the pool cannot allocate the IP of a node or a Service
       observedGeneration: 1
       reason: NoOverlap
@@ -1390,7 +1435,7 @@ items:
       type: OverlapsCluster
     cooling: "0"
     nat: "no"
-    observedUID: 771837ab-05cb-4b31-98b0-470b907f17fe
+    observedUID: e69e5d8c-8d16-4407-8560-0428a3fe9b9b
     requiredFeatures:
     - Ranges
     reserved: "251"
@@ -1400,13 +1445,13 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPPool
   metadata:
-    creationTimestamp: "2026-12-29T15:39:38Z"
+    creationTimestamp: "2026-12-29T16:46:34Z"
     finalizers:
     - ipam.allod.io/pool
     generation: 1
     name: probed
-    resourceVersion: "967"
-    uid: 5b4dc44e-483e-457c-8cee-6ea242a8a138
+    resourceVersion: "1062"
+    uid: 0ba6930b-d263-471c-9013-be0bc55b71b1
   spec:
     assignmentMode: Manual
     blockSize: 28
@@ -1420,25 +1465,25 @@ items:
     available: "15"
     capacity: "16"
     conditions:
-    - lastTransitionTime: "2026-12-29T15:39:42Z"
+    - lastTransitionTime: "2026-12-29T16:46:36Z"
       message: the pool hands out addresses
       observedGeneration: 1
       reason: OK
       status: "True"
       type: Allocatable
-    - lastTransitionTime: "2026-12-29T15:39:44Z"
+    - lastTransitionTime: "2026-12-29T16:46:38Z"
       message: the pool has free IP addresses
       observedGeneration: 1
       reason: AddressesLeft
       status: "False"
       type: Exhausted
-    - lastTransitionTime: "2026-12-29T15:39:44Z"
+    - lastTransitionTime: "2026-12-29T16:46:38Z"
       message: the pool overlaps no other pool
       observedGeneration: 1
       reason: NoOverlap
       status: "False"
       type: Overlapping
-    - lastTransitionTime: "2026-12-29T15:39:44Z"
+    - lastTransitionTime: "2026-12-29T16:46:38Z"
       message: the pool cannot allocate the IP of a node or a Service
       observedGeneration: 1
       reason: NoOverlap
@@ -1446,7 +1491,7 @@ items:
       type: OverlapsCluster
     cooling: "0"
     nat: "no"
-    observedUID: 5b4dc44e-483e-457c-8cee-6ea242a8a138
+    observedUID: 0ba6930b-d263-471c-9013-be0bc55b71b1
     reserved: "1"
     state: OK
     tunnel: none
@@ -1454,13 +1499,13 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPPool
   metadata:
-    creationTimestamp: "2026-12-29T15:39:39Z"
+    creationTimestamp: "2026-12-29T16:46:34Z"
     finalizers:
     - ipam.allod.io/address-space-pool
     generation: 1
     name: red
-    resourceVersion: "971"
-    uid: 7b6b97fa-49b2-4702-89e1-bff61c5bcbce
+    resourceVersion: "1066"
+    uid: eee4fb44-5cb3-42ca-841f-8d8a8e144d2f
   spec:
     addressSpace: red
     allowedUses:
@@ -1477,25 +1522,25 @@ items:
     available: "255"
     capacity: "256"
     conditions:
-    - lastTransitionTime: "2026-12-29T15:39:42Z"
+    - lastTransitionTime: "2026-12-29T16:46:36Z"
       message: the pool hands out addresses
       observedGeneration: 1
       reason: OK
       status: "True"
       type: Allocatable
-    - lastTransitionTime: "2026-12-29T15:39:44Z"
+    - lastTransitionTime: "2026-12-29T16:46:38Z"
       message: the pool has free IP addresses
       observedGeneration: 1
       reason: AddressesLeft
       status: "False"
       type: Exhausted
-    - lastTransitionTime: "2026-12-29T15:39:44Z"
+    - lastTransitionTime: "2026-12-29T16:46:38Z"
       message: the pool overlaps no other pool
       observedGeneration: 1
       reason: NoOverlap
       status: "False"
       type: Overlapping
-    - lastTransitionTime: "2026-12-29T15:39:44Z"
+    - lastTransitionTime: "2026-12-29T16:46:38Z"
       message: the pool cannot allocate the IP of a node or a Service
       observedGeneration: 1
       reason: NoOverlap
@@ -1503,7 +1548,7 @@ items:
       type: OverlapsCluster
     cooling: "0"
     nat: "no"
-    observedUID: 7b6b97fa-49b2-4702-89e1-bff61c5bcbce
+    observedUID: eee4fb44-5cb3-42ca-841f-8d8a8e144d2f
     requiredFeatures:
     - AddressSpaces
     reserved: "1"
@@ -1514,14 +1559,14 @@ items:
   kind: IPPool
   metadata:
     annotations:
-      ipam.allod.io/fence: "1423"
-    creationTimestamp: "2026-12-29T15:39:38Z"
+      ipam.allod.io/fence: "1475"
+    creationTimestamp: "2026-12-29T16:46:34Z"
     finalizers:
     - ipam.allod.io/pool
     generation: 2
     name: refused
-    resourceVersion: "1426"
-    uid: d8295ff4-aa12-4a14-b035-9f7cad9a357b
+    resourceVersion: "1510"
+    uid: 6e80a875-e18f-4237-886e-5b468753451d
   spec:
     assignmentMode: Manual
     cidr: 10.98.0.0/15
@@ -1534,31 +1579,31 @@ items:
     available: "255"
     capacity: "256"
     conditions:
-    - lastTransitionTime: "2026-12-29T15:39:44Z"
+    - lastTransitionTime: "2026-12-29T16:46:38Z"
       message: the pool has free IP addresses
       observedGeneration: 1
       reason: AddressesLeft
       status: "False"
       type: Exhausted
-    - lastTransitionTime: "2026-12-29T15:39:44Z"
+    - lastTransitionTime: "2026-12-29T16:46:38Z"
       message: the pool overlaps no other pool
       observedGeneration: 1
       reason: NoOverlap
       status: "False"
       type: Overlapping
-    - lastTransitionTime: "2026-12-29T15:39:44Z"
+    - lastTransitionTime: "2026-12-29T16:46:38Z"
       message: the pool cannot allocate the IP of a node or a Service
       observedGeneration: 1
       reason: NoOverlap
       status: "False"
       type: OverlapsCluster
-    - lastTransitionTime: "2026-12-29T15:39:42Z"
+    - lastTransitionTime: "2026-12-29T16:46:36Z"
       message: the pool hands out addresses
       observedGeneration: 1
       reason: OK
       status: "True"
       type: Allocatable
-    - lastTransitionTime: "2026-12-29T15:40:04Z"
+    - lastTransitionTime: "2026-12-29T16:46:42Z"
       message: 10.98.0.0/15 would overlap pool spare (10.99.0.0/24); retire that pool,
         or set spec.cidr back to 10.98.0.0/24
       observedGeneration: 2
@@ -1567,7 +1612,7 @@ items:
       type: EditPending
     cooling: "0"
     nat: "no"
-    observedUID: d8295ff4-aa12-4a14-b035-9f7cad9a357b
+    observedUID: 6e80a875-e18f-4237-886e-5b468753451d
     reserved: "1"
     state: EditPending
     tunnel: none
@@ -1575,13 +1620,13 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPPool
   metadata:
-    creationTimestamp: "2026-12-29T15:39:14Z"
+    creationTimestamp: "2026-12-29T16:46:24Z"
     finalizers:
     - ipam.allod.io/pool
     generation: 1
     name: scarce
-    resourceVersion: "1420"
-    uid: 40675d8e-7087-4772-9987-da1bf5589242
+    resourceVersion: "334"
+    uid: 0e92d346-fdf4-47f1-9065-e75e842fada4
   spec:
     allowedUses:
     - Workload
@@ -1596,29 +1641,29 @@ items:
     activeCIDR: 10.65.0.0/27
     activeGeneration: 1
     activeSpec: '{"cidr":"10.65.0.0/27","blockSize":27,"gateway":"10.65.0.1","allowedUses":["Workload","Tunnel"],"assignmentMode":"Manual","ipipMode":"Never","vxlanMode":"Never"}'
-    allocated: "7"
-    available: "24"
+    allocated: "0"
+    available: "31"
     capacity: "32"
     conditions:
-    - lastTransitionTime: "2026-12-29T15:39:14Z"
+    - lastTransitionTime: "2026-12-29T16:46:24Z"
       message: the pool hands out addresses
       observedGeneration: 1
       reason: OK
       status: "True"
       type: Allocatable
-    - lastTransitionTime: "2026-12-29T15:39:15Z"
+    - lastTransitionTime: "2026-12-29T16:46:25Z"
       message: the pool has free IP addresses
       observedGeneration: 1
       reason: AddressesLeft
       status: "False"
       type: Exhausted
-    - lastTransitionTime: "2026-12-29T15:39:15Z"
+    - lastTransitionTime: "2026-12-29T16:46:25Z"
       message: the pool overlaps no other pool
       observedGeneration: 1
       reason: NoOverlap
       status: "False"
       type: Overlapping
-    - lastTransitionTime: "2026-12-29T15:39:15Z"
+    - lastTransitionTime: "2026-12-29T16:46:25Z"
       message: the pool cannot allocate the IP of a node or a Service
       observedGeneration: 1
       reason: NoOverlap
@@ -1626,21 +1671,21 @@ items:
       type: OverlapsCluster
     cooling: "0"
     nat: "no"
-    observedUID: 40675d8e-7087-4772-9987-da1bf5589242
+    observedUID: 0e92d346-fdf4-47f1-9065-e75e842fada4
     reserved: "1"
     state: OK
     tunnel: none
-    used: 7/31
+    used: 0/31
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPPool
   metadata:
-    creationTimestamp: "2026-12-29T15:39:19Z"
+    creationTimestamp: "2026-12-29T16:46:27Z"
     finalizers:
     - ipam.allod.io/pool
     generation: 1
     name: services
-    resourceVersion: "461"
-    uid: 7c0b6a42-5cf0-4192-b20a-0d758727f75a
+    resourceVersion: "584"
+    uid: a271a95f-c8a4-4fce-b40f-bcd9b466cbac
   spec:
     allowedUses:
     - LoadBalancer
@@ -1653,25 +1698,25 @@ items:
     available: "16"
     capacity: "16"
     conditions:
-    - lastTransitionTime: "2026-12-29T15:39:20Z"
+    - lastTransitionTime: "2026-12-29T16:46:29Z"
       message: the pool hands out addresses
       observedGeneration: 1
       reason: OK
       status: "True"
       type: Allocatable
-    - lastTransitionTime: "2026-12-29T15:39:22Z"
+    - lastTransitionTime: "2026-12-29T16:46:31Z"
       message: the pool has free IP addresses
       observedGeneration: 1
       reason: AddressesLeft
       status: "False"
       type: Exhausted
-    - lastTransitionTime: "2026-12-29T15:39:22Z"
+    - lastTransitionTime: "2026-12-29T16:46:31Z"
       message: the pool overlaps no other pool
       observedGeneration: 1
       reason: NoOverlap
       status: "False"
       type: Overlapping
-    - lastTransitionTime: "2026-12-29T15:39:22Z"
+    - lastTransitionTime: "2026-12-29T16:46:31Z"
       message: the pool cannot allocate the IP of a node or a Service
       observedGeneration: 1
       reason: NoOverlap
@@ -1679,7 +1724,7 @@ items:
       type: OverlapsCluster
     cooling: "0"
     nat: "no"
-    observedUID: 7c0b6a42-5cf0-4192-b20a-0d758727f75a
+    observedUID: a271a95f-c8a4-4fce-b40f-bcd9b466cbac
     reserved: "0"
     state: OK
     tunnel: none
@@ -1687,13 +1732,13 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPPool
   metadata:
-    creationTimestamp: "2026-12-29T15:39:14Z"
+    creationTimestamp: "2026-12-29T16:46:24Z"
     finalizers:
     - ipam.allod.io/pool
-    generation: 4
+    generation: 6
     name: spare
-    resourceVersion: "1428"
-    uid: 10cdac01-3c6e-474b-8e53-6bf02b3b9c66
+    resourceVersion: "1513"
+    uid: 89168316-c53e-4aec-bcb5-13c3ae22739f
   spec:
     allowedUses:
     - Workload
@@ -1703,43 +1748,43 @@ items:
     cidr: 10.99.0.0/24
     gateway: 10.99.0.1
     ipipMode: Never
-    nodeSelector: n=49
+    nodeSelector: n=5
     vxlanMode: Never
   status:
     activeCIDR: 10.99.0.0/24
-    activeGeneration: 4
-    activeSpec: '{"cidr":"10.99.0.0/24","blockSize":26,"gateway":"10.99.0.1","nodeSelector":"n=49","allowedUses":["Workload","Tunnel"],"assignmentMode":"Manual","ipipMode":"Never","vxlanMode":"Never"}'
+    activeGeneration: 6
+    activeSpec: '{"cidr":"10.99.0.0/24","blockSize":26,"gateway":"10.99.0.1","nodeSelector":"n=5","allowedUses":["Workload","Tunnel"],"assignmentMode":"Manual","ipipMode":"Never","vxlanMode":"Never"}'
     allocated: "0"
     available: "255"
     capacity: "256"
     conditions:
-    - lastTransitionTime: "2026-12-29T15:39:14Z"
+    - lastTransitionTime: "2026-12-29T16:46:24Z"
       message: the pool hands out addresses
-      observedGeneration: 4
+      observedGeneration: 6
       reason: OK
       status: "True"
       type: Allocatable
-    - lastTransitionTime: "2026-12-29T15:39:15Z"
+    - lastTransitionTime: "2026-12-29T16:46:25Z"
       message: the pool has free IP addresses
-      observedGeneration: 4
+      observedGeneration: 6
       reason: AddressesLeft
       status: "False"
       type: Exhausted
-    - lastTransitionTime: "2026-12-29T15:39:15Z"
+    - lastTransitionTime: "2026-12-29T16:46:25Z"
       message: the pool overlaps no other pool
-      observedGeneration: 4
+      observedGeneration: 6
       reason: NoOverlap
       status: "False"
       type: Overlapping
-    - lastTransitionTime: "2026-12-29T15:39:15Z"
+    - lastTransitionTime: "2026-12-29T16:46:25Z"
       message: the pool cannot allocate the IP of a node or a Service
-      observedGeneration: 4
+      observedGeneration: 6
       reason: NoOverlap
       status: "False"
       type: OverlapsCluster
     cooling: "0"
     nat: "no"
-    observedUID: 10cdac01-3c6e-474b-8e53-6bf02b3b9c66
+    observedUID: 89168316-c53e-4aec-bcb5-13c3ae22739f
     reserved: "1"
     state: OK
     tunnel: none
@@ -1747,13 +1792,13 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPPool
   metadata:
-    creationTimestamp: "2026-12-29T15:39:38Z"
+    creationTimestamp: "2026-12-29T16:46:34Z"
     finalizers:
     - ipam.allod.io/pool
     generation: 2
     name: widened
-    resourceVersion: "1282"
-    uid: 1f9bcef2-ce5f-49a4-8a52-02fd6fb3be06
+    resourceVersion: "1409"
+    uid: a6d6441d-0152-4097-a24d-aca7cee340ad
   spec:
     assignmentMode: Manual
     cidr: 10.75.0.0/24
@@ -1766,25 +1811,25 @@ items:
     available: "253"
     capacity: "256"
     conditions:
-    - lastTransitionTime: "2026-12-29T15:39:43Z"
+    - lastTransitionTime: "2026-12-29T16:46:36Z"
       message: the pool hands out addresses
       observedGeneration: 2
       reason: OK
       status: "True"
       type: Allocatable
-    - lastTransitionTime: "2026-12-29T15:39:45Z"
+    - lastTransitionTime: "2026-12-29T16:46:38Z"
       message: the pool has free IP addresses
       observedGeneration: 2
       reason: AddressesLeft
       status: "False"
       type: Exhausted
-    - lastTransitionTime: "2026-12-29T15:39:45Z"
+    - lastTransitionTime: "2026-12-29T16:46:38Z"
       message: the pool overlaps no other pool
       observedGeneration: 2
       reason: NoOverlap
       status: "False"
       type: Overlapping
-    - lastTransitionTime: "2026-12-29T15:39:45Z"
+    - lastTransitionTime: "2026-12-29T16:46:38Z"
       message: the pool cannot allocate the IP of a node or a Service
       observedGeneration: 2
       reason: NoOverlap
@@ -1794,7 +1839,7 @@ items:
     formerCIDRs:
     - 10.75.0.0/25
     nat: "no"
-    observedUID: 1f9bcef2-ce5f-49a4-8a52-02fd6fb3be06
+    observedUID: a6d6441d-0152-4097-a24d-aca7cee340ad
     reserved: "2"
     state: OK
     tunnel: none
@@ -1802,22 +1847,22 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPReservation
   metadata:
-    creationTimestamp: "2026-12-29T15:39:41Z"
+    creationTimestamp: "2026-12-29T16:46:36Z"
     generation: 1
     name: allod-ranges-blue
-    resourceVersion: "920"
-    uid: 2c03450e-43c4-4e7e-8831-ea4c11d09d8f
+    resourceVersion: "943"
+    uid: f6ad172b-2b27-4cac-a9d4-3eb745782ac9
   spec:
     reservedCIDRs:
     - 10.73.0.0/24
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPReservation
   metadata:
-    creationTimestamp: "2026-12-29T15:39:41Z"
+    creationTimestamp: "2026-12-29T16:46:35Z"
     generation: 1
     name: allod-ranges-lan
-    resourceVersion: "927"
-    uid: 4f62e213-cac3-44c7-8a82-a01a7b651351
+    resourceVersion: "923"
+    uid: 0decf5d6-e6c1-44aa-9ef3-2b600ee9b432
   spec:
     reservedCIDRs:
     - 10.72.0.0/27
@@ -1835,22 +1880,22 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPReservation
   metadata:
-    creationTimestamp: "2026-12-29T15:39:42Z"
+    creationTimestamp: "2026-12-29T16:46:36Z"
     generation: 1
     name: allod-ranges-red
-    resourceVersion: "938"
-    uid: a83f572a-1c8f-4607-9843-5b65ba5534a2
+    resourceVersion: "957"
+    uid: e6726caa-a902-48a7-bf61-fca5a7bde57a
   spec:
     reservedCIDRs:
     - 10.73.0.0/24
 - apiVersion: ipam.allod.io/v1alpha1
   kind: IPReservation
   metadata:
-    creationTimestamp: "2026-12-29T15:39:38Z"
+    creationTimestamp: "2026-12-29T16:46:34Z"
     generation: 1
     name: in-blue
-    resourceVersion: "893"
-    uid: a6fbcbeb-b999-49f6-9c93-b04241a64335
+    resourceVersion: "840"
+    uid: 21d50141-0881-45e7-b4a7-2639f92ab09c
   spec:
     addressSpace: blue
     reservedCIDRs:
@@ -1858,38 +1903,44 @@ items:
 - apiVersion: ipam.allod.io/v1alpha1
   kind: NodeReport
   metadata:
-    creationTimestamp: "2026-12-29T15:39:16Z"
-    generation: 3
+    creationTimestamp: "2026-12-29T16:46:25Z"
+    generation: 2
     name: node-a
     ownerReferences:
     - apiVersion: v1
       kind: Node
       name: node-a
-      uid: 40e00a01-0866-4c4d-91a3-3c9ccba62e25
-    resourceVersion: "524"
-    uid: f44bfce9-96ae-4151-a2d3-be316c4a1f7d
+      uid: 508af09b-7b47-4c69-a51e-7c852d8ef778
+    resourceVersion: "480"
+    uid: f8b23d02-2abd-44fd-b738-2d652cdbfae0
   status:
     cni:
-      config: '{"name":"k8s-pod-network","cniVersion":"1.0.0","plugins":[{"type":"ptp","ipam":{"datastore":{"kubeconfig":"/run/allod-test/6065-172089/node-a/allod.d/kubeconfig","type":"kubernetes"},"families":["IPv4","IPv6"],"readyFile":"/run/allod-test/6065-172089/node-a/ready","type":"allod"}},{"type":"portmap"}]}'
-      file: /run/allod-test/6065-172089/node-a/10-allod.conflist
+      config: '{"name":"k8s-pod-network","cniVersion":"1.0.0","plugins":[{"type":"ptp","ipam":{"datastore":{"kubeconfig":"/run/allod-test/4334-635463/node-a/allod.d/kubeconfig","type":"kubernetes"},"families":["IPv4","IPv6"],"readyFile":"/run/allod-test/4334-635463/node-a/ready","type":"allod"}},{"type":"portmap"}]}'
+      file: /run/allod-test/4334-635463/node-a/10-allod.conflist
+      missingPlugins:
+      - allod
+      - loopback
+      - portmap
+      - ptp
     conditions:
-    - lastTransitionTime: "2026-12-29T15:39:15Z"
+    - lastTransitionTime: "2026-12-29T16:46:25Z"
       message: ""
       reason: OK
       status: "True"
       type: AgentHealthy
-    - lastTransitionTime: "2026-12-29T15:39:15Z"
-      message: The agent has checked only the files, because no container runtime
-        has answered.
-      reason: OK
-      status: "True"
+    - lastTransitionTime: "2026-12-29T16:46:25Z"
+      message: 'CNI plugins are missing in /opt/cni/bin: allod, loopback, portmap,
+        ptp. New pods cannot start. Delete the node''s agent pod to reinstall allod,
+        loopback, portmap, ptp.'
+      reason: PluginsMissing
+      status: "False"
       type: CNIConfigured
-    - lastTransitionTime: "2026-12-29T15:39:15Z"
+    - lastTransitionTime: "2026-12-29T16:46:25Z"
       message: ""
       reason: OK
       status: "True"
       type: SettingsValid
-    - lastTransitionTime: "2026-12-29T15:39:25Z"
+    - lastTransitionTime: "2026-12-29T16:46:25Z"
       message: ""
       reason: OK
       status: "True"
@@ -1912,42 +1963,48 @@ items:
     - peer: node-c
       result: OK
       via: vxlan-v6
-    version: "62874386"
+    version: "6287438"
 - apiVersion: ipam.allod.io/v1alpha1
   kind: NodeReport
   metadata:
-    creationTimestamp: "2026-12-29T15:39:17Z"
-    generation: 3
+    creationTimestamp: "2026-12-29T16:46:26Z"
+    generation: 2
     name: node-b
     ownerReferences:
     - apiVersion: v1
       kind: Node
       name: node-b
-      uid: e8e5d478-c051-445d-8b6c-2fec9f3e7937
-    resourceVersion: "511"
-    uid: 062065ee-fbee-46ff-a920-323f46d04eb1
+      uid: fd3a4dcb-bdfe-46b0-b61e-ac6ad530e5f4
+    resourceVersion: "481"
+    uid: 96e376d5-2388-4163-a322-47f8faa474da
   status:
     cni:
-      config: '{"name":"k8s-pod-network","cniVersion":"1.0.0","plugins":[{"type":"ptp","ipam":{"datastore":{"kubeconfig":"/run/allod-test/6065-172089/node-b/allod.d/kubeconfig","type":"kubernetes"},"families":["IPv4","IPv6"],"readyFile":"/run/allod-test/6065-172089/node-b/ready","type":"allod"}},{"type":"portmap"}]}'
-      file: /run/allod-test/6065-172089/node-b/10-allod.conflist
+      config: '{"name":"k8s-pod-network","cniVersion":"1.0.0","plugins":[{"type":"ptp","ipam":{"datastore":{"kubeconfig":"/run/allod-test/4334-635463/node-b/allod.d/kubeconfig","type":"kubernetes"},"families":["IPv4","IPv6"],"readyFile":"/run/allod-test/4334-635463/node-b/ready","type":"allod"}},{"type":"portmap"}]}'
+      file: /run/allod-test/4334-635463/node-b/10-allod.conflist
+      missingPlugins:
+      - allod
+      - loopback
+      - portmap
+      - ptp
     conditions:
-    - lastTransitionTime: "2026-12-29T15:39:17Z"
+    - lastTransitionTime: "2026-12-29T16:46:26Z"
       message: ""
       reason: OK
       status: "True"
       type: AgentHealthy
-    - lastTransitionTime: "2026-12-29T15:39:17Z"
-      message: The agent has checked only the files, because no container runtime
-        has answered.
-      reason: OK
-      status: "True"
+    - lastTransitionTime: "2026-12-29T16:46:26Z"
+      message: 'CNI plugins are missing in /opt/cni/bin: allod, loopback, portmap,
+        ptp. New pods cannot start. Delete the node''s agent pod to reinstall allod,
+        loopback, portmap, ptp.'
+      reason: PluginsMissing
+      status: "False"
       type: CNIConfigured
-    - lastTransitionTime: "2026-12-29T15:39:17Z"
+    - lastTransitionTime: "2026-12-29T16:46:26Z"
       message: ""
       reason: OK
       status: "True"
       type: SettingsValid
-    - lastTransitionTime: "2026-12-29T15:39:25Z"
+    - lastTransitionTime: "2026-12-29T16:46:26Z"
       message: ""
       reason: OK
       status: "True"
@@ -1970,42 +2027,48 @@ items:
     - peer: node-a
       result: OK
       via: vxlan-v6
-    version: "62874386"
+    version: "6287438"
 - apiVersion: ipam.allod.io/v1alpha1
   kind: NodeReport
   metadata:
-    creationTimestamp: "2026-12-29T15:39:18Z"
-    generation: 5
+    creationTimestamp: "2026-12-29T16:46:27Z"
+    generation: 4
     name: node-c
     ownerReferences:
     - apiVersion: v1
       kind: Node
       name: node-c
-      uid: f3ce5f55-cbbe-45ff-81b6-00390d50bb9d
-    resourceVersion: "903"
-    uid: 107689df-4f01-497e-b22d-969f517c47d3
+      uid: 9610eb32-673f-4af8-84b7-5bd4cb262a30
+    resourceVersion: "893"
+    uid: e36a86a0-ae47-47de-994d-85d1db396489
   status:
     cni:
-      config: '{"name":"k8s-pod-network","cniVersion":"1.0.0","plugins":[{"type":"ptp","ipam":{"datastore":{"kubeconfig":"/run/allod-test/6065-172089/node-c/allod.d/kubeconfig","type":"kubernetes"},"families":["IPv4","IPv6"],"readyFile":"/run/allod-test/6065-172089/node-c/ready","type":"allod"}},{"type":"portmap"}]}'
-      file: /run/allod-test/6065-172089/node-c/10-allod.conflist
+      config: '{"name":"k8s-pod-network","cniVersion":"1.0.0","plugins":[{"type":"ptp","ipam":{"datastore":{"kubeconfig":"/run/allod-test/4334-635463/node-c/allod.d/kubeconfig","type":"kubernetes"},"families":["IPv4","IPv6"],"readyFile":"/run/allod-test/4334-635463/node-c/ready","type":"allod"}},{"type":"portmap"}]}'
+      file: /run/allod-test/4334-635463/node-c/10-allod.conflist
+      missingPlugins:
+      - allod
+      - loopback
+      - portmap
+      - ptp
     conditions:
-    - lastTransitionTime: "2026-12-29T15:39:18Z"
+    - lastTransitionTime: "2026-12-29T16:46:27Z"
       message: ""
       reason: OK
       status: "True"
       type: AgentHealthy
-    - lastTransitionTime: "2026-12-29T15:39:18Z"
-      message: The agent has checked only the files, because no container runtime
-        has answered.
-      reason: OK
-      status: "True"
+    - lastTransitionTime: "2026-12-29T16:46:27Z"
+      message: 'CNI plugins are missing in /opt/cni/bin: allod, loopback, portmap,
+        ptp. New pods cannot start. Delete the node''s agent pod to reinstall allod,
+        loopback, portmap, ptp.'
+      reason: PluginsMissing
+      status: "False"
       type: CNIConfigured
-    - lastTransitionTime: "2026-12-29T15:39:18Z"
+    - lastTransitionTime: "2026-12-29T16:46:27Z"
       message: ""
       reason: OK
       status: "True"
       type: SettingsValid
-    - lastTransitionTime: "2026-12-29T15:39:25Z"
+    - lastTransitionTime: "2026-12-29T16:46:27Z"
       message: ""
       reason: OK
       status: "True"
@@ -2028,25 +2091,25 @@ items:
     - peer: node-b
       result: OK
       via: vxlan-v6
-    version: "62874386"
+    version: "6287438"
 - apiVersion: ipam.allod.io/v1alpha1
   kind: TunnelEndpoint
   metadata:
     annotations:
       ipam.allod.io/mtu-follows-path: "true"
-    creationTimestamp: "2026-12-29T15:39:24Z"
+    creationTimestamp: "2026-12-29T16:46:29Z"
     generation: 1
     name: node-a
     ownerReferences:
     - apiVersion: v1
       kind: Node
       name: node-a
-      uid: 40e00a01-0866-4c4d-91a3-3c9ccba62e25
-    resourceVersion: "477"
-    uid: a0827ca5-37b7-4f3f-9ecc-7c3e4b9a3132
+      uid: 508af09b-7b47-4c69-a51e-7c852d8ef778
+    resourceVersion: "439"
+    uid: 2b588711-9efd-4750-aef3-88cb449ba18b
   spec:
     mtu: 1450
-    nodeUID: 40e00a01-0866-4c4d-91a3-3c9ccba62e25
+    nodeUID: 508af09b-7b47-4c69-a51e-7c852d8ef778
     tunnels:
     - vxlan
     - vxlan-v6
@@ -2055,11 +2118,11 @@ items:
     underlayV6Address: 2001:db8:1::11
     underlayV6Network: 2001:db8:1::/64
     vtepMAC: 66:05:3c:73:e5:7c
-    vxlanTunnelAddress: 10.64.159.125
-    vxlanV6TunnelAddress: fd00:64::9f7d
+    vxlanTunnelAddress: 10.64.159.122
+    vxlanV6TunnelAddress: fd00:64::9f7b
   status:
     conditions:
-    - lastTransitionTime: "2026-12-29T15:39:24Z"
+    - lastTransitionTime: "2026-12-29T16:46:29Z"
       message: ""
       reason: OK
       status: "True"
@@ -2069,24 +2132,24 @@ items:
   metadata:
     annotations:
       ipam.allod.io/mtu-follows-path: "true"
-    creationTimestamp: "2026-12-29T15:39:24Z"
-    generation: 3
+    creationTimestamp: "2026-12-29T16:46:29Z"
+    generation: 2
     name: node-b
     ownerReferences:
     - apiVersion: v1
       kind: Node
       name: node-b
-      uid: e8e5d478-c051-445d-8b6c-2fec9f3e7937
-    resourceVersion: "594"
-    uid: bc94e1c3-deaf-4e0d-9dfb-0e12cf72a7f9
+      uid: fd3a4dcb-bdfe-46b0-b61e-ac6ad530e5f4
+    resourceVersion: "541"
+    uid: 63e6fb65-d163-416b-9f14-75cbcebd6871
   spec:
     hostRoutes:
-    - addr: 10.64.159.128
-      sequence: "1798558767496638469"
-    - addr: fd00:64::9f83
-      sequence: "1798558767445320651"
+    - addr: 10.64.159.126
+      sequence: "1798562790397790755"
+    - addr: fd00:64::9f81
+      sequence: "1798562790381437590"
     mtu: 1450
-    nodeUID: e8e5d478-c051-445d-8b6c-2fec9f3e7937
+    nodeUID: fd3a4dcb-bdfe-46b0-b61e-ac6ad530e5f4
     tunnels:
     - vxlan
     - vxlan-v6
@@ -2095,11 +2158,11 @@ items:
     underlayV6Address: 2001:db8:1::12
     underlayV6Network: 2001:db8:1::/64
     vtepMAC: 66:76:b5:9d:90:b1
-    vxlanTunnelAddress: 10.64.30.133
-    vxlanV6TunnelAddress: fd00:64::1e85
+    vxlanTunnelAddress: 10.64.30.130
+    vxlanV6TunnelAddress: fd00:64::1e83
   status:
     conditions:
-    - lastTransitionTime: "2026-12-29T15:39:24Z"
+    - lastTransitionTime: "2026-12-29T16:46:29Z"
       message: ""
       reason: OK
       status: "True"
@@ -2109,19 +2172,19 @@ items:
   metadata:
     annotations:
       ipam.allod.io/mtu-follows-path: "true"
-    creationTimestamp: "2026-12-29T15:39:24Z"
+    creationTimestamp: "2026-12-29T16:46:29Z"
     generation: 1
     name: node-c
     ownerReferences:
     - apiVersion: v1
       kind: Node
       name: node-c
-      uid: f3ce5f55-cbbe-45ff-81b6-00390d50bb9d
-    resourceVersion: "484"
-    uid: 7ad80606-8d29-4171-9646-07cb2d6524a9
+      uid: 9610eb32-673f-4af8-84b7-5bd4cb262a30
+    resourceVersion: "445"
+    uid: c993ecb0-8d6a-4d87-969c-b9cbb077fe38
   spec:
     mtu: 1450
-    nodeUID: f3ce5f55-cbbe-45ff-81b6-00390d50bb9d
+    nodeUID: 9610eb32-673f-4af8-84b7-5bd4cb262a30
     tunnels:
     - vxlan
     - vxlan-v6
@@ -2130,11 +2193,11 @@ items:
     underlayV6Address: 2001:db8:1::13
     underlayV6Network: 2001:db8:1::/64
     vtepMAC: 66:81:f4:f9:52:ee
-    vxlanTunnelAddress: 10.64.216.118
-    vxlanV6TunnelAddress: fd00:64::d876
+    vxlanTunnelAddress: 10.64.216.114
+    vxlanV6TunnelAddress: fd00:64::d873
   status:
     conditions:
-    - lastTransitionTime: "2026-12-29T15:39:24Z"
+    - lastTransitionTime: "2026-12-29T16:46:29Z"
       message: ""
       reason: OK
       status: "True"
