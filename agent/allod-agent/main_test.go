@@ -16,6 +16,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 	"sigs.k8s.io/yaml"
 
+	"github.com/allod/allod/cni/direct/containers"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/boltstore"
@@ -34,10 +35,21 @@ func TestMain(m *testing.M) {
 	})
 }
 
-// The scripts run the agent as a separate process.
-func TestScripts(t *testing.T) {
+func TestScripts(t *testing.T) { runScripts(t, "testdata/script") }
+
+// runScripts runs the scripts in dir, which start the agent as a separate process.
+func runScripts(t *testing.T, dir string) {
+	// `status` does not call a host healthy unless it can enter the network namespaces, which needs root.
+	statusIfHealthy := "0"
+	if signs, _ := containers.Look(t.Context(), nil); signs.Unread != nil {
+		statusIfHealthy = "3"
+	}
 	testscript.Run(t, testscript.Params{
-		Dir:                 "testdata/script",
+		Dir: dir,
+		Setup: func(env *testscript.Env) error {
+			env.Setenv("STATUS_IF_HEALTHY", statusIfHealthy)
+			return nil
+		},
 		UpdateScripts:       *update,
 		RequireExplicitExec: true,
 		RequireUniqueNames:  true,

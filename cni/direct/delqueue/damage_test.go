@@ -85,7 +85,6 @@ var strange = map[string]struct {
 	"dangling": {func(p string) error { return os.Symlink("nowhere", p) }, "unreadable"},
 	"folder":   {func(p string) error { return os.MkdirAll(filepath.Join(p, "full"), 0o700) }, "unreadable"},
 	"pipe":     {func(p string) error { return unix.Mkfifo(p, 0o600) }, "unreadable"},
-	"device":   {func(p string) error { return unix.Mknod(p, unix.S_IFCHR|0o600, 1<<8|5) }, "unreadable"}, // /dev/zero
 }
 
 // A file that has the name of an entry but is unfit is kept, counted, and reported once. It stops

@@ -10,7 +10,16 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"golang.org/x/sys/unix"
 )
+
+// Only root can make a device. This one is /dev/zero, which never ends.
+func init() {
+	device := strange["pipe"]
+	device.make = func(p string) error { return unix.Mknod(p, unix.S_IFCHR|0o600, 1<<8|5) }
+	strange["device"] = device
+}
 
 // If neither the store nor the disk accepts a DEL, the DEL fails with an error that names the remedy
 // (case R13, "both impossible"). DELs that were queued before stay queued. The child mounts a
