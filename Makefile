@@ -103,7 +103,7 @@ release-native: ## a release for this machine's architecture in bin/release-nati
 	  PLUGIN_SYSTEMS=linux/$$(go env GOHOSTARCH) RELEASE_OUT=$(ALLOD_RELEASE) SOURCE_DATE_EPOCH=$(or $(SOURCE_DATE_EPOCH),1)
 
 .PHONY: demo
-demo: root plugin $(CNI_BIN)/ptp ## containers on one host get addresses, reach each other and release them (root); must fail with PLANT=1 (a leftover)
+demo: root plugin $(CNI_BIN)/ptp ## containers on one host get addresses, reach each other and release them (root); PLANT=1 skips one DEL, to show that a leak fails the run
 	go run ./test/demo
 
 .PHONY: demo-cluster

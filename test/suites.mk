@@ -1,7 +1,7 @@
 # The tests. docs/design/testing.md describes each suite.
 #
 # A test that needs root or another program has the build tag "integration", and its package is in one
-# of the lists below. TestEveryTestHasASuite in test/arch checks that.
+# of the lists below. `make verify` checks that.
 
 # What .ci/run runs after `make test`, and what `make test-all` adds. The public workflow has a job for each heavy suite.
 CI_SUITES    := verify lint licences test-race test-fault ci-tools test-programs test-netns test-kube test-chart test-smoke
@@ -93,7 +93,7 @@ list-packages:
 ##@ Static checks
 
 .PHONY: verify
-verify: $(FUMPT) $(CRDGEN) ## formatting, generated files and go.mod; changes nothing
+verify: $(FUMPT) $(CRDGEN) ## formatting, generated files, go.mod, and that every test has a suite; changes nothing
 	@bad=$$($(FUMPT) -l .); \
 	  [ -z "$$bad" ] || { printf 'not formatted (make fmt):\n%s\n' "$$bad" >&2; exit 1; }
 	@tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && $(call crdgen,$$tmp,$$tmp/crds) && \
@@ -102,6 +102,7 @@ verify: $(FUMPT) $(CRDGEN) ## formatting, generated files and go.mod; changes no
 	go mod tidy -diff
 	go -C $(RELEASE_DIR) mod tidy -diff
 	go -C $(ENFORCER_DIR) mod tidy -diff
+	go test -tags=integration -count=1 ./test/arch -run '^TestEveryTestHasASuite$$'
 
 .PHONY: lint
 lint: golangci-lint ## golangci-lint with .golangci.yml, which includes all checks of go vet, also on the opt-in tests

@@ -5,6 +5,7 @@
 package arch
 
 import (
+	"go/ast"
 	"go/build/constraint"
 	"os"
 	"path"
@@ -26,12 +27,22 @@ func (s source) isBuiltWith(tags ...string) bool {
 	return true
 }
 
-// judgeSuites returns the test files that nothing runs. `make test` runs those of the main module that need
+// needsHost reports whether the file is among the cluster tests, or has Ginkgo specs, which own namespaces.
+func (s source) needsHost() bool {
+	return strings.HasPrefix(s.path, "test/kube/") ||
+		slices.ContainsFunc(s.file.Imports, func(i *ast.ImportSpec) bool { return i.Path.Value == `"`+module+`/test/fixture/suite"` })
+}
+
+// judgeSuites returns the test files that nothing runs, or that lack their tag.
+// `make test` runs those of the main module that need
 // no tag. The suites run the packages that match the patterns, with the tag "integration".
 func judgeSuites(all []source, patterns []string, isInMainModule func(dir string) bool) (found []string) {
 	for _, s := range all {
 		switch {
-		case !s.isTest(), s.isBuiltWith() && isInMainModule(s.dir()):
+		case !s.isTest():
+		case s.isBuiltWith() && s.needsHost():
+			found = append(found, s.path+" needs root or another program: start it with //go:build integration")
+		case s.isBuiltWith() && isInMainModule(s.dir()):
 		case !s.isBuiltWith("integration"):
 			found = append(found, s.path+" has a build constraint that no suite meets: use the tag integration, or none")
 		case !matchesAny(patterns, "./"+s.dir()):
@@ -61,7 +72,8 @@ func TestSuitesCanFail(t *testing.T) {
 		file, tags string
 		isRun      bool
 	}{
-		{"test/kube/new/a_test.go", "linux", true},
+		{"ipam/new/a_test.go", "linux", true},
+		{"test/kube/node/a_test.go", "linux", false},
 		{"test/kube/new/a_test.go", "integration", false},
 		{"test/kube/node/a_test.go", "linux && integration", true},
 		{"test/kube/node/below/a_test.go", "integration", false},

@@ -60,7 +60,7 @@ func TestWhereAProgramComesFrom(t *testing.T) {
 	dir := t.TempDir()
 	cache, micromamba, own := "XDG_CACHE_HOME="+dir, dir+"/micromamba", dir+"/own/kube-apiserver"
 	putProgram(t, own, "")
-	putProgram(t, micromamba, `while [ "$1" != --prefix ]; do shift; done; mkdir -p "$2/bin" && touch "$2/bin/kube-apiserver"`)
+	putProgram(t, micromamba, `while [ "$1" != --prefix ]; do shift; done; mkdir -p "$2/bin" && cp "$0" "$2/bin/kube-apiserver"`)
 	fromConda, fromSource := dir+"/allod/conda-kubernetes-", dir+"/allod/kubernetes-v"
 
 	// Each step starts with the cache that the earlier steps have left.
@@ -78,6 +78,7 @@ func TestWhereAProgramComesFrom(t *testing.T) {
 		{name: "a name in PATH", env: "PATH=" + dir + "/own:" + os.Getenv("PATH"), args: "KUBE_APISERVER=kube-apiserver", path: own},
 		{name: "a space in the cache's path", env: "XDG_CACHE_HOME=" + dir + "/a b", path: "XDG_CACHE_HOME", fails: true},
 		{name: "a release that can move", args: "RELEASED=HEAD", path: "RELEASED=HEAD", fails: true},
+		{name: "the variable names a directory", env: "KUBE_APISERVER=" + dir + "/own", path: dir + "/own", fails: true},
 		{name: "the variable names nothing", env: "KUBE_APISERVER=" + own + "-old", path: own + "-old", fails: true},
 	} {
 		out, err := tryMake(t, []string{cache, step.env}, append(strings.Fields(step.args), "kube-apiserver")...)

@@ -80,7 +80,7 @@ WHERE_DIR      := $(TOOLS)/whereabouts-$(WHERE_VER)/bin
 # $(call choose,program,directory from conda-forge,directory from source): the directory from which to take the program.
 choose = $(if $(wildcard $(2)/$(1)),$(2),$(if $(wildcard $(3)/$(1)),$(3),$(if $(MICROMAMBA),$(2),$(3))))
 # $(call locate,value of a variable): its absolute path. A bare name is looked up in PATH.
-locate = $(abspath $(if $(findstring /,$(1)),$(1),$(or $(shell command -v '$(1)'),$(1))))
+locate = $(abspath $(if $(findstring /,$(1)),$(patsubst ~/%,$(HOME)/%,$(1)),$(or $(shell command -v '$(1)'),$(1))))
 # $(call program,variable,default): exports the variable to the tests.
 program = $(eval override $(1) := $(if $($(1)),$(call locate,$($(1))),$(2)))$(eval export $(1))
 
@@ -175,9 +175,10 @@ define install-once
   { echo "micromamba cannot install $(1): run this again with MICROMAMBA= to build from source" >&2; exit 1; }
 endef
 
-# Prints where the first prerequisite comes from.
 source-of = $(if $(filter $(TOOLS)/conda-%,$(1)),conda-forge,$(if $(filter $(TOOLS)/%,$(1)),its source,a variable))
-taken = @echo "$@: $<, from $(call source-of,$<)"
+# Checks the first prerequisite, and prints where it comes from.
+taken = @[ -f $< ] && [ -x $< ] || { echo "$< is not a program: correct the variable for $@ (see test/tools/tools.mk)" >&2; exit 1; }; \
+  echo "$@: $<, from $(call source-of,$<)"
 
 # No rule builds into a path that a variable names.
 .DEFAULT:
