@@ -36,11 +36,11 @@ func (m *member) scheduleWeb(ctx context.Context) {
 	m.web = m.awaitStation(pod.Name)
 }
 
-// listRecords returns the UIDs of CRDs, pools and blocks, the pools' specs, and the allocated addresses.
-func listRecords(ctx context.Context, admin workstation) string {
+// listRecords returns the UIDs of the named CRDs and of pools and blocks, the pools' specs, and the allocated addresses.
+func listRecords(ctx context.Context, admin workstation, crds ...string) string {
 	GinkgoHelper()
 	const identity = " -o custom-columns=NAME:.metadata.name,UID:.metadata.uid,DELETED:.metadata.deletionTimestamp"
-	return admin.run(ctx, "kubectl get crd"+identity,
+	return admin.run(ctx, "kubectl get crd "+strings.Join(crds, " ")+identity,
 		"kubectl get ippools,ipamconfigurations"+identity+",SPEC:.spec", "kubectl get ipamblocks"+identity+",SLOTS:.spec.slots")
 }
 
@@ -154,7 +154,9 @@ var _ = It("An upgrade from the released chart with unchanged values changes no 
 	b.scheduleWeb(ctx)
 	echo(a.web)
 	expectPath(ctx, b.web, a.web, b.web)
-	before := listRecords(ctx, admin)
+	// An upgrade may add CRDs.
+	crds := strings.Fields(admin.run(ctx, "kubectl get crd -o jsonpath={..metadata.name}"))
+	before := listRecords(ctx, admin, crds...)
 	stream := suite.Must(fixture.StartStream(ctx, b.web.Netns, fixture.EchoAt(a.web.IPs[0])))
 	DeferCleanup(stream.Close)
 
@@ -166,10 +168,10 @@ var _ = It("An upgrade from the released chart with unchanged values changes no 
 		admin.run(ctx, step.command)
 		admin.run(ctx, awaitPods...)
 		Expect(admin.run(ctx, version)).To(HaveSuffix(":" + step.tag))
-		Expect(listRecords(ctx, admin)).To(Equal(before), "%s breaks INV-2", step.command)
+		Expect(listRecords(ctx, admin, crds...)).To(Equal(before), "%s breaks INV-2", step.command)
 	}
 	admin.run(ctx, "helm uninstall allod -n kube-system --wait")
-	Expect(listRecords(ctx, admin)).To(Equal(before), "breaks INV-2")
+	Expect(listRecords(ctx, admin, crds...)).To(Equal(before), "breaks INV-2")
 
 	for _, n := range []*member{a, b} {
 		Expect(n.reported(metav1.NamespaceDefault, n.web.Name)).To(BeEquivalentTo(n.web.IPs))
