@@ -104,10 +104,17 @@ verify: $(FUMPT) $(CRDGEN) ## formatting, generated files, go.mod, and that ever
 	go -C $(ENFORCER_DIR) mod tidy -diff
 	go test -tags=integration -count=1 ./test/arch -run '^TestEveryTestHasASuite$$'
 
+# The linter caches its findings with absolute paths, and gives them to every clone with the same text. The
+# exclusions of .golangci.yml would not match there. So all clones take turns to lint a copy at one path.
+LINTED := $(TOOLS)/lint
+
 .PHONY: lint
+lint: export GOLANGCI_LINT_CACHE := $(LINTED)/cache
 lint: golangci-lint ## golangci-lint with .golangci.yml, which includes all checks of go vet, also on the opt-in tests
-	$(GOLANGCI_LINT) run --allow-serial-runners ./...
-	cd $(RELEASE_DIR) && $(GOLANGCI_LINT) run --allow-serial-runners ./...
+	@mkdir -p $(LINTED) && exec 9>$(LINTED)/lock && flock 9 && rm -rf $(LINTED)/source && mkdir $(LINTED)/source && \
+	  tar -c --exclude=./.git --exclude=./bin . | tar -x -C $(LINTED)/source && \
+	  cd $(LINTED)/source && $(GOLANGCI_LINT) run --allow-serial-runners ./... && \
+	  cd $(RELEASE_DIR) && $(GOLANGCI_LINT) run --allow-serial-runners ./...
 
 .PHONY: licences
 licences: ## every dependency has a known and permitted licence
