@@ -30,6 +30,9 @@ type Booking struct {
 	// Replaces, unless 0, is the sequence of an allocation that the booking takes over. The allocation gets
 	// a new sequence, so a release that was planned before does nothing (INV-8).
 	Replaces uint64
+	// IsUncertain says that the owner may not use this address at all: the report can be forged, or may mean the
+	// same address in another address space. The collector takes no address from another owner for such a booking.
+	IsUncertain bool
 }
 
 // Book records addresses that are in use, with one write for each block. As with [AssignIPRequest].InUse,

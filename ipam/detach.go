@@ -6,8 +6,11 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
+	"slices"
 
+	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
 )
 
 // DetachRequest is the request of a CNI DEL. The pod fields may be empty: a DEL must complete without them
@@ -20,41 +23,60 @@ type DetachRequest struct {
 	// Node narrows the search to the blocks that belong to this node or have one of its addresses. With ""
 	// all blocks are searched.
 	Node string
+	// IsStillUsed, unless nil, is asked about each record that the request would end. If it returns true, the
+	// record stays. A runtime repeats the DEL of a dead sandbox while the next one runs, and a rebuilt or restored
+	// record may not name that next sandbox.
+	IsStillUsed func(context.Context, Holding) bool
 }
 
 // Detach releases the addresses of one interface of one sandbox, and returns them. It also releases
-// addresses that are recorded by pod name if their pod UID is that of the request. It succeeds if a
+// addresses that are recorded by pod name if they have the pod UID and the interface of the request. It succeeds if a
 // consistent read shows no such address (INV-10). Sticky addresses and those of a VM stay allocated, and
 // only the sandbox is removed from their record.
 func (c *Client) Detach(ctx context.Context, r DetachRequest) ([]netip.Addr, error) {
 	if r.ContainerID == "" || r.Network == "" || r.IfName == "" {
 		return nil, fmt.Errorf("detach: %w: needs network, container ID and interface name, have %+v", ErrInvalid, r.Attachment)
 	}
-	// An address that was adopted from a running pod has no container ID, and is known by the pod's UID.
-	isAdopted := func(o block.Owner) bool {
-		// A pod reports the name of an interface, but not the name that the runtime has for its network.
-		sameInterface := o.Network == r.Network || o.IfName == r.IfName
-		return o.ContainerID == "" && r.PodUID != "" && r.PodUID == o.PodUID && sameInterface
-	}
-	match := releaseFilter{
-		released: func(s block.Slot) bool {
-			if RulesOf(s.Type).AtDEL != DELReleases {
-				return false
-			}
-			return s.Holds(r.Attachment) || (isAdopted(s.Active) && s.Handle == WorkloadHandle(r.Namespace, r.Pod))
-		},
-		cleared:  func(o block.Owner) bool { return o.Attachment() == r.Attachment || isAdopted(o) },
-		mayMatch: func(b block.Block) bool { return b.HasOwner("", r.ContainerID, r.PodUID) },
-	}
 	q := c.queryForNode(r.Node)
 	if c.hasCache() && q.Node != "" {
 		q.MayBeStale = true
-		if released, err := c.releaseWhere(ctx, q, match); err != nil || len(released) > 0 {
+		if released, err := c.detachIn(ctx, q, r); err != nil || len(released) > 0 {
 			return released, err
 		}
 		q.MayBeStale = false // an address that is missing in the cache may exist
 	}
-	return c.releaseWhere(ctx, q, match)
+	return c.detachIn(ctx, q, r)
+}
+
+// detachIn is Detach for the blocks of q.
+func (c *Client) detachIn(ctx context.Context, q datastore.Query, r DetachRequest) ([]netip.Addr, error) {
+	list, err := c.store.Blocks.List(ctx, q)
+	if err != nil {
+		return nil, fmt.Errorf("list blocks: %w", err)
+	}
+	list = slices.DeleteFunc(list, func(e blockEntry) bool { return !e.Value.HasOwner("", r.ContainerID, r.PodUID) })
+	isKnownByPod := func(o block.Owner) bool {
+		if c.soleHost && o.Network == r.Network { // no collector would release a record that the DEL leaves
+			o.IfName = r.IfName
+		}
+		return o.ContainerID == "" && rebuilt.IsOfInterface(o, r.PodUID, r.Attachment)
+	}
+	filter := releaseFilter{
+		released: func(s block.Slot) bool {
+			endsWithPod := isKnownByPod(s.Active) && s.Handle == WorkloadHandle(r.Namespace, r.Pod)
+			return RulesOf(s.Type).AtDEL == DELReleases && (endsWithPod || rebuilt.Holds(s, r.Attachment))
+		},
+		cleared: func(o block.Owner) bool { return o.Attachment() == r.Attachment || isKnownByPod(o) },
+		kept:    map[netip.Addr]bool{},
+	}
+	for _, e := range list {
+		for addr, s := range e.Value.All() {
+			if r.IsStillUsed != nil && filter.selects(s) {
+				filter.kept[addr] = r.IsStillUsed(ctx, Holding{addr, Attributes{s, e.Key, e.UID}})
+			}
+		}
+	}
+	return c.releaseListed(ctx, list, filter)
 }
 
 // DetachOthers releases the addresses of this node's sandboxes on a network (CNI GC). Addresses of valid

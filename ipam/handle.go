@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"strings"
 
+	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -28,7 +29,7 @@ func SandboxHandle(network, containerID string) block.HandleID {
 // WorkloadHandle is the handle of an allocation known by its workload:
 // <namespace>.<pod>.
 func WorkloadHandle(namespace, pod string) block.HandleID {
-	return block.HandleID(namespace + "." + pod)
+	return rebuilt.Handle(namespace, pod)
 }
 
 // TunnelHandle is the handle of a node's tunnel address of a type; "" for a type that is no

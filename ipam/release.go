@@ -160,21 +160,29 @@ type releaseFilter struct {
 	// cleared, unless nil, selects sandboxes to remove from the records of sticky and VM addresses. These
 	// addresses stay allocated.
 	cleared func(block.Owner) bool
-	// mayMatch, unless nil, returns false for blocks in which the other two select nothing. It only saves time.
-	mayMatch func(block.Block) bool
+	// kept are addresses that stay as they are, although the other two select them.
+	kept map[netip.Addr]bool
+}
+
+// selects reports whether f would release s, or remove a sandbox from it.
+func (f releaseFilter) selects(s block.Slot) bool {
+	if s.State != block.Allocated || s.Unknown() {
+		return false
+	}
+	return f.released(s) || (RulesOf(s.Type).AtDEL == DELKeeps && s.Without(f.cleared) != block.OwnerUpdate{})
 }
 
 // apply releases the addresses of b that f.released selects, and removes the sandboxes that f.cleared
 // selects from sticky and VM addresses. listed is the same block as it was listed earlier; allocations and
 // sandboxes that are newer than that stay (INV-8).
 func (f releaseFilter) apply(b, listed block.Block, now time.Time) (next block.Block, released []netip.Addr, changed bool) {
-	next, released = b.ReleaseWhere(func(_ netip.Addr, s block.Slot) bool { return s.Seq <= listed.Seq && f.released(s) }, now)
+	next, released = b.ReleaseWhere(func(a netip.Addr, s block.Slot) bool { return s.Seq <= listed.Seq && f.released(s) && !f.kept[a] }, now)
 	changed = len(released) > 0
 	if f.cleared == nil {
 		return next, released, changed
 	}
 	for addr, s := range b.All() {
-		if RulesOf(s.Type).AtDEL != DELKeeps {
+		if RulesOf(s.Type).AtDEL != DELKeeps || f.kept[addr] {
 			continue
 		}
 		// Recognise a listed sandbox by its attachment and not by the sequence, which the other pod of a VM
@@ -184,7 +192,7 @@ func (f releaseFilter) apply(b, listed block.Block, now time.Time) (next block.B
 			if !f.cleared(o) {
 				return false
 			}
-			return o.ContainerID == "" || listedSlot.Holds(o.Attachment())
+			return o == listedSlot.Active || listedSlot.Holds(o.Attachment())
 		})
 		if update == (block.OwnerUpdate{}) {
 			continue
@@ -198,9 +206,6 @@ func (f releaseFilter) apply(b, listed block.Block, now time.Time) (next block.B
 
 // matches reports whether f selects anything in b.
 func (f releaseFilter) matches(b block.Block, now time.Time) bool {
-	if f.mayMatch != nil && !f.mayMatch(b) {
-		return false
-	}
 	_, _, changed := f.apply(b, b, now) // no allocation is too new, because b is its own listed state
 	return changed
 }
@@ -213,6 +218,11 @@ func (c *Client) releaseWhere(ctx context.Context, q datastore.Query, filter rel
 	if err != nil {
 		return nil, fmt.Errorf("list blocks: %w", err)
 	}
+	return c.releaseListed(ctx, list, filter)
+}
+
+// releaseListed is releaseWhere for blocks that the caller has listed.
+func (c *Client) releaseListed(ctx context.Context, list []blockEntry, filter releaseFilter) ([]netip.Addr, error) {
 	var released []netip.Addr
 	var errs []error
 	for _, listed := range list {

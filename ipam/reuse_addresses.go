@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
@@ -148,14 +149,16 @@ func (a *assigner) findHoldings() []holding {
 			}
 			h := holding{Assignment: Assignment{Addr: addr, Block: e.Key, BlockUID: e.UID, Seq: s.Seq}, slot: s}
 			switch {
-			case s.Type.EndsWithSandbox() && a.req.sticky != nil && a.isSamePod(s.Active): // the pod has become sticky
+			case s.Type.EndsWithSandbox() && a.req.sticky != nil && a.isSamePod(s): // the pod has become sticky
 				stale = append(stale, h)
 			case s.Type != a.req.Type:
 				continue
+			case a.req.inUse && a.req.Owner.PodUID != "" && s.Active != a.req.Owner:
+				continue // The record may be that of a later pod or sandbox. Only the caller can tell.
 			case a.isSameOwner(s):
 				h.isOwn = true
 				ours = append(ours, h)
-			case a.req.Type.EndsWithSandbox() && a.isSamePod(s.Active):
+			case a.req.Type.EndsWithSandbox() && a.isSamePod(s):
 				stale = append(stale, h)
 			}
 		}
@@ -172,19 +175,23 @@ func (a *assigner) isForSandbox() bool {
 // isSameOwner reports whether s belongs to the owner of the request.
 func (a *assigner) isSameOwner(s block.Slot) bool {
 	if a.isForSandbox() {
-		return s.Holds(a.req.Owner.Attachment())
+		return rebuilt.Holds(s, a.req.Owner.Attachment())
 	}
 	anyInterface := a.req.sticky != nil && a.req.Owner.Keeper.IsClaim() // an IPAMClaim stands for one interface, whatever its name
 	return s.Handle == a.req.Handle && s.Active.Network == a.req.Owner.Network && (anyInterface || s.Active.IfName == a.req.Owner.IfName)
 }
 
-// isSamePod reports whether o is the request's pod in any sandbox. On a sole host the node name is ignored,
-// because the host may have been renamed.
-func (a *assigner) isSamePod(o block.Owner) bool {
+// isSamePod reports whether s belongs to the request's pod and interface, in any sandbox. On a sole host the node
+// name is ignored, because the host may have been renamed.
+func (a *assigner) isSamePod(s block.Slot) bool {
+	o, me := s.Active, a.req.Owner
 	if a.client.soleHost {
-		o.Node = a.req.Owner.Node
+		o.Node = me.Node
 	}
-	return o.SamePod(a.req.Owner)
+	if rebuilt.Is(s) && me.ContainerID != "" {
+		return o.Node == me.Node && rebuilt.IsOfInterface(o, me.PodUID, me.Attachment())
+	}
+	return o.SamePod(me)
 }
 
 // isReusableLive is isReusable, but reads the pools from the store before it gives up an address. A cached

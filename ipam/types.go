@@ -60,7 +60,7 @@ var allocationTypes = []struct {
 	name block.Type
 	TypeRules
 }{
-	// A pod that was adopted without its container ID has WorkloadHandle instead.
+	// A record that was rebuilt from the report of a pod has WorkloadHandle instead.
 	{block.Workload, TypeRules{Owner: OwnerPod, handle: func(o block.Owner) block.HandleID { return SandboxHandle(o.Network, o.ContainerID) }}},
 	// After its pod the address belongs to the pod's keeper.
 	{block.Sticky, TypeRules{Owner: OwnerPod, handle: block.Owner.StickyHandle}},

@@ -40,6 +40,11 @@ type Cluster interface {
 	NodeLabels(ctx context.Context) (map[string]string, error)
 }
 
+// sandboxChecker is a Cluster that can tell whether a pod still uses an address after the DEL of one of its sandboxes.
+type sandboxChecker interface {
+	IsStillUsed(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool
+}
+
 // Informed is an ADD request to which Cluster.Inform has applied the annotations.
 type Informed struct {
 	agentapi.AddRequest
@@ -245,6 +250,9 @@ func (s *Service) Release(ctx context.Context, r agentapi.DelRequest) ([]netip.A
 		// only record of another pod's address, so the collector hands it over or releases it.
 		if s.Router == nil || space.AddressSpace == r.AddressSpace {
 			detach.Namespace, detach.Pod, detach.PodUID = r.Pod.Namespace, r.Pod.Name, r.Pod.UID
+		}
+		if checker, ok := space.Cluster.(sandboxChecker); ok {
+			detach.IsStillUsed = func(ctx context.Context, h ipam.Holding) bool { return checker.IsStillUsed(ctx, r, h) }
 		}
 		released, err := space.IPAM.Detach(ctx, detach)
 		had = append(had, released...)

@@ -165,7 +165,7 @@ func TestDelUnderEachName(t *testing.T) {
 	}
 	other := eth0
 	other.Network = "other"
-	if diff := cmp.Diff([]any{agentapi.DelRequest{Attachment: eth0}, agentapi.DelRequest{Attachment: other}}, r.got); diff != "" {
+	if diff := cmp.Diff([]any{agentapi.DelRequest{Attachment: eth0, Netns: "/n"}, agentapi.DelRequest{Attachment: other, Netns: "/n"}}, r.got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }

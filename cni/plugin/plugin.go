@@ -189,7 +189,7 @@ func (p Plugin) serveDel(ctx context.Context, call call) error {
 		for _, name := range c.names {
 			at := attachmentOf(call, c)
 			at.Network = name
-			err := b.Del(ctx, agentapi.DelRequest{Attachment: at, Pod: a.pod, AddressSpace: c.AddressSpace})
+			err := b.Del(ctx, agentapi.DelRequest{Attachment: at, Pod: a.pod, AddressSpace: c.AddressSpace, Netns: c.Netns})
 			if err == nil && c.Probe {
 				c.probeMarkerOf(at, a.pod).removeAfterDel(at.ContainerID)
 			}

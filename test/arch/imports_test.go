@@ -37,6 +37,7 @@ var layers = []layer{
 	{pkg: "ipam/backoff"},
 	{pkg: "ipam/block", own: []string{"ipam/plaintext"}, libs: []string{"go4.org/netipx"}},
 	{pkg: "ipam/pool", own: []string{"ipam/internal/labels"}, libs: []string{"go4.org/netipx"}},
+	{pkg: "internal/rebuilt", own: []string{"ipam/block"}},
 	{pkg: "ipam/datastore", own: []string{"ipam/block", "ipam/pool"}},
 	{pkg: "ipam/datastore/internal/record", own: append([]string{"ipam/internal/labels"}, domain...)},
 	{pkg: "ipam/datastore/v1alpha1", own: append([]string{"ipam/datastore/internal/record", "ipam/internal/labels"}, domain...), libs: []string{"go.yaml.in/yaml/v3", "go4.org/netipx", "golang.org/x/text/...", "k8s.io/apimachinery/...", "sigs.k8s.io/json", "sigs.k8s.io/yaml"}},
@@ -49,12 +50,12 @@ var layers = []layer{
 	{pkg: "ipam/datastore/follow", own: []string{"ipam/backoff", "ipam/datastore"}},
 	{pkg: "ipam/datastore/warm", own: append([]string{"ipam/backoff", "ipam/datastore/follow", "ipam/wake"}, domain...), libs: []string{"golang.org/x/sync/errgroup", "golang.org/x/sync/semaphore"}},
 	{pkg: "ipam/datastore/storetest", own: domain, libs: []string{"github.com/google/go-cmp/...", "pgregory.net/rapid"}},
-	{pkg: "ipam", own: append([]string{"ipam/plaintext"}, domain...), libs: []string{"go4.org/netipx", "golang.org/x/sync/errgroup", "k8s.io/utils/clock"}},
+	{pkg: "ipam", own: append([]string{"internal/rebuilt", "ipam/plaintext"}, domain...), libs: []string{"go4.org/netipx", "golang.org/x/sync/errgroup", "k8s.io/utils/clock"}},
 	{pkg: "vmipam", own: append([]string{"ipam", "ipam/multus"}, domain...), libs: []string{"golang.org/x/sync/semaphore"}},
 
 	{pkg: "gc/kubewatch", own: []string{"ipam/wake"}, libs: []string{"k8s.io/apimachinery/...", "k8s.io/client-go/tools/cache", "k8s.io/utils/clock"}},
-	{pkg: "gc/internal/owner", own: []string{"ipam", "ipam/block"}},
-	{pkg: "gc", own: append([]string{"gc/internal/owner", "ipam", "ipam/backoff", "ipam/datastore/follow", "vmipam"}, domain...), libs: []string{"github.com/prometheus/client_golang/prometheus", "go4.org/netipx", "golang.org/x/sync/errgroup", "golang.org/x/time/rate", "k8s.io/utils/clock"}},
+	{pkg: "gc/internal/owner", own: []string{"internal/rebuilt", "ipam", "ipam/block"}},
+	{pkg: "gc", own: append([]string{"gc/internal/owner", "internal/rebuilt", "ipam", "ipam/backoff", "ipam/datastore/follow", "vmipam"}, domain...), libs: []string{"github.com/prometheus/client_golang/prometheus", "go4.org/netipx", "golang.org/x/sync/errgroup", "golang.org/x/time/rate", "k8s.io/utils/clock"}},
 	{pkg: "gc/snapshot", own: append([]string{"ipam", "ipam/plaintext", "ipam/datastore/codec", "ipam/datastore/kv", "ipam/datastore/memstore", "ipam/datastore/v1alpha1"}, domain...), libs: []string{"k8s.io/apimachinery/...", "k8s.io/utils/clock"}},
 	{pkg: "gc/snapshot/snapshottest", own: append([]string{"gc", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1", "vmipam"}, domain...)},
 	{pkg: "gc/audit", own: append([]string{"ipam", "ipam/plaintext", "gc", "gc/internal/owner", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1", "tunnel", "vmipam"}, domain...)},
@@ -77,7 +78,7 @@ var layers = []layer{
 
 	{pkg: "install", libs: []string{"github.com/google/renameio/v2"}},
 	{pkg: "agent/loadbalancer/plan", own: append([]string{"agent/annotation", "ipam"}, domain...), libs: []string{"go4.org/netipx"}},
-	{pkg: "agent/...", own: []string{"agent/...", "cni/agentapi", "cni/direct/...", "cni/linkaddr", "cni/plugin", "gc/...", "install", "ipam/...", "tunnel/...", "vmipam"}, libs: anyLib},
+	{pkg: "agent/...", own: []string{"agent/...", "cni/agentapi", "cni/direct/...", "cni/linkaddr", "cni/plugin", "gc/...", "install", "internal/...", "ipam/...", "tunnel/...", "vmipam"}, libs: anyLib},
 	{pkg: "test/kube/facts", own: []string{"test/...", "agent/kube"}, libs: anyLib}, // they test that package
 	{pkg: "test/kube/ctl", own: []string{"test/...", "agent/kube", "cni/...", "gc/...", "ipam/...", "tunnel/...", "vmipam"}, libs: anyLib},
 	{pkg: "test/kube/store", own: []string{"test/...", "agent/kube", "ipam/...", "tunnel"}, libs: anyLib},

@@ -222,6 +222,21 @@ func TestAge(t *testing.T) {
 	}
 }
 
+// A replayed DEL must not take the network namespace of a later sandbox for its own (INV-2).
+func TestQueuedDelHasNoNamespace(t *testing.T) {
+	q, _ := newQueue(t.TempDir())
+	r := request(1)
+	r.Netns = "/run/netns/web"
+	var got agentapi.DelRequest
+	err := errors.Join(q.Put(r, nil), q.Complete(t.Context(), r.Attachment, func(_ context.Context, r agentapi.DelRequest) error {
+		got = r
+		return nil
+	}))
+	if err != nil || got != request(1) {
+		t.Errorf("replayed %+v: %v", got, err)
+	}
+}
+
 // Put fails if the entry could not be read back later.
 func TestPutRefuses(t *testing.T) {
 	for name, r := range map[string]agentapi.DelRequest{

@@ -175,6 +175,9 @@ type DelRequest struct {
 	Pod Pod `json:"pod,omitzero"`
 	// AddressSpace is that of the network. Only there does the request release addresses by Pod.
 	AddressSpace string `json:"addressSpace,omitempty"`
+	// Netns is the path of the sandbox's network namespace, or "" if it has none any more. An older agent
+	// ignores this field.
+	Netns string `json:"netns,omitempty"`
 }
 
 // StatusRequest has the fields that an AddRequest of the network would have. Only an older agent

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package rebuilt has the rules for a record that no ADD has written. Allod makes such a record from the report of a
+// pod, after the store has lost the original.
+//
+// A rebuilt record is a guess. The report may be that of an earlier sandbox. It names neither the sandbox nor the
+// address space, and at best suggests the name of the network. The record keeps the handle of its pod until an ADD
+// takes it over, and that is how everybody recognizes it.
+package rebuilt
+
+import "github.com/allod/allod/ipam/block"
+
+// Handle returns the handle of the rebuilt records of a pod.
+func Handle(namespace, pod string) block.HandleID { return block.HandleID(namespace + "." + pod) }
+
+// Is reports whether s is a rebuilt record.
+func Is(s block.Slot) bool {
+	o := s.Active
+	return s.State == block.Allocated && s.Type == block.Workload && o.PodUID != "" && s.Handle == Handle(o.Namespace, o.Pod)
+}
+
+// Holds is [block.Slot.Holds], but does not compare the network of a rebuilt record.
+func Holds(s block.Slot, a block.Attachment) bool {
+	isSameInterface := a.ContainerID != "" && s.Active.ContainerID == a.ContainerID && s.Active.IfName == a.IfName
+	return s.Holds(a) || (isSameInterface && Is(s))
+}
+
+// IsOfInterface reports whether the recorded owner o is the interface of a in the pod with this UID, in any sandbox.
+// If o names no interface, the network decides.
+func IsOfInterface(o block.Owner, podUID string, a block.Attachment) bool {
+	if podUID == "" || o.PodUID != podUID {
+		return false
+	}
+	if o.IfName == "" {
+		return o.Network == a.Network
+	}
+	return o.IfName == a.IfName
+}
+
+// CanComplete reports whether user knows a network, an interface or a sandbox that the record s of the same pod lacks.
+func CanComplete(s block.Slot, user block.Owner) bool {
+	lacks := func(recorded, known string) bool { return recorded == "" && known != "" }
+	o := s.Active
+	return Is(s) && (lacks(o.Network, user.Network) || lacks(o.IfName, user.IfName) || lacks(o.ContainerID, user.ContainerID))
+}

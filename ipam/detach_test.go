@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ipam
+
+import (
+	"context"
+	"errors"
+	"net/netip"
+	"testing"
+
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// bookRebuilt records an address as the collector or an agent does after a loss.
+func (w *world) bookRebuilt(o block.Owner) netip.Addr {
+	w.t.Helper()
+	b := Booking{Addr: netip.MustParseAddr("10.0.0.2"), Handle: WorkloadHandle(o.Namespace, o.Pod), Type: block.Workload, Owner: o}
+	if err := w.c.Book(w.t.Context(), pool.Node{Name: o.Node}, []Booking{b})[0]; err != nil {
+		w.t.Fatal(err)
+	}
+	return b.Addr
+}
+
+// A DEL releases a rebuilt record of its own interface, whatever network was guessed (INV-3), and no other (INV-2).
+func TestWhichRebuiltRecordADelReleases(t *testing.T) {
+	for name, tt := range map[string]struct {
+		recorded                            block.Attachment
+		isStillUsed, isSoleHost, isReleased bool
+	}{
+		"only the interface":          {recorded: block.Attachment{IfName: "eth0"}, isReleased: true},
+		"only the network":            {recorded: block.Attachment{Network: "net"}, isReleased: true},
+		"only another network":        {recorded: block.Attachment{Network: "lan"}},
+		"another interface":           {recorded: block.Attachment{Network: "net", IfName: "net1"}},
+		"another interface, one host": {recorded: block.Attachment{Network: "net", IfName: "net1"}, isSoleHost: true, isReleased: true},
+		"the next sandbox has the IP": {recorded: block.Attachment{IfName: "eth0"}, isStillUsed: true},
+		"the sandbox":                 {recorded: block.Attachment{Network: "a guess", ContainerID: "c1", IfName: "eth0"}, isReleased: true},
+		"the sandbox, but still used": {recorded: block.Attachment{Network: "net", ContainerID: "c1", IfName: "eth0"}, isStillUsed: true},
+		"another sandbox":             {recorded: block.Attachment{Network: "net", ContainerID: "c2", IfName: "eth0"}},
+		"the sandbox's next one":      {recorded: block.Attachment{Network: "net", ContainerID: "c1", IfName: "net1"}},
+	} {
+		w := newWorld(t)
+		w.pool("v4", "10.0.0.0/30", size(30))
+		w.c.soleHost = tt.isSoleHost
+		ended := pod("node-a", "u1", "c1")
+		o := ended
+		o.Network, o.ContainerID, o.IfName = tt.recorded.Network, tt.recorded.ContainerID, tt.recorded.IfName
+		addr := w.bookRebuilt(o)
+		got, err := w.c.Detach(t.Context(), DetachRequest{
+			Attachment: ended.Attachment(), Namespace: o.Namespace, Pod: o.Pod, PodUID: o.PodUID, Node: o.Node,
+			IsStillUsed: func(_ context.Context, h Holding) bool { return tt.isStillUsed && h.Addr == addr },
+		})
+		if err != nil || (len(got) == 1) != tt.isReleased {
+			t.Errorf("%s: released %v: %v", name, got, err)
+		}
+	}
+}
+
+// The DEL of a dead sandbox must not make the sticky address of a running pod look free for the next pod (INV-1).
+func TestStickyAddressThatIsStillUsedKeepsItsNode(t *testing.T) {
+	w := newWorld(t)
+	w.pool("v4", "10.0.0.0/30", size(30))
+	r := request(pod("node-a", "u1", "c1"), 1, 0)
+	r.Owner.Keeper, r.Sticky = "StatefulSet.apps/db", &Sticky{}
+	got, err := w.attach(w.c, r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, isUsed := range []bool{true, false} {
+		_, err := w.c.Detach(t.Context(), DetachRequest{Attachment: r.Owner.Attachment(), IsStillUsed: func(context.Context, Holding) bool { return isUsed }})
+		if s := w.slot(got[0]); err != nil || s.Retained() == isUsed {
+			t.Errorf("used %t: %+v: %v", isUsed, s, err)
+		}
+	}
+}
+
+// A report may be older than the record, so recording it takes nothing from another pod or sandbox (INV-2).
+func TestAddressInUseIsNotTakenOver(t *testing.T) {
+	for _, reported := range []block.Owner{pod("node-a", "u1", "c0"), pod("node-a", "u0", "")} {
+		w := newWorld(t)
+		w.pool("v4", "10.0.0.0/30", size(30))
+		recorded := pod("node-a", "u1", "c1")
+		addr := w.bookRebuilt(recorded)
+		r := request(reported, 0, 0).AutoAssignRequest
+		r.Handle, r.Type = w.slot(addr).Handle, block.Workload
+		_, err := w.c.AssignIP(t.Context(), AssignIPRequest{AutoAssignRequest: r, Addr: addr, InUse: true})
+		if !errors.Is(err, ErrAddressInUse) || w.slot(addr).Active != recorded {
+			t.Errorf("%+v: the record is %+v: %v", reported, w.slot(addr), err)
+		}
+	}
+}
+
+// A sandbox finds the rebuilt record of its interface, although that has no network or a wrong one.
+func TestRebuiltRecordServesItsPod(t *testing.T) {
+	for _, sandbox := range []string{"", "c0", "c1"} {
+		w := newWorld(t)
+		w.pool("v4", "10.0.0.0/30", size(30))
+		next := pod("node-a", "u1", "c1")
+		o := next
+		o.Network, o.ContainerID = "a guess", sandbox
+		addr := w.bookRebuilt(o)
+		if has, err := w.c.AttachmentIPs(t.Context(), next.Attachment(), "node-a"); err != nil || (len(has) == 1) != (sandbox == "c1") {
+			t.Errorf("recorded for %q: CHECK finds %v: %v", sandbox, has, err)
+		}
+		if got := w.mustAttach(next, 1, 0); got[0] != addr || !SandboxOwns(w.slot(addr)) {
+			t.Errorf("recorded for %q: ADD returns %v, and the record is %+v", sandbox, got, w.slot(addr))
+		}
+	}
+}
