@@ -34,6 +34,8 @@ type losses struct {
 	// contested are reported addresses that are recorded for another owner, with the sequence of
 	// that record. They are compared again when the record changes, and instead of a release.
 	contested map[netip.Addr]uint64
+	// leaked has those of the contested records that a pass would have released, with their sequence.
+	leaked map[netip.Addr]uint64
 }
 
 func (l *losses) addRange(cidr netip.Prefix) {
@@ -130,8 +132,8 @@ func (s *State) heldAt(addr netip.Addr, pools []pool.Pool) *packedSlot {
 // findUnrecorded returns the bookings for the wanted addresses that are in use and not recorded for their users.
 //
 // If a pod's address is recorded for another pod that is gone, the booking replaces that record: an older copy of
-// a block names such pods, and the collector would release their addresses. An address that is recorded for
-// another owner is noted as contested.
+// a block names such pods, and the collector would release their addresses. An uncertain booking replaces only a
+// record that has leaked. An address that is recorded for another owner is noted as contested.
 func (s *State) findUnrecorded(reported iter.Seq[ipam.Booking], wanted func(netip.Addr) bool, pools []pool.Pool, f Facts) (missing []ipam.Booking) {
 	maps.DeleteFunc(s.losses.contested, func(addr netip.Addr, _ uint64) bool { return wanted(addr) })
 	for booking := range reported {
@@ -147,13 +149,15 @@ func (s *State) findUnrecorded(reported iter.Seq[ipam.Booking], wanted func(neti
 		if !owner.EndsWithPod(booking.Type) || holder.PodUID == booking.Owner.PodUID {
 			continue
 		}
-		hasHolderEnded := owner.EndsWithPod(holder.Type) && f.Owners(holder)[0] == Absent && f.Node(holder.Node) != Silent
-		if hasHolderEnded {
+		hasHolderEnded := f.Owners(holder)[0] == Absent && f.Node(holder.Node) != Silent
+		hasLeaked := s.losses.leaked[booking.Addr] == record.seq
+		if owner.EndsWithPod(holder.Type) && (hasLeaked || (hasHolderEnded && !booking.IsUncertain)) {
 			booking.Replaces = record.seq
 			missing = append(missing, booking)
 		}
 		s.losses.contested[booking.Addr] = record.seq
 	}
+	maps.DeleteFunc(s.losses.leaked, func(addr netip.Addr, _ uint64) bool { return wanted(addr) })
 	return missing
 }
 

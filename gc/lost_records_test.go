@@ -55,6 +55,22 @@ func TestWhichRecordAReportReplaces(t *testing.T) {
 	}
 }
 
+// A pod that was deleted by force may still run, so an uncertain report gets its record only instead of a release.
+func TestUncertainReportWaitsForTheLeak(t *testing.T) {
+	pools := []pool.Pool{{Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/16"), BlockSize: 24}}}
+	s, facts := NewState(), same{Present, Absent}
+	putBlocks(t, s, "b1", allocated{Slot: podSlot("c1")})
+	report := heirOf(addrAt(0), block.Workload)
+	report.IsUncertain = true
+	for _, passed := range []time.Duration{0, time.Minute, time.Hour} {
+		plan, _ := s.Scan(facts, epoch.Add(passed))
+		got := s.findUnrecorded(slices.Values([]ipam.Booking{report}), netip.Addr.IsValid, pools, facts)
+		if len(plan.Leaks) > 0 || (len(got) > 0) != (passed == time.Hour) {
+			t.Errorf("after %s: releases %v, bookings %v", passed, plan.Leaks, got)
+		}
+	}
+}
+
 // The cache may lack a new pod, so its record is replaced only after live reads (INV-2). Every failure is returned,
 // because only then is the comparison repeated.
 func TestReplacementIsConfirmed(t *testing.T) {
@@ -64,6 +80,7 @@ func TestReplacementIsConfirmed(t *testing.T) {
 		want   error
 	}{
 		"the pod has ended":           {Absent, "", nil},
+		"the pod has another IP":      {Unreported, "", nil},
 		"the pod runs":                {Present, "", ipam.ErrAddressInUse},
 		"the pod is being deleted":    {Terminating, "", ipam.ErrAddressInUse},
 		"the pod cannot be read":      {Unknown, "", errNoAnswer},

@@ -148,8 +148,8 @@ func (r *Runner) recordMissing(ctx context.Context, missing []ipam.Booking) (err
 	return errs
 }
 
-// isOwnerGone confirms by live reads that the address of k has no record, or that its recorded pod has ended. With
-// false it always returns an error, which wraps ipam.ErrAddressInUse if the pod may still exist.
+// isOwnerGone confirms by live reads that the address of k has no record, or that its recorded pod has ended or
+// reports another address instead. With false it always returns an error, which wraps ipam.ErrAddressInUse if the pod may still exist.
 func (r *Runner) isOwnerGone(ctx context.Context, k ipam.Booking) (bool, error) {
 	found, err := r.Client.Locate(ctx, k.Addr)
 	if err != nil {
@@ -162,7 +162,7 @@ func (r *Runner) isOwnerGone(ctx context.Context, k ipam.Booking) (bool, error) 
 	if err != nil {
 		return false, err
 	}
-	if presence != Absent {
+	if presence != Absent && presence != Unreported {
 		return false, fmt.Errorf("%s: %w", k.Addr, ipam.ErrAddressInUse)
 	}
 	return true, nil

@@ -10,10 +10,12 @@ import (
 	"time"
 
 	"github.com/allod/allod/gc/internal/owner"
+	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/vmipam"
 )
 
 // Batch is the largest number of items in one list of a Plan.
@@ -351,16 +353,13 @@ type interfaceOf struct {
 }
 
 func interfaceOfHolder(h Holder) interfaceOf {
-	return interfaceOf{h.Network, h.PodUID, h.IfName, h.Addr.Is6()}
+	return interfaceOf{h.Network, h.PodUID, cmp.Or(h.IfName, vmipam.FirstInterface), h.Addr.Is6()}
 }
 
 // isAsOldAsSandbox reports whether the allocation of h was made for its present sandbox, so that its sequence number
-// tells the age of that sandbox. That is not so for a VM, or for a sticky address that no pod has.
+// tells the age of that sandbox. That is not so for a VM, or for a record without a sandbox.
 func isAsOldAsSandbox(h *Holder) bool {
-	if !owner.KindOf(h.Type).OutlivesPod() {
-		return true
-	}
-	return owner.IsPod(h.Type) && h.Node != ""
+	return owner.IsPod(h.Type) && h.ContainerID != "" && h.Node != ""
 }
 
 // judgeUnreported decides on the addresses that a live pod does not report. A missing address alone
@@ -368,6 +367,9 @@ func isAsOldAsSandbox(h *Holder) bool {
 // addresses of a second interface. But if the pod reports a newer allocation of the same
 // interface, the older one belongs to a sandbox that is gone. The exception is an interface
 // with several addresses, whose allocations have the same sandbox.
+//
+// A rebuilt record comes from an earlier report, so it has ended as soon as its interface reports
+// another address instead. Only a Ready node keeps the reports up to date.
 func (p *pass) judgeUnreported() {
 	if len(p.unreported) == 0 {
 		return
@@ -381,7 +383,7 @@ func (p *pass) judgeUnreported() {
 	pods := make(map[string]bool, len(p.unreported))
 	for _, slot := range p.unreported {
 		holder := slot.holder(slot.addr())
-		if holder.PodUID != "" && holder.ContainerID != "" {
+		if holder.PodUID != "" {
 			reported[interfaceOfHolder(holder)] = newest{}
 			pods[holder.PodUID] = true
 		}
@@ -402,7 +404,13 @@ func (p *pass) judgeUnreported() {
 		holder := slot.holder(slot.addr())
 		ownerIs := Present
 		var absent absence
-		if last := reported[interfaceOfHolder(holder)]; last.seq > slot.seq && last.container != holder.ContainerID {
+		last := reported[interfaceOfHolder(holder)]
+		isSuperseded := holder.ContainerID != "" && last.seq > slot.seq && last.container != holder.ContainerID
+		if rebuilt.Is(slot.slot()) && p.node(holder.Node).Presence == Present {
+			// Without an interface, the record may be one that a user of the library has made for a further address.
+			isSuperseded = holder.IfName != "" || last.seq != 0
+		}
+		if isSuperseded {
 			ownerIs = Superseded
 			absent = p.trackAbsence(slot.identity(), p.node(holder.Node).Presence, Superseded)
 		}

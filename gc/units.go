@@ -8,16 +8,17 @@ import (
 	"slices"
 
 	"github.com/allod/allod/gc/internal/owner"
+	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam/block"
 )
 
 // UnitOf returns the unit of an allocation.
 func UnitOf(s block.Slot) Unit { return owner.UnitOf(s) }
 
-// hashUnit returns the hash of u. A Unit without an interface is hashed as the text of its handle, so that
+// hashUnit returns the hash of u. A Unit with only a handle is hashed as the text of its handle, so that
 // packedSlot.unitHash gets the same value without building the Unit.
 func hashUnit(u Unit, seed maphash.Seed) uint64 {
-	if u.IfName != "" {
+	if u != (Unit{Handle: u.Handle}) {
 		return maphash.Comparable(seed, u)
 	}
 	return maphash.String(seed, string(u.Handle))
@@ -31,19 +32,25 @@ func hashUnit(u Unit, seed maphash.Seed) uint64 {
 func (p *pass) planReleases() {
 	seed := maphash.MakeSeed()
 	byUnit := map[uint64][]int{} // indexes of p.suspects
+	var leakedUnits [][]int
 	for i := range p.suspects {
 		l := &p.suspects[i]
 		if _, isContested := p.state.losses.contested[l.Addr]; isContested && l.Verdict == Leaked {
 			// Another pod reports the address. A comparison hands it to that pod, without a moment in which it is free.
 			p.state.losses.addAddr(l.Addr)
+			p.state.losses.leaked[l.Addr] = l.Slot.Seq
 			l.Verdict = Candidate
 		}
-		if l.Verdict == Leaked {
+		switch {
+		case l.Verdict != Leaked:
+		case l.Reason == OwnerHasAnother && rebuilt.Is(l.Slot): // the pod's present addresses may have the same handle
+			leakedUnits = append(leakedUnits, []int{i})
+		default:
 			k := hashUnit(UnitOf(l.Slot), seed)
 			byUnit[k] = append(byUnit[k], i)
 		}
 	}
-	if len(byUnit) == 0 {
+	if len(byUnit)+len(leakedUnits) == 0 {
 		return
 	}
 	members := make(map[uint64]int, len(byUnit))
@@ -53,7 +60,6 @@ func (p *pass) planReleases() {
 			members[k]++
 		}
 	})
-	var leakedUnits [][]int
 	for k, indexes := range byUnit {
 		if members[k] == len(indexes) {
 			leakedUnits = append(leakedUnits, indexes)

@@ -155,6 +155,38 @@ func TestOnlyANewerSandboxSupersedes(t *testing.T) {
 	}
 }
 
+// A rebuilt record ends when its interface reports another IP (INV-3). It never ends a record that an ADD has
+// written, because its report may be the older of the two (INV-2).
+func TestWhenARebuiltRecordEnds(t *testing.T) {
+	type slot = block.Slot
+	rebuilt := func(sandbox string, pod Presence, edits ...func(*slot)) allocated {
+		return allocated{podSlot(sandbox, append(edits, hasHandle("shop.web"))...), pod}
+	}
+	noInterface := func(s *slot) { s.Active.IfName = "" }
+	added := allocated{podSlot("c2"), Present}
+	for name, tt := range map[string]struct {
+		node   Presence
+		all    []allocated
+		leaked []int
+	}{
+		"it is reported":                 {Present, []allocated{rebuilt("", Present)}, nil},
+		"another IP is reported":         {Present, []allocated{rebuilt("", Unreported)}, []int{0}},
+		"it is the later record":         {Present, []allocated{added, rebuilt("c2", Unreported)}, []int{1}},
+		"the other IP is rebuilt too":    {Present, []allocated{rebuilt("", Unreported), rebuilt("", Present)}, []int{0}},
+		"the node is silent":             {Silent, []allocated{rebuilt("", Unreported), added}, nil},
+		"no interface":                   {Present, []allocated{rebuilt("", Unreported, noInterface)}, nil},
+		"no interface, but a new record": {Present, []allocated{added, rebuilt("", Unreported, noInterface)}, []int{1}},
+		"the status is late":             {Present, []allocated{{podSlot("c2"), Unreported}, rebuilt("", Present)}, nil},
+		"its name has another pod": {Present, []allocated{
+			rebuilt("", Absent), rebuilt("", Present, func(s *slot) { s.Active.PodUID = "u2" }),
+		}, []int{0}},
+	} {
+		if got := leakedOf(planAfterGrace(t, cached{tt.node, tt.all})); !slices.Equal(got, tt.leaked) {
+			t.Errorf("%s: leaked %v, want %v", name, got, tt.leaked)
+		}
+	}
+}
+
 // The node is deleted. It keeps its tunnel IP and its blocks while anything may still run there (INV-2, INV-9).
 func TestWhatADeletedNodeLoses(t *testing.T) {
 	tunnel, gone := allocated{Slot: tunnelSlot()}, allocated{podSlot("c1"), Absent}

@@ -234,13 +234,13 @@ func (c *Collector) buildLeaderParts(cfg *rest.Config) error {
 
 // awaitNodes returns the nodes, once they have been listed.
 func (c *Collector) awaitNodes(ctx context.Context) ([]kubefacts.Node, error) {
-	facts, err := c.awaitFacts(ctx)
-	return facts.Nodes(), err
+	_, err := c.awaitFacts(ctx)
+	return c.facts.Nodes(), err
 }
 
 // awaitFacts waits for the first list of pods and nodes. It has a timeout, because the work that needs the facts
 // is blocked meanwhile.
-func (c *Collector) awaitFacts(ctx context.Context) (*kubefacts.Facts, error) {
+func (c *Collector) awaitFacts(ctx context.Context) (inuse.Facts, error) {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
 	return c.facts, c.facts.WaitSynced(ctx)

@@ -184,7 +184,7 @@ func (f *Facts) ownerPresence(h *gc.Holder, p *namedPod, current bool) gc.Presen
 	if p != nil {
 		known = &p.pod
 	}
-	is := podPresence(known, h.PodUID, h.Addr)
+	is := podPresence(known, h)
 	if is == gc.Unreported && owner.KindOf(h.Type).NotInStatus {
 		is = gc.Present
 	}

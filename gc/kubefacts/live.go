@@ -67,7 +67,7 @@ func (l *Live) Owner(ctx context.Context, h gc.Holder) (gc.Presence, error) {
 	if err != nil {
 		return gc.Unknown, err
 	}
-	is := podPresence(p, h.PodUID, h.Addr)
+	is := podPresence(p, &h)
 	if is == gc.Absent && hasUID {
 		l.gone.Add(id, nil, goneFor)
 	}

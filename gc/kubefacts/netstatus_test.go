@@ -66,7 +66,7 @@ func FuzzNetworkStatus(f *testing.F) {
 			if !a.IsValid() || a.Is4In6() {
 				t.Errorf("it reports %v", a)
 			}
-			if p.reportsOthers(a) {
+			if p.reportsOthers(a, "") {
 				t.Errorf("it reports %v and does not", a)
 			}
 		}

@@ -162,14 +162,14 @@ func (p *pod) addrs() []netip.Addr {
 	return slices.DeleteFunc(slices.Concat(p.first[:], p.more), none)
 }
 
-// podPresence returns the presence of the pod to which the address a is allocated. recordedUID is the pod's UID in
-// the allocation, or "" if it has none. p is the pod that has the recorded name now, or nil.
-func podPresence(p *pod, recordedUID string, a netip.Addr) gc.Presence {
+// podPresence returns the presence of the pod of h. p is the pod that has the recorded name now, or nil.
+func podPresence(p *pod, h *gc.Holder) gc.Presence {
+	recordedUID := h.PodUID
 	id, isUUID := parseUID(recordedUID)
 	if p != nil {
 		hasSameUID := recordedUID == p.static || (isUUID && id == p.uid)
 		if hasSameUID || recordedUID == "" {
-			return p.presenceFor(a)
+			return p.presenceFor(h.Addr, h.IfName)
 		}
 	}
 	if isUUID || recordedUID == "" {
@@ -181,30 +181,37 @@ func podPresence(p *pod, recordedUID string, a netip.Addr) gc.Presence {
 // presenceFor returns the presence of the pod, for an address that was assigned to it. A pod may not
 // report the address yet (case D3). For a static pod the status does not count: the pod exists as
 // long as its file on the node, and starts again under the same UID (case S6).
-func (p *pod) presenceFor(a netip.Addr) gc.Presence {
+func (p *pod) presenceFor(a netip.Addr, ifName string) gc.Presence {
 	switch {
 	case p.finished && p.static == "":
 		return gc.Absent // case R10
 	case p.deleting:
 		return gc.Terminating
-	case p.static == "" && !p.hasUnreadable && p.reportsOthers(a):
+	case p.static == "" && !p.hasUnreadable && p.reportsOthers(a, ifName):
 		return gc.Unreported
 	}
 	return gc.Present
 }
 
-// reportsOthers reports whether the pod reports addresses of a's family, but not a.
-func (p *pod) reportsOthers(a netip.Addr) bool {
-	others := false
-	for _, some := range [...][]netip.Addr{p.first[:], p.more} {
-		for _, x := range some {
-			if x == a {
-				return false
-			}
-			if x.IsValid() && x.Is4() == a.Is4() {
-				others = true
-			}
+// reportsOthers reports whether the pod does not report a, but another address of a's family that may be on the
+// interface ifName. An empty ifName stands for any interface.
+func (p *pod) reportsOthers(a netip.Addr, ifName string) bool {
+	if slices.Contains(p.first[:], a) || slices.Contains(p.more, a) {
+		return false
+	}
+	for i, other := range p.addrs() {
+		on := p.interfaceOf(i)
+		if other.Is4() == a.Is4() && (on == ifName || on == "" || ifName == "") {
+			return true
 		}
 	}
-	return others
+	return false
+}
+
+// interfaceOf returns the interface of the reported address with index i, or "" if the annotation does not name it.
+func (p *pod) interfaceOf(i int) string {
+	if i < int(p.inStatus) {
+		return firstInterface
+	}
+	return strings.Split(p.interfaces.Value(), " ")[i]
 }

@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"iter"
 	"net/netip"
-	"strings"
 
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/ipam/block"
@@ -53,7 +52,7 @@ func (f *Facts) Reported(wanted func(netip.Addr) bool) (holders iter.Seq[gc.Hold
 func (p *namedPod) ownerOf(i int) block.Owner {
 	return block.Owner{
 		Namespace: p.namespace.Value(), Pod: p.name, PodUID: cmp.Or(p.static, p.uid.String()), Node: p.node.Value(),
-		IfName: cmp.Or(strings.Split(p.interfaces.Value(), " ")[i], firstInterface),
+		IfName: cmp.Or(p.interfaceOf(i), firstInterface),
 	}
 }
 
@@ -64,14 +63,12 @@ func (f *Facts) IsOnOtherInterface(h gc.Holder) bool {
 	if !exists {
 		return false
 	}
-	interfaces := strings.Split(p.interfaces.Value(), " ")
 	isReported := false
 	for i, addr := range p.addrs() {
 		if addr != h.Addr {
 			continue
 		}
-		isUnnamed := i >= int(p.inStatus) && interfaces[i] == ""
-		if isUnnamed || cmp.Or(interfaces[i], firstInterface) == h.IfName {
+		if on := p.interfaceOf(i); on == "" || on == h.IfName {
 			return false
 		}
 		isReported = true

@@ -10,6 +10,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/allod/allod/gc"
 	"github.com/allod/allod/ipam/multus"
 )
 
@@ -37,6 +38,19 @@ func TestReported(t *testing.T) {
 	}
 	if _, current := served(t, nil).Reported(netip.Addr.IsValid); current {
 		t.Error("the reports count as complete before the first list of pods")
+	}
+}
+
+// Only the report of its own interface can show that a pod lacks an address (INV-2).
+func TestReportOfAnotherInterfaceProvesNothing(t *testing.T) {
+	f := still(t, []*corev1.Pod{web(uidA, reports("10.0.0.5"), annotated(multus.StatusKey, `[{"interface":"net1","ips":["10.1.0.1"]}]`))})
+	holders, _ := f.Reported(netip.Addr.IsValid)
+	h := slices.Collect(holders)[0]
+	h.Addr = netip.MustParseAddr("10.1.0.2")
+	for ifName, want := range map[string]gc.Presence{"eth0": gc.Unreported, "net1": gc.Unreported, "": gc.Unreported, "net2": gc.Present} {
+		if h.IfName = ifName; f.Owners(h)[0] != want {
+			t.Errorf("on %q the pod is %v, want %v", ifName, f.Owners(h)[0], want)
+		}
 	}
 }
 

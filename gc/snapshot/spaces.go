@@ -94,11 +94,13 @@ func (s Snapshot) FindInAllSpaces(addr netip.Addr) []Place {
 }
 
 // IsOfOtherSpace reports whether a pod that reports addr has it from another address space, and not from that of
-// f. A report does not name the space, so only a record with the pod's container can tell.
+// f. A report does not name the space, so only a record of the running pod can tell. That may be a rebuilt one: each
+// space that has lost records makes such a guess, so a space without one has never had the address for this pod.
 func (f Finder) IsOfOtherSpace(addr netip.Addr, pod block.Owner) bool {
 	isPod := func(o block.Owner) bool {
 		hasSameUID := o.PodUID == "" || o.PodUID == pod.PodUID
-		return o.ContainerID != "" && o.PodName() == pod.PodName() && hasSameUID
+		isRunning := o.ContainerID != "" || o.Node != ""
+		return isRunning && o.PodName() == pod.PodName() && hasSameUID
 	}
 	isRecordOfPod := func(at Place) bool {
 		return at.Slot.State == block.Allocated && slices.ContainsFunc([]block.Owner{at.Slot.Active, at.Slot.Alternate}, isPod)

@@ -87,7 +87,8 @@ func OpenCluster(ds config.Datastore, warnings io.Writer) (*Cluster, error) {
 // newClient returns the client for the address space of c.
 func (c *Cluster) newClient() *ipam.Client {
 	tables := reserve.BeforeActivation(c.Tables(), c.OccupiedAddresses)
-	inUse := inuse.Cluster{API: c.Config, Facts: c.listFacts, Spaces: c.Records.Store().Spaces}
+	listFacts := func(ctx context.Context) (inuse.Facts, error) { return c.listFacts(ctx) }
+	inUse := inuse.Cluster{API: c.Config, Facts: listFacts, Spaces: c.Records.Store().Spaces}
 	return ipam.New(tables, ipam.Options{Clock: c.Records, Log: c.log, InUse: inUse.Find, NodesLacking: c.findNodesLacking})
 }
 

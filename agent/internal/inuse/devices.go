@@ -10,7 +10,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/allod/allod/agent/internal/dra"
-	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
@@ -18,7 +17,7 @@ import (
 
 // listDeviceBookings returns the wanted addresses of an address space that ResourceClaims report for their pods. It
 // makes no call unless a pod has a claim, and returns none if an older installation lacks the permission.
-func (c Cluster) listDeviceBookings(ctx context.Context, facts *kubefacts.Facts, space string, wanted func(netip.Addr) bool) ([]ipam.Booking, error) {
+func (c Cluster) listDeviceBookings(ctx context.Context, facts Facts, space string, wanted func(netip.Addr) bool) ([]ipam.Booking, error) {
 	nodes := facts.NodesOfPodsWithClaims()
 	if len(nodes) == 0 {
 		return nil, nil

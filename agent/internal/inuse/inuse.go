@@ -19,7 +19,9 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -31,9 +33,18 @@ import (
 type Cluster struct {
 	API *rest.Config
 	// Facts returns the pods and nodes.
-	Facts func(context.Context) (*kubefacts.Facts, error)
+	Facts func(context.Context) (Facts, error)
 	// Spaces has the records of the other address spaces.
 	Spaces *datastore.Spaces
+}
+
+// Facts has the methods of kubefacts.Facts that Find calls.
+type Facts interface {
+	gc.ReportFacts
+	Used() iter.Seq[kubefacts.Pod]
+	NodeUID(name string) string
+	NodesOfPodsWithClaims() map[string]string
+	Fault() error
 }
 
 // Find returns a booking for each address of the pools that a pod, a ResourceClaim or a TunnelEndpoint reports.
@@ -60,10 +71,11 @@ func (c Cluster) Find(ctx context.Context, pools []pool.Pool) (iter.Seq[ipam.Boo
 	if !current {
 		return nil, errors.Join(errors.New("the watch of pods is interrupted"), facts.Fault())
 	}
-	holders, err = withoutOtherSpaces(ctx, c.Spaces, pools[0].Spec.AddressSpace, ranges, holders)
+	holders, overlapping, err := withoutOtherSpaces(ctx, c.Spaces, pools[0].Spec.AddressSpace, ranges, holders)
 	if err != nil {
 		return nil, err
 	}
+	isAnnotated := findAnnotated(facts, ranges.Contains)
 	var endpoints []tunnel.Endpoint
 	if slices.ContainsFunc(pools, hasTunnel) {
 		if endpoints, err = c.listEndpoints(ctx); err != nil {
@@ -77,12 +89,30 @@ func (c Cluster) Find(ctx context.Context, pools []pool.Pool) (iter.Seq[ipam.Boo
 	tunnels := tunnelBookings(endpoints, facts.NodeUID, ranges.Contains)
 	return func(yield func(ipam.Booking) bool) {
 		for h := range holders {
-			if !yield(ipam.Booking{Addr: h.Addr, Handle: ipam.WorkloadHandle(h.Namespace, h.Pod), Type: h.Type, Owner: h.Owner}) {
+			mayBeElsewhere := slices.ContainsFunc(overlapping, func(cidr netip.Prefix) bool { return cidr.Contains(h.Addr) })
+			booking := ipam.Booking{
+				Addr: h.Addr, Handle: rebuilt.Handle(h.Namespace, h.Pod), Type: h.Type, Owner: h.Owner,
+				IsUncertain: mayBeElsewhere || isAnnotated[podAddress{addr: h.Addr, podUID: h.PodUID}],
+			}
+			if !yield(booking) {
 				return
 			}
 		}
 		slices.Values(slices.Concat(devices, tunnels))(yield)
 	}, nil
+}
+
+// findAnnotated returns the wanted addresses that pods report only in an annotation. The keys have no interface.
+func findAnnotated(facts Facts, wanted func(netip.Addr) bool) map[podAddress]bool {
+	found := map[podAddress]bool{}
+	for p := range facts.Used() {
+		for _, addr := range p.Addrs[len(p.Addrs)-p.Annotated:] {
+			if wanted(addr) {
+				found[podAddress{addr: addr, podUID: p.UID}] = true
+			}
+		}
+	}
+	return found
 }
 
 // IsFromReport reports whether a slot was recorded by [Cluster.Find] from a pod's status, and so names a pod but

@@ -24,35 +24,36 @@ type podAddress struct {
 	podUID, ifName string
 }
 
-// withoutOtherSpaces returns those of the reported addresses in ranges that may belong to the address space.
+// withoutOtherSpaces returns those of the reported addresses in ranges that may belong to the address space, and
+// the CIDRs of the other spaces' pools that overlap the ranges.
 //
 // A pod's report does not name the space. An address belongs to another space if that one has a record of it for the
 // same pod and interface, with a container ID, because only the ADD or the node's agent writes such a record. Every
 // other address may belong to this space. A record too many is safe, and is released with its pod.
 func withoutOtherSpaces(
 	ctx context.Context, spaces *datastore.Spaces, space string, ranges *netipx.IPSet, reported iter.Seq[gc.Holder],
-) (iter.Seq[gc.Holder], error) {
+) (_ iter.Seq[gc.Holder], overlapping []netip.Prefix, _ error) {
 	others, err := spaces.Pools.List(ctx, datastore.Query{})
 	if err != nil {
-		return nil, fmt.Errorf("list IP pools: %w", err)
+		return nil, nil, fmt.Errorf("list IP pools: %w", err)
 	}
 	var holders []gc.Holder
 	elsewhere := map[podAddress]bool{}
-	hasOverlap := false
 	for _, e := range others {
 		p := e.Value
 		if p.Spec.AddressSpace == space || !ranges.OverlapsPrefix(p.Spec.CIDR) {
 			continue
 		}
-		if !hasOverlap { // The pods are read before the blocks, which then have the record of each pod.
-			holders, hasOverlap = slices.Collect(reported), true
+		if overlapping == nil { // The pods are read before the blocks, which then have the record of each pod.
+			holders = slices.Collect(reported)
 		}
+		overlapping = append(overlapping, p.Spec.CIDR)
 		ofBlocks, err := datastore.ListAs(ctx, spaces.Open(p.Spec.AddressSpace).Blocks, datastore.Query{Pool: p.Name}, findSandboxAddresses)
 		if apierrors.IsForbidden(err) || apierrors.IsNotFound(err) {
 			continue // A space that lacks its CRDs or permissions must not stop the others.
 		}
 		if err != nil {
-			return nil, fmt.Errorf("list the blocks of IP pool %s, which has the same addresses: %w", p.Name, err)
+			return nil, nil, fmt.Errorf("list the blocks of IP pool %s, which has the same addresses: %w", p.Name, err)
 		}
 		for _, addrs := range ofBlocks {
 			for _, a := range addrs {
@@ -60,10 +61,11 @@ func withoutOtherSpaces(
 			}
 		}
 	}
-	if !hasOverlap {
-		return reported, nil
+	if overlapping == nil {
+		return reported, nil, nil
 	}
-	return slices.Values(slices.DeleteFunc(holders, func(h gc.Holder) bool { return elsewhere[podAddress{h.Addr, h.PodUID, h.IfName}] })), nil
+	holders = slices.DeleteFunc(holders, func(h gc.Holder) bool { return elsewhere[podAddress{h.Addr, h.PodUID, h.IfName}] })
+	return slices.Values(holders), overlapping, nil
 }
 
 // findSandboxAddresses returns the addresses of a block that are recorded with a container ID, and whether there are any.

@@ -43,7 +43,7 @@ type Unit struct {
 	Handle block.HandleID
 	IfName string // only for a VM and a sticky address
 	// Network and Sandbox are set for a sticky address. Its handle can also have the addresses of an earlier
-	// pod or sandbox.
+	// pod or sandbox. For a rebuilt record, Sandbox is the UID of the pod.
 	Network, Sandbox string
 	// Idle: no pod of the VM has the address. An interface can run with other addresses, which it got
 	// while persistence was disabled.

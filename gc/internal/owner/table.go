@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
@@ -111,6 +112,9 @@ func Outlives(s block.Slot) bool { return KindOf(s.Type).OutlivesPod() && CanLac
 func UnitOf(s block.Slot) Unit {
 	if k := KindOf(s.Type); k.Unit != nil && k.IsNamedBy(s) {
 		return k.Unit(s)
+	}
+	if rebuilt.Is(s) { // pods that follow each other under one name share the handle
+		return Unit{Handle: s.Handle, Sandbox: s.Active.PodUID}
 	}
 	return Unit{Handle: s.Handle}
 }
