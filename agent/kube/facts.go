@@ -33,6 +33,9 @@ type Facts struct {
 	// LaunchersChanged, unless nil, is called after each change of a pod of the node that runs a VM, and after
 	// each list of the pods. Set it before Run. It must not block.
 	LaunchersChanged func()
+	// PodChanged, unless nil, is called with a pod of the node after it may have changed. Set it before Run. It
+	// must not block.
+	PodChanged func(PodState)
 
 	live       *Reader
 	pods       *kubewatch.Objects[string, PodState]
@@ -68,8 +71,22 @@ func NewFacts(cfg *rest.Config, node string, log *slog.Logger) (*Facts, error) {
 			f.LaunchersChanged()
 		}
 	}
+	ofPods.Observe = f.announcePods
 	f.pods = kubewatch.New(ofPods)
 	return f, nil
+}
+
+// announcePods passes the pods of an event to PodChanged.
+func (f *Facts) announcePods(e kubewatch.Event[string, PodState]) {
+	switch {
+	case f.PodChanged == nil:
+	case e.IsList:
+		for _, p := range f.Pods() {
+			f.PodChanged(p)
+		}
+	case e.After.UID != "":
+		f.PodChanged(e.After)
+	}
 }
 
 // PodSource describes the watch of the pods of one node, by namespace/name.

@@ -75,6 +75,7 @@ type adopter struct {
 	takeTurn    func(context.Context, agentapi.Attachment) (leave func(), err error)
 	isDelQueued func(agentapi.Attachment) (bool, error) // reports whether a DEL waits for the store
 	hadDel      func(block.Owner) bool                  // reports whether a DEL was served
+	isStillUsed stillUsedFunc
 	gate        *gate
 	pools       *poolGate
 	compared    *gate // shut until a comparison has tried every address
@@ -90,6 +91,8 @@ type adopter struct {
 	// contested are the uses without a record at the last comparison, if another address space has their address too.
 	contested []use
 	claimed   []use // the result of devices at the last comparison
+	// reports has the addresses that each pod reported at the last comparison, by the pod's UID.
+	reports map[string][]netip.Addr
 }
 
 // noteLoss notes allocations that the store has lost, shuts the gate, and starts a comparison.
@@ -127,6 +130,30 @@ func (a *adopter) listAddressesIn(cidr netip.Prefix) []netip.Addr {
 		addrs = append(addrs, u.addr)
 	}
 	return slices.DeleteFunc(addrs, func(addr netip.Addr) bool { return !cidr.Contains(addr) })
+}
+
+// readReports returns the pods for a comparison, and remembers what they report.
+func (a *adopter) readReports() []kube.PodState {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	pods := a.pods()
+	a.reports = make(map[string][]netip.Addr, len(pods))
+	for _, p := range pods {
+		a.reports[p.UID] = reportedAddresses(p)
+	}
+	return pods
+}
+
+// listReportedLate returns the addresses that p has begun to report since the last comparison. If p is younger
+// than that comparison, there are none, because the cache has seen all its ADDs.
+func (a *adopter) listReportedLate(p kube.PodState) []netip.Addr {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	before, wasCompared := a.reports[p.UID]
+	if !wasCompared {
+		return nil
+	}
+	return slices.DeleteFunc(reportedAddresses(p), func(addr netip.Addr) bool { return slices.Contains(before, addr) })
 }
 
 // run compares at once, and after each request, until ctx ends. It also repeats a comparison that has
@@ -232,7 +259,7 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 	if err != nil {
 		return s, err
 	}
-	pods := a.pods()
+	pods := a.readReports()
 	elsewhere, err := a.readOtherSpaces(ctx) // after the pods, so that it has the record of each new pod
 	if err != nil {
 		return s, err
@@ -248,12 +275,15 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 	if err != nil {
 		return s, err
 	}
+	elsewhere.markGuesses(uses, allLost)
 	uses = dropRecorded(append(uses, tunnels...), held)
 	a.setContested(elsewhere.listContested(pods, sandboxes, network, held))
 	s.numLost = len(lost)
 	// A lost allocation is remembered only while its address is in use and unrecorded.
 	s.remembered = slices.DeleteFunc(allLost, func(h ipam.Holding) bool { return !slices.Contains(uses, useOf(h)) })
-	elsewhere.markGuesses(uses, allLost)
+	if sandboxes == nil {
+		markUnknownPods(uses, pods)
+	}
 	if s.byPool, err = a.groupByPool(ctx, uses); err != nil {
 		return s, err
 	}
@@ -327,12 +357,13 @@ func (a *adopter) recordAll(ctx context.Context, s survey) error {
 	if err := errors.Join(pools.Wait(), a.repairAffinities(ctx)); err != nil {
 		return err
 	}
+	remembered := slices.DeleteFunc(s.remembered, func(h ipam.Holding) bool {
+		return results[useOf(h)] == obs.Adopted || a.hasEndedWithDel(ctx, useOf(h))
+	})
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.lost = a.lost[s.numLost:] // later losses wait for the next comparison
-	a.remembered = slices.DeleteFunc(s.remembered, func(h ipam.Holding) bool {
-		return results[useOf(h)] == obs.Adopted || a.hasEndedWithDel(useOf(h))
-	})
+	a.remembered = remembered
 	a.conflicting = nil
 	for u, result := range results {
 		if result == obs.Conflict {
@@ -389,7 +420,7 @@ func (a *adopter) adoptAddress(ctx context.Context, u use) (result obs.Adoption,
 			return "", err
 		}
 	}
-	if a.hasEndedWithDel(u) {
+	if a.hasEndedWithDel(ctx, u) {
 		return "", nil
 	}
 	err = a.writeRecord(ctx, u)
@@ -421,7 +452,14 @@ func (a *adopter) adoptAddress(ctx context.Context, u use) (result obs.Adoption,
 }
 
 // hasEndedWithDel reports whether a DEL has ended the use. A device keeps its address from sandbox to sandbox.
-func (a *adopter) hasEndedWithDel(u use) bool { return !u.isOfDevice() && a.hadDel(u.owner) }
+// If the sandbox of the use is not known, the DEL may have been that of an earlier one.
+func (a *adopter) hasEndedWithDel(ctx context.Context, u use) bool {
+	if u.isOfDevice() || !a.hadDel(u.owner) {
+		return false
+	}
+	record := ipam.Holding{Addr: u.addr, Attributes: ipam.Attributes{Slot: block.Slot{Active: u.owner}}}
+	return u.owner.ContainerID != "" || !a.isStillUsed(ctx, agentapi.DelRequest{Pod: agentapi.Pod{UID: u.owner.PodUID}}, record)
+}
 
 // writeRecord writes an address in use into the store. If the address of a pod is allocated already, it tries to
 // correct that record instead.
@@ -450,16 +488,4 @@ func (a *adopter) writeRecord(ctx context.Context, u use) error {
 		return nil
 	}
 	return err
-}
-
-// ordinaryRecord returns the handle and the owner for an ordinary address of o, one that ends with its sandbox.
-// Unless o belongs to a VM, the owner loses the fields that would make the address outlive the pod.
-func ordinaryRecord(o block.Owner) (block.HandleID, block.Owner) {
-	if o.VM == "" {
-		o.Keeper, o.Retention, o.Named, o.Replaces = "", "", "", ""
-	}
-	if o.ContainerID != "" {
-		return ipam.SandboxHandle(o.Network, o.ContainerID), o
-	}
-	return ipam.WorkloadHandle(o.Namespace, o.Pod), o
 }

@@ -67,7 +67,7 @@ func TestInUse(t *testing.T) {
 		{name: "lost devices", pods: withDevices, sandboxes: none, lost: devices, want: []string{"10.8.0.1 u1  net1"}},
 		{name: "lost devices, one in a sandbox", pods: withDevices, sandboxes: sandbox("c3", "u3"), lost: devices, want: []string{"10.8.0.1 u1  net1", "10.8.0.3 u3  net1"}},
 		{name: "lost devices, no runtime", pods: withDevices, lost: devices, want: []string{"10.8.0.1 u1  net1", "10.8.0.3 u3  net1"}},
-		{name: "no runtime", pods: []kube.PodState{running}, want: []string{"10.0.0.1 u1  "}},
+		{name: "no runtime", pods: []kube.PodState{running}, want: []string{"10.0.0.1 u1  eth0"}},
 		{name: "no runtime, the pod has ended", pods: []kube.PodState{adoptPod("u1", "10.0.0.1", func(p *kube.PodState) { p.Terminal = true })}},
 		{name: "no runtime, it is being deleted", pods: []kube.PodState{adoptPod("u1", "10.0.0.1", func(p *kube.PodState) { p.Deleting = true })}},
 		{name: "being deleted, and its sandbox still runs", pods: []kube.PodState{adoptPod("u1", "10.0.0.1", func(p *kube.PodState) { p.Deleting = true })}, sandboxes: sandbox("c1", "u1"), want: []string{"10.0.0.1 u1 c1 eth0"}},
@@ -82,7 +82,7 @@ func TestInUse(t *testing.T) {
 			name: "what the store had, no runtime: a pod that has ended uses nothing, one that is not known may",
 			pods: []kube.PodState{running, adoptPod("u3", "10.0.0.3", func(p *kube.PodState) { p.Terminal = true })},
 			lost: []ipam.Holding{heldBy("u1", "c1", "10.9.0.1"), heldBy("u2", "c2", "10.0.0.2"), heldBy("u3", "c3", "10.0.0.3")},
-			want: []string{"10.9.0.1 u1 c1 net1", "10.0.0.2 u2 c2 net1", "10.0.0.1 u1  "},
+			want: []string{"10.9.0.1 u1 c1 net1", "10.0.0.2 u2 c2 net1", "10.0.0.1 u1  eth0"},
 		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -152,6 +152,7 @@ func newAdopter(l *adoptLibrary, pods ...kube.PodState) *adopter {
 		isDelQueued: func(agentapi.Attachment) (bool, error) { return false, nil },
 		takeTurn:    func(context.Context, agentapi.Attachment) (func(), error) { return func() {}, nil },
 		hadDel:      func(block.Owner) bool { return false },
+		isStillUsed: func(context.Context, agentapi.DelRequest, ipam.Holding) bool { return false },
 		report: func(a obs.Adoption) {
 			l.mu.Lock()
 			defer l.mu.Unlock()
@@ -211,9 +212,9 @@ func TestAdoptLateStatus(t *testing.T) {
 		want []string
 	}{
 		"the store has another for it":        {[]ipam.Holding{onEth0("10.0.0.9")}, nil},
-		"the store has lost one of the two":   {[]ipam.Holding{onEth0("fd00::1")}, []string{"10.0.0.1 net.c2"}},
-		"the store has nothing for it":        {nil, []string{"10.0.0.1 net.c2", "fd00::1 net.c2"}},
-		"the store has the sandbox of before": {[]ipam.Holding{heldBy("u1", "c1", "10.0.0.7")}, []string{"10.0.0.1 net.c2", "fd00::1 net.c2"}},
+		"the store has lost one of the two":   {[]ipam.Holding{onEth0("fd00::1")}, []string{"10.0.0.1 shop.pod-u1"}},
+		"the store has nothing for it":        {nil, []string{"10.0.0.1 shop.pod-u1", "fd00::1 shop.pod-u1"}},
+		"the store has the sandbox of before": {[]ipam.Holding{heldBy("u1", "c1", "10.0.0.7")}, []string{"10.0.0.1 shop.pod-u1", "fd00::1 shop.pod-u1"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := &adoptLibrary{held: tt.held}

@@ -32,6 +32,7 @@ import (
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/direct/containers"
 	"github.com/allod/allod/cni/direct/delqueue"
 	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/cni/linkaddr"
@@ -62,8 +63,9 @@ type Agent struct {
 	pace         *kube.Pace
 	acquisitions unfinishedAcquisitions
 	hostAddrs    linkaddr.Host
+	machine      machine
+	cluster      cluster
 
-	store   *kubestore.Store
 	history *journal.Recorder
 	spaces  *spaces
 	facts   *kube.Facts
@@ -89,32 +91,28 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 	if err := a.configureClient(version, callLog); err != nil {
 		return nil, err
 	}
-	var err error
-	if a.store, err = kubestore.New(a.cfg, kubestore.Options{Log: log, ClaimsGoOn: true}); err != nil {
+	store, err := kubestore.New(a.cfg, kubestore.Options{Log: log, ClaimsGoOn: true})
+	if err != nil {
 		return nil, err
 	}
 	if a.facts, err = kube.NewFacts(a.cfg, o.Name, log); err != nil {
 		return nil, err
 	}
-	a.history = journal.NewQueuedRecorder(journal.OfNode(o.StateDir, o.LockFile), log)
-	a.queue = delqueue.New(direct.QueueDir(o.StateDir), o.Name, log)
-	a.queue.Refusal = kube.Refusal
-	a.spaces = newSpaces(a.store.Store(), o.Name, o.StateDir, a.facts.Pods, a.buildSpace, log)
-	a.backend = &backend{
-		spaces: a.spaces, lock: direct.HostLock{Path: o.LockFile}, invalidateCache: a.spaces.invalidate,
-		queue: a.queue, metrics: a.metrics, log: log,
+	a.cluster = cluster{nodeFacts: a.facts, live: a.facts.Live(), claims: a.facts.Live().Claims, clock: store}
+	a.machine = machine{addrs: a.hostAddrs.List, podLink: kernel.PodLink, tunnelAddresses: network.LinkAddresses}
+	if o.PodUID == "" { // A pod cannot see the network namespaces of the other pods.
+		a.machine.look, a.machine.namespaceAt = containers.Look, containers.NamespaceAt
 	}
-	if o.DRANETSocket != "" {
-		a.devices = &deviceBackend{
-			backend: a.backend, facts: a.facts, sandboxes: a.listSandboxes, queue: delqueue.New(dra.QueueDir(o.StateDir), o.Name, log),
-		}
-		a.devices.queue.Refusal = kube.Refusal
-	}
-	if err := errors.Join(a.buildSweeper(), a.buildVMMonitor()); err != nil {
+	runtimes, err := connectRuntimes(o.CRISockets())
+	if err != nil {
 		return nil, err
 	}
-	defaultSpace := a.spaces.open("")
-	a.backend.space = defaultSpace
+	a.buildAllocator(store.Store(), runtimes)
+	a.facts.PodChanged = a.spaces.notePod
+	if err := a.buildVMMonitor(); err != nil {
+		return nil, err
+	}
+	defaultSpace := a.backend.space
 	a.network, err = network.New(network.Agent{
 		Node: o.Name, Settings: o.Network, StateDir: o.StateDir, API: a.cfg, Cache: defaultSpace.cache, IPAM: defaultSpace.lib, LockHost: a.lockHost,
 		WaitCompared: func(ctx context.Context) error { return a.backend.compared.wait(ctx, readyTimeout) },
@@ -148,6 +146,43 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 		return sum, nil
 	})
 	return a, nil
+}
+
+// buildAllocator makes the parts that allocate and release the addresses of pods. a.cluster and a.machine must be set.
+func (a *Agent) buildAllocator(store datastore.Store, runtimes []sweep.Source) {
+	o := a.settings
+	a.history = journal.NewQueuedRecorder(journal.OfNode(o.StateDir, o.LockFile), a.log)
+	a.queue = delqueue.New(direct.QueueDir(o.StateDir), o.Name, a.log)
+	a.queue.Refusal = kube.Refusal
+	a.spaces = newSpaces(store, o.Name, o.StateDir, a.cluster.Pods, a.buildSpace, a.log)
+	a.backend = &backend{
+		spaces: a.spaces, lock: direct.HostLock{Path: o.LockFile}, invalidateCache: a.spaces.invalidate,
+		queue: a.queue, metrics: a.metrics, log: a.log,
+	}
+	if o.DRANETSocket != "" {
+		a.devices = &deviceBackend{
+			backend: a.backend, facts: a.cluster, sandboxes: a.listSandboxes, queue: delqueue.New(dra.QueueDir(o.StateDir), o.Name, a.log),
+		}
+		a.devices.queue.Refusal = kube.Refusal
+	}
+	a.buildSweeper(runtimes)
+	a.backend.space = a.spaces.open("")
+}
+
+// listAllocatorParts returns the background work of the parts that buildAllocator has made.
+func (a *Agent) listAllocatorParts() []func(context.Context) error {
+	parts := []func(context.Context) error{
+		a.spaces.run,
+		func(ctx context.Context) error { return a.queue.Run(ctx, a.backend.replayQueuedDel) },
+		func(ctx context.Context) error { return a.backend.finishAcquisitions(ctx, a.acquisitions) },
+	}
+	if a.sweeper != nil {
+		parts = append(parts, withCause(journal.BySweep, a.sweeper.Run))
+	}
+	if a.devices != nil {
+		parts = append(parts, func(ctx context.Context) error { return a.devices.queue.Run(ctx, a.devices.replayQueued) })
+	}
+	return parts
 }
 
 // listQueues returns the queues of the releases that wait for the store.
@@ -195,7 +230,7 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 	s := &space{node: node.Name, log: a.log, dels: &a.backend.dels, ready: newGate(), compared: newGate()}
 	cacheOptions := warm.Options{Join: a.lockHost}
 	if name == "" {
-		s.linkAddresses = network.LinkAddresses
+		s.linkAddresses = a.machine.tunnelAddresses
 		cacheOptions.Changed = func() { a.network.NoteBlockChange() }
 		cacheOptions.Watched = func() { a.network.Hurry() }
 		cacheOptions.AffinityChanged = func(key datastore.AffinityKey) { a.network.NoteAffinityChange(key) }
@@ -204,29 +239,29 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 		s.log = a.log.With("addressSpace", name)
 	}
 	cacheOptions.Log = s.log
-	listPods := podLister(a.facts.Live().PodsOfSmallCluster)
+	listPods := podLister(a.cluster.live.PodsOfSmallCluster)
 	if a.devices != nil {
 		listPods = a.withDeviceAddresses(name, listPods)
 	}
 	guard := s.watchStore(store, listPods, cacheOptions)
 	s.others.listElsewhere = a.spaces.listRecordsOutside(name)
 	s.lib = ipam.New(s.cache.Store(), ipam.Options{
-		Clock: a.store, Log: s.log, CleanupTimeout: cleanupTimeout, Retried: a.metrics.Retried, Guard: guard, Changed: a.history.ChangedIn(name),
+		Clock: a.cluster.clock, Log: s.log, CleanupTimeout: cleanupTimeout, Retried: a.metrics.Retried, Guard: guard, Changed: a.history.ChangedIn(name),
 		Warm: &ipam.Warm{Gather: writeInterval, Known: s.cache.Known, Batch: a.metrics.Wrote, Continue: a.acquisitions.add},
 	})
 	s.vms = vmipam.New(s.lib, s.cache.Store(), s.log)
-	s.cachedAddresses = lastKnown{cache: s.cache, pods: a.facts.Pods}.answerRepeatedAdd
+	s.cachedAddresses = lastKnown{cache: s.cache, pods: a.cluster.Pods}.answerRepeatedAdd
 	around := Surroundings{
-		Facts: a.facts, IPAM: s.lib, AllSpaces: a.spaces.router, Node: node.Name, VMs: s.vms, Live: a.facts.Live(),
-		Claims: a.facts.Live().Claims, Clock: a.store, Log: s.log,
+		Facts: a.cluster, IPAM: s.lib, AllSpaces: a.spaces.router, Node: node.Name, VMs: s.vms, Live: a.cluster.live,
+		Claims: a.cluster.claims, Clock: a.cluster.clock, Log: s.log, StillUsed: a.isStillUsed,
 	}
 	s.Service = &direct.Service{
 		IPAM: s.lib, Node: node, AddressSpace: name, Router: a.spaces.router, Timeout: addTimeout, WithTimeout: a.pace.WithTimeout, History: a.history,
 		Lacks: func(ctx context.Context) error { return errors.Join(a.rights.Credential(ctx), a.queue.Writable()) }, IsDelQueued: a.queue.Has,
 	}
 	s.adopter = &adopter{
-		lockHost: a.lockHost, ipam: s.lib, node: node, network: a.podNetwork, pods: a.facts.Pods, sandboxes: a.listSandboxes, isDelQueued: a.queue.Has,
-		takeTurn: a.backend.turns.take, hadDel: a.backend.dels.hadDel, readOtherSpaces: a.spaces.readOthersThan(s),
+		lockHost: a.lockHost, ipam: s.lib, node: node, network: a.podNetwork, pods: a.cluster.Pods, sandboxes: a.listSandboxes, isDelQueued: a.queue.Has,
+		takeTurn: a.backend.turns.take, hadDel: a.backend.dels.hadDel, isStillUsed: a.isStillUsed, readOtherSpaces: a.spaces.readOthersThan(s),
 		tunnels:   func(context.Context) ([]use, error) { return nil, nil },
 		listPools: s.listPools, repairAffinities: s.repairAffinities, isGone: a.isGone,
 		waitSynced: func(ctx context.Context) error { return a.waitSynced(ctx, s) },
@@ -240,9 +275,9 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 	}
 	if name == "" { // The host's addresses, tunnels and routes belong to the default space.
 		guard.WasUsed = func(cidr netip.Prefix) bool { return s.pools.hasVanished(cidr) || a.network.HasPeerAddressIn(cidr) }
-		around.PodLink = kernel.PodLink
-		s.HostAddrs = a.hostAddrs.List
-		s.Permits = newRangeGuard(node.Name, a.facts, a.facts.Live(), a.cfg).checkAddress
+		around.PodLink = a.machine.podLink
+		s.HostAddrs = a.machine.addrs
+		s.Permits = newRangeGuard(node.Name, a.cluster, a.cluster.live.WholeNode, a.cfg).checkAddress
 		s.adopter.tunnels = a.tunnelUses
 	}
 	s.Cluster = around
@@ -253,19 +288,23 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 	return s
 }
 
-// buildSweeper makes the sweeper, if a container runtime is configured.
-func (a *Agent) buildSweeper() error {
-	var runtimes []*sweep.Runtime
-	for _, socket := range a.settings.CRISockets() {
+// connectRuntimes returns a client for the container runtime at each socket. The sockets need not exist yet.
+func connectRuntimes(sockets []string) (runtimes []sweep.Source, err error) {
+	for _, socket := range sockets {
 		runtime, err := sweep.NewRuntime(socket)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		runtimes = append(runtimes, runtime)
 	}
+	return runtimes, nil
+}
+
+// buildSweeper makes the sweeper, if a container runtime is configured.
+func (a *Agent) buildSweeper(runtimes []sweep.Source) {
 	if runtimes == nil {
 		a.log.Info("no container runtime is configured (cri-socket): if a DEL is lost, its IP address stays allocated until the collector releases it")
-		return nil
+		return
 	}
 	a.sweeper = &sweep.Sweeper{
 		Runtimes: runtimes, Node: a.settings.Name, OwnPod: a.settings.PodUID,
@@ -277,7 +316,6 @@ func (a *Agent) buildSweeper() error {
 		},
 		Log: a.log,
 	}
-	return nil
 }
 
 // listSandboxes returns the READY sandboxes by container ID, or an error if no runtime can tell.
@@ -338,10 +376,10 @@ func (a *Agent) waitSynced(ctx context.Context, s *space) error {
 		}
 		return fmt.Errorf("read pools, block affinities and this node's blocks: %w", cmp.Or(a.rights.State(), err))
 	}
-	if err := a.facts.WaitSynced(ctx); err != nil {
+	if err := a.cluster.WaitSynced(ctx); err != nil {
 		return fmt.Errorf("read this node's pods: %w", err)
 	}
-	if _, err := a.facts.Node(ctx, a.settings.Name); err != nil {
+	if _, err := a.cluster.Node(ctx, a.settings.Name); err != nil {
 		return fmt.Errorf("%w; is node-name the name of this node's Node object?", err)
 	}
 	s.others.compareAtStart(ctx)
@@ -370,26 +408,20 @@ func (a *Agent) Run(ctx context.Context) error {
 	defer a.hostAddrs.Close()
 	defer a.startJournal()()
 	g, ctx := errgroup.WithContext(ctx)
-	for _, part := range []func(context.Context) error{
-		a.spaces.run, a.facts.Run, a.rights.Run,
+	for _, part := range append(a.listAllocatorParts(),
+		a.facts.Run, a.rights.Run,
 		withCause(journal.ByTunnel, a.network.Run),
 		withCause(journal.ByMigration, a.monitor.Run), a.reporter.Run, a.prober.Run, a.enforcer.Run,
-		func(ctx context.Context) error { return a.queue.Run(ctx, a.backend.replayQueuedDel) },
-		func(ctx context.Context) error { return a.backend.finishAcquisitions(ctx, a.acquisitions) },
 		func(ctx context.Context) error { return a.pace.Run(ctx, a.reachAPIServer) },
 		func(ctx context.Context) error {
 			return agentapi.Serve(ctx, plugin, newHandoverBackend(a.backend, a.rights), a.log)
 		},
 		func(ctx context.Context) error { return a.newHTTPServer().Serve(ctx, web) },
-	} {
+	) {
 		g.Go(func() error { return part(ctx) })
-	}
-	if a.sweeper != nil {
-		g.Go(func() error { return a.sweeper.Run(journal.WithCause(ctx, journal.BySweep)) })
 	}
 	if a.devices != nil {
 		g.Go(func() error { return agentapi.ServeHandler(ctx, webhook, dranet.NewHandler(a.devices), a.log) })
-		g.Go(func() error { return a.devices.queue.Run(ctx, a.devices.replayQueued) })
 	}
 	if a.token != nil {
 		g.Go(func() error { return a.token.Run(ctx) })

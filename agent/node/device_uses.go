@@ -15,6 +15,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -129,6 +130,12 @@ func (u use) describeRecord() (block.Type, block.HandleID, block.Owner) {
 	if u.isOfDevice() {
 		return block.DRA, u.deviceHandle, u.owner
 	}
-	handle, owner := ordinaryRecord(u.owner)
-	return block.Workload, handle, owner
+	o := u.recordedOwner()
+	if o.VM == "" { // The address ends with its sandbox, so the owner loses the fields that would make it outlive the pod.
+		o.Keeper, o.Retention, o.Named, o.Replaces = "", "", "", ""
+	}
+	if u.isRebuilt || o.ContainerID == "" {
+		return block.Workload, rebuilt.Handle(o.Namespace, o.Pod), o
+	}
+	return block.Workload, ipam.SandboxHandle(o.Network, o.ContainerID), o
 }

@@ -13,8 +13,12 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"time"
+
+	"k8s.io/utils/clock"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/ipamclaim"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
@@ -57,40 +61,15 @@ func (m DirectMode) newClusterBackend(c plugin.Conf, queue func(node string) *de
 		return nil, kubeconfigError(err)
 	}
 	stateDir := cmp.Or(c.StateDir, plugin.DefaultStateDir)
-	history := journal.NewRecorder(journal.OfNode(stateDir, c.LockFile), log)
-	var router *direct.Router
-	open := func(tables datastore.Store) direct.Space {
-		space := tables.Spaces.Name
-		guard := &ipam.Guard{Withheld: withholdContainerAddresses(router, space, name)}
-		lib := ipam.New(tables, ipam.Options{Clock: store, CleanupTimeout: cleanupTimeout, Guard: guard, Changed: history.ChangedIn(space)})
-		around := Surroundings{
-			Facts: reader, IPAM: lib, AllSpaces: router, Node: name, VMs: vmipam.New(lib, tables, log), Live: reader,
-			Claims: reader.Claims, Clock: store, Log: log,
-		}
-		s := &direct.Service{
-			IPAM: lib, Node: pool.Node{Name: name}, History: history, Timeout: addTimeout, WithTimeout: pace.WithTimeout, HostAddrs: config.InUse,
-		}
-		if space == "" { // The host's addresses and routes belong to the default space.
-			around.PodLink = kernel.PodLink
-			s.HostAddrs = addrsInUse
-			s.Permits = newRangeGuard(name, reader, reader, cfg).checkAddress
-		}
-		s.Cluster = around
-		return direct.Space{Service: s, Client: lib}
-	}
-	if c.AddressSpace != "" {
-		markSpacesUsed(stateDir)
-	}
-	spaces := store.Store().Spaces
-	router = direct.NewRouter(spaces, open, func(ctx context.Context) ([]string, error) {
-		if c.AddressSpace == "" && !hasUsedSpaces(stateDir) {
-			return nil, nil
-		}
-		return listSpacesWithBlocks(ctx, spaces, name)
-	})
 	dels := queue(name)
 	dels.Refusal = kube.Refusal
-	b := &direct.Locked{Lock: direct.HostLock{Path: c.LockFile}, Queue: dels, Service: *router.Open("").Service}
+	b := directNode{
+		name: name, stateDir: stateDir, space: c.AddressSpace,
+		store: store.Store().Spaces, clock: store, facts: reader, live: reader, claims: reader.Claims,
+		machine: machine{addrs: addrsInUse, podLink: kernel.PodLink, look: containers.Look, namespaceAt: containers.NamespaceAt},
+		permits: newRangeGuard(name, reader, reader.WholeNode, cfg).checkAddress,
+		history: journal.NewRecorder(journal.OfNode(stateDir, c.LockFile), log), withTimeout: pace.WithTimeout, log: log,
+	}.newBackend(direct.HostLock{Path: c.LockFile}, dels)
 	b.Lacks = func(ctx context.Context) error { return errors.Join(kube.CheckCredential(ctx, cfg), dels.Writable()) }
 	if errName != nil {
 		// The node's name is not known, so the DEL searches the blocks of every node for the
@@ -100,9 +79,58 @@ func (m DirectMode) newClusterBackend(c plugin.Conf, queue func(node string) *de
 	return b, nil
 }
 
+// directNode has what direct mode knows of its node and the cluster.
+type directNode struct {
+	name        string
+	stateDir    string
+	space       string // of the request's network
+	store       *datastore.Spaces
+	clock       clock.PassiveClock // of the store
+	facts       facts
+	live        liveReader
+	claims      *ipamclaim.Client
+	machine     machine
+	permits     func(context.Context, ipam.Assignment) error
+	history     *journal.Recorder
+	withTimeout func(context.Context, time.Duration) (context.Context, context.CancelFunc)
+	log         *slog.Logger
+}
+
+// newBackend returns the backend for one request.
+func (n directNode) newBackend(lock direct.HostLock, dels *delqueue.Queue) *direct.Locked {
+	if n.space != "" {
+		markSpacesUsed(n.stateDir)
+	}
+	var router *direct.Router
+	open := func(tables datastore.Store) direct.Space {
+		space := tables.Spaces.Name
+		guard := &ipam.Guard{Withheld: n.withholdContainerAddresses(router, space)}
+		lib := ipam.New(tables, ipam.Options{Clock: n.clock, CleanupTimeout: cleanupTimeout, Guard: guard, Changed: n.history.ChangedIn(space)})
+		around := Surroundings{
+			Facts: n.facts, IPAM: lib, AllSpaces: router, Node: n.name, VMs: vmipam.New(lib, tables, n.log), Live: n.live,
+			Claims: n.claims, Clock: n.clock, Log: n.log, StillUsed: n.machine.isUsedOutside,
+		}
+		s := &direct.Service{
+			IPAM: lib, Node: pool.Node{Name: n.name}, History: n.history, Timeout: addTimeout, WithTimeout: n.withTimeout, HostAddrs: config.InUse,
+		}
+		if space == "" { // The host's addresses and routes belong to the default space.
+			around.PodLink, s.HostAddrs, s.Permits = n.machine.podLink, n.machine.addrs, n.permits
+		}
+		s.Cluster = around
+		return direct.Space{Service: s, Client: lib}
+	}
+	router = direct.NewRouter(n.store, open, func(ctx context.Context) ([]string, error) {
+		if n.space == "" && !hasUsedSpaces(n.stateDir) {
+			return nil, nil
+		}
+		return listSpacesWithBlocks(ctx, n.store, n.name)
+	})
+	return &direct.Locked{Lock: lock, Queue: dels, Service: *router.Open("").Service}
+}
+
 // withholdContainerAddresses returns the function Withheld of the ipam.Guard of an address space. Direct mode may
 // not list pods, so the interfaces of the node's containers tell which addresses are in use. It reads them once.
-func withholdContainerAddresses(router *direct.Router, space, node string) func(context.Context, netip.Prefix, string) ([]netip.Addr, error) {
+func (n directNode) withholdContainerAddresses(router *direct.Router, space string) func(context.Context, netip.Prefix, string) ([]netip.Addr, error) {
 	var once sync.Once
 	var addrs []netip.Addr
 	return func(ctx context.Context, _ netip.Prefix, _ string) ([]netip.Addr, error) {
@@ -112,11 +140,11 @@ func withholdContainerAddresses(router *direct.Router, space, node string) func(
 				if s.AddressSpace == space {
 					return nil
 				}
-				held, err := s.Client.HostHoldings(ctx, node)
+				held, err := s.Client.HostHoldings(ctx, n.name)
 				elsewhere = append(elsewhere, held...)
 				return err
 			})
-			addrs = listContainerAddresses(ctx, elsewhere)
+			addrs = n.machine.listContainerAddresses(ctx, elsewhere)
 		})
 		return addrs, context.Cause(ctx)
 	}
@@ -124,12 +152,12 @@ func withholdContainerAddresses(router *direct.Router, space, node string) func(
 
 // listContainerAddresses returns the addresses on the interfaces of the node's containers, except for those that
 // one of the holdings records.
-func listContainerAddresses(ctx context.Context, except []ipam.Holding) []netip.Addr {
+func (m machine) listContainerAddresses(ctx context.Context, except []ipam.Holding) []netip.Addr {
 	var ids []string
-	for _, h := range except {
-		ids = append(ids, h.Active.ContainerID)
+	for _, held := range except {
+		ids = append(ids, held.Active.ContainerID)
 	}
-	signs, _ := containers.Look(ctx, ids) // a container that cannot be read is protected by its record
+	signs, _ := m.look(ctx, ids) // a container that cannot be read is protected by its record
 	return listUnrecorded(signs.Interfaces, except)
 }
 

@@ -24,9 +24,18 @@ func (a *adopter) correctRecord(ctx context.Context, u use) (ok bool, err error)
 	if u.isRecordedIn(record) {
 		return true, nil
 	}
-	kind, handle, owner := u.describeRecord()
-	update := block.OwnerUpdate{Type: &kind, Handle: &handle, Active: &owner, Alternate: &block.Owner{}}
-	if !u.isUsedBy(record.Active) {
+	update := u.describeUpdate()
+	if u.isUsedBy(record.Active) {
+		// The sandboxes were listed before the record was read, and a later sandbox may have taken it over since.
+		sandboxes, err := a.listReadySandboxes(ctx)
+		if _, isReady := sandboxes[u.owner.ContainerID]; err == nil && !isReady && u.owner.ContainerID != "" {
+			return true, nil
+		}
+		if err != nil {
+			u.owner.ContainerID = ""
+		}
+		update = u.describeCorrection(record)
+	} else {
 		if outdated, err := a.isOutdated(ctx, record); err != nil || !outdated {
 			return false, err
 		}
@@ -34,12 +43,31 @@ func (a *adopter) correctRecord(ctx context.Context, u use) (ok bool, err error)
 		switch {
 		case isKeptForPod:
 			update = block.OwnerUpdate{Active: &resumed, Alternate: &block.Owner{}}
-		case u.isFromAnnotation: // the pod's author can forge it, so it takes no address from another owner
+		case u.isFromAnnotation, u.isGuess: // the pod may not have the address here, so it displaces no owner
 			return false, nil
 		}
 	}
 	_, err = a.ipam.SetOwner(ctx, u.addr, update, block.OwnerPrecondition{Seq: record.Seq, Handle: record.Handle})
 	return err == nil, err
+}
+
+// describeUpdate returns the change that replaces a record with that of u.
+func (u use) describeUpdate() block.OwnerUpdate {
+	kind, handle, owner := u.describeRecord()
+	return block.OwnerUpdate{Type: &kind, Handle: &handle, Active: &owner, Alternate: &block.Owner{}}
+}
+
+// describeCorrection returns the change that gives a record of u's own pod the sandbox of u.
+func (u use) describeCorrection(record ipam.Holding) block.OwnerUpdate {
+	if record.Outlives() {
+		owner := record.Active
+		owner.ContainerID = u.owner.ContainerID
+		return block.OwnerUpdate{Active: &owner}
+	}
+	if record.Active.ContainerID != "" && record.Active.IfName == u.owner.IfName {
+		u.isGuess = false // the earlier sandbox proves the address space
+	}
+	return u.describeUpdate()
 }
 
 // isOutdated reports whether all pods of a record have ended, and this node may change the record. The
@@ -67,7 +95,7 @@ func (a *adopter) isOutdated(ctx context.Context, record ipam.Holding) (bool, er
 // resumeOwner handles a record that outlives its pods: a sticky address or the address of a VM. If the record is
 // kept for the pod of u, it returns the owner that puts this pod into the record. Otherwise ok is false.
 func (a *adopter) resumeOwner(u use, record ipam.Holding) (o block.Owner, ok bool) {
-	o = u.owner
+	o = u.recordedOwner()
 	o.IfName = cmp.Or(o.IfName, FirstInterface)
 	if u.isFromAnnotation {
 		o.Network = record.Active.Network // the record knows better than the guess

@@ -79,6 +79,7 @@ func TestWhichRecordARunningPodTakes(t *testing.T) {
 		"an unreadable record":         {u: user, record: with(ended, func(s *slot) { s.Raw = "?" })},
 		"an unreadable pod":            {u: user, record: with(ended, func(s *slot) { s.Active.PodUID = "unreadable" })},
 		"only an annotation has it":    {u: annotated, record: ended},
+		"its space is not known":       {u: with(user, func(u *use) { u.isGuess = true }), record: ended},
 		"its sticky address":           {user, sticky, resumed},
 		"the same, from its status":    {with(user, func(u *use) { u.owner.IfName = "" }), sticky, resumed},
 		"the same, by an annotation":   {annotated, sticky, resumed},

@@ -14,7 +14,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/rest"
 
-	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
@@ -39,9 +38,9 @@ type registration struct {
 }
 
 // newRangeGuard makes no call.
-func newRangeGuard(node string, f facts, reader *kube.Reader, cfg *rest.Config) *rangeGuard {
+func newRangeGuard(node string, f facts, readNode func(context.Context, string) (*corev1.Node, error), cfg *rest.Config) *rangeGuard {
 	return &rangeGuard{
-		node: node, facts: f, readNode: reader.WholeNode,
+		node: node, facts: f, readNode: readNode,
 		records: func(ctx context.Context) (map[string]move.Record, error) {
 			return move.ReadRecords(ctx, cfg)
 		},

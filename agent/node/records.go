@@ -10,7 +10,6 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/allod/allod/agent/node/network"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -127,12 +126,12 @@ func (s *space) listPools(ctx context.Context) ([]pool.Pool, error) {
 
 // tunnelUses returns the addresses on the node's tunnel links.
 func (a *Agent) tunnelUses(ctx context.Context) (uses []use, err error) {
-	self, err := a.facts.Node(ctx, a.settings.Name)
+	self, err := a.cluster.Node(ctx, a.settings.Name)
 	if err != nil {
 		return nil, err
 	}
 	node := tunnel.Node{Name: a.settings.Name, UID: self.UID}
-	for addr, t := range network.LinkAddresses() {
+	for addr, t := range a.machine.tunnelAddresses() {
 		uses = append(uses, use{addr: addr, owner: node.AddressOwner(t), tunnel: t.AddressType()})
 	}
 	return uses, nil
@@ -140,6 +139,6 @@ func (a *Agent) tunnelUses(ctx context.Context) (uses []use, err error) {
 
 // isGone reports whether a pod has ended. A deleted pod may still run on a node that is not Ready.
 func (a *Agent) isGone(ctx context.Context, o block.Owner) (bool, error) {
-	fate, err := a.facts.Live().Fate(ctx, o)
+	fate, err := a.cluster.live.Fate(ctx, o)
 	return fate == vmipam.Ended || fate == vmipam.Ending, err
 }

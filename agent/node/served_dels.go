@@ -69,6 +69,7 @@ func (e *servedDels) add(r agentapi.DelRequest, now time.Time, certain bool) {
 	if earlier := e.find(r); earlier != nil {
 		e.remove(earlier)
 	}
+	r.Netns = ""
 	d := &servedDel{request: r, at: now, certain: certain, epoch: e.epoch}
 	d.place = e.byAge.PushBack(d)
 	e.byContainer[r.ContainerID] = append(e.byContainer[r.ContainerID], d)
@@ -79,6 +80,7 @@ func (e *servedDels) add(r agentapi.DelRequest, now time.Time, certain bool) {
 
 // find returns the DEL with this request, or nil. The caller holds e.mu.
 func (e *servedDels) find(r agentapi.DelRequest) *servedDel {
+	r.Netns = "" // only the first of the repeated DELs has it
 	for _, d := range e.byContainer[r.ContainerID] {
 		if d.request == r {
 			return d

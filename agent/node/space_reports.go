@@ -21,8 +21,8 @@ import (
 
 // A pod reports its addresses without their address space. If a space has a complete record of an address, that is
 // one with the pod, the interface and a container ID, the other spaces ignore the report. Otherwise every space that
-// has a pool with the address records it as a guess. A guess gets no container ID, so that no other space takes
-// it for a complete record. The DEL releases the guess in its network's space, and the collector the others.
+// has a pool with the address records it as a guess, if the address is free there. The DEL releases the guess in its
+// network's space, and the collector the others.
 
 // otherSpaces is what one address space knows about the others.
 type otherSpaces struct {
@@ -109,14 +109,13 @@ func (o otherSpaces) mayHave(addr netip.Addr) bool {
 	return o.own != "" || slices.ContainsFunc(o.pools, func(p pool.Pool) bool { return p.Spec.CIDR.Contains(addr) })
 }
 
-// markGuesses marks the uses that may belong to another space, and removes their container ID. A lost allocation
-// is no guess, because this space has had it.
+// markGuesses marks the uses that may belong to another space. A lost allocation with a sandbox is no guess,
+// because this space has had it.
 func (o otherSpaces) markGuesses(uses []use, lost []ipam.Holding) {
 	for i, u := range uses {
-		wasLost := slices.ContainsFunc(lost, func(h ipam.Holding) bool { return useOf(h) == u })
+		wasLost := slices.ContainsFunc(lost, func(h ipam.Holding) bool { return useOf(h) == u && h.Active.ContainerID != "" })
 		if u.tunnel == "" && !u.isOfDevice() && !wasLost && o.mayHave(u.addr) {
 			uses[i].isGuess = true
-			uses[i].owner.ContainerID = ""
 		}
 	}
 }
@@ -126,9 +125,11 @@ func (o otherSpaces) markGuesses(uses []use, lost []ipam.Holding) {
 func (o otherSpaces) listContested(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, network string, held []ipam.Holding) []use {
 	var contested []use
 	for _, p := range pods {
-		contested = append(contested, dropRecorded(listUses([]kube.PodState{p}, sandboxes, nil, network), held)...)
+		uses := listUses([]kube.PodState{p}, sandboxes, nil, network)
+		o.markGuesses(uses, nil)
+		contested = append(contested, dropRecorded(uses, held)...)
 	}
-	return slices.DeleteFunc(contested, func(u use) bool { return !o.mayHave(u.addr) })
+	return slices.DeleteFunc(contested, func(u use) bool { return !u.isGuess })
 }
 
 func (a *adopter) setContested(uses []use) {
@@ -150,7 +151,8 @@ func (a *adopter) listContested() (addrs []netip.Addr) {
 		reports := func(p kube.PodState) bool {
 			return p.Is(u.owner.PodUID) && slices.Contains(reportedAddresses(p), u.addr)
 		}
-		return a.hadDel(u.owner) || !slices.ContainsFunc(pods, reports)
+		hadDel := u.owner.ContainerID != "" && a.hadDel(u.owner) // otherwise the DEL may be an earlier sandbox's
+		return hadDel || !slices.ContainsFunc(pods, reports)
 	})
 	for _, u := range a.contested {
 		addrs = append(addrs, u.addr)

@@ -60,7 +60,7 @@ func TestGuessLosesItsSandbox(t *testing.T) {
 		"a device":                      {overlapping, with(useOf(h), func(u *use) { u.deviceHandle = "dra.c" }), nil, false},
 	} {
 		uses := []use{tt.u}
-		if tt.others.markGuesses(uses, tt.lost); uses[0].isGuess != tt.isGuess || (uses[0].owner.ContainerID == "") != tt.isGuess {
+		if tt.others.markGuesses(uses, tt.lost); uses[0].isGuess != tt.isGuess || (uses[0].recordedOwner().ContainerID == "") != tt.isGuess {
 			t.Errorf("%s: got %+v", name, uses[0])
 		}
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/allod/allod/agent/node/vms"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -68,7 +69,7 @@ func (s *space) listCachedHoldings() []ipam.Holding {
 // and may lack the interface.
 func mayEndWith(h ipam.Holding, r agentapi.DelRequest) bool {
 	isRecordedByPod := h.Active.ContainerID == "" && r.Pod.UID != "" && h.Active.PodUID == r.Pod.UID
-	return isRecordedByPod || h.Holds(block.Attachment(r.Attachment))
+	return isRecordedByPod || rebuilt.Holds(h.Slot, block.Attachment(r.Attachment))
 }
 
 // discoverAgainAfter is the pause after a failed search for the node's address spaces.
@@ -292,9 +293,31 @@ func (all *spaces) findAttachment(ctx context.Context, r agentapi.DelRequest) (n
 		if err != nil || slices.ContainsFunc(held, func(h ipam.Holding) bool { return mayEndWith(h, r) }) {
 			names = append(names, s.AddressSpace)
 		}
-		ok = ok || slices.ContainsFunc(held, func(h ipam.Holding) bool { return h.Holds(block.Attachment(r.Attachment)) })
+		ok = ok || slices.ContainsFunc(held, func(h ipam.Holding) bool { return rebuilt.Holds(h.Slot, block.Attachment(r.Attachment)) })
 	}
 	return names, ok
+}
+
+// notePod starts a comparison if p reports an unrecorded address that the last comparison could not know of.
+func (all *spaces) notePod(p kube.PodState) {
+	for _, s := range all.list() {
+		if slices.ContainsFunc(s.adopter.listReportedLate(p), func(addr netip.Addr) bool { return !all.hasRecord(p, addr) }) {
+			s.adopter.requestComparison()
+		}
+	}
+}
+
+// hasRecord reports whether a cache has addr for a sandbox of p.
+func (all *spaces) hasRecord(p kube.PodState, addr netip.Addr) bool {
+	for _, s := range all.list() {
+		for _, e := range s.cache.LastSeen() {
+			slot, _ := e.Value.Slot(addr)
+			if slot.State == block.Allocated && slot.Active.ContainerID != "" && p.Is(slot.Active.PodUID) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 func (all *spaces) countConflicts() (n int) {

@@ -63,7 +63,7 @@ func canHaveKeeper(p kube.PodState) bool {
 // the adopter compares.
 func (a *Agent) makeAllSticky(ctx context.Context, s *space) error {
 	pods := map[string]kube.PodState{} // by UID
-	for _, p := range a.facts.SelectPods(canHaveKeeper) {
+	for _, p := range a.cluster.SelectPods(canHaveKeeper) {
 		pods[p.UID] = p
 	}
 	if len(pods) == 0 || s.compared.isShut() {
@@ -93,7 +93,7 @@ func (a *Agent) makeAllSticky(ctx context.Context, s *space) error {
 
 // makeSticky makes one address sticky if its pod asks for it, or records a changed controller or retention.
 func (a *Agent) makeSticky(ctx context.Context, s *space, pod kube.PodState, h ipam.Holding) error {
-	ns, err := a.facts.Namespace(ctx, pod.Namespace)
+	ns, err := a.cluster.Namespace(ctx, pod.Namespace)
 	if err != nil {
 		return err
 	}

@@ -65,6 +65,20 @@ type Surroundings struct {
 	DryRun bool
 	// PodLink is kernel.PodLink, or nil outside the default address space and in a process that does not run on the node.
 	PodLink func(netip.Addr) (string, error)
+	// StillUsed answers IsStillUsed. It is nil in a process that serves no DEL.
+	StillUsed stillUsedFunc
+}
+
+// stillUsedFunc reports whether the pod of r may use the address of h in another sandbox than that of r.
+type stillUsedFunc func(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool
+
+// IsStillUsed tells the DEL r whether it must keep a record. A record that names the sandbox is believed while that
+// sandbox has its network namespace, because the runtime starts the next one only after that.
+func (s Surroundings) IsStillUsed(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool {
+	if r.Pod.UID == "" || (h.Active.ContainerID != "" && r.Netns != "") {
+		return false
+	}
+	return s.StillUsed != nil && s.StillUsed(ctx, r, h)
 }
 
 // NodeLabels implements direct.Cluster.

@@ -13,6 +13,7 @@ import (
 	"github.com/allod/allod/agent/ipamclaim"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/sweep"
+	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
@@ -25,6 +26,8 @@ type use struct {
 	tunnel block.Type
 	// deviceHandle is the handle of an address on a DRA device, and else "".
 	deviceHandle block.HandleID
+	// isRebuilt is set if the address gets a rebuilt record, because it is not certain that the sandbox has it.
+	isRebuilt bool
 	// isFromAnnotation is set if only an annotation shows the address. The pod's author can forge it.
 	isFromAnnotation bool
 	// isGuess is set if a pod reports the address, and another address space has a pool with it too.
@@ -33,7 +36,7 @@ type use struct {
 
 // useOf returns the use that an allocation records.
 func useOf(h ipam.Holding) use {
-	u := use{addr: h.Addr, owner: h.Active}
+	u := use{addr: h.Addr, owner: h.Active, isRebuilt: rebuilt.Is(h.Slot)}
 	if h.Type == block.DRA {
 		u.deviceHandle = h.Handle
 	}
@@ -45,11 +48,21 @@ func isIncomplete(h ipam.Holding) bool { return inuse.IsFromReport(h.Slot) }
 
 // isCurrent reports whether the pod of u still exists, and reports no other address instead.
 func (u use) isCurrent(pods []kube.PodState) bool {
-	belongsInStatus := !u.isOfDevice() && (u.owner.IfName == "" || u.owner.IfName == FirstInterface)
-	return slices.ContainsFunc(pods, func(p kube.PodState) bool {
-		reportsOtherAddress := belongsInStatus && len(p.IPs) > 0 && !slices.Contains(p.IPs, u.addr)
-		return p.Is(u.owner.PodUID) && !p.Terminal && !reportsOtherAddress
-	})
+	return slices.ContainsFunc(pods, func(p kube.PodState) bool { return p.Is(u.owner.PodUID) && !p.Terminal && !u.isReplacedIn(p) })
+}
+
+// isReplacedIn reports whether p is the pod of u, and reports other addresses for the interface, but not that of u.
+func (u use) isReplacedIn(p kube.PodState) bool {
+	var shown []netip.Addr
+	if cmp.Or(u.owner.IfName, FirstInterface) == FirstInterface {
+		shown = p.IPs
+	}
+	for _, r := range p.Secondary { // never of the first interface
+		if r.Interface == u.owner.IfName {
+			shown = append(shown, r.Addr)
+		}
+	}
+	return p.Is(u.owner.PodUID) && !u.isOfDevice() && len(shown) > 0 && !slices.Contains(shown, u.addr)
 }
 
 // reportedAddresses returns the addresses that a pod reports for all its interfaces, if it may run.
@@ -81,7 +94,8 @@ func (u use) isUsedBy(o block.Owner) bool {
 // listUses lists the addresses in use: first the lost allocations of READY sandboxes, with their exact
 // owners, then the addresses that pods report. If no runtime can tell which sandboxes are READY
 // (sandboxes is nil), a pod that has ended or is being deleted uses no address. A pod that a
-// restored API server does not know counts as running, because it runs until the kubelet ends it.
+// restored API server does not know counts as running, because it runs until the kubelet ends it;
+// but see markUnknownPods.
 func listUses(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, lost []ipam.Holding, network string) []use {
 	var out, annotated []use
 	add := func(u use) {
@@ -92,9 +106,11 @@ func listUses(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, lost []i
 	for _, h := range slices.Backward(lost) { // of two lost records of one address the later one counts
 		_, ready := sandboxes[h.Active.ContainerID]
 		if sandboxes == nil {
-			ready = !slices.ContainsFunc(pods, func(p kube.PodState) bool { return p.Is(h.Active.PodUID) && !isAlive(p) })
+			i := slices.IndexFunc(pods, func(p kube.PodState) bool { return p.Is(h.Active.PodUID) })
+			ready = (i >= 0 && isAlive(pods[i])) || (i < 0 && !rebuilt.Is(h.Slot))
 		}
-		if ready && ipam.RulesOf(h.Type).AtDEL != ipam.NoSandbox && !isIncomplete(h) {
+		isOutdatedReport := isIncomplete(h) || (rebuilt.Is(h.Slot) && slices.ContainsFunc(pods, useOf(h).isReplacedIn))
+		if ready && ipam.RulesOf(h.Type).AtDEL != ipam.NoSandbox && !isOutdatedReport {
 			add(useOf(h))
 		}
 		if u := useOf(h); u.isOfDevice() && mayUseDevices(u.owner.PodUID, pods, sandboxes) {
@@ -103,27 +119,23 @@ func listUses(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, lost []i
 	}
 	slices.Reverse(out)
 	for _, p := range pods {
-		o := ownerOf(p, network, FirstInterface)
+		var newest sweep.Sandbox
 		ready := isAlive(p)
 		if sandboxes != nil {
-			var newest sweep.Sandbox
 			newest, ready = findNewestSandbox(sandboxes, p)
-			o.ContainerID = newest.ID
-			o.IfName = FirstInterface
 		}
 		if !ready || p.HostNetwork {
 			continue
 		}
 		if network != "" { // otherwise the addresses in the status are not Allod's
+			o := ownerOf(p, block.Attachment{Network: network, ContainerID: newest.ID, IfName: FirstInterface})
 			for _, addr := range p.IPs {
-				add(use{addr: addr, owner: o})
+				add(use{addr: addr, owner: o, isRebuilt: true})
 			}
 		}
 		for _, r := range p.Secondary {
-			// The network's name is a guess. Without a container ID the DEL finds the record by pod and interface.
-			o := ownerOf(p, r.Definition, r.Interface)
-			o.IfName = r.Interface
-			annotated = append(annotated, use{addr: r.Addr, owner: o, isFromAnnotation: true})
+			o := ownerOf(p, block.Attachment{Network: r.Definition, ContainerID: newest.ID, IfName: r.Interface})
+			annotated = append(annotated, use{addr: r.Addr, owner: o, isRebuilt: true, isFromAnnotation: true})
 		}
 	}
 	// An annotation can be forged, so it counts only for an address that nothing else shows.
@@ -133,11 +145,25 @@ func listUses(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, lost []i
 	return out
 }
 
-// ownerOf returns the owner for the addresses of a pod on a network. ifName only selects the IPAMClaim: the caller
-// fills in the sandbox and the interface.
-func ownerOf(p kube.PodState, network, ifName string) block.Owner {
-	o := block.Owner{Network: network, Namespace: p.Namespace, Pod: p.Name, PodUID: cmp.Or(p.ConfigHash(), p.UID)}
-	if claim, _ := ipamclaim.Reference(p.Annotations, ifName); claim != "" {
+// markUnknownPods is for an agent without a runtime. The lost record of a pod that does not exist comes back only
+// once, as a rebuilt one. The pod may simply have been deleted: when the collector has released its address and then
+// the empty block, that looks like a loss too, and the two would go on for ever.
+func markUnknownPods(uses []use, pods []kube.PodState) {
+	for i, u := range uses {
+		isKnown := slices.ContainsFunc(pods, func(p kube.PodState) bool { return p.Is(u.owner.PodUID) })
+		if u.owner.PodUID != "" && !isKnown {
+			uses[i].isRebuilt = true
+		}
+	}
+}
+
+// ownerOf returns the owner for the addresses of one interface of a pod.
+func ownerOf(p kube.PodState, a block.Attachment) block.Owner {
+	o := block.Owner{
+		Network: a.Network, ContainerID: a.ContainerID, IfName: a.IfName,
+		Namespace: p.Namespace, Pod: p.Name, PodUID: cmp.Or(p.ConfigHash(), p.UID),
+	}
+	if claim, _ := ipamclaim.Reference(p.Annotations, a.IfName); claim != "" {
 		o.Keeper = block.NewKeeper(block.ClaimKind, claim)
 	}
 	return o
@@ -170,15 +196,15 @@ func dropRecorded(uses []use, held []ipam.Holding) []use {
 	return unrecorded
 }
 
-// hasOutdatedStatus reports whether the uses of an attachment come from the status of an earlier sandbox. A
-// pod's status lags behind its sandbox. It is outdated if the store has an address for the attachment, and
-// the status shows only other addresses of that family.
+// hasOutdatedStatus reports whether the uses of an attachment come from the report of an earlier sandbox. A
+// pod's report lags behind its sandbox. It is outdated if an ADD has recorded an address for the sandbox's
+// interface, and the report shows only other addresses of that family.
 func hasOutdatedStatus(a block.Attachment, uses []use, held []ipam.Holding) bool {
 	if a.ContainerID == "" {
 		return false
 	}
 	for _, h := range held {
-		if h.Active.Attachment() != a {
+		if h.Active.ContainerID != a.ContainerID || h.Active.IfName != a.IfName || rebuilt.Is(h.Slot) {
 			continue
 		}
 		var shown []netip.Addr
@@ -194,9 +220,21 @@ func hasOutdatedStatus(a block.Attachment, uses []use, held []ipam.Holding) bool
 	return false
 }
 
-// isRecordedIn reports whether h already records u: h names the pod or sandbox of u as an owner, and u does not
-// know a network that h lacks.
+// isRecordedIn reports whether h already records u: h names the pod or sandbox of u as an owner, and u knows nothing
+// that h lacks. A record of another sandbox of the pod does not count, because that sandbox's DEL would release it.
 func (u use) isRecordedIn(h ipam.Holding) bool {
-	canComplete := isIncomplete(h) && u.owner.Network != ""
-	return (u.isUsedBy(h.Active) || u.isUsedBy(h.Alternate)) && !canComplete
+	isOwner := func(o block.Owner) bool {
+		isOtherSandbox := o.ContainerID != "" && u.owner.ContainerID != "" && o.ContainerID != u.owner.ContainerID
+		return u.isUsedBy(o) && !isOtherSandbox
+	}
+	return (isOwner(h.Active) || isOwner(h.Alternate)) && !rebuilt.CanComplete(h.Slot, u.recordedOwner())
+}
+
+// recordedOwner returns the owner of u as it goes into a record. A guess gets no container ID, so that no other
+// address space takes it for a complete record.
+func (u use) recordedOwner() block.Owner {
+	if u.isGuess {
+		u.owner.ContainerID = ""
+	}
+	return u.owner
 }

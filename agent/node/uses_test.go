@@ -30,7 +30,7 @@ func TestOwnerOfAnAddressInUse(t *testing.T) {
 		p.IPs, p.Secondary = nil, []kubefacts.ReportedAddress{{Addr: addr, Interface: "net1", Definition: "lan"}}
 	})
 	forger := with(annotated, func(p *kube.PodState) { p.UID = "u2" })
-	ofPod := use{addr: addr, owner: block.Owner{Network: "net", Namespace: "shop", Pod: "pod-u1", PodUID: "u1"}}
+	ofPod := use{addr: addr, owner: block.Owner{Network: "net", Namespace: "shop", Pod: "pod-u1", PodUID: "u1", IfName: "eth0"}, isRebuilt: true}
 	ofAnnotation := with(ofPod, func(u *use) { u.owner.Network, u.owner.IfName, u.isFromAnnotation = "lan", "net1", true })
 	lost := heldBy("u3", "c3", addr.String())
 	sandboxes := map[string]sweep.Sandbox{"other": {ID: "other", PodUID: "u2", Created: time.Unix(99, 0)}}
@@ -44,12 +44,15 @@ func TestOwnerOfAnAddressInUse(t *testing.T) {
 		lost      []ipam.Holding
 		want      use
 	}{
-		"the newest sandbox":          {pods: pods{running}, sandboxes: sandboxes, want: with(ofPod, func(u *use) { u.owner.ContainerID, u.owner.IfName = "newest", "eth0" })},
-		"an annotation":               {pods: pods{annotated}, sandboxes: sandboxes, want: ofAnnotation},
+		"the newest sandbox":          {pods: pods{running}, sandboxes: sandboxes, want: with(ofPod, func(u *use) { u.owner.ContainerID = "newest" })},
+		"an annotation":               {pods: pods{annotated}, sandboxes: sandboxes, want: with(ofAnnotation, func(u *use) { u.owner.ContainerID = "newest" })},
 		"a status before annotations": {pods: pods{forger, running}, want: ofPod},
 		"the later of two records":    {lost: []ipam.Holding{heldBy("u2", "c2", addr.String()), lost}, want: useOf(lost)},
 		"a record from a report":      {pods: pods{running}, lost: []ipam.Holding{with(lost, func(h *ipam.Holding) { h.Active.Network = "" })}, want: ofPod},
-		"a record without a sandbox":  {pods: pods{running}, lost: []ipam.Holding{with(lost, func(h *ipam.Holding) { h.Type = block.VXLANTunnel })}, want: ofPod},
+		"a rebuilt record that is replaced": {pods: pods{annotated}, want: ofAnnotation, lost: []ipam.Holding{
+			with(heldBy("u1", "", "10.0.0.9"), func(h *ipam.Holding) { h.Handle = ipam.WorkloadHandle("", "") }),
+		}},
+		"a record without a sandbox": {pods: pods{running}, lost: []ipam.Holding{with(lost, func(h *ipam.Holding) { h.Type = block.VXLANTunnel })}, want: ofPod},
 		"an IPAMClaim": {
 			pods: pods{with(annotated, func(p *kube.PodState) { p.Annotations = map[string]string{multus.NetworksKey: claimOnNet1} })},
 			want: with(ofAnnotation, func(u *use) { u.owner.Keeper = block.NewKeeper(block.ClaimKind, "db") }),
@@ -80,14 +83,15 @@ func TestWhichRecordCoversAUse(t *testing.T) {
 		user, held ipam.Holding
 		isRecorded bool
 	}{
-		"its pod":                     {record("u1", "c1"), record("u1", "c0"), true},
+		"its pod":                     {record("u1", ""), record("u1", "c0"), true},
+		"its pod's earlier sandbox":   {record("u1", "c1"), record("u1", "c0"), false},
 		"its sandbox":                 {record("", "c1"), record("", "c1"), true},
 		"another pod":                 {record("u1", ""), record("u2", ""), false},
 		"another sandbox":             {record("", "c1"), record("", "c2"), false},
 		"another address of its pod":  {record("u1", ""), heldBy("u1", "", "10.0.0.2"), false},
 		"another sandbox's address":   {record("u1", "c1"), heldBy("u2", "c2", "10.0.0.2"), false},
 		"the target of a migration":   {record("u1", "c1"), with(record("u2", "c2"), func(h *ipam.Holding) { h.Alternate.PodUID = "u1" }), true},
-		"a report that it completes":  {record("u1", "c1"), with(record("u1", ""), func(h *ipam.Holding) { h.Active.Network = "" }), false},
+		"a report that it completes":  {record("u1", "c1"), with(record("u1", ""), func(h *ipam.Holding) { h.Handle = ipam.WorkloadHandle("", "") }), false},
 		"a report that knows as much": {with(record("u1", ""), func(h *ipam.Holding) { h.Active.Network = "" }), with(record("u1", ""), func(h *ipam.Holding) { h.Active.Network = "" }), true},
 	} {
 		if got := dropRecorded([]use{useOf(tt.user)}, []ipam.Holding{tt.held}); (len(got) == 0) != tt.isRecorded {

@@ -9,11 +9,14 @@ import (
 	"errors"
 	"io"
 	"log/slog"
+	"maps"
 	"net/http"
 	"net/netip"
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"sync"
 	"syscall"
 	"testing"
@@ -25,23 +28,22 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
+	"k8s.io/utils/clock"
 
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/agent/internal/dra"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/network"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
-	"github.com/allod/allod/cni/direct/delqueue"
-	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/cni/direct/containers"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
-	"github.com/allod/allod/ipam/datastore/kubestore"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/tunnel"
 )
 
 const (
@@ -155,6 +157,7 @@ type wiredNode struct {
 	// lossyNode.mu guards these fields.
 	readySandboxes map[string]sweep.Sandbox // nil: no runtime can tell
 	ownAddrs       []netip.Addr             // of the host's interfaces
+	interfaces     []containers.Interface   // of the pods; the path of a network namespace is its number
 	routedTo       string                   // the link to which the host routes every address
 	beforeCall     func(memstore.Op) error  // may fail a call of the default address space
 }
@@ -187,14 +190,14 @@ func (n *wiredNode) start() {
 	a := &Agent{
 		settings: config.Node{Name: "node-a", ConfDir: filepath.Join(n.dir, "net.d")}, log: log, cfg: cfg,
 		metrics: obs.NewMetrics(prometheus.NewRegistry(), "test"), pace: kube.NewPace(), acquisitions: newUnfinishedAcquisitions(),
-		history: journal.NewQueuedRecorder(journal.OfNode(n.dir, lock.Path), log), rights: kube.NewRights(cfg, agentAccess, log),
-		queue: delqueue.New(direct.QueueDir(n.dir), "node-a", log),
+		rights: kube.NewRights(cfg, agentAccess, log), machine: n.describeMachine(),
 	}
-	var errs [3]error
-	a.store, errs[0] = kubestore.New(cfg, kubestore.Options{}) // only its clock is used
-	a.facts, errs[1] = kube.NewFacts(cfg, "node-a", log)
-	a.network, errs[2] = network.New(network.Agent{Node: "node-a", API: cfg, Log: log})
+	a.settings.StateDir, a.settings.LockFile, a.settings.DRANETSocket = n.dir, lock.Path, "unused"
+	var errs [2]error
+	a.facts, errs[0] = kube.NewFacts(cfg, "node-a", log)
+	a.network, errs[1] = network.New(network.Agent{Node: "node-a", API: cfg, Log: log})
 	n.must(errors.Join(errs[:]...))
+	a.cluster = cluster{nodeFacts: a.facts, live: a.facts.Live(), claims: a.facts.Live().Claims, clock: clock.RealClock{}}
 	store, faults := n.mem.Client("agent")
 	store.Spaces = n.lossyNode.store.Spaces
 	faults.Hook(func(_ context.Context, o memstore.Op) error {
@@ -207,10 +210,9 @@ func (n *wiredNode) start() {
 		}
 		return nil
 	})
-	a.spaces = newSpaces(store, "node-a", n.dir, a.facts.Pods, func(s datastore.Store) *space { return n.replaceHost(a.buildSpace(s)) }, log)
-	a.backend = &backend{spaces: a.spaces, lock: lock, invalidateCache: a.spaces.invalidate, queue: a.queue, metrics: a.metrics, log: log}
-	a.devices = &deviceBackend{backend: a.backend, facts: a.facts, sandboxes: n.listReady, queue: delqueue.New(dra.QueueDir(n.dir), "node-a", log)}
-	a.backend.space = a.spaces.open("")
+	a.settings.PodUID = "agent"
+	a.buildAllocator(store, []sweep.Source{wiredRuntime{n: n}})
+	a.facts.PodChanged = a.spaces.notePod
 	ctx, cancel := context.WithCancel(n.t.Context())
 	var parts sync.WaitGroup
 	parts.Go(func() { _ = a.spaces.run(ctx) })
@@ -219,30 +221,40 @@ func (n *wiredNode) start() {
 	settle()
 }
 
-// replaceHost makes a space read the host's addresses, routes and sandboxes from n.
-func (n *wiredNode) replaceHost(s *space) *space {
-	s.adopter.sandboxes = n.listReady
-	if s.HostAddrs != nil {
-		s.HostAddrs = func() (addrs []netip.Addr, _ error) {
+// describeMachine returns a machine that has the host's addresses, routes and interfaces of n.
+func (n *wiredNode) describeMachine() machine {
+	return machine{
+		addrs: func() (addrs []netip.Addr, _ error) {
 			n.locked(func() { addrs = n.ownAddrs })
 			return addrs, nil
-		}
-	}
-	if around := s.Cluster.(Surroundings); around.PodLink != nil {
-		around.PodLink = func(netip.Addr) (link string, _ error) {
+		},
+		podLink: func(netip.Addr) (link string, _ error) {
 			n.locked(func() { link = n.routedTo })
 			return link, nil
-		}
-		s.Cluster = around
+		},
+		tunnelAddresses: func() map[netip.Addr]tunnel.Type { return nil },
+		look: func(context.Context, []string) (signs containers.Signs, _ error) {
+			n.locked(func() { signs.Interfaces = n.interfaces })
+			return signs, nil
+		},
+		namespaceAt: func(path string) (uint64, error) { return strconv.ParseUint(path, 10, 64) },
 	}
-	return s
 }
 
-func (n *wiredNode) listReady(context.Context) (ready map[string]sweep.Sandbox, err error) {
-	if n.locked(func() { ready = n.readySandboxes }); ready == nil {
+// wiredRuntime is a container runtime that lists the sandboxes of a wiredNode, and that of the agent.
+type wiredRuntime struct {
+	sweep.Source
+	n *wiredNode
+}
+
+func (r wiredRuntime) String() string { return "runtime" }
+
+func (r wiredRuntime) List(context.Context) ([]sweep.Sandbox, error) {
+	var ready map[string]sweep.Sandbox
+	if r.n.locked(func() { ready = r.n.readySandboxes }); ready == nil {
 		return nil, sweep.ErrNoSocket
 	}
-	return ready, nil
+	return append(slices.Collect(maps.Values(ready)), sweep.Sandbox{ID: "agent", PodUID: "agent", Ready: true}), nil
 }
 
 // setReady gives each of the pods a READY sandbox, whose ID is the pod's UID.

@@ -26,7 +26,7 @@ func TestRuntimeNetwork(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = runtime.Close() })
-	sweeper := &sweep.Sweeper{Runtimes: []*sweep.Runtime{runtime}, OwnPod: agentUID}
+	sweeper := &sweep.Sweeper{Runtimes: []sweep.Source{runtime}, OwnPod: agentUID}
 	if _, err := sweeper.Network(t.Context()); !errors.Is(err, sweep.ErrUnproven) {
 		t.Errorf("before the runtime has proved to run the node's pods: %v, want ErrUnproven", err)
 	}

@@ -56,7 +56,7 @@ func newNode(t *testing.T) *node {
 	}
 	t.Cleanup(func() { _ = r.Close() })
 	n.sweeper = &sweep.Sweeper{
-		Runtimes: []*sweep.Runtime{r}, Node: "node-a", OwnPod: agentUID, Holdings: n.holdings, Release: n.ipam.ReleaseIPs,
+		Runtimes: []sweep.Source{r}, Node: "node-a", OwnPod: agentUID, Holdings: n.holdings, Release: n.ipam.ReleaseIPs,
 		InFlight: func(block.Attachment) bool { return false },
 		Log:      slog.New(slog.NewTextHandler(t.Output(), nil)),
 	}

@@ -13,7 +13,7 @@ import (
 
 // answer is a runtime's list of its sandboxes.
 type answer struct {
-	runtime   *Runtime
+	runtime   Source
 	sandboxes []Sandbox
 }
 
@@ -44,7 +44,7 @@ func (s *Sweeper) listSandboxes(ctx context.Context) ([]answer, error) {
 		case err == nil:
 			answered = append(answered, a)
 		case errors.Is(err, ErrNoSocket):
-			absent = append(absent, a.runtime.socket)
+			absent = append(absent, a.runtime.String())
 		default:
 			failed = append(failed, err)
 		}
@@ -63,7 +63,7 @@ func (s *Sweeper) chooseAnswer(answered []answer, holdings []Holding) answer {
 	if i < 0 {
 		return answered[0]
 	}
-	s.proven.Store(answered[i].runtime)
+	s.proven.Store(new(answered[i].runtime))
 	return answered[i]
 }
 
@@ -72,7 +72,7 @@ func (s *Sweeper) chooseAnswer(answered []answer, holdings []Holding) answer {
 func (s *Sweeper) unprovenError(answered []answer, failed error) error {
 	var counts strings.Builder
 	for _, a := range answered {
-		fmt.Fprintf(&counts, "%s lists %d sandboxes, ", a.runtime.socket, len(a.sandboxes))
+		fmt.Fprintf(&counts, "%s lists %d sandboxes, ", a.runtime, len(a.sandboxes))
 	}
 	missing := "the agent's own pod " + s.OwnPod
 	if s.OwnPod == "" {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
@@ -115,6 +116,8 @@ func (v passInput) classifyHoldings() []Result {
 	for i, h := range v.holdings {
 		reason := kept[h.Slot.Active.ContainerID]
 		switch {
+		case h.lacksSandboxOn(v.node):
+			out[i] = v.classifyByPod(h, proven)
 		case !h.isOfSandboxOn(v.node):
 			out[i] = Other
 		case reason != "":
@@ -128,6 +131,26 @@ func (v passInput) classifyHoldings() []Result {
 		}
 	}
 	return out
+}
+
+// classifyByPod decides on a rebuilt record that names no sandbox. It is gone if its pod has no sandbox at all. The
+// ADD of a sandbox that is not listed yet takes the record over, and then the release does nothing (INV-8).
+func (v passInput) classifyByPod(h Holding, isProven bool) Result {
+	switch {
+	case slices.ContainsFunc(v.sandboxes, func(s Sandbox) bool { return s.PodUID == h.Slot.Active.PodUID }):
+		return Live
+	case v.first.ageOf(h, v.now) < minAge:
+		return Young
+	case !isProven:
+		return Unproven
+	}
+	return gone
+}
+
+// lacksSandboxOn reports whether h is a rebuilt record of an interface on node, and names no sandbox.
+func (h Holding) lacksSandboxOn(node string) bool {
+	o := h.Slot.Active
+	return rebuilt.Is(h.Slot) && o.ContainerID == "" && o.IfName != "" && o.Node == node && h.BlockUID != ""
 }
 
 // isOfSandboxOn reports whether h belongs to a pod's sandbox on node and has everything that a release

@@ -30,7 +30,7 @@ func (s *Sweeper) Network(ctx context.Context) (Network, error) {
 	if runtime == nil {
 		return Network{}, ErrUnproven
 	}
-	return runtime.Network(ctx)
+	return (*runtime).Network(ctx)
 }
 
 // Network returns the runtime's CNI configuration, as "crictl info" shows it.

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"strings"
@@ -43,6 +44,15 @@ type Sandbox struct {
 	Created   time.Time
 }
 
+// Source is a container runtime; [Runtime] implements it. String returns its socket.
+type Source interface {
+	List(ctx context.Context) ([]Sandbox, error)
+	Gone(ctx context.Context, id string) (bool, error)
+	Network(ctx context.Context) (Network, error)
+	io.Closer
+	fmt.Stringer
+}
+
 // Runtime is a client of one container runtime. Its methods are safe for concurrent use. Each call
 // may take ten seconds.
 type Runtime struct {
@@ -72,6 +82,8 @@ func newRuntime(socket string, opts ...grpc.DialOption) (*Runtime, error) {
 	}
 	return &Runtime{socket: socket, conn: conn, cri: runtimeapi.NewRuntimeServiceClient(conn)}, nil
 }
+
+func (r *Runtime) String() string { return r.socket }
 
 // Close ends the connection.
 func (r *Runtime) Close() error { return r.conn.Close() }

@@ -37,7 +37,7 @@ var ErrUnproven = errors.New("the list of sandboxes may not be complete")
 type Sweeper struct {
 	// Runtimes has all runtimes that this machine may have. Each pass chooses the one that runs the
 	// node's pods.
-	Runtimes []*Runtime
+	Runtimes []Source
 	Node     string
 	// OwnPod is the UID of the pod that this process runs in; "" outside a pod.
 	OwnPod string
@@ -56,7 +56,7 @@ type Sweeper struct {
 	firstSeen firstSeen
 	lastAsked string // last container ID that the runtime was asked for
 	// proven is the runtime that last proved to run the node's pods.
-	proven atomic.Pointer[Runtime]
+	proven atomic.Pointer[Source]
 }
 
 // Run makes a pass every five to six minutes until ctx ends, and returns nil. If no runtime exists,
@@ -127,7 +127,7 @@ func (s *Sweeper) Pass(ctx context.Context, now time.Time) (map[Result]int, erro
 
 // confirmMissing asks the runtime about each sandbox that its list lacks. In results it replaces missing by
 // gone, Live or Failed, or by Postponed if the pass has reached its limit.
-func (s *Sweeper) confirmMissing(ctx context.Context, runtime *Runtime, holdings []Holding, results []Result) error {
+func (s *Sweeper) confirmMissing(ctx context.Context, runtime Source, holdings []Holding, results []Result) error {
 	start := time.Now()
 	answers := map[string]Result{} // by container ID
 	for i, r := range results {

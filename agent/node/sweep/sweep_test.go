@@ -59,7 +59,7 @@ func newTestNode(t *testing.T) *testNode {
 	w := &testNode{T: t, cri: &fakeCRI{}, ipam: ipam.New(store, ipam.Options{}), store: store}
 	w.cri.add(sandbox("agent", "own"))
 	w.sweeper = &Sweeper{
-		Runtimes: []*Runtime{inMemory(t, w.cri)}, Node: "node-a", OwnPod: "own",
+		Runtimes: []Source{inMemory(t, w.cri)}, Node: "node-a", OwnPod: "own",
 		Holdings: w.holdings, Release: w.ipam.ReleaseIPs,
 		InFlight: func(a block.Attachment) bool {
 			w.mu.Lock()
@@ -161,6 +161,35 @@ func (w *testNode) logged(text string) int {
 
 func bubble(t *testing.T, test func(w *testNode)) {
 	synctest.Test(t, func(t *testing.T) { test(newTestNode(t)) })
+}
+
+// A rebuilt record without a sandbox is released when its pod has none any more (INV-3), and not before (INV-2).
+func TestRecordWithoutASandbox(t *testing.T) {
+	bubble(t, func(w *testNode) {
+		w.cri.add(sandbox("c1", "runs"))
+		addr := netip.MustParseAddr("10.0.0.1")
+		for uid, ifName := range map[string]string{"runs": "eth0", "ended": "eth0", "of-a-library": ""} {
+			owner := block.Owner{Namespace: "shop", Pod: uid, PodUID: uid, IfName: ifName, Node: "node-a"}
+			addr = addr.Next()
+			booking := ipam.Booking{Addr: addr, Type: block.Workload, Handle: ipam.WorkloadHandle("shop", uid), Owner: owner}
+			if err := w.ipam.Book(w.Context(), pool.Node{Name: "node-a"}, []ipam.Booking{booking})[0]; err != nil {
+				w.Fatal(err)
+			}
+		}
+		w.sweep(func() {
+			after(minAge - time.Second)
+			w.wantHeld("before ten minutes", "", "", "")
+			w.cri.remove("agent")
+			after(2 * period)
+			w.wantHeld("while the runtime is not proven", "", "", "")
+			w.cri.add(sandbox("agent", "own"))
+			after(2 * period)
+		})
+		held, _ := w.holdings(w.Context())
+		if len(held) != 2 || slices.ContainsFunc(held, func(h Holding) bool { return h.Slot.Active.PodUID == "ended" }) {
+			w.Errorf("left: %v", held)
+		}
+	})
 }
 
 // The address of a sandbox without a DEL is released. The others stay (cases R1, R4).
@@ -421,7 +450,7 @@ func TestOff(t *testing.T) {
 			w.Fatal(err)
 		}
 		defer r.Close()
-		w.sweeper.Runtimes = []*Runtime{r, r}
+		w.sweeper.Runtimes = []Source{r, r}
 		w.sweeper.Holdings = func(context.Context) ([]Holding, error) {
 			w.Error("asked the store")
 			return nil, nil
@@ -442,7 +471,7 @@ func TestSeveralRuntimes(t *testing.T) {
 				docker := &fakeCRI{}
 				docker.add(sandbox("other", "u-other"))
 				nobody := dialled(w.T, w.TempDir(), &fakeCRI{}, func(context.Context) error { return errors.New("connection refused") })
-				w.sweeper.Runtimes = append([]*Runtime{inMemory(w.T, docker), nobody}, w.sweeper.Runtimes...)
+				w.sweeper.Runtimes = append([]Source{inMemory(w.T, docker), nobody}, w.sweeper.Runtimes...)
 				w.sweeper.OwnPod = ownPod
 				w.run("alive", "crashed")
 				w.cri.remove("crashed")

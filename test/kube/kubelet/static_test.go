@@ -74,7 +74,7 @@ func (c *cluster) sweeps() {
 	agent, err := c.pod(metav1.NamespaceSystem, c.agentPod())
 	must(c.t, err)
 	s := sweep.Sweeper{
-		Runtimes: []*sweep.Runtime{runtime}, Node: nodeName, OwnPod: string(agent.UID), Release: lib.ReleaseIPs, Log: slog.New(slog.NewTextHandler(c.t.Output(), nil)),
+		Runtimes: []sweep.Source{runtime}, Node: nodeName, OwnPod: string(agent.UID), Release: lib.ReleaseIPs, Log: slog.New(slog.NewTextHandler(c.t.Output(), nil)),
 		InFlight: func(block.Attachment) bool { return false },
 		Holdings: func(ctx context.Context) ([]sweep.Holding, error) {
 			held, err := lib.HostHoldings(ctx, nodeName)

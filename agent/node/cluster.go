@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package node
+
+import (
+	"context"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/clock"
+
+	"github.com/allod/allod/agent/ipamclaim"
+	"github.com/allod/allod/agent/kube"
+)
+
+// cluster is what the agent reads from Kubernetes in order to allocate and release addresses.
+type cluster struct {
+	nodeFacts
+	live   clusterReader
+	claims *ipamclaim.Client
+	clock  clock.PassiveClock // of the API server
+}
+
+// nodeFacts has the pods of one node in memory; kube.Facts implements it.
+type nodeFacts interface {
+	facts
+	WaitSynced(ctx context.Context) error
+	Pods() []kube.PodState
+	SelectPods(matches func(kube.PodState) bool) []kube.PodState
+}
+
+// clusterReader is a liveReader with the permissions of the agent; kube.Reader implements it.
+type clusterReader interface {
+	liveReader
+	PodsOfSmallCluster(ctx context.Context, limit int) ([]kube.PodState, bool, error)
+	WholeNode(ctx context.Context, name string) (*corev1.Node, error)
+}

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package node
+
+import (
+	"net/netip"
+	"testing"
+
+	"github.com/allod/allod/agent/node/sweep"
+	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/direct/containers"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/multus"
+)
+
+// The DEL of the sandbox "old" releases an address only if no later sandbox of its pod can have it (INV-2, INV-3).
+func TestDelKeepsWhatTheNextSandboxMayUse(t *testing.T) {
+	addr := netip.MustParseAddr("10.0.0.3")
+	runs := func(id string) func(*wiredNode) {
+		return func(n *wiredNode) {
+			n.readySandboxes = map[string]sweep.Sandbox{id: {ID: id, PodUID: "u1", Ready: true}}
+		}
+	}
+	isIn := func(namespace uint64, ifName string) func(*wiredNode) {
+		return func(n *wiredNode) {
+			n.interfaces = []containers.Interface{{Addr: addr, Name: ifName, Namespace: namespace}}
+		}
+	}
+	isBlind := func(n *wiredNode) { n.machine.look = nil }
+	for name, tt := range map[string]struct {
+		sandbox, netns string // in the record, and in the DEL
+		node           func(*wiredNode)
+		isReported     bool
+		isKept         bool
+	}{
+		"another sandbox is READY":          {netns: "1", node: runs("new"), isKept: true},
+		"only its own sandbox is READY":     {netns: "1", node: runs("old")},
+		"the IP is in another namespace":    {netns: "1", node: isIn(2, "eth0"), isKept: true},
+		"the IP is in its own namespace":    {netns: "1", node: isIn(1, "eth0")},
+		"the IP is on another interface":    {netns: "1", node: isIn(2, "net1")},
+		"the DEL has no namespace":          {node: isIn(1, "eth0"), isKept: true},
+		"nobody can tell":                   {netns: "1", node: isBlind, isKept: true},
+		"restored, first DEL":               {sandbox: "old", netns: "1", node: runs("new")},
+		"restored, repeated DEL":            {sandbox: "old", node: runs("new"), isKept: true},
+		"restored, nobody can tell":         {sandbox: "old", node: isBlind},
+		"restored, only the status tells":   {sandbox: "old", node: isBlind, isReported: true, isKept: true},
+		"restored, the IP is in no sandbox": {sandbox: "old", node: func(*wiredNode) {}, isReported: true},
+	} {
+		onWiredNode(t, func(n *wiredNode) {
+			n.start()
+			o := sandboxOwner("u1")
+			o.ContainerID = tt.sandbox
+			handle := ipam.WorkloadHandle(o.Namespace, o.Pod)
+			if tt.sandbox != "" {
+				handle = ipam.SandboxHandle(o.Network, tt.sandbox)
+			}
+			if tt.isReported {
+				n.putPod(newPod("u1", addr.String()))
+			}
+			n.book(addr.String(), block.Workload, handle, o)
+			n.locked(func() { tt.node(n) })
+			n.must(n.agent.Del(t.Context(), agentapi.DelRequest{Attachment: attachment("old"), Pod: addOf("old", "u1").Pod, Netns: tt.netns}))
+			if isKept := n.record(addr).State == block.Allocated; isKept != tt.isKept {
+				t.Errorf("%s: kept %t", name, isKept)
+			}
+		})
+	}
+}
+
+// The agent gives a record the sandbox that runs, so that only the DEL of that sandbox releases it.
+func TestRecordGetsTheRunningSandbox(t *testing.T) {
+	for name, recorded := range map[string]block.Attachment{
+		"by the collector":       {IfName: "net1"},
+		"by a released agent":    {Network: "office", IfName: "net1"},
+		"for an earlier sandbox": {Network: "lan", ContainerID: "old", IfName: "net1"},
+	} {
+		onWiredNode(t, func(n *wiredNode) {
+			o := sandboxOwner("u1")
+			o.Network, o.ContainerID, o.IfName = recorded.Network, recorded.ContainerID, recorded.IfName
+			handle := ipam.WorkloadHandle(o.Namespace, o.Pod)
+			if o.ContainerID != "" {
+				handle = ipam.SandboxHandle(o.Network, o.ContainerID)
+			}
+			addr := n.book("10.0.0.3", block.Workload, handle, o)
+			p := newPod("u1")
+			p.Annotations[multus.StatusKey] = `[{"name":"shop/office","interface":"net1","ips":["10.0.0.3"]}]`
+			n.putPod(p)
+			n.setReady("u1")
+			n.start()
+			for _, sandbox := range []string{"old", "u1"} {
+				r := agentapi.DelRequest{Attachment: agentapi.Attachment{Network: "lan", ContainerID: sandbox, IfName: "net1"}, Netns: "1"}
+				n.must(n.agent.Del(t.Context(), r))
+				if s := n.record(addr); (s.State == block.Allocated) != (sandbox == "old") {
+					t.Errorf("%s: after the DEL of %s the record is %+v", name, sandbox, s)
+				}
+			}
+		})
+	}
+}
+
+// If records are lost before the kubelet has reported a new sandbox, the report leads to a comparison (INV-1).
+func TestLateReportIsRecorded(t *testing.T) {
+	onWiredNode(t, func(n *wiredNode) {
+		n.putPod(newPod("u1", "10.0.0.2"))
+		n.setReady("u1")
+		n.start()
+		n.putPod(newPod("u1", "10.0.0.3"))
+		settle()
+		if s := n.record(netip.MustParseAddr("10.0.0.3")); s.Active.PodUID != "u1" {
+			t.Errorf("the record is %+v", s)
+		}
+	})
+}
+
+// Without a runtime, the repeated DEL of a dead sandbox must not keep the agent from recording the next one (INV-1).
+func TestRepeatedDelDoesNotHideARunningPod(t *testing.T) {
+	onWiredNode(t, func(n *wiredNode) {
+		addr := netip.MustParseAddr("10.0.0.3")
+		n.start()
+		n.putPod(newPod("u1", addr.String()))
+		n.locked(func() { n.interfaces = []containers.Interface{{Addr: addr, Name: "eth0", Namespace: 2}} })
+		n.del("u1", attachment("old"))
+		n.agent.adopter.requestComparison()
+		settle()
+		if s := n.record(addr); s.Active.PodUID != "u1" {
+			t.Errorf("the record is %+v", s)
+		}
+	})
+}
