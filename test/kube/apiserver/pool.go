@@ -110,6 +110,17 @@ func (p *Pool) prepare(ctx context.Context, s *Server) (err error) {
 			return err
 		}
 	}
+	// The API server creates its own Service a moment after it is ready. A reset must not remove that.
+	err = await(ctx, "the API server creates the Service kubernetes", func(ctx context.Context) (fault, err error) {
+		objects, err := s.readEtcd(ctx)
+		if objects["/registry/services/specs/default/kubernetes"] == nil {
+			fault = errors.New("it does not exist")
+		}
+		return fault, err
+	})
+	if err != nil {
+		return err
+	}
 	s.baseline.args = slices.Clone(s.args)
 	if s.baseline.resources, err = s.watchableResources(); err != nil {
 		return err
