@@ -136,11 +136,11 @@ KUBELET_TOOLS := $(KUBE_TOOLS) release-native helm kubelet containerd
 ci-tools: $(KUBELET_TOOLS) kube-proxy promrules
 
 # The fault tests choose the order of all store calls themselves, so the race detector has little to find
-# and makes them many times slower. `make nightly` runs them with it.
+# and makes them many times slower. The same goes for the seeds of the simulation. `make nightly` runs them with it.
 .PHONY: test-race
 test-race: ## the unit tests of the concurrent packages, with the race detector
 	$(need-cc)
-	@$(TIER) -name race -race -skip '^TestFault' $(SELECT) $(RACE_PKGS)
+	@$(TIER) -name race -race -skip '^Test(Fault|Simulation$$)' $(SELECT) $(RACE_PKGS)
 
 .PHONY: test-fault
 test-fault: ## the library against every fault at every write, with more interleavings than in `make test`
@@ -275,6 +275,13 @@ fuzz: ## each fuzz target for FUZZTIME (20s)
 	  go test -run '^$$' -fuzz "^$$name$$" -fuzztime $(FUZZTIME) "$$pkg" </dev/null; \
 	done <<< "$$targets"
 
+DURATION ?= 10m
+
+.PHONY: simulate
+simulate: ## agents and collectors under random faults: fresh seeds for DURATION (10m), or one SEED; VERBOSE=1 prints all events
+	GOGC=400 go test -count=1 -v -timeout 0 ./agent/node -run '^TestSimulation$$' \
+	  $(if $(SEED),-simulate.seed=$(SEED),-simulate=$(DURATION)) $(if $(VERBOSE),-simulate.verbose)
+
 .PHONY: bench
 bench: build cni-plugins etcd kube-apiserver whereabouts ## figures of the design, each against another of the same run: ROUNDS (10) of WRITES (100)
 	$(OPT_IN_TEST) ./test/bench -long -rounds=$(ROUNDS) -writes=$(WRITES)
@@ -318,7 +325,7 @@ hammer-dranet: root build cni-plugins etcd kube-apiserver dranet-client ## 10,00
 	@$(OPT_IN_TIER) -name claims ./test/kube/dranet -exhaustive
 
 # Together these take longer than one job of the public workflow may, so each has its own.
-NIGHTLY := nightly-repeat nightly-race nightly-random nightly-kernel nightly-cluster nightly-fuzz hammer-recovery hammer-flannel conformance
+NIGHTLY := nightly-repeat nightly-race nightly-random nightly-kernel nightly-cluster nightly-fuzz nightly-simulation hammer-recovery hammer-flannel conformance
 
 .PHONY: nightly list-nightly
 nightly: root ## the long forms: COUNT (5) shuffled runs, CHECKS (10000) rapid checks, the hammers, fuzzing, conformance (root)
@@ -359,6 +366,10 @@ nightly-cluster: $(KUBE_TOOLS)
 	@$(MAKE) --no-print-directory hammer hammer-services hammer-whereabouts hammer-dranet
 	@$(MAKE) --no-print-directory bench-scale SCALE='-shrink=20 -samples=4 -churn=5s -idle=5s'
 	@for commit in 791aff3 186699b; do $(MAKE) --no-print-directory test-upgrade RELEASED=$$commit; done
+
+.PHONY: nightly-simulation
+nightly-simulation:
+	@$(MAKE) --no-print-directory simulate DURATION=60m
 
 .PHONY: nightly-fuzz
 nightly-fuzz:

@@ -173,13 +173,26 @@ func TestLostRecordIsRememberedWhileItIsInUse(t *testing.T) {
 	}
 }
 
+// Without a runtime, the record of a pod that does not exist comes back only once. Otherwise it would leak (INV-3).
+func TestLostRecordOfAnUnknownPodReturnsOnce(t *testing.T) {
+	h := heldBy("u1", "c1", "10.0.0.1")
+	l := &adoptLibrary{}
+	a := newAdopter(l)
+	for _, h.Handle = range []block.HandleID{"net.c1", ipam.WorkloadHandle("", "")} {
+		a.noteLoss([]ipam.Holding{h})
+		if err := a.compareWithStore(t.Context()); err != nil || !slices.Equal(l.assigned, []string{"10.0.0.1 ."}) {
+			t.Errorf("after the loss of %s: assigned %v, %v", h.Handle, l.assigned, err)
+		}
+	}
+}
+
 // A record for a VM that runs elsewhere would name the wrong node.
 func TestLostRecordOfAVMReturnsOnlyOnItsNode(t *testing.T) {
 	here, elsewhere := heldBy("u1", "c1", "10.0.0.1"), heldBy("u2", "c2", "10.0.0.2")
 	here.Type, here.Active.Node = block.VM, "node-a"
 	elsewhere.Type, elsewhere.Active.Node = block.VM, "node-b"
 	l := &adoptLibrary{}
-	a := newAdopter(l)
+	a := newAdopter(l, kube.PodState{Meta: kube.Meta{UID: "u1"}})
 	a.noteLoss([]ipam.Holding{here, elsewhere})
 	if err := a.compareWithStore(t.Context()); err != nil || !slices.Equal(l.assigned, []string{"10.0.0.1 net.c1"}) {
 		t.Errorf("assigned %v, %v", l.assigned, err)

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package node
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"net/http"
+	"net/netip"
+	"path/filepath"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"k8s.io/client-go/rest"
+	"k8s.io/utils/clock"
+
+	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/network"
+	"github.com/allod/allod/agent/node/sweep"
+	"github.com/allod/allod/agent/obs"
+	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/direct/containers"
+	"github.com/allod/allod/cni/direct/delqueue"
+	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/tunnel"
+)
+
+// SimulatedNode is all that the simulation gives to the agent or to direct mode.
+type SimulatedNode struct {
+	Name, Dir string
+	Store     datastore.Store
+	Clock     clock.PassiveClock
+	Facts     nodeFacts
+	Live      clusterReader
+	Runtimes  []sweep.Source
+	// Look and NamespaceAt are nil for an agent in a pod.
+	Look        func(context.Context, []string) (containers.Signs, error)
+	NamespaceAt func(string) (uint64, error)
+	Log         *slog.Logger
+}
+
+func (n SimulatedNode) describeMachine() machine {
+	return machine{
+		addrs:           func() ([]netip.Addr, error) { return nil, nil },
+		podLink:         func(netip.Addr) (string, error) { return "", nil },
+		tunnelAddresses: func() map[netip.Addr]tunnel.Type { return nil },
+		look:            n.Look, namespaceAt: n.NamespaceAt,
+	}
+}
+
+func (n SimulatedNode) lockFile() string { return filepath.Join(n.Dir, "lock") }
+
+// SimulatedAgent is the part of an Agent that allocates and releases the addresses of pods.
+type SimulatedAgent struct {
+	agentapi.Backend
+	Parts   []func(context.Context) error
+	NotePod func(kube.PodState)
+}
+
+// NewAgent returns an agent whose parts do not run yet.
+func (n SimulatedNode) NewAgent() (SimulatedAgent, error) {
+	cfg := &rest.Config{Host: "http://api.invalid", Transport: noTransport{}}
+	a := &Agent{
+		settings: config.Node{Name: n.Name, PodUID: "agent", StateDir: n.Dir, LockFile: n.lockFile(), ConfDir: filepath.Join(n.Dir, "net.d")},
+		log:      n.Log, cfg: cfg, rights: kube.NewRights(cfg, agentAccess, n.Log), metrics: obs.NewMetrics(prometheus.NewRegistry(), "test"),
+		pace: kube.NewPace(), acquisitions: newUnfinishedAcquisitions(),
+		cluster: cluster{nodeFacts: n.Facts, live: n.Live, clock: n.Clock}, machine: n.describeMachine(),
+	}
+	a.buildAllocator(n.Store, n.Runtimes)
+	var err error
+	a.network, err = network.New(network.Agent{Node: n.Name, API: cfg, Log: n.Log}) // it never runs
+	return SimulatedAgent{Backend: a.backend, Parts: a.listAllocatorParts(), NotePod: a.spaces.notePod}, err
+}
+
+// NewDirectMode returns the backend for one request on a network of the address space.
+func (n SimulatedNode) NewDirectMode(space string) agentapi.Backend {
+	return directNode{
+		name: n.Name, stateDir: n.Dir, space: space, store: n.Store.Spaces, clock: n.Clock, facts: n.Facts, live: n.Live,
+		machine: n.describeMachine(), history: journal.NewRecorder(journal.OfNode(n.Dir, n.lockFile()), n.Log), log: n.Log,
+	}.newBackend(direct.HostLock{Path: n.lockFile()}, delqueue.New(direct.QueueDir(n.Dir), n.Name, n.Log))
+}
+
+type noTransport struct{}
+
+func (noTransport) RoundTrip(*http.Request) (*http.Response, error) {
+	return nil, errors.New("the simulation has no API server")
+}

@@ -1,0 +1,285 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package node_test
+
+// This file tells Allod's processes about the objects of Kubernetes, as agent/kube and gc/kubefacts do.
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"net/netip"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/vmipam"
+)
+
+func (o objects) presenceOfNode(name string) gc.Presence {
+	if is, exists := o.nodes[name]; exists {
+		return is
+	}
+	return gc.Absent
+}
+
+func (o objects) presenceOfPod(h gc.Holder) gc.Presence {
+	p, exists := o.pods[h.Pod]
+	reports := p.listReports()
+	isThis := func(r kubefacts.ReportedAddress) bool { return r.Addr == h.Addr }
+	isInItsPlace := func(r kubefacts.ReportedAddress) bool {
+		return r.Addr.Is4() == h.Addr.Is4() && r.Interface == cmp.Or(h.IfName, r.Interface)
+	}
+	switch {
+	case !exists, p.uid != cmp.Or(h.PodUID, p.uid), p.hasEnded:
+		return gc.Absent
+	case p.isDeleting:
+		return gc.Terminating
+	case !slices.ContainsFunc(reports, isThis) && slices.ContainsFunc(reports, isInItsPlace):
+		return gc.Unreported
+	}
+	return gc.Present
+}
+
+func (o objects) keeping(h gc.Holder) gc.Keeping {
+	k := gc.Keeping{Keeper: gc.Absent, Successor: gc.Present}
+	if o.hasStatefulSet {
+		k.Keeper = gc.Present
+	}
+	p, exists := o.pods[h.Pod]
+	isReported := slices.ContainsFunc(p.listReports(), func(r kubefacts.ReportedAddress) bool { return r.Addr == h.Addr })
+	switch {
+	case !exists, p.hasEnded:
+		k.Successor = gc.Absent
+	case len(p.status) > 0 && !p.isDeleting && !isReported:
+		k.Successor = gc.Unplugged
+	}
+	return k
+}
+
+func (p pod) state() kube.PodState {
+	t := templates[p.name]
+	s := kube.PodState{
+		Namespace: namespace, Name: p.name, IPs: p.status, Secondary: p.annotated, Terminal: p.hasEnded, Deleting: p.isDeleting,
+		Meta: kube.Meta{UID: p.uid, Node: p.node, Annotations: t.annotations()},
+	}
+	if t.isSticky {
+		s.Controller = block.NewKeeper(block.StatefulSetKind, statefulSet)
+	}
+	return s
+}
+
+// readView returns the objects as the watch of p has them, and whether that watch works.
+func (p *process) readView() (o objects, isCurrent bool) {
+	p.w.locked(func() {
+		if p.view != nil {
+			o, isCurrent = *p.view, !p.isCutOff()
+		}
+	})
+	return o, isCurrent
+}
+
+// readLive returns the present objects.
+func (p *process) readLive(ctx context.Context) (objects, error) {
+	read := make(chan objects, 1)
+	err := p.call(ctx, func() error {
+		p.w.locked(func() { read <- p.w.objects })
+		return nil
+	})
+	if err != nil {
+		return objects{}, err
+	}
+	return <-read, nil
+}
+
+func (p *process) WaitSynced(ctx context.Context) error {
+	p.w.await(ctx, func() bool { return p.view != nil })
+	return context.Cause(ctx)
+}
+
+// collectorFacts are the facts of the collector and of the audit.
+type collectorFacts struct {
+	read func() (o objects, isCurrent bool)
+}
+
+func (f collectorFacts) Node(name string) gc.Presence {
+	o, isCurrent := f.read()
+	if _, exists := o.nodes[name]; !exists && (!isCurrent || name == "") {
+		return gc.Unknown
+	}
+	return o.presenceOfNode(name)
+}
+
+func (f collectorFacts) Owners(of ...gc.Holder) []gc.Presence {
+	o, isCurrent := f.read()
+	return gc.Each(of, func(h gc.Holder) gc.Presence {
+		if is := o.presenceOfPod(h); isCurrent || is == gc.Present || is == gc.Terminating {
+			return is
+		}
+		return gc.Unknown
+	})
+}
+
+func (f collectorFacts) Keeping(h gc.Holder) gc.Keeping {
+	if o, isCurrent := f.read(); isCurrent {
+		return o.keeping(h)
+	}
+	return gc.Keeping{}
+}
+
+func (f collectorFacts) IsOnOtherInterface(h gc.Holder) bool {
+	o, _ := f.read()
+	p := o.pods[h.Pod]
+	return !p.reports(h.Addr, h.IfName) && slices.ContainsFunc(p.listReports(), func(r kubefacts.ReportedAddress) bool { return r.Addr == h.Addr })
+}
+
+func (f collectorFacts) Reported(wanted func(netip.Addr) bool) (iter.Seq[gc.Holder], bool) {
+	_, isCurrent := f.read()
+	return func(yield func(gc.Holder) bool) {
+		o, _ := f.read()
+		for _, fromStatus := range []bool{true, false} {
+			for _, p := range o.pods {
+				for _, r := range p.listReports() {
+					owner := block.Owner{Namespace: namespace, Pod: p.name, PodUID: p.uid, Node: p.node, IfName: r.Interface}
+					isDue := !p.hasEnded && wanted(r.Addr) && (r.Interface == "eth0") == fromStatus
+					if isDue && !yield(gc.Holder{Type: block.Workload, Addr: r.Addr, Owner: owner}) {
+						return
+					}
+				}
+			}
+		}
+	}, isCurrent
+}
+
+func (f collectorFacts) Used() iter.Seq[kubefacts.Pod] {
+	o, _ := f.read()
+	var pods []kubefacts.Pod
+	for _, p := range o.pods {
+		used := kubefacts.Pod{Namespace: namespace, Name: p.name, UID: p.uid, Node: p.node, Addrs: slices.Clone(p.status)}
+		for _, r := range p.annotated {
+			if !slices.Contains(used.Addrs, r.Addr) {
+				used.Addrs = append(used.Addrs, r.Addr)
+				used.Annotated++
+			}
+		}
+		if !p.hasEnded {
+			pods = append(pods, used)
+		}
+	}
+	return slices.Values(pods)
+}
+
+func (collectorFacts) NodeUID(string) string                    { return "" }
+func (collectorFacts) NodesOfPodsWithClaims() map[string]string { return nil }
+func (collectorFacts) Fault() error                             { return nil }
+func (collectorFacts) VM(block.Owner) gc.VM                     { return gc.VM{} }
+func (collectorFacts) Instance(block.Owner) vmipam.Instance     { return vmipam.Instance{} }
+func (collectorFacts) VMFault() error                           { return nil }
+
+// liveFacts are the live reads of the collector.
+type liveFacts struct{ p *process }
+
+// Node answers at once. Its callers wait for each other on a mutex, and virtual time would stand still.
+func (l liveFacts) Node(_ context.Context, name string) (is gc.Presence, err error) {
+	l.p.w.locked(func() {
+		if is = l.p.w.objects.presenceOfNode(name); l.p.isCutOff() || !l.p.isAlive() {
+			is, err = gc.Unknown, memstore.ErrUnreachable
+		}
+	})
+	return is, err
+}
+
+func (l liveFacts) Owner(ctx context.Context, h gc.Holder) (gc.Presence, error) {
+	o, err := l.p.readLive(ctx)
+	if err != nil {
+		return gc.Unknown, err
+	}
+	return o.presenceOfPod(h), nil
+}
+
+func (l liveFacts) Keeping(ctx context.Context, h gc.Holder) (gc.Keeping, error) {
+	o, err := l.p.readLive(ctx)
+	if err != nil {
+		return gc.Keeping{}, err
+	}
+	return o.keeping(h), nil
+}
+
+// nodeFacts are the facts and the live reads of an agent, or of direct mode, which has no view.
+type nodeFacts struct {
+	*process
+	node string
+}
+
+// find returns the view if it is current and has an object, and otherwise reads the objects.
+func (f nodeFacts) find(ctx context.Context, what string, has func(objects) bool) (objects, error) {
+	if o, isCurrent := f.readView(); isCurrent && has(o) {
+		return o, nil
+	}
+	o, err := f.readLive(ctx)
+	if err == nil && !has(o) {
+		err = fmt.Errorf("the API server has no %s", what)
+	}
+	return o, err
+}
+
+func (f nodeFacts) Pod(ctx context.Context, _, name, uid string) (kube.Meta, error) {
+	o, err := f.find(ctx, "pod "+name, func(o objects) bool { return o.pods[name].uid == uid })
+	return o.pods[name].state().Meta, err
+}
+
+func (f nodeFacts) Node(ctx context.Context, name string) (kube.Meta, error) {
+	_, err := f.find(ctx, "node "+name, func(o objects) bool { return o.presenceOfNode(name) != gc.Absent })
+	return kube.Meta{UID: name}, err
+}
+
+func (nodeFacts) Namespace(context.Context, string) (kube.Meta, error) { return kube.Meta{}, nil }
+
+func (f nodeFacts) Pods() []kube.PodState {
+	return f.SelectPods(func(kube.PodState) bool { return true })
+}
+
+func (f nodeFacts) SelectPods(matches func(kube.PodState) bool) (pods []kube.PodState) {
+	o, _ := f.readView()
+	for _, p := range o.pods {
+		if p.node == f.node && matches(p.state()) {
+			pods = append(pods, p.state())
+		}
+	}
+	return pods
+}
+
+func (f nodeFacts) PodsOfSmallCluster(ctx context.Context, _ int) (pods []kube.PodState, isSmall bool, _ error) {
+	o, err := f.readLive(ctx)
+	for _, p := range o.pods {
+		pods = append(pods, p.state())
+	}
+	return pods, true, err
+}
+
+func (f nodeFacts) Fate(ctx context.Context, owner block.Owner) (vmipam.Fate, error) {
+	o, err := f.readLive(ctx)
+	if err != nil {
+		return vmipam.Alive, err
+	}
+	return gc.FateOf(o.presenceOfNode(owner.Node), o.presenceOfPod(gc.Holder{Owner: owner})), nil
+}
+
+func (nodeFacts) Outside(context.Context, string, string, string) (string, error) { return "", nil }
+
+var errNotModelled = errors.New("the world has no such object")
+
+func (nodeFacts) Instance(context.Context, string, string) (vmipam.Instance, error) {
+	return vmipam.Instance{}, errNotModelled
+}
+
+func (nodeFacts) WholeNode(context.Context, string) (*corev1.Node, error) { return nil, errNotModelled }

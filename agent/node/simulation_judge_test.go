@@ -1,0 +1,351 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package node_test
+
+// This file judges: it compares the store with the addresses that sandboxes have.
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/kv"
+)
+
+// promise is something that Allod must not do.
+type promise string
+
+const (
+	setUp       promise = "the simulation cannot run"
+	duplicate   promise = "an IP is in two running sandboxes"
+	releasedIP  promise = "a running sandbox has lost its record"
+	takenSticky promise = "a sticky pod has lost its IP"
+	wrongIP     promise = "a pod has got an IP that its request may not have"
+	leak        promise = "an IP has leaked"
+	unrecorded  promise = "an IP in use is not recorded again"
+	waitingPod  promise = "a pod waits for ever"
+	restless    promise = "the writes do not end"
+	auditFails  promise = "the audit finds a problem"
+)
+
+// violation is a broken promise.
+type violation struct {
+	promise promise
+	about   string // an address or a pod; it selects the lines of the trace
+	detail  string
+}
+
+// place is an address in an address space.
+type place struct {
+	space string
+	addr  netip.Addr
+}
+
+func (p place) String() string {
+	if p.space == "" {
+		return p.addr.String()
+	}
+	return p.addr.String() + " in " + p.space
+}
+
+// use is an address of a running sandbox.
+type use struct {
+	sandbox *sandbox
+	ifName  string
+	addedBy *process
+	// isLost is set from the loss of its record until it is recorded again.
+	isLost bool
+	// wasReported says that every watch had its report when the record was lost.
+	wasReported bool
+	reportedAt  time.Time
+	// isForfeit says that an operator has declared its pod dead.
+	isForfeit bool
+}
+
+func (u *use) isRecordedIn(s block.Slot) bool {
+	return s.Active.PodUID == u.sandbox.pod.uid && !s.Retained()
+}
+
+// ledger has what the judge knows. The mutex of the world guards it.
+type ledger struct {
+	uses      map[place]*use
+	records   map[place]block.Slot // the allocated addresses
+	revision  uint64               // of records
+	writes    int
+	lastLoss  time.Time
+	heldUntil time.Time
+	excused   map[netip.Addr]bool // the addresses about which nothing is promised any more
+	violation *violation
+}
+
+func (l *ledger) arePodsHeldBack() bool { return time.Now().Before(l.heldUntil) }
+
+// end notes that a sandbox uses its addresses no longer.
+func (l *ledger) end(s *sandbox) {
+	for at, u := range l.uses {
+		if u.sandbox == s {
+			delete(l.uses, at)
+		}
+	}
+}
+
+// findException returns why Allod may give the address of victim to another pod, by an ADD that p has served on the
+// node n, or "". These are the only exceptions, and docs/design/simulation.md lists the same.
+func (w *world) findException(victim *use, n *simNode, p *process) string {
+	switch {
+	case victim.isForfeit:
+		return "the operator has deleted the Node"
+	case !victim.isLost:
+		return ""
+	case !victim.wasReported && p != victim.addedBy:
+		return "the record was lost before the pod reported the IP"
+	case p.view == nil && victim.sandbox.node != n:
+		return "direct mode has started a pod while records were missing"
+	}
+	return ""
+}
+
+// fail notes the first violation. The caller holds the mutex, as for all methods below.
+func (w *world) fail(p promise, about, format string, args ...any) {
+	if w.ledger.violation == nil {
+		w.ledger.violation = &violation{p, about, fmt.Sprintf(format, args...)}
+		w.note("VIOLATION about %s", about)
+	}
+}
+
+// excuse ends all checks of an address, in every address space.
+func (w *world) excuse(addr netip.Addr, why string) {
+	w.note("nothing is promised for %s: %s", addr, why)
+	w.ledger.excused[addr] = true
+	w.counts.excused++
+}
+
+// noteAdd judges the addresses that the ADD r has returned. p has served it, from began until now.
+func (w *world) noteAdd(s *sandbox, i *iface, r agentapi.AddRequest, p *process, began time.Time) {
+	l := &w.ledger
+	if isStatic := templates[s.pod.name].static != "" && i.name == "eth0"; !isStatic && len(i.addrs) != r.Num4+r.Num6 {
+		w.fail(wrongIP, s.pod.name, "%s has got %v", s, i.addrs)
+	}
+	for _, addr := range i.addrs {
+		at, u := place{i.network.space, addr}, &use{sandbox: s, ifName: i.name, addedBy: p}
+		if !slices.ContainsFunc(i.network.cidrs, func(cidr netip.Prefix) bool { return cidr.Contains(addr) }) || addr == reservedAddr {
+			w.fail(wrongIP, addr.String(), "%s of %s has got %s", i.name, s, addr)
+		}
+		if victim := l.uses[at]; victim != nil && !l.excused[addr] {
+			if why := w.findException(victim, s.node, p); why != "" {
+				w.excuse(addr, why)
+			} else {
+				w.fail(duplicate, addr.String(), "%s has got %s, which %s has", s, at, victim.sandbox)
+			}
+		}
+		l.uses[at] = u
+		u.isLost = !u.isRecordedIn(l.records[at])
+		w.noteObjects()
+		if u.isLost && l.lastLoss.Before(began) && !u.isForfeit && !l.excused[addr] {
+			w.fail(releasedIP, addr.String(), "%s has got %s, which is not recorded for it", s, at)
+		}
+	}
+}
+
+// noteObjects notes which addresses are reported, and which pods an operator has declared dead.
+func (w *world) noteObjects() {
+	for at, u := range w.ledger.uses {
+		p := w.objects.pods[u.sandbox.pod.name]
+		exists := p.uid == u.sandbox.pod.uid
+		switch isReported := exists && !p.hasEnded && !p.isDeleting && p.reports(at.addr, u.ifName); {
+		case !isReported:
+			u.reportedAt, u.wasReported = time.Time{}, false
+		case u.reportedAt.IsZero():
+			u.reportedAt = time.Now()
+		}
+		if (!exists || p.hasEnded) && w.objects.presenceOfNode(u.sandbox.pod.node) == gc.Absent {
+			u.isForfeit = true
+		}
+	}
+}
+
+// readRecords updates ledger.records, and returns the records before. It returns nil if nothing was written.
+func (w *world) readRecords() (before map[place]block.Slot) {
+	l := &w.ledger
+	var revision uint64
+	w.must(w.mem.View(w.ctx, func(tx kv.Tx) error { revision = tx.Rev(); return nil }))
+	if revision == l.revision {
+		return nil
+	}
+	before, l.records, l.revision = l.records, map[place]block.Slot{}, revision
+	for _, space := range spaceNames {
+		blocks, err := w.mem.Store().Spaces.Open(space).Blocks.List(w.ctx, datastore.Query{})
+		w.must(err)
+		for _, e := range blocks {
+			w.must(e.Value.Check())
+			for addr, slot := range e.Value.All() {
+				if slot.State == block.Allocated {
+					l.records[place{space, addr}] = slot
+				}
+			}
+		}
+	}
+	for at, slot := range l.records {
+		if before[at].Seq != slot.Seq {
+			w.note("  %s is %s", at, describe(slot))
+		}
+	}
+	for at := range before {
+		if _, isLeft := l.records[at]; !isLeft {
+			w.note("  %s is free", at)
+		}
+	}
+	return before
+}
+
+func describe(s block.Slot) string {
+	o := s.Active
+	return fmt.Sprintf("%s of %s (UID %s, sandbox %q, %s %s, node %q, handle %s)", s.Type, o.Pod, o.PodUID, o.ContainerID, o.Network, o.IfName, o.Node, s.Handle)
+}
+
+func (w *world) must(err error) {
+	if err != nil && w.ctx.Err() == nil {
+		w.fail(setUp, "", "%v", err)
+	}
+}
+
+// write makes and judges a write of one of Allod's processes. It takes the mutex itself.
+func (w *world) write(by string, do func() error) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	l := &w.ledger
+	err := do()
+	firstEvent := len(w.events)
+	before := w.readRecords()
+	if before == nil {
+		return err
+	}
+	l.writes++
+	for i := firstEvent; i < len(w.events); i++ {
+		w.events[i] += ", by " + by
+	}
+	for at, u := range l.uses {
+		wasRecorded, isRecorded := u.isRecordedIn(before[at]), u.isRecordedIn(l.records[at])
+		if wasRecorded && !isRecorded && !u.isLost && !u.isForfeit && !l.excused[at.addr] {
+			w.fail(releasedIP, at.addr.String(), "%s has taken %s from %s", by, at, u.sandbox)
+		}
+		u.isLost = u.isLost && !(isRecorded && l.records[at].Seq != before[at].Seq)
+	}
+	for at, was := range before {
+		if was.Retained() && l.records[at].Handle != was.Handle && !w.mayTakeRetained(at, was) {
+			w.fail(takenSticky, at.addr.String(), "%s has taken %s from %s", by, at, was.Active.Pod)
+		}
+	}
+	return err
+}
+
+// mayTakeRetained reports whether the sticky pod of a record has no claim to its address any more.
+func (w *world) mayTakeRetained(at place, was block.Slot) bool {
+	l := &w.ledger
+	if !w.objects.hasStatefulSet || l.excused[at.addr] || l.uses[at] != nil {
+		return true
+	}
+	for other, s := range l.records { // an older copy of a block can give the pod two addresses
+		if s.Active.Pod == was.Active.Pod && other.space == at.space && other.addr.Is4() == at.addr.Is4() {
+			return true
+		}
+	}
+	// A report of a sandbox that has just ended cannot be told from a current one.
+	now := l.records[at].Active
+	return at.space == "" && now.IfName == "eth0"
+}
+
+// noteLoss is called after a step has deleted records, or replaced them with older ones.
+func (w *world) noteLoss() {
+	l := &w.ledger
+	l.lastLoss, l.revision = time.Now(), 0
+	before := w.readRecords()
+	for at, u := range l.uses {
+		if !u.isLost && l.records[at] != before[at] {
+			u.isLost = true
+			u.wasReported = !u.reportedAt.IsZero() && time.Since(u.reportedAt) > maxLag
+		}
+	}
+}
+
+// findUnrest returns a promise that is not kept yet, although all faults have stopped, or nil.
+func (w *world) findUnrest() *violation {
+	l := &w.ledger
+	for _, p := range w.objects.pods {
+		runs := func(s *sandbox) bool { return s.pod.uid == p.uid && s.isListed && !s.isStopped }
+		if !p.hasEnded && !slices.ContainsFunc(w.nodes[p.node].sandboxes, runs) {
+			return &violation{waitingPod, p.name, p.name + " has no sandbox"}
+		}
+	}
+	for at, u := range l.uses {
+		if !u.isRecordedIn(l.records[at]) && !l.excused[at.addr] && !u.reportedAt.IsZero() && !w.isAmbiguous(at.addr) {
+			return &violation{unrecorded, at.addr.String(), fmt.Sprintf("%s has %s", u.sandbox, at)}
+		}
+	}
+	for at, s := range l.records {
+		if !w.isNeeded(at, s) {
+			return &violation{leak, at.addr.String(), fmt.Sprintf("%s is %s", at, describe(s))}
+		}
+	}
+	return nil
+}
+
+// isAmbiguous reports whether records were lost of an address that is in use in both address spaces. Then each space
+// may record the wrong pod.
+func (w *world) isAmbiguous(addr netip.Addr) bool {
+	l := &w.ledger
+	return !l.lastLoss.IsZero() && l.uses[place{"", addr}] != nil && l.uses[place{blueNetwork.space, addr}] != nil
+}
+
+// isReportedInBothSpaces reports whether a pod has an address that both address spaces contain.
+func (w *world) isReportedInBothSpaces() bool {
+	for at := range w.ledger.uses {
+		if blueNetwork.cidrs[0].Contains(at.addr) {
+			return true
+		}
+	}
+	return false
+}
+
+// isNeeded reports whether a record may stay.
+func (w *world) isNeeded(at place, s block.Slot) bool {
+	p := w.objects.pods[s.Active.Pod]
+	isOfRunningPod := p.uid == s.Active.PodUID && !p.hasEnded
+	switch {
+	case s.IsSticky():
+		return w.objects.hasStatefulSet
+	case !isOfRunningPod:
+		return false
+	case w.ledger.uses[at] != nil && w.ledger.uses[at].isRecordedIn(s), w.ledger.excused[at.addr]:
+		return true
+	case s.Active.ContainerID == "": // a guess in the wrong address space
+		return p.reports(at.addr, s.Active.IfName)
+	}
+	// Without a runtime, nobody can tell the record of a dead sandbox from a further address of the interface.
+	return w.options.has("no-runtime") && !w.ledger.lastLoss.IsZero()
+}
+
+// checkAudit requires that the audit finds no problem in a cluster that has none.
+func (w *world) checkAudit() {
+	var s snapshot.Snapshot
+	w.must(w.mem.View(w.ctx, func(tx kv.Tx) error { s = snapshot.Read(tx); return nil }))
+	s.At = time.Now()
+	o := w.objects
+	for _, f := range append(audit.Objects(s, nil), audit.Owners(s, collectorFacts{func() (objects, bool) { return o, true }})...) {
+		lacksSpaceLabel := f.Code == audit.LabelsDisagree && f.AddressSpace != "" // only the store of an API server writes it
+		// The collector keeps the affinity of a lost block while its node reports an address in it, of any space.
+		isKeptForOtherSpace := f.Code == audit.BlockMissing && w.isReportedInBothSpaces()
+		if f.Severity == audit.SeverityProblem && !lacksSpaceLabel && !isKeptForOtherSpace && !w.ledger.excused[f.Addr] && !w.isAmbiguous(f.Addr) {
+			w.fail(auditFails, f.Addr.String(), "%s: %s: %s", f.Code, f.Object, f.What)
+		}
+	}
+}

@@ -1,0 +1,247 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package node_test
+
+// This file has the processes of Allod, and their connections to the store.
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/allod/allod/agent/internal/inuse"
+	"github.com/allod/allod/gc"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/kv"
+	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/ipam/wake"
+)
+
+// maxLag is the longest time for which a working watch is late.
+const maxLag = 3 * time.Second
+
+// link is the way of a node or a collector to the API server. It outlasts their processes.
+type link struct {
+	cutUntil   time.Time
+	flakyUntil time.Time // till then calls fail, stall, lose their reply, or arrive late
+}
+
+// process is an agent, a collector, or direct mode for one request.
+type process struct {
+	w       *world
+	name    string
+	link    *link
+	lag     time.Duration // of its watches
+	skew    time.Duration // of its clock
+	ctx     context.Context
+	kill    context.CancelFunc
+	running sync.WaitGroup
+
+	pausedUntil time.Time
+	view        *objects // nil before its first list
+	inbox       []delivery
+	arrived     wake.Signal
+}
+
+// delivery is a state of the objects on its way to a watch.
+type delivery struct {
+	objects objects
+	sent    time.Time
+}
+
+// newProcess returns a process that watches nothing yet. The caller holds the mutex.
+func (w *world) newProcess(name string, l *link) *process {
+	p := &process{w: w, name: name, link: l, arrived: wake.New(), lag: time.Duration(w.random.Int64N(int64(20 * time.Millisecond)))}
+	if w.options.has("lag") {
+		p.lag = time.Duration(w.random.Int64N(int64(maxLag)))
+	}
+	if w.options.has("skew") {
+		p.skew = time.Duration(w.random.Int64N(int64(10*time.Minute))) - 5*time.Minute
+	}
+	p.ctx, p.kill = context.WithCancel(w.ctx)
+	return p
+}
+
+func (p *process) isAlive() bool { return p != nil && p.ctx.Err() == nil }
+
+// isCutOff reports whether the process cannot reach the API server. The caller holds the mutex.
+func (p *process) isCutOff() bool {
+	return time.Now().Before(p.link.cutUntil) || time.Now().Before(p.w.outageUntil)
+}
+
+// Now implements clock.PassiveClock.
+func (p *process) Now() time.Time { return time.Now().Add(p.skew) }
+
+// Since implements clock.PassiveClock.
+func (p *process) Since(t time.Time) time.Duration { return p.Now().Sub(t) }
+
+// watchObjects keeps p.view up to date, with the lag of p, until p dies. It calls changed after each change.
+func (p *process) watchObjects(changed func(before, after objects)) {
+	w := p.w
+	w.locked(func() {
+		w.processes = append(slices.DeleteFunc(w.processes, func(other *process) bool { return !other.isAlive() }), p)
+		p.announce(w.objects)
+	})
+	for {
+		select {
+		case <-p.arrived:
+		case <-p.ctx.Done():
+			return
+		}
+		var due []delivery
+		w.locked(func() { due, p.inbox = p.inbox, nil })
+		for _, d := range due {
+			if !sleep(p.ctx, time.Until(d.sent.Add(p.lag))) || !w.await(p.ctx, p.isConnected) {
+				return
+			}
+			var before objects
+			w.change(func() {
+				if p.view != nil {
+					before = *p.view
+				}
+				p.view = &d.objects
+			})
+			changed(before, d.objects)
+		}
+	}
+}
+
+// announce sends a state of the objects to the watch of p. The caller holds the mutex.
+func (p *process) announce(o objects) {
+	p.inbox = append(p.inbox, delivery{o, time.Now()})
+	p.arrived.Notify()
+}
+
+func (p *process) isConnected() bool { return !p.isCutOff() && !time.Now().Before(p.pausedUntil) }
+
+// mishap is what goes wrong with one call.
+type mishap int
+
+const (
+	noMishap mishap = iota
+	losesRequest
+	losesReply
+	arrivesLate // after the caller has got an error
+	stalls      // the process stands still before it sends the request
+	mishaps
+)
+
+// call makes one call to the API server. do is what the server does.
+func (p *process) call(ctx context.Context, do func() error) error {
+	w := p.w
+	var bad mishap
+	var restores int
+	var isCutOff bool
+	var pause time.Duration
+	w.locked(func() {
+		if time.Now().Before(p.link.flakyUntil) && w.random.IntN(4) == 0 {
+			bad = 1 + mishap(w.random.IntN(int(mishaps)-1))
+			w.counts.faults++
+		}
+		if bad == stalls {
+			p.pause(time.Duration(w.random.Int64N(int64(30 * time.Second))))
+		}
+		pause = time.Until(p.pausedUntil)
+	})
+	if !sleep(p.ctx, pause) {
+		return memstore.ErrCrashed
+	}
+	sleep(ctx, w.upTo(10*time.Millisecond))
+	w.locked(func() { isCutOff, restores = p.isCutOff(), w.restores })
+	switch {
+	case !p.isAlive():
+		return memstore.ErrCrashed
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case isCutOff, bad == losesRequest:
+		return memstore.ErrUnreachable
+	case bad == arrivesLate:
+		w.running.Go(func() {
+			isOnItsWay := sleep(w.ctx, time.Millisecond+w.upTo(10*time.Second))
+			if w.locked(func() { isOnItsWay = isOnItsWay && w.restores == restores }); isOnItsWay { // a restore stops the API servers
+				_ = do() // nobody waits for the result
+			}
+		})
+		return memstore.ErrLost
+	}
+	err := do()
+	if !sleep(ctx, w.upTo(10*time.Millisecond)) || !p.isAlive() || bad == losesReply {
+		return errors.Join(memstore.ErrLost, ctx.Err())
+	}
+	return err
+}
+
+// pause stops the calls and the watches of p for a while. The caller holds the mutex.
+func (p *process) pause(d time.Duration) {
+	if until := time.Now().Add(d); until.After(p.pausedUntil) {
+		p.pausedUntil = until
+		p.w.after(d, func() {})
+	}
+}
+
+// store returns the store as p reaches it.
+func (p *process) store() datastore.Store { return kv.New(connection{p}, kv.Options{AdmitLater: true}) }
+
+// connection is a kv.DB with the faults of one process.
+type connection struct{ *process }
+
+func (c connection) View(ctx context.Context, fn func(kv.Tx) error) error {
+	return c.call(ctx, func() error { return c.w.mem.View(c.w.ctx, fn) })
+}
+
+func (c connection) Update(ctx context.Context, fn func(kv.Tx) error) error {
+	return c.call(ctx, func() error { return c.w.write(c.name, func() error { return c.w.mem.Update(c.w.ctx, fn) }) })
+}
+
+// Wait makes the watches lag, and ends them at a restore. A cut ends them at the next change.
+func (c connection) Wait(ctx context.Context, rev uint64) error {
+	var before, after int
+	c.w.locked(func() { before = c.w.restores })
+	if err := c.w.mem.Wait(ctx, rev); err != nil {
+		return err
+	}
+	sleep(ctx, c.lag)
+	if c.w.locked(func() { after = c.w.restores }); after != before {
+		return datastore.ErrInterrupted
+	}
+	return ctx.Err()
+}
+
+// startCollector starts a collector, with a Runner for each address space. It holds no lease, so two of them work at
+// the same time, as after a jump of a clock. The caller holds the mutex.
+func (w *world) startCollector(name string) {
+	if w.collectors[name].isAlive() {
+		return
+	}
+	p := w.newProcess(name, &link{})
+	w.collectors[name] = p
+	w.running.Go(func() {
+		facts, store, log := collectorFacts{p.readView}, p.store(), w.newLog(name)
+		awaitFacts := func(ctx context.Context) (inuse.Facts, error) { return facts, p.WaitSynced(ctx) }
+		inUse := inuse.Cluster{Facts: awaitFacts, Spaces: store.Spaces}.Find
+		var hurries []wake.Signal
+		for _, space := range spaceNames {
+			tables, hurry := store.Spaces.Open(space), wake.New()
+			hurries = append(hurries, hurry)
+			runner := gc.NewRunner(gc.Options{
+				Store: tables, Client: ipam.New(tables, ipam.Options{Clock: p, InUse: inUse, Log: log}), Clock: p,
+				Facts: facts, Live: liveFacts{p}, InUse: inUse, Hurry: hurry, Log: log,
+			})
+			w.running.Go(func() { _ = runner.Run(p.ctx) }) // it ends with the process
+		}
+		p.watchObjects(func(before, after objects) {
+			if len(after.nodes) != len(before.nodes) {
+				for _, hurry := range hurries {
+					hurry.Notify()
+				}
+			}
+		})
+	})
+}
+
+var spaceNames = []string{"", blueNetwork.space}

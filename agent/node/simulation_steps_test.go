@@ -1,0 +1,390 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package node_test
+
+// This file has the steps of a script. Each is a line of text, such as "create web-0 a".
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/allod/allod/gc"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/kv"
+	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// options are the settings of a run. A script names them in its line "with".
+type options []string
+
+var allOptions = options{"dual-stack", "no-runtime", "on-host", "cooldown", "lag", "skew"}
+
+func (o options) has(name string) bool { return slices.Contains(o, name) }
+
+// script is the input of a run.
+type script struct {
+	seed    uint64 // of the delays and mishaps of calls
+	options options
+	steps   []string
+}
+
+func (s script) String() string {
+	return fmt.Sprintf("seed %d\nwith %s\n%s\n", s.seed, strings.Join(s.options, " "), strings.Join(s.steps, "\n"))
+}
+
+// parseScript reads the result of String. Lines that begin with # are comments.
+func parseScript(text string) (s script, err error) {
+	for line := range strings.Lines(text) {
+		switch words := strings.Fields(line); {
+		case len(words) == 0 || strings.HasPrefix(words[0], "#"):
+		case words[0] == "seed":
+			_, err = fmt.Sscan(line, new(string), &s.seed)
+		case words[0] == "with" && !slices.ContainsFunc(words[1:], func(o string) bool { return !allOptions.has(o) }):
+			s.options = words[1:]
+		case findStep(words) != nil:
+			s.steps = append(s.steps, strings.Join(words, " "))
+		default:
+			err = errors.New("no step or option has this form")
+		}
+		if err != nil {
+			return s, fmt.Errorf("line %q: %w", line, err)
+		}
+	}
+	return s, nil
+}
+
+// argument has the values that one argument of a step can have.
+type argument []string
+
+var (
+	aPod       = argument(podNames)
+	aNode      = argument(nodeNames)
+	aCollector = argument(collectorNames)
+	aMachine   = slices.Concat(aNode, aCollector)
+	aWhile     = argument{"1s", "5s", "30s", "3m"}
+	aPause     = argument{"5ms", "20ms", "100ms", "1s", "1s", "3s", "15s", "1m", "3m"}
+	aBlock     = argument{"0", "1", "2", "3", "4", "5", "6", "7"} // an index among the existing blocks
+	aTable     = argument{"blocks", "affinities", "both"}
+	aSpace     = argument{"default", "blue"}
+)
+
+// stepKind is something that can happen. do is called under the mutex of the world. A step that does not fit the
+// present state does nothing, so that every part of a script is a script too.
+type stepKind struct {
+	name      string
+	weight    int
+	isFault   bool
+	arguments []argument
+	do        func(w *world, args []string)
+}
+
+var stepKinds = []stepKind{
+	{"wait", 0, false, []argument{aPause}, nil},
+	{"create", 14, false, []argument{aPod, aNode}, func(w *world, a []string) { w.createPod(a[0], a[1]) }},
+	{"delete", 5, false, []argument{aPod}, func(w *world, a []string) {
+		w.editPod(w.objects.pods[a[0]], func(p *pod) { p.isDeleting = true })
+	}},
+	{"finish", 1, false, []argument{aPod}, func(w *world, a []string) {
+		w.editPod(w.objects.pods[a[0]], func(p *pod) { p.hasEnded = true })
+	}},
+	{"force-delete", 2, true, []argument{aPod}, func(w *world, a []string) { w.deletePod(w.objects.pods[a[0]]) }},
+	{"crash-sandbox", 5, true, []argument{aPod}, func(w *world, a []string) {
+		w.stopSandboxes(func(s *sandbox) bool { return s.pod.name == a[0] && s.isListed })
+	}},
+	{"slow-kubelet", 1, true, []argument{aNode, aWhile}, func(w *world, a []string) { w.nodes[a[0]].slowUntil = w.until(a[1]) }},
+	{"forget-dels", 1, true, []argument{aNode, aWhile}, func(w *world, a []string) { w.nodes[a[0]].forgetUntil = w.until(a[1]) }},
+	{"silence", 1, true, []argument{aNode}, func(w *world, a []string) {
+		w.nodes[a[0]].isSilent = true
+		w.after(40*time.Second, w.nodes[a[0]].updateCondition)
+	}},
+	{"power-off", 1, true, []argument{aNode}, func(w *world, a []string) {
+		n := w.nodes[a[0]]
+		n.isOff = true
+		n.killProcesses()
+		w.stopSandboxes(func(s *sandbox) bool { return s.node == n })
+		for _, s := range n.sandboxes {
+			s.netns = 0
+		}
+		w.after(40*time.Second, n.updateCondition)
+	}},
+	{"out-of-service", 1, true, []argument{aNode}, func(w *world, a []string) {
+		if w.nodes[a[0]].isOff && w.objects.nodes[a[0]] == gc.Silent {
+			w.editObjects(func(o *objects) { o.nodes[a[0]] = gc.OutOfService })
+			w.deletePodsOf(a[0])
+		}
+	}},
+	{"delete-node", 1, true, []argument{aNode}, func(w *world, a []string) {
+		if n := w.nodes[a[0]]; n.isOff || n.isSilent {
+			w.editObjects(func(o *objects) { delete(o.nodes, a[0]) })
+			w.deletePodsOf(a[0])
+		}
+	}},
+	{"revive", 3, false, []argument{aNode}, func(w *world, a []string) { w.revive(w.nodes[a[0]]) }},
+	{"kill", 3, true, []argument{aMachine}, func(w *world, a []string) { w.kill(a[0]) }},
+	{"start", 4, false, []argument{aMachine}, func(w *world, a []string) { w.start(a[0]) }},
+	{"restart", 3, true, []argument{aMachine}, func(w *world, a []string) { w.kill(a[0]); w.start(a[0]) }},
+	{"pause", 1, true, []argument{aMachine, aWhile}, func(w *world, a []string) {
+		if p := w.processOf(a[0]); p != nil {
+			p.pause(time.Until(w.until(a[1])))
+		}
+	}},
+	{"cut-off", 1, true, []argument{aMachine, aWhile}, func(w *world, a []string) {
+		if p := w.processOf(a[0]); p != nil {
+			p.link.cutUntil = w.until(a[1])
+		}
+	}},
+	{"flaky", 3, true, []argument{aMachine, aWhile}, func(w *world, a []string) {
+		if p := w.processOf(a[0]); p != nil {
+			p.link.flakyUntil = w.until(a[1])
+		}
+	}},
+	{"outage", 1, true, []argument{aWhile}, func(w *world, a []string) { w.outageUntil = w.until(a[0]) }},
+	{"lose", 2, true, []argument{aSpace, aTable}, func(w *world, a []string) { w.lose(a[0], a[1], func(int, int) bool { return true }) }},
+	{"lose-one", 2, true, []argument{aSpace, aTable, aBlock}, func(w *world, a []string) {
+		w.lose(a[0], a[1], func(i, n int) bool { return i == slices.Index(aBlock, a[2])%n })
+	}},
+	{"back-up", 1, false, nil, func(w *world, _ []string) { w.backup = &backup{w.mem.Snapshot()} }},
+	{"restore", 1, true, nil, func(w *world, _ []string) { w.restore() }},
+	{"widen", 1, false, nil, func(w *world, _ []string) { w.editPool("v4", func(s *pool.Spec) { s.CIDR = podNetwork.cidrs[0] }) }},
+	{"disable", 1, true, []argument{{"v4", "v6", "lan", "blue"}}, func(w *world, a []string) {
+		w.editPool(a[0], func(s *pool.Spec) { s.Disabled = !s.Disabled })
+	}},
+	{"split", 1, false, nil, func(w *world, _ []string) { w.split() }},
+}
+
+// findStep returns the kind of the step with these words, or nil. A pause may have any length.
+func findStep(words []string) *stepKind {
+	for i, k := range stepKinds {
+		if k.name != words[0] || len(words) != 1+len(k.arguments) {
+			continue
+		}
+		for n, values := range k.arguments {
+			if _, err := time.ParseDuration(words[1+n]); !slices.Contains(values, words[1+n]) && (err != nil || k.do != nil) {
+				return nil
+			}
+		}
+		return &stepKinds[i]
+	}
+	return nil
+}
+
+// drawScript returns the script of a seed. It uses only some of the kinds of steps, pods and nodes. Otherwise frequent
+// faults would hide the states that need calm, and two steps would rarely meet at one pod.
+func drawScript(seed uint64) script {
+	r := rand.New(rand.NewPCG(seed, 0))
+	s := script{seed: seed, options: slices.DeleteFunc(slices.Clone(allOptions), func(string) bool { return r.IntN(3) > 0 })}
+	isRare := map[string]bool{}
+	for _, value := range slices.Concat(aPod, aNode, aPause) {
+		isRare[value] = r.IntN(2) == 0
+	}
+	var bag []stepKind
+	for _, k := range stepKinds {
+		if k.name == "create" || r.IntN(2) == 0 {
+			bag = append(bag, slices.Repeat([]stepKind{k}, k.weight)...)
+		}
+	}
+	add := func(k stepKind) {
+		words := []string{k.name}
+		for _, values := range k.arguments {
+			value := values[r.IntN(len(values))]
+			for tries := 0; isRare[value] && tries < 3; tries++ {
+				value = values[r.IntN(len(values))]
+			}
+			words = append(words, value)
+		}
+		s.steps = append(s.steps, strings.Join(words, " "))
+	}
+	for range r.IntN(8) {
+		add(stepKinds[1])
+	}
+	for range 20 + r.IntN(80) {
+		if add(bag[r.IntN(len(bag))]); r.IntN(3) > 0 {
+			add(stepKinds[0])
+		}
+	}
+	return s
+}
+
+// until returns the time after a while, at which it wakes everybody who waits.
+func (w *world) until(while string) time.Time {
+	d, err := time.ParseDuration(while)
+	w.must(err)
+	w.after(d, func() {})
+	return time.Now().Add(d)
+}
+
+func (w *world) createPod(name, onNode string) {
+	if _, exists := w.objects.pods[name]; exists || w.objects.nodes[onNode] != gc.Present {
+		return
+	}
+	w.serial++
+	p := pod{name: name, uid: fmt.Sprint("u", w.serial), node: onNode}
+	w.editObjects(func(o *objects) { o.pods[name] = p })
+	w.running.Go(func() { w.nodes[onNode].runPod(p) })
+}
+
+func (w *world) deletePodsOf(node string) {
+	for _, p := range w.objects.pods {
+		if p.node == node {
+			w.deletePod(p)
+		}
+	}
+}
+
+func (w *world) stopSandboxes(matches func(*sandbox) bool) {
+	for _, n := range w.nodes {
+		for _, s := range n.sandboxes {
+			if matches(s) {
+				s.stop()
+			}
+		}
+	}
+}
+
+// revive turns a node on, and lets its kubelet report.
+func (w *world) revive(n *simNode) {
+	wasOff := n.isOff
+	n.isOff, n.isSilent = false, false
+	n.updateCondition()
+	if wasOff {
+		n.startAgent()
+	}
+}
+
+func (w *world) processOf(machine string) *process {
+	if n := w.nodes[machine]; n != nil {
+		return n.agent
+	}
+	return w.collectors[machine]
+}
+
+func (w *world) kill(machine string) {
+	if n := w.nodes[machine]; n != nil {
+		n.killProcesses()
+	} else if p := w.collectors[machine]; p != nil {
+		p.kill()
+	}
+}
+
+func (w *world) start(machine string) {
+	if n := w.nodes[machine]; n != nil {
+		n.startAgent()
+	} else {
+		w.startCollector(machine)
+	}
+}
+
+// reservedAddr is in an IPReservation.
+var reservedAddr = netip.MustParseAddr("10.1.0.2")
+
+// install creates the configuration, the pools and the reservation.
+func (w *world) install() {
+	store := w.mem.Store()
+	config := datastore.Config{AutoAllocateBlocks: true, LeakGracePeriod: gracePeriod}
+	if w.options.has("cooldown") {
+		config.IPCooldown = 10 * time.Second
+	}
+	_, err := store.Config.Create(w.ctx, datastore.DefaultConfig, config)
+	w.must(err)
+	_, err = store.Reservations.Create(w.ctx, "printer", pool.Reservation{Name: "printer", CIDRs: []netip.Prefix{netip.PrefixFrom(reservedAddr, 32)}})
+	w.must(err)
+	for name, spec := range map[string]pool.Spec{
+		"v4":    {CIDR: netip.MustParsePrefix("10.0.0.0/27")},
+		"v6":    {CIDR: podNetwork.cidrs[2]},
+		"fixed": {CIDR: podNetwork.cidrs[1], AssignmentMode: pool.Manual},
+		"lan":   {CIDR: lanNetwork.cidrs[0], AssignmentMode: pool.Manual},
+		"blue":  {CIDR: blueNetwork.cidrs[0], AssignmentMode: pool.Manual, AddressSpace: blueNetwork.space, AllowedUses: []pool.Use{pool.UseWorkload}},
+	} {
+		spec.BlockSize = spec.CIDR.Addr().BitLen() - 2
+		_, err := store.Spaces.Open(spec.AddressSpace).Pools.Create(w.ctx, name, pool.Pool{Name: name, Spec: spec.WithDefaults()})
+		w.must(err)
+	}
+}
+
+// editPool changes a pool, unless it is gone or the store refuses the change.
+func (w *world) editPool(name string, edit func(*pool.Spec)) {
+	pools := w.mem.Store().Spaces.Pools
+	e, err := pools.Get(w.ctx, name)
+	if err == nil {
+		spec := e.Value.Spec
+		if e.Value.Edit != nil {
+			spec = e.Value.Edit.Spec
+		}
+		edit(&spec)
+		e.Value = e.Value.WithSpec(spec)
+		_, err = pools.Update(w.ctx, e)
+	}
+	if !errors.Is(err, datastore.ErrNotFound) && !errors.Is(err, datastore.ErrRefused) {
+		w.must(err)
+	}
+	w.readRecords()
+}
+
+// split runs the operator's command that splits the pool v4, until it has succeeded or is refused.
+func (w *world) split() {
+	p := w.newProcess("operator", &link{})
+	w.running.Go(func() {
+		client := ipam.New(p.store(), ipam.Options{})
+		for {
+			_, err := client.SplitPool(p.ctx, ipam.SplitRequest{Pool: "v4", Into: 2})
+			if err == nil || errors.Is(err, ipam.ErrInvalid) || errors.Is(err, datastore.ErrNotFound) || !sleep(p.ctx, 10*time.Second) {
+				return
+			}
+		}
+	})
+}
+
+// lose deletes blocks or affinities past Allod. isLost selects by the index of a block among all n of the space.
+func (w *world) lose(space, table string, isLost func(i, n int) bool) {
+	store := w.mem.Store().Spaces.Open(strings.TrimPrefix(space, "default"))
+	blocks, err := store.Blocks.List(w.ctx, datastore.Query{})
+	w.must(err)
+	affinities, err := store.Affinities.List(w.ctx, datastore.Query{})
+	w.must(err)
+	for i, b := range blocks {
+		if !isLost(i, len(blocks)) {
+			continue
+		}
+		if table != kv.Affinities {
+			w.note("the block with %v is lost", listAddresses(b.Value))
+			w.must(store.Blocks.Delete(w.ctx, b))
+		}
+		for _, a := range affinities {
+			if a.Key.CIDR == b.Key && table != kv.Blocks {
+				w.must(store.Affinities.Delete(w.ctx, a))
+			}
+		}
+	}
+	w.noteLoss()
+}
+
+func listAddresses(b block.Block) (addrs []netip.Addr) {
+	for addr := b.CIDR.Addr(); b.CIDR.Contains(addr); addr = addr.Next() {
+		addrs = append(addrs, addr)
+	}
+	return addrs
+}
+
+// backup is a backup of Allod's records.
+type backup struct{ state memstore.State }
+
+// restore puts the records back in time. As docs/backup.md demands, no pod starts until the agents have compared.
+func (w *world) restore() {
+	if w.backup == nil {
+		return
+	}
+	w.mem.Restore(w.backup.state)
+	w.restores++
+	w.ledger.heldUntil = w.until("90s")
+	w.noteLoss()
+}

@@ -1,0 +1,294 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package node_test
+
+// This file runs scripts, and shortens those that fail.
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/allod/allod/gc"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/ipam/pool"
+)
+
+var (
+	durationFlag = flag.Duration("simulate", 0, "how long TestSimulation runs fresh seeds; without it, it runs fixed ones")
+	seedFlag     = flag.Uint64("simulate.seed", 0, "the only seed that TestSimulation runs")
+	shortenFlag  = flag.Duration("simulate.shorten", time.Minute, "how long TestSimulation may work on shortening a script that has failed")
+	verboseFlag  = flag.Bool("simulate.verbose", false, "print all events of a failed run, with the logs of Allod")
+)
+
+const (
+	fixedSeeds = 40
+	// replays is how often a script is run. Go's scheduler and Allod's own pauses are random, so runs differ a little.
+	replays = 5
+	// settleLimit is the longest time that Allod may need after the last fault. The sweep alone needs 22 minutes.
+	settleLimit = 45 * time.Minute
+)
+
+// TestSimulation runs agents, direct mode and collectors under random faults (INV-1, INV-2, INV-3).
+func TestSimulation(t *testing.T) {
+	var total counts
+	isExplained := map[promise]bool{}
+	began, lastProgress := time.Now(), time.Now()
+	for seed := range uint64(1 << 62) {
+		switch {
+		case *seedFlag != 0 && seed < replays:
+			seed = *seedFlag
+		case *seedFlag == 0 && time.Since(began) < *durationFlag:
+			seed = rand.Uint64()
+		case *seedFlag == 0 && *durationFlag == 0 && seed < fixedSeeds:
+			seed++
+		default:
+			t.Log(total)
+			return
+		}
+		s := drawScript(seed)
+		w := run(t, s)
+		total.add(w.counts)
+		if v := w.ledger.violation; v != nil {
+			t.Errorf("seed %d, run %d: %s: %s", seed, total.runs, v.promise, v.detail)
+			if !isExplained[v.promise] {
+				isExplained[v.promise] = true
+				s, w = shorten(t, s, w)
+				t.Logf("%s\nTo keep this script as a test, save it in testdata/simulation:\n\n%s", w.explain(), s)
+			}
+		}
+		if time.Since(lastProgress) > time.Minute {
+			lastProgress = time.Now()
+			t.Logf("%s: %s", time.Since(began).Round(time.Second), total)
+		}
+	}
+}
+
+// TestSimulationScripts runs the scripts that have once broken a promise.
+func TestSimulationScripts(t *testing.T) {
+	files, err := filepath.Glob("testdata/simulation/*.txt")
+	if err != nil || len(files) == 0 {
+		t.Fatalf("no scripts: %v", err)
+	}
+	for _, file := range files {
+		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
+			text, err := os.ReadFile(file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			s, err := parseScript(string(text))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if w := findFailure(t, s, ""); w != nil {
+				t.Fatal(w.explain())
+			}
+		})
+	}
+}
+
+func (c *counts) add(o counts) {
+	*c = counts{c.runs + o.runs, c.steps + o.steps, c.faults + o.faults, c.adds + o.adds, c.excused + o.excused, c.simulated + o.simulated}
+}
+
+func (c counts) String() string {
+	return fmt.Sprintf("%d runs, %d steps, %d faults, %d ADDs, %d IPs under an exception, %.0f simulated hours",
+		c.runs, c.steps, c.faults, c.adds, c.excused, c.simulated.Hours())
+}
+
+// run runs a script in virtual time, and returns the world at its end.
+func run(t *testing.T, s script) (w *world) {
+	// The DEL queue syncs its files, which takes most of the time unless they are in memory.
+	dir, err := os.MkdirTemp("/dev/shm", "allod-simulation-")
+	if err != nil {
+		dir = t.TempDir()
+	}
+	defer os.RemoveAll(dir)
+	synctest.Test(t, func(t *testing.T) {
+		ctx, stop := context.WithCancel(t.Context())
+		w = newWorld(ctx, s, dir)
+		w.play(s.steps)
+		w.locked(func() { w.counts.simulated = time.Since(w.began) })
+		stop()
+		w.running.Wait()
+	})
+	return w
+}
+
+// newWorld returns a cluster whose pools are active.
+func newWorld(ctx context.Context, s script, dir string) *world {
+	w := &world{
+		seed: s.seed, options: s.options, dir: dir, began: time.Now(), mem: memstore.New(memstore.Options{AdmitLater: true, History: 1}), ctx: ctx,
+		random: rand.New(rand.NewPCG(s.seed, 1)), changed: make(chan struct{}), counts: counts{runs: 1},
+		objects: objects{pods: map[string]pod{}, nodes: map[string]gc.Presence{}, hasStatefulSet: true},
+		nodes:   map[string]*simNode{}, collectors: map[string]*process{},
+		ledger: ledger{uses: map[place]*use{}, records: map[place]block.Slot{}, excused: map[netip.Addr]bool{}},
+	}
+	w.change(func() {
+		w.install()
+		w.startCollector(collectorNames[0])
+		for _, name := range nodeNames {
+			w.nodes[name] = &simNode{w: w, name: name, hostLock: make(chan struct{}, 1), isOff: true}
+			w.revive(w.nodes[name])
+		}
+	})
+	sleep(ctx, 20*time.Second)
+	return w
+}
+
+func (w *world) hasFailed() (failed bool) {
+	w.locked(func() { failed = w.ledger.violation != nil })
+	return failed
+}
+
+// play takes the steps. Then it ends all faults, and at last deletes all pods.
+func (w *world) play(steps []string) {
+	for _, step := range steps {
+		if w.hasFailed() {
+			return
+		}
+		w.played++
+		words := strings.Fields(step)
+		kind := findStep(words)
+		if kind.do == nil {
+			d, _ := time.ParseDuration(words[1]) // findStep has checked it
+			sleep(w.ctx, d)
+			continue
+		}
+		w.change(func() {
+			w.note("STEP %s", step)
+			w.counts.steps++
+			if kind.isFault {
+				w.counts.faults++
+			}
+			kind.do(w, words[1:])
+		})
+		synctest.Wait()
+	}
+	w.change(w.heal)
+	w.settle()
+	w.locked(w.checkAudit)
+	w.change(func() {
+		w.note("STEP all pods and the StatefulSet are deleted")
+		w.editObjects(func(o *objects) { o.hasStatefulSet = false })
+		for _, p := range w.objects.pods {
+			w.deletePod(p)
+		}
+	})
+	w.settle()
+}
+
+// heal ends all faults.
+func (w *world) heal() {
+	w.note("STEP all faults end")
+	w.outageUntil = time.Time{}
+	for _, name := range nodeNames {
+		n := w.nodes[name]
+		n.link, n.slowUntil, n.forgetUntil = link{}, time.Time{}, time.Time{}
+		w.revive(n)
+		n.startAgent()
+	}
+	w.startCollector(collectorNames[0])
+	for _, p := range w.collectors {
+		*p.link = link{}
+	}
+	pools, err := w.mem.Store().Spaces.Pools.List(w.ctx, datastore.Query{})
+	w.must(err)
+	for _, e := range pools {
+		w.editPool(e.Key, func(s *pool.Spec) { s.Disabled = false })
+	}
+}
+
+// settle waits until all is well, and nobody has written for longer than any pause of the collector.
+func (w *world) settle() {
+	const quietFor = 2 * gracePeriod
+	var unrest *violation
+	lastWrite, writes := time.Now(), -1
+	for began := time.Now(); time.Since(began) < settleLimit && !w.hasFailed(); sleep(w.ctx, 20*time.Second) {
+		w.locked(func() {
+			if w.ledger.writes != writes {
+				lastWrite, writes = time.Now(), w.ledger.writes
+			}
+			unrest = w.findUnrest()
+		})
+		if unrest == nil && time.Since(lastWrite) >= quietFor {
+			return
+		}
+	}
+	if unrest == nil {
+		unrest = &violation{restless, "", fmt.Sprintf("the last one was %s ago", time.Since(lastWrite))}
+	}
+	w.locked(func() { w.fail(unrest.promise, unrest.about, "%s", unrest.detail) })
+}
+
+// findFailure replays a script, and returns the first world that breaks the promise, or with "" any promise.
+func findFailure(t *testing.T, s script, p promise) *world {
+	for range replays {
+		w := run(t, s)
+		if v := w.ledger.violation; v != nil && (p == "" || v.promise == p) {
+			return w
+		}
+		s.seed++
+	}
+	return nil
+}
+
+// shorten removes the steps and options that a failure does not need.
+func shorten(t *testing.T, s script, failed *world) (script, *world) {
+	deadline := time.Now().Add(*shortenFlag)
+	try := func(shorter script) bool {
+		if time.Now().After(deadline) {
+			return false
+		}
+		w := findFailure(t, shorter, failed.ledger.violation.promise)
+		if w != nil {
+			s, failed = shorter, w
+			s.seed = w.seed
+		}
+		return w != nil
+	}
+	s.steps = s.steps[:min(len(s.steps), failed.played)]
+	for size := len(s.steps) / 2; size > 0; size /= 2 {
+		for end := len(s.steps); end > 0; end -= size {
+			try(script{s.seed, s.options, slices.Delete(slices.Clone(s.steps), max(end-size, 0), end)})
+		}
+	}
+	for i := range slices.Backward(s.options) {
+		try(script{s.seed, slices.Delete(slices.Clone(s.options), i, i+1), s.steps})
+	}
+	return s, failed
+}
+
+// explain returns the violation, the steps, and the events about its address or pod.
+func (w *world) explain() string {
+	v := w.ledger.violation
+	isAbout := regexp.MustCompile(`STEP|(^|[ \[])` + regexp.QuoteMeta(v.about) + `($|[ \]:,])`)
+	var lines []string
+	for _, e := range w.events {
+		if *verboseFlag || isAbout.MatchString(e) && !strings.Contains(e, "which had []") {
+			lines = append(lines, e)
+		}
+		if strings.Contains(e, "VIOLATION") {
+			break
+		}
+	}
+	const most = 120
+	if len(lines) > most && !*verboseFlag {
+		lines = append([]string{"…"}, lines[len(lines)-most:]...)
+	}
+	return fmt.Sprintf("%s: %s\n\n%s\n", v.promise, v.detail, strings.Join(lines, "\n"))
+}

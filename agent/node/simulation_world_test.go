@@ -1,0 +1,257 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package node_test
+
+// This file has the modelled world: its networks, pods and nodes. docs/design/simulation.md describes the whole.
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"maps"
+	"math/rand/v2"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/datastore/memstore"
+)
+
+const (
+	namespace   = "shop"
+	statefulSet = "db"
+	gracePeriod = 2 * time.Minute
+)
+
+// network is a CNI network. It has one pool for each of its families.
+type network struct {
+	name, space string
+	definition  string // the name under which Multus reports it
+	pools       []string
+	cidrs       []netip.Prefix // the widest that its pools can have
+}
+
+// The pools are small, so that an address is soon used again. The blue network has the addresses of the pod network.
+var (
+	podNetwork  = &network{name: ipam.DefaultNetwork, cidrs: prefixes("10.0.0.0/26", "10.2.0.0/29", "fd00::/123")}
+	lanNetwork  = &network{name: "lan", definition: "office", pools: []string{"lan"}, cidrs: prefixes("10.1.0.0/28")}
+	blueNetwork = &network{name: "blue", definition: "blue", space: "blue", pools: []string{"blue"}, cidrs: prefixes("10.0.0.0/28")}
+)
+
+func prefixes(texts ...string) (list []netip.Prefix) {
+	for _, text := range texts {
+		list = append(list, netip.MustParsePrefix(text))
+	}
+	return list
+}
+
+// template is what all pods with one name have in common.
+type template struct {
+	secondary []*network // on net1, net2
+	isSticky  bool
+	static    string // its addresses on eth0, of which the status shows only the first
+}
+
+var templates = map[string]template{
+	"web-0": {}, "web-1": {}, "web-2": {}, "web-3": {},
+	"lan-0":  {secondary: []*network{lanNetwork, lanNetwork}},
+	"lan-1":  {secondary: []*network{lanNetwork}},
+	"blue-0": {secondary: []*network{blueNetwork}},
+	"blue-1": {secondary: []*network{blueNetwork}},
+	"db-0":   {isSticky: true},
+	"db-1":   {isSticky: true, secondary: []*network{blueNetwork}},
+	"fixed":  {static: "10.2.0.1,10.2.0.5"},
+}
+
+var (
+	podNames       = slices.Sorted(maps.Keys(templates))
+	nodeNames      = []string{"a", "b", "c"}
+	collectorNames = []string{"gc1", "gc2"}
+)
+
+func (t template) annotations() map[string]string {
+	switch {
+	case t.isSticky:
+		return map[string]string{annotation.StickyKey: "Retain"}
+	case t.static != "":
+		return map[string]string{annotation.AddrsKey: t.static}
+	}
+	return nil
+}
+
+// pod is a Pod object.
+type pod struct {
+	name, uid, node      string
+	status               []netip.Addr
+	annotated            []kubefacts.ReportedAddress
+	isDeleting, hasEnded bool
+}
+
+// listReports returns the addresses in the status, and then those in the annotation.
+func (p pod) listReports() (list []kubefacts.ReportedAddress) {
+	for _, addr := range p.status {
+		list = append(list, kubefacts.ReportedAddress{Addr: addr, Interface: "eth0"})
+	}
+	return append(list, p.annotated...)
+}
+
+func (p pod) reports(addr netip.Addr, ifName string) bool {
+	return slices.ContainsFunc(p.listReports(), func(r kubefacts.ReportedAddress) bool { return r.Addr == addr && r.Interface == ifName })
+}
+
+// objects are the objects of Kubernetes at one moment. They do not change.
+type objects struct {
+	pods           map[string]pod
+	nodes          map[string]gc.Presence // without the deleted nodes
+	hasStatefulSet bool
+}
+
+// world is the truth. One mutex guards all of it, with its nodes, processes and sandboxes. Nobody waits or calls
+// Allod's code with that mutex held.
+type world struct {
+	seed    uint64
+	options options
+	dir     string
+	began   time.Time
+	mem     *memstore.Store
+	ctx     context.Context
+	running sync.WaitGroup
+
+	mu          sync.Mutex
+	random      *rand.Rand
+	changed     chan struct{} // closed and replaced after each change of the world
+	objects     objects
+	nodes       map[string]*simNode
+	collectors  map[string]*process
+	processes   []*process
+	played      int // the number of steps that have begun
+	serial      int // for UIDs and container IDs
+	backup      *backup
+	restores    int
+	outageUntil time.Time
+	ledger      ledger
+	events      []string
+	counts      counts
+}
+
+// counts are the figures of some runs.
+type counts struct {
+	runs, steps, faults, adds, excused int
+	simulated                          time.Duration
+}
+
+func (w *world) locked(do func()) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	do()
+}
+
+// change calls do under the mutex, and wakes everybody who waits for the world.
+func (w *world) change(do func()) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	do()
+	close(w.changed)
+	w.changed = make(chan struct{})
+}
+
+// await waits until isMet, which is called under the mutex. It returns false if ctx ends first.
+func (w *world) await(ctx context.Context, isMet func() bool) bool {
+	for ctx.Err() == nil {
+		w.mu.Lock()
+		ok, changed := isMet(), w.changed
+		w.mu.Unlock()
+		if ok {
+			return true
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		}
+	}
+	return false
+}
+
+// sleep lets virtual time pass. It returns false if ctx ends first.
+func sleep(ctx context.Context, d time.Duration) bool {
+	if d > 0 {
+		select {
+		case <-time.After(d):
+		case <-ctx.Done():
+		}
+	}
+	return ctx.Err() == nil
+}
+
+// after calls change(do) after d, unless the run has ended.
+func (w *world) after(d time.Duration, do func()) {
+	w.running.Go(func() {
+		if sleep(w.ctx, d) {
+			w.change(do)
+		}
+	})
+}
+
+// upTo returns a random time below limit.
+func (w *world) upTo(limit time.Duration) (d time.Duration) {
+	w.locked(func() { d = time.Duration(w.random.Int64N(int64(limit))) })
+	return d
+}
+
+// note adds an event to the trace. The caller holds the mutex.
+func (w *world) note(format string, args ...any) {
+	w.events = append(w.events, fmt.Sprintf("%9.3fs ", time.Since(w.began).Seconds())+fmt.Sprintf(format, args...))
+}
+
+// newLog returns the log of a process. It goes into the trace if the run is verbose.
+func (w *world) newLog(name string) *slog.Logger {
+	if !*verboseFlag {
+		return slog.New(slog.DiscardHandler)
+	}
+	return slog.New(slog.NewTextHandler(traceWriter{w, name}, nil))
+}
+
+type traceWriter struct {
+	w    *world
+	name string
+}
+
+func (t traceWriter) Write(line []byte) (int, error) {
+	_, text, _ := strings.Cut(strings.TrimSpace(string(line)), " msg=")
+	t.w.locked(func() { t.w.note("  %s logs %s", t.name, text) })
+	return len(line), nil
+}
+
+// editObjects replaces the objects with a changed copy. The caller holds the mutex.
+func (w *world) editObjects(edit func(*objects)) {
+	next := objects{pods: maps.Clone(w.objects.pods), nodes: maps.Clone(w.objects.nodes), hasStatefulSet: w.objects.hasStatefulSet}
+	edit(&next)
+	w.objects = next
+	w.noteObjects()
+	for _, p := range w.processes {
+		p.announce(next)
+	}
+}
+
+// editPod changes the pod with the name and the UID of p, if it still exists. The caller holds the mutex.
+func (w *world) editPod(p pod, edit func(*pod)) {
+	if current := w.objects.pods[p.name]; current.uid == p.uid && p.uid != "" {
+		edit(&current)
+		w.editObjects(func(o *objects) { o.pods[p.name] = current })
+	}
+}
+
+// deletePod removes the object of p, if it still exists. The caller holds the mutex.
+func (w *world) deletePod(p pod) {
+	if w.objects.pods[p.name].uid == p.uid {
+		w.editObjects(func(o *objects) { delete(o.pods, p.name) })
+	}
+}
