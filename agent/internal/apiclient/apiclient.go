@@ -65,6 +65,7 @@ type Set struct {
 	Core    *core.CoreV1Client
 	Apps    *apps.AppsV1Client
 	Dynamic *dynamic.DynamicClient
+	Access  *authorization.AuthorizationV1Client
 }
 
 // NewSet returns a Set.
@@ -76,6 +77,9 @@ func NewSet(cfg *rest.Config) (s Set, err error) {
 		return Set{}, err
 	}
 	if s.Dynamic, err = Dynamic(cfg); err != nil {
+		return Set{}, err
+	}
+	if s.Access, err = Authorization(cfg); err != nil {
 		return Set{}, err
 	}
 	return s, nil
