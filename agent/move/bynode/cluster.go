@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	appsclient "k8s.io/client-go/kubernetes/typed/apps/v1"
@@ -14,6 +15,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/agent/internal/apiclient"
+	"github.com/allod/allod/agent/internal/trust"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/nodepod"
@@ -26,6 +28,7 @@ const moveComponent = "migrate"
 type cluster struct {
 	core         coreclient.CoreV1Interface
 	apps         appsclient.AppsV1Interface
+	accounts     trust.Accounts
 	records      move.Records
 	showProgress func(format string, args ...any)
 }
@@ -38,7 +41,10 @@ func OnCluster(source string, cfg *rest.Config, store move.Store, o Options) (*M
 	if err != nil {
 		return nil, err
 	}
-	c := &cluster{core: clients.Core, apps: clients.Apps, records: move.Records{API: clients.Dynamic}, showProgress: o.Count}
+	c := &cluster{
+		core: clients.Core, apps: clients.Apps, accounts: trust.Accounts{API: clients.Access},
+		records: move.Records{API: clients.Dynamic}, showProgress: o.Count,
+	}
 	return &Mover{Options: o, source: source, store: store, cluster: c}, nil
 }
 
@@ -58,21 +64,29 @@ func (c *cluster) readInto(ctx context.Context, source string, s *survey) error 
 	if err != nil {
 		return fmt.Errorf("list Allod's pods: %w", err)
 	}
-	agents := map[string]*corev1.Pod{}
+	sets, err := c.findAgentDaemonSets(ctx)
+	if err != nil {
+		return err
+	}
+	agents, lookalikes := map[string]*corev1.Pod{}, map[string]string{}
 	for i, p := range pods.Items {
-		switch component := p.Labels[nodepod.ComponentLabel]; {
-		case component == moveComponent && nodepod.Ended(&p):
+		// A probe is not on the host's network, so the namespace has to prove the pods of a migration.
+		isOfMove := p.Labels[nodepod.ComponentLabel] == moveComponent && len(sets) > 0 && p.Namespace == sets[0].Namespace
+		switch {
+		case isOfMove && nodepod.Ended(&p):
 			s.leftoverPods = append(s.leftoverPods, p)
 		case p.Status.Phase != corev1.PodRunning: // only running agents and collectors count
-		case component == nodepod.OfAgent:
+		case trust.IsOwnPod(&p, nodepod.OfAgent) && trust.IsControlledBy(&p, sets): // its image will run with the host's files
 			agents[p.Spec.NodeName] = &pods.Items[i]
-		case component == nodepod.OfCollector:
+		case trust.IsOwnPod(&p, nodepod.OfAgent):
+			lookalikes[p.Spec.NodeName] = p.Namespace + "/" + p.Name
+		case trust.IsOwnPod(&p, nodepod.OfCollector):
 			s.collectors = append(s.collectors, p)
 		}
 	}
 	for i := range nodes.Items {
 		n := nodeOf(&nodes.Items[i])
-		n.agent = agents[n.name]
+		n.agent, n.lookalike = agents[n.name], lookalikes[n.name]
 		if source != move.Flannel {
 			n.Flannel.Stage = ""
 		}
@@ -82,6 +96,23 @@ func (c *cluster) readInto(ctx context.Context, source string, s *survey) error 
 		return c.findFlannel(ctx, s)
 	}
 	return nil
+}
+
+// findAgentDaemonSets returns the DaemonSets of the node agent. They are all in one namespace.
+func (c *cluster) findAgentDaemonSets(ctx context.Context) ([]appsv1.DaemonSet, error) {
+	list, err := c.apps.DaemonSets("").List(ctx, metav1.ListOptions{LabelSelector: trust.Selector(nodepod.OfAgent)})
+	if err != nil {
+		return nil, fmt.Errorf("list Allod's DaemonSets, which needs an administrator's account: %w", err)
+	}
+	sets, _, err := c.accounts.SplitDaemonSets(ctx, list.Items, trust.WriteBlocks)
+	if err != nil {
+		return nil, err
+	}
+	var namespaces []string
+	for _, set := range sets {
+		namespaces = append(namespaces, set.Namespace)
+	}
+	return sets, trust.CheckOneNamespace("DaemonSets of Allod's node agent", namespaces)
 }
 
 func nodeOf(o *corev1.Node) *node {

@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/retry"
 
+	"github.com/allod/allod/agent/internal/trust"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/flannel"
 	"github.com/allod/allod/agent/nodepod"
@@ -37,6 +38,10 @@ type daemonSet struct {
 }
 
 func (d *daemonSet) String() string { return "DaemonSet " + d.Namespace + "/" + d.Name }
+
+// annotateNodes is the permission with which flanneld publishes its node. It proves that a DaemonSet is the cluster's
+// Flannel, whose configuration becomes Allod's pools.
+var annotateNodes = trust.Permission{Verb: "patch", Resource: "nodes", Subresource: "status"}
 
 // flanneldIn returns the container that runs flanneld, or nil.
 func flanneldIn(d *appsv1.DaemonSet) *corev1.Container {
@@ -72,8 +77,12 @@ func (c *cluster) findFlannel(ctx context.Context, s *survey) error {
 		s.obstacles = []move.Obstacle{{Object: object, What: fmt.Sprintf(format, args...), Action: action}}
 		return nil
 	}
+	candidates := slices.DeleteFunc(list.Items, func(d appsv1.DaemonSet) bool { return flanneldIn(&d) == nil })
+	sets, unproven, err := c.accounts.SplitDaemonSets(ctx, candidates, annotateNodes)
+	if err != nil {
+		return err
+	}
 	// Old manifests have a DaemonSet for each architecture. The one with the most nodes comes first.
-	sets := slices.DeleteFunc(list.Items, func(d appsv1.DaemonSet) bool { return flanneldIn(&d) == nil })
 	slices.SortStableFunc(sets, func(a, b appsv1.DaemonSet) int {
 		return int(b.Status.DesiredNumberScheduled - a.Status.DesiredNumberScheduled)
 	})
@@ -83,6 +92,11 @@ func (c *cluster) findFlannel(ctx context.Context, s *survey) error {
 			s.flannel = &saved
 			return nil
 		}
+		if len(unproven) > 0 {
+			return refuse("DaemonSet "+unproven[0].Namespace+"/"+unproven[0].Name,
+				"if it is the cluster's Flannel, run it with --kube-subnet-mgr and the ClusterRole of Flannel's manifest; otherwise delete it",
+				"it names flanneld, but its service account may not %s", annotateNodes)
+		}
 		return refuse("Flannel", "if you have deleted Flannel during the migration, apply its manifest again; a Flannel that is built into the nodes' program, as in k3s, cannot be moved", "no DaemonSet runs flanneld")
 	}
 	set := &sets[0]
@@ -90,12 +104,15 @@ func (c *cluster) findFlannel(ctx context.Context, s *survey) error {
 		Namespace: set.Namespace, Name: set.Name, Pods: metav1.FormatLabelSelector(set.Spec.Selector), Masquerades: hasFlag(flanneldIn(set), "ip-masq"),
 		isConfined: set.Spec.Template.Spec.NodeSelector[flannel.StageLabel] == string(flannel.Running),
 	}
+	rival := slices.IndexFunc(sets[1:], func(other appsv1.DaemonSet) bool {
+		return other.Status.DesiredNumberScheduled > 0 || other.Namespace != set.Namespace || s.hasFinishBegun()
+	})
 	text, configMap, err := c.readNetConf(ctx, set)
 	switch {
 	case err != nil:
 		return err
-	case len(sets) > 1 && (sets[1].Status.DesiredNumberScheduled > 0 || s.hasFinishBegun()):
-		return refuse(d.String(), "keep one DaemonSet for all nodes", "DaemonSet %s/%s runs flanneld too", sets[1].Namespace, sets[1].Name)
+	case rival >= 0:
+		return refuse(d.String(), "keep one DaemonSet for all nodes", "DaemonSet %s/%s runs flanneld too", sets[1+rival].Namespace, sets[1+rival].Name)
 	case !hasFlag(flanneldIn(set), "kube-subnet-mgr"):
 		return refuse(d.String(), "move Flannel to --kube-subnet-mgr first", "flanneld keeps the nodes' ranges in etcd, not in the Nodes")
 	case len(set.Spec.Template.Spec.Containers) > 1:

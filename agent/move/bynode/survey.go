@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/allod/allod/agent/internal/trust"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/hostlocal"
@@ -48,6 +49,7 @@ type node struct {
 	// unavailableReason is the reason of the condition NetworkUnavailable, if that is true.
 	unavailableReason string
 	agent             *corev1.Pod
+	lookalike         string           // a pod that looks like the agent, but is not of Allod's DaemonSet
 	chosen            bool             // the command is for this node
 	hasOutdatedAgent  bool             // its agent knows no move
 	joinedLate        bool             // it has joined after the finish began, so Flannel never ran on it
@@ -148,6 +150,9 @@ const lacksNetwork = "it has joined after the finish began, and is not known to 
 // checkNodeObject notes the ranges and obstacles that the API server shows.
 func (s *survey) checkNodeObject(n *node) {
 	switch {
+	case n.agent == nil && n.lookalike != "":
+		n.addObstacle("install Allod with its chart or manifests (docs/other-cni.md), and delete the pod if it stays",
+			"pod %s has the labels of the node agent, but belongs to no DaemonSet of Allod whose service account may %s", n.lookalike, trust.WriteBlocks)
 	case n.agent == nil:
 		n.addObstacle("install Allod (docs/other-cni.md), and wait until its pods run", "no pod of the node agent runs on it")
 	case !n.ready:

@@ -9,6 +9,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/allod/allod/agent/internal/trust"
+	"github.com/allod/allod/agent/nodepod"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/multus"
 )
@@ -47,7 +49,7 @@ func podOf(o *corev1.Pod) *pod {
 }
 
 func isAgent(o *corev1.Pod) bool {
-	return o.Labels["app.kubernetes.io/name"] == "allod" && o.Labels["app.kubernetes.io/component"] == "node" && o.Status.Phase == corev1.PodRunning
+	return trust.IsOwnPod(o, nodepod.OfAgent) && o.Status.Phase == corev1.PodRunning
 }
 
 // parseNetworkStatus returns the readable addresses, also with an error.

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -166,7 +167,9 @@ func (c *cluster) startAgent() {
 	c.t.Helper()
 	ds, err := c.core.AppsV1().DaemonSets(metav1.NamespaceSystem).Get(c.t.Context(), "allod-agent", metav1.GetOptions{})
 	must(c.t, err)
-	c.create(c.agentPod(), metav1.NamespaceSystem, ds.Spec.Template)
+	template := ds.Spec.Template
+	template.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(ds, appsv1.SchemeGroupVersion.WithKind("DaemonSet"))}
+	c.create(c.agentPod(), metav1.NamespaceSystem, template)
 }
 
 // create makes a pod of a template on the node.

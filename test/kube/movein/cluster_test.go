@@ -71,6 +71,7 @@ func newCluster(families ...fixture.Family) *cluster {
 		c.tasks.Wait()
 		return c.Close()
 	})
+	Expect(c.Server.ApplyFile(ctx, filepath.Join(c.Root, "manifests", "daemonset.yaml"))).To(Succeed())
 	c.runPodsOfMoves()
 	return c
 }
@@ -136,11 +137,13 @@ func (n *node) sh(script string, args ...string) string {
 	return must(n.Run(n.c.ctx, script, args...))
 }
 
-// addAgentPod creates the Pod object of the agent from the manifest, with the flags of the lab's agent. It
+// addAgentPod creates the Pod object of the agent from its DaemonSet, with the flags of the lab's agent. It
 // replaces an earlier one.
 func (n *node) addAgentPod(image string) {
 	GinkgoHelper()
-	pod := podOf(objectIn[appsv1.DaemonSet](must(os.ReadFile(filepath.Join(n.c.Root, "manifests", "daemonset.yaml"))), "DaemonSet"), n)
+	set := must(n.c.Core.AppsV1().DaemonSets(metav1.NamespaceSystem).Get(n.c.ctx, "allod-agent", metav1.GetOptions{}))
+	pod := podOf(set, n)
+	pod.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(set, appsv1.SchemeGroupVersion.WithKind("DaemonSet"))}
 	agent := &pod.Spec.Containers[0]
 	agent.Image, agent.Args = image, append(slices.Clone(n.Agent.Args), "--cri-socket", n.path(criSocket), "--direct-kubeconfig", n.DirectKubeconfig())
 	pod.Spec.PriorityClassName = ""

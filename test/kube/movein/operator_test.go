@@ -74,7 +74,7 @@ func (c *cluster) writesOf(args []string, after func(write string) (kill bool)) 
 	cmd := exec.CommandContext(c.ctx, c.Operator.Binary, append(slices.Clone(args), "--kubeconfig", kubeconfig)...)
 	cmd.Stdout, cmd.Stderr = &log, &log
 	proxy := c.Server.Proxy(func(w http.ResponseWriter, r *http.Request, server http.Handler) {
-		if r.Method == http.MethodGet || r.URL.Query().Has("dryRun") {
+		if r.Method == http.MethodGet || r.URL.Query().Has("dryRun") || strings.HasSuffix(r.URL.Path, "/subjectaccessreviews") {
 			server.ServeHTTP(w, r)
 			return
 		}

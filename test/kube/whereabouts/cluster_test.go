@@ -197,7 +197,9 @@ func podOn(node string, meta metav1.ObjectMeta) *corev1.Pod {
 
 func (c *cluster) addAgentPod(node string) {
 	pods := c.core.CoreV1().Pods(metav1.NamespaceSystem)
-	o := suite.Must(pods.Create(c.ctx, podOn(node, metav1.ObjectMeta{Name: "allod-" + node, Labels: agentLabels}), metav1.CreateOptions{}))
+	pod := podOn(node, metav1.ObjectMeta{Name: "allod-" + node, Labels: agentLabels})
+	pod.Spec.HostNetwork = true
+	o := suite.Must(pods.Create(c.ctx, pod, metav1.CreateOptions{}))
 	o.Status.Phase = corev1.PodRunning
 	suite.Must(pods.UpdateStatus(c.ctx, o, metav1.UpdateOptions{}))
 }
