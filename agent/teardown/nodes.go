@@ -15,6 +15,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/allod/allod/agent/internal/trust"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/nodepod"
 )
@@ -33,15 +34,15 @@ type installation struct {
 }
 
 func (r *uninstaller) findInstallation(ctx context.Context) (installation, error) {
-	sets, err := r.apps.DaemonSets("").List(ctx, selectComponent(nodepod.OfAgent))
+	sets, err := r.findDaemonSets(ctx, nodepod.OfAgent, trust.WriteBlocks)
 	if err != nil {
-		return installation{}, fmt.Errorf("list DaemonSets, which needs an administrator's account: %w", err)
+		return installation{}, err
 	}
 	nodes, err := r.core.Nodes().List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return installation{}, fmt.Errorf("list nodes: %w", err)
 	}
-	return r.chooseNodes(sets.Items, nodes.Items)
+	return r.chooseNodes(sets, nodes.Items)
 }
 
 // chooseNodes returns the installation with the nodes to clean: all Linux nodes that are not skipped. That
@@ -71,7 +72,11 @@ func (o Options) chooseNodes(agents []appsv1.DaemonSet, nodes []corev1.Node) (in
 	case len(agents) == 0:
 		return in, errors.New(`the cluster has no DaemonSet of Allod, whose image would clean the nodes; if an earlier run has completed, nothing is left to do; otherwise install Allod again, or run "allod-agent uninstall" on each node and add --skip-all-nodes`)
 	case len(agents) > 1:
-		return in, fmt.Errorf(`the cluster has %d DaemonSets of Allod, whose directories on the nodes may differ; run "allod-agent uninstall" on each node after this command with --skip-all-nodes`, len(agents))
+		var names []string
+		for _, set := range agents {
+			names = append(names, set.Namespace+"/"+set.Name)
+		}
+		return in, fmt.Errorf(`the cluster has %d DaemonSets of Allod (%s), whose directories on the nodes may differ; run "allod-agent uninstall" on each node after this command with --skip-all-nodes`, len(agents), move.FirstFew(names))
 	case len(silent) > 0:
 		return in, fmt.Errorf("nodes whose kubelet does not answer cannot be cleaned: %s; start them, delete their Nodes, or name them with --skip-node", move.FirstFew(silent))
 	}
@@ -122,11 +127,11 @@ func (r *uninstaller) deleteCleaners(ctx context.Context) error {
 	if r.DryRun {
 		return nil
 	}
-	pods, err := r.core.Pods("").List(ctx, selectComponent(uninstallComponent))
+	pods, err := r.listOwnPods(ctx, uninstallComponent)
 	if err != nil {
-		return fmt.Errorf("list the pods of earlier runs: %w", err)
+		return err
 	}
-	if err := nodepod.Delete(ctx, r.core, pods.Items...); err != nil {
+	if err := nodepod.Delete(ctx, r.core, pods...); err != nil {
 		return err
 	}
 	return r.waitForPodsToEnd(ctx, uninstallComponent, r.isSkipped)

@@ -17,6 +17,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/agent/internal/apiclient"
+	"github.com/allod/allod/agent/internal/trust"
 )
 
 // Options are the settings of a run.
@@ -36,9 +37,10 @@ type Options struct {
 type uninstaller struct {
 	Options
 
-	core coreclient.CoreV1Interface
-	apps appsclient.AppsV1Interface
-	api  dynamic.Interface
+	core     coreclient.CoreV1Interface
+	apps     appsclient.AppsV1Interface
+	api      dynamic.Interface
+	accounts trust.Accounts
 }
 
 // Run takes Allod out of the cluster of cfg.
@@ -49,7 +51,7 @@ func Run(ctx context.Context, cfg *rest.Config, o Options) error {
 	if err != nil {
 		return err
 	}
-	r := &uninstaller{Options: o, core: clients.Core, apps: clients.Apps, api: clients.Dynamic}
+	r := &uninstaller{Options: o, core: clients.Core, apps: clients.Apps, api: clients.Dynamic, accounts: trust.Accounts{API: clients.Access}}
 	in, err := r.checkPreconditions(ctx)
 	if err != nil {
 		return fmt.Errorf("nothing was changed: %w", err)

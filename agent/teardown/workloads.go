@@ -5,9 +5,11 @@ package teardown
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	appsv1 "k8s.io/api/apps/v1"
 	coordinationv1 "k8s.io/api/coordination/v1"
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -15,6 +17,7 @@ import (
 
 	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/internal/trust"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/nodepod"
 )
@@ -22,9 +25,29 @@ import (
 // stopLabel is a label that no node has. A DaemonSet that selects it has no pods.
 const stopLabel = annotation.Prefix + "uninstalled"
 
-// selectComponent selects the objects of a component.
-func selectComponent(component string) metav1.ListOptions {
-	return metav1.ListOptions{LabelSelector: nodepod.NameLabel + "=allod," + nodepod.ComponentLabel + "=" + component}
+// findDaemonSets returns the DaemonSets of a component whose service account has a permission.
+func (r *uninstaller) findDaemonSets(ctx context.Context, component string, proof trust.Permission) ([]appsv1.DaemonSet, error) {
+	list, err := r.apps.DaemonSets("").List(ctx, metav1.ListOptions{LabelSelector: trust.Selector(component)})
+	if err != nil {
+		return nil, fmt.Errorf("list DaemonSets, which needs an administrator's account: %w", err)
+	}
+	own, others, err := r.accounts.SplitDaemonSets(ctx, list.Items, proof)
+	for _, set := range others {
+		r.sayIgnored("DaemonSet", &set, proof)
+	}
+	return own, err
+}
+
+func (r *uninstaller) sayIgnored(kind string, o metav1.Object, proof trust.Permission) {
+	r.Say("ignored %s %s/%s: it has Allod's labels, but its service account may not %s", kind, o.GetNamespace(), o.GetName(), proof)
+}
+
+func (r *uninstaller) listOwnPods(ctx context.Context, component string) ([]corev1.Pod, error) {
+	list, err := r.core.Pods("").List(ctx, metav1.ListOptions{LabelSelector: trust.Selector(component)})
+	if err != nil {
+		return nil, fmt.Errorf("list Allod's pods: %w", err)
+	}
+	return slices.DeleteFunc(list.Items, func(p corev1.Pod) bool { return !trust.IsOwnPod(&p, component) }), nil
 }
 
 // stopAgents ends the pods of the node agent with a node selector that matches no node. It does not delete
@@ -36,11 +59,11 @@ func (r *uninstaller) stopAgents(ctx context.Context, in installation) error {
 // stopEnforcers ends the pods that enforce NetworkPolicies. It must run before the nodes are cleaned, because
 // an enforcer would write its rules again.
 func (r *uninstaller) stopEnforcers(ctx context.Context) error {
-	sets, err := r.apps.DaemonSets("").List(ctx, selectComponent(nodepod.OfEnforcer))
+	sets, err := r.findDaemonSets(ctx, nodepod.OfEnforcer, trust.ReadPolicies)
 	if err != nil {
-		return fmt.Errorf("list DaemonSets: %w", err)
+		return err
 	}
-	return r.stopDaemonSets(ctx, nodepod.OfEnforcer, sets.Items)
+	return r.stopDaemonSets(ctx, nodepod.OfEnforcer, sets)
 }
 
 // stopDaemonSets makes the DaemonSets of a component select no node, and waits for their pods to end.
@@ -64,7 +87,7 @@ func (r *uninstaller) stopDaemonSets(ctx context.Context, component string, sets
 // stopCollectors scales the collectors to zero, and waits for their pods to end. It must run before the Lease
 // and the finalizers are removed, because a collector would write them again.
 func (r *uninstaller) stopCollectors(ctx context.Context) error {
-	all, err := r.apps.Deployments("").List(ctx, selectComponent(nodepod.OfCollector))
+	all, err := r.apps.Deployments("").List(ctx, metav1.ListOptions{LabelSelector: trust.Selector(nodepod.OfCollector)})
 	if err != nil {
 		return fmt.Errorf("list Deployments: %w", err)
 	}
@@ -72,7 +95,15 @@ func (r *uninstaller) stopCollectors(ctx context.Context) error {
 		if ptr.Deref(d.Spec.Replicas, 1) == 0 {
 			continue
 		}
-		err := r.applyChange("stop", "stopped", "Deployment "+d.Namespace+"/"+d.Name, func() error {
+		isOwn, err := r.accounts.HasPermission(ctx, d.Namespace, &d.Spec.Template, trust.WriteBlocks)
+		if err != nil {
+			return err
+		}
+		if !isOwn {
+			r.sayIgnored("Deployment", &d, trust.WriteBlocks)
+			continue
+		}
+		err = r.applyChange("stop", "stopped", "Deployment "+d.Namespace+"/"+d.Name, func() error {
 			_, err := r.apps.Deployments(d.Namespace).Patch(ctx, d.Name, types.MergePatchType, []byte(`{"spec":{"replicas":0}}`), metav1.PatchOptions{})
 			return err
 		})
@@ -97,12 +128,12 @@ func (r *uninstaller) waitForPodsToEnd(ctx context.Context, component string, ig
 		return nil
 	}
 	return nodepod.Await(ctx, func() (string, error) {
-		pods, err := r.core.Pods("").List(ctx, selectComponent(component))
+		pods, err := r.listOwnPods(ctx, component)
 		if err != nil {
-			return "", fmt.Errorf("list Allod's pods: %w", err)
+			return "", err
 		}
 		var left []string
-		for _, p := range pods.Items {
+		for _, p := range pods {
 			if !nodepod.Ended(&p) && !ignored(p.Spec.NodeName) {
 				left = append(left, p.Namespace+"/"+p.Name+" on node "+p.Spec.NodeName)
 			}

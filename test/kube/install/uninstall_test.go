@@ -108,7 +108,7 @@ func TestUninstallCluster(t *testing.T) {
 	files, err := resources()
 	must(t, err)
 	must(t, own.ApplyFile(ctx, files...))
-	must(t, own.ApplyFile(ctx, manifest("network-policy/daemonset.yaml")))
+	must(t, own.ApplyFile(ctx, manifest("network-policy/rbac.yaml"), manifest("network-policy/daemonset.yaml")))
 	must(t, own.Apply(ctx, []byte(strings.NewReplacer("FINALIZER", v1alpha1.PoolFinalizer, "TUNNEL", string(block.VXLANTunnel)).Replace(inUse))))
 	must(t, own.Apply(ctx, []byte(inUseInBlue)))
 	kubectl := func(line string) string {
@@ -121,7 +121,7 @@ func TestUninstallCluster(t *testing.T) {
 
 	var writes sync.Map // each write fails at its first try
 	proxy := own.Proxy(func(w http.ResponseWriter, r *http.Request, server http.Handler) {
-		if r.Method != http.MethodGet {
+		if r.Method != http.MethodGet && !strings.HasSuffix(r.URL.Path, "/subjectaccessreviews") {
 			if _, again := writes.LoadOrStore(r.Method+r.URL.Path, true); !again {
 				http.Error(w, "the test's fault", http.StatusForbidden)
 				return
