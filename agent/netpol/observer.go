@@ -11,7 +11,9 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/internal/beat"
+	"github.com/allod/allod/agent/internal/trust"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/nodepod"
 	"github.com/allod/allod/tunnel/kernel"
 )
 
@@ -99,7 +101,7 @@ func (o *Observer) observe(ctx context.Context, now time.Time) State {
 
 // isEnforcerPod also recognises a pod whose name has a prefix or suffix from kustomize.
 func isEnforcerPod(p kube.PodState) bool {
-	return p.HostNetwork && !p.Terminal && p.Labels["app.kubernetes.io/component"] == "network-policy" && strings.Contains(p.Name, "allod-network-policy")
+	return trust.ComponentOf(p.Labels, p.HostNetwork) == nodepod.OfEnforcer && !p.Terminal && strings.Contains(p.Name, "allod-network-policy")
 }
 
 // clearLeftovers deals with the rules of an enforcer that is not running.

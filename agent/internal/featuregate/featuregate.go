@@ -19,6 +19,7 @@ import (
 	"k8s.io/client-go/tools/cache"
 
 	"github.com/allod/allod/agent/internal/apiclient"
+	"github.com/allod/allod/agent/internal/trust"
 	"github.com/allod/allod/agent/nodepod"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
@@ -151,7 +152,7 @@ func (c Cluster) newSources(log *slog.Logger, changed func()) (*kubewatch.Object
 		Resource: "pods", Trim: trimPod, Latest: true, Otherwise: otherwise, Log: log, Changed: changed,
 		Same: func(before, after agentPod) bool { return before == after },
 		Server: cache.NewFilteredListWatchFromClient(core, "pods", metav1.NamespaceAll, func(o *metav1.ListOptions) {
-			o.LabelSelector = nodepod.NameLabel + "=allod," + nodepod.ComponentLabel + "=" + nodepod.OfAgent
+			o.LabelSelector = trust.Selector(nodepod.OfAgent)
 		}),
 	})
 	resource := v1alpha1.Resource(v1alpha1.KindNodeReport).Resource
@@ -171,9 +172,7 @@ func trimPod(o metav1.Object) (string, agentPod, bool) {
 		return "", agentPod{}, false
 	}
 	key := p.Namespace + "/" + p.Name
-	hasFinished := p.Status.Phase == corev1.PodSucceeded || p.Status.Phase == corev1.PodFailed
-	// Anybody can give a pod the labels of an agent. Only a privileged user can put it on the host's network.
-	if hasFinished || !p.Spec.HostNetwork {
+	if nodepod.Ended(p) || !trust.IsOwnPod(p, nodepod.OfAgent) {
 		return key, agentPod{}, true
 	}
 	return key, agentPod{node: strings.Clone(p.Spec.NodeName), uid: strings.Clone(string(p.UID))}, true

@@ -5,6 +5,8 @@ package featuregate
 import (
 	"testing"
 
+	"github.com/allod/allod/agent/internal/trust/trusttest"
+	"github.com/allod/allod/agent/nodepod"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -37,6 +39,14 @@ func TestFindUnreported(t *testing.T) {
 		got := findUnreported(pool.FeatureRanges, tt.pods, withBlocks, tt.reports)
 		if got["a"] != tt.want || got[""] {
 			t.Errorf("%s: unreported are %v; want node a among them: %t", tt.name, got, tt.want)
+		}
+	}
+}
+
+func TestAUsersPodHoldsNoPoolBack(t *testing.T) {
+	for namespace, want := range map[string]string{"lab": "n1", trusttest.Tenant: ""} {
+		if _, got, _ := trimPod(trusttest.Pod(namespace, nodepod.OfAgent)); got.node != want {
+			t.Errorf("namespace %s: got %+v", namespace, got)
 		}
 	}
 }
