@@ -19,6 +19,7 @@ import (
 	"k8s.io/client-go/tools/pager"
 
 	"github.com/allod/allod/agent/internal/apiclient"
+	"github.com/allod/allod/agent/internal/trust"
 	"github.com/allod/allod/agent/nodepod"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
@@ -46,10 +47,8 @@ func (a Agent) Wrote(r *v1alpha1.NodeReport) bool {
 	return a.Running && r != nil && r.Status.PodUID == a.UID
 }
 
-// agentLabels selects the pods of the agents.
-const agentLabels = nodepod.NameLabel + "=allod," + nodepod.ComponentLabel + "=" + nodepod.OfAgent
-
-// List returns the agents of all nodes, by the name of the node.
+// List returns the agents of all nodes, by the name of the node. They are all in one namespace, or it returns a
+// [trust.AmbiguousError].
 func List(ctx context.Context, cfg *rest.Config) (map[string]Agent, error) {
 	return list(ctx, cfg, fields.Everything())
 }
@@ -70,22 +69,40 @@ func list(ctx context.Context, cfg *rest.Config, selector fields.Selector) (map[
 		return core.Pods(metav1.NamespaceAll).List(ctx, o)
 	})
 	pages.PageBufferSize = 0 // The default keeps ten more pages in memory.
-	options := metav1.ListOptions{LabelSelector: agentLabels, FieldSelector: selector.String()}
-	byNode := map[string]Agent{}
+	options := metav1.ListOptions{LabelSelector: trust.Selector(nodepod.OfAgent), FieldSelector: selector.String()}
+	var all []Agent
 	err = pages.EachListItem(ctx, options, func(o runtime.Object) error {
 		pod, _ := o.(*corev1.Pod)
-		// Anybody can give a pod these labels. Only a privileged user can put it on the host's network.
-		if pod.Spec.NodeName == "" || !pod.Spec.HostNetwork {
-			return nil
-		}
-		// During an update a node can have two agent pods. The running one counts.
-		if !byNode[pod.Spec.NodeName].Running {
-			byNode[pod.Spec.NodeName] = describePod(pod)
+		if pod.Spec.NodeName != "" && trust.IsOwnPod(pod, nodepod.OfAgent) {
+			all = append(all, describePod(pod))
 		}
 		return nil
 	})
 	if err != nil {
 		return nil, fmt.Errorf("cannot list the agent pods: %w", err)
+	}
+	return chooseAgents(all)
+}
+
+// chooseAgents returns one agent for each node. After Allod has moved to another namespace, its old pods terminate
+// for as long as their nodes are down. So terminating pods decide on the namespace only if there are no others.
+func chooseAgents(all []Agent) (map[string]Agent, error) {
+	hasLivePod := slices.ContainsFunc(all, func(a Agent) bool { return !a.Terminating })
+	var namespaces []string
+	for _, a := range all {
+		if !a.Terminating || !hasLivePod {
+			namespaces = append(namespaces, a.Namespace)
+		}
+	}
+	if err := trust.CheckOneNamespace("pods of Allod's node agent", namespaces); err != nil {
+		return nil, err
+	}
+	byNode := map[string]Agent{}
+	for _, a := range all {
+		// During an update a node can have two agent pods. The running one counts.
+		if a.Namespace == namespaces[0] && !byNode[a.Node].Running {
+			byNode[a.Node] = a
+		}
 	}
 	return byNode, nil
 }

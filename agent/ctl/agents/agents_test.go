@@ -40,3 +40,22 @@ func TestAStartOrStopIsNoFailure(t *testing.T) {
 		}
 	}
 }
+
+func TestAgentsAreInOneNamespace(t *testing.T) {
+	agent, rival := Agent{Node: "n1", Namespace: "lab"}, Agent{Node: "n2", Namespace: "old"}
+	leaving := Agent{Node: "n1", Namespace: "old", Running: true, Terminating: true}
+	for name, tt := range map[string]struct {
+		all  []Agent
+		want string // the namespace of the agent of n1; "" for a refusal
+	}{
+		"one namespace":             {[]Agent{agent}, "lab"},
+		"two namespaces":            {[]Agent{agent, rival}, ""},
+		"an earlier installation":   {[]Agent{leaving, agent}, "lab"},
+		"only a terminating pod":    {[]Agent{leaving}, "old"},
+		"terminating in two places": {[]Agent{leaving, {Node: "n1", Namespace: "lab", Terminating: true}}, ""},
+	} {
+		if got, err := chooseAgents(tt.all); got["n1"].Namespace != tt.want || (err != nil) != (tt.want == "") {
+			t.Errorf("%s: got %+v, %v", name, got, err)
+		}
+	}
+}

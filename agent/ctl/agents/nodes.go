@@ -13,6 +13,8 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/agent/internal/apiclient"
+	"github.com/allod/allod/agent/internal/trust"
+	"github.com/allod/allod/agent/nodepod"
 )
 
 // ListNodes returns the nodes that have an agent pod, in no order.
@@ -33,7 +35,7 @@ func readNodeColumn(ctx context.Context, cfg *rest.Config) (nodes []string, ok b
 	}
 	text, err := api.Get().Resource("pods").SetHeader("Accept", "application/json;as=Table;v=v1;g=meta.k8s.io").
 		Param("includeObject", string(metav1.IncludeNone)).
-		Param("labelSelector", agentLabels).Param("fieldSelector", "spec.hostNetwork=true,spec.nodeName!=").DoRaw(ctx)
+		Param("labelSelector", trust.Selector(nodepod.OfAgent)).Param("fieldSelector", "spec.hostNetwork=true,spec.nodeName!=").DoRaw(ctx)
 	var table metav1.Table
 	if err != nil || json.Unmarshal(text, &table) != nil {
 		return nil, false

@@ -3,6 +3,7 @@
 package status
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -13,6 +14,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/internal/trust"
+	"github.com/allod/allod/agent/nodepod"
 )
 
 // nameAll returns "node a" or "3 nodes (a, b, c)". It names only the first few.
@@ -59,6 +62,10 @@ func (f facts) timeAndAge(t time.Time) string {
 func unreadFinding(what string, err error) Finding {
 	f := Finding{State: Unknown, Evidence: []string{output.OneLine(err)}}
 	switch {
+	case errors.As(err, new(*trust.AmbiguousError)):
+		f.Code, f.Cause = "SeveralInstallations", "Allod seems to be installed more than once."
+		f.Evidence = []string{sentence(output.OneLine(err))}
+		f.Next, f.Command = "To see the pods:", "kubectl get pods -A -o wide -l "+nodepod.NameLabel+"=allod"
 	case apierrors.IsForbidden(err):
 		f.Code, f.Cause = "PermissionMissing", "This account has no permission to read "+what+"."
 		f.Next = "Bind the ClusterRole allod-viewer or allod-operator to it. After an upgrade, apply the new roles."
