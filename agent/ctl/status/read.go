@@ -26,6 +26,7 @@ import (
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/internal/apiclient"
 	"github.com/allod/allod/agent/internal/preflight"
+	"github.com/allod/allod/agent/internal/trust"
 	"github.com/allod/allod/agent/nodepod"
 	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -91,7 +92,7 @@ func (r reader) readCluster(ctx context.Context, c *store.Cluster, f *facts) {
 	f.reports = sourceOf(agents.Reports(ctx, c))
 	f.collector = owners.ReadCollector(ctx, c)
 	f.collectorPods = sourceOf(readOwnPods(ctx, core, nodepod.OfCollector))
-	f.enforcerPods, _ = readOwnPods(ctx, core, "network-policy") // The part Collector reports the error.
+	f.enforcerPods, _ = readOwnPods(ctx, core, nodepod.OfEnforcer) // The part Collector reports the error.
 	f.pods = sourceOf(readPendingPods(ctx, core))
 	f.services = sourceOf(owners.ListServices(ctx, c, fields.Set{"spec.type": string(corev1.ServiceTypeLoadBalancer)}))
 	f.kubeProxy = sourceOf(preflight.ReadKubeProxy(ctx, core, sample))
@@ -106,7 +107,7 @@ func (r reader) readCluster(ctx context.Context, c *store.Cluster, f *facts) {
 	}
 	f.tunnels.value = tunnelFacts.List()
 	if slices.ContainsFunc(f.nodes.value, func(n node) bool { return !n.isDown && !f.agents.value[n.name].Running }) {
-		f.agentStops = readAgentStops(ctx, core, f.reports.value)
+		f.agentStops = readAgentStops(ctx, core, f)
 		f.blockClaims = readBlockClaims(ctx, c, f)
 	}
 }
@@ -159,9 +160,9 @@ func describeNode(whole *corev1.Node) node {
 }
 
 func readOwnPods(ctx context.Context, core coreclient.CoreV1Interface, component string) (pods []corev1.Pod, err error) {
-	options := metav1.ListOptions{LabelSelector: nodepod.NameLabel + "=allod," + nodepod.ComponentLabel + "=" + component}
+	options := metav1.ListOptions{LabelSelector: trust.Selector(component)}
 	err = forEach(ctx, core.Pods(metav1.NamespaceAll).List, options, func(pod *corev1.Pod) {
-		if pod.Spec.HostNetwork { // Anybody can give a pod these labels.
+		if trust.IsOwnPod(pod, component) {
 			pods = append(pods, *pod)
 		}
 	})
@@ -173,20 +174,22 @@ const podEvents = "involvedObject.kind=Pod,reason!=Scheduled,reason!=FailedSched
 
 // readPendingPods returns the scheduled pods that have no IP and no sandbox, the oldest first.
 func readPendingPods(ctx context.Context, core coreclient.CoreV1Interface) ([]pendingPod, error) {
-	byUID := map[string]*pendingPod{}
+	// A user can write an Event with any UID, but only into their own namespace.
+	type key struct{ namespace, uid string }
+	byUID := map[key]*pendingPod{}
 	err := forEach(ctx, core.Pods(metav1.NamespaceAll).List, metav1.ListOptions{FieldSelector: "status.phase=Pending,spec.nodeName!="}, func(pod *corev1.Pod) {
 		if pod.Spec.HostNetwork || pod.Status.PodIP != "" || pod.DeletionTimestamp != nil || owners.HasSandbox(pod) {
 			return
 		}
 		// The kubelet knows a static pod by the UID in this annotation of its mirror pod.
 		uid := cmp.Or(pod.Annotations[corev1.MirrorPodAnnotationKey], string(pod.UID))
-		byUID[uid] = &pendingPod{namespace: pod.Namespace, name: pod.Name, uid: uid, node: pod.Spec.NodeName, since: owners.ScheduledAt(pod)}
+		byUID[key{pod.Namespace, uid}] = &pendingPod{namespace: pod.Namespace, name: pod.Name, uid: uid, node: pod.Spec.NodeName, since: owners.ScheduledAt(pod)}
 	})
 	if err != nil || len(byUID) == 0 {
 		return nil, err
 	}
 	err = forEach(ctx, core.Events(metav1.NamespaceAll).List, metav1.ListOptions{FieldSelector: podEvents}, func(e *corev1.Event) {
-		if pod := byUID[string(e.InvolvedObject.UID)]; pod != nil {
+		if pod := byUID[key{e.Namespace, string(e.InvolvedObject.UID)}]; pod != nil {
 			pod.noteEvent(e)
 		}
 	})
@@ -232,16 +235,24 @@ func timeOfEvent(e *corev1.Event) time.Time {
 }
 
 // readAgentStops returns when kubelets stopped the pods that have written the reports. Events expire after an hour.
-func readAgentStops(ctx context.Context, core coreclient.CoreV1Interface, reports map[string]*v1alpha1.NodeReport) map[string]time.Time {
+func readAgentStops(ctx context.Context, core coreclient.CoreV1Interface, f *facts) map[string]time.Time {
+	// The pod is gone, so Allod's other pods tell in which namespace its Events are. Users can write to other ones.
+	isOwnNamespace := map[string]bool{metav1.NamespaceSystem: true}
+	for _, agent := range f.agents.value {
+		isOwnNamespace[agent.Namespace] = true
+	}
+	for _, pod := range f.collectorPods.value {
+		isOwnNamespace[pod.Namespace] = true
+	}
 	isAgent := map[string]bool{}
-	for _, report := range reports {
+	for _, report := range f.reports.value {
 		isAgent[report.Status.PodUID] = true
 	}
 	stops := map[string]time.Time{}
 	// Without the Events the finding gives the time of the last report instead.
 	_ = forEach(ctx, core.Events(metav1.NamespaceAll).List, metav1.ListOptions{FieldSelector: "reason=Killing"}, func(e *corev1.Event) {
 		uid := string(e.InvolvedObject.UID)
-		if isAgent[uid] && timeOfEvent(e).After(stops[uid]) {
+		if isAgent[uid] && isOwnNamespace[e.Namespace] && timeOfEvent(e).After(stops[uid]) {
 			stops[uid] = timeOfEvent(e)
 		}
 	})
