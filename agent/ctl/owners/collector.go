@@ -9,9 +9,11 @@ import (
 	"time"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/client-go/kubernetes/scheme"
+	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
 	"k8s.io/utils/ptr"
 
@@ -19,6 +21,8 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/internal/apiclient"
+	"github.com/allod/allod/agent/internal/trust"
+	"github.com/allod/allod/agent/nodepod"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubewatch"
 )
@@ -57,7 +61,34 @@ func ReadCollector(ctx context.Context, c *store.Cluster) Collector {
 	if err != nil {
 		return unknownCollector(kubewatch.Advised(err, "the verbs get and list on the leases "+config.DefaultLeaseName))
 	}
-	return collectorFromLeases(c.Records.Now(), all.Items...)
+	core, err := apiclient.Core(c.Config)
+	if err != nil {
+		return unknownCollector(err)
+	}
+	return collectorFromLeases(c.Records.Now(), preferOwnNamespaces(ctx, core, all.Items)...)
+}
+
+// preferOwnNamespaces returns the Leases in whose namespace Allod has a pod, because a user can create a Lease of
+// this name in their own namespace. If there are none it returns all, because a collector may run outside the cluster.
+func preferOwnNamespaces(ctx context.Context, core coreclient.PodsGetter, leases []coordinationv1.Lease) []coordinationv1.Lease {
+	if len(leases) < 2 {
+		return leases
+	}
+	var own []coordinationv1.Lease
+	for _, l := range leases {
+		for _, component := range []string{nodepod.OfCollector, nodepod.OfAgent} {
+			// A few pods are enough, because all that match in Allod's namespace are its own.
+			pods, err := core.Pods(l.Namespace).List(ctx, metav1.ListOptions{LabelSelector: trust.Selector(component), Limit: 5})
+			if err == nil && slices.ContainsFunc(pods.Items, func(p corev1.Pod) bool { return trust.IsOwnPod(&p, component) }) {
+				own = append(own, l)
+				break
+			}
+		}
+	}
+	if own == nil {
+		return leases
+	}
+	return own
 }
 
 func unknownCollector(err error) Collector {
@@ -70,10 +101,19 @@ func noCollector(why string) Collector {
 }
 
 // collectorFromLeases returns whether a collector runs, by the Lease that was renewed last. Other Leases
-// are of earlier installations.
+// are of earlier installations. If several are held, the result is Unknown.
 func collectorFromLeases(now time.Time, leases ...coordinationv1.Lease) Collector {
 	if len(leases) == 0 {
 		return noCollector("no namespace has a Lease " + config.DefaultLeaseName)
+	}
+	var held []string
+	for _, l := range leases {
+		if ptr.Deref(l.Spec.HolderIdentity, "") != "" && now.Sub(renewTime(l)) <= maxLeaseAge {
+			held = append(held, l.Namespace)
+		}
+	}
+	if err := trust.CheckOneNamespace("Leases "+config.DefaultLeaseName+" that are held", held); err != nil {
+		return unknownCollector(err)
 	}
 	last := slices.MaxFunc(leases, func(a, b coordinationv1.Lease) int { return renewTime(a).Compare(renewTime(b)) })
 	lease := "Lease " + last.Namespace + "/" + last.Name

@@ -10,6 +10,8 @@ import (
 	coordinationv1 "k8s.io/api/coordination/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/allod/allod/agent/internal/trust/trusttest"
+	"github.com/allod/allod/agent/nodepod"
 	"github.com/allod/allod/gc"
 )
 
@@ -43,5 +45,25 @@ func leaseOf(namespace, holder string, renewed time.Time) coordinationv1.Lease {
 	return coordinationv1.Lease{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "allod-gc"},
 		Spec:       coordinationv1.LeaseSpec{HolderIdentity: &holder, RenewTime: &metav1.MicroTime{Time: renewed}},
+	}
+}
+
+// A user can create a Lease with the collector's name and any time in their own namespace.
+func TestALeaseCountsWhereAllodHasPods(t *testing.T) {
+	now := time.Now()
+	for name, tt := range map[string]struct {
+		component string // of the pods in both namespaces
+		ago       time.Duration
+		want      gc.Presence
+	}{
+		"the collector runs":          {nodepod.OfCollector, 0, gc.Present},
+		"only the agents run":         {nodepod.OfAgent, time.Hour, gc.Absent},
+		"no pod tells which is right": {"other", 0, gc.Unknown},
+	} {
+		leases := []coordinationv1.Lease{leaseOf(trusttest.Tenant, "user", now.Add(time.Hour)), leaseOf("lab", "gc-1", now.Add(-tt.ago))}
+		c := trusttest.NewCluster(t, trusttest.Pod("lab", tt.component), trusttest.Pod(trusttest.Tenant, tt.component))
+		if got := collectorFromLeases(now, preferOwnNamespaces(t.Context(), c.Core, leases)...); got.Presence != tt.want || got.Leader == "user" {
+			t.Errorf("%s: got %+v", name, got)
+		}
 	}
 }
