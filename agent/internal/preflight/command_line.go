@@ -50,11 +50,14 @@ func (l commandLine) isFlagOn(flag string) bool {
 	return slices.Contains(l, flag)
 }
 
-// findComponent returns the command line and the volumes of a DaemonSet or a static pod that runs a program.
+// findComponent returns the command line and the volumes of a DaemonSet or a static pod that runs a program. It
+// looks only in Namespace, because a user can give a DaemonSet in their own namespace any command line.
 func (f Facts) findComponent(program string) (line commandLine, volumes []corev1.Volume, found bool) {
 	var specs []*corev1.PodSpec
 	for i := range f.DaemonSets {
-		specs = append(specs, &f.DaemonSets[i].Spec.Template.Spec)
+		if f.DaemonSets[i].Namespace == Namespace {
+			specs = append(specs, &f.DaemonSets[i].Spec.Template.Spec)
+		}
 	}
 	for i := range f.Pods {
 		specs = append(specs, &f.Pods[i].Spec)

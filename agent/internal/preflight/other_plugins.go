@@ -56,7 +56,8 @@ func (f Facts) checkOtherPlugins(d distribution) (found []Finding) {
 		name := set.Namespace + "/" + set.Name
 		switch plugin := recognizePlugin(set); {
 		case set.Labels[nodepod.NameLabel] == "allod":
-			isInstalled = true
+			// A user can set this label in their own namespace, but cannot create a pool.
+			isInstalled = isInstalled || set.Namespace == Namespace || len(f.Pools) > 0
 		case plugin != "":
 			found = append(found, Finding{
 				Code: "OtherCNIPlugin", Severity: Problem,

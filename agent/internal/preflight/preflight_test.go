@@ -134,6 +134,22 @@ func TestFindings(t *testing.T) {
 			f.addDaemonSet("allod-agent", "allod").Volumes = cniDirectory
 			f.DaemonSets[1].Labels = map[string]string{"app.kubernetes.io/name": "allod"}
 		}},
+		"Allod in another namespace": {change: func(f *Facts) {
+			f.setCondition(corev1.NodeReady)
+			f.addDaemonSet("allod-agent", "allod")
+			f.DaemonSets[1].Namespace, f.DaemonSets[1].Labels = "lab", map[string]string{"app.kubernetes.io/name": "allod"}
+			f.addPool("default-v4", pool.Spec{}, "10.244.0.0/16")
+		}},
+		"a user's DaemonSet with Allod's label": {change: func(f *Facts) {
+			f.setCondition(corev1.NodeReady)
+			f.addDaemonSet("allod-agent", "allod")
+			f.DaemonSets[1].Namespace, f.DaemonSets[1].Labels = "shop", map[string]string{"app.kubernetes.io/name": "allod"}
+		}, want: "warning LeftoverCNIConfiguration", names: "node-b"},
+		"a user's DaemonSet that names kube-proxy": {change: func(f *Facts) {
+			f.addDaemonSet("proxy", "any", "kube-proxy", "--detect-local-mode=NodeCIDR")
+			f.DaemonSets[1].Namespace = "a-shop"
+			slices.Reverse(f.DaemonSets)
+		}},
 		"k3s that only a kubelet's version shows": {change: func(f *Facts) {
 			f.becomeRancher("k3s")
 			f.Version, f.Nodes[0].Status.NodeInfo.KubeletVersion = "v1.34.3", f.Version
