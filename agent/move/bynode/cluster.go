@@ -68,15 +68,20 @@ func (c *cluster) readInto(ctx context.Context, source string, s *survey) error 
 	if err != nil {
 		return err
 	}
+	namespace := metav1.NamespaceSystem // where no ordinary user can start an agent that has no DaemonSet
+	if len(sets) > 0 {
+		namespace = sets[0].Namespace
+	}
 	agents, lookalikes := map[string]*corev1.Pod{}, map[string]string{}
 	for i, p := range pods.Items {
 		// A probe is not on the host's network, so the namespace has to prove the pods of a migration.
-		isOfMove := p.Labels[nodepod.ComponentLabel] == moveComponent && len(sets) > 0 && p.Namespace == sets[0].Namespace
+		isOfMove := p.Labels[nodepod.ComponentLabel] == moveComponent && p.Namespace == namespace
+		mayBeCopied := p.Namespace == namespace && (len(sets) == 0 || trust.IsControlledBy(&p, sets))
 		switch {
 		case isOfMove && nodepod.Ended(&p):
 			s.leftoverPods = append(s.leftoverPods, p)
 		case p.Status.Phase != corev1.PodRunning: // only running agents and collectors count
-		case trust.IsOwnPod(&p, nodepod.OfAgent) && trust.IsControlledBy(&p, sets): // its image will run with the host's files
+		case trust.IsOwnPod(&p, nodepod.OfAgent) && mayBeCopied: // its image will run with the host's files
 			agents[p.Spec.NodeName] = &pods.Items[i]
 		case trust.IsOwnPod(&p, nodepod.OfAgent):
 			lookalikes[p.Spec.NodeName] = p.Namespace + "/" + p.Name

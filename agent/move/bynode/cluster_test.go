@@ -48,6 +48,7 @@ func TestOnlyAPodOfAllodsDaemonSetIsCopied(t *testing.T) {
 		"a user's pod":                  {[]runtime.Object{set, forged, ordinary}, "no pod of the node agent"},
 		"a user's DaemonSet":            {[]runtime.Object{forged, privileged}, "pod a-shop/node-in-a-shop has the labels of the node agent, but"},
 		"an owner that does not exist":  {[]runtime.Object{agent}, "belongs to no DaemonSet"},
+		"no DaemonSet, in kube-system":  {[]runtime.Object{trusttest.Pod("kube-system", nodepod.OfAgent), privileged}, "agent node-in-kube-system"},
 		"a pod that is not on the host": {[]runtime.Object{set, offHost}, "no pod of the node agent"},
 		"two installations":             {[]runtime.Object{set, agent, trusttest.DaemonSet("old", nodepod.OfAgent)}, "node agent: lab, old; "},
 	} {
