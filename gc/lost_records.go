@@ -146,7 +146,9 @@ func (s *State) findUnrecorded(reported iter.Seq[ipam.Booking], wanted func(neti
 			continue
 		}
 		holder := record.holder(booking.Addr)
-		if !owner.EndsWithPod(booking.Type) || holder.PodUID == booking.Owner.PodUID {
+		// With the annotation of a mirror pod, any pod can claim any UID.
+		isSamePod := holder.PodUID == booking.Owner.PodUID && holder.Namespace == booking.Owner.Namespace
+		if !owner.EndsWithPod(booking.Type) || isSamePod {
 			continue
 		}
 		hasHolderEnded := f.Owners(holder)[0] == Absent && f.Node(holder.Node) != Silent

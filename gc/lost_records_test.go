@@ -43,6 +43,7 @@ func TestWhichRecordAReportReplaces(t *testing.T) {
 		"the IP is sticky":         {podSlot("c1", isSticky), same{Present, Absent}, block.Workload, false},
 		"the IP is a VM's":         {podSlot("c1", isOfVM), same{Present, Absent}, block.Workload, false},
 		"a tunnel reports it":      {podSlot("c1"), same{Present, Absent}, block.IPIPTunnel, false},
+		"a stranger had its UID":   {podSlot("c1", func(s *block.Slot) { s.Active.PodUID, s.Active.Namespace = "heir", "lab" }), same{Present, Absent}, block.Workload, true},
 		"the record is of the pod": {podSlot("c1", func(s *block.Slot) { s.Active.PodUID = "heir" }), same{Present, Absent}, block.Workload, false},
 	} {
 		s := NewState()

@@ -88,7 +88,8 @@ func listAllReported(pods []kube.PodState) (addrs []netip.Addr) {
 func (u use) isUsedBy(o block.Owner) bool {
 	isSamePod := o.PodUID != "" && o.PodUID == u.owner.PodUID
 	isSameSandbox := o.ContainerID != "" && o.ContainerID == u.owner.ContainerID
-	return isSamePod || isSameSandbox
+	isOtherNamespace := o.Namespace != u.owner.Namespace && o.Namespace != "" && u.owner.Namespace != ""
+	return (isSamePod || isSameSandbox) && !isOtherNamespace // With the annotation of a mirror pod, any pod can claim any UID.
 }
 
 // listUses lists the addresses in use: first the lost allocations of READY sandboxes, with their exact

@@ -83,8 +83,12 @@ func TestWhichRecordCoversAUse(t *testing.T) {
 		user, held ipam.Holding
 		isRecorded bool
 	}{
-		"its pod":                     {record("u1", ""), record("u1", "c0"), true},
-		"its pod's earlier sandbox":   {record("u1", "c1"), record("u1", "c0"), false},
+		"its pod":                   {record("u1", ""), record("u1", "c0"), true},
+		"its pod's earlier sandbox": {record("u1", "c1"), record("u1", "c0"), false},
+		"a stranger with its UID": {
+			with(record("u1", "c1"), func(h *ipam.Holding) { h.Active.Namespace = "shop" }),
+			with(record("u1", "c1"), func(h *ipam.Holding) { h.Active.Namespace = "lab" }), false,
+		},
 		"its sandbox":                 {record("", "c1"), record("", "c1"), true},
 		"another pod":                 {record("u1", ""), record("u2", ""), false},
 		"another sandbox":             {record("", "c1"), record("", "c2"), false},
