@@ -62,7 +62,7 @@ func TestNewPodGetsNoAddressInUse(t *testing.T) {
 // The comparison fails, so only the wait for it keeps the pool's addresses from new pods (INV-1).
 func TestNewPoolWaitsForItsComparison(t *testing.T) {
 	onWiredNode(t, func(n *wiredNode) {
-		wipe(n.lossyNode, n.lossyNode.store.Pools)
+		wipe(n.lossyNode, n.store.Pools)
 		n.putPod(newPod("u1", "10.0.0.2"))
 		n.start()
 		n.api.set(nodePath, http.StatusServiceUnavailable)
@@ -288,7 +288,7 @@ func TestAddChecksThePoolOfAMigration(t *testing.T) {
 	onWiredNode(t, func(n *wiredNode) {
 		spec := pool.Spec{CIDR: netip.MustParsePrefix("10.244.0.0/16"), AssignmentMode: pool.Manual}.WithDefaults()
 		name := move.PoolName(move.Flannel, spec.CIDR)
-		_, err := n.lossyNode.store.Pools.Create(n.t.Context(), name, pool.Pool{Name: name, Spec: spec})
+		_, err := n.store.Pools.Create(n.t.Context(), name, pool.Pool{Name: name, Spec: spec})
 		n.must(err)
 		n.putPod(newPod("u1"))
 		n.start()
@@ -394,13 +394,13 @@ func TestTunnelUsesNeedTheNode(t *testing.T) {
 // Another node has lost its block and its affinity. Its pods may have addresses there, or in blocks of this node (INV-1).
 func TestLossOfAnotherNodeIsHeeded(t *testing.T) {
 	onWiredNode(t, func(n *wiredNode) {
-		_, err := ipam.New(n.lossyNode.store, ipam.Options{}).AutoAssign(n.t.Context(), ipam.AutoAssignRequest{
+		_, err := ipam.New(n.store, ipam.Options{}).AutoAssign(n.t.Context(), ipam.AutoAssignRequest{
 			Num4: 1, Handle: "h", Type: block.Workload, Host: pool.Node{Name: "node-b"},
 		})
 		n.must(err)
 		n.start()
-		wipe(n.lossyNode, n.lossyNode.store.Blocks)
-		wipe(n.lossyNode, n.lossyNode.store.Affinities)
+		wipe(n.lossyNode, n.store.Blocks)
+		wipe(n.lossyNode, n.store.Affinities)
 		settle()
 		if !n.agent.others.hasSeenLoss.Load() {
 			t.Error("the pods of other nodes would not be compared again")
@@ -418,7 +418,7 @@ func TestOneOfTwoAffinitiesIsRepaired(t *testing.T) {
 		n.book("10.0.0.1", block.Workload, "net.u1", sandboxOwner("u1"))
 		n.book("10.1.0.1", block.Workload, "net.u2", sandboxOwner("u2"))
 		n.start()
-		affinities := n.lossyNode.store.Affinities
+		affinities := n.store.Affinities
 		list, err := affinities.List(n.t.Context(), datastore.Query{})
 		n.must(err)
 		n.must(affinities.Delete(n.t.Context(), list[0]))

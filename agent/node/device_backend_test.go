@@ -60,7 +60,7 @@ func TestDeviceReleaseFreesOnlyItsOwnAddress(t *testing.T) {
 			n.giveTo(r.Addrs[0], with(n.record(r.Addrs[0]).Active, func(o *block.Owner) { o.IfName = "eth2" }))
 		}},
 		"a record of another type": {isKept: true, change: func(n *wiredNode, r *dranet.Release) {
-			_, err := ipam.New(n.lossyNode.store, ipam.Options{}).SetOwner(n.t.Context(), r.Addrs[0],
+			_, err := ipam.New(n.store, ipam.Options{}).SetOwner(n.t.Context(), r.Addrs[0],
 				block.OwnerUpdate{Type: new(block.Workload)}, block.OwnerPrecondition{Seq: n.record(r.Addrs[0]).Seq})
 			n.must(err)
 			n.start()

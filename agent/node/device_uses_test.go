@@ -76,7 +76,7 @@ func TestAddressOfAResourceClaimIsRecorded(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			onWiredNode(t, func(n *wiredNode) {
-				wipe(n.lossyNode, n.lossyNode.store.Pools)
+				wipe(n.lossyNode, n.store.Pools)
 				n.createTwins()
 				p := podWithDevice("u1")
 				p.Status.Phase = tt.phase

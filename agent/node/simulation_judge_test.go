@@ -238,7 +238,9 @@ func (w *world) write(by string, do func() error) error {
 		if wasRecorded && !isRecorded && !u.isLost && !u.isForfeit && !l.excused[at.addr] {
 			w.fail(releasedIP, at.addr.String(), "%s has taken %s from %s", by, at, u.sandbox)
 		}
-		u.isLost = u.isLost && !(isRecorded && l.records[at].Seq != before[at].Seq)
+		if isRecorded && l.records[at].Seq != before[at].Seq {
+			u.isLost = false
+		}
 	}
 	for at, was := range before {
 		if was.Retained() && l.records[at].Handle != was.Handle && !w.mayTakeRetained(at, was) {

@@ -92,7 +92,7 @@ func TestDelFindsASpaceThatTheAgentHasNotOpened(t *testing.T) {
 	for name, hasCachedRecord := range map[string]bool{"alone": false, "beside a cached record": true} {
 		t.Run(name, func(t *testing.T) {
 			onWiredNode(t, func(n *wiredNode) {
-				spaces := *n.lossyNode.store.Spaces
+				spaces := *n.store.Spaces
 				listSpaces, isDown := spaces.WithBlocks, false
 				spaces.WithBlocks = func(ctx context.Context, node string) (_ []string, err error) {
 					n.locked(func() {
@@ -105,8 +105,8 @@ func TestDelFindsASpaceThatTheAgentHasNotOpened(t *testing.T) {
 					}
 					return listSpaces(ctx, node)
 				}
-				n.lossyNode.store.Spaces = &spaces
-				wipe(n.lossyNode, n.lossyNode.store.Pools)
+				n.store.Spaces = &spaces
+				wipe(n.lossyNode, n.store.Pools)
 				n.createTwins()
 				n.start()
 				if hasCachedRecord {
@@ -136,9 +136,9 @@ func TestDelFindsASpaceThatTheAgentHasNotOpened(t *testing.T) {
 // one that accounts for the report of a pod (INV-1).
 func TestUnreadableSpaceIsNotEmpty(t *testing.T) {
 	onWiredNode(t, func(n *wiredNode) {
-		wipe(n.lossyNode, n.lossyNode.store.Pools)
+		wipe(n.lossyNode, n.store.Pools)
 		n.createTwins()
-		(&lossyNode{t: n.t, store: n.lossyNode.store.Spaces.Open("blue")}).book(twinAddress.String(), block.Workload, "net.u1", sandboxOwner("u1"))
+		(&lossyNode{t: n.t, store: n.store.Spaces.Open("blue")}).book(twinAddress.String(), block.Workload, "net.u1", sandboxOwner("u1"))
 		n.start()
 		n.onCall(func(memstore.Op) error { return &url.Error{Err: syscall.ECONNREFUSED} })
 		n.agent.cache.Invalidate()
@@ -217,7 +217,7 @@ func TestSweepReadsTheStore(t *testing.T) {
 		addr := n.runPod(newPod("u1"))
 		settle()
 		n.giveTo(addr, sandboxOwner("u2"))
-		blocks, err := n.lossyNode.store.Blocks.List(n.t.Context(), datastore.Query{})
+		blocks, err := n.store.Blocks.List(n.t.Context(), datastore.Query{})
 		n.must(err)
 		got, err := n.agent.listHoldings(n.t.Context())
 		if err != nil || len(got) != 1 || got[0].Slot != n.record(addr) || got[0].BlockUID != blocks[0].UID || got[0].Block != blocks[0].Key {
@@ -243,13 +243,13 @@ func TestSweepReadsTheStore(t *testing.T) {
 func TestReportIsAGuessInEachNewSpace(t *testing.T) {
 	for _, hasTwins := range []bool{true, false} {
 		onWiredNode(t, func(n *wiredNode) {
-			wipe(n.lossyNode, n.lossyNode.store.Pools)
+			wipe(n.lossyNode, n.store.Pools)
 			n.setReady("u1")
 			n.putPod(newPod("u1", twinAddress.String()))
 			n.start()
 			want := []string{"", "u1", ""}
 			spec := pool.Spec{CIDR: netip.PrefixFrom(twinAddress, 32), AddressSpace: "blue", AssignmentMode: pool.Manual}
-			_, err := n.lossyNode.store.Spaces.Pools.Create(n.t.Context(), "lanblue", pool.Pool{Name: "lanblue", Spec: spec.WithDefaults()})
+			_, err := n.store.Spaces.Pools.Create(n.t.Context(), "lanblue", pool.Pool{Name: "lanblue", Spec: spec.WithDefaults()})
 			n.must(err)
 			settle()
 			if hasTwins {
@@ -273,7 +273,7 @@ func TestReportIsAGuessInEachNewSpace(t *testing.T) {
 func TestDelInSpacesReadsTheStore(t *testing.T) {
 	onWiredNode(t, func(n *wiredNode) {
 		spec := pool.Spec{CIDR: netip.MustParsePrefix("10.1.0.0/29"), AddressSpace: "blue", AssignmentMode: pool.Manual}
-		_, err := n.lossyNode.store.Spaces.Pools.Create(n.t.Context(), "blue", pool.Pool{Name: "blue", Spec: spec.WithDefaults()})
+		_, err := n.store.Spaces.Pools.Create(n.t.Context(), "blue", pool.Pool{Name: "blue", Spec: spec.WithDefaults()})
 		n.must(err)
 		n.book("10.0.0.1", block.Workload, "net.u0", with(sandboxOwner("u1"), func(o *block.Owner) { o.IfName = "net1" }))
 		n.start()

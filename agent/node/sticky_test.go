@@ -181,7 +181,7 @@ func TestAddressOfARunningPodBecomesSticky(t *testing.T) {
 	ordinary := with(sandboxOwner("u1"), func(o *block.Owner) { o.Pod = "db-0" })
 	addr := netip.MustParseAddr("10.0.0.2")
 	tieToNodes := func(n *wiredNode) {
-		_, err := n.lossyNode.store.Config.Create(n.t.Context(), datastore.DefaultConfig, datastore.Config{StrictAffinity: true, AutoAllocateBlocks: true})
+		_, err := n.store.Config.Create(n.t.Context(), datastore.DefaultConfig, datastore.Config{StrictAffinity: true, AutoAllocateBlocks: true})
 		n.must(err)
 	}
 	for name, tt := range map[string]struct {
@@ -300,7 +300,7 @@ func TestAddOfALauncher(t *testing.T) {
 	}{{isServed: true}, {keepsAddresses: true}, {routedTo: "veth0"}} {
 		onWiredNode(t, func(n *wiredNode) {
 			config := datastore.Config{AutoAllocateBlocks: true, KubeVirtVMAddressPersistence: tt.keepsAddresses}
-			_, err := n.lossyNode.store.Config.Create(n.t.Context(), datastore.DefaultConfig, config)
+			_, err := n.store.Config.Create(n.t.Context(), datastore.DefaultConfig, config)
 			n.must(err)
 			n.routedTo = tt.routedTo
 			n.start()

@@ -199,7 +199,7 @@ func (n *wiredNode) start() {
 	n.must(errors.Join(errs[:]...))
 	a.cluster = cluster{nodeFacts: a.facts, live: a.facts.Live(), claims: a.facts.Live().Claims, clock: clock.RealClock{}}
 	store, faults := n.mem.Client("agent")
-	store.Spaces = n.lossyNode.store.Spaces
+	store.Spaces = n.store.Spaces
 	faults.Hook(func(_ context.Context, o memstore.Op) error {
 		if o.Table == "blocks" && o.Write > 0 && !isLocked(lock) {
 			n.t.Errorf("%s without the host lock", o)
