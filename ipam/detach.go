@@ -23,10 +23,12 @@ type DetachRequest struct {
 	// Node narrows the search to the blocks that belong to this node or have one of its addresses. With ""
 	// all blocks are searched.
 	Node string
-	// IsStillUsed, unless nil, is asked about each record that the request would end. If it returns true, the
-	// record stays. A runtime repeats the DEL of a dead sandbox while the next one runs, and a rebuilt or restored
-	// record may not name that next sandbox.
-	IsStillUsed func(context.Context, Holding) bool
+	// Checker, unless nil, is asked about each record that the request would end. If it returns true, the record
+	// stays. A runtime repeats the DEL of a dead sandbox while the next one runs, and a rebuilt or restored record
+	// may not name that next sandbox.
+	Checker interface {
+		IsStillUsed(context.Context, Holding) bool
+	}
 }
 
 // Detach releases the addresses of one interface of one sandbox, and returns them. It also releases
@@ -71,8 +73,8 @@ func (c *Client) detachIn(ctx context.Context, q datastore.Query, r DetachReques
 	}
 	for _, e := range list {
 		for addr, s := range e.Value.All() {
-			if r.IsStillUsed != nil && filter.selects(s) {
-				filter.kept[addr] = r.IsStillUsed(ctx, Holding{addr, Attributes{s, e.Key, e.UID}})
+			if r.Checker != nil && filter.selects(s) {
+				filter.kept[addr] = r.Checker.IsStillUsed(ctx, Holding{addr, Attributes{s, e.Key, e.UID}})
 			}
 		}
 	}

@@ -12,6 +12,10 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
+type usedAddresses map[netip.Addr]bool
+
+func (u usedAddresses) IsStillUsed(_ context.Context, h Holding) bool { return u[h.Addr] }
+
 // bookRebuilt records an address as the collector or an agent does after a loss.
 func (w *world) bookRebuilt(o block.Owner) netip.Addr {
 	w.t.Helper()
@@ -48,7 +52,7 @@ func TestWhichRebuiltRecordADelReleases(t *testing.T) {
 		addr := w.bookRebuilt(o)
 		got, err := w.c.Detach(t.Context(), DetachRequest{
 			Attachment: ended.Attachment(), Namespace: o.Namespace, Pod: o.Pod, PodUID: o.PodUID, Node: o.Node,
-			IsStillUsed: func(_ context.Context, h Holding) bool { return tt.isStillUsed && h.Addr == addr },
+			Checker: usedAddresses{addr: tt.isStillUsed},
 		})
 		if err != nil || (len(got) == 1) != tt.isReleased {
 			t.Errorf("%s: released %v: %v", name, got, err)
@@ -67,7 +71,7 @@ func TestStickyAddressThatIsStillUsedKeepsItsNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, isUsed := range []bool{true, false} {
-		_, err := w.c.Detach(t.Context(), DetachRequest{Attachment: r.Owner.Attachment(), IsStillUsed: func(context.Context, Holding) bool { return isUsed }})
+		_, err := w.c.Detach(t.Context(), DetachRequest{Attachment: r.Owner.Attachment(), Checker: usedAddresses{got[0]: isUsed}})
 		if s := w.slot(got[0]); err != nil || s.Retained() == isUsed {
 			t.Errorf("used %t: %+v: %v", isUsed, s, err)
 		}

@@ -45,6 +45,16 @@ type sandboxChecker interface {
 	IsStillUsed(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool
 }
 
+// delChecker is the ipam.DetachRequest.Checker of one DEL.
+type delChecker struct {
+	cluster sandboxChecker
+	del     agentapi.DelRequest
+}
+
+func (c delChecker) IsStillUsed(ctx context.Context, h ipam.Holding) bool {
+	return c.cluster.IsStillUsed(ctx, c.del, h)
+}
+
 // Informed is an ADD request to which Cluster.Inform has applied the annotations.
 type Informed struct {
 	agentapi.AddRequest
@@ -252,7 +262,7 @@ func (s *Service) Release(ctx context.Context, r agentapi.DelRequest) ([]netip.A
 			detach.Namespace, detach.Pod, detach.PodUID = r.Pod.Namespace, r.Pod.Name, r.Pod.UID
 		}
 		if checker, ok := space.Cluster.(sandboxChecker); ok {
-			detach.IsStillUsed = func(ctx context.Context, h ipam.Holding) bool { return checker.IsStillUsed(ctx, r, h) }
+			detach.Checker = delChecker{checker, r}
 		}
 		released, err := space.IPAM.Detach(ctx, detach)
 		had = append(had, released...)

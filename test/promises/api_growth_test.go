@@ -18,9 +18,10 @@ import (
 // intendedAdditions has the exported names that the next release adds, each with the reason why users
 // of the library need it. A key has the form "ipam/pool.Spec.CIDR".
 var intendedAdditions = map[string]string{
-	"ipam.DetachRequest.IsStillUsed": "a caller that knows the runtime keeps a repeated DEL from releasing the address of a running pod",
-	"ipam.Booking.IsUncertain":       "an InUseFunc marks the reports that must not displace an owner",
-	"cni/agentapi.DelRequest.Netns":  "a Backend tells the sandbox of a DEL from the other sandboxes of its pod",
+	"ipam.DetachRequest.Checker":             "a caller that knows the runtime keeps a repeated DEL from releasing the address of a running pod",
+	"ipam.DetachRequest.Checker.IsStillUsed": "the method of that field; a function would make the request incomparable",
+	"ipam.Booking.IsUncertain":               "an InUseFunc marks the reports that must not displace an owner",
+	"cni/agentapi.DelRequest.Netns":          "a Backend tells the sandbox of a DEL from the other sandboxes of its pod",
 }
 
 // The Go API does not grow by accident, because a released name can never be removed.
