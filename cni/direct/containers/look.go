@@ -15,9 +15,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 
-	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
 )
 
@@ -63,16 +63,25 @@ func Whole() error {
 // While its main plugin still runs, the plugin's process names the container. After that, the
 // interface has the address, and Look reads the addresses after all processes.
 func Look(ctx context.Context, ids []string) (signs Signs, err error) {
-	var thread errgroup.Group
-	thread.Go(func() error {
-		// The scan moves its thread into other network namespaces. The thread stays locked, so that Go
-		// ends it together with this goroutine and never reuses it.
-		runtime.LockOSThread()
-		signs, err = scanHost(ctx, ids)
-		return nil
-	})
-	_ = thread.Wait() // never an error
+	onSpareThread(func() { signs, err = scanHost(ctx, ids) })
 	return signs, err
+}
+
+// onSpareThread runs f on a thread that Go ends afterwards, so that f may move it into other network namespaces.
+func onSpareThread(f func()) {
+	var thread sync.WaitGroup
+	thread.Go(func() {
+		runtime.LockOSThread()
+		if unix.Gettid() != unix.Getpid() {
+			f()
+			return
+		}
+		// Go cannot end the main thread, which would keep a container's namespace alive and stand for the whole
+		// process in /proc. While this goroutine holds it, the next one gets another.
+		defer runtime.UnlockOSThread()
+		onSpareThread(f)
+	})
+	thread.Wait()
 }
 
 // scanHost does the work of Look. The caller must have locked its thread, and must not reuse it.

@@ -84,3 +84,13 @@ func TestInterruptedDump(t *testing.T) {
 		t.Error("an interrupted dump is taken for whole")
 	}
 }
+
+// A main thread that stayed in a container's namespace would keep its IP in use after the container has ended (INV-3).
+func TestScanNeverMovesTheMainThread(t *testing.T) {
+	for range 500 {
+		var thread int
+		if onSpareThread(func() { thread = unix.Gettid() }); thread == 0 || thread == unix.Getpid() {
+			t.Fatalf("the scan ran on thread %d of process %d", thread, unix.Getpid())
+		}
+	}
+}
