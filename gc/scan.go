@@ -368,8 +368,8 @@ func isAsOldAsSandbox(h *Holder) bool {
 // interface, the older one belongs to a sandbox that is gone. The exception is an interface
 // with several addresses, whose allocations have the same sandbox.
 //
-// A rebuilt record comes from an earlier report, so it has ended as soon as its interface reports
-// another address instead. Only a Ready node keeps the reports up to date.
+// A rebuilt record comes from an earlier report, so a later report can end it: see
+// [rebuilt.EndsWithReport]. Only a Ready node keeps the reports up to date.
 func (p *pass) judgeUnreported() {
 	if len(p.unreported) == 0 {
 		return
@@ -406,7 +406,7 @@ func (p *pass) judgeUnreported() {
 		var absent absence
 		last := reported[interfaceOfHolder(holder)]
 		isSuperseded := holder.ContainerID != "" && last.seq > slot.seq && last.container != holder.ContainerID
-		if rebuilt.Is(slot.slot()) && p.node(holder.Node).Presence == Present {
+		if rebuilt.EndsWithReport(slot.slot()) && p.node(holder.Node).Presence == Present {
 			// Without an interface, the record may be one that a user of the library has made for a further address.
 			isSuperseded = holder.IfName != "" || last.seq != 0
 		}

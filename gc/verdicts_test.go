@@ -163,6 +163,7 @@ func TestWhenARebuiltRecordEnds(t *testing.T) {
 		return allocated{podSlot(sandbox, append(edits, hasHandle("shop.web"))...), pod}
 	}
 	noInterface := func(s *slot) { s.Active.IfName = "" }
+	onNet1 := func(s *slot) { s.Active.IfName = "net1" }
 	added := allocated{podSlot("c2"), Present}
 	for name, tt := range map[string]struct {
 		node   Presence
@@ -173,6 +174,8 @@ func TestWhenARebuiltRecordEnds(t *testing.T) {
 		"another IP is reported":         {Present, []allocated{rebuilt("", Unreported)}, []int{0}},
 		"it is the later record":         {Present, []allocated{added, rebuilt("c2", Unreported)}, []int{1}},
 		"the other IP is rebuilt too":    {Present, []allocated{rebuilt("", Unreported), rebuilt("", Present)}, []int{0}},
+		"only an annotation shows that":  {Present, []allocated{rebuilt("", Unreported, onNet1)}, []int{0}},
+		"and the record has a sandbox":   {Present, []allocated{rebuilt("c1", Unreported, onNet1)}, nil},
 		"the node is silent":             {Silent, []allocated{rebuilt("", Unreported), added}, nil},
 		"no interface":                   {Present, []allocated{rebuilt("", Unreported, noInterface)}, nil},
 		"no interface, but a new record": {Present, []allocated{added, rebuilt("", Unreported, noInterface)}, []int{1}},

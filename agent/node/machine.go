@@ -55,5 +55,9 @@ func (a *Agent) isStillUsed(ctx context.Context, r agentapi.DelRequest, h ipam.H
 	reportsIt := func(p kube.PodState) bool {
 		return p.Is(r.Pod.UID) && isAlive(p) && slices.Contains(reportedAddresses(p), h.Addr)
 	}
+	isMirror := func(p kube.PodState) bool { return p.ConfigHash() == r.Pod.UID }
+	if r.Netns != "" && len(a.cluster.SelectPods(isMirror)) > 0 {
+		return false // The collector never releases the address of a static pod, so the sandbox's first DEL has to.
+	}
 	return h.Active.ContainerID == "" || len(a.cluster.SelectPods(reportsIt)) > 0
 }

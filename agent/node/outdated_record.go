@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"context"
 
+	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
@@ -25,7 +26,7 @@ func (a *adopter) correctRecord(ctx context.Context, u use) (ok bool, err error)
 		return true, nil
 	}
 	update := u.describeUpdate()
-	if u.isUsedBy(record.Active) {
+	if u.isUsedBy(record.Active) || u.isUsedBy(record.Alternate) {
 		// The sandboxes were listed before the record was read, and a later sandbox may have taken it over since.
 		sandboxes, err := a.listReadySandboxes(ctx)
 		if _, isReady := sandboxes[u.owner.ContainerID]; err == nil && !isReady && u.owner.ContainerID != "" {
@@ -60,12 +61,15 @@ func (u use) describeUpdate() block.OwnerUpdate {
 // describeCorrection returns the change that gives a record of u's own pod the sandbox of u.
 func (u use) describeCorrection(record ipam.Holding) block.OwnerUpdate {
 	if record.Outlives() {
-		owner := record.Active
-		owner.ContainerID = u.owner.ContainerID
-		return block.OwnerUpdate{Active: &owner}
+		for _, o := range []*block.Owner{&record.Active, &record.Alternate} {
+			if u.isUsedBy(*o) {
+				o.ContainerID = u.owner.ContainerID
+			}
+		}
+		return block.OwnerUpdate{Active: &record.Active, Alternate: &record.Alternate}
 	}
-	if record.Active.ContainerID != "" && record.Active.IfName == u.owner.IfName {
-		u.isGuess = false // the earlier sandbox proves the address space
+	if rebuilt.ProvesSpace(record.Slot, record.Active) && record.Active.IfName == u.owner.IfName {
+		u.isGuess = false
 	}
 	return u.describeUpdate()
 }

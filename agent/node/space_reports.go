@@ -13,6 +13,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -20,9 +21,9 @@ import (
 )
 
 // A pod reports its addresses without their address space. If a space has a complete record of an address, that is
-// one with the pod, the interface and a container ID, the other spaces ignore the report. Otherwise every space that
-// has a pool with the address records it as a guess, if the address is free there. The DEL releases the guess in its
-// network's space, and the collector the others.
+// one that an ADD has written, the other spaces ignore the report. Otherwise every space that has a pool with the
+// address records it as a guess, if the address is free there. The DEL releases the guess in its network's space,
+// and the collector the others.
 
 // otherSpaces is what one address space knows about the others.
 type otherSpaces struct {
@@ -92,8 +93,10 @@ func withoutRecorded(pods []kube.PodState, held []ipam.Holding) []kube.PodState 
 	pods = slices.Clone(pods)
 	for i, p := range pods {
 		isRecorded := func(addr netip.Addr, ifName string) bool {
-			isComplete := func(o block.Owner) bool { return o.ContainerID != "" && o.IfName == ifName && p.Is(o.PodUID) }
 			return slices.ContainsFunc(held, func(h ipam.Holding) bool {
+				isComplete := func(o block.Owner) bool {
+					return rebuilt.ProvesSpace(h.Slot, o) && o.IfName == ifName && p.Is(o.PodUID)
+				}
 				return h.Addr == addr && (isComplete(h.Active) || isComplete(h.Alternate))
 			})
 		}

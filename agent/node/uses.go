@@ -32,6 +32,8 @@ type use struct {
 	isFromAnnotation bool
 	// isGuess is set if a pod reports the address, and another address space has a pool with it too.
 	isGuess bool
+	// mayOutlivePod is set if the record may become sticky or a VM's. It is then no longer known to be a rebuilt one.
+	mayOutlivePod bool
 }
 
 // useOf returns the use that an allocation records.
@@ -110,7 +112,7 @@ func listUses(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, lost []i
 			i := slices.IndexFunc(pods, func(p kube.PodState) bool { return p.Is(h.Active.PodUID) })
 			ready = (i >= 0 && isAlive(pods[i])) || (i < 0 && !rebuilt.Is(h.Slot))
 		}
-		isOutdatedReport := isIncomplete(h) || (rebuilt.Is(h.Slot) && slices.ContainsFunc(pods, useOf(h).isReplacedIn))
+		isOutdatedReport := isIncomplete(h) || (rebuilt.EndsWithReport(h.Slot) && slices.ContainsFunc(pods, useOf(h).isReplacedIn))
 		if ready && ipam.RulesOf(h.Type).AtDEL != ipam.NoSandbox && !isOutdatedReport {
 			add(useOf(h))
 		}
@@ -134,9 +136,10 @@ func listUses(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, lost []i
 				add(use{addr: addr, owner: o, isRebuilt: true})
 			}
 		}
+		mayOutlivePod := p.Launcher != nil || canHaveKeeper(p)
 		for _, r := range p.Secondary {
 			o := ownerOf(p, block.Attachment{Network: r.Definition, ContainerID: newest.ID, IfName: r.Interface})
-			annotated = append(annotated, use{addr: r.Addr, owner: o, isRebuilt: true, isFromAnnotation: true})
+			annotated = append(annotated, use{addr: r.Addr, owner: o, isRebuilt: true, isFromAnnotation: true, mayOutlivePod: mayOutlivePod})
 		}
 	}
 	// An annotation can be forged, so it counts only for an address that nothing else shows.
@@ -231,10 +234,10 @@ func (u use) isRecordedIn(h ipam.Holding) bool {
 	return (isOwner(h.Active) || isOwner(h.Alternate)) && !rebuilt.CanComplete(h.Slot, u.recordedOwner())
 }
 
-// recordedOwner returns the owner of u as it goes into a record. A guess gets no container ID, so that no other
-// address space takes it for a complete record.
+// recordedOwner returns the owner of u as it goes into a record. It gets no container ID if its address space is a
+// guess, or if its network is one and the record may come to look as if an ADD had written it.
 func (u use) recordedOwner() block.Owner {
-	if u.isGuess {
+	if u.isGuess || (u.isFromAnnotation && u.mayOutlivePod) {
 		u.owner.ContainerID = ""
 	}
 	return u.owner

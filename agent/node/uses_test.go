@@ -55,7 +55,7 @@ func TestOwnerOfAnAddressInUse(t *testing.T) {
 		"a record without a sandbox": {pods: pods{running}, lost: []ipam.Holding{with(lost, func(h *ipam.Holding) { h.Type = block.VXLANTunnel })}, want: ofPod},
 		"an IPAMClaim": {
 			pods: pods{with(annotated, func(p *kube.PodState) { p.Annotations = map[string]string{multus.NetworksKey: claimOnNet1} })},
-			want: with(ofAnnotation, func(u *use) { u.owner.Keeper = block.NewKeeper(block.ClaimKind, "db") }),
+			want: with(ofAnnotation, func(u *use) { u.owner.Keeper, u.mayOutlivePod = block.NewKeeper(block.ClaimKind, "db"), true }),
 		},
 	} {
 		for range 10 { // the order of a map changes

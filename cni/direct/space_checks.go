@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/allod/allod/cni/internal/agentapi"
+	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -81,10 +82,9 @@ func (s *Service) attachInSpace(ctx context.Context, r Informed, request ipam.At
 	return got, err
 }
 
-// isOnNetwork reports whether an ADD of the network has allocated the slot. An address that a pod reports may be
-// recorded in several spaces, and then has no container ID.
+// isOnNetwork reports whether an ADD of the network has allocated the slot.
 func isOnNetwork(slot block.Slot, network string) bool {
-	return slot.State == block.Allocated && slot.Active.Network == network && slot.Active.ContainerID != ""
+	return slot.Active.Network == network && rebuilt.ProvesSpace(slot, slot.Active)
 }
 
 // findUncheckedPools returns the pools of other spaces that overlap a pool of this one. It returns none if this node

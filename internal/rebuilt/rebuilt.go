@@ -19,6 +19,17 @@ func Is(s block.Slot) bool {
 	return s.State == block.Allocated && s.Type == block.Workload && o.PodUID != "" && s.Handle == Handle(o.Namespace, o.Pod)
 }
 
+// ProvesSpace reports whether the owner o of s shows that its sandbox has the address in the address space of s.
+func ProvesSpace(s block.Slot, o block.Owner) bool {
+	return s.State == block.Allocated && o.ContainerID != "" && !Is(s)
+}
+
+// EndsWithReport reports whether s is over as soon as its interface reports another address instead. Only the kubelet
+// reports for the first interface. An annotation can be forged or come from a backup, so it ends no record with a sandbox.
+func EndsWithReport(s block.Slot) bool {
+	return Is(s) && (s.Active.ContainerID == "" || s.Active.IfName == "eth0")
+}
+
 // Holds is [block.Slot.Holds], but does not compare the network of a rebuilt record.
 func Holds(s block.Slot, a block.Attachment) bool {
 	isSameInterface := a.ContainerID != "" && s.Active.ContainerID == a.ContainerID && s.Active.IfName == a.IfName

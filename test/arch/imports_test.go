@@ -68,8 +68,8 @@ var layers = []layer{
 	{pkg: "cni/plugin", own: []string{"cni/internal/agentapi", "cni/internal/probe", "cni/linkaddr", "ipam/datastore/filelock", "ipam/plaintext"}, libs: []string{"github.com/containernetworking/cni/...", "go4.org/netipx"}},
 	{pkg: "cni/direct/delqueue", own: []string{"cni/internal/agentapi", "ipam", "ipam/backoff", "ipam/datastore", "ipam/datastore/filelock", "ipam/wake"}, libs: []string{"github.com/google/renameio/v2", "golang.org/x/sys/unix"}},
 	{pkg: "cni/direct/journal", own: []string{"cni/internal/agentapi", "ipam", "ipam/block", "ipam/plaintext"}},
-	{pkg: "cni/direct/containers", libs: []string{"golang.org/x/sync/errgroup", "golang.org/x/sys/unix"}},
-	{pkg: "cni/direct", own: append([]string{"cni/internal/agentapi", "cni/direct/containers", "cni/direct/delqueue", "cni/direct/journal", "cni/linkaddr", "cni/plugin", "ipam", "ipam/datastore/boltstore", "ipam/datastore/filelock", "ipam/datastore/kv", "ipam/plaintext"}, domain...)},
+	{pkg: "cni/direct/containers", libs: []string{"golang.org/x/sys/unix"}},
+	{pkg: "cni/direct", own: append([]string{"cni/internal/agentapi", "cni/direct/containers", "cni/direct/delqueue", "cni/direct/journal", "cni/linkaddr", "cni/plugin", "internal/rebuilt", "ipam", "ipam/datastore/boltstore", "ipam/datastore/filelock", "ipam/datastore/kv", "ipam/plaintext"}, domain...)},
 	{pkg: "cni/allod", own: []string{"cni/internal/agentapi", "cni/direct", "cni/plugin"}, libs: []string{"github.com/containernetworking/cni/...", "golang.org/x/sys/unix"}},
 
 	{pkg: "tunnel", own: append([]string{"ipam/datastore/v1alpha1"}, domain...), libs: []string{"go4.org/netipx", "k8s.io/apimachinery/..."}},

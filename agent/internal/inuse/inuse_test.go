@@ -4,6 +4,7 @@ package inuse
 
 import (
 	"context"
+	"errors"
 	"iter"
 	"maps"
 	"net/netip"
@@ -12,7 +13,9 @@ import (
 
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -55,5 +58,21 @@ func TestWhichReportsAreUncertain(t *testing.T) {
 	}
 	if want := map[netip.Addr]bool{inStatus: false, inBoth: true, annotated: true}; !maps.Equal(got, want) {
 		t.Errorf("uncertain: %v, want %v", got, want)
+	}
+}
+
+// A rebuilt record may be in the wrong address space, so the others must still record the report (INV-1).
+func TestOnlyAnAddKeepsAReportFromOtherSpaces(t *testing.T) {
+	owner := block.Owner{Network: "blue", ContainerID: "c1", IfName: "net1", Namespace: "shop", Pod: "web", PodUID: "u1", Node: "node-a"}
+	for handle, want := range map[block.HandleID]bool{"blue.c1": true, "shop.web": false} {
+		store := memstore.New(memstore.Options{}).Store()
+		spec := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/26")}.WithDefaults()
+		_, err := store.Pools.Create(t.Context(), "p", pool.Pool{Name: "p", Spec: spec})
+		booking := ipam.Booking{Addr: netip.MustParseAddr("10.0.0.5"), Type: block.Workload, Handle: handle, Owner: owner}
+		err = errors.Join(err, ipam.New(store, ipam.Options{}).Book(t.Context(), pool.Node{Name: "node-a"}, []ipam.Booking{booking})[0])
+		found, errList := datastore.ListAs(t.Context(), store.Blocks, datastore.Query{}, findSandboxAddresses)
+		if err != nil || errList != nil || (len(found) > 0) != want {
+			t.Errorf("handle %s: found %v: %v", handle, found, errors.Join(err, errList))
+		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 )
@@ -28,8 +29,8 @@ type podAddress struct {
 // the CIDRs of the other spaces' pools that overlap the ranges.
 //
 // A pod's report does not name the space. An address belongs to another space if that one has a record of it for the
-// same pod and interface, with a container ID, because only the ADD or the node's agent writes such a record. Every
-// other address may belong to this space. A record too many is safe, and is released with its pod.
+// same pod and interface that an ADD has written. Every other address may belong to this space. A record too many is
+// safe, and is released with its pod.
 func withoutOtherSpaces(
 	ctx context.Context, spaces *datastore.Spaces, space string, ranges *netipx.IPSet, reported iter.Seq[gc.Holder],
 ) (_ iter.Seq[gc.Holder], overlapping []netip.Prefix, _ error) {
@@ -68,11 +69,11 @@ func withoutOtherSpaces(
 	return slices.Values(holders), overlapping, nil
 }
 
-// findSandboxAddresses returns the addresses of a block that are recorded with a container ID, and whether there are any.
+// findSandboxAddresses returns the addresses of a block that an ADD has recorded, and whether there are any.
 func findSandboxAddresses(e datastore.Entry[netip.Prefix, block.Block]) (addrs []podAddress, hasAny bool) {
 	for addr, slot := range e.Value.All() {
 		for _, o := range []block.Owner{slot.Active, slot.Alternate} {
-			if slot.State == block.Allocated && o.ContainerID != "" {
+			if rebuilt.ProvesSpace(slot, o) {
 				addrs = append(addrs, podAddress{addr, strings.Clone(o.PodUID), strings.Clone(o.IfName)}) // the text of the block can be freed
 			}
 		}

@@ -136,8 +136,12 @@ func (v passInput) classifyHoldings() []Result {
 // classifyByPod decides on a rebuilt record that names no sandbox. It is gone if its pod has no sandbox at all. The
 // ADD of a sandbox that is not listed yet takes the record over, and then the release does nothing (INV-8).
 func (v passInput) classifyByPod(h Holding, isProven bool) Result {
+	o := h.Slot.Active
+	isOfPod := func(s Sandbox) bool { // A pod with the annotation of a mirror pod is recorded with another UID.
+		return s.PodUID == o.PodUID || (s.Namespace == o.Namespace && s.Name == o.Pod)
+	}
 	switch {
-	case slices.ContainsFunc(v.sandboxes, func(s Sandbox) bool { return s.PodUID == h.Slot.Active.PodUID }):
+	case slices.ContainsFunc(v.sandboxes, isOfPod):
 		return Live
 	case v.first.ageOf(h, v.now) < minAge:
 		return Young

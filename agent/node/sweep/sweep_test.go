@@ -167,8 +167,11 @@ func bubble(t *testing.T, test func(w *testNode)) {
 func TestRecordWithoutASandbox(t *testing.T) {
 	bubble(t, func(w *testNode) {
 		w.cri.add(sandbox("c1", "runs"))
+		namesake := sandbox("c2", "real-uid")
+		namesake.Metadata.Namespace, namesake.Metadata.Name = "shop", "hash"
+		w.cri.add(namesake)
 		addr := netip.MustParseAddr("10.0.0.1")
-		for uid, ifName := range map[string]string{"runs": "eth0", "ended": "eth0", "of-a-library": ""} {
+		for uid, ifName := range map[string]string{"runs": "eth0", "hash": "eth0", "ended": "eth0", "of-a-library": ""} {
 			owner := block.Owner{Namespace: "shop", Pod: uid, PodUID: uid, IfName: ifName, Node: "node-a"}
 			addr = addr.Next()
 			booking := ipam.Booking{Addr: addr, Type: block.Workload, Handle: ipam.WorkloadHandle("shop", uid), Owner: owner}
@@ -178,15 +181,15 @@ func TestRecordWithoutASandbox(t *testing.T) {
 		}
 		w.sweep(func() {
 			after(minAge - time.Second)
-			w.wantHeld("before ten minutes", "", "", "")
+			w.wantHeld("before ten minutes", "", "", "", "")
 			w.cri.remove("agent")
 			after(2 * period)
-			w.wantHeld("while the runtime is not proven", "", "", "")
+			w.wantHeld("while the runtime is not proven", "", "", "", "")
 			w.cri.add(sandbox("agent", "own"))
 			after(2 * period)
 		})
 		held, _ := w.holdings(w.Context())
-		if len(held) != 2 || slices.ContainsFunc(held, func(h Holding) bool { return h.Slot.Active.PodUID == "ended" }) {
+		if len(held) != 3 || slices.ContainsFunc(held, func(h Holding) bool { return h.Slot.Active.PodUID == "ended" }) {
 			w.Errorf("left: %v", held)
 		}
 	})

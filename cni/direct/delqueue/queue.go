@@ -61,7 +61,9 @@ func New(dir, node string, log *slog.Logger) *Queue {
 // DEL survives a crash of this process and of the machine. If Put returns an error, the DEL is not
 // queued, and the runtime must get an error.
 func (q *Queue) Put(r agentapi.DelRequest, why error) error {
-	r.Netns = "" // By the time of the replay, the path may lead to the namespace of another sandbox.
+	if r.Netns != "" {
+		r.Netns = os.DevNull // The sandbox had a namespace, but by the time of the replay the path may lead to another one's.
+	}
 	e := entry{Version: version, Node: q.node, Stores: q.Stores, Queued: time.Now(), DelRequest: r}
 	if why != nil {
 		e.Why = why.Error()

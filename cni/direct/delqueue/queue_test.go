@@ -232,7 +232,7 @@ func TestQueuedDelHasNoNamespace(t *testing.T) {
 		got = r
 		return nil
 	}))
-	if err != nil || got != request(1) {
+	if r.Netns = os.DevNull; err != nil || got != r {
 		t.Errorf("replayed %+v: %v", got, err)
 	}
 }
