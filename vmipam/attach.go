@@ -254,7 +254,7 @@ func (c *Client) findAddrsInUse(ctx context.Context, a arrival) (addrs []netip.A
 	}
 	for _, h := range held {
 		switch {
-		case h.Active.Network != a.Owner.Network:
+		case !a.isOnNetwork(h.Active):
 			continue
 		case a.isClaimTakenByPod(h.Slot):
 			return nil, fmt.Errorf("%w: %s has %s for pod %s, which runs no VM; give the VM a claim of its own",

@@ -46,6 +46,13 @@ func (a arrival) isSource(o block.Owner) bool {
 	return a.isTarget() && o.Node == a.vmi.Node && (o.VMIUID == a.vmi.UID || slices.Contains(a.vmi.Pods, o.PodUID))
 }
 
+// isOnNetwork reports whether the recorded owner o is on the network of the ADD. An owner without a sandbox comes from
+// the report of its pod, so its network is a guess. The launchers of a VM have the same names for their interfaces.
+func (a arrival) isOnNetwork(o block.Owner) bool {
+	isReported := o.ContainerID == "" && (a.isSource(o) || isPod(a.Owner)(o))
+	return o.Network == a.Owner.Network || (isReported && o.IfName == a.Owner.IfName)
+}
+
 // isEarlier reports whether o is a pod of another run of the VM.
 func (a arrival) isEarlier(o block.Owner) bool { return o.VMIUID != "" && o.VMIUID != a.vmi.UID }
 
@@ -96,7 +103,7 @@ func (a arrival) ownersAfterAdd(s block.Slot) owners {
 	case hasSource:
 		// The source becomes active even if it is still the alternate owner, because its agent has missed
 		// the end of the last migration.
-		me.MigrationUID = a.launcher.MigrationUID
+		me.MigrationUID, source.Network = a.launcher.MigrationUID, me.Network
 		return owners{asRunning(a.vmi.withIdentity(source)), me}
 	case !a.isTarget() && !a.isEarlier(o.alternate):
 		// The source of a migration has got a new sandbox, and the target still waits.
@@ -174,7 +181,7 @@ func (a arrival) findCandidates(slots []ipam.Located) (own, spare []ipam.Located
 		case a.isOfOtherClaim(s.Slot):
 			continue // the address stays with that claim
 		}
-		isOnNetwork := user.Network == a.Owner.Network
+		isOnNetwork := a.isOnNetwork(user)
 		lostInterface := !isOfPod && !slices.Contains(a.launcher.Interfaces, interfaceOf(user))
 		isRequested := len(o.pods()) == 0 && slices.Contains(a.Addrs, s.Addr)
 		switch {
