@@ -109,7 +109,8 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 	}
 	a.buildAllocator(store.Store(), runtimes)
 	a.facts.PodChanged = a.spaces.notePod
-	if err := a.buildVMMonitor(); err != nil {
+	a.facts.LaunchersChanged = a.monitor.Hurry
+	if a.monitor.Arrivals, err = kube.WatchArrivals(a.cfg, o.Name, a.monitor.Hurry, log); err != nil {
 		return nil, err
 	}
 	defaultSpace := a.backend.space
@@ -166,13 +167,17 @@ func (a *Agent) buildAllocator(store datastore.Store, runtimes []sweep.Source) {
 		a.devices.queue.Refusal = kube.Refusal
 	}
 	a.buildSweeper(runtimes)
+	a.monitor = vms.New(vms.Agent{
+		Node: o.Name, Pods: a.cluster.Launchers, Live: a.cluster.live, Spaces: a.spaces.listForVMs,
+		LockHost: a.lockHost, InFlight: a.isInFlight, Promoted: a.metrics.Promoted, WithTimeout: a.pace.WithTimeout, Log: a.log,
+	})
 	a.backend.space = a.spaces.open("")
 }
 
 // listAllocatorParts returns the background work of the parts that buildAllocator has made.
 func (a *Agent) listAllocatorParts() []func(context.Context) error {
 	parts := []func(context.Context) error{
-		a.spaces.run,
+		a.spaces.run, withCause(journal.ByMigration, a.monitor.Run),
 		func(ctx context.Context) error { return a.queue.Run(ctx, a.backend.replayQueuedDel) },
 		func(ctx context.Context) error { return a.backend.finishAcquisitions(ctx, a.acquisitions) },
 	}
@@ -326,17 +331,6 @@ func (a *Agent) listSandboxes(ctx context.Context) (map[string]sweep.Sandbox, er
 	return a.sweeper.InUse(ctx)
 }
 
-// buildVMMonitor makes the monitor of the node's VMs.
-func (a *Agent) buildVMMonitor() (err error) {
-	a.monitor = vms.New(vms.Agent{
-		Node: a.settings.Name, Pods: a.facts.Launchers, Live: a.facts.Live(), Spaces: a.spaces.listForVMs,
-		LockHost: a.lockHost, InFlight: a.isInFlight, Promoted: a.metrics.Promoted, WithTimeout: a.pace.WithTimeout, Log: a.log,
-	})
-	a.facts.LaunchersChanged = a.monitor.Hurry
-	a.monitor.Arrivals, err = kube.WatchArrivals(a.cfg, a.settings.Name, a.monitor.Hurry, a.log)
-	return err
-}
-
 func (a *Agent) isInFlight(k block.Attachment) bool {
 	return a.backend.turns.isInFlight(agentapi.Attachment(k))
 }
@@ -411,7 +405,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	for _, part := range append(a.listAllocatorParts(),
 		a.facts.Run, a.rights.Run,
 		withCause(journal.ByTunnel, a.network.Run),
-		withCause(journal.ByMigration, a.monitor.Run), a.reporter.Run, a.prober.Run, a.enforcer.Run,
+		a.reporter.Run, a.prober.Run, a.enforcer.Run,
 		func(ctx context.Context) error { return a.pace.Run(ctx, a.reachAPIServer) },
 		func(ctx context.Context) error {
 			return agentapi.Serve(ctx, plugin, newHandoverBackend(a.backend, a.rights), a.log)

@@ -27,6 +27,7 @@ type nodeFacts interface {
 	facts
 	WaitSynced(ctx context.Context) error
 	Pods() []kube.PodState
+	Launchers() []kube.PodState
 	SelectPods(matches func(kube.PodState) bool) []kube.PodState
 }
 

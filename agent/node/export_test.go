@@ -20,6 +20,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/network"
 	"github.com/allod/allod/agent/node/sweep"
+	"github.com/allod/allod/agent/node/vms"
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
@@ -38,6 +39,7 @@ type SimulatedNode struct {
 	Facts     nodeFacts
 	Live      clusterReader
 	Runtimes  []sweep.Source
+	Arrivals  vms.Arrivals
 	// Look and NamespaceAt are nil for an agent in a pod.
 	Look        func(context.Context, []string) (containers.Signs, error)
 	NamespaceAt func(string) (uint64, error)
@@ -72,9 +74,15 @@ func (n SimulatedNode) NewAgent() (SimulatedAgent, error) {
 		cluster: cluster{nodeFacts: n.Facts, live: n.Live, clock: n.Clock}, machine: n.describeMachine(),
 	}
 	a.buildAllocator(n.Store, n.Runtimes)
+	a.monitor.Arrivals = n.Arrivals
 	var err error
 	a.network, err = network.New(network.Agent{Node: n.Name, API: cfg, Log: n.Log}) // it never runs
-	return SimulatedAgent{Backend: a.backend, Parts: a.listAllocatorParts(), NotePod: a.spaces.notePod}, err
+	notePod := func(p kube.PodState) {
+		if a.spaces.notePod(p); p.Launcher != nil {
+			a.monitor.Hurry()
+		}
+	}
+	return SimulatedAgent{Backend: a.backend, Parts: a.listAllocatorParts(), NotePod: notePod}, err
 }
 
 // NewDirectMode returns the backend for one request on a network of the address space.

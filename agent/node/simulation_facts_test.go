@@ -20,6 +20,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/vmipam"
@@ -70,7 +71,7 @@ func (p pod) state() kube.PodState {
 	t := templates[p.name]
 	s := kube.PodState{
 		Namespace: namespace, Name: p.name, IPs: p.status, Secondary: p.annotated, Terminal: p.hasEnded, Deleting: p.isDeleting,
-		Meta: kube.Meta{UID: p.uid, Node: p.node, Annotations: t.annotations()},
+		Meta: kube.Meta{UID: p.uid, Node: p.node, Annotations: t.annotations(), Launcher: p.launcher},
 	}
 	if t.isSticky {
 		s.Controller = block.NewKeeper(block.StatefulSetKind, statefulSet)
@@ -122,7 +123,8 @@ func (f collectorFacts) Node(name string) gc.Presence {
 func (f collectorFacts) Owners(of ...gc.Holder) []gc.Presence {
 	o, isCurrent := f.read()
 	return gc.Each(of, func(h gc.Holder) gc.Presence {
-		if is := o.presenceOfPod(h); isCurrent || is == gc.Present || is == gc.Terminating {
+		isPod := ipam.RulesOf(h.Type).Owner == ipam.OwnerPod
+		if is := o.presenceOfPod(h); isPod && (isCurrent || is == gc.Present || is == gc.Terminating) {
 			return is
 		}
 		return gc.Unknown
@@ -181,21 +183,27 @@ func (f collectorFacts) Used() iter.Seq[kubefacts.Pod] {
 func (collectorFacts) NodeUID(string) string                    { return "" }
 func (collectorFacts) NodesOfPodsWithClaims() map[string]string { return nil }
 func (collectorFacts) Fault() error                             { return nil }
-func (collectorFacts) VM(block.Owner) gc.VM                     { return gc.VM{} }
-func (collectorFacts) Instance(block.Owner) vmipam.Instance     { return vmipam.Instance{} }
-func (collectorFacts) VMFault() error                           { return nil }
 
 // liveFacts are the live reads of the collector.
 type liveFacts struct{ p *process }
 
-// Node answers at once. Its callers wait for each other on a mutex, and virtual time would stand still.
-func (l liveFacts) Node(_ context.Context, name string) (is gc.Presence, err error) {
+// readAtOnce is readLive without a delay. The callers for a node or a keeper wait for each other on a mutex, and
+// virtual time would stand still.
+func (l liveFacts) readAtOnce() (o objects, err error) {
 	l.p.w.locked(func() {
-		if is = l.p.w.objects.presenceOfNode(name); l.p.isCutOff() || !l.p.isAlive() {
-			is, err = gc.Unknown, memstore.ErrUnreachable
+		if o = l.p.w.objects; l.p.isCutOff() || !l.p.isAlive() {
+			err = memstore.ErrUnreachable
 		}
 	})
-	return is, err
+	return o, err
+}
+
+func (l liveFacts) Node(_ context.Context, name string) (gc.Presence, error) {
+	o, err := l.readAtOnce()
+	if err != nil {
+		return gc.Unknown, err
+	}
+	return o.presenceOfNode(name), nil
 }
 
 func (l liveFacts) Owner(ctx context.Context, h gc.Holder) (gc.Presence, error) {
@@ -206,8 +214,8 @@ func (l liveFacts) Owner(ctx context.Context, h gc.Holder) (gc.Presence, error) 
 	return o.presenceOfPod(h), nil
 }
 
-func (l liveFacts) Keeping(ctx context.Context, h gc.Holder) (gc.Keeping, error) {
-	o, err := l.p.readLive(ctx)
+func (l liveFacts) Keeping(_ context.Context, h gc.Holder) (gc.Keeping, error) {
+	o, err := l.readAtOnce()
 	if err != nil {
 		return gc.Keeping{}, err
 	}
@@ -276,10 +284,6 @@ func (f nodeFacts) Fate(ctx context.Context, owner block.Owner) (vmipam.Fate, er
 
 func (nodeFacts) Outside(context.Context, string, string, string) (string, error) { return "", nil }
 
-var errNotModelled = errors.New("the world has no such object")
-
-func (nodeFacts) Instance(context.Context, string, string) (vmipam.Instance, error) {
-	return vmipam.Instance{}, errNotModelled
+func (nodeFacts) WholeNode(context.Context, string) (*corev1.Node, error) {
+	return nil, errors.New("only a migration from another plugin reads a whole Node")
 }
-
-func (nodeFacts) WholeNode(context.Context, string) (*corev1.Node, error) { return nil, errNotModelled }

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/allod/allod/cni/agentapi"
@@ -19,6 +20,7 @@ import (
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/kv"
+	"github.com/allod/allod/ipam/pool"
 )
 
 // promise is something that Allod must not do.
@@ -26,13 +28,13 @@ type promise string
 
 const (
 	setUp       promise = "the simulation cannot run"
-	duplicate   promise = "an IP is in two running sandboxes"
-	releasedIP  promise = "a running sandbox has lost its record"
+	duplicate   promise = "an IP has two users"
+	releasedIP  promise = "an IP in use has lost its record"
 	takenSticky promise = "a sticky pod has lost its IP"
 	wrongIP     promise = "a pod has got an IP that its request may not have"
 	leak        promise = "an IP has leaked"
 	unrecorded  promise = "an IP in use is not recorded again"
-	waitingPod  promise = "a pod waits for ever"
+	waitingPod  promise = "a pod or a Service waits for ever"
 	restless    promise = "the writes do not end"
 	auditFails  promise = "the audit finds a problem"
 )
@@ -59,6 +61,7 @@ func (p place) String() string {
 
 // use is an address of a running sandbox.
 type use struct {
+	at      place
 	sandbox *sandbox
 	ifName  string
 	addedBy *process
@@ -72,12 +75,19 @@ type use struct {
 }
 
 func (u *use) isRecordedIn(s block.Slot) bool {
-	return s.Active.PodUID == u.sandbox.pod.uid && !s.Retained()
+	uid := u.sandbox.pod.uid
+	return (s.Active.PodUID == uid && !s.Retained()) || s.Alternate.PodUID == uid
+}
+
+// mayShareWith reports whether the two are source and target of a migration.
+func (u *use) mayShareWith(other *use) bool {
+	x, y := u.sandbox.pod.launcher, other.sandbox.pod.launcher
+	return x != nil && y != nil && x.VMIUID == y.VMIUID
 }
 
 // ledger has what the judge knows. The mutex of the world guards it.
 type ledger struct {
-	uses      map[place]*use
+	uses      []*use
 	records   map[place]block.Slot // the allocated addresses
 	revision  uint64               // of records
 	writes    int
@@ -91,11 +101,11 @@ func (l *ledger) arePodsHeldBack() bool { return time.Now().Before(l.heldUntil) 
 
 // end notes that a sandbox uses its addresses no longer.
 func (l *ledger) end(s *sandbox) {
-	for at, u := range l.uses {
-		if u.sandbox == s {
-			delete(l.uses, at)
-		}
-	}
+	l.uses = slices.DeleteFunc(l.uses, func(u *use) bool { return u.sandbox == s })
+}
+
+func (l *ledger) listUses(at place) []*use {
+	return slices.DeleteFunc(slices.Clone(l.uses), func(u *use) bool { return u.at != at })
 }
 
 // findException returns why Allod may give the address of victim to another pod, by an ADD that p has served on the
@@ -136,18 +146,22 @@ func (w *world) noteAdd(s *sandbox, i *iface, r agentapi.AddRequest, p *process,
 		w.fail(wrongIP, s.pod.name, "%s has got %v", s, i.addrs)
 	}
 	for _, addr := range i.addrs {
-		at, u := place{i.network.space, addr}, &use{sandbox: s, ifName: i.name, addedBy: p}
+		at := place{i.network.space, addr}
+		u := &use{at: at, sandbox: s, ifName: i.name, addedBy: p}
 		if !slices.ContainsFunc(i.network.cidrs, func(cidr netip.Prefix) bool { return cidr.Contains(addr) }) || addr == reservedAddr {
 			w.fail(wrongIP, addr.String(), "%s of %s has got %s", i.name, s, addr)
 		}
-		if victim := l.uses[at]; victim != nil && !l.excused[addr] {
+		for _, victim := range l.listUses(at) {
+			if l.excused[addr] || u.mayShareWith(victim) {
+				continue
+			}
 			if why := w.findException(victim, s.node, p); why != "" {
 				w.excuse(addr, why)
 			} else {
 				w.fail(duplicate, addr.String(), "%s has got %s, which %s has", s, at, victim.sandbox)
 			}
 		}
-		l.uses[at] = u
+		l.uses = append(l.uses, u)
 		u.isLost = !u.isRecordedIn(l.records[at])
 		w.noteObjects()
 		if u.isLost && l.lastLoss.Before(began) && !u.isForfeit && !l.excused[addr] {
@@ -158,7 +172,8 @@ func (w *world) noteAdd(s *sandbox, i *iface, r agentapi.AddRequest, p *process,
 
 // noteObjects notes which addresses are reported, and which pods an operator has declared dead.
 func (w *world) noteObjects() {
-	for at, u := range w.ledger.uses {
+	for _, u := range w.ledger.uses {
+		at := u.at
 		p := w.objects.pods[u.sandbox.pod.name]
 		exists := p.uid == u.sandbox.pod.uid
 		switch isReported := exists && !p.hasEnded && !p.isDeleting && p.reports(at.addr, u.ifName); {
@@ -233,7 +248,8 @@ func (w *world) write(by string, do func() error) error {
 	for i := firstEvent; i < len(w.events); i++ {
 		w.events[i] += ", by " + by
 	}
-	for at, u := range l.uses {
+	for _, u := range l.uses {
+		at := u.at
 		wasRecorded, isRecorded := u.isRecordedIn(before[at]), u.isRecordedIn(l.records[at])
 		if wasRecorded && !isRecorded && !u.isLost && !u.isForfeit && !l.excused[at.addr] {
 			w.fail(releasedIP, at.addr.String(), "%s has taken %s from %s", by, at, u.sandbox)
@@ -243,6 +259,9 @@ func (w *world) write(by string, do func() error) error {
 		}
 	}
 	for at, was := range before {
+		if w.isShownByItsService(at.addr, was) && !w.isShownByItsService(at.addr, l.records[at]) {
+			w.fail(releasedIP, at.addr.String(), "%s has taken %s from its Service", by, at)
+		}
 		if was.Retained() && l.records[at].Handle != was.Handle && !w.mayTakeRetained(at, was) {
 			w.fail(takenSticky, at.addr.String(), "%s has taken %s from %s", by, at, was.Active.Pod)
 		}
@@ -253,7 +272,7 @@ func (w *world) write(by string, do func() error) error {
 // mayTakeRetained reports whether the sticky pod of a record has no claim to its address any more.
 func (w *world) mayTakeRetained(at place, was block.Slot) bool {
 	l := &w.ledger
-	if !w.objects.hasStatefulSet || l.excused[at.addr] || l.uses[at] != nil {
+	if !w.objects.hasStatefulSet || l.excused[at.addr] || len(l.listUses(at)) > 0 {
 		return true
 	}
 	for other, s := range l.records { // an older copy of a block can give the pod two addresses
@@ -271,7 +290,8 @@ func (w *world) noteLoss() {
 	l := &w.ledger
 	l.lastLoss, l.revision = time.Now(), 0
 	before := w.readRecords()
-	for at, u := range l.uses {
+	for _, u := range l.uses {
+		at := u.at
 		if !u.isLost && l.records[at] != before[at] {
 			u.isLost = true
 			u.wasReported = !u.reportedAt.IsZero() && time.Since(u.reportedAt) > maxLag
@@ -288,9 +308,18 @@ func (w *world) findUnrest() *violation {
 			return &violation{waitingPod, p.name, p.name + " has no sandbox"}
 		}
 	}
-	for at, u := range l.uses {
-		if !u.isRecordedIn(l.records[at]) && !l.excused[at.addr] && !u.reportedAt.IsZero() && !w.isAmbiguous(at.addr) {
+	for _, u := range l.uses {
+		at := u.at
+		if !u.isRecordedIn(l.records[at]) && !l.excused[at.addr] && !u.reportedAt.IsZero() && !w.isAmbiguous(at.addr) && w.isInAPool(at) {
 			return &violation{unrecorded, at.addr.String(), fmt.Sprintf("%s has %s", u.sandbox, at)}
+		}
+	}
+	for _, s := range w.objects.services {
+		if len(s.Shown) == 0 {
+			return &violation{waitingPod, s.Name, "Service " + s.Name + " has no address"}
+		}
+		if addr := s.Shown[0]; !w.isShownByItsService(addr, l.records[place{"", addr}]) {
+			return &violation{unrecorded, addr.String(), fmt.Sprintf("Service %s has %s", s.Name, addr)}
 		}
 	}
 	for at, s := range l.records {
@@ -301,21 +330,23 @@ func (w *world) findUnrest() *violation {
 	return nil
 }
 
+// isInAPool is false for an address whose pool was widened after a backup that has been restored.
+func (w *world) isInAPool(at place) bool {
+	pools, err := w.mem.Store().Spaces.Open(at.space).Pools.List(w.ctx, datastore.Query{})
+	w.must(err)
+	return slices.ContainsFunc(pools, func(e datastore.Entry[string, pool.Pool]) bool { return e.Value.Spec.CIDR.Contains(at.addr) })
+}
+
 // isAmbiguous reports whether records were lost of an address that is in use in both address spaces. Then each space
 // may record the wrong pod.
 func (w *world) isAmbiguous(addr netip.Addr) bool {
 	l := &w.ledger
-	return !l.lastLoss.IsZero() && l.uses[place{"", addr}] != nil && l.uses[place{blueNetwork.space, addr}] != nil
+	return !l.lastLoss.IsZero() && len(l.listUses(place{"", addr})) > 0 && len(l.listUses(place{blueNetwork.space, addr})) > 0
 }
 
 // isReportedInBothSpaces reports whether a pod has an address that both address spaces contain.
 func (w *world) isReportedInBothSpaces() bool {
-	for at := range w.ledger.uses {
-		if blueNetwork.cidrs[0].Contains(at.addr) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(w.ledger.uses, func(u *use) bool { return blueNetwork.cidrs[0].Contains(u.at.addr) })
 }
 
 // isNeeded reports whether a record may stay.
@@ -325,9 +356,13 @@ func (w *world) isNeeded(at place, s block.Slot) bool {
 	switch {
 	case s.IsSticky():
 		return w.objects.hasStatefulSet
+	case s.OfVM():
+		return w.objects.vm.uid != ""
+	case s.Type == block.LoadBalancer:
+		return w.isShownByItsService(at.addr, s)
 	case !isOfRunningPod:
 		return false
-	case w.ledger.uses[at] != nil && w.ledger.uses[at].isRecordedIn(s), w.ledger.excused[at.addr]:
+	case slices.ContainsFunc(w.ledger.listUses(at), func(u *use) bool { return u.isRecordedIn(s) }), w.ledger.excused[at.addr]:
 		return true
 	case s.Active.ContainerID == "": // a guess in the wrong address space
 		return p.reports(at.addr, s.Active.IfName)
@@ -346,7 +381,9 @@ func (w *world) checkAudit() {
 		lacksSpaceLabel := f.Code == audit.LabelsDisagree && f.AddressSpace != "" // only the store of an API server writes it
 		// The collector keeps the affinity of a lost block while its node reports an address in it, of any space.
 		isKeptForOtherSpace := f.Code == audit.BlockMissing && w.isReportedInBothSpaces()
-		if f.Severity == audit.SeverityProblem && !lacksSpaceLabel && !isKeptForOtherSpace && !w.ledger.excused[f.Addr] && !w.isAmbiguous(f.Addr) {
+		// A lost affinity of the load balancer comes back only with its next allocation in the block.
+		isOfServices := f.Code == audit.AffinityMissing && strings.Contains(f.What, "virtual:load-balancer")
+		if f.Severity == audit.SeverityProblem && !lacksSpaceLabel && !isKeptForOtherSpace && !isOfServices && !w.ledger.excused[f.Addr] && !w.isAmbiguous(f.Addr) {
 			w.fail(auditFails, f.Addr.String(), "%s: %s: %s", f.Code, f.Object, f.What)
 		}
 	}

@@ -98,6 +98,8 @@ func (n *simNode) runPod(p pod) {
 		n.stopSandbox(s)
 		if !isRunning {
 			sleep(w.ctx, 10*time.Second)
+		} else if p.launcher != nil {
+			break
 		}
 	}
 	if n.hesitate() && w.await(w.ctx, n.canReport) {
@@ -135,6 +137,9 @@ func (n *simNode) startSandbox(p pod) (s *sandbox, isRunning bool) {
 		isRunning = !s.isStopped && (annotated == nil || !time.Now().Before(w.outageUntil)) // Multus must write its annotation
 		if s.isListed = isRunning; isRunning {
 			w.editPod(p, func(p *pod) { p.annotated = annotated })
+			if p.launcher != nil {
+				w.noteLauncher(s)
+			}
 		}
 	})
 	return s, isRunning
@@ -171,11 +176,15 @@ func (n *simNode) stopSandbox(s *sandbox) {
 
 // stop ends the processes of a sandbox. The caller holds the mutex.
 func (s *sandbox) stop() {
-	if !s.isStopped && s.isListed {
-		s.node.w.note("%s stops", s)
-	}
+	w, wasRunning := s.node.w, s.isListed && !s.isStopped
 	s.isStopped = true
-	s.node.w.ledger.end(s)
+	w.ledger.end(s)
+	if wasRunning {
+		w.note("%s stops", s)
+	}
+	if wasRunning && s.pod.launcher != nil {
+		w.noteLauncher(s)
+	}
 }
 
 // deleteAll sends a DEL for each interface until it succeeds, and then removes the network namespace.
@@ -292,7 +301,8 @@ func (n *simNode) chooseBackend(space string) (p *process, backend agentapi.Back
 func (n *simNode) describe(p *process) node.SimulatedNode {
 	facts := nodeFacts{p, n.name}
 	return node.SimulatedNode{
-		Name: n.name, Dir: filepath.Join(n.w.dir, n.name), Store: p.store(), Clock: p, Facts: facts, Live: facts, Log: n.w.newLog(p.name),
+		Name: n.name, Dir: filepath.Join(n.w.dir, n.name), Store: p.store(), Clock: p, Facts: facts, Live: facts, Arrivals: arrivals{facts},
+		Log:  n.w.newLog(p.name),
 		Look: n.look, NamespaceAt: func(path string) (uint64, error) { return strconv.ParseUint(path, 10, 64) },
 	}
 }

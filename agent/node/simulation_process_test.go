@@ -9,11 +9,14 @@ package node_test
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/allod/allod/agent/internal/inuse"
+	"github.com/allod/allod/agent/loadbalancer"
+	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
@@ -224,17 +227,27 @@ func (w *world) startCollector(name string) {
 		facts, store, log := collectorFacts{p.readView}, p.store(), w.newLog(name)
 		awaitFacts := func(ctx context.Context) (inuse.Facts, error) { return facts, p.WaitSynced(ctx) }
 		inUse := inuse.Cluster{Facts: awaitFacts, Spaces: store.Spaces}.Find
+		options := ipam.Options{Clock: p, InUse: inUse, Log: log}
+		services, servicesChanged := &serviceFacts{p: p}, wake.New()
+		balancer := loadbalancer.New(loadbalancer.Options{
+			Settings: plan.Settings{Classes: []string{serviceClass}}, Store: store, Clock: p, Cluster: services, Observer: services, Log: log,
+			NewClient: func(tracked datastore.Store) *ipam.Client { return ipam.New(tracked, options) }, ServicesChanged: servicesChanged,
+		})
+		w.running.Go(func() { _ = balancer.Run(p.ctx) }) // it ends with the process
 		var hurries []wake.Signal
 		for _, space := range spaceNames {
-			tables, hurry := store.Spaces.Open(space), wake.New()
-			hurries = append(hurries, hurry)
-			runner := gc.NewRunner(gc.Options{
-				Store: tables, Client: ipam.New(tables, ipam.Options{Clock: p, InUse: inUse, Log: log}), Clock: p,
-				Facts: facts, Live: liveFacts{p}, InUse: inUse, Hurry: hurry, Log: log,
-			})
-			w.running.Go(func() { _ = runner.Run(p.ctx) }) // it ends with the process
+			o := gc.Options{Store: store.Spaces.Open(space), Clock: p, Facts: facts, Live: liveFacts{p}, InUse: inUse, Log: log}
+			hurry := wake.New()
+			o.Client, o.Hurry, hurries = ipam.New(o.Store, options), hurry, append(hurries, hurry)
+			if space == "" {
+				o.Store = balancer.Tap(o.Store)
+			}
+			w.running.Go(func() { _ = gc.NewRunner(o).Run(p.ctx) })
 		}
 		p.watchObjects(func(before, after objects) {
+			if !maps.Equal(before.services, after.services) {
+				servicesChanged.Notify()
+			}
 			if len(after.nodes) != len(before.nodes) {
 				for _, hurry := range hurries {
 					hurry.Notify()

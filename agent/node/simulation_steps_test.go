@@ -49,12 +49,14 @@ func parseScript(text string) (s script, err error) {
 		case len(words) == 0 || strings.HasPrefix(words[0], "#"):
 		case words[0] == "seed":
 			_, err = fmt.Sscan(line, new(string), &s.seed)
-		case words[0] == "with" && !slices.ContainsFunc(words[1:], func(o string) bool { return !allOptions.has(o) }):
+		case words[0] == "with":
 			s.options = words[1:]
-		case findStep(words) != nil:
-			s.steps = append(s.steps, strings.Join(words, " "))
+			if slices.ContainsFunc(s.options, func(o string) bool { return !allOptions.has(o) }) {
+				err = fmt.Errorf("an option is unknown: use some of %v", allOptions)
+			}
 		default:
-			err = errors.New("no step or option has this form")
+			_, err = findStep(words)
+			s.steps = append(s.steps, strings.Join(words, " "))
 		}
 		if err != nil {
 			return s, fmt.Errorf("line %q: %w", line, err)
@@ -101,6 +103,14 @@ var stepKinds = []stepKind{
 	{"crash-sandbox", 5, true, []argument{aPod}, func(w *world, a []string) {
 		w.stopSandboxes(func(s *sandbox) bool { return s.pod.name == a[0] && s.isListed })
 	}},
+	{"create-service", 2, false, []argument{serviceNames}, func(w *world, a []string) { w.createService(a[0]) }},
+	{"delete-service", 1, false, []argument{serviceNames}, func(w *world, a []string) {
+		w.editObjects(func(o *objects) { delete(o.services, a[0]) })
+	}},
+	{"start-vm", 3, false, []argument{aNode}, func(w *world, a []string) { w.startVM(a[0]) }},
+	{"migrate-vm", 3, false, []argument{aNode, {"well", "well", "badly"}}, func(w *world, a []string) { w.migrateVM(a[0], a[1] == "badly") }},
+	{"stop-vm", 1, false, nil, func(w *world, _ []string) { w.stopVM() }},
+	{"delete-vm", 1, false, nil, func(w *world, _ []string) { w.deleteVM() }},
 	{"slow-kubelet", 1, true, []argument{aNode, aWhile}, func(w *world, a []string) { w.nodes[a[0]].slowUntil = w.until(a[1]) }},
 	{"forget-dels", 1, true, []argument{aNode, aWhile}, func(w *world, a []string) { w.nodes[a[0]].forgetUntil = w.until(a[1]) }},
 	{"silence", 1, true, []argument{aNode}, func(w *world, a []string) {
@@ -156,26 +166,31 @@ var stepKinds = []stepKind{
 	{"back-up", 1, false, nil, func(w *world, _ []string) { w.backup = &backup{w.mem.Snapshot()} }},
 	{"restore", 1, true, nil, func(w *world, _ []string) { w.restore() }},
 	{"widen", 1, false, nil, func(w *world, _ []string) { w.editPool("v4", func(s *pool.Spec) { s.CIDR = podNetwork.cidrs[0] }) }},
+	{"narrow", 1, false, nil, func(w *world, _ []string) { w.editPool("v4", func(s *pool.Spec) { s.CIDR = firstCIDR }) }},
 	{"disable", 1, true, []argument{{"v4", "v6", "lan", "blue"}}, func(w *world, a []string) {
 		w.editPool(a[0], func(s *pool.Spec) { s.Disabled = !s.Disabled })
 	}},
 	{"split", 1, false, nil, func(w *world, _ []string) { w.split() }},
 }
 
-// findStep returns the kind of the step with these words, or nil. A pause may have any length.
-func findStep(words []string) *stepKind {
-	for i, k := range stepKinds {
-		if k.name != words[0] || len(words) != 1+len(k.arguments) {
+// findStep returns the kind of the step with these words. A pause may have any length.
+func findStep(words []string) (stepKind, error) {
+	var names []string
+	for _, k := range stepKinds {
+		if names = append(names, k.name); k.name != words[0] {
 			continue
+		}
+		if len(words) != 1+len(k.arguments) {
+			return k, fmt.Errorf("%s has %d arguments: give one of each of %v", k.name, len(k.arguments), k.arguments)
 		}
 		for n, values := range k.arguments {
 			if _, err := time.ParseDuration(words[1+n]); !slices.Contains(values, words[1+n]) && (err != nil || k.do != nil) {
-				return nil
+				return k, fmt.Errorf("%s is unknown here: use one of %v", words[1+n], values)
 			}
 		}
-		return &stepKinds[i]
+		return k, nil
 	}
-	return nil
+	return stepKind{}, fmt.Errorf("%s is no step: use one of %v", words[0], names)
 }
 
 // drawScript returns the script of a seed. It uses only some of the kinds of steps, pods and nodes. Otherwise frequent
@@ -284,13 +299,15 @@ func (w *world) start(machine string) {
 	}
 }
 
-// reservedAddr is in an IPReservation.
-var reservedAddr = netip.MustParseAddr("10.1.0.2")
+var (
+	reservedAddr = netip.MustParseAddr("10.1.0.2")      // it is in an IPReservation
+	firstCIDR    = netip.MustParsePrefix("10.0.0.0/27") // of the pool v4
+)
 
 // install creates the configuration, the pools and the reservation.
 func (w *world) install() {
 	store := w.mem.Store()
-	config := datastore.Config{AutoAllocateBlocks: true, LeakGracePeriod: gracePeriod}
+	config := datastore.Config{AutoAllocateBlocks: true, LeakGracePeriod: gracePeriod, KubeVirtVMAddressPersistence: true}
 	if w.options.has("cooldown") {
 		config.IPCooldown = 10 * time.Second
 	}
@@ -298,12 +315,14 @@ func (w *world) install() {
 	w.must(err)
 	_, err = store.Reservations.Create(w.ctx, "printer", pool.Reservation{Name: "printer", CIDRs: []netip.Prefix{netip.PrefixFrom(reservedAddr, 32)}})
 	w.must(err)
+	forPods, lanRanges := []pool.Use{pool.UseWorkload}, []pool.AddressRange{{Addresses: []pool.Interval{"10.1.0.0-10.1.0.9"}}}
 	for name, spec := range map[string]pool.Spec{
-		"v4":    {CIDR: netip.MustParsePrefix("10.0.0.0/27")},
+		"v4":    {CIDR: firstCIDR, AllowedUses: forPods},
+		"lb":    {CIDR: serviceCIDR, AllowedUses: []pool.Use{pool.UseLoadBalancer}},
 		"v6":    {CIDR: podNetwork.cidrs[2]},
 		"fixed": {CIDR: podNetwork.cidrs[1], AssignmentMode: pool.Manual},
-		"lan":   {CIDR: lanNetwork.cidrs[0], AssignmentMode: pool.Manual},
-		"blue":  {CIDR: blueNetwork.cidrs[0], AssignmentMode: pool.Manual, AddressSpace: blueNetwork.space, AllowedUses: []pool.Use{pool.UseWorkload}},
+		"lan":   {CIDR: netip.MustParsePrefix("10.1.0.0/28"), AssignmentMode: pool.Manual, Ranges: lanRanges},
+		"blue":  {CIDR: blueNetwork.cidrs[0], AssignmentMode: pool.Manual, AddressSpace: blueNetwork.space, AllowedUses: forPods},
 	} {
 		spec.BlockSize = spec.CIDR.Addr().BitLen() - 2
 		_, err := store.Spaces.Open(spec.AddressSpace).Pools.Create(w.ctx, name, pool.Pool{Name: name, Spec: spec.WithDefaults()})

@@ -10,17 +10,20 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"iter"
 	"math/rand/v2"
 	"net/netip"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -30,9 +33,9 @@ import (
 
 var (
 	durationFlag = flag.Duration("simulate", 0, "how long TestSimulation runs fresh seeds; without it, it runs fixed ones")
-	seedFlag     = flag.Uint64("simulate.seed", 0, "the only seed that TestSimulation runs")
+	seedFlag     = flag.String("simulate.seed", "", "the only seed that TestSimulation runs")
 	shortenFlag  = flag.Duration("simulate.shorten", time.Minute, "how long TestSimulation may work on shortening a script that has failed")
-	verboseFlag  = flag.Bool("simulate.verbose", false, "print all events of a failed run, with the logs of Allod")
+	verboseFlag  = flag.Bool("simulate.verbose", false, "print all events of each run, with the logs of Allod")
 )
 
 const (
@@ -43,23 +46,32 @@ const (
 	settleLimit = 45 * time.Minute
 )
 
+// chooseSeeds returns the seeds that the flags ask for.
+func chooseSeeds(t *testing.T) iter.Seq[uint64] {
+	if *seedFlag != "" {
+		seed, err := strconv.ParseUint(*seedFlag, 10, 64)
+		if err != nil {
+			t.Fatalf("%q is no seed: give the number that a failed run has printed", *seedFlag)
+		}
+		return slices.Values(slices.Repeat([]uint64{seed}, replays))
+	}
+	return func(yield func(uint64) bool) {
+		if *durationFlag != 0 {
+			for began := time.Now(); yield(rand.Uint64()) && time.Since(began) < *durationFlag; {
+			}
+			return
+		}
+		for seed := uint64(1); seed <= fixedSeeds && yield(seed); seed++ {
+		}
+	}
+}
+
 // TestSimulation runs agents, direct mode and collectors under random faults (INV-1, INV-2, INV-3).
 func TestSimulation(t *testing.T) {
 	var total counts
 	isExplained := map[promise]bool{}
 	began, lastProgress := time.Now(), time.Now()
-	for seed := range uint64(1 << 62) {
-		switch {
-		case *seedFlag != 0 && seed < replays:
-			seed = *seedFlag
-		case *seedFlag == 0 && time.Since(began) < *durationFlag:
-			seed = rand.Uint64()
-		case *seedFlag == 0 && *durationFlag == 0 && seed < fixedSeeds:
-			seed++
-		default:
-			t.Log(total)
-			return
-		}
+	for seed := range chooseSeeds(t) {
 		s := drawScript(seed)
 		w := run(t, s)
 		total.add(w.counts)
@@ -76,11 +88,12 @@ func TestSimulation(t *testing.T) {
 			t.Logf("%s: %s", time.Since(began).Round(time.Second), total)
 		}
 	}
+	t.Log(total)
 }
 
 // TestSimulationScripts runs the scripts that have once broken a promise.
 func TestSimulationScripts(t *testing.T) {
-	files, err := filepath.Glob("testdata/simulation/*.txt")
+	files, err := filepath.Glob("testdata/simulation/*")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no scripts: %v", err)
 	}
@@ -126,6 +139,9 @@ func run(t *testing.T, s script) (w *world) {
 		stop()
 		w.running.Wait()
 	})
+	if *verboseFlag && w.ledger.violation == nil {
+		t.Logf("%s\n%s", s, strings.Join(w.events, "\n"))
+	}
 	return w
 }
 
@@ -134,9 +150,9 @@ func newWorld(ctx context.Context, s script, dir string) *world {
 	w := &world{
 		seed: s.seed, options: s.options, dir: dir, began: time.Now(), mem: memstore.New(memstore.Options{AdmitLater: true, History: 1}), ctx: ctx,
 		random: rand.New(rand.NewPCG(s.seed, 1)), changed: make(chan struct{}), counts: counts{runs: 1},
-		objects: objects{pods: map[string]pod{}, nodes: map[string]gc.Presence{}, hasStatefulSet: true},
+		objects: objects{pods: map[string]pod{}, nodes: map[string]gc.Presence{}, services: map[string]*plan.Service{}, hasStatefulSet: true},
 		nodes:   map[string]*simNode{}, collectors: map[string]*process{},
-		ledger: ledger{uses: map[place]*use{}, records: map[place]block.Slot{}, excused: map[netip.Addr]bool{}},
+		ledger: ledger{records: map[place]block.Slot{}, excused: map[netip.Addr]bool{}},
 	}
 	w.change(func() {
 		w.install()
@@ -163,7 +179,8 @@ func (w *world) play(steps []string) {
 		}
 		w.played++
 		words := strings.Fields(step)
-		kind := findStep(words)
+		kind, err := findStep(words)
+		w.must(err)
 		if kind.do == nil {
 			d, _ := time.ParseDuration(words[1]) // findStep has checked it
 			sleep(w.ctx, d)
@@ -183,8 +200,9 @@ func (w *world) play(steps []string) {
 	w.settle()
 	w.locked(w.checkAudit)
 	w.change(func() {
-		w.note("STEP all pods and the StatefulSet are deleted")
-		w.editObjects(func(o *objects) { o.hasStatefulSet = false })
+		w.note("STEP all pods, Services, the VM and the StatefulSet are deleted")
+		w.deleteVM()
+		w.editObjects(func(o *objects) { o.hasStatefulSet, o.services = false, nil })
 		for _, p := range w.objects.pods {
 			w.deletePod(p)
 		}

@@ -19,10 +19,12 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/vmipam"
 )
 
 const (
@@ -36,13 +38,13 @@ type network struct {
 	name, space string
 	definition  string // the name under which Multus reports it
 	pools       []string
-	cidrs       []netip.Prefix // the widest that its pools can have
+	cidrs       []netip.Prefix // all that its pools can give
 }
 
 // The pools are small, so that an address is soon used again. The blue network has the addresses of the pod network.
 var (
 	podNetwork  = &network{name: ipam.DefaultNetwork, cidrs: prefixes("10.0.0.0/26", "10.2.0.0/29", "fd00::/123")}
-	lanNetwork  = &network{name: "lan", definition: "office", pools: []string{"lan"}, cidrs: prefixes("10.1.0.0/28")}
+	lanNetwork  = &network{name: "lan", definition: "office", pools: []string{"lan"}, cidrs: prefixes("10.1.0.0/29", "10.1.0.8/31")}
 	blueNetwork = &network{name: "blue", definition: "blue", space: "blue", pools: []string{"blue"}, cidrs: prefixes("10.0.0.0/28")}
 )
 
@@ -93,6 +95,7 @@ type pod struct {
 	status               []netip.Addr
 	annotated            []kubefacts.ReportedAddress
 	isDeleting, hasEnded bool
+	launcher             *vmipam.Launcher // nil unless it runs the VM
 }
 
 // listReports returns the addresses in the status, and then those in the annotation.
@@ -111,7 +114,10 @@ func (p pod) reports(addr netip.Addr, ifName string) bool {
 type objects struct {
 	pods           map[string]pod
 	nodes          map[string]gc.Presence // without the deleted nodes
+	services       map[string]*plan.Service
+	vm             virtualMachine
 	hasStatefulSet bool
+	revision       int
 }
 
 // world is the truth. One mutex guards all of it, with its nodes, processes and sandboxes. Nobody waits or calls
@@ -136,6 +142,7 @@ type world struct {
 	serial      int // for UIDs and container IDs
 	backup      *backup
 	restores    int
+	isMigrating bool
 	outageUntil time.Time
 	ledger      ledger
 	events      []string
@@ -232,7 +239,9 @@ func (t traceWriter) Write(line []byte) (int, error) {
 
 // editObjects replaces the objects with a changed copy. The caller holds the mutex.
 func (w *world) editObjects(edit func(*objects)) {
-	next := objects{pods: maps.Clone(w.objects.pods), nodes: maps.Clone(w.objects.nodes), hasStatefulSet: w.objects.hasStatefulSet}
+	next := w.objects
+	next.pods, next.nodes, next.services = maps.Clone(next.pods), maps.Clone(next.nodes), maps.Clone(next.services)
+	next.revision++
 	edit(&next)
 	w.objects = next
 	w.noteObjects()

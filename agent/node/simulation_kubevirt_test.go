@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package node_test
+
+// This file has KubeVirt, with one VM.
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/gc"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/vmipam"
+)
+
+const vmName = "vm"
+
+// virtualMachine is the VirtualMachine with its instance.
+type virtualMachine struct {
+	uid       string          // "" if it does not exist
+	instance  vmipam.Instance // zero while it is stopped
+	isRunning bool
+	guestPod  string // the name of the launcher that has the guest
+}
+
+// createLauncher creates a pod of the instance. The caller holds the mutex, as for all methods of the world here.
+func (w *world) createLauncher(onNode, migrationUID string) pod {
+	w.serial++
+	p := pod{name: fmt.Sprint("launcher-", w.serial), uid: fmt.Sprint("u", w.serial), node: onNode}
+	p.launcher = &vmipam.Launcher{VMI: vmName, VMIUID: w.objects.vm.instance.UID, MigrationUID: migrationUID, Interfaces: []string{"eth0"}}
+	w.editObjects(func(o *objects) {
+		o.pods[p.name] = p
+		o.vm.instance.Pods = append(slices.Clone(o.vm.instance.Pods), p.uid)
+	})
+	w.running.Go(func() { w.nodes[onNode].runPod(p) })
+	return p
+}
+
+func (w *world) startVM(onNode string) {
+	if w.objects.vm.instance.UID != "" || w.objects.nodes[onNode] != gc.Present {
+		return
+	}
+	w.serial++
+	w.editObjects(func(o *objects) {
+		if o.vm.uid == "" {
+			o.vm.uid = fmt.Sprint("vm", w.serial)
+		}
+		o.vm.instance = vmipam.Instance{Namespace: namespace, Name: vmName, UID: fmt.Sprint("vmi", w.serial), VMUID: o.vm.uid, Node: onNode}
+	})
+	p := w.createLauncher(onNode, "")
+	w.editObjects(func(o *objects) { o.vm.guestPod = p.name })
+}
+
+// stopVM deletes the instance and its pods.
+func (w *world) stopVM() {
+	w.editObjects(func(o *objects) { o.vm = virtualMachine{uid: o.vm.uid} })
+	for _, p := range w.objects.pods {
+		if p.launcher != nil {
+			w.editPod(p, func(p *pod) { p.isDeleting = true })
+		}
+	}
+}
+
+func (w *world) deleteVM() {
+	w.stopVM()
+	w.editObjects(func(o *objects) { o.vm.uid = "" })
+}
+
+// noteLauncher is called when the sandbox of a launcher has started or ended. A launcher gets no second sandbox.
+func (w *world) noteLauncher(s *sandbox) {
+	if s.isStopped {
+		w.editPod(s.pod, func(p *pod) { p.isDeleting = true })
+	}
+	switch {
+	case w.objects.vm.guestPod != s.pod.name:
+	case s.isStopped:
+		w.stopVM()
+	default:
+		w.editObjects(func(o *objects) { o.vm.isRunning = true })
+	}
+}
+
+// migrateVM begins a live migration, unless one is under way. It fails if that is wanted, or a pod does not run.
+func (w *world) migrateVM(toNode string, shouldFail bool) {
+	vm := w.objects.vm
+	if !vm.isRunning || w.isMigrating || vm.instance.Node == toNode || w.objects.nodes[toNode] != gc.Present {
+		return
+	}
+	w.isMigrating = true
+	m := vmipam.Migration{UID: fmt.Sprint("m", w.serial), SourcePod: vm.guestPod, TargetNode: toNode}
+	source, target := w.objects.pods[vm.guestPod], w.createLauncher(toNode, m.UID)
+	m.TargetPod = target.name
+	canGoOn := func() bool {
+		current := w.objects.pods[target.name]
+		return w.objects.vm.guestPod == source.name && len(current.status) > 0 && !current.isDeleting
+	}
+	w.running.Go(func() {
+		pending, cancel := context.WithTimeout(w.ctx, time.Minute)
+		defer cancel()
+		w.await(pending, canGoOn)
+		w.change(func() {
+			if canGoOn() {
+				w.editObjects(func(o *objects) { o.vm.instance.Migration = m })
+			}
+		})
+		sleep(w.ctx, w.upTo(10*time.Second))
+		w.change(func() {
+			w.isMigrating = false
+			m.Completed, m.Failed = true, shouldFail || !canGoOn()
+			w.note("the migration from %s to %s has ended; failed: %t", source.name, target.name, m.Failed)
+			w.endMigration(m, source, target)
+		})
+	})
+}
+
+// endMigration publishes the result of a migration, and ends the pod that has no guest.
+func (w *world) endMigration(m vmipam.Migration, source, target pod) {
+	m.Ready = !m.Failed
+	if w.objects.vm.instance.Migration.UID == m.UID {
+		w.editObjects(func(o *objects) { o.vm.instance.Migration = m })
+	}
+	if m.Failed {
+		w.editPod(target, func(p *pod) { p.isDeleting = true })
+		return
+	}
+	w.editObjects(func(o *objects) { o.vm.instance.Node, o.vm.guestPod = m.TargetNode, target.name })
+	w.editPod(target, func(p *pod) {
+		p.launcher = new(*p.launcher)
+		p.launcher.Arrived = true
+	})
+	w.after(time.Duration(w.random.Int64N(int64(5*time.Second))), func() { w.editPod(source, func(p *pod) { p.isDeleting = true }) })
+}
+
+func (o objects) describeVM(owner block.Owner) gc.VM {
+	i := o.vm.instance
+	vm := gc.VMOf(owner, o.vm.uid, gc.VMI{UID: i.UID, VMUID: i.VMUID, Running: o.vm.isRunning && o.nodes[i.Node] == gc.Present})
+	vm.Reported = o.pods[o.vm.guestPod].status
+	return vm
+}
+
+func (f collectorFacts) VM(owner block.Owner) gc.VM {
+	if o, isCurrent := f.read(); isCurrent {
+		return o.describeVM(owner)
+	}
+	return gc.VM{}
+}
+
+func (f collectorFacts) Instance(block.Owner) vmipam.Instance {
+	o, _ := f.read()
+	return o.vm.instance
+}
+
+func (collectorFacts) VMFault() error { return nil }
+
+func (l liveFacts) VM(_ context.Context, owner block.Owner) (gc.VM, error) {
+	o, err := l.readAtOnce()
+	if err != nil {
+		return gc.VM{}, err
+	}
+	return o.describeVM(owner), nil
+}
+
+func (f nodeFacts) Launchers() []kube.PodState {
+	return f.SelectPods(func(p kube.PodState) bool { return p.Launcher != nil })
+}
+
+func (f nodeFacts) Instance(ctx context.Context, _, _ string) (vmipam.Instance, error) {
+	o, err := f.readLive(ctx)
+	if err == nil && o.vm.instance.UID == "" {
+		err = kube.ErrNoInstance
+	}
+	return o.vm.instance, err
+}
+
+// arrivals is an agent's watch of the instances that migrate to its node.
+type arrivals struct{ nodeFacts }
+
+func (arrivals) Run(context.Context)   {}
+func (arrivals) Gone() <-chan struct{} { return nil }
+
+func (a arrivals) Get(string) (vmi vmipam.Instance, is, current bool) {
+	o, isCurrent := a.readView()
+	m := o.vm.instance.Migration
+	return o.vm.instance, m.TargetNode == a.node && !m.Completed, isCurrent
+}
