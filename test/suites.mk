@@ -33,6 +33,7 @@ using-rapid = $$(go list -tags=integration -f '{{.ImportPath}} {{.TestImports}} 
 # RUN=regexp selects tests and specs by name. Neither make nor the shell may expand the pattern.
 unexport RUN
 SELECT   := $(if $(value RUN),-list -run $(call quote,$(value RUN)))
+PKG      := ./...
 FUZZTIME ?= 20s
 CHECKS   ?= 10000
 COUNT    ?= 5
@@ -52,14 +53,15 @@ OPT_IN_TEST = go test -tags=integration -count=1 -v -timeout 0
 suite = $(OPT_IN_TIER) -name $(1) $(2) $(SELECT) $($(1).packages)
 
 # $(call run-all,targets): runs all targets, also after a failure. It ends with the flaky tests, and with the
-# minutes of each target. A target whose name begins with "test" writes its own row, which also counts its tests.
+# minutes of each target. A target whose name begins with "test" writes its own row, which also counts its tests, unless
+# it fails before them.
 define run-all
 @[ -n "$${SUMMARY-}" ] || { export SUMMARY=$$(mktemp); trap 'rm -f "$$SUMMARY"' EXIT; }; \
 failed=; \
 for target in $(1); do \
-  start=$$(date +%s); \
+  start=$$(date +%s); rows=$$(cat "$$SUMMARY" 2>/dev/null | wc -l); \
   $(MAKE) --no-print-directory $$target || failed+=" $$target"; \
-  [[ $$target == test* ]] || printf '{"name":"%s","seconds":%d}\n' $$target $$(( $$(date +%s) - start )) >> "$$SUMMARY"; \
+  [[ $$target == test* && $$(cat "$$SUMMARY" 2>/dev/null | wc -l) -gt $$rows ]] || printf '{"name":"%s","seconds":%d}\n' $$target $$(( $$(date +%s) - start )) >> "$$SUMMARY"; \
 done; \
 go run ./test/tier -table "$$SUMMARY"; \
 [ -z "$$failed" ] || { echo "failed:$$failed" >&2; exit 1; }
@@ -73,8 +75,8 @@ root:
 ##@ Test
 
 .PHONY: test
-test: ## the unit tests, with short forms of the fault tests; needs only Go; RUN=regexp selects
-	@$(TIER) -name unit $(SELECT) ./...
+test: ## the unit tests, with short forms of the fault tests; needs only Go; RUN=regexp and PKG=./gc select
+	@$(TIER) -name unit $(SELECT) $(PKG)
 
 .PHONY: ci
 ci: root ## what .ci/run runs after `make test`: the static checks, and the suites up to test-smoke (root)
@@ -280,7 +282,7 @@ DURATION ?= 10m
 .PHONY: simulate
 simulate: ## agents and collectors under random faults: fresh seeds for DURATION (10m), or one SEED; VERBOSE=1 prints all events
 	GOGC=400 go test -count=1 -v -timeout 0 ./agent/node -run '^TestSimulation$$' \
-	  $(if $(SEED),-simulate.seed=$(SEED),-simulate=$(DURATION)) $(if $(VERBOSE),-simulate.verbose)
+	  $(if $(SEED),-simulate.seed=$(SEED),-simulate=$(DURATION)) $(if $(filter-out 0,$(VERBOSE)),-simulate.verbose)
 
 .PHONY: bench
 bench: build cni-plugins etcd kube-apiserver whereabouts ## figures of the design, each against another of the same run: ROUNDS (10) of WRITES (100)

@@ -20,7 +20,7 @@ CONDA_LINT_VER := 2.12.2
 
 # KUBERNETES=pinned takes no Kubernetes from conda-forge. So CI tests one version, and these targets another.
 ifneq ($(filter test-all conformance kube-e2e nightly,$(MAKECMDGOALS)),)
-export KUBERNETES := pinned
+override export KUBERNETES := pinned
 endif
 ifneq ($(filter-out pinned,$(KUBERNETES)),)
 $(error KUBERNETES=$(KUBERNETES) is unknown: set it to "pinned", or leave it empty)
