@@ -48,7 +48,7 @@ func (a *assigner) canKeepSticky(ctx context.Context, h holding, p pool.Pool) (b
 	if len(a.req.Addrs) == 0 {
 		names := a.req.familyRequestOf(h.Addr).pools
 		wasNamed := strings.Contains(h.slot.Active.Named, p.Family().String())
-		leftManualPool := len(names) == 0 && wasNamed && p.Spec.AssignmentMode == pool.Manual
+		leftManualPool := len(names) == 0 && wasNamed && p.Spec.AssignmentMode == pool.Manual && p.Spec.AddressSpace == ""
 		namesOtherPools := !p.Named(names) && !slices.ContainsFunc(names, p.PartOf)
 		if leftManualPool || namesOtherPools {
 			return false, nil

@@ -161,6 +161,20 @@ func TestStickyAddressOfTheNextPod(t *testing.T) {
 	}
 }
 
+// The pools of an address space are Manual, but serve a pod that names none. So it has not left its pool.
+func TestStickyAddressInASpaceNeedsNoName(t *testing.T) {
+	w := newWorld(t)
+	store := w.mem.Store().Spaces.Open("blue")
+	spec := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/28"), AddressSpace: "blue", AssignmentMode: pool.Manual}
+	w.create(store.Pools.Create(t.Context(), "blue", pool.Pool{Name: "blue", Spec: spec.WithDefaults()}))
+	c := New(store, Options{Clock: w.clock})
+	first, next := inSet("node-a", 1), displacing(inSet("node-a", 2))
+	first.Num6, next.Num6, first.Addrs = 0, 0, []netip.Addr{netip.MustParseAddr("10.0.0.5")}
+	if had, got := w.mustGet(c, first), w.mustGet(c, next); !slices.Equal(got, had) {
+		t.Errorf("got %v after %v", got, had)
+	}
+}
+
 // Case K18: the pool of a retained address was removed by force.
 func TestStickyAddressWithoutAPool(t *testing.T) {
 	w := stickyWorld(t)
