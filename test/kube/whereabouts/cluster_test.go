@@ -28,6 +28,8 @@ import (
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/fixture/suite"
 	"github.com/allod/allod/test/kube/apiserver"
@@ -175,12 +177,12 @@ func (c *cluster) nodeToken(account, node string) string {
 func (c *cluster) addNode(name string, withAgent bool) {
 	suite.Must(c.core.CoreV1().Nodes().Create(c.ctx, apiserver.Node(name), metav1.CreateOptions{}))
 	c.nodes = append(c.nodes, name)
-	c.addAgentPod(name)
+	podUID := c.addAgentPod(name)
 	Expect(os.Mkdir(c.path(name), 0o700)).To(Succeed())
 	Expect(c.server.Kubeconfig(c.path(name, "direct"), c.nodeToken("allod-node", name))).To(Succeed())
 	if withAgent {
 		Expect(c.server.Kubeconfig(c.path(name, "agent"), c.nodeToken("allod-agent", name))).To(Succeed())
-		c.daemon("node", "--node-name", name, "--kubeconfig", c.path(name, "agent"), "--socket", c.path(name, "socket"),
+		c.daemon("node", "--node-name", name, "--pod-uid", podUID, "--kubeconfig", c.path(name, "agent"), "--socket", c.path(name, "socket"),
 			"--lock-file", c.path(name, "lock"), "--state-dir", c.path(name, "state"), "--cri-socket", "off", "--cni-conf-dir", c.path(name))
 		return
 	}
@@ -195,13 +197,20 @@ func podOn(node string, meta metav1.ObjectMeta) *corev1.Pod {
 	return &corev1.Pod{ObjectMeta: meta, Spec: corev1.PodSpec{NodeName: node, Containers: []corev1.Container{{Name: "main", Image: "none"}}}}
 }
 
-func (c *cluster) addAgentPod(node string) {
+// addAgentPod makes the pod of an agent and its report, and returns the UID of the pod.
+func (c *cluster) addAgentPod(node string) string {
 	pods := c.core.CoreV1().Pods(metav1.NamespaceSystem)
 	pod := podOn(node, metav1.ObjectMeta{Name: "allod-" + node, Labels: agentLabels})
 	pod.Spec.HostNetwork = true
 	o := suite.Must(pods.Create(c.ctx, pod, metav1.CreateOptions{}))
 	o.Status.Phase = corev1.PodRunning
 	suite.Must(pods.UpdateStatus(c.ctx, o, metav1.UpdateOptions{}))
+	Expect(c.server.Apply(c.ctx, suite.Must(json.Marshal(v1alpha1.NodeReport{
+		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.APIVersion, Kind: v1alpha1.KindNodeReport},
+		ObjectMeta: metav1.ObjectMeta{Name: node},
+		Status:     v1alpha1.NodeReportStatus{PodUID: string(o.UID), Features: []string{string(pool.FeatureRanges), string(pool.FeatureAddressSpaces)}},
+	})))).To(Succeed())
+	return string(o.UID)
 }
 
 func (c *cluster) daemon(mode string, args ...string) {

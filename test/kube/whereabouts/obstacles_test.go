@@ -43,8 +43,8 @@ func obstacleSpecs(c *cluster) {
 		Expect(c.operator.Apply(c.ctx, lab.Manifest("IPPool", "mine", "cidr: 10.10.4.0/24, blockSize: 28"))).To(Succeed())
 		DeferCleanup(func() { suite.Must(c.operator.Must(c.ctx, "", "delete", "ippool/mine")) })
 
-		Expect(c.core.CoreV1().Pods(metav1.NamespaceSystem).Delete(c.ctx, "allod-node-1", *metav1.NewDeleteOptions(0))).To(Succeed())
-		DeferCleanup(c.addAgentPod, "node-1")
+		Expect(c.core.CoreV1().Pods(metav1.NamespaceSystem).Delete(c.ctx, "allod-node-2", *metav1.NewDeleteOptions(0))).To(Succeed())
+		DeferCleanup(func() { c.addAgentPod("node-2") })
 
 		unreported := podOn("node-3", metav1.ObjectMeta{Name: "older-agent", Labels: agentLabels})
 		unreported.Spec.HostNetwork = true
@@ -59,7 +59,7 @@ func obstacleSpecs(c *cluster) {
 			Expect(r.Stderr).To(ContainSubstring("7 obstacles"), r.Stdout)
 			for _, object := range []string{
 				"NetworkAttachmentDefinition default/typo", "NetworkAttachmentDefinition default/twin", "pod default/" + onGateway.Pod,
-				"address " + first.result.Addrs()[0].String(), "IPPool mine of Allod", "node node-1", "node node-3",
+				"address " + first.result.Addrs()[0].String(), "IPPool mine of Allod", "node node-2", "node node-3",
 			} {
 				Expect(r.Stdout).To(ContainSubstring("obstacle " + object + "\n"))
 			}
