@@ -31,7 +31,7 @@ func TestPoolOfASpaceComesBackLater(t *testing.T) {
 		n.setReady("u1")
 		n.start()
 		spec := pool.Spec{CIDR: netip.PrefixFrom(twinAddress, 32), AddressSpace: "blue", AssignmentMode: pool.Manual}
-		_, err := n.lossyNode.store.Spaces.Pools.Create(n.t.Context(), "blue", pool.Pool{Name: "blue", Spec: spec.WithDefaults()})
+		_, err := n.store.Spaces.Pools.Create(n.t.Context(), "blue", pool.Pool{Name: "blue", Spec: spec.WithDefaults()})
 		n.must(err)
 		settle()
 
@@ -41,7 +41,7 @@ func TestPoolOfASpaceComesBackLater(t *testing.T) {
 		if reply, err := n.agent.Add(n.t.Context(), r); err == nil {
 			t.Errorf("u2 got %s, which u1 has", reply.Addresses[0].Addr)
 		}
-		held, err := ipam.New(n.lossyNode.store.Spaces.Open("blue"), ipam.Options{}).HostHoldings(n.t.Context(), "node-a")
+		held, err := ipam.New(n.store.Spaces.Open("blue"), ipam.Options{}).HostHoldings(n.t.Context(), "node-a")
 		if err != nil || len(held) != 1 || held[0].Active.PodUID != "u1" {
 			t.Errorf("the address space has %v: %v", held, err)
 		}
