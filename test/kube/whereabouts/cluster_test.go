@@ -28,8 +28,6 @@ import (
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
 
-	"github.com/allod/allod/ipam/datastore/v1alpha1"
-	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/fixture/suite"
 	"github.com/allod/allod/test/kube/apiserver"
@@ -154,7 +152,6 @@ func (c *cluster) start() {
 	c.slice()
 	c.fill(3)
 	c.seed(byForm(0, 9))
-	Eventually(func() []unstructured.Unstructured { return c.list(ours, "nodereports") }).Should(HaveLen(len(c.nodes)))
 }
 
 func (c *cluster) path(parts ...string) string {
@@ -184,11 +181,7 @@ func (c *cluster) addNode(name string, withAgent bool) {
 		Expect(c.server.Kubeconfig(c.path(name, "agent"), c.nodeToken("allod-agent", name))).To(Succeed())
 		c.daemon("node", "--node-name", name, "--pod-uid", podUID, "--kubeconfig", c.path(name, "agent"), "--socket", c.path(name, "socket"),
 			"--lock-file", c.path(name, "lock"), "--state-dir", c.path(name, "state"), "--cri-socket", "off", "--cni-conf-dir", c.path(name))
-		return
 	}
-	Expect(c.server.Apply(c.ctx, encode(object{ // as the node's agent would
-		"apiVersion": ours.String(), "kind": "NodeReport", "metadata": object{"name": name}, "status": object{"features": []string{"AddressSpaces", "Ranges"}},
-	}))).To(Succeed())
 }
 
 var agentLabels = map[string]string{"app.kubernetes.io/name": "allod", "app.kubernetes.io/component": "node"}
@@ -205,11 +198,10 @@ func (c *cluster) addAgentPod(node string) string {
 	o := suite.Must(pods.Create(c.ctx, pod, metav1.CreateOptions{}))
 	o.Status.Phase = corev1.PodRunning
 	suite.Must(pods.UpdateStatus(c.ctx, o, metav1.UpdateOptions{}))
-	Expect(c.server.Apply(c.ctx, suite.Must(json.Marshal(v1alpha1.NodeReport{
-		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.APIVersion, Kind: v1alpha1.KindNodeReport},
-		ObjectMeta: metav1.ObjectMeta{Name: node},
-		Status:     v1alpha1.NodeReportStatus{PodUID: string(o.UID), Features: []string{string(pool.FeatureRanges), string(pool.FeatureAddressSpaces)}},
-	})))).To(Succeed())
+	Expect(c.server.Apply(c.ctx, encode(object{
+		"apiVersion": ours.String(), "kind": "NodeReport", "metadata": object{"name": node},
+		"status": object{"podUID": o.UID, "features": []string{"AddressSpaces", "Ranges"}},
+	}))).To(Succeed())
 	return string(o.UID)
 }
 
