@@ -35,3 +35,27 @@ func TestOnlyARebuiltRecordIsAGuess(t *testing.T) {
 		}
 	}
 }
+
+// A rebuilt record must not hide an IP from its address space (INV-1), and an annotation must not end a record that
+// names its sandbox (INV-2).
+func TestWhatARecordProvesAndWhatEndsIt(t *testing.T) {
+	for name, tt := range map[string]struct {
+		state                       block.State
+		handle                      block.HandleID
+		sandbox, ifName             string
+		provesSpace, endsWithReport bool
+	}{
+		"written by an ADD":        {block.Allocated, "lan.c1", "c1", "eth0", true, false},
+		"released":                 {block.Cooling, "lan.c1", "c1", "eth0", false, false},
+		"no sandbox":               {block.Allocated, "lan.c1", "", "eth0", false, false},
+		"from a status":            {block.Allocated, "shop.web", "c1", "eth0", false, true},
+		"from an annotation":       {block.Allocated, "shop.web", "c1", "net1", false, false},
+		"the same with no sandbox": {block.Allocated, "shop.web", "", "net1", false, true},
+	} {
+		owner := block.Owner{Network: "lan", ContainerID: tt.sandbox, IfName: tt.ifName, Namespace: "shop", Pod: "web", PodUID: "u1"}
+		s := block.Slot{State: tt.state, Type: block.Workload, Handle: tt.handle, Active: owner}
+		if proves, ends := ProvesSpace(s, owner), EndsWithReport(s); proves != tt.provesSpace || ends != tt.endsWithReport {
+			t.Errorf("%s: proves its space %t, ends with a report %t", name, proves, ends)
+		}
+	}
+}
