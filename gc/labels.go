@@ -10,6 +10,14 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
+// notePoolLabel notes a block or an affinity that names a missing pool. A node that has not yet seen a split
+// writes the name of the old pool, even after that pool is gone.
+func (s *State) notePoolLabel(cidr netip.Prefix, name string) {
+	if _, exists := s.pools.items[name]; !exists && s.pools.synced && !slices.Contains(s.labelsToCheck, cidr) {
+		s.labelsToCheck = append(s.labelsToCheck, cidr)
+	}
+}
+
 // planRelabel plans to relabel the blocks in ranges whose pool or reservations have changed. Of a range that may
 // have changed while no collector ran, the State shows whether a label is wrong, which saves a list of all blocks.
 func (p *pass) planRelabel() {

@@ -4,6 +4,7 @@ package gc
 
 import (
 	"net/netip"
+	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -47,6 +48,30 @@ func TestStartCorrectsThePoolOfAnAffinity(t *testing.T) {
 	c.collect()
 	if e, err := affinities.Get(t.Context(), key); err != nil || e.Value.Pool != "v4" {
 		t.Errorf("affinity %+v, %v", e.Value, err)
+	}
+}
+
+// A node that is behind a split writes the name of the old pool, before or after the collector sees that pool go.
+func TestNameOfADeletedPoolIsCorrected(t *testing.T) {
+	for _, isPoolGone := range []bool{true, false} {
+		c := newCluster(t)
+		c.pool("v4", "10.0.0.0/24", 30)
+		c.run("node-a", "web")
+		c.collect()
+		whole := datastore.Entry[string, pool.Pool]{Key: "whole", Value: pool.Pool{Name: "whole", Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/23")}}}
+		if !isPoolGone {
+			c.state.pools.items[whole.Key] = whole.Value
+		}
+		e, err := c.mem.Store().Blocks.Get(t.Context(), c.blocks()[0].CIDR)
+		c.must(err)
+		e.Value = e.Value.Relabel(whole.Key, nil)
+		c.state.ApplyBlock(datastore.Change[netip.Prefix, block.Block]{Kind: datastore.Put, Entry: e})
+		if !isPoolGone {
+			c.state.ApplyPool(datastore.Change[string, pool.Pool]{Kind: datastore.Deleted, Entry: whole})
+		}
+		if plan, _ := c.pass(c.mem.Store()); !slices.ContainsFunc(plan.Relabel, e.Key.Overlaps) {
+			t.Errorf("the pool was gone first: %t; the plan labels %v", isPoolGone, plan.Relabel)
+		}
 	}
 }
 

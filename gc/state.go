@@ -38,7 +38,8 @@ type State struct {
 	plans int
 	// relabel are the ranges in which pods may get other addresses than before.
 	relabel []netip.Prefix
-	// labelsToCheck are the ranges in which that may have happened while no collector ran.
+	// labelsToCheck are the ranges in which that may have happened while no collector ran, or whose blocks may name a
+	// deleted pool.
 	labelsToCheck []netip.Prefix
 	// ahead is the difference between the clock that stamps the store and the clock of this process.
 	ahead time.Duration
@@ -135,6 +136,9 @@ func (s *State) ApplyBlock(c datastore.Change[netip.Prefix, block.Block]) {
 	}
 	before := s.blocks.apply(c.Kind, c.Entry.Key, r)
 	s.usage.noteBlock(c.Entry.Key, before, r)
+	if r != nil {
+		s.notePoolLabel(c.Entry.Key, r.pool)
+	}
 	if r == nil || len(r.held) == 0 {
 		s.hints.noteUnused(c.Entry.Key)
 	}
@@ -147,6 +151,9 @@ func (s *State) ApplyAffinity(c datastore.Change[datastore.AffinityKey, datastor
 	a := c.Entry.Value
 	a.Pool, a.State = intern(a.Pool), datastore.AffinityState(intern(string(a.State)))
 	s.affinities.apply(c.Kind, k, a)
+	if c.Kind == datastore.Put {
+		s.notePoolLabel(k.CIDR, a.Pool)
+	}
 	if c.Kind == datastore.Deleted {
 		s.hints.noteUnused(k.CIDR)
 		s.hints.noteAgents()
@@ -159,6 +166,9 @@ func (s *State) ApplyPool(c datastore.Change[string, pool.Pool]) {
 	after := c.Entry.Value
 	before := s.pools.apply(c.Kind, c.Entry.Key, after)
 	if c.Kind == datastore.Deleted { // It may have been in the way of another pool or its edit.
+		if before.Spec.CIDR.IsValid() {
+			s.labelsToCheck = append(s.labelsToCheck, before.Spec.CIDR)
+		}
 		for _, p := range s.pools.items {
 			s.poolChanged = s.poolChanged || p.Footprint().Overlaps(before.Spec.CIDR)
 		}
