@@ -57,7 +57,7 @@ func TestNodeIsCleared(t *testing.T) {
 	if got := c.owners(); got != "[10.0.0.0= 10.0.0.4=host:node-b]" && got != "[10.0.0.0=host:node-b 10.0.0.4=]" {
 		t.Errorf("blocks: %s", got)
 	}
-	c.must(c.verify(false))
+	c.must(c.verify())
 	c.del(borrowed)
 	c.settle()
 	if n := len(c.blocks()); n != 1 { // case E6: an empty block without an owner is deleted
@@ -82,7 +82,7 @@ func TestNodeIsBack(t *testing.T) {
 	if got := c.owners(); got != "[10.0.0.0=host:node-a]" && len(c.blocks()) != 1 {
 		t.Errorf("blocks: %s", got)
 	}
-	c.must(c.verify(false))
+	c.must(c.verify())
 }
 
 // A node keeps its last block of a family. If the pool is deleted, the node keeps no block, and the
@@ -161,7 +161,7 @@ func TestHalfClaims(t *testing.T) {
 			t.Errorf("claim %+v, blocks %s", e, c.owners())
 		}
 	}
-	c.must(c.verify(false))
+	c.must(c.verify())
 }
 
 func TestShortGracePeriodCollectsSooner(t *testing.T) {
@@ -332,7 +332,7 @@ func TestFailuresAreIsolated(t *testing.T) {
 		t.Errorf("%d addresses are left, want the one that cannot be released", left)
 	}
 	c.collect()
-	c.must(c.verify(false))
+	c.must(c.verify())
 }
 
 // INV-9: while one address of a handle has an owner, none is released.
@@ -357,7 +357,7 @@ func TestWholeHandles(t *testing.T) {
 	c.collect()
 	c.wait(15 * time.Minute)
 	c.collect()
-	c.must(c.verify(false))
+	c.must(c.verify())
 }
 
 // If a live pod reports a newer address of an interface, the address of its older sandbox is

@@ -41,7 +41,6 @@ func (c *cluster) deleteByForce(o block.Owner) {
 type ghost struct {
 	block.Owner
 	until time.Time // when the kubelet ends the pod; zero while the node is silent
-	del   bool      // the runtime sends a DEL at that time
 }
 
 // powerOff turns off a silent machine, and an operator sets the taint for it.
@@ -53,7 +52,7 @@ func (c *cluster) powerOff(node string) {
 }
 
 // answer makes a node answer again. Its kubelet ends the ghosts within the grace period.
-func (c *cluster) answer(node string, del bool) {
+func (c *cluster) answer(node string) {
 	if is := c.nodes[node]; is != Silent && is != OutOfService {
 		return
 	}
@@ -64,7 +63,7 @@ func (c *cluster) answer(node string, del bool) {
 	c.nodes[node] = Present
 	for uid, g := range c.ghosts {
 		if g.Node == node {
-			g.until, g.del = c.clock.Now().Add(14*time.Minute), del
+			g.until = c.clock.Now().Add(14 * time.Minute)
 			c.ghosts[uid] = g
 		}
 	}
@@ -74,9 +73,6 @@ func (c *cluster) answer(node string, del bool) {
 func (c *cluster) bury(which func(ghost) bool) {
 	for uid, g := range c.ghosts {
 		if which(g) {
-			if g.del {
-				c.del(g.Owner)
-			}
 			delete(c.ghosts, uid)
 			delete(c.ledger, uid)
 		}
@@ -100,7 +96,7 @@ func TestSilentNodeKeepsAddresses(t *testing.T) {
 		}
 		c.wait(5 * time.Minute)
 	}
-	c.answer("node-a", false)
+	c.answer("node-a")
 	for range 3 {
 		if plan, seen := c.collect(); len(plan.Leaks) != 0 || len(seen.Suspects) != 2 {
 			t.Fatalf("the node has just answered: plan %+v, suspects %+v", plan.Leaks, seen.Suspects)
@@ -110,7 +106,7 @@ func TestSilentNodeKeepsAddresses(t *testing.T) {
 	if plan, _ := c.collect(); len(plan.Leaks) != 2 || plan.Leaks[0].Reason != OwnerGone {
 		t.Errorf("after the grace period: %+v", plan.Leaks)
 	}
-	c.must(c.verify(false))
+	c.must(c.verify())
 }
 
 // The cached node is still Ready, but the live read finds it silent. So the address stays. When the
@@ -129,7 +125,7 @@ func TestSilenceIsAskedLive(t *testing.T) {
 	if plan, _ := c.pass(c.mem.Store()); len(plan.Leaks) != 1 {
 		t.Fatalf("plan: %+v", plan.Leaks)
 	}
-	c.must(c.verify(false))
+	c.must(c.verify())
 	c.nodes["node-a"] = Present
 	c.wait(time.Hour)
 	if plan, _ := c.pass(c.mem.Store()); len(plan.Leaks) != 0 {
@@ -147,16 +143,16 @@ func TestNodeOutOfService(t *testing.T) {
 	c.silence("node-a")
 	c.deleteByForce(gone)
 	c.collect()
-	c.must(c.verify(false))
+	c.must(c.verify())
 	c.powerOff("node-a")
 	plan, _ := c.collect()
 	if len(plan.Leaks) != 1 || plan.Leaks[0].Reason != NodeOutOfService || len(plan.Nodes) != 0 {
 		t.Errorf("plan: %+v", plan)
 	}
-	c.must(c.verify(false))
+	c.must(c.verify())
 	c.deleteByForce(daemon)
 	c.collect()
-	c.must(c.verify(false))
+	c.must(c.verify())
 	if all := c.blocks(); len(all) != 1 || all[0].Affinity != block.Host("node-a") {
 		t.Errorf("blocks: %s", c.owners())
 	}

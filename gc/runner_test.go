@@ -303,7 +303,7 @@ func TestOnce(t *testing.T) {
 		} else {
 			g.must(err)
 			g.has()
-			g.must(g.verify(false))
+			g.must(g.verify())
 		}
 	}
 }

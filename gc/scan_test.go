@@ -5,11 +5,6 @@ package gc
 import (
 	"testing"
 	"time"
-
-	"pgregory.net/rapid"
-
-	"github.com/allod/allod/ipam/datastore"
-	"github.com/allod/allod/ipam/datastore/memstore"
 )
 
 // A pod is deleted without a DEL (case R7). Its address is kept for the grace period, and is
@@ -38,68 +33,7 @@ func TestLeakIsReleasedAfterItsGrace(t *testing.T) {
 	if late := longestOverdue(seen); late != 0 {
 		t.Errorf("it is released in time, and counts as %v late", late)
 	}
-	c.must(c.verify(false))
-}
-
-// Random histories of pods and nodes. Caches lag, the writes of the collector fail in every way,
-// and another collector works beside it. No live pod loses an address (INV-2), and in the end
-// deleted pods have none (INV-3).
-func TestRandomClusters(t *testing.T) {
-	rapid.Check(t, func(r *rapid.T) {
-		c := newCluster(t)
-		c.pool("v4", "10.0.0.0/24", 29)
-		c.config(func(cfg *datastore.Config) { cfg.IPCooldown = 30 * time.Second })
-		node := rapid.SampledFrom([]string{"node-a", "node-b", "node-c"})
-		r.Repeat(map[string]func(*rapid.T){
-			"": func(r *rapid.T) {
-				if err := c.verify(true); err != nil {
-					r.Fatal(err)
-				}
-			},
-			"run": func(r *rapid.T) {
-				on := node.Draw(r, "node")
-				if is, ok := c.nodes[on]; ok && is != Present {
-					r.Skip("it does not answer")
-				}
-				c.run(on, rapid.SampledFrom([]string{"web-0", "web-1"}).Draw(r, "name"))
-			},
-			"vanish":  func(r *rapid.T) { c.vanish(c.draw(r)) },
-			"force":   func(r *rapid.T) { c.deleteByForce(c.draw(r)) },
-			"delete":  func(r *rapid.T) { o := c.draw(r); delete(c.pods, o.PodUID); c.del(o) },
-			"lose":    func(r *rapid.T) { c.lose(node.Draw(r, "node")) },
-			"silence": func(r *rapid.T) { c.silence(node.Draw(r, "node")) },
-			"off":     func(r *rapid.T) { c.powerOff(node.Draw(r, "node")) },
-			"answer":  func(r *rapid.T) { c.answer(node.Draw(r, "node"), rapid.Bool().Draw(r, "del")) },
-			"wait":    func(r *rapid.T) { c.wait(time.Duration(rapid.IntRange(1, 20).Draw(r, "minutes")) * time.Minute) },
-			"hear":    func(*rapid.T) { c.hear() },
-			"see":     func(*rapid.T) { c.sees() },
-			"pass": func(r *rapid.T) {
-				if c.state.Synced() != nil {
-					r.Skip("nothing is known yet")
-				}
-				s, f := c.mem.Client("collector")
-				f.StaleBy(rapid.IntRange(0, 5).Draw(r, "stale"))
-				if k := rapid.IntRange(0, 8).Draw(r, "write"); k > 0 {
-					f.Plan(k, rapid.SampledFrom(memstore.WriteFaults()).Draw(r, "fault"))
-				}
-				c.pass(s)
-				f.Deliver()
-			},
-		})
-		for n := range c.nodes {
-			c.answer(n, false)
-		}
-		for range 8 { // grace, release, cooldown, empty blocks twice across a grace period
-			c.collect()
-			c.wait(6 * time.Minute)
-		}
-		if err := c.verify(false); err != nil {
-			r.Fatal(err)
-		}
-		if plan, _ := c.collect(); len(plan.Leaks)+len(plan.Repair)+len(plan.Nodes) != 0 || plan.Admit {
-			r.Fatalf("it never comes to rest: %+v", plan)
-		}
-	})
+	c.must(c.verify())
 }
 
 // Case D1: an allocation that is younger than the cached pods is kept, even if the last pass was

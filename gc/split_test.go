@@ -51,7 +51,7 @@ func TestSplitIsCompleted(t *testing.T) {
 				t.Errorf("%v at write %d: %d claims are left", fault, k, len(claims))
 			}
 			c.run("node-c", "new")
-			c.must(c.verify(false))
+			c.must(c.verify())
 		}
 	}
 	if completed < 5 {

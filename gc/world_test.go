@@ -8,12 +8,10 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
-	"slices"
 	"testing"
 	"time"
 
 	clocktesting "k8s.io/utils/clock/testing"
-	"pgregory.net/rapid"
 
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -253,8 +251,8 @@ func (c *cluster) blocks() []block.Block {
 }
 
 // verify compares the store with the ledger. Live pods must still have all their addresses (INV-2).
-// Unless leaked is set, nothing else may be allocated (INV-3).
-func (c *cluster) verify(leaked bool) error {
+// Nothing else may be allocated (INV-3).
+func (c *cluster) verify() error {
 	held := map[netip.Addr]string{}
 	for _, b := range c.blocks() {
 		for a, s := range b.All() {
@@ -272,16 +270,8 @@ func (c *cluster) verify(leaked bool) error {
 			delete(held, a)
 		}
 	}
-	if !leaked && len(held) > 0 {
+	if len(held) > 0 {
 		errs = append(errs, fmt.Errorf("leaked: %v: breaks INV-3", held))
 	}
 	return errors.Join(errs...)
-}
-
-// draw picks a live pod.
-func (c *cluster) draw(r *rapid.T) block.Owner {
-	if len(c.pods) == 0 {
-		r.Skip("no pod")
-	}
-	return c.pods[rapid.SampledFrom(slices.Sorted(maps.Keys(c.pods))).Draw(r, "pod")]
 }

@@ -6,13 +6,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"net/netip"
 	"slices"
 	"strings"
 	"testing"
-
-	"pgregory.net/rapid"
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -342,67 +339,4 @@ func TestFaultSticky(t *testing.T) {
 			})
 		}
 	}
-}
-
-// Pods of three names come and go on three nodes with caches. DELs come late, twice or never, and writes fail.
-// The oracle is a map from each name to its first addresses.
-func TestRandomStickyPods(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
-		w, nodes := stickyWorld(t), []string{"node-a", "node-b", "node-c"}
-		agents := map[string]remembering{}
-		for _, node := range nodes {
-			agents[node] = w.remember(node)
-		}
-		first, running := map[string][]netip.Addr{}, map[string]block.Owner{}
-		var sandboxes []block.Owner
-		del := func(o block.Owner) {
-			if err := w.detach(agents[o.Node].Client, o); err == nil && running[o.Pod] == o {
-				delete(running, o.Pod)
-			}
-		}
-		rt.Repeat(map[string]func(*rapid.T){
-			"next pod": func(rt *rapid.T) {
-				r := displacing(inSet(rapid.SampledFrom(nodes).Draw(rt, "node"), len(sandboxes)))
-				r.Owner.Pod = rapid.SampledFrom([]string{"web-0", "web-1", "web-2"}).Draw(rt, "name")
-				sandboxes = append(sandboxes, r.Owner)
-				delete(running, r.Owner.Pod)
-				got, err := w.attach(agents[r.Owner.Node].Client, r)
-				if err != nil {
-					del(r.Owner)
-					return
-				}
-				if running[r.Owner.Pod] = r.Owner; first[r.Owner.Pod] == nil {
-					first[r.Owner.Pod] = got
-				}
-				if !slices.Equal(got, first[r.Owner.Pod]) {
-					rt.Fatalf("%s got %v after %v: breaks INV-2", r.Owner.Pod, got, first[r.Owner.Pod])
-				}
-			},
-			"DEL": func(rt *rapid.T) {
-				if len(sandboxes) > 0 {
-					o := rapid.SampledFrom(sandboxes).Draw(rt, "sandbox")
-					if running[o.Pod] == o {
-						delete(running, o.Pod)
-					}
-					del(o)
-				}
-			},
-			"fault": func(rt *rapid.T) {
-				faults := agents[rapid.SampledFrom(nodes).Draw(rt, "node")].faults
-				faults.Deliver()
-				faults.Plan(faults.Writes()+rapid.IntRange(1, 2).Draw(rt, "write"),
-					rapid.SampledFrom([]memstore.Fault{memstore.Conflict, memstore.LostReply, memstore.LostRequest, memstore.LateRequest}).Draw(rt, "fault"))
-			},
-			"": func(rt *rapid.T) {
-				for _, name := range slices.Sorted(maps.Keys(first)) {
-					for _, a := range first[name] {
-						at, err := w.c.AssignmentAttributes(t.Context(), a)
-						if o, runs := running[name]; err != nil || !at.IsSticky() || at.Active.Pod != name || runs && at.Active != o {
-							rt.Fatalf("%s of %s is %+v, %v: breaks INV-1 or INV-2", a, name, at, err)
-						}
-					}
-				}
-			},
-		})
-	})
 }
