@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"math"
 	"net/netip"
 	"slices"
@@ -23,6 +24,7 @@ import (
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
@@ -75,6 +77,8 @@ type adopter struct {
 	takeTurn    func(context.Context, agentapi.Attachment) (leave func(), err error)
 	isDelQueued func(agentapi.Attachment) (bool, error) // reports whether a DEL waits for the store
 	hadDel      func(block.Owner) bool                  // reports whether a DEL was served
+	adds        *recentAdds
+	journal     journal.Journal
 	isStillUsed stillUsedFunc
 	gate        *gate
 	pools       *poolGate
@@ -88,9 +92,8 @@ type adopter struct {
 	// remembered are lost allocations that the store has not taken back: their pool is missing, for example.
 	remembered  []ipam.Holding
 	conflicting []use // addresses that belonged to another owner at the last comparison
-	// contested are the uses without a record at the last comparison, if another address space has their address too.
-	contested []use
-	claimed   []use // the result of devices at the last comparison
+	contested   []use // the result of otherSpaces.listContested at the last comparison
+	claimed     []use // the result of devices at the last comparison
 	// reports has the addresses that each pod reported at the last comparison, by the pod's UID.
 	reports map[string][]netip.Addr
 }
@@ -267,29 +270,34 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 	pods = withoutRecorded(pods, elsewhere.held)
 	if sandboxes == nil {
 		// The sandbox of a remembered allocation may have ended long ago. Without a runtime only its pod can tell.
-		remembered = slices.DeleteFunc(remembered, func(h ipam.Holding) bool { return !useOf(h).isCurrent(pods) })
+		remembered = slices.DeleteFunc(remembered, func(h ipam.Holding) bool {
+			return !useOf(h).isCurrent(pods) && !a.adds.mayBeStarting(h.Active.ContainerID)
+		})
 	}
 	allLost := slices.Concat(remembered, lost)
 	network := a.network()
-	uses, err := a.addDeviceUses(ctx, listUses(pods, sandboxes, allLost, network), pods, sandboxes)
+	uses, err := a.addDeviceUses(ctx, listUses(pods, sandboxes, allLost, a.adds.mayBeStarting, network), pods, sandboxes)
 	if err != nil {
 		return s, err
 	}
 	elsewhere.markGuesses(uses, allLost)
 	uses = dropRecorded(append(uses, tunnels...), held)
-	a.setContested(elsewhere.listContested(pods, sandboxes, network, held))
 	s.numLost = len(lost)
 	// A lost allocation is remembered only while its address is in use and unrecorded.
 	s.remembered = slices.DeleteFunc(allLost, func(h ipam.Holding) bool { return !slices.Contains(uses, useOf(h)) })
 	if sandboxes == nil {
-		markUnknownPods(uses, pods)
+		markUnknownPods(uses, pods, a.adds.mayBeStarting)
 	}
 	if s.byPool, err = a.groupByPool(ctx, uses); err != nil {
 		return s, err
 	}
+	contested := elsewhere.listContested(pods, sandboxes, network, held)
+	entries := a.readJournal(ctx, slices.Concat(append(slices.Collect(maps.Values(s.byPool)), contested)...))
+	a.setContested(confirmReports(contested, entries, elsewhere.own))
 	var unrecorded []netip.Addr
-	for _, uses := range s.byPool {
-		for _, u := range uses {
+	for cidr, uses := range s.byPool {
+		s.byPool[cidr] = confirmReports(uses, entries, elsewhere.own)
+		for _, u := range s.byPool[cidr] {
 			if !slices.Contains(conflicting, u) {
 				unrecorded = append(unrecorded, u.addr)
 			}

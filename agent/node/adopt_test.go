@@ -64,6 +64,9 @@ func TestInUse(t *testing.T) {
 	}{
 		{name: "a pod that runs", pods: []kube.PodState{running}, sandboxes: sandbox("c1", "u1"), want: []string{"10.0.0.1 u1 c1 eth0"}},
 		{name: "its sandbox has ended", pods: []kube.PodState{running}, sandboxes: none},
+		{name: "a sandbox that is starting, unless a status has its address", pods: []kube.PodState{running}, sandboxes: sandbox("c1", "u1"), lost: []ipam.Holding{
+			heldBy("u2", "starting", "10.0.0.1"), heldBy("u2", "starting", "10.0.0.2"),
+		}, want: []string{"10.0.0.1 u1 c1 eth0", "10.0.0.2 u2 starting net1"}},
 		{name: "lost devices", pods: withDevices, sandboxes: none, lost: devices, want: []string{"10.8.0.1 u1  net1"}},
 		{name: "lost devices, one in a sandbox", pods: withDevices, sandboxes: sandbox("c3", "u3"), lost: devices, want: []string{"10.8.0.1 u1  net1", "10.8.0.3 u3  net1"}},
 		{name: "lost devices, no runtime", pods: withDevices, lost: devices, want: []string{"10.8.0.1 u1  net1", "10.8.0.3 u3  net1"}},
@@ -87,7 +90,7 @@ func TestInUse(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			var got []string
-			for _, u := range listUses(tt.pods, tt.sandboxes, tt.lost, "net") {
+			for _, u := range listUses(tt.pods, tt.sandboxes, tt.lost, func(id string) bool { return id == "starting" }, "net") {
 				got = append(got, u.addr.String()+" "+u.owner.PodUID+" "+u.owner.ContainerID+" "+u.owner.IfName)
 			}
 			if d := cmp.Diff(tt.want, got); d != "" {
@@ -138,6 +141,7 @@ func (l *adoptLibrary) SetOwner(context.Context, netip.Addr, block.OwnerUpdate, 
 func newAdopter(l *adoptLibrary, pods ...kube.PodState) *adopter {
 	a := &adopter{
 		compared:         newGate(),
+		adds:             &recentAdds{},
 		tunnels:          func(context.Context) ([]use, error) { return nil, nil },
 		readOtherSpaces:  func(context.Context) (otherSpaces, error) { return otherSpaces{}, nil },
 		repairAffinities: func(context.Context) error { return nil },

@@ -42,6 +42,7 @@ type backend struct {
 	spaces *spaces
 
 	turns           turns
+	adds            recentAdds
 	dels            servedDels
 	lock            direct.HostLock
 	invalidateCache func() // invalidates the cache after direct mode has written
@@ -129,6 +130,7 @@ func (s *backend) Add(ctx context.Context, r agentapi.AddRequest) (reply agentap
 		return reply, err
 	}
 	defer unlock()
+	s.adds.add(r.ContainerID)
 	reply, err = s.AddUnless(ctx, r, func() error {
 		if space.ready.isShut() {
 			return errRestored

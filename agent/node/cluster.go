@@ -10,7 +10,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/clock"
 
-	"github.com/allod/allod/agent/ipamclaim"
 	"github.com/allod/allod/agent/kube"
 )
 
@@ -18,7 +17,7 @@ import (
 type cluster struct {
 	nodeFacts
 	live   clusterReader
-	claims *ipamclaim.Client
+	claims claims
 	clock  clock.PassiveClock // of the API server
 }
 

@@ -18,7 +18,6 @@ import (
 	"k8s.io/utils/clock"
 
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/agent/ipamclaim"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
@@ -88,7 +87,7 @@ type directNode struct {
 	clock       clock.PassiveClock // of the store
 	facts       facts
 	live        liveReader
-	claims      *ipamclaim.Client
+	claims      claims
 	machine     machine
 	permits     func(context.Context, ipam.Assignment) error
 	history     *journal.Recorder

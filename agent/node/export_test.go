@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/netip"
+	"os"
 	"path/filepath"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -38,6 +39,7 @@ type SimulatedNode struct {
 	Clock     clock.PassiveClock
 	Facts     nodeFacts
 	Live      clusterReader
+	Claims    claims
 	Runtimes  []sweep.Source
 	Arrivals  vms.Arrivals
 	// Look and NamespaceAt are nil for an agent in a pod.
@@ -57,6 +59,11 @@ func (n SimulatedNode) describeMachine() machine {
 
 func (n SimulatedNode) lockFile() string { return filepath.Join(n.Dir, "lock") }
 
+// RemoveJournal removes the history journal, as its rotation does on a busy node.
+func (n SimulatedNode) RemoveJournal() error {
+	return os.RemoveAll(journal.OfNode(n.Dir, n.lockFile()).Dir)
+}
+
 // SimulatedAgent is the part of an Agent that allocates and releases the addresses of pods.
 type SimulatedAgent struct {
 	agentapi.Backend
@@ -71,7 +78,7 @@ func (n SimulatedNode) NewAgent() (SimulatedAgent, error) {
 		settings: config.Node{Name: n.Name, PodUID: "agent", StateDir: n.Dir, LockFile: n.lockFile(), ConfDir: filepath.Join(n.Dir, "net.d")},
 		log:      n.Log, cfg: cfg, rights: kube.NewRights(cfg, agentAccess, n.Log), metrics: obs.NewMetrics(prometheus.NewRegistry(), "test"),
 		pace: kube.NewPace(), acquisitions: newUnfinishedAcquisitions(),
-		cluster: cluster{nodeFacts: n.Facts, live: n.Live, clock: n.Clock}, machine: n.describeMachine(),
+		cluster: cluster{nodeFacts: n.Facts, live: n.Live, claims: n.Claims, clock: n.Clock}, machine: n.describeMachine(),
 	}
 	a.buildAllocator(n.Store, n.Runtimes)
 	a.monitor.Arrivals = n.Arrivals
@@ -82,13 +89,17 @@ func (n SimulatedNode) NewAgent() (SimulatedAgent, error) {
 			a.monitor.Hurry()
 		}
 	}
-	return SimulatedAgent{Backend: a.backend, Parts: a.listAllocatorParts(), NotePod: notePod}, err
+	writeJournal := func(ctx context.Context) error {
+		a.history.Run(ctx.Done())
+		return nil
+	}
+	return SimulatedAgent{Backend: a.backend, Parts: append(a.listAllocatorParts(), writeJournal), NotePod: notePod}, err
 }
 
 // NewDirectMode returns the backend for one request on a network of the address space.
 func (n SimulatedNode) NewDirectMode(space string) agentapi.Backend {
 	return directNode{
-		name: n.Name, stateDir: n.Dir, space: space, store: n.Store.Spaces, clock: n.Clock, facts: n.Facts, live: n.Live,
+		name: n.Name, stateDir: n.Dir, space: space, store: n.Store.Spaces, clock: n.Clock, facts: n.Facts, live: n.Live, claims: n.Claims,
 		machine: n.describeMachine(), history: journal.NewRecorder(journal.OfNode(n.Dir, n.lockFile()), n.Log), log: n.Log,
 	}.newBackend(direct.HostLock{Path: n.lockFile()}, delqueue.New(direct.QueueDir(n.Dir), n.Name, n.Log))
 }

@@ -18,6 +18,12 @@ import (
 	"github.com/allod/allod/vmipam"
 )
 
+// claims reads IPAMClaims and writes their status; ipamclaim.Client implements it.
+type claims interface {
+	Get(ctx context.Context, namespace, name string) (ipamclaim.Claim, error)
+	Report(ctx context.Context, claim ipamclaim.Claim, r ipamclaim.Report) error
+}
+
 // attachClaim wraps next for an interface that names an IPAMClaim: it reads the claim first, and writes the
 // claim's status afterwards. A VM keeps its addresses without a claim too, so it goes on if the claim is for
 // another network, may not be read, or can never exist.

@@ -29,11 +29,10 @@ func (a *adopter) correctRecord(ctx context.Context, u use) (ok bool, err error)
 	if u.isUsedBy(record.Active) || u.isUsedBy(record.Alternate) {
 		// The sandboxes were listed before the record was read, and a later sandbox may have taken it over since.
 		sandboxes, err := a.listReadySandboxes(ctx)
-		if _, isReady := sandboxes[u.owner.ContainerID]; err == nil && !isReady && u.owner.ContainerID != "" {
+		_, isReady := sandboxes[u.owner.ContainerID]
+		hasEnded := err == nil && !isReady && !a.adds.mayBeStarting(u.owner.ContainerID)
+		if u.owner.ContainerID != "" && (hasEnded || a.adds.isLater(record.Active.ContainerID, u.owner.ContainerID)) {
 			return true, nil
-		}
-		if err != nil {
-			u.owner.ContainerID = ""
 		}
 		update = u.describeCorrection(record)
 	} else {
@@ -44,7 +43,7 @@ func (a *adopter) correctRecord(ctx context.Context, u use) (ok bool, err error)
 		switch {
 		case isKeptForPod:
 			update = block.OwnerUpdate{Active: &resumed, Alternate: &block.Owner{}}
-		case u.isFromAnnotation, u.isGuess: // the pod may not have the address here, so it displaces no owner
+		case u.isUncertain(): // the pod may not have the address here, so it displaces no owner
 			return false, nil
 		}
 	}

@@ -79,14 +79,15 @@ func TestDelOfAClaimWithAGuessedNetwork(t *testing.T) {
 		p := newPod("u1")
 		p.Annotations["k8s.v1.cni.cncf.io/networks"] = `[{"name":"office","interface":"net1","ipam-claim-reference":"db"}]`
 		p.Annotations[multus.StatusKey] = showsOnNet1("office", addr)
+		n.api.set(ipamClaimPath, claimFor("lan"))
 		n.putPod(p)
 		n.setReady("u1")
 		n.start()
 		n.setReady()
 		lan := agentapi.Attachment{Network: "lan", ContainerID: "u1", IfName: "net1"}
 		n.must(n.agent.Del(n.t.Context(), agentapi.DelRequest{Attachment: lan, Pod: addOf("u1", "u1").Pod, Netns: "/run/netns/u1"}))
-		if s := n.record(addr); !s.Retained() {
-			t.Errorf("the DEL has left the pod on the record: %s %+v", s.Type, s.Active)
+		if s := n.record(addr); !s.Retained() || s.Active.Network != "lan" {
+			t.Errorf("the claim's next pod would not get the IP: %s %+v", s.Type, s.Active)
 		}
 	})
 }

@@ -16,7 +16,9 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"github.com/allod/allod/agent/ipamclaim"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
@@ -53,13 +55,13 @@ func (o objects) presenceOfPod(h gc.Holder) gc.Presence {
 
 func (o objects) keeping(h gc.Holder) gc.Keeping {
 	k := gc.Keeping{Keeper: gc.Absent, Successor: gc.Present}
-	if o.hasStatefulSet {
+	if o.hasKeepers && (!h.Keeper.IsClaim() || h.Network == lanNetwork.name) {
 		k.Keeper = gc.Present
 	}
 	p, exists := o.pods[h.Pod]
 	isReported := slices.ContainsFunc(p.listReports(), func(r kubefacts.ReportedAddress) bool { return r.Addr == h.Addr })
 	switch {
-	case !exists, p.hasEnded:
+	case !exists, p.hasEnded, h.Keeper.IsClaim():
 		k.Successor = gc.Absent
 	case len(p.status) > 0 && !p.isDeleting && !isReported:
 		k.Successor = gc.Unplugged
@@ -287,3 +289,17 @@ func (nodeFacts) Outside(context.Context, string, string, string) (string, error
 func (nodeFacts) WholeNode(context.Context, string) (*corev1.Node, error) {
 	return nil, errors.New("only a migration from another plugin reads a whole Node")
 }
+
+// claims is the IPAMClaim as a process reads it. Its status is not modelled.
+type claims struct{ p *process }
+
+func (c claims) Get(ctx context.Context, _, name string) (ipamclaim.Claim, error) {
+	o, err := c.p.readLive(ctx)
+	if err == nil && !o.hasKeepers {
+		err = fmt.Errorf("IPAMClaim %s does not exist", name)
+	}
+	claim := ipamclaim.Claim{Unstructured: &unstructured.Unstructured{Object: map[string]any{}}}
+	return claim, errors.Join(err, unstructured.SetNestedField(claim.Object, lanNetwork.name, "spec", "network"))
+}
+
+func (claims) Report(context.Context, ipamclaim.Claim, ipamclaim.Report) error { return nil }

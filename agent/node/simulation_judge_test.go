@@ -33,6 +33,8 @@ const (
 	takenSticky promise = "a sticky pod has lost its IP"
 	wrongIP     promise = "a pod has got an IP that its request may not have"
 	leak        promise = "an IP has leaked"
+	survivesDel promise = "a DEL has left the record of its sandbox"
+	checkFails  promise = "a CHECK fails for a sound sandbox"
 	unrecorded  promise = "an IP in use is not recorded again"
 	waitingPod  promise = "a pod or a Service waits for ever"
 	restless    promise = "the writes do not end"
@@ -87,14 +89,15 @@ func (u *use) mayShareWith(other *use) bool {
 
 // ledger has what the judge knows. The mutex of the world guards it.
 type ledger struct {
-	uses      []*use
-	records   map[place]block.Slot // the allocated addresses
-	revision  uint64               // of records
-	writes    int
-	lastLoss  time.Time
-	heldUntil time.Time
-	excused   map[netip.Addr]bool // the addresses about which nothing is promised any more
-	violation *violation
+	uses            []*use
+	records         map[place]block.Slot // the allocated addresses
+	revision        uint64               // of records
+	writes          int
+	lastLoss        time.Time
+	heldUntil       time.Time
+	keepersReturned time.Time
+	excused         map[netip.Addr]bool // the addresses about which nothing is promised any more
+	violation       *violation
 }
 
 func (l *ledger) arePodsHeldBack() bool { return time.Now().Before(l.heldUntil) }
@@ -120,8 +123,16 @@ func (w *world) findException(victim *use, n *simNode, p *process) string {
 		return "the record was lost before the pod reported the IP"
 	case p.view == nil && victim.sandbox.node != n:
 		return "direct mode has started a pod while records were missing"
+	case w.restores > 0 && w.ledger.records[victim.at].Outlives() && !w.canProve(victim):
+		return "a backup keeps the IP for an absent owner, and no agent can prove that another pod has it"
 	}
 	return ""
+}
+
+// canProve reports whether the agent of u knows its ADD, and has had the time to compare.
+func (w *world) canProve(u *use) bool {
+	agent := u.sandbox.node.agent
+	return agent.hasWorkedFor(compareLimit) && (agent == u.addedBy || !w.options.has("no-journal"))
 }
 
 // fail notes the first violation. The caller holds the mutex, as for all methods below.
@@ -161,6 +172,7 @@ func (w *world) noteAdd(s *sandbox, i *iface, r agentapi.AddRequest, p *process,
 				w.fail(duplicate, addr.String(), "%s has got %s, which %s has", s, at, victim.sandbox)
 			}
 		}
+		w.checkKeptAddress(u)
 		l.uses = append(l.uses, u)
 		u.isLost = !u.isRecordedIn(l.records[at])
 		w.noteObjects()
@@ -170,13 +182,43 @@ func (w *world) noteAdd(s *sandbox, i *iface, r agentapi.AddRequest, p *process,
 	}
 }
 
+// checkKeptAddress fails if an interface has got a new address, although one is retained for it. Only a backup can
+// bring back an address that the pod has given up.
+func (w *world) checkKeptAddress(u *use) {
+	now := w.ledger.records[u.at]
+	for at, s := range w.ledger.records {
+		isForSameInterface := s.Handle == now.Handle && s.Active.IfName == u.ifName && at.space == u.at.space && at.addr.Is4() == u.at.addr.Is4()
+		if at != u.at && s.Retained() && isForSameInterface && w.restores == 0 {
+			w.fail(takenSticky, at.addr.String(), "%s has got %s, although %s is %s", u.sandbox, u.at, at, describe(s))
+		}
+	}
+}
+
+// noteDel judges the first DEL of an interface, which has succeeded and is not queued (INV-10).
+func (w *world) noteDel(s *sandbox, i *iface) {
+	for _, addr := range i.addrs {
+		at := place{i.network.space, addr}
+		if record := w.ledger.records[at]; record.Active.ContainerID == s.id && record.Active.IfName == i.name && w.ledger.lastLoss.Before(s.created) {
+			w.fail(survivesDel, addr.String(), "%s is %s", at, describe(record))
+		}
+	}
+}
+
+// noteMismatch judges a CHECK that has asked for a new sandbox.
+func (w *world) noteMismatch(s *sandbox, err error) {
+	isForfeit := func(u *use) bool { return u.sandbox == s && u.isForfeit }
+	if !s.isStopped && w.ledger.lastLoss.IsZero() && !slices.ContainsFunc(w.ledger.uses, isForfeit) {
+		w.fail(checkFails, s.pod.name, "%s: %v", s, err)
+	}
+}
+
 // noteObjects notes which addresses are reported, and which pods an operator has declared dead.
 func (w *world) noteObjects() {
 	for _, u := range w.ledger.uses {
 		at := u.at
 		p := w.objects.pods[u.sandbox.pod.name]
 		exists := p.uid == u.sandbox.pod.uid
-		switch isReported := exists && !p.hasEnded && !p.isDeleting && p.reports(at.addr, u.ifName); {
+		switch isReported := exists && !p.hasEnded && p.reports(at.addr, u.ifName); {
 		case !isReported:
 			u.reportedAt, u.wasReported = time.Time{}, false
 		case u.reportedAt.IsZero():
@@ -272,11 +314,13 @@ func (w *world) write(by string, do func() error) error {
 // mayTakeRetained reports whether the sticky pod of a record has no claim to its address any more.
 func (w *world) mayTakeRetained(at place, was block.Slot) bool {
 	l := &w.ledger
-	if !w.objects.hasStatefulSet || l.excused[at.addr] || len(l.listUses(at)) > 0 {
+	// A release that was confirmed while the keeper was missing may arrive after the longest pause.
+	wasKeeperMissing := !w.objects.hasKeepers || time.Since(l.keepersReturned) < 4*time.Minute
+	if wasKeeperMissing || l.excused[at.addr] || len(l.listUses(at)) > 0 {
 		return true
 	}
 	for other, s := range l.records { // an older copy of a block can give the pod two addresses
-		if s.Active.Pod == was.Active.Pod && other.space == at.space && other.addr.Is4() == at.addr.Is4() {
+		if (s.Active.Pod == was.Active.Pod || s.Handle == was.Handle) && other.space == at.space && other.addr.Is4() == at.addr.Is4() {
 			return true
 		}
 	}
@@ -355,7 +399,7 @@ func (w *world) isNeeded(at place, s block.Slot) bool {
 	isOfRunningPod := p.uid == s.Active.PodUID && !p.hasEnded
 	switch {
 	case s.IsSticky():
-		return w.objects.hasStatefulSet
+		return w.objects.hasKeepers
 	case s.OfVM():
 		return w.objects.vm.uid != ""
 	case s.Type == block.LoadBalancer:

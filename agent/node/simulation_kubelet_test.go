@@ -4,7 +4,7 @@
 
 package node_test
 
-// This file has a node: its kubelet, its container runtime with Multus, and the plugin's choice of a backend.
+// This file has a node: its kubelet, and its container runtime with Multus.
 
 import (
 	"context"
@@ -21,7 +21,6 @@ import (
 	"github.com/allod/allod/cni/direct/containers"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
-	"github.com/allod/allod/ipam/datastore/memstore"
 )
 
 // simNode is a machine with a kubelet.
@@ -33,14 +32,15 @@ type simNode struct {
 	// holds it for all its life, and direct mode for one request.
 	hostLock chan struct{}
 
-	isOff       bool
-	isSilent    bool      // the kubelet does not reach the API server
-	slowUntil   time.Time // till then the kubelet is slow to report, and to stop pods
-	forgetUntil time.Time // till then the runtime sends no DEL
-	sandboxes   []*sandbox
-	agent       *process
-	backend     agentapi.Backend // of agent, once it serves
-	direct      *process
+	isOff        bool
+	isSilent     bool      // the kubelet does not reach the API server
+	slowUntil    time.Time // till then the kubelet is slow to report, and to stop pods
+	forgetUntil  time.Time // till then the runtime sends no DEL
+	isCollecting bool      // a CNI GC is under way, so no sandbox starts
+	sandboxes    []*sandbox
+	agent        *process
+	backend      agentapi.Backend // of agent, once it serves
+	direct       *process
 }
 
 // sandbox is a pod sandbox, from its first ADD until the runtime removes it.
@@ -51,7 +51,7 @@ type sandbox struct {
 	created    time.Time
 	interfaces []*iface // those whose ADD was tried
 	netns      int      // 0 once it is gone
-	isListed   bool     // all its ADDs have succeeded
+	isListed   bool     // all its ADDs have succeeded, and it has started
 	isStopped  bool
 }
 
@@ -114,25 +114,26 @@ func (n *simNode) runPod(p pod) {
 // startSandbox creates a sandbox, and reports whether all its ADDs have succeeded.
 func (n *simNode) startSandbox(p pod) (s *sandbox, isRunning bool) {
 	w := n.w
-	w.await(w.ctx, func() bool { return !w.ledger.arePodsHeldBack() && !n.isOff })
-	w.locked(func() {
+	s = &sandbox{pod: p, node: n}
+	w.await(w.ctx, func() bool {
+		if w.ledger.arePodsHeldBack() || n.isOff || n.isCollecting {
+			return false
+		}
 		w.serial++
-		s = &sandbox{id: "s" + strconv.Itoa(w.serial), pod: p, node: n, created: time.Now(), netns: w.serial}
+		s.id, s.created, s.netns = "s"+strconv.Itoa(w.serial), time.Now(), w.serial
 		n.sandboxes = append(n.sandboxes, s)
+		return true
 	})
 	var annotated []kubefacts.ReportedAddress
-	for index, on := range append([]*network{podNetwork}, templates[p.name].secondary...) {
-		i := &iface{name: "eth0", network: on}
-		if index > 0 {
-			i.name = "net" + strconv.Itoa(index)
-		}
+	for index, i := range templates[p.name].listInterfaces() {
 		if !n.add(s, i) {
 			return s, false
 		}
 		if index > 0 {
-			annotated = append(annotated, kubefacts.ReportedAddress{Addr: i.addrs[0], Interface: i.name, Definition: on.definition})
+			annotated = append(annotated, kubefacts.ReportedAddress{Addr: i.addrs[0], Interface: i.name, Definition: i.network.definition})
 		}
 	}
+	n.hesitate() // the runtime starts the sandbox's first process
 	w.change(func() {
 		isRunning = !s.isStopped && (annotated == nil || !time.Now().Before(w.outageUntil)) // Multus must write its annotation
 		if s.isListed = isRunning; isRunning {
@@ -198,110 +199,12 @@ func (n *simNode) deleteAll(s *sandbox) {
 	w.locked(func() { s.netns = 0 })
 }
 
-func (s *sandbox) describe(i *iface) (agentapi.Attachment, agentapi.Pod) {
-	return agentapi.Attachment{Network: i.network.name, ContainerID: s.id, IfName: i.name}, agentapi.Pod{Namespace: namespace, Name: s.pod.name, UID: s.pod.uid}
-}
-
-// add sends the ADD of an interface, and reports whether it has succeeded.
-func (n *simNode) add(s *sandbox, i *iface) bool {
-	w := n.w
-	r := agentapi.AddRequest{Num4: 1, Pools4: i.network.pools, AddressSpace: i.network.space, HostMask: true}
-	r.Attachment, r.Pod = s.describe(i)
-	if i.network == podNetwork && w.options.has("dual-stack") {
-		r.Num6 = 1
-	}
-	w.locked(func() { s.interfaces = append(s.interfaces, i) })
-	var reply agentapi.AddReply
-	began := time.Now()
-	by, err := n.serve(r.AddressSpace, func(ctx context.Context, b agentapi.Backend) (err error) {
-		reply, err = b.Add(ctx, r)
-		return err
-	})
-	isAdded := false
-	w.locked(func() {
-		if err != nil || s.isStopped {
-			w.note("ADD %s of %s fails: %.150v", i.name, s, err)
-			return
-		}
-		for _, a := range reply.Addresses {
-			i.addrs = append(i.addrs, a.Addr)
-		}
-		w.note("ADD %s of %s by %s: %v", i.name, s, by.name, i.addrs)
-		w.counts.adds++
-		w.noteAdd(s, i, r, by, began)
-		isAdded = true
-	})
-	return isAdded
-}
-
-// del sends the DEL of an interface, unless the runtime forgets it.
-func (n *simNode) del(s *sandbox, i *iface) error {
-	r := agentapi.DelRequest{AddressSpace: i.network.space}
-	r.Attachment, r.Pod = s.describe(i)
-	isForgotten := false
-	n.w.locked(func() {
-		if isForgotten = time.Now().Before(n.forgetUntil); !isForgotten {
-			n.w.note("DEL %s of %s, which had %v", i.name, s, i.addrs)
-		}
-		if s.netns != 0 {
-			r.Netns = strconv.Itoa(s.netns)
-		}
-	})
-	if isForgotten {
-		return nil
-	}
-	_, err := n.serve(r.AddressSpace, func(ctx context.Context, b agentapi.Backend) error { return b.Del(ctx, r) })
-	return err
-}
-
-// serve passes a request to the agent, or without one to direct mode. It returns the process that has served it.
-func (n *simNode) serve(space string, request func(context.Context, agentapi.Backend) error) (*process, error) {
-	p, backend, leave := n.chooseBackend(space)
-	if p == nil {
-		return nil, memstore.ErrCrashed
-	}
-	defer leave()
-	ctx, cancel := context.WithTimeout(p.ctx, 90*time.Second)
-	defer cancel()
-	err := request(ctx, backend)
-	if !p.isAlive() {
-		return p, memstore.ErrCrashed
-	}
-	return p, err
-}
-
-// chooseBackend waits for the agent, or for the host lock. It returns nil if the run ends first.
-func (n *simNode) chooseBackend(space string) (p *process, backend agentapi.Backend, leave func()) {
-	w := n.w
-	for w.await(w.ctx, func() bool { return !n.agent.isAlive() || n.backend != nil }) {
-		w.locked(func() {
-			if n.agent.isAlive() && n.backend != nil {
-				p, backend = n.agent, n.backend
-				p.running.Add(1)
-			}
-		})
-		if p != nil {
-			return p, backend, p.running.Done
-		}
-		select {
-		case n.hostLock <- struct{}{}:
-			w.locked(func() {
-				p = w.newProcess("direct-"+n.name, &n.link)
-				if n.direct = p; n.isOff {
-					p.kill()
-				}
-			})
-			return p, n.describe(p).NewDirectMode(space), func() { p.kill(); <-n.hostLock }
-		case <-time.After(100 * time.Millisecond): // an agent may have started
-		}
-	}
-	return nil, nil, nil
-}
+func (n *simNode) dir() string { return filepath.Join(n.w.dir, n.name) }
 
 func (n *simNode) describe(p *process) node.SimulatedNode {
 	facts := nodeFacts{p, n.name}
 	return node.SimulatedNode{
-		Name: n.name, Dir: filepath.Join(n.w.dir, n.name), Store: p.store(), Clock: p, Facts: facts, Live: facts, Arrivals: arrivals{facts},
+		Name: n.name, Dir: n.dir(), Store: p.store(), Clock: p, Facts: facts, Live: facts, Claims: claims{p}, Arrivals: arrivals{facts},
 		Log:  n.w.newLog(p.name),
 		Look: n.look, NamespaceAt: func(path string) (uint64, error) { return strconv.ParseUint(path, 10, 64) },
 	}
@@ -324,6 +227,9 @@ func (n *simNode) startAgent() {
 		}
 		if !w.options.has("on-host") {
 			setup.Look, setup.NamespaceAt = nil, nil
+		}
+		if w.options.has("no-journal") {
+			w.locked(func() { w.must(setup.RemoveJournal()) })
 		}
 		agent, err := setup.NewAgent()
 		if err != nil {

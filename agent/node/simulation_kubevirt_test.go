@@ -59,11 +59,7 @@ func (w *world) startVM(onNode string) {
 // stopVM deletes the instance and its pods.
 func (w *world) stopVM() {
 	w.editObjects(func(o *objects) { o.vm = virtualMachine{uid: o.vm.uid} })
-	for _, p := range w.objects.pods {
-		if p.launcher != nil {
-			w.editPod(p, func(p *pod) { p.isDeleting = true })
-		}
-	}
+	w.evict(func(p pod) bool { return p.launcher != nil })
 }
 
 func (w *world) deleteVM() {

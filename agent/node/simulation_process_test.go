@@ -32,6 +32,7 @@ const maxLag = 3 * time.Second
 type link struct {
 	cutUntil   time.Time
 	flakyUntil time.Time // till then calls fail, stall, lose their reply, or arrive late
+	slowUntil  time.Time // till then each write takes long to arrive
 }
 
 // process is an agent, a collector, or direct mode for one request.
@@ -44,6 +45,7 @@ type process struct {
 	ctx     context.Context
 	kill    context.CancelFunc
 	running sync.WaitGroup
+	started time.Time
 
 	pausedUntil time.Time
 	view        *objects // nil before its first list
@@ -59,7 +61,7 @@ type delivery struct {
 
 // newProcess returns a process that watches nothing yet. The caller holds the mutex.
 func (w *world) newProcess(name string, l *link) *process {
-	p := &process{w: w, name: name, link: l, arrived: wake.New(), lag: time.Duration(w.random.Int64N(int64(20 * time.Millisecond)))}
+	p := &process{w: w, name: name, link: l, started: time.Now(), arrived: wake.New(), lag: time.Duration(w.random.Int64N(int64(20 * time.Millisecond)))}
 	if w.options.has("lag") {
 		p.lag = time.Duration(w.random.Int64N(int64(maxLag)))
 	}
@@ -71,6 +73,12 @@ func (w *world) newProcess(name string, l *link) *process {
 }
 
 func (p *process) isAlive() bool { return p != nil && p.ctx.Err() == nil }
+
+// hasWorkedFor reports whether the process has been running without a fault for the last d. The caller holds the mutex.
+func (p *process) hasWorkedFor(d time.Duration) bool {
+	troubles := []time.Time{p.started, p.pausedUntil, p.link.cutUntil, p.link.flakyUntil, p.link.slowUntil, p.w.outageUntil}
+	return p.isAlive() && time.Since(slices.MaxFunc(troubles, time.Time.Compare)) >= d
+}
 
 // isCutOff reports whether the process cannot reach the API server. The caller holds the mutex.
 func (p *process) isCutOff() bool {
@@ -198,6 +206,10 @@ func (c connection) View(ctx context.Context, fn func(kv.Tx) error) error {
 }
 
 func (c connection) Update(ctx context.Context, fn func(kv.Tx) error) error {
+	var isSlow bool
+	if c.w.locked(func() { isSlow = time.Now().Before(c.link.slowUntil) }); isSlow {
+		sleep(ctx, c.w.upTo(c.w.upTo(time.Minute)+time.Millisecond))
+	}
 	return c.call(ctx, func() error { return c.w.write(c.name, func() error { return c.w.mem.Update(c.w.ctx, fn) }) })
 }
 

@@ -27,7 +27,7 @@ import (
 // options are the settings of a run. A script names them in its line "with".
 type options []string
 
-var allOptions = options{"dual-stack", "no-runtime", "on-host", "cooldown", "lag", "skew"}
+var allOptions = options{"dual-stack", "no-runtime", "on-host", "cooldown", "lag", "skew", "no-journal"}
 
 func (o options) has(name string) bool { return slices.Contains(o, name) }
 
@@ -96,6 +96,12 @@ var stepKinds = []stepKind{
 	{"delete", 5, false, []argument{aPod}, func(w *world, a []string) {
 		w.editPod(w.objects.pods[a[0]], func(p *pod) { p.isDeleting = true })
 	}},
+	{"fill", 2, false, []argument{aNode}, func(w *world, a []string) {
+		for _, name := range podNames {
+			w.createPod(name, a[0])
+		}
+	}},
+	{"drain", 2, false, []argument{aNode}, func(w *world, a []string) { w.evict(func(p pod) bool { return p.node == a[0] }) }},
 	{"finish", 1, false, []argument{aPod}, func(w *world, a []string) {
 		w.editPod(w.objects.pods[a[0]], func(p *pod) { p.hasEnded = true })
 	}},
@@ -103,6 +109,10 @@ var stepKinds = []stepKind{
 	{"crash-sandbox", 5, true, []argument{aPod}, func(w *world, a []string) {
 		w.stopSandboxes(func(s *sandbox) bool { return s.pod.name == a[0] && s.isListed })
 	}},
+	{"cni-check", 1, false, []argument{aNode}, func(w *world, a []string) { w.nodes[a[0]].checkSandboxes() }},
+	{"cni-gc", 1, false, []argument{aNode}, func(w *world, a []string) { w.nodes[a[0]].collectGarbage() }},
+	{"delete-keepers", 1, false, nil, func(w *world, _ []string) { w.deleteKeepers() }},
+	{"create-keepers", 2, false, nil, func(w *world, _ []string) { w.createKeepers() }},
 	{"create-service", 2, false, []argument{serviceNames}, func(w *world, a []string) { w.createService(a[0]) }},
 	{"delete-service", 1, false, []argument{serviceNames}, func(w *world, a []string) {
 		w.editObjects(func(o *objects) { delete(o.services, a[0]) })
@@ -156,6 +166,11 @@ var stepKinds = []stepKind{
 	{"flaky", 3, true, []argument{aMachine, aWhile}, func(w *world, a []string) {
 		if p := w.processOf(a[0]); p != nil {
 			p.link.flakyUntil = w.until(a[1])
+		}
+	}},
+	{"slow-writes", 2, true, []argument{aMachine, aWhile}, func(w *world, a []string) {
+		if p := w.processOf(a[0]); p != nil {
+			p.link.slowUntil = w.until(a[1])
 		}
 	}},
 	{"outage", 1, true, []argument{aWhile}, func(w *world, a []string) { w.outageUntil = w.until(a[0]) }},
@@ -239,13 +254,35 @@ func (w *world) until(while string) time.Time {
 }
 
 func (w *world) createPod(name, onNode string) {
-	if _, exists := w.objects.pods[name]; exists || w.objects.nodes[onNode] != gc.Present {
+	if _, exists := w.objects.pods[name]; exists || w.objects.nodes[onNode] != gc.Present || (templates[name].hasKeeper() && !w.objects.hasKeepers) {
 		return
 	}
 	w.serial++
 	p := pod{name: name, uid: fmt.Sprint("u", w.serial), node: onNode}
 	w.editObjects(func(o *objects) { o.pods[name] = p })
 	w.running.Go(func() { w.nodes[onNode].runPod(p) })
+}
+
+// deleteKeepers deletes the StatefulSet and the IPAMClaim, and their pods.
+func (w *world) deleteKeepers() {
+	w.editObjects(func(o *objects) { o.hasKeepers = false })
+	w.evict(func(p pod) bool { return templates[p.name].hasKeeper() })
+}
+
+// evict begins the deletion of the pods that match.
+func (w *world) evict(matches func(pod) bool) {
+	for _, p := range w.objects.pods {
+		if matches(p) {
+			w.editPod(p, func(p *pod) { p.isDeleting = true })
+		}
+	}
+}
+
+func (w *world) createKeepers() {
+	if !w.objects.hasKeepers {
+		w.ledger.keepersReturned = time.Now()
+		w.editObjects(func(o *objects) { o.hasKeepers = true })
+	}
 }
 
 func (w *world) deletePodsOf(node string) {
@@ -394,6 +431,9 @@ func listAddresses(b block.Block) (addrs []netip.Addr) {
 	return addrs
 }
 
+// compareLimit is the time in which a working agent notices a restore.
+const compareLimit = 90 * time.Second
+
 // backup is a backup of Allod's records.
 type backup struct{ state memstore.State }
 
@@ -404,6 +444,6 @@ func (w *world) restore() {
 	}
 	w.mem.Restore(w.backup.state)
 	w.restores++
-	w.ledger.heldUntil = w.until("90s")
+	w.ledger.heldUntil = w.until(compareLimit.String())
 	w.noteLoss()
 }

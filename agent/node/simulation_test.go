@@ -150,7 +150,7 @@ func newWorld(ctx context.Context, s script, dir string) *world {
 	w := &world{
 		seed: s.seed, options: s.options, dir: dir, began: time.Now(), mem: memstore.New(memstore.Options{AdmitLater: true, History: 1}), ctx: ctx,
 		random: rand.New(rand.NewPCG(s.seed, 1)), changed: make(chan struct{}), counts: counts{runs: 1},
-		objects: objects{pods: map[string]pod{}, nodes: map[string]gc.Presence{}, services: map[string]*plan.Service{}, hasStatefulSet: true},
+		objects: objects{pods: map[string]pod{}, nodes: map[string]gc.Presence{}, services: map[string]*plan.Service{}, hasKeepers: true},
 		nodes:   map[string]*simNode{}, collectors: map[string]*process{},
 		ledger: ledger{records: map[place]block.Slot{}, excused: map[netip.Addr]bool{}},
 	}
@@ -200,9 +200,9 @@ func (w *world) play(steps []string) {
 	w.settle()
 	w.locked(w.checkAudit)
 	w.change(func() {
-		w.note("STEP all pods, Services, the VM and the StatefulSet are deleted")
+		w.note("STEP all pods, Services, the VM and the keepers are deleted")
 		w.deleteVM()
-		w.editObjects(func(o *objects) { o.hasStatefulSet, o.services = false, nil })
+		w.editObjects(func(o *objects) { o.hasKeepers, o.services = false, nil })
 		for _, p := range w.objects.pods {
 			w.deletePod(p)
 		}
@@ -214,6 +214,10 @@ func (w *world) play(steps []string) {
 func (w *world) heal() {
 	w.note("STEP all faults end")
 	w.outageUntil = time.Time{}
+	w.createKeepers()
+	if _, exists := w.objects.pods["claim-0"]; exists { // only one pod can have the claim
+		w.evict(func(p pod) bool { return p.name == "claim-1" })
+	}
 	for _, name := range nodeNames {
 		n := w.nodes[name]
 		n.link, n.slowUntil, n.forgetUntil = link{}, time.Time{}, time.Time{}

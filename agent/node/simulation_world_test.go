@@ -30,6 +30,7 @@ import (
 const (
 	namespace   = "shop"
 	statefulSet = "db"
+	claimName   = "disk" // of an IPAMClaim on the LAN
 	gracePeriod = 2 * time.Minute
 )
 
@@ -59,18 +60,21 @@ func prefixes(texts ...string) (list []netip.Prefix) {
 type template struct {
 	secondary []*network // on net1, net2
 	isSticky  bool
+	hasClaim  bool   // on net1
 	static    string // its addresses on eth0, of which the status shows only the first
 }
 
 var templates = map[string]template{
 	"web-0": {}, "web-1": {}, "web-2": {}, "web-3": {},
-	"lan-0":  {secondary: []*network{lanNetwork, lanNetwork}},
-	"lan-1":  {secondary: []*network{lanNetwork}},
-	"blue-0": {secondary: []*network{blueNetwork}},
-	"blue-1": {secondary: []*network{blueNetwork}},
-	"db-0":   {isSticky: true},
-	"db-1":   {isSticky: true, secondary: []*network{blueNetwork}},
-	"fixed":  {static: "10.2.0.1,10.2.0.5"},
+	"lan-0":   {secondary: []*network{lanNetwork, lanNetwork}},
+	"lan-1":   {secondary: []*network{lanNetwork}},
+	"blue-0":  {secondary: []*network{blueNetwork}},
+	"blue-1":  {secondary: []*network{blueNetwork}},
+	"db-0":    {isSticky: true},
+	"db-1":    {isSticky: true, secondary: []*network{blueNetwork}},
+	"claim-0": {hasClaim: true, secondary: []*network{lanNetwork}},
+	"claim-1": {hasClaim: true, secondary: []*network{lanNetwork}},
+	"fixed":   {static: "10.2.0.1,10.2.0.5"},
 }
 
 var (
@@ -79,10 +83,23 @@ var (
 	collectorNames = []string{"gc1", "gc2"}
 )
 
+func (t template) listInterfaces() []*iface {
+	list := []*iface{{name: "eth0", network: podNetwork}}
+	for index, on := range t.secondary {
+		list = append(list, &iface{name: fmt.Sprint("net", index+1), network: on})
+	}
+	return list
+}
+
+func (t template) hasKeeper() bool { return t.isSticky || t.hasClaim }
+
 func (t template) annotations() map[string]string {
 	switch {
 	case t.isSticky:
 		return map[string]string{annotation.StickyKey: "Retain"}
+	case t.hasClaim:
+		selection := fmt.Sprintf(`[{"name": %q, "interface": "net1", "ipam-claim-reference": %q}]`, lanNetwork.definition, claimName)
+		return map[string]string{"k8s.v1.cni.cncf.io/networks": selection}
 	case t.static != "":
 		return map[string]string{annotation.AddrsKey: t.static}
 	}
@@ -112,12 +129,12 @@ func (p pod) reports(addr netip.Addr, ifName string) bool {
 
 // objects are the objects of Kubernetes at one moment. They do not change.
 type objects struct {
-	pods           map[string]pod
-	nodes          map[string]gc.Presence // without the deleted nodes
-	services       map[string]*plan.Service
-	vm             virtualMachine
-	hasStatefulSet bool
-	revision       int
+	pods       map[string]pod
+	nodes      map[string]gc.Presence // without the deleted nodes
+	services   map[string]*plan.Service
+	vm         virtualMachine
+	hasKeepers bool // the StatefulSet and the IPAMClaim exist
+	revision   int
 }
 
 // world is the truth. One mutex guards all of it, with its nodes, processes and sandboxes. Nobody waits or calls

@@ -123,16 +123,23 @@ func (o otherSpaces) markGuesses(uses []use, lost []ipam.Holding) {
 	}
 }
 
-// listContested returns the reported addresses that may belong to another space, and that held lacks for their pod.
-// If two pods report one address, a space can record only one of them, and may pick the wrong one.
+// listContested returns the reported addresses that held lacks for their pod, and that may stay unrecorded. If two pods
+// report one address, a space can record only one of them, and may pick the wrong one. And without a runtime, nobody
+// knows whether a pod that is being deleted still runs.
 func (o otherSpaces) listContested(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, network string, held []ipam.Holding) []use {
 	var contested []use
 	for _, p := range pods {
-		uses := listUses([]kube.PodState{p}, sandboxes, nil, network)
+		wasDeleted := p.Deleting
+		p.Deleting = false
+		uses := listUses([]kube.PodState{p}, sandboxes, nil, nil, network)
 		o.markGuesses(uses, nil)
-		contested = append(contested, dropRecorded(uses, held)...)
+		for _, u := range dropRecorded(uses, held) {
+			if u.isGuess || (wasDeleted && sandboxes == nil) {
+				contested = append(contested, u)
+			}
+		}
 	}
-	return slices.DeleteFunc(contested, func(u use) bool { return !u.isGuess })
+	return contested
 }
 
 func (a *adopter) setContested(uses []use) {

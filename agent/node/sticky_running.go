@@ -19,6 +19,7 @@ import (
 	"github.com/allod/allod/agent/ipamclaim"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -115,6 +116,13 @@ func (a *Agent) makeSticky(ctx context.Context, s *space, pod kube.PodState, h i
 		}
 		if tied && !keeping.Pinned {
 			return nil
+		}
+		if o.Keeper.IsClaim() && rebuilt.Is(h.Slot) { // the record's network may be a guess, and the next ADD has the claim's
+			claim, err := a.cluster.claims.Get(ctx, o.Namespace, o.Keeper.Name())
+			if err != nil {
+				return err
+			}
+			o.Network = claim.Network()
 		}
 		if err := s.releaseRetained(ctx, o, h.Addr); err != nil {
 			return err

@@ -13,7 +13,6 @@ import (
 	"k8s.io/utils/clock"
 
 	"github.com/allod/allod/agent/annotation"
-	"github.com/allod/allod/agent/ipamclaim"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
@@ -59,7 +58,7 @@ type Surroundings struct {
 	Live liveReader
 	// Claims, Clock and Log serve sticky addresses. Clock has the time of the API server. With DryRun no
 	// status of a claim is written.
-	Claims *ipamclaim.Client
+	Claims claims
 	Clock  clock.PassiveClock
 	Log    *slog.Logger
 	DryRun bool

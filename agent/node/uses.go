@@ -94,13 +94,15 @@ func (u use) isUsedBy(o block.Owner) bool {
 	return (isSamePod || isSameSandbox) && !isOtherNamespace // With the annotation of a mirror pod, any pod can claim any UID.
 }
 
-// listUses lists the addresses in use: first the lost allocations of READY sandboxes, with their exact
-// owners, then the addresses that pods report. If no runtime can tell which sandboxes are READY
-// (sandboxes is nil), a pod that has ended or is being deleted uses no address. A pod that a
-// restored API server does not know counts as running, because it runs until the kubelet ends it;
-// but see markUnknownPods.
-func listUses(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, lost []ipam.Holding, network string) []use {
-	var out, annotated []use
+// listUses lists the addresses in use, in the order of their certainty: the lost allocations of READY sandboxes, the
+// addresses in the pods' status, the lost allocations of sandboxes that may be starting, and the addresses in annotations.
+//
+// If no runtime can tell which sandboxes are READY, sandboxes is nil. Then a lost allocation counts until its pod has
+// ended. A pod that a restored API server does not know counts as running, because it runs until the kubelet ends it;
+// but see markUnknownPods. The report of a pod that is being deleted does not count, because it outlasts the DEL; but
+// see listContested.
+func listUses(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, lost []ipam.Holding, mayBeStarting func(containerID string) bool, network string) []use {
+	var out, starting, annotated []use
 	add := func(u use) {
 		if !slices.ContainsFunc(out, func(o use) bool { return o.addr == u.addr }) {
 			out = append(out, u)
@@ -110,11 +112,15 @@ func listUses(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, lost []i
 		_, ready := sandboxes[h.Active.ContainerID]
 		if sandboxes == nil {
 			i := slices.IndexFunc(pods, func(p kube.PodState) bool { return p.Is(h.Active.PodUID) })
-			ready = (i >= 0 && isAlive(pods[i])) || (i < 0 && !rebuilt.Is(h.Slot))
+			ready = (i >= 0 && !pods[i].Terminal) || (i < 0 && !rebuilt.Is(h.Slot))
 		}
 		isOutdatedReport := isIncomplete(h) || (rebuilt.EndsWithReport(h.Slot) && slices.ContainsFunc(pods, useOf(h).isReplacedIn))
-		if ready && ipam.RulesOf(h.Type).AtDEL != ipam.NoSandbox && !isOutdatedReport {
+		switch {
+		case ipam.RulesOf(h.Type).AtDEL == ipam.NoSandbox, isOutdatedReport:
+		case ready:
 			add(useOf(h))
+		case mayBeStarting(h.Active.ContainerID):
+			starting = append(starting, useOf(h))
 		}
 		if u := useOf(h); u.isOfDevice() && mayUseDevices(u.owner.PodUID, pods, sandboxes) {
 			add(u)
@@ -143,7 +149,7 @@ func listUses(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, lost []i
 		}
 	}
 	// An annotation can be forged, so it counts only for an address that nothing else shows.
-	for _, u := range annotated {
+	for _, u := range slices.Concat(starting, annotated) {
 		add(u)
 	}
 	return out
@@ -152,10 +158,10 @@ func listUses(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, lost []i
 // markUnknownPods is for an agent without a runtime. The lost record of a pod that does not exist comes back only
 // once, as a rebuilt one. The pod may simply have been deleted: when the collector has released its address and then
 // the empty block, that looks like a loss too, and the two would go on for ever.
-func markUnknownPods(uses []use, pods []kube.PodState) {
+func markUnknownPods(uses []use, pods []kube.PodState, mayBeStarting func(containerID string) bool) {
 	for i, u := range uses {
 		isKnown := slices.ContainsFunc(pods, func(p kube.PodState) bool { return p.Is(u.owner.PodUID) })
-		if u.owner.PodUID != "" && !isKnown {
+		if u.owner.PodUID != "" && !isKnown && !mayBeStarting(u.owner.ContainerID) {
 			uses[i].isRebuilt = true
 		}
 	}

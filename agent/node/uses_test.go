@@ -59,12 +59,12 @@ func TestOwnerOfAnAddressInUse(t *testing.T) {
 		},
 	} {
 		for range 10 { // the order of a map changes
-			if got := listUses(tt.pods, tt.sandboxes, tt.lost, "net"); !slices.Equal(got, []use{tt.want}) {
+			if got := listUses(tt.pods, tt.sandboxes, tt.lost, new(recentAdds).mayBeStarting, "net"); !slices.Equal(got, []use{tt.want}) {
 				t.Fatalf("%s: got %+v, want %+v", name, got, tt.want)
 			}
 		}
 	}
-	if got := listUses(pods{running, annotated}, nil, nil, ""); !slices.Equal(got, []use{ofAnnotation}) {
+	if got := listUses(pods{running, annotated}, nil, nil, nil, ""); !slices.Equal(got, []use{ofAnnotation}) {
 		t.Errorf("another plugin serves the first interface: got %+v", got)
 	}
 	for _, p := range (pods{with(running, func(p *kube.PodState) { p.Terminal = true }), with(running, func(p *kube.PodState) { p.HostNetwork = true })}) {
@@ -122,6 +122,20 @@ func TestOtherStatusEndsOnlyTheUseOfTheFirstInterface(t *testing.T) {
 	} {
 		if got := u.isCurrent([]kube.PodState{adoptPod("u1", "10.0.0.2", nil)}); got != want {
 			t.Errorf("%+v is current: %t", u, got)
+		}
+	}
+}
+
+// Without a runtime, the lost record of an unknown pod comes back as a rebuilt one, unless its ADD was just served.
+func TestMarkUnknownPods(t *testing.T) {
+	var uses []use
+	for _, id := range []string{"known", "deleted", "starting"} {
+		uses = append(uses, use{owner: block.Owner{PodUID: id, ContainerID: id}})
+	}
+	markUnknownPods(uses, []kube.PodState{adoptPod("known", "10.0.0.1", nil)}, func(id string) bool { return id == "starting" })
+	for _, u := range uses {
+		if u.isRebuilt != (u.owner.PodUID == "deleted") {
+			t.Errorf("pod %s: isRebuilt is %t", u.owner.PodUID, u.isRebuilt)
 		}
 	}
 }

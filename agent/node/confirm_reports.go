@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package node
+
+import (
+	"context"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/allod/allod/cni/direct/journal"
+)
+
+// A pod's report names neither the address space nor the network, and an annotation can be forged. The node's history
+// journal has all of that for each ADD, outlasts the agent and the store, and only root can write it.
+
+// journalReadTimeout limits the time for which a hanging disk delays a comparison.
+const journalReadTimeout = 2 * time.Second
+
+func (u use) isUncertain() bool { return u.isGuess || u.isFromAnnotation }
+
+// readJournal returns the entries about the uncertain ones among the uses. Without them these stay uncertain.
+func (a *adopter) readJournal(ctx context.Context, uses []use) []journal.Entry {
+	var addrs []netip.Addr
+	for _, u := range uses {
+		if u.isUncertain() {
+			addrs = append(addrs, u.addr)
+		}
+	}
+	if len(addrs) == 0 {
+		return nil
+	}
+	read := make(chan []journal.Entry, 1)
+	go func() {
+		extract, err := a.journal.Read(addrs)
+		if err != nil {
+			a.log.WarnContext(ctx, "the history journal cannot confirm what the pods report", "err", err)
+		}
+		read <- extract.Entries
+	}()
+	select {
+	case entries := <-read:
+		return entries
+	case <-time.After(journalReadTimeout):
+		a.log.WarnContext(ctx, "the disk does not respond, so the history journal cannot confirm what the pods report")
+		return nil
+	}
+}
+
+// confirmReports returns the uses of an address space. An uncertain use becomes certain if the entries have its ADD
+// in that space, and is left out if they have it in another.
+func confirmReports(uses []use, entries []journal.Entry, space string) (kept []use) {
+	for _, u := range uses {
+		if add, ok := findAdd(entries, u); ok && u.isUncertain() {
+			if add.AddressSpace != space {
+				continue
+			}
+			u.isGuess, u.isFromAnnotation, u.owner.Network = false, false, add.Network
+		}
+		kept = append(kept, u)
+	}
+	return kept
+}
+
+// findAdd returns the entry of the ADD that has given u its address, unless the address has been taken back since.
+func findAdd(entries []journal.Entry, u use) (add journal.Entry, ok bool) {
+	for _, e := range entries {
+		if e.Addr != u.addr || e.PodUID != u.owner.PodUID || e.Namespace != u.owner.Namespace || e.IfName != u.owner.IfName {
+			continue
+		}
+		switch {
+		case slices.Contains([]journal.Event{journal.Released, journal.Retained}, e.Event):
+			ok = ok && e.AddressSpace != add.AddressSpace
+		case e.Why == journal.ByADD:
+			add, ok = e, true
+		}
+	}
+	return add, ok && (u.owner.ContainerID == "" || u.owner.ContainerID == add.ContainerID)
+}

@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package node_test
+
+// This file has the calls of the CNI plugin, and its choice between the agent and direct mode.
+
+import (
+	"context"
+	"strconv"
+	"time"
+
+	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/direct/delqueue"
+	"github.com/allod/allod/ipam/datastore/memstore"
+)
+
+func (s *sandbox) describe(i *iface) (agentapi.Attachment, agentapi.Pod) {
+	return agentapi.Attachment{Network: i.network.name, ContainerID: s.id, IfName: i.name}, agentapi.Pod{Namespace: namespace, Name: s.pod.name, UID: s.pod.uid}
+}
+
+// add sends the ADD of an interface, and reports whether it has succeeded.
+func (n *simNode) add(s *sandbox, i *iface) bool {
+	w := n.w
+	r := agentapi.AddRequest{Num4: 1, Pools4: i.network.pools, AddressSpace: i.network.space, HostMask: true}
+	r.Attachment, r.Pod = s.describe(i)
+	if i.network == podNetwork && w.options.has("dual-stack") {
+		r.Num6 = 1
+	}
+	w.locked(func() { s.interfaces = append(s.interfaces, i) })
+	var reply agentapi.AddReply
+	began := time.Now()
+	by, err := n.serve(r.AddressSpace, func(ctx context.Context, b agentapi.Backend) (err error) {
+		reply, err = b.Add(ctx, r)
+		return err
+	})
+	isAdded := false
+	w.locked(func() {
+		if err != nil || s.isStopped {
+			w.note("ADD %s of %s fails: %.150v", i.name, s, err)
+			return
+		}
+		for _, a := range reply.Addresses {
+			i.addrs = append(i.addrs, a.Addr)
+		}
+		w.note("ADD %s of %s by %s: %v", i.name, s, by.name, i.addrs)
+		w.counts.adds++
+		w.noteAdd(s, i, r, by, began)
+		isAdded = true
+	})
+	return isAdded
+}
+
+// del sends the DEL of an interface, unless the runtime forgets it.
+func (n *simNode) del(s *sandbox, i *iface) error {
+	r := agentapi.DelRequest{AddressSpace: i.network.space}
+	r.Attachment, r.Pod = s.describe(i)
+	isForgotten := false
+	n.w.locked(func() {
+		if isForgotten = time.Now().Before(n.forgetUntil); !isForgotten {
+			n.w.note("DEL %s of %s, which had %v", i.name, s, i.addrs)
+		}
+		if s.netns != 0 {
+			r.Netns = strconv.Itoa(s.netns)
+		}
+	})
+	if isForgotten {
+		return nil
+	}
+	_, err := n.serve(r.AddressSpace, func(ctx context.Context, b agentapi.Backend) error { return b.Del(ctx, r) })
+	if err == nil && r.Netns != "" {
+		isQueued, errQueue := delqueue.New(direct.QueueDir(n.dir()), n.name, n.w.newLog("judge")).Has(r.Attachment)
+		n.w.locked(func() {
+			if n.w.must(errQueue); !isQueued {
+				n.w.noteDel(s, i)
+			}
+		})
+	}
+	return err
+}
+
+// checkSandboxes sends a CHECK for each interface that runs. The caller holds the mutex, as for collectGarbage.
+func (n *simNode) checkSandboxes() {
+	w := n.w
+	for _, s := range n.sandboxes {
+		for _, i := range s.interfaces {
+			if !s.isListed || s.isStopped {
+				break
+			}
+			r := agentapi.CheckRequest{Addrs: i.addrs, AddressSpace: i.network.space}
+			r.Attachment, _ = s.describe(i)
+			w.running.Go(func() {
+				_, err := n.serve(r.AddressSpace, func(ctx context.Context, b agentapi.Backend) error { return b.Check(ctx, r) })
+				if err != nil && agentapi.AsError(err).Code == agentapi.CodeMismatch {
+					w.locked(func() { w.noteMismatch(s, err) })
+				}
+			})
+		}
+	}
+}
+
+// collectGarbage sends a GC for each network. The sandboxes that still have their network namespace are valid.
+func (n *simNode) collectGarbage() {
+	if n.isCollecting || n.isOff {
+		return
+	}
+	n.isCollecting = true
+	valid := []agentapi.Attachment{}
+	for _, s := range n.sandboxes {
+		for _, i := range templates[s.pod.name].listInterfaces() {
+			if attachment, _ := s.describe(i); s.netns != 0 {
+				valid = append(valid, attachment)
+			}
+		}
+	}
+	n.w.running.Go(func() {
+		for _, on := range []*network{podNetwork, lanNetwork, blueNetwork} {
+			r := agentapi.GCRequest{Network: on.name, Valid: valid}
+			_, _ = n.serve(on.space, func(ctx context.Context, b agentapi.Backend) error { return b.GC(ctx, r) }) // a runtime only logs it
+		}
+		n.w.change(func() { n.isCollecting = false })
+	})
+}
+
+// serve passes a request to the agent, or without one to direct mode. It returns the process that has served it.
+func (n *simNode) serve(space string, request func(context.Context, agentapi.Backend) error) (*process, error) {
+	p, backend, leave := n.chooseBackend(space)
+	if p == nil {
+		return nil, memstore.ErrCrashed
+	}
+	defer leave()
+	ctx, cancel := context.WithTimeout(p.ctx, 90*time.Second)
+	defer cancel()
+	err := request(ctx, backend)
+	if !p.isAlive() {
+		return p, memstore.ErrCrashed
+	}
+	return p, err
+}
+
+// chooseBackend waits for the agent, or for the host lock. It returns nil if the run ends first.
+func (n *simNode) chooseBackend(space string) (p *process, backend agentapi.Backend, leave func()) {
+	w := n.w
+	for w.await(w.ctx, func() bool { return !n.agent.isAlive() || n.backend != nil }) {
+		w.locked(func() {
+			if n.agent.isAlive() && n.backend != nil {
+				p, backend = n.agent, n.backend
+				p.running.Add(1)
+			}
+		})
+		if p != nil {
+			return p, backend, p.running.Done
+		}
+		select {
+		case n.hostLock <- struct{}{}:
+			w.locked(func() {
+				p = w.newProcess("direct-"+n.name, &n.link)
+				if n.direct = p; n.isOff {
+					p.kill()
+				}
+			})
+			return p, n.describe(p).NewDirectMode(space), func() { p.kill(); <-n.hostLock }
+		case <-time.After(100 * time.Millisecond): // an agent may have started
+		}
+	}
+	return nil, nil, nil
+}
