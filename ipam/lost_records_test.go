@@ -68,6 +68,24 @@ func TestWithheldAddressesAreNotAssigned(t *testing.T) {
 	w.recordOnNodeA(c)
 }
 
+// Two pods report one address, and its rebuilt record may name the wrong one (INV-1).
+func TestWithheldRebuiltRecordIsNotTakenOver(t *testing.T) {
+	addr := addrOf("10.0.0.2")
+	for _, withheld := range [][]netip.Addr{nil, {addr}} {
+		w, o := newWorld(t), pod("node-a", "u1", "c1")
+		w.pool("v4", "10.0.0.0/29", size(30))
+		guess := Booking{Addr: addr, Type: block.Workload, Handle: WorkloadHandle(o.Namespace, o.Pod), Owner: o}
+		guess.Owner.ContainerID = ""
+		if err := w.c.RecordInUse(t.Context(), []Booking{guess})[0]; err != nil {
+			t.Fatal(err)
+		}
+		c, _ := w.guarded(Guard{Withheld: func(context.Context, netip.Prefix, string) ([]netip.Addr, error) { return withheld, nil }})
+		if got := w.mustGet(c, request(o, 1, 0)); (got[0] == addr) != (withheld == nil) {
+			t.Errorf("got %v while %v is withheld", got, withheld)
+		}
+	}
+}
+
 // While it is unknown which addresses the running pods use, no new pod gets one (INV-1).
 func TestNoNewAddressWhileRunningPodsAreUnknown(t *testing.T) {
 	errUnknown := errors.New("the running pods are unknown")

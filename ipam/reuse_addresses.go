@@ -246,6 +246,12 @@ func (a *assigner) canTakeOver(ctx context.Context, h holding, p pool.Pool) (boo
 	if !p.HasBlock(h.Block) || slices.Contains(a.req.HostAddrs, h.Addr) {
 		return false, nil
 	}
+	if rebuilt.Is(h.slot) { // it may name the wrong one of two pods that report the address
+		e, _ := a.host.block(h.Block)
+		if err := a.refreshWithheld(ctx, e); err != nil || slices.Contains(a.withheld, h.Addr) {
+			return false, err
+		}
+	}
 	w := a.req.familyRequestOf(h.Addr)
 	if len(a.req.Addrs) > 0 {
 		var err error

@@ -19,13 +19,11 @@ import (
 // journalReadTimeout limits the time for which a hanging disk delays a comparison.
 const journalReadTimeout = 2 * time.Second
 
-func (u use) isUncertain() bool { return u.isGuess || u.isFromAnnotation }
-
-// readJournal returns the entries about the uncertain ones among the uses. Without them these stay uncertain.
+// readJournal returns the entries about the uses that rest on a report. Without them the records are rebuilt from that alone.
 func (a *adopter) readJournal(ctx context.Context, uses []use) []journal.Entry {
 	var addrs []netip.Addr
 	for _, u := range uses {
-		if u.isUncertain() {
+		if u.isRebuilt {
 			addrs = append(addrs, u.addr)
 		}
 	}
@@ -49,15 +47,16 @@ func (a *adopter) readJournal(ctx context.Context, uses []use) []journal.Entry {
 	}
 }
 
-// confirmReports returns the uses of an address space. An uncertain use becomes certain if the entries have its ADD
-// in that space, and is left out if they have it in another.
+// confirmReports returns the uses of an address space. A reported use is left out if the entries have its ADD in
+// another space. If they have it in this one, the use is certain, and with a known sandbox it gets the ADD's record back.
 func confirmReports(uses []use, entries []journal.Entry, space string) (kept []use) {
 	for _, u := range uses {
-		if add, ok := findAdd(entries, u); ok && u.isUncertain() {
+		if add, ok := findAdd(entries, u); ok && u.isRebuilt {
 			if add.AddressSpace != space {
 				continue
 			}
 			u.isGuess, u.isFromAnnotation, u.owner.Network = false, false, add.Network
+			u.isRebuilt = u.owner.ContainerID == ""
 		}
 		kept = append(kept, u)
 	}

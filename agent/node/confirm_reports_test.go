@@ -21,7 +21,7 @@ func TestConfirmReports(t *testing.T) {
 		addr: addr, isRebuilt: true, isFromAnnotation: true, isGuess: true,
 		owner: block.Owner{Namespace: "shop", PodUID: "u1", ContainerID: "c1", IfName: "net1", Network: "office"},
 	}
-	confirmed := with(reported, func(u *use) { u.isFromAnnotation, u.isGuess, u.owner.Network = false, false, "lan" })
+	confirmed := with(reported, func(u *use) { u.isFromAnnotation, u.isGuess, u.isRebuilt, u.owner.Network = false, false, false, "lan" })
 	add := journal.Entry{
 		Event: journal.Allocated, Why: journal.ByADD, Addr: addr, AddressSpace: "blue",
 		Holder: journal.Holder{Namespace: "shop", PodUID: "u1", ContainerID: "c1", IfName: "net1", Network: "lan"},
@@ -49,5 +49,9 @@ func TestConfirmReports(t *testing.T) {
 		if got := confirmReports([]use{reported}, tt.entries, "blue"); !slices.Equal(got, tt.want) {
 			t.Errorf("%s: got %+v, want %+v", name, got, tt.want)
 		}
+	}
+	reported.owner.ContainerID = ""
+	if got := confirmReports([]use{reported}, entries{add}, "blue"); got[0].isGuess || !got[0].isRebuilt {
+		t.Errorf("without a runtime, the ADD may be that of an earlier sandbox: got %+v", got)
 	}
 }

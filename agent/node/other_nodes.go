@@ -5,6 +5,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -17,6 +18,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -108,16 +110,20 @@ func (o *otherNodes) isCurrentFor(cidr netip.Prefix, uid string) bool {
 	return age < youngFor
 }
 
-// compareWithStore sets o.unrecorded to the addresses that pods of other nodes report and that no block has
-// allocated. In a large cluster it finds none, and reads no block. It reads the pods before the blocks, because in
-// the other order a new pod would look unrecorded.
+// compareWithStore sets o.unrecorded. In a large cluster it finds no address, and reads no block. It reads the pods
+// before the blocks, because in the other order a new pod would look unrecorded.
 func (o *otherNodes) compareWithStore(ctx context.Context) error {
-	pods, reported, err := o.listReported(ctx)
+	pods, isSmall, err := o.listPods(ctx, maxComparedPods)
 	if err != nil {
 		return err
 	}
+	o.isLarge = !isSmall
+	pools, err := o.store.Pools.List(ctx, datastore.Query{MayBeStale: true})
+	if err != nil {
+		return fmt.Errorf("list IP pools: %w", err)
+	}
 	var blocks []datastore.Entry[netip.Prefix, block.Block]
-	if !o.isLarge {
+	if isSmall {
 		if blocks, err = o.store.Blocks.List(ctx, datastore.Query{}); err != nil {
 			return fmt.Errorf("list blocks: %w", err)
 		}
@@ -125,42 +131,46 @@ func (o *otherNodes) compareWithStore(ctx context.Context) error {
 	o.compared = make(map[netip.Prefix]string, len(blocks))
 	for _, b := range blocks {
 		o.compared[b.Key] = b.UID
-		reported = slices.DeleteFunc(reported, func(addr netip.Addr) bool {
-			slot, _ := b.Value.Slot(addr)
-			return slot.State == block.Allocated
-		})
 	}
-	elsewhere, err := o.listElsewhere(ctx, reported)
+	unrecorded := o.listUnrecorded(pods, pools, blocks)
+	elsewhere, err := o.listElsewhere(ctx, unrecorded)
 	if err != nil {
 		return err
 	}
 	if len(elsewhere) > 0 {
-		remaining := listAllReported(withoutRecorded(pods, elsewhere))
-		reported = slices.DeleteFunc(reported, func(addr netip.Addr) bool { return !slices.Contains(remaining, addr) })
+		unrecorded = o.listUnrecorded(withoutRecorded(pods, elsewhere), pools, blocks)
 	}
-	if len(reported) > 0 && len(o.unrecorded) == 0 {
-		o.log.InfoContext(ctx, "pods of other nodes have IP addresses that are not recorded; no new pod gets them", "count", len(reported), "addr", reported[0])
+	if len(unrecorded) > 0 && len(o.unrecorded) == 0 {
+		o.log.InfoContext(ctx, "pods of other nodes have IP addresses that are not recorded; no new pod gets them", "count", len(unrecorded), "addr", unrecorded[0])
 	}
-	o.unrecorded, o.readAt = reported, time.Now()
+	o.unrecorded, o.readAt = unrecorded, time.Now()
 	return nil
 }
 
-// listReported returns the pods of other nodes, and the addresses in active pools that they report. If the cluster
-// has too many pods, it sets o.isLarge and returns none.
-func (o *otherNodes) listReported(ctx context.Context) ([]kube.PodState, []netip.Addr, error) {
-	pods, isSmall, err := o.listPods(ctx, maxComparedPods)
-	if err != nil {
-		return nil, nil, err
+// listUnrecorded returns the addresses in active pools that pods of other nodes report, and that no block has allocated.
+//
+// A pod without a sandbox goes on reporting its last address, which another pod may have by now. A rebuilt record may
+// then name the wrong one of the two, on any node. So the result also has each address that two pods report, unless
+// an ADD has recorded it.
+func (o *otherNodes) listUnrecorded(pods []kube.PodState, pools []datastore.Entry[string, pool.Pool], blocks []datastore.Entry[netip.Prefix, block.Block]) (unrecorded []netip.Addr) {
+	reporter := map[netip.Addr]string{} // the UID of the last pod
+	for _, p := range pods {
+		for _, addr := range reportedAddresses(p) {
+			isInActivePool := slices.ContainsFunc(pools, func(e datastore.Entry[string, pool.Pool]) bool {
+				return e.Value.Status.Allocatable && e.Value.Spec.CIDR.Contains(addr)
+			})
+			var slot block.Slot
+			if i := slices.IndexFunc(blocks, func(e datastore.Entry[netip.Prefix, block.Block]) bool { return e.Key.Contains(addr) }); i >= 0 {
+				slot, _ = blocks[i].Value.Slot(addr)
+			}
+			isReportedTwice := cmp.Or(reporter[addr], p.UID) != p.UID
+			reporter[addr] = p.UID
+			isMissing := slot.State != block.Allocated && (p.Node != o.self || isReportedTwice)
+			isGuessedForOther := rebuilt.Is(slot) && !p.Is(slot.Active.PodUID)
+			if isInActivePool && (isMissing || isGuessedForOther) {
+				unrecorded = append(unrecorded, addr)
+			}
+		}
 	}
-	o.isLarge = !isSmall
-	pods = slices.DeleteFunc(pods, func(p kube.PodState) bool { return p.Node == o.self })
-	pools, err := o.store.Pools.List(ctx, datastore.Query{MayBeStale: true})
-	if err != nil {
-		return nil, nil, fmt.Errorf("list IP pools: %w", err)
-	}
-	return pods, slices.DeleteFunc(listAllReported(pods), func(addr netip.Addr) bool {
-		return !slices.ContainsFunc(pools, func(p datastore.Entry[string, pool.Pool]) bool {
-			return p.Value.Status.Allocatable && p.Value.Spec.CIDR.Contains(addr)
-		})
-	}), nil
+	return unrecorded
 }

@@ -35,7 +35,7 @@ func (a *adopter) correctRecord(ctx context.Context, u use) (ok bool, err error)
 			return true, nil
 		}
 		update = u.describeCorrection(record)
-	} else {
+	} else if !u.outweighs(record) {
 		if outdated, err := a.isOutdated(ctx, record); err != nil || !outdated {
 			return false, err
 		}
@@ -43,12 +43,18 @@ func (a *adopter) correctRecord(ctx context.Context, u use) (ok bool, err error)
 		switch {
 		case isKeptForPod:
 			update = block.OwnerUpdate{Active: &resumed, Alternate: &block.Owner{}}
-		case u.isUncertain(): // the pod may not have the address here, so it displaces no owner
+		case u.isFromAnnotation, u.isGuess: // the pod may not have the address here, so it displaces no owner
 			return false, nil
 		}
 	}
 	_, err = a.ipam.SetOwner(ctx, u.addr, update, block.OwnerPrecondition{Seq: record.Seq, Handle: record.Handle})
 	return err == nil, err
+}
+
+// outweighs reports whether an ADD is known to have given u its address, while the record rests on nothing but the report of
+// another pod. That pod may have been without a sandbox for long.
+func (u use) outweighs(record ipam.Holding) bool {
+	return rebuilt.Is(record.Slot) && record.Active.ContainerID == "" && u.owner.ContainerID != "" && !u.isRebuilt
 }
 
 // describeUpdate returns the change that replaces a record with that of u.

@@ -41,13 +41,14 @@ func (r *oneRecord) SetOwner(_ context.Context, _ netip.Addr, u block.OwnerUpdat
 	return ipam.Assignment{}, r.errWrite
 }
 
-// A running pod takes a record only from pods that have ended (INV-2), and only as it was read (INV-8).
+// A running pod takes a record only from pods that have ended, or for which it is a guess (INV-2), and only as it was read (INV-8).
 func TestWhichRecordARunningPodTakes(t *testing.T) {
 	type slot = block.Slot
 	user := use{owner: sandboxOwner("u1")}
 	annotated := with(user, func(u *use) { u.isFromAnnotation, u.owner.Network = true, "a guess" })
 	ended := slot{State: block.Allocated, Type: block.Workload, Handle: "net.u0", Seq: 7, Active: sandboxOwner("u0")}
 	taken := with(ended, func(s *slot) { s.Handle, s.Active = "net.u1", user.owner })
+	guessed := with(ended, func(s *slot) { s.Handle, s.Active.PodUID, s.Active.ContainerID = "shop.pod-u0", "alive", "" })
 
 	sticky := with(ended, func(s *slot) {
 		s.Type, s.Handle, s.Alternate = block.Sticky, "shop.pod-u1", sandboxOwner("u9")
@@ -73,6 +74,9 @@ func TestWhichRecordARunningPodTakes(t *testing.T) {
 		record, want slot // want is zero if the record must stay
 	}{
 		"an ended pod's":               {user, ended, taken},
+		"a guess for a running pod":    {user, guessed, taken},
+		"the same, with a sandbox":     {u: user, record: with(guessed, func(s *slot) { s.Active.ContainerID = "c" })},
+		"the same, against a report":   {u: with(user, func(u *use) { u.isRebuilt = true }), record: guessed},
 		"an ended pod's device":        {user, with(ended, func(s *slot) { s.Type = block.DRA }), taken},
 		"a device of another node":     {u: user, record: with(ended, func(s *slot) { s.Type, s.Active.Node = block.DRA, "node-b" })},
 		"a tunnel":                     {u: user, record: with(ended, func(s *slot) { s.Type, s.Active = block.VXLANTunnel, block.Owner{Node: "node-a"} })},

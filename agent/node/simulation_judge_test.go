@@ -320,7 +320,8 @@ func (w *world) mayTakeRetained(at place, was block.Slot) bool {
 		return true
 	}
 	for other, s := range l.records { // an older copy of a block can give the pod two addresses
-		if (s.Active.Pod == was.Active.Pod || s.Handle == was.Handle) && other.space == at.space && other.addr.Is4() == at.addr.Is4() {
+		hasSameKeeper := s.Active.Pod == was.Active.Pod || (was.Active.Keeper.IsClaim() && templates[s.Active.Pod].hasClaim && s.Active.IfName == "net1")
+		if hasSameKeeper && other.space == at.space && other.addr.Is4() == at.addr.Is4() {
 			return true
 		}
 	}

@@ -245,6 +245,9 @@ func (w *world) settle() {
 			if w.ledger.writes != writes {
 				lastWrite, writes = time.Now(), w.ledger.writes
 			}
+			if slices.ContainsFunc(w.processes, func(p *process) bool { return p.isAlive() && !p.isConnected() }) {
+				lastWrite = time.Now() // a pause is not over yet
+			}
 			unrest = w.findUnrest()
 		})
 		if unrest == nil && time.Since(lastWrite) >= quietFor {
