@@ -285,9 +285,6 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 	s.numLost = len(lost)
 	// A lost allocation is remembered only while its address is in use and unrecorded.
 	s.remembered = slices.DeleteFunc(allLost, func(h ipam.Holding) bool { return !slices.Contains(uses, useOf(h)) })
-	if sandboxes == nil {
-		markUnknownPods(uses, pods, a.adds.mayBeStarting)
-	}
 	if s.byPool, err = a.groupByPool(ctx, uses); err != nil {
 		return s, err
 	}
@@ -297,6 +294,9 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 	var unrecorded []netip.Addr
 	for cidr, uses := range s.byPool {
 		s.byPool[cidr] = confirmReports(uses, entries, elsewhere.own)
+		if sandboxes == nil {
+			markUnknownPods(s.byPool[cidr], pods, a.adds.mayBeStarting)
+		}
 		for _, u := range s.byPool[cidr] {
 			if !slices.Contains(conflicting, u) {
 				unrecorded = append(unrecorded, u.addr)

@@ -111,6 +111,7 @@ var stepKinds = []stepKind{
 	}},
 	{"cni-check", 1, false, []argument{aNode}, func(w *world, a []string) { w.nodes[a[0]].checkSandboxes() }},
 	{"cni-gc", 1, false, []argument{aNode}, func(w *world, a []string) { w.nodes[a[0]].collectGarbage() }},
+	{"call-library", 1, false, []argument{aNode}, func(w *world, a []string) { w.callLibrary(a[0]) }},
 	{"delete-keepers", 1, false, nil, func(w *world, _ []string) { w.deleteKeepers() }},
 	{"create-keepers", 2, false, nil, func(w *world, _ []string) { w.createKeepers() }},
 	{"create-service", 2, false, []argument{serviceNames}, func(w *world, a []string) { w.createService(a[0]) }},
@@ -354,12 +355,13 @@ func (w *world) install() {
 	w.must(err)
 	forPods, lanRanges := []pool.Use{pool.UseWorkload}, []pool.AddressRange{{Addresses: []pool.Interval{"10.1.0.0-10.1.0.9"}}}
 	for name, spec := range map[string]pool.Spec{
-		"v4":    {CIDR: firstCIDR, AllowedUses: forPods},
-		"lb":    {CIDR: serviceCIDR, AllowedUses: []pool.Use{pool.UseLoadBalancer}},
-		"v6":    {CIDR: podNetwork.cidrs[2]},
-		"fixed": {CIDR: podNetwork.cidrs[1], AssignmentMode: pool.Manual},
-		"lan":   {CIDR: netip.MustParsePrefix("10.1.0.0/28"), AssignmentMode: pool.Manual, Ranges: lanRanges},
-		"blue":  {CIDR: blueNetwork.cidrs[0], AssignmentMode: pool.Manual, AddressSpace: blueNetwork.space, AllowedUses: forPods},
+		"v4":        {CIDR: firstCIDR, AllowedUses: forPods},
+		"lb":        {CIDR: serviceCIDR, AllowedUses: []pool.Use{pool.UseLoadBalancer}},
+		libraryNode: {CIDR: libraryCIDR, AssignmentMode: pool.Manual},
+		"v6":        {CIDR: podNetwork.cidrs[2]},
+		"fixed":     {CIDR: podNetwork.cidrs[1], AssignmentMode: pool.Manual},
+		"lan":       {CIDR: netip.MustParsePrefix("10.1.0.0/28"), AssignmentMode: pool.Manual, Ranges: lanRanges},
+		"blue":      {CIDR: blueNetwork.cidrs[0], AssignmentMode: pool.Manual, AddressSpace: blueNetwork.space, AllowedUses: forPods},
 	} {
 		spec.BlockSize = spec.CIDR.Addr().BitLen() - 2
 		_, err := store.Spaces.Open(spec.AddressSpace).Pools.Create(w.ctx, name, pool.Pool{Name: name, Spec: spec.WithDefaults()})

@@ -150,7 +150,7 @@ func newWorld(ctx context.Context, s script, dir string) *world {
 	w := &world{
 		seed: s.seed, options: s.options, dir: dir, began: time.Now(), mem: memstore.New(memstore.Options{AdmitLater: true, History: 1}), ctx: ctx,
 		random: rand.New(rand.NewPCG(s.seed, 1)), changed: make(chan struct{}), counts: counts{runs: 1},
-		objects: objects{pods: map[string]pod{}, nodes: map[string]gc.Presence{}, services: map[string]*plan.Service{}, hasKeepers: true},
+		objects: objects{pods: map[string]pod{}, nodes: map[string]gc.Presence{libraryNode: gc.Present}, services: map[string]*plan.Service{}, hasKeepers: true},
 		nodes:   map[string]*simNode{}, collectors: map[string]*process{},
 		ledger: ledger{records: map[place]block.Slot{}, excused: map[netip.Addr]bool{}},
 	}
