@@ -30,8 +30,8 @@ import (
 // successor of a pool ([Pool.SuccessorOf]) is admitted beside it, and [Select] passes it over until
 // the other is being deleted. So at every moment one of the two hands out addresses.
 //
-// Admit sets the finalizer with OK and never removes it. [Reconcile] removes it when a deleted pool
-// has no block and no affinity left.
+// Admit sets the finalizer with OK, and for the disabled successor of a pool that has it. It never removes it.
+// [Reconcile] removes it when a deleted pool has no block and no affinity left.
 func Admit(pools []Pool, blocks []netip.Prefix) []Pool {
 	winner := overlapWinners(pools, Pool.SuccessorOf)
 	out := slices.Clone(pools)
@@ -43,7 +43,8 @@ func Admit(pools []Pool, blocks []netip.Prefix) []Pool {
 		s := Status{Finalizer: p.Status.Finalizer, ObservedGeneration: p.Generation}
 		s.Reason, s.Message = admissionReason(*p, winner[i], blocks)
 		s.Allocatable = s.Reason == ReasonOK
-		s.Finalizer = s.Finalizer || s.Allocatable
+		inheritsBlocks := func(whole Pool) bool { return whole.Status.Finalizer && p.SuccessorOf(whole) }
+		s.Finalizer = s.Finalizer || s.Allocatable || (s.Reason == ReasonDisabled && slices.ContainsFunc(pools, inheritsBlocks))
 		p.Status = s
 	}
 	return out

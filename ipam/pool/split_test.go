@@ -183,3 +183,20 @@ func TestNoSuccessor(t *testing.T) {
 		})
 	}
 }
+
+// The parts of a disabled pool get its blocks, so they need its finalizer although they have never been active.
+func TestPartsOfADisabledPoolAreProtected(t *testing.T) {
+	for _, wasActive := range []bool{true, false} {
+		p := valid("p", "10.9.8.0/24", born(1))
+		p.UID, p.Spec.Disabled, p.Status.Finalizer = "uid-p", true, wasActive
+		parts, err := Split(p, 2, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, got := range Admit(append(parts, p), nil) {
+			if got.Status.Finalizer != wasActive || got.Status.Allocatable {
+				t.Errorf("the pool was active: %t; %s has the status %+v", wasActive, got.Name, got.Status)
+			}
+		}
+	}
+}
