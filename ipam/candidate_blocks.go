@@ -59,7 +59,7 @@ func (s *search) acquireAndTake(ctx context.Context, p pool.Pool, cidr netip.Pre
 	}
 	err := s.checkBlockNotLost(ctx, cidr)
 	if errors.Is(err, errBlockLost) {
-		s.lost = pool.Skipped{Pool: p.Name, Reason: fmt.Sprintf("block %s: %v", cidr, err)}
+		s.lostBlock = fmt.Sprintf("block %s of pool %s", cidr, p.Name)
 		return nil
 	}
 	if err != nil {

@@ -36,11 +36,12 @@ type ExhaustedError struct {
 	causes         []error
 	usable         map[string]*big.Int // by pool: how many of its addresses the request could use if none were allocated
 	othersHaveFree bool
-	hasUnclaimed   bool // a pool may have a block that no node has claimed yet
-	hasUnusable    bool // a block could not be used, so the figures do not cover the whole pool
-	poolClosed     bool // a pool was closed during the search
-	wantsBlock     bool // a block was wanted, see EnsureBlock
-	soleHost       bool // see Options.SoleHost
+	hasUnclaimed   bool   // a pool may have a block that no node has claimed yet
+	hasUnusable    bool   // a block could not be used, so the figures do not cover the whole pool
+	lostBlock      string // describes a lost block that could have served
+	poolClosed     bool   // a pool was closed during the search
+	wantsBlock     bool   // a block was wanted, see EnsureBlock
+	soleHost       bool   // see Options.SoleHost
 }
 
 // releaseStopped is the command that frees the addresses of containers which a reboot or a crash has
@@ -97,6 +98,8 @@ func (e *ExhaustedError) isFull() bool {
 func (e *ExhaustedError) describeCause() string {
 	home := e.describeHome()
 	switch {
+	case e.lostBlock != "":
+		return fmt.Sprintf("the records of %s were lost, and running pods may have its addresses", e.lostBlock)
 	case e.NoClaims:
 		return fmt.Sprintf("%s needs another %s block, but may not claim a block (autoAllocateBlocks is false)", home, e.Family)
 	case e.Limit > 0:
@@ -155,6 +158,8 @@ func (p PoolReport) describeRange() string {
 // hint names the setting an operator would change first.
 func (e *ExhaustedError) hint() string {
 	switch {
+	case e.lostBlock != "":
+		return "make sure that the collector and the node agents run, because they restore the records"
 	case e.isFull():
 		return e.hintForFullPools()
 	case e.wantsBlock && e.Limit > 0:
@@ -230,7 +235,7 @@ func (s *search) exhaustedError() error {
 		Family: s.want.family, Node: s.host.name(), home: s.host.String(), Wanted: s.want.n, Found: s.want.n - s.need,
 		Skipped: s.sel.Skipped, Limit: s.reachedLimit, Strict: s.view.config.StrictAffinity,
 		NoClaims: !s.view.config.AutoAllocateBlocks, causes: []error{ErrExhausted}, wantsBlock: s.ensured != nil, soleHost: s.client.soleHost,
-		usable: map[string]*big.Int{}, hasUnusable: s.lost.Pool != "",
+		usable: map[string]*big.Int{}, hasUnusable: s.lostBlock != "", lostBlock: s.lostBlock,
 	}
 	_, e.Used = s.blockQuota(netip.Prefix{})
 	for _, p := range s.sel.Pools {
@@ -238,9 +243,6 @@ func (s *search) exhaustedError() error {
 	}
 	_, _, e.hasUnclaimed = s.nextCandidate(s.unavailableBlocks())
 	e.poolClosed = len(s.closedPools) > 0
-	if s.lost.Pool != "" {
-		e.Skipped = append(e.Skipped, s.lost)
-	}
 	for name := range s.closedPools {
 		e.Skipped = append(e.Skipped, pool.Skipped{Pool: name, Reason: "it was disabled or changed during the request"})
 	}

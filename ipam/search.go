@@ -24,7 +24,7 @@ type search struct {
 	reachedLimit int             // the limit that kept the host from acquiring a block, 0 if none
 	otherBlocks  []blockEntry    // blocks of others that were looked at
 	closedPools  map[string]bool // pools that were closed meanwhile, by name
-	lost         pool.Skipped    // names the last block that was left alone because its records were lost
+	lostBlock    string          // names a block that was passed over because its records are lost
 
 	occupied     []netip.Prefix // the blocks of other hosts' affinities; nil until they are read
 	tried        []netip.Prefix // the blocks that this search has tried to acquire

@@ -201,7 +201,7 @@ var kinds = map[Code]advice{
 	BlockMissing: {
 		severity: SeverityProblem,
 		why:      "the record of the block's IP addresses is lost, so IPs that are still in use on that node could be allocated again",
-		action:   "check again in a minute: the collector and the node's agent record the addresses of running pods again; if the problem remains, make sure that both run",
+		action:   "check again in a minute: the collector and the node's agent record the addresses of running pods again. If the problem remains, make sure that both run. If no pod has an IP in the block, the collector deletes the affinity after the grace period",
 	},
 	AffinityPending: {
 		severity: SeverityNotice,
@@ -296,7 +296,7 @@ var kinds = map[Code]advice{
 	UsedNotAllocated: {
 		severity: SeverityProblem,
 		why:      "the next pod can get the same IP address",
-		action:   "check again in a minute: the node's agent records the IPs in use when it starts and after a restore from a backup. If the problem remains, restart that agent. As a last resort delete the pod, so that it gets a recorded IP",
+		action:   "check again in a minute: the collector and the node's agent record the IPs in use when they start and after records were lost. If the problem remains, make sure that the collector runs, and restart that agent. As a last resort delete the pod, so that it gets a recorded IP",
 		embedded: "apply the pool again with \"allod-agent apply -f\", which records the address; if Allod did not allocate it, reserve it",
 	},
 	UsedByAnother: {

@@ -126,7 +126,7 @@ func (r *HolderRow) AddUsers(users []kubefacts.Pod) {
 			r.UsedBy = append(r.UsedBy, PodRow{Namespace: u.Namespace, Pod: u.Name, PodUID: u.UID, Node: u.Node})
 			r.AddReason(fmt.Sprintf("It is used by pod %s/%s on node %s", u.Namespace, u.Name, u.Node))
 			if r.State != snapshot.StateUnmanaged { // check reports only addresses of pools
-				r.AddReason(`That pod does not own the IP; run "allod-agent check"`)
+				r.AddReason(`The IP is not recorded for that pod; run "allod-agent check"`)
 			}
 		}
 	}
