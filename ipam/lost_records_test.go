@@ -83,6 +83,9 @@ func TestWithheldRebuiltRecordIsNotTakenOver(t *testing.T) {
 		if got := w.mustGet(c, request(o, 1, 0)); (got[0] == addr) != (withheld == nil) {
 			t.Errorf("got %v while %v is withheld", got, withheld)
 		}
+		if _, err := c.AssignmentAttributes(t.Context(), addr); err != nil {
+			t.Errorf("%s has lost its record, although another pod may have it: %v", addr, err)
+		}
 	}
 }
 

@@ -62,8 +62,8 @@ func (a *assigner) reuseHoldings(ctx context.Context) (unused surplus, err error
 		family := pool.FamilyOf(h.Addr)
 		if !reusable || need[family] == 0 {
 			switch {
-			case a.isHeldByOtherPod(h):
-				// That pod may still run, so only the collector may release the address (INV-2).
+			case a.isHeldByOtherPod(h), rebuilt.Is(h.slot) && slices.Contains(a.withheld, h.Addr):
+				// Another pod may use it, so only the collector may release the address (INV-2).
 			case h.isOwn:
 				unused.own = append(unused.own, h.asRelease())
 			default:

@@ -13,6 +13,7 @@ import (
 	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/ipamclaim"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/internal/staticpod"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
 )
@@ -33,16 +34,10 @@ type Meta struct {
 	NearMisses []string
 }
 
-// The kubelet marks the mirror pod of a static pod with these annotations.
-const (
-	configMirror = "kubernetes.io/config.mirror"
-	configHash   = "kubernetes.io/config.hash"
-)
-
 // ConfigHash returns the UID that the kubelet made up for a static pod, from the annotation of its
 // mirror pod. The container runtime knows the static pod by this UID (case S6). For other objects
 // ConfigHash returns "".
-func (m Meta) ConfigHash() string { return m.Annotations[configHash] }
+func (m Meta) ConfigHash() string { return staticpod.UID(m.Annotations) }
 
 // Is reports whether uid, as a container runtime gives it, means this object.
 func (m Meta) Is(uid string) bool { return uid != "" && (uid == m.UID || uid == m.ConfigHash()) }
@@ -73,7 +68,7 @@ func metaOf(o metav1.Object) Meta {
 
 // isKeptAnnotation reports whether Meta keeps an annotation.
 func isKeptAnnotation(key string) bool {
-	return annotation.Ours(key) || key == configMirror || key == configHash
+	return annotation.Ours(key) || key == staticpod.MirrorKey || key == staticpod.HashKey
 }
 
 // PodState is the part of a pod that Facts keeps.
@@ -103,6 +98,9 @@ func podStateOf(p *corev1.Pod) PodState {
 		if a, err := netip.ParseAddr(ip.IP); err == nil { // an invalid address can only come from the runtime, and is left out
 			s.IPs = append(s.IPs, a)
 		}
+	}
+	if s.ConfigHash() != "" && len(p.Status.PodIPs) == 0 {
+		return s // see kubefacts.podOf
 	}
 	reported, _ := kubefacts.NetworkStatus(p.Annotations) // the readable addresses count
 	for _, r := range reported {

@@ -10,6 +10,9 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/allod/allod/internal/staticpod"
+	"github.com/allod/allod/ipam/multus"
 )
 
 // podStateOf keeps a pod's identity, its requests for addresses, its addresses and whether it has
@@ -20,7 +23,7 @@ func TestPodState(t *testing.T) {
 			Namespace: "shop", Name: "web", UID: "u1",
 			Annotations: map[string]string{
 				"ipam.allod.io/ipv4pools": `["blue"]`, "IPAM.allod.io/ipv4Pools": "misspelt, and refused for it", "ipam.allod.iota/x": "no",
-				configHash: "h", configMirror: "h", "kubernetes.io/config.seen": "no", "kubectl.kubernetes.io/last-applied-configuration": "no",
+				staticpod.HashKey: "h", staticpod.MirrorKey: "h", "kubernetes.io/config.seen": "no", "kubectl.kubernetes.io/last-applied-configuration": "no",
 			},
 			ManagedFields: []metav1.ManagedFieldsEntry{{Manager: "kubelet"}},
 		},
@@ -32,7 +35,7 @@ func TestPodState(t *testing.T) {
 	want := PodState{
 		Namespace: "shop", Name: "web", HostNetwork: true,
 		Meta: Meta{UID: "u1", Node: "node-a", Labels: map[string]string{}, NearMisses: []string{"ipam.allod.iota/x"}, Annotations: map[string]string{
-			"ipam.allod.io/ipv4pools": `["blue"]`, "IPAM.allod.io/ipv4Pools": "misspelt, and refused for it", configHash: "h", configMirror: "h",
+			"ipam.allod.io/ipv4pools": `["blue"]`, "IPAM.allod.io/ipv4Pools": "misspelt, and refused for it", staticpod.HashKey: "h", staticpod.MirrorKey: "h",
 		}},
 		IPs: []netip.Addr{netip.MustParseAddr("10.0.0.5"), netip.MustParseAddr("fd00::5")},
 	}
@@ -46,6 +49,11 @@ func TestPodState(t *testing.T) {
 			t.Errorf("phase %q: %+v", phase, got)
 		}
 	}
+	full.Annotations[multus.StatusKey] = `[{"interface":"net1","ips":["10.1.0.1"]}]`
+	running := podStateOf(&full)
+	if full.Status.PodIPs = nil; len(running.Secondary) != 1 || len(podStateOf(&full).Secondary) != 0 {
+		t.Error("the annotation of a mirror pod must count only if a kubelet runs the pod")
+	}
 	if !podStateOf(&corev1.Pod{ObjectMeta: metav1.ObjectMeta{DeletionTimestamp: new(metav1.Now())}}).Deleting {
 		t.Error("a pod that is being deleted does not say so")
 	}
@@ -54,7 +62,7 @@ func TestPodState(t *testing.T) {
 // Case S6: a runtime knows a static pod by the hash in its mirror pod's annotation. An empty UID
 // matches no pod.
 func TestIs(t *testing.T) {
-	ordinary, mirror := Meta{UID: "u1"}, Meta{UID: "u2", Annotations: map[string]string{configHash: "h"}}
+	ordinary, mirror := Meta{UID: "u1"}, Meta{UID: "u2", Annotations: map[string]string{staticpod.HashKey: "h", staticpod.MirrorKey: "h"}}
 	for _, tt := range []struct {
 		m    Meta
 		uid  string

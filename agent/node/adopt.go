@@ -267,14 +267,14 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 	if err != nil {
 		return s, err
 	}
-	pods = withoutRecorded(pods, elsewhere.held)
 	if sandboxes == nil {
 		// The sandbox of a remembered allocation may have ended long ago. Without a runtime only its pod can tell.
 		remembered = slices.DeleteFunc(remembered, func(h ipam.Holding) bool {
 			return !useOf(h).isCurrent(pods) && !a.adds.mayBeStarting(h.Active.ContainerID)
 		})
 	}
-	allLost := slices.Concat(remembered, lost)
+	allLost := dropOutdatedReports(slices.Concat(remembered, lost), pods)
+	pods = withoutRecorded(pods, elsewhere.held)
 	network := a.network()
 	uses, err := a.addDeviceUses(ctx, listUses(pods, sandboxes, allLost, a.adds.mayBeStarting, network), pods, sandboxes)
 	if err != nil {
@@ -293,7 +293,7 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 	a.setContested(confirmReports(contested, entries, elsewhere.own))
 	var unrecorded []netip.Addr
 	for cidr, uses := range s.byPool {
-		s.byPool[cidr] = confirmReports(uses, entries, elsewhere.own)
+		s.byPool[cidr] = keepMostCertain(confirmReports(uses, entries, elsewhere.own))
 		if sandboxes == nil {
 			markUnknownPods(s.byPool[cidr], pods, a.adds.mayBeStarting)
 		}

@@ -258,7 +258,7 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 	s.cachedAddresses = lastKnown{cache: s.cache, pods: a.cluster.Pods}.answerRepeatedAdd
 	around := Surroundings{
 		Facts: a.cluster, IPAM: s.lib, AllSpaces: a.spaces.router, Node: node.Name, VMs: s.vms, Live: a.cluster.live,
-		Claims: a.cluster.claims, Clock: a.cluster.clock, Log: s.log, StillUsed: a.isStillUsed,
+		Claims: a.cluster.claims, Clock: a.cluster.clock, Log: s.log, StillUsed: a.isStillUsed, Disputed: s.others.isDisputed,
 	}
 	s.Service = &direct.Service{
 		IPAM: s.lib, Node: node, AddressSpace: name, Router: a.spaces.router, Timeout: addTimeout, WithTimeout: a.pace.WithTimeout, History: a.history,

@@ -56,7 +56,7 @@ func confirmReports(uses []use, entries []journal.Entry, space string) (kept []u
 				continue
 			}
 			u.isGuess, u.isFromAnnotation, u.owner.Network = false, false, add.Network
-			u.isRebuilt = u.owner.ContainerID == ""
+			u.isRebuilt = u.owner.ContainerID == "" || add.Type.Migrates() // the other pod of a migration has it too
 		}
 		kept = append(kept, u)
 	}

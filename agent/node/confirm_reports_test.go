@@ -34,6 +34,7 @@ func TestConfirmReports(t *testing.T) {
 	}{
 		"its ADD":                      {entries{add}, []use{confirmed}},
 		"its ADD in another space":     {entries{other(func(e *journal.Entry) { e.AddressSpace = "" })}, nil},
+		"the ADD of a VM's pod":        {entries{other(func(e *journal.Entry) { e.Type = block.VM })}, []use{with(confirmed, func(u *use) { u.isRebuilt = true })}},
 		"no entry":                     {nil, []use{reported}},
 		"another address":              {entries{other(func(e *journal.Entry) { e.Addr = addr.Next() })}, []use{reported}},
 		"another pod":                  {entries{other(func(e *journal.Entry) { e.PodUID = "u2" })}, []use{reported}},

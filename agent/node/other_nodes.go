@@ -93,6 +93,16 @@ func (o *otherNodes) findUnrecorded(ctx context.Context, cidr netip.Prefix, uid 
 	return o.unrecorded, nil
 }
 
+// isDisputed reports whether h is a rebuilt record whose address another pod reports too. Such a record must stay as it
+// is, until that pod's agent or the collector has handed it over, or the report has ended.
+func (o *otherNodes) isDisputed(ctx context.Context, h ipam.Holding) bool {
+	if !rebuilt.Is(h.Slot) {
+		return false
+	}
+	unrecorded, err := o.findUnrecorded(ctx, h.Block, h.BlockUID)
+	return err != nil || slices.Contains(unrecorded, h.Addr)
+}
+
 // compareAtStart makes the first comparison, so that the first ADD need not. After an error that ADD repeats it.
 func (o *otherNodes) compareAtStart(ctx context.Context) {
 	o.started.Do(func() { _, _ = o.findUnrecorded(ctx, netip.Prefix{}, "") }) // for no block in particular

@@ -51,10 +51,12 @@ func (a *adopter) correctRecord(ctx context.Context, u use) (ok bool, err error)
 	return err == nil, err
 }
 
-// outweighs reports whether an ADD is known to have given u its address, while the record rests on nothing but the report of
-// another pod. That pod may have been without a sandbox for long.
+// outweighs reports whether an ADD is known to have given u its address, while the record rests on the report of another
+// pod. That pod may have been without a sandbox for long, or have forged its annotation. The two pods of a VM's
+// migration are both right.
 func (u use) outweighs(record ipam.Holding) bool {
-	return rebuilt.Is(record.Slot) && record.Active.ContainerID == "" && u.owner.ContainerID != "" && !u.isRebuilt
+	isFromReadySandbox := record.Active.ContainerID != "" && record.Active.IfName == FirstInterface
+	return rebuilt.Is(record.Slot) && !isFromReadySandbox && u.owner.ContainerID != "" && !u.isRebuilt && u.owner.VM == ""
 }
 
 // describeUpdate returns the change that replaces a record with that of u.

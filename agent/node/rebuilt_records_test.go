@@ -10,6 +10,8 @@ import (
 
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/direct/containers"
+	"github.com/allod/allod/internal/staticpod"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/multus"
@@ -53,7 +55,7 @@ func TestRebuiltRecordOfAStaticPod(t *testing.T) {
 	const hash = "0123456789abcdef0123456789abcdef"
 	onWiredNode(t, func(n *wiredNode) {
 		mirror := newPod("m")
-		mirror.Annotations["kubernetes.io/config.hash"] = hash
+		mirror.Annotations[staticpod.HashKey], mirror.Annotations[staticpod.MirrorKey] = hash, hash
 		n.putPod(mirror)
 		o := block.Owner{Namespace: "shop", Pod: mirror.Name, PodUID: hash, IfName: FirstInterface, Node: "node-a"}
 		addr := n.book("10.0.0.3", block.Workload, ipam.WorkloadHandle("shop", mirror.Name), o)
@@ -131,4 +133,43 @@ func TestOlderAnnotationEndsNoRecord(t *testing.T) {
 			t.Errorf("%s is free", addr)
 		}
 	})
+}
+
+// A guess may name the wrong one of two pods that report an IP. Its DEL must not free the IP of the other (INV-2).
+func TestDelKeepsADisputedRecord(t *testing.T) {
+	addr := netip.MustParseAddr("10.0.0.3")
+	for _, reporters := range [][]string{{"u1"}, {"u1", "u2"}} {
+		onWiredNode(t, func(n *wiredNode) {
+			o := sandboxOwner("u1")
+			o.IfName = "net1"
+			n.book(addr.String(), block.Workload, ipam.WorkloadHandle(o.Namespace, o.Pod), o)
+			for _, uid := range reporters {
+				p := newPod(uid)
+				p.Annotations[multus.StatusKey] = showsOnNet1(o.Network, addr)
+				n.putPod(p)
+			}
+			n.setReady(reporters...)
+			n.start()
+			n.must(n.agent.Del(n.t.Context(), agentapi.DelRequest{Attachment: agentapi.Attachment(o.Attachment()), Pod: addOf("u1", "u1").Pod, Netns: "1"}))
+			if isKept := n.record(addr).State == block.Allocated; isKept != (len(reporters) > 1) {
+				t.Errorf("%v report the IP; its record is kept: %t", reporters, isKept)
+			}
+		})
+	}
+}
+
+// A restored record may name an earlier sandbox of a running pod. Then a valid attachment has no record (INV-2, INV-3).
+func TestGCKeepsWhatAValidSandboxMayUse(t *testing.T) {
+	for _, valid := range [][]agentapi.Attachment{{}, {attachment("new")}} {
+		onWiredNode(t, func(n *wiredNode) {
+			n.start()
+			o := sandboxOwner("u1")
+			addr := n.book("10.0.0.3", block.Workload, ipam.SandboxHandle(o.Network, o.ContainerID), o)
+			n.interfaces = []containers.Interface{{Addr: addr, Name: o.IfName, Namespace: 2}}
+			n.must(n.agent.GC(n.t.Context(), agentapi.GCRequest{Network: o.Network, Valid: valid}))
+			if isKept := n.record(addr).State == block.Allocated; isKept != (len(valid) > 0) {
+				t.Errorf("%v are valid; the record is kept: %t", valid, isKept)
+			}
+		})
+	}
 }

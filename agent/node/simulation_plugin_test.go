@@ -7,6 +7,7 @@ package node_test
 // This file has the calls of the CNI plugin, and its choice between the agent and direct mode.
 
 import (
+	"cmp"
 	"context"
 	"strconv"
 	"time"
@@ -59,11 +60,11 @@ func (n *simNode) del(s *sandbox, i *iface) error {
 	r.Attachment, r.Pod = s.describe(i)
 	isForgotten := false
 	n.w.locked(func() {
-		if isForgotten = time.Now().Before(n.forgetUntil); !isForgotten {
-			n.w.note("DEL %s of %s, which had %v", i.name, s, i.addrs)
-		}
 		if s.netns != 0 {
 			r.Netns = strconv.Itoa(s.netns)
+		}
+		if isForgotten = time.Now().Before(n.forgetUntil); !isForgotten {
+			n.w.note("DEL %s of %s in network namespace %s, which had %v", i.name, s, cmp.Or(r.Netns, "none"), i.addrs)
 		}
 	})
 	if isForgotten {

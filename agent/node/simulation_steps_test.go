@@ -12,10 +12,12 @@ import (
 	"math/rand/v2"
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -42,13 +44,14 @@ func (s script) String() string {
 	return fmt.Sprintf("seed %d\nwith %s\n%s\n", s.seed, strings.Join(s.options, " "), strings.Join(s.steps, "\n"))
 }
 
-// parseScript reads the result of String. Lines that begin with # are comments.
+// parseScript reads the result of String. A comment begins with #.
 func parseScript(text string) (s script, err error) {
-	for line := range strings.Lines(text) {
-		switch words := strings.Fields(line); {
-		case len(words) == 0 || strings.HasPrefix(words[0], "#"):
+	for i, line := range strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n") {
+		line, _, _ = strings.Cut(line, "#")
+		switch words := strings.Fields(strings.ToLower(line)); {
+		case len(words) == 0:
 		case words[0] == "seed":
-			_, err = fmt.Sscan(line, new(string), &s.seed)
+			s.seed, err = parseSeed(strings.Join(words[1:], " "))
 		case words[0] == "with":
 			s.options = words[1:]
 			if slices.ContainsFunc(s.options, func(o string) bool { return !allOptions.has(o) }) {
@@ -59,10 +62,29 @@ func parseScript(text string) (s script, err error) {
 			s.steps = append(s.steps, strings.Join(words, " "))
 		}
 		if err != nil {
-			return s, fmt.Errorf("line %q: %w", line, err)
+			return s, fmt.Errorf("line %d, %q: %w", i+1, strings.TrimSpace(line), err)
 		}
 	}
+	if len(s.steps) == 0 {
+		return s, errors.New(`the script has no step: add one, such as "create web-0 a"`)
+	}
 	return s, nil
+}
+
+func parseSeed(text string) (uint64, error) {
+	seed, err := strconv.ParseUint(text, 10, 64)
+	if err != nil {
+		return 0, fmt.Errorf("%q is no seed: give a number, such as the one that a failed run has printed", text)
+	}
+	return seed, nil
+}
+
+func parseDuration(text string) (time.Duration, error) {
+	d, err := time.ParseDuration(text)
+	if err != nil || d <= 0 {
+		return 0, fmt.Errorf("%q is no duration: give a positive number with its unit, such as 20s or 5m", text)
+	}
+	return d, nil
 }
 
 // argument has the values that one argument of a step can have.
@@ -186,6 +208,7 @@ var stepKinds = []stepKind{
 	{"disable", 1, true, []argument{{"v4", "v6", "lan", "blue"}}, func(w *world, a []string) {
 		w.editPool(a[0], func(s *pool.Spec) { s.Disabled = !s.Disabled })
 	}},
+	{"forge", 0, true, []argument{aPod, aPod}, func(w *world, a []string) { w.forge(w.objects.pods[a[0]], w.objects.pods[a[1]]) }},
 	{"split", 1, false, nil, func(w *world, _ []string) { w.split() }},
 }
 
@@ -197,10 +220,14 @@ func findStep(words []string) (stepKind, error) {
 			continue
 		}
 		if len(words) != 1+len(k.arguments) {
-			return k, fmt.Errorf("%s has %d arguments: give one of each of %v", k.name, len(k.arguments), k.arguments)
+			return k, fmt.Errorf("%s has %d arguments, and needs %d %v", k.name, len(words)-1, len(k.arguments), k.arguments)
+		}
+		if k.do == nil {
+			_, err := parseDuration(words[1])
+			return k, err
 		}
 		for n, values := range k.arguments {
-			if _, err := time.ParseDuration(words[1+n]); !slices.Contains(values, words[1+n]) && (err != nil || k.do != nil) {
+			if !slices.Contains(values, words[1+n]) {
 				return k, fmt.Errorf("%s is unknown here: use one of %v", words[1+n], values)
 			}
 		}
@@ -239,7 +266,11 @@ func drawScript(seed uint64) script {
 		add(stepKinds[1])
 	}
 	for range 20 + r.IntN(80) {
-		if add(bag[r.IntN(len(bag))]); r.IntN(3) > 0 {
+		k := bag[r.IntN(len(bag))]
+		if k.name == "restore" && !slices.Contains(s.steps, "back-up") {
+			k, _ = findStep([]string{"back-up"})
+		}
+		if add(k); r.IntN(3) > 0 {
 			add(stepKinds[0])
 		}
 	}
@@ -283,6 +314,14 @@ func (w *world) createKeepers() {
 	if !w.objects.hasKeepers {
 		w.ledger.keepersReturned = time.Now()
 		w.editObjects(func(o *objects) { o.hasKeepers = true })
+	}
+}
+
+// forge adds the last address that the victim reports to the annotation of another pod.
+func (w *world) forge(forger, victim pod) {
+	if reports := victim.listReports(); len(reports) > 0 {
+		forged := kubefacts.ReportedAddress{Addr: reports[len(reports)-1].Addr, Interface: "net1", Definition: lanNetwork.definition}
+		w.editPod(forger, func(p *pod) { p.annotated = append(slices.Clone(p.annotated), forged) })
 	}
 }
 
@@ -442,6 +481,7 @@ type backup struct{ state memstore.State }
 // restore puts the records back in time. As docs/backup.md demands, no pod starts until the agents have compared.
 func (w *world) restore() {
 	if w.backup == nil {
+		w.note("there is no backup, so nothing happens")
 		return
 	}
 	w.mem.Restore(w.backup.state)

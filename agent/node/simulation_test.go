@@ -17,7 +17,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -32,7 +31,7 @@ import (
 )
 
 var (
-	durationFlag = flag.Duration("simulate", 0, "how long TestSimulation runs fresh seeds; without it, it runs fixed ones")
+	durationFlag = flag.String("simulate", "", "how long TestSimulation runs fresh seeds; without it, it runs fixed ones")
 	seedFlag     = flag.String("simulate.seed", "", "the only seed that TestSimulation runs")
 	shortenFlag  = flag.Duration("simulate.shorten", time.Minute, "how long TestSimulation may work on shortening a script that has failed")
 	verboseFlag  = flag.Bool("simulate.verbose", false, "print all events of each run, with the logs of Allod")
@@ -49,19 +48,24 @@ const (
 // chooseSeeds returns the seeds that the flags ask for.
 func chooseSeeds(t *testing.T) iter.Seq[uint64] {
 	if *seedFlag != "" {
-		seed, err := strconv.ParseUint(*seedFlag, 10, 64)
+		seed, err := parseSeed(*seedFlag)
 		if err != nil {
-			t.Fatalf("%q is no seed: give the number that a failed run has printed", *seedFlag)
+			t.Fatal(err)
 		}
 		return slices.Values(slices.Repeat([]uint64{seed}, replays))
 	}
-	return func(yield func(uint64) bool) {
-		if *durationFlag != 0 {
-			for began := time.Now(); yield(rand.Uint64()) && time.Since(began) < *durationFlag; {
+	if *durationFlag == "" {
+		return func(yield func(uint64) bool) {
+			for seed := uint64(1); seed <= fixedSeeds && yield(seed); seed++ {
 			}
-			return
 		}
-		for seed := uint64(1); seed <= fixedSeeds && yield(seed); seed++ {
+	}
+	duration, err := parseDuration(*durationFlag)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return func(yield func(uint64) bool) {
+		for began := time.Now(); yield(rand.Uint64()) && time.Since(began) < duration; {
 		}
 	}
 }

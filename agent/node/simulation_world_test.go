@@ -250,7 +250,9 @@ type traceWriter struct {
 
 func (t traceWriter) Write(line []byte) (int, error) {
 	_, text, _ := strings.Cut(strings.TrimSpace(string(line)), " msg=")
-	t.w.locked(func() { t.w.note("  %s logs %s", t.name, text) })
+	if !strings.HasPrefix(text, `"watch `) { // each restore and each cut would add a hundred lines
+		t.w.locked(func() { t.w.note("  %s logs %s", t.name, text) })
+	}
 	return len(line), nil
 }
 

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/netip"
+	"slices"
 	"strings"
 
 	"k8s.io/utils/clock"
@@ -16,6 +17,8 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/internal/rebuilt"
+	"github.com/allod/allod/internal/staticpod"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
@@ -41,6 +44,7 @@ type liveReader interface {
 type sandboxIPAM interface {
 	Attach(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, error)
 	SandboxHas(ctx context.Context, node, containerID, ifName string) (bool, error)
+	HostHoldings(ctx context.Context, node string) ([]ipam.Holding, error)
 	StickyAddrs(ctx context.Context, h block.HandleID) ([]ipam.Holding, error)
 }
 
@@ -66,6 +70,8 @@ type Surroundings struct {
 	PodLink func(netip.Addr) (string, error)
 	// StillUsed answers IsStillUsed. It is nil in a process that serves no DEL.
 	StillUsed stillUsedFunc
+	// Disputed, unless nil, reports whether a record may have the address of another pod than it names.
+	Disputed func(context.Context, ipam.Holding) bool
 }
 
 // stillUsedFunc reports whether the pod of r may use the address of h in another sandbox than that of r.
@@ -74,10 +80,33 @@ type stillUsedFunc func(ctx context.Context, r agentapi.DelRequest, h ipam.Holdi
 // IsStillUsed tells the DEL r whether it must keep a record. A record that names the sandbox is believed while that
 // sandbox has its network namespace, because the runtime starts the next one only after that.
 func (s Surroundings) IsStillUsed(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool {
+	if s.Disputed != nil && s.Disputed(ctx, h) {
+		return true
+	}
 	if r.Pod.UID == "" || (h.Active.ContainerID != "" && r.Netns != "") {
 		return false
 	}
 	return s.StillUsed != nil && s.StillUsed(ctx, r, h)
+}
+
+// ListStillUsed returns the attachments whose records a GC must keep although they are not valid. A restored record
+// may name an earlier sandbox of its pod. The sign of that is a valid attachment without a record.
+func (s Surroundings) ListStillUsed(ctx context.Context, r agentapi.GCRequest) (kept []block.Attachment, err error) {
+	held, err := s.IPAM.HostHoldings(ctx, s.Node)
+	lacksRecord := func(a agentapi.Attachment) bool {
+		return a.Network == r.Network && !slices.ContainsFunc(held, func(h ipam.Holding) bool { return h.Holds(block.Attachment(a)) })
+	}
+	isRecordMissing := slices.ContainsFunc(r.Valid, lacksRecord)
+	for _, h := range held {
+		for _, o := range h.Sandboxes() {
+			del := agentapi.DelRequest{Attachment: agentapi.Attachment(o.Attachment()), Pod: agentapi.Pod{UID: o.PodUID}}
+			isStale := o.ContainerID != "" && o.Node == s.Node && o.Network == r.Network && !slices.Contains(r.Valid, del.Attachment)
+			if isStale && (isRecordMissing || rebuilt.Is(h.Slot)) && s.IsStillUsed(ctx, del, h) {
+				kept = append(kept, o.Attachment())
+			}
+		}
+	}
+	return kept, err
 }
 
 // NodeLabels implements direct.Cluster.
@@ -193,7 +222,7 @@ func checkSameNode(p agentapi.Pod, m kube.Meta, node string) error {
 // new pod may ask for another address (case D2). If the runtime passes no UID, checkSamePod cannot
 // compare and returns nil.
 func checkSamePod(p agentapi.Pod, m kube.Meta) error {
-	if p.UID == "" || m.Is(p.UID) {
+	if p.UID == "" || p.UID == m.UID || p.UID == m.Annotations[staticpod.HashKey] { // a pod that forges this harms only itself
 		return nil
 	}
 	return fmt.Errorf("pod %s/%s has UID %s by now, and the sandbox is for UID %s: the pod was replaced; the runtime tries again if it still wants one",

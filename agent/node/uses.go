@@ -94,6 +94,13 @@ func (u use) isUsedBy(o block.Owner) bool {
 	return (isSamePod || isSameSandbox) && !isOtherNamespace // With the annotation of a mirror pod, any pod can claim any UID.
 }
 
+// dropOutdatedReports returns the lost allocations without the rebuilt ones that know less than the pods' present reports.
+func dropOutdatedReports(lost []ipam.Holding, pods []kube.PodState) []ipam.Holding {
+	return slices.DeleteFunc(lost, func(h ipam.Holding) bool {
+		return isIncomplete(h) || (rebuilt.EndsWithReport(h.Slot) && slices.ContainsFunc(pods, useOf(h).isReplacedIn))
+	})
+}
+
 // listUses lists the addresses in use, in the order of their certainty: the lost allocations of READY sandboxes, the
 // addresses in the pods' status, the lost allocations of sandboxes that may be starting, and the addresses in annotations.
 //
@@ -104,7 +111,10 @@ func (u use) isUsedBy(o block.Owner) bool {
 func listUses(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, lost []ipam.Holding, mayBeStarting func(containerID string) bool, network string) []use {
 	var out, starting, annotated []use
 	add := func(u use) {
-		if !slices.ContainsFunc(out, func(o use) bool { return o.addr == u.addr }) {
+		isRepeat := func(o use) bool { // the journal may tell which of two pods has an address
+			return o.addr == u.addr && (!o.isRebuilt || !u.isRebuilt || o.owner.PodUID == u.owner.PodUID)
+		}
+		if !slices.ContainsFunc(out, isRepeat) {
 			out = append(out, u)
 		}
 	}
@@ -114,9 +124,8 @@ func listUses(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, lost []i
 			i := slices.IndexFunc(pods, func(p kube.PodState) bool { return p.Is(h.Active.PodUID) })
 			ready = (i >= 0 && !pods[i].Terminal) || (i < 0 && !rebuilt.Is(h.Slot))
 		}
-		isOutdatedReport := isIncomplete(h) || (rebuilt.EndsWithReport(h.Slot) && slices.ContainsFunc(pods, useOf(h).isReplacedIn))
 		switch {
-		case ipam.RulesOf(h.Type).AtDEL == ipam.NoSandbox, isOutdatedReport:
+		case ipam.RulesOf(h.Type).AtDEL == ipam.NoSandbox:
 		case ready:
 			add(useOf(h))
 		case mayBeStarting(h.Active.ContainerID):
@@ -148,11 +157,24 @@ func listUses(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, lost []i
 			annotated = append(annotated, use{addr: r.Addr, owner: o, isRebuilt: true, isFromAnnotation: true, mayOutlivePod: mayOutlivePod})
 		}
 	}
-	// An annotation can be forged, so it counts only for an address that nothing else shows.
 	for _, u := range slices.Concat(starting, annotated) {
 		add(u)
 	}
 	return out
+}
+
+// keepMostCertain returns one use of each address: one that an ADD is known to have made, or else the first. So an
+// annotation, which can be forged, counts only for an address that nothing else shows.
+func keepMostCertain(uses []use) (kept []use) {
+	for _, u := range uses {
+		switch i := slices.IndexFunc(kept, func(o use) bool { return o.addr == u.addr }); {
+		case i < 0:
+			kept = append(kept, u)
+		case kept[i].isRebuilt && !u.isRebuilt, kept[i].isFromAnnotation && !u.isFromAnnotation:
+			kept[i] = u
+		}
+	}
+	return kept
 }
 
 // markUnknownPods is for an agent without a runtime. The lost record of a pod that does not exist comes back only

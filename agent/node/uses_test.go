@@ -59,7 +59,7 @@ func TestOwnerOfAnAddressInUse(t *testing.T) {
 		},
 	} {
 		for range 10 { // the order of a map changes
-			if got := listUses(tt.pods, tt.sandboxes, tt.lost, new(recentAdds).mayBeStarting, "net"); !slices.Equal(got, []use{tt.want}) {
+			if got := keepMostCertain(listUses(tt.pods, tt.sandboxes, dropOutdatedReports(tt.lost, tt.pods), new(recentAdds).mayBeStarting, "net")); !slices.Equal(got, []use{tt.want}) {
 				t.Fatalf("%s: got %+v, want %+v", name, got, tt.want)
 			}
 		}

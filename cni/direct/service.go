@@ -43,6 +43,8 @@ type Cluster interface {
 // sandboxChecker is a Cluster that can tell whether a pod still uses an address after the DEL of one of its sandboxes.
 type sandboxChecker interface {
 	IsStillUsed(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool
+	// ListStillUsed returns the attachments that a GC must keep although they are not valid.
+	ListStillUsed(ctx context.Context, r agentapi.GCRequest) ([]block.Attachment, error)
 }
 
 // delChecker is the ipam.DetachRequest.Checker of one DEL.
@@ -284,7 +286,14 @@ func (s *Service) GC(ctx context.Context, r agentapi.GCRequest) error {
 		valid = append(valid, toBlockAttachment(a))
 	}
 	err := s.forEachService(ctx, nil, func(space *Service) error {
-		_, err := space.IPAM.DetachOthers(journal.WithCause(ctx, journal.ByGC), r.Network, s.Node.Name, valid)
+		var stillUsed []block.Attachment
+		if checker, ok := space.Cluster.(sandboxChecker); ok {
+			var err error
+			if stillUsed, err = checker.ListStillUsed(ctx, r); err != nil {
+				return err
+			}
+		}
+		_, err := space.IPAM.DetachOthers(journal.WithCause(ctx, journal.ByGC), r.Network, s.Node.Name, slices.Concat(valid, stillUsed))
 		return err
 	})
 	if err != nil {

@@ -47,7 +47,7 @@ func realistic(random *rand.Rand, i int) *corev1.Pod {
 	case i%10 == 0:
 		p.Annotations[multus.StatusKey] = fmt.Sprintf(`[{"name":"k8s-pod-network","ips":[%q,%q],"default":true},{"name":"storage","interface":"net1","ips":["192.168.%d.%d"]}]`, v4, v6, i>>8&255, i&255)
 	case i%110 == 1:
-		p.Annotations[configHash] = fmt.Sprintf("%032x", i)
+		mirrors(fmt.Sprintf("%032x", i))(p)
 	}
 	return p
 }

@@ -109,7 +109,7 @@ func holder(id string, change ...func(*gc.Holder)) gc.Holder {
 
 func TestOwner(t *testing.T) {
 	status := func(text string) func(*corev1.Pod) { return annotated(multus.StatusKey, text) }
-	mirror := annotated(configHash, hashA)
+	mirror := mirrors(hashA)
 	addr := func(a string) func(*gc.Holder) { return func(h *gc.Holder) { h.Addr = netip.MustParseAddr(a) } }
 	kind := func(k block.Type) func(*gc.Holder) { return func(h *gc.Holder) { h.Type = k } }
 	for _, tt := range []struct {
@@ -264,7 +264,7 @@ func TestUsed(t *testing.T) {
 	f := still(t, []*corev1.Pod{
 		web(uidA, named("a"), reports("10.0.0.5", "fd00::5"), annotated(multus.StatusKey, `[{"ips":["10.0.0.5"]},{"ips":["10.1.0.1/24","10.1.0.2"]}]`)),
 		web(uidB, named("b"), reports("192.0.2.1"), func(p *corev1.Pod) { p.Spec.HostNetwork = true }),
-		web(uidB, named("static"), annotated(configHash, hashA)),
+		web(uidB, named("static"), mirrors(hashA)),
 		web(uidB, named("done"), in(corev1.PodSucceeded), reports("10.0.0.6")),
 	})
 	var got []Pod

@@ -16,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/internal/staticpod"
 )
 
 // uid is the UID of an object in an API server. All such UIDs are UUIDs.
@@ -70,12 +71,9 @@ type podFields struct {
 
 func (p *pod) equal(o *pod) bool { return p.podFields == o.podFields && slices.Equal(p.more, o.more) }
 
-// configHash is the annotation of a mirror pod with the UID of its static pod.
-const configHash = "kubernetes.io/config.hash"
-
 // podFromMetadata returns a pod with the fields that the metadata has.
 func podFromMetadata(o metav1.Object) pod {
-	p := pod{podFields: podFields{static: strings.Clone(o.GetAnnotations()[configHash]), deleting: o.GetDeletionTimestamp() != nil}}
+	p := pod{podFields: podFields{static: strings.Clone(staticpod.UID(o.GetAnnotations())), deleting: o.GetDeletionTimestamp() != nil}}
 	p.uid, _ = parseUID(string(o.GetUID()))
 	return p
 }
@@ -99,6 +97,9 @@ func podOf(o *corev1.Pod) pod {
 		fromStatus = append(fromStatus, ReportedAddress{Addr: a.Unmap()})
 	}
 	fromAnnotation, ok := NetworkStatus(o.Annotations)
+	if p.static != "" && !p.running {
+		fromAnnotation = nil // Anybody can create a mirror pod, and the record of a static pod that does not exist would stay.
+	}
 	p.hasUnreadable = p.hasUnreadable || !ok
 	var addrs []netip.Addr
 	var interfaces strings.Builder

@@ -11,14 +11,25 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/internal/staticpod"
 	"github.com/allod/allod/ipam/multus"
 )
+
+// mirrors makes a pod the mirror of a static pod.
+func mirrors(uid string) func(*corev1.Pod) {
+	return func(p *corev1.Pod) {
+		annotated(staticpod.HashKey, uid)(p)
+		p.Annotations[staticpod.MirrorKey] = uid
+	}
+}
 
 func TestReported(t *testing.T) {
 	named := func(name string) func(*corev1.Pod) { return func(p *corev1.Pod) { p.Name = name } }
 	f := still(t, []*corev1.Pod{
 		web(uidA, named("a"), annotated(multus.StatusKey, `[{"interface":"net1","ips":["10.1.0.1/24","192.0.2.9"]},{"interface":"not a name","ips":["10.1.0.2"]}]`)),
-		web(uidB, named("static"), reports("10.0.0.5"), annotated(configHash, hashA)),
+		web(uidB, named("static"), reports("10.0.0.5"), mirrors(hashA)),
+		web(uidB, named("pretender"), reports("10.0.0.4"), annotated(staticpod.HashKey, hashA)),
+		web(uidB, named("made-up"), annotated(multus.StatusKey, `[{"interface":"net1","ips":["10.1.0.3"]}]`), mirrors(hashA)),
 		web(uidB, named("host"), reports("10.0.0.6"), func(p *corev1.Pod) { p.Spec.HostNetwork = true }),
 		web(uidB, named("done"), reports("10.0.0.7"), in(corev1.PodSucceeded)),
 		web(uidB, named("unscheduled"), annotated(multus.StatusKey, `[{"ips":["10.0.0.8"]}]`), func(p *corev1.Pod) { p.Spec.NodeName = "" }),
@@ -28,7 +39,9 @@ func TestReported(t *testing.T) {
 	for h := range holders {
 		got = append(got, fmt.Sprint(h.Addr, " ", h.PodName(), " ", h.PodUID, " ", h.IfName, " ", h.Node))
 	}
+	slices.Sort(got[:min(2, len(got))]) // the pods have no order
 	want := []string{
+		"10.0.0.4 shop/pretender " + uidB + " eth0 node-1",
 		"10.0.0.5 shop/static " + hashA + " eth0 node-1",
 		"10.1.0.1 shop/a " + uidA + " net1 node-1",
 		"10.1.0.2 shop/a " + uidA + " eth0 node-1",

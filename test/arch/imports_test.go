@@ -38,6 +38,7 @@ var layers = []layer{
 	{pkg: "ipam/block", own: []string{"ipam/plaintext"}, libs: []string{"go4.org/netipx"}},
 	{pkg: "ipam/pool", own: []string{"ipam/internal/labels"}, libs: []string{"go4.org/netipx"}},
 	{pkg: "internal/rebuilt", own: []string{"ipam/block"}},
+	{pkg: "internal/staticpod"},
 	{pkg: "ipam/datastore", own: []string{"ipam/block", "ipam/pool"}},
 	{pkg: "ipam/datastore/internal/record", own: append([]string{"ipam/internal/labels"}, domain...)},
 	{pkg: "ipam/datastore/v1alpha1", own: append([]string{"ipam/datastore/internal/record", "ipam/internal/labels"}, domain...), libs: []string{"go.yaml.in/yaml/v3", "go4.org/netipx", "golang.org/x/text/...", "k8s.io/apimachinery/...", "sigs.k8s.io/json", "sigs.k8s.io/yaml"}},
@@ -59,7 +60,7 @@ var layers = []layer{
 	{pkg: "gc/snapshot", own: append([]string{"ipam", "ipam/plaintext", "ipam/datastore/codec", "ipam/datastore/kv", "ipam/datastore/memstore", "ipam/datastore/v1alpha1"}, domain...), libs: []string{"k8s.io/apimachinery/...", "k8s.io/utils/clock"}},
 	{pkg: "gc/snapshot/snapshottest", own: append([]string{"gc", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1", "vmipam"}, domain...)},
 	{pkg: "gc/audit", own: append([]string{"ipam", "ipam/plaintext", "gc", "gc/internal/owner", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1", "tunnel", "vmipam"}, domain...)},
-	{pkg: "gc/kubefacts", own: append([]string{"gc", "gc/internal/owner", "gc/kubewatch", "ipam", "ipam/multus", "ipam/wake", "tunnel"}, domain...), libs: []string{"k8s.io/api/...", "k8s.io/apimachinery/...", "k8s.io/client-go/...", "k8s.io/utils/..."}},
+	{pkg: "gc/kubefacts", own: append([]string{"gc", "gc/internal/owner", "gc/kubewatch", "internal/staticpod", "ipam", "ipam/multus", "ipam/wake", "tunnel"}, domain...), libs: []string{"k8s.io/api/...", "k8s.io/apimachinery/...", "k8s.io/client-go/...", "k8s.io/utils/..."}},
 
 	{pkg: "cni/internal/agentapi"},
 	{pkg: "cni/agentapi", own: []string{"cni/internal/agentapi"}},

@@ -13,6 +13,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/internal/staticpod"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
@@ -85,7 +86,7 @@ func TestX22AllIPPoolsOfAnAddressCount(t *testing.T) {
 func TestEntriesOfEndedPods(t *testing.T) {
 	s := newScene(t)
 	s.lan("2=deleted", "3=done", "4=static")
-	for name, annotations := range map[string]map[string]string{"done": nil, "static": {staticUIDKey: "hash"}} {
+	for name, annotations := range map[string]map[string]string{"done": nil, "static": {staticpod.HashKey: "hash", staticpod.MirrorKey: "hash"}} {
 		s.addPod(&corev1.Pod{
 			ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name, Annotations: annotations},
 			Spec:       corev1.PodSpec{NodeName: "n1"}, Status: corev1.PodStatus{Phase: corev1.PodFailed},

@@ -11,12 +11,10 @@ import (
 
 	"github.com/allod/allod/agent/internal/trust"
 	"github.com/allod/allod/agent/nodepod"
+	"github.com/allod/allod/internal/staticpod"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/multus"
 )
-
-// staticUIDKey is on a mirror pod. It has the UID that CNI plugins get for the static pod.
-const staticUIDKey = "kubernetes.io/config.hash"
 
 // pod is a pod that may have a sandbox: it has a node, and has not ended.
 type pod struct {
@@ -36,7 +34,7 @@ type report struct {
 
 // podOf returns nil for a pod without a sandbox. A static pod starts again after its end.
 func podOf(o *corev1.Pod) *pod {
-	static := o.Annotations[staticUIDKey]
+	static := staticpod.UID(o.Annotations)
 	hasEnded := o.Status.Phase == corev1.PodSucceeded || o.Status.Phase == corev1.PodFailed
 	if o.Spec.NodeName == "" || (hasEnded && static == "") {
 		return nil

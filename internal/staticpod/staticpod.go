@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package staticpod recognizes the mirror pod of a static pod.
+package staticpod
+
+// The kubelet marks a mirror pod with these annotations.
+const (
+	MirrorKey = "kubernetes.io/config.mirror"
+	HashKey   = "kubernetes.io/config.hash"
+)
+
+// UID returns the UID by which the container runtime knows a static pod, from the annotations of its mirror pod (case
+// S6). For other pods it returns "". Any pod can have HashKey, but no kubelet runs a pod that has MirrorKey.
+func UID(annotations map[string]string) string {
+	if _, isMirror := annotations[MirrorKey]; !isMirror {
+		return ""
+	}
+	return annotations[HashKey]
+}
