@@ -10,10 +10,10 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// notePoolLabel notes a block or an affinity that names a missing pool. A node that has not yet seen a split
-// writes the name of the old pool, even after that pool is gone.
+// notePoolLabel notes a block or an affinity that names a missing pool, or one of another range. A node that has not
+// yet seen a split writes the name of the old pool, even after that pool is gone.
 func (s *State) notePoolLabel(cidr netip.Prefix, name string) {
-	if _, exists := s.pools.items[name]; !exists && s.pools.synced && !slices.Contains(s.labelsToCheck, cidr) {
+	if !s.pools.items[name].Spec.CIDR.Overlaps(cidr) && s.pools.synced && !slices.Contains(s.labelsToCheck, cidr) {
 		s.labelsToCheck = append(s.labelsToCheck, cidr)
 	}
 }

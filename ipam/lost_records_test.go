@@ -71,7 +71,16 @@ func TestWithheldAddressesAreNotAssigned(t *testing.T) {
 // Two pods report one address, and its rebuilt record may name the wrong one (INV-1).
 func TestWithheldRebuiltRecordIsNotTakenOver(t *testing.T) {
 	addr := addrOf("10.0.0.2")
-	for _, withheld := range [][]netip.Addr{nil, {addr}} {
+	agent := comparing(func(pool.Pool) bool { return true })
+	for name, tt := range map[string]struct {
+		guard    Guard
+		withheld []netip.Addr
+		isTaken  bool
+	}{
+		"undisputed":  {agent, nil, true},
+		"disputed":    {agent, []netip.Addr{addr}, false},
+		"direct mode": {Guard{}, []netip.Addr{addr}, true},
+	} {
 		w, o := newWorld(t), pod("node-a", "u1", "c1")
 		w.pool("v4", "10.0.0.0/29", size(30))
 		guess := Booking{Addr: addr, Type: block.Workload, Handle: WorkloadHandle(o.Namespace, o.Pod), Owner: o}
@@ -79,9 +88,10 @@ func TestWithheldRebuiltRecordIsNotTakenOver(t *testing.T) {
 		if err := w.c.RecordInUse(t.Context(), []Booking{guess})[0]; err != nil {
 			t.Fatal(err)
 		}
-		c, _ := w.guarded(Guard{Withheld: func(context.Context, netip.Prefix, string) ([]netip.Addr, error) { return withheld, nil }})
-		if got := w.mustGet(c, request(o, 1, 0)); (got[0] == addr) != (withheld == nil) {
-			t.Errorf("got %v while %v is withheld", got, withheld)
+		tt.guard.Withheld = func(context.Context, netip.Prefix, string) ([]netip.Addr, error) { return tt.withheld, nil }
+		c, _ := w.guarded(tt.guard)
+		if got := w.mustGet(c, request(o, 1, 0)); (got[0] == addr) != tt.isTaken {
+			t.Errorf("%s: got %v", name, got)
 		}
 		if _, err := c.AssignmentAttributes(t.Context(), addr); err != nil {
 			t.Errorf("%s has lost its record, although another pod may have it: %v", addr, err)

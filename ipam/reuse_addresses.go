@@ -62,7 +62,7 @@ func (a *assigner) reuseHoldings(ctx context.Context) (unused surplus, err error
 		family := pool.FamilyOf(h.Addr)
 		if !reusable || need[family] == 0 {
 			switch {
-			case a.isHeldByOtherPod(h), rebuilt.Is(h.slot) && slices.Contains(a.withheld, h.Addr):
+			case a.isHeldByOtherPod(h), a.isDisputed(h):
 				// Another pod may use it, so only the collector may release the address (INV-2).
 			case h.isOwn:
 				unused.own = append(unused.own, h.asRelease())
@@ -246,9 +246,9 @@ func (a *assigner) canTakeOver(ctx context.Context, h holding, p pool.Pool) (boo
 	if !p.HasBlock(h.Block) || slices.Contains(a.req.HostAddrs, h.Addr) {
 		return false, nil
 	}
-	if rebuilt.Is(h.slot) { // it may name the wrong one of two pods that report the address
+	if a.needsComparison() {
 		e, _ := a.host.block(h.Block)
-		if err := a.refreshWithheld(ctx, e); err != nil || slices.Contains(a.withheld, h.Addr) {
+		if err := a.refreshWithheld(ctx, e); err != nil || a.isDisputed(h) {
 			return false, err
 		}
 	}
@@ -261,6 +261,12 @@ func (a *assigner) canTakeOver(ctx context.Context, h holding, p pool.Pool) (boo
 	}
 	sel, err := a.selectPools(ctx, w)
 	return slices.ContainsFunc(sel.Pools, func(q pool.Pool) bool { return q.Name == p.Name }), err
+}
+
+// isDisputed reports whether another pod may use the address of an older sandbox, whose record was rebuilt or restored.
+// A Guard that does not compare with the pods cannot tell: it also withholds the addresses of the pod's own sandboxes.
+func (a *assigner) isDisputed(h holding) bool {
+	return !h.isOwn && a.needsComparison() && slices.Contains(a.withheld, h.Addr)
 }
 
 // hasNoOverlap reports whether the block cidr, which does not have the block size of its pool, is safe to

@@ -281,7 +281,7 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 		return s, err
 	}
 	elsewhere.markGuesses(uses, allLost)
-	uses = dropRecorded(append(uses, tunnels...), held)
+	uses = addUnreported(dropRecorded(append(uses, tunnels...), held), held)
 	s.numLost = len(lost)
 	// A lost allocation is remembered only while its address is in use and unrecorded.
 	s.remembered = slices.DeleteFunc(allLost, func(h ipam.Holding) bool { return !slices.Contains(uses, useOf(h)) })
@@ -381,19 +381,21 @@ func (a *adopter) recordAll(ctx context.Context, s survey) error {
 	return nil
 }
 
-// countConflicts returns the number of addresses that are in use on this node and belong to another
+// listConflicts returns the addresses that are in use on this node and belong to another
 // owner. A conflict ends when its pod ends or reports another address. The log names the pod.
-func (a *adopter) countConflicts() (n int) {
+func (a *adopter) listConflicts() (addrs []netip.Addr) {
 	pods := sync.OnceValue(a.pods) // there is hardly ever a conflict
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, u := range a.conflicting {
 		if u.isCurrent(pods()) {
-			n++
+			addrs = append(addrs, u.addr)
 		}
 	}
-	return n
+	return addrs
 }
+
+func (a *adopter) countConflicts() int { return len(a.listConflicts()) }
 
 func (a *adopter) isKnownConflict(u use) bool {
 	a.mu.Lock()

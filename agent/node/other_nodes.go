@@ -60,6 +60,7 @@ type otherNodes struct {
 	reading    *semaphore.Weighted     // guards the fields below
 	compared   map[netip.Prefix]string // the UIDs of the blocks that the result covers
 	unrecorded []netip.Addr
+	disputed   []netip.Addr
 	readAt     time.Time
 	isLarge    bool // the cluster had too many pods at readAt
 }
@@ -70,9 +71,8 @@ func newOtherNodes(self string, store datastore.Store, listPods podLister, log *
 
 func (o *otherNodes) suspectLoss() { o.hasSeenLoss.Store(true) }
 
-// findUnrecorded returns the addresses that pods of other nodes report and the store lacks. It compares again
-// unless the last result holds for the block with this CIDR and UID. It is the function Withheld of an
-// ipam.Guard.
+// findUnrecorded returns the addresses that pods of other nodes report and the store lacks, and the disputed
+// ones of the block with this CIDR and UID. It compares again unless the last result holds for that block.
 func (o *otherNodes) findUnrecorded(ctx context.Context, cidr netip.Prefix, uid string) ([]netip.Addr, error) {
 	if err := o.reading.Acquire(ctx, 1); err != nil {
 		return nil, err
@@ -84,13 +84,12 @@ func (o *otherNodes) findUnrecorded(ctx context.Context, cidr netip.Prefix, uid 
 	hadLoss := o.hasSeenLoss.Swap(false)
 	if !hadLoss && o.isCurrentFor(cidr, uid) {
 		o.compared[cidr] = uid // so that a young block is noticed when it is replaced
-		return o.unrecorded, nil
-	}
-	if err := o.compareWithStore(ctx); err != nil {
+	} else if err := o.compareWithStore(ctx); err != nil {
 		o.suspectLoss()
 		return nil, fmt.Errorf("compare the pods of other nodes with the store: %w", err)
 	}
-	return o.unrecorded, nil
+	isOutside := func(addr netip.Addr) bool { return !cidr.Contains(addr) }
+	return slices.Concat(o.unrecorded, slices.DeleteFunc(slices.Clone(o.disputed), isOutside)), nil
 }
 
 // isDisputed reports whether h is a rebuilt record whose address another pod reports too. Such a record must stay as it
@@ -111,7 +110,7 @@ func (o *otherNodes) compareAtStart(ctx context.Context) {
 // isCurrentFor reports whether the last result holds for a block.
 func (o *otherNodes) isCurrentFor(cidr netip.Prefix, uid string) bool {
 	age := time.Since(o.readAt)
-	if len(o.unrecorded) > 0 && age >= unrecordedFor {
+	if (len(o.unrecorded) > 0 || slices.ContainsFunc(o.disputed, cidr.Contains)) && age >= unrecordedFor {
 		return false
 	}
 	if comparedUID, wasSeen := o.compared[cidr]; wasSeen {
@@ -120,8 +119,8 @@ func (o *otherNodes) isCurrentFor(cidr netip.Prefix, uid string) bool {
 	return age < youngFor
 }
 
-// compareWithStore sets o.unrecorded. In a large cluster it finds no address, and reads no block. It reads the pods
-// before the blocks, because in the other order a new pod would look unrecorded.
+// compareWithStore sets o.unrecorded and o.disputed. In a large cluster it finds no address, and reads no block. It
+// reads the pods before the blocks, because in the other order a new pod would look unrecorded.
 func (o *otherNodes) compareWithStore(ctx context.Context) error {
 	pods, isSmall, err := o.listPods(ctx, maxComparedPods)
 	if err != nil {
@@ -142,27 +141,29 @@ func (o *otherNodes) compareWithStore(ctx context.Context) error {
 	for _, b := range blocks {
 		o.compared[b.Key] = b.UID
 	}
-	unrecorded := o.listUnrecorded(pods, pools, blocks)
-	elsewhere, err := o.listElsewhere(ctx, unrecorded)
+	unrecorded, disputed := o.listUnrecorded(pods, pools, blocks)
+	elsewhere, err := o.listElsewhere(ctx, slices.Concat(unrecorded, disputed))
 	if err != nil {
 		return err
 	}
 	if len(elsewhere) > 0 {
-		unrecorded = o.listUnrecorded(withoutRecorded(pods, elsewhere), pools, blocks)
+		unrecorded, disputed = o.listUnrecorded(withoutRecorded(pods, elsewhere), pools, blocks)
 	}
 	if len(unrecorded) > 0 && len(o.unrecorded) == 0 {
 		o.log.InfoContext(ctx, "pods of other nodes have IP addresses that are not recorded; no new pod gets them", "count", len(unrecorded), "addr", unrecorded[0])
 	}
-	o.unrecorded, o.readAt = unrecorded, time.Now()
+	o.unrecorded, o.disputed, o.readAt = unrecorded, disputed, time.Now()
 	return nil
 }
 
-// listUnrecorded returns the addresses in active pools that pods of other nodes report, and that no block has allocated.
+// listUnrecorded compares the pods' reports with the blocks. unrecorded are the addresses in active pools that no block
+// has allocated, if a pod of another node reports them, or two pods do. disputed are those that have the ordinary record
+// of another pod.
 //
-// A pod without a sandbox goes on reporting its last address, which another pod may have by now. A rebuilt record may
-// then name the wrong one of the two, on any node. So the result also has each address that two pods report, unless
-// an ADD has recorded it.
-func (o *otherNodes) listUnrecorded(pods []kube.PodState, pools []datastore.Entry[string, pool.Pool], blocks []datastore.Entry[netip.Prefix, block.Block]) (unrecorded []netip.Addr) {
+// A pod without a sandbox goes on reporting its last address, which another pod may have by now. So a rebuilt record
+// may name the wrong one of the two, and so may a restored one. An annotation can be forged, so it disputes no record of
+// a first interface.
+func (o *otherNodes) listUnrecorded(pods []kube.PodState, pools []datastore.Entry[string, pool.Pool], blocks []datastore.Entry[netip.Prefix, block.Block]) (unrecorded, disputed []netip.Addr) {
 	reporter := map[netip.Addr]string{} // the UID of the last pod
 	for _, p := range pods {
 		for _, addr := range reportedAddresses(p) {
@@ -175,12 +176,16 @@ func (o *otherNodes) listUnrecorded(pods []kube.PodState, pools []datastore.Entr
 			}
 			isReportedTwice := cmp.Or(reporter[addr], p.UID) != p.UID
 			reporter[addr] = p.UID
-			isMissing := slot.State != block.Allocated && (p.Node != o.self || isReportedTwice)
-			isGuessedForOther := rebuilt.Is(slot) && !p.Is(slot.Active.PodUID)
-			if isInActivePool && (isMissing || isGuessedForOther) {
-				unrecorded = append(unrecorded, addr)
+			canDispute := slot.Active.IfName != FirstInterface || slices.Contains(p.IPs, addr)
+			switch {
+			case slot.State != block.Allocated:
+				if isInActivePool && (p.Node != o.self || isReportedTwice) {
+					unrecorded = append(unrecorded, addr)
+				}
+			case slot.Type == block.Workload && !p.Is(slot.Active.PodUID) && canDispute:
+				disputed = append(disputed, addr)
 			}
 		}
 	}
-	return unrecorded
+	return unrecorded, disputed
 }

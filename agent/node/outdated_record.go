@@ -35,7 +35,7 @@ func (a *adopter) correctRecord(ctx context.Context, u use) (ok bool, err error)
 			return true, nil
 		}
 		update = u.describeCorrection(record)
-	} else if !u.outweighs(record) {
+	} else if record.Active.Node != a.node.Name || !u.outweighs(record) { // a node may not change another node's record
 		if outdated, err := a.isOutdated(ctx, record); err != nil || !outdated {
 			return false, err
 		}
@@ -51,12 +51,17 @@ func (a *adopter) correctRecord(ctx context.Context, u use) (ok bool, err error)
 	return err == nil, err
 }
 
-// outweighs reports whether an ADD is known to have given u its address, while the record rests on the report of another
-// pod. That pod may have been without a sandbox for long, or have forged its annotation. The two pods of a VM's
-// migration are both right.
+// outweighs reports whether u is more certain than the report of another pod from which the record was rebuilt. That
+// pod may have forged its annotation, or have been without a sandbox for long. The two pods of a VM's migration are
+// both right.
 func (u use) outweighs(record ipam.Holding) bool {
-	isFromReadySandbox := record.Active.ContainerID != "" && record.Active.IfName == FirstInterface
-	return rebuilt.Is(record.Slot) && !isFromReadySandbox && u.owner.ContainerID != "" && !u.isRebuilt && u.owner.VM == ""
+	if !rebuilt.Is(record.Slot) || u.owner.ContainerID == "" || u.isFromAnnotation || u.isGuess || u.owner.VM != "" {
+		return false
+	}
+	if record.Active.IfName == FirstInterface {
+		return record.Active.ContainerID == "" && !u.isRebuilt
+	}
+	return !u.isRebuilt || u.owner.IfName == FirstInterface
 }
 
 // describeUpdate returns the change that replaces a record with that of u.

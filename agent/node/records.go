@@ -26,7 +26,11 @@ import (
 func (s *space) watchStore(store datastore.Store, listPods podLister, o warm.Options) *ipam.Guard {
 	pools := newPoolGate(s.ready, s.listUsed, func() { s.adopter.requestComparison() })
 	s.pools = pools
-	o.Forgot, o.SawPool, o.Relisted = s.noteLostBlock, pools.seePool, s.reviewBlocks
+	o.Forgot, o.Relisted = s.noteLostBlock, s.reviewBlocks
+	o.SawPool = func(p pool.Pool) {
+		pools.seePool(p)
+		s.others.suspectLoss() // after a restore the watch yields all pools again, even if this node has lost nothing
+	}
 	tellCaller := o.Vanished
 	o.Vanished = func(cidr netip.Prefix) {
 		if tellCaller != nil {
@@ -41,7 +45,7 @@ func (s *space) watchStore(store datastore.Store, listPods podLister, o warm.Opt
 		IsCompared: pools.isCompared, AwaitCompared: pools.awaitCompared, WasUsed: pools.hasVanished,
 		Withheld: func(ctx context.Context, cidr netip.Prefix, uid string) ([]netip.Addr, error) {
 			ofOthers, err := s.others.findUnrecorded(ctx, cidr, uid)
-			return slices.Concat(ofOthers, pools.listWithheld(), s.adopter.listContested()), err
+			return slices.Concat(ofOthers, pools.listWithheld(), s.adopter.listContested(), s.adopter.listConflicts()), err
 		},
 	}
 }

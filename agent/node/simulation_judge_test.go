@@ -37,6 +37,7 @@ const (
 	checkFails  promise = "a CHECK fails for a sound sandbox"
 	unrecorded  promise = "an IP in use is not recorded again"
 	waitingPod  promise = "a pod or a Service waits for ever"
+	fencedWrite promise = "a node has made a write that the admission policy refuses"
 	restless    promise = "the writes do not end"
 	auditFails  promise = "the audit finds a problem"
 )
@@ -301,6 +302,11 @@ func (w *world) write(by string, do func() error) error {
 		}
 	}
 	for at, was := range before {
+		_, node, isByNode := strings.Cut(by, "-") // "agent-a" or "direct-a"
+		isOfOtherNode := was.Type == block.Workload && was.Active.Node != node && !strings.HasPrefix(was.Active.Pod, "launcher-")
+		if isByNode && isOfOtherNode && l.records[at].Seq != was.Seq {
+			w.fail(fencedWrite, at.addr.String(), "%s has changed %s, which was %s", by, at, describe(was))
+		}
 		if w.isShownByItsService(at.addr, was) && !w.isShownByItsService(at.addr, l.records[at]) {
 			w.fail(releasedIP, at.addr.String(), "%s has taken %s from its Service", by, at)
 		}
@@ -391,7 +397,7 @@ func (w *world) isAmbiguous(addr netip.Addr) bool {
 
 // isReportedInBothSpaces reports whether a pod has an address that both address spaces contain.
 func (w *world) isReportedInBothSpaces() bool {
-	return slices.ContainsFunc(w.ledger.uses, func(u *use) bool { return blueNetwork.cidrs[0].Contains(u.at.addr) })
+	return slices.ContainsFunc(w.ledger.uses, func(u *use) bool { return w.blueCIDR().Contains(u.at.addr) })
 }
 
 // isNeeded reports whether a record may stay.

@@ -29,7 +29,7 @@ import (
 // options are the settings of a run. A script names them in its line "with".
 type options []string
 
-var allOptions = options{"dual-stack", "no-runtime", "on-host", "cooldown", "lag", "skew", "no-journal"}
+var allOptions = options{"dual-stack", "no-runtime", "on-host", "cooldown", "lag", "skew", "no-journal", "overlap"}
 
 func (o options) has(name string) bool { return slices.Contains(o, name) }
 
@@ -381,6 +381,14 @@ var (
 	firstCIDR    = netip.MustParsePrefix("10.0.0.0/27") // of the pool v4
 )
 
+// blueCIDR returns the CIDR of the pool blue: that of the pool v4, or only its first half.
+func (w *world) blueCIDR() netip.Prefix {
+	if w.options.has("overlap") {
+		return firstCIDR
+	}
+	return netip.PrefixFrom(firstCIDR.Addr(), firstCIDR.Bits()+1)
+}
+
 // install creates the configuration, the pools and the reservation.
 func (w *world) install() {
 	store := w.mem.Store()
@@ -400,7 +408,7 @@ func (w *world) install() {
 		"v6":        {CIDR: podNetwork.cidrs[2]},
 		"fixed":     {CIDR: podNetwork.cidrs[1], AssignmentMode: pool.Manual},
 		"lan":       {CIDR: netip.MustParsePrefix("10.1.0.0/28"), AssignmentMode: pool.Manual, Ranges: lanRanges},
-		"blue":      {CIDR: blueNetwork.cidrs[0], AssignmentMode: pool.Manual, AddressSpace: blueNetwork.space, AllowedUses: forPods},
+		"blue":      {CIDR: w.blueCIDR(), AssignmentMode: pool.Manual, AddressSpace: blueNetwork.space, AllowedUses: forPods},
 	} {
 		spec.BlockSize = spec.CIDR.Addr().BitLen() - 2
 		_, err := store.Spaces.Open(spec.AddressSpace).Pools.Create(w.ctx, name, pool.Pool{Name: name, Spec: spec.WithDefaults()})
@@ -430,6 +438,7 @@ func (w *world) editPool(name string, edit func(*pool.Spec)) {
 // split runs the operator's command that splits the pool v4, until it has succeeded or is refused.
 func (w *world) split() {
 	p := w.newProcess("operator", &link{})
+	w.commands = append(w.commands, p)
 	w.running.Go(func() {
 		client := ipam.New(p.store(), ipam.Options{})
 		for {
@@ -484,8 +493,12 @@ func (w *world) restore() {
 		w.note("there is no backup, so nothing happens")
 		return
 	}
+	for _, p := range w.commands { // no command outlasts the stop of the API servers
+		p.kill()
+	}
 	w.mem.Restore(w.backup.state)
 	w.restores++
+	w.commands = nil
 	w.ledger.heldUntil = w.until(compareLimit.String())
 	w.noteLoss()
 }

@@ -46,7 +46,7 @@ type network struct {
 var (
 	podNetwork  = &network{name: ipam.DefaultNetwork, cidrs: prefixes("10.0.0.0/26", "10.2.0.0/29", "fd00::/123")}
 	lanNetwork  = &network{name: "lan", definition: "office", pools: []string{"lan"}, cidrs: prefixes("10.1.0.0/29", "10.1.0.8/31")}
-	blueNetwork = &network{name: "blue", definition: "blue", space: "blue", pools: []string{"blue"}, cidrs: prefixes("10.0.0.0/28")}
+	blueNetwork = &network{name: "blue", definition: "blue", space: "blue", pools: []string{"blue"}, cidrs: prefixes("10.0.0.0/27")}
 )
 
 func prefixes(texts ...string) (list []netip.Prefix) {
@@ -155,8 +155,9 @@ type world struct {
 	nodes       map[string]*simNode
 	collectors  map[string]*process
 	processes   []*process
-	played      int // the number of steps that have begun
-	serial      int // for UIDs and container IDs
+	commands    []*process // of operators
+	played      int        // the number of steps that have begun
+	serial      int        // for UIDs and container IDs
 	backup      *backup
 	restores    int
 	isMigrating bool

@@ -228,6 +228,25 @@ func dropRecorded(uses []use, held []ipam.Holding) []use {
 	return unrecorded
 }
 
+// addUnreported adds the further addresses of each interface whose record names an earlier sandbox. A pod with several
+// static addresses reports only the first of each family, and each of its sandboxes has all of them.
+func addUnreported(uses []use, held []ipam.Holding) []use {
+	for _, u := range uses {
+		i := slices.IndexFunc(held, func(h ipam.Holding) bool { return h.Addr == u.addr && u.isUsedBy(h.Active) })
+		if i < 0 || u.owner.ContainerID == "" || !rebuilt.ProvesSpace(held[i].Slot, held[i].Active) {
+			continue
+		}
+		for _, h := range held {
+			if h.Active == held[i].Active && h.Addr != u.addr && h.Addr.Is4() == u.addr.Is4() {
+				further := useOf(h)
+				further.owner.ContainerID = u.owner.ContainerID
+				uses = append(uses, further)
+			}
+		}
+	}
+	return uses
+}
+
 // hasOutdatedStatus reports whether the uses of an attachment come from the report of an earlier sandbox. A
 // pod's report lags behind its sandbox. It is outdated if an ADD has recorded an address for the sandbox's
 // interface, and the report shows only other addresses of that family.

@@ -139,3 +139,15 @@ func TestMarkUnknownPods(t *testing.T) {
 		}
 	}
 }
+
+// A backup names an earlier sandbox for two static addresses. The one that no status shows must not be released (INV-2).
+func TestUnreportedAddressFollowsItsSandbox(t *testing.T) {
+	held := []ipam.Holding{heldBy("u1", "old", "10.0.0.1"), heldBy("u1", "old", "10.0.0.2"), heldBy("u1", "old", "fd00::1"), heldBy("u1", "older", "10.0.0.3")}
+	reported, further := useOf(heldBy("u1", "new", "10.0.0.1")), useOf(heldBy("u1", "new", "10.0.0.2"))
+	if got := addUnreported([]use{reported}, held); !slices.Equal(got, []use{reported, further}) {
+		t.Errorf("got %+v", got)
+	}
+	if reported.owner.ContainerID = ""; len(addUnreported([]use{reported}, held)) != 1 {
+		t.Error("a further address has lost its sandbox")
+	}
+}
