@@ -361,7 +361,7 @@ func (w *world) findUnrest() *violation {
 	}
 	for _, u := range l.uses {
 		at := u.at
-		if !u.isRecordedIn(l.records[at]) && !l.excused[at.addr] && !u.reportedAt.IsZero() && !w.isAmbiguous(at.addr) && w.isInAPool(at) {
+		if !u.isRecordedIn(l.records[at]) && !l.excused[at.addr] && !u.reportedAt.IsZero() && !w.isAmbiguous(at.addr) && !w.namesDeadSandbox(at) && w.isInAPool(at) {
 			return &violation{unrecorded, at.addr.String(), fmt.Sprintf("%s has %s", u.sandbox, at)}
 		}
 	}
@@ -418,8 +418,16 @@ func (w *world) isNeeded(at place, s block.Slot) bool {
 	case s.Active.ContainerID == "": // a guess in the wrong address space
 		return p.reports(at.addr, s.Active.IfName)
 	}
-	// Without a runtime, nobody can tell the record of a dead sandbox from a further address of the interface.
-	return w.options.has("no-runtime") && !w.ledger.lastLoss.IsZero()
+	return w.namesDeadSandbox(at)
+}
+
+// namesDeadSandbox reports whether a running pod has the record of an earlier sandbox after a loss, and its agent has
+// no runtime. Nobody can tell that from a further address of the interface, so the record stays.
+func (w *world) namesDeadSandbox(at place) bool {
+	o := w.ledger.records[at].Active
+	p := w.objects.pods[o.Pod]
+	isUsed := slices.ContainsFunc(w.ledger.listUses(at), func(u *use) bool { return u.sandbox.pod.uid == o.PodUID })
+	return w.options.has("no-runtime") && !w.ledger.lastLoss.IsZero() && o.ContainerID != "" && p.uid == o.PodUID && !p.hasEnded && !isUsed
 }
 
 // checkAudit requires that the audit finds no problem in a cluster that has none.
@@ -434,7 +442,8 @@ func (w *world) checkAudit() {
 		isKeptForOtherSpace := f.Code == audit.BlockMissing && w.isReportedInBothSpaces()
 		// A lost affinity of the load balancer comes back only with its next allocation in the block.
 		isOfServices := f.Code == audit.AffinityMissing && strings.Contains(f.What, "virtual:load-balancer")
-		if f.Severity == audit.SeverityProblem && !lacksSpaceLabel && !isKeptForOtherSpace && !isOfServices && !w.ledger.excused[f.Addr] && !w.isAmbiguous(f.Addr) {
+		isUnresolved := w.isAmbiguous(f.Addr) || w.namesDeadSandbox(place{f.AddressSpace, f.Addr})
+		if f.Severity == audit.SeverityProblem && !lacksSpaceLabel && !isKeptForOtherSpace && !isOfServices && !w.ledger.excused[f.Addr] && !isUnresolved {
 			w.fail(auditFails, f.Addr.String(), "%s: %s: %s", f.Code, f.Object, f.What)
 		}
 	}
