@@ -295,3 +295,35 @@ func TestAddressInUseIsRecordedDuringItsCooldown(t *testing.T) {
 	w.reserve(pool.ClusterReservation, "10.0.0.2/32")
 	w.recordOnNodeA(w.c)
 }
+
+// A backup names the earlier sandbox of a sticky pod, and another pod has the address by now (INV-1).
+func TestWithheldStickyAddressIsNotResumed(t *testing.T) {
+	w, r := stickyWorld(t), inSet("node-a", 1)
+	had := w.mustGet(w.c, r)
+	guard := comparing(func(pool.Pool) bool { return true })
+	guard.Withheld = func(context.Context, netip.Prefix, string) ([]netip.Addr, error) { return had, nil }
+	c, _ := w.guarded(guard)
+	w.mustGet(c, r) // a repeated ADD
+	r.Owner.ContainerID = "next"
+	if got, err := w.attach(c, r); !errors.Is(err, errWithheld) {
+		t.Errorf("got %v, %v", got, err)
+	}
+}
+
+// A request fails after it has recorded an address in use. Its user still has the address (INV-2).
+func TestRollBackKeepsAnAddressInUse(t *testing.T) {
+	w := smallWorld(t)
+	w.recordOnNodeA(w.c)
+	addr := addrOf("10.0.0.2")
+	at, err := w.c.AssignmentAttributes(t.Context(), addr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	write := &blockWrite{client: w.c, view: &view{}, cidr: at.Block, uid: at.BlockUID, handle: at.Handle, owner: at.Active, tried: [][]block.Allocation{{{Addr: addr, Seq: at.Seq}}}}
+	a := &assigner{client: w.c, writes: []*blockWrite{write}}
+	a.req.inUse = true
+	_ = a.rollBack(t.Context(), ErrUnknownOutcome) // it returns that error
+	if _, err := w.c.AssignmentAttributes(t.Context(), addr); err != nil {
+		t.Errorf("the address has lost its record: %v", err)
+	}
+}

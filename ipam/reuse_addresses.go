@@ -59,11 +59,19 @@ func (a *assigner) reuseHoldings(ctx context.Context) (unused surplus, err error
 		if a.hasUncheckedPod(h) {
 			return unused, errCacheOutdated
 		}
+		switch isDisputed, err := a.isDisputed(ctx, h); {
+		case err != nil:
+			return unused, err
+		case isDisputed && h.slot.IsSticky(): // it must not get another address instead
+			return unused, fmt.Errorf("%s: %w", h.Addr, errWithheld)
+		case isDisputed:
+			continue // the collector hands the record over, or releases it
+		}
 		family := pool.FamilyOf(h.Addr)
 		if !reusable || need[family] == 0 {
 			switch {
-			case a.isHeldByOtherPod(h), a.isDisputed(h):
-				// Another pod may use it, so only the collector may release the address (INV-2).
+			case a.isHeldByOtherPod(h):
+				// That pod may still run, so only the collector may release the address (INV-2).
 			case h.isOwn:
 				unused.own = append(unused.own, h.asRelease())
 			default:
@@ -246,12 +254,6 @@ func (a *assigner) canTakeOver(ctx context.Context, h holding, p pool.Pool) (boo
 	if !p.HasBlock(h.Block) || slices.Contains(a.req.HostAddrs, h.Addr) {
 		return false, nil
 	}
-	if a.needsComparison() {
-		e, _ := a.host.block(h.Block)
-		if err := a.refreshWithheld(ctx, e); err != nil || a.isDisputed(h) {
-			return false, err
-		}
-	}
 	w := a.req.familyRequestOf(h.Addr)
 	if len(a.req.Addrs) > 0 {
 		var err error
@@ -263,10 +265,15 @@ func (a *assigner) canTakeOver(ctx context.Context, h holding, p pool.Pool) (boo
 	return slices.ContainsFunc(sel.Pools, func(q pool.Pool) bool { return q.Name == p.Name }), err
 }
 
-// isDisputed reports whether another pod may use the address of an older sandbox, whose record was rebuilt or restored.
+// isDisputed reports whether another pod may use the address of an earlier sandbox, whose record was rebuilt or restored.
 // A Guard that does not compare with the pods cannot tell: it also withholds the addresses of the pod's own sandboxes.
-func (a *assigner) isDisputed(h holding) bool {
-	return !h.isOwn && a.needsComparison() && slices.Contains(a.withheld, h.Addr)
+func (a *assigner) isDisputed(ctx context.Context, h holding) (bool, error) {
+	if !a.needsComparison() || h.slot.Retained() || h.slot.OfVM() || h.slot.Active.ContainerID == a.req.Owner.ContainerID {
+		return false, nil
+	}
+	e, _ := a.host.block(h.Block)
+	err := a.refreshWithheld(ctx, e)
+	return slices.Contains(a.withheld, h.Addr), err
 }
 
 // hasNoOverlap reports whether the block cidr, which does not have the block size of its pool, is safe to

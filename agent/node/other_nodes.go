@@ -157,8 +157,8 @@ func (o *otherNodes) compareWithStore(ctx context.Context) error {
 }
 
 // listUnrecorded compares the pods' reports with the blocks. unrecorded are the addresses in active pools that no block
-// has allocated, if a pod of another node reports them, or two pods do. disputed are those that have the ordinary record
-// of another pod.
+// has allocated, if a pod of another node reports them, or two pods do. disputed are those that are recorded for the
+// sandbox of another pod, except for a VM.
 //
 // A pod without a sandbox goes on reporting its last address, which another pod may have by now. So a rebuilt record
 // may name the wrong one of the two, and so may a restored one. An annotation can be forged, so it disputes no record of
@@ -182,7 +182,7 @@ func (o *otherNodes) listUnrecorded(pods []kube.PodState, pools []datastore.Entr
 				if isInActivePool && (p.Node != o.self || isReportedTwice) {
 					unrecorded = append(unrecorded, addr)
 				}
-			case slot.Type == block.Workload && !p.Is(slot.Active.PodUID) && canDispute:
+			case (slot.Type == block.Workload || slot.IsSticky()) && !slot.Retained() && !p.Is(slot.Active.PodUID) && canDispute:
 				disputed = append(disputed, addr)
 			}
 		}

@@ -59,6 +59,9 @@ func (t *blocks) hasLostAllocation(b, was block.Block) bool {
 		}
 		now, _ := b.Slot(addr)
 		isKept := now.State == block.Allocated && now.Handle == had.Handle
+		if had.Outlives() { // all pods of such an address have one handle
+			isKept = isKept && now.Active == had.Active && now.Alternate == had.Alternate
+		}
 		isReleased := now.State == block.Cooling && now.Seq == had.Seq
 		if !isKept && !isReleased {
 			return true

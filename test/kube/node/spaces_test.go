@@ -16,6 +16,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -165,7 +166,8 @@ func TestAgentCallsInASpace(t *testing.T) {
 	a.costs("DEL in a space", 0, 1)
 }
 
-// The records of a space are lost while the agent is down. Only Multus's annotation still shows the address.
+// The records of a space are lost while the agent is down. Only Multus's annotation still shows the address, and only
+// the journal its space.
 func TestAgentAdoptsInASpace(t *testing.T) {
 	c := newTwins(t)
 	n := c.node("node-a", nil)
@@ -181,12 +183,21 @@ func TestAgentAdoptsInASpace(t *testing.T) {
 	n.add(n.confIn("red", nil), n.pod("other"))
 	c.awaitTwinOwners("with a complete record", "", "web", "other")
 
-	a.kill()
-	for _, kind := range []string{v1alpha1.KindSpaceBlock, v1alpha1.KindSpaceAffinity} {
-		must(t, c.kinds.Resource(v1alpha1.Resource(kind)).DeleteCollection(t.Context(), deleteNow, everything))
+	loseRecords := func() {
+		for _, kind := range []string{v1alpha1.KindSpaceBlock, v1alpha1.KindSpaceAffinity} {
+			must(t, c.kinds.Resource(v1alpha1.Resource(kind)).DeleteCollection(t.Context(), deleteNow, everything))
+		}
 	}
+	a.kill()
+	loseRecords()
 	a.start()
-	c.awaitTwinOwners("after the loss", "web", "web", "web")
+	c.awaitTwinOwners("after the loss", "", "web", "")
+
+	a.kill()
+	loseRecords()
+	must(t, os.RemoveAll(journal.OfNode(n.state(), "").Dir))
+	a.start()
+	c.awaitTwinOwners("after the loss, without a journal", "web", "web", "web")
 	n.ok("DEL", n.confIn("blue", nil), web)
 	c.awaitTwinOwners("after the DEL", "web", "", "web") // The wrong guesses may be the only records of other pods.
 }
