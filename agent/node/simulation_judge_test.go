@@ -16,6 +16,7 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -415,8 +416,8 @@ func (w *world) isNeeded(at place, s block.Slot) bool {
 		return false
 	case slices.ContainsFunc(w.ledger.listUses(at), func(u *use) bool { return u.isRecordedIn(s) }), w.ledger.excused[at.addr]:
 		return true
-	case s.Active.ContainerID == "": // a guess in the wrong address space
-		return p.reports(at.addr, s.Active.IfName)
+	case s.Active.ContainerID == "": // a guess in the wrong address space, which stays while any interface reports it
+		return slices.ContainsFunc(p.listReports(), func(r kubefacts.ReportedAddress) bool { return r.Addr == at.addr })
 	}
 	return w.namesDeadSandbox(at)
 }
@@ -442,7 +443,7 @@ func (w *world) checkAudit() {
 		isKeptForOtherSpace := f.Code == audit.BlockMissing && w.isReportedInBothSpaces()
 		// A lost affinity of the load balancer comes back only with its next allocation in the block.
 		isOfServices := f.Code == audit.AffinityMissing && strings.Contains(f.What, "virtual:load-balancer")
-		isUnresolved := w.isAmbiguous(f.Addr) || w.namesDeadSandbox(place{f.AddressSpace, f.Addr})
+		isUnresolved := w.isAmbiguous(f.Addr) || w.namesDeadSandbox(place{"", f.Addr}) || w.namesDeadSandbox(place{blueNetwork.space, f.Addr})
 		if f.Severity == audit.SeverityProblem && !lacksSpaceLabel && !isKeptForOtherSpace && !isOfServices && !w.ledger.excused[f.Addr] && !isUnresolved {
 			w.fail(auditFails, f.Addr.String(), "%s: %s: %s", f.Code, f.Object, f.What)
 		}

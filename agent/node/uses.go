@@ -221,7 +221,7 @@ func dropRecorded(uses []use, held []ipam.Holding) []use {
 		isRecorded := slices.ContainsFunc(held, func(h ipam.Holding) bool {
 			return h.Addr == u.addr && (u.tunnel != "" || u.isRecordedIn(h))
 		})
-		if !isRecorded && !hasOutdatedStatus(u.owner.Attachment(), uses, held) {
+		if !isRecorded && !u.isOutdatedBy(held, uses) {
 			unrecorded = append(unrecorded, u)
 		}
 	}
@@ -247,21 +247,20 @@ func addUnreported(uses []use, held []ipam.Holding) []use {
 	return uses
 }
 
-// hasOutdatedStatus reports whether the uses of an attachment come from the report of an earlier sandbox. A
-// pod's report lags behind its sandbox. It is outdated if an ADD has recorded an address for the sandbox's
-// interface, and the report shows only other addresses of that family.
-func hasOutdatedStatus(a block.Attachment, uses []use, held []ipam.Holding) bool {
-	if a.ContainerID == "" {
-		return false
-	}
+// isOutdatedBy reports whether an ADD has recorded an address for the interface of u, and the uses of that interface
+// show only other addresses of that family. A pod's report lags behind its sandbox, and is then outdated as a whole.
+// A lost allocation is outdated only by its own family.
+func (u use) isOutdatedBy(held []ipam.Holding, uses []use) bool {
+	a := u.owner.Attachment()
 	for _, h := range held {
-		if h.Active.ContainerID != a.ContainerID || h.Active.IfName != a.IfName || rebuilt.Is(h.Slot) {
+		isOfInterface := a.ContainerID != "" && h.Active.ContainerID == a.ContainerID && h.Active.IfName == a.IfName
+		if !isOfInterface || rebuilt.Is(h.Slot) || (!u.isRebuilt && h.Addr.Is4() != u.addr.Is4()) {
 			continue
 		}
 		var shown []netip.Addr
-		for _, u := range uses {
-			if u.owner.Attachment() == a && u.addr.Is4() == h.Addr.Is4() {
-				shown = append(shown, u.addr)
+		for _, other := range uses {
+			if other.owner.Attachment() == a && other.addr.Is4() == h.Addr.Is4() {
+				shown = append(shown, other.addr)
 			}
 		}
 		if len(shown) > 0 && !slices.Contains(shown, h.Addr) {

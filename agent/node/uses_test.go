@@ -151,3 +151,12 @@ func TestUnreportedAddressFollowsItsSandbox(t *testing.T) {
 		t.Error("a further address has lost its sandbox")
 	}
 }
+
+// The status is that of an earlier sandbox. That is no reason to forget what the cache knows of the present one (INV-1).
+func TestOutdatedStatusDropsNoLostAllocation(t *testing.T) {
+	reported, lost := useOf(heldBy("u1", "c1", "10.0.0.1")), useOf(heldBy("u1", "c1", "fd00::2"))
+	reported.isRebuilt = true
+	if got := dropRecorded([]use{lost, reported}, []ipam.Holding{heldBy("u1", "c1", "10.0.0.2")}); !slices.Equal(got, []use{lost}) {
+		t.Errorf("got %+v", got)
+	}
+}
