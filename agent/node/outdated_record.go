@@ -28,14 +28,11 @@ func (a *adopter) correctRecord(ctx context.Context, u use) (ok bool, err error)
 	update := u.describeUpdate()
 	if u.isUsedBy(record.Active) || u.isUsedBy(record.Alternate) {
 		// The sandboxes were listed before the record was read, and a later sandbox may have taken it over since.
-		sandboxes, err := a.listReadySandboxes(ctx)
-		_, isReady := sandboxes[u.owner.ContainerID]
-		hasEnded := err == nil && !isReady && !a.adds.mayBeStarting(u.owner.ContainerID)
-		if u.owner.ContainerID != "" && (hasEnded || a.adds.isLater(record.Active.ContainerID, u.owner.ContainerID)) {
+		if a.hasSandboxEnded(ctx, u.owner) || (u.owner.ContainerID != "" && a.adds.isLater(record.Active.ContainerID, u.owner.ContainerID)) {
 			return true, nil
 		}
 		update = u.describeCorrection(record)
-	} else if record.Active.Node != a.node.Name || !u.outweighs(record) { // a node may not change another node's record
+	} else if !a.canReplace(ctx, u, record) {
 		if outdated, err := a.isOutdated(ctx, record); err != nil || !outdated {
 			return false, err
 		}
@@ -49,6 +46,26 @@ func (a *adopter) correctRecord(ctx context.Context, u use) (ok bool, err error)
 	}
 	_, err = a.ipam.SetOwner(ctx, u.addr, update, block.OwnerPrecondition{Seq: record.Seq, Handle: record.Handle})
 	return err == nil, err
+}
+
+// hasSandboxEnded reports whether o names a sandbox of this node that is known to have ended.
+func (a *adopter) hasSandboxEnded(ctx context.Context, o block.Owner) bool {
+	if o.ContainerID == "" {
+		return false
+	}
+	sandboxes, err := a.listReadySandboxes(ctx)
+	_, isReady := sandboxes[o.ContainerID]
+	return a.hadDel(o) || (err == nil && !isReady && !a.adds.mayBeStarting(o.ContainerID))
+}
+
+// canReplace reports whether u may replace the ordinary record of another pod, although that pod may still exist. A node
+// may not change the records of other nodes.
+func (a *adopter) canReplace(ctx context.Context, u use, record ipam.Holding) bool {
+	if record.Type != block.Workload || record.Active.Node != a.node.Name {
+		return false
+	}
+	isFromAdd := !u.isRebuilt && u.owner.ContainerID != ""
+	return u.outweighs(record) || (isFromAdd && a.hasSandboxEnded(ctx, record.Active))
 }
 
 // outweighs reports whether u is more certain than the report of another pod from which the record was rebuilt. That

@@ -49,6 +49,7 @@ func TestWhichRecordARunningPodTakes(t *testing.T) {
 	ended := slot{State: block.Allocated, Type: block.Workload, Handle: "net.u0", Seq: 7, Active: sandboxOwner("u0")}
 	taken := with(ended, func(s *slot) { s.Handle, s.Active = "net.u1", user.owner })
 	guessed := with(ended, func(s *slot) { s.Handle, s.Active.PodUID, s.Active.ContainerID = "shop.pod-u0", "alive", "" })
+	revived := with(ended, func(s *slot) { s.Active.PodUID, s.Active.ContainerID = "alive", "deleted" })
 
 	sticky := with(ended, func(s *slot) {
 		s.Type, s.Handle, s.Alternate = block.Sticky, "shop.pod-u1", sandboxOwner("u9")
@@ -81,30 +82,32 @@ func TestWhichRecordARunningPodTakes(t *testing.T) {
 			with(user, func(u *use) { u.isRebuilt = true }), with(guessed, func(s *slot) { s.Active.IfName = "net1" }),
 			with(taken, func(s *slot) { s.Handle = "shop.pod-u1" }),
 		},
-		"a guess of another node":      {u: user, record: with(guessed, func(s *slot) { s.Active.Node = "node-b" })},
-		"two annotations":              {u: annotated, record: with(guessed, func(s *slot) { s.Active.IfName = "net1" })},
-		"a guess against a VM":         {u: with(user, func(u *use) { u.owner.VM = "vm" }), record: guessed},
-		"a guess against a report":     {u: with(user, func(u *use) { u.isRebuilt = true }), record: guessed},
-		"an ended pod's device":        {user, with(ended, func(s *slot) { s.Type = block.DRA }), taken},
-		"a device of another node":     {u: user, record: with(ended, func(s *slot) { s.Type, s.Active.Node = block.DRA, "node-b" })},
-		"a tunnel":                     {u: user, record: with(ended, func(s *slot) { s.Type, s.Active = block.VXLANTunnel, block.Owner{Node: "node-a"} })},
-		"an unreadable record":         {u: user, record: with(ended, func(s *slot) { s.Raw = "?" })},
-		"an unreadable pod":            {u: user, record: with(ended, func(s *slot) { s.Active.PodUID = "unreadable" })},
-		"only an annotation has it":    {u: annotated, record: ended},
-		"its space is not known":       {u: with(user, func(u *use) { u.isGuess = true }), record: ended},
-		"its sticky address":           {user, sticky, resumed},
-		"the same, from its status":    {with(user, func(u *use) { u.owner.IfName = "" }), sticky, resumed},
-		"the same, by an annotation":   {annotated, sticky, resumed},
-		"the same, retained":           {user, with(sticky, func(s *slot) { s.Active.PodUID, s.Active.Node = "alive", "" }), resumed},
-		"the same, on another network": {user, with(sticky, func(s *slot) { s.Active.Network = "lan" }), taken},
-		"the same, but it has a claim": {claiming, sticky, taken},
-		"its claim's":                  {claiming, with(sticky, ofClaim), with(resumed, ofClaim)},
-		"a claim that it lacks":        {user, with(sticky, ofClaim), taken},
-		"its VM's":                     {user, vm, running},
-		"its stopped VM's":             {user, with(vm, func(s *slot) { s.Active = s.Active.WithoutPod() }), running},
-		"another VM's":                 {user, with(vm, func(s *slot) { s.Active.VM = "other" }), taken},
-		"a VM of another namespace":    {user, with(vm, func(s *slot) { s.Active.Namespace = "other" }), taken},
-		"a VM whose target runs":       {u: user, record: with(vm, func(s *slot) { s.Alternate = sandboxOwner("alive") })},
+		"a guess of another node":         {u: user, record: with(guessed, func(s *slot) { s.Active.Node = "node-b" })},
+		"a running pod's earlier sandbox": {user, revived, taken},
+		"the same, against a report":      {u: with(user, func(u *use) { u.isRebuilt = true }), record: revived},
+		"two annotations":                 {u: annotated, record: with(guessed, func(s *slot) { s.Active.IfName = "net1" })},
+		"a guess against a VM":            {u: with(user, func(u *use) { u.owner.VM = "vm" }), record: guessed},
+		"a guess against a report":        {u: with(user, func(u *use) { u.isRebuilt = true }), record: guessed},
+		"an ended pod's device":           {user, with(ended, func(s *slot) { s.Type = block.DRA }), taken},
+		"a device of another node":        {u: user, record: with(ended, func(s *slot) { s.Type, s.Active.Node = block.DRA, "node-b" })},
+		"a tunnel":                        {u: user, record: with(ended, func(s *slot) { s.Type, s.Active = block.VXLANTunnel, block.Owner{Node: "node-a"} })},
+		"an unreadable record":            {u: user, record: with(ended, func(s *slot) { s.Raw = "?" })},
+		"an unreadable pod":               {u: user, record: with(ended, func(s *slot) { s.Active.PodUID = "unreadable" })},
+		"only an annotation has it":       {u: annotated, record: ended},
+		"its space is not known":          {u: with(user, func(u *use) { u.isGuess = true }), record: ended},
+		"its sticky address":              {user, sticky, resumed},
+		"the same, from its status":       {with(user, func(u *use) { u.owner.IfName = "" }), sticky, resumed},
+		"the same, by an annotation":      {annotated, sticky, resumed},
+		"the same, retained":              {user, with(sticky, func(s *slot) { s.Active.PodUID, s.Active.Node = "alive", "" }), resumed},
+		"the same, on another network":    {user, with(sticky, func(s *slot) { s.Active.Network = "lan" }), taken},
+		"the same, but it has a claim":    {claiming, sticky, taken},
+		"its claim's":                     {claiming, with(sticky, ofClaim), with(resumed, ofClaim)},
+		"a claim that it lacks":           {user, with(sticky, ofClaim), taken},
+		"its VM's":                        {user, vm, running},
+		"its stopped VM's":                {user, with(vm, func(s *slot) { s.Active = s.Active.WithoutPod() }), running},
+		"another VM's":                    {user, with(vm, func(s *slot) { s.Active.VM = "other" }), taken},
+		"a VM of another namespace":       {user, with(vm, func(s *slot) { s.Active.Namespace = "other" }), taken},
+		"a VM whose target runs":          {u: user, record: with(vm, func(s *slot) { s.Alternate = sandboxOwner("alive") })},
 	} {
 		t.Run(name, func(t *testing.T) {
 			launcher := func(uid, vmi string) kube.PodState {
@@ -117,6 +120,7 @@ func TestWhichRecordARunningPodTakes(t *testing.T) {
 				}
 				return o.PodUID != "alive" && o.HasPod(), nil
 			}
+			a.hadDel = func(o block.Owner) bool { return o.ContainerID == "deleted" }
 			store := &oneRecord{slot: tt.record}
 			a.ipam = store
 			ok, err := a.correctRecord(t.Context(), tt.u)

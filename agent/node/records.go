@@ -27,9 +27,14 @@ func (s *space) watchStore(store datastore.Store, listPods podLister, o warm.Opt
 	pools := newPoolGate(s.ready, s.listUsed, func() { s.adopter.requestComparison() })
 	s.pools = pools
 	o.Forgot, o.Relisted = s.noteLostBlock, s.reviewBlocks
+	seen := map[string]pool.Status{} // by the name of the pool
 	o.SawPool = func(p pool.Pool) {
 		pools.seePool(p)
-		s.others.suspectLoss() // after a restore the watch yields all pools again, even if this node has lost nothing
+		// A watch that starts again repeats the pools. That may be the only sign of a restore, if this node has lost nothing.
+		if last, isKnown := seen[p.Name]; isKnown && last == p.Status {
+			s.others.suspectLoss()
+		}
+		seen[p.Name] = p.Status
 	}
 	tellCaller := o.Vanished
 	o.Vanished = func(cidr netip.Prefix) {

@@ -409,7 +409,8 @@ func (w *world) isNeeded(at place, s block.Slot) bool {
 	case s.IsSticky():
 		return w.objects.hasKeepers
 	case s.OfVM():
-		return w.objects.vm.uid != ""
+		guest := w.objects.pods[w.objects.vm.guestPod]
+		return w.objects.vm.uid != "" && (len(guest.status) == 0 || guest.reports(at.addr, "eth0"))
 	case s.Type == block.LoadBalancer:
 		return w.isShownByItsService(at.addr, s)
 	case !isOfRunningPod:
