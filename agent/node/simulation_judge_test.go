@@ -18,6 +18,7 @@ import (
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/kv"
@@ -295,6 +296,9 @@ func (w *world) write(by string, do func() error) error {
 	for _, u := range l.uses {
 		at := u.at
 		wasRecorded, isRecorded := u.isRecordedIn(before[at]), u.isRecordedIn(l.records[at])
+		if p := w.objects.pods[u.sandbox.pod.name]; (p.uid != u.sandbox.pod.uid || p.hasEnded) && !isRecorded && rebuilt.Is(l.records[at]) {
+			u.isLost = true // a pod that reports the address has got the record of an ended one, as it must after a restore
+		}
 		if wasRecorded && !isRecorded && !u.isLost && !u.isForfeit && !l.excused[at.addr] {
 			w.fail(releasedIP, at.addr.String(), "%s has taken %s from %s", by, at, u.sandbox)
 		}
@@ -362,7 +366,7 @@ func (w *world) findUnrest() *violation {
 	}
 	for _, u := range l.uses {
 		at := u.at
-		if !u.isRecordedIn(l.records[at]) && !l.excused[at.addr] && !u.reportedAt.IsZero() && !w.isAmbiguous(at.addr) && !w.namesDeadSandbox(at) && w.isInAPool(at) {
+		if !u.isRecordedIn(l.records[at]) && !l.excused[at.addr] && !u.reportedAt.IsZero() && !w.isAmbiguous(at.addr) && !w.hidesItsUser(at) && w.isInAPool(at) {
 			return &violation{unrecorded, at.addr.String(), fmt.Sprintf("%s has %s", u.sandbox, at)}
 		}
 	}
@@ -423,6 +427,12 @@ func (w *world) isNeeded(at place, s block.Slot) bool {
 	return w.namesDeadSandbox(at)
 }
 
+// hidesItsUser reports whether a restored record may stay although another pod has the address. Without a journal, an
+// uncertain report displaces no absent owner.
+func (w *world) hidesItsUser(at place) bool {
+	return w.namesDeadSandbox(at) || (w.restores > 0 && w.options.has("no-journal") && w.ledger.records[at].Outlives())
+}
+
 // namesDeadSandbox reports whether a running pod has the record of an earlier sandbox after a loss, and its agent has
 // no runtime. Nobody can tell that from a further address of the interface, so the record stays.
 func (w *world) namesDeadSandbox(at place) bool {
@@ -444,7 +454,7 @@ func (w *world) checkAudit() {
 		isKeptForOtherSpace := f.Code == audit.BlockMissing && w.isReportedInBothSpaces()
 		// A lost affinity of the load balancer comes back only with its next allocation in the block.
 		isOfServices := f.Code == audit.AffinityMissing && strings.Contains(f.What, "virtual:load-balancer")
-		isUnresolved := w.isAmbiguous(f.Addr) || w.namesDeadSandbox(place{"", f.Addr}) || w.namesDeadSandbox(place{blueNetwork.space, f.Addr})
+		isUnresolved := w.isAmbiguous(f.Addr) || w.hidesItsUser(place{"", f.Addr}) || w.hidesItsUser(place{blueNetwork.space, f.Addr})
 		if f.Severity == audit.SeverityProblem && !lacksSpaceLabel && !isKeptForOtherSpace && !isOfServices && !w.ledger.excused[f.Addr] && !isUnresolved {
 			w.fail(auditFails, f.Addr.String(), "%s: %s: %s", f.Code, f.Object, f.What)
 		}
