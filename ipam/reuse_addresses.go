@@ -268,7 +268,9 @@ func (a *assigner) canTakeOver(ctx context.Context, h holding, p pool.Pool) (boo
 // isDisputed reports whether another pod may use the address of an earlier sandbox, whose record was rebuilt or restored.
 // A Guard that does not compare with the pods cannot tell: it also withholds the addresses of the pod's own sandboxes.
 func (a *assigner) isDisputed(ctx context.Context, h holding) (bool, error) {
-	if !a.needsComparison() || h.slot.Retained() || h.slot.OfVM() || h.slot.Active.ContainerID == a.req.Owner.ContainerID {
+	sandbox := h.slot.Active.ContainerID
+	isSettled := h.slot.OfVM() || (h.slot.IsSticky() && sandbox == "") // a disputed guess does not become sticky
+	if !a.needsComparison() || isSettled || sandbox == a.req.Owner.ContainerID {
 		return false, nil
 	}
 	e, _ := a.host.block(h.Block)

@@ -377,6 +377,9 @@ func (a *adopter) recordAll(ctx context.Context, s survey) error {
 		if result == obs.Conflict {
 			a.conflicting = append(a.conflicting, u)
 		}
+		if result == obs.Adopted { // its record protects it now, and its own pod must be able to get it again
+			a.contested = slices.DeleteFunc(a.contested, func(c use) bool { return c.addr == u.addr && c.owner.PodUID == u.owner.PodUID })
+		}
 	}
 	return nil
 }
