@@ -410,6 +410,8 @@ func (w *world) isNeeded(at place, s block.Slot) bool {
 	p := w.objects.pods[s.Active.Pod]
 	isOfRunningPod := p.uid == s.Active.PodUID && !p.hasEnded
 	switch {
+	case s.Outlives() && len(w.ledger.listUses(at)) > 0 && (w.hidesItsUser(at) || w.ledger.excused[at.addr]):
+		return true // the collector keeps it while another pod reports the address
 	case s.IsSticky():
 		return w.objects.hasKeepers
 	case s.OfVM():
