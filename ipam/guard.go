@@ -32,11 +32,15 @@ type Guard struct {
 	// Withheld, unless nil, returns addresses that are in use although the store may have them as
 	// free, or record them for another pod. It is asked before each attempt to take from a block, and gets that block's CIDR and UID.
 	Withheld func(ctx context.Context, cidr netip.Prefix, uid string) ([]netip.Addr, error)
+	// IsDisputed, unless nil, reports whether another pod may have an address that a new sandbox is about to take over
+	// from an earlier one. isNeeded says that the request cannot do with another address.
+	IsDisputed func(ctx context.Context, h Holding, isNeeded bool) (bool, error)
 }
 
 var (
 	errBlockLost   = errors.New("the block's records were lost, and running pods may have its addresses; the collector restores them")
 	errWithheld    = errors.New("a running pod uses it, although it is not recorded")
+	errDisputed    = errors.New("another pod reports it too, and its record was rebuilt or restored: run kubectl allod check")
 	errNotCompared = errors.New("the store has lost addresses of this node: the agent compares them first")
 )
 

@@ -99,6 +99,27 @@ func TestWithheldRebuiltRecordIsNotTakenOver(t *testing.T) {
 	}
 }
 
+// The Guard decides about a record that it does not withhold, and learns whether another address would do (INV-1).
+func TestDisputedRecordIsNotTakenOver(t *testing.T) {
+	for _, isStatic := range []bool{false, true} {
+		w := newWorld(t)
+		w.pool("v4", "10.0.0.0/29", size(30))
+		first := w.mustGet(w.c, request(pod("node-a", "u1", "c1"), 1, 0))
+		guard := comparing(func(pool.Pool) bool { return true })
+		guard.IsDisputed = func(_ context.Context, h Holding, isNeeded bool) (bool, error) {
+			return h.Addr == first[0] && isNeeded == isStatic, nil
+		}
+		c, _ := w.guarded(guard)
+		r := request(pod("node-a", "u1", "c2"), 1, 0)
+		if isStatic {
+			r.Num4, r.Addrs = 0, first
+		}
+		if got, err := w.attach(c, r); slices.Contains(got, first[0]) || (err != nil) != isStatic {
+			t.Errorf("static: %t: got %v, %v", isStatic, got, err)
+		}
+	}
+}
+
 // While it is unknown which addresses the running pods use, no new pod gets one (INV-1).
 func TestNoNewAddressWhileRunningPodsAreUnknown(t *testing.T) {
 	errUnknown := errors.New("the running pods are unknown")
@@ -305,7 +326,7 @@ func TestWithheldStickyAddressIsNotResumed(t *testing.T) {
 	c, _ := w.guarded(guard)
 	w.mustGet(c, r) // a repeated ADD
 	r.Owner.ContainerID = "next"
-	if got, err := w.attach(c, r); !errors.Is(err, errWithheld) {
+	if got, err := w.attach(c, r); !errors.Is(err, errDisputed) {
 		t.Errorf("got %v, %v", got, err)
 	}
 }

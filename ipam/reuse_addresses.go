@@ -63,7 +63,7 @@ func (a *assigner) reuseHoldings(ctx context.Context) (unused surplus, err error
 		case err != nil:
 			return unused, err
 		case isDisputed && h.slot.IsSticky(): // it must not get another address instead
-			return unused, fmt.Errorf("%s: %w", h.Addr, errWithheld)
+			return unused, fmt.Errorf("%s: %w", h.Addr, errDisputed)
 		case isDisputed:
 			continue // the collector hands the record over, or releases it
 		}
@@ -275,7 +275,10 @@ func (a *assigner) isDisputed(ctx context.Context, h holding) (bool, error) {
 	}
 	e, _ := a.host.block(h.Block)
 	err := a.refreshWithheld(ctx, e)
-	return slices.Contains(a.withheld, h.Addr), err
+	if isWithheld := slices.Contains(a.withheld, h.Addr); err != nil || isWithheld || a.client.guard.IsDisputed == nil {
+		return isWithheld, err
+	}
+	return a.client.guard.IsDisputed(ctx, h.asHolding(), len(a.req.Addrs) > 0 || a.req.sticky != nil)
 }
 
 // hasNoOverlap reports whether the block cidr, which does not have the block size of its pool, is safe to
@@ -296,9 +299,11 @@ func (a *assigner) hasNoOverlap(ctx context.Context, cidr netip.Prefix) (bool, e
 	return !other.IsValid(), nil
 }
 
-func (h holding) asRelease() Release {
-	return Holding{h.Addr, Attributes{h.slot, h.Block, h.BlockUID}}.Release()
+func (h holding) asHolding() Holding {
+	return Holding{h.Addr, Attributes{h.slot, h.Block, h.BlockUID}}
 }
+
+func (h holding) asRelease() Release { return h.asHolding().Release() }
 
 // takeOver records the request's owner as the owner of h, so that a late DEL of the previous sandbox
 // releases nothing (case S1). If the request fails later, the previous owner gets h back. takeOver returns

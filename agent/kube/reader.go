@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 
 	corev1 "k8s.io/api/core/v1"
@@ -70,22 +71,46 @@ func (r *Reader) Pod(ctx context.Context, namespace, name, _ string) (Meta, erro
 
 // PodsOfSmallCluster returns the pods of all nodes with one call, or none and false if there are more than limit.
 func (r *Reader) PodsOfSmallCluster(ctx context.Context, limit int) ([]PodState, bool, error) {
-	core, err := apiclient.CoreREST(r.cfg, runtime.ContentTypeProtobuf)
-	if err != nil {
+	pods, next, err := r.readPage(ctx, limit, "")
+	if err != nil || next != "" {
 		return nil, false, err
 	}
-	var list corev1.PodList
-	if err := core.Get().Resource("pods").Param("limit", strconv.Itoa(limit)).Do(ctx).Into(&list); err != nil {
-		return nil, false, fmt.Errorf("list pods: %w", kubewatch.Advised(err, "the verb list on pods"))
-	}
-	if list.Continue != "" {
-		return nil, false, nil
-	}
-	pods := make([]PodState, len(list.Items))
-	for i := range list.Items {
-		pods[i] = podStateOf(&list.Items[i])
-	}
 	return pods, true, nil
+}
+
+// FindPods reads the pods of all nodes page by page, and returns those that match.
+func (r *Reader) FindPods(ctx context.Context, matches func(PodState) bool) (found []PodState, err error) {
+	const pageSize = 500
+	for next := ""; ; {
+		var pods []PodState
+		if pods, next, err = r.readPage(ctx, pageSize, next); err != nil {
+			return nil, err
+		}
+		found = append(found, slices.DeleteFunc(pods, func(p PodState) bool { return !matches(p) })...)
+		if next == "" {
+			return found, nil
+		}
+	}
+}
+
+// readPage returns the page of all pods that begins at from, and where the next one begins, or "" after the last.
+func (r *Reader) readPage(ctx context.Context, size int, from string) (pods []PodState, next string, err error) {
+	core, err := apiclient.CoreREST(r.cfg, runtime.ContentTypeProtobuf)
+	if err != nil {
+		return nil, "", err
+	}
+	request := core.Get().Resource("pods").Param("limit", strconv.Itoa(size))
+	if from != "" {
+		request.Param("continue", from)
+	}
+	var list corev1.PodList
+	if err := request.Do(ctx).Into(&list); err != nil {
+		return nil, "", fmt.Errorf("list pods: %w", kubewatch.Advised(err, "the verb list on pods"))
+	}
+	for i := range list.Items {
+		pods = append(pods, podStateOf(&list.Items[i]))
+	}
+	return pods, list.Continue, nil
 }
 
 // Namespace reads one namespace.

@@ -111,3 +111,24 @@ func TestLogCalls(t *testing.T) {
 		t.Error("a link was followed")
 	}
 }
+
+func TestFindPodsReadsEveryPage(t *testing.T) {
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		page := r.URL.Query().Get("continue")
+		next := map[string]string{"": "2", "2": "3"}[page]
+		w.Header().Set("Content-Type", "application/json")
+		_, _ = fmt.Fprintf(w, `{"kind":"PodList","apiVersion":"v1","metadata":{"continue":%q},"items":[{"metadata":{"name":"web%s"}}]}`, next, page)
+	}))
+	defer s.Close()
+	r, err := NewReader(&rest.Config{Host: s.URL, QPS: -1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	got, err := r.FindPods(t.Context(), func(p PodState) bool { return p.Name != "web2" })
+	if err != nil || len(got) != 2 || got[0].Name != "web" || got[1].Name != "web3" {
+		t.Errorf("got %+v, %v", got, err)
+	}
+	if got, isSmall, err := r.PodsOfSmallCluster(t.Context(), 1); err != nil || isSmall || got != nil {
+		t.Errorf("a cluster with further pages: %+v, small: %t, %v", got, isSmall, err)
+	}
+}

@@ -289,7 +289,7 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 		return s, err
 	}
 	contested := elsewhere.listContested(pods, sandboxes, network, held)
-	entries := a.readJournal(ctx, slices.Concat(append(slices.Collect(maps.Values(s.byPool)), contested)...))
+	entries := a.readJournal(ctx, listUnconfirmed(slices.Concat(append(slices.Collect(maps.Values(s.byPool)), contested)...)))
 	a.setContested(confirmReports(contested, entries, elsewhere.own))
 	var unrecorded []netip.Addr
 	for cidr, uses := range s.byPool {

@@ -258,7 +258,8 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 	s.cachedAddresses = lastKnown{cache: s.cache, pods: a.cluster.Pods}.answerRepeatedAdd
 	around := Surroundings{
 		Facts: a.cluster, IPAM: s.lib, AllSpaces: a.spaces.router, Node: node.Name, VMs: s.vms, Live: a.cluster.live,
-		Claims: a.cluster.claims, Clock: a.cluster.clock, Log: s.log, StillUsed: a.isStillUsed, Disputed: s.others.isDisputed,
+		Claims: a.cluster.claims, Clock: a.cluster.clock, Log: s.log, StillUsed: a.isStillUsed,
+		Disputed: func(ctx context.Context, h ipam.Holding) bool { return s.disputes.mustStay(ctx, h, false) },
 	}
 	s.Service = &direct.Service{
 		IPAM: s.lib, Node: node, AddressSpace: name, Router: a.spaces.router, Timeout: addTimeout, WithTimeout: a.pace.WithTimeout, History: a.history,
@@ -274,6 +275,8 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 		gate:       s.ready, pools: s.pools, compared: s.compared, log: s.log, requested: wake.New(),
 		report: func(r obs.Adoption) { a.metrics.Adopt(r, 1) },
 	}
+	s.disputes = newDisputes(s.others, name, s.adopter.readJournal, a.cluster.live.FindPods)
+	guard.IsDisputed = s.disputes.has
 	if a.devices != nil {
 		s.adopter.devices = func(ctx context.Context, pods []kube.PodState) ([]use, error) {
 			return a.listDeviceUses(ctx, name, pods)

@@ -34,5 +34,6 @@ type nodeFacts interface {
 type clusterReader interface {
 	liveReader
 	PodsOfSmallCluster(ctx context.Context, limit int) ([]kube.PodState, bool, error)
+	FindPods(ctx context.Context, matches func(kube.PodState) bool) ([]kube.PodState, error)
 	WholeNode(ctx context.Context, name string) (*corev1.Node, error)
 }

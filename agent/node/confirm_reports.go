@@ -7,7 +7,6 @@ package node
 import (
 	"context"
 	"net/netip"
-	"slices"
 	"time"
 
 	"github.com/allod/allod/cni/direct/journal"
@@ -19,14 +18,18 @@ import (
 // journalReadTimeout limits the time for which a hanging disk delays a comparison.
 const journalReadTimeout = 2 * time.Second
 
-// readJournal returns the entries about the uses that rest on a report. Without them the records are rebuilt from that alone.
-func (a *adopter) readJournal(ctx context.Context, uses []use) []journal.Entry {
-	var addrs []netip.Addr
+// listUnconfirmed returns the addresses of the uses that rest on a report.
+func listUnconfirmed(uses []use) (addrs []netip.Addr) {
 	for _, u := range uses {
 		if u.isRebuilt {
 			addrs = append(addrs, u.addr)
 		}
 	}
+	return addrs
+}
+
+// readJournal returns the entries about the addresses. Without them the records are rebuilt from the reports alone.
+func (a *adopter) readJournal(ctx context.Context, addrs []netip.Addr) []journal.Entry {
 	if len(addrs) == 0 {
 		return nil
 	}
@@ -70,11 +73,16 @@ func findAdd(entries []journal.Entry, u use) (add journal.Entry, ok bool) {
 			continue
 		}
 		switch {
-		case slices.Contains([]journal.Event{journal.Released, journal.Retained}, e.Event):
+		case isGivenUp(e):
 			ok = ok && e.AddressSpace != add.AddressSpace
 		case e.Why == journal.ByADD:
 			add, ok = e, true
 		}
 	}
 	return add, ok && (u.owner.ContainerID == "" || u.owner.ContainerID == add.ContainerID)
+}
+
+// isGivenUp reports whether the sandbox of e has the address no longer.
+func isGivenUp(e journal.Entry) bool {
+	return e.Event == journal.Released || e.Event == journal.Retained
 }

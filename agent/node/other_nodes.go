@@ -18,7 +18,6 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -56,13 +55,13 @@ type otherNodes struct {
 
 	started     sync.Once
 	hasSeenLoss atomic.Bool // since the last read began
+	isLarge     atomic.Bool // the cluster had too many pods at the last read
 
 	reading    *semaphore.Weighted     // guards the fields below
 	compared   map[netip.Prefix]string // the UIDs of the blocks that the result covers
 	unrecorded []netip.Addr
 	disputed   []netip.Addr
 	readAt     time.Time
-	isLarge    bool // the cluster had too many pods at readAt
 }
 
 func newOtherNodes(self string, store datastore.Store, listPods podLister, log *slog.Logger) *otherNodes {
@@ -78,7 +77,7 @@ func (o *otherNodes) findUnrecorded(ctx context.Context, cidr netip.Prefix, uid 
 		return nil, err
 	}
 	defer o.reading.Release(1)
-	if o.isLarge && time.Since(o.readAt) < largeFor {
+	if o.isLarge.Load() && time.Since(o.readAt) < largeFor {
 		return nil, nil
 	}
 	hadLoss := o.hasSeenLoss.Swap(false)
@@ -90,16 +89,6 @@ func (o *otherNodes) findUnrecorded(ctx context.Context, cidr netip.Prefix, uid 
 	}
 	isOutside := func(addr netip.Addr) bool { return !cidr.Contains(addr) }
 	return slices.Concat(o.unrecorded, slices.DeleteFunc(slices.Clone(o.disputed), isOutside)), nil
-}
-
-// isDisputed reports whether h is a rebuilt record whose address another pod reports too. Such a record must stay as it
-// is, until that pod's agent or the collector has handed it over, or the report has ended.
-func (o *otherNodes) isDisputed(ctx context.Context, h ipam.Holding) bool {
-	if !rebuilt.Is(h.Slot) {
-		return false
-	}
-	unrecorded, err := o.findUnrecorded(ctx, h.Block, h.BlockUID)
-	return err != nil || slices.Contains(unrecorded, h.Addr)
 }
 
 // compareAtStart makes the first comparison, so that the first ADD need not. After an error that ADD repeats it.
@@ -126,7 +115,7 @@ func (o *otherNodes) compareWithStore(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	o.isLarge = !isSmall
+	o.isLarge.Store(!isSmall)
 	pools, err := o.store.Pools.List(ctx, datastore.Query{MayBeStale: true})
 	if err != nil {
 		return fmt.Errorf("list IP pools: %w", err)
@@ -152,17 +141,15 @@ func (o *otherNodes) compareWithStore(ctx context.Context) error {
 	if len(unrecorded) > 0 && len(o.unrecorded) == 0 {
 		o.log.InfoContext(ctx, "pods of other nodes have IP addresses that are not recorded; no new pod gets them", "count", len(unrecorded), "addr", unrecorded[0])
 	}
+	if len(disputed) > 0 && len(o.disputed) == 0 {
+		logDispute(ctx, o.log, disputed[0])
+	}
 	o.unrecorded, o.disputed, o.readAt = unrecorded, disputed, time.Now()
 	return nil
 }
 
 // listUnrecorded compares the pods' reports with the blocks. unrecorded are the addresses in active pools that no block
-// has allocated, if a pod of another node reports them, or two pods do. disputed are those that are recorded for the
-// sandbox of another pod, except for a VM.
-//
-// A pod without a sandbox goes on reporting its last address, which another pod may have by now. So a rebuilt record
-// may name the wrong one of the two, and so may a restored one. An annotation can be forged, so it disputes no record of
-// a first interface.
+// has allocated, if a pod of another node reports them, or two pods do. disputed are those whose record a pod disputes.
 func (o *otherNodes) listUnrecorded(pods []kube.PodState, pools []datastore.Entry[string, pool.Pool], blocks []datastore.Entry[netip.Prefix, block.Block]) (unrecorded, disputed []netip.Addr) {
 	reporter := map[netip.Addr]string{} // the UID of the last pod
 	for _, p := range pods {
@@ -176,13 +163,12 @@ func (o *otherNodes) listUnrecorded(pods []kube.PodState, pools []datastore.Entr
 			}
 			isReportedTwice := cmp.Or(reporter[addr], p.UID) != p.UID
 			reporter[addr] = p.UID
-			canDispute := slot.Active.IfName != FirstInterface || slices.Contains(p.IPs, addr)
 			switch {
 			case slot.State != block.Allocated:
 				if isInActivePool && (p.Node != o.self || isReportedTwice) {
 					unrecorded = append(unrecorded, addr)
 				}
-			case (slot.Type == block.Workload || slot.IsSticky()) && !slot.Retained() && !p.Is(slot.Active.PodUID) && canDispute:
+			case isDisputedBy(p, addr, slot):
 				disputed = append(disputed, addr)
 			}
 		}

@@ -268,12 +268,20 @@ func (f nodeFacts) SelectPods(matches func(kube.PodState) bool) (pods []kube.Pod
 	return pods
 }
 
-func (f nodeFacts) PodsOfSmallCluster(ctx context.Context, _ int) (pods []kube.PodState, isSmall bool, _ error) {
+func (f nodeFacts) PodsOfSmallCluster(ctx context.Context, _ int) ([]kube.PodState, bool, error) {
+	isSmall := !f.w.options.has("large")
+	pods, err := f.FindPods(ctx, func(kube.PodState) bool { return isSmall })
+	return pods, isSmall, err
+}
+
+func (f nodeFacts) FindPods(ctx context.Context, matches func(kube.PodState) bool) (pods []kube.PodState, _ error) {
 	o, err := f.readLive(ctx)
 	for _, p := range o.pods {
-		pods = append(pods, p.state())
+		if matches(p.state()) {
+			pods = append(pods, p.state())
+		}
 	}
-	return pods, true, err
+	return pods, err
 }
 
 func (f nodeFacts) Fate(ctx context.Context, owner block.Owner) (vmipam.Fate, error) {

@@ -36,6 +36,7 @@ const (
 	wrongIP     promise = "a pod has got an IP that its request may not have"
 	leak        promise = "an IP has leaked"
 	survivesDel promise = "a DEL has left the record of its sandbox"
+	greedyDel   promise = "a DEL has released the IP of another interface"
 	checkFails  promise = "a CHECK fails for a sound sandbox"
 	unrecorded  promise = "an IP in use is not recorded again"
 	waitingPod  promise = "a pod or a Service waits for ever"
@@ -75,6 +76,7 @@ type use struct {
 	// wasReported says that every watch had its report when the record was lost.
 	wasReported bool
 	reportedAt  time.Time
+	freedAt     time.Time // when the record of another owner was last released
 	// isForfeit says that an operator has declared its pod dead.
 	isForfeit bool
 }
@@ -126,10 +128,18 @@ func (w *world) findException(victim *use, n *simNode, p *process) string {
 		return "the record was lost before the pod reported the IP"
 	case p.view == nil && victim.sandbox.node != n:
 		return "direct mode has started a pod while records were missing"
+	case w.options.has("large") && victim.sandbox.node != n && !w.couldRecord(victim):
+		return "in a large cluster, a pod has started on another node while records were missing"
 	case w.restores > 0 && w.ledger.records[victim.at].Outlives() && !w.canProve(victim):
 		return "a backup keeps the IP for an absent owner, and no agent can prove that another pod has it"
 	}
 	return ""
+}
+
+// couldRecord reports whether the agent of u has had the time to record its address again.
+func (w *world) couldRecord(u *use) bool {
+	freed := slices.MaxFunc([]time.Time{w.ledger.lastLoss, u.freedAt}, time.Time.Compare)
+	return time.Since(freed) >= recordLimit && u.sandbox.node.agent.hasWorkedFor(compareLimit)
 }
 
 // canProve reports whether the agent of u knows its ADD, and has had the time to compare.
@@ -203,6 +213,21 @@ func (w *world) noteDel(s *sandbox, i *iface) {
 		at := place{i.network.space, addr}
 		if record := w.ledger.records[at]; record.Active.ContainerID == s.id && record.Active.IfName == i.name && w.ledger.lastLoss.Before(s.created) {
 			w.fail(survivesDel, addr.String(), "%s is %s", at, describe(record))
+		}
+	}
+}
+
+// checkOtherInterfaces judges a write of the node that has freed the record was. While the DELs of a pod's only sandbox
+// are under way, each interface keeps its address until its own.
+func (w *world) checkOtherInterfaces(n *simNode, at place, was block.Slot) {
+	own := slices.DeleteFunc(slices.Clone(n.sandboxes), func(s *sandbox) bool { return s.pod.uid != was.Active.PodUID })
+	if len(own) != 1 || own[0].netns == 0 || w.objects.pods[was.Active.Pod].uid != was.Active.PodUID {
+		return
+	}
+	hasBegun := slices.ContainsFunc(own[0].interfaces, func(i *iface) bool { return i.hadDel })
+	for _, i := range own[0].interfaces {
+		if hasBegun && !i.hadDel && i.name == was.Active.IfName && i.network.space == at.space && slices.Contains(i.addrs, at.addr) {
+			w.fail(greedyDel, at.addr.String(), "%s of %s has lost %s before its DEL", i.name, own[0], at)
 		}
 	}
 }
@@ -302,6 +327,9 @@ func (w *world) write(by string, do func() error) error {
 		if wasRecorded && !isRecorded && !u.isLost && !u.isForfeit && !l.excused[at.addr] {
 			w.fail(releasedIP, at.addr.String(), "%s has taken %s from %s", by, at, u.sandbox)
 		}
+		if before[at].State == block.Allocated && l.records[at].State != block.Allocated {
+			u.freedAt = time.Now()
+		}
 		if isRecorded && l.records[at].Seq != before[at].Seq {
 			u.isLost = false
 		}
@@ -311,6 +339,9 @@ func (w *world) write(by string, do func() error) error {
 		isOfOtherNode := was.Type == block.Workload && was.Active.Node != node && !strings.HasPrefix(was.Active.Pod, "launcher-")
 		if isByNode && isOfOtherNode && l.records[at].Seq != was.Seq {
 			w.fail(fencedWrite, at.addr.String(), "%s has changed %s, which was %s", by, at, describe(was))
+		}
+		if isByNode && w.nodes[node] != nil && l.records[at].State != block.Allocated {
+			w.checkOtherInterfaces(w.nodes[node], at, was)
 		}
 		if w.isShownByItsService(at.addr, was) && !w.isShownByItsService(at.addr, l.records[at]) {
 			w.fail(releasedIP, at.addr.String(), "%s has taken %s from its Service", by, at)

@@ -60,6 +60,7 @@ type iface struct {
 	name    string
 	network *network
 	addrs   []netip.Addr
+	hadDel  bool
 }
 
 func (s *sandbox) String() string { return fmt.Sprintf("%s (%s on %s)", s.pod.name, s.id, s.node.name) }

@@ -60,7 +60,7 @@ func (n *simNode) del(s *sandbox, i *iface) error {
 	r.Attachment, r.Pod = s.describe(i)
 	isForgotten := false
 	n.w.locked(func() {
-		if s.netns != 0 {
+		if i.hadDel = true; s.netns != 0 {
 			r.Netns = strconv.Itoa(s.netns)
 		}
 		if isForgotten = time.Now().Before(n.forgetUntil); !isForgotten {

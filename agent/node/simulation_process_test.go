@@ -31,8 +31,9 @@ const maxLag = 3 * time.Second
 // link is the way of a node or a collector to the API server. It outlasts their processes.
 type link struct {
 	cutUntil   time.Time
-	flakyUntil time.Time // till then calls fail, stall, lose their reply, or arrive late
-	slowUntil  time.Time // till then each write takes long to arrive
+	flakyUntil time.Time     // till then calls fail, stall, lose their reply, or arrive late
+	slowUntil  time.Time     // till then each write takes long to arrive
+	backlog    time.Duration // by which its watch of Kubernetes' objects is behind, without an error
 }
 
 // process is an agent, a collector, or direct mode for one request.
@@ -107,7 +108,9 @@ func (p *process) watchObjects(changed func(before, after objects)) {
 		var due []delivery
 		w.locked(func() { due, p.inbox = p.inbox, nil })
 		for _, d := range due {
-			if !sleep(p.ctx, time.Until(d.sent.Add(p.lag))) || !w.await(p.ctx, p.isConnected) {
+			var lag time.Duration
+			w.locked(func() { lag = p.lag + p.link.backlog })
+			if !sleep(p.ctx, time.Until(d.sent.Add(lag))) || !w.await(p.ctx, p.isConnected) {
 				return
 			}
 			var before objects
@@ -235,6 +238,9 @@ func (w *world) startCollector(name string) {
 	}
 	p := w.newProcess(name, &link{})
 	w.collectors[name] = p
+	if w.options.has("sick-collector") && name == collectorNames[1] {
+		p.link.slowUntil, p.link.backlog = time.Now().Add(time.Hour), time.Duration(w.random.Int64N(int64(2*gracePeriod)))
+	}
 	w.running.Go(func() {
 		facts, store, log := collectorFacts{p.readView}, p.store(), w.newLog(name)
 		awaitFacts := func(ctx context.Context) (inuse.Facts, error) { return facts, p.WaitSynced(ctx) }

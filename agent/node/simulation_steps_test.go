@@ -29,7 +29,7 @@ import (
 // options are the settings of a run. A script names them in its line "with".
 type options []string
 
-var allOptions = options{"dual-stack", "no-runtime", "on-host", "cooldown", "lag", "skew", "no-journal", "overlap"}
+var allOptions = options{"dual-stack", "no-runtime", "on-host", "cooldown", "lag", "skew", "no-journal", "overlap", "large", "sick-collector"}
 
 func (o options) has(name string) bool { return slices.Contains(o, name) }
 
@@ -481,8 +481,12 @@ func listAddresses(b block.Block) (addrs []netip.Addr) {
 	return addrs
 }
 
-// compareLimit is the time in which a working agent notices a restore.
-const compareLimit = 90 * time.Second
+const (
+	// compareLimit is the time in which a working agent notices a restore.
+	compareLimit = 90 * time.Second
+	// recordLimit is the time in which a working agent records a free address of its pod.
+	recordLimit = 15 * time.Second
+)
 
 // backup is a backup of Allod's records.
 type backup struct{ state memstore.State }

@@ -161,6 +161,9 @@ func newWorld(ctx context.Context, s script, dir string) *world {
 	w.change(func() {
 		w.install()
 		w.startCollector(collectorNames[0])
+		if s.options.has("sick-collector") {
+			w.startCollector(collectorNames[1])
+		}
 		for _, name := range nodeNames {
 			w.nodes[name] = &simNode{w: w, name: name, hostLock: make(chan struct{}, 1), isOff: true}
 			w.revive(w.nodes[name])

@@ -34,16 +34,17 @@ import (
 type space struct {
 	*direct.Service // its WithTimeout must be set
 
-	node    string
-	log     *slog.Logger
-	dels    *servedDels // common to all spaces
-	cache   *warm.Store
-	lib     *ipam.Client
-	vms     *vmipam.Client
-	adopter *adopter
-	others  *otherNodes
-	pools   *poolGate
-	ready   *gate
+	node     string
+	log      *slog.Logger
+	dels     *servedDels // common to all spaces
+	cache    *warm.Store
+	lib      *ipam.Client
+	vms      *vmipam.Client
+	adopter  *adopter
+	others   *otherNodes
+	disputes *disputes
+	pools    *poolGate
+	ready    *gate
 	// compared is shut while the adopter records addresses. ADDs wait only for ready.
 	compared *gate
 	// cachedAddresses, unless nil, returns the reply to a repeated ADD without the store, or nil.

@@ -114,7 +114,7 @@ func (a *Agent) makeSticky(ctx context.Context, s *space, pod kube.PodState, h i
 		if err != nil {
 			return err
 		}
-		if (tied && !keeping.Pinned) || s.others.isDisputed(ctx, h) {
+		if (tied && !keeping.Pinned) || s.disputes.mustStay(ctx, h, true) {
 			return nil
 		}
 		if o.Keeper.IsClaim() && rebuilt.Is(h.Slot) { // the record's network may be a guess, and the next ADD has the claim's
