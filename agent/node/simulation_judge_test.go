@@ -487,8 +487,10 @@ func (w *world) checkAudit() {
 		isKeptForOtherSpace := f.Code == audit.BlockMissing && w.isReportedInBothSpaces()
 		// A lost affinity of the load balancer comes back only with its next allocation in the block.
 		isOfServices := f.Code == audit.AffinityMissing && strings.Contains(f.What, "virtual:load-balancer")
+		// A write that was slow during a loss can leave a block behind its affinity, until its next allocation.
+		isSignOfLoss := f.Code == audit.AffinityAhead && !w.ledger.lastLoss.IsZero()
 		isUnresolved := w.isAmbiguous(f.Addr) || w.hidesItsUser(place{"", f.Addr}) || w.hidesItsUser(place{blueNetwork.space, f.Addr})
-		if f.Severity == audit.SeverityProblem && !lacksSpaceLabel && !isKeptForOtherSpace && !isOfServices && !w.ledger.excused[f.Addr] && !isUnresolved {
+		if f.Severity == audit.SeverityProblem && !lacksSpaceLabel && !isKeptForOtherSpace && !isOfServices && !isSignOfLoss && !w.ledger.excused[f.Addr] && !isUnresolved {
 			w.fail(auditFails, f.Addr.String(), "%s: %s: %s", f.Code, f.Object, f.What)
 		}
 	}

@@ -25,8 +25,12 @@ import (
 	"github.com/allod/allod/ipam/wake"
 )
 
-// maxLag is the longest time for which a working watch is late.
-const maxLag = 3 * time.Second
+const (
+	// maxLag is the longest time for which a working watch is late.
+	maxLag = 3 * time.Second
+	// maxWriteTime is the longest time that a write takes in a store that is slow, but works.
+	maxWriteTime = 5 * time.Second
+)
 
 // link is the way of a node or a collector to the API server. It outlasts their processes.
 type link struct {
@@ -212,6 +216,8 @@ func (c connection) Update(ctx context.Context, fn func(kv.Tx) error) error {
 	var isSlow bool
 	if c.w.locked(func() { isSlow = time.Now().Before(c.link.slowUntil) }); isSlow {
 		sleep(ctx, c.w.upTo(c.w.upTo(time.Minute)+time.Millisecond))
+	} else if c.w.options.has("slow-store") {
+		sleep(ctx, c.w.upTo(c.w.upTo(maxWriteTime)+time.Millisecond))
 	}
 	return c.call(ctx, func() error { return c.w.write(c.name, func() error { return c.w.mem.Update(c.w.ctx, fn) }) })
 }

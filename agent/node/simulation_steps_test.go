@@ -29,7 +29,7 @@ import (
 // options are the settings of a run. A script names them in its line "with".
 type options []string
 
-var allOptions = options{"dual-stack", "no-runtime", "on-host", "cooldown", "lag", "skew", "no-journal", "overlap", "large", "sick-collector"}
+var allOptions = options{"dual-stack", "no-runtime", "on-host", "cooldown", "lag", "skew", "no-journal", "overlap", "large", "sick-collector", "slow-store"}
 
 func (o options) has(name string) bool { return slices.Contains(o, name) }
 
@@ -97,6 +97,7 @@ var (
 	aMachine   = slices.Concat(aNode, aCollector)
 	aWhile     = argument{"1s", "5s", "30s", "3m"}
 	aPause     = argument{"5ms", "20ms", "100ms", "1s", "1s", "3s", "15s", "1m", "3m"}
+	aMoment    = argument{"5ms", "100ms", "1s"}
 	aBlock     = argument{"0", "1", "2", "3", "4", "5", "6", "7"} // an index among the existing blocks
 	aTable     = argument{"blocks", "affinities", "both"}
 	aSpace     = argument{"default", "blue"}
@@ -251,9 +252,9 @@ func drawScript(seed uint64) script {
 			bag = append(bag, slices.Repeat([]stepKind{k}, k.weight)...)
 		}
 	}
-	add := func(k stepKind) {
-		words := []string{k.name}
-		for _, values := range k.arguments {
+	add := func(name string, arguments ...argument) {
+		words := []string{name}
+		for _, values := range arguments {
 			value := values[r.IntN(len(values))]
 			for tries := 0; isRare[value] && tries < 3; tries++ {
 				value = values[r.IntN(len(values))]
@@ -263,15 +264,23 @@ func drawScript(seed uint64) script {
 		s.steps = append(s.steps, strings.Join(words, " "))
 	}
 	for range r.IntN(8) {
-		add(stepKinds[1])
+		add("create", aPod, aNode)
 	}
+	isBusy := r.IntN(2) == 0 // pods come and go right after each fault, before Allod has recovered
 	for range 20 + r.IntN(80) {
 		k := bag[r.IntN(len(bag))]
 		if k.name == "restore" && !slices.Contains(s.steps, "back-up") {
-			k, _ = findStep([]string{"back-up"})
+			add("back-up")
+			continue
 		}
-		if add(k); r.IntN(3) > 0 {
-			add(stepKinds[0])
+		add(k.name, k.arguments...)
+		for isBusy && k.isFault && r.IntN(4) > 0 {
+			add("wait", aMoment)
+			add("create", aPod, aNode)
+			add([]string{"crash-sandbox", "delete"}[r.IntN(2)], aPod)
+		}
+		if r.IntN(3) > 0 {
+			add("wait", aPause)
 		}
 	}
 	return s
