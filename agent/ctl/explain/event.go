@@ -17,6 +17,7 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/internal/apiclient"
 	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/internal/staticpod"
 )
 
 // sandboxFailed is the reason of the kubelet's Event for a failed CNI ADD.
@@ -53,12 +54,11 @@ func readSandboxEvent(ctx context.Context, c *store.Cluster, pod *corev1.Pod, no
 // lastSandboxEvent ignores the Events of earlier pods with the same name. Each failure names a new sandbox, so the
 // kubelet writes several Events before it combines them, and their counts add up.
 func lastSandboxEvent(events []corev1.Event, pod *corev1.Pod, now time.Time) *SandboxEvent {
-	// The kubelet knows a static pod by the UID in this annotation of its mirror pod.
-	staticUID, isStatic := pod.Annotations[corev1.MirrorPodAnnotationKey]
+	staticUID := staticpod.UID(pod.Annotations)
 	var last SandboxEvent
 	var lastTime time.Time
 	for _, e := range events {
-		isOfStaticPod := isStatic && string(e.InvolvedObject.UID) == staticUID
+		isOfStaticPod := staticUID != "" && string(e.InvolvedObject.UID) == staticUID
 		if e.InvolvedObject.UID != pod.UID && !isOfStaticPod {
 			continue
 		}

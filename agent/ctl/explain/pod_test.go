@@ -21,6 +21,7 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/install"
+	"github.com/allod/allod/internal/staticpod"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -34,7 +35,7 @@ func TestLastSandboxEvent(t *testing.T) {
 	event := func(uid types.UID, ago time.Duration, count int32, message string) corev1.Event {
 		return corev1.Event{InvolvedObject: corev1.ObjectReference{UID: uid}, LastTimestamp: metav1.NewTime(now.Add(-ago)), Count: count, Message: message}
 	}
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{UID: "u1", Annotations: map[string]string{corev1.MirrorPodAnnotationKey: "hash"}}}
+	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{UID: "u1", Annotations: map[string]string{staticpod.MirrorKey: "hash", staticpod.HashKey: "hash"}}}
 	for _, prefix := range []string{
 		"",
 		kubelet + `failed to setup network for sandbox "3a59": `,

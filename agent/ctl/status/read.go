@@ -29,6 +29,7 @@ import (
 	"github.com/allod/allod/agent/internal/trust"
 	"github.com/allod/allod/agent/nodepod"
 	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/internal/staticpod"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -181,8 +182,7 @@ func readPendingPods(ctx context.Context, core coreclient.CoreV1Interface) ([]pe
 		if pod.Spec.HostNetwork || pod.Status.PodIP != "" || pod.DeletionTimestamp != nil || owners.HasSandbox(pod) {
 			return
 		}
-		// The kubelet knows a static pod by the UID in this annotation of its mirror pod.
-		uid := cmp.Or(pod.Annotations[corev1.MirrorPodAnnotationKey], string(pod.UID))
+		uid := cmp.Or(staticpod.UID(pod.Annotations), string(pod.UID))
 		byUID[key{pod.Namespace, uid}] = &pendingPod{namespace: pod.Namespace, name: pod.Name, uid: uid, node: pod.Spec.NodeName, since: owners.ScheduledAt(pod)}
 	})
 	if err != nil || len(byUID) == 0 {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/internal/trust/trusttest"
+	"github.com/allod/allod/internal/staticpod"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -34,7 +35,7 @@ func TestOnlyEventsOfItsNamespaceAreAboutAPod(t *testing.T) {
 
 func TestAPodCannotHideAnotherByItsUID(t *testing.T) {
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "bank", Name: "db", UID: "uid"}}
-	mirror := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: trusttest.Tenant, Name: "db", Annotations: map[string]string{corev1.MirrorPodAnnotationKey: "uid"}}}
+	mirror := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: trusttest.Tenant, Name: "db", Annotations: map[string]string{staticpod.MirrorKey: "uid", staticpod.HashKey: "uid"}}}
 	if pods, err := readPendingPods(t.Context(), trusttest.NewCluster(t, pod, mirror).Core); err != nil || len(pods) != 2 {
 		t.Errorf("got %+v, %v", pods, err)
 	}
