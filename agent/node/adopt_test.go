@@ -20,6 +20,7 @@ import (
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
@@ -142,6 +143,7 @@ func newAdopter(l *adoptLibrary, pods ...kube.PodState) *adopter {
 	a := &adopter{
 		compared:         newGate(),
 		adds:             &recentAdds{},
+		extract:          func([]netip.Addr) (journal.Extract, error) { return journal.Extract{}, nil },
 		tunnels:          func(context.Context) ([]use, error) { return nil, nil },
 		readOtherSpaces:  func(context.Context) (otherSpaces, error) { return otherSpaces{}, nil },
 		repairAffinities: func(context.Context) error { return nil },

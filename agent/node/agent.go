@@ -267,7 +267,7 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 	}
 	s.adopter = &adopter{
 		lockHost: a.lockHost, ipam: s.lib, node: node, network: a.podNetwork, pods: a.cluster.Pods, sandboxes: a.listSandboxes, isDelQueued: a.queue.Has,
-		adds: &a.backend.adds, journal: journal.OfNode(a.settings.StateDir, a.settings.LockFile),
+		adds: &a.backend.adds, extract: journal.OfNode(a.settings.StateDir, a.settings.LockFile).Read,
 		takeTurn: a.backend.turns.take, hadDel: a.backend.dels.hadDel, isStillUsed: a.isStillUsed, readOtherSpaces: a.spaces.readOthersThan(s),
 		tunnels:   func(context.Context) ([]use, error) { return nil, nil },
 		listPools: s.listPools, repairAffinities: s.repairAffinities, isGone: a.isGone,

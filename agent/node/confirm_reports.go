@@ -35,7 +35,7 @@ func (a *adopter) readJournal(ctx context.Context, addrs []netip.Addr) []journal
 	}
 	read := make(chan []journal.Entry, 1)
 	go func() {
-		extract, err := a.journal.Read(addrs)
+		extract, err := a.extract(addrs)
 		if err != nil {
 			a.log.WarnContext(ctx, "the history journal cannot confirm what the pods report", "err", err)
 		}

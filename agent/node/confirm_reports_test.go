@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"slices"
 	"testing"
+	"testing/synctest"
 
 	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/ipam/block"
@@ -55,4 +56,18 @@ func TestConfirmReports(t *testing.T) {
 	if got := confirmReports([]use{reported}, entries{add}, "blue"); got[0].isGuess || !got[0].isRebuilt {
 		t.Errorf("without a runtime, the ADD may be that of an earlier sandbox: got %+v", got)
 	}
+}
+
+// ADDs wait for the comparison, so a disk that hangs must not stop it.
+func TestJournalThatHangsConfirmsNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := newAdopter(nil)
+		a.extract = func([]netip.Addr) (journal.Extract, error) {
+			<-t.Context().Done()
+			return journal.Extract{Entries: make([]journal.Entry, 1)}, nil
+		}
+		if got := a.readJournal(t.Context(), []netip.Addr{netip.MustParseAddr("10.0.0.1")}); got != nil {
+			t.Errorf("got %+v", got)
+		}
+	})
 }

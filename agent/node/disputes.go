@@ -51,8 +51,8 @@ type disputes struct {
 	readJournal journalReader
 	findPods    podFinder
 
-	searching *semaphore.Weighted      // guards found
-	found     map[netip.Addr]time.Time // when a search has found another pod, or has failed
+	reading *semaphore.Weighted      // guards found, and limits the memory for the journal and the pods
+	found   map[netip.Addr]time.Time // when a search has found another pod, or has failed
 }
 
 func newDisputes(others *otherNodes, space string, readJournal journalReader, findPods podFinder) *disputes {
@@ -63,9 +63,14 @@ func newDisputes(others *otherNodes, space string, readJournal journalReader, fi
 // there a doubtful record counts as disputed, unless isNeeded says that its pod cannot do with another address.
 func (d *disputes) has(ctx context.Context, h ipam.Holding, isNeeded bool) (bool, error) {
 	unrecorded, err := d.others.findUnrecorded(ctx, h.Block, h.BlockUID)
-	switch {
-	case err != nil || !d.others.isLarge.Load():
+	if err != nil || !d.others.isLarge.Load() {
 		return slices.Contains(unrecorded, h.Addr), err
+	}
+	if err := d.reading.Acquire(ctx, 1); err != nil {
+		return false, err
+	}
+	defer d.reading.Release(1)
+	switch {
 	case !d.isDoubtful(ctx, h):
 		return false, nil
 	case !isNeeded:
@@ -97,12 +102,8 @@ func (d *disputes) isDoubtful(ctx context.Context, h ipam.Holding) bool {
 	return true
 }
 
-// search reads all pods, and reports whether one of them disputes h.
+// search reads all pods, and reports whether one of them disputes h. The caller holds d.reading.
 func (d *disputes) search(ctx context.Context, h ipam.Holding) (isDisputed bool, err error) {
-	if err := d.searching.Acquire(ctx, 1); err != nil {
-		return false, err
-	}
-	defer d.searching.Release(1)
 	maps.DeleteFunc(d.found, func(_ netip.Addr, at time.Time) bool { return time.Since(at) >= searchAgainAfter })
 	if _, wasFound := d.found[h.Addr]; wasFound {
 		return true, nil

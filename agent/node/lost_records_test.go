@@ -538,3 +538,44 @@ func TestWidenedPoolServesWhileItIsCompared(t *testing.T) {
 		}
 	})
 }
+
+// The record of another owner can go at any time, and the next ADD can come before the adopter's next attempt (INV-1).
+func TestAddressInConflictIsWithheld(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newLossyNode(t)
+		n.createPool("p", "10.0.0.0/30", 30)
+		addr := n.book("10.0.0.1", block.Workload, "net.u0", with(sandboxOwner("u0"), func(o *block.Owner) { o.Node = "node-b" }))
+		n.report(adoptPod("u1", addr.String(), nil))
+		n.agent.space.adopter.requestComparison()
+		settle()
+		n.locked(func() { n.tunnelsErr = memstore.ErrUnreachable })
+		lib := ipam.New(n.store, ipam.Options{})
+		found, err := lib.Locate(t.Context(), addr)
+		n.must(err)
+		_, err = lib.ReleaseIPs(t.Context(), []ipam.Release{found[0].Release()})
+		n.must(err)
+		for i := range 4 {
+			if got, err := n.add(fmt.Sprint("new", i)); got == addr || (err != nil && i == 0) {
+				t.Fatalf("a new pod got %s, %v", got, err)
+			}
+		}
+	})
+}
+
+// A node that has lost nothing in a restore notices only that the watch of the pools starts again (INV-1).
+func TestRepeatedPoolIsASignOfARestore(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newLossyNode(t)
+		n.createPool("p", "10.0.0.0/29", 30)
+		n.run("u0")
+		backup := n.mem.Snapshot()
+		n.book("10.0.0.7", block.Workload, "net.u9", with(sandboxOwner("u9"), func(o *block.Owner) { o.Node = "node-b" }))
+		settle()
+		before := n.podLists
+		n.mem.Restore(backup)
+		settle()
+		if n.run("u1"); n.podLists == before {
+			t.Error("the agent has not compared the pods of other nodes again")
+		}
+	})
+}

@@ -6,6 +6,8 @@ import (
 	"context"
 	"net/netip"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/ipam"
@@ -146,4 +148,20 @@ func TestWhichRecordARunningPodTakes(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The sandboxes are listed before the record is read, and a later one may have taken it over meanwhile (INV-2).
+func TestEarlierSandboxTakesNoRecordBack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, earlier := newAdopter(nil), use{owner: sandboxOwner("u1")}
+		later := with(earlier.owner, func(o *block.Owner) { o.ContainerID = "later" })
+		a.adds.add(earlier.owner.ContainerID)
+		<-time.After(time.Second)
+		a.adds.add(later.ContainerID)
+		store := &oneRecord{slot: block.Slot{State: block.Allocated, Type: block.Workload, Handle: "net.later", Active: later}}
+		a.ipam = store
+		if ok, err := a.correctRecord(t.Context(), earlier); !ok || err != nil || store.slot.Active != later {
+			t.Errorf("got %t, %v, and the record names %+v", ok, err, store.slot.Active)
+		}
+	})
 }
