@@ -166,7 +166,7 @@ func (a *assigner) serveRequest(ctx context.Context) ([]Release, error) {
 	}
 
 	// The surplus is released last, so that a failed request leaves addresses in use alone (INV-2).
-	surplus := slices.Concat(unused.own, unused.stale)
+	surplus := slices.Concat(unused.own, unused.stale, unused.disputed)
 	if a.req.releaseSurplus {
 		if err := a.releaseSurplus(ctx, surplus); err != nil {
 			return nil, err

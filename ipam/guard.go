@@ -30,7 +30,7 @@ type Guard struct {
 	// Then the block is not created either.
 	WasUsed func(netip.Prefix) bool
 	// Withheld, unless nil, returns addresses that are in use although the store may have them as
-	// free, or record them for another pod. It is asked before each attempt to take from a block, and gets that block's CIDR and UID.
+	// free. It is asked before each attempt to take from a block, and gets that block's CIDR and UID.
 	Withheld func(ctx context.Context, cidr netip.Prefix, uid string) ([]netip.Addr, error)
 	// IsDisputed, unless nil, reports whether another pod may have an address that a new sandbox is about to take over
 	// from an earlier one. isNeeded says that the request cannot do with another address.

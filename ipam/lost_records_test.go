@@ -68,54 +68,40 @@ func TestWithheldAddressesAreNotAssigned(t *testing.T) {
 	w.recordOnNodeA(c)
 }
 
-// Two pods report one address, and its rebuilt record may name the wrong one (INV-1).
-func TestWithheldRebuiltRecordIsNotTakenOver(t *testing.T) {
+// Another pod may have the address of an earlier sandbox, if its record was rebuilt or restored (INV-1).
+func TestDisputedRecordIsNotTakenOver(t *testing.T) {
 	addr := addrOf("10.0.0.2")
-	agent := comparing(func(pool.Pool) bool { return true })
 	for name, tt := range map[string]struct {
-		guard    Guard
-		withheld []netip.Addr
-		isTaken  bool
+		cidr                                          string
+		isRebuilt, isStatic, isDisputed, fails, stays bool
 	}{
-		"undisputed":  {agent, nil, true},
-		"disputed":    {agent, []netip.Addr{addr}, false},
-		"direct mode": {Guard{}, []netip.Addr{addr}, true},
+		"undisputed":         {cidr: "10.0.0.0/29", isRebuilt: true, stays: true},
+		"rebuilt":            {cidr: "10.0.0.0/29", isRebuilt: true, isDisputed: true, stays: true},
+		"restored":           {cidr: "10.0.0.0/29", isDisputed: true},
+		"restored, static":   {cidr: "10.0.0.0/29", isDisputed: true, isStatic: true, fails: true, stays: true},
+		"restored, the last": {cidr: "10.0.0.2/32", isDisputed: true, fails: true, stays: true},
 	} {
-		w, o := newWorld(t), pod("node-a", "u1", "c1")
-		w.pool("v4", "10.0.0.0/29", size(30))
-		guess := Booking{Addr: addr, Type: block.Workload, Handle: WorkloadHandle(o.Namespace, o.Pod), Owner: o}
-		guess.Owner.ContainerID = ""
-		if err := w.c.RecordInUse(t.Context(), []Booking{guess})[0]; err != nil {
+		w, earlier := newWorld(t), pod("node-a", "u1", "c1")
+		w.pool("v4", tt.cidr, size(32))
+		record := Booking{Addr: addr, Type: block.Workload, Handle: SandboxHandle(earlier.Network, "c1"), Owner: earlier}
+		if tt.isRebuilt {
+			record.Handle, record.Owner.ContainerID = WorkloadHandle(earlier.Namespace, earlier.Pod), ""
+		}
+		if err := w.c.RecordInUse(t.Context(), []Booking{record})[0]; err != nil {
 			t.Fatal(err)
 		}
-		tt.guard.Withheld = func(context.Context, netip.Prefix, string) ([]netip.Addr, error) { return tt.withheld, nil }
-		c, _ := w.guarded(tt.guard)
-		if got := w.mustGet(c, request(o, 1, 0)); (got[0] == addr) != tt.isTaken {
-			t.Errorf("%s: got %v", name, got)
-		}
-		if _, err := c.AssignmentAttributes(t.Context(), addr); err != nil {
-			t.Errorf("%s has lost its record, although another pod may have it: %v", addr, err)
-		}
-	}
-}
-
-// The Guard decides about a record that it does not withhold, and learns whether another address would do (INV-1).
-func TestDisputedRecordIsNotTakenOver(t *testing.T) {
-	for _, isStatic := range []bool{false, true} {
-		w := newWorld(t)
-		w.pool("v4", "10.0.0.0/29", size(30))
-		first := w.mustGet(w.c, request(pod("node-a", "u1", "c1"), 1, 0))
-		guard := comparing(func(pool.Pool) bool { return true })
-		guard.IsDisputed = func(_ context.Context, h Holding, isNeeded bool) (bool, error) {
-			return h.Addr == first[0] && isNeeded == isStatic, nil
-		}
-		c, _ := w.guarded(guard)
+		c, _ := w.guarded(Guard{IsDisputed: func(_ context.Context, h Holding, isNeeded bool) (bool, error) {
+			return tt.isDisputed && h.Addr == addr && isNeeded == tt.isStatic, nil
+		}})
 		r := request(pod("node-a", "u1", "c2"), 1, 0)
-		if isStatic {
-			r.Num4, r.Addrs = 0, first
+		if tt.isStatic {
+			r.Num4, r.Addrs = 0, []netip.Addr{addr}
 		}
-		if got, err := w.attach(c, r); slices.Contains(got, first[0]) || (err != nil) != isStatic {
-			t.Errorf("static: %t: got %v, %v", isStatic, got, err)
+		if got, err := w.attach(c, r); slices.Contains(got, addr) == tt.isDisputed || (err != nil) != tt.fails {
+			t.Errorf("%s: got %v, %v", name, got, err)
+		}
+		if got, err := c.AssignmentAttributes(t.Context(), addr); (got.State == block.Allocated) != tt.stays {
+			t.Errorf("%s: its record: %+v, %v", name, got, err)
 		}
 	}
 }
@@ -318,12 +304,12 @@ func TestAddressInUseIsRecordedDuringItsCooldown(t *testing.T) {
 }
 
 // A backup names the earlier sandbox of a sticky pod, and another pod has the address by now (INV-1).
-func TestWithheldStickyAddressIsNotResumed(t *testing.T) {
+func TestDisputedStickyAddressIsNotResumed(t *testing.T) {
 	w, r := stickyWorld(t), inSet("node-a", 1)
 	had := w.mustGet(w.c, r)
-	guard := comparing(func(pool.Pool) bool { return true })
-	guard.Withheld = func(context.Context, netip.Prefix, string) ([]netip.Addr, error) { return had, nil }
-	c, _ := w.guarded(guard)
+	c, _ := w.guarded(Guard{IsDisputed: func(_ context.Context, h Holding, isNeeded bool) (bool, error) {
+		return isNeeded && slices.Contains(had, h.Addr), nil
+	}})
 	w.mustGet(c, r) // a repeated ADD
 	r.Owner.ContainerID = "next"
 	if got, err := w.attach(c, r); !errors.Is(err, errDisputed) {

@@ -42,8 +42,9 @@ type holding struct {
 
 // surplus are addresses that do not satisfy the request.
 type surplus struct {
-	own   []Release // of the owner
-	stale []Release // of older sandboxes of its pod
+	own      []Release // of the owner
+	stale    []Release // of older sandboxes of its pod
+	disputed []Release // the same, but the request must not get them even if no other is left
 }
 
 // reuseHoldings serves the request from existing addresses: it keeps those that the owner has, and takes
@@ -62,10 +63,13 @@ func (a *assigner) reuseHoldings(ctx context.Context) (unused surplus, err error
 		switch isDisputed, err := a.isDisputed(ctx, h); {
 		case err != nil:
 			return unused, err
-		case isDisputed && h.slot.IsSticky(): // it must not get another address instead
+		case isDisputed && a.needs(h):
 			return unused, fmt.Errorf("%s: %w", h.Addr, errDisputed)
-		case isDisputed:
+		case isDisputed && rebuilt.Is(h.slot):
 			continue // the collector hands the record over, or releases it
+		case isDisputed:
+			unused.disputed = append(unused.disputed, h.asRelease())
+			continue
 		}
 		family := pool.FamilyOf(h.Addr)
 		if !reusable || need[family] == 0 {
@@ -266,19 +270,18 @@ func (a *assigner) canTakeOver(ctx context.Context, h holding, p pool.Pool) (boo
 }
 
 // isDisputed reports whether another pod may use the address of an earlier sandbox, whose record was rebuilt or restored.
-// A Guard that does not compare with the pods cannot tell: it also withholds the addresses of the pod's own sandboxes.
 func (a *assigner) isDisputed(ctx context.Context, h holding) (bool, error) {
-	sandbox := h.slot.Active.ContainerID
+	guard, sandbox := a.client.guard, h.slot.Active.ContainerID
 	isSettled := h.slot.OfVM() || (h.slot.IsSticky() && sandbox == "") // a disputed guess does not become sticky
-	if !a.needsComparison() || isSettled || sandbox == a.req.Owner.ContainerID {
+	if guard == nil || guard.IsDisputed == nil || a.req.inUse || isSettled || sandbox == a.req.Owner.ContainerID {
 		return false, nil
 	}
-	e, _ := a.host.block(h.Block)
-	err := a.refreshWithheld(ctx, e)
-	if isWithheld := slices.Contains(a.withheld, h.Addr); err != nil || isWithheld || a.client.guard.IsDisputed == nil {
-		return isWithheld, err
-	}
-	return a.client.guard.IsDisputed(ctx, h.asHolding(), len(a.req.Addrs) > 0 || a.req.sticky != nil)
+	return guard.IsDisputed(ctx, h.asHolding(), a.needs(h) || a.req.sticky != nil)
+}
+
+// needs reports whether the request must not get another address instead of h.
+func (a *assigner) needs(h holding) bool {
+	return h.slot.IsSticky() || slices.Contains(a.req.Addrs, h.Addr)
 }
 
 // hasNoOverlap reports whether the block cidr, which does not have the block size of its pool, is safe to

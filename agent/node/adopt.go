@@ -21,7 +21,6 @@ import (
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
@@ -69,7 +68,7 @@ type adopter struct {
 	isDelQueued func(agentapi.Attachment) (bool, error) // reports whether a DEL waits for the store
 	hadDel      func(block.Owner) bool                  // reports whether a DEL was served
 	adds        *recentAdds
-	extract     func([]netip.Addr) (journal.Extract, error) // reads the history journal
+	readJournal journalReader
 	isStillUsed stillUsedFunc
 	gate        *gate
 	pools       *poolGate

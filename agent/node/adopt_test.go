@@ -143,7 +143,7 @@ func newAdopter(l *adoptLibrary, pods ...kube.PodState) *adopter {
 	a := &adopter{
 		compared:         newGate(),
 		adds:             &recentAdds{},
-		extract:          func([]netip.Addr) (journal.Extract, error) { return journal.Extract{}, nil },
+		readJournal:      func(context.Context, []netip.Addr) []journal.Entry { return nil },
 		tunnels:          func(context.Context) ([]use, error) { return nil, nil },
 		readOtherSpaces:  func(context.Context) (otherSpaces, error) { return otherSpaces{}, nil },
 		repairAffinities: func(context.Context) error { return nil },

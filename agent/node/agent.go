@@ -66,17 +66,18 @@ type Agent struct {
 	machine      machine
 	cluster      cluster
 
-	history *journal.Recorder
-	spaces  *spaces
-	facts   *kube.Facts
-	queue   *delqueue.Queue
-	backend *backend
-	devices *deviceBackend // nil: DRANET is not served
-	network *network.Network
-	monitor *vms.Monitor
-	sweeper *sweep.Sweeper // nil: no runtime is asked
-	rights  *kube.Rights
-	token   *kube.NodeToken // nil: the agent does not renew direct mode's token
+	history     *journal.Recorder
+	readJournal journalReader
+	spaces      *spaces
+	facts       *kube.Facts
+	queue       *delqueue.Queue
+	backend     *backend
+	devices     *deviceBackend // nil: DRANET is not served
+	network     *network.Network
+	monitor     *vms.Monitor
+	sweeper     *sweep.Sweeper // nil: no runtime is asked
+	rights      *kube.Rights
+	token       *kube.NodeToken // nil: the agent does not renew direct mode's token
 
 	reporter *report.Reporter
 	prober   *probe.Prober
@@ -152,6 +153,7 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 // buildAllocator makes the parts that allocate and release the addresses of pods. a.cluster and a.machine must be set.
 func (a *Agent) buildAllocator(store datastore.Store, runtimes []sweep.Source) {
 	o := a.settings
+	a.readJournal = newJournalReader(journal.OfNode(o.StateDir, o.LockFile).Read, a.log)
 	a.history = journal.NewQueuedRecorder(journal.OfNode(o.StateDir, o.LockFile), a.log)
 	a.queue = delqueue.New(direct.QueueDir(o.StateDir), o.Name, a.log)
 	a.queue.Refusal = kube.Refusal
@@ -267,7 +269,7 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 	}
 	s.adopter = &adopter{
 		lockHost: a.lockHost, ipam: s.lib, node: node, network: a.podNetwork, pods: a.cluster.Pods, sandboxes: a.listSandboxes, isDelQueued: a.queue.Has,
-		adds: &a.backend.adds, extract: journal.OfNode(a.settings.StateDir, a.settings.LockFile).Read,
+		adds: &a.backend.adds, readJournal: a.readJournal,
 		takeTurn: a.backend.turns.take, hadDel: a.backend.dels.hadDel, isStillUsed: a.isStillUsed, readOtherSpaces: a.spaces.readOthersThan(s),
 		tunnels:   func(context.Context) ([]use, error) { return nil, nil },
 		listPools: s.listPools, repairAffinities: s.repairAffinities, isGone: a.isGone,
@@ -275,8 +277,8 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 		gate:       s.ready, pools: s.pools, compared: s.compared, log: s.log, requested: wake.New(),
 		report: func(r obs.Adoption) { a.metrics.Adopt(r, 1) },
 	}
-	s.disputes = newDisputes(s.others, name, s.adopter.readJournal, a.cluster.live.FindPods)
-	guard.IsDisputed = s.disputes.has
+	search := &podSearch{findPods: a.cluster.live.FindPods, listOwn: s.listRecorded, takeLoss: s.others.takeLoss, questions: make(chan question)}
+	s.disputes = disputes{s.others, doubts{node.Name, name, a.readJournal}, search}
 	if a.devices != nil {
 		s.adopter.devices = func(ctx context.Context, pods []kube.PodState) ([]use, error) {
 			return a.listDeviceUses(ctx, name, pods)
@@ -291,7 +293,7 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 	}
 	s.Cluster = around
 	s.parts = []func(context.Context) error{
-		s.cache.Run, withCause(journal.ByRecovery, s.adopter.run),
+		s.cache.Run, search.run, withCause(journal.ByRecovery, s.adopter.run),
 		withCause(journal.BySticky, func(ctx context.Context) error { return a.runStickyUpdates(ctx, s) }),
 	}
 	return s

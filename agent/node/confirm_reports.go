@@ -6,8 +6,11 @@ package node
 
 import (
 	"context"
+	"log/slog"
 	"net/netip"
 	"time"
+
+	"golang.org/x/sync/semaphore"
 
 	"github.com/allod/allod/cni/direct/journal"
 )
@@ -28,25 +31,37 @@ func listUnconfirmed(uses []use) (addrs []netip.Addr) {
 	return addrs
 }
 
-// readJournal returns the entries about the addresses. Without them the records are rebuilt from the reports alone.
-func (a *adopter) readJournal(ctx context.Context, addrs []netip.Addr) []journal.Entry {
-	if len(addrs) == 0 {
-		return nil
-	}
-	read := make(chan []journal.Entry, 1)
-	go func() {
-		extract, err := a.extract(addrs)
-		if err != nil {
-			a.log.WarnContext(ctx, "the history journal cannot confirm what the pods report", "err", err)
+// journalReader returns the entries that the history journal has about some addresses, or none if it cannot be read.
+type journalReader func(context.Context, []netip.Addr) []journal.Entry
+
+// newJournalReader returns a journalReader that makes one read at a time, because each can take some megabytes.
+func newJournalReader(read func([]netip.Addr) (journal.Extract, error), log *slog.Logger) journalReader {
+	turn := semaphore.NewWeighted(1)
+	return func(ctx context.Context, addrs []netip.Addr) []journal.Entry {
+		if len(addrs) == 0 {
+			return nil
 		}
-		read <- extract.Entries
-	}()
-	select {
-	case entries := <-read:
-		return entries
-	case <-time.After(journalReadTimeout):
-		a.log.WarnContext(ctx, "the disk does not respond, so the history journal cannot confirm what the pods report")
-		return nil
+		ctx, cancel := context.WithTimeout(ctx, journalReadTimeout)
+		defer cancel()
+		result := make(chan []journal.Entry, 1)
+		go func() {
+			if turn.Acquire(ctx, 1) != nil {
+				return
+			}
+			defer turn.Release(1)
+			extract, err := read(addrs)
+			if err != nil {
+				log.WarnContext(ctx, "the history journal cannot confirm which pod has an address", "err", err)
+			}
+			result <- extract.Entries
+		}()
+		select {
+		case entries := <-result:
+			return entries
+		case <-ctx.Done():
+			log.WarnContext(ctx, "the disk is slow, so the history journal cannot confirm which pod has an address")
+			return nil
+		}
 	}
 }
 

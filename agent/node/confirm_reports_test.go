@@ -5,6 +5,7 @@
 package node
 
 import (
+	"log/slog"
 	"net/netip"
 	"slices"
 	"testing"
@@ -61,12 +62,11 @@ func TestConfirmReports(t *testing.T) {
 // ADDs wait for the comparison, so a disk that hangs must not stop it.
 func TestJournalThatHangsConfirmsNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a := newAdopter(nil)
-		a.extract = func([]netip.Addr) (journal.Extract, error) {
+		read := newJournalReader(func([]netip.Addr) (journal.Extract, error) {
 			<-t.Context().Done()
 			return journal.Extract{Entries: make([]journal.Entry, 1)}, nil
-		}
-		if got := a.readJournal(t.Context(), []netip.Addr{netip.MustParseAddr("10.0.0.1")}); got != nil {
+		}, slog.New(slog.DiscardHandler))
+		if got := read(t.Context(), []netip.Addr{netip.MustParseAddr("10.0.0.1")}); got != nil {
 			t.Errorf("got %+v", got)
 		}
 	})

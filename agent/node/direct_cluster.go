@@ -100,10 +100,11 @@ func (n directNode) newBackend(lock direct.HostLock, dels *delqueue.Queue) *dire
 	if n.space != "" {
 		markSpacesUsed(n.stateDir)
 	}
+	readJournal := newJournalReader(journal.OfNode(n.stateDir, lock.Path).Read, n.log)
 	var router *direct.Router
 	open := func(tables datastore.Store) direct.Space {
 		space := tables.Spaces.Name
-		guard := &ipam.Guard{Withheld: n.withholdContainerAddresses(router, space)}
+		guard := n.newGuard(router, doubts{n.name, space, readJournal})
 		lib := ipam.New(tables, ipam.Options{Clock: n.clock, CleanupTimeout: cleanupTimeout, Guard: guard, Changed: n.history.ChangedIn(space)})
 		around := Surroundings{
 			Facts: n.facts, IPAM: lib, AllSpaces: router, Node: n.name, VMs: vmipam.New(lib, tables, n.log), Live: n.live,
@@ -127,25 +128,30 @@ func (n directNode) newBackend(lock direct.HostLock, dels *delqueue.Queue) *dire
 	return &direct.Locked{Lock: lock, Queue: dels, Service: *router.Open("").Service}
 }
 
-// withholdContainerAddresses returns the function Withheld of the ipam.Guard of an address space. Direct mode may
-// not list pods, so the interfaces of the node's containers tell which addresses are in use. It reads them once.
-func (n directNode) withholdContainerAddresses(router *direct.Router, space string) func(context.Context, netip.Prefix, string) ([]netip.Addr, error) {
-	var once sync.Once
-	var addrs []netip.Addr
-	return func(ctx context.Context, _ netip.Prefix, _ string) ([]netip.Addr, error) {
-		once.Do(func() {
-			var elsewhere []ipam.Holding
-			_ = router.ForEach(ctx, func(s direct.Space) error { // without these records more addresses are withheld
-				if s.AddressSpace == space {
-					return nil
-				}
-				held, err := s.Client.HostHoldings(ctx, n.name)
-				elsewhere = append(elsewhere, held...)
-				return err
-			})
-			addrs = n.machine.listContainerAddresses(ctx, elsewhere)
+// newGuard returns the Guard of an address space. Direct mode may not list pods, so the interfaces of the node's
+// containers tell which addresses are in use. It reads them once for all new addresses.
+func (n directNode) newGuard(router *direct.Router, doubts doubts) *ipam.Guard {
+	listUsed := func(ctx context.Context, except ...ipam.Holding) []netip.Addr {
+		_ = router.ForEach(ctx, func(s direct.Space) error { // without these records more addresses are withheld
+			if s.AddressSpace == doubts.space {
+				return nil
+			}
+			held, err := s.Client.HostHoldings(ctx, n.name)
+			except = append(except, held...)
+			return err
 		})
-		return addrs, context.Cause(ctx)
+		return n.machine.listContainerAddresses(ctx, except)
+	}
+	var once sync.Once
+	var withheld []netip.Addr
+	return &ipam.Guard{
+		Withheld: func(ctx context.Context, _ netip.Prefix, _ string) ([]netip.Addr, error) {
+			once.Do(func() { withheld = listUsed(ctx) })
+			return withheld, context.Cause(ctx)
+		},
+		IsDisputed: func(ctx context.Context, h ipam.Holding, isNeeded bool) (bool, error) {
+			return doubts.has(ctx, h) && (!isNeeded || slices.Contains(listUsed(ctx, h), h.Addr)), context.Cause(ctx)
+		},
 	}
 }
 

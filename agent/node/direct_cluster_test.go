@@ -96,7 +96,7 @@ func TestUnfinishedSearchForContainersFails(t *testing.T) {
 	b, _ := directModeOn(t, "node-a")
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if got, err := (directNode{name: "node-a", machine: machine{look: containers.Look}}).withholdContainerAddresses(b.(*direct.Locked).Router, "")(ctx, netip.Prefix{}, ""); err == nil {
+	if got, err := (directNode{name: "node-a", machine: machine{look: containers.Look}}).newGuard(b.(*direct.Locked).Router, doubts{}).Withheld(ctx, netip.Prefix{}, ""); err == nil {
 		t.Errorf("got %v", got)
 	}
 }

@@ -3,7 +3,9 @@
 package node
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"net/netip"
 	"slices"
 	"testing"
@@ -22,24 +24,30 @@ import (
 // recordOfSandbox returns a record of 10.0.0.2 for eth0 of the pod u2. Without a sandbox it is a rebuilt one.
 func recordOfSandbox(id string) ipam.Holding {
 	return with(heldBy("u2", id, "10.0.0.2"), func(h *ipam.Holding) {
-		h.State, h.Type, h.Active.IfName, h.Handle = block.Allocated, block.Workload, FirstInterface, "of-an-add"
+		h.Active.Node, h.Active.IfName, h.Handle = "node-a", FirstInterface, "of-an-add"
 		if id == "" {
 			h.Handle = rebuilt.Handle(h.Active.Namespace, h.Active.Pod)
 		}
 	})
 }
 
-// newLargeCluster returns a large cluster in which the pod u1 reports 10.0.0.2, and the count of reads of all pods.
-func newLargeCluster(t *testing.T, entries ...journal.Entry) (*disputes, *neighbours, *int) {
-	c, reads := newNeighbours(t), new(int)
-	c.isSmall = false
-	readJournal := func(context.Context, []netip.Addr) []journal.Entry { return entries }
-	c.compareAtStart(t.Context())
+// newDisputes returns the disputes of a cluster in which the pod u1 reports 10.0.0.2, and the count of searches. Each
+// takes searchTime. It needs a bubble of synctest.
+func newDisputes(t *testing.T, isSmall bool, searchTime time.Duration, entries ...journal.Entry) (disputes, *neighbours, *int) {
+	c, searches := newNeighbours(t), new(int)
+	c.isSmall = isSmall
 	c.startPod()
-	return newDisputes(c.otherNodes, "", readJournal, func(_ context.Context, matches func(kube.PodState) bool) ([]kube.PodState, error) {
-		*reads++
-		return slices.DeleteFunc(slices.Clone(c.pods), func(p kube.PodState) bool { return !matches(p) }), c.errPods
-	}), c, reads
+	search := &podSearch{
+		listOwn: func() []netip.Addr { return []netip.Addr{netip.MustParseAddr("10.0.0.3")} }, takeLoss: c.takeLoss, questions: make(chan question),
+		findPods: func(_ context.Context, matches func(kube.PodState) bool) ([]kube.PodState, error) {
+			*searches++
+			<-time.After(searchTime)
+			return slices.DeleteFunc(slices.Clone(c.pods), func(p kube.PodState) bool { return !matches(p) }), c.errPods
+		},
+	}
+	go func() { _ = search.run(t.Context()) }()
+	c.compareAtStart(t.Context())
+	return disputes{c.otherNodes, doubts{"node-a", "", func(context.Context, []netip.Addr) []journal.Entry { return entries }}, search}, c, searches
 }
 
 func TestWhoDisputesARecord(t *testing.T) {
@@ -71,7 +79,7 @@ func TestDisputesInALargeCluster(t *testing.T) {
 	released := with(added, func(e *journal.Entry) { e.Event = journal.Released })
 	elsewhere := with(released, func(e *journal.Entry) { e.AddressSpace = "blue" })
 	for name, tt := range map[string]struct {
-		sandbox                       string
+		sandbox, node                 string
 		entries                       []journal.Entry
 		isNeeded, isAlone, isDisputed bool
 		reads                         int
@@ -79,37 +87,69 @@ func TestDisputesInALargeCluster(t *testing.T) {
 		"a lost DEL":                     {sandbox: "c2", entries: []journal.Entry{released, added, elsewhere}, isNeeded: true},
 		"restored after its DEL":         {sandbox: "c2", entries: []journal.Entry{added, released}, isAlone: true, isDisputed: true},
 		"restored after a later sandbox": {sandbox: "c1", entries: []journal.Entry{added}, isAlone: true, isDisputed: true},
+		"of another node":                {sandbox: "c2", node: "node-b", isNeeded: true},
 		"no journal":                     {sandbox: "c2", isAlone: true, isDisputed: true},
 		"rebuilt":                        {isAlone: true, isDisputed: true},
 		"needed":                         {isNeeded: true, isDisputed: true, reads: 1},
 		"needed, and nobody else has it": {isNeeded: true, isAlone: true, reads: 1},
 	} {
-		d, c, reads := newLargeCluster(t, tt.entries...)
-		if tt.isAlone {
-			c.pods = nil
-		}
-		if got, err := d.has(t.Context(), recordOfSandbox(tt.sandbox), tt.isNeeded); err != nil || got != tt.isDisputed || *reads != tt.reads {
-			t.Errorf("%s: got %t, %v, after %d reads", name, got, err, *reads)
-		}
+		synctest.Test(t, func(t *testing.T) {
+			d, c, reads := newDisputes(t, false, 0, tt.entries...)
+			if tt.isAlone {
+				c.pods = nil
+			}
+			record := with(recordOfSandbox(tt.sandbox), func(h *ipam.Holding) { h.Active.Node = cmp.Or(tt.node, h.Active.Node) })
+			if got, err := d.has(t.Context(), record, tt.isNeeded); err != nil || got != tt.isDisputed || *reads != tt.reads {
+				t.Errorf("%s: got %t, %v, after %d reads", name, got, err, *reads)
+			}
+		})
 	}
 }
 
-// The agent asks every two seconds about a pod that is to become sticky.
-func TestLargeClusterIsNotSearchedAgainAtOnce(t *testing.T) {
+// A sticky record that has lost its sandbox would go to the next pod at once (INV-1). But a pod that only reports an
+// old address must not keep the sticky pod from its own.
+func TestOnlyADoubtfulStickyRecordStays(t *testing.T) {
+	added := journal.Entry{Event: journal.Allocated, Holder: journal.Holder{ContainerID: "c2"}}
+	for sandbox, want := range map[string]bool{"c1": true, "c2": false, "": false} {
+		synctest.Test(t, func(t *testing.T) {
+			d, _, _ := newDisputes(t, true, 0, added)
+			record := with(recordOfSandbox(sandbox), func(h *ipam.Holding) { h.Type, h.Active.Keeper = block.Sticky, "StatefulSet.apps/db" })
+			if got := d.mustStay(t.Context(), record, false); got != want {
+				t.Errorf("the record of the sandbox %q stays: %t", sandbox, got)
+			}
+		})
+	}
+}
+
+// A search can take longer than an ADD, and the agent asks every two seconds about a pod that is to become sticky.
+func TestOneSearchServesTheNode(t *testing.T) {
 	for _, errPods := range []error{nil, memstore.ErrUnreachable} {
 		synctest.Test(t, func(t *testing.T) {
-			d, c, reads := newLargeCluster(t)
+			d, c, searches := newDisputes(t, false, 10*addTimeout)
 			c.errPods = errPods
-			for range 2 {
-				if !d.mustStay(t.Context(), recordOfSandbox(""), true) || *reads != 1 {
-					t.Fatalf("%v: the record may go, or there were %d reads", errPods, *reads)
+			ask := func(addr string) error {
+				ctx, cancel := context.WithTimeout(t.Context(), addTimeout)
+				defer cancel()
+				_, err := d.search.findReporters(ctx, netip.MustParseAddr(addr))
+				return err
+			}
+			expectSearches := func(addr string, want int) {
+				t.Helper()
+				err := ask(addr)
+				for errors.Is(err, errSearching) {
+					err = ask(addr)
+				}
+				if !errors.Is(err, errPods) || *searches != want {
+					t.Fatalf("got %v after %d searches, want %v after %d", err, *searches, errPods, want)
 				}
 			}
-			c.pods, c.errPods = nil, nil
-			<-time.After(searchAgainAfter)
-			if d.mustStay(t.Context(), recordOfSandbox(""), true) {
-				t.Errorf("%v: the dispute does not end", errPods)
-			}
+			expectSearches("10.0.0.2", 1)
+			expectSearches("10.0.0.3", 1)
+			expectSearches("10.0.0.4", 2)
+			c.suspectLoss()
+			expectSearches("10.0.0.4", 3)
+			<-time.After(searchHoldsFor)
+			expectSearches("10.0.0.4", 4)
 		})
 	}
 }

@@ -112,6 +112,7 @@ func (n *lossyNode) buildSpace(b *backend, store datastore.Store) *space {
 	}
 	guard := s.watchStore(store, listAllPods, warm.Options{})
 	s.others.listElsewhere = b.spaces.listRecordsOutside(store.Spaces.Name)
+	s.disputes = disputes{others: s.others}
 	s.lib = ipam.New(s.cache.Store(), ipam.Options{Guard: guard, Warm: &ipam.Warm{Known: s.cache.Known}})
 	s.Service = &direct.Service{
 		IPAM: s.lib, Node: pool.Node{Name: s.node}, AddressSpace: store.Spaces.Name, Router: b.spaces.router,

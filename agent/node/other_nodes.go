@@ -70,6 +70,8 @@ func newOtherNodes(self string, store datastore.Store, listPods podLister, log *
 
 func (o *otherNodes) suspectLoss() { o.hasSeenLoss.Store(true) }
 
+func (o *otherNodes) takeLoss() bool { return o.hasSeenLoss.Swap(false) }
+
 // findUnrecorded returns the addresses that pods of other nodes report and the store lacks, and the disputed
 // ones of the block with this CIDR and UID. It compares again unless the last result holds for that block.
 func (o *otherNodes) findUnrecorded(ctx context.Context, cidr netip.Prefix, uid string) ([]netip.Addr, error) {
@@ -80,8 +82,7 @@ func (o *otherNodes) findUnrecorded(ctx context.Context, cidr netip.Prefix, uid 
 	if o.isLarge.Load() && time.Since(o.readAt) < largeFor {
 		return nil, nil
 	}
-	hadLoss := o.hasSeenLoss.Swap(false)
-	if !hadLoss && o.isCurrentFor(cidr, uid) {
+	if !o.takeLoss() && o.isCurrentFor(cidr, uid) {
 		o.compared[cidr] = uid // so that a young block is noticed when it is replaced
 	} else if err := o.compareWithStore(ctx); err != nil {
 		o.suspectLoss()
@@ -142,7 +143,7 @@ func (o *otherNodes) compareWithStore(ctx context.Context) error {
 		o.log.InfoContext(ctx, "pods of other nodes have IP addresses that are not recorded; no new pod gets them", "count", len(unrecorded), "addr", unrecorded[0])
 	}
 	if len(disputed) > 0 && len(o.disputed) == 0 {
-		logDispute(ctx, o.log, disputed[0])
+		o.log.InfoContext(ctx, "a pod reports an IP address that is recorded for another pod, so no new sandbox gets it; if this lasts, run: kubectl allod check", "addr", disputed[0])
 	}
 	o.unrecorded, o.disputed, o.readAt = unrecorded, disputed, time.Now()
 	return nil

@@ -50,9 +50,30 @@ func (s *space) watchStore(store datastore.Store, listPods podLister, o warm.Opt
 		IsCompared: pools.isCompared, AwaitCompared: pools.awaitCompared, WasUsed: pools.hasVanished,
 		Withheld: func(ctx context.Context, cidr netip.Prefix, uid string) ([]netip.Addr, error) {
 			ofOthers, err := s.others.findUnrecorded(ctx, cidr, uid)
-			return slices.Concat(ofOthers, pools.listWithheld(), s.adopter.listContested(), s.adopter.listConflicts()), err
+			return slices.Concat(ofOthers, s.listWithheld()), err
+		},
+		IsDisputed: func(ctx context.Context, h ipam.Holding, isNeeded bool) (bool, error) {
+			if slices.Contains(s.listWithheld(), h.Addr) {
+				return true, nil
+			}
+			return s.disputes.has(ctx, h, isNeeded)
 		},
 	}
+}
+
+// listWithheld returns the addresses that pods of this node may have without a record.
+func (s *space) listWithheld() []netip.Addr {
+	return slices.Concat(s.pools.listWithheld(), s.adopter.listContested(), s.adopter.listConflicts())
+}
+
+// listRecorded returns the addresses that the cache records for this node.
+func (s *space) listRecorded() (addrs []netip.Addr) {
+	for _, e := range s.cache.LastSeen() {
+		for _, h := range ipam.HoldingsIn(e, s.node) {
+			addrs = append(addrs, h.Addr)
+		}
+	}
+	return addrs
 }
 
 // noteLostBlock is called when the store has lost allocations in a block of this node. was is the block as

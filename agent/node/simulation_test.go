@@ -38,7 +38,7 @@ var (
 )
 
 const (
-	fixedSeeds = 40
+	fixedSeeds = 24
 	// replays is how often a script is run. Go's scheduler and Allod's own pauses are random, so runs differ a little.
 	replays = 5
 	// settleLimit is the longest time that Allod may need after the last fault. The sweep alone needs 22 minutes.

@@ -42,7 +42,7 @@ type space struct {
 	vms      *vmipam.Client
 	adopter  *adopter
 	others   *otherNodes
-	disputes *disputes
+	disputes disputes
 	pools    *poolGate
 	ready    *gate
 	// compared is shut while the adopter records addresses. ADDs wait only for ready.

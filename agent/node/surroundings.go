@@ -80,13 +80,15 @@ type stillUsedFunc func(ctx context.Context, r agentapi.DelRequest, h ipam.Holdi
 // IsStillUsed tells the DEL r whether it must keep a record. A record that names the sandbox is believed while that
 // sandbox has its network namespace, because the runtime starts the next one only after that.
 func (s Surroundings) IsStillUsed(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool {
-	if s.Disputed != nil && s.Disputed(ctx, h) {
+	isBelieved := h.Active.ContainerID != "" && r.Netns != ""
+	if (!isBelieved || rebuilt.Is(h.Slot)) && s.isDisputed(ctx, h) {
 		return true
 	}
-	if r.Pod.UID == "" || (h.Active.ContainerID != "" && r.Netns != "") {
-		return false
-	}
-	return s.StillUsed != nil && s.StillUsed(ctx, r, h)
+	return !isBelieved && r.Pod.UID != "" && s.StillUsed != nil && s.StillUsed(ctx, r, h)
+}
+
+func (s Surroundings) isDisputed(ctx context.Context, h ipam.Holding) bool {
+	return s.Disputed != nil && s.Disputed(ctx, h)
 }
 
 // ListStillUsed returns the attachments whose records a GC must keep although they are not valid. A restored record
@@ -101,7 +103,8 @@ func (s Surroundings) ListStillUsed(ctx context.Context, r agentapi.GCRequest) (
 		for _, o := range h.Sandboxes() {
 			del := agentapi.DelRequest{Attachment: agentapi.Attachment(o.Attachment()), Pod: agentapi.Pod{UID: o.PodUID}}
 			isStale := o.ContainerID != "" && o.Node == s.Node && o.Network == r.Network && !slices.Contains(r.Valid, del.Attachment)
-			if isStale && (isRecordMissing || rebuilt.Is(h.Slot)) && s.IsStillUsed(ctx, del, h) {
+			mayBeOutdated := isRecordMissing || rebuilt.Is(h.Slot)
+			if isStale && ((mayBeOutdated && s.IsStillUsed(ctx, del, h)) || (!mayBeOutdated && s.isDisputed(ctx, h))) {
 				kept = append(kept, o.Attachment())
 			}
 		}
