@@ -4,6 +4,7 @@ package kube
 
 import (
 	"net/netip"
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -83,6 +84,8 @@ type PodState struct {
 	HostNetwork    bool // the pod uses the node's addresses and has none of its own
 	Terminal       bool // phase Succeeded or Failed: no container starts again
 	Deleting       bool // being deleted; its containers may still run
+	// LacksSandbox says that the kubelet reports no sandbox. The addresses are then those of an earlier one.
+	LacksSandbox bool
 }
 
 func podStateOf(p *corev1.Pod) PodState {
@@ -93,6 +96,9 @@ func podStateOf(p *corev1.Pod) PodState {
 		Deleting:    p.DeletionTimestamp != nil,
 	}
 	s.Node = p.Spec.NodeName
+	s.LacksSandbox = slices.ContainsFunc(p.Status.Conditions, func(c corev1.PodCondition) bool {
+		return c.Type == corev1.PodReadyToStartContainers && c.Status == corev1.ConditionFalse
+	})
 	s.ResourceClaims = listResourceClaims(p)
 	for _, ip := range p.Status.PodIPs {
 		if a, err := netip.ParseAddr(ip.IP); err == nil { // an invalid address can only come from the runtime, and is left out

@@ -73,3 +73,13 @@ func TestIs(t *testing.T) {
 		}
 	}
 }
+
+// Without the condition, a pod may have a sandbox.
+func TestPodLacksItsSandbox(t *testing.T) {
+	for status, want := range map[corev1.ConditionStatus]bool{corev1.ConditionFalse: true, corev1.ConditionTrue: false, "": false} {
+		conditions := []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionFalse}, {Type: corev1.PodReadyToStartContainers, Status: status}}
+		if got := podStateOf(&corev1.Pod{Status: corev1.PodStatus{Conditions: conditions}}); got.LacksSandbox != want {
+			t.Errorf("%q: got %t", status, got.LacksSandbox)
+		}
+	}
+}

@@ -261,7 +261,7 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 	around := Surroundings{
 		Facts: a.cluster, IPAM: s.lib, AllSpaces: a.spaces.router, Node: node.Name, VMs: s.vms, Live: a.cluster.live,
 		Claims: a.cluster.claims, Clock: a.cluster.clock, Log: s.log, StillUsed: a.isStillUsed,
-		Disputed: func(ctx context.Context, h ipam.Holding) bool { return s.disputes.mustStay(ctx, h, false) },
+		Disputed: func(ctx context.Context, h ipam.Holding) bool { return s.disputes.mustStay(ctx, h, h.IsSticky()) },
 	}
 	s.Service = &direct.Service{
 		IPAM: s.lib, Node: node, AddressSpace: name, Router: a.spaces.router, Timeout: addTimeout, WithTimeout: a.pace.WithTimeout, History: a.history,

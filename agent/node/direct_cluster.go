@@ -104,11 +104,13 @@ func (n directNode) newBackend(lock direct.HostLock, dels *delqueue.Queue) *dire
 	var router *direct.Router
 	open := func(tables datastore.Store) direct.Space {
 		space := tables.Spaces.Name
-		guard := n.newGuard(router, doubts{n.name, space, readJournal})
+		doubts := doubts{n.name, space, readJournal}
+		guard := n.newGuard(router, doubts)
 		lib := ipam.New(tables, ipam.Options{Clock: n.clock, CleanupTimeout: cleanupTimeout, Guard: guard, Changed: n.history.ChangedIn(space)})
 		around := Surroundings{
 			Facts: n.facts, IPAM: lib, AllSpaces: router, Node: n.name, VMs: vmipam.New(lib, tables, n.log), Live: n.live,
 			Claims: n.claims, Clock: n.clock, Log: n.log, StillUsed: n.machine.isUsedOutside,
+			Disputed: func(ctx context.Context, h ipam.Holding) bool { return hasStickySandbox(h) && doubts.has(ctx, h) },
 		}
 		s := &direct.Service{
 			IPAM: lib, Node: pool.Node{Name: n.name}, History: n.history, Timeout: addTimeout, WithTimeout: n.withTimeout, HostAddrs: config.InUse,

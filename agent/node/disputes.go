@@ -20,9 +20,10 @@ import (
 // the other pod's agent or the collector has handed it over, or the report has ended.
 
 // isDisputedBy reports whether p disputes the record s of addr. The address of a VM is in two pods during a migration.
-// An annotation can be forged, so it disputes no record of a first interface.
+// An annotation can be forged, so it disputes no record of a first interface. A pod that is known to have no sandbox
+// disputes none, or the two pods could wait for each other.
 func isDisputedBy(p kube.PodState, addr netip.Addr, s block.Slot) bool {
-	if s.Active.IfName == FirstInterface && !slices.Contains(p.IPs, addr) {
+	if p.LacksSandbox || (s.Active.IfName == FirstInterface && !slices.Contains(p.IPs, addr)) {
 		return false
 	}
 	return slices.Contains(reportedAddresses(p), addr) && (s.Type == block.Workload || s.IsSticky()) && !s.Retained() && !p.Is(s.Active.PodUID)
@@ -82,9 +83,11 @@ func (d disputes) has(ctx context.Context, h ipam.Holding, isNeeded bool) (bool,
 // mustStay reports whether a record is disputed, or that cannot be told at present. An ordinary record that an ADD has
 // written may go, because a free address is withheld. A sticky one would be retained, and its next pod would get it.
 func (d disputes) mustStay(ctx context.Context, h ipam.Holding, isNeeded bool) bool {
-	if !rebuilt.Is(h.Slot) && (!h.IsSticky() || h.Active.ContainerID == "") {
+	if !rebuilt.Is(h.Slot) && !hasStickySandbox(h) {
 		return false
 	}
 	isDisputed, err := d.has(ctx, h, isNeeded)
 	return (isDisputed || err != nil) && (rebuilt.Is(h.Slot) || d.doubts.has(ctx, h))
 }
+
+func hasStickySandbox(h ipam.Holding) bool { return h.IsSticky() && h.Active.ContainerID != "" }

@@ -63,6 +63,7 @@ func TestWhoDisputesARecord(t *testing.T) {
 		"another pod":               {reporter, record, true},
 		"its own pod":               {adoptPod("u2", "10.0.0.2", func(*kube.PodState) {}), record, false},
 		"a pod that has ended":      {with(reporter, func(p *kube.PodState) { p.Terminal = true }), record, false},
+		"a pod without a sandbox":   {with(reporter, func(p *kube.PodState) { p.LacksSandbox = true }), record, false},
 		"an annotation, for eth0":   {annotated, record, false},
 		"an annotation, for net1":   {annotated, with(record, func(h *ipam.Holding) { h.Active.IfName = "net1" }), true},
 		"the target of a migration": {reporter, with(record, func(h *ipam.Holding) { h.Type = block.VM }), false},

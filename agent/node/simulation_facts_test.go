@@ -73,7 +73,8 @@ func (p pod) state() kube.PodState {
 	t := templates[p.name]
 	s := kube.PodState{
 		Namespace: namespace, Name: p.name, IPs: p.status, Secondary: p.annotated, Terminal: p.hasEnded, Deleting: p.isDeleting,
-		Meta: kube.Meta{UID: p.uid, Node: p.node, Annotations: t.annotations(), Launcher: p.launcher},
+		LacksSandbox: p.lacksSandbox,
+		Meta:         kube.Meta{UID: p.uid, Node: p.node, Annotations: t.annotations(), Launcher: p.launcher},
 	}
 	if t.isSticky {
 		s.Controller = block.NewKeeper(block.StatefulSetKind, statefulSet)

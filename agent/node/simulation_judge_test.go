@@ -246,7 +246,7 @@ func (w *world) noteObjects() {
 		at := u.at
 		p := w.objects.pods[u.sandbox.pod.name]
 		exists := p.uid == u.sandbox.pod.uid
-		switch isReported := exists && !p.hasEnded && p.reports(at.addr, u.ifName); {
+		switch isReported := exists && !p.hasEnded && !p.lacksSandbox && p.reports(at.addr, u.ifName); {
 		case !isReported:
 			u.reportedAt, u.wasReported = time.Time{}, false
 		case u.reportedAt.IsZero():
@@ -390,8 +390,7 @@ func (w *world) noteLoss() {
 func (w *world) findUnrest() *violation {
 	l := &w.ledger
 	for _, p := range w.objects.pods {
-		runs := func(s *sandbox) bool { return s.pod.uid == p.uid && s.isListed && !s.isStopped }
-		if !p.hasEnded && !slices.ContainsFunc(w.nodes[p.node].sandboxes, runs) {
+		if !p.hasEnded && !w.isRunning(p) {
 			return &violation{waitingPod, p.name, p.name + " has no sandbox"}
 		}
 	}

@@ -159,14 +159,33 @@ func (n *simNode) reportStatus(s *sandbox) {
 		}
 		shown := slices.CompactFunc(slices.Clone(s.interfaces[0].addrs), func(x, y netip.Addr) bool { return x.Is4() == y.Is4() })
 		w.note("%s reports %v", s, shown)
-		w.editPod(s.pod, func(p *pod) { p.status = shown })
+		w.editPod(s.pod, func(p *pod) { p.status, p.lacksSandbox = shown, false })
 	})
+}
+
+// reportNoSandbox sets the condition of a pod, unless it has a sandbox again by then. Its addresses stay in its status.
+func (n *simNode) reportNoSandbox(p pod) {
+	w := n.w
+	if !n.hesitate() || !w.await(w.ctx, n.canReport) {
+		return
+	}
+	w.change(func() {
+		if !w.objects.pods[p.name].lacksSandbox && !w.isRunning(p) {
+			w.editPod(p, func(p *pod) { p.lacksSandbox = true })
+		}
+	})
+}
+
+// isRunning reports whether p has a sandbox. The caller holds the mutex.
+func (w *world) isRunning(p pod) bool {
+	return slices.ContainsFunc(w.nodes[p.node].sandboxes, func(s *sandbox) bool { return s.pod.uid == p.uid && s.isListed && !s.isStopped })
 }
 
 // stopSandbox ends a sandbox. The kubelet removes it later, which repeats the DELs.
 func (n *simNode) stopSandbox(s *sandbox) {
 	w := n.w
 	w.change(s.stop)
+	w.running.Go(func() { n.reportNoSandbox(s.pod) })
 	n.deleteAll(s)
 	w.running.Go(func() {
 		if s.isListed && sleep(w.ctx, w.upTo(2*time.Minute)) {

@@ -241,7 +241,8 @@ func findStep(words []string) (stepKind, error) {
 // faults would hide the states that need calm, and two steps would rarely meet at one pod.
 func drawScript(seed uint64) script {
 	r := rand.New(rand.NewPCG(seed, 0))
-	s := script{seed: seed, options: slices.DeleteFunc(slices.Clone(allOptions), func(string) bool { return r.IntN(3) > 0 })}
+	share := r.Float64() // of the options; some faults need none, and others several at once
+	s := script{seed: seed, options: slices.DeleteFunc(slices.Clone(allOptions), func(string) bool { return r.Float64() > share })}
 	isRare := map[string]bool{}
 	for _, value := range slices.Concat(aPod, aNode, aPause) {
 		isRare[value] = r.IntN(2) == 0

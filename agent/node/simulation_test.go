@@ -204,6 +204,7 @@ func (w *world) play(steps []string) {
 		synctest.Wait()
 	}
 	w.change(w.heal)
+	w.awaitClaim()
 	w.settle()
 	w.locked(w.checkAudit)
 	w.change(func() {
@@ -222,9 +223,6 @@ func (w *world) heal() {
 	w.note("STEP all faults end")
 	w.outageUntil = time.Time{}
 	w.createKeepers()
-	if _, exists := w.objects.pods["claim-0"]; exists { // only one pod can have the claim
-		w.evict(func(p pod) bool { return p.name == "claim-1" })
-	}
 	for _, name := range nodeNames {
 		n := w.nodes[name]
 		n.link, n.slowUntil, n.forgetUntil = link{}, time.Time{}, time.Time{}
@@ -239,6 +237,25 @@ func (w *world) heal() {
 	w.must(err)
 	for _, e := range pools {
 		w.editPool(e.Key, func(s *pool.Spec) { s.Disabled = false })
+	}
+}
+
+// awaitClaim waits until one of the two pods with the IPAMClaim runs, and deletes the other, which never could.
+func (w *world) awaitClaim() {
+	isShared := true
+	for began := time.Now(); isShared && !w.hasFailed(); sleep(w.ctx, 5*time.Second) {
+		w.change(func() {
+			x, y := w.objects.pods["claim-0"], w.objects.pods["claim-1"]
+			isWanted := func(p pod) bool { return p.uid != "" && !p.hasEnded && !p.isDeleting }
+			switch isShared = isWanted(x) && isWanted(y); {
+			case !isShared:
+			case w.isRunning(x) || w.isRunning(y):
+				isXRunning := w.isRunning(x)
+				w.evict(func(p pod) bool { return (p.uid == y.uid && isXRunning) || (p.uid == x.uid && !isXRunning) })
+			case time.Since(began) > settleLimit:
+				w.fail(waitingPod, x.name, "neither pod of the claim has a sandbox")
+			}
+		})
 	}
 }
 

@@ -112,6 +112,7 @@ type pod struct {
 	status               []netip.Addr
 	annotated            []kubefacts.ReportedAddress
 	isDeleting, hasEnded bool
+	lacksSandbox         bool             // as its condition says
 	launcher             *vmipam.Launcher // nil unless it runs the VM
 }
 
