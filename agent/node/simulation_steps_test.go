@@ -267,14 +267,25 @@ func drawScript(seed uint64) script {
 	for range r.IntN(8) {
 		add("create", aPod, aNode)
 	}
-	isBusy := r.IntN(2) == 0 // pods come and go right after each fault, before Allod has recovered
+	isBusy := r.IntN(2) == 0  // pods come and go right after each fault, before Allod has recovered
+	isShaky := r.IntN(2) == 0 // some processes are down during a fault, and so do not see it
 	for range 20 + r.IntN(80) {
 		k := bag[r.IntN(len(bag))]
 		if k.name == "restore" && !slices.Contains(s.steps, "back-up") {
 			add("back-up")
 			continue
 		}
+		var down []string
+		if k.isFault && isShaky && r.IntN(2) == 0 {
+			down = [][]string{aNode[:1], aNode[1:], aMachine}[r.IntN(3)]
+		}
+		for _, machine := range down {
+			add("kill", argument{machine})
+		}
 		add(k.name, k.arguments...)
+		for _, machine := range down {
+			add("start", argument{machine})
+		}
 		for isBusy && k.isFault && r.IntN(4) > 0 {
 			add("wait", aMoment)
 			add("create", aPod, aNode)
