@@ -100,7 +100,7 @@ var (
 	aMoment    = argument{"5ms", "100ms", "1s"}
 	aBlock     = argument{"0", "1", "2", "3", "4", "5", "6", "7"} // an index among the existing blocks
 	aTable     = argument{"blocks", "affinities", "both"}
-	aSpace     = argument{"default", "blue"}
+	aSpace     = argument{"default", "default", "blue"}
 )
 
 // stepKind is something that can happen. do is called under the mutex of the world. A step that does not fit the
@@ -198,7 +198,7 @@ var stepKinds = []stepKind{
 		}
 	}},
 	{"outage", 1, true, []argument{aWhile}, func(w *world, a []string) { w.outageUntil = w.until(a[0]) }},
-	{"lose", 2, true, []argument{aSpace, aTable}, func(w *world, a []string) { w.lose(a[0], a[1], func(int, int) bool { return true }) }},
+	{"lose", 3, true, []argument{aSpace, aTable}, func(w *world, a []string) { w.lose(a[0], a[1], func(int, int) bool { return true }) }},
 	{"lose-one", 2, true, []argument{aSpace, aTable, aBlock}, func(w *world, a []string) {
 		w.lose(a[0], a[1], func(i, n int) bool { return i == slices.Index(aBlock, a[2])%n })
 	}},

@@ -72,6 +72,8 @@ var templates = map[string]template{
 	"blue-1":  {secondary: []*network{blueNetwork}},
 	"db-0":    {isSticky: true},
 	"db-1":    {isSticky: true, secondary: []*network{blueNetwork}},
+	"db-2":    {isSticky: true, secondary: []*network{blueNetwork}},
+	"db-3":    {isSticky: true, secondary: []*network{blueNetwork}},
 	"claim-0": {hasClaim: true, secondary: []*network{lanNetwork}},
 	"claim-1": {hasClaim: true, secondary: []*network{lanNetwork}},
 	"fixed":   {static: "10.2.0.1,10.2.0.5"},
