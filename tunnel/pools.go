@@ -14,7 +14,7 @@ func hasNATOutgoing(p pool.Pool) bool   { return p.Spec.NATOutgoing }
 func isRoutedOrHasNAT(p pool.Pool) bool { return isRouted(p) || hasNATOutgoing(p) }
 
 // isRouted reports whether p has a mode, so that Allod writes the routes to its blocks.
-func isRouted(p pool.Pool) bool { return isOn(p.Spec.VXLANMode) || isOn(p.Spec.IPIPMode) }
+func isRouted(p pool.Pool) bool { return p.Spec.HasTunnel() }
 
 // typeOf returns the tunnel that a routed pool asks for.
 func typeOf(p *pool.Pool) Type {

@@ -300,7 +300,7 @@ func checkSelector(field, selector, kind, name string, have map[string]string) (
 
 // checkNetwork returns why addresses of p would not work in the network of r, or "".
 func checkNetwork(p Pool, r Request) string {
-	isTunnelled := r.NodeNetwork && r.Use == UseWorkload && p.Spec.isEncapsulated()
+	isTunnelled := r.NodeNetwork && r.Use == UseWorkload && p.Spec.HasTunnel()
 	isPoolOneSegment := r.Segment && !r.BlockMask
 	switch {
 	case r.NeedGateway && !p.HasGateway():

@@ -259,7 +259,7 @@ func (s Spec) validateUses(field string, uses []Use) []error {
 		if s.NodeSelector != "" {
 			add("LoadBalancer addresses belong to no node; remove spec.nodeSelector")
 		}
-		if s.isEncapsulated() {
+		if s.HasTunnel() {
 			add("LoadBalancer addresses are not encapsulated; set spec.ipipMode and spec.vxlanMode to Never")
 		}
 	}
@@ -269,7 +269,8 @@ func (s Spec) validateUses(field string, uses []Use) []error {
 	return errs
 }
 
-func (s Spec) isEncapsulated() bool { return s.IPIPMode.isOn() || s.VXLANMode.isOn() }
+// HasTunnel reports whether the pool asks for VXLAN or IPIP, so that Allod routes its blocks.
+func (s Spec) HasTunnel() bool { return s.IPIPMode.isOn() || s.VXLANMode.isOn() }
 
 func (m TunnelMode) isOn() bool { return m == Always || m == CrossSubnet }
 

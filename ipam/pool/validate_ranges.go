@@ -129,7 +129,7 @@ func (s Spec) validateAddressSpace() []error {
 	if s.Allows(UseTunnel) || s.Allows(UseLoadBalancer) {
 		errs = append(errs, errors.New("spec.allowedUses: a pool in an address space is for pods only; set Workload"))
 	}
-	if s.isEncapsulated() || s.NATOutgoing {
+	if s.HasTunnel() || s.NATOutgoing {
 		errs = append(errs, errors.New("spec.addressSpace: nodes do not route an address space; remove spec.vxlanMode, spec.ipipMode and spec.natOutgoing"))
 	}
 	return errs

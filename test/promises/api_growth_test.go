@@ -22,6 +22,7 @@ var intendedAdditions = map[string]string{
 	"ipam.DetachRequest.Checker.IsStillUsed": "the method of that field; a function would make the request incomparable",
 	"ipam.Guard.IsDisputed":                  "a caller that knows the pods keeps a new sandbox from an address that another pod has by now",
 	"ipam.Booking.IsUncertain":               "an InUseFunc marks the reports that must not displace an owner",
+	"ipam/pool.Spec.HasTunnel":               "the modes have several values for on, and the empty one for off",
 	"cni/agentapi.DelRequest.Netns":          "a Backend tells the sandbox of a DEL from the other sandboxes of its pod",
 }
 

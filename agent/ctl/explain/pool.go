@@ -271,7 +271,7 @@ func explainRouting(p pool.Pool, hasNetwork bool) (all []Finding) {
 		return nil // Such a pool is for an isolated network, and can have neither a tunnel nor NAT.
 	}
 	patch := "kubectl patch ippool " + plaintext.Argument(p.Name) + " --type merge -p "
-	hasTunnel := p.Spec.VXLANMode != pool.Never || p.Spec.IPIPMode != pool.Never
+	hasTunnel := p.Spec.HasTunnel()
 	if !p.Spec.NATOutgoing {
 		all = append(all, Finding{
 			fmt.Sprintf("pool %s has no natOutgoing, so its pods cannot reach hosts outside the cluster, unless your network routes %s or something else masquerades it", p.Name, p.Spec.CIDR),

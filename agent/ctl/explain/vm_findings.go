@@ -19,7 +19,6 @@ import (
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/plaintext"
-	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
 
@@ -192,7 +191,7 @@ func explainMissingRoute(v tunnels.View, e *VMExplanation, at snapshot.Place) {
 	if !v.IsRunning {
 		change = append(change, `run "allod-agent configure --node-network Enabled"`)
 	}
-	if s := at.Pool.Spec; s.VXLANMode == pool.Never && s.IPIPMode == pool.Never {
+	if !at.Pool.Spec.HasTunnel() {
 		change = append(change, "set the pool's vxlanMode")
 	}
 	if len(change) > 0 {

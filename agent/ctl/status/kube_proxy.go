@@ -60,6 +60,6 @@ func judgeKubeProxy(f facts) Part {
 }
 
 func isTunnelledPodPool(p pool.Pool) bool {
-	hasTunnel := p.Spec.VXLANMode != pool.Never || p.Spec.IPIPMode != pool.Never
+	hasTunnel := p.Spec.HasTunnel()
 	return hasTunnel && p.Spec.Allows(pool.UseWorkload)
 }

@@ -6,7 +6,6 @@
 package dra
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -96,7 +95,7 @@ func (p Profile) SelectPools(all []pool.Pool) (Selection, error) {
 }
 
 func hasTunnel(p pool.Pool) bool {
-	return cmp.Or(p.Spec.VXLANMode, pool.Never) != pool.Never || cmp.Or(p.Spec.IPIPMode, pool.Never) != pool.Never
+	return p.Spec.HasTunnel()
 }
 
 // FindSpace returns the address space of p's pools. isKnown is false if none of them exists.

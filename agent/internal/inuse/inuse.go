@@ -133,7 +133,7 @@ func (c Cluster) withoutMigrating(ctx context.Context, pools []pool.Pool) ([]poo
 }
 
 func hasTunnel(p pool.Pool) bool {
-	return p.Spec.VXLANMode != pool.Never || p.Spec.IPIPMode != pool.Never
+	return p.Spec.HasTunnel()
 }
 
 // listEndpoints returns all TunnelEndpoints, or none if an older installation lacks the CRD or the permission.

@@ -88,7 +88,7 @@ func (f Facts) choosePodRanges(wanted []netip.Prefix, d distribution, proxy *kub
 func (f Facts) listPodPools() (cidrs []netip.Prefix) {
 	for _, p := range f.Pools {
 		spec := p.Spec.WithDefaults()
-		hasTunnel := spec.VXLANMode != pool.Never || spec.IPIPMode != pool.Never
+		hasTunnel := spec.HasTunnel()
 		servesUnasked := func(r pool.AddressRange) bool {
 			return r.AssignmentMode == pool.Automatic && slices.Contains(spec.UsesOf(r), pool.UseWorkload)
 		}
