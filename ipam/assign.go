@@ -196,7 +196,7 @@ func (a *assigner) takeMissing(ctx context.Context) error {
 		} else {
 			w.n -= len(have.V6)
 		}
-		if err := a.takeNew(ctx, w); err != nil {
+		if err := a.takeNewInOrder(ctx, w); err != nil {
 			return err
 		}
 	}

@@ -36,6 +36,8 @@ type assigner struct {
 	reported  bool // the bookings come from reports that can be late, see RecordInUse
 	// stickyAddrs are the addresses with the handle of a sticky request, as they were listed.
 	stickyAddrs []Holding
+	// unmovable names the pools whose addresses could not follow the sticky pod to every node.
+	unmovable []string
 	// ensured is set only by EnsureBlock, whose request takes no address. It gets the block of each family.
 	ensured map[pool.Family]netip.Prefix
 	// unfinished, unless nil, completes the acquisition of a block that the end of the request cut short.

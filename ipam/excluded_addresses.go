@@ -3,17 +3,34 @@
 package ipam
 
 import (
-	"fmt"
+	"cmp"
 	"net/netip"
-	"slices"
 
+	"github.com/allod/allod/internal/permit"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )
 
-// excludedIn returns the addresses of p that automatic assignment must skip for this request: reserved
-// addresses, gateways, addresses outside its ranges, and those that its interface or its host could not use
-// (INV-13). p is a selected pool.
+// permitFor returns the request as the rules of package permit see it, for one family.
+func (a *assigner) permitFor(family pool.Family) permit.Request {
+	requested := a.req.Pools4
+	if family == pool.V6 {
+		requested = a.req.Pools6
+	}
+	return permit.Request{
+		Requested: requested, Use: cmp.Or(a.req.Use, pool.UseWorkload), Namespace: a.req.Namespace, Owner: a.req.ownerForSelectors(),
+		Segment: a.req.Segment, BlockMask: a.req.BlockMask, SpareFirst: a.req.SpareFirst, SpareLast: a.req.SpareLast,
+		Host: a.host.name(), HostAddrs: a.req.HostAddrs, Reservations: a.view.reservations,
+	}
+}
+
+// judge decides whether the request may have addr of the pool p in this way.
+func (a *assigner) judge(p pool.Pool, addr netip.Addr, way permit.Way) permit.Verdict {
+	return a.permitFor(pool.FamilyOf(addr)).Judge(p, addr, way)
+}
+
+// excludedIn returns the addresses of p that automatic assignment must skip for this request: those that it may not
+// have, and those that are in use without a record. p is a selected pool.
 func (a *assigner) excludedIn(p pool.Pool) pool.Unassignable {
 	key := p.Name
 	for _, r := range p.Spec.Ranges { // a request may try several parts of one pool
@@ -21,40 +38,13 @@ func (a *assigner) excludedIn(p pool.Pool) pool.Unassignable {
 	}
 	u, ok := a.excluded[key]
 	if !ok {
-		spareFirst := a.req.SpareFirst && p.Family() == pool.V4
-		u = a.view.unassignableIn(p).Within(p.Spec.Ranges).And(pool.Excluded{
-			First: a.req.Segment || spareFirst, Last: a.req.Segment || a.req.SpareLast, OfBlock: a.req.BlockMask,
-			Addrs: slices.Concat(a.req.HostAddrs, a.withheld),
-		})
+		u = a.permitFor(p.Family()).Skipped(p, a.view.unassignableIn(p)).And(pool.Excluded{Addrs: a.withheld})
 		if a.excluded == nil {
 			a.excluded = make(map[string]pool.Unassignable)
 		}
 		a.excluded[key] = u
 	}
 	return u
-}
-
-// checkUsable returns ErrReserved if addr must not be assigned even to a request that names it: it is a
-// special address of the interface's segment, or belongs to a node or to the range of Services. cidr is the
-// block of addr.
-func (a *assigner) checkUsable(p pool.Pool, cidr netip.Prefix, addr netip.Addr) error {
-	prefix := p.Spec.CIDR
-	if a.req.BlockMask {
-		prefix = cidr
-	}
-	if role := pool.Role(prefix, addr); role != "" && a.req.Segment {
-		return fmt.Errorf("%w: it is %s of %s, the interface's subnet; request another address", ErrReserved, role, prefix)
-	}
-	if role := p.FormerRole(addr); role != "" && a.req.Segment && !a.req.BlockMask {
-		return fmt.Errorf("%w: it is %s, the subnet of the pods that started before the pool was widened; request another address", ErrReserved, role)
-	}
-	if slices.Contains(a.req.HostAddrs, addr) {
-		return fmt.Errorf("%w: it is an address of node %s; request another address", ErrReserved, a.host.name())
-	}
-	if pool.BelongsToCluster(a.view.reservations, addr) {
-		return fmt.Errorf("%w: it belongs to a node or to the Service CIDR; request another address", ErrReserved)
-	}
-	return nil
 }
 
 // hasFreeAddr reports whether b has a free address for the request.

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/allod/allod/internal/permit"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
@@ -72,19 +73,16 @@ func (a *assigner) tryGiven(ctx context.Context, addr netip.Addr) error {
 		return err
 	}
 	cidr, _ := p.BlockOf(addr)
-	if a.req.inUse { // its block may be older than the pool's blockSize
+	way := permit.Static
+	if a.req.inUse {
+		way = permit.InUse
 		finder := blockFinder{client: a.client, view: a.view}
-		if _, cidr, err = finder.blockOf(ctx, addr); err != nil {
+		if _, cidr, err = finder.blockOf(ctx, addr); err != nil { // its block may be older than the pool's blockSize
 			return err
 		}
 	}
-	if p.GatewayOf(cidr) == addr {
-		return fmt.Errorf("%w: it is the gateway of IP pool %s", ErrReserved, p.Name)
-	}
-	if !a.req.inUse {
-		if err := a.checkUsable(p, cidr, addr); err != nil {
-			return err
-		}
+	if verdict := a.judge(p, addr, way); verdict.Outcome != permit.Granted {
+		return fmt.Errorf("%w: %s", ErrReserved, verdict.Reason)
 	}
 	e, err := s.obtainBlock(ctx, p, cidr)
 	if err != nil {

@@ -5,8 +5,11 @@ package ipam
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 
+	"github.com/allod/allod/internal/permit"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -34,24 +37,60 @@ func (a *assigner) selectPools(ctx context.Context, w familyRequest) (pool.Selec
 // selectWithKnownLabels returns the pools that may serve w as far as labels are known.
 func (a *assigner) selectWithKnownLabels(w familyRequest) pool.Selection {
 	reserved := a.req.hostReservedOf(w.family)
-	return pool.Select(a.view.pools, pool.Request{
+	sel := pool.Select(a.view.pools, pool.Request{
 		Family: w.family, Requested: w.pools, Network: a.req.Owner.Network, Use: cmp.Or(a.req.Use, pool.UseWorkload), Node: a.req.Host, Namespace: a.req.Namespace,
 		NeedGateway: a.req.NeedGateway, BlockMask: a.req.BlockMask, Segment: a.req.Segment,
-		NodeNetwork:   a.view.config.NodeNetwork == datastore.NetworkEnabled && !a.client.soleHost, // a sole host has no tunnels
+		NodeNetwork:   a.hasNodeNetwork(),
 		ReservedStart: reserved.StartOfBlock, ReservedEnd: reserved.EndOfBlock,
-		Owner: pool.Owner{Name: cmp.Or(a.req.Owner.Pod, a.req.Owner.Service), Labels: a.req.OwnerLabels},
+		Owner: a.req.ownerForSelectors(),
 		Addr:  w.addr, AddressSpace: a.client.addressSpace(),
 	})
+	sel.Pools = slices.DeleteFunc(sel.Pools, func(p pool.Pool) bool { return slices.Contains(a.unmovable, p.Name) })
+	return sel
 }
 
-// LookUpLabelsFor stores in r the labels that the selectors of p need, unless r has them already.
+// hasNodeNetwork reports whether the node agents build the tunnels that pools ask for. A sole host has none.
+func (a *assigner) hasNodeNetwork() bool {
+	return a.view.config.NodeNetwork == datastore.NetworkEnabled && !a.client.soleHost
+}
+
+func (r AutoAssignRequest) ownerForSelectors() pool.Owner {
+	return pool.Owner{Name: cmp.Or(r.Owner.Pod, r.Owner.Service), Labels: r.OwnerLabels}
+}
+
+// takeNewInOrder is takeNew, but takes from the pools of last resort only if the others are full.
+func (a *assigner) takeNewInOrder(ctx context.Context, w familyRequest) error {
+	isOfPod := cmp.Or(a.req.Use, pool.UseWorkload) == pool.UseWorkload
+	if w.n == 0 || len(w.pools) > 0 || !isOfPod || !a.hasNodeNetwork() {
+		return a.takeNew(ctx, w)
+	}
+	sel, err := a.selectPools(ctx, w)
+	if err != nil {
+		return err
+	}
+	if preferred, lastResort := permit.SplitLastResort(sel.Pools); len(lastResort) > 0 {
+		first, had := w, len(a.taken)
+		for _, p := range preferred {
+			first.pools = append(first.pools, p.Name)
+		}
+		if err := a.takeNew(ctx, first); !errors.Is(err, ErrExhausted) && !errors.Is(err, ErrNoPool) {
+			return err
+		}
+		w.n -= len(a.taken) - had
+	}
+	return a.takeNew(ctx, w)
+}
+
+// LookUpLabelsFor stores in r the labels that the selectors of p and its ranges need, unless r has them already.
 func (r *AutoAssignRequest) LookUpLabelsFor(ctx context.Context, p pool.Pool) error {
 	if p.Spec.NodeSelector != "" && r.Host.Labels == nil && r.HostLabels != nil {
 		if err := lookUpLabels(ctx, &r.Host.Labels, r.HostLabels, "node", r.Host.Name); err != nil {
 			return err
 		}
 	}
-	if p.Spec.NamespaceSelector != "" && r.Namespace.Labels == nil && r.NamespaceLabels != nil {
+	selectsNamespaces := func(part pool.AddressRange) bool { return part.NamespaceSelector != "" }
+	needsNamespace := p.Spec.NamespaceSelector != "" || slices.ContainsFunc(p.Spec.Ranges, selectsNamespaces)
+	if needsNamespace && r.Namespace.Labels == nil && r.NamespaceLabels != nil {
 		return lookUpLabels(ctx, &r.Namespace.Labels, r.NamespaceLabels, "namespace", r.Namespace.Name)
 	}
 	return nil

@@ -9,8 +9,10 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
+	"github.com/allod/allod/internal/permit"
 	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -235,15 +237,22 @@ func (a *assigner) isReusable(ctx context.Context, h holding) (p pool.Pool, ok b
 	return p, ok, err
 }
 
+// judgeHolding decides whether the request may have h again in this way.
+func (a *assigner) judgeHolding(p pool.Pool, h holding, way permit.Way) permit.Verdict {
+	r := a.permitFor(p.Family())
+	r.HadRequested = strings.Contains(h.slot.Active.Named, p.Family().String())
+	return r.Judge(p, h.Addr, way)
+}
+
 // canKeep reports whether the owner may keep its address h of the pool p. It may unless the request asks for
 // other pools, or the block of h has another size than p's blocks and may overlap one. Disabling a pool
 // takes no address away.
 func (a *assigner) canKeep(ctx context.Context, h holding, p pool.Pool) (bool, error) {
-	if a.req.sticky != nil {
+	if a.req.sticky != nil && h.slot.Active != a.req.Owner {
 		if ok, err := a.canKeepSticky(ctx, h, p); err != nil || !ok {
 			return false, err
 		}
-	} else if len(a.req.Addrs) == 0 && !p.Named(a.req.familyRequestOf(h.Addr).pools) {
+	} else if len(a.req.Addrs) == 0 && a.judgeHolding(p, h, permit.Repeated).Outcome != permit.Granted {
 		return false, nil
 	}
 	if p.HasBlock(h.Block) {
@@ -255,18 +264,20 @@ func (a *assigner) canKeep(ctx context.Context, h holding, p pool.Pool) (bool, e
 // canTakeOver reports whether the request may take over the address h of an older sandbox. It may only if
 // a new request could get this address.
 func (a *assigner) canTakeOver(ctx context.Context, h holding, p pool.Pool) (bool, error) {
-	if !p.HasBlock(h.Block) || slices.Contains(a.req.HostAddrs, h.Addr) {
+	if !p.HasBlock(h.Block) {
 		return false, nil
 	}
-	w := a.req.familyRequestOf(h.Addr)
+	w, way := a.req.familyRequestOf(h.Addr), permit.Automatic
 	if len(a.req.Addrs) > 0 {
 		var err error
 		if w, err = a.familyRequestForAddr(h.Addr); err != nil {
 			return false, nil // takeGiven reports that no pool of the request has the address
 		}
+		way = permit.Static
 	}
 	sel, err := a.selectPools(ctx, w)
-	return slices.ContainsFunc(sel.Pools, func(q pool.Pool) bool { return q.Name == p.Name }), err
+	isSelected := slices.ContainsFunc(sel.Pools, func(q pool.Pool) bool { return q.Name == p.Name })
+	return isSelected && a.judge(p, h.Addr, way).Outcome == permit.Granted, err
 }
 
 // isDisputed reports whether another pod may use the address of an earlier sandbox, whose record was rebuilt or restored.

@@ -3,13 +3,14 @@
 package ipam
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
-	"strings"
 
+	"github.com/allod/allod/internal/permit"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -38,27 +39,25 @@ func BlockNodeOf(home block.Affinity, node string) pool.BlockNode {
 	return pool.OtherNode
 }
 
-// canKeepSticky reports whether the pod may keep its sticky address h of the pool p. It may not if it now
-// asks for other pools. The state of the pool does not matter: disabling or deleting it takes no address
-// away.
+// canKeepSticky reports whether the next sandbox may have the sticky address h of the pool p. The state of the pool
+// does not matter: disabling or deleting it takes no address away.
 //
 // If the address needs its block on this node, canKeepSticky acquires the block. If the address cannot work
 // here, it returns ErrCannotMove, because the pod has not asked for a new one.
 func (a *assigner) canKeepSticky(ctx context.Context, h holding, p pool.Pool) (bool, error) {
-	if len(a.req.Addrs) == 0 {
-		names := a.req.familyRequestOf(h.Addr).pools
-		wasNamed := strings.Contains(h.slot.Active.Named, p.Family().String())
-		leftManualPool := len(names) == 0 && wasNamed && p.Spec.AssignmentMode == pool.Manual && p.Spec.AddressSpace == ""
-		namesOtherPools := !p.Named(names) && !slices.ContainsFunc(names, p.PartOf)
-		if leftManualPool || namesOtherPools {
-			return false, nil
-		}
-	}
-	if h.slot.Active == a.req.Owner { // a repeated ADD
-		return true, nil
-	}
 	if err := a.req.LookUpLabelsFor(ctx, p); err != nil {
 		return false, err
+	}
+	way := permit.Kept
+	if len(a.req.Addrs) > 0 {
+		way = permit.KeptStatic
+	}
+	switch verdict := a.judgeHolding(p, h, way); verdict.Outcome {
+	case permit.Another:
+		return false, nil
+	case permit.Refused:
+		return false, fmt.Errorf("%w: %s is kept for this pod, but %s", ErrCannotMove, h.Addr, verdict.Reason)
+	case permit.Granted:
 	}
 	placement := a.req.Placement(a.view.config.StrictAffinity)
 	e, _ := a.host.block(h.Block)
@@ -150,32 +149,26 @@ func (a *assigner) limitToMovable(ctx context.Context, w familyRequest) error {
 	if err != nil {
 		return err
 	}
-	var movable []string
+	var unmovable []string
 	var refused error
 	for _, p := range candidates {
-		excludedNode := ""
-		if placement.CanDependOnNode(p) {
-			if excludedNode, err = a.req.sticky.Outside(ctx, p); err != nil {
-				return err
-			}
+		if !placement.CanDependOnNode(p) {
+			continue
 		}
-		if excludedNode == "" {
-			movable = append(movable, p.Name)
-		} else if refused == nil {
-			refused = cannotStayError("spec.nodeSelector %q of IP pool %s excludes node %s, on which the pod could run; "+
-				"give the pod the same node selector, or name a pool without one", p.Spec.NodeSelector, p.Name, excludedNode)
+		excludedNode, err := a.req.sticky.Outside(ctx, p)
+		if err != nil {
+			return err
+		}
+		if excludedNode != "" {
+			unmovable = append(unmovable, p.Name)
+			refused = cmp.Or(refused, cannotStayError("spec.nodeSelector %q of IP pool %s excludes node %s, on which the pod could run; "+
+				"give the pod the same node selector, or name a pool without one", p.Spec.NodeSelector, p.Name, excludedNode))
 		}
 	}
-	switch {
-	case refused == nil:
-		return nil
-	case len(movable) == 0, len(given) > 0: // the request has no other pool to choose
+	if len(unmovable) == len(candidates) || len(given) > 0 { // the request has no other pool to choose
 		return refused
-	case w.family == pool.V4:
-		a.req.Pools4 = movable
-	default:
-		a.req.Pools6 = movable
 	}
+	a.unmovable = append(a.unmovable, unmovable...)
 	return nil
 }
 

@@ -46,6 +46,9 @@ func (c *Client) Attach(ctx context.Context, k Cluster, l Launcher, r ipam.Attac
 		}
 	}
 	a := arrival{AttachRequest: r, launcher: l, strictAffinity: config.StrictAffinity}
+	if a.reservations, err = c.readReservations(ctx); err != nil {
+		return ipam.Assigned{}, err
+	}
 	isFirstAdd := len(held) == 0
 	got, err = c.attachToVM(ctx, k, a, isFirstAdd)
 	if err != nil {

@@ -81,6 +81,18 @@ func (s *secondADD) otherPool() option {
 	return func(r *ipam.AttachRequest) { r.Pools4 = []string{"other"} }
 }
 
+// otherRange divides the pool into the range of the VM's address, and one that the request names.
+func (s *secondADD) otherRange() option {
+	e, err := s.plain.store.Pools.Get(s.t.Context(), "v4")
+	s.must(err)
+	e.Value.Spec.Ranges = []pool.AddressRange{
+		{Addresses: []pool.Interval{pool.Interval(s.had[0].String())}}, {Name: "db", Addresses: []pool.Interval{pool.Interval(s.had[0].Next().String())}},
+	}
+	_, err = s.plain.store.Pools.Update(s.t.Context(), e)
+	s.must(err)
+	return func(r *ipam.AttachRequest) { r.Pools4 = []string{"v4/db"} }
+}
+
 func (s *secondADD) otherZone() option {
 	e, err := s.plain.store.Pools.Get(s.t.Context(), "v4")
 	s.must(err)
@@ -129,6 +141,8 @@ func TestAddressesOfTheNextPod(t *testing.T) {
 		{"restart with the node out of service", func(s *secondADD) { s.restartByForce(gc.OutOfService) }, "old old", 2},
 		{"restart after the grace period", func(s *secondADD) { s.restartByForce(gc.Present); s.do(s.collect) }, "old old", 2},
 		{"restart with another pool", func(s *secondADD) { s.restart(s.otherPool()) }, "new old", 2},
+		{"restart with another range", func(s *secondADD) { s.restart(s.otherRange()) }, "new old", 2},
+		{"target with another range", func(s *secondADD) { s.target(s.otherRange()) }, "old old", 2},
 		{"restart without IPv6", func(s *secondADD) { s.restart(func(r *ipam.AttachRequest) { r.Num6 = 0 }) }, "old", 1},
 		{"restart with another address", func(s *secondADD) { s.restart(asksFor(s.had[0], s.had[1].Next())) }, "old new", 2},
 		{"restart with strictAffinity", func(s *secondADD) { s.strictAffinity(); s.restart() }, "new new", 2},
@@ -242,6 +256,11 @@ func TestRefusedADD(t *testing.T) {
 			s.pod = s.start(s.vm, nodeC)
 		}, vmipam.ErrOwnerRuns, "has not ended"},
 		{"the pod of a deleted VM with its name", func(s *secondADD) { s.vm.uid = "other"; s.restartByForce(gc.Silent) }, vmipam.ErrOwnerRuns, "out-of-service"},
+		{"a node has its address", func(s *secondADD) {
+			_, err := s.plain.store.Reservations.Create(s.t.Context(), pool.ClusterReservation, pool.Reservation{CIDRs: []netip.Prefix{netip.PrefixFrom(s.had[0], s.had[0].BitLen())}})
+			s.must(err)
+			s.restart()
+		}, ipam.ErrCannotMove, "release --force"},
 		{"not accepted", func(s *secondADD) {
 			s.restart(s.otherPool(), func(r *ipam.AttachRequest) { r.Accept = func(ipam.Assigned) error { return errCaller } })
 		}, errCaller, "VM a/b-c"},

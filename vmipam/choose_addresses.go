@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/internal/permit"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
@@ -32,6 +33,7 @@ type arrival struct {
 	launcher           Launcher
 	vmi                Instance
 	strictAffinity     bool
+	reservations       []pool.Reservation
 	// deniedBlocks are blocks without a node that the pod's node has tried to acquire, and may not have.
 	deniedBlocks []netip.Prefix
 }
@@ -128,13 +130,13 @@ func (a arrival) chooseAddrs(slots []ipam.Located) (c choice, err error) {
 	for _, s := range all {
 		family := pool.FamilyOf(s.Addr)
 		isUsedBySource := ownersOf(s.Slot).has(a.isSource)
-		wanted := slices.Contains(a.Addrs, s.Addr)
-		if len(a.Addrs) == 0 {
-			// A running guest cannot change its address, so a migration ignores which pools are named.
-			wanted = need[family] > 0 && (isUsedBySource || a.isPoolAllowed(s.Pool))
-		}
+		wanted := slices.Contains(a.Addrs, s.Addr) || (len(a.Addrs) == 0 && need[family] > 0)
+		verdict := a.judge(s)
+		wanted = wanted && verdict.Outcome != permit.Another
 		obstacle := a.checkFit(s).Obstacle
 		switch {
+		case wanted && obstacle == "" && verdict.Outcome == permit.Refused:
+			return c, fmt.Errorf("%w: %s is kept for this VM, but %s", ipam.ErrCannotMove, s.Addr, verdict.Reason)
 		case wanted && obstacle == "":
 			c.keep = append(c.keep, s)
 			need[family]--
@@ -152,13 +154,26 @@ func (a arrival) chooseAddrs(slots []ipam.Located) (c choice, err error) {
 	return c, nil
 }
 
-// isPoolAllowed reports whether the request names p, or the pool from which p was split.
-func (a arrival) isPoolAllowed(p pool.Pool) bool {
-	names := a.Pools6
-	if p.Family() == pool.V4 {
-		names = a.Pools4
+// judge decides whether the pod may have the VM's address s. A running guest cannot change its address, so no rule
+// applies to the target of a migration.
+func (a arrival) judge(s ipam.Located) permit.Verdict {
+	way := permit.Kept
+	switch o, isStatic := ownersOf(s.Slot), len(a.Addrs) > 0; {
+	case o.has(a.isSource), isStatic && o.has(isPod(a.Owner)):
+		return permit.Verdict{}
+	case o.has(isPod(a.Owner)):
+		way = permit.Repeated
+	case isStatic:
+		way = permit.KeptStatic
 	}
-	return p.Named(names) || slices.ContainsFunc(names, p.PartOf)
+	r := permit.Request{
+		Requested: a.Pools6, Use: pool.UseWorkload, Namespace: a.Namespace, Owner: pool.Owner{Name: a.Owner.Pod, Labels: a.OwnerLabels},
+		Host: a.Host.Name, HostAddrs: a.HostAddrs, Reservations: a.reservations,
+	}
+	if s.Addr.Is4() {
+		r.Requested = a.Pools4
+	}
+	return r.Judge(s.Pool, s.Addr, way)
 }
 
 // findCandidates returns the addresses of this interface, the newest first, and the spare addresses of the

@@ -10,6 +10,7 @@ import (
 
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
 )
 
 // Errors for callers; compare with errors.Is.
@@ -64,6 +65,18 @@ func (c *Client) readConfig(ctx context.Context) (datastore.Config, error) {
 		return datastore.ConfigDefaults(), nil
 	}
 	return list[0].Value, nil
+}
+
+// readReservations returns the reservations, from the cache if there is one.
+func (c *Client) readReservations(ctx context.Context) (reservations []pool.Reservation, err error) {
+	list, err := c.store.Reservations.List(ctx, datastore.Query{MayBeStale: true})
+	if err != nil {
+		return nil, fmt.Errorf("list IP reservations: %w", err)
+	}
+	for _, e := range list {
+		reservations = append(reservations, e.Value)
+	}
+	return reservations, nil
 }
 
 // readInstance reads the VMI of a launcher.

@@ -94,7 +94,8 @@ func TestRanges(t *testing.T) {
 			w.serve("lab", inNamespace("lab"))
 			w.serve("plain")
 			w.serve("gap", asksFor("10.9.0.99"))
-			for name, a := range map[string]string{"static": "10.9.0.11", "public": "10.9.0.10", "lab": "10.9.0.20", "plain": "10.9.0.30", "gap": "10.9.0.99"} {
+			w.expect("gap", "", plan.NoPool, "none of the ranges")
+			for name, a := range map[string]string{"static": "10.9.0.11", "public": "10.9.0.10", "lab": "10.9.0.20", "plain": "10.9.0.30"} {
 				w.expectPlain(name, a)
 			}
 			w.apply("public", labelled("tier", "private"))

@@ -11,6 +11,7 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/internal/permit"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/warm"
@@ -50,7 +51,7 @@ func (k lastKnown) answerRepeatedAdd(ctx context.Context, r agentapi.AddRequest)
 		}
 		i := pool.OfBlock(pools, "", a.Block)
 		isOrdinaryAddressOfPod := a.Slot.Type.EndsWithSandbox() && a.Slot.Active.PodUID == r.Pod.UID
-		if i < 0 || !isOrdinaryAddressOfPod || !allowsPool(r, pools[i]) {
+		if i < 0 || !isOrdinaryAddressOfPod || !mayRepeat(r, pools[i], a.Addr) {
 			return nil
 		}
 		got = append(got, agentapi.Address{Addr: a.Addr, Block: a.Block, Pool: pools[i].Spec.CIDR, Gateway: pools[i].GatewayOf(a.Block)})
@@ -64,11 +65,12 @@ func (k lastKnown) answerRepeatedAdd(ctx context.Context, r agentapi.AddRequest)
 	return &reply
 }
 
-func allowsPool(r agentapi.AddRequest, p pool.Pool) bool {
-	if p.Family() == pool.V4 {
-		return p.Named(r.Pools4)
+func mayRepeat(r agentapi.AddRequest, p pool.Pool, addr netip.Addr) bool {
+	asked := permit.Request{Requested: r.Pools6}
+	if addr.Is4() {
+		asked.Requested = r.Pools4
 	}
-	return p.Named(r.Pools6)
+	return asked.Judge(p, addr, permit.Repeated).Outcome == permit.Granted
 }
 
 // satisfiesRequest reports whether got has the number of addresses, the static addresses and the gateways that r

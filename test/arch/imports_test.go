@@ -39,6 +39,7 @@ var layers = []layer{
 	{pkg: "ipam/pool", own: []string{"ipam/internal/labels"}, libs: []string{"go4.org/netipx"}},
 	{pkg: "internal/rebuilt", own: []string{"ipam/block"}},
 	{pkg: "internal/staticpod"},
+	{pkg: "internal/permit", own: []string{"ipam/pool"}},
 	{pkg: "ipam/datastore", own: []string{"ipam/block", "ipam/pool"}},
 	{pkg: "ipam/datastore/internal/record", own: append([]string{"ipam/internal/labels"}, domain...)},
 	{pkg: "ipam/datastore/v1alpha1", own: append([]string{"ipam/datastore/internal/record", "ipam/internal/labels"}, domain...), libs: []string{"go.yaml.in/yaml/v3", "go4.org/netipx", "golang.org/x/text/...", "k8s.io/apimachinery/...", "sigs.k8s.io/json", "sigs.k8s.io/yaml"}},
@@ -51,8 +52,8 @@ var layers = []layer{
 	{pkg: "ipam/datastore/follow", own: []string{"ipam/backoff", "ipam/datastore"}},
 	{pkg: "ipam/datastore/warm", own: append([]string{"ipam/backoff", "ipam/datastore/follow", "ipam/wake"}, domain...), libs: []string{"golang.org/x/sync/errgroup", "golang.org/x/sync/semaphore"}},
 	{pkg: "ipam/datastore/storetest", own: domain, libs: []string{"github.com/google/go-cmp/...", "pgregory.net/rapid"}},
-	{pkg: "ipam", own: append([]string{"internal/rebuilt", "ipam/plaintext"}, domain...), libs: []string{"go4.org/netipx", "golang.org/x/sync/errgroup", "k8s.io/utils/clock"}},
-	{pkg: "vmipam", own: append([]string{"ipam", "ipam/multus"}, domain...), libs: []string{"golang.org/x/sync/semaphore"}},
+	{pkg: "ipam", own: append([]string{"internal/permit", "internal/rebuilt", "ipam/plaintext"}, domain...), libs: []string{"go4.org/netipx", "golang.org/x/sync/errgroup", "k8s.io/utils/clock"}},
+	{pkg: "vmipam", own: append([]string{"internal/permit", "ipam", "ipam/multus"}, domain...), libs: []string{"golang.org/x/sync/semaphore"}},
 
 	{pkg: "gc/kubewatch", own: []string{"ipam/wake"}, libs: []string{"k8s.io/apimachinery/...", "k8s.io/client-go/tools/cache", "k8s.io/utils/clock"}},
 	{pkg: "gc/internal/owner", own: []string{"internal/rebuilt", "ipam", "ipam/block"}},
@@ -78,7 +79,7 @@ var layers = []layer{
 	{pkg: "tunnel/kernel", own: []string{"ipam/plaintext", "ipam/pool", "tunnel"}, libs: []string{"github.com/google/nftables/...", "github.com/mdlayher/netlink", "github.com/vishvananda/netlink/...", "go4.org/netipx", "golang.org/x/sys/unix", "golang.zx2c4.com/wireguard/wgctrl/..."}},
 
 	{pkg: "install", libs: []string{"github.com/google/renameio/v2"}},
-	{pkg: "agent/loadbalancer/plan", own: append([]string{"agent/annotation", "ipam"}, domain...), libs: []string{"go4.org/netipx"}},
+	{pkg: "agent/loadbalancer/plan", own: append([]string{"agent/annotation", "internal/permit", "ipam"}, domain...), libs: []string{"go4.org/netipx"}},
 	{pkg: "agent/...", own: []string{"agent/...", "cni/agentapi", "cni/direct/...", "cni/linkaddr", "cni/plugin", "gc/...", "install", "internal/...", "ipam/...", "tunnel/...", "vmipam"}, libs: anyLib},
 	{pkg: "test/kube/facts", own: []string{"test/...", "agent/kube"}, libs: anyLib}, // they test that package
 	{pkg: "test/kube/ctl", own: []string{"test/...", "agent/kube", "cni/...", "gc/...", "ipam/...", "tunnel/...", "vmipam"}, libs: anyLib},

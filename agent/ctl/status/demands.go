@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/internal/permit"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
@@ -141,6 +142,30 @@ func (f facts) addPoolsWithoutGateway(p *Part, demands []demand) {
 			}
 		}
 		p.add(found)
+	}
+}
+
+// addPoolsOfLastResort warns of the pools without a tunnel that ordinary pods would get when the others are full.
+func addPoolsOfLastResort(p *Part, demands []demand) {
+	isReported := map[string]bool{}
+	for _, d := range demands {
+		if !d.request.NodeNetwork || len(d.request.Requested) > 0 {
+			continue
+		}
+		_, lastResort := permit.SplitLastResort(d.selection.Pools)
+		for _, candidate := range lastResort {
+			if isReported[candidate.Name] {
+				continue
+			}
+			isReported[candidate.Name] = true
+			p.add(Finding{
+				Code: "AutomaticPoolWithoutTunnel", State: Warning, Pools: []string{candidate.Name},
+				Cause:    fmt.Sprintf("Pool %s has no tunnel, and ordinary pods get its IPs when the other pools are full.", candidate.Name),
+				Evidence: []string{"Other nodes reach such a pod only if your network routes the pool."},
+				Next:     "If the pool is for another network, such as a LAN, set its assignmentMode to Manual:",
+				Command:  fmt.Sprintf(`kubectl patch ippool.ipam.allod.io %s --type merge -p '{"spec":{"assignmentMode":"Manual"}}'`, plaintext.Argument(candidate.Name)),
+			})
+		}
 	}
 }
 

@@ -365,6 +365,13 @@ func TestJudge(t *testing.T) {
 			},
 			healthy: true,
 		},
+		"the pool of a LAN is not Manual": {
+			change: func(_ *testing.T, f *facts) {
+				f.addPool("cameras", "10.9.0.0/24").Spec.VXLANMode = pool.Never
+				f.snapshot.value.Config = &datastore.Config{NodeNetwork: datastore.NetworkEnabled}
+			},
+			parts: "Pools=warning", findings: "AutomaticPoolWithoutTunnel", healthy: true, words: []string{"cameras", "Manual"},
+		},
 		"a pool has no NAT": {
 			change: func(t *testing.T, f *facts) {
 				p := f.addPool("tiny", "10.80.0.0/29")

@@ -78,6 +78,7 @@ func judgePools(f facts) Part {
 	}
 	f.addLeftoverGuards(&p)
 	f.addPoolsWithoutGateway(&p, demands)
+	addPoolsOfLastResort(&p, demands)
 	f.addUnservedNodes(&p, demands)
 	f.addPoolsOverNodes(&p, demands)
 	for _, space := range s.Spaces() {

@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/internal/permit"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -127,7 +128,7 @@ func (d *decision) whyUnavailable(o *owner, p pool.Pool, a netip.Addr) Condition
 	inUse := func(by string) Condition {
 		return AddressInUse.because("%s is in use by %s; free it there, share it with a sharing key, or ask for another address", a, by)
 	}
-	cidr, _ := p.BlockOf(a)
+	verdict := permit.Request{Use: pool.UseLoadBalancer, Reservations: d.Reservations}.Judge(d.pools.withAllRanges(p), a, permit.Static)
 	predecessor := d.predecessorAt(o, a)
 	isUnsetOrOwn := func(h block.HandleID) bool { return h == "" || h == o.handle || h == predecessor }
 	slot := d.slots[a]
@@ -144,10 +145,12 @@ func (d *decision) whyUnavailable(o *owner, p pool.Pool, a netip.Addr) Condition
 			a, slot.FreeAt(d.Cooldown).Sub(slot.Released).Seconds(), a)
 	case !isUnsetOrOwn(d.intendedFor[a]):
 		return inUse("the owner of IPAMHandle " + string(d.intendedFor[a]))
-	case pool.BelongsToCluster(d.Reservations, a):
-		return AddressInUse.because("%s belongs to a node, the API server or a ServiceCIDR; ask for another address", a)
-	case p.GatewayOf(cidr) == a:
-		return InvalidRequest.because("%s is the gateway of IP pool %s; ask for another address", a, p.Name)
+	case verdict.Cause == permit.OfNode:
+		return AddressInUse.because("%s cannot be assigned: %s", a, verdict.Reason)
+	case verdict.Cause == permit.ServiceOutsideRanges:
+		return NoPool.because("%s cannot be assigned: %s", a, verdict.Reason)
+	case verdict.Outcome != permit.Granted:
+		return InvalidRequest.because("%s cannot be assigned: %s", a, verdict.Reason)
 	case d.checkBlockOpen(a) != nil:
 		return NoPool.because("%s cannot be assigned: %v", a, d.checkBlockOpen(a))
 	}

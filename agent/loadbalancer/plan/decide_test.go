@@ -43,6 +43,15 @@ func TestChoiceOfAFreeAddress(t *testing.T) {
 }
 
 // A request for an IP displaces nobody (INV-1).
+// inRanges gives the pool a range for each address.
+func inRanges(addrs ...byte) given {
+	return func(s *State) {
+		for _, n := range addrs {
+			s.Pools[0].Spec.Ranges = append(s.Pools[0].Spec.Ranges, pool.AddressRange{Addresses: []pool.Interval{pool.Interval(ip(n).String())}, AssignmentMode: pool.Automatic})
+		}
+	}
+}
+
 func TestRequestedAddress(t *testing.T) {
 	const inUse = "a: a[]AddressInUse"
 	a := service("a", asks(2))
@@ -62,6 +71,10 @@ func TestRequestedAddress(t *testing.T) {
 		"a node has it":                 {[]given{a, reserved(pool.ClusterReservation, 2)}, inUse},
 		"it is the gateway":             {[]given{a, func(s *State) { s.Pools[0].Spec.Gateway = pool.Gateway{Addr: ip(2)} }}, "a: a[]InvalidRequest"},
 		"the block is being deleted":    {[]given{a, closedBlock}, "a: a[]NoPool"},
+		"it is outside all ranges":      {[]given{a, inRanges(0, 1)}, "a: a[]NoPool"},
+		"it is in the second range":     {[]given{a, inRanges(0, 2)}, aGets2},
+		"outside, but recorded":         {[]given{service("a", asks(2), shows(2)), recorded("a", 2), inRanges(0, 1)}, ""},
+		"outside, but shown":            {[]given{service("a", asks(2), shows(2)), inRanges(0, 1)}, "a: intent[2] adopt[2]"},
 	}.run(t)
 }
 

@@ -27,6 +27,11 @@ func (ps pools) containing(a netip.Addr) (out pools) {
 	return out
 }
 
+// withAllRanges returns the pool of which eligiblePools has returned a part.
+func (ps pools) withAllRanges(part pool.Pool) pool.Pool {
+	return ps[slices.IndexFunc(ps, func(p pool.Pool) bool { return p.Name == part.Name })]
+}
+
 // canAdopt reports whether a Service may keep the address a, which is in its status but not allocated in any
 // block. The address must lie in a pool or range for Services, and not also in an active pool that is for other uses.
 func (ps pools) canAdopt(a netip.Addr) bool {

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package permit decides whether a request may have an address (INV-13). A rule that keeps some addresses from some
+// owners is a row of the table in rules.go.
+//
+// Two questions come before and after it. [pool.Select] chooses the pools and ranges for a new address, and
+// [pool.Placement.Check] tells whether an address that outlives its pods works on a node.
+package permit
+
+import (
+	"fmt"
+	"net/netip"
+
+	"github.com/allod/allod/ipam/pool"
+)
+
+// Request has all that the rules know about the owner who asks.
+type Request struct {
+	// Requested has the pools and ranges that the request names for the family of the address.
+	Requested []string
+	// HadRequested says that the owner named a pool or an address when it got the address that it has.
+	HadRequested bool
+	Use          pool.Use
+	Namespace    pool.Namespace
+	Owner        pool.Owner
+	// Segment, BlockMask, SpareFirst and SpareLast describe the interface, as in ipam.AutoAssignRequest.
+	Segment, BlockMask, SpareFirst, SpareLast bool
+
+	Host         string
+	HostAddrs    []netip.Addr
+	Reservations []pool.Reservation
+}
+
+// Way is how an owner comes to an address.
+type Way uint8
+
+// The ways.
+const (
+	// Automatic is for an address that Allod chooses. That may be the address of the pod's earlier sandbox.
+	Automatic Way = iota
+	// Static is for an address that the request names.
+	Static
+	// Kept is for the address of a sticky pod, a claim or a stopped VM, when its next sandbox starts.
+	Kept
+	// KeptStatic is Kept for an address that the request names.
+	KeptStatic
+	// Repeated is for an address that the same sandbox has already.
+	Repeated
+	// InUse is for an address that is only to be recorded.
+	InUse
+)
+
+// Outcome is what becomes of a request.
+type Outcome uint8
+
+// The outcomes.
+const (
+	Granted Outcome = iota
+	Another         // the owner gets another address instead
+	Refused
+)
+
+// Cause names a rule.
+type Cause uint8
+
+// The causes.
+const (
+	OtherPool Cause = iota + 1
+	OtherRange
+	UnfitRange
+	Gateway
+	OfSegment
+	Spare
+	OfNode
+	ServiceOutsideRanges
+	Reserved
+)
+
+// Verdict is the answer of [Request.Judge]. The zero value grants the address.
+type Verdict struct {
+	Outcome Outcome
+	Cause   Cause
+	// Reason is a sentence about the address, which it calls "it". For a refusal it ends with "; " and the remedy.
+	Reason string
+}
+
+// Judge decides whether r may have the address addr of p in this way. The first rule that objects decides.
+func (r Request) Judge(p pool.Pool, addr netip.Addr, way Way) Verdict {
+	for _, rule := range rules {
+		outcome := rule.outcomes[way]
+		if outcome == Granted {
+			continue
+		}
+		reason := rule.check(r, p, addr)
+		switch {
+		case reason == "":
+			continue
+		case outcome == Refused && way == Static:
+			reason += "; request another address"
+		case outcome == Refused && way == KeptStatic:
+			reason += "; request another address, or take this one from the node"
+		case outcome == Refused && way == Kept:
+			reason += fmt.Sprintf(`; run "allod-agent release --force %s", and the owner gets a new address`, addr)
+		}
+		return Verdict{outcome, rule.cause, reason}
+	}
+	return Verdict{}
+}
+
+// Skipped returns all addresses that Judge does not grant in the way Automatic, so that a search can skip whole blocks.
+// selected is a pool from [pool.Select], and unassignable is [pool.NewUnassignable] of that pool with all its ranges.
+func (r Request) Skipped(selected pool.Pool, unassignable pool.Unassignable) pool.Unassignable {
+	for _, rule := range rules {
+		if rule.skip != nil {
+			unassignable = rule.skip(r, selected, unassignable)
+		}
+	}
+	return unassignable
+}

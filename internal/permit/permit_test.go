@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package permit
+
+import (
+	"net/netip"
+	"slices"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/allod/allod/ipam/pool"
+)
+
+func activePool(name string, spec pool.Spec) pool.Pool {
+	return pool.Pool{Name: name, Spec: spec.WithDefaults(), Status: pool.Status{Allocatable: true, Finalizer: true}}
+}
+
+func reservation(name, cidr string) pool.Reservation {
+	return pool.Reservation{Name: name, CIDRs: []netip.Prefix{netip.MustParsePrefix(cidr)}}
+}
+
+func lan() pool.Pool {
+	return activePool("lan", pool.Spec{
+		CIDR: netip.MustParsePrefix("10.0.0.0/26"), BlockSize: 29, Gateway: pool.Gateway{Addr: netip.MustParseAddr("10.0.0.1")},
+		Ranges: []pool.AddressRange{
+			{Addresses: []pool.Interval{"10.0.0.0-10.0.0.9", "10.0.0.63"}},
+			{Name: "db", Addresses: []pool.Interval{"10.0.0.10-10.0.0.19"}},
+			{Name: "other", Addresses: []pool.Interval{"10.0.0.20-10.0.0.29"}, NamespaceSelector: "team=other"},
+			{Name: "services", Addresses: []pool.Interval{"10.0.0.30-10.0.0.39"}, AllowedUses: []pool.Use{pool.UseLoadBalancer}},
+		},
+	})
+}
+
+func ofPod() Request {
+	return Request{
+		Use: pool.UseWorkload, Namespace: pool.Namespace{Name: "shop", Labels: map[string]string{}},
+		Host: "a", HostAddrs: []netip.Addr{netip.MustParseAddr("10.0.0.3")},
+		Reservations: []pool.Reservation{reservation(pool.ClusterReservation, "10.0.0.4/32"), reservation("printer", "10.0.0.5/32")},
+	}
+}
+
+func TestJudge(t *testing.T) {
+	const g, a, r = Granted, Another, Refused
+	names := func(names ...string) func(*Request) { return func(r *Request) { r.Requested = names } }
+	for name, tt := range map[string]struct {
+		addr string
+		set  func(*Request)
+		want [6]Outcome // Automatic, Static, Kept, KeptStatic, Repeated, InUse
+	}{
+		"nothing is wrong":              {"10.0.0.2", nil, [6]Outcome{g, g, g, g, g, g}},
+		"its range is named":            {"10.0.0.10", names("lan/db"), [6]Outcome{g, g, g, g, g, g}},
+		"another pool is named":         {"10.0.0.2", names("wan"), [6]Outcome{a, g, a, g, a, g}},
+		"another range is named":        {"10.0.0.2", names("lan/db"), [6]Outcome{a, g, a, g, g, g}},
+		"that and the pool as such":     {"10.0.0.2", names("lan/db", "lan"), [6]Outcome{g, g, g, g, g, g}},
+		"its range is no longer named":  {"10.0.0.10", nil, [6]Outcome{a, g, g, g, g, g}},
+		"outside all ranges":            {"10.0.0.50", names("lan/db"), [6]Outcome{a, g, g, g, g, g}},
+		"in another tenant's range":     {"10.0.0.20", names("lan/db"), [6]Outcome{a, g, g, g, g, g}},
+		"in a range for Services":       {"10.0.0.30", names("lan/db"), [6]Outcome{a, g, g, g, g, g}},
+		"the gateway":                   {"10.0.0.1", nil, [6]Outcome{a, r, g, g, g, r}},
+		"this node's":                   {"10.0.0.3", nil, [6]Outcome{a, r, r, r, g, g}},
+		"another node's":                {"10.0.0.4", nil, [6]Outcome{a, r, r, r, g, g}},
+		"a node's, in an unnamed pool":  {"10.0.0.4", names("wan"), [6]Outcome{a, r, a, r, a, g}},
+		"reserved":                      {"10.0.0.5", nil, [6]Outcome{a, g, g, g, g, g}},
+		"the broadcast address":         {"10.0.0.63", func(r *Request) { r.Segment = true }, [6]Outcome{a, r, g, g, g, g}},
+		"that of its block":             {"10.0.0.7", func(r *Request) { r.Segment, r.BlockMask = true, true }, [6]Outcome{a, r, g, g, g, g}},
+		"the last of a routed prefix":   {"10.0.0.63", func(r *Request) { r.SpareLast = true }, [6]Outcome{a, g, g, g, g, g}},
+		"a Service, in its range":       {"10.0.0.30", func(r *Request) { r.Use, r.Requested = pool.UseLoadBalancer, []string{"lan/services"} }, [6]Outcome{g, g, g, g, g, g}},
+		"a Service, outside all ranges": {"10.0.0.50", func(r *Request) { r.Use = pool.UseLoadBalancer }, [6]Outcome{a, r, g, g, g, g}},
+	} {
+		request := ofPod()
+		if tt.set != nil {
+			tt.set(&request)
+		}
+		for way, want := range tt.want {
+			if got := request.Judge(lan(), netip.MustParseAddr(tt.addr), Way(way)); got.Outcome != want || (got.Reason == "") != (want == Granted) {
+				t.Errorf("%s, way %d: got %+v, want the outcome %d", name, way, got, want)
+			}
+		}
+	}
+}
+
+// An owner that no longer names a Manual pool has asked to leave it.
+func TestOwnerLeavesAManualPool(t *testing.T) {
+	p := lan()
+	p.Spec.AssignmentMode = pool.Manual
+	for hadRequested, want := range map[bool]Outcome{true: Another, false: Granted} {
+		if got := (Request{HadRequested: hadRequested}).Judge(p, netip.MustParseAddr("10.0.0.2"), Kept); got.Outcome != want {
+			t.Errorf("it had named the pool: %t; got %+v", hadRequested, got)
+		}
+	}
+}
+
+// A search skips by Skipped, and a new sandbox asks Judge. A rule must be in both.
+func TestSkippedAgreesWithJudge(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		p, r := lan(), ofPod()
+		if rapid.Bool().Draw(t, "no ranges") {
+			p.Spec.Ranges = nil
+		}
+		if rapid.Bool().Draw(t, "IPv6") {
+			p = activePool("lan", pool.Spec{CIDR: netip.MustParsePrefix("fd00::/122"), BlockSize: 125})
+		}
+		r.Requested = rapid.SliceOfN(rapid.SampledFrom([]string{"lan", "lan/db", "lan/other", "wan"}), 0, 2).Draw(t, "requested")
+		for _, flag := range []*bool{&r.Segment, &r.BlockMask, &r.SpareFirst, &r.SpareLast} {
+			*flag = rapid.Bool().Draw(t, "flag")
+		}
+		for _, selected := range pool.Select([]pool.Pool{p}, pool.Request{Family: p.Family(), Requested: r.Requested, Use: r.Use, Namespace: r.Namespace}).Pools {
+			skipped := r.Skipped(selected, pool.NewUnassignable(p, r.Reservations))
+			for addr := p.Spec.CIDR.Addr(); p.Spec.CIDR.Contains(addr); addr = addr.Next() {
+				if got := r.Judge(p, addr, Automatic); (got.Outcome != Granted) != skipped.Contains(addr) {
+					t.Fatalf("%s: Judge says %+v, and Skipped the opposite", addr, got)
+				}
+			}
+		}
+	})
+}
+
+func TestSplitLastResort(t *testing.T) {
+	specs := map[string]pool.Spec{
+		"vxlan": {VXLANMode: pool.CrossSubnet}, "ipip": {IPIPMode: pool.Always}, "lan": {},
+		"zone": {NodeSelector: "zone=a"}, "team": {NamespaceSelector: "team=a"}, "app": {Ranges: []pool.AddressRange{{PodSelector: "app=a"}}},
+	}
+	for _, tt := range []struct{ selected, want []string }{
+		{[]string{"lan", "zone"}, nil},
+		{[]string{"lan", "vxlan"}, []string{"lan"}},
+		{[]string{"app", "ipip", "lan", "team", "zone"}, []string{"lan"}},
+	} {
+		var selected []pool.Pool
+		for _, name := range tt.selected {
+			selected = append(selected, pool.Pool{Name: name, Spec: specs[name]})
+		}
+		preferred, lastResort := SplitLastResort(selected)
+		isNamed := func(p pool.Pool, name string) bool { return p.Name == name }
+		if !slices.EqualFunc(lastResort, tt.want, isNamed) || len(preferred)+len(lastResort) != len(selected) {
+			t.Errorf("%v: the last resort is %v", tt.selected, lastResort)
+		}
+	}
+}

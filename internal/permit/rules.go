@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package permit
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/ipam/pool"
+)
+
+// rule keeps some addresses from some requests.
+type rule struct {
+	cause Cause
+	// check returns why the rule objects to addr, or "".
+	check func(r Request, p pool.Pool, addr netip.Addr) string
+	// outcomes has what follows from an objection. A way that it lacks ignores the rule.
+	outcomes map[Way]Outcome
+	// skip adds the addresses to which check objects. It is nil if the rule is not for the way Automatic, or if
+	// [pool.Select] or [pool.NewUnassignable] leave these addresses out already.
+	skip func(r Request, selected pool.Pool, u pool.Unassignable) pool.Unassignable
+}
+
+// rules are in the order in which they decide. For the way Static, [pool.Select] has checked the pool and the range.
+var rules = []rule{
+	{OtherPool, checkPool, map[Way]Outcome{Automatic: Another, Kept: Another, Repeated: Another}, nil},
+	{OtherRange, checkNamedRange, map[Way]Outcome{Kept: Another}, nil},
+	{UnfitRange, checkRangeServes, map[Way]Outcome{Automatic: Another}, skipOtherRanges},
+	{Gateway, checkGateway, map[Way]Outcome{Automatic: Another, Static: Refused, InUse: Refused}, nil},
+	{Gateway, checkNextGateway, map[Way]Outcome{Automatic: Another, Static: Refused}, nil},
+	{OfSegment, checkSegment, map[Way]Outcome{Automatic: Another, Static: Refused}, skipSegment},
+	{Spare, checkSpare, map[Way]Outcome{Automatic: Another}, skipSpare},
+	{OfNode, checkNodes, map[Way]Outcome{Automatic: Another, Static: Refused, Kept: Refused, KeptStatic: Refused}, skipHost},
+	// A pod may name such an address, because its author knows the network. The IP of a Service takes over the
+	// traffic of all pods to that address.
+	{ServiceOutsideRanges, checkServiceRange, map[Way]Outcome{Static: Refused}, nil},
+	{Reserved, checkReserved, map[Way]Outcome{Automatic: Another}, nil},
+}
+
+func checkPool(r Request, p pool.Pool, _ netip.Addr) string {
+	hasLeftManualPool := len(r.Requested) == 0 && r.HadRequested && p.Spec.AssignmentMode == pool.Manual && p.Spec.AddressSpace == ""
+	if hasLeftManualPool || (!p.Named(r.Requested) && !slices.ContainsFunc(r.Requested, p.PartOf)) {
+		return fmt.Sprintf("it is in IP pool %s, which the request does not name", p.Name)
+	}
+	return ""
+}
+
+// checkNamedRange objects if the request names only other ranges, although that of addr would admit it. So the owner
+// has asked for the change. An edit of the pool does not count, because it takes no address away.
+func checkNamedRange(r Request, p pool.Pool, addr netip.Addr) string {
+	in, isInRange := p.Spec.RangeOf(addr)
+	names := p.RequestedRanges(r.Requested)
+	if !isInRange || len(names) == 0 || slices.Contains(names, "") || slices.Contains(names, in.Name) {
+		return ""
+	}
+	if len(r.selectRanges(p, nil, addr)) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("it is in the range %v, which the request does not name", in)
+}
+
+func checkRangeServes(r Request, p pool.Pool, addr netip.Addr) string {
+	hasIt := func(serving pool.AddressRange) bool { return serving.Contains(addr) }
+	if len(p.Spec.Ranges) == 0 || slices.ContainsFunc(r.selectRanges(p, r.Requested, netip.Addr{}), hasIt) {
+		return ""
+	}
+	return fmt.Sprintf("it is in no range of IP pool %s that serves the request", p.Name)
+}
+
+func skipOtherRanges(_ Request, selected pool.Pool, u pool.Unassignable) pool.Unassignable {
+	return u.Within(selected.Spec.Ranges)
+}
+
+// selectRanges asks [pool.Select] about the ranges of p alone, whatever the state and the selectors of the pool are.
+func (r Request) selectRanges(p pool.Pool, requested []string, addr netip.Addr) []pool.AddressRange {
+	open := pool.Pool{
+		Name: p.Name, FormerCIDRs: p.FormerCIDRs, Status: pool.Status{Allocatable: true, Finalizer: true},
+		Spec: pool.Spec{CIDR: p.Spec.CIDR, BlockSize: p.Spec.BlockSize, AllowedUses: p.Spec.AllowedUses, Ranges: p.Spec.Ranges},
+	}
+	request := pool.Request{Family: p.Family(), Requested: requested, Use: r.Use, Namespace: r.Namespace, Owner: r.Owner, Addr: addr}
+	if selected := pool.Select([]pool.Pool{open}, request).Pools; len(selected) > 0 {
+		return selected[0].Spec.Ranges
+	}
+	return nil
+}
+
+func checkGateway(_ Request, p pool.Pool, addr netip.Addr) string {
+	if cidr, _ := p.BlockOf(addr); p.GatewayOf(cidr) == addr {
+		return "it is the gateway of IP pool " + p.Name
+	}
+	return ""
+}
+
+func checkNextGateway(r Request, p pool.Pool, addr netip.Addr) string {
+	if p.Edit != nil && checkGateway(r, p.WithSpec(p.Edit.Spec), addr) != "" {
+		return "an edit is about to make it the gateway of IP pool " + p.Name
+	}
+	return ""
+}
+
+// subnetOf returns the prefix that the interface gets with addr.
+func (r Request) subnetOf(p pool.Pool, addr netip.Addr) netip.Prefix {
+	if cidr, ok := p.BlockOf(addr); ok && r.BlockMask {
+		return cidr
+	}
+	return p.Spec.CIDR
+}
+
+func checkSegment(r Request, p pool.Pool, addr netip.Addr) string {
+	if !r.Segment {
+		return ""
+	}
+	subnet := r.subnetOf(p, addr)
+	if role := pool.Role(subnet, addr); role != "" {
+		return fmt.Sprintf("it is %s of %s, the interface's subnet", role, subnet)
+	}
+	if role := p.FormerRole(addr); role != "" && !r.BlockMask {
+		return fmt.Sprintf("it is %s, the subnet of the pods that started before the pool was widened", role)
+	}
+	return ""
+}
+
+func skipSegment(r Request, _ pool.Pool, u pool.Unassignable) pool.Unassignable {
+	if !r.Segment {
+		return u
+	}
+	return u.And(pool.Excluded{First: true, Last: true, OfBlock: r.BlockMask})
+}
+
+func checkSpare(r Request, p pool.Pool, addr netip.Addr) string {
+	subnet := r.subnetOf(p, addr)
+	isSpared := r.SpareLast
+	if addr == subnet.Addr() {
+		isSpared = r.SpareFirst
+	}
+	if role := pool.Role(subnet, addr); role != "" && addr.Is4() && isSpared {
+		return fmt.Sprintf("other pods take it for %s of %s", role, subnet)
+	}
+	return ""
+}
+
+func skipSpare(r Request, selected pool.Pool, u pool.Unassignable) pool.Unassignable {
+	if selected.Family() != pool.V4 || (!r.SpareFirst && !r.SpareLast) {
+		return u
+	}
+	return u.And(pool.Excluded{First: r.SpareFirst, Last: r.SpareLast, OfBlock: r.BlockMask})
+}
+
+func checkNodes(r Request, _ pool.Pool, addr netip.Addr) string {
+	switch {
+	case slices.Contains(r.HostAddrs, addr):
+		return "it is an address of node " + r.Host
+	case pool.BelongsToCluster(r.Reservations, addr):
+		return "it belongs to a node, the API server or the Service CIDR"
+	}
+	return ""
+}
+
+func skipHost(r Request, _ pool.Pool, u pool.Unassignable) pool.Unassignable {
+	return u.And(pool.Excluded{Addrs: r.HostAddrs})
+}
+
+func checkServiceRange(r Request, p pool.Pool, addr netip.Addr) string {
+	if r.Use == pool.UseLoadBalancer && p.Spec.IsOutsideRanges(addr) {
+		return fmt.Sprintf("it is in none of the ranges of IP pool %s, so another machine may have it", p.Name)
+	}
+	return ""
+}
+
+func checkReserved(r Request, p pool.Pool, addr netip.Addr) string {
+	if pool.NewUnassignable(p, r.Reservations).Contains(addr) {
+		return "it is reserved"
+	}
+	return ""
+}
