@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/gc/internal/owner"
+	"github.com/allod/allod/internal/fullness"
 	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -461,10 +462,11 @@ func (p *pass) buildSnapshot() Snapshot {
 	}
 	for i, q := range p.pools {
 		use := PoolUse{Pool: q, Unassignable: p.unassignable[i], Usage: p.tallies[i].Usage(), Blocks: p.blocks[i], Strangers: p.strangers[q.Name]}
-		use.OnlyBroadcastLeft = p.hasOnlyBroadcastLeft(use, use.Usage, q.Spec.CIDR.Contains)
+		isAvailable := p.isAvailableIn(use.Unassignable)
+		use.OnlyBroadcastLeft = fullness.Of(q, use.Usage, isAvailable) == fullness.OnlyBroadcast
 		for _, r := range q.Spec.Ranges {
 			usage := p.tallies[i].UsageIn(r)
-			use.Ranges = append(use.Ranges, RangeUse{r, usage, p.hasOnlyBroadcastLeft(use, usage, r.Contains)})
+			use.Ranges = append(use.Ranges, RangeUse{r, usage, fullness.OfRange(q, r, usage, isAvailable) == fullness.OnlyBroadcast})
 		}
 		s.Pools = append(s.Pools, use)
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/fullness"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -153,7 +154,7 @@ func readFreeSpace(ctx context.Context, part *store.Part, selections []familySel
 	return nil
 }
 
-// hasFreeAddresses reports whether the blocks of s have two addresses that p can assign. One could be the broadcast address.
+// hasFreeAddresses reports whether the blocks of s show that p has room, whichever of its addresses are free.
 func hasFreeAddresses(s snapshot.Snapshot, p pool.Pool) bool {
 	s = s.In(p.Spec.AddressSpace)
 	unassignable := pool.NewUnassignable(p, s.Reserved())
@@ -168,7 +169,7 @@ func hasFreeAddresses(s snapshot.Snapshot, p pool.Pool) bool {
 			}
 		}
 	}
-	return free >= 2
+	return free > fullness.MostEnds
 }
 
 // queryBlocksIn selects the blocks of p. During a split they still have the label of the pool that p replaces.

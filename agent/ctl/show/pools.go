@@ -6,13 +6,11 @@ import (
 	"cmp"
 	"fmt"
 	"math/big"
-	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
-	"go4.org/netipx"
 
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
@@ -20,11 +18,11 @@ import (
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/internal/poolstate"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/fullness"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
-	"github.com/allod/allod/ipam/pool"
 )
 
 // PoolList is the document of "show pools" in JSON and YAML.
@@ -57,7 +55,7 @@ func (o *showOptions) listPools(cmd *cobra.Command, st store.Store, s snapshot.S
 	if c, ok := st.Cluster(); ok && c.NodesError() != nil {
 		l.notes = append(l.notes, "note: a pool that is shown as OK may overlap the nodes, because they cannot be listed: "+c.NodesError().Error())
 	}
-	onlyEndsFree := snapshot.Gather(s, poolsWithOnlyEndsFree)
+	onEnds := snapshot.Gather(s, notesOnEnds)
 	asksForNetwork := false
 	for _, r := range rows {
 		if advice := r.Advice(cli.Program(cmd)); advice != "" && o.format.isForPeople() {
@@ -66,10 +64,10 @@ func (o *showOptions) listPools(cmd *cobra.Command, st store.Store, s snapshot.S
 		if edit := r.DescribeEdit(); edit != "" {
 			l.notes = append(l.notes, edit)
 		}
-		if r.State != poolstate.Full && slices.Contains(onlyEndsFree, r.Name) {
-			l.notes = append(l.notes, "note: pool "+r.Name+" is full for containers on a bridge, macvlan or ipvlan: only its network or broadcast address is free")
-		} else {
-			l.notes = append(l.notes, noteRangesWithOnlyEndsFree(s.In(r.AddressSpace), r)...)
+		for _, note := range onEnds {
+			if note.pool == r.Name {
+				l.notes = append(l.notes, note.text)
+			}
 		}
 		asksForNetwork = asksForNetwork || r.NATOutgoing || r.Tunnel != poolstate.NoTunnel
 	}
@@ -200,51 +198,28 @@ func formatCount(f format, decimal string) string {
 	return poolstate.Count(n)
 }
 
-// poolsWithOnlyEndsFree returns the pools whose only free addresses are their network address and their
-// broadcast address. Containers on a layer-2 segment cannot use these.
-func poolsWithOnlyEndsFree(s snapshot.Snapshot) []string {
-	var out []string
+// notesOnEnds returns a note for each pool, or else for each of its ranges, that is full only for containers on a
+// layer-2 segment. s is one address space.
+func notesOnEnds(s snapshot.Snapshot) (notes []poolNote) {
+	const isFull = "is full for containers on a bridge, macvlan or ipvlan"
 	for i, u := range s.Utilization(s.Reserved()).Pools {
-		hasOneOrTwoFree := u.Available.Sign() > 0 && u.Available.Cmp(big.NewInt(2)) <= 0
-		if !hasOneOrTwoFree {
+		p := s.Pools[i]
+		if view.Fullness(s, p, u.Usage) == fullness.OnlyEnds {
+			notes = append(notes, poolNote{p.Name, fmt.Sprintf("note: pool %s %s: only its network or broadcast address is free", p.Name, isFull)})
 			continue
 		}
-		ends := pool.Reservation{AddressSpace: s.AddressSpace}
-		for _, a := range []netip.Addr{u.CIDR.Addr(), netipx.PrefixLastIP(u.CIDR)} {
-			if pool.Role(u.CIDR, a) != "" && !s.Pools[i].Spec.AllowsAt(a, pool.UseLoadBalancer) {
-				ends.CIDRs = append(ends.CIDRs, netip.PrefixFrom(a, a.BitLen()))
+		for _, r := range u.Ranges {
+			if view.FullnessOfRange(s, p, r) == fullness.OnlyEnds {
+				notes = append(notes, poolNote{p.Name, fmt.Sprintf("note: range %s of pool %s %s: only the pool's network or broadcast address is free",
+					ipam.DescribeRange(r.Range), p.Name, isFull)})
 			}
-		}
-		// Count again as if the two ends were reserved.
-		if s.Utilization(append(s.Reserved(), ends)).Pools[i].Available.Sign() == 0 {
-			out = append(out, u.Name)
-		}
-	}
-	return out
-}
-
-// noteRangesWithOnlyEndsFree returns a note for each range of a pool that is not Full, but whose only free addresses
-// are the network address and the broadcast address of the pool. s is the address space of the pool.
-func noteRangesWithOnlyEndsFree(s snapshot.Snapshot, row view.PoolRow) (notes []string) {
-	p, _ := s.Pool(row.Name)
-	for i, r := range row.Ranges {
-		if r.State != pool.ReasonOK {
-			continue
-		}
-		freeEnds := 0
-		for _, a := range []netip.Addr{p.Spec.CIDR.Addr(), netipx.PrefixLastIP(p.Spec.CIDR)} {
-			isUnusable := pool.Role(p.Spec.CIDR, a) != "" && !p.Spec.AllowsAt(a, pool.UseLoadBalancer)
-			if isUnusable && p.Spec.Ranges[i].Contains(a) && s.Find(a)[0].State(s) == snapshot.StateFree {
-				freeEnds++
-			}
-		}
-		if r.Available == strconv.Itoa(freeEnds) {
-			notes = append(notes, fmt.Sprintf("note: range %s of pool %s is full for containers on a bridge, macvlan or ipvlan: only the pool's network or broadcast address is free",
-				ipam.DescribeRange(p.Spec.Ranges[i]), p.Name))
 		}
 	}
 	return notes
 }
+
+// poolNote is a note about a pool.
+type poolNote struct{ pool, text string }
 
 // BlockList is the document of "show blocks" in JSON and YAML.
 type BlockList struct {

@@ -100,11 +100,11 @@ func (f facts) countAddresses(s snapshot.Snapshot) []ipam.PoolUtilization {
 	reserveRest := func(u *pool.Usage) { u.Reserved, u.Available = new(big.Int).Add(u.Reserved, u.Available), new(big.Int) }
 	all := s.Utilization(s.Reserved()).Pools
 	for i, u := range all {
-		if view.HasOnlyBroadcastLeft(s, s.Pools[i], u.Usage) || f.isRefusedAsFull(poolPart{pool: u.Name}, u.Usage) {
+		if view.Fullness(s, s.Pools[i], u.Usage).IsFull() || f.isRefusedAsFull(poolPart{pool: u.Name}, u.Usage) {
 			reserveRest(&all[i].Usage)
 		}
 		for j, r := range u.Ranges {
-			if view.IsRangeFull(s, s.Pools[i], r) || f.isRefusedAsFull(poolPart{u.Name, r.Range.String()}, r.Usage) {
+			if view.FullnessOfRange(s, s.Pools[i], r).IsFull() || f.isRefusedAsFull(poolPart{u.Name, r.Range.String()}, r.Usage) {
 				reserveRest(&u.Ranges[j].Usage)
 			}
 		}

@@ -5,18 +5,17 @@ package view
 import (
 	"context"
 	"fmt"
-	"math/big"
 	"net/netip"
 	"slices"
 	"strings"
 	"time"
 
-	"go4.org/netipx"
-
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/internal/poolstate"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/fullness"
+	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/plaintext"
@@ -44,7 +43,7 @@ func summarizePool(s snapshot.Snapshot, p pool.Pool, u pool.Usage, standing snap
 	if collisions := p.Collisions(pool.NewUnassignable(p, s.Reserved()), occupied); overlap == "" && len(collisions) > 0 {
 		overlap = fmt.Sprintf("it contains %s, which is not reserved yet", collisions[0])
 	}
-	isFull := u.Available.Sign() == 0 || HasOnlyBroadcastLeft(s, p, u)
+	isFull := Fullness(s, p, u).IsFull()
 	state = poolstate.WithEdit(poolstate.Of(standing.Status, isFull, overlap != ""), p.Edit)
 	switch state {
 	case pool.ReasonOK:
@@ -59,14 +58,18 @@ func summarizePool(s snapshot.Snapshot, p pool.Pool, u pool.Usage, standing snap
 	return state, standing.Message
 }
 
-// HasOnlyBroadcastLeft reports whether the only free address of p is its broadcast address, which no pod gets
-// unasked.
-func HasOnlyBroadcastLeft(s snapshot.Snapshot, p pool.Pool, u pool.Usage) bool {
-	last := netipx.PrefixLastIP(p.Spec.CIDR)
-	if u.Available.Cmp(big.NewInt(1)) != 0 || p.Spec.AllowsAt(last, pool.UseLoadBalancer) || pool.Role(p.Spec.CIDR, last) == "" {
-		return false
-	}
-	return s.Find(last)[0].State(s) == snapshot.StateFree
+// Fullness returns how full p is. u has its figures.
+func Fullness(s snapshot.Snapshot, p pool.Pool, u pool.Usage) fullness.Level {
+	return fullness.Of(p, u, isAvailableIn(s))
+}
+
+// FullnessOfRange returns how full a range of p is.
+func FullnessOfRange(s snapshot.Snapshot, p pool.Pool, u ipam.RangeUtilization) fullness.Level {
+	return fullness.OfRange(p, u.Range, u.Usage, isAvailableIn(s))
+}
+
+func isAvailableIn(s snapshot.Snapshot) func(netip.Addr) bool {
+	return func(addr netip.Addr) bool { return s.Find(addr)[0].State(s) == snapshot.StateFree }
 }
 
 func describeFullPool(s snapshot.Snapshot, p pool.Pool, u pool.Usage) string {

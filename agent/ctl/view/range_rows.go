@@ -8,8 +8,6 @@ import (
 	"net/netip"
 	"strings"
 
-	"go4.org/netipx"
-
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/internal/poolstate"
 	"github.com/allod/allod/gc/snapshot"
@@ -37,7 +35,7 @@ func rangeRows(s snapshot.Snapshot, p pool.Pool, ranges []ipam.RangeUtilization,
 		r := u.Range
 		const overlapsCluster = false // The row of the pool says that.
 		row := RangeRow{
-			Name: r.Name, Usage: formatUsage(u.Usage), State: poolstate.Of(standing.Status, IsRangeFull(s, p, u), overlapsCluster),
+			Name: r.Name, Usage: formatUsage(u.Usage), State: poolstate.Of(standing.Status, FullnessOfRange(s, p, u).IsFull(), overlapsCluster),
 			AllowedUses: p.Spec.UsesOf(r), AssignmentMode: r.AssignmentMode,
 			NamespaceSelector: r.NamespaceSelector, PodSelector: r.PodSelector, ServiceSelector: r.ServiceSelector,
 		}
@@ -47,12 +45,6 @@ func rangeRows(s snapshot.Snapshot, p pool.Pool, ranges []ipam.RangeUtilization,
 		rows = append(rows, row)
 	}
 	return rows
-}
-
-// IsRangeFull reports whether a range of p has no address left that a request would get.
-func IsRangeFull(s snapshot.Snapshot, p pool.Pool, u ipam.RangeUtilization) bool {
-	hasBroadcast := u.Range.Contains(netipx.PrefixLastIP(p.Spec.CIDR))
-	return u.Available.Sign() == 0 || (hasBroadcast && HasOnlyBroadcastLeft(s, p, u.Usage))
 }
 
 // nameRangeOf returns the name of the range of p that contains a, or "".

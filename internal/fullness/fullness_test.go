@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package fullness
+
+import (
+	"math/big"
+	"net/netip"
+	"slices"
+	"testing"
+
+	"github.com/allod/allod/ipam/pool"
+)
+
+func TestOf(t *testing.T) {
+	for name, tt := range map[string]struct {
+		cidr      string
+		use       pool.Use
+		available []string
+		want      Level
+	}{
+		"nothing":                {"10.0.0.0/24", pool.UseWorkload, nil, Nothing},
+		"one":                    {"10.0.0.0/24", pool.UseWorkload, []string{"10.0.0.7"}, HasRoom},
+		"the broadcast address":  {"10.0.0.0/24", pool.UseWorkload, []string{"10.0.0.255"}, OnlyBroadcast},
+		"that and another":       {"10.0.0.0/24", pool.UseWorkload, []string{"10.0.0.7", "10.0.0.255"}, HasRoom},
+		"the network address":    {"10.0.0.0/24", pool.UseWorkload, []string{"10.0.0.0"}, OnlyEnds},
+		"both ends":              {"10.0.0.0/24", pool.UseWorkload, []string{"10.0.0.0", "10.0.0.255"}, OnlyEnds},
+		"both ends and another":  {"10.0.0.0/24", pool.UseWorkload, []string{"10.0.0.0", "10.0.0.7", "10.0.0.255"}, HasRoom},
+		"the last, for Services": {"10.0.0.0/24", pool.UseLoadBalancer, []string{"10.0.0.255"}, HasRoom},
+		"the last of two":        {"10.0.0.0/31", pool.UseWorkload, []string{"10.0.0.1"}, HasRoom},
+		"the last of IPv6":       {"fd00::/120", pool.UseWorkload, []string{"fd00::ff"}, HasRoom},
+	} {
+		p := pool.Pool{Spec: pool.Spec{CIDR: netip.MustParsePrefix(tt.cidr), AllowedUses: []pool.Use{tt.use}}}
+		isAvailable := func(addr netip.Addr) bool { return slices.Contains(tt.available, addr.String()) }
+		if got := Of(p, pool.Usage{Available: big.NewInt(int64(len(tt.available)))}, isAvailable); got != tt.want {
+			t.Errorf("%s: got %d, want %d", name, got, tt.want)
+		}
+	}
+}
+
+// The broadcast address of the pool counts only for the range that has it.
+func TestOfRange(t *testing.T) {
+	p := pool.Pool{Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24")}}
+	for addresses, want := range map[pool.Interval]Level{"10.0.0.7": HasRoom, "10.0.0.255": OnlyBroadcast} {
+		r := pool.AddressRange{Addresses: []pool.Interval{addresses}}
+		if got := OfRange(p, r, pool.Usage{Available: big.NewInt(1)}, func(netip.Addr) bool { return true }); got != want {
+			t.Errorf("%s: got %d", addresses, got)
+		}
+	}
+}
