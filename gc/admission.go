@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/allod/allod/internal/admission"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -64,12 +65,11 @@ func (p *pass) planAdmission() {
 // planNarrowing plans an admission if only empty blocks lie outside the narrower CIDR that q waits for, because
 // admission releases them.
 func (p *pass) planNarrowing(q pool.Pool) {
-	next := q.WithSpec(q.Written())
 	hasFree, hasCooling := false, false
 	for cidr, r := range p.state.blocks.items {
 		switch {
-		case !q.HasBlock(cidr) || next.HasBlock(cidr):
-		case len(r.held) > 0:
+		case !admission.IsCutOff(q, cidr):
+		case slices.ContainsFunc(r.held, holdsUp):
 			return
 		case p.isFree(r):
 			hasFree = true
@@ -84,6 +84,8 @@ func (p *pass) planNarrowing(q pool.Pool) {
 	}
 }
 
+func holdsUp(h packedSlot) bool { return admission.HoldsUp(h.slot()) }
+
 // Unadmitted reports whether admission has something to store: another decision of [pool.Decide], the guard of a
 // pool's ranges, or a pool's active spec. It is cheap enough to call after each change of a pool.
 //
@@ -94,7 +96,7 @@ func (s *State) Unadmitted() bool {
 	reservations := slices.Collect(maps.Values(s.reservations.items))
 	evidence := pool.Evidence{
 		Ranges:      make([]pool.Range, 0, len(s.blocks.items)+len(s.affinities.items)),
-		IsAllocated: func(a netip.Addr) bool { return s.heldAt(a, pools) != nil },
+		IsAllocated: func(a netip.Addr) bool { h := s.heldAt(a, pools); return h != nil && holdsUp(*h) },
 		Lacking:     map[pool.Feature][]string{},
 	}
 	for cidr, r := range s.blocks.items {

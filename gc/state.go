@@ -197,7 +197,7 @@ func (s *State) ApplyPool(c datastore.Change[string, pool.Pool]) {
 	// An edit counts before it is accepted, because it withholds the broadcast address of a narrower CIDR.
 	hasSameAddresses := before.Spec.HasSameAddresses(after.Spec) && before.Written().CIDR == after.Written().CIDR
 	wasEdited := before.UID == after.UID && !hasSameAddresses
-	hasOtherGateway := before.Spec.Gateway != after.Spec.Gateway
+	hasOtherGateway := before.Spec.Gateway != after.Spec.Gateway || (before.UID == after.UID && before.Written().Gateway != after.Written().Gateway)
 	if wasJustDeleted || wasEdited || hasOtherGateway {
 		s.relabel = append(s.relabel, after.Spec.CIDR)
 	}

@@ -11,6 +11,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/internal/admission"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
@@ -90,7 +91,7 @@ func chooseHome(cidr netip.Prefix, affinities []affinityEntry, bookings []Bookin
 // in grants are about to activate. A node agent sees only its own pods and may be down, so no node may
 // allocate from such a pool before that. The parts of a split pool are skipped, because they inherit its
 // records. Of a widened pool only the new part counts. The result maps the name of each pool that failed to its error.
-func (c *Client) recordBeforeActivation(ctx context.Context, r *admission, grants []statusWrite) map[string]error {
+func (c *Client) recordBeforeActivation(ctx context.Context, r *admissionState, grants []statusWrite) map[string]error {
 	var pools []pool.Pool
 	var serving []netip.Prefix // the old parts of widened pools
 	for _, w := range grants {
@@ -129,7 +130,7 @@ func (c *Client) recordBeforeActivation(ctx context.Context, r *admission, grant
 // be given to a new pod. It leaves out the ranges in except. blocks has the existing blocks of the pools. It
 // returns the bookings that it tried, and one error for each.
 func (c *Client) recordInPools(
-	ctx context.Context, pools []pool.Pool, except []netip.Prefix, blocks map[netip.Prefix]blockUse,
+	ctx context.Context, pools []pool.Pool, except []netip.Prefix, blocks admission.Blocks,
 ) ([]Booking, []error, error) {
 	reported, err := c.inUse(ctx, pools)
 	if err != nil {
@@ -142,7 +143,7 @@ func (c *Client) recordInPools(
 		if err != nil || slices.ContainsFunc(except, cidr.Overlaps) {
 			continue
 		}
-		if b := blocks[cidr]; b.isClosed || slices.Contains(b.allocated, booking.Addr) {
+		if b := blocks[cidr]; b.IsClosed || slices.Contains(b.InUse, booking.Addr) {
 			continue
 		}
 		bookings = append(bookings, booking)

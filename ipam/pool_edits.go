@@ -53,7 +53,7 @@ func (c *Client) listPoolsOfDefaultSpace(ctx context.Context) (pools []pool.Pool
 }
 
 // planGuard is [pool.PlanGuard] for the objects of r.
-func (r *admission) planGuard(seen, want pool.Pool) (guard pool.Reservation, differs bool) {
+func (r *admissionState) planGuard(seen, want pool.Pool) (guard pool.Reservation, differs bool) {
 	stored := make([]pool.Reservation, len(r.reservations))
 	for i, e := range r.reservations {
 		stored[i] = e.Value
@@ -66,7 +66,7 @@ func (r *admission) planGuard(seen, want pool.Pool) (guard pool.Reservation, dif
 //
 // It also writes a guard that is correct already. The reservations are read before the pools, so a caller
 // that has decided on an older spec then fails to write its own guard late.
-func (c *Client) storeGuard(ctx context.Context, r *admission, seen, want pool.Pool) error {
+func (c *Client) storeGuard(ctx context.Context, r *admissionState, seen, want pool.Pool) error {
 	guard, differs := r.planGuard(seen, want)
 	if r.errReservations != nil && len(guard.CIDRs) > 0 {
 		return fmt.Errorf("list IP reservations: %w", r.errReservations)
@@ -97,10 +97,10 @@ func (c *Client) storeGuard(ctx context.Context, r *admission, seen, want pool.P
 // releaseCutOffBlocks releases the blocks that a narrower CIDR would leave outside their pool, if none of
 // them has an address in use. Nodes keep empty blocks, so the edit would otherwise wait for ever. It reports
 // whether it has tried to release any. A block that stays is an obstacle, which the pool's condition names.
-func (c *Client) releaseCutOffBlocks(ctx context.Context, r *admission) bool {
+func (c *Client) releaseCutOffBlocks(ctx context.Context, r *admissionState) bool {
 	var cutOff []netip.Prefix
 	for _, p := range r.pools() {
-		cutOff = append(cutOff, r.findUnusedCutOff(p)...)
+		cutOff = append(cutOff, r.blocks.FindUnusedCutOff(p)...)
 	}
 	if len(cutOff) == 0 {
 		return false
@@ -126,25 +126,4 @@ func (c *Client) releaseCutOffBlocks(ctx context.Context, r *admission) bool {
 		c.log.InfoContext(ctx, "a block outside the new CIDR of its pool is not released yet", "err", err)
 	}
 	return true
-}
-
-// findUnusedCutOff returns the blocks of p that lie outside the CIDR of its edit. It returns none if one of
-// them has an allocated address.
-func (r *admission) findUnusedCutOff(p pool.Pool) []netip.Prefix {
-	next := p.WithSpec(p.Written())
-	if next.Spec.CIDR.Bits() <= p.Spec.CIDR.Bits() || next.Validate() != nil || p.CheckFeatures() != nil {
-		return nil
-	}
-	var cutOff []netip.Prefix
-	for cidr, b := range r.blocks {
-		if !p.HasBlock(cidr) || next.HasBlock(cidr) {
-			continue
-		}
-		if len(b.allocated) > 0 {
-			return nil
-		}
-		cutOff = append(cutOff, cidr)
-	}
-	slices.SortFunc(cutOff, netip.Prefix.Compare)
-	return cutOff
 }

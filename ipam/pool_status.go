@@ -12,7 +12,7 @@ import (
 
 	"go4.org/netipx"
 
-	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/internal/admission"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -86,12 +86,12 @@ func (c *Client) ReconcilePools(ctx context.Context) ([]pool.Pool, error) {
 	return nil, fmt.Errorf("activate IP pools: they changed %d times meanwhile: %w", maxAdmissionRounds, ErrContention)
 }
 
-// admission has the objects on which the decision about pools depends.
-type admission struct {
+// admissionState has the objects on which the decision about pools depends.
+type admissionState struct {
 	entries []poolEntry
 	ranges  []pool.Range // blocks and affinities
 	// blocks has the blocks in the ranges of pools that may become active or have an edit.
-	blocks     map[netip.Prefix]blockUse
+	blocks     admission.Blocks
 	affinities []datastore.AffinityKey
 	// reservations are read before the pools; see storeGuard.
 	reservations    []reservationEntry
@@ -101,24 +101,7 @@ type admission struct {
 	errLacking      error                     // why lacking is incomplete
 }
 
-// blockUse is the part of a block that admission needs. The whole blocks of a large pool take hundreds of megabytes.
-type blockUse struct {
-	cidr      netip.Prefix
-	allocated []netip.Addr
-	isClosed  bool // see block.Block.CanAllocate
-}
-
-func newBlockUse(e blockEntry) blockUse {
-	use := blockUse{cidr: e.Key, isClosed: e.Value.CanAllocate() != nil}
-	for addr, slot := range e.Value.All() {
-		if slot.State == block.Allocated && !slot.IsForeign() { // a stranger holds up no edit of the pool
-			use.allocated = append(use.allocated, addr)
-		}
-	}
-	return use
-}
-
-func (r *admission) pools() []pool.Pool {
+func (r *admissionState) pools() []pool.Pool {
 	out := make([]pool.Pool, len(r.entries))
 	for i, e := range r.entries {
 		out[i] = e.Value
@@ -129,7 +112,7 @@ func (r *admission) pools() []pool.Pool {
 // isDecisionStored reports whether the pools in current, which were read after the writes, are the same as
 // in r and have the decided statuses. Then the decision stands, and every host that acquires a block later
 // respects it.
-func (r *admission) isDecisionStored(current []poolEntry) bool {
+func (r *admissionState) isDecisionStored(current []poolEntry) bool {
 	if len(current) != len(r.entries) {
 		return false
 	}
@@ -145,8 +128,8 @@ func (r *admission) isDecisionStored(current []poolEntry) bool {
 
 // readAdmission lists pools, affinities and blocks, in this order. An unreadable object fails the list,
 // because it may be the reason to refuse a pool. Of a block outside the changing pools, the CIDR and the pool are enough.
-func (c *Client) readAdmission(ctx context.Context) (*admission, error) {
-	r := &admission{}
+func (c *Client) readAdmission(ctx context.Context) (*admissionState, error) {
+	r := &admissionState{}
 	var err error
 	// An unreadable reservation must not keep a pool from being deleted. Only a guard needs the list.
 	guards := c.store.Reservations
@@ -170,14 +153,14 @@ func (c *Client) readAdmission(ctx context.Context) (*admission, error) {
 	}
 	changing := slices.DeleteFunc(r.pools(), func(p pool.Pool) bool { return p.Status.Allocatable && p.Edit == nil })
 	const strict = true
-	blocks, err := readBlocksIn(ctx, c, findRangesToRead(changing), strict, func(e blockEntry) (blockUse, bool) { return newBlockUse(e), true })
+	blocks, err := readBlocksIn(ctx, c, findRangesToRead(changing), strict, func(e blockEntry) (admission.Block, bool) { return admission.Summarize(e.Value), true })
 	if err != nil {
 		return nil, fmt.Errorf("list blocks: %w", err)
 	}
 	r.ranges = append(r.ranges, blocks.all...)
-	r.blocks = make(map[netip.Prefix]blockUse, len(blocks.kept))
+	r.blocks = make(admission.Blocks, len(blocks.kept))
 	for _, use := range blocks.kept {
-		r.blocks[use.cidr] = use
+		r.blocks[use.CIDR] = use
 	}
 	r.lacking, r.errLacking = c.findNodesLacking(ctx, changing)
 	return r, nil
@@ -191,7 +174,7 @@ func findRangesToRead(changing []pool.Pool) (ranges []netip.Prefix) {
 		isWidened := written.Bits() < p.Spec.CIDR.Bits() && written.Overlaps(p.Spec.CIDR)
 		mayBecomeActive := !p.Deleting && !p.Spec.Disabled
 		switch {
-		case isWidened && p.Status.Allocatable:
+		case isWidened && p.Status.Allocatable && p.Written().Gateway == p.Spec.Gateway:
 			ranges = append(ranges, subtractPrefix(written, p.Spec.CIDR)...)
 		case mayBecomeActive || p.Edit != nil:
 			ranges = append(ranges, p.Footprint())
@@ -210,17 +193,8 @@ func subtractPrefix(wide, narrow netip.Prefix) []netip.Prefix {
 }
 
 // decide returns the pools of r as admission wants them.
-func (r *admission) decide() []pool.Pool {
-	return pool.Decide(r.pools(), pool.Evidence{Ranges: r.ranges, IsAllocated: r.isAllocated, Lacking: r.lacking})
-}
-
-func (r *admission) isAllocated(addr netip.Addr) bool {
-	for cidr, b := range r.blocks {
-		if cidr.Contains(addr) {
-			return slices.Contains(b.allocated, addr)
-		}
-	}
-	return false
+func (r *admissionState) decide() []pool.Pool {
+	return pool.Decide(r.pools(), pool.Evidence{Ranges: r.ranges, IsAllocated: r.blocks.IsInUse, Lacking: r.lacking})
 }
 
 // storeAdmission writes each status that differs from the decision, at the revision of the pool that was
@@ -231,7 +205,7 @@ func (r *admission) isAllocated(addr netip.Addr) bool {
 // other caller's grant came first, this write fails. If that grant comes later, it finds a new revision and
 // fails. That is why refusals are written first, and why a grant is skipped if the write of an overlapping
 // pool has failed.
-func (c *Client) storeAdmission(ctx context.Context, r *admission) (wrote, outdated bool, err error) {
+func (c *Client) storeAdmission(ctx context.Context, r *admissionState) (wrote, outdated bool, err error) {
 	refuse, grant := r.planWrites()
 	unrecorded := c.recordBeforeActivation(ctx, r, grant)
 	failed := map[string]bool{}
@@ -272,7 +246,7 @@ func (c *Client) storeAdmission(ctx context.Context, r *admission) (wrote, outda
 
 // statusWrite is the status to store for one pool.
 type statusWrite struct {
-	index int // into admission.entries
+	index int // into admissionState.entries
 	want  pool.Pool
 	after []string // the write is skipped if that of one of these pools has failed
 }
@@ -281,7 +255,7 @@ type statusWrite struct {
 // write, and the pools that get a wider CIDR. refuse has the other pools that need one, and also each refused
 // pool or edit that overlaps one in grant; storeAdmission explains why. An edited pool goes first in its
 // list, because a narrower CIDR may make room for another pool.
-func (r *admission) planWrites() (refuse, grant []statusWrite) {
+func (r *admissionState) planWrites() (refuse, grant []statusWrite) {
 	decided := r.decide()
 	overlapsGrant, isGranted := map[int]bool{}, map[int]bool{}
 	for i, want := range decided {
@@ -314,7 +288,7 @@ func (r *admission) planWrites() (refuse, grant []statusWrite) {
 }
 
 // needsWrite reports whether the store lacks a part of the decision about a pool.
-func (r *admission) needsWrite(seen, want pool.Pool) bool {
+func (r *admissionState) needsWrite(seen, want pool.Pool) bool {
 	_, isGuardWrong := r.planGuard(seen, want)
 	isUnrecorded := want.IsSpecRecorded && !seen.IsSpecRecorded
 	return !seen.HasSameDecision(want) || isUnrecorded || (isGuardWrong && r.errReservations == nil)

@@ -328,7 +328,7 @@ func TestPoolIsActivatedOnlyAfterItsRivalIsWritten(t *testing.T) {
 
 // widenTowardsNewPool edits the active pool "wide", and then creates the pool "new" in the part that the edit adds.
 // It returns what a collector has read between the two.
-func (w *world) widenTowardsNewPool() *admission {
+func (w *world) widenTowardsNewPool() *admissionState {
 	w.admitLater()
 	w.pool("wide", "10.0.0.0/29", size(30))
 	w.reconcile()
@@ -346,7 +346,7 @@ func TestWideningRacesANewPool(t *testing.T) {
 		early := w.widenTowardsNewPool()
 		late, err := w.c.readAdmission(t.Context())
 		w.create(nil, err)
-		order := []*admission{early, late}
+		order := []*admissionState{early, late}
 		if first == "new" {
 			slices.Reverse(order)
 		}

@@ -113,7 +113,7 @@ func (s *poolSplit) prepareParts(ctx context.Context) error {
 			}
 			replaced = true
 			_, err := compareAndSwap(ctx, s.client.backoff, s.client.store.Pools, part.Name, nil, func(e poolEntry) (pool.Pool, bool, error) {
-				next := e.Value
+				next := e.Value.WithSpec(e.Value.Written())
 				next.Spec.Gateway = part.Spec.Gateway
 				hasOldGateway := e.Value.Spec.Gateway == before[i].Spec.Gateway
 				return next, hasOldGateway, nil

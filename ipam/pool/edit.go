@@ -12,7 +12,7 @@ import (
 	"go4.org/netipx"
 )
 
-// Edit is a new spec with another CIDR or other ranges that admission has not accepted yet. Until it does,
+// Edit is a new spec with another CIDR, gateway or ranges that admission has not accepted yet. Until it does,
 // and for ever if it refuses the edit, the pool serves with its last active spec.
 type Edit struct {
 	Spec       Spec
@@ -25,7 +25,7 @@ type Edit struct {
 const (
 	// ReasonWaitingForAgents means that the agent of some node does not report a feature of the spec.
 	ReasonWaitingForAgents = "WaitingForAgents"
-	// ReasonAddressesInUse means that a narrower CIDR would cut off addresses or blocks.
+	// ReasonAddressesInUse means that a narrower CIDR would cut off addresses or blocks, or that a new gateway is in use.
 	ReasonAddressesInUse = "AddressesInUse"
 	// ReasonChecking means that the obstacle of an edit has gone, and admission is about to look again.
 	ReasonChecking = "Checking"
@@ -43,7 +43,7 @@ func (e Edit) Explain() string {
 }
 
 // HasSameAddresses reports whether two specs have the same CIDR and the same ranges. Only a change of one
-// of these becomes an [Edit].
+// of these, or of the gateway, becomes an [Edit].
 func (s Spec) HasSameAddresses(other Spec) bool {
 	return s.CIDR == other.CIDR && reflect.DeepEqual(s.Ranges, other.Ranges)
 }
@@ -118,10 +118,15 @@ type Obstacle struct{ Reason, Message string }
 // FindObstacle returns what keeps p from getting the valid spec next. pools has all pools of its address
 // space, blocks the CIDRs of all blocks and affinities, and isAllocated may be nil if no address is.
 func FindObstacle(p Pool, next Spec, pools []Pool, blocks []netip.Prefix, isAllocated func(netip.Addr) bool) Obstacle {
+	edited := Pool{Spec: next}
+	if next.Gateway != p.Spec.Gateway {
+		if obstacle := edited.findGatewayObstacle(blocks, isAllocated); obstacle != (Obstacle{}) {
+			return obstacle
+		}
+	}
 	if next.CIDR == p.Spec.CIDR && next.BlockSize == p.Spec.BlockSize {
 		return Obstacle{}
 	}
-	edited := Pool{Spec: next}
 	for _, other := range pools {
 		isInNewPart := other.Spec.CIDR.Overlaps(next.CIDR) && !p.contains(other.Spec.CIDR)
 		if other.Name != p.Name && isInNewPart && next.CIDR.Bits() < p.Spec.CIDR.Bits() {
@@ -141,6 +146,25 @@ func FindObstacle(p Pool, next Spec, pools []Pool, blocks []netip.Prefix, isAllo
 	if last, ok := p.newBroadcast(next); ok && isAllocated != nil && isAllocated(last) {
 		return Obstacle{ReasonAddressesInUse, fmt.Sprintf("%v is in use, and would be the broadcast address of %v; move its pod, or set spec.cidr back to %v",
 			last, next.CIDR, p.Spec.CIDR)}
+	}
+	return Obstacle{}
+}
+
+// FindUsedGateway returns the lowest gateway of p that is allocated in one of the blocks. Two interfaces would have
+// that address. isAllocated may be nil if no address is.
+func (p Pool) FindUsedGateway(blocks []netip.Prefix, isAllocated func(netip.Addr) bool) (used netip.Addr, ok bool) {
+	for _, b := range blocks {
+		gateway := p.GatewayOf(b)
+		if p.contains(b) && b.Contains(gateway) && isAllocated != nil && isAllocated(gateway) && (!ok || gateway.Less(used)) {
+			used, ok = gateway, true
+		}
+	}
+	return used, ok
+}
+
+func (p Pool) findGatewayObstacle(blocks []netip.Prefix, isAllocated func(netip.Addr) bool) Obstacle {
+	if used, ok := p.FindUsedGateway(blocks, isAllocated); ok {
+		return Obstacle{ReasonAddressesInUse, fmt.Sprintf(`%v is in use, and would be the gateway; free it (see "allod-agent who-has %[1]v"), or choose another spec.gateway`, used)}
 	}
 	return Obstacle{}
 }
@@ -203,7 +227,7 @@ func (p Pool) FormerCIDRsAfter(next netip.Prefix) []netip.Prefix {
 // Evidence is what admission knows apart from the pools.
 type Evidence struct {
 	Ranges []Range // all blocks and affinities
-	// IsAllocated may be nil. It is asked only about the addresses of pools that have an edit.
+	// IsAllocated may be nil. It is asked only about the addresses of pools that have an edit, or have never been active.
 	IsAllocated func(netip.Addr) bool
 	// Lacking has the nodes whose agent does not report a feature. It is read only for pools with
 	// [Pool.NewFeatures].
@@ -223,7 +247,7 @@ func (p Pool) NewFeatures() []Feature {
 }
 
 // Decide is the whole admission of a store in which it is a step of its own. It accepts or refuses each
-// [Edit], applies [Reconcile], and holds back new pools until all agents know their features. It returns the
+// [Edit], applies [Reconcile], and holds back new pools until all agents know their features and their gateway is free. It returns the
 // pools in the order given, and does not change its arguments.
 func Decide(pools []Pool, ev Evidence) []Pool {
 	edited := slices.Clone(pools)
@@ -240,6 +264,12 @@ func Decide(pools []Pool, ev Evidence) []Pool {
 		}
 		if why := explainWaiting(was.NewFeatures(), ev.Lacking); why != "" && was.Edit == nil && p.Status.HasActiveSpec() {
 			p.Status = Status{Finalizer: was.Status.Finalizer, Reason: ReasonWaitingForAgents, Message: why, ObservedGeneration: p.Generation}
+		}
+		// A split chooses another gateway for its part by itself.
+		if isNew := !was.Status.Finalizer && was.Succeeds == ""; isNew && p.Status.Allocatable {
+			if o := p.findGatewayObstacle(distinctCIDRs(ev.Ranges), ev.IsAllocated); o != (Obstacle{}) {
+				p.Status = Status{Reason: o.Reason, Message: o.Message, ObservedGeneration: p.Generation}
+			}
 		}
 		p.IsSpecRecorded = p.Status.HasActiveSpec()
 		p.Features = p.Spec.Features()

@@ -29,11 +29,9 @@ func NewUnassignable(p Pool, rs []Reservation) Unassignable {
 		return u
 	}
 	u.hostBits = uint(cidr.Addr().BitLen() - p.Spec.BlockSize)
-	if ordinal, ok := p.Spec.Gateway.ordinal(); ok {
-		u.addOrdinal(u128{lo: uint64(ordinal)})
-	} else if fixed := p.Spec.Gateway.Addr; cidr.Contains(fixed) {
-		n := numberOf(fixed)
-		u.spans = append(u.spans, span{n, n})
+	u.addGateway(p.Spec.Gateway)
+	if p.Edit != nil { // nobody may get it while admission looks, or once its last owner has gone
+		u.addGateway(p.Edit.Spec.Gateway)
 	}
 	for _, r := range rs {
 		if r.IsGuard() && r.Name == GuardName(p.Name) {
@@ -79,6 +77,14 @@ func CountReserved(cidr netip.Prefix, pools []Pool, reservations []Reservation) 
 		total.Sub(total, countListed(p.Spec.CIDR))
 	}
 	return total
+}
+
+func (u *Unassignable) addGateway(g Gateway) {
+	if ordinal, ok := g.ordinal(); ok {
+		u.addOrdinal(u128{lo: uint64(ordinal)})
+	} else if u.pool.Contains(g.Addr) {
+		u.spans = append(u.spans, span{numberOf(g.Addr), numberOf(g.Addr)})
+	}
 }
 
 // addOrdinal makes an ordinal of each block unassignable, if the blocks have this ordinal. Copies

@@ -23,6 +23,7 @@ var intendedAdditions = map[string]string{
 	"ipam.Guard.IsDisputed":                  "a caller that knows the pods keeps a new sandbox from an address that another pod has by now",
 	"ipam.Booking.IsUncertain":               "an InUseFunc marks the reports that must not displace an owner",
 	"ipam/pool.Spec.HasTunnel":               "the modes have several values for on, and the empty one for off",
+	"ipam/pool.Pool.FindUsedGateway":         "a store that admits pools in the write refuses a gateway by the same rule as Decide",
 	"cni/agentapi.DelRequest.Netns":          "a Backend tells the sandbox of a DEL from the other sandboxes of its pod",
 }
 

@@ -74,7 +74,7 @@ func (f facts) addRangesWithoutLabels(p *Part, active pool.Pool) {
 	}
 }
 
-// addPendingEdit warns of a change of the CIDR or the ranges that is not in effect.
+// addPendingEdit warns of a change of the CIDR, the gateway or the ranges that is not in effect.
 func (f facts) addPendingEdit(p *Part, edited pool.Pool) {
 	if edited.Edit == nil || edited.Deleting {
 		return

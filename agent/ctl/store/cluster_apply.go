@@ -14,6 +14,7 @@ import (
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/admission"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/kv"
@@ -108,17 +109,11 @@ func withNewSpec(stored pool.Pool, spec pool.Spec) pool.Pool {
 
 // predictAdmission returns the pools of one address space as admission will decide them. before has its blocks.
 func predictAdmission(before snapshot.Snapshot, pools []pool.Pool, lacking map[pool.Feature][]string) []pool.Pool {
-	finder := snapshot.NewFinder(before)
-	isAllocated := func(at snapshot.Place) bool { return at.Slot.State == block.Allocated }
-	ev := pool.Evidence{Lacking: lacking, IsAllocated: func(a netip.Addr) bool { return slices.ContainsFunc(finder.Find(a), isAllocated) }}
-	isInUse := map[netip.Prefix]bool{}
-	for _, b := range before.Blocks {
-		isInUse[b.CIDR] = b.Counts().Allocated > 0
-	}
+	blocks := admission.SummarizeAll(before.Values())
+	ev := pool.Evidence{Lacking: lacking, IsAllocated: blocks.IsInUse}
 	for _, cidr := range before.CIDRs() {
-		// Admission releases the empty blocks that a narrower CIDR would cut off.
-		isCutOff := func(p pool.Pool) bool { return p.HasBlock(cidr) && !p.Written().CIDR.Overlaps(cidr) }
-		if isInUse[cidr] || !slices.ContainsFunc(pools, isCutOff) {
+		isReleased := len(blocks[cidr].InUse) == 0 && slices.ContainsFunc(pools, func(p pool.Pool) bool { return admission.IsCutOff(p, cidr) })
+		if !isReleased {
 			ev.Ranges = append(ev.Ranges, pool.Range{CIDR: cidr})
 		}
 	}

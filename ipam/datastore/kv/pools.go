@@ -6,11 +6,13 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/netip"
 	"reflect"
 	"slices"
 	"time"
 
+	"github.com/allod/allod/internal/admission"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/internal/record"
@@ -315,10 +317,10 @@ func checkGatewayFree(tx Tx, p pool.Pool) error {
 
 // GatewayFree returns an error if a gateway of p is allocated in one of the blocks.
 func GatewayFree(p pool.Pool, blocks []block.Block) error {
+	summary := admission.SummarizeAll(blocks)
+	gateway, isUsed := p.FindUsedGateway(slices.Collect(maps.Keys(summary)), summary.IsInUse)
 	for _, b := range blocks {
-		gateway := p.GatewayOf(b.CIDR)
-		s, _ := b.Slot(gateway)
-		if isWithin(b.CIDR, p.Spec.CIDR) && isAllocated(&b, gateway) && !s.IsForeign() { // a probe finds the router too
+		if s, _ := b.Slot(gateway); isUsed && admission.HoldsUp(s) {
 			return gatewayInUseError(gateway, s)
 		}
 	}

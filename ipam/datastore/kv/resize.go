@@ -5,9 +5,8 @@ package kv
 import (
 	"fmt"
 	"net/netip"
-	"slices"
 
-	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/internal/admission"
 	"github.com/allod/allod/ipam/datastore/internal/record"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -23,20 +22,18 @@ func (e *engine) resizePool(tx Tx, p pool.Pool, next pool.Spec) error {
 	if err != nil {
 		return err
 	}
-	isCutOff := func(cidr netip.Prefix) bool { return isWithin(cidr, p.Spec.CIDR) && !isWithin(cidr, next.CIDR) }
+	edited, summary := p, admission.SummarizeAll(blocks)
+	edited.Edit = &pool.Edit{Spec: next}
 	var staying []netip.Prefix
 	var unused []string
 	for _, b := range blocks {
-		if isCutOff(b.CIDR) && b.Counts().Allocated == 0 && b.Writable() == nil {
+		if admission.IsCutOff(edited, b.CIDR) && len(summary[b.CIDR].InUse) == 0 && b.Writable() == nil {
 			unused = append(unused, record.BlockName(b.CIDR))
 		} else {
 			staying = append(staying, b.CIDR)
 		}
 	}
-	isInUse := func(a netip.Addr) bool {
-		return slices.ContainsFunc(blocks, func(b block.Block) bool { return isAllocated(&b, a) })
-	}
-	if obstacle := pool.FindObstacle(p, next, pools.pools, staying, isInUse); obstacle != (pool.Obstacle{}) {
+	if obstacle := pool.FindObstacle(p, next, pools.pools, staying, summary.IsInUse); obstacle != (pool.Obstacle{}) {
 		return fmt.Errorf("spec.cidr: %s", obstacle.Message)
 	}
 
@@ -46,7 +43,7 @@ func (e *engine) resizePool(tx Tx, p pool.Pool, next pool.Spec) error {
 		if err != nil {
 			return fmt.Errorf("%s %s: stored object: %w", record.KindAffinity, name, err)
 		}
-		if isCutOff(cidr) {
+		if admission.IsCutOff(edited, cidr) {
 			affinities = append(affinities, name)
 		}
 	}

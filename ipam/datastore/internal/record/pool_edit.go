@@ -11,7 +11,7 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// ConditionEditPending is present while admission refuses a change of a pool's CIDR or ranges.
+// ConditionEditPending is present while admission refuses a change of a pool's CIDR, gateway or ranges.
 const ConditionEditPending = "EditPending"
 
 // formatEdits adds to the status the last active spec of p, and why its edit is not in effect.
@@ -33,7 +33,7 @@ func formatEdits(status *PoolStatus, p pool.Pool) {
 	}
 }
 
-// parseEdits completes p, which has the written spec, from the status. If that spec has other addresses than
+// parseEdits completes p, which has the written spec, from the status. If that spec has other addresses or another gateway than
 // the last active one, it becomes p.Edit, and p is the pool as it was activated.
 func parseEdits(p *pool.Pool, status PoolStatus) {
 	for _, text := range status.FormerCIDRs {
@@ -55,7 +55,9 @@ func parseEdits(p *pool.Pool, status PoolStatus) {
 
 	i := slices.IndexFunc(status.Conditions, func(c Condition) bool { return c.Type == ConditionEditPending })
 	replacesRefusedEdit := i >= 0 && p.Generation != p.Status.ObservedGeneration // so that taking it back stops no ADD
-	if !active.HasSameAddresses(p.Spec) || replacesRefusedEdit {
+	// An older collector activates a new gateway without recording it.
+	hasNewGateway := active.Gateway != p.Spec.Gateway && status.ActiveGeneration == p.Status.ObservedGeneration
+	if !active.HasSameAddresses(p.Spec) || hasNewGateway || replacesRefusedEdit {
 		p.Edit = &pool.Edit{Spec: p.Spec, Generation: p.Generation}
 		if i >= 0 && status.Conditions[i].ObservedGeneration == p.Generation {
 			p.Edit.Reason, p.Edit.Message = status.Conditions[i].Reason, status.Conditions[i].Message

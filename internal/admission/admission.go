@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package admission says what blocks mean for the admission of pools. Both stores, the collector and the commands make
+// their [pool.Evidence] with it, so that [pool.Decide] gives them the same answer (INV-13).
+package admission
+
+import (
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// HoldsUp reports whether a record can stand in the way of an edit. A stranger does not: a probe finds the router too.
+func HoldsUp(s block.Slot) bool { return s.State == block.Allocated && !s.IsForeign() }
+
+// Block is the part of a block that admission needs. The whole blocks of a large pool take hundreds of megabytes.
+type Block struct {
+	CIDR     netip.Prefix
+	InUse    []netip.Addr
+	IsClosed bool // see block.Block.CanAllocate
+}
+
+// Summarize returns the part of b that admission needs.
+func Summarize(b block.Block) Block {
+	summary := Block{CIDR: b.CIDR, IsClosed: b.CanAllocate() != nil}
+	for addr, slot := range b.All() {
+		if HoldsUp(slot) {
+			summary.InUse = append(summary.InUse, addr)
+		}
+	}
+	return summary
+}
+
+// Blocks are some blocks of one address space.
+type Blocks map[netip.Prefix]Block
+
+// SummarizeAll returns the Blocks of whole ones.
+func SummarizeAll(blocks []block.Block) Blocks {
+	all := make(Blocks, len(blocks))
+	for _, b := range blocks {
+		all[b.CIDR] = Summarize(b)
+	}
+	return all
+}
+
+// IsInUse is [pool.Evidence.IsAllocated].
+func (bs Blocks) IsInUse(addr netip.Addr) bool {
+	for bits := addr.BitLen(); bits > 0; bits-- {
+		if slices.Contains(bs[netip.PrefixFrom(addr, bits).Masked()].InUse, addr) {
+			return true
+		}
+	}
+	return false
+}
+
+// IsCutOff reports whether the edit of p would leave the block cidr outside the pool.
+func IsCutOff(p pool.Pool, cidr netip.Prefix) bool {
+	next := p.Written().CIDR
+	isInside := func(of netip.Prefix) bool { return cidr.Bits() >= of.Bits() && of.Contains(cidr.Addr()) }
+	return next.Bits() > p.Spec.CIDR.Bits() && isInside(p.Spec.CIDR) && !isInside(next)
+}
+
+// FindUnusedCutOff returns the blocks that admission releases before it narrows p. Nodes keep empty blocks, so the edit
+// would otherwise wait for ever. There are none if one that is cut off is in use, or if the edit is invalid.
+func (bs Blocks) FindUnusedCutOff(p pool.Pool) (cutOff []netip.Prefix) {
+	if p.Edit == nil || p.WithSpec(p.Written()).Validate() != nil || p.CheckFeatures() != nil {
+		return nil
+	}
+	for cidr, b := range bs {
+		switch {
+		case !IsCutOff(p, cidr):
+		case len(b.InUse) > 0:
+			return nil
+		default:
+			cutOff = append(cutOff, cidr)
+		}
+	}
+	slices.SortFunc(cutOff, netip.Prefix.Compare)
+	return cutOff
+}

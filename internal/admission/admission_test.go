@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package admission
+
+import (
+	"net/netip"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// blockWith returns a block whose first address is allocated with this type, or with "" an empty one.
+func blockWith(t *testing.T, cidr string, kind block.Type) block.Block {
+	b, err := block.New(netip.MustParsePrefix(cidr), block.Host("a"), 1, time.Now())
+	if err == nil && kind != "" {
+		b, _, err = b.Assign(b.CIDR.Addr(), block.Request{Type: kind, Handle: "h", Now: time.Now()})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return b
+}
+
+func TestWhichBlocksANarrowerPoolGivesUp(t *testing.T) {
+	p := pool.Pool{Name: "lan", Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24")}.WithDefaults()}
+	p.Edit = &pool.Edit{Spec: p.Spec}
+	p.Edit.Spec.CIDR = netip.MustParsePrefix("10.0.0.0/25")
+	cutOff := []netip.Prefix{netip.MustParsePrefix("10.0.0.128/26"), netip.MustParsePrefix("10.0.0.192/26")}
+	for kind, want := range map[block.Type][]netip.Prefix{"": cutOff, block.Foreign: cutOff, block.Workload: nil} {
+		blocks := SummarizeAll([]block.Block{
+			blockWith(t, "10.0.0.0/26", block.Workload), blockWith(t, "10.0.0.64/26", ""), blockWith(t, "10.0.1.0/26", ""),
+			blockWith(t, "10.0.0.128/26", ""), blockWith(t, "10.0.0.192/26", kind),
+		})
+		if got := blocks.FindUnusedCutOff(p); !slices.Equal(got, want) {
+			t.Errorf("%q: got %v", kind, got)
+		}
+		if got := blocks.IsInUse(cutOff[1].Addr()); got != (want == nil) {
+			t.Errorf("%q: its address is in use: %t", kind, got)
+		}
+	}
+}
