@@ -8,12 +8,12 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/allod/allod/internal/input"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -114,7 +114,7 @@ func loadFile(cmd *cobra.Command, all []setting) (path string, file map[string]f
 	if path == "" {
 		return "", nil, nil
 	}
-	raw, err := os.ReadFile(path)
+	raw, err := input.ReadFile(path)
 	if err != nil {
 		return path, nil, fmt.Errorf("%s: %w", describeSource(by, FlagConfig), err)
 	}

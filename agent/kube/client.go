@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"strings"
 	"time"
 
@@ -18,6 +17,7 @@ import (
 	"k8s.io/client-go/util/cert"
 
 	"github.com/allod/allod/agent/internal/apiclient"
+	"github.com/allod/allod/internal/input"
 )
 
 // ErrNoKubeconfig means that the kubeconfig does not exist. The caller may try again: an
@@ -38,7 +38,7 @@ func InCluster(userAgent string) (*rest.Config, error) {
 // a process makes few calls, and the API server has its own priority and fairness. Config makes no
 // call. Errors never quote the file, because it holds a secret.
 func Config(path, userAgent string) (*rest.Config, error) {
-	raw, err := os.ReadFile(path)
+	raw, err := input.ReadFile(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, fmt.Errorf("%w: %s", ErrNoKubeconfig, path)
@@ -81,7 +81,7 @@ func bearerToken(cfg *rest.Config) (string, error) {
 	if cfg.BearerTokenFile == "" {
 		return cfg.BearerToken, nil
 	}
-	raw, err := os.ReadFile(cfg.BearerTokenFile)
+	raw, err := input.ReadFile(cfg.BearerTokenFile)
 	if err != nil {
 		return "", fmt.Errorf("token of the kubeconfig: %w", err)
 	}

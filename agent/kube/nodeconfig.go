@@ -6,10 +6,11 @@ package kube
 
 import (
 	"fmt"
-	"os"
 
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
+
+	"github.com/allod/allod/internal/input"
 )
 
 // tokenName is the name of the token's file. The file is in the folder of the kubeconfig, which
@@ -22,7 +23,7 @@ func (t *NodeToken) Kubeconfig() ([]byte, error) {
 	ca := t.cfg.CAData
 	if len(ca) == 0 && t.cfg.CAFile != "" {
 		var err error
-		if ca, err = os.ReadFile(t.cfg.CAFile); err != nil {
+		if ca, err = input.ReadFile(t.cfg.CAFile); err != nil {
 			return nil, fmt.Errorf("certificate authority of the API server: %w", err)
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -25,6 +24,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/internal/apiclient"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/internal/input"
 )
 
 // objectsTimeout limits the wait for new CRDs and permissions, which take effect after a moment.
@@ -89,7 +89,7 @@ type chartObject struct {
 func readChartObjects(files []string) ([]chartObject, error) {
 	var objects []chartObject
 	for _, file := range files {
-		text, err := os.ReadFile(file)
+		text, err := input.ReadFile(file)
 		if err != nil {
 			return nil, err
 		}

@@ -22,6 +22,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/install"
+	"github.com/allod/allod/internal/input"
 )
 
 // chooseNetwork returns the network configuration to install: the operator's or the default one. It
@@ -59,7 +60,7 @@ func (r *run) renderDefaultNetwork(mtu int) ([]byte, error) {
 // readCustomNetwork reads and checks the operator's network configuration. It adds no key.
 func (r *run) readCustomNetwork(mtu int) ([]byte, error) {
 	file := r.settings.Conflist
-	text, err := os.ReadFile(file)
+	text, err := input.ReadFile(file)
 	if err != nil {
 		return nil, fmt.Errorf("network configuration: %w", err)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/containernetworking/cni/pkg/version"
 
 	"github.com/allod/allod/cni/internal/agentapi"
+	"github.com/allod/allod/internal/input"
 )
 
 // call is one request of a runtime: the environment and the standard input that the CNI
@@ -50,7 +51,7 @@ func readCall(stdin io.Reader) (call, error) {
 		return call{}, err
 	}
 	var err error
-	if c.stdin, err = io.ReadAll(stdin); err != nil {
+	if c.stdin, err = input.Read(stdin); err != nil {
 		return call{}, &agentapi.Error{Code: types.ErrIOFailure, Msg: fmt.Sprintf("read the network configuration: %v", err)}
 	}
 	return c, nil

@@ -49,10 +49,12 @@ func (i Interval) Parse() (netipx.IPRange, error) {
 	first, isFirstValid := parsePlainAddr(firstText)
 	last, isLastValid := parsePlainAddr(lastText)
 	switch {
+	case first.Is4In6() || last.Is4In6():
+		return netipx.IPRange{}, fmt.Errorf("%s has an IPv4-mapped IPv6 address; write it as IPv4", text)
 	case !isFirstValid || !isLastValid:
 		return netipx.IPRange{}, fmt.Errorf("%q %w", string(i), errNoInterval)
 	case first.BitLen() != last.BitLen():
-		return netipx.IPRange{}, fmt.Errorf("%s mixes IPv4 and IPv6; write both addresses in the family of spec.cidr", text)
+		return netipx.IPRange{}, fmt.Errorf("%s mixes IPv4 and IPv6; write both addresses in one family", text)
 	case last.Less(first):
 		return netipx.IPRange{}, fmt.Errorf("%s runs backwards; write the lower address first", text)
 	}

@@ -76,7 +76,8 @@ spec:
                   x-kubernetes-validations:
                   - messageExpression: 'self.contains(''ffff:'') ? self + '' is an
                       IPv4-mapped IPv6 CIDR, or no CIDR; write it as IPv4, like 10.0.0.0/16''
-                      : ''"'' + self + ''" is no CIDR such as 10.0.0.0/16'''
+                      : ''"'' + self + ''" is no CIDR such as 10.0.0.0/16 or 10.0.0.7/32;
+                      only "kubectl allod apply" also reads addresses and ranges'''
                     rule: isCIDR(self)
                   - messageExpression: self + ' has host bits set; write them as 0'
                     rule: '!isCIDR(self) || cidr(self).masked() in [cidr(self)]'

@@ -24,6 +24,7 @@ var intendedAdditions = map[string]string{
 	"ipam.Booking.IsUncertain":               "an InUseFunc marks the reports that must not displace an owner",
 	"ipam/pool.Spec.HasTunnel":               "the modes have several values for on, and the empty one for off",
 	"ipam/pool.Pool.FindUsedGateway":         "a store that admits pools in the write refuses a gateway by the same rule as Decide",
+	"ipam/datastore/v1alpha1.ReadManifest":   "a program that applies manifests can show their warnings",
 	"cni/agentapi.DelRequest.Netns":          "a Backend tells the sandbox of a DEL from the other sandboxes of its pod",
 }
 

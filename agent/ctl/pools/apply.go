@@ -119,7 +119,7 @@ func runApply(cmd *cobra.Command, ds store.Opener, files []string, dryRun, conve
 		foreign = converter.Read
 	}
 	objects, err := readInterruptibly(ctx, func() ([]v1alpha1.Object, error) {
-		return readManifests(files, cmd.InOrStdin(), foreign, converter.Pools)
+		return readManifests(files, cmd.InOrStdin(), cmd.ErrOrStderr(), foreign, converter.Pools)
 	})
 	if err != nil {
 		return cli.NothingChanged(err)

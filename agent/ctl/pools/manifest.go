@@ -19,7 +19,7 @@ import (
 // "-" for stdin. Of a directory it reads *.yaml, *.yml and *.json by name, and no subdirectories. If
 // anything is wrong, it returns all errors together and no objects. foreign reads the objects of other
 // products, and converted then returns what has become of them.
-func readManifests(sources []string, stdin io.Reader, foreign v1alpha1.ForeignReader, converted func() ([]v1alpha1.Object, error)) ([]v1alpha1.Object, error) {
+func readManifests(sources []string, stdin io.Reader, errOut io.Writer, foreign v1alpha1.ForeignReader, converted func() ([]v1alpha1.Object, error)) ([]v1alpha1.Object, error) {
 	var (
 		objects []v1alpha1.Object
 		errs    []error
@@ -43,7 +43,7 @@ func readManifests(sources []string, stdin io.Reader, foreign v1alpha1.ForeignRe
 		}
 	}
 	for _, f := range files {
-		list, err := readManifest(f, stdin, foreign)
+		list, err := readManifest(f, stdin, errOut, foreign)
 		add(f, list, err)
 	}
 	list, err := converted()
@@ -100,8 +100,8 @@ func manifestsIn(folder string) ([]string, error) {
 	return files, nil
 }
 
-// readManifest reads one file, or stdin. Each error begins with the name of the file.
-func readManifest(name string, stdin io.Reader, foreign v1alpha1.ForeignReader) ([]v1alpha1.Object, error) {
+// readManifest reads one file, or stdin. Each error, and each warning that it prints, names the file.
+func readManifest(name string, stdin io.Reader, errOut io.Writer, foreign v1alpha1.ForeignReader) ([]v1alpha1.Object, error) {
 	r := stdin
 	if name == "-" {
 		name = "standard input"
@@ -113,9 +113,12 @@ func readManifest(name string, stdin io.Reader, foreign v1alpha1.ForeignReader) 
 		defer func() { _ = f.Close() }() // read only
 		r = f
 	}
-	objects, err := v1alpha1.DecodeMixedManifest(r, foreign)
+	objects, warnings, err := v1alpha1.ReadManifest(r, foreign)
 	if err != nil {
 		return nil, cli.PrefixErrors(name, err)
+	}
+	for _, warning := range warnings {
+		fmt.Fprintf(errOut, "warning: %s: %s\n", name, warning)
 	}
 	return objects, nil
 }

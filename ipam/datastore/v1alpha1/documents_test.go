@@ -195,18 +195,18 @@ func TestReservedRanges(t *testing.T) {
 		"192.0.2.7":               "192.0.2.7/32",
 		"fd00::7":                 "fd00::7/128",
 		"192.0.2.0/24":            "192.0.2.0/24",
-		"FD00:0::/64":             "FD00:0::/64",
+		"FD00:0::/64":             "fd00::/64",
 	} {
 		if got, err := decode(item); err != nil || strings.Join(got, " ") != want {
 			t.Errorf("%q: %v, %v; want %s", item, got, err, want)
 		}
 	}
 	for item, want := range map[string]string{
-		"192.0.2.21-139":                "is no range: write both addresses in full", // "-24" may also be a mistyped "/24"
-		"192.0.2.0-24":                  "is no range: write both addresses in full",
-		"192.0.2.0/28-192.0.2.64/28":    "is no range: write both addresses in full",
-		"192.0.2.9-192.0.2.1":           "is no range: the first address is behind the last",
-		"192.0.2.9-fd00::1":             "is no range: one address is IPv4, the other IPv6",
+		"192.0.2.21-139":                "is no CIDR, address or range", // "-24" may also be a mistyped "/24"
+		"192.0.2.0-24":                  "is no CIDR, address or range",
+		"192.0.2.0/28-192.0.2.64/28":    "is no CIDR, address or range",
+		"192.0.2.9-192.0.2.1":           "runs backwards",
+		"192.0.2.9-fd00::1":             "mixes IPv4 and IPv6",
 		"192.0.2.1/24":                  "has host bits set",
 		"192.0.2.*":                     "is no CIDR, address or range",
 		"192.0.2.0/255.255.255.0":       "is no CIDR, address or range",

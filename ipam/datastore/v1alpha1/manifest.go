@@ -16,11 +16,20 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	kjson "sigs.k8s.io/json"
+
+	"github.com/allod/allod/internal/input"
 )
 
 // MaxManifest is the largest manifest that is read, in bytes. The limit also applies after the
 // expansion of YAML aliases.
 const MaxManifest = 16 << 20
+
+// The other limits of a manifest. Within them the decoders need seconds at worst.
+const (
+	maxValues  = 1_000_000 // counted as lines and commas
+	maxNesting = 32
+	maxErrors  = 100 // the rest of the manifest is not read
+)
 
 // Object is an object that an operator may apply: *IPPool, *IPReservation or
 // *IPAMConfiguration.
@@ -67,40 +76,74 @@ type ForeignReader func(t metav1.TypeMeta, object []byte) (isKnown bool, err err
 // DecodeMixedManifest is [DecodeManifest] for a manifest that may also have objects of other products.
 // It passes these to foreign, and refuses those that foreign does not know.
 func DecodeMixedManifest(r io.Reader, foreign ForeignReader) ([]Object, error) {
-	data, err := io.ReadAll(io.LimitReader(r, MaxManifest+1))
+	objects, _, err := ReadManifest(r, foreign)
+	return objects, err
+}
+
+// ReadManifest is [DecodeMixedManifest], and also returns a warning for each empty value that restricts nothing. Each
+// begins with its line.
+func ReadManifest(r io.Reader, foreign ForeignReader) (objects []Object, warnings []string, err error) {
+	data, err := input.Read(r)
 	if err != nil {
-		return nil, fmt.Errorf("read manifest: %w", err)
-	}
-	if len(data) > MaxManifest {
-		return nil, fmt.Errorf("manifest: larger than %d bytes", MaxManifest)
+		return nil, nil, fmt.Errorf("manifest: %w", err)
 	}
 	text, err := toUTF8(data)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
+	}
+	if bytes.Count(text, []byte(","))+max(bytes.Count(text, []byte("\n")), bytes.Count(text, []byte("\r"))) > maxValues {
+		return nil, nil, fmt.Errorf("manifest: more than %d lines and commas; split the file", maxValues)
 	}
 	m := manifest{seen: map[string]int{}, foreign: foreign}
 	checker := yamlChecker{expandedSize: len(text)}
 	for _, d := range splitDocuments(text) {
+		if len(m.errs) >= maxErrors {
+			break
+		}
 		values, err := d.decodeValues(&checker)
 		for _, v := range values {
-			m.addPart(part{doc: v, json: v.json})
+			m.addValue(v)
 		}
 		if err != nil {
 			m.errs = append(m.errs, err)
 		}
 	}
-	if m.errs != nil {
-		return nil, errors.Join(m.errs...)
+	if len(m.errs) >= maxErrors {
+		m.errs = append(m.errs[:maxErrors], errors.New("manifest: it may have further errors; correct these first"))
 	}
-	return m.objects, nil
+	if m.errs != nil {
+		return nil, nil, errors.Join(m.errs...)
+	}
+	return m.objects, m.warnings, nil
+}
+
+// measureNesting returns how deep the lists and objects of valid JSON are nested.
+func measureNesting(j []byte) (deepest int) {
+	depth, isInString := 0, false
+	for i := 0; i < len(j); i++ {
+		switch c := j[i]; {
+		case c == '\\':
+			i++
+		case c == '"':
+			isInString = !isInString
+		case isInString:
+		case c == '[' || c == '{':
+			depth++
+			deepest = max(deepest, depth)
+		case c == ']' || c == '}':
+			depth--
+		}
+	}
+	return deepest
 }
 
 // manifest is the result of reading a manifest so far.
 type manifest struct {
-	objects []Object
-	seen    map[string]int // the line of each object, by its Ref
-	errs    []error
-	foreign ForeignReader // may be nil
+	objects  []Object
+	seen     map[string]int // the line of each object, by its Ref
+	errs     []error
+	warnings []string
+	foreign  ForeignReader // may be nil
 }
 
 // part is a value in a document: an object, or a list of parts.
@@ -111,8 +154,20 @@ type part struct {
 	typ  metav1.TypeMeta // the type of an item without a type: the lists of an API server may leave it out
 }
 
+// addValue adds a whole document. Each list around an object reads all its text again.
+func (m *manifest) addValue(d *document) {
+	if measureNesting(d.json) > maxNesting {
+		m.errs = append(m.errs, fmt.Errorf("line %d: lists and objects are nested more than %d deep; write the objects into one list", d.line, maxNesting))
+		return
+	}
+	m.addPart(part{doc: d, json: d.json})
+}
+
 // addPart adds the object in p to the manifest, or each item if p is a list.
 func (m *manifest) addPart(p part) {
+	if len(m.errs) >= maxErrors {
+		return
+	}
 	items, err := p.splitList()
 	if err != nil {
 		m.addErrors(p, err)
@@ -141,6 +196,15 @@ func (m *manifest) addObject(p part) error {
 	o, err := decodeObject(p.json, p.typ)
 	if err != nil {
 		return err
+	}
+	if _, isPool := o.(*IPPool); isPool {
+		warnings, err := checkEmptyValues(p.json)
+		if err != nil {
+			return fmt.Errorf("%s: %w", o.Ref(), err)
+		}
+		for _, w := range warnings {
+			m.warnings = append(m.warnings, fmt.Sprintf("line %d: %s: %v", p.doc.lineOf(p.path+"."+fieldOf(w)), o.Ref(), w))
+		}
 	}
 	if first, isDuplicate := m.seen[o.Ref()]; isDuplicate {
 		return fmt.Errorf("metadata.name: %s is already in line %d", o.Ref(), first)
@@ -243,8 +307,17 @@ func decodeObject(j []byte, defaultType metav1.TypeMeta) (Object, error) {
 	return o, nil
 }
 
-// validateAndNormalize validates o. It also replaces the ranges and addresses of a reservation by CIDRs.
+// validateAndNormalize validates o. It also gives addresses the spelling that the API server needs, and so replaces
+// the ranges and addresses of a reservation by CIDRs.
 func validateAndNormalize(o Object) error {
+	if p, ok := o.(*IPPool); ok {
+		p.Spec.CIDR, p.Spec.Gateway = toPlainSpelling(p.Spec.CIDR), strings.TrimSpace(p.Spec.Gateway)
+		for _, r := range p.Spec.Ranges {
+			for i, addresses := range r.Addresses {
+				r.Addresses[i] = toPlainSpelling(addresses)
+			}
+		}
+	}
 	if p, ok := o.(*IPPool); ok && strings.Contains(p.Spec.CIDR, "-") {
 		return fmt.Errorf("spec.cidr: %q is a range; set spec.cidr to the whole subnet, and add spec.ranges: [{addresses: [%[1]q]}]", p.Spec.CIDR)
 	}

@@ -5,13 +5,12 @@ package v1alpha1
 import (
 	"errors"
 	"fmt"
-	"net/netip"
 	"reflect"
 	"strings"
 	"sync"
 	"unicode"
 
-	"go4.org/netipx"
+	"github.com/allod/allod/ipam/pool"
 )
 
 // addSpellingHints adds the right spelling to each error about an unknown field, if a known field
@@ -77,40 +76,29 @@ func reservedCIDRs(items []string) ([][]string, error) {
 	for i, item := range items {
 		cidrs, err := cidrsOf(item)
 		if err != nil {
-			errs = append(errs, fmt.Errorf("spec.reservedCIDRs[%d]: %q %w", i, item, err))
+			errs = append(errs, fmt.Errorf("spec.reservedCIDRs[%d]: %w", i, err))
 		}
 		out[i] = cidrs
 	}
 	return out, errors.Join(errs...)
 }
 
-// cidrsOf returns the CIDRs that cover one item of a reservation. Its error continues a sentence that
-// begins with the item.
-func cidrsOf(item string) ([]string, error) {
-	if a, err := netip.ParseAddr(item); err == nil && a.Zone() == "" {
-		return []string{netip.PrefixFrom(a, a.BitLen()).String()}, nil
-	}
-	isDash := func(r rune) bool { return unicode.Is(unicode.Pd, r) } // Word processors replace the hyphen by other dashes.
-	dash := strings.IndexFunc(item, isDash)
-	if dash < 0 {
-		if _, err := netip.ParsePrefix(item); err != nil {
-			return nil, errors.New("is no CIDR, address or range: write it like 192.0.2.0/28, 192.0.2.7 or 192.0.2.21-192.0.2.139")
-		}
-		return []string{item}, nil
-	}
-	first, firstErr := netip.ParseAddr(strings.TrimSpace(item[:dash]))
-	last, lastErr := netip.ParseAddr(strings.TrimSpace(strings.TrimLeftFunc(item[dash:], isDash)))
-	switch {
-	case firstErr != nil, lastErr != nil, first.Zone() != "", last.Zone() != "":
-		return nil, errors.New("is no range: write both addresses in full, as in 192.0.2.21-192.0.2.139")
-	case first.BitLen() != last.BitLen():
-		return nil, errors.New("is no range: one address is IPv4, the other IPv6")
-	case last.Less(first):
-		return nil, errors.New("is no range: the first address is behind the last")
-	}
-	var cidrs []string
-	for _, p := range netipx.IPRangeFrom(first, last).Prefixes() {
+// cidrsOf returns the CIDRs that cover one item of a reservation, which is written like the addresses of a range.
+func cidrsOf(item string) (cidrs []string, err error) {
+	addrs, err := pool.Interval(toPlainSpelling(item)).Parse()
+	for _, p := range addrs.Prefixes() {
 		cidrs = append(cidrs, p.String())
 	}
-	return cidrs, nil
+	return cidrs, err
+}
+
+// toPlainSpelling returns a CIDR, an address or a range without the spaces around it, and with a hyphen for any dash.
+// Word processors replace the hyphen by other dashes.
+func toPlainSpelling(text string) string {
+	isDash := func(r rune) bool { return unicode.Is(unicode.Pd, r) || r == '−' }
+	dash := strings.IndexFunc(text, isDash)
+	if dash < 0 {
+		return strings.TrimSpace(text)
+	}
+	return strings.TrimSpace(text[:dash]) + "-" + strings.TrimSpace(strings.TrimLeftFunc(text[dash:], isDash))
 }
