@@ -75,7 +75,26 @@ func (r *Reader) PodsOfSmallCluster(ctx context.Context, limit int) ([]PodState,
 	if err != nil || next != "" {
 		return nil, false, err
 	}
+	r.doubtSilentKubelets(ctx, pods)
 	return pods, true, nil
+}
+
+// doubtSilentKubelets clears LacksSandbox of the pods that report an address, unless their node is Ready. A kubelet
+// that does not report may have started a sandbox since.
+func (r *Reader) doubtSilentKubelets(ctx context.Context, pods []PodState) {
+	isReady := map[string]bool{}
+	for i, p := range pods {
+		if !p.LacksSandbox || p.Terminal || len(p.IPs)+len(p.Secondary) == 0 {
+			continue
+		}
+		if _, isKnown := isReady[p.Node]; !isKnown {
+			node, err := r.WholeNode(ctx, p.Node)
+			isReady[p.Node] = err == nil && slices.ContainsFunc(node.Status.Conditions, func(c corev1.NodeCondition) bool {
+				return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
+			})
+		}
+		pods[i].LacksSandbox = isReady[p.Node]
+	}
 }
 
 // FindPods reads the pods of all nodes page by page, and returns those that match.
@@ -88,6 +107,7 @@ func (r *Reader) FindPods(ctx context.Context, matches func(PodState) bool) (fou
 		}
 		found = append(found, slices.DeleteFunc(pods, func(p PodState) bool { return !matches(p) })...)
 		if next == "" {
+			r.doubtSilentKubelets(ctx, found)
 			return found, nil
 		}
 	}

@@ -132,3 +132,28 @@ func TestFindPodsReadsEveryPage(t *testing.T) {
 		t.Errorf("a cluster with further pages: %+v, small: %t, %v", got, isSmall, err)
 	}
 }
+
+// A silent kubelet may have started a sandbox since it reported none (INV-1).
+func TestOnlyAReadyNodeProvesThatAPodLacksItsSandbox(t *testing.T) {
+	const pods = `{"kind":"PodList","apiVersion":"v1","items":[{"spec":{"nodeName":"a"},"status":{"podIPs":[{"ip":"10.0.0.1"}],
+		"conditions":[{"type":"PodReadyToStartContainers","status":"False"}]}}]}`
+	for ready, want := range map[string]bool{"True": true, "Unknown": false, "": false} {
+		r, err := NewReader(api(t, func(path string) (int, string) {
+			switch {
+			case path == "/api/v1/pods":
+				return http.StatusOK, pods
+			case ready == "":
+				return http.StatusNotFound, status(http.StatusNotFound, metav1.StatusReasonNotFound)
+			}
+			return http.StatusOK, fmt.Sprintf(`{"kind":"Node","apiVersion":"v1","status":{"conditions":[{"type":"Ready","status":%q}]}}`, ready)
+		}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		all, _, errAll := r.PodsOfSmallCluster(t.Context(), 1)
+		found, errFound := r.FindPods(t.Context(), func(PodState) bool { return true })
+		if errAll != nil || errFound != nil || all[0].LacksSandbox != want || found[0].LacksSandbox != want {
+			t.Errorf("Ready is %q: got %+v, %v, and %+v, %v", ready, all, errAll, found, errFound)
+		}
+	}
+}

@@ -278,6 +278,7 @@ func (f nodeFacts) PodsOfSmallCluster(ctx context.Context, _ int) ([]kube.PodSta
 func (f nodeFacts) FindPods(ctx context.Context, matches func(kube.PodState) bool) (pods []kube.PodState, _ error) {
 	o, err := f.readLive(ctx)
 	for _, p := range o.pods {
+		p.lacksSandbox = p.lacksSandbox && o.nodes[p.node] == gc.Present
 		if matches(p.state()) {
 			pods = append(pods, p.state())
 		}
