@@ -49,7 +49,7 @@ type AutoAssignRequest struct {
 	SpareLast bool
 	// SpareFirst does the same for the first IPv4 address, which is a broadcast address before Linux 5.14.
 	SpareFirst bool
-	// HostAddrs are addresses of the host itself: nobody on this host gets one. An owner that has such
+	// HostAddrs are addresses of the host itself: nobody on this host gets one. A sandbox that has such
 	// an address already keeps it.
 	HostAddrs []netip.Addr
 	// Reserved4 and Reserved6 are the ordinals that the host keeps for itself in each

@@ -65,7 +65,7 @@ func (m DirectMode) newClusterBackend(c plugin.Conf, queue func(node string) *de
 	b := directNode{
 		name: name, stateDir: stateDir, space: c.AddressSpace,
 		store: store.Store().Spaces, clock: store, facts: reader, live: reader, claims: reader.Claims,
-		machine: machine{addrs: addrsInUse, podLink: kernel.PodLink, look: containers.Look, namespaceAt: containers.NamespaceAt},
+		machine: machine{addrs: direct.HostAddrs, podLink: kernel.PodLink, look: containers.Look, namespaceAt: containers.NamespaceAt},
 		permits: newRangeGuard(name, reader, reader.WholeNode, cfg).checkAddress,
 		history: journal.NewRecorder(journal.OfNode(stateDir, c.LockFile), log), withTimeout: pace.WithTimeout, log: log,
 	}.newBackend(direct.HostLock{Path: c.LockFile}, dels)
@@ -113,7 +113,7 @@ func (n directNode) newBackend(lock direct.HostLock, dels *delqueue.Queue) *dire
 			Disputed: func(ctx context.Context, h ipam.Holding) bool { return hasStickySandbox(h) && doubts.has(ctx, h) },
 		}
 		s := &direct.Service{
-			IPAM: lib, Node: pool.Node{Name: n.name}, History: n.history, Timeout: addTimeout, WithTimeout: n.withTimeout, HostAddrs: config.InUse,
+			IPAM: lib, Node: pool.Node{Name: n.name}, History: n.history, Timeout: addTimeout, WithTimeout: n.withTimeout,
 		}
 		if space == "" { // The host's addresses and routes belong to the default space.
 			around.PodLink, s.HostAddrs, s.Permits = n.machine.podLink, n.machine.addrs, n.permits
@@ -131,7 +131,8 @@ func (n directNode) newBackend(lock direct.HostLock, dels *delqueue.Queue) *dire
 }
 
 // newGuard returns the Guard of an address space. Direct mode may not list pods, so the interfaces of the node's
-// containers tell which addresses are in use. It reads them once for all new addresses.
+// containers tell which addresses are in use. It reads them once for all new addresses. If the agent has handed the
+// request over, it has named the addresses of the other pods too.
 func (n directNode) newGuard(router *direct.Router, doubts doubts) *ipam.Guard {
 	listUsed := func(ctx context.Context, except ...ipam.Holding) []netip.Addr {
 		_ = router.ForEach(ctx, func(s direct.Space) error { // without these records more addresses are withheld
@@ -144,15 +145,17 @@ func (n directNode) newGuard(router *direct.Router, doubts doubts) *ipam.Guard {
 		})
 		return n.machine.listContainerAddresses(ctx, except)
 	}
+	ofPods, errOfPods := config.InUse()
 	var once sync.Once
 	var withheld []netip.Addr
 	return &ipam.Guard{
 		Withheld: func(ctx context.Context, _ netip.Prefix, _ string) ([]netip.Addr, error) {
-			once.Do(func() { withheld = listUsed(ctx) })
-			return withheld, context.Cause(ctx)
+			once.Do(func() { withheld = append(listUsed(ctx), ofPods...) })
+			return withheld, errors.Join(errOfPods, context.Cause(ctx))
 		},
 		IsDisputed: func(ctx context.Context, h ipam.Holding, isNeeded bool) (bool, error) {
-			return doubts.has(ctx, h) && (!isNeeded || slices.Contains(listUsed(ctx, h), h.Addr)), context.Cause(ctx)
+			isDisputed := slices.Contains(ofPods, h.Addr) || (doubts.has(ctx, h) && (!isNeeded || slices.Contains(listUsed(ctx, h), h.Addr)))
+			return isDisputed, errors.Join(errOfPods, context.Cause(ctx))
 		},
 	}
 }
@@ -177,14 +180,6 @@ func listUnrecorded(interfaces []containers.Interface, holdings []ipam.Holding) 
 		}
 	}
 	return addrs
-}
-
-// addrsInUse returns the addresses that no new sandbox may get. These are the addresses of the host's interfaces
-// and, if the agent has handed this request over to direct mode, those that it named as in use by other pods.
-func addrsInUse() ([]netip.Addr, error) {
-	own, errOwn := direct.HostAddrs()
-	ofPods, errPods := config.InUse()
-	return append(own, ofPods...), errors.Join(errOwn, errPods)
 }
 
 // kubeconfigError returns the error for a kubeconfig that cannot be used. The runtime tries again, because

@@ -60,14 +60,20 @@ func directModeIn(t *testing.T, dir, node, space string) (agentapi.Backend, *del
 func TestDirectModeAvoidsTheAddressesOfAHandover(t *testing.T) {
 	b, _ := directModeOn(t, "node-a")
 	d := b.(*direct.Locked)
-	for _, s := range []*direct.Service{&d.Service, d.Router.Open("blue").Service} {
-		t.Setenv(agentapi.EnvInUse, "192.0.2.7")
-		if got, err := s.HostAddrs(); err != nil || !slices.Contains(got, netip.MustParseAddr("192.0.2.7")) {
-			t.Errorf("space %q avoids %v, %v", s.AddressSpace, got, err)
+	node := directNode{name: "node-a", machine: machine{look: func(context.Context, []string) (containers.Signs, error) { return containers.Signs{}, nil }}}
+	named := heldBy("u1", "c1", "192.0.2.7")
+	for _, text := range []string{"192.0.2.7", "damaged"} {
+		t.Setenv(agentapi.EnvInUse, text)
+		guard, isDamaged := node.newGuard(d.Router, doubts{node: "node-a"}), text == "damaged"
+		if got, err := guard.Withheld(t.Context(), netip.Prefix{}, ""); (err != nil) != isDamaged || slices.Contains(got, named.Addr) == isDamaged {
+			t.Errorf("%s: withheld are %v, %v", text, got, err)
 		}
-		t.Setenv(agentapi.EnvInUse, "damaged")
-		if _, err := s.HostAddrs(); err == nil {
-			t.Errorf("space %q ignores a damaged list", s.AddressSpace)
+		if got, err := guard.IsDisputed(t.Context(), named, false); (err != nil) != isDamaged || got == isDamaged {
+			t.Errorf("%s: it is disputed: %t, %v", text, got, err)
+		}
+		// A sticky pod would be told to release an address of the node.
+		if got, _ := d.HostAddrs(); slices.Contains(got, named.Addr) {
+			t.Errorf("%s: it counts as the node's", text)
 		}
 	}
 	if d.Permits == nil || d.Cluster.(Surroundings).PodLink == nil {
