@@ -73,15 +73,16 @@ func (a *assigner) tryGiven(ctx context.Context, addr netip.Addr) error {
 		return err
 	}
 	cidr, _ := p.BlockOf(addr)
-	way := permit.Static
+	way, judged := permit.Static, p
 	if a.req.inUse {
 		way = permit.InUse
 		finder := blockFinder{client: a.client, view: a.view}
 		if _, cidr, err = finder.blockOf(ctx, addr); err != nil { // its block may be older than the pool's blockSize
 			return err
 		}
+		judged.Spec.BlockSize = cidr.Bits()
 	}
-	if verdict := a.judge(p, addr, way); verdict.Outcome != permit.Granted {
+	if verdict := a.judge(judged, addr, way); verdict.Outcome != permit.Granted {
 		return fmt.Errorf("%w: %s", ErrReserved, verdict.Reason)
 	}
 	e, err := s.obtainBlock(ctx, p, cidr)

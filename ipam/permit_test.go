@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"testing"
 
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -128,5 +129,16 @@ func TestPoolsWithATunnelComeFirst(t *testing.T) {
 		if got != want {
 			t.Errorf("nodeNetwork %s: the pods are in %s", network, got)
 		}
+	}
+}
+
+// The gateway "first" is that of the address's real block, which may be older than the pool's blockSize (INV-2).
+func TestAddressInUseInALargerBlockIsNoGateway(t *testing.T) {
+	w := newWorld(t)
+	w.pool("v4", "10.0.0.0/24", func(s *pool.Spec) { s.BlockSize, s.Gateway.First = 26, true })
+	w.putBlock("10.0.0.0/25", block.Host("node-a"))
+	r := AssignIPRequest{AutoAssignRequest: auto("node-a", "web", 0, 0), Addr: addrOf("10.0.0.64"), InUse: true}
+	if _, err := w.c.AssignIP(t.Context(), r); errors.Is(err, ErrReserved) {
+		t.Error(err)
 	}
 }
