@@ -14,7 +14,7 @@ import (
 // A field is left without a value when its lines are commented out, or when the variable of a template is not set. For
 // some fields of a pool that means "everything", which is the opposite of what its author wanted.
 
-// meaningOfEmpty has these fields of a pool or a range, but for ranges.
+// meaningOfEmpty has these fields of a pool, a range or a reservation, except for ranges.
 var meaningOfEmpty = map[string]string{
 	"nodeSelector":      "it selects every node",
 	"namespaceSelector": "it selects every namespace",
@@ -22,10 +22,10 @@ var meaningOfEmpty = map[string]string{
 	"serviceSelector":   "it selects every Service",
 	"allowedUses":       "the default uses are allowed",
 	"assignmentMode":    "the default mode applies",
-	"addressSpace":      "the pool is in the default address space",
+	"addressSpace":      "it means the default address space",
 }
 
-// checkEmptyValues looks at the JSON of a valid IPPool. Each warning begins with the path of its field.
+// checkEmptyValues looks at the JSON of a valid object. Each warning begins with the path of its field.
 func checkEmptyValues(object []byte) (warnings []error, err error) {
 	type fields = map[string]json.RawMessage
 	var whole struct{ Spec fields }

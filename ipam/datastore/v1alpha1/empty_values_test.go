@@ -68,6 +68,7 @@ func TestLimitsOfAManifest(t *testing.T) {
 		"lists in lists":        {nested(maxNesting), 1},
 		"the same in YAML":      {strings.Repeat("- ", maxNesting) + inPool, 1},
 		"too many values":       {"[" + strings.Repeat("{},", maxValues+1) + "{}]", 1},
+		"too many in few lines": {strings.Repeat(strings.Repeat("- ", 20)+"x\n", maxValues/20), 1},
 		"errors in a list":      {"[" + strings.Repeat("{},", 10*maxErrors) + "{}]", maxErrors + 1},
 		"errors in each of all": {strings.Repeat("a: [\n---\n", 10*maxErrors), maxErrors + 1},
 	} {

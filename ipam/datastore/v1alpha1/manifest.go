@@ -26,7 +26,7 @@ const MaxManifest = 16 << 20
 
 // The other limits of a manifest. Within them the decoders need seconds at worst.
 const (
-	maxValues  = 1_000_000 // counted as lines and commas
+	maxValues  = 1_000_000 // see estimateValues
 	maxNesting = 32
 	maxErrors  = 100 // the rest of the manifest is not read
 )
@@ -91,8 +91,8 @@ func ReadManifest(r io.Reader, foreign ForeignReader) (objects []Object, warning
 	if err != nil {
 		return nil, nil, err
 	}
-	if bytes.Count(text, []byte(","))+max(bytes.Count(text, []byte("\n")), bytes.Count(text, []byte("\r"))) > maxValues {
-		return nil, nil, fmt.Errorf("manifest: more than %d lines and commas; split the file", maxValues)
+	if estimateValues(text) > maxValues {
+		return nil, nil, fmt.Errorf("manifest: more than %d lines and values; split the file", maxValues)
 	}
 	m := manifest{seen: map[string]int{}, foreign: foreign}
 	checker := yamlChecker{expandedSize: len(text)}
@@ -115,6 +115,15 @@ func ReadManifest(r io.Reader, foreign ForeignReader) (objects []Object, warning
 		return nil, nil, errors.Join(m.errs...)
 	}
 	return m.objects, m.warnings, nil
+}
+
+// estimateValues counts the lines of a text, and the signs that can begin further values within a line.
+func estimateValues(text []byte) int {
+	n := max(bytes.Count(text, []byte("\n")), bytes.Count(text, []byte("\r")))
+	for _, sign := range []string{",", "[", "{", "- ", "-\t", "? ", "?\t", "\u0085", "\u2028", "\u2029"} {
+		n += bytes.Count(text, []byte(sign))
+	}
+	return n
 }
 
 // measureNesting returns how deep the lists and objects of valid JSON are nested.
@@ -197,14 +206,12 @@ func (m *manifest) addObject(p part) error {
 	if err != nil {
 		return err
 	}
-	if _, isPool := o.(*IPPool); isPool {
-		warnings, err := checkEmptyValues(p.json)
-		if err != nil {
-			return fmt.Errorf("%s: %w", o.Ref(), err)
-		}
-		for _, w := range warnings {
-			m.warnings = append(m.warnings, fmt.Sprintf("line %d: %s: %v", p.doc.lineOf(p.path+"."+fieldOf(w)), o.Ref(), w))
-		}
+	warnings, err := checkEmptyValues(p.json)
+	if err != nil {
+		return fmt.Errorf("%s: %w", o.Ref(), err)
+	}
+	for _, w := range warnings {
+		m.warnings = append(m.warnings, fmt.Sprintf("line %d: %s: %v", p.doc.lineOf(p.path+"."+fieldOf(w)), o.Ref(), w))
 	}
 	if first, isDuplicate := m.seen[o.Ref()]; isDuplicate {
 		return fmt.Errorf("metadata.name: %s is already in line %d", o.Ref(), first)
