@@ -26,7 +26,7 @@ func (a *adopter) correctRecord(ctx context.Context, u use) (ok bool, err error)
 		return true, nil
 	}
 	update := u.describeUpdate()
-	if u.isUsedBy(record.Active) || u.isUsedBy(record.Alternate) {
+	if !record.Retained() && (u.isUsedBy(record.Active) || u.isUsedBy(record.Alternate)) { // a retained record still names its last pod
 		// The sandboxes were listed before the record was read, and a later sandbox may have taken it over since.
 		if a.hasSandboxEnded(ctx, u.owner) || (u.owner.ContainerID != "" && a.adds.isLater(record.Active.ContainerID, u.owner.ContainerID)) {
 			return true, nil

@@ -101,6 +101,7 @@ func TestWhichRecordARunningPodTakes(t *testing.T) {
 		"the same, from its status":       {with(user, func(u *use) { u.owner.IfName = "" }), sticky, resumed},
 		"the same, by an annotation":      {annotated, sticky, resumed},
 		"the same, retained":              {user, with(sticky, func(s *slot) { s.Active.PodUID, s.Active.Node = "alive", "" }), resumed},
+		"the same, retained for itself":   {user, with(sticky, func(s *slot) { s.Active.PodUID, s.Active.ContainerID, s.Active.Node = "u1", "", "" }), resumed},
 		"the same, on another network":    {user, with(sticky, func(s *slot) { s.Active.Network = "lan" }), taken},
 		"the same, but it has a claim":    {claiming, sticky, taken},
 		"its claim's":                     {claiming, with(sticky, ofClaim), with(resumed, ofClaim)},

@@ -51,7 +51,7 @@ func (w *world) attachAndDetach(client *ipam.Client) {
 	r.Owner = block.Owner{Network: libraryNode, ContainerID: s.id, IfName: i.name, Namespace: namespace, Pod: s.pod.name, PodUID: s.pod.uid, Node: libraryNode}
 	got, err := client.Attach(w.ctx, r)
 	w.locked(func() {
-		if err != nil || !w.ledger.lastLoss.IsZero() { // nobody rebuilds the records of the program
+		if err != nil || time.Since(w.ledger.lastLoss) < time.Minute { // nobody rebuilds the records of the program
 			return
 		}
 		at := place{"", got.V4[0].Addr}

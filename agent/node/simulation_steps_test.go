@@ -134,7 +134,7 @@ var stepKinds = []stepKind{
 	}},
 	{"cni-check", 1, false, []argument{aNode}, func(w *world, a []string) { w.nodes[a[0]].checkSandboxes() }},
 	{"cni-gc", 1, false, []argument{aNode}, func(w *world, a []string) { w.nodes[a[0]].collectGarbage() }},
-	{"call-library", 1, false, []argument{aNode}, func(w *world, a []string) { w.callLibrary(a[0]) }},
+	{"call-library", 4, false, []argument{aNode}, func(w *world, a []string) { w.callLibrary(a[0]) }},
 	{"delete-keepers", 1, false, nil, func(w *world, _ []string) { w.deleteKeepers() }},
 	{"create-keepers", 2, false, nil, func(w *world, _ []string) { w.createKeepers() }},
 	{"create-service", 2, false, []argument{serviceNames}, func(w *world, a []string) { w.createService(a[0]) }},

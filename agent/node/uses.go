@@ -277,7 +277,7 @@ func (u use) isRecordedIn(h ipam.Holding) bool {
 		isOtherSandbox := o.ContainerID != "" && u.owner.ContainerID != "" && o.ContainerID != u.owner.ContainerID
 		return u.isUsedBy(o) && !isOtherSandbox
 	}
-	return (isOwner(h.Active) || isOwner(h.Alternate)) && !rebuilt.CanComplete(h.Slot, u.recordedOwner())
+	return (isOwner(h.Active) || isOwner(h.Alternate)) && !h.Retained() && !rebuilt.CanComplete(h.Slot, u.recordedOwner())
 }
 
 // recordedOwner returns the owner of u as it goes into a record. It gets no container ID if its address space is a
