@@ -73,6 +73,7 @@ type use struct {
 	addedBy *process
 	// isLost is set from the loss of its record until it is recorded again.
 	isLost bool
+	losses int
 	// wasReported says that every watch had its report when the record was lost.
 	wasReported bool
 	reportedAt  time.Time
@@ -126,6 +127,8 @@ func (w *world) findException(victim *use, n *simNode, p *process) string {
 		return ""
 	case !victim.wasReported && p != victim.addedBy:
 		return "the record was lost before the pod reported the IP"
+	case victim.losses > 1 && w.options.has("no-runtime") && w.objects.pods[victim.sandbox.pod.name].uid != victim.sandbox.pod.uid:
+		return "the record of a force-deleted pod was lost again, and no runtime can tell that it still runs"
 	case p.view == nil && victim.sandbox.node != n:
 		return "direct mode has started a pod while records were missing"
 	case w.options.has("large") && victim.sandbox.node != n && !w.couldRecord(victim):
@@ -380,7 +383,7 @@ func (w *world) noteLoss() {
 	for _, u := range l.uses {
 		at := u.at
 		if !u.isLost && l.records[at] != before[at] {
-			u.isLost = true
+			u.isLost, u.losses = true, u.losses+1
 			u.wasReported = !u.reportedAt.IsZero() && time.Since(u.reportedAt) > maxLag
 		}
 	}
