@@ -97,6 +97,7 @@ func (u *use) mayShareWith(other *use) bool {
 type ledger struct {
 	uses            []*use
 	records         map[place]block.Slot // the allocated addresses
+	lastUser        map[place]string     // the UID of the pod that has last got each address
 	revision        uint64               // of records
 	writes          int
 	lastLoss        time.Time
@@ -189,7 +190,7 @@ func (w *world) noteAdd(s *sandbox, i *iface, r agentapi.AddRequest, p *process,
 			}
 		}
 		w.checkKeptAddress(u)
-		l.uses = append(l.uses, u)
+		l.uses, l.lastUser[at] = append(l.uses, u), s.pod.uid
 		u.isLost = !u.isRecordedIn(l.records[at])
 		w.noteObjects()
 		if u.isLost && l.lastLoss.Before(began) && !u.isForfeit && !l.excused[addr] {
@@ -372,7 +373,7 @@ func (w *world) mayTakeRetained(at place, was block.Slot) bool {
 	}
 	// A report of a sandbox that has just ended cannot be told from a current one.
 	now := l.records[at].Active
-	return at.space == "" && now.IfName == "eth0"
+	return (at.space == "" && now.IfName == "eth0") || (w.restores > 0 && now.PodUID == l.lastUser[at])
 }
 
 // noteLoss is called after a step has deleted records, or replaced them with older ones.
@@ -449,7 +450,7 @@ func (w *world) isNeeded(at place, s block.Slot) bool {
 		return w.objects.hasKeepers
 	case s.OfVM():
 		guest := w.objects.pods[w.objects.vm.guestPod]
-		return w.objects.vm.uid != "" && (len(guest.status) == 0 || guest.reports(at.addr, "eth0"))
+		return w.objects.vm.uid != "" && (len(guest.status) == 0 || guest.reports(at.addr, "eth0") || w.namesDeadSandbox(at))
 	case s.Type == block.LoadBalancer:
 		return w.isShownByItsService(at.addr, s)
 	case !isOfRunningPod:
