@@ -492,7 +492,9 @@ func (w *world) checkAudit() {
 		isOfServices := f.Code == audit.AffinityMissing && strings.Contains(f.What, "virtual:load-balancer")
 		// A write that was slow during a loss can leave a block behind its affinity, until its next allocation.
 		isSignOfLoss := f.Code == audit.AffinityAhead && !w.ledger.lastLoss.IsZero()
-		isUnresolved := w.isAmbiguous(f.Addr) || w.hidesItsUser(place{"", f.Addr}) || w.hidesItsUser(place{blueNetwork.space, f.Addr})
+		// The collector keeps a guess in the wrong address space while the VM that has got it reports the address.
+		isGuessOfVM := f.Code == audit.LeakedAddress && f.AddressSpace != "" && o.pods[o.vm.guestPod].reports(f.Addr, "eth0")
+		isUnresolved := isGuessOfVM || w.isAmbiguous(f.Addr) || w.hidesItsUser(place{"", f.Addr}) || w.hidesItsUser(place{blueNetwork.space, f.Addr})
 		if f.Severity == audit.SeverityProblem && !lacksSpaceLabel && !isKeptForOtherSpace && !isOfServices && !isSignOfLoss && !w.ledger.excused[f.Addr] && !isUnresolved {
 			w.fail(auditFails, f.Addr.String(), "%s: %s: %s", f.Code, f.Object, f.What)
 		}
