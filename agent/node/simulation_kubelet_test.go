@@ -86,7 +86,8 @@ func (n *simNode) runPod(p pod) {
 	w := n.w
 	isUnwanted := func() bool {
 		current := w.objects.pods[p.name]
-		return n.canReport() && (current.uid != p.uid || current.isDeleting || current.hasEnded)
+		hasEnded := current.uid == p.uid && current.hasEnded // the kubelet has written that itself
+		return hasEnded || (n.canReport() && (current.uid != p.uid || current.isDeleting))
 	}
 	w.await(w.ctx, n.canReport)
 	for isOver := false; !isOver && w.await(w.ctx, func() bool { return !n.isOff }); w.locked(func() { isOver = isUnwanted() }) {

@@ -126,7 +126,9 @@ var stepKinds = []stepKind{
 	}},
 	{"drain", 2, false, []argument{aNode}, func(w *world, a []string) { w.evict(func(p pod) bool { return p.node == a[0] }) }},
 	{"finish", 1, false, []argument{aPod}, func(w *world, a []string) {
-		w.editPod(w.objects.pods[a[0]], func(p *pod) { p.hasEnded = true })
+		if p, exists := w.objects.pods[a[0]]; exists && w.nodes[p.node].canReport() {
+			w.editPod(p, func(p *pod) { p.hasEnded = true })
+		}
 	}},
 	{"force-delete", 2, true, []argument{aPod}, func(w *world, a []string) { w.deletePod(w.objects.pods[a[0]]) }},
 	{"crash-sandbox", 5, true, []argument{aPod}, func(w *world, a []string) {
