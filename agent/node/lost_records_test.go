@@ -547,7 +547,7 @@ func TestAddressInConflictIsWithheld(t *testing.T) {
 		n.createPool("p", "10.0.0.0/30", 30)
 		addr := n.book("10.0.0.1", block.Workload, "net.u0", with(sandboxOwner("u0"), func(o *block.Owner) { o.Node = "node-b" }))
 		n.report(adoptPod("u1", addr.String(), nil))
-		n.agent.space.adopter.requestComparison()
+		n.agent.adopter.requestComparison()
 		settle()
 		n.locked(func() { n.tunnelsErr = memstore.ErrUnreachable })
 		lib := ipam.New(n.store, ipam.Options{})
