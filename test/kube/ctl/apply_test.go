@@ -208,8 +208,7 @@ func TestApplyAgainWritesNothing(t *testing.T) {
 	}
 }
 
-// apply prints a warning if a pod gets an address at the moment when a pool makes this address
-// its gateway.
+// A pod gets an address at the moment when an edit makes this address the gateway. The edit waits, and apply says so.
 func TestApplyGatewayRace(t *testing.T) {
 	o := administrator(t)
 	o.apply(poolManifest("v4", "cidr: 10.64.0.0/30, blockSize: 30")).ends(0)
@@ -222,9 +221,9 @@ func TestApplyGatewayRace(t *testing.T) {
 		return false
 	})
 	racing.apply(poolManifest("v4", "cidr: 10.64.0.0/30, blockSize: 30, gateway: 10.64.0.1")).ends(0, "configured",
-		"warning: ippool/v4 was stored while a pod got the address: spec.gateway: 10.64.0.1 is in use by pod shop/web")
+		"warning: ippool/v4 keeps its former settings", "10.64.0.1 is in use")
 	if !raced {
 		t.Error("nobody raced")
 	}
-	o.run("", "check").ends(3, "GatewayInUse")
+	o.run("", "check").ends(0)
 }

@@ -83,7 +83,7 @@ func TestAgentTokenRefused(t *testing.T) {
 	n.handedOver("STATUS", conf, fixture.Sandbox{}, "refuses this pod's token")
 
 	n.ok("DEL", n.conf(object{"socket": filepath.Join(n.dir, "none")}, nil), first) // behind the agent's back
-	n.refused("ADD", n.conf(nil, object{"runtimeConfig": object{"ips": []string{running.String()}}}), n.pod("third"), 7, "it is an address of node")
+	n.refused("ADD", n.conf(nil, object{"runtimeConfig": object{"ips": []string{running.String()}}}), n.pod("third"), 11, "a running pod uses it")
 	n.handedOver("DEL", conf, second)
 	c.counts(0)
 	if q := n.queued(); len(q) != 0 {
