@@ -5,6 +5,7 @@
 package crds
 
 import (
+	"bytes"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -13,6 +14,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
 	"pgregory.net/rapid"
 
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -34,6 +36,9 @@ func compareVerdicts(t *testing.T, spec map[string]any) (isAccepted bool, err er
 	t.Helper()
 	o := newPool(spec)
 	server, library := dry(t, o, o.GetName()), libraryRefuses(o)
+	if server != nil && library == nil { // apply reads further spellings, and sends the plain one
+		server = dry(t, asApplied(t, o), o.GetName())
+	}
 	differs := fmt.Errorf("%.2000v\nthe API server says: %.2000s\nthe library says: %.2000s", spec, fmt.Sprint(server), fmt.Sprint(library))
 	if (server == nil) != (library == nil) {
 		return false, differs
@@ -51,6 +56,24 @@ func compareVerdicts(t *testing.T, spec map[string]any) (isAccepted bool, err er
 		return false, differs
 	}
 	return false, nil
+}
+
+// asApplied returns a valid pool as apply has read it.
+func asApplied(t *testing.T, o *unstructured.Unstructured) *unstructured.Unstructured {
+	t.Helper()
+	text, err := o.MarshalJSON()
+	if err != nil {
+		t.Fatal(err)
+	}
+	objects, err := v1alpha1.DecodeManifest(bytes.NewReader(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	read, err := runtime.DefaultUnstructuredConverter.ToUnstructured(objects[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &unstructured.Unstructured{Object: read}
 }
 
 // subnets have addresses in ascending order, whose texts sort in another order. The first and the last
