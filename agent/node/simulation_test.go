@@ -233,10 +233,20 @@ func (w *world) heal() {
 	for _, p := range w.collectors {
 		*p.link = link{}
 	}
+	w.enablePools()
+}
+
+// enablePools enables all pools, also the parts that a split of a disabled pool creates later.
+func (w *world) enablePools() {
 	pools, err := w.mem.Store().Spaces.Pools.List(w.ctx, datastore.Query{})
 	w.must(err)
 	for _, e := range pools {
-		w.editPool(e.Key, func(s *pool.Spec) { s.Disabled = false })
+		if e.Value.Spec.Disabled {
+			w.editPool(e.Key, func(s *pool.Spec) { s.Disabled = false })
+		}
+	}
+	if len(w.commands) > 0 {
+		w.after(time.Minute, w.enablePools)
 	}
 }
 
