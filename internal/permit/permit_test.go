@@ -137,3 +137,15 @@ func TestSplitLastResort(t *testing.T) {
 		}
 	}
 }
+
+// The edit would otherwise wait for the next pod again. A pod that has the address still gets its record.
+func TestGatewayOfAWaitingEdit(t *testing.T) {
+	p, addr := lan(), netip.MustParseAddr("10.0.0.2")
+	p.Edit = &pool.Edit{Spec: p.Spec}
+	p.Edit.Spec.Gateway.Addr = addr
+	for way, want := range map[Way]Outcome{Automatic: Another, Static: Refused, Kept: Granted, InUse: Granted} {
+		if got := ofPod().Judge(p, addr, way); got.Outcome != want {
+			t.Errorf("way %d: got %+v", way, got)
+		}
+	}
+}
