@@ -42,24 +42,27 @@ func (c *Client) recordInUse(ctx context.Context, v *view, bookings []Booking) [
 	indexesByBlock, errs := c.groupBookings(ctx, v, bookings)
 	for _, cidr := range slices.SortedFunc(maps.Keys(indexesByBlock), netip.Prefix.Compare) {
 		home := chooseHome(cidr, affinities, bookings, indexesByBlock[cidr])
-		a := &assigner{client: c, allAffinities: affinities, hasAllAffinities: true, reported: true}
+		a := &assigner{client: c, allAffinities: affinities, hasAllAffinities: true}
 		a.req = AssignRequest{AutoAssignRequest: AutoAssignRequest{Host: pool.Node{Name: home.Name}}, Home: home, inUse: true}
 		a.setView(v)
 		if a.host, err = c.readHostView(ctx, home, hostBlocksOnly); err != nil {
 			failBlock(errs, indexesByBlock[cidr], cidr, err)
 			continue
 		}
-		if err := a.bookInBlock(ctx, cidr, bookings, indexesByBlock[cidr], errs); err != nil {
+		if _, err := a.bookInBlock(ctx, cidr, bookings, indexesByBlock[cidr], unlessReleased, errs); err != nil {
 			failBlock(errs, indexesByBlock[cidr], cidr, err)
 		}
 	}
 	return errs
 }
 
-// wasReleasedIn reports whether the booking's owner has released the address, which is still cooling down.
-func (b Booking) wasReleasedIn(in block.Block) bool {
-	s, _ := in.Slot(b.Addr)
-	return s.State == block.Cooling && s.Active.PodUID == b.Owner.PodUID && s.Active.Node == b.Owner.Node
+// unlessReleased is the rule for a report, which can be late. It skips an address that is cooling down after the
+// booking's owner has released it.
+func unlessReleased(b Booking, s block.Slot) action {
+	if s.State == block.Cooling && s.Active.PodUID == b.Owner.PodUID && s.Active.Node == b.Owner.Node {
+		return skip
+	}
+	return asBooked(b, s)
 }
 
 // chooseHome returns the host that gets the block cidr if it is missing: the host with the newest confirmed

@@ -92,16 +92,13 @@ func (c *Client) Assign(ctx context.Context, r AssignRequest) (AssignResult, err
 	if err != nil {
 		return AssignResult{}, err
 	}
-	if r.sticky != nil {
-		return c.assignSticky(ctx, r)
-	}
-	if c.hasCache() && !r.mayUseAnyBlock() {
-		got, err := c.assignOnce(ctx, r, useCache)
-		if !errors.Is(err, errCacheOutdated) {
+	for round := range maxRounds {
+		fromCache := round == 0 && c.hasCache() && !r.mayUseAnyBlock()
+		if got, err := c.assignOnce(ctx, r, fromCache); !errors.Is(err, errCacheOutdated) {
 			return got, err
 		}
 	}
-	return c.assignOnce(ctx, r, useStore)
+	return AssignResult{}, fmt.Errorf("%w: the addresses of %s keep changing", ErrContention, r.Handle)
 }
 
 // assignOnce is one attempt of Assign. With fromCache it decides on the cached blocks of the host, and returns

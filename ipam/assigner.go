@@ -33,7 +33,6 @@ type assigner struct {
 	withheld         []netip.Addr                 // see Guard.Withheld
 
 	fromCache bool // the host's blocks are from the cache, see [Warm]
-	reported  bool // the bookings come from reports that can be late, see RecordInUse
 	// stickyAddrs are the addresses with the handle of a sticky request, as they were listed.
 	stickyAddrs []Holding
 	// unmovable names the pools whose addresses could not follow the sticky pod to every node.
@@ -72,7 +71,7 @@ func (c *Client) startAssigner(
 // If the cached configuration is faulty, the store is read, because an operator may have corrected it a
 // moment ago (INV-10).
 func (a *assigner) checkConfig(ctx context.Context) error {
-	if a.req.inUse || a.view.config.Validate() == nil { // an address in use is to be recorded all the same (INV-1)
+	if a.view.config.Validate() == nil {
 		return nil
 	}
 	if err := a.refreshView(ctx); err != nil {

@@ -207,9 +207,6 @@ func (a *assigner) rollBack(ctx context.Context, err error) error {
 	ctx, cancel := a.client.cleanupContext(ctx)
 	defer cancel()
 	errs := []error{err}
-	if a.req.inUse { // its user has the address whatever becomes of the request (INV-2)
-		a.writes, a.unknownWrites = nil, nil
-	}
 	for _, w := range a.unknownWrites {
 		errs = append(errs, w.fence(ctx))
 	}

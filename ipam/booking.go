@@ -3,12 +3,14 @@
 package ipam
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/internal/permit"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
@@ -101,7 +103,7 @@ func (c *Client) bookAll(ctx context.Context, r AssignRequest, bookings []Bookin
 	}
 	blocks, errs := c.groupBookings(ctx, a.view, bookings)
 	for cidr, indexes := range blocks {
-		if err := a.bookInBlock(ctx, cidr, bookings, indexes, errs); err != nil {
+		if _, err := a.bookInBlock(ctx, cidr, bookings, indexes, asBooked, errs); err != nil {
 			failBlock(errs, indexes, cidr, err)
 		}
 	}
@@ -135,73 +137,95 @@ func (b Booking) validate() error {
 	return errors.Join(validateHandleAndType(b.Handle, b.Type), validateOwnerNames(b.Owner, b.Owner.Node))
 }
 
-// bookInBlock records the bookings with the given indexes, which are all in the block cidr. It stores the
-// error of each booking in errs. The error that it returns applies to all of them.
-func (a *assigner) bookInBlock(ctx context.Context, cidr netip.Prefix, bookings []Booking, indexes []int, errs []error) error {
+// action is what becomes of one booking.
+type action uint8
+
+const (
+	record  action = iota // the address is recorded, unless it has another owner
+	replace               // the present record is replaced
+	skip                  // nothing is written, and that is no error
+)
+
+// rule decides about a booking, given the record that its address has. It is pure.
+type rule func(Booking, block.Slot) action
+
+// asBooked is the rule that follows Booking.Replaces.
+func asBooked(b Booking, s block.Slot) action {
+	if s.State == block.Allocated && b.Replaces != 0 && b.Replaces == s.Seq {
+		return replace
+	}
+	return record
+}
+
+// bookInBlock records the bookings with the given indexes, which are all in the block cidr, and returns the block as it
+// is afterwards. It stores the error of each booking in errs. The error that it returns applies to all of them.
+func (a *assigner) bookInBlock(ctx context.Context, cidr netip.Prefix, bookings []Booking, indexes []int, decide rule, errs []error) (blockEntry, error) {
 	if a.isVirtual() {
 		if err := a.readVirtualAffinity(ctx, cidr); err != nil {
-			return err
+			return blockEntry{}, err
 		}
 	}
 	for range maxRounds {
 		s, p, err := a.newSearchForAddr(ctx, bookings[indexes[0]].Addr)
 		if err != nil {
-			return err
+			return blockEntry{}, err
 		}
-		err = s.writeBookings(ctx, p, cidr, bookings, indexes, errs)
+		written, err := s.writeBookings(ctx, p, cidr, bookings, indexes, decide, errs)
 		switch {
 		case errors.Is(err, errPoolClosed):
 			if err := a.refreshView(ctx); err != nil {
-				return err
+				return blockEntry{}, err
 			}
 		case !isBlockChanged(err):
-			return err
+			return written, err
 		}
 		a.host.forgetBlock(cidr)
 	}
-	return fmt.Errorf("%w: the block or its pool keeps changing", ErrContention)
+	return blockEntry{}, fmt.Errorf("%w: the block or its pool keeps changing", ErrContention)
 }
 
 // writeBookings is one attempt of bookInBlock: it obtains the block and records the bookings in one write.
-// It skips a reported address that its owner has released since.
-func (s *search) writeBookings(ctx context.Context, p pool.Pool, cidr netip.Prefix, bookings []Booking, indexes []int, errs []error) error {
+func (s *search) writeBookings(ctx context.Context, p pool.Pool, cidr netip.Prefix, bookings []Booking, indexes []int, decide rule, errs []error) (blockEntry, error) {
 	seen, err := s.obtainBlock(ctx, p, cidr)
 	if err != nil {
-		return err
+		return seen, err
 	}
 	written, err := s.client.changeBlock(ctx, cidr, &seen, func(e blockEntry) (block.Block, bool, error) {
 		if err := e.Value.CanAllocate(); err != nil || e.UID != seen.UID {
 			return e.Value, false, errors.Join(err, errOtherHome)
 		}
 		b, _ := e.Value.Collect(s.client.clock.Now(), s.view.config.IPCooldown)
+		if b.Affinity == s.host.home {
+			b, _ = s.client.reserveHostOrdinals(b, s.req.hostReservedOf(p.Family()), s.host.name())
+		}
 		next := b
 		for _, i := range indexes {
-			errs[i] = nil
-			isLateReport := s.reported && bookings[i].wasReleasedIn(e.Value)
-			if !isLateReport {
-				next, errs[i] = s.applyBooking(p, next, bookings[i])
+			found, _ := e.Value.Slot(bookings[i].Addr)
+			do := decide(bookings[i], found)
+			if slot, _ := next.Slot(bookings[i].Addr); do == replace && slot.Seq != found.Seq {
+				do = record // an earlier booking has replaced it
 			}
+			next, errs[i] = s.applyBooking(p, next, bookings[i], do)
 		}
 		changed := next.Seq != b.Seq
 		return s.view.withLabels(next, p), changed, nil
 	})
-	if err != nil {
-		return err
+	if err == nil {
+		s.observeBlock(ctx, written)
 	}
-	s.observeBlock(ctx, written)
-	return nil
+	return written, err
 }
 
 // applyBooking returns b, a block of p, with one booking. After an error it returns b unchanged.
-func (s *search) applyBooking(p pool.Pool, b block.Block, booking Booking) (block.Block, error) {
+func (s *search) applyBooking(p pool.Pool, b block.Block, booking Booking, do action) (block.Block, error) {
 	now := s.client.clock.Now()
 	slot, _ := b.Slot(booking.Addr)
 	var err error
-	allocated := slot.State == block.Allocated
 	switch {
-	case allocated && booking.Replaces != 0 && booking.Replaces == slot.Seq:
+	case do == skip:
+	case do == replace:
 		b, _, err = b.SetOwner(booking.Addr, block.OwnerUpdate{Handle: &booking.Handle, Type: &booking.Type, Active: &booking.Owner}, block.OwnerPrecondition{}, now)
-	case allocated && slot.Handle == booking.Handle && slot.Type == booking.Type && slot.Active == booking.Owner:
+	case slot.State == block.Allocated && slot.Handle == booking.Handle && slot.Type == booking.Type && slot.Active == booking.Owner:
 		// An earlier call has recorded it.
 	case booking.New && (!isAdmitted(p) || p.Deleting || p.Spec.Disabled):
 		err = fmt.Errorf("%w: IP pool %s is not active; see its condition Allocatable", ErrNoPool, p.Name)
@@ -212,4 +236,74 @@ func (s *search) applyBooking(p pool.Pool, b block.Block, booking Booking) (bloc
 		return b, fmt.Errorf("book %s: %w", booking.Addr, s.explainRefusal(b, booking.Addr, err))
 	}
 	return b, nil
+}
+
+// recordAddr is AssignIP for an address in use. It books the address, also if the configuration is faulty (INV-1).
+func (c *Client) recordAddr(ctx context.Context, r AssignRequest) (Assignment, error) {
+	r, err := r.withDefaults()
+	if err != nil {
+		return Assignment{}, err
+	}
+	r.inUse = true
+	a, err := c.startAssigner(ctx, r, c.hasCache(), needsNoBlock)
+	if err != nil {
+		return Assignment{}, err
+	}
+	if err := a.recordNamedPools(ctx); err != nil {
+		return Assignment{}, err
+	}
+	got, err := a.bookAddr(ctx, r.Addrs[0])
+	if err != nil {
+		return Assignment{}, a.rollBack(ctx, fmt.Errorf("assign %s: %w", r.Addrs[0], err))
+	}
+	return got, nil
+}
+
+func (a *assigner) bookAddr(ctx context.Context, addr netip.Addr) (Assignment, error) {
+	_, err := a.familyRequestForAddr(addr)
+	if err != nil {
+		if err = a.refreshView(ctx); err == nil {
+			_, err = a.familyRequestForAddr(addr)
+		}
+	}
+	if err != nil {
+		return Assignment{}, err
+	}
+	finder := blockFinder{client: a.client, view: a.view}
+	p, cidr, err := finder.blockOf(ctx, addr) // its block may be older than the pool's blockSize
+	if err != nil {
+		return Assignment{}, err
+	}
+	seen, _ := a.host.block(cidr)
+	slot, _ := seen.Value.Slot(addr)
+	judged := p
+	judged.Spec.BlockSize = cidr.Bits()
+	if verdict := a.judge(judged, addr, permit.InUse); verdict.Outcome != permit.Granted && slot.State != block.Allocated {
+		return Assignment{}, fmt.Errorf("%w: %s", ErrReserved, verdict.Reason)
+	}
+	if slot.State == block.Allocated && a.fromCache { // no write would notice that the cached record is outdated
+		if seen, err = a.client.store.Blocks.Get(ctx, cidr); errors.Is(err, datastore.ErrNotFound) {
+			a.host.forgetBlock(cidr)
+		} else if err != nil {
+			return Assignment{}, fmt.Errorf("read block %s: %w", cidr, err)
+		} else {
+			a.host.rememberBlock(seen)
+		}
+	}
+	errs := make([]error, 1)
+	e, err := a.bookInBlock(ctx, cidr, []Booking{{Addr: addr, Handle: a.req.Handle, Type: a.req.Type, Owner: a.req.Owner}}, []int{0}, a.req.decideOwn, errs)
+	slot, _ = e.Value.Slot(addr)
+	return Assignment{Addr: addr, Block: cidr, BlockUID: e.UID, Seq: slot.Seq, Pool: p}, cmp.Or(err, errs[0])
+}
+
+// decideOwn is the rule of recordAddr. An earlier record of the owner is brought up to date, unless the owner is a pod:
+// the record may then be that of a later pod or sandbox, and only the caller can tell.
+func (r AssignRequest) decideOwn(_ Booking, s block.Slot) action {
+	switch isOwn := s.State == block.Allocated && !s.Unknown() && s.Type == r.Type && r.isSameOwner(s); {
+	case isOwn && s.Active == r.Owner:
+		return skip
+	case isOwn && r.Owner.PodUID == "":
+		return replace
+	}
+	return record
 }

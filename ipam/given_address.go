@@ -36,7 +36,11 @@ type AssignIPRequest struct {
 // It refuses with ErrNotInPool, ErrNoPool, ErrReserved, ErrAddressInUse, ErrAddressCooling,
 // ErrStrictAffinity, ErrBlockLimit or ErrInvalid.
 func (c *Client) AssignIP(ctx context.Context, r AssignIPRequest) (Assignment, error) {
-	got, err := c.Assign(ctx, AssignRequest{AutoAssignRequest: r.AutoAssignRequest, Addrs: []netip.Addr{r.Addr}, inUse: r.InUse})
+	req := AssignRequest{AutoAssignRequest: r.AutoAssignRequest, Addrs: []netip.Addr{r.Addr}}
+	if r.InUse {
+		return c.recordAddr(ctx, req)
+	}
+	got, err := c.Assign(ctx, req)
 	if err != nil {
 		return Assignment{}, err
 	}
@@ -73,16 +77,7 @@ func (a *assigner) tryGiven(ctx context.Context, addr netip.Addr) error {
 		return err
 	}
 	cidr, _ := p.BlockOf(addr)
-	way, judged := permit.Static, p
-	if a.req.inUse {
-		way = permit.InUse
-		finder := blockFinder{client: a.client, view: a.view}
-		if _, cidr, err = finder.blockOf(ctx, addr); err != nil { // its block may be older than the pool's blockSize
-			return err
-		}
-		judged.Spec.BlockSize = cidr.Bits()
-	}
-	if verdict := a.judge(judged, addr, way); verdict.Outcome != permit.Granted {
+	if verdict := a.judge(p, addr, permit.Static); verdict.Outcome != permit.Granted {
 		return fmt.Errorf("%w: %s", ErrReserved, verdict.Reason)
 	}
 	e, err := s.obtainBlock(ctx, p, cidr)
@@ -95,8 +90,7 @@ func (a *assigner) tryGiven(ctx context.Context, addr netip.Addr) error {
 	w := a.newWrite(p, e, a.guardTake(p, func(b block.Block) (block.Block, []block.Allocation, error) {
 		blockReq := a.req.blockRequest(1, a.client, nil)
 		slot, _ := b.Slot(addr)
-		asksStrangerAgain := a.req.willProbe != nil && slot.Type == block.Foreign
-		blockReq.InUse = a.req.inUse || asksStrangerAgain
+		blockReq.InUse = a.req.willProbe != nil && slot.Type == block.Foreign // the stranger is asked again
 		next, got, err := b.Assign(addr, blockReq)
 		if err != nil {
 			return b, nil, s.explainRefusal(b, addr, err)

@@ -318,19 +318,26 @@ func TestDisputedStickyAddressIsNotResumed(t *testing.T) {
 }
 
 // A request fails after it has recorded an address in use. Its user still has the address (INV-2).
-func TestRollBackKeepsAnAddressInUse(t *testing.T) {
+func TestFailedRequestKeepsAnAddressInUse(t *testing.T) {
 	w := smallWorld(t)
 	w.recordOnNodeA(w.c)
-	addr := addrOf("10.0.0.2")
-	at, err := w.c.AssignmentAttributes(t.Context(), addr)
-	if err != nil {
-		t.Fatal(err)
+	c, f := w.process("node-a")
+	f.Plan(1, memstore.LostReply)
+	lostAt := 0
+	f.Hook(func(_ context.Context, op memstore.Op) error {
+		if op.Write == 1 {
+			lostAt = op.Index
+		}
+		if lostAt > 0 && op.Index == lostAt+1 { // only the read that would settle the write fails
+			return memstore.ErrUnreachable
+		}
+		return nil
+	})
+	r := AssignIPRequest{AutoAssignRequest: auto("node-a", "other", 1, 0), Addr: addrOf("10.0.0.1"), InUse: true}
+	if _, err := c.AssignIP(t.Context(), r); !errors.Is(err, ErrUnknownOutcome) {
+		t.Fatalf("got %v, want an unknown outcome", err)
 	}
-	write := &blockWrite{client: w.c, view: &view{}, cidr: at.Block, uid: at.BlockUID, handle: at.Handle, owner: at.Active, tried: [][]block.Allocation{{{Addr: addr, Seq: at.Seq}}}}
-	a := &assigner{client: w.c, writes: []*blockWrite{write}}
-	a.req.inUse = true
-	_ = a.rollBack(t.Context(), ErrUnknownOutcome) // it returns that error
-	if _, err := w.c.AssignmentAttributes(t.Context(), addr); err != nil {
-		t.Errorf("the address has lost its record: %v", err)
+	if at, err := w.c.AssignmentAttributes(t.Context(), r.Addr); err != nil || at.State != block.Allocated {
+		t.Errorf("the address has lost its record: %+v, %v", at, err)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"unicode/utf8"
 
+	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -141,3 +142,20 @@ type familyRequest struct {
 	pools  []string
 	addr   netip.Addr // the address that the request names, if it does
 }
+
+// isForSandbox reports whether the owner of the request is known by its attachment, and not by its handle.
+func (r AssignRequest) isForSandbox() bool {
+	return r.Type.EndsWithSandbox() && r.Owner.ContainerID != ""
+}
+
+// isSameOwner reports whether s belongs to the owner of the request.
+func (r AssignRequest) isSameOwner(s block.Slot) bool {
+	if r.isForSandbox() {
+		return rebuilt.Holds(s, r.Owner.Attachment())
+	}
+	anyInterface := r.isSticky() && r.Owner.Keeper.IsClaim() // an IPAMClaim stands for one interface, whatever its name
+	return s.Handle == r.Handle && s.Active.Network == r.Owner.Network && (anyInterface || s.Active.IfName == r.Owner.IfName)
+}
+
+// isSticky reports whether the addresses of the request pass from pod to pod.
+func (r AssignRequest) isSticky() bool { return r.Type.PassesToNextPod() && r.Owner.Keeper != "" }

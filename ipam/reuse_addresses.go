@@ -97,7 +97,7 @@ func (a *assigner) reuseHoldings(ctx context.Context) (unused surplus, err error
 			return unused, err
 		case took:
 			need[family]--
-		case a.fromCache || a.req.sticky != nil:
+		case a.fromCache || a.req.isSticky():
 			// The record has changed since it was read. The owner may still have the address, and must not get a
 			// new one in its place.
 			return unused, errCacheOutdated
@@ -125,7 +125,7 @@ func (a *assigner) verifyKept(ctx context.Context) error {
 		}
 		s, ok := e.Value.Slot(kept.Addr)
 		isUnchanged := ok && e.UID == kept.BlockUID && s.Seq == kept.Seq
-		if !isUnchanged || !a.isSameOwner(s) {
+		if !isUnchanged || !a.req.isSameOwner(s) {
 			return errCacheOutdated
 		}
 	}
@@ -149,7 +149,7 @@ func (a *assigner) hasEnoughHoldings(w familyRequest) bool {
 // a plugin process died and its write arrived after the next ADD had read the block.
 func (a *assigner) findHoldings() []holding {
 	handle := a.req.Handle
-	if a.isForSandbox() {
+	if a.req.isForSandbox() {
 		handle = "" // isSameOwner does not compare it
 	}
 	var ours, stale []holding
@@ -163,13 +163,11 @@ func (a *assigner) findHoldings() []holding {
 			}
 			h := holding{Assignment: Assignment{Addr: addr, Block: e.Key, BlockUID: e.UID, Seq: s.Seq}, slot: s}
 			switch {
-			case s.Type.EndsWithSandbox() && a.req.sticky != nil && a.isSamePod(s): // the pod has become sticky
+			case s.Type.EndsWithSandbox() && a.req.isSticky() && a.isSamePod(s): // the pod has become sticky
 				stale = append(stale, h)
 			case s.Type != a.req.Type:
 				continue
-			case a.req.inUse && a.req.Owner.PodUID != "" && s.Active != a.req.Owner:
-				continue // The record may be that of a later pod or sandbox. Only the caller can tell.
-			case a.isSameOwner(s):
+			case a.req.isSameOwner(s):
 				h.isOwn = true
 				ours = append(ours, h)
 			case a.req.Type.EndsWithSandbox() && a.isSamePod(s):
@@ -179,20 +177,6 @@ func (a *assigner) findHoldings() []holding {
 	}
 	slices.SortStableFunc(ours, func(x, y holding) int { return cmp.Compare(y.Seq, x.Seq) })
 	return append(ours, stale...)
-}
-
-// isForSandbox reports whether the owner of the request is known by its attachment, and not by its handle.
-func (a *assigner) isForSandbox() bool {
-	return a.req.Type.EndsWithSandbox() && a.req.Owner.ContainerID != ""
-}
-
-// isSameOwner reports whether s belongs to the owner of the request.
-func (a *assigner) isSameOwner(s block.Slot) bool {
-	if a.isForSandbox() {
-		return rebuilt.Holds(s, a.req.Owner.Attachment())
-	}
-	anyInterface := a.req.sticky != nil && a.req.Owner.Keeper.IsClaim() // an IPAMClaim stands for one interface, whatever its name
-	return s.Handle == a.req.Handle && s.Active.Network == a.req.Owner.Network && (anyInterface || s.Active.IfName == a.req.Owner.IfName)
 }
 
 // isSamePod reports whether s belongs to the request's pod and interface, in any sandbox. On a sole host the node
@@ -248,7 +232,7 @@ func (a *assigner) judgeHolding(p pool.Pool, h holding, way permit.Way) permit.V
 // other pools, or the block of h has another size than p's blocks and may overlap one. Disabling a pool
 // takes no address away.
 func (a *assigner) canKeep(ctx context.Context, h holding, p pool.Pool) (bool, error) {
-	if a.req.sticky != nil && h.slot.Active != a.req.Owner {
+	if a.req.isSticky() && h.slot.Active != a.req.Owner {
 		if ok, err := a.canKeepSticky(ctx, h, p); err != nil || !ok {
 			return false, err
 		}
@@ -284,10 +268,10 @@ func (a *assigner) canTakeOver(ctx context.Context, h holding, p pool.Pool) (boo
 func (a *assigner) isDisputed(ctx context.Context, h holding) (bool, error) {
 	guard, sandbox := a.client.guard, h.slot.Active.ContainerID
 	isSettled := h.slot.OfVM() || (h.slot.IsSticky() && sandbox == "") // a disputed guess does not become sticky
-	if guard == nil || guard.IsDisputed == nil || a.req.inUse || isSettled || sandbox == a.req.Owner.ContainerID {
+	if guard == nil || guard.IsDisputed == nil || isSettled || sandbox == a.req.Owner.ContainerID {
 		return false, nil
 	}
-	return guard.IsDisputed(ctx, h.asHolding(), a.needs(h) || a.req.sticky != nil)
+	return guard.IsDisputed(ctx, h.asHolding(), a.needs(h) || a.req.isSticky())
 }
 
 // needs reports whether the request must not get another address instead of h.

@@ -5,7 +5,6 @@ package ipam
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -66,7 +65,7 @@ func stickyIn(blocks []blockEntry, h block.HandleID) (out []Holding) {
 // prepareSticky adds the blocks with the owner's label to those of the host. It skips this list if the
 // host's own blocks have all addresses. If the last pod has had no DEL, it may still run, and MayDisplace
 // must agree before its address is taken (INV-1). Should an address change after these checks, the request
-// starts again; see assignSticky. For families without an address, prepareSticky limits the request to
+// starts again. For families without an address, prepareSticky limits the request to
 // pools whose addresses can follow the pod.
 func (a *assigner) prepareSticky(ctx context.Context) error {
 	if a.req.sticky == nil {
@@ -233,17 +232,4 @@ func (a *assigner) checkNoRivalClaim(ctx context.Context) error {
 		}
 	}
 	return nil
-}
-
-// assignSticky is Assign for a sticky request. If an address changes between the read and the write, for
-// example by the DEL of its last pod, the request starts again. It must not take a new address instead.
-func (c *Client) assignSticky(ctx context.Context, r AssignRequest) (got AssignResult, err error) {
-	for round := range maxRounds {
-		fromCache := round == 0 && c.hasCache()
-		got, err = c.assignOnce(ctx, r, fromCache)
-		if !errors.Is(err, errCacheOutdated) {
-			return got, err
-		}
-	}
-	return got, fmt.Errorf("%w: the addresses of %s keep changing", ErrContention, r.Handle)
 }
