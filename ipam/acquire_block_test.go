@@ -12,6 +12,7 @@ import (
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/ipam/internal/home"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -92,10 +93,7 @@ func TestChangedPoolGivesNoAddress(t *testing.T) {
 // the request must read it again before it takes an address (INV-1, INV-6).
 func TestAffinityIsReleasedDuringAnAcquisition(t *testing.T) {
 	const cidr = "10.0.0.0/30"
-	remove := func(w *world) {
-		key := datastore.AffinityKey{Owner: block.Host("node-a"), CIDR: netip.MustParsePrefix(cidr)}
-		w.create(nil, w.c.deleteAffinity(w.t.Context(), key, noBlockSeq))
-	}
+	remove := func(w *world) { w.removeAffinity("node-a", netip.MustParsePrefix(cidr)) }
 	for name, release := range map[string]func(*world){
 		"deleted": remove,
 		"being deleted": func(w *world) {
@@ -310,7 +308,7 @@ func TestBlockIsAcquiredAgainDuringItsRelease(t *testing.T) {
 				reached = true
 				w.mustAttach(pod("node-a", "u1", "c1"), 1, 0)
 			}))
-			if err := c.ReleaseAffinity(t.Context(), key, onlyIfEmpty); err != nil && !errors.Is(err, ErrBlockNotEmpty) {
+			if err := c.ReleaseAffinity(t.Context(), key, home.OnlyIfEmpty); err != nil && !errors.Is(err, ErrBlockNotEmpty) {
 				t.Errorf("call %d: %v", call, err)
 			}
 			if reached && w.block("10.0.0.0/30").Affinity != key.Owner {
@@ -407,9 +405,9 @@ func TestOldAffinityIsRenewedBeforeTheBlockIsCreated(t *testing.T) {
 	for _, state := range []datastore.AffinityState{datastore.Pending, datastore.PendingDeletion} {
 		w := smallWorld(t)
 		w.putAffinity("node-a", "10.0.0.0/30", datastore.Affinity{State: state, Pool: "v4", BlockSeq: 7, PendingSince: epoch})
-		w.pass(2 * pendingLifetime)
+		w.pass(2 * home.PendingLifetime)
 		c := w.interrupted(memstore.Create, "blocks", func() {
-			if a, _ := w.affinity("node-a", "10.0.0.0/30"); a.State != datastore.Pending || w.c.isAbandoned(a) || a.BlockSeq != 7 {
+			if a, _ := w.affinity("node-a", "10.0.0.0/30"); a.State != datastore.Pending || !a.PendingSince.Equal(w.clock.Now()) || a.BlockSeq != 7 {
 				t.Errorf("the affinity was %s, and is %+v", state, a)
 			}
 		})

@@ -11,6 +11,8 @@ import (
 	"slices"
 
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/internal/home"
+	"github.com/allod/allod/ipam/internal/records"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -26,11 +28,6 @@ type AssignRequest struct {
 	Home block.Affinity
 	// Accept, unless nil, judges the addresses. With its error the request fails, and releases those that it took.
 	Accept func(Assigned) error
-
-	inUse          bool             // see AssignIPRequest.InUse
-	releaseSurplus bool             // set by Attach
-	sticky         *Sticky          // set by Attach for a sticky pod
-	willProbe      func(netip.Addr) // see AttachRequest.WillProbe
 }
 
 // AssignResult are the addresses of one owner.
@@ -47,7 +44,7 @@ func (r AssignRequest) withDefaults() (AssignRequest, error) {
 		r.Num4, r.Num6 = 0, 0
 	}
 	for i, a := range r.Addrs {
-		if err := validateAddr(a); err != nil { // before any address is taken
+		if err := records.ValidateAddr(a); err != nil { // before any address is taken
 			return r, fmt.Errorf("assign %s: %w", a, err)
 		}
 		if slices.Contains(r.Addrs[:i], a) {
@@ -73,7 +70,8 @@ func (r AssignRequest) withDefaults() (AssignRequest, error) {
 	if r.Home.Type == block.VirtualAffinity {
 		checked.Host.Name = cmp.Or(checked.Host.Name, r.Home.Name)
 	}
-	return r, errors.Join(checked.validate(), validateOwnerNames(block.Owner{}, r.Home.Name))
+	r.Owner.Node = cmp.Or(r.Owner.Node, r.Host.Name) // the list of a host's blocks goes by this field
+	return r, errors.Join(checked.validate(), records.ValidateOwnerNames(block.Owner{}, r.Home.Name))
 }
 
 // Assign gives an owner all addresses of the request, or none (INV-11). A repeated call returns the same
@@ -88,116 +86,61 @@ func (r AssignRequest) withDefaults() (AssignRequest, error) {
 //
 // Two calls for one owner must not run at the same time: the caller serialises them.
 func (c *Client) Assign(ctx context.Context, r AssignRequest) (AssignResult, error) {
+	var unused surplus
+	got, err := c.assignBy(ctx, r, func(a *assigner) (err error) {
+		if unused, err = a.reuseHoldings(ctx, nil); err != nil {
+			return err
+		}
+		if err := a.takeMissing(ctx); err != nil || r.Accept == nil {
+			return err
+		}
+		return r.Accept(a.result())
+	})
+	if err != nil {
+		return AssignResult{}, err
+	}
+	return AssignResult{got, unused.all()}, nil
+}
+
+// assignBy serves r by the given steps. It begins with the cached blocks of the host, if there are any. If an address
+// changes between the read and the write, the request starts again: it must not take a new address instead.
+func (c *Client) assignBy(ctx context.Context, r AssignRequest, steps func(*assigner) error) (Assigned, error) {
 	r, err := r.withDefaults()
 	if err != nil {
-		return AssignResult{}, err
+		return Assigned{}, err
 	}
-	for round := range maxRounds {
-		fromCache := round == 0 && c.hasCache() && !r.mayUseAnyBlock()
-		if got, err := c.assignOnce(ctx, r, fromCache); !errors.Is(err, errCacheOutdated) {
+	from := c.store.Fastest()
+	if r.mayUseAnyBlock() {
+		from = records.FromStore
+	}
+	for range records.MaxRounds {
+		if got, err := c.assignOnce(ctx, r, from, steps); !errors.Is(err, errCacheOutdated) {
 			return got, err
 		}
+		from = records.FromStore
 	}
-	return AssignResult{}, fmt.Errorf("%w: the addresses of %s keep changing", ErrContention, r.Handle)
+	return Assigned{}, fmt.Errorf("%w: the addresses of %s keep changing", ErrContention, r.Handle)
 }
 
-// assignOnce is one attempt of Assign. With fromCache it decides on the cached blocks of the host, and returns
-// errCacheOutdated if they turn out to be wrong.
-func (c *Client) assignOnce(ctx context.Context, r AssignRequest, fromCache bool) (AssignResult, error) {
-	a, err := c.startAssigner(ctx, r, fromCache, (*assigner).isLikelyServed)
+// assignOnce is one attempt of assignBy. It reads, runs the steps, and undoes them if they fail.
+func (c *Client) assignOnce(ctx context.Context, r AssignRequest, from records.Source, steps func(*assigner) error) (Assigned, error) {
+	a, err := c.newAssigner(ctx, r, from, func(h *home.Home, f pool.Family) bool {
+		return len(r.Addrs) == 0 && r.lacksRoom(h, f) && !r.hasEnoughHoldings(h, f)
+	})
 	if err != nil {
-		return AssignResult{}, err
+		return Assigned{}, err
 	}
-	if err := a.checkConfig(ctx); err != nil {
-		return AssignResult{}, err
+	defer a.home.HandOver()
+	if err := c.expireStrangers(ctx, a.home); err != nil {
+		return Assigned{}, err
 	}
-	if err := a.expireStrangers(ctx); err != nil {
-		return AssignResult{}, err
+	if err := recordNamedPools(ctx, a.home, a.search.Criteria); err != nil {
+		return Assigned{}, err
 	}
-	if err := a.recordNamedPools(ctx); err != nil {
-		return AssignResult{}, err
+	if err := steps(a); err != nil {
+		return Assigned{}, a.rollBack(ctx, err)
 	}
-	if err := a.prepareSticky(ctx); err != nil {
-		return AssignResult{}, err
-	}
-	surplus, err := a.serveRequest(ctx)
-	if err != nil {
-		return AssignResult{}, a.rollBack(ctx, err)
-	}
-	a.announceNewAddresses()
-	return AssignResult{a.result(), surplus}, nil
-}
-
-// serveRequest gives the owner its addresses, and returns those that it has beyond the request. After an
-// error the caller must roll the request back.
-func (a *assigner) serveRequest(ctx context.Context) ([]Release, error) {
-	// First use the addresses that the owner has, or that its pod had in an older sandbox.
-	unused, err := a.reuseHoldings(ctx)
-	if err != nil {
-		return nil, err
-	}
-	if err := a.verifyKept(ctx); err != nil {
-		return nil, err
-	}
-
-	// Then take new ones. If none is left, the dead sandboxes of this pod may hold the last addresses.
-	err = a.takeMissing(ctx)
-	if errors.Is(err, ErrExhausted) && a.req.releaseSurplus && len(unused.stale) > 0 {
-		if err := a.releaseSurplus(ctx, unused.stale); err != nil {
-			return nil, err
-		}
-		unused.stale = nil
-		err = a.takeMissing(ctx)
-	}
-	if err != nil {
-		return nil, err
-	}
-
-	if err := a.checkNoRivalClaim(ctx); err != nil {
-		return nil, err
-	}
-	if a.req.Accept != nil {
-		if err := a.req.Accept(a.result()); err != nil {
-			return nil, err
-		}
-	}
-
-	// The surplus is released last, so that a failed request leaves addresses in use alone (INV-2).
-	surplus := slices.Concat(unused.own, unused.stale, unused.disputed)
-	if a.req.releaseSurplus {
-		if err := a.releaseSurplus(ctx, surplus); err != nil {
-			return nil, err
-		}
-	}
-	return surplus, nil
-}
-
-// takeMissing takes the addresses that the owner still lacks: those that the request names, or else new ones
-// up to the count of each family.
-func (a *assigner) takeMissing(ctx context.Context) error {
-	have := a.result()
-	for _, addr := range a.req.Addrs {
-		if slices.ContainsFunc(have.All(), func(h Assignment) bool { return h.Addr == addr }) {
-			continue
-		}
-		if err := a.takeGiven(ctx, addr); err != nil {
-			return err
-		}
-	}
-	if len(a.req.Addrs) > 0 {
-		return nil
-	}
-	for _, w := range a.req.familyRequests() {
-		if w.family == pool.V4 {
-			w.n -= len(have.V4)
-		} else {
-			w.n -= len(have.V6)
-		}
-		if err := a.takeNewInOrder(ctx, w); err != nil {
-			return err
-		}
-	}
-	return nil
+	return a.result(), nil
 }
 
 // AutoAssign takes addresses from the pools that may serve r, in this order: blocks of the host; a new
@@ -206,16 +149,15 @@ func (a *assigner) takeMissing(ctx context.Context) error {
 // and the error names every pool with the reason. Every call takes new addresses: a caller that does not
 // know how an earlier call ended (it crashed) releases its handle first.
 func (c *Client) AutoAssign(ctx context.Context, r AutoAssignRequest) (Assigned, error) {
-	if err := r.validate(); err != nil {
-		return Assigned{}, err
-	}
-	a, err := c.newAssigner(ctx, r, (*assigner).hasRoomFor)
+	req, err := AssignRequest{AutoAssignRequest: r}.withDefaults()
 	if err != nil {
 		return Assigned{}, err
 	}
-	if err := a.checkConfig(ctx); err != nil {
+	a, err := c.newAssigner(ctx, req, records.FromStore, r.lacksRoom)
+	if err != nil {
 		return Assigned{}, err
 	}
+	defer a.home.HandOver()
 	if err := a.takeMissing(ctx); err != nil {
 		return Assigned{}, a.rollBack(ctx, err)
 	}

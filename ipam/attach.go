@@ -4,10 +4,12 @@ package ipam
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/internal/take"
 )
 
 // AttachRequest is the request of a CNI ADD. Owner must name network, container ID and interface. Attach
@@ -48,19 +50,78 @@ func (c *Client) Attach(ctx context.Context, r AttachRequest) (Assigned, error) 
 		}
 		r.Handle, r.Type = o.StickyHandle(), block.Sticky
 	}
-	got, err := c.Assign(ctx, AssignRequest{
-		AutoAssignRequest: r.AutoAssignRequest, Addrs: r.Addrs, releaseSurplus: true, sticky: r.Sticky, willProbe: r.WillProbe,
-		Accept: func(got Assigned) error {
-			if r.Accept != nil {
-				if err := r.Accept(got); err != nil {
-					return err
-				}
-			}
-			if r.Abandoned != nil {
-				return r.Abandoned()
-			}
-			return nil
-		},
+	return c.assignBy(ctx, AssignRequest{AutoAssignRequest: r.AutoAssignRequest, Addrs: r.Addrs}, func(a *assigner) error {
+		return r.serve(ctx, a)
 	})
-	return got.Assigned, err
+}
+
+// serve has the steps of an ADD. After an error the caller rolls them back.
+func (r AttachRequest) serve(ctx context.Context, a *assigner) (err error) {
+	var listed []Holding
+	if r.Sticky != nil {
+		if listed, err = a.prepareSticky(ctx, *r.Sticky); err != nil {
+			return err
+		}
+	}
+	// First use the addresses that the sandbox has, or that its pod had in an older one.
+	unused, err := a.reuseHoldings(ctx, listed)
+	if err != nil {
+		return err
+	}
+	// Then take new ones. If none is left, the dead sandboxes of this pod may hold the last addresses.
+	err = r.takeMissing(ctx, a)
+	if errors.Is(err, ErrExhausted) && len(unused.stale) > 0 {
+		if err := a.releaseSurplus(ctx, unused.stale); err != nil {
+			return err
+		}
+		unused.stale = nil
+		err = r.takeMissing(ctx, a)
+	}
+	if err != nil {
+		return err
+	}
+	if err := a.checkNoRivalClaim(ctx, listed); err != nil {
+		return err
+	}
+	if err := r.judgeResult(a.result()); err != nil {
+		return err
+	}
+	// The surplus is released last, so that a failed request leaves addresses in use alone (INV-2).
+	if err := a.releaseSurplus(ctx, unused.all()); err != nil {
+		return err
+	}
+	r.announceNewAddresses(a.taker)
+	return nil
+}
+
+func (r AttachRequest) takeMissing(ctx context.Context, a *assigner) error {
+	if len(r.Addrs) > 0 {
+		return a.takeGiven(ctx, r.WillProbe != nil)
+	}
+	return a.takeMissing(ctx)
+}
+
+// judgeResult calls r.Accept and r.Abandoned.
+func (r AttachRequest) judgeResult(got Assigned) error {
+	if r.Accept != nil {
+		if err := r.Accept(got); err != nil {
+			return err
+		}
+	}
+	if r.Abandoned != nil {
+		return r.Abandoned()
+	}
+	return nil
+}
+
+// announceNewAddresses calls r.WillProbe.
+func (r AttachRequest) announceNewAddresses(t *take.Taker) {
+	for _, w := range t.ListMade() {
+		if isTakeOver := w.Restore != nil; isTakeOver || r.WillProbe == nil {
+			continue
+		}
+		for _, allocation := range w.Got {
+			r.WillProbe(allocation.Addr)
+		}
+	}
 }

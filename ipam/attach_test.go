@@ -14,6 +14,7 @@ import (
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/ipam/internal/home"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -337,7 +338,7 @@ func TestAttachGivenIsNeverTransient(t *testing.T) {
 				faults.Hook(hook(w))
 				given := w.unclaimed("10.0.0.0/28", 30).Addr().Next().Next().String()
 				_, err := w.attach(c, with(request(pod("node-a", "u1", "c1"), 0, 0), given))
-				if errors.Is(err, errOtherHome) || errors.Is(err, errPoolClosed) || errors.Is(err, datastore.ErrConflict) {
+				if errors.Is(err, home.ErrOtherHome) || errors.Is(err, home.ErrPoolClosed) || errors.Is(err, datastore.ErrConflict) {
 					t.Errorf("a transient error reached the caller: %v", err)
 				}
 				if name == "pool closes" && !errors.Is(err, ErrNoPool) {

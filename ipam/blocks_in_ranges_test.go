@@ -10,6 +10,8 @@ import (
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/internal/pooladmin"
+	"github.com/allod/allod/ipam/internal/records"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -77,7 +79,7 @@ func newPagedWorld(t *testing.T, blocks int) (*world, *pagedBlocks, *Client) {
 }
 
 func TestPoolChangesReadOnlyTheirBlocks(t *testing.T) {
-	for _, blocks := range []int{maxSingleReads + 1, maxHeldBlocks + 10} {
+	for _, blocks := range []int{records.MaxSingleReads + 1, pooladmin.MaxHeldBlocks + 10} {
 		w, paged, c := newPagedWorld(t, blocks)
 		wantReads := func(step, within string, wantRead, wantWrote int) {
 			t.Helper()
@@ -100,7 +102,7 @@ func TestPoolChangesReadOnlyTheirBlocks(t *testing.T) {
 		w.reserve("one", "10.0.0.0/24")
 		wantReads("a reserved block", "10.0.0.0/24", 1, 1)
 		w.reserve("all", "10.0.0.0/15")
-		wantReads("a reserved pool", "10.0.0.0/15", blocks+max(0, blocks-1-maxHeldBlocks), blocks-1)
+		wantReads("a reserved pool", "10.0.0.0/15", blocks+max(0, blocks-1-pooladmin.MaxHeldBlocks), blocks-1)
 		w.create(nil, w.edit("large", func(s *pool.Spec) { s.CIDR = netip.MustParsePrefix("10.0.0.0/14") }))
 		wantReads("a wider pool", "10.9.0.0/24", 0, 0)
 		if e, err := w.mem.Store().Pools.Get(t.Context(), "large"); err != nil || e.Value.Spec.CIDR.Bits() != 14 {

@@ -6,13 +6,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/netip"
 	"testing"
 	"time"
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/ipam/internal/records"
+	"github.com/allod/allod/ipam/internal/search"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -33,7 +34,7 @@ func cachedOwners() []cachedOwner {
 	windows.Reserved4 = block.HostReserved{StartOfBlock: 1, EndOfBlock: 1}
 	take := func(n int) func(a *assigner, ctx context.Context) error {
 		return func(a *assigner, ctx context.Context) error {
-			return a.takeNew(ctx, familyRequest{family: pool.V4, n: n})
+			return a.search.TakeNew(ctx, a.taker, a.req.record(), a.search.Want(pool.V4, n))
 		}
 	}
 	inUse := func(w *world) { w.mustAttach(pod("node-a", "u1", "c1"), 1, 0) }
@@ -45,13 +46,12 @@ func cachedOwners() []cachedOwner {
 		{"claims its first block", func(*world) {}, take(1), r},
 		{"claims its first block and reserves ordinals of it", func(*world) {}, take(1), windows},
 		{"ensures a block", func(*world) {}, func(a *assigner, ctx context.Context) error {
-			a.ensured = make(map[pool.Family]netip.Prefix)
-			return a.takeNew(ctx, familyRequest{family: pool.V4, n: 1})
+			return errorOf(a.search.EnsureBlock(ctx, pool.V4))
 		}, r},
 		{"takes a given address of its block", inUse, func(a *assigner, ctx context.Context) error {
-			for _, e := range a.host.blocks {
+			for _, e := range a.home.Blocks {
 				for addr := range e.Value.Free() {
-					return a.takeGiven(ctx, addr)
+					return a.search.TakeGiven(ctx, a.taker, search.Given{Record: a.req.record(), Addr: addr})
 				}
 			}
 			return errors.New("nothing is free")
@@ -92,11 +92,13 @@ var waysToRelease = map[string]func(w *world, c *Client) error{
 // prepare reads the owner's state in a process of its own, and returns the write that is decided on it.
 func (o cachedOwner) prepare(w *world) (faults *memstore.Faults, commit func()) {
 	c, faults := w.process("owner")
-	a, err := c.newAssigner(w.t.Context(), o.r, (*assigner).hasRoomFor)
+	r, err := AssignRequest{AutoAssignRequest: o.r}.withDefaults()
+	w.create(nil, err)
+	a, err := c.newAssigner(w.t.Context(), r, records.FromStore, r.lacksRoom)
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	if err := a.repairAffinities(w.t.Context()); err != nil {
+	if err := a.home.RepairAffinities(w.t.Context()); err != nil {
 		w.t.Fatal(err)
 	}
 	return faults, func() {
@@ -108,7 +110,7 @@ func (o cachedOwner) prepare(w *world) (faults *memstore.Faults, commit func()) 
 			}
 			return
 		}
-		w.ledger[block.Attachment{}] = append(w.ledger[block.Attachment{}], addrs(a.taken)...)
+		w.ledger[block.Attachment{}] = append(w.ledger[block.Attachment{}], addrs(a.result().All())...)
 	}
 }
 

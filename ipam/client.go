@@ -15,6 +15,11 @@ import (
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/internal/commit"
+	"github.com/allod/allod/ipam/internal/home"
+	"github.com/allod/allod/ipam/internal/pooladmin"
+	"github.com/allod/allod/ipam/internal/records"
+	"github.com/allod/allod/ipam/internal/search"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -67,70 +72,40 @@ type Warm struct {
 // Client assigns and releases addresses in one store. It knows nothing between calls;
 // methods are safe for concurrent use.
 type Client struct {
-	store          datastore.Store
-	clock          clock.PassiveClock
-	log            *slog.Logger
-	backoff        backoff
-	cleanupTimeout time.Duration
-	soleHost       bool
-	commits        *groupCommitter
-	turns          *turns // nil without a cache
-	demand         demand
-	strangers      sync.Mutex // held by RecordStrangers, so that each call counts the records of the others
-	guard          *Guard
-	inUse          InUseFunc
-	nodesLacking   func(context.Context, pool.Feature) ([]string, error)
-
-	continueAcquisition func(finish func(context.Context) error) // see Warm.Continue; may be nil
+	store     *records.Store
+	homes     home.Homes
+	pools     pooladmin.Admin
+	guard     *Guard
+	demand    search.Demand
+	strangers sync.Mutex // held by RecordStrangers, so that each call counts the records of the others
 }
 
 // New returns a Client on s.
 func New(s datastore.Store, o Options) *Client {
-	c := &Client{
-		store: s, clock: o.Clock, log: o.Log, soleHost: o.SoleHost, guard: o.Guard, inUse: o.InUse, nodesLacking: o.NodesLacking,
-		cleanupTimeout: cmp.Or(o.CleanupTimeout, 10*time.Second),
+	store := &records.Store{
+		Store: s, Clock: o.Clock, Log: o.Log, Backoff: commit.NewBackoff(o.Rand, o.Retried),
+		CleanupTimeout: cmp.Or(o.CleanupTimeout, 10*time.Second), IsSoleHost: o.SoleHost, HasCache: o.Warm != nil,
 	}
-	if c.clock == nil {
-		c.clock = clock.RealClock{}
+	if store.Clock == nil {
+		store.Clock = clock.RealClock{}
 	}
-	if c.log == nil {
-		c.log = slog.New(slog.DiscardHandler)
+	if store.Log == nil {
+		store.Log = slog.New(slog.DiscardHandler)
 	}
-	c.backoff = newBackoff(o.Rand, o.Retried)
-	c.commits = newGroupCommitter(s.Blocks, c.backoff, c.cleanupTimeout, o.Warm)
-	c.commits.changed = o.Changed
-	if o.Warm != nil {
-		c.turns = newTurns()
-		c.continueAcquisition = o.Warm.Continue
+	homes, group := home.Homes{Store: store}, commit.GroupOptions{Changed: o.Changed, Grace: store.CleanupTimeout}
+	if w := o.Warm; w != nil {
+		homes.Turns, homes.Continue = home.NewTurns(), w.Continue
+		group.Gather, group.Known, group.Batch, group.OutlivesCaller = w.Gather, w.Known, w.Batch, true
 	}
-	return c
+	store.Commits = commit.NewGroup(s.Blocks, store.Backoff, group)
+	return &Client{
+		store: store, homes: homes, guard: o.Guard,
+		pools: pooladmin.Admin{Homes: homes, InUse: o.InUse, NodesLacking: o.NodesLacking, NodeTypes: listNodeTypes()},
+	}
 }
 
-// addressSpace returns the address space of the client's store.
-func (c *Client) addressSpace() string {
-	if c.store.Spaces == nil {
-		return ""
-	}
-	return c.store.Spaces.Name
-}
-
-// hasCache reports whether the client has a cache of its host's blocks, see [Warm].
-func (c *Client) hasCache() bool { return c.turns != nil }
-
-// changeBlock applies fn to a block by compare-and-swap. Concurrent changes of the block share a write.
-// hint is the block as the caller knows it; with nil the block is read first.
-func (c *Client) changeBlock(ctx context.Context, key netip.Prefix, hint *blockEntry, fn blockChange) (blockEntry, error) {
-	return c.commits.submit(ctx, key, hint, fn, nil /* invite */)
-}
-
-// queryForNode selects the blocks that belong to node or have one of its addresses. It selects all blocks
-// for the node "", and on a sole host.
-func (c *Client) queryForNode(node string) datastore.Query {
-	if c.soleHost {
-		node = ""
-	}
-	return datastore.Query{Node: node}
-}
+// Change is a stored change of one address: an allocation, a release, or a new owner. See [Options.Changed].
+type Change = commit.Change
 
 // Assignment is one address together with where it is from. Callers that route
 // need the block; only the plugin narrows the address to a mask.
@@ -151,6 +126,6 @@ func (a Assigned) All() []Assignment {
 }
 
 type (
-	blockEntry    = datastore.Entry[netip.Prefix, block.Block]
-	affinityEntry = datastore.Entry[datastore.AffinityKey, datastore.Affinity]
+	blockEntry = datastore.Entry[netip.Prefix, block.Block]
+	poolEntry  = datastore.Entry[string, pool.Pool]
 )

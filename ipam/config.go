@@ -8,6 +8,7 @@ import (
 	"fmt"
 
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/internal/commit"
 )
 
 // SetConfig stores the whole configuration. If a value breaks a rule, it writes nothing and returns
@@ -54,7 +55,7 @@ func (c *Client) ChangeConfig(
 	case err != nil:
 		return before, after, fmt.Errorf("read IPAM configuration %q: %w", datastore.DefaultConfig, err)
 	}
-	_, err = createOrUpdate(ctx, c.backoff, c.store.Config, datastore.DefaultConfig, hint, constantValue(initial),
+	_, err = commit.CreateOrUpdate(ctx, c.store.Backoff, c.store.Config, datastore.DefaultConfig, hint, commit.Constant(initial),
 		func(e datastore.Entry[string, datastore.Config]) (datastore.Config, bool, error) {
 			return applyChange(e.Value)
 		})
@@ -62,4 +63,18 @@ func (c *Client) ChangeConfig(
 		err = fmt.Errorf("store IPAM configuration %q: %w", datastore.DefaultConfig, err)
 	}
 	return before, after, err
+}
+
+// Config returns the stored configuration, or the defaults if there is none. If the stored one
+// breaks a rule, its Validate names the field (see datastore.Config.Safe). Config never writes
+// (INV-12).
+func (c *Client) Config(ctx context.Context) (datastore.Config, error) {
+	e, err := c.store.Config.Get(ctx, datastore.DefaultConfig)
+	switch {
+	case errors.Is(err, datastore.ErrNotFound):
+		return datastore.ConfigDefaults(), nil
+	case err != nil:
+		return datastore.Config{}, fmt.Errorf("read IPAM configuration %q: %w", datastore.DefaultConfig, err)
+	}
+	return e.Value, nil
 }

@@ -12,6 +12,8 @@ import (
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/internal/home"
+	"github.com/allod/allod/ipam/internal/records"
 )
 
 const (
@@ -42,7 +44,7 @@ type Collected struct {
 // with work to do are written, and at most limit of them, or 100 if limit is 0. The others are counted in
 // Left, for the next call. Each block succeeds or fails by itself (case R14); the error joins the failures.
 func (c *Client) CollectBlocks(ctx context.Context, blocks []netip.Prefix, limit int) (Collected, error) {
-	v, err := c.readCachedView(ctx)
+	v, err := c.store.ReadCachedView(ctx)
 	if err != nil {
 		return Collected{}, err
 	}
@@ -55,7 +57,7 @@ func (c *Client) CollectBlocks(ctx context.Context, blocks []netip.Prefix, limit
 	var unused []blockEntry
 	for _, e := range seen {
 		_, _, due := c.freeCooled(v, e.Value)
-		isDeletable := c.isUnused(v, e.Value) && e.Value.Writable() == nil
+		isDeletable := c.homes.IsUnused(v, e.Value) && e.Value.Writable() == nil
 		switch {
 		case !due && !isDeletable:
 			continue
@@ -71,7 +73,7 @@ func (c *Client) CollectBlocks(ctx context.Context, blocks []netip.Prefix, limit
 			errs = append(errs, c.collectBlock(ctx, v, e, &out))
 		}
 	}
-	out.Deleted, err = c.deleteUnusedBlocks(ctx, unused)
+	out.Deleted, err = c.homes.DeleteUnusedBlocks(ctx, unused)
 	errs = append(errs, err)
 	for _, e := range unused { // a block stays if somebody has an affinity for it
 		if _, _, due := c.freeCooled(v, e.Value); due && !slices.Contains(out.Deleted, e.Key) {
@@ -107,16 +109,16 @@ func (c *Client) listExistingBlocks(ctx context.Context, blocks []netip.Prefix) 
 
 // freeCooled frees the addresses of b whose cooldown has passed. It returns the new block, their number,
 // and whether the block is worth a write.
-func (c *Client) freeCooled(v *view, b block.Block) (next block.Block, freed int, due bool) {
-	now := c.clock.Now()
-	next, freed = b.Collect(now, v.config.IPCooldown)
+func (c *Client) freeCooled(v *records.View, b block.Block) (next block.Block, freed int, due bool) {
+	now := c.store.Clock.Now()
+	next, freed = b.Collect(now, v.Config.IPCooldown)
 	return next, freed, freed > 0 || c.hasFutureRelease(b, now)
 }
 
 // hasFutureRelease reports whether b has a release time that a wrong clock wrote. Such a time is further in
 // the future than the clocks of hosts may differ.
 func (c *Client) hasFutureRelease(b block.Block, now time.Time) bool {
-	if !c.soleHost { // a sole host has one clock
+	if !c.store.IsSoleHost { // a sole host has one clock
 		now = now.Add(maxClockSkew)
 	}
 	for _, s := range b.All() {
@@ -129,36 +131,33 @@ func (c *Client) hasFutureRelease(b block.Block, now time.Time) bool {
 
 // correctReleaseTimes rewrites those of the host's blocks in which a wrong clock has put a release time in
 // the future, and lowers that time to now. Every request lowers it in memory, but a request that finds no
-// address stores nothing. Without this write the cooldown would start again with each such request.
-func (a *assigner) correctReleaseTimes(ctx context.Context) error {
+// address stores nothing. Without this write the cooldown would start again with each such request. failed is
+// the error of the request.
+func (c *Client) correctReleaseTimes(ctx context.Context, h *home.Home, failed error) error {
+	if !errors.Is(failed, ErrExhausted) && !errors.Is(failed, ErrAddressCooling) {
+		return nil
+	}
 	var errs []error
-	for _, e := range slices.Clone(a.host.blocks) {
-		if a.client.hasFutureRelease(e.Value, a.client.clock.Now()) && e.Value.CanAllocate() == nil {
-			errs = append(errs, a.client.collectBlock(ctx, a.view, e, new(Collected)))
+	for _, e := range h.Blocks {
+		if c.hasFutureRelease(e.Value, c.store.Clock.Now()) && e.Value.CanAllocate() == nil {
+			errs = append(errs, c.collectBlock(ctx, h.View, e, new(Collected)))
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// isUnused reports whether b has no home, and no address in use or cooling down. An address whose cooldown
-// has passed counts as free, because nobody would ever write such a block to free it.
-func (c *Client) isUnused(v *view, b block.Block) bool {
-	next, _ := b.Collect(c.clock.Now(), v.config.IPCooldown)
-	return b.Affinity.IsZero() && next.Empty()
-}
-
 // collectBlock frees the addresses of one block whose cooldown has passed, stores the block, and counts the
 // result in out. A block that is gone is no error.
-func (c *Client) collectBlock(ctx context.Context, v *view, seen blockEntry, out *Collected) error {
+func (c *Client) collectBlock(ctx context.Context, v *records.View, seen blockEntry, out *Collected) error {
 	freed := 0
-	_, err := c.changeBlock(ctx, seen.Key, &seen, func(e blockEntry) (block.Block, bool, error) {
+	_, err := c.store.ChangeBlock(ctx, seen.Key, &seen, func(e blockEntry) (block.Block, bool, error) {
 		next, n, due := c.freeCooled(v, e.Value)
 		if !due {
 			return e.Value, false, nil
 		}
 		freed = n
-		if p, ok := v.poolOf(next.Pool, next.CIDR); ok {
-			next = v.withLabels(next, p)
+		if p, ok := v.PoolOf(next.Pool, next.CIDR); ok {
+			next = v.WithLabels(next, p)
 		}
 		return next, true, e.Value.Writable()
 	})

@@ -143,12 +143,12 @@ func TestCollectBlocksDeletesUnowned(t *testing.T) {
 	if len(es) != 2 {
 		t.Fatalf("%d blocks are left", len(es))
 	}
-	w.create(nil, w.c.deleteAffinity(t.Context(), datastore.AffinityKey{Owner: block.Host("node-a"), CIDR: es[0].Key}, 0))
+	w.removeAffinity("node-a", es[0].Key)
 	wire := block.Encode(es[0].Value)
 	wire.Format++
 	es[0].Value, err = block.Decode(wire)
 	w.create(nil, err)
-	if gone, err := w.c.deleteUnusedBlocks(t.Context(), es[:1]); len(gone) != 0 || err != nil {
+	if gone, err := w.c.homes.DeleteUnusedBlocks(t.Context(), es[:1]); len(gone) != 0 || err != nil {
 		t.Errorf("a block of a newer format is deleted: %v, %v", gone, err)
 	}
 }

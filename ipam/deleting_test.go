@@ -11,6 +11,7 @@ import (
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/ipam/internal/commit"
 )
 
 // held is a store in which a finalizer holds every block, and all blocks are marked as deleted from some
@@ -77,7 +78,7 @@ func TestFaultFenceOfABlockThatIsBeingDeleted(t *testing.T) {
 			w.mustAttach(pod("node-a", "u0", "c0"), 1, 0)
 			marked := false
 			c, f := w.holding("a", &marked)
-			for k := 1; k <= maxFaults; k++ {
+			for k := 1; k <= commit.MaxFaults; k++ {
 				f.Plan(k, tt.fault)
 			}
 			f.PlanRead(6, memstore.ErrUnreachable) // the first after the write; the fence reads again

@@ -39,8 +39,8 @@ func (c *Client) Detach(ctx context.Context, r DetachRequest) ([]netip.Addr, err
 	if r.ContainerID == "" || r.Network == "" || r.IfName == "" {
 		return nil, fmt.Errorf("detach: %w: needs network, container ID and interface name, have %+v", ErrInvalid, r.Attachment)
 	}
-	q := c.queryForNode(r.Node)
-	if c.hasCache() && q.Node != "" {
+	q := c.store.QueryForNode(r.Node)
+	if c.store.HasCache && q.Node != "" {
 		q.MayBeStale = true
 		if released, err := c.detachIn(ctx, q, r); err != nil || len(released) > 0 {
 			return released, err
@@ -58,7 +58,7 @@ func (c *Client) detachIn(ctx context.Context, q datastore.Query, r DetachReques
 	}
 	list = slices.DeleteFunc(list, func(e blockEntry) bool { return !e.Value.HasOwner("", r.ContainerID, r.PodUID) })
 	isKnownByPod := func(o block.Owner) bool {
-		if c.soleHost && o.Network == r.Network { // no collector would release a record that the DEL leaves
+		if c.store.IsSoleHost && o.Network == r.Network { // no collector would release a record that the DEL leaves
 			o.IfName = r.IfName
 		}
 		return o.ContainerID == "" && rebuilt.IsOfInterface(o, r.PodUID, r.Attachment)
@@ -95,7 +95,7 @@ func (c *Client) DetachOthers(ctx context.Context, network, node string, valid [
 	isStale := func(o block.Owner) bool {
 		return o.ContainerID != "" && o.Node == node && o.Network == network && !keep[o.Attachment()]
 	}
-	return c.releaseWhere(ctx, c.queryForNode(node), releaseFilter{
+	return c.releaseWhere(ctx, c.store.QueryForNode(node), releaseFilter{
 		released: func(s block.Slot) bool { return SandboxOwns(s) && isStale(s.Active) },
 		cleared:  isStale,
 	})

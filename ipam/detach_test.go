@@ -45,7 +45,7 @@ func TestWhichRebuiltRecordADelReleases(t *testing.T) {
 	} {
 		w := newWorld(t)
 		w.pool("v4", "10.0.0.0/30", size(30))
-		w.c.soleHost = tt.isSoleHost
+		w.c.store.IsSoleHost = tt.isSoleHost
 		ended := pod("node-a", "u1", "c1")
 		o := ended
 		o.Network, o.ContainerID, o.IfName = tt.recorded.Network, tt.recorded.ContainerID, tt.recorded.IfName

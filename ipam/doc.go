@@ -16,33 +16,19 @@
 // [Client.ClaimAffinity], say "claim" for that. Elsewhere a claim is an IPAMClaim. A fence is a write that
 // makes an earlier write of unknown outcome fail if it arrives late.
 //
-// # Files
+// # Where things are
 //
-// Begin with assign.go, which tells an ADD from top to bottom.
+// Begin with attach.go, which tells an ADD from top to bottom. This package has the requests and their steps: which
+// addresses an owner has already, and how they are released. It calls these packages below internal, each of which
+// imports only those after it:
 //
-//	assign.go, assigner.go      Assign and AutoAssign; the state of one request
-//	attach.go, detach.go        the ADD and the DEL of a sandbox
-//	reuse_addresses.go          addresses that the owner has already
-//	sticky.go                   addresses that an earlier pod has left, on any node
-//	sticky_placement.go         on which nodes such an address works
-//	search.go                   new addresses, first from the host's own blocks,
-//	candidate_blocks.go         then from new blocks,
-//	other_blocks.go             then from the blocks of others
-//	turns.go                    one search for another block at a time
-//	given_address.go            an address that the request names
-//	acquire_block.go            how a host gets a block
-//	repair_affinities.go        what a crash leaves of that
-//	block_write.go              one write that takes addresses, and how it is undone
-//	group_commit.go             requests that share a write
-//	compare_and_swap.go         the retry loop, and writes of unknown outcome
-//	changes.go                  which addresses a write has changed
-//	release.go, cooldown.go     how an address becomes free again
-//	release_affinity.go         how a host loses a block
-//	guard.go                    protection against lost records
-//	booking.go                  recording addresses that are in use already
-//	pool_status.go, split.go,   administration of pools and nodes
-//	pool_edits.go, relabel.go,
-//	rename_node.go
+//	pooladmin   activates, edits and splits pools
+//	booking     records addresses that are in use already
+//	search      chooses pools and blocks for new addresses
+//	take        writes the addresses of one request into a block, and undoes that
+//	home        acquires, repairs, renames and releases the blocks of a host
+//	records     reads pools and settings, and finds the block of an address
+//	commit      compare-and-swap, fences, and writes that requests share
 //
 // # Errors
 //

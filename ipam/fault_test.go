@@ -113,8 +113,8 @@ func attachScenarios() []scenario {
 			w.mustAttach(pod("node-b", "u0", "c0"), 0, 1)
 		}, run: attachRun(request(a, 1, 1)), want: ErrExhausted, refused: func(w *world, c *Client) error { return w.detach(c, a) }},
 		{name: "one host, of a pool that the network names", setup: small, run: func(w *world, c *Client) error {
-			c.soleHost = true
-			defer func() { c.soleHost = false }()
+			c.store.IsSoleHost = true
+			defer func() { c.store.IsSoleHost = false }()
 			r := request(a, 1, 0)
 			r.Pools4 = []string{"v4"}
 			_, err := w.attach(c, r)

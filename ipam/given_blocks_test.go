@@ -15,6 +15,7 @@ import (
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/ipam/internal/home"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -89,7 +90,7 @@ func TestClaimAffinityRefuses(t *testing.T) {
 	if claimed, _, err := w.c.ClaimAffinity(t.Context(), node, netip.MustParsePrefix("192.168.0.0/25")); err != nil || len(claimed) != 2 {
 		t.Errorf("a node that is selected: %v, %v", claimed, err)
 	}
-	if n := maxBlocksAtOnce; n > math.MaxUint16 {
+	if n := home.MaxBlocksAtOnce; n > math.MaxUint16 {
 		t.Errorf("%d blocks at once", n)
 	}
 }

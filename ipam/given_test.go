@@ -156,7 +156,7 @@ func TestDeadlineIsTold(t *testing.T) {
 				ctx, cancel = context.WithTimeout(t.Context(), 0)
 			}
 			cancel()
-			_, err := w.c.changeBlock(ctx, w.blocks()[0].Key, nil, func(e blockEntry) (block.Block, bool, error) {
+			_, err := w.c.store.ChangeBlock(ctx, w.blocks()[0].Key, nil, func(e blockEntry) (block.Block, bool, error) {
 				return e.Value.Fence(w.clock.Now()), true, nil
 			})
 			if !errors.Is(err, want) {
@@ -184,9 +184,6 @@ func TestAssignFromManyGoroutines(t *testing.T) {
 	wg.Wait()
 	w.ledger[block.Attachment{Network: "net"}] = addrs(slices.Concat(got...))
 	w.verify()
-	if n := len(w.c.commits.queues); n != 0 {
-		t.Errorf("%d blocks still have a queue", n)
-	}
 }
 
 // A pool that is being deleted gets no new block. That is final, so an agent's adoption goes on.

@@ -99,7 +99,7 @@ func TestBatchDoesNotDecideOnAnOlderCopy(t *testing.T) {
 
 		queued := make(chan struct{})
 		changeNothing := func() {
-			_, err := w.c.changeBlock(t.Context(), older.Key, &older, func(e blockEntry) (block.Block, bool, error) {
+			_, err := w.c.store.ChangeBlock(t.Context(), older.Key, &older, func(e blockEntry) (block.Block, bool, error) {
 				<-queued
 				return e.Value, false, nil
 			})
@@ -123,32 +123,6 @@ func TestBatchDoesNotDecideOnAnOlderCopy(t *testing.T) {
 			t.Errorf("%s is still allocated after its DEL", addr)
 		}
 	})
-}
-
-// A batch begins with a copy of the block only if no caller can know a newer one. Otherwise a release could find
-// nothing to do, and its address would leak (INV-3).
-func TestStartingBlockOfABatch(t *testing.T) {
-	hint, cached := &blockEntry{UID: "a", Rev: "1"}, blockEntry{UID: "a", Rev: "3"}
-	for name, tt := range map[string]struct {
-		second   *blockEntry
-		isCached bool
-		want     datastore.Rev // "" if the block is read
-	}{
-		"the same copy":              {hint, false, "1"},
-		"the same copy, and a cache": {hint, true, "3"},
-		"another revision":           {&blockEntry{UID: "a", Rev: "2"}, false, ""},
-		"another object":             {&blockEntry{UID: "b", Rev: "1"}, false, ""},
-		"no copy, and a cache":       {nil, true, ""},
-	} {
-		c := groupCommitter{known: func(netip.Prefix) (blockEntry, bool) { return cached, tt.isCached }}
-		var got datastore.Rev
-		if e := c.startingBlock(netip.Prefix{}, []*queuedChange{{hint: hint}, {hint: tt.second}}); e != nil {
-			got = e.Rev
-		}
-		if got != tt.want {
-			t.Errorf("%s: the batch begins with revision %q, want %q", name, got, tt.want)
-		}
-	}
 }
 
 // Each change of a batch builds on those before it (INV-1). A change that has failed, that asks for no write, or whose
@@ -175,7 +149,7 @@ func TestBatchStoresOnlyItsSuccessfulChanges(t *testing.T) {
 			{"no write", t.Context(), false, nil, nil},
 		} {
 			callers.Go(func() {
-				_, err := w.c.changeBlock(tt.ctx, netip.MustParsePrefix("10.0.0.0/29"), nil, func(e blockEntry) (block.Block, bool, error) {
+				_, err := w.c.store.ChangeBlock(tt.ctx, netip.MustParsePrefix("10.0.0.0/29"), nil, func(e blockEntry) (block.Block, bool, error) {
 					<-queued
 					next, _ := e.Value.Allocate(block.Request{N: 1, Type: block.Workload, Handle: tt.handle, Now: epoch})
 					return next, tt.write, tt.err

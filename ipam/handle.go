@@ -9,13 +9,14 @@ import (
 
 	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/internal/home"
 )
 
 // DefaultNetwork is the network name of a handle when none is given.
 const DefaultNetwork = "k8s-pod-network"
 
 // WindowsHandle is the handle of the ordinals that hosts reserve of their blocks.
-const WindowsHandle block.HandleID = "windows-reserved-ipam-handle"
+const WindowsHandle block.HandleID = home.ReservedHandle
 
 // SandboxHandle is the handle of a pod sandbox: <network>.<containerID>. The
 // interface is not part of it; a DEL of one interface releases that one only.

@@ -110,7 +110,7 @@ func (p *play) wrongClaims() (out []string) {
 // wrongBlocks finds wrong labels, and hosts with more than they may have.
 func (p *play) wrongBlocks() (out []string) {
 	fail := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
-	v, err := p.c.readCachedView(p.t.Context())
+	v, err := p.c.store.ReadCachedView(p.t.Context())
 	if err != nil {
 		p.t.Fatal(err)
 	}
@@ -118,7 +118,7 @@ func (p *play) wrongBlocks() (out []string) {
 	for _, e := range p.blocks() {
 		b := e.Value
 		held[b.Affinity]++
-		pl, ok := v.poolOf(b.Pool, b.CIDR)
+		pl, ok := v.PoolOf(b.Pool, b.CIDR)
 		if !ok {
 			fail("block %s is in no pool", e.Key)
 			continue
@@ -131,17 +131,17 @@ func (p *play) wrongBlocks() (out []string) {
 		}
 		// free > cooling > full: a label may promise too much, never too little.
 		rank := []block.Space{block.SpaceFull, block.SpaceReserved, block.SpaceCooling, block.SpaceFree}
-		if want := v.withLabels(b, pl).Space; slices.Index(rank, b.Space) < slices.Index(rank, want) {
+		if want := v.WithLabels(b, pl).Space; slices.Index(rank, b.Space) < slices.Index(rank, want) {
 			fail("block %s is labelled %s and is %s", e.Key, b.Space, want)
 		}
 		for a, s := range b.All() {
-			if s.State == block.Allocated && p.strict && v.config.StrictAffinity && !b.Affinity.IsZero() && b.Affinity != block.Host(s.Active.Node) {
+			if s.State == block.Allocated && p.strict && v.Config.StrictAffinity && !b.Affinity.IsZero() && b.Affinity != block.Host(s.Active.Node) {
 				fail("strictAffinity: %s is used by %s and of %v", a, s.Active.Node, b.Affinity)
 			}
 		}
 	}
 	for a, n := range held {
-		if limit := v.config.MaxBlocksPerHost; limit > 0 && n > limit && !a.IsZero() && (!p.claimed || a != block.Host("node-b")) {
+		if limit := v.Config.MaxBlocksPerHost; limit > 0 && n > limit && !a.IsZero() && (!p.claimed || a != block.Host("node-b")) {
 			fail("%v has %d blocks, the limit is %d", a, n, limit)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/internal/home"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -61,7 +62,7 @@ func (p *play) look(c *Client, _ string) error {
 // which somebody takes all: late, so that no claim is taken for one in the making.
 func (p *play) replace(c *Client, id string) error {
 	ctx := p.t.Context()
-	p.pass(pendingLifetime + time.Second)
+	p.pass(home.PendingLifetime + time.Second)
 	pools := p.mem.Store().Pools
 	e, err := pools.Get(ctx, "v4")
 	if err != nil {
@@ -111,7 +112,7 @@ func (p *play) editAndAdmit(c *Client, change func(*pool.Spec)) error {
 // narrow cuts the pool down to its second block. It puts another pool with blocks of another size in the
 // place of the first one, and somebody takes all of that. As in replace, it comes late.
 func (p *play) narrow(c *Client, id string) error {
-	p.pass(pendingLifetime + time.Second)
+	p.pass(home.PendingLifetime + time.Second)
 	if err := p.editAndAdmit(c, toCIDR(keptBlock)); err != nil {
 		return err
 	}
@@ -342,7 +343,7 @@ func operations() []operation {
 
 // reclaim has node-b ask for addresses until it has every block that it may have.
 func (p *play) reclaim(c *Client, id string) error {
-	p.pass(2 * minTenure)
+	p.pass(2 * home.MinTenure)
 	for i := range 4 {
 		if err := p.attachAs(c, fmt.Sprint(id, i), "node-b", 2, 0); err != nil {
 			return err

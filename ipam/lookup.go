@@ -12,22 +12,22 @@ import (
 	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
-	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/ipam/internal/records"
 )
 
 // IPsByHandle returns every address of a handle, in address order, from a consistent read. With a node it
 // looks only at the blocks that belong to the node or have one of its addresses; with "" it looks at all.
 // It is no error if the handle has no address.
 func (c *Client) IPsByHandle(ctx context.Context, h block.HandleID, node string) ([]Assignment, error) {
-	return c.assignmentsWhere(ctx, c.queryForNode(node), func(s block.Slot) bool { return s.Handle == h })
+	return c.assignmentsWhere(ctx, c.store.QueryForNode(node), func(s block.Slot) bool { return s.Handle == h })
 }
 
 // AttachmentIPs returns the addresses one interface of a sandbox holds on a node.
 // It never allocates (case R11).
 func (c *Client) AttachmentIPs(ctx context.Context, a block.Attachment, node string) ([]Assignment, error) {
 	match := func(s block.Slot) bool { return rebuilt.Holds(s, a) }
-	q := c.queryForNode(node)
-	if c.hasCache() && q.Node != "" {
+	q := c.store.QueryForNode(node)
+	if c.store.HasCache && q.Node != "" {
 		if got, err := c.assignmentsInCachedBlocks(ctx, q, match); err != nil || len(got) > 0 {
 			return got, err
 		}
@@ -38,7 +38,7 @@ func (c *Client) AttachmentIPs(ctx context.Context, a block.Attachment, node str
 // SandboxHas reports whether an interface of a sandbox on a node has an address, of any network. In
 // the node agent this costs no call, because memory has every allocation of the node.
 func (c *Client) SandboxHas(ctx context.Context, node, containerID, ifName string) (bool, error) {
-	list, err := c.listHostBlocks(ctx, node, c.hasCache())
+	list, err := c.store.ListHostBlocks(ctx, node, c.store.Fastest())
 	isSandbox := func(o block.Owner) bool { return o.ContainerID == containerID && o.IfName == ifName }
 	match := func(s block.Slot) bool { return isSandbox(s.Active) || isSandbox(s.Alternate) }
 	return slices.ContainsFunc(list, func(e blockEntry) bool {
@@ -55,19 +55,19 @@ type Holding struct {
 // HostHoldings returns the addresses that are allocated for a node, in address order, from a consistent
 // list. Addresses whose owner cannot be read are left out.
 func (c *Client) HostHoldings(ctx context.Context, node string) ([]Holding, error) {
-	return c.hostHoldings(ctx, node, useStore)
+	return c.hostHoldings(ctx, node, records.FromStore)
 }
 
 // OwnHoldings is HostHoldings for the host that the client serves. In the node agent the cache answers.
 // That answer lacks no address, but another node may have changed or released an allocation since.
 func (c *Client) OwnHoldings(ctx context.Context, node string) ([]Holding, error) {
-	return c.hostHoldings(ctx, node, c.hasCache())
+	return c.hostHoldings(ctx, node, c.store.Fastest())
 }
 
 // HasOwnHolding reports whether match accepts the record of one of the addresses that OwnHoldings would return.
 // It stops at the first, and copies none of the others.
 func (c *Client) HasOwnHolding(ctx context.Context, node string, match func(block.Slot) bool) (bool, error) {
-	list, err := c.listHostBlocks(ctx, node, c.hasCache())
+	list, err := c.store.ListHostBlocks(ctx, node, c.store.Fastest())
 	for _, e := range list {
 		for _, s := range e.Value.All() {
 			if isHeldOn(s, node) && match(s) {
@@ -78,24 +78,13 @@ func (c *Client) HasOwnHolding(ctx context.Context, node string, match func(bloc
 	return false, err
 }
 
-func (c *Client) hostHoldings(ctx context.Context, node string, cached bool) ([]Holding, error) {
-	list, err := c.listHostBlocks(ctx, node, cached)
+func (c *Client) hostHoldings(ctx context.Context, node string, from records.Source) ([]Holding, error) {
+	list, err := c.store.ListHostBlocks(ctx, node, from)
 	var out []Holding
 	for _, e := range list {
 		out = append(out, HoldingsIn(e, node)...)
 	}
 	return out, err
-}
-
-// listHostBlocks returns the blocks that belong to a node or have one of its addresses, or none and an error.
-func (c *Client) listHostBlocks(ctx context.Context, node string, cached bool) ([]blockEntry, error) {
-	q := c.queryForNode(node)
-	q.MayBeStale = cached
-	list, err := c.store.Blocks.List(ctx, q)
-	if err != nil {
-		return nil, fmt.Errorf("list blocks of node %s: %w", node, err)
-	}
-	return list, nil
 }
 
 // isHeldOn reports whether s is allocated to a known owner on the node.
@@ -163,21 +152,6 @@ func (c *Client) assignmentsInCachedBlocks(
 	return out, nil
 }
 
-// blockOf returns the block of addr, its pool, and the configuration that was read for that. If a cached
-// list has no pool for addr, the pools are read again (INV-10).
-func (c *Client) blockOf(ctx context.Context, addr netip.Addr) (v *view, p pool.Pool, cidr netip.Prefix, err error) {
-	for _, mayBeStale := range []bool{true, false} {
-		if v, err = c.readView(ctx, datastore.Query{MayBeStale: mayBeStale}); err != nil {
-			return nil, pool.Pool{}, netip.Prefix{}, err
-		}
-		finder := blockFinder{client: c, view: v}
-		if p, cidr, err = finder.blockOf(ctx, addr); err == nil {
-			break
-		}
-	}
-	return v, p, cidr, err
-}
-
 // Attributes are the record of one address.
 type Attributes struct {
 	block.Slot
@@ -188,7 +162,7 @@ type Attributes struct {
 // AssignmentAttributes returns the record of addr with its owner, or with its last owner while addr cools
 // down. It returns ErrNotAllocated if addr is free, and ErrNotInPool if no pool contains it.
 func (c *Client) AssignmentAttributes(ctx context.Context, addr netip.Addr) (Attributes, error) {
-	_, _, cidr, err := c.blockOf(ctx, addr)
+	_, _, cidr, err := c.store.FindBlock(ctx, addr)
 	if err != nil {
 		return Attributes{}, fmt.Errorf("attributes of %s: %w", addr, err)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/ipam/internal/search"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -59,7 +60,7 @@ func TestWithheldAddressesAreNotAssigned(t *testing.T) {
 	if got := w.mustGet(c, request(o, 4, 0)); fmt.Sprint(got) != "[10.0.0.1 10.0.0.3 10.0.0.5 10.0.0.7]" {
 		t.Errorf("got %v, want the odd addresses", got)
 	}
-	for name, want := range map[string]error{"automatic": ErrExhausted, "static": errWithheld} {
+	for name, want := range map[string]error{"automatic": ErrExhausted, "static": search.ErrWithheld} {
 		if got, err := w.attach(c, newAddressRequests()[name]); !errors.Is(err, want) {
 			t.Errorf("%s: %v, %v; want %v", name, got, err, want)
 		}
@@ -117,7 +118,7 @@ func TestNoNewAddressWhileRunningPodsAreUnknown(t *testing.T) {
 		"the wait for the comparison fails": {Guard{
 			IsCompared: func(pool.Pool) bool { return true }, AwaitCompared: func(context.Context, []pool.Pool) error { return errUnknown },
 		}, errUnknown},
-		"the pool is not compared": {comparing(func(pool.Pool) bool { return false }), errNotCompared},
+		"the pool is not compared": {comparing(func(pool.Pool) bool { return false }), search.ErrNotCompared},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := smallWorld(t)
@@ -157,7 +158,7 @@ func TestComparisonIsCheckedAtEachAttempt(t *testing.T) {
 			c, f := w.guarded(comparing(func(pool.Pool) bool { return isCompared }))
 			f.Plan(1, memstore.Conflict)
 			w.interrupt(f, memstore.Update, "blocks", func() { isCompared = false })
-			if got, err := w.attach(c, r); !errors.Is(err, errNotCompared) {
+			if got, err := w.attach(c, r); !errors.Is(err, search.ErrNotCompared) {
 				t.Errorf("got %v, %v", got, err)
 			}
 			w.verify()
@@ -190,7 +191,7 @@ func TestLostBlockIsNotCreatedAgain(t *testing.T) {
 				w.putAffinity(tt.node, tt.cidr, datastore.Affinity{State: tt.state, Pool: "v4", BlockSeq: 1})
 				c, _ := w.guarded(tt.guard)
 				got, err := w.attach(c, r)
-				isRefused := errors.Is(err, ErrExhausted) || errors.Is(err, errBlockLost)
+				isRefused := errors.Is(err, ErrExhausted) || errors.Is(err, search.ErrBlockLost)
 				if isRefused != tt.isLost || (len(w.blocks()) == 0) != tt.isLost {
 					t.Errorf("got %v, %v, and %d blocks exist", got, err, len(w.blocks()))
 				}

@@ -9,6 +9,9 @@ import (
 	"slices"
 
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/internal/commit"
+	"github.com/allod/allod/ipam/internal/home"
+	"github.com/allod/allod/ipam/internal/search"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -16,18 +19,18 @@ import (
 // leave these pools alone (see [pool.Select]). That costs one write for each network and pool, once. It is
 // done only on a sole host. The nodes of a cluster may not write pools, and use assignmentMode Manual
 // instead.
-func (a *assigner) recordNamedPools(ctx context.Context) error {
-	network := a.req.Owner.Network
-	if !a.client.soleHost || network == "" {
+func recordNamedPools(ctx context.Context, h *home.Home, c search.Criteria) error {
+	network := c.Network
+	if !h.Store.IsSoleHost || network == "" {
 		return nil
 	}
-	for i, p := range a.view.pools {
-		asked := a.req.familyRequestOf(p.Spec.CIDR.Addr()).pools
+	for i, p := range h.View.Pools {
+		asked := c.Want(p.Family(), 1).Pools
 		isNamed := len(asked) > 0 && p.Named(asked)
 		if !isNamed || slices.Contains(p.NamedBy, network) || p.Deleting || p.CheckFeatures() != nil {
 			continue
 		}
-		e, err := compareAndSwap(ctx, a.client.backoff, a.client.store.Pools, p.Name, nil, func(e poolEntry) (pool.Pool, bool, error) {
+		e, err := commit.CompareAndSwap(ctx, h.Store.Backoff, h.Store.Pools, p.Name, nil, func(e poolEntry) (pool.Pool, bool, error) {
 			next := e.Value
 			if slices.Contains(next.NamedBy, network) {
 				return next, false, nil
@@ -42,7 +45,7 @@ func (a *assigner) recordNamedPools(ctx context.Context) error {
 		case err != nil:
 			return fmt.Errorf("note that network %s names IP pool %s: %w", network, p.Name, err)
 		default:
-			a.view.pools[i].NamedBy = e.Value.NamedBy
+			h.View.Pools[i].NamedBy = e.Value.NamedBy
 		}
 	}
 	return nil

@@ -327,39 +327,12 @@ func TestPoolIsActivatedOnlyAfterItsRivalIsWritten(t *testing.T) {
 }
 
 // widenTowardsNewPool edits the active pool "wide", and then creates the pool "new" in the part that the edit adds.
-// It returns what a collector has read between the two.
-func (w *world) widenTowardsNewPool() *admissionState {
+func (w *world) widenTowardsNewPool() {
 	w.admitLater()
 	w.pool("wide", "10.0.0.0/29", size(30))
 	w.reconcile()
 	w.create(nil, w.edit("wide", toCIDR("10.0.0.0/28")))
-	early, err := w.c.readAdmission(w.t.Context())
-	w.create(nil, err)
 	w.pool("new", "10.0.0.8/29", size(31))
-	return early
-}
-
-// One collector widens a pool, while another activates a new pool in the added part. Only one may succeed (INV-1).
-func TestWideningRacesANewPool(t *testing.T) {
-	for _, first := range []string{"wide", "new"} {
-		w := newWorld(t)
-		early := w.widenTowardsNewPool()
-		late, err := w.c.readAdmission(t.Context())
-		w.create(nil, err)
-		order := []*admissionState{early, late}
-		if first == "new" {
-			slices.Reverse(order)
-		}
-		for _, r := range order {
-			_, _, err := w.c.storeAdmission(t.Context(), r)
-			w.create(nil, err)
-		}
-		wide, err := w.mem.Store().Pools.Get(t.Context(), "wide")
-		w.create(nil, err)
-		if s, _ := w.statusOf("new"); s.Allocatable != (first == "new") || (wide.Value.Spec.CIDR.Bits() == 28) != (first == "wide") {
-			t.Errorf("%s is first: one pool has %v, and the other is %+v", first, wide.Value.Spec.CIDR, s)
-		}
-	}
 }
 
 // A pool with a refused edit is a rival too, even if the refusal is stored already (INV-1).
@@ -410,53 +383,6 @@ func TestPoolWithRangesWaitsForItsGuards(t *testing.T) {
 		err := w.reconcileRefusing("reservations", tt.options, func(string) bool { return tt.isRefused })
 		if s, _ := w.statusOf("lan"); s.Allocatable != tt.isActive {
 			t.Errorf("%s: %v, and the pool is %+v", name, err, s)
-		}
-	}
-}
-
-// A decision holds only for the pool as it was read. Even a write that changes nothing must fail after another
-// collector's, or two overlapping pools could both become active (INV-1).
-func TestStatusIsStoredOnlyForThePoolThatWasJudged(t *testing.T) {
-	rewrite := func(w *world) {
-		e, err := w.mem.Store().Pools.Get(t.Context(), "v4")
-		w.create(nil, err)
-		e.Value.Status.Finalizer = !e.Value.Status.Finalizer
-		e, err = w.mem.Store().PoolStatus(t.Context(), e)
-		w.create(nil, err)
-		e.Value.Status.Finalizer = !e.Value.Status.Finalizer
-		w.create(w.mem.Store().PoolStatus(t.Context(), e))
-	}
-	for name, tt := range map[string]struct {
-		isDecided bool // the write would change nothing
-		rival     func(*world)
-		want      error
-	}{
-		"nothing happens":             {false, func(*world) {}, nil},
-		"a rival decides the same":    {false, (*world).reconcile, nil},
-		"a rival writes the pool":     {false, rewrite, ErrStale},
-		"a rival confirms the status": {true, rewrite, ErrStale},
-		"it is activated and deleted": {false, func(w *world) { w.reconcile(); w.deletePool("v4") }, ErrStale},
-		"it is activated and edited": {false, func(w *world) {
-			w.reconcile()
-			w.editPool("v4", func(s *pool.Spec) { s.BlockSize = 31 })
-		}, ErrStale},
-		"it is replaced": {false, func(w *world) {
-			w.deletePool("v4")
-			w.pool("v4", "10.0.0.0/29", size(30))
-			w.reconcile()
-		}, ErrStale},
-	} {
-		w := newWorld(t)
-		w.admitLater()
-		w.pool("v4", "10.0.0.0/29", size(30))
-		if tt.isDecided {
-			w.reconcile()
-		}
-		r, err := w.c.readAdmission(t.Context())
-		w.create(nil, err)
-		tt.rival(w)
-		if err := w.c.storeStatus(t.Context(), r.entries[0], r.decide()[0]); !errors.Is(err, tt.want) {
-			t.Errorf("%s: %v, want %v", name, err, tt.want)
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/ipam/internal/home"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -220,7 +221,7 @@ func TestPoolIsNarrowedOnceNothingLiesOutside(t *testing.T) {
 			t.Fatalf("the pool is %v, and a pod has 10.0.0.9", got)
 		}
 		w.mustDetach(outside)
-		w.pass(2 * minTenure)
+		w.pass(2 * home.MinTenure)
 		if got := narrow(); got.Bits() != 29 {
 			t.Fatalf("the pool is still %v", got)
 		}

@@ -7,6 +7,8 @@ import (
 	"errors"
 
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/internal/records"
+	"github.com/allod/allod/ipam/internal/search"
 )
 
 // Ready returns an error if no request like r could be served. That is so if the store or a label cannot be
@@ -14,58 +16,38 @@ import (
 // If r has no counts, one family that works is enough. Ready ignores namespace selectors and the number of
 // free addresses.
 func (c *Client) Ready(ctx context.Context, r AutoAssignRequest) error {
-	v, err := c.readCachedView(ctx)
+	v, err := c.store.ReadCachedView(ctx)
 	if err != nil {
 		return err
 	}
-	a := &assigner{client: c, view: v, req: AssignRequest{AutoAssignRequest: r}, host: &hostView{home: block.Host(r.Host.Name)}}
-	err = a.checkReady(ctx)
+	h := c.homes.Open(block.Host(r.Host.Name), r.terms(), v)
+	s := c.newSearcher(h, r.criteria())
+	err = r.checkReady(ctx, h.View, s)
 	if errors.Is(err, ErrNoPool) || errors.Is(err, ErrExhausted) { // the cached pools may be out of date (INV-10)
-		if err := a.refreshView(ctx); err != nil {
+		if err := h.RefreshView(ctx); err != nil {
 			return err
 		}
-		err = a.checkReady(ctx)
+		err = r.checkReady(ctx, h.View, s)
 	}
 	return err
 }
 
-// checkReady is one attempt of Ready, on the pools in a.view, whose selectors for pods it clears. Each family
-// that the request asks for must have an assignable address. If it asks for none, one such family is enough.
-func (a *assigner) checkReady(ctx context.Context) error {
-	for i := range a.view.pools {
-		a.view.pools[i].Spec = a.view.pools[i].Spec.WithoutOwnerSelectors()
+// checkReady is one attempt of Ready, on the pools in v, whose selectors for pods it clears. Each family
+// that r asks for must have an assignable address. If it asks for none, one such family is enough.
+func (r AutoAssignRequest) checkReady(ctx context.Context, v *records.View, s *search.Searcher) (refused error) {
+	for i := range v.Pools {
+		v.Pools[i].Spec = v.Pools[i].Spec.WithoutOwnerSelectors()
 	}
-	oneIsEnough := a.req.Num4+a.req.Num6 == 0
-	var refused error
-	for _, w := range a.req.familyRequests() {
-		if !oneIsEnough && w.n == 0 {
+	oneIsEnough := r.Num4+r.Num6 == 0
+	for _, f := range families {
+		if !oneIsEnough && r.count(f) == 0 {
 			continue
 		}
-		sel, err := a.selectPools(ctx, w)
-		if err != nil {
-			return err
-		}
-		s := &search{assigner: a, want: w, sel: sel, need: w.n}
-		refused = s.checkAnyAssignable()
-		if oneIsEnough && refused == nil {
-			return nil
-		}
-		if !oneIsEnough && refused != nil {
+		refused = s.CheckReady(ctx, s.Want(f, r.count(f)))
+		isAboutPools := errors.Is(refused, ErrNoPool) || errors.Is(refused, ErrExhausted)
+		if (oneIsEnough && !isAboutPools) || (!oneIsEnough && refused != nil) {
 			return refused
 		}
 	}
 	return refused
-}
-
-// checkAnyAssignable returns an error if no selected pool could give an address, even if none were in use.
-func (s *search) checkAnyAssignable() error {
-	if len(s.sel.Pools) == 0 {
-		return s.noPoolError()
-	}
-	for _, p := range s.sel.Pools {
-		if !s.excludedIn(p).Covers(p.Spec.CIDR) {
-			return nil
-		}
-	}
-	return s.exhaustedError()
 }

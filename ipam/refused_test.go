@@ -10,6 +10,7 @@ import (
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/internal/commit"
 )
 
 var errMayNot = errors.New("may not write blocks")
@@ -106,7 +107,7 @@ func TestRefusedEnsureIsDefinite(t *testing.T) {
 				hint = &e
 			}
 			blocks := &refusing{Table: s.Blocks, lose: tt.lose}
-			_, err := createOrUpdate(t.Context(), newBackoff(nil, nil), datastore.Table[netip.Prefix, block.Block](blocks), cidr, hint, constantValue(initial), fence)
+			_, err := commit.CreateOrUpdate(t.Context(), commit.NewBackoff(nil, nil), datastore.Table[netip.Prefix, block.Block](blocks), cidr, hint, commit.Constant(initial), fence)
 			if !errors.Is(err, errMayNot) || errors.Is(err, ErrUnknownOutcome) != tt.unknown {
 				t.Errorf("got %v; want %v, unknown outcome: %v", err, errMayNot, tt.unknown)
 			}

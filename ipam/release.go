@@ -14,6 +14,7 @@ import (
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/internal/records"
 )
 
 // releaseWorkers is the number of blocks that are written at the same time.
@@ -74,19 +75,19 @@ type blockGroup struct {
 // groupByBlock groups the releases by their blocks. unplaced has the indexes of those whose block cannot be
 // found, and the error says why.
 func (c *Client) groupByBlock(ctx context.Context, rs []Release) (groups []blockGroup, unplaced []int, err error) {
-	var finder *blockFinder // made when the first release needs it
+	var finder *records.BlockFinder // made when the first release needs it
 	findBlock := func(r Release) (netip.Prefix, error) {
 		if r.Block.IsValid() {
 			return r.Block, nil
 		}
 		if finder == nil {
-			v, err := c.readView(ctx, datastore.Query{}) // a cached list may lack the pool (INV-10)
+			v, err := c.store.ReadView(ctx, datastore.Query{}) // a cached list may lack the pool (INV-10)
 			if err != nil {
 				return netip.Prefix{}, err
 			}
-			finder = &blockFinder{client: c, view: v}
+			finder = c.store.NewBlockFinder(v)
 		}
-		_, cidr, err := finder.blockOf(ctx, r.Addr)
+		_, cidr, err := finder.BlockOf(ctx, r.Addr)
 		return cidr, err
 	}
 	var errs []error
@@ -111,7 +112,7 @@ func (c *Client) groupByBlock(ctx context.Context, rs []Release) (groups []block
 // It sets only the elements of its own group, so calls for several blocks may run at the same time (case
 // D16).
 func (c *Client) releaseInBlock(ctx context.Context, rs []Release, g blockGroup, outcomes []block.Outcome) error {
-	_, err := c.changeBlock(ctx, g.cidr, nil, func(e blockEntry) (block.Block, bool, error) {
+	_, err := c.store.ChangeBlock(ctx, g.cidr, nil, func(e blockEntry) (block.Block, bool, error) {
 		if err := e.Value.Writable(); err != nil {
 			return e.Value, false, err
 		}
@@ -122,7 +123,7 @@ func (c *Client) releaseInBlock(ctx context.Context, rs []Release, g blockGroup,
 				continue
 			}
 			var got []block.Outcome
-			next, got = next.Release([]block.Release{rs[i].Release}, c.clock.Now())
+			next, got = next.Release([]block.Release{rs[i].Release}, c.store.Clock.Now())
 			write = write || got[0] == block.Released
 			// After a lost reply the next attempt finds the address free, and the outcome stays Released.
 			wasOwnRelease := got[0] == block.AlreadyFree && outcomes[i] == block.Released
@@ -151,7 +152,7 @@ func (c *Client) ReleaseByHandle(ctx context.Context, h block.HandleID, node str
 	if h == "" {
 		return nil, fmt.Errorf("release by handle: %w: no handle", ErrInvalid)
 	}
-	return c.releaseWhere(ctx, c.queryForNode(node), releaseFilter{released: func(s block.Slot) bool { return s.Handle == h }})
+	return c.releaseWhere(ctx, c.store.QueryForNode(node), releaseFilter{released: func(s block.Slot) bool { return s.Handle == h }})
 }
 
 // releaseFilter selects the allocations that a release is about.
@@ -226,7 +227,7 @@ func (c *Client) releaseListed(ctx context.Context, list []blockEntry, filter re
 	var released []netip.Addr
 	var errs []error
 	for _, listed := range list {
-		if !filter.matches(listed.Value, c.clock.Now()) {
+		if !filter.matches(listed.Value, c.store.Clock.Now()) {
 			continue
 		}
 		releasedHere, err := c.releaseMatching(ctx, listed, filter)
@@ -242,8 +243,8 @@ func (c *Client) releaseListed(ctx context.Context, list []blockEntry, filter re
 // releaseMatching applies filter to one listed block by compare-and-swap, and returns the released addresses.
 func (c *Client) releaseMatching(ctx context.Context, listed blockEntry, filter releaseFilter) ([]netip.Addr, error) {
 	var released []netip.Addr // kept from one attempt to the next
-	_, err := c.changeBlock(ctx, listed.Key, &listed, func(e blockEntry) (block.Block, bool, error) {
-		next, freed, changed := filter.apply(e.Value, listed.Value, c.clock.Now())
+	_, err := c.store.ChangeBlock(ctx, listed.Key, &listed, func(e blockEntry) (block.Block, bool, error) {
+		next, freed, changed := filter.apply(e.Value, listed.Value, c.store.Clock.Now())
 		if !changed {
 			// An earlier attempt may have released them and lost its reply. Report those that are still free.
 			released = slices.DeleteFunc(released, func(a netip.Addr) bool {

@@ -14,6 +14,7 @@ import (
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/ipam/internal/home"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -63,7 +64,7 @@ func TestFaultBlockIsCreatedAfterItsPool(t *testing.T) {
 			c, f := w.process("slow")
 			f.Hook(once(func(op memstore.Op) bool { return op.Verb == memstore.Create && op.Table == "blocks" },
 				func(context.Context, memstore.Op) {
-					w.pass(pendingLifetime + time.Second)
+					w.pass(home.PendingLifetime + time.Second)
 					w.mustDetach(before)
 					w.replacePool()
 					w.wantStatus(map[string]string{"v4": "", "new": pool.ReasonOK})
@@ -98,7 +99,7 @@ func TestFaultBlockOfAGonePoolIsNotUsed(t *testing.T) {
 				c, f := w.process("dies")
 				f.Hook(once(func(op memstore.Op) bool { return op.Verb == memstore.Create && op.Table == "blocks" },
 					func(context.Context, memstore.Op) {
-						w.pass(pendingLifetime + time.Second)
+						w.pass(home.PendingLifetime + time.Second)
 						w.replacePool()
 						w.fill("node-b", 7)
 					}))
@@ -144,8 +145,8 @@ func TestReleaseLeavesClaimsInTheMaking(t *testing.T) {
 	}{
 		"just begun":           {epoch, false},
 		"a clock ahead":        {epoch.Add(time.Minute), false},
-		"old":                  {epoch.Add(-pendingLifetime - 1), true},
-		"of a clock far ahead": {epoch.Add(pendingLifetime + 1), true},
+		"old":                  {epoch.Add(-home.PendingLifetime - 1), true},
+		"of a clock far ahead": {epoch.Add(home.PendingLifetime + 1), true},
 		"not known":            {time.Time{}, true},
 	} {
 		for method, release := range map[string]func(*world) error{

@@ -3,14 +3,18 @@
 package ipam
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/netip"
-	"unicode/utf8"
 
-	"github.com/allod/allod/internal/rebuilt"
+	"github.com/allod/allod/internal/permit"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/internal/home"
+	"github.com/allod/allod/ipam/internal/records"
+	"github.com/allod/allod/ipam/internal/search"
+	"github.com/allod/allod/ipam/internal/take"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -66,57 +70,7 @@ func (r AutoAssignRequest) validate() error {
 	case r.Host.Name == "":
 		return fmt.Errorf("%w: no node name; set Host.Name", ErrInvalid)
 	}
-	return errors.Join(validateHandleAndType(r.Handle, r.Type), validateOwnerNames(r.Owner, r.Host.Name), r.validateReserved())
-}
-
-// maxHandle limits the length of a handle. The longest consists of two names, see SandboxHandle.
-const maxHandle = 2*maxName + 1
-
-// validateHandleAndType refuses a handle or an allocation type that cannot be recorded.
-func validateHandleAndType(h block.HandleID, t block.Type) error {
-	switch {
-	case h == "":
-		return fmt.Errorf("%w: no handle; set Handle to a name for the owner", ErrInvalid)
-	case t == "":
-		return fmt.Errorf("%w: no allocation type; set Type, for example to block.Workload", ErrInvalid)
-	case len(h) > maxHandle:
-		return fmt.Errorf("%w: the handle has %d bytes, at most %d are recorded", ErrInvalid, len(h), maxHandle)
-	case len(t) > maxName:
-		return fmt.Errorf("%w: the allocation type has %d bytes, at most %d are recorded", ErrInvalid, len(t), maxName)
-	case !utf8.ValidString(string(h)):
-		return fmt.Errorf("%w: the handle is not UTF-8: %q", ErrInvalid, h)
-	case !utf8.ValidString(string(t)):
-		return fmt.Errorf("%w: the allocation type is not UTF-8: %q", ErrInvalid, t)
-	}
-	return nil
-}
-
-// maxName limits the length of every name in an allocation, so that a full block stays small enough for the
-// store. It is the longest name that Kubernetes allows.
-const maxName = 253
-
-// validateOwnerNames refuses names that are too long to record, or that are not UTF-8 and so could not be
-// found again.
-func validateOwnerNames(o block.Owner, node string) error {
-	for what, s := range map[string]string{
-		"network": o.Network, "namespace": o.Namespace, "pod": o.Pod, "pod UID": o.PodUID, "container ID": o.ContainerID,
-		"interface": o.IfName, "VM": o.VM, "VMI UID": o.VMIUID, "node UID": o.NodeUID, "node": node,
-		"VM UID": o.VMUID, "migration UID": o.MigrationUID, "Service": o.Service, "Service UID": o.ServiceUID, "sharing group": o.SharingKey,
-		"keeper's kind": o.Keeper.Kind(), "keeper": o.Keeper.Name(), "retention": string(o.Retention), "named families": o.Named, "replaced addresses": o.Replaces,
-		"MAC address": o.MAC, "probing node": o.SeenFrom, "ResourceClaim": o.Claim,
-	} {
-		if len(s) > maxName {
-			return fmt.Errorf("%w: the name of the %s has %d bytes, at most %d are recorded", ErrInvalid, what, len(s), maxName)
-		}
-		if !utf8.ValidString(s) {
-			return fmt.Errorf("%w: the name of the %s is not UTF-8: %q", ErrInvalid, what, s)
-		}
-	}
-	return nil
-}
-
-func (r AutoAssignRequest) familyRequests() []familyRequest {
-	return []familyRequest{{family: pool.V4, n: r.Num4, pools: r.Pools4}, {family: pool.V6, n: r.Num6, pools: r.Pools6}}
+	return errors.Join(records.ValidateHandleAndType(r.Handle, r.Type), records.ValidateOwnerNames(r.Owner, r.Host.Name), validateReserved(r.Reserved4, r.Reserved6))
 }
 
 // mayUseAnyBlock reports whether the owner may have addresses outside the host's blocks, so that the request
@@ -127,35 +81,55 @@ func (r AssignRequest) mayUseAnyBlock() bool {
 	return hasOtherHome || isOnOtherNode || RulesOf(r.Type).anywhere
 }
 
-// familyRequestOf returns the part of r that is for the family of addr.
-func (r AutoAssignRequest) familyRequestOf(addr netip.Addr) familyRequest {
-	if pool.FamilyOf(addr) == pool.V4 {
-		return r.familyRequests()[0]
+func validateReserved(v4, v6 block.HostReserved) error {
+	if err := errors.Join(v4.Validate(), v6.Validate()); err != nil {
+		return fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
-	return r.familyRequests()[1]
+	return nil
 }
 
-// familyRequest asks for n addresses of one family. pools has names or CIDRs, and may be empty.
-type familyRequest struct {
-	family pool.Family
-	n      int
-	pools  []string
-	addr   netip.Addr // the address that the request names, if it does
-}
-
-// isForSandbox reports whether the owner of the request is known by its attachment, and not by its handle.
-func (r AssignRequest) isForSandbox() bool {
-	return r.Type.EndsWithSandbox() && r.Owner.ContainerID != ""
-}
-
-// isSameOwner reports whether s belongs to the owner of the request.
-func (r AssignRequest) isSameOwner(s block.Slot) bool {
-	if r.isForSandbox() {
-		return rebuilt.Holds(s, r.Owner.Attachment())
+// criteria returns what r asks of its pools and addresses.
+func (r AutoAssignRequest) criteria() search.Criteria {
+	return search.Criteria{
+		Request: permit.Request{
+			Use: r.Use, Namespace: r.Namespace, Owner: pool.Owner{Name: cmp.Or(r.Owner.Pod, r.Owner.Service), Labels: r.OwnerLabels},
+			Segment: r.Segment, BlockMask: r.BlockMask, SpareFirst: r.SpareFirst, SpareLast: r.SpareLast, HostAddrs: r.HostAddrs,
+		},
+		Pools4: r.Pools4, Pools6: r.Pools6, Node: r.Host, Network: r.Owner.Network, NeedGateway: r.NeedGateway,
+		NodeLabels: r.HostLabels, NamespaceLabels: r.NamespaceLabels,
 	}
-	anyInterface := r.isSticky() && r.Owner.Keeper.IsClaim() // an IPAMClaim stands for one interface, whatever its name
-	return s.Handle == r.Handle && s.Active.Network == r.Owner.Network && (anyInterface || s.Active.IfName == r.Owner.IfName)
 }
 
-// isSticky reports whether the addresses of the request pass from pod to pod.
-func (r AssignRequest) isSticky() bool { return r.Type.PassesToNextPod() && r.Owner.Keeper != "" }
+// terms returns what r asks of the blocks of its home.
+func (r AutoAssignRequest) terms() home.Terms {
+	return home.Terms{MaxBlocks: r.MaxBlocksPerHost, Reserved4: r.Reserved4, Reserved6: r.Reserved6}
+}
+
+// record returns what is stored with the addresses of r.
+func (r AutoAssignRequest) record() take.Record {
+	return take.Record{Handle: r.Handle, Type: r.Type, Owner: r.Owner}
+}
+
+// count returns the number of addresses of a family that r asks for.
+func (r AutoAssignRequest) count(f pool.Family) int {
+	if f == pool.V4 {
+		return r.Num4
+	}
+	return r.Num6
+}
+
+var families = [...]pool.Family{pool.V4, pool.V6}
+
+// Placement returns where the addresses of r are to be used. It has the labels that r carries, and looks
+// none up.
+func (r AutoAssignRequest) Placement(strictAffinity bool) pool.Placement {
+	return r.criteria().Placement(strictAffinity)
+}
+
+// LookUpLabelsFor stores in r the labels that the selectors of p and its ranges need, unless r has them already.
+func (r *AutoAssignRequest) LookUpLabelsFor(ctx context.Context, p pool.Pool) error {
+	c := r.criteria()
+	err := c.LookUpLabelsFor(ctx, p)
+	r.Host, r.Namespace = c.Node, c.Namespace
+	return err
+}

@@ -3,7 +3,6 @@
 package ipam
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,6 +15,8 @@ import (
 	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/internal/records"
+	"github.com/allod/allod/ipam/internal/take"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -27,19 +28,7 @@ func (a *assigner) releaseSurplus(ctx context.Context, drop []Release) error {
 	if _, err := a.client.ReleaseIPs(ctx, drop); err != nil {
 		return fmt.Errorf("release addresses that no longer satisfy the request: %w", err)
 	}
-	host, err := a.client.readHostView(ctx, a.host.home, a.req.mayUseAnyBlock())
-	if err != nil {
-		return err
-	}
-	a.host = host
-	return nil
-}
-
-// holding is an address that the attachment has, or that its pod had before.
-type holding struct {
-	Assignment
-	slot  block.Slot
-	isOwn bool // the owner has it, and not an older sandbox of its pod
+	return a.home.Reread(ctx, records.FromStore, records.FromStore)
 }
 
 // surplus are addresses that do not satisfy the request.
@@ -49,17 +38,20 @@ type surplus struct {
 	disputed []Release // the same, but the request must not get them even if no other is left
 }
 
+func (s surplus) all() []Release { return slices.Concat(s.own, s.stale, s.disputed) }
+
 // reuseHoldings serves the request from existing addresses: it keeps those that the owner has, and takes
 // over those of an earlier sandbox or pod. It returns the addresses that the request does not need or cannot
-// use, or errCacheOutdated if an address has changed and the request must start again.
-func (a *assigner) reuseHoldings(ctx context.Context) (unused surplus, err error) {
+// use, or errCacheOutdated if an address has changed and the request must start again. listed is the
+// result of prepareSticky.
+func (a *assigner) reuseHoldings(ctx context.Context, listed []Holding) (unused surplus, err error) {
 	need := map[pool.Family]int{pool.V4: a.req.Num4, pool.V6: a.req.Num6}
-	for _, h := range a.findHoldings() {
+	for _, h := range a.req.findHoldings(a.home) {
 		p, reusable, err := a.isReusableLive(ctx, h)
 		if err != nil {
 			return unused, err
 		}
-		if a.hasUncheckedPod(h) {
+		if a.hasUncheckedPod(h, listed) {
 			return unused, errCacheOutdated
 		}
 		switch isDisputed, err := a.isDisputed(ctx, h); {
@@ -97,20 +89,20 @@ func (a *assigner) reuseHoldings(ctx context.Context) (unused surplus, err error
 			return unused, err
 		case took:
 			need[family]--
-		case a.fromCache || a.req.isSticky():
+		case a.from == records.FromCache || a.req.isSticky():
 			// The record has changed since it was read. The owner may still have the address, and must not get a
 			// new one in its place.
 			return unused, errCacheOutdated
 		}
 	}
-	return unused, nil
+	return unused, a.verifyKept(ctx)
 }
 
 // verifyKept reads the blocks of kept addresses from the store, if they were only seen in the cache.
 // Keeping an address needs no write, so no compare-and-swap would notice that it was released or has
 // another owner.
 func (a *assigner) verifyKept(ctx context.Context) error {
-	if !a.fromCache {
+	if a.from == records.FromStore {
 		return nil
 	}
 	read := map[netip.Prefix]blockEntry{}
@@ -132,74 +124,14 @@ func (a *assigner) verifyKept(ctx context.Context) error {
 	return nil
 }
 
-// hasEnoughHoldings reports whether the owner, or its pod in an older sandbox, has enough addresses of the
-// family.
-func (a *assigner) hasEnoughHoldings(w familyRequest) bool {
-	n := 0
-	for _, h := range a.findHoldings() {
-		if pool.FamilyOf(h.Addr) == w.family {
-			n++
-		}
-	}
-	return n >= w.n
-}
-
-// findHoldings returns the owner's addresses, and then those that its pod has under another container ID.
-// Among the owner's the newest come first, because the runtime was told of those. An older one can exist if
-// a plugin process died and its write arrived after the next ADD had read the block.
-func (a *assigner) findHoldings() []holding {
-	handle := a.req.Handle
-	if a.req.isForSandbox() {
-		handle = "" // isSameOwner does not compare it
-	}
-	var ours, stale []holding
-	for _, e := range a.host.blocks {
-		if !e.Value.HasOwner(handle, a.req.Owner.ContainerID, a.req.Owner.PodUID) {
-			continue
-		}
-		for addr, s := range e.Value.All() {
-			if s.State != block.Allocated || s.Unknown() {
-				continue
-			}
-			h := holding{Assignment: Assignment{Addr: addr, Block: e.Key, BlockUID: e.UID, Seq: s.Seq}, slot: s}
-			switch {
-			case s.Type.EndsWithSandbox() && a.req.isSticky() && a.isSamePod(s): // the pod has become sticky
-				stale = append(stale, h)
-			case s.Type != a.req.Type:
-				continue
-			case a.req.isSameOwner(s):
-				h.isOwn = true
-				ours = append(ours, h)
-			case a.req.Type.EndsWithSandbox() && a.isSamePod(s):
-				stale = append(stale, h)
-			}
-		}
-	}
-	slices.SortStableFunc(ours, func(x, y holding) int { return cmp.Compare(y.Seq, x.Seq) })
-	return append(ours, stale...)
-}
-
-// isSamePod reports whether s belongs to the request's pod and interface, in any sandbox. On a sole host the node
-// name is ignored, because the host may have been renamed.
-func (a *assigner) isSamePod(s block.Slot) bool {
-	o, me := s.Active, a.req.Owner
-	if a.client.soleHost {
-		o.Node = me.Node
-	}
-	if rebuilt.Is(s) && me.ContainerID != "" {
-		return o.Node == me.Node && rebuilt.IsOfInterface(o, me.PodUID, me.Attachment())
-	}
-	return o.SamePod(me)
-}
-
 // isReusableLive is isReusable, but reads the pools from the store before it gives up an address. A cached
 // list may lack a pool that exists (INV-10).
 func (a *assigner) isReusableLive(ctx context.Context, h holding) (p pool.Pool, ok bool, err error) {
 	p, ok, err = a.isReusable(ctx, h)
-	if err != nil || ok || a.view.live {
+	if err != nil || ok || a.home.View.IsLive {
 		return p, ok, err
 	}
-	if err := a.refreshView(ctx); err != nil {
+	if err := a.home.RefreshView(ctx); err != nil {
 		return p, false, err
 	}
 	return a.isReusable(ctx, h)
@@ -208,7 +140,7 @@ func (a *assigner) isReusableLive(ctx context.Context, h holding) (p pool.Pool, 
 // isReusable reports whether h can serve the request, and returns its pool.
 func (a *assigner) isReusable(ctx context.Context, h holding) (p pool.Pool, ok bool, err error) {
 	// The pool is found by the block's range, because the name in a cached block may be another pool's by now.
-	p, ok = a.view.poolOf("", h.Block)
+	p, ok = a.home.View.PoolOf("", h.Block)
 	asksForOthers := len(a.req.Addrs) > 0 && !slices.Contains(a.req.Addrs, h.Addr)
 	if !ok || asksForOthers {
 		return pool.Pool{}, false, nil
@@ -223,7 +155,7 @@ func (a *assigner) isReusable(ctx context.Context, h holding) (p pool.Pool, ok b
 
 // judgeHolding decides whether the request may have h again in this way.
 func (a *assigner) judgeHolding(p pool.Pool, h holding, way permit.Way) permit.Verdict {
-	r := a.permitFor(p.Family())
+	r := a.search.PermitFor(p.Family())
 	r.HadRequested = strings.Contains(h.slot.Active.Named, p.Family().String())
 	return r.Judge(p, h.Addr, way)
 }
@@ -242,7 +174,7 @@ func (a *assigner) canKeep(ctx context.Context, h holding, p pool.Pool) (bool, e
 	if p.HasBlock(h.Block) {
 		return true, nil
 	}
-	return a.hasNoOverlap(ctx, h.Block)
+	return a.home.HasNoOverlap(ctx, h.Block)
 }
 
 // canTakeOver reports whether the request may take over the address h of an older sandbox. It may only if
@@ -251,17 +183,17 @@ func (a *assigner) canTakeOver(ctx context.Context, h holding, p pool.Pool) (boo
 	if !p.HasBlock(h.Block) {
 		return false, nil
 	}
-	w, way := a.req.familyRequestOf(h.Addr), permit.Automatic
+	w, way := a.search.Want(p.Family(), 1), permit.Automatic
 	if len(a.req.Addrs) > 0 {
 		var err error
-		if w, err = a.familyRequestForAddr(h.Addr); err != nil {
-			return false, nil // takeGiven reports that no pool of the request has the address
+		if w, err = a.search.WantAddr(h.Addr); err != nil {
+			return false, nil // TakeGiven reports that no pool of the request has the address
 		}
 		way = permit.Static
 	}
-	sel, err := a.selectPools(ctx, w)
+	sel, err := a.search.SelectPools(ctx, w)
 	isSelected := slices.ContainsFunc(sel.Pools, func(q pool.Pool) bool { return q.Name == p.Name })
-	return isSelected && a.judge(p, h.Addr, way).Outcome == permit.Granted, err
+	return isSelected && a.search.Judge(p, h.Addr, way).Outcome == permit.Granted, err
 }
 
 // isDisputed reports whether another pod may use the address of an earlier sandbox, whose record was rebuilt or restored.
@@ -279,59 +211,36 @@ func (a *assigner) needs(h holding) bool {
 	return h.slot.IsSticky() || slices.Contains(a.req.Addrs, h.Addr)
 }
 
-// hasNoOverlap reports whether the block cidr, which does not have the block size of its pool, is safe to
-// use: no other block can contain its addresses (INV-1). That needs a pool that hands out nothing, as read
-// from the store, and no block or affinity that overlaps cidr now. A host that wants an overlapping block
-// later will see this block or the closed pool.
-func (a *assigner) hasNoOverlap(ctx context.Context, cidr netip.Prefix) (bool, error) {
-	if err := a.refreshView(ctx); err != nil {
-		return false, err
-	}
-	if p, ok := a.view.poolOf("", cidr); ok && p.Status.Allocatable {
-		return false, nil
-	}
-	other, err := a.findOverlap(ctx, cidr)
-	if err != nil {
-		return false, err
-	}
-	return !other.IsValid(), nil
-}
-
-func (h holding) asHolding() Holding {
-	return Holding{h.Addr, Attributes{h.slot, h.Block, h.BlockUID}}
-}
-
-func (h holding) asRelease() Release { return h.asHolding().Release() }
-
 // takeOver records the request's owner as the owner of h, so that a late DEL of the previous sandbox
 // releases nothing (case S1). If the request fails later, the previous owner gets h back. takeOver returns
 // false if the allocation has changed since it was read.
 func (a *assigner) takeOver(ctx context.Context, h holding) (bool, error) {
-	e, _ := a.host.block(h.Block)
-	w := a.newWrite(h.Pool, e, func(b block.Block) (block.Block, []block.Allocation, error) {
+	e, exists := a.home.Block(h.Block)
+	if !exists {
+		return false, nil
+	}
+	r := a.req.record()
+	setOwner := func(b block.Block) (block.Block, []block.Allocation, error) {
 		next, got, err := b.SetOwner(h.Addr,
-			block.OwnerUpdate{Type: &a.req.Type, Handle: &a.req.Handle, Active: &a.req.Owner},
-			block.OwnerPrecondition{Seq: h.slot.Seq, Handle: h.slot.Handle}, a.client.clock.Now())
+			block.OwnerUpdate{Type: &r.Type, Handle: &r.Handle, Active: &r.Owner},
+			block.OwnerPrecondition{Seq: h.slot.Seq, Handle: h.slot.Handle}, a.home.Store.Clock.Now())
 		if errors.Is(err, block.ErrStale) {
 			return b, nil, nil
 		}
 		return next, []block.Allocation{got}, err
-	})
-	w.restore = func(b block.Block, taken block.Allocation, now time.Time) (block.Block, bool) {
+	}
+	restore := func(b block.Block, taken block.Allocation, now time.Time) (block.Block, bool) {
 		if b.Deleting {
 			return b, false // such a block refuses a change of owner, so the new sandbox keeps the address
 		}
 		next, _, err := b.SetOwner(h.Addr,
 			block.OwnerUpdate{Type: &h.slot.Type, Handle: &h.slot.Handle, Active: &h.slot.Active},
-			block.OwnerPrecondition{Seq: taken.Seq, Handle: a.req.Handle, Active: &w.owner}, now)
+			block.OwnerPrecondition{Seq: taken.Seq, Handle: r.Handle, Active: &r.Owner}, now)
 		return next, err == nil
 	}
-	written, err := a.client.changeBlock(ctx, h.Block, &e, w.apply)
-	if errors.Is(err, datastore.ErrNotFound) {
-		return false, nil
-	}
-	if err := a.recordWrite(ctx, w, written, err); err != nil {
+	_, taken, err := a.taker.Do(ctx, take.Write{Record: r, Pool: h.Pool, Block: e, Take: setOwner, Restore: restore})
+	if err != nil && !errors.Is(err, datastore.ErrNotFound) {
 		return false, fmt.Errorf("take over %s: %w", h.Addr, err)
 	}
-	return len(w.planned) > 0, nil
+	return taken > 0, nil
 }

@@ -25,23 +25,23 @@ func (c *Client) SetOwner(
 	if err := validateOwnerUpdate(u, p); err != nil {
 		return Assignment{}, fmt.Errorf("set owner of %s: %w", addr, err)
 	}
-	v, addrPool, cidr, err := c.blockOf(ctx, addr)
+	v, addrPool, cidr, err := c.store.FindBlock(ctx, addr)
 	if err != nil {
 		return Assignment{}, fmt.Errorf("set owner of %s: %w", addr, err)
 	}
 	var seq uint64
-	e, err := c.changeBlock(ctx, cidr, nil, func(e blockEntry) (block.Block, bool, error) {
+	e, err := c.store.ChangeBlock(ctx, cidr, nil, func(e blockEntry) (block.Block, bool, error) {
 		if s, ok := e.Value.Slot(addr); ok && isAlreadyApplied(s, u, p) {
 			seq = s.Seq
 			return e.Value, false, nil
 		}
-		b, _ := e.Value.Collect(c.clock.Now(), v.config.IPCooldown)
-		next, got, err := b.SetOwner(addr, u, p, c.clock.Now())
+		b, _ := e.Value.Collect(c.store.Clock.Now(), v.Config.IPCooldown)
+		next, got, err := b.SetOwner(addr, u, p, c.store.Clock.Now())
 		if err != nil {
 			return e.Value, false, err
 		}
 		seq = got.Seq
-		return v.withLabels(next, addrPool), true, e.Value.Writable()
+		return v.WithLabels(next, addrPool), true, e.Value.Writable()
 	})
 	if errors.Is(err, datastore.ErrNotFound) {
 		err = fmt.Errorf("block %s does not exist: %w", cidr, block.ErrStale)

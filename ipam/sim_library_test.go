@@ -13,6 +13,7 @@ import (
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/internal/home"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -203,7 +204,7 @@ func (h *history) disable(r *rapid.T) {
 
 // replace deletes a pool, unless it is in use, and creates one with blocks of another size in its place.
 func (h *history) replace(r *rapid.T) {
-	h.pass(pendingLifetime + 1)
+	h.pass(home.PendingLifetime + 1)
 	e := h.drawPool(r)
 	c, f := h.client(r)
 	_ = c.ReleasePoolAffinities(h.t.Context(), e.Key) // as far as the fault lets it

@@ -360,21 +360,6 @@ func TestStoppedSplitIsCompleted(t *testing.T) {
 	}
 }
 
-// Without its finalizer the pool would disappear before its blocks belong to the parts.
-func TestSplitPoolOutlivesItsBlocks(t *testing.T) {
-	w := splittable(t)
-	s, err := w.c.planSplit(t.Context(), SplitRequest{Pool: "v4", Into: 2})
-	w.create(nil, err)
-	e, err := w.mem.Store().Pools.Get(t.Context(), "v4")
-	w.create(nil, err)
-	e.Value.Status.Finalizer = false
-	w.create(w.mem.Store().PoolStatus(t.Context(), e))
-	w.create(nil, s.closeWhole(t.Context()))
-	if e, err := w.mem.Store().Pools.Get(t.Context(), "v4"); err != nil || !e.Value.Deleting {
-		t.Errorf("got %+v, %v", e.Value, err)
-	}
-}
-
 // The parts of a disabled pool are disabled, and no other pool gets the range.
 func TestSplitDisabled(t *testing.T) {
 	w := newWorld(t)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/internal/records"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -67,43 +68,45 @@ func stickyIn(blocks []blockEntry, h block.HandleID) (out []Holding) {
 // must agree before its address is taken (INV-1). Should an address change after these checks, the request
 // starts again. For families without an address, prepareSticky limits the request to
 // pools whose addresses can follow the pod.
-func (a *assigner) prepareSticky(ctx context.Context) error {
-	if a.req.sticky == nil {
-		return nil
-	}
+//
+// It returns the addresses with the request's handle, if it has listed them.
+func (a *assigner) prepareSticky(ctx context.Context, s Sticky) (listed []Holding, err error) {
 	// A network that ties addresses to nodes fails every ADD. strictAffinity is checked only for new addresses.
 	const ignoreStrictAffinity = false
-	if tie := a.req.Placement(ignoreStrictAffinity).TieToBlock(); tie != "" && !a.req.sticky.Pinned {
-		return cannotStayError("%s", tie)
+	if tie := a.search.Placement(ignoreStrictAffinity).TieToBlock(); tie != "" && !s.Pinned {
+		return nil, cannotStayError("%s", tie)
 	}
 	// Record for which families the pod names pools or addresses, so that a later ADD sees if it has stopped.
 	var named []string
-	for _, w := range a.req.familyRequests() {
-		if w.n > 0 && len(w.pools)+len(a.req.Addrs) > 0 {
-			named = append(named, w.family.String())
+	for _, f := range families {
+		if w := a.search.Want(f, a.req.count(f)); w.N > 0 && len(w.Pools)+len(a.req.Addrs) > 0 {
+			named = append(named, f.String())
 		}
 	}
 	a.req.Owner.Named = strings.Join(named, ",")
+
 	coverage, err := a.findStickyOnHost(ctx)
 	if err != nil || coverage.isIncomplete() || a.req.Owner.Keeper.IsClaim() { // another pod may have the claim elsewhere
-		coverage, err = a.findStickyAnywhere(ctx)
-	}
-	if err != nil {
-		return err
-	}
-	a.req.Owner.Replaces = coverage.replaces
-	for _, w := range coverage.missing {
-		if err := a.limitToMovable(ctx, w); err != nil {
-			return err
+		if listed, err = a.findStickyAnywhere(ctx, s); err != nil {
+			return nil, err
+		}
+		if coverage, err = a.measureCoverage(ctx); err != nil {
+			return nil, err
 		}
 	}
-	return nil
+	a.req.Owner.Replaces = coverage.replaces
+	for _, f := range coverage.missing {
+		if err := a.limitToMovable(ctx, s, f); err != nil {
+			return nil, err
+		}
+	}
+	return listed, nil
 }
 
 // stickyCoverage says how far the owner's sticky addresses serve a request.
 type stickyCoverage struct {
-	missing  []familyRequest // the families that need new addresses
-	replaces string          // for block.Owner.Replaces
+	missing  []pool.Family // the families that need new addresses
+	replaces string        // for block.Owner.Replaces
 }
 
 func (r stickyCoverage) isIncomplete() bool { return len(r.missing) > 0 }
@@ -112,7 +115,7 @@ func (r stickyCoverage) isIncomplete() bool { return len(r.missing) > 0 }
 // It fails if another pod still has one of them. These blocks may come from the cache, so after any error
 // the caller must use findStickyAnywhere.
 func (a *assigner) findStickyOnHost(ctx context.Context) (stickyCoverage, error) {
-	if slices.ContainsFunc(a.findHoldings(), a.isHeldByOtherPod) {
+	if slices.ContainsFunc(a.req.findHoldings(a.home), a.isHeldByOtherPod) {
 		return stickyCoverage{}, ErrAddressInUse
 	}
 	return a.measureCoverage(ctx)
@@ -120,37 +123,37 @@ func (a *assigner) findStickyOnHost(ctx context.Context) (stickyCoverage, error)
 
 // findStickyAnywhere lists the blocks with the owner's sticky addresses on all nodes, and adds them to the
 // host's view. If another pod still has one of the addresses, it asks Sticky.MayDisplace whether the request
-// may take it. It returns how far the addresses serve the request.
-func (a *assigner) findStickyAnywhere(ctx context.Context) (none stickyCoverage, err error) {
+// may take it. It returns the addresses.
+func (a *assigner) findStickyAnywhere(ctx context.Context, s Sticky) ([]Holding, error) {
 	blocks, err := a.client.listStickyBlocks(ctx, a.req.Handle)
 	if err != nil {
-		return none, err
+		return nil, err
 	}
 	for _, e := range blocks {
-		a.host.rememberBlock(e)
+		a.home.RememberBlock(e)
 	}
-	a.stickyAddrs = stickyIn(a.host.blocks, a.req.Handle)
-	if a.fromCache && len(a.stickyAddrs) > len(stickyIn(blocks, a.req.Handle)) {
-		return none, errCacheOutdated // an address was released since its block was cached
+	listed := stickyIn(a.home.Blocks, a.req.Handle)
+	if a.from == records.FromCache && len(listed) > len(stickyIn(blocks, a.req.Handle)) {
+		return nil, errCacheOutdated // an address was released since its block was cached
 	}
-	if err := a.checkClaimIsFree(); err != nil {
-		return none, err
+	if err := a.checkClaimIsFree(listed); err != nil {
+		return nil, err
 	}
 	asked := map[string]bool{} // by pod UID
-	for _, h := range a.findHoldings() {
+	for _, h := range a.req.findHoldings(a.home) {
 		o := h.slot.Active
 		if !a.isHeldByOtherPod(h) || asked[o.PodUID] {
 			continue
 		}
 		asked[o.PodUID] = true
-		if a.req.sticky.MayDisplace == nil {
-			return none, fmt.Errorf("%s: %w: the sandbox of pod %s on node %s has not been removed yet (no DEL)", h.Addr, ErrAddressInUse, o.PodName(), o.Node)
+		if s.MayDisplace == nil {
+			return nil, fmt.Errorf("%s: %w: the sandbox of pod %s on node %s has not been removed yet (no DEL)", h.Addr, ErrAddressInUse, o.PodName(), o.Node)
 		}
-		if err := a.req.sticky.MayDisplace(ctx, o); err != nil {
-			return none, fmt.Errorf("%s: %w", h.Addr, err)
+		if err := s.MayDisplace(ctx, o); err != nil {
+			return nil, fmt.Errorf("%s: %w", h.Addr, err)
 		}
 	}
-	return a.measureCoverage(ctx)
+	return listed, nil
 }
 
 // isHeldByOtherPod reports whether another pod has a sticky address, and has had no DEL.
@@ -159,19 +162,19 @@ func (a *assigner) isHeldByOtherPod(h holding) bool {
 }
 
 // hasUncheckedPod reports whether another pod has got h since findStickyAnywhere checked the pods.
-func (a *assigner) hasUncheckedPod(h holding) bool {
+func (a *assigner) hasUncheckedPod(h holding, listed []Holding) bool {
 	isSameAllocation := func(checked Holding) bool { return checked.Addr == h.Addr && checked.Seq == h.Seq }
-	return a.isHeldByOtherPod(h) && !slices.ContainsFunc(a.stickyAddrs, isSameAllocation)
+	return a.isHeldByOtherPod(h) && !slices.ContainsFunc(listed, isSameAllocation)
 }
 
 // checkClaimIsFree returns an error if the request's IPAMClaim is used by a VM, or by another interface of
 // the same sandbox.
-func (a *assigner) checkClaimIsFree() error {
+func (a *assigner) checkClaimIsFree(listed []Holding) error {
 	me := a.req.Owner
 	if !me.Keeper.IsClaim() {
 		return nil
 	}
-	for _, h := range a.stickyAddrs {
+	for _, h := range listed {
 		switch o := h.Active; {
 		case o.Network != me.Network:
 			continue
@@ -189,7 +192,7 @@ func (a *assigner) checkClaimIsFree() error {
 func (a *assigner) measureCoverage(ctx context.Context) (coverage stickyCoverage, err error) {
 	need := map[pool.Family]int{pool.V4: a.req.Num4, pool.V6: a.req.Num6}
 	var replaced []string
-	for _, h := range a.findHoldings() {
+	for _, h := range a.req.findHoldings(a.home) {
 		if !h.slot.IsSticky() {
 			continue
 		}
@@ -210,7 +213,11 @@ func (a *assigner) measureCoverage(ctx context.Context) (coverage stickyCoverage
 	}
 	const maxReplaced = 2 // enough for one address of each family; the recorded text has a limited length
 	coverage.replaces = cmp.Or(coverage.replaces, strings.Join(replaced[:min(len(replaced), maxReplaced)], ","))
-	coverage.missing = slices.DeleteFunc(a.req.familyRequests(), func(w familyRequest) bool { return need[w.family] == 0 })
+	for _, f := range families {
+		if need[f] > 0 {
+			coverage.missing = append(coverage.missing, f)
+		}
+	}
 	return coverage, nil
 }
 
@@ -218,8 +225,8 @@ func (a *assigner) measureCoverage(ctx context.Context) (coverage stickyCoverage
 // one for the same claim since prepareSticky. Two pods can name one claim. They may write different blocks,
 // so no compare-and-swap decides between them. Instead each lists the claim's addresses after its write,
 // and at least one of the two sees the other. Package vmipam does the same for VMs.
-func (a *assigner) checkNoRivalClaim(ctx context.Context) error {
-	if a.req.sticky == nil || !a.req.Owner.Keeper.IsClaim() || len(a.taken) == 0 {
+func (a *assigner) checkNoRivalClaim(ctx context.Context, listed []Holding) error {
+	if !a.req.isSticky() || !a.req.Owner.Keeper.IsClaim() || a.taker.Count() == 0 {
 		return nil
 	}
 	current, err := a.client.StickyAddrs(ctx, a.req.Handle)
@@ -227,7 +234,7 @@ func (a *assigner) checkNoRivalClaim(ctx context.Context) error {
 		return err
 	}
 	for _, h := range current {
-		if h.Active.Network == a.req.Owner.Network && h.Active != a.req.Owner && !slices.Contains(a.stickyAddrs, h) {
+		if h.Active.Network == a.req.Owner.Network && h.Active != a.req.Owner && !slices.Contains(listed, h) {
 			return fmt.Errorf("%w: pod %s asked for %s at the same time; the runtime tries again", ErrContention, h.Active.PodName(), a.req.Owner.KeeperName())
 		}
 	}

@@ -12,20 +12,14 @@ import (
 
 	"github.com/allod/allod/internal/permit"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/internal/home"
+	"github.com/allod/allod/ipam/internal/records"
+	"github.com/allod/allod/ipam/internal/search"
 	"github.com/allod/allod/ipam/pool"
 )
 
 func cannotStayError(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrCannotStay, fmt.Sprintf(format, args...))
-}
-
-// Placement returns where the addresses of r are to be used. It has the labels that r carries, and looks
-// none up.
-func (r AutoAssignRequest) Placement(strictAffinity bool) pool.Placement {
-	return pool.Placement{
-		Node: r.Host, Namespace: &r.Namespace,
-		NeedGateway: r.NeedGateway, BlockMask: r.BlockMask, Segment: r.Segment, StrictAffinity: strictAffinity,
-	}
 }
 
 // BlockNodeOf says whether a block with this home belongs to the given node, to another one, or to none.
@@ -45,7 +39,7 @@ func BlockNodeOf(home block.Affinity, node string) pool.BlockNode {
 // If the address needs its block on this node, canKeepSticky acquires the block. If the address cannot work
 // here, it returns ErrCannotMove, because the pod has not asked for a new one.
 func (a *assigner) canKeepSticky(ctx context.Context, h holding, p pool.Pool) (bool, error) {
-	if err := a.req.LookUpLabelsFor(ctx, p); err != nil {
+	if err := a.search.LookUpLabelsFor(ctx, p); err != nil {
 		return false, err
 	}
 	way := permit.Kept
@@ -59,15 +53,15 @@ func (a *assigner) canKeepSticky(ctx context.Context, h holding, p pool.Pool) (b
 		return false, fmt.Errorf("%w: %s is kept for this pod, but %s", ErrCannotMove, h.Addr, verdict.Reason)
 	case permit.Granted:
 	}
-	placement := a.req.Placement(a.view.config.StrictAffinity)
-	e, _ := a.host.block(h.Block)
+	placement := a.search.Placement(a.home.View.Config.StrictAffinity)
+	e, _ := a.home.Block(h.Block)
 	fit := placement.Check(p, BlockNodeOf(e.Value.Affinity, a.req.Host.Name))
 	if fit.NeedsBlock {
 		var err error
-		if e, err = a.acquireBlockOf(ctx, h.Addr, h.Block); err != nil {
+		if e, err = acquireBlockOf(ctx, a.home, a.search, h.Addr, h.Block); err != nil {
 			return false, err
 		}
-		if e.Value.Affinity != a.host.home {
+		if e.Value.Affinity != a.home.Key {
 			fit = placement.Check(p, pool.OtherNode)
 		}
 	}
@@ -90,62 +84,59 @@ func (c *Client) AcquireBlockOf(ctx context.Context, r AutoAssignRequest, l Loca
 		return false, fmt.Errorf("acquire block %s: %w: no node name", l.Block, ErrInvalid)
 	}
 	r.Pools4, r.Pools6 = nil, nil
-	a, err := c.newAssigner(ctx, r, needsNoBlock)
+	h, err := c.homes.Read(ctx, block.Host(r.Host.Name), r.terms(), records.FromStore, nil)
 	if err != nil {
 		return false, err
 	}
-	if err := a.refreshView(ctx); err != nil { // a refusal must not rest on a cached pool (INV-10)
+	defer h.HandOver()
+	if err := h.RefreshView(ctx); err != nil { // a refusal must not rest on a cached pool (INV-10)
 		return false, err
 	}
-	if err := a.checkConfig(ctx); err != nil {
+	if err := h.CheckConfig(ctx); err != nil {
 		return false, err
 	}
-	e, err := a.acquireBlockOf(ctx, l.Addr, l.Block)
+	e, err := acquireBlockOf(ctx, h, c.newSearcher(h, r.criteria()), l.Addr, l.Block)
 	switch {
 	case err == nil:
-		return e.Value.Affinity == a.host.home, nil
+		return e.Value.Affinity == h.Key, nil
 	case errors.Is(err, ErrStrictAffinity), errors.Is(err, ErrBlockLimit), errors.Is(err, ErrNoPool):
 		return false, nil
 	case errors.Is(err, errCacheOutdated):
 		err = ErrStale
 	}
-	return false, fmt.Errorf("acquire block %s: %w", l.Block, a.rollBack(ctx, err))
+	return false, fmt.Errorf("acquire block %s: %w", l.Block, err)
 }
 
 // acquireBlockOf tries to acquire the block cidr, which contains addr, and returns the block as it is
 // afterwards. Without strictAffinity it is no error if the host does not get the block.
-func (a *assigner) acquireBlockOf(ctx context.Context, addr netip.Addr, cidr netip.Prefix) (blockEntry, error) {
-	s, p, err := a.newSearchForAddr(ctx, addr)
-	if err != nil {
-		return blockEntry{}, err
-	}
-	e, err := s.obtainBlock(ctx, p, cidr)
+func acquireBlockOf(ctx context.Context, h *home.Home, s *search.Searcher, addr netip.Addr, cidr netip.Prefix) (blockEntry, error) {
+	e, err := s.ObtainBlockOf(ctx, addr, cidr)
 	switch {
-	case isBlockChanged(err), errors.Is(err, errPoolClosed):
+	case home.IsBlockChanged(err), errors.Is(err, home.ErrPoolClosed):
 		return e, errCacheOutdated
 	case err != nil:
 		return e, err
 	}
-	a.host.rememberBlock(e)
+	h.RememberBlock(e)
 	return e, nil
 }
 
 // limitToMovable restricts the new addresses of a family to the pools that serve every node on which the pod
 // could run, and returns ErrCannotStay if no pool does. A setting that would keep the pod from moving to
 // another node thus fails the first ADD, and not a later failover.
-func (a *assigner) limitToMovable(ctx context.Context, w familyRequest) error {
-	if a.req.sticky.Pinned {
+func (a *assigner) limitToMovable(ctx context.Context, s Sticky, family pool.Family) error {
+	if s.Pinned {
 		return nil
 	}
-	placement := a.req.Placement(a.view.config.StrictAffinity)
+	placement := a.search.Placement(a.home.View.Config.StrictAffinity)
 	if tie := placement.TieToBlock(); tie != "" {
 		return cannotStayError("%s", tie)
 	}
-	if a.req.sticky.Outside == nil {
+	if s.Outside == nil {
 		return nil
 	}
-	given := slices.DeleteFunc(slices.Clone(a.req.Addrs), func(addr netip.Addr) bool { return pool.FamilyOf(addr) != w.family })
-	candidates, err := a.poolsFor(ctx, w, given)
+	given := slices.DeleteFunc(slices.Clone(a.req.Addrs), func(addr netip.Addr) bool { return pool.FamilyOf(addr) != family })
+	candidates, err := a.poolsFor(ctx, family, given)
 	if err != nil {
 		return err
 	}
@@ -155,7 +146,7 @@ func (a *assigner) limitToMovable(ctx context.Context, w familyRequest) error {
 		if !placement.CanDependOnNode(p) {
 			continue
 		}
-		excludedNode, err := a.req.sticky.Outside(ctx, p)
+		excludedNode, err := s.Outside(ctx, p)
 		if err != nil {
 			return err
 		}
@@ -168,16 +159,16 @@ func (a *assigner) limitToMovable(ctx context.Context, w familyRequest) error {
 	if len(unmovable) == len(candidates) || len(given) > 0 { // the request has no other pool to choose
 		return refused
 	}
-	a.unmovable = append(a.unmovable, unmovable...)
+	a.search.BarPools(unmovable)
 	return nil
 }
 
 // poolsFor returns the pools from which the request would take new addresses.
-func (a *assigner) poolsFor(ctx context.Context, w familyRequest, given []netip.Addr) ([]pool.Pool, error) {
+func (a *assigner) poolsFor(ctx context.Context, family pool.Family, given []netip.Addr) ([]pool.Pool, error) {
 	if len(given) > 0 {
 		hasNoGivenAddr := func(p pool.Pool) bool { return !slices.ContainsFunc(given, p.Spec.CIDR.Contains) }
-		return slices.DeleteFunc(slices.Clone(a.view.pools), hasNoGivenAddr), nil
+		return slices.DeleteFunc(slices.Clone(a.home.View.Pools), hasNoGivenAddr), nil
 	}
-	sel, err := a.selectPools(ctx, w)
+	sel, err := a.search.SelectPools(ctx, a.search.Want(family, 1))
 	return sel.Pools, err
 }

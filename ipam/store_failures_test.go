@@ -111,7 +111,7 @@ func guardedScenarios() []scenario {
 	as := func(options Options, run func(*world, *Client) error) func(*world, *Client) error {
 		return func(w *world, c *Client) error {
 			options.Clock = w.clock
-			return run(w, New(c.store, options))
+			return run(w, New(c.store.Store, options))
 		}
 	}
 	attached := func(w *world) { small(w); w.mustAttach(o, 1, 0) }

@@ -13,6 +13,8 @@ import (
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/internal/home"
+	"github.com/allod/allod/ipam/internal/records"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -51,13 +53,13 @@ type StrangerReport struct {
 // the recent records of other ADDs too, because many ADDs at once would fill the pool before any had seen three.
 func (c *Client) RecordStrangers(ctx context.Context, r StrangerReport) error {
 	for _, mac := range r.MACs {
-		if err := validateOwnerNames(block.Owner{MAC: mac}, r.Node); err != nil {
+		if err := records.ValidateOwnerNames(block.Owner{MAC: mac}, r.Node); err != nil {
 			return err
 		}
 	}
 	c.strangers.Lock()
 	defer c.strangers.Unlock()
-	v, err := c.readCachedView(ctx)
+	v, err := c.store.ReadCachedView(ctx)
 	if err != nil {
 		return err
 	}
@@ -65,9 +67,9 @@ func (c *Client) RecordStrangers(ctx context.Context, r StrangerReport) error {
 	if err != nil {
 		return err
 	}
-	proxy, answered := r.findProxy(blocks, c.clock.Now())
+	proxy, answered := r.findProxy(blocks, c.store.Clock.Now())
 	if proxy == "" {
-		return c.changeEachBlock(ctx, v, blocks, func(b block.Block) (block.Block, bool) { return r.recordIn(b, c.clock.Now()) })
+		return c.changeEachBlock(ctx, v, blocks, func(b block.Block) (block.Block, bool) { return r.recordIn(b, c.store.Clock.Now()) })
 	}
 	err = c.freeAtOnce(ctx, v, blocks, func(addr netip.Addr, s block.Slot) bool {
 		isOfReport := r.MACs[addr] != "" || slices.Contains(r.Unanswered, addr)
@@ -80,7 +82,7 @@ func (c *Client) RecordStrangers(ctx context.Context, r StrangerReport) error {
 // listBlocksOfReport returns the blocks of the node, and the others that have a stranger of r. A block from which the
 // node has borrowed is not listed for it any more once the address is a stranger's.
 func (c *Client) listBlocksOfReport(ctx context.Context, r StrangerReport) ([]blockEntry, error) {
-	blocks, err := c.listHostBlocks(ctx, r.Node, useStore)
+	blocks, err := c.store.ListHostBlocks(ctx, r.Node, records.FromStore)
 	if err != nil {
 		return nil, err
 	}
@@ -88,7 +90,7 @@ func (c *Client) listBlocksOfReport(ctx context.Context, r StrangerReport) ([]bl
 		if slices.ContainsFunc(blocks, func(e blockEntry) bool { return e.Key.Contains(addr) }) {
 			continue
 		}
-		_, _, cidr, err := c.blockOf(ctx, addr)
+		_, _, cidr, err := c.store.FindBlock(ctx, addr)
 		if err != nil {
 			return nil, fmt.Errorf("record the stranger at %s: %w", addr, err)
 		}
@@ -144,29 +146,29 @@ func (r StrangerReport) recordIn(b block.Block, now time.Time) (next block.Block
 
 // freeAtOnce puts the matching addresses at the end of their blocks' queues, without a cooldown. It is for
 // addresses that no pod has had since their last cooldown.
-func (c *Client) freeAtOnce(ctx context.Context, v *view, blocks []blockEntry, match func(netip.Addr, block.Slot) bool) error {
+func (c *Client) freeAtOnce(ctx context.Context, v *records.View, blocks []blockEntry, match func(netip.Addr, block.Slot) bool) error {
 	return c.changeEachBlock(ctx, v, blocks, func(b block.Block) (block.Block, bool) {
-		now := c.clock.Now()
-		b, released := b.ReleaseWhere(match, now.Add(-v.config.IPCooldown))
-		b, _ = b.Collect(now, v.config.IPCooldown)
+		now := c.store.Clock.Now()
+		b, released := b.ReleaseWhere(match, now.Add(-v.Config.IPCooldown))
+		b, _ = b.Collect(now, v.Config.IPCooldown)
 		return b, len(released) > 0
 	})
 }
 
 // changeEachBlock applies fn to those of the listed blocks that it changes, and stores them.
-func (c *Client) changeEachBlock(ctx context.Context, v *view, blocks []blockEntry, fn func(block.Block) (next block.Block, changed bool)) error {
+func (c *Client) changeEachBlock(ctx context.Context, v *records.View, blocks []blockEntry, fn func(block.Block) (next block.Block, changed bool)) error {
 	var errs []error
 	for _, listed := range blocks {
 		if _, changed := fn(listed.Value); !changed {
 			continue
 		}
-		_, err := c.changeBlock(ctx, listed.Key, &listed, func(e blockEntry) (block.Block, bool, error) {
+		_, err := c.store.ChangeBlock(ctx, listed.Key, &listed, func(e blockEntry) (block.Block, bool, error) {
 			next, changed := fn(e.Value)
 			if !changed {
 				return e.Value, false, nil
 			}
-			if p, ok := v.poolOf(next.Pool, next.CIDR); ok {
-				next = v.withLabels(next, p)
+			if p, ok := v.PoolOf(next.Pool, next.CIDR); ok {
+				next = v.WithLabels(next, p)
 			}
 			return next, true, e.Value.Writable()
 		})
@@ -179,16 +181,16 @@ func (c *Client) changeEachBlock(ctx context.Context, v *view, blocks []blockEnt
 
 // expireStrangers frees the old records of strangers on a sole host, which has no collector. A record from the
 // future counts as old, because an early release only costs another probe.
-func (a *assigner) expireStrangers(ctx context.Context) error {
-	if !a.client.soleHost {
+func (c *Client) expireStrangers(ctx context.Context, h *home.Home) error {
+	if !c.store.IsSoleHost {
 		return nil
 	}
-	now := a.client.clock.Now()
+	now := c.store.Clock.Now()
 	isExpired := func(_ netip.Addr, s block.Slot) bool {
 		return s.IsForeign() && (s.Since.After(now) || now.Sub(s.Since) >= StrangerLifetime)
 	}
 	var due []blockEntry
-	for _, e := range a.host.blocks {
+	for _, e := range h.Blocks {
 		for addr, s := range e.Value.All() {
 			if isExpired(addr, s) && e.Value.CanAllocate() == nil {
 				due = append(due, e)
@@ -199,28 +201,8 @@ func (a *assigner) expireStrangers(ctx context.Context) error {
 	if len(due) == 0 {
 		return nil
 	}
-	if err := a.client.freeAtOnce(ctx, a.view, due, isExpired); err != nil {
+	if err := c.freeAtOnce(ctx, h.View, due, isExpired); err != nil {
 		return err
 	}
-	current, err := a.client.readHostBlocks(ctx, a.host.home, a.req.mayUseAnyBlock(), useStore)
-	if err != nil {
-		return err
-	}
-	a.host.blocks = current.blocks
-	return nil
-}
-
-// announceNewAddresses calls AttachRequest.WillProbe, after the request was served.
-func (a *assigner) announceNewAddresses() {
-	if a.req.willProbe == nil {
-		return
-	}
-	for _, w := range a.writes {
-		if isTakeOver := w.restore != nil; isTakeOver {
-			continue
-		}
-		for _, allocation := range w.planned {
-			a.req.willProbe(allocation.Addr)
-		}
-	}
+	return h.ReadBlocks(ctx, records.FromStore)
 }

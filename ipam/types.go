@@ -111,3 +111,13 @@ func SandboxOwns(s block.Slot) bool {
 func nodeHandle(prefix string) func(block.Owner) block.HandleID {
 	return func(o block.Owner) block.HandleID { return block.HandleID(prefix + o.Node) }
 }
+
+// listNodeTypes returns the types of the addresses that belong to a node itself.
+func listNodeTypes() (types []block.Type) {
+	for _, t := range allocationTypes {
+		if t.Owner == OwnerNode {
+			types = append(types, t.name)
+		}
+	}
+	return types
+}

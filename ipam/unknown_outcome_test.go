@@ -14,6 +14,7 @@ import (
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/ipam/internal/commit"
 )
 
 // The block writes of an ADD get no reply. Whenever they arrive, the sandbox ends up with exactly the addresses
@@ -83,7 +84,7 @@ func TestRivalWithTheSamePlan(t *testing.T) {
 		"another handle": func(r *AutoAssignRequest) { r.Handle = "rival" },
 		"another owner":  func(r *AutoAssignRequest) { r.Owner.Pod = "rival" },
 	} {
-		for _, lost := range []int{0, maxFaults} {
+		for _, lost := range []int{0, commit.MaxFaults} {
 			t.Run(fmt.Sprintf("%s, %d lost writes", name, lost), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					w := smallWorld(t)
@@ -187,7 +188,7 @@ func TestLateWriteIsFenced(t *testing.T) {
 		c, f := w.process("slow")
 		f.Plan(1, memstore.LateRequest)
 		attempts := 0
-		w.create(c.changeBlock(t.Context(), w.blocks()[0].Key, nil, func(e blockEntry) (block.Block, bool, error) {
+		w.create(c.store.ChangeBlock(t.Context(), w.blocks()[0].Key, nil, func(e blockEntry) (block.Block, bool, error) {
 			if attempts++; attempts > 1 {
 				return e.Value, false, nil
 			}
@@ -234,7 +235,7 @@ func TestFailureAfterALostWriteIsUnknown(t *testing.T) {
 					}
 					return nil
 				})
-				_, err := createOrUpdate(ctx, c.backoff, c.store.Affinities, key, hint, constantValue(value),
+				_, err := commit.CreateOrUpdate(ctx, c.store.Backoff, c.store.Affinities, key, hint, commit.Constant(value),
 					func(e affinityEntry) (datastore.Affinity, bool, error) { return e.Value, true, nil })
 				if !errors.Is(err, ErrUnknownOutcome) {
 					t.Errorf("got %v", err)
@@ -286,7 +287,7 @@ func TestLostWriteOutweighsALaterError(t *testing.T) {
 		f.Plan(1, memstore.LateRequest)
 		f.Plan(2, memstore.CrashBefore)
 		var next error
-		_, err := c.changeBlock(t.Context(), w.blocks()[0].Key, nil, func(e blockEntry) (_ block.Block, _ bool, err error) {
+		_, err := c.store.ChangeBlock(t.Context(), w.blocks()[0].Key, nil, func(e blockEntry) (_ block.Block, _ bool, err error) {
 			err, next = next, errMayNot
 			return e.Value.Fence(epoch), true, err
 		})
@@ -313,7 +314,7 @@ func TestWriteNamesTheObjectThatWasRead(t *testing.T) {
 	w.mustAttach(pod("node-a", "u1", "c1"), 1, 0)
 	read, table := w.blocks()[0], &updatedBlocks{Table: w.mem.Store().Blocks}
 	read.Origin = "labels"
-	w.create(compareAndSwap(t.Context(), w.c.backoff, table, read.Key, &read, func(e blockEntry) (block.Block, bool, error) { return e.Value, true, nil }))
+	w.create(commit.CompareAndSwap(t.Context(), w.c.store.Backoff, table, read.Key, &read, func(e blockEntry) (block.Block, bool, error) { return e.Value, true, nil }))
 	if got := table.last; got.UID != read.UID || got.Rev != read.Rev || got.Origin != read.Origin {
 		t.Errorf("wrote %+v after reading %+v", got, read)
 	}

@@ -50,11 +50,11 @@ type BlockUtilization struct {
 // cooldown has passed is available. Utilization reads every block, and never
 // writes. It returns ErrNoPool if a pool does not exist.
 func (c *Client) Utilization(ctx context.Context, pools ...string) (Utilization, error) {
-	v, err := c.readView(ctx, datastore.Query{}) // a pool missing in this list is reported as absent (INV-10)
+	v, err := c.store.ReadView(ctx, datastore.Query{}) // a pool missing in this list is reported as absent (INV-10)
 	if err != nil {
 		return Utilization{}, err
 	}
-	asked, err := v.findPools(pools)
+	asked, err := v.FindPools(pools)
 	if err != nil {
 		return Utilization{}, fmt.Errorf("utilization: %w", err)
 	}
@@ -64,9 +64,9 @@ func (c *Client) Utilization(ctx context.Context, pools ...string) (Utilization,
 	}
 	blocks := make([]block.Block, len(list))
 	for i, e := range list {
-		blocks[i], _ = e.Value.Collect(c.clock.Now(), v.config.IPCooldown)
+		blocks[i], _ = e.Value.Collect(c.store.Clock.Now(), v.Config.IPCooldown)
 	}
-	all := UtilizationOf(v.pools, v.reservations, blocks)
+	all := UtilizationOf(v.Pools, v.Reservations, blocks)
 	var out Utilization
 	for _, p := range asked {
 		i := slices.IndexFunc(all.Pools, func(u PoolUtilization) bool { return u.Name == p.Name })
@@ -137,9 +137,9 @@ func (c *Client) NumReservedIPsInCIDR(ctx context.Context, cidr netip.Prefix) (*
 	if !cidr.IsValid() || cidr.Addr().Is4In6() {
 		return nil, fmt.Errorf("reserved addresses of %v: %w: not a CIDR", cidr, ErrInvalid)
 	}
-	v, err := c.readView(ctx, datastore.Query{})
+	v, err := c.store.ReadView(ctx, datastore.Query{})
 	if err != nil {
 		return nil, err
 	}
-	return pool.CountReserved(cidr, v.pools, v.reservations), nil
+	return pool.CountReserved(cidr, v.Pools, v.Reservations), nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/ipam/internal/commit"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -304,14 +305,24 @@ func (w *world) recreateBlocks() {
 func (w *world) putAffinity(node, cidr string, a datastore.Affinity) {
 	w.t.Helper()
 	key := datastore.AffinityKey{Owner: block.Host(node), CIDR: netip.MustParsePrefix(cidr)}
-	w.create(createOrUpdate(w.t.Context(), w.c.backoff, w.mem.Store().Affinities, key, nil, constantValue(a),
+	w.create(commit.CreateOrUpdate(w.t.Context(), w.c.store.Backoff, w.mem.Store().Affinities, key, nil, commit.Constant(a),
 		func(affinityEntry) (datastore.Affinity, bool, error) { return a, true, nil }))
 }
 
 // putBlock stores an empty block of the pool v4, without an affinity.
 func (w *world) putBlock(cidr string, home block.Affinity) {
 	w.t.Helper()
-	b, err := w.c.newBlock(netip.MustParsePrefix(cidr), home, 0)
+	b, err := block.New(netip.MustParsePrefix(cidr), home, 0, w.clock.Now())
 	w.create(nil, err)
-	w.create(w.mem.Store().Blocks.Create(w.t.Context(), b.CIDR, b.Relabel("v4", nil)))
+	w.create(w.mem.Store().Blocks.Create(w.t.Context(), b.CIDR, b.Fence(w.clock.Now()).Relabel("v4", nil)))
+}
+
+type affinityEntry = datastore.Entry[datastore.AffinityKey, datastore.Affinity]
+
+// removeAffinity deletes an affinity behind the library's back.
+func (w *world) removeAffinity(node string, cidr netip.Prefix) {
+	w.t.Helper()
+	e, err := w.mem.Store().Affinities.Get(w.t.Context(), datastore.AffinityKey{Owner: block.Host(node), CIDR: cidr})
+	w.create(nil, err)
+	w.create(nil, w.mem.Store().Affinities.Delete(w.t.Context(), e))
 }

@@ -55,7 +55,15 @@ var layers = []layer{
 	{pkg: "ipam/datastore/follow", own: []string{"ipam/backoff", "ipam/datastore"}},
 	{pkg: "ipam/datastore/warm", own: append([]string{"ipam/backoff", "ipam/datastore/follow", "ipam/wake"}, domain...), libs: []string{"golang.org/x/sync/errgroup", "golang.org/x/sync/semaphore"}},
 	{pkg: "ipam/datastore/storetest", own: domain, libs: []string{"github.com/google/go-cmp/...", "pgregory.net/rapid"}},
-	{pkg: "ipam", own: append([]string{"internal/admission", "internal/fullness", "internal/permit", "internal/rebuilt", "ipam/plaintext"}, domain...), libs: []string{"go4.org/netipx", "golang.org/x/sync/errgroup", "k8s.io/utils/clock"}},
+	{pkg: "ipam/internal/failure", own: []string{"ipam/pool"}},
+	{pkg: "ipam/internal/commit", own: slices.Concat(core[:1], domain)},
+	{pkg: "ipam/internal/records", own: slices.Concat(core[:2], domain), libs: []string{"k8s.io/utils/clock"}},
+	{pkg: "ipam/internal/home", own: slices.Concat(core[:3], domain)},
+	{pkg: "ipam/internal/take", own: slices.Concat(core[:4], domain)},
+	{pkg: "ipam/internal/search", own: slices.Concat(core[:5], domain, []string{"internal/fullness", "internal/permit", "ipam/plaintext"})},
+	{pkg: "ipam/internal/booking", own: slices.Concat(core[:5], domain)},
+	{pkg: "ipam/internal/pooladmin", own: slices.Concat(core[:4], domain, []string{"internal/admission", "ipam/internal/booking"}), libs: []string{"go4.org/netipx"}},
+	{pkg: "ipam", own: slices.Concat(core, domain, []string{"internal/permit", "internal/rebuilt"}), libs: []string{"golang.org/x/sync/errgroup", "k8s.io/utils/clock"}},
 	{pkg: "vmipam", own: append([]string{"internal/permit", "ipam", "ipam/multus"}, domain...), libs: []string{"golang.org/x/sync/semaphore"}},
 
 	{pkg: "gc/kubewatch", own: []string{"ipam/wake"}, libs: []string{"k8s.io/apimachinery/...", "k8s.io/client-go/tools/cache", "k8s.io/utils/clock"}},
@@ -94,8 +102,14 @@ var layers = []layer{
 
 var domain = []string{"ipam/datastore", "ipam/block", "ipam/pool"}
 
+// core has the packages behind the API of package ipam, the lowest first.
+var core = []string{
+	"ipam/internal/failure", "ipam/internal/commit", "ipam/internal/records", "ipam/internal/home", "ipam/internal/take",
+	"ipam/internal/search", "ipam/internal/booking", "ipam/internal/pooladmin",
+}
+
 // testOwn are the additional permitted imports of tests below cni and ipam.
-var testOwn = []string{"ipam/...", "cni/...", "gc/...", "tunnel/...", "vmipam", "test/fixture"}
+var testOwn = []string{"internal/...", "ipam/...", "cni/...", "gc/...", "tunnel/...", "vmipam", "test/fixture"}
 
 // soleImporter has the packages that only one other package may import. The commands for a cluster must not
 // come to depend on the parts that need a Linux host.

@@ -41,7 +41,7 @@ var pure = []string{"ipam", "ipam/block", "ipam/pool", "ipam/datastore", "ipam/d
 
 // mayDraw are the functions in these packages that may use random numbers of their own.
 var mayDraw = map[string]string{
-	"ipam.newBackoff": "seeds the default source; only the length of pauses depends on it",
+	"ipam/internal/commit.NewBackoff": "seeds the default source; only the length of pauses depends on it",
 }
 
 // mayPanic are the functions that may panic, with the programmer's error that causes it.

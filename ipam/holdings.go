@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ipam
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/allod/allod/internal/rebuilt"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/internal/home"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// holding is an address that the attachment has, or that its pod had before.
+type holding struct {
+	Assignment
+	slot  block.Slot
+	isOwn bool // the owner has it, and not an older sandbox of its pod
+}
+
+func (h holding) asHolding() Holding {
+	return Holding{h.Addr, Attributes{h.slot, h.Block, h.BlockUID}}
+}
+
+func (h holding) asRelease() Release { return h.asHolding().Release() }
+
+// findHoldings returns the owner's addresses, and then those that its pod has under another container ID.
+// Among the owner's the newest come first, because the runtime was told of those. An older one can exist if
+// a plugin process died and its write arrived after the next ADD had read the block.
+func (r AssignRequest) findHoldings(host *home.Home) []holding {
+	handle := r.Handle
+	if r.isForSandbox() {
+		handle = "" // isSameOwner does not compare it
+	}
+	var ours, stale []holding
+	for _, e := range host.Blocks {
+		if !e.Value.HasOwner(handle, r.Owner.ContainerID, r.Owner.PodUID) {
+			continue
+		}
+		for addr, s := range e.Value.All() {
+			if s.State != block.Allocated || s.Unknown() {
+				continue
+			}
+			h := holding{Assignment: Assignment{Addr: addr, Block: e.Key, BlockUID: e.UID, Seq: s.Seq}, slot: s}
+			switch {
+			case s.Type.EndsWithSandbox() && r.isSticky() && r.isSamePod(s, host.Store.IsSoleHost): // the pod has become sticky
+				stale = append(stale, h)
+			case s.Type != r.Type:
+				continue
+			case r.isSameOwner(s):
+				h.isOwn = true
+				ours = append(ours, h)
+			case r.Type.EndsWithSandbox() && r.isSamePod(s, host.Store.IsSoleHost):
+				stale = append(stale, h)
+			}
+		}
+	}
+	slices.SortStableFunc(ours, func(x, y holding) int { return cmp.Compare(y.Seq, x.Seq) })
+	return append(ours, stale...)
+}
+
+// isSamePod reports whether s belongs to the request's pod and interface, in any sandbox. On a sole host the node
+// name is ignored, because the host may have been renamed.
+func (r AssignRequest) isSamePod(s block.Slot, isSoleHost bool) bool {
+	o, me := s.Active, r.Owner
+	if isSoleHost {
+		o.Node = me.Node
+	}
+	if rebuilt.Is(s) && me.ContainerID != "" {
+		return o.Node == me.Node && rebuilt.IsOfInterface(o, me.PodUID, me.Attachment())
+	}
+	return o.SamePod(me)
+}
+
+// hasEnoughHoldings reports whether the owner, or its pod in an older sandbox, has enough addresses of the
+// family.
+func (r AssignRequest) hasEnoughHoldings(host *home.Home, f pool.Family) bool {
+	n := 0
+	for _, h := range r.findHoldings(host) {
+		if pool.FamilyOf(h.Addr) == f {
+			n++
+		}
+	}
+	return n >= r.count(f)
+}
+
+// isForSandbox reports whether the owner of the request is known by its attachment, and not by its handle.
+func (r AssignRequest) isForSandbox() bool {
+	return r.Type.EndsWithSandbox() && r.Owner.ContainerID != ""
+}
+
+// isSameOwner reports whether s belongs to the owner of the request.
+func (r AssignRequest) isSameOwner(s block.Slot) bool {
+	if r.isForSandbox() {
+		return rebuilt.Holds(s, r.Owner.Attachment())
+	}
+	anyInterface := r.isSticky() && r.Owner.Keeper.IsClaim() // an IPAMClaim stands for one interface, whatever its name
+	return s.Handle == r.Handle && s.Active.Network == r.Owner.Network && (anyInterface || s.Active.IfName == r.Owner.IfName)
+}
+
+// isSticky reports whether the addresses of the request pass from pod to pod.
+func (r AssignRequest) isSticky() bool { return r.Type.PassesToNextPod() && r.Owner.Keeper != "" }

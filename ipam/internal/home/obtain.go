@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package home
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/internal/commit"
+	"github.com/allod/allod/ipam/internal/failure"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// Fallback says what a home may do if it does not have a block yet.
+type Fallback struct {
+	// CheckMissing, unless nil, returns why a block that does not exist must not be created.
+	CheckMissing func(context.Context, netip.Prefix) error
+	// MayBorrow says that the home may use a block that it cannot acquire.
+	MayBorrow bool
+}
+
+// Obtain returns the block of t, ready for the host to take a given address from it. The host acquires
+// the block if it may. If not, it borrows from the block, and creates a missing one without a home.
+func (h *Home) Obtain(ctx context.Context, t Target, f Fallback) (e blockEntry, err error) {
+	p, cidr := t.Pool, t.CIDR
+	if e, ok := h.Block(cidr); ok && h.HasAcquired(e) {
+		return e, nil
+	}
+	leave, err := h.awaitTurn(ctx, p.Family())
+	if err != nil {
+		return e, err
+	}
+	defer leave(nil)
+
+	e, err = h.Store.Blocks.Get(ctx, cidr)
+	seen := &e
+	switch {
+	case errors.Is(err, datastore.ErrNotFound):
+		seen = nil
+		if p.Deleting {
+			return e, fmt.Errorf("%w: IP pool %s is being deleted, and gets no new block", failure.ErrNoPool, p.Name)
+		}
+		if f.CheckMissing != nil {
+			if err := f.CheckMissing(ctx, cidr); err != nil {
+				return e, err
+			}
+		}
+		if !p.HasBlock(cidr) {
+			return e, fmt.Errorf("%w: the blockSize of IP pool %s was changed meanwhile; repeat the call", failure.ErrContention, p.Name)
+		}
+	case err != nil:
+		return e, fmt.Errorf("read block %s: %w", cidr, err)
+	case h.HasAcquired(e):
+		return e, nil
+	}
+
+	refusal := h.checkMayAcquire(t, seen)
+	if refusal == nil {
+		return h.Acquire(ctx, t, seen, h.TryAcquire)
+	}
+
+	// The host may not have the block, so it has to borrow the address.
+	if !f.MayBorrow {
+		return e, refusal
+	}
+	if seen == nil {
+		if e, err = h.createWithoutHome(ctx, p, cidr); err != nil {
+			return e, err
+		}
+	}
+	return e, h.CheckMayBorrow(ctx, p, e)
+}
+
+// unavailableBlockError returns why the host cannot have a block that exists.
+func (h *Home) unavailableBlockError(e blockEntry) error {
+	if err := e.Value.CanAllocate(); err != nil {
+		return err
+	}
+	return fmt.Errorf("%w: block %s belongs to %q (set strictAffinity to false, or use an address of a block of %s)",
+		failure.ErrStrictAffinity, e.Key, e.Value.Affinity, h.Name())
+}
+
+// checkMayAcquire returns why the host may not acquire the block of t. seen is the block, or nil if it does
+// not exist.
+func (h *Home) checkMayAcquire(t Target, seen *blockEntry) error {
+	if seen != nil {
+		if _, ok := h.TryAcquire(seen.Value); !ok {
+			return h.unavailableBlockError(*seen)
+		}
+	}
+	if !h.View.Config.AutoAllocateBlocks {
+		return fmt.Errorf("%w: autoAllocateBlocks is false and node %s has no affinity for the address's block",
+			failure.ErrStrictAffinity, h.Name())
+	}
+	if limit, used := h.BlockLimit(), h.CountBlocks(t.Counted, t.CIDR); used >= limit {
+		return fmt.Errorf("%w: node %s has %d of %d blocks in the pools of the request, and the address is in another (raise maxBlocksPerHost, or set strictAffinity to false)",
+			failure.ErrBlockLimit, h.Name(), used, limit)
+	}
+	return nil
+}
+
+// createWithoutHome creates an empty block without a home, for a host that may use an address of the block
+// but may not acquire it. If the pool closes during the creation, the collector deletes the block.
+func (h *Home) createWithoutHome(ctx context.Context, p pool.Pool, cidr netip.Prefix) (blockEntry, error) {
+	if err := h.checkPoolAllowsBlock(ctx, p, cidr); err != nil {
+		return blockEntry{}, err
+	}
+	if _, err := h.ListAllAffinities(ctx); err != nil {
+		return blockEntry{}, err
+	}
+	lastSeq := h.highestSeq(cidr)
+	return commit.CreateOrUpdate(ctx, h.Store.Backoff, h.Store.Blocks, cidr, nil,
+		func() (block.Block, error) {
+			b, err := h.newBlock(cidr, block.Affinity{}, lastSeq)
+			lastSeq = b.Seq
+			return h.View.WithLabels(b, p), err
+		},
+		func(e blockEntry) (block.Block, bool, error) {
+			lastSeq = max(lastSeq, e.Value.Seq)
+			return e.Value, false, nil
+		})
+}
+
+// CheckMayBorrow returns ErrPoolClosed if p has changed, so that the block e may no longer belong to it. It
+// reads the pool from the store, unless e has a confirmed affinity: the block's home has then made the same
+// check.
+func (h *Home) CheckMayBorrow(ctx context.Context, p pool.Pool, e blockEntry) error {
+	if slices.ContainsFunc(h.all, func(a affinityEntry) bool { return isConfirmedFor(a, e) }) {
+		return nil
+	}
+	return h.checkPoolUnchanged(ctx, p, e.Key)
+}

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pooladmin
+
+import (
+	"context"
+	"errors"
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/internal/admission"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/internal/booking"
+	"github.com/allod/allod/ipam/internal/failure"
+	"github.com/allod/allod/ipam/internal/records"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// recordBeforeActivation records the addresses that are already in use in the pools which the status writes
+// in grants are about to activate. A node agent sees only its own pods and may be down, so no node may
+// allocate from such a pool before that. The parts of a split pool are skipped, because they inherit its
+// records. Of a widened pool only the new part counts. The result maps the name of each pool that failed to its error.
+func (c Admin) recordBeforeActivation(ctx context.Context, r *admissionState, grants []statusWrite) map[string]error {
+	var pools []pool.Pool
+	var serving []netip.Prefix // the old parts of widened pools
+	for _, w := range grants {
+		p := r.entries[w.index].Value
+		isSuccessor := slices.ContainsFunc(r.entries, func(e poolEntry) bool { return p.SuccessorOf(e.Value) })
+		isWidened := w.want.Spec.CIDR.Bits() < p.Spec.CIDR.Bits()
+		if isWidened && p.Status.Allocatable {
+			serving = append(serving, p.Spec.CIDR)
+		}
+		if isWidened || (!p.Status.Allocatable && !isSuccessor) {
+			p.Spec = w.want.Spec // generation and status stay those that the store has
+			pools = append(pools, p)
+		}
+	}
+	if c.InUse == nil || len(pools) == 0 {
+		return nil
+	}
+	failed := map[string]error{}
+	bookings, errs, err := c.recordInPools(ctx, pools, serving, r.blocks)
+	if err != nil {
+		for _, p := range pools {
+			failed[p.Name] = err
+		}
+	}
+	for i, err := range errs {
+		// An address that is recorded for another owner is just as safe from new pods.
+		if err != nil && !errors.Is(err, failure.ErrAddressInUse) {
+			poolIndex := slices.IndexFunc(pools, func(p pool.Pool) bool { return p.Spec.CIDR.Contains(bookings[i].Addr) })
+			failed[pools[poolIndex].Name] = err
+		}
+	}
+	return failed
+}
+
+// recordInPools asks Admin.InUse for the addresses in use in pools, and records those that could otherwise
+// be given to a new pod. It leaves out the ranges in except. blocks has the existing blocks of the pools. It
+// returns the bookings that it tried, and one error for each.
+func (c Admin) recordInPools(
+	ctx context.Context, pools []pool.Pool, except []netip.Prefix, blocks admission.Blocks,
+) ([]booking.Booking, []error, error) {
+	reported, err := c.InUse(ctx, pools)
+	if err != nil {
+		return nil, nil, err
+	}
+	ofPools := records.View{Pools: pools}
+	var bookings []booking.Booking
+	for used := range reported {
+		_, cidr, err := ofPools.BlockOf(used.Addr)
+		if err != nil || slices.ContainsFunc(except, cidr.Overlaps) {
+			continue
+		}
+		if b := blocks[cidr]; b.IsClosed || slices.Contains(b.InUse, used.Addr) {
+			continue
+		}
+		bookings = append(bookings, used)
+	}
+	if len(bookings) == 0 {
+		return nil, nil, nil
+	}
+	v, err := c.Store.ReadView(ctx, datastore.Query{})
+	if err != nil {
+		return nil, nil, err
+	}
+	return bookings, booking.BookReported(ctx, c.Homes, v.Granted(pools), bookings), nil
+}

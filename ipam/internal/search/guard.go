@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package search
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// Guard has those fields of ipam.Guard that keep new addresses out of ranges with lost records.
+type Guard struct {
+	IsCompared    func(pool.Pool) bool
+	AwaitCompared func(context.Context, []pool.Pool) error
+	WasUsed       func(netip.Prefix) bool
+	Withheld      func(ctx context.Context, cidr netip.Prefix, uid string) ([]netip.Addr, error)
+}
+
+// The refusals of a Guard.
+var (
+	ErrBlockLost   = errors.New("the block's records were lost, and running pods may have its addresses; the collector restores them")
+	ErrWithheld    = errors.New("a running pod uses it, although it is not recorded")
+	ErrNotCompared = errors.New("the store has lost addresses of this node: the agent compares them first")
+)
+
+// needsComparison reports whether the request may only use pools for which the agent has checked that the
+// store records the addresses of all running pods of the host; see Guard.IsCompared.
+func (s *Searcher) needsComparison() bool {
+	return s.guard != nil && s.guard.IsCompared != nil
+}
+
+// refreshWithheld asks the Guard for the addresses of the block e that are in use although the store may
+// have them as free, and excludes them from the request.
+func (s *Searcher) refreshWithheld(ctx context.Context, e blockEntry) error {
+	if s.guard == nil || s.guard.Withheld == nil {
+		return nil
+	}
+	withheld, err := s.guard.Withheld(ctx, e.Key, e.UID)
+	if err != nil {
+		return err
+	}
+	if !slices.Equal(withheld, s.withheld) {
+		s.withheld = withheld
+		s.excluded = nil // it contains the old list
+	}
+	return nil
+}
+
+// selectCompared is SelectPools for new addresses. It leaves out each pool for which the agent has not yet
+// checked that the store records the addresses of the host's running pods (Guard.IsCompared). It waits for
+// that check only if no pool has passed it.
+func (s *Searcher) selectCompared(ctx context.Context, w Want) (pool.Selection, error) {
+	sel, err := s.SelectPools(ctx, w)
+	if err != nil || len(sel.Pools) == 0 || !s.needsComparison() {
+		return sel, err
+	}
+	if err := s.guard.AwaitCompared(ctx, sel.Pools); err != nil {
+		return sel, err
+	}
+	var compared []pool.Pool
+	for _, p := range sel.Pools {
+		if s.guard.IsCompared(p) {
+			compared = append(compared, p)
+		} else {
+			sel.Skipped = append(sel.Skipped, pool.Skipped{Pool: p.Name, Reason: "the node agent is comparing it with the running pods"})
+		}
+	}
+	if len(compared) == 0 {
+		return sel, ErrNotCompared
+	}
+	sel.Pools = compared
+	return sel, nil
+}
+
+// takeFunc is take.Write.Take.
+type takeFunc = func(block.Block) (block.Block, []block.Allocation, error)
+
+// guardTake wraps take so that each attempt fails with ErrNotCompared unless Guard.IsCompared still holds
+// for p. That can change between attempts, because the loss of records often shows only when a block is read
+// again after a failed compare-and-swap.
+func (s *Searcher) guardTake(p pool.Pool, take takeFunc) takeFunc {
+	if !s.needsComparison() {
+		return take
+	}
+	return func(b block.Block) (block.Block, []block.Allocation, error) {
+		if !s.guard.IsCompared(p) {
+			return b, nil, ErrNotCompared
+		}
+		return take(b)
+	}
+}
+
+// checkBlockNotLost returns ErrBlockLost if the block cidr is missing although a host has used it.
+// Whoever created it again would find all its addresses free.
+func (s *Searcher) checkBlockNotLost(ctx context.Context, cidr netip.Prefix) error {
+	guard := s.guard
+	if guard == nil {
+		return nil
+	}
+	all, err := s.home.ListAllAffinities(ctx)
+	if err != nil {
+		return err
+	}
+	// A confirmed affinity proves that the block has existed. The host's own affinity is ignored if the host
+	// checks the store against its running pods, because then it may create its own blocks again.
+	provesUse := func(e affinityEntry) bool {
+		if e.Key.CIDR != cidr || e.Value.State != datastore.Confirmed {
+			return false
+		}
+		return e.Key.Owner != s.home.Key || guard.IsCompared == nil
+	}
+	wasUsed := guard.WasUsed != nil && guard.WasUsed(cidr)
+	if !wasUsed && !slices.ContainsFunc(all, provesUse) {
+		return nil
+	}
+	_, err = s.home.Store.Blocks.Get(ctx, cidr)
+	switch {
+	case errors.Is(err, datastore.ErrNotFound):
+		return ErrBlockLost
+	case err != nil:
+		return fmt.Errorf("read block %s: %w", cidr, err)
+	}
+	return nil
+}

@@ -1,0 +1,254 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package search
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/internal/records"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// survey is what has been found out about the blocks that could serve a Want. It explains an exhausted search.
+type survey struct {
+	*Searcher
+	want Want
+	sel  pool.Selection
+	need int // how much of want is still missing
+
+	reachedLimit int             // the limit that kept the host from acquiring a block, 0 if none
+	otherBlocks  []blockEntry    // blocks of others that were looked at
+	closedPools  map[string]bool // pools that were closed meanwhile, by name
+	lostBlock    string          // names a block that was passed over because its records are lost
+	occupied     []netip.Prefix  // the blocks of other hosts' affinities; nil until they are read
+	tried        []netip.Prefix  // the blocks that the search has tried to acquire
+}
+
+// newSurvey returns a survey of the selected pools that has seen no block yet.
+func (s *Searcher) newSurvey(w Want, sel pool.Selection) survey {
+	return survey{Searcher: s, want: w, sel: sel, need: w.N, closedPools: make(map[string]bool)}
+}
+
+// search visits blocks of one family until it has reached its goal.
+type search struct {
+	survey
+	goal       goal
+	stale      bool // something was not as the search had read it
+	isRepeated bool // the first round is over
+}
+
+// runSearch serves w for the goal g. It looks in the host's own blocks first. If they are full,
+// it waits for its turn (see home.Turns), and then tries new blocks and the blocks of others. If it has still
+// not reached its goal and anything has changed meanwhile, it starts another round.
+func (s *Searcher) runSearch(ctx context.Context, w Want, g goal) error {
+	if w.N == 0 {
+		return nil
+	}
+	sel, err := s.selectForSearch(ctx, w)
+	if err != nil {
+		return err
+	}
+	return (&search{survey: s.newSurvey(w, sel), goal: g}).run(ctx)
+}
+
+func (s *search) run(ctx context.Context) (err error) {
+	leave, err := s.takeOwnOrAwaitTurn(ctx)
+	if err != nil {
+		return fmt.Errorf("assign %s: %w", s.want.Family, err)
+	}
+	defer func() { leave(err) }()
+	if s.need == 0 {
+		return nil
+	}
+	stages := []func(context.Context) error{s.home.RepairAffinities, s.takeFromOwnBlocks, s.takeFromNewBlocks, s.takeFromOtherBlocks}
+	for range records.MaxRounds {
+		for _, stage := range stages {
+			if err := stage(ctx); err != nil {
+				return fmt.Errorf("assign %s: %w", s.want.Family, err)
+			}
+			if s.need == 0 {
+				return nil
+			}
+		}
+		exhausted := s.explainExhaustion() // now, because prepareNextRound resets what it reports
+		again, err := s.prepareNextRound(ctx)
+		if err != nil {
+			return err
+		}
+		if !again {
+			return s.takeLastResort(ctx, exhausted)
+		}
+	}
+	return s.takeLastResort(ctx, s.explainExhaustion())
+}
+
+// selectForSearch selects the pools for w. If the cached pools cannot serve it, they are read again from the
+// store before the request fails (INV-10). So is a pool whose guard applies, because the two are read at
+// different times, and the pool may have been given its ranges, or lost them, in between.
+func (s *Searcher) selectForSearch(ctx context.Context, w Want) (pool.Selection, error) {
+	sel, err := s.selectCompared(ctx, w)
+	if err != nil {
+		return sel, err
+	}
+	if (len(sel.Pools) == 0 && !s.home.View.IsLive) || slices.ContainsFunc(sel.Pools, s.home.View.IsClosedByGuard) {
+		if err := s.home.RefreshView(ctx); err != nil {
+			return sel, err
+		}
+		if sel, err = s.selectCompared(ctx, w); err != nil {
+			return sel, err
+		}
+	}
+	if len(sel.Pools) == 0 {
+		return sel, s.noPoolError(w, sel)
+	}
+	return sel, nil
+}
+
+// takeLastResort tries the blocks with an outdated label, and returns exhausted if addresses are still
+// missing.
+func (s *search) takeLastResort(ctx context.Context, exhausted error) error {
+	if err := s.takeFromMislabelled(ctx); err != nil {
+		return fmt.Errorf("assign %s: %w", s.want.Family, err)
+	}
+	if s.need == 0 {
+		return nil
+	}
+	return exhausted
+}
+
+// prepareNextRound reads the affinities again after a round that found too few addresses, and resets the
+// state of the search. It reports whether another round can find more: a block or a pool has changed since
+// the search read it, the host has a new affinity, or a block is left to acquire.
+func (s *search) prepareNextRound(ctx context.Context) (bool, error) {
+	again := len(s.closedPools) > 0 || s.stale
+	s.stale = false
+	if len(s.closedPools) > 0 {
+		if err := s.selectPoolsAgain(ctx); err != nil {
+			return false, err
+		}
+	}
+
+	// The cache is only milliseconds old. It is good enough as long as it was right about every block.
+	trustsCache := s.home.Store.HasCache && !again
+	before := s.home.Affinities
+	all, err := s.home.ReadAllAffinities(ctx, records.Source(trustsCache))
+	if err != nil {
+		return false, err
+	}
+	s.occupied = []netip.Prefix{}
+	for _, e := range all {
+		switch {
+		case e.Key.Owner == s.home.Key:
+			isNew := !slices.ContainsFunc(before, func(old affinityEntry) bool { return old.Key == e.Key })
+			again = again || isNew
+		case e.Value.State == datastore.Confirmed:
+			// A pending affinity no longer keeps the search away, because its host may be gone.
+			s.occupied = append(s.occupied, e.Key.CIDR)
+		}
+	}
+
+	if !s.isRepeated { // Only the second round tries again the blocks that the search did not get.
+		s.isRepeated = true
+		s.tried = nil
+	}
+	s.reachedLimit = 0
+	s.otherBlocks = nil
+	_, _, hasCandidate := s.nextCandidate(s.unavailableBlocks())
+	return again || (hasCandidate && s.canAcquireAnother()), nil
+}
+
+// selectPoolsAgain starts from a consistent list of the pools, after one has changed during the search.
+func (s *search) selectPoolsAgain(ctx context.Context) error {
+	if err := s.home.RefreshView(ctx); err != nil {
+		return err
+	}
+	sel, err := s.selectCompared(ctx, s.want)
+	if err != nil {
+		return err
+	}
+	s.sel = sel
+	s.tried = nil
+	s.closedPools = make(map[string]bool)
+	if len(sel.Pools) == 0 {
+		return s.noPoolError(s.want, sel)
+	}
+	return nil
+}
+
+// selectedPool returns the selected pool of which cidr is a block. A block of another size than its pool's
+// has no selected pool and gives no address, because other blocks may overlap it (INV-1).
+func (s *survey) selectedPool(cidr netip.Prefix) (pool.Pool, bool) {
+	for _, p := range s.sel.Pools {
+		if p.HasBlock(cidr) {
+			return p, true
+		}
+	}
+	return pool.Pool{}, false
+}
+
+// takeOwnOrAwaitTurn takes from the host's blocks. If that is not enough, it waits for the turn to look
+// further. With the turn it reads the host's blocks from the store, because the cache may have missed that
+// one was released or has room (INV-14). The caller must call leave with the result of its search.
+//
+// A client without a cache has no turns. In direct mode the host's lock does their job.
+func (s *search) takeOwnOrAwaitTurn(ctx context.Context) (leave func(error), err error) {
+	nothing := func(error) {}
+	t := s.home.Turns
+	if t == nil {
+		return nothing, s.takeFromOwnBlocks(ctx)
+	}
+	for {
+		grown, begun := t.Observe()
+		if err := s.takeFromOwnBlocks(ctx); err != nil || s.need == 0 {
+			return nothing, err
+		}
+		key := s.equivalenceKey()
+		hasTurn, err := t.Enter(ctx, key, grown, begun)
+		if err != nil {
+			return nothing, err
+		}
+		if !hasTurn { // another request has acquired a block, and the cache has it
+			if err := s.home.Reread(ctx, records.FromCache, records.FromCache); err != nil {
+				return nothing, err
+			}
+			continue
+		}
+		if err := s.home.Reread(ctx, records.FromStore, records.FromCache); err != nil {
+			s.home.TurnEnder(key, s.want.Family)(err)
+			return nothing, err
+		}
+		return s.home.TurnEnder(key, s.want.Family), nil
+	}
+}
+
+// equivalenceKey describes what s looks for. Two searches on one host with the same key find the same, so
+// every setting of a request that can exclude an address or a block belongs in it.
+func (s *search) equivalenceKey() string {
+	var pools []string
+	for _, p := range s.sel.Pools {
+		pools = append(pools, fmt.Sprint(p.Name, p.Generation, p.Spec.Ranges))
+	}
+	return fmt.Sprint(s.want.Family, s.need, pools, s.sel.Skipped, s.home.BlockLimit(), s.home.ReservedOf(s.want.Family), s.goal.needsOwnBlock(), s.home.View.Config,
+		s.Segment, s.SpareFirst, s.SpareLast, s.BlockMask, s.HostAddrs)
+}
+
+// takeFromBlock visits a block that exists. It is no error if the block is gone, was replaced, or cannot serve.
+func (s *search) takeFromBlock(ctx context.Context, v visit) error {
+	after, served, err := s.goal.visit(ctx, v, s.need)
+	if err != nil {
+		return err
+	}
+	s.need -= served
+	s.stale = s.stale || after.Key != v.block.Key || after.UID != v.block.UID || after.Value.Affinity != v.block.Value.Affinity
+	return nil
+}
+
+func (s *search) explainExhaustion() error {
+	e := s.exhaustedError()
+	e.wantsBlock = s.goal.needsOwnBlock()
+	return e
+}

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package search
+
+import (
+	"reflect"
+	"slices"
+	"testing"
+
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/internal/home"
+	"github.com/allod/allod/ipam/internal/records"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// A search that waits for another one takes over the result only if both look for the same. So every criterion
+// that can exclude an address changes the key of the search, and so do the home's terms and the goal.
+func TestKeyOfASearch(t *testing.T) {
+	others := []string{ // fields that act through the selected pools, or that are the same for all requests of a host
+		"Request", "Requested", "HadRequested", "Use", "Namespace", "Owner", "Host", "Reservations",
+		"Pools4", "Pools6", "Node", "Network", "NeedGateway", "NodeLabels", "NamespaceLabels",
+	}
+	key := func(c Criteria, terms home.Terms, g goal) string {
+		h := home.Homes{}.Open(block.Host("node-a"), terms, &records.View{Config: datastore.Config{StrictAffinity: true}})
+		s := search{survey: New(h, c, nil, nil).newSurvey(Want{Family: pool.V4}, pool.Selection{}), goal: g}
+		return s.equivalenceKey()
+	}
+	keys := map[string]string{
+		"the block limit":   key(Criteria{}, home.Terms{MaxBlocks: 7}, newAddresses{}),
+		"reserved ordinals": key(Criteria{}, home.Terms{Reserved4: block.HostReserved{StartOfBlock: 1}}, newAddresses{}),
+		"the goal":          key(Criteria{}, home.Terms{}, &ownBlock{}),
+	}
+	for _, f := range reflect.VisibleFields(reflect.TypeFor[Criteria]()) {
+		if slices.Contains(others, f.Name) {
+			continue
+		}
+		var c Criteria
+		switch v := reflect.ValueOf(&c).Elem().FieldByIndex(f.Index); v.Kind() {
+		case reflect.Bool:
+			v.SetBool(true)
+		case reflect.Slice:
+			v.Set(reflect.MakeSlice(v.Type(), 1, 1))
+		default:
+			t.Errorf("%s: this test cannot set a %s", f.Name, v.Kind())
+		}
+		keys[f.Name] = key(c, home.Terms{}, newAddresses{})
+	}
+	for name, got := range keys {
+		if got == key(Criteria{}, home.Terms{}, newAddresses{}) {
+			t.Errorf("%s is not part of search.equivalenceKey", name)
+		}
+	}
+}

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package search
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/internal/failure"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// SelectPools returns the pools that may serve w, as [pool.Select] decides. If a selector needs the labels
+// of the node or the namespace, it looks them up and selects again.
+func (s *Searcher) SelectPools(ctx context.Context, w Want) (pool.Selection, error) {
+	for {
+		sel := s.selectWithKnownLabels(w)
+		var err error
+		switch {
+		case sel.NeedNode && s.NodeLabels != nil:
+			err = lookUpLabels(ctx, &s.Node.Labels, s.NodeLabels, "node", s.Node.Name)
+		case sel.NeedNamespace && s.NamespaceLabels != nil:
+			err = lookUpLabels(ctx, &s.Namespace.Labels, s.NamespaceLabels, "namespace", s.Namespace.Name)
+		default:
+			return sel, nil
+		}
+		if err != nil {
+			return pool.Selection{}, err
+		}
+	}
+}
+
+// selectWithKnownLabels returns the pools that may serve w as far as labels are known.
+func (s *Searcher) selectWithKnownLabels(w Want) pool.Selection {
+	reserved := s.home.ReservedOf(w.Family)
+	sel := pool.Select(s.home.View.Pools, pool.Request{
+		Family: w.Family, Requested: w.Pools, Network: s.Network, Use: s.Use, Node: s.Node, Namespace: s.Namespace,
+		NeedGateway: s.NeedGateway, BlockMask: s.BlockMask, Segment: s.Segment,
+		NodeNetwork:   s.hasNodeNetwork(),
+		ReservedStart: reserved.StartOfBlock, ReservedEnd: reserved.EndOfBlock,
+		Owner: s.Owner,
+		Addr:  w.addr, AddressSpace: s.home.Store.AddressSpace(),
+	})
+	sel.Pools = slices.DeleteFunc(sel.Pools, func(p pool.Pool) bool { return slices.Contains(s.barred, p.Name) })
+	return sel
+}
+
+// hasNodeNetwork reports whether the node agents build the tunnels that pools ask for. A sole host has none.
+func (s *Searcher) hasNodeNetwork() bool {
+	return s.home.View.Config.NodeNetwork == datastore.NetworkEnabled && !s.home.Store.IsSoleHost
+}
+
+// lookUpLabels sets labels to the answer of get. For an object without labels it sets an empty map, because
+// nil means that the labels are unknown.
+func lookUpLabels(
+	ctx context.Context, labels *map[string]string, get func(context.Context) (map[string]string, error), kind, name string,
+) error {
+	got, err := get(ctx)
+	if err != nil {
+		return fmt.Errorf("look up the labels of %s %s, which the selector of an IP pool needs: %w", kind, name, err)
+	}
+	if got == nil {
+		got = map[string]string{}
+	}
+	*labels = got
+	return nil
+}
+
+// noPoolError says why no pool may serve the request.
+func (s *Searcher) noPoolError(w Want, sel pool.Selection) error {
+	why := strings.Join(failure.DescribeSkipped(sel.Skipped), "; ")
+	if why == "" {
+		why = fmt.Sprintf("there is no %s pool: create an IPPool", w.Family)
+		if slices.ContainsFunc(s.home.View.Pools, func(p pool.Pool) bool { return p.Family() != w.Family }) {
+			why += fmt.Sprintf(", or remove %s from the requested families (ipam.families, which ALLOD_FAMILIES sets on a cluster)", w.Family)
+		}
+	}
+	namespace := ""
+	if s.Namespace.Name != "" {
+		namespace = ", namespace " + s.Namespace.Name
+	}
+	return fmt.Errorf("%w: %s (%s for %s%s)", failure.ErrNoPool, why, w.Family, s.home, namespace)
+}

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package take
+
+import (
+	"errors"
+	"fmt"
+	"net/netip"
+	"time"
+
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/internal/failure"
+	"github.com/allod/allod/ipam/internal/home"
+)
+
+// ExplainRefusal turns the error of a block about a given address into one for the caller, with the owner
+// of the address.
+func (r Record) ExplainRefusal(h *home.Home, b block.Block, a netip.Addr, err error) error {
+	slot, _ := b.Slot(a)
+	switch {
+	case errors.Is(err, block.ErrInUse) && slot.Unknown():
+		return fmt.Errorf("%w by an owner that cannot be read (see \"allod-agent check\")", failure.ErrAddressInUse)
+	case errors.Is(err, block.ErrInUse):
+		hint := ""
+		if h.Store.IsSoleHost && !slot.IsForeign() {
+			hint = "; if that container no longer runs: " + failure.ReleaseStopped
+		}
+		who := slot.DescribeOwner()
+		if slot.Active.ContainerID != "" {
+			who += fmt.Sprintf(", interface %s of container %q", slot.Active.IfName, slot.Active.ContainerID)
+		}
+		if slot.Handle == r.Handle && slot.Type != r.Type {
+			who += fmt.Sprintf(", as type %s, not %s", slot.Type, r.Type)
+		}
+		return fmt.Errorf("%w by %s%s", failure.ErrAddressInUse, who, hint)
+	case errors.Is(err, block.ErrCooling):
+		return fmt.Errorf("%w until %s: released by %s (ipCooldownSeconds)", failure.ErrAddressCooling,
+			slot.FreeAt(h.View.Config.IPCooldown).Format(time.RFC3339), slot.Owner())
+	}
+	return err
+}
