@@ -134,3 +134,18 @@ func listResourceClaims(p *corev1.Pod) (names []string) {
 	}
 	return names
 }
+
+// IsAlive reports whether the pod has not ended, and is not being deleted.
+func (p PodState) IsAlive() bool { return !p.Terminal && !p.Deleting }
+
+// ListReported returns the addresses that the pod reports for all its interfaces, if it may run.
+func (p PodState) ListReported() []netip.Addr {
+	if p.Terminal || p.HostNetwork {
+		return nil
+	}
+	addrs := slices.Clone(p.IPs)
+	for _, r := range p.Secondary {
+		addrs = append(addrs, r.Addr)
+	}
+	return addrs
+}

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"k8s.io/apimachinery/pkg/util/wait"
 
+	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/agent/obs"
@@ -69,7 +70,7 @@ type adopter struct {
 	hadDel      func(block.Owner) bool                  // reports whether a DEL was served
 	adds        *recentAdds
 	readJournal journalReader
-	isStillUsed stillUsedFunc
+	isStillUsed podrequest.StillUsedFunc
 	gate        *gate
 	pools       *poolGate
 	compared    *gate // shut until a comparison has tried every address
@@ -132,7 +133,7 @@ func (a *adopter) readReports() []kube.PodState {
 	pods := a.pods()
 	a.reports = make(map[string][]netip.Addr, len(pods))
 	for _, p := range pods {
-		a.reports[p.UID] = reportedAddresses(p)
+		a.reports[p.UID] = p.ListReported()
 	}
 	return pods
 }
@@ -146,7 +147,7 @@ func (a *adopter) listReportedLate(p kube.PodState) []netip.Addr {
 	if !wasCompared {
 		return nil
 	}
-	return slices.DeleteFunc(reportedAddresses(p), func(addr netip.Addr) bool { return slices.Contains(before, addr) })
+	return slices.DeleteFunc(p.ListReported(), func(addr netip.Addr) bool { return slices.Contains(before, addr) })
 }
 
 // run compares at once, and after each request, until ctx ends. It also repeats a comparison that has

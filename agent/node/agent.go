@@ -21,6 +21,7 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/internal/dra"
+	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/netpol"
 	"github.com/allod/allod/agent/node/dranet"
@@ -258,7 +259,7 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 	})
 	s.vms = vmipam.New(s.lib, s.cache.Store(), s.log)
 	s.cachedAddresses = lastKnown{cache: s.cache, pods: a.cluster.Pods}.answerRepeatedAdd
-	around := Surroundings{
+	around := podrequest.Surroundings{
 		Facts: a.cluster, IPAM: s.lib, AllSpaces: a.spaces.router, Node: node.Name, VMs: s.vms, Live: a.cluster.live,
 		Claims: a.cluster.claims, Clock: a.cluster.clock, Log: s.log, StillUsed: a.isStillUsed,
 		Disputed: func(ctx context.Context, h ipam.Holding) bool { return s.disputes.mustStay(ctx, h, h.IsSticky()) },

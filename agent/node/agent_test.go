@@ -21,6 +21,7 @@ import (
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/vmipam"
 )
 
 // wantNeverAssigned fills the pool p with new pods, of which none may get addr.
@@ -105,7 +106,7 @@ func TestRecordIsTakenOnlyFromAnEndedPod(t *testing.T) {
 
 // A pod's status and the runtime's list can be older than a DEL. A record made from them would leak (INV-3).
 func TestAddressIsNotRecordedAgainAfterItsDel(t *testing.T) {
-	a := agentapi.Attachment{Network: ipam.DefaultNetwork, ContainerID: "u1", IfName: FirstInterface}
+	a := agentapi.Attachment{Network: ipam.DefaultNetwork, ContainerID: "u1", IfName: vmipam.FirstInterface}
 	for name, del := range map[string]func(*wiredNode){
 		"served": func(n *wiredNode) { n.del("u1", a) },
 		"queued": func(n *wiredNode) { n.must(n.queue.Put(agentapi.DelRequest{Attachment: a}, memstore.ErrUnreachable)) },

@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/clock"
 
+	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
 )
 
@@ -17,22 +18,22 @@ import (
 type cluster struct {
 	nodeFacts
 	live   clusterReader
-	claims claims
+	claims podrequest.Claims
 	clock  clock.PassiveClock // of the API server
 }
 
 // nodeFacts has the pods of one node in memory; kube.Facts implements it.
 type nodeFacts interface {
-	facts
+	podrequest.Facts
 	WaitSynced(ctx context.Context) error
 	Pods() []kube.PodState
 	Launchers() []kube.PodState
 	SelectPods(matches func(kube.PodState) bool) []kube.PodState
 }
 
-// clusterReader is a liveReader with the permissions of the agent; kube.Reader implements it.
+// clusterReader is a podrequest.LiveReader with the permissions of the agent; kube.Reader implements it.
 type clusterReader interface {
-	liveReader
+	podrequest.LiveReader
 	PodsOfSmallCluster(ctx context.Context, limit int) ([]kube.PodState, bool, error)
 	FindPods(ctx context.Context, matches func(kube.PodState) bool) ([]kube.PodState, error)
 	WholeNode(ctx context.Context, name string) (*corev1.Node, error)

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/internal/dra"
+	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/dranet"
 	"github.com/allod/allod/agent/node/sweep"
@@ -31,7 +32,7 @@ import (
 // served one after the other. docs/design/dra.md has the reasons.
 type deviceBackend struct {
 	backend *backend
-	facts   facts
+	facts   podrequest.Facts
 	// sandboxes returns the READY sandboxes by container ID, or an error if no runtime can tell.
 	sandboxes func(context.Context) (map[string]sweep.Sandbox, error)
 	// queue has the releases that the store has not accepted. It has its own directory, because direct mode and older

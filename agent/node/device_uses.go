@@ -30,7 +30,7 @@ func (u use) isOfDevice() bool { return u.deviceHandle != "" }
 // creates a sandbox, and gives them up after the last one has stopped. sandboxes is nil if no runtime can tell.
 func mayUseDevices(uid string, pods []kube.PodState, sandboxes map[string]sweep.Sandbox) bool {
 	i := slices.IndexFunc(pods, func(p kube.PodState) bool { return p.Is(uid) })
-	if i >= 0 && isAlive(pods[i]) {
+	if i >= 0 && pods[i].IsAlive() {
 		return true
 	}
 	if sandboxes == nil {

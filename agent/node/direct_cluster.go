@@ -18,6 +18,7 @@ import (
 	"k8s.io/utils/clock"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
@@ -85,9 +86,9 @@ type directNode struct {
 	space       string // of the request's network
 	store       *datastore.Spaces
 	clock       clock.PassiveClock // of the store
-	facts       facts
-	live        liveReader
-	claims      claims
+	facts       podrequest.Facts
+	live        podrequest.LiveReader
+	claims      podrequest.Claims
 	machine     machine
 	permits     func(context.Context, ipam.Assignment) error
 	history     *journal.Recorder
@@ -107,7 +108,7 @@ func (n directNode) newBackend(lock direct.HostLock, dels *delqueue.Queue) *dire
 		doubts := doubts{n.name, space, readJournal}
 		guard := n.newGuard(router, doubts)
 		lib := ipam.New(tables, ipam.Options{Clock: n.clock, CleanupTimeout: cleanupTimeout, Guard: guard, Changed: n.history.ChangedIn(space)})
-		around := Surroundings{
+		around := podrequest.Surroundings{
 			Facts: n.facts, IPAM: lib, AllSpaces: router, Node: n.name, VMs: vmipam.New(lib, tables, n.log), Live: n.live,
 			Claims: n.claims, Clock: n.clock, Log: n.log, StillUsed: n.machine.isUsedOutside,
 			Disputed: func(ctx context.Context, h ipam.Holding) bool { return hasStickySandbox(h) && doubts.has(ctx, h) },

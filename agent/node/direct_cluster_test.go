@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
@@ -76,7 +77,7 @@ func TestDirectModeAvoidsTheAddressesOfAHandover(t *testing.T) {
 			t.Errorf("%s: it counts as the node's", text)
 		}
 	}
-	if d.Permits == nil || d.Cluster.(Surroundings).PodLink == nil {
+	if d.Permits == nil || d.Cluster.(podrequest.Surroundings).PodLink == nil {
 		t.Error("the pod CIDRs of a migration, or the routes to earlier sandboxes, are not checked")
 	}
 }
@@ -136,7 +137,7 @@ func TestPartsOfTheAgentShareTheirState(t *testing.T) {
 	if s := a.sweeper; !s.InFlight(block.Attachment(attachment("c1"))) || s.InFlight(block.Attachment(attachment("c2"))) || s.OwnPod != "own" || s.Node != "node-a" {
 		t.Errorf("the sweeper is %+v", s)
 	}
-	if s, around := a.backend.space, a.backend.Cluster.(Surroundings); s.linkAddresses == nil || s.IsDelQueued == nil || around.VMs == nil || around.AllSpaces == nil {
+	if s, around := a.backend.space, a.backend.Cluster.(podrequest.Surroundings); s.linkAddresses == nil || s.IsDelQueued == nil || around.VMs == nil || around.AllSpaces == nil {
 		t.Error("the default space would overlook tunnel links, queued DELs, VMs or other spaces")
 	}
 	for _, list := range []func(context.Context) (map[string]sweep.Sandbox, error){a.backend.adopter.sandboxes, a.devices.sandboxes, new(Agent).listSandboxes} {

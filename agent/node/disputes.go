@@ -13,6 +13,7 @@ import (
 	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/vmipam"
 )
 
 // A pod without a sandbox goes on reporting its last address, which another pod may have by now. So a rebuilt record
@@ -23,10 +24,10 @@ import (
 // An annotation can be forged, so it disputes no record of a first interface. A pod that is known to have no sandbox
 // disputes none, or the two pods could wait for each other.
 func isDisputedBy(p kube.PodState, addr netip.Addr, s block.Slot) bool {
-	if p.LacksSandbox || (s.Active.IfName == FirstInterface && !slices.Contains(p.IPs, addr)) {
+	if p.LacksSandbox || (s.Active.IfName == vmipam.FirstInterface && !slices.Contains(p.IPs, addr)) {
 		return false
 	}
-	return slices.Contains(reportedAddresses(p), addr) && (s.Type == block.Workload || s.IsSticky()) && !s.Retained() && !p.Is(s.Active.PodUID)
+	return slices.Contains(p.ListReported(), addr) && (s.Type == block.Workload || s.IsSticky()) && !s.Retained() && !p.Is(s.Active.PodUID)
 }
 
 // doubts tells which records of a node may name the wrong pod, without a call to the API server.

@@ -19,12 +19,13 @@ import (
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/vmipam"
 )
 
 // recordOfSandbox returns a record of 10.0.0.2 for eth0 of the pod u2. Without a sandbox it is a rebuilt one.
 func recordOfSandbox(id string) ipam.Holding {
 	return with(heldBy("u2", id, "10.0.0.2"), func(h *ipam.Holding) {
-		h.Active.Node, h.Active.IfName, h.Handle = "node-a", FirstInterface, "of-an-add"
+		h.Active.Node, h.Active.IfName, h.Handle = "node-a", vmipam.FirstInterface, "of-an-add"
 		if id == "" {
 			h.Handle = rebuilt.Handle(h.Active.Namespace, h.Active.Pod)
 		}

@@ -18,6 +18,7 @@ import (
 	"k8s.io/utils/clock"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/network"
 	"github.com/allod/allod/agent/node/sweep"
@@ -39,7 +40,7 @@ type SimulatedNode struct {
 	Clock     clock.PassiveClock
 	Facts     nodeFacts
 	Live      clusterReader
-	Claims    claims
+	Claims    podrequest.Claims
 	Runtimes  []sweep.Source
 	Arrivals  vms.Arrivals
 	// Look and NamespaceAt are nil for an agent in a pod.

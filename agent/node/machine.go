@@ -27,7 +27,7 @@ type machine struct {
 	namespaceAt func(path string) (uint64, error)
 }
 
-// isUsedOutside is a stillUsedFunc that looks for the address in the other network namespaces than that of the DEL.
+// isUsedOutside is a podrequest.StillUsedFunc that looks for the address in the other network namespaces than that of the DEL.
 // In doubt a record stays, unless it names the sandbox.
 func (m machine) isUsedOutside(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool {
 	own, _ := m.namespaceAt(r.Netns) // without one, every namespace is another
@@ -38,7 +38,7 @@ func (m machine) isUsedOutside(ctx context.Context, r agentapi.DelRequest, h ipa
 	})
 }
 
-// isStillUsed is the agent's stillUsedFunc. It asks the container runtime, or else looks at the network namespaces.
+// isStillUsed is the agent's podrequest.StillUsedFunc. It asks the container runtime, or else looks at the network namespaces.
 // If it can do neither, a record stays unless it names the sandbox and no running pod reports it.
 func (a *Agent) isStillUsed(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool {
 	limited, cancel := context.WithTimeout(ctx, runtimeTimeout)
@@ -53,7 +53,7 @@ func (a *Agent) isStillUsed(ctx context.Context, r agentapi.DelRequest, h ipam.H
 		return a.machine.isUsedOutside(ctx, r, h)
 	}
 	reportsIt := func(p kube.PodState) bool {
-		return p.Is(r.Pod.UID) && isAlive(p) && slices.Contains(reportedAddresses(p), h.Addr)
+		return p.Is(r.Pod.UID) && p.IsAlive() && slices.Contains(p.ListReported(), h.Addr)
 	}
 	isMirror := func(p kube.PodState) bool { return p.ConfigHash() == r.Pod.UID }
 	if r.Netns != "" && len(a.cluster.SelectPods(isMirror)) > 0 {

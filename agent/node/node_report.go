@@ -64,7 +64,7 @@ func (a *Agent) describeCNISources() report.CNI {
 		Host:        install.Host{BinDir: a.settings.BinDir, ConfDir: a.settings.ConfDir},
 		IsSecondary: config.InstallsNoNetwork(),
 		HasRunningPods: func() bool {
-			return slices.ContainsFunc(a.facts.Pods(), func(p kube.PodState) bool { return len(reportedAddresses(p)) > 0 })
+			return slices.ContainsFunc(a.facts.Pods(), func(p kube.PodState) bool { return len(p.ListReported()) > 0 })
 		},
 	}
 	if a.sweeper != nil {

@@ -154,7 +154,7 @@ func (o *otherNodes) compareWithStore(ctx context.Context) error {
 func (o *otherNodes) listUnrecorded(pods []kube.PodState, pools []datastore.Entry[string, pool.Pool], blocks []datastore.Entry[netip.Prefix, block.Block]) (unrecorded, disputed []netip.Addr) {
 	reporter := map[netip.Addr]string{} // the UID of the last pod
 	for _, p := range pods {
-		for _, addr := range reportedAddresses(p) {
+		for _, addr := range p.ListReported() {
 			isInActivePool := slices.ContainsFunc(pools, func(e datastore.Entry[string, pool.Pool]) bool {
 				return e.Value.Status.Allocatable && e.Value.Spec.CIDR.Contains(addr)
 			})

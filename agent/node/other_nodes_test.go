@@ -14,6 +14,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/vmipam"
 )
 
 // neighbours is a cluster whose pod of node-b reports 10.0.0.2, which is not recorded.
@@ -104,7 +105,7 @@ func TestRecordElsewhereLeavesOtherPodsWithheld(t *testing.T) {
 		c := newNeighbours(t)
 		c.startPod()
 		c.listElsewhere = func(context.Context, []netip.Addr) ([]ipam.Holding, error) {
-			return []ipam.Holding{with(heldBy(uid, "c1", "10.0.0.2"), func(h *ipam.Holding) { h.Active.IfName = FirstInterface })}, nil
+			return []ipam.Holding{with(heldBy(uid, "c1", "10.0.0.2"), func(h *ipam.Holding) { h.Active.IfName = vmipam.FirstInterface })}, nil
 		}
 		if got, err := c.findUnrecorded(t.Context(), netip.Prefix{}, ""); err != nil || len(got) != want {
 			t.Errorf("a record for %s: withheld: %v, %v", uid, got, err)

@@ -11,6 +11,7 @@ import (
 	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/vmipam"
 )
 
 // correctRecord gives an allocated address to the pod that uses it, if the record is incomplete or outdated. A
@@ -75,10 +76,10 @@ func (u use) outweighs(record ipam.Holding) bool {
 	if !rebuilt.Is(record.Slot) || u.owner.ContainerID == "" || u.isFromAnnotation || u.isGuess || u.owner.VM != "" {
 		return false
 	}
-	if record.Active.IfName == FirstInterface {
+	if record.Active.IfName == vmipam.FirstInterface {
 		return record.Active.ContainerID == "" && !u.isRebuilt
 	}
-	return !u.isRebuilt || u.owner.IfName == FirstInterface
+	return !u.isRebuilt || u.owner.IfName == vmipam.FirstInterface
 }
 
 // describeUpdate returns the change that replaces a record with that of u.
@@ -129,7 +130,7 @@ func (a *adopter) isOutdated(ctx context.Context, record ipam.Holding) (bool, er
 // kept for the pod of u, it returns the owner that puts this pod into the record. Otherwise ok is false.
 func (a *adopter) resumeOwner(u use, record ipam.Holding) (o block.Owner, ok bool) {
 	o = u.recordedOwner()
-	o.IfName = cmp.Or(o.IfName, FirstInterface)
+	o.IfName = cmp.Or(o.IfName, vmipam.FirstInterface)
 	if u.isFromAnnotation {
 		o.Network = record.Active.Network // the record knows better than the guess
 	}

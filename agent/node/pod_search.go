@@ -87,7 +87,7 @@ func (s *podSearch) search(ctx context.Context, addrs []netip.Addr) searchResult
 	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
 	defer cancel()
 	reporters, err := s.findPods(ctx, func(p kube.PodState) bool {
-		return slices.ContainsFunc(reportedAddresses(p), func(addr netip.Addr) bool { return slices.Contains(addrs, addr) })
+		return slices.ContainsFunc(p.ListReported(), func(addr netip.Addr) bool { return slices.Contains(addrs, addr) })
 	})
 	if err != nil {
 		err = fmt.Errorf("find out whether another pod has the address: %w", err)

@@ -14,6 +14,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/rest"
 
+	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
@@ -24,7 +25,7 @@ import (
 // node (INV-1). The methods are safe for concurrent use.
 type rangeGuard struct {
 	node     string
-	facts    facts
+	facts    podrequest.Facts
 	readNode func(ctx context.Context, name string) (*corev1.Node, error)
 	records  func(context.Context) (map[string]move.Record, error)
 
@@ -38,7 +39,7 @@ type registration struct {
 }
 
 // newRangeGuard makes no call.
-func newRangeGuard(node string, f facts, readNode func(context.Context, string) (*corev1.Node, error), cfg *rest.Config) *rangeGuard {
+func newRangeGuard(node string, f podrequest.Facts, readNode func(context.Context, string) (*corev1.Node, error), cfg *rest.Config) *rangeGuard {
 	return &rangeGuard{
 		node: node, facts: f, readNode: readNode,
 		records: func(ctx context.Context) (map[string]move.Record, error) {

@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/ipam"
@@ -21,7 +22,7 @@ import (
 
 // migratedNode plays the API server for a rangeGuard.
 type migratedNode struct {
-	facts
+	podrequest.Facts
 	self      kube.Meta
 	podCIDRs  []string
 	migration string // the source in the record; "": no migration is under way

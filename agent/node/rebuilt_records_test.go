@@ -16,6 +16,7 @@ import (
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/multus"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/vmipam"
 )
 
 // showsOnNet1 is the annotation in which Multus reports an IP of the NetworkAttachmentDefinition shop/definition.
@@ -57,7 +58,7 @@ func TestRebuiltRecordOfAStaticPod(t *testing.T) {
 		mirror := newPod("m")
 		mirror.Annotations[staticpod.HashKey], mirror.Annotations[staticpod.MirrorKey] = hash, hash
 		n.putPod(mirror)
-		o := block.Owner{Namespace: "shop", Pod: mirror.Name, PodUID: hash, IfName: FirstInterface, Node: "node-a"}
+		o := block.Owner{Namespace: "shop", Pod: mirror.Name, PodUID: hash, IfName: vmipam.FirstInterface, Node: "node-a"}
 		addr := n.book("10.0.0.3", block.Workload, ipam.WorkloadHandle("shop", mirror.Name), o)
 		n.start()
 		n.machine.look = nil

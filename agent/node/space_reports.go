@@ -18,6 +18,7 @@ import (
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/vmipam"
 )
 
 // A pod reports its addresses without their address space. If a space has a complete record of an address, that is
@@ -100,7 +101,7 @@ func withoutRecorded(pods []kube.PodState, held []ipam.Holding) []kube.PodState 
 				return h.Addr == addr && (isComplete(h.Active) || isComplete(h.Alternate))
 			})
 		}
-		pods[i].IPs = slices.DeleteFunc(slices.Clone(p.IPs), func(addr netip.Addr) bool { return isRecorded(addr, FirstInterface) })
+		pods[i].IPs = slices.DeleteFunc(slices.Clone(p.IPs), func(addr netip.Addr) bool { return isRecorded(addr, vmipam.FirstInterface) })
 		pods[i].Secondary = slices.DeleteFunc(slices.Clone(p.Secondary), func(r kubefacts.ReportedAddress) bool { return isRecorded(r.Addr, r.Interface) })
 	}
 	return pods
@@ -159,7 +160,7 @@ func (a *adopter) listContested() (addrs []netip.Addr) {
 	pods := a.pods()
 	a.contested = slices.DeleteFunc(a.contested, func(u use) bool {
 		reports := func(p kube.PodState) bool {
-			return p.Is(u.owner.PodUID) && slices.Contains(reportedAddresses(p), u.addr)
+			return p.Is(u.owner.PodUID) && slices.Contains(p.ListReported(), u.addr)
 		}
 		hadDel := u.owner.ContainerID != "" && a.hadDel(u.owner) // otherwise the DEL may be an earlier sandbox's
 		return hadDel || !slices.ContainsFunc(pods, reports)

@@ -18,11 +18,12 @@ import (
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/vmipam"
 )
 
 // A space that wrongly ignores a report gives the pod's address to a new pod (INV-1).
 func TestOnlyACompleteRecordAccountsForAReport(t *testing.T) {
-	complete := with(heldBy("u1", "c1", "10.0.0.1"), func(h *ipam.Holding) { h.Active.IfName = FirstInterface })
+	complete := with(heldBy("u1", "c1", "10.0.0.1"), func(h *ipam.Holding) { h.Active.IfName = vmipam.FirstInterface })
 	for name, tt := range map[string]struct {
 		change    func(*ipam.Holding)
 		isIgnored bool

@@ -16,7 +16,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/allod/allod/agent/internal/beat"
-	"github.com/allod/allod/agent/ipamclaim"
+	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/rebuilt"
@@ -24,6 +24,7 @@ import (
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/vmipam"
 )
 
 // stickyInterval is the time between two looks at the annotations of running pods. A look costs no call.
@@ -47,24 +48,11 @@ func (a *Agent) runStickyUpdates(ctx context.Context, s *space) error {
 	}
 }
 
-// canHaveKeeper reports whether a running pod can have a keeper. The monitor of VMs serves launchers.
-func canHaveKeeper(p kube.PodState) bool {
-	if !isAlive(p) || p.Launcher != nil {
-		return false
-	}
-	for key, value := range p.Annotations {
-		if ipamclaim.Mentioned(key, value) {
-			return true
-		}
-	}
-	return whyNameIsUnstable(p.Name, p.Meta) == ""
-}
-
 // makeAllSticky calls makeSticky for each address of the pods that can have a keeper. It does nothing while
 // the adopter compares.
 func (a *Agent) makeAllSticky(ctx context.Context, s *space) error {
 	pods := map[string]kube.PodState{} // by UID
-	for _, p := range a.cluster.SelectPods(canHaveKeeper) {
+	for _, p := range a.cluster.SelectPods(podrequest.CanHaveKeeper) {
 		pods[p.UID] = p
 	}
 	if len(pods) == 0 || s.compared.isShut() {
@@ -99,8 +87,8 @@ func (a *Agent) makeSticky(ctx context.Context, s *space, pod kube.PodState, h i
 		return err
 	}
 	o := h.Active
-	o.IfName = cmp.Or(o.IfName, FirstInterface) // an address from a pod's status has none recorded
-	keeping, errAnnotation := KeepingOf(agentapi.Attachment(o.Attachment()), pod.Name, ns, pod.Meta)
+	o.IfName = cmp.Or(o.IfName, vmipam.FirstInterface) // an address from a pod's status has none recorded
+	keeping, errAnnotation := podrequest.KeepingOf(agentapi.Attachment(o.Attachment()), pod.Name, ns, pod.Meta)
 	o.Keeper, o.Retention = keeping.Keeper, keeping.Retention
 	if errAnnotation != nil || keeping.Keeper == "" {
 		return nil //nolint:nilerr // the next ADD reports a faulty annotation

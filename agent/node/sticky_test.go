@@ -7,8 +7,6 @@ import (
 	"errors"
 	"net/http"
 	"net/netip"
-	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -16,7 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/agent/annotation"
-	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/ipam"
@@ -24,7 +22,6 @@ import (
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/multus"
-	"github.com/allod/allod/vmipam"
 )
 
 // stickyPod returns the pod db-0 of a StatefulSet.
@@ -59,7 +56,7 @@ func TestStickyAddressWaitsForItsLastUser(t *testing.T) {
 			n.agent.Permits = func(context.Context, ipam.Assignment) error { return errors.ErrUnsupported }
 		}, false},
 		"the routes cannot be read": {func(n *wiredNode) {
-			n.agent.Cluster = with(n.agent.Cluster.(Surroundings), func(s *Surroundings) {
+			n.agent.Cluster = with(n.agent.Cluster.(podrequest.Surroundings), func(s *podrequest.Surroundings) {
 				s.PodLink = func(netip.Addr) (string, error) { return "", errors.ErrUnsupported }
 			})
 		}, false},
@@ -110,7 +107,7 @@ func TestRestoredStickyPodGetsNoNewAddress(t *testing.T) {
 		if got, err := n.addPod(p); err == nil {
 			t.Errorf("got %s", got)
 		}
-		<-time.After(adoptionWait)
+		<-time.After(5 * time.Minute)
 		n.runPod(p)
 	})
 }
@@ -139,39 +136,6 @@ func TestAddNeedsItsIPAMClaim(t *testing.T) {
 					t.Errorf("got %v, and the records are %v", err, n.slots())
 				}
 			})
-		})
-	}
-}
-
-// A VM goes on without an IPAMClaim that it can never use. Its record must not name that claim, because the collector
-// would release the address together with it (INV-2). The VM waits for a claim that may still appear.
-func TestVMGoesOnWithoutAnUnusableClaim(t *testing.T) {
-	const keeper block.Keeper = block.ClaimKind + "/db"
-	for name, tt := range map[string]struct {
-		claim any
-		vm    string
-		want  []block.Keeper // of the request that is served, if any
-	}{
-		"served":                    {claimFor("net"), "vm", []block.Keeper{keeper}},
-		"of another network":        {claimFor("lan"), "vm", []block.Keeper{""}},
-		"forbidden":                 {http.StatusForbidden, "vm", []block.Keeper{""}},
-		"the VM's name is too long": {nil, strings.Repeat("v", 64), []block.Keeper{""}},
-		"missing":                   {nil, strings.Repeat("v", 63), nil},
-		"unreadable":                {http.StatusServiceUnavailable, "vm", nil},
-	} {
-		onWiredNode(t, func(n *wiredNode) {
-			n.api.set(ipamClaimPath, tt.claim)
-			n.start()
-			var got []block.Keeper
-			serve := n.agent.Cluster.(Surroundings).attachClaim(keeper, kube.Meta{Launcher: &vmipam.Launcher{VMI: tt.vm}},
-				func(_ context.Context, r ipam.AttachRequest) (ipam.Assigned, error) {
-					got = append(got, r.Owner.Keeper)
-					return ipam.Assigned{}, nil
-				})
-			_, err := serve(n.t.Context(), ipam.AttachRequest{AutoAssignRequest: ipam.AutoAssignRequest{Owner: sandboxOwner("u1")}})
-			if !slices.Equal(got, tt.want) || (err == nil) != (tt.want != nil) {
-				t.Errorf("%s: got %q, %v", name, got, err)
-			}
 		})
 	}
 }

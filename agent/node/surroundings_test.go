@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
@@ -77,7 +78,7 @@ func TestInformed(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			s, _, faults := service(t)
-			s.Cluster = Surroundings{Facts: &tt.known, Node: s.Node.Name}
+			s.Cluster = podrequest.Surroundings{Facts: &tt.known, Node: s.Node.Name}
 			_, err := s.Add(t.Context(), podRequest(tt.uid))
 			if tt.code == 0 {
 				if err != nil {
@@ -94,7 +95,7 @@ func TestInformed(t *testing.T) {
 		})
 	}
 	s, _, _ := service(t)
-	s.Cluster = Surroundings{Facts: &known{}, Node: s.Node.Name}
+	s.Cluster = podrequest.Surroundings{Facts: &known{}, Node: s.Node.Name}
 	_, err := s.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Num4: 1})
 	if e := agentapi.AsError(err); e == nil || e.Code != agentapi.CodeBadEnvironment || !strings.Contains(e.Error(), "K8S_POD_NAME") {
 		t.Errorf("no pod at all: %v; want code 4", err)
@@ -104,12 +105,12 @@ func TestInformed(t *testing.T) {
 // The reply has the changed request if the annotations changed it, and only then.
 func TestAsked(t *testing.T) {
 	s, _, _ := service(t)
-	s.Cluster = Surroundings{Facts: &known{pod: kube.Meta{UID: "u1", Annotations: map[string]string{annotation.AddrsKey: `["10.0.0.5","10.0.0.6"]`}}}, Node: s.Node.Name}
+	s.Cluster = podrequest.Surroundings{Facts: &known{pod: kube.Meta{UID: "u1", Annotations: map[string]string{annotation.AddrsKey: `["10.0.0.5","10.0.0.6"]`}}}, Node: s.Node.Name}
 	reply, err := s.Add(t.Context(), podRequest("u1"))
 	if err != nil || len(reply.Addresses) != 2 || reply.Asked == nil || reply.Asked.Num4 != 2 || len(reply.Asked.Addrs) != 2 {
 		t.Fatalf("got %+v, %v", reply, err)
 	}
-	s.Cluster = Surroundings{Facts: &known{pod: kube.Meta{UID: "u1"}}, Node: s.Node.Name}
+	s.Cluster = podrequest.Surroundings{Facts: &known{pod: kube.Meta{UID: "u1"}}, Node: s.Node.Name}
 	other := podRequest("u1")
 	other.ContainerID = "c2"
 	other.IfName = "net1"
@@ -122,7 +123,7 @@ func TestAsked(t *testing.T) {
 func TestNodeIsReadForASelector(t *testing.T) {
 	s, mem, _ := service(t)
 	k := &known{pod: kube.Meta{UID: "u1"}, node: kube.Meta{Labels: map[string]string{"zone": "b"}}}
-	s.Cluster = Surroundings{Facts: k, Node: s.Node.Name}
+	s.Cluster = podrequest.Surroundings{Facts: k, Node: s.Node.Name}
 	if _, err := s.Add(t.Context(), podRequest("u1")); err != nil {
 		t.Fatal(err)
 	}
@@ -208,7 +209,7 @@ func TestUnusableKubeconfig(t *testing.T) {
 func TestANearMissIsLoggedAndThePodStarts(t *testing.T) {
 	var log strings.Builder
 	s, _, _ := service(t)
-	s.Cluster = Surroundings{Node: s.Node.Name, Log: slog.New(slog.NewTextHandler(&log, nil)), Facts: &known{
+	s.Cluster = podrequest.Surroundings{Node: s.Node.Name, Log: slog.New(slog.NewTextHandler(&log, nil)), Facts: &known{
 		pod:       kube.Meta{UID: "u1", NearMisses: []string{"allod.io/ipv4pools"}},
 		namespace: kube.Meta{NearMisses: []string{"cni.projectcalico.org/ipv6pools"}},
 	}}

@@ -10,12 +10,14 @@ import (
 	"slices"
 
 	"github.com/allod/allod/agent/internal/inuse"
+	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/ipamclaim"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/vmipam"
 )
 
 // use is an address in use on this node.
@@ -56,7 +58,7 @@ func (u use) isCurrent(pods []kube.PodState) bool {
 // isReplacedIn reports whether p is the pod of u, and reports other addresses for the interface, but not that of u.
 func (u use) isReplacedIn(p kube.PodState) bool {
 	var shown []netip.Addr
-	if cmp.Or(u.owner.IfName, FirstInterface) == FirstInterface {
+	if cmp.Or(u.owner.IfName, vmipam.FirstInterface) == vmipam.FirstInterface {
 		shown = p.IPs
 	}
 	for _, r := range p.Secondary { // never of the first interface
@@ -67,21 +69,9 @@ func (u use) isReplacedIn(p kube.PodState) bool {
 	return p.Is(u.owner.PodUID) && !u.isOfDevice() && len(shown) > 0 && !slices.Contains(shown, u.addr)
 }
 
-// reportedAddresses returns the addresses that a pod reports for all its interfaces, if it may run.
-func reportedAddresses(p kube.PodState) []netip.Addr {
-	if p.Terminal || p.HostNetwork {
-		return nil
-	}
-	addrs := slices.Clone(p.IPs)
-	for _, r := range p.Secondary {
-		addrs = append(addrs, r.Addr)
-	}
-	return addrs
-}
-
 func listAllReported(pods []kube.PodState) (addrs []netip.Addr) {
 	for _, p := range pods {
-		addrs = append(addrs, reportedAddresses(p)...)
+		addrs = append(addrs, p.ListReported()...)
 	}
 	return addrs
 }
@@ -138,7 +128,7 @@ func listUses(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, lost []i
 	slices.Reverse(out)
 	for _, p := range pods {
 		var newest sweep.Sandbox
-		ready := isAlive(p)
+		ready := p.IsAlive()
 		if sandboxes != nil {
 			newest, ready = findNewestSandbox(sandboxes, p)
 		}
@@ -146,12 +136,12 @@ func listUses(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, lost []i
 			continue
 		}
 		if network != "" { // otherwise the addresses in the status are not Allod's
-			o := ownerOf(p, block.Attachment{Network: network, ContainerID: newest.ID, IfName: FirstInterface})
+			o := ownerOf(p, block.Attachment{Network: network, ContainerID: newest.ID, IfName: vmipam.FirstInterface})
 			for _, addr := range p.IPs {
 				add(use{addr: addr, owner: o, isRebuilt: true})
 			}
 		}
-		mayOutlivePod := p.Launcher != nil || canHaveKeeper(p)
+		mayOutlivePod := p.Launcher != nil || podrequest.CanHaveKeeper(p)
 		for _, r := range p.Secondary {
 			o := ownerOf(p, block.Attachment{Network: r.Definition, ContainerID: newest.ID, IfName: r.Interface})
 			annotated = append(annotated, use{addr: r.Addr, owner: o, isRebuilt: true, isFromAnnotation: true, mayOutlivePod: mayOutlivePod})
@@ -200,8 +190,6 @@ func ownerOf(p kube.PodState, a block.Attachment) block.Owner {
 	}
 	return o
 }
-
-func isAlive(p kube.PodState) bool { return !p.Terminal && !p.Deleting }
 
 // findNewestSandbox returns the pod's sandbox that was created last.
 func findNewestSandbox(sandboxes map[string]sweep.Sandbox, p kube.PodState) (last sweep.Sandbox, ok bool) {

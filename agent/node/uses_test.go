@@ -68,7 +68,7 @@ func TestOwnerOfAnAddressInUse(t *testing.T) {
 		t.Errorf("another plugin serves the first interface: got %+v", got)
 	}
 	for _, p := range (pods{with(running, func(p *kube.PodState) { p.Terminal = true }), with(running, func(p *kube.PodState) { p.HostNetwork = true })}) {
-		if got := reportedAddresses(p); len(got) > 0 {
+		if got := p.ListReported(); len(got) > 0 {
 			t.Errorf("%+v uses %v", p, got)
 		}
 	}

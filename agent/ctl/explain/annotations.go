@@ -12,8 +12,8 @@ import (
 
 	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/agent/node"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc/snapshot"
 )
@@ -85,7 +85,7 @@ func (e *Explanation) addNetworks(ns, pod kube.Meta) {
 	if len(joined) == 0 {
 		return // only Multus knows which networks the pod will join
 	}
-	asks, unusedEntries := node.Requests(joined, ns, pod)
+	asks, unusedEntries := podrequest.Requests(joined, ns, pod)
 	for i, a := range joined {
 		e.Networks = append(e.Networks, NetworkRow{Interface: a.IfName, Network: a.Network, Asks: asks[i]})
 	}

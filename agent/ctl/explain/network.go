@@ -11,7 +11,6 @@ import (
 	"strings"
 
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/node"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/gc/snapshot"
@@ -19,6 +18,7 @@ import (
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/vmipam"
 )
 
 // CNIRow is the network configuration that a node uses for the eth0 of its pods.
@@ -158,7 +158,7 @@ func commonestUse(s snapshot.Snapshot, nodeName string) networkUse {
 		for addr, slot := range b.All() {
 			o := slot.Active
 			isOnNode := nodeName == "" || o.Node == nodeName
-			isOnFirstInterface := o.IfName == node.FirstInterface && o.Claim == ""
+			isOnFirstInterface := o.IfName == vmipam.FirstInterface && o.Claim == ""
 			if slot.State != block.Allocated || !isOnNode || !isOnFirstInterface {
 				continue
 			}

@@ -13,7 +13,6 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/node"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
@@ -21,6 +20,7 @@ import (
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/vmipam"
 )
 
 // concludeFromRecords sets the result for a pod that cannot be looked up: on a single host, or without permission.
@@ -163,7 +163,7 @@ func (k podCase) concludeRunning(e *Explanation, own []snapshot.Place) {
 	isRoutedByNode := k.network.Plugin != "macvlan" && k.network.Plugin != "ipvlan"
 	var problems []Finding
 	for _, at := range own {
-		if at.Slot.Active.IfName != node.FirstInterface || at.Pool.Name == "" {
+		if at.Slot.Active.IfName != vmipam.FirstInterface || at.Pool.Name == "" {
 			continue // The configuration of other networks is unknown.
 		}
 		problems = append(problems, k.explainBroadcast(at)...)

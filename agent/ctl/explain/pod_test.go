@@ -16,7 +16,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/node"
+	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/snapshot"
@@ -179,7 +179,7 @@ func TestOnlyAnExistingOwnerKeepsAStickyIP(t *testing.T) {
 		at := snapshot.Place{Addr: netip.MustParseAddr("10.0.0.5"), Slot: block.Slot{State: block.Allocated, Type: block.Sticky, Handle: "h", Active: owner}}
 		k := stickyCase{keepers: castWithClaims{claim: tc.is}}
 		text := ""
-		for _, f := range k.explainKept(agentapi.Attachment{IfName: "eth0"}, node.Keeping{}, []snapshot.Place{at}) {
+		for _, f := range k.explainKept(agentapi.Attachment{IfName: "eth0"}, podrequest.Keeping{}, []snapshot.Place{at}) {
 			text += f.What
 		}
 		if !strings.Contains(text, tc.want) || strings.Contains(text, tc.lacks) {

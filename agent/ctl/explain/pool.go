@@ -16,9 +16,9 @@ import (
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/internal/poolstate"
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/agent/node"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
@@ -159,7 +159,7 @@ func readPodsWaitingForPool(ctx context.Context, c *store.Cluster, part *store.P
 	}
 	for _, w := range waiting {
 		request := requestOfPod(networkOf(s, w.Node, reports[w.Node], ""), w.PodRow)
-		informed, err := node.Surroundings{Facts: reader, Node: w.Node, Log: slog.New(slog.DiscardHandler)}.Inform(ctx, request)
+		informed, err := podrequest.Surroundings{Facts: reader, Node: w.Node, Log: slog.New(slog.DiscardHandler)}.Inform(ctx, request)
 		if store.IsForbidden(err) {
 			return err
 		}

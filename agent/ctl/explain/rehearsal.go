@@ -13,8 +13,8 @@ import (
 
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/agent/node"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/gc/snapshot"
@@ -78,7 +78,7 @@ func rehearseAdd(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, pod
 		return addResult{}, err
 	}
 	lib := ipam.New(copied, ipam.Options{Clock: c.Records})
-	r := &rehearsal{s: s, client: lib, Cluster: node.Surroundings{
+	r := &rehearsal{s: s, client: lib, Cluster: podrequest.Surroundings{
 		Facts: facts, IPAM: lib, Node: pod.Node, VMs: vmipam.New(lib, copied, nil), Live: facts,
 		Claims: facts.Claims, Clock: c.Records, Log: slog.New(slog.DiscardHandler), DryRun: true,
 	}}
@@ -99,7 +99,7 @@ func rehearseAdd(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, pod
 // requestOfPod returns the request that the plugin would send for the eth0 of a pod.
 func requestOfPod(n podNetwork, pod view.PodRow) agentapi.AddRequest {
 	r := n.request
-	r.ContainerID, r.IfName = "explain", node.FirstInterface
+	r.ContainerID, r.IfName = "explain", vmipam.FirstInterface
 	r.Pod = agentapi.Pod{Namespace: pod.Namespace, Name: pod.Pod, UID: pod.PodUID}
 	return r
 }

@@ -17,15 +17,16 @@ import (
 	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/ipamclaim"
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/agent/node"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/vmipam"
 )
 
 // stickyCase is the input of the findings on sticky addresses.
@@ -105,7 +106,7 @@ func (k stickyCase) explainInterfaces() (all []Finding) {
 		return s.State == block.Allocated && k.pod.Is(s.Active.PodUID) && s.Active.Claim == "" // no annotation applies to a DRA device
 	})
 	for _, a := range k.attachmentsOf(ofPod) {
-		keeping, err := node.KeepingOf(a, k.owner.Pod, k.ns, k.pod)
+		keeping, err := podrequest.KeepingOf(a, k.owner.Pod, k.ns, k.pod)
 		if err != nil {
 			continue // explain reports faulty annotations with the ADD
 		}
@@ -130,11 +131,11 @@ func (k stickyCase) explainInterfaces() (all []Finding) {
 // assumes an eth0 on the network of its node.
 func (k stickyCase) attachmentsOf(own []snapshot.Place) []agentapi.Attachment {
 	if len(own) == 0 {
-		return []agentapi.Attachment{{Network: k.network, IfName: node.FirstInterface}}
+		return []agentapi.Attachment{{Network: k.network, IfName: vmipam.FirstInterface}}
 	}
 	var attachments []agentapi.Attachment
 	for _, at := range own {
-		a := agentapi.Attachment{Network: at.Slot.Active.Network, IfName: cmp.Or(at.Slot.Active.IfName, node.FirstInterface)}
+		a := agentapi.Attachment{Network: at.Slot.Active.Network, IfName: cmp.Or(at.Slot.Active.IfName, vmipam.FirstInterface)}
 		if !slices.Contains(attachments, a) {
 			attachments = append(attachments, a)
 		}
@@ -146,7 +147,7 @@ func (k stickyCase) attachmentsOf(own []snapshot.Place) []agentapi.Attachment {
 func isStickyAndAttached(at snapshot.Place) bool { return at.Slot.IsSticky() && !at.Slot.Retained() }
 
 func isOnAttachment(o block.Owner, a agentapi.Attachment) bool {
-	return o.Network == a.Network && cmp.Or(o.IfName, node.FirstInterface) == a.IfName
+	return o.Network == a.Network && cmp.Or(o.IfName, vmipam.FirstInterface) == a.IfName
 }
 
 // findStickyAddresses returns the sticky addresses under the pod's name, also those that cool down.
@@ -159,7 +160,7 @@ func (k stickyCase) findStickyAddresses(a agentapi.Attachment) []snapshot.Place 
 
 // explainNotKept says why the addresses of an interface are not sticky. It returns nil if nothing suggests that
 // they should be: no annotation, no earlier sticky address and no StatefulSet.
-func (k stickyCase) explainNotKept(a agentapi.Attachment, keeping node.Keeping) []Finding {
+func (k stickyCase) explainNotKept(a agentapi.Attachment, keeping podrequest.Keeping) []Finding {
 	earlier := k.findStickyAddresses(a)
 	what, action := "the IPs of "+a.IfName+" are not sticky, so they are released with the pod", ""
 	if len(earlier) > 0 && k.pod.Is(earlier[0].Slot.Active.PodUID) {
@@ -203,7 +204,7 @@ func hasStickyAnnotation(o metav1.Object) bool {
 
 // explainKept says who keeps the addresses of a sticky interface, and where they came from. here are its present
 // addresses, at least one.
-func (k stickyCase) explainKept(a agentapi.Attachment, keeping node.Keeping, here []snapshot.Place) (all []Finding) {
+func (k stickyCase) explainKept(a agentapi.Attachment, keeping podrequest.Keeping, here []snapshot.Place) (all []Finding) {
 	s := here[0].Slot
 	if !s.IsSticky() {
 		return []Finding{{

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package node
+package podrequest
 
 import (
 	"net/netip"
@@ -27,7 +27,7 @@ func annotated(r agentapi.AddRequest, namespace, pod map[string]string, second b
 }
 
 func TestAnnotated(t *testing.T) {
-	base := agentapi.AddRequest{Attachment: attachment("c1"), Num4: 1, Pools4: []string{"conf"}}
+	base := agentapi.AddRequest{Attachment: agentapi.Attachment{Network: "net", ContainerID: "c1", IfName: "eth0"}, Num4: 1, Pools4: []string{"conf"}}
 	with := func(set func(*agentapi.AddRequest)) agentapi.AddRequest {
 		r := base
 		set(&r)

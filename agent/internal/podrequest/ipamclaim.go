@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package node
+package podrequest
 
 import (
 	"context"
@@ -18,8 +18,8 @@ import (
 	"github.com/allod/allod/vmipam"
 )
 
-// claims reads IPAMClaims and writes their status; ipamclaim.Client implements it.
-type claims interface {
+// Claims reads IPAMClaims and writes their status; ipamclaim.Client implements it.
+type Claims interface {
 	Get(ctx context.Context, namespace, name string) (ipamclaim.Claim, error)
 	Report(ctx context.Context, claim ipamclaim.Claim, r ipamclaim.Report) error
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package node
+package podrequest
 
 import (
 	"encoding/json"
@@ -15,6 +15,7 @@ import (
 	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/vmipam"
 )
 
 type kv = map[string]string
@@ -49,7 +50,7 @@ func TestEntries(t *testing.T) {
 		want := tt.r
 		tt.want(&want)
 		got, by, err := annotated(tt.r, kv{annotation.IPv4PoolsKey: `["ns"]`, annotation.NetworksKey: `{"lab": {"ipv4pools": ["ns-lab"]}}`}, plain, true)
-		if tt.r.IfName == FirstInterface {
+		if tt.r.IfName == vmipam.FirstInterface {
 			got, by, err = annotated(tt.r, nil, plain, false)
 		}
 		if err != nil || by != tt.by {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package node
+package podrequest
 
 import (
 	"errors"
@@ -121,4 +121,17 @@ func parseRetention(name, value string) ([]block.Retention, error) {
 func parsePinned(name, value string) ([]bool, error) {
 	word, err := annotation.Word(name, value, "true", "false")
 	return []bool{word == "true"}, err
+}
+
+// CanHaveKeeper reports whether a running pod can have a keeper. The monitor of VMs serves launchers.
+func CanHaveKeeper(p kube.PodState) bool {
+	if !p.IsAlive() || p.Launcher != nil {
+		return false
+	}
+	for key, value := range p.Annotations {
+		if ipamclaim.Mentioned(key, value) {
+			return true
+		}
+	}
+	return whyNameIsUnstable(p.Name, p.Meta) == ""
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package node
+package podrequest
 
 import (
 	"context"
@@ -66,7 +66,7 @@ func TestKeeping(t *testing.T) {
 
 // earlierPod is a cluster with a pod that has had no DEL.
 type earlierPod struct {
-	liveReader
+	LiveReader
 	pod, node gc.Presence
 }
 

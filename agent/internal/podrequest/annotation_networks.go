@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package node
+package podrequest
 
 import (
 	"cmp"
@@ -47,7 +47,7 @@ func (e networkEntries) checkEntryNotNeeded(a agentapi.Attachment, labels map[st
 	}
 	keys := slices.Sorted(maps.Keys(e))
 	keyNamesInterface := slices.ContainsFunc(keys, func(key string) bool { return strings.HasSuffix(key, "@"+a.IfName) })
-	if a.IfName == FirstInterface && !keyNamesInterface {
+	if a.IfName == vmipam.FirstInterface && !keyNamesInterface {
 		return nil
 	}
 	return fmt.Errorf("pod annotation %s: no entry for %s, which is on network %q; its keys: %s. Correct a key, or add %q: {} to use the network's own configuration",

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package node
+// Package podrequest reads what a pod asks for: its pools, addresses and keeper, from its annotations and those of its
+// namespace. The node agent and direct mode serve ADDs with it, and "explain" rehearses them.
+package podrequest
 
 import (
 	"cmp"
@@ -25,8 +27,8 @@ import (
 	"github.com/allod/allod/vmipam"
 )
 
-// facts reads pods, namespaces and nodes; kube.Facts and kube.Reader implement it.
-type facts interface {
+// Facts reads pods, namespaces and nodes; kube.Facts and kube.Reader implement it.
+type Facts interface {
 	// Pod returns the pod with this name. uid is the UID that the runtime knows. A cached pod is
 	// returned only if it has this UID.
 	Pod(ctx context.Context, namespace, name, uid string) (kube.Meta, error)
@@ -34,8 +36,8 @@ type facts interface {
 	Node(ctx context.Context, name string) (kube.Meta, error)
 }
 
-// liveReader reads objects that no cache may answer for; kube.Reader implements it.
-type liveReader interface {
+// LiveReader reads objects that no cache may answer for; kube.Reader implements it.
+type LiveReader interface {
 	vmipam.Cluster
 	Outside(ctx context.Context, namespace, pod, nodeSelector string) (node string, err error)
 }
@@ -51,7 +53,7 @@ type sandboxIPAM interface {
 // Surroundings tells cni/direct what the cluster knows about the pods of one node. It implements
 // direct.Cluster.
 type Surroundings struct {
-	Facts facts
+	Facts Facts
 	IPAM  sandboxIPAM
 	Node  string
 	// AllSpaces, unless nil, finds the first interface of a sandbox in another address space than IPAM's.
@@ -59,23 +61,23 @@ type Surroundings struct {
 	// VMs serves the pods of VMs, and reads KubeVirt's objects from Live. If VMs is nil, they are
 	// ordinary pods.
 	VMs  *vmipam.Client
-	Live liveReader
+	Live LiveReader
 	// Claims, Clock and Log serve sticky addresses. Clock has the time of the API server. With DryRun no
 	// status of a claim is written.
-	Claims claims
+	Claims Claims
 	Clock  clock.PassiveClock
 	Log    *slog.Logger
 	DryRun bool
 	// PodLink is kernel.PodLink, or nil outside the default address space and in a process that does not run on the node.
 	PodLink func(netip.Addr) (string, error)
 	// StillUsed answers IsStillUsed. It is nil in a process that serves no DEL.
-	StillUsed stillUsedFunc
+	StillUsed StillUsedFunc
 	// Disputed, unless nil, reports whether a record may have the address of another pod than it names.
 	Disputed func(context.Context, ipam.Holding) bool
 }
 
-// stillUsedFunc reports whether the pod of r may use the address of h in another sandbox than that of r.
-type stillUsedFunc func(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool
+// StillUsedFunc reports whether the pod of r may use the address of h in another sandbox than that of r.
+type StillUsedFunc func(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool
 
 // IsStillUsed tells the DEL r whether it must keep a record. A record that names the sandbox is believed while that
 // sandbox has its network namespace, because the runtime starts the next one only after that.
@@ -153,12 +155,12 @@ func (s Surroundings) Inform(ctx context.Context, r agentapi.AddRequest) (direct
 	if err != nil {
 		return none, badAnnotation(err)
 	}
-	if r.IfName != FirstInterface && asks.hasPlainRequest() {
+	if r.IfName != vmipam.FirstInterface && asks.hasPlainRequest() {
 		sandboxHas := s.IPAM.SandboxHas
 		if s.AllSpaces != nil {
 			sandboxHas = s.AllSpaces.SandboxHas
 		}
-		servesFirst, err := sandboxHas(ctx, s.Node, r.ContainerID, FirstInterface)
+		servesFirst, err := sandboxHas(ctx, s.Node, r.ContainerID, vmipam.FirstInterface)
 		if err != nil {
 			return none, err
 		}
@@ -231,7 +233,3 @@ func checkSamePod(p agentapi.Pod, m kube.Meta) error {
 	return fmt.Errorf("pod %s/%s has UID %s by now, and the sandbox is for UID %s: the pod was replaced; the runtime tries again if it still wants one",
 		p.Namespace, p.Name, m.UID, p.UID)
 }
-
-// FirstInterface is the name that every runtime gives to the first interface of a pod. The kubelet
-// reports the addresses of this interface only.
-const FirstInterface = vmipam.FirstInterface

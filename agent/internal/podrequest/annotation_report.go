@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package node
+package podrequest
 
 import (
 	"fmt"
@@ -9,19 +9,20 @@ import (
 	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/vmipam"
 )
 
 // Requests describes, for people to read, the annotations that apply to each interface in joined, in that
 // order. unused names the NetworksKey entries that match no interface.
 func Requests(joined []agentapi.Attachment, namespace, pod kube.Meta) (asks [][]string, unused []string) {
-	servesFirst := slices.ContainsFunc(joined, func(a agentapi.Attachment) bool { return a.IfName == FirstInterface })
+	servesFirst := slices.ContainsFunc(joined, func(a agentapi.Attachment) bool { return a.IfName == vmipam.FirstInterface })
 	for _, a := range joined {
 		s, err := sourcesOf(a, namespace, pod)
 		if err != nil {
 			asks = append(asks, []string{err.Error()})
 			continue
 		}
-		isSecondary := servesFirst && a.IfName != FirstInterface
+		isSecondary := servesFirst && a.IfName != vmipam.FirstInterface
 		if isSecondary {
 			s = s.forSecondaryInterface(agentapi.AddRequest{})
 		}
