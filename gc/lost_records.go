@@ -11,6 +11,7 @@ import (
 	"go4.org/netipx"
 
 	"github.com/allod/allod/gc/internal/owner"
+	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -131,29 +132,35 @@ func (s *State) heldAt(addr netip.Addr, pools []pool.Pool) *packedSlot {
 
 // findUnrecorded returns the bookings for the wanted addresses that are in use and not recorded for their users.
 //
-// If a pod's address is recorded for another pod that is gone, the booking replaces that record: an older copy of
-// a block names such pods, and the collector would release their addresses. An uncertain booking replaces only a
-// record that has leaked. An address that is recorded for another owner is noted as contested.
+// A booking replaces a record if [usage.Use.Displace] says so. An address that is recorded for another owner is noted
+// as contested.
 func (s *State) findUnrecorded(reported iter.Seq[ipam.Booking], wanted func(netip.Addr) bool, pools []pool.Pool, f Facts) (missing []ipam.Booking) {
 	maps.DeleteFunc(s.losses.contested, func(addr netip.Addr, _ uint64) bool { return wanted(addr) })
 	for booking := range reported {
 		if !wanted(booking.Addr) {
 			continue
 		}
+		var slot block.Slot
 		record := s.heldAt(booking.Addr, pools)
-		if record == nil {
+		if record != nil {
+			slot = record.slot()
+		}
+		u := usage.OfBooking(booking)
+		relation := u.Compare(slot)
+		if relation == usage.Unrecorded {
 			missing = append(missing, booking)
-			continue
+		}
+		if relation != usage.OfAnother || !u.IsOfPod() {
+			continue // Only its node's agent can complete a record.
 		}
 		holder := record.holder(booking.Addr)
-		// With the annotation of a mirror pod, any pod can claim any UID.
-		isSamePod := holder.PodUID == booking.Owner.PodUID && holder.Namespace == booking.Owner.Namespace
-		if !owner.EndsWithPod(booking.Type) || isSamePod {
-			continue
+		facts := usage.Facts{
+			HavePodsEnded: owner.EndsWithPod(holder.Type) && f.Owners(holder)[0] == Absent && f.Node(holder.Node) != Silent,
+			HasLeaked:     s.losses.leaked[booking.Addr] == record.seq,
 		}
-		hasHolderEnded := f.Owners(holder)[0] == Absent && f.Node(holder.Node) != Silent
-		hasLeaked := s.losses.leaked[booking.Addr] == record.seq
-		if owner.EndsWithPod(holder.Type) && (hasLeaked || (hasHolderEnded && !booking.IsUncertain)) {
+		// The last report of a silent node may be older than the pod that the address is retained for.
+		u.IsGuess = u.IsGuess || (slot.Retained() && f.Node(u.Owner.Node) == Silent)
+		if _, displaces := u.Displace(slot, facts); displaces {
 			booking.Replaces = record.seq
 			missing = append(missing, booking)
 		}

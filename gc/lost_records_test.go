@@ -27,7 +27,12 @@ func heirOf(a netip.Addr, of block.Type) ipam.Booking {
 	return ipam.Booking{Addr: a, Type: of, Handle: "heir", Owner: block.Owner{Namespace: "shop", Pod: "heir", PodUID: "heir", Node: "node-a"}}
 }
 
-// A report displaces only the record of an ordinary pod that has certainly ended (INV-1, INV-2).
+func isRetained(s *block.Slot) {
+	isSticky(s)
+	s.Active.Node, s.Active.ContainerID = "", ""
+}
+
+// A report displaces only a retained record, or that of an ordinary pod that has certainly ended (INV-1, INV-2).
 func TestWhichRecordAReportReplaces(t *testing.T) {
 	pools := []pool.Pool{{Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/16"), BlockSize: 24}}}
 	for name, tt := range map[string]struct {
@@ -36,15 +41,18 @@ func TestWhichRecordAReportReplaces(t *testing.T) {
 		reporter block.Type
 		want     bool
 	}{
-		"the pod has ended":        {podSlot("c1"), same{Present, Absent}, block.Workload, true},
-		"the pod runs":             {podSlot("c1"), same{Present, Present}, block.Workload, false},
-		"the pod is unknown":       {podSlot("c1"), same{Present, Unknown}, block.Workload, false},
-		"its node is silent":       {podSlot("c1"), same{Silent, Absent}, block.Workload, false},
-		"the IP is sticky":         {podSlot("c1", isSticky), same{Present, Absent}, block.Workload, false},
-		"the IP is a VM's":         {podSlot("c1", isOfVM), same{Present, Absent}, block.Workload, false},
-		"a tunnel reports it":      {podSlot("c1"), same{Present, Absent}, block.IPIPTunnel, false},
-		"a stranger had its UID":   {podSlot("c1", func(s *block.Slot) { s.Active.PodUID, s.Active.Namespace = "heir", "lab" }), same{Present, Absent}, block.Workload, true},
-		"the record is of the pod": {podSlot("c1", func(s *block.Slot) { s.Active.PodUID = "heir" }), same{Present, Absent}, block.Workload, false},
+		"the pod has ended":            {podSlot("c1"), same{Present, Absent}, block.Workload, true},
+		"the pod runs":                 {podSlot("c1"), same{Present, Present}, block.Workload, false},
+		"the pod is unknown":           {podSlot("c1"), same{Present, Unknown}, block.Workload, false},
+		"its node is silent":           {podSlot("c1"), same{Silent, Absent}, block.Workload, false},
+		"the IP is sticky":             {podSlot("c1", isSticky), same{Present, Absent}, block.Workload, false},
+		"the IP is retained":           {podSlot("c1", isRetained), same{Present, Present}, block.Workload, true},
+		"the same, for the pod's name": {podSlot("c1", isRetained, func(s *block.Slot) { s.Active.Namespace, s.Active.Pod = "shop", "heir" }), same{Present, Present}, block.Workload, false},
+		"the same, on a silent node":   {podSlot("c1", isRetained), same{Silent, Present}, block.Workload, false},
+		"the IP is a VM's":             {podSlot("c1", isOfVM), same{Present, Absent}, block.Workload, false},
+		"a tunnel reports it":          {podSlot("c1"), same{Present, Absent}, block.IPIPTunnel, false},
+		"a stranger had its UID":       {podSlot("c1", func(s *block.Slot) { s.Active.PodUID, s.Active.Namespace = "heir", "lab" }), same{Present, Absent}, block.Workload, true},
+		"the record is of the pod":     {podSlot("c1", func(s *block.Slot) { s.Active.PodUID = "heir" }), same{Present, Absent}, block.Workload, false},
 	} {
 		s := NewState()
 		putBlocks(t, s, "b1", allocated{Slot: tunnelSlot()}, allocated{Slot: tt.slot})
@@ -53,6 +61,30 @@ func TestWhichRecordAReportReplaces(t *testing.T) {
 		if tt.want != (len(got) > 0) || (tt.want && (len(got) != 1 || got[0].Replaces != 2)) {
 			t.Errorf("%s: %+v", name, got)
 		}
+	}
+}
+
+// A pod whose record was lost answers probes, and has been taken for a stranger.
+func TestReportReplacesAStranger(t *testing.T) {
+	pools := []pool.Pool{{Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/16"), BlockSize: 24}}}
+	s, report := NewState(), heirOf(addrAt(0), block.Workload)
+	putBlocks(t, s, "b1", allocated{Slot: block.Slot{State: block.Allocated, Type: block.Foreign, Handle: "foreign.10.0.0.0"}})
+	if got := s.findUnrecorded(slices.Values([]ipam.Booking{report}), netip.Addr.IsValid, pools, same{Present, Present}); !slices.Equal(got, []ipam.Booking{report}) {
+		t.Errorf("got %+v", got)
+	}
+}
+
+// The keeper of a retained address exists, but no pod of it has the address (INV-1).
+func TestRetainedRecordIsReplacedDespiteItsKeeper(t *testing.T) {
+	g := &guest{cluster: newCluster(t)}
+	g.pool("v4", "10.0.0.0/24", 28)
+	client, retained := ipam.New(g.mem.Store(), ipam.Options{Clock: g.clock}), podSlot("c1", isRetained)
+	booking := heirOf(netip.MustParseAddr("10.0.0.5"), block.Workload)
+	err := client.Book(t.Context(), pool.Node{Name: "node-a"}, []ipam.Booking{{Addr: booking.Addr, Type: retained.Type, Handle: retained.Handle, Owner: retained.Active}})[0]
+	booking.Replaces = g.slot(booking.Addr).Seq
+	r := NewRunner(Options{Store: g.mem.Store(), Client: client, Live: script{node: Present, pod: Present}})
+	if err := errors.Join(append(r.recordMissing(t.Context(), []ipam.Booking{booking}), err)...); err != nil || g.slot(booking.Addr).Active.Pod != "heir" {
+		t.Errorf("got %v, and the record is %+v", err, g.slot(booking.Addr))
 	}
 }
 

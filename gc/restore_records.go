@@ -148,14 +148,15 @@ func (r *Runner) recordMissing(ctx context.Context, missing []ipam.Booking) (err
 	return errs
 }
 
-// isOwnerGone confirms by live reads that the address of k has no record, or that its recorded pod has ended or
-// reports another address instead. With false it always returns an error, which wraps ipam.ErrAddressInUse if the pod may still exist.
+// isOwnerGone confirms by live reads that the address of k has no record or a retained one, or that its recorded pod has
+// ended or reports another address instead. With false it always returns an error,
+// which wraps ipam.ErrAddressInUse if the pod may still exist.
 func (r *Runner) isOwnerGone(ctx context.Context, k ipam.Booking) (bool, error) {
 	found, err := r.Client.Locate(ctx, k.Addr)
 	if err != nil {
 		return false, err
 	}
-	if len(found) == 0 {
+	if len(found) == 0 || found[0].Retained() {
 		return true, nil
 	}
 	presence, err := r.Live.Owner(ctx, HolderOf(k.Addr, found[0].Slot))

@@ -14,6 +14,7 @@ import (
 	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/ipamclaim"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/internal/podstatus"
 	"github.com/allod/allod/internal/staticpod"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
@@ -96,9 +97,7 @@ func podStateOf(p *corev1.Pod) PodState {
 		Deleting:    p.DeletionTimestamp != nil,
 	}
 	s.Node = p.Spec.NodeName
-	s.LacksSandbox = slices.ContainsFunc(p.Status.Conditions, func(c corev1.PodCondition) bool {
-		return c.Type == corev1.PodReadyToStartContainers && c.Status == corev1.ConditionFalse
-	})
+	s.LacksSandbox = podstatus.LacksSandbox(p)
 	s.ResourceClaims = listResourceClaims(p)
 	for _, ip := range p.Status.PodIPs {
 		if a, err := netip.ParseAddr(ip.IP); err == nil { // an invalid address can only come from the runtime, and is left out

@@ -22,6 +22,7 @@ import (
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
@@ -52,9 +53,8 @@ type adopter struct {
 	node       pool.Node
 	network    func() string // name of the network whose addresses the kubelet reports; "": they are not Allod's
 	pods       func() []kube.PodState
-	tunnels    func(context.Context) ([]use, error)
-	// devices, unless nil, returns the addresses that the ResourceClaims of these pods report.
-	devices func(context.Context, []kube.PodState) ([]use, error)
+	// listOtherUses is inuse.Node.ListOwn.
+	listOtherUses func(context.Context, []kube.PodState) ([]usage.Use, error)
 	// listPools returns all pools, read from the store.
 	listPools func(context.Context) ([]pool.Pool, error)
 	// readOtherSpaces returns the pools and this node's records in the other address spaces.
@@ -82,9 +82,9 @@ type adopter struct {
 	lost []ipam.Holding // allocations that the store has lost
 	// remembered are lost allocations that the store has not taken back: their pool is missing, for example.
 	remembered  []ipam.Holding
-	conflicting []use // addresses that belonged to another owner at the last comparison
-	contested   []use // the result of otherSpaces.listContested at the last comparison
-	claimed     []use // the result of devices at the last comparison
+	conflicting []usage.Use // addresses that belonged to another owner at the last comparison
+	contested   []usage.Use // the result of otherSpaces.listContested at the last comparison
+	otherUses   []usage.Use // the result of listOtherUses at the last comparison
 	// reports has the addresses that each pod reported at the last comparison, by the pod's UID.
 	reports map[string][]netip.Addr
 }
@@ -112,7 +112,7 @@ func (a *adopter) requestComparisonLocked() {
 	a.requested.Notify()
 }
 
-// listAddressesIn returns the addresses of the range that a pod, its device or a lost allocation has.
+// listAddressesIn returns the addresses of the range that a pod, another source or a lost allocation shows.
 func (a *adopter) listAddressesIn(cidr netip.Prefix) []netip.Addr {
 	addrs := listAllReported(a.pods())
 	for _, h := range a.listLost() {
@@ -120,8 +120,8 @@ func (a *adopter) listAddressesIn(cidr netip.Prefix) []netip.Addr {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	for _, u := range a.claimed {
-		addrs = append(addrs, u.addr)
+	for _, u := range a.otherUses {
+		addrs = append(addrs, u.Addr)
 	}
 	return slices.DeleteFunc(addrs, func(addr netip.Addr) bool { return !cidr.Contains(addr) })
 }
@@ -192,7 +192,7 @@ func (a *adopter) setGates(err error, gates ...*gate) {
 type survey struct {
 	numLost    int            // the number of lost allocations that it has looked at
 	remembered []ipam.Holding // the lost allocations that it has not found in the store
-	byPool     map[netip.Prefix][]use
+	byPool     map[netip.Prefix][]usage.Use
 }
 
 // compareWithStore assigns the addresses that are in use and free in the store. It returns an error only if
@@ -249,10 +249,6 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 	if err != nil {
 		return s, err
 	}
-	tunnels, err := a.tunnels(ctx)
-	if err != nil {
-		return s, err
-	}
 	pods := a.readReports()
 	elsewhere, err := a.readOtherSpaces(ctx) // after the pods, so that it has the record of each new pod
 	if err != nil {
@@ -261,21 +257,21 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 	if sandboxes == nil {
 		// The sandbox of a remembered allocation may have ended long ago. Without a runtime only its pod can tell.
 		remembered = slices.DeleteFunc(remembered, func(h ipam.Holding) bool {
-			return !useOf(h).isCurrent(pods) && !a.adds.mayBeStarting(h.Active.ContainerID)
+			return !isCurrent(usage.OfHolding(h), pods) && !a.adds.mayBeStarting(h.Active.ContainerID)
 		})
 	}
 	allLost := dropOutdatedReports(slices.Concat(remembered, lost), pods)
 	pods = withoutRecorded(pods, elsewhere.held)
 	network := a.network()
-	uses, err := a.addDeviceUses(ctx, listUses(pods, sandboxes, allLost, a.adds.mayBeStarting, network), pods, sandboxes)
+	uses, err := a.addOtherUses(ctx, listUses(pods, sandboxes, allLost, a.adds.mayBeStarting, network), pods, sandboxes)
 	if err != nil {
 		return s, err
 	}
 	elsewhere.markGuesses(uses, allLost)
-	uses = addUnreported(dropRecorded(append(uses, tunnels...), held), held)
+	uses = usage.AddUnreported(usage.DropRecorded(uses, held), held)
 	s.numLost = len(lost)
 	// A lost allocation is remembered only while its address is in use and unrecorded.
-	s.remembered = slices.DeleteFunc(allLost, func(h ipam.Holding) bool { return !slices.Contains(uses, useOf(h)) })
+	s.remembered = slices.DeleteFunc(allLost, func(h ipam.Holding) bool { return !slices.Contains(uses, usage.OfHolding(h)) })
 	if s.byPool, err = a.groupByPool(ctx, uses); err != nil {
 		return s, err
 	}
@@ -284,13 +280,13 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 	a.setContested(confirmReports(contested, entries, elsewhere.own))
 	var unrecorded []netip.Addr
 	for cidr, uses := range s.byPool {
-		s.byPool[cidr] = keepMostCertain(confirmReports(uses, entries, elsewhere.own))
+		s.byPool[cidr] = usage.KeepMostCertain(confirmReports(uses, entries, elsewhere.own))
 		if sandboxes == nil {
 			markUnknownPods(s.byPool[cidr], pods, a.adds.mayBeStarting)
 		}
 		for _, u := range s.byPool[cidr] {
 			if !slices.Contains(conflicting, u) {
-				unrecorded = append(unrecorded, u.addr)
+				unrecorded = append(unrecorded, u.Addr)
 			}
 		}
 	}
@@ -302,7 +298,7 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 // serves the pods' main network, the attempt to record each of its addresses would cost several LIST calls. An
 // address from an annotation counts only in an active pool, because the pool of a network that whereabouts
 // still serves is disabled.
-func (a *adopter) groupByPool(ctx context.Context, uses []use) (map[netip.Prefix][]use, error) {
+func (a *adopter) groupByPool(ctx context.Context, uses []usage.Use) (map[netip.Prefix][]usage.Use, error) {
 	if len(uses) == 0 {
 		return nil, nil
 	}
@@ -310,10 +306,10 @@ func (a *adopter) groupByPool(ctx context.Context, uses []use) (map[netip.Prefix
 	if err != nil {
 		return nil, err
 	}
-	byPool := map[netip.Prefix][]use{}
+	byPool := map[netip.Prefix][]usage.Use{}
 	for _, u := range uses {
 		i := slices.IndexFunc(pools, func(p pool.Pool) bool {
-			return p.Spec.CIDR.Contains(u.addr) && (p.Status.Allocatable || !u.isFromAnnotation)
+			return p.Spec.CIDR.Contains(u.Addr) && (p.Status.Allocatable || u.Evidence != usage.Annotated)
 		})
 		if i >= 0 {
 			byPool[pools[i].Spec.CIDR] = append(byPool[pools[i].Spec.CIDR], u)
@@ -329,8 +325,8 @@ func (a *adopter) listConflicts() (addrs []netip.Addr) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, u := range a.conflicting {
-		if u.isCurrent(pods()) {
-			addrs = append(addrs, u.addr)
+		if isCurrent(u, pods()) {
+			addrs = append(addrs, u.Addr)
 		}
 	}
 	return addrs
@@ -338,7 +334,7 @@ func (a *adopter) listConflicts() (addrs []netip.Addr) {
 
 func (a *adopter) countConflicts() int { return len(a.listConflicts()) }
 
-func (a *adopter) isKnownConflict(u use) bool {
+func (a *adopter) isKnownConflict(u usage.Use) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return slices.Contains(a.conflicting, u)
@@ -354,4 +350,21 @@ func (a *adopter) listReadySandboxes(ctx context.Context) (map[string]sweep.Sand
 		return nil, err
 	}
 	return got, nil
+}
+
+// addOtherUses appends the uses that the sources of package inuse show, and remembers them for pools that appear later.
+func (a *adopter) addOtherUses(ctx context.Context, uses []usage.Use, pods []kube.PodState, sandboxes map[string]sweep.Sandbox) ([]usage.Use, error) {
+	others, err := a.listOtherUses(ctx, slices.DeleteFunc(slices.Clone(pods), func(p kube.PodState) bool { return !mayUseDevices(p.UID, pods, sandboxes) }))
+	if err != nil {
+		return nil, err
+	}
+	for _, u := range others {
+		if !u.IsOfPod() || !slices.ContainsFunc(uses, func(known usage.Use) bool { return known.Addr == u.Addr && u.IsUser(known.Owner) }) {
+			uses = append(uses, u)
+		}
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.otherUses = others
+	return uses, nil
 }

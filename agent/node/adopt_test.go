@@ -21,6 +21,7 @@ import (
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
@@ -92,7 +93,7 @@ func TestInUse(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			var got []string
 			for _, u := range listUses(tt.pods, tt.sandboxes, tt.lost, func(id string) bool { return id == "starting" }, "net") {
-				got = append(got, u.addr.String()+" "+u.owner.PodUID+" "+u.owner.ContainerID+" "+u.owner.IfName)
+				got = append(got, u.Addr.String()+" "+u.Owner.PodUID+" "+u.Owner.ContainerID+" "+u.Owner.IfName)
 			}
 			if d := cmp.Diff(tt.want, got); d != "" {
 				t.Errorf("(-want +got):\n%s", d)
@@ -144,7 +145,7 @@ func newAdopter(l *adoptLibrary, pods ...kube.PodState) *adopter {
 		compared:         newGate(),
 		adds:             &recentAdds{},
 		readJournal:      func(context.Context, []netip.Addr) []journal.Entry { return nil },
-		tunnels:          func(context.Context) ([]use, error) { return nil, nil },
+		listOtherUses:    func(context.Context, []kube.PodState) ([]usage.Use, error) { return nil, nil },
 		readOtherSpaces:  func(context.Context) (otherSpaces, error) { return otherSpaces{}, nil },
 		repairAffinities: func(context.Context) error { return nil },
 		ipam:             l, node: pool.Node{Name: "node-a"}, network: func() string { return "net" }, gate: newGate(), log: slog.New(slog.DiscardHandler),
@@ -288,14 +289,4 @@ func TestAdoptGate(t *testing.T) {
 			t.Error(err)
 		}
 	})
-}
-
-// The store loses blocks one by one. An address of the other family does not make a lost one outdated.
-func TestUnassignedGoesByFamily(t *testing.T) {
-	lost := heldBy("u1", "c1", "fd00::1")
-	for stored, want := range map[string]int{"10.0.0.1": 1, "fd00::2": 0, "fd00::1": 0} {
-		if got := dropRecorded([]use{{addr: lost.Addr, owner: lost.Active}}, []ipam.Holding{heldBy("u1", "c1", stored)}); len(got) != want {
-			t.Errorf("the store has %s: %d addresses are assigned again, want %d", stored, len(got), want)
-		}
-	}
 }

@@ -21,6 +21,7 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/internal/dra"
+	"github.com/allod/allod/agent/internal/inuse"
 	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/netpol"
@@ -38,6 +39,7 @@ import (
 	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/cni/linkaddr"
 	"github.com/allod/allod/install"
+	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -238,7 +240,6 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 	s := &space{node: node.Name, log: a.log, dels: &a.backend.dels, ready: newGate(), compared: newGate()}
 	cacheOptions := warm.Options{Join: a.lockHost}
 	if name == "" {
-		s.linkAddresses = a.machine.tunnelAddresses
 		cacheOptions.Changed = func() { a.network.NoteBlockChange() }
 		cacheOptions.Watched = func() { a.network.Hurry() }
 		cacheOptions.AffinityChanged = func(key datastore.AffinityKey) { a.network.NoteAffinityChange(key) }
@@ -247,11 +248,17 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 		s.log = a.log.With("addressSpace", name)
 	}
 	cacheOptions.Log = s.log
-	listPods := podLister(a.cluster.live.PodsOfSmallCluster)
-	if a.devices != nil {
-		listPods = a.withDeviceAddresses(name, listPods)
+	sources := inuse.Node{
+		Name: node.Name, API: a.cfg, ServesDevices: a.devices != nil, ReadUID: a.readNodeUID, LinkAddresses: a.machine.tunnelAddresses,
+		ListAllPools: func(ctx context.Context) ([]pool.Pool, error) {
+			return a.spaces.listAllPools(ctx, datastore.Query{MayBeStale: true})
+		},
+		OpenSpace: func(name string) { a.spaces.open(name) },
 	}
-	guard := s.watchStore(store, listPods, cacheOptions)
+	guard := s.watchStore(store, a.cluster.live.PodsOfSmallCluster, cacheOptions)
+	s.others.listOtherUses = func(ctx context.Context, pods []kube.PodState) ([]usage.Use, error) {
+		return sources.ListOthers(ctx, name, pods)
+	}
 	s.others.listElsewhere = a.spaces.listRecordsOutside(name)
 	s.lib = ipam.New(s.cache.Store(), ipam.Options{
 		Clock: a.cluster.clock, Log: s.log, CleanupTimeout: cleanupTimeout, Retried: a.metrics.Retried, Guard: guard, Changed: a.history.ChangedIn(name),
@@ -272,7 +279,9 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 		lockHost: a.lockHost, ipam: s.lib, node: node, network: a.podNetwork, pods: a.cluster.Pods, sandboxes: a.listSandboxes, isDelQueued: a.queue.Has,
 		adds: &a.backend.adds, readJournal: a.readJournal,
 		takeTurn: a.backend.turns.take, hadDel: a.backend.dels.hadDel, isStillUsed: a.isStillUsed, readOtherSpaces: a.spaces.readOthersThan(s),
-		tunnels:   func(context.Context) ([]use, error) { return nil, nil },
+		listOtherUses: func(ctx context.Context, pods []kube.PodState) ([]usage.Use, error) {
+			return sources.ListOwn(ctx, name, pods)
+		},
 		listPools: s.listPools, repairAffinities: s.repairAffinities, isGone: a.isGone,
 		waitSynced: func(ctx context.Context) error { return a.waitSynced(ctx, s) },
 		gate:       s.ready, pools: s.pools, compared: s.compared, log: s.log, requested: wake.New(),
@@ -280,17 +289,11 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 	}
 	search := &podSearch{findPods: a.cluster.live.FindPods, listOwn: s.listRecorded, takeLoss: s.others.takeLoss, questions: make(chan question)}
 	s.disputes = disputes{s.others, doubts{node.Name, name, a.readJournal}, search}
-	if a.devices != nil {
-		s.adopter.devices = func(ctx context.Context, pods []kube.PodState) ([]use, error) {
-			return a.listDeviceUses(ctx, name, pods)
-		}
-	}
 	if name == "" { // The host's addresses, tunnels and routes belong to the default space.
 		guard.WasUsed = func(cidr netip.Prefix) bool { return s.pools.hasVanished(cidr) || a.network.HasPeerAddressIn(cidr) }
 		around.PodLink = a.machine.podLink
 		s.HostAddrs = a.machine.addrs
 		s.Permits = newRangeGuard(node.Name, a.cluster, a.cluster.live.WholeNode, a.cfg).checkAddress
-		s.adopter.tunnels = a.tunnelUses
 	}
 	s.Cluster = around
 	s.parts = []func(context.Context) error{
@@ -475,4 +478,9 @@ func checkDelQueue(queues ...*delqueue.Queue) error {
 		}
 	}
 	return nil
+}
+
+func (a *Agent) readNodeUID(ctx context.Context) (string, error) {
+	node, err := a.cluster.Node(ctx, a.settings.Name)
+	return node.UID, err
 }

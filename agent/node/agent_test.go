@@ -386,7 +386,7 @@ func TestTunnelUsesNeedTheNode(t *testing.T) {
 	onWiredNode(t, func(n *wiredNode) {
 		n.api.set(nodePath, http.StatusServiceUnavailable)
 		n.start()
-		if got, err := n.agent.adopter.tunnels(n.t.Context()); err == nil {
+		if got, err := n.agent.adopter.listOtherUses(n.t.Context(), nil); err == nil {
 			t.Errorf("got %+v", got)
 		}
 	})

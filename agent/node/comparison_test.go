@@ -14,6 +14,7 @@ import (
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/memstore"
@@ -48,14 +49,11 @@ func TestFailedComparisonOpensNoPool(t *testing.T) {
 		"the lock for reading": failLock(1),
 		"the lock for writing": failLock(2),
 		"the records":          func(_ *adopter, l *adoptLibrary) { l.faults = 1 },
-		"the tunnels": func(a *adopter, _ *adoptLibrary) {
-			a.tunnels = func(context.Context) ([]use, error) { return nil, down }
-		},
 		"the other spaces": func(a *adopter, _ *adoptLibrary) {
 			a.readOtherSpaces = func(context.Context) (otherSpaces, error) { return otherSpaces{}, down }
 		},
-		"the devices": func(a *adopter, _ *adoptLibrary) {
-			a.devices = func(context.Context, []kube.PodState) ([]use, error) { return nil, down }
+		"the other sources": func(a *adopter, _ *adoptLibrary) {
+			a.listOtherUses = func(context.Context, []kube.PodState) ([]usage.Use, error) { return nil, down }
 		},
 		"the pools": func(a *adopter, _ *adoptLibrary) {
 			a.listPools = func(context.Context) ([]pool.Pool, error) { return nil, down }
@@ -96,8 +94,8 @@ func TestLossDuringAComparisonNeedsAnother(t *testing.T) {
 	l := &adoptLibrary{}
 	a := runningAdopter(l)
 	a.noteLoss([]ipam.Holding{heldBy("u1", "c1", "10.0.0.1")})
-	a.tunnels = func(context.Context) ([]use, error) {
-		a.tunnels = func(context.Context) ([]use, error) { return nil, nil }
+	a.listOtherUses = func(context.Context, []kube.PodState) ([]usage.Use, error) {
+		a.listOtherUses = func(context.Context, []kube.PodState) ([]usage.Use, error) { return nil, nil }
 		a.noteLoss([]ipam.Holding{heldBy("u1", "c1", "10.0.0.2")})
 		return nil, nil
 	}
@@ -210,20 +208,6 @@ func TestAnnotationCountsOnlyInAnActivePool(t *testing.T) {
 	}
 }
 
-// A restored record must not take over the sticky addresses of a later pod with the same name (INV-1).
-func TestRestoredRecordIsOrdinaryUnlessItIsAVMs(t *testing.T) {
-	plain := sandboxOwner("u1")
-	kept := plain
-	kept.Keeper, kept.Retention, kept.Named, kept.Replaces = "StatefulSet.apps/db", block.RetainWhenScaled, "IPv4", "10.0.0.9"
-	vm := kept
-	vm.VM = "vm"
-	for from, want := range map[block.Owner]block.Owner{kept: plain, vm: vm} {
-		if kind, handle, got := (use{owner: from}).describeRecord(); kind != block.Workload || handle != "net.u1" || got != want {
-			t.Errorf("got %s %s %+v, want %+v", kind, handle, got, want)
-		}
-	}
-}
-
 // The tunnel's record names the node, so the address leaks or is released early without it. A link whose address
 // has another owner gets a new one, and displaces nobody.
 func TestTunnelAddressIsRecordedOnlyIfItIsFree(t *testing.T) {
@@ -234,7 +218,7 @@ func TestTunnelAddressIsRecordedOnlyIfItIsFree(t *testing.T) {
 		retained := with(stickyOwner("u0"), func(o *block.Owner) { o.Node, o.ContainerID = "", "" })
 		free, taken := netip.MustParseAddr("10.0.0.1"), n.book("10.0.0.2", block.Sticky, "shop.db-0", retained)
 		link := block.Owner{Node: "node-a", NodeUID: "uid"}
-		n.tunnels = []use{{addr: free, owner: link, tunnel: block.VXLANTunnel}, {addr: taken, owner: link, tunnel: block.IPIPTunnel}}
+		n.tunnels = []usage.Use{{Addr: free, Owner: link, Type: block.VXLANTunnel, Handle: ipam.TunnelHandle(block.VXLANTunnel, "node-a")}, {Addr: taken, Owner: link, Type: block.IPIPTunnel, Handle: ipam.TunnelHandle(block.IPIPTunnel, "node-a")}}
 		n.start()
 		if got := n.record(free); got.Handle != ipam.TunnelHandle(block.VXLANTunnel, "node-a") || got.Active != link {
 			t.Errorf("the free address is recorded as %+v", got)

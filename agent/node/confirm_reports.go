@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/internal/usage"
 )
 
 // A pod's report names neither the address space nor the network, and an annotation can be forged. The node's history
@@ -22,10 +23,10 @@ import (
 const journalReadTimeout = 2 * time.Second
 
 // listUnconfirmed returns the addresses of the uses that rest on a report.
-func listUnconfirmed(uses []use) (addrs []netip.Addr) {
+func listUnconfirmed(uses []usage.Use) (addrs []netip.Addr) {
 	for _, u := range uses {
-		if u.isRebuilt {
-			addrs = append(addrs, u.addr)
+		if u.Evidence != usage.Proven {
+			addrs = append(addrs, u.Addr)
 		}
 	}
 	return addrs
@@ -67,14 +68,16 @@ func newJournalReader(read func([]netip.Addr) (journal.Extract, error), log *slo
 
 // confirmReports returns the uses of an address space. A reported use is left out if the entries have its ADD in
 // another space. If they have it in this one, the use is certain, and with a known sandbox it gets the ADD's record back.
-func confirmReports(uses []use, entries []journal.Entry, space string) (kept []use) {
+func confirmReports(uses []usage.Use, entries []journal.Entry, space string) (kept []usage.Use) {
 	for _, u := range uses {
-		if add, ok := findAdd(entries, u); ok && u.isRebuilt {
+		if add, ok := findAdd(entries, u); ok && u.Evidence != usage.Proven {
 			if add.AddressSpace != space {
 				continue
 			}
-			u.isGuess, u.isFromAnnotation, u.owner.Network = false, false, add.Network
-			u.isRebuilt = u.owner.ContainerID == "" || add.Type.Migrates() // the other pod of a migration has it too
+			u.IsGuess, u.Owner.Network, u.Evidence = false, add.Network, usage.Proven
+			if u.Owner.ContainerID == "" || add.Type.Migrates() { // the other pod of a migration has it too
+				u.Evidence = usage.Reported
+			}
 		}
 		kept = append(kept, u)
 	}
@@ -82,9 +85,9 @@ func confirmReports(uses []use, entries []journal.Entry, space string) (kept []u
 }
 
 // findAdd returns the entry of the ADD that has given u its address, unless the address has been taken back since.
-func findAdd(entries []journal.Entry, u use) (add journal.Entry, ok bool) {
+func findAdd(entries []journal.Entry, u usage.Use) (add journal.Entry, ok bool) {
 	for _, e := range entries {
-		if e.Addr != u.addr || e.PodUID != u.owner.PodUID || e.Namespace != u.owner.Namespace || e.IfName != u.owner.IfName {
+		if e.Addr != u.Addr || e.PodUID != u.Owner.PodUID || e.Namespace != u.Owner.Namespace || e.IfName != u.Owner.IfName {
 			continue
 		}
 		switch {
@@ -94,7 +97,7 @@ func findAdd(entries []journal.Entry, u use) (add journal.Entry, ok bool) {
 			add, ok = e, true
 		}
 	}
-	return add, ok && (u.owner.ContainerID == "" || u.owner.ContainerID == add.ContainerID)
+	return add, ok && (u.Owner.ContainerID == "" || u.Owner.ContainerID == add.ContainerID)
 }
 
 // isGivenUp reports whether the sandbox of e has the address no longer.

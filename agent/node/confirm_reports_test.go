@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 
 	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -19,11 +20,11 @@ import (
 func TestConfirmReports(t *testing.T) {
 	type entries = []journal.Entry
 	addr := netip.MustParseAddr("10.0.0.1")
-	reported := use{
-		addr: addr, isRebuilt: true, isFromAnnotation: true, isGuess: true,
-		owner: block.Owner{Namespace: "shop", PodUID: "u1", ContainerID: "c1", IfName: "net1", Network: "office"},
+	reported := usage.Use{
+		Addr: addr, Evidence: usage.Annotated, IsGuess: true,
+		Owner: block.Owner{Namespace: "shop", PodUID: "u1", ContainerID: "c1", IfName: "net1", Network: "office"},
 	}
-	confirmed := with(reported, func(u *use) { u.isFromAnnotation, u.isGuess, u.isRebuilt, u.owner.Network = false, false, false, "lan" })
+	confirmed := with(reported, func(u *usage.Use) { u.Evidence, u.IsGuess, u.Owner.Network = usage.Proven, false, "lan" })
 	add := journal.Entry{
 		Event: journal.Allocated, Why: journal.ByADD, Addr: addr, AddressSpace: "blue",
 		Holder: journal.Holder{Namespace: "shop", PodUID: "u1", ContainerID: "c1", IfName: "net1", Network: "lan"},
@@ -32,29 +33,29 @@ func TestConfirmReports(t *testing.T) {
 	del := other(func(e *journal.Entry) { e.Event, e.Why = journal.Released, journal.ByDEL })
 	for name, tt := range map[string]struct {
 		entries entries
-		want    []use
+		want    []usage.Use
 	}{
-		"its ADD":                      {entries{add}, []use{confirmed}},
+		"its ADD":                      {entries{add}, []usage.Use{confirmed}},
 		"its ADD in another space":     {entries{other(func(e *journal.Entry) { e.AddressSpace = "" })}, nil},
-		"the ADD of a VM's pod":        {entries{other(func(e *journal.Entry) { e.Type = block.VM })}, []use{with(confirmed, func(u *use) { u.isRebuilt = true })}},
-		"no entry":                     {nil, []use{reported}},
-		"another address":              {entries{other(func(e *journal.Entry) { e.Addr = addr.Next() })}, []use{reported}},
-		"another pod":                  {entries{other(func(e *journal.Entry) { e.PodUID = "u2" })}, []use{reported}},
-		"its UID in another namespace": {entries{other(func(e *journal.Entry) { e.Namespace = "kube-system" })}, []use{reported}},
-		"another interface":            {entries{other(func(e *journal.Entry) { e.IfName = "net2" })}, []use{reported}},
-		"another sandbox":              {entries{other(func(e *journal.Entry) { e.ContainerID = "c0" })}, []use{reported}},
-		"an earlier guess":             {entries{other(func(e *journal.Entry) { e.Why = journal.ByRecovery })}, []use{reported}},
-		"released":                     {entries{add, del}, []use{reported}},
-		"retained":                     {entries{add, with(del, func(e *journal.Entry) { e.Event = journal.Retained })}, []use{reported}},
-		"released and added again":     {entries{add, del, add}, []use{confirmed}},
-		"a wrong guess was released":   {entries{add, with(del, func(e *journal.Entry) { e.AddressSpace = "" })}, []use{confirmed}},
+		"the ADD of a VM's pod":        {entries{other(func(e *journal.Entry) { e.Type = block.VM })}, []usage.Use{with(confirmed, func(u *usage.Use) { u.Evidence = usage.Reported })}},
+		"no entry":                     {nil, []usage.Use{reported}},
+		"another address":              {entries{other(func(e *journal.Entry) { e.Addr = addr.Next() })}, []usage.Use{reported}},
+		"another pod":                  {entries{other(func(e *journal.Entry) { e.PodUID = "u2" })}, []usage.Use{reported}},
+		"its UID in another namespace": {entries{other(func(e *journal.Entry) { e.Namespace = "kube-system" })}, []usage.Use{reported}},
+		"another interface":            {entries{other(func(e *journal.Entry) { e.IfName = "net2" })}, []usage.Use{reported}},
+		"another sandbox":              {entries{other(func(e *journal.Entry) { e.ContainerID = "c0" })}, []usage.Use{reported}},
+		"an earlier guess":             {entries{other(func(e *journal.Entry) { e.Why = journal.ByRecovery })}, []usage.Use{reported}},
+		"released":                     {entries{add, del}, []usage.Use{reported}},
+		"retained":                     {entries{add, with(del, func(e *journal.Entry) { e.Event = journal.Retained })}, []usage.Use{reported}},
+		"released and added again":     {entries{add, del, add}, []usage.Use{confirmed}},
+		"a wrong guess was released":   {entries{add, with(del, func(e *journal.Entry) { e.AddressSpace = "" })}, []usage.Use{confirmed}},
 	} {
-		if got := confirmReports([]use{reported}, tt.entries, "blue"); !slices.Equal(got, tt.want) {
+		if got := confirmReports([]usage.Use{reported}, tt.entries, "blue"); !slices.Equal(got, tt.want) {
 			t.Errorf("%s: got %+v, want %+v", name, got, tt.want)
 		}
 	}
-	reported.owner.ContainerID = ""
-	if got := confirmReports([]use{reported}, entries{add}, "blue"); got[0].isGuess || !got[0].isRebuilt {
+	reported.Owner.ContainerID = ""
+	if got := confirmReports([]usage.Use{reported}, entries{add}, "blue"); got[0].IsGuess || got[0].Evidence != usage.Reported {
 		t.Errorf("without a runtime, the ADD may be that of an earlier sandbox: got %+v", got)
 	}
 }

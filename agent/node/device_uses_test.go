@@ -18,17 +18,12 @@ import (
 
 	"github.com/allod/allod/agent/internal/dra"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
 )
-
-// listClaimed returns n.claimed, as if ResourceClaims reported it.
-func (n *lossyNode) listClaimed(context.Context, []kube.PodState) (uses []use, _ error) {
-	n.locked(func() { uses = n.claimed })
-	return uses, nil
-}
 
 // prepareDevice gives a new pod a device with the address, and returns its record.
 func (n *lossyNode) prepareDevice(uid string, addr netip.Addr) ipam.Holding {
@@ -94,11 +89,11 @@ func TestAddressOfAResourceClaimIsRecorded(t *testing.T) {
 
 // Only the same pod's use of the same address makes a claim's report needless (INV-1).
 func TestClaimAddsItsAddressToOtherUses(t *testing.T) {
-	claimed := with(useOf(heldBy("u1", "", "10.0.0.1")), func(u *use) { u.deviceHandle = "dra.c1.u1" })
+	claimed := with(usage.OfHolding(heldBy("u1", "", "10.0.0.1")), func(u *usage.Use) { u.Type, u.Handle = block.DRA, "dra.c1.u1" })
 	a := newAdopter(nil)
-	a.devices = func(context.Context, []kube.PodState) ([]use, error) { return []use{claimed}, nil }
-	for known, want := range map[use]int{claimed: 1, useOf(heldBy("u2", "", "10.0.0.1")): 2, useOf(heldBy("u1", "", "10.0.0.2")): 2} {
-		if got, err := a.addDeviceUses(t.Context(), []use{known}, nil, nil); err != nil || len(got) != want {
+	a.listOtherUses = func(context.Context, []kube.PodState) ([]usage.Use, error) { return []usage.Use{claimed}, nil }
+	for known, want := range map[usage.Use]int{claimed: 1, usage.OfHolding(heldBy("u2", "", "10.0.0.1")): 2, usage.OfHolding(heldBy("u1", "", "10.0.0.2")): 2} {
+		if got, err := a.addOtherUses(t.Context(), []usage.Use{known}, nil, nil); err != nil || len(got) != want {
 			t.Errorf("beside %+v: got %v, %v", known, got, err)
 		}
 	}
@@ -158,7 +153,7 @@ func TestDeviceKeepsItsAddressAfterALoss(t *testing.T) {
 					n.del("u1", attachment("u1")) // The pod's sandbox is being replaced.
 					if restarts {
 						n.stop()
-						n.agent, n.claimed = nil, []use{useOf(want)}
+						n.agent, n.claimed = nil, []usage.Use{usage.OfHolding(want)}
 					}
 					synctest.Wait()
 					lose(n, empty, older)

@@ -137,7 +137,7 @@ func TestPartsOfTheAgentShareTheirState(t *testing.T) {
 	if s := a.sweeper; !s.InFlight(block.Attachment(attachment("c1"))) || s.InFlight(block.Attachment(attachment("c2"))) || s.OwnPod != "own" || s.Node != "node-a" {
 		t.Errorf("the sweeper is %+v", s)
 	}
-	if s, around := a.backend.space, a.backend.Cluster.(podrequest.Surroundings); s.linkAddresses == nil || s.IsDelQueued == nil || around.VMs == nil || around.AllSpaces == nil {
+	if s, around := a.backend.space, a.backend.Cluster.(podrequest.Surroundings); s.IsDelQueued == nil || around.VMs == nil || around.AllSpaces == nil {
 		t.Error("the default space would overlook tunnel links, queued DELs, VMs or other spaces")
 	}
 	for _, list := range []func(context.Context) (map[string]sweep.Sandbox, error){a.backend.adopter.sandboxes, a.devices.sandboxes, new(Agent).listSandboxes} {

@@ -9,26 +9,37 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/agent/internal/inuse"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/internal/rebuilt"
+	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/vmipam"
 )
 
 // A pod without a sandbox goes on reporting its last address, which another pod may have by now. So a rebuilt record
 // may name the wrong one of the two, and so may a restored one. Such a record is disputed. It must stay as it is, until
 // the other pod's agent or the collector has handed it over, or the report has ended.
 
-// isDisputedBy reports whether p disputes the record s of addr. The address of a VM is in two pods during a migration.
-// An annotation can be forged, so it disputes no record of a first interface. A pod that is known to have no sandbox
-// disputes none, or the two pods could wait for each other.
-func isDisputedBy(p kube.PodState, addr netip.Addr, s block.Slot) bool {
-	if p.LacksSandbox || (s.Active.IfName == vmipam.FirstInterface && !slices.Contains(p.IPs, addr)) {
-		return false
-	}
-	return slices.Contains(p.ListReported(), addr) && (s.Type == block.Workload || s.IsSticky()) && !s.Retained() && !p.Is(s.Active.PodUID)
+// sighting is a use on any node.
+type sighting struct {
+	usage.Use
+	lacksSandbox bool // its pod is known to have none
 }
+
+func listSightings(pods []kube.PodState) (all []sighting) {
+	for _, p := range pods {
+		for _, u := range inuse.OfPod(p, "", "") {
+			u.Owner.Node = p.Node
+			all = append(all, sighting{u, p.LacksSandbox})
+		}
+	}
+	return all
+}
+
+// disputes reports whether r disputes the record s of its address. A pod without a sandbox disputes none, or the two
+// pods could wait for each other.
+func (r sighting) disputes(s block.Slot) bool { return !r.lacksSandbox && r.Disputes(s) }
 
 // doubts tells which records of a node may name the wrong pod, without a call to the API server.
 type doubts struct {
@@ -73,12 +84,12 @@ func (d disputes) has(ctx context.Context, h ipam.Holding, isNeeded bool) (bool,
 		return true, nil
 	}
 	reporters, err := d.search.findReporters(ctx, h.Addr)
-	isRival := func(p kube.PodState) bool { return isDisputedBy(p, h.Addr, h.Slot) }
-	if err != nil || !slices.ContainsFunc(reporters, isRival) {
+	rivals := slices.DeleteFunc(listSightings(reporters), func(r sighting) bool { return r.Addr != h.Addr || !r.disputes(h.Slot) })
+	if err != nil || len(rivals) == 0 {
 		return false, err
 	}
 	elsewhere, err := d.others.listElsewhere(ctx, []netip.Addr{h.Addr})
-	return slices.ContainsFunc(withoutRecorded(reporters, elsewhere), isRival), err
+	return slices.ContainsFunc(rivals, func(r sighting) bool { return !isProvenElsewhere(r.Use, elsewhere) }), err
 }
 
 // mustStay reports whether a record is disputed, or that cannot be told at present. An ordinary record that an ADD has

@@ -69,7 +69,7 @@ func TestWhoDisputesARecord(t *testing.T) {
 		"an annotation, for net1":   {annotated, with(record, func(h *ipam.Holding) { h.Active.IfName = "net1" }), true},
 		"the target of a migration": {reporter, with(record, func(h *ipam.Holding) { h.Type = block.VM }), false},
 	} {
-		if got := isDisputedBy(tt.pod, addr, tt.record.Slot); got != tt.want {
+		if got := slices.ContainsFunc(listSightings([]kube.PodState{tt.pod}), func(s sighting) bool { return s.Addr == addr && s.disputes(tt.record.Slot) }); got != tt.want {
 			t.Errorf("%s: got %t", name, got)
 		}
 	}

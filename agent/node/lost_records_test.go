@@ -18,6 +18,7 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -41,8 +42,8 @@ type lossyNode struct {
 	elsewhere  []kube.PodState          // the pods of other nodes
 	isLarge    bool
 	podLists   int // how often the agent has read them
-	tunnels    []use
-	claimed    []use
+	tunnels    []usage.Use
+	claimed    []usage.Use
 	tunnelsErr error        // fails each comparison
 	hangs      netip.Prefix // writes to the blocks in this range get no answer
 }
@@ -111,6 +112,7 @@ func (n *lossyNode) buildSpace(b *backend, store datastore.Store) *space {
 		return pods, !n.isLarge, nil
 	}
 	guard := s.watchStore(store, listAllPods, warm.Options{})
+	s.others.listOtherUses = listNoUses
 	s.others.listElsewhere = b.spaces.listRecordsOutside(store.Spaces.Name)
 	s.disputes = disputes{others: s.others}
 	s.lib = ipam.New(s.cache.Store(), ipam.Options{Guard: guard, Warm: &ipam.Warm{Known: s.cache.Known}})
@@ -120,10 +122,9 @@ func (n *lossyNode) buildSpace(b *backend, store datastore.Store) *space {
 	}
 	d.ipam, d.pools, d.waitSynced, d.listPools, d.repairAffinities, d.hadDel = s.lib, s.pools, s.cache.WaitSynced, s.listPools, s.repairAffinities, b.dels.hadDel
 	d.pods, d.readOtherSpaces = n.listPods, b.spaces.readOthersThan(s)
-	d.devices = n.listClaimed
-	d.tunnels = func(context.Context) (_ []use, err error) {
-		n.locked(func() { err = n.tunnelsErr })
-		return n.tunnels, err
+	d.listOtherUses = func(context.Context, []kube.PodState) (uses []usage.Use, err error) {
+		n.locked(func() { uses, err = slices.Concat(n.claimed, n.tunnels), n.tunnelsErr })
+		return uses, err
 	}
 	d.isGone = func(_ context.Context, o block.Owner) (bool, error) {
 		return !slices.ContainsFunc(d.pods(), func(p kube.PodState) bool { return p.Is(o.PodUID) }), nil
@@ -277,7 +278,7 @@ func TestPoolOverSecondaryAndTunnelAddresses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		secondary, onLink := netip.MustParseAddr("10.0.0.0"), netip.MustParseAddr("10.0.0.1")
 		n := newLossyNode(t)
-		n.tunnels = []use{{addr: onLink, owner: block.Owner{Node: "node-a", IfName: "allod-vxlan"}, tunnel: block.VXLANTunnel}}
+		n.tunnels = []usage.Use{{Addr: onLink, Owner: block.Owner{Node: "node-a", IfName: "allod-vxlan"}, Type: block.VXLANTunnel, Handle: ipam.TunnelHandle(block.VXLANTunnel, "node-a")}}
 		n.report(adoptPod("u1", "192.0.2.1", func(p *kube.PodState) {
 			p.Secondary = []kubefacts.ReportedAddress{{Addr: secondary, Interface: "net1", Definition: "lan"}}
 		}))

@@ -45,10 +45,7 @@ func (a *Agent) buildReporter(version string) (err error) {
 			s := a.enforcer.State()
 			return metav1.Condition{Status: s.Status, Reason: s.Reason, Message: s.Message}
 		},
-		NodeUID: func(ctx context.Context) (string, error) {
-			node, err := a.facts.Node(ctx, a.settings.Name)
-			return node.UID, err
-		},
+		NodeUID:         a.readNodeUID,
 		Checks:          a.listHealthChecks(),
 		CNI:             a.describeCNISources(),
 		IgnoredSettings: config.UnknownVariables(),

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -50,6 +51,8 @@ type otherNodes struct {
 	store    datastore.Store
 	listPods podLister
 	log      *slog.Logger
+	// listOtherUses is inuse.Node.ListOthers.
+	listOtherUses func(context.Context, []kube.PodState) ([]usage.Use, error)
 	// listElsewhere returns the records of these addresses in the other address spaces.
 	listElsewhere func(context.Context, []netip.Addr) ([]ipam.Holding, error)
 
@@ -117,6 +120,14 @@ func (o *otherNodes) compareWithStore(ctx context.Context) error {
 		return err
 	}
 	o.isLarge.Store(!isSmall)
+	others, err := o.listOtherUses(ctx, pods)
+	if err != nil {
+		return err
+	}
+	reports := listSightings(pods)
+	for _, u := range others {
+		reports = append(reports, sighting{Use: u})
+	}
 	pools, err := o.store.Pools.List(ctx, datastore.Query{MayBeStale: true})
 	if err != nil {
 		return fmt.Errorf("list IP pools: %w", err)
@@ -131,13 +142,14 @@ func (o *otherNodes) compareWithStore(ctx context.Context) error {
 	for _, b := range blocks {
 		o.compared[b.Key] = b.UID
 	}
-	unrecorded, disputed := o.listUnrecorded(pods, pools, blocks)
+	unrecorded, disputed := o.listUnrecorded(reports, pools, blocks)
 	elsewhere, err := o.listElsewhere(ctx, slices.Concat(unrecorded, disputed))
 	if err != nil {
 		return err
 	}
 	if len(elsewhere) > 0 {
-		unrecorded, disputed = o.listUnrecorded(withoutRecorded(pods, elsewhere), pools, blocks)
+		reports = slices.DeleteFunc(reports, func(r sighting) bool { return isProvenElsewhere(r.Use, elsewhere) })
+		unrecorded, disputed = o.listUnrecorded(reports, pools, blocks)
 	}
 	if len(unrecorded) > 0 && len(o.unrecorded) == 0 {
 		o.log.InfoContext(ctx, "pods of other nodes have IP addresses that are not recorded; no new pod gets them", "count", len(unrecorded), "addr", unrecorded[0])
@@ -149,29 +161,28 @@ func (o *otherNodes) compareWithStore(ctx context.Context) error {
 	return nil
 }
 
-// listUnrecorded compares the pods' reports with the blocks. unrecorded are the addresses in active pools that no block
+// listUnrecorded compares the reports with the blocks. unrecorded are the addresses in active pools that no block
 // has allocated, if a pod of another node reports them, or two pods do. disputed are those whose record a pod disputes.
-func (o *otherNodes) listUnrecorded(pods []kube.PodState, pools []datastore.Entry[string, pool.Pool], blocks []datastore.Entry[netip.Prefix, block.Block]) (unrecorded, disputed []netip.Addr) {
+func (o *otherNodes) listUnrecorded(reports []sighting, pools []datastore.Entry[string, pool.Pool], blocks []datastore.Entry[netip.Prefix, block.Block]) (unrecorded, disputed []netip.Addr) {
 	reporter := map[netip.Addr]string{} // the UID of the last pod
-	for _, p := range pods {
-		for _, addr := range p.ListReported() {
-			isInActivePool := slices.ContainsFunc(pools, func(e datastore.Entry[string, pool.Pool]) bool {
-				return e.Value.Status.Allocatable && e.Value.Spec.CIDR.Contains(addr)
-			})
-			var slot block.Slot
-			if i := slices.IndexFunc(blocks, func(e datastore.Entry[netip.Prefix, block.Block]) bool { return e.Key.Contains(addr) }); i >= 0 {
-				slot, _ = blocks[i].Value.Slot(addr)
+	for _, r := range reports {
+		addr := r.Addr
+		isInActivePool := slices.ContainsFunc(pools, func(e datastore.Entry[string, pool.Pool]) bool {
+			return e.Value.Status.Allocatable && e.Value.Spec.CIDR.Contains(addr)
+		})
+		var slot block.Slot
+		if i := slices.IndexFunc(blocks, func(e datastore.Entry[netip.Prefix, block.Block]) bool { return e.Key.Contains(addr) }); i >= 0 {
+			slot, _ = blocks[i].Value.Slot(addr)
+		}
+		isReportedTwice := cmp.Or(reporter[addr], r.Owner.PodUID) != r.Owner.PodUID
+		reporter[addr] = r.Owner.PodUID
+		switch {
+		case r.Compare(slot) == usage.Unrecorded:
+			if isInActivePool && (r.Owner.Node != o.self || isReportedTwice) {
+				unrecorded = append(unrecorded, addr)
 			}
-			isReportedTwice := cmp.Or(reporter[addr], p.UID) != p.UID
-			reporter[addr] = p.UID
-			switch {
-			case slot.State != block.Allocated:
-				if isInActivePool && (p.Node != o.self || isReportedTwice) {
-					unrecorded = append(unrecorded, addr)
-				}
-			case isDisputedBy(p, addr, slot):
-				disputed = append(disputed, addr)
-			}
+		case r.disputes(slot):
+			disputed = append(disputed, addr)
 		}
 	}
 	return unrecorded, disputed

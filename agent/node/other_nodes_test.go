@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/vmipam"
@@ -33,6 +34,7 @@ func newNeighbours(t *testing.T) *neighbours {
 	c.otherNodes = newOtherNodes("node-a", store, func(context.Context, int) ([]kube.PodState, bool, error) {
 		return slices.Clone(c.pods), c.isSmall, c.errPods
 	}, slog.New(slog.DiscardHandler))
+	c.listOtherUses = listNoUses
 	c.listElsewhere = func(context.Context, []netip.Addr) ([]ipam.Holding, error) { return nil, c.errOther }
 	return c
 }
@@ -112,3 +114,5 @@ func TestRecordElsewhereLeavesOtherPodsWithheld(t *testing.T) {
 		}
 	}
 }
+
+func listNoUses(context.Context, []kube.PodState) ([]usage.Use, error) { return nil, nil }

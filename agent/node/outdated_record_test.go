@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/memstore"
@@ -46,10 +47,10 @@ func (r *oneRecord) SetOwner(_ context.Context, _ netip.Addr, u block.OwnerUpdat
 // A running pod takes a record only from pods that have ended, or for which it is a guess (INV-2), and only as it was read (INV-8).
 func TestWhichRecordARunningPodTakes(t *testing.T) {
 	type slot = block.Slot
-	user := use{owner: sandboxOwner("u1")}
-	annotated := with(user, func(u *use) { u.isFromAnnotation, u.owner.Network = true, "a guess" })
+	user := usage.Use{Owner: sandboxOwner("u1"), Evidence: usage.Proven}
+	annotated := with(user, func(u *usage.Use) { u.Evidence, u.Owner.Network = usage.Annotated, "a guess" })
 	ended := slot{State: block.Allocated, Type: block.Workload, Handle: "net.u0", Seq: 7, Active: sandboxOwner("u0")}
-	taken := with(ended, func(s *slot) { s.Handle, s.Active = "net.u1", user.owner })
+	taken := with(ended, func(s *slot) { s.Handle, s.Active = "net.u1", user.Owner })
 	guessed := with(ended, func(s *slot) { s.Handle, s.Active.PodUID, s.Active.ContainerID = "shop.pod-u0", "alive", "" })
 	revived := with(ended, func(s *slot) { s.Active.PodUID, s.Active.ContainerID = "alive", "deleted" })
 
@@ -62,18 +63,18 @@ func TestWhichRecordARunningPodTakes(t *testing.T) {
 	})
 	const claim = block.ClaimKind + "/db"
 	ofClaim := func(s *slot) { s.Handle, s.Active.Keeper, s.Active.Retention = "claim/shop/db", claim, "" }
-	claiming := with(user, func(u *use) { u.owner.Keeper = claim })
+	claiming := with(user, func(u *usage.Use) { u.Owner.Keeper = claim })
 
 	vm := with(ended, func(s *slot) {
 		s.Type, s.Handle = block.VM, "vm"
 		s.Active.Node, s.Active.VM, s.Active.VMUID, s.Active.VMIUID, s.Active.MigrationUID = "node-b", "vm", "vm-uid", "old", "m"
 	})
 	running := with(vm, func(s *slot) {
-		s.Active = user.owner
+		s.Active = user.Owner
 		s.Active.VM, s.Active.VMUID, s.Active.VMIUID = "vm", "vm-uid", "new"
 	})
 	for name, tt := range map[string]struct {
-		u            use
+		u            usage.Use
 		record, want slot // want is zero if the record must stay
 	}{
 		"an ended pod's":                  {user, ended, taken},
@@ -81,24 +82,24 @@ func TestWhichRecordARunningPodTakes(t *testing.T) {
 		"the same, with a sandbox":        {u: user, record: with(guessed, func(s *slot) { s.Active.ContainerID = "c" })},
 		"the same, on a second interface": {user, with(guessed, func(s *slot) { s.Active.ContainerID, s.Active.IfName = "c", "net1" }), taken},
 		"a status against an annotation": {
-			with(user, func(u *use) { u.isRebuilt = true }), with(guessed, func(s *slot) { s.Active.IfName = "net1" }),
+			with(user, func(u *usage.Use) { u.Evidence = usage.Reported }), with(guessed, func(s *slot) { s.Active.IfName = "net1" }),
 			with(taken, func(s *slot) { s.Handle = "shop.pod-u1" }),
 		},
 		"a guess of another node":         {u: user, record: with(guessed, func(s *slot) { s.Active.Node = "node-b" })},
 		"a running pod's earlier sandbox": {user, revived, taken},
-		"the same, against a report":      {u: with(user, func(u *use) { u.isRebuilt = true }), record: revived},
+		"the same, against a report":      {u: with(user, func(u *usage.Use) { u.Evidence = usage.Reported }), record: revived},
 		"two annotations":                 {u: annotated, record: with(guessed, func(s *slot) { s.Active.IfName = "net1" })},
-		"a guess against a VM":            {u: with(user, func(u *use) { u.owner.VM = "vm" }), record: guessed},
-		"a guess against a report":        {u: with(user, func(u *use) { u.isRebuilt = true }), record: guessed},
+		"a guess against a VM":            {u: with(user, func(u *usage.Use) { u.Owner.VM = "vm" }), record: guessed},
+		"a guess against a report":        {u: with(user, func(u *usage.Use) { u.Evidence = usage.Reported }), record: guessed},
 		"an ended pod's device":           {user, with(ended, func(s *slot) { s.Type = block.DRA }), taken},
 		"a device of another node":        {u: user, record: with(ended, func(s *slot) { s.Type, s.Active.Node = block.DRA, "node-b" })},
 		"a tunnel":                        {u: user, record: with(ended, func(s *slot) { s.Type, s.Active = block.VXLANTunnel, block.Owner{Node: "node-a"} })},
 		"an unreadable record":            {u: user, record: with(ended, func(s *slot) { s.Raw = "?" })},
 		"an unreadable pod":               {u: user, record: with(ended, func(s *slot) { s.Active.PodUID = "unreadable" })},
 		"only an annotation has it":       {u: annotated, record: ended},
-		"its space is not known":          {u: with(user, func(u *use) { u.isGuess = true }), record: ended},
+		"its space is not known":          {u: with(user, func(u *usage.Use) { u.IsGuess = true }), record: ended},
 		"its sticky address":              {user, sticky, resumed},
-		"the same, from its status":       {with(user, func(u *use) { u.owner.IfName = "" }), sticky, resumed},
+		"the same, from its status":       {with(user, func(u *usage.Use) { u.Owner.IfName = "" }), sticky, resumed},
 		"the same, by an annotation":      {annotated, sticky, resumed},
 		"the same, retained":              {user, with(sticky, func(s *slot) { s.Active.PodUID, s.Active.Node = "alive", "" }), resumed},
 		"the same, retained for itself":   {user, with(sticky, func(s *slot) { s.Active.PodUID, s.Active.ContainerID, s.Active.Node = "u1", "", "" }), resumed},
@@ -154,9 +155,9 @@ func TestWhichRecordARunningPodTakes(t *testing.T) {
 // The sandboxes are listed before the record is read, and a later one may have taken it over meanwhile (INV-2).
 func TestEarlierSandboxTakesNoRecordBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a, earlier := newAdopter(nil), use{owner: sandboxOwner("u1")}
-		later := with(earlier.owner, func(o *block.Owner) { o.ContainerID = "later" })
-		a.adds.add(earlier.owner.ContainerID)
+		a, earlier := newAdopter(nil), usage.Use{Owner: sandboxOwner("u1"), Evidence: usage.Proven}
+		later := with(earlier.Owner, func(o *block.Owner) { o.ContainerID = "later" })
+		a.adds.add(earlier.Owner.ContainerID)
 		<-time.After(time.Second)
 		a.adds.add(later.ContainerID)
 		store := &oneRecord{slot: block.Slot{State: block.Allocated, Type: block.Workload, Handle: "net.later", Active: later}}

@@ -13,11 +13,11 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
-	"github.com/allod/allod/tunnel"
 )
 
 func activePool(uid, cidr string) pool.Pool {
@@ -160,12 +160,9 @@ func TestEachKindOfUseHoldsUpANewPool(t *testing.T) {
 		},
 		"a lost record":       func(n *lossyNode) { n.agent.adopter.lost = lost },
 		"a remembered record": func(n *lossyNode) { n.agent.adopter.remembered = lost },
-		"a device": func(n *lossyNode) {
-			n.claimed = []use{{addr: addr}}
+		"another source": func(n *lossyNode) {
+			n.claimed = []usage.Use{{Addr: addr}}
 			n.must(n.agent.adopter.compareWithStore(n.t.Context()))
-		},
-		"a tunnel link": func(n *lossyNode) {
-			n.agent.linkAddresses = func() map[netip.Addr]tunnel.Type { return map[netip.Addr]tunnel.Type{addr: {}} }
 		},
 		"a cached block": func(n *lossyNode) {
 			n.createPool("p", "10.0.0.0/29", 29)

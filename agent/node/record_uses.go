@@ -17,9 +17,9 @@ import (
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/pool"
 )
 
 // This file has the second step of the adopter's comparison, which writes the addresses in use into the store.
@@ -43,7 +43,7 @@ func (a *adopter) recordAll(ctx context.Context, s survey) error {
 	}
 	defer leave()
 	var mu sync.Mutex
-	results := map[use]obs.Adoption{}
+	results := map[usage.Use]obs.Adoption{}
 	var pools errgroup.Group
 	for _, uses := range s.byPool {
 		pools.Go(func() error {
@@ -52,7 +52,7 @@ func (a *adopter) recordAll(ctx context.Context, s survey) error {
 			for _, u := range uses {
 				g.Go(func() error {
 					result, err := a.adoptAddress(ctx, u)
-					a.pools.setRecorded(u.addr, err)
+					a.pools.setRecorded(u.Addr, err)
 					mu.Lock()
 					defer mu.Unlock()
 					results[u] = result
@@ -66,7 +66,7 @@ func (a *adopter) recordAll(ctx context.Context, s survey) error {
 		return err
 	}
 	remembered := slices.DeleteFunc(s.remembered, func(h ipam.Holding) bool {
-		return results[useOf(h)] == obs.Adopted || a.hasEndedWithDel(ctx, useOf(h))
+		return results[usage.OfHolding(h)] == obs.Adopted || a.hasEndedWithDel(ctx, usage.OfHolding(h))
 	})
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -78,7 +78,7 @@ func (a *adopter) recordAll(ctx context.Context, s survey) error {
 			a.conflicting = append(a.conflicting, u)
 		}
 		if result == obs.Adopted { // its record protects it now, and its own pod must be able to get it again
-			a.contested = slices.DeleteFunc(a.contested, func(c use) bool { return c.addr == u.addr && c.owner.PodUID == u.owner.PodUID })
+			a.contested = slices.DeleteFunc(a.contested, func(c usage.Use) bool { return c.Addr == u.Addr && c.Owner.PodUID == u.Owner.PodUID })
 		}
 	}
 	return nil
@@ -87,9 +87,9 @@ func (a *adopter) recordAll(ctx context.Context, s survey) error {
 // adoptAddress assigns an address to its user, and logs and counts the result. It waits until no other request
 // for the attachment is being served. It returns "" if there is nothing to report, as when a DEL of the
 // attachment was served or is queued. An error means that the attempt must be repeated.
-func (a *adopter) adoptAddress(ctx context.Context, u use) (result obs.Adoption, err error) {
-	if u.owner.ContainerID != "" {
-		attachment := agentapi.Attachment(u.owner.Attachment())
+func (a *adopter) adoptAddress(ctx context.Context, u usage.Use) (result obs.Adoption, err error) {
+	if u.Owner.ContainerID != "" {
+		attachment := agentapi.Attachment(u.Owner.Attachment())
 		leave, err := a.takeTurn(ctx, attachment)
 		if err != nil {
 			return "", err
@@ -104,16 +104,14 @@ func (a *adopter) adoptAddress(ctx context.Context, u use) (result obs.Adoption,
 	}
 	err = a.writeRecord(ctx, u)
 	isTaken := errors.Is(err, ipam.ErrAddressInUse) || errors.Is(err, ipam.ErrAddressCooling)
-	log := a.log.With("addr", u.addr, "namespace", u.owner.Namespace, "pod", u.owner.Pod)
+	log := a.log.With("addr", u.Addr, "namespace", u.Owner.Namespace, "pod", u.Owner.Pod)
 	switch {
 	case err == nil:
 		result = obs.Adopted
 		log.InfoContext(ctx, "an IP address in use was not recorded for its pod; it is assigned again")
 	case errors.Is(err, ipam.ErrNotInPool): // the address belongs to another plugin
 		return "", nil
-	case isTaken && (u.tunnel != "" || u.isFromAnnotation): // the link gets another address, and an annotation proves nothing
-		return "", nil
-	case isTaken && u.isGuess: // the pod may be in another address space
+	case isTaken && (!u.IsOfPod() || u.IsUncertain()): // a link gets another address, and the pod may not have this one
 		return "", nil
 	case isTaken && a.isKnownConflict(u):
 		return obs.Conflict, nil
@@ -124,7 +122,7 @@ func (a *adopter) adoptAddress(ctx context.Context, u use) (result obs.Adoption,
 		result = obs.Failed
 		log.WarnContext(ctx, "an address in use cannot be assigned to its pod", "err", err)
 	default:
-		return "", fmt.Errorf("record %s, which is in use on this node: %w", u.addr, err)
+		return "", fmt.Errorf("record %s, which is in use on this node: %w", u.Addr, err)
 	}
 	a.report(result)
 	return result, nil
@@ -132,31 +130,23 @@ func (a *adopter) adoptAddress(ctx context.Context, u use) (result obs.Adoption,
 
 // hasEndedWithDel reports whether a DEL has ended the use. A device keeps its address from sandbox to sandbox.
 // If the sandbox of the use is not known, the DEL may have been that of an earlier one.
-func (a *adopter) hasEndedWithDel(ctx context.Context, u use) bool {
-	if u.isOfDevice() || !a.hadDel(u.owner) {
+func (a *adopter) hasEndedWithDel(ctx context.Context, u usage.Use) bool {
+	if !u.IsOfSandbox() || !a.hadDel(u.Owner) {
 		return false
 	}
-	record := ipam.Holding{Addr: u.addr, Attributes: ipam.Attributes{Slot: block.Slot{Active: u.owner}}}
-	return u.owner.ContainerID != "" || !a.isStillUsed(ctx, agentapi.DelRequest{Pod: agentapi.Pod{UID: u.owner.PodUID}}, record)
+	record := ipam.Holding{Addr: u.Addr, Attributes: ipam.Attributes{Slot: block.Slot{Active: u.Owner}}}
+	return u.Owner.ContainerID != "" || !a.isStillUsed(ctx, agentapi.DelRequest{Pod: agentapi.Pod{UID: u.Owner.PodUID}}, record)
 }
 
 // writeRecord writes an address in use into the store. If the address of a pod is allocated already, it tries to
-// correct that record instead.
-//
-// The free address of a pod is recorded as an ordinary one, even if the pod is sticky, so that the write takes
-// nothing from a later pod with the same name. runStickyUpdates makes it sticky again.
-func (a *adopter) writeRecord(ctx context.Context, u use) error {
-	u.owner.Node = a.node.Name
-	kind, handle, owner := u.describeRecord()
-	r := ipam.AutoAssignRequest{
-		Handle: handle, Type: kind, Owner: owner, Host: a.node,
-		Namespace: pool.Namespace{Name: owner.Namespace}, Use: pool.UseWorkload,
-	}
-	if u.tunnel != "" {
-		r.Handle, r.Type, r.Use = ipam.TunnelHandle(u.tunnel, a.node.Name), u.tunnel, pool.UseTunnel
-	}
-	_, err := a.ipam.AssignIP(ctx, ipam.AssignIPRequest{AutoAssignRequest: r, Addr: u.addr, InUse: true})
-	if !errors.Is(err, ipam.ErrAddressInUse) || u.tunnel != "" {
+// correct that record instead. The address of a sticky pod is recorded as an ordinary one, and
+// runStickyUpdates makes it sticky again.
+func (a *adopter) writeRecord(ctx context.Context, u usage.Use) error {
+	u.Owner.Node = a.node.Name
+	b := u.Booking()
+	r := ipam.AutoAssignRequest{Handle: b.Handle, Type: b.Type, Owner: b.Owner, Host: a.node}
+	_, err := a.ipam.AssignIP(ctx, ipam.AssignIPRequest{AutoAssignRequest: r, Addr: u.Addr, InUse: true})
+	if !errors.Is(err, ipam.ErrAddressInUse) || !u.IsOfPod() {
 		return err
 	}
 	corrected, errCorrect := a.correctRecord(ctx, u)

@@ -10,12 +10,12 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/warm"
 	"github.com/allod/allod/ipam/pool"
-	"github.com/allod/allod/tunnel"
 	"github.com/allod/allod/vmipam"
 )
 
@@ -89,7 +89,7 @@ func (s *space) noteLostBlock(was datastore.Entry[netip.Prefix, block.Block]) {
 // restored from the report of a pod. Only this node can add the sandbox to such a record.
 func (s *space) reviewBlocks(ctx context.Context) {
 	hasIncomplete := func(e datastore.Entry[netip.Prefix, block.Block]) bool {
-		return slices.ContainsFunc(ipam.HoldingsIn(e, s.node), isIncomplete)
+		return slices.ContainsFunc(ipam.HoldingsIn(e, s.node), func(h ipam.Holding) bool { return rebuilt.IsFromReport(h.Slot) })
 	}
 	if slices.ContainsFunc(s.cache.LastSeen(), hasIncomplete) || s.hasLostAffinity(ctx) {
 		s.adopter.requestComparison()
@@ -129,16 +129,7 @@ func (s *space) listUsed(cidr netip.Prefix) []netip.Addr {
 			used = append(used, e.Key.Addr())
 		}
 	}
-	used = append(used, s.adopter.listAddressesIn(cidr)...)
-	if s.linkAddresses == nil {
-		return used
-	}
-	for addr := range s.linkAddresses() {
-		if cidr.Contains(addr) {
-			used = append(used, addr)
-		}
-	}
-	return used
+	return append(used, s.adopter.listAddressesIn(cidr)...)
 }
 
 // listPools reads the store, because the cache may lack pools.
@@ -152,19 +143,6 @@ func (s *space) listPools(ctx context.Context) ([]pool.Pool, error) {
 		pools = append(pools, e.Value)
 	}
 	return pools, nil
-}
-
-// tunnelUses returns the addresses on the node's tunnel links.
-func (a *Agent) tunnelUses(ctx context.Context) (uses []use, err error) {
-	self, err := a.cluster.Node(ctx, a.settings.Name)
-	if err != nil {
-		return nil, err
-	}
-	node := tunnel.Node{Name: a.settings.Name, UID: self.UID}
-	for addr, t := range a.machine.tunnelAddresses() {
-		uses = append(uses, use{addr: addr, owner: node.AddressOwner(t), tunnel: t.AddressType()})
-	}
-	return uses, nil
 }
 
 // isGone reports whether a pod has ended. A deleted pod may still run on a node that is not Ready.

@@ -183,6 +183,11 @@ func (f collectorFacts) Used() iter.Seq[kubefacts.Pod] {
 	return slices.Values(pods)
 }
 
+func (f collectorFacts) MayLackSandbox(_, name string) bool {
+	o, _ := f.read()
+	return o.pods[name].isDeleting || o.pods[name].lacksSandbox
+}
+
 func (collectorFacts) NodeUID(string) string                    { return "" }
 func (collectorFacts) NodesOfPodsWithClaims() map[string]string { return nil }
 func (collectorFacts) Fault() error                             { return nil }

@@ -5,6 +5,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/netip"
@@ -13,7 +14,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/gc/kubefacts"
-	"github.com/allod/allod/internal/rebuilt"
+	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -94,17 +95,18 @@ func withoutRecorded(pods []kube.PodState, held []ipam.Holding) []kube.PodState 
 	pods = slices.Clone(pods)
 	for i, p := range pods {
 		isRecorded := func(addr netip.Addr, ifName string) bool {
-			return slices.ContainsFunc(held, func(h ipam.Holding) bool {
-				isComplete := func(o block.Owner) bool {
-					return rebuilt.ProvesSpace(h.Slot, o) && o.IfName == ifName && p.Is(o.PodUID)
-				}
-				return h.Addr == addr && (isComplete(h.Active) || isComplete(h.Alternate))
-			})
+			u := usage.Use{Addr: addr, Owner: block.Owner{Namespace: p.Namespace, PodUID: cmp.Or(p.ConfigHash(), p.UID), IfName: ifName}}
+			return isProvenElsewhere(u, held)
 		}
 		pods[i].IPs = slices.DeleteFunc(slices.Clone(p.IPs), func(addr netip.Addr) bool { return isRecorded(addr, vmipam.FirstInterface) })
 		pods[i].Secondary = slices.DeleteFunc(slices.Clone(p.Secondary), func(r kubefacts.ReportedAddress) bool { return isRecorded(r.Addr, r.Interface) })
 	}
 	return pods
+}
+
+// isProvenElsewhere reports whether one of the records of other address spaces proves that u belongs there.
+func isProvenElsewhere(u usage.Use, held []ipam.Holding) bool {
+	return slices.ContainsFunc(held, func(h ipam.Holding) bool { return h.Addr == u.Addr && u.IsProvenBy(h.Slot) })
 }
 
 // mayHave reports whether a reported address may belong to another space. Outside the default space that is always
@@ -115,11 +117,11 @@ func (o otherSpaces) mayHave(addr netip.Addr) bool {
 
 // markGuesses marks the uses that may belong to another space. A lost allocation with a sandbox is no guess,
 // because this space has had it.
-func (o otherSpaces) markGuesses(uses []use, lost []ipam.Holding) {
+func (o otherSpaces) markGuesses(uses []usage.Use, lost []ipam.Holding) {
 	for i, u := range uses {
-		wasLost := slices.ContainsFunc(lost, func(h ipam.Holding) bool { return useOf(h) == u && h.Active.ContainerID != "" })
-		if u.tunnel == "" && !u.isOfDevice() && !wasLost && o.mayHave(u.addr) {
-			uses[i].isGuess = true
+		wasLost := slices.ContainsFunc(lost, func(h ipam.Holding) bool { return usage.OfHolding(h) == u && h.Active.ContainerID != "" })
+		if u.IsOfSandbox() && !wasLost && o.mayHave(u.Addr) {
+			uses[i].IsGuess = true
 		}
 	}
 }
@@ -127,15 +129,15 @@ func (o otherSpaces) markGuesses(uses []use, lost []ipam.Holding) {
 // listContested returns the reported addresses that held lacks for their pod, and that may stay unrecorded. If two pods
 // report one address, a space can record only one of them, and may pick the wrong one. And without a runtime, nobody
 // knows whether a pod that is being deleted still runs.
-func (o otherSpaces) listContested(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, network string, held []ipam.Holding) []use {
-	var contested []use
+func (o otherSpaces) listContested(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, network string, held []ipam.Holding) []usage.Use {
+	var contested []usage.Use
 	for _, p := range pods {
 		wasDeleted := p.Deleting
 		p.Deleting = false
 		uses := listUses([]kube.PodState{p}, sandboxes, nil, nil, network)
 		o.markGuesses(uses, nil)
-		for _, u := range dropRecorded(uses, held) {
-			if u.isGuess || (wasDeleted && sandboxes == nil) {
+		for _, u := range usage.DropRecorded(uses, held) {
+			if u.IsGuess || (wasDeleted && sandboxes == nil) {
 				contested = append(contested, u)
 			}
 		}
@@ -143,7 +145,7 @@ func (o otherSpaces) listContested(pods []kube.PodState, sandboxes map[string]sw
 	return contested
 }
 
-func (a *adopter) setContested(uses []use) {
+func (a *adopter) setContested(uses []usage.Use) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.contested = uses
@@ -158,15 +160,15 @@ func (a *adopter) listContested() (addrs []netip.Addr) {
 		return nil
 	}
 	pods := a.pods()
-	a.contested = slices.DeleteFunc(a.contested, func(u use) bool {
+	a.contested = slices.DeleteFunc(a.contested, func(u usage.Use) bool {
 		reports := func(p kube.PodState) bool {
-			return p.Is(u.owner.PodUID) && slices.Contains(p.ListReported(), u.addr)
+			return p.Is(u.Owner.PodUID) && slices.Contains(p.ListReported(), u.Addr)
 		}
-		hadDel := u.owner.ContainerID != "" && a.hadDel(u.owner) // otherwise the DEL may be an earlier sandbox's
+		hadDel := u.Owner.ContainerID != "" && a.hadDel(u.Owner) // otherwise the DEL may be an earlier sandbox's
 		return hadDel || !slices.ContainsFunc(pods, reports)
 	})
 	for _, u := range a.contested {
-		addrs = append(addrs, u.addr)
+		addrs = append(addrs, u.Addr)
 	}
 	return addrs
 }

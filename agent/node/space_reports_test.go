@@ -13,6 +13,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -49,19 +50,19 @@ func TestGuessLosesItsSandbox(t *testing.T) {
 	overlapping := otherSpaces{pools: []pool.Pool{activePool("a", "10.0.0.0/24")}}
 	for name, tt := range map[string]struct {
 		others  otherSpaces
-		u       use
+		u       usage.Use
 		lost    []ipam.Holding
 		isGuess bool
 	}{
-		"another space has such a pool": {overlapping, useOf(h), []ipam.Holding{heldBy("u2", "c2", "10.0.0.1")}, true},
-		"outside the default space":     {otherSpaces{own: "blue"}, useOf(h), nil, true},
-		"the other pools lie elsewhere": {otherSpaces{pools: []pool.Pool{activePool("a", "10.1.0.0/24")}}, useOf(h), nil, false},
-		"this space has had it":         {overlapping, useOf(h), []ipam.Holding{h}, false},
-		"a tunnel":                      {overlapping, with(useOf(h), func(u *use) { u.tunnel = block.VXLANTunnel }), nil, false},
-		"a device":                      {overlapping, with(useOf(h), func(u *use) { u.deviceHandle = "dra.c" }), nil, false},
+		"another space has such a pool": {overlapping, usage.OfHolding(h), []ipam.Holding{heldBy("u2", "c2", "10.0.0.1")}, true},
+		"outside the default space":     {otherSpaces{own: "blue"}, usage.OfHolding(h), nil, true},
+		"the other pools lie elsewhere": {otherSpaces{pools: []pool.Pool{activePool("a", "10.1.0.0/24")}}, usage.OfHolding(h), nil, false},
+		"this space has had it":         {overlapping, usage.OfHolding(h), []ipam.Holding{h}, false},
+		"a tunnel":                      {overlapping, with(usage.OfHolding(h), func(u *usage.Use) { u.Type = block.VXLANTunnel }), nil, false},
+		"a device":                      {overlapping, with(usage.OfHolding(h), func(u *usage.Use) { u.Type, u.Handle = block.DRA, "dra.c" }), nil, false},
 	} {
-		uses := []use{tt.u}
-		if tt.others.markGuesses(uses, tt.lost); uses[0].isGuess != tt.isGuess || (uses[0].recordedOwner().ContainerID == "") != tt.isGuess {
+		uses := []usage.Use{tt.u}
+		if tt.others.markGuesses(uses, tt.lost); uses[0].IsGuess != tt.isGuess || (uses[0].Booking().Owner.ContainerID == "") != tt.isGuess {
 			t.Errorf("%s: got %+v", name, uses[0])
 		}
 	}
@@ -80,7 +81,7 @@ func TestContestedAddressIsWithheldWhileItsPodUsesIt(t *testing.T) {
 	} {
 		a := newAdopter(nil, tt.pod)
 		a.hadDel = func(block.Owner) bool { return tt.hadDel }
-		a.setContested([]use{useOf(heldBy("u1", "c1", "10.0.0.1"))})
+		a.setContested([]usage.Use{usage.OfHolding(heldBy("u1", "c1", "10.0.0.1"))})
 		if got := a.listContested(); len(got) != tt.want {
 			t.Errorf("%s: withheld: %v", name, got)
 		}

@@ -26,7 +26,6 @@ import (
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/warm"
 	"github.com/allod/allod/ipam/wake"
-	"github.com/allod/allod/tunnel"
 	"github.com/allod/allod/vmipam"
 )
 
@@ -51,8 +50,6 @@ type space struct {
 	cachedAddresses func(context.Context, agentapi.AddRequest) *agentapi.AddReply
 	// awaitNetwork, unless nil, waits until the node's network serves new addresses.
 	awaitNetwork func(context.Context, []agentapi.Address) error
-	// linkAddresses, unless nil, returns the addresses of the node's tunnel links.
-	linkAddresses func() map[netip.Addr]tunnel.Type
 	// parts run from the start of the space until the agent stops.
 	parts []func(context.Context) error
 }

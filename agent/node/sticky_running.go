@@ -72,7 +72,7 @@ func (a *Agent) makeAllSticky(ctx context.Context, s *space) error {
 		if !isListed || !isPodAddress {
 			continue
 		}
-		if isIncomplete(h) || a.isInFlight(h.Active.Attachment()) {
+		if rebuilt.IsFromReport(h.Slot) || a.isInFlight(h.Active.Attachment()) {
 			continue // the adopter or the request may still change the record
 		}
 		err = errors.Join(err, a.makeSticky(ctx, s, pod, h))

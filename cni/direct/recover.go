@@ -14,6 +14,7 @@ import (
 	"strconv"
 
 	"github.com/allod/allod/cni/direct/containers"
+	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -176,7 +177,10 @@ func (r records) findMismatches(interfaces []containers.Interface) []Mismatch {
 func (r records) dropOtherSpaces(m Mismatch) (remaining []containers.Interface, openSpaces int) {
 	remaining = slices.DeleteFunc(m.Interfaces, func(i containers.Interface) bool { return i.OnHost && r.space != "" })
 	for _, other := range r.others {
-		i := slices.IndexFunc(remaining, func(i containers.Interface) bool { return IsRecordedFor(i, other.allocated[m.Addr].Active) })
+		i := slices.IndexFunc(remaining, func(i containers.Interface) bool {
+			slot := other.allocated[m.Addr]
+			return useOf(i, slot.Active).IsProvenBy(slot)
+		})
 		if i >= 0 {
 			remaining = slices.Delete(remaining, i, i+1)
 		} else if inPool, _ := other.locateInPools(m.Addr); inPool {
@@ -189,7 +193,17 @@ func (r records) dropOtherSpaces(m Mismatch) (remaining []containers.Interface, 
 // IsRecordedFor reports whether o names the interface and its container. The interface comes from
 // [containers.Look], which was asked for the container of o.
 func IsRecordedFor(i containers.Interface, o block.Owner) bool {
-	return !i.OnHost && i.Name == o.IfName && slices.Contains(i.Containers, o.ContainerID)
+	return useOf(i, o).IsInterface(o)
+}
+
+// useOf returns the use that an interface shows. It names the container of o if the interface is in that container, and
+// else the interface's network namespace.
+func useOf(i containers.Interface, o block.Owner) usage.Use {
+	a := recoveredAttachment(i.Namespace, i.Name)
+	if !i.OnHost && slices.Contains(i.Containers, o.ContainerID) {
+		a.Network, a.ContainerID = o.Network, o.ContainerID
+	}
+	return usage.Use{Addr: i.Addr, Owner: block.Owner{Network: a.Network, ContainerID: a.ContainerID, IfName: a.IfName}, Evidence: usage.Proven}
 }
 
 // groupByAddress returns one candidate for each address, with the first interface of each network
@@ -237,22 +251,22 @@ func (r records) locateInPools(addr netip.Addr) (inPool, isGateway bool) {
 // guests have it. The guests are the interfaces with that address outside the host's own network namespace.
 // isLocated says whether the network namespace of the slot's container is known.
 func (r records) isRecorded(slot block.Slot, guests []containers.Interface, isLocated bool) bool {
-	owner := slot.Active.Attachment()
+	u := useOf(guests[0], slot.Active)
+	relation := u.Compare(slot)
 	switch {
-	case slot.State != block.Allocated:
+	case relation == usage.Unrecorded:
 		return false
 	case !ipam.SandboxOwns(slot):
-		return true // No DEL releases it.
-	case owner.Network == recoveredNetwork || len(guests) > 1:
-		return owner == ownerFor(guests)
-	case slices.Contains(guests[0].Containers, owner.ContainerID):
-		// The record names the right container. In an older copy it may name another of its interfaces.
-		return !r.isOutdated || owner.IfName == guests[0].Name
+		return true // No DEL releases it, and recovery changes only the records of sandboxes.
+	case slot.Active.Network == recoveredNetwork || len(guests) > 1:
+		return slot.Active.Attachment() == ownerFor(guests)
+	case relation == usage.OfAnother:
+		// Nothing ties the record to the guest. It is believed unless the store is an older copy, or the
+		// recorded container was found in another namespace.
+		_, isDisplaced := u.Displace(slot, usage.Facts{HasSandboxEnded: r.isOutdated || isLocated})
+		return !isDisplaced
 	}
-	// Nothing ties the record to the guest. It is believed unless the store is an older copy, or the
-	// recorded container was found in another namespace.
-	isDoubtful := r.isOutdated || isLocated
-	return !isDoubtful
+	return relation == usage.Recorded || !r.isOutdated // The container may have renamed its interface.
 }
 
 // ownerFor returns the owner to record for an address. If several containers have the address, the DEL

@@ -54,6 +54,7 @@ func TestFindMismatches(t *testing.T) {
 		"recovered":                         {slot: slotOf(recoveredAttachment(2, "eth0")), interfaces: on{guest(addr, 2)}, want: agrees},
 		"recovered for another namespace":   {slot: slotOf(recoveredAttachment(3, "eth0")), interfaces: on{guest(addr, 2)}, want: "netns-2"},
 		"taken through the library":         {slot: block.Slot{State: block.Allocated, Type: block.Workload, Handle: "mine"}, interfaces: on{guest(addr, 2)}, isOutdated: true, want: agrees},
+		"taken for a stranger":              {slot: block.Slot{State: block.Allocated, Type: block.Foreign, Handle: "foreign.10.0.0.5"}, interfaces: on{guest(addr, 2)}, want: "netns-2"},
 		"in two containers":                 {slot: c1, interfaces: on{guest(addr, 2, "c1"), guest(addr, 3)}, want: "shared-10.0.0.5"},
 		"in a container and on the host":    {slot: c1, interfaces: on{host(addr), guest(addr, 2)}, want: onlyReported},
 		"allocated, and on the host":        {slot: c1, interfaces: on{host(addr)}, want: onlyReported},

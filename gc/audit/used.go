@@ -12,6 +12,7 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -75,12 +76,11 @@ func isRecordedFor(f Facts, p kubefacts.Pod, places []snapshot.Place) bool {
 
 // withAddressesOfSpace returns p with only those of its addresses that may be of this address space.
 func (a *audit) withAddressesOfSpace(p kubefacts.Pod, finder snapshot.Finder) kubefacts.Pod {
-	pod := block.Owner{Namespace: p.Namespace, Pod: p.Name, PodUID: p.UID}
 	out := p
 	out.Addrs, out.Annotated = nil, 0
 	for i, addr := range p.Addrs {
 		isInSpace := a.isDefaultSpace() || len(finder.Find(addr)) > 0
-		if !isInSpace || finder.IsOfOtherSpace(addr, pod) {
+		if !isInSpace || finder.IsOfOtherSpace(addr, useOf(p).Owner) {
 			continue
 		}
 		out.Addrs = append(out.Addrs, addr)
@@ -102,7 +102,7 @@ func (a *audit) checkUsedAddress(f Facts, p kubefacts.Pod, addr netip.Addr, plac
 			other = &places[i]
 		}
 	}
-	user := block.Owner{Namespace: p.Namespace, Pod: p.Name, PodUID: p.UID, Node: p.Node}
+	user := useOf(p).Owner
 	if f.Owners(gc.Holder{Type: block.Workload, Addr: addr, Owner: user})[0] == gc.Terminating {
 		return // a pod reports its address until it is gone, and the address may be released before
 	}
@@ -128,14 +128,18 @@ func (a *audit) isBlockUnreadable(addr netip.Addr, p pool.Pool) bool {
 	})
 }
 
-// isAllocatedToPod reports whether an allocation belongs to this pod, and not to an earlier pod of the same
-// name (case D2).
+// isAllocatedToPod reports whether an allocation belongs to this pod. A record with the pod's name and another UID, or
+// none, does so unless it is that of an earlier pod (case D2).
 func isAllocatedToPod(f Facts, p kubefacts.Pod, addr netip.Addr, s block.Slot) bool {
 	if s.Type == block.VM {
 		return !s.OfVM() || MayReport(f, p, s) // a user of the library need not record the pods
 	}
-	return s.Active.Namespace == p.Namespace && s.Active.Pod == p.Name &&
-		(s.Active.PodUID == p.UID || f.Owners(gc.HolderOf(addr, s))[0] != gc.Absent)
+	hasSameName := s.Active.Namespace == p.Namespace && s.Active.Pod == p.Name
+	return useOf(p).IsNamedIn(s) || (hasSameName && f.Owners(gc.HolderOf(addr, s))[0] != gc.Absent)
+}
+
+func useOf(p kubefacts.Pod) usage.Use {
+	return usage.Use{Owner: block.Owner{Namespace: p.Namespace, Pod: p.Name, PodUID: p.UID, Node: p.Node}, Evidence: usage.Reported}
 }
 
 // mayHaveSeveralUsers reports whether several pods can rightly report an address. checkUsedAddress judges
@@ -153,9 +157,8 @@ func MayReport(f Facts, p kubefacts.Pod, s block.Slot) bool {
 	if vmi.Migration.Failed {
 		podWithoutGuest = vmi.Migration.TargetPod
 	}
-	isRecorded := p.UID == s.Active.PodUID || p.UID == s.Alternate.PodUID
 	hasLostGuest := vmi.UID == s.Active.VMIUID && p.Namespace == vmi.Namespace && p.Name == podWithoutGuest
-	return isRecorded || hasLostGuest
+	return useOf(p).IsNamedIn(s) || hasLostGuest
 }
 
 // InterfaceUse is an address of a pool that is on interfaces of one host, but is not recorded for

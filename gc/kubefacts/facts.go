@@ -204,6 +204,13 @@ type Pod struct {
 	Annotated       int          // so many of the last Addrs are only in the annotation network-status
 }
 
+// MayLackSandbox reports whether a pod is being deleted or has no sandbox, so that it may have given up the addresses
+// that it reports.
+func (f *Facts) MayLackSandbox(namespace, name string) bool {
+	p, _, _ := f.pods.Get(keyOf(namespace, name))
+	return p.deleting || p.lacksSandbox
+}
+
 // Used returns the cached pods, in no order. Finished pods are left out, because they use no
 // address, even if they report some.
 func (f *Facts) Used() iter.Seq[Pod] {

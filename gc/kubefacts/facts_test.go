@@ -310,3 +310,26 @@ func TestRelistSharesUnchangedPods(t *testing.T) {
 		}
 	}
 }
+
+// Such a pod goes on reporting addresses that others may have by now.
+func TestMayLackSandbox(t *testing.T) {
+	condition := func(status corev1.ConditionStatus) func(*corev1.Pod) {
+		return func(p *corev1.Pod) {
+			p.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReadyToStartContainers, Status: status}}
+		}
+	}
+	for name, tt := range map[string]struct {
+		change func(*corev1.Pod)
+		want   bool
+	}{
+		"it runs":             {condition(corev1.ConditionTrue), false},
+		"it has no condition": {func(*corev1.Pod) {}, false},
+		"it has no sandbox":   {condition(corev1.ConditionFalse), true},
+		"it is being deleted": {func(p *corev1.Pod) { p.DeletionTimestamp = new(metav1.Now()) }, true},
+	} {
+		p := web(uidA, reports("10.0.0.5"), tt.change)
+		if got := still(t, []*corev1.Pod{p}).MayLackSandbox(p.Namespace, p.Name); got != tt.want {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}

@@ -16,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/internal/podstatus"
 	"github.com/allod/allod/internal/staticpod"
 )
 
@@ -59,6 +60,7 @@ type podFields struct {
 	finished      bool // Succeeded or Failed; both are final
 	running       bool // it reports the addresses of a sandbox
 	deleting      bool
+	lacksSandbox  bool          // although it reports addresses
 	hasClaims     bool          // it has ResourceClaims
 	inStatus      uint8         // so many of the addresses come from the status, and the rest from an annotation
 	first         [2]netip.Addr // reported addresses on all networks
@@ -87,6 +89,7 @@ func podOf(o *corev1.Pod) pod {
 	p.finished = o.Status.Phase == corev1.PodSucceeded || o.Status.Phase == corev1.PodFailed
 	p.hasClaims = len(o.Spec.ResourceClaims) > 0 || o.Status.ExtendedResourceClaimStatus != nil
 	p.running = len(o.Status.PodIPs) > 0
+	p.lacksSandbox = p.running && podstatus.LacksSandbox(o)
 	var fromStatus []ReportedAddress
 	for _, ip := range o.Status.PodIPs {
 		a, err := netip.ParseAddr(ip.IP)

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -98,9 +99,9 @@ func (s Snapshot) FindInAllSpaces(addr netip.Addr) []Place {
 // space that has lost records makes such a guess, so a space without one has never had the address for this pod.
 func (f Finder) IsOfOtherSpace(addr netip.Addr, pod block.Owner) bool {
 	isPod := func(o block.Owner) bool {
-		hasSameUID := o.PodUID == "" || o.PodUID == pod.PodUID
+		hasOnlyName := o.PodUID == "" && o.PodName() == pod.PodName()
 		isRunning := o.ContainerID != "" || o.Node != ""
-		return isRunning && o.PodName() == pod.PodName() && hasSameUID
+		return isRunning && (usage.Use{Owner: pod}.IsUser(o) || hasOnlyName)
 	}
 	isRecordOfPod := func(at Place) bool {
 		return at.Slot.State == block.Allocated && slices.ContainsFunc([]block.Owner{at.Slot.Active, at.Slot.Alternate}, isPod)

@@ -54,3 +54,10 @@ func CanComplete(s block.Slot, user block.Owner) bool {
 	o := s.Active
 	return Is(s) && (lacks(o.Network, user.Network) || lacks(o.IfName, user.IfName) || lacks(o.ContainerID, user.ContainerID))
 }
+
+// IsFromReport reports whether a slot was recorded by the collector from a pod's status, and so names a pod but
+// no network. Either the pod has its address from another CNI plugin, or its node's agent soon adds the network.
+func IsFromReport(s block.Slot) bool {
+	return s.State == block.Allocated && s.Type == block.Workload && s.Active.Network == "" && s.Active.PodUID != ""
+}
+

@@ -16,6 +16,7 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/podstatus"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/plaintext"
@@ -255,7 +256,7 @@ func (k podCase) concludeWaiting(e *Explanation) {
 			"Set the pool's spec.gateway if the network has isGateway or isDefaultGateway. "+action)
 	case !k.health.isKnownToStartPods():
 		e.setResult("has no IP address, and the cause is unknown: "+example+" is free, but its node could not be fully examined", action)
-	case e.Event == nil && !owners.HasSandbox(k.pod) && k.s.At.Sub(scheduled) > owners.SandboxPatience:
+	case e.Event == nil && !podstatus.HasSandbox(k.pod) && k.s.At.Sub(scheduled) > owners.SandboxPatience:
 		e.setResult(fmt.Sprintf("has no IP address after %s, although %s is free and no sandbox error was found: "+
 			"the CNI call may hang, the kubelet or container runtime may be stuck, or a volume is not ready", formatAge(k.s.At, scheduled), example),
 			"If no Event names a cause, look for a hung CNI plugin on node "+k.health.name+", and read the logs of its kubelet and runtime. "+action)

@@ -23,13 +23,3 @@ func ScheduledAt(pod *corev1.Pod) time.Time {
 	}
 	return pod.CreationTimestamp.Time
 }
-
-// HasSandbox reports whether the kubelet says that the pod's sandbox and its network are set up.
-func HasSandbox(pod *corev1.Pod) bool {
-	for _, c := range pod.Status.Conditions {
-		if c.Type == corev1.PodReadyToStartContainers {
-			return c.Status == corev1.ConditionTrue
-		}
-	}
-	return false
-}

@@ -29,6 +29,7 @@ import (
 	"github.com/allod/allod/agent/internal/trust"
 	"github.com/allod/allod/agent/nodepod"
 	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/internal/podstatus"
 	"github.com/allod/allod/internal/staticpod"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
@@ -179,7 +180,7 @@ func readPendingPods(ctx context.Context, core coreclient.CoreV1Interface) ([]pe
 	type key struct{ namespace, uid string }
 	byUID := map[key]*pendingPod{}
 	err := forEach(ctx, core.Pods(metav1.NamespaceAll).List, metav1.ListOptions{FieldSelector: "status.phase=Pending,spec.nodeName!="}, func(pod *corev1.Pod) {
-		if pod.Spec.HostNetwork || pod.Status.PodIP != "" || pod.DeletionTimestamp != nil || owners.HasSandbox(pod) {
+		if pod.Spec.HostNetwork || pod.Status.PodIP != "" || pod.DeletionTimestamp != nil || podstatus.HasSandbox(pod) {
 			return
 		}
 		uid := cmp.Or(staticpod.UID(pod.Annotations), string(pod.UID))

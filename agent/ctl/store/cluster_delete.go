@@ -16,8 +16,8 @@ import (
 
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/internal/inuse"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -130,7 +130,7 @@ func checkDeletable(s snapshot.Snapshot, r Ref) error {
 // again before it becomes active.
 func releasesOfReported(b snapshot.Block) (releases []block.Release) {
 	for addr, slot := range b.All() {
-		if inuse.IsFromReport(slot) {
+		if rebuilt.IsFromReport(slot) {
 			releases = append(releases, block.Release{Addr: addr, Seq: slot.Seq, Handle: slot.Handle, BlockUID: b.UID})
 		}
 	}

@@ -4,45 +4,81 @@ package inuse
 
 import (
 	"context"
-	"fmt"
-	"net/netip"
+	"slices"
 
+	"golang.org/x/sync/errgroup"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/allod/allod/agent/internal/dra"
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
-	"github.com/allod/allod/ipam/datastore"
-	"github.com/allod/allod/ipam/pool"
 )
 
-// listDeviceBookings returns the wanted addresses of an address space that ResourceClaims report for their pods. It
-// makes no call unless a pod has a claim, and returns none if an older installation lacks the permission.
-func (c Cluster) listDeviceBookings(ctx context.Context, facts Facts, space string, wanted func(netip.Addr) bool) ([]ipam.Booking, error) {
-	nodes := facts.NodesOfPodsWithClaims()
-	if len(nodes) == 0 {
+// This file is the source for the addresses that pods have on DRANET's devices. Only their ResourceClaims report them.
+// An installation that lacks the permission has none; kube.Rights reports that.
+
+// claimsAtOnce limits the pods whose claims are read at the same time.
+const claimsAtOnce = 8
+
+// listDevicesOnNode reads the ResourceClaims of the pods, one by one.
+func listDevicesOnNode(ctx context.Context, n Node, space string, pods []kube.PodState) (uses []usage.Use, err error) {
+	if !n.ServesDevices {
 		return nil, nil
 	}
-	reported, err := dra.ListAddresses(ctx, c.API)
+	reported := make([][]ipam.Booking, len(pods))
+	var g errgroup.Group
+	g.SetLimit(claimsAtOnce)
+	for i, p := range pods {
+		g.Go(func() error {
+			for _, name := range p.ResourceClaims {
+				bookings, err := dra.ReadAddresses(ctx, n.API, p.Namespace, name)
+				if err != nil && !apierrors.IsForbidden(err) {
+					return err
+				}
+				reported[i] = append(reported[i], slices.DeleteFunc(bookings, func(b ipam.Booking) bool { return !p.Is(b.Owner.PodUID) })...)
+			}
+			return nil
+		})
+	}
+	if err := g.Wait(); err != nil {
+		return nil, err
+	}
+	pools, err := n.ListAllPools(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, b := range slices.Concat(reported...) {
+		if home, isKnown := dra.Profile(b.Owner.Network).FindSpace(pools); isKnown && home != space {
+			n.OpenSpace(home) // If the store has lost the node's blocks there, nothing else would start that space.
+			continue
+		}
+		b.Owner.Node = n.Name
+		uses = append(uses, usage.OfBooking(b))
+	}
+	return uses, nil
+}
+
+// listDevices lists all ResourceClaims. It makes no call unless a pod has one.
+func listDevices(ctx context.Context, in scope) (uses []usage.Use, err error) {
+	if len(in.nodesOfClaims) == 0 {
+		return nil, nil
+	}
+	reported, err := dra.ListAddresses(ctx, in.api)
 	if apierrors.IsForbidden(err) {
 		return nil, nil
 	}
 	if err != nil || len(reported) == 0 {
 		return nil, err
 	}
-	entries, err := c.Spaces.Pools.List(ctx, datastore.Query{})
+	pools, err := in.listAllPools(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("list IP pools: %w", err)
+		return nil, err
 	}
-	var pools []pool.Pool
-	for _, e := range entries {
-		pools = append(pools, e.Value)
-	}
-	var bookings []ipam.Booking
-	for _, b := range dra.KeepInSpace(reported, space, pools) {
-		b.Owner.Node = nodes[b.Owner.PodUID]
-		if b.Owner.Node != "" && wanted(b.Addr) {
-			bookings = append(bookings, b)
+	for _, b := range dra.KeepInSpace(reported, in.space, pools) {
+		if b.Owner.Node = in.nodesOfClaims[b.Owner.PodUID]; b.Owner.Node != "" {
+			uses = append(uses, usage.OfBooking(b))
 		}
 	}
-	return bookings, nil
+	return uses, nil
 }

@@ -1,32 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package inuse finds the addresses that the pods and the tunnels of a cluster report. The collector
-// and "allod-agent apply" record them, so that a lost or new pool never hands them out. The package
+// Package inuse finds the addresses that are in use on a cluster. The node agents, the collector and "allod-agent apply"
+// record them, so that a lost or new pool never hands them out. sources.go lists where they come from. The package
 // writes nothing.
 package inuse
 
 import (
 	"context"
 	"errors"
+	"fmt"
 	"iter"
-	"log/slog"
 	"net/netip"
 	"slices"
 
 	"go4.org/netipx"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/rest"
 
-	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
-	"github.com/allod/allod/internal/rebuilt"
+	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
-	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
-	"github.com/allod/allod/tunnel"
 )
 
 // Cluster is the source of the reports.
@@ -42,12 +38,13 @@ type Cluster struct {
 type Facts interface {
 	gc.ReportFacts
 	Used() iter.Seq[kubefacts.Pod]
+	MayLackSandbox(namespace, name string) bool
 	NodeUID(name string) string
 	NodesOfPodsWithClaims() map[string]string
 	Fault() error
 }
 
-// Find returns a booking for each address of the pools that a pod, a ResourceClaim or a TunnelEndpoint reports.
+// Find returns a booking for each address of the pools that a pod or one of the sources reports.
 // It is an ipam.InUseFunc for the client of any address space. The pools must all be in one space, and Find
 // leaves out the addresses that belong to another.
 func (c Cluster) Find(ctx context.Context, pools []pool.Pool) (iter.Seq[ipam.Booking], error) {
@@ -75,50 +72,59 @@ func (c Cluster) Find(ctx context.Context, pools []pool.Pool) (iter.Seq[ipam.Boo
 	if err != nil {
 		return nil, err
 	}
-	isAnnotated := findAnnotated(facts, ranges.Contains)
-	var endpoints []tunnel.Endpoint
-	if slices.ContainsFunc(pools, hasTunnel) {
-		if endpoints, err = c.listEndpoints(ctx); err != nil {
-			return nil, err
-		}
-	}
-	devices, err := c.listDeviceBookings(ctx, facts, pools[0].Spec.AddressSpace, ranges.Contains)
+	isDoubtful := findDoubtful(facts, ranges.Contains)
+	others, err := scope{
+		api: c.API, space: pools[0].Spec.AddressSpace, pools: pools, listAllPools: c.listAllPools,
+		nodesOfClaims: facts.NodesOfPodsWithClaims(), nodeUID: facts.NodeUID,
+	}.listUses(ctx, sources)
 	if err != nil {
 		return nil, err
 	}
-	tunnels := tunnelBookings(endpoints, facts.NodeUID, ranges.Contains)
 	return func(yield func(ipam.Booking) bool) {
 		for h := range holders {
 			mayBeElsewhere := slices.ContainsFunc(overlapping, func(cidr netip.Prefix) bool { return cidr.Contains(h.Addr) })
-			booking := ipam.Booking{
-				Addr: h.Addr, Handle: rebuilt.Handle(h.Namespace, h.Pod), Type: h.Type, Owner: h.Owner,
-				IsUncertain: mayBeElsewhere || isAnnotated[podAddress{addr: h.Addr, podUID: h.PodUID}],
-			}
-			if !yield(booking) {
+			u := usage.Use{Addr: h.Addr, Owner: h.Owner, Evidence: usage.Reported}
+			u.IsGuess = mayBeElsewhere || isDoubtful[podAddress{h.Addr, h.PodUID}]
+			if !yield(u.Booking()) {
 				return
 			}
 		}
-		slices.Values(slices.Concat(devices, tunnels))(yield)
+		for _, u := range others {
+			if ranges.Contains(u.Addr) && !yield(u.Booking()) {
+				return
+			}
+		}
 	}, nil
 }
 
-// findAnnotated returns the wanted addresses that pods report only in an annotation. The keys have no interface.
-func findAnnotated(facts Facts, wanted func(netip.Addr) bool) map[podAddress]bool {
+// podAddress is an address of a pod.
+type podAddress struct {
+	addr   netip.Addr
+	podUID string
+}
+
+// findDoubtful returns the wanted addresses that pods report only in an annotation, or may have given up.
+func findDoubtful(facts Facts, wanted func(netip.Addr) bool) map[podAddress]bool {
 	found := map[podAddress]bool{}
 	for p := range facts.Used() {
-		for _, addr := range p.Addrs[len(p.Addrs)-p.Annotated:] {
-			if wanted(addr) {
-				found[podAddress{addr: addr, podUID: p.UID}] = true
+		for i, addr := range p.Addrs {
+			if wanted(addr) && (i >= len(p.Addrs)-p.Annotated || facts.MayLackSandbox(p.Namespace, p.Name)) {
+				found[podAddress{addr, p.UID}] = true
 			}
 		}
 	}
 	return found
 }
 
-// IsFromReport reports whether a slot was recorded by [Cluster.Find] from a pod's status, and so names a pod but
-// no network. Either the pod has its address from another CNI plugin, or its node's agent soon adds the network.
-func IsFromReport(s block.Slot) bool {
-	return s.State == block.Allocated && s.Type == block.Workload && s.Active.Network == "" && s.Active.PodUID != ""
+func (c Cluster) listAllPools(ctx context.Context) (pools []pool.Pool, err error) {
+	entries, err := c.Spaces.Pools.List(ctx, datastore.Query{})
+	if err != nil {
+		return nil, fmt.Errorf("list IP pools: %w", err)
+	}
+	for _, e := range entries {
+		pools = append(pools, e.Value)
+	}
+	return pools, nil
 }
 
 // withoutMigrating leaves out the pools of a migration that is under way. The migration records their
@@ -130,43 +136,4 @@ func (c Cluster) withoutMigrating(ctx context.Context, pools []pool.Pool) ([]poo
 	}
 	records, err := move.ReadRecords(ctx, c.API)
 	return slices.DeleteFunc(slices.Clone(pools), func(p pool.Pool) bool { return records[move.SourceOf(p)].Direction != "" }), err
-}
-
-func hasTunnel(p pool.Pool) bool {
-	return p.Spec.HasTunnel()
-}
-
-// listEndpoints returns all TunnelEndpoints, or none if an older installation lacks the CRD or the permission.
-func (c Cluster) listEndpoints(ctx context.Context) ([]tunnel.Endpoint, error) {
-	endpoints, err := kube.NewEndpoints(c.API, nil, slog.New(slog.DiscardHandler))
-	if err != nil {
-		return nil, err
-	}
-	err = endpoints.Fill(ctx, func(int) {})
-	if apierrors.IsForbidden(err) || apierrors.IsNotFound(err) {
-		return nil, nil
-	}
-	return endpoints.All(), err
-}
-
-// tunnelBookings returns the wanted tunnel addresses of the endpoints whose Node exists.
-func tunnelBookings(endpoints []tunnel.Endpoint, nodeUID func(string) string, wanted func(netip.Addr) bool) (bookings []ipam.Booking) {
-	for _, e := range endpoints {
-		if e.NodeUID != nodeUID(e.Node) {
-			continue
-		}
-		var seen []netip.Addr // two tunnels can share an address
-		for t := range e.Tunnels().All {
-			addr := e.Addresses[t.Encap].Of(t.Family)
-			if !wanted(addr) || slices.Contains(seen, addr) {
-				continue
-			}
-			seen = append(seen, addr)
-			bookings = append(bookings, ipam.Booking{
-				Addr: addr, Handle: ipam.TunnelHandle(t.AddressType(), e.Node), Type: t.AddressType(),
-				Owner: tunnel.Node{Name: e.Node, UID: e.NodeUID}.AddressOwner(t),
-			})
-		}
-	}
-	return bookings
 }

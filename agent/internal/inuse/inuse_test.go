@@ -11,11 +11,12 @@ import (
 	"slices"
 	"testing"
 
+	"go4.org/netipx"
+
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -23,11 +24,13 @@ import (
 // onePod are the Facts of a cluster with one pod.
 type onePod struct {
 	Facts
-	pod kubefacts.Pod
+	pod          kubefacts.Pod
+	lacksSandbox bool
 }
 
 func (f onePod) Used() iter.Seq[kubefacts.Pod]          { return slices.Values([]kubefacts.Pod{f.pod}) }
 func (onePod) NodesOfPodsWithClaims() map[string]string { return nil }
+func (f onePod) MayLackSandbox(_, _ string) bool        { return f.lacksSandbox }
 func (onePod) NodeUID(string) string                    { return "" }
 
 func (f onePod) Reported(func(netip.Addr) bool) (iter.Seq[gc.Holder], bool) {
@@ -38,7 +41,7 @@ func (f onePod) Reported(func(netip.Addr) bool) (iter.Seq[gc.Holder], bool) {
 	return slices.Values(holders), true
 }
 
-// A report that can be forged, or that may be of another address space, must not displace an owner (INV-2).
+// A report that can be forged, be outdated or be of another address space, must not displace an owner (INV-2).
 func TestWhichReportsAreUncertain(t *testing.T) {
 	store := memstore.New(memstore.Options{}).Store()
 	blue := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/26"), AddressSpace: "blue", AssignmentMode: pool.Manual}
@@ -48,16 +51,18 @@ func TestWhichReportsAreUncertain(t *testing.T) {
 	inStatus, inBoth, annotated := netip.MustParseAddr("10.0.0.100"), netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("10.0.0.101")
 	facts := onePod{pod: kubefacts.Pod{UID: "u1", Addrs: []netip.Addr{inStatus, inBoth, annotated}, Annotated: 1}}
 	c := Cluster{Spaces: store.Spaces, Facts: func(context.Context) (Facts, error) { return facts, nil }}
-	bookings, err := c.Find(t.Context(), []pool.Pool{{Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24")}.WithDefaults()}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	got := map[netip.Addr]bool{}
-	for b := range bookings {
-		got[b.Addr] = b.IsUncertain
-	}
-	if want := map[netip.Addr]bool{inStatus: false, inBoth: true, annotated: true}; !maps.Equal(got, want) {
-		t.Errorf("uncertain: %v, want %v", got, want)
+	for _, facts.lacksSandbox = range []bool{false, true} {
+		bookings, err := c.Find(t.Context(), []pool.Pool{{Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24")}.WithDefaults()}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := map[netip.Addr]bool{}
+		for b := range bookings {
+			got[b.Addr] = b.IsUncertain
+		}
+		if want := map[netip.Addr]bool{inStatus: facts.lacksSandbox, inBoth: true, annotated: true}; !maps.Equal(got, want) {
+			t.Errorf("uncertain: %v, want %v", got, want)
+		}
 	}
 }
 
@@ -65,14 +70,19 @@ func TestWhichReportsAreUncertain(t *testing.T) {
 func TestOnlyAnAddKeepsAReportFromOtherSpaces(t *testing.T) {
 	owner := block.Owner{Network: "blue", ContainerID: "c1", IfName: "net1", Namespace: "shop", Pod: "web", PodUID: "u1", Node: "node-a"}
 	for handle, want := range map[block.HandleID]bool{"blue.c1": true, "shop.web": false} {
-		store := memstore.New(memstore.Options{}).Store()
-		spec := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/26")}.WithDefaults()
+		spaces := memstore.New(memstore.Options{}).Store().Spaces
+		store := spaces.Open("blue")
+		spec := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/26"), AddressSpace: "blue", AssignmentMode: pool.Manual}.WithDefaults()
 		_, err := store.Pools.Create(t.Context(), "p", pool.Pool{Name: "p", Spec: spec})
 		booking := ipam.Booking{Addr: netip.MustParseAddr("10.0.0.5"), Type: block.Workload, Handle: handle, Owner: owner}
 		err = errors.Join(err, ipam.New(store, ipam.Options{}).Book(t.Context(), pool.Node{Name: "node-a"}, []ipam.Booking{booking})[0])
-		found, errList := datastore.ListAs(t.Context(), store.Blocks, datastore.Query{}, findSandboxAddresses)
-		if err != nil || errList != nil || (len(found) > 0) != want {
-			t.Errorf("handle %s: found %v: %v", handle, found, errors.Join(err, errList))
+		var ranges netipx.IPSetBuilder
+		ranges.AddPrefix(spec.CIDR)
+		set, _ := ranges.IPSet()
+		report := gc.Holder{Addr: booking.Addr, Owner: block.Owner{Namespace: "shop", PodUID: "u1", IfName: "net1"}}
+		left, _, errList := withoutOtherSpaces(t.Context(), spaces, "", set, slices.Values([]gc.Holder{report}))
+		if err != nil || errList != nil || (len(slices.Collect(left)) == 0) != want {
+			t.Errorf("handle %s: %v is left: %v", handle, slices.Collect(left), errors.Join(err, errList))
 		}
 	}
 }
