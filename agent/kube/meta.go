@@ -148,3 +148,11 @@ func (p PodState) ListReported() []netip.Addr {
 	}
 	return addrs
 }
+
+// ListAllReported joins the results of ListReported.
+func ListAllReported(pods []PodState) (addrs []netip.Addr) {
+	for _, p := range pods {
+		addrs = append(addrs, p.ListReported()...)
+	}
+	return addrs
+}

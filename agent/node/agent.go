@@ -5,14 +5,12 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net"
 	"net/netip"
-	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -21,13 +19,13 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/internal/dra"
-	"github.com/allod/allod/agent/internal/inuse"
 	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/netpol"
 	"github.com/allod/allod/agent/node/dranet"
 	"github.com/allod/allod/agent/node/network"
 	"github.com/allod/allod/agent/node/probe"
+	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/agent/node/report"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/agent/node/vms"
@@ -38,15 +36,12 @@ import (
 	"github.com/allod/allod/cni/direct/delqueue"
 	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/cni/linkaddr"
-	"github.com/allod/allod/install"
-	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/kubestore"
 	"github.com/allod/allod/ipam/datastore/warm"
 	"github.com/allod/allod/ipam/pool"
-	"github.com/allod/allod/ipam/wake"
 	"github.com/allod/allod/tunnel/kernel"
 	"github.com/allod/allod/vmipam"
 )
@@ -69,18 +64,17 @@ type Agent struct {
 	machine      machine
 	cluster      cluster
 
-	history     *journal.Recorder
-	readJournal journalReader
-	spaces      *spaces
-	facts       *kube.Facts
-	queue       *delqueue.Queue
-	backend     *backend
-	devices     *deviceBackend // nil: DRANET is not served
-	network     *network.Network
-	monitor     *vms.Monitor
-	sweeper     *sweep.Sweeper // nil: no runtime is asked
-	rights      *kube.Rights
-	token       *kube.NodeToken // nil: the agent does not renew direct mode's token
+	history *journal.Recorder
+	spaces  *spaces
+	facts   *kube.Facts
+	queue   *delqueue.Queue
+	backend *backend
+	devices *deviceBackend // nil: DRANET is not served
+	network *network.Network
+	monitor *vms.Monitor
+	sweeper *sweep.Sweeper // nil: no runtime is asked
+	rights  *kube.Rights
+	token   *kube.NodeToken // nil: the agent does not renew direct mode's token
 
 	reporter *report.Reporter
 	prober   *probe.Prober
@@ -112,15 +106,15 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 		return nil, err
 	}
 	a.buildAllocator(store.Store(), runtimes)
-	a.facts.PodChanged = a.spaces.notePod
+	a.facts.PodChanged = a.backend.nodeRecovery.NotePod
 	a.facts.LaunchersChanged = a.monitor.Hurry
 	if a.monitor.Arrivals, err = kube.WatchArrivals(a.cfg, o.Name, a.monitor.Hurry, log); err != nil {
 		return nil, err
 	}
 	defaultSpace := a.backend.space
 	a.network, err = network.New(network.Agent{
-		Node: o.Name, Settings: o.Network, StateDir: o.StateDir, API: a.cfg, Cache: defaultSpace.cache, IPAM: defaultSpace.lib, LockHost: a.lockHost,
-		WaitCompared: func(ctx context.Context) error { return a.backend.compared.wait(ctx, readyTimeout) },
+		Node: o.Name, Settings: o.Network, StateDir: o.StateDir, API: a.cfg, Cache: defaultSpace.recovery.Cache, IPAM: defaultSpace.recovery.IPAM, LockHost: a.lockHost,
+		WaitCompared: func(ctx context.Context) error { return a.backend.recovery.Compared.Wait(ctx, recovery.ReadyTimeout) },
 		Metrics:      network.NewMetrics(a.registry), WithTimeout: a.pace.WithTimeout, Log: log,
 	})
 	if err != nil {
@@ -137,8 +131,8 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 	if err := a.buildReporter(version); err != nil {
 		return nil, err
 	}
-	a.metrics.WatchMemory(defaultSpace.cache.ReadAt)
-	a.metrics.WatchConflicts(a.spaces.countConflicts)
+	a.metrics.WatchMemory(defaultSpace.recovery.Cache.ReadAt)
+	a.metrics.WatchConflicts(a.backend.nodeRecovery.CountConflicts)
 	a.metrics.WatchDelQueue(func() (obs.DelQueue, error) {
 		var sum obs.DelQueue
 		for _, q := range a.listQueues() {
@@ -156,7 +150,6 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 // buildAllocator makes the parts that allocate and release the addresses of pods. a.cluster and a.machine must be set.
 func (a *Agent) buildAllocator(store datastore.Store, runtimes []sweep.Source) {
 	o := a.settings
-	a.readJournal = newJournalReader(journal.OfNode(o.StateDir, o.LockFile).Read, a.log)
 	a.history = journal.NewQueuedRecorder(journal.OfNode(o.StateDir, o.LockFile), a.log)
 	a.queue = delqueue.New(direct.QueueDir(o.StateDir), o.Name, a.log)
 	a.queue.Refusal = kube.Refusal
@@ -165,6 +158,7 @@ func (a *Agent) buildAllocator(store datastore.Store, runtimes []sweep.Source) {
 		spaces: a.spaces, lock: direct.HostLock{Path: o.LockFile}, invalidateCache: a.spaces.invalidate,
 		queue: a.queue, metrics: a.metrics, log: a.log,
 	}
+	a.backend.nodeRecovery = a.newRecovery(store.Spaces)
 	if o.DRANETSocket != "" {
 		a.devices = &deviceBackend{
 			backend: a.backend, facts: a.cluster, sandboxes: a.listSandboxes, queue: delqueue.New(dra.QueueDir(o.StateDir), o.Name, a.log),
@@ -237,68 +231,43 @@ func (a *Agent) configureClient(version, callLog string) (err error) {
 // buildSpace makes the parts that serve the address space of store.
 func (a *Agent) buildSpace(store datastore.Store) *space {
 	name, node := store.Spaces.Name, pool.Node{Name: a.settings.Name}
-	s := &space{node: node.Name, log: a.log, dels: &a.backend.dels, ready: newGate(), compared: newGate()}
-	cacheOptions := warm.Options{Join: a.lockHost}
-	if name == "" {
-		cacheOptions.Changed = func() { a.network.NoteBlockChange() }
-		cacheOptions.Watched = func() { a.network.Hurry() }
-		cacheOptions.AffinityChanged = func(key datastore.AffinityKey) { a.network.NoteAffinityChange(key) }
-		cacheOptions.Vanished = func(netip.Prefix) { a.network.NoteLostAffinity() }
-	} else {
+	s := &space{node: node.Name, log: a.log}
+	if name != "" {
 		s.log = a.log.With("addressSpace", name)
 	}
-	cacheOptions.Log = s.log
-	sources := inuse.Node{
-		Name: node.Name, API: a.cfg, ServesDevices: a.devices != nil, ReadUID: a.readNodeUID, LinkAddresses: a.machine.tunnelAddresses,
-		ListAllPools: func(ctx context.Context) ([]pool.Pool, error) {
-			return a.spaces.listAllPools(ctx, datastore.Query{MayBeStale: true})
-		},
-		OpenSpace: func(name string) { a.spaces.open(name) },
+	o := recovery.Options{
+		Cache:  warm.Options{Join: a.lockHost, Log: s.log},
+		Client: ipam.Options{Clock: a.cluster.clock, Log: s.log, CleanupTimeout: cleanupTimeout, Retried: a.metrics.Retried, Changed: a.history.ChangedIn(name)},
+		Warm:   ipam.Warm{Gather: writeInterval, Batch: a.metrics.Wrote, Continue: a.acquisitions.add},
+		Log:    s.log,
 	}
-	guard := s.watchStore(store, a.cluster.live.PodsOfSmallCluster, cacheOptions)
-	s.others.listOtherUses = func(ctx context.Context, pods []kube.PodState) ([]usage.Use, error) {
-		return sources.ListOthers(ctx, name, pods)
+	if name == "" { // The tunnels and routes belong to the default space. a.network is made after it.
+		o.Cache.Changed = func() { a.network.NoteBlockChange() }
+		o.Cache.Watched = func() { a.network.Hurry() }
+		o.Cache.AffinityChanged = func(key datastore.AffinityKey) { a.network.NoteAffinityChange(key) }
+		o.Cache.Vanished = func(netip.Prefix) { a.network.NoteLostAffinity() }
+		o.IsUsedByPeer = func(cidr netip.Prefix) bool { return a.network.HasPeerAddressIn(cidr) }
 	}
-	s.others.listElsewhere = a.spaces.listRecordsOutside(name)
-	s.lib = ipam.New(s.cache.Store(), ipam.Options{
-		Clock: a.cluster.clock, Log: s.log, CleanupTimeout: cleanupTimeout, Retried: a.metrics.Retried, Guard: guard, Changed: a.history.ChangedIn(name),
-		Warm: &ipam.Warm{Gather: writeInterval, Known: s.cache.Known, Batch: a.metrics.Wrote, Continue: a.acquisitions.add},
-	})
-	s.vms = vmipam.New(s.lib, s.cache.Store(), s.log)
-	s.cachedAddresses = lastKnown{cache: s.cache, pods: a.cluster.Pods}.answerRepeatedAdd
+	s.recovery = a.backend.nodeRecovery.OpenSpace(store, o)
+	s.vms = vmipam.New(s.recovery.IPAM, s.recovery.Cache.Store(), s.log)
+	s.cachedAddresses = lastKnown{cache: s.recovery.Cache, pods: a.cluster.Pods}.answerRepeatedAdd
 	around := podrequest.Surroundings{
-		Facts: a.cluster, IPAM: s.lib, AllSpaces: a.spaces.router, Node: node.Name, VMs: s.vms, Live: a.cluster.live,
+		Facts: a.cluster, IPAM: s.recovery.IPAM, AllSpaces: a.spaces.router, Node: node.Name, VMs: s.vms, Live: a.cluster.live,
 		Claims: a.cluster.claims, Clock: a.cluster.clock, Log: s.log, StillUsed: a.isStillUsed,
-		Disputed: func(ctx context.Context, h ipam.Holding) bool { return s.disputes.mustStay(ctx, h, h.IsSticky()) },
+		Disputed: func(ctx context.Context, h ipam.Holding) bool { return s.recovery.MustStay(ctx, h, h.IsSticky()) },
 	}
 	s.Service = &direct.Service{
-		IPAM: s.lib, Node: node, AddressSpace: name, Router: a.spaces.router, Timeout: addTimeout, WithTimeout: a.pace.WithTimeout, History: a.history,
+		IPAM: s.recovery.IPAM, Node: node, AddressSpace: name, Router: a.spaces.router, Timeout: addTimeout, WithTimeout: a.pace.WithTimeout, History: a.history,
 		Lacks: func(ctx context.Context) error { return errors.Join(a.rights.Credential(ctx), a.queue.Writable()) }, IsDelQueued: a.queue.Has,
 	}
-	s.adopter = &adopter{
-		lockHost: a.lockHost, ipam: s.lib, node: node, network: a.podNetwork, pods: a.cluster.Pods, sandboxes: a.listSandboxes, isDelQueued: a.queue.Has,
-		adds: &a.backend.adds, readJournal: a.readJournal,
-		takeTurn: a.backend.turns.take, hadDel: a.backend.dels.hadDel, isStillUsed: a.isStillUsed, readOtherSpaces: a.spaces.readOthersThan(s),
-		listOtherUses: func(ctx context.Context, pods []kube.PodState) ([]usage.Use, error) {
-			return sources.ListOwn(ctx, name, pods)
-		},
-		listPools: s.listPools, repairAffinities: s.repairAffinities, isGone: a.isGone,
-		waitSynced: func(ctx context.Context) error { return a.waitSynced(ctx, s) },
-		gate:       s.ready, pools: s.pools, compared: s.compared, log: s.log, requested: wake.New(),
-		report: func(r obs.Adoption) { a.metrics.Adopt(r, 1) },
-	}
-	search := &podSearch{findPods: a.cluster.live.FindPods, listOwn: s.listRecorded, takeLoss: s.others.takeLoss, questions: make(chan question)}
-	s.disputes = disputes{s.others, doubts{node.Name, name, a.readJournal}, search}
-	if name == "" { // The host's addresses, tunnels and routes belong to the default space.
-		guard.WasUsed = func(cidr netip.Prefix) bool { return s.pools.hasVanished(cidr) || a.network.HasPeerAddressIn(cidr) }
+	if name == "" { // So do the host's addresses.
 		around.PodLink = a.machine.podLink
 		s.HostAddrs = a.machine.addrs
 		s.Permits = newRangeGuard(node.Name, a.cluster, a.cluster.live.WholeNode, a.cfg).checkAddress
 	}
 	s.Cluster = around
 	s.parts = []func(context.Context) error{
-		s.cache.Run, search.run, withCause(journal.ByRecovery, s.adopter.run),
-		withCause(journal.BySticky, func(ctx context.Context) error { return a.runStickyUpdates(ctx, s) }),
+		s.recovery.Run, withCause(journal.BySticky, func(ctx context.Context) error { return a.runStickyUpdates(ctx, s) }),
 	}
 	return s
 }
@@ -351,45 +320,6 @@ func (a *Agent) lockHost(ctx context.Context) (leave func(), err error) {
 	return a.backend.lockHost(ctx)
 }
 
-// podNetwork returns the name of the network that the runtime passes in the DEL of a pod's first interface, or
-// else the default name. It returns "" if host-local still serves that network, because the node has not been
-// migrated yet.
-func (a *Agent) podNetwork() string {
-	host := install.Host{ConfDir: a.settings.ConfDir}
-	name, err := host.PodNetwork()
-	if err != nil {
-		a.log.Warn("the name of the pods' network cannot be read; "+ipam.DefaultNetwork+" is assumed", "err", err)
-	}
-	confs, _ := host.Confs() // PodNetwork has returned the same error
-	i := slices.IndexFunc(confs, func(c install.Conf) bool { return !c.Multus })
-	usesHostLocal := i >= 0 && confs[i].HostLocal
-	if name == "" && usesHostLocal {
-		return ""
-	}
-	return cmp.Or(name, ipam.DefaultNetwork)
-}
-
-// waitSynced waits until the cache and the node's pods are complete, because ADDs are decided on them (INV-14). It
-// also checks that the Node exists, and makes the first comparison of other nodes' pods with the store.
-func (a *Agent) waitSynced(ctx context.Context, s *space) error {
-	ctx, cancel := a.pace.WithTimeout(ctx, readyTimeout)
-	defer cancel()
-	if err := s.cache.WaitSynced(ctx); err != nil {
-		if errors.Is(err, context.DeadlineExceeded) {
-			err = errors.New("the API server has not answered yet")
-		}
-		return fmt.Errorf("read pools, block affinities and this node's blocks: %w", cmp.Or(a.rights.State(), err))
-	}
-	if err := a.cluster.WaitSynced(ctx); err != nil {
-		return fmt.Errorf("read this node's pods: %w", err)
-	}
-	if _, err := a.cluster.Node(ctx, a.settings.Name); err != nil {
-		return fmt.Errorf("%w; is node-name the name of this node's Node object?", err)
-	}
-	s.others.compareAtStart(ctx)
-	return nil
-}
-
 // Run serves until ctx ends. Then it finishes the requests in flight and returns nil.
 func (a *Agent) Run(ctx context.Context) error {
 	plugin, err := agentapi.Listen(a.settings.Socket)
@@ -440,7 +370,7 @@ func (a *Agent) Run(ctx context.Context) error {
 // newHTTPServer returns the server of the agent's metrics and probes.
 func (a *Agent) newHTTPServer() obs.Server {
 	return obs.Server{Metrics: a.registry, Pprof: a.settings.Pprof, Log: a.log, Ready: []obs.Check{
-		{Name: "memory", Run: func(ctx context.Context) error { return a.backend.compared.wait(ctx, time.Millisecond) }},
+		{Name: "memory", Run: func(ctx context.Context) error { return a.backend.recovery.Compared.Wait(ctx, time.Millisecond) }},
 		{Name: "rights", Run: func(context.Context) error { return a.rights.State() }},
 		{Name: "credential", Run: a.rights.Credential},
 		{Name: "ready-file", Run: a.network.CheckReadyFile},
@@ -461,7 +391,7 @@ func (a *Agent) checkPools(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return a.backend.lib.Ready(ctx, ipam.AutoAssignRequest{
+	return a.backend.recovery.IPAM.Ready(ctx, ipam.AutoAssignRequest{
 		Host: a.backend.Node, HostLabels: a.backend.Cluster.NodeLabels, Use: pool.UseWorkload, HostAddrs: own,
 	})
 }

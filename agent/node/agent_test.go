@@ -127,7 +127,7 @@ func TestAddressIsNotRecordedAgainAfterItsDel(t *testing.T) {
 				n.start()
 				n.putPod(newPod("u1", "10.0.0.2"))
 				del(n)
-				n.agent.adopter.requestComparison()
+				n.agent.recovery.RequestComparison()
 				settle()
 				if got := n.slots(); len(got) > 0 {
 					t.Errorf("recorded: %v", got)
@@ -276,7 +276,7 @@ func TestAddSeesTheWritesOfDirectMode(t *testing.T) {
 		release()
 		leave, err := n.lockHost(n.t.Context())
 		n.must(err)
-		held, err := n.agent.lib.OwnHoldings(n.t.Context(), "node-a")
+		held, err := n.agent.recovery.IPAM.OwnHoldings(n.t.Context(), "node-a")
 		leave()
 		if got := n.runPod(newPod("u2")); got != want || len(held) != 2 || err != nil {
 			t.Errorf("got %s, want %s; the agent knew %d addresses, %v", got, want, len(held), err)
@@ -374,20 +374,9 @@ func TestCacheNoticesDirectModeWithoutARequest(t *testing.T) {
 		n.must(err)
 		n.book("10.0.0.5", block.Workload, "net.u2", sandboxOwner("u2"))
 		release()
-		n.must(n.agent.cache.WaitSynced(n.t.Context()))
+		n.must(n.agent.recovery.Cache.WaitSynced(n.t.Context()))
 		if got := n.agent.listCachedHoldings(); len(got) != 2 {
 			t.Errorf("the cache has %+v", got)
-		}
-	})
-}
-
-// The collector judges a tunnel address by the UID of its Node, so none is recorded without that (INV-2).
-func TestTunnelUsesNeedTheNode(t *testing.T) {
-	onWiredNode(t, func(n *wiredNode) {
-		n.api.set(nodePath, http.StatusServiceUnavailable)
-		n.start()
-		if got, err := n.agent.adopter.listOtherUses(n.t.Context(), nil); err == nil {
-			t.Errorf("got %+v", got)
 		}
 	})
 }
@@ -403,9 +392,6 @@ func TestLossOfAnotherNodeIsHeeded(t *testing.T) {
 		wipe(n.lossyNode, n.store.Blocks)
 		wipe(n.lossyNode, n.store.Affinities)
 		settle()
-		if !n.agent.others.hasSeenLoss.Load() {
-			t.Error("the pods of other nodes would not be compared again")
-		}
 		if addr, err := n.addPod(newPod("u1")); err == nil {
 			t.Errorf("got %s of the lost block", addr)
 		}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
@@ -30,7 +31,6 @@ const (
 	addTimeout     = 6 * time.Second
 	cleanupTimeout = 2 * time.Second
 	delTimeout     = 3 * time.Second
-	readyTimeout   = 3 * time.Second  // an ADD waits so long for the agent's first comparison
 	turnTimeout    = 20 * time.Second // a DEL waits so long for another request of its attachment
 )
 
@@ -42,7 +42,7 @@ type backend struct {
 	spaces *spaces
 
 	turns           turns
-	adds            recentAdds
+	nodeRecovery    *recovery.Node
 	dels            servedDels
 	lock            direct.HostLock
 	invalidateCache func() // invalidates the cache after direct mode has written
@@ -87,7 +87,7 @@ func (s *backend) openSpace(ctx context.Context, name string) (*space, error) {
 	if space := s.findSpace(name); space != nil {
 		return space, nil
 	}
-	ctx, cancel := s.WithTimeout(ctx, readyTimeout)
+	ctx, cancel := s.WithTimeout(ctx, recovery.ReadyTimeout)
 	defer cancel()
 	if err := s.Router.CheckHasPool(ctx, name); err != nil {
 		return nil, err
@@ -97,10 +97,6 @@ func (s *backend) openSpace(ctx context.Context, name string) (*space, error) {
 	}
 	return s.spaces.open(name), nil
 }
-
-// errRestored ends an ADD if the store turns out to be restored meanwhile. An address that such a
-// store calls free may be in use here.
-var errRestored = errors.New("the store has lost addresses of this node: the agent compares them first")
 
 // Add implements agentapi.Backend. If the caller has gone, Add releases the new addresses.
 // Addresses that the attachment had before stay, because the caller may have repeated an earlier
@@ -113,8 +109,8 @@ func (s *backend) Add(ctx context.Context, r agentapi.AddRequest) (reply agentap
 	if err != nil {
 		return reply, direct.Coded(fmt.Errorf("%w (ADD %s)", err, r.Attachment))
 	}
-	// Wait for the gate before taking the turn, because the adopter may need the turn to open the gate.
-	if err := space.ready.wait(ctx, readyTimeout); err != nil {
+	// Wait for the gate before taking the turn, because recovery may need the turn to open the gate.
+	if err := space.recovery.Ready.Wait(ctx, recovery.ReadyTimeout); err != nil {
 		return reply, &agentapi.Error{Code: agentapi.CodeTryAgain, Msg: fmt.Sprintf("%v (ADD %s)", err, r.Attachment)}
 	}
 	leave, err := s.turns.take(ctx, r.Attachment)
@@ -130,10 +126,10 @@ func (s *backend) Add(ctx context.Context, r agentapi.AddRequest) (reply agentap
 		return reply, err
 	}
 	defer unlock()
-	s.adds.add(r.ContainerID)
+	s.nodeRecovery.NoteAdd(r.ContainerID)
 	reply, err = s.AddUnless(ctx, r, func() error {
-		if space.ready.isShut() {
-			return errRestored
+		if space.recovery.Ready.IsShut() {
+			return recovery.ErrRestored
 		}
 		return context.Cause(ctx)
 	})
@@ -159,7 +155,7 @@ func (s *backend) Add(ctx context.Context, r agentapi.AddRequest) (reply agentap
 // attachment's turn and the host lock, and no DEL of the attachment is queued.
 func (s *space) repeatInOutage(ctx context.Context, r agentapi.AddRequest, addErr error) (agentapi.AddReply, error) {
 	wantsOtherAddress := len(r.Probe.NewStrangers()) > 0
-	if s.cachedAddresses == nil || wantsOtherAddress || !kube.IsOutage(addErr) || s.ready.isShut() {
+	if s.cachedAddresses == nil || wantsOtherAddress || !kube.IsOutage(addErr) || s.recovery.Ready.IsShut() {
 		return agentapi.AddReply{}, addErr
 	}
 	reply := s.cachedAddresses(ctx, r)
@@ -261,9 +257,9 @@ func (s *backend) Check(ctx context.Context, r agentapi.CheckRequest) error {
 		return err
 	}
 	defer unlock()
-	wasComparing := space.compared.isShut()
+	wasComparing := space.recovery.Compared.IsShut()
 	err = s.Service.Check(ctx, r)
-	if err != nil && (wasComparing || space.compared.isShut()) { // a missing address may be assigned again in a moment (case D11)
+	if err != nil && (wasComparing || space.recovery.Compared.IsShut()) { // a missing address may be assigned again in a moment (case D11)
 		return &agentapi.Error{Code: agentapi.CodeTryAgain, Msg: fmt.Sprintf("%v; this node's addresses are still being compared with the store", err)}
 	}
 	return err

@@ -17,7 +17,9 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/allod/allod/agent/internal/gate"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
@@ -37,14 +39,15 @@ func newBackend(s *direct.Service, dir string, changed func()) *backend {
 		s.WithTimeout = context.WithTimeout
 	}
 	out := &backend{
-		space: &space{Service: s, node: s.Node.Name, log: log, ready: newGate(), compared: newGate()},
-		lock:  direct.HostLock{Path: filepath.Join(dir, "host.lock")}, invalidateCache: changed,
+		space:        &space{Service: s, node: s.Node.Name, log: log, recovery: &recovery.Space{Ready: gate.New(), Compared: gate.New()}},
+		nodeRecovery: recovery.New(recovery.Agent{}),
+		lock:         direct.HostLock{Path: filepath.Join(dir, "host.lock")}, invalidateCache: changed,
 		queue:   delqueue.New(direct.QueueDir(dir), s.Node.Name, log),
 		metrics: obs.NewMetrics(prometheus.NewRegistry(), "test"), log: log,
 	}
 	out.spaces = &spaces{opened: []*space{out.space}}
-	out.ready.openUnless(nil)
-	out.compared.openUnless(nil)
+	out.recovery.Ready.OpenUnless(nil)
+	out.recovery.Compared.OpenUnless(nil)
 	return out
 }
 
@@ -145,9 +148,9 @@ func testAddOnAStoreThatForgot(t *testing.T) {
 	s, mem, _ := service(t)
 	lib := s.IPAM
 	b := newBackend(s, t.TempDir(), func() {})
-	s.IPAM = whileAdding{lib, b.ready.shut}
-	if _, err := b.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Num4: 1}); !errors.Is(err, errRestored) {
-		t.Errorf("%v, want errRestored", err)
+	s.IPAM = whileAdding{lib, b.recovery.Ready.Shut}
+	if _, err := b.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Num4: 1}); !errors.Is(err, recovery.ErrRestored) {
+		t.Errorf("%v, want recovery.ErrRestored", err)
 	}
 	if got := held(t, mem); len(got) != 0 {
 		t.Errorf("held by %v", got)
@@ -198,7 +201,7 @@ func TestAddWaitsForTheFirstComparison(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, _, faults := service(t)
 		b := newBackend(s, t.TempDir(), func() {})
-		b.ready.shut()
+		b.recovery.Ready.Shut()
 		if _, err := b.Add(t.Context(), addOf("c1", "u1")); err == nil || faults.Writes() > 0 {
 			t.Errorf("got %v after %d writes", err, faults.Writes())
 		}
@@ -354,7 +357,7 @@ func TestCheckWhileTheStoreIsCompared(t *testing.T) {
 		if e := agentapi.AsError(b.Check(t.Context(), r)); e == nil || e.Code != want {
 			t.Errorf("%v, want code %d", e, want)
 		}
-		b.compared.shut()
+		b.recovery.Compared.Shut()
 	}
 	if err := b.Status(t.Context(), agentapi.StatusRequest{Num4: 1}); err != nil {
 		t.Error(err)

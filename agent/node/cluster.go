@@ -12,6 +12,7 @@ import (
 
 	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/recovery"
 )
 
 // cluster is what the agent reads from Kubernetes in order to allocate and release addresses.
@@ -34,7 +35,6 @@ type nodeFacts interface {
 // clusterReader is a podrequest.LiveReader with the permissions of the agent; kube.Reader implements it.
 type clusterReader interface {
 	podrequest.LiveReader
-	PodsOfSmallCluster(ctx context.Context, limit int) ([]kube.PodState, bool, error)
-	FindPods(ctx context.Context, matches func(kube.PodState) bool) ([]kube.PodState, error)
+	recovery.Cluster
 	WholeNode(ctx context.Context, name string) (*corev1.Node, error)
 }

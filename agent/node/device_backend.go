@@ -17,6 +17,7 @@ import (
 	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/dranet"
+	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
@@ -78,7 +79,7 @@ func (d *deviceBackend) allocateAddresses(ctx context.Context, a dranet.Allocati
 	if err != nil {
 		return nil, err
 	}
-	if err := space.ready.wait(ctx, readyTimeout); err != nil {
+	if err := space.recovery.Ready.Wait(ctx, recovery.ReadyTimeout); err != nil {
 		return nil, err
 	}
 	leave, err := d.backend.turns.take(ctx, turnOfClaim(a.ClaimUID))
@@ -190,8 +191,8 @@ func (d *deviceBackend) assignInSpace(ctx context.Context, s *space, r ipam.Assi
 		}
 	}
 	r.Accept = func(got ipam.Assigned) error {
-		if s.ready.isShut() {
-			return errRestored
+		if s.recovery.Ready.IsShut() {
+			return recovery.ErrRestored
 		}
 		var refused error
 		if s.Permits != nil {
@@ -201,6 +202,6 @@ func (d *deviceBackend) assignInSpace(ctx context.Context, s *space, r ipam.Assi
 		}
 		return errors.Join(refused, context.Cause(ctx))
 	}
-	got, err := s.lib.Assign(ctx, r)
+	got, err := s.recovery.IPAM.Assign(ctx, r)
 	return got.All(), err
 }

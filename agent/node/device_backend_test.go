@@ -97,7 +97,7 @@ func (n *lossyNode) giveTo(addr netip.Addr, o block.Owner) {
 func TestFailedDeviceReleaseIsQueued(t *testing.T) {
 	for name, fail := range map[string]func(*wiredNode){
 		"the write": func(n *wiredNode) { n.onCall(failWrites) },
-		"the read":  func(n *wiredNode) { n.agent.cache.Invalidate(); n.onCall(failAll) },
+		"the read":  func(n *wiredNode) { n.agent.recovery.Cache.Invalidate(); n.onCall(failAll) },
 		"the lock":  func(n *wiredNode) { n.agent.lock.Path = n.dir },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -278,8 +278,8 @@ func TestRefusedDeviceKeepsNoAddress(t *testing.T) {
 			n.agent.Permits = func(context.Context, ipam.Assignment) error { return errors.ErrUnsupported }
 		},
 		"no host lock":              func(n *wiredNode, _ *request) { n.replaceByFile(n.agent.lock.Path) },
-		"a comparison is due":       func(n *wiredNode, _ *request) { n.agent.ready.shut() },
-		"a loss shows at the write": func(n *wiredNode, _ *request) { n.onceBeforeWrite(n.agent.ready.shut) },
+		"a comparison is due":       func(n *wiredNode, _ *request) { n.agent.recovery.Ready.Shut() },
+		"a loss shows at the write": func(n *wiredNode, _ *request) { n.onceBeforeWrite(n.agent.recovery.Ready.Shut) },
 		"DRANET hangs up": func(n *wiredNode, r *request) {
 			n.agent.Permits = func(context.Context, ipam.Assignment) error { r.hangUp(); return nil }
 		},

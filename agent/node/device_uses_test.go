@@ -5,7 +5,6 @@
 package node
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -30,7 +29,7 @@ func (n *lossyNode) prepareDevice(uid string, addr netip.Addr) ipam.Holding {
 	n.report(kube.PodState{Namespace: "shop", Name: "pod-" + uid, Meta: kube.Meta{UID: uid}, ResourceClaims: []string{"nic"}})
 	owner := block.Owner{Network: "allod.io/p", Namespace: "shop", Pod: "pod-" + uid, PodUID: uid, IfName: "eth0", Node: "node-a", Claim: "nic"}
 	request := ipam.AutoAssignRequest{Type: block.DRA, Handle: dra.Handle("c1", uid), Owner: owner, Host: pool.Node{Name: "node-a"}}
-	_, err := n.agent.lib.AssignIP(n.t.Context(), ipam.AssignIPRequest{AutoAssignRequest: request, Addr: addr})
+	_, err := n.agent.recovery.IPAM.AssignIP(n.t.Context(), ipam.AssignIPRequest{AutoAssignRequest: request, Addr: addr})
 	n.must(err)
 	return ipam.Holding{Addr: addr, Attributes: ipam.Attributes{Slot: n.slots()[addr]}}
 }
@@ -87,18 +86,6 @@ func TestAddressOfAResourceClaimIsRecorded(t *testing.T) {
 	}
 }
 
-// Only the same pod's use of the same address makes a claim's report needless (INV-1).
-func TestClaimAddsItsAddressToOtherUses(t *testing.T) {
-	claimed := with(usage.OfHolding(heldBy("u1", "", "10.0.0.1")), func(u *usage.Use) { u.Type, u.Handle = block.DRA, "dra.c1.u1" })
-	a := newAdopter(nil)
-	a.listOtherUses = func(context.Context, []kube.PodState) ([]usage.Use, error) { return []usage.Use{claimed}, nil }
-	for known, want := range map[usage.Use]int{claimed: 1, usage.OfHolding(heldBy("u2", "", "10.0.0.1")): 2, usage.OfHolding(heldBy("u1", "", "10.0.0.2")): 2} {
-		if got, err := a.addOtherUses(t.Context(), []usage.Use{known}, nil, nil); err != nil || len(got) != want {
-			t.Errorf("beside %+v: got %v, %v", known, got, err)
-		}
-	}
-}
-
 // A ResourceClaim that cannot be read may report any address (INV-14).
 func TestNewPodGetsNoAddressOfAnUnrecordedDevice(t *testing.T) {
 	list := map[string]any{"items": []any{claimOf("u1", "allod.io/p", "10.0.0.2")}}
@@ -145,7 +132,7 @@ func TestDeviceKeepsItsAddressAfterALoss(t *testing.T) {
 					n.createPool("p", "10.0.0.0/29", 29)
 					ended := n.prepareDevice("ended", addr)
 					older := n.mem.Snapshot()
-					_, err := n.agent.lib.ReleaseByHandle(t.Context(), ended.Handle, "node-a")
+					_, err := n.agent.recovery.IPAM.ReleaseByHandle(t.Context(), ended.Handle, "node-a")
 					n.must(err)
 					n.locked(func() { delete(n.pods, "ended") })
 					settle()

@@ -20,6 +20,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/direct/containers"
@@ -101,17 +102,19 @@ func (n directNode) newBackend(lock direct.HostLock, dels *delqueue.Queue) *dire
 	if n.space != "" {
 		markSpacesUsed(n.stateDir)
 	}
-	readJournal := newJournalReader(journal.OfNode(n.stateDir, lock.Path).Read, n.log)
+	readJournal := recovery.NewJournal(journal.OfNode(n.stateDir, lock.Path).Read, n.log)
 	var router *direct.Router
 	open := func(tables datastore.Store) direct.Space {
 		space := tables.Spaces.Name
-		doubts := doubts{n.name, space, readJournal}
+		doubts := recovery.Doubts{Node: n.name, Space: space, Journal: readJournal}
 		guard := n.newGuard(router, doubts)
 		lib := ipam.New(tables, ipam.Options{Clock: n.clock, CleanupTimeout: cleanupTimeout, Guard: guard, Changed: n.history.ChangedIn(space)})
 		around := podrequest.Surroundings{
 			Facts: n.facts, IPAM: lib, AllSpaces: router, Node: n.name, VMs: vmipam.New(lib, tables, n.log), Live: n.live,
 			Claims: n.claims, Clock: n.clock, Log: n.log, StillUsed: n.machine.isUsedOutside,
-			Disputed: func(ctx context.Context, h ipam.Holding) bool { return hasStickySandbox(h) && doubts.has(ctx, h) },
+			Disputed: func(ctx context.Context, h ipam.Holding) bool {
+				return recovery.HasStickySandbox(h) && doubts.Has(ctx, h)
+			},
 		}
 		s := &direct.Service{
 			IPAM: lib, Node: pool.Node{Name: n.name}, History: n.history, Timeout: addTimeout, WithTimeout: n.withTimeout,
@@ -134,10 +137,10 @@ func (n directNode) newBackend(lock direct.HostLock, dels *delqueue.Queue) *dire
 // newGuard returns the Guard of an address space. Direct mode may not list pods, so the interfaces of the node's
 // containers tell which addresses are in use. It reads them once for all new addresses. If the agent has handed the
 // request over, it has named the addresses of the other pods too.
-func (n directNode) newGuard(router *direct.Router, doubts doubts) *ipam.Guard {
+func (n directNode) newGuard(router *direct.Router, doubts recovery.Doubts) *ipam.Guard {
 	listUsed := func(ctx context.Context, except ...ipam.Holding) []netip.Addr {
 		_ = router.ForEach(ctx, func(s direct.Space) error { // without these records more addresses are withheld
-			if s.AddressSpace == doubts.space {
+			if s.AddressSpace == doubts.Space {
 				return nil
 			}
 			held, err := s.Client.HostHoldings(ctx, n.name)
@@ -155,7 +158,7 @@ func (n directNode) newGuard(router *direct.Router, doubts doubts) *ipam.Guard {
 			return withheld, errors.Join(errOfPods, context.Cause(ctx))
 		},
 		IsDisputed: func(ctx context.Context, h ipam.Holding, isNeeded bool) (bool, error) {
-			isDisputed := slices.Contains(ofPods, h.Addr) || (doubts.has(ctx, h) && (!isNeeded || slices.Contains(listUsed(ctx, h), h.Addr)))
+			isDisputed := slices.Contains(ofPods, h.Addr) || (doubts.Has(ctx, h) && (!isNeeded || slices.Contains(listUsed(ctx, h), h.Addr)))
 			return isDisputed, errors.Join(errOfPods, context.Cause(ctx))
 		},
 	}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/internal/podrequest"
+	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
@@ -65,7 +66,7 @@ func TestDirectModeAvoidsTheAddressesOfAHandover(t *testing.T) {
 	named := heldBy("u1", "c1", "192.0.2.7")
 	for _, text := range []string{"192.0.2.7", "damaged"} {
 		t.Setenv(agentapi.EnvInUse, text)
-		guard, isDamaged := node.newGuard(d.Router, doubts{node: "node-a"}), text == "damaged"
+		guard, isDamaged := node.newGuard(d.Router, recovery.Doubts{Node: "node-a"}), text == "damaged"
 		if got, err := guard.Withheld(t.Context(), netip.Prefix{}, ""); (err != nil) != isDamaged || slices.Contains(got, named.Addr) == isDamaged {
 			t.Errorf("%s: withheld are %v, %v", text, got, err)
 		}
@@ -103,7 +104,7 @@ func TestUnfinishedSearchForContainersFails(t *testing.T) {
 	b, _ := directModeOn(t, "node-a")
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if got, err := (directNode{name: "node-a", machine: machine{look: containers.Look}}).newGuard(b.(*direct.Locked).Router, doubts{}).Withheld(ctx, netip.Prefix{}, ""); err == nil {
+	if got, err := (directNode{name: "node-a", machine: machine{look: containers.Look}}).newGuard(b.(*direct.Locked).Router, recovery.Doubts{}).Withheld(ctx, netip.Prefix{}, ""); err == nil {
 		t.Errorf("got %v", got)
 	}
 }
@@ -140,7 +141,7 @@ func TestPartsOfTheAgentShareTheirState(t *testing.T) {
 	if s, around := a.backend.space, a.backend.Cluster.(podrequest.Surroundings); s.IsDelQueued == nil || around.VMs == nil || around.AllSpaces == nil {
 		t.Error("the default space would overlook tunnel links, queued DELs, VMs or other spaces")
 	}
-	for _, list := range []func(context.Context) (map[string]sweep.Sandbox, error){a.backend.adopter.sandboxes, a.devices.sandboxes, new(Agent).listSandboxes} {
+	for _, list := range []func(context.Context) (map[string]sweep.Sandbox, error){recoveryHost{a}.ListSandboxes, a.devices.sandboxes, new(Agent).listSandboxes} {
 		if got, err := list(t.Context()); err == nil {
 			t.Errorf("without a runtime the sandboxes are %v", got)
 		}

@@ -86,7 +86,7 @@ func (n SimulatedNode) NewAgent() (SimulatedAgent, error) {
 	var err error
 	a.network, err = network.New(network.Agent{Node: n.Name, API: cfg, Log: n.Log}) // it never runs
 	notePod := func(p kube.PodState) {
-		if a.spaces.notePod(p); p.Launcher != nil {
+		if a.backend.nodeRecovery.NotePod(p); p.Launcher != nil {
 			a.monitor.Hurry()
 		}
 	}

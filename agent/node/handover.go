@@ -68,7 +68,7 @@ func (h *handoverBackend) Add(ctx context.Context, r agentapi.AddRequest) (agent
 // that has never read the store knows no more than direct mode does.
 func (h *handoverBackend) suspectsLoss(space string) bool {
 	s := h.findSpace(space)
-	return s != nil && s.ready.isShut() && !s.cache.ReadAt().IsZero()
+	return s != nil && s.recovery.Ready.IsShut() && !s.recovery.Cache.ReadAt().IsZero()
 }
 
 // inUseBesides returns the cached addresses of this node's other pods, that is, of all but the pod of r. It leaves

@@ -82,7 +82,7 @@ func TestHandover(t *testing.T) {
 func TestNoHandoverBeforeAComparison(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := startCachingAgent(t)
-		a.ready.shut()
+		a.recovery.Ready.Shut()
 		_, err := newHandoverBackend(a.backend, refusedAccount{always: true}).Add(t.Context(), addOf("c1", "u1"))
 		if err == nil || agentapi.HandoverOf(err) != nil {
 			t.Errorf("%v; want an error without a handover", err)

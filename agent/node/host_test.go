@@ -17,6 +17,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/allod/allod/agent/internal/gate"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/direct/delqueue"
@@ -153,7 +154,7 @@ func (h *host) start() {
 		Node: pool.Node{Name: h.name}, Timeout: addTimeout,
 	}, h.dir, memory.Invalidate)
 	queue := killableQueue{h.queue(), &m.dead}
-	m.queue, m.ready = queue, newGate()
+	m.queue, m.recovery.Ready = queue, gate.New()
 	ctx, cancel := context.WithCancel(h.t.Context())
 	m.end = cancel
 	m.parts.Go(func() { _ = memory.Run(ctx) })
@@ -162,7 +163,7 @@ func (h *host) start() {
 		for ctx.Err() == nil && memory.WaitSynced(ctx) != nil {
 			<-time.After(time.Millisecond)
 		}
-		m.ready.openUnless(nil)
+		m.recovery.Ready.OpenUnless(nil)
 	})
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -15,8 +15,11 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/recovery"
+	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
@@ -28,7 +31,7 @@ import (
 	"github.com/allod/allod/vmipam"
 )
 
-// lossyNode is node-a with its agent's cache, adopter and backend, on a store that can lose records.
+// lossyNode is node-a with its agent's cache, recovery and backend, on a store that can lose records.
 // No collector runs.
 type lossyNode struct {
 	t     *testing.T
@@ -42,6 +45,7 @@ type lossyNode struct {
 	elsewhere  []kube.PodState          // the pods of other nodes
 	isLarge    bool
 	podLists   int // how often the agent has read them
+	conflicts  int // how many it has reported
 	tunnels    []usage.Use
 	claimed    []usage.Use
 	tunnelsErr error        // fails each comparison
@@ -90,6 +94,7 @@ func (n *lossyNode) start() {
 	dir := n.t.TempDir()
 	b := newBackend(&direct.Service{Node: pool.Node{Name: "node-a"}}, dir, nil)
 	b.spaces = newSpaces(store, "node-a", dir, n.listPods, func(store datastore.Store) *space { return n.buildSpace(b, store) }, b.log)
+	b.nodeRecovery = n.newRecovery(b, store)
 	b.space, b.invalidateCache = b.spaces.open(""), b.spaces.invalidate
 	ctx, cancel := context.WithCancel(n.t.Context())
 	var parts sync.WaitGroup
@@ -105,32 +110,66 @@ func (n *lossyNode) listPods() (pods []kube.PodState) {
 
 // buildSpace is Agent.buildSpace without an API server.
 func (n *lossyNode) buildSpace(b *backend, store datastore.Store) *space {
-	d := newAdopter(&adoptLibrary{})
-	s := &space{node: "node-a", log: b.log, dels: &b.dels, adopter: d, ready: d.gate, compared: d.compared}
-	listAllPods := func(context.Context, int) (pods []kube.PodState, isSmall bool, err error) {
-		n.locked(func() { pods, n.podLists = slices.Clone(n.elsewhere), n.podLists+1 })
-		return pods, !n.isLarge, nil
-	}
-	guard := s.watchStore(store, listAllPods, warm.Options{})
-	s.others.listOtherUses = listNoUses
-	s.others.listElsewhere = b.spaces.listRecordsOutside(store.Spaces.Name)
-	s.disputes = disputes{others: s.others}
-	s.lib = ipam.New(s.cache.Store(), ipam.Options{Guard: guard, Warm: &ipam.Warm{Known: s.cache.Known}})
+	s := &space{node: "node-a", log: b.log, recovery: b.nodeRecovery.OpenSpace(store, recovery.Options{Log: b.log})}
 	s.Service = &direct.Service{
-		IPAM: s.lib, Node: pool.Node{Name: s.node}, AddressSpace: store.Spaces.Name, Router: b.spaces.router,
+		IPAM: s.recovery.IPAM, Node: pool.Node{Name: s.node}, AddressSpace: store.Spaces.Name, Router: b.spaces.router,
 		Timeout: addTimeout, WithTimeout: context.WithTimeout,
 	}
-	d.ipam, d.pools, d.waitSynced, d.listPools, d.repairAffinities, d.hadDel = s.lib, s.pools, s.cache.WaitSynced, s.listPools, s.repairAffinities, b.dels.hadDel
-	d.pods, d.readOtherSpaces = n.listPods, b.spaces.readOthersThan(s)
-	d.listOtherUses = func(context.Context, []kube.PodState) (uses []usage.Use, err error) {
-		n.locked(func() { uses, err = slices.Concat(n.claimed, n.tunnels), n.tunnelsErr })
-		return uses, err
-	}
-	d.isGone = func(_ context.Context, o block.Owner) (bool, error) {
-		return !slices.ContainsFunc(d.pods(), func(p kube.PodState) bool { return p.Is(o.PodUID) }), nil
-	}
-	s.parts = []func(context.Context) error{s.cache.Run, d.run}
+	s.parts = []func(context.Context) error{s.recovery.Run}
 	return s
+}
+
+// lossyHost is a lossyNode as package recovery sees it. It has no container runtime and no journal.
+type lossyHost struct {
+	recoveryHost
+	n *lossyNode
+}
+
+func (n *lossyNode) newRecovery(b *backend, store datastore.Store) *recovery.Node {
+	h := lossyHost{recoveryHost{&Agent{backend: b, pace: kube.NewPace()}}, n}
+	return recovery.New(recovery.Agent{
+		Node: "node-a", Store: store.Spaces, Host: h, Cluster: h, Requests: h, Spaces: b.spaces, Sources: h,
+		Journal: func(context.Context, []netip.Addr) []journal.Entry { return nil },
+		Report: func(result obs.Adoption) {
+			if result == obs.Conflict {
+				n.locked(func() { n.conflicts++ })
+			}
+		},
+	})
+}
+
+func (lossyHost) WaitSynced(ctx context.Context, cache *warm.Store) error {
+	return cache.WaitSynced(ctx)
+}
+func (h lossyHost) Pods() []kube.PodState                                             { return h.n.listPods() }
+func (lossyHost) PodNetwork() string                                                  { return "net" }
+func (lossyHost) IsStillUsed(context.Context, agentapi.DelRequest, ipam.Holding) bool { return false }
+func (lossyHost) LockHost(context.Context) (func(), error)                            { return func() {}, nil }
+func (lossyHost) IsDelQueued(agentapi.Attachment) (bool, error)                       { return false, nil }
+
+func (h lossyHost) Fate(_ context.Context, o block.Owner) (vmipam.Fate, error) {
+	if slices.ContainsFunc(h.Pods(), func(p kube.PodState) bool { return p.Is(o.PodUID) }) {
+		return vmipam.Alive, nil
+	}
+	return vmipam.Ended, nil
+}
+
+func (h lossyHost) PodsOfSmallCluster(context.Context, int) (pods []kube.PodState, isSmall bool, err error) {
+	h.n.locked(func() { pods, h.n.podLists = slices.Clone(h.n.elsewhere), h.n.podLists+1 })
+	return pods, !h.n.isLarge, nil
+}
+
+func (lossyHost) FindPods(context.Context, func(kube.PodState) bool) ([]kube.PodState, error) {
+	return nil, nil
+}
+
+func (h lossyHost) ListOwn(context.Context, string, []kube.PodState) (uses []usage.Use, err error) {
+	h.n.locked(func() { uses, err = slices.Concat(h.n.claimed, h.n.tunnels), h.n.tunnelsErr })
+	return uses, err
+}
+
+func (lossyHost) ListOthers(context.Context, string, []kube.PodState) ([]usage.Use, error) {
+	return nil, nil
 }
 
 func (n *lossyNode) createPool(name, cidr string, blockSize int) {
@@ -315,7 +354,7 @@ func TestOnePoolDoesNotDelayTheOthers(t *testing.T) {
 					t.Errorf("%v; want the advice to try again, and the pool's name", err)
 				}
 				n.locked(func() { n.hangs = netip.Prefix{} })
-				<-time.After(2 * adoptTimeout)
+				<-time.After(2 * time.Minute)
 				if addr, err := n.add("u3", "a-stuck"); err != nil || addr == stuck.Addr() {
 					t.Errorf("got %s, %v; want a free address", addr, err)
 				}
@@ -385,7 +424,7 @@ func TestUnrecordedAddressOfAnotherNodeIsWithheld(t *testing.T) {
 					if restarts {
 						n.start()
 					}
-					<-time.After(2 * vanishedFor)
+					<-time.After(10 * time.Minute)
 
 					named := agentapi.AddRequest{Attachment: attachment("named"), Num4: 1, Addrs: []netip.Addr{theirs}}
 					if _, err := n.agent.Add(t.Context(), named); err == nil {
@@ -397,7 +436,7 @@ func TestUnrecordedAddressOfAnotherNodeIsWithheld(t *testing.T) {
 						}
 					}
 					n.locked(func() { n.elsewhere = nil })
-					<-time.After(unrecordedFor)
+					<-time.After(time.Second)
 					if addr := n.run("last"); addr != theirs {
 						t.Errorf("after its pod has ended, the last pod got %s instead of %s", addr, theirs)
 					}
@@ -411,6 +450,7 @@ func TestUnrecordedAddressOfAnotherNodeIsWithheld(t *testing.T) {
 func TestNoAddressIsBorrowedTwiceFromAnOlderCopy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newLossyNode(t)
+		<-time.After(time.Hour)
 		n.createPool("p", "10.0.0.0/29", 30)
 		runOnB := func(handle block.HandleID) netip.Addr {
 			got, err := ipam.New(n.store, ipam.Options{}).AutoAssign(t.Context(), ipam.AutoAssignRequest{
@@ -447,7 +487,9 @@ func TestPodsOfOtherNodesAreReadOncePerBlock(t *testing.T) {
 	for isLarge, want := range map[bool]int{false: 3, true: 1} {
 		synctest.Test(t, func(t *testing.T) {
 			n := newLossyNode(t)
-			n.isLarge = isLarge
+			n.stop()
+			n.isLarge, n.podLists = isLarge, 0
+			n.start()
 			n.createPool("p", "10.0.0.0/24", 29)
 			for i := range 20 {
 				n.run(fmt.Sprint("u", i))
@@ -499,7 +541,7 @@ func TestOutdatedRecordGoesToTheRunningPod(t *testing.T) {
 				if corrected != (tt.want != "") || corrected && got.Type != tt.want {
 					t.Errorf("the record is %+v, want type %q", got, tt.want)
 				}
-				if conflicts := n.agent.adopter.countConflicts(); (conflicts == 0) != corrected {
+				if conflicts := n.agent.nodeRecovery.CountConflicts(); (conflicts == 0) != corrected {
 					t.Errorf("%d conflicts", conflicts)
 				}
 			})
@@ -548,7 +590,7 @@ func TestAddressInConflictIsWithheld(t *testing.T) {
 		n.createPool("p", "10.0.0.0/30", 30)
 		addr := n.book("10.0.0.1", block.Workload, "net.u0", with(sandboxOwner("u0"), func(o *block.Owner) { o.Node = "node-b" }))
 		n.report(adoptPod("u1", addr.String(), nil))
-		n.agent.adopter.requestComparison()
+		n.agent.recovery.RequestComparison()
 		settle()
 		n.locked(func() { n.tunnelsErr = memstore.ErrUnreachable })
 		lib := ipam.New(n.store, ipam.Options{})
@@ -578,6 +620,53 @@ func TestRepeatedPoolIsASignOfARestore(t *testing.T) {
 		settle()
 		if n.run("u1"); n.podLists == before {
 			t.Error("the agent has not compared the pods of other nodes again")
+		}
+	})
+}
+
+func adoptPod(uid, addr string, set func(*kube.PodState)) kube.PodState {
+	p := kube.PodState{Namespace: "shop", Name: "pod-" + uid, Meta: kube.Meta{UID: uid}, IPs: []netip.Addr{netip.MustParseAddr(addr)}}
+	if set != nil {
+		set(&p)
+	}
+	return p
+}
+
+func heldBy(uid, container, addr string) ipam.Holding {
+	return ipam.Holding{Addr: netip.MustParseAddr(addr), Attributes: ipam.Attributes{Slot: block.Slot{
+		State: block.Allocated, Type: block.Workload, Active: block.Owner{Network: "net", PodUID: uid, ContainerID: container, IfName: "net1"},
+	}}}
+}
+
+// with returns a changed copy of v.
+func with[T any](v T, change func(*T)) T {
+	change(&v)
+	return v
+}
+
+const claimOnNet1 = `[{"name": "lan", "interface": "net1", "ipam-claim-reference": "db"}]`
+
+func activePool(uid, cidr string) pool.Pool {
+	return pool.Pool{UID: uid, Spec: pool.Spec{CIDR: netip.MustParsePrefix(cidr)}, Status: pool.Status{Allocatable: true}}
+}
+
+// The tunnel's record names the node, so the address leaks or is released early without it. A link whose address
+// has another owner gets a new one, and displaces nobody.
+func TestTunnelAddressIsRecordedOnlyIfItIsFree(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newLossyNode(t)
+		n.stop()
+		n.createPool("p", "10.0.0.0/29", 29)
+		retained := with(stickyOwner("u0"), func(o *block.Owner) { o.Node, o.ContainerID = "", "" })
+		free, taken := netip.MustParseAddr("10.0.0.1"), n.book("10.0.0.2", block.Sticky, "shop.db-0", retained)
+		link := block.Owner{Node: "node-a", NodeUID: "uid"}
+		n.tunnels = []usage.Use{{Addr: free, Owner: link, Type: block.VXLANTunnel, Handle: ipam.TunnelHandle(block.VXLANTunnel, "node-a")}, {Addr: taken, Owner: link, Type: block.IPIPTunnel, Handle: ipam.TunnelHandle(block.IPIPTunnel, "node-a")}}
+		n.start()
+		if got := n.record(free); got.Handle != ipam.TunnelHandle(block.VXLANTunnel, "node-a") || got.Active != link {
+			t.Errorf("the free address is recorded as %+v", got)
+		}
+		if got := n.record(taken); got.Active != retained || n.conflicts > 0 {
+			t.Errorf("the other is recorded as %+v, with %d conflicts", got, n.conflicts)
 		}
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct/containers"
 	"github.com/allod/allod/ipam"
@@ -47,7 +48,7 @@ func (a *Agent) isStillUsed(ctx context.Context, r agentapi.DelRequest, h ipam.H
 	switch {
 	case err == nil:
 		delete(sandboxes, r.ContainerID)
-		_, hasOther := findNewestSandbox(sandboxes, kube.PodState{Meta: kube.Meta{UID: r.Pod.UID}})
+		_, hasOther := sweep.FindNewest(sandboxes, kube.Meta{UID: r.Pod.UID}.Is)
 		return hasOther
 	case a.machine.look != nil:
 		return a.machine.isUsedOutside(ctx, r, h)

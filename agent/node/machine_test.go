@@ -123,7 +123,7 @@ func TestRepeatedDelDoesNotHideARunningPod(t *testing.T) {
 		n.putPod(newPod("u1", addr.String()))
 		n.locked(func() { n.interfaces = []containers.Interface{{Addr: addr, Name: "eth0", Namespace: 2}} })
 		n.del("u1", attachment("old"))
-		n.agent.adopter.requestComparison()
+		n.agent.recovery.RequestComparison()
 		settle()
 		if s := n.record(addr); s.Active.PodUID != "u1" {
 			t.Errorf("the record is %+v", s)

@@ -79,7 +79,7 @@ func (a *Agent) listHealthChecks() []report.Check {
 		{Reason: "PermissionDenied", Run: func(context.Context) error { return a.rights.State() }},
 		{Reason: "NotReady", FailsBriefly: true, Remedy: readLog, Run: func(ctx context.Context) error {
 			for _, s := range a.spaces.list() {
-				if err := s.compared.wait(ctx, time.Millisecond); err != nil {
+				if err := s.recovery.Compared.Wait(ctx, time.Millisecond); err != nil {
 					return err
 				}
 			}
@@ -95,7 +95,7 @@ func (a *Agent) listHealthChecks() []report.Check {
 
 // checkConflicts returns an error if a pod of this node uses an address that is allocated to another owner.
 func (a *Agent) checkConflicts(context.Context) error {
-	if a.spaces.countConflicts() == 0 {
+	if a.backend.nodeRecovery.CountConflicts() == 0 {
 		return nil
 	}
 	return errors.New(`a pod on this node uses an IP address that is allocated to another owner. Find the pod with "allod-agent check" and delete it`)

@@ -58,7 +58,7 @@ func TestRepeatedAddInAnOutage(t *testing.T) {
 			s.r.Probe = &agentapi.ProbeReport{Found: []agentapi.Stranger{{Addr: s.memory.Untouched()[0].Addr, MAC: "02:00:00:00:00:01"}}}
 		}},
 		"a loss shows meanwhile": {during: func(s scene) {
-			s.faults.Hook(func(context.Context, memstore.Op) error { s.ready.shut(); return down })
+			s.faults.Hook(func(context.Context, memstore.Op) error { s.recovery.Ready.Shut(); return down })
 		}},
 		"the pod is gone":    {during: func(s scene) { s.pod.UID = "u2" }},
 		"launcher of a VM":   {during: func(s scene) { s.pod.Launcher = &vmipam.Launcher{} }},

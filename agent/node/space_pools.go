@@ -131,3 +131,8 @@ func listSpacesWithBlocks(ctx context.Context, store *datastore.Spaces, node str
 	}
 	return names, err
 }
+
+// ListAllPools implements recovery.Spaces.
+func (all *spaces) ListAllPools(ctx context.Context) ([]pool.Pool, error) {
+	return all.listAllPools(ctx, datastore.Query{MayBeStale: true})
+}

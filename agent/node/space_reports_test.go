@@ -9,84 +9,15 @@ import (
 	"slices"
 	"syscall"
 	"testing"
+	"time"
 
-	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/direct"
-	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
-	"github.com/allod/allod/vmipam"
 )
-
-// A space that wrongly ignores a report gives the pod's address to a new pod (INV-1).
-func TestOnlyACompleteRecordAccountsForAReport(t *testing.T) {
-	complete := with(heldBy("u1", "c1", "10.0.0.1"), func(h *ipam.Holding) { h.Active.IfName = vmipam.FirstInterface })
-	for name, tt := range map[string]struct {
-		change    func(*ipam.Holding)
-		isIgnored bool
-	}{
-		"complete":                  {func(*ipam.Holding) {}, true},
-		"the target of a migration": {func(h *ipam.Holding) { h.Active, h.Alternate = block.Owner{}, h.Active }, true},
-		"a guess":                   {func(h *ipam.Holding) { h.Active.ContainerID = "" }, false},
-		"another interface":         {func(h *ipam.Holding) { h.Active.IfName = "net1" }, false},
-		"another pod":               {func(h *ipam.Holding) { h.Active.PodUID = "u2" }, false},
-		"another address":           {func(h *ipam.Holding) { h.Addr = h.Addr.Next() }, false},
-	} {
-		pods := []kube.PodState{adoptPod("u1", "10.0.0.1", nil)}
-		got := listAllReported(withoutRecorded(pods, []ipam.Holding{with(complete, tt.change)}))
-		if (len(got) == 0) != tt.isIgnored || !slices.Equal(pods[0].IPs, []netip.Addr{complete.Addr}) {
-			t.Errorf("%s: %v are left, and the caller's pod has %v", name, got, pods[0].IPs)
-		}
-	}
-}
-
-// Another space would take a guess with a container ID for the truth, and leave the address free (INV-1).
-func TestGuessLosesItsSandbox(t *testing.T) {
-	h := heldBy("u1", "c1", "10.0.0.1")
-	overlapping := otherSpaces{pools: []pool.Pool{activePool("a", "10.0.0.0/24")}}
-	for name, tt := range map[string]struct {
-		others  otherSpaces
-		u       usage.Use
-		lost    []ipam.Holding
-		isGuess bool
-	}{
-		"another space has such a pool": {overlapping, usage.OfHolding(h), []ipam.Holding{heldBy("u2", "c2", "10.0.0.1")}, true},
-		"outside the default space":     {otherSpaces{own: "blue"}, usage.OfHolding(h), nil, true},
-		"the other pools lie elsewhere": {otherSpaces{pools: []pool.Pool{activePool("a", "10.1.0.0/24")}}, usage.OfHolding(h), nil, false},
-		"this space has had it":         {overlapping, usage.OfHolding(h), []ipam.Holding{h}, false},
-		"a tunnel":                      {overlapping, with(usage.OfHolding(h), func(u *usage.Use) { u.Type = block.VXLANTunnel }), nil, false},
-		"a device":                      {overlapping, with(usage.OfHolding(h), func(u *usage.Use) { u.Type, u.Handle = block.DRA, "dra.c" }), nil, false},
-	} {
-		uses := []usage.Use{tt.u}
-		if tt.others.markGuesses(uses, tt.lost); uses[0].IsGuess != tt.isGuess || (uses[0].Booking().Owner.ContainerID == "") != tt.isGuess {
-			t.Errorf("%s: got %+v", name, uses[0])
-		}
-	}
-}
-
-func TestContestedAddressIsWithheldWhileItsPodUsesIt(t *testing.T) {
-	for name, tt := range map[string]struct {
-		pod    kube.PodState
-		hadDel bool
-		want   int
-	}{
-		"it runs":                    {pod: adoptPod("u1", "10.0.0.1", nil), want: 1},
-		"it had a DEL":               {pod: adoptPod("u1", "10.0.0.1", nil), hadDel: true},
-		"it reports another address": {pod: adoptPod("u1", "10.0.0.2", nil)},
-		"it is gone":                 {pod: adoptPod("u2", "10.0.0.1", nil)},
-	} {
-		a := newAdopter(nil, tt.pod)
-		a.hadDel = func(block.Owner) bool { return tt.hadDel }
-		a.setContested([]usage.Use{usage.OfHolding(heldBy("u1", "c1", "10.0.0.1"))})
-		if got := a.listContested(); len(got) != tt.want {
-			t.Errorf("%s: withheld: %v", name, got)
-		}
-	}
-}
 
 // Direct mode has served a pod in a space that the agent has not opened. Its DEL must not end before that space has
 // been searched (INV-3, INV-10).
@@ -120,7 +51,7 @@ func TestDelFindsASpaceThatTheAgentHasNotOpened(t *testing.T) {
 				(&lossyNode{t: n.t, store: spaces.Open("blue")}).book(twinAddress.String(), block.Workload, "net.u1", sandboxOwner("u1"))
 				release()
 				n.must(n.agent.Del(n.t.Context(), del("u1")))
-				if _, err := n.spaces.readOthersThan(n.agent.space)(n.t.Context()); err == nil {
+				if n.agent.recovery.RequestComparison(); n.agent.recovery.Compared.Wait(n.t.Context(), time.Second) == nil {
 					t.Error("a comparison has gone on without the other spaces")
 				}
 				n.locked(func() { isDown = false })
@@ -143,24 +74,15 @@ func TestUnreadableSpaceIsNotEmpty(t *testing.T) {
 		(&lossyNode{t: n.t, store: n.store.Spaces.Open("blue")}).book(twinAddress.String(), block.Workload, "net.u1", sandboxOwner("u1"))
 		n.start()
 		n.onCall(func(memstore.Op) error { return &url.Error{Err: syscall.ECONNREFUSED} })
-		n.agent.cache.Invalidate()
+		n.agent.recovery.Cache.Invalidate()
 		if names, ok := n.spaces.findAttachment(n.t.Context(), del("u1")); ok && !slices.Contains(names, "") {
 			t.Errorf("the DEL searches only %q", names)
 		}
-		if got, err := n.spaces.readOthersThan(n.spaces.find("blue"))(n.t.Context()); err == nil {
-			t.Errorf("a comparison goes on with %+v", got)
+		blue := n.spaces.find("blue").recovery
+		if blue.RequestComparison(); blue.Compared.Wait(n.t.Context(), time.Second) == nil {
+			t.Error("a comparison goes on")
 		}
 	})
-}
-
-// Without the pools of the other spaces, a guess would pass for a certain record (INV-1).
-func TestComparisonNeedsThePoolsOfOtherSpaces(t *testing.T) {
-	store, faults := memstore.New(memstore.Options{}).Client("agent")
-	faults.PlanRead(1, memstore.ErrUnreachable)
-	all := &spaces{pools: &allPools{Table: store.Pools}, stateDir: t.TempDir()}
-	if got, err := all.readOthersThan(&space{Service: &direct.Service{}})(t.Context()); err == nil {
-		t.Errorf("got %+v", got)
-	}
 }
 
 // Until the pools are known, only the marker tells that a DEL must search other spaces (INV-3).

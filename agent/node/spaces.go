@@ -7,7 +7,6 @@ package node
 import (
 	"context"
 	"log/slog"
-	"net/netip"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -17,6 +16,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/agent/node/vms"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
@@ -24,7 +24,6 @@ import (
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
-	"github.com/allod/allod/ipam/datastore/warm"
 	"github.com/allod/allod/ipam/wake"
 	"github.com/allod/allod/vmipam"
 )
@@ -35,17 +34,8 @@ type space struct {
 
 	node     string
 	log      *slog.Logger
-	dels     *servedDels // common to all spaces
-	cache    *warm.Store
-	lib      *ipam.Client
 	vms      *vmipam.Client
-	adopter  *adopter
-	others   *otherNodes
-	disputes disputes
-	pools    *poolGate
-	ready    *gate
-	// compared is shut while the adopter records addresses. ADDs wait only for ready.
-	compared *gate
+	recovery *recovery.Space // has the cache and the client
 	// cachedAddresses, unless nil, returns the reply to a repeated ADD without the store, or nil.
 	cachedAddresses func(context.Context, agentapi.AddRequest) *agentapi.AddReply
 	// awaitNetwork, unless nil, waits until the node's network serves new addresses.
@@ -57,7 +47,7 @@ type space struct {
 // listCachedHoldings returns the node's allocations as they were last read or written. It makes no call.
 func (s *space) listCachedHoldings() []ipam.Holding {
 	var all []ipam.Holding
-	for _, e := range s.cache.LastSeen() {
+	for _, e := range s.recovery.Cache.LastSeen() {
 		all = append(all, ipam.HoldingsIn(e, s.node)...)
 	}
 	return all
@@ -70,8 +60,12 @@ func mayEndWith(h ipam.Holding, r agentapi.DelRequest) bool {
 	return isRecordedByPod || rebuilt.Holds(h.Slot, block.Attachment(r.Attachment))
 }
 
-// discoverAgainAfter is the pause after a failed search for the node's address spaces.
-const discoverAgainAfter = 5 * time.Second
+const (
+	// discoverTimeout limits one search for the node's address spaces.
+	discoverTimeout = time.Minute
+	// discoverAgainAfter is the pause after a failed search.
+	discoverAgainAfter = 5 * time.Second
+)
 
 // spaces has the address spaces that the agent serves. A space is started by its first request, or when the node
 // turns out to have blocks or pods in it. On a cluster whose pools are all in the default space, nothing here makes
@@ -106,7 +100,7 @@ func newSpaces(store datastore.Store, node, stateDir string, pods func() []kube.
 		Store: store.Spaces, ListPools: all.pools.listWatched, ListUsed: all.listUsed,
 		Open: func(name string) direct.Space {
 			s := all.open(name)
-			return direct.Space{Service: s.Service, Client: s.lib}
+			return direct.Space{Service: s.Service, Client: s.recovery.IPAM}
 		},
 	}
 	return all
@@ -181,7 +175,7 @@ func (all *spaces) runSearches(ctx context.Context, due wake.Signal) error {
 			return nil
 		}
 		retry = nil
-		limited, cancel := context.WithTimeout(ctx, adoptTimeout)
+		limited, cancel := context.WithTimeout(ctx, discoverTimeout)
 		err := all.discoverIfDue(limited)
 		cancel()
 		if err != nil {
@@ -199,7 +193,7 @@ func (all *spaces) requestSearch() {
 // invalidate must be called after direct mode has written.
 func (all *spaces) invalidate() {
 	for _, s := range all.list() {
-		s.cache.Invalidate()
+		s.recovery.Cache.Invalidate()
 	}
 	all.requestSearch()
 }
@@ -224,6 +218,12 @@ func (all *spaces) discoverIfDue(ctx context.Context) error {
 	return err
 }
 
+// OpenUsed implements recovery.Spaces.
+func (all *spaces) OpenUsed(ctx context.Context) error {
+	all.openReported() // a search may have run before the pods were known
+	return all.discoverIfDue(ctx)
+}
+
 // mayExist reports whether the node may have blocks outside the default space. The pools tell that once they are known.
 func (all *spaces) mayExist() bool {
 	others, isKnown := all.pools.listOutside("")
@@ -244,13 +244,13 @@ func (all *spaces) discover(ctx context.Context) error {
 }
 
 // openReported opens each space that has an active pool with an address that a pod of this node reports. The node
-// has no block there if the store has lost it, and then only the adopter of that space can record the address again.
+// has no block there if the store has lost it, and then only the recovery of that space can record the address again.
 func (all *spaces) openReported() {
 	pools, _ := all.pools.listOutside("")
 	if len(pools) == 0 {
 		return
 	}
-	reported := listAllReported(all.pods())
+	reported := kube.ListAllReported(all.pods())
 	for _, p := range pools {
 		if p.Status.Allocatable && slices.ContainsFunc(reported, p.Spec.CIDR.Contains) {
 			all.open(p.Spec.AddressSpace)
@@ -281,7 +281,7 @@ func (all *spaces) findAttachment(ctx context.Context, r agentapi.DelRequest) (n
 		return nil, false
 	}
 	for _, s := range all.list() {
-		blocks, err := s.cache.Store().Blocks.List(ctx, datastore.Query{Node: all.node, MayBeStale: true})
+		blocks, err := s.recovery.Cache.Store().Blocks.List(ctx, datastore.Query{Node: all.node, MayBeStale: true})
 		var held []ipam.Holding
 		for _, e := range blocks {
 			if e.Value.HasOwner("", r.ContainerID, r.Pod.UID) {
@@ -296,38 +296,9 @@ func (all *spaces) findAttachment(ctx context.Context, r agentapi.DelRequest) (n
 	return names, ok
 }
 
-// notePod starts a comparison if p reports an unrecorded address that the last comparison could not know of.
-func (all *spaces) notePod(p kube.PodState) {
-	for _, s := range all.list() {
-		if slices.ContainsFunc(s.adopter.listReportedLate(p), func(addr netip.Addr) bool { return !all.hasRecord(p, addr) }) {
-			s.adopter.requestComparison()
-		}
-	}
-}
-
-// hasRecord reports whether a cache has addr for a sandbox of p.
-func (all *spaces) hasRecord(p kube.PodState, addr netip.Addr) bool {
-	for _, s := range all.list() {
-		for _, e := range s.cache.LastSeen() {
-			slot, _ := e.Value.Slot(addr)
-			if slot.State == block.Allocated && slot.Active.ContainerID != "" && p.Is(slot.Active.PodUID) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-func (all *spaces) countConflicts() (n int) {
-	for _, s := range all.list() {
-		n += s.adopter.countConflicts()
-	}
-	return n
-}
-
 func (all *spaces) listForVMs() (list []vms.Space) {
 	for _, s := range all.list() {
-		list = append(list, vms.Space{IPAM: s.lib, VMs: s.vms})
+		list = append(list, vms.Space{IPAM: s.recovery.IPAM, VMs: s.vms})
 	}
 	return list
 }

@@ -156,7 +156,7 @@ func TestReportWithoutARecordCountsInAllSpaces(t *testing.T) {
 		n.report(second)
 		n.start()
 		settle()
-		if conflicts := n.agent.spaces.countConflicts(); conflicts != 0 {
+		if conflicts := n.agent.nodeRecovery.CountConflicts(); conflicts != 0 {
 			t.Errorf("%d conflicts, although the pods may be in different spaces", conflicts)
 		}
 		pod := agentapi.Pod{Namespace: "shop", Name: "pod-u1", UID: "u1"}

@@ -49,13 +49,13 @@ func (a *Agent) runStickyUpdates(ctx context.Context, s *space) error {
 }
 
 // makeAllSticky calls makeSticky for each address of the pods that can have a keeper. It does nothing while
-// the adopter compares.
+// recovery compares.
 func (a *Agent) makeAllSticky(ctx context.Context, s *space) error {
 	pods := map[string]kube.PodState{} // by UID
 	for _, p := range a.cluster.SelectPods(podrequest.CanHaveKeeper) {
 		pods[p.UID] = p
 	}
-	if len(pods) == 0 || s.compared.isShut() {
+	if len(pods) == 0 || s.recovery.Compared.IsShut() {
 		return nil
 	}
 	ctx, cancel := a.pace.WithTimeout(ctx, addTimeout)
@@ -65,7 +65,7 @@ func (a *Agent) makeAllSticky(ctx context.Context, s *space) error {
 		return err
 	}
 	defer leave()
-	held, err := s.lib.OwnHoldings(ctx, a.settings.Name)
+	held, err := s.recovery.IPAM.OwnHoldings(ctx, a.settings.Name)
 	for _, h := range held {
 		pod, isListed := pods[h.Active.PodUID]
 		isPodAddress := h.Type == block.Workload || h.IsSticky()
@@ -73,7 +73,7 @@ func (a *Agent) makeAllSticky(ctx context.Context, s *space) error {
 			continue
 		}
 		if rebuilt.IsFromReport(h.Slot) || a.isInFlight(h.Active.Attachment()) {
-			continue // the adopter or the request may still change the record
+			continue // recovery or the request may still change the record
 		}
 		err = errors.Join(err, a.makeSticky(ctx, s, pod, h))
 	}
@@ -102,7 +102,7 @@ func (a *Agent) makeSticky(ctx context.Context, s *space, pod kube.PodState, h i
 		if err != nil {
 			return err
 		}
-		if (tied && !keeping.Pinned) || s.disputes.mustStay(ctx, h, true) {
+		if (tied && !keeping.Pinned) || s.recovery.MustStay(ctx, h, true) {
 			return nil
 		}
 		if o.Keeper.IsClaim() && rebuilt.Is(h.Slot) { // the record's network may be a guess, and the next ADD has the claim's
@@ -116,7 +116,7 @@ func (a *Agent) makeSticky(ctx context.Context, s *space, pod kube.PodState, h i
 			return err
 		}
 	}
-	_, err = s.lib.SetOwner(ctx, h.Addr, block.OwnerUpdate{Type: new(block.Sticky), Handle: new(o.StickyHandle()), Active: &o},
+	_, err = s.recovery.IPAM.SetOwner(ctx, h.Addr, block.OwnerUpdate{Type: new(block.Sticky), Handle: new(o.StickyHandle()), Active: &o},
 		block.OwnerPrecondition{Seq: h.Seq, Handle: h.Handle})
 	if errors.Is(err, ipam.ErrStale) {
 		return nil // the next look sees the new record
@@ -132,7 +132,7 @@ func (a *Agent) makeSticky(ctx context.Context, s *space, pod kube.PodState, h i
 // the family of addr. addr is about to replace them. If both stayed, the next pod would get one or the other,
 // depending on its node.
 func (s *space) releaseRetained(ctx context.Context, o block.Owner, addr netip.Addr) error {
-	all, err := s.lib.StickyAddrs(ctx, o.StickyHandle())
+	all, err := s.recovery.IPAM.StickyAddrs(ctx, o.StickyHandle())
 	var replaced []ipam.Release
 	for _, h := range all {
 		isSameInterface := h.Active.Network == o.Network && (h.Active.IfName == o.IfName || o.Keeper.IsClaim())
@@ -141,7 +141,7 @@ func (s *space) releaseRetained(ctx context.Context, o block.Owner, addr netip.A
 			replaced = append(replaced, h.Release())
 		}
 	}
-	_, errRelease := s.lib.ReleaseIPs(ctx, replaced)
+	_, errRelease := s.recovery.IPAM.ReleaseIPs(ctx, replaced)
 	return errors.Join(err, errRelease)
 }
 
@@ -149,8 +149,8 @@ func (s *space) releaseRetained(ctx context.Context, o block.Owner, addr netip.A
 // to the next ADD, whose error reaches the author of the pod. The cache answers.
 func (s *space) mayBeTiedToNodes(ctx context.Context, h ipam.Holding) (bool, error) {
 	cached := datastore.Query{MayBeStale: true}
-	configs, errConfig := s.cache.Store().Config.List(ctx, cached)
-	pools, errPools := s.cache.Store().Pools.List(ctx, cached)
+	configs, errConfig := s.recovery.Cache.Store().Config.List(ctx, cached)
+	pools, errPools := s.recovery.Cache.Store().Pools.List(ctx, cached)
 	placement := pool.Placement{StrictAffinity: len(configs) > 0 && configs[0].Value.StrictAffinity}
 	worksEverywhere := slices.ContainsFunc(pools, func(e datastore.Entry[string, pool.Pool]) bool {
 		return e.Value.Spec.CIDR.Contains(h.Addr) && !placement.CanDependOnNode(e.Value)

@@ -163,7 +163,7 @@ func TestAddressOfARunningPodBecomesSticky(t *testing.T) {
 		"its successor asks":    {func(_ *wiredNode, p *corev1.Pod) { p.UID = "u2" }, block.Workload},
 		"tied to nodes":         {func(n *wiredNode, _ *corev1.Pod) { tieToNodes(n) }, block.Workload},
 		"tied to nodes, pinned": {func(n *wiredNode, p *corev1.Pod) { tieToNodes(n); p.Annotations[annotation.PinnedKey] = "true" }, block.Sticky},
-		"a comparison is due":   {func(n *wiredNode, _ *corev1.Pod) { n.agent.compared.shut() }, block.Workload},
+		"a comparison is due":   {func(n *wiredNode, _ *corev1.Pod) { n.agent.recovery.Compared.Shut() }, block.Workload},
 		"no host lock":          {func(n *wiredNode, _ *corev1.Pod) { n.replaceByFile(n.agent.lock.Path) }, block.Workload},
 		"no namespace":          {func(n *wiredNode, _ *corev1.Pod) { n.api.set(namespacePath, nil) }, block.Workload},
 		"a request is in flight": {func(n *wiredNode, _ *corev1.Pod) {

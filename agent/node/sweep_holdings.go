@@ -25,7 +25,7 @@ func (s *backend) listHoldings(ctx context.Context) (all []sweep.Holding, err er
 	}
 	defer leave()
 	err = s.Router.ForEach(ctx, func(space direct.Space) error {
-		if err := s.findSpace(space.AddressSpace).cache.Reread(ctx); err != nil {
+		if err := s.findSpace(space.AddressSpace).recovery.Cache.Reread(ctx); err != nil {
 			return err
 		}
 		held, err := space.Client.OwnHoldings(ctx, s.Node.Name)
@@ -55,7 +55,7 @@ func (s *backend) releaseHoldings(ctx context.Context, releases []ipam.Release) 
 		for _, i := range index {
 			own = append(own, releases[i])
 		}
-		released, errSpace := space.lib.ReleaseIPs(ctx, own)
+		released, errSpace := space.recovery.IPAM.ReleaseIPs(ctx, own)
 		err = errors.Join(err, errSpace)
 		for n, outcome := range released.Outcomes {
 			all.Outcomes[index[n]] = outcome
@@ -68,7 +68,7 @@ func (s *backend) releaseHoldings(ctx context.Context, releases []ipam.Release) 
 // UID of its block has no effect in a wrong space.
 func (s *backend) findSpaceOfBlock(uid string) *space {
 	for _, space := range s.spaces.list() {
-		if slices.ContainsFunc(space.cache.LastSeen(), func(e datastore.Entry[netip.Prefix, block.Block]) bool { return e.UID == uid }) {
+		if slices.ContainsFunc(space.recovery.Cache.LastSeen(), func(e datastore.Entry[netip.Prefix, block.Block]) bool { return e.UID == uid }) {
 			return space
 		}
 	}

@@ -212,7 +212,7 @@ func (n *wiredNode) start() {
 	})
 	a.settings.PodUID = "agent"
 	a.buildAllocator(store, []sweep.Source{wiredRuntime{n: n}})
-	a.facts.PodChanged = a.spaces.notePod
+	a.facts.PodChanged = a.backend.nodeRecovery.NotePod
 	ctx, cancel := context.WithCancel(n.t.Context())
 	var parts sync.WaitGroup
 	parts.Go(func() { _ = a.spaces.run(ctx) })

@@ -86,3 +86,11 @@ func TestOnlyAnAddKeepsAReportFromOtherSpaces(t *testing.T) {
 		}
 	}
 }
+
+// The collector judges a tunnel address by the UID of its Node, so none is recorded without that (INV-2).
+func TestTunnelUsesNeedTheNode(t *testing.T) {
+	n := Node{ReadUID: func(context.Context) (string, error) { return "", memstore.ErrUnreachable }}
+	if got, err := n.ListOwn(t.Context(), "", nil); err == nil {
+		t.Errorf("got %+v", got)
+	}
+}

@@ -41,3 +41,13 @@ func (s *Sweeper) Sandboxes(ctx context.Context) (map[string]Sandbox, error) {
 	}
 	return all, nil
 }
+
+// FindNewest returns the sandbox that was created last among those whose pod UID is accepted.
+func FindNewest(sandboxes map[string]Sandbox, isOfPod func(uid string) bool) (last Sandbox, ok bool) {
+	for _, s := range sandboxes {
+		if isOfPod(s.PodUID) && (!ok || s.Created.After(last.Created)) {
+			last, ok = s, true
+		}
+	}
+	return last, ok
+}

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
-
-package node
+package recovery
 
 import (
 	"context"
@@ -17,11 +15,9 @@ import (
 	"golang.org/x/sync/errgroup"
 	"k8s.io/apimachinery/pkg/util/wait"
 
-	"github.com/allod/allod/agent/internal/podrequest"
+	"github.com/allod/allod/agent/internal/gate"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/sweep"
-	"github.com/allod/allod/agent/obs"
-	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -42,41 +38,16 @@ const maxGlobalWait = time.Second
 // have unrecorded addresses. A request that arrives during a comparison keeps the gates shut until the next
 // comparison has served it.
 type adopter struct {
-	ipam interface {
-		HostHoldings(ctx context.Context, node string) ([]ipam.Holding, error)
-		AssignIP(ctx context.Context, r ipam.AssignIPRequest) (ipam.Assignment, error)
-		Locate(ctx context.Context, addrs ...netip.Addr) ([]ipam.Located, error)
-		SetOwner(ctx context.Context, addr netip.Addr, u block.OwnerUpdate, p block.OwnerPrecondition) (ipam.Assignment, error)
-	}
-	waitSynced func(context.Context) error                     // waits until the cache and the pods are complete
-	lockHost   func(context.Context) (leave func(), err error) // takes the host lock, shared
-	node       pool.Node
-	network    func() string // name of the network whose addresses the kubelet reports; "": they are not Allod's
-	pods       func() []kube.PodState
-	// listOtherUses is inuse.Node.ListOwn.
-	listOtherUses func(context.Context, []kube.PodState) ([]usage.Use, error)
-	// listPools returns all pools, read from the store.
-	listPools func(context.Context) ([]pool.Pool, error)
-	// readOtherSpaces returns the pools and this node's records in the other address spaces.
-	readOtherSpaces func(context.Context) (otherSpaces, error)
-	// repairAffinities confirms the affinities that the node's blocks have lost.
-	repairAffinities func(context.Context) error
-	// isGone reports whether the API server shows that a pod has ended.
-	isGone func(context.Context, block.Owner) (bool, error)
-	// sandboxes returns the READY sandboxes by container ID, or an error if no runtime can tell.
-	sandboxes   func(context.Context) (map[string]sweep.Sandbox, error)
-	takeTurn    func(context.Context, agentapi.Attachment) (leave func(), err error)
-	isDelQueued func(agentapi.Attachment) (bool, error) // reports whether a DEL waits for the store
-	hadDel      func(block.Owner) bool                  // reports whether a DEL was served
-	adds        *recentAdds
-	readJournal journalReader
-	isStillUsed podrequest.StillUsedFunc
-	gate        *gate
-	pools       *poolGate
-	compared    *gate // shut until a comparison has tried every address
-	report      func(obs.Adoption)
-	log         *slog.Logger
-	requested   wake.Signal // pending if the next comparison is due
+	Agent
+	adds  *recentAdds
+	ipam  library
+	space spaceView
+	log   *slog.Logger
+
+	gate      *gate.Gate
+	pools     *poolGate
+	compared  *gate.Gate  // shut until a comparison has tried every address
+	requested wake.Signal // pending if the next comparison is due
 
 	mu   sync.Mutex     // held while a gate is opened or shut
 	lost []ipam.Holding // allocations that the store has lost
@@ -84,9 +55,33 @@ type adopter struct {
 	remembered  []ipam.Holding
 	conflicting []usage.Use // addresses that belonged to another owner at the last comparison
 	contested   []usage.Use // the result of otherSpaces.listContested at the last comparison
-	otherUses   []usage.Use // the result of listOtherUses at the last comparison
+	otherUses   []usage.Use // the result of listOwnUses at the last comparison
 	// reports has the addresses that each pod reported at the last comparison, by the pod's UID.
 	reports map[string][]netip.Addr
+}
+
+// library has the methods of ipam.Client that an adopter calls.
+type library interface {
+	HostHoldings(ctx context.Context, node string) ([]ipam.Holding, error)
+	AssignIP(ctx context.Context, r ipam.AssignIPRequest) (ipam.Assignment, error)
+	Locate(ctx context.Context, addrs ...netip.Addr) ([]ipam.Located, error)
+	SetOwner(ctx context.Context, addr netip.Addr, u block.OwnerUpdate, p block.OwnerPrecondition) (ipam.Assignment, error)
+}
+
+// spaceView has the methods of Space that an adopter calls.
+type spaceView interface {
+	waitSynced(context.Context) error
+	listPools(context.Context) ([]pool.Pool, error)
+	listCachedBlocks(netip.Prefix) []netip.Addr
+	listOwnUses(context.Context, []kube.PodState) ([]usage.Use, error)
+	readOtherSpaces(context.Context) (otherSpaces, error)
+	repairAffinities(context.Context) error
+}
+
+func newAdopter(n *Node, l library, space spaceView, log *slog.Logger) *adopter {
+	a := &adopter{Agent: n.agent, adds: &n.adds, ipam: l, space: space, log: log, gate: gate.New(), compared: gate.New(), requested: wake.New()}
+	a.pools = newPoolGate(a.gate, a.listAddressesIn, a.requestComparison)
+	return a
 }
 
 // noteLoss notes allocations that the store has lost, shuts the gate, and starts a comparison.
@@ -94,9 +89,9 @@ func (a *adopter) noteLoss(lost []ipam.Holding) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	// The address of a VM goes back to its active pod, and the monitor hands it to the VM again.
-	runsOnOtherNode := func(h ipam.Holding) bool { return h.Type.Migrates() && h.Active.Node != a.node.Name }
+	runsOnOtherNode := func(h ipam.Holding) bool { return h.Type.Migrates() && h.Active.Node != a.Node }
 	a.lost = append(a.lost, slices.DeleteFunc(lost, runsOnOtherNode)...)
-	a.gate.shut()
+	a.gate.Shut()
 	a.requestComparisonLocked()
 }
 
@@ -108,13 +103,15 @@ func (a *adopter) requestComparison() {
 }
 
 func (a *adopter) requestComparisonLocked() {
-	a.compared.shut()
+	a.compared.Shut()
 	a.requested.Notify()
 }
 
-// listAddressesIn returns the addresses of the range that a pod, another source or a lost allocation shows.
+// listAddressesIn returns the addresses of the range that a pod, another source or a lost allocation shows, and one
+// address of each cached block in it.
 func (a *adopter) listAddressesIn(cidr netip.Prefix) []netip.Addr {
-	addrs := listAllReported(a.pods())
+	cached := a.space.listCachedBlocks(cidr) // first, because a lost block moves from the cache to the adopter
+	addrs := kube.ListAllReported(a.Host.Pods())
 	for _, h := range a.listLost() {
 		addrs = append(addrs, h.Addr)
 	}
@@ -123,14 +120,14 @@ func (a *adopter) listAddressesIn(cidr netip.Prefix) []netip.Addr {
 	for _, u := range a.otherUses {
 		addrs = append(addrs, u.Addr)
 	}
-	return slices.DeleteFunc(addrs, func(addr netip.Addr) bool { return !cidr.Contains(addr) })
+	return append(cached, slices.DeleteFunc(addrs, func(addr netip.Addr) bool { return !cidr.Contains(addr) })...)
 }
 
 // readReports returns the pods for a comparison, and remembers what they report.
 func (a *adopter) readReports() []kube.PodState {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	pods := a.pods()
+	pods := a.Host.Pods()
 	a.reports = make(map[string][]netip.Addr, len(pods))
 	for _, p := range pods {
 		a.reports[p.UID] = p.ListReported()
@@ -177,11 +174,11 @@ func (a *adopter) run(ctx context.Context) error {
 
 // setGates opens the gates if err is nil and no further comparison is due. With an error the gates stay as they
 // are, and ADDs report the error. In every case it passes err on to the poolGate.
-func (a *adopter) setGates(err error, gates ...*gate) {
+func (a *adopter) setGates(err error, gates ...*gate.Gate) {
 	a.mu.Lock()
 	if err != nil || !a.requested.IsPending() { // with an error, openUnless only notes the reason
 		for _, g := range gates {
-			g.openUnless(err)
+			g.OpenUnless(err)
 		}
 	}
 	a.mu.Unlock()
@@ -226,7 +223,7 @@ func (a *adopter) compareWithStore(ctx context.Context) error {
 // the poolGate, which stops ADDs in the pools of these addresses. An address that was a conflict at the last
 // comparison stops no ADD.
 func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
-	if err := a.waitSynced(ctx); err != nil {
+	if err := a.space.waitSynced(ctx); err != nil {
 		return s, err
 	}
 	a.mu.Lock()
@@ -240,17 +237,17 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 	if err != nil {
 		a.log.DebugContext(ctx, "no container runtime can tell which addresses are in use: the pods' status decides", "err", err)
 	}
-	leave, err := a.lockHost(ctx)
+	leave, err := a.Requests.LockHost(ctx)
 	if err != nil {
 		return s, err
 	}
 	defer leave()
-	held, err := a.ipam.HostHoldings(ctx, a.node.Name)
+	held, err := a.ipam.HostHoldings(ctx, a.Node)
 	if err != nil {
 		return s, err
 	}
 	pods := a.readReports()
-	elsewhere, err := a.readOtherSpaces(ctx) // after the pods, so that it has the record of each new pod
+	elsewhere, err := a.space.readOtherSpaces(ctx) // after the pods, so that it has the record of each new pod
 	if err != nil {
 		return s, err
 	}
@@ -262,7 +259,7 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 	}
 	allLost := dropOutdatedReports(slices.Concat(remembered, lost), pods)
 	pods = withoutRecorded(pods, elsewhere.held)
-	network := a.network()
+	network := a.Host.PodNetwork()
 	uses, err := a.addOtherUses(ctx, listUses(pods, sandboxes, allLost, a.adds.mayBeStarting, network), pods, sandboxes)
 	if err != nil {
 		return s, err
@@ -276,7 +273,7 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 		return s, err
 	}
 	contested := elsewhere.listContested(pods, sandboxes, network, held)
-	entries := a.readJournal(ctx, listUnconfirmed(slices.Concat(append(slices.Collect(maps.Values(s.byPool)), contested)...)))
+	entries := a.Journal(ctx, listUnconfirmed(slices.Concat(append(slices.Collect(maps.Values(s.byPool)), contested)...)))
 	a.setContested(confirmReports(contested, entries, elsewhere.own))
 	var unrecorded []netip.Addr
 	for cidr, uses := range s.byPool {
@@ -302,7 +299,7 @@ func (a *adopter) groupByPool(ctx context.Context, uses []usage.Use) (map[netip.
 	if len(uses) == 0 {
 		return nil, nil
 	}
-	pools, err := a.listPools(ctx)
+	pools, err := a.space.listPools(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -321,7 +318,7 @@ func (a *adopter) groupByPool(ctx context.Context, uses []usage.Use) (map[netip.
 // listConflicts returns the addresses that are in use on this node and belong to another
 // owner. A conflict ends when its pod ends or reports another address. The log names the pod.
 func (a *adopter) listConflicts() (addrs []netip.Addr) {
-	pods := sync.OnceValue(a.pods) // there is hardly ever a conflict
+	pods := sync.OnceValue(a.Host.Pods) // there is hardly ever a conflict
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, u := range a.conflicting {
@@ -343,9 +340,9 @@ func (a *adopter) isKnownConflict(u usage.Use) bool {
 // listReadySandboxes asks the container runtime for its READY sandboxes. The timeout is short, because ADDs are
 // waiting.
 func (a *adopter) listReadySandboxes(ctx context.Context) (map[string]sweep.Sandbox, error) {
-	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
+	ctx, cancel := context.WithTimeout(ctx, ReadyTimeout)
 	defer cancel()
-	got, err := a.sandboxes(ctx)
+	got, err := a.Host.ListSandboxes(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -354,7 +351,7 @@ func (a *adopter) listReadySandboxes(ctx context.Context) (map[string]sweep.Sand
 
 // addOtherUses appends the uses that the sources of package inuse show, and remembers them for pools that appear later.
 func (a *adopter) addOtherUses(ctx context.Context, uses []usage.Use, pods []kube.PodState, sandboxes map[string]sweep.Sandbox) ([]usage.Use, error) {
-	others, err := a.listOtherUses(ctx, slices.DeleteFunc(slices.Clone(pods), func(p kube.PodState) bool { return !mayUseDevices(p.UID, pods, sandboxes) }))
+	others, err := a.space.listOwnUses(ctx, slices.DeleteFunc(slices.Clone(pods), func(p kube.PodState) bool { return !mayUseDevices(p.UID, pods, sandboxes) }))
 	if err != nil {
 		return nil, err
 	}

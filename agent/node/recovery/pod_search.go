@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
-
-package node
+package recovery
 
 import (
 	"context"
@@ -35,6 +33,10 @@ type podSearch struct {
 	// takeLoss reports whether there was a sign of a loss since its last call.
 	takeLoss  func() bool
 	questions chan question
+}
+
+func newPodSearch(find podFinder, listOwn func() []netip.Addr, takeLoss func() bool) *podSearch {
+	return &podSearch{findPods: find, listOwn: listOwn, takeLoss: takeLoss, questions: make(chan question)}
 }
 
 // question asks who reports addr.

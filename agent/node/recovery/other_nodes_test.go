@@ -1,20 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package node
+package recovery
 
 import (
 	"context"
 	"log/slog"
 	"net/netip"
-	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
 
@@ -23,20 +22,29 @@ type neighbours struct {
 	*otherNodes
 	faults            *memstore.Faults
 	pods              []kube.PodState
+	elsewhere         []ipam.Holding
 	isSmall           bool
 	errPods, errOther error
 }
 
 func newNeighbours(t *testing.T) *neighbours {
-	_, mem, _ := service(t)
+	mem := memstore.New(memstore.Options{})
+	spec := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24")}.WithDefaults()
+	if _, err := mem.Store().Pools.Create(t.Context(), "v4", pool.Pool{Name: "v4", Spec: spec}); err != nil {
+		t.Fatal(err)
+	}
 	store, faults := mem.Client("agent")
 	c := &neighbours{faults: faults, isSmall: true}
-	c.otherNodes = newOtherNodes("node-a", store, func(context.Context, int) ([]kube.PodState, bool, error) {
-		return slices.Clone(c.pods), c.isSmall, c.errPods
-	}, slog.New(slog.DiscardHandler))
-	c.listOtherUses = listNoUses
-	c.listElsewhere = func(context.Context, []netip.Addr) ([]ipam.Holding, error) { return nil, c.errOther }
+	c.otherNodes = newOtherNodes("node-a", store, c, slog.New(slog.DiscardHandler))
 	return c
+}
+
+func (c *neighbours) listSightings(context.Context) ([]sighting, bool, error) {
+	return listSightings(c.pods), c.isSmall, c.errPods
+}
+
+func (c *neighbours) listElsewhere(context.Context, []netip.Addr) ([]ipam.Holding, error) {
+	return c.elsewhere, c.errOther
 }
 
 func (c *neighbours) startPod() {
@@ -106,13 +114,9 @@ func TestRecordElsewhereLeavesOtherPodsWithheld(t *testing.T) {
 	for uid, want := range map[string]int{"u1": 0, "u2": 1} {
 		c := newNeighbours(t)
 		c.startPod()
-		c.listElsewhere = func(context.Context, []netip.Addr) ([]ipam.Holding, error) {
-			return []ipam.Holding{with(heldBy(uid, "c1", "10.0.0.2"), func(h *ipam.Holding) { h.Active.IfName = vmipam.FirstInterface })}, nil
-		}
+		c.elsewhere = []ipam.Holding{with(heldBy(uid, "c1", "10.0.0.2"), func(h *ipam.Holding) { h.Active.IfName = vmipam.FirstInterface })}
 		if got, err := c.findUnrecorded(t.Context(), netip.Prefix{}, ""); err != nil || len(got) != want {
 			t.Errorf("a record for %s: withheld: %v, %v", uid, got, err)
 		}
 	}
 }
-
-func listNoUses(context.Context, []kube.PodState) ([]usage.Use, error) { return nil, nil }

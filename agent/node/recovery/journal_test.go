@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
-
-package node
+package recovery
 
 import (
 	"log/slog"
@@ -63,7 +61,7 @@ func TestConfirmReports(t *testing.T) {
 // ADDs wait for the comparison, so a disk that hangs must not stop it.
 func TestJournalThatHangsConfirmsNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		read := newJournalReader(func([]netip.Addr) (journal.Extract, error) {
+		read := NewJournal(func([]netip.Addr) (journal.Extract, error) {
 			<-t.Context().Done()
 			return journal.Extract{Entries: make([]journal.Entry, 1)}, nil
 		}, slog.New(slog.DiscardHandler))

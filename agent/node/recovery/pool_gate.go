@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
-
-package node
+package recovery
 
 import (
 	"cmp"
@@ -15,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/allod/allod/agent/internal/gate"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -28,7 +27,7 @@ const vanishedFor = 5 * time.Minute
 // A compared pool stays open when it is widened. The addresses that the node uses in the new part are withheld
 // instead, until the adopter has recorded them.
 type poolGate struct {
-	gate              *gate                           // while it is shut, no pool is compared
+	gate              *gate.Gate                      // while it is shut, no pool is compared
 	listUsed          func(netip.Prefix) []netip.Addr // returns the addresses of a range that the node may use; it makes no call
 	requestComparison func()                          // starts a comparison
 
@@ -42,7 +41,7 @@ type poolGate struct {
 	changed    chan struct{} // closed and replaced after each change that can open a pool
 }
 
-func newPoolGate(g *gate, listUsed func(netip.Prefix) []netip.Addr, request func()) *poolGate {
+func newPoolGate(g *gate.Gate, listUsed func(netip.Prefix) []netip.Addr, request func()) *poolGate {
 	return &poolGate{
 		gate: g, listUsed: listUsed, requestComparison: request, changed: make(chan struct{}),
 		surveyed: map[string]bool{}, unrecorded: map[netip.Addr]error{}, vanished: map[netip.Prefix]time.Time{},
@@ -99,8 +98,8 @@ var errComparing = errors.New("the node agent is still comparing it with the run
 // findObstacle returns why ADDs must still wait for the comparison of p with the running pods, or nil.
 func (g *poolGate) findObstacle(p pool.Pool) error {
 	g.seePool(p) // a request can read a pool before the watch yields it
-	if g.gate.isShut() {
-		return errRestored
+	if g.gate.IsShut() {
+		return ErrRestored
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -115,12 +114,12 @@ func (g *poolGate) findObstacle(p pool.Pool) error {
 	return nil
 }
 
-// awaitCompared waits until at least one of the pools is compared, for at most readyTimeout.
+// awaitCompared waits until at least one of the pools is compared, for at most ReadyTimeout.
 func (g *poolGate) awaitCompared(ctx context.Context, pools []pool.Pool) error {
 	if slices.ContainsFunc(pools, g.isCompared) {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
+	ctx, cancel := context.WithTimeout(ctx, ReadyTimeout)
 	defer cancel()
 	for {
 		g.mu.Lock()

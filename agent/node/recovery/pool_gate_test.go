@@ -1,33 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package node
+package recovery
 
 import (
 	"context"
-	"errors"
 	"net/netip"
 	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/allod/allod/agent/internal/gate"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
-	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
 )
 
-func activePool(uid, cidr string) pool.Pool {
-	return pool.Pool{UID: uid, Spec: pool.Spec{CIDR: netip.MustParsePrefix(cidr)}, Status: pool.Status{Allocatable: true}}
-}
-
 // gateOver returns the poolGate of a node that uses the addresses, and the number of comparisons that it requests.
 func gateOver(used ...netip.Addr) (g *poolGate, requests *int) {
-	open, requests := newGate(), new(int)
-	open.openUnless(nil)
+	open, requests := gate.New(), new(int)
+	open.OpenUnless(nil)
 	listUsed := func(cidr netip.Prefix) []netip.Addr {
 		return slices.DeleteFunc(slices.Clone(used), func(a netip.Addr) bool { return !cidr.Contains(a) })
 	}
@@ -77,7 +72,7 @@ func TestPoolOpensWhenItsAddressesAreRecorded(t *testing.T) {
 			t.Fatalf("%s: open: %t after %d requests, and the unused pool: %t", step.name, got, *requests, g.isCompared(unused))
 		}
 	}
-	if g.gate.shut(); g.isCompared(unused) {
+	if g.gate.Shut(); g.isCompared(unused) {
 		t.Error("a pool is open after a loss")
 	}
 }
@@ -122,14 +117,6 @@ func TestAddWaitsUntilOneOfItsPoolsIsCompared(t *testing.T) {
 	})
 }
 
-func TestGateStaysShutForACallerThatHasGone(t *testing.T) {
-	ctx, cancel := context.WithCancel(t.Context())
-	cancel()
-	if err := newGate().wait(ctx, time.Hour); !errors.Is(err, context.Canceled) {
-		t.Errorf("got %v", err)
-	}
-}
-
 // The pods of the other node still have the block's addresses (INV-1).
 func TestVanishedBlockIsAvoidedUntilItCanBeRestored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -149,36 +136,29 @@ func TestVanishedBlockIsAvoidedUntilItCanBeRestored(t *testing.T) {
 	})
 }
 
-// A pool in which the node uses nothing opens without a comparison, so each kind of use must be noticed (INV-1).
+// A pool in which the node uses nothing needs no comparison. One that is wrongly taken for such is open too early (INV-1).
 func TestEachKindOfUseHoldsUpANewPool(t *testing.T) {
 	addr := netip.MustParseAddr("10.0.0.1")
 	lost := []ipam.Holding{heldBy("u1", "c1", addr.String())}
-	for name, prepare := range map[string]func(*lossyNode){
-		"a pod's status": func(n *lossyNode) { n.report(adoptPod("u1", addr.String(), nil)) },
-		"a second interface": func(n *lossyNode) {
-			n.report(kube.PodState{Secondary: []kubefacts.ReportedAddress{{Addr: addr}}})
+	report := func(p kube.PodState) func(testAdopter) {
+		return func(a testAdopter) { a.pods = func() []kube.PodState { return []kube.PodState{p} } }
+	}
+	for name, prepare := range map[string]func(testAdopter){
+		"a pod's status":      report(adoptPod("u1", addr.String(), nil)),
+		"a second interface":  report(kube.PodState{Secondary: []kubefacts.ReportedAddress{{Addr: addr}}}),
+		"a lost record":       func(a testAdopter) { a.lost = lost },
+		"a remembered record": func(a testAdopter) { a.remembered = lost },
+		"another source": func(a testAdopter) {
+			a.listOtherUses = func(context.Context, []kube.PodState) ([]usage.Use, error) { return []usage.Use{{Addr: addr}}, nil }
+			_, _ = a.addOtherUses(t.Context(), nil, nil, nil)
 		},
-		"a lost record":       func(n *lossyNode) { n.agent.adopter.lost = lost },
-		"a remembered record": func(n *lossyNode) { n.agent.adopter.remembered = lost },
-		"another source": func(n *lossyNode) {
-			n.claimed = []usage.Use{{Addr: addr}}
-			n.must(n.agent.adopter.compareWithStore(n.t.Context()))
-		},
-		"a cached block": func(n *lossyNode) {
-			n.createPool("p", "10.0.0.0/29", 29)
-			n.book(addr.String(), block.Workload, "net.u1", sandboxOwner("u1"))
-			settle()
-		},
+		"a cached block": func(a testAdopter) { a.cachedBlocks = []netip.Addr{addr} },
 	} {
-		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				n := newLossyNode(t)
-				prepare(n)
-				n.stop()
-				if g := n.agent.pools; g.isCompared(activePool("a", "10.0.0.0/24")) || !g.isCompared(activePool("b", "10.1.0.0/24")) {
-					t.Errorf("compared: %v, want only b", g.surveyed)
-				}
-			})
-		})
+		a := adopterOn(nil)
+		a.gate.OpenUnless(nil)
+		prepare(a)
+		if g := a.pools; g.isCompared(activePool("a", "10.0.0.0/24")) || !g.isCompared(activePool("b", "10.1.0.0/24")) {
+			t.Errorf("%s: compared: %v, want only b", name, g.surveyed)
+		}
 	}
 }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
-
-package node
+package recovery
 
 import (
 	"context"
@@ -20,6 +18,7 @@ import (
 	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/pool"
 )
 
 // This file has the second step of the adopter's comparison, which writes the addresses in use into the store.
@@ -37,7 +36,7 @@ const (
 func (a *adopter) recordAll(ctx context.Context, s survey) error {
 	ctx, cancel := context.WithTimeout(ctx, adoptTimeout)
 	defer cancel()
-	leave, err := a.lockHost(ctx)
+	leave, err := a.Requests.LockHost(ctx)
 	if err != nil {
 		return err
 	}
@@ -62,7 +61,7 @@ func (a *adopter) recordAll(ctx context.Context, s survey) error {
 			return g.Wait()
 		})
 	}
-	if err := errors.Join(pools.Wait(), a.repairAffinities(ctx)); err != nil {
+	if err := errors.Join(pools.Wait(), a.space.repairAffinities(ctx)); err != nil {
 		return err
 	}
 	remembered := slices.DeleteFunc(s.remembered, func(h ipam.Holding) bool {
@@ -90,12 +89,12 @@ func (a *adopter) recordAll(ctx context.Context, s survey) error {
 func (a *adopter) adoptAddress(ctx context.Context, u usage.Use) (result obs.Adoption, err error) {
 	if u.Owner.ContainerID != "" {
 		attachment := agentapi.Attachment(u.Owner.Attachment())
-		leave, err := a.takeTurn(ctx, attachment)
+		leave, err := a.Requests.TakeTurn(ctx, attachment)
 		if err != nil {
 			return "", err
 		}
 		defer leave()
-		if queued, err := a.isDelQueued(attachment); err != nil || queued {
+		if queued, err := a.Requests.IsDelQueued(attachment); err != nil || queued {
 			return "", err
 		}
 	}
@@ -124,27 +123,27 @@ func (a *adopter) adoptAddress(ctx context.Context, u usage.Use) (result obs.Ado
 	default:
 		return "", fmt.Errorf("record %s, which is in use on this node: %w", u.Addr, err)
 	}
-	a.report(result)
+	a.Report(result)
 	return result, nil
 }
 
 // hasEndedWithDel reports whether a DEL has ended the use. A device keeps its address from sandbox to sandbox.
 // If the sandbox of the use is not known, the DEL may have been that of an earlier one.
 func (a *adopter) hasEndedWithDel(ctx context.Context, u usage.Use) bool {
-	if !u.IsOfSandbox() || !a.hadDel(u.Owner) {
+	if !u.IsOfSandbox() || !a.Requests.HadDel(u.Owner) {
 		return false
 	}
 	record := ipam.Holding{Addr: u.Addr, Attributes: ipam.Attributes{Slot: block.Slot{Active: u.Owner}}}
-	return u.Owner.ContainerID != "" || !a.isStillUsed(ctx, agentapi.DelRequest{Pod: agentapi.Pod{UID: u.Owner.PodUID}}, record)
+	return u.Owner.ContainerID != "" || !a.Host.IsStillUsed(ctx, agentapi.DelRequest{Pod: agentapi.Pod{UID: u.Owner.PodUID}}, record)
 }
 
 // writeRecord writes an address in use into the store. If the address of a pod is allocated already, it tries to
 // correct that record instead. The address of a sticky pod is recorded as an ordinary one, and
 // runStickyUpdates makes it sticky again.
 func (a *adopter) writeRecord(ctx context.Context, u usage.Use) error {
-	u.Owner.Node = a.node.Name
+	u.Owner.Node = a.Node
 	b := u.Booking()
-	r := ipam.AutoAssignRequest{Handle: b.Handle, Type: b.Type, Owner: b.Owner, Host: a.node}
+	r := ipam.AutoAssignRequest{Handle: b.Handle, Type: b.Type, Owner: b.Owner, Host: pool.Node{Name: a.Node}}
 	_, err := a.ipam.AssignIP(ctx, ipam.AssignIPRequest{AutoAssignRequest: r, Addr: u.Addr, InUse: true})
 	if !errors.Is(err, ipam.ErrAddressInUse) || !u.IsOfPod() {
 		return err

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package node
+package recovery
 
 import (
 	"context"
@@ -22,8 +22,8 @@ import (
 )
 
 // runningAdopter returns the adopter of a node on which pod u1 has the unrecorded address 10.0.0.1 in sandbox c1.
-func runningAdopter(l *adoptLibrary) *adopter {
-	a := newAdopter(l, adoptPod("u1", "10.0.0.1", nil))
+func runningAdopter(l *adoptLibrary) testAdopter {
+	a := adopterOn(l, adoptPod("u1", "10.0.0.1", nil))
 	a.sandboxes = func(context.Context) (map[string]sweep.Sandbox, error) {
 		return map[string]sweep.Sandbox{"c1": {ID: "c1", PodUID: "u1"}}, nil
 	}
@@ -33,8 +33,8 @@ func runningAdopter(l *adoptLibrary) *adopter {
 // A step that has failed proves nothing, so the pool stays shut and no loss is forgotten (INV-1, INV-14).
 func TestFailedComparisonOpensNoPool(t *testing.T) {
 	down := memstore.ErrUnreachable
-	failLock := func(call int) func(*adopter, *adoptLibrary) {
-		return func(a *adopter, _ *adoptLibrary) {
+	failLock := func(call int) func(testAdopter, *adoptLibrary) {
+		return func(a testAdopter, _ *adoptLibrary) {
 			calls := 0
 			a.lockHost = func(context.Context) (func(), error) {
 				if calls++; calls == call {
@@ -44,28 +44,28 @@ func TestFailedComparisonOpensNoPool(t *testing.T) {
 			}
 		}
 	}
-	for name, fail := range map[string]func(*adopter, *adoptLibrary){
-		"the caches":           func(a *adopter, _ *adoptLibrary) { a.waitSynced = func(context.Context) error { return down } },
+	for name, fail := range map[string]func(testAdopter, *adoptLibrary){
+		"the caches":           func(a testAdopter, _ *adoptLibrary) { a.waitSynced = func(context.Context) error { return down } },
 		"the lock for reading": failLock(1),
 		"the lock for writing": failLock(2),
-		"the records":          func(_ *adopter, l *adoptLibrary) { l.faults = 1 },
-		"the other spaces": func(a *adopter, _ *adoptLibrary) {
+		"the records":          func(_ testAdopter, l *adoptLibrary) { l.faults = 1 },
+		"the other spaces": func(a testAdopter, _ *adoptLibrary) {
 			a.readOtherSpaces = func(context.Context) (otherSpaces, error) { return otherSpaces{}, down }
 		},
-		"the other sources": func(a *adopter, _ *adoptLibrary) {
+		"the other sources": func(a testAdopter, _ *adoptLibrary) {
 			a.listOtherUses = func(context.Context, []kube.PodState) ([]usage.Use, error) { return nil, down }
 		},
-		"the pools": func(a *adopter, _ *adoptLibrary) {
+		"the pools": func(a testAdopter, _ *adoptLibrary) {
 			a.listPools = func(context.Context) ([]pool.Pool, error) { return nil, down }
 		},
-		"the turn": func(a *adopter, _ *adoptLibrary) {
+		"the turn": func(a testAdopter, _ *adoptLibrary) {
 			a.takeTurn = func(context.Context, agentapi.Attachment) (func(), error) { return nil, down }
 		},
-		"the DEL queue": func(a *adopter, _ *adoptLibrary) {
+		"the DEL queue": func(a testAdopter, _ *adoptLibrary) {
 			a.isDelQueued = func(agentapi.Attachment) (bool, error) { return false, down }
 		},
-		"the write": func(_ *adopter, l *adoptLibrary) { l.answers = map[string]error{"10.0.0.1": down} },
-		"the read of another owner's record": func(a *adopter, l *adoptLibrary) {
+		"the write": func(_ testAdopter, l *adoptLibrary) { l.answers = map[string]error{"10.0.0.1": down} },
+		"the read of another owner's record": func(a testAdopter, l *adoptLibrary) {
 			l.answers = map[string]error{"10.0.0.1": ipam.ErrAddressInUse}
 			a.ipam = unreadableRecords{l}
 		},
@@ -101,14 +101,14 @@ func TestLossDuringAComparisonNeedsAnother(t *testing.T) {
 	}
 	for _, isDone := range []bool{false, true} {
 		err := a.compareWithStore(t.Context())
-		if err != nil || a.gate.isShut() == isDone || a.compared.isShut() == isDone || slices.Contains(l.assigned, "10.0.0.2 net.c1") != isDone {
-			t.Fatalf("done: %t: %v; shut: %t and %t; assigned %v", isDone, err, a.gate.isShut(), a.compared.isShut(), l.assigned)
+		if err != nil || a.gate.IsShut() == isDone || a.compared.IsShut() == isDone || slices.Contains(l.assigned, "10.0.0.2 net.c1") != isDone {
+			t.Fatalf("done: %t: %v; shut: %t and %t; assigned %v", isDone, err, a.gate.IsShut(), a.compared.IsShut(), l.assigned)
 		}
 	}
 	if len(a.listLost()) > 0 {
 		t.Errorf("recorded addresses still count as lost: %v", a.listLost())
 	}
-	if a.noteLoss(nil); !a.gate.isShut() || !a.compared.isShut() {
+	if a.noteLoss(nil); !a.gate.IsShut() || !a.compared.IsShut() {
 		t.Error("a gate is open after a loss")
 	}
 }
@@ -120,7 +120,7 @@ func TestConflictIsRetriedAndStopsNoAdd(t *testing.T) {
 			l := &adoptLibrary{answers: map[string]error{"10.0.0.1": taken}}
 			a := runningAdopter(l)
 			go func() { _ = a.run(t.Context()) }()
-			settle()
+			synctest.Wait()
 			if !a.pools.isCompared(activePool("a", "10.1.0.0/24")) || a.countConflicts() != 1 {
 				t.Errorf("%v: shut, or %d conflicts", taken, a.countConflicts())
 			}
@@ -139,23 +139,23 @@ func TestConflictIsRetriedAndStopsNoAdd(t *testing.T) {
 func TestLostRecordIsRememberedWhileItIsInUse(t *testing.T) {
 	const addr = "10.9.0.1"
 	for name, tt := range map[string]struct {
-		since func(*adopter)
+		since func(testAdopter)
 		want  bool
 	}{
-		"its sandbox runs":                {func(*adopter) {}, true},
-		"the API server has lost its pod": {func(a *adopter) { a.pods = func() []kube.PodState { return nil } }, true},
-		"its sandbox has ended": {func(a *adopter) {
+		"its sandbox runs":                {func(testAdopter) {}, true},
+		"the API server has lost its pod": {func(a testAdopter) { a.pods = func() []kube.PodState { return nil } }, true},
+		"its sandbox has ended": {func(a testAdopter) {
 			a.sandboxes = func(context.Context) (map[string]sweep.Sandbox, error) { return map[string]sweep.Sandbox{}, nil }
 		}, false},
-		"no runtime can tell, and its pod runs": {func(a *adopter) {
+		"no runtime can tell, and its pod runs": {func(a testAdopter) {
 			a.sandboxes = func(context.Context) (map[string]sweep.Sandbox, error) {
 				return map[string]sweep.Sandbox{}, sweep.ErrUnproven
 			}
 		}, true},
-		"no runtime can tell, and its pod is gone": {func(a *adopter) {
-			a.sandboxes, a.pods = newAdopter(nil).sandboxes, func() []kube.PodState { return nil }
+		"no runtime can tell, and its pod is gone": {func(a testAdopter) {
+			a.sandboxes, a.pods = adopterOn(nil).sandboxes, func() []kube.PodState { return nil }
 		}, false},
-		"it had a DEL": {func(a *adopter) { a.hadDel = func(block.Owner) bool { return true } }, false},
+		"it had a DEL": {func(a testAdopter) { a.hadDel = func(block.Owner) bool { return true } }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := &adoptLibrary{answers: map[string]error{addr: ipam.ErrNoPool}}
@@ -175,7 +175,7 @@ func TestLostRecordIsRememberedWhileItIsInUse(t *testing.T) {
 func TestLostRecordOfAnUnknownPodReturnsOnce(t *testing.T) {
 	h := heldBy("u1", "c1", "10.0.0.1")
 	l := &adoptLibrary{}
-	a := newAdopter(l)
+	a := adopterOn(l)
 	for _, h.Handle = range []block.HandleID{"net.c1", ipam.WorkloadHandle("", "")} {
 		a.noteLoss([]ipam.Holding{h})
 		if err := a.compareWithStore(t.Context()); err != nil || !slices.Equal(l.assigned, []string{"10.0.0.1 ."}) {
@@ -190,7 +190,7 @@ func TestLostRecordOfAVMReturnsOnlyOnItsNode(t *testing.T) {
 	here.Type, here.Active.Node = block.VM, "node-a"
 	elsewhere.Type, elsewhere.Active.Node = block.VM, "node-b"
 	l := &adoptLibrary{}
-	a := newAdopter(l, kube.PodState{Meta: kube.Meta{UID: "u1"}})
+	a := adopterOn(l, kube.PodState{Meta: kube.Meta{UID: "u1"}})
 	a.noteLoss([]ipam.Holding{here, elsewhere})
 	if err := a.compareWithStore(t.Context()); err != nil || !slices.Equal(l.assigned, []string{"10.0.0.1 net.c1"}) {
 		t.Errorf("assigned %v, %v", l.assigned, err)
@@ -200,31 +200,10 @@ func TestLostRecordOfAVMReturnsOnlyOnItsNode(t *testing.T) {
 // Another plugin serves the network of a disabled pool, so no DEL would release the record (INV-3).
 func TestAnnotationCountsOnlyInAnActivePool(t *testing.T) {
 	l := &adoptLibrary{}
-	a := newAdopter(l, adoptPod("u1", "10.0.0.1", func(p *kube.PodState) {
+	a := adopterOn(l, adoptPod("u1", "10.0.0.1", func(p *kube.PodState) {
 		p.Secondary = []kubefacts.ReportedAddress{{Addr: netip.MustParseAddr("10.0.0.2"), Interface: "net1", Definition: "lan"}}
 	}))
 	if err := a.compareWithStore(t.Context()); err != nil || !slices.Equal(l.assigned, []string{"10.0.0.1 shop.pod-u1"}) {
 		t.Errorf("assigned %v, %v", l.assigned, err)
 	}
-}
-
-// The tunnel's record names the node, so the address leaks or is released early without it. A link whose address
-// has another owner gets a new one, and displaces nobody.
-func TestTunnelAddressIsRecordedOnlyIfItIsFree(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		n := newLossyNode(t)
-		n.stop()
-		n.createPool("p", "10.0.0.0/29", 29)
-		retained := with(stickyOwner("u0"), func(o *block.Owner) { o.Node, o.ContainerID = "", "" })
-		free, taken := netip.MustParseAddr("10.0.0.1"), n.book("10.0.0.2", block.Sticky, "shop.db-0", retained)
-		link := block.Owner{Node: "node-a", NodeUID: "uid"}
-		n.tunnels = []usage.Use{{Addr: free, Owner: link, Type: block.VXLANTunnel, Handle: ipam.TunnelHandle(block.VXLANTunnel, "node-a")}, {Addr: taken, Owner: link, Type: block.IPIPTunnel, Handle: ipam.TunnelHandle(block.IPIPTunnel, "node-a")}}
-		n.start()
-		if got := n.record(free); got.Handle != ipam.TunnelHandle(block.VXLANTunnel, "node-a") || got.Active != link {
-			t.Errorf("the free address is recorded as %+v", got)
-		}
-		if got := n.record(taken); got.Active != retained || len(n.agent.adopter.conflicting) > 0 {
-			t.Errorf("the other is recorded as %+v, with conflicts %v", got, n.agent.adopter.conflicting)
-		}
-	})
 }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
-
-package node
+package recovery
 
 import (
 	"context"
@@ -32,11 +30,11 @@ func listUnconfirmed(uses []usage.Use) (addrs []netip.Addr) {
 	return addrs
 }
 
-// journalReader returns the entries that the history journal has about some addresses, or none if it cannot be read.
-type journalReader func(context.Context, []netip.Addr) []journal.Entry
+// Journal returns the entries that the history journal has about some addresses, or none if it cannot be read.
+type Journal func(context.Context, []netip.Addr) []journal.Entry
 
-// newJournalReader returns a journalReader that makes one read at a time, because each can take some megabytes.
-func newJournalReader(read func([]netip.Addr) (journal.Extract, error), log *slog.Logger) journalReader {
+// NewJournal returns a Journal that makes one read at a time, because each can take some megabytes.
+func NewJournal(read func([]netip.Addr) (journal.Extract, error), log *slog.Logger) Journal {
 	turn := semaphore.NewWeighted(1)
 	return func(ctx context.Context, addrs []netip.Addr) []journal.Entry {
 		if len(addrs) == 0 {

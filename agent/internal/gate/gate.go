@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
-
-package node
+// Package gate makes requests wait until the node agent is ready for them.
+package gate
 
 import (
 	"context"
@@ -12,18 +11,19 @@ import (
 	"time"
 )
 
-// gate makes ADDs wait while it is shut. It is shut until the agent knows the addresses in use on
+// Gate makes ADDs wait while it is shut. It is shut until the agent knows the addresses in use on
 // its node (INV-14, case D7).
-type gate struct {
+type Gate struct {
 	mu   sync.Mutex
 	open chan struct{} // closed while the gate is open
 	why  error         // error of the last attempt to open the gate; nil: no attempt has ended yet
 }
 
-func newGate() *gate { return &gate{open: make(chan struct{})} }
+// New returns a Gate that is shut.
+func New() *Gate { return &Gate{open: make(chan struct{})} }
 
-// shut shuts the gate.
-func (g *gate) shut() {
+// Shut shuts the gate.
+func (g *Gate) Shut() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	select {
@@ -33,9 +33,9 @@ func (g *gate) shut() {
 	}
 }
 
-// openUnless opens the gate if why is nil. Otherwise the gate stays as it is, and why is the reason that
+// OpenUnless opens the gate if why is nil. Otherwise the gate stays as it is, and why is the reason that
 // ADDs report.
-func (g *gate) openUnless(why error) {
+func (g *Gate) OpenUnless(why error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.why = why
@@ -49,7 +49,8 @@ func (g *gate) openUnless(why error) {
 	}
 }
 
-func (g *gate) isShut() bool {
+// IsShut reports whether Wait would wait.
+func (g *Gate) IsShut() bool {
 	open, _ := g.state()
 	select {
 	case <-open:
@@ -59,14 +60,14 @@ func (g *gate) isShut() bool {
 	}
 }
 
-func (g *gate) state() (open chan struct{}, why error) {
+func (g *Gate) state() (open chan struct{}, why error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.open, g.why
 }
 
-// wait waits until the gate is open. After limit it returns the reason why the gate is shut.
-func (g *gate) wait(ctx context.Context, limit time.Duration) error {
+// Wait waits until the gate is open. After limit it returns the reason why the gate is shut.
+func (g *Gate) Wait(ctx context.Context, limit time.Duration) error {
 	open, _ := g.state()
 	t := time.NewTimer(limit)
 	defer t.Stop()

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
-
-package node
+package recovery
 
 import (
 	"cmp"
@@ -17,7 +15,6 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -38,8 +35,13 @@ const (
 	largeFor = time.Hour
 )
 
-// podLister returns all pods of the cluster. If there are more than limit it returns none, and false.
-type podLister func(ctx context.Context, limit int) (pods []kube.PodState, isSmall bool, err error)
+// clusterView has the methods of Space that otherNodes calls.
+type clusterView interface {
+	// listSightings returns the uses on all nodes. In a large cluster it returns none, and false.
+	listSightings(context.Context) (all []sighting, isSmall bool, err error)
+	// listElsewhere returns the records of these addresses in the other address spaces.
+	listElsewhere(context.Context, []netip.Addr) ([]ipam.Holding, error)
+}
 
 // otherNodes finds the addresses that pods of other nodes report, and that the store lacks. A node may not
 // record them. Their own agent or the collector does so, but both may be down or still starting.
@@ -47,14 +49,10 @@ type podLister func(ctx context.Context, limit int) (pods []kube.PodState, isSma
 // It reads at the agent's start. After that an ADD makes it read only after a sign of a loss, while there are
 // such addresses, or for a block that the last result does not cover.
 type otherNodes struct {
-	self     string
-	store    datastore.Store
-	listPods podLister
-	log      *slog.Logger
-	// listOtherUses is inuse.Node.ListOthers.
-	listOtherUses func(context.Context, []kube.PodState) ([]usage.Use, error)
-	// listElsewhere returns the records of these addresses in the other address spaces.
-	listElsewhere func(context.Context, []netip.Addr) ([]ipam.Holding, error)
+	self    string
+	store   datastore.Store
+	cluster clusterView
+	log     *slog.Logger
 
 	started     sync.Once
 	hasSeenLoss atomic.Bool // since the last read began
@@ -67,8 +65,8 @@ type otherNodes struct {
 	readAt     time.Time
 }
 
-func newOtherNodes(self string, store datastore.Store, listPods podLister, log *slog.Logger) *otherNodes {
-	return &otherNodes{self: self, store: store, listPods: listPods, log: log, reading: semaphore.NewWeighted(1)}
+func newOtherNodes(self string, store datastore.Store, cluster clusterView, log *slog.Logger) *otherNodes {
+	return &otherNodes{self: self, store: store, cluster: cluster, log: log, reading: semaphore.NewWeighted(1)}
 }
 
 func (o *otherNodes) suspectLoss() { o.hasSeenLoss.Store(true) }
@@ -115,19 +113,11 @@ func (o *otherNodes) isCurrentFor(cidr netip.Prefix, uid string) bool {
 // compareWithStore sets o.unrecorded and o.disputed. In a large cluster it finds no address, and reads no block. It
 // reads the pods before the blocks, because in the other order a new pod would look unrecorded.
 func (o *otherNodes) compareWithStore(ctx context.Context) error {
-	pods, isSmall, err := o.listPods(ctx, maxComparedPods)
+	reports, isSmall, err := o.cluster.listSightings(ctx)
 	if err != nil {
 		return err
 	}
 	o.isLarge.Store(!isSmall)
-	others, err := o.listOtherUses(ctx, pods)
-	if err != nil {
-		return err
-	}
-	reports := listSightings(pods)
-	for _, u := range others {
-		reports = append(reports, sighting{Use: u})
-	}
 	pools, err := o.store.Pools.List(ctx, datastore.Query{MayBeStale: true})
 	if err != nil {
 		return fmt.Errorf("list IP pools: %w", err)
@@ -143,7 +133,7 @@ func (o *otherNodes) compareWithStore(ctx context.Context) error {
 		o.compared[b.Key] = b.UID
 	}
 	unrecorded, disputed := o.listUnrecorded(reports, pools, blocks)
-	elsewhere, err := o.listElsewhere(ctx, slices.Concat(unrecorded, disputed))
+	elsewhere, err := o.cluster.listElsewhere(ctx, slices.Concat(unrecorded, disputed))
 	if err != nil {
 		return err
 	}

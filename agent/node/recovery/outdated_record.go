@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
-
-package node
+package recovery
 
 import (
 	"context"
 
 	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/vmipam"
 )
 
 // correctRecord gives an allocated address to the pod that uses it, if the record is incomplete or outdated.
@@ -47,17 +46,17 @@ func (a *adopter) hasSandboxEnded(ctx context.Context, o block.Owner) bool {
 	}
 	sandboxes, err := a.listReadySandboxes(ctx)
 	_, isReady := sandboxes[o.ContainerID]
-	return a.hadDel(o) || (err == nil && !isReady && !a.adds.mayBeStarting(o.ContainerID))
+	return a.Requests.HadDel(o) || (err == nil && !isReady && !a.adds.mayBeStarting(o.ContainerID))
 }
 
 // displaceOwner is [usage.Use.Displace] with the facts that this node can find out. It asks the API server only if the
 // others are not enough. A node may not change the ordinary records of other nodes; the collector corrects those.
 func (a *adopter) displaceOwner(ctx context.Context, u usage.Use, s block.Slot) (update block.OwnerUpdate, ok bool, err error) {
-	if s.Active.Node != a.node.Name && !s.Outlives() {
+	if s.Active.Node != a.Node && !s.Outlives() {
 		return update, false, nil
 	}
-	facts := usage.Facts{HasSandboxEnded: s.Active.Node == a.node.Name && a.hasSandboxEnded(ctx, s.Active)}
-	for _, p := range a.pods() {
+	facts := usage.Facts{HasSandboxEnded: s.Active.Node == a.Node && a.hasSandboxEnded(ctx, s.Active)}
+	for _, p := range a.Host.Pods() {
 		if p.Is(u.Owner.PodUID) && p.Launcher != nil {
 			facts.VM, facts.VMIUID = p.Launcher.VMI, p.Launcher.VMIUID
 		}
@@ -76,4 +75,10 @@ func (a *adopter) displaceOwner(ctx context.Context, u usage.Use, s block.Slot) 
 	facts.HavePodsEnded = true
 	update, ok = u.Displace(s, facts)
 	return update, ok, nil
+}
+
+// isGone reports whether a pod has ended. A deleted pod may still run on a node that is not Ready.
+func (a *adopter) isGone(ctx context.Context, o block.Owner) (bool, error) {
+	fate, err := a.Cluster.Fate(ctx, o)
+	return fate == vmipam.Ended || fate == vmipam.Ending, err
 }

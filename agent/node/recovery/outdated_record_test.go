@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package node
+package recovery
 
 import (
 	"context"
@@ -117,8 +117,8 @@ func TestWhichRecordARunningPodTakes(t *testing.T) {
 			launcher := func(uid, vmi string) kube.PodState {
 				return kube.PodState{Namespace: "shop", Meta: kube.Meta{UID: uid, Launcher: &vmipam.Launcher{VMI: vmi, VMIUID: "new"}}}
 			}
-			a := newAdopter(nil, kube.PodState{Namespace: "shop"}, launcher("u2", "other"), launcher("u1", "vm"))
-			a.isGone = func(_ context.Context, o block.Owner) (bool, error) {
+			a := adopterOn(nil, kube.PodState{Namespace: "shop"}, launcher("u2", "other"), launcher("u1", "vm"))
+			a.answers.isGone = func(_ context.Context, o block.Owner) (bool, error) {
 				if o.PodUID == "unreadable" {
 					return true, memstore.ErrUnreachable
 				}
@@ -155,7 +155,7 @@ func TestWhichRecordARunningPodTakes(t *testing.T) {
 // The sandboxes are listed before the record is read, and a later one may have taken it over meanwhile (INV-2).
 func TestEarlierSandboxTakesNoRecordBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a, earlier := newAdopter(nil), usage.Use{Owner: sandboxOwner("u1"), Evidence: usage.Proven}
+		a, earlier := adopterOn(nil), usage.Use{Owner: sandboxOwner("u1"), Evidence: usage.Proven}
 		later := with(earlier.Owner, func(o *block.Owner) { o.ContainerID = "later" })
 		a.adds.add(earlier.Owner.ContainerID)
 		<-time.After(time.Second)

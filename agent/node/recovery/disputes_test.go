@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package node
+package recovery
 
 import (
 	"cmp"
@@ -48,7 +48,7 @@ func newDisputes(t *testing.T, isSmall bool, searchTime time.Duration, entries .
 	}
 	go func() { _ = search.run(t.Context()) }()
 	c.compareAtStart(t.Context())
-	return disputes{c.otherNodes, doubts{"node-a", "", func(context.Context, []netip.Addr) []journal.Entry { return entries }}, search}, c, searches
+	return disputes{c.otherNodes, Doubts{"node-a", "", func(context.Context, []netip.Addr) []journal.Entry { return entries }}, search}, c, searches
 }
 
 func TestWhoDisputesARecord(t *testing.T) {
@@ -127,10 +127,10 @@ func TestOnlyADoubtfulStickyRecordStays(t *testing.T) {
 func TestOneSearchServesTheNode(t *testing.T) {
 	for _, errPods := range []error{nil, memstore.ErrUnreachable} {
 		synctest.Test(t, func(t *testing.T) {
-			d, c, searches := newDisputes(t, false, 10*addTimeout)
+			d, c, searches := newDisputes(t, false, 10*ReadyTimeout)
 			c.errPods = errPods
 			ask := func(addr string) error {
-				ctx, cancel := context.WithTimeout(t.Context(), addTimeout)
+				ctx, cancel := context.WithTimeout(t.Context(), ReadyTimeout)
 				defer cancel()
 				_, err := d.search.findReporters(ctx, netip.MustParseAddr(addr))
 				return err

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package node
+package recovery
 
 import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net/netip"
 	"slices"
 	"sync"
@@ -20,27 +19,9 @@ import (
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/direct/journal"
-	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/pool"
-	"github.com/allod/allod/ipam/wake"
 )
-
-func adoptPod(uid, addr string, set func(*kube.PodState)) kube.PodState {
-	p := kube.PodState{Namespace: "shop", Name: "pod-" + uid, Meta: kube.Meta{UID: uid}, IPs: []netip.Addr{netip.MustParseAddr(addr)}}
-	if set != nil {
-		set(&p)
-	}
-	return p
-}
-
-func heldBy(uid, container, addr string) ipam.Holding {
-	return ipam.Holding{Addr: netip.MustParseAddr(addr), Attributes: ipam.Attributes{Slot: block.Slot{
-		State: block.Allocated, Type: block.Workload, Active: block.Owner{Network: "net", PodUID: uid, ContainerID: container, IfName: "net1"},
-	}}}
-}
 
 // READY sandboxes decide which addresses are in use. If no runtime can tell, pods decide that have
 // not ended and are not being deleted.
@@ -140,43 +121,13 @@ func (l *adoptLibrary) SetOwner(context.Context, netip.Addr, block.OwnerUpdate, 
 	return ipam.Assignment{}, errors.New("not what adoption asks for")
 }
 
-func newAdopter(l *adoptLibrary, pods ...kube.PodState) *adopter {
-	a := &adopter{
-		compared:         newGate(),
-		adds:             &recentAdds{},
-		readJournal:      func(context.Context, []netip.Addr) []journal.Entry { return nil },
-		listOtherUses:    func(context.Context, []kube.PodState) ([]usage.Use, error) { return nil, nil },
-		readOtherSpaces:  func(context.Context) (otherSpaces, error) { return otherSpaces{}, nil },
-		repairAffinities: func(context.Context) error { return nil },
-		ipam:             l, node: pool.Node{Name: "node-a"}, network: func() string { return "net" }, gate: newGate(), log: slog.New(slog.DiscardHandler),
-		requested: wake.New(), pods: func() []kube.PodState { return pods },
-		listPools: func(context.Context) ([]pool.Pool, error) {
-			return []pool.Pool{{Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/8")}}, {Spec: pool.Spec{CIDR: netip.MustParsePrefix("fd00::/8")}}}, nil
-		},
-		waitSynced:  func(context.Context) error { return nil },
-		lockHost:    func(context.Context) (func(), error) { return func() {}, nil },
-		sandboxes:   func(context.Context) (map[string]sweep.Sandbox, error) { return nil, sweep.ErrNoSocket },
-		isDelQueued: func(agentapi.Attachment) (bool, error) { return false, nil },
-		takeTurn:    func(context.Context, agentapi.Attachment) (func(), error) { return func() {}, nil },
-		hadDel:      func(block.Owner) bool { return false },
-		isStillUsed: func(context.Context, agentapi.DelRequest, ipam.Holding) bool { return false },
-		report: func(a obs.Adoption) {
-			l.mu.Lock()
-			defer l.mu.Unlock()
-			l.reported = append(l.reported, a)
-		},
-	}
-	a.pools = newPoolGate(a.gate, a.listAddressesIn, a.requestComparison)
-	return a
-}
-
 // TestAdopt has every result of a comparison. An ADD waits for the comparison (cases D7, D11).
 func TestAdopt(t *testing.T) {
 	l := &adoptLibrary{
 		held:    []ipam.Holding{heldBy("u1", "c1", "10.0.0.1")},
 		answers: map[string]error{"10.0.0.3": ipam.ErrAddressInUse, "10.0.0.4": ipam.ErrNotInPool},
 	}
-	a := newAdopter(l, adoptPod("u1", "10.0.0.1", nil), adoptPod("u2", "10.0.0.2", nil), adoptPod("u3", "10.0.0.3", nil), adoptPod("u4", "10.0.0.4", nil),
+	a := adopterOn(l, adoptPod("u1", "10.0.0.1", nil), adoptPod("u2", "10.0.0.2", nil), adoptPod("u3", "10.0.0.3", nil), adoptPod("u4", "10.0.0.4", nil),
 		adoptPod("u5", "192.0.2.1", nil)) // address of another CNI plugin: it costs no call
 	if err := a.compareWithStore(t.Context()); err != nil {
 		t.Fatal(err)
@@ -225,7 +176,7 @@ func TestAdoptLateStatus(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := &adoptLibrary{held: tt.held}
-			a := newAdopter(l, adoptPod("u1", "10.0.0.1", func(p *kube.PodState) { p.IPs = append(p.IPs, netip.MustParseAddr("fd00::1")) }))
+			a := adopterOn(l, adoptPod("u1", "10.0.0.1", func(p *kube.PodState) { p.IPs = append(p.IPs, netip.MustParseAddr("fd00::1")) }))
 			a.sandboxes = func(context.Context) (map[string]sweep.Sandbox, error) {
 				return map[string]sweep.Sandbox{"c2": {ID: "c2", PodUID: "u1", Ready: true}}, nil
 			}
@@ -242,7 +193,7 @@ func TestAdoptLateStatus(t *testing.T) {
 
 func TestAdoptLeavesQueuedDELs(t *testing.T) {
 	l := &adoptLibrary{}
-	a := newAdopter(l)
+	a := adopterOn(l)
 	a.sandboxes = func(context.Context) (map[string]sweep.Sandbox, error) {
 		return map[string]sweep.Sandbox{"c1": {ID: "c1"}}, nil
 	}
@@ -263,19 +214,19 @@ func TestAdoptLeavesQueuedDELs(t *testing.T) {
 func TestAdoptGate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &adoptLibrary{faults: 3}
-		a := newAdopter(l, adoptPod("u1", "10.0.0.1", nil))
+		a := adopterOn(l, adoptPod("u1", "10.0.0.1", nil))
 		ctx, cancel := context.WithCancel(t.Context())
 		ended := make(chan error)
 		go func() { ended <- a.run(ctx) }()
-		if err := a.gate.wait(ctx, 100*time.Millisecond); err == nil {
+		if err := a.gate.Wait(ctx, 100*time.Millisecond); err == nil {
 			t.Error("open, and the store has not answered")
 		}
-		if err := a.gate.wait(ctx, time.Minute); err != nil {
+		if err := a.gate.Wait(ctx, time.Minute); err != nil {
 			t.Errorf("still shut: %v", err)
 		}
 		synctest.Wait()
 		a.noteLoss([]ipam.Holding{heldBy("u1", "c1", "10.9.0.1")})
-		if err := a.gate.wait(ctx, time.Minute); err != nil {
+		if err := a.gate.Wait(ctx, time.Minute); err != nil {
 			t.Errorf("still shut: %v", err)
 		}
 		if want := "10.9.0.1 net.c1"; !slices.Contains(l.assigned, want) {

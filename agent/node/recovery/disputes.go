@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
-
-package node
+package recovery
 
 import (
 	"context"
@@ -41,23 +39,23 @@ func listSightings(pods []kube.PodState) (all []sighting) {
 // pods could wait for each other.
 func (r sighting) disputes(s block.Slot) bool { return !r.lacksSandbox && r.Disputes(s) }
 
-// doubts tells which records of a node may name the wrong pod, without a call to the API server.
-type doubts struct {
-	node, space string
-	readJournal journalReader
+// Doubts tells which records of a node may name the wrong pod, without a call to the API server.
+type Doubts struct {
+	Node, Space string
+	Journal     Journal
 }
 
-// has reports whether h rests on a report alone, or may have come back from a backup. It has not if the last thing that
+// Has reports whether h rests on a report alone, or may have come back from a backup. It has not if the last thing that
 // the journal knows of the address is that the sandbox of h got it.
-func (d doubts) has(ctx context.Context, h ipam.Holding) bool {
+func (d Doubts) Has(ctx context.Context, h ipam.Holding) bool {
 	switch {
-	case h.Active.Node != d.node:
+	case h.Active.Node != d.Node:
 		return false
 	case rebuilt.Is(h.Slot):
 		return h.Active.ContainerID == ""
 	}
-	for _, e := range slices.Backward(d.readJournal(ctx, []netip.Addr{h.Addr})) {
-		if e.AddressSpace == d.space {
+	for _, e := range slices.Backward(d.Journal(ctx, []netip.Addr{h.Addr})) {
+		if e.AddressSpace == d.Space {
 			return e.ContainerID != h.Active.ContainerID || isGivenUp(e)
 		}
 	}
@@ -67,7 +65,7 @@ func (d doubts) has(ctx context.Context, h ipam.Holding) bool {
 // disputes tells an agent whether a record is disputed.
 type disputes struct {
 	others *otherNodes
-	doubts doubts
+	doubts Doubts
 	search *podSearch
 }
 
@@ -78,7 +76,7 @@ func (d disputes) has(ctx context.Context, h ipam.Holding, isNeeded bool) (bool,
 	switch {
 	case err != nil || !d.others.isLarge.Load():
 		return slices.Contains(unrecorded, h.Addr), err
-	case !d.doubts.has(ctx, h):
+	case !d.doubts.Has(ctx, h):
 		return false, nil
 	case !isNeeded:
 		return true, nil
@@ -88,18 +86,19 @@ func (d disputes) has(ctx context.Context, h ipam.Holding, isNeeded bool) (bool,
 	if err != nil || len(rivals) == 0 {
 		return false, err
 	}
-	elsewhere, err := d.others.listElsewhere(ctx, []netip.Addr{h.Addr})
+	elsewhere, err := d.others.cluster.listElsewhere(ctx, []netip.Addr{h.Addr})
 	return slices.ContainsFunc(rivals, func(r sighting) bool { return !isProvenElsewhere(r.Use, elsewhere) }), err
 }
 
 // mustStay reports whether a record is disputed, or that cannot be told at present. An ordinary record that an ADD has
 // written may go, because a free address is withheld. A sticky one would be retained, and its next pod would get it.
 func (d disputes) mustStay(ctx context.Context, h ipam.Holding, isNeeded bool) bool {
-	if !rebuilt.Is(h.Slot) && !hasStickySandbox(h) {
+	if !rebuilt.Is(h.Slot) && !HasStickySandbox(h) {
 		return false
 	}
 	isDisputed, err := d.has(ctx, h, isNeeded)
-	return (isDisputed || err != nil) && (rebuilt.Is(h.Slot) || d.doubts.has(ctx, h))
+	return (isDisputed || err != nil) && (rebuilt.Is(h.Slot) || d.doubts.Has(ctx, h))
 }
 
-func hasStickySandbox(h ipam.Holding) bool { return h.IsSticky() && h.Active.ContainerID != "" }
+// HasStickySandbox reports whether a DEL would leave h retained for the next pod.
+func HasStickySandbox(h ipam.Holding) bool { return h.IsSticky() && h.Active.ContainerID != "" }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
-
-package node
+package recovery
 
 import (
 	"cmp"
@@ -36,13 +34,6 @@ func isReplacedIn(u usage.Use, p kube.PodState) bool {
 		}
 	}
 	return p.Is(u.Owner.PodUID) && u.IsOfSandbox() && len(shown) > 0 && !slices.Contains(shown, u.Addr)
-}
-
-func listAllReported(pods []kube.PodState) (addrs []netip.Addr) {
-	for _, p := range pods {
-		addrs = append(addrs, p.ListReported()...)
-	}
-	return addrs
 }
 
 // dropOutdatedReports returns the lost allocations without the rebuilt ones that know less than the pods' present reports.
@@ -91,7 +82,7 @@ func listUses(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, lost []i
 		var newest sweep.Sandbox
 		ready := p.IsAlive()
 		if sandboxes != nil {
-			newest, ready = findNewestSandbox(sandboxes, p)
+			newest, ready = sweep.FindNewest(sandboxes, p.Is)
 		}
 		if !ready {
 			continue
@@ -124,16 +115,6 @@ func markUnknownPods(uses []usage.Use, pods []kube.PodState, mayBeStarting func(
 	}
 }
 
-// findNewestSandbox returns the pod's sandbox that was created last.
-func findNewestSandbox(sandboxes map[string]sweep.Sandbox, p kube.PodState) (last sweep.Sandbox, ok bool) {
-	for _, s := range sandboxes {
-		if p.Is(s.PodUID) && (!ok || s.Created.After(last.Created)) {
-			last, ok = s, true
-		}
-	}
-	return last, ok
-}
-
 // mayUseDevices reports whether the pod with this UID may still have its devices. The kubelet prepares them before it
 // creates a sandbox, and gives them up after the last one has stopped. sandboxes is nil if no runtime can tell.
 func mayUseDevices(uid string, pods []kube.PodState, sandboxes map[string]sweep.Sandbox) bool {
@@ -144,6 +125,6 @@ func mayUseDevices(uid string, pods []kube.PodState, sandboxes map[string]sweep.
 	if sandboxes == nil {
 		return i < 0 // a restored API server may not know a running pod
 	}
-	_, hasSandbox := findNewestSandbox(sandboxes, kube.PodState{Meta: kube.Meta{UID: uid}})
+	_, hasSandbox := sweep.FindNewest(sandboxes, kube.Meta{UID: uid}.Is)
 	return hasSandbox
 }

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package node
+package recovery
 
 import (
+	"context"
 	"net/netip"
 	"slices"
 	"testing"
@@ -16,12 +17,6 @@ import (
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/multus"
 )
-
-// with returns a changed copy of v.
-func with[T any](v T, change func(*T)) T {
-	change(&v)
-	return v
-}
 
 // A record with the wrong owner is released by the wrong DEL (INV-2), or by none (INV-3).
 func TestOwnerOfAnAddressInUse(t *testing.T) {
@@ -75,8 +70,6 @@ func TestOwnerOfAnAddressInUse(t *testing.T) {
 	}
 }
 
-const claimOnNet1 = `[{"name": "lan", "interface": "net1", "ipam-claim-reference": "db"}]`
-
 // The status shows only the first interface, so it says nothing about the others.
 func TestOtherStatusEndsOnlyTheUseOfTheFirstInterface(t *testing.T) {
 	first := usage.Use{Addr: netip.MustParseAddr("10.0.0.1"), Owner: sandboxOwner("u1")}
@@ -101,6 +94,18 @@ func TestMarkUnknownPods(t *testing.T) {
 	for _, u := range uses {
 		if (u.Evidence == usage.Reported) != (u.Owner.PodUID == "deleted") {
 			t.Errorf("pod %s: the evidence is %d", u.Owner.PodUID, u.Evidence)
+		}
+	}
+}
+
+// Only the same pod's use of the same address makes a claim's report needless (INV-1).
+func TestClaimAddsItsAddressToOtherUses(t *testing.T) {
+	claimed := with(usage.OfHolding(heldBy("u1", "", "10.0.0.1")), func(u *usage.Use) { u.Type, u.Handle = block.DRA, "dra.c1.u1" })
+	a := adopterOn(nil)
+	a.listOtherUses = func(context.Context, []kube.PodState) ([]usage.Use, error) { return []usage.Use{claimed}, nil }
+	for known, want := range map[usage.Use]int{claimed: 1, usage.OfHolding(heldBy("u2", "", "10.0.0.1")): 2, usage.OfHolding(heldBy("u1", "", "10.0.0.2")): 2} {
+		if got, err := a.addOtherUses(t.Context(), []usage.Use{known}, nil, nil); err != nil || len(got) != want {
+			t.Errorf("beside %+v: got %v, %v", known, got, err)
 		}
 	}
 }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
-
-package node
+package recovery
 
 import (
 	"cmp"
@@ -34,60 +32,58 @@ type otherSpaces struct {
 	held  []ipam.Holding // of this node
 }
 
-// readOthersThan returns the function readOtherSpaces for the adopter of s. The caller of that function holds the
+// readOtherSpaces returns the pools and this node's records in the other address spaces. The caller holds the
 // host lock. A space that the API server refuses to show is left out, so that it does not stop the ADDs of s.
-func (all *spaces) readOthersThan(s *space) func(context.Context) (otherSpaces, error) {
-	return func(ctx context.Context) (otherSpaces, error) {
-		entries, err := all.pools.listWatched(ctx, datastore.Query{MayBeStale: true})
-		if err != nil {
-			return otherSpaces{}, fmt.Errorf("list IP pools: %w", err)
+func (s *Space) readOtherSpaces(ctx context.Context) (otherSpaces, error) {
+	pools, err := s.listPoolsElsewhere(ctx)
+	if err != nil {
+		return otherSpaces{}, err
+	}
+	others := otherSpaces{own: s.name, pools: pools}
+	if err := s.node.agent.Spaces.OpenUsed(ctx); kube.IsOutage(err) {
+		return others, err
+	}
+	for _, other := range s.node.listSpaces() {
+		if other == s {
+			continue
 		}
-		others := otherSpaces{own: s.AddressSpace}
-		for _, e := range entries {
-			if e.Value.Spec.AddressSpace != s.AddressSpace {
-				others.pools = append(others.pools, e.Value)
-			}
-		}
-		all.openReported() // a search may have run before the pods were known
-		if err := all.discoverIfDue(ctx); kube.IsOutage(err) {
+		held, err := other.IPAM.OwnHoldings(ctx, s.node.agent.Node)
+		if kube.IsOutage(err) {
 			return others, err
 		}
-		for _, other := range all.list() {
-			if other == s {
-				continue
-			}
-			held, err := other.lib.OwnHoldings(ctx, all.node)
-			if kube.IsOutage(err) {
-				return others, err
-			}
-			others.held = slices.Concat(others.held, held, other.adopter.listLost())
-		}
-		return others, nil
+		others.held = slices.Concat(others.held, held, other.adopter.listLost())
 	}
+	return others, nil
 }
 
-// listRecordsOutside returns the function listElsewhere for the otherNodes of an address space.
-func (all *spaces) listRecordsOutside(space string) func(context.Context, []netip.Addr) ([]ipam.Holding, error) {
-	return func(ctx context.Context, addrs []netip.Addr) (held []ipam.Holding, err error) {
-		pools, _ := all.pools.listOutside(space) // without these records more addresses are withheld
-		for _, p := range pools {
-			if !p.Status.Finalizer || !slices.ContainsFunc(addrs, p.Spec.CIDR.Contains) {
-				continue
-			}
-			blocks, err := all.store.Spaces.Open(p.Spec.AddressSpace).Blocks.List(ctx, datastore.Query{Pool: p.Name})
-			if err != nil {
-				return nil, fmt.Errorf("list the blocks of pool %s: %w", p.Name, err)
-			}
-			for _, e := range blocks {
-				for _, addr := range addrs {
-					if slot, _ := e.Value.Slot(addr); slot.State == block.Allocated {
-						held = append(held, ipam.Holding{Addr: addr, Attributes: ipam.Attributes{Slot: slot}})
-					}
+func (s *Space) listPoolsElsewhere(ctx context.Context) ([]pool.Pool, error) {
+	pools, err := s.node.agent.Spaces.ListAllPools(ctx)
+	return slices.DeleteFunc(pools, func(p pool.Pool) bool { return p.Spec.AddressSpace == s.name }), err
+}
+
+// listElsewhere implements clusterView.
+func (s *Space) listElsewhere(ctx context.Context, addrs []netip.Addr) (held []ipam.Holding, err error) {
+	if len(addrs) == 0 {
+		return nil, nil
+	}
+	pools, _ := s.listPoolsElsewhere(ctx) // without these records more addresses are withheld
+	for _, p := range pools {
+		if !p.Status.Finalizer || !slices.ContainsFunc(addrs, p.Spec.CIDR.Contains) {
+			continue
+		}
+		blocks, err := s.node.agent.Store.Open(p.Spec.AddressSpace).Blocks.List(ctx, datastore.Query{Pool: p.Name})
+		if err != nil {
+			return nil, fmt.Errorf("list the blocks of pool %s: %w", p.Name, err)
+		}
+		for _, e := range blocks {
+			for _, addr := range addrs {
+				if slot, _ := e.Value.Slot(addr); slot.State == block.Allocated {
+					held = append(held, ipam.Holding{Addr: addr, Attributes: ipam.Attributes{Slot: slot}})
 				}
 			}
 		}
-		return held, nil
 	}
+	return held, nil
 }
 
 // withoutRecorded returns the pods without those of their reported addresses of which held has a complete record.
@@ -159,12 +155,12 @@ func (a *adopter) listContested() (addrs []netip.Addr) {
 	if len(a.contested) == 0 {
 		return nil
 	}
-	pods := a.pods()
+	pods := a.Host.Pods()
 	a.contested = slices.DeleteFunc(a.contested, func(u usage.Use) bool {
 		reports := func(p kube.PodState) bool {
 			return p.Is(u.Owner.PodUID) && slices.Contains(p.ListReported(), u.Addr)
 		}
-		hadDel := u.Owner.ContainerID != "" && a.hadDel(u.Owner) // otherwise the DEL may be an earlier sandbox's
+		hadDel := u.Owner.ContainerID != "" && a.Requests.HadDel(u.Owner) // otherwise the DEL may be an earlier sandbox's
 		return hadDel || !slices.ContainsFunc(pods, reports)
 	})
 	for _, u := range a.contested {

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package node
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/allod/allod/agent/internal/inuse"
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/recovery"
+	"github.com/allod/allod/agent/node/sweep"
+	"github.com/allod/allod/agent/obs"
+	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/install"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/warm"
+)
+
+// recoveryHost is the Agent as package recovery sees it.
+type recoveryHost struct{ *Agent }
+
+// newRecovery returns the recovery of the node. a.backend must be set.
+func (a *Agent) newRecovery(store *datastore.Spaces) *recovery.Node {
+	host := recoveryHost{a}
+	return recovery.New(recovery.Agent{
+		Node: a.settings.Name, Store: store, Host: host, Cluster: a.cluster.live, Requests: host, Spaces: a.spaces,
+		Sources: inuse.Node{
+			Name: a.settings.Name, API: a.cfg, ServesDevices: a.settings.DRANETSocket != "", ReadUID: a.readNodeUID,
+			LinkAddresses: a.machine.tunnelAddresses, ListAllPools: a.spaces.ListAllPools, OpenSpace: func(name string) { a.spaces.open(name) },
+		},
+		Journal: recovery.NewJournal(journal.OfNode(a.settings.StateDir, a.settings.LockFile).Read, a.log),
+		Report:  func(r obs.Adoption) { a.metrics.Adopt(r, 1) },
+	})
+}
+
+func (a recoveryHost) WaitSynced(ctx context.Context, cache *warm.Store) error {
+	if err := cache.WaitSynced(ctx); err != nil {
+		if errors.Is(err, context.DeadlineExceeded) {
+			err = errors.New("the API server has not answered yet")
+		}
+		return fmt.Errorf("read pools, block affinities and this node's blocks: %w", cmp.Or(a.rights.State(), err))
+	}
+	if err := a.cluster.WaitSynced(ctx); err != nil {
+		return fmt.Errorf("read this node's pods: %w", err)
+	}
+	if _, err := a.cluster.Node(ctx, a.settings.Name); err != nil {
+		return fmt.Errorf("%w; is node-name the name of this node's Node object?", err)
+	}
+	return nil
+}
+
+func (a recoveryHost) Pods() []kube.PodState { return a.cluster.Pods() }
+
+// PodNetwork returns the name of the network that the runtime passes in the DEL of a pod's first interface, or
+// else the default name. It returns "" if host-local still serves that network, because the node has not been
+// migrated yet.
+func (a recoveryHost) PodNetwork() string {
+	host := install.Host{ConfDir: a.settings.ConfDir}
+	name, err := host.PodNetwork()
+	if err != nil {
+		a.log.Warn("the name of the pods' network cannot be read; "+ipam.DefaultNetwork+" is assumed", "err", err)
+	}
+	confs, _ := host.Confs() // PodNetwork has returned the same error
+	i := slices.IndexFunc(confs, func(c install.Conf) bool { return !c.Multus })
+	usesHostLocal := i >= 0 && confs[i].HostLocal
+	if name == "" && usesHostLocal {
+		return ""
+	}
+	return cmp.Or(name, ipam.DefaultNetwork)
+}
+
+func (a recoveryHost) ListSandboxes(ctx context.Context) (map[string]sweep.Sandbox, error) {
+	return a.listSandboxes(ctx)
+}
+
+func (a recoveryHost) IsStillUsed(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool {
+	return a.isStillUsed(ctx, r, h)
+}
+
+func (a recoveryHost) LockHost(ctx context.Context) (leave func(), err error) { return a.lockHost(ctx) }
+
+func (a recoveryHost) TakeTurn(ctx context.Context, k agentapi.Attachment) (leave func(), err error) {
+	return a.backend.turns.take(ctx, k)
+}
+
+func (a recoveryHost) IsDelQueued(k agentapi.Attachment) (bool, error) { return a.queue.Has(k) }
+
+func (a recoveryHost) HadDel(o block.Owner) bool { return a.backend.dels.hadDel(o) }
+
+func (a recoveryHost) DoubtDels() { a.backend.dels.markAllUncertain() }
+
+func (a recoveryHost) WithTimeout(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
+	return a.pace.WithTimeout(ctx, d)
+}
