@@ -446,11 +446,18 @@ func TestUnrecordedAddressOfAnotherNodeIsWithheld(t *testing.T) {
 	}
 }
 
-// node-a has compared the block of node-b, which then goes back to an older copy. node-a loses nothing itself.
+// The block of node-b goes back to an older copy, and node-a loses nothing itself. node-a has compared that block, or
+// has made its last comparison just before the block was created.
 func TestNoAddressIsBorrowedTwiceFromAnOlderCopy(t *testing.T) {
+	for _, sinceStart := range []time.Duration{time.Hour, 0} {
+		borrowFromAnOlderCopy(t, sinceStart)
+	}
+}
+
+func borrowFromAnOlderCopy(t *testing.T, sinceStart time.Duration) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newLossyNode(t)
-		<-time.After(time.Hour)
+		<-time.After(sinceStart)
 		n.createPool("p", "10.0.0.0/29", 30)
 		runOnB := func(handle block.HandleID) netip.Addr {
 			got, err := ipam.New(n.store, ipam.Options{}).AutoAssign(t.Context(), ipam.AutoAssignRequest{

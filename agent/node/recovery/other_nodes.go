@@ -28,8 +28,8 @@ const (
 	maxComparedPods = 500
 	// unrecordedFor is the time for which ADDs share a result that has unrecorded addresses.
 	unrecordedFor = time.Second
-	// youngFor is the time after a comparison in which a block that it has not seen needs none. Such a block
-	// is too young to have come back from a backup.
+	// youngFor is the time after a comparison in which a block of this node that it has not seen needs none. Such a
+	// block is new, and the cache would notice if it came back from a backup.
 	youngFor = 5 * time.Minute
 	// largeFor is the time for which a larger cluster is not counted again.
 	largeFor = time.Hour
@@ -39,6 +39,8 @@ const (
 type clusterView interface {
 	// listSightings returns the uses on all nodes. In a large cluster it returns none, and false.
 	listSightings(context.Context) (all []sighting, isSmall bool, err error)
+	// isOwnBlock reports whether the cache has a block with this node as its home.
+	isOwnBlock(netip.Prefix) bool
 	// listElsewhere returns the records of these addresses in the other address spaces.
 	listElsewhere(context.Context, []netip.Addr) ([]ipam.Holding, error)
 }
@@ -107,7 +109,7 @@ func (o *otherNodes) isCurrentFor(cidr netip.Prefix, uid string) bool {
 	if comparedUID, wasSeen := o.compared[cidr]; wasSeen {
 		return comparedUID == uid
 	}
-	return age < youngFor
+	return age < youngFor && o.cluster.isOwnBlock(cidr)
 }
 
 // compareWithStore sets o.unrecorded and o.disputed. In a large cluster it finds no address, and reads no block. It

@@ -20,11 +20,11 @@ import (
 // neighbours is a cluster whose pod of node-b reports 10.0.0.2, which is not recorded.
 type neighbours struct {
 	*otherNodes
-	faults            *memstore.Faults
-	pods              []kube.PodState
-	elsewhere         []ipam.Holding
-	isSmall           bool
-	errPods, errOther error
+	faults              *memstore.Faults
+	pods                []kube.PodState
+	elsewhere           []ipam.Holding
+	isSmall, isBorrowed bool
+	errPods, errOther   error
 }
 
 func newNeighbours(t *testing.T) *neighbours {
@@ -55,18 +55,19 @@ func (c *neighbours) startPod() {
 func TestWhenPodsOfOtherNodesAreComparedAgain(t *testing.T) {
 	cidr := netip.MustParsePrefix("10.0.0.0/30")
 	for name, tt := range map[string]struct {
-		isLarge, isSeen, isLost bool
-		after                   time.Duration
-		uid                     string
+		isLarge, isSeen, isLost, isBorrowed bool
+		after                               time.Duration
+		uid                                 string
 	}{
 		"after a loss":                       {isSeen: true, isLost: true, uid: "first"},
 		"a young block was replaced":         {isSeen: true, uid: "second"},
 		"an unseen block may be from before": {after: youngFor, uid: "first"},
+		"a young block of another node":      {isBorrowed: true, uid: "first"},
 		"a large cluster has shrunk":         {isLarge: true, after: largeFor, uid: "first"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			c := newNeighbours(t)
-			c.isSmall = !tt.isLarge
+			c.isSmall, c.isBorrowed = !tt.isLarge, tt.isBorrowed
 			c.compareAtStart(t.Context())
 			if tt.isSeen {
 				_, _ = c.findUnrecorded(t.Context(), cidr, "first")
@@ -120,3 +121,5 @@ func TestRecordElsewhereLeavesOtherPodsWithheld(t *testing.T) {
 		}
 	}
 }
+
+func (c *neighbours) isOwnBlock(netip.Prefix) bool { return !c.isBorrowed }

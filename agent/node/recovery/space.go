@@ -242,3 +242,9 @@ func (s *Space) listPools(ctx context.Context) ([]pool.Pool, error) {
 	}
 	return pools, nil
 }
+
+// isOwnBlock implements clusterView.
+func (s *Space) isOwnBlock(cidr netip.Prefix) bool {
+	e, ok := s.Cache.Known(cidr)
+	return ok && e.Value.Affinity == block.Host(s.node.agent.Node)
+}
