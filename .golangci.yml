@@ -96,7 +96,7 @@ linters:
         linters: [forbidigo]
         text: netlinksafe
       # A bug report keeps a part of a dump, and says that it is one.
-      - path: ^agent/node/query/network\.go$
+      - path: ^agent/ctl/query/network\.go$
         linters: [forbidigo]
         text: netlinksafe
       - path: (^test/|_test\.go$)

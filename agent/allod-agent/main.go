@@ -15,9 +15,9 @@ import (
 	"github.com/allod/allod/agent/collector"
 	"github.com/allod/allod/agent/ctl"
 	"github.com/allod/allod/agent/ctl/host"
+	"github.com/allod/allod/agent/ctl/query"
 	"github.com/allod/allod/agent/netpol"
 	"github.com/allod/allod/agent/node"
-	"github.com/allod/allod/agent/node/query"
 	"github.com/allod/allod/agent/setup"
 	"github.com/allod/allod/cni/plugin"
 )

@@ -13,7 +13,7 @@ import (
 	"k8s.io/client-go/tools/cache"
 
 	"github.com/allod/allod/agent/internal/apiclient"
-	"github.com/allod/allod/agent/move/flannel"
+	"github.com/allod/allod/agent/internal/flannelnode"
 	"github.com/allod/allod/gc/kubewatch"
 	"github.com/allod/allod/tunnel"
 )
@@ -22,7 +22,7 @@ import (
 type OwnNode struct {
 	Meta
 	tunnel.NodeAddresses
-	Flannel flannel.Node
+	Flannel flannelnode.Node
 }
 
 // WatchOwnNode returns a watch of one Node with its status, which Facts does not read. It makes no
@@ -41,7 +41,7 @@ func WatchOwnNode(cfg *rest.Config, name string, changed func(), log *slog.Logge
 
 // OwnNodeOf trims a Node.
 func OwnNodeOf(n *corev1.Node) OwnNode {
-	own := OwnNode{Meta: metaOf(n), Flannel: flannel.NodeOf(n.Labels, n.Annotations)}
+	own := OwnNode{Meta: metaOf(n), Flannel: flannelnode.NodeOf(n.Labels, n.Annotations)}
 	own.UnderlayText, own.PublicText = n.Annotations[tunnel.UnderlayAnnotation], n.Annotations[tunnel.PublicAnnotation]
 	for _, a := range n.Status.Addresses {
 		switch addr, err := netip.ParseAddr(a.Address); {

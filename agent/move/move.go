@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package move has the common parts of all moves from another allocator: the plan of a command, the status, and
-// the record of a move that is under way. Each allocator is a [Source] in a package below this one.
+// Package move has the common parts of all moves from another allocator: the plan of a command, and the status.
+// Each allocator is a [Source] in a package below this one.
 // docs/design/migration.md has the order of all writes.
 //
 // A Source looks first and plans only the missing steps, so a second run continues the first. The old
@@ -13,19 +13,12 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
-	"strings"
 
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
-)
-
-// The names of the sources, as the command line has them.
-const (
-	Flannel     = "flannel"
-	HostLocal   = "host-local"
-	Whereabouts = "whereabouts"
 )
 
 // Source is an allocator from which addresses move to Allod.
@@ -36,27 +29,9 @@ type Source interface {
 	Status(ctx context.Context) (Status, error)
 }
 
-// Direction says where a move is going.
-type Direction string
-
-// The directions. After the first step of Finish, no Rollback is possible.
-const (
-	Forward  Direction = "forward"
-	Rollback Direction = "rollback"
-	Finish   Direction = "finish"
-)
-
-// Command returns the command line that continues a move in this direction.
-func (d Direction) Command(source string) string {
-	if d == Forward {
-		return "allod-agent migrate " + source
-	}
-	return fmt.Sprintf("allod-agent migrate %s --%s", source, d)
-}
-
 // Request is the operator's command.
 type Request struct {
-	Direction Direction
+	Direction migration.Direction
 	Nodes     []string // none: all
 }
 
@@ -98,10 +73,10 @@ func (p *Plan) Add(text string, do func(context.Context) error) {
 
 // Status is the state of a move.
 type Status struct {
-	Source      string       `json:"source"`
-	Direction   Direction    `json:"direction,omitempty"` // "": no move is under way
-	Parts       []Part       `json:"parts"`
-	Differences []Difference `json:"differences"`
+	Source      string              `json:"source"`
+	Direction   migration.Direction `json:"direction,omitempty"` // "": no move is under way
+	Parts       []Part              `json:"parts"`
+	Differences []Difference        `json:"differences"`
 }
 
 // Part is a node or a range. Each part has one allocator at a time.
@@ -153,13 +128,4 @@ type Store interface {
 	InSpace(name string) Store
 	// NodesLacking returns the nodes whose agent does not report a feature. An embedded store has none.
 	NodesLacking(ctx context.Context, feature pool.Feature) ([]string, error)
-}
-
-// FirstFew lists the first names, and counts the rest.
-func FirstFew(names []string) string {
-	const most = 5
-	if len(names) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
-	}
-	return strings.Join(names, ", ")
 }

@@ -11,40 +11,9 @@ import (
 
 	"go4.org/netipx"
 
+	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/ipam/pool"
 )
-
-// PoolName names the pool, and the reservation, that a move makes for a subnet of the default address space.
-func PoolName(source string, cidr netip.Prefix) string { return PoolNameIn("", source, cidr) }
-
-// PoolNameIn is [PoolName] for any address space.
-func PoolNameIn(space, source string, cidr netip.Prefix) string {
-	if space != "" {
-		source += "-" + space
-	}
-	return source + "-" + strings.NewReplacer(":", "-", "/", "-").Replace(cidr.String())
-}
-
-// SourceOf returns the source of the move that has made p, or "" if p has another name than a move gives.
-func SourceOf(p pool.Pool) string {
-	for _, source := range []string{Flannel, HostLocal, Whereabouts} {
-		if OriginalCIDR(p, source).IsValid() {
-			return source
-		}
-	}
-	return ""
-}
-
-// OriginalCIDR returns the CIDR with which a move from source has made p. The pool may have been widened or narrowed
-// since. The result is the zero Prefix if no such move has made p.
-func OriginalCIDR(p pool.Pool, source string) netip.Prefix {
-	for _, cidr := range append([]netip.Prefix{p.Spec.CIDR}, p.FormerCIDRs...) {
-		if p.Name == PoolNameIn(p.Spec.AddressSpace, source, cidr) {
-			return cidr
-		}
-	}
-	return netip.Prefix{}
-}
 
 // ShortName turns the name of a network into the name of a range or an address space. It leaves room for a suffix
 // of nine characters.
@@ -118,19 +87,10 @@ func (p *Plan) RefuseOldAgents(ctx context.Context, store Store, features []pool
 			return fmt.Errorf("find the versions of the node agents: %w", err)
 		}
 		if len(nodes) > 0 {
-			p.Refuse("node "+FirstFew(nodes), fmt.Sprintf("the node agent does not report the feature %s, which the new pools need", feature),
+			p.Refuse("node "+listing.FirstFew(nodes), fmt.Sprintf("the node agent does not report the feature %s, which the new pools need", feature),
 				"upgrade or restart the agent (docs/upgrade.md)")
 			break
 		}
 	}
 	return nil
-}
-
-// LockRange closes a range to containers, because a network of the host still takes its addresses from host-local.
-// It then allows only tunnel addresses, which one host never asks for.
-func LockRange(r *pool.AddressRange) { r.AllowedUses = []pool.Use{pool.UseTunnel} }
-
-// IsLocked reports whether r is as [LockRange] leaves it.
-func IsLocked(r pool.AddressRange) bool {
-	return slices.Equal(r.AllowedUses, []pool.Use{pool.UseTunnel})
 }

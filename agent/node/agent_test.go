@@ -13,7 +13,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/ipam"
@@ -288,7 +288,7 @@ func TestAddSeesTheWritesOfDirectMode(t *testing.T) {
 func TestAddChecksThePoolOfAMigration(t *testing.T) {
 	onWiredNode(t, func(n *wiredNode) {
 		spec := pool.Spec{CIDR: netip.MustParsePrefix("10.244.0.0/16"), AssignmentMode: pool.Manual}.WithDefaults()
-		name := move.PoolName(move.Flannel, spec.CIDR)
+		name := migration.PoolName(migration.Flannel, spec.CIDR)
 		_, err := n.store.Pools.Create(n.t.Context(), name, pool.Pool{Name: name, Spec: spec})
 		n.must(err)
 		n.putPod(newPod("u1"))

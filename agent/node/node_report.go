@@ -13,10 +13,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/internal/probe"
+	"github.com/allod/allod/agent/internal/probe/sockets"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/netpol"
-	"github.com/allod/allod/agent/node/probe"
-	"github.com/allod/allod/agent/node/probe/sockets"
 	"github.com/allod/allod/agent/node/report"
 	"github.com/allod/allod/install"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"

@@ -14,8 +14,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/rest"
 
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/internal/podrequest"
-	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -27,7 +27,7 @@ type rangeGuard struct {
 	node     string
 	facts    podrequest.Facts
 	readNode func(ctx context.Context, name string) (*corev1.Node, error)
-	records  func(context.Context) (map[string]move.Record, error)
+	records  func(context.Context) (map[string]migration.Record, error)
 
 	last atomic.Pointer[registration]
 }
@@ -42,8 +42,8 @@ type registration struct {
 func newRangeGuard(node string, f podrequest.Facts, readNode func(context.Context, string) (*corev1.Node, error), cfg *rest.Config) *rangeGuard {
 	return &rangeGuard{
 		node: node, facts: f, readNode: readNode,
-		records: func(ctx context.Context) (map[string]move.Record, error) {
-			return move.ReadRecords(ctx, cfg)
+		records: func(ctx context.Context) (map[string]migration.Record, error) {
+			return migration.ReadRecords(ctx, cfg)
 		},
 	}
 }
@@ -61,14 +61,14 @@ func (g *rangeGuard) checkAddress(ctx context.Context, a ipam.Assignment) error 
 	}
 	// Flannel always uses the pod CIDRs. The ranges of host-local may have nothing to do with them, so there
 	// they count only for a node that has some, and that was registered after its pool was made.
-	if source == move.HostLocal && !self.Created.After(a.Pool.Created) {
+	if source == migration.HostLocal && !self.Created.After(a.Pool.Created) {
 		return nil
 	}
 	podCIDRs, err := g.podCIDRs(ctx, self.UID)
 	if err != nil {
 		return err
 	}
-	if (source == move.HostLocal && len(podCIDRs) == 0) || isInAny(a.Addr, podCIDRs) {
+	if (source == migration.HostLocal && len(podCIDRs) == 0) || isInAny(a.Addr, podCIDRs) {
 		return nil
 	}
 	records, err := g.records(ctx)
@@ -79,7 +79,7 @@ func (g *rangeGuard) checkAddress(ctx context.Context, a ipam.Assignment) error 
 		return nil
 	}
 	return fmt.Errorf("%s is outside the pod CIDRs %v of node %s, so %s may assign it on another node; drain the node, run %q, and migrate it again",
-		a.Addr, podCIDRs, g.node, source, move.Rollback.Command(source)+" --node "+g.node)
+		a.Addr, podCIDRs, g.node, source, migration.Rollback.Command(source)+" --node "+g.node)
 }
 
 // podCIDRs returns the pod CIDRs of the Node with this UID. Once they are set, it answers from memory.
@@ -98,8 +98,8 @@ func (g *rangeGuard) podCIDRs(ctx context.Context, uid string) ([]string, error)
 // migrationOf returns the source whose migration has made p, or "". Such a pool stays Manual for as long as
 // the old allocator serves a node.
 func migrationOf(p pool.Pool) string {
-	for _, source := range []string{move.Flannel, move.HostLocal} {
-		if p.Spec.AssignmentMode == pool.Manual && move.SourceOf(p) == source {
+	for _, source := range []string{migration.Flannel, migration.HostLocal} {
+		if p.Spec.AssignmentMode == pool.Manual && migration.SourceOf(p) == source {
 			return source
 		}
 	}

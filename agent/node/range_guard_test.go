@@ -13,9 +13,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -41,9 +41,9 @@ func (m *migratedNode) guard() *rangeGuard {
 			m.reads++
 			return &corev1.Node{ObjectMeta: metav1.ObjectMeta{UID: types.UID(m.self.UID)}, Spec: corev1.NodeSpec{PodCIDRs: m.podCIDRs}}, m.errNode
 		},
-		records: func(context.Context) (map[string]move.Record, error) {
+		records: func(context.Context) (map[string]migration.Record, error) {
 			m.reads++
-			return map[string]move.Record{m.migration: {Direction: move.Forward}}, m.err
+			return map[string]migration.Record{m.migration: {Direction: migration.Forward}}, m.err
 		},
 	}
 }
@@ -52,12 +52,12 @@ var poolCreated = time.Unix(1000, 0)
 
 func assignedFrom(source, cidr, addr string) ipam.Assignment {
 	spec := pool.Spec{CIDR: netip.MustParsePrefix(cidr), AssignmentMode: pool.Manual}
-	return ipam.Assignment{Addr: netip.MustParseAddr(addr), Pool: pool.Pool{Name: move.PoolName(source, spec.CIDR), Spec: spec, Created: poolCreated}}
+	return ipam.Assignment{Addr: netip.MustParseAddr(addr), Pool: pool.Pool{Name: migration.PoolName(source, spec.CIDR), Spec: spec, Created: poolCreated}}
 }
 
 func TestMigratedNodeStaysInItsPodCIDRs(t *testing.T) {
-	flannel := assignedFrom(move.Flannel, "10.244.0.0/16", "10.244.1.7")
-	hostLocal := assignedFrom(move.HostLocal, "10.244.1.0/24", "10.244.1.7")
+	flannel := assignedFrom(migration.Flannel, "10.244.0.0/16", "10.244.1.7")
+	hostLocal := assignedFrom(migration.HostLocal, "10.244.1.0/24", "10.244.1.7")
 	same, other := []string{"10.244.1.0/24", "fd00:0:0:1::/64"}, []string{"10.244.2.0/24", "fd00:0:0:2::/64"}
 	registeredAgain := kube.Meta{Created: poolCreated.Add(time.Hour)}
 	for name, tt := range map[string]struct {
@@ -65,22 +65,22 @@ func TestMigratedNodeStaysInItsPodCIDRs(t *testing.T) {
 		got     ipam.Assignment
 		refused bool
 	}{
-		"the same pod CIDR":             {migratedNode{migration: move.Flannel, podCIDRs: same}, flannel, false},
-		"another pod CIDR":              {migratedNode{migration: move.Flannel, podCIDRs: other}, flannel, true},
-		"no pod CIDR yet":               {migratedNode{migration: move.Flannel}, flannel, true},
-		"another IPv6 pod CIDR":         {migratedNode{migration: move.Flannel, podCIDRs: other}, assignedFrom(move.Flannel, "fd00:0:0:1::/64", "fd00:0:0:1::7"), true},
+		"the same pod CIDR":             {migratedNode{migration: migration.Flannel, podCIDRs: same}, flannel, false},
+		"another pod CIDR":              {migratedNode{migration: migration.Flannel, podCIDRs: other}, flannel, true},
+		"no pod CIDR yet":               {migratedNode{migration: migration.Flannel}, flannel, true},
+		"another IPv6 pod CIDR":         {migratedNode{migration: migration.Flannel, podCIDRs: other}, assignedFrom(migration.Flannel, "fd00:0:0:1::/64", "fd00:0:0:1::7"), true},
 		"no migration":                  {migratedNode{podCIDRs: other}, flannel, false},
-		"a migration of another source": {migratedNode{migration: move.Whereabouts, podCIDRs: other}, flannel, false},
+		"a migration of another source": {migratedNode{migration: migration.Whereabouts, podCIDRs: other}, flannel, false},
 		"an unreadable record":          {migratedNode{podCIDRs: other, err: errors.New("timeout")}, flannel, true},
-		"unreadable metadata":           {migratedNode{migration: move.HostLocal, errSelf: errors.New("timeout")}, hostLocal, true},
-		"unreadable pod CIDRs":          {migratedNode{migration: move.HostLocal, self: registeredAgain, errNode: errors.New("timeout")}, hostLocal, true},
-		"the pool serves all nodes":     {migratedNode{migration: move.Flannel}, with(flannel, func(a *ipam.Assignment) { a.Pool.Spec.AssignmentMode = pool.Automatic }), false},
-		"a pool of another network":     {migratedNode{migration: move.Flannel, podCIDRs: other}, assignedFrom("storage", "10.9.0.0/24", "10.9.0.7"), false},
+		"unreadable metadata":           {migratedNode{migration: migration.HostLocal, errSelf: errors.New("timeout")}, hostLocal, true},
+		"unreadable pod CIDRs":          {migratedNode{migration: migration.HostLocal, self: registeredAgain, errNode: errors.New("timeout")}, hostLocal, true},
+		"the pool serves all nodes":     {migratedNode{migration: migration.Flannel}, with(flannel, func(a *ipam.Assignment) { a.Pool.Spec.AssignmentMode = pool.Automatic }), false},
+		"a pool of another network":     {migratedNode{migration: migration.Flannel, podCIDRs: other}, assignedFrom("storage", "10.9.0.0/24", "10.9.0.7"), false},
 
-		"host-local, another pod CIDR":        {migratedNode{migration: move.HostLocal, podCIDRs: other, self: registeredAgain}, hostLocal, true},
-		"host-local, the same pod CIDR":       {migratedNode{migration: move.HostLocal, podCIDRs: same, self: registeredAgain}, hostLocal, false},
-		"host-local, no pod CIDRs":            {migratedNode{migration: move.HostLocal, self: registeredAgain}, hostLocal, false},
-		"host-local never used the pod CIDRs": {migratedNode{migration: move.HostLocal, podCIDRs: other}, hostLocal, false},
+		"host-local, another pod CIDR":        {migratedNode{migration: migration.HostLocal, podCIDRs: other, self: registeredAgain}, hostLocal, true},
+		"host-local, the same pod CIDR":       {migratedNode{migration: migration.HostLocal, podCIDRs: same, self: registeredAgain}, hostLocal, false},
+		"host-local, no pod CIDRs":            {migratedNode{migration: migration.HostLocal, self: registeredAgain}, hostLocal, false},
+		"host-local never used the pod CIDRs": {migratedNode{migration: migration.HostLocal, podCIDRs: other}, hostLocal, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if err := tt.node.guard().checkAddress(t.Context(), tt.got); (err != nil) != tt.refused {
@@ -91,8 +91,8 @@ func TestMigratedNodeStaysInItsPodCIDRs(t *testing.T) {
 }
 
 func TestPodCIDRsAreReadOnceForEachRegistration(t *testing.T) {
-	n := &migratedNode{migration: move.Flannel, podCIDRs: []string{"10.244.1.0/24"}, self: kube.Meta{UID: "first"}}
-	g, got := n.guard(), assignedFrom(move.Flannel, "10.244.0.0/16", "10.244.1.7")
+	n := &migratedNode{migration: migration.Flannel, podCIDRs: []string{"10.244.1.0/24"}, self: kube.Meta{UID: "first"}}
+	g, got := n.guard(), assignedFrom(migration.Flannel, "10.244.0.0/16", "10.244.1.7")
 	if err := errors.Join(g.checkAddress(t.Context(), got), g.checkAddress(t.Context(), got)); err != nil || n.reads != 1 {
 		t.Errorf("two ADDs: %v, %d reads, want 1", err, n.reads)
 	}

@@ -18,8 +18,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/allod/allod/agent/internal/enforcement"
+	"github.com/allod/allod/agent/internal/probe"
 	"github.com/allod/allod/agent/node/network"
-	"github.com/allod/allod/agent/node/probe"
 	"github.com/allod/allod/agent/node/report"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/ipam/pool"

@@ -15,8 +15,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/internal/trust"
-	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/nodepod"
 )
 
@@ -76,9 +76,9 @@ func (o Options) chooseNodes(agents []appsv1.DaemonSet, nodes []corev1.Node) (in
 		for _, set := range agents {
 			names = append(names, set.Namespace+"/"+set.Name)
 		}
-		return in, fmt.Errorf(`the cluster has %d DaemonSets of Allod (%s), whose directories on the nodes may differ; run "allod-agent uninstall" on each node after this command with --skip-all-nodes`, len(agents), move.FirstFew(names))
+		return in, fmt.Errorf(`the cluster has %d DaemonSets of Allod (%s), whose directories on the nodes may differ; run "allod-agent uninstall" on each node after this command with --skip-all-nodes`, len(agents), listing.FirstFew(names))
 	case len(silent) > 0:
-		return in, fmt.Errorf("nodes whose kubelet does not answer cannot be cleaned: %s; start them, delete their Nodes, or name them with --skip-node", move.FirstFew(silent))
+		return in, fmt.Errorf("nodes whose kubelet does not answer cannot be cleaned: %s; start them, delete their Nodes, or name them with --skip-node", listing.FirstFew(silent))
 	}
 	return in, nil
 }

@@ -17,8 +17,8 @@ import (
 
 	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/internal/trust"
-	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/nodepod"
 )
 
@@ -141,7 +141,7 @@ func (r *uninstaller) waitForPodsToEnd(ctx context.Context, component string, ig
 		if left == nil {
 			return "", nil
 		}
-		return "these pods have not ended: " + move.FirstFew(left) + "; look at their kubelets, and suspend any tool that restores Allod's manifests", nil
+		return "these pods have not ended: " + listing.FirstFew(left) + "; look at their kubelets, and suspend any tool that restores Allod's manifests", nil
 	})
 }
 

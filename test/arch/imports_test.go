@@ -117,10 +117,34 @@ var testOwn = []string{"internal/...", "ipam/...", "cni/...", "gc/...", "tunnel/
 // come to depend on the parts that need a Linux host.
 var soleImporter = map[string]string{"agent/ctl/host": "agent/allod-agent"}
 
+// daemons, commands and migrations are the three parts of allod-agent.
+var (
+	daemons    = []string{"agent/collector", "agent/netpol", "agent/node", "agent/node/dranet", "agent/node/network", "agent/node/recovery", "agent/node/report", "agent/node/vms"}
+	commands   = []string{"agent/ctl/...", "agent/teardown"}
+	migrations = []string{"agent/move/..."}
+	// migrating are the commands that carry migrations out.
+	migrating = []string{"agent/ctl", "agent/ctl/host", "agent/ctl/migrate"}
+)
+
+// mayImportPart reports whether a package may import one of these parts. What two parts share is in agent/internal.
+func mayImportPart(importer, imported string) bool {
+	switch {
+	case importer == "agent/allod-agent", importer == "agent/kubectl-allod", matches("test/...", importer):
+		return true
+	case matchesAny(daemons, imported):
+		return matchesAny(daemons, importer) || importer == "agent/setup"
+	case matchesAny(commands, imported):
+		return matchesAny(commands, importer)
+	case matchesAny(migrations, imported):
+		return matchesAny(migrations, importer) || matchesAny(migrating, importer)
+	}
+	return true
+}
+
 // notInBinary has the packages that must not be in a binary.
 var notInBinary = map[string][]string{
 	"cni/allod":           {"k8s.io/client-go/...", "k8s.io/apimachinery/...", "k8s.io/klog/...", "testing", "net/http", "crypto/tls"},
-	"agent/kubectl-allod": {"testing", module + "/agent/ctl/host", module + "/agent/collector", module + "/agent/setup"},
+	"agent/kubectl-allod": {"testing", module + "/agent/node", module + "/agent/ctl/host", module + "/agent/collector", module + "/agent/setup"},
 	"agent/allod-agent":   {"testing", "pgregory.net/rapid/...", "github.com/google/go-cmp/..."},
 }
 
@@ -194,7 +218,7 @@ func judgeImports(p listed) []string {
 		ok := standard(imp) || matchesAny(l.libs, imp)
 		if o, isOwn := own(imp); isOwn {
 			importer, isRestricted := soleImporter[o]
-			ok = matchesAny(l.own, o) && (!isRestricted || importer == name)
+			ok = matchesAny(l.own, o) && (!isRestricted || importer == name) && mayImportPart(name, o)
 		}
 		if !ok {
 			found = append(found, fmt.Sprintf("%s must not import %s", name, imp))
@@ -246,6 +270,10 @@ func TestImportsCanFail(t *testing.T) {
 		{name: "the agent imports tests", pkg: "agent/node", imports: module + "/test/fixture", bad: true},
 		{name: "allod-agent imports the host's parts", pkg: "agent/allod-agent", imports: module + "/agent/ctl/host"},
 		{name: "a command imports the host's parts", pkg: "agent/ctl/check", imports: module + "/agent/ctl/host", bad: true},
+		{name: "a command imports a daemon", pkg: "agent/ctl/explain", imports: module + "/agent/node", bad: true},
+		{name: "a daemon imports a command", pkg: "agent/node", imports: module + "/agent/ctl/cli", bad: true},
+		{name: "a shared package imports a migration", pkg: "agent/internal/preflight", imports: module + "/agent/move", bad: true},
+		{name: "the command migrate imports one", pkg: "agent/ctl/migrate", imports: module + "/agent/move"},
 		{name: "the demonstration imports the agent", pkg: "test/demo", imports: module + "/agent/ctl", bad: true},
 		{name: "the collector imports client-go", pkg: "gc", imports: lib, bad: true},
 		{name: "a package nobody placed", pkg: "elsewhere", imports: "fmt", bad: true},

@@ -19,6 +19,7 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/internal/poolstate"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/gc/snapshot"
@@ -269,7 +270,7 @@ func (k nodeCase) judgePools(n podNetwork) (choices []PoolChoice, obstacles []Fi
 			})
 		case len(full) == len(selection.Pools):
 			obstacles = append(obstacles, Finding{
-				fmt.Sprintf("all of its %s pools are full (%s)", selection.family, output.FirstFew(full)),
+				fmt.Sprintf("all of its %s pools are full (%s)", selection.family, listing.FirstFew(full)),
 				"Add a pool, or see who uses the IPs: allod-agent explain pool " + plaintext.Argument(full[0]),
 			})
 		}
@@ -351,7 +352,7 @@ func describeBlocks(blocks []view.BlockRow) (lines []string) {
 			used.Add(used, parseCount(b.Allocated))
 			free.Add(free, parseCount(b.Available))
 		}
-		lines = append(lines, fmt.Sprintf("%s from pool %s: %s in use, %s free", output.FirstFew(cidrs), name, used, free))
+		lines = append(lines, fmt.Sprintf("%s from pool %s: %s in use, %s free", listing.FirstFew(cidrs), name, used, free))
 	}
 	return lines
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/tunnels"
+	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
@@ -251,7 +252,7 @@ func explainBrokenPaths(paths []PathRow) (all []Finding) {
 	}
 	for _, p := range first {
 		broken := slices.Compact(names[fault{p.Result, p.Remedy}])
-		what := fmt.Sprintf("pod traffic fails from %s (%s)", output.FirstFew(broken), p.Result) + output.Prefixed(": ", p.Cause)
+		what := fmt.Sprintf("pod traffic fails from %s (%s)", listing.FirstFew(broken), p.Result) + output.Prefixed(": ", p.Cause)
 		all = append(all, Finding{what, p.Remedy})
 	}
 	return all

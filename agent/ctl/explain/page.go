@@ -13,6 +13,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/ipam/plaintext"
 )
 
@@ -123,7 +124,7 @@ func (p page) writePoolChoices(choices []PoolChoice) {
 	var eligible, others []string
 	for _, c := range choices {
 		if c.Serves {
-			eligible = append(eligible, c.Name+" is eligible"+output.Prefixed(" with the ranges ", output.FirstFew(c.Ranges)))
+			eligible = append(eligible, c.Name+" is eligible"+output.Prefixed(" with the ranges ", listing.FirstFew(c.Ranges)))
 		} else {
 			others = append(others, c.Name+" is not eligible: "+c.Why)
 		}

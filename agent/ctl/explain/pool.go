@@ -16,6 +16,7 @@ import (
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/internal/poolstate"
 	"github.com/allod/allod/agent/kube"
@@ -92,7 +93,7 @@ func explainPool(ctx context.Context, st store.Store, part *store.Part, name str
 		}
 		action := "No pool exists. Create an IPPool: allod-agent apply -f FILE"
 		if len(names) > 0 {
-			action = "The existing pools are " + output.FirstFew(names) + "."
+			action = "The existing pools are " + listing.FirstFew(names) + "."
 		}
 		e := &PoolExplanation{Name: name}
 		e.Summary = e.Findings.setResult("pool "+name+" does not exist", action)
@@ -241,7 +242,7 @@ func (k poolCase) decideResult(row view.PoolRow, nodes *NodeCount, faults int) F
 		return Finding{"pool " + name + " is full: " + row.StateDetails, view.AdviseGrowth(len(row.Ranges)) + seeUsers}
 	case len(fullRanges) > 0:
 		return Finding{
-			fmt.Sprintf("pool %s is active, but has %s: %s", name, output.Count(len(fullRanges), "full range"), output.FirstFew(fullRanges)),
+			fmt.Sprintf("pool %s is active, but has %s: %s", name, output.Count(len(fullRanges), "full range"), listing.FirstFew(fullRanges)),
 			view.AdviseGrowth(len(row.Ranges)) + seeUsers,
 		}
 	case row.State == poolstate.OverlapsCluster:
@@ -315,7 +316,7 @@ func (k poolCase) listReservations() (all []string) {
 			}
 		}
 		if len(cidrs) > 0 && r.AppliesTo(k.pool) {
-			all = append(all, r.Name+": "+output.FirstFew(cidrs))
+			all = append(all, r.Name+": "+listing.FirstFew(cidrs))
 		}
 	}
 	return all

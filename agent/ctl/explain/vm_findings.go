@@ -10,9 +10,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/tunnels"
+	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
@@ -182,7 +182,7 @@ func (v vmCase) explainPinning(e *VMExplanation, at snapshot.Place) {
 		e.SurvivesMigration = survivesNot
 	}
 	why, remedy, _ := strings.Cut(reason, "; ")
-	e.Findings.add(fmt.Sprintf("IP %s cannot move to %s, because %s. A migration there fails, and a start there needs a new IP from a pool that selects the node", at.Addr, output.FirstFew(refused), why), remedy)
+	e.Findings.add(fmt.Sprintf("IP %s cannot move to %s, because %s. A migration there fails, and a start there needs a new IP from a pool that selects the node", at.Addr, listing.FirstFew(refused), why), remedy)
 }
 
 // explainMissingRoute adds a finding if no route of Allod follows the address to another node.

@@ -18,6 +18,7 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/internal/apiclient"
+	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/gc/kubewatch"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -92,7 +93,7 @@ func explainWaiting(waiting []WaitingPod) []Finding {
 		names = append(names, p.name()+" ("+p.Age+")")
 	}
 	return []Finding{{
-		output.Count(len(waiting), "pod") + " " + output.IsOrAre(len(waiting)) + " waiting for an IP address: " + output.FirstFew(names),
+		output.Count(len(waiting), "pod") + " " + output.IsOrAre(len(waiting)) + " waiting for an IP address: " + listing.FirstFew(names),
 		"See why: allod-agent explain pod " + plaintext.Argument(waiting[0].name()),
 	}}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/cni/direct/journal"
 )
 
@@ -176,5 +177,5 @@ func (ev evidence) nameNodes(nodes []string) string {
 	case len(nodes) == 1:
 		return " of node " + nodes[0]
 	}
-	return " of nodes " + output.FirstFew(nodes)
+	return " of nodes " + listing.FirstFew(nodes)
 }

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/allod/allod/agent/ctl/bugreport"
-	"github.com/allod/allod/agent/node/query"
+	"github.com/allod/allod/agent/ctl/query"
 	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/datastore/kv"

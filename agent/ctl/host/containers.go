@@ -12,6 +12,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/direct/containers"
 	"github.com/allod/allod/gc/audit"
@@ -31,7 +32,7 @@ func (b embeddedStore) changePools(ctx context.Context, p *output.Progress, chan
 		return err
 	}
 	for _, m := range c.Recorded() {
-		p.Say("recorded %s%s, which is in use by %s", m.Addr, output.InSpace(m.AddressSpace), output.FirstFew(describeInterfaces(m)))
+		p.Say("recorded %s%s, which is in use by %s", m.Addr, output.InSpace(m.AddressSpace), listing.FirstFew(describeInterfaces(m)))
 	}
 	if c.Unseen != nil && isRoot() {
 		p.Say("warning: some containers could not be seen, so their addresses may be given out again: %v", c.Unseen)

@@ -18,7 +18,7 @@ import (
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/release"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/teardown"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/snapshot"
@@ -136,7 +136,7 @@ func checkNoAddressInUse(ctx context.Context, c *store.Cluster, r *release.Relea
 
 // checkNoMigration returns an error during a migration from another allocator, whose pods depend on Allod's files.
 func checkNoMigration(ctx context.Context, c *store.Cluster) error {
-	moves, err := move.ReadRecords(ctx, c.Config)
+	moves, err := migration.ReadRecords(ctx, c.Config)
 	if err != nil {
 		return err
 	}

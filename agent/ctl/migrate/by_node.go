@@ -13,6 +13,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/bynode"
 	"github.com/allod/allod/cni/plugin"
@@ -20,7 +21,7 @@ import (
 
 func flannelCommand(ds store.Opener, host Host) *cobra.Command {
 	return completeByNodeCommand(ds, host, &cobra.Command{
-		Use:   move.Flannel,
+		Use:   migration.Flannel,
 		Short: "Migrate from Flannel without restarting pods",
 		Long: `Take over from Flannel, one node after the other. No pod restarts, and every address stays.
 
@@ -40,7 +41,7 @@ More: docs/from-flannel.md.`,
 
 func hostLocalCommand(ds store.Opener, host Host) *cobra.Command {
 	return completeByNodeCommand(ds, host, &cobra.Command{
-		Use:   move.HostLocal,
+		Use:   migration.HostLocal,
 		Short: "Migrate a cluster or a single host from host-local without restarting pods",
 		Long: `Take over from the IPAM plugin host-local. The main plugin and the routes stay as they are.
 No pod or container restarts, and every address stays. --rollback leads back until --finish.
@@ -62,7 +63,7 @@ func completeByNodeCommand(ds store.Opener, host Host, cmd *cobra.Command) *cobr
 	fs := cmd.Flags()
 	fs.StringSliceVar(&r.Nodes, "node", nil, "only this node; may be repeated")
 	fs.BoolVar(&o.NoProbe, "no-probe", false, "skip the probe pod that checks each node; use this if NetworkPolicies would drop its packets")
-	if cmd.Name() == move.HostLocal {
+	if cmd.Name() == migration.HostLocal {
 		o.addFlags(fs)
 	}
 	return completeCommand(cmd, &o.ds, &r, func(st store.Store, p *output.Progress) (move.Source, error) {
@@ -98,7 +99,7 @@ func (o *nodeOptions) newSource(name string, st store.Store, p *output.Progress,
 	o.Count = p.Count
 	c, isCluster := st.Cluster()
 	switch {
-	case !isCluster && name == move.HostLocal:
+	case !isCluster && name == migration.HostLocal:
 		return o.host.HostLocalSource(HostMigration{
 			Options: o.Options, StorePath: o.ds.Path, ConfDir: o.confDir, BinDir: o.binDir, LockFile: o.lockFile,
 			WholeHost: o.wholeHost, Progress: p, Out: out,

@@ -8,6 +8,8 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/agent/internal/listing"
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
@@ -33,7 +35,7 @@ func AddFindings(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, fou
 			m.Unknown = output.OneLine(c.Diagnose(err))
 			// The other allocator may still serve any range for which the migration has created a pool.
 			for _, candidate := range s.AllPools() {
-				if move.SourceOf(candidate) == name {
+				if migration.SourceOf(candidate) == name {
 					m.Foreign = append(m.Foreign, candidate.Spec.CIDR)
 				}
 			}
@@ -50,7 +52,7 @@ func AddFindings(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, fou
 			}
 			m.Foreign = append(m.Foreign, part.Ranges...)
 		}
-		m.Waiting, m.Closed = move.FirstFew(waiting), move.FirstFew(closed)
+		m.Waiting, m.Closed = listing.FirstFew(waiting), listing.FirstFew(closed)
 		for _, d := range status.Differences {
 			if d.Conflict {
 				m.Conflicts = append(m.Conflicts, audit.Conflict{Addr: d.Addr, What: d.Part + ": " + d.What})

@@ -14,6 +14,7 @@ import (
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/ipam/plaintext"
 )
@@ -35,11 +36,11 @@ func completeCommand(cmd *cobra.Command, ds *store.Opener, r *move.Request, sour
 		case rollback && finish:
 			return config.UsageError{Err: errors.New("--rollback and --finish go in opposite directions: choose one")}
 		case rollback:
-			r.Direction = move.Rollback
+			r.Direction = migration.Rollback
 		case finish:
-			r.Direction = move.Finish
+			r.Direction = migration.Finish
 		default:
-			r.Direction = move.Forward
+			r.Direction = migration.Forward
 		}
 		st, err := ds.OpenToChange(cmd)
 		if err != nil {

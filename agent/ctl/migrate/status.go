@@ -15,11 +15,12 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 )
 
 // sources are the allocators from which Allod can take over.
-var sources = []string{move.Flannel, move.HostLocal, move.Whereabouts}
+var sources = []string{migration.Flannel, migration.HostLocal, migration.Whereabouts}
 
 // MoveList is the document that "migrate status" writes as JSON or YAML.
 type MoveList struct {
@@ -80,9 +81,9 @@ It changes neither side. For Flannel and host-local it starts a short-lived pod 
 func listRunningMigrations(ctx context.Context, st store.Store) ([]string, error) {
 	c, isCluster := st.Cluster()
 	if !isCluster {
-		return []string{move.HostLocal}, nil
+		return []string{migration.HostLocal}, nil
 	}
-	records, err := move.ReadRecords(ctx, c.Config)
+	records, err := migration.ReadRecords(ctx, c.Config)
 	return slices.Sorted(maps.Keys(records)), err
 }
 
@@ -90,9 +91,9 @@ func listRunningMigrations(ctx context.Context, st store.Store) ([]string, error
 func (o *nodeOptions) readStatus(ctx context.Context, name string, st store.Store, p *output.Progress) (status move.Status, err error) {
 	var source move.Source
 	switch name {
-	case move.Flannel, move.HostLocal:
+	case migration.Flannel, migration.HostLocal:
 		source, err = o.newSource(name, st, p, io.Discard)
-	case move.Whereabouts:
+	case migration.Whereabouts:
 		source, err = newWhereaboutsSource(st, p)
 	default:
 		err = fmt.Errorf("this version knows no migration from %q", name)

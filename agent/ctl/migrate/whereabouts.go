@@ -10,6 +10,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/whereabouts"
 )
@@ -17,7 +18,7 @@ import (
 func whereaboutsCommand(ds store.Opener) *cobra.Command {
 	var r move.Request
 	cmd := &cobra.Command{
-		Use:   move.Whereabouts,
+		Use:   migration.Whereabouts,
 		Short: "Migrate from whereabouts without restarting pods",
 		Long: `Migrate every NetworkAttachmentDefinition that uses whereabouts to Allod. Each subnet becomes a pool,
 and running pods keep their addresses. New pods of these networks wait for some seconds: whereabouts

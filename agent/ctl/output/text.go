@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"strings"
 	"time"
-
-	"github.com/allod/allod/agent/move"
 )
 
 // Time formats a time. The zero time is "".
@@ -36,9 +34,6 @@ func Prefixed(prefix, text string) string {
 	}
 	return prefix + text
 }
-
-// FirstFew lists the first names, and counts the rest.
-func FirstFew(names []string) string { return move.FirstFew(names) }
 
 // OneLine returns the text of err on one line. Joined errors have a line each.
 func OneLine(err error) string { return strings.ReplaceAll(err.Error(), "\n", "; ") }

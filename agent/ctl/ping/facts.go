@@ -24,7 +24,7 @@ import (
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/internal/apiclient"
-	"github.com/allod/allod/agent/node/probe"
+	"github.com/allod/allod/agent/internal/probe"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"

@@ -10,6 +10,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/internal/poolstate"
 	"github.com/allod/allod/ipam/plaintext"
 )
@@ -73,7 +74,7 @@ func (p *Pool) text(t output.Terminal, program string) string {
 	for _, addr := range p.Strangers {
 		strangers = append(strangers, addr.String())
 	}
-	addItem("Conflicts", output.Prefixed("Other machines use ", output.FirstFew(strangers)))
+	addItem("Conflicts", output.Prefixed("Other machines use ", listing.FirstFew(strangers)))
 	if p.isActive() {
 		addItem("Room", p.describeRoom())
 		addItem("Forecast", p.describeForecast())

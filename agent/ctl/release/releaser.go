@@ -17,6 +17,7 @@ import (
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
@@ -185,7 +186,7 @@ func (r *Releaser) SelectLeaked(ctx context.Context, s snapshot.Snapshot, all []
 		}
 		services := o.LoadBalancers.NamesKeeping(gc.HolderOf(a.Addr, a.Slot))
 		if a.Slot.OfService() && len(services) > 0 {
-			refused = append(refused, fmt.Errorf("%s is kept: %w (%s)", DescribeAllocation(space, a), errServiceHasIt, output.FirstFew(services)))
+			refused = append(refused, fmt.Errorf("%s is kept: %w (%s)", DescribeAllocation(space, a), errServiceHasIt, listing.FirstFew(services)))
 			continue
 		}
 		_, reason := j.Classify(space, a.Block, a.Addr, a.Slot)

@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/plaintext"
 )
@@ -340,7 +341,7 @@ func addVersions(p *Part, versions groups[string, node]) {
 	p.add(Finding{
 		Code: "VersionSkew", State: Warning,
 		Cause:    "The agents have different versions. That is normal only during an upgrade.",
-		Evidence: []string{"They run " + output.FirstFew(each) + "."},
+		Evidence: []string{"They run " + listing.FirstFew(each) + "."},
 		Next:     "See whether the rollout goes on:", Command: "kubectl get daemonset -A -l app.kubernetes.io/name=allod",
 	})
 }

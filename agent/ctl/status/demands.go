@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/internal/permit"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/plaintext"
@@ -256,7 +257,7 @@ func (f facts) addPoolsOverNodes(p *Part, demands []demand) {
 		p.add(Finding{
 			Code: "PoolOverlapsNodes", State: Warning, Pools: []string{candidate.Name},
 			Cause:    fmt.Sprintf("Pool %s (%s) overlaps the nodes' subnet, so a pod can get the IP of another machine.", candidate.Name, candidate.Spec.CIDR),
-			Evidence: []string{"It contains " + output.FirstFew(inside) + "."},
+			Evidence: []string{"It contains " + listing.FirstFew(inside) + "."},
 			Next:     "Replace the pool by one with another CIDR, or reserve the machines' IPs with an IPReservation.",
 		})
 	}

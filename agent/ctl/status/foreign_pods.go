@@ -15,6 +15,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -88,7 +89,7 @@ func (f facts) addForeignPods(p *Part) {
 		found.State = Failed
 	}
 	first, have := byNode.values[found.Nodes[0]][0], verbFor(len(names), "has", "have")
-	found.Cause = fmt.Sprintf("%s on %s %s an IP that is in no pool: %s.", output.Count(len(names), "pod"), nameAll("node", found.Nodes), have, output.FirstFew(names))
+	found.Cause = fmt.Sprintf("%s on %s %s an IP that is in no pool: %s.", output.Count(len(names), "pod"), nameAll("node", found.Nodes), have, listing.FirstFew(names))
 	found.Evidence = []string{"Such an IP comes from another CNI plugin, and Allod does not route it."}
 	found.Next += " A pod without a controller must be created again. For the first:"
 	found.Command = fmt.Sprintf("kubectl delete pod -n %s %s", plaintext.Argument(first.namespace), plaintext.Argument(first.name))

@@ -15,6 +15,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -222,7 +223,7 @@ func (f facts) fullPoolFinding(u ipam.PoolUtilization, isNeeded bool) Finding {
 		found.Evidence = append(found.Evidence, fmt.Sprintf("The first cooldown ends at %s.", output.Time(free)))
 	}
 	if len(users) > 0 {
-		found.Evidence = append(found.Evidence, "Used by "+output.FirstFew(users)+".")
+		found.Evidence = append(found.Evidence, "Used by "+listing.FirstFew(users)+".")
 	}
 	return found
 }

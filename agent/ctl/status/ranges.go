@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
@@ -54,7 +54,7 @@ func (f facts) addFullRanges(p *Part, u ipam.PoolUtilization, isNeeded map[poolP
 			found.State = Failed
 		}
 		if users, _ := f.inspectPool(u.Name, r.Range.Contains); len(users) > 0 {
-			found.Evidence = []string{"Used by " + output.FirstFew(users) + "."}
+			found.Evidence = []string{"Used by " + listing.FirstFew(users) + "."}
 		}
 		p.add(found)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/gc/audit"
 )
 
@@ -117,7 +118,7 @@ func (f facts) findingOfProblems(group []view.Problem) Finding {
 		found.Cause = sentence(fmt.Sprintf("%s (%s): %s", first.Object, p.Spec.CIDR, first.What))
 	}
 	if len(group) > 1 {
-		found.Evidence = append(found.Evidence, "The same applies to "+output.FirstFew(objects[1:])+".")
+		found.Evidence = append(found.Evidence, "The same applies to "+listing.FirstFew(objects[1:])+".")
 		found.Next, found.Command = found.Next+" To list all:", f.program+" check"
 	}
 	return found

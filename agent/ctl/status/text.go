@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/internal/trust"
 	"github.com/allod/allod/agent/nodepod"
 )
@@ -23,7 +24,7 @@ func nameAll(noun string, names []string) string {
 	if len(names) == 1 {
 		return noun + " " + names[0]
 	}
-	return fmt.Sprintf("%s (%s)", output.Count(len(names), noun), output.FirstFew(names))
+	return fmt.Sprintf("%s (%s)", output.Count(len(names), noun), listing.FirstFew(names))
 }
 
 // verbFor returns the form of a verb that goes with n things.

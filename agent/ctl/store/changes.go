@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/plaintext"
 )
@@ -75,5 +76,5 @@ func joinItems(items, other []string) string {
 		return cmp.Or(strings.Join(items, ", "), "unset")
 	}
 	own := slices.DeleteFunc(slices.Clone(items), func(item string) bool { return slices.Contains(other, item) })
-	return output.Count(len(items), "item") + output.Prefixed(" with ", output.FirstFew(own))
+	return output.Count(len(items), "item") + output.Prefixed(" with ", listing.FirstFew(own))
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam"
@@ -167,7 +168,7 @@ func checkOnlyTunnelsLeft(p pool.Pool, blocks []block.Block) error {
 		advice = fmt.Sprintf("add another pool with %s that serves these nodes, or set its %[1]s to Never", field)
 	}
 	return fmt.Errorf("only tunnel addresses are left in it (%s): %s; when the node agents have released them, delete it again. "+
-		"For a node whose agent is gone: \"allod-agent release --force ADDRESS\"", output.FirstFew(left), advice)
+		"For a node whose agent is gone: \"allod-agent release --force ADDRESS\"", listing.FirstFew(left), advice)
 }
 
 // rehearseDelete asks the API server for a dry run of the deletion, unless the pool is marked as deleted

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
@@ -109,7 +110,7 @@ func adviceForLastingOwners(blocks []block.Block) string {
 	}
 	var text strings.Builder
 	for _, a := range kinds {
-		fmt.Fprintf(&text, ". %s (%s); %s", a.stays, output.FirstFew(slices.Sorted(maps.Keys(owners[a]))), a.newAddress)
+		fmt.Fprintf(&text, ". %s (%s); %s", a.stays, listing.FirstFew(slices.Sorted(maps.Keys(owners[a]))), a.newAddress)
 	}
 	return text.String()
 }

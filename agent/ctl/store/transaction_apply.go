@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/allod/allod/agent/ctl/cli"
-	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -60,8 +60,8 @@ func checkSharedSubnetsStay(pools []pool.Pool, was map[string]pool.Pool) error {
 	var errs []error
 	for _, p := range pools {
 		old, existed := was[p.Name]
-		i := slices.IndexFunc(old.Spec.Ranges, move.IsLocked)
-		if existed && i >= 0 && old.Spec.CIDR != p.Spec.CIDR && move.SourceOf(old) == move.HostLocal {
+		i := slices.IndexFunc(old.Spec.Ranges, migration.IsLocked)
+		if existed && i >= 0 && old.Spec.CIDR != p.Spec.CIDR && migration.SourceOf(old) == migration.HostLocal {
 			errs = append(errs, fmt.Errorf("%s: spec.cidr: cannot change while the network of range %v uses host-local; migrate that network first, or remove it and its range",
 				Ref{KindPool, p.Name}, old.Spec.Ranges[i]))
 		}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/snapshot"
@@ -171,5 +172,5 @@ func (p Problem) describeNodes() string {
 	case 1:
 		return "node " + p.Nodes[0]
 	}
-	return "nodes " + output.FirstFew(p.Nodes)
+	return "nodes " + listing.FirstFew(p.Nodes)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/plaintext"
 )
@@ -136,7 +137,7 @@ func (l List) writeBrokenPaths(w io.Writer) {
 		names[c] = append(names[c], fmt.Sprintf("%s -> %s (%s)", p.From, p.Peer, p.Via))
 	}
 	for _, p := range firsts {
-		paths := output.FirstFew(names[cause{p.Result, p.Remedy}])
+		paths := listing.FirstFew(names[cause{p.Result, p.Remedy}])
 		fmt.Fprintf(w, "\nproblem %s: %s\n  %s\n  %s\n",
 			plaintext.Line(string(p.Result)), plaintext.Line(paths), plaintext.Line(p.Cause), plaintext.Line(p.Remedy))
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/internal/poolstate"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/fullness"
@@ -101,7 +102,7 @@ func (r PoolRow) Advice(program string) string {
 	case pool.ReasonOK, poolstate.EditPending: // DescribeEdit explains the edit.
 		if full := r.FullRanges(); len(full) > 0 {
 			return fmt.Sprintf("Pool %s has %s: %s.\nAdd addresses to spec.ranges, or see who uses them: %s show addresses --pool %[1]s",
-				r.Name, output.Count(len(full), "full range"), output.FirstFew(full), program)
+				r.Name, output.Count(len(full), "full range"), listing.FirstFew(full), program)
 		}
 		return ""
 	case pool.ReasonDisabled, pool.ReasonTerminating:
@@ -136,7 +137,7 @@ func DescribeBlocksWithoutPool(s snapshot.Snapshot, program string) string {
 	if len(blocks) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("warning: these blocks are in no pool: %s. For the next step, run: %s check", output.FirstFew(blocks), program)
+	return fmt.Sprintf("warning: these blocks are in no pool: %s. For the next step, run: %s check", listing.FirstFew(blocks), program)
 }
 
 // CheckPoolsExist returns an error that lists the pools of s if one of the names is not among them. For a

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/internal/poolstate"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"
@@ -54,11 +55,11 @@ func nameRangeOf(p pool.Pool, a netip.Addr) string {
 }
 
 // Label returns the name of the range, or its addresses if it has none.
-func (r RangeRow) Label() string { return cmp.Or(r.Name, output.FirstFew(r.Addresses)) }
+func (r RangeRow) Label() string { return cmp.Or(r.Name, listing.FirstFew(r.Addresses)) }
 
 // Describe says in one line how full the range is.
 func (r RangeRow) Describe() string {
-	text := fmt.Sprintf("%s%s: %s of %s IPs in use", output.FirstFew(r.Addresses), output.Prefixed(", range ", r.Name), r.Allocated, r.Usable())
+	text := fmt.Sprintf("%s%s: %s of %s IPs in use", listing.FirstFew(r.Addresses), output.Prefixed(", range ", r.Name), r.Allocated, r.Usable())
 	if r.Cooling != "0" {
 		text += ", " + r.Cooling + " cooling down"
 	}

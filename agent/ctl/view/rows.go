@@ -11,6 +11,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/internal/poolstate"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"
@@ -281,7 +282,7 @@ func (r AddressRow) OwnerName() string {
 	case r.VM != "":
 		return "VM " + r.Namespace + "/" + r.VM
 	case r.SharingKey != "":
-		return "group " + r.Namespace + "/" + r.SharingKey + output.Prefixed(": ", output.FirstFew(r.Members))
+		return "group " + r.Namespace + "/" + r.SharingKey + output.Prefixed(": ", listing.FirstFew(r.Members))
 	case r.Service != "":
 		return "Service " + r.Namespace + "/" + r.Service
 	case r.Pod != "":

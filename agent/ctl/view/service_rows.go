@@ -8,6 +8,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
+	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
 )
@@ -41,5 +42,5 @@ func (r *HolderRow) AddServices(b owners.LoadBalancers, at snapshot.Place) {
 			r.ShownBy = append(r.ShownBy, s.String())
 		}
 	}
-	r.Why += output.Prefixed("; shown by Service ", output.FirstFew(r.ShownBy))
+	r.Why += output.Prefixed("; shown by Service ", listing.FirstFew(r.ShownBy))
 }

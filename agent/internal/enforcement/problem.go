@@ -9,7 +9,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/agent/internal/listing"
 )
 
 // Kind classifies a Problem.
@@ -58,7 +58,7 @@ func (p Problem) Code() string {
 func (p Problem) Cause() string {
 	nodes := "node " + p.Nodes[0]
 	if len(p.Nodes) > 1 {
-		nodes = fmt.Sprintf("%d nodes (%s)", len(p.Nodes), move.FirstFew(p.Nodes))
+		nodes = fmt.Sprintf("%d nodes (%s)", len(p.Nodes), listing.FirstFew(p.Nodes))
 	}
 	notEnforced := "NetworkPolicies are not enforced on " + nodes
 	message := strings.TrimSuffix(cmp.Or(p.message, p.Reason), ".") + "."

@@ -16,7 +16,7 @@ import (
 	"go4.org/netipx"
 	"k8s.io/client-go/rest"
 
-	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/internal/usage"
@@ -130,10 +130,10 @@ func (c Cluster) listAllPools(ctx context.Context) (pools []pool.Pool, err error
 // withoutMigrating leaves out the pools of a migration that is under way. The migration records their
 // addresses with the sandboxes, and the old allocator still serves some of their DELs.
 func (c Cluster) withoutMigrating(ctx context.Context, pools []pool.Pool) ([]pool.Pool, error) {
-	isFromMigration := func(p pool.Pool) bool { return move.SourceOf(p) != "" }
+	isFromMigration := func(p pool.Pool) bool { return migration.SourceOf(p) != "" }
 	if !slices.ContainsFunc(pools, isFromMigration) {
 		return pools, nil
 	}
-	records, err := move.ReadRecords(ctx, c.API)
-	return slices.DeleteFunc(slices.Clone(pools), func(p pool.Pool) bool { return records[move.SourceOf(p)].Direction != "" }), err
+	records, err := migration.ReadRecords(ctx, c.API)
+	return slices.DeleteFunc(slices.Clone(pools), func(p pool.Pool) bool { return records[migration.SourceOf(p)].Direction != "" }), err
 }

@@ -15,7 +15,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/agent/move/flannel"
+	"github.com/allod/allod/agent/internal/flannelnode"
 )
 
 // distribution is the program that has set the cluster up, with the settings that it has published.
@@ -95,7 +95,7 @@ func (f Facts) isK3sFlannelOn(server commandLine) bool {
 	if server != nil {
 		return server.flagValue("--flannel-backend") != "none"
 	}
-	return f.hasNode(func(n corev1.Node) bool { return flannel.NodeOf(n.Labels, n.Annotations).Backend != "" })
+	return f.hasNode(func(n corev1.Node) bool { return flannelnode.NodeOf(n.Labels, n.Annotations).Backend != "" })
 }
 
 // readRancherServerFlags reads the flags that k3s and RKE2 share. They also share the defaults.

@@ -10,7 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/version"
 
-	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/agent/internal/listing"
 )
 
 // oldestContainerd is the first version that knows CNI 1.0.0, the version of Allod's network configuration.
@@ -108,7 +108,7 @@ func (f Facts) checkCollectorTaints() []Finding {
 	slices.Sort(keys)
 	return []Finding{{
 		Code: "NoNodeForCollector", Severity: Problem,
-		What:   fmt.Sprintf("Every node has a taint that the collector does not tolerate (%s), so no pool would become active.", move.FirstFew(slices.Compact(keys))),
+		What:   fmt.Sprintf("Every node has a taint that the collector does not tolerate (%s), so no pool would become active.", listing.FirstFew(slices.Compact(keys))),
 		Action: "Remove the taint from a node, or add it to the chart value collector.tolerations.",
 	}}
 }
@@ -121,7 +121,7 @@ func formatNodeNames(nodes []corev1.Node, matches func(corev1.Node) bool) string
 			names = append(names, n.Name)
 		}
 	}
-	return move.FirstFew(names)
+	return listing.FirstFew(names)
 }
 
 func (f Facts) listLinuxNodes() []corev1.Node {

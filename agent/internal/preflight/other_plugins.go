@@ -11,7 +11,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/nodepod"
 )
 
@@ -81,7 +81,7 @@ func (f Facts) checkSignsOfOtherPlugin(suspects []string) []Finding {
 	if len(suspects) > 0 {
 		return []Finding{{
 			Code: "OtherCNIPlugin", Severity: Warning,
-			What:   fmt.Sprintf("The directory of the CNI configurations is mounted by DaemonSet %s, which may be another CNI plugin.", move.FirstFew(suspects)),
+			What:   fmt.Sprintf("The directory of the CNI configurations is mounted by DaemonSet %s, which may be another CNI plugin.", listing.FirstFew(suspects)),
 			Action: "If it is the pod network, remove it, " + replace,
 		}}
 	}

@@ -15,6 +15,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/agent/internal/apiclient"
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/internal/trust"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/move"
@@ -29,11 +30,11 @@ type cluster struct {
 	core         coreclient.CoreV1Interface
 	apps         appsclient.AppsV1Interface
 	accounts     trust.Accounts
-	records      move.Records
+	records      migration.Records
 	showProgress func(format string, args ...any)
 }
 
-// OnCluster returns the Mover of a source, move.Flannel or move.HostLocal. It makes no call.
+// OnCluster returns the Mover of a source, migration.Flannel or migration.HostLocal. It makes no call.
 func OnCluster(source string, cfg *rest.Config, store move.Store, o Options) (*Mover, error) {
 	cfg = rest.CopyConfig(cfg)
 	cfg.WarningHandlerWithContext = rest.NoWarnings{} // Pod Security warns of each pod with the host's files
@@ -43,7 +44,7 @@ func OnCluster(source string, cfg *rest.Config, store move.Store, o Options) (*M
 	}
 	c := &cluster{
 		core: clients.Core, apps: clients.Apps, accounts: trust.Accounts{API: clients.Access},
-		records: move.Records{API: clients.Dynamic}, showProgress: o.Count,
+		records: migration.Records{API: clients.Dynamic}, showProgress: o.Count,
 	}
 	return &Mover{Options: o, source: source, store: store, cluster: c}, nil
 }
@@ -92,12 +93,12 @@ func (c *cluster) readInto(ctx context.Context, source string, s *survey) error 
 	for i := range nodes.Items {
 		n := nodeOf(&nodes.Items[i])
 		n.agent, n.lookalike = agents[n.name], lookalikes[n.name]
-		if source != move.Flannel {
+		if source != migration.Flannel {
 			n.Flannel.Stage = ""
 		}
 		s.nodes = append(s.nodes, n)
 	}
-	if source == move.Flannel {
+	if source == migration.Flannel {
 		return c.findFlannel(ctx, s)
 	}
 	return nil

@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/retry"
 
+	"github.com/allod/allod/agent/internal/flannelnode"
 	"github.com/allod/allod/agent/internal/trust"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/flannel"
@@ -102,7 +103,7 @@ func (c *cluster) findFlannel(ctx context.Context, s *survey) error {
 	set := &sets[0]
 	d := &daemonSet{
 		Namespace: set.Namespace, Name: set.Name, Pods: metav1.FormatLabelSelector(set.Spec.Selector), Masquerades: hasFlag(flanneldIn(set), "ip-masq"),
-		isConfined: set.Spec.Template.Spec.NodeSelector[flannel.StageLabel] == string(flannel.Running),
+		isConfined: set.Spec.Template.Spec.NodeSelector[flannelnode.StageLabel] == string(flannelnode.Running),
 	}
 	rival := slices.IndexFunc(sets[1:], func(other appsv1.DaemonSet) bool {
 		return other.Status.DesiredNumberScheduled > 0 || other.Namespace != set.Namespace || s.hasFinishBegun()
@@ -147,16 +148,16 @@ func (c *cluster) readNetConf(ctx context.Context, d *appsv1.DaemonSet) (text, f
 // confineDaemonSet restricts Flannel to the nodes at the stage Running. It also sets the update strategy
 // OnDelete, so that the changed template restarts no pod.
 func (c *cluster) confineDaemonSet(ctx context.Context, d *daemonSet) error {
-	patch := fmt.Appendf(nil, `{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null},"template":{"spec":{"nodeSelector":{%q:%q}}}}}`, flannel.StageLabel, flannel.Running)
+	patch := fmt.Appendf(nil, `{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null},"template":{"spec":{"nodeSelector":{%q:%q}}}}}`, flannelnode.StageLabel, flannelnode.Running)
 	_, err := c.apps.DaemonSets(d.Namespace).Patch(ctx, d.Name, types.MergePatchType, patch, metav1.PatchOptions{})
 	return err
 }
 
 // stageOrder has the stages in the only order in which a node passes them.
-var stageOrder = []flannel.Stage{flannel.Running, flannel.Stopping, flannel.Replaced}
+var stageOrder = []flannelnode.Stage{flannelnode.Running, flannelnode.Stopping, flannelnode.Replaced}
 
 // setStage sets the label of nodes, unless another command has set this or a later stage.
-func (c *cluster) setStage(ctx context.Context, stage flannel.Stage, nodes ...*node) error {
+func (c *cluster) setStage(ctx context.Context, stage flannelnode.Stage, nodes ...*node) error {
 	for i, n := range nodes {
 		c.showProgress("nodes: %d of %d", i, len(nodes))
 		if err := retry.RetryOnConflict(retry.DefaultBackoff, func() error {
@@ -164,11 +165,11 @@ func (c *cluster) setStage(ctx context.Context, stage flannel.Stage, nodes ...*n
 			if err != nil {
 				return err
 			}
-			current := flannel.Stage(o.Labels[flannel.StageLabel])
+			current := flannelnode.Stage(o.Labels[flannelnode.StageLabel])
 			if slices.Index(stageOrder, current) >= slices.Index(stageOrder, stage) {
 				return nil
 			}
-			patch := fmt.Appendf(nil, `{"metadata":{"resourceVersion":%q,"labels":{%q:%q}}}`, o.ResourceVersion, flannel.StageLabel, stage)
+			patch := fmt.Appendf(nil, `{"metadata":{"resourceVersion":%q,"labels":{%q:%q}}}`, o.ResourceVersion, flannelnode.StageLabel, stage)
 			_, err = c.core.Nodes().Patch(ctx, n.name, types.MergePatchType, patch, metav1.PatchOptions{})
 			return err
 		}); err != nil {
@@ -179,14 +180,14 @@ func (c *cluster) setStage(ctx context.Context, stage flannel.Stage, nodes ...*n
 }
 
 // checkNoUnlabelledNode returns an error if a node has Flannel's annotations but lacks the label
-// flannel.StageLabel.
+// flannelnode.StageLabel.
 func (c *cluster) checkNoUnlabelledNode(ctx context.Context) error {
-	nodes, err := c.core.Nodes().List(ctx, metav1.ListOptions{LabelSelector: "!" + flannel.StageLabel})
+	nodes, err := c.core.Nodes().List(ctx, metav1.ListOptions{LabelSelector: "!" + flannelnode.StageLabel})
 	if err != nil {
 		return fmt.Errorf("list nodes: %w", err)
 	}
 	for _, n := range nodes.Items {
-		if flannel.NodeOf(n.Labels, n.Annotations).Backend != "" {
+		if flannelnode.NodeOf(n.Labels, n.Annotations).Backend != "" {
 			return fmt.Errorf("node %s has Flannel", n.Name)
 		}
 	}
@@ -196,7 +197,7 @@ func (c *cluster) checkNoUnlabelledNode(ctx context.Context) error {
 // stopFlannel takes the node out of Flannel's DaemonSet, and waits until its pod is gone. The routes of
 // flanneld stay.
 func (c *cluster) stopFlannel(ctx context.Context, d *daemonSet, n *node) error {
-	if err := c.setStage(ctx, flannel.Stopping, n); err != nil {
+	if err := c.setStage(ctx, flannelnode.Stopping, n); err != nil {
 		return err
 	}
 	return nodepod.Await(ctx, func() (string, error) {

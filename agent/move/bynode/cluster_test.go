@@ -14,8 +14,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	fakedynamic "k8s.io/client-go/dynamic/fake"
 
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/internal/trust/trusttest"
-	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/flannel"
 	"github.com/allod/allod/agent/nodepod"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -28,7 +28,7 @@ func readCluster(t *testing.T, source string, objects ...runtime.Object) (*surve
 	fake := trusttest.NewCluster(t, append(objects, n1)...)
 	listKinds := map[schema.GroupVersionResource]string{v1alpha1.Resource(v1alpha1.KindConfiguration): v1alpha1.KindConfiguration + "List"}
 	api := fakedynamic.NewSimpleDynamicClientWithCustomListKinds(runtime.NewScheme(), listKinds)
-	c := &cluster{core: fake.Core, apps: fake.Apps, accounts: fake.Accounts, records: move.Records{API: api}}
+	c := &cluster{core: fake.Core, apps: fake.Apps, accounts: fake.Accounts, records: migration.Records{API: api}}
 	s := &survey{}
 	return s, c.readInto(t.Context(), source, s)
 }
@@ -52,7 +52,7 @@ func TestOnlyAPodOfAllodsDaemonSetIsCopied(t *testing.T) {
 		"a pod that is not on the host": {[]runtime.Object{set, offHost}, "no pod of the node agent"},
 		"two installations":             {[]runtime.Object{set, agent, trusttest.DaemonSet("old", nodepod.OfAgent)}, "node agent: lab, old; "},
 	} {
-		s, err := readCluster(t, move.HostLocal, tt.objects...)
+		s, err := readCluster(t, migration.HostLocal, tt.objects...)
 		got := fmt.Sprint(err)
 		if err == nil {
 			n := s.nodes[0]
@@ -74,7 +74,7 @@ func TestAUsersPodIsNeitherCollectorNorLeftover(t *testing.T) {
 		probe.Spec.HostNetwork, probe.Status.Phase = false, corev1.PodSucceeded
 		objects = append(objects, probe, trusttest.Pod(namespace, nodepod.OfCollector))
 	}
-	s, err := readCluster(t, move.HostLocal, objects...)
+	s, err := readCluster(t, migration.HostLocal, objects...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -105,7 +105,7 @@ func TestAUsersDaemonSetIsNotFlannel(t *testing.T) {
 		"without Flannel": {flannelIn(trusttest.Tenant, 2), "may not patch nodes/status"},
 		"two of Flannel":  {append(flannelIn("kube-flannel", 0), flannelIn("kube-system", 0)...), "runs flanneld too"},
 	} {
-		s, err := readCluster(t, move.Flannel, tt.objects...)
+		s, err := readCluster(t, migration.Flannel, tt.objects...)
 		got := fmt.Sprint(s.obstacles, err)
 		if s.flannel != nil {
 			got = "found " + s.flannel.String()

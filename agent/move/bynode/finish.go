@@ -8,6 +8,8 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/allod/allod/agent/internal/flannelnode"
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/flannel"
 	"github.com/allod/allod/agent/move/onnode"
@@ -23,8 +25,8 @@ func (p *planner) planFinish(ctx context.Context) error {
 		return p.planFlannelFinish(ctx)
 	}
 	nodes := p.nodesWhere(func(n *node) bool { return n.chosen && p.isMoving(n) })
-	if len(nodes) == 0 && p.record.Direction != move.Finish {
-		p.Refuse(p.moveName(), "no node is moved, or all moved nodes are finished", fmt.Sprintf("run %q first", p.commandLine(move.Forward)))
+	if len(nodes) == 0 && p.record.Direction != migration.Finish {
+		p.Refuse(p.moveName(), "no node is moved, or all moved nodes are finished", fmt.Sprintf("run %q first", p.commandLine(migration.Forward)))
 	}
 	for _, n := range p.nodesWhere(func(n *node) bool { return n.chosen && n.State != move.Finished && !p.isMoving(n) }) {
 		p.Note("node %s was never moved, and stays as it is", n.name)
@@ -37,7 +39,7 @@ func (p *planner) planFinish(ctx context.Context) error {
 	for _, n := range nodes {
 		p.addNodeStep(n, onnode.Clean, "remove the old network configuration, and the files of ended sandboxes")
 	}
-	p.Done = fmt.Sprintf("%s finished. %q finishes the rest", p.describeNodes(nodes), p.commandLine(move.Finish))
+	p.Done = fmt.Sprintf("%s finished. %q finishes the rest", p.describeNodes(nodes), p.commandLine(migration.Finish))
 	if p.isForAllNodes {
 		p.addEndStep("remove the record of the migration", nil)
 		p.Done = "the " + p.moveName() + " is finished"
@@ -63,7 +65,7 @@ func (p *planner) refuseUnmoved(nodes []*node) {
 	for _, n := range nodes {
 		switch {
 		case n.State == move.Waiting || n.State == move.Closed:
-			p.Refuse("node "+n.name, fmt.Sprintf("it is not moved, but %s", n.State), fmt.Sprintf("run %q first", p.commandLine(move.Forward)))
+			p.Refuse("node "+n.name, fmt.Sprintf("it is not moved, but %s", n.State), fmt.Sprintf("run %q first", p.commandLine(migration.Forward)))
 		case n.Guessed > 0:
 			p.Refuse("node "+n.name, "the runtime does not know the owner of a recorded address", onnode.WaitForOwners)
 		}
@@ -71,7 +73,7 @@ func (p *planner) refuseUnmoved(nodes []*node) {
 }
 
 func (p *planner) planFinishRecord() {
-	if p.record.Direction != move.Finish {
+	if p.record.Direction != migration.Finish {
 		p.addDirectionStep("record the finish in the IPAMConfiguration; after this step no rollback is possible", nil)
 	}
 }
@@ -99,7 +101,7 @@ func (p *planner) planFlannelFinish(ctx context.Context) error {
 	p.planNodeNetwork(nodes)
 	p.planHandOver(nodes)
 	if !p.isForAllNodes {
-		p.Done = fmt.Sprintf("the node agent routes the pods of %s. %q finishes the rest", p.describeNodes(p.nodesWhere(func(n *node) bool { return n.chosen })), p.commandLine(move.Finish))
+		p.Done = fmt.Sprintf("the node agent routes the pods of %s. %q finishes the rest", p.describeNodes(p.nodesWhere(func(n *node) bool { return n.chosen })), p.commandLine(migration.Finish))
 		return nil
 	}
 	if len(p.flannel.Links()) > 1 { // no node may send through a link that another node has removed
@@ -151,7 +153,7 @@ func (p *planner) obstaclesToFinish() []move.Obstacle {
 // withFlannelRouting returns the pool with the settings that make the node agents route as Flannel did.
 // Outside the finish of a move from Flannel it returns the pool unchanged.
 func (p *planner) withFlannelRouting(changed pool.Pool) pool.Pool {
-	if p.flannel == nil || p.direction != move.Finish {
+	if p.flannel == nil || p.direction != migration.Finish {
 		return changed
 	}
 	changed.Spec.VXLANMode, changed.Spec.NATOutgoing = pool.Always, p.flannel.Masquerades
@@ -170,8 +172,8 @@ func (p *planner) withFlannelRouting(changed pool.Pool) pool.Pool {
 func (p *planner) planNodeNetwork(nodes []*node) {
 	unlabelled := slices.DeleteFunc(slices.Clone(nodes), func(n *node) bool { return n.Flannel.Stage != "" })
 	if len(unlabelled) > 0 {
-		p.addStep(fmt.Sprintf("label %s with %s=%s", p.describeNodes(unlabelled), flannel.StageLabel, flannel.Running), func(ctx context.Context) error {
-			return p.cluster.setStage(ctx, flannel.Running, unlabelled...)
+		p.addStep(fmt.Sprintf("label %s with %s=%s", p.describeNodes(unlabelled), flannelnode.StageLabel, flannelnode.Running), func(ctx context.Context) error {
+			return p.cluster.setStage(ctx, flannelnode.Running, unlabelled...)
 		})
 	}
 	if !p.flannel.isConfined {
@@ -217,7 +219,7 @@ func (p *planner) planHandOver(nodes []*node) {
 	var due []*node
 	var lastReplaced *node
 	for _, n := range nodes {
-		if n.Flannel.Stage == flannel.Replaced {
+		if n.Flannel.Stage == flannelnode.Replaced {
 			lastReplaced = n
 		} else if n.chosen {
 			due = append(due, n)
@@ -238,7 +240,7 @@ func (p *planner) planHandOver(nodes []*node) {
 			if err := p.runAction(ctx, n, onnode.HandOver); err != nil {
 				return err
 			}
-			if err := p.cluster.setStage(ctx, flannel.Replaced, n); err != nil {
+			if err := p.cluster.setStage(ctx, flannelnode.Replaced, n); err != nil {
 				return err
 			}
 			return p.cluster.awaitRouting(ctx, n)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"
@@ -32,7 +33,7 @@ func (s *survey) findFormerRanges() {
 		if !isInFlannelNetwork || isInCurrentRange {
 			continue
 		}
-		if blockPool, _ := s.stored.PoolOf(b.Pool, b.CIDR); move.SourceOf(blockPool) != move.Flannel {
+		if blockPool, _ := s.stored.PoolOf(b.Pool, b.CIDR); migration.SourceOf(blockPool) != migration.Flannel {
 			continue // the move has not made this pool
 		}
 		if _, _, used := findPodAllocation(b); !used && n.State == move.Waiting {
@@ -40,7 +41,7 @@ func (s *survey) findFormerRanges() {
 			continue
 		}
 		what := fmt.Sprintf("the node has another range today, and Allod still gives it addresses of block %s", b.CIDR)
-		action := fmt.Sprintf("drain the node, run %q, and move the node again", move.Rollback.Command(move.Flannel)+" --node "+n.name)
+		action := fmt.Sprintf("drain the node, run %q, and move the node again", migration.Rollback.Command(migration.Flannel)+" --node "+n.name)
 		n.addObstacle(action, "%s", what)
 		n.Differences = append(n.Differences, move.Difference{Part: n.name, Addr: b.CIDR.Addr(), What: what + "; " + action, Conflict: true})
 	}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/onnode"
 	"github.com/allod/allod/gc/snapshot"
@@ -35,7 +36,7 @@ func (p *planner) planForward(ctx context.Context) error {
 	c := p.stored.Settings()
 	keepsNodesInRange := c.StrictAffinity && !c.AutoAllocateBlocks
 	lacksSettings := p.hasSharedPools && !keepsNodesInRange
-	if p.record.Direction != move.Forward || lacksSettings {
+	if p.record.Direction != migration.Forward || lacksSettings {
 		p.addDirectionStep(text, settings)
 	}
 	if err := p.planPools(ctx, nodes); err != nil {
@@ -43,7 +44,7 @@ func (p *planner) planForward(ctx context.Context) error {
 	}
 	p.planRangeEdits(nodes)
 	p.planNodeSwitches(nodes)
-	p.Done = fmt.Sprintf("Allod allocates the addresses of %s. %q rolls back, and %q ends the migration", p.describeNodes(nodes), p.commandLine(move.Rollback), p.commandLine(move.Finish))
+	p.Done = fmt.Sprintf("Allod allocates the addresses of %s. %q rolls back, and %q ends the migration", p.describeNodes(nodes), p.commandLine(migration.Rollback), p.commandLine(migration.Finish))
 	if rest := p.nodesWhere(func(n *node) bool { return !n.chosen }); len(rest) > 0 {
 		p.Done = fmt.Sprintf(`Allod allocates the addresses of %s. "allod-agent migrate status" shows all nodes`, p.describeNodes(nodes))
 	}
@@ -78,7 +79,7 @@ func (p *planner) refuseNodes(nodes []*node) {
 			switch what := fmt.Sprintf("address %s: %s", d.Addr, d.What); {
 			case !d.Conflict:
 				harmless++
-			case n.State == move.Waiting || p.direction == move.Finish:
+			case n.State == move.Waiting || p.direction == migration.Finish:
 				p.Refuse(object, what, `then repeat the command; "allod-agent migrate status `+p.source+`" shows all differences`)
 			case n.Settled: // else the move records the address
 				p.Note("%s: %s", object, what)
@@ -90,7 +91,7 @@ func (p *planner) refuseNodes(nodes []*node) {
 		switch {
 		case n.Native && p.flannel != nil && !p.hasFinishBegun():
 			p.Refuse(object, "its runtime prefers a network configuration of Allod to Flannel's", "set ALLOD_CONFLIST=none for the node agent, and remove 10-allod.conflist on the node")
-		case n.Multus && n.State != move.Finished && p.direction != move.Finish:
+		case n.Multus && n.State != move.Finished && p.direction != migration.Finish:
 			p.refuseMultus(n)
 		}
 	}
@@ -100,7 +101,7 @@ func (p *planner) refuseNodes(nodes []*node) {
 // Multus keeps a copy of the network configuration, so new pods wait until the operator restarts it.
 func (p *planner) refuseMultus(n *node) {
 	willSwitch := n.State == move.Moved
-	if p.direction == move.Forward {
+	if p.direction == migration.Forward {
 		willSwitch = n.State != move.Moved
 	}
 	if !willSwitch {
@@ -224,7 +225,7 @@ func (p *planner) planFirstBlocks(nodes []*node) {
 // first probes the last node that was moved earlier, so a failed probe also stops a repeated command.
 func (p *planner) planNodeSwitches(nodes []*node) {
 	for _, n := range slices.Backward(nodes) {
-		if n.State == move.Moved && n.Settled && p.direction == move.Forward {
+		if n.State == move.Moved && n.Settled && p.direction == migration.Forward {
 			p.planProbe(n)
 			break
 		}
@@ -235,12 +236,12 @@ func (p *planner) planNodeSwitches(nodes []*node) {
 			p.addNodeStep(n, onnode.Move, fmt.Sprintf("record the addresses in use (%d), close host-local, and switch to Allod", n.InUse))
 		case n.State == move.Closed:
 			p.addNodeStep(n, onnode.Move, "complete the switch to Allod")
-		case n.State == move.Moved && !n.Settled && p.direction == move.Forward:
+		case n.State == move.Moved && !n.Settled && p.direction == migration.Forward:
 			p.addNodeStep(n, onnode.Move, "bring the records up to date")
 		default:
 			continue
 		}
-		if !n.Multus && p.direction == move.Forward { // a finish probes after the hand-over
+		if !n.Multus && p.direction == migration.Forward { // a finish probes after the hand-over
 			p.planProbe(n)
 		}
 	}

@@ -5,6 +5,7 @@ package bynode
 import (
 	"context"
 
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/onnode"
 	"github.com/allod/allod/ipam"
@@ -23,6 +24,6 @@ func OnHost(store move.Store, host onnode.Host, o Options) *Mover {
 		}
 		return held, err
 	}
-	host.Expect = func(context.Context, string, move.Direction) error { return nil } // the host lock is enough
-	return &Mover{Options: o, source: move.HostLocal, store: store, host: &host, hostName: host.Node.Name}
+	host.Expect = func(context.Context, string, migration.Direction) error { return nil } // the host lock is enough
+	return &Mover{Options: o, source: migration.HostLocal, store: store, host: &host, hostName: host.Node.Name}
 }

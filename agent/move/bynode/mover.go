@@ -9,6 +9,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/onnode"
 	"github.com/allod/allod/agent/nodepod"
@@ -48,7 +49,7 @@ func (m *Mover) moveName() string {
 }
 
 // commandLine returns the command that continues the move in direction d, with the operator's --network.
-func (m *Mover) commandLine(d move.Direction) string {
+func (m *Mover) commandLine(d migration.Direction) string {
 	if m.Network == "" {
 		return d.Command(m.source)
 	}
@@ -66,7 +67,7 @@ type planner struct {
 	*Mover
 	*survey
 	move.Plan
-	direction     move.Direction
+	direction     migration.Direction
 	isForAllNodes bool // the command is for all nodes
 }
 
@@ -78,17 +79,17 @@ func (m *Mover) Plan(ctx context.Context, r move.Request) (move.Plan, error) {
 	}
 	p := &planner{Mover: m, survey: s, direction: r.Direction, isForAllNodes: r.Nodes == nil}
 	switch {
-	case s.isOver(r.Direction) && r.Direction == move.Rollback:
+	case s.isOver(r.Direction) && r.Direction == migration.Rollback:
 		p.Refuse(m.moveName(), "it is finished, and cannot be rolled back", "end the pods or containers, and set "+m.source+" up again")
 	case s.isOver(r.Direction):
 		p.Done = "the " + m.moveName() + " is finished; nothing to do"
 	case s.obstacles != nil:
 		p.Obstacles = s.obstacles
-	case s.hasFinishBegun() && r.Direction != move.Finish:
-		p.Refuse(m.moveName(), "its finish has begun, so only --finish can continue it", fmt.Sprintf("complete it with %q", m.commandLine(move.Finish)))
-	case r.Direction == move.Forward:
+	case s.hasFinishBegun() && r.Direction != migration.Finish:
+		p.Refuse(m.moveName(), "its finish has begun, so only --finish can continue it", fmt.Sprintf("complete it with %q", m.commandLine(migration.Finish)))
+	case r.Direction == migration.Forward:
 		err = p.planForward(ctx)
-	case r.Direction == move.Rollback:
+	case r.Direction == migration.Rollback:
 		p.planRollback()
 	default:
 		err = p.planFinish(ctx)
@@ -173,7 +174,7 @@ func (m *Mover) addStatus(ctx context.Context, status *move.Status) error {
 	switch {
 	case err != nil:
 		return err
-	case s.obstacles != nil && s.isOver(move.Finish): // Flannel's DaemonSet was deleted after the finish
+	case s.obstacles != nil && s.isOver(migration.Finish): // Flannel's DaemonSet was deleted after the finish
 		for _, n := range s.nodes {
 			status.Parts = append(status.Parts, move.Part{Name: n.name, State: move.Finished, Detail: "not looked at, because Flannel is gone"})
 		}
@@ -188,7 +189,7 @@ func (m *Mover) addStatus(ctx context.Context, status *move.Status) error {
 			part.Name = cmp.Or(m.Network, part.Name)
 			// A host without a cluster has no record of the move, so its state tells the direction.
 			if n.State == move.Closed || n.State == move.Moved {
-				status.Direction = move.Forward
+				status.Direction = migration.Forward
 			}
 		}
 		status.Parts = append(status.Parts, part)

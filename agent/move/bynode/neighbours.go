@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/hostlocal"
 	"github.com/allod/allod/agent/move/onnode"
@@ -40,12 +41,12 @@ func (n *node) isNeededByNeighbour(subnet netip.Prefix) bool {
 // the network's ranges, and the other directions unlock them.
 func (p *planner) arrangeRanges(n *node, own hostlocal.Range, existing []pool.AddressRange) []pool.AddressRange {
 	ranges, neighbours := slices.Clone(existing), n.neighboursIn(own.Subnet)
-	isRollback := p.direction == move.Rollback
+	isRollback := p.direction == migration.Rollback
 	if n.State == move.Waiting && !isRollback {
 		// The configurations of host-local may have changed since their ranges were locked, so those are made again.
 		ranges = slices.DeleteFunc(ranges, func(r pool.AddressRange) bool {
 			isNamedByNeighbour := func(other onnode.Neighbour) bool { return !other.UsesHostLocal && hasAddressesOf(r, other.Range) }
-			return move.IsLocked(r) && !slices.ContainsFunc(neighbours, isNamedByNeighbour)
+			return migration.IsLocked(r) && !slices.ContainsFunc(neighbours, isNamedByNeighbour)
 		})
 	}
 	addIfMissing := func(network string, old hostlocal.Range) {
@@ -56,7 +57,7 @@ func (p *planner) arrangeRanges(n *node, own hostlocal.Range, existing []pool.Ad
 		for i := 2; slices.ContainsFunc(ranges, func(r pool.AddressRange) bool { return r.Name == added.Name }); i++ {
 			added.Name = fmt.Sprintf("%s-%d", move.ShortName(network), i)
 		}
-		move.LockRange(&added)
+		migration.LockRange(&added)
 		ranges = append(ranges, added)
 	}
 	if n.State != move.Moved || isRollback {
@@ -72,8 +73,8 @@ func (p *planner) arrangeRanges(n *node, own hostlocal.Range, existing []pool.Ad
 		case !hasAddressesOf(r, own):
 			continue
 		case isRollback:
-			move.LockRange(&ranges[i])
-		case move.IsLocked(r):
+			migration.LockRange(&ranges[i])
+		case migration.IsLocked(r):
 			ranges[i].AllowedUses = nil
 		}
 	}
@@ -88,8 +89,8 @@ func (p *planner) planRangeEdits(nodes []*node) {
 	}
 	for _, n := range nodes {
 		for _, own := range n.Ranges {
-			stored, exists := p.stored.Pool(move.PoolName(p.source, own.Subnet))
-			willBeDeleted := p.direction == move.Rollback && !n.isNeededByNeighbour(own.Subnet)
+			stored, exists := p.stored.Pool(migration.PoolName(p.source, own.Subnet))
+			willBeDeleted := p.direction == migration.Rollback && !n.isNeededByNeighbour(own.Subnet)
 			if exists && !stored.Deleting && !willBeDeleted {
 				p.planRangeEdit(n, own, stored)
 			}
@@ -100,7 +101,7 @@ func (p *planner) planRangeEdits(nodes []*node) {
 func (p *planner) planRangeEdit(n *node, own hostlocal.Range, stored pool.Pool) {
 	spec := stored.Written()
 	if len(spec.Ranges) == 0 {
-		if len(n.neighboursIn(own.Subnet)) > 0 && n.State == move.Waiting && p.direction == move.Forward {
+		if len(n.neighboursIn(own.Subnet)) > 0 && n.State == move.Waiting && p.direction == migration.Forward {
 			p.Refuse("IPPool "+stored.Name, "it has no ranges, so it cannot keep the networks of its subnet apart",
 				"roll back the network that uses it, and migrate that network again")
 		}
@@ -109,13 +110,13 @@ func (p *planner) planRangeEdit(n *node, own hostlocal.Range, stored pool.Pool) 
 	ranges := p.arrangeRanges(n, own, spec.Ranges)
 	p.refuseJoinedRanges(n, own, stored.Name, ranges)
 	text := fmt.Sprintf("update the ranges of IPPool %s for network %s", stored.Name, n.Network)
-	if p.direction == move.Rollback {
+	if p.direction == migration.Rollback {
 		p.refuseLentAddresses(n, own)
 		p.Note("IPPool %s stays, because another network uses it", stored.Name)
 		text = fmt.Sprintf("lock the range of network %s in IPPool %s", n.Network, stored.Name)
 	}
 	isSame := func(a, b pool.AddressRange) bool {
-		return a.Name == b.Name && move.IsLocked(a) == move.IsLocked(b) && slices.Equal(a.Addresses, b.Addresses)
+		return a.Name == b.Name && migration.IsLocked(a) == migration.IsLocked(b) && slices.Equal(a.Addresses, b.Addresses)
 	}
 	if slices.EqualFunc(ranges, spec.Ranges, isSame) {
 		return
@@ -127,9 +128,9 @@ func (p *planner) planRangeEdit(n *node, own hostlocal.Range, stored pool.Pool) 
 
 // refuseJoinedRanges refuses a range with addresses of two networks, unless both stay with Allod.
 func (p *planner) refuseJoinedRanges(n *node, own hostlocal.Range, poolName string, ranges []pool.AddressRange) {
-	staysWithAllod := n.State == move.Moved && p.direction != move.Rollback
+	staysWithAllod := n.State == move.Moved && p.direction != migration.Rollback
 	for _, other := range n.neighboursIn(own.Subnet) {
-		isReportedByNode := own.Usable().Overlaps(other.Usable()) && p.direction != move.Rollback
+		isReportedByNode := own.Usable().Overlaps(other.Usable()) && p.direction != migration.Rollback
 		if isReportedByNode || (staysWithAllod && !other.UsesHostLocal) {
 			continue
 		}
@@ -161,7 +162,7 @@ const recoveredNetwork = "_recovered"
 func (p *planner) releaseRecovered(ctx context.Context, nodes []*node, pools []pool.Pool) error {
 	var subnets []netip.Prefix
 	for _, made := range pools {
-		subnet := move.OriginalCIDR(made, p.source)
+		subnet := migration.OriginalCIDR(made, p.source)
 		isBackWithHostLocal := func(n *node) bool { return len(n.neighboursIn(subnet)) > 0 && !n.isNeededByNeighbour(subnet) }
 		if slices.ContainsFunc(nodes, isBackWithHostLocal) {
 			subnets = append(subnets, subnet)

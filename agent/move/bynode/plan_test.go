@@ -14,6 +14,9 @@ import (
 	"go4.org/netipx"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/allod/allod/agent/internal/flannelnode"
+	"github.com/allod/allod/agent/internal/listing"
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/flannel"
 	"github.com/allod/allod/agent/move/hostlocal"
@@ -37,9 +40,9 @@ func (a accepting) NodesLacking(context.Context, pool.Feature) ([]string, error)
 func (accepting) Apply(context.Context, bool, ...v1alpha1.Object) error { return nil }
 
 // plannerFor returns the planner for all nodes of a cluster. Each subnet is a waiting node: a, b and so on.
-func plannerFor(source string, d move.Direction, subnets ...string) *planner {
+func plannerFor(source string, d migration.Direction, subnets ...string) *planner {
 	s := &survey{}
-	if source == move.Flannel {
+	if source == migration.Flannel {
 		s.flannel = &daemonSet{Config: flannel.Config{Networks: []netip.Prefix{netip.MustParsePrefix("10.244.0.0/16")}, Backend: flannel.VXLAN}}
 	}
 	for i, subnet := range subnets {
@@ -79,49 +82,49 @@ func TestForward(t *testing.T) {
 		change       func(*planner)
 		want         string
 	}{
-		{"ranges that are blocks", move.Flannel, two, nil, "autoAllocateBlocks: false\ncreate IPPool flannel-10.244.0.0-16\nclaim the ranges of 2 nodes\nnode a: record"},
-		{"ranges larger than a block", move.Flannel, []string{"10.244.0.0/23"}, nil, "IPAMConfiguration\ncreate IPPool flannel-10.244.0.0-23\n"},
-		{"ranges of two sizes", move.Flannel, []string{"10.244.0.0/24", "10.244.1.0/25"}, nil, "IPPool flannel-10.244.0.0-24, flannel-10.244.1.0-25"},
-		{"another pool of pods", move.Flannel, two, func(p *planner) {
+		{"ranges that are blocks", migration.Flannel, two, nil, "autoAllocateBlocks: false\ncreate IPPool flannel-10.244.0.0-16\nclaim the ranges of 2 nodes\nnode a: record"},
+		{"ranges larger than a block", migration.Flannel, []string{"10.244.0.0/23"}, nil, "IPAMConfiguration\ncreate IPPool flannel-10.244.0.0-23\n"},
+		{"ranges of two sizes", migration.Flannel, []string{"10.244.0.0/24", "10.244.1.0/25"}, nil, "IPPool flannel-10.244.0.0-24, flannel-10.244.1.0-25"},
+		{"another pool of pods", migration.Flannel, two, func(p *planner) {
 			p.stored.Pools = []pool.Pool{workloadPool("second", "10.9.0.0/16")}
 		}, "IPPool flannel-10.244.0.0-24, flannel-10.244.1.0-24"},
-		{"a late node with another size", move.Flannel, []string{"10.244.0.0/25"}, func(p *planner) {
+		{"a late node with another size", migration.Flannel, []string{"10.244.0.0/25"}, func(p *planner) {
 			p.stored.Pools = []pool.Pool{workloadPool("flannel-10.244.0.0-16", "10.244.0.0/16")}
 			p.stored.Pools[0].Spec.Gateway.Second = true
 		}, "its range 10.244.0.0/25 is not a block"},
-		{"an older collector", move.Flannel, two, func(p *planner) { p.collectors = []corev1.Pod{*podWith("old")} }, "the collector does not run the image"},
-		{"a collector as old as two nodes, with a look at one", move.Flannel, two, func(p *planner) {
+		{"an older collector", migration.Flannel, two, func(p *planner) { p.collectors = []corev1.Pod{*podWith("old")} }, "the collector does not run the image"},
+		{"a collector as old as two nodes, with a look at one", migration.Flannel, two, func(p *planner) {
 			p.collectors, p.nodes[0].hasOutdatedAgent, p.nodes[1].chosen = []corev1.Pod{*podWith("allod")}, true, false
 		}, "the collector does not run the image"},
-		{"a node's address in the network", move.Flannel, two, func(p *planner) {
+		{"a node's address in the network", migration.Flannel, two, func(p *planner) {
 			p.nodes[1].InternalIPs = []netip.Addr{netip.MustParseAddr("10.244.200.1")}
 		}, "its own address 10.244.200.1 lies in"},
-		{"another interface than the InternalIP's", move.Flannel, two, func(p *planner) {
-			p.nodes[0].Flannel = flannel.Node{Backend: flannel.VXLAN, PublicIPs: tunnel.PairOf(netip.MustParseAddr("192.0.2.1"))}
+		{"another interface than the InternalIP's", migration.Flannel, two, func(p *planner) {
+			p.nodes[0].Flannel = flannelnode.Node{Backend: flannel.VXLAN, PublicIPs: tunnel.PairOf(netip.MustParseAddr("192.0.2.1"))}
 		}, "--finish will be refused: node a: Flannel sends to [192.0.2.1]"},
-		{"one subnet on two nodes", move.HostLocal, []string{"10.88.0.0/16", "10.88.0.0/16"}, nil, "overlaps the range 10.88.0.0/16 of node a"},
-		{"the subnet of a node that was moved before", move.HostLocal, two, func(p *planner) {
+		{"one subnet on two nodes", migration.HostLocal, []string{"10.88.0.0/16", "10.88.0.0/16"}, nil, "overlaps the range 10.88.0.0/16 of node a"},
+		{"the subnet of a node that was moved before", migration.HostLocal, two, func(p *planner) {
 			p.stored.Pools = []pool.Pool{workloadPool("host-local-10.244.1.0-24", two[1])}
 			p.stored.Pools[0].Spec.NodeSelector, p.nodes[0].chosen = selectorOf(p.nodes[0]), false
 		}, "is the pool of node a"},
-		{"a pool that was widened over another node's subnet", move.HostLocal, two, func(p *planner) {
+		{"a pool that was widened over another node's subnet", migration.HostLocal, two, func(p *planner) {
 			p.stored.Pools = []pool.Pool{widened(p.poolFor(p.nodes[0], p.nodes[0].Ranges[0]))}
 		}, "set its cidr back to 10.244.0.0/24"},
-		{"two nodes with one host name", move.HostLocal, two, func(p *planner) { p.nodes[1].Labels = p.nodes[0].Labels }, "another node has the same"},
-		{"a range that an agent does not know", move.HostLocal, two, func(p *planner) {
+		{"two nodes with one host name", migration.HostLocal, two, func(p *planner) { p.nodes[1].Labels = p.nodes[0].Labels }, "another node has the same"},
+		{"a range that an agent does not know", migration.HostLocal, two, func(p *planner) {
 			p.store = accepting{oldNodes: []string{"b"}}
 			p.nodes[0].limitTo("10.244.0.8-10.244.0.80")
 		}, "node b the node agent does not report the feature Ranges"},
-		{"whole subnets need no feature", move.HostLocal, two, func(p *planner) { p.store = accepting{oldNodes: []string{"b"}} }, "create IPPool"},
-		{"a reservation of an older version without its pool", move.HostLocal, two, func(p *planner) {
+		{"whole subnets need no feature", migration.HostLocal, two, func(p *planner) { p.store = accepting{oldNodes: []string{"b"}} }, "create IPPool"},
+		{"a reservation of an older version without its pool", migration.HostLocal, two, func(p *planner) {
 			p.stored.Reservations = []pool.Reservation{{Name: "host-local-10.244.0.0-24"}}
 		}, "an interrupted command has left\ncreate IPPool"},
-		{"X7: a run begins with the last probe", move.HostLocal, two, func(p *planner) {
+		{"X7: a run begins with the last probe", migration.HostLocal, two, func(p *planner) {
 			p.nodes[0].State = move.Moved
 		}, "node a: start a pod, and let it reach older pods\nnode b: record"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			p := plannerFor(tt.source, move.Forward, tt.subnets...)
+			p := plannerFor(tt.source, migration.Forward, tt.subnets...)
 			if tt.change != nil {
 				tt.change(p)
 			}
@@ -154,7 +157,7 @@ func TestRangesOfHostLocal(t *testing.T) {
 		{"the pool of an older version", []string{"10.1.0.8-10.1.0.80"}, []pool.Pool{workloadPool(name, "10.1.0.0/24")}, "[] []"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			p := plannerFor(move.HostLocal, move.Forward, "10.1.0.0/24")
+			p := plannerFor(migration.HostLocal, migration.Forward, "10.1.0.0/24")
 			n := p.nodes[0]
 			n.Network, p.stored.Pools = "My_net", tt.stored
 			n.limitTo(tt.spans...)
@@ -171,7 +174,7 @@ func TestRangesOfHostLocal(t *testing.T) {
 
 // A rollback of host-local deletes the pools of moved and of deleted nodes, and no others (INV-2).
 func TestRollbackKeepsThePoolsOfFinishedNodes(t *testing.T) {
-	p := plannerFor(move.HostLocal, move.Rollback, "10.1.0.0/24", "10.2.0.0/24", "10.3.0.0/24")
+	p := plannerFor(migration.HostLocal, migration.Rollback, "10.1.0.0/24", "10.2.0.0/24", "10.3.0.0/24")
 	for _, n := range p.nodes {
 		of := p.poolFor(n, n.Ranges[0])
 		p.stored.Pools, p.stored.Reservations = append(p.stored.Pools, of), append(p.stored.Reservations, pool.Reservation{Name: of.Name}, pool.Reservation{Name: pool.GuardName(of.Name)})
@@ -181,7 +184,7 @@ func TestRollbackKeepsThePoolsOfFinishedNodes(t *testing.T) {
 	pools, reservations := p.objectsToDelete()
 	const want = "host-local-10.2.0.0-24, host-local-10.3.0.0-24"
 	const wantReserved = "host-local-10.2.0.0-24, allod-ranges-host-local-10.2.0.0-24, host-local-10.3.0.0-24, allod-ranges-host-local-10.3.0.0-24"
-	if poolNames(pools) != "IPPool "+want || move.FirstFew(reservations) != wantReserved {
+	if poolNames(pools) != "IPPool "+want || listing.FirstFew(reservations) != wantReserved {
 		t.Errorf("%s, and the reservations %v", poolNames(pools), reservations)
 	}
 }
@@ -194,7 +197,7 @@ func widened(p pool.Pool) pool.Pool {
 }
 
 // afterWidening returns the planner for a moved node with the subnet 10.244.0.0/24, whose pool was widened.
-func afterWidening(source string, d move.Direction) *planner {
+func afterWidening(source string, d migration.Direction) *planner {
 	p := plannerFor(source, d, "10.244.0.0/24")
 	n := p.nodes[0]
 	n.State, p.hasSharedPools = move.Moved, p.canSharePools()
@@ -203,9 +206,9 @@ func afterWidening(source string, d move.Direction) *planner {
 }
 
 func TestWidenedPoolStaysThePoolOfTheMove(t *testing.T) {
-	for _, source := range []string{move.HostLocal, move.Flannel} {
+	for _, source := range []string{migration.HostLocal, migration.Flannel} {
 		t.Run(source, func(t *testing.T) {
-			p := afterWidening(source, move.Rollback)
+			p := afterWidening(source, migration.Rollback)
 			n, made := p.nodes[0], p.stored.Pools[0]
 			if got := p.poolFor(n, n.Ranges[0]).Spec.CIDR; got != made.Spec.CIDR {
 				t.Errorf("a repeated move would change the CIDR from %s to %s", made.Spec.CIDR, got)
@@ -224,7 +227,7 @@ func TestWidenedPoolStaysThePoolOfTheMove(t *testing.T) {
 			if b, _, err = b.Assign(added, block.Request{Handle: "pods.c", Type: block.Workload, Owner: owner, Now: time.Now()}); err != nil {
 				t.Fatal(err)
 			}
-			p = afterWidening(source, move.Rollback)
+			p = afterWidening(source, migration.Rollback)
 			p.stored.Blocks = []snapshot.Block{{Block: b}}
 			p.planRollback()
 			if !strings.Contains(p.text(), "from the widened IPPool "+made.Name) {
@@ -249,7 +252,7 @@ func (r *recording) Apply(_ context.Context, _ bool, objects ...v1alpha1.Object)
 
 func TestFinishGivesAWidenedPoolItsTunnel(t *testing.T) {
 	for _, isWaiting := range []bool{false, true} {
-		p, store := afterWidening(move.Flannel, move.Finish), &recording{}
+		p, store := afterWidening(migration.Flannel, migration.Finish), &recording{}
 		p.store, p.flannel.isConfined = store, true
 		p.cluster = nil // so that a step does not read the record of the move
 		if stored := &p.stored.Pools[0]; isWaiting {
@@ -271,11 +274,11 @@ func TestFinishGivesAWidenedPoolItsTunnel(t *testing.T) {
 
 // With --node a look is also needed at one node of every other version.
 func TestToLook(t *testing.T) {
-	p := plannerFor(move.Flannel, move.Forward, "10.244.0.0/24", "10.244.1.0/24", "10.244.2.0/24", "10.244.3.0/24")
+	p := plannerFor(migration.Flannel, migration.Forward, "10.244.0.0/24", "10.244.1.0/24", "10.244.2.0/24", "10.244.3.0/24")
 	for i, image := range []string{"new", "old", "old", "new"} {
 		p.nodes[i].agent, p.nodes[i].chosen = podWith(image), i == 3
 	}
-	if got := p.nodesToInspect(move.Request{Direction: move.Forward}); !slices.Equal(got, []*node{p.nodes[3], p.nodes[1]}) {
+	if got := p.nodesToInspect(move.Request{Direction: migration.Forward}); !slices.Equal(got, []*node{p.nodes[3], p.nodes[1]}) {
 		t.Errorf("%d nodes, the first is %s", len(got), got[0].name)
 	}
 }

@@ -9,6 +9,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/allod/allod/agent/internal/listing"
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/hostlocal"
 	"github.com/allod/allod/agent/move/onnode"
@@ -18,7 +20,7 @@ import (
 
 // poolsMadeFor returns the stored pools that a move from a source has made.
 func (s *survey) poolsMadeFor(source string) []pool.Pool {
-	return slices.DeleteFunc(slices.Clone(s.stored.Pools), func(p pool.Pool) bool { return move.SourceOf(p) != source })
+	return slices.DeleteFunc(slices.Clone(s.stored.Pools), func(p pool.Pool) bool { return migration.SourceOf(p) != source })
 }
 
 // canSharePools reports whether each network of Flannel can be one pool, with each node's range as a block
@@ -30,7 +32,7 @@ func (s *survey) canSharePools() bool {
 	if s.flannel == nil {
 		return false
 	}
-	if made := s.poolsMadeFor(move.Flannel); len(made) > 0 {
+	if made := s.poolsMadeFor(migration.Flannel); len(made) > 0 {
 		return made[0].Spec.Gateway.Second
 	}
 	bits := map[pool.Family]int{}
@@ -69,7 +71,7 @@ func (p *planner) poolFor(n *node, r hostlocal.Range) pool.Pool {
 	case p.cluster != nil:
 		spec.NodeSelector = selectorOf(n)
 	}
-	name := move.PoolName(p.source, spec.CIDR)
+	name := migration.PoolName(p.source, spec.CIDR)
 	switch stored, exists := p.stored.Pool(name); {
 	case exists && !stored.Deleting:
 		spec.CIDR, spec.Ranges = stored.Written().CIDR, stored.Written().Ranges
@@ -174,7 +176,7 @@ func (p *planner) refuseOverlaps(want pool.Pool) {
 			continue
 		}
 		action := `delete it with "allod-agent delete ippool/` + other.Name + `": the migration makes its own pool`
-		if original := move.OriginalCIDR(other, p.source); original.IsValid() && !original.Overlaps(want.Spec.CIDR) {
+		if original := migration.OriginalCIDR(other, p.source); original.IsValid() && !original.Overlaps(want.Spec.CIDR) {
 			action = fmt.Sprintf("set its cidr back to %s", original)
 		}
 		p.Refuse("IPPool "+other.Name, fmt.Sprintf("its range %s, with blocks of /%d, overlaps the range %s of %s", other.Spec.CIDR, other.Spec.BlockSize, want.Spec.CIDR, p.source), action)
@@ -215,7 +217,7 @@ func poolNames(pools []pool.Pool) string {
 	for _, p := range pools {
 		names = append(names, p.Name)
 	}
-	return "IPPool " + move.FirstFew(names)
+	return "IPPool " + listing.FirstFew(names)
 }
 
 func (n *node) firstBlocks() (blocks []netip.Prefix) {

@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/hostlocal"
 	"github.com/allod/allod/agent/move/onnode"
@@ -45,7 +46,7 @@ func (p *planner) planRollback() {
 		p.Done = "no " + p.moveName() + " is in progress; nothing to do"
 		return
 	}
-	if p.record.Direction != move.Rollback {
+	if p.record.Direction != migration.Rollback {
 		p.addDirectionStep("record the rollback in the IPAMConfiguration", nil)
 	}
 	for _, n := range slices.Backward(due) {
@@ -60,7 +61,7 @@ func (p *planner) planRollback() {
 	}
 	if !p.isForAllNodes {
 		p.Done = fmt.Sprintf("%s allocates the addresses of %s again. %q migrates again, and %q undoes the rest",
-			p.source, p.describeNodes(p.nodesWhere(func(n *node) bool { return n.chosen })), p.commandLine(move.Forward), p.commandLine(move.Rollback))
+			p.source, p.describeNodes(p.nodesWhere(func(n *node) bool { return n.chosen })), p.commandLine(migration.Forward), p.commandLine(migration.Rollback))
 		return
 	}
 	if pools != nil || reservations != nil {
@@ -76,7 +77,7 @@ func (p *planner) planRollback() {
 // widened. The old allocator could neither record nor release it.
 func (p *planner) refuseAddedAddresses(nodes []*node) {
 	for _, made := range p.poolsMadeFor(p.source) {
-		original := move.OriginalCIDR(made, p.source)
+		original := migration.OriginalCIDR(made, p.source)
 		if original == made.Spec.CIDR {
 			continue
 		}
@@ -104,12 +105,12 @@ func (p *planner) hasPool(n *node) bool {
 // known, because the label in the pool's selector can change.
 func (p *planner) isPoolOf(n *node, candidate pool.Pool) bool {
 	switch {
-	case move.SourceOf(candidate) != p.source:
+	case migration.SourceOf(candidate) != p.source:
 		return false
 	case p.hasSharedPools:
 		return true
 	case n.Ranges != nil:
-		return slices.Contains(n.subnets(), move.OriginalCIDR(candidate, p.source))
+		return slices.Contains(n.subnets(), migration.OriginalCIDR(candidate, p.source))
 	case p.cluster == nil:
 		return !n.Native // the network could not be read, so any pool may be its own
 	}
@@ -122,7 +123,7 @@ func (p *planner) objectsToDelete() (pools []pool.Pool, reservations []string) {
 	var kept []string
 	for _, made := range p.poolsMadeFor(p.source) {
 		i := slices.IndexFunc(p.nodes, func(n *node) bool { return p.isPoolOf(n, made) })
-		isOfOtherNetwork := p.cluster == nil && (i < 0 || p.nodes[i].isNeededByNeighbour(move.OriginalCIDR(made, p.source)))
+		isOfOtherNetwork := p.cluster == nil && (i < 0 || p.nodes[i].isNeededByNeighbour(migration.OriginalCIDR(made, p.source)))
 		isOfFinishedNode := i >= 0 && p.nodes[i].State == move.Finished && !p.hasSharedPools
 		if isOfOtherNetwork || isOfFinishedNode {
 			kept = append(kept, made.Name)
@@ -135,7 +136,7 @@ func (p *planner) objectsToDelete() (pools []pool.Pool, reservations []string) {
 		// unless a late write of the collector has brought it back.
 		isOfPool := func(name string) bool { return reservation.Name == name || reservation.Name == pool.GuardName(name) }
 		hasReservedRange := func(n *node) bool {
-			return slices.ContainsFunc(n.Ranges, func(own hostlocal.Range) bool { return isOfPool(move.PoolName(p.source, own.Subnet)) })
+			return slices.ContainsFunc(n.Ranges, func(own hostlocal.Range) bool { return isOfPool(migration.PoolName(p.source, own.Subnet)) })
 		}
 		isOfDeletedPool := slices.ContainsFunc(pools, func(made pool.Pool) bool { return isOfPool(made.Name) })
 		isOfMove := isOfDeletedPool || slices.ContainsFunc(p.nodes, hasReservedRange)

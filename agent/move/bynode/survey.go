@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/internal/trust"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/move"
@@ -30,7 +31,7 @@ const maxParallelLooks = 16
 
 // survey has everything that a plan is made from.
 type survey struct {
-	record         move.Record
+	record         migration.Record
 	stored         snapshot.Snapshot
 	flannel        *daemonSet // nil: the source is host-local, or Flannel was not found
 	nodes          []*node    // by name
@@ -89,17 +90,17 @@ func (n *node) statusPart() move.Part {
 
 // hasFinishBegun reports whether the finish has begun. The labels of a move from Flannel outlive its record.
 func (s *survey) hasFinishBegun() bool {
-	return s.record.Direction == move.Finish || slices.ContainsFunc(s.nodes, func(n *node) bool { return n.Flannel.Stage != "" })
+	return s.record.Direction == migration.Finish || slices.ContainsFunc(s.nodes, func(n *node) bool { return n.Flannel.Stage != "" })
 }
 
 // isOver reports whether an earlier move is finished, so that a command in direction d has nothing to do.
-func (s *survey) isOver(d move.Direction) bool {
+func (s *survey) isOver(d migration.Direction) bool {
 	if s.record.Direction != "" { // a move is under way
 		return false
 	}
 	// Without a record, only the labels of the nodes show that --finish has run. While Flannel's DaemonSet
 	// exists, another --finish goes by the states of the nodes instead.
-	if s.hasFinishBegun() && (d != move.Finish || s.flannel == nil) {
+	if s.hasFinishBegun() && (d != migration.Finish || s.flannel == nil) {
 		return true
 	}
 	hasUnfinishedNode := slices.ContainsFunc(s.nodes, func(n *node) bool { return n.State != move.Finished })
@@ -179,7 +180,7 @@ func (s *survey) checkNodeObject(n *node) {
 // from Flannel. With Flannel it adds one node for each other image of the agent, because the pools affect all
 // agents. Nodes that have an obstacle already are left out.
 func (s *survey) nodesToInspect(r move.Request) (nodes []*node) {
-	needsAll := s.flannel != nil && r.Direction == move.Finish
+	needsAll := s.flannel != nil && r.Direction == migration.Finish
 	images := map[string]bool{}
 	var others []*node
 	for _, n := range s.nodes {

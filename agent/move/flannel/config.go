@@ -12,11 +12,13 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+
+	"github.com/allod/allod/agent/internal/flannelnode"
 )
 
 // The backends that a move can continue.
 const (
-	VXLAN  = "vxlan"
+	VXLAN  = flannelnode.VXLAN
 	HostGW = "host-gw"
 )
 

@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"strings"
 
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/install"
 	"github.com/allod/allod/ipam"
@@ -49,7 +50,7 @@ func (w *taskRun) handOverAddresses(ctx context.Context) error {
 	err := w.Change(ctx, func(ctx context.Context, c *ipam.Client) error {
 		held, err := c.HostHoldings(ctx, w.Node.Name)
 		for _, h := range held {
-			isOfFlannelLink := h.Active.IfName == move.Flannel && ipam.RulesOf(h.Type).Owner == ipam.OwnerNode
+			isOfFlannelLink := h.Active.IfName == migration.Flannel && ipam.RulesOf(h.Type).Owner == ipam.OwnerNode
 			if isOfFlannelLink {
 				owner := tunnel.Node{Name: w.Node.Name, UID: w.NodeUID}.AddressOwner(tunnel.Type{Encap: tunnel.VXLAN, Family: pool.FamilyOf(h.Addr)})
 				book = append(book, ipam.Booking{Addr: h.Addr, Handle: h.Handle, Type: h.Type, Owner: owner, Replaces: h.Seq})

@@ -11,9 +11,10 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/allod/allod/agent/internal/flannelnode"
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/conflist"
-	"github.com/allod/allod/agent/move/flannel"
 	"github.com/allod/allod/agent/move/hostlocal"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/ipam"
@@ -25,7 +26,7 @@ import (
 type Host struct {
 	Node    pool.Node
 	NodeUID string
-	Flannel flannel.Node // as published
+	Flannel flannelnode.Node // as published
 	// Cluster is set if the host is a node, whose runtime takes the first network configuration.
 	Cluster bool
 	ConfDir string
@@ -43,7 +44,7 @@ type Host struct {
 	// Owners adds the sandboxes and pods to facts. It is called after the leases and allocations were read.
 	Owners func(context.Context, *hostlocal.Facts) error
 	// Expect returns an error if the move has another direction.
-	Expect func(ctx context.Context, source string, d move.Direction) error
+	Expect func(ctx context.Context, source string, d migration.Direction) error
 	// Did reports a write after it was made. An error ends the task.
 	Did func(text string) error
 }

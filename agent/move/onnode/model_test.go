@@ -16,6 +16,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/hostlocal"
 	"github.com/allod/allod/cni/direct"
@@ -60,7 +61,7 @@ func newModel(ctx context.Context, t rapid.TB, dir string) *model {
 		Change: func(ctx context.Context, fn func(context.Context, *ipam.Client) error) error {
 			return fn(ctx, m.client)
 		},
-		Expect: func(context.Context, string, move.Direction) error { return nil },
+		Expect: func(context.Context, string, migration.Direction) error { return nil },
 		Owners: func(_ context.Context, f *hostlocal.Facts) error {
 			f.Sandboxes = map[string]hostlocal.Sandbox{}
 			for id := range m.pods {

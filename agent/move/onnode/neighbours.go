@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move/conflist"
 	"github.com/allod/allod/agent/move/hostlocal"
 	"github.com/allod/allod/install"
@@ -50,7 +50,7 @@ func (w *taskRun) findNeighbours() error {
 			}
 		}
 		for _, own := range w.network.Ranges {
-			if bytes.Contains(text, []byte(move.PoolName(move.HostLocal, own.Subnet))) {
+			if bytes.Contains(text, []byte(migration.PoolName(migration.HostLocal, own.Subnet))) {
 				w.neighbours = append(w.neighbours, Neighbour{Range: hostlocal.Range{Subnet: own.Subnet, Gateway: own.Gateway}, Network: c.Name})
 			}
 		}

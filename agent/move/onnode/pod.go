@@ -23,8 +23,8 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/internal/apiclient"
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/conflist"
 	"github.com/allod/allod/agent/move/hostlocal"
 	"github.com/allod/allod/agent/node/sweep"
@@ -105,7 +105,7 @@ func runInPod(ctx context.Context, o config.Node, root string, t Task, out io.Wr
 	h := Host{
 		Node: pool.Node{Name: o.Name, Labels: own.Labels}, NodeUID: string(node.UID), Flannel: own.Flannel,
 		Cluster: true, ConfDir: t.hostPath(o.ConfDir), Lock: direct.HostLock{Path: t.hostPath(o.LockFile)},
-		Settings: t.pluginSettings(o), ReadyFile: t.hostPath(o.Network.ReadyFile), Expect: move.Records{API: api}.Expect,
+		Settings: t.pluginSettings(o), ReadyFile: t.hostPath(o.Network.ReadyFile), Expect: migration.Records{API: api}.Expect,
 		Holdings: func(ctx context.Context) ([]ipam.Holding, error) { return client.HostHoldings(ctx, o.Name) },
 		Change:   func(ctx context.Context, fn func(context.Context, *ipam.Client) error) error { return fn(ctx, client) },
 		Owners:   func(ctx context.Context, f *hostlocal.Facts) error { return readOwners(ctx, &runtimes, core, f) },

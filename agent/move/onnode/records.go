@@ -9,7 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
@@ -22,7 +22,7 @@ func LinkBooking(node, nodeUID string, subnet netip.Prefix) ipam.Booking {
 	kind := tunnel.Type{Encap: tunnel.VXLAN, Family: pool.FamilyOf(subnet.Addr())}.AddressType()
 	return ipam.Booking{
 		Addr: subnet.Addr(), Handle: ipam.TunnelHandle(kind, node), Type: kind,
-		Owner: block.Owner{Node: node, NodeUID: nodeUID, IfName: move.Flannel},
+		Owner: block.Owner{Node: node, NodeUID: nodeUID, IfName: migration.Flannel},
 	}
 }
 

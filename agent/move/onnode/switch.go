@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/conflist"
 	"github.com/allod/allod/agent/move/hostlocal"
@@ -129,7 +130,7 @@ func (w *taskRun) listReferences(r hostlocal.Range) []string {
 		networks := w.Task.Flannel.Networks
 		cidr = networks[slices.IndexFunc(networks, cidr.Overlaps)]
 	}
-	name := move.PoolName(w.Source(), cidr)
+	name := migration.PoolName(w.Source(), cidr)
 	if references := w.References[name]; len(references) > 0 {
 		return references
 	}

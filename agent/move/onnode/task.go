@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/flannel"
 	"github.com/allod/allod/agent/move/hostlocal"
@@ -34,10 +35,10 @@ const (
 // Task is an order for one node.
 type Task struct {
 	Action Action `json:"action"`
-	// Direction must be that of the cluster's move.Record, or the node refuses to change anything.
-	Direction move.Direction `json:"direction,omitempty"`
-	Network   string         `json:"network,omitempty"` // only on one host; "": its only network
-	Flannel   *Flannel       `json:"flannel,omitempty"` // nil: the source is host-local
+	// Direction must be that of the cluster's migration.Record, or the node refuses to change anything.
+	Direction migration.Direction `json:"direction,omitempty"`
+	Network   string              `json:"network,omitempty"` // only on one host; "": its only network
+	Flannel   *Flannel            `json:"flannel,omitempty"` // nil: the source is host-local
 	// References has the entries for ipv4Pools or ipv6Pools, by the name of each pool that has ranges.
 	References map[string][]string `json:"references,omitempty"`
 	// Mounts has the host's path for each folder of the agent's container. The agent's settings name those folders.
@@ -55,9 +56,9 @@ type Flannel struct {
 // Source returns the name of the old allocator.
 func (t Task) Source() string {
 	if t.Flannel != nil {
-		return move.Flannel
+		return migration.Flannel
 	}
-	return move.HostLocal
+	return migration.HostLocal
 }
 
 // Report is the state of a node after a task.

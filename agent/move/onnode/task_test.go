@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 )
 
@@ -33,7 +34,7 @@ func TestX15RollbackRestoresAMissingNetwork(t *testing.T) {
 func TestALateTaskChangesNothing(t *testing.T) {
 	m := newModel(t.Context(), t, t.TempDir())
 	turned := errors.New("turned")
-	m.Expect = func(context.Context, string, move.Direction) error { return turned }
+	m.Expect = func(context.Context, string, migration.Direction) error { return turned }
 	m.Did = func(text string) error { return errors.New(text) }
 	if _, err := m.Run(t.Context(), Task{Action: Move}); !errors.Is(err, turned) {
 		t.Errorf("got %v", err)

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"
@@ -253,7 +254,7 @@ func (c *comparison) chooseOwner(a netip.Addr, recorded block.Slot) {
 		}
 		c.book = append(c.book, b)
 		if c.r.isEnabled() {
-			c.addDifference(a, conflicting, "pod %s has the address, and Allod has not recorded that: run %q", podNameOf(owner), move.Forward.Command(move.Whereabouts))
+			c.addDifference(a, conflicting, "pod %s has the address, and Allod has not recorded that: run %q", podNameOf(owner), migration.Forward.Command(migration.Whereabouts))
 		}
 	}
 }

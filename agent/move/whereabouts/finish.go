@@ -9,6 +9,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 )
 
@@ -19,8 +20,8 @@ import (
 func (s *Source) planFinish(w *world) move.Plan {
 	plan := move.Plan{Done: "the migration from whereabouts is finished; uninstall whereabouts when its last pod has ended (docs/from-whereabouts.md)"}
 	closedPools := filter(w.ipPools, (*ipPool).canReopen)
-	t := stepAdder{s, &plan, move.Finish}
-	if w.direction != move.Finish {
+	t := stepAdder{s, &plan, migration.Finish}
+	if w.direction != migration.Finish {
 		w.reviewFinish(&plan)
 		if w.direction == "" && len(closedPools)+len(w.definitionsWithSavedConfig()) == 0 {
 			plan.Done = "no migration from whereabouts is in progress"
@@ -63,9 +64,9 @@ func (s *Source) planFinish(w *world) move.Plan {
 // reviewFinish adds the obstacles to --finish: objects that do not parse, a rollback under way, ranges that are
 // not moved, and conflicts about addresses.
 func (w *world) reviewFinish(plan *move.Plan) {
-	action := fmt.Sprintf("run %q first", move.Forward.Command(move.Whereabouts))
+	action := fmt.Sprintf("run %q first", migration.Forward.Command(migration.Whereabouts))
 	plan.Obstacles = slices.Clone(w.unparsable)
-	if w.direction == move.Rollback {
+	if w.direction == migration.Rollback {
 		plan.Refuse("the migration", "a rollback is in progress", action)
 	}
 	for _, r := range w.rangesInUse() {

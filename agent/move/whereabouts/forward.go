@@ -11,6 +11,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"github.com/allod/allod/agent/internal/listing"
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -21,7 +23,7 @@ import (
 // allocations on each side. All steps of the move are then needed again.
 func (s *Source) planForward(w *world) move.Plan {
 	plan := w.reviewForward()
-	afterRollback := w.direction == move.Rollback
+	afterRollback := w.direction == migration.Rollback
 	if afterRollback {
 		back := s.planRollback(w)
 		further := filter(back.Obstacles, func(o move.Obstacle) bool { return !slices.Contains(plan.Obstacles, o) })
@@ -34,8 +36,8 @@ func (s *Source) planForward(w *world) move.Plan {
 		plan.Done = "no NetworkAttachmentDefinition uses whereabouts"
 		return plan
 	}
-	t := stepAdder{s, &plan, move.Forward}
-	if w.direction != move.Forward {
+	t := stepAdder{s, &plan, migration.Forward}
+	if w.direction != migration.Forward {
 		t.addDirectionStep("record the migration in the IPAMConfiguration")
 	}
 	if afterRollback || len(w.newPools()) > 0 {
@@ -70,7 +72,7 @@ func (s *Source) planForward(w *world) move.Plan {
 		}
 		t.addStep("name Allod in the NetworkAttachmentDefinitions; new pods start again", withoutPods, s.rewriteDefinitions)
 	}
-	plan.Done = fmt.Sprintf("Allod serves %s; %q ends the migration, and --rollback undoes it", cidrsOf(ranges), move.Finish.Command(move.Whereabouts))
+	plan.Done = fmt.Sprintf("Allod serves %s; %q ends the migration, and --rollback undoes it", cidrsOf(ranges), migration.Finish.Command(migration.Whereabouts))
 	return plan
 }
 
@@ -79,7 +81,7 @@ func cidrsOf(ranges []*addrRange) string {
 	for _, r := range ranges {
 		texts = append(texts, r.String())
 	}
-	return move.FirstFew(texts)
+	return listing.FirstFew(texts)
 }
 
 func (s *Source) applyObjects(ctx context.Context, objects []v1alpha1.Object) error {

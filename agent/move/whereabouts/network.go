@@ -14,7 +14,7 @@ import (
 	"go4.org/netipx"
 	netutils "k8s.io/utils/net"
 
-	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move/conflist"
 	"github.com/allod/allod/cni/plugin"
 )
@@ -71,7 +71,7 @@ func uses(value any) (n int) {
 	case map[string]any:
 		for key, item := range v {
 			n += uses(item)
-			if strings.EqualFold(key, "type") && item == move.Whereabouts {
+			if strings.EqualFold(key, "type") && item == migration.Whereabouts {
 				n++
 			}
 		}
@@ -83,14 +83,14 @@ func uses(value any) (n int) {
 // configuration does not use whereabouts.
 func parseConfig(text, name string) (config, error) {
 	document, err := conflist.ParseObject([]byte(text))
-	if err != nil && strings.Contains(text, move.Whereabouts) { // the broken configuration of another plugin is no obstacle
+	if err != nil && strings.Contains(text, migration.Whereabouts) { // the broken configuration of another plugin is no obstacle
 		return config{}, err
 	}
 	useCount := uses(document)
 	if useCount == 0 {
 		return config{}, errOtherIPAM
 	}
-	main := conflist.FindPlugin(document, move.Whereabouts)
+	main := conflist.FindPlugin(document, migration.Whereabouts)
 	if main == nil || useCount > 1 {
 		return config{}, errors.New(`whereabouts must occur once, as the "ipam" of a plugin`)
 	}
@@ -274,7 +274,7 @@ func (c config) rewriteForAllod(space string, referencesOf func(span) []string) 
 	if err != nil {
 		return "", err
 	}
-	main := conflist.FindPlugin(d, move.Whereabouts)
+	main := conflist.FindPlugin(d, migration.Whereabouts)
 	main["ipam"] = ipam
 	return string(conflist.Encode(d)), plugin.Judge(conflist.Stdin(main, c.name, d["cniVersion"]))
 }
@@ -292,7 +292,7 @@ func addressSpaceOf(text string) string {
 func restoreConfig(current, original string) string {
 	restored, _ := conflist.ParseObject([]byte(current))
 	old, _ := conflist.ParseObject([]byte(original))
-	main, oldMain := conflist.FindPlugin(restored, "allod"), conflist.FindPlugin(old, move.Whereabouts)
+	main, oldMain := conflist.FindPlugin(restored, "allod"), conflist.FindPlugin(old, migration.Whereabouts)
 	if main == nil || oldMain == nil {
 		return current
 	}

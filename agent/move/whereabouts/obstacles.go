@@ -10,6 +10,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -134,7 +135,7 @@ func (w *world) reviewRange(plan *move.Plan, r *addrRange) {
 		plan.Refuse("IPPool "+p.Name+" of Allod", fmt.Sprintf("its range %s overlaps %s, which needs a pool of its own", p.Spec.CIDR, r.cidr),
 			"delete the pool; if an earlier run has made it, use --rollback")
 	}
-	if r.pool != nil && r.pool.Deleting && w.direction != move.Rollback {
+	if r.pool != nil && r.pool.Deleting && w.direction != migration.Rollback {
 		plan.Refuse("IPPool "+r.poolName()+" of Allod", "it is being deleted", "use --rollback, and move again")
 	}
 	// reviewNetwork has refused a gateway outside the range already.

@@ -8,6 +8,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -47,7 +48,7 @@ func TestObstaclesOfANetwork(t *testing.T) {
 		t.Run(want, func(t *testing.T) {
 			s := newScene(t)
 			s.defineText("other", text)
-			expectObstacle(t, s.plan(move.Forward), want)
+			expectObstacle(t, s.plan(migration.Forward), want)
 		})
 	}
 }
@@ -55,27 +56,27 @@ func TestObstaclesOfANetwork(t *testing.T) {
 func TestObstaclesOfTheCluster(t *testing.T) {
 	vm := block.Owner{Namespace: "shop", VM: "stopped"}
 	for _, tc := range []struct {
-		d     move.Direction
+		d     migration.Direction
 		want  string
 		build func(*scene)
 	}{
-		{move.Forward, "both pod shop/a and pod shop/b", func(s *scene) { s.lan("2=a"); s.pod("a"); s.pod("b", "10.1.0.2") }},
-		{move.Forward, `offset "256"`, func(s *scene) { s.lan("256=a") }},
-		{move.Forward, "names no pod", func(s *scene) { s.lan("2=") }},
-		{move.Forward, "kube-system/bad of whereabouts", func(s *scene) { s.ipPool("bad", "x") }},
-		{move.Forward, "node n2", func(s *scene) { s.pod("a", "10.1.0.2").node = "n2" }},
-		{move.Forward, "strictAffinity", func(s *scene) { s.allod.Config = &datastore.Config{StrictAffinity: true, AutoAllocateBlocks: true} }},
-		{move.Forward, "autoAllocateBlocks", func(s *scene) { s.allod.Config = &datastore.Config{} }},
-		{move.Forward, "being deleted", func(s *scene) { s.pools(true); s.allod.Pools[0].Deleting = true }},
-		{move.Forward, "for good", func(s *scene) { s.advance(finished) }},
-		{move.Finish, "it is closed, not moved", func(s *scene) { s.pools(true); s.advance(closed) }},
-		{move.Finish, "a rollback is in progress", func(s *scene) { s.moved(); s.direction = move.Rollback }},
-		{move.Finish, "has not recorded", func(s *scene) { s.moved(); s.pod("a", "10.1.0.2") }},
-		{move.Rollback, "knows only pods", func(s *scene) { s.moved(); s.allocate("10.1.0.2", vm) }},
-		{move.Rollback, "can record its address", func(s *scene) { s.sliced(); s.moved(); s.pod("a"); s.allocate("10.3.0.200", owner("a")) }},
-		{move.Rollback, "IPPool split of Allod", func(s *scene) { s.moved(); s.allod.Pools[0].Name = "split" }},
-		{move.Rollback, "annotation " + configKey, func(s *scene) { s.moved(); setAnnotation(s.definitions[0], configKey, "{}") }},
-		{move.Rollback, "cannot be rolled back", func(s *scene) { s.moved(); s.direction, s.definitions, s.ipPoolObjects = "", nil, nil }},
+		{migration.Forward, "both pod shop/a and pod shop/b", func(s *scene) { s.lan("2=a"); s.pod("a"); s.pod("b", "10.1.0.2") }},
+		{migration.Forward, `offset "256"`, func(s *scene) { s.lan("256=a") }},
+		{migration.Forward, "names no pod", func(s *scene) { s.lan("2=") }},
+		{migration.Forward, "kube-system/bad of whereabouts", func(s *scene) { s.ipPool("bad", "x") }},
+		{migration.Forward, "node n2", func(s *scene) { s.pod("a", "10.1.0.2").node = "n2" }},
+		{migration.Forward, "strictAffinity", func(s *scene) { s.allod.Config = &datastore.Config{StrictAffinity: true, AutoAllocateBlocks: true} }},
+		{migration.Forward, "autoAllocateBlocks", func(s *scene) { s.allod.Config = &datastore.Config{} }},
+		{migration.Forward, "being deleted", func(s *scene) { s.pools(true); s.allod.Pools[0].Deleting = true }},
+		{migration.Forward, "for good", func(s *scene) { s.advance(finished) }},
+		{migration.Finish, "it is closed, not moved", func(s *scene) { s.pools(true); s.advance(closed) }},
+		{migration.Finish, "a rollback is in progress", func(s *scene) { s.moved(); s.direction = migration.Rollback }},
+		{migration.Finish, "has not recorded", func(s *scene) { s.moved(); s.pod("a", "10.1.0.2") }},
+		{migration.Rollback, "knows only pods", func(s *scene) { s.moved(); s.allocate("10.1.0.2", vm) }},
+		{migration.Rollback, "can record its address", func(s *scene) { s.sliced(); s.moved(); s.pod("a"); s.allocate("10.3.0.200", owner("a")) }},
+		{migration.Rollback, "IPPool split of Allod", func(s *scene) { s.moved(); s.allod.Pools[0].Name = "split" }},
+		{migration.Rollback, "annotation " + configKey, func(s *scene) { s.moved(); setAnnotation(s.definitions[0], configKey, "{}") }},
+		{migration.Rollback, "cannot be rolled back", func(s *scene) { s.moved(); s.direction, s.definitions, s.ipPoolObjects = "", nil, nil }},
 	} {
 		t.Run(tc.want, func(t *testing.T) {
 			s := newScene(t)
@@ -88,14 +89,14 @@ func TestObstaclesOfTheCluster(t *testing.T) {
 func TestX6PoolOfAllodOverlaps(t *testing.T) {
 	s := newScene(t)
 	s.allod.Pools = []pool.Pool{{Name: "mine", Spec: pool.Spec{CIDR: prefix("10.0.0.0/8"), BlockSize: 28}}}
-	expectObstacle(t, s.plan(move.Forward), "IPPool mine of Allod: its range 10.0.0.0/8 overlaps")
+	expectObstacle(t, s.plan(migration.Forward), "IPPool mine of Allod: its range 10.0.0.0/8 overlaps")
 }
 
 func TestX21PodHasTheGatewaysAddress(t *testing.T) {
 	s := newScene(t)
 	s.lan("1=first")
 	s.pod("first", "10.1.0.1")
-	expectObstacle(t, s.plan(move.Forward), "pod shop/first: it has 10.1.0.1, the gateway")
+	expectObstacle(t, s.plan(migration.Forward), "pod shop/first: it has 10.1.0.1, the gateway")
 }
 
 func TestX4X9OnlyMissingStepsArePlanned(t *testing.T) {
@@ -111,10 +112,10 @@ func TestX4X9OnlyMissingStepsArePlanned(t *testing.T) {
 		{func() { s.advance(booked) }, "enable name"},
 		{func() { s.pools(false) }, "name"},
 		{s.moved, ""},
-		{func() { s.direction = move.Rollback }, "disable write delete open name remove record create record close record enable name"},
+		{func() { s.direction = migration.Rollback }, "disable write delete open name remove record create record close record enable name"},
 	} {
 		step.do()
-		plan := s.plan(move.Forward)
+		plan := s.plan(migration.Forward)
 		equal(t, "obstacles", plan.Obstacles)
 		equal(t, "steps", texts(plan.Steps, func(s move.Step) string { return strings.Fields(s.Text)[0] }), strings.Fields(step.want)...)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"go4.org/netipx"
 
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -187,7 +188,7 @@ func (w *world) reservedCIDRs(name string) []netip.Prefix {
 // listNewFeatures returns the features that the pools are about to use for the first time.
 func (w *world) listNewFeatures() (features []pool.Feature) {
 	for _, r := range w.rangesInUse() {
-		if r.pool == nil || !slices.Equal(r.pool.Spec.Features(), r.spec.Features()) || w.direction == move.Rollback {
+		if r.pool == nil || !slices.Equal(r.pool.Spec.Features(), r.spec.Features()) || w.direction == migration.Rollback {
 			features = append(features, r.spec.Features()...)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"k8s.io/client-go/dynamic/fake"
 	"pgregory.net/rapid"
 
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/conflist"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -96,11 +97,11 @@ func TestLayoutOfPools(t *testing.T) {
 			for i, text := range tc.networks {
 				s.define(fmt.Sprintf("%c", 'a'+i), text)
 			}
-			equal(t, "obstacles", s.plan(move.Forward).Obstacles)
+			equal(t, "obstacles", s.plan(migration.Forward).Obstacles)
 			equal(t, "layout", s.layout(), tc.want...)
 			s.moved()
 			equal(t, "layout after the move", s.layout(), tc.want...)
-			equal(t, "steps after the move", texts(s.plan(move.Forward).Steps, func(s move.Step) string { return s.Text }))
+			equal(t, "steps after the move", texts(s.plan(migration.Forward).Steps, func(s move.Step) string { return s.Text }))
 		})
 	}
 }
@@ -138,7 +139,7 @@ func TestTooManyExclusionsStayAReservation(t *testing.T) {
 	}
 	s := emptyScene(t)
 	s.define("holes", `"range": "10.2.0.0/16", "exclude": [`+strings.Join(excluded, ",")+`]`)
-	equal(t, "obstacles", s.plan(move.Forward).Obstacles)
+	equal(t, "obstacles", s.plan(migration.Forward).Obstacles)
 	r := s.world().ranges[0]
 	equal(t, "reserved", texts(r.wantedReservation(afterFinish).CIDRs, func(p netip.Prefix) string { return fmt.Sprintf("%q", p.Addr()) }), excluded...)
 }
@@ -158,7 +159,7 @@ func TestNetworkAddedAfterTheMoveGetsARange(t *testing.T) {
 	s.moved()
 	s.define("b", `"range": "10.1.0.70-10.1.0.150/24"`)
 	equal(t, "layout", s.layout(), "range a [10.1.0.10-10.1.0.80]", "range b [10.1.0.81-10.1.0.150]", "a [10.1.0.0-24/a]", "b [10.1.0.0-24/a 10.1.0.0-24/b]")
-	plan := s.plan(move.Forward)
+	plan := s.plan(migration.Forward)
 	equal(t, "steps", texts(plan.Steps, func(s move.Step) string { return strings.Fields(s.Text)[0] }), "enable", "name")
 	if !slices.ContainsFunc(plan.Notes, func(note string) bool { return strings.Contains(note, "shop/b: new pods can also get") }) {
 		t.Errorf("notes: %q", plan.Notes)
@@ -200,7 +201,7 @@ func TestAddressSpacesKeepEqualAddressesApart(t *testing.T) {
 	s := twoSpaces(t)
 	s.ipPool("red-10.1.0.0-25", "10.1.0.0/25", "9=c") // of a former configuration
 	s.pod("c")
-	equal(t, "obstacles", s.plan(move.Forward).Obstacles)
+	equal(t, "obstacles", s.plan(migration.Forward).Obstacles)
 	w := s.world()
 	equal(t, "blue", w.compareRange(w.ranges[0]).bookings(), "10.1.0.2 a blue.id-a")
 	equal(t, "red", w.compareRange(w.ranges[1]).bookings(), "10.1.0.2 b red.id-b", "10.1.0.9 c red.id-c")
@@ -215,7 +216,7 @@ func TestInvalidIPPoolNameIsAnObstacle(t *testing.T) {
 	for _, name := range []string{"Blue_Net", "blue.", strings.Repeat("b", 250)} {
 		s := emptyScene(t)
 		s.define("blue", fmt.Sprintf(`"range": "10.1.0.0/24", "network_name": %q`, name))
-		expectObstacle(t, s.plan(move.Forward), "is not a valid name for an IPPool")
+		expectObstacle(t, s.plan(migration.Forward), "is not a valid name for an IPPool")
 	}
 }
 
@@ -230,7 +231,7 @@ func TestAddressSpaceStaysWhenNetworksComeAndGo(t *testing.T) {
 
 	s.moved()
 	s.define("plain", `"range": "10.1.0.0/24"`)
-	expectObstacle(t, s.plan(move.Forward), "under another network_name")
+	expectObstacle(t, s.plan(migration.Forward), "under another network_name")
 
 	s.definitions = s.definitions[1:2]
 	equal(t, "without the first name", s.layout(), want[1])
@@ -245,10 +246,10 @@ func TestWidenedPoolStaysThePoolOfTheMove(t *testing.T) {
 	s.moved()
 	p := &s.allod.Pools[0]
 	p.Spec.CIDR, p.FormerCIDRs = prefix("10.1.0.0/23"), []netip.Prefix{p.Spec.CIDR}
-	for _, d := range []move.Direction{move.Forward, move.Finish, move.Rollback} {
+	for _, d := range []migration.Direction{migration.Forward, migration.Finish, migration.Rollback} {
 		equal(t, "obstacles to "+string(d), s.plan(d).Obstacles)
 	}
-	equal(t, "steps after the move", texts(s.plan(move.Forward).Steps, func(s move.Step) string { return s.Text }))
+	equal(t, "steps after the move", texts(s.plan(migration.Forward).Steps, func(s move.Step) string { return s.Text }))
 	pools, _ := s.world().objectsToDelete()
 	equal(t, "deleted by a rollback", pools, name)
 
@@ -261,8 +262,8 @@ func TestWidenedPoolStaysThePoolOfTheMove(t *testing.T) {
 
 	s.pod("late", "10.1.1.7")
 	s.allocate("10.1.1.7", owner("late"))
-	equal(t, "obstacles to the finish", s.plan(move.Finish).Obstacles)
-	expectObstacle(t, s.plan(move.Rollback), "no IPPool of whereabouts can record its address 10.1.1.7")
+	equal(t, "obstacles to the finish", s.plan(migration.Finish).Obstacles)
+	expectObstacle(t, s.plan(migration.Rollback), "no IPPool of whereabouts can record its address 10.1.1.7")
 
 	s.definitions = nil
 	pools, _ = s.world().objectsToDelete()

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/datastore"
@@ -34,8 +35,8 @@ func (s *Source) planRollback(w *world) move.Plan {
 		return plan
 	}
 	w.reviewRollback(&plan)
-	t := stepAdder{s, &plan, move.Rollback}
-	if w.direction != move.Rollback {
+	t := stepAdder{s, &plan, migration.Rollback}
+	if w.direction != migration.Rollback {
 		t.addDirectionStep("record the rollback in the IPAMConfiguration")
 	}
 	if len(w.poolsToDisable()) > 0 {

@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"
@@ -46,10 +47,10 @@ func newScene(t *testing.T) *scene {
 
 func (s *scene) world() *world { return newWorld(s.facts) }
 
-func (s *scene) plan(d move.Direction) move.Plan {
+func (s *scene) plan(d migration.Direction) move.Plan {
 	source := &Source{}
-	return map[move.Direction]func(*world) move.Plan{
-		move.Forward: source.planForward, move.Rollback: source.planRollback, move.Finish: source.planFinish,
+	return map[migration.Direction]func(*world) move.Plan{
+		migration.Forward: source.planForward, migration.Rollback: source.planRollback, migration.Finish: source.planFinish,
 	}[d](s.world())
 }
 
@@ -139,7 +140,7 @@ func (s *scene) allocate(address string, o block.Owner) {
 // pools writes the pools and reservations of the move.
 func (s *scene) pools(disabled bool) {
 	w := s.world()
-	s.direction = move.Forward
+	s.direction = migration.Forward
 	for _, space := range s.allod.Spaces() {
 		s.inSpace(space.AddressSpace, func() { s.allod.Pools, s.allod.Reservations = nil, nil })
 	}

@@ -30,6 +30,7 @@ import (
 	"k8s.io/client-go/util/retry"
 
 	"github.com/allod/allod/agent/internal/apiclient"
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 )
 
@@ -46,7 +47,7 @@ type Source struct {
 	api      dynamic.Interface
 	core     corev1client.CoreV1Interface
 	store    move.Store
-	records  move.Records
+	records  migration.Records
 	progress func(format string, args ...any)
 }
 
@@ -63,7 +64,7 @@ func New(cfg *rest.Config, store move.Store, progress func(format string, args .
 	if err != nil {
 		return nil, err
 	}
-	return &Source{api: api, core: core, store: store, records: move.Records{API: api}, progress: progress}, nil
+	return &Source{api: api, core: core, store: store, records: migration.Records{API: api}, progress: progress}, nil
 }
 
 // Plan implements [move.Source].
@@ -75,15 +76,15 @@ func (s *Source) Plan(ctx context.Context, r move.Request) (move.Plan, error) {
 	if err != nil {
 		return move.Plan{}, err
 	}
-	if w.direction == move.Finish && r.Direction != move.Finish {
+	if w.direction == migration.Finish && r.Direction != migration.Finish {
 		var plan move.Plan
-		plan.Refuse("the migration", "--finish has begun, and cannot be rolled back", fmt.Sprintf("run %q", move.Finish.Command(move.Whereabouts)))
+		plan.Refuse("the migration", "--finish has begun, and cannot be rolled back", fmt.Sprintf("run %q", migration.Finish.Command(migration.Whereabouts)))
 		return plan, nil
 	}
 	switch r.Direction {
-	case move.Rollback:
+	case migration.Rollback:
 		return s.planRollback(w), nil
-	case move.Finish:
+	case migration.Finish:
 		return s.planFinish(w), nil
 	}
 	plan := s.planForward(w)
@@ -117,7 +118,7 @@ const (
 type stepAdder struct {
 	s    *Source
 	plan *move.Plan
-	d    move.Direction
+	d    migration.Direction
 }
 
 // addStep adds a step that reads the cluster again and then calls do. If an object has changed between the
@@ -130,7 +131,7 @@ func (t stepAdder) addStep(text string, depth readDepth, do func(context.Context
 			if err != nil {
 				return err
 			}
-			if err := t.s.records.Expect(ctx, move.Whereabouts, t.d); err != nil {
+			if err := t.s.records.Expect(ctx, migration.Whereabouts, t.d); err != nil {
 				return err
 			}
 			return do(ctx, w)
@@ -139,11 +140,11 @@ func (t stepAdder) addStep(text string, depth readDepth, do func(context.Context
 }
 
 func (t stepAdder) addDirectionStep(text string) {
-	t.plan.Add(text, func(ctx context.Context) error { return t.s.records.Turn(ctx, move.Whereabouts, t.d, nil) })
+	t.plan.Add(text, func(ctx context.Context) error { return t.s.records.Turn(ctx, migration.Whereabouts, t.d, nil) })
 }
 
 func (t stepAdder) addEndStep() {
-	t.plan.Add("remove the record of the migration", func(ctx context.Context) error { return t.s.records.End(ctx, move.Whereabouts, t.d, nil) })
+	t.plan.Add("remove the record of the migration", func(ctx context.Context) error { return t.s.records.End(ctx, migration.Whereabouts, t.d, nil) })
 }
 
 // isInstalled reports whether the API server has the kinds of whereabouts. Every account may ask that.
@@ -161,7 +162,7 @@ func (s *Source) readWorld(ctx context.Context, d readDepth) (*world, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := facts{direction: all[move.Whereabouts].Direction}
+	f := facts{direction: all[migration.Whereabouts].Direction}
 	if f.definitions, err = s.list(ctx, definitionResource); err != nil {
 		return nil, err
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -84,6 +85,6 @@ func (n *network) sharesSubnetWith(other *network) bool {
 // madePools returns the pools that a move from whereabouts has made, in all address spaces.
 func (w *world) madePools() []pool.Pool {
 	return filter(w.allod.AllPools(), func(p pool.Pool) bool {
-		return move.SourceOf(p) == move.Whereabouts && p.Spec.AssignmentMode == pool.Manual
+		return migration.SourceOf(p) == migration.Whereabouts && p.Spec.AssignmentMode == pool.Manual
 	})
 }

@@ -8,13 +8,14 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 )
 
 // Status implements [move.Source]. Without the kinds of whereabouts it returns no parts, and needs no
 // permission. Pods start and end between the reads, so a conflict counts only if a second look finds it too.
 func (s *Source) Status(ctx context.Context) (move.Status, error) {
-	status := move.Status{Source: move.Whereabouts}
+	status := move.Status{Source: migration.Whereabouts}
 	if ok, err := s.isInstalled(ctx); !ok {
 		return status, err
 	}
@@ -35,12 +36,12 @@ func (s *Source) Status(ctx context.Context) (move.Status, error) {
 }
 
 func (w *world) buildStatus() move.Status {
-	status := move.Status{Source: move.Whereabouts, Direction: w.direction}
+	status := move.Status{Source: migration.Whereabouts, Direction: w.direction}
 	for _, r := range w.ranges {
 		c := w.compareRange(r)
 		for _, p := range r.ipPools {
 			if p.stage == open && r.isEnabled() {
-				c.addDifference(p.cidr.Addr(), conflicting, "%s is open or missing, and Allod allocates the same addresses: run %q", p, move.Forward.Command(move.Whereabouts))
+				c.addDifference(p.cidr.Addr(), conflicting, "%s is open or missing, and Allod allocates the same addresses: run %q", p, migration.Forward.Command(migration.Whereabouts))
 			}
 		}
 		part := move.Part{Name: r.String(), Ranges: []netip.Prefix{r.cidr}, InUse: c.inUse, Booked: c.booked}

@@ -15,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
@@ -24,7 +25,7 @@ import (
 // facts has everything that was read from the cluster. The pods are read last, so the pod of an entry or
 // of an allocation is missing only if the pod has ended.
 type facts struct {
-	direction     move.Direction
+	direction     migration.Direction
 	definitions   []*unstructured.Unstructured
 	ipPoolObjects []*unstructured.Unstructured
 	slicePools    []*unstructured.Unstructured
@@ -82,7 +83,9 @@ func (r *addrRange) String() string {
 	return fmt.Sprintf("%s (%s)", r.cidr, r.space)
 }
 
-func (r *addrRange) poolName() string { return move.PoolNameIn(r.space, move.Whereabouts, r.cidr) }
+func (r *addrRange) poolName() string {
+	return migration.PoolNameIn(r.space, migration.Whereabouts, r.cidr)
+}
 
 func (r *addrRange) overlaps(space string, cidr netip.Prefix) bool {
 	return r.space == space && r.cidr.Overlaps(cidr)
@@ -235,7 +238,7 @@ func (w *world) buildRanges() {
 		i := slices.IndexFunc(w.ranges, func(r *addrRange) bool { return r.poolName() == p.Name })
 		if i < 0 {
 			i = len(w.ranges)
-			w.ranges = append(w.ranges, &addrRange{space: p.Spec.AddressSpace, cidr: move.OriginalCIDR(p, move.Whereabouts)})
+			w.ranges = append(w.ranges, &addrRange{space: p.Spec.AddressSpace, cidr: migration.OriginalCIDR(p, migration.Whereabouts)})
 		}
 		w.ranges[i].pool = &p
 	}

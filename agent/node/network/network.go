@@ -22,7 +22,7 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/internal/beat"
-	"github.com/allod/allod/agent/move/flannel"
+	"github.com/allod/allod/agent/internal/flannelnode"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/warm"
@@ -94,8 +94,8 @@ type Network struct {
 	departures   tunnel.Departures
 	host         tunnel.Host // as of the last resync
 	underlay     underlay
-	flannel      flannel.Node // as of the last pass that saw the Node
-	mode         mode         // of the last pass
+	flannel      flannelnode.Node // as of the last pass that saw the Node
+	mode         mode             // of the last pass
 	blocks       seenBlocks
 	ownDeletions map[kernel.Event]bool // the agent's own deletions whose events have not arrived yet
 	sessionsRead bool                  // no link was written and no WireGuard peer removed since host.WireGuard was read

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package flannel
+// Package flannelnode reads what Flannel, and a migration from it, have noted on a Node.
+package flannelnode
 
 import (
 	"encoding/json"
@@ -14,6 +15,9 @@ import (
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
 )
+
+// VXLAN is the name of Flannel's backend with tunnels.
+const VXLAN = "vxlan"
 
 // StageLabel is the label of a Node with its Stage. A move that finishes sets the label, and gives
 // Flannel's DaemonSet a nodeSelector for the value Running.

@@ -18,7 +18,7 @@ import (
 	"golang.org/x/net/ipv6"
 	"golang.org/x/sys/unix"
 
-	"github.com/allod/allod/agent/node/probe"
+	"github.com/allod/allod/agent/internal/probe"
 )
 
 const (

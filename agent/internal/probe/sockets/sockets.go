@@ -19,7 +19,7 @@ import (
 	"go4.org/netipx"
 	"golang.org/x/sys/unix"
 
-	"github.com/allod/allod/agent/node/probe"
+	"github.com/allod/allod/agent/internal/probe"
 	"github.com/allod/allod/tunnel"
 )
 
