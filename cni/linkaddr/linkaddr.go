@@ -3,8 +3,7 @@
 //go:build linux
 
 // Package linkaddr reads the IP addresses of links, and changes the prefix length of one while it is in use.
-// It knows no pools, and takes no lock. It writes its few netlink messages itself, because the size of the
-// plugin is limited.
+// It knows no pools, and takes no lock.
 package linkaddr
 
 import (
@@ -64,7 +63,7 @@ func resizeIPv4(index uint32, old, next netip.Prefix) error {
 	if err := addObject(unix.RTM_NEWADDR, encodeAddress(index, next)); err != nil && !errors.Is(err, unix.EEXIST) {
 		return err
 	}
-	return sendRequest(unix.RTM_DELADDR, 0, encodeAddress(index, old))
+	return deleteObject(unix.RTM_DELADDR, encodeAddress(index, old))
 }
 
 // loopbackIndex is the index of lo in every network namespace.
@@ -81,7 +80,7 @@ func resizeIPv6(index uint32, old, next netip.Prefix) error {
 	case err != nil:
 		return err
 	default:
-		defer func() { _ = sendRequest(unix.RTM_DELADDR, 0, encodeAddress(loopbackIndex, ip)) }()
+		defer func() { _ = deleteObject(unix.RTM_DELADDR, encodeAddress(loopbackIndex, ip)) }()
 	}
 	route := encodeTemporaryRoute(index, next.Masked())
 	switch err := addObject(unix.RTM_NEWROUTE, route); {
@@ -89,9 +88,9 @@ func resizeIPv6(index uint32, old, next netip.Prefix) error {
 	case err != nil:
 		return err
 	default:
-		defer func() { _ = sendRequest(unix.RTM_DELROUTE, 0, route) }()
+		defer func() { _ = deleteObject(unix.RTM_DELROUTE, route) }()
 	}
-	if err := sendRequest(unix.RTM_DELADDR, 0, encodeAddress(index, old)); err != nil {
+	if err := deleteObject(unix.RTM_DELADDR, encodeAddress(index, old)); err != nil {
 		return err
 	}
 	return addIPv6AndWait(index, next, encodeAddress(index, next))

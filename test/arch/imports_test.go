@@ -78,12 +78,13 @@ var layers = []layer{
 
 	{pkg: "cni/internal/agentapi"},
 	{pkg: "cni/agentapi", own: []string{"cni/internal/agentapi"}},
-	{pkg: "cni/linkaddr", libs: []string{"go4.org/netipx", "golang.org/x/sys/unix"}},
-	{pkg: "cni/internal/probe", libs: []string{"golang.org/x/sys/unix"}},
+	{pkg: "cni/internal/rtnl", libs: []string{"github.com/mdlayher/netlink", "golang.org/x/sys/unix"}},
+	{pkg: "cni/linkaddr", own: []string{"cni/internal/rtnl"}, libs: []string{"github.com/mdlayher/netlink", "go4.org/netipx", "golang.org/x/sys/unix"}},
+	{pkg: "cni/internal/probe", own: []string{"cni/internal/rtnl"}, libs: []string{"github.com/mdlayher/netlink", "golang.org/x/sys/unix"}},
 	{pkg: "cni/plugin", own: []string{"cni/internal/agentapi", "cni/internal/probe", "cni/linkaddr", "internal/input", "ipam/datastore/filelock", "ipam/plaintext"}, libs: []string{"github.com/containernetworking/cni/...", "go4.org/netipx"}},
 	{pkg: "cni/direct/delqueue", own: []string{"cni/internal/agentapi", "ipam", "ipam/backoff", "ipam/datastore", "ipam/datastore/filelock", "ipam/wake"}, libs: []string{"github.com/google/renameio/v2", "golang.org/x/sys/unix"}},
 	{pkg: "cni/direct/journal", own: []string{"cni/internal/agentapi", "ipam", "ipam/block", "ipam/plaintext"}},
-	{pkg: "cni/direct/containers", libs: []string{"golang.org/x/sys/unix"}},
+	{pkg: "cni/direct/containers", own: []string{"cni/internal/rtnl"}, libs: []string{"github.com/mdlayher/netlink", "golang.org/x/sys/unix"}},
 	{pkg: "cni/direct", own: append([]string{"internal/usage", "cni/internal/agentapi", "cni/direct/containers", "cni/direct/delqueue", "cni/direct/journal", "cni/linkaddr", "cni/plugin", "internal/rebuilt", "ipam", "ipam/datastore/boltstore", "ipam/datastore/filelock", "ipam/datastore/kv", "ipam/plaintext"}, domain...)},
 	{pkg: "cni/allod", own: []string{"cni/internal/agentapi", "cni/direct", "cni/plugin"}, libs: []string{"github.com/containernetworking/cni/...", "golang.org/x/sys/unix"}},
 

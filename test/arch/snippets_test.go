@@ -38,7 +38,7 @@ var snippets = []struct {
 	{"randomness", "ipam/a.go", "package ipam\nimport (r \"math/rand\"; \"crypto/rand\")\nvar a, b = r.Float64(), rand.Reader\n", 2},
 	{"randomness", "ipam/a.go", "package ipam\nimport \"math/rand/v2\"\nvar a *rand.Rand = rand.New(rand.NewPCG(1, 2))\n", 0},
 
-	{"randomness", "ipam/a.go", "package ipam\nimport \"math/rand/v2\"\nfunc newBackoff() { rand.Uint64() }\nfunc other() { rand.Uint64() }\n", 1},
+	{"randomness", "ipam/internal/commit/a.go", "package commit\nimport \"math/rand/v2\"\nfunc NewBackoff() { rand.Uint64() }\nfunc other() { rand.Uint64() }\n", 1},
 
 	{"sleep", "agent/node/a.go", "package node\nimport \"time\"\nfunc f() { time.Sleep(1) }\n", 1},
 	{"sleep", "cni/allod/main.go", "package main\nimport \"time\"\nfunc f() { time.Sleep(1) }\n", 1},

@@ -5,7 +5,6 @@ package containers
 import (
 	"context"
 	"errors"
-	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -79,18 +78,5 @@ func TestResidentsAreOnlyTheContainersAskedFor(t *testing.T) {
 	}
 	if got := l.residents[2]; !slices.Equal(got, []string{"c1"}) {
 		t.Errorf("got %v", got)
-	}
-}
-
-// An IPv6 address has no IFA_LOCAL, and on a point-to-point link IFA_ADDRESS is the peer's.
-func TestOwnAddressOfAnInterface(t *testing.T) {
-	own4, own6 := netip.MustParseAddr("192.0.2.7"), netip.MustParseAddr("2001:db8::7")
-	for want, attributes := range map[netip.Addr]map[uint16][]byte{
-		own4: {unix.IFA_LOCAL: own4.AsSlice(), unix.IFA_ADDRESS: own4.Next().AsSlice()},
-		own6: {unix.IFA_ADDRESS: own6.AsSlice()},
-	} {
-		if got, ok := (record{attributes: attributes}).parseAddress(); !ok || got != want {
-			t.Errorf("got %s, want %s", got, want)
-		}
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"net/netip"
 	"os/exec"
 	"strings"
 	"syscall"
@@ -57,31 +56,6 @@ func TestUnseen(t *testing.T) {
 	const want = "process 1073741824: look at its mounts: permission denied (and 1 more); run this as root, with all capabilities"
 	if err := l.summarizeErrors(); err == nil || err.Error() != want {
 		t.Errorf("%v; want %s", err, want)
-	}
-}
-
-// The kernel marks a dump if an address changed meanwhile. Other addresses can be missing from such
-// a dump.
-func TestInterruptedDump(t *testing.T) {
-	dump, err := syscall.NetlinkRIB(unix.RTM_GETADDR, unix.AF_UNSPEC)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, whole, err := parseDump(dump); !whole || err != nil {
-		t.Errorf("a dump is not whole (%v)", err)
-	}
-	message := func(flags byte) []byte { // 192.0.2.7: nlmsghdr, ifaddrmsg, IFA_LOCAL, in the byte order of most machines
-		return []byte{32, 0, 0, 0, unix.RTM_NEWADDR, 0, flags, 0, 0, 0, 0, 0, 0, 0, 0, 0, 2, 24, 0, 0, 1, 0, 0, 0, 8, 0, unix.IFA_LOCAL, 0, 192, 0, 2, 7}
-	}
-	records, whole, err := parseDump(message(unix.NLM_F_MULTI))
-	if err != nil || !whole || len(records) != 1 {
-		t.Fatalf("%v, %v, %v", records, whole, err)
-	}
-	if addr, _ := records[0].parseAddress(); addr != netip.MustParseAddr("192.0.2.7") || records[0].index != 1 {
-		t.Errorf("%v on interface %d", addr, records[0].index)
-	}
-	if _, whole, _ := parseDump(message(unix.NLM_F_MULTI | unix.NLM_F_DUMP_INTR)); whole {
-		t.Error("an interrupted dump is taken for whole")
 	}
 }
 

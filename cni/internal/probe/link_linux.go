@@ -72,7 +72,7 @@ func (l *Link) makeReady(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	l.closeLater(int(host))
+	l.undo = append(l.undo, host.Close)
 	var pod routeSocket
 	err = l.runInPod(func() (err error) {
 		pod, err = openRouteSocket()
@@ -81,7 +81,7 @@ func (l *Link) makeReady(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	l.closeLater(int(pod))
+	l.undo = append(l.undo, pod.Close)
 	index, err := pod.findIndex(l.name)
 	if err != nil {
 		return fmt.Errorf("the main plugin has not created it: %w", err)
