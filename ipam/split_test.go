@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
@@ -249,6 +250,17 @@ func TestSplitOfAFullPool(t *testing.T) {
 		t.Errorf("%+v, %v", got, err)
 	}
 	w.verify()
+}
+
+// The router of a part answers probes, so it may be recorded as a stranger.
+func TestSplitTakesAStrangerForTheGateway(t *testing.T) {
+	w, router := newWorld(t), addrOf("10.0.0.9")
+	w.pool("v4", "10.0.0.0/28", func(s *pool.Spec) { s.BlockSize, s.Gateway.Addr = 30, gatewayOf("10.0.0.1") })
+	w.create(nil, w.c.Book(t.Context(), pool.Node{Name: "node-a"}, []Booking{{Addr: router, Type: block.Foreign, Handle: "foreign.10.0.0.9"}})[0])
+	got, err := w.c.SplitPool(t.Context(), SplitRequest{Pool: "v4", Into: 2, Gateways: []netip.Addr{router}})
+	if err != nil || got.Parts[1].Spec.Gateway.Addr != router || len(got.GatewaysInUse) > 0 {
+		t.Errorf("%+v, %v", got, err)
+	}
 }
 
 // What will be a gateway is not handed out by the pool before it.

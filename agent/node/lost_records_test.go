@@ -141,11 +141,16 @@ func (n *lossyNode) newRecovery(b *backend, store datastore.Store) *recovery.Nod
 func (lossyHost) WaitSynced(ctx context.Context, cache *warm.Store) error {
 	return cache.WaitSynced(ctx)
 }
-func (h lossyHost) Pods() []kube.PodState                                             { return h.n.listPods() }
-func (lossyHost) PodNetwork() string                                                  { return "net" }
+
+func (h lossyHost) Pods() []kube.PodState { return h.n.listPods() }
+
+func (lossyHost) PodNetwork() string { return "net" }
+
 func (lossyHost) IsStillUsed(context.Context, agentapi.DelRequest, ipam.Holding) bool { return false }
-func (lossyHost) LockHost(context.Context) (func(), error)                            { return func() {}, nil }
-func (lossyHost) IsDelQueued(agentapi.Attachment) (bool, error)                       { return false, nil }
+
+func (lossyHost) LockHost(context.Context) (func(), error) { return func() {}, nil }
+
+func (lossyHost) IsDelQueued(agentapi.Attachment) (bool, error) { return false, nil }
 
 func (h lossyHost) Fate(_ context.Context, o block.Owner) (vmipam.Fate, error) {
 	if slices.ContainsFunc(h.Pods(), func(p kube.PodState) bool { return p.Is(o.PodUID) }) {

@@ -60,4 +60,3 @@ func CanComplete(s block.Slot, user block.Owner) bool {
 func IsFromReport(s block.Slot) bool {
 	return s.State == block.Allocated && s.Type == block.Workload && s.Active.Network == "" && s.Active.PodUID != ""
 }
-

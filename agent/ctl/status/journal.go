@@ -4,12 +4,12 @@ package status
 
 import (
 	"fmt"
-	"math/big"
-	"regexp"
+	"slices"
 	"time"
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/internal/fullness"
 	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -51,22 +51,10 @@ func judgeADDs(f facts) Part {
 	return p
 }
 
-// fullPoolError matches the name of a full range and pool in a refusal, and the number of IPs that the network can use.
-// The name of the range excludes the number of further entries that ipam.DescribeRange adds.
-var fullPoolError = regexp.MustCompile(`(?:range (.+?)(?: \(\+\d+ more\))? of )?pool (\S+) is full: \d+ of (\d+) IPs`)
-
 // isRefusedAsFull reports whether an open refusal calls the pool full, and as many IPs are still taken. A network
 // may be unable to use IPs that the records show as free, such as the network and broadcast address on a bridge.
 func (f facts) isRefusedAsFull(part poolPart, u pool.Usage) bool {
-	taken := new(big.Int).Add(u.Allocated, u.Cooling).String()
-	for _, e := range f.journal.value.Refusals {
-		for _, match := range fullPoolError.FindAllStringSubmatch(e.Error, -1) {
-			if part == (poolPart{match[2], match[1]}) && match[3] == taken {
-				return true
-			}
-		}
-	}
-	return false
+	return slices.ContainsFunc(f.journal.value.Refusals, func(e journal.Entry) bool { return fullness.IsCalledFull(e.Error, part.pool, part.addressRange, u) })
 }
 
 // judgeJournal checks the history journal of one host. Containers get IPs without it, so its faults are warnings.

@@ -80,7 +80,8 @@ func (f fake) ListSandboxes(ctx context.Context) (map[string]sweep.Sandbox, erro
 	return f.to.sandboxes(ctx)
 }
 func (fake) IsStillUsed(context.Context, agentapi.DelRequest, ipam.Holding) bool { return false }
-func (f fake) LockHost(ctx context.Context) (func(), error)                      { return f.to.lockHost(ctx) }
+func (f fake) LockHost(ctx context.Context) (func(), error) { return f.to.lockHost(ctx) }
+
 func (f fake) TakeTurn(ctx context.Context, a agentapi.Attachment) (func(), error) {
 	return f.to.takeTurn(ctx, a)
 }
@@ -91,6 +92,7 @@ func (f fake) listPools(ctx context.Context) ([]pool.Pool, error) { return f.to.
 func (f fake) listCachedBlocks(cidr netip.Prefix) []netip.Addr {
 	return slices.DeleteFunc(slices.Clone(f.to.cachedBlocks), func(addr netip.Addr) bool { return !cidr.Contains(addr) })
 }
+
 func (f fake) readOtherSpaces(ctx context.Context) (otherSpaces, error) {
 	return f.to.readOtherSpaces(ctx)
 }

@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/internal/admission"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/internal/failure"
@@ -94,7 +95,7 @@ func (s *poolSplit) findFreeAddr(ctx context.Context, part pool.Pool) (netip.Add
 	return netip.Addr{}, nil
 }
 
-// gatewaysInUse returns the gateways of parts that are allocated. It skips the gateway that the pool had
+// gatewaysInUse returns the gateways of parts that are in use. It skips the gateway that the pool had
 // before.
 func (s *poolSplit) gatewaysInUse(ctx context.Context, parts []pool.Pool) ([]GatewayInUse, error) {
 	var out []GatewayInUse
@@ -108,7 +109,7 @@ func (s *poolSplit) gatewaysInUse(ctx context.Context, parts []pool.Pool) ([]Gat
 		if err != nil && !errors.Is(err, datastore.ErrNotFound) {
 			return out, fmt.Errorf("read block %s: %w", cidr, err)
 		}
-		if slot, ok := e.Value.Slot(gateway); ok && slot.State == block.Allocated {
+		if slot, _ := e.Value.Slot(gateway); admission.HoldsUp(slot) {
 			out = append(out, GatewayInUse{p.Name, gateway, slot})
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/allod/allod/internal/fullness"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/internal/failure"
 	"github.com/allod/allod/ipam/plaintext"
@@ -114,7 +115,7 @@ func (e *ExhaustedError) describeHome() string { return cmp.Or(e.home, "node "+e
 // reserved nor barred.
 func (p PoolReport) describeFull(usable *big.Int) string {
 	if usable.Sign() == 0 {
-		return fmt.Sprintf("%s has no usable IP address (%s)", p.describeName(), p.describeRange())
+		return fmt.Sprintf("%s has no usable IP address (%s)", fullness.DescribePart(p.Name, p.Ranges), p.describeRange())
 	}
 	inUse := new(big.Int).Sub(usable, big.NewInt(int64(p.Cooling)))
 	if inUse.Sign() < 0 { // an address may have been reserved while it cools down
@@ -124,19 +125,12 @@ func (p PoolReport) describeFull(usable *big.Int) string {
 	if p.Cooling > 0 {
 		cooling = fmt.Sprintf(" and %d cooling down", p.Cooling)
 	}
-	return fmt.Sprintf("%s is full: %v of %v IPs are in use%s (%s)", p.describeName(), inUse, usable, cooling, p.describeRange())
-}
-
-func (p PoolReport) describeName() string {
-	if p.Ranges == "" {
-		return "pool " + p.Name
-	}
-	return fmt.Sprintf("range %s of pool %s", p.Ranges, p.Name)
+	return fmt.Sprintf("%s%s (%s)", fullness.DescribeFull(p.Name, p.Ranges, inUse, usable), cooling, p.describeRange())
 }
 
 // describeBlocks gives the figures of the blocks of a pool that exist.
 func (p PoolReport) describeBlocks() string {
-	return fmt.Sprintf("%s has %d free and %d cooling IPs in its existing blocks (%s)", p.describeName(), p.Free, p.Cooling, p.describeRange())
+	return fmt.Sprintf("%s has %d free and %d cooling IPs in its existing blocks (%s)", fullness.DescribePart(p.Name, p.Ranges), p.Free, p.Cooling, p.describeRange())
 }
 
 // describeRange returns the CIDR of a pool, and how many of its addresses the request cannot have.
