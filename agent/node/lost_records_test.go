@@ -656,12 +656,6 @@ func with[T any](v T, change func(*T)) T {
 	return v
 }
 
-const claimOnNet1 = `[{"name": "lan", "interface": "net1", "ipam-claim-reference": "db"}]`
-
-func activePool(uid, cidr string) pool.Pool {
-	return pool.Pool{UID: uid, Spec: pool.Spec{CIDR: netip.MustParsePrefix(cidr)}, Status: pool.Status{Allocatable: true}}
-}
-
 // The tunnel's record names the node, so the address leaks or is released early without it. A link whose address
 // has another owner gets a new one, and displaces nobody.
 func TestTunnelAddressIsRecordedOnlyIfItIsFree(t *testing.T) {

@@ -80,7 +80,7 @@ func (f fake) ListSandboxes(ctx context.Context) (map[string]sweep.Sandbox, erro
 	return f.to.sandboxes(ctx)
 }
 func (fake) IsStillUsed(context.Context, agentapi.DelRequest, ipam.Holding) bool { return false }
-func (f fake) LockHost(ctx context.Context) (func(), error) { return f.to.lockHost(ctx) }
+func (f fake) LockHost(ctx context.Context) (func(), error)                      { return f.to.lockHost(ctx) }
 
 func (f fake) TakeTurn(ctx context.Context, a agentapi.Attachment) (func(), error) {
 	return f.to.takeTurn(ctx, a)

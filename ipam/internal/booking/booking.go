@@ -21,11 +21,6 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-type (
-	blockEntry    = datastore.Entry[netip.Prefix, block.Block]
-	affinityEntry = datastore.Entry[datastore.AffinityKey, datastore.Affinity]
-)
-
 // Booking is an address that its owner uses already, for example because another product gave it out.
 // Handle and Type are required, as in ipam.AutoAssignRequest.
 type Booking struct {
@@ -108,7 +103,7 @@ func readHome(ctx context.Context, homes home.Homes, key block.Affinity) (*home.
 }
 
 // BookOne records one address in the block cidr, and returns the block as it is afterwards.
-func BookOne(ctx context.Context, h *home.Home, cidr netip.Prefix, b Booking, decide Rule) (blockEntry, error) {
+func BookOne(ctx context.Context, h *home.Home, cidr netip.Prefix, b Booking, decide Rule) (records.BlockEntry, error) {
 	var refusal error
 	e, err := batch{cidr, []entry{{b, &refusal}}}.book(ctx, h, decide)
 	return e, cmp.Or(err, refusal)
@@ -155,34 +150,34 @@ func bookByBlock(ctx context.Context, find *records.BlockFinder, bookings []Book
 
 // book records the bookings, stores the error of each, and returns the block as it is afterwards. The error that it
 // returns applies to all of them. Any pool will do, even one that could not serve a new request.
-func (b batch) book(ctx context.Context, h *home.Home, decide Rule) (blockEntry, error) {
+func (b batch) book(ctx context.Context, h *home.Home, decide Rule) (records.BlockEntry, error) {
 	addr := b.entries[0].Addr
 	for range records.MaxRounds {
 		p, ok := h.View.PoolOf("", netip.PrefixFrom(addr, addr.BitLen()))
 		if !ok {
-			return blockEntry{}, fmt.Errorf("%w: create an IPPool that contains it", failure.ErrNotInPool)
+			return records.BlockEntry{}, fmt.Errorf("%w: create an IPPool that contains it", failure.ErrNotInPool)
 		}
 		written, err := b.write(ctx, h, p, decide)
 		switch {
 		case errors.Is(err, home.ErrPoolClosed):
 			if err := h.RefreshView(ctx); err != nil {
-				return blockEntry{}, err
+				return records.BlockEntry{}, err
 			}
 		case !home.IsBlockChanged(err):
 			return written, err
 		}
 		h.ForgetBlock(b.cidr)
 	}
-	return blockEntry{}, fmt.Errorf("%w: the block or its pool keeps changing", failure.ErrContention)
+	return records.BlockEntry{}, fmt.Errorf("%w: the block or its pool keeps changing", failure.ErrContention)
 }
 
 // write is one attempt of book: it obtains the block and records the bookings in one write.
-func (b batch) write(ctx context.Context, h *home.Home, p pool.Pool, decide Rule) (blockEntry, error) {
+func (b batch) write(ctx context.Context, h *home.Home, p pool.Pool, decide Rule) (records.BlockEntry, error) {
 	seen, err := h.Obtain(ctx, home.Target{Pool: p, CIDR: b.cidr, Counted: []pool.Pool{p}}, home.Fallback{MayBorrow: true})
 	if err != nil {
 		return seen, err
 	}
-	written, err := h.Store.ChangeBlock(ctx, b.cidr, &seen, func(e blockEntry) (block.Block, bool, error) {
+	written, err := h.Store.ChangeBlock(ctx, b.cidr, &seen, func(e records.BlockEntry) (block.Block, bool, error) {
 		if err := e.Value.CanAllocate(); err != nil || e.UID != seen.UID {
 			return e.Value, false, errors.Join(err, home.ErrOtherHome)
 		}

@@ -38,8 +38,8 @@ func unlessReleased(b Booking, s block.Slot) Action {
 
 // chooseHome returns the host that gets the block if it is missing: the host with the newest confirmed
 // affinity, or else the one with the most bookings.
-func (b batch) chooseHome(affinities []affinityEntry) block.Affinity {
-	var newest affinityEntry
+func (b batch) chooseHome(affinities []records.AffinityEntry) block.Affinity {
+	var newest records.AffinityEntry
 	for _, e := range affinities {
 		routed := e.Key.CIDR == b.cidr && e.Key.Owner.Type == block.HostAffinity && e.Value.State == datastore.Confirmed
 		if routed && e.Value.BlockSeq >= newest.Value.BlockSeq {

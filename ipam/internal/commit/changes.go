@@ -28,7 +28,7 @@ type changeTracker struct {
 
 // wrap returns a BlockFunc that does what fn does, and tracks it.
 func (t *changeTracker) wrap(fn BlockFunc) BlockFunc {
-	return func(e blockEntry) (block.Block, bool, error) {
+	return func(e BlockEntry) (block.Block, bool, error) {
 		t.result = nil
 		for _, c := range t.attempted {
 			isCounted := slices.ContainsFunc(t.result, func(other Change) bool { return other.Addr == c.Addr })

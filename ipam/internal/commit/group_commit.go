@@ -17,7 +17,8 @@ import (
 	"github.com/allod/allod/ipam/internal/failure"
 )
 
-type blockEntry = datastore.Entry[netip.Prefix, block.Block]
+// BlockEntry is a stored block.
+type BlockEntry = datastore.Entry[netip.Prefix, block.Block]
 
 // BlockFunc is the Func for a block.
 type BlockFunc = Func[netip.Prefix, block.Block]
@@ -50,12 +51,12 @@ type commitQueue struct {
 
 // queuedChange is one change that waits, and its result.
 type queuedChange struct {
-	hint      *blockEntry
+	hint      *BlockEntry
 	fn        BlockFunc
 	cancelled <-chan struct{} // closed when the caller gives up
 	cause     func() error    // why it gave up; batchContext tells a deadline from a cancellation
 
-	entry blockEntry
+	entry BlockEntry
 	err   error
 	done  chan struct{} // closed when entry and err are set
 }
@@ -64,7 +65,7 @@ type queuedChange struct {
 type GroupOptions struct {
 	// Gather, Known and Batch are those of ipam.Warm.
 	Gather time.Duration
-	Known  func(netip.Prefix) (blockEntry, bool)
+	Known  func(netip.Prefix) (BlockEntry, bool)
 	Batch  func(changes int)
 	// Changed is that of ipam.Options.
 	Changed func(context.Context, Change)
@@ -83,9 +84,9 @@ func NewGroup(t datastore.Table[netip.Prefix, block.Block], b Backoff, o GroupOp
 }
 
 // Known returns the cache's latest copy of a block, or false if there is none.
-func (c *Group) Known(cidr netip.Prefix) (blockEntry, bool) {
+func (c *Group) Known(cidr netip.Prefix) (BlockEntry, bool) {
 	if c.options.Known == nil {
-		return blockEntry{}, false
+		return BlockEntry{}, false
 	}
 	return c.options.Known(cidr)
 }
@@ -97,7 +98,7 @@ const joinWindow = time.Millisecond
 // its change waits, nothing is changed. Once the change is part of a batch, the caller waits for the
 // result. invite, unless nil, is called as soon as the change is in the queue. If it reports that other
 // requests will follow, Submit gives them a moment to join.
-func (c *Group) Submit(ctx context.Context, key netip.Prefix, hint *blockEntry, fn BlockFunc, invite func() bool) (blockEntry, error) {
+func (c *Group) Submit(ctx context.Context, key netip.Prefix, hint *BlockEntry, fn BlockFunc, invite func() bool) (BlockEntry, error) {
 	var tracker changeTracker
 	if c.options.Changed != nil {
 		fn = tracker.wrap(fn)
@@ -115,7 +116,7 @@ func (c *Group) Submit(ctx context.Context, key netip.Prefix, hint *blockEntry, 
 		<-q.turn
 	case <-ctx.Done():
 		if c.dequeue(q, m) {
-			return blockEntry{}, context.Cause(ctx)
+			return BlockEntry{}, context.Cause(ctx)
 		}
 	}
 	<-m.done
@@ -273,7 +274,7 @@ func (c *Group) writeBatch(ctx context.Context, key netip.Prefix, batch []*queue
 //
 // A hint serves only if all callers have it. In a copy that is older than its caller's, a release finds nothing to
 // do. If the batch then writes nothing, no conflict reveals that, and the address leaks.
-func (c *Group) startingBlock(key netip.Prefix, batch []*queuedChange) *blockEntry {
+func (c *Group) startingBlock(key netip.Prefix, batch []*queuedChange) *BlockEntry {
 	if slices.ContainsFunc(batch, func(m *queuedChange) bool { return m.hint == nil }) {
 		return nil
 	}
@@ -290,7 +291,7 @@ func (c *Group) startingBlock(key netip.Prefix, batch []*queuedChange) *blockEnt
 // combineChanges returns the change that makes the changes of a batch, one after the other. If one of them
 // fails, it changes nothing, and only its own caller gets the error.
 func combineChanges(batch []*queuedChange) BlockFunc {
-	return func(e blockEntry) (block.Block, bool, error) {
+	return func(e BlockEntry) (block.Block, bool, error) {
 		changed := false
 		for _, m := range batch {
 			next, write, err := m.fn(e)

@@ -16,19 +16,19 @@ import (
 // A batch begins with a copy of the block only if no caller can know a newer one. Otherwise a release could find
 // nothing to do, and its address would leak (INV-3).
 func TestStartingBlockOfABatch(t *testing.T) {
-	hint, cached := &blockEntry{UID: "a", Rev: "1"}, blockEntry{UID: "a", Rev: "3"}
+	hint, cached := &BlockEntry{UID: "a", Rev: "1"}, BlockEntry{UID: "a", Rev: "3"}
 	for name, tt := range map[string]struct {
-		second   *blockEntry
+		second   *BlockEntry
 		isCached bool
 		want     datastore.Rev // "" if the block is read
 	}{
 		"the same copy":              {hint, false, "1"},
 		"the same copy, and a cache": {hint, true, "3"},
-		"another revision":           {&blockEntry{UID: "a", Rev: "2"}, false, ""},
-		"another object":             {&blockEntry{UID: "b", Rev: "1"}, false, ""},
+		"another revision":           {&BlockEntry{UID: "a", Rev: "2"}, false, ""},
+		"another object":             {&BlockEntry{UID: "b", Rev: "1"}, false, ""},
 		"no copy, and a cache":       {nil, true, ""},
 	} {
-		c := NewGroup(nil, Backoff{}, GroupOptions{Known: func(netip.Prefix) (blockEntry, bool) { return cached, tt.isCached }})
+		c := NewGroup(nil, Backoff{}, GroupOptions{Known: func(netip.Prefix) (BlockEntry, bool) { return cached, tt.isCached }})
 		var got datastore.Rev
 		if e := c.startingBlock(netip.Prefix{}, []*queuedChange{{hint: hint}, {hint: tt.second}}); e != nil {
 			got = e.Rev
@@ -45,7 +45,7 @@ func TestQueuesEndWithTheirLastChange(t *testing.T) {
 	var callers sync.WaitGroup
 	for range 20 {
 		callers.Go(func() {
-			_, err := g.Submit(t.Context(), netip.MustParsePrefix("10.0.0.0/30"), nil, func(e blockEntry) (block.Block, bool, error) { return e.Value, false, nil }, nil)
+			_, err := g.Submit(t.Context(), netip.MustParsePrefix("10.0.0.0/30"), nil, func(e BlockEntry) (block.Block, bool, error) { return e.Value, false, nil }, nil)
 			if !errors.Is(err, datastore.ErrNotFound) {
 				t.Errorf("a change of a missing block: %v", err)
 			}

@@ -45,7 +45,7 @@ type Target struct {
 // seen is the block as the caller read it, or nil. Acquire returns ErrOtherHome if somebody else has
 // the block, ErrPoolClosed if the pool has changed, and ErrLimitReached if the host has too many blocks. In
 // these cases the host keeps neither the block nor the affinity.
-func (h *Home) Acquire(ctx context.Context, t Target, seen *blockEntry, acquire TakeOver) (blockEntry, error) {
+func (h *Home) Acquire(ctx context.Context, t Target, seen *records.BlockEntry, acquire TakeOver) (records.BlockEntry, error) {
 	e, err := h.runAcquisitionSteps(ctx, t, seen, acquire)
 	if err != nil && h.willContinue(ctx) {
 		h.unfinished = func(ctx context.Context) error { return h.finishAcquisition(ctx, t, acquire) }
@@ -99,25 +99,25 @@ func (h *Home) withdrawFailed(ctx context.Context, cidr netip.Prefix) {
 
 // runAcquisitionSteps does the four steps of Acquire, and repeats them if somebody releases the pending
 // affinity before it is confirmed. It skips the writes that an earlier attempt has made.
-func (h *Home) runAcquisitionSteps(ctx context.Context, t Target, seen *blockEntry, acquire TakeOver) (blockEntry, error) {
+func (h *Home) runAcquisitionSteps(ctx context.Context, t Target, seen *records.BlockEntry, acquire TakeOver) (records.BlockEntry, error) {
 	p, cidr := t.Pool, t.CIDR
 	for round := range records.MaxRounds {
 		if seen != nil && seen.Value.Affinity == h.Key {
 			seen = nil // A release may have begun, so read the block again once the affinity exists.
 		}
 		if err := h.ensurePendingAffinity(ctx, p.Name, cidr); err != nil {
-			return blockEntry{}, err
+			return records.BlockEntry{}, err
 		}
 		if err := h.checkBlockLimit(ctx, t); err != nil {
 			h.withdrawFailed(ctx, cidr)
-			return blockEntry{}, err
+			return records.BlockEntry{}, err
 		}
 		if err := h.checkPoolAllowsBlock(ctx, p, cidr); err != nil {
 			if round > 0 { // an earlier round may have made the host the block's home
 				h.giveUpBlock(ctx, cidr, EvenIfInUse)
 			}
 			h.withdrawFailed(ctx, cidr)
-			return blockEntry{}, err
+			return records.BlockEntry{}, err
 		}
 		e, err := h.createOrTakeOver(ctx, p, cidr, seen, acquire)
 		switch {
@@ -135,7 +135,7 @@ func (h *Home) runAcquisitionSteps(ctx context.Context, t Target, seen *blockEnt
 		}
 		seen = nil // The affinity was released meanwhile, so start again and read the block.
 	}
-	return blockEntry{}, fmt.Errorf("its affinity keeps being released: %w", failure.ErrContention)
+	return records.BlockEntry{}, fmt.Errorf("its affinity keeps being released: %w", failure.ErrContention)
 }
 
 // checkPoolAllowsBlock returns an error if p has changed in the store, or if the block cidr would overlap
@@ -150,12 +150,12 @@ func (h *Home) checkPoolAllowsBlock(ctx context.Context, p pool.Pool, cidr netip
 // createOrTakeOver is step 3 of Acquire. It creates the block cidr, empty and with the host as its
 // home. If the block exists, the host takes it over if acquire allows that. If not, createOrTakeOver
 // returns the block as it is, and ErrOtherHome.
-func (h *Home) createOrTakeOver(ctx context.Context, p pool.Pool, cidr netip.Prefix, seen *blockEntry, acquire TakeOver) (blockEntry, error) {
+func (h *Home) createOrTakeOver(ctx context.Context, p pool.Pool, cidr netip.Prefix, seen *records.BlockEntry, acquire TakeOver) (records.BlockEntry, error) {
 	// An affinity with a higher sequence than the block counts as that of a later block, so the block must
 	// reach affinitySeq. A new block also starts above every block that an earlier attempt saw or planned.
 	affinitySeq, err := h.readHighestSeq(ctx, p, cidr)
 	if err != nil {
-		return blockEntry{}, err
+		return records.BlockEntry{}, err
 	}
 	lastSeq := affinitySeq
 	e, err := commit.CreateOrUpdate(ctx, h.Store.Backoff, h.Store.Blocks, cidr, seen,
@@ -164,7 +164,7 @@ func (h *Home) createOrTakeOver(ctx context.Context, p pool.Pool, cidr netip.Pre
 			lastSeq = b.Seq
 			return h.prepareForWrite(b, p), err
 		},
-		func(e blockEntry) (block.Block, bool, error) {
+		func(e records.BlockEntry) (block.Block, bool, error) {
 			lastSeq = max(lastSeq, e.Value.Seq)
 			b := h.Collect(e.Value)
 			b.Seq = max(b.Seq, affinitySeq)
@@ -230,7 +230,7 @@ func (h *Home) readHighestSeq(ctx context.Context, p pool.Pool, cidr netip.Prefi
 // highestSeq returns the highest block sequence among the affinities for cidr that the request has read.
 func (h *Home) highestSeq(cidr netip.Prefix) uint64 {
 	var seq uint64
-	for _, list := range [][]affinityEntry{h.all, h.Affinities} {
+	for _, list := range [][]records.AffinityEntry{h.all, h.Affinities} {
 		for _, e := range list {
 			if e.Key.CIDR == cidr {
 				seq = max(seq, e.Value.BlockSeq)

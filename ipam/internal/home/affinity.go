@@ -11,6 +11,7 @@ import (
 
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/internal/commit"
+	"github.com/allod/allod/ipam/internal/records"
 )
 
 // ensurePendingAffinity makes sure that the host has an affinity for the block cidr (step 1 of
@@ -22,7 +23,7 @@ func (h *Home) ensurePendingAffinity(ctx context.Context, poolName string, cidr 
 	}
 	pending := datastore.Affinity{State: datastore.Pending, Pool: poolName, PendingSince: h.Store.Clock.Now().UTC().Round(0)}
 	e, err := commit.CreateOrUpdate(ctx, h.Store.Backoff, h.Store.Affinities, h.affinityKey(cidr), nil, commit.Constant(pending),
-		func(e affinityEntry) (datastore.Affinity, bool, error) {
+		func(e records.AffinityEntry) (datastore.Affinity, bool, error) {
 			next := pending
 			next.BlockSeq = e.Value.BlockSeq
 			mustRenew := e.Value.State == datastore.PendingDeletion || h.isAbandoned(e.Value)
@@ -38,13 +39,13 @@ func (h *Home) ensurePendingAffinity(ctx context.Context, poolName string, cidr 
 // confirmAffinity changes the host's affinity for the block b from pending to confirmed (step 4 of
 // Acquire). Only a confirmed affinity counts for routes and for taking addresses (INV-6). It returns
 // errAffinityChanged if the pending affinity was released or replaced meanwhile.
-func (h *Home) confirmAffinity(ctx context.Context, b blockEntry, poolName string) error {
+func (h *Home) confirmAffinity(ctx context.Context, b records.BlockEntry, poolName string) error {
 	pending, ok := h.affinity(b.Key)
 	if !ok {
 		return errAffinityChanged
 	}
 	e, err := commit.CompareAndSwap(ctx, h.Store.Backoff, h.Store.Affinities, pending.Key, &pending,
-		func(e affinityEntry) (datastore.Affinity, bool, error) {
+		func(e records.AffinityEntry) (datastore.Affinity, bool, error) {
 			switch {
 			case e.UID != pending.UID, e.Value.State == datastore.PendingDeletion:
 				return e.Value, false, errAffinityChanged

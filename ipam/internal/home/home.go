@@ -18,11 +18,6 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-type (
-	blockEntry    = datastore.Entry[netip.Prefix, block.Block]
-	affinityEntry = datastore.Entry[datastore.AffinityKey, datastore.Affinity]
-)
-
 // These errors say that somebody else was faster. They never leave package ipam.
 var (
 	ErrOtherHome       = errors.New("block has another owner")
@@ -61,10 +56,10 @@ type Home struct {
 	terms Terms
 
 	View       *records.View
-	Blocks     []blockEntry    // with the home's affinity or one of its allocations, or all blocks
-	Affinities []affinityEntry // the home's
+	Blocks     []records.BlockEntry    // with the home's affinity or one of its allocations, or all blocks
+	Affinities []records.AffinityEntry // the home's
 
-	all []affinityEntry // the affinities of all homes; nil until they are read
+	all []records.AffinityEntry // the affinities of all homes; nil until they are read
 	// unfinished, unless nil, completes the acquisition of a block that the end of the call has cut short.
 	unfinished func(context.Context) error
 }
@@ -132,7 +127,7 @@ func (h *Home) Reread(ctx context.Context, blocks, affinities records.Source) er
 }
 
 // ReadAllAffinities returns the affinities of all homes, and sets h.Affinities from them.
-func (h *Home) ReadAllAffinities(ctx context.Context, from records.Source) ([]affinityEntry, error) {
+func (h *Home) ReadAllAffinities(ctx context.Context, from records.Source) ([]records.AffinityEntry, error) {
 	all, err := h.Store.Affinities.List(ctx, datastore.Query{MayBeStale: from == records.FromCache})
 	if err != nil {
 		return nil, fmt.Errorf("list affinities: %w", err)
@@ -148,7 +143,7 @@ func (h *Home) ReadAllAffinities(ctx context.Context, from records.Source) ([]af
 }
 
 // ListAllAffinities returns the affinities of all homes. It reads them only once, and prefers the cache.
-func (h *Home) ListAllAffinities(ctx context.Context) ([]affinityEntry, error) {
+func (h *Home) ListAllAffinities(ctx context.Context) ([]records.AffinityEntry, error) {
 	if h.all == nil {
 		all, err := h.Store.Affinities.List(ctx, datastore.Query{MayBeStale: true})
 		if err != nil {
@@ -160,10 +155,10 @@ func (h *Home) ListAllAffinities(ctx context.Context) ([]affinityEntry, error) {
 }
 
 // RememberAllAffinities keeps the affinities of all homes as they were just read.
-func (h *Home) RememberAllAffinities(all []affinityEntry) {
+func (h *Home) RememberAllAffinities(all []records.AffinityEntry) {
 	h.all = all
 	if all == nil {
-		h.all = []affinityEntry{}
+		h.all = []records.AffinityEntry{}
 	}
 }
 
@@ -232,8 +227,8 @@ func (h *Home) affinityKey(cidr netip.Prefix) datastore.AffinityKey {
 }
 
 // OwnBlocks returns the blocks of one family that name the host.
-func (h *Home) OwnBlocks(f pool.Family) []blockEntry {
-	var out []blockEntry
+func (h *Home) OwnBlocks(f pool.Family) []records.BlockEntry {
+	var out []records.BlockEntry
 	for _, e := range h.Blocks {
 		if e.Value.Affinity == h.Key && pool.FamilyOf(e.Key.Addr()) == f {
 			out = append(out, e)
@@ -243,24 +238,24 @@ func (h *Home) OwnBlocks(f pool.Family) []blockEntry {
 }
 
 // Block returns one of h.Blocks.
-func (h *Home) Block(cidr netip.Prefix) (e blockEntry, ok bool) {
-	i := slices.IndexFunc(h.Blocks, func(e blockEntry) bool { return e.Key == cidr })
+func (h *Home) Block(cidr netip.Prefix) (e records.BlockEntry, ok bool) {
+	i := slices.IndexFunc(h.Blocks, func(e records.BlockEntry) bool { return e.Key == cidr })
 	if i < 0 {
-		return blockEntry{}, false
+		return records.BlockEntry{}, false
 	}
 	return h.Blocks[i], true
 }
 
-func (h *Home) affinity(cidr netip.Prefix) (e affinityEntry, ok bool) {
-	i := slices.IndexFunc(h.Affinities, func(e affinityEntry) bool { return e.Key.CIDR == cidr })
+func (h *Home) affinity(cidr netip.Prefix) (e records.AffinityEntry, ok bool) {
+	i := slices.IndexFunc(h.Affinities, func(e records.AffinityEntry) bool { return e.Key.CIDR == cidr })
 	if i < 0 {
-		return affinityEntry{}, false
+		return records.AffinityEntry{}, false
 	}
 	return h.Affinities[i], true
 }
 
 // HasAcquired reports whether b is the host's: it names the host, whose affinity for it is confirmed.
-func (h *Home) HasAcquired(b blockEntry) bool {
+func (h *Home) HasAcquired(b records.BlockEntry) bool {
 	a, ok := h.affinity(b.Key)
 	return ok && b.Value.Affinity == h.Key && isConfirmedFor(a, b)
 }
@@ -268,14 +263,14 @@ func (h *Home) HasAcquired(b blockEntry) bool {
 // isConfirmedFor reports whether the affinity is confirmed and belongs to the block b and its present home.
 // An affinity with a higher sequence than b does not count: it is for a later state of the block, or for a
 // block that has replaced b (INV-15).
-func isConfirmedFor(affinity affinityEntry, b blockEntry) bool {
+func isConfirmedFor(affinity records.AffinityEntry, b records.BlockEntry) bool {
 	isOfHome := affinity.Key == datastore.AffinityKey{Owner: b.Value.Affinity, CIDR: b.Key}
 	return isOfHome && affinity.Value.State == datastore.Confirmed && affinity.Value.BlockSeq <= b.Value.Seq
 }
 
 // RememberBlock keeps a block as it was just read or written.
-func (h *Home) RememberBlock(e blockEntry) {
-	if i := slices.IndexFunc(h.Blocks, func(b blockEntry) bool { return b.Key == e.Key }); i >= 0 {
+func (h *Home) RememberBlock(e records.BlockEntry) {
+	if i := slices.IndexFunc(h.Blocks, func(b records.BlockEntry) bool { return b.Key == e.Key }); i >= 0 {
 		h.Blocks[i] = e
 		return
 	}
@@ -284,23 +279,23 @@ func (h *Home) RememberBlock(e blockEntry) {
 
 // ForgetBlock drops a block that is gone.
 func (h *Home) ForgetBlock(cidr netip.Prefix) {
-	h.Blocks = slices.DeleteFunc(h.Blocks, func(e blockEntry) bool { return e.Key == cidr })
+	h.Blocks = slices.DeleteFunc(h.Blocks, func(e records.BlockEntry) bool { return e.Key == cidr })
 }
 
 // rememberAffinity keeps an affinity as it was just read or written.
-func (h *Home) rememberAffinity(e affinityEntry) {
+func (h *Home) rememberAffinity(e records.AffinityEntry) {
 	h.ForgetAffinity(e.Key.CIDR)
 	h.Affinities = append(h.Affinities, e)
 }
 
 // ForgetAffinity drops an affinity that is gone.
 func (h *Home) ForgetAffinity(cidr netip.Prefix) {
-	h.Affinities = slices.DeleteFunc(h.Affinities, func(e affinityEntry) bool { return e.Key.CIDR == cidr })
+	h.Affinities = slices.DeleteFunc(h.Affinities, func(e records.AffinityEntry) bool { return e.Key.CIDR == cidr })
 }
 
 // ObserveBlock remembers a block that was just read or written. If the block does not name the host, it was
 // released or another host has acquired it, and the host's affinity for it is deleted.
-func (h *Home) ObserveBlock(ctx context.Context, e blockEntry) {
+func (h *Home) ObserveBlock(ctx context.Context, e records.BlockEntry) {
 	h.RememberBlock(e)
 	if e.Value.Affinity != h.Key {
 		h.withdrawAffinity(ctx, e.Key, e.Value.Seq)

@@ -13,6 +13,7 @@ import (
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/internal/commit"
 	"github.com/allod/allod/ipam/internal/failure"
+	"github.com/allod/allod/ipam/internal/records"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -26,7 +27,7 @@ type Fallback struct {
 
 // Obtain returns the block of t, ready for the host to take a given address from it. The host acquires
 // the block if it may. If not, it borrows from the block, and creates a missing one without a home.
-func (h *Home) Obtain(ctx context.Context, t Target, f Fallback) (e blockEntry, err error) {
+func (h *Home) Obtain(ctx context.Context, t Target, f Fallback) (e records.BlockEntry, err error) {
 	p, cidr := t.Pool, t.CIDR
 	if e, ok := h.Block(cidr); ok && h.HasAcquired(e) {
 		return e, nil
@@ -77,7 +78,7 @@ func (h *Home) Obtain(ctx context.Context, t Target, f Fallback) (e blockEntry, 
 }
 
 // unavailableBlockError returns why the host cannot have a block that exists.
-func (h *Home) unavailableBlockError(e blockEntry) error {
+func (h *Home) unavailableBlockError(e records.BlockEntry) error {
 	if err := e.Value.CanAllocate(); err != nil {
 		return err
 	}
@@ -87,7 +88,7 @@ func (h *Home) unavailableBlockError(e blockEntry) error {
 
 // checkMayAcquire returns why the host may not acquire the block of t. seen is the block, or nil if it does
 // not exist.
-func (h *Home) checkMayAcquire(t Target, seen *blockEntry) error {
+func (h *Home) checkMayAcquire(t Target, seen *records.BlockEntry) error {
 	if seen != nil {
 		if _, ok := h.TryAcquire(seen.Value); !ok {
 			return h.unavailableBlockError(*seen)
@@ -106,12 +107,12 @@ func (h *Home) checkMayAcquire(t Target, seen *blockEntry) error {
 
 // createWithoutHome creates an empty block without a home, for a host that may use an address of the block
 // but may not acquire it. If the pool closes during the creation, the collector deletes the block.
-func (h *Home) createWithoutHome(ctx context.Context, p pool.Pool, cidr netip.Prefix) (blockEntry, error) {
+func (h *Home) createWithoutHome(ctx context.Context, p pool.Pool, cidr netip.Prefix) (records.BlockEntry, error) {
 	if err := h.checkPoolAllowsBlock(ctx, p, cidr); err != nil {
-		return blockEntry{}, err
+		return records.BlockEntry{}, err
 	}
 	if _, err := h.ListAllAffinities(ctx); err != nil {
-		return blockEntry{}, err
+		return records.BlockEntry{}, err
 	}
 	lastSeq := h.highestSeq(cidr)
 	return commit.CreateOrUpdate(ctx, h.Store.Backoff, h.Store.Blocks, cidr, nil,
@@ -120,7 +121,7 @@ func (h *Home) createWithoutHome(ctx context.Context, p pool.Pool, cidr netip.Pr
 			lastSeq = b.Seq
 			return h.View.WithLabels(b, p), err
 		},
-		func(e blockEntry) (block.Block, bool, error) {
+		func(e records.BlockEntry) (block.Block, bool, error) {
 			lastSeq = max(lastSeq, e.Value.Seq)
 			return e.Value, false, nil
 		})
@@ -129,8 +130,8 @@ func (h *Home) createWithoutHome(ctx context.Context, p pool.Pool, cidr netip.Pr
 // CheckMayBorrow returns ErrPoolClosed if p has changed, so that the block e may no longer belong to it. It
 // reads the pool from the store, unless e has a confirmed affinity: the block's home has then made the same
 // check.
-func (h *Home) CheckMayBorrow(ctx context.Context, p pool.Pool, e blockEntry) error {
-	if slices.ContainsFunc(h.all, func(a affinityEntry) bool { return isConfirmedFor(a, e) }) {
+func (h *Home) CheckMayBorrow(ctx context.Context, p pool.Pool, e records.BlockEntry) error {
+	if slices.ContainsFunc(h.all, func(a records.AffinityEntry) bool { return isConfirmedFor(a, e) }) {
 		return nil
 	}
 	return h.checkPoolUnchanged(ctx, p, e.Key)

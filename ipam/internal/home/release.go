@@ -26,7 +26,7 @@ const (
 // ReleaseAffinities tries to release all keys, and joins the errors (case R14). At the end it deletes the
 // blocks that have become unused, together with those in unused, so that it lists the affinities only once.
 func (c Homes) ReleaseAffinities(
-	ctx context.Context, keys []datastore.AffinityKey, unused []blockEntry, mustBeEmpty bool,
+	ctx context.Context, keys []datastore.AffinityKey, unused []records.BlockEntry, mustBeEmpty bool,
 ) error {
 	v, err := c.Store.ReadCachedView(ctx)
 	if err != nil {
@@ -53,13 +53,13 @@ func (c Homes) ReleaseAffinities(
 // releaseOneAffinity removes the home k.Owner from its block, and then deletes the affinity. A recent
 // pending affinity stays if the block does not have that home yet. It returns the block as it is afterwards,
 // or the zero entry if there is no block or the affinity stays for that reason.
-func (c Homes) releaseOneAffinity(ctx context.Context, v *records.View, k datastore.AffinityKey, mustBeEmpty bool) (blockEntry, error) {
+func (c Homes) releaseOneAffinity(ctx context.Context, v *records.View, k datastore.AffinityKey, mustBeEmpty bool) (records.BlockEntry, error) {
 	seen, err := c.Store.Affinities.Get(ctx, k)
 	if err != nil && !errors.Is(err, datastore.ErrNotFound) {
-		return blockEntry{}, fmt.Errorf("read affinity: %w", err)
+		return records.BlockEntry{}, fmt.Errorf("read affinity: %w", err)
 	}
 	namedHome := false // whether an attempt found the home's name in the block
-	e, err := c.Store.ChangeBlock(ctx, k.CIDR, nil, func(e blockEntry) (block.Block, bool, error) {
+	e, err := c.Store.ChangeBlock(ctx, k.CIDR, nil, func(e records.BlockEntry) (block.Block, bool, error) {
 		if e.Value.Affinity != k.Owner {
 			return e.Value, false, nil
 		}
@@ -81,12 +81,12 @@ func (c Homes) releaseOneAffinity(ctx context.Context, v *records.View, k datast
 	seq := max(seen.Value.BlockSeq, e.Value.Seq)
 	switch {
 	case errors.Is(err, datastore.ErrNotFound):
-		e = blockEntry{}
+		e = records.BlockEntry{}
 	case err != nil:
 		return e, err
 	}
 	if seen.Value.State == datastore.Pending && !namedHome && !c.isAbandoned(seen.Value) {
-		return blockEntry{}, nil // a request is about to create the block
+		return records.BlockEntry{}, nil // a request is about to create the block
 	}
 	return e, c.deleteAffinity(ctx, k, seq)
 }
@@ -95,7 +95,7 @@ func (c Homes) releaseOneAffinity(ctx context.Context, v *records.View, k datast
 // the deleted ones. A block stays if anybody has an affinity for it, because the block is the only proof
 // that this affinity is out of date. It also stays if it was written meanwhile, if this version does not
 // know its format, or if it is being deleted already.
-func (c Homes) DeleteUnusedBlocks(ctx context.Context, blocks []blockEntry) (gone []netip.Prefix, err error) {
+func (c Homes) DeleteUnusedBlocks(ctx context.Context, blocks []records.BlockEntry) (gone []netip.Prefix, err error) {
 	if len(blocks) == 0 {
 		return nil, nil
 	}
@@ -128,7 +128,7 @@ func (c Homes) DeleteUnusedBlocks(ctx context.Context, blocks []blockEntry) (gon
 // acquired the block again since.
 func (c Homes) deleteAffinity(ctx context.Context, k datastore.AffinityKey, seq uint64) error {
 	e, err := commit.CompareAndSwap(ctx, c.Store.Backoff, c.Store.Affinities, k, nil,
-		func(e affinityEntry) (datastore.Affinity, bool, error) {
+		func(e records.AffinityEntry) (datastore.Affinity, bool, error) {
 			next := e.Value
 			if next.State == datastore.Confirmed && next.BlockSeq > seq {
 				return next, false, nil

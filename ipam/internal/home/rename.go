@@ -83,7 +83,7 @@ func (c Homes) countRenamed(ctx context.Context, names block.Renaming) (RenamedN
 }
 
 // renameAll renames the given blocks, then moves the given affinities, and joins the errors.
-func (m *nodeRename) renameAll(ctx context.Context, blocks []blockEntry, affinities []affinityEntry) error {
+func (m *nodeRename) renameAll(ctx context.Context, blocks []records.BlockEntry, affinities []records.AffinityEntry) error {
 	steps := records.Steps{Total: len(blocks) + len(affinities), Progress: m.progress}
 	for _, e := range blocks {
 		if !steps.Run(ctx, func() error { return wrapWithCIDR("block", e.Key, m.renameInBlock(ctx, e)) }) {
@@ -113,14 +113,14 @@ const (
 
 // listRemaining returns the blocks and the affinities that still have the old name. With strict an
 // unreadable object fails the list.
-func (c Homes) listRemaining(ctx context.Context, from string, strict bool) (blocks []blockEntry, affinities []affinityEntry, err error) {
+func (c Homes) listRemaining(ctx context.Context, from string, strict bool) (blocks []records.BlockEntry, affinities []records.AffinityEntry, err error) {
 	if affinities, err = c.Store.Affinities.List(ctx, datastore.Query{Owner: block.Host(from), Strict: strict}); err != nil {
 		return nil, nil, fmt.Errorf("list affinities: %w", err)
 	}
 	if blocks, err = c.Store.Blocks.List(ctx, datastore.Query{Node: from, Strict: strict}); err != nil {
 		return nil, nil, fmt.Errorf("list blocks: %w", err)
 	}
-	return slices.DeleteFunc(blocks, func(e blockEntry) bool { return !slices.Contains(e.Value.Nodes(), from) }), affinities, nil
+	return slices.DeleteFunc(blocks, func(e records.BlockEntry) bool { return !slices.Contains(e.Value.Nodes(), from) }), affinities, nil
 }
 
 // checkFinished returns an error if anything still has the old name, or cannot be read.
@@ -138,7 +138,7 @@ func (m *nodeRename) checkFinished(ctx context.Context) error {
 
 // renameInBlock renames the node in one block, with one write. If the block is the node's own, the new name
 // gets a pending affinity before, which is confirmed afterwards.
-func (m *nodeRename) renameInBlock(ctx context.Context, seen blockEntry) error {
+func (m *nodeRename) renameInBlock(ctx context.Context, seen records.BlockEntry) error {
 	if err := seen.Value.CanAllocate(); err != nil {
 		return err
 	}
@@ -149,7 +149,7 @@ func (m *nodeRename) renameInBlock(ctx context.Context, seen blockEntry) error {
 		}
 	}
 	allocations, wrote := 0, false // kept across attempts: after a lost reply the next one finds nothing to rename
-	e, err := m.to.Store.ChangeBlock(ctx, seen.Key, &seen, func(e blockEntry) (block.Block, bool, error) {
+	e, err := m.to.Store.ChangeBlock(ctx, seen.Key, &seen, func(e records.BlockEntry) (block.Block, bool, error) {
 		next, n, changed := e.Value.Rename(m.names, m.to.Store.Clock.Now())
 		if changed {
 			allocations, wrote = n, true
@@ -178,7 +178,7 @@ func (m *nodeRename) renameInBlock(ctx context.Context, seen blockEntry) error {
 
 // settleNewAffinity confirms the affinity of the new node name if that node is the home of the block e, and
 // deletes the affinity otherwise.
-func (m *nodeRename) settleNewAffinity(ctx context.Context, e blockEntry) error {
+func (m *nodeRename) settleNewAffinity(ctx context.Context, e records.BlockEntry) error {
 	if e.Value.Affinity != m.to.Key {
 		m.to.withdrawAffinity(ctx, e.Key, e.Value.Seq)
 		return nil
@@ -190,7 +190,7 @@ func (m *nodeRename) settleNewAffinity(ctx context.Context, e blockEntry) error 
 // moveAffinity replaces an affinity of the old node name. If the block has moved to the new name, or is
 // missing, the new name gets its affinity first. Then the old affinity is deleted. It does nothing while the
 // block's home is still the old name.
-func (m *nodeRename) moveAffinity(ctx context.Context, seen affinityEntry) error {
+func (m *nodeRename) moveAffinity(ctx context.Context, seen records.AffinityEntry) error {
 	cidr := seen.Key.CIDR
 	e, err := m.to.Store.Blocks.Get(ctx, cidr)
 	switch {
@@ -219,7 +219,7 @@ func (m *nodeRename) moveAffinity(ctx context.Context, seen affinityEntry) error
 
 // copyAffinityWithoutBlock gives the new name a copy of a confirmed affinity whose block is missing, because
 // the affinity keeps other hosts out of the range. It fails while a request may still create the block.
-func (m *nodeRename) copyAffinityWithoutBlock(ctx context.Context, seen affinityEntry) error {
+func (m *nodeRename) copyAffinityWithoutBlock(ctx context.Context, seen records.AffinityEntry) error {
 	a := seen.Value
 	if a.State == datastore.Pending && !m.to.isAbandoned(a) {
 		return fmt.Errorf("a request that began at %s may still create it; repeat this after %v", a.PendingSince.Format("15:04:05"), PendingLifetime)
@@ -230,6 +230,6 @@ func (m *nodeRename) copyAffinityWithoutBlock(ctx context.Context, seen affinity
 	if err := m.to.ensurePendingAffinity(ctx, a.Pool, seen.Key.CIDR); err != nil {
 		return err
 	}
-	standIn := blockEntry{Key: seen.Key.CIDR, Value: block.Block{Seq: a.BlockSeq}} // confirmAffinity needs only these fields
+	standIn := records.BlockEntry{Key: seen.Key.CIDR, Value: block.Block{Seq: a.BlockSeq}} // confirmAffinity needs only these fields
 	return m.to.confirmAffinity(ctx, standIn, a.Pool)
 }

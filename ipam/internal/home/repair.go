@@ -37,7 +37,7 @@ func (h *Home) RepairAffinities(ctx context.Context) error {
 //
 // The creation of a block can succeed after its request has ended. So an empty block is released instead if
 // it no longer has the size of its pool, or if it has no affinity and would exceed the host's block limit.
-func (h *Home) completeAcquisition(ctx context.Context, e blockEntry) error {
+func (h *Home) completeAcquisition(ctx context.Context, e records.BlockEntry) error {
 	_, hasAffinity := h.affinity(e.Key)
 	isLateCreation := !hasAffinity && e.Value.Empty()
 	if isLateCreation && h.countConfirmedBlocks(pool.FamilyOf(e.Key.Addr())) >= h.BlockLimit() {
@@ -78,7 +78,7 @@ func (h *Home) completeAcquisition(ctx context.Context, e blockEntry) error {
 
 // livePoolOf returns the pool of a block as the store has it now. It reads the one pool that the request
 // knows for the block, and all pools only if that one has changed or is unknown.
-func (h *Home) livePoolOf(ctx context.Context, e blockEntry) (p pool.Pool, ok bool, err error) {
+func (h *Home) livePoolOf(ctx context.Context, e records.BlockEntry) (p pool.Pool, ok bool, err error) {
 	if p, ok = h.View.PoolOf("", e.Key); ok {
 		if err := h.checkPoolUnchanged(ctx, p, e.Key); !errors.Is(err, ErrPoolClosed) {
 			return p, true, err

@@ -6,7 +6,6 @@ package pooladmin
 import (
 	"context"
 	"iter"
-	"net/netip"
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -15,11 +14,7 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-type (
-	blockEntry    = datastore.Entry[netip.Prefix, block.Block]
-	affinityEntry = datastore.Entry[datastore.AffinityKey, datastore.Affinity]
-	poolEntry     = datastore.Entry[string, pool.Pool]
-)
+type poolEntry = datastore.Entry[string, pool.Pool]
 
 // Admin changes the pools of one store. Its methods are safe for concurrent use.
 type Admin struct {

@@ -133,7 +133,7 @@ func (c Admin) readAdmission(ctx context.Context) (*admissionState, error) {
 		return nil, err
 	}
 	restart := func() { r.affinities, r.ranges = nil, nil }
-	err = datastore.Scan(ctx, c.Store.Affinities, datastore.Query{Strict: true}, restart, func(e affinityEntry) {
+	err = datastore.Scan(ctx, c.Store.Affinities, datastore.Query{Strict: true}, restart, func(e records.AffinityEntry) {
 		r.affinities = append(r.affinities, e.Key)
 		r.ranges = append(r.ranges, pool.Range{Pool: e.Value.Pool, CIDR: e.Key.CIDR})
 	})
@@ -142,7 +142,7 @@ func (c Admin) readAdmission(ctx context.Context) (*admissionState, error) {
 	}
 	changing := slices.DeleteFunc(r.pools(), func(p pool.Pool) bool { return p.Status.Allocatable && p.Edit == nil })
 	const strict = true
-	blocks, err := records.ReadBlocksIn(ctx, c.Store, findRangesToRead(changing), strict, func(e blockEntry) (admission.Block, bool) { return admission.Summarize(e.Value), true })
+	blocks, err := records.ReadBlocksIn(ctx, c.Store, findRangesToRead(changing), strict, func(e records.BlockEntry) (admission.Block, bool) { return admission.Summarize(e.Value), true })
 	if err != nil {
 		return nil, fmt.Errorf("list blocks: %w", err)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/allod/allod/ipam/internal/commit"
 	"github.com/allod/allod/ipam/internal/failure"
 	"github.com/allod/allod/ipam/internal/home"
+	"github.com/allod/allod/ipam/internal/records"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -114,7 +115,7 @@ func (c Admin) releaseCutOffBlocks(ctx context.Context, r *admissionState) bool 
 			keys = append(keys, k)
 		}
 	}
-	var unused []blockEntry
+	var unused []records.BlockEntry
 	for _, cidr := range cutOff {
 		e, err := c.Store.Blocks.Get(ctx, cidr)
 		switch {

@@ -31,7 +31,7 @@ func (c Admin) RelabelBlocks(ctx context.Context, within []netip.Prefix) ([]neti
 	}
 	const strict = false
 	held := 0
-	blocks, err := records.ReadBlocksIn(ctx, c.Store, within, strict, func(e blockEntry) (mislabelledBlock, bool) {
+	blocks, err := records.ReadBlocksIn(ctx, c.Store, within, strict, func(e records.BlockEntry) (mislabelledBlock, bool) {
 		if _, differs := correctLabels(v, e); !differs {
 			return mislabelledBlock{}, false
 		}
@@ -57,7 +57,7 @@ func (c Admin) RelabelBlocks(ctx context.Context, within []netip.Prefix) ([]neti
 			wrote = append(wrote, b.cidr)
 		}
 	}
-	affinities, err := datastore.ListAs(ctx, c.Store.Affinities, datastore.Query{}, func(e affinityEntry) (affinityEntry, bool) {
+	affinities, err := datastore.ListAs(ctx, c.Store.Affinities, datastore.Query{}, func(e records.AffinityEntry) (records.AffinityEntry, bool) {
 		p, ok := v.PoolOf(e.Value.Pool, e.Key.CIDR)
 		return e, ok && p.Name != e.Value.Pool && isAffected(e.Key.CIDR)
 	})
@@ -76,11 +76,11 @@ const MaxHeldBlocks = 256
 // mislabelledBlock is a block whose labels were wrong when it was read.
 type mislabelledBlock struct {
 	cidr netip.Prefix
-	seen *blockEntry // nil if the block must be read again
+	seen *records.BlockEntry // nil if the block must be read again
 }
 
 // correctLabels returns the block of e with the right labels, and whether it has to be written.
-func correctLabels(v *records.View, e blockEntry) (next block.Block, differs bool) {
+func correctLabels(v *records.View, e records.BlockEntry) (next block.Block, differs bool) {
 	p, ok := v.PoolOf(e.Value.Pool, e.Key)
 	if !ok || e.Value.Writable() != nil {
 		return e.Value, false
@@ -90,8 +90,8 @@ func correctLabels(v *records.View, e blockEntry) (next block.Block, differs boo
 }
 
 // relabelBlock corrects the labels of a block, and reports whether it had to write. seen may be nil.
-func (c Admin) relabelBlock(ctx context.Context, v *records.View, cidr netip.Prefix, seen *blockEntry) (wrote bool, err error) {
-	_, err = c.Store.ChangeBlock(ctx, cidr, seen, func(e blockEntry) (next block.Block, differs bool, err error) {
+func (c Admin) relabelBlock(ctx context.Context, v *records.View, cidr netip.Prefix, seen *records.BlockEntry) (wrote bool, err error) {
+	_, err = c.Store.ChangeBlock(ctx, cidr, seen, func(e records.BlockEntry) (next block.Block, differs bool, err error) {
 		next, wrote = correctLabels(v, e) // only the last attempt counts
 		return next, wrote, nil
 	})
@@ -105,8 +105,8 @@ func (c Admin) relabelBlock(ctx context.Context, v *records.View, cidr netip.Pre
 }
 
 // relabelAffinity gives an affinity the name of the pool that it belongs to.
-func (c Admin) relabelAffinity(ctx context.Context, v *records.View, seen affinityEntry) error {
-	_, err := commit.CompareAndSwap(ctx, c.Store.Backoff, c.Store.Affinities, seen.Key, &seen, func(e affinityEntry) (datastore.Affinity, bool, error) {
+func (c Admin) relabelAffinity(ctx context.Context, v *records.View, seen records.AffinityEntry) error {
+	_, err := commit.CompareAndSwap(ctx, c.Store.Backoff, c.Store.Affinities, seen.Key, &seen, func(e records.AffinityEntry) (datastore.Affinity, bool, error) {
 		next := e.Value
 		if p, ok := v.PoolOf(next.Pool, e.Key.CIDR); ok {
 			next.Pool = p.Name

@@ -264,7 +264,7 @@ func (s *poolSplit) relabelAll(ctx context.Context) error {
 }
 
 // moveBlock labels the block e with the name of its part. It fails for a block of a newer format.
-func (s *poolSplit) moveBlock(ctx context.Context, v *records.View, e blockEntry) error {
+func (s *poolSplit) moveBlock(ctx context.Context, v *records.View, e records.BlockEntry) error {
 	if err := e.Value.Writable(); err != nil {
 		return err // relabelBlock would skip the block silently, and the original pool would never go
 	}
@@ -276,7 +276,7 @@ func (s *poolSplit) moveBlock(ctx context.Context, v *records.View, e blockEntry
 
 // listToRelabel returns the blocks and affinities in the pool's range that do not name their part yet, and
 // a view in which they belong to that part.
-func (s *poolSplit) listToRelabel(ctx context.Context) (v *records.View, blocks []blockEntry, affinities []affinityEntry, err error) {
+func (s *poolSplit) listToRelabel(ctx context.Context) (v *records.View, blocks []records.BlockEntry, affinities []records.AffinityEntry, err error) {
 	if v, err = s.admin.Store.ReadView(ctx, datastore.Query{}); err != nil {
 		return nil, nil, nil, err
 	}
@@ -300,7 +300,7 @@ func (s *poolSplit) listToRelabel(ctx context.Context) (v *records.View, blocks 
 	if blocks, err = s.admin.Store.Blocks.List(ctx, datastore.Query{Strict: true}); err != nil {
 		return nil, nil, nil, fmt.Errorf("list blocks: %w", err)
 	}
-	affinities = slices.DeleteFunc(affinities, func(e affinityEntry) bool { return !needsNewName(e.Value.Pool, e.Key.CIDR) })
-	blocks = slices.DeleteFunc(blocks, func(e blockEntry) bool { return !needsNewName(e.Value.Pool, e.Key) })
+	affinities = slices.DeleteFunc(affinities, func(e records.AffinityEntry) bool { return !needsNewName(e.Value.Pool, e.Key.CIDR) })
+	blocks = slices.DeleteFunc(blocks, func(e records.BlockEntry) bool { return !needsNewName(e.Value.Pool, e.Key) })
 	return v, blocks, affinities, nil
 }

@@ -18,7 +18,7 @@ import (
 type BlockFinder struct {
 	store  *Store
 	View   *View
-	blocks []blockEntry
+	blocks []BlockEntry
 	listed bool
 }
 
@@ -41,10 +41,10 @@ func (f *BlockFinder) BlockOf(ctx context.Context, addr netip.Addr) (pool.Pool, 
 }
 
 // findInList looks for the block of addr among all blocks. It returns the zero entry if there is none.
-func (f *BlockFinder) findInList(ctx context.Context, addr netip.Addr) (_ blockEntry, err error) {
+func (f *BlockFinder) findInList(ctx context.Context, addr netip.Addr) (_ BlockEntry, err error) {
 	if !f.listed {
 		if f.blocks, err = f.store.Blocks.List(ctx, datastore.Query{Strict: true}); err != nil {
-			return blockEntry{}, fmt.Errorf("list blocks: %w", err)
+			return BlockEntry{}, fmt.Errorf("list blocks: %w", err)
 		}
 		f.listed = true
 	}
@@ -53,7 +53,7 @@ func (f *BlockFinder) findInList(ctx context.Context, addr netip.Addr) (_ blockE
 			return e, nil
 		}
 	}
-	return blockEntry{}, nil
+	return BlockEntry{}, nil
 }
 
 // IsAdmitted reports whether admission has accepted the present spec of p. Then all blocks in its range
@@ -63,20 +63,20 @@ func IsAdmitted(p pool.Pool) bool {
 }
 
 // ReadBlock returns the block that contains addr, or the zero entry if none exists.
-func (f *BlockFinder) ReadBlock(ctx context.Context, addr netip.Addr) (blockEntry, error) {
+func (f *BlockFinder) ReadBlock(ctx context.Context, addr netip.Addr) (BlockEntry, error) {
 	_, cidr, err := f.BlockOf(ctx, addr)
 	if errors.Is(err, failure.ErrNotInPool) { // the cache may lack the pool, or the pool was removed by force
 		if f.View, err = f.store.ReadView(ctx, datastore.Query{}); err != nil {
-			return blockEntry{}, err
+			return BlockEntry{}, err
 		}
 		return f.findInList(ctx, addr)
 	}
 	if err != nil {
-		return blockEntry{}, err
+		return BlockEntry{}, err
 	}
 	e, err := f.store.Blocks.Get(ctx, cidr)
 	if errors.Is(err, datastore.ErrNotFound) {
-		return blockEntry{}, nil
+		return BlockEntry{}, nil
 	}
 	return e, err
 }

@@ -28,11 +28,11 @@ type BlocksInRanges[R any] struct {
 //
 // A label cannot select these blocks, because it may name a deleted pool.
 func ReadBlocksIn[R any](
-	ctx context.Context, c *Store, within []netip.Prefix, strict bool, convert func(blockEntry) (R, bool),
+	ctx context.Context, c *Store, within []netip.Prefix, strict bool, convert func(BlockEntry) (R, bool),
 ) (BlocksInRanges[R], error) {
 	var out BlocksInRanges[R]
 	isWanted := func(cidr netip.Prefix) bool { return slices.ContainsFunc(within, cidr.Overlaps) }
-	keep := func(e blockEntry) {
+	keep := func(e BlockEntry) {
 		if r, isKept := convert(e); isKept {
 			out.Kept = append(out.Kept, r)
 		}
@@ -59,7 +59,7 @@ func ReadBlocksIn[R any](
 		}
 	}
 	restart := func() { out = BlocksInRanges[R]{} }
-	err := datastore.Scan(ctx, c.Blocks, datastore.Query{Strict: strict}, restart, func(e blockEntry) {
+	err := datastore.Scan(ctx, c.Blocks, datastore.Query{Strict: strict}, restart, func(e BlockEntry) {
 		out.All = append(out.All, pool.Range{Pool: e.Value.Pool, CIDR: e.Key})
 		if isWanted(e.Key) {
 			keep(e)

@@ -13,12 +13,15 @@ import (
 
 	"k8s.io/utils/clock"
 
-	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/internal/commit"
 )
 
-type blockEntry = datastore.Entry[netip.Prefix, block.Block]
+// The stored objects.
+type (
+	BlockEntry    = commit.BlockEntry
+	AffinityEntry = datastore.Entry[datastore.AffinityKey, datastore.Affinity]
+)
 
 // MaxRounds bounds how often a procedure, or one of its steps, begins again because things changed.
 const MaxRounds = 4
@@ -59,7 +62,7 @@ func (c *Store) AddressSpace() string {
 
 // ChangeBlock applies fn to a block by compare-and-swap. Concurrent changes of the block share a write.
 // hint is the block as the caller knows it; with nil the block is read first.
-func (c *Store) ChangeBlock(ctx context.Context, key netip.Prefix, hint *blockEntry, fn commit.BlockFunc) (blockEntry, error) {
+func (c *Store) ChangeBlock(ctx context.Context, key netip.Prefix, hint *BlockEntry, fn commit.BlockFunc) (BlockEntry, error) {
 	return c.Commits.Submit(ctx, key, hint, fn, nil /* invite */)
 }
 
@@ -79,7 +82,7 @@ func (c *Store) CleanupContext(ctx context.Context) (context.Context, context.Ca
 }
 
 // ListHostBlocks returns the blocks that belong to a node or have one of its addresses, or none and an error.
-func (c *Store) ListHostBlocks(ctx context.Context, node string, from Source) ([]blockEntry, error) {
+func (c *Store) ListHostBlocks(ctx context.Context, node string, from Source) ([]BlockEntry, error) {
 	q := c.QueryForNode(node)
 	q.MayBeStale = from == FromCache
 	list, err := c.Blocks.List(ctx, q)

@@ -109,15 +109,15 @@ func (s *Searcher) selectTarget(ctx context.Context, addr netip.Addr) (home.Targ
 	return home.Target{Pool: sel.Pools[0], CIDR: cidr, Counted: sel.Pools}, nil
 }
 
-func (s *Searcher) obtain(ctx context.Context, t home.Target) (blockEntry, error) {
+func (s *Searcher) obtain(ctx context.Context, t home.Target) (records.BlockEntry, error) {
 	return s.home.Obtain(ctx, t, home.Fallback{CheckMissing: s.checkBlockNotLost, MayBorrow: !s.home.View.Config.StrictAffinity})
 }
 
 // ObtainBlockOf is [home.Home.Obtain] for the block cidr, which has the allocated address addr. It takes no address.
-func (s *Searcher) ObtainBlockOf(ctx context.Context, addr netip.Addr, cidr netip.Prefix) (blockEntry, error) {
+func (s *Searcher) ObtainBlockOf(ctx context.Context, addr netip.Addr, cidr netip.Prefix) (records.BlockEntry, error) {
 	target, err := s.selectTarget(ctx, addr)
 	if err != nil {
-		return blockEntry{}, err
+		return records.BlockEntry{}, err
 	}
 	target.CIDR = cidr // the block may be older than the pool's blockSize
 	return s.obtain(ctx, target)

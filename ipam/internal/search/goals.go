@@ -13,6 +13,7 @@ import (
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/internal/failure"
 	"github.com/allod/allod/ipam/internal/home"
+	"github.com/allod/allod/ipam/internal/records"
 	"github.com/allod/allod/ipam/internal/take"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -21,7 +22,7 @@ import (
 type goal interface {
 	// visit tries to serve from one block what is missing. It returns the block as it is afterwards, or the zero entry
 	// if the block is gone.
-	visit(ctx context.Context, v visit, missing int) (after blockEntry, served int, err error)
+	visit(ctx context.Context, v visit, missing int) (after records.BlockEntry, served int, err error)
 	// countRoom returns how much a block of p could serve, or unknownRoom.
 	countRoom(p pool.Pool, b block.Block) int
 	// needsOwnBlock reports whether borrowing is of no use.
@@ -31,7 +32,7 @@ type goal interface {
 // visit is a block that a search has come to.
 type visit struct {
 	pool  pool.Pool
-	block blockEntry
+	block records.BlockEntry
 	// isAllowed and invite are those of take.Write, and may be nil.
 	isAllowed func(block.Block) bool
 	invite    func() bool
@@ -67,7 +68,7 @@ type newAddresses struct {
 	record take.Record
 }
 
-func (g newAddresses) visit(ctx context.Context, v visit, missing int) (after blockEntry, served int, err error) {
+func (g newAddresses) visit(ctx context.Context, v visit, missing int) (after records.BlockEntry, served int, err error) {
 	if err := g.refreshWithheld(ctx, v.block); err != nil {
 		return after, 0, err
 	}
@@ -83,7 +84,7 @@ func (g newAddresses) visit(ctx context.Context, v visit, missing int) (after bl
 	})
 	switch {
 	case errors.Is(err, datastore.ErrNotFound):
-		return blockEntry{}, 0, nil
+		return records.BlockEntry{}, 0, nil
 	case err != nil:
 		return after, 0, fmt.Errorf("block %s: %w", v.block.Key, err)
 	}
@@ -109,9 +110,9 @@ type ownBlock struct {
 
 // visit allocates the ordinals that the host reserves for itself. The block serves if none of them has another
 // owner. A lost reply needs no cleanup, because the next attempt would write the same.
-func (g *ownBlock) visit(ctx context.Context, v visit, _ int) (after blockEntry, served int, err error) {
+func (g *ownBlock) visit(ctx context.Context, v visit, _ int) (after records.BlockEntry, served int, err error) {
 	h, isSuitable := g.home, false
-	after, err = h.Store.ChangeBlock(ctx, v.block.Key, &v.block, func(e blockEntry) (block.Block, bool, error) {
+	after, err = h.Store.ChangeBlock(ctx, v.block.Key, &v.block, func(e records.BlockEntry) (block.Block, bool, error) {
 		isSuitable = false
 		if e.Value.Affinity != h.Key || e.Value.CanAllocate() != nil {
 			return e.Value, false, nil
@@ -128,7 +129,7 @@ func (g *ownBlock) visit(ctx context.Context, v visit, _ int) (after blockEntry,
 	switch {
 	case errors.Is(err, datastore.ErrNotFound):
 		h.ForgetBlock(v.block.Key)
-		return blockEntry{}, 0, nil
+		return records.BlockEntry{}, 0, nil
 	case err != nil:
 		return after, 0, fmt.Errorf("block %s: %w", v.block.Key, err)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/internal/records"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -37,7 +38,7 @@ func (s *Searcher) needsComparison() bool {
 
 // refreshWithheld asks the Guard for the addresses of the block e that are in use although the store may
 // have them as free, and excludes them from the request.
-func (s *Searcher) refreshWithheld(ctx context.Context, e blockEntry) error {
+func (s *Searcher) refreshWithheld(ctx context.Context, e records.BlockEntry) error {
 	if s.guard == nil || s.guard.Withheld == nil {
 		return nil
 	}
@@ -109,7 +110,7 @@ func (s *Searcher) checkBlockNotLost(ctx context.Context, cidr netip.Prefix) err
 	}
 	// A confirmed affinity proves that the block has existed. The host's own affinity is ignored if the host
 	// checks the store against its running pods, because then it may create its own blocks again.
-	provesUse := func(e affinityEntry) bool {
+	provesUse := func(e records.AffinityEntry) bool {
 		if e.Key.CIDR != cidr || e.Value.State != datastore.Confirmed {
 			return false
 		}

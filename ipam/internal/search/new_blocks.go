@@ -11,6 +11,7 @@ import (
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/internal/home"
+	"github.com/allod/allod/ipam/internal/records"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -52,7 +53,7 @@ func (s *search) takeFromNewBlocks(ctx context.Context) error {
 
 // acquireAndTake acquires a block and takes from it. It is no error if the host does not get the block,
 // because the caller tries the next one.
-func (s *search) acquireAndTake(ctx context.Context, p pool.Pool, cidr netip.Prefix, seen *blockEntry, acquire home.TakeOver) error {
+func (s *search) acquireAndTake(ctx context.Context, p pool.Pool, cidr netip.Prefix, seen *records.BlockEntry, acquire home.TakeOver) error {
 	if s.closedPools[p.Name] {
 		return nil
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/internal/home"
+	"github.com/allod/allod/ipam/internal/records"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -37,7 +38,7 @@ func (s *search) takeFromMislabelled(ctx context.Context) error {
 	if err := s.listOtherBlocks(ctx, block.SpaceReserved); err != nil {
 		return err
 	}
-	s.otherBlocks = slices.DeleteFunc(s.otherBlocks, func(e blockEntry) bool {
+	s.otherBlocks = slices.DeleteFunc(s.otherBlocks, func(e records.BlockEntry) bool {
 		p, ok := s.selectedPool(e.Key)
 		return !ok || s.countFree(p, e.Value) == 0
 	})
@@ -77,7 +78,7 @@ func (s *search) isInRanges(p pool.Pool, cidr netip.Prefix) bool {
 }
 
 // borrowFrom takes from a block that is not the host's.
-func (s *search) borrowFrom(ctx context.Context, p pool.Pool, e blockEntry) error {
+func (s *search) borrowFrom(ctx context.Context, p pool.Pool, e records.BlockEntry) error {
 	switch err := s.home.CheckMayBorrow(ctx, p, e); {
 	case errors.Is(err, home.ErrPoolClosed):
 		s.closedPools[p.Name] = true

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/internal/records"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -28,7 +29,7 @@ func (s *search) takeFromOwnBlocks(ctx context.Context) error {
 // these waits would add up. So a request skips full blocks, and leaves until last those whose room other requests
 // are about to use up. That only chooses the order: the compare-and-swap decides who gets an address.
 func (s *search) takeFromOwnBlocksIn(ctx context.Context, p pool.Pool) error {
-	var crowded []blockEntry
+	var crowded []records.BlockEntry
 	for _, e := range slices.Clone(s.home.Blocks) {
 		if s.need == 0 {
 			return nil
@@ -67,7 +68,7 @@ const unknownRoom = -1
 
 // estimateRoom returns the number of addresses that the request could take from the cache's latest copy of e. An
 // attempt would start from the same copy, so with 0 it would find nothing and make no call.
-func (s *search) estimateRoom(p pool.Pool, e blockEntry) int {
+func (s *search) estimateRoom(p pool.Pool, e records.BlockEntry) int {
 	latest, ok := s.home.Store.Commits.Known(e.Key)
 	if !ok {
 		return unknownRoom

@@ -20,12 +20,12 @@ type survey struct {
 	sel  pool.Selection
 	need int // how much of want is still missing
 
-	reachedLimit int             // the limit that kept the host from acquiring a block, 0 if none
-	otherBlocks  []blockEntry    // blocks of others that were looked at
-	closedPools  map[string]bool // pools that were closed meanwhile, by name
-	lostBlock    string          // names a block that was passed over because its records are lost
-	occupied     []netip.Prefix  // the blocks of other hosts' affinities; nil until they are read
-	tried        []netip.Prefix  // the blocks that the search has tried to acquire
+	reachedLimit int                  // the limit that kept the host from acquiring a block, 0 if none
+	otherBlocks  []records.BlockEntry // blocks of others that were looked at
+	closedPools  map[string]bool      // pools that were closed meanwhile, by name
+	lostBlock    string               // names a block that was passed over because its records are lost
+	occupied     []netip.Prefix       // the blocks of other hosts' affinities; nil until they are read
+	tried        []netip.Prefix       // the blocks that the search has tried to acquire
 }
 
 // newSurvey returns a survey of the selected pools that has seen no block yet.
@@ -143,7 +143,7 @@ func (s *search) prepareNextRound(ctx context.Context) (bool, error) {
 	for _, e := range all {
 		switch {
 		case e.Key.Owner == s.home.Key:
-			isNew := !slices.ContainsFunc(before, func(old affinityEntry) bool { return old.Key == e.Key })
+			isNew := !slices.ContainsFunc(before, func(old records.AffinityEntry) bool { return old.Key == e.Key })
 			again = again || isNew
 		case e.Value.State == datastore.Confirmed:
 			// A pending affinity no longer keeps the search away, because its host may be gone.

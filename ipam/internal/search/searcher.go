@@ -11,16 +11,9 @@ import (
 	"slices"
 
 	"github.com/allod/allod/internal/permit"
-	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/internal/home"
 	"github.com/allod/allod/ipam/internal/records"
 	"github.com/allod/allod/ipam/pool"
-)
-
-type (
-	blockEntry    = datastore.Entry[netip.Prefix, block.Block]
-	affinityEntry = datastore.Entry[datastore.AffinityKey, datastore.Affinity]
 )
 
 // Criteria say which pools and addresses will do. The fields are those of ipam.AutoAssignRequest.

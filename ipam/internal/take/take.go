@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/netip"
 	"slices"
 	"time"
 
@@ -18,8 +17,6 @@ import (
 	"github.com/allod/allod/ipam/internal/records"
 	"github.com/allod/allod/ipam/pool"
 )
-
-type blockEntry = datastore.Entry[netip.Prefix, block.Block]
 
 // Record is what is stored with an address.
 type Record struct {
@@ -39,7 +36,7 @@ type Write struct {
 	Pool pool.Pool
 	// Block is the block as the caller has seen it. Nothing is taken from an object that has replaced it, because that
 	// may belong to another pool.
-	Block blockEntry
+	Block records.BlockEntry
 	// Take takes the addresses from the block. It must be pure.
 	Take func(block.Block) (block.Block, []block.Allocation, error)
 	// IsAllowed, unless nil, is asked before each attempt whether the home may take from the block as it is now.
@@ -63,7 +60,7 @@ func New(h *home.Home) *Taker { return &Taker{home: h} }
 
 // Do makes the write w. It returns the block as it is afterwards, and the number of addresses that it has taken. That is
 // 0 if the block was replaced, is not allowed or cannot allocate.
-func (t *Taker) Do(ctx context.Context, w Write) (after blockEntry, taken int, err error) {
+func (t *Taker) Do(ctx context.Context, w Write) (after records.BlockEntry, taken int, err error) {
 	made := &Made{Write: w, home: t.home, view: t.home.View}
 	after, err = t.home.Store.Commits.Submit(ctx, w.Block.Key, &w.Block, made.apply, w.Invite)
 	if errors.Is(err, datastore.ErrNotFound) {
@@ -130,7 +127,7 @@ type Made struct {
 // apply is one attempt of the write: it returns the block e with the addresses taken, and sets w.Got to
 // them. If e already holds the addresses of an earlier attempt whose reply was lost, it adopts those and
 // writes nothing. w.Got stays empty if the block cannot serve the request.
-func (w *Made) apply(e blockEntry) (block.Block, bool, error) {
+func (w *Made) apply(e records.BlockEntry) (block.Block, bool, error) {
 	w.Got = nil
 	if e.UID != w.Block.UID {
 		return e.Value, false, nil
@@ -213,7 +210,7 @@ func (w *Made) fence(ctx context.Context) error {
 // rewriteBlock applies fn to the block of w and stores the result. It does nothing if the block was deleted
 // or replaced. An error message begins with what.
 func (w *Made) rewriteBlock(ctx context.Context, what string, fn func(block.Block) (next block.Block, changed bool)) error {
-	_, err := w.home.Store.ChangeBlock(ctx, w.Block.Key, nil, func(e blockEntry) (block.Block, bool, error) {
+	_, err := w.home.Store.ChangeBlock(ctx, w.Block.Key, nil, func(e records.BlockEntry) (block.Block, bool, error) {
 		next, changed := fn(e.Value)
 		if !changed || e.UID != w.Block.UID {
 			return e.Value, false, nil
