@@ -112,7 +112,15 @@ func (a *Agent) makeSticky(ctx context.Context, s *space, pod kube.PodState, h i
 			}
 			o.Network = claim.Network()
 		}
-		if err := s.releaseRetained(ctx, o, h.Addr); err != nil {
+		others, err := s.listStickyOfInterface(ctx, o, h.Addr)
+		if err != nil {
+			return err
+		}
+		isInUse := func(other ipam.Holding) bool { return !other.Retained() && other.Active.PodUID == o.PodUID }
+		if rebuilt.Is(h.Slot) && slices.ContainsFunc(others, isInUse) {
+			return nil // the record comes from the report of an earlier sandbox, and ends with that report
+		}
+		if err := s.releaseRetained(ctx, others); err != nil {
 			return err
 		}
 	}
@@ -128,21 +136,26 @@ func (a *Agent) makeSticky(ctx context.Context, s *space, pod kube.PodState, h i
 	return nil
 }
 
-// releaseRetained releases the addresses that are still kept for o from an earlier pod, on the interface and in
-// the family of addr. addr is about to replace them. If both stayed, the next pod would get one or the other,
-// depending on its node.
-func (s *space) releaseRetained(ctx context.Context, o block.Owner, addr netip.Addr) error {
+// listStickyOfInterface returns the sticky addresses of o on its interface and in the family of addr.
+func (s *space) listStickyOfInterface(ctx context.Context, o block.Owner, addr netip.Addr) ([]ipam.Holding, error) {
 	all, err := s.recovery.IPAM.StickyAddrs(ctx, o.StickyHandle())
-	var replaced []ipam.Release
-	for _, h := range all {
+	return slices.DeleteFunc(all, func(h ipam.Holding) bool {
 		isSameInterface := h.Active.Network == o.Network && (h.Active.IfName == o.IfName || o.Keeper.IsClaim())
-		isSameFamily := h.Addr.Is4() == addr.Is4()
-		if h.Retained() && isSameInterface && isSameFamily {
+		return !isSameInterface || h.Addr.Is4() != addr.Is4()
+	}), err
+}
+
+// releaseRetained releases those sticky addresses that are still kept from an earlier pod. Another address is about
+// to replace them. If both stayed, the next pod would get one or the other, depending on its node.
+func (s *space) releaseRetained(ctx context.Context, sticky []ipam.Holding) error {
+	var replaced []ipam.Release
+	for _, h := range sticky {
+		if h.Retained() {
 			replaced = append(replaced, h.Release())
 		}
 	}
-	_, errRelease := s.recovery.IPAM.ReleaseIPs(ctx, replaced)
-	return errors.Join(err, errRelease)
+	_, err := s.recovery.IPAM.ReleaseIPs(ctx, replaced)
+	return err
 }
 
 // mayBeTiedToNodes reports whether a setting may restrict the address to some nodes. Such an address is left

@@ -228,6 +228,22 @@ func TestStickyAddressReplacesOnlyTheRetainedOne(t *testing.T) {
 	})
 }
 
+// The status of a pod may be that of an earlier sandbox. A second sticky address would stay as long as the keeper (INV-3).
+func TestRebuiltRecordStaysOrdinaryBesideAStickyOne(t *testing.T) {
+	onWiredNode(t, func(n *wiredNode) {
+		n.book("10.0.0.1", block.Sticky, "shop.db-0", stickyOwner("u1"))
+		guessed := n.book("10.0.0.2", block.Workload, "shop.db-0", with(sandboxOwner("u1"), func(o *block.Owner) { o.Pod, o.ContainerID = "db-0", "" }))
+		p := stickyPod("u1")
+		p.Status.PodIPs = []corev1.PodIP{{IP: guessed.String()}}
+		n.putPod(p)
+		n.start()
+		settle()
+		if got := n.record(guessed); got.IsSticky() {
+			t.Errorf("the record is %+v", got)
+		}
+	})
+}
+
 // A changed retention is recorded. A claim is not, because the address would join another handle (INV-9).
 func TestStickyRecordFollowsItsPodWithinItsHandle(t *testing.T) {
 	onWiredNode(t, func(n *wiredNode) {
