@@ -94,6 +94,7 @@ func TestDisplace(t *testing.T) {
 		"its sandbox has ended":                {onOneHost, other, Facts{HasSandboxEnded: true}, replaced},
 		"the same, against a report":           {byAgent, other, Facts{HasSandboxEnded: true}, stays},
 		"rebuilt":                              {proven, with(other, rebuild), Facts{}, replaced},
+		"rebuilt, against an earlier sandbox":  {with(proven, func(u *Use) { u.MayHaveEnded = true }), with(other, rebuild), Facts{}, stays},
 		"rebuilt, against a report":            {byAgent, with(other, rebuild), Facts{}, stays},
 		"unreadable":                           {proven, with(other, func(s *block.Slot) { s.Raw = "?" }), ended, stays},
 		"a Service's":                          {proven, with(other, func(s *block.Slot) { s.Type = block.LoadBalancer }), Facts{HavePodsEnded: true, HasLeaked: true}, stays},

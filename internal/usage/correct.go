@@ -71,7 +71,7 @@ func (u Use) isFromAdd() bool { return u.Evidence == Proven && u.Owner.Container
 // pod may have forged its annotation, or have been without a sandbox for long. The two pods of a VM's migration are
 // both right.
 func (u Use) outweighs(s block.Slot) bool {
-	if !rebuilt.Is(s) || u.Owner.ContainerID == "" || u.IsUncertain() || u.Owner.VM != "" {
+	if !rebuilt.Is(s) || u.Owner.ContainerID == "" || u.IsUncertain() || u.MayHaveEnded || u.Owner.VM != "" {
 		return false
 	}
 	if s.Active.IfName == firstInterface {

@@ -38,6 +38,8 @@ type Use struct {
 	Handle block.HandleID
 	// IsGuess says that the owner may not have the address here. It may mean the same address in another address space.
 	IsGuess bool
+	// MayHaveEnded says that the sandbox did have the address, but that its pod reports another one.
+	MayHaveEnded bool
 	// MayOutlivePod says that the record may become sticky or a VM's. It is then no longer known to be a rebuilt one.
 	MayOutlivePod bool
 }
@@ -52,6 +54,12 @@ func OfHolding(h ipam.Holding) Use {
 		u.Type, u.Handle = h.Type, h.Handle
 	}
 	return u
+}
+
+// IsFrom reports whether u is the use that the allocation h records.
+func (u Use) IsFrom(h ipam.Holding) bool {
+	u.MayHaveEnded = false
+	return u == OfHolding(h)
 }
 
 // OfBooking returns the use that a booking reports.

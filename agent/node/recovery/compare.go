@@ -268,7 +268,9 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 	uses = usage.AddUnreported(usage.DropRecorded(uses, held), held)
 	s.numLost = len(lost)
 	// A lost allocation is remembered only while its address is in use and unrecorded.
-	s.remembered = slices.DeleteFunc(allLost, func(h ipam.Holding) bool { return !slices.Contains(uses, usage.OfHolding(h)) })
+	s.remembered = slices.DeleteFunc(allLost, func(h ipam.Holding) bool {
+		return !slices.ContainsFunc(uses, func(u usage.Use) bool { return u.IsFrom(h) })
+	})
 	if s.byPool, err = a.groupByPool(ctx, uses); err != nil {
 		return s, err
 	}

@@ -115,7 +115,7 @@ func (o otherSpaces) mayHave(addr netip.Addr) bool {
 // because this space has had it.
 func (o otherSpaces) markGuesses(uses []usage.Use, lost []ipam.Holding) {
 	for i, u := range uses {
-		wasLost := slices.ContainsFunc(lost, func(h ipam.Holding) bool { return usage.OfHolding(h) == u && h.Active.ContainerID != "" })
+		wasLost := slices.ContainsFunc(lost, func(h ipam.Holding) bool { return u.IsFrom(h) && h.Active.ContainerID != "" })
 		if u.IsOfSandbox() && !wasLost && o.mayHave(u.Addr) {
 			uses[i].IsGuess = true
 		}

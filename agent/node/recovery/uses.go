@@ -47,11 +47,12 @@ func dropOutdatedReports(lost []ipam.Holding, pods []kube.PodState) []ipam.Holdi
 // addresses in the pods' status, the lost allocations of sandboxes that may be starting, and the addresses in annotations.
 //
 // If no runtime can tell which sandboxes are READY, sandboxes is nil. Then a lost allocation counts until its pod has
-// ended. A pod that a restored API server does not know counts as running, because it runs until the kubelet ends it;
-// but see markUnknownPods. The report of a pod that is being deleted does not count, because it outlasts the DEL; but
-// see listContested.
+// ended. If the pod reports another address, either may be the older one, so the reports of other pods come first. A pod
+// that a restored API server does not know counts as running, because it runs until the kubelet ends it; but see
+// markUnknownPods. The report of a pod that is being deleted does not count, because it outlasts the DEL; but see
+// listContested.
 func listUses(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, lost []ipam.Holding, mayBeStarting func(containerID string) bool, network string) []usage.Use {
-	var out, starting, annotated []usage.Use
+	var out, unconfirmed, annotated []usage.Use
 	add := func(u usage.Use) {
 		isRepeat := func(o usage.Use) bool { // the journal may tell which of two pods has an address
 			return o.Addr == u.Addr && (o.Evidence == usage.Proven || u.Evidence == usage.Proven || o.Owner.PodUID == u.Owner.PodUID)
@@ -62,16 +63,22 @@ func listUses(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, lost []i
 	}
 	for _, h := range slices.Backward(lost) { // of two lost records of one address the later one counts
 		_, ready := sandboxes[h.Active.ContainerID]
+		mayHaveEnded := false
 		if sandboxes == nil {
 			i := slices.IndexFunc(pods, func(p kube.PodState) bool { return p.Is(h.Active.PodUID) })
 			ready = (i >= 0 && !pods[i].Terminal) || (i < 0 && !rebuilt.Is(h.Slot))
+			mayHaveEnded = ready && i >= 0 && isReplacedIn(usage.OfHolding(h), pods[i]) && !mayBeStarting(h.Active.ContainerID)
 		}
 		switch {
 		case ipam.RulesOf(h.Type).AtDEL == ipam.NoSandbox:
+		case mayHaveEnded:
+			u := usage.OfHolding(h)
+			u.MayHaveEnded = true
+			unconfirmed = append(unconfirmed, u)
 		case ready:
 			add(usage.OfHolding(h))
 		case mayBeStarting(h.Active.ContainerID):
-			starting = append(starting, usage.OfHolding(h))
+			unconfirmed = append(unconfirmed, usage.OfHolding(h))
 		}
 		if u := usage.OfHolding(h); u.Type == block.DRA && mayUseDevices(u.Owner.PodUID, pods, sandboxes) {
 			add(u)
@@ -97,7 +104,7 @@ func listUses(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, lost []i
 			}
 		}
 	}
-	for _, u := range slices.Concat(starting, annotated) {
+	for _, u := range slices.Concat(unconfirmed, annotated) {
 		add(u)
 	}
 	return out

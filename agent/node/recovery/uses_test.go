@@ -70,6 +70,30 @@ func TestOwnerOfAnAddressInUse(t *testing.T) {
 	}
 }
 
+// Without a runtime, the lost record of an earlier sandbox must not take an address from the pod that has it now (INV-2).
+func TestLostRecordOfAPodThatReportsAnotherAddress(t *testing.T) {
+	const addr = "10.0.0.1"
+	lost := []ipam.Holding{with(heldBy("u1", "c1", addr), func(h *ipam.Holding) { h.Active.IfName = "eth0" })}
+	moved, successor := adoptPod("u1", "10.0.0.2", nil), adoptPod("u2", addr, nil)
+	for name, tt := range map[string]struct {
+		pods             []kube.PodState
+		isStarting       bool
+		wantUID          string
+		wantMayHaveEnded bool
+	}{
+		"its pod reports it":       {[]kube.PodState{adoptPod("u1", addr, nil), successor}, false, "u1", false},
+		"its ADD was just served":  {[]kube.PodState{moved, successor}, true, "u1", false},
+		"its pod reports another":  {[]kube.PodState{moved}, false, "u1", true},
+		"another pod reports that": {[]kube.PodState{moved, successor}, false, "u2", false},
+	} {
+		uses := usage.KeepMostCertain(listUses(tt.pods, nil, lost, func(string) bool { return tt.isStarting }, "net"))
+		i := slices.IndexFunc(uses, func(u usage.Use) bool { return u.Addr.String() == addr })
+		if i < 0 || uses[i].Owner.PodUID != tt.wantUID || uses[i].MayHaveEnded != tt.wantMayHaveEnded {
+			t.Errorf("%s: got %+v", name, uses)
+		}
+	}
+}
+
 // The status shows only the first interface, so it says nothing about the others.
 func TestOtherStatusEndsOnlyTheUseOfTheFirstInterface(t *testing.T) {
 	first := usage.Use{Addr: netip.MustParseAddr("10.0.0.1"), Owner: sandboxOwner("u1")}
