@@ -20,12 +20,17 @@ func edited(p Pool, change func(*Spec)) Pool {
 
 func toCIDR(c string) func(*Spec) { return func(s *Spec) { s.CIDR = cidr(c) } }
 
+func isAmong(addrs ...string) func(netip.Addr) bool {
+	return func(a netip.Addr) bool { return slices.Contains(addrs, a.String()) }
+}
+
 func TestDecideEdit(t *testing.T) {
 	lan := valid("lan", "10.0.0.0/23")
 	routed := lan
 	routed.Spec.Gateway.Addr = netip.MustParseAddr("10.0.0.1")
 	neighbour := valid("next", "10.0.2.0/24", was(ReasonOK))
 	addRange := func(s *Spec) { s.Ranges = []AddressRange{named("", "10.0.0.10-10.0.0.19")} }
+	setGateway := func(s *Spec) { s.Gateway = routed.Spec.Gateway }
 	blocks := func(ss ...string) (ev Evidence) {
 		for _, c := range cidrs(ss...) {
 			ev.Ranges = append(ev.Ranges, Range{Pool: "lan", CIDR: c})
@@ -52,6 +57,10 @@ func TestDecideEdit(t *testing.T) {
 		{"narrow to a broadcast address in use", []Pool{edited(lan, toCIDR("10.0.0.0/24"))}, Evidence{
 			IsAllocated: func(a netip.Addr) bool { return a == netip.MustParseAddr("10.0.0.255") },
 		}, ReasonAddressesInUse},
+		{"set a free gateway", []Pool{edited(lan, setGateway)}, blocks("10.0.0.0/26"), ""},
+		{"set a gateway in use", []Pool{edited(lan, setGateway)}, Evidence{
+			Ranges: blocks("10.0.0.0/26").Ranges, IsAllocated: isAmong("10.0.0.1"),
+		}, ReasonAddressesInUse},
 		{"add ranges", []Pool{edited(lan, addRange)}, blocks("10.0.1.0/26"), ""},
 		{"add ranges beside an older agent", []Pool{edited(lan, addRange)}, oldAgent, ReasonWaitingForAgents},
 	} {
@@ -70,6 +79,53 @@ func TestDecideEdit(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestFindUsedGateway(t *testing.T) {
+	blocks := cidrs("10.0.0.128/26", "10.0.0.64/26", "10.0.0.192/26", "10.0.1.0/26")
+	fixed := func(a string) Gateway { return Gateway{Addr: netip.MustParseAddr(a)} }
+	for name, c := range map[string]struct {
+		gateway     Gateway
+		isAllocated func(netip.Addr) bool
+		want        string // "" for none
+	}{
+		"a fixed one":             {fixed("10.0.0.70"), isAmong("10.0.0.70"), "10.0.0.70"},
+		"a free one":              {fixed("10.0.0.70"), isAmong("10.0.0.71"), ""},
+		"outside the blocks":      {fixed("10.0.0.1"), isAmong("10.0.0.1"), ""},
+		"the lowest of several":   {Gateway{Second: true}, isAmong("10.0.0.65", "10.0.0.129", "10.0.0.193"), "10.0.0.65"},
+		"in another pool's block": {Gateway{First: true}, isAmong("10.0.1.0"), ""},
+		"no gateway":              {Gateway{}, isAmong("10.0.0.64"), ""},
+		"no address is allocated": {Gateway{First: true}, nil, ""},
+	} {
+		p := valid("lan", "10.0.0.0/24", spec(func(s *Spec) { s.Gateway = c.gateway }))
+		if got, ok := p.FindUsedGateway(blocks, c.isAllocated); ok != (c.want != "") || (ok && got.String() != c.want) {
+			t.Errorf("%s: got %v, %t; want %q", name, got, ok, c.want)
+		}
+	}
+}
+
+// A pool is created over the blocks of running pods. Two interfaces would have the gateway's address (INV-1).
+func TestNewPoolWaitsForItsGateway(t *testing.T) {
+	for name, c := range map[string]struct {
+		change    func(*Pool)
+		allocated string
+		want      string
+	}{
+		"it is in use":             {func(*Pool) {}, "10.0.0.1", ReasonAddressesInUse},
+		"it is free":               {func(*Pool) {}, "10.0.0.2", ReasonOK},
+		"the pool has been active": {was(ReasonOK), "10.0.0.1", ReasonOK},
+		"the pool is from a split": {func(p *Pool) { p.Succeeds = "whole" }, "10.0.0.1", ReasonOK},
+		"the pool is disabled":     {disabled, "10.0.0.1", ReasonDisabled},
+	} {
+		pools := []Pool{valid("lan", "10.0.0.0/24", spec(func(s *Spec) { s.Gateway.Second = true }), c.change)}
+		ev := Evidence{Ranges: []Range{{CIDR: cidr("10.0.0.0/26")}}, IsAllocated: isAmong(c.allocated)}
+		for round := range 2 { // a refused pool is still new in the next round
+			pools = Decide(pools, ev)
+			if got := pools[0].Status; got.Reason != c.want || got.Allocatable != (c.want == ReasonOK) {
+				t.Errorf("%s, round %d: got %+v, want %s", name, round, got, c.want)
+			}
+		}
 	}
 }
 

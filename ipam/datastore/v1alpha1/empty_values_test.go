@@ -36,6 +36,18 @@ func TestEmptyValues(t *testing.T) {
 	}
 }
 
+// A reservation that was meant for another address space would withhold nothing there.
+func TestEmptyAddressSpaceOfAReservation(t *testing.T) {
+	const reservation = "apiVersion: ipam.allod.io/v1alpha1\nkind: IPReservation\nmetadata: {name: r}\nspec:\n  reservedCIDRs: [192.168.10.8/30]\n"
+	for field, wantWarning := range map[string]bool{"addressSpace:": true, `addressSpace: ""`: true, "addressSpace: blue": false, "": false} {
+		_, warnings, err := ReadManifest(strings.NewReader(reservation+"  "+field+"\n"), nil)
+		got := strings.Join(warnings, "\n")
+		if err != nil || (got != "") != wantWarning || (wantWarning && !strings.HasPrefix(got, "line 6: IPReservation/r: spec.addressSpace")) {
+			t.Errorf("%q: got %q, %v", field, got, err)
+		}
+	}
+}
+
 func TestPoolsAndReservationsReadTheSameSpellings(t *testing.T) {
 	const reservation = "apiVersion: ipam.allod.io/v1alpha1\nkind: IPReservation\nmetadata: {name: r}\nspec: {reservedCIDRs: [%q]}\n"
 	for _, text := range []string{
