@@ -83,9 +83,16 @@ func (c *editedCluster) getPool() pool.Pool {
 // edit changes the pool, and returns it after the time in which the collector must have decided.
 func (c *editedCluster) edit(cidr string, ranges ...pool.AddressRange) pool.Pool {
 	c.t.Helper()
+	return c.editTo(pool.Spec{CIDR: netip.MustParsePrefix(cidr), Ranges: ranges})
+}
+
+// editTo is edit for any spec. The block size stays.
+func (c *editedCluster) editTo(spec pool.Spec) pool.Pool {
+	c.t.Helper()
 	e, err := c.store.Pools.Get(c.t.Context(), "v4")
 	c.must(err)
-	e.Value = e.Value.WithSpec(pool.Spec{CIDR: netip.MustParsePrefix(cidr), BlockSize: 29, Ranges: ranges}.WithDefaults())
+	spec.BlockSize = e.Value.Spec.BlockSize
+	e.Value = e.Value.WithSpec(spec.WithDefaults())
 	_, err = c.store.Pools.Update(c.t.Context(), e)
 	c.must(err)
 	after(changeDelay)
@@ -136,6 +143,47 @@ func TestNarrowingFollowsTheLastPod(t *testing.T) {
 			c.t.Errorf("after the last pod has ended the pool has %v and the edit %+v", p.Spec.CIDR, p.Edit)
 		}
 	})
+}
+
+// The State must see an obstacle go when admission would, or the collector never asks for that admission (INV-13).
+func TestEditWaitsForNoCooldownAndNoStranger(t *testing.T) {
+	asGateway := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/28"), Gateway: pool.Gateway{Addr: netip.MustParseAddr("10.0.0.6")}}
+	asBroadcast := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/29")}
+	for name, tt := range map[string]struct {
+		spec       pool.Spec
+		addr       netip.Addr
+		isStranger bool
+	}{
+		"a cooling gateway":           {asGateway, asGateway.Gateway.Addr, false},
+		"a stranger at the gateway":   {asGateway, asGateway.Gateway.Addr, true},
+		"a cooling broadcast address": {asBroadcast, netip.MustParseAddr("10.0.0.7"), false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			testEdits(t, false, func(c *editedCluster) {
+				cfg := datastore.ConfigDefaults()
+				cfg.IPCooldown = 2 * maxPassInterval
+				_, err := c.store.Config.Create(c.t.Context(), datastore.DefaultConfig, cfg)
+				c.must(err)
+				c.run("node-a", "user", tt.addr)
+				if p := c.editTo(tt.spec); p.Edit == nil || p.Edit.Reason != pool.ReasonAddressesInUse {
+					c.t.Fatalf("the edit is %+v; want it refused", p.Edit)
+				}
+				c.forget("user")
+				if tt.isStranger {
+					c.must(ipam.New(c.store, ipam.Options{}).RecordStrangers(c.t.Context(), ipam.StrangerReport{
+						Attachment: block.Attachment{Network: "net", ContainerID: "user", IfName: "eth0"},
+						Node:       "node-a", MACs: map[netip.Addr]string{tt.addr: "02:00:00:00:00:01"},
+					}))
+				} else {
+					c.del("user")
+				}
+				after(maxPassInterval + 2*changeDelay)
+				if p := c.getPool(); p.Edit != nil || p.Spec.CIDR != tt.spec.CIDR || p.Spec.Gateway != tt.spec.Gateway {
+					c.t.Errorf("the pool has %+v and the edit %+v", p.Spec, p.Edit)
+				}
+			})
+		})
+	}
 }
 
 func TestWideningFollowsTheOverlappingPool(t *testing.T) {

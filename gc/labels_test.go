@@ -75,6 +75,26 @@ func TestNameOfADeletedPoolIsCorrected(t *testing.T) {
 	}
 }
 
+// Nobody gets the gateway of a waiting edit, so the labels change when the edit is made and when it is taken back (INV-13).
+func TestWaitingGatewayRelabelsThePool(t *testing.T) {
+	c := newCluster(t)
+	c.pool("v4", "10.0.0.0/24", 30)
+	c.collect()
+	p := c.state.pools.items["v4"]
+	waiting := &pool.Edit{Spec: p.Spec, Generation: p.Generation + 1}
+	waiting.Spec.Gateway.First = true
+	for i, step := range []struct {
+		edit        *pool.Edit
+		wantRelabel bool
+	}{{waiting, true}, {waiting, false}, {nil, true}} {
+		p.Edit = step.edit
+		c.state.ApplyPool(datastore.Change[string, pool.Pool]{Kind: datastore.Put, Entry: datastore.Entry[string, pool.Pool]{Key: p.Name, Value: p}})
+		if plan, _ := c.pass(c.mem.Store()); slices.Contains(plan.Relabel, p.Spec.CIDR) != step.wantRelabel {
+			t.Errorf("step %d: the plan labels %v", i, plan.Relabel)
+		}
+	}
+}
+
 // INV-13: the State expects the label that the library writes.
 func TestComputeSpaceAgreesWithRelabel(t *testing.T) {
 	cidr, now := netip.MustParsePrefix("10.0.0.4/30"), time.Unix(1, 0)
