@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package store
+
+import (
+	"encoding/json"
+	"net/http"
+	"net/http/httptest"
+	"net/netip"
+	"strings"
+	"testing"
+	"time"
+
+	"k8s.io/client-go/rest"
+
+	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// Without a recorded spec, as with an older CRD, a new gateway is no edit and takes effect at once. Then only apply
+// can tell that a pod has got the address since the check (INV-1).
+func TestWarningOfAGatewayThatAPodGotMeanwhile(t *testing.T) {
+	used := netip.MustParseAddr("10.0.0.1")
+	b, err := block.New(netip.MustParsePrefix("10.0.0.0/26"), block.Host("node-a"), 1, time.Now())
+	if err == nil {
+		b, _, err = b.Assign(used, block.Request{Type: block.Workload, Handle: "h", Now: time.Now()})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		_ = json.NewEncoder(w).Encode(map[string]any{ // the client reports a lost answer
+			"apiVersion": v1alpha1.APIVersion, "kind": v1alpha1.KindBlock + "List",
+			"metadata": map[string]string{"resourceVersion": "1"}, "items": []any{v1alpha1.FromBlock(b.Relabel("lan", nil))},
+		})
+	}))
+	defer server.Close()
+	c := clusterAt(t, &rest.Config{Host: server.URL})
+	withGateway := func(addr netip.Addr) []pool.Pool {
+		return []pool.Pool{{Name: "lan", Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24"), Gateway: pool.Gateway{Addr: addr}}.WithDefaults()}}
+	}
+	for name, tt := range map[string]struct {
+		before, after []pool.Pool
+		wantWarning   bool
+	}{
+		"a new gateway in use": {withGateway(used.Next()), withGateway(used), true},
+		"a new pool":           {nil, withGateway(used), true},
+		"a free gateway":       {withGateway(used), withGateway(used.Next()), false},
+		"the same gateway":     {withGateway(used), withGateway(used), false},
+	} {
+		done := []Applied{{Ref: Ref{KindPool, "lan"}}}
+		err := c.warnOfGatewaysInUse(t.Context(), snapshot.Snapshot{Pools: tt.before}, done, tt.after)
+		if got := done[0].Warning; err != nil || (got != "") != tt.wantWarning || (tt.wantWarning && !strings.Contains(got, used.String())) {
+			t.Errorf("%s: got %q, %v", name, got, err)
+		}
+	}
+}
