@@ -171,6 +171,37 @@ func TestLostRecordIsRememberedWhileItIsInUse(t *testing.T) {
 	}
 }
 
+// Without a runtime, either the lost record or the pod's other address may be the older one. So the record keeps its
+// sandbox, also where a report would be a guess, and is remembered while the store refuses it (INV-1).
+func TestLostRecordThatMayHaveEndedIsKept(t *testing.T) {
+	const addr = "10.0.0.1"
+	for _, space := range []string{"", "blue"} {
+		l := &adoptLibrary{answers: map[string]error{addr: ipam.ErrNoPool}}
+		a := adopterOn(l, adoptPod("u1", "10.0.0.2", nil))
+		a.readOtherSpaces = func(context.Context) (otherSpaces, error) { return otherSpaces{own: space}, nil }
+		a.noteLoss([]ipam.Holding{with(heldBy("u1", "c1", addr), func(h *ipam.Holding) { h.Active.IfName = "eth0" })})
+		if err := a.compareWithStore(t.Context()); err != nil || !slices.Contains(l.assigned, addr+" net.c1") || len(a.listLost()) != 1 {
+			t.Errorf("space %q: assigned %v, %v; remembered: %v", space, l.assigned, err, a.listLost())
+		}
+	}
+}
+
+// A rebuilt record knows no more than the report that it came from. If it came back after that report, it would leak (INV-3).
+func TestLostRecordOfAnOutdatedReportStaysLost(t *testing.T) {
+	for name, change := range map[string]func(*ipam.Holding){
+		"the collector's": func(h *ipam.Holding) { h.Active.Network = "" },
+		"the agent's":     func(h *ipam.Holding) { h.Handle = ipam.WorkloadHandle("", "") },
+	} {
+		l := &adoptLibrary{}
+		a := adopterOn(l, adoptPod("u1", "10.0.0.2", nil))
+		lost := with(heldBy("u1", "", "10.0.0.1"), func(h *ipam.Holding) { h.Active.IfName = "eth0" })
+		a.noteLoss([]ipam.Holding{with(lost, change)})
+		if err := a.compareWithStore(t.Context()); err != nil || !slices.Equal(l.assigned, []string{"10.0.0.2 shop.pod-u1"}) || len(a.listLost()) > 0 {
+			t.Errorf("%s: assigned %v, %v; remembered: %v", name, l.assigned, err, a.listLost())
+		}
+	}
+}
+
 // Without a runtime, the record of a pod that does not exist comes back only once. Otherwise it would leak (INV-3).
 func TestLostRecordOfAnUnknownPodReturnsOnce(t *testing.T) {
 	h := heldBy("u1", "c1", "10.0.0.1")
