@@ -36,7 +36,7 @@ func (c *Store) ReadCachedView(ctx context.Context) (*View, error) {
 // ReadView lists the configuration, the pools and the reservations with q. The pools are sorted by
 // [pool.ByAdmission], and the gateways of the parts of a split count as reserved.
 func (c *Store) ReadView(ctx context.Context, q datastore.Query) (*View, error) {
-	v := &View{Config: datastore.ConfigDefaults(), unassignable: make(map[string]pool.Unassignable)}
+	v := &View{Config: datastore.ConfigDefaults()}
 	configs, err := c.Config.List(ctx, q)
 	if err != nil {
 		return nil, fmt.Errorf("list IPAM configurations: %w", err)
@@ -72,6 +72,9 @@ func (v *View) UnassignableIn(p pool.Pool) pool.Unassignable {
 			p.Spec.Ranges = v.Pools[i].Spec.Ranges
 		}
 		u = pool.NewUnassignable(p, v.Reservations)
+		if v.unassignable == nil {
+			v.unassignable = map[string]pool.Unassignable{}
+		}
 		v.unassignable[p.Name] = u
 	}
 	return u

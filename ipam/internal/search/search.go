@@ -225,12 +225,12 @@ func (s *search) takeOwnOrAwaitTurn(ctx context.Context) (leave func(error), err
 	}
 }
 
-// equivalenceKey describes what s looks for. Two searches on one host with the same key find the same, so
-// every setting of a request that can exclude an address or a block belongs in it.
+// equivalenceKey describes what s looks for. Two searches on one host with the same key find the same. The key has
+// the addresses that the rules of package permit exclude, so a new rule needs no change here.
 func (s *search) equivalenceKey() string {
 	var pools []string
 	for _, p := range s.sel.Pools {
-		pools = append(pools, fmt.Sprint(p.Name, p.Generation, p.Spec.Ranges))
+		pools = append(pools, fmt.Sprint(p.Name, p.Generation, p.Spec.Ranges, s.excludedIn(p)))
 	}
 	return fmt.Sprint(s.want.Family, s.need, pools, s.sel.Skipped, s.home.BlockLimit(), s.home.ReservedOf(s.want.Family), s.goal.needsOwnBlock(), s.home.View.Config,
 		s.Segment, s.SpareFirst, s.SpareLast, s.BlockMask, s.HostAddrs)

@@ -3,6 +3,7 @@
 package search
 
 import (
+	"net/netip"
 	"reflect"
 	"slices"
 	"testing"
@@ -50,5 +51,21 @@ func TestKeyOfASearch(t *testing.T) {
 		if got == key(Criteria{}, home.Terms{}, newAddresses{}) {
 			t.Errorf("%s is not part of search.equivalenceKey", name)
 		}
+	}
+}
+
+// A rule may go by anything that a request has, so the key has its result.
+func TestKeyOfASearchHasTheExcludedAddresses(t *testing.T) {
+	p := pool.Pool{Name: "lan", Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24")}.WithDefaults()}
+	key := func(withheld ...netip.Addr) string {
+		s := New(home.Homes{}.Open(block.Host("node-a"), home.Terms{}, &records.View{Pools: []pool.Pool{p}}), Criteria{}, nil, nil)
+		s.withheld = withheld
+		return (&search{survey: s.newSurvey(Want{Family: pool.V4}, pool.Selection{Pools: []pool.Pool{p}}), goal: newAddresses{}}).equivalenceKey()
+	}
+	if key() == key(netip.MustParseAddr("10.0.0.13")) {
+		t.Error("an address of the pool does not change the key")
+	}
+	if key() != key(netip.MustParseAddr("10.9.0.13")) {
+		t.Error("an address outside the pool changes the key")
 	}
 }
