@@ -31,8 +31,8 @@ type source struct {
 	isWatchedByAgents bool
 }
 
-// sources is the one list of them. A new row reaches the node agents, the collector and "allod-agent apply". The
-// addresses that a pod reports by itself are in OfPod for the agents, and in kubefacts.Facts.Reported for the others.
+// sources is the one list of them. A new row reaches the node agents, the collector and "allod-agent apply". For all
+// of them, kubefacts.NetworkStatus reads the addresses in a pod's own annotations.
 var sources = []source{
 	{listOnNode: listDevicesOnNode, listInCluster: listDevices},
 	{listOnNode: listLinkAddresses, listInCluster: listEndpointAddresses, isWatchedByAgents: true},

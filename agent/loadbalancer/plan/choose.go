@@ -68,27 +68,28 @@ func (d *decision) chooseAddress(m *member, f pool.Family) (netip.Addr, Conditio
 	case len(eligible) == 0:
 		return netip.Addr{}, noPoolCondition(f, w, skipped)
 	case w.addr.IsValid():
-		if why := d.whyUnavailable(o, eligible[0], w.addr); why.Waits() {
+		if why := d.whyUnavailable(m, eligible[0], w.addr); why.Waits() {
 			return netip.Addr{}, why
 		}
 		return w.addr, Condition{}
 	}
-	if a := cmp.Or(d.formerAddress(o, eligible), d.chooseUnused(eligible)); a.IsValid() {
+	if a := cmp.Or(d.formerAddress(m, eligible), d.chooseUnused(m, eligible)); a.IsValid() {
 		return a, Condition{}
 	}
-	return netip.Addr{}, d.exhaustedCondition(f, eligible, skipped)
+	return netip.Addr{}, d.exhaustedCondition(m, f, eligible, skipped)
 }
 
-// formerAddress returns an available address that the intent of o lists, or that was last recorded under the
-// name of o. So a Service gets the same address after a crash or a restore (cases L6, L12).
-func (d *decision) formerAddress(o *owner, from pools) netip.Addr {
+// formerAddress returns an available address that the intent of m's owner lists, or that was last recorded under its
+// name. So a Service gets the same address after a crash or a restore (cases L6, L12).
+func (d *decision) formerAddress(m *member, from pools) netip.Addr {
+	o := m.owner
 	for _, a := range slices.Concat(d.intents[o.handle].Value.Addrs, d.recordedFor(o)) {
-		isOwnExternalIP := slices.ContainsFunc(o.members, func(m *member) bool { return slices.Contains(m.ExternalIPs, a) })
+		isOwnExternalIP := slices.ContainsFunc(o.members, func(other *member) bool { return slices.Contains(other.ExternalIPs, a) })
 		if d.isExternalIP[a] && !isOwnExternalIP { // it is an external IP of another Service
 			continue
 		}
 		for _, p := range from.containing(a) {
-			isAvailable := !d.queueOf(p).unassignable.Contains(a) && !d.whyUnavailable(o, p, a).Waits()
+			isAvailable := !d.queueOf(p, d.requestOf(m)).unassignable.Contains(a) && !d.whyUnavailable(m, p, a).Waits()
 			if isAvailable {
 				return a
 			}
@@ -100,13 +101,13 @@ func (d *decision) formerAddress(o *owner, from pools) netip.Addr {
 // chooseUnused returns the next free address of the pools, or the zero Addr. Within a pool, recently released
 // addresses come last, because their Services may come back. An address that a Service asks for is used only
 // when all pools have no other.
-func (d *decision) chooseUnused(from pools) netip.Addr {
+func (d *decision) chooseUnused(m *member, from pools) netip.Addr {
 	isTaken := func(a netip.Addr) bool {
 		return d.assignedTo[a] != nil || d.shownBy[a] != nil || d.intendedFor[a] != "" || d.isExternalIP[a] || d.isTakenElsewhere(a)
 	}
 	var firstReleased, firstRequested netip.Addr
 	for _, p := range from {
-		for a := range d.queueOf(p).freeAddresses(isTaken) {
+		for a := range d.queueOf(p, d.requestOf(m)).freeAddresses(isTaken) {
 			switch {
 			case d.isRequested[a], d.isRequestedElsewhere(a):
 				firstRequested = cmp.Or(firstRequested, a)
@@ -123,12 +124,13 @@ func (d *decision) chooseUnused(from pools) netip.Addr {
 	return firstRequested
 }
 
-// whyUnavailable returns why o cannot get the address a of p, or the zero Condition.
-func (d *decision) whyUnavailable(o *owner, p pool.Pool, a netip.Addr) Condition {
+// whyUnavailable returns why the owner of m cannot get the address a of p, or the zero Condition.
+func (d *decision) whyUnavailable(m *member, p pool.Pool, a netip.Addr) Condition {
+	o := m.owner
 	inUse := func(by string) Condition {
 		return AddressInUse.because("%s is in use by %s; free it there, share it with a sharing key, or ask for another address", a, by)
 	}
-	verdict := permit.Request{Use: pool.UseLoadBalancer, Reservations: d.Reservations}.Judge(d.pools.withAllRanges(p), a, permit.Static)
+	verdict := d.requestOf(m).Judge(d.pools.withAllRanges(p), a, permit.Static)
 	predecessor := d.predecessorAt(o, a)
 	isUnsetOrOwn := func(h block.HandleID) bool { return h == "" || h == o.handle || h == predecessor }
 	slot := d.slots[a]
@@ -170,11 +172,12 @@ func (d *decision) describeUser(a netip.Addr) string {
 }
 
 // exhaustedCondition explains that the eligible pools and ranges are full (case L17).
-func (d *decision) exhaustedCondition(f pool.Family, full pools, skipped []string) Condition {
+func (d *decision) exhaustedCondition(m *member, f pool.Family, full pools, skipped []string) Condition {
 	var tried []string
 	growth, advice := "add an IPPool with allowedUses [LoadBalancer]", "delete a Service"
 	for _, p := range full {
-		tally := pool.NewTally(p.Spec.CIDR, d.queueOf(p).unassignable)
+		unassignable := d.queueOf(p, d.requestOf(m)).unassignable
+		tally := pool.NewTally(p.Spec.CIDR, unassignable)
 		u := tally.Usage()
 		if len(p.Spec.Ranges) > 0 {
 			u, growth = tally.UsageIn(p.Spec.Ranges[0]), "add addresses to spec.ranges"
@@ -186,7 +189,7 @@ func (d *decision) exhaustedCondition(f pool.Family, full pools, skipped []strin
 		}
 		for i := range d.blocks {
 			b := &d.blocks[i].Value
-			if err := b.CanAllocate(); err != nil && p.HasBlock(b.CIDR) && !d.queueOf(p).unassignable.Covers(b.CIDR) {
+			if err := b.CanAllocate(); err != nil && p.HasBlock(b.CIDR) && !unassignable.Covers(b.CIDR) {
 				tried = append(tried, fmt.Sprintf("block %s counts as full: %v (see kubectl allod check)", b.CIDR, err))
 			}
 		}

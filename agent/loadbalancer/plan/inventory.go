@@ -3,11 +3,13 @@
 package plan
 
 import (
+	"fmt"
 	"iter"
 	"net/netip"
 	"slices"
 	"time"
 
+	"github.com/allod/allod/internal/permit"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
@@ -29,8 +31,10 @@ type inventory struct {
 	byHandle map[block.HandleID][]netip.Addr
 	// byName also has the released addresses, and those of earlier Services, see withoutUID.
 	byName     map[block.Owner][]netip.Addr
-	nextChange time.Time             // see Plan.NextChange
-	queues     map[string]*freeQueue // by describePart, made on first use
+	nextChange time.Time // see Plan.NextChange
+	// unassignable, by describePart, and queues are filled by queueOf.
+	unassignable map[string]pool.Unassignable
+	queues       map[string]*freeQueue
 }
 
 // newInventory indexes the slots of all blocks by address, by handle and by the owner's name.
@@ -56,7 +60,7 @@ func newEmptyInventory(s State, released Released) *inventory {
 	return &inventory{
 		blocks: s.Blocks, now: s.Now, cooldown: s.Cooldown, reservations: append(slices.Clip(s.Reservations), pool.SuccessorGateways(s.Pools)),
 		slots: map[netip.Addr]block.Slot{}, byHandle: map[block.HandleID][]netip.Addr{}, queues: map[string]*freeQueue{},
-		released: released, byName: map[block.Owner][]netip.Addr{},
+		released: released, byName: map[block.Owner][]netip.Addr{}, unassignable: map[string]pool.Unassignable{},
 	}
 }
 
@@ -121,12 +125,18 @@ type freeQueue struct {
 	addrs        []netip.Addr
 }
 
-func (k *inventory) queueOf(p pool.Pool) *freeQueue {
-	key := describePart(p)
+// queueOf returns the queue of p for r. Requests that may have the same addresses share one.
+func (k *inventory) queueOf(p pool.Pool, r permit.Request) *freeQueue {
+	part := describePart(p)
+	if _, ok := k.unassignable[part]; !ok {
+		k.unassignable[part] = pool.NewUnassignable(p, k.reservations)
+	}
+	skipped := r.Skipped(p, k.unassignable[part])
+	key := fmt.Sprint(part, skipped)
 	if q, ok := k.queues[key]; ok {
 		return q
 	}
-	q := &freeQueue{pool: p, unassignable: pool.NewUnassignable(p, k.reservations), inventory: k}
+	q := &freeQueue{pool: p, unassignable: skipped, inventory: k}
 	k.queues[key] = q
 	return q
 }

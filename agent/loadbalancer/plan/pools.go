@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/internal/permit"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -65,6 +66,22 @@ func (ps pools) satisfies(w wish, a netip.Addr) bool {
 	})
 }
 
+// requestOf returns m as the rules of package permit see it.
+func (d *decision) requestOf(m *member) permit.Request {
+	r := permit.Request{
+		Use: pool.UseLoadBalancer, Reservations: d.Reservations,
+		Namespace: pool.Namespace{Name: m.Namespace},
+		Owner:     pool.Owner{Name: m.Name, Labels: m.Labels},
+	}
+	if d.NamespaceLabels != nil {
+		r.Namespace.Labels = d.NamespaceLabels(m.Namespace)
+	}
+	if r.Owner.Labels == nil { // nil stands for unknown labels
+		r.Owner.Labels = map[string]string{}
+	}
+	return r
+}
+
 // eligiblePools returns the pools from which the owner of m may get a new address (INV-13), and for a message the
 // reasons why other pools were skipped. A pool with ranges is returned once for each eligible range, and has only
 // that range. If the owner asks for a specific address, only the pools that contain it count.
@@ -81,17 +98,8 @@ func (d *decision) eligiblePools(m *member, f pool.Family) (eligible pools, skip
 		requests = append(requests, d.pools.resolveName(name, f))
 	}
 
-	r := pool.Request{
-		Family: f, Use: pool.UseLoadBalancer, Addr: w.addr,
-		Namespace: pool.Namespace{Name: m.Namespace},
-		Owner:     pool.Owner{Name: m.Name, Labels: m.Labels},
-	}
-	if d.NamespaceLabels != nil {
-		r.Namespace.Labels = d.NamespaceLabels(m.Namespace)
-	}
-	if r.Owner.Labels == nil { // Select takes nil for unknown labels
-		r.Owner.Labels = map[string]string{}
-	}
+	asker := d.requestOf(m)
+	r := pool.Request{Family: f, Use: asker.Use, Addr: w.addr, Namespace: asker.Namespace, Owner: asker.Owner}
 	needsNamespace := false
 	for _, r.Requested = range requests {
 		selection := pool.Select(d.pools, r)
