@@ -14,6 +14,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/gc/snapshot/snapshottest"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
@@ -55,6 +56,26 @@ func TestWarningOfAGatewayThatAPodGotMeanwhile(t *testing.T) {
 		err := c.warnOfGatewaysInUse(t.Context(), snapshot.Snapshot{Pools: tt.before}, done, tt.after)
 		if got := done[0].Warning; err != nil || (got != "") != tt.wantWarning || (tt.wantWarning && !strings.Contains(got, used.String())) {
 			t.Errorf("%s: got %q, %v", name, got, err)
+		}
+	}
+}
+
+// apply refuses the edits that admission would refuse (INV-13).
+func TestPredictionOfAnEdit(t *testing.T) {
+	for cidr, isRefused := range map[string]bool{
+		"10.64.0.0/15":   false,
+		"10.64.0.0/17":   false,
+		"10.64.128.0/17": true, // It leaves out an allocated address.
+	} {
+		before, next := snapshottest.Sound(t), snapshottest.Pool()
+		next.Spec.CIDR = netip.MustParsePrefix(cidr)
+		want := next.Spec.CIDR
+		if isRefused {
+			want = before.Pools[0].Spec.CIDR
+		}
+		pools, err := checkRulesBetweenObjects(before, []v1alpha1.Object{v1alpha1.FromPool(next)}, nil)
+		if got := pools[0].Spec.CIDR; got != want || (err != nil) != isRefused {
+			t.Errorf("%s: got %s, %v; want %s, refused: %t", cidr, got, err, want, isRefused)
 		}
 	}
 }

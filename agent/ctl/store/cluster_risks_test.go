@@ -80,3 +80,18 @@ func TestListChanges(t *testing.T) {
 		t.Errorf("%q, want %q", got, want)
 	}
 }
+
+// A reservation misses nothing in a pool of another address space if that pool never assigns its addresses (INV-13).
+func TestWarnOfOtherSpaces(t *testing.T) {
+	p := snapshottest.Pool()
+	p.Spec.AddressSpace, p.Spec.Gateway = "blue", pool.Gateway{Addr: netip.MustParseAddr("10.64.0.1")}
+	inBlue := pool.Reservation{Name: "in-blue", AddressSpace: "blue", CIDRs: []netip.Prefix{netip.MustParsePrefix("10.64.1.0/24")}}
+	for cidr, wantRisks := range map[string]int{"10.64.0.1/32": 0, "10.64.1.0/25": 0, "10.64.2.0/25": 1} {
+		r := pool.Reservation{Name: "routers", CIDRs: []netip.Prefix{netip.MustParsePrefix(cidr)}}
+		done := []Applied{{Ref: Ref{KindReservation, r.Name}}}
+		warnOfOtherSpaces(done, []pool.Pool{p}, []pool.Reservation{inBlue, r})
+		if len(done[0].Risks) != wantRisks {
+			t.Errorf("%s: got %q, want %d risks", cidr, done[0].Risks, wantRisks)
+		}
+	}
+}

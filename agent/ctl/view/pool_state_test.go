@@ -3,8 +3,11 @@
 package view
 
 import (
+	"net/netip"
 	"strings"
 	"testing"
+
+	"go4.org/netipx"
 
 	"github.com/allod/allod/agent/internal/poolstate"
 	"github.com/allod/allod/gc/snapshot/snapshottest"
@@ -31,6 +34,24 @@ func TestStateOfAnEditedPool(t *testing.T) {
 			if got := poolstate.WithEdit(graver, p.Edit); got != graver {
 				t.Errorf("reason %q: %s hides %s", reason, got, graver)
 			}
+		}
+	}
+}
+
+// A pool is full when no pod gets an address, even if its broadcast address is still available (INV-13).
+func TestStateOfAFullPool(t *testing.T) {
+	for lastReserved, want := range map[string]string{
+		"10.64.0.253": pool.ReasonOK,
+		"10.64.0.254": poolstate.Full,
+		"10.64.0.255": poolstate.Full,
+	} {
+		s, p := snapshottest.Sound(t), snapshottest.Pool()
+		p.Spec.CIDR = netip.MustParsePrefix("10.64.0.0/24")
+		s.Pools = pool.Admit([]pool.Pool{p}, nil)
+		reserved := netipx.IPRangeFrom(p.Spec.CIDR.Addr(), netip.MustParseAddr(lastReserved))
+		s.Reservations = []pool.Reservation{{Name: "most", CIDRs: reserved.Prefixes()}}
+		if got := PoolRows(s)[0].State; got != want {
+			t.Errorf("reserved up to %s: got %s, want %s", lastReserved, got, want)
 		}
 	}
 }
