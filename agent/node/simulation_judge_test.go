@@ -4,10 +4,9 @@
 
 package node_test
 
-// This file judges: it compares the store with the addresses that sandboxes have.
-
 import (
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -74,6 +73,8 @@ type use struct {
 	// isLost is set from the loss of its record until it is recorded again.
 	isLost bool
 	losses int
+	// wasBorrowed says that the lost record was in a block of another node. The agent does not watch such a block.
+	wasBorrowed bool
 	// wasReported says that every watch had its report when the record was lost.
 	wasReported bool
 	reportedAt  time.Time
@@ -96,9 +97,10 @@ func (u *use) mayShareWith(other *use) bool {
 // ledger has what the judge knows. The mutex of the world guards it.
 type ledger struct {
 	uses            []*use
-	records         map[place]block.Slot // the allocated addresses
-	lastUser        map[place]string     // the UID of the pod that has last got each address
-	revision        uint64               // of records
+	records         map[place]block.Slot     // the allocated addresses
+	homes           map[place]block.Affinity // of the block in which each address was last allocated
+	lastUser        map[place]string         // the UID of the pod that has last got each address
+	revision        uint64                   // of records
 	writes          int
 	lastLoss        time.Time
 	heldUntil       time.Time
@@ -140,8 +142,14 @@ func (w *world) findException(victim *use, n *simNode, p *process) string {
 	return ""
 }
 
-// couldRecord reports whether the agent of u has had the time to record its address again.
+// couldRecord reports whether the agent of u has had the time to record its address again. A borrowed address needs the
+// collectors too. Either of them may lead.
 func (w *world) couldRecord(u *use) bool {
+	collectors := slices.DeleteFunc(slices.Collect(maps.Values(w.collectors)), func(p *process) bool { return !p.isAlive() })
+	hasCollector := len(collectors) > 0 && !slices.ContainsFunc(collectors, func(p *process) bool { return !p.hasWorkedFor(compareLimit) })
+	if u.wasBorrowed && !hasCollector {
+		return false
+	}
 	freed := slices.MaxFunc([]time.Time{w.ledger.lastLoss, u.freedAt}, time.Time.Compare)
 	return time.Since(freed) >= recordLimit && u.sandbox.node.agent.hasWorkedFor(compareLimit)
 }
@@ -278,7 +286,7 @@ func (w *world) readRecords() (before map[place]block.Slot) {
 			w.must(e.Value.Check())
 			for addr, slot := range e.Value.All() {
 				if slot.State == block.Allocated {
-					l.records[place{space, addr}] = slot
+					l.records[place{space, addr}], l.homes[place{space, addr}] = slot, e.Value.Affinity
 				}
 			}
 		}
@@ -380,10 +388,12 @@ func (w *world) mayTakeRetained(at place, was block.Slot) bool {
 func (w *world) noteLoss() {
 	l := &w.ledger
 	l.lastLoss, l.revision = time.Now(), 0
+	homes := maps.Clone(l.homes)
 	before := w.readRecords()
 	for _, u := range l.uses {
 		at := u.at
 		if !u.isLost && l.records[at] != before[at] {
+			u.wasBorrowed = homes[at] != block.Host(u.sandbox.node.name)
 			u.isLost, u.losses = true, u.losses+1
 			u.wasReported = !u.reportedAt.IsZero() && time.Since(u.reportedAt) > maxLag
 		}
