@@ -12,6 +12,7 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/permit"
 	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
@@ -114,6 +115,8 @@ func (a *audit) checkUsedAddress(f Facts, p kubefacts.Pod, addr netip.Addr, plac
 		found = a.add(UsedByAnother, object, "used by %s, and allocated to %s", pod, other.Slot.DescribeOwner())
 	case a.isBlockUnreadable(addr, places[0].Pool):
 		return // the block may contain the allocation
+	case permit.Request{}.Judge(places[0].Pool, addr, permit.InUse).Cause == permit.Gateway:
+		found = a.addReportedGateway(p, addr, places[0].Pool)
 	default:
 		found = a.add(UsedNotAllocated, object, "used by %s, and %s in the store", pod, places[0].State(a.Snapshot))
 	}

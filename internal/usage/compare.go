@@ -3,8 +3,12 @@
 package usage
 
 import (
+	"net/netip"
+	"slices"
+
 	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/pool"
 )
 
 // firstInterface is the interface whose addresses the kubelet reports.
@@ -67,6 +71,13 @@ func (u Use) IsInterface(o block.Owner) bool { return u.IsUser(o) && o.IfName ==
 func (u Use) IsProvenBy(s block.Slot) bool {
 	proves := func(o block.Owner) bool { return rebuilt.ProvesSpace(s, o) && u.IsInterface(o) }
 	return proves(s.Active) || proves(s.Alternate)
+}
+
+// MayBeOfOtherSpace reports whether a report of addr may mean another address space than space. others are the pools of
+// the other spaces. Outside the default space that is always so: the pod may have the address from another CNI plugin,
+// or the pool of the default space may be lost.
+func MayBeOfOtherSpace(addr netip.Addr, space string, others []pool.Pool) bool {
+	return space != "" || slices.ContainsFunc(others, func(p pool.Pool) bool { return p.Spec.CIDR.Contains(addr) })
 }
 
 // Disputes reports whether the record s may name the wrong one of two pods. A pod without a sandbox goes on reporting

@@ -64,7 +64,7 @@ var layers = []layer{
 	{pkg: "ipam/internal/booking", own: slices.Concat(core[:5], domain)},
 	{pkg: "ipam/internal/pooladmin", own: slices.Concat(core[:4], domain, []string{"internal/admission", "ipam/internal/booking"}), libs: []string{"go4.org/netipx"}},
 	{pkg: "ipam", own: slices.Concat(core, domain, []string{"internal/permit", "internal/rebuilt"}), libs: []string{"golang.org/x/sync/errgroup", "k8s.io/utils/clock"}},
-	{pkg: "internal/usage", own: []string{"internal/rebuilt", "ipam", "ipam/block"}},
+	{pkg: "internal/usage", own: []string{"internal/rebuilt", "ipam", "ipam/block", "ipam/pool"}},
 	{pkg: "internal/podstatus", libs: []string{"k8s.io/api/core/v1"}},
 	{pkg: "vmipam", own: append([]string{"internal/permit", "ipam", "ipam/multus"}, domain...), libs: []string{"golang.org/x/sync/semaphore"}},
 
@@ -73,7 +73,7 @@ var layers = []layer{
 	{pkg: "gc", own: append([]string{"internal/usage", "gc/internal/owner", "internal/admission", "internal/fullness", "internal/rebuilt", "ipam", "ipam/backoff", "ipam/datastore/follow", "vmipam"}, domain...), libs: []string{"github.com/prometheus/client_golang/prometheus", "go4.org/netipx", "golang.org/x/sync/errgroup", "golang.org/x/time/rate", "k8s.io/utils/clock"}},
 	{pkg: "gc/snapshot", own: append([]string{"internal/usage", "ipam", "ipam/plaintext", "ipam/datastore/codec", "ipam/datastore/kv", "ipam/datastore/memstore", "ipam/datastore/v1alpha1"}, domain...), libs: []string{"k8s.io/apimachinery/...", "k8s.io/utils/clock"}},
 	{pkg: "gc/snapshot/snapshottest", own: append([]string{"gc", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1", "vmipam"}, domain...)},
-	{pkg: "gc/audit", own: append([]string{"internal/usage", "ipam", "ipam/plaintext", "gc", "gc/internal/owner", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1", "tunnel", "vmipam"}, domain...)},
+	{pkg: "gc/audit", own: append([]string{"internal/permit", "internal/usage", "ipam", "ipam/plaintext", "gc", "gc/internal/owner", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1", "tunnel", "vmipam"}, domain...)},
 	{pkg: "gc/kubefacts", own: append([]string{"internal/podstatus", "gc", "gc/internal/owner", "gc/kubewatch", "internal/staticpod", "ipam", "ipam/multus", "ipam/wake", "tunnel"}, domain...), libs: []string{"k8s.io/api/...", "k8s.io/apimachinery/...", "k8s.io/client-go/...", "k8s.io/utils/..."}},
 
 	{pkg: "cni/internal/agentapi"},

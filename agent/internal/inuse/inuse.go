@@ -19,6 +19,7 @@ import (
 	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/internal/permit"
 	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
@@ -52,6 +53,7 @@ func (c Cluster) Find(ctx context.Context, pools []pool.Pool) (iter.Seq[ipam.Boo
 	if err != nil || len(pools) == 0 {
 		return slices.Values([]ipam.Booking(nil)), err
 	}
+	space := pools[0].Spec.AddressSpace
 	var builder netipx.IPSetBuilder
 	for _, p := range pools {
 		builder.AddPrefix(p.Spec.CIDR)
@@ -68,13 +70,13 @@ func (c Cluster) Find(ctx context.Context, pools []pool.Pool) (iter.Seq[ipam.Boo
 	if !current {
 		return nil, errors.Join(errors.New("the watch of pods is interrupted"), facts.Fault())
 	}
-	holders, overlapping, err := withoutOtherSpaces(ctx, c.Spaces, pools[0].Spec.AddressSpace, ranges, holders)
+	holders, overlapping, err := withoutOtherSpaces(ctx, c.Spaces, space, ranges, holders)
 	if err != nil {
 		return nil, err
 	}
 	isDoubtful := findDoubtful(facts, ranges.Contains)
 	others, err := scope{
-		api: c.API, space: pools[0].Spec.AddressSpace, pools: pools, listAllPools: c.listAllPools,
+		api: c.API, space: space, pools: pools, listAllPools: c.listAllPools,
 		nodesOfClaims: facts.NodesOfPodsWithClaims(), nodeUID: facts.NodeUID,
 	}.listUses(ctx, sources)
 	if err != nil {
@@ -82,19 +84,26 @@ func (c Cluster) Find(ctx context.Context, pools []pool.Pool) (iter.Seq[ipam.Boo
 	}
 	return func(yield func(ipam.Booking) bool) {
 		for h := range holders {
-			mayBeElsewhere := slices.ContainsFunc(overlapping, func(cidr netip.Prefix) bool { return cidr.Contains(h.Addr) })
 			u := usage.Use{Addr: h.Addr, Owner: h.Owner, Evidence: usage.Reported}
-			u.IsGuess = mayBeElsewhere || isDoubtful[podAddress{h.Addr, h.PodUID}]
-			if !yield(u.Booking()) {
+			u.IsGuess = usage.MayBeOfOtherSpace(h.Addr, space, overlapping) || isDoubtful[podAddress{h.Addr, h.PodUID}]
+			if mayBeRecorded(u.Addr, pools) && !yield(u.Booking()) {
 				return
 			}
 		}
 		for _, u := range others {
-			if ranges.Contains(u.Addr) && !yield(u.Booking()) {
+			if mayBeRecorded(u.Addr, pools) && !yield(u.Booking()) {
 				return
 			}
 		}
 	}, nil
+}
+
+// mayBeRecorded reports whether addr is in one of the pools, and may get a record. A router may run in a pod, and has
+// the gateway then.
+func mayBeRecorded(addr netip.Addr, pools []pool.Pool) bool {
+	return slices.ContainsFunc(pools, func(p pool.Pool) bool {
+		return p.Spec.CIDR.Contains(addr) && permit.Request{}.Judge(p, addr, permit.InUse).Outcome == permit.Granted
+	})
 }
 
 // podAddress is an address of a pod.

@@ -13,6 +13,7 @@ import (
 
 	"go4.org/netipx"
 
+	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/ipam"
@@ -41,6 +42,47 @@ func (f onePod) Reported(func(netip.Addr) bool) (iter.Seq[gc.Holder], bool) {
 	return slices.Values(holders), true
 }
 
+// find returns whether each booking that Find makes for the pool is uncertain.
+func find(t *testing.T, c Cluster, spec pool.Spec) map[netip.Addr]bool {
+	t.Helper()
+	bookings, err := c.Find(t.Context(), []pool.Pool{{Spec: spec.WithDefaults()}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := map[netip.Addr]bool{}
+	for b := range bookings {
+		got[b.Addr] = b.IsUncertain
+	}
+	return got
+}
+
+// The pod may have the address from another CNI plugin, although no other pool has it (INV-2). The gateway gets no record.
+func TestReportInAnAddressSpace(t *testing.T) {
+	gateway, addr := netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("10.0.0.2")
+	facts := onePod{pod: kubefacts.Pod{UID: "u1", Addrs: []netip.Addr{gateway, addr}}}
+	c := Cluster{Spaces: memstore.New(memstore.Options{}).Store().Spaces, Facts: func(context.Context) (Facts, error) { return facts, nil }}
+	for _, space := range []string{"", "blue"} {
+		got := find(t, c, pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24"), Gateway: pool.Gateway{Addr: gateway}, AddressSpace: space})
+		if want := map[netip.Addr]bool{addr: space != ""}; !maps.Equal(got, want) {
+			t.Errorf("space %q: uncertain: %v, want %v", space, got, want)
+		}
+	}
+}
+
+// A pod without a sandbox goes on reporting its last address, which may be retained for another pod by now (INV-2).
+func TestStatusOfAPodWithoutASandboxIsAGuess(t *testing.T) {
+	for _, tt := range []struct {
+		lacksSandbox bool
+		sandbox      string
+		want         bool
+	}{{false, "", false}, {true, "", true}, {true, "ready", false}} {
+		p := kube.PodState{IPs: []netip.Addr{netip.MustParseAddr("10.0.0.2")}, LacksSandbox: tt.lacksSandbox}
+		if got := OfPod(p, "net", tt.sandbox); len(got) != 1 || got[0].IsUncertain() != tt.want {
+			t.Errorf("%+v: got %+v", tt, got)
+		}
+	}
+}
+
 // A report that can be forged, be outdated or be of another address space, must not displace an owner (INV-2).
 func TestWhichReportsAreUncertain(t *testing.T) {
 	store := memstore.New(memstore.Options{}).Store()
@@ -52,14 +94,7 @@ func TestWhichReportsAreUncertain(t *testing.T) {
 	facts := onePod{pod: kubefacts.Pod{UID: "u1", Addrs: []netip.Addr{inStatus, inBoth, annotated}, Annotated: 1}}
 	c := Cluster{Spaces: store.Spaces, Facts: func(context.Context) (Facts, error) { return facts, nil }}
 	for _, facts.lacksSandbox = range []bool{false, true} {
-		bookings, err := c.Find(t.Context(), []pool.Pool{{Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24")}.WithDefaults()}})
-		if err != nil {
-			t.Fatal(err)
-		}
-		got := map[netip.Addr]bool{}
-		for b := range bookings {
-			got[b.Addr] = b.IsUncertain
-		}
+		got := find(t, c, pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24")})
 		if want := map[netip.Addr]bool{inStatus: facts.lacksSandbox, inBoth: true, annotated: true}; !maps.Equal(got, want) {
 			t.Errorf("uncertain: %v, want %v", got, want)
 		}

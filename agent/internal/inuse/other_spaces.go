@@ -16,17 +16,18 @@ import (
 	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
 )
 
 // withoutOtherSpaces returns those of the reported addresses in ranges that may belong to the address space, and
-// the CIDRs of the other spaces' pools that overlap the ranges.
+// the other spaces' pools that overlap the ranges.
 //
 // A pod's report does not name the space. An address belongs to another space if a record there proves that
 // ([usage.Use.IsProvenBy]). Every other address may belong to this space. A record too many is
 // safe, and is released with its pod.
 func withoutOtherSpaces(
 	ctx context.Context, spaces *datastore.Spaces, space string, ranges *netipx.IPSet, reported iter.Seq[gc.Holder],
-) (_ iter.Seq[gc.Holder], overlapping []netip.Prefix, _ error) {
+) (_ iter.Seq[gc.Holder], overlapping []pool.Pool, _ error) {
 	others, err := spaces.Pools.List(ctx, datastore.Query{})
 	if err != nil {
 		return nil, nil, fmt.Errorf("list IP pools: %w", err)
@@ -54,7 +55,7 @@ func withoutOtherSpaces(
 				byAddr[h.Addr] = append(byAddr[h.Addr], i)
 			}
 		}
-		overlapping = append(overlapping, p.Spec.CIDR)
+		overlapping = append(overlapping, p)
 		ofBlocks, err := datastore.ListAs(ctx, spaces.Open(p.Spec.AddressSpace).Blocks, datastore.Query{Pool: p.Name}, findProven)
 		if apierrors.IsForbidden(err) || apierrors.IsNotFound(err) {
 			continue // A space that lacks its CRDs or permissions must not stop the others.

@@ -116,8 +116,9 @@ func OfPod(p kube.PodState, network, sandbox string) (uses []usage.Use) {
 		}
 		return o
 	}
+	isGivenUp := p.LacksSandbox && sandbox == "" // unless the status is late
 	for _, addr := range p.IPs {
-		uses = append(uses, usage.Use{Addr: addr, Owner: ownerOn(network, vmipam.FirstInterface), Evidence: usage.Reported})
+		uses = append(uses, usage.Use{Addr: addr, Owner: ownerOn(network, vmipam.FirstInterface), Evidence: usage.Reported, IsGuess: isGivenUp})
 	}
 	for _, r := range p.Secondary {
 		mayOutlivePod := p.Launcher != nil || podrequest.CanHaveKeeper(p)

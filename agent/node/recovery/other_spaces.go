@@ -105,10 +105,9 @@ func isProvenElsewhere(u usage.Use, held []ipam.Holding) bool {
 	return slices.ContainsFunc(held, func(h ipam.Holding) bool { return h.Addr == u.Addr && u.IsProvenBy(h.Slot) })
 }
 
-// mayHave reports whether a reported address may belong to another space. Outside the default space that is always
-// so, because the pool of the default space may be among the lost objects.
+// mayHave reports whether a reported address may belong to another space.
 func (o otherSpaces) mayHave(addr netip.Addr) bool {
-	return o.own != "" || slices.ContainsFunc(o.pools, func(p pool.Pool) bool { return p.Spec.CIDR.Contains(addr) })
+	return usage.MayBeOfOtherSpace(addr, o.own, o.pools)
 }
 
 // markGuesses marks the uses that may belong to another space. A lost allocation with a sandbox is no guess,

@@ -65,7 +65,12 @@ func (a *adopter) recordAll(ctx context.Context, s survey) error {
 		return err
 	}
 	remembered := slices.DeleteFunc(s.remembered, func(h ipam.Holding) bool {
-		return results[usage.OfHolding(h)] == obs.Adopted || a.hasEndedWithDel(ctx, usage.OfHolding(h))
+		for u, result := range results {
+			if result == obs.Adopted && u.IsFrom(h) {
+				return true
+			}
+		}
+		return a.hasEndedWithDel(ctx, usage.OfHolding(h))
 	})
 	a.mu.Lock()
 	defer a.mu.Unlock()
