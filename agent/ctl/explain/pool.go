@@ -280,9 +280,12 @@ func explainRouting(p pool.Pool, hasNetwork bool) (all []Finding) {
 		})
 	}
 	if !hasTunnel {
+		next := "If they need a tunnel: " + patch + `'{"spec":{"vxlanMode":"Always"}}'`
+		if p.Spec.AssignmentMode != pool.Manual {
+			next = "If the pool is for another network, such as a LAN, keep ordinary pods out with spec.assignmentMode Manual. " + next
+		}
 		all = append(all, Finding{
-			fmt.Sprintf("pool %s has no tunnel, so its pods cannot be reached from other nodes, unless your network routes %s", p.Name, p.Spec.CIDR),
-			"If they need a tunnel: " + patch + `'{"spec":{"vxlanMode":"Always"}}'`,
+			fmt.Sprintf("pool %s has no tunnel, so its pods cannot be reached from other nodes, unless your network routes %s", p.Name, p.Spec.CIDR), next,
 		})
 	}
 	if !hasNetwork {

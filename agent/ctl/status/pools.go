@@ -216,16 +216,24 @@ func (f facts) fullPoolFinding(u ipam.PoolUtilization, isNeeded bool) Finding {
 		found.Next, found.Command = "Shrink the reservation, or add a pool:", f.program+" show reservations"
 		return found
 	}
-	users, firstRelease := f.inspectPool(u.Name, u.CIDR.Contains)
 	if u.Cooling.Sign() > 0 {
 		found.Cause = fmt.Sprintf("Pool %s is full (%s/%s in use, %s in cooldown).", u.Name, u.Allocated, countUsable(u.Usage), u.Cooling)
+	}
+	found.Evidence = append(found.Evidence, f.describeUse(u.Name, u.CIDR.Contains, u.Cooling.Sign() > 0)...)
+	return found
+}
+
+// describeUse names the users of some IPs of a pool. If waiting helps, it says first for how long.
+func (f facts) describeUse(poolName string, isCounted func(netip.Addr) bool, awaitsCooldown bool) (evidence []string) {
+	users, firstRelease := f.inspectPool(poolName, isCounted)
+	if awaitsCooldown {
 		free := firstRelease.Add(f.snapshot.value.Settings().IPCooldown)
-		found.Evidence = append(found.Evidence, fmt.Sprintf("The first cooldown ends at %s.", output.Time(free)))
+		evidence = append(evidence, fmt.Sprintf("The first cooldown ends at %s.", output.Time(free)))
 	}
 	if len(users) > 0 {
-		found.Evidence = append(found.Evidence, "Used by "+listing.FirstFew(users)+".")
+		evidence = append(evidence, "Used by "+listing.FirstFew(users)+".")
 	}
-	return found
+	return evidence
 }
 
 // inspectPool returns the users of a pool with their number of IPs, the largest first, and the earliest release of

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
@@ -53,9 +52,7 @@ func (f facts) addFullRanges(p *Part, u ipam.PoolUtilization, isNeeded map[poolP
 		if isNeeded[poolPart{u.Name, r.Range.String()}] {
 			found.State = Failed
 		}
-		if users, _ := f.inspectPool(u.Name, r.Range.Contains); len(users) > 0 {
-			found.Evidence = []string{"Used by " + listing.FirstFew(users) + "."}
-		}
+		found.Evidence = f.describeUse(u.Name, r.Range.Contains, r.Available.Sign() == 0 && r.Cooling.Sign() > 0)
 		p.add(found)
 	}
 }

@@ -28,3 +28,17 @@ func TestUnnamedRangeWithSeveralEntries(t *testing.T) {
 		t.Errorf("got %+v", p)
 	}
 }
+
+// An operator need not add addresses if the range is full only until a cooldown ends.
+func TestFullRangeSaysWhenItsCooldownEnds(t *testing.T) {
+	none, one := new(big.Int), big.NewInt(1)
+	for wantEvidence, u := range []pool.Usage{{Allocated: one, Cooling: none}, {Allocated: none, Cooling: one}} {
+		u.Capacity, u.Reserved, u.Available = one, none, none
+		var p Part
+		r := ipam.RangeUtilization{Range: pool.AddressRange{Addresses: []pool.Interval{"10.0.0.9"}}, Usage: u}
+		facts{}.addFullRanges(&p, ipam.PoolUtilization{Name: "lan", Ranges: []ipam.RangeUtilization{r}}, nil)
+		if len(p.findings) != 1 || len(p.findings[0].Evidence) != wantEvidence {
+			t.Errorf("%s cooling: got %+v", u.Cooling, p.findings)
+		}
+	}
+}

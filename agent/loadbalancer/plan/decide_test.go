@@ -4,6 +4,7 @@ package plan
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -42,7 +43,15 @@ func TestChoiceOfAFreeAddress(t *testing.T) {
 	}.run(t)
 }
 
-// A request for an IP displaces nobody (INV-1).
+// The condition tells reserved IPs from used ones, because the remedies differ.
+func TestFullPoolCountsItsReservedAddresses(t *testing.T) {
+	s := stateOf(service("a"), reserved("r", 0), pod(1), pod(2), pod(3))
+	conditionsWritten(&s)
+	if got := s.Services[0].Condition.Message; !strings.Contains(got, "1 reserved") {
+		t.Errorf("got %q", got)
+	}
+}
+
 // inRanges gives the pool a range for each address.
 func inRanges(addrs ...byte) given {
 	return func(s *State) {
@@ -52,6 +61,7 @@ func inRanges(addrs ...byte) given {
 	}
 }
 
+// A request for an IP displaces nobody (INV-1).
 func TestRequestedAddress(t *testing.T) {
 	const inUse = "a: a[]AddressInUse"
 	a := service("a", asks(2))

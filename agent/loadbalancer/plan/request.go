@@ -90,6 +90,8 @@ func requestOf(s *Service, among pools) (request, error) {
 		case !among.satisfies(wish{pools: names}, a): // case L24
 			errs = append(errs, fmt.Errorf("%s asks for %s, and annotation %s for %s; correct or remove one of the two",
 				setting, a, poolsKey[f], wish{pools: names}))
+		case among.isOutsideRequestedRanges(wish{pools: names}, a):
+			r.addNote("annotation %s has no effect, because %s asks for %s, which is in another range", poolsKey[f], setting, a)
 		}
 	}
 	if err := errors.Join(errs...); err != nil {

@@ -58,6 +58,18 @@ func TestRefusedRequests(t *testing.T) {
 	}
 }
 
+func TestRangeThatLacksTheRequestedAddressIsNamed(t *testing.T) {
+	lan := pool.Spec{CIDR: netip.MustParsePrefix("192.0.2.0/24"), AllowedUses: []pool.Use{pool.UseLoadBalancer}, Ranges: []pool.AddressRange{
+		{Name: "one", Addresses: []pool.Interval{"192.0.2.1"}}, {Name: "two", Addresses: []pool.Interval{"192.0.2.2"}},
+	}}
+	for addr, wantNotes := range map[string]int{"192.0.2.1": 0, "192.0.2.2": 1} {
+		s := dualStack(map[string]string{annotation.IPv4PoolsKey: "lan/one", annotation.AddrsKey: addr})
+		if r, err := requestOf(s, pools{{Name: "lan", Spec: lan.WithDefaults()}}); err != nil || len(r.notes) != wantNotes {
+			t.Errorf("%s: %q, %v", addr, r.notes, err)
+		}
+	}
+}
+
 func TestSettingsWithoutEffectAreNamed(t *testing.T) {
 	s := dualStack(map[string]string{annotation.IPv4PoolsKey: "typo, other", annotation.IPv6PoolsKey: "v6", "allod.io/ipAddrs": "x"})
 	s.Families, s.Annotations["metallb.io/allow-shared-ip"] = s.Families[:1], "k"
