@@ -157,7 +157,8 @@ func (a *adopter) listContested() (addrs []netip.Addr) {
 	pods := a.Host.Pods()
 	a.contested = slices.DeleteFunc(a.contested, func(u usage.Use) bool {
 		reports := func(p kube.PodState) bool {
-			return p.Is(u.Owner.PodUID) && slices.Contains(p.ListReported(), u.Addr)
+			isGivenUp := p.LacksSandbox && u.Owner.ContainerID == "" // and its next sandbox may need just this address
+			return p.Is(u.Owner.PodUID) && slices.Contains(p.ListReported(), u.Addr) && !isGivenUp
 		}
 		hadDel := u.Owner.ContainerID != "" && a.Requests.HadDel(u.Owner) // otherwise the DEL may be an earlier sandbox's
 		return hadDel || !slices.ContainsFunc(pods, reports)

@@ -97,3 +97,15 @@ func TestComparisonNeedsThePoolsOfOtherSpaces(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
+
+// A pod with a static address would otherwise wait for its own report to end.
+func TestPodWithoutASandboxContestsNothing(t *testing.T) {
+	p := with(adoptPod("u1", "10.0.0.1", nil), func(p *kube.PodState) { p.LacksSandbox = true })
+	for readySandbox, want := range map[string]int{"": 0, "c1": 1} {
+		a := adopterOn(nil, p)
+		a.setContested([]usage.Use{usage.OfHolding(heldBy("u1", readySandbox, "10.0.0.1"))})
+		if got := a.listContested(); len(got) != want {
+			t.Errorf("sandbox %q: withheld: %v", readySandbox, got)
+		}
+	}
+}
