@@ -82,13 +82,16 @@ func confirmReports(uses []usage.Use, entries []journal.Entry, space string) (ke
 	return kept
 }
 
-// findAdd returns the entry of the ADD that has given u its address, unless the address has been taken back since.
+// findAdd returns the entry of the ADD that has given u its address, unless the address has been taken back since,
+// or given to another pod.
 func findAdd(entries []journal.Entry, u usage.Use) (add journal.Entry, ok bool) {
 	for _, e := range entries {
-		if e.Addr != u.Addr || e.PodUID != u.Owner.PodUID || e.Namespace != u.Owner.Namespace || e.IfName != u.Owner.IfName {
-			continue
-		}
 		switch {
+		case e.Addr != u.Addr:
+		case e.PodUID != u.Owner.PodUID:
+			isTakenOver := e.Why == journal.ByADD && !isGivenUp(e) && e.AddressSpace == add.AddressSpace && !e.Type.Migrates()
+			ok = ok && !isTakenOver
+		case e.Namespace != u.Owner.Namespace || e.IfName != u.Owner.IfName:
 		case isGivenUp(e):
 			ok = ok && e.AddressSpace != add.AddressSpace
 		case e.Why == journal.ByADD:

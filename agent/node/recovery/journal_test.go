@@ -45,6 +45,8 @@ func TestConfirmReports(t *testing.T) {
 		"an earlier guess":             {entries{other(func(e *journal.Entry) { e.Why = journal.ByRecovery })}, []usage.Use{reported}},
 		"released":                     {entries{add, del}, []usage.Use{reported}},
 		"retained":                     {entries{add, with(del, func(e *journal.Entry) { e.Event = journal.Retained })}, []usage.Use{reported}},
+		"given to another pod":         {entries{add, other(func(e *journal.Entry) { e.PodUID = "u2" })}, []usage.Use{reported}},
+		"the same in another space":    {entries{add, other(func(e *journal.Entry) { e.PodUID, e.AddressSpace = "u2", "" })}, []usage.Use{confirmed}},
 		"released and added again":     {entries{add, del, add}, []usage.Use{confirmed}},
 		"a wrong guess was released":   {entries{add, with(del, func(e *journal.Entry) { e.AddressSpace = "" })}, []usage.Use{confirmed}},
 	} {
