@@ -126,6 +126,18 @@ func TestWideningRecordsTheNewPart(t *testing.T) {
 	})
 }
 
+// A pod that has the gateway has no record. It needs one when the gateway moves, also if no admission sees that (INV-1).
+func TestFormerGatewayIsRecorded(t *testing.T) {
+	for _, hasOldCRD := range []bool{false, true} {
+		testEdits(t, hasOldCRD, func(c *editedCluster) {
+			c.report("node-b", "router", netip.MustParseAddr("10.0.0.1"))
+			c.editTo(pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/28"), Gateway: pool.Gateway{Addr: netip.MustParseAddr("10.0.0.6")}})
+			after(changeDelay)
+			c.wantRecorded()
+		})
+	}
+}
+
 func TestNarrowingFollowsTheLastPod(t *testing.T) {
 	testEdits(t, false, func(c *editedCluster) {
 		cfg := datastore.ConfigDefaults()

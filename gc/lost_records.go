@@ -95,12 +95,13 @@ func (s *State) watchAffinity(c datastore.Change[datastore.AffinityKey, datastor
 
 // watchPool calls ApplyPool, and notes the range of a new pool for a comparison with the pods, once the pool has a
 // status. Activating a pool records the addresses that pods have in it, but not if the pool is disabled or an older
-// version has activated it. The new part of a widened pool is noted too, for the pods that have started since its
-// admission looked.
+// version has activated it. The new part of a widened pool is noted too, and a pool with a new gateway, for the pods
+// that have started since its admission looked.
 func (s *State) watchPool(c datastore.Change[string, pool.Pool]) {
 	before, after := s.pools.items[c.Entry.Key], c.Entry.Value
 	isNew := before.UID != after.UID || before.Status.ObservedGeneration == 0
-	if c.Kind == datastore.Put && isNew && after.Status.ObservedGeneration != 0 {
+	hasNewGateway := before.Spec.Gateway != after.Spec.Gateway
+	if c.Kind == datastore.Put && (isNew || hasNewGateway) && after.Status.ObservedGeneration != 0 {
 		s.losses.addRange(after.Spec.CIDR)
 	}
 	if c.Kind == datastore.Put && !isNew {

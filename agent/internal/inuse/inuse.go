@@ -82,28 +82,29 @@ func (c Cluster) Find(ctx context.Context, pools []pool.Pool) (iter.Seq[ipam.Boo
 	if err != nil {
 		return nil, err
 	}
+	isWanted := func(addr netip.Addr) bool {
+		return slices.ContainsFunc(pools, func(p pool.Pool) bool { return MayBeRecorded(addr, p) })
+	}
 	return func(yield func(ipam.Booking) bool) {
 		for h := range holders {
 			u := usage.Use{Addr: h.Addr, Owner: h.Owner, Evidence: usage.Reported}
 			u.IsGuess = usage.MayBeOfOtherSpace(h.Addr, space, overlapping) || isDoubtful[podAddress{h.Addr, h.PodUID}]
-			if mayBeRecorded(u.Addr, pools) && !yield(u.Booking()) {
+			if isWanted(u.Addr) && !yield(u.Booking()) {
 				return
 			}
 		}
 		for _, u := range others {
-			if mayBeRecorded(u.Addr, pools) && !yield(u.Booking()) {
+			if isWanted(u.Addr) && !yield(u.Booking()) {
 				return
 			}
 		}
 	}, nil
 }
 
-// mayBeRecorded reports whether addr is in one of the pools, and may get a record. A router may run in a pod, and has
-// the gateway then.
-func mayBeRecorded(addr netip.Addr, pools []pool.Pool) bool {
-	return slices.ContainsFunc(pools, func(p pool.Pool) bool {
-		return p.Spec.CIDR.Contains(addr) && permit.Request{}.Judge(p, addr, permit.InUse).Outcome == permit.Granted
-	})
+// MayBeRecorded reports whether addr is in the pool, and may get a record. A router may run in a pod, and has the
+// gateway then.
+func MayBeRecorded(addr netip.Addr, p pool.Pool) bool {
+	return p.Spec.CIDR.Contains(addr) && permit.Request{}.Judge(p, addr, permit.InUse).Outcome == permit.Granted
 }
 
 // podAddress is an address of a pod.

@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"github.com/allod/allod/agent/internal/inuse"
 	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -160,7 +161,7 @@ func (o *otherNodes) listUnrecorded(reports []sighting, pools []datastore.Entry[
 	for _, r := range reports {
 		addr := r.Addr
 		isInActivePool := slices.ContainsFunc(pools, func(e datastore.Entry[string, pool.Pool]) bool {
-			return e.Value.Status.Allocatable && e.Value.Spec.CIDR.Contains(addr)
+			return e.Value.Status.Allocatable && inuse.MayBeRecorded(addr, e.Value)
 		})
 		var slot block.Slot
 		if i := slices.IndexFunc(blocks, func(e datastore.Entry[netip.Prefix, block.Block]) bool { return e.Key.Contains(addr) }); i >= 0 {

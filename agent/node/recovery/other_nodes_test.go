@@ -12,6 +12,7 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
@@ -123,3 +124,16 @@ func TestRecordElsewhereLeavesOtherPodsWithheld(t *testing.T) {
 }
 
 func (c *neighbours) isOwnBlock(netip.Prefix) bool { return !c.isBorrowed }
+
+// The gateway never gets a record, so every ADD would list the cluster again.
+func TestRouterInAPodIsNoUnrecordedAddress(t *testing.T) {
+	c := newNeighbours(t)
+	c.startPod()
+	for gateway, want := range map[string]int{"10.0.0.1": 1, "10.0.0.2": 0} {
+		spec := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24"), Gateway: pool.Gateway{Addr: netip.MustParseAddr(gateway)}}
+		pools := []datastore.Entry[string, pool.Pool]{{Value: pool.Pool{Spec: spec.WithDefaults(), Status: pool.Status{Allocatable: true}}}}
+		if got, _ := c.listUnrecorded(listSightings(c.pods), pools, nil); len(got) != want {
+			t.Errorf("with the gateway %s: %v", gateway, got)
+		}
+	}
+}

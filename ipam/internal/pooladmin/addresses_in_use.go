@@ -19,7 +19,8 @@ import (
 // recordBeforeActivation records the addresses that are already in use in the pools which the status writes
 // in grants are about to activate. A node agent sees only its own pods and may be down, so no node may
 // allocate from such a pool before that. The parts of a split pool are skipped, because they inherit its
-// records. Of a widened pool only the new part counts. The result maps the name of each pool that failed to its error.
+// records. Of a widened pool only the new part counts. A new gateway counts as an activation, because the pod that
+// has the former one has no record. The result maps the name of each pool that failed to its error.
 func (c Admin) recordBeforeActivation(ctx context.Context, r *admissionState, grants []statusWrite) map[string]error {
 	var pools []pool.Pool
 	var serving []netip.Prefix // the old parts of widened pools
@@ -27,10 +28,11 @@ func (c Admin) recordBeforeActivation(ctx context.Context, r *admissionState, gr
 		p := r.entries[w.index].Value
 		isSuccessor := slices.ContainsFunc(r.entries, func(e poolEntry) bool { return p.SuccessorOf(e.Value) })
 		isWidened := w.want.Spec.CIDR.Bits() < p.Spec.CIDR.Bits()
+		hasNewGateway := w.want.Spec.Gateway != p.Spec.Gateway
 		if isWidened && p.Status.Allocatable {
 			serving = append(serving, p.Spec.CIDR)
 		}
-		if isWidened || (!p.Status.Allocatable && !isSuccessor) {
+		if isWidened || hasNewGateway || (!p.Status.Allocatable && !isSuccessor) {
 			p.Spec = w.want.Spec // generation and status stay those that the store has
 			pools = append(pools, p)
 		}
