@@ -29,7 +29,7 @@ func (c Admin) recordBeforeActivation(ctx context.Context, r *admissionState, gr
 		isSuccessor := slices.ContainsFunc(r.entries, func(e poolEntry) bool { return p.SuccessorOf(e.Value) })
 		isWidened := w.want.Spec.CIDR.Bits() < p.Spec.CIDR.Bits()
 		hasNewGateway := w.want.Spec.Gateway != p.Spec.Gateway
-		if isWidened && p.Status.Allocatable {
+		if isWidened && p.Status.Allocatable && !hasNewGateway {
 			serving = append(serving, p.Spec.CIDR)
 		}
 		if isWidened || hasNewGateway || (!p.Status.Allocatable && !isSuccessor) {

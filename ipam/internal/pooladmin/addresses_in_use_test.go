@@ -23,30 +23,32 @@ func TestAdmissionRecordsTheFormerGateway(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	former := netip.MustParseAddr("10.0.0.1")
-	store := memstore.New(memstore.Options{AdmitLater: true}).Store()
-	var reported []ipam.Booking
-	c := ipam.New(store, ipam.Options{InUse: func(context.Context, []pool.Pool) (iter.Seq[ipam.Booking], error) {
-		return slices.Values(reported), nil
-	}})
-	spec := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24"), Gateway: pool.Gateway{Addr: former}}.WithDefaults()
-	_, err := store.Pools.Create(t.Context(), "lan", pool.Pool{Name: "lan", Spec: spec})
-	must(err)
-	_, err = c.ReconcilePools(t.Context())
-	must(err)
+	former := netip.MustParseAddr("10.0.0.0")
+	for _, cidr := range []string{"10.0.0.0/24", "10.0.0.0/23"} {
+		store := memstore.New(memstore.Options{AdmitLater: true}).Store()
+		var reported []ipam.Booking
+		c := ipam.New(store, ipam.Options{InUse: func(context.Context, []pool.Pool) (iter.Seq[ipam.Booking], error) {
+			return slices.Values(reported), nil
+		}})
+		spec := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24"), Gateway: pool.Gateway{First: true}}.WithDefaults()
+		_, err := store.Pools.Create(t.Context(), "lan", pool.Pool{Name: "lan", Spec: spec})
+		must(err)
+		_, err = c.ReconcilePools(t.Context())
+		must(err)
 
-	reported = []ipam.Booking{{Addr: former, Type: block.Workload, Handle: "shop.router", Owner: block.Owner{Namespace: "shop", Pod: "router", PodUID: "u1", Node: "node-a"}}}
-	e, err := store.Pools.Get(t.Context(), "lan")
-	must(err)
-	spec.Gateway.Addr = former.Next()
-	e.Value = e.Value.WithSpec(spec)
-	_, err = store.Pools.Update(t.Context(), e)
-	must(err)
-	pools, err := c.ReconcilePools(t.Context())
-	must(err)
-	found, err := c.Locate(t.Context(), former)
-	must(err)
-	if pools[0].Edit != nil || len(found) != 1 || found[0].Handle != "shop.router" {
-		t.Errorf("the edit is %+v, and the record %+v", pools[0].Edit, found)
+		reported = []ipam.Booking{{Addr: former, Type: block.Workload, Handle: "shop.router", Owner: block.Owner{Namespace: "shop", Pod: "router", PodUID: "u1", Node: "node-a"}}}
+		e, err := store.Pools.Get(t.Context(), "lan")
+		must(err)
+		spec.CIDR, spec.Gateway = netip.MustParsePrefix(cidr), pool.Gateway{Second: true}
+		e.Value = e.Value.WithSpec(spec)
+		_, err = store.Pools.Update(t.Context(), e)
+		must(err)
+		pools, err := c.ReconcilePools(t.Context())
+		must(err)
+		found, err := c.Locate(t.Context(), former)
+		must(err)
+		if pools[0].Edit != nil || len(found) != 1 || found[0].Handle != "shop.router" {
+			t.Errorf("%s: the edit is %+v, and the record %+v", cidr, pools[0].Edit, found)
+		}
 	}
 }
