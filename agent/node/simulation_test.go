@@ -269,12 +269,33 @@ func (w *world) awaitClaim() {
 	}
 }
 
+// evictRivals deletes the pods for which a waiting pod must stand back, as the manual tells the operator. Such a pod has
+// the same address in the other address space, and after a loss no runtime and journal can prove that.
+func (w *world) evictRivals() {
+	if w.ledger.lastLoss.IsZero() || (!w.options.has("no-runtime") && !w.options.has("no-journal")) {
+		return
+	}
+	for at, s := range w.ledger.records {
+		waiting := w.objects.pods[s.Active.Pod]
+		if !s.IsSticky() || waiting.uid != s.Active.PodUID || waiting.hasEnded || w.isRunning(waiting) {
+			continue
+		}
+		w.evict(func(p pod) bool {
+			isInOtherSpace := func(u *use) bool { return u.sandbox.pod.uid == p.uid && u.at.addr == at.addr && u.at != at }
+			return p.uid != waiting.uid && slices.ContainsFunc(w.ledger.uses, isInOtherSpace)
+		})
+	}
+}
+
 // settle waits until all is well, and nobody has written for longer than any pause of the collector.
 func (w *world) settle() {
 	const quietFor = 2 * gracePeriod
 	var unrest *violation
 	lastWrite, writes := time.Now(), -1
 	for began := time.Now(); time.Since(began) < settleLimit && !w.hasFailed(); sleep(w.ctx, 20*time.Second) {
+		if time.Since(began) > settleLimit/3 {
+			w.change(w.evictRivals)
+		}
 		w.locked(func() {
 			if w.ledger.writes != writes {
 				lastWrite, writes = time.Now(), w.ledger.writes
