@@ -72,7 +72,7 @@ func (a *Agent) makeAllSticky(ctx context.Context, s *space) error {
 		if !isListed || !isPodAddress {
 			continue
 		}
-		if rebuilt.IsFromReport(h.Slot) || a.isInFlight(h.Active.Attachment()) {
+		if rebuilt.IsFromReport(h.Slot) || a.backend.turns.mayBeInFlight(agentapi.Attachment(h.Active.Attachment())) {
 			continue // recovery or the request may still change the record
 		}
 		err = errors.Join(err, a.makeSticky(ctx, s, pod, h))

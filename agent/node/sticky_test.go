@@ -170,6 +170,12 @@ func TestAddressOfARunningPodBecomesSticky(t *testing.T) {
 			_, err := n.agent.turns.take(n.t.Context(), attachment("u1"))
 			n.must(err)
 		}, block.Workload},
+		"a request is in flight, and the record names no sandbox": {func(n *wiredNode, _ *corev1.Pod) {
+			n.giveTo(addr, with(ordinary, func(o *block.Owner) { o.ContainerID = "" }))
+			n.start()
+			_, err := n.agent.turns.take(n.t.Context(), attachment("u1"))
+			n.must(err)
+		}, block.Workload},
 		"its retained addresses cannot be read": {func(n *wiredNode, _ *corev1.Pod) {
 			n.onCall(func(o memstore.Op) error {
 				if o.Verb == memstore.List {

@@ -66,6 +66,13 @@ func (t *turns) isInFlight(a agentapi.Attachment) bool {
 	return t.keys[a] != nil
 }
 
+// mayBeInFlight is isInFlight for the attachment of a record. If that names no sandbox, any request may be for its pod.
+func (t *turns) mayBeInFlight(a agentapi.Attachment) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.keys[a] != nil || (a.ContainerID == "" && len(t.keys) > 0)
+}
+
 // listInFlight returns the attachments of a network with a request in flight.
 func (t *turns) listInFlight(network string) []agentapi.Attachment {
 	t.mu.Lock()
