@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	"github.com/allod/allod/agent/internal/gate"
+	"github.com/allod/allod/agent/internal/inuse"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/internal/usage"
@@ -293,7 +294,7 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 	return s, nil
 }
 
-// groupByPool groups the uses by the CIDR of their pool. It drops those in no pool: if another CNI plugin
+// groupByPool groups the uses by the CIDR of their pool. It drops a gateway, and those in no pool: if another CNI plugin
 // serves the pods' main network, the attempt to record each of its addresses would cost several LIST calls. An
 // address from an annotation counts only in an active pool, because the pool of a network that whereabouts
 // still serves is disabled.
@@ -308,7 +309,7 @@ func (a *adopter) groupByPool(ctx context.Context, uses []usage.Use) (map[netip.
 	byPool := map[netip.Prefix][]usage.Use{}
 	for _, u := range uses {
 		i := slices.IndexFunc(pools, func(p pool.Pool) bool {
-			return p.Spec.CIDR.Contains(u.Addr) && (p.Status.Allocatable || u.Evidence != usage.Annotated)
+			return inuse.MayBeRecorded(u.Addr, p) && (p.Status.Allocatable || u.Evidence != usage.Annotated)
 		})
 		if i >= 0 {
 			byPool[pools[i].Spec.CIDR] = append(byPool[pools[i].Spec.CIDR], u)

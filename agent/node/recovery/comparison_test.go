@@ -186,6 +186,14 @@ func TestLostRecordThatMayHaveEndedIsKept(t *testing.T) {
 	}
 }
 
+func TestLostRecordThatMayHaveEndedIsForgottenOnceWritten(t *testing.T) {
+	a := adopterOn(&adoptLibrary{}, adoptPod("u1", "10.0.0.2", nil))
+	a.noteLoss([]ipam.Holding{with(heldBy("u1", "c1", "10.0.0.1"), func(h *ipam.Holding) { h.Active.IfName = "eth0" })})
+	if err := a.compareWithStore(t.Context()); err != nil || len(a.listLost()) > 0 {
+		t.Errorf("%v; remembered: %v", err, a.listLost())
+	}
+}
+
 // A rebuilt record knows no more than the report that it came from. If it came back after that report, it would leak (INV-3).
 func TestLostRecordOfAnOutdatedReportStaysLost(t *testing.T) {
 	for name, change := range map[string]func(*ipam.Holding){
@@ -235,6 +243,18 @@ func TestAnnotationCountsOnlyInAnActivePool(t *testing.T) {
 		p.Secondary = []kubefacts.ReportedAddress{{Addr: netip.MustParseAddr("10.0.0.2"), Interface: "net1", Definition: "lan"}}
 	}))
 	if err := a.compareWithStore(t.Context()); err != nil || !slices.Equal(l.assigned, []string{"10.0.0.1 shop.pod-u1"}) {
+		t.Errorf("assigned %v, %v", l.assigned, err)
+	}
+}
+
+// A router may run in a pod. The store would refuse its address, and each comparison would count a failure.
+func TestGatewayInAPodIsLeftAlone(t *testing.T) {
+	l := &adoptLibrary{}
+	a := adopterOn(l, adoptPod("router", "10.0.0.1", nil), adoptPod("u2", "10.0.0.2", nil))
+	a.listPools = func(context.Context) ([]pool.Pool, error) {
+		return []pool.Pool{with(activePool("lan", "10.0.0.0/24"), func(p *pool.Pool) { p.Spec.BlockSize, p.Spec.Gateway.Addr = 26, netip.MustParseAddr("10.0.0.1") })}, nil
+	}
+	if err := a.compareWithStore(t.Context()); err != nil || !slices.Equal(l.assigned, []string{"10.0.0.2 shop.pod-u2"}) {
 		t.Errorf("assigned %v, %v", l.assigned, err)
 	}
 }
