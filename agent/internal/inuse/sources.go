@@ -100,6 +100,10 @@ func (in scope) listUses(ctx context.Context, from []source) (all []usage.Use, e
 	return all, nil
 }
 
+// HasGivenUp reports whether the addresses that p reports are those of a sandbox that has ended. sandbox is the ID of
+// one that the caller knows to run, or "". That counts for more, because the pod's status may be late.
+func HasGivenUp(p kube.PodState, sandbox string) bool { return p.LacksSandbox && sandbox == "" }
+
 // OfPod returns the uses that a pod reports, if it may run: those in its status, and then those in its annotation.
 // network is that of its first interface, and sandbox the ID of its sandbox. Both may be "".
 func OfPod(p kube.PodState, network, sandbox string) (uses []usage.Use) {
@@ -116,9 +120,8 @@ func OfPod(p kube.PodState, network, sandbox string) (uses []usage.Use) {
 		}
 		return o
 	}
-	isGivenUp := p.LacksSandbox && sandbox == "" // unless the status is late
 	for _, addr := range p.IPs {
-		uses = append(uses, usage.Use{Addr: addr, Owner: ownerOn(network, vmipam.FirstInterface), Evidence: usage.Reported, IsGuess: isGivenUp})
+		uses = append(uses, usage.Use{Addr: addr, Owner: ownerOn(network, vmipam.FirstInterface), Evidence: usage.Reported, IsGuess: HasGivenUp(p, sandbox)})
 	}
 	for _, r := range p.Secondary {
 		mayOutlivePod := p.Launcher != nil || podrequest.CanHaveKeeper(p)

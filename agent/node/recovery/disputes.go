@@ -22,14 +22,14 @@ import (
 // sighting is a use on any node.
 type sighting struct {
 	usage.Use
-	lacksSandbox bool // its pod is known to have none
+	isGivenUp bool
 }
 
 func listSightings(pods []kube.PodState) (all []sighting) {
 	for _, p := range pods {
 		for _, u := range inuse.OfPod(p, "", "") {
 			u.Owner.Node = p.Node
-			all = append(all, sighting{u, p.LacksSandbox})
+			all = append(all, sighting{u, inuse.HasGivenUp(p, "")})
 		}
 	}
 	return all
@@ -37,7 +37,7 @@ func listSightings(pods []kube.PodState) (all []sighting) {
 
 // disputes reports whether r disputes the record s of its address. A pod without a sandbox disputes none, or the two
 // pods could wait for each other.
-func (r sighting) disputes(s block.Slot) bool { return !r.lacksSandbox && r.Disputes(s) }
+func (r sighting) disputes(s block.Slot) bool { return !r.isGivenUp && r.Disputes(s) }
 
 // Doubts tells which records of a node may name the wrong pod, without a call to the API server.
 type Doubts struct {

@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/agent/internal/inuse"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/gc/kubefacts"
@@ -157,7 +158,7 @@ func (a *adopter) listContested() (addrs []netip.Addr) {
 	pods := a.Host.Pods()
 	a.contested = slices.DeleteFunc(a.contested, func(u usage.Use) bool {
 		reports := func(p kube.PodState) bool {
-			isGivenUp := p.LacksSandbox && u.Owner.ContainerID == "" // and its next sandbox may need just this address
+			isGivenUp := inuse.HasGivenUp(p, u.Owner.ContainerID) // and its next sandbox may need just this address
 			return p.Is(u.Owner.PodUID) && slices.Contains(p.ListReported(), u.Addr) && !isGivenUp
 		}
 		hadDel := u.Owner.ContainerID != "" && a.Requests.HadDel(u.Owner) // otherwise the DEL may be an earlier sandbox's
