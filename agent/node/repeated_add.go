@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/permit"
@@ -16,6 +17,7 @@ import (
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/warm"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/vmipam"
 )
 
 // lastKnown has what the agent knew when the API server became unreachable.
@@ -31,8 +33,8 @@ type lastKnown struct {
 // this node was cut off. docs/design/node.md has all reasons.
 func (k lastKnown) answerRepeatedAdd(ctx context.Context, r agentapi.AddRequest) *agentapi.AddReply {
 	// A launcher is not served: the target of a live migration may have moved its address to another node.
-	isOrdinaryPod := slices.ContainsFunc(k.pods(), func(p kube.PodState) bool { return p.Is(r.Pod.UID) && p.Launcher == nil })
-	if !isOrdinaryPod {
+	pods := slices.DeleteFunc(k.pods(), func(p kube.PodState) bool { return !p.Is(r.Pod.UID) || p.Launcher != nil })
+	if len(pods) == 0 {
 		return nil
 	}
 	entries, err := k.cache.Store().Pools.List(ctx, datastore.Query{MayBeStale: true})
@@ -45,7 +47,9 @@ func (k lastKnown) answerRepeatedAdd(ctx context.Context, r agentapi.AddRequest)
 	}
 	var reply agentapi.AddReply
 	var got []agentapi.Address
+	servesFirst := false
 	for _, a := range k.cache.Untouched() {
+		servesFirst = servesFirst || (a.Slot.Active.ContainerID == r.ContainerID && a.Slot.Active.IfName == vmipam.FirstInterface)
 		if !a.Slot.Holds(block.Attachment(r.Attachment)) {
 			continue
 		}
@@ -58,7 +62,8 @@ func (k lastKnown) answerRepeatedAdd(ctx context.Context, r agentapi.AddRequest)
 		reply.SetFormerCIDRs(pools[i].Spec.CIDR, pools[i].FormerCIDRs)
 	}
 	slices.SortFunc(got, func(x, y agentapi.Address) int { return x.Addr.Compare(y.Addr) })
-	if !satisfiesRequest(got, r) {
+	// The ADD that has just failed may have written only some of the addresses that the pod asks for.
+	if r.Addrs, err = podrequest.ListStatic(r, pods[0].Meta, servesFirst); err != nil || !satisfiesRequest(got, r) {
 		return nil
 	}
 	reply.Addresses = got

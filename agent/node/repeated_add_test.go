@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"net/url"
 	"reflect"
+	"strings"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -14,6 +15,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/ipam"
@@ -67,6 +69,15 @@ func TestRepeatedAddInAnOutage(t *testing.T) {
 		"the server refuses": {during: func(s scene) { s.failWith(apierrors.NewUnauthorized("")) }},
 		"another static address": {during: func(s scene) {
 			s.r.Addrs = []netip.Addr{netip.MustParseAddr("10.9.9.9"), netip.MustParseAddr("fd00::9:9")}
+		}},
+		"its annotation names one more address": {during: func(s scene) {
+			var held []string
+			for _, a := range s.memory.Untouched() {
+				if a.Slot.Active.ContainerID == "c1" {
+					held = append(held, a.Addr.String())
+				}
+			}
+			s.pod.Annotations = map[string]string{annotation.AddrsKey: `["` + strings.Join(append(held, "10.9.9.9"), `", "`) + `"]`}
 		}},
 		"after its DEL": {during: func(s scene) { _ = s.Del(s.t.Context(), del("c1")) }},
 		"after a release without a DEL was sent": {during: func(s scene) {

@@ -178,7 +178,11 @@ func (w *world) excuse(addr netip.Addr, why string) {
 // noteAdd judges the addresses that the ADD r has returned. p has served it, from began until now.
 func (w *world) noteAdd(s *sandbox, i *iface, r agentapi.AddRequest, p *process, began time.Time) {
 	l := &w.ledger
-	if isStatic := templates[s.pod.name].static != "" && i.name == "eth0"; !isStatic && len(i.addrs) != r.Num4+r.Num6 {
+	want := r.Num4 + r.Num6
+	if static := templates[s.pod.name].static; static != "" && i.name == "eth0" {
+		want = strings.Count(static, ",") + 1
+	}
+	if len(i.addrs) != want {
 		w.fail(wrongIP, s.pod.name, "%s has got %v", s, i.addrs)
 	}
 	for _, addr := range i.addrs {

@@ -186,6 +186,20 @@ func (s Surroundings) Inform(ctx context.Context, r agentapi.AddRequest) (direct
 	return informed, nil
 }
 
+// ListStatic returns the addresses that a pod asks for by name on the interface of r, as [Surroundings.Inform] would
+// without a call. servesFirst says that the sandbox has its first interface from Allod.
+func ListStatic(r agentapi.AddRequest, pod kube.Meta, servesFirst bool) ([]netip.Addr, error) {
+	asks, err := sourcesOf(r.Attachment, kube.Meta{}, pod) // A namespace cannot name an address.
+	if err != nil {
+		return nil, err
+	}
+	if r.IfName != vmipam.FirstInterface && asks.hasPlainRequest() && servesFirst {
+		asks = asks.forSecondaryInterface(r)
+	}
+	request, _, err := asks.applyTo(r)
+	return request.Addrs, err
+}
+
 // warnOfNearMisses logs the annotations of a pod or its namespace that look like ours and have no effect. They
 // do not fail the ADD, because they may belong to another product.
 func (s Surroundings) warnOfNearMisses(ctx context.Context, p agentapi.Pod, whose string, m kube.Meta) {
