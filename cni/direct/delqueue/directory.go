@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"golang.org/x/sys/unix"
 
@@ -232,6 +233,17 @@ func isUnfit(err error) bool {
 // The error is fs.ErrNotExist, an *unfitError, or an error of the disk. An entry of another store
 // counts as one that does not exist.
 func (q *Queue) openEntry(path string) (*os.File, entry, error) {
+	return q.openFile(path, filepath.Base(path), q.node)
+}
+
+// openDead is openEntry for a file in dead/, which may belong to any node, and have the suffix of setAside.
+func (q *Queue) openDead(path string) (*os.File, entry, error) {
+	sum, _, _ := strings.Cut(filepath.Base(path), ".")
+	return q.openFile(path, sum+".json", "")
+}
+
+// openFile opens the entry with this name at path, if it is one of the node.
+func (q *Queue) openFile(path, name, node string) (*os.File, entry, error) {
 	f, err := os.OpenFile(path, os.O_RDONLY|unix.O_NOFOLLOW|unix.O_NONBLOCK, 0)
 	switch {
 	case errors.Is(err, unix.ELOOP), errors.Is(err, unix.ENXIO):
@@ -239,7 +251,7 @@ func (q *Queue) openEntry(path string) (*os.File, entry, error) {
 	case err != nil:
 		return nil, entry{}, err
 	}
-	e, err := q.readFile(f)
+	e, err := q.readFile(f, name, node)
 	if err != nil {
 		_ = f.Close()
 		return nil, entry{}, err
@@ -247,8 +259,8 @@ func (q *Queue) openEntry(path string) (*os.File, entry, error) {
 	return f, e, nil
 }
 
-// readFile decodes an open entry, and checks that it belongs to this store and this node.
-func (q *Queue) readFile(f *os.File) (entry, error) {
+// readFile decodes an open entry, and checks that it belongs to this store and to the node.
+func (q *Queue) readFile(f *os.File, name, node string) (entry, error) {
 	info, err := f.Stat()
 	switch {
 	case err != nil:
@@ -260,14 +272,14 @@ func (q *Queue) readFile(f *os.File) (entry, error) {
 	if err != nil {
 		return entry{}, err
 	}
-	e, err := decodeEntry(filepath.Base(f.Name()), data)
+	e, err := decodeEntry(name, data)
 	switch {
 	case err != nil:
 		return entry{}, unreadableError("%w", err)
 	case q.isForOtherStore(e):
 		return entry{}, errOtherStore
-	case e.Node != "" && q.node != "" && e.Node != q.node: // An unknown name matches any node (case D4).
-		return entry{}, &unfitError{"other-node", fmt.Errorf("it was queued on node %s, and this is %s", e.Node, q.node)}
+	case e.Node != "" && node != "" && e.Node != node: // An unknown name matches any node (case D4).
+		return entry{}, &unfitError{"other-node", fmt.Errorf("it was queued on node %s, and this is %s", e.Node, node)}
 	}
 	return e, nil
 }
@@ -295,7 +307,7 @@ func (q *Queue) setAside(path string) error {
 		if err := os.Rename(path, to); err != nil {
 			return err
 		}
-		q.log.Warn("a file in the DEL queue is damaged or belongs to another node; it was moved and is never replayed: look at the file and delete it",
+		q.log.Warn("a file in the DEL queue is damaged or belongs to another node; it was moved and is never replayed: if it stays, look at the file and delete it",
 			"file", to, "node", q.node, "err", unfit)
 		return nil
 	}

@@ -55,6 +55,7 @@ func (q *Queue) Run(ctx context.Context, replay func(context.Context, agentapi.A
 		case <-q.added:
 			q.refreshSchedule(s, &logged)
 		case <-look.C:
+			q.removeSettledDead(ctx)
 			q.refreshSchedule(s, &logged)
 		case <-due.C:
 		}
@@ -198,4 +199,26 @@ func (q *Queue) moveToDead(r result) {
 	}
 	q.log.Warn("the store refuses a queued DEL, so its address stays allocated: remove the cause and restart the agent, which then repeats the DEL",
 		"file", to, "err", r.err)
+}
+
+// removeSettledDead removes the dead letters that have nothing left to release, because somebody else has done it, or
+// because they are those of another node. A damaged file stays, since nobody knows what it was about.
+func (q *Queue) removeSettledDead(ctx context.Context) {
+	if q.Holds == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, scanInterval)
+	defer cancel()
+	files, _ := os.ReadDir(q.deadPath("")) // Stats reports the error
+	for _, file := range files {
+		path := q.deadPath(file.Name())
+		f, e, err := q.openDead(path)
+		if err != nil {
+			continue
+		}
+		if holds, err := q.Holds(ctx, e.Attachment); err == nil && !holds && q.withDirLock(func() error { return removeIfUnchanged(path, f) }) == nil {
+			q.log.Info("a DEL that was given up is removed, because this node has no address of it", logAttrs(e.DelRequest)...)
+		}
+		_ = f.Close()
+	}
 }

@@ -299,3 +299,28 @@ func TestJudge(t *testing.T) {
 		})
 	}
 }
+
+func TestDeadLetterEndsWithItsRecord(t *testing.T) {
+	dir := t.TempDir()
+	synctest.Test(t, func(t *testing.T) {
+		q, log := newQueue(dir)
+		const recorded, unknown, released, ofOtherNode = 0, 1, 2, 3
+		q.Holds = func(_ context.Context, a agentapi.Attachment) (bool, error) {
+			if a == request(unknown).Attachment {
+				return false, errors.New("the store is down")
+			}
+			return a == request(recorded).Attachment, nil
+		}
+		for _, i := range []int{recorded, unknown, released} {
+			put(t, q, i)
+		}
+		put(t, New(dir, "renamed", newLog(log)), ofOtherNode)
+		s := newStore(t)
+		s.set(always(forbidden()))
+		defer s.run(q)()
+		pass(2 * time.Hour)
+		if diff := cmp.Diff(Stats{Dead: 2}, stats(t, q)); diff != "" || !has(t, q, recorded) || !has(t, q, unknown) {
+			t.Errorf("the wrong letters are left: %s", diff)
+		}
+	})
+}
