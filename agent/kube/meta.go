@@ -85,6 +85,7 @@ type PodState struct {
 	HostNetwork    bool // the pod uses the node's addresses and has none of its own
 	Terminal       bool // phase Succeeded or Failed: no container starts again
 	Deleting       bool // being deleted; its containers may still run
+	HasHostPorts   bool
 	// LacksSandbox says that the kubelet reports no sandbox. The addresses are then those of an earlier one.
 	LacksSandbox bool
 }
@@ -99,6 +100,9 @@ func podStateOf(p *corev1.Pod) PodState {
 	s.Node = p.Spec.NodeName
 	s.LacksSandbox = podstatus.LacksSandbox(p)
 	s.ResourceClaims = listResourceClaims(p)
+	s.HasHostPorts = slices.ContainsFunc(p.Spec.Containers, func(c corev1.Container) bool {
+		return slices.ContainsFunc(c.Ports, func(port corev1.ContainerPort) bool { return port.HostPort != 0 })
+	})
 	for _, ip := range p.Status.PodIPs {
 		if a, err := netip.ParseAddr(ip.IP); err == nil { // an invalid address can only come from the runtime, and is left out
 			s.IPs = append(s.IPs, a)

@@ -17,6 +17,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/rest"
 
+	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/ipam/wake"
 )
 
@@ -93,10 +94,10 @@ func (r *Rights) noteAnswer(ctx context.Context, refused bool) {
 	switch wasRefused := !r.refusedSince.IsZero(); {
 	case refused && !wasRefused:
 		r.refusedSince = time.Now()
-		r.log.ErrorContext(ctx, "the credential is refused", "err", errTokenRefused)
+		r.log.ErrorContext(ctx, nodecheck.LogTokenRefused, "err", errTokenRefused)
 	case !refused && wasRefused:
 		r.refusedSince = time.Time{}
-		r.log.InfoContext(ctx, "the credential is no longer refused")
+		r.log.InfoContext(ctx, nodecheck.LogTokenAccepted)
 	}
 }
 
@@ -173,7 +174,7 @@ func (r *Rights) setMissing(ctx context.Context, missing []Access) error {
 	before := missingError(r.missing)
 	err := missingError(missing)
 	if err != nil && (before == nil || before.Error() != err.Error()) {
-		r.log.ErrorContext(ctx, "permissions are missing", "err", err)
+		r.log.ErrorContext(ctx, nodecheck.LogRightsMissing, "err", err)
 	}
 	r.missing = missing
 	return err

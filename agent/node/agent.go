@@ -36,6 +36,7 @@ import (
 	"github.com/allod/allod/cni/direct/delqueue"
 	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/cni/linkaddr"
+	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -153,6 +154,9 @@ func (a *Agent) buildAllocator(store datastore.Store, runtimes []sweep.Source) {
 	a.history = journal.NewQueuedRecorder(journal.OfNode(o.StateDir, o.LockFile), a.log)
 	a.queue = delqueue.New(direct.QueueDir(o.StateDir), o.Name, a.log)
 	a.queue.Refusal = kube.Refusal
+	a.queue.Holds = a.newHoldsFunc(func(key agentapi.Attachment, h ipam.Holding) bool {
+		return rebuilt.Holds(h.Slot, block.Attachment(key))
+	})
 	a.spaces = newSpaces(store, o.Name, o.StateDir, a.cluster.Pods, a.buildSpace, a.log)
 	a.backend = &backend{
 		spaces: a.spaces, lock: direct.HostLock{Path: o.LockFile}, invalidateCache: a.spaces.invalidate,
@@ -164,6 +168,7 @@ func (a *Agent) buildAllocator(store datastore.Store, runtimes []sweep.Source) {
 			backend: a.backend, facts: a.cluster, sandboxes: a.listSandboxes, queue: delqueue.New(dra.QueueDir(o.StateDir), o.Name, a.log),
 		}
 		a.devices.queue.Refusal = kube.Refusal
+		a.devices.queue.Holds = a.newHoldsFunc(isKeyOfAddress)
 	}
 	a.buildSweeper(runtimes)
 	a.monitor = vms.New(vms.Agent{
@@ -369,46 +374,15 @@ func (a *Agent) Run(ctx context.Context) error {
 
 // newHTTPServer returns the server of the agent's metrics and probes.
 func (a *Agent) newHTTPServer() obs.Server {
-	return obs.Server{Metrics: a.registry, Pprof: a.settings.Pprof, Log: a.log, Ready: []obs.Check{
-		{Name: "memory", Run: func(ctx context.Context) error { return a.backend.recovery.Compared.Wait(ctx, time.Millisecond) }},
-		{Name: "rights", Run: func(context.Context) error { return a.rights.State() }},
-		{Name: "credential", Run: a.rights.Credential},
-		{Name: "ready-file", Run: a.network.CheckReadyFile},
-		{Name: "api-server", Warns: true, Run: a.reachAPIServer},
-		{Name: "pools", Warns: true, Run: a.checkPools},
-		{Name: "network", Warns: true, Run: a.network.Check},
-		{Name: "del-queue", Warns: true, Run: func(context.Context) error { return checkDelQueue(a.listQueues()...) }},
-	}}
+	server := obs.Server{Metrics: a.registry, Pprof: a.settings.Pprof, Log: a.log}
+	for _, check := range a.reporter.Checks() {
+		server.Ready = append(server.Ready, obs.Check{Name: check.Name, Warns: !check.AffectsReadiness, Run: check.Run})
+	}
+	return server
 }
 
 // reachAPIServer makes one call to the API server.
 func (a *Agent) reachAPIServer(ctx context.Context) error { return kube.Reach(ctx, a.cfg) }
-
-// checkPools returns an error if no pool serves the pods of this node. It does not check whether
-// addresses are free.
-func (a *Agent) checkPools(ctx context.Context) error {
-	own, err := a.hostAddrs.List()
-	if err != nil {
-		return err
-	}
-	return a.backend.recovery.IPAM.Ready(ctx, ipam.AutoAssignRequest{
-		Host: a.backend.Node, HostLabels: a.backend.Cluster.NodeLabels, Use: pool.UseWorkload, HostAddrs: own,
-	})
-}
-
-// checkDelQueue returns an error if a queue cannot be read or written, or has given up a release.
-func checkDelQueue(queues ...*delqueue.Queue) error {
-	for _, q := range queues {
-		s, err := q.Stats()
-		if err := errors.Join(err, q.Writable()); err != nil {
-			return err
-		}
-		if s.Dead > 0 {
-			return fmt.Errorf("%d releases have failed permanently: their IP addresses stay allocated; the agent's log has the cause", s.Dead)
-		}
-	}
-	return nil
-}
 
 func (a *Agent) readNodeUID(ctx context.Context) (string, error) {
 	node, err := a.cluster.Node(ctx, a.settings.Name)

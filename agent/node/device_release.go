@@ -28,6 +28,11 @@ func keyOfAddress(r dranet.Release, addr netip.Addr) agentapi.Attachment {
 	return agentapi.Attachment{Network: string(r.Profile), ContainerID: r.ClaimUID, IfName: addr.String()}
 }
 
+// isKeyOfAddress reports whether a result of keyOfAddress may be about a record.
+func isKeyOfAddress(key agentapi.Attachment, h ipam.Holding) bool {
+	return h.Type == block.DRA && key.IfName == h.Addr.String()
+}
+
 // Release implements dranet.Backend. DRANET never repeats a release, so one that the store does not accept is queued.
 func (d *deviceBackend) Release(ctx context.Context, r dranet.Release) error {
 	began := time.Now()

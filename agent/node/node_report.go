@@ -5,14 +5,12 @@
 package node
 
 import (
-	"context"
-	"errors"
 	"slices"
-	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/agent/internal/probe"
 	"github.com/allod/allod/agent/internal/probe/sockets"
 	"github.com/allod/allod/agent/kube"
@@ -30,7 +28,7 @@ func (a *Agent) buildReporter(version string) (err error) {
 		Changed: a.notePathChange, Gauge: probe.NewGauge(a.registry), Log: a.log,
 	}
 	a.enforcer = &netpol.Observer{Facts: a.facts, Changed: func() { a.reporter.Hurry() }, Log: a.log}
-	features := []string{v1alpha1.FeatureHistory}
+	features := []string{v1alpha1.FeatureHistory, nodecheck.Feature}
 	for _, f := range pool.KnownFeatures() {
 		features = append(features, string(f))
 	}
@@ -46,7 +44,7 @@ func (a *Agent) buildReporter(version string) (err error) {
 			return metav1.Condition{Status: s.Status, Reason: s.Reason, Message: s.Message}
 		},
 		NodeUID:         a.readNodeUID,
-		Checks:          a.listHealthChecks(),
+		Checks:          a.listChecks(),
 		CNI:             a.describeCNISources(),
 		IgnoredSettings: config.UnknownVariables(),
 
@@ -68,37 +66,6 @@ func (a *Agent) describeCNISources() report.CNI {
 		sources.AskRuntime = a.sweeper.Network
 	}
 	return sources
-}
-
-// listHealthChecks returns the checks of the condition AgentHealthy, causes before their effects. Missing pools and
-// the problems of tunnels are left out, because the IPPools and the TunnelEndpoint show them.
-func (a *Agent) listHealthChecks() []report.Check {
-	const readLog = "The agent's log on this node has the details."
-	return []report.Check{
-		{Reason: "CredentialRefused", Run: a.rights.Credential},
-		{Reason: "PermissionDenied", Run: func(context.Context) error { return a.rights.State() }},
-		{Reason: "NotReady", FailsBriefly: true, Remedy: readLog, Run: func(ctx context.Context) error {
-			for _, s := range a.spaces.list() {
-				if err := s.recovery.Compared.Wait(ctx, time.Millisecond); err != nil {
-					return err
-				}
-			}
-			return nil
-		}},
-		{Reason: "NetworkNotReady", FailsBriefly: true, Run: a.network.CheckReadyFile},
-		{Reason: "NetworkOutdated", FailsBriefly: true, Run: a.network.CheckLastPass},
-		{Reason: "PodRouteLost", Run: a.network.CheckPodRoutes},
-		{Reason: "AddressConflict", Run: a.checkConflicts},
-		{Reason: "ReleaseFailed", Run: func(context.Context) error { return checkDelQueue(a.queue) }},
-	}
-}
-
-// checkConflicts returns an error if a pod of this node uses an address that is allocated to another owner.
-func (a *Agent) checkConflicts(context.Context) error {
-	if a.backend.nodeRecovery.CountConflicts() == 0 {
-		return nil
-	}
-	return errors.New(`a pod on this node uses an IP address that is allocated to another owner. Find the pod with "allod-agent check" and delete it`)
 }
 
 // notePathChange publishes the results of the probes, and has the network look for the cause of any but OK. A wrong

@@ -16,9 +16,12 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/allod/allod/agent/internal/beat"
+	"github.com/allod/allod/agent/internal/podnetwork"
 	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/report"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/install"
 	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -98,6 +101,10 @@ func (a *Agent) makeSticky(ctx context.Context, s *space, pod kube.PodState, h i
 			return nil // nothing has changed, or the address would have to move to another handle
 		}
 	} else {
+		isGuess := rebuilt.Is(h.Slot) && o.ContainerID == "" && o.IfName == vmipam.FirstInterface && !o.Keeper.IsClaim()
+		if isGuess && s.AddressSpace != a.readSpaceOfPods() {
+			return nil // the pod has the address in another space, and this record must end with the pod
+		}
 		tied, err := s.mayBeTiedToNodes(ctx, h)
 		if err != nil {
 			return err
@@ -134,6 +141,12 @@ func (a *Agent) makeSticky(ctx context.Context, s *space, pod kube.PodState, h i
 	}
 	s.log.InfoContext(ctx, "an address in use is sticky from now on", "addr", h.Addr, "namespace", o.Namespace, "pod", o.Pod, "retention", o.Retention)
 	return nil
+}
+
+// readSpaceOfPods returns the address space of the pods' first interface. Without a readable configuration that is the default one.
+func (a *Agent) readSpaceOfPods() string {
+	conf, _ := install.Host{ConfDir: a.settings.ConfDir}.ReadPodConf() // the NodeReport has the error
+	return podnetwork.Parse(report.RenderConfig(conf.Text)).Request.AddressSpace
 }
 
 // listStickyOfInterface returns the sticky addresses of o on its interface and in the family of addr.

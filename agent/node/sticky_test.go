@@ -313,3 +313,20 @@ func TestAddressOfARunningPodJoinsItsClaim(t *testing.T) {
 		})
 	}
 }
+
+// Without its records the agent guesses the space of a pod's IP. A sticky record in the wrong one would outlive the pod (INV-3).
+func TestGuessInAnotherSpaceStaysOrdinary(t *testing.T) {
+	onWiredNode(t, func(n *wiredNode) {
+		n.createTwins()
+		blue := &lossyNode{t: n.t, store: n.store.Spaces.Open("blue")}
+		blue.book(twinAddress.String(), block.Workload, "shop.db-0", with(sandboxOwner("u1"), func(o *block.Owner) { o.Pod, o.ContainerID = "db-0", "" }))
+		p := stickyPod("u1")
+		p.Status.PodIPs = []corev1.PodIP{{IP: twinAddress.String()}}
+		n.putPod(p)
+		n.start()
+		settle()
+		if got := blue.record(twinAddress); got.IsSticky() {
+			t.Errorf("the record is %+v", got)
+		}
+	})
+}

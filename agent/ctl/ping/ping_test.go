@@ -35,6 +35,7 @@ type world struct {
 	isBlocked                 bool
 	largest                   int
 	askErr                    error
+	services                  map[netip.Addr]probe.Answer // what a connection to each ClusterIP gets
 }
 
 func newWorld() *world {
@@ -114,6 +115,10 @@ func (w wire) Echo(_ context.Context, _, to netip.Addr, size int, _ time.Duratio
 		return probe.Silent, nil
 	}
 	return probe.Echoed, nil
+}
+
+func (w wire) Connect(_ context.Context, to netip.AddrPort, _ time.Duration) probe.Answer {
+	return w.services[to.Addr()]
 }
 
 func (wire) LookUpPathMTU(_, _ netip.Addr) int { return 0 }

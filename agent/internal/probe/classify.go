@@ -4,6 +4,8 @@ package probe
 
 import (
 	"fmt"
+	"net/netip"
+	"strings"
 
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/plaintext"
@@ -31,7 +33,10 @@ func Classify(o Observation) v1alpha1.PathProbe {
 	switch {
 	case o.Failure != "":
 		p.Cause = "The probes cannot be sent: " + plaintext.Shorten(o.Failure, maxFailureLength) + "."
-		p.Remedy = `Check that the agent's container has the capability NET_RAW, and run "allod-agent show tunnels".`
+		p.Remedy = AdviseFailure(o.Failure)
+	case o.Unrouted.IsValid() && o.Route.IsOverruling():
+		p.Result = v1alpha1.PathNoRoute
+		p.Cause, p.Remedy = DescribeOverruling(o.Route, o.Target.Pools)
 	case o.Unrouted.IsValid():
 		p.Result, p.Cause, p.Remedy = v1alpha1.PathNoRoute, fmt.Sprintf("The route to %s is missing.", o.Unrouted), NoRouteRemedy
 		if o.Route.Link != "" {
@@ -58,6 +63,32 @@ func Classify(o Observation) v1alpha1.PathProbe {
 		p.Remedy = `Check the node with "kubectl get nodes". If it is Ready, allow ICMP echo between the nodes to get a result.`
 	}
 	return p
+}
+
+// AdviseFailure returns the remedy if probes cannot be sent.
+func AdviseFailure(failure string) string {
+	if strings.Contains(failure, "NET_RAW") {
+		return "Give the agent's container the capability NET_RAW."
+	}
+	return `Run "allod-agent show tunnels" to see whether the node's tunnel is set up.`
+}
+
+// DescribeOverruling returns cause and remedy for a route that takes the packets for these pools from Allod's routes.
+func DescribeOverruling(r Route, pools []netip.Prefix) (cause, remedy string) {
+	cause = fmt.Sprintf(`The routing rule %d sends pod traffic to table %d, whose route "%s" wins over Allod's. A VPN adds such rules.`, r.Rule, r.Table, r)
+	var commands []string
+	for _, cidr := range pools[:min(len(pools), 3)] { // the CRD has room for no more
+		ip := "ip"
+		if cidr.Addr().Is6() {
+			ip = "ip -6"
+		}
+		commands = append(commands, fmt.Sprintf(`"%s rule add to %s lookup main priority %d"`, ip, cidr, max(r.Rule-1, 1)))
+	}
+	remedy = "Leave the pools out of that program's routes."
+	if len(commands) > 0 {
+		remedy += " Or put a rule before it on the node, after each boot: " + strings.Join(commands, ", ") + "."
+	}
+	return cause, remedy
 }
 
 // classifyFullSize completes p for a path that small packets pass.

@@ -38,6 +38,8 @@ type Wire interface {
 	Echo(ctx context.Context, from, to netip.Addr, size int, patience time.Duration) (Answer, error)
 	// AnswersTCP reports whether a machine accepts or refuses a TCP connection.
 	AnswersTCP(ctx context.Context, from, to netip.Addr, patience time.Duration) bool
+	// Connect returns Echoed if a TCP port accepts a connection, Refused, Unreachable or Silent.
+	Connect(ctx context.Context, to netip.AddrPort, patience time.Duration) Answer
 	// AnswersARP reports whether the machine with this MAC address on a link says that it has the IP.
 	AnswersARP(ctx context.Context, link string, mac tunnel.MAC, ip netip.Addr, patience time.Duration) bool
 }
@@ -50,6 +52,9 @@ type Route struct {
 	Source   netip.Addr   `json:"source,omitzero"`
 	MTU      int          `json:"mtu,omitempty"`
 	IsAllods bool         `json:"isAllods,omitempty"`
+	// Table is 0 for the main routing table. Rule is the priority of the first rule that leads to any other.
+	Table int `json:"table,omitempty"`
+	Rule  int `json:"rule,omitempty"`
 }
 
 // String returns the route as the command ip shows it.
@@ -64,8 +69,15 @@ func (r Route) String() string {
 	if r.Gateway.IsValid() {
 		text += " via " + r.Gateway.String()
 	}
-	return text + " dev " + r.Link
+	text += " dev " + r.Link
+	if r.Table != 0 {
+		text += fmt.Sprintf(" table %d", r.Table)
+	}
+	return text
 }
+
+// IsOverruling reports whether a routing rule of another program has put the route before those of the main table.
+func (r Route) IsOverruling() bool { return r.Table != 0 && !r.IsAllods }
 
 // Answer is the outcome of one probe. The empty Answer means that the probe was not sent.
 type Answer string
@@ -76,6 +88,7 @@ const (
 	Silent      Answer = "Silent"
 	Filtered    Answer = "Filtered"    // the machine does not echo, but it has answered in another way
 	Forbidden   Answer = "Forbidden"   // the firewall of this node did not let the probe out
+	Refused     Answer = "Refused"     // a TCP port is closed, or a rule rejects the connection
 	TooBig      Answer = "TooBig"      // a router or this node has said so
 	Unreachable Answer = "Unreachable" // a router or this node has said so
 )
@@ -275,62 +288,4 @@ func findLargestSize(passes func(size int) bool, tooLarge, guess int) int {
 		try((largest + tooLarge) / 2)
 	}
 	return largest
-}
-
-// Question is the argument of "allod-agent query ping".
-type Question struct {
-	// Target is nil if Allod does not route between the two nodes, or if they are the same.
-	Target *Target `json:"target,omitempty"`
-	// LocalPod is the IP of a pod on the asked node, and RemotePod that of a pod on the other node. Both are optional.
-	LocalPod  netip.Addr `json:"localPod,omitzero"`
-	RemotePod netip.Addr `json:"remotePod,omitzero"`
-}
-
-// Reply is the output of "allod-agent query ping". It has a part for each part of the Question.
-type Reply struct {
-	Path      Observation    `json:"path,omitzero"`
-	LocalPod  PodObservation `json:"localPod,omitzero"`
-	RemotePod PodObservation `json:"remotePod,omitzero"`
-}
-
-// PodObservation is what a node has seen of a pod.
-type PodObservation struct {
-	Route   Route  `json:"route"`
-	Answer  Answer `json:"answer,omitempty"`
-	Failure string `json:"failure,omitempty"` // why the pod could not be probed
-}
-
-// Answer probes everything that q names.
-func (q Question) Answer(ctx context.Context, wire Wire) (Reply, error) {
-	var reply Reply
-	var source netip.Addr
-	if q.Target != nil {
-		if q.Target.MTU < tunnel.MinMTU || q.Target.MTU > tunnel.MaxMTU {
-			return reply, fmt.Errorf("the MTU %d is not between %d and %d", q.Target.MTU, tunnel.MinMTU, tunnel.MaxMTU)
-		}
-		source = q.Target.Source
-	}
-	var pods sync.WaitGroup
-	pods.Go(func() { reply.LocalPod = probePod(ctx, wire, netip.Addr{}, q.LocalPod) })
-	pods.Go(func() { reply.RemotePod = probePod(ctx, wire, source, q.RemotePod) })
-	if q.Target != nil {
-		reply.Path = Measure(ctx, wire, *q.Target, 0, DefaultPatience)
-	}
-	pods.Wait()
-	return reply, ctx.Err()
-}
-
-func probePod(ctx context.Context, wire Wire, source, pod netip.Addr) (o PodObservation) {
-	if !pod.IsValid() {
-		return o
-	}
-	var err error
-	o.Route, err = wire.LookUpRoute(source, pod)
-	if o.Route.Link != "" {
-		o.Answer, err = wire.Echo(ctx, source, pod, SmallSize, DefaultPatience)
-	}
-	if err != nil {
-		o.Failure = err.Error()
-	}
-	return o
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/netip"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -146,6 +147,8 @@ func (n *network) AnswersARP(_ context.Context, _ string, _ tunnel.MAC, ip netip
 	return n.carries(ip)
 }
 
+func (*network) Connect(context.Context, netip.AddrPort, time.Duration) Answer { return Silent }
+
 func classifyOn(ctx context.Context, n network) v1alpha1.PathProbe {
 	return Classify(Measure(ctx, &n, ChooseTargets(clusterOf("a", "b"))[0], 0, DefaultPatience))
 }
@@ -245,6 +248,8 @@ func (w *slowWire) LookUpRoute(from, to netip.Addr) (Route, error) {
 	return w.Load().LookUpRoute(from, to)
 }
 
+func (*slowWire) Connect(context.Context, netip.AddrPort, time.Duration) Answer { return Silent }
+
 func (*slowWire) LookUpPathMTU(_, _ netip.Addr) int { return 0 }
 
 func (w *slowWire) Echo(ctx context.Context, from, to netip.Addr, size int, patience time.Duration) (Answer, error) {
@@ -306,4 +311,66 @@ func TestBreakAndRepairAreReportedWithin90Seconds(t *testing.T) {
 			t.Error(err)
 		}
 	})
+}
+
+// The affinity of the former owner stays for a while.
+func TestBlockThatWasTakenOverIsNotExpectedAtItsFormerOwner(t *testing.T) {
+	cluster := clusterOf("a", "b")
+	taken := netip.MustParsePrefix("10.64.9.0/24")
+	for _, node := range []string{"a", "b"} {
+		cluster.Affinities = append(cluster.Affinities, tunnel.Affinity{
+			Key: datastore.AffinityKey{Owner: block.Host(node), CIDR: taken}, Value: datastore.Affinity{State: datastore.Confirmed},
+		})
+	}
+	routed := cluster.Pools.BlocksByNode(cluster.Affinities)["b"]
+	if got := ChooseTargets(cluster)[0].Blocks; !slices.Equal(got, routed) || slices.Contains(got, taken) {
+		t.Errorf("the probes expect routes to %v, and the agent writes those to %v", got, routed)
+	}
+}
+
+func TestRouteThatWinsByARule(t *testing.T) {
+	p := classifyOn(t.Context(), network{isDown: true, foreignRoute: &Route{Link: "vpn0", Prefix: netip.MustParsePrefix("10.0.0.0/8"), Table: 52, Rule: 5270}})
+	for _, word := range []string{"rule 5270", "10.0.0.0/8 dev vpn0 table 52", "ip rule add to 10.64.0.0/16 lookup main priority 5269"} {
+		if p.Result != v1alpha1.PathNoRoute || !strings.Contains(p.Cause+p.Remedy, word) {
+			t.Errorf("%+v lacks %q", p, word)
+		}
+	}
+}
+
+func TestFaultEndsWithItsCause(t *testing.T) {
+	for name, repair := range map[string]func(*Topology, *slowWire){
+		"the path works again": func(_ *Topology, wire *slowWire) { wire.Store(&network{}) },
+		"the peer has a new IP": func(c *Topology, _ *slowWire) {
+			c.Version.Changes++
+			c.Endpoints[1].Underlay.V4 = netip.MustParseAddr("192.0.2.99")
+		},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var cluster atomic.Pointer[Topology]
+			before, after, wire := clusterOf("a", "b"), clusterOf("a", "b"), new(slowWire)
+			cluster.Store(&before)
+			wire.Store(&network{isBlocked: true})
+			p := &Prober{
+				Interval: time.Minute, Wire: wire, Topology: func() Topology { return *cluster.Load() },
+				Changed: func() {}, Gauge: NewGauge(prometheus.NewRegistry()), Log: slog.New(slog.DiscardHandler),
+			}
+			go func() { _ = p.Run(t.Context()) }()
+			<-time.After(10*time.Minute + 50*time.Second)
+			if !IsFault(p.Results()[0].Result) {
+				t.Fatalf("%s: before: %+v", name, p.Results())
+			}
+			repair(&after, wire)
+			cluster.Store(&after)
+			isFault := true
+			for range p.Interval/time.Second + 10 { // one round, where a confirmation by rounds would take several
+				<-time.After(time.Second)
+				isFault = isFault && IsFault(p.Results()[0].Result)
+			}
+			if isFault {
+				t.Errorf("%s: %+v", name, p.Results())
+			}
+			wire.Store(&network{})
+			<-time.After(p.Interval) // no probe waits when the test ends
+		})
+	}
 }

@@ -27,6 +27,9 @@ const (
 	newPathPeriod = 5 * time.Second
 )
 
+// NewPathCause starts the cause of a path until its first probes agree.
+const NewPathCause = "The path is new"
+
 // Prober probes the peers of a node in rounds. Set all exported fields, and call Run.
 type Prober struct {
 	Interval time.Duration // between two rounds; 0 turns the probes off
@@ -84,7 +87,7 @@ func (p *Prober) Run(ctx context.Context) error {
 			if t := p.Topology(); t.Version != p.version {
 				p.chooseTargets(t)
 			}
-			p.probePaths(ctx, (*path).isNew)
+			p.probePaths(ctx, func(to *path) bool { return to.isNew() || to.isRecovering() })
 			newPaths.Reset(beat.UntilNext(newPathDelay))
 		}
 	}
@@ -106,7 +109,7 @@ func (p *Prober) runRound(ctx context.Context) {
 	p.probePaths(ctx, func(*path) bool { return true })
 }
 
-// chooseTargets replaces the paths. A path to the same peer in the same family keeps its history.
+// chooseTargets replaces the paths. A path between the same node IPs in the same family keeps its history.
 func (p *Prober) chooseTargets(t Topology) {
 	type key struct {
 		peer   string
@@ -119,7 +122,7 @@ func (p *Prober) chooseTargets(t Topology) {
 	p.version, p.paths = t.Version, nil
 	for _, target := range ChooseTargets(t) {
 		to := known[key{target.Peer, target.Type.Family}]
-		if to == nil {
+		if to == nil || to.target.Local != target.Local || to.target.Remote != target.Remote {
 			to = &path{created: time.Now()}
 		}
 		to.target = target
@@ -196,6 +199,11 @@ func (p *path) isNew() bool {
 	return isUnprobed || (!p.isConfirmed && time.Since(p.created) < newPathPeriod)
 }
 
+// isRecovering reports whether a fault is published, and the last probe has worked. The next ones then come sooner.
+func (p *path) isRecovering() bool {
+	return IsFault(p.result.Result) && Classify(p.last).Result == v1alpha1.PathOK
+}
+
 // record takes the result of one round, and reports whether the published result has changed in a way that is
 // worth a log line. Only a path that was never found broken or unknown becomes OK at once.
 func (p *path) record(latest v1alpha1.PathProbe) (isNews bool) {
@@ -218,7 +226,7 @@ func (p *path) record(latest v1alpha1.PathProbe) (isNews bool) {
 	if !p.isConfirmed {
 		p.result = v1alpha1.PathProbe{
 			Peer: latest.Peer, Via: latest.Via, Result: v1alpha1.PathUnknown,
-			Cause: "The path is new, and its first probes have not succeeded yet.", Remedy: "Wait a minute for the result.",
+			Cause: NewPathCause + ", and its first probes have not succeeded yet.", Remedy: "Wait a minute for the result.",
 		}
 	}
 	return false

@@ -36,8 +36,9 @@ type Target struct {
 	Remote tunnel.Pair `json:"remote"`
 	// Blocks are blocks of the peer to which this node must have routes.
 	Blocks        []netip.Prefix `json:"blocks"`
-	MAC           tunnel.MAC     `json:"mac"` // of the peer's VXLAN link
-	MTU           int            `json:"mtu"` // the size of a full packet, unless the route has an MTU
+	Pools         []netip.Prefix `json:"pools,omitempty"` // the CIDRs of the routed pools of the family, for advice
+	MAC           tunnel.MAC     `json:"mac"`             // of the peer's VXLAN link
+	MTU           int            `json:"mtu"`             // the size of a full packet, unless the route has an MTU
 	MinMTU        int            `json:"minMTU"`
 	VXLANPort     int            `json:"vxlanPort"`
 	WireGuardPort int            `json:"wireguardPort"`
@@ -75,17 +76,12 @@ func ChooseTargets(t Topology) (targets []Target) {
 
 // TargetsFor returns a Target for each family in which Allod routes packets to peer.
 func (t Topology) TargetsFor(peer tunnel.Endpoint) (targets []Target) {
-	var affinities []tunnel.Affinity
-	for _, a := range t.Affinities {
-		if a.Key.Owner.Name == peer.Node {
-			affinities = append(affinities, a)
-		}
-	}
-	blocks := t.Pools.BlocksByNode(affinities)[peer.Node]
+	// The affinity of a block that another node has taken over stays for a while, and only that of its rival shows it.
+	blocks := t.Pools.BlocksByNode(t.Affinities)[peer.Node]
 	for _, family := range tunnel.Families() {
 		target := t.newTarget(peer, family)
 		// The endpoint of a node that joins or leaves can name an IP for which no route is due.
-		if target.Address.IsValid() && t.Pools.NodeOf(target.Address, affinities, []tunnel.Endpoint{peer}) != peer.Node {
+		if target.Address.IsValid() && t.Pools.NodeOf(target.Address, t.Affinities, []tunnel.Endpoint{peer}) != peer.Node {
 			target.Address = netip.Addr{}
 		}
 		for _, block := range blocks {
@@ -108,6 +104,7 @@ func (t Topology) newTarget(peer tunnel.Endpoint, family pool.Family) Target {
 	}
 	target.Type, target.Address = findTunnelAddress(peer, family)
 	_, target.Source = findTunnelAddress(t.Self, family)
+	target.Pools = t.ListRoutedCIDRs(family)
 	if slices.ContainsFunc(t.Self.TunnelAddresses(), netip.Addr.Is6) {
 		target.MinMTU = tunnel.MinMTU6
 	}
@@ -130,4 +127,14 @@ func findTunnelAddress(e tunnel.Endpoint, family pool.Family) (tunnel.Type, neti
 		}
 	}
 	return found, netip.Addr{}
+}
+
+// ListRoutedCIDRs returns the CIDRs of the pools of a family that have a tunnel.
+func (t Topology) ListRoutedCIDRs(family pool.Family) (cidrs []netip.Prefix) {
+	for _, p := range t.Pools {
+		if p.Family() == family && p.Spec.HasTunnel() {
+			cidrs = append(cidrs, p.Spec.CIDR)
+		}
+	}
+	return cidrs
 }

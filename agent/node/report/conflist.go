@@ -75,3 +75,6 @@ func (c conflist) render() string {
 	}
 	return string(text)
 }
+
+// RenderConfig returns the configuration in a file as a NodeReport has it.
+func RenderConfig(text []byte) string { return parseConflist(text).render() }

@@ -5,12 +5,17 @@ package report
 import (
 	"cmp"
 	"context"
+	"errors"
+	"log/slog"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/allod/allod/agent/internal/beat"
+	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -26,75 +31,158 @@ const (
 	reasonStarting = "Starting"
 )
 
-// Check is one part of the condition AgentHealthy.
+// ErrNoEvidence is the result of a check that neither passes nor fails.
+var ErrNoEvidence = errors.New("the check proves nothing")
+
+// Check is one row of the agent's table of checks, from which both /readyz and the NodeReport come.
 type Check struct {
-	// Reason is the reason of the condition while this check fails.
-	Reason string
-	// Run returns nil, or an error with the cause. In a healthy agent it must not call the API server.
+	// Name is that of its line in /readyz.
+	Name string
+	// AffectsReadiness says that the agent is not ready while the check fails.
+	AffectsReadiness bool
+	// Condition is False with this Reason while the check fails. Both are empty if other objects show the failure.
+	Condition, Reason string
+	// Run returns nil, or an error with the cause. With a Condition it must not call the API server in a healthy agent.
 	Run func(context.Context) error
 	// Remedy, unless empty, follows the error in the message.
 	Remedy string
 	// FailsBriefly marks a check that also fails while a healthy agent starts, or repeats a step.
 	FailsBriefly bool
+	// Interval, unless zero, is the time between two runs while the check does not fail. Only the Reporter runs such a
+	// check, so it may keep state and cost some CPU. /readyz shows its last result.
+	Interval time.Duration
 }
 
-// failure is an uninterrupted series of failed runs of one check. The zero value means that the check passes.
-type failure struct {
-	since  time.Time
-	text   string
-	textAt time.Time
+// outcome is the history of one check.
+type outcome struct {
+	dueAt     time.Time
+	hasPassed bool // at the last run that was no failure
+	// failingSince is zero unless the last run has failed. text is empty until the failure counts.
+	failingSince time.Time
+	text         string
+	textAt       time.Time
 }
 
-// health derives the condition AgentHealthy from the results of checks over time.
+// health derives conditions from the results of checks over time.
 type health struct {
-	checks    []Check
-	failures  []failure // one for each check
-	hasPassed bool      // all checks have passed together at least once
+	checks     []Check
+	log        *slog.Logger
+	hasStarted bool // all checks of AgentHealthy have passed together at least once
+
+	mu       sync.Mutex // guards outcomes against /readyz
+	outcomes []outcome  // one for each check
 }
 
-func newHealth(checks []Check) health {
-	return health{checks: checks, failures: make([]failure, len(checks))}
+func newHealth(checks []Check, log *slog.Logger) *health {
+	return &health{checks: checks, log: log, outcomes: make([]outcome, len(checks))}
 }
 
-// runChecks runs all checks and returns the condition. It is Unknown while the agent starts.
-func (h *health) runChecks(ctx context.Context, now time.Time) metav1.Condition {
+// Checks returns the table of checks for /readyz. A check with an Interval only returns its last result.
+func (r *Reporter) Checks() []Check {
+	h := r.health
+	checks := slices.Clone(h.checks)
+	for i := range checks {
+		if checks[i].Interval == 0 {
+			continue
+		}
+		checks[i].Run = func(context.Context) error {
+			h.mu.Lock()
+			defer h.mu.Unlock()
+			if text := h.outcomes[i].text; text != "" {
+				return errors.New(text)
+			}
+			return nil
+		}
+	}
+	return checks
+}
+
+// runChecks runs the checks that are due, and returns their conditions. The first is AgentHealthy.
+func (h *health) runChecks(ctx context.Context, now time.Time) []metav1.Condition {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
+	for i, check := range h.checks {
+		before := h.outcomes[i]
+		if check.Condition == "" || now.Before(before.dueAt) {
+			continue
+		}
+		after := before.after(check, check.Run(ctx), now)
+		if check.Interval != 0 && before.text == "" && after.text != "" { // The report may not get through.
+			h.log.WarnContext(ctx, "a check of the node fails", "check", check.Name, "err", after.text)
+		}
+		h.mu.Lock()
+		h.outcomes[i] = after
+		h.mu.Unlock()
+	}
+	conditions := []metav1.Condition{h.judgeAgent()}
+	for _, name := range nodecheck.Conditions() {
+		if c, hasFailed := h.findFailure(name); hasFailed {
+			conditions = append(conditions, c)
+		} else if name == nodecheck.ServicesReachable && h.any(name, func(o outcome) bool { return o.hasPassed }) {
+			conditions = append(conditions, newCondition(name, metav1.ConditionTrue, reasonOK, ""))
+		}
+	}
+	return conditions
+}
+
+// after returns the outcome after a run of the check with the result err.
+func (o outcome) after(check Check, err error, now time.Time) outcome {
+	if err == nil || errors.Is(err, ErrNoEvidence) {
+		o = outcome{hasPassed: err == nil}
+		if check.Interval != 0 {
+			o.dueAt = time.Now().Add(beat.UntilNext(check.Interval))
+		}
+		return o
+	}
+	if o.failingSince.IsZero() {
+		o.failingSince = now
+	}
+	isInGrace := check.FailsBriefly && now.Sub(o.failingSince) < grace
+	if !isInGrace && now.Sub(o.textAt) >= textLifetime {
+		o.text, o.textAt = err.Error(), now
+	}
+	return o
+}
+
+// any reports whether the outcome of one of the checks of a condition matches.
+func (h *health) any(condition string, matches func(outcome) bool) bool {
+	for i, check := range h.checks {
+		if check.Condition == condition && matches(h.outcomes[i]) {
+			return true
+		}
+	}
+	return false
+}
+
+// judgeAgent returns the condition AgentHealthy. It is Unknown while the agent starts.
+func (h *health) judgeAgent() metav1.Condition {
+	const name = v1alpha1.ConditionAgentHealthy
+	if c, hasFailed := h.findFailure(name); hasFailed {
+		return c
+	}
+	if !h.hasStarted && h.any(name, func(o outcome) bool { return !o.failingSince.IsZero() }) {
+		return newCondition(name, metav1.ConditionUnknown, reasonStarting, "The agent is starting.")
+	}
+	h.hasStarted = true
+	return newCondition(name, metav1.ConditionTrue, reasonOK, "")
+}
+
+// findFailure returns a condition if one of its checks has failed. The first of them gives the reason.
+func (h *health) findFailure(condition string) (c metav1.Condition, hasFailed bool) {
 	var reason, message string
 	var causes []string
-	isInGrace := false
 	for i, check := range h.checks {
-		f := &h.failures[i]
-		err := check.Run(ctx)
-		if err == nil {
-			*f = failure{}
+		text := h.outcomes[i].text
+		if check.Condition != condition || text == "" {
 			continue
-		}
-		if f.since.IsZero() {
-			f.since = now
-		}
-		if check.FailsBriefly && now.Sub(f.since) < grace {
-			isInGrace = true
-			continue
-		}
-		if now.Sub(f.textAt) >= textLifetime {
-			f.text, f.textAt = err.Error(), now
 		}
 		reason = cmp.Or(reason, check.Reason)
 		// One cause can fail several checks, whose errors then quote each other.
-		isRepeated := slices.ContainsFunc(causes, func(cause string) bool { return strings.Contains(f.text, cause) })
+		isRepeated := slices.ContainsFunc(causes, func(cause string) bool { return strings.Contains(text, cause) })
 		if !isRepeated {
-			causes = append(causes, f.text)
-			message = strings.TrimSpace(message + " " + asSentence(f.text) + " " + check.Remedy)
+			causes = append(causes, text)
+			message = strings.TrimSpace(message + " " + asSentence(strings.ReplaceAll(text, "\n", "; ")) + " " + check.Remedy)
 		}
 	}
-	const name = v1alpha1.ConditionAgentHealthy
-	if reason != "" {
-		return newCondition(name, metav1.ConditionFalse, reason, message)
-	}
-	if isInGrace && !h.hasPassed {
-		return newCondition(name, metav1.ConditionUnknown, reasonStarting, "The agent is starting.")
-	}
-	h.hasPassed = true
-	return newCondition(name, metav1.ConditionTrue, reasonOK, "")
+	return newCondition(condition, metav1.ConditionFalse, reason, message), reason != ""
 }

@@ -20,6 +20,7 @@ import (
 	"k8s.io/client-go/gentype"
 
 	"github.com/allod/allod/agent/internal/apiclient"
+	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -51,7 +52,7 @@ type publisher struct {
 
 	published v1alpha1.NodeReportStatus // without the times of its conditions
 	rereadAt  time.Time                 // zero until a report is stored, and after an error
-	hasWarned bool
+	warnedAt  time.Time                 // zero after a success
 }
 
 func newPublisher(a Agent) (*publisher, error) {
@@ -80,21 +81,22 @@ func (p *publisher) publish(ctx context.Context, status v1alpha1.NodeReportStatu
 	}
 	if err := p.write(ctx, status, now); err != nil {
 		p.rereadAt = time.Time{}
-		p.warnOnce(ctx, err)
+		p.warn(ctx, err, now)
 		return
 	}
-	p.published, p.rereadAt, p.hasWarned = status, now.Add(wait.Jitter(rereadInterval, 1)), false
+	p.published, p.rereadAt, p.warnedAt = status, now.Add(wait.Jitter(rereadInterval, 1)), time.Time{}
 }
 
-// warnOnce logs the first error that needs the operator. Other parts of the agent log an unreachable API server.
-func (p *publisher) warnOnce(ctx context.Context, err error) {
+// warn logs an error that needs the operator, and repeats it now and then, because status reads only the end of the
+// log. Other parts of the agent log an unreachable API server.
+func (p *publisher) warn(ctx context.Context, err error, now time.Time) {
 	isRefused := apierrors.IsNotFound(err) || apierrors.IsForbidden(err) || apierrors.IsInvalid(err)
-	if !isRefused || p.hasWarned {
+	if !isRefused || now.Sub(p.warnedAt) < time.Hour {
 		p.log.DebugContext(ctx, "the NodeReport was not written; the agent tries again", "err", err)
 		return
 	}
-	p.hasWarned = true
-	p.log.WarnContext(ctx, "the API server refuses the NodeReport, so the health of this node is unknown; pods are not affected. "+
+	p.warnedAt = now
+	p.log.WarnContext(ctx, nodecheck.LogReportRefused+", so the health of this node is unknown; pods are not affected. "+
 		"Apply the CRDs and permissions of this version", "err", err)
 }
 

@@ -10,6 +10,7 @@ package report
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -18,6 +19,8 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/agent/internal/beat"
+	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/agent/internal/podnetwork"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/wake"
@@ -40,7 +43,7 @@ type Agent struct {
 	Features              []string
 	// NodeUID returns the UID of the Node, which owns the report.
 	NodeUID func(context.Context) (string, error)
-	// Checks make the condition AgentHealthy. The first one that fails gives the reason.
+	// Checks make AgentHealthy, the conditions of package nodecheck, and /readyz.
 	Checks []Check
 	CNI    CNI
 	// IgnoredSettings has one warning for each setting that has no effect.
@@ -61,11 +64,17 @@ type Agent struct {
 type Reporter struct {
 	agent     Agent
 	wake      wake.Signal
-	health    health
+	health    *health
 	publisher *publisher
 	gauge     *prometheus.GaugeVec
 	runtime   *sweep.Network // the last answer of the container runtime; nil before the first
+	// network is the parsed config of the last report.
+	config  string
+	network podnetwork.Network
 }
+
+// PodNetwork returns the network of the pods' first interface. Only a check with an Interval may call it.
+func (r *Reporter) PodNetwork() podnetwork.Network { return r.network }
 
 // New returns a Reporter. It makes no call; Run does.
 func New(a Agent) (*Reporter, error) {
@@ -73,7 +82,7 @@ func New(a Agent) (*Reporter, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Reporter{agent: a, wake: wake.New(), health: newHealth(a.Checks), publisher: p, gauge: NewGauge(a.Registry)}, nil
+	return &Reporter{agent: a, wake: wake.New(), health: newHealth(a.Checks, a.Log), publisher: p, gauge: NewGauge(a.Registry)}, nil
 }
 
 // NewGauge registers the gauge of the report's conditions. New calls it.
@@ -83,9 +92,9 @@ func NewGauge(registry prometheus.Registerer) *prometheus.GaugeVec {
 		Help: "1 if this condition of the node's NodeReport is False, otherwise 0.",
 	}, []string{"condition"})
 	registry.MustRegister(gauge)
-	for _, name := range []string{
+	for _, name := range append(nodecheck.Conditions(),
 		v1alpha1.ConditionAgentHealthy, v1alpha1.ConditionCNIConfigured, v1alpha1.ConditionSettingsValid, v1alpha1.ConditionPeersReachable,
-	} {
+	) {
 		gauge.WithLabelValues(name)
 	}
 	return gauge
@@ -99,11 +108,11 @@ func (r *Reporter) Run(ctx context.Context) error {
 	started := time.Now()
 	for {
 		pause := checkInterval
-		agentHealthy := r.health.runChecks(ctx, time.Now())
-		if agentHealthy.Reason == reasonStarting && time.Since(started) < startWait {
+		checked := r.health.runChecks(ctx, time.Now())
+		if checked[0].Reason == reasonStarting && time.Since(started) < startWait {
 			pause = startInterval
 		} else {
-			status := r.collectStatus(ctx, agentHealthy)
+			status := r.collectStatus(ctx, checked)
 			r.setGauge(status.Conditions)
 			r.publisher.publish(ctx, status, time.Now())
 		}
@@ -117,7 +126,7 @@ func (r *Reporter) Run(ctx context.Context) error {
 }
 
 // collectStatus returns the content of the report. Its conditions have no times yet.
-func (r *Reporter) collectStatus(ctx context.Context, agentHealthy metav1.Condition) v1alpha1.NodeReportStatus {
+func (r *Reporter) collectStatus(ctx context.Context, checked []metav1.Condition) v1alpha1.NodeReportStatus {
 	var paths []v1alpha1.PathProbe
 	peersReachable := newCondition(v1alpha1.ConditionPeersReachable, metav1.ConditionUnknown, "ProbesOff", "The probes are turned off by ALLOD_PROBE_INTERVAL.")
 	if r.agent.Paths != nil {
@@ -125,7 +134,13 @@ func (r *Reporter) collectStatus(ctx context.Context, agentHealthy metav1.Condit
 		peersReachable = judgePaths(paths)
 	}
 	cni, cniConfigured := r.readCNIFacts(ctx).judge()
-	conditions := []metav1.Condition{agentHealthy, cniConfigured, judgeSettings(r.agent.IgnoredSettings), peersReachable}
+	if cni.Config != r.config {
+		r.config, r.network = cni.Config, podnetwork.Parse(cni.Config)
+	}
+	if r.network.Refusal != nil && cniConfigured.Status != metav1.ConditionFalse {
+		cniConfigured = podnetwork.DescribeRefusal(r.network, cni.File)
+	}
+	conditions := slices.Insert(checked, 1, cniConfigured, judgeSettings(r.agent.IgnoredSettings), peersReachable)
 	if r.agent.Enforcer != nil {
 		if c := r.agent.Enforcer(); c.Status != "" {
 			conditions = append(conditions, newCondition(v1alpha1.ConditionNetworkPolicyEnforced, c.Status, c.Reason, c.Message))
@@ -140,6 +155,11 @@ func (r *Reporter) collectStatus(ctx context.Context, agentHealthy metav1.Condit
 func (r *Reporter) setGauge(conditions []metav1.Condition) {
 	if meta.FindStatusCondition(conditions, v1alpha1.ConditionNetworkPolicyEnforced) == nil {
 		r.gauge.DeleteLabelValues(v1alpha1.ConditionNetworkPolicyEnforced)
+	}
+	for _, name := range nodecheck.Conditions() {
+		if meta.FindStatusCondition(conditions, name) == nil {
+			r.gauge.WithLabelValues(name).Set(0)
+		}
 	}
 	for _, c := range conditions {
 		var failed float64

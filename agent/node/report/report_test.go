@@ -8,6 +8,8 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -15,11 +17,14 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/testutil"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
+	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/install"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -34,6 +39,9 @@ type scene struct {
 	reads, writes int
 	refusal       error // of writes
 	check         func() error
+	machine       map[string]error // the results of the checks of the machine, by condition
+	machineRuns   int
+	confDir       string
 	paths         []v1alpha1.PathProbe
 	log           bytes.Buffer
 }
@@ -89,24 +97,34 @@ func (s *scene) expect(t *testing.T, name string, status metav1.ConditionStatus,
 	return *c
 }
 
+func (s *scene) newMachineCheck(condition string) Check {
+	return Check{Condition: condition, Reason: "Broken", Interval: time.Minute, Run: func(context.Context) error {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.machineRuns++
+		return s.machine[condition]
+	}}
+}
+
 func runScene(t *testing.T, test func(*testing.T, *scene)) {
 	t.Helper()
+	confDir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		s := &scene{check: func() error { return nil }}
+		s := &scene{check: func() error { return nil }, machine: map[string]error{}, confDir: confDir}
 		var err error
 		s.Reporter, err = New(Agent{
 			Node: "a", NodeUID: func(context.Context) (string, error) { return "uid", nil },
-			Checks: []Check{{Reason: "NotReady", FailsBriefly: true, Run: func(context.Context) error {
+			Checks: []Check{{Condition: v1alpha1.ConditionAgentHealthy, Reason: "NotReady", FailsBriefly: true, Run: func(context.Context) error {
 				s.mu.Lock()
 				defer s.mu.Unlock()
 				return s.check()
-			}}},
+			}}, s.newMachineCheck(nodecheck.DiskHasRoom), s.newMachineCheck(nodecheck.ServicesReachable)},
 			Paths: func() []v1alpha1.PathProbe {
 				s.mu.Lock()
 				defer s.mu.Unlock()
 				return s.paths
 			},
-			CNI: CNI{HasRunningPods: func() bool { return false }},
+			CNI: CNI{Host: install.Host{ConfDir: confDir}, HasRunningPods: func() bool { return false }},
 			API: &rest.Config{}, Registry: prometheus.NewRegistry(), Log: slog.New(slog.NewTextHandler(s, nil)),
 		})
 		if err != nil {
@@ -168,10 +186,13 @@ func TestOneCauseIsNamedOnce(t *testing.T) {
 	failWith := func(text string) func(context.Context) error {
 		return func(context.Context) error { return errors.New(text) }
 	}
+	const healthy = v1alpha1.ConditionAgentHealthy
 	h := newHealth([]Check{
-		{Reason: "A", Run: failWith("no permission")}, {Reason: "B", Run: failWith("not ready: no permission")}, {Reason: "C", Run: failWith("disk full")},
-	})
-	if c := h.runChecks(t.Context(), time.Now()); c.Reason != "A" || c.Message != "No permission. Disk full." {
+		{Condition: healthy, Reason: "A", Run: failWith("no permission")},
+		{Condition: healthy, Reason: "B", Run: failWith("not ready: no permission")},
+		{Condition: healthy, Reason: "C", Run: failWith("disk full")},
+	}, slog.New(slog.DiscardHandler))
+	if c := h.runChecks(t.Context(), time.Now())[0]; c.Reason != "A" || c.Message != "No permission. Disk full." {
 		t.Errorf("got %+v", c)
 	}
 }
@@ -206,12 +227,57 @@ func TestFlappingPathIsRateLimited(t *testing.T) {
 func TestMissingCRDGivesOneWarning(t *testing.T) {
 	runScene(t, func(t *testing.T, s *scene) {
 		s.refusal = errNotFound
-		s.pass(time.Hour)
+		s.pass(50 * time.Minute)
 		if n := strings.Count(s.log.String(), "level=WARN"); n != 1 {
 			t.Errorf("%d warnings:\n%s", n, &s.log)
 		}
 		s.refusal = nil
 		s.pass(time.Minute)
 		s.expect(t, v1alpha1.ConditionAgentHealthy, metav1.ConditionTrue, reasonOK)
+	})
+}
+
+func TestChecksOfTheMachine(t *testing.T) {
+	runScene(t, func(t *testing.T, s *scene) {
+		expectAbsent := func(name string) {
+			t.Helper()
+			if c := meta.FindStatusCondition(s.stored.Status.Conditions, name); c != nil || testutil.ToFloat64(s.gauge.WithLabelValues(name)) != 0 {
+				t.Errorf("%s is %+v, or its gauge is set", name, c)
+			}
+		}
+		s.pass(time.Hour)
+		expectAbsent(nodecheck.DiskHasRoom)
+		s.expect(t, nodecheck.ServicesReachable, metav1.ConditionTrue, reasonOK)
+		if s.machineRuns > 2*62 || s.writes != 1 {
+			t.Errorf("%d runs and %d writes in an hour", s.machineRuns, s.writes)
+		}
+
+		s.machine = map[string]error{nodecheck.DiskHasRoom: errors.New("full"), nodecheck.ServicesReachable: ErrNoEvidence}
+		s.pass(2 * time.Minute)
+		expectAbsent(nodecheck.ServicesReachable)
+		s.expect(t, nodecheck.DiskHasRoom, metav1.ConditionFalse, "Broken")
+		s.expect(t, v1alpha1.ConditionAgentHealthy, metav1.ConditionTrue, reasonOK)
+		runs := s.machineRuns
+		if err := s.Checks()[1].Run(t.Context()); err == nil || s.machineRuns != runs || testutil.ToFloat64(s.gauge.WithLabelValues(nodecheck.DiskHasRoom)) != 1 {
+			t.Errorf("/readyz gets %v after %d further runs, or the gauge is not set", err, s.machineRuns-runs)
+		}
+
+		s.machine = nil
+		s.pass(checkInterval)
+		expectAbsent(nodecheck.DiskHasRoom)
+	})
+}
+
+func TestConfigurationThatThePluginRefuses(t *testing.T) {
+	runScene(t, func(t *testing.T, s *scene) {
+		const conf = `{"name": "net", "cniVersion": "1.0.0", "plugins": [{"type": "ptp", "ipam": {"type": "allod", "ipv4Pool": ["a"]}}]}`
+		if err := os.WriteFile(filepath.Join(s.confDir, install.Conflist), []byte(conf), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		s.pass(time.Minute)
+		c := s.expect(t, v1alpha1.ConditionCNIConfigured, metav1.ConditionFalse, "InvalidConfiguration")
+		if !strings.Contains(c.Message, "ipv4Pool") || !strings.Contains(c.Message, install.Conflist) {
+			t.Error(c.Message)
+		}
 	})
 }

@@ -13,6 +13,7 @@ import (
 	"net/netip"
 	"os"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/vishvananda/netlink"
@@ -64,10 +65,24 @@ func (Wire) LookUpRoute(from, to netip.Addr) (probe.Route, error) {
 	route := probe.Route{Link: link, MTU: r.MTU, IsAllods: r.Protocol == tunnel.Protocol}
 	route.Gateway, _ = netipx.FromStdIP(r.Gw)
 	route.Source, _ = netipx.FromStdIP(r.Src)
+	if r.Table != unix.RT_TABLE_MAIN && r.Table != unix.RT_TABLE_LOCAL {
+		route.Table, route.Rule = r.Table, findRule(to, r.Table)
+	}
 	if r.Dst != nil {
 		route.Prefix, _ = netipx.FromStdIPNet(r.Dst)
 	}
 	return route, nil
+}
+
+// findRule returns the priority of the first rule that leads to a table and may match a packet to an IP, or 0.
+func findRule(to netip.Addr, table int) int {
+	rules, _ := netlink.RuleList(familyOf(to).domain) // they come in their order; the advice works without a priority
+	for _, rule := range rules {
+		if rule.Table == table && (rule.Dst == nil || rule.Dst.Contains(to.AsSlice()) != rule.Invert) {
+			return rule.Priority
+		}
+	}
+	return 0
 }
 
 // readLinkName is much cheaper than netlink.LinkByIndex, which reads all settings and counters of the link.
@@ -113,6 +128,28 @@ func (Wire) AnswersTCP(ctx context.Context, from, to netip.Addr, patience time.D
 	}
 	defer conn.Close()
 	return true
+}
+
+// Connect implements probe.Wire. It holds back the last packet of the handshake, and resets the connection instead. So
+// the server never sees it, and counts no failed TLS handshake.
+func (Wire) Connect(ctx context.Context, to netip.AddrPort, patience time.Duration) probe.Answer {
+	dialer := net.Dialer{Timeout: patience, KeepAlive: -1, Control: func(_, _ string, c syscall.RawConn) error {
+		return c.Control(func(fd uintptr) { // without the options the probe is an ordinary connection
+			_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_QUICKACK, 0)
+			_ = unix.SetsockoptLinger(int(fd), unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1})
+		})
+	}}
+	conn, err := dialer.DialContext(ctx, "tcp", to.String())
+	switch {
+	case err == nil:
+		_ = conn.Close()
+		return probe.Echoed
+	case errors.Is(err, unix.ECONNREFUSED):
+		return probe.Refused
+	case isAny(err, unix.ENETUNREACH, unix.EHOSTUNREACH):
+		return probe.Unreachable
+	}
+	return probe.Silent
 }
 
 // AnswersARP implements probe.Wire. The request has no sender IP, like a check for a duplicate address, so the

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package podnetwork reads the network configuration in a NodeReport with the parser of Allod's plugin. So the agent,
+// the collector and the commands agree with each other, and with what an ADD would do.
+package podnetwork
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/plugin"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/plaintext"
+)
+
+// IPAM says who gives the pods of a network their addresses.
+type IPAM uint8
+
+// The kinds of IPAM.
+const (
+	Unreadable   IPAM = iota // the configuration is missing, or names no plugin
+	BehindMultus             // the agent has not found the network that Multus calls
+	Other
+	Allod
+)
+
+// Network is the network of the pods' first interface.
+type Network struct {
+	Name string
+	IPAM IPAM
+	// Plugin is the type of the plugin that calls Allod, or else that of the first plugin.
+	Plugin string
+	// HasPortmap says that the plugin portmap serves the hostPorts.
+	HasPortmap bool
+	// Request is what an ADD asks of Allod, without its pod. Refusal is the error of every ADD, if the plugin refuses
+	// the configuration.
+	Request agentapi.AddRequest
+	Refusal error
+}
+
+// IsServed reports whether the pods ask Allod for addresses, with a valid configuration.
+func (n Network) IsServed() bool { return n.IPAM == Allod && n.Refusal == nil }
+
+// pluginConf is the configuration of one plugin.
+type pluginConf map[string]json.RawMessage
+
+func (c pluginConf) readType() (name string) {
+	_ = json.Unmarshal(c["type"], &name) // anything but a string names no plugin
+	return name
+}
+
+func (c pluginConf) callsAllod() bool {
+	var section pluginConf
+	return json.Unmarshal(c["ipam"], &section) == nil && section.readType() == "allod"
+}
+
+// Parse reads the field status.cni.config of a NodeReport.
+func Parse(config string) Network {
+	var list struct {
+		Name       string       `json:"name"`
+		CNIVersion string       `json:"cniVersion"`
+		Plugins    []pluginConf `json:"plugins"`
+	}
+	if json.Unmarshal([]byte(config), &list) != nil || len(list.Plugins) == 0 {
+		return Network{}
+	}
+	i := slices.IndexFunc(list.Plugins, pluginConf.callsAllod)
+	conf := list.Plugins[max(i, 0)]
+	n := Network{Name: list.Name, IPAM: Other, Plugin: conf.readType()}
+	n.HasPortmap = slices.ContainsFunc(list.Plugins, func(c pluginConf) bool { return c.readType() == "portmap" })
+	if i < 0 {
+		if strings.HasPrefix(n.Plugin, "multus") {
+			n.IPAM = BehindMultus
+		}
+		return n
+	}
+	// A container runtime gives each plugin the name and the version of the list. Strings and parsed JSON always encode.
+	conf["name"], _ = json.Marshal(list.Name)
+	conf["cniVersion"], _ = json.Marshal(list.CNIVersion)
+	stdin, _ := json.Marshal(conf)
+	n.IPAM = Allod
+	n.Request, n.Refusal = plugin.PreviewAdd(stdin)
+	return n
+}
+
+// DescribeRefusal returns the condition CNIConfigured for a network with a Refusal. file may be "".
+func DescribeRefusal(n Network, file string) metav1.Condition {
+	message := fmt.Sprintf("New pods cannot start, because Allod refuses their network configuration: %v. Correct %s on the node, and whatever has written it.",
+		n.Refusal, cmp.Or(file, "its file"))
+	return metav1.Condition{Type: v1alpha1.ConditionCNIConfigured, Status: metav1.ConditionFalse, Reason: "InvalidConfiguration", Message: plaintext.Message(message)}
+}

@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/agent/internal/podnetwork"
+	"github.com/allod/allod/agent/internal/probe"
+	"github.com/allod/allod/agent/internal/probe/sockets"
+	"github.com/allod/allod/agent/node/hostcheck"
+	"github.com/allod/allod/agent/node/report"
+	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// listChecks returns the checks of /readyz and of the NodeReport, causes before their effects.
+func (a *Agent) listChecks() []report.Check {
+	const (
+		healthy = v1alpha1.ConditionAgentHealthy
+		readLog = "The agent's log on this node has the details."
+	)
+	return append([]report.Check{
+		{Name: "credential", AffectsReadiness: true, Condition: healthy, Reason: "CredentialRefused", Run: a.rights.Credential},
+		{Name: "rights", AffectsReadiness: true, Condition: healthy, Reason: "PermissionDenied", Run: func(context.Context) error { return a.rights.State() }},
+		{Name: "api-server", Run: a.reachAPIServer},
+		{
+			Name: "memory", AffectsReadiness: true, Condition: healthy, Reason: "NotReady", FailsBriefly: true, Remedy: readLog,
+			Run: func(ctx context.Context) error { return checkCompared(ctx, a.backend.space) },
+		},
+		{
+			Name: "address-spaces", Condition: healthy, Reason: "NotReady", FailsBriefly: true, Remedy: readLog,
+			Run: func(ctx context.Context) error { return checkCompared(ctx, a.spaces.list()...) },
+		},
+		{Name: "pools", Run: a.checkPools}, // The IPPools show it.
+		{Name: "ready-file", AffectsReadiness: true, Condition: healthy, Reason: "NetworkNotReady", FailsBriefly: true, Run: a.network.CheckReadyFile},
+		{Name: "network-pass", Condition: healthy, Reason: "NetworkOutdated", FailsBriefly: true, Run: a.network.CheckLastPass},
+		{Name: "network", Run: a.network.Check}, // The TunnelEndpoint shows it.
+		{Name: "addresses", Condition: healthy, Reason: "AddressConflict", Run: a.checkConflicts},
+		{Name: "del-queue", Condition: healthy, Reason: "ReleaseFailed", Run: a.checkDelQueues},
+	}, a.listHostChecks()...)
+}
+
+// listHostChecks returns the checks of the machine. The agent cannot mend most of their failures, so none of them
+// affects its readiness.
+func (a *Agent) listHostChecks() []report.Check {
+	const often, seldom = 15 * time.Second, 30 * time.Second
+	node := hostcheck.Node{Pods: a.facts.Pods, Network: func() podnetwork.Network { return a.reporter.PodNetwork() }, FindRecord: a.backend.space.findRecord}
+	links := &hostcheck.PodLinks{Node: node, Kernel: hostcheck.Kernel{}, Log: a.log}
+	services := &hostcheck.Services{Target: probe.KubernetesService(), Connect: sockets.Wire{}.Connect, Pods: a.facts.Pods}
+	folders := []hostcheck.Folder{{Path: a.settings.StateDir, Loss: "the history of IPs has gaps, and no pod can end while the API server is unreachable"}}
+	if path := a.settings.DirectKubeconfig; path != "" {
+		folders = append(folders, hostcheck.Folder{Path: filepath.Dir(path), Loss: "the token expires with which pods start while the agent is down"})
+	}
+	return []report.Check{
+		{
+			Name: "conntrack", Condition: nodecheck.ConntrackHasRoom, Reason: "ConntrackFull", Interval: often,
+			Run: func(context.Context) error { return hostcheck.Conntrack(a.settings.Network.SysctlDir) },
+		},
+		{Name: "pod-links", Condition: nodecheck.PodsConnected, Reason: "PodRouteLost", Interval: often, Run: links.Check},
+		{Name: "services", Condition: nodecheck.ServicesReachable, Reason: "ServicesUnreachable", Interval: seldom, FailsBriefly: true, Run: services.Check},
+		{
+			Name: "host-ports", Condition: nodecheck.HostPortsForwarded, Reason: "HostPortRulesLost", Interval: seldom, FailsBriefly: true,
+			Run: hostcheck.HostPorts{Node: node, ReadRules: hostcheck.ReadHostPortRules}.Check,
+		},
+		{
+			Name: "disk", Condition: nodecheck.DiskHasRoom, Reason: "DiskFull", Interval: seldom,
+			Run: func(context.Context) error { return hostcheck.Disks(folders) },
+		},
+		{
+			Name: "clock", Condition: nodecheck.ClockInSync, Reason: "ClockSkew", Interval: seldom, FailsBriefly: true,
+			Run: func(context.Context) error { return hostcheck.Clock(time.Now(), a.cluster.clock.Now()) },
+		},
+	}
+}
+
+// findRecord implements hostcheck.Node.FindRecord.
+func (s *space) findRecord(ctx context.Context, addr netip.Addr) (r hostcheck.Record) {
+	for _, e := range s.recovery.Cache.LastSeen() {
+		slot, _ := e.Value.Slot(addr)
+		if slot.Active.Node != s.node {
+			continue
+		}
+		r.Slot = slot
+		pools, _ := s.recovery.Cache.Store().Pools.List(ctx, datastore.Query{MayBeStale: true}) // the check reports a missing gateway
+		for _, p := range pools {
+			if p.Value.Spec.CIDR.Contains(addr) && p.Value.HasGateway() {
+				r.Gateway = p.Value.GatewayOf(e.Key)
+			}
+		}
+	}
+	return r
+}
+
+// checkCompared returns an error until the node's addresses in these spaces are compared with the store.
+func checkCompared(ctx context.Context, spaces ...*space) error {
+	for _, s := range spaces {
+		if err := s.recovery.Compared.Wait(ctx, time.Millisecond); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkDelQueues returns an error if a queue cannot be read or written, or has given up a release.
+func (a *Agent) checkDelQueues(context.Context) error {
+	for _, q := range a.listQueues() {
+		s, err := q.Stats()
+		if err := errors.Join(err, q.Writable()); err != nil {
+			return err
+		}
+		if s.Dead > 0 {
+			return fmt.Errorf("%d releases have failed permanently, so their IP addresses stay allocated; the agent's log has the cause, and names their files", s.Dead)
+		}
+	}
+	return nil
+}
+
+// newHoldsFunc returns a delqueue.Queue.Holds that answers from the caches of all spaces. isOf reports whether a queued
+// release is about a record.
+func (a *Agent) newHoldsFunc(isOf func(agentapi.Attachment, ipam.Holding) bool) func(context.Context, agentapi.Attachment) (bool, error) {
+	return func(ctx context.Context, key agentapi.Attachment) (bool, error) {
+		if err := errors.Join(a.spaces.discoverIfDue(ctx), checkCompared(ctx, a.spaces.list()...)); err != nil {
+			return false, err
+		}
+		return slices.ContainsFunc(a.spaces.list(), func(s *space) bool {
+			return slices.ContainsFunc(s.listCachedHoldings(), func(h ipam.Holding) bool { return isOf(key, h) })
+		}), nil
+	}
+}
+
+// checkPools returns an error if no pool serves the pods of this node. It does not check whether
+// addresses are free.
+func (a *Agent) checkPools(ctx context.Context) error {
+	own, err := a.hostAddrs.List()
+	if err != nil {
+		return err
+	}
+	return a.backend.recovery.IPAM.Ready(ctx, ipam.AutoAssignRequest{
+		Host: a.backend.Node, HostLabels: a.backend.Cluster.NodeLabels, Use: pool.UseWorkload, HostAddrs: own,
+	})
+}
+
+// checkConflicts returns an error if a pod of this node uses an address that is allocated to another owner.
+func (a *Agent) checkConflicts(context.Context) error {
+	if a.backend.nodeRecovery.CountConflicts() == 0 {
+		return nil
+	}
+	return errors.New(`a pod on this node uses an IP address that is allocated to another owner. Find the pod with "allod-agent check" and delete it`)
+}
