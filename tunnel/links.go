@@ -82,7 +82,7 @@ func (p *planner) reportFragments(encap Encap, mtu int) {
 		p.Endpoint.Report(Problemf(MTUTooSmall, "IPv6 needs an MTU of %d, and the path through %s has room for %d with %s, %s; if you can, raise the MTU of that path to %d",
 			MinMTU6, path.NIC, pathRoom, encap, effect, path.MTU+mtu-pathRoom))
 	default:
-		p.Endpoint.Report(Problemf(MTUExceedsPath, "the %s tunnel has the MTU %d, and the path to other nodes through %s has room for %d, %s; run \"kubectl annotate tunnelendpoint %s %s=true\", and restart the node's agent pod",
+		p.Endpoint.Report(Problemf(MTUExceedsPath, "the %s tunnel has the MTU %d, and the path to other nodes through %s has room for %d, %s; run \"kubectl annotate tunnelendpoints.ipam.allod.io %s %s=true\", and restart the node's agent pod",
 			encap, mtu, path.NIC, pathRoom, effect, p.node.Name, FollowsPathAnnotation))
 	}
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/allod/allod/agent/ctl/history"
 	"github.com/allod/allod/agent/ctl/poolmap"
 	"github.com/allod/allod/agent/ctl/show"
+	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/internal/preflight"
 	"github.com/allod/allod/gc/audit"
@@ -126,8 +127,8 @@ func TestOutputDocsAreComplete(t *testing.T) {
 		"### Map":              {poolmap.List{}, poolmap.User{}, poolmap.Forecast{}, poolmap.Cell{}},
 		"### VM":               {explain.VMExplanation{}, explain.VMAddressRow{}},
 		"### Holders":          {view.HolderList{}, view.HolderRow{}, history.Answer{}},
-		"### Explanation":      {explain.Explanation{}, explain.PoolChoice{}, explain.Finding{}, explain.SandboxEvent{}, explain.CNIRow{}, view.PodRow{}},
-		"### Node":             {explain.NodeExplanation{}, explain.AgentRow{}, explain.PathRow{}},
+		"### Explanation":      {explain.Explanation{}, explain.PoolChoice{}, explain.SandboxEvent{}, explain.CNIRow{}, view.PodRow{}},
+		"### Node":             {explain.NodeExplanation{}, explain.AgentRow{}, tunnels.Path{}},
 		"### Pool":             {explain.PoolExplanation{}, explain.PoolSettings{}, explain.NodeCount{}, explain.PoolUser{}},
 		"### Preflight report": {preflight.Report{}, preflight.Finding{}},
 		"### Report":           {view.Report{}, view.Summary{}, view.Problem{}, view.PodRow{}},

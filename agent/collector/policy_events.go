@@ -14,6 +14,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/internal/advice"
 	"github.com/allod/allod/agent/internal/enforcement"
 	"github.com/allod/allod/ipam/plaintext"
 )
@@ -112,10 +114,9 @@ func joinCodes(gaps []enforcement.Problem) string {
 
 // describeGaps returns the first cause with its advice, for an Event or the log.
 func describeGaps(gaps []enforcement.Problem) string {
-	const program = "kubectl allod"
-	next, command := gaps[0].Advice(program)
+	next, command := gaps[0].Advice()
 	if len(gaps) > 1 {
-		next, command = "Other nodes do not enforce them either. To see all causes:", program+" status"
+		next, command = "Other nodes do not enforce them either. To see all causes:", advice.Own("status")
 	}
-	return plaintext.Shorten(gaps[0].Cause()+" "+next+" "+command, maxEventLength)
+	return plaintext.Shorten(gaps[0].Cause()+" "+next+" "+command.For(config.PluginName), maxEventLength)
 }

@@ -3,34 +3,13 @@
 package ctl
 
 import (
-	"cmp"
 	"os"
+	"slices"
 	"testing"
 
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/internal/advice"
 )
-
-func TestRenameAdvice(t *testing.T) {
-	for text, want := range map[string]string{
-		`run "allod-agent check", then 'allod-agent who-has 10.0.0.1'`: `run "kubectl allod check", then 'kubectl allod who-has 10.0.0.1'`,
-		"allod-agent check\n  allod-agent check -o json":               "kubectl allod check\n  kubectl allod check -o json",
-		"see (allod-agent\n      check)":                               "see (kubectl allod\n      check)",
-		// The plugin does not have these commands.
-		`run "allod-agent install" again`:          "",
-		`run "allod-agent release --stopped"`:      "",
-		"allod-agent check --datastore-path a.db":  "",
-		"allod-agent checks the node's containers": "",
-		// These are names of objects and files.
-		"restart daemonset/allod-agent check":  "",
-		"allod-agent-x7k2p check":              "",
-		"allod-agent   check   in a table row": "",
-		"exec POD -- /allod-agent check":       "",
-	} {
-		if got := renameAdvice(text, []string{"check", "release", "who-has"}); got != cmp.Or(want, text) {
-			t.Errorf("%q became %q, want %q", text, got, cmp.Or(want, text))
-		}
-	}
-}
 
 func TestAdviceWriterKeepsTheTerminal(t *testing.T) {
 	terminal, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
@@ -40,5 +19,15 @@ func TestAdviceWriterKeepsTheTerminal(t *testing.T) {
 	defer terminal.Close()
 	if !output.TerminalOf(adviceWriter{file: terminal}).Interactive {
 		t.Error("the terminal behind the writer is not found")
+	}
+}
+
+func TestAdviceKnowsAllCommands(t *testing.T) {
+	var verbs []string
+	for _, cmd := range NewRoot(Program{Name: PluginProgram, Machine: Workstation{}}).Commands() {
+		verbs = append(verbs, cmd.Name())
+	}
+	if !slices.Equal(verbs, advice.Verbs()) {
+		t.Errorf("the commands are %v, and package advice knows %v", verbs, advice.Verbs())
 	}
 }

@@ -116,7 +116,7 @@ func (r *run) choosePodMTU() (int, error) {
 	isOfEarlierVersion := hasEarlierMTU && !hasOptedIn
 	switch {
 	case isOfEarlierVersion && mtu < installed:
-		r.options.Warn(`pods keep the MTU %d, but a tunnel through %s has room for only %d: run "kubectl annotate tunnelendpoint %s %s=true", and install again`,
+		r.options.Warn(`pods keep the MTU %d, but a tunnel through %s has room for only %d: run "kubectl annotate tunnelendpoints.ipam.allod.io %s %s=true", and install again`,
 			installed, bottleneck.NIC, mtu, r.settings.Node, tunnel.FollowsPathAnnotation)
 	case bottleneck.MTU == 0:
 		r.options.Warn("no network card has the node's address %s, so the MTU for pods is a guess: set ALLOD_MTU (--mtu) if it is wrong", underlay.Addrs.First())

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"sync"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
@@ -45,6 +46,7 @@ type Facts struct {
 	nodes   *kubewatch.Objects[string, Node]
 	virt    *kubeVirt
 	keepers *keepers
+	visit   func(metav1.Object) // see ListAndVisit; nil otherwise
 }
 
 // Kind answers for the owners of one kind, from memory and from the API server, as
@@ -75,9 +77,9 @@ func newFacts(s *server, which *cache.ListWatch, log *slog.Logger) *Facts {
 		keepers: newKeepers(s, log),
 		virt:    newKubeVirt(s.vmListWatch(), s.instanceListWatch(), log),
 	}
-	f.pods = kubewatch.New(kubewatch.Source[key, *namedPod]{Resource: pods, Server: which, Trim: f.trimPod, Latest: true, Otherwise: otherwise, Log: log})
+	f.pods = kubewatch.New(kubewatch.Source[key, *namedPod]{Resource: pods, Server: which, Trim: withVisit(f, f.trimPod), Latest: true, Otherwise: otherwise, Log: log})
 	f.nodes = kubewatch.New(kubewatch.Source[string, Node]{
-		Resource: nodes, Server: s.nodeListWatch(), Trim: trimNode, Latest: true, Otherwise: otherwise, Log: log, Same: Node.equal,
+		Resource: nodes, Server: s.nodeListWatch(), Trim: withVisit(f, trimNode), Latest: true, Otherwise: otherwise, Log: log, Same: Node.equal,
 		Changed: func() {
 			if f.NodesChanged != nil {
 				f.NodesChanged()
@@ -87,16 +89,33 @@ func newFacts(s *server, which *cache.ListWatch, log *slog.Logger) *Facts {
 	return f
 }
 
+// withVisit returns trim, which first shows the object to f.visit.
+func withVisit[K, V any](f *Facts, trim func(metav1.Object) (K, V, bool)) func(metav1.Object) (K, V, bool) {
+	return func(o metav1.Object) (K, V, bool) {
+		if f.visit != nil {
+			f.visit(o)
+		}
+		return trim(o)
+	}
+}
+
 // List returns Facts that do not change, with the present pods and nodes. Run must not be called on
 // them. After each page progress gets the number of pods read so far.
 //
 // Read the allocations before the pods. Then every owner that is missing among the pods was deleted
 // in between, and no owner is missing because it was created later (case D1).
 func List(ctx context.Context, cfg *rest.Config, progress func(n int)) (*Facts, error) {
+	return ListAndVisit(ctx, cfg, progress, nil)
+}
+
+// ListAndVisit is like [List], and passes each whole Node and pod to visit, so that the caller need not list them
+// again. If a list has to start over, visit gets some objects twice.
+func ListAndVisit(ctx context.Context, cfg *rest.Config, progress func(n int), visit func(metav1.Object)) (*Facts, error) {
 	f, err := New(cfg, slog.New(slog.DiscardHandler))
 	if err != nil {
 		return nil, err
 	}
+	f.visit = visit
 	if err := f.nodes.Fill(ctx, func(int) {}); err != nil {
 		return nil, err
 	}

@@ -23,6 +23,7 @@ var intendedAdditions = map[string]string{
 	"ipam.Guard.IsDisputed":                  "a caller that knows the pods keeps a new sandbox from an address that another pod has by now",
 	"ipam.Booking.IsUncertain":               "an InUseFunc marks the reports that must not displace an owner",
 	"gc/kubefacts.Facts.MayLackSandbox":      "an InUseFunc knows by it which reports to mark as uncertain",
+	"gc/kubefacts.ListAndVisit":              "a caller that needs other fields of the pods lists them only once",
 	"ipam/pool.Spec.HasTunnel":               "the modes have several values for on, and the empty one for off",
 	"ipam/pool.Pool.FindUsedGateway":         "a store that admits pools in the write refuses a gateway by the same rule as Decide",
 	"ipam/datastore/v1alpha1.ReadManifest":   "a program that applies manifests can show their warnings",

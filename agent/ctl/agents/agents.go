@@ -5,12 +5,14 @@
 package agents
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
@@ -36,6 +38,10 @@ type Agent struct {
 	Since time.Time
 	// Changed is the time at which the pod was created, or began to terminate.
 	Changed time.Time
+	// Started is the time at which the running container was started.
+	Started time.Time
+	// DaemonSet and Revision tell the pods of a rollout apart.
+	DaemonSet, Revision string
 	// Terminating is true if the pod is being deleted.
 	Terminating bool
 	// HasFailed is true if a container has crashed or cannot start. Of a terminating pod only a crash loop counts.
@@ -74,19 +80,19 @@ func list(ctx context.Context, cfg *rest.Config, selector fields.Selector) (map[
 	err = pages.EachListItem(ctx, options, func(o runtime.Object) error {
 		pod, _ := o.(*corev1.Pod)
 		if pod.Spec.NodeName != "" && trust.IsOwnPod(pod, nodepod.OfAgent) {
-			all = append(all, describePod(pod))
+			all = append(all, Describe(pod))
 		}
 		return nil
 	})
 	if err != nil {
 		return nil, fmt.Errorf("cannot list the agent pods: %w", err)
 	}
-	return chooseAgents(all)
+	return Choose(all)
 }
 
-// chooseAgents returns one agent for each node. After Allod has moved to another namespace, its old pods terminate
+// Choose returns one agent for each node. After Allod has moved to another namespace, its old pods terminate
 // for as long as their nodes are down. So terminating pods decide on the namespace only if there are no others.
-func chooseAgents(all []Agent) (map[string]Agent, error) {
+func Choose(all []Agent) (map[string]Agent, error) {
 	hasLivePod := slices.ContainsFunc(all, func(a Agent) bool { return !a.Terminating })
 	var namespaces []string
 	for _, a := range all {
@@ -107,8 +113,12 @@ func chooseAgents(all []Agent) (map[string]Agent, error) {
 	return byNode, nil
 }
 
-func describePod(pod *corev1.Pod) Agent {
-	container := pod.Spec.Containers[0]
+// Describe returns the state of a pod whose first container matters. It serves for collectors and kube-proxy too.
+func Describe(pod *corev1.Pod) Agent {
+	var container corev1.Container
+	if len(pod.Spec.Containers) > 0 {
+		container = pod.Spec.Containers[0]
+	}
 	a := Agent{
 		Node: pod.Spec.NodeName, Namespace: pod.Namespace, Pod: pod.Name, UID: string(pod.UID),
 		Container: container.Name, Image: container.Image, State: string(pod.Status.Phase), Since: pod.CreationTimestamp.Time,
@@ -120,7 +130,9 @@ func describePod(pod *corev1.Pod) Agent {
 	}
 	for _, c := range pod.Status.ContainerStatuses {
 		if c.Name == a.Container {
-			a.Running = c.State.Running != nil
+			if a.Running = c.State.Running != nil; a.Running {
+				a.Started = cmp.Or(c.State.Running.StartedAt.Time, pod.CreationTimestamp.Time)
+			}
 			if reason := stopReason(c); reason != "" {
 				a.State = reason
 			}
@@ -130,6 +142,9 @@ func describePod(pod *corev1.Pod) Agent {
 		if reason := stopReason(c); reason != "" && reason != "Completed" {
 			a.State = "Init:" + reason
 		}
+	}
+	if owner := metav1.GetControllerOfNoCopy(pod); owner != nil {
+		a.DaemonSet, a.Revision = owner.Name, pod.Labels[appsv1.ControllerRevisionHashLabelKey]
 	}
 	a.Changed = pod.CreationTimestamp.Time
 	a.HasFailed = pod.Status.Phase == corev1.PodFailed ||

@@ -3,6 +3,10 @@
 package agents
 
 import (
+	"errors"
+	"fmt"
+	"net/url"
+	"strings"
 	"testing"
 	"time"
 
@@ -35,7 +39,7 @@ func TestAStartOrStopIsNoFailure(t *testing.T) {
 			changed = deleted
 			pod.DeletionTimestamp, pod.DeletionGracePeriodSeconds = &metav1.Time{Time: deleted.Add(30 * time.Second)}, &grace
 		}
-		if a := describePod(pod); a.HasFailed != tc.hasFailed || a.Terminating != tc.terminating || !a.Changed.Equal(changed) {
+		if a := Describe(pod); a.HasFailed != tc.hasFailed || a.Terminating != tc.terminating || !a.Changed.Equal(changed) {
 			t.Errorf("%+v: got %+v", tc, a)
 		}
 	}
@@ -54,8 +58,15 @@ func TestAgentsAreInOneNamespace(t *testing.T) {
 		"only a terminating pod":    {[]Agent{leaving}, "old"},
 		"terminating in two places": {[]Agent{leaving, {Node: "n1", Namespace: "lab", Terminating: true}}, ""},
 	} {
-		if got, err := chooseAgents(tt.all); got["n1"].Namespace != tt.want || (err != nil) != (tt.want == "") {
+		if got, err := Choose(tt.all); got["n1"].Namespace != tt.want || (err != nil) != (tt.want == "") {
 			t.Errorf("%s: got %+v, %v", name, got, err)
 		}
+	}
+}
+
+func TestFailureOfARequestHasNoURL(t *testing.T) {
+	cause := &url.Error{Op: "Post", URL: "https://192.0.2.1/exec?command=long", Err: errors.New("timeout")}
+	if text := (Agent{Node: "a"}).explainFailure(fmt.Errorf("send: %w", cause), "").Error(); strings.Contains(text, "command=") || !strings.Contains(text, "timeout") {
+		t.Error(text)
 	}
 }

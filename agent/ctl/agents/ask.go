@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"regexp"
 	"strings"
 	"time"
 
@@ -71,8 +72,11 @@ func (a Agent) explainFailure(err error, stderr string) error {
 	case stderr != "":
 		return fmt.Errorf("the agent on node %s failed: %s", a.Node, stderr)
 	}
-	return fmt.Errorf("the agent on node %s cannot be reached through the API server; check the node's kubelet: %w", a.Node, err)
+	return fmt.Errorf("the agent on node %s cannot be reached through the API server; check the node's kubelet: %s", a.Node, requestURL.ReplaceAllString(err.Error(), ""))
 }
+
+// requestURL matches the method and the URL in the error of a request. The URL of an exec has the whole question.
+var requestURL = regexp.MustCompile(`\w+ "(https?|wss?)://[^"]*": `)
 
 // newExecutor prefers WebSocket and falls back to SPDY for older proxies, as kubectl does.
 func (a Agent) newExecutor(cfg *rest.Config, command []string) (remotecommand.Executor, error) {

@@ -13,12 +13,9 @@ import (
 	"testing"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/agent/ctl/status"
 )
 
 func newTestArchive(t *testing.T) *archive {
@@ -54,15 +51,13 @@ func TestANodeCannotNameFilesOutsideItsDirectory(t *testing.T) {
 }
 
 func TestUnhealthyNodesAreChosenFirst(t *testing.T) {
-	healthy := agents.Agent{UID: "u", Running: true, Ready: true}
-	problem := v1alpha1.NodeReportStatus{PodUID: "u", Conditions: []metav1.Condition{{Status: metav1.ConditionFalse}}}
 	f := nodeFacts{
-		agents:      map[string]agents.Agent{"a": healthy, "b": healthy, "down": {}, "pods": healthy, "x-crash": {}, "y-cni": healthy, "z-report": healthy},
-		reports:     map[string]*v1alpha1.NodeReport{"z-report": {Status: problem}},
-		ready:       map[string]corev1.ConditionStatus{"down": corev1.ConditionUnknown, "y-cni": corev1.ConditionFalse},
-		failingPods: map[string]bool{"pods": true},
+		agents: map[string]agents.Agent{"a": {}, "b": {}, "down": {}, "pods": {}, "x-crash": {}, "y-cni": {}},
+		ranks: rankNodes([]status.Finding{
+			{Code: "AgentNotRunning", Nodes: []string{"y-cni", "x-crash"}}, {Code: "NodeUnreachable", Nodes: []string{"down"}}, {Code: "PodsStalled", Nodes: []string{"down", "pods", "y-cni"}},
+		}),
 	}
-	if got, want := f.chooseNodes(6), []string{"x-crash", "y-cni", "z-report", "pods", "down", "a"}; !slices.Equal(got, want) {
+	if got, want := f.chooseNodes(5), []string{"x-crash", "y-cni", "pods", "down", "a"}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

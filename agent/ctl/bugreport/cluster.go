@@ -21,6 +21,7 @@ import (
 	"k8s.io/client-go/tools/pager"
 
 	"github.com/allod/allod/agent/ctl/agents"
+	"github.com/allod/allod/agent/ctl/status"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/internal/apiclient"
 	"github.com/allod/allod/agent/nodepod"
@@ -62,7 +63,7 @@ func (c *cluster) readServerVersion(ctx context.Context) (string, error) {
 }
 
 // collect adds the objects, Events, logs and the nodes' files. It returns the lines with the agents' versions.
-func (c *cluster) collect(ctx context.Context, o *options) (versions string) {
+func (c *cluster) collect(ctx context.Context, o *options, found []status.Finding) (versions string) {
 	c.archive.say("Reading objects and Events")
 	for _, kind := range []string{
 		v1alpha1.KindPool, v1alpha1.KindReservation, v1alpha1.KindConfiguration, v1alpha1.KindAffinity,
@@ -71,11 +72,8 @@ func (c *cluster) collect(ctx context.Context, o *options) (versions string) {
 	} {
 		c.addList(ctx, v1alpha1.Resource(kind), "", metav1.ListOptions{}, nil)
 	}
-	facts := nodeFacts{ready: map[string]corev1.ConditionStatus{}, failingPods: map[string]bool{}}
-	c.addList(ctx, corev1.SchemeGroupVersion.WithResource("nodes"), "", metav1.ListOptions{}, func(node *unstructured.Unstructured) bool {
-		facts.ready[node.GetName()] = findReadyStatus(node)
-		return true
-	})
+	c.addList(ctx, corev1.SchemeGroupVersion.WithResource("nodes"), "", metav1.ListOptions{}, nil)
+	facts := nodeFacts{ranks: rankNodes(found)}
 	var err error
 	facts.agents, err = agents.List(ctx, c.Config)
 	c.archive.noteMissing("the logs and routes of the nodes", err)
@@ -83,10 +81,7 @@ func (c *cluster) collect(ctx context.Context, o *options) (versions string) {
 	c.archive.noteMissing("the versions of the agents", err)
 
 	namespace := cmp.Or(o.namespace, facts.findNamespace())
-	for _, event := range c.addEvents(ctx, namespace) {
-		host, _, _ := unstructured.NestedString(event, "source", "host")
-		facts.failingPods[host] = true
-	}
+	c.addEvents(ctx, namespace)
 	nodes := slices.Compact(slices.Sorted(slices.Values(o.nodes)))
 	if len(nodes) == 0 {
 		nodes = facts.chooseNodes(o.maxNodes)
@@ -137,9 +132,9 @@ func (c *cluster) addList(ctx context.Context, r schema.GroupVersionResource, na
 	c.archive.noteMissing(r.Resource, err)
 }
 
-// addEvents adds the Events about Allod, pod networking and nodes. It returns those of pods without a sandbox.
-func (c *cluster) addEvents(ctx context.Context, namespace string) (sandboxFailures []map[string]any) {
-	add := func(name, namespace, selector, namePart string) []map[string]any {
+// addEvents adds the Events about Allod, pod networking and nodes.
+func (c *cluster) addEvents(ctx context.Context, namespace string) {
+	add := func(name, namespace, selector, namePart string) {
 		var events []map[string]any
 		options := metav1.ListOptions{FieldSelector: selector}
 		err := c.forEach(ctx, corev1.SchemeGroupVersion.WithResource("events"), namespace, options, func(event *unstructured.Unstructured) {
@@ -151,16 +146,14 @@ func (c *cluster) addEvents(ctx context.Context, namespace string) (sandboxFailu
 			}
 		})
 		c.archive.noteMissing("events/"+name+".yaml", err)
-		events = keepNewest(events)
-		c.archive.addObjects("events/"+name+".yaml", events)
-		return events
+		c.archive.addObjects("events/"+name+".yaml", keepNewest(events))
 	}
 	add("allod-pods", namespace, "", "allod") // An Event is named after its object.
 	add("collector", "", "source=allod-gc", "")
 	add("nodes", "", "involvedObject.kind=Node", "")
 	add("network-not-ready", "", "reason=NetworkNotReady", "")
 	add("sandbox-deletion", "", "reason=FailedKillPod", "")
-	return add("sandbox-creation", "", "reason=FailedCreatePodSandBox", "")
+	add("sandbox-creation", "", "reason=FailedCreatePodSandBox", "")
 }
 
 // keepNewest returns the newest eventsPerFile Events, oldest first.
@@ -217,14 +210,4 @@ func (c *cluster) addSettings(ctx context.Context, namespace string, pods []*cor
 		}
 	}
 	c.archive.addObjects("objects/configmaps.yaml", found)
-}
-
-func findReadyStatus(node *unstructured.Unstructured) corev1.ConditionStatus {
-	conditions, _, _ := unstructured.NestedSlice(node.Object, "status", "conditions")
-	for _, each := range conditions {
-		if condition, _ := each.(map[string]any); condition["type"] == string(corev1.NodeReady) {
-			return corev1.ConditionStatus(fmt.Sprint(condition["status"]))
-		}
-	}
-	return corev1.ConditionUnknown
 }

@@ -8,6 +8,7 @@ package bugreport
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -21,6 +22,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/status"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/ipam/plaintext"
 )
@@ -158,12 +160,13 @@ func (o *options) collectCluster(ctx context.Context, a *archive, c *store.Clust
 		return ""
 	}
 	a.noteMissing("the version of the API server", err)
-	o.runCommands(ctx, a)
-	return "API server: " + server + "\n" + cl.collect(ctx, o)
+	found := o.runCommands(ctx, a)
+	return "API server: " + server + "\n" + cl.collect(ctx, o, found)
 }
 
-// runCommands adds the output of the commands that judge the health.
-func (o *options) runCommands(ctx context.Context, a *archive) {
+// runCommands adds the output of the commands that judge the health, and returns the findings of status.
+func (o *options) runCommands(ctx context.Context, a *archive) []status.Finding {
+	var report status.Report
 	flags := []string{"--" + config.FlagDatastore, o.ds.Type, "--" + config.FlagDatastorePath, o.ds.Path}
 	if o.ds.Type == config.Kubernetes {
 		flags = []string{"--" + config.FlagDatastore, o.ds.Type, "--" + config.FlagKubeconfig, o.ds.Kubeconfig, "--" + config.FlagContext, o.ds.Context}
@@ -180,7 +183,9 @@ func (o *options) runCommands(ctx context.Context, a *archive) {
 		}
 		a.addText(c.file, stdout.String())
 		a.addText(c.file+".stderr", stderr.String())
+		_ = json.Unmarshal(stdout.Bytes(), &report) // Only status prints JSON. Without it, no node is preferred.
 	}
+	return report.Findings
 }
 
 func writeSummary(w io.Writer, a *archive) error {

@@ -15,10 +15,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/agents"
+	"github.com/allod/allod/agent/ctl/status"
 	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
@@ -32,10 +32,9 @@ const (
 
 // nodeFacts is what is known about the nodes, by their names.
 type nodeFacts struct {
-	agents      map[string]agents.Agent
-	reports     map[string]*v1alpha1.NodeReport
-	ready       map[string]corev1.ConditionStatus
-	failingPods map[string]bool // a pod could not get its sandbox
+	agents  map[string]agents.Agent
+	reports map[string]*v1alpha1.NodeReport
+	ranks   map[string]int // see rankNodes
 }
 
 // findNamespace returns the namespace of the agents.
@@ -49,27 +48,23 @@ func (f nodeFacts) findNamespace() string {
 // chooseNodes returns at most limit nodes with an agent pod, the most telling ones first.
 func (f nodeFacts) chooseNodes(limit int) []string {
 	nodes := slices.SortedFunc(maps.Keys(f.agents), func(a, b string) int {
-		return cmp.Or(cmp.Compare(f.rankNode(a), f.rankNode(b)), strings.Compare(a, b))
+		return cmp.Or(cmp.Compare(f.ranks[b], f.ranks[a]), strings.Compare(a, b))
 	})
 	return nodes[:min(limit, len(nodes))]
 }
 
-// rankNode returns a lower number for a more telling node. A node whose kubelet is silent will hardly
-// answer, so it comes after the other unhealthy nodes.
-func (f nodeFacts) rankNode(node string) int {
-	agent, report := f.agents[node], f.reports[node]
-	reportsProblem := agent.Wrote(report) && slices.ContainsFunc(report.Status.Conditions, func(c metav1.Condition) bool {
-		return c.Status == metav1.ConditionFalse
-	})
-	switch {
-	case f.ready[node] == corev1.ConditionUnknown:
-		return 2
-	case f.ready[node] == corev1.ConditionFalse || !agent.Ready || reportsProblem:
-		return 0
-	case f.failingPods[node]:
-		return 1
+// rankNodes returns a higher number for a more telling node, by the findings of status about it. A node whose kubelet
+// is silent will hardly answer, so it comes after the other unhealthy nodes.
+func rankNodes(found []status.Finding) map[string]int {
+	ranks := map[string]int{}
+	for i, f := range found { // The worst findings come first.
+		for _, node := range f.Nodes {
+			if ranks[node] = cmp.Or(ranks[node], 1+len(found)-i); f.Code == "NodeUnreachable" {
+				ranks[node] = 1
+			}
+		}
 	}
-	return 3
+	return ranks
 }
 
 // describeVersions returns a line for each combination of version and image that agents have.

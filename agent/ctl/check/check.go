@@ -99,9 +99,13 @@ type Auditor struct {
 // Audit returns the report on s, which the caller has just read from the store.
 func (a Auditor) Audit(ctx context.Context, s snapshot.Snapshot) (view.Report, error) {
 	if c, ok := a.Store.Cluster(); ok {
-		return a.auditCluster(ctx, c, s)
+		around, err := ReadSurroundings(ctx, c, s, a.Progress, nil)
+		if err != nil {
+			return view.Report{}, err
+		}
+		return a.AuditCluster(ctx, c, s, around)
 	}
-	o, err := owners.ReadAll(ctx, a.Store, s, a.Progress)
+	o, err := owners.ReadAll(ctx, a.Store, s, a.Progress, nil)
 	if err != nil {
 		return view.Report{}, err
 	}
@@ -122,27 +126,15 @@ func (a Auditor) Audit(ctx context.Context, s snapshot.Snapshot) (view.Report, e
 	return r, nil
 }
 
-// auditCluster returns the report on a cluster. Its objects are read one after the other and can change
+// AuditCluster returns the report on a cluster. Its objects are read one after the other and can change
 // meanwhile, so a contradiction between objects counts only if a second look shows it too.
-func (a Auditor) auditCluster(ctx context.Context, c *store.Cluster, s snapshot.Snapshot) (view.Report, error) {
-	facts, err := owners.ReadAll(ctx, c, s, a.Progress)
-	if err != nil {
-		return view.Report{}, err
-	}
-	const needsServices = true
-	if facts, err = owners.WithServices(ctx, c, facts, needsServices); err != nil {
-		return view.Report{}, err
-	}
-	occupied, err := occupiedInCluster(ctx, c, facts)
-	if err != nil {
-		return view.Report{}, err
-	}
-	rivals, err := findRivals(ctx, c, a.Host, s, occupied)
+func (a Auditor) AuditCluster(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, around Surroundings) (view.Report, error) {
+	facts, occupied := around.Owners, around.listOccupied()
+	rivals, err := findRivals(a.Host, s, around.services, occupied)
 	if err != nil {
 		return view.Report{}, err
 	}
 	occupied = append(occupied, rivals...)
-
 	objectFindings, ownerFindings := audit.Objects(s, occupied), audit.Owners(s, facts)
 	// A momentary finding is one that a change between two reads could have caused.
 	if audit.Momentary(objectFindings) || audit.Momentary(ownerFindings) {
@@ -164,14 +156,13 @@ func (a Auditor) auditCluster(ctx context.Context, c *store.Cluster, s snapshot.
 	if err != nil {
 		return view.Report{}, err
 	}
-	collector := owners.ReadCollector(ctx, c)
-	found = audit.WithCollector(found, collector.Presence, s.Settings().LeakGracePeriod)
+	found = audit.WithCollector(found, around.Collector.Presence, s.Settings().LeakGracePeriod)
 
 	r := view.NewReport(s.AsOf(s.At), found)
 	r.Store = c.Identity(ctx)
 	r.At = output.Time(s.At)
 	r.Unknown = facts.Unknown
-	r.Collector = collector.Note
+	r.Collector = around.Collector.Note
 	return r, nil
 }
 

@@ -3,12 +3,11 @@
 package check
 
 import (
-	"context"
 	"net/netip"
 	"slices"
 
 	"github.com/allod/allod/agent/ctl/owners"
-	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
@@ -17,17 +16,13 @@ import (
 // findRivals returns the allocated addresses that something else uses too, and that no Node object shows.
 // These are external IPs of Services, and addresses on the interfaces of this machine if it is one of the
 // nodes in occupied.
-func findRivals(ctx context.Context, c *store.Cluster, host Host, s snapshot.Snapshot, occupied []pool.Occupied) (rivals []pool.Occupied, err error) {
+func findRivals(host Host, s snapshot.Snapshot, services []*owners.Service, occupied []pool.Occupied) (rivals []pool.Occupied, err error) {
 	finder := snapshot.NewFinder(s)
 	// addIfRival records that by uses a, if a is allocated in a slot for which isRival is true.
 	addIfRival := func(a netip.Addr, by string, isRival func(block.Slot) bool) {
 		if slices.ContainsFunc(finder.Find(a), func(at snapshot.Place) bool { return at.Slot.State == block.Allocated && isRival(at.Slot) }) {
 			rivals = append(rivals, occupiedBy(a, by))
 		}
-	}
-	services, err := owners.ListServices(ctx, c, nil)
-	if err != nil && !store.IsForbidden(err) {
-		return nil, c.Diagnose(err)
 	}
 	for _, service := range services {
 		for _, a := range service.ExternalIPs {
@@ -64,13 +59,12 @@ func occupiedOnHost(host Host) ([]pool.Occupied, error) {
 	return occupied, nil
 }
 
-// occupiedInCluster returns the addresses of nodes and Services, which Allod did not assign.
-func occupiedInCluster(ctx context.Context, c *store.Cluster, o owners.Facts) ([]pool.Occupied, error) {
-	occupied, err := c.NodeAddresses(ctx, o.ListedNodes())
-	if err != nil {
-		return nil, err
+// listOccupied returns the addresses of nodes and Services, which Allod did not assign.
+func (s Surroundings) listOccupied() (occupied []pool.Occupied) {
+	for _, n := range kubefacts.AddEndpoints(s.Owners.ListedNodes(), s.Endpoints) {
+		occupied = append(occupied, n.Occupied()...)
 	}
-	for p := range o.Used() {
+	for p := range s.Owners.Used() {
 		if !p.HostNetwork {
 			continue
 		}
@@ -78,8 +72,7 @@ func occupiedInCluster(ctx context.Context, c *store.Cluster, o owners.Facts) ([
 			occupied = append(occupied, occupiedBy(a, "node "+p.Node))
 		}
 	}
-	services, err := c.ServiceAddresses(ctx)
-	return append(occupied, services...), err
+	return append(occupied, s.ServiceRanges...)
 }
 
 func occupiedBy(a netip.Addr, by string) pool.Occupied {

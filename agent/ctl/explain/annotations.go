@@ -57,8 +57,8 @@ func explainAnnotations(ctx context.Context, c *store.Cluster, k podCase, e *Exp
 func explainNearMisses(whose string, m kube.Meta) (all []Finding) {
 	for _, key := range m.NearMisses {
 		all = append(all, Finding{
-			fmt.Sprintf("Allod ignores the annotation %s of %s, because its prefix is not %s", key, whose, annotation.Prefix),
-			"If it is meant for Allod, change the prefix and create the pod again.",
+			What:   fmt.Sprintf("Allod ignores the annotation %s of %s, because its prefix is not %s", key, whose, annotation.Prefix),
+			Action: "If it is meant for Allod, change the prefix and create the pod again.",
 		})
 	}
 	return all

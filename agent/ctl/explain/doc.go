@@ -3,6 +3,6 @@
 // Package explain has the command explain, with files for pods, nodes, pools, VMs and Services. It never writes to
 // the store (INV-12).
 //
-// Findings advise commands as "allod-agent VERB", like the texts of the libraries that they quote. The page
-// replaces that name with the one that the user has typed, before it wraps the lines.
+// Package diagnose says what is wrong with a node, a pool or a Service. This package adds what the object has, and what
+// a pod would get.
 package explain

@@ -5,7 +5,6 @@ package explain
 import (
 	"context"
 	"fmt"
-	"regexp"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -13,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/util/duration"
 
+	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/internal/apiclient"
@@ -62,12 +62,9 @@ func lastSandboxEvent(events []corev1.Event, pod *corev1.Pod, now time.Time) *Sa
 		if e.InvolvedObject.UID != pod.UID && !isOfStaticPod {
 			continue
 		}
-		at, count := e.CreationTimestamp.Time, e.Count
-		switch {
-		case e.Series != nil:
-			at, count = e.Series.LastObservedTime.Time, e.Series.Count
-		case !e.LastTimestamp.IsZero():
-			at = e.LastTimestamp.Time
+		at, count := diagnose.TimeOfEvent(&e), e.Count
+		if e.Series != nil {
+			count = e.Series.Count
 		}
 		last.Count += int(max(count, 1))
 		if !at.Before(lastTime) {
@@ -77,15 +74,10 @@ func lastSandboxEvent(events []corev1.Event, pod *corev1.Pod, now time.Time) *Sa
 	if last.Count == 0 {
 		return nil
 	}
-	last.Message = runtimePrefix.ReplaceAllString(last.Message, "")
+	last.Message = diagnose.ParseSandboxError(last.Message).Message
 	last.Time, last.Age = output.Time(lastTime), formatAge(now, lastTime)
 	return &last
 }
-
-// runtimePrefix matches what the kubelet, containerd, CRI-O and libcni put before the error of a plugin.
-var runtimePrefix = regexp.MustCompile(`^(?:(?:\(combined from similar events\)|Failed to create pod sandbox|` +
-	`failed to setup network for sandbox "[^"]*"|failed to create pod network sandbox \S+|error adding pod \S+ to CNI network "[^"]*"|` +
-	`plugin type="[^"]*"(?: name="[^"]*")? failed \(add\)): |rpc error: code = \w+ desc = )+`)
 
 // formatAge formats the time since then as kubectl does. The clock of a node may be ahead.
 func formatAge(now, then time.Time) string { return duration.HumanDuration(max(now.Sub(then), 0)) }

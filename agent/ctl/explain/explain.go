@@ -14,6 +14,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/agent/internal/advice"
 )
 
 // Command returns the command explain.
@@ -68,7 +69,7 @@ namespace matches containers in every namespace.`,
 			return err
 		}
 		width := min(output.TerminalOf(cmd.OutOrStdout()).Width, output.DefaultWidth)
-		writeText := func(w io.Writer) { doc.writeTo(page{w: w, width: width, program: cli.Program(cmd)}) }
+		writeText := func(w io.Writer) { doc.writeTo(page{w: w, width: width, program: advice.Program(cli.Program(cmd))}) }
 		if err := out.Write(cmd.OutOrStdout(), doc, writeText); err != nil {
 			return err
 		}

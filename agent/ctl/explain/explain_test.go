@@ -8,6 +8,7 @@ import (
 	"unicode"
 
 	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/internal/advice"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -40,7 +41,7 @@ func TestTextFitsAndCommandsStayWhole(t *testing.T) {
 	const command = "explain pod shop/a-pod-with-a-rather-long-name"
 	e := &Explanation{
 		Annotations: map[string]string{"key": strings.Repeat("x", 300)},
-		Findings:    findings{{strings.Repeat(`see "allod-agent show" `, 30), strings.Repeat("word ", 20) + "then: allod-agent " + command}},
+		Findings:    findings{{What: strings.Repeat(`see "allod-agent show" `, 30), Action: strings.Repeat("word ", 20) + "then:", Command: advice.Own(command)}},
 	}
 	for _, width := range []int{80, 120} {
 		text := render(e, width)
@@ -87,7 +88,7 @@ func TestAdvisedCommandQuotesTheOwner(t *testing.T) {
 	for vm, want := range map[string]string{"db": "shop/db", "db; reboot": "'shop/db; reboot'", hostileName: "NAME"} {
 		e := &Explanation{Pod: view.PodRow{Namespace: "shop"}}
 		e.addLauncherFinding(vm)
-		if got := e.Findings[0].Action; got != "allod-agent explain vm "+want {
+		if got := e.Findings[0].Command.String(); got != "allod-agent explain vm "+want {
 			t.Errorf("%q", got)
 		}
 	}

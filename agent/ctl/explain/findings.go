@@ -3,26 +3,60 @@
 package explain
 
 import (
+	"encoding/json"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/internal/advice"
 	"github.com/allod/allod/gc/audit"
 )
 
 // Finding is a conclusion of explain.
 type Finding struct {
-	What   string `json:"what"`
-	Action string `json:"action,omitempty"`
+	What    string
+	Action  string
+	Command advice.Command // the command that Action introduces
+	// Code and State are those of status. They are empty if the finding only explains.
+	Code  string
+	State diagnose.State
 }
+
+// MarshalJSON implements json.Marshaler. In the document, the action ends with its command.
+func (f Finding) MarshalJSON() ([]byte, error) {
+	return json.Marshal(struct {
+		What   string         `json:"what"`
+		Action string         `json:"action,omitempty"`
+		Code   string         `json:"code,omitempty"`
+		State  diagnose.State `json:"state,omitempty"`
+	}{f.What, strings.TrimSpace(f.Action + " " + f.Command.String()), f.Code, f.State})
+}
+
+// fromDiagnosis returns the findings of status that match. They lose the advice to run the command own, which is
+// running. matches may be nil.
+func fromDiagnosis(found []diagnose.Finding, own advice.Command, matches func(diagnose.Finding) bool) (all []Finding) {
+	for _, f := range found {
+		if matches != nil && !matches(f) {
+			continue
+		}
+		if f.Command == own { // Only the last sentence introduces it.
+			f.Next, f.Command = f.Next[:strings.LastIndex(f.Next, ". ")+1], advice.Command{}
+		}
+		all = append(all, Finding{strings.Join(append([]string{f.Cause}, f.Evidence...), " "), f.Next, f.Command, f.Code, f.State})
+	}
+	return all
+}
+
+func isNoProblem(f diagnose.Finding) bool { return !f.IsProblem() }
 
 // findings is a list without duplicates, because many findings hold for several addresses.
 type findings []Finding
 
 // add appends a finding. what is a clause, which add turns into a sentence.
-func (all *findings) add(what, action string) { all.addAll(Finding{what, action}) }
+func (all *findings) add(what, action string) { all.addAll(Finding{What: what, Action: action}) }
 
 func (all *findings) addAll(more ...Finding) {
 	for _, f := range more {
@@ -40,10 +74,11 @@ func (all *findings) addFaults(faults []audit.Finding) {
 	}
 }
 
-// setResult puts the result before all other findings, and returns its sentence.
-func (all *findings) setResult(what, action string) string {
-	*all = slices.Insert(*all, 0, Finding{toSentence(what), action})
-	return (*all)[0].What
+// setResult puts the result before all other findings, and returns its sentence. lead starts the sentence.
+func (all *findings) setResult(lead string, result Finding) string {
+	result.What = toSentence(lead + result.What)
+	*all = slices.Insert(*all, 0, result)
+	return result.What
 }
 
 // concludeWithCauses makes the first of the causes the result, behind lead. The other causes follow it.
@@ -52,7 +87,9 @@ func (all *findings) concludeWithCauses(lead string, causes []Finding) string {
 	ordered.addAll(causes[1:]...)
 	ordered.addAll(*all...)
 	*all = ordered
-	return all.setResult(lead+toClause(causes[0].What), causes[0].Action)
+	first := causes[0]
+	first.What = toClause(first.What)
+	return all.setResult(lead, first)
 }
 
 // cannotTell returns the finding for something that could not be read. what starts the sentence.
@@ -64,6 +101,9 @@ func cannotTell(what string, err error) Finding {
 func toSentence(clause string) string {
 	first, size := utf8.DecodeRuneInString(clause)
 	rest := strings.ReplaceAll(clause[size:], "\n", "; ") // joined errors contain line ends
+	if strings.HasPrefix(clause, "kube-proxy") {
+		return strings.TrimSuffix(string(first)+rest, ".") + "."
+	}
 	return string(unicode.ToUpper(first)) + strings.TrimSuffix(rest, ".") + "."
 }
 
@@ -71,7 +111,7 @@ func toSentence(clause string) string {
 func toClause(sentence string) string {
 	word, _, _ := strings.Cut(sentence, " ")
 	first, size := utf8.DecodeRuneInString(word)
-	isName := word == "Allod" || word == "Multus" || strings.ContainsFunc(word[size:], unicode.IsUpper)
+	isName := word == "Allod" || word == "Multus" || word == "Services" || word == "Service" || strings.ContainsFunc(word[size:], unicode.IsUpper)
 	if word == "" || isName {
 		return sentence
 	}

@@ -4,15 +4,13 @@ package explain
 
 import (
 	"cmp"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/internal/podnetwork"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -51,14 +49,10 @@ func (r *CNIRow) describe() []string {
 // podNetwork is a CNIRow with the request that the plugin derives from it.
 type podNetwork struct {
 	CNIRow
-	request agentapi.AddRequest
-	// err is errOtherIPAM, or the error with which the plugin refuses the configuration.
-	err error
+	request       agentapi.AddRequest
+	usesOtherIPAM bool
+	isServed      bool // the pods ask Allod, with a configuration that it accepts
 }
-
-var errOtherIPAM = errors.New("the network configuration does not use Allod")
-
-func (n podNetwork) usesOtherIPAM() bool { return errors.Is(n.err, errOtherIPAM) }
 
 // networkOf returns the network in a node's report. If there is no report, or it does not show which plugin
 // allocates the IPs, networkOf assumes the default configuration. whyNoReport is used if report is nil.
@@ -67,47 +61,20 @@ func networkOf(s snapshot.Snapshot, nodeName string, report *v1alpha1.NodeReport
 		return assumeNetwork(s, nodeName, whyNoReport)
 	}
 	cni := report.Status.CNI
-	n, isReadable := parseConflist(cni.Config)
-	switch {
-	case !isReadable:
+	parsed := podnetwork.Parse(cni.Config)
+	switch parsed.IPAM {
+	case podnetwork.Unreadable:
 		return assumeNetwork(s, nodeName, "the node's agent reports no readable network configuration")
-	case n.usesOtherIPAM() && strings.HasPrefix(n.Plugin, "multus"):
+	case podnetwork.BehindMultus:
 		return assumeNetwork(s, nodeName, "the node uses Multus, and its report lacks the default network")
+	case podnetwork.Other, podnetwork.Allod:
 	}
-	n.File, n.MissingPlugins = cni.File, cni.MissingPlugins
-	return n
-}
-
-// parseConflist finds the plugin that uses Allod, and gives its configuration to the parser of Allod's plugin,
-// as a container runtime would.
-func parseConflist(text string) (n podNetwork, isReadable bool) {
-	var list struct {
-		Name       string           `json:"name"`
-		CNIVersion string           `json:"cniVersion"`
-		Plugins    []map[string]any `json:"plugins"`
+	n := podNetwork{
+		CNIRow:  CNIRow{Network: parsed.Name, File: cni.File, Plugin: parsed.Plugin, MissingPlugins: cni.MissingPlugins},
+		request: parsed.Request, usesOtherIPAM: parsed.IPAM == podnetwork.Other, isServed: parsed.IsServed(),
 	}
-	if err := json.Unmarshal([]byte(text), &list); err != nil || len(list.Plugins) == 0 {
-		return n, false
-	}
-	i := slices.IndexFunc(list.Plugins, func(conf map[string]any) bool {
-		section, _ := conf["ipam"].(map[string]any)
-		return section["type"] == "allod"
-	})
-	conf := list.Plugins[max(i, 0)]
-	n.Network = list.Name
-	n.Plugin, _ = conf["type"].(string)
-	if i < 0 {
-		n.err = errOtherIPAM
-		return n, true
-	}
-	conf["name"], conf["cniVersion"] = list.Name, list.CNIVersion
-	stdin, err := json.Marshal(conf)
-	if err != nil {
-		return n, false
-	}
-	n.request, n.err = plugin.PreviewAdd(stdin)
 	n.describeRequest()
-	return n, true
+	return n
 }
 
 // describeRequest copies the families, pools and address space of the request to the row.
@@ -130,7 +97,7 @@ func assumeNetwork(s snapshot.Snapshot, nodeName, why string) podNetwork {
 		r.hasV6 = len(s.Pools) > 0 && !slices.ContainsFunc(s.Pools, func(p pool.Pool) bool { return p.Family() == pool.V4 })
 		r.network, r.hasV4 = ipam.DefaultNetwork, !r.hasV6
 	}
-	n := podNetwork{CNIRow: CNIRow{Network: r.network, Plugin: "ptp", Assumed: why}}
+	n := podNetwork{CNIRow: CNIRow{Network: r.network, Plugin: "ptp", Assumed: why}, isServed: true}
 	n.request.Network, n.request.NeedGateway = r.network, true
 	if r.hasV4 {
 		n.request.Num4 = 1

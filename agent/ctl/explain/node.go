@@ -11,21 +11,18 @@ import (
 	"slices"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/allod/allod/agent/ctl/agents"
+	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/internal/advice"
 	"github.com/allod/allod/agent/internal/listing"
-	"github.com/allod/allod/agent/internal/poolstate"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/datastore/v1alpha1"
-	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -44,9 +41,9 @@ type NodeExplanation struct {
 	Blocks []view.BlockRow `json:"blocks"`
 	Tunnel *tunnels.Row    `json:"tunnel,omitempty"`
 	// Paths are the probes from the node, followed by those towards it.
-	Paths       []PathRow    `json:"paths,omitempty"`
-	WaitingPods []WaitingPod `json:"waitingPods,omitempty"`
-	Findings    findings     `json:"findings"`
+	Paths       []tunnels.Path `json:"paths,omitempty"`
+	WaitingPods []WaitingPod   `json:"waitingPods,omitempty"`
+	Findings    findings       `json:"findings"`
 }
 
 // AgentRow is the agent pod of a node.
@@ -63,10 +60,8 @@ type AgentRow struct {
 // nodeCase is the input of "explain node". Its methods do no I/O.
 type nodeCase struct {
 	nodeHealth
-	s        snapshot.Snapshot
-	incoming []PathRow
-	waiting  []WaitingPod
-	unread   []Finding // why incoming or waiting is unknown
+	s       snapshot.Snapshot
+	waiting []WaitingPod
 }
 
 func explainNode(ctx context.Context, st store.Store, part *store.Part, name string) (*NodeExplanation, error) {
@@ -77,49 +72,32 @@ func explainNode(ctx context.Context, st store.Store, part *store.Part, name str
 	c, isCluster := st.Cluster()
 	if !isCluster {
 		e := &NodeExplanation{Node: name, State: "Unknown", Blocks: blocksOfNode(s, name)}
-		e.Summary = e.Findings.setResult("only the blocks of node "+name+" are known, because the embedded store of a single host has no agents",
-			"For a cluster, add --datastore kubernetes. For this host: allod-agent status")
+		e.Summary = e.Findings.setResult("", Finding{
+			What:   "only the blocks of node " + name + " are known, because the embedded store of a single host has no agents",
+			Action: "For a cluster, add --datastore kubernetes. For this host:", Command: advice.Own("status"),
+		})
 		return e, nil
 	}
-	k := nodeCase{nodeHealth: readNodeHealth(ctx, c, s, name)}
-	network, err := readNetwork(ctx, part, k.nodeHealth)
+	const withPeers = true
+	facts, err := diagnose.ReadNode(ctx, c, s, name, withPeers)
 	if err != nil {
 		return nil, err
 	}
-	if err := readFreeSpace(ctx, part, k.selectPools(s, network)); err != nil {
+	own := nodeHealth{NodeView: facts.OfNode(name)}
+	network, err := readNetwork(ctx, part, own)
+	if err != nil {
 		return nil, err
 	}
-	k.s = part.Snapshot()
-	if k.incoming, err = readIncomingPaths(ctx, c, name); err != nil {
-		k.unread = append(k.unread, cannotTell("whether other nodes reach this node", err))
+	if err := readFreeSpace(ctx, part, own.selectPools(s, network)); err != nil {
+		return nil, err
 	}
-	if k.waiting, err = listWaitingPods(ctx, c, part, name); err != nil {
-		k.unread = append(k.unread, cannotTell("whether pods are waiting for an IP address", err))
+	if err := readAwaitedPools(ctx, part, facts.ListWaitingPods()); err != nil {
+		return nil, err
 	}
+	facts = facts.WithRecords(part.Snapshot())
+	waiting := slices.DeleteFunc(listWaitingPods(facts, s.At), func(p WaitingPod) bool { return p.Node != name })
+	k := nodeCase{newNodeHealth(facts, name), part.Snapshot(), waiting}
 	return k.buildExplanation(), nil
-}
-
-// readIncomingPaths returns the results of the running agents that probe a node.
-func readIncomingPaths(ctx context.Context, c *store.Cluster, name string) (paths []PathRow, err error) {
-	reports, err := agents.ReportsAbout(ctx, c, name)
-	if err != nil {
-		return nil, err
-	}
-	if len(reports) == 0 { // Without the permission to list the agents, the result is unknown all the same.
-		_, _, err := agents.OnNode(ctx, c.Config, name)
-		return nil, err
-	}
-	for _, from := range slices.Sorted(maps.Keys(reports)) {
-		agent, _, err := agents.OnNode(ctx, c.Config, from)
-		if err != nil {
-			return nil, err
-		}
-		if agent.Wrote(reports[from]) {
-			rows := pathRows(from, reports[from].Status.Paths)
-			paths = append(paths, slices.DeleteFunc(rows, func(r PathRow) bool { return r.Peer != name })...)
-		}
-	}
-	return paths, nil
 }
 
 func blocksOfNode(s snapshot.Snapshot, name string) []view.BlockRow {
@@ -127,69 +105,40 @@ func blocksOfNode(s snapshot.Snapshot, name string) []view.BlockRow {
 }
 
 func (k nodeCase) buildExplanation() *NodeExplanation {
-	e := &NodeExplanation{Node: k.name, State: k.state(), Blocks: blocksOfNode(k.s, k.name), WaitingPods: k.waiting}
+	e := &NodeExplanation{Node: k.Name, State: k.State, Blocks: blocksOfNode(k.s, k.Name), WaitingPods: k.waiting}
+	own := advice.Own("explain node %s", k.Name)
+	problems, others := fromDiagnosis(k.found, own, diagnose.Finding.IsProblem), fromDiagnosis(k.found, own, isNoProblem)
 	if k.isMissing() {
-		if len(e.Blocks) > 0 {
-			e.Findings.add("the node still has blocks, which the collector will release", "See whether their IPs are in use: allod-agent check")
-		}
-		e.Summary = e.Findings.concludeWithCauses("", k.startObstacles(podNetwork{}))
+		e.Summary = e.Findings.concludeWithCauses("", slices.Concat(k.startObstacles(), problems, others))
 		return e
 	}
 	n := k.network(k.s)
-	e.Agent, e.Conditions, e.CNI = k.agentRow(), k.conditions(), &n.CNIRow
-	e.Paths = append(pathRows(k.name, k.paths()), k.incoming...)
-	if len(k.tunnels.Tunnels) > 0 {
-		e.Tunnel = &k.tunnels.Tunnels[0]
-	}
-	var poolObstacles []Finding
-	e.Pools, poolObstacles = k.judgePools(n)
-	if n.Assumed != "" { // A guess proves no fault.
-		poolObstacles = nil
-	}
-	problems := slices.Concat(k.startObstacles(n), poolObstacles, k.networkProblems(), explainBrokenPaths(k.incoming))
-	if c := meta.FindStatusCondition(e.Conditions, v1alpha1.ConditionSettingsValid); c != nil && c.Status == metav1.ConditionFalse {
-		problems = append(problems, Finding{What: "the agent ignores a setting: " + c.Message})
-	}
-	if c := meta.FindStatusCondition(e.Conditions, v1alpha1.ConditionNetworkPolicyEnforced); c != nil && c.Status == metav1.ConditionFalse {
-		problems = append(problems, Finding{What: "NetworkPolicies are not enforced: " + c.Message})
-	}
-	unknowns := slices.Concat(k.unknowns(), k.unread)
+	e.Agent, e.Conditions, e.CNI, e.Paths, e.Tunnel, e.Pools = k.agentRow(), k.conditions(), &n.CNIRow, k.Paths, k.Tunnel, k.listPoolChoices(n)
+	others = append(others, k.unknowns()...)
 	if n.Assumed != "" {
-		unknowns = slices.Insert(unknowns, 0, Finding{What: "the network configuration is unknown: " + n.Assumed})
+		others = append(others, Finding{What: "the network configuration is unknown: " + n.Assumed})
 	}
-
 	switch {
 	case len(problems) > 0:
-		e.Findings.addAll(slices.Concat(explainWaiting(k.waiting), unknowns)...)
-		count := len(problems)
-		if k.isNotReadyAnEffect(n) {
-			count--
-		}
+		e.Findings.addAll(others...)
 		problems[0].What = k.omitName(problems[0].What)
-		e.Summary = e.Findings.concludeWithCauses(fmt.Sprintf("node %s has %s: ", k.name, describeProblemCount(count)), problems)
-	case len(k.waiting) > 0:
-		e.Summary = e.Findings.concludeWithCauses("no fault of node "+k.name+" was found, but ", append(explainWaiting(k.waiting), unknowns...))
-	case len(unknowns) > 0:
-		e.Summary = e.Findings.concludeWithCauses("no fault of node "+k.name+" was found, but ", unknowns)
-	case n.usesOtherIPAM():
-		e.Summary = e.Findings.setResult("node "+k.name+" is healthy, and another CNI plugin ("+n.Plugin+") provides its main pod network", "")
+		e.Summary = e.Findings.concludeWithCauses(fmt.Sprintf("node %s has %s: ", k.Name, describeProblemCount(len(problems))), problems)
+	case len(others) > 0:
+		e.Summary = e.Findings.concludeWithCauses("no fault of node "+k.Name+" was found, but ", others)
+	case n.usesOtherIPAM:
+		e.Summary = e.Findings.setResult("node "+k.Name, Finding{What: " is healthy, and another CNI plugin (" + n.Plugin + ") provides its main pod network"})
 	default:
-		e.Summary = e.Findings.setResult("node "+k.name+" is healthy: its agent is ready, and its pods can get IP addresses", "")
+		e.Summary = e.Findings.setResult("node "+k.Name, Finding{What: " is healthy: its agent is ready, and its pods can get IP addresses"})
 	}
 	return e
 }
 
-// isNotReadyAnEffect reports whether the kubelet misses the pod network, and another obstacle explains why.
-func (k nodeCase) isNotReadyAnEffect(n podNetwork) bool {
-	return strings.Contains(k.whyNotReady(), "NetworkPluginNotReady") && len(k.agentObstacles())+len(k.cniObstacles(n)) > 0
-}
-
-// omitName rewrites the start of a clause for a sentence that has named the node already.
-func (k nodeCase) omitName(clause string) string {
-	if rest, isSubject := strings.CutPrefix(clause, "node "+k.name+" "); isSubject {
+// omitName rewrites the start of a cause for a sentence that has named the node already.
+func (k nodeCase) omitName(cause string) string {
+	if rest, isSubject := strings.CutPrefix(cause, "Node "+k.Name+" "); isSubject {
 		return "it " + rest
 	}
-	return strings.TrimPrefix(clause, "on node "+k.name+", ")
+	return strings.TrimPrefix(cause, "On node "+k.Name+": ")
 }
 
 func describeProblemCount(n int) string {
@@ -199,81 +148,40 @@ func describeProblemCount(n int) string {
 	return fmt.Sprintf("%d problems, and the first is", n)
 }
 
-func (k nodeCase) state() string {
-	switch {
-	case k.isMissing():
-		return "Gone"
-	case k.node == nil:
-		return "Unknown"
-	case k.whyNotReady() != "":
-		return "NotReady"
-	}
-	return "Ready"
-}
-
 func (k nodeCase) agentRow() *AgentRow {
-	a := k.agent
+	a := k.Agent
 	if a.Pod == "" {
 		return nil
 	}
 	row := &AgentRow{Namespace: a.Namespace, Pod: a.Pod, State: a.State, Ready: a.Ready, Image: a.Image}
-	if report, _ := k.currentReport(); report != nil {
-		row.Version = report.Status.Version
+	if k.Report != nil {
+		row.Version = k.Report.Status.Version
 	}
 	return row
 }
 
-// familySelection has the pools that are eligible for one address family.
-type familySelection struct {
-	pool.Selection
-	family pool.Family
-}
-
 // selectPools selects the pools for a pod of the node without annotations, in a namespace that the pool selects.
-func (h nodeHealth) selectPools(s snapshot.Snapshot, n podNetwork) (selections []familySelection) {
-	if n.err != nil || h.node == nil {
+func (h nodeHealth) selectPools(s snapshot.Snapshot, n podNetwork) (selections []pool.Selection) {
+	if !n.isServed || h.Labels == nil {
 		return nil
 	}
 	pools := slices.Clone(s.AllPools())
 	for i, p := range pools {
 		pools[i].Spec = p.Spec.WithoutOwnerSelectors()
 	}
-	for _, r := range poolRequests(s, direct.Informed{AddRequest: n.request}, labelledNode(h.node.ObjectMeta)) {
-		selections = append(selections, familySelection{pool.Select(pools, r), r.Family})
+	for _, r := range poolRequests(s, direct.Informed{AddRequest: n.request}, pool.Node{Name: h.Name, Labels: h.Labels}) {
+		selections = append(selections, pool.Select(pools, r))
 	}
 	return selections
 }
 
-// judgePools says which pools are eligible for a pod without annotations, in a namespace that the pool selects.
-// It returns an obstacle for each family in which such a pod would get no IP.
-func (k nodeCase) judgePools(n podNetwork) (choices []PoolChoice, obstacles []Finding) {
-	if n.err != nil || k.node == nil {
-		return nil, nil
-	}
-	rows := map[string]view.PoolRow{}
-	for _, row := range view.PoolRows(k.s) {
-		rows[row.Name] = row
+// listPoolChoices says which pools are eligible for a pod without annotations, in a namespace that the pool selects.
+func (k nodeCase) listPoolChoices(n podNetwork) (choices []PoolChoice) {
+	if !n.isServed || k.Labels == nil {
+		return nil
 	}
 	for _, selection := range k.selectPools(k.s, n) {
-		choices = append(choices, poolChoices(selection.Selection)...)
-		var full []string
-		for _, p := range selection.Pools {
-			if isFullFor(p, rows[p.Name]) {
-				full = append(full, p.Name)
-			}
-		}
-		switch {
-		case len(selection.Pools) == 0:
-			obstacles = append(obstacles, Finding{
-				fmt.Sprintf("its pods need an %s address, and no %[1]s pool is eligible, so only pods that name a pool can start", selection.family),
-				fmt.Sprintf("Create an %s pool that selects the node, or correct one of the pools: allod-agent show", selection.family),
-			})
-		case len(full) == len(selection.Pools):
-			obstacles = append(obstacles, Finding{
-				fmt.Sprintf("all of its %s pools are full (%s)", selection.family, listing.FirstFew(full)),
-				"Add a pool, or see who uses the IPs: allod-agent explain pool " + plaintext.Argument(full[0]),
-			})
-		}
+		choices = append(choices, poolChoices(selection)...)
 	}
 	for _, p := range k.s.AllPools() {
 		if slices.ContainsFunc(choices, func(c PoolChoice) bool { return c.Name == p.Name }) {
@@ -288,25 +196,7 @@ func (k nodeCase) judgePools(n podNetwork) (choices []PoolChoice, obstacles []Fi
 		}
 		choices = append(choices, PoolChoice{Name: p.Name, Why: why})
 	}
-	return choices, obstacles
-}
-
-// isFullFor reports whether a pool that pool.Select has returned, with only the ranges for a request, has no free IP.
-func isFullFor(selected pool.Pool, row view.PoolRow) bool {
-	if len(selected.Spec.Ranges) == 0 {
-		return row.State == poolstate.Full
-	}
-	return !slices.ContainsFunc(row.Ranges, func(have view.RangeRow) bool {
-		isSelected := slices.ContainsFunc(selected.Spec.Ranges, func(r pool.AddressRange) bool { return string(r.Addresses[0]) == have.Addresses[0] })
-		return isSelected && have.State != poolstate.Full
-	})
-}
-
-// labelledNode returns a node whose labels are never nil, which would mean that they are unknown.
-func labelledNode(m metav1.ObjectMeta) pool.Node {
-	n := pool.Node{Name: m.Name, Labels: map[string]string{}}
-	maps.Copy(n.Labels, m.Labels)
-	return n
+	return choices
 }
 
 func (e *NodeExplanation) writeTo(p page) {
@@ -327,8 +217,8 @@ func (e *NodeExplanation) writeTo(p page) {
 	if t := e.Tunnel; t != nil {
 		p.writeField("Tunnel", describeTunnel(*t))
 	}
-	p.writeField("Probes out", describePaths(e.Paths, func(r PathRow) (string, bool) { return r.Peer, r.From == e.Node })...)
-	p.writeField("Probes in", describePaths(e.Paths, func(r PathRow) (string, bool) { return r.From, r.From != e.Node })...)
+	p.writeField("Probes out", describePaths(e.Paths, func(r tunnels.Path) (string, bool) { return r.Peer, r.From == e.Node })...)
+	p.writeField("Probes in", describePaths(e.Paths, func(r tunnels.Path) (string, bool) { return r.From, r.From != e.Node })...)
 	if e.Agent != nil && len(e.Paths) == 0 {
 		p.writeField("Probes", "no results")
 	}
@@ -375,7 +265,7 @@ func describeTunnel(t tunnels.Row) string {
 
 // describePaths returns a line for each result and tunnel. otherEnd returns the node to name, and whether to list
 // the path at all.
-func describePaths(paths []PathRow, otherEnd func(PathRow) (string, bool)) (lines []string) {
+func describePaths(paths []tunnels.Path, otherEnd func(tunnels.Path) (string, bool)) (lines []string) {
 	nodes := map[string][]string{}
 	for _, r := range paths {
 		if name, isListed := otherEnd(r); isListed {

@@ -3,53 +3,61 @@
 package explain
 
 import (
+	"encoding/json"
 	"net/netip"
 	"strings"
 	"testing"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/allod/allod/agent/ctl/agents"
+	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/ctl/tunnels"
+	"github.com/allod/allod/agent/ctl/store/clustertest"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
 
-const (
-	otherConfig    = `{"name":"cbr0","cniVersion":"1.0.0","plugins":[{"type":"flannel"}]}`
-	missingPortmap = "CNI plugins are missing: portmap."
-)
-
-// reportingNode returns the node n1 with another plugin's network. Unless reason is empty, CNIConfigured is False.
-func reportingNode(reason, message string) nodeHealth {
-	status := v1alpha1.NodeReportStatus{PodUID: "a1", CNI: v1alpha1.CNIReport{Config: otherConfig}}
-	if reason != "" {
-		status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionCNIConfigured, Status: metav1.ConditionFalse, Reason: reason, Message: message}}
+// explained has the fields that all explanations share.
+type explained struct {
+	Summary  string
+	Findings []struct {
+		What, Action, Code string
+		State              diagnose.State
 	}
-	return nodeHealth{
-		name: "n1", node: &corev1.Node{}, report: &v1alpha1.NodeReport{Status: status},
-		agent: agents.Agent{Namespace: "kube-system", Pod: "allod-1", UID: "a1", Running: true, Ready: true},
-	}
+	WaitingPods []struct{ Pod string }
 }
 
+func explainAsData(t *testing.T, s *clustertest.Server, object string) (e explained) {
+	t.Helper()
+	text, _ := explainObject(t, s, object, false)
+	must(t, json.Unmarshal([]byte(text), &e))
+	return e
+}
+
+func crash(pod *corev1.Pod) {
+	pod.Status.Conditions, pod.Status.ContainerStatuses[0].State = nil, corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}}
+}
+
+func failCondition(n *clustertest.Node, name, reason, message string) {
+	meta.SetStatusCondition(&n.Report.Status.Conditions, metav1.Condition{Type: name, Status: metav1.ConditionFalse, Reason: reason, Message: message})
+}
+
+const missingPortmap = "CNI plugins are missing: portmap."
+
 func TestOneCauseIsOneProblem(t *testing.T) {
-	k := nodeCase{nodeHealth: reportingNode("PluginsMissing", missingPortmap), waiting: []WaitingPod{{}}}
-	k.node.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionFalse, Message: "reason:NetworkPluginNotReady"}}
-	k.tunnels.Problems = []tunnels.Problem{{Code: "NodeNotReady", Severity: audit.SeverityProblem, Message: "kubectl describe node NAME"}}
-	e := k.buildExplanation()
-	text := render(e, 120)
-	if e.Summary != "Node n1 has a problem: "+missingPortmap || strings.Contains(text, "NAME") || !strings.Contains(text, "delete pod -n kube-system allod-1") {
-		t.Error(text)
-	}
-	k.node.Status.Conditions[0].Message = "PLEG is not healthy"
-	if got := k.buildExplanation().Summary; !strings.Contains(got, "2 problems") {
-		t.Error(got)
+	s, nodes := clustertest.NewHealthyCluster(t, 2)
+	failCondition(nodes[0], v1alpha1.ConditionCNIConfigured, "PluginsMissing", missingPortmap)
+	nodes[0].Node.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionFalse, Message: "reason:NetworkPluginNotReady"}}
+	s.PutNodes(nodes)
+	s.PutWaitingPod("new", "n0", time.Minute, "NetworkNotReady", "network is not ready")
+	e := explainAsData(t, s, "node/n0")
+	if !strings.HasPrefix(e.Summary, "Node n0 has a problem: "+missingPortmap) || len(e.Findings) != 1 || !strings.HasSuffix(e.Findings[0].Action, "delete pod agent-n0") {
+		t.Errorf("%+v", e)
 	}
 }
 
@@ -59,17 +67,17 @@ func TestUnreportedIPIsNormalOnlyWithoutACause(t *testing.T) {
 		return &SandboxEvent{Message: "iptables failed", Time: output.Time(now.Add(-ago))}
 	}
 	for _, tc := range []struct {
-		health nodeHealth
-		event  *SandboxEvent
-		want   string
+		state string
+		event *SandboxEvent
+		want  string
 	}{
-		{reportingNode("", ""), nil, "normal"},
-		{reportingNode("", ""), failed(time.Hour), "normal"},
-		{reportingNode("", ""), failed(time.Minute), "iptables failed"},
-		{reportingNode("PluginsMissing", missingPortmap), nil, "portmap"},
+		{"Ready", nil, "normal"},
+		{"Ready", failed(time.Hour), "normal"},
+		{"Ready", failed(time.Minute), "iptables failed"},
+		{"Gone", nil, "does not exist"},
 	} {
-		k := podCase{pod: &corev1.Pod{}, health: tc.health}
-		k.s.At = now
+		k := podCase{pod: &corev1.Pod{}}
+		k.s.At, k.health.State = now, tc.state
 		e := &Explanation{Event: tc.event}
 		k.concludeAllocated(e, []snapshot.Place{{Addr: netip.MustParseAddr("10.0.0.5")}})
 		if !strings.Contains(e.Summary, tc.want) || strings.Contains(e.Summary, "normal") != (tc.want == "normal") {
@@ -80,10 +88,17 @@ func TestUnreportedIPIsNormalOnlyWithoutACause(t *testing.T) {
 
 func TestForeignIPHasANextStep(t *testing.T) {
 	for reason, want := range map[string]string{"OtherPluginPreferred": "kubectl delete pod -n shop api", "": "Do nothing"} {
-		h := reportingNode(reason, "Pods do not use Allod.")
-		e := &Explanation{Pod: view.PodRow{Namespace: "shop", Pod: "api"}, Reports: []string{"10.244.3.2"}}
-		podCase{pod: &corev1.Pod{}, health: h, network: h.network(snapshot.Snapshot{})}.setResult(e)
-		if !strings.Contains(e.Findings[0].Action, want) {
+		s, nodes := clustertest.NewHealthyCluster(t, 2)
+		nodes[0].Report.Status.CNI.Config = `{"name":"cbr0","cniVersion":"1.0.0","plugins":[{"type":"flannel"}]}`
+		if reason != "" {
+			failCondition(nodes[0], v1alpha1.ConditionCNIConfigured, reason, "Pods do not use Allod.")
+		}
+		s.PutNodes(nodes)
+		s.Put(&corev1.Pod{
+			TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Pod"}, ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "api"}, Spec: corev1.PodSpec{NodeName: "n0"},
+			Status: corev1.PodStatus{Phase: corev1.PodRunning, PodIP: "10.244.3.2", PodIPs: []corev1.PodIP{{IP: "10.244.3.2"}}},
+		})
+		if e := explainAsData(t, s, "pod/api"); !strings.Contains(e.Findings[0].Action, want) {
 			t.Errorf("%q: %+v", reason, e.Findings)
 		}
 	}

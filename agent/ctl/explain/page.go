@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/internal/advice"
 	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/ipam/plaintext"
 )
@@ -28,16 +28,13 @@ const (
 type page struct {
 	w       io.Writer
 	width   int
-	program string // see cli.Program
+	program advice.Program
 }
-
-// advisedCommand matches the start of a command that a finding advises. Only allod-agent has "release --stopped".
-var advisedCommand = regexp.MustCompile(`allod-agent ((?:apply|check|configure|delete|explain|migrate|ping|show|split|status|who-has)\b|release [^-])`)
 
 // clean returns text as one printable line, with the program named as the user has typed it.
 func (p page) clean(text string) string {
 	text = plaintext.Line(strings.Join(strings.Fields(text), " "))
-	return advisedCommand.ReplaceAllString(plaintext.Shorten(text, maxTextLength), p.program+" $1")
+	return p.program.Quote(plaintext.Shorten(text, maxTextLength))
 }
 
 // writeWrapped writes text behind lead. Further lines are indented by hang more than the first.
@@ -68,34 +65,32 @@ func (p page) writeField(label string, items ...string) {
 // writeResult writes the first finding, which is the result.
 func (p page) writeResult(all findings) {
 	p.writeWrapped("", all[0].What, 0)
-	p.writeAction(all[0].Action)
+	p.writeAction(all[0])
 }
 
 func (p page) writeFindings(all findings) {
 	for _, f := range all {
 		fmt.Fprintln(p.w)
 		p.writeWrapped("- ", f.What, 0)
-		p.writeAction(f.Action)
+		p.writeAction(f)
 	}
 }
 
-// finalCommand matches an action that ends with a command.
-var finalCommand = regexp.MustCompile(`^(.*?:) ((?:kubectl|allod-agent) .*)$`)
-
-// writeAction writes the next step. A final command is never wrapped, so that it can be copied.
-func (p page) writeAction(action string) {
+// writeAction writes the next step. Its command is never wrapped, so that it can be copied.
+func (p page) writeAction(f Finding) {
 	const lead = "  Next: "
-	if action == "" {
-		return
-	}
-	action = p.clean(action)
-	parts := finalCommand.FindStringSubmatch(action)
-	if parts == nil || len(lead)+utf8.RuneCountInString(action) <= p.width {
+	action, command := p.clean(f.Action), plaintext.Line(f.Command.For(p.program))
+	whole := strings.TrimSpace(action + " " + command)
+	switch {
+	case whole == "":
+	case action == "" || len(lead)+utf8.RuneCountInString(whole) <= p.width:
+		fmt.Fprintln(p.w, lead+whole)
+	default:
 		p.writeWrapped(lead, action, 0)
-		return
+		if command != "" {
+			fmt.Fprintln(p.w, strings.Repeat(" ", len(lead))+command)
+		}
 	}
-	p.writeWrapped(lead, parts[1], 0)
-	fmt.Fprintln(p.w, strings.Repeat(" ", len(lead))+parts[2])
 }
 
 func (p page) writeAnnotations(annotations map[string]string) {

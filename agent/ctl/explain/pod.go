@@ -12,15 +12,16 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/internal/advice"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
@@ -47,9 +48,10 @@ func (e *Explanation) name() string {
 	return block.Owner{Namespace: e.Pod.Namespace, Pod: e.Pod.Pod}.PodName()
 }
 
-// setResult sets the result. predicate continues a sentence that starts with the pod.
-func (e *Explanation) setResult(predicate, action string) {
-	e.Summary = e.Findings.setResult("pod "+e.name()+" "+predicate, action)
+// setResult sets the result. predicate continues a sentence that starts with the pod, and next has the advice.
+func (e *Explanation) setResult(predicate string, next Finding) {
+	next.What = predicate
+	e.Summary = e.Findings.setResult("pod "+e.name()+" ", next)
 }
 
 // podCase is the input for the result of "explain pod". Its methods do no I/O.
@@ -63,8 +65,8 @@ type podCase struct {
 	health    nodeHealth
 	network   podNetwork
 	add       addResult
-	collector owners.Collector // only read if the pod waits for an inactive pool
-	unread    []Finding        // what could not be read
+	collector owners.Collector
+	unread    []Finding // what could not be read
 }
 
 // explainPod explains the addresses of a pod. The namespace "" matches containers of every namespace.
@@ -106,7 +108,7 @@ func explainPod(ctx context.Context, st store.Store, part *store.Part, namespace
 	}
 	if f := whyNoAddressNeeded(k.pod); f.What != "" {
 		e.Findings.addFaults(k.faults)
-		e.setResult(f.What, f.Action)
+		e.setResult(f.What, f)
 		return e, nil
 	}
 	if err := readRequest(ctx, c, part, &k, e); err != nil {
@@ -170,7 +172,12 @@ func readRequest(ctx context.Context, c *store.Cluster, part *store.Part, k *pod
 	if err := part.AddNode(ctx, e.Pod.Node); err != nil { // The pod may have been scheduled just now.
 		return err
 	}
-	k.health = readNodeHealth(ctx, c, part.Snapshot(), e.Pod.Node)
+	const withPeers = false
+	facts, err := diagnose.ReadNode(ctx, c, part.Snapshot(), e.Pod.Node, withPeers)
+	if err != nil {
+		return err
+	}
+	k.health, k.collector = newNodeHealth(facts, e.Pod.Node), facts.Collector()
 	if k.network, err = readNetwork(ctx, part, k.health); err != nil {
 		return err
 	}
@@ -179,7 +186,7 @@ func readRequest(ctx context.Context, c *store.Cluster, part *store.Part, k *pod
 
 	err = explainAnnotations(ctx, c, *k, e)
 	hasVMAddresses := slices.ContainsFunc(e.Addresses, view.HolderRow.IsOfVM) // they come before any pool
-	canRehearse := k.network.err == nil && !hasVMAddresses && !k.health.isMissing()
+	canRehearse := k.network.isServed && !hasVMAddresses && !k.health.isMissing()
 	if err == nil && canRehearse {
 		k.add, err = rehearseAdd(ctx, c, part.Snapshot(), e.Pod, k.network)
 		isWaiting := len(e.Reports) == 0 && !slices.ContainsFunc(e.Addresses, isOfRunningPod)
@@ -196,9 +203,6 @@ func readRequest(ctx context.Context, c *store.Cluster, part *store.Part, k *pod
 	}
 	for _, r := range k.add.requests {
 		e.Pools = append(e.Pools, poolChoices(pool.Select(k.s.AllPools(), r))...)
-	}
-	if len(k.awaitedPools()) > 0 {
-		k.collector = owners.ReadCollector(ctx, c)
 	}
 	return nil
 }
@@ -218,7 +222,7 @@ func (e *Explanation) addLauncherFinding(vm string) {
 		}
 	}
 	name := e.Pod.Namespace + "/" + vm
-	e.Findings.add("the pod is a launcher of VM "+name+role, "allod-agent explain vm "+plaintext.Argument(name))
+	e.Findings.addAll(Finding{What: "the pod is a launcher of VM " + name + role, Command: advice.Own("explain vm %s", name)})
 }
 
 // whyNoAddressNeeded says why a pod gets no address, for Explanation.conclude. It returns the zero value if the
@@ -232,13 +236,13 @@ func whyNoAddressNeeded(p *corev1.Pod) Finding {
 	case p.DeletionTimestamp != nil && p.Status.PodIP == "":
 		return Finding{What: "is being deleted, and no longer needs an IP address"}
 	case p.Spec.NodeName == "":
-		return Finding{"has no IP address, because it is not scheduled to a node yet", "See why: " + describePodCommand(p)}
+		return Finding{What: "has no IP address, because it is not scheduled to a node yet", Action: "See why:", Command: describePodCommand(p)}
 	}
 	return Finding{}
 }
 
-func describePodCommand(p *corev1.Pod) string {
-	return fmt.Sprintf("kubectl describe pod -n %s %s", plaintext.Argument(p.Namespace), plaintext.Argument(p.Name))
+func describePodCommand(p *corev1.Pod) advice.Command {
+	return advice.Kubectl("describe pod -n %s %s", p.Namespace, p.Name)
 }
 
 // isOfRunningPod reports whether an address under the pod's name belongs to the pod as it runs now, and not

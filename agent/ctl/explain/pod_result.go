@@ -10,16 +10,17 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/meta"
 
+	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/internal/advice"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/podstatus"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
-	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
@@ -29,11 +30,11 @@ func (k podCase) concludeFromRecords(e *Explanation) {
 	e.Findings.add("whether the pod exists is unknown: "+k.facts.Unknown, "")
 	allocated := k.allocated()
 	if len(allocated) > 0 {
-		e.setResult("has "+describeIPs(allocated)+" in Allod's records", "")
+		e.setResult("has "+describeIPs(allocated)+" in Allod's records", Finding{})
 		return
 	}
 	e.setResult("has no IP address in Allod's records",
-		"If it failed to start, the container runtime's log has the cause. List all IPs: allod-agent show addresses -A")
+		Finding{Action: "If it failed to start, the container runtime's log has the cause. List all IPs:", Command: advice.Own("show addresses -A")})
 }
 
 // concludeGone sets the result for a pod that does not exist.
@@ -43,7 +44,7 @@ func (k podCase) concludeGone(e *Explanation) {
 	if len(e.Addresses) > 0 {
 		address = e.Addresses[0].Address
 	}
-	action := "To see who had an IP in the past: allod-agent who-has " + address + " --at TIME"
+	action := Finding{Action: "To see who had an IP in the past:", Command: advice.Own("who-has %s --at TIME", address)}
 	var retained []snapshot.Place
 	for i, a := range e.Addresses {
 		if a.Sticky == view.StickyRetained {
@@ -62,7 +63,8 @@ func (k podCase) concludeGone(e *Explanation) {
 	case len(k.places) > 0:
 		e.setResult("does not exist, and Allod has released "+describeIPs(k.places), action)
 	default:
-		e.setResult("does not exist, and no IP address is recorded or retained for it", "Check the name and the namespace (-n). "+action)
+		action.Action = "Check the name and the namespace (-n). " + action.Action
+		e.setResult("does not exist, and no IP address is recorded or retained for it", action)
 	}
 }
 
@@ -81,7 +83,7 @@ func (k podCase) setResult(e *Explanation) {
 	var problems []Finding
 	for _, f := range k.faults {
 		if f.UsedBy != nil && f.Severity == audit.SeverityProblem {
-			problems = append(problems, Finding{f.Object + output.InSpace(f.AddressSpace) + ": " + f.What, f.Action})
+			problems = append(problems, Finding{What: f.Object + output.InSpace(f.AddressSpace) + ": " + f.What, Action: f.Action, Code: string(f.Code), State: diagnose.Failed})
 		} else {
 			e.Findings.addFaults([]audit.Finding{f})
 		}
@@ -105,23 +107,23 @@ func (k podCase) setResult(e *Explanation) {
 
 // concludeForeign sets the result for a pod whose primary IP is not from Allod.
 func (k podCase) concludeForeign(e *Explanation, predicate string) {
-	causes := k.health.startObstacles(k.network)
+	causes := k.health.startObstacles()
 	e.Findings.addAll(causes...)
 	isMisconfigured := meta.IsStatusConditionFalse(k.health.conditions(), v1alpha1.ConditionCNIConfigured)
-	recreate := fmt.Sprintf("delete the pod, and create it again if it has no controller: kubectl delete pod -n %s %s", plaintext.Argument(e.Pod.Namespace), plaintext.Argument(e.Pod.Pod))
-	action := "Unless a migration is under way, " + recreate
+	const recreate = "delete the pod, and create it again if it has no controller:"
+	action := Finding{Action: "Unless a migration is under way, " + recreate, Command: advice.Kubectl("delete pod -n %s %s", e.Pod.Namespace, e.Pod.Pod)}
 	switch {
-	case k.network.usesOtherIPAM() && !isMisconfigured:
+	case k.network.usesOtherIPAM && !isMisconfigured:
 		e.Findings.addAll(k.explainOtherIPAM())
-		action = "Do nothing if that is intended. Otherwise make Allod the node's pod network, and recreate the pod."
+		action = Finding{Action: "Do nothing if that is intended. Otherwise make Allod the node's pod network, and recreate the pod."}
 	case len(causes) > 0:
-		action = "Solve the node's problem below. Then " + recreate
+		action.Action = "Solve the node's problem below. Then " + recreate
 	}
 	e.setResult(predicate, action)
 }
 
 func (k podCase) explainOtherIPAM() Finding {
-	return Finding{What: fmt.Sprintf("node %s uses another CNI plugin for eth0 (%s, network %s), which does not ask Allod for IPs", k.health.name, k.network.Plugin, k.network.Network)}
+	return Finding{What: fmt.Sprintf("node %s uses another CNI plugin for eth0 (%s, network %s), which does not ask Allod for IPs", k.health.Name, k.network.Plugin, k.network.Network)}
 }
 
 // recentEvent is how long a sandbox Event explains a pod's state. The kubelet writes a repeated Event only this often.
@@ -136,16 +138,19 @@ func (k podCase) explainRecentEvent(event *SandboxEvent) []Finding {
 		return nil
 	}
 	return []Finding{{
-		fmt.Sprintf("its sandbox failed %s ago: %s", event.Age, event.Message),
-		"The kubelet keeps retrying. See whether the failure repeats: " + describePodCommand(k.pod),
+		What:   fmt.Sprintf("its sandbox failed %s ago: %s", event.Age, diagnose.ParseSandboxError(event.Message).Summary()),
+		Action: "The kubelet keeps retrying. See whether the failure repeats:", Command: describePodCommand(k.pod),
 	}}
 }
 
 // concludeAllocated sets the result for a pod that has an address and does not report it. A plugin that runs after
 // Allod can still fail.
 func (k podCase) concludeAllocated(e *Explanation, own []snapshot.Place) {
-	causes := k.health.startObstacles(k.network)
+	causes := k.health.startObstacles()
 	if len(causes) == 0 { // The field "Last Event" shows it in any case.
+		causes = k.explainOtherNetwork(e.Event)
+	}
+	if len(causes) == 0 {
 		causes = k.explainRecentEvent(e.Event)
 	}
 	if len(causes) > 0 {
@@ -154,13 +159,12 @@ func (k podCase) concludeAllocated(e *Explanation, own []snapshot.Place) {
 		return
 	}
 	e.setResult("has "+describeIPs(own)+", but does not report it yet, which is normal while its containers start",
-		"If this lasts, see its Events: "+describePodCommand(k.pod))
+		Finding{Action: "If this lasts, see its Events:", Command: describePodCommand(k.pod)})
 }
 
 // concludeRunning sets the result for a pod that reports its address, and says what may keep it from reaching
 // others.
 func (k podCase) concludeRunning(e *Explanation, own []snapshot.Place) {
-	// The packets of macvlan and similar plugins bypass the node's routes, tunnels and NAT.
 	isRoutedByNode := k.network.Plugin != "macvlan" && k.network.Plugin != "ipvlan"
 	var problems []Finding
 	for _, at := range own {
@@ -169,25 +173,21 @@ func (k podCase) concludeRunning(e *Explanation, own []snapshot.Place) {
 		}
 		problems = append(problems, k.explainBroadcast(at)...)
 		if isRoutedByNode {
-			e.Findings.addAll(explainRouting(at.Pool, k.health.hasNetwork)...)
+			e.Findings.addAll(explainRouting(at.Pool, k.health.HasNetwork)...)
 		}
 	}
-	if isRoutedByNode {
-		problems = append(problems, k.health.networkProblems()...)
-	}
-	// Without an agent the node's routes become stale. Its other faults only affect new pods.
-	problems = append(problems, k.health.agentObstacles()...)
-	e.Findings.addAll(k.health.cniObstacles(k.network)...)
-	problems = append(problems, k.health.readinessObstacles()...)
-	if _, whyNot := k.health.currentReport(); whyNot != "" {
-		e.Findings.add("whether node "+k.health.name+" reaches other nodes is unknown: "+whyNot, "")
+	isHarmful := func(f diagnose.Finding) bool { return k.health.harmsPod(f, e.name(), isRoutedByNode) }
+	problems = append(problems, k.health.list(isHarmful)...)
+	e.Findings.addAll(k.health.list(func(f diagnose.Finding) bool { return !isHarmful(f) && f.Part == diagnose.Agents })...)
+	if k.health.Report == nil {
+		e.Findings.add("whether node "+k.health.Name+" reaches other nodes is unknown: "+k.health.WhyNoReport, "")
 	}
 	has := "has " + describeIPs(own) + output.Prefixed(" from ", describePools(own))
 	if len(problems) > 0 {
 		e.Summary = e.Findings.concludeWithCauses("pod "+e.name()+" "+has+", but ", problems)
 		return
 	}
-	e.setResult(has, "")
+	e.setResult(has, Finding{})
 }
 
 // explainBroadcast returns a finding if other pods treat the address as the broadcast address of their subnet.
@@ -201,29 +201,29 @@ func (k podCase) explainBroadcast(at snapshot.Place) []Finding {
 		return nil
 	}
 	return []Finding{{
-		fmt.Sprintf("%s is the broadcast address of %s (%s), so other pods in that range cannot reach it", at.Addr, name, subnet),
-		fmt.Sprintf("Reserve %s/32 with an IPReservation, remove any annotation that asks for it, and create the pod again.", at.Addr),
+		What:   fmt.Sprintf("%s is the broadcast address of %s (%s), so other pods in that range cannot reach it", at.Addr, name, subnet),
+		Action: fmt.Sprintf("Reserve %s/32 with an IPReservation, remove any annotation that asks for it, and create the pod again.", at.Addr),
 	}}
 }
 
 // concludeWaiting sets the result for a pod without an address. It says that the pod could get one only if the
 // node was examined, has no fault, and the rehearsal with its real configuration has succeeded.
 func (k podCase) concludeWaiting(e *Explanation) {
-	causes := k.health.startObstacles(k.network)
-	if k.network.usesOtherIPAM() {
+	causes := append(k.explainOtherNetwork(e.Event), k.health.startObstacles()...)
+	if k.network.usesOtherIPAM {
 		causes = append(causes, k.explainOtherIPAM())
 	}
 	awaited := k.awaitedPools()
 	switch {
 	case len(awaited) > 0 && k.collector.Presence == gc.Absent:
-		causes = append(causes, explainMissingCollector(awaited[0]))
-	case k.collector.Note != "":
+		causes = append(causes, explainMissingCollector("pool "+awaited[0]+" is not active, because no collector (allod-gc) is running to activate it"))
+	case len(awaited) > 0 && k.collector.Note != "":
 		e.Findings.add(k.collector.Note, "")
 	}
 	if k.add.err != nil {
 		causes = append(causes, k.explainFailedAdd(e))
 	}
-	e.Findings.addAll(k.health.networkProblems()...)
+	e.Findings.addAll(k.health.list(func(f diagnose.Finding) bool { return f.Part == diagnose.Network && f.IsProblem() })...)
 	if len(causes) > 0 {
 		e.Summary = e.Findings.concludeWithCauses("pod "+e.name()+" has no IP address: ", causes)
 		return
@@ -238,13 +238,15 @@ func (k podCase) concludeWaiting(e *Explanation) {
 		}
 	}
 	example := strings.Join(offered, " and ")
-	action := "See what it is waiting for: " + describePodCommand(k.pod)
+	action := Finding{Action: "See what it is waiting for:", Command: describePodCommand(k.pod)}
 	if e.Event != nil {
-		action = "The kubelet keeps retrying. If the Event below repeats, it names the cause. " + k.health.adviseLog()
+		action = k.health.adviseLog("The kubelet keeps retrying. If the Event below repeats, it names the cause. ")
 	}
 	if len(k.pod.Spec.ResourceClaims) > 0 {
-		e.Findings.add("the pod has ResourceClaims, and gets no sandbox until their devices are prepared",
-			`Read their Events with "kubectl describe resourceclaim -n `+plaintext.Argument(k.pod.Namespace)+`".`)
+		e.Findings.addAll(Finding{
+			What:   "the pod has ResourceClaims, and gets no sandbox until their devices are prepared",
+			Action: "Read their Events:", Command: advice.Kubectl("describe resourceclaim -n %s", k.pod.Namespace),
+		})
 	}
 	switch scheduled := owners.ScheduledAt(k.pod); {
 	case example == "":
@@ -252,20 +254,36 @@ func (k podCase) concludeWaiting(e *Explanation) {
 	case k.network.Assumed != "":
 		e.setResult("has no IP address, and the cause is unknown: with the assumed network configuration it would get "+example, action)
 	case k.network.Plugin == "bridge" && withoutGateway != "": // A report lacks the settings of the main plugin.
-		e.setResult("has no IP address, possibly because pool "+withoutGateway+" has no gateway, which a bridge with isGateway needs",
-			"Set the pool's spec.gateway if the network has isGateway or isDefaultGateway. "+action)
+		action.Action = "Set the pool's spec.gateway if the network has isGateway or isDefaultGateway. " + action.Action
+		e.setResult("has no IP address, possibly because pool "+withoutGateway+" has no gateway, which a bridge with isGateway needs", action)
 	case !k.health.isKnownToStartPods():
 		e.setResult("has no IP address, and the cause is unknown: "+example+" is free, but its node could not be fully examined", action)
 	case e.Event == nil && !podstatus.HasSandbox(k.pod) && k.s.At.Sub(scheduled) > owners.SandboxPatience:
+		action.Action = "If no Event names a cause, look for a hung CNI plugin on node " + k.health.Name + ", and read the logs of its kubelet and runtime. " + action.Action
 		e.setResult(fmt.Sprintf("has no IP address after %s, although %s is free and no sandbox error was found: "+
-			"the CNI call may hang, the kubelet or container runtime may be stuck, or a volume is not ready", formatAge(k.s.At, scheduled), example),
-			"If no Event names a cause, look for a hung CNI plugin on node "+k.health.name+", and read the logs of its kubelet and runtime. "+action)
+			"the CNI call may hang, the kubelet or container runtime may be stuck, or a volume is not ready", formatAge(k.s.At, scheduled), example), action)
 	default:
 		if k.pod.Annotations[multusNetworks] != "" {
 			e.Findings.add("the pod's other networks ("+multusNetworks+") were not examined, and a failure there also keeps eth0 from getting an IP", "")
 		}
 		e.setResult("has no IP address yet, but its eth0 could get one now ("+example+", for example)", action)
 	}
+}
+
+// explainOtherNetwork returns the pod's last sandbox failure, if Multus says that it was on another network than that
+// of eth0. Then the pod gets no interface at all.
+func (k podCase) explainOtherNetwork(event *SandboxEvent) []Finding {
+	if event == nil {
+		return nil
+	}
+	failure := diagnose.ParseSandboxError(event.Message)
+	if failure.Network == "" || failure.Network == k.network.Network {
+		return nil
+	}
+	return []Finding{{
+		What: failure.Summary(), Action: "Correct the network or its pool. The kubelet keeps retrying. To see the networks:",
+		Command: advice.Kubectl("get network-attachment-definitions.k8s.cni.cncf.io -A -o yaml"),
+	}}
 }
 
 // multusNetworks is the annotation with which a pod asks Multus for more interfaces.
@@ -280,7 +298,7 @@ func (k podCase) explainFailedAdd(e *Explanation) Finding {
 	for _, r := range k.add.requests {
 		hasPool := slices.ContainsFunc(k.s.In(r.AddressSpace).Pools, func(p pool.Pool) bool { return p.Family() == r.Family })
 		if !hasPool && slices.Contains(k.network.Families, r.Family.String()) && k.network.Assumed == "" {
-			f.Action = fmt.Sprintf("The network configuration of node %s asks for %s, so all its new pods fail. Create an %[2]s pool, or remove the family (ALLOD_FAMILIES).", k.health.name, r.Family)
+			f.Action = fmt.Sprintf("The network configuration of node %s asks for %s, so all its new pods fail. Create an %[2]s pool, or remove the family (ALLOD_FAMILIES).", k.health.Name, r.Family)
 			return f
 		}
 	}
@@ -288,9 +306,9 @@ func (k podCase) explainFailedAdd(e *Explanation) Finding {
 	if len(choices) == 0 {
 		return f
 	}
-	f.Action = "List the pools: allod-agent show"
+	f.Action, f.Command = "List the pools:", advice.Own("show")
 	if _, exists := k.s.OfPool(choices[0].Name).Pool(choices[0].Name); exists && (choices[0].Serves || len(choices) == 1) {
-		f.Action = "See the pool's settings and users: allod-agent explain pool " + plaintext.Argument(choices[0].Name)
+		f.Action, f.Command = "See the pool's settings and users:", advice.Own("explain pool %s", choices[0].Name)
 	}
 	return f
 }

@@ -3,7 +3,6 @@
 package explain
 
 import (
-	"errors"
 	"net/netip"
 	"slices"
 	"strings"
@@ -14,17 +13,15 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/allod/allod/agent/ctl/agents"
+	"github.com/allod/allod/agent/ctl/store/clustertest"
 	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/install"
 	"github.com/allod/allod/internal/staticpod"
-	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -53,75 +50,85 @@ func TestLastSandboxEvent(t *testing.T) {
 	}
 }
 
-func TestInstalledNetworkIsParsed(t *testing.T) {
-	text, err := install.Network{Families: []string{"IPv4", "IPv6"}}.Render()
-	if err != nil {
-		t.Fatal(err)
-	}
-	n, isReadable := parseConflist(string(text))
-	r := n.request
-	if !isReadable || n.err != nil || r.Network != "k8s-pod-network" || r.Num4+r.Num6 != 2 || !r.NeedGateway {
-		t.Errorf("%+v", n)
-	}
-}
-
 // The rehearsal succeeds in each of these cases, so only the node's state decides the result.
 func TestWaitingPodCouldGetAnIPOnlyWithEvidence(t *testing.T) {
-	const ptp = `{"name":"net","cniVersion":"1.0.0","plugins":[{"type":"ptp","ipam":{"type":"allod"}}]}`
-	denied := errors.New("no permission")
-	replace := func(old, with string) func(*nodeHealth) {
-		return func(h *nodeHealth) { h.report.Status.CNI.Config = strings.Replace(ptp, old, with, 1) }
+	type node = clustertest.Node
+	replace := func(old, with string) func(*node) {
+		return func(n *node) { n.Report.Status.CNI.Config = strings.Replace(clustertest.PodNetwork, old, with, 1) }
 	}
-	setCondition := func(i int, status metav1.ConditionStatus) func(*nodeHealth) {
-		return func(h *nodeHealth) {
-			c := &h.report.Status.Conditions[i]
-			c.Status, c.Message = status, "the agent's words"
+	setCondition := func(i int, status metav1.ConditionStatus) func(*node) {
+		return func(n *node) {
+			c := &n.Report.Status.Conditions[i]
+			c.Status, c.Reason, c.Message = status, "NotReady", "the agent's words"
 		}
 	}
 	for name, tc := range map[string]struct {
-		plant func(*nodeHealth)
-		want  string
+		plant   func(*node)
+		refused string
+		want    string
 	}{
-		"healthy":           {func(*nodeHealth) {}, "could get one now (10.0.0.5"},
-		"no agent pod":      {func(h *nodeHealth) { h.agent = agents.Agent{} }, "no Allod agent is running on node n1"},
-		"crashing agent":    {func(h *nodeHealth) { h.agent.Running, h.agent.State = false, "CrashLoopBackOff" }, "CrashLoopBackOff"},
-		"unready agent":     {func(h *nodeHealth) { h.agent.Ready = false }, "not ready"},
-		"unhealthy agent":   {setCondition(0, metav1.ConditionFalse), "the agent's words"},
-		"CNI problem":       {setCondition(1, metav1.ConditionFalse), "the agent's words"},
-		"CNI unknown":       {setCondition(1, metav1.ConditionUnknown), "cause is unknown"},
-		"missing plugins":   {func(h *nodeHealth) { h.report.Status.CNI.MissingPlugins = []string{"loopback", "ptp"} }, "loopback, ptp"},
-		"other IPAM":        {replace("allod", "host-local"), "another CNI plugin"},
-		"other IPAM's type": {replace(`"ptp","ipam":{"type":"allod"}`, `"macvlan","ipam":{"type":"dhcp"}`), "macvlan"},
-		"invalid config":    {replace(`"allod"`, `"allod","mask":"nonsense"`), "ipam.mask"},
-		"bridge":            {replace("ptp", "bridge"), "isGateway"},
-		"Multus":            {replace(`"ptp","ipam":{"type":"allod"}`, `"multus-shim"`), "assumed"},
-		"truncated config":  {replace("]}", ""), "assumed"},
-		"outdated report":   {func(h *nodeHealth) { h.agent.UID = "newer" }, "assumed"},
-		"unreadable report": {func(h *nodeHealth) { h.report, h.reportErr = nil, denied }, "assumed"},
-		"unreadable agents": {func(h *nodeHealth) { h.agent, h.agentErr = agents.Agent{}, denied }, "cause is unknown"},
-		"unreadable node":   {func(h *nodeHealth) { h.node, h.nodeErr = nil, denied }, "cause is unknown"},
-		"node not Ready": {func(h *nodeHealth) {
-			h.node.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionFalse, Message: "cni plugin not initialized"}}
-		}, "cni plugin not initialized"},
+		"healthy":           {plant: func(*node) {}, want: "could get one now (10.64.0.1"},
+		"no agent pod":      {plant: func(n *node) { n.Agent = nil }, want: "no agent runs on node n0"},
+		"crashing agent":    {plant: func(n *node) { crash(n.Agent) }, want: "CrashLoopBackOff"},
+		"unready agent":     {plant: func(n *node) { n.Agent.Status.Conditions = nil }, want: "not ready"},
+		"unhealthy agent":   {plant: setCondition(0, metav1.ConditionFalse), want: "he agent's words"},
+		"CNI problem":       {plant: setCondition(1, metav1.ConditionFalse), want: "he agent's words"},
+		"CNI unknown":       {plant: setCondition(1, metav1.ConditionUnknown), want: "cause is unknown"},
+		"other IPAM":        {plant: replace("allod", "host-local"), want: "another CNI plugin"},
+		"other IPAM's type": {plant: replace(`"ptp","ipam":{"type":"allod"}`, `"macvlan","ipam":{"type":"dhcp"}`), want: "macvlan"},
+		"invalid config":    {plant: replace(`"allod"`, `"allod","mask":"nonsense"`), want: "ipam.mask"},
+		"Multus":            {plant: replace(`"ptp","ipam":{"type":"allod"}`, `"multus-shim"`), want: "assumed"},
+		"truncated config":  {plant: replace("]}", ""), want: "assumed"},
+		"outdated report":   {plant: func(n *node) { n.Agent.UID = "newer" }, want: "assumed"},
+		"unreadable report": {plant: func(*node) {}, refused: "nodereports", want: "assumed"},
+		"node not Ready": {plant: func(n *node) {
+			n.Node.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionFalse, Message: "PLEG is not healthy"}}
+		}, want: "PLEG is not healthy"},
 	} {
-		h := nodeHealth{
-			name: "n1", node: &corev1.Node{}, agent: agents.Agent{Pod: "allod-1", UID: "a1", Running: true, Ready: true},
-			report: &v1alpha1.NodeReport{Status: v1alpha1.NodeReportStatus{PodUID: "a1", CNI: v1alpha1.CNIReport{Config: ptp}, Conditions: []metav1.Condition{
-				{Type: v1alpha1.ConditionAgentHealthy, Status: metav1.ConditionTrue}, {Type: v1alpha1.ConditionCNIConfigured, Status: metav1.ConditionTrue},
-			}}},
+		s, nodes := clustertest.NewHealthyCluster(t, 2)
+		tc.plant(nodes[0])
+		s.PutNodes(nodes)
+		s.Refuse(tc.refused)
+		s.PutWaitingPod("new", "n0", 0, "", "")
+		if got := explainAsData(t, s, "pod/new").Summary; !strings.Contains(got, tc.want) || strings.Contains(got, "could get") != (name == "healthy") {
+			t.Errorf("%s: want %q in %q", name, tc.want, got)
 		}
-		tc.plant(&h)
-		k := podCase{pod: &corev1.Pod{}, health: h, network: h.network(snapshot.Snapshot{})}
-		k.add.assigned.V4 = []ipam.Assignment{{Addr: netip.MustParseAddr("10.0.0.5"), Pool: pool.Pool{Name: "v4"}}}
-		e := &Explanation{Pod: view.PodRow{Namespace: "shop", Pod: "web"}}
-		k.setResult(e)
-		if !strings.Contains(e.Summary, tc.want) || strings.Contains(e.Summary, "could get") != (name == "healthy") {
-			t.Errorf("%s: want %q in %q", name, tc.want, e.Summary)
+		s.PutWaitingPod("new", "n0", time.Hour, "", "")
+		if got := explainAsData(t, s, "pod/new").Summary; strings.Contains(got, "could get") || strings.Contains(got, "may hang") != (name == "healthy") {
+			t.Errorf("%s, after an hour without an Event: %q", name, got)
 		}
-		k.s.At = k.s.At.Add(71 * time.Second)
-		k.setResult(e)
-		if strings.Contains(e.Summary, "could get") || strings.Contains(e.Summary, "after 71s") != (name == "healthy") {
-			t.Errorf("%s, after 71s without an Event: %q", name, e.Summary)
+	}
+}
+
+func TestBridgeMayNeedAGateway(t *testing.T) {
+	s, nodes := clustertest.NewHealthyCluster(t, 2)
+	nodes[0].Report.Status.CNI.Config = strings.Replace(clustertest.PodNetwork, "ptp", "bridge", 1)
+	s.PutNodes(nodes)
+	s.PutPool("v4", func(spec *pool.Spec) { spec.Gateway, spec.VXLANMode = pool.Gateway{}, pool.Never })
+	s.PutWaitingPod("new", "n0", 0, "", "")
+	if got := explainAsData(t, s, "pod/new").Summary; !strings.Contains(got, "isGateway") {
+		t.Error(got)
+	}
+}
+
+func TestResultStartsWithTheNetworkThatFails(t *testing.T) {
+	for network, want := range map[string]string{"lan": "has no IP address: network lan fails: there is no pool lna", "net": "could get one now"} {
+		s, nodes := clustertest.NewHealthyCluster(t, 2)
+		s.PutNodes(nodes)
+		s.PutWaitingPod("new", "n0", time.Minute, sandboxFailed, `[shop/new/u1:`+network+`]: error adding container to network "`+network+`": there is no pool lna`)
+		if got := explainAsData(t, s, "pod/new").Summary; !strings.Contains(got, want) {
+			t.Errorf("want %q in %q", want, got)
+		}
+	}
+}
+
+func TestCutOffPodsAreThoseThatTheAgentNames(t *testing.T) {
+	for pods, isCutOff := range map[string]bool{"shop/web-0 (10.64.0.2: its link is gone)": true, "shop/web-01 (10.64.0.3: its link is gone)": false} {
+		s, nodes := clustertest.NewHealthyCluster(t, 2)
+		failCondition(nodes[0], nodecheck.PodsConnected, "PodRouteLost", "Pods are cut off: "+pods+".")
+		s.PutNodes(nodes)
+		if got := explainAsData(t, s, "pod/web-0").Summary; strings.Contains(got, "cut off") != isCutOff {
+			t.Errorf("%s: %s", pods, got)
 		}
 	}
 }
@@ -130,10 +137,11 @@ func TestWaitingPodPointsToItsResourceClaims(t *testing.T) {
 	for _, claims := range [][]corev1.PodResourceClaim{nil, {{Name: "nic"}}} {
 		k := podCase{pod: &corev1.Pod{Spec: corev1.PodSpec{ResourceClaims: claims}}}
 		k.pod.Namespace = "shop"
-		k.health = nodeHealth{name: "n1", node: &corev1.Node{}, agent: agents.Agent{Pod: "allod-1", Running: true, Ready: true}}
 		e := &Explanation{Pod: view.PodRow{Namespace: "shop", Pod: "web"}}
 		k.setResult(e)
-		pointsToClaims := func(f Finding) bool { return strings.Contains(f.Action, "kubectl describe resourceclaim -n shop") }
+		pointsToClaims := func(f Finding) bool {
+			return strings.Contains(f.Command.String(), "kubectl describe resourceclaim -n shop")
+		}
 		if slices.ContainsFunc(e.Findings, pointsToClaims) != (claims != nil) {
 			t.Errorf("with the claims %v: %+v", claims, e.Findings)
 		}

@@ -11,21 +11,19 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/allod/allod/agent/ctl/agents"
+	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/internal/advice"
 	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/internal/poolstate"
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
-	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -73,14 +71,14 @@ type PoolUser struct {
 
 // poolCase is the input of "explain pool". Its methods do no I/O.
 type poolCase struct {
-	s         snapshot.Snapshot
-	pool      pool.Pool
-	users     map[PoolUser]int // the number of IPs, by kind and name
-	nodes     []pool.Node      // nil if unknown
-	occupied  []pool.Occupied
-	collector owners.Collector
-	waiting   []WaitingPod
-	unread    []Finding
+	s        snapshot.Snapshot
+	pool     pool.Pool
+	users    map[PoolUser]int // the number of IPs, by kind and name
+	nodes    []pool.Node      // nil if unknown
+	occupied []pool.Occupied
+	facts    diagnose.Facts
+	waiting  []WaitingPod
+	unread   []Finding
 }
 
 func explainPool(ctx context.Context, st store.Store, part *store.Part, name string) (*PoolExplanation, error) {
@@ -91,17 +89,19 @@ func explainPool(ctx context.Context, st store.Store, part *store.Part, name str
 		for _, other := range s.AllPools() {
 			names = append(names, other.Name)
 		}
-		action := "No pool exists. Create an IPPool: allod-agent apply -f FILE"
-		if len(names) > 0 {
-			action = "The existing pools are " + listing.FirstFew(names) + "."
+		result := Finding{What: " does not exist", Action: "The existing pools are " + listing.FirstFew(names) + "."}
+		if len(names) == 0 {
+			result.Action, result.Command = "No pool exists. Create an IPPool:", advice.Own("apply -f FILE")
 		}
 		e := &PoolExplanation{Name: name}
-		e.Summary = e.Findings.setResult("pool "+name+" does not exist", action)
+		e.Summary = e.Findings.setResult("pool "+name, result)
 		return e, nil
 	}
-	k := poolCase{s: s, pool: p}
+	k := poolCase{s: s, pool: p, facts: diagnose.OfHost(s)}
 	if c, isCluster := st.Cluster(); isCluster {
-		readPoolCase(ctx, c, part, &k)
+		if err := readPoolCase(ctx, c, part, &k); err != nil {
+			return nil, err
+		}
 	}
 	if err := readPoolRecords(ctx, part, &k); err != nil {
 		return nil, err
@@ -110,22 +110,22 @@ func explainPool(ctx context.Context, st store.Store, part *store.Part, name str
 }
 
 // readPoolCase adds what only a cluster has to k.
-func readPoolCase(ctx context.Context, c *store.Cluster, part *store.Part, k *poolCase) {
-	var err error
-	if k.nodes, err = listLabelledNodes(ctx, c); err != nil {
-		k.unread = append(k.unread, cannotTell("which nodes the pool selects or overlaps", err))
+func readPoolCase(ctx context.Context, c *store.Cluster, part *store.Part, k *poolCase) (err error) {
+	if k.facts, err = diagnose.ReadPools(ctx, c, part.Snapshot()); err != nil {
+		return err
+	}
+	if nodes, err := k.facts.Nodes(); err == nil { // the diagnosis reports the error
+		k.nodes = append([]pool.Node{}, nodes...)
 	}
 	if k.s.AddressSpace == "" { // Nodes and Services have no address in another space.
 		if k.occupied, err = c.OccupiedAddresses(ctx); err != nil {
 			k.unread = append(k.unread, cannotTell("whether the pool overlaps nodes or Services", err))
 		}
 	}
-	if !snapshot.Standings(k.s.Pools)[k.pool.Name].Serves() {
-		k.collector = owners.ReadCollector(ctx, c)
-	}
 	if err := readPodsWaitingForPool(ctx, c, part, k); err != nil {
 		k.unread = append(k.unread, cannotTell("whether pods are waiting for the pool", err))
 	}
+	return nil
 }
 
 // maxExaminedPods limits the waiting pods whose annotations "explain pool" reads, at two API calls each.
@@ -134,9 +134,16 @@ const maxExaminedPods = 50
 // readPodsWaitingForPool sets k.waiting to the waiting pods that name the pool or an IP in it, or for which it is
 // eligible.
 func readPodsWaitingForPool(ctx context.Context, c *store.Cluster, part *store.Part, k *poolCase) error {
-	waiting, err := listWaitingPods(ctx, c, part, "")
-	if err != nil || len(waiting) == 0 {
+	var ofNodes []datastore.Query
+	for _, w := range k.facts.ListWaitingPods() { // Their records may show that some have got an IP.
+		ofNodes = append(ofNodes, datastore.Query{Node: w.Node})
+	}
+	if err := part.AddBlocks(ctx, ofNodes...); err != nil {
 		return err
+	}
+	waiting := listWaitingPods(k.facts.WithRecords(part.Snapshot()), k.s.At)
+	if len(waiting) == 0 {
+		return nil
 	}
 	if len(waiting) > maxExaminedPods {
 		k.unread = append(k.unread, Finding{What: fmt.Sprintf("%d pods of the cluster have no IP address, and only the oldest %d were examined", len(waiting), maxExaminedPods)})
@@ -150,16 +157,9 @@ func readPodsWaitingForPool(ctx context.Context, c *store.Cluster, part *store.P
 		return err
 	}
 	s := part.Snapshot()
-	var nodeNames []string
 	for _, w := range waiting {
-		nodeNames = append(nodeNames, w.Node)
-	}
-	reports, err := agents.ReportsAbout(ctx, c, nodeNames...)
-	if err != nil {
-		k.unread = append(k.unread, cannotTell("which pools the network configurations of the nodes name", err))
-	}
-	for _, w := range waiting {
-		request := requestOfPod(networkOf(s, w.Node, reports[w.Node], ""), w.PodRow)
+		node := k.facts.OfNode(w.Node)
+		request := requestOfPod(networkOf(s, w.Node, node.Report, ""), w.PodRow)
 		informed, err := podrequest.Surroundings{Facts: reader, Node: w.Node, Log: slog.New(slog.DiscardHandler)}.Inform(ctx, request)
 		if store.IsForbidden(err) {
 			return err
@@ -167,10 +167,7 @@ func readPodsWaitingForPool(ctx context.Context, c *store.Cluster, part *store.P
 		if err != nil {
 			continue // The pod was deleted, or has an invalid annotation and waits for no pool.
 		}
-		host := pool.Node{Name: w.Node}
-		if i := slices.IndexFunc(k.nodes, func(n pool.Node) bool { return n.Name == w.Node }); i >= 0 {
-			host = k.nodes[i]
-		}
+		host := pool.Node{Name: w.Node, Labels: node.Labels}
 		if slices.ContainsFunc(poolRequests(k.s, informed, host), k.isWantedBy) {
 			k.waiting = append(k.waiting, w)
 		}
@@ -187,10 +184,14 @@ func (k poolCase) isWantedBy(r pool.Request) bool {
 	return isEligibleIfActive(k.pool, r)
 }
 
+func (k poolCase) findRow() view.PoolRow {
+	rows := view.PoolRows(k.s, k.occupied...)
+	return rows[slices.IndexFunc(rows, func(r view.PoolRow) bool { return r.Name == k.pool.Name })]
+}
+
 func (k poolCase) buildExplanation() *PoolExplanation {
 	p, spec := k.pool, k.pool.Spec
-	rows := view.PoolRows(k.s, k.occupied...)
-	row := rows[slices.IndexFunc(rows, func(r view.PoolRow) bool { return r.Name == p.Name })]
+	row := k.findRow()
 	e := &PoolExplanation{
 		Name: p.Name, Pool: &row, Nodes: k.countNodes(), Reservations: k.listReservations(), Overlaps: k.listOverlaps(),
 		LargestUsers: k.listLargestUsers(), WaitingPods: k.waiting,
@@ -200,18 +201,17 @@ func (k poolCase) buildExplanation() *PoolExplanation {
 			NodeSelector: spec.NodeSelector, NamespaceSelector: spec.NamespaceSelector,
 		},
 	}
-	e.Findings.addAll(explainWaiting(k.waiting)...)
 	isOfOtherObject := func(f audit.Finding) bool { return f.Object != "pool "+p.Name }
-	faults := slices.DeleteFunc(audit.Pools(k.s, k.occupied), isOfOtherObject)
-	e.Findings.addFaults(audit.WithCollector(faults, k.collector.Presence, k.s.Settings().LeakGracePeriod))
-	if k.collector.Presence == gc.Unknown && k.collector.Note != "" {
-		e.Findings.add(k.collector.Note, "")
+	report := diagnose.Judge(k.facts.WithRecords(k.s.In("")).WithAudit(slices.DeleteFunc(audit.Pools(k.s, k.occupied), isOfOtherObject)))
+	found, own := report.AboutPool(p.Name), advice.Own("explain pool %s", p.Name)
+	hasFinding := func(code string) bool {
+		return slices.ContainsFunc(found, func(f diagnose.Finding) bool { return f.Code == code })
 	}
-	if edit := row.DescribeEdit(); edit != "" {
-		e.Findings.add(toClause(edit), "")
-	}
+	problems := fromDiagnosis(found, own, diagnose.Finding.IsProblem)
+	e.Findings.addAll(fromDiagnosis(found, own, func(f diagnose.Finding) bool { return isNoProblem(f) && f.Part != diagnose.Network })...) // see explainRouting
+	e.Findings.addAll(explainWaiting(k.waiting)...)
 	if spec.Allows(pool.UseWorkload) {
-		if !p.HasGateway() {
+		if !p.HasGateway() && !hasFinding("PoolWithoutGateway") {
 			e.Findings.add("the pool has no gateway, so networks that need one cannot use it, such as the default network with ptp",
 				"Set spec.gateway to an unused IP of the pool.")
 		}
@@ -219,51 +219,38 @@ func (k poolCase) buildExplanation() *PoolExplanation {
 			e.Findings.addAll(explainRouting(p, k.s.Settings().NodeNetwork == datastore.NetworkEnabled)...)
 		}
 	}
-	e.Findings.addAll(k.unread...)
-	result := k.decideResult(row, e.Nodes, len(faults))
-	e.Summary = e.Findings.setResult(result.What, result.Action)
+	e.Findings.addAll(slices.Concat(fromDiagnosis(report.Unread(), own, nil), k.unread)...)
+	if len(problems) > 0 {
+		e.Summary = e.Findings.concludeWithCauses("", problems)
+	} else {
+		e.Summary = e.Findings.setResult("pool "+p.Name+" ", describeState(row))
+	}
 	return e
 }
 
-func (k poolCase) decideResult(row view.PoolRow, nodes *NodeCount, faults int) Finding {
-	name := k.pool.Name
+// describeState returns the predicate for a pool that has no problem.
+func describeState(row view.PoolRow) Finding {
 	usable := new(big.Int).Sub(parseCount(row.Capacity), parseCount(row.Reserved))
 	use := fmt.Sprintf("%s of %s IPs are in use", row.Allocated, usable)
-	seeUsers := ", or see who uses it: allod-agent show addresses --pool " + plaintext.Argument(name)
-	fullRanges := row.FullRanges()
-	switch {
-	case row.Status == snapshot.NotAdmitted && k.collector.Presence == gc.Absent:
-		return explainMissingCollector(name)
+	switch fullRanges := row.FullRanges(); {
 	case row.Status == pool.ReasonDisabled:
-		return Finding{"pool " + name + " is disabled and allocates no new IPs: " + use, "To enable it, set spec.disabled to false."}
+		return Finding{What: "is disabled and allocates no new IPs: " + use, Action: "To enable it, set spec.disabled to false."}
 	case row.Status != pool.ReasonOK:
-		return Finding{What: fmt.Sprintf("pool %s is not active (%s): %s", name, row.Status, row.Message)}
+		return Finding{What: fmt.Sprintf("is not active (%s): %s", row.Status, row.Message)}
 	case row.State == poolstate.Full:
-		return Finding{"pool " + name + " is full: " + row.StateDetails, view.AdviseGrowth(len(row.Ranges)) + seeUsers}
+		return Finding{What: "is full: " + row.StateDetails}
 	case len(fullRanges) > 0:
-		return Finding{
-			fmt.Sprintf("pool %s is active, but has %s: %s", name, output.Count(len(fullRanges), "full range"), listing.FirstFew(fullRanges)),
-			view.AdviseGrowth(len(row.Ranges)) + seeUsers,
-		}
+		return Finding{What: fmt.Sprintf("is active, but has %s: %s", output.Count(len(fullRanges), "full range"), listing.FirstFew(fullRanges))}
 	case row.State == poolstate.OverlapsCluster:
-		return Finding{What: "pool " + name + " is active, but overlaps the cluster's own addresses: " + row.StateDetails}
-	case nodes != nil && nodes.Selected == 0 && k.pool.Spec.NodeSelector != "":
-		return Finding{
-			fmt.Sprintf("pool %s is active, but its nodeSelector %q matches no node", name, k.pool.Spec.NodeSelector),
-			"Correct the selector, or label the nodes: kubectl get nodes --show-labels",
-		}
-	case faults > 0:
-		return Finding{What: fmt.Sprintf("pool %s is active, but check reports %s (see below): %s", name, output.Count(faults, "finding"), use)}
+		return Finding{What: "is active, but overlaps the cluster's own addresses: " + row.StateDetails}
 	}
-	return Finding{What: "pool " + name + " is active: " + use}
+	return Finding{What: "is active: " + use}
 }
 
-// explainMissingCollector returns the finding for a new or changed pool that no collector activates.
-func explainMissingCollector(poolName string) Finding {
-	return Finding{"pool " + poolName + " is not active, because no collector (allod-gc) is running to activate it", adviseCollector}
+// explainMissingCollector returns the finding for something that waits for a collector.
+func explainMissingCollector(what string) Finding {
+	return Finding{What: what, Action: "Find out why it is down:", Command: advice.Kubectl("get deployments,pods -A -l app.kubernetes.io/component=gc")}
 }
-
-const adviseCollector = "Find out why it is down: kubectl get deployments,pods -A -l app.kubernetes.io/component=gc"
 
 // explainRouting says where the pods of a pool may not be able to connect. hasNetwork is whether the agents
 // maintain tunnels and NAT.
@@ -271,27 +258,26 @@ func explainRouting(p pool.Pool, hasNetwork bool) (all []Finding) {
 	if p.Spec.AddressSpace != "" {
 		return nil // Such a pool is for an isolated network, and can have neither a tunnel nor NAT.
 	}
-	patch := "kubectl patch ippool " + plaintext.Argument(p.Name) + " --type merge -p "
-	hasTunnel := p.Spec.HasTunnel()
 	if !p.Spec.NATOutgoing {
 		all = append(all, Finding{
-			fmt.Sprintf("pool %s has no natOutgoing, so its pods cannot reach hosts outside the cluster, unless your network routes %s or something else masquerades it", p.Name, p.Spec.CIDR),
-			"If they need NAT: " + patch + `'{"spec":{"natOutgoing":true}}'`,
+			What:   fmt.Sprintf("pool %s has no natOutgoing, so its pods cannot reach hosts outside the cluster, unless your network routes %s or something else masquerades it", p.Name, p.Spec.CIDR),
+			Action: "If they need NAT:", Command: advice.PatchPool(p.Name, `"natOutgoing":true`),
 		})
 	}
-	if !hasTunnel {
-		next := "If they need a tunnel: " + patch + `'{"spec":{"vxlanMode":"Always"}}'`
-		if p.Spec.AssignmentMode != pool.Manual {
-			next = "If the pool is for another network, such as a LAN, keep ordinary pods out with spec.assignmentMode Manual. " + next
+	if !p.Spec.HasTunnel() {
+		f := Finding{
+			What:   fmt.Sprintf("pool %s has no tunnel, so its pods cannot be reached from other nodes, unless your network routes %s", p.Name, p.Spec.CIDR),
+			Action: "If they need a tunnel:", Command: advice.PatchPool(p.Name, `"vxlanMode":"Always"`),
 		}
-		all = append(all, Finding{
-			fmt.Sprintf("pool %s has no tunnel, so its pods cannot be reached from other nodes, unless your network routes %s", p.Name, p.Spec.CIDR), next,
-		})
+		if p.Spec.AssignmentMode != pool.Manual {
+			f.Action = "If the pool is for another network, such as a LAN, keep ordinary pods out with spec.assignmentMode Manual. " + f.Action
+		}
+		all = slices.Insert(all, 0, f)
 	}
 	if !hasNetwork {
 		all = append(all, Finding{
-			"Allod sets up no tunnel and no NAT for any pool, because nodeNetwork is not Enabled",
-			"If no other software connects your nodes: allod-agent configure --node-network Enabled",
+			What:   "Allod sets up no tunnel and no NAT for any pool, because nodeNetwork is not Enabled",
+			Action: "If no other software connects your nodes:", Command: advice.Own("configure --node-network Enabled"),
 		})
 	}
 	return all

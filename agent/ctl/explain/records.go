@@ -12,9 +12,11 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/internal/poolstate"
 	"github.com/allod/allod/agent/ipamclaim"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
@@ -113,7 +115,7 @@ const sampledBlocks = 50
 // readNetwork returns the network of a node whose records are in part.
 func readNetwork(ctx context.Context, part *store.Part, h nodeHealth) (podNetwork, error) {
 	s := part.Snapshot()
-	if n := h.network(s); n.Assumed == "" || commonestUse(s, h.name) != (networkUse{}) {
+	if n := h.network(s); n.Assumed == "" || commonestUse(s, h.Name) != (networkUse{}) {
 		return n, nil
 	}
 	err := readSamples(ctx, part)
@@ -132,7 +134,7 @@ func readSamples(ctx context.Context, part *store.Part) error {
 
 // readFreeSpace adds the blocks that tell whether the selected pools are full. Any block with free addresses proves
 // that a pool is not, so all blocks are read only if none is found.
-func readFreeSpace(ctx context.Context, part *store.Part, selections []familySelection) error {
+func readFreeSpace(ctx context.Context, part *store.Part, selections []pool.Selection) error {
 	const fewBlocks = 10
 	for _, selection := range selections {
 		for _, p := range selection.Pools {
@@ -152,6 +154,17 @@ func readFreeSpace(ctx context.Context, part *store.Part, selections []familySel
 		}
 	}
 	return nil
+}
+
+// readAwaitedPools is readFreeSpace for the pools that the errors of waiting pods name.
+func readAwaitedPools(ctx context.Context, part *store.Part, waiting []diagnose.WaitingPod) error {
+	var selections []pool.Selection
+	for _, p := range part.Stored().AllPools() {
+		if slices.ContainsFunc(waiting, func(w diagnose.WaitingPod) bool { return w.Pool == p.Name }) {
+			selections = append(selections, pool.Selection{Pools: []pool.Pool{p}})
+		}
+	}
+	return readFreeSpace(ctx, part, selections)
 }
 
 // hasFreeAddresses reports whether the blocks of s show that p has room, whichever of its addresses are free.
@@ -257,6 +270,18 @@ func readPoolRecords(ctx context.Context, part *store.Part, k *poolCase) error {
 	}
 	k.users = map[PoolUser]int{}
 	err := part.AddRange(ctx, k.s.AddressSpace, cidr, k.countUsers)
+	k.s = part.Snapshot().In(k.s.AddressSpace)
+	if row := k.findRow(); err != nil || (row.State != poolstate.Full && len(row.FullRanges()) == 0) {
+		return err
+	}
+	// Whether a full pool is a failure depends on the others.
+	var others []pool.Selection
+	for _, other := range k.s.Pools {
+		if other.Name != k.pool.Name && other.Family() == k.pool.Family() {
+			others = append(others, pool.Selection{Pools: []pool.Pool{other}})
+		}
+	}
+	err = readFreeSpace(ctx, part, others)
 	k.s = part.Snapshot().In(k.s.AddressSpace)
 	return err
 }

@@ -58,7 +58,7 @@ func TestReadsOnlyWhatItNeeds(t *testing.T) {
 		{object: "pod/crowded", shows: "is full"},
 		{object: "node/node-1", shows: "10.64.202.0/28"},
 		{object: "node/node-5", shows: "10.99.0.0/27"},
-		{object: "node/node-12", shows: "shop/waits"},
+		{object: "node/node-12", shows: `"pod": "waits"`},
 		{object: "node/node-15", shows: "10.64.208.0/28"},
 		{object: "node/new", shows: `"network": "net"`},
 		{object: "node/deleted", shows: "10.64.204.0/28"},

@@ -13,15 +13,16 @@ import (
 	"k8s.io/apimachinery/pkg/fields"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/internal/advice"
 	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/plaintext"
 )
 
 // ServiceExplanation is the document of "explain service" in JSON and YAML.
@@ -46,9 +47,10 @@ type ServiceExplanation struct {
 	Findings  findings         `json:"findings"`
 }
 
-// setResult sets the result. predicate continues a sentence that starts with the Service.
-func (e *ServiceExplanation) setResult(predicate, action string) {
-	e.Summary = e.Findings.setResult("Service "+path.Join(e.Namespace, e.Service)+" "+predicate, action)
+// setResult sets the result. predicate continues a sentence that starts with the Service, and next has the rest.
+func (e *ServiceExplanation) setResult(predicate string, next Finding) {
+	next.What = predicate
+	e.Summary = e.Findings.setResult("Service "+path.Join(e.Namespace, e.Service)+" ", next)
 }
 
 // explainService explains the addresses of a Service.
@@ -56,23 +58,27 @@ func explainService(ctx context.Context, st store.Store, part *store.Part, names
 	e := &ServiceExplanation{Namespace: namespace, Service: name, Type: "Unknown", Shows: []string{}, Addresses: []view.HolderRow{}}
 	c, ok := st.Cluster()
 	if !ok {
-		e.setResult("is unknown, because the embedded store of a single host has no Services", "For a cluster, add --datastore kubernetes.")
+		e.setResult("is unknown, because the embedded store of a single host has no Services", Finding{Action: "For a cluster, add --datastore kubernetes."})
 		return e, nil
 	}
 	svc := &owners.Service{Service: plan.Service{Namespace: namespace, Name: name}}
 	found, err := owners.ListServices(ctx, c, fields.Set{"metadata.namespace": namespace, "metadata.name": name})
 	switch {
 	case store.IsForbidden(err):
-		e.setResult("cannot be read, so only its recorded IPs are shown: "+output.OneLine(err), "")
+		e.setResult("cannot be read, so only its recorded IPs are shown: "+output.OneLine(err), Finding{})
 	case err != nil:
 		return nil, c.Diagnose(err)
 	case len(found) == 0:
 		e.Type = "Gone"
-		e.setResult("does not exist", "List the Services: kubectl get services -n "+plaintext.Argument(namespace))
+		e.setResult("does not exist", Finding{Action: "List the Services:", Command: advice.Kubectl("get services -n %s", namespace)})
 	default:
 		svc = found[0]
 		e.addServiceFields(svc)
-		e.addConclusion(svc, owners.ReadCollector(ctx, c))
+		facts, err := diagnose.ReadService(ctx, c, part.Snapshot(), svc)
+		if err != nil {
+			return nil, err
+		}
+		e.addConclusion(svc, facts)
 	}
 	if err := readServiceRecords(ctx, part, svc); err != nil {
 		return nil, err
@@ -126,33 +132,59 @@ func (e *ServiceExplanation) addServiceFields(svc *owners.Service) {
 
 // addConclusion sets the result. For a Service without a condition it can only name the likely cause, because only
 // the collector knows which classes it serves.
-func (e *ServiceExplanation) addConclusion(svc *owners.Service, collector owners.Collector) {
+func (e *ServiceExplanation) addConclusion(svc *owners.Service, facts diagnose.Facts) {
 	if !svc.LoadBalancer {
-		e.setResult("gets no IP address from Allod, because its type is "+e.Type+", not LoadBalancer", "")
+		e.setResult("gets no IP address from Allod, because its type is "+e.Type+", not LoadBalancer", Finding{})
 		return
 	}
+	collector := facts.Collector()
 	if collector.Presence != gc.Present {
 		e.Findings.add(collector.Note, "")
+	}
+	var result Finding // It gets the verdict of status, if the Service is pending.
+	for _, f := range fromDiagnosis(diagnose.Judge(facts).AboutPart(diagnose.Services), advice.Command{}, nil) {
+		if f.State == diagnose.Note {
+			e.Findings.addAll(f)
+		} else {
+			result.Code, result.State = f.Code, f.State
+		}
 	}
 	state := "has no external IP"
 	if len(e.Shows) > 0 {
 		state = "has the external IP " + strings.Join(e.Shows, " and ")
+		e.Findings.addAll(explainAnnouncers(facts.Announcers())...)
 	}
 	const lacks = "lacks the condition " + plan.ConditionType
 	switch {
 	case svc.Condition.Waits():
-		e.setResult(fmt.Sprintf("is waiting for an IP address (%s): %s", e.Reason, e.Message), "")
+		e.setResult(fmt.Sprintf("is waiting for an IP address (%s): %s", e.Reason, e.Message), result)
 	case e.Reason != "":
-		e.setResult(state, "")
+		e.setResult(state, result)
 	case svc.Class != config.DefaultLoadBalancerClass:
-		e.setResult(fmt.Sprintf("%s and %s, most likely because its class (%s) is not served by Allod", state, lacks, cmp.Or(svc.Class, "none")),
-			fmt.Sprintf("Create the Service again with spec.loadBalancerClass %s, or add %q to the collector's load-balancer-classes.", config.DefaultLoadBalancerClass, svc.Class))
+		result.Action = fmt.Sprintf("Create the Service again with spec.loadBalancerClass %s, or add %q to the collector's load-balancer-classes.", config.DefaultLoadBalancerClass, svc.Class)
+		e.setResult(fmt.Sprintf("%s and %s, most likely because its class (%s) is not served by Allod", state, lacks, cmp.Or(svc.Class, "none")), result)
 	case collector.Presence == gc.Absent:
-		e.setResult(state+", and no collector (allod-gc) is running to assign IPs to Services", adviseCollector)
+		result = explainMissingCollector(state + ", and no collector (allod-gc) is running to assign IPs to Services")
+		e.setResult(result.What, result)
 	default:
-		e.setResult(state+" and "+lacks+": it is new, or the collector does not serve it or cannot write its status",
-			"Check the Service's Events, the collector's log, and the collector's settings load-balancer-classes and load-balancer-withdraw.")
+		result.Action = "Check the Service's Events, the collector's log, and the collector's settings load-balancer-classes and load-balancer-withdraw."
+		e.setResult(state+" and "+lacks+": it is new, or the collector does not serve it or cannot write its status", result)
 	}
+}
+
+// explainAnnouncers says where Allod's part ends. If no announcer is installed, the diagnosis says so.
+func explainAnnouncers(names []string, areKnown bool) []Finding {
+	const lead = "Allod only assigns the IP of a Service. Something else must announce it, and "
+	switch {
+	case !areKnown:
+		return []Finding{{What: lead + "whether an announcer is installed is unknown, because the pods cannot be listed"}}
+	case len(names) == 0:
+		return nil
+	}
+	return []Finding{{
+		What:   lead + strings.Join(names, " and ") + " " + output.IsOrAre(len(names)) + " installed",
+		Action: "If the IP is unreachable, check that the announcer accepts the Service's class, and that its ranges cover the IP (docs/announcers.md).",
+	}}
 }
 
 func (e *ServiceExplanation) writeTo(p page) {

@@ -194,7 +194,7 @@ func (k stickyCase) explainNotKept(a agentapi.Attachment, keeping podrequest.Kee
 	default:
 		return nil
 	}
-	return []Finding{{what, action}}
+	return []Finding{{What: what, Action: action}}
 }
 
 func hasStickyAnnotation(o metav1.Object) bool {
@@ -220,8 +220,8 @@ func (k stickyCase) explainKept(a agentapi.Attachment, keeping podrequest.Keepin
 			output.Prefixed(". ", describeRetention(s.Active))})
 	case gc.Absent:
 		all = append(all, Finding{
-			fmt.Sprintf("%s %s, so %s will be released after this pod is deleted", keeper, audit.KeeperFate(s.Active), joinAddresses(here)),
-			"To keep the IPs, restore it before the pod is deleted.",
+			What:   fmt.Sprintf("%s %s, so %s will be released after this pod is deleted", keeper, audit.KeeperFate(s.Active), joinAddresses(here)),
+			Action: "To keep the IPs, restore it before the pod is deleted.",
 		})
 	default:
 		all = append(all, Finding{What: fmt.Sprintf("whether %s will stay is unknown, because %s cannot be read", joinAddresses(here), keeper)})

@@ -7,23 +7,25 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/internal/advice"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/kubewatch"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
@@ -120,7 +122,7 @@ func (v vmCase) buildExplanation() *VMExplanation {
 	case owners.VMUnknown:
 		e.Findings.add("the state of the VM is unknown, so only its recorded IPs are shown: "+v.unknown, "")
 	case owners.VMAbsent, owners.VMDeleted:
-		e.Findings.add("the VM does not exist", "List the VMs: kubectl get vm,vmi -n "+plaintext.Argument(v.Namespace))
+		e.Findings.addAll(Finding{What: "the VM does not exist", Action: "List the VMs:", Command: advice.Kubectl("get vm,vmi -n %s", v.Namespace)})
 		v.explainIPAMClaims(e, earlier)
 	default:
 		v.explainPresentState(e, own)
@@ -278,4 +280,11 @@ func listLabelledNodes(ctx context.Context, c *store.Cluster) ([]pool.Node, erro
 		nodes[i] = labelledNode(n)
 	}
 	return nodes, nil
+}
+
+// labelledNode returns a node whose labels are never nil, which would mean that they are unknown.
+func labelledNode(m metav1.ObjectMeta) pool.Node {
+	n := pool.Node{Name: m.Name, Labels: map[string]string{}}
+	maps.Copy(n.Labels, m.Labels)
+	return n
 }

@@ -12,13 +12,13 @@ import (
 
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/tunnels"
+	"github.com/allod/allod/agent/internal/advice"
 	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/vmipam"
 )
 
@@ -57,14 +57,18 @@ func (v vmCase) explainPresentState(e *VMExplanation, own []snapshot.Place) {
 		a := e.Addresses[i]
 		isRoutedElsewhere := a.RoutedTo != "" && a.RoutedTo != a.Node
 		if a.Node != "" && isRoutedElsewhere {
-			e.Findings.add(fmt.Sprintf("packets for %s go to node %s, but its active pod is on node %s", a.Address, a.RoutedTo, a.Node),
-				"If this lasts, check the tunnels of both nodes: allod-agent show tunnels")
+			e.Findings.addAll(Finding{
+				What:   fmt.Sprintf("packets for %s go to node %s, but its active pod is on node %s", a.Address, a.RoutedTo, a.Node),
+				Action: "If this lasts, check the tunnels of both nodes:", Command: advice.Own("show tunnels"),
+			})
 		}
 	}
 	switch {
 	case v.vmi.UID != "" && !hasLauncher:
-		e.Findings.add("the VM's launcher pod has no IP address from Allod",
-			fmt.Sprintf(`Find the pod, and run "allod-agent explain pod" on it: kubectl get pods -n %s -l kubevirt.io/created-by=%s`, plaintext.Argument(v.Namespace), plaintext.Argument(v.vmi.UID)))
+		e.Findings.addAll(Finding{
+			What:   "the VM's launcher pod has no IP address from Allod",
+			Action: `Find the pod, and run "explain pod" on it:`, Command: advice.Kubectl("get pods -n %s -l kubevirt.io/created-by=%s", v.Namespace, v.vmi.UID),
+		})
 	case len(own) == 0:
 		e.Findings.add("the VM has no IP address yet, and gets one when it starts", "")
 	}
@@ -94,8 +98,10 @@ func (v vmCase) explainSurvival(e *VMExplanation, own []snapshot.Place) {
 	allHaveClaims := v.explainIPAMClaims(e, own)
 	if !config.KubeVirtVMAddressPersistence && !allHaveClaims {
 		e.SurvivesRestart, e.SurvivesMigration = survivesNot, survivesNot
-		e.Findings.add("the setting kubeVirtVMAddressPersistence is Disabled, so each new launcher pod gets new IPs, unless it asks for static ones",
-			"allod-agent configure --kubevirt-vm-address-persistence Enabled")
+		e.Findings.addAll(Finding{
+			What:    "the setting kubeVirtVMAddressPersistence is Disabled, so each new launcher pod gets new IPs, unless it asks for static ones",
+			Command: advice.Own("configure --kubevirt-vm-address-persistence Enabled"),
+		})
 		return
 	}
 	e.SurvivesRestart, e.SurvivesMigration = survives, survives
@@ -115,7 +121,10 @@ func (v vmCase) explainSurvival(e *VMExplanation, own []snapshot.Place) {
 	if config.StrictAffinity && !isTiedToNode {
 		e.SurvivesRestart.lowerTo(survivesOnSome)
 		e.SurvivesMigration = survivesNot
-		e.Findings.add("the setting strictAffinity will tie the VM's IPs to the node on which it starts next", "allod-agent configure --strict-affinity=false")
+		e.Findings.addAll(Finding{
+			What:    "the setting strictAffinity will tie the VM's IPs to the node on which it starts next",
+			Command: advice.Own("configure --strict-affinity=false"),
+		})
 	}
 	network := v.network.View()
 	for i, at := range own {
@@ -124,8 +133,10 @@ func (v vmCase) explainSurvival(e *VMExplanation, own []snapshot.Place) {
 		}
 		if at.Slot.Type != block.VM {
 			e.SurvivesRestart = survivesNot
-			e.Findings.add(fmt.Sprintf("IP %s still belongs to pod %s, because the agent on node %s has not transferred it to the VM yet", at.Addr, at.Slot.Active.Pod, at.Slot.Active.Node),
-				"Do not restart the VM yet. If this lasts, check the agent and its version: allod-agent explain node "+plaintext.Argument(at.Slot.Active.Node))
+			e.Findings.addAll(Finding{
+				What:   fmt.Sprintf("IP %s still belongs to pod %s, because the agent on node %s has not transferred it to the VM yet", at.Addr, at.Slot.Active.Pod, at.Slot.Active.Node),
+				Action: "Do not restart the VM yet. If this lasts, check the agent and its version:", Command: advice.Own("explain node %s", at.Slot.Active.Node),
+			})
 		}
 		v.explainPinning(e, at)
 		explainMissingRoute(network, e, at)

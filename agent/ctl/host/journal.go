@@ -10,13 +10,13 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/allod/allod/agent/ctl/status"
+	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/cni/direct/journal"
 )
 
-var _ status.JournalReader = embeddedStore{}
+var _ diagnose.JournalReader = embeddedStore{}
 
-// ReadJournalHealth implements status.JournalReader. A directory that cannot be written gets no marker for lost
+// ReadJournalHealth implements diagnose.JournalReader. A directory that cannot be written gets no marker for lost
 // entries either, so that is an error too.
 func (b embeddedStore) ReadJournalHealth(since time.Time) (journal.Health, error) {
 	j := journal.OfStore(b.path)

@@ -6,16 +6,16 @@ import (
 	"log/slog"
 	"path/filepath"
 
-	"github.com/allod/allod/agent/ctl/status"
+	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/direct/delqueue"
 )
 
-var _ status.QueueReader = embeddedStore{}
+var _ diagnose.QueueReader = embeddedStore{}
 
-// ReadQueue implements status.QueueReader. Unless a network configuration sets stateDir, the queue is beside the store.
-func (b embeddedStore) ReadQueue() (status.Queue, error) {
+// ReadQueue implements diagnose.QueueReader. Unless a network configuration sets stateDir, the queue is beside the store.
+func (b embeddedStore) ReadQueue() (diagnose.Queue, error) {
 	dir := direct.QueueDir(filepath.Dir(b.path))
 	stats, err := delqueue.New(dir, "", slog.New(slog.DiscardHandler)).Stats()
-	return status.Queue{Dir: dir, Waiting: stats.Queued, Dead: stats.Dead, Oldest: stats.Oldest}, err
+	return diagnose.Queue{Dir: dir, Waiting: stats.Queued, Dead: stats.Dead, Oldest: stats.Oldest}, err
 }

@@ -122,7 +122,7 @@ func checkNoAddressInUse(ctx context.Context, c *store.Cluster, r *release.Relea
 		leaked, refused = append(leaked, batch), append(refused, inUse...)
 	}
 	if len(refused) == 0 {
-		o, err := owners.ReadAll(ctx, c, s, r.Progress)
+		o, err := owners.ReadAll(ctx, c, s, r.Progress, nil)
 		if err != nil {
 			return nil, err
 		}

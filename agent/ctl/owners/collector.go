@@ -118,13 +118,36 @@ func collectorFromLeases(now time.Time, leases ...coordinationv1.Lease) Collecto
 	last := slices.MaxFunc(leases, func(a, b coordinationv1.Lease) int { return renewTime(a).Compare(renewTime(b)) })
 	lease := "Lease " + last.Namespace + "/" + last.Name
 	holder := ptr.Deref(last.Spec.HolderIdentity, "")
+	overdue := measureOverdue(now, last)
 	switch ago := now.Sub(renewTime(last)); {
 	case holder == "" && ago > maxLeaderChange:
 		return noCollector("nobody holds the " + lease)
-	case ago > maxLeaseAge:
+	case ago > maxLeaseAge || (holder != "" && overdue > maxLeaderChange):
 		return noCollector(fmt.Sprintf("%s has not renewed the %s since %s", holder, lease, output.Time(renewTime(last))))
+	case overdue > 0: // another collector is about to take over
+		holder = ""
 	}
 	return Collector{Presence: gc.Present, Leader: holder}
+}
+
+// measureOverdue returns for how long a Lease has been expired, by the API server's time of its last write. The time in
+// its spec is from the clock of the holder. It returns 0 if the Lease does not tell.
+func measureOverdue(now time.Time, l coordinationv1.Lease) time.Duration {
+	written := LastWrite(&l)
+	if written.IsZero() || l.Spec.LeaseDurationSeconds == nil {
+		return 0
+	}
+	return now.Sub(written) - time.Duration(*l.Spec.LeaseDurationSeconds)*time.Second
+}
+
+// LastWrite returns the API server's time of the last change of an object, or the zero time.
+func LastWrite(o metav1.Object) (last time.Time) {
+	for _, write := range o.GetManagedFields() {
+		if write.Time != nil && write.Time.After(last) {
+			last = write.Time.Time
+		}
+	}
+	return last
 }
 
 func renewTime(l coordinationv1.Lease) time.Time {

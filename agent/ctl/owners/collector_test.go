@@ -9,6 +9,7 @@ import (
 
 	coordinationv1 "k8s.io/api/coordination/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	"github.com/allod/allod/agent/internal/trust/trusttest"
 	"github.com/allod/allod/agent/nodepod"
@@ -64,6 +65,22 @@ func TestALeaseCountsWhereAllodHasPods(t *testing.T) {
 		c := trusttest.NewCluster(t, trusttest.Pod("lab", tt.component), trusttest.Pod(trusttest.Tenant, tt.component))
 		if got := collectorFromLeases(now, preferOwnNamespaces(t.Context(), c.Core, leases)...); got.Presence != tt.want || got.Leader == "user" {
 			t.Errorf("%s: got %+v", name, got)
+		}
+	}
+}
+
+// The time in the spec is from the holder's clock, so it needs a wide margin. That of the API server needs none.
+func TestExpiredLeaseHasNoLeader(t *testing.T) {
+	now := time.Date(2026, 12, 1, 10, 0, 0, 0, time.UTC)
+	for ago, want := range map[time.Duration]Collector{
+		10 * time.Second: {Presence: gc.Present, Leader: "gc-1"},
+		20 * time.Second: {Presence: gc.Present},
+		70 * time.Second: {Presence: gc.Absent},
+	} {
+		l := leaseOf("lab", "gc-1", now.Add(-ago))
+		l.Spec.LeaseDurationSeconds, l.ManagedFields = ptr.To[int32](15), []metav1.ManagedFieldsEntry{{Time: &metav1.Time{Time: now.Add(-ago)}}}
+		if got := collectorFromLeases(now, l); got.Presence != want.Presence || got.Leader != want.Leader {
+			t.Errorf("after %s: %+v", ago, got)
 		}
 	}
 }

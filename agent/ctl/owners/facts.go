@@ -9,6 +9,8 @@ import (
 	"slices"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/gc"
@@ -36,6 +38,8 @@ type Facts struct {
 	existenceFacts
 	// Unknown says why no owner is known; "" if owners are known.
 	Unknown string
+	// Refusal is the error behind Unknown, if a permission is missing.
+	Refusal error
 	// vmFault and keeperFault say why VMs or keepers are not known although pods are.
 	vmFault, keeperFault error
 	instances            map[VMName]vmipam.Instance
@@ -126,13 +130,13 @@ func Read(ctx context.Context, st store.Store, s snapshot.Snapshot, holders []gc
 }
 
 // ReadAll lists all pods and nodes. It lists the VMs, and the keepers of a kind, only if one of them has an
-// address in any address space of s.
-func ReadAll(ctx context.Context, st store.Store, s snapshot.Snapshot, p *output.Progress) (Facts, error) {
+// address in any address space of s. visit may be nil; see kubefacts.ListAndVisit.
+func ReadAll(ctx context.Context, st store.Store, s snapshot.Snapshot, p *output.Progress, visit func(metav1.Object)) (Facts, error) {
 	c, ok := st.Cluster()
 	if !ok {
 		return Unknown(EmbeddedKnowsNoPods), nil
 	}
-	k, err := kubefacts.List(ctx, c.Config, func(n int) { p.Count("reading pods: %d", n) })
+	k, err := kubefacts.ListAndVisit(ctx, c.Config, func(n int) { p.Count("reading pods: %d", n) }, visit)
 	if err != nil {
 		return unknownIfForbidden(c, err)
 	}
@@ -150,7 +154,9 @@ func ReadAll(ctx context.Context, st store.Store, s snapshot.Snapshot, p *output
 // owners, they are unknown, which is no error.
 func unknownIfForbidden(c *store.Cluster, err error) (Facts, error) {
 	if store.IsForbidden(err) {
-		return Unknown(err.Error()), nil
+		o := Unknown(err.Error())
+		o.Refusal = err
+		return o, nil
 	}
 	return Facts{}, c.Diagnose(err)
 }

@@ -82,10 +82,17 @@ type LoadBalancers struct {
 }
 
 func readLoadBalancers(ctx context.Context, c *store.Cluster) LoadBalancers {
-	b := LoadBalancers{ByOwner: map[block.Owner][]*Service{}, ShownBy: map[netip.Addr][]*Service{}}
-	b.all, b.fault = ListServices(ctx, c, fields.Set{"spec.type": string(corev1.ServiceTypeLoadBalancer)})
-	b.isRead = b.fault == nil
-	for _, s := range b.all {
+	return indexLoadBalancers(ListServices(ctx, c, fields.Set{"spec.type": string(corev1.ServiceTypeLoadBalancer)}))
+}
+
+// indexLoadBalancers takes the result of ListServices.
+func indexLoadBalancers(services []*Service, err error) LoadBalancers {
+	b := LoadBalancers{isRead: err == nil, fault: err, ByOwner: map[block.Owner][]*Service{}, ShownBy: map[netip.Addr][]*Service{}}
+	for _, s := range services {
+		if !s.LoadBalancer {
+			continue
+		}
+		b.all = append(b.all, s)
 		b.ByOwner[s.Owner()] = append(b.ByOwner[s.Owner()], s)
 		for _, a := range s.Shown {
 			b.ShownBy[a] = append(b.ShownBy[a], s)
@@ -93,6 +100,9 @@ func readLoadBalancers(ctx context.Context, c *store.Cluster) LoadBalancers {
 	}
 	return b
 }
+
+// All returns the Services, or the reason why they could not be read.
+func (b LoadBalancers) All() ([]*Service, error) { return b.all, b.fault }
 
 // NamesKeeping returns the names of the Services that keep the address of h.
 func (b LoadBalancers) NamesKeeping(h gc.Holder) (names []string) {
@@ -128,7 +138,18 @@ func WithServices(ctx context.Context, st store.Store, o Facts, needed bool) (Fa
 	if !ok || !needed || wasTried {
 		return o, nil
 	}
-	o.LoadBalancers = readLoadBalancers(ctx, c)
+	return o.withLoadBalancers(c, readLoadBalancers(ctx, c))
+}
+
+// WithAllServices is like WithServices, and also returns the Services of all types.
+func WithAllServices(ctx context.Context, c *store.Cluster, o Facts) (Facts, []*Service, error) {
+	all, err := ListServices(ctx, c, nil)
+	o, err = o.withLoadBalancers(c, indexLoadBalancers(all, err))
+	return o, all, err
+}
+
+func (o Facts) withLoadBalancers(c *store.Cluster, b LoadBalancers) (Facts, error) {
+	o.LoadBalancers = b
 	if err := o.LoadBalancers.fault; err != nil && !store.IsForbidden(err) {
 		return o, c.Diagnose(err)
 	}

@@ -31,15 +31,20 @@ import (
 	"github.com/allod/allod/tunnel"
 )
 
-// End is a pod or a node. A pod on the host's network counts as its node.
+// End is a pod, a node or a Service. A pod on the host's network counts as its node.
 type End struct {
-	Node string       `json:"node"`
-	Pod  string       `json:"pod,omitempty"` // NAMESPACE/NAME
-	IPs  []netip.Addr `json:"ips,omitempty"` // of the pod
+	Node    string       `json:"node"`
+	Pod     string       `json:"pod,omitempty"`     // NAMESPACE/NAME
+	IPs     []netip.Addr `json:"ips,omitempty"`     // of the pod or the Service
+	Service string       `json:"service,omitempty"` // NAMESPACE/NAME
+	Port    uint16       `json:"port,omitempty"`    // of the Service
 }
 
 // String returns the end for people.
 func (e End) String() string {
+	if e.Service != "" {
+		return "Service " + e.Service
+	}
 	if e.Pod == "" {
 		return "node " + e.Node
 	}
@@ -83,6 +88,14 @@ func readFacts(ctx context.Context, c *store.Cluster, from, to, namespace string
 		return f, err
 	}
 	if f.to, err = findEnd(ctx, core, to, namespace); err != nil {
+		return f, err
+	}
+	if f.from.Service != "" {
+		return f, config.UsageError{Err: fmt.Errorf("FROM is %s, which sends no packets; name it as TO", f.from)}
+	}
+	if f.to.Service != "" {
+		agent, _, err := agents.OnNode(ctx, c.Config, f.from.Node)
+		f.agents = map[string]agents.Agent{f.from.Node: agent}
 		return f, err
 	}
 	if f.from.Node == f.to.Node && f.from.Pod == f.to.Pod {
@@ -154,15 +167,21 @@ func parseReference(arg, namespace string) (reference, error) {
 	r.name = parts[0]
 	isValid := len(parts) == 1 && len(validation.IsDNS1123Subdomain(r.name)) == 0 && len(validation.IsDNS1123Label(r.namespace)) == 0
 	if !isValid {
-		return r, config.UsageError{Err: fmt.Errorf("%q in namespace %q names no pod or node; write pod/NAME, NAMESPACE/NAME, node/NAME or a pod's IP", arg, r.namespace)}
+		return r, config.UsageError{Err: fmt.Errorf("%q in namespace %q names no pod or node; write pod/NAME, NAMESPACE/NAME, node/NAME, svc/NAME or an IP", arg, r.namespace)}
 	}
 	return r, nil
 }
 
-// findEnd returns the pod or node that an argument names.
+// findEnd returns the pod, node or Service that an argument names.
 func findEnd(ctx context.Context, core typedcorev1.CoreV1Interface, arg, namespace string) (End, error) {
-	if ip, err := cli.ParseIP(arg); err == nil {
+	ip, errIP := cli.ParseIP(arg)
+	switch service, err := findService(ctx, core, arg, namespace); {
+	case service != nil:
+		return endOfService(service)
+	case errIP == nil: // An account that may not list Services can still test pods.
 		return findPodByIP(ctx, core, ip)
+	case err != nil:
+		return End{}, err
 	}
 	r, err := parseReference(arg, namespace)
 	if err != nil {

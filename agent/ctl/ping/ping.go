@@ -21,6 +21,7 @@ import (
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/agent/internal/advice"
 	"github.com/allod/allod/agent/internal/probe"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/plaintext"
@@ -34,7 +35,7 @@ func Command(ds store.Opener) *cobra.Command {
 	var namespace string
 	cmd := &cobra.Command{
 		Use:   "ping FROM TO",
-		Short: "Test the network between two pods or nodes, and say what is broken",
+		Short: "Test the network between two pods or nodes, or to a Service, and say what is broken",
 		Long: `Test the path from one pod or node to another, step by step: the agents, the routes in both
 directions, the nodes' network, the tunnel, a full-size packet, and the pod itself. If a step
 fails, ping says why and what to do.
@@ -42,11 +43,15 @@ fails, ping says why and what to do.
 Name a pod as pod/NAME, NAMESPACE/NAME or by its IP, and a node as node/NAME. A bare name works
 if only a pod or only a node has it.
 
+TO can also be a Service, as svc/NAME, svc/NAMESPACE/NAME or by its ClusterIP. ping then starts a
+connection to its first TCP port. It does not test a LoadBalancer IP.
+
 The packets start on the node of FROM and not inside the pod, so ping does not test the pod's
 own routes or its NetworkPolicies. It needs the permission to create pods/exec in the namespace
 of the agents. The exit code is 3 if the path is broken, or if it cannot be proven to work.`,
 		Example: `  allod-agent ping shop/web-0 shop/db-0
   allod-agent ping web-0 10.64.97.130 -n shop
+  allod-agent ping web-0 svc/kube-system/kube-dns
   allod-agent ping node/node-a node/node-b -o json`,
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -72,7 +77,7 @@ of the agents. The exit code is 3 if the path is broken, or if it cannot be prov
 			return err
 		}
 		width := output.TerminalOf(cmd.OutOrStdout()).Width
-		if err := out.Write(cmd.OutOrStdout(), report, func(w io.Writer) { report.writeText(w, cli.Program(cmd), width) }); err != nil {
+		if err := out.Write(cmd.OutOrStdout(), report, func(w io.Writer) { report.writeText(w, advice.Program(cli.Program(cmd)), width) }); err != nil {
 			return err
 		}
 		if slices.ContainsFunc(report.Paths, func(p Path) bool { return p.Result != v1alpha1.PathOK }) {
@@ -100,6 +105,10 @@ type askFunc func(ctx context.Context, agent agents.Agent, args ...string) ([]by
 // ping asks the nodes of both ends about each family, and judges their replies.
 func (f facts) ping(ctx context.Context, ask askFunc) (Report, error) {
 	report := Report{From: f.from, To: f.to}
+	if f.to.Service != "" {
+		report.Paths = f.pingService(ctx, ask)
+		return report, context.Cause(ctx)
+	}
 	for _, family := range tunnel.Families() {
 		if !f.hasFamily(f.from, family) || !f.hasFamily(f.to, family) {
 			continue
@@ -149,6 +158,7 @@ type side struct {
 	agent    agents.Agent     // zero if the node has no agent pod
 	problems []tunnel.Problem // the conditions of the node's TunnelEndpoint
 	question probe.Question
+	pools    []netip.Prefix // of the family, for advice
 	// isRouted is true if Allod has to provide the route to the other end.
 	isRouted bool
 	// isForeign is true if the IP of this end's pod is in no pool.
@@ -159,6 +169,7 @@ type side struct {
 
 func (f facts) newSide(own, other End, family pool.Family) *side {
 	s := &side{End: own, agent: f.agents[own.Node], problems: f.endpoints[own.Node].Problems, question: probe.Question{LocalPod: own.ip(family)}, isForeign: f.isForeign(own.ip(family))}
+	s.pools = f.topology.ListRoutedCIDRs(family)
 	if own.Node == other.Node {
 		return s
 	}
@@ -206,11 +217,9 @@ func (r Report) describeSuccess() string {
 
 func arePodsOfOneNode(a, b End) bool { return a.Node == b.Node && a.Pod != "" && b.Pod != "" }
 
-func (r Report) writeText(w io.Writer, program string, width int) {
+func (r Report) writeText(w io.Writer, program advice.Program, width int) {
 	write := func(prefix, text string) {
-		// Advice gets the program's name before a line break can separate the name from its command.
-		text = strings.ReplaceAll(text, `"allod-agent `, `"`+program+" ")
-		for _, line := range output.Wrap(plaintext.Line(text), width-len(prefix)) {
+		for _, line := range output.Wrap(plaintext.Line(program.Quote(text)), width-len(prefix)) {
 			fmt.Fprintln(w, prefix+line)
 			prefix = strings.Repeat(" ", len(prefix))
 		}

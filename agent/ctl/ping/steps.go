@@ -128,7 +128,8 @@ func (s *side) adviseUnrouted() string {
 	if s.isForeign {
 		return fmt.Sprintf(`Run "allod-agent explain pod %s" to see why the pod does not use Allod.`, s.Pod)
 	}
-	return "Allod writes no routes for this IP, so your own network must carry it. To use a tunnel, set nodeNetwork to Enabled and the pool's vxlanMode to Always."
+	return "Allod writes no routes for this IP, so your own network must carry it. If its pool is meant for another network, such as a LAN, " +
+		"set the pool's assignmentMode to Manual, and delete the pod. To use a tunnel, set nodeNetwork to Enabled and the pool's vxlanMode to Always."
 }
 
 // judgeDefaultRoute makes the result unknown if the node of s has only its default route to the other pod, and no
@@ -210,6 +211,8 @@ func (p *Path) judgeRoute(name string, s, other *side) {
 		p.setResult(TunnelMissing, fmt.Sprintf("The tunnel link of node %s is missing or has lost its address: %s.", s.Node, s.reply.Path.Failure),
 			fmt.Sprintf(`A working agent repairs the link within seconds. Run "allod-agent explain node %s". If the agent hangs, restart it with "kubectl delete pod -n %s %s".`,
 				s.Node, s.agent.Namespace, s.agent.Pod))
+	case route.IsOverruling() && s.isRouted:
+		p.addOverruledStep(name, s, route)
 	case route.IsAllods:
 		p.addStep(name, OK, "on node %s: %s", s.Node, route)
 	case route.Link == "" && failure != "":
@@ -235,6 +238,13 @@ func (p *Path) judgeRoute(name string, s, other *side) {
 	}
 }
 
+// addOverruledStep adds the step for a route of another program that wins by a routing rule.
+func (p *Path) addOverruledStep(name string, s *side, route probe.Route) {
+	cause, remedy := probe.DescribeOverruling(route, s.pools)
+	p.addStep(name, Failed, "on node %s: %s, by rule %d", s.Node, route, route.Rule)
+	p.setResult(v1alpha1.PathNoRoute, fmt.Sprintf("On node %s: %s", s.Node, cause), remedy)
+}
+
 // judgeLocalPod adds the step for the route from a node to its own pod.
 func (p *Path) judgeLocalPod(s *side) {
 	if s.Pod == "" || s.reply == nil {
@@ -244,6 +254,8 @@ func (p *Path) judgeLocalPod(s *side) {
 	seen := s.reply.LocalPod
 	isOnLink := seen.Route.Link != "" && !seen.Route.Gateway.IsValid() && !seen.Route.IsAllods
 	switch {
+	case seen.Route.IsOverruling() && seen.Answer != probe.Echoed:
+		p.addOverruledStep(name, s, seen.Route)
 	case isOnLink:
 		p.addStep(name, OK, "on node %s: %s", s.Node, seen.Route)
 	case seen.Route.Link == "" && seen.Failure != "":
@@ -343,7 +355,7 @@ func (p *Path) judgeEcho(s, pod *side) {
 	answersAtHome := pod.reply != nil && pod.reply.LocalPod.Answer == probe.Echoed
 	switch {
 	case seen.Failure != "":
-		cause, remedy = fmt.Sprintf("Node %s cannot send probes: %s.", s.Node, seen.Failure), "Check that the agent's container has the capability NET_RAW."
+		cause, remedy = fmt.Sprintf("Node %s cannot send probes: %s.", s.Node, seen.Failure), probe.AdviseFailure(seen.Failure)
 	case answersAtHome && !s.isRouted:
 		cause, remedy = cause+" It answers its own node.", pod.adviseUnrouted()
 	case answersAtHome:

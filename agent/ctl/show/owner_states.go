@@ -42,7 +42,7 @@ func addOwnerStates(s snapshot.Snapshot, cmd *cobra.Command, st store.Store, row
 		o, err = owners.Read(cmd.Context(), st, s, owners.HoldersAt(places))
 	} else {
 		p := output.NewProgress(cmd.ErrOrStderr())
-		o, err = owners.ReadAll(cmd.Context(), st, s, p)
+		o, err = owners.ReadAll(cmd.Context(), st, s, p, nil)
 		p.Clear()
 	}
 	if err != nil {

@@ -12,12 +12,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/configure"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/internal/poolstate"
 	"github.com/allod/allod/gc/snapshot"
@@ -320,30 +318,4 @@ func (o *showOptions) listSettings(_ *cobra.Command, st store.Store, s snapshot.
 	l := listing{notes: strings.FieldsFunc(notes.String(), func(r rune) bool { return r == '\n' })}
 	l.document, l.grid = configure.ListSettings(s)
 	return l, nil
-}
-
-func (o *showOptions) listTunnels(cmd *cobra.Command, st store.Store, s snapshot.Snapshot) (listing, error) {
-	c, ok := st.Cluster()
-	if !ok {
-		return listing{}, fmt.Errorf("%s is the store of one host, and only the nodes of a cluster have tunnels; name a cluster with --%s", st, config.FlagKubeconfig)
-	}
-	p := output.NewProgress(cmd.ErrOrStderr())
-	facts, err := tunnels.Read(cmd.Context(), c, s, p)
-	p.Clear()
-	if err != nil {
-		return listing{}, err
-	}
-	list := facts.List().WithProbes(tunnels.ReadProbes(cmd.Context(), c))
-	if o.node != "" {
-		var known []string
-		for _, r := range list.Tunnels {
-			known = append(known, r.Node)
-		}
-		if err := view.CheckKnown("node", known, o.node); err != nil {
-			return listing{}, err
-		}
-		list = list.OfNode(o.node)
-	}
-	footer := list.Footer() + "\nTo check the whole cluster, run: " + cli.Program(cmd) + " status\n"
-	return listing{document: list, grid: list.Grid(o.format != formatTable), footer: footer}, nil
 }

@@ -16,8 +16,10 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/check"
 	"github.com/allod/allod/agent/ctl/cli"
+	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/agent/internal/advice"
 )
 
 // Command returns the command status.
@@ -34,13 +36,14 @@ func Command(ds store.Opener, host check.Host) *cobra.Command {
 step. status changes nothing.
 
 On Kubernetes it checks the agents, the collector, the pools, the network between the nodes,
-pods and Services that wait for an IP, the records, kube-proxy's clusterCIDR, and whether
+pods and Services that wait for an IP, the records, kube-proxy, and whether
 NetworkPolicies are enforced. On one host it checks the store, the pools, the records against
 the containers, the DEL queue, refused CNI ADDs, and the history journal.
 
 The exit code is 3 if a part has failed, or is unknown for lack of evidence: a permission is
 missing, a node is unreachable, or an agent has not reported. Warnings leave it at 0, and so do
-probes that are switched off or filtered by a firewall. More: docs/monitoring.md.`,
+a rollout, a node that joins or is removed, and probes that are switched off or filtered by a
+firewall. More: docs/monitoring.md.`,
 		Example: `  allod-agent status
   allod-agent status --wait --timeout 10m
   allod-agent status --watch
@@ -55,9 +58,11 @@ probes that are switched off or filtered by a firewall. More: docs/monitoring.md
 				return err
 			}
 			progress := output.NewProgress(cmd.ErrOrStderr())
-			r := reader{store: st, path: ds.Path, host: host, program: cli.Program(cmd), progress: progress}
+			r := diagnose.Reader{Store: st, Path: ds.Path, Host: host, Progress: progress}
 			m := monitor{
-				look:   func(ctx context.Context) Report { return judge(r.read(ctx)) },
+				look: func(ctx context.Context) Report {
+					return newReport(diagnose.Judge(r.Read(ctx)), advice.Program(cli.Program(cmd)), wait)
+				},
 				format: format, out: cmd.OutOrStdout(), progress: progress, interval: 2 * time.Second,
 			}
 			switch {
@@ -69,7 +74,7 @@ probes that are switched off or filtered by a firewall. More: docs/monitoring.md
 			return m.wait(cmd.Context(), 0)
 		},
 	}
-	cmd.Flags().BoolVar(&wait, "wait", false, "wait until Allod is healthy")
+	cmd.Flags().BoolVar(&wait, "wait", false, "wait until Allod is healthy, and every agent is rolled out and ready")
 	cmd.Flags().DurationVar(&timeout, "timeout", 5*time.Minute, "how long --wait waits")
 	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "keep the status up to date until interrupted")
 	format.AddFlag(cmd)
@@ -194,12 +199,12 @@ func hasChanged(a, b Report) bool {
 
 // describeObstacles names the parts that are not healthy, and the first cause.
 func describeObstacles(r Report) string {
+	first := slices.IndexFunc(r.Findings, func(f Finding) bool { return f.isObstacle })
 	var parts []string
 	for _, p := range r.Parts {
-		if p.State == Failed || p.State == Unknown {
+		if p.State == diagnose.Failed || p.State == diagnose.Unknown || p.Name == r.Findings[first].Part {
 			parts = append(parts, fmt.Sprintf("%s (%s)", p.Name, p.Summary))
 		}
 	}
-	first := slices.IndexFunc(r.Findings, func(f Finding) bool { return !f.isAcceptable() })
 	return strings.Join(parts, ", ") + ". " + r.Findings[first].Cause
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/ipam/plaintext"
 )
@@ -15,30 +16,30 @@ import (
 const maxFindings = 8
 
 // label returns the word for a state on the screen.
-func (s State) label() string {
+func label(s diagnose.State) string {
 	switch s {
-	case Failed:
+	case diagnose.Failed:
 		return "FAIL"
-	case Warning:
+	case diagnose.Warning:
 		return "WARN"
-	case Unused:
+	case diagnose.Unused:
 		return "-"
 	}
 	return string(s)
 }
 
 // paintLabel returns the label of a state in its colour, with blanks up to width.
-func paintLabel(t output.Terminal, s State, width int) string {
+func paintLabel(t output.Terminal, s diagnose.State, width int) string {
 	color := output.Faint
 	switch s {
-	case Failed:
+	case diagnose.Failed:
 		color = output.Red
-	case Warning, Unknown:
+	case diagnose.Warning, diagnose.Unknown:
 		color = output.Yellow
-	case OK:
+	case diagnose.OK:
 		color = output.Green
 	}
-	return t.Paint(color, s.label()) + strings.Repeat(" ", width-len(s.label()))
+	return t.Paint(color, label(s)) + strings.Repeat(" ", width-len(label(s)))
 }
 
 // formatScreen returns the report for people. It escapes all text, because users and nodes have written some of it.
@@ -48,7 +49,7 @@ func formatScreen(r Report, t output.Terminal) string {
 	shown := r.Findings[:min(len(r.Findings), maxFindings)]
 	labelWidth := 0
 	for _, f := range shown {
-		labelWidth = max(labelWidth, len(f.State.label()))
+		labelWidth = max(labelWidth, len(label(f.State)))
 	}
 	for _, f := range shown {
 		b.WriteString("\n")
@@ -70,7 +71,7 @@ func measureColumns(parts []Part, count int) []column {
 	for i, p := range parts {
 		c := &columns[i%count]
 		c.name = max(c.name, len(p.Name))
-		c.label = max(c.label, len(p.State.label()), len(Failed.label()))
+		c.label = max(c.label, len(label(p.State)), len(label(diagnose.Failed)))
 		c.summary = max(c.summary, utf8.RuneCountInString(plaintext.Line(p.Summary)))
 	}
 	return columns

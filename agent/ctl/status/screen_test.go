@@ -4,26 +4,46 @@ package status
 
 import (
 	"context"
+	"errors"
 	"io"
 	"regexp"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/allod/allod/agent/ctl/cli"
+	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/ipam/datastore/v1alpha1"
-	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/agent/internal/advice"
 )
 
+// diagnosisOf returns a report with eight parts and these findings.
+func diagnosisOf(found ...diagnose.Finding) diagnose.Report {
+	r := diagnose.Report{Findings: found}
+	for _, p := range []Part{
+		{diagnose.Agents, diagnose.OK, "3/3 ready, v0.1.0"},
+		{diagnose.Collector, diagnose.OK, "leader on n1"},
+		{diagnose.Pools, diagnose.Failed, "1 of 2 full"},
+		{diagnose.Network, diagnose.OK, "VXLAN, 3/3 paths work"},
+		{diagnose.Pods, diagnose.Failed, "1 waits for an IP"},
+		{diagnose.Services, diagnose.OK, "none is pending"},
+		{diagnose.Records, diagnose.OK, "0 IPs allocated"},
+		{diagnose.KubeProxy, diagnose.Unused, "not found"},
+	} {
+		r.Parts = append(r.Parts, diagnose.Part{Name: p.Name, State: p.State, Summary: p.Summary})
+	}
+	return r
+}
+
 // brokenReport has a full pool with a waiting pod.
-func brokenReport(t *testing.T) Report {
-	f := healthyFacts(3)
-	tiny := f.addPool("tiny", "10.80.0.0/29")
-	tiny.Spec.AssignmentMode = pool.Manual
-	f.fillPool(t, tiny, 6)
-	f.addPod("f8", "n1", "Pool tiny is full")
-	return judge(f)
+func brokenReport() Report {
+	return newReport(diagnosisOf(diagnose.Finding{
+		State: diagnose.Failed, Cause: "Pool tiny is full (6/6).", Evidence: []string{"Pod shop/f8 has waited for 26s.", "Used by namespace shop (6)."},
+		Next: "Add a pool, or see who uses it:", Command: advice.Own("show addresses --pool %s", "tiny"),
+	}), "kubectl allod", false)
 }
 
 func TestScreen(t *testing.T) {
@@ -36,7 +56,7 @@ FAIL  Pool tiny is full (6/6). Pod shop/f8 has waited for 26s. Used by namespace
       shop (6).
       Add a pool, or see who uses it: kubectl allod show addresses --pool tiny
 `
-	r := brokenReport(t)
+	r := brokenReport()
 	if diff := cmp.Diff(want, formatScreen(r, output.Terminal{Width: 80})); diff != "" {
 		t.Errorf("-want +got:\n%s", diff)
 	}
@@ -50,40 +70,40 @@ FAIL  Pool tiny is full (6/6). Pod shop/f8 has waited for 26s. Used by namespace
 	}
 }
 
-func TestThousandsOfBrokenNodesFitOneScreen(t *testing.T) {
-	f := healthyFacts(5000)
-	for _, n := range f.nodes.value {
-		p := &f.report(n.name).Paths[0]
-		p.Result, p.Cause, p.Remedy = v1alpha1.PathTunnelBlocked, "No answer from "+p.Peer, "Open UDP port 4789."
-		f.addPod("on-"+n.name, n.name, "no route on node "+n.name)
+func TestWaitEndsOnlyWhenNoChangeIsUnderWay(t *testing.T) {
+	starting := diagnosisOf(diagnose.Finding{Part: diagnose.Agents, State: diagnose.Note, IsAwaited: true})
+	if !newReport(starting, "", false).Healthy {
+		t.Error("a note fails a single look")
 	}
-	r := judge(f)
-	if len(r.Findings) != 2 || len(r.Findings[0].Nodes) != 5000 {
-		t.Fatalf("got %d findings, the first with %d nodes", len(r.Findings), len(r.Findings[0].Nodes))
-	}
-	for _, width := range []int{80, 120} {
-		lines := strings.Split(formatScreen(r, output.Terminal{Width: width}), "\n")
-		for _, line := range lines {
-			if len(line) > width || len(lines) > 24 {
-				t.Fatalf("the output does not fit %dx24:\n%s", width, strings.Join(lines, "\n"))
+	for timeout, want := range map[time.Duration]error{time.Minute: nil, time.Second: cli.ErrProblems} {
+		synctest.Test(t, func(t *testing.T) {
+			ready := time.Now().Add(10 * time.Second)
+			m := monitor{format: output.JSON, out: io.Discard, progress: output.NewProgress(io.Discard), interval: time.Second, look: func(context.Context) Report {
+				if time.Now().Before(ready) {
+					return newReport(starting, "", true)
+				}
+				return newReport(diagnosisOf(diagnose.Finding{State: diagnose.Note}), "", true)
+			}}
+			if err := m.wait(t.Context(), timeout); !errors.Is(err, want) || (err == nil && time.Now().Before(ready)) {
+				t.Errorf("with the timeout %s: %v", timeout, err)
 			}
-		}
+		})
 	}
 }
 
 func TestTextOfOthersStaysText(t *testing.T) {
-	f := healthyFacts(1)
-	f.report("n1").Version = "v1\x1b[2J"
-	f.addPod("a;b", "n1", "bad\x1b]0;title\a\nFAIL forged")
-	screen := formatScreen(judge(f), output.Terminal{Width: 120})
-	if strings.ContainsAny(screen, "\x1b\a") || strings.Contains(screen, "\nFAIL forged") || strings.Contains(screen, "pod shop/a;b\n") {
+	const hostile = "bad\x1b]0;title\a\nFAIL forged"
+	d := diagnosisOf(diagnose.Finding{State: diagnose.Failed, Cause: hostile, Evidence: []string{hostile, `Run "allod-agent check".`}, Next: hostile})
+	d.Parts[0].Summary = hostile
+	screen := formatScreen(newReport(d, "kubectl allod", false), output.Terminal{Width: 120})
+	if strings.ContainsAny(screen, "\x1b\a") || strings.Contains(screen, "\nFAIL forged") || !strings.Contains(screen, "kubectl allod check") {
 		t.Errorf("got %q", screen)
 	}
 }
 
 func TestWatchPrintsOnlyChanges(t *testing.T) {
-	healthy, broken := judge(healthyFacts(3)), brokenReport(t)
-	older := brokenReport(t)
+	healthy, broken := newReport(diagnosisOf(), "", false), brokenReport()
+	older := brokenReport()
 	older.Findings[0].Evidence = []string{"Only the age differs."}
 	reports := []Report{healthy, healthy, broken, older, healthy}
 	ctx, cancel := context.WithCancel(t.Context())

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/gc/audit"
@@ -18,6 +19,7 @@ import (
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/plaintext"
+	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
 )
 
@@ -82,6 +84,13 @@ func Read(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, p *output.
 	return f, c.Diagnose(err)
 }
 
+// NewFacts is like [Read] for a caller that has read the objects.
+func NewFacts(s snapshot.Snapshot, endpoints []tunnel.Endpoint, services []pool.Occupied, o owners.Facts) Facts {
+	f := factsOf(s)
+	f.Endpoints, f.Services, f.nodes, f.unknown = endpoints, services, o.ListedNodes(), o.Unknown
+	return f
+}
+
 func factsOf(s snapshot.Snapshot) Facts {
 	f := Facts{Cluster: tunnel.Cluster{Config: s.Settings(), Pools: s.Pools}}
 	for _, a := range s.Affinities {
@@ -144,16 +153,15 @@ func colorOfState(state string) output.Color {
 	return output.Red
 }
 
-// Footer returns the text below the table: the WireGuard mode, the results of the probes, and the problems.
-func (l List) Footer() string {
+// Footer returns the text below the table: the WireGuard mode, the results of the probes, the problems, and
+// more of them that the JSON lacks.
+func (l List) Footer(more ...Problem) string {
 	w := new(strings.Builder)
 	fmt.Fprintf(w, "\nwireguard: %s\n", plaintext.Line(string(l.WireGuard)))
 	fmt.Fprintf(w, "probes: %s\n", plaintext.Line(l.summarizeProbes()))
-	l.writeStoppedAgents(w)
-	for _, p := range l.Problems {
+	for _, p := range slices.Concat(l.Problems, more) {
 		p.write(w)
 	}
-	l.writeBrokenPaths(w)
 	if l.Unknown != "" {
 		fmt.Fprintf(w, "\nThe Node objects were not compared: %s.\n", plaintext.Line(l.Unknown))
 	}

@@ -21,13 +21,13 @@ import (
 
 // The problems that no agent reports about its own node. Scripts may rely on these codes.
 const (
-	networkOff       tunnel.Reason = "NetworkOff"
+	NetworkOff       tunnel.Reason = "NetworkOff"
 	noTunnelledPool  tunnel.Reason = "NoTunnelledPool"
 	nothingEncrypted tunnel.Reason = "NothingEncrypted"
-	nodeMissing      tunnel.Reason = "NodeMissing"
-	nodeNotReady     tunnel.Reason = "NodeNotReady"
-	noEndpoint       tunnel.Reason = "NoEndpoint"
-	endpointOutdated tunnel.Reason = "EndpointOutdated"
+	NodeMissing      tunnel.Reason = "NodeMissing"
+	NodeNotReady     tunnel.Reason = "NodeNotReady"
+	NoEndpoint       tunnel.Reason = "NoEndpoint"
+	EndpointOutdated tunnel.Reason = "EndpointOutdated"
 )
 
 const seeAgent = "check that allod-agent runs on the node, and read its log"
@@ -167,9 +167,9 @@ func (v View) clusterProblems() []Problem {
 	case err != nil:
 		p = newProblem(tunnel.Reason(audit.ConfigurationFaulty), fault, output.OneLine(err)+`; correct it with "allod-agent configure"`)
 	case v.Config.NodeNetwork == datastore.NetworkDisabled:
-		p = newProblem(networkOff, notice, "nodeNetwork is Disabled, so the nodes get no tunnel and no NAT"+enable)
+		p = newProblem(NetworkOff, notice, "nodeNetwork is Disabled, so the nodes get no tunnel and no NAT"+enable)
 	case v.Config.NodeNetwork == "": // a fault only if the nodes have tunnels from before
-		p = newProblem(networkOff, v.IsRunning, "nodeNetwork is not set, so no node sets up a tunnel or NAT"+enable)
+		p = newProblem(NetworkOff, v.IsRunning, "nodeNetwork is not set, so no node sets up a tunnel or NAT"+enable)
 	case v.wanted == 0:
 		p = newProblem(noTunnelledPool, notice, `no pool gets a tunnel; a pool needs vxlanMode or ipipMode, and must be active: "allod-agent check" says why a pool is not active`)
 	default:
@@ -194,12 +194,12 @@ func (v View) nodeProblems(name string) (problems []tunnel.Problem) {
 	case !hasEndpoint && !needsEndpoint:
 		return nil
 	case isNodeGone && !hasEndpoint:
-		add(nodeMissing, `the Node does not exist, so no route leads to its blocks; the collector releases them, and "allod-agent check" says whether a collector runs`)
+		add(NodeMissing, `the Node does not exist, so no route leads to its blocks; the collector releases them, and "allod-agent check" says whether a collector runs`)
 		return problems
 	case isNodeGone:
-		add(nodeMissing, `the Node does not exist, and other nodes still use its TunnelEndpoint; if neither Kubernetes nor the collector removes the endpoint, run "kubectl delete tunnelendpoint %s"`, name)
+		add(NodeMissing, `the Node does not exist, and other nodes still use its TunnelEndpoint; if neither Kubernetes nor the collector removes the endpoint, run "kubectl delete tunnelendpoints.ipam.allod.io %s"`, name)
 	case exists && n.Is != gc.Present:
-		add(nodeNotReady, `the Node is not Ready, so its pods may not answer and its report may be old; "kubectl describe node NAME" says why`)
+		add(NodeNotReady, `the Node is not Ready, so its pods may not answer and its report may be old; "kubectl describe node NAME" says why`)
 	}
 	if !hasEndpoint {
 		for _, p := range v.pools {
@@ -207,11 +207,11 @@ func (v View) nodeProblems(name string) (problems []tunnel.Problem) {
 				add(tunnel.NodeInPool, "%s", why)
 			}
 		}
-		add(noEndpoint, "the node has no TunnelEndpoint, so other nodes do not reach its pods; %s", seeAgent)
+		add(NoEndpoint, "the node has no TunnelEndpoint, so other nodes do not reach its pods; %s", seeAgent)
 		return problems
 	}
 	if why := v.whyOutdated(e); why != "" {
-		add(endpointOutdated, "%s. That is normal for some seconds after a change; if it lasts, %s", why, seeAgent)
+		add(EndpointOutdated, "%s. That is normal for some seconds after a change; if it lasts, %s", why, seeAgent)
 	}
 	// Add why the other nodes cannot use this endpoint, unless its agent has reported that already.
 	if p, ok := v.refused[name]; ok && !slices.Contains(e.Problems, p) {

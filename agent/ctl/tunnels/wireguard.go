@@ -51,7 +51,7 @@ func (v View) warnOfCutOff(w io.Writer) {
 	var withoutWireGuard Problem
 	for _, r := range l.Tunnels {
 		lacksWireGuard := v.wanted&^v.endpoint[r.Node].Tunnels() != 0
-		if lacksWireGuard && r.State != string(nodeMissing) {
+		if lacksWireGuard && r.State != string(NodeMissing) {
 			withoutWireGuard.Nodes = append(withoutWireGuard.Nodes, r.Node)
 		}
 	}

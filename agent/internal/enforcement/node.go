@@ -3,13 +3,12 @@
 package enforcement
 
 import (
-	"encoding/json"
-	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/allod/allod/agent/internal/podnetwork"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
@@ -42,24 +41,14 @@ func NodeOf(report *v1alpha1.NodeReport) Node {
 		n.Status, n.Reason, n.Message, n.Since = c.Status, c.Reason, c.Message, c.LastTransitionTime.Time
 	}
 
-	var network struct {
-		Plugins []struct {
-			Type string
-			IPAM struct{ Type string }
-		}
+	network := podnetwork.Parse(report.Status.CNI.Config)
+	if network.IPAM == podnetwork.Allod {
+		n.Plugin = network.Plugin
+		return n
 	}
-	_ = json.Unmarshal([]byte(report.Status.CNI.Config), &network) // An empty or invalid text names no plugins.
-	for _, p := range network.Plugins {
-		if p.IPAM.Type == "allod" {
-			n.Plugin = p.Type
-			return n
-		}
-	}
-	// The report has Multus itself only if the agent has not found the network that Multus calls.
-	isHidden := len(network.Plugins) == 0 || strings.HasPrefix(network.Plugins[0].Type, "multus")
 	configured := meta.FindStatusCondition(report.Status.Conditions, v1alpha1.ConditionCNIConfigured)
 	isSecondary := configured != nil && configured.Reason == "OtherPodNetwork"
-	n.IsNetworkUnknown = isHidden && !isSecondary
+	n.IsNetworkUnknown = network.IPAM != podnetwork.Other && !isSecondary
 	return n
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/allod/allod/agent/internal/advice"
 	"github.com/allod/allod/agent/internal/listing"
 )
 
@@ -84,20 +85,20 @@ func (p Problem) Cause() string {
 	return "The policy enforcer does not work on " + nodes + ": " + message
 }
 
-// Advice returns what to do, and the command that the advice introduces. program is the name of Allod's command.
-func (p Problem) Advice(program string) (next, command string) {
+// Advice returns what to do, and the command that the advice introduces.
+func (p Problem) Advice() (next string, command advice.Command) {
 	const nameOther = "If another program enforces the policies, name it:"
-	configure := program + " configure --network-policy-enforcer NAME"
+	configure := advice.Own("configure --network-policy-enforcer NAME")
 	switch p.Kind {
 	case NotInstalled:
 		return "Set the Helm value networkPolicy.enabled=true; without Helm, apply network-policy.yaml. " + nameOther, configure
 	case Bypassed:
 		return "Use the plugin ptp for the pods' main network. " + nameOther, configure
 	case Missing:
-		return "Check the DaemonSet's node selector, tolerations and Events:", "kubectl describe daemonset -A -l " + enforcerLabel
+		return "Check the DaemonSet's node selector, tolerations and Events:", advice.Kubectl("describe daemonset -A -l " + enforcerLabel)
 	case Broken, Caution, Starting:
 	}
-	return "To see the enforcer's pods:", "kubectl get pods -A -o wide -l " + enforcerLabel
+	return "To see the enforcer's pods:", advice.Kubectl("get pods -A -o wide -l " + enforcerLabel)
 }
 
 // enforcerLabel selects the DaemonSet of the enforcer and its pods.

@@ -12,27 +12,20 @@ import (
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
 )
 
-// ReadKubeProxy returns only the facts that DescribeKubeProxy and CheckKubeProxy need. Unlike Read, it gets by with
-// the permissions of a viewer. nodes must include those of the control plane.
-func ReadKubeProxy(ctx context.Context, core coreclient.CoreV1Interface, nodes []corev1.Node) (Facts, error) {
-	f := Facts{Nodes: nodes}
-	// A DaemonSet has the first label, and a static pod the second.
-	for _, selector := range []string{"k8s-app=kube-proxy", "component=kube-proxy"} {
-		pods, err := core.Pods(Namespace).List(ctx, metav1.ListOptions{LabelSelector: selector, Limit: 1})
-		if err != nil {
-			return Facts{}, err
-		}
-		f.Pods = append(f.Pods, pods.Items...)
-	}
+// ReadKubeProxy returns only the facts that DescribeKubeProxy and CheckKubeProxy need, and kube-proxy's ConfigMap, which
+// may be empty. Unlike Read, it gets by with the permissions of a viewer. nodes must include those of the control plane,
+// and pods one of kube-proxy, if it has any.
+func ReadKubeProxy(ctx context.Context, core coreclient.CoreV1Interface, nodes []corev1.Node, pods []corev1.Pod) (Facts, *corev1.ConfigMap, error) {
+	f := Facts{Nodes: nodes, Pods: pods}
 	settings, err := core.ConfigMaps(Namespace).Get(ctx, "kube-proxy", metav1.GetOptions{})
-	if apierrors.IsNotFound(err) {
-		return f, nil
-	}
 	if err != nil {
-		return Facts{}, err
+		if apierrors.IsNotFound(err) {
+			err = nil
+		}
+		return f, &corev1.ConfigMap{}, err
 	}
 	f.ConfigMaps = map[string]map[string]string{settings.Name: settings.Data}
-	return f, nil
+	return f, settings, nil
 }
 
 // DescribeKubeProxy says in a few words how kube-proxy recognizes pods. It returns false if there is no kube-proxy.

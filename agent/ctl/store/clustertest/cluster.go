@@ -87,8 +87,8 @@ func NewCluster(t testing.TB, n int) *Server {
 	})
 	// Pods wait: on a node with a block, on a new node, for a used address, and for a full pool.
 	s.PutNode("new", 250)
-	s.putAgent("new")
-	s.putAgent("node-12")
+	s.Put(newAgent("new"))
+	s.Put(newAgent("node-12"))
 	s.putPod("waits", "node-12", "", nil)
 	s.putPod("first", "new", "", nil)
 	s.putPod("static", "node-12", "", func(p *corev1.Pod) { p.Annotations = map[string]string{annotation.AddrsKey: `["10.64.13.2"]`} })
@@ -138,21 +138,31 @@ func (s *Server) putPool(name, cidr string, spec pool.Spec) {
 
 // PutNode adds a Node with the address 172.16.0.I, and its TunnelEndpoint, which it returns.
 func (s *Server) PutNode(name string, i int) *v1alpha1.TunnelEndpoint {
-	address := fmt.Sprint("172.16.0.", i)
-	s.Put(&corev1.Node{TypeMeta: coreType("Node"), ObjectMeta: metaOf("", name), Status: corev1.NodeStatus{
-		Addresses:  []corev1.NodeAddress{{Type: corev1.NodeInternalIP, Address: address}},
-		Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}},
-	}})
-	e := &v1alpha1.TunnelEndpoint{
-		TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.APIVersion, Kind: v1alpha1.KindTunnelEndpoint}, ObjectMeta: metaOf("", name),
-		Spec: v1alpha1.TunnelEndpointSpec{NodeUID: string(uidOf(name)), UnderlayAddress: address, Tunnels: []string{"vxlan"}, VTEPMAC: fmt.Sprintf("66:00:00:00:00:%02x", i)},
-	}
+	node, e := newNode(name, i)
+	s.Put(node)
 	s.Put(e)
 	return e
 }
 
+func newNode(name string, i int) (*corev1.Node, *v1alpha1.TunnelEndpoint) {
+	address := fmt.Sprint("172.16.0.", i)
+	node := &corev1.Node{TypeMeta: coreType("Node"), ObjectMeta: metaOf("", name), Status: corev1.NodeStatus{
+		Addresses:  []corev1.NodeAddress{{Type: corev1.NodeInternalIP, Address: address}},
+		Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}},
+	}}
+	e := &v1alpha1.TunnelEndpoint{
+		TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.APIVersion, Kind: v1alpha1.KindTunnelEndpoint}, ObjectMeta: metaOf("", name),
+		Spec: v1alpha1.TunnelEndpointSpec{NodeUID: string(uidOf(name)), UnderlayAddress: address, Tunnels: []string{"vxlan"}, VTEPMAC: fmt.Sprintf("66:00:00:00:00:%02x", i)},
+	}
+	return node, e
+}
+
 // putPod adds a pod with a generated name. Without an address it is pending.
 func (s *Server) putPod(name, node, address string, change func(*corev1.Pod)) {
+	s.Put(newPod(name, node, address, change))
+}
+
+func newPod(name, node, address string, change func(*corev1.Pod)) *corev1.Pod {
 	p := &corev1.Pod{TypeMeta: coreType("Pod"), ObjectMeta: metaOf("shop", name), Spec: corev1.PodSpec{NodeName: node}}
 	p.GenerateName, p.Status.Phase = name[:1], corev1.PodPending
 	if address != "" {
@@ -161,12 +171,12 @@ func (s *Server) putPod(name, node, address string, change func(*corev1.Pod)) {
 	if change != nil {
 		change(p)
 	}
-	s.Put(p)
+	return p
 }
 
-// putAgent adds the pod of a running agent.
-func (s *Server) putAgent(node string) {
-	s.putPod("agent-"+node, node, "172.16.1.1", func(p *corev1.Pod) {
+// newAgent returns the pod of a running agent.
+func newAgent(node string) *corev1.Pod {
+	return newPod("agent-"+node, node, "172.16.1.1", func(p *corev1.Pod) {
 		p.Labels = map[string]string{nodepod.NameLabel: "allod", nodepod.ComponentLabel: nodepod.OfAgent}
 		p.Spec.HostNetwork, p.Spec.Containers = true, []corev1.Container{{Name: "agent"}}
 		p.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}

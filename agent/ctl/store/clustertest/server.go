@@ -6,7 +6,9 @@ package clustertest
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"io"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -37,11 +39,13 @@ type Server struct {
 	mu      sync.Mutex
 	objects map[string][]unstructured.Unstructured // by resource, sorted by name
 	sent    map[string]int                         // objects, by resource
+	lists   map[string]int                         // first pages of lists that select no name, by resource
+	refused map[string]bool                        // by resource
 }
 
 // NewServer returns a server without objects, which ends with the test.
 func NewServer(t testing.TB) *Server {
-	s := &Server{t: t, objects: map[string][]unstructured.Unstructured{}, sent: map[string]int{}}
+	s := &Server{t: t, objects: map[string][]unstructured.Unstructured{}, sent: map[string]int{}, lists: map[string]int{}, refused: map[string]bool{}}
 	api := httptest.NewServer(http.HandlerFunc(s.serve))
 	t.Cleanup(api.Close)
 	path := filepath.Join(t.TempDir(), "kubeconfig")
@@ -89,7 +93,22 @@ func (s *Server) TakeSent(except ...string) (n int) {
 	return n
 }
 
-var listKinds = map[string]string{"pods": "PodList", "nodes": "NodeList", "services": "ServiceList", "events": "EventList", "leases": "LeaseList"}
+// TakeLists returns how often each resource was listed since the last call. A read by name does not count.
+func (s *Server) TakeLists() map[string]int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	defer clear(s.lists)
+	return maps.Clone(s.lists)
+}
+
+// Refuse makes the server answer that the account may not read a resource.
+func (s *Server) Refuse(resource string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.refused[resource] = true
+}
+
+var listKinds = map[string]string{"pods": "PodList", "nodes": "NodeList", "services": "ServiceList", "events": "EventList", "leases": "LeaseList", "networkpolicies": "NetworkPolicyList"}
 
 func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
@@ -118,8 +137,19 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
 
 	w.Header().Set("Content-Type", "application/json")
 	var answer any
+	refuse := func(err *apierrors.StatusError) {
+		status := err.Status()
+		status.APIVersion, status.Kind = "v1", "Status"
+		answer = status
+		w.WriteHeader(int(status.Code))
+	}
 	switch {
+	case s.refused[resource]:
+		refuse(apierrors.NewForbidden(schema.GroupResource{Resource: resource}, "", errors.New("no permission")))
 	case len(path) == 1:
+		if _, isByName := byFields.RequiresExactMatch(metav1.ObjectNameField); !isByName && !query.Has("continue") {
+			s.lists[resource]++
+		}
 		first, _ := strconv.Atoi(query.Get("continue"))
 		items = items[first:]
 		meta := metav1.ListMeta{ResourceVersion: "1"}
@@ -130,10 +160,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
 	case len(items) == 1:
 		answer = items[0]
 	default:
-		status := apierrors.NewNotFound(schema.GroupResource{Resource: resource}, path[1]).Status()
-		status.APIVersion, status.Kind = "v1", "Status"
-		answer = status
-		w.WriteHeader(http.StatusNotFound)
+		refuse(apierrors.NewNotFound(schema.GroupResource{Resource: resource}, path[1]))
 	}
 	s.sent[resource] += len(items)
 	_ = json.NewEncoder(w).Encode(answer) // the client reports a lost answer

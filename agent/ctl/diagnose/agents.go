@@ -1,0 +1,273 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package diagnose
+
+import (
+	"cmp"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/allod/allod/agent/ctl/agents"
+	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/agent/nodepod"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/plaintext"
+)
+
+// ofAllod selects the objects of Allod's installation.
+const ofAllod = nodepod.NameLabel + "=allod"
+
+// judgeAgents checks that each Linux node has a ready agent whose current report names no problem.
+func judgeAgents(f Facts, earlier causes) Part {
+	if f.nodes.err != nil {
+		return unreadPart(Agents, "nodes and pods", f.nodes.err)
+	}
+	if f.agents.err != nil {
+		return unreadPart(Agents, "pods", f.agents.err)
+	}
+	p := Part{Name: Agents, State: OK}
+	if len(f.nodes.value) == 0 && f.scope == everything {
+		p.add(Finding{
+			Code: "NoNodes", State: Unknown, Cause: "The cluster has no Linux node, so no agent runs.",
+			Next: "Join a node, then look for it:", Command: advice.Kubectl("get nodes"),
+		})
+	}
+	f.addConditions(&p, earlier, "")
+	f.addAbsentAgents(&p, append(slices.Clone(earlier), &p))
+	if f.reports.err != nil {
+		p.add(unreadFinding("NodeReports", f.reports.err))
+	}
+	f.addUnreadyNodes(&p, append(slices.Clone(earlier), &p))
+
+	var versions groups[string, node]
+	ready := 0
+	for _, n := range f.nodes.value {
+		if report := f.currentReport(n); report != nil {
+			versions.add(report.Status.Version, n)
+		}
+		if agent := f.agents.value[n.name]; agent.Running && agent.Ready && !n.isDown && !f.isInOperation(n) {
+			ready++
+		}
+	}
+	f.addRollout(&p, versions)
+	p.Summary = fmt.Sprintf("%d/%d ready", ready, len(f.nodes.value))
+	switch n := f.countReadyButFailing(p); {
+	case n > 0: // This matters more than the version, and both would not fit.
+		p.Summary += fmt.Sprintf(", %d %s a problem", n, verbFor(n, "has", "have"))
+	case len(versions.keys) == 1:
+		version, _, _ := strings.Cut(versions.keys[0], " ") // the commit may follow
+		p.Summary += output.Prefixed(", ", plaintext.Shorten(version, 40))
+	case len(versions.keys) > 1:
+		p.Summary += ", " + output.Count(len(versions.keys), "version")
+	}
+	return p
+}
+
+// absence is the reason why a node has no agent that is ready and reports.
+type absence uint8
+
+// The reasons, in the order of their findings.
+const (
+	renamed absence = iota
+	missing
+	stopped
+	unready
+	down
+	silent
+	starting
+	leaving
+	none
+)
+
+func (f Facts) findAbsence(n node) absence {
+	agent, hasPod := f.agents.value[n.name]
+	switch {
+	case f.findNewName(n) != "":
+		return renamed
+	case f.isLeaving(n):
+		return leaving
+	case n.isDown: // The status of its pods is as old as the node's.
+		return down
+	case f.isStarting(n):
+		return starting
+	case !hasPod:
+		return missing
+	case !agent.Running:
+		return stopped
+	case !agent.Ready:
+		return unready
+	case f.currentReport(n) == nil && f.reports.err == nil:
+		return silent
+	}
+	return none
+}
+
+// addAbsentAgents adds a finding for each reason why nodes have no agent that is ready and reports.
+func (f Facts) addAbsentAgents(p *Part, earlier causes) {
+	var nodes [none + 1][]node
+	var explained groups[*Finding, string]
+	for _, n := range f.nodes.value {
+		why := f.findAbsence(n)
+		if cause := earlier.ofNode(n.name, ClusterIPs); cause != nil && (why == unready || why == silent) {
+			cause.stop(n.name, NewPods|Traffic)
+			explained.add(cause, n.name)
+		} else if why == unready && slices.ContainsFunc(f.listConditions(n), isAgentAtFault) { // that finding says why
+			if cause := earlier.find(func(c *Finding) bool { return c.Stops(n.name, NewPods) }); cause != nil {
+				cause.stop(n.name, Traffic)
+			}
+		} else {
+			nodes[why] = append(nodes[why], n)
+		}
+	}
+	for cause, names := range explained.all {
+		p.explain(cause, fmt.Sprintf("So the agent cannot work on %s.", nameAll("node", names)))
+	}
+	for _, n := range nodes[renamed] {
+		p.add(f.renamedNodeFinding(n))
+	}
+	var byState groups[string, node]
+	for _, n := range nodes[stopped] {
+		byState.add(f.agents.value[n.name].State, n)
+	}
+	for state, group := range byState.all {
+		p.add(f.stoppedAgentFinding(state, group))
+	}
+	for why, describe := range [none]func([]node) Finding{
+		missing: f.missingAgentFinding, unready: f.unreadyAgentFinding, down: f.downNodeFinding, silent: f.silentAgentFinding,
+		starting: f.startingAgentFinding, leaving: func(nodes []node) Finding { return leavingNodeFinding(namesOf(nodes)) },
+	} {
+		if describe != nil && len(nodes[why]) > 0 {
+			p.add(describe(nodes[why]))
+		}
+	}
+}
+
+// isAgentAtFault reports whether a condition may be the reason why an agent is not ready.
+func isAgentAtFault(c metav1.Condition) bool {
+	return c.Status == metav1.ConditionFalse && (c.Type == v1alpha1.ConditionAgentHealthy || c.Type == v1alpha1.ConditionCNIConfigured)
+}
+
+// countReadyButFailing returns the number of nodes that have a ready agent and a failure in p.
+func (f Facts) countReadyButFailing(p Part) int {
+	isFailing := map[string]bool{}
+	for _, found := range p.findings {
+		for _, name := range found.Nodes {
+			if agent := f.agents.value[name]; found.State == Failed && agent.Running && agent.Ready {
+				isFailing[name] = true
+			}
+		}
+	}
+	return len(isFailing)
+}
+
+func namesOf(nodes []node) []string {
+	names := make([]string, len(nodes))
+	for i, n := range nodes {
+		names[i] = n.name
+	}
+	return names
+}
+
+func explainNodeCommand(node string) advice.Command { return advice.Own("explain node %s", node) }
+
+// podCommand returns a kubectl command, such as "logs", for a pod.
+func podCommand(verb string, pod agents.Agent) advice.Command {
+	return advice.Kubectl("-n %s "+verb+" %s", pod.Namespace, pod.Pod)
+}
+
+// adviseStoppedPod returns the next step for a pod that does not run.
+func adviseStoppedPod(pod agents.Agent) (next string, command advice.Command) {
+	if strings.HasSuffix(pod.State, "CrashLoopBackOff") || strings.HasSuffix(pod.State, "Error") {
+		return "Read its log:", advice.Kubectl("-n %s logs %s --all-containers --ignore-errors", pod.Namespace, pod.Pod)
+	}
+	return "Read the pod's Events:", podCommand("describe pod", pod)
+}
+
+func (f Facts) missingAgentFinding(nodes []node) Finding {
+	names := namesOf(nodes)
+	found := Finding{
+		Code: "AgentMissing", State: Failed, Nodes: names, effects: NewPods | Traffic,
+		Cause:   fmt.Sprintf("No agent runs on %s: there is no agent pod.", nameAll("node", names)),
+		Next:    "Check the DaemonSet's node selector, affinity, tolerations and Events:",
+		Command: advice.Kubectl("describe daemonset -A -l " + ofAllod),
+	}
+	first := nodes[0].name
+	report := f.reports.value[first]
+	if report == nil {
+		found.Evidence = []string{fmt.Sprintf("No agent has ever reported from %s.", first)}
+		return found
+	}
+	since, isExact := f.agentStops[report.Status.PodUID]
+	if isExact {
+		found.Evidence = []string{fmt.Sprintf("The last agent of %s was stopped at %s.", first, f.timeAndAge(since))}
+	} else {
+		since = report.LastWrite()
+		found.Evidence = []string{fmt.Sprintf("The last report of %s is from %s.", first, f.timeAndAge(since))}
+	}
+	found.Evidence = append(found.Evidence, f.describeMissingRoutes(first, since, isExact)...)
+	return found
+}
+
+// describeMissingRoutes names the routed blocks that other nodes have claimed since the agent of a node stopped.
+// Only the agent adds routes. If isExact is false, the agent may have stopped later than since.
+func (f Facts) describeMissingRoutes(node string, since time.Time, isExact bool) []string {
+	claims := map[netip.Prefix]time.Time{}
+	for _, b := range f.snapshot.value.Blocks {
+		claims[b.CIDR] = b.ClaimedAt
+	}
+	var blocks []string
+	for _, row := range f.tunnels.value.Tunnels {
+		for _, text := range row.Blocks {
+			cidr, _ := netip.ParsePrefix(text) // package tunnels has formatted it
+			if claimed := claims[cidr]; !claimed.IsZero() && row.Node != node && !claimed.Before(since) {
+				blocks = append(blocks, text+" of "+row.Node)
+			}
+		}
+	}
+	if len(blocks) == 0 {
+		return nil
+	}
+	lacks := "may have no route"
+	if isExact {
+		lacks = "has no route"
+	}
+	return []string{fmt.Sprintf("Node %s %s to %s, claimed since then.", node, lacks, nameAll("block", blocks))}
+}
+
+func (f Facts) stoppedAgentFinding(state string, nodes []node) Finding {
+	names, agent := namesOf(nodes), f.agents.value[nodes[0].name]
+	found := Finding{
+		Code: "AgentNotRunning", State: Failed, Nodes: names, effects: NewPods | Traffic,
+		Cause:    fmt.Sprintf("The agent is not running (%s) on %s.", cmp.Or(state, "Pending"), nameAll("node", names)),
+		Evidence: []string{fmt.Sprintf("Pod %s has not been ready since %s.", agent.Pod, f.timeAndAge(agent.Since))},
+	}
+	found.Next, found.Command = adviseStoppedPod(agent)
+	found.Evidence = append(found.Evidence, f.describeMissingRoutes(agent.Node, agent.Since, true)...)
+	return found
+}
+
+func (f Facts) unreadyAgentFinding(nodes []node) Finding {
+	names, agent := namesOf(nodes), f.agents.value[nodes[0].name]
+	return f.withComplaint(Finding{
+		Code: "AgentNotReady", State: Failed, Nodes: names, effects: NewPods | Traffic,
+		Cause:    fmt.Sprintf("The agent is not ready on %s. It hangs, or the API server does not answer it or refuses it.", nameAll("node", names)),
+		Evidence: []string{fmt.Sprintf("Pod %s has not been ready since %s.", agent.Pod, f.timeAndAge(agent.Since))},
+		Next:     "If its log has stopped, delete the pod. Read the log:", Command: podCommand("logs", agent),
+	})
+}
+
+func (f Facts) silentAgentFinding(nodes []node) Finding {
+	names, agent := namesOf(nodes), f.agents.value[nodes[0].name]
+	return f.withComplaint(Finding{
+		Code: "ReportMissing", State: Unknown, Nodes: names,
+		Cause:    fmt.Sprintf("The agent has not reported its health on %s. It is too old to report, it lacks the permission, or its NodeReport was deleted.", nameAll("node", names)),
+		Evidence: []string{fmt.Sprintf("Pod %s runs the image %s.", agent.Pod, agent.Image)},
+		Next:     "A deleted report returns within 4 minutes. Otherwise finish the upgrade, or read the agent's log:", Command: podCommand("logs", agent),
+	})
+}

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package diagnose
+
+import "slices"
+
+// Effect is a set of things that a cause stops on a node.
+type Effect uint8
+
+// The effects.
+const (
+	// NewPods get no IP.
+	NewPods Effect = 1 << iota
+	// Traffic does not pass between the node's pods and those of other nodes.
+	Traffic
+	// ClusterIPs cannot be reached. That includes the API server, unless the agent has its own address.
+	ClusterIPs
+)
+
+// Stops reports whether the finding has one of the effects on a node.
+func (f Finding) Stops(node string, e Effect) bool { return f.stopped[node]&e != 0 }
+
+func (f *Finding) stop(node string, e Effect) {
+	if f.stopped == nil {
+		f.stopped = map[string]Effect{}
+	}
+	f.stopped[node] |= e
+}
+
+// affect adds nodes to those that the finding affects.
+func (f *Finding) affect(nodes ...string) {
+	f.Nodes = slices.Compact(slices.Sorted(slices.Values(slices.Concat(f.Nodes, nodes))))
+}
+
+// causes are the parts that were judged before a rule. The rule asks them whether what it sees is only a consequence.
+// If so, it adds a line to the evidence of the cause, and no finding with advice of its own.
+type causes []*Part
+
+// find returns the first finding that matches, or nil. An ordinary operation counts only if no fault matches.
+func (c causes) find(matches func(*Finding) bool) (cause *Finding) {
+	for _, p := range c {
+		for _, f := range p.findings {
+			if (cause == nil || (cause.State == Note && f.State != Note)) && matches(f) {
+				cause = f
+			}
+		}
+	}
+	return cause
+}
+
+// ofNode returns the finding that has one of the effects on a node, or nil.
+func (c causes) ofNode(node string, e Effect) *Finding {
+	return c.find(func(f *Finding) bool { return f.Stops(node, e) })
+}
+
+// ofPool returns the finding because of which no pod gets an IP from a pool, or nil.
+func (c causes) ofPool(name string) *Finding {
+	return c.find(func(f *Finding) bool { return f.effects&NewPods != 0 && slices.Contains(f.Pools, name) })
+}
+
+// withCode returns the finding with a code, or nil.
+func (c causes) withCode(code string) *Finding {
+	return c.find(func(f *Finding) bool { return f.Code == code })
+}
+
+// explain lists a consequence under its cause. p is the part in which it shows, and takes the state of the cause.
+func (p *Part) explain(cause *Finding, consequence string) {
+	cause.Evidence = append(cause.Evidence, consequence)
+	p.worsen(cause.State)
+}

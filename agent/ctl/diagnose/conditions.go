@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package diagnose
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/agent/internal/podnetwork"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+)
+
+// conditionKey is what the conditions of several nodes have in common if they have one cause.
+type conditionKey struct {
+	conditionType, reason string
+	status                metav1.ConditionStatus
+}
+
+// effectsOfReasons says what a condition that is False stops. An agent with another problem, such as a duplicate IP,
+// still serves new pods.
+var effectsOfReasons = map[string]Effect{
+	"CredentialRefused":   NewPods | Traffic,
+	"PermissionDenied":    NewPods | Traffic,
+	"NotReady":            NewPods | Traffic,
+	"NetworkNotReady":     NewPods | Traffic,
+	"NetworkOutdated":     Traffic,
+	"ConntrackFull":       NewPods | Traffic | ClusterIPs,
+	"ServicesUnreachable": ClusterIPs,
+}
+
+// followsFromClusterIPs reports whether a condition also fails on a node that cannot reach the ClusterIPs.
+func followsFromClusterIPs(c metav1.Condition) bool {
+	return isUsualAtStart(c) || c.Reason == "NetworkOutdated" || c.Type == nodecheck.ServicesReachable
+}
+
+// ofOtherParts are the conditions that do not belong to the part Agents.
+var ofOtherParts = []string{
+	v1alpha1.ConditionPeersReachable, v1alpha1.ConditionNetworkPolicyEnforced,
+	nodecheck.ConntrackHasRoom, nodecheck.PodsConnected, nodecheck.ServicesReachable, nodecheck.HostPortsForwarded,
+}
+
+// listConditions returns the conditions of a node's current report. It adds the one that an older agent lacks.
+func (f Facts) listConditions(n node) []metav1.Condition {
+	report := f.currentReport(n)
+	if report == nil {
+		return nil
+	}
+	status := report.Status
+	isJudged := slices.Contains(status.Features, nodecheck.Feature) // by a plugin that may be newer than this program
+	if isJudged || meta.IsStatusConditionFalse(status.Conditions, v1alpha1.ConditionCNIConfigured) {
+		return status.Conditions
+	}
+	if network := f.networkOf(report); network.Refusal != nil {
+		return append(slices.Clone(status.Conditions), podnetwork.DescribeRefusal(network, status.CNI.File))
+	}
+	return status.Conditions
+}
+
+// addConditions adds a finding for each cause in the conditions of a type that are not True. The type "" stands for
+// all of the part Agents, which includes those of later versions.
+func (f Facts) addConditions(p *Part, earlier causes, conditionType string) {
+	var byCause groups[conditionKey, nodeMessage]
+	var explained groups[*Finding, nodeMessage]
+	for _, n := range f.nodes.value {
+		for _, c := range f.listConditions(n) {
+			isWanted := c.Type == conditionType || (conditionType == "" && !slices.Contains(ofOtherParts, c.Type))
+			if !isWanted || c.Status == metav1.ConditionTrue || f.isLeaving(n) {
+				continue
+			}
+			if (followsFromClusterIPs(c) && f.isStarting(n)) || (c.Type == nodecheck.ServicesReachable && f.isPodChanging(f.proxyPods[n.name])) {
+				continue
+			}
+			message := nodeMessage{n.name, cmp.Or(c.Message, c.Type+" is "+string(c.Status))}
+			if cause := earlier.ofNode(n.name, ClusterIPs); cause != nil && followsFromClusterIPs(c) {
+				cause.stop(n.name, effectsOfReasons[c.Reason])
+				explained.add(cause, message)
+			} else {
+				byCause.add(conditionKey{c.Type, c.Reason, c.Status}, message)
+			}
+		}
+	}
+	for cause, messages := range explained.all {
+		first, _, _ := strings.Cut(messages[0].text, ". ") // the advice follows
+		p.explain(cause, fmt.Sprintf("The agent of %s says: %s", messages[0].node, withFullStop(first)))
+	}
+	for key, messages := range byCause.all {
+		p.add(f.conditionFinding(key, messages))
+	}
+}
+
+func (f Facts) conditionFinding(key conditionKey, messages []nodeMessage) Finding {
+	found := findingOfMessages(messages)
+	first := found.Nodes[0]
+	found.Code, found.State, found.effects = key.reason, Failed, effectsOfReasons[key.reason]
+	found.Next, found.Command = "For details:", explainNodeCommand(first)
+	if key.conditionType == v1alpha1.ConditionCNIConfigured {
+		found.effects = NewPods
+	}
+	switch {
+	case key.status != metav1.ConditionFalse:
+		found.State, found.effects = Unknown, 0
+	case key.conditionType == nodecheck.DiskHasRoom, key.conditionType == nodecheck.ClockInSync: // pods work
+		found.State = Warning
+	case key.reason == "PluginsMissing": // The message says which plugins a new agent pod installs.
+		found.Next, found.Command = "For node "+first+", run:", podCommand("delete pod", f.agents.value[first])
+	case key.conditionType == nodecheck.ServicesReachable && f.proxyPods[first].Pod != "":
+		found.Next, found.Command = "For node "+first+", run:", podCommand("delete pod", f.proxyPods[first])
+	case key.conditionType == v1alpha1.ConditionAgentHealthy:
+		found.Next, found.Command = "Read the agent's log:", podCommand("logs", f.agents.value[first])
+	}
+	return found
+}

@@ -1,0 +1,275 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package diagnose
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/agent/internal/listing"
+	"github.com/allod/allod/agent/internal/podnetwork"
+	"github.com/allod/allod/internal/permit"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// demand is what a pod without annotations asks for on one node, in one address family.
+type demand struct {
+	request   pool.Request
+	selection pool.Selection
+}
+
+// listDemands returns the demands of all nodes that have a current report and use Allod for their pods.
+func (f Facts) listDemands() (demands []demand) {
+	pools := f.snapshot.value.AllPools()
+	for _, n := range f.nodes.value {
+		if report := f.currentReport(n); report != nil {
+			demands = append(demands, f.listDemandsOf(n, report, pools)...)
+		}
+	}
+	return demands
+}
+
+func (f Facts) listDemandsOf(n node, report *v1alpha1.NodeReport, pools []pool.Pool) (demands []demand) {
+	for _, r := range listRequests(f.networkOf(report)) {
+		r.Node = pool.Node{Name: n.name, Labels: n.labels}
+		r.Namespace = pool.Namespace{Name: "any"} // with unknown labels
+		r.NodeNetwork = f.snapshot.value.Settings().NodeNetwork == datastore.NetworkEnabled
+		demands = append(demands, demand{r, pool.Select(pools, r)})
+	}
+	return demands
+}
+
+// networkOf returns the network in a report.
+func (f Facts) networkOf(report *v1alpha1.NodeReport) podnetwork.Network {
+	if network, isParsed := f.networks[report.Status.CNI.Config]; isParsed {
+		return network
+	}
+	return podnetwork.Parse(report.Status.CNI.Config)
+}
+
+// parseNetworks parses each configuration once. Most nodes have the same.
+func (f Facts) parseNetworks() map[string]podnetwork.Network {
+	networks := map[string]podnetwork.Network{}
+	for _, report := range f.reports.value {
+		config := report.Status.CNI.Config
+		if _, isParsed := networks[config]; !isParsed {
+			networks[config] = podnetwork.Parse(config)
+		}
+	}
+	return networks
+}
+
+// listRequests returns a request for each address family of a network, if Allod serves it.
+func listRequests(n podnetwork.Network) (requests []pool.Request) {
+	add := n.Request
+	r := pool.Request{Network: add.Network, Use: pool.UseWorkload, AddressSpace: add.AddressSpace, NeedGateway: add.NeedGateway, BlockMask: add.BlockMask}
+	if add.Num4 > 0 {
+		r.Family, r.Requested = pool.V4, add.Pools4
+		requests = append(requests, r)
+	}
+	if add.Num6 > 0 {
+		r.Family, r.Requested = pool.V6, add.Pools6
+		requests = append(requests, r)
+	}
+	return requests
+}
+
+// findIrreplaceablePools returns the full pools and ranges, each with the nodes that have no other with a free IP.
+func (f Facts) findIrreplaceablePools(demands []demand, isFull map[poolPart]bool) map[poolPart][]string {
+	if f.isEmbedded { // The network configurations of a host are unknown, so assume the default for each family.
+		for _, family := range []pool.Family{pool.V4, pool.V6} {
+			r := pool.Request{Family: family, Use: pool.UseWorkload}
+			demands = append(demands, demand{r, pool.Select(f.snapshot.value.Pools, r)})
+		}
+	}
+	irreplaceable := map[poolPart][]string{}
+	for _, d := range demands {
+		var parts []poolPart
+		for _, p := range d.selection.Pools {
+			parts = append(parts, listParts(p)...)
+		}
+		if slices.ContainsFunc(parts, func(part poolPart) bool { return !isFull[part] }) {
+			continue
+		}
+		for _, part := range parts {
+			for _, key := range slices.Compact([]poolPart{part, {pool: part.pool}}) {
+				irreplaceable[key] = append(irreplaceable[key], d.request.Node.Name)
+			}
+		}
+	}
+	return irreplaceable
+}
+
+// addPoolsWithoutGateway reports the pools that pods cannot use because their main plugin needs a gateway. A pool
+// that pods would not get by default may be meant for another network, so it counts only if a pod waits for it.
+func (f Facts) addPoolsWithoutGateway(p *Part, demands []demand) {
+	pools := f.snapshot.value.AllPools()
+	for _, candidate := range pools {
+		if candidate.HasGateway() || !candidate.Spec.Allows(pool.UseWorkload) {
+			continue
+		}
+		i := slices.IndexFunc(demands, func(d demand) bool {
+			isSameKind := d.request.Family == candidate.Family() && d.request.AddressSpace == candidate.Spec.AddressSpace
+			return d.request.NeedGateway && isSameKind
+		})
+		if i < 0 {
+			continue
+		}
+		found := Finding{
+			Code: "PoolWithoutGateway", State: OK, Pools: []string{candidate.Name}, effects: NewPods,
+			Cause:    fmt.Sprintf("Pool %s has no gateway, so pods get no IP from it.", candidate.Name),
+			Evidence: []string{fmt.Sprintf("The main plugin of network %s needs a gateway.", demands[i].request.Network)},
+			Next:     "Set spec.gateway:",
+			Command:  advice.PatchPool(candidate.Name, fmt.Sprintf(`"gateway":"%s"`, candidate.Spec.CIDR.Addr().Next())),
+		}
+		withoutNeed := demands[i].request
+		withoutNeed.NeedGateway = false
+		if slices.ContainsFunc(pool.Select(pools, withoutNeed).Pools, func(p pool.Pool) bool { return p.Name == candidate.Name }) {
+			found.State = Warning
+			if len(demands[i].selection.Pools) == 0 {
+				found.State = Failed
+			}
+		}
+		p.add(found)
+	}
+}
+
+// addPoolsOfLastResort warns of the pools without a tunnel that ordinary pods would get when the others are full.
+func addPoolsOfLastResort(p *Part, demands []demand) {
+	isReported := map[string]bool{}
+	for _, d := range demands {
+		if !d.request.NodeNetwork || len(d.request.Requested) > 0 {
+			continue
+		}
+		_, lastResort := permit.SplitLastResort(d.selection.Pools)
+		for _, candidate := range lastResort {
+			if isReported[candidate.Name] {
+				continue
+			}
+			isReported[candidate.Name] = true
+			p.add(Finding{
+				Code: "AutomaticPoolWithoutTunnel", State: Warning, Pools: []string{candidate.Name},
+				Cause:    fmt.Sprintf("Pool %s has no tunnel, and ordinary pods get its IPs when the other pools are full.", candidate.Name),
+				Evidence: []string{"Other nodes reach such a pod only if your network routes the pool."},
+				Next:     "If the pool is for another network, such as a LAN, set its assignmentMode to Manual:",
+				Command:  advice.PatchPool(candidate.Name, `"assignmentMode":"Manual"`),
+			})
+		}
+	}
+}
+
+// addUnservedNodes reports the nodes on which no pool can assign an IP of a family that their pods ask for.
+func (f Facts) addUnservedNodes(p *Part, earlier causes, demands []demand) {
+	// A pool or a range with a selector for namespaces or pods serves those that it is meant for.
+	pools := slices.Clone(f.snapshot.value.AllPools())
+	for i, candidate := range pools {
+		pools[i].Spec = candidate.Spec.WithoutOwnerSelectors()
+	}
+	var unserved groups[pool.Family, demand]
+	var explained groups[*Finding, string]
+	for _, d := range demands {
+		if len(d.selection.Pools) > 0 || len(pool.Select(pools, d.request).Pools) > 0 {
+			continue
+		}
+		cause := earlier.find(func(c *Finding) bool {
+			isOfSkipped := slices.ContainsFunc(d.selection.Skipped, func(s pool.Skipped) bool { return slices.Contains(c.Pools, s.Pool) })
+			return isOfSkipped && c.effects&NewPods != 0 && c.State == Failed && c.Code != "PoolFull" && c.Code != "RangeFull"
+		})
+		if cause != nil {
+			explained.add(cause, d.request.Node.Name)
+		} else {
+			unserved.add(d.request.Family, d)
+		}
+	}
+	for cause, names := range explained.all {
+		cause.affect(names...)
+	}
+	for family, group := range unserved.all {
+		found := Finding{Code: "NoPoolForNode", State: Warning, effects: NewPods}
+		for _, d := range group {
+			found.Nodes = append(found.Nodes, d.request.Node.Name)
+			if !canServeByName(pools, d.request) {
+				found.State = Failed
+			}
+		}
+		nodes, skipped := nameAll("node", found.Nodes), group[0].selection.Skipped
+		if len(skipped) == 0 {
+			found.Code = "NoPoolOfFamily"
+			found.Cause = fmt.Sprintf("There is no %s pool, so every new pod fails on %s.", family, nodes)
+			found.Evidence = []string{fmt.Sprintf("The network configuration asks for an %s address for each pod.", family)}
+			found.Next = fmt.Sprintf("Create an %s IPPool, or remove %[1]s from the agents' setting ALLOD_FAMILIES.", family)
+			p.add(found)
+			continue
+		}
+		found.Cause = fmt.Sprintf("No %s pool is eligible for new pods on %s.", family, nodes)
+		for _, s := range skipped[:min(len(skipped), 3)] {
+			found.Evidence = append(found.Evidence, fmt.Sprintf("Pool %s: %s", s.Pool, withFullStop(s.Reason)))
+		}
+		found.Next, found.Command = "Change a pool or the node's labels, or add a pool. For details:", explainNodeCommand(found.Nodes[0])
+		p.add(found)
+	}
+}
+
+// canServeByName reports whether pods get an IP if an annotation names a pool or a range. Some clusters have only
+// such pods.
+func canServeByName(pools []pool.Pool, r pool.Request) bool {
+	if len(r.Requested) > 0 {
+		return false
+	}
+	for _, p := range pools {
+		r.Requested = append(r.Requested, p.Name)
+		for _, part := range p.Spec.Ranges {
+			r.Requested = append(r.Requested, p.Name+output.Prefixed("/", part.Name))
+		}
+	}
+	return len(pool.Select(pools, r).Pools) > 0
+}
+
+// addPoolsOverNodes warns of a pool for routed pods that contains the IP of a node. The collector reserves that
+// IP, so the audit is content, but the other machines of the nodes' subnet are unknown to it.
+func (f Facts) addPoolsOverNodes(p *Part, demands []demand) {
+	isRouted := map[string]bool{}
+	for _, d := range demands {
+		for _, selected := range d.selection.Pools {
+			isRouted[selected.Name] = isRouted[selected.Name] || d.request.NeedGateway
+		}
+	}
+	for _, candidate := range f.snapshot.value.Pools {
+		isReported := slices.ContainsFunc(p.findings, func(found *Finding) bool { return strings.Contains(found.Cause, candidate.Spec.CIDR.String()) })
+		if !isRouted[candidate.Name] || isReported {
+			continue
+		}
+		isAssignable := func(a netip.Addr) bool { return candidate.Spec.CIDR.Contains(a) && !candidate.Spec.IsOutsideRanges(a) }
+		var inside []string
+		for _, n := range f.nodes.value {
+			if i := slices.IndexFunc(n.addrs, isAssignable); i >= 0 {
+				inside = append(inside, n.addrs[i].String()+" of "+n.name)
+			}
+		}
+		if len(inside) == 0 {
+			continue
+		}
+		p.add(Finding{
+			Code: "PoolOverlapsNodes", State: Warning, Pools: []string{candidate.Name},
+			Cause:    fmt.Sprintf("Pool %s (%s) overlaps the nodes' subnet, so a pod can get the IP of another machine.", candidate.Name, candidate.Spec.CIDR),
+			Evidence: []string{"It contains " + listing.FirstFew(inside) + "."},
+			Next:     "Replace the pool by one with another CIDR, or reserve the machines' IPs with an IPReservation.",
+		})
+	}
+}
+
+// addFullPart adds the finding about a full pool or range. It is a failure if nodes have no other. The one host of an
+// embedded store has no name.
+func addFullPart(p *Part, found Finding, starved []string) {
+	added := p.add(found)
+	if len(starved) > 0 {
+		added.State = Failed
+		added.affect(slices.DeleteFunc(slices.Clone(starved), func(name string) bool { return name == "" })...)
+	}
+}

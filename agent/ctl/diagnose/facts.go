@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package diagnose
+
+import (
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/allod/allod/agent/ctl/agents"
+	"github.com/allod/allod/agent/ctl/owners"
+	"github.com/allod/allod/agent/ctl/tunnels"
+	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/agent/internal/podnetwork"
+	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+)
+
+// source is a fact, or the reason why it could not be read.
+type source[T any] struct {
+	value T
+	err   error
+}
+
+func sourceOf[T any](value T, err error) source[T] { return source[T]{value, err} }
+
+// scope says how much of a cluster was read.
+type scope uint8
+
+const (
+	everything scope = iota
+	// allNodes has all nodes with their agents, but neither Services nor the audit, and only some pods and blocks.
+	allNodes
+	// oneNode is like allNodes for one node. Of the others it has only the reports with a path to that node.
+	oneNode
+)
+
+// Facts are the input of [Judge].
+type Facts struct {
+	scope      scope
+	storeName  string
+	now        time.Time
+	isEmbedded bool
+	// unreachable is the reason why the store did not answer at all. No other fact is read then.
+	unreachable error
+	snapshot    source[snapshot.Snapshot]
+	audit       source[view.Report]
+
+	// Only an embedded store has these facts.
+	queue   source[Queue]
+	journal source[journal.Health]
+
+	// Only a cluster has these facts.
+	nodes         source[[]node] // the Linux nodes, by name
+	agents        source[map[string]agents.Agent]
+	reports       source[map[string]*v1alpha1.NodeReport]
+	networks      map[string]podnetwork.Network // by their configuration in the reports; Judge sets it
+	collector     owners.Collector
+	collectorPods source[[]agents.Agent]
+	tunnels       source[tunnels.List]
+	hasNetwork    bool // the agents maintain tunnels and NAT
+	pods          source[[]pendingPod]
+	foreignPods   []foreignPod
+	isMigrating   source[bool]
+	services      source[[]*owners.Service]
+	announcers    []string
+	kubeProxy     source[proxySettings]
+	proxyPods     map[string]agents.Agent // by node
+	enforcerSince map[string]time.Time    // when the enforcer's pod of each node was created
+	hasPolicies   source[bool]            // a NetworkPolicy exists
+
+	// These are read only while something is amiss. They add evidence, and are empty if they cannot be read.
+	agentStops   map[string]time.Time // by the UID of the agent's pod
+	nodeRemovals map[string]time.Time
+	complaints   map[string]complaint // by node
+}
+
+// node has the fields of a Node that the rules need.
+type node struct {
+	name       string
+	labels     map[string]string
+	addrs      []netip.Addr
+	internal   netip.Addr // its first InternalIP
+	created    time.Time
+	isDown     bool      // the kubelet has stopped reporting
+	isReady    bool      // a node whose kubelet runs is not Ready, for example, while it has no pod network
+	readySince time.Time // when the condition Ready last changed
+	whyUnready string    // "" if the node is Ready, or has no such condition
+	isDrained  bool      // it is cordoned, or an autoscaler is about to remove it
+}
+
+// findNode returns false for a node that does not exist, or was not read.
+func (f Facts) findNode(name string) (n node, ok bool) {
+	i, ok := slices.BinarySearchFunc(f.nodes.value, name, func(n node, name string) int { return strings.Compare(n.name, name) })
+	if !ok {
+		return node{name: name}, false
+	}
+	return f.nodes.value[i], true
+}
+
+// isGone reports whether a node is known not to exist.
+func (f Facts) isGone(name string) bool {
+	_, exists := f.findNode(name)
+	return !exists && f.nodes.err == nil && f.scope != oneNode
+}
+
+// currentReport returns the report of a node, or nil if it has none that can be trusted.
+func (f Facts) currentReport(n node) *v1alpha1.NodeReport {
+	report := f.reports.value[n.name]
+	if n.isDown || !f.agents.value[n.name].Wrote(report) {
+		return nil
+	}
+	return report
+}
+
+// Judge returns the report on the facts.
+func Judge(f Facts) Report {
+	f.networks = f.parseNetworks()
+	return newReport(f.storeName, f.now, judgeParts(f))
+}
+
+// judgeParts returns the parts in the order in which status shows them.
+func judgeParts(f Facts) []Part {
+	switch {
+	case f.unreachable != nil:
+		return []Part{judgeUnreachableStore(f)}
+	case f.isEmbedded:
+		return []Part{judgeEmbeddedStore(f), judgePools(f, nil), judgeRecords(f, nil), judgeQueue(f), judgeADDs(f), judgeJournal(f)}
+	case apierrors.IsNotFound(f.snapshot.err) && len(f.agents.value)+len(f.collectorPods.value) == 0:
+		return []Part{judgeMissingInstallation()}
+	}
+	// The rules run from causes to effects, and each sees the findings of those before it.
+	network, proxy := Part{Name: Network, State: Unused}, Part{Name: KubeProxy, State: Unused}
+	earlier := causes{&network, &proxy}
+	f.addConditions(&network, nil, nodecheck.ConntrackHasRoom)
+	f.addStoppedProxies(&proxy)
+	f.addConditions(&proxy, earlier, nodecheck.ServicesReachable)
+	agentPart, collectorPart := judgeAgents(f, earlier), judgeCollector(f)
+	earlier = append(earlier, &agentPart, &collectorPart)
+	poolPart := judgePools(f, earlier)
+	earlier = append(earlier, &poolPart)
+	f.completeNetwork(&network, earlier)
+	podPart := judgePods(f, earlier)
+	f.completeKubeProxy(&proxy)
+	servicePart, recordPart := judgeServices(f, earlier), judgeRecords(f, earlier)
+	return append([]Part{agentPart, collectorPart, poolPart, network, podPart, servicePart, recordPart, proxy}, judgePolicies(f)...)
+}

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package diagnose
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/internal/fullness"
+	"github.com/allod/allod/ipam/plaintext"
+	"github.com/allod/allod/ipam/pool"
+)
+
+const (
+	// journalMemory is how long a refusal or a gap in the journal is reported.
+	journalMemory = 24 * time.Hour
+	// freshRefusal is how long a refusal is a failure. Nothing repeats an ADD on one host, so the cause of an older
+	// one may be gone.
+	freshRefusal = 10 * time.Minute
+)
+
+// judgeADDs reports the networks of one host whose last CNI ADD was refused.
+func judgeADDs(f Facts) Part {
+	p := Part{Name: ADDs, State: OK, Summary: "no open refusal"}
+	var byNetwork groups[string, journal.Entry]
+	for _, e := range f.journal.value.Refusals {
+		byNetwork.add(e.Network, e)
+	}
+	if count := len(f.journal.value.Refusals); count > 0 {
+		p.Summary = fmt.Sprintf("%d refused", count)
+	} else if f.journal.err != nil { // the part Journal says why
+		p.State, p.Summary = Unknown, "not recorded"
+	}
+	for network, refusals := range byNetwork.all {
+		last := refusals[len(refusals)-1]
+		found := Finding{
+			Code: "ADDsRefused", State: Failed,
+			Cause: fmt.Sprintf("A container got no IP on network %s: %s", network, withFullStop(plaintext.Shorten(last.Error, maxEventLength))),
+			Evidence: []string{fmt.Sprintf("Allod has refused %s there, the last at %s. None has succeeded since.",
+				output.Count(len(refusals), "CNI ADD"), f.timeAndAge(last.Time))},
+			Next: "Remove the cause, then start a container on that network. To list the pools:", Command: advice.Own("show"),
+		}
+		if f.now.Sub(last.Time) > freshRefusal {
+			found.State = Warning
+		}
+		p.add(found)
+	}
+	return p
+}
+
+// isRefusedAsFull reports whether an open refusal calls the pool full, and as many IPs are still taken. A network
+// may be unable to use IPs that the records show as free, such as the network and broadcast address on a bridge.
+func (f Facts) isRefusedAsFull(part poolPart, u pool.Usage) bool {
+	return slices.ContainsFunc(f.journal.value.Refusals, func(e journal.Entry) bool { return fullness.IsCalledFull(e.Error, part.pool, part.addressRange, u) })
+}
+
+// judgeJournal checks the history journal of one host. Containers get IPs without it, so its faults are warnings.
+func judgeJournal(f Facts) Part {
+	p := Part{Name: Journal, State: OK, Summary: "no recent gap"}
+	switch gaps := f.journal.value.Gaps; {
+	case f.journal.err != nil:
+		p.Summary = "unusable"
+		p.add(Finding{
+			Code: "JournalUnusable", State: Warning,
+			Cause:    "The history journal cannot be read or written, so refused ADDs and past owners of IPs may be missing.",
+			Evidence: []string{sentence(output.OneLine(f.journal.err))},
+			Next:     "Run the command as root. Check that the path is a directory on a writable disk.",
+		})
+	case len(gaps) > 0:
+		last := gaps[len(gaps)-1]
+		p.Summary = "incomplete"
+		p.add(Finding{
+			Code: "JournalIncomplete", State: Warning,
+			Cause:    `The history journal has lost entries, so "who-has --at" has a gap.`,
+			Evidence: []string{fmt.Sprintf("The last gap is from %s to %s.", output.Time(last.From), f.timeAndAge(last.Until))},
+			Next:     "Check that the store's disk is writable and not full. This warning ends a day after the gap.",
+		})
+	}
+	return p
+}

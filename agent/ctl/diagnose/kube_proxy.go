@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package diagnose
+
+import (
+	"cmp"
+	"fmt"
+	"net/netip"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/agent/internal/preflight"
+	"github.com/allod/allod/internal/permit"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// proxySettings are the settings of kube-proxy.
+type proxySettings struct {
+	preflight.Facts
+	changed time.Time // the last write of its ConfigMap
+}
+
+// addStoppedProxies reports the nodes whose kube-proxy does not run. Their Services work until a rule has to change.
+func (f Facts) addStoppedProxies(p *Part) {
+	var byState groups[string, string]
+	for _, n := range f.nodes.value {
+		if pod, hasPod := f.proxyPods[n.name]; hasPod && !pod.Running && !n.isDown && !f.isLeaving(n) && !f.isPodChanging(pod) {
+			byState.add(pod.State, n.name)
+		}
+	}
+	for state, names := range byState.all {
+		pod := f.proxyPods[names[0]]
+		found := Finding{
+			Code: "KubeProxyNotRunning", State: Failed, Nodes: names, effects: ClusterIPs,
+			Cause:    fmt.Sprintf("kube-proxy is not running (%s) on %s, so Services there are outdated or do not work.", cmp.Or(state, "Pending"), nameAll("node", names)),
+			Evidence: []string{fmt.Sprintf("Pod %s has not been ready since %s.", pod.Pod, f.timeAndAge(pod.Since))},
+		}
+		found.Next, found.Command = adviseStoppedPod(pod)
+		p.add(found)
+	}
+}
+
+// completeKubeProxy adds the verdict. Only the agents' connections through a ClusterIP are evidence that Services work.
+func (f Facts) completeKubeProxy(p *Part) {
+	working, failure := 0, summarizeFailures(p.findings)
+	for _, n := range f.nodes.value {
+		if meta.IsStatusConditionTrue(f.listConditions(n), nodecheck.ServicesReachable) {
+			working++
+		}
+	}
+	if f.scope == everything {
+		p.Summary = f.compareProxySettings(p)
+	}
+	switch {
+	case failure != "":
+		p.Summary = failure
+	case working > 0:
+		p.worsen(OK)
+		p.Summary = fmt.Sprintf("Services work on %d/%d nodes", working, len(f.nodes.value))
+	}
+}
+
+// compareProxySettings checks that kube-proxy recognizes the packets of pods, and returns a summary. Only the pools that
+// pods get by default can make that fail. Another pool with a tunnel is also part of the pod network, and gets a warning.
+func (f Facts) compareProxySettings(p *Part) (summary string) {
+	if f.kubeProxy.err != nil {
+		return p.addUnread("kube-proxy's settings", f.kubeProxy.err)
+	}
+	if f.snapshot.err != nil {
+		return p.addUnread(theRecords, f.snapshot.err)
+	}
+	isDefault := map[string]bool{}
+	for _, d := range f.listDemands() {
+		pools := d.selection.Pools
+		if d.request.NodeNetwork && len(d.request.Requested) == 0 { // The part Pools warns of the others.
+			pools, _ = permit.SplitLastResort(pools)
+		}
+		for _, selected := range pools {
+			isDefault[selected.Name] = true
+		}
+	}
+	var defaults, others []netip.Prefix
+	for _, p := range f.snapshot.value.Pools {
+		if isDefault[p.Name] {
+			defaults = append(defaults, p.Spec.CIDR)
+		} else if isTunnelledPodPool(p) {
+			others = append(others, p.Spec.CIDR)
+		}
+	}
+
+	settings, isFound := f.kubeProxy.value.DescribeKubeProxy()
+	switch {
+	case !isFound:
+		return "not found"
+	case len(defaults)+len(others) == 0:
+		return "no pod pool to compare"
+	}
+	for i, cidrs := range [][]netip.Prefix{defaults, others} {
+		if len(cidrs) == 0 {
+			continue
+		}
+		for _, problem := range f.kubeProxy.value.CheckKubeProxy(cidrs) {
+			found := Finding{Code: problem.Code, State: []State{Failed, Warning}[i], Cause: problem.What, Next: problem.Action}
+			if problem.Severity == preflight.Warning { // its configuration file is on the nodes
+				found.State, found.Tolerated = Unknown, true
+			}
+			p.add(found)
+		}
+	}
+	f.addUnappliedSettings(p)
+	return "settings only: " + settings
+}
+
+// addUnappliedSettings notes that kube-proxy may not have read its new settings yet. It restarts by itself when the
+// kubelet updates its file, unless the edit has left that file as it was.
+func (f Facts) addUnappliedSettings(p *Part) {
+	var names []string
+	for _, n := range f.nodes.value {
+		if pod := f.proxyPods[n.name]; pod.Running && pod.Started.Before(f.kubeProxy.value.changed) {
+			names = append(names, n.name)
+		}
+	}
+	if len(names) > 0 && f.isWithin(arrivalPatience, f.kubeProxy.value.changed) {
+		p.add(Finding{
+			Code: "KubeProxyOutdated", State: Note,
+			Cause: fmt.Sprintf("kube-proxy on %s has started before its ConfigMap was changed, so it may still use the former settings.", nameAll("node", names)),
+			Next:  "Restart it:", Command: advice.Kubectl("-n kube-system rollout restart daemonset kube-proxy"),
+		})
+	}
+}
+
+func isTunnelledPodPool(p pool.Pool) bool {
+	hasTunnel := p.Spec.HasTunnel()
+	return hasTunnel && p.Spec.Allows(pool.UseWorkload)
+}

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package diagnose
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/internal/advice"
+)
+
+func (f Facts) downNodeFinding(nodes []node) Finding {
+	names, first := namesOf(nodes), nodes[0]
+	return Finding{
+		Code: "NodeUnreachable", State: Unknown, Nodes: names, effects: NewPods | Traffic,
+		Cause: sentence(fmt.Sprintf("%s %s unreachable (NotReady), so the state of Allod there is unknown", nameAll("node", names), output.IsOrAre(len(names)))),
+		Evidence: []string{
+			fmt.Sprintf("The kubelet of %s has been silent since %s.", first.name, f.timeAndAge(first.readySince)),
+			"The IPs of its pods stay allocated, because the pods may still run.",
+		},
+		Next:    "Repair the node. Only if the machine is switched off, release its IPs:",
+		Command: advice.Kubectl("taint node %s node.kubernetes.io/out-of-service=nodeshutdown:NoExecute", first.name),
+	}
+}
+
+// findNewName returns the younger Node that is Ready with the address of a node that is down, or "".
+func (f Facts) findNewName(old node) string {
+	if !old.isDown || !old.internal.IsValid() {
+		return ""
+	}
+	for _, n := range f.nodes.value {
+		if n.internal == old.internal && !n.isDown && n.created.After(old.created) {
+			return n.name
+		}
+	}
+	return ""
+}
+
+// nodeRenamed is the code for two Nodes of one machine. An autoscaler that reuses an address leaves the same.
+const nodeRenamed = "NodeRenamed"
+
+func (f Facts) renamedNodeFinding(old node) Finding {
+	name := f.findNewName(old)
+	return Finding{
+		Code: nodeRenamed, State: Failed, Nodes: []string{old.name, name}, effects: Traffic,
+		Cause:    fmt.Sprintf("Node %s is stale: its address %s belongs to node %s now, so other nodes may not reach that node's pods.", old.name, old.internal, name),
+		Evidence: []string{fmt.Sprintf("The kubelet of %s has been silent since %s.", old.name, f.timeAndAge(old.readySince))},
+		Next:     fmt.Sprintf("Delete the Node %s. If the machine was renamed, and pods still run on it with their IPs, first run:", old.name),
+		Command:  advice.Own("migrate rename-node %s %s", old.name, name),
+	}
+}
+
+// lacksPodNetwork reports whether the container runtime of a node finds no pod network.
+func lacksPodNetwork(n node) bool { return strings.Contains(n.whyUnready, "NetworkPluginNotReady") }
+
+// addUnreadyNodes reports the nodes whose kubelet runs and is not Ready. The agent cannot see which directories the
+// container runtime reads, but the kubelet says what follows.
+func (f Facts) addUnreadyNodes(p *Part, earlier causes) {
+	var withoutNetwork, others []node
+	for _, n := range f.nodes.value {
+		switch {
+		case n.isDown || n.whyUnready == "" || f.isInOperation(n):
+		case !lacksPodNetwork(n):
+			others = append(others, n)
+		case earlier.ofNode(n.name, NewPods) == nil:
+			withoutNetwork = append(withoutNetwork, n)
+		}
+	}
+	if names := namesOf(others); len(names) > 0 { // It is only a warning, because Allod is not the cause.
+		p.add(Finding{
+			Code: "NodeNotReady", State: Warning, Nodes: names, effects: NewPods,
+			Cause: sentence(fmt.Sprintf("%s %s not Ready: %s", nameAll("node", names), output.IsOrAre(len(names)), others[0].whyUnready)),
+			Next:  "See its conditions:", Command: advice.Kubectl("describe node %s", names[0]),
+		})
+	}
+	if len(withoutNetwork) == 0 {
+		return
+	}
+	names, first := namesOf(withoutNetwork), withoutNetwork[0]
+	found := Finding{
+		Code: "RuntimeHasNoNetwork", State: Failed, Nodes: names, effects: NewPods,
+		Cause:    fmt.Sprintf("The container runtime finds no pod network on %s.", nameAll("node", names)),
+		Evidence: []string{"The kubelet says: " + withFullStop(first.whyUnready)},
+		Next:     "If the runtime reads other CNI directories, set the chart values agent.cniConfDir and agent.cniBinDir. To find them:",
+		Command:  advice.Own("preflight"),
+	}
+	if report := f.currentReport(first); report != nil && report.Status.CNI.File != "" {
+		found.Evidence = append(found.Evidence, "The agent sees the configuration "+report.Status.CNI.File+".")
+	}
+	p.add(found)
+}

@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package diagnose
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/allod/allod/agent/ctl/agents"
+	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/tunnels"
+	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/agent/internal/listing"
+)
+
+// An ordinary operation gives a note for these times, unless a container has crashed. After them it is a failure.
+const (
+	// arrivalPatience is for a node that joins, and for a new pod that may have to pull its image.
+	arrivalPatience = 2 * time.Minute
+	// startPatience is for a container to become ready, and to terminate.
+	startPatience = 30 * time.Second
+	// gapPatience is for a DaemonSet to create the next pod, counted from the stop of the last.
+	gapPatience = 15 * time.Second
+	// removalPatience is for the deletion of a drained Node whose machine is off, and then for the collector to release
+	// its blocks.
+	removalPatience = 10 * time.Minute
+)
+
+func (f Facts) isWithin(patience time.Duration, since time.Time) bool {
+	return f.now.Sub(since) < patience
+}
+
+// isPodChanging reports whether a pod is about to run, or to be replaced.
+func (f Facts) isPodChanging(pod agents.Agent) bool {
+	switch {
+	case pod.HasFailed:
+		return false
+	case pod.Terminating:
+		return f.isWithin(startPatience, pod.Changed)
+	}
+	return !pod.Running && f.isWithin(arrivalPatience, pod.Changed)
+}
+
+// hasJustStarted reports whether the agent of a node may still be making its first steps.
+func (f Facts) hasJustStarted(name string) bool {
+	agent := f.agents.value[name]
+	return agent.Running && !agent.HasFailed && f.isWithin(startPatience, agent.Started)
+}
+
+// isStarting reports whether the agent of a node is in the middle of a normal start or restart.
+func (f Facts) isStarting(n node) bool {
+	agent, hasPod := f.agents.value[n.name]
+	last := f.reports.value[n.name]
+	isFirst := last == nil || last.CreationTimestamp.Time.Before(n.created)
+	switch {
+	case n.isDown || agent.HasFailed:
+		return false
+	case !hasPod && isFirst:
+		return f.isWithin(gapPatience, n.created)
+	case !hasPod:
+		return f.isWithin(gapPatience, f.agentStops[last.Status.PodUID])
+	case f.isPodChanging(agent):
+		return true
+	case isFirst && !agent.Ready && f.isWithin(arrivalPatience, n.created): // it may be waiting for kube-proxy
+		return true
+	}
+	report := f.currentReport(n)
+	isIncomplete := !agent.Ready || lacksPodNetwork(n) || report == nil || slices.ContainsFunc(report.Status.Conditions, isUsualAtStart)
+	return isIncomplete && f.hasJustStarted(n.name)
+}
+
+// isUsualAtStart reports whether a condition only says that an agent is not ready yet.
+func isUsualAtStart(c metav1.Condition) bool {
+	return c.Reason == "Starting" || c.Reason == "NotReady" || c.Reason == "NetworkNotReady"
+}
+
+// isLeaving reports whether a drained node has been switched off a short time ago.
+func (f Facts) isLeaving(n node) bool {
+	isOff := n.isDown || strings.Contains(n.whyUnready, "shutting down")
+	return n.isDrained && isOff && f.isWithin(removalPatience, n.readySince)
+}
+
+// isInOperation reports whether a note explains why a node gives no evidence.
+func (f Facts) isInOperation(n node) bool { return f.isStarting(n) || f.isLeaving(n) }
+
+func awaitedNote(code, cause string, nodes []string) Finding {
+	return Finding{
+		Code: code, State: Note, IsAwaited: true, Cause: cause, Nodes: nodes,
+		Next: "To wait for it:", Command: advice.Own("status --wait"),
+	}
+}
+
+func (f Facts) startingAgentFinding(nodes []node) Finding {
+	names := namesOf(nodes)
+	found := awaitedNote("AgentStarting", fmt.Sprintf("The agent is starting or being replaced on %s.", nameAll("node", names)), names)
+	found.effects = NewPods | Traffic
+	if agent, hasPod := f.agents.value[names[0]]; hasPod {
+		change := "was created"
+		if agent.Terminating {
+			change = "began to terminate"
+		}
+		found.Evidence = []string{fmt.Sprintf("Pod %s %s %s ago.", agent.Pod, change, f.age(agent.Changed))}
+	}
+	return found
+}
+
+func leavingNodeFinding(names []string) Finding {
+	return Finding{
+		Code: "NodeLeaving", State: Note, IsAwaited: true, Nodes: names, effects: NewPods | Traffic | ClusterIPs,
+		Cause: sentence(fmt.Sprintf("%s %s drained, and switched off or restarting", nameAll("node", names), output.IsOrAre(len(names)))),
+		Next:  "If the machine does not come back, delete its Node:", Command: advice.Kubectl("delete node %s", names[0]),
+	}
+}
+
+// addRemovedNodes reports the deleted Nodes that still have blocks or a TunnelEndpoint.
+func (f Facts) addRemovedNodes(p *Part, earlier causes, names []string) {
+	var recent, overdue []string
+	for _, name := range names {
+		if removed, isKnown := f.nodeRemovals[name]; isKnown && !f.isWithin(removalPatience, removed) {
+			overdue = append(overdue, name)
+		} else {
+			recent = append(recent, name)
+		}
+	}
+	describe := func(names []string) string {
+		return sentence(nameAll("node", names) + verbFor(len(names), " was deleted, and its", " were deleted, and their") + " blocks or routes are not released yet")
+	}
+	if cause := earlier.withCode(collectorDown); cause != nil && len(names) > 0 {
+		cause.affect(names...)
+		p.explain(cause, describe(names))
+		return
+	}
+	if len(recent) > 0 {
+		p.add(Finding{Code: string(tunnels.NodeMissing), State: Note, Nodes: recent, Cause: describe(recent), Next: "Do nothing: the collector releases them within minutes."})
+	}
+	if len(overdue) > 0 {
+		p.add(Finding{
+			Code: string(tunnels.NodeMissing), State: Failed, Nodes: overdue, Cause: describe(overdue),
+			Evidence: []string{fmt.Sprintf("Node %s was deleted at %s.", overdue[0], f.timeAndAge(f.nodeRemovals[overdue[0]]))},
+			Next:     "Read the collector's log. To see what is left:", Command: advice.Own("check"),
+		})
+	}
+}
+
+// addRollout reports agents that differ in their version, or in the revision of their DaemonSet.
+func (f Facts) addRollout(p *Part, versions groups[string, node]) {
+	revisionOf := map[string]string{} // by DaemonSet
+	isUnfinished, isMoving := false, false
+	for _, n := range f.nodes.value {
+		if agent, hasPod := f.agents.value[n.name]; hasPod && !n.isDown {
+			isUnfinished = isUnfinished || cmp.Or(revisionOf[agent.DaemonSet], agent.Revision) != agent.Revision
+			revisionOf[agent.DaemonSet] = agent.Revision
+			isMoving = isMoving || f.isWithin(arrivalPatience, agent.Changed)
+		}
+	}
+	found := Finding{
+		Code: "RolloutUnfinished", State: Warning, IsAwaited: isUnfinished, Cause: "A rollout has replaced only some of the agents.",
+		Next: "See whether the rollout goes on:", Command: advice.Kubectl("get daemonset -A -l " + ofAllod),
+	}
+	if len(versions.keys) > 1 {
+		var each []string
+		for _, version := range slices.Sorted(maps.Keys(versions.values)) {
+			each = append(each, version+" on "+nameAll("node", namesOf(versions.values[version])))
+		}
+		found.Code, found.Cause = "VersionSkew", "The agents have different versions. That is normal only during an upgrade."
+		found.Evidence = []string{"They run " + listing.FirstFew(each) + "."}
+	} else if !isUnfinished {
+		return
+	}
+	if isUnfinished && isMoving {
+		found.State = Note
+	}
+	p.add(found)
+}

@@ -1,0 +1,292 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package diagnose
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math/big"
+	"net/netip"
+	"slices"
+	"time"
+
+	"go4.org/netipx"
+
+	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/agent/internal/listing"
+	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// judgePools checks that the pools are active, have room, and fit the nodes' network configuration.
+func judgePools(f Facts, earlier causes) Part {
+	if f.snapshot.err != nil {
+		return unreadPart(Pools, theRecords, f.snapshot.err)
+	}
+	s := f.snapshot.value
+	p := Part{Name: Pools, State: OK}
+	pools := s.AllPools()
+	if len(pools) == 0 {
+		p.Summary = "none"
+		p.add(f.noPoolsFinding())
+		return p
+	}
+	f.addAuditFindings(&p, earlier)
+
+	standings := snapshot.Standings(pools)
+	isFull := map[poolPart]bool{}
+	var active []ipam.PoolUtilization
+	inactive := 0
+	for i, u := range snapshot.Gather(s, f.countAddresses) {
+		f.addPendingEdit(&p, pools[i])
+		standing := standings[u.Name]
+		if standing.Serves() {
+			active = append(active, u)
+			f.addPoolWithoutNodes(&p, pools[i])
+			f.addRangesWithoutLabels(&p, pools[i])
+			isFull[poolPart{pool: u.Name}] = u.Available.Sign() == 0
+			for _, r := range u.Ranges {
+				isFull[poolPart{u.Name, r.Range.String()}] = r.Available.Sign() == 0
+			}
+		}
+		if !standing.Intended() {
+			inactive++
+		}
+		if standing.Status == snapshot.NotAdmitted {
+			f.addInactivePool(&p, u.Name)
+		}
+	}
+
+	if f.nodes.err != nil { // The pools cannot be compared with the nodes. The part Agents says why.
+		p.worsen(Unknown)
+	}
+	demands := f.listDemands()
+	starved := f.findIrreplaceablePools(demands, isFull)
+	for _, u := range active {
+		switch whole := (poolPart{pool: u.Name}); {
+		case isFull[whole]:
+			addFullPart(&p, f.fullPoolFinding(u), starved[whole])
+		case len(u.Ranges) > 0:
+			f.addFullRanges(&p, u, starved)
+		case percentUsed(u.Usage) >= nearlyFull:
+			p.add(f.nearlyFullFinding(u))
+		}
+	}
+	f.addLeftoverGuards(&p)
+	f.addPoolsWithoutGateway(&p, demands)
+	addPoolsOfLastResort(&p, demands)
+	f.addUnservedNodes(&p, append(slices.Clone(earlier), &p), demands)
+	f.addPoolsOverNodes(&p, demands)
+	for _, space := range s.Spaces() {
+		f.addBroadcastUsers(&p, space)
+	}
+	if f.isEmbedded && len(active) == 0 {
+		p.add(Finding{
+			Code: "NoActivePool", State: Failed, Cause: "No pool is active, so no container gets an IP.",
+			Next: "See the status of each pool:", Command: advice.Own("show"),
+		})
+	}
+	p.Summary = summarizePools(active, len(pools), inactive)
+	return p
+}
+
+// countAddresses counts the addresses of the pools of one address space, and of their ranges. Free addresses that no
+// pod would get count as reserved.
+func (f Facts) countAddresses(s snapshot.Snapshot) []ipam.PoolUtilization {
+	reserveRest := func(u *pool.Usage) { u.Reserved, u.Available = new(big.Int).Add(u.Reserved, u.Available), new(big.Int) }
+	all := s.Utilization(s.Reserved()).Pools
+	for i, u := range all {
+		if view.Fullness(s, s.Pools[i], u.Usage).IsFull() || f.isRefusedAsFull(poolPart{pool: u.Name}, u.Usage) {
+			reserveRest(&all[i].Usage)
+		}
+		for j, r := range u.Ranges {
+			if view.FullnessOfRange(s, s.Pools[i], r).IsFull() || f.isRefusedAsFull(poolPart{u.Name, r.Range.String()}, r.Usage) {
+				reserveRest(&u.Ranges[j].Usage)
+			}
+		}
+	}
+	return all
+}
+
+// nearlyFull is the percentage of used IPs from which status warns. The alert has the same threshold.
+const nearlyFull = 90
+
+func summarizePools(active []ipam.PoolUtilization, total, inactive int) string {
+	var full, fullRanges, fullest int
+	for _, u := range active {
+		fullest = max(fullest, percentUsed(u.Usage))
+		if u.Available.Sign() == 0 {
+			full++
+		}
+		for _, r := range u.Ranges {
+			fullest = max(fullest, percentUsed(r.Usage))
+			if r.Available.Sign() == 0 {
+				fullRanges++
+			}
+		}
+	}
+	switch {
+	case full > 0:
+		return fmt.Sprintf("%d of %d full", full, total)
+	case fullRanges > 0:
+		return output.Count(fullRanges, "range") + " full"
+	case inactive > 0 || len(active) == 0:
+		return fmt.Sprintf("%d of %d not active", total-len(active), total)
+	}
+	return fmt.Sprintf("%d active, %s%d%% used", len(active), verbFor(len(active), "", "up to "), fullest)
+}
+
+// countUsable returns the number of IPs that are not reserved.
+func countUsable(u pool.Usage) *big.Int { return new(big.Int).Sub(u.Capacity, u.Reserved) }
+
+// percentUsed returns the share of the usable IPs that are not available, rounded down.
+func percentUsed(u pool.Usage) int {
+	usable := countUsable(u)
+	if usable.Sign() == 0 {
+		return 100
+	}
+	used := new(big.Int).Sub(usable, u.Available)
+	return int(used.Mul(used, big.NewInt(100)).Div(used, usable).Int64())
+}
+
+func (f Facts) noPoolsFinding() Finding {
+	found := Finding{
+		Code: "NoPools", State: Failed, Nodes: namesOf(f.nodes.value), effects: NewPods,
+		Cause: "No IPPool exists, so no pod gets an IP.",
+		Next:  "Create a pool. Set the chart value podCIDR, or check the CIDR in the release's default-pool.yaml and run:", Command: advice.Kubectl("apply -f default-pool.yaml"),
+	}
+	if f.isEmbedded {
+		found.Cause = "No IPPool exists, so no container gets an IP."
+		found.Next, found.Command = "Create a pool:", advice.Own("apply -f POOL.yaml")
+	}
+	return found
+}
+
+// addInactivePool reports a pool that has not been activated since its last change.
+func (f Facts) addInactivePool(p *Part, name string) {
+	if f.isEmbedded { // the audit reports it
+		return
+	}
+	if f.isCollectorDown() { // the collector's finding names the pool
+		p.worsen(Failed)
+		return
+	}
+	p.add(Finding{
+		Code: "PoolNotActive", State: Failed, Pools: []string{name}, effects: NewPods,
+		Cause: fmt.Sprintf("Pool %s is not active yet. The collector activates a new or changed pool within seconds.", name),
+		Next:  "If this lasts, read the collector's log, or activate the pool yourself:", Command: advice.Own("apply -f POOL.yaml"),
+	})
+}
+
+// addPoolWithoutNodes warns of an active pool whose nodeSelector matches no node. The nodes may be yet to come.
+func (f Facts) addPoolWithoutNodes(p *Part, active pool.Pool) {
+	isSelected := func(n node) bool { return active.Excludes(pool.Node{Name: n.name, Labels: n.labels}) == "" }
+	if f.nodes.err != nil || len(f.nodes.value) == 0 || f.scope == oneNode || slices.ContainsFunc(f.nodes.value, isSelected) {
+		return
+	}
+	p.add(Finding{
+		Code: "PoolSelectsNoNode", State: Warning, Pools: []string{active.Name},
+		Cause: fmt.Sprintf("Pool %s is active, but its nodeSelector %q matches no node.", active.Name, active.Spec.NodeSelector),
+		Next:  "Correct the selector, or label the nodes:", Command: advice.Kubectl("get nodes --show-labels"),
+	})
+}
+
+func showAddressesCommand(poolName string) advice.Command {
+	return advice.Own("show addresses --pool %s", poolName)
+}
+
+// fullPoolFinding returns the finding for a pool without a free IP. That is only a warning while nobody needs the
+// pool, because an operator may have added another pool for this very reason.
+func (f Facts) fullPoolFinding(u ipam.PoolUtilization) Finding {
+	found := Finding{
+		Code: "PoolFull", State: Warning, Pools: []string{u.Name}, effects: NewPods,
+		Cause: fmt.Sprintf("Pool %s is full (%s/%s).", u.Name, u.Allocated, countUsable(u.Usage)),
+		Next:  view.AdviseGrowth(len(u.Ranges)) + ", or see who uses it:", Command: showAddressesCommand(u.Name),
+	}
+	if countUsable(u.Usage).Sign() == 0 {
+		found.Code, found.Cause = "PoolReserved", fmt.Sprintf("All %s IPs of pool %s (%s) are reserved.", u.Capacity, u.Name, u.CIDR)
+		found.Next, found.Command = "Shrink the reservation, or add a pool:", advice.Own("show reservations")
+		return found
+	}
+	if u.Cooling.Sign() > 0 {
+		found.Cause = fmt.Sprintf("Pool %s is full (%s/%s in use, %s in cooldown).", u.Name, u.Allocated, countUsable(u.Usage), u.Cooling)
+	}
+	found.Evidence = append(found.Evidence, f.describeUse(u.Name, u.CIDR.Contains, u.Cooling.Sign() > 0)...)
+	return found
+}
+
+// describeUse names the users of some IPs of a pool. If waiting helps, it says first for how long.
+func (f Facts) describeUse(poolName string, isCounted func(netip.Addr) bool, awaitsCooldown bool) (evidence []string) {
+	users, firstRelease := f.inspectPool(poolName, isCounted)
+	if awaitsCooldown {
+		free := firstRelease.Add(f.snapshot.value.Settings().IPCooldown)
+		evidence = append(evidence, fmt.Sprintf("The first cooldown ends at %s.", output.Time(free)))
+	}
+	if len(users) > 0 {
+		evidence = append(evidence, "Used by "+listing.FirstFew(users)+".")
+	}
+	return evidence
+}
+
+// inspectPool returns the users of a pool with their number of IPs, the largest first, and the earliest release of
+// an IP that is still in cooldown. It looks only at the IPs for which isCounted is true.
+func (f Facts) inspectPool(name string, isCounted func(netip.Addr) bool) (users []string, firstRelease time.Time) {
+	s := f.snapshot.value.OfPool(name)
+	counts := map[string]int{}
+	for _, b := range s.Blocks {
+		if of, _ := s.PoolOf(b.Pool, b.CIDR); of.Name != name {
+			continue
+		}
+		for addr, slot := range b.All() {
+			switch {
+			case !isCounted(addr):
+			case slot.State == block.Cooling:
+				if firstRelease.IsZero() || slot.Released.Before(firstRelease) {
+					firstRelease = slot.Released
+				}
+			case slot.Active.Namespace != "":
+				counts["namespace "+slot.Active.Namespace]++
+			case slot.Active.Network != "":
+				counts["network "+slot.Active.Network]++
+			default:
+				counts["nodes and others"]++
+			}
+		}
+	}
+	byCount := func(a, b string) int { return cmp.Or(cmp.Compare(counts[b], counts[a]), cmp.Compare(a, b)) }
+	for _, user := range slices.SortedFunc(maps.Keys(counts), byCount) {
+		users = append(users, fmt.Sprintf("%s (%d)", user, counts[user]))
+	}
+	return users, firstRelease
+}
+
+func (f Facts) nearlyFullFinding(u ipam.PoolUtilization) Finding {
+	return Finding{
+		Code: "PoolNearlyFull", State: Warning, Pools: []string{u.Name},
+		Cause: fmt.Sprintf("Pool %s is %d%% full, with %s of %s IPs free.", u.Name, percentUsed(u.Usage), u.Available, countUsable(u.Usage)),
+		Next:  "Add a pool, or see who uses it:", Command: showAddressesCommand(u.Name),
+	}
+}
+
+// addBroadcastUsers warns of pods that have the broadcast address of their pool. Older versions assigned it.
+func (f Facts) addBroadcastUsers(p *Part, s snapshot.Snapshot) {
+	finder := snapshot.NewFinder(s)
+	for _, candidate := range s.Pools {
+		for _, at := range finder.Find(netipx.PrefixLastIP(candidate.Spec.CIDR)) {
+			if at.Slot.State != block.Allocated || at.Pool.Name != candidate.Name || view.WarnOfBroadcast(at) == "" {
+				continue
+			}
+			p.add(Finding{
+				Code: "BroadcastInUse", State: Warning, Pools: []string{candidate.Name},
+				Cause:    fmt.Sprintf("The broadcast address %s of pool %s is in use, so other pods of the pool may not reach it.", at.Addr, candidate.Name),
+				Evidence: []string{"It is allocated to " + at.Slot.DescribeOwner() + "."},
+				Next:     "For the remedy:", Command: advice.Own("who-has %s", at.Addr.String()),
+			})
+		}
+	}
+}

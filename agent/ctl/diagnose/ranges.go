@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package diagnose
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// poolPart names a range of a pool as pool.AddressRange.String does, or with an empty addressRange the whole pool.
+type poolPart struct{ pool, addressRange string }
+
+// listParts returns the ranges of a pool that pool.Select has returned, or the whole pool if it has none.
+func listParts(p pool.Pool) (parts []poolPart) {
+	for _, r := range p.Spec.Ranges {
+		parts = append(parts, poolPart{p.Name, r.String()})
+	}
+	if len(parts) == 0 {
+		return []poolPart{{pool: p.Name}}
+	}
+	return parts
+}
+
+// addFullRanges reports the ranges of a pool that are full or nearly full, although the pool has free IPs. As with
+// a pool, that is only a warning while nobody needs the range.
+func (f Facts) addFullRanges(p *Part, u ipam.PoolUtilization, starved map[poolPart][]string) {
+	for _, r := range u.Ranges {
+		name := fmt.Sprintf("Range %s of pool %s", ipam.DescribeRange(r.Range), u.Name)
+		found := Finding{
+			Code: "RangeFull", State: Warning, Pools: []string{u.Name}, effects: NewPods,
+			Next: "Add addresses to the range, or see who uses it:", Command: showAddressesCommand(u.Name),
+		}
+		switch usable := countUsable(r.Usage); {
+		case percentUsed(r.Usage) < nearlyFull:
+			continue
+		case r.Available.Sign() > 0:
+			found.Code, found.effects = "RangeNearlyFull", 0
+			found.Cause = fmt.Sprintf("%s is %d%% full, with %s of %s IPs free.", name, percentUsed(r.Usage), r.Available, usable)
+		case usable.Sign() == 0:
+			found.Cause = name + " has only reserved IPs."
+			found.Next, found.Command = "Add addresses to the range, or shrink the reservation:", advice.Own("show reservations")
+		case r.Cooling.Sign() > 0:
+			found.Cause = fmt.Sprintf("%s is full (%s/%s in use, %s in cooldown).", name, r.Allocated, usable, r.Cooling)
+		default:
+			found.Cause = fmt.Sprintf("%s is full (%s/%s).", name, r.Allocated, usable)
+		}
+		found.Evidence = f.describeUse(u.Name, r.Range.Contains, r.Available.Sign() == 0 && r.Cooling.Sign() > 0)
+		addFullPart(p, found, starved[poolPart{u.Name, r.Range.String()}])
+	}
+}
+
+// addRangesWithoutLabels warns of the ranges that no container of a single host can use.
+func (f Facts) addRangesWithoutLabels(p *Part, active pool.Pool) {
+	for _, r := range active.Spec.Ranges {
+		hasSelector := r.NamespaceSelector != "" || r.PodSelector != ""
+		if f.isEmbedded && hasSelector {
+			p.add(Finding{
+				Code: "RangeNeedsLabels", State: Warning, Pools: []string{active.Name},
+				Cause: fmt.Sprintf("Range %s of pool %s assigns no IPs, because its selectors need labels and one host has none.", ipam.DescribeRange(r), active.Name),
+				Next:  "Remove the selectors from the range:", Command: advice.Own("apply -f POOL.yaml"),
+			})
+		}
+	}
+}
+
+// addPendingEdit warns of a change of the CIDR, the gateway or the ranges that is not in effect.
+func (f Facts) addPendingEdit(p *Part, edited pool.Pool) {
+	if edited.Edit == nil || edited.Deleting {
+		return
+	}
+	p.add(Finding{
+		Code: "PoolEditPending", State: Warning, Pools: []string{edited.Name},
+		Cause:    fmt.Sprintf("An edit of pool %s is not in effect, so its former settings apply.", edited.Name),
+		Evidence: []string{sentence(store.DescribeEdit(*edited.Edit))},
+		Next:     "Remove the obstacle, or undo the edit. For the settings in effect:", Command: advice.Own("explain pool %s", edited.Name),
+	})
+}
+
+// addLeftoverGuards warns of the reservations that Allod has written for ranges that no pool has any more. That is
+// the state after a rollback of the CRDs, when the reservation alone keeps pods out of the rest of the subnet.
+func (f Facts) addLeftoverGuards(p *Part) {
+	s := f.snapshot.value
+	for _, r := range s.Reservations {
+		isInUse := slices.ContainsFunc(s.AllPools(), func(of pool.Pool) bool { return store.IsGuardOfRanges(r.Name, of) })
+		if !r.IsGuard() || isInUse {
+			continue
+		}
+		p.add(Finding{
+			Code: "RangesLost", State: Warning,
+			Cause:    fmt.Sprintf("Reservation %s is left over from ranges or an address space that no pool has any more, and withholds their IPs.", r.Name),
+			Evidence: []string{"A rollback of the CRDs removes spec.ranges and spec.addressSpace from all pools."},
+			Next:     "Apply the pool with its ranges again; if it had an address space, delete it with kubectl first. Only if pods may get any IP of its CIDR, run:",
+			Command:  advice.Own("delete ipreservation/%s", r.Name),
+		})
+	}
+}

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package diagnose
+
+import (
+	"math/big"
+	"strings"
+	"testing"
+
+	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/pool"
+)
+
+func TestUnnamedRangeWithSeveralEntries(t *testing.T) {
+	r := pool.AddressRange{Addresses: []pool.Interval{"10.0.0.0-10.0.0.3", "10.0.0.9"}}
+	none, five := new(big.Int), big.NewInt(5)
+	full := pool.Usage{Capacity: five, Allocated: five, Cooling: none, Reserved: none, Available: none}
+	var f Facts
+	f.journal.value.Refusals = []journal.Entry{{Error: "range " + ipam.DescribeRange(r) + " of pool lan is full: 5 of 5 IPs are in use"}}
+	if !f.isRefusedAsFull(poolPart{"lan", r.String()}, full) {
+		t.Error("the refusal is not recognised")
+	}
+
+	var p Part
+	f.addFullRanges(&p, ipam.PoolUtilization{Name: "lan", Ranges: []ipam.RangeUtilization{{Range: r, Usage: full}}}, nil)
+	if len(p.findings) != 1 || !strings.HasPrefix(p.findings[0].Cause, "Range 10.0.0.0-10.0.0.3 (+1 more) of pool lan is full") {
+		t.Errorf("got %+v", p)
+	}
+}
+
+// An operator need not add addresses if the range is full only until a cooldown ends.
+func TestFullRangeSaysWhenItsCooldownEnds(t *testing.T) {
+	none, one := new(big.Int), big.NewInt(1)
+	for wantEvidence, u := range []pool.Usage{{Allocated: one, Cooling: none}, {Allocated: none, Cooling: one}} {
+		u.Capacity, u.Reserved, u.Available = one, none, none
+		var p Part
+		r := ipam.RangeUtilization{Range: pool.AddressRange{Addresses: []pool.Interval{"10.0.0.9"}}, Usage: u}
+		Facts{}.addFullRanges(&p, ipam.PoolUtilization{Name: "lan", Ranges: []ipam.RangeUtilization{r}}, nil)
+		if len(p.findings) != 1 || len(p.findings[0].Evidence) != wantEvidence {
+			t.Errorf("%s cooling: got %+v", u.Cooling, p.findings)
+		}
+	}
+}

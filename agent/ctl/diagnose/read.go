@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package diagnose
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	networkingv1 "k8s.io/api/networking/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/pager"
+
+	"github.com/allod/allod/agent/ctl/agents"
+	"github.com/allod/allod/agent/ctl/check"
+	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/owners"
+	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/agent/ctl/tunnels"
+	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/internal/apiclient"
+	"github.com/allod/allod/agent/internal/preflight"
+	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/gc/snapshot"
+)
+
+// QueueReader is implemented by the embedded store, which has the DEL queue beside its file.
+type QueueReader interface {
+	ReadQueue() (Queue, error)
+}
+
+// JournalReader is implemented by the embedded store, which has the history journal beside its file.
+type JournalReader interface {
+	ReadJournalHealth(since time.Time) (journal.Health, error)
+}
+
+// Reader gathers all facts of one store.
+type Reader struct {
+	Store    store.Store
+	Path     string // of an embedded store
+	Host     check.Host
+	Progress *output.Progress
+}
+
+// Read returns the facts. A source that fails leaves its error in them. On a cluster it lists each kind once, unless the
+// audit has to confirm a finding.
+func (r Reader) Read(ctx context.Context) Facts {
+	defer r.Progress.Clear()
+	cluster, isCluster := r.Store.Cluster()
+	f := Facts{storeName: r.Store.String(), now: time.Now(), isEmbedded: !isCluster}
+	s, err := store.ReadCompact(ctx, r.Store, r.Progress)
+	isRefusal := store.IsForbidden(err) || apierrors.IsNotFound(err)
+	if err != nil && !isRefusal {
+		f.unreachable = err
+		return f
+	}
+	f.snapshot, f.audit.err = sourceOf(s.AsOf(s.At), err), err
+	auditor := check.Auditor{Store: r.Store, Path: r.Path, Host: r.Host, Progress: r.Progress, StartsNoPods: true}
+	if isCluster {
+		f.readCluster(ctx, cluster, s, auditor)
+		return f
+	}
+	if err == nil {
+		f.audit = sourceOf(auditor.Audit(ctx, s))
+	}
+	if embedded, ok := r.Store.(QueueReader); ok {
+		f.queue = sourceOf(embedded.ReadQueue())
+	}
+	if embedded, ok := r.Store.(JournalReader); ok {
+		f.journal = sourceOf(embedded.ReadJournalHealth(f.now.Add(-journalMemory)))
+	}
+	return f
+}
+
+// readCluster adds the facts around the records s.
+func (f *Facts) readCluster(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, auditor check.Auditor) {
+	core, err := apiclient.Core(c.Config)
+	if err != nil {
+		f.unreachable = err
+		return
+	}
+	seen := newInventory(s.AllPools())
+	around, err := check.ReadSurroundings(ctx, c, s, auditor.Progress, seen.visit)
+	if err != nil {
+		f.unreachable = err
+		return
+	}
+	f.takeInventory(seen, around.Owners.Refusal, around.Owners.Refusal)
+	f.reports = sourceOf(agents.Reports(ctx, c))
+	f.now = c.Records.Now() // The audit may take seconds, in which the objects grow old.
+	f.collector = around.Collector
+	f.services = sourceOf(around.Owners.LoadBalancers.All())
+	f.setTunnels(tunnels.NewFacts(f.snapshot.value, around.Endpoints, around.ServiceRanges, around.Owners), around.EndpointsErr)
+	settings, configMap, err := preflight.ReadKubeProxy(ctx, core, seen.listTellingNodes(), seen.proxySample)
+	f.kubeProxy = sourceOf(proxySettings{settings, owners.LastWrite(configMap)}, cmp.Or(around.Owners.Refusal, err))
+	f.hasPolicies = sourceOf(readHasPolicies(ctx, c.Config))
+	f.readEvidence(ctx, core)
+	if f.snapshot.err == nil {
+		f.audit = sourceOf(auditor.AuditCluster(ctx, c, s, around))
+	}
+	isMigrating := slices.ContainsFunc(f.audit.value.Problems, func(p view.Problem) bool { return p.Code == audit.MoveUnderWay })
+	f.isMigrating = sourceOf(isMigrating, f.audit.err)
+}
+
+func (f *Facts) setTunnels(network tunnels.Facts, err error) {
+	if f.tunnels.err = err; err == nil {
+		f.tunnels.value, f.hasNetwork = network.List(), network.View().IsRunning
+	}
+}
+
+// forEach lists objects page by page, and calls visit for each. T is the type of the list's items.
+func forEach[T any, L runtime.Object](ctx context.Context, list func(context.Context, metav1.ListOptions) (L, error), options metav1.ListOptions, visit func(*T)) error {
+	pages := pager.New(func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) { return list(ctx, o) })
+	pages.PageBufferSize = 0 // The default keeps ten more pages in memory.
+	return pages.EachListItem(ctx, options, func(o runtime.Object) error {
+		if item, ok := any(o).(*T); ok {
+			visit(item)
+		}
+		return nil
+	})
+}
+
+// readHasPolicies reports whether any NetworkPolicy exists. It reads the metadata of at most one.
+func readHasPolicies(ctx context.Context, cfg *rest.Config) (bool, error) {
+	api, err := apiclient.Metadata(cfg)
+	if err != nil {
+		return false, err
+	}
+	page, err := api.Resource(networkingv1.SchemeGroupVersion.WithResource("networkpolicies")).List(ctx, metav1.ListOptions{Limit: 1})
+	if err != nil {
+		return false, err
+	}
+	return len(page.Items) > 0, nil
+}

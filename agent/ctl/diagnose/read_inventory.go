@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package diagnose
+
+import (
+	"cmp"
+	"maps"
+	"net/netip"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/allod/allod/agent/ctl/agents"
+	"github.com/allod/allod/agent/ctl/owners"
+	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/agent/internal/trust"
+	"github.com/allod/allod/agent/nodepod"
+	"github.com/allod/allod/internal/podstatus"
+	"github.com/allod/allod/internal/staticpod"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// inventory keeps what the rules need of the Nodes and pods, while they are listed. It may see an object twice.
+type inventory struct {
+	pools []pool.Pool
+
+	nodes              map[string]node
+	tellingNodes       map[string]corev1.Node // the first one, and those of the control plane; they tell the distribution
+	agents, collectors map[podName]agents.Agent
+	proxies            map[string]agents.Agent // by node
+	proxySample        []corev1.Pod
+	enforcerSince      map[string]time.Time
+	pending            map[podName]pendingPod
+	foreign            map[podName]foreignPod
+	announcers         map[string]bool
+}
+
+// podName is the namespace and the name of a pod, with a slash between them.
+type podName string
+
+func newInventory(pools []pool.Pool) *inventory {
+	return &inventory{
+		pools: pools, nodes: map[string]node{}, tellingNodes: map[string]corev1.Node{},
+		agents: map[podName]agents.Agent{}, collectors: map[podName]agents.Agent{}, proxies: map[string]agents.Agent{}, enforcerSince: map[string]time.Time{},
+		pending: map[podName]pendingPod{}, foreign: map[podName]foreignPod{}, announcers: map[string]bool{},
+	}
+}
+
+func (in *inventory) visit(o metav1.Object) {
+	switch o := o.(type) {
+	case *corev1.Node:
+		in.addNode(o)
+	case *corev1.Pod:
+		in.addPod(o)
+	}
+}
+
+func (in *inventory) addNode(whole *corev1.Node) {
+	if cmp.Or(whole.Labels[corev1.LabelOSStable], "linux") != "linux" {
+		return
+	}
+	in.nodes[whole.Name] = describeNode(whole)
+	if _, isControlPlane := whole.Labels["node-role.kubernetes.io/control-plane"]; isControlPlane || len(in.tellingNodes) == 0 {
+		in.tellingNodes[whole.Name] = *whole
+	}
+}
+
+func (in *inventory) listTellingNodes() []corev1.Node { return sortedValues(in.tellingNodes) }
+
+// removalTaints are the taints with which the Cluster Autoscaler and Karpenter drain a node, and the one with which an
+// operator says that its machine is off.
+var removalTaints = []string{"ToBeDeletedByClusterAutoscaler", "karpenter.sh/disrupted", corev1.TaintNodeOutOfService}
+
+func describeNode(whole *corev1.Node) node {
+	n := node{name: whole.Name, labels: whole.Labels, created: whole.CreationTimestamp.Time}
+	if n.labels == nil { // to package pool, nil labels are unknown ones
+		n.labels = map[string]string{}
+	}
+	n.isDrained = whole.Spec.Unschedulable || whole.DeletionTimestamp != nil ||
+		slices.ContainsFunc(whole.Spec.Taints, func(t corev1.Taint) bool { return slices.Contains(removalTaints, t.Key) })
+	for _, a := range whole.Status.Addresses {
+		if addr, err := netip.ParseAddr(a.Address); err == nil {
+			n.addrs = append(n.addrs, addr)
+			if a.Type == corev1.NodeInternalIP {
+				n.internal = cmp.Or(n.internal, addr)
+			}
+		}
+	}
+	for _, c := range whole.Status.Conditions {
+		if c.Type != corev1.NodeReady {
+			continue
+		}
+		n.isReady, n.isDown, n.readySince = c.Status == corev1.ConditionTrue, c.Status == corev1.ConditionUnknown, c.LastTransitionTime.Time
+		if !n.isReady {
+			n.whyUnready = cmp.Or(c.Message, "its condition Ready is "+string(c.Status))
+		}
+	}
+	return n
+}
+
+func (in *inventory) addPod(pod *corev1.Pod) {
+	name := func() podName { return podName(pod.Namespace + "/" + pod.Name) }
+	if nodecheck.IsKubeProxy(pod.Namespace, pod.Labels) {
+		if !in.proxies[pod.Spec.NodeName].Running { // During an update a node can have two.
+			in.proxies[pod.Spec.NodeName] = agents.Describe(pod)
+		}
+		if in.proxySample == nil {
+			in.proxySample = []corev1.Pod{*pod}
+		}
+	}
+	if announcer := findAnnouncer(pod); announcer != "" {
+		in.announcers[announcer] = true
+	}
+	switch trust.ComponentOf(pod.Labels, pod.Spec.HostNetwork) {
+	case nodepod.OfAgent:
+		if pod.Spec.NodeName != "" {
+			in.agents[name()] = agents.Describe(pod)
+		}
+	case nodepod.OfCollector:
+		in.collectors[name()] = agents.Describe(pod)
+	case nodepod.OfEnforcer:
+		in.enforcerSince[pod.Spec.NodeName] = pod.CreationTimestamp.Time
+	}
+	switch {
+	case pod.Status.Phase == corev1.PodRunning && hasForeignIP(pod, in.pools):
+		in.foreign[name()] = foreignPod{pod.Namespace, pod.Name, pod.Spec.NodeName, pod.Status.PodIP}
+	case lacksSandbox(pod):
+		in.pending[name()] = pendingPod{
+			namespace: pod.Namespace, name: pod.Name, node: pod.Spec.NodeName, since: owners.ScheduledAt(pod),
+			uid: cmp.Or(staticpod.UID(pod.Annotations), string(pod.UID)), objectUID: string(pod.UID),
+		}
+	}
+}
+
+// lacksSandbox reports whether a scheduled pod has yet to get its IP.
+func lacksSandbox(pod *corev1.Pod) bool {
+	isStarting := pod.Status.Phase == corev1.PodPending && pod.Spec.NodeName != "" && pod.DeletionTimestamp == nil
+	return isStarting && !pod.Spec.HostNetwork && pod.Status.PodIP == "" && !podstatus.HasSandbox(pod)
+}
+
+// takeInventory sets the facts about Nodes and pods, or the errors of their lists.
+func (f *Facts) takeInventory(in *inventory, errNodes, errPods error) {
+	if f.nodes.err = errNodes; errNodes == nil {
+		f.nodes.value = sortedValues(in.nodes)
+	}
+	f.agents.err, f.collectorPods.err, f.pods.err = errPods, errPods, errPods
+	if errPods != nil {
+		return
+	}
+	f.agents = sourceOf(agents.Choose(sortedValues(in.agents)))
+	f.collectorPods.value, f.foreignPods, f.pods.value = sortedValues(in.collectors), sortedValues(in.foreign), sortedValues(in.pending)
+	slices.SortStableFunc(f.pods.value, func(a, b pendingPod) int { return a.since.Compare(b.since) })
+	f.proxyPods, f.enforcerSince, f.announcers = in.proxies, in.enforcerSince, slices.Sorted(maps.Keys(in.announcers))
+}
+
+// sortedValues returns the values of a map in the order of their keys.
+func sortedValues[K cmp.Ordered, V any](m map[K]V) (values []V) {
+	for _, key := range slices.Sorted(maps.Keys(m)) {
+		values = append(values, m[key])
+	}
+	return values
+}

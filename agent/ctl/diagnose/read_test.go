@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package diagnose
+
+import (
+	"log/slog"
+	"slices"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/allod/allod/agent/ctl/agents"
+	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/agent/internal/trust/trusttest"
+	"github.com/allod/allod/internal/staticpod"
+)
+
+func eventIn(namespace string, about types.UID, reason string) *corev1.Event {
+	return &corev1.Event{
+		ObjectMeta:     metav1.ObjectMeta{Namespace: namespace, Name: "event"},
+		InvolvedObject: corev1.ObjectReference{UID: about},
+		Reason:         reason, Message: "from " + namespace, LastTimestamp: metav1.Now(),
+	}
+}
+
+func factsOfPods(pods ...*corev1.Pod) (f Facts) {
+	seen := newInventory(nil)
+	for _, pod := range slices.Concat(pods, pods) { // a list may start over
+		seen.visit(pod)
+	}
+	f.takeInventory(seen, nil, nil)
+	return f
+}
+
+func pendingPodOf(meta metav1.ObjectMeta) *corev1.Pod {
+	return &corev1.Pod{ObjectMeta: meta, Spec: corev1.PodSpec{NodeName: "n1"}, Status: corev1.PodStatus{Phase: corev1.PodPending}}
+}
+
+func TestOnlyEventsOfItsNamespaceAreAboutAPod(t *testing.T) {
+	pod := pendingPodOf(metav1.ObjectMeta{Namespace: "bank", Name: "db", UID: "uid"})
+	for namespace, want := range map[string]string{"bank": "from bank", trusttest.Tenant: ""} {
+		f := factsOfPods(pod)
+		f.readEvidence(t.Context(), trusttest.NewCluster(t, eventIn(namespace, pod.UID, "FailedCreatePodSandBox")).Core)
+		if pods := f.pods; pods.err != nil || len(pods.value) != 1 || pods.value[0].event != want {
+			t.Errorf("an Event in namespace %s: got %+v", namespace, pods)
+		}
+	}
+}
+
+func TestAPodCannotHideAnotherByItsUID(t *testing.T) {
+	pod := pendingPodOf(metav1.ObjectMeta{Namespace: "bank", Name: "db", UID: "uid"})
+	mirror := pendingPodOf(metav1.ObjectMeta{Namespace: trusttest.Tenant, Name: "db", Annotations: map[string]string{staticpod.MirrorKey: "uid", staticpod.HashKey: "uid"}})
+	if pods := factsOfPods(pod, mirror).pods.value; len(pods) != 2 {
+		t.Errorf("got %+v", pods)
+	}
+}
+
+func TestOnlyEventsOfAllodsNamespaceStopAnAgent(t *testing.T) {
+	f := Facts{now: now}
+	f.nodes.value = []node{{name: "n2"}}
+	f.agents.value = map[string]agents.Agent{"n1": {Namespace: "lab"}}
+	f.collectorPods.value = []agents.Agent{{Namespace: "control"}}
+	for namespace, want := range map[string]int{"lab": 1, "control": 1, "kube-system": 1, trusttest.Tenant: 0} {
+		f.readEvidence(t.Context(), trusttest.NewCluster(t, eventIn(namespace, "uid", "Killing")).Core)
+		if len(f.agentStops) != want {
+			t.Errorf("an Event in namespace %s: got %v", namespace, f.agentStops)
+		}
+	}
+}
+
+// The lines are those of the real logger, in both formats.
+func TestFindComplaint(t *testing.T) {
+	type line struct {
+		level   slog.Level
+		message string
+	}
+	refused, accepted, noise := line{slog.LevelError, nodecheck.LogTokenRefused}, line{slog.LevelInfo, nodecheck.LogTokenAccepted}, line{slog.LevelWarn, "no watch"}
+	for _, tt := range []struct {
+		lines []line
+		want  complaintKind
+	}{
+		{nil, noComplaint},
+		{[]line{{slog.LevelInfo, "a DEL is queued"}}, noComplaint},
+		{[]line{noise}, otherWarning},
+		{[]line{refused, noise}, tokenRefused},
+		{[]line{refused, accepted}, noComplaint},
+		{[]line{{slog.LevelError, nodecheck.LogRightsMissing}, noise}, rightsMissing},
+		{[]line{{slog.LevelWarn, nodecheck.LogReportRefused + ", so"}}, reportRefused},
+	} {
+		var text, json strings.Builder
+		const cause = `it says "no"`
+		for _, l := range tt.lines {
+			for _, h := range []slog.Handler{slog.NewTextHandler(&text, nil), slog.NewJSONHandler(&json, nil)} {
+				slog.New(h).Log(t.Context(), l.level, l.message, "err", cause, "pod", `x msg="`+nodecheck.LogTokenRefused)
+			}
+		}
+		for _, log := range []string{text.String(), json.String()} {
+			if got := findComplaint(log); got.kind != tt.want || (got.kind != noComplaint && got.text != cause) {
+				t.Errorf("got %+v, want the kind %d in\n%s", got, tt.want, log)
+			}
+		}
+	}
+}

@@ -1,0 +1,207 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package diagnose
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/agent/internal/listing"
+	"github.com/allod/allod/gc/audit"
+)
+
+// judgeRecords summarises the findings of check that belong to no other part.
+func judgeRecords(f Facts, earlier causes) Part {
+	if f.audit.err != nil {
+		return unreadPart(Records, theRecords, f.audit.err)
+	}
+	r := f.audit.value
+	p := Part{Name: Records, State: OK, Summary: output.Count(r.Summary.Allocated, "IP") + " allocated"}
+	if problems := f.addAuditFindings(&p, earlier); problems > 0 {
+		p.Summary = output.Count(problems, "problem")
+	}
+	if r.Unknown != "" && !f.isEmbedded {
+		p.add(Finding{
+			Code: "OwnersUnknown", State: Unknown, Evidence: []string{r.Unknown},
+			Cause: "The records were not compared with the pods and nodes, because this account may not read them.",
+			Next:  "Bind the ClusterRole allod-viewer or allod-operator to it.",
+		})
+	}
+	if r.Unseen != "" {
+		p.add(Finding{
+			Code: "ContainersUnseen", State: Unknown, Evidence: []string{sentence(r.Unseen)},
+			Cause: "The records were not compared with all containers of this host.",
+			Next:  "Run the command as root on the host, after you have solved the other problems.",
+		})
+	}
+	return p
+}
+
+// partOfProblem returns the part that reports a finding of check, or "" if a part finds that out by itself.
+func (f Facts) partOfProblem(problem view.Problem) PartName {
+	switch problem.Code {
+	case audit.ServiceWaits, audit.UnknownServices:
+		return ""
+	case audit.PoolStatusOutdated:
+		if !f.isEmbedded && f.isAwaitingActivation(poolOfProblem(problem)) {
+			return ""
+		}
+		return Pools
+	case audit.PoolNotAllocatable, audit.PoolInvalid, audit.PoolRefused, audit.PoolTerminating, audit.PoolUnprotected,
+		audit.HostAddressInPool, audit.ReservationInvalid, audit.ConfigurationFaulty:
+		return Pools
+	}
+	return Records
+}
+
+// poolOfProblem returns the name of the pool that a finding of check is about, or "".
+func poolOfProblem(problem view.Problem) string {
+	name, isPool := strings.CutPrefix(problem.Object, "pool ")
+	if !isPool {
+		return ""
+	}
+	return name
+}
+
+// addAuditFindings adds one finding for each code of check that belongs to the part, and returns the number of
+// problems. It leaves out the notices that an operator would not ask about.
+func (f Facts) addAuditFindings(p *Part, earlier causes) (problems int) {
+	type key struct {
+		code     audit.Code
+		severity audit.Severity
+	}
+	var byCode groups[key, view.Problem]
+	for _, problem := range f.audit.value.Problems {
+		isOfInterest := problem.Severity == audit.SeverityProblem ||
+			slices.Contains([]audit.Code{audit.LeakedAddress, audit.MoveUnderWay, audit.PoolTerminating, audit.ForeignAddresses}, problem.Code)
+		if isOfInterest && f.partOfProblem(problem) == p.Name && !f.isConsequence(problem, earlier) {
+			byCode.add(key{problem.Code, problem.Severity}, problem)
+		}
+	}
+	for k, group := range byCode.all {
+		found := f.findingOfProblems(group)
+		if k.severity == audit.SeverityProblem {
+			found.State = Failed
+			problems += len(group)
+		}
+		p.add(found)
+	}
+	return problems
+}
+
+// isConsequence reports whether an earlier finding has the cause of a finding of check.
+func (f Facts) isConsequence(problem view.Problem, earlier causes) bool {
+	return earlier.find(func(c *Finding) bool {
+		switch {
+		case problem.Code == audit.NodeMissing:
+			return c.Code == collectorDown && slices.Contains(c.Nodes, strings.TrimPrefix(problem.Object, "node "))
+		case problem.Code == audit.OccupiedAddress && c.Code == nodeRenamed:
+			old, _ := f.findNode(c.Nodes[0])
+			return problem.Object == "address "+old.internal.String()
+		}
+		return false
+	}) != nil
+}
+
+// findingOfProblems describes the first of several findings of check that have one code, and names the others.
+func (f Facts) findingOfProblems(group []view.Problem) Finding {
+	first := group[0]
+	found := Finding{
+		Code: string(first.Code), State: Note,
+		Cause: sentence(first.Object + output.InSpace(first.AddressSpace) + ": " + first.What), Evidence: []string{sentence(first.Why)}, Next: sentence(first.Action),
+	}
+	if first.Code == audit.PoolNotAllocatable || first.Code == audit.PoolInvalid {
+		found.effects = NewPods
+	}
+	if strings.HasPrefix(first.Action, "nothing") { // check prints an action behind the label "do".
+		found.Next = sentence("do " + first.Action)
+		if first.Code == audit.LeakedAddress {
+			found.Evidence = []string{"The IP is unused, and becomes free again by itself."}
+		}
+	}
+	var objects []string
+	for _, problem := range group {
+		objects = append(objects, problem.Object+output.InSpace(problem.AddressSpace))
+		if name := poolOfProblem(problem); name != "" {
+			found.Pools = append(found.Pools, name)
+		}
+	}
+	if p, exists := f.snapshot.value.In(first.AddressSpace).Pool(poolOfProblem(first)); exists {
+		found.Cause = sentence(fmt.Sprintf("%s (%s): %s", first.Object, p.Spec.CIDR, first.What))
+	}
+	if len(group) > 1 {
+		found.Evidence = append(found.Evidence, "The same applies to "+listing.FirstFew(objects[1:])+".")
+		found.Next, found.Command = found.Next+" To list all:", advice.Own("check")
+	}
+	return found
+}
+
+// judgeUnreachableStore returns the only part of a report whose store has not answered.
+func judgeUnreachableStore(f Facts) Part {
+	found := Finding{
+		Code: "APIServerUnreachable", State: Failed, Cause: sentence(output.OneLine(f.unreachable)),
+		Evidence: []string{"Running pods keep their IPs. If the nodes cannot reach it either, new pods wait."},
+		Next:     "Check the connection and your credentials:", Command: advice.Kubectl("get --raw /readyz"),
+	}
+	p := Part{Name: APIServer, Summary: "unreachable"}
+	if f.isEmbedded {
+		p = Part{Name: Store, Summary: "cannot be read"}
+		found.Code, found.Evidence = "StoreUnreadable", nil
+		// The error of the store has the remedy.
+		found.Next, found.Command = "If you meant a cluster, run:", advice.Own("status --datastore kubernetes")
+	}
+	p.add(found)
+	return p
+}
+
+// judgeMissingInstallation returns the only part of a report on a cluster without Allod's CRDs and pods.
+func judgeMissingInstallation() Part {
+	p := Part{Name: Installation, Summary: "not found"}
+	p.add(Finding{
+		Code: "NotInstalled", State: Failed, Cause: "Allod is not installed: the cluster has neither its CRDs nor its pods.",
+		Next: "Check that this is the right context. Before you install Allod, run:", Command: advice.Own("preflight"),
+	})
+	return p
+}
+
+func judgeEmbeddedStore(f Facts) Part { return Part{Name: Store, State: OK, Summary: f.storeName} }
+
+// Queue is the state of the queue of CNI DELs that the store of a host has not accepted yet.
+type Queue struct {
+	Dir           string
+	Waiting, Dead int
+	Oldest        time.Duration
+}
+
+// judgeQueue checks the DEL queue of one host.
+func judgeQueue(f Facts) Part {
+	if f.queue.err != nil {
+		return unreadPart(DELQueue, "the DEL queue", f.queue.err)
+	}
+	q := f.queue.value
+	p := Part{Name: DELQueue, State: OK, Summary: "empty"}
+	if q.Waiting+q.Dead > 0 {
+		p.Summary = fmt.Sprintf("%d waiting, %d given up", q.Waiting, q.Dead)
+	}
+	if q.Dead > 0 {
+		p.add(Finding{
+			Code: "DELsGivenUp", State: Failed,
+			Cause: fmt.Sprintf("The store has refused %s for good, so IPs stay allocated.", output.Count(q.Dead, "CNI DEL")),
+			Next:  "Each file in " + q.Dir + "/dead has the error. To release the IPs of stopped containers:", Command: advice.Own("release --stopped"),
+		})
+	}
+	if q.Waiting > 0 {
+		p.add(Finding{
+			Code: "DELsQueued", State: Warning,
+			Cause:    fmt.Sprintf("The store has not accepted %s yet, so IPs stay allocated.", output.Count(q.Waiting, "CNI DEL")),
+			Evidence: []string{fmt.Sprintf("The oldest file in %s has waited for %s.", q.Dir, f.age(f.now.Add(-q.Oldest)))},
+			Next:     "The next container that starts or stops completes them. To release the IPs now:", Command: advice.Own("release --stopped"),
+		})
+	}
+	return p
+}

@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package diagnose
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/allod/allod/agent/internal/advice"
+)
+
+// State is the verdict on a part, or the severity of a finding.
+type State string
+
+// The states. Scripts may rely on these values.
+const (
+	Unused  State = "unused" // the cluster does not use this part
+	OK      State = "ok"
+	Note    State = "note" // only for findings: worth knowing, and the part stays ok
+	Warning State = "warning"
+	Unknown State = "unknown"
+	Failed  State = "failed"
+)
+
+// severity orders the states. A higher number is worse.
+func (s State) severity() int {
+	return slices.Index([]State{Unused, OK, Note, Warning, Unknown, Failed}, s)
+}
+
+// PartName names a part of the report.
+type PartName string
+
+// The parts. A cluster has those from Agents to Policies. One host has Pools, Records and those from Store on.
+const (
+	Agents       PartName = "Agents"
+	Collector    PartName = "Collector"
+	Pools        PartName = "Pools"
+	Network      PartName = "Network"
+	Pods         PartName = "Pods"
+	Services     PartName = "Services"
+	Records      PartName = "Records"
+	KubeProxy    PartName = "kube-proxy"
+	Policies     PartName = "Policies"     // only if the cluster has NetworkPolicies or Allod's enforcer
+	Installation PartName = "Installation" // the only part if Allod is not installed
+	APIServer    PartName = "API server"   // the only part if the API server is unreachable
+	Store        PartName = "Store"
+	DELQueue     PartName = "DEL queue"
+	ADDs         PartName = "CNI ADDs"
+	Journal      PartName = "Journal"
+)
+
+// Report is the diagnosis.
+type Report struct {
+	Store string
+	At    time.Time
+	Parts []Part
+	// Findings has the worst findings first.
+	Findings []Finding
+}
+
+// IsHealthy reports whether no finding is a problem.
+func (r Report) IsHealthy() bool { return !slices.ContainsFunc(r.Findings, Finding.IsProblem) }
+
+// AboutNode returns the findings that affect a node.
+func (r Report) AboutNode(name string) []Finding {
+	return r.filter(func(f Finding) bool { return f.affectsAllNodes || slices.Contains(f.Nodes, name) })
+}
+
+// AboutPool returns the findings that affect a pool.
+func (r Report) AboutPool(name string) []Finding {
+	return r.filter(func(f Finding) bool { return slices.Contains(f.Pools, name) })
+}
+
+// AboutPart returns the findings of a part.
+func (r Report) AboutPart(name PartName) []Finding {
+	return r.filter(func(f Finding) bool { return f.Part == name })
+}
+
+// Unread returns the findings about the sources that could not be read.
+func (r Report) Unread() []Finding { return r.filter(func(f Finding) bool { return f.isUnread }) }
+
+func (r Report) filter(matches func(Finding) bool) []Finding {
+	return slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool { return !matches(f) })
+}
+
+// Part is the verdict on one part of Allod.
+type Part struct {
+	Name    PartName
+	State   State
+	Summary string
+
+	findings []*Finding
+}
+
+// Finding is one cause, with everything that it affects.
+type Finding struct {
+	Code  string // stable, so scripts may rely on it
+	Part  PartName
+	State State
+	// Tolerated marks an unknown that a healthy cluster can have forever.
+	Tolerated bool
+	// IsAwaited marks a finding that is no problem, but says that a change is still under way.
+	IsAwaited bool
+	Cause     string
+	Evidence  []string
+	Next      string         // what to do
+	Command   advice.Command // the command that Next introduces
+	Nodes     []string       // all affected nodes
+	Pools     []string       // all affected pools
+
+	// effects says what the cause stops on its Nodes, and with NewPods also that its Pools serve no pod. A finding
+	// with the state OK is reported only if a pod waits because of it.
+	effects                   Effect
+	stopped                   map[string]Effect // by node; it also has the effects of consequences
+	affectsAllNodes, isUnread bool
+}
+
+func (p *Part) add(f Finding) *Finding {
+	for _, node := range f.Nodes {
+		f.stop(node, f.effects)
+	}
+	p.findings = append(p.findings, &f)
+	return &f
+}
+
+// worsen sets the state of the part, unless it is worse already.
+func (p *Part) worsen(s State) {
+	if s != Note && s.severity() > p.State.severity() {
+		p.State = s
+	}
+}
+
+// IsProblem reports whether something has failed, or lacks evidence that a healthy cluster would give.
+func (f Finding) IsProblem() bool { return !f.Tolerated && f.State.severity() >= Unknown.severity() }
+
+// newReport returns the report with these parts and their findings.
+func newReport(store string, at time.Time, parts []Part) Report {
+	r := Report{Store: store, At: at}
+	for _, p := range parts {
+		for _, f := range p.findings {
+			if f.State == OK {
+				continue
+			}
+			f.Part = p.Name
+			p.worsen(f.State)
+			// Several parts can be unknown for one reason, such as a missing permission.
+			isRepeated := slices.ContainsFunc(r.Findings, func(o Finding) bool { return o.Code == f.Code && o.Cause == f.Cause })
+			if !isRepeated {
+				r.Findings = append(r.Findings, *f)
+			}
+		}
+		r.Parts = append(r.Parts, p)
+	}
+	slices.SortStableFunc(r.Findings, func(a, b Finding) int { return cmp.Compare(b.State.severity(), a.State.severity()) })
+	return r
+}

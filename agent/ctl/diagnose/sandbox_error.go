@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package diagnose
+
+import (
+	"cmp"
+	"regexp"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+)
+
+// SandboxError is the error in an Event about a pod's sandbox.
+type SandboxError struct {
+	// Message lacks the prefixes that the kubelet and the container runtime add.
+	Message string
+	// Network is the network on which Multus has failed, or "". Cause is the error of its plugin, or else Message.
+	Network, Cause string
+}
+
+// runtimePrefix matches what the kubelet, containerd, CRI-O and libcni put before the error of a plugin.
+var runtimePrefix = regexp.MustCompile(`^(?:(?:\(combined from similar events\)|Failed to create pod sandbox|` +
+	`failed to setup network for sandbox "[^"]*"|failed to create pod network sandbox \S+|error adding pod \S+ to CNI network "[^"]*"|` +
+	`plugin type="[^"]*"(?: name="[^"]*")? failed \(add\)): |rpc error: code = \w+ desc = )+`)
+
+// multusError matches the error of thin and of thick Multus. The latter quotes it, and appends its input.
+var multusError = regexp.MustCompile(`(?s)error adding container to network \\?"([^"\\]+)\\?": (.*?)\s*(?:(?:\\n)?': StdinData: .*)?$`)
+
+// requestSuffix is what Allod appends to an error about the request and the attachment.
+var requestSuffix = regexp.MustCompile(`( \(IPv[46] for [^()]*\))? \((requested by .*; )?ADD \S+ of container [^()]*\)`)
+
+// ParseSandboxError reads the message of an Event.
+func ParseSandboxError(message string) SandboxError {
+	e := SandboxError{Message: runtimePrefix.ReplaceAllString(message, "")}
+	e.Cause = e.Message
+	if match := multusError.FindStringSubmatch(e.Message); match != nil {
+		e.Network, e.Cause = match[1], runtimePrefix.ReplaceAllString(match[2], "")
+	}
+	return e
+}
+
+// Summary returns the network and the cause, without the details of the request.
+func (e SandboxError) Summary() string {
+	cause := requestSuffix.ReplaceAllString(e.Cause, "")
+	if cause == "Link not found" { // from macvlan, ipvlan, vlan and host-device
+		cause = `the node lacks the link that its configuration names, as "master" for example`
+	}
+	if e.Network == "" {
+		return cause
+	}
+	return "network " + e.Network + " fails: " + cause
+}
+
+// blamesNetwork reports whether an Event says that a pod's network could not be set up. containerd, CRI-O and the
+// kubelet all use the word.
+func blamesNetwork(event string) bool {
+	return strings.Contains(event, "network") && !blamesImage(event)
+}
+
+// blamesImage reports whether an Event says that a sandbox has failed because its pause image cannot be pulled.
+func blamesImage(event string) bool { return strings.Contains(event, "sandbox image") }
+
+// TimeOfEvent returns when an Event has last happened.
+func TimeOfEvent(e *corev1.Event) time.Time {
+	if e.Series != nil {
+		return e.Series.LastObservedTime.Time
+	}
+	return cmp.Or(e.LastTimestamp, e.CreationTimestamp).Time
+}

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package diagnose
+
+import (
+	"fmt"
+
+	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/owners"
+	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/agent/loadbalancer/plan"
+	"github.com/allod/allod/ipam/plaintext"
+)
+
+// The reasons for a pending Service that has no condition from Allod.
+const (
+	notServed plan.Reason = "NotServed"
+	noClass   plan.Reason = "WithoutClass"
+)
+
+// judgeServices reports the LoadBalancer Services that wait for an IP, unless they ask for another controller.
+func judgeServices(f Facts, earlier causes) Part {
+	if f.services.err != nil {
+		return unreadPart(Services, "Services", f.services.err)
+	}
+	var byReason groups[plan.Reason, *owners.Service]
+	assigned, pending := 0, 0
+	for _, s := range f.services.value {
+		if reason := whyPending(s); reason != "" {
+			byReason.add(reason, s)
+			pending++
+		} else if s.Condition.Reason == plan.Assigned {
+			assigned++
+		}
+	}
+	p := Part{Name: Services, State: OK, Summary: "none is pending"}
+	switch {
+	case pending > 0:
+		p.Summary = fmt.Sprintf("%d pending", pending)
+	case assigned > 0:
+		p.Summary = fmt.Sprintf("%d with an IP", assigned)
+	}
+	for reason, services := range byReason.all {
+		if cause := earlier.withCode(collectorDown); cause != nil && reason == notServed {
+			p.explain(cause, sentence(fmt.Sprintf("%s, such as %s, %s for it", output.Count(len(services), "Service"), services[0], verbFor(len(services), "waits", "wait"))))
+		} else {
+			p.add(f.pendingServiceFinding(reason, services))
+		}
+	}
+	if assigned > 0 && len(f.announcers) == 0 && f.nodes.err == nil {
+		p.add(Finding{
+			Code: "NoAnnouncer", State: Note,
+			Cause: "Allod only assigns the IP of a Service. Something else must announce it, and no announcer that Allod knows is installed.",
+			Next:  "Unless your routers or a static pod bring these IPs to the nodes, install one, such as MetalLB (docs/announcers.md).",
+		})
+	}
+	return p
+}
+
+// whyPending returns why a Service lacks an IP, or "" if it lacks none that Allod could assign.
+func whyPending(s *owners.Service) plan.Reason {
+	switch {
+	case s.Deleting:
+		return ""
+	case s.Condition.Waits():
+		return s.Condition.Reason
+	case len(s.Shown) > 0 || s.OtherWriter != "": // Another controller may have published only a host name.
+		return ""
+	case s.Class == config.DefaultLoadBalancerClass:
+		return notServed
+	case s.Class == "":
+		return noClass
+	}
+	return ""
+}
+
+func (f Facts) pendingServiceFinding(reason plan.Reason, services []*owners.Service) Finding {
+	var names []string
+	first := services[0]
+	for _, s := range services {
+		names = append(names, s.String())
+		if s.Created.Before(first.Created) {
+			first = s
+		}
+	}
+	found := Finding{
+		Code: "Service" + string(reason), State: Failed,
+		Evidence: []string{sentence(nameAll("Service", names) + verbFor(len(names), " is", " are") + " pending")},
+		Next:     "For details:", Command: advice.Own("explain service %s", first.String()),
+	}
+	switch reason {
+	case noClass: // Another controller may be about to assign the IP.
+		found.State = Warning
+		found.Cause = fmt.Sprintf("Service %s has no IP and no loadBalancerClass, so Allod ignores it.", first)
+		found.Next = fmt.Sprintf("If Allod should assign the IP, create the Service again with spec.loadBalancerClass %s. For details:", config.DefaultLoadBalancerClass)
+	case notServed:
+		found.Cause = fmt.Sprintf("No collector has processed Service %s, which was created %s ago.", first, f.age(first.Created))
+		if f.now.Sub(first.Created) < patience {
+			found.State = Warning
+		}
+	default:
+		found.Cause = fmt.Sprintf("Service %s gets no IP: %s", first, withFullStop(plaintext.Shorten(first.Condition.Message, maxEventLength)))
+		if first.ForAudit().Brief {
+			found.State = Warning
+		}
+	}
+	if len(names) == 1 { // the cause names it
+		found.Evidence = nil
+	}
+	return found
+}

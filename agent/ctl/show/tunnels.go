@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package show
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/ctl/cli"
+	"github.com/allod/allod/agent/ctl/diagnose"
+	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/agent/ctl/tunnels"
+	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/tunnel"
+)
+
+func (o *showOptions) listTunnels(cmd *cobra.Command, st store.Store, s snapshot.Snapshot) (listing, error) {
+	c, ok := st.Cluster()
+	if !ok {
+		return listing{}, fmt.Errorf("%s is the store of one host, and only the nodes of a cluster have tunnels; name a cluster with --%s", st, config.FlagKubeconfig)
+	}
+	p := output.NewProgress(cmd.ErrOrStderr())
+	facts, err := diagnose.ReadNetwork(cmd.Context(), c, s, p)
+	p.Clear()
+	if err != nil {
+		return listing{}, err
+	}
+	list, found := facts.ListTunnels()
+	if o.node != "" {
+		var known []string
+		for _, r := range list.Tunnels {
+			known = append(known, r.Node)
+		}
+		if err := view.CheckKnown("node", known, o.node); err != nil {
+			return listing{}, err
+		}
+		list = list.OfNode(o.node)
+	}
+	var more []tunnels.Problem
+	for _, f := range found {
+		if o.node == "" || slices.Contains(f.Nodes, o.node) {
+			more = append(more, describeFinding(f))
+		}
+	}
+	footer := list.Footer(more...) + "\nTo check the whole cluster, run: " + cli.Program(cmd) + " status\n"
+	return listing{document: list, grid: list.Grid(o.format != formatTable), footer: footer}, nil
+}
+
+// describeFinding returns a finding in the form of the problems of tunnels.
+func describeFinding(f diagnose.Finding) tunnels.Problem {
+	text := strings.Join(slices.Concat([]string{f.Cause}, f.Evidence, []string{f.Next, f.Command.String()}), " ")
+	p := tunnels.Problem{Code: tunnel.Reason(strings.TrimPrefix(f.Code, "Path")), Severity: audit.SeverityNotice, Nodes: f.Nodes, Message: strings.TrimSpace(text)}
+	if f.IsProblem() {
+		p.Severity = audit.SeverityProblem
+	}
+	return p
+}

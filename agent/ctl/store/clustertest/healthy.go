@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package clustertest
+
+import (
+	"fmt"
+	"reflect"
+	"testing"
+	"time"
+
+	coordinationv1 "k8s.io/api/coordination/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// Node has the objects of one node. A test changes them, or sets some to nil, before it puts them.
+type Node struct {
+	Node         *corev1.Node
+	Agent, Proxy *corev1.Pod
+	Report       *v1alpha1.NodeReport
+	Endpoint     *v1alpha1.TunnelEndpoint
+}
+
+// PodNetwork is the network configuration in the reports of healthy nodes.
+const PodNetwork = `{"name":"net","cniVersion":"1.0.0","plugins":[{"type":"ptp","ipam":{"type":"allod"}}]}`
+
+// NewHealthyCluster returns a server with the pools v4 and tiny, and a collector. Each of the nodes n0, n1 and so on
+// probes all others, and has a block with the address of its pod web-0, web-1 and so on. The test must put the nodes.
+func NewHealthyCluster(t testing.TB, count int) (s *Server, nodes []*Node) {
+	s = NewServer(t)
+	s.Put(&corev1.Namespace{TypeMeta: coreType("Namespace"), ObjectMeta: metav1.ObjectMeta{Name: "shop"}})
+	settings := datastore.ConfigDefaults()
+	settings.NodeNetwork = datastore.NetworkEnabled
+	s.Put(v1alpha1.FromConfig(settings))
+	s.PutPool("v4", func(*pool.Spec) {})
+	s.putPool("tiny", "10.66.0.0/30", pool.Spec{BlockSize: 30, Gateway: pool.Gateway{First: true}, AssignmentMode: pool.Manual})
+	s.PutCollector(time.Now())
+	for i := range count {
+		name := fmt.Sprint("n", i)
+		n := &Node{Agent: newAgent(name), Proxy: newAgent(name)}
+		n.Node, n.Endpoint = newNode(name, i)
+		n.Proxy.ObjectMeta = metaOf(metav1.NamespaceSystem, "proxy-"+name)
+		n.Proxy.Labels = map[string]string{"k8s-app": "kube-proxy"}
+		n.Report = &v1alpha1.NodeReport{
+			TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.APIVersion, Kind: v1alpha1.KindNodeReport}, ObjectMeta: metaOf("", name),
+			Status: v1alpha1.NodeReportStatus{PodUID: string(n.Agent.UID), Features: []string{v1alpha1.FeatureProbes}, CNI: v1alpha1.CNIReport{Config: PodNetwork}},
+		}
+		for _, condition := range []string{v1alpha1.ConditionAgentHealthy, v1alpha1.ConditionCNIConfigured} {
+			n.Report.Status.Conditions = append(n.Report.Status.Conditions, metav1.Condition{Type: condition, Status: metav1.ConditionTrue})
+		}
+		for peer := range count {
+			if peer != i {
+				n.Report.Status.Paths = append(n.Report.Status.Paths, v1alpha1.PathProbe{Peer: fmt.Sprint("n", peer), Via: "vxlan", Result: v1alpha1.PathOK})
+			}
+		}
+		pod := fmt.Sprint("web-", i)
+		s.putPod(pod, name, fmt.Sprintf("10.64.%d.2", i), nil)
+		s.putBlock("", "v4", fmt.Sprintf("10.64.%d.0/28", i), block.Host(name), podLine(2, pod, name))
+		nodes = append(nodes, n)
+	}
+	return s, nodes
+}
+
+// PutNodes stores the objects of the nodes.
+func (s *Server) PutNodes(nodes []*Node) {
+	for _, n := range nodes {
+		for _, o := range []metav1.Object{n.Node, n.Agent, n.Proxy, n.Report, n.Endpoint} {
+			if !reflect.ValueOf(o).IsNil() {
+				s.Put(o)
+			}
+		}
+	}
+}
+
+// PutPool stores a changed default pool of a healthy cluster.
+func (s *Server) PutPool(name string, change func(*pool.Spec)) {
+	spec := pool.Spec{BlockSize: 28, Gateway: pool.Gateway{First: true}, VXLANMode: pool.Always, NATOutgoing: true}
+	change(&spec)
+	s.putPool(name, "10.64.0.0/16", spec)
+}
+
+// FillTinyPool gives the addresses of the pool tiny to two pods of node n0.
+func (s *Server) FillTinyPool() {
+	s.putPod("a", "n0", "10.66.0.1", nil)
+	s.putPod("b", "n0", "10.66.0.2", nil)
+	s.putBlock("", "tiny", "10.66.0.0/30", block.Host("n0"), podLine(1, "a", "n0"), podLine(2, "b", "n0"))
+}
+
+// PutCollector stores the Lease of a collector outside the cluster.
+func (s *Server) PutCollector(renewed time.Time) {
+	s.Put(&coordinationv1.Lease{
+		TypeMeta: metav1.TypeMeta{APIVersion: "coordination.k8s.io/v1", Kind: "Lease"}, ObjectMeta: metaOf(config.DefaultLeaseNamespace, config.DefaultLeaseName),
+		Spec: coordinationv1.LeaseSpec{HolderIdentity: new("gc"), RenewTime: &metav1.MicroTime{Time: renewed}},
+	})
+}
+
+// PutWaitingPod stores a pod that was created some time ago, and has no IP. Its Event is left out if the reason is "".
+func (s *Server) PutWaitingPod(name, node string, age time.Duration, reason, message string) {
+	s.putPod(name, node, "", func(p *corev1.Pod) { p.CreationTimestamp.Time = time.Now().Add(-age) })
+	if reason != "" {
+		s.Put(&corev1.Event{
+			TypeMeta: coreType("Event"), ObjectMeta: metaOf("shop", name+".1"), Reason: reason, Message: message, LastTimestamp: metav1.Now(),
+			InvolvedObject: corev1.ObjectReference{Kind: "Pod", Name: name, UID: uidOf(name)},
+		})
+	}
+}

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package advice has the commands that a finding advises. A Command is a value: it gets the name of the program only
+// when it is printed.
+package advice
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/plaintext"
+)
+
+// agentProgram is the name by which libraries and agents advise Allod's commands.
+const agentProgram = "allod-agent"
+
+// Program is Allod's program as the user has typed it: "kubectl allod" or "allod-agent".
+type Program string
+
+// Command is a command line that an operator can copy. The zero value is no command.
+type Command struct {
+	isOwn bool
+	line  string // without the program
+}
+
+// Own returns one of Allod's commands. Each name takes the place of a %s, as one argument.
+func Own(format string, names ...string) Command { return Command{true, fill(format, names)} }
+
+// Kubectl is like Own for a command of kubectl.
+func Kubectl(format string, names ...string) Command { return Command{false, fill(format, names)} }
+
+func fill(format string, names []string) string {
+	parts := strings.Split(format, "%s")
+	for i, name := range names {
+		parts[i] += plaintext.Argument(name)
+	}
+	return strings.Join(parts, "")
+}
+
+// PatchPool returns the command that sets fields of a pool's spec, which are given as JSON. It names the API group,
+// because Calico has a kind IPPool too.
+func PatchPool(name, fields string) Command {
+	c := Kubectl("patch ippools."+v1alpha1.Group+" %s --type merge -p ", name)
+	c.line += `'{"spec":{` + fields + `}}'`
+	return c
+}
+
+// For returns the command line, or "".
+func (c Command) For(p Program) string {
+	switch {
+	case c.line == "":
+		return ""
+	case c.isOwn:
+		return string(p) + " " + c.line
+	}
+	return "kubectl " + c.line
+}
+
+// String returns the command line for the program allod-agent.
+func (c Command) String() string { return c.For(agentProgram) }
+
+// Verbs returns the commands that both programs have.
+func Verbs() []string {
+	return strings.Fields("apply bugreport check configure delete explain map migrate ping preflight release show split status uninstall-cluster version who-has")
+}
+
+// quoted matches an advised command, and captures what precedes it, the blank or wrapped line after the
+// program, and the verb. It does not match a name such as daemonset/allod-agent.
+var quoted = regexp.MustCompile("(^|[\\s\"'`(])" + agentProgram + `( |\n +)([a-z][a-z-]*)`)
+
+// hostOnlyFlag matches the rest of an advised command that works only with allod-agent on a single host.
+var hostOnlyFlag = regexp.MustCompile(`^[^"\n;]*--(stopped|datastore)`)
+
+// Quote returns the text of a library or an agent with the commands in it named after p. Their authors cannot know how
+// the program is called, and released ones have no other way to advise a command.
+func (p Program) Quote(text string) string {
+	var out strings.Builder
+	copied := 0
+	for _, m := range quoted.FindAllStringSubmatchIndex(text, -1) {
+		programStart, programEnd, verb := m[3], m[4], text[m[6]:m[7]]
+		if !slices.Contains(Verbs(), verb) || hostOnlyFlag.MatchString(text[m[7]:]) {
+			continue
+		}
+		out.WriteString(text[copied:programStart] + string(p))
+		copied = programEnd
+	}
+	return out.String() + text[copied:]
+}
