@@ -119,8 +119,13 @@ func (p *Pod) MapHostPort(port uint16) error {
 		return err
 	}
 	p.network.Plugins = append(p.network.Plugins, portmap)
-	p.sandbox.Caps = fixture.Object{"portMappings": []fixture.Object{{"hostPort": port, "containerPort": fixture.EchoPort, "protocol": "udp"}}}
+	p.AskForHostPort(port)
 	return nil
+}
+
+// AskForHostPort is MapHostPort for a network that has portmap.
+func (p *Pod) AskForHostPort(port uint16) {
+	p.sandbox.Caps = fixture.Object{"portMappings": []fixture.Object{{"hostPort": port, "containerPort": fixture.EchoPort, "protocol": "udp"}}}
 }
 
 // CNI returns the sandbox as the runtime names it to the plugins.

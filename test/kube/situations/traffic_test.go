@@ -37,7 +37,7 @@ var _ = Describe("The pods' traffic:", func() {
 		pod := startPod(ctx, node1, "inside", fromPool("tiny"))
 		Expect(fixture.Small.Answers(ctx, pod.Netns, echoAt(cluster.Outside.IPs))).To(BeFalse())
 		const patch = `{"spec":{"natOutgoing":true}}`
-		awaitText(ctx, "explain pod default/inside", "tiny has no natOutgoing", "outside", "10.80.0.0/29", "kubectl patch ippool tiny --type merge -p '"+patch+"'")
+		awaitText(ctx, "explain pod default/inside", "tiny has no natOutgoing", "outside", "10.80.0.0/29", "kubectl patch ippools.ipam.allod.io tiny --type merge -p '"+patch+"'")
 
 		By("following the advice")
 		kubectl(ctx, "patch", "ippool", "tiny", "--type", "merge", "-p", patch)
