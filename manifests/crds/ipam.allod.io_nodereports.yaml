@@ -95,8 +95,8 @@ spec:
               conditions:
                 description: |-
                   Conditions are AgentHealthy, CNIConfigured, SettingsValid and PeersReachable. A node with Allod's
-                  policy enforcer also has NetworkPolicyEnforced. The message of a condition that is not True gives
-                  the cause and what to do.
+                  policy enforcer also has NetworkPolicyEnforced, and the checks of the machine add their own. The
+                  message of a condition that is not True gives the cause and what to do.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.

@@ -152,11 +152,11 @@ spec:
         runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodnodeleaks
   - name: allod-nodes
     rules:
-    # AllodPeerPathBroken covers the condition PeersReachable.
+    # AllodPeerPathBroken covers the condition PeersReachable. A wrong clock harms no pod.
     - alert: AllodNodeConditionFailed
       expr: |
         max by (namespace, instance, node, condition) (
-          last_over_time(ipam_node_condition_failed{job=~".*allod.*", condition!="PeersReachable"}[3m])
+          last_over_time(ipam_node_condition_failed{job=~".*allod.*", condition!~"PeersReachable|ClockInSync"}[3m])
         ) > 0
       for: 5m
       labels: { severity: warning }

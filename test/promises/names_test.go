@@ -47,6 +47,12 @@ var knownMissing = map[string]string{
 	"Role kube-system/allod-gc":                "the same",
 	"RoleBinding default/allod-gc":             "the same",
 	"RoleBinding kube-system/allod-gc":         "the same",
+	".cause":                                   "it was recorded from a type of status that no command has printed",
+	".mtu":                                     "the same",
+	".peer":                                    "the same",
+	".remedy":                                  "the same",
+	".result":                                  "the same",
+	".via":                                     "the same",
 }
 
 // Names of the released versions still exist.

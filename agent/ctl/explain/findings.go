@@ -17,22 +17,19 @@ import (
 
 // Finding is a conclusion of explain.
 type Finding struct {
-	What    string
-	Action  string
-	Command advice.Command // the command that Action introduces
+	What    string         `json:"what"`
+	Action  string         `json:"action,omitempty"`
+	Command advice.Command `json:"-"` // the command that Action introduces
 	// Code and State are those of status. They are empty if the finding only explains.
-	Code  string
-	State diagnose.State
+	Code  string         `json:"code,omitempty"`
+	State diagnose.State `json:"state,omitempty"`
 }
 
 // MarshalJSON implements json.Marshaler. In the document, the action ends with its command.
 func (f Finding) MarshalJSON() ([]byte, error) {
-	return json.Marshal(struct {
-		What   string         `json:"what"`
-		Action string         `json:"action,omitempty"`
-		Code   string         `json:"code,omitempty"`
-		State  diagnose.State `json:"state,omitempty"`
-	}{f.What, strings.TrimSpace(f.Action + " " + f.Command.String()), f.Code, f.State})
+	type plain Finding
+	f.Action = strings.TrimSpace(f.Action + " " + f.Command.String())
+	return json.Marshal(plain(f))
 }
 
 // fromDiagnosis returns the findings of status that match. They lose the advice to run the command own, which is

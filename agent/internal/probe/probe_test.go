@@ -337,7 +337,7 @@ func TestRouteThatWinsByARule(t *testing.T) {
 	}
 }
 
-func TestFaultEndsWithItsCause(t *testing.T) {
+func TestBrokenPathEndsWithItsCause(t *testing.T) {
 	for name, repair := range map[string]func(*Topology, *slowWire){
 		"the path works again": func(_ *Topology, wire *slowWire) { wire.Store(&network{}) },
 		"the peer has a new IP": func(c *Topology, _ *slowWire) {

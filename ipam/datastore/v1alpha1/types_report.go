@@ -68,8 +68,8 @@ type NodeReportStatus struct {
 	// +kubebuilder:validation:MaxItems=64
 	Paths []PathProbe `json:"paths,omitempty"`
 	// Conditions are AgentHealthy, CNIConfigured, SettingsValid and PeersReachable. A node with Allod's
-	// policy enforcer also has NetworkPolicyEnforced. The message of a condition that is not True gives
-	// the cause and what to do.
+	// policy enforcer also has NetworkPolicyEnforced, and the checks of the machine add their own. The
+	// message of a condition that is not True gives the cause and what to do.
 	//
 	// +optional
 	// +listType=map
