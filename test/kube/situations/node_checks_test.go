@@ -50,7 +50,7 @@ var _ = Describe("The agent's checks of its node:", func() {
 		Eventually(ctx, fixture.Small.Answers).WithArguments(remote.Netns, echoAt(pod.IPs)).Should(BeTrue())
 		r := awaitRootCause(ctx, answer{code: "HostPortRulesLost", state: "failed", cause: []string{"node2", "default/mapped"}})
 		Expect(r.Findings).To(HaveLen(1), "the rules of pod %s are there", intact.Name)
-		awaitText(ctx, "explain pod default/mapped", "hostPorts do not work")
+		awaitText(ctx, "explain pod default/mapped", "rules are gone")
 	})
 
 	It("a VPN's routing rule takes the pods' traffic", func(ctx SpecContext) {
@@ -68,7 +68,7 @@ var _ = Describe("The agent's checks of its node:", func() {
 
 	It("the rules for Services are gone", func(ctx SpecContext) {
 		// The agent's own connection to the API server takes another way, as an established one does in a cluster.
-		const rules = `nft 'add table ip proxy; add chain ip proxy out { type nat hook output priority -100; }; add rule ip proxy out ip daddr 10.96.0.1 dnat to %s'`
+		const rules = `nft 'add table ip proxy; add chain ip proxy out { type nat hook output priority -100; }; add rule ip proxy out ip daddr 10.96.0.1 tcp dport 443 dnat to %s'`
 		var server net.Listener
 		Expect(node3.Do(func() (err error) {
 			server, err = new(net.ListenConfig).Listen(ctx, "tcp", netip.AddrPortFrom(node3.IPs[0], 0).String())
