@@ -22,15 +22,19 @@ type Network struct {
 	OneHost bool
 	// OldRuntime is for a container runtime that may not know CNI 1.1.0, such as containerd 1.
 	OldRuntime bool
+	// DisableCheck is for CRI-O, which replaces a sandbox whose CHECK fails at its start. The CHECK of ptp fails once
+	// KubeVirt has moved the pod's address to its guest.
+	DisableCheck bool
 }
 
 // The parts of the file. The fields are in a readable order.
 type (
 	conflistJSON struct {
-		Name        string       `json:"name"`
-		CNIVersion  string       `json:"cniVersion"`
-		CNIVersions []string     `json:"cniVersions,omitempty"`
-		Plugins     []pluginJSON `json:"plugins"`
+		Name         string       `json:"name"`
+		CNIVersion   string       `json:"cniVersion"`
+		CNIVersions  []string     `json:"cniVersions,omitempty"`
+		DisableCheck bool         `json:"disableCheck,omitempty"`
+		Plugins      []pluginJSON `json:"plugins"`
 	}
 	pluginJSON struct {
 		Type         string          `json:"type"`
@@ -66,7 +70,7 @@ func (n Network) Render() ([]byte, error) {
 	}
 	text, err := json.MarshalIndent(conflistJSON{
 		Name:       "k8s-pod-network",
-		CNIVersion: "1.0.0", CNIVersions: versions,
+		CNIVersion: "1.0.0", CNIVersions: versions, DisableCheck: n.DisableCheck,
 		Plugins: []pluginJSON{
 			{Type: "ptp", IPMasq: n.OneHost, MTU: n.MTU, IPAM: addresses},
 			{Type: "portmap", Capabilities: map[string]bool{"portMappings": true}},

@@ -31,7 +31,7 @@ func (h Host) firewallProblems(pools Pools, links []Link) (problems []Problem) {
 					legacy = append(legacy, fmt.Sprintf("%s -A FORWARD %s %s -m comment --comment %s -j ACCEPT", iptables, side, cidr, LegacyComment+cidr.String()))
 				}
 			}
-			firewalld = append(firewalld, fmt.Sprintf("firewall-cmd --permanent --zone=trusted --add-source=%s", cidr))
+			firewalld = append(firewalld, fmt.Sprintf("firewall-cmd --zone=trusted --add-source=%s", cidr))
 			ufw = append(ufw, fmt.Sprintf("ufw allow from %s; ufw route allow from %[1]s; ufw route allow to %[1]s", cidr))
 		}
 	}
@@ -46,12 +46,12 @@ func (h Host) firewallProblems(pools Pools, links []Link) (problems []Problem) {
 		if l.Encap() == IPIP {
 			firewalldMatch, ufwMatch = "protocol value=4", "" // ufw has no name for this protocol
 		}
-		firewalld = append(firewalld, fmt.Sprintf("firewall-cmd --permanent --add-rich-rule='rule family=ipv%d source address=NODES %s accept'", pool.FamilyOf(h.Addrs.First()), firewalldMatch))
+		firewalld = append(firewalld, fmt.Sprintf("firewall-cmd --add-rich-rule='rule family=ipv%d source address=NODES %s accept'", pool.FamilyOf(h.Addrs.First()), firewalldMatch))
 		ufw = append(ufw, "ufw allow from NODES"+ufwMatch)
 	}
 	const advice = "may drop the pods' packets. These commands let the packets pass, also to every port of the host" + mergedNote + "; replace NODES with the CIDR of your nodes: "
-	if h.Firewalld {
-		problems = append(problems, Problemf(HostFirewall, "firewalld "+advice+"%s; firewall-cmd --reload", strings.Join(firewalld, "; ")))
+	if h.Firewalld { // A reload can empty iptables, and nobody writes the rules for hostPorts again.
+		problems = append(problems, Problemf(HostFirewall, "firewalld "+advice+"%s; firewall-cmd --runtime-to-permanent", strings.Join(firewalld, "; ")))
 	}
 	if h.UFW {
 		problems = append(problems, Problemf(HostFirewall, "ufw "+advice+"%s", strings.Join(ufw, "; ")))

@@ -3,6 +3,7 @@
 package tunnel
 
 import (
+	"net/netip"
 	"slices"
 
 	"github.com/allod/allod/ipam/pool"
@@ -25,10 +26,25 @@ func (p *planner) planForwarding(f pool.Family) {
 	if len(forwarded) == 0 {
 		return
 	}
-	p.Sysctls = append(p.Sysctls, p.node.Host.wantedSysctls(f, links)...)
+	p.Sysctls = append(p.Sysctls, p.node.Host.wantedSysctls(f, links, p.getsPodPacketsDirectly(table))...)
 	if slices.Contains(p.node.Host.ForwardDrops, f) {
 		p.Firewalls = append(p.Firewalls, Firewall{Family: f, Accept: forwarded})
 	}
+}
+
+// getsPodPacketsDirectly reports whether a packet from a pod of another node can arrive outside the tunnel with the pod's
+// address. A strict rp_filter would drop it whenever the way back leads through the tunnel.
+func (p *planner) getsPodPacketsDirectly(t Table) bool {
+	if p.node.Inherited != (MAC{}) { // Flannel's nodes have their own rules.
+		return true
+	}
+	rules := t.NATRules()
+	return slices.ContainsFunc(p.needs.Pools, func(from pool.Pool) bool {
+		keepsSource := func(own netip.Addr) bool {
+			return pool.FamilyOf(own) == t.Family && !rules.Translate(from.Spec.CIDR.Addr(), own)
+		}
+		return isRouted(from) && from.Family() == t.Family && (isCrossSubnet(&from) || slices.ContainsFunc(p.node.Host.allAddrs(), keepsSource))
+	})
 }
 
 // buildTable returns the nftables table of a family: NAT for pods, the tunnel addresses as sources for the host's

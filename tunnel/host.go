@@ -126,7 +126,7 @@ func (h Host) Networks() (networks []netip.Prefix) {
 }
 
 // wantedSysctls returns the settings for a family. links are the tunnels that carry the family.
-func (h Host) wantedSysctls(f pool.Family, links []string) (all []Sysctl) {
+func (h Host) wantedSysctls(f pool.Family, links []string, getsPodPacketsDirectly bool) (all []Sysctl) {
 	set := func(device, name, value string) {
 		if device != "" {
 			all = append(all, Sysctl{fmt.Sprintf("ipv%d/conf/%s/%s", f, device, name), value})
@@ -149,7 +149,7 @@ func (h Host) wantedSysctls(f pool.Family, links []string) (all []Sysctl) {
 		set(link, "forwarding", "1")
 		set(link, "rp_filter", "2") // loose mode (case T45)
 	}
-	if links != nil {
+	if links != nil && getsPodPacketsDirectly {
 		for _, nic := range h.StrictRPFilter {
 			set(nic, "rp_filter", "2") // loose mode (case T46)
 		}
@@ -163,7 +163,7 @@ func (h Host) hiddenSubnetProblems(pools Pools) (problems []Problem) {
 	for _, subnet := range h.Subnets {
 		for _, p := range pools {
 			if isRouted(p) && p.Spec.CIDR.Overlaps(subnet) && p.GatewayOf(subnet) != subnet.Addr() {
-				problems = append(problems, Problemf(SubnetInPool, "pool %s overlaps the node's network %s, so packets for machines there may take the tunnel; use a pool with another range", p.Name, subnet.Masked()))
+				problems = append(problems, Problemf(SubnetInPool, "pool %s overlaps the node's network %s, so packets for machines there may take the tunnel; use a pool with another range, or delete the link if a removed CNI plugin has left it", p.Name, subnet.Masked()))
 			}
 		}
 	}

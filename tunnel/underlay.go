@@ -4,6 +4,7 @@ package tunnel
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"net/netip"
 	"path"
@@ -54,14 +55,29 @@ type InterfaceAddress struct {
 // not mixed, because an IPv4 address from a later source would take the tunnel off a chosen IPv6 address.
 //
 // previous is the last result. It stands in for an invalid annotation and for a Node without addresses, so that
-// neither cuts off a running node.
+// neither cuts off a running node. An address that only the links of pods or tunnels have counts as absent.
 func (n NodeAddresses) ChooseUnderlay(selector Selector, have []InterfaceAddress, previous Underlay) (u Underlay, problems []Problem) {
 	isOnInterface := func(a netip.Addr) bool {
 		return slices.ContainsFunc(have, func(on InterfaceAddress) bool { return on.Prefix.Addr() == a })
 	}
+	isOfCluster := func(a netip.Addr) bool {
+		return isOnInterface(a) && !slices.ContainsFunc(have, func(on InterfaceAddress) bool { return on.Prefix.Addr() == a && !on.isOfCluster() })
+	}
+	if i := slices.IndexFunc(n.InternalIPs, isOfCluster); i >= 0 {
+		problems = append(problems, Problemf(NodeInPool, "the Node has the address %s, which belongs to a pod's link or a tunnel, so the tunnel ignores it; "+
+			"give the kubelet another --node-ip, or on Talos make podSubnets cover the pools", n.InternalIPs[i]))
+	}
+	n.InternalIPs, n.ExternalIPs = slices.DeleteFunc(slices.Clone(n.InternalIPs), isOfCluster), slices.DeleteFunc(slices.Clone(n.ExternalIPs), isOfCluster)
+	previous.Addrs = PairOf(slices.DeleteFunc(previous.Addrs.All(), isOfCluster)...)
+	if len(problems) > 0 && previous.Addrs != (Pair{}) { // what is left may be of the other family, in which no peer listens
+		n.InternalIPs, n.ExternalIPs = slices.Concat(n.InternalIPs, previous.Addrs.All()), nil
+	}
 	annotated, err := ParsePair(n.UnderlayText)
 	if a := annotated.First(); a.IsValid() && !isOnInterface(a) && isOnInterface(previous.Addrs.First()) {
 		err = fmt.Errorf("no interface has the address %s", a)
+	}
+	if slices.ContainsFunc(annotated.All(), isOfCluster) {
+		err = errors.New("it names the address of a pod's link or a tunnel")
 	}
 	if err != nil {
 		annotated = previous.Addrs

@@ -28,6 +28,7 @@ func TestChooseUnderlay(t *testing.T) {
 	for line := range strings.Lines(`allod-vxlan 10.64.0.2/32
 		veth1234 10.64.0.1/32
 		kube-ipvs0 10.96.0.1/32
+		kube-ipvs0 192.0.2.11/32
 		eth0 192.0.2.11/24
 		eth0 2001:db8::11/64
 		eth1 10.1.0.200/32
@@ -52,6 +53,12 @@ func TestChooseUnderlay(t *testing.T) {
 		"an ExternalIP that an interface has": {external: "192.0.2.11,2001:db8::99", want: "192.0.2.11"},
 		"an ExternalIP behind NAT":            {external: "203.0.113.1"},
 		"no address any more":                 {previous: tunnel.Underlay{Addrs: pair("192.0.2.11")}, want: "192.0.2.11"},
+
+		"the pods' gateway":             {internal: "10.64.0.1", previous: tunnel.Underlay{Addrs: pair("192.0.2.11")}, want: "192.0.2.11", problem: tunnel.NodeInPool},
+		"the gateway in one family":     {internal: "10.64.0.1,2001:db8::11", previous: tunnel.Underlay{Addrs: pair(internal)}, want: internal, problem: tunnel.NodeInPool},
+		"a published tunnel address":    {internal: "10.64.0.2", previous: tunnel.Underlay{Addrs: pair("10.64.0.2")}, problem: tunnel.NodeInPool},
+		"the gateway in the annotation": {internal: internal, annotation: "10.64.0.1", want: internal, problem: tunnel.AnnotationInvalid},
+		"the gateway as ExternalIP":     {external: "10.64.0.1"},
 
 		"an interface, without its VIP":       {internal: internal, selector: "eth1", want: "10.1.0.11,fd01::11"},
 		"a wildcard":                          {internal: internal, selector: "ens*,eth[1-9]", want: "10.1.0.11,fd01::11"},
@@ -243,5 +250,25 @@ func TestNodeOfAnotherUnderlayFamilyIsNotReady(t *testing.T) {
 			}
 		}
 		wantSame(t, name, faulty, tt.want)
+	}
+}
+
+// A strict filter must stay unless it would drop the packets of pods.
+func TestWhenTheUnderlayLosesItsStrictFilter(t *testing.T) {
+	for name, tt := range map[string]struct {
+		change func(*input)
+		want   bool
+	}{
+		"Always with NAT":      {func(*input) {}, false},
+		"no NAT":               {func(in *input) { in.Pools[0].Spec.NATOutgoing = false }, true},
+		"no NAT to the nodes":  {func(in *input) { in.Config.NATExcept = "192.0.2.0/24" }, true},
+		"no NAT to an office":  {func(in *input) { in.Config.NATExcept = "198.51.100.0/24" }, false},
+		"CrossSubnet":          {func(in *input) { in.Pools[0].Spec.VXLANMode = pool.CrossSubnet }, true},
+		"a migration, Flannel": {func(in *input) { in.Inherited = tunnel.MAC{2, 0, 0, 0, 0, 9} }, true},
+	} {
+		in := newInput()
+		in.Pools[0].Spec.VXLANMode, in.Pools[0].Spec.NATOutgoing, in.Host.StrictRPFilter = pool.Always, true, []string{"eth0"}
+		tt.change(in)
+		wantSame(t, name, slices.Contains(in.plan().Sysctls, tunnel.Sysctl{Path: "ipv4/conf/eth0/rp_filter", Value: "2"}), tt.want)
 	}
 }

@@ -27,6 +27,8 @@ var intendedAdditions = map[string]string{
 	"ipam/pool.Spec.HasTunnel":               "the modes have several values for on, and the empty one for off",
 	"ipam/pool.Pool.FindUsedGateway":         "a store that admits pools in the write refuses a gateway by the same rule as Decide",
 	"ipam/datastore/v1alpha1.ReadManifest":   "a program that applies manifests can show their warnings",
+	"install.Network.DisableCheck":           "without it, a restart of CRI-O ends the VMs on a network that Render has made",
+	"tunnel/kernel.ListNATRanges":            "it shares the unexported readers of nftables and iptables-legacy",
 	"cni/agentapi.DelRequest.Netns":          "a Backend tells the sandbox of a DEL from the other sandboxes of its pod",
 }
 

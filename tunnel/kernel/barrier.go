@@ -27,6 +27,7 @@ type filterRule struct {
 	comment             string
 	action              action
 	chain               iter.Seq[filterRule] // of a jump or goto
+	chainName           string
 }
 
 // foreignLinks matches the names of lo and of the bridges of other container and VM managers, and the part of such

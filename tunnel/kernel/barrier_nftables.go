@@ -82,7 +82,7 @@ func readChain(conn *nftables.Conn, f pool.Family, table *nftables.Table, name s
 		}
 		for _, stored := range rules {
 			r, target := parseRule(conn, f, stored)
-			r.chain = readChain(conn, f, table, target)
+			r.chain, r.chainName = readChain(conn, f, table, target), target
 			if !yield(r) {
 				return
 			}

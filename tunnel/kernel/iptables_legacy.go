@@ -27,7 +27,8 @@ type legacyTable struct {
 	entries      []byte // the rules as the kernel stores them
 	forwardDrops bool   // by policy; only for the tables "filter" and "mangle"
 	// forward and forwardEnd are the offsets in entries of the first rule of FORWARD, and of its policy.
-	forward, forwardEnd int
+	forward, forwardEnd         int
+	postrouting, postroutingEnd int // only for the table "nat"
 }
 
 // hasText reports whether a comment, or the name of a chain or an interface, contains text.
@@ -53,8 +54,9 @@ const (
 	entriesTableSize, entriesStart             = 32, 40     // struct ipt_get_entries
 	entrySize4, entrySize6, targetSize         = 112, 168, 32
 
-	infoForwardStart                                = 44        // struct ipt_getinfo
-	extensionName, extensionRevision, extensionData = 2, 31, 32 // struct xt_entry_match and xt_entry_target
+	infoPostroutingStart, infoPostroutingPolicy, chainNameSize = 52, 72, 32 // the name ends the entry before a chain
+	infoForwardStart                                           = 44         // struct ipt_getinfo
+	extensionName, extensionRevision, extensionData            = 2, 31, 32  // struct xt_entry_match and xt_entry_target
 
 	verdictDrop, verdictAccept, verdictReturn = -1, -2, -5 // other verdicts are the offset of the next rule
 )
@@ -99,13 +101,18 @@ func readLegacyTable(f pool.Family, table string) legacyTable {
 		return legacyTable{}
 	}
 	hasForward := policyVerdictAt+4 <= len(entries)
-	return legacyTable{
+	t := legacyTable{
 		entries: entries, forwardDrops: hasForward && int32(order.Uint32(entries[policyVerdictAt:])) == verdictDrop,
 		forward: int(order.Uint32(info[infoForwardStart:])), forwardEnd: int(order.Uint32(info[infoForwardPolicy:])),
+		postroutingEnd: -1,
 	}
+	if table == "nat" { // It has no chain FORWARD, whose offsets are then arbitrary.
+		t.forwardEnd, t.postrouting, t.postroutingEnd = -1, int(order.Uint32(info[infoPostroutingStart:])), int(order.Uint32(info[infoPostroutingPolicy:]))
+	}
+	return t
 }
 
-// readChain yields the rules from an offset on. FORWARD ends before its policy, and every other chain with a
+// readChain yields the rules from an offset on. FORWARD and POSTROUTING end before their policy, and a user's chain with a
 // rule that returns. The kernel has checked all offsets and sizes.
 func (t legacyTable) readChain(f pool.Family, start int) iter.Seq[filterRule] {
 	addressSize, entrySize, offsets := 4, entrySize4, 88 // of target_offset and next_offset
@@ -114,7 +121,7 @@ func (t legacyTable) readChain(f pool.Family, start int) iter.Seq[filterRule] {
 	}
 	return func(yield func(filterRule) bool) {
 		order := binary.NativeEndian
-		for next := start; next < len(t.entries) && next != t.forwardEnd; {
+		for next := start; next < len(t.entries) && next != t.forwardEnd && next != t.postroutingEnd; {
 			entry := t.entries[next:]
 			targetAt, size := int(order.Uint16(entry[offsets:])), int(order.Uint16(entry[offsets+2:]))
 			next += size
@@ -135,6 +142,7 @@ func (t legacyTable) readChain(f pool.Family, start int) iter.Seq[filterRule] {
 				// Any other verdict is the offset of a rule. It is a jump unless that is the next rule.
 				if verdict >= 0 && verdict != next {
 					r.action, r.chain = jump, t.readChain(f, verdict)
+					r.chainName = unix.ByteSliceToString(t.entries[max(verdict-chainNameSize, 0):verdict])
 				}
 			}
 			if !yield(r) {

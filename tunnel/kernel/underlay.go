@@ -49,11 +49,12 @@ func FindUnderlay(node tunnel.NodeAddresses, s tunnel.Selector, peers []netip.Ad
 	return h.Underlay, nil
 }
 
-// ChooseUnderlay calls [tunnel.NodeAddresses.ChooseUnderlay] with the addresses of this machine.
+// ChooseUnderlay calls [tunnel.NodeAddresses.ChooseUnderlay] with the addresses of this machine. If previous has a NIC,
+// its addresses are taken to be no addresses of the cluster.
 func (k *Kernel) ChooseUnderlay(node tunnel.NodeAddresses, s tunnel.Selector, previous tunnel.Underlay) (u tunnel.Underlay, problems []tunnel.Problem, err error) {
 	var have []tunnel.InterfaceAddress
-	usesInternalIP := s == "" && node.UnderlayText == "" && tunnel.PairOf(node.InternalIPs...) != tunnel.Pair{}
-	if !usesInternalIP { // most nodes can save these dumps
+	keepsInternalIP := s == "" && node.UnderlayText == "" && previous.NIC != "" && tunnel.PairOf(node.InternalIPs...) == previous.Addrs
+	if !keepsInternalIP { // most resyncs can save these dumps
 		if have, err = k.readInterfaceAddresses(); err != nil {
 			return u, nil, err
 		}

@@ -90,7 +90,7 @@ var _ = Describe("a cluster with FORWARD policy drop and strict rp_filter", Orde
 		Expect(traffic.Between(s.c.Netns, fixture.IPs{to}).Works(ctx)).To(ConsistOf(s.c.IP(fixture.IPv4)))
 		Expect(tunnelled()).To(BeNumerically(">", 0))
 		// The specs of CrossSubnet have the opposite case.
-		Expect(s.b.Run(ctx, "cat /proc/sys/net/ipv4/conf/eth0/rp_filter")).To(Equal("2\n"))
+		Expect(s.b.Run(ctx, "cat /proc/sys/net/ipv4/conf/eth0/rp_filter")).To(Equal("1\n"))
 	})
 })
 
