@@ -4,7 +4,10 @@ package config
 
 import (
 	"fmt"
+	"net/netip"
+	"os"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/allod/allod/tunnel"
@@ -77,4 +80,11 @@ func parseProbeInterval(text string) (time.Duration, error) {
 		return 0, fmt.Errorf("%q is invalid; use a duration from 100ms to 1h, such as 10s, or 0s to turn the probes off", text)
 	}
 	return d, nil
+}
+
+// KubernetesService returns the ClusterIP and the port of the Service "kubernetes", or the zero value outside a pod.
+// The kubelet sets the variable in each container. Unlike KUBERNETES_SERVICE_HOST, no installation overrides it.
+func KubernetesService() netip.AddrPort {
+	service, _ := netip.ParseAddrPort(strings.TrimPrefix(os.Getenv("KUBERNETES_PORT"), "tcp://"))
+	return service
 }

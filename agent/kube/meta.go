@@ -85,7 +85,8 @@ type PodState struct {
 	HostNetwork    bool // the pod uses the node's addresses and has none of its own
 	Terminal       bool // phase Succeeded or Failed: no container starts again
 	Deleting       bool // being deleted; its containers may still run
-	HasHostPorts   bool
+	// HasHostPorts4 and HasHostPorts6 say in which families the node forwards ports to the pod.
+	HasHostPorts4, HasHostPorts6 bool
 	// LacksSandbox says that the kubelet reports no sandbox. The addresses are then those of an earlier one.
 	LacksSandbox bool
 }
@@ -100,9 +101,13 @@ func podStateOf(p *corev1.Pod) PodState {
 	s.Node = p.Spec.NodeName
 	s.LacksSandbox = podstatus.LacksSandbox(p)
 	s.ResourceClaims = listResourceClaims(p)
-	s.HasHostPorts = slices.ContainsFunc(p.Spec.Containers, func(c corev1.Container) bool {
-		return slices.ContainsFunc(c.Ports, func(port corev1.ContainerPort) bool { return port.HostPort != 0 })
-	})
+	for _, c := range p.Spec.Containers {
+		for _, port := range c.Ports {
+			if hostIP, _ := netip.ParseAddr(port.HostIP); port.HostPort != 0 { // Without a hostIP it is for both.
+				s.HasHostPorts4, s.HasHostPorts6 = s.HasHostPorts4 || !hostIP.Is6(), s.HasHostPorts6 || !hostIP.Is4()
+			}
+		}
+	}
 	for _, ip := range p.Status.PodIPs {
 		if a, err := netip.ParseAddr(ip.IP); err == nil { // an invalid address can only come from the runtime, and is left out
 			s.IPs = append(s.IPs, a)

@@ -11,6 +11,7 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -60,6 +61,7 @@ type Agent struct {
 	metrics      *obs.Metrics
 	cfg          *rest.Config
 	pace         *kube.Pace
+	connections  kube.Connections
 	acquisitions unfinishedAcquisitions
 	hostAddrs    linkaddr.Host
 	machine      machine
@@ -116,7 +118,7 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 	a.network, err = network.New(network.Agent{
 		Node: o.Name, Settings: o.Network, StateDir: o.StateDir, API: a.cfg, Cache: defaultSpace.recovery.Cache, IPAM: defaultSpace.recovery.IPAM, LockHost: a.lockHost,
 		WaitCompared: func(ctx context.Context) error { return a.backend.recovery.Compared.Wait(ctx, recovery.ReadyTimeout) },
-		Metrics:      network.NewMetrics(a.registry), WithTimeout: a.pace.WithTimeout, Log: log,
+		Metrics:      network.NewMetrics(a.registry), WithTimeout: a.pace.WithTimeout, AddressChanged: a.reconnectIfLost, Log: log,
 	})
 	if err != nil {
 		return nil, err
@@ -194,6 +196,17 @@ func (a *Agent) listAllocatorParts() []func(context.Context) error {
 	return parts
 }
 
+// reconnectIfLost ends the connections to the API server from an address, unless the machine still has it.
+func (a *Agent) reconnectIfLost(ctx context.Context, addr netip.Addr) {
+	isLost := func() bool {
+		own, err := linkaddr.ListHost() // a.hostAddrs may not have got the event yet
+		return err == nil && !slices.Contains(own, addr)
+	}
+	if a.connections.CloseFrom(addr, isLost) {
+		a.log.InfoContext(ctx, "the node has lost the address from which the agent reached the API server; the agent connects again", "addr", addr)
+	}
+}
+
 // listQueues returns the queues of the releases that wait for the store.
 func (a *Agent) listQueues() []*delqueue.Queue {
 	if a.devices == nil {
@@ -214,6 +227,7 @@ func (a *Agent) configureClient(version, callLog string) (err error) {
 	if err != nil {
 		return err
 	}
+	a.cfg.Wrap(a.connections.Watch)
 	a.cfg.Wrap(a.metrics.CountCalls)
 	a.cfg.Wrap(a.pace.Watch)
 	if callLog != "" {

@@ -13,9 +13,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/agent/internal/podnetwork"
-	"github.com/allod/allod/agent/internal/probe"
 	"github.com/allod/allod/agent/internal/probe/sockets"
 	"github.com/allod/allod/agent/node/hostcheck"
 	"github.com/allod/allod/agent/node/report"
@@ -24,6 +24,7 @@ import (
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/tunnel/kernel"
 )
 
 // listChecks returns the checks of /readyz and of the NodeReport, causes before their effects.
@@ -57,9 +58,10 @@ func (a *Agent) listChecks() []report.Check {
 // affects its readiness.
 func (a *Agent) listHostChecks() []report.Check {
 	const often, seldom = 15 * time.Second, 30 * time.Second
-	node := hostcheck.Node{Pods: a.facts.Pods, Network: func() podnetwork.Network { return a.reporter.PodNetwork() }, FindRecord: a.backend.space.findRecord}
-	links := &hostcheck.PodLinks{Node: node, Kernel: hostcheck.Kernel{}, Log: a.log}
-	services := &hostcheck.Services{Target: probe.KubernetesService(), Connect: sockets.Wire{}.Connect, Pods: a.facts.Pods}
+	node := hostcheck.Node{Pods: a.facts.Pods, Network: func() podnetwork.Network { return a.reporter.PodNetwork() }, FindRecord: a.backend.findRecord}
+	links := &hostcheck.PodLinks{Node: node, Kernel: hostcheck.Kernel{}, Booted: hostcheck.BootTime(), Log: a.log}
+	services := &hostcheck.Services{Target: config.KubernetesService(), Connect: sockets.Wire{}.Connect, Pods: a.facts.Pods}
+	flannel := &hostcheck.Flannel{Node: node, IsSoleRouter: a.network.IsSoleRouter, ListRanges: kernel.ListNATRanges}
 	folders := []hostcheck.Folder{{Path: a.settings.StateDir, Loss: "the history of IPs has gaps, and no pod can end while the API server is unreachable"}}
 	if path := a.settings.DirectKubeconfig; path != "" {
 		folders = append(folders, hostcheck.Folder{Path: filepath.Dir(path), Loss: "the token expires with which pods start while the agent is down"})
@@ -69,12 +71,13 @@ func (a *Agent) listHostChecks() []report.Check {
 			Name: "conntrack", Condition: nodecheck.ConntrackHasRoom, Reason: "ConntrackFull", Interval: often,
 			Run: func(context.Context) error { return hostcheck.Conntrack(a.settings.Network.SysctlDir) },
 		},
-		{Name: "pod-links", Condition: nodecheck.PodsConnected, Reason: "PodRouteLost", Interval: often, Run: links.Check},
+		{Name: "pod-links", Condition: nodecheck.PodsConnected, Reason: "PodRouteLost", Interval: often, HasStableText: true, Run: links.Check},
 		{Name: "services", Condition: nodecheck.ServicesReachable, Reason: "ServicesUnreachable", Interval: seldom, FailsBriefly: true, Run: services.Check},
 		{
-			Name: "host-ports", Condition: nodecheck.HostPortsForwarded, Reason: "HostPortRulesLost", Interval: seldom, FailsBriefly: true,
+			Name: "host-ports", Condition: nodecheck.HostPortsForwarded, Reason: "HostPortRulesLost", Interval: seldom, HasStableText: true, FailsBriefly: true,
 			Run: hostcheck.HostPorts{Node: node, ReadRules: hostcheck.ReadHostPortRules}.Check,
 		},
+		{Name: "flannel", Condition: nodecheck.PodIPsPreserved, Reason: "FlannelLeftovers", Interval: often, Run: flannel.Check},
 		{
 			Name: "disk", Condition: nodecheck.DiskHasRoom, Reason: "DiskFull", Interval: seldom,
 			Run: func(context.Context) error { return hostcheck.Disks(folders) },
@@ -96,7 +99,8 @@ func (s *space) findRecord(ctx context.Context, addr netip.Addr) (r hostcheck.Re
 		r.Slot = slot
 		pools, _ := s.recovery.Cache.Store().Pools.List(ctx, datastore.Query{MayBeStale: true}) // the check reports a missing gateway
 		for _, p := range pools {
-			if p.Value.Spec.CIDR.Contains(addr) && p.Value.HasGateway() {
+			isUnchanged := p.Value.Generation <= 1 && !p.Value.Created.After(slot.Since)
+			if p.Value.Spec.CIDR.Contains(addr) && p.Value.HasGateway() && isUnchanged {
 				r.Gateway = p.Value.GatewayOf(e.Key)
 			}
 		}

@@ -58,7 +58,7 @@ func objectsCommand(version string) *cobra.Command {
 				return err
 			}
 			apply := func(ctx context.Context) error {
-				if err := checkPools(ctx, client, services, objects); err != nil {
+				if err := checkPools(ctx, client, services, objects, cmd.OutOrStdout()); err != nil {
 					return err
 				}
 				return applyChartObjects(ctx, client, objects, cmd.OutOrStdout())
@@ -68,14 +68,14 @@ func objectsCommand(version string) *cobra.Command {
 			}
 			err = apply(cmd.Context())
 			if err != nil && !isInvalidValue(err) {
-				fmt.Fprintln(cmd.OutOrStdout(), "the objects will be applied after the upgrade:", err)
+				fmt.Fprintln(cmd.OutOrStdout(), "the objects will be applied after the CRDs:", err)
 				return nil
 			}
 			return err
 		},
 	}
 	cmd.Flags().StringVar(&s.Kubeconfig, config.FlagKubeconfig, "", "kubeconfig for the API server; default: the account of this process's pod")
-	cmd.Flags().BoolVar(&isBeforeUpgrade, "before-upgrade", false, "fail only for an invalid object, because the CRDs may still lack a field")
+	cmd.Flags().BoolVar(&isBeforeUpgrade, "before-upgrade", false, "fail only for an invalid object, because the CRDs may still be missing or lack a field")
 	return cmd
 }
 

@@ -6,15 +6,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net/netip"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/dynamic"
-	"k8s.io/client-go/tools/pager"
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -46,10 +47,16 @@ func rangeOf(ipPool *unstructured.Unstructured) poolRange {
 // of Services. Such a pool could never assign its new IP addresses. It also refuses a tunnel or NAT for a pool that
 // contains a node, because pods would lose their NAT to the node's network. The API server accepts all these pools,
 // so Helm would report success.
-func checkPools(ctx context.Context, client dynamic.Interface, services *kube.Services, objects []chartObject) error {
+func checkPools(ctx context.Context, client dynamic.Interface, services *kube.Services, objects []chartObject, out io.Writer) error {
 	stored, err := client.Resource(v1alpha1.GroupVersion.WithResource("ippools")).List(ctx, metav1.ListOptions{})
+	if apierrors.IsNotFound(err) { // before the installation
+		stored, err = &unstructured.UnstructuredList{}, nil
+	}
 	if err != nil {
 		return fmt.Errorf("list the pools: %w", err)
+	}
+	if err := checkPodSubnets(ctx, client, stored.Items, objects, out); err != nil {
+		return err
 	}
 	occupied, err := services.Occupied(ctx)
 	if err != nil {
@@ -122,23 +129,8 @@ func hasTunnelOrNAT(ipPool *unstructured.Unstructured) bool {
 	return hasNAT || hasMode("vxlanMode") || hasMode("ipipMode")
 }
 
-// checkNoNodeInside reads the Nodes in pages, because the Job has little memory.
 func checkNoNodeInside(ctx context.Context, client dynamic.Interface, p poolRange) error {
-	nodes := pager.New(func(ctx context.Context, options metav1.ListOptions) (runtime.Object, error) {
-		page, err := client.Resource(corev1.SchemeGroupVersion.WithResource("nodes")).List(ctx, options)
-		if err != nil {
-			return nil, fmt.Errorf("list the nodes: %w", err)
-		}
-		var typed corev1.NodeList
-		err = runtime.DefaultUnstructuredConverter.FromUnstructured(page.UnstructuredContent(), &typed)
-		return &typed, err
-	})
-	nodes.PageSize, nodes.PageBufferSize = 250, 0
-	return nodes.EachListItem(ctx, metav1.ListOptions{}, func(item runtime.Object) error {
-		node, isNode := item.(*corev1.Node)
-		if !isNode {
-			return fmt.Errorf("the list of nodes has a %T", item)
-		}
+	return forEach(ctx, client.Resource(nodesResource), "nodes", func(node *corev1.Node) error {
 		for _, listed := range node.Status.Addresses {
 			if a, _ := netip.ParseAddr(listed.Address); p.cidr.Contains(a) {
 				return fmt.Errorf("pool %s (%s) contains the address %s of node %s, so it can have neither a tunnel nor NAT; %w", p.name, p.cidr, a, node.Name, errUnusablePool)
@@ -146,4 +138,28 @@ func checkNoNodeInside(ctx context.Context, client dynamic.Interface, p poolRang
 		}
 		return nil
 	})
+}
+
+var nodesResource = corev1.SchemeGroupVersion.WithResource("nodes")
+
+// forEach reads objects in pages, because the Job has little memory.
+func forEach[T corev1.Node | corev1.Pod](ctx context.Context, objects dynamic.ResourceInterface, kind string, visit func(*T) error) error {
+	for options := (metav1.ListOptions{Limit: 250}); ; {
+		page, err := objects.List(ctx, options)
+		if err != nil {
+			return fmt.Errorf("list the %s: %w", kind, err)
+		}
+		for _, item := range page.Items {
+			var typed T
+			if err := runtime.DefaultUnstructuredConverter.FromUnstructured(item.Object, &typed); err != nil {
+				return fmt.Errorf("read the %s: %w", kind, err)
+			}
+			if err := visit(&typed); err != nil {
+				return err
+			}
+		}
+		if options.Continue = page.GetContinue(); options.Continue == "" {
+			return nil
+		}
+	}
 }

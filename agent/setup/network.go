@@ -49,7 +49,7 @@ func (r *run) renderDefaultNetwork(mtu int) ([]byte, error) {
 	if mtu == 0 && s.ReadyFile != "" { // a cloud controller may give the Node its addresses later
 		r.options.Warn("the node's addresses are not known, so the MTU of pods leaves no room for a tunnel: set ALLOD_MTU (--mtu), or install again with ALLOD_NODE_ADDRESSES (--node-addresses)")
 	}
-	n := install.Network{Families: s.Families, OneHost: !s.Cluster(), OldRuntime: r.hasOldRuntime, ReadyFile: s.ReadyFile, MTU: mtu}
+	n := install.Network{Families: s.Families, OneHost: !s.Cluster(), OldRuntime: r.hasOldRuntime, DisableCheck: r.hasCRIO, ReadyFile: s.ReadyFile, MTU: mtu}
 	kubeconfig := r.options.Path(install.Kubeconfig)
 	if s.Cluster() && kubeconfig != plugin.DefaultKubeconfig {
 		n.Kubeconfig = kubeconfig
@@ -79,6 +79,9 @@ func (r *run) readCustomNetwork(mtu int) ([]byte, error) {
 	}
 	if r.hasOldRuntime && offersCNI11(text) {
 		r.note(`if you use thin Multus, remove "cniVersions" from %s: this node's container runtime may refuse results of version 1.1.0`, file)
+	}
+	if r.hasCRIO && !disablesCheck(text) {
+		r.note(`if you run KubeVirt, add "disableCheck": true to %s: otherwise a restart of CRI-O ends the VMs of this node`, file)
 	}
 	r.reportMissingKeys(text, mtu)
 	return text, nil

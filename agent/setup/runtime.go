@@ -38,8 +38,8 @@ func knowsCNI11(runtime string) bool {
 	return err == nil && running.AtLeast(first)
 }
 
-// readNode reads this node's Node to set r.hasOldRuntime and r.mtuFacts. If the API server does not answer,
-// the installed network configuration keeps its versions and its MTU. readNode does not report that error,
+// readNode reads this node's Node to set the facts of its runtime and r.mtuFacts. If the API server does not answer,
+// the installed network configuration keeps its settings. readNode does not report that error,
 // because the renewal of the token reads the same Node and reports it.
 func (r *run) readNode(ctx context.Context, cfg *rest.Config) error {
 	reader, err := kube.NewReader(cfg)
@@ -51,11 +51,12 @@ func (r *run) readNode(ctx context.Context, cfg *rest.Config) error {
 	node, err := reader.WholeNode(ctx, r.settings.Node)
 	if err != nil {
 		installed, _ := os.ReadFile(r.options.Path(install.Conflist)) // a missing file offers no version
-		r.hasOldRuntime = !offersCNI11(installed)
+		r.hasOldRuntime, r.hasCRIO = !offersCNI11(installed), disablesCheck(installed)
 		r.mtuFacts.isIncomplete = true
 		return nil
 	}
-	r.hasOldRuntime = !knowsCNI11(node.Status.NodeInfo.ContainerRuntimeVersion)
+	runtime := node.Status.NodeInfo.ContainerRuntimeVersion
+	r.hasOldRuntime, r.hasCRIO = !knowsCNI11(runtime), strings.HasPrefix(runtime, "cri-o://")
 	r.mtuFacts.node = kube.OwnNodeOf(node).NodeAddresses
 	if r.isMTUDerived() {
 		r.mtuFacts.isIncomplete = r.readPeers(ctx, cfg, reader) != nil
@@ -67,4 +68,10 @@ func (r *run) readNode(ctx context.Context, cfg *rest.Config) error {
 func offersCNI11(text []byte) bool {
 	var l confList
 	return json.Unmarshal(text, &l) == nil && slices.Contains(l.Versions, "1.1.0")
+}
+
+// disablesCheck reports whether a network configuration has the key disableCheck. libcni also takes a string for it.
+func disablesCheck(text []byte) bool {
+	var l struct{ DisableCheck json.RawMessage }
+	return json.Unmarshal(text, &l) == nil && strings.EqualFold(strings.Trim(string(l.DisableCheck), `"`), "true")
 }

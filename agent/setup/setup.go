@@ -113,6 +113,7 @@ type run struct {
 	isHeldBack bool
 	// hasOldRuntime is true if the node's container runtime may not know CNI 1.1.0.
 	hasOldRuntime bool
+	hasCRIO       bool
 	mtuFacts      mtuFacts
 
 	// note prints information that needs no action.

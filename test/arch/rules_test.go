@@ -168,8 +168,8 @@ func checkContext(s source) []string {
 }
 
 func checkEnvironment(s source) []string {
-	// The request of a CNI runtime and the address of a Service are in the environment too, and are no settings.
-	if !s.production() || s.dir() == "agent/config" || s.path == "cni/plugin/call.go" || s.path == "agent/internal/probe/service.go" {
+	// The request of a CNI runtime is in the environment, too.
+	if !s.production() || s.dir() == "agent/config" || s.path == "cni/plugin/call.go" {
 		return nil
 	}
 	return slices.Concat(

@@ -42,7 +42,7 @@ func followsFromClusterIPs(c metav1.Condition) bool {
 // ofOtherParts are the conditions that do not belong to the part Agents.
 var ofOtherParts = []string{
 	v1alpha1.ConditionPeersReachable, v1alpha1.ConditionNetworkPolicyEnforced,
-	nodecheck.ConntrackHasRoom, nodecheck.PodsConnected, nodecheck.ServicesReachable, nodecheck.HostPortsForwarded,
+	nodecheck.ConntrackHasRoom, nodecheck.PodsConnected, nodecheck.ServicesReachable, nodecheck.HostPortsForwarded, nodecheck.PodIPsPreserved,
 }
 
 // listConditions returns the conditions of a node's current report. It adds the one that an older agent lacks.

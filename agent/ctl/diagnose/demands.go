@@ -12,6 +12,7 @@ import (
 	"github.com/allod/allod/agent/internal/advice"
 	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/internal/podnetwork"
+	"github.com/allod/allod/agent/internal/preflight"
 	"github.com/allod/allod/internal/permit"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -212,6 +213,9 @@ func (f Facts) addUnservedNodes(p *Part, earlier causes, demands []demand) {
 			found.Evidence = append(found.Evidence, fmt.Sprintf("Pool %s: %s", s.Pool, withFullStop(s.Reason)))
 		}
 		found.Next, found.Command = "Change a pool or the node's labels, or add a pool. For details:", explainNodeCommand(found.Nodes[0])
+		if len(group[0].request.Requested) > 0 {
+			found.Next = "Correct the pools that the node's network configuration names, or create or change those pools. For details:"
+		}
 		p.add(found)
 	}
 }
@@ -271,5 +275,19 @@ func addFullPart(p *Part, found Finding, starved []string) {
 	if len(starved) > 0 {
 		added.State = Failed
 		added.affect(slices.DeleteFunc(slices.Clone(starved), func(name string) bool { return name == "" })...)
+	}
+}
+
+// addPoolsOutsidePodSubnets warns of the pools whose addresses Talos can take for the IPs of its nodes.
+func (f Facts) addPoolsOutsidePodSubnets(p *Part, demands []demand) {
+	if f.scope != everything { // The pods of the control plane are not read.
+		return
+	}
+	var cidrs []netip.Prefix
+	for _, onNodes := range preflight.ListPoolsOnNodes(f.snapshot.value.Pools, len(demands) > 0) {
+		cidrs = append(cidrs, onNodes.Spec.CIDR)
+	}
+	for _, found := range f.cluster.CheckPodSubnets(cidrs) {
+		p.add(Finding{Code: found.Code, State: Warning, Cause: found.What, Next: found.Action})
 	}
 }

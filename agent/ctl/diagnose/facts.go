@@ -16,6 +16,7 @@ import (
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/agent/internal/podnetwork"
+	"github.com/allod/allod/agent/internal/preflight"
 	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -69,6 +70,7 @@ type Facts struct {
 	isMigrating   source[bool]
 	services      source[[]*owners.Service]
 	announcers    []string
+	cluster       preflight.Facts // only some Nodes and pods
 	kubeProxy     source[proxySettings]
 	proxyPods     map[string]agents.Agent // by node
 	enforcerSince map[string]time.Time    // when the enforcer's pod of each node was created

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/netip"
+	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -52,6 +53,7 @@ func (f Facts) completeKubeProxy(p *Part) {
 		}
 	}
 	if f.scope == everything {
+		f.addNodesWithoutProxy(p)
 		p.Summary = f.compareProxySettings(p)
 	}
 	switch {
@@ -60,6 +62,27 @@ func (f Facts) completeKubeProxy(p *Part) {
 	case working > 0:
 		p.worsen(OK)
 		p.Summary = fmt.Sprintf("Services work on %d/%d nodes", working, len(f.nodes.value))
+	}
+}
+
+// addNodesWithoutProxy warns of the nodes that lack both a pod of kube-proxy, which other nodes have, and working Services.
+func (f Facts) addNodesWithoutProxy(p *Part) {
+	var names []string
+	for _, n := range f.nodes.value {
+		_, hasPod := f.proxyPods[n.name]
+		report := f.currentReport(n)
+		isUnproven := report != nil && slices.Contains(report.Status.Features, nodecheck.Feature) &&
+			meta.FindStatusCondition(report.Status.Conditions, nodecheck.ServicesReachable) == nil
+		if len(f.proxyPods) > 0 && !hasPod && isUnproven && !f.hasJustStarted(n.name) {
+			names = append(names, n.name)
+		}
+	}
+	if len(names) > 0 {
+		p.add(Finding{
+			Code: "KubeProxyMissing", State: Warning, Nodes: names,
+			Cause: fmt.Sprintf("kube-proxy has no pod on %s, and no connection to a Service has worked there.", nameAll("node", names)),
+			Next:  "Check its node selector and tolerations:", Command: advice.Kubectl("-n kube-system describe daemonset kube-proxy"),
+		})
 	}
 }
 

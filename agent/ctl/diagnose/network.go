@@ -21,6 +21,7 @@ import (
 // links of the pods.
 func (f Facts) completeNetwork(p *Part, earlier causes) {
 	f.addConditions(p, earlier, nodecheck.PodsConnected)
+	f.addConditions(p, earlier, nodecheck.PodIPsPreserved)
 	if f.snapshot.err != nil {
 		p.Summary = p.addUnread(theRecords, f.snapshot.err)
 		return

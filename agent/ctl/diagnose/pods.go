@@ -103,7 +103,7 @@ func (f Facts) failingPodFinding(pods []pendingPod) Finding {
 	first := pods[0]
 	found := Finding{
 		Code: "PodsWaiting", State: Failed, Nodes: listNodesOf(pods),
-		Cause: sentence(first.shortEvent()), Evidence: []string{f.describeWait(pods)},
+		Cause: sentence(first.shortEvent()), Evidence: []string{"An Event of the pod says so.", f.describeWait(pods)},
 		Next: "For details:", Command: advice.Own("explain pod %s", first.namespace+"/"+first.name),
 	}
 	if f.isWithin(patience, first.since) {

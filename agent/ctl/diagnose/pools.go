@@ -82,6 +82,7 @@ func judgePools(f Facts, earlier causes) Part {
 	addPoolsOfLastResort(&p, demands)
 	f.addUnservedNodes(&p, append(slices.Clone(earlier), &p), demands)
 	f.addPoolsOverNodes(&p, demands)
+	f.addPoolsOutsidePodSubnets(&p, demands)
 	for _, space := range s.Spaces() {
 		f.addBroadcastUsers(&p, space)
 	}

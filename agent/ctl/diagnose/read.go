@@ -96,7 +96,7 @@ func (f *Facts) readCluster(ctx context.Context, c *store.Cluster, s snapshot.Sn
 	f.collector = around.Collector
 	f.services = sourceOf(around.Owners.LoadBalancers.All())
 	f.setTunnels(tunnels.NewFacts(f.snapshot.value, around.Endpoints, around.ServiceRanges, around.Owners), around.EndpointsErr)
-	settings, configMap, err := preflight.ReadKubeProxy(ctx, core, seen.listTellingNodes(), seen.proxySample)
+	settings, configMap, err := preflight.ReadKubeProxy(ctx, core, f.cluster.Nodes, f.cluster.Pods)
 	f.kubeProxy = sourceOf(proxySettings{settings, owners.LastWrite(configMap)}, cmp.Or(around.Owners.Refusal, err))
 	f.hasPolicies = sourceOf(readHasPolicies(ctx, c.Config))
 	f.readEvidence(ctx, core)

@@ -68,8 +68,9 @@ func (f *Facts) newEventReader() func(*corev1.Event) {
 			pending[about].noteEvent(e)
 		case e.Reason == "Killing" && isOwnNamespace[e.Namespace]:
 			f.agentStops[about.uid] = laterOf(at, f.agentStops[about.uid])
-		case e.Reason == "RemovingNode" && e.InvolvedObject.Kind == "Node":
-			f.nodeRemovals[e.InvolvedObject.Name] = laterOf(at, f.nodeRemovals[e.InvolvedObject.Name])
+		case e.Reason == "RemovingNode" && e.InvolvedObject.Kind == "Node" && e.Namespace == metav1.NamespaceDefault:
+			// Users may write to that namespace too, but cannot choose this time.
+			f.nodeRemovals[e.InvolvedObject.Name] = laterOf(e.CreationTimestamp.Time, f.nodeRemovals[e.InvolvedObject.Name])
 		case node != "" && e.Type == corev1.EventTypeWarning && !at.Before(f.agents.value[node].Started):
 			f.complaints[node] = complaint{otherWarning, e.Message}
 		}

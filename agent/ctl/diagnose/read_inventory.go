@@ -15,6 +15,7 @@ import (
 	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/agent/internal/preflight"
 	"github.com/allod/allod/agent/internal/trust"
 	"github.com/allod/allod/agent/nodepod"
 	"github.com/allod/allod/internal/podstatus"
@@ -27,10 +28,10 @@ type inventory struct {
 	pools []pool.Pool
 
 	nodes              map[string]node
-	tellingNodes       map[string]corev1.Node // the first one, and those of the control plane; they tell the distribution
+	tellingNodes       map[string]corev1.Node // the first one, those of the control plane and one of Talos; they tell the distribution
 	agents, collectors map[podName]agents.Agent
 	proxies            map[string]agents.Agent // by node
-	proxySample        []corev1.Pod
+	tellingPods        map[string]corev1.Pod   // one of kube-proxy and one of the controller manager; they tell the settings
 	enforcerSince      map[string]time.Time
 	pending            map[podName]pendingPod
 	foreign            map[podName]foreignPod
@@ -42,7 +43,7 @@ type podName string
 
 func newInventory(pools []pool.Pool) *inventory {
 	return &inventory{
-		pools: pools, nodes: map[string]node{}, tellingNodes: map[string]corev1.Node{},
+		pools: pools, nodes: map[string]node{}, tellingNodes: map[string]corev1.Node{}, tellingPods: map[string]corev1.Pod{},
 		agents: map[podName]agents.Agent{}, collectors: map[podName]agents.Agent{}, proxies: map[string]agents.Agent{}, enforcerSince: map[string]time.Time{},
 		pending: map[podName]pendingPod{}, foreign: map[podName]foreignPod{}, announcers: map[string]bool{},
 	}
@@ -64,10 +65,10 @@ func (in *inventory) addNode(whole *corev1.Node) {
 	in.nodes[whole.Name] = describeNode(whole)
 	if _, isControlPlane := whole.Labels["node-role.kubernetes.io/control-plane"]; isControlPlane || len(in.tellingNodes) == 0 {
 		in.tellingNodes[whole.Name] = *whole
+	} else if preflight.IsTalos(*whole) {
+		in.tellingNodes[""] = *whole
 	}
 }
-
-func (in *inventory) listTellingNodes() []corev1.Node { return sortedValues(in.tellingNodes) }
 
 // removalTaints are the taints with which the Cluster Autoscaler and Karpenter drain a node, and the one with which an
 // operator says that its machine is off.
@@ -106,9 +107,10 @@ func (in *inventory) addPod(pod *corev1.Pod) {
 		if !in.proxies[pod.Spec.NodeName].Running { // During an update a node can have two.
 			in.proxies[pod.Spec.NodeName] = agents.Describe(pod)
 		}
-		if in.proxySample == nil {
-			in.proxySample = []corev1.Pod{*pod}
-		}
+		in.tellingPods["proxy"] = *pod
+	}
+	if preflight.IsControllerManager(pod) {
+		in.tellingPods["manager"] = *pod
 	}
 	if announcer := findAnnouncer(pod); announcer != "" {
 		in.announcers[announcer] = true
@@ -152,6 +154,7 @@ func (f *Facts) takeInventory(in *inventory, errNodes, errPods error) {
 	f.agents = sourceOf(agents.Choose(sortedValues(in.agents)))
 	f.collectorPods.value, f.foreignPods, f.pods.value = sortedValues(in.collectors), sortedValues(in.foreign), sortedValues(in.pending)
 	slices.SortStableFunc(f.pods.value, func(a, b pendingPod) int { return a.since.Compare(b.since) })
+	f.cluster = preflight.Facts{Nodes: sortedValues(in.tellingNodes), Pods: sortedValues(in.tellingPods)}
 	f.proxyPods, f.enforcerSince, f.announcers = in.proxies, in.enforcerSince, slices.Sorted(maps.Keys(in.announcers))
 }
 

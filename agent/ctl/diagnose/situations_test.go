@@ -105,6 +105,13 @@ func TestCausesComeBeforeConsequences(t *testing.T) {
 			},
 			parts: "Agents=failed Network=failed kube-proxy=failed", findings: "ConntrackFull", words: []string{"n2", "262144", "Services do not work.", "agent cannot work"},
 		},
+		"kube-proxy is on some nodes only": {
+			change: func(_ *testing.T, f *Facts) {
+				f.proxyPods = map[string]agents.Agent{"n1": {Pod: "proxy-n1", Running: true}}
+				f.report("n2").Features = append(f.report("n2").Features, nodecheck.Feature)
+			},
+			healthy: true, parts: "kube-proxy=warning", findings: "KubeProxyMissing", words: []string{"node n2"},
+		},
 		"kube-proxy crashes": {
 			change: func(_ *testing.T, f *Facts) { f.crashProxy("n3") },
 			parts:  "kube-proxy=failed", findings: "KubeProxyNotRunning", words: []string{"node n3", "logs proxy-n3"},
@@ -428,5 +435,46 @@ func TestListTunnels(t *testing.T) {
 		if len(l.Paths) != tt.paths || strings.Join(got, " ") != tt.want {
 			t.Errorf("%s: %d paths and %q, want %d and %q", name, len(l.Paths), got, tt.paths, tt.want)
 		}
+	}
+}
+
+func TestHosts(t *testing.T) {
+	for name, tt := range map[string]judgement{
+		"a pool is outside the podSubnets of Talos": {
+			change: func(_ *testing.T, f *Facts) {
+				seen := newInventory(nil)
+				seen.addNode(&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "n1"}})
+				seen.addNode(&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "n2"}, Status: corev1.NodeStatus{NodeInfo: corev1.NodeSystemInfo{OSImage: "Talos (v1.14.0)"}}})
+				for _, pod := range [][2]string{{"kube-system", "10.244.0.0/16"}, {"shop", "0.0.0.0/0"}} {
+					manager := corev1.Container{Command: []string{"kube-controller-manager", "--cluster-cidr=" + pod[1]}}
+					seen.addPod(&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: pod[0]}, Spec: corev1.PodSpec{Containers: []corev1.Container{manager}}})
+				}
+				var read Facts
+				read.takeInventory(seen, nil, nil)
+				f.cluster = read.cluster
+			},
+			healthy: true, parts: "Pools=warning", findings: "OutsidePodSubnets", words: []string{"10.244.0.0/16"},
+		},
+		"Flannel has left its rules": {
+			change: func(_ *testing.T, f *Facts) {
+				f.fail("n2", nodecheck.PodIPsPreserved, "FlannelLeftovers", "Flush the chain.")
+			},
+			parts: "Network=failed", findings: "FlannelLeftovers", words: []string{"n2", "Flush the chain."},
+		},
+	} {
+		t.Run(name, tt.run)
+	}
+}
+
+func TestUserCannotDateTheRemovalOfANode(t *testing.T) {
+	f := Facts{nodeRemovals: map[string]time.Time{}}
+	for _, namespace := range []string{"default", "shop"} {
+		f.newEventReader()(&corev1.Event{
+			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, CreationTimestamp: metav1.NewTime(now)}, LastTimestamp: metav1.NewTime(now.Add(-time.Hour)),
+			Reason: "RemovingNode", InvolvedObject: corev1.ObjectReference{Kind: "Node", Name: namespace},
+		})
+	}
+	if len(f.nodeRemovals) != 1 || !f.nodeRemovals["default"].Equal(now) {
+		t.Errorf("the removals are %v", f.nodeRemovals)
 	}
 }

@@ -39,7 +39,7 @@ func fromDiagnosis(found []diagnose.Finding, own advice.Command, matches func(di
 		if matches != nil && !matches(f) {
 			continue
 		}
-		if f.Command == own { // Only the last sentence introduces it.
+		if f.Command == own && own != (advice.Command{}) { // Only the last sentence introduces it.
 			f.Next, f.Command = f.Next[:strings.LastIndex(f.Next, ". ")+1], advice.Command{}
 		}
 		all = append(all, Finding{strings.Join(append([]string{f.Cause}, f.Evidence...), " "), f.Next, f.Command, f.Code, f.State})

@@ -124,7 +124,8 @@ func (k nodeCase) buildExplanation() *NodeExplanation {
 		problems[0].What = k.omitName(problems[0].What)
 		e.Summary = e.Findings.concludeWithCauses(fmt.Sprintf("node %s has %s: ", k.Name, describeProblemCount(len(problems))), problems)
 	case len(others) > 0:
-		e.Summary = e.Findings.concludeWithCauses("no fault of node "+k.Name+" was found, but ", others)
+		others[0].What = k.omitName(others[0].What)
+		e.Summary = e.Findings.concludeWithCauses("nothing has failed on node "+k.Name+", but ", others)
 	case n.usesOtherIPAM:
 		e.Summary = e.Findings.setResult("node "+k.Name, Finding{What: " is healthy, and another CNI plugin (" + n.Plugin + ") provides its main pod network"})
 	default:

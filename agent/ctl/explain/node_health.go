@@ -61,8 +61,9 @@ func (h nodeHealth) startObstacles() []Finding {
 // the node's routes, tunnels and NAT.
 func (h nodeHealth) harmsPod(f diagnose.Finding, pod string, isRoutedByNode bool) bool {
 	switch f.Code {
-	case "PodRouteLost", "HostPortRulesLost": // They name the pods, and the agent names only the first few.
-		return slices.Contains(strings.FieldsFunc(f.Cause, func(r rune) bool { return strings.ContainsRune(" ,", r) }), pod) || strings.HasSuffix(f.Cause, " "+pod+".")
+	case "PodRouteLost", "HostPortRulesLost": // They name only the first few pods, and only those of their first node.
+		words := strings.Fields(strings.NewReplacer(",", " ", ". ", " ").Replace(f.Cause + " "))
+		return slices.Contains(words, pod) || slices.Contains(words, "more") || len(f.Nodes) > 1
 	}
 	isOfAgent := f.Part == diagnose.Agents && f.Stops(h.Name, diagnose.Traffic) // Without an agent the node's routes become stale.
 	isOfNetwork := f.Part == diagnose.Network || f.Stops(h.Name, diagnose.ClusterIPs)

@@ -134,7 +134,9 @@ func (e *ServiceExplanation) addServiceFields(svc *owners.Service) {
 // the collector knows which classes it serves.
 func (e *ServiceExplanation) addConclusion(svc *owners.Service, facts diagnose.Facts) {
 	if !svc.LoadBalancer {
-		e.setResult("gets no IP address from Allod, because its type is "+e.Type+", not LoadBalancer", Finding{})
+		e.setResult("gets no IP address from Allod, because its type is "+e.Type+", not LoadBalancer", Finding{
+			Action: "To test its ClusterIP from a pod:", Command: advice.Own("ping POD svc/%s/%s", e.Namespace, e.Service),
+		})
 		return
 	}
 	collector := facts.Collector()

@@ -178,7 +178,7 @@ func findEnd(ctx context.Context, core typedcorev1.CoreV1Interface, arg, namespa
 	switch service, err := findService(ctx, core, arg, namespace); {
 	case service != nil:
 		return endOfService(service)
-	case errIP == nil: // An account that may not list Services can still test pods.
+	case errIP == nil && !errors.Is(err, errLoadBalancerIP): // An account that may not list Services can still test pods.
 		return findPodByIP(ctx, core, ip)
 	case err != nil:
 		return End{}, err
@@ -212,7 +212,7 @@ func findEnd(ctx context.Context, core typedcorev1.CoreV1Interface, arg, namespa
 	case isNode:
 		return End{Node: r.name}, nil
 	}
-	return End{}, fmt.Errorf("there is %s; check the name with kubectl get", strings.Join(searched, ", and "))
+	return End{}, fmt.Errorf("there is %s; check the name with kubectl get, or write svc/NAME for a Service", strings.Join(searched, ", and "))
 }
 
 // errFound ends a list early.

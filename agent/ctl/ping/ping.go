@@ -245,6 +245,6 @@ func (r Report) writeText(w io.Writer, program advice.Program, width int) {
 	}
 	if r.From.Pod != "" {
 		fmt.Fprintln(w)
-		write("", "The packets were sent by the nodes, not from inside the pod. The pod's own routes and NetworkPolicies were not tested.")
+		write("", "The probes start on the nodes, not inside the pod. The pod's own routes and NetworkPolicies were not tested.")
 	}
 }

@@ -4,6 +4,7 @@ package ping
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -26,6 +27,8 @@ const (
 	ServicesUnreachable v1alpha1.PathResult = "ServicesUnreachable" // no Service works on the node
 	ServiceUnreachable  v1alpha1.PathResult = "ServiceUnreachable"  // this one does not work
 )
+
+var errLoadBalancerIP = errors.New("the LoadBalancer IP of a Service, which only a machine outside the cluster can test")
 
 // findService returns the Service that an argument names as svc/NAME or svc/NAMESPACE/NAME, or by a ClusterIP. It
 // returns nil if the argument names something else. The roles may only list Services.
@@ -52,6 +55,9 @@ func findService(ctx context.Context, core typedcorev1.ServicesGetter, arg, name
 		if errIP != nil || slices.Contains(s.Spec.ClusterIPs, ip.String()) {
 			return &list.Items[i], nil
 		}
+		if slices.ContainsFunc(s.Status.LoadBalancer.Ingress, func(in corev1.LoadBalancerIngress) bool { return in.IP == ip.String() }) {
+			return nil, fmt.Errorf("%s is %w; test its ClusterIP with svc/%s/%s", ip, errLoadBalancerIP, s.Namespace, s.Name)
+		}
 	}
 	if errIP != nil {
 		return nil, fmt.Errorf("there is no Service %s in namespace %s; check the name with kubectl get", name, namespace)
@@ -69,12 +75,14 @@ func endOfService(s *corev1.Service) (End, error) {
 	}
 	i := slices.IndexFunc(s.Spec.Ports, func(p corev1.ServicePort) bool { return p.Protocol == corev1.ProtocolTCP })
 	switch {
+	case s.Spec.Type == corev1.ServiceTypeExternalName:
+		return e, fmt.Errorf("the Service %s is only a name in DNS, so it has no path to test; name a pod or another Service", e.Service)
 	case len(e.IPs) == 0:
 		return e, fmt.Errorf("the Service %s has no ClusterIP; name one of its pods", e.Service)
 	case i < 0:
 		return e, fmt.Errorf("the Service %s has no TCP port, and no other protocol answers a probe; name one of its pods", e.Service)
 	}
-	e.Port = uint16(s.Spec.Ports[i].Port) //nolint:gosec // the API server has checked the range
+	e.Port = uint16(s.Spec.Ports[i].Port)
 	return e, nil
 }
 

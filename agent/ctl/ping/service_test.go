@@ -27,6 +27,7 @@ func serviceOf(clusterIP string, protocol corev1.Protocol) *corev1.Service {
 
 func TestServiceAsAnEnd(t *testing.T) {
 	ordinary := serviceOf("10.96.0.9", corev1.ProtocolTCP)
+	ordinary.Status.LoadBalancer.Ingress = []corev1.LoadBalancerIngress{{IP: "192.0.2.9"}}
 	for _, tt := range []struct {
 		arg, namespace string
 		service        *corev1.Service
@@ -35,6 +36,7 @@ func TestServiceAsAnEnd(t *testing.T) {
 		{"svc/db", "shop", ordinary, ""},
 		{"Service/shop/db", "other", ordinary, ""},
 		{"10.96.0.9", "other", ordinary, ""},
+		{"192.0.2.9", "other", ordinary, "svc/shop/db"},
 		{"svc/web", "shop", ordinary, "no Service web in namespace shop"},
 		{"svc/db", "shop", serviceOf("None", corev1.ProtocolTCP), "no ClusterIP"},
 		{"svc/db", "shop", serviceOf("10.96.0.9", corev1.ProtocolUDP), "no TCP port"},

@@ -199,7 +199,7 @@ func (v View) nodeProblems(name string) (problems []tunnel.Problem) {
 	case isNodeGone:
 		add(NodeMissing, `the Node does not exist, and other nodes still use its TunnelEndpoint; if neither Kubernetes nor the collector removes the endpoint, run "kubectl delete tunnelendpoints.ipam.allod.io %s"`, name)
 	case exists && n.Is != gc.Present:
-		add(NodeNotReady, `the Node is not Ready, so its pods may not answer and its report may be old; "kubectl describe node NAME" says why`)
+		add(NodeNotReady, `the Node is not Ready, so its pods may not answer and its report may be old; "kubectl describe node %s" says why`, name)
 	}
 	if !hasEndpoint {
 		for _, p := range v.pools {

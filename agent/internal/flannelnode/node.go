@@ -19,6 +19,13 @@ import (
 // VXLAN is the name of Flannel's backend with tunnels.
 const VXLAN = "vxlan"
 
+// The names of Flannel's rules: its chain for NAT in iptables, and its tables in nftables.
+const (
+	NATChain = "FLANNEL-POSTRTG"
+	Table4   = "flannel-ipv4"
+	Table6   = "flannel-ipv6"
+)
+
 // StageLabel is the label of a Node with its Stage. A move that finishes sets the label, and gives
 // Flannel's DaemonSet a nodeSelector for the value Running.
 const StageLabel = annotation.Prefix + "flannel"

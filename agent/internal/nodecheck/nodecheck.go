@@ -13,6 +13,7 @@ const (
 	PodsConnected      = "PodsConnected"
 	ServicesReachable  = "ServicesReachable"
 	HostPortsForwarded = "HostPortsForwarded"
+	PodIPsPreserved    = "PodIPsPreserved"
 	ConntrackHasRoom   = "ConntrackHasRoom"
 	DiskHasRoom        = "DiskHasRoom"
 	ClockInSync        = "ClockInSync"
@@ -20,10 +21,12 @@ const (
 
 // Conditions returns the conditions about the machine.
 func Conditions() []string {
-	return []string{PodsConnected, ServicesReachable, HostPortsForwarded, ConntrackHasRoom, DiskHasRoom, ClockInSync}
+	return []string{PodsConnected, ServicesReachable, HostPortsForwarded, PodIPsPreserved, ConntrackHasRoom, DiskHasRoom, ClockInSync}
 }
 
 // The starts of the messages that an agent logs when it cannot write its NodeReport. Released agents log them too.
+//
+//nolint:gosec // no credentials
 const (
 	LogTokenRefused  = "the credential is refused"
 	LogTokenAccepted = "the credential is no longer refused"

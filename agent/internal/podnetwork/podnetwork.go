@@ -91,7 +91,7 @@ func Parse(config string) Network {
 
 // DescribeRefusal returns the condition CNIConfigured for a network with a Refusal. file may be "".
 func DescribeRefusal(n Network, file string) metav1.Condition {
-	message := fmt.Sprintf("New pods cannot start, because Allod refuses their network configuration: %v. Correct %s on the node, and whatever has written it.",
-		n.Refusal, cmp.Or(file, "its file"))
+	message := fmt.Sprintf("New pods cannot start, because Allod refuses their network configuration: %s. Correct %s on the node, and whatever has written it.",
+		strings.TrimPrefix(n.Refusal.Error(), "network configuration: "), cmp.Or(file, "its file"))
 	return metav1.Condition{Type: v1alpha1.ConditionCNIConfigured, Status: metav1.ConditionFalse, Reason: "InvalidConfiguration", Message: plaintext.Message(message)}
 }

@@ -63,14 +63,24 @@ func (f Facts) findComponent(program string) (line commandLine, volumes []corev1
 		specs = append(specs, &f.Pods[i].Spec)
 	}
 	for _, spec := range specs {
-		for _, c := range spec.Containers {
-			startsProgram := len(c.Command) > 0 && path.Base(c.Command[0]) == program
-			if startsProgram || c.Name == program {
-				return commandLineOf(c), spec.Volumes, true
-			}
+		if line, found := findCommandLine(spec, program); found {
+			return line, spec.Volumes, true
 		}
 	}
 	return nil, nil, false
+}
+
+const controllerManager = "kube-controller-manager"
+
+// findCommandLine returns the command line of the container that runs a program.
+func findCommandLine(spec *corev1.PodSpec, program string) (line commandLine, found bool) {
+	for _, c := range spec.Containers {
+		startsProgram := len(c.Command) > 0 && path.Base(c.Command[0]) == program
+		if startsProgram || c.Name == program {
+			return commandLineOf(c), true
+		}
+	}
+	return nil, false
 }
 
 // parseCIDRs parses comma-separated lists, as Kubernetes components take them. It skips what is not a CIDR.

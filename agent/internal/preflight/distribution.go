@@ -48,8 +48,8 @@ func (f Facts) detectDistribution() distribution {
 	case f.hasVersionSuffix("+rke2"):
 		d.name, d.disableCNI = "RKE2", `set "cni: none" in /etc/rancher/rke2/config.yaml before the first start`
 		d.readRancherServerFlags(f.findServerCommandLine("rke2"))
-	case f.hasNode(func(n corev1.Node) bool { return strings.HasPrefix(n.Status.NodeInfo.OSImage, "Talos ") }):
-		d.name, d.disableCNI = "Talos", "set cluster.network.cni.name to none in the machine configuration"
+	case f.hasNode(IsTalos):
+		d.name, d.disableCNI = talos, "delete the document KubeFlannelCNIConfig from the machine configuration, or up to Talos 1.13 set cluster.network.cni.name to none"
 		d.apiServer = "localhost:7445" // KubePrism
 	case f.hasNode(func(n corev1.Node) bool { return strings.HasPrefix(n.Spec.ProviderID, "kind://") }):
 		d.name, d.disableCNI = "kind", "create the cluster with networking.disableDefaultCNI set to true"

@@ -4,6 +4,7 @@ package preflight
 
 import (
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -11,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/version"
 
 	"github.com/allod/allod/agent/internal/listing"
+	"github.com/allod/allod/agent/kube"
 )
 
 // oldestContainerd is the first version that knows CNI 1.0.0, the version of Allod's network configuration.
@@ -50,6 +52,14 @@ func (f Facts) checkNodes() (found []Finding) {
 			c.What = fmt.Sprintf(c.What, names)
 			found = append(found, c.Finding)
 		}
+	}
+	if names := formatNodeNames(linux, newSharesAddressFunc(linux)); names != "" {
+		found = append(found, Finding{
+			Code: "SharedNodeAddress", Severity: Problem,
+			What: fmt.Sprintf("Several nodes have the same address, as behind the NAT of Vagrant, so they could not reach each other's pods: %s.", names),
+			Action: "Give each kubelet its own --node-ip, or name the interface between the nodes in the chart value agent.settings.ALLOD_UNDERLAY. " +
+				"If a Node is left from an earlier machine, delete it.",
+		})
 	}
 	if names := formatNodeNames(f.Nodes, isNotLinux); names != "" {
 		found = append(found, Finding{
@@ -150,4 +160,14 @@ func lacksAddress(n corev1.Node) bool {
 	})
 	waitsForCloud := slices.ContainsFunc(n.Spec.Taints, func(t corev1.Taint) bool { return t.Key == cloudTaint })
 	return !hasAddress && !waitsForCloud
+}
+
+// newSharesAddressFunc returns a function that reports whether the tunnels of a node would end at the address of another.
+func newSharesAddressFunc(nodes []corev1.Node) func(corev1.Node) bool {
+	addressOf := func(n corev1.Node) netip.Addr { return kube.OwnNodeOf(&n).Destination().First() }
+	count := map[netip.Addr]int{}
+	for _, n := range nodes {
+		count[addressOf(n)]++
+	}
+	return func(n corev1.Node) bool { return addressOf(n).IsValid() && count[addressOf(n)] > 1 }
 }

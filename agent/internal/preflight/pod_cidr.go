@@ -68,10 +68,14 @@ func (f Facts) choosePodRanges(wanted []netip.Prefix, d distribution, proxy *kub
 	if stored := f.listPodPools(); len(stored) > 0 {
 		return podRanges{cidrs: stored, source: "the IPPools that exist", areStored: true}
 	}
-	controllerManager, _, _ := f.findComponent("kube-controller-manager")
+	manager, _, _ := f.findComponent(controllerManager)
+	first := podRanges{cidrs: proxy.clusterCIDRs(), source: "kube-proxy's clusterCIDR"}
+	second := podRanges{cidrs: parseCIDRs(manager.flagValue("--cluster-cidr")), source: "kube-controller-manager's --cluster-cidr"}
+	if d.name == talos { // The second are its podSubnets.
+		first, second = second, first
+	}
 	for _, own := range []podRanges{
-		{cidrs: proxy.clusterCIDRs(), source: "kube-proxy's clusterCIDR"},
-		{cidrs: parseCIDRs(controllerManager.flagValue("--cluster-cidr")), source: "kube-controller-manager's --cluster-cidr"},
+		first, second,
 		{cidrs: d.podCIDRs, source: "the configuration of " + d.name},
 		{cidrs: f.coverNodeRanges(), source: "the podCIDRs of the Nodes, rounded up"},
 	} {
@@ -88,17 +92,20 @@ func (f Facts) choosePodRanges(wanted []netip.Prefix, d distribution, proxy *kub
 func (f Facts) listPodPools() (cidrs []netip.Prefix) {
 	for _, p := range f.Pools {
 		spec := p.Spec.WithDefaults()
-		hasTunnel := spec.HasTunnel()
-		servesUnasked := func(r pool.AddressRange) bool {
-			return r.AssignmentMode == pool.Automatic && slices.Contains(spec.UsesOf(r), pool.UseWorkload)
-		}
-		isAutomatic := spec.AssignmentMode == pool.Automatic && (len(spec.Ranges) == 0 || slices.ContainsFunc(spec.Ranges, servesUnasked))
-		isPodNetwork := hasTunnel || isAutomatic
-		if isPodNetwork && spec.Allows(pool.UseWorkload) {
+		if servesPodsUnasked(spec) || (spec.HasTunnel() && spec.Allows(pool.UseWorkload)) {
 			cidrs = append(cidrs, spec.CIDR)
 		}
 	}
 	return cidrs
+}
+
+// servesPodsUnasked reports whether a pod that names no pool can get an IP of this one. spec has its defaults.
+func servesPodsUnasked(spec pool.Spec) bool {
+	isUnasked := func(r pool.AddressRange) bool {
+		return r.AssignmentMode == pool.Automatic && slices.Contains(spec.UsesOf(r), pool.UseWorkload)
+	}
+	isAutomatic := spec.AssignmentMode == pool.Automatic && (len(spec.Ranges) == 0 || slices.ContainsFunc(spec.Ranges, isUnasked))
+	return isAutomatic && spec.Allows(pool.UseWorkload)
 }
 
 // coverNodeRanges returns a CIDR of each family that contains the podCIDRs of all Nodes. It is at least as

@@ -69,6 +69,7 @@ func Check(f Facts, wanted []netip.Prefix) Report {
 	occupied := f.listOccupied(d)
 	pods := f.choosePodRanges(wanted, d, proxy, occupied)
 	others := f.checkOtherPlugins(d)
+	isBesideOther := slices.ContainsFunc(others, func(o Finding) bool { return o.Severity == Problem })
 
 	r := Report{
 		Kubernetes: f.Version, Distribution: d.name, CNIBinDir: d.binDir, CNIConfDir: d.confDir,
@@ -77,7 +78,7 @@ func Check(f Facts, wanted []netip.Prefix) Report {
 	// Findings is never nil, so that JSON shows an empty list.
 	r.Findings = append([]Finding{}, slices.Concat(
 		f.checkKubernetesVersion(), f.checkPodSecurity(), others, f.checkNodes(), f.checkCollectorTaints(),
-		f.checkPodRanges(pods, occupied), proxy.check(pods.cidrs),
+		f.checkPodRanges(pods, occupied), proxy.check(pods.cidrs), f.checkTalos(pods, !isBesideOther),
 	)...)
 	slices.SortStableFunc(r.Findings, func(a, b Finding) int { return cmp.Compare(a.Severity, b.Severity) })
 
@@ -86,7 +87,7 @@ func Check(f Facts, wanted []netip.Prefix) Report {
 		f.addAPIServerValues(d, r.Values)
 	}
 	switch {
-	case slices.ContainsFunc(others, func(o Finding) bool { return o.Severity == Problem }):
+	case isBesideOther:
 		// The other plugin's pods use the pod CIDR, so propose no pool and leave its network alone.
 		// A migration starts with the same values.
 		r.Values[BesideValue] = config.NoNetwork

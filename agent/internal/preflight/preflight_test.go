@@ -77,6 +77,12 @@ func (f *Facts) becomeRancher(program string, serverArgs ...string) {
 	f.Nodes[1].Annotations = map[string]string{program + ".io/node-args": string(args)}
 }
 
+func (f *Facts) becomeTalos(podSubnets string) {
+	f.Nodes[1].Status.NodeInfo.OSImage = "Talos (v1.13.0)"
+	f.addStaticPod("/usr/local/bin/kube-controller-manager", "--cluster-cidr="+podSubnets)
+	f.configureProxy("")
+}
+
 func (f *Facts) annotateAsFlannel() {
 	f.Nodes[0].Annotations = map[string]string{"flannel.alpha.coreos.com/kube-subnet-manager": "true", "flannel.alpha.coreos.com/backend-type": "vxlan"}
 }
@@ -192,9 +198,27 @@ func TestFindings(t *testing.T) {
 		}},
 		"kube-proxy's file is on the node": {change: func(f *Facts) { clear(f.ConfigMaps) }, want: "warning KubeProxyUnread", names: "config.conf"},
 		"kube-proxy's file is no YAML":     {change: func(f *Facts) { f.configureProxy("}{") }, want: "warning KubeProxyUnread", names: "config.conf"},
-		"no kube-proxy":                    {change: func(f *Facts) { f.DaemonSets = nil }, want: "warning NoKubeProxy"},
-		"RKE2 without kube-proxy":          {change: func(f *Facts) { f.becomeRancher("rke2", "--disable-kube-proxy", "--cni", "none") }, want: "warning NoKubeProxy"},
-		"RKE2 with kube-proxy":             {change: func(f *Facts) { f.becomeRancher("rke2", "--disable-kube-proxy", "false") }},
+		"the nodes of Vagrant":             {change: func(f *Facts) { f.Nodes[1].Status.Addresses = f.Nodes[0].Status.Addresses }, want: "problem SharedNodeAddress", names: "node-a, node-b"},
+		"Talos":                            {change: func(f *Facts) { f.becomeTalos("10.244.0.0/16") }},
+		"Talos, with a wider clusterCIDR":  {change: func(f *Facts) { f.becomeTalos("10.244.0.0/16"); f.configureProxy("clusterCIDR: 10.128.0.0/9") }},
+		"Talos, another range":             {change: func(f *Facts) { f.becomeTalos("10.244.0.0/16") }, podCIDR: "10.64.0.0/16", want: "problem OutsidePodSubnets", names: "10.244.0.0/16"},
+		"Talos, a wider range":             {change: func(f *Facts) { f.becomeTalos("10.244.0.0/16") }, podCIDR: "10.244.0.0/15", want: "problem OutsidePodSubnets"},
+		"Talos, another family":            {change: func(f *Facts) { f.becomeTalos("10.244.0.0/16") }, podCIDR: "fd00:64::/104", want: "problem OutsidePodSubnets"},
+		"Talos, dual stack":                {change: func(f *Facts) { f.becomeTalos("10.244.0.0/16,fd00:64::/56") }, podCIDR: "10.244.0.0/17,fd00:64::/104"},
+		"Talos, unknown podSubnets":        {change: func(f *Facts) { f.becomeTalos("") }, want: "warning PodSubnetsUnknown"},
+		"Talos, stored pools": {change: func(f *Facts) {
+			f.becomeTalos("10.244.0.0/16")
+			f.addPool("pods", pool.Spec{VXLANMode: pool.Always}, "10.64.0.0/16")
+			f.addPool("lan", pool.Spec{Gateway: pool.Gateway{Addr: netip.MustParseAddr("192.168.5.1")}}, "192.168.5.0/24")
+			f.addPool("services", pool.Spec{AllowedUses: []pool.Use{pool.UseLoadBalancer}}, "192.168.6.0/24")
+		}, want: "warning OutsidePodSubnets", names: "10.64.0.0/16"},
+		"Talos, a pool that the network routes": {change: func(f *Facts) {
+			f.becomeTalos("10.244.0.0/16")
+			f.addPool("pods", pool.Spec{Gateway: pool.Gateway{Addr: netip.MustParseAddr("10.64.0.1")}}, "10.64.0.0/16")
+		}, want: "warning OutsidePodSubnets", names: "10.64.0.0/16"},
+		"no kube-proxy":           {change: func(f *Facts) { f.DaemonSets = nil }, want: "warning NoKubeProxy"},
+		"RKE2 without kube-proxy": {change: func(f *Facts) { f.becomeRancher("rke2", "--disable-kube-proxy", "--cni", "none") }, want: "warning NoKubeProxy"},
+		"RKE2 with kube-proxy":    {change: func(f *Facts) { f.becomeRancher("rke2", "--disable-kube-proxy", "false") }},
 		"the kube-proxy inside k3s": {change: func(f *Facts) {
 			f.becomeRancher("k3s", "--flannel-backend", "none", "--kube-proxy-arg", "cluster-cidr=10.50.0.0/16")
 		}, podCIDR: "10.42.0.0/16", want: "problem KubeProxyClusterCIDR", names: "10.50.0.0/16"},

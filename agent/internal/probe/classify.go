@@ -142,3 +142,16 @@ func describeBlockedTunnel(o Observation) (cause, remedy string) {
 		fmt.Sprintf("Open %s between the nodes, in both directions, in host firewalls and security groups. "+
 			"If it is open, check that the agents of both nodes run, and that their hosts accept ICMP from the pod CIDRs.", packets)
 }
+
+// DescribeConnection returns the predicate for a result of Wire.Connect.
+func DescribeConnection(a Answer) string {
+	switch a {
+	case Echoed:
+		return "works"
+	case Refused:
+		return "is refused"
+	case Unreachable:
+		return "finds no route"
+	}
+	return "gets no answer"
+}

@@ -164,15 +164,18 @@ func Measure(ctx context.Context, wire Wire, t Target, lastLargest int, patience
 	m.Tunnel = m.probeLeg(ctx, source, t.Address, fullSize)
 	legs.Wait()
 
-	switch m.Tunnel.Small {
-	case Echoed:
-		if m.Tunnel.Full != Echoed {
-			passes := func(size int) bool { return m.echo(ctx, source, t.Address, size, patience) == Echoed }
-			m.Largest = findLargestSize(passes, m.FullSize(), lastLargest)
-			m.PathMTU = wire.LookUpPathMTU(source, t.Address)
-		}
-	case Silent, Unreachable:
+	if m.Tunnel.Small == Silent || m.Tunnel.Small == Unreachable {
 		m.examineSilence(ctx, source)
+	}
+	if m.Tunnel.Small == Filtered { // It looks the same if the path has come back after the echo was lost.
+		if again := m.probeLeg(ctx, source, t.Address, m.FullSize()); again.Small == Echoed {
+			m.Tunnel = again
+		}
+	}
+	if m.Tunnel.Small == Echoed && m.Tunnel.Full != Echoed {
+		passes := func(size int) bool { return m.echo(ctx, source, t.Address, size, patience) == Echoed }
+		m.Largest = findLargestSize(passes, m.FullSize(), lastLargest)
+		m.PathMTU = wire.LookUpPathMTU(source, t.Address)
 	}
 	return m.Observation
 }

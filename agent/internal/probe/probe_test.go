@@ -374,3 +374,18 @@ func TestBrokenPathEndsWithItsCause(t *testing.T) {
 		})
 	}
 }
+
+// mendedWire is a path that is repaired between the echoes and the other probes.
+type mendedWire struct{ *network }
+
+func (w mendedWire) AnswersARP(context.Context, string, tunnel.MAC, netip.Addr, time.Duration) bool {
+	w.isBlocked = false
+	return true
+}
+
+func TestRepairDuringARoundBlamesNoFirewall(t *testing.T) {
+	o := Measure(t.Context(), mendedWire{&network{isBlocked: true}}, ChooseTargets(clusterOf("a", "b"))[0], 0, DefaultPatience)
+	if got := Classify(o); got.Result != v1alpha1.PathOK {
+		t.Errorf("got %+v", got)
+	}
+}

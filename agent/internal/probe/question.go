@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"sync"
 
+	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/tunnel"
 )
 
@@ -57,7 +58,7 @@ func (q Question) Answer(ctx context.Context, wire Wire) (Reply, error) {
 	}
 	if q.Service.IsValid() {
 		reply.Service = wire.Connect(ctx, q.Service, DefaultPatience)
-		if other := KubernetesService(); reply.Service != Echoed && other.IsValid() {
+		if other := config.KubernetesService(); reply.Service != Echoed && other.IsValid() {
 			reply.KubernetesService = wire.Connect(ctx, other, DefaultPatience)
 		}
 	}

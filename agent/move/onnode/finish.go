@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"strings"
 
+	"github.com/allod/allod/agent/internal/flannelnode"
 	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/install"
@@ -128,14 +129,14 @@ func (w *taskRun) removeLinks(k *kernel.Kernel) error {
 
 // flannelChains are Flannel's chains of iptables, each with the rule that jumps to it.
 var flannelChains = []struct{ table, name, from, comment string }{
-	{"nat", "FLANNEL-POSTRTG", "POSTROUTING", "flanneld masq"},
+	{"nat", flannelnode.NATChain, "POSTROUTING", "flanneld masq"},
 	{"filter", "FLANNEL-FWD", "FORWARD", "flanneld forward"},
 }
 
 // removeRules removes Flannel's rules from all three firewalls (case X2). Only the host's own program
 // can write iptables-legacy.
 func (w *taskRun) removeRules(ctx context.Context) error {
-	existed, err := kernel.RemoveForeignRules([]string{"flannel-ipv4", "flannel-ipv6"}, []string{flannelChains[0].name, flannelChains[1].name})
+	existed, err := kernel.RemoveForeignRules([]string{flannelnode.Table4, flannelnode.Table6}, []string{flannelChains[0].name, flannelChains[1].name})
 	if err := w.reportIfChanged(existed, err, "removed Flannel's rules from nftables"); err != nil {
 		return err
 	}

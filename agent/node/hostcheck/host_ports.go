@@ -29,12 +29,11 @@ func (h HostPorts) Check(ctx context.Context) error {
 	rulesOf := map[pool.Family]HostPortRules{}
 	var lacking []string
 	for _, p := range h.Pods() {
-		if !p.HasHostPorts || !mayRun(p) {
-			continue
-		}
-		// A port with a hostIP has a rule in one family only.
-		isRecorded, hasRule := false, false
 		for _, addr := range p.IPs {
+			isForwarded := (addr.Is4() && p.HasHostPorts4) || (addr.Is6() && p.HasHostPorts6)
+			if !isForwarded || !mayRun(p) {
+				continue
+			}
 			record, ok := h.findSandbox(ctx, p, addr)
 			if !ok {
 				continue
@@ -47,10 +46,10 @@ func (h HostPorts) Check(ctx context.Context) error {
 				}
 				rulesOf[family] = rules
 			}
-			isRecorded, hasRule = true, hasRule || rulesOf[family](record.Active.ContainerID)
-		}
-		if isRecorded && !hasRule {
-			lacking = append(lacking, nameOf(p))
+			if !rulesOf[family](record.Active.ContainerID) {
+				lacking = append(lacking, nameOf(p))
+				break
+			}
 		}
 	}
 	if len(lacking) == 0 {

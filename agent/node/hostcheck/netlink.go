@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"time"
 
 	"github.com/mdlayher/netlink"
 	rtnetlink "github.com/vishvananda/netlink"
@@ -64,32 +65,33 @@ func listFamilies(addrs []netip.Addr) (families []byte) {
 
 // linkAddress is an address on a link.
 type linkAddress struct {
-	link int
-	addr netip.Addr
+	link     int
+	addr     netip.Addr
+	isSingle bool // it has no subnet
 }
 
 // ownNamespace is the namespace of dumpAddresses for that of the process.
 const ownNamespace = -1
 
-// dumpAddresses returns the addresses of a network namespace, without those that the kernel gives each IPv6 link.
+// dumpAddresses returns the addresses of a network namespace.
 func dumpAddresses(conn *netlink.Conn, family byte, namespace int) (all []linkAddress, err error) {
 	header, attributes := make([]byte, unix.SizeofIfAddrmsg), netlink.NewAttributeEncoder()
 	header[0] = family
 	if namespace != ownNamespace {
-		attributes.Int32(unix.IFA_TARGET_NETNSID, int32(namespace)) //nolint:gosec // the kernel has sent it in 32 bits
+		attributes.Int32(unix.IFA_TARGET_NETNSID, int32(namespace))
 	}
 	messages, err := dump(conn, unix.RTM_GETADDR, header, attributes)
 	for _, m := range messages {
 		addr, ok := netip.AddrFromSlice(findAttribute(m, unix.SizeofIfAddrmsg, unix.IFA_ADDRESS))
-		if ok && (addr.Is4() || !addr.IsLinkLocalUnicast()) {
-			all = append(all, linkAddress{int(binary.NativeEndian.Uint32(m.Data[4:])), addr})
+		if ok {
+			all = append(all, linkAddress{int(binary.NativeEndian.Uint32(m.Data[4:])), addr, int(m.Data[1]) == addr.BitLen()})
 		}
 	}
 	return all, err
 }
 
-// ReadHostSides implements Links. It costs two dumps for each family, whatever the number of pods.
-func (Kernel) ReadHostSides(addrs []netip.Addr) (map[netip.Addr]HostSide, error) {
+// ReadRoutedLinks implements Links. It costs two dumps for each family, and two cheap calls for each pod.
+func (Kernel) ReadRoutedLinks(addrs []netip.Addr) (map[netip.Addr]RoutedLink, error) {
 	if len(addrs) == 0 {
 		return nil, nil
 	}
@@ -98,7 +100,7 @@ func (Kernel) ReadHostSides(addrs []netip.Addr) (map[netip.Addr]HostSide, error)
 		return nil, fmt.Errorf("read the links of the pods: %w", err)
 	}
 	defer conn.Close()
-	sides := make(map[netip.Addr]HostSide, len(addrs))
+	links := make(map[netip.Addr]RoutedLink, len(addrs))
 	for _, family := range listFamilies(addrs) {
 		onLinks, errAddresses := dumpAddresses(conn, family, ownNamespace)
 		header := make([]byte, unix.SizeofRtMsg)
@@ -107,26 +109,57 @@ func (Kernel) ReadHostSides(addrs []netip.Addr) (map[netip.Addr]HostSide, error)
 		if err := errors.Join(errAddresses, errRoutes); err != nil {
 			return nil, fmt.Errorf("read the links of the pods: %w", err)
 		}
-		gateways := make(map[int]netip.Addr, len(onLinks))
+		gateways, hasLinkLocal := make(map[int][]netip.Addr, len(addrs)), map[int]bool{}
 		for _, a := range onLinks {
-			gateways[a.link] = a.addr
+			if a.addr.IsLinkLocalUnicast() {
+				hasLinkLocal[a.link] = true
+			} else if a.isSingle {
+				gateways[a.link] = append(gateways[a.link], a.addr)
+			}
 		}
 		for _, m := range routes {
 			to, ok := netip.AddrFromSlice(findAttribute(m, unix.SizeofRtMsg, unix.RTA_DST))
 			index := findAttribute(m, unix.SizeofRtMsg, unix.RTA_OIF)
 			if ok && int(m.Data[1]) == to.BitLen() && len(index) == 4 {
-				link := int(binary.NativeEndian.Uint32(index))
-				sides[to] = HostSide{link, gateways[link]}
+				link := binary.NativeEndian.Uint32(index)
+				links[to] = RoutedLink{int(link), gateways[int(link)], isUp(conn, link) && (to.Is4() || hasLinkLocal[int(link)])}
 			}
 		}
 	}
-	return sides, nil
+	return links, nil
+}
+
+// isUp asks by ioctl, which costs a fraction of a dump of all links. The IPv4 route to a pod does not show a link that is down.
+func isUp(conn *netlink.Conn, index uint32) (up bool) {
+	raw, err := conn.SyscallConn()
+	if err != nil {
+		return false
+	}
+	var request unix.Ifreq
+	request.SetUint32(index)
+	_ = raw.Control(func(fd uintptr) { // a link that cannot be read is not up
+		up = unix.IoctlIfreq(int(fd), unix.SIOCGIFNAME, &request) == nil && unix.IoctlIfreq(int(fd), unix.SIOCGIFFLAGS, &request) == nil && request.Uint16()&unix.IFF_UP != 0
+	})
+	return up
+}
+
+// HasLink implements Links.
+func (Kernel) HasLink(index int) bool {
+	_, err := rtnetlink.LinkByIndex(index)
+	return err == nil
+}
+
+// BootTime returns when the machine was started.
+func BootTime() time.Time {
+	var info unix.Sysinfo_t
+	_ = unix.Sysinfo(&info) // it fails only for a bad pointer
+	return time.Now().Add(-time.Duration(info.Uptime) * time.Second)
 }
 
 // FindVeths implements Links. Nothing records the veth of a pod, so it looks at the addresses behind each veth that
 // belongs to no bridge.
-func (Kernel) FindVeths(addrs []netip.Addr) (map[netip.Addr]int, error) {
-	links, err := rtnetlink.LinkList()
+func (Kernel) FindVeths(addrs []netip.Addr) (map[netip.Addr][]int, error) {
+	links, err := rtnetlink.LinkList() //nolint:forbidigo // An interrupted dump is an error, and the next check tries again.
 	if err != nil {
 		return nil, fmt.Errorf("list the node's links: %w", err)
 	}
@@ -147,19 +180,14 @@ func (Kernel) FindVeths(addrs []netip.Addr) (map[netip.Addr]int, error) {
 		for _, a := range behind {
 			for _, veth := range veths {
 				// KubeVirt moves the address from the veth to another link.
-				if slices.Contains(addrs, a.addr) && (veth.ParentIndex == a.link || len(veths) == 1) {
+				leadsToIt := veth.ParentIndex == a.link || len(veths) == 1
+				if leadsToIt && slices.Contains(addrs, a.addr) && !slices.Contains(candidates[a.addr], veth.Index) {
 					candidates[a.addr] = append(candidates[a.addr], veth.Index)
 				}
 			}
 		}
 	}
-	found := map[netip.Addr]int{}
-	for addr, veths := range candidates {
-		if len(slices.Compact(veths)) == 1 {
-			found[addr] = veths[0]
-		}
-	}
-	return found, nil
+	return candidates, nil
 }
 
 // SetUp implements Links, with the settings of ptp. A link that is down stays down, because somebody may have meant it.
@@ -170,11 +198,16 @@ func (Kernel) SetUp(addr netip.Addr, side HostSide) error {
 		return fmt.Errorf("its link cannot be read: %w", err)
 	case link.Attrs().Flags&net.FlagUp == 0:
 		return fmt.Errorf("its link %s is down", link.Attrs().Name)
-	case !side.Gateway.IsValid():
-		return errors.New("its pool has no gateway")
 	}
-	if err := rtnetlink.AddrAdd(link, &rtnetlink.Addr{IPNet: netipx.AddrIPNet(side.Gateway), Flags: unix.IFA_F_NODAD}); err != nil && !errors.Is(err, unix.EEXIST) {
-		return fmt.Errorf("its gateway cannot be added: %w", err)
+	needed := []netip.Prefix{netip.PrefixFrom(side.Gateway, side.Gateway.BitLen())}
+	if addr.Is6() { // The kernel makes a link-local address only when the link comes up.
+		needed = append(needed, netip.MustParsePrefix("fe80::1/64"))
+	}
+	for _, p := range needed {
+		onLink := &net.IPNet{IP: p.Addr().AsSlice(), Mask: net.CIDRMask(p.Bits(), p.Addr().BitLen())}
+		if err := rtnetlink.AddrAdd(link, &rtnetlink.Addr{IPNet: onLink, Flags: unix.IFA_F_NODAD}); err != nil && !errors.Is(err, unix.EEXIST) {
+			return fmt.Errorf("the address %s cannot be added to its link: %w", p.Addr(), err)
+		}
 	}
 	route := &rtnetlink.Route{Dst: netipx.AddrIPNet(addr), LinkIndex: side.Link, Scope: rtnetlink.SCOPE_HOST}
 	if err := rtnetlink.RouteAdd(route); err != nil && !errors.Is(err, unix.EEXIST) {

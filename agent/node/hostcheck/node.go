@@ -23,7 +23,7 @@ type Node struct {
 // Record is the record of an address.
 type Record struct {
 	block.Slot
-	Gateway netip.Addr // that a new pod would get with the address
+	Gateway netip.Addr // that came with the address; invalid if the pool may have changed since
 }
 
 // findSandbox returns the record of addr, if it belongs to a sandbox of p. The status of a pod can be outdated, and its

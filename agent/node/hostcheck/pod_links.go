@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
 	"net/netip"
 	"slices"
 	"time"
@@ -24,16 +23,26 @@ const settleTime = 5 * time.Second
 
 // HostSide is what ptp sets up on the node for one address of a pod: a route to the pod's veth, and the gateway on it.
 type HostSide struct {
-	Link    int        // the index of the link to which the address is routed; 0 if it has no route
-	Gateway netip.Addr // invalid if the link has no address of the family
+	Link    int // its index
+	Gateway netip.Addr
+}
+
+// RoutedLink is the link to which an address has a route of its own.
+type RoutedLink struct {
+	Index    int
+	Gateways []netip.Addr // its single addresses in the family
+	// IsUsable says that the link is up. For IPv6 it also needs a link-local address, or the node cannot ask for the pod's
+	// MAC address when it forwards a packet.
+	IsUsable bool
 }
 
 // Links is the kernel, as PodLinks needs it.
 type Links interface {
-	// ReadHostSides returns the host side of each of these addresses that has a route of its own.
-	ReadHostSides(addrs []netip.Addr) (map[netip.Addr]HostSide, error)
-	// FindVeths returns the link that leads to each of these addresses, unless there is none, or it is in doubt.
-	FindVeths(addrs []netip.Addr) (map[netip.Addr]int, error)
+	// ReadRoutedLinks returns the link of each of these addresses that has one.
+	ReadRoutedLinks(addrs []netip.Addr) (map[netip.Addr]RoutedLink, error)
+	// FindVeths returns the links behind which a network namespace has each of these addresses.
+	FindVeths(addrs []netip.Addr) (map[netip.Addr][]int, error)
+	HasLink(index int) bool
 	// SetUp adds what the host side of an address lacks.
 	SetUp(netip.Addr, HostSide) error
 }
@@ -43,6 +52,7 @@ type Links interface {
 type PodLinks struct {
 	Node
 	Kernel Links
+	Booted time.Time // see BootTime
 	Log    *slog.Logger
 
 	history map[podAddress]linkHistory
@@ -56,8 +66,21 @@ type podAddress struct {
 
 // linkHistory is what earlier checks have seen of an address.
 type linkHistory struct {
-	complete        HostSide // the last complete one; zero if there was none
+	known           HostSide // from the last time at which it had a route and a gateway; zero if there was none
 	incompleteSince time.Time
+}
+
+// after returns the history after a look at the link. The gateway of a link never changes, so another address is no substitute.
+func (h linkHistory) after(link RoutedLink, now time.Time) linkHistory {
+	if link.Index != h.known.Link && len(link.Gateways) > 0 {
+		h.known = HostSide{link.Index, link.Gateways[0]}
+	}
+	if link.IsUsable && slices.Contains(link.Gateways, h.known.Gateway) {
+		h.incompleteSince = time.Time{}
+	} else if h.incompleteSince.IsZero() {
+		h.incompleteSince = now
+	}
+	return h
 }
 
 // brokenLink is an address of a running pod whose host side has been incomplete for settleTime.
@@ -65,34 +88,30 @@ type brokenLink struct {
 	addr      netip.Addr
 	pod       kube.PodState
 	isDefault bool // the address is on the default network, and ptp has set that up
-	was, is   HostSide
+	known     HostSide
+	record    Record
 }
 
 // Check returns an error for the pods that are cut off, and that the agent cannot or may not connect again.
 func (c *PodLinks) Check(ctx context.Context) error {
-	broken, err := c.findBroken(time.Now())
+	broken, err := c.findBroken(ctx, time.Now())
 	if err != nil {
 		return fmt.Errorf("%w: %w", report.ErrNoEvidence, err)
 	}
-	records := map[netip.Addr]Record{}
-	broken = slices.DeleteFunc(broken, func(b brokenLink) bool {
-		record, ok := c.findSandbox(ctx, b.pod, b.addr)
-		if !ok || (record.Type.Migrates() && record.Alternate.HasPod()) { // the routes of a migrating VM stay as they are
-			return true
-		}
-		records[b.addr] = record
-		return false
-	})
 	if len(broken) == 0 {
 		return nil
 	}
-	veths, err := c.Kernel.FindVeths(slices.Collect(maps.Keys(records)))
+	var addrs []netip.Addr
+	for _, b := range broken {
+		addrs = append(addrs, b.addr)
+	}
+	veths, err := c.Kernel.FindVeths(addrs)
 	if err != nil {
 		return fmt.Errorf("%w: %w", report.ErrNoEvidence, err)
 	}
 	var cutOff []string
 	for _, b := range broken {
-		if err := c.repair(ctx, b, veths[b.addr], records[b.addr]); err != nil {
+		if err := c.repair(ctx, b, c.chooseVeth(b, veths[b.addr])); err != nil {
 			cutOff = append(cutOff, fmt.Sprintf("%s (%s: %v)", nameOf(b.pod), b.addr, err))
 		}
 	}
@@ -105,9 +124,9 @@ func (c *PodLinks) Check(ctx context.Context) error {
 
 // findBroken compares the kernel with the addresses of the running pods, and updates the history. Only ptp is known to
 // give each pod a route and a gateway, so on other networks an address counts only if it has had both.
-func (c *PodLinks) findBroken(now time.Time) (broken []brokenLink, err error) {
+func (c *PodLinks) findBroken(ctx context.Context, now time.Time) (broken []brokenLink, err error) {
 	pods := slices.DeleteFunc(c.Pods(), func(p kube.PodState) bool { return !mayRun(p) })
-	sides, err := c.Kernel.ReadHostSides(kube.ListAllReported(pods))
+	links, err := c.Kernel.ReadRoutedLinks(kube.ListAllReported(pods))
 	if err != nil {
 		return nil, err
 	}
@@ -116,41 +135,63 @@ func (c *PodLinks) findBroken(now time.Time) (broken []brokenLink, err error) {
 	c.history = make(map[podAddress]linkHistory, len(before))
 	for _, p := range pods {
 		for _, addr := range p.ListReported() {
-			key, side := podAddress{addr, p.UID}, sides[addr]
-			h := before[key]
+			key := podAddress{addr, p.UID}
+			h := before[key].after(links[addr], now)
 			isDefault := network.IsServed() && network.Plugin == "ptp" && slices.Contains(p.IPs, addr)
-			switch {
-			case side.Gateway.IsValid():
-				h = linkHistory{complete: side}
-			case !isDefault && h.complete == HostSide{}:
+			if !isDefault && h.known == (HostSide{}) {
 				continue
-			case h.incompleteSince.IsZero():
-				h.incompleteSince = now
-			case now.Sub(h.incompleteSince) >= settleTime:
-				broken = append(broken, brokenLink{addr, p, isDefault, h.complete, side})
 			}
 			c.history[key] = h
+			if h.incompleteSince.IsZero() || now.Sub(h.incompleteSince) < settleTime {
+				continue
+			}
+			record, isRecorded := c.findSandbox(ctx, p, addr)
+			isMigrating := record.Type.Migrates() && record.Alternate.HasPod() // the routes of such a VM stay as they are
+			if isRecorded && !isMigrating {
+				broken = append(broken, brokenLink{addr, p, isDefault && record.Active.Network == network.Name, h.known, record})
+			}
 		}
 	}
 	return broken, nil
 }
 
+// chooseVeth returns the link of a pod, or 0 if it has none or that is in doubt. Another pod can have the same address on
+// a further interface, so the links of other addresses are no candidates.
+func (c *PodLinks) chooseVeth(b brokenLink, candidates []int) int {
+	if b.known.Link != 0 && c.Kernel.HasLink(b.known.Link) {
+		return b.known.Link
+	}
+	candidates = slices.DeleteFunc(slices.Clone(candidates), func(link int) bool {
+		for other, h := range c.history {
+			if h.known.Link == link && other.podUID != b.pod.UID {
+				return true
+			}
+		}
+		return false
+	})
+	if len(candidates) != 1 {
+		return 0
+	}
+	return candidates[0]
+}
+
 // repair sets up the host side of an address again, or returns why the pod stays cut off. veth is 0 if none leads to it.
-func (c *PodLinks) repair(ctx context.Context, b brokenLink, veth int, record Record) error {
-	wasComplete := b.was != HostSide{}
-	isOfDefaultNetwork := b.isDefault && record.Active.Network == c.Network().Name
+func (c *PodLinks) repair(ctx context.Context, b brokenLink, veth int) error {
+	isKnown := b.known != HostSide{}
+	gateway := cmp.Or(b.known.Gateway, b.record.Gateway) // The pod keeps its gateway when that of its pool changes.
 	switch {
-	case !wasComplete && (veth == 0 || !isOfDefaultNetwork): // The node may have booted, or the pod be older than its network.
+	case !isKnown && !b.isDefault: // The pod is older than its node's network.
+		return nil
+	case !isKnown && veth == 0 && b.record.Since.Before(c.Booted): // The kubelet is about to replace the sandbox.
 		return nil
 	case veth == 0:
 		return errors.New("its link is gone")
-	case !isOfDefaultNetwork && b.is.Link == 0:
-		return errors.New("the node has lost the route to it")
-	case !isOfDefaultNetwork:
-		return errors.New("its link has lost the gateway's address")
+	case !b.isDefault:
+		return errors.New("its link is down, or has lost its route or the gateway's address")
+	case !gateway.IsValid():
+		return errors.New("its link has lost the gateway's address, which its pool may have changed since")
 	}
-	// The pod keeps its gateway when that of its pool changes.
-	if err := c.Kernel.SetUp(b.addr, HostSide{Link: veth, Gateway: cmp.Or(b.was.Gateway, record.Gateway)}); err != nil {
+	if err := c.Kernel.SetUp(b.addr, HostSide{veth, gateway}); err != nil {
 		return err
 	}
 	c.Log.WarnContext(ctx, "restored the gateway and the route of a pod, which another program had removed", "addr", b.addr, "namespace", b.pod.Namespace, "pod", b.pod.Name)

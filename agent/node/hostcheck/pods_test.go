@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net/netip"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -23,47 +24,52 @@ import (
 
 var podIP, oldGateway, poolGateway = netip.MustParseAddr("10.64.0.5"), netip.MustParseAddr("10.64.0.1"), netip.MustParseAddr("10.64.0.2")
 
-const veth = 7
+const veth, neighboursVeth = 7, 8
+
+var neighbour = kube.PodState{Meta: kube.Meta{UID: "u9"}, IPs: []netip.Addr{netip.MustParseAddr("10.64.0.9")}}
 
 // scene is a node with one pod on the default network, and its kernel.
 type scene struct {
 	pod     kube.PodState
 	network podnetwork.Network
 	record  Record
-	side    HostSide
-	veth    int
+	link    RoutedLink
+	veths   []int // the first is the pod's own, if it has one
+	repair  HostSide
 	refusal error // of SetUp
 }
 
 func newScene() *scene {
 	owner := block.Owner{PodUID: "u1", Network: "net", ContainerID: "c1"}
 	return &scene{
-		pod:     kube.PodState{Namespace: "shop", Name: "web", Meta: kube.Meta{UID: "u1"}, IPs: []netip.Addr{podIP}, HasHostPorts: true},
+		pod:     kube.PodState{Namespace: "shop", Name: "web", Meta: kube.Meta{UID: "u1"}, IPs: []netip.Addr{podIP}, HasHostPorts4: true, HasHostPorts6: true},
 		network: podnetwork.Network{Name: "net", IPAM: podnetwork.Allod, Plugin: "ptp", HasPortmap: true},
 		record:  Record{block.Slot{State: block.Allocated, Type: block.Workload, Active: owner}, poolGateway},
-		side:    HostSide{veth, oldGateway}, veth: veth,
+		link:    RoutedLink{veth, []netip.Addr{oldGateway}, true}, veths: []int{veth},
 	}
 }
 
 func (s *scene) node() Node {
 	return Node{
-		Pods:       func() []kube.PodState { return []kube.PodState{s.pod} },
+		Pods:       func() []kube.PodState { return []kube.PodState{s.pod, neighbour} },
 		Network:    func() podnetwork.Network { return s.network },
 		FindRecord: func(context.Context, netip.Addr) Record { return s.record },
 	}
 }
 
-func (s *scene) ReadHostSides([]netip.Addr) (map[netip.Addr]HostSide, error) {
-	return map[netip.Addr]HostSide{podIP: s.side}, nil
+func (s *scene) ReadRoutedLinks([]netip.Addr) (map[netip.Addr]RoutedLink, error) {
+	return map[netip.Addr]RoutedLink{podIP: s.link, neighbour.IPs[0]: {neighboursVeth, []netip.Addr{oldGateway}, true}}, nil
 }
 
-func (s *scene) FindVeths([]netip.Addr) (map[netip.Addr]int, error) {
-	return map[netip.Addr]int{podIP: s.veth}, nil
+func (s *scene) HasLink(index int) bool { return slices.Contains(s.veths, index) }
+
+func (s *scene) FindVeths([]netip.Addr) (map[netip.Addr][]int, error) {
+	return map[netip.Addr][]int{podIP: s.veths}, nil
 }
 
 func (s *scene) SetUp(_ netip.Addr, side HostSide) error {
 	if s.refusal == nil {
-		s.side = side
+		s.repair = side
 	}
 	return s.refusal
 }
@@ -83,13 +89,21 @@ func TestPodLinks(t *testing.T) {
 		repairedTo netip.Addr
 		err        string
 	}{
-		"keeps its gateway":  {change: func(*scene) {}, repairedTo: oldGateway},
-		"before the agent":   {isAgentNew: true, change: func(*scene) {}, repairedTo: poolGateway},
-		"after a boot":       {isAgentNew: true, change: func(s *scene) { s.veth = 0 }},
-		"link gone":          {change: func(s *scene) { s.veth = 0 }, err: "shop/web (10.64.0.5: its link is gone)"},
-		"link down":          {change: func(s *scene) { s.refusal = errors.New("down") }, err: "shop/web (10.64.0.5: down)"},
-		"bridge":             {isAgentNew: true, change: func(s *scene) { s.network.Plugin = "bridge" }},
-		"an earlier network": {change: func(s *scene) { s.record.Active.Network = "old" }, err: "route"},
+		"keeps its gateway":     {change: func(*scene) {}, repairedTo: oldGateway},
+		"before the agent":      {isAgentNew: true, change: func(*scene) {}, repairedTo: poolGateway},
+		"after a boot":          {isAgentNew: true, change: func(s *scene) { s.veths = nil }},
+		"gone before the agent": {isAgentNew: true, change: func(s *scene) { s.veths, s.record.Since = nil, time.Now() }, err: "gone"},
+		"an edited pool":        {isAgentNew: true, change: func(s *scene) { s.record.Gateway = netip.Addr{} }, err: "may have changed"},
+		"another address":       {change: func(s *scene) { s.link = RoutedLink{veth, []netip.Addr{poolGateway}, true} }, repairedTo: oldGateway},
+		"an unusable link":      {change: func(s *scene) { s.link = RoutedLink{veth, []netip.Addr{oldGateway}, false} }, repairedTo: oldGateway},
+		"a twin":                {isAgentNew: true, change: func(s *scene) { s.veths = []int{veth, neighboursVeth} }, repairedTo: poolGateway},
+		"a twin in doubt":       {isAgentNew: true, change: func(s *scene) { s.veths = []int{veth, 9} }},
+		"a twin of a known pod": {change: func(s *scene) { s.veths = []int{veth, 9} }, repairedTo: oldGateway},
+		"only the twin is left": {change: func(s *scene) { s.veths = []int{neighboursVeth} }, err: "gone"},
+		"link gone":             {change: func(s *scene) { s.veths = nil }, err: "shop/web (10.64.0.5: its link is gone)"},
+		"link down":             {change: func(s *scene) { s.refusal = errors.New("down") }, err: "shop/web (10.64.0.5: down)"},
+		"bridge":                {isAgentNew: true, change: func(s *scene) { s.network.Plugin = "bridge" }},
+		"an earlier network":    {change: func(s *scene) { s.record.Active.Network = "old" }, err: "route"},
 		"a second network": {change: func(s *scene) {
 			s.pod.IPs, s.pod.Secondary = nil, []kubefacts.ReportedAddress{{Addr: podIP, Interface: "net1"}}
 		}, err: "route"},
@@ -105,21 +119,21 @@ func TestPodLinks(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := newScene()
-				links := &PodLinks{Node: s.node(), Kernel: s, Log: slog.New(slog.DiscardHandler)}
+				links := &PodLinks{Node: s.node(), Kernel: s, Booted: time.Now(), Log: slog.New(slog.DiscardHandler)}
 				if !tt.isAgentNew {
 					expectError(t, links.Check(t.Context()), "")
 				}
-				s.side = HostSide{}
+				s.link = RoutedLink{}
 				tt.change(s)
 				for range 2 {
-					if err := links.Check(t.Context()); err != nil || s.side != (HostSide{}) {
-						t.Fatalf("while ptp may still be at work: %v, %+v", err, s.side)
+					if err := links.Check(t.Context()); err != nil || s.repair != (HostSide{}) {
+						t.Fatalf("while ptp may still be at work: %v, %+v", err, s.repair)
 					}
 					<-time.After(settleTime / 2)
 				}
 				expectError(t, links.Check(t.Context()), tt.err)
-				if s.side.Gateway != tt.repairedTo {
-					t.Errorf("the gateway is %s, want %s", s.side.Gateway, tt.repairedTo)
+				if s.repair.Gateway != tt.repairedTo || (tt.repairedTo.IsValid() && s.repair.Link != veth) {
+					t.Errorf("the repair is %+v, want the gateway %s", s.repair, tt.repairedTo)
 				}
 			})
 		})
@@ -131,9 +145,12 @@ func TestHostPorts(t *testing.T) {
 		change func(*scene)
 		err    string
 	}{
-		"rules gone":         {func(*scene) {}, "shop/web"},
-		"has a rule":         {func(s *scene) { s.record.Active.ContainerID = "mapped" }, ""},
-		"no hostPort":        {func(s *scene) { s.pod.HasHostPorts = false }, ""},
+		"rules gone":       {func(*scene) {}, "shop/web"},
+		"has a rule":       {func(s *scene) { s.record.Active.ContainerID = "mapped" }, ""},
+		"a hostIP of IPv6": {func(s *scene) { s.pod.HasHostPorts4 = false }, ""},
+		"a rule in one family": {func(s *scene) {
+			s.record.Active.ContainerID, s.pod.IPs = "mapped", append(s.pod.IPs, netip.MustParseAddr("fd00::5"))
+		}, "shop/web"},
 		"host network":       {func(s *scene) { s.pod.HostNetwork = true }, ""},
 		"no portmap":         {func(s *scene) { s.network.HasPortmap = false }, ""},
 		"another IPAM":       {func(s *scene) { s.network.IPAM = podnetwork.Other }, ""},
@@ -142,12 +159,51 @@ func TestHostPorts(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newScene()
 			tt.change(s)
-			read := func(pool.Family) (HostPortRules, error) { return func(id string) bool { return id == "mapped" }, nil }
+			read := func(f pool.Family) (HostPortRules, error) {
+				return func(id string) bool { return id == "mapped" && f == pool.V4 }, nil
+			}
 			expectError(t, HostPorts{s.node(), read}.Check(t.Context()), tt.err)
 		})
 	}
 	unreadable := func(pool.Family) (HostPortRules, error) { return nil, os.ErrPermission }
 	if err := (HostPorts{newScene().node(), unreadable}).Check(t.Context()); !errors.Is(err, report.ErrNoEvidence) {
 		t.Errorf("rules that cannot be read: %v", err)
+	}
+}
+
+func TestFlannelLeftovers(t *testing.T) {
+	flanneld := kube.PodState{HostNetwork: true, Meta: kube.Meta{Labels: map[string]string{"app": "flannel"}}}
+	for name, tt := range map[string]struct {
+		cidr        string
+		isMigrating bool
+		other       kube.PodState
+		err         string
+	}{
+		"the same range": {cidr: "10.64.0.0/16", err: `"iptables-legacy -t nat -F FLANNEL-POSTRTG"`},
+		"another range":  {cidr: "10.244.0.0/16"},
+		"a migration":    {cidr: "10.64.0.0/16", isMigrating: true},
+		"Flannel runs":   {cidr: "10.64.0.0/16", other: flanneld},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newScene()
+			c := Flannel{Node: s.node(), IsSoleRouter: func() bool { return !tt.isMigrating }}
+			c.Pods = func() []kube.PodState { return []kube.PodState{s.pod, tt.other} }
+			c.ListRanges = func(f pool.Family, program, _, _ string) []netip.Prefix {
+				if f != pool.V4 || program != "iptables-legacy" {
+					return nil
+				}
+				return []netip.Prefix{netip.MustParsePrefix(tt.cidr)}
+			}
+			expectError(t, c.Check(t.Context()), tt.err)
+		})
+	}
+}
+
+func TestNodeWithoutFlannelIsSeldomSearched(t *testing.T) {
+	reads := 0
+	c := Flannel{Node: newScene().node(), IsSoleRouter: func() bool { return true }}
+	c.ListRanges = func(pool.Family, string, string, string) []netip.Prefix { reads++; return nil }
+	if err := errors.Join(c.Check(t.Context()), c.Check(t.Context())); err != nil || reads != len(listFlannelNATs()) {
+		t.Errorf("%d reads, %v", reads, err)
 	}
 }

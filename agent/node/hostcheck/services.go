@@ -18,7 +18,7 @@ import (
 // Services checks that a new connection through a ClusterIP works. The agent's own connection to the API server proves
 // nothing, because the kernel goes on translating it after the rules for Services are gone.
 type Services struct {
-	// Target is the Service "kubernetes"; see probe.KubernetesService.
+	// Target is the Service "kubernetes"; see config.KubernetesService.
 	Target  netip.AddrPort
 	Connect func(context.Context, netip.AddrPort, time.Duration) probe.Answer
 	Pods    func() []kube.PodState
@@ -39,6 +39,6 @@ func (s *Services) Check(ctx context.Context) error {
 	if !s.hasWorked && !slices.ContainsFunc(s.Pods(), func(p kube.PodState) bool { return nodecheck.IsKubeProxy(p.Namespace, p.Labels) }) {
 		return report.ErrNoEvidence
 	}
-	return fmt.Errorf(`Services do not work: a new connection to the Service "kubernetes" (%s) %s. The node's rules for Services may be gone, `+ //nolint:staticcheck // the name of a kind
+	return fmt.Errorf(`Services do not work: a new connection to the Service "kubernetes" (%s) %s. The node's rules for Services may be gone, `+
 		"as after the reload of a firewall. Restart kube-proxy on the node, or the program that replaces it", s.Target, probe.DescribeConnection(answer))
 }

@@ -12,6 +12,7 @@ import (
 	"errors"
 	"log/slog"
 	"math"
+	"net/netip"
 	"runtime/debug"
 	"sync/atomic"
 	"time"
@@ -66,8 +67,10 @@ type Agent struct {
 	WaitCompared func(context.Context) error
 	// LockHost takes the host lock, shared.
 	LockHost func(context.Context) (leave func(), err error)
-	Metrics  *Metrics
-	Log      *slog.Logger
+	// AddressChanged is called after a link of the machine has got or lost an address, except a link-local one.
+	AddressChanged func(context.Context, netip.Addr)
+	Metrics        *Metrics
+	Log            *slog.Logger
 	// WithTimeout limits work that waits for the API server; see kube.Pace.
 	WithTimeout func(context.Context, time.Duration) (context.Context, context.CancelFunc)
 }
@@ -272,6 +275,9 @@ func (n *Network) resyncWithin(d time.Duration) {
 // deletions to waitForNextPass, which can tell whether the agent has made them itself.
 func (n *Network) watchKernel(ctx context.Context) {
 	err := kernel.Watch(ctx, func(e kernel.Event) {
+		if e.Addr.IsValid() && !e.Addr.IsLinkLocalUnicast() {
+			n.agent.AddressChanged(ctx, e.Addr)
+		}
 		switch {
 		case e.Pod.Addr.IsValid():
 			n.podRoutes.add(e.Pod)

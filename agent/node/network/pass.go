@@ -143,7 +143,10 @@ func (n *Network) build(ctx context.Context, config datastore.Config, kind passK
 		Version: probe.Version{Changes: n.sources.changes, Routes: plan.RouteCounts},
 		Self:    plan.Endpoint, Config: config, Pools: needs.Pools, Endpoints: near.Endpoints, Affinities: near.Affinities,
 	}
-	return &report{plan: plan, topology: topology, host: n.host, published: stored, unsettled: unsettled, err: errors.Join(errAssign, errReread, errReady, err)}
+	return &report{
+		plan: plan, topology: topology, host: n.host, published: stored, unsettled: unsettled, hasMigration: n.flannel.Stage != "",
+		err: errors.Join(errAssign, errReread, errReady, err),
+	}
 }
 
 // recoverFlows deletes the conntrack entries of flows that began while rules or routes were missing, so that their
@@ -252,7 +255,9 @@ func (n *Network) noteWrites(ctx context.Context, o tunnel.Outcome, took time.Du
 	n.agent.Metrics.Synced(o, took)
 	for _, c := range o.Written {
 		n.agent.Log.DebugContext(ctx, "written to the kernel", "change", c)
-		switch c.Object().(type) {
+		switch o := c.Object().(type) {
+		case tunnel.Sysctl:
+			n.agent.Log.InfoContext(ctx, "changed a sysctl", "name", "net/"+o.Path, "value", o.Value)
 		case tunnel.Table:
 			n.flowsChecked = false
 		case tunnel.Link:

@@ -23,6 +23,7 @@ type report struct {
 	unsettled        bool            // see tunnel.History.Record, tunnel.Arrivals.Due and tunnel.Departures.Update
 	err              error           // why the pass has to be repeated
 	published        bool            // the plan's endpoint is stored
+	hasMigration     bool            // a migration from Flannel has labelled the Node
 	usesFlannel      bool            // Flannel routes the node's pods
 	awaitsComparison bool            // err is that of Agent.WaitCompared
 	outdated         chan struct{}   // closed when the next pass has ended
@@ -30,7 +31,7 @@ type report struct {
 
 // withError returns the report of a pass that ended with err before it had a plan.
 func (r *report) withError(err error) *report {
-	return &report{plan: r.plan, topology: r.topology, host: r.host, published: r.published, usesFlannel: r.usesFlannel, err: err}
+	return &report{plan: r.plan, topology: r.topology, host: r.host, published: r.published, hasMigration: r.hasMigration, usesFlannel: r.usesFlannel, err: err}
 }
 
 func (r *report) problems() []tunnel.Problem {
@@ -65,6 +66,12 @@ func (n *Network) storeReport(ctx context.Context, r *report) {
 
 // Topology returns the objects of the nodes to probe, as of the last plan.
 func (n *Network) Topology() probe.Topology { return n.last.Load().topology }
+
+// IsSoleRouter reports whether the agent routes the node's pods, and no migration from Flannel has a part in that.
+func (n *Network) IsSoleRouter() bool {
+	r := n.last.Load()
+	return r.plan != nil && !r.hasMigration
+}
 
 // Check returns the faults that the last pass has met.
 func (n *Network) Check(context.Context) error {

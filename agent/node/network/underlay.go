@@ -46,6 +46,9 @@ func (n *Network) updateHost(self kube.OwnNode, resync bool) (err error) {
 // readHost chooses the underlay address, and reads the facts of the machine into n.host and n.underlay. previous
 // is the last choice. After an error nothing has changed.
 func (n *Network) readHost(self kube.OwnNode, previous tunnel.Underlay) error {
+	if previous.Addrs == n.host.Addrs && len(n.underlay.problems) == 0 {
+		previous.NIC = n.host.NIC
+	}
 	chosen, problems, err := n.kernel.ChooseUnderlay(self.NodeAddresses, n.agent.Settings.Underlay, previous)
 	if err != nil {
 		return err

@@ -222,6 +222,11 @@ func (f cniFacts) judgeOtherNetwork(network conflist, file string) metav1.Condit
 			"Multus calls a main network that is not in %s, so the agent cannot tell whether pods use Allod. "+
 				"If Allod serves only secondary networks, set ALLOD_CONFLIST=none.", f.host.ConfDir)
 	}
+	if filepath.Base(file) == install.Conflist {
+		return newCNICondition(metav1.ConditionFalse, "InvalidConfiguration",
+			"Pods do not use Allod, because ipam.type in its own file %s is %q and not %q. Delete the node's agent pod to install the file again.",
+			file, network.Plugins[0].ipamType(), install.Plugin)
+	}
 	cleanUp := "deleting it on the node is enough"
 	if !f.hasOwnConf {
 		cleanUp = "delete it on the node, and then the node's agent pod"

@@ -48,6 +48,8 @@ type Check struct {
 	Remedy string
 	// FailsBriefly marks a check that also fails while a healthy agent starts, or repeats a step.
 	FailsBriefly bool
+	// HasStableText says that the error changes only with its cause, so that each change is reported at once.
+	HasStableText bool
 	// Interval, unless zero, is the time between two runs while the check does not fail. Only the Reporter runs such a
 	// check, so it may keep state and cost some CPU. /readyz shows its last result.
 	Interval time.Duration
@@ -138,7 +140,7 @@ func (o outcome) after(check Check, err error, now time.Time) outcome {
 		o.failingSince = now
 	}
 	isInGrace := check.FailsBriefly && now.Sub(o.failingSince) < grace
-	if !isInGrace && now.Sub(o.textAt) >= textLifetime {
+	if !isInGrace && (check.HasStableText || now.Sub(o.textAt) >= textLifetime) {
 		o.text, o.textAt = err.Error(), now
 	}
 	return o

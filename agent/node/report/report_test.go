@@ -98,7 +98,7 @@ func (s *scene) expect(t *testing.T, name string, status metav1.ConditionStatus,
 }
 
 func (s *scene) newMachineCheck(condition string) Check {
-	return Check{Condition: condition, Reason: "Broken", Interval: time.Minute, Run: func(context.Context) error {
+	return Check{Condition: condition, Reason: "Broken", Interval: time.Minute, HasStableText: true, Run: func(context.Context) error {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.machineRuns++
@@ -262,22 +262,30 @@ func TestChecksOfTheMachine(t *testing.T) {
 			t.Errorf("/readyz gets %v after %d further runs, or the gauge is not set", err, s.machineRuns-runs)
 		}
 
+		s.machine[nodecheck.DiskHasRoom] = errors.New("another")
+		s.pass(checkInterval)
+		if c := s.expect(t, nodecheck.DiskHasRoom, metav1.ConditionFalse, "Broken"); c.Message != "Another." {
+			t.Errorf("the message is still %q", c.Message)
+		}
+
 		s.machine = nil
 		s.pass(checkInterval)
 		expectAbsent(nodecheck.DiskHasRoom)
 	})
 }
 
-func TestConfigurationThatThePluginRefuses(t *testing.T) {
-	runScene(t, func(t *testing.T, s *scene) {
-		const conf = `{"name": "net", "cniVersion": "1.0.0", "plugins": [{"type": "ptp", "ipam": {"type": "allod", "ipv4Pool": ["a"]}}]}`
-		if err := os.WriteFile(filepath.Join(s.confDir, install.Conflist), []byte(conf), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		s.pass(time.Minute)
-		c := s.expect(t, v1alpha1.ConditionCNIConfigured, metav1.ConditionFalse, "InvalidConfiguration")
-		if !strings.Contains(c.Message, "ipv4Pool") || !strings.Contains(c.Message, install.Conflist) {
-			t.Error(c.Message)
-		}
-	})
+func TestMisspeltConfiguration(t *testing.T) {
+	for ipam, word := range map[string]string{`"type": "allod", "ipv4Pool": ["a"]`: "ipv4Pool", `"type": "alod"`: "alod"} {
+		runScene(t, func(t *testing.T, s *scene) {
+			conf := `{"name": "net", "cniVersion": "1.0.0", "plugins": [{"type": "ptp", "ipam": {` + ipam + `}}]}`
+			if err := os.WriteFile(filepath.Join(s.confDir, install.Conflist), []byte(conf), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			s.pass(time.Minute)
+			c := s.expect(t, v1alpha1.ConditionCNIConfigured, metav1.ConditionFalse, "InvalidConfiguration")
+			if !strings.Contains(c.Message, word) || !strings.Contains(c.Message, install.Conflist) {
+				t.Error(c.Message)
+			}
+		})
+	}
 }

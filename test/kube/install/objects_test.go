@@ -124,3 +124,40 @@ func TestChartResizesPools(t *testing.T) {
 	apply("green", "cidr: 10.85.2.0/25, addressSpace: blue", "overlaps pool blue")
 	apply("green", "cidr: 10.96.4.0/24, addressSpace: green", "") // Services have these addresses in the default space.
 }
+
+// On Talos the Job puts no new range on the nodes that is outside podSubnets, and leaves old ones alone.
+func TestChartKeepsToPodSubnets(t *testing.T) {
+	dir := t.TempDir()
+	job := fixture.Agent{Binary: filepath.Join(binDir, "allod-agent"), Kubeconfig: filepath.Join(dir, "kubeconfig")}
+	must(t, server.Kubeconfig(job.Kubeconfig, server.AdminToken()))
+	kubectl := func(args ...string) {
+		t.Helper()
+		_, err := server.Kubectl(t.Context(), args...)
+		must(t, err)
+	}
+	apply := func(name, spec string, wantExit int, words string) {
+		t.Helper()
+		file := filepath.Join(dir, "values.yaml")
+		must(t, os.WriteFile(file, fmt.Appendf(nil, "- {apiVersion: ipam.allod.io/v1alpha1, kind: IPPool, metadata: {name: %s}, spec: {assignmentMode: Manual, %s}}", name, spec), 0o600))
+		out, err := job.Run(t.Context(), "", "install", "objects", file, "--before-upgrade")
+		must(t, err)
+		if out.Exit != wantExit || !strings.Contains(out.Stdout+out.Stderr, words) {
+			t.Errorf("%s {%s}: got %+v, want exit code %d and %q", name, spec, out, wantExit, words)
+		}
+	}
+	defer kubectl("delete", "ippool", "old", "inside", "lan", "--ignore-not-found", "--wait=false")
+	must(t, server.Apply(t.Context(), []byte("{apiVersion: v1, kind: Node, metadata: {name: talos}}")))
+	defer kubectl("delete", "node", "talos")
+	kubectl("patch", "node", "talos", "--subresource=status", "-p", `{"status": {"nodeInfo": {"osImage": "Talos (v1.13.0)"}}}`)
+	apply("old", "cidr: 10.86.0.0/24, vxlanMode: Always", 0, "podSubnets of Talos cannot be read")
+
+	kubectl("-n", "kube-system", "run", "manager", "--image=none", "--overrides", `{"spec": {"serviceAccountName": "allod-gc"}}`,
+		"--command", "--", "kube-controller-manager", "--cluster-cidr=10.87.0.0/16")
+	defer kubectl("-n", "kube-system", "delete", "pod", "manager", "--force")
+	apply("old", "cidr: 10.86.0.0/24, vxlanMode: CrossSubnet", 0, "warning: The range 10.86.0.0/24 is outside")
+	apply("old", "cidr: 10.86.0.0/23, vxlanMode: Always", 1, "10.86.0.0/23 is outside")
+	apply("new", "cidr: 10.88.0.0/24, vxlanMode: Always", 1, "10.88.0.0/24 is outside")
+	apply("inside", "cidr: 10.87.0.0/24, vxlanMode: Always", 0, "IPPool inside is applied")
+	apply("lan", "cidr: 10.88.0.0/24, gateway: 10.88.0.1", 0, "IPPool lan is applied")
+	apply("lan", "cidr: 10.88.0.0/24, gateway: 10.88.0.1, vxlanMode: Always", 1, "10.88.0.0/24 is outside")
+}

@@ -30,8 +30,8 @@ func (n *node) reportRuntime(runtime string) {
 	must(n.t, err)
 }
 
-// The default network offers CNI 1.1.0 only to a runtime that knows it. An API server that does not
-// answer changes nothing.
+// The default network offers CNI 1.1.0 only to a runtime that knows it, and turns CHECK off only for CRI-O. An API
+// server that does not answer changes nothing.
 func TestCNIVersionFollowsTheRuntime(t *testing.T) {
 	n := unpacked(t, "node-runtime")
 	for _, step := range []struct{ runtime, want string }{
@@ -47,6 +47,9 @@ func TestCNIVersionFollowsTheRuntime(t *testing.T) {
 			must(t, err)
 			if list.CNIVersion != step.want {
 				t.Errorf("runtime %q, environment %q: version %s, want %s", step.runtime, env, list.CNIVersion, step.want)
+			}
+			if list.DisableCheck != strings.HasPrefix(step.runtime, "cri-o") {
+				t.Errorf("runtime %q, environment %q: disableCheck is %t", step.runtime, env, list.DisableCheck)
 			}
 		}
 	}

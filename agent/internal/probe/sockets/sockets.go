@@ -76,7 +76,7 @@ func (Wire) LookUpRoute(from, to netip.Addr) (probe.Route, error) {
 
 // findRule returns the priority of the first rule that leads to a table and may match a packet to an IP, or 0.
 func findRule(to netip.Addr, table int) int {
-	rules, _ := netlink.RuleList(familyOf(to).domain) // they come in their order; the advice works without a priority
+	rules, _ := netlink.RuleList(familyOf(to).domain) //nolint:forbidigo // They come in their order, and the advice works without a priority
 	for _, rule := range rules {
 		if rule.Table == table && (rule.Dst == nil || rule.Dst.Contains(to.AsSlice()) != rule.Invert) {
 			return rule.Priority

@@ -5,7 +5,14 @@ objects whose CRD is in the same release, and would delete them while they are i
 {{- $files := include "allod.hookFiles" . | fromJson }}
 {{- if $files }}
 {{- $after := "post-install,post-upgrade,post-rollback" }}
-{{- $metadata := include "allod.hookMetadata" (list . "allod-pools" (print "pre-upgrade," $after) -1) | trim | nindent 2 }}
+{{- /* On Talos a wrong range stops the first installation too, before an agent changes a node. */}}
+{{- $before := "pre-upgrade" }}
+{{- if .Release.IsInstall }}
+{{- range (lookup "v1" "Node" "" "").items }}
+{{- if hasPrefix "Talos " (dig "status" "nodeInfo" "osImage" "" .) }}{{ $before = "pre-install" }}{{ end }}
+{{- end }}
+{{- end }}
+{{- $metadata := include "allod.hookMetadata" (list . "allod-pools" (print $before "," $after) -1) | trim | nindent 2 }}
 apiVersion: v1
 kind: ServiceAccount
 metadata: {{- $metadata }}
@@ -32,6 +39,23 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata: {{- $metadata }}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: allod-pools }
+subjects: [{ kind: ServiceAccount, name: allod-pools, namespace: {{ quote .Release.Namespace }} }]
+---
+{{- /* The pod of kube-controller-manager tells the podSubnets of Talos. */}}
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {{- $metadata }}
+  namespace: kube-system
+rules:
+- apiGroups: [""]
+  resources: [pods]
+  verbs: [list]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {{- $metadata }}
+  namespace: kube-system
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: allod-pools }
 subjects: [{ kind: ServiceAccount, name: allod-pools, namespace: {{ quote .Release.Namespace }} }]
 ---
 apiVersion: v1
@@ -65,10 +89,11 @@ data: {{- toYaml $files | nindent 2 }}
 
 {{- /* The run before an upgrade stops it if a value is invalid, and creates a new pool before agents ask for it. */}}
 {{- $jobs := list (dict "name" "allod-pools" "events" $after "args" $args) }}
-{{- if .Release.IsUpgrade }}
-{{- $jobs = append $jobs (dict "name" "allod-pools-before-upgrade" "events" "pre-upgrade" "args" (append $args "--before-upgrade")) }}
+{{- if or .Release.IsUpgrade (eq $before "pre-install") }}
+{{- $jobs = append $jobs (dict "name" (print "allod-pools-before-" (trimPrefix "pre-" $before)) "events" $before "args" (append $args "--before-upgrade")) }}
 {{- end }}
 {{- range $jobs }}
+{{- if eq .events "pre-install" }}{{ $_ := unset $container "envFrom" }}{{ end }}
 {{- $_ := set $container "args" .args }}
 ---
 apiVersion: batch/v1

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package preflight
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"go4.org/netipx"
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/allod/allod/agent/internal/listing"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// Talos gives the kubelet the lowest address of the machine that is outside its podSubnets and serviceSubnets, and
+// restarts the kubelet when that address changes.
+const talos = "Talos"
+
+// IsTalos reports whether a node runs Talos.
+func IsTalos(n corev1.Node) bool { return strings.HasPrefix(n.Status.NodeInfo.OSImage, talos+" ") }
+
+// IsControllerManager reports whether a pod tells the podSubnets of Talos.
+func IsControllerManager(pod *corev1.Pod) bool {
+	if pod.Namespace != Namespace {
+		return false
+	}
+	_, isFound := findCommandLine(&pod.Spec, controllerManager)
+	return isFound
+}
+
+// ListPoolsOnNodes returns the pools that put a gateway or a tunnel's address on the nodes. That leaves out the pools
+// of LANs and of Services. isPodNetwork says that Allod serves the first interface of pods.
+func ListPoolsOnNodes(pools []pool.Pool, isPodNetwork bool) []pool.Pool {
+	return slices.DeleteFunc(slices.Clone(pools), func(p pool.Pool) bool {
+		spec := p.Spec.WithDefaults()
+		// Beside a pool with a tunnel, one without is most likely meant for a LAN.
+		isBesideTunnel := slices.ContainsFunc(pools, func(other pool.Pool) bool { return other.Spec.HasTunnel() && other.Family() == p.Family() })
+		isRoutedByOthers := isPodNetwork && !isBesideTunnel && servesPodsUnasked(spec) && p.HasGateway() && spec.AddressSpace == ""
+		return !spec.HasTunnel() && !spec.NATOutgoing && !isRoutedByOthers
+	})
+}
+
+// CheckPodSubnets returns a finding for each of these ranges on the nodes that lies outside the podSubnets of Talos, or a
+// warning if those are unknown. It needs the Nodes, and the pods of Namespace.
+func (f Facts) CheckPodSubnets(cidrs []netip.Prefix) (found []Finding) {
+	if len(cidrs) == 0 || !f.hasNode(IsTalos) {
+		return nil
+	}
+	const harm = "Talos can take Allod's gateway or tunnel address for the IP of a node, so that all nodes get the same IP."
+	line, _, _ := f.findComponent(controllerManager)
+	subnets := parseCIDRs(line.flagValue("--cluster-cidr"))
+	if len(subnets) == 0 {
+		return []Finding{{
+			Code: "PodSubnetsUnknown", Severity: Warning,
+			What:   "The podSubnets of Talos cannot be read from the pod of kube-controller-manager. If they do not cover the pod network, " + harm,
+			Action: fmt.Sprintf("Check that podSubnets in the machine configuration covers %s.", listing.FirstFew(formatCIDRs(cidrs))),
+		}}
+	}
+	var covered netipx.IPSetBuilder
+	for _, subnet := range subnets {
+		covered.AddPrefix(subnet)
+	}
+	set, _ := covered.IPSet() // parseCIDRs returns valid prefixes
+	for _, cidr := range cidrs {
+		if !set.ContainsPrefix(cidr) {
+			found = append(found, Finding{
+				Code: "OutsidePodSubnets", Severity: Problem,
+				What:   fmt.Sprintf("The range %s is outside the podSubnets of Talos (%s). %s", cidr, strings.Join(formatCIDRs(subnets), ", "), harm),
+				Action: "Use a range inside podSubnets, or first make podSubnets cover this one in the configuration of every machine.",
+			})
+		}
+	}
+	return found
+}
+
+// checkTalos is CheckPodSubnets for the ranges that the cluster has or would get. A stored pool gets only a warning,
+// because an upgrade does not make it worse.
+func (f Facts) checkTalos(pods podRanges, isPodNetwork bool) (found []Finding) {
+	var stored []netip.Prefix
+	for _, p := range ListPoolsOnNodes(f.Pools, isPodNetwork) {
+		stored = append(stored, p.Spec.CIDR)
+	}
+	if !pods.areStored {
+		found = f.CheckPodSubnets(slices.DeleteFunc(slices.Clone(pods.cidrs), func(cidr netip.Prefix) bool { return slices.Contains(stored, cidr) }))
+	}
+	for _, ofStored := range f.CheckPodSubnets(stored) {
+		ofStored.Severity = Warning
+		found = append(found, ofStored)
+	}
+	return found
+}
+
+func formatCIDRs(cidrs []netip.Prefix) (texts []string) {
+	for _, cidr := range cidrs {
+		texts = append(texts, cidr.String())
+	}
+	return texts
+}
