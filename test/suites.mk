@@ -5,7 +5,7 @@
 
 # What .ci/run runs after `make test`, and what `make test-all` adds. The public workflow has a job for each heavy suite.
 CI_SUITES    := verify lint licences test-race test-fault ci-tools test-programs test-netns test-kube test-chart test-smoke
-HEAVY_SUITES := test-scenarios test-kubelet test-multus test-kernel test-migrations test-announcers \
+HEAVY_SUITES := test-scenarios test-kubelet test-kubeadm test-hosts test-multus test-kernel test-migrations test-announcers \
   test-dranet-client test-dranet test-kubevirt test-upgrade test-release
 
 # In a list, the longest packages come first, so that no core is idle at the end.
@@ -14,6 +14,7 @@ netns.packages         := ./test/netns ./test/netns/kernel ./test/cri ./test/fix
 kube.packages          := $(addprefix ./test/kube/,node network ctl collector store install crds facts apiserver fence)
 scenarios.packages     := $(addprefix ./test/kube/,sticky recovery situations loadbalancer demo) ./test/bench
 kubelet.packages       := ./test/kube/kubelet
+hosts.packages         := ./test/kube/hosts
 kernel.packages        := $(addprefix ./test/kernel/,devices cluster policy guest)
 migrations.packages    := ./test/kube/movein ./test/kube/whereabouts
 announcers.packages    := ./test/kube/announcers
@@ -21,8 +22,8 @@ dranet-client.packages := ./test/kube/dranet
 kubevirt.packages      := ./test/conformance/kubevirt ./test/kube/kubevirt
 upgrade.packages       := ./test/kube/upgrade
 release.packages       := ./test/release
-# test-chart, bench-scale and conformance name these themselves.
-other.packages         := ./$(RELEASE_DIR)/... ./test/bench/scale ./test/tools/kubernetes/suite
+# test-chart, nightly-arm64, bench-scale and conformance name these themselves.
+other.packages         := ./$(RELEASE_DIR)/... ./test/arm64 ./test/bench/scale ./test/tools/kubernetes/suite
 
 # A package of the product is concurrent if it starts a goroutine, or uses a lock or an atomic value.
 RACE_PKGS = $$(grep -rlE --include='*.go' --exclude='*_test.go' '^\s*go [a-z]|"sync(/atomic)?"$$|/errgroup"$$' . | \
@@ -189,12 +190,25 @@ test-scenarios: root $(KUBE_TOOLS) kube-proxy ## sticky IPs, Services, lost reco
 	$(need-net)
 	@$(call suite,scenarios)
 
-# This suite has all tests of the package that the three suites with kubelet-specs leave.
+# This suite has all tests of the package that the four suites with kubelet-specs leave.
 .PHONY: test-kubelet
 test-kubelet: root $(KUBELET_TOOLS) kube-controllers released-chart flannel ## installations and upgrades on nodes with a real kubelet and containerd, which are killed
 	$(need-net)
 	$(need-containerd)
-	@$(call suite,kubelet) -ginkgo.skip='^kubelet (A release|Multus|DRANET) '
+	@$(call suite,kubelet) -ginkgo.skip='^kubelet (A release|kubeadm|Multus|DRANET) '
+
+.PHONY: test-kubeadm
+test-kubeadm: root $(KUBELET_TOOLS) kube-controllers kube-proxy kubeadm prometheus ## the quick start on a cluster of the real kubeadm, with a real Prometheus
+	$(call need,hash busybox,busybox-static)
+	$(call kubelet-specs,kubeadm,kubeadm)
+
+.PHONY: test-hosts
+test-hosts: root $(KUBE_TOOLS) ocicni ## the real systemd-networkd, NetworkManager and firewalld, CRI-O's CNI library, and what Flannel leaves
+	$(need-net)
+	$(call need,hash networkctl dbus-daemon,systemd dbus)
+	$(call need-daemon,hash firewall-cmd,firewalld,firewalld)
+	$(call need-daemon,hash nmcli,network-manager,NetworkManager)
+	@$(call suite,hosts)
 
 .PHONY: test-multus
 test-multus: root $(KUBELET_TOOLS) multus ## thin and thick Multus from their own manifests
@@ -327,7 +341,7 @@ hammer-dranet: root build cni-plugins etcd kube-apiserver dranet-client ## 10,00
 	@$(OPT_IN_TIER) -name claims ./test/kube/dranet -exhaustive
 
 # Together these take longer than one job of the public workflow may, so each has its own.
-NIGHTLY := nightly-repeat nightly-race nightly-random nightly-kernel nightly-cluster nightly-fuzz nightly-simulation hammer-recovery hammer-flannel conformance
+NIGHTLY := nightly-repeat nightly-race nightly-random nightly-kernel nightly-cluster nightly-fuzz nightly-simulation nightly-arm64 hammer-recovery hammer-flannel conformance
 
 .PHONY: nightly list-nightly
 nightly: root ## the long forms: COUNT (5) shuffled runs, CHECKS (10000) rapid checks, the hammers, fuzzing, conformance (root)
@@ -372,6 +386,13 @@ nightly-cluster: $(KUBE_TOOLS)
 .PHONY: nightly-simulation
 nightly-simulation:
 	@$(MAKE) --no-print-directory simulate DURATION=60m
+
+.PHONY: nightly-arm64
+nightly-arm64: export ALLOD_RELEASE_ARM64 := $(ALLOD_BIN)/release-arm64
+nightly-arm64: root
+	$(call need,hash qemu-aarch64-static,qemu-user-static)
+	@$(MAKE) --no-print-directory release VERSION=$(NATIVE_VERSION) IMAGE=$(ALLOD_RELEASE_IMAGE) ARCHES=arm64 PLUGIN_SYSTEMS=linux/arm64 RELEASE_OUT=$(ALLOD_RELEASE_ARM64)
+	@$(OPT_IN_TIER) -name arm64 ./test/arm64
 
 .PHONY: nightly-fuzz
 nightly-fuzz:

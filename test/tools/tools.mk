@@ -17,6 +17,7 @@ MICROMAMBA ?= $(shell command -v micromamba)
 CONDA_KUBE_VER := 1.34.3
 CONDA_HELM_VER := 4.2.0
 CONDA_LINT_VER := 2.12.2
+CONDA_PROM_VER := 2.34.0
 
 # KUBERNETES=pinned takes no Kubernetes from conda-forge. So CI tests one version, and these targets another.
 ifneq ($(filter test-all conformance kube-e2e nightly,$(MAKECMDGOALS)),)
@@ -37,6 +38,7 @@ CTRD_VER := $(call modver,test/tools/containerd/go.mod,$(CTRD_MOD))
 LINT_VER := $(call modver,go.tools.mod,github.com/golangci/golangci-lint/v2)
 FUMPT_VER := $(call modver,go.tools.mod,mvdan.cc/gofumpt)
 CRDGEN_VER := $(call modver,test/tools/controllergen/go.mod,sigs.k8s.io/controller-tools)
+OCICNI_VER := $(call modver,test/tools/ocicni/go.mod,github.com/cri-o/ocicni)
 PROM_VER := $(call modver,test/tools/promrules/go.mod,github.com/prometheus/prometheus)
 WHERE_MOD := github.com/k8snetworkplumbingwg/whereabouts
 WHERE_VER := $(call modver,test/tools/whereabouts/go.mod,$(WHERE_MOD))
@@ -61,6 +63,7 @@ sum = $(firstword $(shell cksum $(1)))
 CONDA_KUBE     := $(TOOLS)/conda-kubernetes-$(CONDA_KUBE_VER)/bin
 CONDA_HELM     := $(TOOLS)/conda-helm-$(CONDA_HELM_VER)/bin
 CONDA_LINT     := $(TOOLS)/conda-golangci-lint-$(CONDA_LINT_VER)/bin
+CONDA_PROM     := $(TOOLS)/conda-prometheus-$(CONDA_PROM_VER)/bin
 CNI_DIR        := $(TOOLS)/cniplugins-$(CNI_VER)/bin
 CONTAINERD_DIR := $(TOOLS)/containerd-$(CTRD_VER)/bin
 COREDNS_DIR    := $(TOOLS)/coredns-$(COREDNS_VER)-$(call sum,test/tools/coredns/main.go)/bin
@@ -74,6 +77,7 @@ KUBEVIRT_DIR   := $(TOOLS)/kubevirt-$(KUBEVIRT_VER)/bin
 LINT_DIR       := $(TOOLS)/golangci-lint-$(LINT_VER)/bin
 METALLB_DIR    := $(TOOLS)/metallb-$(METALLB_VER)/bin
 MULTUS_DIR     := $(TOOLS)/multus-$(MULTUS_VER)/bin
+OCICNI_DIR     := $(TOOLS)/ocicni-$(OCICNI_VER)-$(call sum,test/tools/ocicni/main.go)/bin
 PROMRULES_DIR  := $(TOOLS)/promrules-$(PROM_VER)-$(call sum,test/tools/promrules/main.go)/bin
 WHERE_DIR      := $(TOOLS)/whereabouts-$(WHERE_VER)/bin
 
@@ -103,6 +107,8 @@ $(call program,ETCD,$(ETCD_DIR)/etcd)
 $(call program,FLANNEL_BIN,$(FLANNEL_DIR))
 $(call program,METALLB_BIN,$(METALLB_DIR))
 $(call program,MULTUS_BIN,$(MULTUS_DIR))
+$(call program,OCICNI,$(OCICNI_DIR)/ocicni)
+$(call program,PROMETHEUS,$(CONDA_PROM)/prometheus)
 $(call program,PROMRULES,$(PROMRULES_DIR)/promrules)
 $(call program,VIRT_API,$(KUBEVIRT_DIR)/virt-api)
 $(call program,VIRT_CONTROLLER,$(KUBEVIRT_DIR)/virt-controller)
@@ -144,15 +150,17 @@ need-cc = $(call need,gcc -E -include stdlib.h -x c /dev/null,gcc libc6-dev)
 # Tests build networks with these programs. Allod itself needs none of them.
 need-net = $(call need,PATH=$$PATH:/usr/sbin:/sbin hash ip nft iptables-nft ethtool conntrack,iproute2 nftables iptables ethtool conntrack)
 
-# A container runtime for the tests, which start it themselves: the package must not.
-define need-containerd
-@containerd --version >/dev/null 2>&1 && runc --version >/dev/null 2>&1 || { \
-  [ "$$(id -u)" = 0 ] || { echo "missing Debian packages: run 'sudo apt-get install -y containerd runc', then this again" >&2; exit 1; }; \
+# $(call need-daemon,command that proves it is there,Debian packages,units to disable): like need, for daemons that the
+# tests start themselves. The package must not.
+define need-daemon
+@{ $(1); } >/dev/null 2>&1 || { \
+  [ "$$(id -u)" = 0 ] || { echo "missing Debian packages: run 'sudo apt-get install -y $(2)', then this again" >&2; exit 1; }; \
   policy=/usr/sbin/policy-rc.d; \
   if [ ! -e $$policy ]; then trap 'rm -f $$policy' EXIT; printf '#!/bin/sh\nexit 101\n' >$$policy; chmod +x $$policy; fi; \
   export DEBIAN_FRONTEND=noninteractive; \
-  $(APT) update -q </dev/null && $(APT) install -q -y --no-install-recommends containerd runc </dev/null; }
+  $(APT) update -q </dev/null && $(APT) install -q -y --no-install-recommends $(2) </dev/null $(if $(3),&& systemctl disable $(3)); }
 endef
+need-containerd = $(call need-daemon,containerd --version && runc --version,containerd runc)
 
 # A tool runs on this machine, also if the user builds Allod for another one.
 FOR_HOST := GOOS= GOARCH=
@@ -248,6 +256,18 @@ kube-e2e: $(addprefix $(KUBE_BIN)/,ginkgo agnhost regression-issue-74839 localho
 
 .PHONY: promrules
 promrules: $(PROMRULES) ## evaluates alerts with the engine of Prometheus, 1 min
+	$(taken)
+
+.PHONY: kubeadm
+kubeadm: $(KUBE_BIN)/kubeadm $(COREDNS) ## kubeadm and CoreDNS, 2 min after kube-apiserver
+	$(taken)
+
+.PHONY: prometheus
+prometheus: $(PROMETHEUS) ## the Prometheus server, from conda-forge; without micromamba, set PROMETHEUS
+	$(taken)
+
+.PHONY: ocicni
+ocicni: $(OCICNI) ## calls plugins with the CNI library of CRI-O, 10 s
 	$(taken)
 
 .PHONY: helm
@@ -353,13 +373,18 @@ $(FLANNEL_DIR)/flanneld:
 	  $(FOR_HOST) go build -C $$src -ldflags "-s -w -X $(FLANNEL_MOD)/pkg/version.Version=$(FLANNEL_VER)" -o "$$tmp" . && \
 	  mv "$$tmp" $@
 
-KUBE_PROGRAMS := kube-apiserver kube-proxy kubectl kubelet kube-controller-manager kube-scheduler
+KUBE_PROGRAMS := kubeadm kube-apiserver kube-proxy kubectl kubelet kube-controller-manager kube-scheduler
 
 $(addprefix $(CONDA_KUBE)/,$(KUBE_PROGRAMS)) &:
 	$(call install-once,$(addsuffix =$(CONDA_KUBE_VER),kubernetes-server kubernetes-node kubernetes-client))
 
 $(CONDA_HELM)/helm:
 	$(call install-once,kubernetes-helm=$(CONDA_HELM_VER))
+
+# Debian's build cannot discover pods, and a build from source takes very long.
+$(CONDA_PROM)/prometheus:
+	@[ -n "$(MICROMAMBA)" ] || { echo "micromamba is missing: install it, or set PROMETHEUS to a server from prometheus.io" >&2; exit 1; }
+	$(call install-once,prometheus=$(CONDA_PROM_VER))
 
 $(CONDA_LINT)/golangci-lint:
 	$(call install-once,golangci-lint=$(CONDA_LINT_VER))
@@ -385,6 +410,9 @@ $(KUBE_DIR)/agnhost $(KUBE_DIR)/regression-issue-74839:
 $(KUBE_DIR)/localhost.crt $(KUBE_DIR)/localhost.key:
 	@dir=$$(cd test/tools/kubernetes && go mod download k8s.io/kubernetes && go list -m -f '{{.Dir}}' k8s.io/kubernetes) && \
 	  install -D -m 644 $$dir/test/images/agnhost/porter/$(@F) $@
+
+$(OCICNI_DIR)/ocicni:
+	$(call build-once,-C test/tools/ocicni,.)
 
 $(COREDNS_DIR)/coredns:
 	$(call build-once,-C test/tools/coredns,.)

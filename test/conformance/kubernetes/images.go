@@ -44,10 +44,7 @@ var machineTools = map[string]string{
 	"getent": "getent", "ip": "ip", "nc": "nc.openbsd", "ss": "ss", "wget": "wget",
 }
 
-var (
-	imageField  = regexp.MustCompile(`(?m)^ *image: (\S+)$`)
-	libraryPath = regexp.MustCompile(`(/\S+) \(0x`)
-)
+var imageField = regexp.MustCompile(`(?m)^ *image: (\S+)$`)
 
 func (p programs) readMetalLBManifest() (string, error) {
 	text, err := os.ReadFile(filepath.Join(p.metalLB, "metallb-native.yaml"))
@@ -81,47 +78,40 @@ func buildImages(ctx context.Context, p programs, suiteImages []string) ([]byte,
 	return containerd.BuildArchive(layer, images...)
 }
 
-// listImageFiles returns the files of the machine that the images contain, by their path there.
-func listImageFiles(ctx context.Context, p programs) (map[string]string, error) {
-	files := map[string]string{
+// readImageFiles returns the files of the machine that the images contain, by their path there.
+func readImageFiles(ctx context.Context, p programs) (map[string][]byte, error) {
+	sources := map[string]string{
 		"/coredns": p.coreDNS, "/speaker": filepath.Join(p.metalLB, "speaker"),
-		"/agnhost": p.locate("agnhost"), "/localhost.crt": p.locate("localhost.crt"), "/localhost.key": p.locate("localhost.key"),
-		"/regression-issue-74839": p.locate("regression-issue-74839"),
+		"/agnhost": p.locate("agnhost"), "/regression-issue-74839": p.locate("regression-issue-74839"),
 	}
 	for name, program := range machineTools {
-		file, err := exec.LookPath(program)
-		if err != nil {
+		sources["/bin/"+name] = program
+	}
+	files, err := containerd.ReadPrograms(ctx, sources)
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range []string{"localhost.crt", "localhost.key"} {
+		if files["/"+name], err = os.ReadFile(p.locate(name)); err != nil {
 			return nil, err
 		}
-		files["/bin/"+name] = file
-		// ldd fails for a static program, which needs no library.
-		libraries, _ := exec.CommandContext(ctx, "ldd", file).Output()
-		for _, match := range libraryPath.FindAllStringSubmatch(string(libraries), -1) {
-			files[match[1]] = match[1]
-		}
 	}
-	return files, ctx.Err()
+	return files, nil
 }
 
 // buildLayer returns the root file system of the images as a tar file.
 func buildLayer(ctx context.Context, p programs) ([]byte, error) {
-	sources, err := listImageFiles(ctx, p)
+	files, err := readImageFiles(ctx, p)
 	if err != nil {
 		return nil, err
 	}
-	files := map[string][]byte{
+	maps.Copy(files, map[string][]byte{
 		"/etc/passwd":        []byte("root:x:0:0::/:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n"),
 		"/etc/group":         []byte("root:x:0:\nnogroup:x:65534:\n"),
 		"/etc/nsswitch.conf": []byte("hosts: files dns\n"),
 		// The specs expect the wget of busybox, which tries once. Debian's build of it crashes on -T.
 		"/etc/wgetrc": []byte("tries = 1\n"),
-	}
-	for name, source := range sources {
-		files[name], err = os.ReadFile(source)
-		if err != nil {
-			return nil, err
-		}
-	}
+	})
 	applets, err := exec.CommandContext(ctx, "busybox", "--list").Output()
 	if err != nil {
 		return nil, fmt.Errorf("busybox --list: %w", err)

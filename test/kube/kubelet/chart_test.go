@@ -125,6 +125,24 @@ var _ = Describe("One Helm command on a new cloud cluster", Ordered, func() {
 	})
 })
 
+var _ = It("On Talos the chart refuses a range outside podSubnets before it installs anything", func(ctx SpecContext) {
+	c := newControlPlane(newSpecTB())
+	admin := c.workstation()
+	c.startRealControllers(admin)
+	a := newMember(c, suite.Must(workspace.NewUnderlay(ctx, "talos")), nodeName)
+	Expect(c.server.Apply(ctx, []byte("{apiVersion: v1, kind: Node, metadata: {name: talos}, spec: {unschedulable: true, taints: [{key: away, effect: NoSchedule}]}}"))).To(Succeed())
+	admin.run(ctx, `kubectl patch node talos --subresource status -p '{"status": {"nodeInfo": {"osImage": "Talos (v1.14.0)"}}}'`,
+		"kubectl -n kube-system run manager --image none --overrides '{\"spec\": {\"nodeName\": \"talos\"}}' --command -- kube-controller-manager --cluster-cidr=10.244.0.0/16")
+	install := "helm install allod " + release.chart + " -n kube-system --set podCIDR="
+	out, err := admin.try(ctx, install+"10.64.0.0/16")
+	Expect(err).To(HaveOccurred())
+	Expect(out).To(ContainSubstring("outside the podSubnets"))
+	Expect(c.kubectl("get", "crd,daemonsets", "-A", "-o", "name")).NotTo(ContainSubstring("allod"))
+	Expect(a.files()).To(Equal(a.emptyFiles))
+	admin.run(ctx, "helm uninstall allod -n kube-system", install+"10.244.0.0/16")
+	a.scheduleWeb(ctx)
+})
+
 // importUnderTag gives the node the image of another release. That image has the name of today's image, so
 // it gets another tag.
 func (m *member) importUnderTag(ctx context.Context, archive, tag string) {

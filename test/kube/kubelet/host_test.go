@@ -66,23 +66,27 @@ func alone(t testing.TB) fixture.Station {
 	return s
 }
 
+// bootHost starts a machine with a container runtime, and removes it after the test. It completes the folders of c.
+func bootHost(t testing.TB, net fixture.Station, c containerd.Config) *host {
+	t.Helper()
+	c.Node, c.CNIConf, c.CNIBin, c.Own, c.Shared = net.Netns, confDir, binDir, slices.Concat(ownFolders, c.Own), []string{programs.Root}
+	h := &host{t: t, net: net, runtime: containerd.New(t, workspace, c)}
+	must(t, h.runtime.MakeCgroup())
+	must(t, h.runtime.MaskSysctls(t.Context()))
+	return h
+}
+
 // newHost starts a machine whose kubelet joins the cluster, and removes it after the test. run
 // is the folder of the runtime's socket, and bin and nri are those of [containerd.Config].
 func newHost(t testing.TB, s *apiserver.Server, e *egress, net fixture.Station, run, bin string, nri bool) *host {
 	t.Helper()
-	h := &host{t: t, net: net}
+	h := bootHost(t, net, containerd.Config{Bin: bin, Run: run, NRI: nri})
 	h.connect(s)
-	h.runtime = containerd.New(t, workspace, containerd.Config{
-		Node: net.Netns, Bin: bin, CNIConf: confDir, CNIBin: binDir, Run: run, NRI: nri,
-		Own: ownFolders, Shared: []string{programs.Root},
-	})
-	must(t, h.runtime.MakeCgroup())
 	for _, name := range mainPlugins {
 		text, err := os.ReadFile(filepath.Join(programs.Plugins, name))
 		must(t, err)
 		must(t, os.WriteFile(h.path(binDir, name), text, 0o755))
 	}
-	must(t, h.runtime.MaskSysctls(t.Context()))
 	must(t, os.MkdirAll(h.path(staticDir), 0o755))
 	config := slices.Concat(kubeletConfig, []byte("containerRuntimeEndpoint: unix://"+run+"/containerd.sock\n"))
 	must(t, os.WriteFile(h.path("/var/lib/kubelet/config.yaml"), config, 0o600))

@@ -6,11 +6,9 @@ package kubelet
 
 import (
 	"context"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"strings"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -33,13 +31,9 @@ var staying = []stays{
 	{regexp.MustCompile(`^\S+ file /var/lib/cni/results d`), "`/var/lib/cni`"},
 }
 
-// manualSection returns the text of a page of the manual from a heading to the next heading.
 func manualSection(page, heading string) string {
 	GinkgoHelper()
-	_, text, found := strings.Cut(string(suite.Must(os.ReadFile(filepath.Join(programs.Root, "docs", page)))), "# "+heading+"\n")
-	Expect(found).To(BeTrue(), "the manual has no section %q", heading)
-	text, _, _ = strings.Cut(text, "\n#")
-	return text
+	return suite.ManualSection(programs.Root, page, heading)
 }
 
 // uninstallSteps returns the commands of the manual for a cluster that was installed with this tool.

@@ -151,7 +151,7 @@ var _ = Describe("The default installation on two nodes", Ordered, func() {
 	It("gives the agents the privileges that they need", func(ctx SpecContext) {
 		for _, n := range nodes {
 			n.kubectl("wait", "--for=condition=Ready", "tunnelendpoints.ipam.allod.io/"+n.net.Name, timeout)
-			Expect(n.net.Run(ctx, "cat /proc/sys/net/ipv4/conf/eth0/rp_filter")).To(HavePrefix("2"))
+			Expect(n.net.Run(ctx, "cat /proc/sys/net/ipv4/conf/allod-vxlan/rp_filter")).To(HavePrefix("2"))
 		}
 	})
 

@@ -45,9 +45,9 @@ func (n *Node) Install(ctx context.Context, bin string, env ...string) error {
 // InstalledKubeconfig returns the kubeconfig that Install writes for direct mode.
 func (n *Node) InstalledKubeconfig() string { return n.path("allod.d/kubeconfig") }
 
-// installedNetwork reads the installed network configuration. It adds the node's places, because
+// InstalledNetwork reads the installed network configuration. It adds the node's places, because
 // all nodes of a lab share one file system.
-func (n *Node) installedNetwork() (*libcni.NetworkConfigList, error) {
+func (n *Node) InstalledNetwork() (*libcni.NetworkConfigList, error) {
 	path := n.path("10-allod.conflist")
 	text, err := os.ReadFile(path)
 	if err != nil {

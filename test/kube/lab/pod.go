@@ -119,12 +119,32 @@ func (p *Pod) MapHostPort(port uint16) error {
 		return err
 	}
 	p.network.Plugins = append(p.network.Plugins, portmap)
-	p.AskForHostPort(port)
+	p.askForHostPort(port)
 	return nil
 }
 
-// AskForHostPort is MapHostPort for a network that has portmap.
-func (p *Pod) AskForHostPort(port uint16) {
+// StartPodWithHostPort starts a pod on the installed network, with its echo at a UDP port of the node.
+func (n *Node) StartPodWithHostPort(ctx context.Context, name string, port uint16) (*Pod, error) {
+	ports := []corev1.ContainerPort{{HostPort: int32(port), ContainerPort: fixture.EchoPort, Protocol: corev1.ProtocolUDP}}
+	object, err := n.lab.Core.CoreV1().Pods(Namespace).Create(ctx, &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{Name: name},
+		Spec:       corev1.PodSpec{NodeName: n.Name, Containers: []corev1.Container{{Name: "echo", Image: "none", Ports: ports}}},
+	}, metav1.CreateOptions{})
+	if err != nil {
+		return nil, err
+	}
+	p, err := n.Sandbox(ctx, object)
+	if err != nil {
+		return nil, err
+	}
+	p.askForHostPort(port)
+	if err := p.Add(ctx); err != nil {
+		return nil, err
+	}
+	return p, p.PublishIPs(ctx)
+}
+
+func (p *Pod) askForHostPort(port uint16) {
 	p.sandbox.Caps = fixture.Object{"portMappings": []fixture.Object{{"hostPort": port, "containerPort": fixture.EchoPort, "protocol": "udp"}}}
 }
 
@@ -137,7 +157,7 @@ var PodNetwork = Network{Name: "pods", Main: fixture.Object{"type": "ptp"}}
 // podNetwork returns the network configuration for a new sandbox.
 func (n *Node) podNetwork() (*libcni.NetworkConfigList, error) {
 	if n.binDir != "" {
-		return n.installedNetwork()
+		return n.InstalledNetwork()
 	}
 	return n.conflist(PodNetwork)
 }

@@ -5,7 +5,6 @@
 package situations
 
 import (
-	"context"
 	"fmt"
 	"net"
 	"net/netip"
@@ -14,33 +13,17 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/test/fixture"
-	"github.com/allod/allod/test/kube/lab"
 )
-
-// startPodWithHostPort starts a pod whose echo is at a UDP port of its node. The pod ends with the spec.
-func startPodWithHostPort(ctx context.Context, n *lab.Node, name string, port uint16) *lab.Pod {
-	GinkgoHelper()
-	ports := []corev1.ContainerPort{{HostPort: int32(port), ContainerPort: fixture.EchoPort, Protocol: corev1.ProtocolUDP}}
-	pod := must(n.Sandbox(ctx, must(cluster.Core.CoreV1().Pods(lab.Namespace).Create(ctx, &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: name},
-		Spec:       corev1.PodSpec{NodeName: n.Name, Containers: []corev1.Container{{Name: "echo", Image: "none", Ports: ports}}},
-	}, metav1.CreateOptions{}))))
-	DeferCleanup(func(ctx SpecContext) error { return pod.Delete(ctx) })
-	pod.AskForHostPort(port)
-	Expect(pod.Add(ctx)).To(Succeed())
-	Expect(pod.PublishIPs(ctx)).To(Succeed())
-	return pod
-}
 
 var _ = Describe("The agent's checks of its node:", func() {
 	It("a network restart removes the addresses of the veths, and a firewall's reload the rules for hostPorts", func(ctx SpecContext) {
 		const port = 30007
-		remote, intact := startPod(ctx, node1, "remote", nil), startPodWithHostPort(ctx, node1, "intact", port)
-		pod := startPodWithHostPort(ctx, node2, "mapped", port)
+		remote, intact := startPod(ctx, node1, "remote", nil), must(node1.StartPodWithHostPort(ctx, "intact", port))
+		DeferCleanup(intact.Delete)
+		pod := must(node2.StartPodWithHostPort(ctx, "mapped", port))
+		DeferCleanup(pod.Delete)
 		hostPort := netip.AddrPortFrom(node2.IPs[0], port)
 		Expect(fixture.Small.Reach(ctx, cluster.Outside.Netns, hostPort)).Error().To(Succeed())
 

@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build integration
+
+package kubelet
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"strings"
+	"time"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/fixture/suite"
+)
+
+// listQuickStart returns the commands in the examples of a step of the quick start, for the release of the tests.
+func listQuickStart(heading string) (commands []string) {
+	GinkgoHelper()
+	ours := strings.NewReplacer("amd64", runtime.GOARCH, "--image nginx", "--image nginx --image-pull-policy Never")
+	for _, example := range regexp.MustCompile("(?s)```(sh|console)\n(.*?)```").FindAllStringSubmatch(manualSection("quick-start.md", heading), -1) {
+		for line := range strings.Lines(example[2]) {
+			if command, hasPrompt := strings.CutPrefix(strings.TrimSpace(line), "$ "); hasPrompt || example[1] == "sh" {
+				commands = append(commands, ours.Replace(command))
+			}
+		}
+	}
+	Expect(commands).NotTo(BeEmpty())
+	return commands
+}
+
+// probedPods are a server with a hostPort and a Service on the worker, and a client on the control plane.
+const probedPods = `
+apiVersion: v1
+kind: Pod
+metadata: { name: server, labels: { app: server } }
+spec:
+  nodeName: node-b
+  containers: [{ name: c, image: nginx, imagePullPolicy: Never, ports: [{ containerPort: 80, hostPort: 8080 }] }]
+---
+apiVersion: v1
+kind: Pod
+metadata: { name: client }
+spec:
+  nodeName: node-a
+  containers: [{ name: c, image: nginx, imagePullPolicy: Never }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: server }
+spec: { type: NodePort, selector: { app: server }, ports: [{ port: 80, nodePort: 30080 }] }
+`
+
+// fullPool is a pool whose only IP a Service takes.
+const fullPool = `
+apiVersion: ipam.allod.io/v1alpha1
+kind: IPPool
+metadata: { name: one }
+spec: { cidr: 198.51.100.77/32, allowedUses: [LoadBalancer] }
+---
+apiVersion: v1
+kind: Service
+metadata: { name: public }
+spec: { type: LoadBalancer, loadBalancerClass: ipam.allod.io/loadbalancer, ports: [{ port: 80 }] }
+`
+
+// `make test-kubeadm` selects these specs by the first word of their name.
+var _ = Describe("kubeadm makes a cluster that", Ordered, func() {
+	var (
+		underlay      *fixture.Underlay
+		admin, worker kubeadmHost
+	)
+	const fetch = "timeout 3 /busybox wget -q -O - "
+	fetchInClient := func(host string) string { return "kubectl exec client -- /busybox " + fetch + "http://" + host }
+
+	followQuickStart := func(ctx context.Context) {
+		GinkgoHelper()
+		importing := regexp.MustCompile("`(sudo ctr .*?)allod_[^`]*`").FindStringSubmatch(manualSection("quick-start.md", "1. Build a release"))
+		Expect(importing).To(HaveLen(2))
+		for _, h := range []kubeadmHost{admin, worker} {
+			h.run(ctx, importing[1]+filepath.Base(release.archive))
+		}
+		install := listQuickStart("3. Install")[:2] // The enforcer needs a module that the machine's kernel may lack.
+		Expect(admin.run(ctx, listQuickStart("2. Check the cluster")...)).To(And(ContainSubstring("kubeadm"), ContainSubstring(install[0][strings.Index(install[0], "podCIDR"):])))
+		admin.run(ctx, install...)
+		start := listQuickStart("4. Start a pod")
+		admin.run(ctx, start[0], "kubectl wait --for=condition=Ready pod/web --timeout="+patience.String())
+		Expect(admin.run(ctx, start[1:]...)).To(ContainSubstring("default/web"))
+		admin.write("/var/lib/pods.yaml", probedPods)
+		admin.run(ctx, "kubectl apply -f /var/lib/pods.yaml")
+	}
+	expectServed := func(ctx context.Context) {
+		GinkgoHelper()
+		Expect(admin.await(ctx, fetchInClient("server.default.svc.cluster.local"))).To(ContainSubstring("hello"))
+		for _, to := range []netip.AddrPort{netip.AddrPortFrom(admin.net.IPs[0], 30080), netip.AddrPortFrom(worker.net.IPs[0], 8080)} {
+			Eventually(ctx, underlay.Outside.Run, patience, time.Second).WithArguments(strings.Replace(fetch, "/", "", 1) + "http://" + to.String()).Should(ContainSubstring("hello"))
+		}
+		admin.await(ctx, "kubectl allod status --wait | grep 'Services work on 2/2 nodes'")
+		admin.run(ctx, "kubectl allod check")
+	}
+
+	BeforeAll(func(ctx SpecContext) {
+		underlay = suite.Must(workspace.NewUnderlay(ctx, "kubeadm"))
+		admin, worker = newKubeadmHost(ctx, underlay, nodeName), newKubeadmHost(ctx, underlay, "node-b")
+		admin.initCluster(ctx, worker)
+		followQuickStart(ctx)
+		expectServed(ctx)
+	})
+
+	It("after the quick start serves DNS, a NodePort and a hostPort, and keeps the IP of a Service's client", func(ctx SpecContext) {
+		clientIP := admin.run(ctx, "kubectl get pod client -o jsonpath={.status.podIP}")
+		Expect(admin.run(ctx, "kubectl logs server")).To(ContainSubstring(clientIP), "the server must see the client's own IP")
+		admin.run(ctx, "kubectl allod ping client svc/kube-system/kube-dns")
+	})
+
+	It("a real Prometheus watches", func(ctx SpecContext) {
+		admin.write("/var/lib/pool.yaml", fullPool) // first, because the alert looks back five minutes for a free IP
+		admin.run(ctx, "kubectl apply -f /var/lib/pool.yaml", "kubectl wait --for=jsonpath={.status.loadBalancer.ingress} service/public")
+		p := startPrometheus(ctx, admin, underlay.Outside)
+		Eventually(ctx, p.query, patience, time.Second).WithArguments("up").Should(HaveLen(4))
+		admin.run(ctx, "kubectl delete pod web", listQuickStart("4. Start a pod")[0]) // for the panels about ADDs
+		Eventually(ctx, p.query, patience, time.Second).WithArguments(`ALERTS{alertstate="firing"}`).
+			Should(ConsistOf(HaveField("Metric", And(HaveKeyWithValue("alertname", "AllodPoolExhausted"), HaveKeyWithValue("ippool", "one")))))
+		Expect(p.query(ctx, `ipam_build_info{node=~".+"}`)).To(HaveLen(2))
+		Expect(p.query(ctx, "up == 0")).To(BeEmpty())
+		Expect(p.Run(ctx, "busybox wget -q -O - http://127.0.0.1:9090/api/v1/rules")).NotTo(ContainSubstring(`"health":"err"`))
+		for _, query := range listDashboardQueries(ctx, admin) {
+			result := suite.Must(p.query(ctx, query))
+			// These panels list faults, or need hours of samples.
+			if !regexp.MustCompile(`\) > 0\)$|deriv\(|_gc_reclamations|_gc_failures|_drift_`).MatchString(query) {
+				Expect(result).NotTo(BeEmpty(), query)
+			}
+		}
+		admin.run(ctx, "kubectl delete -f /var/lib/pool.yaml")
+	})
+
+	It("survives a power cut of the control plane", func(ctx SpecContext) {
+		admin.reboot(ctx)
+		expectServed(ctx)
+	})
+
+	It("follows a node to a new IP", func(ctx SpecContext) {
+		serverIP := admin.run(ctx, "kubectl get pod server -o jsonpath={.status.podIP}")
+		old := worker.net.IPs[0]
+		worker.net.IPs[0] = fixture.FirstSubnet.Address(fixture.IPv4, 99).Addr()
+		changed := time.Now()
+		worker.run(ctx, fmt.Sprintf("ip address delete %s/24 dev eth0 && ip address add %s/24 dev eth0 && ip route add default via %s && systemctl restart kubelet",
+			old, worker.net.IPs[0], fixture.FirstSubnet.Router(fixture.IPv4)))
+		admin.await(ctx, fetchInClient(serverIP))
+		AddReportEntry("figures", fmt.Sprintf("its pods are reachable again after %.1f s", time.Since(changed).Seconds()))
+		Expect(worker.run(ctx, "cat /var/log/pods/kube-system_allod-agent-*/agent/*.log")).To(ContainSubstring("the agent connects again"))
+		expectServed(ctx)
+	})
+
+	It("works again after reset and a new init, without a reboot", func(ctx SpecContext) {
+		worker.run(ctx, "kubeadm reset --force")
+		admin.run(ctx, "kubeadm reset --force")
+		admin.initCluster(ctx, worker)
+		followQuickStart(ctx)
+		expectServed(ctx)
+	})
+})
