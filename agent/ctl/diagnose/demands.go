@@ -283,11 +283,9 @@ func (f Facts) addPoolsOutsidePodSubnets(p *Part, demands []demand) {
 	if f.scope != everything { // The pods of the control plane are not read.
 		return
 	}
-	var cidrs []netip.Prefix
 	for _, onNodes := range preflight.ListPoolsOnNodes(f.snapshot.value.Pools, len(demands) > 0) {
-		cidrs = append(cidrs, onNodes.Spec.CIDR)
-	}
-	for _, found := range f.cluster.CheckPodSubnets(cidrs) {
-		p.add(Finding{Code: found.Code, State: Warning, Cause: found.What, Next: found.Action})
+		for _, found := range f.cluster.CheckPodSubnets([]netip.Prefix{onNodes.Spec.CIDR}) {
+			p.add(Finding{Code: found.Code, State: Warning, Pools: []string{onNodes.Name}, Cause: "Pool " + onNodes.Name + ": " + found.What, Next: found.Action})
+		}
 	}
 }

@@ -11,10 +11,12 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/meta"
 
+	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/internal/advice"
 	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/agent/internal/preflight"
 	"github.com/allod/allod/internal/permit"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -53,9 +55,9 @@ func (f Facts) completeKubeProxy(p *Part) {
 		}
 	}
 	if f.scope == everything {
-		f.addNodesWithoutProxy(p)
 		p.Summary = f.compareProxySettings(p)
 	}
+	f.addNodesWithoutProxy(p)
 	switch {
 	case failure != "":
 		p.Summary = failure
@@ -71,19 +73,23 @@ func (f Facts) addNodesWithoutProxy(p *Part) {
 	for _, n := range f.nodes.value {
 		_, hasPod := f.proxyPods[n.name]
 		report := f.currentReport(n)
-		isUnproven := report != nil && slices.Contains(report.Status.Features, nodecheck.Feature) &&
-			meta.FindStatusCondition(report.Status.Conditions, nodecheck.ServicesReachable) == nil
-		if len(f.proxyPods) > 0 && !hasPod && isUnproven && !f.hasJustStarted(n.name) {
+		if len(f.proxyPods) > 0 && !hasPod && report != nil && lacksServices(report) && !f.hasJustStarted(n.name) {
 			names = append(names, n.name)
 		}
 	}
 	if len(names) > 0 {
+		p.Summary = "missing on " + output.Count(len(names), "node")
 		p.add(Finding{
 			Code: "KubeProxyMissing", State: Warning, Nodes: names,
 			Cause: fmt.Sprintf("kube-proxy has no pod on %s, and no connection to a Service has worked there.", nameAll("node", names)),
 			Next:  "Check its node selector and tolerations:", Command: advice.Kubectl("-n kube-system describe daemonset kube-proxy"),
 		})
 	}
+}
+
+// lacksServices reports whether an agent checks Services, and has never seen them work.
+func lacksServices(report *v1alpha1.NodeReport) bool {
+	return slices.Contains(report.Status.Features, nodecheck.Feature) && meta.FindStatusCondition(report.Status.Conditions, nodecheck.ServicesReachable) == nil
 }
 
 // compareProxySettings checks that kube-proxy recognizes the packets of pods, and returns a summary. Only the pools that

@@ -159,7 +159,8 @@ func (f Facts) noPoolsFinding() Finding {
 	found := Finding{
 		Code: "NoPools", State: Failed, Nodes: namesOf(f.nodes.value), effects: NewPods,
 		Cause: "No IPPool exists, so no pod gets an IP.",
-		Next:  "Create a pool. Set the chart value podCIDR, or check the CIDR in the release's default-pool.yaml and run:", Command: advice.Kubectl("apply -f default-pool.yaml"),
+		Next: "Create a pool. With the chart, set the value podCIDR, or read why the Job allod-pools has failed. " +
+			"Otherwise check the CIDR in the release's default-pool.yaml and run:", Command: advice.Kubectl("apply -f default-pool.yaml"),
 	}
 	if f.isEmbedded {
 		found.Cause = "No IPPool exists, so no container gets an IP."

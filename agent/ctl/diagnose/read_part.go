@@ -156,6 +156,11 @@ func ReadNode(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, name s
 	}
 	r.readPods(ctx, metav1.ListOptions{FieldSelector: ofNode(name)})
 	r.readReports(ctx, name, withPeers)
+	if own := r.reports.value[name]; own != nil && len(r.seen.proxies) == 0 && lacksServices(own) { // Do other nodes have kube-proxy?
+		if page, err := r.core.Pods(metav1.NamespaceSystem).List(ctx, metav1.ListOptions{LabelSelector: "k8s-app=kube-proxy", Limit: 1}); err == nil && len(page.Items) > 0 {
+			r.seen.addPod(&page.Items[0])
+		}
+	}
 	r.hasPolicies = sourceOf(readHasPolicies(ctx, c.Config))
 	if r.dependsOnOthers(name) {
 		r.setTunnels(tunnels.Read(ctx, c, s, output.NewProgress(io.Discard)))

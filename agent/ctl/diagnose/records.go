@@ -13,6 +13,7 @@ import (
 	"github.com/allod/allod/agent/internal/advice"
 	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/tunnel"
 )
 
 // judgeRecords summarises the findings of check that belong to no other part.
@@ -100,9 +101,11 @@ func (f Facts) isConsequence(problem view.Problem, earlier causes) bool {
 		switch {
 		case problem.Code == audit.NodeMissing:
 			return c.Code == collectorDown && slices.Contains(c.Nodes, strings.TrimPrefix(problem.Object, "node "))
-		case problem.Code == audit.OccupiedAddress && c.Code == nodeRenamed:
-			old, _ := f.findNode(c.Nodes[0])
-			return problem.Object == "address "+old.internal.String()
+		case problem.Code == audit.OccupiedAddress && (c.Code == nodeRenamed || c.Code == string(tunnel.EndpointRefused)):
+			return slices.ContainsFunc(c.Nodes, func(name string) bool {
+				n, _ := f.findNode(name)
+				return problem.Object == "address "+n.internal.String()
+			})
 		}
 		return false
 	}) != nil

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/fields"
 
 	"github.com/allod/allod/agent/config"
@@ -134,9 +135,11 @@ func (e *ServiceExplanation) addServiceFields(svc *owners.Service) {
 // the collector knows which classes it serves.
 func (e *ServiceExplanation) addConclusion(svc *owners.Service, facts diagnose.Facts) {
 	if !svc.LoadBalancer {
-		e.setResult("gets no IP address from Allod, because its type is "+e.Type+", not LoadBalancer", Finding{
-			Action: "To test its ClusterIP from a pod:", Command: advice.Own("ping POD svc/%s/%s", e.Namespace, e.Service),
-		})
+		var next Finding
+		if e.Type != string(corev1.ServiceTypeExternalName) {
+			next.Action, next.Command = "To test it from a pod:", advice.Own("ping POD svc/%s/%s", e.Namespace, e.Service)
+		}
+		e.setResult("gets no IP address from Allod, because its type is "+e.Type+", not LoadBalancer", next)
 		return
 	}
 	collector := facts.Collector()

@@ -53,7 +53,7 @@ func (f Facts) checkNodes() (found []Finding) {
 			found = append(found, c.Finding)
 		}
 	}
-	if names := formatNodeNames(linux, newSharesAddressFunc(linux)); names != "" {
+	if names := formatNodeNames(linux, newSharesAddressFunc(linux)); names != "" && f.ConfigMaps["allod"]["ALLOD_UNDERLAY"] == "" {
 		found = append(found, Finding{
 			Code: "SharedNodeAddress", Severity: Problem,
 			What: fmt.Sprintf("Several nodes have the same address, as behind the NAT of Vagrant, so they could not reach each other's pods: %s.", names),

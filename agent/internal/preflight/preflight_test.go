@@ -199,13 +199,16 @@ func TestFindings(t *testing.T) {
 		"kube-proxy's file is on the node": {change: func(f *Facts) { clear(f.ConfigMaps) }, want: "warning KubeProxyUnread", names: "config.conf"},
 		"kube-proxy's file is no YAML":     {change: func(f *Facts) { f.configureProxy("}{") }, want: "warning KubeProxyUnread", names: "config.conf"},
 		"the nodes of Vagrant":             {change: func(f *Facts) { f.Nodes[1].Status.Addresses = f.Nodes[0].Status.Addresses }, want: "problem SharedNodeAddress", names: "node-a, node-b"},
-		"Talos":                            {change: func(f *Facts) { f.becomeTalos("10.244.0.0/16") }},
-		"Talos, with a wider clusterCIDR":  {change: func(f *Facts) { f.becomeTalos("10.244.0.0/16"); f.configureProxy("clusterCIDR: 10.128.0.0/9") }},
-		"Talos, another range":             {change: func(f *Facts) { f.becomeTalos("10.244.0.0/16") }, podCIDR: "10.64.0.0/16", want: "problem OutsidePodSubnets", names: "10.244.0.0/16"},
-		"Talos, a wider range":             {change: func(f *Facts) { f.becomeTalos("10.244.0.0/16") }, podCIDR: "10.244.0.0/15", want: "problem OutsidePodSubnets"},
-		"Talos, another family":            {change: func(f *Facts) { f.becomeTalos("10.244.0.0/16") }, podCIDR: "fd00:64::/104", want: "problem OutsidePodSubnets"},
-		"Talos, dual stack":                {change: func(f *Facts) { f.becomeTalos("10.244.0.0/16,fd00:64::/56") }, podCIDR: "10.244.0.0/17,fd00:64::/104"},
-		"Talos, unknown podSubnets":        {change: func(f *Facts) { f.becomeTalos("") }, want: "warning PodSubnetsUnknown"},
+		"Vagrant, with the setting": {change: func(f *Facts) {
+			f.Nodes[1].Status.Addresses, f.ConfigMaps["allod"] = f.Nodes[0].Status.Addresses, map[string]string{"ALLOD_UNDERLAY": "eth1"}
+		}},
+		"Talos":                           {change: func(f *Facts) { f.becomeTalos("10.244.0.0/16") }},
+		"Talos, with a wider clusterCIDR": {change: func(f *Facts) { f.becomeTalos("10.244.0.0/16"); f.configureProxy("clusterCIDR: 10.128.0.0/9") }},
+		"Talos, another range":            {change: func(f *Facts) { f.becomeTalos("10.244.0.0/16") }, podCIDR: "10.64.0.0/16", want: "problem OutsidePodSubnets", names: "10.244.0.0/16"},
+		"Talos, a wider range":            {change: func(f *Facts) { f.becomeTalos("10.244.0.0/16") }, podCIDR: "10.244.0.0/15", want: "problem OutsidePodSubnets"},
+		"Talos, another family":           {change: func(f *Facts) { f.becomeTalos("10.244.0.0/16") }, podCIDR: "fd00:64::/104", want: "problem OutsidePodSubnets"},
+		"Talos, dual stack":               {change: func(f *Facts) { f.becomeTalos("10.244.0.0/16,fd00:64::/56") }, podCIDR: "10.244.0.0/17,fd00:64::/104"},
+		"Talos, unknown podSubnets":       {change: func(f *Facts) { f.becomeTalos("") }, want: "warning PodSubnetsUnknown"},
 		"Talos, stored pools": {change: func(f *Facts) {
 			f.becomeTalos("10.244.0.0/16")
 			f.addPool("pods", pool.Spec{VXLANMode: pool.Always}, "10.64.0.0/16")

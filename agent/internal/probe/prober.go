@@ -199,9 +199,9 @@ func (p *path) isNew() bool {
 	return isUnprobed || (!p.isConfirmed && time.Since(p.created) < newPathPeriod)
 }
 
-// isRecovering reports whether a fault is published, and the last probe has worked. The next ones then come sooner.
+// isRecovering reports whether the published result is not OK, and the last probe has worked. The next ones then come sooner.
 func (p *path) isRecovering() bool {
-	return IsFault(p.result.Result) && Classify(p.last).Result == v1alpha1.PathOK
+	return p.result.Result != v1alpha1.PathOK && Classify(p.last).Result == v1alpha1.PathOK
 }
 
 // record takes the result of one round, and reports whether the published result has changed in a way that is
