@@ -14,3 +14,5 @@ spec:
         - name: ALLOD_HTTP_ADDRESS
           value: "[$(HOST_IP)]:12464"
         readinessProbe: { httpGet: { host: null } }
+        # After the node has got a new IP, only a new process listens on it. By then the old one has moved the tunnel.
+        livenessProbe: { httpGet: { port: 12464, path: /healthz }, timeoutSeconds: 5, periodSeconds: 10, failureThreshold: 6 }

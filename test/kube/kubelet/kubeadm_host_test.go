@@ -38,6 +38,7 @@ stop | restart | start)
 	[ "$1" != stop ] || exit 0
 	. /var/lib/kubelet/kubeadm-flags.env
 	setsid kubelet --cgroup-root=%s --config=/var/lib/kubelet/config.yaml $KUBELET_KUBEADM_ARGS --housekeeping-interval=60s \
+		--node-ip="$(ip -4 -o address show eth0 | sed 's/.*inet //; s,/.*,,')" \
 		--kubeconfig=/etc/kubernetes/kubelet.conf --bootstrap-kubeconfig=/etc/kubernetes/bootstrap-kubelet.conf </dev/null >>/var/log/kubelet.log 2>&1 &
 	echo $! >$pid ;;
 esac
@@ -67,7 +68,8 @@ func newKubeadmHost(ctx context.Context, u *fixture.Underlay, name string) kubea
 	h := kubeadmHost{bootHost(t, station, containerd.Config{Bin: containerdBin, Own: []string{"/etc/kubernetes", "/lib/modules", "/usr/local/bin"}})}
 	h.write("/usr/local/bin/systemctl", fmt.Sprintf(systemctl, h.runtime.Cgroup))
 	h.write("/usr/local/bin/sudo", "#!/bin/sh\nexec \"$@\"\n")
-	h.run(ctx, "hostname "+name, "echo 1 >/proc/sys/net/ipv4/ip_forward", "ln -s "+release.helm+" /usr/local/bin/helm",
+	h.write("/run/resolv.conf", "nameserver 127.0.0.1\n") // Nothing listens there, so a lookup fails at once.
+	h.run(ctx, "hostname "+name, "mount --bind /run/resolv.conf /etc/resolv.conf", "echo 1 >/proc/sys/net/ipv4/ip_forward", "ln -s "+release.helm+" /usr/local/bin/helm",
 		"mkdir /var/lib/release && cp "+release.folder+"/*.t*[rz] /var/lib/release")
 	h.loadImages(ctx, name == nodeName)
 	t.Cleanup(func() {
@@ -165,3 +167,6 @@ func (h kubeadmHost) reboot(ctx context.Context) {
 	Expect(h.runtime.MakeCgroup()).To(Succeed())
 	h.run(ctx, afterBoot, "rm /run/kubelet.pid; nft flush ruleset; ip link delete allod-vxlan; ip route flush proto 108", "systemctl start kubelet")
 }
+
+// dropProxyRules lets the next kube-proxy start afresh. With Debian's nft 1.0.6 it would leave the map of Services empty.
+const dropProxyRules = "nft delete table ip kube-proxy"

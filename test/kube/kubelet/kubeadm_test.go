@@ -156,12 +156,13 @@ var _ = Describe("kubeadm makes a cluster that", Ordered, func() {
 		admin.await(ctx, fetchInClient(serverIP))
 		AddReportEntry("figures", fmt.Sprintf("its pods are reachable again after %.1f s", time.Since(changed).Seconds()))
 		Expect(worker.run(ctx, "cat /var/log/pods/kube-system_allod-agent-*/agent/*.log")).To(ContainSubstring("the agent connects again"))
+		worker.run(ctx, "kill -9 $(busybox pidof kube-proxy) && "+dropProxyRules) // It would restart by itself, but later.
 		expectServed(ctx)
 	})
 
 	It("works again after reset and a new init, without a reboot", func(ctx SpecContext) {
-		worker.run(ctx, "kubeadm reset --force")
-		admin.run(ctx, "kubeadm reset --force")
+		worker.run(ctx, "kubeadm reset --force", dropProxyRules)
+		admin.run(ctx, "kubeadm reset --force", dropProxyRules)
 		admin.initCluster(ctx, worker)
 		followQuickStart(ctx)
 		expectServed(ctx)
