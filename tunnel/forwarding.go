@@ -3,7 +3,6 @@
 package tunnel
 
 import (
-	"net/netip"
 	"slices"
 
 	"github.com/allod/allod/ipam/pool"
@@ -26,24 +25,20 @@ func (p *planner) planForwarding(f pool.Family) {
 	if len(forwarded) == 0 {
 		return
 	}
-	p.Sysctls = append(p.Sysctls, p.node.Host.wantedSysctls(f, links, p.getsPodPacketsDirectly(table))...)
+	p.Sysctls = append(p.Sysctls, p.node.Host.wantedSysctls(f, links, p.needsLooseFilter(table))...)
 	if slices.Contains(p.node.Host.ForwardDrops, f) {
 		p.Firewalls = append(p.Firewalls, Firewall{Family: f, Accept: forwarded})
 	}
 }
 
-// getsPodPacketsDirectly reports whether a packet from a pod of another node can arrive outside the tunnel with the pod's
-// address. A strict rp_filter would drop it whenever the way back leads through the tunnel.
-func (p *planner) getsPodPacketsDirectly(t Table) bool {
-	if p.node.Inherited != (MAC{}) { // Flannel's nodes have their own rules.
-		return true
-	}
-	rules := t.NATRules()
-	return slices.ContainsFunc(p.needs.Pools, func(from pool.Pool) bool {
-		keepsSource := func(own netip.Addr) bool {
-			return pool.FamilyOf(own) == t.Family && !rules.Translate(from.Spec.CIDR.Addr(), own)
-		}
-		return isRouted(from) && from.Family() == t.Family && (isCrossSubnet(&from) || slices.ContainsFunc(p.node.Host.allAddrs(), keepsSource))
+// needsLooseFilter reports whether a strict rp_filter on the underlay could drop the traffic of pods. It does if a packet arrives
+// there with a pod's address, because the way back leads through the tunnel, or if the way to a peer takes another interface.
+func (p *planner) needsLooseFilter(t Table) bool {
+	h := p.node.Host
+	hasSecondNetwork := h.Internal != (Pair{}) || (h.Path.NIC != "" && h.Path.NIC != h.NIC)
+	wasFlannel := p.node.Inherited != (MAC{}) // Its nodes have their own rules.
+	return hasSecondNetwork || wasFlannel || len(t.Except) > 0 || slices.ContainsFunc(p.needs.Pools, func(from pool.Pool) bool {
+		return isRouted(from) && from.Family() == t.Family && (isCrossSubnet(&from) || !hasNATOutgoing(from))
 	})
 }
 

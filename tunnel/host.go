@@ -126,7 +126,7 @@ func (h Host) Networks() (networks []netip.Prefix) {
 }
 
 // wantedSysctls returns the settings for a family. links are the tunnels that carry the family.
-func (h Host) wantedSysctls(f pool.Family, links []string, getsPodPacketsDirectly bool) (all []Sysctl) {
+func (h Host) wantedSysctls(f pool.Family, links []string, needsLooseFilter bool) (all []Sysctl) {
 	set := func(device, name, value string) {
 		if device != "" {
 			all = append(all, Sysctl{fmt.Sprintf("ipv%d/conf/%s/%s", f, device, name), value})
@@ -149,7 +149,7 @@ func (h Host) wantedSysctls(f pool.Family, links []string, getsPodPacketsDirectl
 		set(link, "forwarding", "1")
 		set(link, "rp_filter", "2") // loose mode (case T45)
 	}
-	if links != nil && getsPodPacketsDirectly {
+	if links != nil && needsLooseFilter {
 		for _, nic := range h.StrictRPFilter {
 			set(nic, "rp_filter", "2") // loose mode (case T46)
 		}

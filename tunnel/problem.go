@@ -24,7 +24,7 @@ const (
 	KernelFeatureMissing Reason = "KernelFeatureMissing" // the kernel lacks a kind of link or a part of nftables
 	KernelRefused        Reason = "KernelRefused"        // any other error of the kernel
 	NoUnderlay           Reason = "NoUnderlay"           // the node has no underlay address, or no interface has it
-	UnderlayNotFound     Reason = "UnderlayNotFound"     // no address matches the Selector
+	UnderlayNotFound     Reason = "UnderlayNotFound"     // no address matches the Selector, or the Node's new InternalIP
 	UnderlayFamily       Reason = "UnderlayFamily"       // most other nodes have an underlay address of the other family
 	AnnotationInvalid    Reason = "AnnotationInvalid"    // of the Node
 	NoTunnelAddress      Reason = "NoTunnelAddress"      // no pool can give the node a tunnel address

@@ -86,6 +86,11 @@ func (n NodeAddresses) ChooseUnderlay(selector Selector, have []InterfaceAddress
 	internal := PairOf(n.InternalIPs...)
 	external := slices.DeleteFunc(slices.Clone(n.ExternalIPs), func(a netip.Addr) bool { return !isOnInterface(a) })
 	chosen := cmp.Or(annotated, selector.findMatches(have, slices.Concat(previous.Addrs.All(), n.InternalIPs, n.ExternalIPs)))
+	// Such an address may be a gateway or a tunnel address that no link has at the moment.
+	if a := internal.First(); chosen == (Pair{}) && a.IsValid() && !isOnInterface(a) && isOnInterface(previous.Addrs.First()) {
+		problems = append(problems, Problemf(UnderlayNotFound, "no interface has the Node's address %s, so the tunnel keeps its former one; correct the kubelet's --node-ip", a))
+		internal = previous.Addrs
+	}
 	u.Addrs = cmp.Or(chosen, internal, PairOf(external...), previous.Addrs)
 	u.Internal = internal.without(u.Addrs)
 	if selector != "" && chosen == (Pair{}) {

@@ -54,11 +54,12 @@ func TestChooseUnderlay(t *testing.T) {
 		"an ExternalIP behind NAT":            {external: "203.0.113.1"},
 		"no address any more":                 {previous: tunnel.Underlay{Addrs: pair("192.0.2.11")}, want: "192.0.2.11"},
 
-		"the pods' gateway":             {internal: "10.64.0.1", previous: tunnel.Underlay{Addrs: pair("192.0.2.11")}, want: "192.0.2.11", problem: tunnel.NodeInPool},
-		"the gateway in one family":     {internal: "10.64.0.1,2001:db8::11", previous: tunnel.Underlay{Addrs: pair(internal)}, want: internal, problem: tunnel.NodeInPool},
-		"a published tunnel address":    {internal: "10.64.0.2", previous: tunnel.Underlay{Addrs: pair("10.64.0.2")}, problem: tunnel.NodeInPool},
-		"the gateway in the annotation": {internal: internal, annotation: "10.64.0.1", want: internal, problem: tunnel.AnnotationInvalid},
-		"the gateway as ExternalIP":     {external: "10.64.0.1"},
+		"the pods' gateway":              {internal: "10.64.0.1", previous: tunnel.Underlay{Addrs: pair("192.0.2.11")}, want: "192.0.2.11", problem: tunnel.NodeInPool},
+		"a gateway that no link has now": {internal: "10.65.0.1", previous: tunnel.Underlay{Addrs: pair("192.0.2.11")}, want: "192.0.2.11", problem: tunnel.UnderlayNotFound},
+		"the gateway in one family":      {internal: "10.64.0.1,2001:db8::11", previous: tunnel.Underlay{Addrs: pair(internal)}, want: internal, problem: tunnel.NodeInPool},
+		"a published tunnel address":     {internal: "10.64.0.2", previous: tunnel.Underlay{Addrs: pair("10.64.0.2")}, problem: tunnel.NodeInPool},
+		"the gateway in the annotation":  {internal: internal, annotation: "10.64.0.1", want: internal, problem: tunnel.AnnotationInvalid},
+		"the gateway as ExternalIP":      {external: "10.64.0.1"},
 
 		"an interface, without its VIP":       {internal: internal, selector: "eth1", want: "10.1.0.11,fd01::11"},
 		"a wildcard":                          {internal: internal, selector: "ens*,eth[1-9]", want: "10.1.0.11,fd01::11"},
@@ -259,12 +260,14 @@ func TestWhenTheUnderlayLosesItsStrictFilter(t *testing.T) {
 		change func(*input)
 		want   bool
 	}{
-		"Always with NAT":      {func(*input) {}, false},
-		"no NAT":               {func(in *input) { in.Pools[0].Spec.NATOutgoing = false }, true},
-		"no NAT to the nodes":  {func(in *input) { in.Config.NATExcept = "192.0.2.0/24" }, true},
-		"no NAT to an office":  {func(in *input) { in.Config.NATExcept = "198.51.100.0/24" }, false},
-		"CrossSubnet":          {func(in *input) { in.Pools[0].Spec.VXLANMode = pool.CrossSubnet }, true},
-		"a migration, Flannel": {func(in *input) { in.Inherited = tunnel.MAC{2, 0, 0, 0, 0, 9} }, true},
+		"Always with NAT":       {func(*input) {}, false},
+		"no NAT":                {func(in *input) { in.Pools[0].Spec.NATOutgoing = false }, true},
+		"no NAT to the nodes":   {func(in *input) { in.Config.NATExcept = "192.0.2.0/24" }, true},
+		"no NAT in IPv6":        {func(in *input) { in.Config.NATExcept = "2001:db8::/32" }, false},
+		"a second network":      {func(in *input) { in.Host.Internal = pair("198.51.100.11") }, true},
+		"another way to a peer": {func(in *input) { in.Host.Path.NIC = "eth1" }, true},
+		"CrossSubnet":           {func(in *input) { in.Pools[0].Spec.VXLANMode = pool.CrossSubnet }, true},
+		"a migration, Flannel":  {func(in *input) { in.Inherited = tunnel.MAC{2, 0, 0, 0, 0, 9} }, true},
 	} {
 		in := newInput()
 		in.Pools[0].Spec.VXLANMode, in.Pools[0].Spec.NATOutgoing, in.Host.StrictRPFilter = pool.Always, true, []string{"eth0"}

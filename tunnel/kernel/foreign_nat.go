@@ -13,7 +13,7 @@ import (
 
 // ListNATRanges returns the ranges that the rules of another program's NAT name as sources or destinations. program is
 // "iptables-nft" or "iptables-legacy" for a chain to which POSTROUTING of the table jumps, and [tunnel.NFT] for a base
-// chain. What cannot be read counts as missing.
+// chain. What cannot be read counts as missing, and so does a chain that spares the traffic inside its range.
 func ListNATRanges(f pool.Family, program, table, chain string) []netip.Prefix {
 	if program == "iptables-legacy" {
 		t := readLegacyTable(f, table)
@@ -43,6 +43,9 @@ func listRanges(rules iter.Seq[filterRule]) (ranges []netip.Prefix) {
 	for r := range rules {
 		if r.action == returns && r.isUnconditional() {
 			break
+		}
+		if r.action == returns && !r.hasCondition && r.source == r.destination {
+			return nil // The traffic inside the range keeps its source.
 		}
 		ranges = append(ranges, r.source, r.destination)
 	}

@@ -6,13 +6,16 @@ package hosts
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/netip"
 	"strings"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
+	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/test/fixture/traffic"
+	"github.com/allod/allod/tunnel/kernel"
 )
 
 // The rules with which Flannel masquerades, if it has given the node the last /24 of Allod's range.
@@ -52,3 +55,14 @@ var _ = DescribeTable("status names the rules that Flannel has left, and its com
 	Entry("iptables-legacy", "iptables-legacy", flannelInIptables),
 	Entry("nftables", "nft", flannelInNftables),
 )
+
+var _ = It("The rules of an older Flannel, which spare the traffic between pods, are no finding", func(ctx SpecContext) {
+	n := must(cluster.NewNetns("older-flannel"))
+	must(n.Run(ctx, strings.Replace(flannelInIptables, "10.64.255.0/24", "10.64.0.0/16", 1), "iptables-nft"))
+	Expect(n.Do(func() error {
+		if ranges := kernel.ListNATRanges(pool.V4, "iptables-nft", "nat", "FLANNEL-POSTRTG"); ranges != nil {
+			return fmt.Errorf("the ranges are %v", ranges)
+		}
+		return nil
+	})).To(Succeed())
+})

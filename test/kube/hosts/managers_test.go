@@ -71,3 +71,17 @@ var _ = It("firewalld lets the pods' packets pass after Allod's commands, and ke
 	expectUnharmed(ctx, pod)
 	Expect(m.shell(ctx, "firewall-cmd --permanent --list-all-zones")).To(And(ContainSubstring("10.64.0.0/16"), ContainSubstring("fd00:64::/104"), ContainSubstring(`"4789"`)))
 })
+
+var _ = It("The agent restores both families of a veth that a network manager has emptied, and reports one that is down", func(ctx SpecContext) {
+	pod := startPod(ctx, startAllod(ctx, must(cluster.AddNode(ctx, "emptied"))))
+	veth := regexp.MustCompile(`veth\w+`).FindString(must(pod.Node.Run(ctx, `ip route get "$1"`, pod.IPs[0].String())))
+	must(pod.Node.Run(ctx, `ip address flush dev "$1"; ip neighbour flush dev "$1"`, veth))
+	Expect(fixture.Small.Answers(ctx, client.Netns, fixture.EchoAt(pod.IPs[0]))).To(BeFalse())
+	for _, ip := range pod.IPs {
+		Eventually(ctx, fixture.Small.Answers).WithArguments(client.Netns, fixture.EchoAt(ip)).Should(BeTrue())
+	}
+	expectUnharmed(ctx, pod)
+
+	must(pod.Node.Run(ctx, `ip link set dev "$1" down`, veth))
+	Eventually(ctx, pod.Node.Report).Should(HaveField("Status.Conditions", ContainElement(HaveField("Message", ContainSubstring(pod.IPs[0].String()+": its link "+veth+" is down")))))
+})
