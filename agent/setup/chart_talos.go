@@ -23,17 +23,19 @@ import (
 // checkPodSubnets refuses objects that would put a new range on the nodes of Talos, outside its podSubnets. What is
 // on the nodes already gets only a warning, so that it blocks no upgrade.
 func checkPodSubnets(ctx context.Context, client dynamic.Interface, stored []unstructured.Unstructured, objects []chartObject, out io.Writer) error {
-	before := map[string]*unstructured.Unstructured{}
-	for i, p := range stored {
-		before[p.GetName()] = &stored[i]
+	after := map[string]*unstructured.Unstructured{}
+	var old []netip.Prefix
+	for i, p := range stored { // Each is judged alone, so that a change of another pool does not make it a new one.
+		after[p.GetName()] = &stored[i]
+		old = append(old, listRangesOnNodes([]*unstructured.Unstructured{&stored[i]}, true)...)
 	}
-	after := maps.Clone(before)
 	for _, o := range objects {
 		if o.GetKind() == "IPPool" {
 			after[o.GetName()] = o.Unstructured
 		}
 	}
-	old, wanted := listRangesOnNodes(before), listRangesOnNodes(after)
+	isPodNetwork := after["default-v4"] != nil || after["default-v6"] != nil // the pools of podCIDR and podCIDRv6
+	wanted := listRangesOnNodes(slices.Collect(maps.Values(after)), isPodNetwork)
 	if len(wanted) == 0 {
 		return nil
 	}
@@ -53,20 +55,20 @@ func checkPodSubnets(ctx context.Context, client dynamic.Interface, stored []uns
 	return nil
 }
 
-// listRangesOnNodes takes pools by their names. It leaves out an invalid one, which the API server refuses with a better message.
-func listRangesOnNodes(objects map[string]*unstructured.Unstructured) (cidrs []netip.Prefix) {
+// listRangesOnNodes leaves out an invalid pool, which the API server refuses with a better message.
+func listRangesOnNodes(objects []*unstructured.Unstructured, isPodNetwork bool) (cidrs []netip.Prefix) {
 	var pools []pool.Pool
-	for _, name := range slices.Sorted(maps.Keys(objects)) {
+	for _, o := range objects {
 		var typed v1alpha1.IPPool
-		errDecode := runtime.DefaultUnstructuredConverter.FromUnstructured(objects[name].Object, &typed)
+		errDecode := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &typed)
 		if p, err := typed.Pool(); errDecode == nil && err == nil {
 			pools = append(pools, p)
 		}
 	}
-	isPodNetwork := objects["default-v4"] != nil || objects["default-v6"] != nil // the pools of podCIDR and podCIDRv6
 	for _, p := range preflight.ListPoolsOnNodes(pools, isPodNetwork) {
 		cidrs = append(cidrs, p.Spec.CIDR)
 	}
+	slices.SortFunc(cidrs, netip.Prefix.Compare)
 	return cidrs
 }
 
@@ -84,7 +86,7 @@ func readTalos(ctx context.Context, client dynamic.Interface) (f preflight.Facts
 	pods := client.Resource(corev1.SchemeGroupVersion.WithResource("pods")).Namespace(preflight.Namespace)
 	err = forEach(ctx, pods, "pods of "+preflight.Namespace, func(pod *corev1.Pod) error {
 		if preflight.IsControllerManager(pod) {
-			f.Pods = []corev1.Pod{*pod}
+			f.Pods = append(f.Pods, *pod)
 		}
 		return nil
 	})

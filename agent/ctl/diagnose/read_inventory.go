@@ -31,7 +31,7 @@ type inventory struct {
 	tellingNodes       map[string]corev1.Node // the first one, those of the control plane and one of Talos; they tell the distribution
 	agents, collectors map[podName]agents.Agent
 	proxies            map[string]agents.Agent // by node
-	tellingPods        map[string]corev1.Pod   // one of kube-proxy and one of the controller manager; they tell the settings
+	tellingPods        map[string]corev1.Pod   // one of kube-proxy, and those of the controller manager; they tell the settings
 	enforcerSince      map[string]time.Time
 	pending            map[podName]pendingPod
 	foreign            map[podName]foreignPod
@@ -110,7 +110,7 @@ func (in *inventory) addPod(pod *corev1.Pod) {
 		in.tellingPods["proxy"] = *pod
 	}
 	if preflight.IsControllerManager(pod) {
-		in.tellingPods["manager"] = *pod
+		in.tellingPods[string(name())] = *pod
 	}
 	if announcer := findAnnouncer(pod); announcer != "" {
 		in.announcers[announcer] = true

@@ -206,14 +206,20 @@ func TestFindings(t *testing.T) {
 		"Talos, with a wider clusterCIDR": {change: func(f *Facts) { f.becomeTalos("10.244.0.0/16"); f.configureProxy("clusterCIDR: 10.128.0.0/9") }},
 		"Talos, another range":            {change: func(f *Facts) { f.becomeTalos("10.244.0.0/16") }, podCIDR: "10.64.0.0/16", want: "problem OutsidePodSubnets", names: "10.244.0.0/16"},
 		"Talos, a wider range":            {change: func(f *Facts) { f.becomeTalos("10.244.0.0/16") }, podCIDR: "10.244.0.0/15", want: "problem OutsidePodSubnets"},
-		"Talos, another family":           {change: func(f *Facts) { f.becomeTalos("10.244.0.0/16") }, podCIDR: "fd00:64::/104", want: "problem OutsidePodSubnets"},
-		"Talos, dual stack":               {change: func(f *Facts) { f.becomeTalos("10.244.0.0/16,fd00:64::/56") }, podCIDR: "10.244.0.0/17,fd00:64::/104"},
-		"Talos, unknown podSubnets":       {change: func(f *Facts) { f.becomeTalos("") }, want: "warning PodSubnetsUnknown"},
+		"Talos, during a change": {change: func(f *Facts) {
+			f.becomeTalos("10.0.0.0/8")
+			f.becomeTalos("10.244.0.0/16")
+			f.becomeTalos("10.0.0.0/8")
+		}, podCIDR: "10.64.0.0/16", want: "problem OutsidePodSubnets"},
+		"Talos, another family":     {change: func(f *Facts) { f.becomeTalos("10.244.0.0/16") }, podCIDR: "fd00:64::/104", want: "problem OutsidePodSubnets"},
+		"Talos, dual stack":         {change: func(f *Facts) { f.becomeTalos("10.244.0.0/16,fd00:64::/56") }, podCIDR: "10.244.0.0/17,fd00:64::/104"},
+		"Talos, unknown podSubnets": {change: func(f *Facts) { f.becomeTalos("") }, want: "warning PodSubnetsUnknown"},
 		"Talos, stored pools": {change: func(f *Facts) {
 			f.becomeTalos("10.244.0.0/16")
 			f.addPool("pods", pool.Spec{VXLANMode: pool.Always}, "10.64.0.0/16")
 			f.addPool("lan", pool.Spec{Gateway: pool.Gateway{Addr: netip.MustParseAddr("192.168.5.1")}}, "192.168.5.0/24")
-			f.addPool("services", pool.Spec{AllowedUses: []pool.Use{pool.UseLoadBalancer}}, "192.168.6.0/24")
+			f.addPool("lan6", pool.Spec{Gateway: pool.Gateway{Addr: netip.MustParseAddr("2001:db8:5::1")}}, "2001:db8:5::/64")
+			f.addPool("services", pool.Spec{AllowedUses: []pool.Use{pool.UseLoadBalancer}, NATOutgoing: true}, "192.168.6.0/24")
 		}, want: "warning OutsidePodSubnets", names: "10.64.0.0/16"},
 		"Talos, a pool that the network routes": {change: func(f *Facts) {
 			f.becomeTalos("10.244.0.0/16")

@@ -34,12 +34,13 @@ func IsControllerManager(pod *corev1.Pod) bool {
 // ListPoolsOnNodes returns the pools that put a gateway or a tunnel's address on the nodes. That leaves out the pools
 // of LANs and of Services. isPodNetwork says that Allod serves the first interface of pods.
 func ListPoolsOnNodes(pools []pool.Pool, isPodNetwork bool) []pool.Pool {
+	// Beside a pool with a tunnel, one without is most likely meant for a LAN.
+	hasTunnels := slices.ContainsFunc(pools, func(p pool.Pool) bool { return p.Spec.HasTunnel() })
 	return slices.DeleteFunc(slices.Clone(pools), func(p pool.Pool) bool {
 		spec := p.Spec.WithDefaults()
-		// Beside a pool with a tunnel, one without is most likely meant for a LAN.
-		isBesideTunnel := slices.ContainsFunc(pools, func(other pool.Pool) bool { return other.Spec.HasTunnel() && other.Family() == p.Family() })
-		isRoutedByOthers := isPodNetwork && !isBesideTunnel && servesPodsUnasked(spec) && p.HasGateway() && spec.AddressSpace == ""
-		return !spec.HasTunnel() && !spec.NATOutgoing && !isRoutedByOthers
+		isRoutedByOthers := isPodNetwork && !hasTunnels && servesPodsUnasked(spec) && p.HasGateway() && spec.AddressSpace == ""
+		isForServices := !spec.Allows(pool.UseWorkload) && !spec.Allows(pool.UseTunnel)
+		return isForServices || (!spec.HasTunnel() && !spec.NATOutgoing && !isRoutedByOthers)
 	})
 }
 
@@ -50,30 +51,44 @@ func (f Facts) CheckPodSubnets(cidrs []netip.Prefix) (found []Finding) {
 		return nil
 	}
 	const harm = "Talos can take Allod's gateway or tunnel address for the IP of a node, so that all nodes get the same IP."
-	line, _, _ := f.findComponent(controllerManager)
-	subnets := parseCIDRs(line.flagValue("--cluster-cidr"))
-	if len(subnets) == 0 {
+	subnets, isKnown := f.findPodSubnets()
+	if !isKnown {
 		return []Finding{{
 			Code: "PodSubnetsUnknown", Severity: Warning,
 			What:   "The podSubnets of Talos cannot be read from the pod of kube-controller-manager. If they do not cover the pod network, " + harm,
 			Action: fmt.Sprintf("Check that podSubnets in the machine configuration covers %s.", listing.FirstFew(formatCIDRs(cidrs))),
 		}}
 	}
-	var covered netipx.IPSetBuilder
-	for _, subnet := range subnets {
-		covered.AddPrefix(subnet)
-	}
-	set, _ := covered.IPSet() // parseCIDRs returns valid prefixes
 	for _, cidr := range cidrs {
-		if !set.ContainsPrefix(cidr) {
+		if !subnets.ContainsPrefix(cidr) {
 			found = append(found, Finding{
 				Code: "OutsidePodSubnets", Severity: Problem,
-				What:   fmt.Sprintf("The range %s is outside the podSubnets of Talos (%s). %s", cidr, strings.Join(formatCIDRs(subnets), ", "), harm),
+				What:   fmt.Sprintf("The range %s is outside the podSubnets of Talos (%s). %s", cidr, strings.Join(formatCIDRs(subnets.Prefixes()), ", "), harm),
 				Action: "Use a range inside podSubnets, or first make podSubnets cover this one in the configuration of every machine.",
 			})
 		}
 	}
 	return found
+}
+
+// findPodSubnets returns what all machines of the control plane have in their podSubnets. They differ during a change.
+func (f Facts) findPodSubnets() (common *netipx.IPSet, isKnown bool) {
+	for _, pod := range f.Pods {
+		line, _ := findCommandLine(&pod.Spec, controllerManager)
+		var own netipx.IPSetBuilder
+		subnets := parseCIDRs(line.flagValue("--cluster-cidr"))
+		for _, subnet := range subnets {
+			own.AddPrefix(subnet)
+		}
+		if isKnown {
+			own.Intersect(common)
+		}
+		if len(subnets) > 0 {
+			common, _ = own.IPSet() // parseCIDRs returns valid prefixes
+			isKnown = true
+		}
+	}
+	return common, isKnown
 }
 
 // checkTalos is CheckPodSubnets for the ranges that the cluster has or would get. A stored pool gets only a warning,
