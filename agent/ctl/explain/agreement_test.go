@@ -12,6 +12,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"pgregory.net/rapid"
 
@@ -182,5 +183,15 @@ func TestStatusListsEachKindOnce(t *testing.T) {
 	lists := s.TakeLists()
 	if slices.Max(slices.Collect(maps.Values(lists))) > 1 || lists["pods"]+lists["nodes"]+lists["events"] != 3 {
 		t.Errorf("the lists are %v", lists)
+	}
+}
+
+func TestExplainKnowsThatOtherNodesHaveKubeProxy(t *testing.T) {
+	s, nodes := clustertest.NewHealthyCluster(t, 2)
+	nodes[1].Proxy = nil
+	meta.RemoveStatusCondition(&nodes[1].Report.Status.Conditions, nodecheck.ServicesReachable)
+	s.PutNodes(nodes)
+	if e := explainAsData(t, s, "node/n1"); e.Findings[0].Code != "KubeProxyMissing" {
+		t.Errorf("got %+v", e)
 	}
 }

@@ -125,8 +125,8 @@ func TestExplain(t *testing.T) {
 	web := start(t, "node-a", "web")
 	mine := add(t, web, 1)[0].Addr
 	report(t, web, corev1.PodRunning, mine)
-	start(t, "node-a", "waits")
-	start(t, "node-a", "blue", annotated("ipv4pools", `["blue"]`))
+	waits := start(t, "node-a", "waits")
+	blue := start(t, "node-a", "blue", annotated("ipv4pools", `["blue"]`))
 	start(t, "node-a", "static", annotated("ipAddrs", `["10.66.0.9"]`))
 	// These pods do not wait for an IP on node-a.
 	start(t, "node-a", "host", func(p *corev1.Pod) { p.Spec.HostNetwork = true })
@@ -158,8 +158,10 @@ func TestExplain(t *testing.T) {
 	explain("gone", "does not exist, but still has the IP "+left.String(), "shop/gone, Gone", "who-has "+left.String()+" --at")
 	add(t, start(t, "node-a", "more"), 5)
 	explain("waits", "has no IP address: pool v4 is full", "explain pool v4").lacks("could get")
+	failSandbox(t, waits, 1, "pool v4 is full")
+	failSandbox(t, blue, 1, "no eligible IP pool: pool blue")
 	through.explain("pool v4").startsWith("Pool v4 is full").ends(0, "1 pod is waiting for an IP address: shop/waits")
-	through.explain("node node-a").startsWith("Node node-a has a problem").ends(0, "pools are full (v4)", "3 pods are waiting")
+	through.explain("node node-a").startsWith("Node node-a has").ends(0, "v4 is full", "shop/waits has waited", "shop/blue has waited")
 	if _, writes := p.take(); len(writes) > 0 {
 		t.Errorf("it writes: %q", writes)
 	}
@@ -190,15 +192,17 @@ func TestExplainStuckPod(t *testing.T) {
 	o.explain("pool bare").ends(0, "no gateway", "shop/web")
 	agent.useNetwork(t, "macvlan", `"type": "allod", "ipv4Pools": ["bare"]`)
 	o.explain("pod shop/web").ends(0, "could get one now (10.82.0.")
+	healthy := agent.Conditions[1]
+	agent.Conditions[1].Status, agent.Conditions[1].Reason, agent.Conditions[1].Message = metav1.ConditionFalse, "PluginsMissing", "Two are missing."
 	agent.CNI.MissingPlugins = []string{"loopback", "ptp"}
 	agent.useNetwork(t, "ptp", `"type": "allod"`)
-	isStuck("lacks the CNI plugins loopback, ptp")
+	isStuck("Two are missing", "missing plugins: loopback, ptp")
 
-	agent.CNI.MissingPlugins = nil
+	agent.CNI.MissingPlugins, agent.Conditions[1] = nil, healthy
 	must(t, server.Apply(t.Context(), []byte(poolManifest("late", "cidr: 10.83.0.0/24, gateway: 10.83.0.1"))))
 	agent.useNetwork(t, "ptp", `"type": "allod", "ipv4Pools": ["late"]`)
 	isStuck("pool late is not active, because no collector")
-	o.explain("pool late").startsWith("Pool late is not active, because no collector").ends(0, "shop/web")
+	o.explain("pool late").startsWith("No collector runs").ends(0, "Pool late is not active", "shop/web")
 
 	for resource, says := range map[string]string{"events": "Event is unknown", "nodereports": "assumed", "nodes": "unknown"} {
 		rules := slices.DeleteFunc(granted(t), func(r rbacv1.PolicyRule) bool { return slices.Contains(r.Resources, resource) })
@@ -209,7 +213,7 @@ func TestExplainStuckPod(t *testing.T) {
 	}
 
 	vanish(t, agent.Owner)
-	isStuck("no Allod agent is running on node node-a", "outdated", "assumed")
+	isStuck("no agent runs on node node-a", "outdated", "assumed")
 }
 
 func TestExplainNodeAndPool(t *testing.T) {
@@ -235,20 +239,20 @@ func TestExplainNodeAndPool(t *testing.T) {
 	b.publish(t)
 	o.explain("no/node-a").startsWith("Node node-a has a problem").ends(0, "node-b to node-a", "Open UDP 4789").lacks("node-c")
 	o.explain("node node-a -o json").ends(0, `"from": "node-b"`, `"result": "TunnelBlocked"`)
-	vanish(t, b.Owner)
-	o.explain("node node-a").lacks("4789") // the report of node-b is outdated
-	o.explain("node node-b").ends(0, "no Allod agent is running").lacks("4789", "v9.9.9")
 	a.Paths = []v1alpha1.PathProbe{blocked}
 	a.Paths[0].Peer = "node-b"
 	a.publish(t)
 	o.explain("pod shop/web").ends(0, "10.64.0.255 is the broadcast address of pool v4", "node-a to node-b", "Open UDP 4789").lacks("no natOutgoing")
+	vanish(t, b.Owner)
+	o.explain("node node-a").lacks("4789") // the report of node-b is outdated, and the other direction only a consequence
+	o.explain("node node-b").ends(0, "no agent runs", "node-a to node-b").lacks("4789", "v9.9.9")
 
 	o.explain("ippool/v4").startsWith("Pool v4 is active: 1 of 251 IPs").
 		ends(0, "Gateway: 10.64.0.1", "natOutgoing true", "no tunnel", "2 of 2 nodes", "printers: 10.64.0.8/30", "by namespace: shop (1)").lacks("10.99.")
 	o.explain("pool blue").ends(0, "matches no node", "0 of 2 nodes")
 	o.explain("pool v6 -o json").ends(0, `"status": "OK"`, `"total": 2`)
 	must(t, server.Apply(t.Context(), []byte(poolManifest("over", "cidr: 10.64.0.0/25"))))
-	o.explain("pool over").startsWith("Pool over is not active").ends(0, "10.64.0.0/24 of pool v4")
+	o.explain("pool over").ends(0, "Pool over is not active", "10.64.0.0/24 of pool v4")
 }
 
 func TestExplainFollowsKubectl(t *testing.T) {

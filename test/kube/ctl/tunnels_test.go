@@ -21,6 +21,7 @@ import (
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/kube/apiserver"
 	"github.com/allod/allod/tunnel"
 )
@@ -93,10 +94,12 @@ var _ = Describe("A cluster with tunnels:", func() {
 		b.Report(tunnel.Problemf(tunnel.KernelRefused, "one\ntwo\x1b[2J"))
 		publish(t, b)
 		watched, calls := o.through(nil)
+		// The agents of new nodes have some seconds to appear.
+		Eventually(func() string { return o.run("", "show", "tunnels").out }, fixture.Patience, time.Second).ShouldNot(ContainSubstring("AgentStarting"))
 		watched.run("", "show", "tunnels").onOneLine().ends(0,
 			"node-a 192.0.2.1 vxlan,vxlan-v6 10.64.0.1,fd00:64::1 1450 2 0 AgentNotRunning",
 			"node-b 192.0.2.2 vxlan,vxlan-v6 10.64.0.2,fd00:64::2 1450 0 1 KernelRefused",
-			"problem AgentNotRunning: nodes node-a (no pod), node-b (no pod) no agent runs there",
+			"problem AgentMissing: nodes node-a, node-b",
 			"problem KernelRefused: node node-b one?two?[2J", "run: allod-agent status")
 		_, writes := calls.take()
 		Expect(writes).To(BeEmpty(), "INV-12")
@@ -111,9 +114,9 @@ var _ = Describe("A cluster with tunnels:", func() {
 	It("show tunnels compares the endpoints with the Nodes (case T23)", func() {
 		node(t, "node-b", "machine-2", true)
 		dropNode(t, "node-a")
-		o.run("", "show", "tunnels").ends(0, "problem NodeMissing: node node-a", "problem NoEndpoint: node node-b")
+		o.run("", "show", "tunnels").ends(0, "problem NodeMissing: node node-a", "NoEndpoint: node node-b")
 		node(t, "node-a", "machine-1", false)
-		o.run("", "show", "tunnels").ends(0, "problem NodeNotReady: node node-a", "belongs to an earlier Node").lacks("NodeMissing")
+		o.run("", "show", "tunnels").ends(0, "NodeNotReady: node node-a", "belongs to an earlier Node").lacks("NodeMissing")
 	})
 
 	It("show tunnels and configure name a missing permission", func() {
