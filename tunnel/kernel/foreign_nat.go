@@ -40,13 +40,15 @@ func listRangesBehind(rules iter.Seq[filterRule], chain string) []netip.Prefix {
 }
 
 func listRanges(rules iter.Seq[filterRule]) (ranges []netip.Prefix) {
+	mayTranslate := false
 	for r := range rules {
 		if r.action == returns && r.isUnconditional() {
 			break
 		}
-		if r.action == returns && !r.hasCondition && r.source == r.destination {
+		if r.action == returns && !r.hasCondition && r.source == r.destination && !mayTranslate {
 			return nil // The traffic inside the range keeps its source.
 		}
+		mayTranslate = mayTranslate || r.action != returns
 		ranges = append(ranges, r.source, r.destination)
 	}
 	return slices.DeleteFunc(ranges, func(p netip.Prefix) bool { return !p.IsValid() })
