@@ -12,7 +12,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"pgregory.net/rapid"
 
@@ -189,7 +188,7 @@ func TestStatusListsEachKindOnce(t *testing.T) {
 func TestExplainKnowsThatOtherNodesHaveKubeProxy(t *testing.T) {
 	s, nodes := clustertest.NewHealthyCluster(t, 2)
 	nodes[1].Proxy = nil
-	meta.RemoveStatusCondition(&nodes[1].Report.Status.Conditions, nodecheck.ServicesReachable)
+	nodes[1].Report.Status.Features = append(nodes[1].Report.Status.Features, nodecheck.Feature)
 	s.PutNodes(nodes)
 	if e := explainAsData(t, s, "node/n1"); e.Findings[0].Code != "KubeProxyMissing" {
 		t.Errorf("got %+v", e)

@@ -69,6 +69,8 @@ func alone(t testing.TB) fixture.Station {
 // bootHost starts a machine with a container runtime, and removes it after the test. It completes the folders of c.
 func bootHost(t testing.TB, net fixture.Station, c containerd.Config) *host {
 	t.Helper()
+	_, err := net.Run(t.Context(), "ip link set lo up") // containerd listens there
+	must(t, err)
 	c.Node, c.CNIConf, c.CNIBin, c.Own, c.Shared = net.Netns, confDir, binDir, slices.Concat(ownFolders, c.Own), []string{programs.Root}
 	h := &host{t: t, net: net, runtime: containerd.New(t, workspace, c)}
 	must(t, h.runtime.MakeCgroup())
