@@ -460,6 +460,8 @@ func (w *world) isNeeded(at place, s block.Slot) bool {
 	switch {
 	case s.Outlives() && len(w.ledger.listUses(at)) > 0 && (w.hidesItsUser(at) || w.ledger.excused[at.addr]):
 		return true // the collector keeps it while another pod reports the address
+	case s.Outlives() && w.mayBeUsedHere(at):
+		return true
 	case s.IsSticky():
 		return w.objects.hasKeepers
 	case s.OfVM():
@@ -475,6 +477,20 @@ func (w *world) isNeeded(at place, s block.Slot) bool {
 		return slices.ContainsFunc(p.listReports(), func(r kubefacts.ReportedAddress) bool { return r.Addr == at.addr })
 	}
 	return w.namesDeadSandbox(at)
+}
+
+// mayBeUsedHere reports whether a pod has the address in the other space, and neither a record nor a journal proves that.
+// Its report may then mean this space, so a release could free an address in use. A handle is released whole (INV-9).
+func (w *world) mayBeUsedHere(of place) bool {
+	l := &w.ledger
+	for at, s := range l.records {
+		twin := place{map[string]string{"": blueNetwork.space}[at.space], at.addr}
+		isUnproven := len(l.listUses(twin)) > 0 && l.records[twin].State == block.Allocated && l.records[twin].Active.ContainerID == ""
+		if at.space == of.space && s.Handle == l.records[of].Handle && isUnproven {
+			return w.options.has("no-journal")
+		}
+	}
+	return false
 }
 
 // hidesItsUser reports whether a restored record may stay although another pod has the address. Without a journal, an
@@ -508,7 +524,7 @@ func (w *world) checkAudit() {
 		isSignOfLoss := f.Code == audit.AffinityAhead && !w.ledger.lastLoss.IsZero()
 		// The collector keeps a guess in the wrong address space while the VM that has got it reports the address.
 		isGuessOfVM := f.Code == audit.LeakedAddress && f.AddressSpace != "" && o.pods[o.vm.guestPod].reports(f.Addr, "eth0")
-		isUnresolved := isGuessOfVM || w.isAmbiguous(f.Addr) || w.hidesItsUser(place{"", f.Addr}) || w.hidesItsUser(place{blueNetwork.space, f.Addr})
+		isUnresolved := isGuessOfVM || (f.Code == audit.LeakedAddress && w.mayBeUsedHere(place{f.AddressSpace, f.Addr})) || w.isAmbiguous(f.Addr) || w.hidesItsUser(place{"", f.Addr}) || w.hidesItsUser(place{blueNetwork.space, f.Addr})
 		if f.Severity == audit.SeverityProblem && !lacksSpaceLabel && !isKeptForOtherSpace && !isOfServices && !isSignOfLoss && !w.ledger.excused[f.Addr] && !isUnresolved {
 			w.fail(auditFails, f.Addr.String(), "%s: %s: %s", f.Code, f.Object, f.What)
 		}
