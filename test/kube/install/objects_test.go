@@ -145,7 +145,7 @@ func TestChartKeepsToPodSubnets(t *testing.T) {
 			t.Errorf("%s {%s}: got %+v, want exit code %d and %q", name, spec, out, wantExit, words)
 		}
 	}
-	defer kubectl("delete", "ippool", "old", "inside", "lan", "--ignore-not-found", "--wait=false")
+	defer kubectl("delete", "ippool", "old", "inside", "segment", "--ignore-not-found", "--wait=false")
 	must(t, server.Apply(t.Context(), []byte("{apiVersion: v1, kind: Node, metadata: {name: talos}}")))
 	defer kubectl("delete", "node", "talos")
 	kubectl("patch", "node", "talos", "--subresource=status", "-p", `{"status": {"nodeInfo": {"osImage": "Talos (v1.13.0)"}}}`)
@@ -158,6 +158,6 @@ func TestChartKeepsToPodSubnets(t *testing.T) {
 	apply("old", "cidr: 10.86.0.0/23, vxlanMode: Always", 1, "10.86.0.0/23 is outside")
 	apply("new", "cidr: 10.88.0.0/24, vxlanMode: Always", 1, "10.88.0.0/24 is outside")
 	apply("inside", "cidr: 10.87.0.0/24, vxlanMode: Always", 0, "IPPool inside is applied")
-	apply("lan", "cidr: 10.88.0.0/24, gateway: 10.88.0.1", 0, "IPPool lan is applied")
-	apply("lan", "cidr: 10.88.0.0/24, gateway: 10.88.0.1, vxlanMode: Always", 1, "10.88.0.0/24 is outside")
+	apply("segment", "cidr: 10.88.0.0/24, gateway: 10.88.0.1", 0, "IPPool segment is applied")
+	apply("segment", "cidr: 10.88.0.0/24, gateway: 10.88.0.1, vxlanMode: Always", 1, "10.88.0.0/24 is outside")
 }

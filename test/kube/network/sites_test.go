@@ -79,17 +79,17 @@ var _ = Describe("a cluster with FORWARD policy drop and strict rp_filter", Orde
 
 	It("accepts a packet from the tunnel whose way back is the underlay (case T46)", func(ctx SpecContext) {
 		// node-c sends to the address of node-b through the tunnel, and node-b answers directly.
-		// notrack keeps the masquerade from changing the source.
+		// notrack keeps the masquerade from changing the source. This route of node-c needs a loose filter there.
 		to := s.b.IP(fixture.IPv4)
 		route := fmt.Sprintf("%s dev %s src %s table 46", to, s.c.Tunnel, s.c.IP(fixture.IPv4))
-		must(s.c.Run(ctx, `ip route add $1; ip rule add dport "$2" table 46
+		must(s.c.Run(ctx, `ip route add $1; ip rule add dport "$2" table 46; echo 2 >/proc/sys/net/ipv4/conf/eth0/rp_filter
 			nft "add table ip t46; add chain ip t46 out { type filter hook output priority raw; udp dport $2 notrack; }"`,
 			route, fmt.Sprint(fixture.EchoPort)))
-		DeferCleanup(s.c.Run, "ip rule del table 46; ip route flush table 46; nft delete table ip t46")
+		DeferCleanup(s.c.Run, "ip rule del table 46; ip route flush table 46; nft delete table ip t46; echo 1 >/proc/sys/net/ipv4/conf/eth0/rp_filter")
 		tunnelled := countVXLAN(ctx, s.b, "")
 		Expect(traffic.Between(s.c.Netns, fixture.IPs{to}).Works(ctx)).To(ConsistOf(s.c.IP(fixture.IPv4)))
 		Expect(tunnelled()).To(BeNumerically(">", 0))
-		// The specs of CrossSubnet have the opposite case.
+		// Only the specs of CrossSubnet need a loose filter on the underlay.
 		Expect(s.b.Run(ctx, "cat /proc/sys/net/ipv4/conf/eth0/rp_filter")).To(Equal("1\n"))
 	})
 })
