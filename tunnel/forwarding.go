@@ -3,6 +3,7 @@
 package tunnel
 
 import (
+	"net/netip"
 	"slices"
 
 	"github.com/allod/allod/ipam/pool"
@@ -25,7 +26,12 @@ func (p *planner) planForwarding(f pool.Family) {
 	if len(forwarded) == 0 {
 		return
 	}
-	p.Sysctls = append(p.Sysctls, p.node.Host.wantedSysctls(f, links, p.needsLooseFilter(table))...)
+	needsLooseFilter := p.needsLooseFilter(table)
+	p.Sysctls = append(p.Sysctls, p.node.Host.wantedSysctls(f, links, needsLooseFilter)...)
+	// A peer may learn of the mode CrossSubnet first. It sends directly only to a node that has published its network.
+	if f == pool.V4 && !needsLooseFilter && len(p.node.Host.StrictRPFilter) > 0 {
+		p.Endpoint.Networks = slices.DeleteFunc(p.Endpoint.Networks, func(n netip.Prefix) bool { return n.Addr().Is4() })
+	}
 	if slices.Contains(p.node.Host.ForwardDrops, f) {
 		p.Firewalls = append(p.Firewalls, Firewall{Family: f, Accept: forwarded})
 	}

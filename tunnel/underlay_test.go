@@ -273,5 +273,7 @@ func TestWhenTheUnderlayLosesItsStrictFilter(t *testing.T) {
 		in.Pools[0].Spec.VXLANMode, in.Pools[0].Spec.NATOutgoing, in.Host.StrictRPFilter = pool.Always, true, []string{"eth0"}
 		tt.change(in)
 		wantSame(t, name, slices.Contains(in.plan().Sysctls, tunnel.Sysctl{Path: "ipv4/conf/eth0/rp_filter", Value: "2"}), tt.want)
+		invitesDirectPackets := slices.ContainsFunc(in.plan().Endpoint.Networks, func(n netip.Prefix) bool { return n.Addr().Is4() })
+		wantSame(t, name+", the network is published", invitesDirectPackets, tt.want)
 	}
 }
