@@ -391,7 +391,7 @@ nightly-simulation:
 nightly-arm64: export ALLOD_RELEASE_ARM64 := $(ALLOD_BIN)/release-arm64
 nightly-arm64: root
 	$(call need,hash qemu-aarch64-static,qemu-user-static)
-	@$(MAKE) --no-print-directory release VERSION=$(NATIVE_VERSION) IMAGE=$(ALLOD_RELEASE_IMAGE) ARCHES=arm64 PLUGIN_SYSTEMS=linux/arm64 RELEASE_OUT=$(ALLOD_RELEASE_ARM64)
+	@$(MAKE) --no-print-directory release VERSION=$(NATIVE_VERSION) IMAGE=$(ALLOD_RELEASE_IMAGE) ARCHES='amd64 arm64' PLUGIN_SYSTEMS=linux/arm64 RELEASE_OUT=$(ALLOD_RELEASE_ARM64)
 	@$(OPT_IN_TIER) -name arm64 ./test/arm64
 
 .PHONY: nightly-fuzz

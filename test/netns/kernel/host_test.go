@@ -118,6 +118,7 @@ var _ = Describe("on a host", func() {
 
 	DescribeTable("a sysctl of the interface changes only if it must (case T46)", func(setup, sysctl, want string) {
 		m := machine.Lone("cd /proc/sys/net; echo 0 | tee ipv4/conf/*/rp_filter; " + setup)
+		tunneltest.CrossSubnet.ApplyTo(m.Cluster)
 		m.Resync()
 		Expect(m.Sh("cat /proc/sys/net/" + sysctl)).To(Equal(want + "\n"))
 		Expect(m.Resync().Written).To(BeEmpty())
@@ -129,6 +130,12 @@ var _ = Describe("on a host", func() {
 		Entry("no router advertisements", "echo 0 >ipv6/conf/eth0/accept_ra", "ipv6/conf/eth0/accept_ra", "0"),
 		Entry("a router on another interface", "ip link add wan up type bridge; ip route add default via fe80::1 dev wan proto ra", "ipv6/conf/wan/accept_ra", "2"),
 	)
+
+	It("a strict rp_filter of the interface stays in the mode Always with NAT", func() {
+		m := machine.Lone("echo 1 >/proc/sys/net/ipv4/conf/eth0/rp_filter")
+		m.Resync()
+		Expect(m.Sh("cat /proc/sys/net/ipv4/conf/eth0/rp_filter")).To(Equal("1\n"))
+	})
 
 	It("a wrong folder of sysctls is reported, and the routes are written", func() {
 		m := machine.Lone("")
