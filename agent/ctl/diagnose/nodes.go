@@ -4,10 +4,13 @@ package diagnose
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/tunnel"
 )
 
 func (f Facts) downNodeFinding(nodes []node) Finding {
@@ -37,13 +40,21 @@ func (f Facts) findNewName(old node) string {
 	return ""
 }
 
+// hasRival reports whether the endpoint of another node disputes that of a node.
+func hasRival(ofNode tunnels.List) bool {
+	return slices.ContainsFunc(ofNode.Problems, func(p tunnels.Problem) bool { return p.Code == tunnel.EndpointRefused })
+}
+
 // nodeRenamed is the code for two Nodes of one machine. An autoscaler that reuses an address leaves the same.
 const nodeRenamed = "NodeRenamed"
 
 func (f Facts) renamedNodeFinding(old node) Finding {
-	name := f.findNewName(old)
+	name, affected := f.findNewName(old), []string{old.name}
+	if hasRival(f.tunnels.value.OfNode(name)) {
+		affected = append(affected, name)
+	}
 	return Finding{
-		Code: nodeRenamed, State: Failed, Nodes: []string{old.name, name}, effects: Traffic,
+		Code: nodeRenamed, State: Failed, Nodes: affected, effects: Traffic,
 		Cause:    fmt.Sprintf("Node %s is stale: its address %s belongs to node %s now, so other nodes may not reach that node's pods.", old.name, old.internal, name),
 		Evidence: []string{fmt.Sprintf("The kubelet of %s has been silent since %s.", old.name, f.timeAndAge(old.readySince))},
 		Next:     fmt.Sprintf("Delete the Node %s. If the machine was renamed, and pods still run on it with their IPs, first run:", old.name),

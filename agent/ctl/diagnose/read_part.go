@@ -30,7 +30,6 @@ import (
 	"github.com/allod/allod/gc/kubewatch"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
-	"github.com/allod/allod/tunnel"
 )
 
 // This file reads the facts for a question about one object. The caller reads the records, before and after.
@@ -200,12 +199,11 @@ func (r *partReader) dependsOnOthers(name string) bool {
 	}
 	own := r.reports.value[name]
 	mayLackEnforcer := own != nil && r.hasPolicies.value && r.snapshot.value.Settings().NetworkPolicyEnforcer == "" && enforcement.NodeOf(own).Status == ""
-	hasRival := slices.ContainsFunc(r.tunnels.value.Problems, func(p tunnels.Problem) bool { return p.Code == tunnel.EndpointRefused })
 	isUnprobed := own != nil && len(own.Status.Paths) == 0 && len(r.tunnels.value.Tunnels) > 0 && len(r.tunnels.value.Tunnels[0].Tunnels) > 0 &&
 		slices.Contains(own.Status.Features, v1alpha1.FeatureProbes)
 	// A pod that waits on another node without a pool turns the common warning into a failure.
 	lacksPool := own != nil && slices.ContainsFunc(r.listDemandsOf(r.seen.nodes[name], own, r.snapshot.value.AllPools()), func(d demand) bool {
 		return len(d.selection.Pools) == 0
 	})
-	return r.seen.nodes[name].isDown || lacksPool || hasRival || mayLackEnforcer || isUnprobed
+	return r.seen.nodes[name].isDown || lacksPool || hasRival(r.tunnels.value) || mayLackEnforcer || isUnprobed
 }
