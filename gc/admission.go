@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/internal/admission"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -95,9 +96,10 @@ func (s *State) Unadmitted() bool {
 	pools := slices.Collect(maps.Values(s.pools.items))
 	reservations := slices.Collect(maps.Values(s.reservations.items))
 	evidence := pool.Evidence{
-		Ranges:      make([]pool.Range, 0, len(s.blocks.items)+len(s.affinities.items)),
-		IsAllocated: func(a netip.Addr) bool { h := s.heldAt(a, pools); return h != nil && holdsUp(*h) },
-		Lacking:     map[pool.Feature][]string{},
+		Ranges:        make([]pool.Range, 0, len(s.blocks.items)+len(s.affinities.items)),
+		IsAllocated:   func(a netip.Addr) bool { h := s.heldAt(a, pools); return h != nil && holdsUp(*h) },
+		Lacking:       map[pool.Feature][]string{},
+		ExplainSpread: s.explainSpread,
 	}
 	for cidr, r := range s.blocks.items {
 		evidence.Ranges = append(evidence.Ranges, pool.Range{Pool: r.pool, CIDR: cidr})
@@ -123,6 +125,22 @@ func (s *State) Unadmitted() bool {
 		}
 	}
 	return false
+}
+
+// explainSpread is pool.Evidence.ExplainSpread.
+func (s *State) explainSpread(of netip.Prefix) string {
+	blocks := admission.Blocks{}
+	for cidr, r := range s.blocks.items {
+		if !cidr.Overlaps(of) {
+			continue
+		}
+		summary := admission.Block{CIDR: cidr, Home: r.affinity}
+		for _, h := range r.held {
+			summary.Add(block.AddrAt(cidr, int(h.ordinal)), h.slot())
+		}
+		blocks[cidr] = summary
+	}
+	return blocks.ExplainSpread(of)
 }
 
 // IsWaitingForAgents reports whether p, or its edit, is held back until all agents report its features.

@@ -306,3 +306,15 @@ func TestOtherInterfaceSupersedesNothing(t *testing.T) {
 		}
 	}
 }
+
+// A pool for Services has no records of the pods outside its ranges.
+func TestNewRangesOfAPoolForServicesAreRecorded(t *testing.T) {
+	testEdits(t, false, func(c *editedCluster) {
+		spec := pool.Spec{CIDR: c.getPool().Spec.CIDR, AllowedUses: []pool.Use{pool.UseLoadBalancer}, Ranges: []pool.AddressRange{firstAddresses}}
+		c.editTo(spec)
+		c.report("node-b", "foreign", netip.MustParseAddr("10.0.0.9"))
+		spec.Ranges = append(spec.Ranges, pool.AddressRange{Name: "pods", Addresses: []pool.Interval{"10.0.0.8/29"}, AllowedUses: []pool.Use{pool.UseWorkload}})
+		c.editTo(spec)
+		c.wantRecorded()
+	})
+}

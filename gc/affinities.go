@@ -11,8 +11,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/allod/allod/internal/subnets"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
 )
 
 const (
@@ -141,7 +143,7 @@ func (p *pass) planAffinities() {
 			release = append(release, aged[datastore.AffinityKey]{k, age})
 		}
 	}
-	blockCount := map[hostFamily]int{} // blocks with a confirmed affinity
+	confirmed := map[hostFamily][]*blockRecord{} // blocks with a confirmed affinity
 	for k, a := range p.state.affinities.items {
 		r := p.state.blocks.items[k.CIDR]
 		switch {
@@ -153,7 +155,8 @@ func (p *pass) planAffinities() {
 		case a.State != datastore.Confirmed: // the block names the owner already (INV-6)
 			noteLagging(k, r, p.timeSinceFirstSeen(idleID{affinity: k, block: r.uid, seq: a.BlockSeq, state: a.State}))
 		default:
-			blockCount[hostFamily{k.Owner, k.CIDR.Addr().Is6()}]++
+			of := hostFamily{k.Owner, k.CIDR.Addr().Is6()}
+			confirmed[of] = append(confirmed[of], r)
 			if age, ok := p.unusedFor(r); ok {
 				empty = append(empty, aged[datastore.AffinityKey]{k, age})
 			}
@@ -171,11 +174,12 @@ func (p *pass) planAffinities() {
 		}
 	}
 	slices.Sort(p.plan.Repair)
-	p.plan.Claims = limitToBatch(p, append(release, p.exceptLastBlocks(empty, blockCount)...), compareAffinities)
+	p.plan.Claims = limitToBatch(p, append(release, p.exceptKeptBlocks(empty, confirmed)...), compareAffinities)
 }
 
 // unusedFor returns how long a block with an affinity has been empty, and whether the affinity can be released.
-// It can if two passes, a grace period apart, found the block empty, or at once if the pool is being deleted.
+// It can if two passes, a grace period apart, found the block empty, or at once if the pool is being deleted, or
+// waits to get nodeSubnets.
 func (p *pass) unusedFor(r *blockRecord) (time.Duration, bool) {
 	if !p.isFree(r) {
 		return 0, false
@@ -185,27 +189,58 @@ func (p *pass) unusedFor(r *blockRecord) (time.Duration, bool) {
 		grace = datastore.ConfigDefaults().LeakGracePeriod // 0 keeps the addresses of pods, not blocks
 	}
 	age := p.timeSinceFirstSeen(idleID{block: r.uid, seq: r.seq})
-	return age, age >= grace || p.isPoolDeleting(r)
+	i := p.poolOf(r)
+	awaitsNodeSubnets := i >= 0 && p.pools[i].Written().NodeSubnets && !p.pools[i].Spec.NodeSubnets
+	return age, age >= grace || p.isPoolDeleting(r) || awaitsNodeSubnets
 }
 
-// exceptLastBlocks returns the affinities of empty blocks without the last block of each node and family, because
-// the next pod would have to acquire another. It makes no such exception in a pool that is being deleted.
-// blockCount has the number of blocks of each node and family, and is lowered for each returned affinity.
-func (p *pass) exceptLastBlocks(empty []aged[datastore.AffinityKey], blockCount map[hostFamily]int) []aged[datastore.AffinityKey] {
+// exceptKeptBlocks returns the affinities of empty blocks without those that their nodes keep. confirmed has the blocks
+// of each node and family, and loses those of the returned affinities.
+func (p *pass) exceptKeptBlocks(empty []aged[datastore.AffinityKey], confirmed map[hostFamily][]*blockRecord) []aged[datastore.AffinityKey] {
 	slices.SortFunc(empty, func(x, y aged[datastore.AffinityKey]) int {
 		return cmp.Or(-cmp.Compare(x.age, y.age), compareAffinities(x.item, y.item))
 	})
 	var out []aged[datastore.AffinityKey]
 	for _, e := range empty {
-		k := hostFamily{e.item.Owner, e.item.CIDR.Addr().Is6()}
-		isLastOfNode := hostOf(k.host) != "" && blockCount[k] <= 1
-		if isLastOfNode && !p.isPoolDeleting(p.state.blocks.items[e.item.CIDR]) {
+		r, k := p.state.blocks.items[e.item.CIDR], hostFamily{e.item.Owner, e.item.CIDR.Addr().Is6()}
+		if hostOf(k.host) != "" && p.isKeptByNode(r, confirmed[k]) {
 			continue
 		}
-		blockCount[k]--
+		confirmed[k] = slices.DeleteFunc(confirmed[k], func(other *blockRecord) bool { return other == r })
 		out = append(out, e)
 	}
 	return out
+}
+
+// isKeptByNode reports whether a node keeps its empty block r. ofFamily are all its blocks of that family. It keeps its
+// subnet in each pool that has subnets. Otherwise it keeps its last block, because its next pod would have to acquire
+// another, except in a pool that is being deleted.
+func (p *pass) isKeptByNode(r *blockRecord, ofFamily []*blockRecord) bool {
+	i := p.poolOf(r)
+	if i < 0 || !subnets.AreKeptIn(p.pools[i]) {
+		return len(ofFamily) <= 1 && !p.isPoolDeleting(r)
+	}
+	var ofPool []subnets.Block
+	for _, other := range ofFamily {
+		if p.pools[i].HasBlock(other.cidr) {
+			ofPool = append(ofPool, other.asSubnet())
+		}
+	}
+	return subnets.IsKept(r.asSubnet(), ofPool) && p.maySelect(p.pools[i], r.affinity.Name)
+}
+
+func (r *blockRecord) asSubnet() subnets.Block {
+	return subnets.Block{CIDR: r.cidr, ClaimedAt: r.claimedAt, IsInUse: !r.vacant}
+}
+
+// maySelect reports whether q selects a node, or the node's labels are unknown.
+func (p *pass) maySelect(q pool.Pool, node string) bool {
+	facts, knowsLabels := p.facts.(labelFacts)
+	if !knowsLabels || q.Spec.NodeSelector == "" {
+		return true
+	}
+	labels := facts.NodeLabels(node)
+	return labels == nil || q.Excludes(pool.Node{Name: node, Labels: labels}) == ""
 }
 
 func compareAffinities(x, y datastore.AffinityKey) int {

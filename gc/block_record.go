@@ -17,16 +17,17 @@ import (
 // blockRecord is the part of a block that a pass needs. A block.Block takes 1,200 bytes for each
 // allocation, and a cluster can have a million allocations.
 type blockRecord struct {
-	cidr     netip.Prefix
-	uid      string
-	affinity block.Affinity
-	pool     string
-	space    block.Space
-	seq      uint64
-	vacant   bool // only ordinals reserved by the host are allocated
-	closed   bool // being deleted, or in a format that this version must not write
-	held     []packedSlot
-	cooling  []coolingSlot
+	cidr      netip.Prefix
+	uid       string
+	affinity  block.Affinity
+	pool      string
+	space     block.Space
+	seq       uint64
+	claimedAt time.Time
+	vacant    bool // only ordinals reserved by the host are allocated
+	closed    bool // being deleted, or in a format that this version must not write
+	held      []packedSlot
+	cooling   []coolingSlot
 }
 
 // coolingSlot is an ordinal that cools down.
@@ -68,8 +69,8 @@ func newBlockRecord(e datastore.Entry[netip.Prefix, block.Block]) *blockRecord {
 	settled, _ := b.Collect(time.Unix(0, math.MaxInt64), 0)
 	r := &blockRecord{
 		cidr: b.CIDR, uid: strings.Clone(e.UID), seq: b.Seq, pool: intern(b.Pool), space: block.Space(intern(string(b.Space))),
-		affinity: block.Affinity{Type: block.AffinityType(intern(string(b.Affinity.Type))), Name: intern(b.Affinity.Name)},
-		vacant:   settled.Empty(), closed: b.CanAllocate() != nil,
+		affinity:  block.Affinity{Type: block.AffinityType(intern(string(b.Affinity.Type))), Name: intern(b.Affinity.Name)},
+		claimedAt: b.ClaimedAt, vacant: settled.Empty(), closed: b.CanAllocate() != nil,
 	}
 	n := b.Counts()
 	if n.Allocated > 0 {

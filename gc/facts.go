@@ -55,6 +55,12 @@ type InterfaceFacts interface {
 	IsOnOtherInterface(h Holder) bool
 }
 
+// labelFacts are [Facts] that know the labels of nodes.
+type labelFacts interface {
+	// NodeLabels returns nil if the labels are unknown. It must not do I/O.
+	NodeLabels(name string) map[string]string
+}
+
 // VMFacts are [Facts] that know virtual machines. With other Facts every VM is Unknown.
 type VMFacts interface {
 	// VM returns the state of the VM that o names. It must not do I/O.

@@ -132,9 +132,6 @@ func (a *assigner) limitToMovable(ctx context.Context, s Sticky, family pool.Fam
 	if tie := placement.TieToBlock(); tie != "" {
 		return cannotStayError("%s", tie)
 	}
-	if s.Outside == nil {
-		return nil
-	}
 	given := slices.DeleteFunc(slices.Clone(a.req.Addrs), func(addr netip.Addr) bool { return pool.FamilyOf(addr) != family })
 	candidates, err := a.poolsFor(ctx, family, given)
 	if err != nil {
@@ -143,7 +140,11 @@ func (a *assigner) limitToMovable(ctx context.Context, s Sticky, family pool.Fam
 	var unmovable []string
 	var refused error
 	for _, p := range candidates {
-		if !placement.CanDependOnNode(p) {
+		if tie := placement.TieToBlockIn(p); tie != "" {
+			unmovable, refused = append(unmovable, p.Name), cmp.Or(refused, cannotStayError("%s", tie))
+			continue
+		}
+		if s.Outside == nil || !placement.CanDependOnNode(p) {
 			continue
 		}
 		excludedNode, err := s.Outside(ctx, p)

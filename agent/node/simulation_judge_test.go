@@ -33,6 +33,7 @@ const (
 	releasedIP  promise = "an IP in use has lost its record"
 	takenSticky promise = "a sticky pod has lost its IP"
 	wrongIP     promise = "a pod has got an IP that its request may not have"
+	lostSubnet  promise = "a node has got an IP outside its subnet"
 	leak        promise = "an IP has leaked"
 	survivesDel promise = "a DEL has left the record of its sandbox"
 	greedyDel   promise = "a DEL has released the IP of another interface"
@@ -100,6 +101,7 @@ type ledger struct {
 	records         map[place]block.Slot     // the allocated addresses
 	homes           map[place]block.Affinity // of the block in which each address was last allocated
 	lastUser        map[place]string         // the UID of the pod that has last got each address
+	subnets         map[string]netip.Prefix  // by node; nil once a Node was deleted, or nodeSubnets was changed
 	revision        uint64                   // of records
 	writes          int
 	lastLoss        time.Time
@@ -202,6 +204,9 @@ func (w *world) noteAdd(s *sandbox, i *iface, r agentapi.AddRequest, p *process,
 			}
 		}
 		w.checkKeptAddress(u)
+		if i.network == railNetwork {
+			w.checkSubnet(s.node.name, addr)
+		}
 		l.uses, l.lastUser[at] = append(l.uses, u), s.pod.uid
 		u.isLost = !u.isRecordedIn(l.records[at])
 		w.noteObjects()
@@ -221,6 +226,22 @@ func (w *world) checkKeptAddress(u *use) {
 			w.fail(takenSticky, at.addr.String(), "%s has got %s, although %s is %s", u.sandbox, u.at, at, describe(s))
 		}
 	}
+}
+
+// checkSubnet fails if a node has got an address outside the block of its first one, or in that of another node. A node
+// whose records were lost while it was idle cannot know its block.
+func (w *world) checkSubnet(node string, addr netip.Addr) {
+	l := &w.ledger
+	if l.subnets == nil || !l.lastLoss.IsZero() {
+		return
+	}
+	subnet := netip.PrefixFrom(addr, addr.BitLen()-2).Masked()
+	for other, has := range l.subnets {
+		if (other == node) != (has == subnet) {
+			w.fail(lostSubnet, addr.String(), "node %s has got %s, and node %s had %s", node, addr, other, has)
+		}
+	}
+	l.subnets[node] = subnet
 }
 
 // noteDel judges the first DEL of an interface, which has succeeded and is not queued (INV-10).

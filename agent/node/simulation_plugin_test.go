@@ -117,7 +117,7 @@ func (n *simNode) collectGarbage() {
 		}
 	}
 	n.w.running.Go(func() {
-		for _, on := range []*network{podNetwork, lanNetwork, blueNetwork} {
+		for _, on := range []*network{podNetwork, lanNetwork, railNetwork, blueNetwork} {
 			r := agentapi.GCRequest{Network: on.name, Valid: valid}
 			_, _ = n.serve(on.space, func(ctx context.Context, b agentapi.Backend) error { return b.GC(ctx, r) }) // a runtime only logs it
 		}

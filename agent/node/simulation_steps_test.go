@@ -172,6 +172,7 @@ var stepKinds = []stepKind{
 	{"delete-node", 1, true, []argument{aNode}, func(w *world, a []string) {
 		if n := w.nodes[a[0]]; n.isOff || n.isSilent {
 			w.editObjects(func(o *objects) { delete(o.nodes, a[0]) })
+			w.ledger.subnets = nil
 			w.deletePodsOf(a[0])
 		}
 	}},
@@ -210,6 +211,10 @@ var stepKinds = []stepKind{
 	{"narrow", 1, false, nil, func(w *world, _ []string) { w.editPool("v4", func(s *pool.Spec) { s.CIDR = firstCIDR }) }},
 	{"disable", 1, true, []argument{{"v4", "v6", "lan", "blue"}}, func(w *world, a []string) {
 		w.editPool(a[0], func(s *pool.Spec) { s.Disabled = !s.Disabled })
+	}},
+	{"toggle-subnets", 1, false, nil, func(w *world, _ []string) {
+		w.ledger.subnets = nil
+		w.editPool("rail", func(s *pool.Spec) { s.NodeSubnets = !s.NodeSubnets })
 	}},
 	{"forge", 0, true, []argument{aPod, aPod}, func(w *world, a []string) { w.forge(w.objects.pods[a[0]], w.objects.pods[a[1]]) }},
 	{"split", 1, false, nil, func(w *world, _ []string) { w.split() }},
@@ -431,6 +436,7 @@ func (w *world) install() {
 		"v6":        {CIDR: podNetwork.cidrs[2]},
 		"fixed":     {CIDR: podNetwork.cidrs[1], AssignmentMode: pool.Manual},
 		"lan":       {CIDR: netip.MustParsePrefix("10.1.0.0/28"), AssignmentMode: pool.Manual, Ranges: lanRanges},
+		"rail":      {CIDR: railNetwork.cidrs[0], AssignmentMode: pool.Manual, NodeSubnets: true},
 		"blue":      {CIDR: w.blueCIDR(), AssignmentMode: pool.Manual, AddressSpace: blueNetwork.space, AllowedUses: forPods},
 	} {
 		spec.BlockSize = spec.CIDR.Addr().BitLen() - 2

@@ -156,7 +156,7 @@ func newWorld(ctx context.Context, s script, dir string) *world {
 		random: rand.New(rand.NewPCG(s.seed, 1)), changed: make(chan struct{}), counts: counts{runs: 1},
 		objects: objects{pods: map[string]pod{}, nodes: map[string]gc.Presence{libraryNode: gc.Present}, services: map[string]*plan.Service{}, hasKeepers: true},
 		nodes:   map[string]*simNode{}, collectors: map[string]*process{},
-		ledger: ledger{records: map[place]block.Slot{}, homes: map[place]block.Affinity{}, lastUser: map[place]string{}, excused: map[netip.Addr]bool{}},
+		ledger: ledger{records: map[place]block.Slot{}, homes: map[place]block.Affinity{}, lastUser: map[place]string{}, subnets: map[string]netip.Prefix{}, excused: map[netip.Addr]bool{}},
 	}
 	w.change(func() {
 		w.install()

@@ -46,6 +46,7 @@ type network struct {
 var (
 	podNetwork  = &network{name: ipam.DefaultNetwork, cidrs: prefixes("10.0.0.0/26", "10.2.0.0/29", "fd00::/123")}
 	lanNetwork  = &network{name: "lan", definition: "office", pools: []string{"lan"}, cidrs: prefixes("10.1.0.0/29", "10.1.0.8/31")}
+	railNetwork = &network{name: "rail", definition: "rail", pools: []string{"rail"}, cidrs: prefixes("10.5.0.0/27")} // with nodeSubnets
 	blueNetwork = &network{name: "blue", definition: "blue", space: "blue", pools: []string{"blue"}, cidrs: prefixes("10.0.0.0/27")}
 )
 
@@ -68,6 +69,8 @@ var templates = map[string]template{
 	"web-0": {}, "web-1": {}, "web-2": {}, "web-3": {},
 	"lan-0":   {secondary: []*network{lanNetwork, lanNetwork}},
 	"lan-1":   {secondary: []*network{lanNetwork}},
+	"rail-0":  {secondary: []*network{railNetwork}},
+	"rail-1":  {secondary: []*network{railNetwork, railNetwork}},
 	"blue-0":  {secondary: []*network{blueNetwork}},
 	"blue-1":  {secondary: []*network{blueNetwork}},
 	"db-0":    {isSticky: true},

@@ -43,6 +43,7 @@ const (
 	AffinityPending        Code = "AffinityPending"
 	AffinityStale          Code = "AffinityStale"
 	GatewayInUse           Code = "GatewayInUse"
+	BridgeMismatch         Code = "BridgeMismatch"
 	OutsideRanges          Code = "OutsideRanges"
 	HostAddressInPool      Code = "HostAddressInPool"
 	OccupiedAddress        Code = "OccupiedAddress"
@@ -264,6 +265,12 @@ var kinds = map[Code]advice{
 		why:       "the pool allocates no IP addresses, and remains until its deletion is completed",
 		action:    `run "allod-agent delete ippool/NAME", which completes the deletion or says what blocks it`,
 		collected: `nothing: the collector deletes the pool when none of its IPs is in use ("allod-agent show --addresses" lists them). To keep the pool, see docs/troubleshooting.md`,
+	},
+	BridgeMismatch: {
+		severity: SeverityProblem,
+		why:      "the bridge plugin refuses a pod whose IP address is in another subnet than the bridge's",
+		action:   "delete the pods on that bridge, and remove the bridge's address; or set nodeSubnets in the pool",
+		lasting:  true,
 	},
 	PoolUnprotected: {
 		severity: SeverityProblem,

@@ -78,6 +78,7 @@ func TestCasesAreComplete(t *testing.T) {
 	for _, code := range moveCodes {
 		planted[code] = true
 	}
+	planted[Bridge("node a", "").Code] = true
 	for code := range kinds {
 		if !planted[code] {
 			t.Errorf("no case plants %s", code)
@@ -121,5 +122,12 @@ func TestActionsNameTheCommand(t *testing.T) {
 		if len(ps) != 2 || ps[0].Action != want || ps[1].Action != `run "allod-agent delete ippool/gone", which completes the deletion or says what blocks it` {
 			t.Errorf("embedded %v: %+v", embedded, ps)
 		}
+	}
+}
+
+func TestBridgeFindingHasTheNodesAdvice(t *testing.T) {
+	got := Bridge("node a", "the bridge has 10.0.0.1/24. Delete it. Then wait")
+	if got.Code != BridgeMismatch || got.Severity != SeverityProblem || got.What != "the bridge has 10.0.0.1/24" || got.Action != "Delete it. Then wait" {
+		t.Errorf("got %+v", got)
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/gc"
@@ -29,6 +30,8 @@ type Node struct {
 	Is       gc.Presence // Present if the node is Ready
 	// NetworkUnavailable is the reason of that condition while it is true, and "" otherwise.
 	NetworkUnavailable string
+	// Labels has the form "a=1,b=2", which takes a fraction of the memory of a map.
+	Labels string
 }
 
 // AddEndpoints adds the addresses of their TunnelEndpoints to nodes, and returns nodes. Only an endpoint has the
@@ -71,7 +74,7 @@ func (n Node) Occupied() []pool.Occupied {
 func (n Node) equal(o Node) bool {
 	hasSameConditions := n.Is == o.Is && n.NetworkUnavailable == o.NetworkUnavailable
 	hasSameAddrs := slices.Equal(n.Addrs, o.Addrs) && slices.Equal(n.Internal, o.Internal) && slices.Equal(n.Underlay, o.Underlay)
-	return n.UID == o.UID && hasSameConditions && hasSameAddrs
+	return n.UID == o.UID && n.Labels == o.Labels && hasSameConditions && hasSameAddrs
 }
 
 // ListNodes reads the present nodes, in no order. After each page progress gets the number of nodes
@@ -90,6 +93,16 @@ func ListNodes(ctx context.Context, cfg *rest.Config, progress func(n int)) ([]N
 // Nodes returns the nodes as they were seen last, in no order.
 func (f *Facts) Nodes() []Node { return f.nodes.All() }
 
+// NodeLabels returns the labels of a node, or nil if the node is unknown.
+func (f *Facts) NodeLabels(name string) map[string]string {
+	n, exists, _ := f.nodes.Get(name)
+	set, err := labels.ConvertSelectorToLabelsMap(n.Labels)
+	if !exists || err != nil {
+		return nil
+	}
+	return set
+}
+
 // WaitNodes returns when the nodes of the cluster are known. If ctx ends before, the error says why they
 // are not.
 func (f *Facts) WaitNodes(ctx context.Context) error { return f.nodes.Wait(ctx) }
@@ -101,7 +114,7 @@ func trimNode(o metav1.Object) (string, Node, bool) {
 	if !ok {
 		return "", Node{}, false
 	}
-	n := Node{Name: strings.Clone(whole.Name), UID: strings.Clone(string(whole.UID)), Is: nodePresence(whole)}
+	n := Node{Name: strings.Clone(whole.Name), UID: strings.Clone(string(whole.UID)), Is: nodePresence(whole), Labels: labels.Set(whole.Labels).String()}
 	for _, key := range []string{tunnel.UnderlayAnnotation, tunnel.PublicAnnotation} {
 		annotated, _ := tunnel.ParsePair(whole.Annotations[key]) // the node's agent reports the error
 		n.Underlay = append(n.Underlay, annotated.All()...)

@@ -5,8 +5,11 @@
 package admission
 
 import (
+	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
@@ -20,15 +23,29 @@ type Block struct {
 	CIDR     netip.Prefix
 	InUse    []netip.Addr
 	IsClosed bool // see block.Block.CanAllocate
+	Home     block.Affinity
+	Borrowed netip.Addr // the first address that another node than the home has, if any
+	Borrower string
+}
+
+// Add notes an allocation of the block. Call it in the order of the addresses.
+func (b *Block) Add(addr netip.Addr, s block.Slot) {
+	if !HoldsUp(s) {
+		return
+	}
+	b.InUse = append(b.InUse, addr)
+	for _, node := range []string{s.Active.Node, s.Alternate.Node} {
+		if node != "" && block.Host(node) != b.Home && b.Borrower == "" {
+			b.Borrowed, b.Borrower = addr, node
+		}
+	}
 }
 
 // Summarize returns the part of b that admission needs.
 func Summarize(b block.Block) Block {
-	summary := Block{CIDR: b.CIDR, IsClosed: b.CanAllocate() != nil}
+	summary := Block{CIDR: b.CIDR, IsClosed: b.CanAllocate() != nil, Home: b.Affinity}
 	for addr, slot := range b.All() {
-		if HoldsUp(slot) {
-			summary.InUse = append(summary.InUse, addr)
-		}
+		summary.Add(addr, slot)
 	}
 	return summary
 }
@@ -53,6 +70,35 @@ func (bs Blocks) IsInUse(addr netip.Addr) bool {
 		}
 	}
 	return false
+}
+
+// ExplainSpread is [pool.Evidence.ExplainSpread].
+func (bs Blocks) ExplainSpread(cidr netip.Prefix) string {
+	var found []string
+	firstBlocks := map[block.Affinity]netip.Prefix{}
+	for _, key := range slices.SortedFunc(maps.Keys(bs), netip.Prefix.Compare) {
+		b := bs[key]
+		if !cidr.Overlaps(key) {
+			continue
+		}
+		if b.Borrower != "" {
+			found = append(found, fmt.Sprintf("node %s has borrowed %v", b.Borrower, b.Borrowed))
+		}
+		if first, ok := firstBlocks[b.Home]; ok {
+			found = append(found, fmt.Sprintf("node %s has the blocks %v and %v", b.Home.Name, first, key))
+		} else if b.Home.Type == block.HostAffinity {
+			firstBlocks[b.Home] = key
+		}
+	}
+	if len(found) == 0 {
+		return ""
+	}
+	const most = 5
+	if len(found) > most {
+		found = append(found[:most], fmt.Sprintf("%d more such blocks exist", len(found)-most))
+	}
+	return "nodeSubnets allows each node one block, but " + strings.Join(found, ", and ") +
+		`; delete the pods with these IPs (see "allod-agent show addresses"), or remove spec.nodeSubnets`
 }
 
 // IsCutOff reports whether the edit of p would leave the block cidr outside the pool.

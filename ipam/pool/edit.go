@@ -12,7 +12,7 @@ import (
 	"go4.org/netipx"
 )
 
-// Edit is a new spec with another CIDR, gateway or ranges that admission has not accepted yet. Until it does,
+// Edit is a new spec with another CIDR, gateway, ranges or nodeSubnets that admission has not accepted yet. Until it does,
 // and for ever if it refuses the edit, the pool serves with its last active spec.
 type Edit struct {
 	Spec       Spec
@@ -25,7 +25,8 @@ type Edit struct {
 const (
 	// ReasonWaitingForAgents means that the agent of some node does not report a feature of the spec.
 	ReasonWaitingForAgents = "WaitingForAgents"
-	// ReasonAddressesInUse means that a narrower CIDR would cut off addresses or blocks, or that a new gateway is in use.
+	// ReasonAddressesInUse means that a narrower CIDR would cut off addresses or blocks, that a new gateway is in use, or
+	// that a node has addresses outside the one block that NodeSubnets would leave it.
 	ReasonAddressesInUse = "AddressesInUse"
 	// ReasonChecking means that the obstacle of an edit has gone, and admission is about to look again.
 	ReasonChecking = "Checking"
@@ -43,7 +44,7 @@ func (e Edit) Explain() string {
 }
 
 // HasSameAddresses reports whether two specs have the same CIDR and the same ranges. Only a change of one
-// of these, or of the gateway, becomes an [Edit].
+// of these, of the gateway or of NodeSubnets, becomes an [Edit].
 func (s Spec) HasSameAddresses(other Spec) bool {
 	return s.CIDR == other.CIDR && reflect.DeepEqual(s.Ranges, other.Ranges)
 }
@@ -184,7 +185,7 @@ func (p Pool) FormerRole(a netip.Addr) string {
 		return ""
 	}
 	for _, former := range p.FormerCIDRs {
-		if role := Role(former, a); role != "" && p.contains(former) {
+		if role := Role(former, a); role != "" && p.contains(former) && !slices.Contains(p.FormerCIDRsWithoutPods, former) {
 			return fmt.Sprintf("%s of %v", role, former)
 		}
 	}
@@ -224,6 +225,16 @@ func (p Pool) FormerCIDRsAfter(next netip.Prefix) []netip.Prefix {
 	return former[max(0, len(former)-maxFormerCIDRs):]
 }
 
+// formerCIDRsWithoutPodsAfter is [Pool.FormerCIDRsAfter] for FormerCIDRsWithoutPods.
+func (p Pool) formerCIDRsWithoutPodsAfter(next netip.Prefix) (found []netip.Prefix) {
+	for _, former := range p.FormerCIDRsAfter(next) {
+		if slices.Contains(p.FormerCIDRsWithoutPods, former) || (former == p.Spec.CIDR && !p.Spec.Allows(UseWorkload)) {
+			found = append(found, former)
+		}
+	}
+	return found
+}
+
 // Evidence is what admission knows apart from the pools.
 type Evidence struct {
 	Ranges []Range // all blocks and affinities
@@ -232,6 +243,9 @@ type Evidence struct {
 	// Lacking has the nodes whose agent does not report a feature. It is read only for pools with
 	// [Pool.NewFeatures].
 	Lacking map[Feature][]string
+	// ExplainSpread may be nil. It names the nodes that have a second block or a borrowed address in a CIDR, and returns
+	// "" if none has. It is asked only about pools whose edit sets NodeSubnets.
+	ExplainSpread func(netip.Prefix) string
 }
 
 // NewFeatures returns the features of the written spec that are not in effect yet.
@@ -306,13 +320,15 @@ func decideEdit(p Pool, pools []Pool, ev Evidence) Pool {
 		obstacle = Obstacle{ReasonChecking, "the obstacle has gone, and the edit is being checked again"}
 	}
 	if obstacle == (Obstacle{}) {
-		p.FormerCIDRs = p.FormerCIDRsAfter(next.CIDR)
+		p.FormerCIDRs, p.FormerCIDRsWithoutPods = p.FormerCIDRsAfter(next.CIDR), p.formerCIDRsWithoutPodsAfter(next.CIDR)
 		p.Generation = edit.Generation
 		return p.WithSpec(next)
 	}
 	edit.Reason, edit.Message = obstacle.Reason, obstacle.Message
 	p.Edit = &edit
-	if obstacle.Reason == ReasonWaitingForAgents && !p.changesBlocks() {
+	knownToOlder := next
+	knownToOlder.NodeSubnets = p.Spec.NodeSubnets
+	if (obstacle.Reason == ReasonWaitingForAgents && !p.changesBlocks()) || reflect.DeepEqual(knownToOlder, p.Spec) {
 		// An older agent reads the written spec, and uses the pool only if the status is for that generation.
 		// Its blocks are the same and the guard keeps it inside the ranges, so it may go on.
 		p.Generation = edit.Generation
@@ -331,6 +347,11 @@ func findEditObstacle(p Pool, pools []Pool, ev Evidence) Obstacle {
 	}
 	if obstacle := FindObstacle(p, next.Spec, pools, distinctCIDRs(ev.Ranges), ev.IsAllocated); obstacle != (Obstacle{}) {
 		return obstacle
+	}
+	if next.Spec.NodeSubnets && !p.Spec.NodeSubnets && ev.ExplainSpread != nil {
+		if why := ev.ExplainSpread(p.Spec.CIDR); why != "" {
+			return Obstacle{ReasonAddressesInUse, why}
+		}
 	}
 	if why := explainWaiting(p.NewFeatures(), ev.Lacking); why != "" {
 		return Obstacle{ReasonWaitingForAgents, why}

@@ -247,3 +247,25 @@ func TestGuardOutlivesLostRanges(t *testing.T) {
 		t.Error("a rollback of the CRDs opens the addresses outside the ranges")
 	}
 }
+
+func TestOnlyAFormerSubnetOfPodsLosesItsEnds(t *testing.T) {
+	p := valid("lan", "10.0.0.16/28", func(s *Pool) { s.Spec.AllowedUses = []Use{UseLoadBalancer} })
+	for _, next := range []string{"10.0.0.0/24", "10.0.0.0/23"} {
+		p = Decide([]Pool{edited(p, func(s *Spec) { s.CIDR, s.AllowedUses = cidr(next), []Use{UseWorkload} })}, Evidence{})[0]
+	}
+	u := NewUnassignable(p, nil)
+	for a, want := range map[string]bool{"10.0.0.16": false, "10.0.0.31": false, "10.0.0.255": true} {
+		if got := u.Contains(netip.MustParseAddr(a)); got != want {
+			t.Errorf("%s is withheld: %v, want %v", a, got, want)
+		}
+	}
+}
+
+func TestNodeSubnetsKeepTheGuardOfLostRanges(t *testing.T) {
+	p := valid("lan", "10.0.0.0/24", was(ReasonOK))
+	p.Spec.NodeSubnets, p.Features = true, []Feature{FeatureNodeSubnets}
+	guard := Reservation{Name: GuardName("lan"), CIDRs: []netip.Prefix{cidr("10.0.0.0/25")}}
+	if _, isDeleted := PlanGuard(p, p, []Reservation{guard}, nil); isDeleted || !guard.AppliesTo(p) {
+		t.Errorf("the guard is deleted: %t; it applies: %t", isDeleted, guard.AppliesTo(p))
+	}
+}

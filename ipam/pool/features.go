@@ -19,16 +19,22 @@ type Feature string
 const (
 	FeatureRanges        Feature = "Ranges"
 	FeatureAddressSpaces Feature = "AddressSpaces"
+	FeatureNodeSubnets   Feature = "NodeSubnets"
 )
 
 // KnownFeatures returns the features that this version supports.
-func KnownFeatures() []Feature { return []Feature{FeatureAddressSpaces, FeatureRanges} }
+func KnownFeatures() []Feature {
+	return []Feature{FeatureAddressSpaces, FeatureNodeSubnets, FeatureRanges}
+}
 
 // Features returns the features that s uses, sorted.
 func (s Spec) Features() []Feature {
 	var used []Feature
 	if s.AddressSpace != "" {
 		used = append(used, FeatureAddressSpaces)
+	}
+	if s.NodeSubnets {
+		used = append(used, FeatureNodeSubnets)
 	}
 	if len(s.Ranges) > 0 {
 		used = append(used, FeatureRanges)
@@ -74,6 +80,11 @@ func GuardName(poolName string) string {
 	return guardPrefix + poolName
 }
 
+// needsGuard reports whether one of the features closes addresses that an older version would assign.
+func needsGuard(features ...[]Feature) bool {
+	return slices.ContainsFunc(slices.Concat(features...), func(f Feature) bool { return f != FeatureNodeSubnets })
+}
+
 // IsGuard reports whether r has the name of a [Pool.Guard].
 func (r Reservation) IsGuard() bool { return strings.HasPrefix(r.Name, guardPrefix) }
 
@@ -81,7 +92,7 @@ func (r Reservation) IsGuard() bool { return strings.HasPrefix(r.Name, guardPref
 // if its pool has lost its ranges or its address space, as after a rollback of the CRDs.
 func (r Reservation) AppliesTo(p Pool) bool {
 	if r.IsGuard() {
-		return r.Name == GuardName(p.Name) && len(p.Spec.Features())+len(p.Written().Features()) == 0
+		return r.Name == GuardName(p.Name) && !needsGuard(p.Spec.Features(), p.Written().Features())
 	}
 	return r.AddressSpace == p.Spec.AddressSpace
 }
@@ -169,7 +180,7 @@ func PlanGuard(was, p Pool, stored []Reservation, ofDefaultSpace []Pool) (guard 
 	case i < 0:
 		return guard, len(guard.CIDRs) > 0
 	case len(guard.CIDRs) == 0:
-		return guard, len(was.Features)+len(p.Spec.Features()) > 0
+		return guard, needsGuard(was.Features, p.Spec.Features())
 	}
 	return guard, !slices.Equal(stored[i].CIDRs, guard.CIDRs)
 }

@@ -48,7 +48,7 @@ func (pl Placement) Check(p Pool, blockNode BlockNode) Fit {
 	if !p.Spec.CIDR.IsValid() {
 		return Fit{Obstacle: "its IP pool was deleted; create the pool again"}
 	}
-	tie := pl.TieToBlock()
+	tie := pl.TieToBlockIn(p)
 	if tie != "" && blockNode == OtherNode {
 		return Fit{Obstacle: tie}
 	}
@@ -78,8 +78,16 @@ func (pl Placement) TieToBlock() string {
 	return ""
 }
 
+// TieToBlockIn is [Placement.TieToBlock] for the addresses of p, whose own spec can have that effect too.
+func (pl Placement) TieToBlockIn(p Pool) string {
+	if p.Spec.NodeSubnets {
+		return fmt.Sprintf("IP pool %s gives each node a subnet of its own (nodeSubnets); name another pool for this pod or VM", p.Name)
+	}
+	return pl.TieToBlock()
+}
+
 // CanDependOnNode reports whether [Placement.Check] can accept an address of p on one node and refuse it
 // on another.
 func (pl Placement) CanDependOnNode(p Pool) bool {
-	return pl.TieToBlock() != "" || p.Spec.NodeSelector != ""
+	return pl.TieToBlockIn(p) != "" || p.Spec.NodeSelector != ""
 }

@@ -109,6 +109,8 @@ type Pool struct {
 	Edit *Edit
 	// FormerCIDRs are the CIDRs that the pool had before it was widened or narrowed. They still name it.
 	FormerCIDRs []netip.Prefix
+	// FormerCIDRsWithoutPods are those of them with which the pool did not serve pods, so no pod has such a subnet.
+	FormerCIDRsWithoutPods []netip.Prefix
 	// Features are those that a version must know to use the pool; see [Pool.CheckFeatures].
 	Features []Feature
 	// IsSpecRecorded reports whether the store has Spec as the last active spec, so that it could serve
@@ -133,6 +135,8 @@ type Spec struct {
 	// AddressSpace names the isolated network of the pool. Pools of different spaces may overlap. It is ""
 	// for the default space, and cannot change.
 	AddressSpace string
+	// NodeSubnets gives each node one block, which it keeps while the Node exists. No node borrows an address.
+	NodeSubnets bool
 }
 
 // Reasons of a status, see [Admit]. Only ReasonOK goes with Allocatable.

@@ -289,6 +289,11 @@ spec:
                 - message: not a label selector; the part of a key before / has at
                     most 253 characters
                   rule: '!self.matches(r''[a-z0-9.-]{254}/'')'
+              nodeSubnets:
+                description: |-
+                  NodeSubnets gives each node one block of this pool, which it keeps while the Node exists.
+                  No node borrows an address from another node's block.
+                type: boolean
               ranges:
                 description: |-
                   Ranges are the parts of the CIDR from which addresses are assigned. Without ranges, all of
@@ -716,6 +721,13 @@ spec:
               formerCIDRs:
                 description: FormerCIDRs are the CIDRs that the pool had before it
                   was widened or narrowed.
+                items:
+                  type: string
+                type: array
+                x-kubernetes-list-type: atomic
+              formerCIDRsWithoutPods:
+                description: FormerCIDRsWithoutPods are those of formerCIDRs with
+                  which the pool did not serve pods.
                 items:
                   type: string
                 type: array

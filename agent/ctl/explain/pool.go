@@ -54,6 +54,7 @@ type PoolSettings struct {
 	NATOutgoing       bool                `json:"natOutgoing"`
 	NodeSelector      string              `json:"nodeSelector,omitempty"`
 	NamespaceSelector string              `json:"namespaceSelector,omitempty"`
+	NodeSubnets       bool                `json:"nodeSubnets,omitempty"`
 }
 
 // NodeCount says how many nodes a pool selects.
@@ -198,7 +199,7 @@ func (k poolCase) buildExplanation() *PoolExplanation {
 		Settings: &PoolSettings{
 			AllowedUses: spec.AllowedUses, AssignmentMode: spec.AssignmentMode, Gateway: formatGateway(spec.Gateway),
 			VXLANMode: spec.VXLANMode, IPIPMode: spec.IPIPMode, NATOutgoing: spec.NATOutgoing,
-			NodeSelector: spec.NodeSelector, NamespaceSelector: spec.NamespaceSelector,
+			NodeSelector: spec.NodeSelector, NamespaceSelector: spec.NamespaceSelector, NodeSubnets: spec.NodeSubnets,
 		},
 	}
 	isOfOtherObject := func(f audit.Finding) bool { return f.Object != "pool "+p.Name }
@@ -388,6 +389,9 @@ func (e *PoolExplanation) writeTo(p page) {
 	p.writeField("Used for", fmt.Sprintf("%s (allowedUses), assignmentMode %s", view.JoinUses(spec.AllowedUses, ", "), spec.AssignmentMode),
 		output.Prefixed("named by the networks ", strings.Join(row.NamedBy, ", ")))
 	p.writeField("Gateway", cmp.Or(spec.Gateway, "none"))
+	if spec.NodeSubnets {
+		p.writeField("Blocks", "one for each node (nodeSubnets)")
+	}
 	p.writeField("Tunnel", fmt.Sprintf("vxlanMode %s, ipipMode %s", spec.VXLANMode, spec.IPIPMode))
 	p.writeField("NAT", fmt.Sprintf("natOutgoing %t", spec.NATOutgoing))
 	nodes := cmp.Or(spec.NodeSelector, "all")

@@ -209,7 +209,7 @@ func (k stickyCase) explainKept(a agentapi.Attachment, keeping podrequest.Keepin
 	if !s.IsSticky() {
 		return []Finding{{
 			What: fmt.Sprintf("the IPs of %s (%s) are not sticky yet, because the pod got them before it asked for sticky IPs", a.IfName, joinAddresses(here)),
-			Action: "Wait a few seconds. If nothing changes, the pod names a claim, or strictAffinity or the pool's nodeSelector ties the IPs to nodes. " +
+			Action: "Wait a few seconds. If nothing changes, the pod names a claim, or strictAffinity, nodeSubnets or the pool's nodeSelector ties the IPs to nodes. " +
 				"The next pod then gets new sticky IPs, or an error with the cause.",
 		}}
 	}

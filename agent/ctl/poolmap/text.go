@@ -116,6 +116,8 @@ func (p *Pool) describeRoom() string {
 	switch {
 	case p.nodeRoom == nil, p.State == poolstate.Full:
 		return text + "."
+	case p.nodeRoom.Sign() == 0 && p.spec.NodeSubnets:
+		return text + ". A new node gets no IP from this pool, because nodeSubnets is set."
 	case p.nodeRoom.Sign() == 0 && p.isAffinityStrict:
 		return text + ". A new node gets no IP from this pool, because strictAffinity is set."
 	case p.nodeRoom.Sign() == 0:

@@ -99,7 +99,7 @@ func checkRulesBetweenObjects(before snapshot.Snapshot, objects []v1alpha1.Objec
 
 // withNewSpec returns the stored pool as admission finds it after its spec has been replaced.
 func withNewSpec(stored pool.Pool, spec pool.Spec) pool.Pool {
-	if !stored.Status.Finalizer || stored.Spec.HasSameAddresses(spec) {
+	if !stored.Status.Finalizer || (stored.Spec.HasSameAddresses(spec) && stored.Spec.NodeSubnets == spec.NodeSubnets) {
 		return stored.WithSpec(spec)
 	}
 	stored.Edit = &pool.Edit{Spec: spec, Generation: stored.Generation + 1}
@@ -110,7 +110,7 @@ func withNewSpec(stored pool.Pool, spec pool.Spec) pool.Pool {
 // predictAdmission returns the pools of one address space as admission will decide them. before has its blocks.
 func predictAdmission(before snapshot.Snapshot, pools []pool.Pool, lacking map[pool.Feature][]string) []pool.Pool {
 	blocks := admission.SummarizeAll(before.Values())
-	ev := pool.Evidence{Lacking: lacking, IsAllocated: blocks.IsInUse}
+	ev := pool.Evidence{Lacking: lacking, IsAllocated: blocks.IsInUse, ExplainSpread: blocks.ExplainSpread}
 	for _, cidr := range before.CIDRs() {
 		isReleased := len(blocks[cidr].InUse) == 0 && slices.ContainsFunc(pools, func(p pool.Pool) bool { return admission.IsCutOff(p, cidr) })
 		if !isReleased {

@@ -95,5 +95,5 @@ func checkNoGuards(refs []Ref, pools []pool.Pool) error {
 // IsGuardOfRanges reports whether admission maintains the reservation with this name for the ranges of p, which may
 // be those of a waiting edit.
 func IsGuardOfRanges(name string, p pool.Pool) bool {
-	return len(p.Spec.Features())+len(p.Written().Features()) > 0 && name == pool.GuardName(p.Name)
+	return name == pool.GuardName(p.Name) && !pool.Reservation{Name: name}.AppliesTo(p)
 }

@@ -87,6 +87,9 @@ func planActiveSpec(from *origin, uid string, want v1alpha1.IPPoolStatus) map[st
 	if !slices.Equal(have.FormerCIDRs, want.FormerCIDRs) {
 		fields["formerCIDRs"] = want.FormerCIDRs
 	}
+	if !slices.Equal(have.FormerCIDRsWithoutPods, want.FormerCIDRsWithoutPods) {
+		fields["formerCIDRsWithoutPods"] = want.FormerCIDRsWithoutPods
+	}
 	if !slices.Equal(have.RequiredFeatures, want.RequiredFeatures) {
 		fields["requiredFeatures"] = want.RequiredFeatures
 	}

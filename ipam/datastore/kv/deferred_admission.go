@@ -74,7 +74,8 @@ func (t deferredPools) Delete(ctx context.Context, e datastore.Entry[string, poo
 // applyAdmission adds again if p has one.
 func applyEdits(status *record.PoolStatus, p pool.Pool) {
 	wanted := record.FromPool(p).Status
-	status.FormerCIDRs, status.RequiredFeatures = wanted.FormerCIDRs, wanted.RequiredFeatures
+	status.FormerCIDRs, status.FormerCIDRsWithoutPods = wanted.FormerCIDRs, wanted.FormerCIDRsWithoutPods
+	status.RequiredFeatures = wanted.RequiredFeatures
 	if p.IsSpecRecorded {
 		status.ActiveSpec, status.ActiveCIDR, status.ActiveGeneration = wanted.ActiveSpec, wanted.ActiveCIDR, wanted.ActiveGeneration
 	}

@@ -59,6 +59,11 @@ func (e *engine) beforePoolWrite(tx Tx, o record.Object, old, changed *pool.Pool
 	if err := changed.ValidateChange(*old); err != nil {
 		return err
 	}
+	if changed.Spec.NodeSubnets && !old.Spec.NodeSubnets {
+		if err := checkNoSpread(tx, old.Spec.CIDR); err != nil {
+			return err
+		}
+	}
 	raw, _ := tx.Get(Pools, old.Name)
 	stored, _, err := record.DecodePool(raw)
 	if err != nil {
@@ -313,6 +318,15 @@ func checkGatewayFree(tx Tx, p pool.Pool) error {
 		return err
 	}
 	return GatewayFree(p, blocks)
+}
+
+// checkNoSpread refuses nodeSubnets for a pool in which a node has a second block or a borrowed address.
+func checkNoSpread(tx Tx, cidr netip.Prefix) error {
+	blocks, err := loadBlocksWhere(tx, cidr.Overlaps)
+	if why := admission.SummarizeAll(blocks).ExplainSpread(cidr); why != "" {
+		return fmt.Errorf("spec.nodeSubnets: %s", why)
+	}
+	return err
 }
 
 // GatewayFree returns an error if a gateway of p is allocated in one of the blocks.

@@ -64,7 +64,7 @@ func testFields(t *testing.T, open Open) {
 	}, "Faults") // a configuration with faults must not be written
 	checkRoundTrip(t, s.Pools, givenPool, map[string][]pool.Pool{"p": poolSamples(), "ranged": {rangedPool()}},
 		"UID", "Generation", "Created", "Deleting", "Status", // set by the store: see testPoolMetadata
-		"Edit", "FormerCIDRs", "Features", "IsSpecRecorded") // decided by admission
+		"Edit", "FormerCIDRs", "FormerCIDRsWithoutPods", "Features", "IsSpecRecorded") // decided by admission
 	checkAllFieldsSet(t, slices.Concat(rangedPool().Spec.Ranges, poolSamples()[1].Spec.Ranges))
 }
 
@@ -167,7 +167,7 @@ func poolSamples() []pool.Pool {
 			}}
 		},
 		func(s *pool.Spec) { s.Gateway = pool.Gateway{First: true} },
-		func(s *pool.Spec) { s.Gateway = pool.Gateway{Second: true} },
+		func(s *pool.Spec) { s.Gateway, s.NodeSubnets = pool.Gateway{Second: true}, true },
 		func(s *pool.Spec) { s.Gateway = pool.Gateway{Addr: netip.MustParseAddr("10.20.0.1")} },
 		func(s *pool.Spec) { s.NodeSelector, s.NamespaceSelector = "rack in (a, b)", "team=x" },
 		func(s *pool.Spec) { s.AllowedUses = []pool.Use{pool.UseLoadBalancer} },

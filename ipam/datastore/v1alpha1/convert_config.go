@@ -23,7 +23,7 @@ func FromPool(p pool.Pool) *IPPool {
 		NodeSelector: Selector(s.NodeSelector), NamespaceSelector: Selector(s.NamespaceSelector),
 		AllowedUses: convertStrings[Use](s.AllowedUses), AssignmentMode: s.AssignmentMode,
 		Disabled: s.Disabled, IPIPMode: s.IPIPMode, VXLANMode: s.VXLANMode, NATOutgoing: s.NATOutgoing,
-		AddressSpace: s.AddressSpace,
+		AddressSpace: s.AddressSpace, NodeSubnets: s.NodeSubnets,
 	}}
 	for _, r := range s.Ranges {
 		out.Spec.Ranges = append(out.Spec.Ranges, IPRange{
@@ -34,7 +34,8 @@ func FromPool(p pool.Pool) *IPPool {
 	}
 	out.Status = IPPoolStatus{
 		ActiveCIDR: o.Status.ActiveCIDR, ActiveSpec: o.Status.ActiveSpec, ActiveGeneration: o.Status.ActiveGeneration,
-		FormerCIDRs: o.Status.FormerCIDRs, RequiredFeatures: convertStrings[string](o.Status.RequiredFeatures),
+		FormerCIDRs: o.Status.FormerCIDRs, FormerCIDRsWithoutPods: o.Status.FormerCIDRsWithoutPods,
+		RequiredFeatures: convertStrings[string](o.Status.RequiredFeatures),
 	}
 	for _, c := range o.Status.Conditions {
 		out.Status.Conditions = append(out.Status.Conditions, metav1.Condition{
@@ -54,7 +55,7 @@ func (o *IPPool) Pool() (pool.Pool, error) {
 		NodeSelector: string(s.NodeSelector), NamespaceSelector: string(s.NamespaceSelector),
 		AllowedUses: convertStrings[pool.Use](s.AllowedUses), AssignmentMode: s.AssignmentMode,
 		Disabled: s.Disabled, IPIPMode: s.IPIPMode, VXLANMode: s.VXLANMode, NATOutgoing: s.NATOutgoing,
-		AddressSpace: s.AddressSpace,
+		AddressSpace: s.AddressSpace, NodeSubnets: s.NodeSubnets,
 	}}
 	if s.Ranges != nil {
 		r.Spec.Ranges = make([]record.PoolRange, len(s.Ranges))
@@ -69,7 +70,8 @@ func (o *IPPool) Pool() (pool.Pool, error) {
 	r.Status = record.PoolStatus{
 		ObservedUID: o.Status.ObservedUID,
 		ActiveCIDR:  o.Status.ActiveCIDR, ActiveSpec: o.Status.ActiveSpec, ActiveGeneration: o.Status.ActiveGeneration,
-		FormerCIDRs: o.Status.FormerCIDRs, RequiredFeatures: convertStrings[pool.Feature](o.Status.RequiredFeatures),
+		FormerCIDRs: o.Status.FormerCIDRs, FormerCIDRsWithoutPods: o.Status.FormerCIDRsWithoutPods,
+		RequiredFeatures: convertStrings[pool.Feature](o.Status.RequiredFeatures),
 	}
 	for _, c := range o.Status.Conditions {
 		r.Status.Conditions = append(r.Status.Conditions, record.Condition{

@@ -183,6 +183,11 @@ type IPPoolSpec struct {
 	// +kubebuilder:validation:XValidation:rule=`self.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?)?$')`,messageExpression=`'"' + self + '" is no name; use at most 63 lower-case letters, digits and inner hyphens'`
 	// +kubebuilder:validation:XValidation:rule=`self != 'default'`,message=`the default address space has no name; leave the field out, or choose another name than "default"`
 	AddressSpace string `json:"addressSpace,omitempty"`
+	// NodeSubnets gives each node one block of this pool, which it keeps while the Node exists.
+	// No node borrows an address from another node's block.
+	//
+	// +optional
+	NodeSubnets bool `json:"nodeSubnets,omitempty"`
 }
 
 // Use is one use of the addresses of a pool, see [pool.Use].
@@ -262,6 +267,11 @@ type IPPoolStatus struct {
 	// +optional
 	// +listType=atomic
 	FormerCIDRs []string `json:"formerCIDRs,omitempty"`
+	// FormerCIDRsWithoutPods are those of formerCIDRs with which the pool did not serve pods.
+	//
+	// +optional
+	// +listType=atomic
+	FormerCIDRsWithoutPods []string `json:"formerCIDRsWithoutPods,omitempty"`
 	// RequiredFeatures are the features that a version of Allod must have to use the pool.
 	//
 	// +optional

@@ -627,6 +627,11 @@ func (in *IPPoolStatus) DeepCopyInto(out *IPPoolStatus) {
 		*out = make([]string, len(*in))
 		copy(*out, *in)
 	}
+	if in.FormerCIDRsWithoutPods != nil {
+		in, out := &in.FormerCIDRsWithoutPods, &out.FormerCIDRsWithoutPods
+		*out = make([]string, len(*in))
+		copy(*out, *in)
+	}
 	if in.RequiredFeatures != nil {
 		in, out := &in.RequiredFeatures, &out.RequiredFeatures
 		*out = make([]string, len(*in))

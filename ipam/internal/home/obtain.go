@@ -78,21 +78,36 @@ func (h *Home) Obtain(ctx context.Context, t Target, f Fallback) (e records.Bloc
 }
 
 // unavailableBlockError returns why the host cannot have a block that exists.
-func (h *Home) unavailableBlockError(e records.BlockEntry) error {
+func (h *Home) unavailableBlockError(p pool.Pool, e records.BlockEntry) error {
 	if err := e.Value.CanAllocate(); err != nil {
 		return err
+	}
+	if h.IsLimitedToSubnetIn(p) {
+		return subnetError{fmt.Sprintf("another node uses the subnet %s", e.Key), p.Name}
 	}
 	return fmt.Errorf("%w: block %s belongs to %q (set strictAffinity to false, or use an address of a block of %s)",
 		failure.ErrStrictAffinity, e.Key, e.Value.Affinity, h.Name())
 }
+
+// subnetError refuses an address outside the node's subnet. It is an ErrStrictAffinity that does not name that setting.
+type subnetError struct{ cause, pool string }
+
+func (e subnetError) Error() string {
+	return fmt.Sprintf(`%s, and IP pool %s gives each node only one (nodeSubnets); request an address of the node's subnet, which "allod-agent show blocks" lists`, e.cause, e.pool)
+}
+
+func (subnetError) Unwrap() error { return failure.ErrStrictAffinity }
 
 // checkMayAcquire returns why the host may not acquire the block of t. seen is the block, or nil if it does
 // not exist.
 func (h *Home) checkMayAcquire(t Target, seen *records.BlockEntry) error {
 	if seen != nil {
 		if _, ok := h.TryAcquire(seen.Value); !ok {
-			return h.unavailableBlockError(*seen)
+			return h.unavailableBlockError(t.Pool, *seen)
 		}
+	}
+	if h.HasSubnetIn(t.Pool, t.CIDR) {
+		return subnetError{fmt.Sprintf("node %s has another subnet than %s", h.Name(), t.CIDR), t.Pool.Name}
 	}
 	if !h.View.Config.AutoAllocateBlocks {
 		return fmt.Errorf("%w: autoAllocateBlocks is false and node %s has no affinity for the address's block",
@@ -129,9 +144,10 @@ func (h *Home) createWithoutHome(ctx context.Context, p pool.Pool, cidr netip.Pr
 
 // CheckMayBorrow returns ErrPoolClosed if p has changed, so that the block e may no longer belong to it. It
 // reads the pool from the store, unless e has a confirmed affinity: the block's home has then made the same
-// check.
+// check. A virtual home's check does not count for a node, because it goes on in a pool that has lost its ranges for pods.
 func (h *Home) CheckMayBorrow(ctx context.Context, p pool.Pool, e records.BlockEntry) error {
-	if slices.ContainsFunc(h.all, func(a records.AffinityEntry) bool { return isConfirmedFor(a, e) }) {
+	isSameCheck := h.IsVirtual() || e.Value.Affinity.Type != block.VirtualAffinity
+	if isSameCheck && slices.ContainsFunc(h.all, func(a records.AffinityEntry) bool { return isConfirmedFor(a, e) }) {
 		return nil
 	}
 	return h.checkPoolUnchanged(ctx, p, e.Key)

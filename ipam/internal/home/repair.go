@@ -36,11 +36,13 @@ func (h *Home) RepairAffinities(ctx context.Context) error {
 // another home.
 //
 // The creation of a block can succeed after its request has ended. So an empty block is released instead if
-// it no longer has the size of its pool, or if it has no affinity and would exceed the host's block limit.
+// it no longer has the size of its pool, or if it has no affinity and would exceed the host's block limit, or be
+// its second subnet.
 func (h *Home) completeAcquisition(ctx context.Context, e records.BlockEntry) error {
 	_, hasAffinity := h.affinity(e.Key)
 	isLateCreation := !hasAffinity && e.Value.Empty()
-	if isLateCreation && h.countConfirmedBlocks(pool.FamilyOf(e.Key.Addr())) >= h.BlockLimit() {
+	of, _ := h.View.PoolOf("", e.Key)
+	if isLateCreation && (h.countConfirmedBlocks(pool.FamilyOf(e.Key.Addr())) >= h.BlockLimit() || h.hasConfirmedSubnetIn(of)) {
 		h.giveUpBlock(ctx, e.Key, OnlyIfEmpty)
 		return nil
 	}
@@ -100,4 +102,9 @@ func (h *Home) countConfirmedBlocks(f pool.Family) int {
 		}
 	}
 	return n
+}
+
+// hasConfirmedSubnetIn reports whether the host has acquired its one block of p.
+func (h *Home) hasConfirmedSubnetIn(p pool.Pool) bool {
+	return h.IsLimitedToSubnetIn(p) && slices.ContainsFunc(h.Blocks, func(e records.BlockEntry) bool { return p.HasBlock(e.Key) && h.HasAcquired(e) })
 }

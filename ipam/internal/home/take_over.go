@@ -3,9 +3,15 @@
 package home
 
 import (
+	"context"
+	"errors"
+	"fmt"
 	"time"
 
+	"github.com/allod/allod/internal/subnets"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
 )
 
 // TakeOver reports whether the host may have a block as it is now. If so, it returns the block with the
@@ -13,12 +19,12 @@ import (
 type TakeOver func(block.Block) (next block.Block, ok bool)
 
 // TryAcquire is the usual TakeOver. The host may have a block that names it already, or that has no
-// home. With strictAffinity no other node may use the block.
+// home. With strictAffinity or nodeSubnets no other node may use the block.
 func (h *Home) TryAcquire(b block.Block) (block.Block, bool) {
 	if !b.Affinity.IsZero() {
 		return b, b.Affinity == h.Key
 	}
-	if h.View.Config.StrictAffinity && !h.isUsedOnlyByHost(b) {
+	if p, _ := h.View.PoolOf("", b.CIDR); !h.MayBorrowIn(p) && !h.isUsedOnlyByHost(b) {
 		return b, false
 	}
 	b = b.WithAffinity(h.Key, h.Store.Clock.Now())
@@ -54,6 +60,32 @@ func (h *Home) TryReclaim(b block.Block) (block.Block, bool) {
 	}
 	b = b.WithAffinity(h.Key, now)
 	return b, h.canReserve(b)
+}
+
+// IsKeptSubnet reports whether b, an empty block of p, is the subnet that its node keeps. It reads the other blocks of
+// that node from the store, if the node has affinities for any.
+func (h *Home) IsKeptSubnet(ctx context.Context, p pool.Pool, b block.Block) (bool, error) {
+	if !subnets.AreKeptIn(p) || b.Affinity.Type != block.HostAffinity {
+		return false, nil
+	}
+	all, err := h.ListAllAffinities(ctx)
+	if err != nil {
+		return false, err
+	}
+	var others []subnets.Block
+	for _, a := range all {
+		if a.Key.Owner != b.Affinity || a.Key.CIDR == b.CIDR || !p.HasBlock(a.Key.CIDR) {
+			continue
+		}
+		switch e, err := h.Store.Blocks.Get(ctx, a.Key.CIDR); {
+		case errors.Is(err, datastore.ErrNotFound):
+		case err != nil:
+			return false, fmt.Errorf("read block %s: %w", a.Key.CIDR, err)
+		case isConfirmedFor(a, e):
+			others = append(others, subnets.Of(e.Value))
+		}
+	}
+	return subnets.IsKept(subnets.Of(b), others), nil
 }
 
 // isRecentlyAcquired reports whether b got its home less than MinTenure ago. A time that is more than

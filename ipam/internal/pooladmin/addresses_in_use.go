@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"net/netip"
+	"reflect"
 	"slices"
 
 	"github.com/allod/allod/internal/admission"
@@ -20,7 +21,8 @@ import (
 // in grants are about to activate. A node agent sees only its own pods and may be down, so no node may
 // allocate from such a pool before that. The parts of a split pool are skipped, because they inherit its
 // records. Of a widened pool only the new part counts. A new gateway counts as an activation, because the pod that
-// has the former one has no record. The result maps the name of each pool that failed to its error.
+// has the former one has no record. So do new ranges of a pool for Services, outside whose ranges pods have none. The
+// result maps the name of each pool that failed to its error.
 func (c Admin) recordBeforeActivation(ctx context.Context, r *admissionState, grants []statusWrite) map[string]error {
 	var pools []pool.Pool
 	var serving []netip.Prefix // the old parts of widened pools
@@ -29,10 +31,11 @@ func (c Admin) recordBeforeActivation(ctx context.Context, r *admissionState, gr
 		isSuccessor := slices.ContainsFunc(r.entries, func(e poolEntry) bool { return p.SuccessorOf(e.Value) })
 		isWidened := w.want.Spec.CIDR.Bits() < p.Spec.CIDR.Bits()
 		hasNewGateway := w.want.Spec.Gateway != p.Spec.Gateway
-		if isWidened && p.Status.Allocatable && !hasNewGateway {
+		opensUnrecorded := hasNewGateway || (!p.Spec.Allows(pool.UseWorkload) && !reflect.DeepEqual(p.Spec.Ranges, w.want.Spec.Ranges))
+		if isWidened && p.Status.Allocatable && !opensUnrecorded {
 			serving = append(serving, p.Spec.CIDR)
 		}
-		if isWidened || hasNewGateway || (!p.Status.Allocatable && !isSuccessor) {
+		if isWidened || opensUnrecorded || (!p.Status.Allocatable && !isSuccessor) {
 			p.Spec = w.want.Spec // generation and status stay those that the store has
 			pools = append(pools, p)
 		}

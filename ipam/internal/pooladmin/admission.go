@@ -163,7 +163,7 @@ func findRangesToRead(changing []pool.Pool) (ranges []netip.Prefix) {
 		isWidened := written.Bits() < p.Spec.CIDR.Bits() && written.Overlaps(p.Spec.CIDR)
 		mayBecomeActive := !p.Deleting && !p.Spec.Disabled
 		switch {
-		case isWidened && p.Status.Allocatable && p.Written().Gateway == p.Spec.Gateway:
+		case isWidened && p.Status.Allocatable && p.Written().Gateway == p.Spec.Gateway && p.Written().NodeSubnets == p.Spec.NodeSubnets:
 			ranges = append(ranges, subtractPrefix(written, p.Spec.CIDR)...)
 		case mayBecomeActive || p.Edit != nil:
 			ranges = append(ranges, p.Footprint())
@@ -183,7 +183,7 @@ func subtractPrefix(wide, narrow netip.Prefix) []netip.Prefix {
 
 // decide returns the pools of r as admission wants them.
 func (r *admissionState) decide() []pool.Pool {
-	return pool.Decide(r.pools(), pool.Evidence{Ranges: r.ranges, IsAllocated: r.blocks.IsInUse, Lacking: r.lacking})
+	return pool.Decide(r.pools(), pool.Evidence{Ranges: r.ranges, IsAllocated: r.blocks.IsInUse, Lacking: r.lacking, ExplainSpread: r.blocks.ExplainSpread})
 }
 
 // storeAdmission writes each status that differs from the decision, at the revision of the pool that was

@@ -37,12 +37,26 @@ type ExhaustedError struct {
 	causes         []error
 	usable         map[string]*big.Int // by pool: how many of its addresses the request could use if none were allocated
 	othersHaveFree bool
-	hasUnclaimed   bool   // a pool may have a block that no node has claimed yet
-	hasUnusable    bool   // a block could not be used, so the figures do not cover the whole pool
-	lostBlock      string // describes a lost block that could have served
-	poolClosed     bool   // a pool was closed during the search
-	wantsBlock     bool   // a block was wanted, see Searcher.EnsureBlock
-	soleHost       bool   // see ipam.Options
+	hasUnclaimed   bool           // a pool may have a block that no node has claimed yet
+	hasUnusable    bool           // a block could not be used, so the figures do not cover the whole pool
+	lostBlock      string         // describes a lost block that could have served
+	subnets        []subnetReport // of the pools with nodeSubnets
+	poolClosed     bool           // a pool was closed during the search
+	wantsBlock     bool           // a block was wanted, see Searcher.EnsureBlock
+	soleHost       bool           // see ipam.Options
+}
+
+// subnetReport says why a pool with nodeSubnets has no address for the node.
+type subnetReport struct {
+	pool string
+	full netip.Prefix // the node's subnet; zero if it has none
+}
+
+func (r subnetReport) describe(home string) string {
+	if r.full.IsValid() {
+		return fmt.Sprintf("the subnet %s of %s is full, and pool %s gives each node only one (nodeSubnets)", r.full, home, r.pool)
+	}
+	return fmt.Sprintf("%s needs a subnet of pool %s (nodeSubnets), but other nodes have all its blocks", home, r.pool)
 }
 
 // PoolReport has the figures of one pool. Free and Cooling count the blocks that the search looked at:
@@ -86,7 +100,7 @@ func (e *ExhaustedError) Error() string {
 
 // isFull reports whether the pools have no free address at all, so that no setting of the node is to blame.
 func (e *ExhaustedError) isFull() bool {
-	isRestricted := e.wantsBlock || (e.hasUnclaimed && (e.Limit > 0 || e.NoClaims))
+	isRestricted := e.wantsBlock || len(e.subnets) > 0 || (e.hasUnclaimed && (e.Limit > 0 || e.NoClaims))
 	isUncertain := e.poolClosed || e.hasUnusable || len(e.usable) == 0
 	return !isRestricted && !isUncertain && !e.othersHaveFree && e.Found == 0
 }
@@ -97,6 +111,8 @@ func (e *ExhaustedError) describeCause() string {
 	switch {
 	case e.lostBlock != "":
 		return fmt.Sprintf("the records of %s were lost, and running pods may have its addresses", e.lostBlock)
+	case len(e.subnets) > 0:
+		return e.subnets[0].describe(home)
 	case e.NoClaims:
 		return fmt.Sprintf("%s needs another %s block, but may not claim a block (autoAllocateBlocks is false)", home, e.Family)
 	case e.Limit > 0:
@@ -152,6 +168,10 @@ func (e *ExhaustedError) hint() string {
 		return "make sure that the collector and the node agents run, because they restore the records"
 	case e.isFull():
 		return e.hintForFullPools()
+	case len(e.subnets) > 0 && e.subnets[0].full.IsValid():
+		return "run fewer pods on this node, or use a new pool whose blockSize gives larger subnets"
+	case len(e.subnets) > 0:
+		return "widen the pool, delete the Nodes that no longer exist, or use a new pool whose blockSize gives smaller subnets"
 	case e.wantsBlock && e.Limit > 0:
 		return "raise maxBlocksPerHost"
 	case e.wantsBlock && !e.NoClaims:
@@ -205,6 +225,10 @@ func (s *survey) exhaustedError() *ExhaustedError {
 	e.Used = s.home.CountBlocks(s.sel.Pools, netip.Prefix{})
 	for _, p := range s.sel.Pools {
 		e.Pools = append(e.Pools, s.reportPool(p, e))
+		// A node without a subnet may have been stopped by a setting, which is the cause then.
+		if own := s.findSubnet(p); s.home.IsLimitedToSubnetIn(p) && (own.IsValid() || (e.Limit == 0 && !e.NoClaims)) {
+			e.subnets = append(e.subnets, subnetReport{p.Name, own})
+		}
 	}
 	_, _, e.hasUnclaimed = s.nextCandidate(s.unavailableBlocks())
 	e.poolClosed = len(s.closedPools) > 0
@@ -256,7 +280,8 @@ func (s *survey) reportPool(p pool.Pool, e *ExhaustedError) PoolReport {
 		report.Free += free
 		report.Cooling += cooling
 		freeAt, ok := b.NextFree(s.home.View.Config.IPCooldown)
-		if ok && cooling > 0 && (e.NextFree.IsZero() || freeAt.Before(e.NextFree)) {
+		isOutOfReach := s.home.IsLimitedToSubnetIn(p) && b.Affinity != s.home.Key
+		if ok && cooling > 0 && !isOutOfReach && (e.NextFree.IsZero() || freeAt.Before(e.NextFree)) {
 			e.NextFree = freeAt
 		}
 		if err := b.CanAllocate(); err != nil {

@@ -115,7 +115,7 @@ func (s *survey) unavailableBlocks() []netip.Prefix {
 // those in taken.
 func (s *survey) nextCandidate(taken []netip.Prefix) (pool.Pool, netip.Prefix, bool) {
 	for _, p := range s.sel.InOrderOf(s.want.Pools) {
-		if s.closedPools[p.Name] {
+		if s.closedPools[p.Name] || s.home.HasSubnetIn(p, netip.Prefix{}) {
 			continue
 		}
 		for cidr := range pool.Walk(p, s.home.Name(), slices.Concat(taken, p.Closing()), s.excludedIn(p)) {

@@ -31,7 +31,7 @@ func (s *search) takeFromOtherBlocks(ctx context.Context) error {
 // although some are not. A label is outdated in this way after a reservation or a gateway was deleted, until
 // the block is relabelled.
 func (s *search) takeFromMislabelled(ctx context.Context) error {
-	if s.home.View.Config.StrictAffinity && !s.canAcquireAnother() {
+	if !slices.ContainsFunc(s.sel.Pools, s.home.MayBorrowIn) && !s.canAcquireAnother() {
 		return nil // the host may neither borrow from such a block nor acquire it
 	}
 	s.otherBlocks = nil
@@ -46,12 +46,12 @@ func (s *search) takeFromMislabelled(ctx context.Context) error {
 }
 
 // reclaimOrBorrow takes from s.otherBlocks. The host first acquires those that it may take over. Then it
-// borrows addresses from the others, unless strictAffinity forbids that.
+// borrows addresses from the others, unless strictAffinity or nodeSubnets forbids that.
 func (s *search) reclaimOrBorrow(ctx context.Context) error {
 	if err := s.reclaimUnused(ctx); err != nil {
 		return err
 	}
-	if s.home.View.Config.StrictAffinity || s.goal.needsOwnBlock() {
+	if s.goal.needsOwnBlock() {
 		return nil
 	}
 	for i, e := range s.otherBlocks {
@@ -59,7 +59,7 @@ func (s *search) reclaimOrBorrow(ctx context.Context) error {
 			return nil
 		}
 		p, ok := s.selectedPool(e.Key)
-		if !ok || !p.AcceptsBlock(e.Key) || !s.isInRanges(p, e.Key) {
+		if !ok || !s.home.MayBorrowIn(p) || !p.AcceptsBlock(e.Key) || !s.isInRanges(p, e.Key) {
 			continue
 		}
 		if err := s.borrowFrom(ctx, p, e); err != nil {
@@ -109,7 +109,7 @@ func (s *search) listOtherBlocks(ctx context.Context, space ...block.Space) erro
 }
 
 // reclaimUnused acquires those of s.otherBlocks that have no home (case E6) or that another host has left
-// empty, and takes addresses from them. The former home's affinity is left for that host or the collector to
+// empty and does not keep as its subnet, and takes addresses from them. The former home's affinity is left for that host or the collector to
 // delete. It no longer counts for routes, because the new affinity has a higher sequence.
 func (s *search) reclaimUnused(ctx context.Context) error {
 	if !s.home.View.Config.AutoAllocateBlocks {
@@ -124,11 +124,18 @@ func (s *search) reclaimUnused(ctx context.Context) error {
 			return nil
 		}
 		p, ok := s.selectedPool(e.Key)
-		if !ok || s.closedPools[p.Name] || !p.AcceptsBlock(e.Key) {
+		if !ok || s.closedPools[p.Name] || !p.AcceptsBlock(e.Key) || s.home.HasSubnetIn(p, e.Key) {
 			continue
 		}
 		b := s.home.Collect(e.Value)
 		if _, ok := s.home.TryReclaim(b); !ok || s.goal.countRoom(p, b) == 0 {
+			continue
+		}
+		isKept, err := s.home.IsKeptSubnet(ctx, p, b)
+		if err != nil {
+			return err
+		}
+		if isKept {
 			continue
 		}
 		if err := s.acquireAndTake(ctx, p, e.Key, &e, s.home.TryReclaim); err != nil {

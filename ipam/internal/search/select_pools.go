@@ -5,6 +5,7 @@ package search
 import (
 	"context"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -46,6 +47,37 @@ func (s *Searcher) selectWithKnownLabels(w Want) pool.Selection {
 	})
 	sel.Pools = slices.DeleteFunc(sel.Pools, func(p pool.Pool) bool { return slices.Contains(s.barred, p.Name) })
 	return sel
+}
+
+// limitToBridgeSubnet leaves only the pools in which the node has its subnet, if there are any and the network is a
+// bridge with one subnet. A block of another pool, such as another part of a split pool, would not work there.
+func (s *Searcher) limitToBridgeSubnet(sel pool.Selection) pool.Selection {
+	hasSubnet := func(p pool.Pool) bool { return s.home.IsLimitedToSubnetIn(p) && s.findSubnet(p).IsValid() }
+	i := slices.IndexFunc(sel.Pools, hasSubnet)
+	if i < 0 || !s.BlockMask || !s.Segment {
+		return sel
+	}
+	reason := fmt.Sprintf("the network has one subnet on each node, and this node's is in pool %s", sel.Pools[i].Name)
+	var kept []pool.Pool
+	for _, p := range sel.Pools {
+		if hasSubnet(p) {
+			kept = append(kept, p)
+		} else {
+			sel.Skipped = append(sel.Skipped, pool.Skipped{Pool: p.Name, Reason: reason})
+		}
+	}
+	sel.Pools = kept
+	return sel
+}
+
+// findSubnet returns the host's first block of p, or the zero Prefix.
+func (s *Searcher) findSubnet(p pool.Pool) netip.Prefix {
+	for _, e := range s.home.OwnBlocks(p.Family()) {
+		if p.HasBlock(e.Key) {
+			return e.Key
+		}
+	}
+	return netip.Prefix{}
 }
 
 // hasNodeNetwork reports whether the node agents build the tunnels that pools ask for. A sole host has none.

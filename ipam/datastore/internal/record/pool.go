@@ -37,6 +37,7 @@ type PoolSpec struct {
 	NATOutgoing       bool                `json:"natOutgoing,omitempty"`
 	Ranges            []PoolRange         `json:"ranges,omitempty"`
 	AddressSpace      string              `json:"addressSpace,omitempty"`
+	NodeSubnets       bool                `json:"nodeSubnets,omitempty"`
 }
 
 // PoolRange is described at v1alpha1.IPRange.
@@ -65,11 +66,12 @@ type PoolStatus struct {
 
 	ObservedUID string `json:"observedUID,omitempty"`
 
-	ActiveCIDR       string         `json:"activeCIDR,omitempty"`
-	ActiveSpec       string         `json:"activeSpec,omitempty"`
-	ActiveGeneration int64          `json:"activeGeneration,omitempty"`
-	FormerCIDRs      []string       `json:"formerCIDRs,omitempty"`
-	RequiredFeatures []pool.Feature `json:"requiredFeatures,omitempty"`
+	ActiveCIDR             string         `json:"activeCIDR,omitempty"`
+	ActiveSpec             string         `json:"activeSpec,omitempty"`
+	ActiveGeneration       int64          `json:"activeGeneration,omitempty"`
+	FormerCIDRs            []string       `json:"formerCIDRs,omitempty"`
+	FormerCIDRsWithoutPods []string       `json:"formerCIDRsWithoutPods,omitempty"`
+	RequiredFeatures       []pool.Feature `json:"requiredFeatures,omitempty"`
 }
 
 // ConditionAllocatable is the condition for the result of admission.
@@ -152,7 +154,7 @@ func formatSpec(s pool.Spec) PoolSpec {
 		NodeSelector: s.NodeSelector, NamespaceSelector: s.NamespaceSelector,
 		AllowedUses: slices.Clone(s.AllowedUses), AssignmentMode: s.AssignmentMode,
 		Disabled: s.Disabled, IPIPMode: s.IPIPMode, VXLANMode: s.VXLANMode,
-		NATOutgoing: s.NATOutgoing, AddressSpace: s.AddressSpace,
+		NATOutgoing: s.NATOutgoing, AddressSpace: s.AddressSpace, NodeSubnets: s.NodeSubnets,
 	}
 	for _, r := range s.Ranges {
 		r.Addresses, r.AllowedUses = slices.Clone(r.Addresses), slices.Clone(r.AllowedUses)
@@ -166,7 +168,7 @@ func (s PoolSpec) parse() (pool.Spec, error) {
 	out := pool.Spec{
 		BlockSize: s.BlockSize, NodeSelector: s.NodeSelector, NamespaceSelector: s.NamespaceSelector,
 		AllowedUses: slices.Clone(s.AllowedUses), AssignmentMode: s.AssignmentMode, Disabled: s.Disabled,
-		IPIPMode: s.IPIPMode, VXLANMode: s.VXLANMode, NATOutgoing: s.NATOutgoing, AddressSpace: s.AddressSpace,
+		IPIPMode: s.IPIPMode, VXLANMode: s.VXLANMode, NATOutgoing: s.NATOutgoing, AddressSpace: s.AddressSpace, NodeSubnets: s.NodeSubnets,
 	}
 	if s.Ranges != nil { // an empty list is invalid, and must not read as "the whole CIDR"
 		out.Ranges = make([]pool.AddressRange, len(s.Ranges))

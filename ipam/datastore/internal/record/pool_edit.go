@@ -11,13 +11,16 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// ConditionEditPending is present while admission refuses a change of a pool's CIDR, gateway or ranges.
+// ConditionEditPending is present while admission refuses a change of a pool's CIDR, gateway, ranges or nodeSubnets.
 const ConditionEditPending = "EditPending"
 
 // formatEdits adds to the status the last active spec of p, and why its edit is not in effect.
 func formatEdits(status *PoolStatus, p pool.Pool) {
 	for _, cidr := range p.FormerCIDRs {
 		status.FormerCIDRs = append(status.FormerCIDRs, cidr.String())
+		if slices.Contains(p.FormerCIDRsWithoutPods, cidr) {
+			status.FormerCIDRsWithoutPods = append(status.FormerCIDRsWithoutPods, cidr.String())
+		}
 	}
 	status.RequiredFeatures = slices.Clone(p.Features)
 	if p.IsSpecRecorded {
@@ -33,12 +36,17 @@ func formatEdits(status *PoolStatus, p pool.Pool) {
 	}
 }
 
-// parseEdits completes p, which has the written spec, from the status. If that spec has other addresses or another gateway than
+// parseEdits completes p, which has the written spec, from the status. If that spec has other addresses, gateway or nodeSubnets than
 // the last active one, it becomes p.Edit, and p is the pool as it was activated.
 func parseEdits(p *pool.Pool, status PoolStatus) {
 	for _, text := range status.FormerCIDRs {
-		if cidr, err := netip.ParsePrefix(text); err == nil {
-			p.FormerCIDRs = append(p.FormerCIDRs, cidr)
+		cidr, err := netip.ParsePrefix(text)
+		if err != nil {
+			continue
+		}
+		p.FormerCIDRs = append(p.FormerCIDRs, cidr)
+		if slices.Contains(status.FormerCIDRsWithoutPods, text) {
+			p.FormerCIDRsWithoutPods = append(p.FormerCIDRsWithoutPods, cidr)
 		}
 	}
 	p.Features = slices.Clone(status.RequiredFeatures)
@@ -57,7 +65,7 @@ func parseEdits(p *pool.Pool, status PoolStatus) {
 	replacesRefusedEdit := i >= 0 && p.Generation != p.Status.ObservedGeneration // so that taking it back stops no ADD
 	// An older collector activates a new gateway without recording it.
 	hasNewGateway := active.Gateway != p.Spec.Gateway && status.ActiveGeneration == p.Status.ObservedGeneration
-	if !active.HasSameAddresses(p.Spec) || hasNewGateway || replacesRefusedEdit {
+	if !active.HasSameAddresses(p.Spec) || hasNewGateway || active.NodeSubnets != p.Spec.NodeSubnets || replacesRefusedEdit {
 		p.Edit = &pool.Edit{Spec: p.Spec, Generation: p.Generation}
 		if i >= 0 && status.Conditions[i].ObservedGeneration == p.Generation {
 			p.Edit.Reason, p.Edit.Message = status.Conditions[i].Reason, status.Conditions[i].Message
