@@ -14,13 +14,17 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/internal/bridges"
 	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/agent/internal/podnetwork"
 	"github.com/allod/allod/agent/internal/probe/sockets"
 	"github.com/allod/allod/agent/node/hostcheck"
 	"github.com/allod/allod/agent/node/report"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/internal/subnets"
 	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
@@ -78,6 +82,7 @@ func (a *Agent) listHostChecks() []report.Check {
 			Run: hostcheck.HostPorts{Node: node, ReadRules: hostcheck.ReadHostPortRules}.Check,
 		},
 		{Name: "flannel", Condition: nodecheck.PodIPsPreserved, Reason: "FlannelLeftovers", Interval: often, Run: flannel.Check},
+		{Name: "bridges", Condition: nodecheck.BridgesFitSubnets, Reason: string(audit.BridgeMismatch), Interval: often, FailsBriefly: true, Run: a.checkBridges},
 		{
 			Name: "disk", Condition: nodecheck.DiskHasRoom, Reason: "DiskFull", Interval: seldom,
 			Run: func(context.Context) error { return hostcheck.Disks(folders) },
@@ -106,6 +111,37 @@ func (s *space) findRecord(ctx context.Context, addr netip.Addr) (r hostcheck.Re
 		}
 	}
 	return r
+}
+
+// checkBridges returns an error if the gateway of a bridge does not fit the node's blocks. The caches answer.
+func (a *Agent) checkBridges(ctx context.Context) error {
+	var node bridges.Node
+	cached := datastore.Query{MayBeStale: true}
+	for _, s := range a.spaces.list() {
+		pools, _ := s.recovery.Cache.Store().Pools.List(ctx, cached) // other checks report a cache that does not answer
+		if !slices.ContainsFunc(pools, func(e datastore.Entry[string, pool.Pool]) bool { return subnets.HasGatewayPerBlock(e.Value) }) {
+			continue
+		}
+		for _, e := range pools {
+			node.Pools = append(node.Pools, e.Value)
+		}
+		for _, e := range s.recovery.Cache.LastSeen() {
+			if e.Value.Affinity == block.Host(s.node) {
+				node.Own = append(node.Own, e.Key)
+			}
+		}
+		affinities, _ := s.recovery.Cache.Store().Affinities.List(ctx, cached)
+		for _, e := range affinities {
+			if e.Key.Owner != block.Host(s.node) && e.Value.State == datastore.Confirmed {
+				node.OfOthers = append(node.OfOthers, e.Key.CIDR)
+			}
+		}
+	}
+	mismatches, err := node.Inspect()
+	if len(mismatches) > 0 {
+		return errors.New(mismatches[0])
+	}
+	return err
 }
 
 // checkCompared returns an error until the node's addresses in these spaces are compared with the store.

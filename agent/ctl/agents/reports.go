@@ -28,6 +28,11 @@ func ReportsAbout(ctx context.Context, c *store.Cluster, nodes ...string) (map[s
 	return searchReports(ctx, c, func(object []byte) bool { return store.HasWord(object, nodes...) })
 }
 
+// ReportsWith is like Reports, but returns only the reports that may have a condition of this type.
+func ReportsWith(ctx context.Context, c *store.Cluster, conditionType string) (map[string]*v1alpha1.NodeReport, error) {
+	return searchReports(ctx, c, func(object []byte) bool { return store.HasWord(object, conditionType) })
+}
+
 func searchReports(ctx context.Context, c *store.Cluster, matches func(object []byte) bool) (map[string]*v1alpha1.NodeReport, error) {
 	byNode := map[string]*v1alpha1.NodeReport{}
 	err := c.Search(ctx, store.Selection{Kind: v1alpha1.KindNodeReport}, func(object []byte) error {

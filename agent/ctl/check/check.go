@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/netip"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -103,6 +104,9 @@ func (a Auditor) Audit(ctx context.Context, s snapshot.Snapshot) (view.Report, e
 		if err != nil {
 			return view.Report{}, err
 		}
+		if around.bridges, err = readBridgeFindings(ctx, c, s); err != nil {
+			return view.Report{}, err
+		}
 		return a.AuditCluster(ctx, c, s, around)
 	}
 	o, err := owners.ReadAll(ctx, a.Store, s, a.Progress, nil)
@@ -152,7 +156,7 @@ func (a Auditor) AuditCluster(ctx context.Context, c *store.Cluster, s snapshot.
 		}
 	}
 
-	found, err := migrate.AddFindings(ctx, c, s, append(objectFindings, ownerFindings...), !a.StartsNoPods, a.Progress)
+	found, err := migrate.AddFindings(ctx, c, s, slices.Concat(objectFindings, ownerFindings, around.bridges), !a.StartsNoPods, a.Progress)
 	if err != nil {
 		return view.Report{}, err
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
@@ -25,6 +26,7 @@ type Surroundings struct {
 	Collector     owners.Collector
 
 	services []*owners.Service // of all types
+	bridges  []audit.Finding   // only check has them here; status finds them in the NodeReports that it reads anyway
 }
 
 // ReadSurroundings lists each kind once, and shows the Nodes and pods to visit, unless that is nil. s must have been read

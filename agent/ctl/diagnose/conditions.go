@@ -43,6 +43,7 @@ func followsFromClusterIPs(c metav1.Condition) bool {
 var ofOtherParts = []string{
 	v1alpha1.ConditionPeersReachable, v1alpha1.ConditionNetworkPolicyEnforced,
 	nodecheck.ConntrackHasRoom, nodecheck.PodsConnected, nodecheck.ServicesReachable, nodecheck.HostPortsForwarded, nodecheck.PodIPsPreserved,
+	nodecheck.BridgesFitSubnets,
 }
 
 // listConditions returns the conditions of a node's current report. It adds the one that an older agent lacks.

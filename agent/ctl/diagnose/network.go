@@ -22,6 +22,7 @@ import (
 func (f Facts) completeNetwork(p *Part, earlier causes) {
 	f.addConditions(p, earlier, nodecheck.PodsConnected)
 	f.addConditions(p, earlier, nodecheck.PodIPsPreserved)
+	f.addConditions(p, earlier, nodecheck.BridgesFitSubnets)
 	if f.snapshot.err != nil {
 		p.Summary = p.addUnread(theRecords, f.snapshot.err)
 		return

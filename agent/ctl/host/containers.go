@@ -12,11 +12,13 @@ import (
 
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/internal/bridges"
 	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/direct/containers"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/kv"
 )
 
@@ -92,7 +94,26 @@ func (Machine) AuditInterfaces(ctx context.Context, path string, s snapshot.Snap
 	auditSpace := func(space snapshot.Snapshot) []audit.Finding {
 		return audit.Interfaces(space, uses[space.AddressSpace])
 	}
-	return snapshot.Gather(s.AsOf(s.At), auditSpace), unseen, nil
+	ofBridges, err := auditBridges(s)
+	return append(snapshot.Gather(s.AsOf(s.At), auditSpace), ofBridges...), unseen, err
+}
+
+// auditBridges returns the bridges of this host whose gateway does not fit its blocks.
+func auditBridges(s snapshot.Snapshot) (found []audit.Finding, _ error) {
+	host := bridges.Node{Pools: s.AllPools()}
+	host.Own = snapshot.Gather(s, func(space snapshot.Snapshot) (own []netip.Prefix) {
+		for _, b := range space.Blocks {
+			if b.Affinity.Type == block.HostAffinity {
+				own = append(own, b.CIDR)
+			}
+		}
+		return own
+	})
+	mismatches, err := host.Inspect()
+	for _, description := range mismatches {
+		found = append(found, audit.Bridge("this host", description))
+	}
+	return found, err
 }
 
 // mayBeOfOtherSpaces reports whether other address spaces have a record for each interface of m, while the space of m

@@ -14,6 +14,7 @@ const (
 	ServicesReachable  = "ServicesReachable"
 	HostPortsForwarded = "HostPortsForwarded"
 	PodIPsPreserved    = "PodIPsPreserved"
+	BridgesFitSubnets  = "BridgesFitSubnets"
 	ConntrackHasRoom   = "ConntrackHasRoom"
 	DiskHasRoom        = "DiskHasRoom"
 	ClockInSync        = "ClockInSync"
@@ -21,7 +22,7 @@ const (
 
 // Conditions returns the conditions about the machine.
 func Conditions() []string {
-	return []string{PodsConnected, ServicesReachable, HostPortsForwarded, PodIPsPreserved, ConntrackHasRoom, DiskHasRoom, ClockInSync}
+	return []string{PodsConnected, ServicesReachable, HostPortsForwarded, PodIPsPreserved, BridgesFitSubnets, ConntrackHasRoom, DiskHasRoom, ClockInSync}
 }
 
 // The starts of the messages that an agent logs when it cannot write its NodeReport. Released agents log them too.

@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package check
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/allod/allod/agent/ctl/agents"
+	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/subnets"
+)
+
+// readBridgeFindings returns what the node agents report about their bridges. Only an agent can see those.
+func readBridgeFindings(ctx context.Context, c *store.Cluster, s snapshot.Snapshot) (found []audit.Finding, _ error) {
+	if !slices.ContainsFunc(s.AllPools(), subnets.HasGatewayPerBlock) {
+		return nil, nil
+	}
+	reports, err := agents.ReportsWith(ctx, c, nodecheck.BridgesFitSubnets)
+	if err != nil && !store.IsForbidden(err) && !apierrors.IsNotFound(err) { // an older version has no NodeReports
+		return nil, c.Diagnose(err)
+	}
+	for _, node := range slices.Sorted(maps.Keys(reports)) {
+		if failed := meta.FindStatusCondition(reports[node].Status.Conditions, nodecheck.BridgesFitSubnets); failed != nil {
+			found = append(found, audit.Bridge("node "+node, failed.Message))
+		}
+	}
+	return found, nil
+}
