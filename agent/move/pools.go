@@ -12,6 +12,7 @@ import (
 	"go4.org/netipx"
 
 	"github.com/allod/allod/agent/internal/listing"
+	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -93,4 +94,11 @@ func (p *Plan) RefuseOldAgents(ctx context.Context, store Store, features []pool
 		}
 	}
 	return nil
+}
+
+// IsInUse reports whether an address of p is allocated. No advice may then be to delete the pool.
+func IsInUse(s snapshot.Snapshot, p pool.Pool) bool {
+	return slices.ContainsFunc(s.In(p.Spec.AddressSpace).Blocks, func(b snapshot.Block) bool {
+		return p.Spec.CIDR.Overlaps(b.CIDR) && b.Counts().Allocated > 0
+	})
 }

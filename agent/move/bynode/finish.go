@@ -5,6 +5,7 @@ package bynode
 import (
 	"context"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 
@@ -114,13 +115,26 @@ func (p *planner) planFlannelFinish(ctx context.Context) error {
 	}
 	p.Done = fmt.Sprintf(`the migration from flannel is finished. Delete Flannel's DaemonSet, which has no pods any more: "kubectl -n %s delete daemonset %s"`, p.flannel.Namespace, p.flannel.Name)
 	p.planCheckForNewNodes()
-	if p.hasSharedPools {
-		p.addEndStep("remove the record of the migration, and set autoAllocateBlocks: true, maxBlocksPerHost: 1", map[string]any{"strictAffinity": true, "autoAllocateBlocks": true, "maxBlocksPerHost": int64(1)})
-	} else {
+	p.planFlannelEnd()
+	return nil
+}
+
+// planFlannelEnd plans the removal of the record, and the settings that the cluster keeps.
+func (p *planner) planFlannelEnd() {
+	lacksNodeSubnets := slices.ContainsFunc(p.poolsMadeFor(p.source), func(made pool.Pool) bool { return !made.Spec.NodeSubnets })
+	switch {
+	case !p.hasSharedPools:
 		p.addEndStep("remove the record of the migration", nil)
 		p.Note("each node has a pool of its own; add a pool with vxlanMode for nodes that join later (docs/from-flannel.md)")
+	case lacksNodeSubnets: // an older version has begun the migration
+		p.addEndStep("remove the record of the migration, and set autoAllocateBlocks: true, maxBlocksPerHost: 1",
+			map[string]any{"strictAffinity": true, "autoAllocateBlocks": true, "maxBlocksPerHost": int64(1)})
+		p.Note("strictAffinity and maxBlocksPerHost stay set for all pools; docs/from-flannel.md says how to replace them with nodeSubnets")
+	default:
+		restored := maps.Clone(p.record.Before)
+		maps.DeleteFunc(restored, func(field string, _ any) bool { return field != "strictAffinity" && field != "autoAllocateBlocks" })
+		p.addEndStep("remove the record of the migration, and restore strictAffinity and autoAllocateBlocks", restored)
 	}
-	return nil
 }
 
 // obstaclesToFinish returns the reasons why the node agents could not take over from flanneld.

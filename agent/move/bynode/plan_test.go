@@ -282,3 +282,16 @@ func TestToLook(t *testing.T) {
 		t.Errorf("%d nodes, the first is %s", len(got), got[0].name)
 	}
 }
+
+func TestFlannelLeavesTheSettingsUnlessItsPoolNeedsThem(t *testing.T) {
+	for hasField, want := range map[bool]string{true: "restore strictAffinity", false: "maxBlocksPerHost: 1"} {
+		p := afterWidening(migration.Flannel, migration.Finish)
+		if !p.stored.Pools[0].Spec.NodeSubnets {
+			t.Fatal("the pool of the move lacks nodeSubnets")
+		}
+		p.stored.Pools[0].Spec.NodeSubnets = hasField // an older version has made it without
+		if p.planFlannelEnd(); !strings.Contains(p.text(), want) {
+			t.Errorf("got %q, want %q", p.text(), want)
+		}
+	}
+}

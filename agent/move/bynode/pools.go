@@ -26,7 +26,7 @@ func (s *survey) poolsMadeFor(source string) []pool.Pool {
 // canSharePools reports whether each network of Flannel can be one pool, with each node's range as a block
 // of it. Otherwise each range becomes a pool of its own. Once a move has created a pool, that choice stays.
 //
-// Shared pools need settings of the IPAMConfiguration that apply to every pool. So they are not used in a
+// Until the move ends, shared pools need settings of the IPAMConfiguration that apply to every pool. So they are not used in a
 // cluster that has other pools for pods.
 func (s *survey) canSharePools() bool {
 	if s.flannel == nil {
@@ -67,14 +67,14 @@ func (p *planner) poolFor(n *node, r hostlocal.Range) pool.Pool {
 	switch {
 	case p.hasSharedPools:
 		spec.CIDR = p.flannel.Networks[slices.IndexFunc(p.flannel.Networks, r.Subnet.Overlaps)]
-		spec.Gateway = pool.Gateway{Second: true}
+		spec.Gateway, spec.NodeSubnets = pool.Gateway{Second: true}, true
 	case p.cluster != nil:
 		spec.NodeSelector = selectorOf(n)
 	}
 	name := migration.PoolName(p.source, spec.CIDR)
 	switch stored, exists := p.stored.Pool(name); {
 	case exists && !stored.Deleting:
-		spec.CIDR, spec.Ranges = stored.Written().CIDR, stored.Written().Ranges
+		spec.CIDR, spec.Ranges, spec.NodeSubnets = stored.Written().CIDR, stored.Written().Ranges, stored.Written().NodeSubnets
 	case len(move.FindSurplus(r.Subnet, r.Gateway, r.Usable())) > 0:
 		spec.Ranges = []pool.AddressRange{move.NewRange(move.ShortName(n.Network), r.Usable())}
 		spec.Ranges[0].AssignmentMode = pool.Automatic
@@ -176,6 +176,9 @@ func (p *planner) refuseOverlaps(want pool.Pool) {
 			continue
 		}
 		action := `delete it with "allod-agent delete ippool/` + other.Name + `": the migration makes its own pool`
+		if move.IsInUse(p.stored, other) {
+			action = fmt.Sprintf(`it is in use; move its owners to a pool with other addresses first ("allod-agent show addresses --pool %s" lists them)`, other.Name)
+		}
 		if original := migration.OriginalCIDR(other, p.source); original.IsValid() && !original.Overlaps(want.Spec.CIDR) {
 			action = fmt.Sprintf("set its cidr back to %s", original)
 		}

@@ -15,6 +15,7 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -147,6 +148,9 @@ func (c *cluster) hasNothingOfAMove() {
 	}
 }
 
+const statefulSet = `{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {selector: {matchLabels: {app: db}},
+  template: {metadata: {labels: {app: db}}, spec: {containers: [{name: db, image: none}]}}}}`
+
 var _ = Describe("A cluster with Flannel", Ordered, func() {
 	var (
 		c            *cluster
@@ -154,6 +158,7 @@ var _ = Describe("A cluster with Flannel", Ordered, func() {
 		steady, each *visitors
 		kills        int
 	)
+	hasSettingsOfBefore := And(ContainSubstring(`"maxBlocksPerHost":7`), Not(ContainSubstring(`"strictAffinity":true`)), Not(ContainSubstring(`"autoAllocateBlocks":false`)))
 	all := func(state string) []string { return slices.Repeat([]string{state}, len(c.nodes)) }
 	// interrupted runs a command with a kill after each write. Pods come and go in each state of a node. If they
 	// did so after every kill, a task would find new addresses to record for ever.
@@ -212,7 +217,7 @@ var _ = Describe("A cluster with Flannel", Ordered, func() {
 		Expect(c.states("flannel")).To(Equal(all("waiting")))
 		c.hasNothingOfAMove()
 		Expect(must(c.Server.Kubectl(c.ctx, "get", "ipamconfiguration", "default", "-o", "jsonpath={.metadata.annotations}{.spec}"))).To(
-			And(ContainSubstring(`"maxBlocksPerHost":7`), Not(ContainSubstring("move-")), Not(ContainSubstring(`"strictAffinity":true`)), Not(ContainSubstring(`"autoAllocateBlocks":false`))))
+			And(hasSettingsOfBefore, Not(ContainSubstring("move-"))))
 		c.isClean(flannelNetwork)
 		c.nodes[1].addPod().reachesAll(old)
 	})
@@ -252,6 +257,29 @@ var _ = Describe("A cluster with Flannel", Ordered, func() {
 		Expect(c.changesOf("migrate", "flannel", "--finish")).To(BeEmpty())
 		Expect(c.changesOf("migrate", "flannel")).To(BeEmpty())
 		Expect(must(c.Core.CoreV1().Pods("").List(c.ctx, metav1.ListOptions{LabelSelector: ofMoves})).Items).To(BeEmpty())
+	})
+
+	It("leaves the settings as it found them, so a sticky pod on a small range of a LAN moves between nodes", func() {
+		Expect(must(c.Server.Kubectl(c.ctx, "get", "ipamconfiguration", "default", "-o", "jsonpath={.spec}"))).To(hasSettingsOfBefore)
+		Expect(c.Operator.Apply(c.ctx, lab.Pool("lan", "10.70.0.0/24", "assignmentMode: Manual, ranges: [{addresses: [10.70.0.100-10.70.0.120]}]"))).To(Succeed())
+		Expect(c.Server.Apply(c.ctx, []byte(statefulSet))).To(Succeed())
+		set := must(c.Core.AppsV1().StatefulSets(lab.Namespace).Get(c.ctx, "db", metav1.GetOptions{}))
+		var first fixture.IPs
+		for _, n := range c.nodes {
+			p := must(n.NewPod(c.ctx, metav1.ObjectMeta{
+				Name: "db-0", GenerateName: "db-", Annotations: map[string]string{"ipam.allod.io/networks": `{"lan": {"sticky": "Retain"}}`},
+				OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(set, appsv1.SchemeGroupVersion.WithKind("StatefulSet"))},
+			}))
+			Expect(p.Use(lab.Network{
+				Name: "lan", Main: fixture.Object{"type": "bridge", "bridge": "lan0"}, IPAM: fixture.Object{"ipv4Pools": []string{"lan"}, "routes": []string{}},
+			}, "net1")).To(Succeed())
+			Expect(p.Add(c.ctx)).To(Succeed())
+			if first == nil {
+				first = p.IPs
+			}
+			Expect(p.IPs).To(And(HaveLen(1), Equal(first)), n.Name)
+			Expect(p.Delete(c.ctx)).To(Succeed())
+		}
 	})
 
 	It("has changed no address, restarted no pod and lost no packet", func() {

@@ -43,7 +43,7 @@ var released, today = &version{name: "the released version"}, &version{name: "to
 var _ = BeforeSuite(func(ctx SpecContext) {
 	suite.BePatient(50 * time.Millisecond)
 
-	found, remove, err := fixture.FindPrograms(ctx, "test-upgrade", "ptp", "portmap", "macvlan")
+	found, remove, err := fixture.FindPrograms(ctx, "test-upgrade", "ptp", "portmap", "macvlan", "bridge")
 	DeferCleanup(remove)
 	Expect(err).NotTo(HaveOccurred())
 	today.Programs = found

@@ -20,9 +20,15 @@ import (
 var shellBlock = regexp.MustCompile("(?s)```sh\n(.*?)```")
 
 // commands returns the lines with these words in the shell blocks of docs/upgrade.md.
-func commands(words string) (script string) {
+func commands(words string) string {
 	GinkgoHelper()
-	page := must(os.ReadFile(filepath.Join(today.Root, "docs", "upgrade.md")))
+	return commandsIn("upgrade.md", words)
+}
+
+// commandsIn is commands for any page of the manual.
+func commandsIn(name, words string) (script string) {
+	GinkgoHelper()
+	page := must(os.ReadFile(filepath.Join(today.Root, "docs", name)))
 	for _, block := range shellBlock.FindAllSubmatch(page, -1) {
 		for line := range strings.Lines(string(block[1])) {
 			if strings.Contains(line, words) {
@@ -30,7 +36,7 @@ func commands(words string) (script string) {
 			}
 		}
 	}
-	Expect(script).NotTo(BeEmpty(), "docs/upgrade.md has no command with %q", words)
+	Expect(script).NotTo(BeEmpty(), "docs/%s has no command with %q", name, words)
 	return script
 }
 
