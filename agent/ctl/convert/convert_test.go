@@ -105,6 +105,11 @@ func TestConvert(t *testing.T) {
 				"IPAddressPool/a.b: spec.serviceAllocation.priority",
 			},
 		},
+		"other kinds in the file": {
+			manifest: "{apiVersion: v1, kind: Namespace, metadata: {name: lb}}\n" + metalLB("a", "addresses: [10.0.0.0/32]") + "---\n{apiVersion: apps/v1, kind: Deployment}",
+			ranges:   []string{"lb-10-0-0-0/a in 10.0.0.0/32 [10.0.0.0] Automatic"},
+			warnings: []string{"Namespace/lb of v1 is skipped", "Deployment/ of apps/v1 is skipped"},
+		},
 		"Cilium": {
 			manifest: cilium("v2", "a", `allowFirstLastIPs: "No", disabled: false, serviceSelector: {matchLabels: {io.kubernetes.service.namespace: shop, color: red}},
   blocks: [{cidr: 10.0.0.0/29}, {cidr: 10.0.0.10/31}, {start: 10.0.0.16, stop: 10.0.0.19}, {start: 10.0.0.30}, {cidr: "fd00::/126"}]`) +
@@ -168,7 +173,7 @@ func TestRefusals(t *testing.T) {
 		"spec.allowFirstLastIPs: unknown value":                       cilium("v2", "a", "allowFirstLastIPs: Never"),
 		"spec.serviceSelector: \"Is\" is not a valid":                 cilium("v2", "a", "serviceSelector: {matchExpressions: [{key: a, operator: Is}]}"),
 		"the addresses in 127.0.0.0/24 cannot become an IPPool":       metalLB("a", "addresses: [127.0.0.1/32]"),
-		"Service/web cannot be applied":                               "{apiVersion: v1, kind: Service, metadata: {name: web}}",
+		"ipam.allod.io/v1":                                            "{apiVersion: ipam.allod.io/v1, kind: IPPool, metadata: {name: web}}",
 	} {
 		if _, _, err := convertText(manifest); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want an error with %q", err, want)

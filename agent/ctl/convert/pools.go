@@ -9,11 +9,11 @@ import (
 	"math"
 	"net/netip"
 	"slices"
-	"strings"
 
 	"go4.org/netipx"
 	"k8s.io/apimachinery/pkg/labels"
 
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -23,7 +23,7 @@ const subnetBits4, subnetBits6 = 24, 64
 
 // Pools returns one IPPool for each subnet with addresses of the foreign pools. It is named after the subnet,
 // and its CIDR is the smallest that contains its ranges.
-func (c *Converter) Pools() (objects []v1alpha1.Object, err error) {
+func (c *Converter) Pools() ([]v1alpha1.Object, error) {
 	// Services try the ranges of a pool in the order of the list.
 	slices.SortFunc(c.sources, func(a, b *source) int {
 		return cmp.Or(cmp.Compare(cmp.Or(a.rank, math.MaxInt), cmp.Or(b.rank, math.MaxInt)), cmp.Compare(a.rules.Name, b.rules.Name))
@@ -31,17 +31,17 @@ func (c *Converter) Pools() (objects []v1alpha1.Object, err error) {
 	subnets := c.findSubnets()
 	var errs []error
 	for _, subnet := range subnets {
-		o := c.makePool(subnet)
+		o := c.makePool(migration.ConvertedPoolName(subnet), subnet)
 		if err := o.Validate(); err != nil {
 			errs = append(errs, fmt.Errorf("the addresses in %v cannot become an IPPool: %w", subnet, err))
 		}
-		objects, c.made = append(objects, o), append(c.made, o)
+		c.made = append(c.made, o)
 	}
 	for _, s := range c.sources {
 		c.warnOfChoice(s, subnets)
 		c.Warnings = append(c.Warnings, s.warnings...)
 	}
-	return objects, errors.Join(errs...)
+	return c.made, errors.Join(errs...)
 }
 
 // findSubnets returns sorted subnets that do not overlap, so that each interval lies in exactly one of them.
@@ -53,7 +53,7 @@ func (c *Converter) findSubnets() []netip.Prefix {
 			if interval.From().Is4() {
 				longest = subnetBits4
 			}
-			all = append(all, enclose(interval, longest))
+			all = append(all, migration.Enclose(append(interval.Prefixes(), netip.PrefixFrom(interval.From(), longest).Masked())...))
 		}
 	}
 	slices.SortFunc(all, netip.Prefix.Compare) // a subnet comes right before those that it contains
@@ -66,42 +66,39 @@ func (c *Converter) findSubnets() []netip.Prefix {
 	return subnets
 }
 
-// enclose returns the smallest CIDR that contains the interval and has at most the given length.
-func enclose(interval netipx.IPRange, longest int) netip.Prefix {
-	for bits := longest; ; bits-- {
-		if cidr := netip.PrefixFrom(interval.From(), bits).Masked(); cidr.Contains(interval.To()) {
-			return cidr
+// listRangesIn returns a range for each source with addresses in an area, and those sources.
+func (c *Converter) listRangesIn(area netip.Prefix) (ranges []pool.AddressRange, sources []*source) {
+	for _, s := range c.sources {
+		var b netipx.IPSetBuilder
+		b.AddPrefix(area)
+		b.Intersect(toSet(s.addresses))
+		inside, _ := b.IPSet() // both sets are valid
+		r := s.rules
+		r.AllowedUses = []pool.Use{pool.UseLoadBalancer}
+		for _, interval := range inside.Ranges() {
+			r.Addresses = append(r.Addresses, pool.IntervalOf(interval))
+		}
+		if len(r.Addresses) > 0 {
+			ranges, sources = append(ranges, r), append(sources, s)
 		}
 	}
+	return ranges, sources
 }
 
-// makePool returns the IPPool for the addresses in a subnet. It has the labels and annotations of its sources,
-// so that apply reports them like those of any other object.
-func (c *Converter) makePool(subnet netip.Prefix) *v1alpha1.IPPool {
-	words := strings.FieldsFunc(subnet.Addr().String(), func(r rune) bool { return r == '.' || r == ':' })
-	p := pool.Pool{Name: "lb-" + strings.Join(words, "-"), Spec: pool.Spec{AllowedUses: []pool.Use{pool.UseLoadBalancer}}}
-	var all []netipx.IPRange
-	var sourceLabels, sourceAnnotations labels.Set
-	for _, s := range c.sources {
-		r := s.rules
-		for _, interval := range s.addresses {
-			if subnet.Contains(interval.From()) {
-				r.Addresses = append(r.Addresses, pool.IntervalOf(interval))
-				all = append(all, interval)
-			}
-		}
-		if len(r.Addresses) == 0 {
-			continue
-		}
-		p.Spec.Ranges = append(p.Spec.Ranges, r)
-		sourceLabels, sourceAnnotations = labels.Merge(sourceLabels, s.meta.Labels), labels.Merge(sourceAnnotations, s.meta.Annotations)
-		c.Notes = append(c.Notes, fmt.Sprintf("%s becomes the range %s/%s %v", s.ref, p.Name, r.Name, r.Addresses))
-	}
-	all = toSet(all).Ranges()
-	p.Spec.CIDR = enclose(netipx.IPRangeFrom(all[0].From(), all[len(all)-1].To()), subnet.Addr().BitLen())
-	p.Spec = p.Spec.WithDefaults()
+// makePool returns a new IPPool for the addresses in an area, which has some.
+func (c *Converter) makePool(name string, area netip.Prefix) *v1alpha1.IPPool {
+	ranges, sources := c.listRangesIn(area)
+	spec := migration.JoinRanges(pool.Spec{CIDR: migration.Enclose(migration.AddressesOf(ranges...).Prefixes()...)}, ranges, nil)
+	return toObject(pool.Pool{Name: name, Spec: spec.WithDefaults()}, sources)
+}
+
+// toObject returns p with the labels and annotations of its sources, so that apply reports them like those of any
+// other object.
+func toObject(p pool.Pool, sources []*source) *v1alpha1.IPPool {
 	o := v1alpha1.FromPool(p)
-	o.Labels, o.Annotations = sourceLabels, sourceAnnotations
+	for _, s := range sources {
+		o.Labels, o.Annotations = labels.Merge(o.Labels, s.meta.Labels), labels.Merge(o.Annotations, s.meta.Annotations)
+	}
 	return o
 }
 

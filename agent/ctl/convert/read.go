@@ -27,7 +27,7 @@ type Converter struct {
 	Warnings, Notes []string
 
 	sources []*source
-	made    []*v1alpha1.IPPool // the results of Pools
+	made    []v1alpha1.Object // the result of Pools
 }
 
 // source is a foreign pool.
@@ -62,11 +62,11 @@ func Refuse(t metav1.TypeMeta, _ []byte) (isKnown bool, err error) {
 	return true, fmt.Errorf("kind: %s is not a kind of Allod; add --convert to make an IPPool of it", t.Kind)
 }
 
-// Read is a v1alpha1.ForeignReader. It skips the other kinds of MetalLB and Cilium with a warning, because
-// a pool and its advertisement are usually in one file.
+// Read is a v1alpha1.ForeignReader. It skips the other kinds that are not Allod's with a warning, because
+// a pool is usually in one file with its advertisement or its namespace.
 func (c *Converter) Read(t metav1.TypeMeta, object []byte) (isKnown bool, err error) {
 	group, _, _ := strings.Cut(t.APIVersion, "/")
-	if group != "metallb.io" && group != "cilium.io" {
+	if group == "" || t.Kind == "" || strings.EqualFold(group, v1alpha1.Group) {
 		return false, nil
 	}
 	var head metav1.PartialObjectMetadata

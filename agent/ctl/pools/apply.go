@@ -129,7 +129,7 @@ func runApply(cmd *cobra.Command, ds store.Opener, files []string, dryRun, conve
 		return err
 	}
 	if converts {
-		if err := mergeWithStored(ctx, st, &converter, output.NewProgress(cmd.ErrOrStderr())); err != nil {
+		if objects, err = mergeWithStored(ctx, st, &converter, objects, output.NewProgress(cmd.ErrOrStderr())); err != nil {
 			return cli.NothingChanged(err)
 		}
 	}
@@ -148,17 +148,15 @@ func runApply(cmd *cobra.Command, ds store.Opener, files []string, dryRun, conve
 	return errors.Join(reportApplied(cmd.OutOrStdout(), cmd.ErrOrStderr(), done, dryRun), err)
 }
 
-// mergeWithStored keeps the converted pools from replacing what earlier commands have stored under their names.
-func mergeWithStored(ctx context.Context, st store.Store, converter *convert.Converter, p *output.Progress) error {
+// mergeWithStored returns the objects, with converted pools that take nothing from the stored ones.
+func mergeWithStored(ctx context.Context, st store.Store, converter *convert.Converter, objects []v1alpha1.Object, p *output.Progress) ([]v1alpha1.Object, error) {
 	s, err := st.Snapshot(ctx, p)
 	p.Clear()
-	if _, isCluster := st.Cluster(); !isCluster && errors.Is(err, fs.ErrNotExist) {
-		return nil // apply creates the store
+	_, isCluster := st.Cluster()
+	if isNewStore := !isCluster && errors.Is(err, fs.ErrNotExist); err != nil && !isNewStore { // apply creates the store
+		return nil, err
 	}
-	if err != nil {
-		return err
-	}
-	return converter.MergeWithStored(s.AllPools())
+	return converter.MergeWithStored(objects, s.AllPools())
 }
 
 // toolDomains are the domains of the annotations that kubectl and Allod add by themselves, and of those

@@ -102,9 +102,10 @@ func (c Cluster) Find(ctx context.Context, pools []pool.Pool) (iter.Seq[ipam.Boo
 }
 
 // MayBeRecorded reports whether addr is in the pool, and may get a record. A router may run in a pod, and has the
-// gateway then.
+// gateway then. A pool for Services gives nobody an address outside its ranges, so that is left to other allocators.
 func MayBeRecorded(addr netip.Addr, p pool.Pool) bool {
-	return p.Spec.CIDR.Contains(addr) && permit.Request{}.Judge(p, addr, permit.InUse).Outcome == permit.Granted
+	isLeftToOthers := slices.Contains(p.Spec.AllowedUses, pool.UseLoadBalancer) && !p.Spec.Allows(pool.UseWorkload) && p.Spec.IsOutsideRanges(addr)
+	return p.Spec.CIDR.Contains(addr) && !isLeftToOthers && permit.Request{}.Judge(p, addr, permit.InUse).Outcome == permit.Granted
 }
 
 // podAddress is an address of a pod.

@@ -129,3 +129,16 @@ func TestTunnelUsesNeedTheNode(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
+
+func TestPoolForServicesLeavesTheRestToOthers(t *testing.T) {
+	spec := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24"), AllowedUses: []pool.Use{pool.UseLoadBalancer}}
+	spec.Ranges = []pool.AddressRange{{Addresses: []pool.Interval{"10.0.0.80/28"}}}
+	inRange, outside := netip.MustParseAddr("10.0.0.81"), netip.MustParseAddr("10.0.0.30")
+	if !MayBeRecorded(inRange, pool.Pool{Spec: spec}) || MayBeRecorded(outside, pool.Pool{Spec: spec}) {
+		t.Error("exactly the address that a Service could get must be recorded")
+	}
+	spec.Ranges[0].AllowedUses = []pool.Use{pool.UseWorkload}
+	if !MayBeRecorded(outside, pool.Pool{Spec: spec}) {
+		t.Error("a pool with pods must record all its addresses")
+	}
+}

@@ -16,11 +16,10 @@ import (
 // findRanges returns the ranges for Services that have this name and family, as "pool/range".
 func (ps pools) findRanges(name string, f pool.Family) (found []string) {
 	for _, p := range ps {
-		isMatch := func(r pool.AddressRange) bool {
-			return r.Name == name && slices.Contains(p.Spec.UsesOf(r), pool.UseLoadBalancer)
-		}
-		if p.Family() == f && slices.ContainsFunc(p.Spec.Ranges, isMatch) {
-			found = append(found, p.Name+"/"+name)
+		for _, r := range p.Spec.Ranges {
+			if p.Family() == f && annotation.IsServiceRangeNamed(r.Name, name) && slices.Contains(p.Spec.UsesOf(r), pool.UseLoadBalancer) {
+				found = append(found, p.Name+"/"+r.Name)
+			}
 		}
 	}
 	slices.Sort(found)
@@ -112,7 +111,7 @@ func (ps pools) isOutsideRequestedRanges(w wish, a netip.Addr) bool {
 			isPoolNamed := pools{p}.hasName(name)
 			switch {
 			case !isPoolNamed:
-				return name == r.Name
+				return annotation.IsServiceRangeNamed(r.Name, name)
 			case rangeName == "":
 				return isAutomatic
 			}

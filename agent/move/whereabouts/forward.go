@@ -41,7 +41,7 @@ func (s *Source) planForward(w *world) move.Plan {
 		t.addDirectionStep("record the migration in the IPAMConfiguration")
 	}
 	if afterRollback || len(w.newPools()) > 0 {
-		t.addStep("create disabled pools for "+cidrsOf(ranges), withoutPods, func(ctx context.Context, w *world) error {
+		t.addStep("create or widen the pools for "+cidrsOf(ranges)+"; they serve no pod yet", withoutPods, func(ctx context.Context, w *world) error {
 			return s.applyObjects(ctx, w.newPools())
 		})
 	}
@@ -95,8 +95,8 @@ func (s *Source) applyObjects(ctx context.Context, objects []v1alpha1.Object) er
 // these are its disabled pool, if that is missing or has another gateway or other ranges, and its missing reservation.
 func (w *world) newPools() (objects []v1alpha1.Object) {
 	for _, r := range filter(w.rangesInUse(), func(r *addrRange) bool { return !r.mayHaveServed() }) {
-		if r.pool == nil || r.pool.Spec.Gateway != r.spec.Gateway || !r.pool.Spec.HasSameAddresses(r.spec) {
-			objects = append(objects, v1alpha1.FromPool(r.wantedPool(asDisabled)))
+		if want := r.wantedPool(asDisabled); r.pool == nil || r.pool.Spec.Gateway != want.Spec.Gateway || !r.pool.Spec.HasSameAddresses(want.Spec) {
+			objects = append(objects, v1alpha1.FromPool(want))
 		}
 		if want := r.wantedReservation(beforeFinish); len(want.CIDRs) > 0 && w.reservedCIDRs(want.Name) == nil {
 			objects = append(objects, v1alpha1.FromReservation(want))
@@ -148,6 +148,9 @@ func (w *world) checkNoIPPoolAt(stages ...stage) error {
 	for _, r := range w.rangesInUse() {
 		if r.pool == nil || r.hasIPPoolAt(stages...) {
 			return fmt.Errorf("the range %s of whereabouts has changed meanwhile", r)
+		}
+		if r.isShared() && r.pool.Spec.CIDR != r.spec.CIDR {
+			return fmt.Errorf(`pool %s is not widened to %s yet; "allod-agent status" says why`, r.poolName(), r.spec.CIDR)
 		}
 	}
 	return obstaclesError(w.unparsable)

@@ -132,15 +132,17 @@ func (w *world) reviewRange(plan *move.Plan, r *addrRange) {
 		return
 	}
 	for _, p := range w.foreignPools(r) {
-		plan.Refuse("IPPool "+p.Name+" of Allod", fmt.Sprintf("its range %s overlaps %s, which needs a pool of its own", p.Spec.CIDR, r.cidr),
-			"delete the pool; if an earlier run has made it, use --rollback")
+		plan.Refuse("IPPool "+p.Name+" of Allod", fmt.Sprintf("its range %s overlaps %s, and pools cannot overlap", p.Spec.CIDR, r.cidr), w.adviseOnForeignPool(r, p))
+	}
+	if r.isShared() {
+		r.reviewSharing(plan)
 	}
 	if r.pool != nil && r.pool.Deleting && w.direction != migration.Rollback {
 		plan.Refuse("IPPool "+r.poolName()+" of Allod", "it is being deleted", "use --rollback, and move again")
 	}
 	// reviewNetwork has refused a gateway outside the range already.
 	if gateway := first.gatewayIn(r.cidr); !gateway.IsValid() || r.cidr.Contains(gateway) {
-		if err := r.wantedPool(asDisabled).Validate(); err != nil {
+		if err := r.wantedPool(asEnabled).Validate(); err != nil {
 			plan.Refuse(first.String(), fmt.Sprintf("%s cannot be a pool: %s", r.cidr, strings.ReplaceAll(err.Error(), "\n", "; ")), "give the network another range or gateway")
 		}
 	}

@@ -20,10 +20,15 @@ const (
 	asEnabled  = false
 )
 
-// wantedPool returns the pool for r.
+// wantedPool returns the pool for r. A shared pool is closed to pods by the lack of their ranges.
 func (r *addrRange) wantedPool(disabled bool) pool.Pool {
 	p := pool.Pool{Name: r.poolName(), Spec: r.spec}
-	p.Spec.Disabled = disabled
+	switch {
+	case !r.isShared():
+		p.Spec.Disabled = disabled
+	case disabled:
+		p.Spec = withoutPodRanges(r.spec)
+	}
 	return p
 }
 
@@ -38,6 +43,9 @@ func (r *addrRange) planSpec() pool.Spec {
 	}
 	if !r.mayHaveServed() && len(r.networks) > 0 {
 		spec.Gateway = pool.Gateway{Addr: r.networks[0].gatewayIn(r.cidr)}
+	}
+	if r.isShared() {
+		return r.planSharedSpec(spec)
 	}
 	isClosing := r.pool != nil && r.hasIPPoolAt(closed)
 	isLimited := func(n *network) bool { return !n.spanIn(r.cidr).covers(r.cidr, spec.Gateway.Addr) }
@@ -79,7 +87,7 @@ func (r *addrRange) addRanges(existing []pool.AddressRange, networks []*network)
 		addrs *netipx.IPSet
 	}
 	var pieces []piece
-	taken := addressesOf(existing)
+	taken := migration.AddressesOf(existing...)
 	for _, n := range networks {
 		name, rest := move.ShortName(n.ref.name), subtract(n.spanIn(r.cidr).usable, taken)
 		var split []piece
@@ -97,22 +105,12 @@ func (r *addrRange) addRanges(existing []pool.AddressRange, networks []*network)
 	ranges := slices.Clone(existing)
 	for _, p := range pieces {
 		name := p.name
-		for i := 2; slices.ContainsFunc(ranges, func(other pool.AddressRange) bool { return other.Name == name }); i++ {
+		for i := 2; migration.HasRangeNamed(ranges, name); i++ {
 			name = fmt.Sprintf("%s-%d", p.name, i)
 		}
 		ranges = append(ranges, move.NewRange(name, p.addrs))
 	}
 	return ranges
-}
-
-func addressesOf(ranges []pool.AddressRange) *netipx.IPSet {
-	var b netipx.IPSetBuilder
-	for _, r := range ranges {
-		for _, interval := range r.Intervals() {
-			b.AddRange(interval)
-		}
-	}
-	return setOf(&b)
 }
 
 func subtract(from, removed *netipx.IPSet) *netipx.IPSet {
@@ -132,7 +130,7 @@ func (r *addrRange) isWiderFor(n *network) bool {
 	usable := n.spanIn(r.cidr).usable
 	offered := r.usableAddrs(afterFinish)
 	if len(r.spec.Ranges) > 0 {
-		offered = addressesOf(filter(r.spec.Ranges, func(a pool.AddressRange) bool { return slices.ContainsFunc(a.Intervals(), usable.OverlapsRange) }))
+		offered = migration.AddressesOf(filter(r.spec.Ranges, func(a pool.AddressRange) bool { return slices.ContainsFunc(a.Intervals(), usable.OverlapsRange) })...)
 	}
 	return slices.ContainsFunc(move.FindSurplus(r.cidr, r.spec.Gateway.Addr, usable), offered.OverlapsPrefix)
 }
@@ -167,7 +165,7 @@ func (r *addrRange) usableAddrs(wayBack bool) *netipx.IPSet {
 // would get such a slice with an empty IPPool, so Allod must not have assigned its addresses. For a pool without
 // ranges it also has the addresses that no network hands out, such as those whose offset whereabouts cannot read.
 func (r *addrRange) wantedReservation(wayBack bool) pool.Reservation {
-	reservation := pool.Reservation{Name: r.poolName(), AddressSpace: r.space}
+	reservation := pool.Reservation{Name: r.ownName(), AddressSpace: r.space}
 	if len(r.spec.Ranges) > 0 {
 		reservation.CIDRs = subtract(r.usableAddrs(afterFinish), r.usableAddrs(wayBack)).Prefixes()
 	} else {

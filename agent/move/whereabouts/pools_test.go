@@ -256,7 +256,7 @@ func TestWidenedPoolStaysThePoolOfTheMove(t *testing.T) {
 	added := newObject(v1alpha1.Resource(v1alpha1.KindBlock), v1alpha1.KindBlock, ref{name: "10-1-1-0-26"})
 	added.Object["spec"] = map[string]any{"cidr": "10.1.1.0/26"}
 	source := &Source{api: fake.NewSimpleDynamicClient(runtime.NewScheme(), added)}
-	if blocks, err := source.listRecords(t.Context(), v1alpha1.KindBlock, s.world().rangesToReturn()); err != nil || len(blocks) != 1 {
+	if blocks, err := source.listRecords(t.Context(), v1alpha1.KindBlock, s.world()); err != nil || len(blocks) != 1 {
 		t.Errorf("a rollback deletes %d blocks of the added part, want 1: %v", len(blocks), err)
 	}
 

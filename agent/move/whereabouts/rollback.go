@@ -16,6 +16,7 @@ import (
 	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
@@ -40,9 +41,10 @@ func (s *Source) planRollback(w *world) move.Plan {
 		t.addDirectionStep("record the rollback in the IPAMConfiguration")
 	}
 	if len(w.poolsToDisable()) > 0 {
-		t.addStep("disable the pools; new pods wait from now on", withoutPods, func(ctx context.Context, w *world) error { return s.applyObjects(ctx, w.poolsToDisable()) })
+		t.addStep("disable the pools for pods; new pods wait from now on", withoutPods, func(ctx context.Context, w *world) error { return s.applyObjects(ctx, w.poolsToDisable()) })
 	}
-	if len(pools) > 0 {
+	hasSharedPool := slices.ContainsFunc(w.rangesToReturn(), (*addrRange).isShared)
+	if len(pools) > 0 || hasSharedPool {
 		t.addStep("write Allod's allocations into the closed IPPools, and delete Allod's blocks", withoutPods, s.handBack)
 	}
 	if len(pools)+len(reservations) > 0 {
@@ -56,11 +58,16 @@ func (s *Source) planRollback(w *world) move.Plan {
 			return s.writeObjects(ctx, definitionResource, w.withoutSavedConfig(restoreConfig))
 		})
 	}
+	if hasSharedPool {
+		t.addStep("narrow the pools that go on serving Services", withoutPods, func(ctx context.Context, w *world) error {
+			return s.applyObjects(ctx, w.sharedPoolsToNarrow())
+		})
+	}
 	t.addEndStep()
 	return plan
 }
 
-// rangesToReturn returns the ranges with a pool that a rollback deletes.
+// rangesToReturn returns the ranges with a pool that a rollback deletes, or leaves to its Services.
 func (w *world) rangesToReturn() []*addrRange {
 	return filter(w.ranges, func(r *addrRange) bool { return r.pool != nil && !r.isFinished() })
 }
@@ -68,20 +75,27 @@ func (w *world) rangesToReturn() []*addrRange {
 // objectsToDelete names the pools and the reservations that a rollback deletes.
 func (w *world) objectsToDelete() (pools, reservations []string) {
 	for _, r := range filter(w.ranges, func(r *addrRange) bool { return !r.isFinished() }) {
-		if r.pool != nil {
+		names := []string{r.ownName()}
+		if !r.isShared() { // The guard is deleted with its pool, unless a late write of the collector has brought it back.
+			names = append(names, pool.GuardName(r.poolName()))
+		}
+		if r.pool != nil && !r.isShared() {
 			pools = append(pools, r.poolName())
 		}
-		// The guard is deleted with its pool, unless a late write of the collector has brought it back.
-		names := []string{r.poolName(), pool.GuardName(r.poolName())}
 		reservations = append(reservations, filter(names, func(name string) bool { return w.reservedCIDRs(name) != nil })...)
 	}
 	return pools, reservations
 }
 
-// poolsToDisable returns a disabled copy of each enabled pool that a rollback deletes.
+// poolsToDisable returns a copy of each pool of a rollback that may still serve pods, closed to them.
 func (w *world) poolsToDisable() (objects []v1alpha1.Object) {
-	for _, r := range filter(w.rangesToReturn(), (*addrRange).isEnabled) {
-		objects = append(objects, v1alpha1.FromPool(r.wantedPool(asDisabled)))
+	hasNeedlessGateway := func(r *addrRange) bool { return r.isShared() && r.pool.HasGateway() }
+	for _, r := range filter(w.rangesToReturn(), func(r *addrRange) bool { return r.isEnabled() || hasNeedlessGateway(r) }) {
+		closed := r.wantedPool(asDisabled)
+		if r.isShared() { // It cannot lose its gateway later, when it is narrowed.
+			closed.Spec.CIDR, closed.Spec.Gateway = r.pool.Spec.CIDR, pool.Gateway{}
+		}
+		objects = append(objects, v1alpha1.FromPool(closed))
 	}
 	return objects
 }
@@ -116,7 +130,8 @@ func (w *world) reviewRollback(plan *move.Plan) {
 	for _, r := range filter(w.rangesInUse(), func(r *addrRange) bool { return r.hasIPPoolAt(closed, booked, returned) }) {
 		for _, p := range w.foreignPools(r) {
 			if !slices.ContainsFunc(w.rangesToReturn(), func(o *addrRange) bool { return o.poolName() == p.Name }) {
-				plan.Refuse("IPPool "+p.Name+" of Allod", fmt.Sprintf("it overlaps %s, so Allod and whereabouts would both allocate its addresses", r.cidr), "delete the pool")
+				plan.Refuse("IPPool "+p.Name+" of Allod", fmt.Sprintf("it overlaps %s, so Allod and whereabouts would both allocate its addresses", r.cidr),
+					"narrow the pool, or move its owners to another pool and retire it (docs/pools.md)")
 			}
 		}
 	}
@@ -145,6 +160,7 @@ func (w *world) ipPoolsForRollback(blocksIn func(space string) []snapshot.Block)
 			targets := r.ipPoolsFor(place.Addr, o.Network)
 			switch {
 			case w.hasPodEnded(place.Slot): // the address becomes free
+			case r.isShared() && place.Slot.Type == block.LoadBalancer:
 			case o.Pod == "":
 				obstacles = append(obstacles, move.Obstacle{
 					Object: "address " + place.Addr.String(), What: fmt.Sprintf("it belongs to %s, and whereabouts knows only pods", snapshot.OwnerOf(place.Slot)),
@@ -189,20 +205,23 @@ func (r *addrRange) ipPoolsFor(a netip.Addr, networkName string) []*ipPool {
 //     same object to go on. So the pending affinities are deleted first. The block of a confirmed one exists.
 //   - A request that writes a block makes the deletion of that block fail, and the step begins again.
 //
+// A shared pool loses its blocks too, because nothing else stops such a request. Services keep their addresses by
+// their status, from which the collector records them again.
+//
 // No address is released, because such a request could get the address while its pod runs (INV-1).
 func (s *Source) handBack(ctx context.Context, w *world) error {
 	ranges := w.rangesToReturn()
 	if i := slices.IndexFunc(ranges, (*addrRange).isEnabled); i >= 0 {
 		return fmt.Errorf("the pool %s was enabled meanwhile", ranges[i].poolName())
 	}
-	affinities, err := s.listRecords(ctx, v1alpha1.KindAffinity, ranges)
+	affinities, err := s.listRecords(ctx, v1alpha1.KindAffinity, w)
 	if err != nil {
 		return err
 	}
 	if err := s.deleteRecords(ctx, v1alpha1.KindAffinity, filter(affinities, isUnconfirmed)); err != nil {
 		return err
 	}
-	objects, err := s.listRecords(ctx, v1alpha1.KindBlock, ranges)
+	objects, err := s.listRecords(ctx, v1alpha1.KindBlock, w)
 	if err != nil {
 		return err
 	}
@@ -222,7 +241,7 @@ func (s *Source) handBack(ctx context.Context, w *world) error {
 	}
 	// The pools are marked before their blocks are deleted. A node agent takes a missing block for the loss of
 	// a restored store, and would record its pods again in a pool that is only disabled.
-	for _, r := range ranges {
+	for _, r := range filter(ranges, func(r *addrRange) bool { return !r.isShared() }) {
 		if err := s.store.MarkDeleted(ctx, r.poolName()); err != nil {
 			return err
 		}
@@ -256,8 +275,9 @@ func spaceOfRecord(o *unstructured.Unstructured) string {
 	return o.GetLabels()[v1alpha1.LabelAddressSpace]
 }
 
-// listRecords returns the blocks or affinities in the ranges.
-func (s *Source) listRecords(ctx context.Context, kind string, ranges []*addrRange) (records []*unstructured.Unstructured, err error) {
+// listRecords returns the blocks or affinities that a rollback deletes.
+func (s *Source) listRecords(ctx context.Context, kind string, w *world) (records []*unstructured.Unstructured, err error) {
+	ranges := w.rangesToReturn()
 	isListed := map[schema.GroupVersionResource]bool{}
 	for _, r := range ranges {
 		resource := resourceOf(kind, r.space)
@@ -274,7 +294,9 @@ func (s *Source) listRecords(ctx context.Context, kind string, ranges []*addrRan
 	return filter(records, func(o *unstructured.Unstructured) bool {
 		text, _, _ := unstructured.NestedString(o.Object, "spec", "cidr")
 		cidr, _ := netip.ParsePrefix(text)
-		return slices.ContainsFunc(ranges, func(r *addrRange) bool { return r.space == spaceOfRecord(o) && r.servedCIDR().Overlaps(cidr) })
+		return slices.ContainsFunc(ranges, func(r *addrRange) bool {
+			return r.space == spaceOfRecord(o) && r.servedCIDR().Overlaps(cidr) && !w.isLeftToServices(r, cidr)
+		})
 	}), nil
 }
 
@@ -319,8 +341,13 @@ func parseBlock(o *unstructured.Unstructured) (snapshot.Block, error) {
 }
 
 func (s *Source) reopenIPPools(ctx context.Context, w *world) error {
-	if ranges := w.rangesToReturn(); len(ranges) > 0 {
-		return fmt.Errorf("the pool %s still exists", ranges[0].poolName())
+	for _, r := range w.rangesToReturn() {
+		if !r.isShared() || r.isEnabled() {
+			return fmt.Errorf("the pool %s may still serve pods", r.poolName())
+		}
+	}
+	if late, _ := w.ipPoolsForRollback(func(space string) []snapshot.Block { return w.allod.In(space).Blocks }); len(late) > 0 {
+		return fmt.Errorf("a pod has got an address from Allod after its allocations were written into IPPool %s; repeat the command", late[0].GetName())
 	}
 	pools, stale, missing := w.objectsForReopening()
 	if err := s.deleteObjects(ctx, guardResource, stale); err != nil {

@@ -82,9 +82,9 @@ func (n *network) sharesSubnetWith(other *network) bool {
 	return slices.ContainsFunc(other.spans, func(s span) bool { return n.spanIn(s.cidr).usable != nil })
 }
 
-// madePools returns the pools that a move from whereabouts has made, in all address spaces.
+// madePools returns the pools that a move from whereabouts has made, in all address spaces, without the shared ones.
 func (w *world) madePools() []pool.Pool {
 	return filter(w.allod.AllPools(), func(p pool.Pool) bool {
-		return migration.SourceOf(p) == migration.Whereabouts && p.Spec.AssignmentMode == pool.Manual
+		return migration.SourceOf(p) == migration.Whereabouts && p.Spec.AssignmentMode == pool.Manual && !hasServiceRanges(p)
 	})
 }

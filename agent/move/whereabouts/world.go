@@ -84,6 +84,14 @@ func (r *addrRange) String() string {
 }
 
 func (r *addrRange) poolName() string {
+	if r.pool != nil {
+		return r.pool.Name
+	}
+	return r.ownName()
+}
+
+// ownName is the name of the reservation for r, and of a pool that the move makes for it.
+func (r *addrRange) ownName() string {
 	return migration.PoolNameIn(r.space, migration.Whereabouts, r.cidr)
 }
 
@@ -235,13 +243,14 @@ func (w *world) buildRanges() {
 		}
 	}
 	for _, p := range w.madePools() {
-		i := slices.IndexFunc(w.ranges, func(r *addrRange) bool { return r.poolName() == p.Name })
+		i := slices.IndexFunc(w.ranges, func(r *addrRange) bool { return r.ownName() == p.Name })
 		if i < 0 {
 			i = len(w.ranges)
 			w.ranges = append(w.ranges, &addrRange{space: p.Spec.AddressSpace, cidr: migration.OriginalCIDR(p, migration.Whereabouts)})
 		}
 		w.ranges[i].pool = &p
 	}
+	w.addSharedPools()
 	slices.SortStableFunc(w.ranges, compareRanges)
 	for _, r := range w.ranges {
 		r.ipPools = filter(w.ipPools, func(p *ipPool) bool { return r.overlaps(p.space, p.cidr) })
@@ -269,7 +278,7 @@ func (w *world) ipPoolsAt(ranges []*addrRange, stages ...stage) []*ipPool {
 func (w *world) rewriteNetwork(n *network) (string, error) {
 	return n.rewriteForAllod(n.space, func(s span) []string {
 		r := filter(w.rangesInUse(), func(r *addrRange) bool { return r.overlaps(n.space, s.cidr) })[0]
-		return move.ListReferences(r.wantedPool(asEnabled), s.usable)
+		return move.ListReferences(r.wantedPool(asEnabled), s.usable) // reviewSharing refuses addresses of Services
 	})
 }
 
@@ -278,9 +287,9 @@ func (r *addrRange) hasIPPoolAt(stages ...stage) bool {
 	return slices.ContainsFunc(r.ipPools, func(p *ipPool) bool { return slices.Contains(stages, p.stage) })
 }
 
-// isEnabled reports whether the pool may be handing out addresses.
+// isEnabled reports whether the pool may be handing out addresses to pods.
 func (r *addrRange) isEnabled() bool {
-	return r.pool != nil && !r.pool.Spec.Disabled && !r.pool.Deleting
+	return r.pool != nil && !r.pool.Spec.Disabled && !r.pool.Deleting && (!r.isShared() || hasPodRanges(*r.pool))
 }
 
 // mayHaveServed reports whether Allod may have allocations in r of which whereabouts does not know.
@@ -302,7 +311,7 @@ func (r *addrRange) isFinished() bool {
 }
 
 func (w *world) isServing(r *addrRange) bool {
-	return r.pool != nil && snapshot.Standings(w.allod.In(r.space).Pools)[r.poolName()].Serves()
+	return r.isEnabled() && snapshot.Standings(w.allod.In(r.space).Pools)[r.poolName()].Serves()
 }
 
 // isServingAll reports whether the pool serves, and has the ranges of all networks of r in effect.

@@ -7,6 +7,7 @@ package whereabouts
 import (
 	"context"
 	"fmt"
+	"net/netip"
 	"strings"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -109,5 +110,48 @@ func sharedSubnetSpecs(c *cluster) {
 		Expect(c.operator.Must(c.ctx, "", "migrate", "status", "whereabouts")).To(MatchRegexp(`\(red\) +finished`))
 		fill(blue)
 		fill(red, 64)
+	})
+
+	It("shares a pool with MetalLB's range of the same name, which serves its Services through a rollback", func() {
+		c.startCollector()
+		const metalLB = `{apiVersion: metallb.io/v1beta1, kind: IPAddressPool, metadata: {name: api}, spec: {addresses: [10.61.0.80-10.61.0.90]}}`
+		suite.Must(c.operator.Must(c.ctx, metalLB, "apply", "--convert", "-f", "-"))
+		var ofServices []string
+		addService := func() {
+			GinkgoHelper()
+			name := fmt.Sprint("web-", len(ofServices))
+			Expect(c.server.Apply(c.ctx, fmt.Appendf(nil, `{apiVersion: v1, kind: Service, metadata: {name: %s, namespace: default, annotations: {ipam.allod.io/ipv4pools: api}},
+				spec: {type: LoadBalancer, loadBalancerClass: ipam.allod.io/loadbalancer, ports: [{port: 80}]}}`, name))).To(Succeed())
+			var ip string
+			Eventually(func() string {
+				ip = suite.Must(c.server.Kubectl(c.ctx, "get", "service", name, "-o", "jsonpath={.status.loadBalancer.ingress[*].ip}"))
+				return ip
+			}).Should(MatchRegexp(`^10\.61\.0\.(8.|90)$`))
+			Expect(ofServices).NotTo(ContainElement(ip))
+			ofServices = append(ofServices, ip)
+			for _, ip := range ofServices {
+				Expect(c.operator.Holdings(c.ctx)).To(ContainElement(HaveField("Address", netip.MustParseAddr(ip))), "breaks INV-2")
+			}
+		}
+		addService()
+		api := newNetwork("api", "", 62, 65)
+		api.config = strings.ReplaceAll(api.config, "10.60.", "10.61.")
+		c.define(api.name, api.config)
+		_, last, err := start(1, api, api.config)
+		Expect(last, err).To(Equal(62))
+
+		c.mustRun(run{})
+		Expect(c.configOf(api)).To(ContainSubstring(`"lb-10-61-0-0/api"`))
+		c.end(fill(api, 63, 64, 65)[64])
+		addService()
+
+		c.mustRun(run{}, "--rollback")
+		c.end(fill(api, 64)[64])
+		addService()
+
+		c.mustRun(run{})
+		c.mustRun(run{}, "--finish")
+		fill(api, 64)
+		addService()
 	})
 }

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package migration
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"go4.org/netipx"
+
+	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/plaintext"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// Pools cannot overlap, and a LAN often has a range of whereabouts beside one of MetalLB. So the migration from
+// whereabouts and "apply --convert" add their ranges to the pool that the other has made. The use of a range tells
+// whose it is.
+
+// ConvertedPoolName names the pool that "apply --convert" makes for the addresses in a subnet.
+func ConvertedPoolName(subnet netip.Prefix) string {
+	words := strings.FieldsFunc(subnet.Addr().String(), func(r rune) bool { return r == '.' || r == ':' })
+	return "lb-" + strings.Join(words, "-")
+}
+
+// IsConverted reports whether "apply --convert" has made p. It appends a number to a name that is taken.
+func IsConverted(p pool.Pool) bool {
+	for _, cidr := range append([]netip.Prefix{p.Spec.CIDR}, p.FormerCIDRs...) {
+		for bits := range cidr.Bits() + 1 {
+			name := ConvertedPoolName(netip.PrefixFrom(cidr.Addr(), bits).Masked())
+			if p.Name == name || p.Name == fmt.Sprint(name, "-", bits) {
+				return len(p.Written().Ranges) > 0
+			}
+		}
+	}
+	return false
+}
+
+// IsImported reports whether one of the two imports has made p, in a form that can have the ranges of both.
+func IsImported(p pool.Pool) bool {
+	return p.Spec.AddressSpace == "" && len(p.Written().Ranges) > 0 && (IsConverted(p) || SourceOf(p) == Whereabouts)
+}
+
+// CanShare reports whether p is imported, and the operator has not restricted it since. A restriction would also apply
+// to the ranges that the other import adds.
+func CanShare(p pool.Pool) bool {
+	s := p.Written()
+	return IsImported(p) && s.NodeSelector == "" && s.NamespaceSelector == "" && !s.NodeSubnets
+}
+
+// SplitRanges returns the ranges of s that are for Services, and the others. All name their uses.
+func SplitRanges(s pool.Spec) (forServices, forPods []pool.AddressRange) {
+	for _, r := range s.Ranges {
+		r.AllowedUses = slices.Clone(s.UsesOf(r))
+		if slices.Contains(r.AllowedUses, pool.UseLoadBalancer) {
+			forServices = append(forServices, r)
+		} else {
+			forPods = append(forPods, r)
+		}
+	}
+	return forServices, forPods
+}
+
+// JoinRanges returns s with these ranges, which are as [SplitRanges] returns them. The result does not depend on which
+// import came first: the pool as such is for pods if it has a range for them, and for Services otherwise.
+func JoinRanges(s pool.Spec, forServices, forPods []pool.AddressRange) pool.Spec {
+	switch {
+	case len(forPods) == 0:
+		s.AllowedUses = []pool.Use{pool.UseLoadBalancer}
+	case slices.Contains(s.AllowedUses, pool.UseLoadBalancer):
+		s.AllowedUses = []pool.Use{pool.UseWorkload}
+	}
+	s.Ranges = slices.Concat(forPods, forServices)
+	for i, r := range s.Ranges {
+		if slices.Equal(r.AllowedUses, s.AllowedUses) {
+			s.Ranges[i].AllowedUses = nil
+		}
+	}
+	return s
+}
+
+// HasRangeNamed reports whether one of the ranges has exactly this name.
+func HasRangeNamed(ranges []pool.AddressRange, name string) bool {
+	return slices.ContainsFunc(ranges, func(r pool.AddressRange) bool { return r.Name == name })
+}
+
+// AddressesOf returns the addresses of the ranges.
+func AddressesOf(ranges ...pool.AddressRange) *netipx.IPSet {
+	var b netipx.IPSetBuilder
+	for _, r := range ranges {
+		for _, interval := range r.Intervals() {
+			b.AddRange(interval)
+		}
+	}
+	set, _ := b.IPSet() // only invalid intervals cause errors
+	return set
+}
+
+// Enclose returns the smallest CIDR that contains all of cidrs. There must be some, and all of one family.
+func Enclose(cidrs ...netip.Prefix) netip.Prefix {
+	all := cidrs[0]
+	for _, cidr := range cidrs {
+		for all.Bits() > 0 && (all.Bits() > cidr.Bits() || !all.Contains(cidr.Addr())) {
+			all = netip.PrefixFrom(all.Addr(), all.Bits()-1).Masked()
+		}
+	}
+	return all
+}
+
+// FormatRangeEdit returns the command that adds ranges to p, a pool that no import may change. The pool's other ranges
+// give their addresses up. A pool without ranges gets one for the rest of its CIDR.
+func FormatRangeEdit(p pool.Pool, added []pool.AddressRange) string {
+	spec := p.Written()
+	had := spec.Ranges
+	if had == nil {
+		had = []pool.AddressRange{{Addresses: []pool.Interval{pool.IntervalOf(netipx.RangeOfPrefix(spec.CIDR))}}}
+	}
+	spec.Ranges = nil
+	for _, r := range had {
+		var b netipx.IPSetBuilder
+		b.AddSet(AddressesOf(r))
+		b.RemoveSet(AddressesOf(added...))
+		rest, _ := b.IPSet() // both sets are valid
+		r.Addresses = nil
+		for _, interval := range rest.Ranges() {
+			r.Addresses = append(r.Addresses, pool.IntervalOf(interval))
+		}
+		if r.Addresses != nil {
+			spec.Ranges = append(spec.Ranges, r)
+		}
+	}
+	for _, r := range added {
+		if slices.Contains(r.AllowedUses, pool.UseLoadBalancer) && HasRangeNamed(spec.Ranges, r.Name) {
+			r.Name = annotation.ServiceRangeName(r.Name)
+		}
+		spec.Ranges = append(spec.Ranges, r)
+	}
+	ranges, _ := json.Marshal(v1alpha1.FromPool(p.WithSpec(spec)).Spec.Ranges) // they have only strings
+	return fmt.Sprintf("kubectl patch ippools.%s %s --type merge -p %s", v1alpha1.Group, p.Name, plaintext.Argument(`{"spec":{"ranges":`+string(ranges)+`}}`))
+}

@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package whereabouts
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/agent/internal/migration"
+	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// A subnet can also have ranges for Services, from "apply --convert". Its pool is then shared, and must serve the
+// Services throughout. So the move never disables or deletes it, but adds and removes its own ranges.
+
+func hasServiceRanges(p pool.Pool) bool {
+	forServices, _ := migration.SplitRanges(p.Written())
+	return len(forServices) > 0
+}
+
+// hasPodRanges reports whether the active or the written spec of p has a range for pods.
+func hasPodRanges(p pool.Pool) bool {
+	_, active := migration.SplitRanges(p.Spec)
+	_, written := migration.SplitRanges(p.Written())
+	return len(active)+len(written) > 0
+}
+
+func (r *addrRange) isShared() bool { return r.pool != nil && hasServiceRanges(*r.pool) }
+
+// addSharedPools gives each range without a pool the imported pool for Services in its subnet, if it can share that. A
+// shared pool whose networks were deleted becomes a range.
+func (w *world) addSharedPools() {
+	for _, p := range w.allod.In("").Pools {
+		if !hasServiceRanges(p) || !migration.IsImported(p) {
+			continue
+		}
+		// Pods get the prefix length of their pool, so one that they have not used yet must fit into their subnet.
+		mayJoin := func(r *addrRange) bool {
+			fits := migration.CanShare(p) && !p.Spec.Disabled && p.Footprint().Bits() >= r.cidr.Bits()
+			return r.pool == nil && r.overlaps("", p.Spec.CIDR) && (fits || hasPodRanges(p) || r.ownName() == p.Name)
+		}
+		if i := slices.IndexFunc(w.ranges, mayJoin); i >= 0 {
+			w.ranges[i].pool = &p
+		} else if hasPodRanges(p) {
+			w.ranges = append(w.ranges, &addrRange{cidr: p.Spec.CIDR, pool: &p})
+		}
+	}
+}
+
+// planSharedSpec is planSpec for a shared pool.
+func (r *addrRange) planSharedSpec(spec pool.Spec) pool.Spec {
+	forServices, forPods := migration.SplitRanges(spec)
+	networks := filter(r.networks, func(n *network) bool { return !n.moved || len(forPods) == 0 })
+	forPods = append(forPods, r.listNewRanges(spec.Ranges, networks)...)
+	spec.CIDR = migration.Enclose(spec.CIDR, r.cidr)
+	return migration.JoinRanges(spec, forServices, forPods).WithDefaults()
+}
+
+// listNewRanges returns the ranges that addRanges would add, with their use.
+func (r *addrRange) listNewRanges(existing []pool.AddressRange, networks []*network) []pool.AddressRange {
+	added := r.addRanges(existing, networks)[len(existing):]
+	for i := range added {
+		added[i].AllowedUses = []pool.Use{pool.UseWorkload}
+	}
+	return added
+}
+
+func withoutPodRanges(spec pool.Spec) pool.Spec {
+	forServices, _ := migration.SplitRanges(spec)
+	return migration.JoinRanges(spec, forServices, nil)
+}
+
+// reviewSharing adds the obstacles and notes for a shared pool.
+func (r *addrRange) reviewSharing(plan *move.Plan) {
+	forServices, _ := migration.SplitRanges(r.spec)
+	for _, n := range filter(r.networks, func(n *network) bool { return !n.moved }) {
+		for _, other := range forServices {
+			if n.spanIn(r.cidr).usable.Overlaps(migration.AddressesOf(other)) {
+				plan.Refuse(n.String(), fmt.Sprintf("it hands out addresses that pool %s has for Services, in the range %v %v", r.poolName(), other, other.Addresses),
+					`add them to "exclude" of the network, or take them out of that range`)
+			}
+		}
+	}
+	if r.isEnabled() {
+		return
+	}
+	plan.Note("pool %s gets the ranges for %s, and goes on serving its Services", r.poolName(), r.cidr)
+	if size := r.cidr.Addr().BitLen() - r.spec.BlockSize; size < 3 {
+		plan.Note("pool %s has blocks of /%d, so a node with many pods on this network may need a higher maxBlocksPerHost", r.poolName(), r.spec.BlockSize)
+	}
+}
+
+// adviseOnForeignPool says what to do about a pool that overlaps r, and that the move may not change.
+func (w *world) adviseOnForeignPool(r *addrRange, p pool.Pool) string {
+	switch {
+	case migration.IsImported(p) && hasServiceRanges(p):
+		return fmt.Sprintf("the migration can share one enabled pool without selectors that lies inside %s; "+
+			"change the pool or the network's range, or leave the network with whereabouts", r.cidr)
+	case !move.IsInUse(w.allod, p):
+		return "no address of it is in use, so delete the pool; if an earlier run has made it, use --rollback"
+	case migration.Enclose(p.Spec.CIDR, r.cidr) != p.Spec.CIDR:
+		return fmt.Sprintf("set its cidr to %s, and repeat the command for the next step", r.cidr)
+	}
+	var added []pool.AddressRange
+	for _, a := range r.listNewRanges(nil, r.networks) {
+		for migration.HasRangeNamed(p.Written().Ranges, a.Name) {
+			a.Name += "-2"
+		}
+		added = append(added, a)
+	}
+	return fmt.Sprintf(`the migration changes only the pools that an import has made. Stop the pods of the network, give it an "ipam" of type allod that names %s/%s, `+
+		"and add the ranges: %s", p.Name, added[0].Name, migration.FormatRangeEdit(p, added))
+}
+
+// sharedPoolsToNarrow returns the shared pools that a rollback leaves wider than their Services need, narrowed.
+func (w *world) sharedPoolsToNarrow() (objects []v1alpha1.Object) {
+	for _, r := range filter(w.rangesToReturn(), (*addrRange).isShared) {
+		spec := r.pool.Written()
+		forServices, _ := migration.SplitRanges(spec)
+		needed := migration.AddressesOf(forServices...).Prefixes()
+		needed = append(needed, netip.PrefixFrom(needed[0].Addr(), spec.BlockSize).Masked())
+		for at := range allocationsIn(w.allod.In("").Blocks, spec.CIDR) {
+			needed = append(needed, at.Block.CIDR)
+		}
+		if narrow := migration.Enclose(needed...); narrow != spec.CIDR && !r.isEnabled() {
+			spec.CIDR = narrow
+			objects = append(objects, v1alpha1.FromPool(pool.Pool{Name: r.poolName(), Spec: spec}))
+		}
+	}
+	return objects
+}
+
+// isLeftToServices reports whether a rollback keeps the block cidr of r, because no pod has an address of it, or can be
+// about to get one.
+func (w *world) isLeftToServices(r *addrRange, cidr netip.Prefix) bool {
+	if !r.isShared() {
+		return false
+	}
+	for at := range allocationsIn(w.allod.In("").Blocks, cidr) {
+		if at.Slot.Type != block.LoadBalancer {
+			return false
+		}
+	}
+	forServices, _ := migration.SplitRanges(r.spec)
+	return !r.mayHaveServed() || migration.AddressesOf(forServices...).ContainsPrefix(cidr)
+}
