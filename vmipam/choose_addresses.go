@@ -39,9 +39,7 @@ type arrival struct {
 }
 
 // isTarget reports whether the pod waits for the guest of a migration.
-func (a arrival) isTarget() bool {
-	return a.launcher.MigrationUID != "" && !a.launcher.Arrived && a.vmi.Node != a.Host.Name
-}
+func (a arrival) isTarget() bool { return a.launcher.isTarget(a.vmi, a.Host.Name) }
 
 // isSource reports whether o is the pod from which the guest will come.
 func (a arrival) isSource(o block.Owner) bool {
@@ -140,7 +138,7 @@ func (a arrival) chooseAddrs(slots []ipam.Located) (c choice, err error) {
 		case wanted && obstacle == "":
 			c.keep = append(c.keep, s)
 			need[family]--
-		case wanted && isUsedBySource:
+		case wanted && isUsedBySource && (len(a.Addrs) > 0 || !a.vmi.MayLeaveBehind(s)):
 			return c, fmt.Errorf("%w: %s cannot move to node %s, because %s; or set kubeVirtVMAddressPersistence to Disabled, and the VM gets new addresses",
 				ErrCannotMigrate, s.Addr, a.Host.Name, obstacle)
 		case !slices.Contains(addrsOf(own), s.Addr):

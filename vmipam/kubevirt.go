@@ -63,6 +63,8 @@ type Instance struct {
 	Pods                 []string // UIDs of its launchers, finished ones too
 	Decentralized        bool     // its guest is to come from another VMI; false for the VMI that sends a guest
 	Finished             bool     // its guest has stopped for good
+	BridgedLinks         []string // the links of a launcher that the guest takes over
+	LacksPodIP           bool     // the guest does not have the address of the launcher's first link
 	// Migration is the last migration that was handed to the nodes. At the ADD of a target it is
 	// still the migration before.
 	Migration Migration

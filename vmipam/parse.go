@@ -99,6 +99,7 @@ func ParseInstance(text []byte) (Instance, error) {
 			Annotations          map[string]string
 			OwnerReferences      []Reference
 		}
+		Spec   instanceSpec
 		Status struct {
 			Phase, NodeName string
 			ActivePods      map[string]string
@@ -116,6 +117,8 @@ func ParseInstance(text []byte) (Instance, error) {
 		Node: o.Status.NodeName, Pods: slices.Sorted(maps.Keys(o.Status.ActivePods)),
 		Decentralized: phase == "WaitingForSync" || awaitsGuest || m.isReceiving(meta.UID),
 		Finished:      phase == "Succeeded" || phase == "Failed",
+		BridgedLinks:  o.Spec.listBridgedLinks(),
+		LacksPodIP:    o.Spec.lacksPodIP(),
 		Migration:     m.parse(),
 	}
 	for _, r := range meta.OwnerReferences {

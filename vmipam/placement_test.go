@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -164,6 +165,46 @@ func TestMigrationDoesNotAcquireABlock(t *testing.T) {
 			w.t.Errorf("got %v, want %v", err, vmipam.ErrCannotMigrate)
 		}
 	})
+}
+
+// Every launcher has an address of the pod network, which cannot leave a node's subnet.
+func TestMigrationLeavesAnAddressThatTheGuestLacks(t *testing.T) {
+	for _, lacksPodIP := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newWorld(t)
+			w.pool("subnets", pool.Spec{CIDR: netip.MustParsePrefix("10.1.0.0/26"), BlockSize: 28, NodeSubnets: true, AssignmentMode: pool.Manual})
+			inSubnet := func(r *ipam.AttachRequest) { r.Pools4, r.Num6 = []string{"subnets"}, 0 }
+			v := w.create("a", "b-c")
+			source := w.start(v, nodeA)
+			v.vmi.LacksPodIP = lacksPodIP
+			had, err := w.attach(w.plain, source, podNet, inSubnet)
+			w.must(err)
+			v.boot()
+			target := w.migrate(v, nodeB)
+			got, err := w.attach(w.plain, target, podNet, inSubnet)
+			if !lacksPodIP {
+				if !errors.Is(err, vmipam.ErrCannotMigrate) {
+					t.Errorf("got %v, %v; want %v", got, err, vmipam.ErrCannotMigrate)
+				}
+				return
+			}
+			w.must(err)
+			again, err := w.attach(w.plain, target, podNet, inSubnet)
+			w.must(err)
+			w.must(w.collect(w.plain))
+			if s := w.read(); !slices.Equal(again, got) || s.slots[had[0]].Active.PodUID != source.uid || s.slots[got[0]].Active.PodUID != target.uid {
+				t.Fatalf("the source has %v, and the target %v, then %v\n%s", had, got, again, s)
+			}
+			v.switchOver()
+			v.complete()
+			w.end(source)
+			w.must(w.del(source)(w.plain))
+			w.must(w.collect(w.plain))
+			if s := w.read(); len(s.slots) != 1 || s.slots[got[0]].Active.PodUID != target.uid {
+				t.Errorf("breaks INV-3: want only %v\n%s", got, s)
+			}
+		})
+	}
 }
 
 func TestPinnedInABlockWithoutANode(t *testing.T) {

@@ -60,9 +60,10 @@ func (c delChecker) IsStillUsed(ctx context.Context, h ipam.Holding) bool {
 // Informed is an ADD request to which Cluster.Inform has applied the annotations.
 type Informed struct {
 	agentapi.AddRequest
-	Namespace pool.Namespace    // of the pod; with labels if they are known
-	PodLabels map[string]string // for the podSelector of ranges; nil if they are unknown
-	By        string            // the annotations that chose the pools, for messages; "" if none did
+	Namespace   pool.Namespace    // of the pod; with labels if they are known
+	PodLabels   map[string]string // for the podSelector of ranges; nil if they are unknown
+	By          string            // the annotations that chose the pools, for messages; "" if none did
+	AwaitsGuest bool              // see agentapi.AddReply
 	// Attach, unless nil, serves the request instead of Library.Attach: the pod's addresses
 	// are sticky, or belong to its VM.
 	Attach func(context.Context, ipam.AttachRequest) (ipam.Assigned, error)
@@ -162,7 +163,9 @@ func (s *Service) AddUnless(ctx context.Context, r agentapi.AddRequest, abandone
 	if err != nil {
 		return agentapi.AddReply{}, s.explainAddError(informed, err)
 	}
-	reply := agentapi.AddReply{Addresses: toReplyAddresses(got), Asked: r.Differs(original), AddressSpace: s.AddressSpace, Probe: order}
+	reply := agentapi.AddReply{
+		Addresses: toReplyAddresses(got), Asked: r.Differs(original), AddressSpace: s.AddressSpace, Probe: order, AwaitsGuest: informed.AwaitsGuest,
+	}
 	for _, a := range got.All() {
 		reply.SetFormerCIDRs(a.Pool.Spec.CIDR, a.Pool.FormerCIDRs)
 	}

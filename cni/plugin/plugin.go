@@ -150,6 +150,7 @@ func (p Plugin) serveAdd(ctx context.Context, call call) (types.Result, error) {
 	if err != nil {
 		return nil, err
 	}
+	conf.silenceTarget(r.IfName, reply)
 	return res.GetAsVersion(conf.CNIVersion)
 }
 

@@ -170,6 +170,10 @@ func (v vmCase) explainIPAMClaims(e *VMExplanation, places []snapshot.Place) (al
 func (v vmCase) explainPinning(e *VMExplanation, at snapshot.Place) {
 	located := ipam.Located{Pool: at.Pool, Home: at.Block.Affinity}
 	located.Slot = at.Slot
+	if v.vmi.MayLeaveBehind(located) {
+		e.Findings.add(fmt.Sprintf("IP %s of the launcher changes on another node, because pool %s has nodeSubnets. The guest does not have that IP", at.Addr, at.Pool.Name), "")
+		return
+	}
 	var allowed, refused []string
 	reason := ""
 	for _, n := range v.nodes {

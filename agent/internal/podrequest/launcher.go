@@ -21,3 +21,18 @@ func (s Surroundings) attachVM(l vmipam.Launcher) attach {
 		return got, err
 	})
 }
+
+// awaitsGuest returns direct.Informed.AwaitsGuest. Only the target of a migration on a shared segment costs a call. If
+// that fails, the ADD goes on, because a pod that is not silent only disturbs its guest for a while.
+func (s Surroundings) awaitsGuest(ctx context.Context, r agentapi.AddRequest, l *vmipam.Launcher) bool {
+	if l == nil || l.MigrationUID == "" || !r.Segment || s.VMs == nil {
+		return false
+	}
+	vmi, err := s.Live.Instance(ctx, r.Pod.Namespace, l.VMI)
+	if err != nil {
+		s.Log.WarnContext(ctx, "the target of a migration is not silenced, so it may take its guest's traffic until the guest arrives",
+			"namespace", r.Pod.Namespace, "pod", r.Pod.Name, "err", err)
+		return false
+	}
+	return l.AwaitsGuestOn(r.IfName, vmi, s.Node)
+}

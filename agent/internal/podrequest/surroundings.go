@@ -179,6 +179,7 @@ func (s Surroundings) Inform(ctx context.Context, r agentapi.AddRequest) (direct
 	if err != nil {
 		return none, badAnnotation(err)
 	}
+	informed.AwaitsGuest = s.awaitsGuest(ctx, r, pod.Launcher)
 	informed.Attach = s.chooseAttach(keeping, pod)
 	if informed.Attach != nil {
 		informed.Pod.UID = cmp.Or(informed.Pod.UID, pod.UID) // an old runtime passes no UID

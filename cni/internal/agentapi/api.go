@@ -129,6 +129,9 @@ type AddReply struct {
 	FormerCIDRs map[netip.Prefix][]netip.Prefix `json:"formerCIDRs,omitempty"`
 	// Probe answers AddRequest.Probe.
 	Probe *ProbeOrder `json:"probe,omitempty"`
+	// AwaitsGuest says that the pod is the target of a live migration, and that the guest will take the interface
+	// over. Until then the guest has the addresses on another node. An older agent never sets it.
+	AwaitsGuest bool `json:"awaitsGuest,omitempty"`
 }
 
 // SetFormerCIDRs records the former CIDRs of a pool, if it has any.

@@ -108,10 +108,10 @@ func (l *Link) makeReady(ctx context.Context) error {
 		if err := l.runInPod(l.suspendIPv6); err != nil {
 			return fmt.Errorf("turn IPv6 off for the probe: %w", err)
 		}
-		if err := pod.setUp(index, true); err != nil {
+		if err := pod.setFlag(index, unix.IFF_UP, true); err != nil {
 			return fmt.Errorf("set it up: %w", err)
 		}
-		l.undo = append(l.undo, func() error { return pod.setUp(index, false) })
+		l.undo = append(l.undo, func() error { return pod.setFlag(index, unix.IFF_UP, false) })
 	}
 	if err := awaitLink(ctx, pod, index); err != nil {
 		return err
@@ -141,7 +141,7 @@ func (l *Link) openSocket(index int, own MAC) error {
 // suspendIPv6 turns IPv6 off on the link until Close. Otherwise the link would get a link-local address while it
 // is up, and addresses and routes from router advertisements. It must run in the pod's namespace.
 func (l *Link) suspendIPv6() error {
-	path := "/proc/sys/net/ipv6/conf/" + l.name + "/disable_ipv6"
+	path := l.ipv6Sysctl("disable_ipv6")
 	was, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) { // the kernel has no IPv6
 		return nil
@@ -151,6 +151,10 @@ func (l *Link) suspendIPv6() error {
 	}
 	l.undo = append(l.undo, func() error { return l.runInPod(func() error { return os.WriteFile(path, was, 0) }) })
 	return os.WriteFile(path, []byte("1"), 0)
+}
+
+func (l *Link) ipv6Sysctl(name string) string {
+	return "/proc/sys/net/ipv6/conf/" + l.name + "/" + name
 }
 
 // runInPod runs fn on a thread in the pod's network namespace.

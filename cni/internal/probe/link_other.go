@@ -23,3 +23,6 @@ func (*Link) Probe(context.Context, []netip.Addr) (map[netip.Addr]MAC, error) {
 
 // Close does nothing.
 func (*Link) Close() error { return nil }
+
+// Silence fails.
+func (*Link) Silence() error { return errors.ErrUnsupported }

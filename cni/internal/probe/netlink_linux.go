@@ -42,11 +42,11 @@ func (s routeSocket) readLink(index int) (linkState, error) {
 	return decodeLink(body), err
 }
 
-// setUp sets a link up or down.
-func (s routeSocket) setUp(index int, isUp bool) error {
-	link := unix.IfInfomsg{Index: int32(index), Change: unix.IFF_UP}
-	if isUp {
-		link.Flags = unix.IFF_UP
+// setFlag sets or clears a flag of a link.
+func (s routeSocket) setFlag(index int, flag uint32, isSet bool) error {
+	link := unix.IfInfomsg{Index: int32(index), Change: flag}
+	if isSet {
+		link.Flags = flag
 	}
 	_, err := s.Request(unix.RTM_SETLINK, netlink.Acknowledge, rtnl.Encode(link))
 	return err

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package probe
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+
+	"golang.org/x/sys/unix"
+)
+
+// Silence keeps the pod's kernel from announcing the link's addresses, and from answering requests for them. Nothing
+// has to undo that, because it does not affect the frames that the link forwards as the port of a bridge.
+func (l *Link) Silence() error {
+	return l.runInPod(func() error {
+		pod, err := openRouteSocket()
+		if err != nil {
+			return err
+		}
+		defer pod.Close()
+		index, err := pod.findIndex(l.name)
+		if err != nil {
+			return fmt.Errorf("the main plugin has not created it: %w", err)
+		}
+		// The flag also stops neighbour discovery, and the reports of its multicast groups.
+		if err := pod.setFlag(index, unix.IFF_NOARP, true); err != nil {
+			return fmt.Errorf("turn ARP off: %w", err)
+		}
+		// A link that forwards would report the multicast group of all routers.
+		for _, name := range []string{"router_solicitations", "forwarding"} {
+			err := os.WriteFile(l.ipv6Sysctl(name), []byte("0"), 0)
+			if err != nil && !errors.Is(err, fs.ErrNotExist) { // the kernel may have no IPv6
+				return err
+			}
+		}
+		return nil
+	})
+}
