@@ -19,7 +19,7 @@ kernel.packages        := $(addprefix ./test/kernel/,devices cluster policy gues
 migrations.packages    := ./test/kube/movein ./test/kube/whereabouts
 announcers.packages    := ./test/kube/announcers
 dranet-client.packages := ./test/kube/dranet
-kubevirt.packages      := ./test/conformance/kubevirt ./test/kube/kubevirt
+kubevirt.packages      := ./test/conformance/kubevirt ./test/kube/kubevirt ./test/kube/realguest
 upgrade.packages       := ./test/kube/upgrade
 release.packages       := ./test/release
 # test-chart, nightly-arm64, bench-scale and conformance name these themselves.
@@ -218,6 +218,7 @@ test-multus: root $(KUBELET_TOOLS) multus ## thin and thick Multus from their ow
 test-kernel nightly-kernel: AT_ONCE = $$(nproc)
 test-kernel: root $(KUBE_TOOLS) kube-proxy vm ## IPIP, WireGuard, changes of mode and NetworkPolicies in Debian's kernel under QEMU
 	@$(call suite,kernel,-exec $(VM))
+	@$(OPT_IN_TIER) -name silence -exec $(VM) -run "^the target of a live migration " ./test/netns
 
 .PHONY: test-migrations
 test-migrations: root $(KUBE_TOOLS) flannel whereabouts ## migrations from the real Flannel, host-local and whereabouts
@@ -239,8 +240,9 @@ test-dranet-client: root $(KUBE_TOOLS) dranet-client ## claims through DRANET's 
 	@$(call suite,dranet-client)
 
 .PHONY: test-kubevirt
-test-kubevirt: root $(KUBE_TOOLS) kubevirt ## recorded timelines of VMs; KubeVirt's real virt-controller starts, restarts, migrates and deletes VMs
+test-kubevirt: root $(KUBE_TOOLS) kubevirt kernel ## recorded timelines of VMs; KubeVirt's real virt-controller; live migrations of a guest under QEMU
 	$(need-net)
+	$(call need,PATH=$$PATH:/usr/sbin:/sbin hash qemu-system-x86_64 busybox modprobe,qemu-system-x86 busybox-static kmod)
 	@$(call suite,kubevirt)
 
 .PHONY: test-upgrade

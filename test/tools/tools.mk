@@ -112,6 +112,7 @@ $(call program,PROMETHEUS,$(CONDA_PROM)/prometheus)
 $(call program,PROMRULES,$(PROMRULES_DIR)/promrules)
 $(call program,VIRT_API,$(KUBEVIRT_DIR)/virt-api)
 $(call program,VIRT_CONTROLLER,$(KUBEVIRT_DIR)/virt-controller)
+$(call program,VIRT_DHCP,$(KUBEVIRT_DIR)/virt-dhcp-$(call sum,test/tools/kubevirt/dhcp/main.go))
 $(call program,VIRT_MANIFESTS,$(KUBEVIRT_DIR)/virt-manifests-$(call sum,test/tools/kubevirt/main.go))
 $(call program,WHEREABOUTS,$(WHERE_DIR)/whereabouts)
 # The tests read CNI_PATH. A user's own CNI_PATH is not taken, because it is a list, and meant for other programs.
@@ -148,7 +149,7 @@ endef
 # The race detector needs a C compiler and libc's headers.
 need-cc = $(call need,gcc -E -include stdlib.h -x c /dev/null,gcc libc6-dev)
 # Tests build networks with these programs. Allod itself needs none of them.
-need-net = $(call need,PATH=$$PATH:/usr/sbin:/sbin hash ip nft iptables-nft ethtool conntrack,iproute2 nftables iptables ethtool conntrack)
+need-net = $(call need,PATH=$$PATH:/usr/sbin:/sbin hash ip nft iptables-nft ethtool conntrack ping,iproute2 nftables iptables ethtool conntrack iputils-ping)
 
 # $(call need-daemon,command that proves it is there,Debian packages,units to disable): like need, for daemons that the
 # tests start themselves. The package must not.
@@ -227,7 +228,7 @@ multus: $(addprefix $(MULTUS_BIN)/,multus multus-shim multus-daemon thin_entrypo
 	$(taken)
 
 .PHONY: kubevirt
-kubevirt: $(VIRT_CONTROLLER) $(VIRT_API) $(VIRT_MANIFESTS) ## KubeVirt's virt-controller, virt-api and manifests, 4 min
+kubevirt: $(VIRT_CONTROLLER) $(VIRT_API) $(VIRT_DHCP) $(VIRT_MANIFESTS) ## KubeVirt's virt-controller, virt-api, DHCP server and manifests, 4 min
 	$(taken)
 
 .PHONY: dranet
@@ -342,6 +343,9 @@ $(MULTUS_DIR)/%:
 
 $(KUBEVIRT_DIR)/virt-api $(KUBEVIRT_DIR)/virt-controller:
 	$(call build-once,-C test/tools/kubevirt,$(KUBEVIRT_MOD)/cmd/$(@F))
+
+$(KUBEVIRT_DIR)/virt-dhcp-%:
+	$(call build-once,-C test/tools/kubevirt,./dhcp)
 
 $(KUBEVIRT_DIR)/virt-manifests-%:
 	$(call build-once,-C test/tools/kubevirt,.)

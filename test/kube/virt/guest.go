@@ -17,28 +17,28 @@ const bridgeBinding = `ip address flush eth0; ip link set eth0 address 02:00:00:
 
 const plugGuest = `ip link set tap0 master k6t up`
 
-// lease is what KubeVirt's DHCP server tells a guest with the binding bridge.
-type lease struct {
-	address netip.Prefix
-	routes  []fixture.Route
+// Lease is what KubeVirt's DHCP server tells a guest with the binding bridge.
+type Lease struct {
+	Address netip.Prefix
+	Routes  []fixture.Route
 }
 
-// readLease derives the lease from a launcher's eth0, by the rules of pkg/network/setup/netpod and
+// ReadLease derives the lease from a link of a launcher, by the rules of pkg/network/setup/netpod and
 // pkg/network/dhcp in KubeVirt 1.8. The guest gets the first IPv4 address with its prefix length. It gets
 // the IPv4 routes of the main table in the kernel's order, except that the default route comes last and
 // the route to the address's own subnet is left out.
-func readLease(launcher *fixture.Netns) (lease, error) {
-	addrs, err := launcher.Addrs("eth0")
+func ReadLease(launcher *fixture.Netns, link string) (Lease, error) {
+	addrs, err := launcher.Addrs(link)
 	if err != nil {
-		return lease{}, err
+		return Lease{}, err
 	}
-	routes, err := launcher.Routes("eth0")
+	routes, err := launcher.Routes(link)
 	if err != nil {
-		return lease{}, err
+		return Lease{}, err
 	}
 	first := slices.IndexFunc(addrs, func(p netip.Prefix) bool { return p.Addr().Is4() })
 	if first < 0 {
-		return lease{}, fmt.Errorf("launcher %s has no IPv4 address, so KubeVirt would offer no lease", launcher.Name)
+		return Lease{}, fmt.Errorf("launcher %s has no IPv4 address, so KubeVirt would offer no lease", launcher.Name)
 	}
 	var specific, defaults []fixture.Route
 	for _, r := range routes {
@@ -50,14 +50,14 @@ func readLease(launcher *fixture.Netns) (lease, error) {
 			specific = append(specific, r)
 		}
 	}
-	return lease{address: addrs[first], routes: append(specific, defaults...)}, nil
+	return Lease{Address: addrs[first], Routes: append(specific, defaults...)}, nil
 }
 
 // BootGuest connects the empty namespace guest to a launcher's eth0, as the binding bridge does. The guest
 // takes over the launcher's MAC address, and configures its own eth0 from KubeVirt's DHCP lease. BootGuest
 // returns the guest's address.
 func BootGuest(ctx context.Context, launcher, guest *fixture.Netns) (netip.Addr, error) {
-	offer, err := readLease(launcher)
+	offer, err := ReadLease(launcher, "eth0")
 	if err != nil {
 		return netip.Addr{}, err
 	}
@@ -69,15 +69,15 @@ func BootGuest(ctx context.Context, launcher, guest *fixture.Netns) (netip.Addr,
 	// They do not expire either, so only an announcement can correct them.
 	script := `ip link set eth0 up; cd /proc/sys/net
 		echo 0 | tee */conf/eth0/*_evict_nocarrier; echo 3600 | tee */neigh/eth0/delay_first_probe_time`
-	script += fmt.Sprintf("; ip address add %s dev eth0", offer.address)
-	for _, r := range offer.routes {
+	script += fmt.Sprintf("; ip address add %s dev eth0", offer.Address)
+	for _, r := range offer.Routes {
 		script += fmt.Sprintf("; ip route add %s dev eth0", r.Dst)
 		if r.Via.IsValid() {
 			script += fmt.Sprintf(" via %s", r.Via)
 		}
 	}
 	_, err = guest.Run(ctx, script)
-	return offer.address.Addr(), err
+	return offer.Address.Addr(), err
 }
 
 // MoveGuest takes the guest of BootGuest from one launcher to another. The guest keeps its lease.
