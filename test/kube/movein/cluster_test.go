@@ -104,7 +104,6 @@ func (c *cluster) addNode() *node {
 	// Flannel's folder comes first, for its bridge plugin: see test/tools/flannelcni.
 	n.runtime = fixture.NewRuntime(n.Netns, []string{c.Bin, flannelBin, c.Plugins}, n.path("results"), GinkgoWriter)
 	n.cri = n.serveCRI()
-	Expect(n.StartAgent(c.ctx)).To(Succeed())
 	n.addAgentPod("allod")
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -138,7 +137,7 @@ func (n *node) sh(script string, args ...string) string {
 }
 
 // addAgentPod creates the Pod object of the agent from its DaemonSet, with the flags of the lab's agent. It
-// replaces an earlier one.
+// replaces an earlier one, and starts the agent.
 func (n *node) addAgentPod(image string) {
 	GinkgoHelper()
 	set := must(n.c.Core.AppsV1().DaemonSets(metav1.NamespaceSystem).Get(n.c.ctx, "allod-agent", metav1.GetOptions{}))
@@ -149,6 +148,16 @@ func (n *node) addAgentPod(image string) {
 	pod.Spec.PriorityClassName = ""
 	n.c.deletePod(pod.Namespace, pod.Name)
 	n.c.setRunning(must(n.c.Core.CoreV1().Pods(pod.Namespace).Create(n.c.ctx, pod, metav1.CreateOptions{})))
+	n.restartAgent()
+}
+
+// restartAgent starts the agent of the present Pod object. A pool with a feature needs the NodeReport that this pod has written.
+func (n *node) restartAgent() {
+	GinkgoHelper()
+	c := n.c
+	uid := string(must(c.Core.CoreV1().Pods(metav1.NamespaceSystem).Get(c.ctx, "allod-agent-"+n.Name, metav1.GetOptions{})).UID)
+	Expect(n.StartAgent(c.ctx, "--pod-uid", uid)).To(Succeed())
+	Eventually(n.Report).WithArguments(c.ctx).Should(HaveField("Status.PodUID", BeEquivalentTo(uid)))
 }
 
 // podOf returns the pod of a DaemonSet for a node.

@@ -65,7 +65,7 @@ var _ = Describe("A move from Flannel", Ordered, func() {
 		b.subnets = []netip.Prefix{netip.MustParsePrefix("10.244.7.0/24")}
 		b.describe()
 		b.sh("ip link delete cni0; ip link delete flannel.1")
-		Expect(b.StartAgent(c.ctx)).To(Succeed())
+		b.restartAgent()
 		b.startFlannel()
 
 		Expect(b.tryPod()).Error().To(MatchError(ContainSubstring("is outside the pod CIDRs")), "breaks INV-1")

@@ -205,7 +205,7 @@ var _ = Describe("A cluster with Flannel", Ordered, func() {
 
 	It("lets neither the agent nor check take a waiting node's pods for Allod's", func() {
 		waiting := c.nodes[0]
-		Expect(waiting.StartAgent(c.ctx)).To(Succeed())
+		waiting.restartAgent()
 		Expect(must(c.Operator.Holdings(c.ctx))).NotTo(ContainElement(And(HaveField("Node", waiting.Name), HaveField("Type", "workload"))))
 		Expect(must(c.admin().Must(c.ctx, "", "check"))).To(ContainSubstring("migration state unknown: node-a, node-c"))
 		Expect(must(c.Operator.Must(c.ctx, "", "check"))).To(ContainSubstring("the side of flannel was not compared"))

@@ -11,7 +11,6 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/test/fixture"
@@ -79,7 +78,7 @@ var _ = Describe("Flannel", func() {
 		a.Agent.Kill()
 		a.sh("ip link delete allod-vxlan")
 		Expect(os.Remove(a.path("flannel/subnet.env"))).To(Succeed())
-		Expect(a.StartAgent(c.ctx)).To(Succeed())
+		a.restartAgent()
 		Expect(traffic.Between(here.Netns, there.IPs).Works(c.ctx)).To(Equal(here.IPs))
 		Expect(traffic.Between(there.Netns, a.addPod().IPs).Works(c.ctx)).To(Equal(there.IPs))
 
@@ -117,12 +116,6 @@ const ownNetwork = "pods"
 func (c *cluster) addHostLocalNode() *node {
 	GinkgoHelper()
 	n := c.addNode()
-	// A pool with ranges needs the NodeReport that the agent's present pod has written.
-	uid := string(must(c.Core.CoreV1().Pods(metav1.NamespaceSystem).Get(c.ctx, "allod-agent-"+n.Name, metav1.GetOptions{})).UID)
-	Expect(n.StartAgent(c.ctx, "--pod-uid", uid)).To(Succeed())
-	Eventually(func() (*unstructured.Unstructured, error) {
-		return c.Kinds.Resource(v1alpha1.Resource(v1alpha1.KindNodeReport)).Get(c.ctx, n.Name, metav1.GetOptions{})
-	}).Should(HaveField("Object", HaveKeyWithValue("status", HaveKeyWithValue("podUID", uid))))
 	v4, v6 := n.subnets[0], n.subnets[1]
 	n.write("20-pods.conflist", fmt.Sprintf(`{"cniVersion": "1.0.0", "name": %q, "plugins": [{"type": "ptp", "ipMasq": false, "ipam": {
 		"type": "host-local", "dataDir": %q, "routes": [{"dst": "0.0.0.0/0"}, {"dst": "::/0"}],
