@@ -140,10 +140,10 @@ func checkHasRanges(p pool.Pool, converted []pool.AddressRange) error {
 	}
 	caveat := ""
 	if p.Written().AssignmentMode == pool.Manual {
-		caveat = " The pool is Manual, so Services must name their range."
+		caveat = " The pool is Manual, so only Services that name it or the range get these IPs."
 	}
 	return fmt.Errorf("it has addresses of the input, and --convert changes only the pools that an import has made.%s "+
-		"To add them, run this command, and then convert again: %s", caveat, migration.FormatRangeEdit(p, missing))
+		"To add them, run this command, and then convert again: %s", caveat, migration.FormatEdit(p, migration.AddRanges(p, pool.Spec{CIDR: p.Written().CIDR, Ranges: missing})))
 }
 
 // mergePool returns p with the converted ranges, and those ranges with the names that they have there.

@@ -32,6 +32,7 @@ var effectsOfReasons = map[string]Effect{
 	"NetworkOutdated":     Traffic,
 	"ConntrackFull":       NewPods | Traffic | ClusterIPs,
 	"ServicesUnreachable": ClusterIPs,
+	"BridgeMismatch":      NewPods,
 }
 
 // followsFromClusterIPs reports whether a condition also fails on a node that cannot reach the ClusterIPs.

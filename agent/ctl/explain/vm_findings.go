@@ -211,6 +211,6 @@ func explainMissingRoute(v tunnels.View, e *VMExplanation, at snapshot.Place) {
 	}
 	if len(change) > 0 {
 		e.Findings.add("Allod does not route pool "+at.Pool.Name+" between nodes, so after a move the VM is reachable only if your network follows its IP",
-			"A bridge that all nodes share needs no change, but loses some packets in a migration. Otherwise "+strings.Join(change, ", and ")+" (docs/kubevirt.md).")
+			"A bridge that all nodes share needs no change. Otherwise "+strings.Join(change, ", and ")+" (docs/kubevirt.md).")
 	}
 }

@@ -3,6 +3,7 @@
 package migration
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/netip"
@@ -111,19 +112,20 @@ func Enclose(cidrs ...netip.Prefix) netip.Prefix {
 	return all
 }
 
-// FormatRangeEdit returns the command that adds ranges to p, a pool that no import may change. The pool's other ranges
-// give their addresses up. A pool without ranges gets one for the rest of its CIDR.
-func FormatRangeEdit(p pool.Pool, added []pool.AddressRange) string {
+// AddRanges returns the spec of p, a pool that no import may change, with the ranges of wanted. It also gets the CIDR and
+// the gateway of wanted, as far as it lacks them. The pool's other ranges give their addresses up. A pool without ranges
+// gets one for the rest of its present CIDR.
+func AddRanges(p pool.Pool, wanted pool.Spec) pool.Spec {
 	spec := p.Written()
 	had := spec.Ranges
 	if had == nil {
 		had = []pool.AddressRange{{Addresses: []pool.Interval{pool.IntervalOf(netipx.RangeOfPrefix(spec.CIDR))}}}
 	}
-	spec.Ranges = nil
+	spec.CIDR, spec.Gateway, spec.Ranges = Enclose(spec.CIDR, wanted.CIDR), cmp.Or(spec.Gateway, wanted.Gateway), nil
 	for _, r := range had {
 		var b netipx.IPSetBuilder
 		b.AddSet(AddressesOf(r))
-		b.RemoveSet(AddressesOf(added...))
+		b.RemoveSet(AddressesOf(wanted.Ranges...))
 		rest, _ := b.IPSet() // both sets are valid
 		r.Addresses = nil
 		for _, interval := range rest.Ranges() {
@@ -133,12 +135,27 @@ func FormatRangeEdit(p pool.Pool, added []pool.AddressRange) string {
 			spec.Ranges = append(spec.Ranges, r)
 		}
 	}
-	for _, r := range added {
-		if slices.Contains(r.AllowedUses, pool.UseLoadBalancer) && HasRangeNamed(spec.Ranges, r.Name) {
-			r.Name = annotation.ServiceRangeName(r.Name)
+	for _, r := range wanted.Ranges {
+		for own, i := r.Name, 2; HasRangeNamed(spec.Ranges, r.Name); i++ {
+			if r.Name = fmt.Sprint(own, "-", i); i == 2 && slices.Contains(r.AllowedUses, pool.UseLoadBalancer) {
+				r.Name = annotation.ServiceRangeName(own)
+			}
 		}
 		spec.Ranges = append(spec.Ranges, r)
 	}
-	ranges, _ := json.Marshal(v1alpha1.FromPool(p.WithSpec(spec)).Spec.Ranges) // they have only strings
-	return fmt.Sprintf("kubectl patch ippools.%s %s --type merge -p %s", v1alpha1.Group, p.Name, plaintext.Argument(`{"spec":{"ranges":`+string(ranges)+`}}`))
+	return spec
+}
+
+// FormatEdit returns the command that gives p a result of [AddRanges].
+func FormatEdit(p pool.Pool, next pool.Spec) string {
+	whole := v1alpha1.FromPool(p.WithSpec(next)).Spec
+	fields := map[string]any{"ranges": whole.Ranges}
+	if next.CIDR != p.Written().CIDR {
+		fields["cidr"], fields["blockSize"] = whole.CIDR, next.BlockSize // the default depends on the CIDR
+	}
+	if next.Gateway != p.Written().Gateway {
+		fields["gateway"] = whole.Gateway
+	}
+	patch, _ := json.Marshal(map[string]any{"spec": fields}) // it has only strings and numbers
+	return fmt.Sprintf("kubectl patch ippools.%s %s --type merge -p %s", v1alpha1.Group, p.Name, plaintext.Argument(string(patch)))
 }

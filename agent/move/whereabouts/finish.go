@@ -27,7 +27,7 @@ func (s *Source) planFinish(w *world) move.Plan {
 			plan.Done = "no migration from whereabouts is in progress"
 			return plan
 		}
-		t.addDirectionStep("record the end of the rollback in the IPAMConfiguration")
+		t.addDirectionStep("record in the IPAMConfiguration that no rollback is possible any more")
 	}
 	if len(closedPools) > 0 {
 		if w.hasOutdatedReservation(afterFinish) {

@@ -250,9 +250,9 @@ func (c config) spanIn(cidr netip.Prefix) span {
 	return span{}
 }
 
-// rewriteForAllod returns the configuration with Allod in the place of whereabouts. referencesOf names the pool or
-// the ranges for a span. The error is the one with which Allod's plugin would refuse an ADD.
-func (c config) rewriteForAllod(space string, referencesOf func(span) []string) (string, error) {
+// makeIPAM returns the ipam object that calls Allod in the place of whereabouts. referencesOf names the pool or the ranges
+// for a span.
+func (c config) makeIPAM(space string, referencesOf func(span) []string) map[string]any {
 	ipam := map[string]any{"type": "allod", "mask": "pool", "routes": append([]any{}, c.routes...)} // no routes would mean a default route
 	var families []string
 	for _, s := range c.spans {
@@ -270,12 +270,18 @@ func (c config) rewriteForAllod(space string, referencesOf func(span) []string) 
 	if len(c.dns) > 0 {
 		ipam["dns"] = c.dns
 	}
+	return ipam
+}
+
+// rewriteForAllod returns the configuration with the result of makeIPAM. The error is the one with which Allod's plugin
+// would refuse an ADD.
+func (c config) rewriteForAllod(space string, referencesOf func(span) []string) (string, error) {
 	d, err := conflist.ParseObject([]byte(c.text))
 	if err != nil {
 		return "", err
 	}
 	main := conflist.FindPlugin(d, migration.Whereabouts)
-	main["ipam"] = ipam
+	main["ipam"] = c.makeIPAM(space, referencesOf)
 	return string(conflist.Encode(d)), plugin.Judge(conflist.Stdin(main, c.name, d["cniVersion"]))
 }
 

@@ -3,6 +3,7 @@
 package whereabouts
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -96,24 +97,26 @@ func (r *addrRange) reviewSharing(plan *move.Plan) {
 
 // adviseOnForeignPool says what to do about a pool that overlaps r, and that the move may not change.
 func (w *world) adviseOnForeignPool(r *addrRange, p pool.Pool) string {
-	switch {
-	case migration.IsImported(p) && hasServiceRanges(p):
+	if migration.IsImported(p) && hasServiceRanges(p) {
 		return fmt.Sprintf("the migration can share one enabled pool without selectors that lies inside %s; "+
 			"change the pool or the network's range, or leave the network with whereabouts", r.cidr)
-	case !move.IsInUse(w.allod, p):
-		return "no address of it is in use, so delete the pool; if an earlier run has made it, use --rollback"
-	case migration.Enclose(p.Spec.CIDR, r.cidr) != p.Spec.CIDR:
-		return fmt.Sprintf("set its cidr to %s, and repeat the command for the next step", r.cidr)
 	}
-	var added []pool.AddressRange
-	for _, a := range r.listNewRanges(nil, r.networks) {
-		for migration.HasRangeNamed(p.Written().Ranges, a.Name) {
-			a.Name += "-2"
-		}
-		added = append(added, a)
+	advice := "the migration changes only the pools that an import has made. "
+	if !move.IsInUse(w.allod, p) {
+		advice += "No address of this one is in use, so you can delete it; if an earlier run has made it, use --rollback. "
 	}
-	return fmt.Sprintf(`the migration changes only the pools that an import has made. Stop the pods of the network, give it an "ipam" of type allod that names %s/%s, `+
-		"and add the ranges: %s", p.Name, added[0].Name, migration.FormatRangeEdit(p, added))
+	edited := migration.AddRanges(p, pool.Spec{CIDR: r.cidr, Gateway: r.spec.Gateway, Ranges: r.listNewRanges(nil, r.networks)})
+	advice += "To use this pool without a migration, stop the pods of the network, and run: " + migration.FormatEdit(p, edited)
+	for _, n := range r.networks {
+		ipam, _ := json.Marshal(n.makeIPAM(n.space, func(s span) []string { // it was decoded from JSON
+			if !s.cidr.Overlaps(r.cidr) {
+				return []string{"POOL"}
+			}
+			return move.ListReferences(p.WithSpec(edited), s.usable)
+		}))
+		advice += fmt.Sprintf(` ; then give %s the "ipam" %s`, n, ipam)
+	}
+	return advice
 }
 
 // sharedPoolsToNarrow returns the shared pools that a rollback leaves wider than their Services need, narrowed.

@@ -219,10 +219,17 @@ func TestObstaclesToSharing(t *testing.T) {
 		"can share one enabled pool":                       func(s *scene) { s.allod.Pools[0].Spec.Disabled = true },
 		"without selectors":                                func(s *scene) { s.allod.Pools[0].Spec.NamespaceSelector = "team=x" },
 		"that lies inside 10.1.0.0/24":                     func(s *scene) { s.allod.Pools[0].Spec.CIDR = prefix("10.1.0.0/23") },
-		"so delete the pool":                               func(s *scene) { s.allod.Pools[0].Name = "mine" },
-		"set its cidr to 10.1.0.0/24": func(s *scene) {
-			s.allod.Pools[0].Name = "mine"
+		"so you can delete it":                             func(s *scene) { s.allod.Pools[0].Name = "mine" },
+		// A wider pool must not give its Services more addresses.
+		`"cidr":"10.1.0.0/24","ranges":[{"addresses":["10.1.0.80/28"]},{"name":"lan"`: func(s *scene) {
+			s.allod.Pools[0].Name, s.allod.Pools[0].Spec.Ranges = "mine", nil
 			s.allocate("10.1.0.80", owner("web"))
+		},
+		// The advice stays the same after its edit.
+		`"ipv4Pools":["mine/lan"]`: func(s *scene) {
+			p := &s.allod.Pools[0]
+			p.Name, p.Spec.CIDR = "mine", prefix(lanRange)
+			p.Spec.Ranges = []pool.AddressRange{{Name: "lan", Addresses: []pool.Interval{"10.1.0.30-10.1.0.70"}}}
 		},
 		`{"name":"lan-2","addresses":["10.1.0.30-10.1.0.70"],"allowedUses":["Workload"]`: func(s *scene) {
 			s.allod.Pools[0].Name, s.allod.Pools[0].Spec.CIDR = "mine", prefix(lanRange)

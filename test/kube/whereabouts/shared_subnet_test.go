@@ -141,7 +141,7 @@ func sharedSubnetSpecs(c *cluster) {
 		Expect(last, err).To(Equal(62))
 
 		c.mustRun(run{})
-		Expect(c.configOf(api)).To(ContainSubstring(`"lb-10-61-0-0/api"`))
+		Expect(c.configOf(api)).To(ContainSubstring(`"lb-10-61-0-0/api-2"`))
 		c.end(fill(api, 63, 64, 65)[64])
 		addService()
 
