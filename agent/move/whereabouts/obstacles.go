@@ -135,7 +135,7 @@ func (w *world) reviewRange(plan *move.Plan, r *addrRange) {
 		plan.Refuse("IPPool "+p.Name+" of Allod", fmt.Sprintf("its range %s overlaps %s, and pools cannot overlap", p.Spec.CIDR, r.cidr), w.adviseOnForeignPool(r, p))
 	}
 	if r.isShared() {
-		r.reviewSharing(plan)
+		w.reviewSharing(plan, r)
 	}
 	if r.pool != nil && r.pool.Deleting && w.direction != migration.Rollback {
 		plan.Refuse("IPPool "+r.poolName()+" of Allod", "it is being deleted", "use --rollback, and move again")

@@ -3,6 +3,7 @@
 package whereabouts
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/netip"
@@ -11,6 +12,7 @@ import (
 	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -39,14 +41,17 @@ func (w *world) addSharedPools() {
 		if !hasServiceRanges(p) || !migration.IsImported(p) {
 			continue
 		}
+		// A move adds its ranges only after it has closed whereabouts, so any earlier ones are the operator's.
+		isClosed := func(ip *ipPool) bool { return ip.space == "" && ip.stage != open && ip.cidr.Overlaps(p.Spec.CIDR) }
+		hasOwnRanges := hasPodRanges(p) && slices.ContainsFunc(w.ipPools, isClosed)
 		// Pods get the prefix length of their pool, so one that they have not used yet must fit into their subnet.
 		mayJoin := func(r *addrRange) bool {
-			fits := migration.CanShare(p) && !p.Spec.Disabled && p.Footprint().Bits() >= r.cidr.Bits()
-			return r.pool == nil && r.overlaps("", p.Spec.CIDR) && (fits || hasPodRanges(p) || r.ownName() == p.Name)
+			fits := migration.CanShare(p) && !p.Spec.Disabled && !hasPodRanges(p) && p.Footprint().Bits() >= r.cidr.Bits()
+			return r.pool == nil && r.overlaps("", p.Spec.CIDR) && (fits || hasOwnRanges || r.ownName() == p.Name)
 		}
 		if i := slices.IndexFunc(w.ranges, mayJoin); i >= 0 {
 			w.ranges[i].pool = &p
-		} else if hasPodRanges(p) {
+		} else if hasOwnRanges {
 			w.ranges = append(w.ranges, &addrRange{cidr: p.Spec.CIDR, pool: &p})
 		}
 	}
@@ -76,8 +81,8 @@ func withoutPodRanges(spec pool.Spec) pool.Spec {
 }
 
 // reviewSharing adds the obstacles and notes for a shared pool.
-func (r *addrRange) reviewSharing(plan *move.Plan) {
-	forServices, _ := migration.SplitRanges(r.spec)
+func (w *world) reviewSharing(plan *move.Plan, r *addrRange) {
+	forServices, forPods := migration.SplitRanges(r.spec)
 	for _, n := range filter(r.networks, func(n *network) bool { return !n.moved }) {
 		for _, other := range forServices {
 			if n.spanIn(r.cidr).usable.Overlaps(migration.AddressesOf(other)) {
@@ -90,19 +95,44 @@ func (r *addrRange) reviewSharing(plan *move.Plan) {
 		return
 	}
 	plan.Note("pool %s gets the ranges for %s, and goes on serving its Services", r.poolName(), r.cidr)
-	if size := r.cidr.Addr().BitLen() - r.spec.BlockSize; size < 3 {
-		plan.Note("pool %s has blocks of /%d, so a node with many pods on this network may need a higher maxBlocksPerHost", r.poolName(), r.spec.BlockSize)
+	limit := cmp.Or(w.allod.Settings().MaxBlocksPerHost, datastore.DefaultMaxBlocksPerHost)
+	if needed := countBlocksOfFullNode(forPods, r.spec.BlockSize); needed > limit && r.spec.BlockSize > (pool.Spec{CIDR: r.cidr}).WithDefaults().BlockSize {
+		plan.Refuse("IPPool "+r.poolName()+" of Allod",
+			fmt.Sprintf("its blocks are /%d, so a node could reach its limit of %d blocks while the network has free addresses", r.spec.BlockSize, limit),
+			fmt.Sprintf(`run "allod-agent configure --max-blocks-per-host %d"`, needed))
+	}
+}
+
+// countBlocksOfFullNode returns how many blocks of the ranges a node needs for the kubelet's default limit of pods.
+func countBlocksOfFullNode(ranges []pool.AddressRange, blockSize int) int {
+	pods, blocks := 110, map[netip.Prefix]bool{}
+	for _, interval := range migration.AddressesOf(ranges...).Ranges() {
+		for a := interval.From(); pods > 0 && interval.Contains(a); a, pods = a.Next(), pods-1 {
+			blocks[netip.PrefixFrom(a, blockSize).Masked()] = true
+		}
+	}
+	return len(blocks)
+}
+
+// refuseRangesOfOthers adds an obstacle to a rollback for each range for pods in a shared pool that no network uses. The
+// operator may have added it, and the rollback would remove it.
+func (r *addrRange) refuseRangesOfOthers(plan *move.Plan) {
+	_, forPods := migration.SplitRanges(r.pool.Written())
+	for _, a := range forPods {
+		isUsed := func(n *network) bool { return n.spanIn(r.cidr).usable.Overlaps(migration.AddressesOf(a)) }
+		if len(r.networks) > 0 && !slices.ContainsFunc(r.networks, isUsed) {
+			plan.Refuse("IPPool "+r.poolName()+" of Allod", fmt.Sprintf("no network of whereabouts uses its range %v %v, and a rollback removes all ranges for pods", a, a.Addresses),
+				"stop the pods of that range, and remove it from the pool")
+		}
 	}
 }
 
 // adviseOnForeignPool says what to do about a pool that overlaps r, and that the move may not change.
 func (w *world) adviseOnForeignPool(r *addrRange, p pool.Pool) string {
-	if migration.IsImported(p) && hasServiceRanges(p) {
-		return fmt.Sprintf("the migration can share one enabled pool without selectors that lies inside %s; "+
-			"change the pool or the network's range, or leave the network with whereabouts", r.cidr)
-	}
 	advice := "the migration changes only the pools that an import has made. "
-	if !move.IsInUse(w.allod, p) {
+	if migration.IsImported(p) && hasServiceRanges(p) {
+		advice = fmt.Sprintf("the migration can share one enabled pool without selectors that lies inside %s, and has no range for pods yet. ", r.cidr)
+	} else if !move.IsInUse(w.allod, p) {
 		advice += "No address of this one is in use, so you can delete it; if an earlier run has made it, use --rollback. "
 	}
 	edited := migration.AddRanges(p, pool.Spec{CIDR: r.cidr, Gateway: r.spec.Gateway, Ranges: r.listNewRanges(nil, r.networks)})

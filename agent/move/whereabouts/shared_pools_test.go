@@ -19,6 +19,7 @@ import (
 	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -119,6 +120,8 @@ func (s *scene) listForPods(named []string) (got []string) {
 func TestImportsFitTogetherInEveryOrder(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		s := emptyScene(t)
+		s.allod.Config = new(datastore.ConfigDefaults())
+		s.allod.Config.MaxBlocksPerHost = 32 // as the migration asks if the blocks are single addresses
 		ends := rapid.SliceOfNDistinct(rapid.IntRange(2, 31), 3, 7, rapid.ID).Draw(rt, "ends")
 		slices.Sort(ends)
 		wantForServices, wantForPods := map[string][]netip.Addr{"": nil}, map[string][]string{}
@@ -213,6 +216,23 @@ func sharedScene(t *testing.T) *scene {
 	return s
 }
 
+// addOwnRange gives the shared pool a range for pods, as an operator may.
+func (s *scene) addOwnRange() {
+	spec := &s.allod.Pools[0].Spec
+	spec.Ranges = append(spec.Ranges, pool.AddressRange{Name: "mine", Addresses: []pool.Interval{"10.1.0.92/30"}, AllowedUses: []pool.Use{pool.UseWorkload}})
+}
+
+func TestRollbackKeepsTheOperatorsRange(t *testing.T) {
+	s := sharedScene(t)
+	if err := s.migrate(func() {}); err != nil {
+		t.Fatal(err)
+	}
+	s.addOwnRange()
+	if got := fmt.Sprint(s.plan(migration.Rollback).Obstacles); !strings.Contains(got, "10.1.0.92/30") {
+		t.Errorf("got the obstacles %s", got)
+	}
+}
+
 func TestObstaclesToSharing(t *testing.T) {
 	for want, change := range map[string]func(*scene){
 		"addresses that pool lb-10-1-0-0 has for Services": func(s *scene) { s.define("all", `"range": "10.1.0.0/24"`) },
@@ -220,6 +240,8 @@ func TestObstaclesToSharing(t *testing.T) {
 		"without selectors":                                func(s *scene) { s.allod.Pools[0].Spec.NamespaceSelector = "team=x" },
 		"that lies inside 10.1.0.0/24":                     func(s *scene) { s.allod.Pools[0].Spec.CIDR = prefix("10.1.0.0/23") },
 		"so you can delete it":                             func(s *scene) { s.allod.Pools[0].Name = "mine" },
+		"has no range for pods yet":                        func(s *scene) { s.addOwnRange() },
+		"--max-blocks-per-host 41":                         func(s *scene) { s.allod.Pools[0].Spec.BlockSize = 32 },
 		// A wider pool must not give its Services more addresses.
 		`"cidr":"10.1.0.0/24","ranges":[{"addresses":["10.1.0.80/28"]},{"name":"lan"`: func(s *scene) {
 			s.allod.Pools[0].Name, s.allod.Pools[0].Spec.Ranges = "mine", nil
