@@ -3,6 +3,7 @@
 package audit
 
 import (
+	"net/netip"
 	"strings"
 	"testing"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"github.com/allod/allod/gc/snapshot/snapshottest"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
 )
 
 // In the sound store shop/web-0 (95f1) has 10.64.0.65 on node-a, since 10:02, and .68 cools.
@@ -108,6 +110,18 @@ var ownerCases = []struct {
 			{UsedNotAllocated, "address 10.64.0.66", "used by pod shop/web-1 on node node-a, and free in the store"},
 			{UsedNotAllocated, "address 10.64.9.9", "used by pod shop/web-2 on node node-a, and free in the store"},
 		},
+	},
+	{
+		name: "used outside the ranges of a pool for Services",
+		plant: func(_ *testing.T, s *snapshot.Snapshot, c *snapshottest.Cast) {
+			lb := s.Pools[0]
+			lb.Name, lb.UID = "lb", "lb"
+			lb.Spec = pool.Spec{CIDR: netip.MustParsePrefix("10.99.0.0/24"), AllowedUses: []pool.Use{pool.UseLoadBalancer}}.WithDefaults()
+			lb.Spec.Ranges = []pool.AddressRange{{Addresses: []pool.Interval{"10.99.0.80/28"}}}
+			s.Pools = append(s.Pools, lb)
+			c.Pods = append(c.Pods, snapshottest.Running("web-1", "77", "10.99.0.30"), snapshottest.Running("web-2", "78", "10.99.0.81"))
+		},
+		want: []finding{{UsedNotAllocated, "address 10.99.0.81", "used by pod shop/web-2 on node node-a, and free in the store"}},
 	},
 	{
 		name: "used while it cools down",

@@ -115,6 +115,8 @@ func (a *audit) checkUsedAddress(f Facts, p kubefacts.Pod, addr netip.Addr, plac
 		found = a.add(UsedByAnother, object, "used by %s, and allocated to %s", pod, other.Slot.DescribeOwner())
 	case a.isBlockUnreadable(addr, places[0].Pool):
 		return // the block may contain the allocation
+	case permit.IsLeftToOthers(places[0].Pool, addr):
+		return
 	case permit.Request{}.Judge(places[0].Pool, addr, permit.InUse).Cause == permit.Gateway:
 		found = a.addReportedGateway(p, addr, places[0].Pool)
 	default:

@@ -10,6 +10,7 @@ package permit
 import (
 	"fmt"
 	"net/netip"
+	"slices"
 
 	"github.com/allod/allod/ipam/pool"
 )
@@ -116,4 +117,10 @@ func (r Request) Skipped(selected pool.Pool, unassignable pool.Unassignable) poo
 		}
 	}
 	return unassignable
+}
+
+// IsLeftToOthers reports whether nobody can get addr from p, so that another allocator may assign it. That holds outside
+// the ranges of a pool that serves only Services.
+func IsLeftToOthers(p pool.Pool, addr netip.Addr) bool {
+	return slices.Contains(p.Spec.AllowedUses, pool.UseLoadBalancer) && !p.Spec.Allows(pool.UseWorkload) && p.Spec.IsOutsideRanges(addr)
 }

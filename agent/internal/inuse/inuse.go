@@ -102,10 +102,9 @@ func (c Cluster) Find(ctx context.Context, pools []pool.Pool) (iter.Seq[ipam.Boo
 }
 
 // MayBeRecorded reports whether addr is in the pool, and may get a record. A router may run in a pod, and has the
-// gateway then. A pool for Services gives nobody an address outside its ranges, so that is left to other allocators.
+// gateway then.
 func MayBeRecorded(addr netip.Addr, p pool.Pool) bool {
-	isLeftToOthers := slices.Contains(p.Spec.AllowedUses, pool.UseLoadBalancer) && !p.Spec.Allows(pool.UseWorkload) && p.Spec.IsOutsideRanges(addr)
-	return p.Spec.CIDR.Contains(addr) && !isLeftToOthers && permit.Request{}.Judge(p, addr, permit.InUse).Outcome == permit.Granted
+	return p.Spec.CIDR.Contains(addr) && !permit.IsLeftToOthers(p, addr) && permit.Request{}.Judge(p, addr, permit.InUse).Outcome == permit.Granted
 }
 
 // podAddress is an address of a pod.
