@@ -122,6 +122,18 @@ func TestBridgeStaysInThePoolOfItsSubnet(t *testing.T) {
 	}
 }
 
+func TestStaticAddressStaysInThePoolOfTheBridge(t *testing.T) {
+	w := newWorld(t)
+	for i, addr := range []string{"10.0.1.2", "10.0.0.2"} {
+		w.pool(fmt.Sprint("part-", i), addr[:len(addr)-1]+"0/28", func(s *pool.Spec) { withNodeSubnets(s); s.Gateway.First = true })
+		r := request(pod("node-a", addr, addr), 0, 0)
+		r.Addrs, r.BlockMask, r.Segment = []netip.Addr{addrOf(addr)}, true, true
+		if _, err := w.attach(w.c, r); errors.Is(err, ErrNoPool) != (i == 1) {
+			t.Errorf("%s: %v", addr, err)
+		}
+	}
+}
+
 func TestStickyPodAvoidsNodeSubnets(t *testing.T) {
 	w := newWorld(t)
 	w.pool("a-rail", "10.0.0.0/28", withNodeSubnets)

@@ -26,6 +26,7 @@ type Block struct {
 	Home     block.Affinity
 	Borrowed netip.Addr // the first address that another node than the home has, if any
 	Borrower string
+	Kept     netip.Addr // the first address that waits for a sticky pod or a stopped VM, which may start on any node
 }
 
 // Add notes an allocation of the block. Call it in the order of the addresses.
@@ -34,6 +35,9 @@ func (b *Block) Add(addr netip.Addr, s block.Slot) {
 		return
 	}
 	b.InUse = append(b.InUse, addr)
+	if s.Outlives() && s.Active.Node == "" && !b.Kept.IsValid() {
+		b.Kept = addr
+	}
 	for _, node := range []string{s.Active.Node, s.Alternate.Node} {
 		if node != "" && block.Host(node) != b.Home && b.Borrower == "" {
 			b.Borrowed, b.Borrower = addr, node
@@ -84,6 +88,9 @@ func (bs Blocks) ExplainSpread(cidr netip.Prefix) string {
 		if b.Borrower != "" {
 			found = append(found, fmt.Sprintf("node %s has borrowed %v", b.Borrower, b.Borrowed))
 		}
+		if b.Kept.IsValid() {
+			found = append(found, fmt.Sprintf("%v is kept for a sticky pod or a VM that may start on another node", b.Kept))
+		}
 		if first, ok := firstBlocks[b.Home]; ok {
 			found = append(found, fmt.Sprintf("node %s has the blocks %v and %v", b.Home.Name, first, key))
 		} else if b.Home.Type == block.HostAffinity {
@@ -98,7 +105,7 @@ func (bs Blocks) ExplainSpread(cidr netip.Prefix) string {
 		found = append(found[:most], fmt.Sprintf("%d more such blocks exist", len(found)-most))
 	}
 	return "nodeSubnets allows each node one block, but " + strings.Join(found, ", and ") +
-		`; delete the pods with these IPs (see "allod-agent show addresses"), or remove spec.nodeSubnets`
+		`; delete the pods with these IPs, give sticky pods and VMs another pool (see "allod-agent show addresses"), or remove spec.nodeSubnets`
 }
 
 // IsCutOff reports whether the edit of p would leave the block cidr outside the pool.

@@ -42,3 +42,14 @@ func TestWhichBlocksANarrowerPoolGivesUp(t *testing.T) {
 		}
 	}
 }
+
+func TestKeptAddressStandsInTheWayOfNodeSubnets(t *testing.T) {
+	cidr := netip.MustParsePrefix("10.0.0.0/29")
+	for node, isInTheWay := range map[string]bool{"": true, "node-a": false} {
+		b := Block{CIDR: cidr, Home: block.Host("node-a")}
+		b.Add(cidr.Addr(), block.Slot{State: block.Allocated, Type: block.Sticky, Handle: "h", Active: block.Owner{Pod: "db-0", Node: node, Keeper: "k"}})
+		if why := (Blocks{cidr: b}).ExplainSpread(cidr); (why != "") != isInTheWay {
+			t.Errorf("node %q: got %q", node, why)
+		}
+	}
+}

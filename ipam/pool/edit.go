@@ -243,8 +243,8 @@ type Evidence struct {
 	// Lacking has the nodes whose agent does not report a feature. It is read only for pools with
 	// [Pool.NewFeatures].
 	Lacking map[Feature][]string
-	// ExplainSpread may be nil. It names the nodes that have a second block or a borrowed address in a CIDR, and returns
-	// "" if none has. It is asked only about pools whose edit sets NodeSubnets.
+	// ExplainSpread may be nil. It names the second blocks, and the borrowed and kept addresses in a CIDR, and returns
+	// "" if there are none. It is asked only about pools whose edit sets NodeSubnets.
 	ExplainSpread func(netip.Prefix) string
 }
 

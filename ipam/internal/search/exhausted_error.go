@@ -50,9 +50,14 @@ type ExhaustedError struct {
 type subnetReport struct {
 	pool string
 	full netip.Prefix // the node's subnet; zero if it has none
+	// hasRanges says that the subnet may have free addresses outside the ranges of the request.
+	hasRanges bool
 }
 
 func (r subnetReport) describe(home string) string {
+	if r.full.IsValid() && r.hasRanges {
+		return fmt.Sprintf("the subnet %s of %s has no free address in the ranges of this request, and pool %s gives each node only one (nodeSubnets)", r.full, home, r.pool)
+	}
 	if r.full.IsValid() {
 		return fmt.Sprintf("the subnet %s of %s is full, and pool %s gives each node only one (nodeSubnets)", r.full, home, r.pool)
 	}
@@ -168,6 +173,8 @@ func (e *ExhaustedError) hint() string {
 		return "make sure that the collector and the node agents run, because they restore the records"
 	case e.isFull():
 		return e.hintForFullPools()
+	case len(e.subnets) > 0 && e.subnets[0].full.IsValid() && e.subnets[0].hasRanges:
+		return "add addresses of that subnet to the range, or run the pod on another node"
 	case len(e.subnets) > 0 && e.subnets[0].full.IsValid():
 		return "run fewer pods on this node, or use a new pool whose blockSize gives larger subnets"
 	case len(e.subnets) > 0:
@@ -227,7 +234,7 @@ func (s *survey) exhaustedError() *ExhaustedError {
 		e.Pools = append(e.Pools, s.reportPool(p, e))
 		// A node without a subnet may have been stopped by a setting, which is the cause then.
 		if own := s.findSubnet(p); s.home.IsLimitedToSubnetIn(p) && (own.IsValid() || (e.Limit == 0 && !e.NoClaims)) {
-			e.subnets = append(e.subnets, subnetReport{p.Name, own})
+			e.subnets = append(e.subnets, subnetReport{p.Name, own, len(p.Spec.Ranges) > 0})
 		}
 	}
 	_, _, e.hasUnclaimed = s.nextCandidate(s.unavailableBlocks())

@@ -58,7 +58,7 @@ func (s *Searcher) refreshWithheld(ctx context.Context, e records.BlockEntry) er
 // that check only if no pool has passed it.
 func (s *Searcher) selectCompared(ctx context.Context, w Want) (pool.Selection, error) {
 	sel, err := s.SelectPools(ctx, w)
-	sel = s.limitToBridgeSubnet(sel)
+	sel = s.limitToBridgeSubnet(sel, w)
 	if err != nil || len(sel.Pools) == 0 || !s.needsComparison() {
 		return sel, err
 	}

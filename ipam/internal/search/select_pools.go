@@ -51,16 +51,23 @@ func (s *Searcher) selectWithKnownLabels(w Want) pool.Selection {
 
 // limitToBridgeSubnet leaves only the pools in which the node has its subnet, if there are any and the network is a
 // bridge with one subnet. A block of another pool, such as another part of a split pool, would not work there.
-func (s *Searcher) limitToBridgeSubnet(sel pool.Selection) pool.Selection {
-	hasSubnet := func(p pool.Pool) bool { return s.home.IsLimitedToSubnetIn(p) && s.findSubnet(p).IsValid() }
-	i := slices.IndexFunc(sel.Pools, hasSubnet)
-	if i < 0 || !s.BlockMask || !s.Segment {
+func (s *Searcher) limitToBridgeSubnet(sel pool.Selection, w Want) pool.Selection {
+	if !s.BlockMask || !s.Segment {
 		return sel
 	}
-	reason := fmt.Sprintf("the network has one subnet on each node, and this node's is in pool %s", sel.Pools[i].Name)
+	ofNetwork := sel.Pools
+	if w.addr.IsValid() { // sel has only the pool of that address
+		ofNetwork = s.selectWithKnownLabels(s.Want(w.Family, 1)).Pools
+	}
+	hasSubnet := func(p pool.Pool) bool { return s.home.IsLimitedToSubnetIn(p) && s.findSubnet(p).IsValid() }
+	i := slices.IndexFunc(ofNetwork, hasSubnet)
+	if i < 0 {
+		return sel
+	}
+	reason := fmt.Sprintf("the network has one subnet on each node, and this node's is in pool %s", ofNetwork[i].Name)
 	var kept []pool.Pool
 	for _, p := range sel.Pools {
-		if hasSubnet(p) {
+		if hasSubnet(p) || !slices.ContainsFunc(ofNetwork, func(q pool.Pool) bool { return q.Name == p.Name }) {
 			kept = append(kept, p)
 		} else {
 			sel.Skipped = append(sel.Skipped, pool.Skipped{Pool: p.Name, Reason: reason})
