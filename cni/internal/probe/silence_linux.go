@@ -28,9 +28,9 @@ func (l *Link) Silence() error {
 		if err := pod.setFlag(index, unix.IFF_NOARP, true); err != nil {
 			return fmt.Errorf("turn ARP off: %w", err)
 		}
-		// A link that forwards would report the multicast group of all routers.
-		for _, name := range []string{"router_solicitations", "forwarding"} {
-			err := os.WriteFile(l.ipv6Sysctl(name), []byte("0"), 0)
+		// A link that forwards would report the multicast group of all routers. With MLDv2 it would report that it has left.
+		for _, s := range []struct{ name, value string }{{"router_solicitations", "0"}, {"force_mld_version", "1"}, {"forwarding", "0"}} {
+			err := os.WriteFile(l.ipv6Sysctl(s.name), []byte(s.value), 0)
 			if err != nil && !errors.Is(err, fs.ErrNotExist) { // the kernel may have no IPv6
 				return err
 			}

@@ -11,6 +11,7 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/kube/lab"
 )
@@ -38,7 +39,7 @@ var _ = !fromBeforeRanges && Describe("A pool with a subnet for each node, as an
 	BeforeAll(func(ctx SpecContext) {
 		c = newCluster(ctx, released)
 		old = c.Nodes[2]
-		c.apply(ctx, lab.Pool("rail", "10.74.0.0/24", "blockSize: 29, gateway: second, assignmentMode: Manual"))
+		c.apply(ctx, lab.Manifest(v1alpha1.KindPool, "rail", "cidr: 10.74.0.0/24, blockSize: 29, gateway: second, assignmentMode: Manual"))
 		c.follow(ctx, `"strictAffinity":true`)
 		for _, n := range c.Nodes {
 			resident := c.join(ctx, n, onRail)
