@@ -19,10 +19,10 @@ spec:
   - name: isAllowed
     expression: dyn(oldObject).metadata.?annotations[?'ipam.allod.io/allow-deletion'].orValue('') == 'true'
   # The rollback to whereabouts, also that of older versions, deletes each block at the version that it has copied.
-  # kubectl sends no such precondition.
+  # kubectl sends no such precondition. A pool that it shares with converted Services can have their name.
   - name: isRollback
     expression: >-
-      dyn(oldObject).metadata.?labels[?'ipam.allod.io/pool'].orValue('').startsWith('whereabouts-') &&
+      dyn(oldObject).metadata.?labels[?'ipam.allod.io/pool'].orValue('').matches('^(whereabouts|lb)-') &&
       dyn(request.options).?preconditions.?resourceVersion.hasValue()
   validations:
   - expression: variables.isEmpty || variables.isAllowed || variables.isRollback

@@ -35,9 +35,11 @@ var _ = It("an administrator deletes a block with allocated addresses only after
 	Expect(tryDelete(ctx, c.Kinds, store(ctx, inSpace("blue", blockOf(me, pod(me)))))).To(refused)
 
 	By("rolling a migration from whereabouts back")
-	patch(`{"metadata":{"labels":{"ipam.allod.io/pool":"whereabouts-10.200.0.0-16"}}}`)
-	Expect(deleteBlock()).To(refused)
-	Expect(deleteVersion()).To(Succeed())
+	for _, pool := range []string{"whereabouts-10.200.0.0-16", "lb-10-200-0-0"} {
+		patch(`{"metadata":{"labels":{"ipam.allod.io/pool":"` + pool + `"}}}`)
+		Expect(deleteBlock()).To(refused)
+		Expect(deleteVersion()).To(Succeed())
+	}
 
 	By("looking at other lines")
 	for slots, outcome := range map[string]OmegaMatcher{
