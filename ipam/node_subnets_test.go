@@ -134,6 +134,24 @@ func TestStaticAddressStaysInThePoolOfTheBridge(t *testing.T) {
 	}
 }
 
+// A request of another network can give the node a second subnet, in a pool that would go first.
+func TestBridgeStaysInItsOldestSubnet(t *testing.T) {
+	w := newWorld(t)
+	for _, n := range []int{1, 0} {
+		name := fmt.Sprint("part-", n)
+		w.pool(name, fmt.Sprintf("10.0.%d.0/28", n), func(s *pool.Spec) { withNodeSubnets(s); s.Gateway.First = true })
+		r := request(pod("node-a", name, name), 1, 0)
+		r.Pools4 = []string{name}
+		w.mustGet(w.c, r)
+		w.pass(time.Minute)
+	}
+	r := request(pod("node-a", "u", "c"), 1, 0)
+	r.BlockMask, r.Segment = true, true
+	if got, err := w.attach(w.c, r); err != nil || !netip.MustParsePrefix("10.0.1.0/28").Contains(got[0]) {
+		t.Errorf("got %v, %v", got, err)
+	}
+}
+
 func TestStickyPodAvoidsNodeSubnets(t *testing.T) {
 	w := newWorld(t)
 	w.pool("a-rail", "10.0.0.0/28", withNodeSubnets)

@@ -233,7 +233,7 @@ func (s *survey) exhaustedError() *ExhaustedError {
 	for _, p := range s.sel.Pools {
 		e.Pools = append(e.Pools, s.reportPool(p, e))
 		// A node without a subnet may have been stopped by a setting, which is the cause then.
-		if own := s.findSubnet(p); s.home.IsLimitedToSubnetIn(p) && (own.IsValid() || (e.Limit == 0 && !e.NoClaims)) {
+		if own := s.findSubnet(p).Key; s.home.IsLimitedToSubnetIn(p) && (own.IsValid() || (e.Limit == 0 && !e.NoClaims)) {
 			e.subnets = append(e.subnets, subnetReport{p.Name, own, len(p.Spec.Ranges) > 0})
 		}
 	}

@@ -5,12 +5,12 @@ package search
 import (
 	"context"
 	"fmt"
-	"net/netip"
 	"slices"
 	"strings"
 
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/internal/failure"
+	"github.com/allod/allod/ipam/internal/records"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -49,8 +49,9 @@ func (s *Searcher) selectWithKnownLabels(w Want) pool.Selection {
 	return sel
 }
 
-// limitToBridgeSubnet leaves only the pools in which the node has its subnet, if there are any and the network is a
-// bridge with one subnet. A block of another pool, such as another part of a split pool, would not work there.
+// limitToBridgeSubnet leaves only the pool in which the node has its subnet, if there is one and the network is a
+// bridge with one subnet. A block of another pool, such as another part of a split pool, would not work there. If the
+// node has several, its bridge has the gateway of the oldest.
 func (s *Searcher) limitToBridgeSubnet(sel pool.Selection, w Want) pool.Selection {
 	if !s.BlockMask || !s.Segment {
 		return sel
@@ -59,15 +60,19 @@ func (s *Searcher) limitToBridgeSubnet(sel pool.Selection, w Want) pool.Selectio
 	if w.addr.IsValid() { // sel has only the pool of that address
 		ofNetwork = s.selectWithKnownLabels(s.Want(w.Family, 1)).Pools
 	}
-	hasSubnet := func(p pool.Pool) bool { return s.home.IsLimitedToSubnetIn(p) && s.findSubnet(p).IsValid() }
-	i := slices.IndexFunc(ofNetwork, hasSubnet)
-	if i < 0 {
+	withSubnet := slices.DeleteFunc(slices.Clone(ofNetwork), func(p pool.Pool) bool {
+		return !s.home.IsLimitedToSubnetIn(p) || !s.findSubnet(p).Key.IsValid()
+	})
+	if len(withSubnet) == 0 {
 		return sel
 	}
-	reason := fmt.Sprintf("the network has one subnet on each node, and this node's is in pool %s", ofNetwork[i].Name)
+	ofBridge := slices.MinFunc(withSubnet, func(p, q pool.Pool) int {
+		return s.findSubnet(p).Value.ClaimedAt.Compare(s.findSubnet(q).Value.ClaimedAt)
+	})
+	reason := fmt.Sprintf("the network has one subnet on each node, and this node's is in pool %s", ofBridge.Name)
 	var kept []pool.Pool
 	for _, p := range sel.Pools {
-		if hasSubnet(p) || !slices.ContainsFunc(ofNetwork, func(q pool.Pool) bool { return q.Name == p.Name }) {
+		if p.Name == ofBridge.Name || !slices.ContainsFunc(ofNetwork, func(q pool.Pool) bool { return q.Name == p.Name }) {
 			kept = append(kept, p)
 		} else {
 			sel.Skipped = append(sel.Skipped, pool.Skipped{Pool: p.Name, Reason: reason})
@@ -77,14 +82,14 @@ func (s *Searcher) limitToBridgeSubnet(sel pool.Selection, w Want) pool.Selectio
 	return sel
 }
 
-// findSubnet returns the host's first block of p, or the zero Prefix.
-func (s *Searcher) findSubnet(p pool.Pool) netip.Prefix {
+// findSubnet returns the host's first block of p, or the zero value.
+func (s *Searcher) findSubnet(p pool.Pool) records.BlockEntry {
 	for _, e := range s.home.OwnBlocks(p.Family()) {
 		if p.HasBlock(e.Key) {
-			return e.Key
+			return e
 		}
 	}
-	return netip.Prefix{}
+	return records.BlockEntry{}
 }
 
 // hasNodeNetwork reports whether the node agents build the tunnels that pools ask for. A sole host has none.
