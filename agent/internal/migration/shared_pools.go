@@ -112,15 +112,20 @@ func Enclose(cidrs ...netip.Prefix) netip.Prefix {
 	return all
 }
 
+// ListRanges returns the ranges of s. For a pool without ranges it returns one with the whole CIDR.
+func ListRanges(s pool.Spec) []pool.AddressRange {
+	if s.Ranges == nil {
+		return []pool.AddressRange{{Addresses: []pool.Interval{pool.IntervalOf(netipx.RangeOfPrefix(s.CIDR))}}}
+	}
+	return s.Ranges
+}
+
 // AddRanges returns the spec of p, a pool that no import may change, with the ranges of wanted. It also gets the CIDR and
 // the gateway of wanted, as far as it lacks them. The pool's other ranges give their addresses up. A pool without ranges
 // gets one for the rest of its present CIDR.
 func AddRanges(p pool.Pool, wanted pool.Spec) pool.Spec {
 	spec := p.Written()
-	had := spec.Ranges
-	if had == nil {
-		had = []pool.AddressRange{{Addresses: []pool.Interval{pool.IntervalOf(netipx.RangeOfPrefix(spec.CIDR))}}}
-	}
+	had := ListRanges(spec)
 	spec.CIDR, spec.Gateway, spec.Ranges = Enclose(spec.CIDR, wanted.CIDR), cmp.Or(spec.Gateway, wanted.Gateway), nil
 	for _, r := range had {
 		var b netipx.IPSetBuilder
@@ -157,5 +162,5 @@ func FormatEdit(p pool.Pool, next pool.Spec) string {
 		fields["gateway"] = whole.Gateway
 	}
 	patch, _ := json.Marshal(map[string]any{"spec": fields}) // it has only strings and numbers
-	return fmt.Sprintf("kubectl patch ippools.%s %s --type merge -p %s", v1alpha1.Group, p.Name, plaintext.Argument(string(patch)))
+	return fmt.Sprintf("kubectl patch ippools.%s %s --type merge -p %s", v1alpha1.Group, p.Name, plaintext.Quote(string(patch)))
 }

@@ -127,7 +127,7 @@ func (w *world) reviewRollback(plan *move.Plan) {
 	w.refuseUnreadable(plan)
 	_, obstacles := w.ipPoolsForRollback(func(space string) []snapshot.Block { return w.allod.In(space).Blocks })
 	plan.Obstacles = append(plan.Obstacles, obstacles...)
-	for _, r := range filter(w.rangesToReturn(), (*addrRange).isShared) {
+	for _, r := range w.rangesToReturn() {
 		r.refuseRangesOfOthers(plan)
 	}
 	for _, r := range filter(w.rangesInUse(), func(r *addrRange) bool { return r.hasIPPoolAt(closed, booked, returned) }) {

@@ -95,32 +95,36 @@ func (w *world) reviewSharing(plan *move.Plan, r *addrRange) {
 		return
 	}
 	plan.Note("pool %s gets the ranges for %s, and goes on serving its Services", r.poolName(), r.cidr)
-	limit := cmp.Or(w.allod.Settings().MaxBlocksPerHost, datastore.DefaultMaxBlocksPerHost)
-	if needed := countBlocksOfFullNode(forPods, r.spec.BlockSize); needed > limit && r.spec.BlockSize > (pool.Spec{CIDR: r.cidr}).WithDefaults().BlockSize {
+	if needed := w.countBlocksOverLimit(r, forPods, r.spec.BlockSize); needed > 0 {
 		plan.Refuse("IPPool "+r.poolName()+" of Allod",
-			fmt.Sprintf("its blocks are /%d, so a node could reach its limit of %d blocks while the network has free addresses", r.spec.BlockSize, limit),
+			fmt.Sprintf("its blocks are /%d, so a node could reach its limit of blocks while the network has free addresses", r.spec.BlockSize),
 			fmt.Sprintf(`run "allod-agent configure --max-blocks-per-host %d"`, needed))
 	}
 }
 
-// countBlocksOfFullNode returns how many blocks of the ranges a node needs for the kubelet's default limit of pods.
-func countBlocksOfFullNode(ranges []pool.AddressRange, blockSize int) int {
+// countBlocksOverLimit returns how many blocks of the ranges a node needs for the kubelet's default limit of pods. It
+// returns 0 if a node may have that many, or if a pool of the move's own would have such blocks too.
+func (w *world) countBlocksOverLimit(r *addrRange, ranges []pool.AddressRange, blockSize int) int {
 	pods, blocks := 110, map[netip.Prefix]bool{}
 	for _, interval := range migration.AddressesOf(ranges...).Ranges() {
 		for a := interval.From(); pods > 0 && interval.Contains(a); a, pods = a.Next(), pods-1 {
 			blocks[netip.PrefixFrom(a, blockSize).Masked()] = true
 		}
 	}
+	limit := cmp.Or(w.allod.Settings().MaxBlocksPerHost, datastore.DefaultMaxBlocksPerHost)
+	if len(blocks) <= limit || blockSize <= (pool.Spec{CIDR: r.cidr}).WithDefaults().BlockSize {
+		return 0
+	}
 	return len(blocks)
 }
 
-// refuseRangesOfOthers adds an obstacle to a rollback for each range for pods in a shared pool that no network uses. The
-// operator may have added it, and the rollback would remove it.
+// refuseRangesOfOthers adds an obstacle to a rollback for each range for pods that no network uses. The operator may have
+// added it, and the rollback would remove it. A pool without networks and Services is all the move's.
 func (r *addrRange) refuseRangesOfOthers(plan *move.Plan) {
 	_, forPods := migration.SplitRanges(r.pool.Written())
 	for _, a := range forPods {
 		isUsed := func(n *network) bool { return n.spanIn(r.cidr).usable.Overlaps(migration.AddressesOf(a)) }
-		if len(r.networks) > 0 && !slices.ContainsFunc(r.networks, isUsed) {
+		if (len(r.networks) > 0 || r.isShared()) && !slices.ContainsFunc(r.networks, isUsed) {
 			plan.Refuse("IPPool "+r.poolName()+" of Allod", fmt.Sprintf("no network of whereabouts uses its range %v %v, and a rollback removes all ranges for pods", a, a.Addresses),
 				"stop the pods of that range, and remove it from the pool")
 		}
@@ -135,18 +139,44 @@ func (w *world) adviseOnForeignPool(r *addrRange, p pool.Pool) string {
 	} else if !move.IsInUse(w.allod, p) {
 		advice += "No address of this one is in use, so you can delete it; if an earlier run has made it, use --rollback. "
 	}
-	edited := migration.AddRanges(p, pool.Spec{CIDR: r.cidr, Gateway: r.spec.Gateway, Ranges: r.listNewRanges(nil, r.networks)})
+	added := r.listNewRanges(nil, r.networks)
+	if why := w.explainUnfit(r, p); why != "" {
+		return advice + why + ", so adding a range would not help; change the pool, or leave the network with whereabouts"
+	}
+	edited := migration.AddRanges(p, pool.Spec{CIDR: r.cidr, Gateway: r.spec.Gateway, Ranges: added})
+	isOfOthers := func(a pool.AddressRange) bool {
+		return !migration.HasRangeNamed(added, a.Name) || slices.Contains(p.Written().UsesOf(a), pool.UseLoadBalancer)
+	}
+	if migration.AddressesOf(filter(migration.ListRanges(p.Written()), isOfOthers)...).Overlaps(migration.AddressesOf(added...)) {
+		advice += `The command below takes addresses from the pool's other users; to prevent that, first add them to "exclude" of the network. `
+	}
+	if needed := w.countBlocksOverLimit(r, added, edited.BlockSize); needed > 0 {
+		advice += fmt.Sprintf(`Its blocks are small, so run "allod-agent configure --max-blocks-per-host %d". `, needed)
+	}
 	advice += "To use this pool without a migration, stop the pods of the network, and run: " + migration.FormatEdit(p, edited)
 	for _, n := range r.networks {
 		ipam, _ := json.Marshal(n.makeIPAM(n.space, func(s span) []string { // it was decoded from JSON
 			if !s.cidr.Overlaps(r.cidr) {
-				return []string{"POOL"}
+				return []string{"NAME-OF-A-POOL-FOR-" + s.cidr.String()}
 			}
 			return move.ListReferences(p.WithSpec(edited), s.usable)
 		}))
 		advice += fmt.Sprintf(` ; then give %s the "ipam" %s`, n, ipam)
 	}
 	return advice
+}
+
+// explainUnfit says why ranges in p would not serve the networks of r as whereabouts does, or returns "".
+func (w *world) explainUnfit(r *addrRange, p pool.Pool) string {
+	switch s := p.Written(); {
+	case len(w.foreignPools(r)) > 1 || r.pool != nil:
+		return "The network's subnet has several pools"
+	case s.CIDR.Bits() < r.cidr.Bits():
+		return "The pool is wider than the network's subnet"
+	case s.NodeSelector != "" || s.NamespaceSelector != "" || s.NodeSubnets || s.Disabled:
+		return "The pool would restrict the network"
+	}
+	return ""
 }
 
 // sharedPoolsToNarrow returns the shared pools that a rollback leaves wider than their Services need, narrowed.

@@ -242,6 +242,19 @@ func TestObstaclesToSharing(t *testing.T) {
 		"so you can delete it":                             func(s *scene) { s.allod.Pools[0].Name = "mine" },
 		"has no range for pods yet":                        func(s *scene) { s.addOwnRange() },
 		"--max-blocks-per-host 41":                         func(s *scene) { s.allod.Pools[0].Spec.BlockSize = 32 },
+		"The pool is wider":                                func(s *scene) { s.allod.Pools[0].Name, s.allod.Pools[0].Spec.CIDR = "mine", prefix("10.1.0.0/22") },
+		"The pool would restrict":                          func(s *scene) { s.allod.Pools[0].Name, s.allod.Pools[0].Spec.NodeSelector = "mine", "a=b" },
+		"has several pools": func(s *scene) {
+			s.allod.Pools[0].Name = "mine"
+			s.allod.Pools = append(s.allod.Pools, pool.Pool{Name: "other", Spec: pool.Spec{CIDR: prefix("10.1.0.128/28")}.WithDefaults()})
+		},
+		"takes addresses from the pool's other users": func(s *scene) {
+			s.allod.Pools[0].Name = "mine"
+			s.define("all", `"range": "10.1.0.0/24"`)
+		},
+		`-p '{"spec"`: func(s *scene) { // longer than any name
+			s.allod.Pools[0].Name, s.allod.Pools[0].Spec.Ranges[0].ServiceSelector = "mine", strings.Repeat("a=b,", 80)+"c=d"
+		},
 		// A wider pool must not give its Services more addresses.
 		`"cidr":"10.1.0.0/24","ranges":[{"addresses":["10.1.0.80/28"]},{"name":"lan"`: func(s *scene) {
 			s.allod.Pools[0].Name, s.allod.Pools[0].Spec.Ranges = "mine", nil
