@@ -287,6 +287,16 @@ func (w *world) evictRivals() {
 	}
 }
 
+// evictCrowded deletes the pods that wait while the rebuilt records of their own earlier sandbox fill their node's subnet,
+// as the manual says. Without a runtime, no DEL releases those records.
+func (w *world) evictCrowded() {
+	for at, s := range w.ledger.records {
+		if w.options.has("no-runtime") && railNetwork.cidrs[0].Contains(at.addr) && s.Active.ContainerID == "" {
+			w.evict(func(p pod) bool { return p.uid == s.Active.PodUID && !w.isRunning(p) })
+		}
+	}
+}
+
 // settle waits until all is well, and nobody has written for longer than any pause of the collector.
 func (w *world) settle() {
 	const quietFor = 2 * gracePeriod
@@ -295,6 +305,7 @@ func (w *world) settle() {
 	for began := time.Now(); time.Since(began) < settleLimit && !w.hasFailed(); sleep(w.ctx, 20*time.Second) {
 		if time.Since(began) > settleLimit/3 {
 			w.change(w.evictRivals)
+			w.change(w.evictCrowded)
 		}
 		w.locked(func() {
 			if w.ledger.writes != writes {
