@@ -25,7 +25,7 @@ var initScript string
 var tools = strings.Fields(`
 	sh bash awk grep sed cat chmod cp cut date env false head ln ls mkdir mv rm seq sleep sort stat stty tail
 	tee timeout touch tr true uname wc dmesg mount umount nsenter unshare modprobe rmmod
-	ip bridge ss tc nft iptables-nft ip6tables-nft ethtool wg`)
+	ip bridge ss tc nft iptables-nft ip6tables-nft ethtool wg ping`)
 
 // toolData are files that the tools read. A machine may lack some of them.
 var toolData = []string{"/etc/protocols", "/etc/iproute2", "/usr/share/iproute2", "/usr/lib/x86_64-linux-gnu/xtables"}
