@@ -171,6 +171,11 @@ func (m *models) makeReport(n nodeNumber) apiserver.Object {
 	r := m.report.DeepCopy()
 	giveToNode(&r.ObjectMeta, n)
 	r.Status.PodUID = string(makeUID(n.agentPodName()))
+	// The model is of a node without peers. Among other nodes, a report without probe results is a fault.
+	const probedPeers = 8
+	for peer := max(n-probedPeers, 0); peer < n; peer++ {
+		r.Status.Paths = append(r.Status.Paths, v1alpha1.PathProbe{Peer: peer.name(), Via: "vxlan", Result: v1alpha1.PathOK})
+	}
 	return stamp(r, &m.report)
 }
 
