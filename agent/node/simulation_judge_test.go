@@ -153,7 +153,11 @@ func (w *world) couldRecord(u *use) bool {
 		return false
 	}
 	freed := slices.MaxFunc([]time.Time{w.ledger.lastLoss, u.freedAt}, time.Time.Compare)
-	return time.Since(freed) >= recordLimit && u.sandbox.node.agent.hasWorkedFor(compareLimit)
+	limit := recordLimit
+	if w.options.has("slow-store") { // the agent writes one lost block after the other
+		limit = compareLimit
+	}
+	return time.Since(freed) >= limit && u.sandbox.node.agent.hasWorkedFor(compareLimit)
 }
 
 // canProve reports whether the agent of u knows its ADD, and has had the time to compare.
