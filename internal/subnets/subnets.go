@@ -36,13 +36,17 @@ func Of(b block.Block) Block {
 	return Block{CIDR: b.CIDR, ClaimedAt: b.ClaimedAt, IsInUse: !settled.Empty()}
 }
 
+// CompareAge orders the blocks of a node, the oldest first. The node's bridge has got the gateway of that one.
+func CompareAge(a, b Block) int {
+	return cmp.Or(a.ClaimedAt.Compare(b.ClaimedAt), a.CIDR.Compare(b.CIDR))
+}
+
 // IsKept reports whether a node keeps its empty block b. all are the node's blocks in the pool, and may include b.
 //
 // If none is in use, the node keeps the oldest, whose gateway its bridge has got. The choice does not depend on who
 // asks, so the collector and another node cannot each take one of the last two.
 func IsKept(b Block, all []Block) bool {
 	return !slices.ContainsFunc(all, func(other Block) bool {
-		isOlder := cmp.Or(other.ClaimedAt.Compare(b.ClaimedAt), other.CIDR.Compare(b.CIDR)) < 0
-		return other.CIDR != b.CIDR && (other.IsInUse || isOlder)
+		return other.CIDR != b.CIDR && (other.IsInUse || CompareAge(other, b) < 0)
 	})
 }

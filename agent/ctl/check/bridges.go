@@ -9,6 +9,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/ctl/store"
@@ -16,10 +17,11 @@ import (
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/subnets"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
 // readBridgeFindings returns what the node agents report about their bridges. Only an agent can see those.
-func readBridgeFindings(ctx context.Context, c *store.Cluster, s snapshot.Snapshot) (found []audit.Finding, _ error) {
+func readBridgeFindings(ctx context.Context, c *store.Cluster, s snapshot.Snapshot) ([]audit.Finding, error) {
 	if !slices.ContainsFunc(s.AllPools(), subnets.HasGatewayPerBlock) {
 		return nil, nil
 	}
@@ -27,10 +29,14 @@ func readBridgeFindings(ctx context.Context, c *store.Cluster, s snapshot.Snapsh
 	if err != nil && !store.IsForbidden(err) && !apierrors.IsNotFound(err) { // an older version has no NodeReports
 		return nil, c.Diagnose(err)
 	}
+	return listBridgeFindings(reports), nil
+}
+
+func listBridgeFindings(reports map[string]*v1alpha1.NodeReport) (found []audit.Finding) {
 	for _, node := range slices.Sorted(maps.Keys(reports)) {
-		if failed := meta.FindStatusCondition(reports[node].Status.Conditions, nodecheck.BridgesFitSubnets); failed != nil {
-			found = append(found, audit.Bridge("node "+node, failed.Message))
+		if c := meta.FindStatusCondition(reports[node].Status.Conditions, nodecheck.BridgesFitSubnets); c != nil && c.Status == metav1.ConditionFalse {
+			found = append(found, audit.Bridge("node "+node, c.Message))
 		}
 	}
-	return found, nil
+	return found
 }

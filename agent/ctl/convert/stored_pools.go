@@ -142,6 +142,9 @@ func checkHasRanges(p pool.Pool, converted []pool.AddressRange) error {
 	if p.Written().AssignmentMode == pool.Manual {
 		caveat = " The pool is Manual, so only Services that name it or the range get these IPs."
 	}
+	if migration.AddressesOf(migration.ListRanges(p.Written())...).Overlaps(migration.AddressesOf(missing...)) {
+		caveat += " The command below takes addresses from the pool's other users."
+	}
 	return fmt.Errorf("it has addresses of the input, and --convert changes only the pools that an import has made.%s "+
 		"To add them, run this command, and then convert again: %s", caveat, migration.FormatEdit(p, migration.AddRanges(p, pool.Spec{CIDR: p.Written().CIDR, Ranges: missing})))
 }

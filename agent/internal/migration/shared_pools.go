@@ -46,11 +46,12 @@ func IsImported(p pool.Pool) bool {
 	return p.Spec.AddressSpace == "" && len(p.Written().Ranges) > 0 && (IsConverted(p) || SourceOf(p) == Whereabouts)
 }
 
-// CanShare reports whether p is imported, and the operator has not restricted it since. A restriction would also apply
-// to the ranges that the other import adds.
-func CanShare(p pool.Pool) bool {
-	s := p.Written()
-	return IsImported(p) && s.NodeSelector == "" && s.NamespaceSelector == "" && !s.NodeSubnets
+// CanShare reports whether p is imported, and the operator has not restricted it since.
+func CanShare(p pool.Pool) bool { return IsImported(p) && !IsRestricted(p.Written()) }
+
+// IsRestricted reports whether s has a restriction that would also apply to the ranges that an import adds.
+func IsRestricted(s pool.Spec) bool {
+	return s.NodeSelector != "" || s.NamespaceSelector != "" || s.NodeSubnets
 }
 
 // SplitRanges returns the ranges of s that are for Services, and the others. All name their uses.

@@ -173,7 +173,7 @@ func (w *world) explainUnfit(r *addrRange, p pool.Pool) string {
 		return "The network's subnet has several pools"
 	case s.CIDR.Bits() < r.cidr.Bits():
 		return "The pool is wider than the network's subnet"
-	case s.NodeSelector != "" || s.NamespaceSelector != "" || s.NodeSubnets || s.Disabled:
+	case migration.IsRestricted(s) || s.Disabled:
 		return "The pool would restrict the network"
 	}
 	return ""

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/allod/allod/internal/subnets"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/internal/failure"
 	"github.com/allod/allod/ipam/internal/records"
@@ -67,7 +68,7 @@ func (s *Searcher) limitToBridgeSubnet(sel pool.Selection, w Want) pool.Selectio
 		return sel
 	}
 	ofBridge := slices.MinFunc(withSubnet, func(p, q pool.Pool) int {
-		return s.findSubnet(p).Value.ClaimedAt.Compare(s.findSubnet(q).Value.ClaimedAt)
+		return subnets.CompareAge(subnets.Of(s.findSubnet(p).Value), subnets.Of(s.findSubnet(q).Value))
 	})
 	reason := fmt.Sprintf("the network has one subnet on each node, and this node's is in pool %s", ofBridge.Name)
 	var kept []pool.Pool
