@@ -9,11 +9,11 @@ import (
 	"os"
 	"testing"
 
+	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/kube/apiserver"
 )
 
 // sizes has the sizes of the design, or small sizes for a run of some seconds.
-// works.
 type sizes struct {
 	nodes   int   // nodes with one affinity each
 	bursts  []int // pods at once
@@ -57,7 +57,11 @@ func TestNode(t *testing.T) {
 	found.far(t, &many)
 	found.scarce(t, agent, late)
 	found.starts(t, rivals)
-	found.add(fmt.Sprintf("RssAnon of an idle agent, %d nodes", size.nodes), memory(t, idle.agent.PID(), rssAnon), 40, " MiB")
+	memory, err := fixture.AnonymousMemory.Read(idle.agent.PID())
+	if err != nil {
+		t.Fatal(err)
+	}
+	found.add(fmt.Sprintf("RssAnon of an idle agent, %d nodes", size.nodes), memory, 40, " MiB")
 	found.print(t)
 }
 

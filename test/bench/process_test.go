@@ -5,12 +5,9 @@
 package bench
 
 import (
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -58,24 +55,3 @@ func (found *budgets) starts(t *testing.T, rivals []*contender) {
 }
 
 func ratio(a, b time.Duration) float64 { return float64(a) / float64(b) }
-
-// rssAnon is the measure of memory that leaves out the pages of the program's file.
-const rssAnon = "RssAnon"
-
-// memory returns a measure of a process in MiB.
-func memory(t *testing.T, pid int, measure string) float64 {
-	t.Helper()
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
-	if err != nil {
-		t.Fatal(err)
-	}
-	m := regexp.MustCompile(measure + `:\s+(\d+) kB`).FindSubmatch(text)
-	if m == nil {
-		t.Fatalf("no %s in %s", measure, text)
-	}
-	kB, err := strconv.Atoi(string(m[1]))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return float64(kB) / 1024
-}

@@ -5,6 +5,7 @@
 package scale
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -47,6 +48,7 @@ type node struct {
 	socket *agentapi.Client
 	held   int // the pods 0 to held-1 have an IP
 
+	via      string // the address through which the next boot reaches the API server; "" for its own
 	stateDir string // on a disk, unlike the workspace
 }
 
@@ -76,10 +78,18 @@ func (n *node) boot() {
 	n.must(err)
 	n.must(fixture.Cable(n.host, "eth0", n.peers, "eth0"))
 	n.must(n.host.AddAddr("eth0", netip.PrefixFrom(realNode.underlayIP(), 12)))
-	server := strings.TrimPrefix(n.server.Config().Host, "https://")
-	stop, err := n.host.Forward(context.Background(), server, server)
-	n.must(err)
-	n.Cleanup(stop)
+	n.connect(n.host, cmp.Or(n.via, n.serverAddress()))
+}
+
+func (c *cluster) serverAddress() string {
+	return strings.TrimPrefix(c.server.Config().Host, "https://")
+}
+
+// connect forwards the API server's address in a namespace to an address of this machine.
+func (c *cluster) connect(host *fixture.Netns, to string) {
+	stop, err := host.Forward(context.Background(), c.serverAddress(), to)
+	c.must(err)
+	c.Cleanup(stop)
 }
 
 // startAgent returns when the agent has set up the network.

@@ -71,7 +71,7 @@ type cluster struct {
 
 func newCluster(t *testing.T) *cluster {
 	printProgress("%s: starting an API server", t.Name())
-	c := &cluster{T: t, server: apiserver.New(t)}
+	c := &cluster{T: t, server: apiserver.New(t, "--profiling")}
 	var err error
 	c.work, err = fixture.OpenWorkspace()
 	c.must(err)
@@ -134,10 +134,14 @@ func (c *cluster) read(kind, name string, into any) error {
 
 // create creates one of Allod's objects through the API server.
 func (c *cluster) create(o apiserver.Object) {
+	kind := o.GetObjectKind().GroupVersionKind().Kind
+	c.must(forKind(c.core.RESTClient().Post(), kind, "").Body(c.encode(o)).Do(c.Context()).Error())
+}
+
+func (c *cluster) encode(o apiserver.Object) []byte {
 	text, err := json.Marshal(o)
 	c.must(err)
-	kind := o.GetObjectKind().GroupVersionKind().Kind
-	c.must(forKind(c.core.RESTClient().Post(), kind, "").Body(text).Do(c.Context()).Error())
+	return text
 }
 
 // fill writes objects into etcd, and returns when the API server's caches have them.

@@ -5,7 +5,6 @@
 package scale
 
 import (
-	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
@@ -18,6 +17,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/test/fixture"
 )
 
 const emptyPool = `
@@ -35,9 +35,7 @@ func TestCollector(t *testing.T) {
 	c.must(c.core.CoreV1().Pods(namespace).Delete(t.Context(), realNode.podName(podsPerNode), *metav1.NewDeleteOptions(0)))
 	for _, o := range m.makeWholeNode(1) {
 		if kind := o.GetObjectKind().GroupVersionKind(); kind.GroupVersion().String() == v1alpha1.APIVersion {
-			text, err := json.Marshal(o)
-			c.must(err)
-			record("one "+kind.Kind+" as JSON", count(len(text))+" bytes")
+			record("one "+kind.Kind+" as JSON", count(len(c.encode(o)))+" bytes")
 		}
 	}
 	next := nodeNumber(1)
@@ -71,7 +69,7 @@ func (c *cluster) measureCollector(nodes int) {
 	})
 	collector.awaitQuiet(2 * time.Second)
 	cpuAtStart := collector.readCPU()
-	record("collector's start, "+at, fmt.Sprintf("%.1f s of CPU, %.0f MiB at the peak", cpuAtStart.Seconds(), collector.readMemory(peakMemory)))
+	record("collector's start, "+at, fmt.Sprintf("%.1f s of CPU, %.0f MiB at the peak", cpuAtStart.Seconds(), collector.readMemory(fixture.PeakMemory)))
 
 	c.must(c.server.Apply(c.Context(), []byte(emptyPool)))
 	c.awaitActivePool(collector, "empty")
@@ -87,11 +85,11 @@ func (c *cluster) measureCollector(nodes int) {
 	steady, cpuBefore := min(*idleTime, 2*time.Minute), collector.readCPU()
 	<-time.After(steady)
 	record("idle collector, "+at, fmt.Sprintf("%.0f millicores, %.0f MiB",
-		1000*(collector.readCPU()-cpuBefore).Seconds()/steady.Seconds(), collector.readMemory(residentMemory)))
+		1000*(collector.readCPU()-cpuBefore).Seconds()/steady.Seconds(), collector.readMemory(fixture.ResidentMemory)))
 	if leaks := collector.sumMetric("ipam_allocations_gc_candidates"); leaks != 0 {
 		c.Fatalf("the collector takes %.0f IPs of running pods for leaked:\n%s", leaks, collector.Log())
 	}
-	recordLimit("collector's peak memory, "+at, collector.readMemory(peakMemory), 256, "MiB")
+	recordLimit("collector's peak memory, "+at, collector.readMemory(fixture.PeakMemory), 256, "MiB")
 	collector.saveProfile("collector "+at, "heap")
 }
 
@@ -139,7 +137,7 @@ func (c *cluster) runCommand(cmd command, kubeconfig string) (cpu, memory float6
 	child.Env, child.Stdout, child.Stderr = []string{"ALLOD_KUBECONFIG=" + kubeconfig}, &output, &output
 	c.must(child.Start())
 	for {
-		peak, err := readMemory(child.Process.Pid, peakMemory)
+		peak, err := fixture.PeakMemory.Read(child.Process.Pid)
 		if err != nil {
 			break // a process that has ended has no memory
 		}

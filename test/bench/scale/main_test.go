@@ -22,7 +22,7 @@ var (
 	churnTime = flag.Duration("churn", 10*time.Minute, "duration of the churn on one node")
 	idleTime  = flag.Duration("idle", 10*time.Minute, "time for which the idle agent is measured; it should include several resyncs")
 	dels      = flag.Int("dels", 120_000, "DELs after which an ADD is measured again, including those of the churn")
-	profiles  = flag.String("profiles", "", "directory for CPU and heap profiles of the agent and the collector")
+	profiles  = flag.String("profiles", "", "directory for CPU and heap profiles of the agent, the collector and the API server")
 )
 
 var (

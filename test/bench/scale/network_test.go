@@ -15,6 +15,7 @@ import (
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/test/fixture"
 )
 
 const (
@@ -74,7 +75,7 @@ func TestNetwork(t *testing.T) {
 				n.checkRoutes(m, next, extraBlocks)
 			}
 			record("agent's memory, "+at, fmt.Sprintf("%.0f MiB at the peak, %.0f MiB at the end",
-				n.agent.readMemory(peakMemory), n.agent.readMemory(residentMemory)))
+				n.agent.readMemory(fixture.PeakMemory), n.agent.readMemory(fixture.ResidentMemory)))
 			n.agent.saveProfile("agent "+at, "heap")
 			if size == 20_000 {
 				n.measureRepairs(m, at)
@@ -174,8 +175,8 @@ func (n *node) measureIdle(at string) {
 	before := n.agent.readCPU()
 	<-time.After(*idleTime)
 	recordLimit("idle agent, "+at+": CPU", 1000*(n.agent.readCPU()-before).Seconds()/idleTime.Seconds(), 2, "millicores")
-	recordLimit("idle agent, "+at+": resident memory", n.agent.readMemory(residentMemory), 64, "MiB")
-	record("idle agent, "+at+": anonymous memory", fmt.Sprintf("%.0f MiB", n.agent.readMemory(anonymousMemory)))
+	recordLimit("idle agent, "+at+": resident memory", n.agent.readMemory(fixture.ResidentMemory), 64, "MiB")
+	record("idle agent, "+at+": anonymous memory", fmt.Sprintf("%.0f MiB", n.agent.readMemory(fixture.AnonymousMemory)))
 	n.agent.startCPUProfile("idle " + at)()
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/kube/apiserver"
 )
 
@@ -43,7 +44,7 @@ func TestNode(t *testing.T) {
 		n.repeatDels(total - done)
 		after := n.measureAddAndDel(fmt.Sprintf("after %s DELs", count(total)))
 		recordRatio(fmt.Sprintf("ADD or DEL: after %s DELs against none", count(total)), after.median(), base.median(), 1.2, "ms")
-		record("agent's peak memory after these DELs", fmt.Sprintf("%.0f MiB", n.agent.readMemory(peakMemory)))
+		record("agent's peak memory after these DELs", fmt.Sprintf("%.0f MiB", n.agent.readMemory(fixture.PeakMemory)))
 	})
 	t.Run("pods", func(t *testing.T) {
 		defer c.reportTo(t)()
@@ -56,7 +57,7 @@ func TestNode(t *testing.T) {
 		n.runPods(many)
 		held := n.measureAddAndDel(count(many) + " pods")
 		recordRatio(fmt.Sprintf("ADD or DEL: %s pods against %d", count(many), fewPods), held.median(), base.median(), 1.5, "ms")
-		record("agent's peak memory with these pods", fmt.Sprintf("%.0f MiB", n.agent.readMemory(peakMemory)))
+		record("agent's peak memory with these pods", fmt.Sprintf("%.0f MiB", n.agent.readMemory(fixture.PeakMemory)))
 	})
 }
 

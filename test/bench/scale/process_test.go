@@ -15,31 +15,8 @@ import (
 	"syscall"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/allod/allod/test/fixture"
 )
-
-// The measures of memory in a process's status.
-const (
-	peakMemory      = "VmHWM"
-	residentMemory  = "VmRSS"
-	anonymousMemory = "RssAnon" // without the pages of the program's file
-)
-
-// readMemory returns a measure of a process in MiB.
-func readMemory(pid int, measure string) (float64, error) {
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
-	if err != nil {
-		return 0, err
-	}
-	_, rest, _ := strings.Cut(string(status), measure+":")
-	var kB float64
-	if _, err := fmt.Sscan(rest, &kB); err != nil {
-		return 0, fmt.Errorf("process %d has no %s: %w", pid, measure, err)
-	}
-	return kB / 1024, nil
-}
 
 // process is a running agent or collector.
 type process struct {
@@ -58,19 +35,16 @@ func (c *cluster) startProcess(place fixture.Place, mode string, args ...string)
 
 func (p process) stop() { p.End(syscall.SIGTERM) }
 
-func (p process) readMemory(measure string) float64 {
-	mebibytes, err := readMemory(p.PID(), measure)
+func (p process) readMemory(measure fixture.Memory) float64 {
+	mebibytes, err := measure.Read(p.PID())
 	p.c.must(err)
 	return mebibytes
 }
 
-// readCPU returns the CPU time of all threads, in user space and in the kernel. The process's CPU
-// clock counts nanoseconds, while /proc/PID/stat counts ticks of 10 ms.
 func (p process) readCPU() time.Duration {
-	const schedulerClock = 2 // as in clock_getcpuclockid(3)
-	var now unix.Timespec
-	p.c.must(unix.ClockGettime(int32(^p.PID()<<3|schedulerClock), &now))
-	return time.Duration(now.Nano())
+	used, err := fixture.CPUTime(p.PID())
+	p.c.must(err)
+	return used
 }
 
 // awaitQuiet returns after the first window in which the process has used less than 2 % of a core.
@@ -123,10 +97,14 @@ func (p process) measureCPU(window time.Duration, event func()) float64 {
 	return (p.readCPU() - before).Seconds() * 1000
 }
 
-// sumMetric returns the sum of all series that start with a prefix.
 func (p process) sumMetric(prefix string) float64 {
 	_, text, err := p.Get(p.c.Context(), "/metrics")
 	p.c.must(err)
+	return p.c.sumSeries(text, prefix)
+}
+
+// sumSeries returns the sum of all series of metrics that start with a prefix.
+func (c *cluster) sumSeries(text, prefix string) float64 {
 	sum := 0.0
 	for line := range strings.Lines(text) {
 		if !strings.HasPrefix(line, prefix) {
@@ -134,7 +112,7 @@ func (p process) sumMetric(prefix string) float64 {
 		}
 		fields := strings.Fields(line)
 		value, err := strconv.ParseFloat(fields[len(fields)-1], 64)
-		p.c.must(err)
+		c.must(err)
 		sum += value
 	}
 	return sum

@@ -19,6 +19,7 @@ import (
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/kube/apiserver"
 )
 
@@ -85,7 +86,7 @@ func TestServices(t *testing.T) {
 		}
 		cpu, calls = append(cpu, found.median()), append(calls, total/float64(len(found)))
 		record("one more Service, "+at, fmt.Sprintf("%s; %.1f calls, of which %.1f are LISTs", found, total/float64(len(found)), verbs["list"]/float64(len(found))))
-		record("collector's peak memory, "+at, fmt.Sprintf("%.0f MiB", s.collector.readMemory(peakMemory)))
+		record("collector's peak memory, "+at, fmt.Sprintf("%.0f MiB", s.collector.readMemory(fixture.PeakMemory)))
 		awaitProfile()
 		s.collector.saveProfile(at, "heap")
 		s.collector.stop()

@@ -9,10 +9,12 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
-	"strings"
+	"sync"
+	"testing"
 	"time"
 
 	"golang.org/x/sys/unix"
+	"k8s.io/client-go/kubernetes"
 
 	"github.com/allod/allod/test/fixture"
 )
@@ -24,24 +26,6 @@ func launch(dir, binary string, args ...string) (*fixture.Process, error) {
 	// Fewer garbage collections save a fifth of an API server's CPU time, for 100 MB more memory.
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + dir, "GOGC=400", "GOMEMLIMIT=3GiB"}
 	return fixture.Launch(cmd, filepath.Join(dir, filepath.Base(binary)+".log"))
-}
-
-// cpuTime returns the user and system time that the process has used.
-func cpuTime(p *fixture.Process) (time.Duration, error) {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.PID))
-	if err != nil {
-		return 0, fmt.Errorf("CPU time of %s: %w", p.Name, err)
-	}
-	// The second field is the name in parentheses; utime and stime are 14 and 15.
-	_, rest, _ := strings.Cut(string(text), ") ")
-	fields := strings.Fields(rest)
-	if len(fields) < 13 {
-		return 0, fmt.Errorf("CPU time of %s: %q has too few fields", p.Name, text)
-	}
-	user, errU := strconv.ParseInt(fields[11], 10, 64)
-	system, errS := strconv.ParseInt(fields[12], 10, 64)
-	const tick = time.Second / 100 // USER_HZ, the same on every Linux Go runs on
-	return time.Duration(user+system) * tick, errors.Join(errU, errS)
 }
 
 // port is a port on loopback that no other program gets while the value exists: neither before
@@ -69,4 +53,22 @@ func newPort() (*port, error) {
 	}
 	p.number = strconv.Itoa(at.(*unix.SockaddrInet4).Port)
 	return p, nil
+}
+
+// StartProfile writes a CPU profile of the API server's next seconds to a file. The server needs the flag --profiling.
+// wait returns when the file is written.
+func (s *Server) StartProfile(t testing.TB, file string, length time.Duration) (wait func()) {
+	var saving sync.WaitGroup
+	saving.Go(func() {
+		client, err := kubernetes.NewForConfig(s.Config())
+		if err != nil {
+			t.Error(err)
+			return
+		}
+		profile, err := client.RESTClient().Get().AbsPath("/debug/pprof/profile").Param("seconds", fmt.Sprint(int(length.Seconds()))).DoRaw(t.Context())
+		if err := errors.Join(err, os.WriteFile(file, profile, 0o644)); err != nil {
+			t.Error(err)
+		}
+	})
+	return saving.Wait
 }

@@ -15,6 +15,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
@@ -42,6 +43,9 @@ type Server struct {
 	mu  sync.Mutex // guards api
 	api *fixture.Process
 }
+
+// noFsync saves tests the wait for the disk.
+const noFsync = "--unsafe-no-fsync"
 
 const startTimeout = 2 * time.Minute // a start takes 4 s; CI's machine may be busy
 
@@ -99,7 +103,7 @@ func (s *Server) start(ctx context.Context, etcd, api string, flags []string) er
 		"--name=test", "--data-dir=" + s.path("etcd"),
 		"--listen-client-urls=" + client, "--advertise-client-urls=" + client,
 		"--listen-peer-urls=" + peer, "--initial-advertise-peer-urls=" + peer, "--initial-cluster=test=" + peer,
-		"--unsafe-no-fsync", "--log-level=warn",
+		noFsync, "--log-level=warn",
 	}
 	var err error
 	if s.etcd, err = launch(s.dir, s.etcdBinary, s.etcdArgs...); err != nil {
@@ -163,6 +167,14 @@ func (s *Server) Backup(ctx context.Context) error {
 func (s *Server) Restore(ctx context.Context) error {
 	return s.offline(ctx, func() error {
 		return errors.Join(os.RemoveAll(s.path("etcd")), os.Rename(s.path("backup"), s.path("etcd")))
+	})
+}
+
+// SyncWrites makes etcd wait until each write is on the disk, as it does in a real cluster. It restarts both programs.
+func (s *Server) SyncWrites(ctx context.Context) error {
+	return s.offline(ctx, func() error {
+		s.etcdArgs = slices.DeleteFunc(s.etcdArgs, func(arg string) bool { return arg == noFsync })
+		return nil
 	})
 }
 
@@ -254,8 +266,8 @@ func (s *Server) Stop() {
 	s.etcd.Kill()
 }
 
-// CPUTime returns the CPU time of the API server so far, without etcd's. It is exact to 10 ms.
-func (s *Server) CPUTime() (time.Duration, error) { return cpuTime(s.process()) }
+// CPUTime returns the CPU time of the API server so far, without etcd's.
+func (s *Server) CPUTime() (time.Duration, error) { return fixture.CPUTime(s.process().PID) }
 
 // LogFile returns the path of the API server's standard error.
 func (s *Server) LogFile() string { return s.process().Log }

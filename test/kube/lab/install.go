@@ -4,9 +4,7 @@ package lab
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
-	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -48,24 +46,5 @@ func (n *Node) InstalledKubeconfig() string { return n.path("allod.d/kubeconfig"
 // InstalledNetwork reads the installed network configuration. It adds the node's places, because
 // all nodes of a lab share one file system.
 func (n *Node) InstalledNetwork() (*libcni.NetworkConfigList, error) {
-	path := n.path("10-allod.conflist")
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return nil, err
-	}
-	var list map[string]any
-	if err := json.Unmarshal(text, &list); err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
-	plugins, _ := list["plugins"].([]any)
-	for _, p := range plugins {
-		fields, _ := p.(map[string]any)
-		if ipam, ok := fields["ipam"].(map[string]any); ok {
-			maps.Copy(ipam, n.places())
-		}
-	}
-	if text, err = json.Marshal(list); err != nil {
-		return nil, err
-	}
-	return fixture.Network(text)
+	return fixture.ReadNetwork(n.path("10-allod.conflist"), n.places())
 }

@@ -8,9 +8,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"slices"
 	"syscall"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -77,40 +75,27 @@ func (c *cluster) setNetConf(netConf fixture.Object) {
 func (c *cluster) addFlannelNode() *node {
 	GinkgoHelper()
 	n, f := c.addNode(), c.flannel
-	n.write("flannel/net-conf", string(must(json.Marshal(f.netConf))))
-	for _, program := range []string{"iptables", "iptables-restore", "iptables-save", "ip6tables", "ip6tables-restore", "ip6tables-save"} {
-		Expect(os.Symlink(fmt.Sprintf("/usr/sbin/xtables-%s-multi", f.iptables), n.path("flannel", program))).To(Succeed())
-	}
+	Expect(n.flannelFiles().Prepare(must(json.Marshal(f.netConf)), f.iptables)).To(Succeed())
 	n.sh("echo 1 > /proc/sys/net/ipv4/conf/all/rp_filter") // the hardest case
 	n.startFlannel()
 	return n
 }
 
+func (n *node) flannelFiles() fixture.Flannel {
+	return fixture.Flannel{Bin: flannelBin, Node: n.Name, Dir: n.Dir()}
+}
+
 // startFlannel does the work of Flannel's pod: it writes the network configuration, and runs flanneld.
 func (n *node) startFlannel() {
 	GinkgoHelper()
-	c, f := n.c, n.c.flannel
-	var list struct {
-		Name       string           `json:"name"`
-		CNIVersion string           `json:"cniVersion"`
-		Plugins    []fixture.Object `json:"plugins"`
-	}
-	Expect(json.Unmarshal([]byte(f.config.Data["cni-conf.json"]), &list)).To(Succeed())
-	list.CNIVersion = "0.3.1" // of older manifests; the plugin of the tests knows no 1.0.0
-	list.Plugins[0] = fixture.Merge(list.Plugins[0], fixture.Object{
-		"subnetFile": n.path("flannel/subnet.env"), "dataDir": n.path("kept"), "ipam": fixture.Object{"dataDir": n.path("networks")},
-	})
-	n.write(flannelConflist, string(must(json.Marshal(list))))
+	c, f, files := n.c, n.c.flannel, n.flannelFiles()
+	n.write(flannelConflist, string(must(files.Conflist(f.config.Data["cni-conf.json"]))))
 
-	Expect(n.Line.Kubeconfig(n.path("flannel/kubeconfig"), must(c.Core.CoreV1().ServiceAccounts(f.set.Namespace).CreateToken(c.ctx, "flannel", &authenticationv1.TokenRequest{}, metav1.CreateOptions{})).Status.Token)).To(Succeed())
+	Expect(n.Line.Kubeconfig(files.Kubeconfig(), must(c.Core.CoreV1().ServiceAccounts(f.set.Namespace).CreateToken(c.ctx, "flannel", &authenticationv1.TokenRequest{}, metav1.CreateOptions{})).Status.Token)).To(Succeed())
 	pod := podOf(f.set, n)
 	pod.Spec.PriorityClassName = ""
-	cmd := exec.Command(filepath.Join(flannelBin, "flanneld"), slices.Concat(pod.Spec.Containers[0].Args, []string{
-		"--kubeconfig-file", n.path("flannel/kubeconfig"), "--net-config-path", n.path("flannel/net-conf"), "--subnet-file", n.path("flannel/subnet.env"),
-	})...)
-	cmd.Env = []string{"NODE_NAME=" + n.Name, "PATH=" + n.path("flannel") + ":/usr/sbin:/usr/bin"}
-	_ = os.Remove(n.path("flannel/subnet.env"))
-	p := must(fixture.LaunchIn(n.Netns, cmd, n.path(fmt.Sprint("flannel/log-", c.serial.Add(1)))))
+	_ = os.Remove(files.SubnetFile())
+	p := must(fixture.LaunchIn(n.Netns, files.Command(pod.Spec.Containers[0].Args), n.path(fmt.Sprint("flannel/log-", c.serial.Add(1)))))
 	n.flanneld.Store(p)
 	c.background(func() {
 		<-c.ctx.Done()
