@@ -3,6 +3,7 @@
 package kube
 
 import (
+	"context"
 	"crypto/tls"
 	"net"
 	"net/http"
@@ -10,16 +11,29 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"time"
 )
 
 // maxConnections is far above the few connections that HTTP/2 needs.
 const maxConnections = 32
 
-// Connections knows the connections to the API server that were used last. If the machine loses the local address of
-// one, HTTP/2 would notice that only after 45 seconds. The zero value is ready for use.
+// dialPatience is the longest time for which a call waits for the connection that another call is opening.
+const dialPatience = time.Second
+
+// Connections keeps a process at one connection to the API server, because a TLS handshake costs the server more than
+// most calls. It also knows the connections that were used last. If the machine loses the local address of one, HTTP/2
+// would notice that only after 45 seconds. Call NewConnections to make one.
 type Connections struct {
+	connecting chan struct{} // holds a token while a call gets its connection
+	patience   time.Duration
+
 	mu   sync.Mutex
 	used []net.Conn // the oldest first; some may be closed
+}
+
+// NewConnections returns Connections that have seen no call.
+func NewConnections() *Connections {
+	return &Connections{connecting: make(chan struct{}, 1), patience: dialPatience}
 }
 
 // Watch wraps a transport; see rest.Config.Wrap. A dialer of its own would give each client a transport of its own.
@@ -33,7 +47,24 @@ type connectionWatch struct {
 }
 
 func (w connectionWatch) RoundTrip(r *http.Request) (*http.Response, error) {
-	return w.next.RoundTrip(r.WithContext(httptrace.WithClientTrace(r.Context(), &httptrace.ClientTrace{GotConn: w.note})))
+	endTurn := w.awaitTurn(r.Context())
+	defer endTurn()
+	trace := &httptrace.ClientTrace{GotConn: func(got httptrace.GotConnInfo) {
+		endTurn()
+		w.note(got)
+	}}
+	return w.next.RoundTrip(r.WithContext(httptrace.WithClientTrace(r.Context(), trace)))
+}
+
+// awaitTurn lets one call at a time get its connection. Without turns, all calls that find none would open their own.
+func (c *Connections) awaitTurn(ctx context.Context) (end func()) {
+	select {
+	case c.connecting <- struct{}{}:
+		return sync.OnceFunc(func() { <-c.connecting })
+	case <-time.After(c.patience): // That call may wait for a lost packet.
+	case <-ctx.Done():
+	}
+	return func() {}
 }
 
 // WrappedRoundTripper lets client-go find the transport, to close its idle connections.

@@ -61,7 +61,7 @@ type Agent struct {
 	metrics      *obs.Metrics
 	cfg          *rest.Config
 	pace         *kube.Pace
-	connections  kube.Connections
+	connections  *kube.Connections
 	acquisitions unfinishedAcquisitions
 	hostAddrs    linkaddr.Host
 	machine      machine
@@ -87,7 +87,7 @@ type Agent struct {
 // NewAgent returns an Agent. It makes no call and does not listen. callLog is the file of the log
 // of API calls; "" for no log.
 func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent, error) {
-	a := &Agent{settings: o, log: log, registry: prometheus.NewRegistry(), pace: kube.NewPace(), acquisitions: newUnfinishedAcquisitions()}
+	a := &Agent{settings: o, log: log, registry: prometheus.NewRegistry(), pace: kube.NewPace(), connections: kube.NewConnections(), acquisitions: newUnfinishedAcquisitions()}
 	a.metrics = obs.NewMetrics(a.registry, version)
 	if err := a.configureClient(version, callLog); err != nil {
 		return nil, err
