@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -20,6 +19,7 @@ import (
 	"k8s.io/client-go/tools/cache"
 
 	"github.com/allod/allod/agent/internal/apiclient"
+	"github.com/allod/allod/agent/internal/ownobject"
 	"github.com/allod/allod/gc/kubewatch"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/tunnel"
@@ -31,8 +31,7 @@ type Endpoints struct {
 	// Objects has pointers, so that a tunnel.Tracker needs no copy of its own. Nobody may write through them.
 	*kubewatch.Objects[string, *tunnel.Endpoint]
 	client *gentype.Client[*v1alpha1.TunnelEndpoint]
-	// written is the answer to the last write of Publish. The next write begins with it, and needs no read.
-	written atomic.Pointer[v1alpha1.TunnelEndpoint]
+	writer ownobject.Writer[v1alpha1.TunnelEndpoint, *v1alpha1.TunnelEndpoint]
 }
 
 const endpointsResource = "tunnelendpoints"
@@ -48,8 +47,9 @@ func NewEndpoints(cfg *rest.Config, changed func(node string), log *slog.Logger)
 	if err != nil {
 		return nil, err
 	}
+	client := gentype.NewClient(endpointsResource, api, runtime.NewParameterCodec(scheme), "", func() *v1alpha1.TunnelEndpoint { return new(v1alpha1.TunnelEndpoint) })
 	return &Endpoints{
-		client: gentype.NewClient(endpointsResource, api, runtime.NewParameterCodec(scheme), "", func() *v1alpha1.TunnelEndpoint { return new(v1alpha1.TunnelEndpoint) }),
+		client: client, writer: ownobject.Writer[v1alpha1.TunnelEndpoint, *v1alpha1.TunnelEndpoint]{Client: client},
 		Objects: kubewatch.New(kubewatch.Source[string, *tunnel.Endpoint]{
 			Resource: endpointsResource, Server: cache.NewFilteredListWatchFromClient(api, endpointsResource, "", func(*metav1.ListOptions) {}),
 			Trim:      trimByName(func(o *v1alpha1.TunnelEndpoint) *tunnel.Endpoint { return new(tunnel.EndpointOf(o)) }),
@@ -83,52 +83,25 @@ func (e *Endpoints) Publish(ctx context.Context, want tunnel.Endpoint) (wrote bo
 	if seen, _, _ := e.Get(want.Node); seen.Equal(want) {
 		return false, nil
 	}
-	stored, err := e.write(ctx, want)
+	stored, err := e.writer.Write(ctx, want.Node, metav1.GetOptions{}, func(o *v1alpha1.TunnelEndpoint) bool {
+		differs := !tunnel.EndpointOf(o).Equal(want)
+		want.WriteTo(o, time.Now())
+		if o.UID != "" { // An update can clear managedFields, which every node would read and none uses.
+			o.ManagedFields = []metav1.ManagedFieldsEntry{{}} // One empty entry clears the list. No entry would keep it.
+		}
+		return differs
+	})
 	if err != nil {
 		return false, fmt.Errorf("publish TunnelEndpoint %s: %w", want.Node, kubewatch.Advised(err, "the verbs get, create and update on "+endpointsResource))
 	}
-	if stored == nil { // the API server has want already
+	if stored == nil { // the API server has want already, and the watch lags
 		return false, nil
 	}
-	e.written.Store(stored)
 	storedTunnels := len(stored.Spec.Tunnels) + len(stored.Spec.StandbyTunnels)
 	if want.Tunnels() != 0 && storedTunnels == 0 {
 		return false, fmt.Errorf("the API server has dropped the field tunnels of TunnelEndpoint %s, so only VXLAN works; apply manifests/crds of this version", want.Node)
 	}
 	return true, nil
-}
-
-// write creates or updates the endpoint. It returns the written object, or nil if the API server has want
-// already. To save a read it first tries to update the object of the last write.
-func (e *Endpoints) write(ctx context.Context, want tunnel.Endpoint) (*v1alpha1.TunnelEndpoint, error) {
-	last := e.written.Swap(nil)
-	if last != nil && last.Name == want.Node && !tunnel.EndpointOf(last).Equal(want) {
-		updated, err := e.update(ctx, last.DeepCopy(), want)
-		wasOutdated := apierrors.IsConflict(err) || apierrors.IsNotFound(err)
-		if !wasOutdated {
-			return updated, err
-		}
-	}
-	o, err := e.client.Get(ctx, want.Node, metav1.GetOptions{})
-	switch {
-	case apierrors.IsNotFound(err):
-		o = new(v1alpha1.TunnelEndpoint)
-		want.WriteTo(o, time.Now())
-		return e.client.Create(ctx, o, metav1.CreateOptions{})
-	case err != nil:
-		return nil, err
-	case tunnel.EndpointOf(o).Equal(want): // the watch lags
-		e.written.Store(o)
-		return nil, nil
-	}
-	return e.update(ctx, o, want)
-}
-
-// update writes want into the stored object o. It clears managedFields, which every node would read and none uses.
-func (e *Endpoints) update(ctx context.Context, o *v1alpha1.TunnelEndpoint, want tunnel.Endpoint) (*v1alpha1.TunnelEndpoint, error) {
-	want.WriteTo(o, time.Now())
-	o.ManagedFields = []metav1.ManagedFieldsEntry{{}} // One empty entry clears the list. No entry would keep it.
-	return e.client.Update(ctx, o, metav1.UpdateOptions{})
 }
 
 // Withdraw deletes the endpoint of a node, if it exists.

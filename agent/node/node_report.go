@@ -38,7 +38,7 @@ func (a *Agent) buildReporter(version string) (err error) {
 	}
 	a.reporter, err = report.New(report.Agent{
 		Node: a.settings.Name, Version: version, PodUID: a.settings.PodUID,
-		Features: features, Paths: paths,
+		Features: features, Paths: paths, AreProbesDue: a.prober.IsBehind,
 		Enforcer: func() metav1.Condition {
 			s := a.enforcer.State()
 			return metav1.Condition{Status: s.Status, Reason: s.Reason, Message: s.Message}

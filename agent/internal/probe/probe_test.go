@@ -283,6 +283,12 @@ func TestBreakAndRepairAreReportedWithin90Seconds(t *testing.T) {
 			Interval: 10 * time.Second, Wire: wire, Topology: func() Topology { return cluster },
 			Changed: func() { changes.Add(1) }, Gauge: NewGauge(prometheus.NewRegistry()), Log: slog.New(slog.DiscardHandler),
 		}
+		if unconnected := (&Prober{Interval: p.Interval, Topology: func() Topology { return Topology{} }}); unconnected.IsBehind() {
+			t.Error("the prober of an agent without a network is behind")
+		}
+		if !p.IsBehind() {
+			t.Error("the prober is not behind before its first probes")
+		}
 		ctx, stop := context.WithCancel(t.Context())
 		ended := make(chan error)
 		go func() { ended <- p.Run(ctx) }()
@@ -298,7 +304,7 @@ func TestBreakAndRepairAreReportedWithin90Seconds(t *testing.T) {
 		} {
 			wire.Store(&step.network)
 			<-time.After(90 * time.Second)
-			if got := p.Results(); len(got) != MaxPeers || got[0].Result != step.want {
+			if got := p.Results(); len(got) != MaxPeers || got[0].Result != step.want || p.IsBehind() {
 				t.Errorf("step %d: got %+v, want %s", i, got, step.want)
 			}
 			<-time.After(time.Hour + time.Millisecond) // the next change must not fall on the start of a round

@@ -3,6 +3,7 @@
 package probe
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"slices"
@@ -42,6 +43,7 @@ type Prober struct {
 	version Version
 	paths   []*path
 	results atomic.Pointer[[]v1alpha1.PathProbe]
+	probed  atomic.Pointer[Version] // of the topology whose paths are in results
 }
 
 // NewGauge registers the metric of a Prober.
@@ -156,6 +158,7 @@ func (p *Prober) probePaths(ctx context.Context, isSelected func(*path) bool) {
 	for _, to := range p.paths {
 		results = append(results, to.result)
 	}
+	defer p.probed.Store(new(p.version))
 	if !slices.Equal(results, p.Results()) {
 		p.results.Store(&results)
 		setGauge(p.Gauge, results)
@@ -169,6 +172,11 @@ func (p *Prober) Results() []v1alpha1.PathProbe {
 		return *results
 	}
 	return nil
+}
+
+// IsBehind reports whether the topology has changed since the last probes. Any goroutine may call it.
+func (p *Prober) IsBehind() bool {
+	return p.Interval != 0 && *cmp.Or(p.probed.Load(), &Version{}) != p.Topology().Version
 }
 
 func (p *Prober) logChange(ctx context.Context, r v1alpha1.PathProbe) {

@@ -21,6 +21,7 @@ import (
 
 	"github.com/allod/allod/agent/internal/apiclient"
 	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/agent/internal/ownobject"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -35,18 +36,11 @@ const (
 	attemptTimeout = 10 * time.Second
 )
 
-// reportClient has the calls that the publisher makes.
-type reportClient interface {
-	Get(ctx context.Context, name string, o metav1.GetOptions) (*v1alpha1.NodeReport, error)
-	Create(ctx context.Context, r *v1alpha1.NodeReport, o metav1.CreateOptions) (*v1alpha1.NodeReport, error)
-	Update(ctx context.Context, r *v1alpha1.NodeReport, o metav1.UpdateOptions) (*v1alpha1.NodeReport, error)
-}
-
 // publisher writes the NodeReport of one node.
 type publisher struct {
 	node    string
 	nodeUID func(context.Context) (string, error)
-	client  reportClient
+	writer  ownobject.Writer[v1alpha1.NodeReport, *v1alpha1.NodeReport]
 	limiter *rate.Limiter
 	log     *slog.Logger
 
@@ -67,7 +61,8 @@ func newPublisher(a Agent) (*publisher, error) {
 	resource := v1alpha1.Resource(v1alpha1.KindNodeReport).Resource
 	client := gentype.NewClient(resource, api, runtime.NewParameterCodec(scheme), "", func() *v1alpha1.NodeReport { return new(v1alpha1.NodeReport) })
 	return &publisher{
-		node: a.Node, nodeUID: a.NodeUID, client: client, log: a.Log,
+		node: a.Node, nodeUID: a.NodeUID, log: a.Log,
+		writer:  ownobject.Writer[v1alpha1.NodeReport, *v1alpha1.NodeReport]{Client: client},
 		limiter: rate.NewLimiter(rate.Every(attemptInterval), attemptBurst),
 	}, nil
 }
@@ -100,7 +95,7 @@ func (p *publisher) warn(ctx context.Context, err error, now time.Time) {
 		"Apply the CRDs and permissions of this version", "err", err)
 }
 
-// write reads the report, and creates or updates it if it differs from status.
+// write creates the report, or updates it if it differs from status.
 func (p *publisher) write(ctx context.Context, status v1alpha1.NodeReportStatus, now time.Time) error {
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
@@ -112,22 +107,12 @@ func (p *publisher) write(ctx context.Context, status v1alpha1.NodeReportStatus,
 	if equality.Semantic.DeepEqual(status, p.published) && !p.rereadAt.IsZero() {
 		options.ResourceVersion = "0" // The API server answers the periodic read from its cache.
 	}
-	stored, err := p.client.Get(ctx, p.node, options)
-	isMissing := apierrors.IsNotFound(err)
-	if isMissing {
-		stored = &v1alpha1.NodeReport{ObjectMeta: metav1.ObjectMeta{Name: p.node}}
-	} else if err != nil {
-		return err
-	}
-	want := stored.DeepCopy()
-	want.OwnerReferences = []metav1.OwnerReference{{APIVersion: "v1", Kind: "Node", Name: p.node, UID: types.UID(uid)}}
-	want.Status = withTransitionTimes(status, stored.Status.Conditions, now)
-	switch {
-	case isMissing:
-		_, err = p.client.Create(ctx, want, metav1.CreateOptions{})
-	case !equality.Semantic.DeepEqual(want, stored):
-		_, err = p.client.Update(ctx, want, metav1.UpdateOptions{})
-	}
+	_, err = p.writer.Write(ctx, p.node, options, func(r *v1alpha1.NodeReport) bool {
+		before := r.DeepCopy()
+		r.OwnerReferences = []metav1.OwnerReference{{APIVersion: "v1", Kind: "Node", Name: p.node, UID: types.UID(uid)}}
+		r.Status = withTransitionTimes(status, before.Status.Conditions, now)
+		return !equality.Semantic.DeepEqual(r, before)
+	})
 	return err
 }
 

@@ -31,7 +31,8 @@ const (
 	checkInterval = 5 * time.Second
 	// startInterval replaces checkInterval during startWait, so that the first report comes soon.
 	startInterval = 100 * time.Millisecond
-	// startWait is how long the first report waits for the agent to become ready. That saves a write at each start.
+	// startWait is how long the first report waits for the agent to become ready, and for the first probes. That
+	// saves two writes at each start.
 	startWait = 5 * time.Second
 	// maxPaths is the limit of the CRD.
 	maxPaths = 64
@@ -51,6 +52,8 @@ type Agent struct {
 	// Paths returns the latest results of the probes, in a stable order. It must not block. Call
 	// [Reporter.Hurry] when they change. If Paths is nil, the agent does not probe.
 	Paths func() []v1alpha1.PathProbe
+	// AreProbesDue reports whether Paths lacks the results for new peers. It must not block. It may be nil.
+	AreProbesDue func() bool
 	// Enforcer returns the content of the condition NetworkPolicyEnforced, which is empty if the node has no
 	// policy enforcer. It must not block. It may be nil.
 	Enforcer func() metav1.Condition
@@ -109,7 +112,7 @@ func (r *Reporter) Run(ctx context.Context) error {
 	for {
 		pause := checkInterval
 		checked := r.health.runChecks(ctx, time.Now())
-		if checked[0].Reason == reasonStarting && time.Since(started) < startWait {
+		if r.isWaitingAtStart(checked, time.Since(started)) {
 			pause = startInterval
 		} else {
 			status := r.collectStatus(ctx, checked)
@@ -123,6 +126,11 @@ func (r *Reporter) Run(ctx context.Context) error {
 			return nil
 		}
 	}
+}
+
+func (r *Reporter) isWaitingAtStart(checked []metav1.Condition, age time.Duration) bool {
+	areProbesDue := r.agent.AreProbesDue != nil && r.agent.AreProbesDue()
+	return age < startWait && (checked[0].Reason == reasonStarting || areProbesDue)
 }
 
 // collectStatus returns the content of the report. Its conditions have no times yet.

@@ -43,6 +43,7 @@ type scene struct {
 	machineRuns   int
 	confDir       string
 	paths         []v1alpha1.PathProbe
+	areProbesDue  bool
 	log           bytes.Buffer
 }
 
@@ -124,13 +125,18 @@ func runScene(t *testing.T, test func(*testing.T, *scene)) {
 				defer s.mu.Unlock()
 				return s.paths
 			},
+			AreProbesDue: func() bool {
+				s.mu.Lock()
+				defer s.mu.Unlock()
+				return s.areProbesDue
+			},
 			CNI: CNI{Host: install.Host{ConfDir: confDir}, HasRunningPods: func() bool { return false }},
 			API: &rest.Config{}, Registry: prometheus.NewRegistry(), Log: slog.New(slog.NewTextHandler(s, nil)),
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
-		s.publisher.client = s
+		s.publisher.writer.Client = s
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		go func() { _ = s.Run(t.Context()) }()
@@ -153,6 +159,26 @@ func TestHealthyAgentWritesOnce(t *testing.T) {
 		}
 		s.stored = nil
 		s.pass(5 * time.Minute)
+		s.expect(t, v1alpha1.ConditionAgentHealthy, metav1.ConditionTrue, reasonOK)
+	})
+}
+
+func TestFirstReportHasTheFirstProbes(t *testing.T) {
+	runScene(t, func(t *testing.T, s *scene) {
+		s.areProbesDue = true
+		s.pass(time.Second)
+		s.paths, s.areProbesDue = []v1alpha1.PathProbe{{Peer: "b", Result: v1alpha1.PathOK}}, false
+		s.pass(time.Second)
+		if s.writes != 1 || len(s.stored.Status.Paths) != 1 {
+			t.Errorf("%d writes have stored %v", s.writes, s.stored)
+		}
+	})
+}
+
+func TestChangingPeersDoNotHoldTheFirstReportBack(t *testing.T) {
+	runScene(t, func(t *testing.T, s *scene) {
+		s.areProbesDue = true
+		s.pass(startWait + time.Second)
 		s.expect(t, v1alpha1.ConditionAgentHealthy, metav1.ConditionTrue, reasonOK)
 	})
 }
