@@ -85,7 +85,7 @@ linters:
     rules:
       # Package main makes the context and owns stdout. The environment is read by agent/config
       # for settings, and in one file for a call of a runtime.
-      - path: ^((cni/allod|agent/allod-agent|agent/kubectl-allod)/[a-z]+|install/release/(.+/)?main)\.go$
+      - path: ^((cni/allod|agent/allod-agent|agent/kubectl-allod|install/enforcer)/[a-z]+|install/release/(.+/)?main)\.go$
         linters: [forbidigo]
         text: context\.(Background|TODO)|fmt\.Print
       - path: ^(agent/config/|cni/plugin/call\.go$)

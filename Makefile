@@ -27,9 +27,8 @@ include test/tools/tools.mk
 # A release has three of them. By "+allod", `allod-agent install` knows the copies that it may update.
 BUNDLED_PKGS    := $(filter %/ptp %/portmap %/loopback,$(CNI_PKGS))
 BUNDLED_LDFLAGS := -s -w -X $(CNI_MOD)/pkg/utils/buildversion.BuildVersion=$(CNI_VER)+allod
-# The image also has kube-network-policies, which enforces NetworkPolicies. A module of its own pins it.
+# The image also has kube-network-policies, which enforces NetworkPolicies. It is a module of its own.
 ENFORCER_DIR := install/enforcer
-ENFORCER_PKG := sigs.k8s.io/kube-network-policies/cmd/kube-network-policies/standard
 
 # What `make build` made; tests that are run without make build their own.
 export ALLOD_BIN := $(abspath $(BIN))
@@ -72,7 +71,7 @@ plugin: ## only bin/allod
 build: plugin ## bin/allod (CNI IPAM plugin), bin/allod-agent, the reference plugins ptp, portmap and loopback, and kube-network-policies; all static
 	go build -ldflags "$(LDFLAGS)" -o $(BIN)/allod-agent ./agent/allod-agent
 	go build -C test/tools/cniplugins -ldflags "$(BUNDLED_LDFLAGS)" -o '$(abspath $(BIN))/' $(BUNDLED_PKGS)
-	go build -C $(ENFORCER_DIR) -ldflags "-s -w" -o '$(abspath $(BIN))/kube-network-policies' $(ENFORCER_PKG)
+	go build -C $(ENFORCER_DIR) -ldflags "-s -w" -o '$(abspath $(BIN))/kube-network-policies' .
 
 .PHONY: kubectl-allod
 kubectl-allod: ## bin/kubectl-allod, the plugin for kubectl; GOOS and GOARCH select another system

@@ -152,9 +152,10 @@ func TestSBOMAndNoticesListTheLinkedModules(t *testing.T) {
 		"ptp":                   "github.com/containernetworking/plugins",
 		"kube-network-policies": "sigs.k8s.io/kube-network-policies",
 	} {
-		version := components[program].Version
-		if components["pkg:golang/"+module+"@"+version].Licenses == nil || !bytes.Contains(notices, []byte(module+" "+version+": ")) {
-			t.Errorf("the module of %s %s has no licence in the SBOM, or no notice", program, version)
+		linked := *(*bom.Dependencies)[slices.IndexFunc(*bom.Dependencies, func(d cdx.Dependency) bool { return d.Ref == program })].Dependencies
+		i := slices.IndexFunc(linked, func(ref string) bool { return components[ref].Name == module })
+		if i < 0 || components[linked[i]].Licenses == nil || !bytes.Contains(notices, []byte(module+" "+components[linked[i]].Version+": ")) {
+			t.Errorf("the module %s of %s has no licence in the SBOM, or no notice", module, program)
 		}
 	}
 	for _, name := range []string{"allod", "allod-agent"} {

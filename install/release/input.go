@@ -111,7 +111,7 @@ func readPlatform(ctx context.Context, r request, arch string) (platform, error)
 		p.plugins = append(p.plugins, plugin)
 	}
 	var err error
-	// The enforcer is built unchanged, so it has no version of ours. The SBOM compares its modules with the source.
+	// The enforcer has no version of its own. The SBOM compares its modules with the source.
 	if p.enforcer, err = readBinary(filepath.Join(r.binaries, arch, "kube-network-policies"), "linux", arch, anyVersion); err != nil {
 		return p, err
 	}

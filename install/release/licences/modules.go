@@ -56,11 +56,11 @@ var Plugins = []string{
 	"github.com/containernetworking/plugins/plugins/main/ptp",
 }
 
-// EnforcerDir is the directory of the module that pins kube-network-policies, below the repository's root.
+// EnforcerDir is the directory of the module of kube-network-policies, below the repository's root.
 const EnforcerDir = "install/enforcer"
 
 // Enforcer has the package of kube-network-policies, which the image has.
-var Enforcer = []string{"sigs.k8s.io/kube-network-policies/cmd/kube-network-policies/standard"}
+var Enforcer = []string{"."}
 
 var legalFile = regexp.MustCompile(`(?i)^((un)?licen[cs]e|copying|notice|patents)([-._][\w.-]*)?$`)
 

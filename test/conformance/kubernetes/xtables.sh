@@ -37,4 +37,4 @@ build() {
 	go build -C "$2" -modfile "$out/$1.mod" -ldflags '-s -w' -o "$out/$1" "$3"
 }
 build allod-agent . ./agent/allod-agent
-build kube-network-policies install/enforcer sigs.k8s.io/kube-network-policies/cmd/kube-network-policies/standard
+build kube-network-policies install/enforcer .
