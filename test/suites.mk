@@ -4,7 +4,7 @@
 # of the lists below. `make verify` checks that.
 
 # What .ci/run runs after `make test`, and what `make test-all` adds. The public workflow has a job for each heavy suite.
-CI_SUITES    := verify lint licences test-race test-fault ci-tools test-programs test-netns test-kube test-chart test-smoke
+CI_SUITES    := verify lint licences test-race test-fault test-enforcer ci-tools test-programs test-netns test-kube test-chart test-smoke
 HEAVY_SUITES := test-scenarios test-kubelet test-kubeadm test-hosts test-multus test-kernel test-migrations test-announcers \
   test-dranet-client test-dranet test-kubevirt test-upgrade test-release
 
@@ -22,12 +22,12 @@ dranet-client.packages := ./test/kube/dranet
 kubevirt.packages      := ./test/conformance/kubevirt ./test/kube/kubevirt ./test/kube/realguest
 upgrade.packages       := ./test/kube/upgrade
 release.packages       := ./test/release
-# test-chart, nightly-arm64, bench-scale and conformance name these themselves.
-other.packages         := ./$(RELEASE_DIR)/... ./test/arm64 ./test/bench/scale ./test/tools/kubernetes/suite
+# test-chart, test-enforcer, nightly-arm64, bench-scale, bench-fleet and conformance name these themselves.
+other.packages         := ./$(RELEASE_DIR)/... ./$(ENFORCER_DIR) ./test/arm64 ./test/bench/scale ./test/bench/fleet ./test/tools/kubernetes/suite
 
 # A package of the product is concurrent if it starts a goroutine, or uses a lock or an atomic value.
 RACE_PKGS = $$(grep -rlE --include='*.go' --exclude='*_test.go' '^\s*go [a-z]|"sync(/atomic)?"$$|/errgroup"$$' . | \
-  grep -vE '^./(test|$(RELEASE_DIR))/|/testdata/' | xargs dirname | sort -u)
+  grep -vE '^./(test|$(RELEASE_DIR)|$(ENFORCER_DIR))/|/testdata/' | xargs dirname | sort -u)
 # $(call using-rapid,packages): those whose tests draw random cases.
 using-rapid = $$(go list -tags=integration -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' $(1) | awk '/pgregory.net\/rapid/ { print $$1 }')
 
@@ -117,7 +117,7 @@ lint: golangci-lint ## golangci-lint with .golangci.yml, which includes all chec
 	@mkdir -p $(LINTED) && exec 9>$(LINTED)/lock && flock 9 && rm -rf $(LINTED)/source && mkdir $(LINTED)/source && \
 	  tar -c --exclude=./.git --exclude=./bin . | tar -x -C $(LINTED)/source && \
 	  cd $(LINTED)/source && $(GOLANGCI_LINT) run --allow-serial-runners ./... && \
-	  cd $(RELEASE_DIR) && $(GOLANGCI_LINT) run --allow-serial-runners ./...
+	  for module in $(RELEASE_DIR) $(ENFORCER_DIR); do env -C $$module $(GOLANGCI_LINT) run --allow-serial-runners ./...; done
 
 .PHONY: licences
 licences: ## every dependency has a known and permitted licence
@@ -127,7 +127,7 @@ licences: ## every dependency has a known and permitted licence
 vulncheck: $(VULNCHECK) ## known vulnerabilities that the binaries or the release program reach; needs the network, or VULNDB=file:///folder
 	$(VULNCHECK) $(VULNDB:%=-db %) ./cni/allod ./agent/allod-agent ./agent/kubectl-allod
 	$(VULNCHECK) $(VULNDB:%=-db %) -C test/tools/cniplugins $(BUNDLED_PKGS)
-	$(VULNCHECK) $(VULNDB:%=-db %) -C $(ENFORCER_DIR) $(ENFORCER_PKG)
+	$(VULNCHECK) $(VULNDB:%=-db %) -C $(ENFORCER_DIR) .
 	$(VULNCHECK) $(VULNDB:%=-db %) -C $(RELEASE_DIR) ./...
 
 ##@ The suites of CI (RUN=regexp selects tests and specs)
@@ -148,6 +148,10 @@ test-race: ## the unit tests of the concurrent packages, with the race detector
 .PHONY: test-fault
 test-fault: ## the library against every fault at every write, with more interleavings than in `make test`
 	@$(TIER) -name fault $(or $(SELECT),-run '^TestFault') ./ipam -interleave.every=4
+
+.PHONY: test-enforcer
+test-enforcer: ## the module of kube-network-policies: trimmed pods get the same verdicts as whole ones
+	@go run -exec 'env -C $(ENFORCER_DIR)' ./test/tier -summary '$(abspath $(SUMMARY))' -name enforcer $(SELECT) ./...
 
 .PHONY: test-programs
 test-programs: root promrules ## the tests beside the code that need root, make, a C compiler, systemd or Prometheus (root)
@@ -190,12 +194,12 @@ test-scenarios: root $(KUBE_TOOLS) kube-proxy ## sticky IPs, Services, lost reco
 	$(need-net)
 	@$(call suite,scenarios)
 
-# This suite has all tests of the package that the four suites with kubelet-specs leave.
+# This suite has all tests of the package that bench-starts and the four suites with kubelet-specs leave.
 .PHONY: test-kubelet
 test-kubelet: root $(KUBELET_TOOLS) kube-controllers released-chart flannel ## installations and upgrades on nodes with a real kubelet and containerd, which are killed
 	$(need-net)
 	$(need-containerd)
-	@$(call suite,kubelet) -ginkgo.skip='^kubelet (A release|kubeadm|Multus|DRANET) '
+	@$(call suite,kubelet) -ginkgo.skip='^kubelet (A release|kubeadm|Multus|DRANET|The benchmark) '
 
 .PHONY: test-kubeadm
 test-kubeadm: root $(KUBELET_TOOLS) kube-controllers kube-proxy kubeadm prometheus ## the quick start on a cluster of the real kubeadm, with a real Prometheus
@@ -305,10 +309,21 @@ bench: build cni-plugins etcd kube-apiserver whereabouts ## figures of the desig
 	$(OPT_IN_TEST) ./test/bench -long -rounds=$(ROUNDS) -writes=$(WRITES)
 
 .PHONY: bench-scale
-bench-scale: root build cni-plugins etcd kube-apiserver ## the cost of agent, collector and commands at two sizes of a cluster; RUN=regexp selects, SCALE has flags, MEASURE=DIR has other programs (root)
+bench-scale: root build cni-plugins etcd kube-apiserver ## the cost of agent, collector, commands, enforcer and API server at two sizes of a cluster; RUN=regexp selects, SCALE has flags, MEASURE=DIR has other programs (root)
 	$(need-net)
 	PATH=$$PATH:/usr/sbin:/sbin ALLOD_BIN=$(abspath $(or $(MEASURE),$(BIN))) \
 	  $(OPT_IN_TEST) ./test/bench/scale -run $(call quote,$(value RUN)) $(SCALE)
+
+.PHONY: bench-fleet
+bench-fleet: root $(KUBE_TOOLS) flannel ## what 25 and 100 real agents cost the API server, against the real flanneld; FLEET has flags (root)
+	$(need-net)
+	PATH=$$PATH:/usr/sbin:/sbin $(OPT_IN_TEST) ./test/bench/fleet $(FLEET)
+
+.PHONY: bench-starts
+bench-starts: root $(KUBELET_TOOLS) flannel ## 100 pods until all are Running on a real kubelet, against Flannel with host-local (root)
+	$(need-net)
+	$(need-containerd)
+	$(OPT_IN_TEST) $(kubelet.packages) -run '^TestKubelet$$' -ginkgo.focus='^kubelet The benchmark ' -ginkgo.fail-on-empty
 
 .PHONY: soak
 soak: root build cni-plugins etcd kube-apiserver ## all CNI verbs at random for SOAK (60s) while agents and API server are killed; ALLOD_SEED repeats (root)
@@ -383,6 +398,7 @@ nightly-cluster: $(KUBE_TOOLS)
 	@$(MAKE) --no-print-directory soak SOAK=10m
 	@$(MAKE) --no-print-directory hammer hammer-services hammer-whereabouts hammer-dranet
 	@$(MAKE) --no-print-directory bench-scale SCALE='-shrink=20 -samples=4 -churn=5s -idle=5s'
+	@$(MAKE) --no-print-directory bench-starts bench-fleet FLEET='-nodes=10 -joins=2 -idle=30s'
 	@for commit in 791aff3 186699b; do $(MAKE) --no-print-directory test-upgrade RELEASED=$$commit; done
 
 .PHONY: nightly-simulation

@@ -21,7 +21,7 @@ import (
 
 // The length of the measurements; `make bench` sets all of them.
 var (
-	long   = flag.Bool("long", false, "measure at the sizes that the design names")
+	long   = flag.Bool("long", false, "measure at the sizes that the design names, with etcd's fsync")
 	rounds = flag.Int("rounds", 3, "rounds, in each of which everything is measured in turn")
 	writes = flag.Int("writes", 50, "writes of one round")
 	host   = flag.Bool("host", false, "start no API server: for -run TestOneHost")
@@ -57,6 +57,11 @@ func prepare(m *testing.M) (code int, err error) {
 	}
 	return apiserver.Main(m, func(ctx context.Context, s *apiserver.Server) error {
 		server = s
+		if *long { // An ADD waits for etcd's write, so the figures must include the disk.
+			if err := s.SyncWrites(ctx); err != nil {
+				return err
+			}
+		}
 		var errs [3]error
 		audit, errs[0] = s.Audit(ctx)
 		api, errs[1] = dynamic.NewForConfig(s.Config())

@@ -34,6 +34,15 @@ const (
 
 func (m *member) flannelPod() string { return "kube-flannel-" + m.net.Name }
 
+// applyFlannel applies Flannel's manifest, and returns the folder of its programs.
+func (c *cluster) applyFlannel() (bin string) {
+	GinkgoHelper()
+	bin = suite.Must(apiserver.Program("FLANNEL_BIN", "flannel"))
+	c.kubectl("apply", "-f", filepath.Join(bin, "kube-flannel.yml"))
+	c.kubectl("-n", flannelNamespace, "create", "configmap", "kube-root-ca.crt", "--from-literal", "ca.crt="+string(c.server.Config().CAData))
+	return bin
+}
+
 // startFlannel does the work of the init containers of Flannel's pod, and creates the pod without them.
 // The pod gets the machine's iptables, of the kind "nft" or "legacy".
 func (m *member) startFlannel(ctx context.Context, bin, podCIDR, iptables string) {
@@ -112,7 +121,6 @@ var _ = Describe("A move from Flannel on two nodes", Ordered, func() {
 	}
 
 	BeforeAll(func(ctx SpecContext) {
-		bin := suite.Must(apiserver.Program("FLANNEL_BIN", "flannel"))
 		c := newControlPlane(newSpecTB())
 		u := suite.Must(workspace.NewUnderlay(ctx, "site"))
 		a, b = newMember(c, u, nodeName), newMember(c, u, "node-b")
@@ -120,8 +128,7 @@ var _ = Describe("A move from Flannel on two nodes", Ordered, func() {
 		admin = fixture.Agent{Binary: filepath.Join(programs.Bin, "allod-agent"), Kubeconfig: filepath.Join(GinkgoT().TempDir(), "kubeconfig")}
 		Expect(c.server.Kubeconfig(admin.Kubeconfig, c.server.AdminToken())).To(Succeed())
 
-		c.kubectl("apply", "-f", filepath.Join(bin, "kube-flannel.yml"))
-		c.kubectl("-n", flannelNamespace, "create", "configmap", "kube-root-ca.crt", "--from-literal", "ca.crt="+string(c.server.Config().CAData))
+		bin := c.applyFlannel()
 		a.startFlannel(ctx, bin, "10.244.0.0/24", "nft")
 		b.startFlannel(ctx, bin, "10.244.1.0/24", "legacy")
 		c.kubectl("apply", "-k", filepath.Join(programs.Root, "manifests"))
