@@ -16,8 +16,8 @@ const discardPort = 9
 // AnnounceGateway tells the local pod with address a the MAC address of its gateway. It does nothing
 // unless the gateway is on the pod's veth, as with ptp.
 //
-// A gratuitous ARP would need the capability NET_RAW. So the kernel is made to ask for the pod's MAC
-// address on behalf of the gateway, and the pod learns from the question.
+// The kernel is made to ask for the pod's MAC address on behalf of the gateway, and the pod learns from
+// the question. That works for both families, and needs no raw socket.
 func (k *Kernel) AnnounceGateway(a netip.Addr) error {
 	link, err := k.podLink(a)
 	if link == nil {
