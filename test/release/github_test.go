@@ -32,7 +32,7 @@ type gitHubRelease struct {
 	Sums         []string `json:"-"` // of the uploaded files, as sha256sum prints them
 }
 
-// gitHub answers the calls with which gh makes one release. Only the repository of the tests has a tag.
+// gitHub answers the calls with which gh makes one release. Only the repository of the tests has tags.
 type gitHub struct {
 	mu      sync.Mutex
 	release gitHubRelease
@@ -76,12 +76,12 @@ func (g *gitHub) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusUnauthorized)
 		return
 	}
-	const releases = "/repos/" + repository + "/releases"
+	const releases, tags = "/repos/" + repository + "/releases", "/repos/" + repository + "/git/ref/tags/"
 	w.Header().Set("Content-Type", "application/json")
 	switch r.Method + " " + r.URL.Path {
 	case "GET " + releases, "GET /repos/allod/untagged/releases":
 		err = json.NewEncoder(w).Encode([]gitHubRelease{{Tag: version + "-rc.1"}, {Tag: version, IsDraft: true}, g.release})
-	case "GET /repos/" + repository + "/git/ref/tags/" + version:
+	case "GET " + tags + version, "GET " + tags + version + "-rc.2":
 		_, err = io.WriteString(w, "{}")
 	case "POST " + releases, "PATCH " + releases + "/1":
 		if err = json.Unmarshal(body, &g.release); err == nil {

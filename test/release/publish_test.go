@@ -81,9 +81,14 @@ func (p publisher) sh(ctx context.Context, script string) string {
 
 const publish = `make publish RELEASE_OUT="$FILES"`
 
-// rewrite returns a script that edits a file in a copy of the release, and updates its checksum.
+// changeCopy returns a script that runs commands in a copy of the release, and updates its checksums.
+func changeCopy(commands string) string {
+	return `cp -r "$FILES" ~/copy; FILES=~/copy; (cd ~/copy; ` + commands + `; rm SHA256SUMS; sums=$(sha256sum *); echo "$sums" >SHA256SUMS); `
+}
+
+// rewrite is changeCopy with an expression of sed for one file.
 func rewrite(expression, file string) string {
-	return `cp -r "$FILES" ~/copy; FILES=~/copy; (cd ~/copy; sed -i '` + expression + `' ` + file + `; rm SHA256SUMS; sums=$(sha256sum *); echo "$sums" >SHA256SUMS); `
+	return changeCopy("sed -i '" + expression + "' " + file)
 }
 
 var _ = Describe("make publish", func() {
@@ -124,6 +129,11 @@ var _ = Describe("make publish", func() {
 		expectPublished(ctx, "registry.example.com/other")
 	})
 
+	It("marks a release candidate as a prerelease", func(ctx context.Context) {
+		p.sh(ctx, changeCopy(`for file in *0.1.0*; do mv "$file" "${file/0.1.0/0.1.0-rc.2}"; done; sed -i 's/0\.1\.0/&-rc.2/g' allod.yaml`)+publish)
+		Expect(p.github.read()).To(And(HaveField("Tag", version+"-rc.2"), HaveField("IsPrerelease", true)))
+	})
+
 	DescribeTable("publishes nothing", func(ctx context.Context, setup, cause string) {
 		out, err := p.try(ctx, setup+publish)
 		Expect(err).To(HaveOccurred())
@@ -132,6 +142,7 @@ var _ = Describe("make publish", func() {
 		Expect(p.github.read()).To(BeZero())
 	},
 		Entry("without a release", "FILES=~/nothing; ", "has no release"),
+		Entry("without Helm", "rm ~/bin/helm; ", "a program is missing"),
 		Entry("with a changed file", `cp -r "$FILES" ~/copy; FILES=~/copy; echo >>~/copy/install.yaml; `, "differ from SHA256SUMS"),
 		Entry("with an image for no registry", rewrite(`s,name": "registry.example.com/,name": "localhost/1234567890/,`, "*_image.tar"), "names no registry"),
 		Entry("with downloads elsewhere", rewrite("s,uri: https://github.com,uri: https://example.com,", "allod.yaml"), "is no GitHub release"),
