@@ -11,6 +11,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/rest"
@@ -158,17 +159,23 @@ func (c *Cluster) Snapshot(ctx context.Context, p *output.Progress) (snapshot.Sn
 	return c.readKinds(ctx, snapshot.Kinds, p, func(*snapshot.Snapshot) {})
 }
 
-// readKinds lists the kinds one after the other. It decodes each page, and calls afterPage, before it reads the next.
-func (c *Cluster) readKinds(ctx context.Context, kinds []snapshot.Kind, p *output.Progress, afterPage func(*snapshot.Snapshot)) (snapshot.Snapshot, error) {
+// decodedAtOnce is far less than a page. The memory of decoded blocks has gaps after they have shrunk, and pods
+// do not fit into these gaps.
+const decodedAtOnce = 20
+
+// readKinds lists the kinds one after the other. It calls shrink whenever it has decoded a few objects.
+func (c *Cluster) readKinds(ctx context.Context, kinds []snapshot.Kind, p *output.Progress, shrink func(*snapshot.Snapshot)) (snapshot.Snapshot, error) {
 	var s snapshot.Snapshot
 	for _, kind := range kinds {
 		before, count := s.Clone(), 0
 		restart := func() { s, count = before.Clone(), 0 }
 		err := c.Records.ScanRaw(ctx, kind.Resource, datastore.Query{}, restart, func(page []json.RawMessage) {
-			for _, text := range page {
-				kind.Add(&s, findName(text), text)
+			for few := range slices.Chunk(page, decodedAtOnce) {
+				for _, text := range few {
+					kind.Add(&s, findName(text), text)
+				}
+				shrink(&s)
 			}
-			afterPage(&s)
 			count += len(page)
 			p.Count("reading %s: %d", kind.Table, count)
 		})
