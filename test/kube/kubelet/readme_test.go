@@ -68,6 +68,7 @@ var _ = Describe("kubeadm makes a cluster with another CNI plugin, where the REA
 
 	It("pod keeps its IP on a second network, also on another node", func(ctx SpecContext) {
 		underlay := suite.Must(workspace.NewUnderlay(ctx, "beside"))
+		Expect(underlay.CarryPods(ctx, true)).To(Succeed()) // The other plugin has no tunnel.
 		admin, worker := newKubeadmHost(ctx, underlay, nodeName), newKubeadmHost(ctx, underlay, "node-b")
 		admin.initCluster(ctx, worker)
 		hosts, router := []kubeadmHost{admin, worker}, newNetns(newSpecTB(), "lan")
@@ -95,6 +96,9 @@ var _ = Describe("kubeadm makes a cluster with another CNI plugin, where the REA
 			admin.await(ctx, "kubectl get pod web-0 -o wide | grep -E ' Running .* 10\\.244\\..* "+node+" '")
 			Eventually(ctx, router.Run, patience).WithArguments("timeout 3 busybox wget -q -O - http://" + ip.String()).Should(ContainSubstring("hello"))
 			admin.run(ctx, "kubectl allod status --wait", "kubectl allod check")
+			for _, h := range hosts { // The other plugin's network still works.
+				admin.run(ctx, "kubectl allod ping node/"+h.net.Name+" web-0")
+			}
 		}
 		expectServedFrom(worker.net.Name)
 		admin.run(ctx, "kubectl taint node "+nodeName+" node-role.kubernetes.io/control-plane-", "kubectl cordon "+worker.net.Name, "kubectl delete pod web-0")
