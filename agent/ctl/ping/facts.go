@@ -212,7 +212,7 @@ func findEnd(ctx context.Context, core typedcorev1.CoreV1Interface, arg, namespa
 	case isNode:
 		return End{Node: r.name}, nil
 	}
-	return End{}, fmt.Errorf("there is %s; check the name with kubectl get, or write svc/NAME for a Service", strings.Join(searched, ", and "))
+	return End{}, fmt.Errorf("there is %s; write NAMESPACE/NAME for a pod in another namespace, or svc/NAME for a Service", strings.Join(searched, ", and "))
 }
 
 // errFound ends a list early.

@@ -120,10 +120,13 @@ func (f facts) ping(ctx context.Context, ask askFunc) (Report, error) {
 		asking.Wait()
 		report.Paths = append(report.Paths, judgePath(family, there, back))
 	}
-	if len(report.Paths) == 0 {
-		return report, fmt.Errorf(`%s and %s have no IP family in common. A node needs a tunnel IP to be tested; see "allod-agent show tunnels"`, f.from, f.to)
+	switch {
+	case len(report.Paths) > 0:
+		return report, context.Cause(ctx)
+	case f.from.Pod == "" && f.to.Pod == "":
+		return report, fmt.Errorf(`%s has no tunnel of Allod to %s; name a pod instead of one of them, or, if there should be a tunnel, see "allod-agent show tunnels"`, f.from, f.to)
 	}
-	return report, context.Cause(ctx)
+	return report, fmt.Errorf("%s and %s have no IP family in common; name two pods that have one", f.from, f.to)
 }
 
 // hasFamily reports whether e can be tested in a family. A node without a tunnel can still ping a pod.

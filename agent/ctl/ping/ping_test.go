@@ -227,6 +227,17 @@ func TestDefaultRouteAndForeignIP(t *testing.T) {
 	}
 }
 
+func TestEndsWithoutAPath(t *testing.T) {
+	v6 := End{Node: "b", Pod: "shop/db", IPs: []netip.Addr{netip.MustParseAddr("fd00::5")}}
+	for cause, ends := range map[string][2]End{"no tunnel": {{Node: "a"}, {Node: "b"}}, "no IP family": {web, v6}} {
+		w := newWorld()
+		w.from, w.to, w.endpoints = ends[0], ends[1], nil
+		if _, err := w.ping(t.Context(), w.ask); err == nil || !strings.Contains(err.Error(), cause) {
+			t.Errorf("%s to %s: %v, want %q", w.from, w.to, err, cause)
+		}
+	}
+}
+
 func TestParseReference(t *testing.T) {
 	for arg, want := range map[string]reference{
 		"web":          {"ctx", "web", true, true},

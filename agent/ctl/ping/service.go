@@ -121,10 +121,10 @@ func (p *Path) judgeService(s *side, service string) {
 			"Restart kube-proxy on that node, or the program that replaces it.")
 	case answer == probe.Refused:
 		p.setResult(ServiceUnreachable, fmt.Sprintf("A %s. Service %s has no ready pod, or its pods do not listen on its targetPort.", connection, service),
-			fmt.Sprintf(`Look at its endpoints with "%s".`, listEndpoints))
+			fmt.Sprintf(`Run "%s". It must list endpoints, and the port on which the pods listen.`, listEndpoints))
 	default:
 		p.setResult(ServiceUnreachable, fmt.Sprintf("A %s. The node does not reach the pods of Service %s, or a NetworkPolicy drops the packets.", connection, service),
-			fmt.Sprintf(`Find one of the pods with "%s", and ping that.`, listEndpoints))
+			fmt.Sprintf(`Find the IP of one of the pods with "%s", and ping that IP.`, listEndpoints))
 	}
 	p.addStep(step, Failed, "a %s", connection)
 }
