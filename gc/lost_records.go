@@ -30,8 +30,9 @@ type ReportFacts interface {
 // that a DEL or an operator has just released.
 type losses struct {
 	ranges []netip.Prefix // to compare
-	// nodes had addresses in deleted or replaced blocks. Their agents do not watch blocks.
-	nodes map[string]bool
+	// nodes had addresses in deleted or replaced blocks. Their agents do not watch blocks. The value is
+	// an address in one such block.
+	nodes map[string]netip.Addr
 	// contested are reported addresses that are recorded for another owner, with the sequence of
 	// that record. They are compared again when the record changes, and instead of a release.
 	contested map[netip.Addr]uint64
@@ -66,7 +67,7 @@ func (s *State) watchBlock(c datastore.Change[netip.Prefix, block.Block]) {
 		if c.Kind == datastore.Deleted || isReplaced {
 			s.losses.addRange(cidr)
 			for i := range before.held {
-				s.losses.nodes[before.held[i].slot().Active.Node] = true
+				s.losses.nodes[before.held[i].slot().Active.Node] = cidr.Addr()
 			}
 		}
 	}
@@ -187,17 +188,25 @@ func (s *State) findUnroutedNodes(wanted func(netip.Prefix) bool, f Facts) (node
 	return slices.Compact(nodes)
 }
 
-// findAffinities returns one confirmed affinity of each of the nodes that has one.
-func (s *State) findAffinities(nodes map[string]bool) (keys []datastore.AffinityKey) {
-	seen := map[string]bool{}
+// findAffinities returns the confirmed affinities by which the agents of losses.nodes can be told: one of the node's
+// own, or that of the lost block if the node has only borrowed addresses.
+func (s *State) findAffinities(nodes map[string]netip.Addr) (keys []datastore.AffinityKey) {
+	untold := maps.Clone(nodes)
+	var rest []datastore.AffinityKey
 	for k, a := range s.affinities.items {
 		node := hostOf(k.Owner)
-		if node != "" && nodes[node] && !seen[node] && a.State == datastore.Confirmed {
-			seen[node] = true
+		switch _, isUntold := untold[node]; {
+		case a.State != datastore.Confirmed:
+		case node != "" && isUntold:
+			delete(untold, node)
 			keys = append(keys, k)
+		default:
+			rest = append(rest, k)
 		}
 	}
-	return keys
+	delete(untold, "") // an address without a node has no agent
+	borrowed := slices.Collect(maps.Values(untold))
+	return append(keys, slices.DeleteFunc(rest, func(k datastore.AffinityKey) bool { return !slices.ContainsFunc(borrowed, k.CIDR.Contains) })...)
 }
 
 // isStillUsed reports whether an affinity without a block must stay, because pods of its node may have

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -69,7 +70,7 @@ func (s *State) takeLosses() (due losses, pools []pool.Pool) {
 		return due, nil
 	}
 	due.ranges, due.nodes = s.losses.ranges, s.losses.nodes
-	s.losses.ranges, s.losses.nodes = nil, map[string]bool{}
+	s.losses.ranges, s.losses.nodes = nil, map[string]netip.Addr{}
 	for _, p := range s.pools.items {
 		if !p.Deleting && p.Status.ObservedGeneration != 0 && slices.ContainsFunc(due.ranges, p.Spec.CIDR.Overlaps) {
 			pools = append(pools, p)
@@ -104,7 +105,7 @@ func (r *Runner) compareLosses(ctx context.Context, due losses, pools []pool.Poo
 		missing = s.findUnrecorded(reported, ranges.Contains, pools, r.Facts)
 		unrouted = s.findUnroutedNodes(ranges.OverlapsPrefix, r.Facts)
 		for _, k := range missing {
-			due.nodes[k.Owner.Node] = true
+			due.nodes[k.Owner.Node] = k.Addr
 		}
 		toTouch = s.findAffinities(due.nodes)
 	})
@@ -169,8 +170,8 @@ func (r *Runner) isOwnerGone(ctx context.Context, k ipam.Booking) (bool, error) 
 	return true, nil
 }
 
-// touchAffinity writes an affinity without a change, which makes the agent of its node read its blocks.
-// Only that agent knows the sandboxes, and the pods that report no address yet.
+// touchAffinity writes an affinity without a change, which makes the agents of its node and of the block's borrowers read their blocks.
+// Only an agent knows the sandboxes, and the pods that report no address yet.
 func (r *Runner) touchAffinity(ctx context.Context, k datastore.AffinityKey) error {
 	e, err := r.Store.Affinities.Get(ctx, k)
 	if err == nil && e.Value.State == datastore.Confirmed {

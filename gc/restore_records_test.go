@@ -249,27 +249,37 @@ func TestPoolIsActiveOnlyAfterItsPodsAreRecorded(t *testing.T) {
 	})
 }
 
-// Agents watch affinities, and no blocks.
+// Agents watch affinities, and no blocks. A borrower without a block of its own follows the lender's affinity.
 func TestBorrowerIsToldOfALostBlock(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newReportingCluster(t)
-		lent := c.run("node-a", "a1")
-		own, _ := c.run("node-b", "b1").Prefix(29)
-		c.run("node-b", "borrower", lent.Next())
-		revision := func() datastore.Rev {
-			e, err := c.store.Affinities.Get(t.Context(), datastore.AffinityKey{Owner: block.Host("node-b"), CIDR: own})
+	for _, hasOwnBlock := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newReportingCluster(t)
+			lent := c.run("node-a", "a1")
+			followed := datastore.AffinityKey{Owner: block.Host("node-a"), CIDR: netip.PrefixFrom(lent, 29).Masked()}
+			if hasOwnBlock {
+				followed = datastore.AffinityKey{Owner: block.Host("node-b"), CIDR: netip.PrefixFrom(c.run("node-b", "b1"), 29).Masked()}
+			}
+			c.end("a1") // so that nothing needs to be told to node-a
+			older, err := c.store.Blocks.Get(t.Context(), netip.PrefixFrom(lent, 29).Masked())
 			c.must(err)
-			return e.Rev
-		}
-		before := revision()
-		lost, err := c.store.Blocks.Get(t.Context(), netip.PrefixFrom(lent, 29).Masked())
-		c.must(err)
-		c.must(c.store.Blocks.Delete(t.Context(), lost))
-		after(time.Second)
-		if revision() == before {
-			t.Error("the affinity of node-b is unchanged")
-		}
-	})
+			c.run("node-b", "borrower", lent.Next())
+			revision := func() datastore.Rev {
+				e, err := c.store.Affinities.Get(t.Context(), followed)
+				c.must(err)
+				return e.Rev
+			}
+			before := revision()
+			lost, err := c.store.Blocks.Get(t.Context(), older.Key)
+			c.must(err)
+			lost.Value = older.Value
+			_, err = c.store.Blocks.Update(t.Context(), lost)
+			c.must(err)
+			after(time.Second)
+			if revision() == before {
+				t.Errorf("the affinity %v is unchanged", followed)
+			}
+		})
+	}
 }
 
 func TestLateStatusRecordsNothing(t *testing.T) {

@@ -232,6 +232,18 @@ func (w *world) checkKeptAddress(u *use) {
 	}
 }
 
+// expectSticky fails unless a pod runs, and would keep all its addresses if it were deleted now.
+func (w *world) expectSticky(p pod) {
+	if !w.isRunning(p) {
+		w.fail(setUp, p.name, "the script expects a pod that does not run")
+	}
+	for _, u := range w.ledger.uses {
+		if s := w.ledger.records[u.at]; u.sandbox.pod.uid == p.uid && !s.IsSticky() {
+			w.fail(takenSticky, u.at.addr.String(), "%s would lose %s, which is %s", u.sandbox, u.at, describe(s))
+		}
+	}
+}
+
 // checkSubnet fails if a node has got an address outside the block of its first one, or in that of another node. A node
 // whose records were lost while it was idle cannot know its block.
 func (w *world) checkSubnet(node string, addr netip.Addr) {

@@ -44,7 +44,7 @@ func (t *watched[K, V]) notifyObserver(c datastore.Change[K, V]) (needsRelist bo
 
 // attachObservers follows the changes of pools and affinities that can mean a loss of records. Pools go
 // to o.SawPool, and vanished affinities of other nodes to o.Vanished. If an affinity of this node
-// vanishes, or another writer changes it, the node's blocks are listed again.
+// vanishes, or another writer changes it or that of a block from which the node borrows, the node's blocks are listed again.
 func (s *Store) attachObservers(o Options) {
 	if o.SawPool != nil {
 		s.pools.observe = func(_ datastore.Entry[string, pool.Pool], c datastore.Change[string, pool.Pool]) bool {
@@ -58,16 +58,15 @@ func (s *Store) attachObservers(o Options) {
 	}
 	own := block.Host(s.blocks.node)
 	s.affinities.observe = func(before affinityEntry, c affinityChange) bool {
-		switch {
-		case c.Entry.Key.Owner != own:
-			if o.Vanished != nil && hasVanished(c) {
-				o.Vanished(c.Entry.Key.CIDR)
-			}
-		case hasVanished(c), s.isForeignWrite(before, c):
-			s.blocks.invalidate()
-			return true
+		isOwn := c.Entry.Key.Owner == own
+		if !isOwn && o.Vanished != nil && hasVanished(c) {
+			o.Vanished(c.Entry.Key.CIDR)
 		}
-		return false
+		needsRelist := (isOwn && hasVanished(c)) || s.isForeignWrite(before, c)
+		if needsRelist {
+			s.blocks.invalidate()
+		}
+		return needsRelist
 	}
 }
 
@@ -77,24 +76,31 @@ func hasVanished(c affinityChange) bool {
 	return c.Kind == datastore.Deleted && c.Entry.Value.State == datastore.Confirmed
 }
 
-// isForeignWrite reports whether another writer has created or changed a confirmed affinity of the
-// node. Nodes do not watch blocks, so this is how the collector tells a node to read them.
+// isForeignWrite reports whether another writer has created or changed a confirmed affinity of the node, or that of a block
+// from which the node borrows. Nodes do not watch blocks, so this is how the collector tells a node to read them.
 func (s *Store) isForeignWrite(before affinityEntry, c affinityChange) bool {
 	now := c.Entry
+	if c.Kind != datastore.Put || now.Value.State == datastore.PendingDeletion {
+		return false
+	}
+	isOwn := now.Key.Owner == block.Host(s.blocks.node)
+	home, isUsed, isComplete := s.blocks.findHome(now.Key.CIDR)
 	switch {
-	case c.Kind != datastore.Put || now.Value.State == datastore.PendingDeletion:
+	case !isOwn && (!isUsed || !s.affinities.hasCopy()): // the first watch yields every affinity
 		return false
 	case before.Value.State == datastore.Confirmed:
 		// The node's own writes are in the cache already, so a newer revision is another writer's.
 		return isOlder(before.Rev, now.Rev)
+	case !isOwn: // The node has borrowed from the block before this affinity was confirmed.
+		return now.Value.State == datastore.Confirmed
 	}
-	return now.Value.State == datastore.Confirmed && s.blocks.lacksBlock(now.Key.CIDR)
+	return now.Value.State == datastore.Confirmed && isComplete && home != now.Key.Owner
 }
 
-// lacksBlock reports whether the cache has all blocks of the node, and cidr is not among them.
-func (t *blocks) lacksBlock(cidr netip.Prefix) bool {
+// findHome returns the affinity of a cached block that the node uses, and whether the cache has all such blocks.
+func (t *blocks) findHome(cidr netip.Prefix) (home block.Affinity, isUsed, isComplete bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	m, ok := t.cached[cidr]
-	return t.complete && (!ok || m.unused)
+	return m.entry.Value.Affinity, ok && !m.unused, t.complete
 }

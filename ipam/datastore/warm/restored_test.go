@@ -5,12 +5,14 @@ package warm_test
 import (
 	"context"
 	"errors"
+	"net/netip"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
 )
 
@@ -96,6 +98,60 @@ func TestIdleNodeMeetsRestoredStore(t *testing.T) {
 			t.Errorf("told of %v", r.forgot)
 		}
 	})
+}
+
+// A node that only borrows has no affinity through which the collector could tell it of a loss.
+func TestBorrowerFollowsTheAffinityOfTheBlock(t *testing.T) {
+	lender := datastore.AffinityKey{Owner: block.Host("lender"), CIDR: cidr}
+	confirmed := datastore.Affinity{State: datastore.Confirmed}
+	for name, tt := range map[string]struct {
+		key               datastore.AffinityKey
+		exists, isNoticed bool
+	}{
+		"the lender's is written":       {lender, true, true},
+		"the lender's is created again": {lender, false, true},
+		"the block passes to the node":  {datastore.AffinityKey{Owner: block.Host(node), CIDR: cidr}, false, true},
+		"another block's is written":    {datastore.AffinityKey{Owner: lender.Owner, CIDR: netip.MustParsePrefix("10.0.0.4/30")}, true, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			must := func(err error) {
+				t.Helper()
+				if err != nil {
+					t.Fatal(err)
+				}
+			}
+			r := newRig(t)
+			all := r.mem.Store()
+			r.rewrite(func(b block.Block) block.Block {
+				b.Affinity = lender.Owner
+				return b
+			})
+			var affinity datastore.Entry[datastore.AffinityKey, datastore.Affinity]
+			var err error
+			if tt.exists {
+				affinity, err = all.Affinities.Create(t.Context(), tt.key, confirmed)
+				must(err)
+			}
+			borrowed, _ := r.known()
+			r.running()
+			synctest.Wait()
+			if n, _ := r.lists(); n != 1 {
+				t.Errorf("%s: %d lists of blocks at the start, want 1", name, n)
+			}
+
+			must(all.Blocks.Delete(t.Context(), borrowed[0]))
+			if tt.exists {
+				_, err = all.Affinities.Update(t.Context(), affinity)
+			} else {
+				_, err = all.Affinities.Create(t.Context(), tt.key, confirmed)
+			}
+			must(err)
+			synctest.Wait()
+			if isNoticed := len(r.forgot) > 0; isNoticed != tt.isNoticed {
+				t.Errorf("%s: the loss is noticed: %t", name, isNoticed)
+			}
+		})
+	}
 }
 
 // Neither an interruption alone, nor releases by others meanwhile, are a sign of a restored

@@ -206,6 +206,13 @@ func (t *watched[K, V]) replaceCopy() (hadCopy bool) {
 	return hadCopy
 }
 
+// hasCopy reports whether the first watch has yielded all objects.
+func (t *watched[K, V]) hasCopy() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.items != nil
+}
+
 // size returns the number of entries in the copy.
 func (t *watched[K, V]) size() int {
 	t.mu.Lock()
