@@ -27,7 +27,7 @@ spec:
   validations:
   - expression: variables.isEmpty || variables.isAllowed || variables.isRollback
     message: >-
-      the block has allocated IP addresses, and is their only record; see "allod-agent show --addresses".
+      the block has allocated IP addresses, and is their only record; see "kubectl allod show addresses".
       To delete it anyway, annotate it with ipam.allod.io/allow-deletion=true
     reason: Forbidden
 ---

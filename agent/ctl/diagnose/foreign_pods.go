@@ -56,7 +56,7 @@ func (f Facts) addForeignPods(p *Part) {
 			continue
 		}
 		if isBypassed(report) {
-			isCutOff, found.Next = true, "Correct the node's CNI configuration first. Then delete each pod."
+			isCutOff, found.Next = true, "Correct the node's CNI configuration first. If Allod is to be its pod network, then delete each pod."
 		} else if f.networkOf(report).IPAM != podnetwork.Allod { // Allod serves only secondary networks.
 			continue
 		}

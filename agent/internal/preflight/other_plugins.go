@@ -77,7 +77,8 @@ func (f Facts) checkOtherPlugins(d distribution) (found []Finding) {
 // checkSignsOfOtherPlugin warns of an unknown or a removed CNI plugin. suspects are the names of the DaemonSets
 // that mount the CNI configuration directory.
 func (f Facts) checkSignsOfOtherPlugin(suspects []string) []Finding {
-	const replace = "add --set agent.settings.ALLOD_REPLACE=true, and restart the pods afterwards."
+	const replace = "add --set agent.settings.ALLOD_REPLACE=true, and restart the pods afterwards. " +
+		"To keep it, and use Allod only for further networks or Services, install with --set " + BesideValue + "=none and without podCIDR."
 	if len(suspects) > 0 {
 		return []Finding{{
 			Code: "OtherCNIPlugin", Severity: Warning,

@@ -232,9 +232,9 @@ func (f cniFacts) judgeOtherNetwork(network conflist, file string) metav1.Condit
 		cleanUp = "delete it on the node, and then the node's agent pod"
 	}
 	return newCNICondition(metav1.ConditionFalse, "OtherPluginPreferred",
-		"Pods do not use Allod, because the container runtime prefers %s (plugin %s). If its file is a leftover, %s. "+
-			"Otherwise remove the other plugin, and set ALLOD_REPLACE=true in the ConfigMap allod (Helm: agent.settings). "+
-			"To use Allod only for secondary networks or Services, or before a migration, set ALLOD_CONFLIST=none there.",
+		"Pods do not use Allod, because the container runtime prefers %s (plugin %s). "+
+			"To keep that network, or before a migration, set ALLOD_CONFLIST=none in the ConfigMap allod (Helm: agent.settings). "+
+			"To replace it, remove the other plugin, and set ALLOD_REPLACE=true there. If its file is only a leftover, %s.",
 		cmp.Or(file, "the network "+network.Name), network.Plugins[0].Type, cleanUp)
 }
 
