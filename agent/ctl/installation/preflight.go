@@ -103,6 +103,8 @@ func writePreflight(w io.Writer, cluster string, r preflight.Report) {
 		fmt.Fprint(w, "These values install Allod beside the other CNI plugin, which stays the pod network:")
 	case problems > 0:
 		fmt.Fprint(w, "Solve the problems before you install with:")
+	case len(r.Findings) > 0:
+		fmt.Fprint(w, "This makes Allod the pod network. Follow the warnings' advice before you install with:")
 	default:
 		fmt.Fprint(w, "Install with:")
 	}
