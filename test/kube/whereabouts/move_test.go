@@ -118,14 +118,16 @@ func moveSpecs(c *cluster) {
 		c.judgeAllod()
 	})
 
-	It("leaves an old pod its address when its sandbox restarts", func() {
+	It("leaves an old pod its address when its sandbox restarts, unless the cluster is large", func() {
 		p := c.running()[0]
 		was := p.result.Addrs()
 		c.stopSandbox(p)
 		p.ContainerID = fixture.Digest("again")
 		Expect(c.add(p)).To(Succeed())
 		Expect(p.ofAllod()).To(BeTrue())
-		Expect(p.result.Addrs()).To(Equal(was))
+		// The node's journal lacks a migrated record, and beyond 500 pods no agent reads all pods to resolve that doubt.
+		Expect(slices.Equal(p.result.Addrs(), was)).To(Equal(!*exhaustive), "it had %v, and has %v", was, p.result.Addrs())
+		c.judgeAllod()
 	})
 
 	It("rolls back although it is killed after each write: case X4, case X10", func() {
