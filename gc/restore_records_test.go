@@ -251,12 +251,12 @@ func TestPoolIsActiveOnlyAfterItsPodsAreRecorded(t *testing.T) {
 
 // Agents watch affinities, and no blocks. A borrower without a block of its own follows the lender's affinity.
 func TestBorrowerIsToldOfALostBlock(t *testing.T) {
-	for _, hasOwnBlock := range []bool{true, false} {
+	for _, tt := range []struct{ hasOwnBlock, isDeleted bool }{{true, true}, {true, false}, {false, true}, {false, false}} {
 		synctest.Test(t, func(t *testing.T) {
 			c := newReportingCluster(t)
 			lent := c.run("node-a", "a1")
 			followed := datastore.AffinityKey{Owner: block.Host("node-a"), CIDR: netip.PrefixFrom(lent, 29).Masked()}
-			if hasOwnBlock {
+			if tt.hasOwnBlock {
 				followed = datastore.AffinityKey{Owner: block.Host("node-b"), CIDR: netip.PrefixFrom(c.run("node-b", "b1"), 29).Masked()}
 			}
 			c.end("a1") // so that nothing needs to be told to node-a
@@ -271,12 +271,16 @@ func TestBorrowerIsToldOfALostBlock(t *testing.T) {
 			before := revision()
 			lost, err := c.store.Blocks.Get(t.Context(), older.Key)
 			c.must(err)
-			lost.Value = older.Value
-			_, err = c.store.Blocks.Update(t.Context(), lost)
+			if tt.isDeleted {
+				err = c.store.Blocks.Delete(t.Context(), lost)
+			} else {
+				lost.Value = older.Value
+				_, err = c.store.Blocks.Update(t.Context(), lost)
+			}
 			c.must(err)
 			after(time.Second)
 			if revision() == before {
-				t.Errorf("the affinity %v is unchanged", followed)
+				t.Errorf("%+v: the affinity %v is unchanged", tt, followed)
 			}
 		})
 	}
