@@ -238,7 +238,9 @@ func (w *world) expectSticky(p pod) {
 		w.fail(setUp, p.name, "the script expects a pod that does not run")
 	}
 	for _, u := range w.ledger.uses {
-		if s := w.ledger.records[u.at]; u.sandbox.pod.uid == p.uid && !s.IsSticky() {
+		s := w.ledger.records[u.at]
+		isRecordedInterface := func(i *iface) bool { return i.name == u.ifName && w.nameOf(i.network) == s.Active.Network }
+		if u.sandbox.pod.uid == p.uid && (!s.IsSticky() || !slices.ContainsFunc(u.sandbox.interfaces, isRecordedInterface)) {
 			w.fail(takenSticky, u.at.addr.String(), "%s would lose %s, which is %s", u.sandbox, u.at, describe(s))
 		}
 	}

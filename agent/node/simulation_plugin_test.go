@@ -18,8 +18,15 @@ import (
 	"github.com/allod/allod/ipam/datastore/memstore"
 )
 
+func (w *world) nameOf(n *network) string {
+	if n == podNetwork && w.options.has(otherNetwork) {
+		return "chosen-by-multus"
+	}
+	return n.name
+}
+
 func (s *sandbox) describe(i *iface) (agentapi.Attachment, agentapi.Pod) {
-	return agentapi.Attachment{Network: i.network.name, ContainerID: s.id, IfName: i.name}, agentapi.Pod{Namespace: namespace, Name: s.pod.name, UID: s.pod.uid}
+	return agentapi.Attachment{Network: s.node.w.nameOf(i.network), ContainerID: s.id, IfName: i.name}, agentapi.Pod{Namespace: namespace, Name: s.pod.name, UID: s.pod.uid}
 }
 
 // add sends the ADD of an interface, and reports whether it has succeeded.
@@ -118,7 +125,7 @@ func (n *simNode) collectGarbage() {
 	}
 	n.w.running.Go(func() {
 		for _, on := range []*network{podNetwork, lanNetwork, railNetwork, blueNetwork} {
-			r := agentapi.GCRequest{Network: on.name, Valid: valid}
+			r := agentapi.GCRequest{Network: n.w.nameOf(on), Valid: valid}
 			_, _ = n.serve(on.space, func(ctx context.Context, b agentapi.Backend) error { return b.GC(ctx, r) }) // a runtime only logs it
 		}
 		n.w.change(func() { n.isCollecting = false })

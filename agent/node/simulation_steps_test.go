@@ -31,6 +31,9 @@ type options []string
 
 var allOptions = options{"dual-stack", "no-runtime", "on-host", "cooldown", "lag", "skew", "no-journal", "overlap", "large", "sick-collector", "slow-store"}
 
+// otherNetwork is an option of written scripts only. With it, the agents guess a wrong name for the network of eth0.
+const otherNetwork = "other-network"
+
 func (o options) has(name string) bool { return slices.Contains(o, name) }
 
 // script is the input of a run.
@@ -54,7 +57,7 @@ func parseScript(text string) (s script, err error) {
 			s.seed, err = parseSeed(strings.Join(words[1:], " "))
 		case words[0] == "with":
 			s.options = words[1:]
-			if slices.ContainsFunc(s.options, func(o string) bool { return !allOptions.has(o) }) {
+			if slices.ContainsFunc(s.options, func(o string) bool { return !allOptions.has(o) && o != otherNetwork }) {
 				err = fmt.Errorf("an option is unknown: use some of %v", allOptions)
 			}
 		default:

@@ -78,6 +78,7 @@ func TestDisplace(t *testing.T) {
 	other, ended := recordOf("u2"), Facts{HavePodsEnded: true}
 	retained := with(other, retain)
 	keptForIt := with(with(other, func(s *block.Slot) { s.Active.Pod = "pod-u1" }), retain)
+	guessNetwork := func(u *Use) { u.Owner.Network = "the node's first network" }
 	ofClaim := with(retained, func(s *block.Slot) { s.Active.Keeper = block.ClaimKind + "/db"; s.Handle = s.Active.StickyHandle() })
 	for name, tt := range map[string]struct {
 		u      Use
@@ -103,6 +104,10 @@ func TestDisplace(t *testing.T) {
 		"retained, against a guess":            {guess, retained, Facts{HasLeaked: true}, stays},
 		"retained for this pod":                {guess, keptForIt, Facts{}, resumed},
 		"the same, seen by the collector":      {byCollector, keptForIt, Facts{}, stays},
+		"the same, with a guessed network":     {with(byAgent, guessNetwork), keptForIt, Facts{}, resumed},
+		"the same, after its own DEL":          {with(byAgent, guessNetwork), with(recordOf("u1"), retain), Facts{}, resumed},
+		"the same, for another interface":      {with(byAgent, guessNetwork), with(keptForIt, func(s *block.Slot) { s.Active.IfName = "net1" }), Facts{}, replaced},
+		"the same, from a collector's net1":    {with(byAgent, func(u *Use) { u.IsGuess, u.Owner.Network, u.Owner.IfName = true, "a guess", "net1" }), keptForIt, Facts{}, stays},
 		"retained for a claim that it lacks":   {byAgent, ofClaim, Facts{}, replaced},
 		"the collector does not know of those": {byCollector, ofClaim, Facts{}, stays},
 	} {

@@ -88,7 +88,9 @@ func (u Use) resume(s block.Slot, f Facts) (o block.Owner, ok bool) {
 	}
 	o = u.recordedOwner()
 	o.IfName = cmp.Or(o.IfName, firstInterface)
-	if u.Evidence == Annotated {
+	// A report names no network. For a status the agent guesses the node's default, which Multus can replace for a pod.
+	isGuessedFromStatus := u.Evidence == Reported && o.Network != "" && o.IfName == firstInterface && s.Active.IfName == firstInterface
+	if u.Evidence == Annotated || isGuessedFromStatus {
 		o.Network = s.Active.Network // the record knows better than the guess
 	}
 	if s.IsSticky() {
