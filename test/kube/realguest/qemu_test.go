@@ -28,6 +28,10 @@ var imageScript string
 // guestMAC is the MAC address that the guest has throughout.
 const guestMAC = "02:00:00:00:00:50"
 
+// guestMemory is 160 MiB and two pages. If the size is a multiple of 64 pages, QEMU before 9.0 can miss writes of an
+// emulated CPU during a migration, and the guest's kernel then panics on the target.
+const guestMemory = "163848K"
+
 // machine has the files from which QEMU starts the guest.
 type machine struct{ kernel, image string }
 
@@ -66,7 +70,7 @@ func (m machine) start(ctx context.Context, launcher *fixture.Netns, tap string,
 	dir := GinkgoT().TempDir()
 	q := &qemu{incoming: "unix:" + dir + "/in", events: map[string]time.Time{}}
 	args := []string{
-		"qemu-system-x86_64", "-nodefaults", "-no-user-config", "-no-reboot", "-display", "none", "-accel", "tcg", "-cpu", "qemu64,+rdrand", "-m", "160",
+		"qemu-system-x86_64", "-nodefaults", "-no-user-config", "-no-reboot", "-display", "none", "-accel", "tcg", "-cpu", "qemu64,+rdrand", "-m", guestMemory,
 		"-kernel", m.kernel, "-initrd", m.image, "-append", "console=ttyS0 quiet panic=-1 no_timer_check tsc=reliable nowatchdog mitigations=off cryptomgr.notests",
 		"-netdev", "tap,id=net,script=no,downscript=no,ifname=" + tap, "-device", "virtio-net-pci,netdev=net,romfile=,mac=" + guestMAC,
 		"-serial", "file:/proc/self/fd/2", "-qmp", "unix:" + dir + "/qmp,server=on,wait=off",
