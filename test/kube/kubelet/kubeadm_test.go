@@ -87,7 +87,11 @@ var _ = Describe("kubeadm makes a cluster that", Ordered, func() {
 	expectServed := func(ctx context.Context) {
 		GinkgoHelper()
 		Expect(admin.await(ctx, fetchInClient("server.default.svc.cluster.local"))).To(ContainSubstring("hello"))
-		for _, to := range []netip.AddrPort{netip.AddrPortFrom(admin.net.IPs[0], 30080), netip.AddrPortFrom(worker.net.IPs[0], 8080)} {
+		for _, to := range []netip.AddrPort{
+			netip.AddrPortFrom(admin.net.IPs[0], 30080),
+			netip.AddrPortFrom(worker.net.IPs[0], 30080), // only this one needs the worker's kube-proxy
+			netip.AddrPortFrom(worker.net.IPs[0], 8080),
+		} {
 			Eventually(ctx, underlay.Outside.Run, patience, time.Second).WithArguments(strings.Replace(fetch, "/", "", 1) + "http://" + to.String()).Should(ContainSubstring("hello"))
 		}
 		admin.await(ctx, "kubectl allod status --wait | grep 'Services work on 2/2 nodes'")
