@@ -55,13 +55,14 @@ suite = $(OPT_IN_TIER) -name $(1) $(2) $(SELECT) $($(1).packages)
 
 # $(call run-all,targets): runs all targets, also after a failure. It ends with the flaky tests, and with the
 # minutes of each target. A target whose name begins with "test" writes its own row, which also counts its tests, unless
-# it fails before them.
+# it fails before them. Packing a release takes a while, so the suites after ci-tools use the one that it has made.
 define run-all
 @[ -n "$${SUMMARY-}" ] || { export SUMMARY=$$(mktemp); trap 'rm -f "$$SUMMARY"' EXIT; }; \
-failed=; \
+failed=; reuse=; \
 for target in $(1); do \
   start=$$(date +%s); rows=$$(cat "$$SUMMARY" 2>/dev/null | wc -l); \
-  $(MAKE) --no-print-directory $$target || failed+=" $$target"; \
+  $(MAKE) --no-print-directory $$reuse $$target || failed+=" $$target"; \
+  [[ $$target != ci-tools || $$failed == *ci-tools ]] || reuse=--assume-old=release-native; \
   [[ $$target == test* && $$(cat "$$SUMMARY" 2>/dev/null | wc -l) -gt $$rows ]] || printf '{"name":"%s","seconds":%d}\n' $$target $$(( $$(date +%s) - start )) >> "$$SUMMARY"; \
 done; \
 go run ./test/tier -table "$$SUMMARY"; \
@@ -140,11 +141,12 @@ KUBELET_TOOLS := $(KUBE_TOOLS) release-native helm kubelet containerd
 ci-tools: $(KUBELET_TOOLS) kube-proxy promrules
 
 # The fault tests choose the order of all store calls themselves, so the race detector has little to find
-# and makes them many times slower. The same goes for the seeds of the simulation. `make nightly` runs them with it.
+# and makes them many times slower. The same goes for the seeds of the simulation. With -test.short, each of its scripts
+# runs once, and rapid draws fewer and shorter cases. `make nightly` runs all of them in full with the detector.
 .PHONY: test-race
 test-race: ## the unit tests of the concurrent packages, with the race detector
 	$(need-cc)
-	@$(TIER) -name race -race -skip '^Test(Fault|Simulation$$)' $(SELECT) $(RACE_PKGS)
+	@$(TIER) -name race -race -skip '^Test(Fault|Simulation$$)' $(SELECT) $(RACE_PKGS) -test.short
 
 .PHONY: test-fault
 test-fault: ## the library against every fault at every write, with more interleavings than in `make test`
@@ -303,7 +305,7 @@ DURATION ?= 10m
 
 .PHONY: simulate
 simulate: ## agents and collectors under random faults: fresh seeds for DURATION (10m), or one SEED; VERBOSE=1 prints all events
-	GOGC=400 go test -count=1 -v -timeout 0 ./agent/node -run '^TestSimulation$$' \
+	go test -count=1 -v -timeout 0 ./agent/node -run '^TestSimulation$$' \
 	  $(if $(SEED),-simulate.seed=$(SEED),-simulate=$(DURATION)) $(if $(filter-out 0,$(VERBOSE)),-simulate.verbose)
 
 .PHONY: bench

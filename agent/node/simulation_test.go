@@ -16,6 +16,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -111,7 +112,11 @@ func TestSimulationScripts(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if w := findFailure(t, s, ""); w != nil {
+			times := replays
+			if testing.Short() {
+				times = 1
+			}
+			if w := findFailure(t, s, "", times); w != nil {
 				t.Fatal(w.explain())
 			}
 		})
@@ -129,6 +134,7 @@ func (c counts) String() string {
 
 // run runs a script in virtual time, and returns the world at its end.
 func run(t *testing.T, s script) (w *world) {
+	defer debug.SetGCPercent(debug.SetGCPercent(400)) // A world is small, and makes much garbage.
 	// The DEL queue syncs its files, which takes most of the time unless they are in memory.
 	dir, err := os.MkdirTemp("/dev/shm", "allod-simulation-")
 	if err != nil {
@@ -327,8 +333,8 @@ func (w *world) settle() {
 }
 
 // findFailure replays a script, and returns the first world that breaks the promise, or with "" any promise.
-func findFailure(t *testing.T, s script, p promise) *world {
-	for range replays {
+func findFailure(t *testing.T, s script, p promise, times int) *world {
+	for range times {
 		w := run(t, s)
 		if v := w.ledger.violation; v != nil && (p == "" || v.promise == p) {
 			return w
@@ -345,7 +351,7 @@ func shorten(t *testing.T, s script, failed *world) (script, *world) {
 		if time.Now().After(deadline) {
 			return false
 		}
-		w := findFailure(t, shorter, failed.ledger.violation.promise)
+		w := findFailure(t, shorter, failed.ledger.violation.promise, replays)
 		if w != nil {
 			s, failed = shorter, w
 			s.seed = w.seed
