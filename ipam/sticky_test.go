@@ -216,6 +216,19 @@ func TestFirstStickyAddress(t *testing.T) {
 	}
 }
 
+// The pod has moved to another network. Its own name alone would not tell why it cannot have the address.
+func TestAddressRetainedOnAnotherNetwork(t *testing.T) {
+	w, first := stickyWorld(t), inSet("node-a", 1)
+	first.Owner.Network = "the-old-network"
+	kept := w.left(first)
+	moved := inSet("node-a", 2)
+	moved.Addrs = kept
+	if _, err := w.attach(w.c, moved); !errors.Is(err, ErrAddressInUse) || !strings.Contains(err.Error(), first.Owner.Network) {
+		t.Errorf("got %v", err)
+	}
+	w.onlySticky("", kept...)
+}
+
 // The DEL of the predecessor comes between the list and the write. The successor must not take a new address.
 func TestStickyAddressChangesDuringTheADD(t *testing.T) {
 	w, first := stickyWorld(t), inSet("node-a", 1)

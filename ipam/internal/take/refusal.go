@@ -29,6 +29,9 @@ func (r Record) ExplainRefusal(h *home.Home, b block.Block, a netip.Addr, err er
 		if slot.Active.ContainerID != "" {
 			who += fmt.Sprintf(", interface %s of container %q", slot.Active.IfName, slot.Active.ContainerID)
 		}
+		if slot.Retained() {
+			who += fmt.Sprintf(", for which it is retained on network %q", slot.Active.Network)
+		}
 		if slot.Handle == r.Handle && slot.Type != r.Type {
 			who += fmt.Sprintf(", as type %s, not %s", slot.Type, r.Type)
 		}
