@@ -109,6 +109,7 @@ func TestDisplace(t *testing.T) {
 		"the same, for another interface":      {with(byAgent, guessNetwork), with(keptForIt, func(s *block.Slot) { s.Active.IfName = "net1" }), Facts{}, replaced},
 		"the same, from a collector's net1":    {with(byAgent, func(u *Use) { u.IsGuess, u.Owner.Network, u.Owner.IfName = true, "a guess", "net1" }), keptForIt, Facts{}, stays},
 		"the same, with a proven network":      {with(proven, func(u *Use) { u.Owner.Network = "lan" }), keptForIt, Facts{}, replaced},
+		"the same, with the journal's network": {with(byAgent, func(u *Use) { u.IsInJournal, u.Owner.Network = true, "lan" }), keptForIt, Facts{}, replaced},
 		"retained for a claim that it lacks":   {byAgent, ofClaim, Facts{}, replaced},
 		"the collector does not know of those": {byCollector, ofClaim, Facts{}, stays},
 	} {

@@ -88,9 +88,7 @@ func (u Use) resume(s block.Slot, f Facts) (o block.Owner, ok bool) {
 	}
 	o = u.recordedOwner()
 	o.IfName = cmp.Or(o.IfName, firstInterface)
-	// A report names no network. For a status the agent guesses the node's default, which Multus can replace for a pod.
-	isGuessedFromStatus := u.Evidence == Reported && o.Network != "" && o.IfName == firstInterface && s.Active.IfName == firstInterface
-	if u.Evidence == Annotated || isGuessedFromStatus {
+	if u.guessesNetworkOf(s) {
 		o.Network = s.Active.Network // the record knows better than the guess
 	}
 	if s.IsSticky() {
@@ -103,6 +101,13 @@ func (u Use) resume(s block.Slot, f Facts) (o block.Owner, ok bool) {
 	vm := s.Active.WithoutPod()
 	vm.Pod, vm.PodUID, vm.ContainerID, vm.Node, vm.VMIUID = o.Pod, o.PodUID, o.ContainerID, o.Node, f.VMIUID
 	return vm, s.OfVM() && o.Namespace == s.Active.Namespace && f.VM != "" && f.VM == s.Active.VM
+}
+
+// guessesNetworkOf reports whether u only guesses the network of the interface in s. A report names no network. For a
+// status the agent guesses the node's default, which Multus can replace for a pod.
+func (u Use) guessesNetworkOf(s block.Slot) bool {
+	isOfFirstInterface := cmp.Or(u.Owner.IfName, firstInterface) == firstInterface && s.Active.IfName == firstInterface
+	return u.Evidence == Annotated || (u.Evidence == Reported && !u.IsInJournal && u.Owner.Network != "" && isOfFirstInterface)
 }
 
 // mayBeKeptIn reports whether a sticky record may be kept for the pod of a use that names no network. Only the pod's

@@ -38,6 +38,8 @@ type Use struct {
 	Handle block.HandleID
 	// IsGuess says that the owner may not have the address here. It may mean the same address in another address space.
 	IsGuess bool
+	// IsInJournal says that the node's journal has the ADD. The network is then known, even if the sandbox is not.
+	IsInJournal bool
 	// MayHaveEnded says that the sandbox did have the address, but that its pod reports another one.
 	MayHaveEnded bool
 	// MayOutlivePod says that the record may become sticky or a VM's. It is then no longer known to be a rebuilt one.
@@ -58,7 +60,7 @@ func OfHolding(h ipam.Holding) Use {
 
 // IsFrom reports whether u is the use that the allocation h records.
 func (u Use) IsFrom(h ipam.Holding) bool {
-	u.MayHaveEnded = false
+	u.MayHaveEnded, u.IsInJournal = false, false
 	return u == OfHolding(h)
 }
 

@@ -72,7 +72,7 @@ func confirmReports(uses []usage.Use, entries []journal.Entry, space string) (ke
 			if add.AddressSpace != space {
 				continue
 			}
-			u.IsGuess, u.Owner.Network, u.Evidence = false, add.Network, usage.Proven
+			u.IsInJournal, u.IsGuess, u.Owner.Network, u.Evidence = true, false, add.Network, usage.Proven
 			if u.Owner.ContainerID == "" || add.Type.Migrates() { // the other pod of a migration has it too
 				u.Evidence = usage.Reported
 			}

@@ -22,7 +22,9 @@ func TestConfirmReports(t *testing.T) {
 		Addr: addr, Evidence: usage.Annotated, IsGuess: true,
 		Owner: block.Owner{Namespace: "shop", PodUID: "u1", ContainerID: "c1", IfName: "net1", Network: "office"},
 	}
-	confirmed := with(reported, func(u *usage.Use) { u.Evidence, u.IsGuess, u.Owner.Network = usage.Proven, false, "lan" })
+	confirmed := with(reported, func(u *usage.Use) {
+		u.Evidence, u.IsInJournal, u.IsGuess, u.Owner.Network = usage.Proven, true, false, "lan"
+	})
 	add := journal.Entry{
 		Event: journal.Allocated, Why: journal.ByADD, Addr: addr, AddressSpace: "blue",
 		Holder: journal.Holder{Namespace: "shop", PodUID: "u1", ContainerID: "c1", IfName: "net1", Network: "lan"},
