@@ -102,7 +102,7 @@ func (a *Agent) makeSticky(ctx context.Context, s *space, pod kube.PodState, h i
 		}
 	} else {
 		isGuess := rebuilt.Is(h.Slot) && o.ContainerID == "" && o.IfName == vmipam.FirstInterface && !o.Keeper.IsClaim()
-		if isGuess && s.AddressSpace != a.readSpaceOfPods() {
+		if isGuess && a.isDefaultNetworkOfOtherSpace(o.Network, s.AddressSpace) {
 			return nil // the pod has the address in another space, and this record must end with the pod
 		}
 		tied, err := s.mayBeTiedToNodes(ctx, h)
@@ -143,10 +143,13 @@ func (a *Agent) makeSticky(ctx context.Context, s *space, pod kube.PodState, h i
 	return nil
 }
 
-// readSpaceOfPods returns the address space of the pods' first interface. Without a readable configuration that is the default one.
-func (a *Agent) readSpaceOfPods() string {
+// isDefaultNetworkOfOtherSpace reports whether network is a name that the agent guesses for a pod's first interface, and
+// the node's default network is not in this address space. Any other name comes from the journal, which also proves the
+// space. Without a readable configuration the default network is in the default space.
+func (a *Agent) isDefaultNetworkOfOtherSpace(network, space string) bool {
 	conf, _ := install.Host{ConfDir: a.settings.ConfDir}.ReadPodConf() // the NodeReport has the error
-	return podnetwork.Parse(report.RenderConfig(conf.Text)).Request.AddressSpace
+	ofPods := podnetwork.Parse(report.RenderConfig(conf.Text))
+	return (network == ofPods.Name || network == ipam.DefaultNetwork) && space != ofPods.Request.AddressSpace
 }
 
 // listStickyOfInterface returns the sticky addresses of o on its interface and in the family of addr.

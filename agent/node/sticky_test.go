@@ -7,6 +7,8 @@ import (
 	"errors"
 	"net/http"
 	"net/netip"
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -314,19 +316,37 @@ func TestAddressOfARunningPodJoinsItsClaim(t *testing.T) {
 	}
 }
 
-// Without its records the agent guesses the space of a pod's IP. A sticky record in the wrong one would outlive the pod (INV-3).
-func TestGuessInAnotherSpaceStaysOrdinary(t *testing.T) {
-	onWiredNode(t, func(n *wiredNode) {
-		n.createTwins()
-		blue := &lossyNode{t: n.t, store: n.store.Spaces.Open("blue")}
-		blue.book(twinAddress.String(), block.Workload, "shop.db-0", with(sandboxOwner("u1"), func(o *block.Owner) { o.Pod, o.ContainerID = "db-0", "" }))
-		p := stickyPod("u1")
-		p.Status.PodIPs = []corev1.PodIP{{IP: twinAddress.String()}}
-		n.putPod(p)
-		n.start()
-		settle()
-		if got := blue.record(twinAddress); got.IsSticky() {
-			t.Errorf("the record is %+v", got)
-		}
-	})
+// Without its records the agent guesses the space of a pod's IP. A sticky record in the wrong one would outlive the pod
+// (INV-3), and an ordinary one in the right one would not.
+func TestRebuiltRecordInAnotherSpace(t *testing.T) {
+	for name, tt := range map[string]struct {
+		network  string
+		isSticky bool
+	}{
+		"the node's default network":          {network: "pods"},
+		"the guess without a configuration":   {network: ipam.DefaultNetwork},
+		"a network that the journal has told": {network: "netblue", isSticky: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onWiredNode(t, func(n *wiredNode) {
+				n.createTwins()
+				confDir := filepath.Join(n.dir, "net.d")
+				n.must(os.Mkdir(confDir, 0o700))
+				conf := `{"name":"pods","cniVersion":"1.0.0","plugins":[{"type":"ptp","ipam":{"type":"allod"}}]}`
+				n.must(os.WriteFile(filepath.Join(confDir, "10-pods.conflist"), []byte(conf), 0o600))
+				blue := &lossyNode{t: n.t, store: n.store.Spaces.Open("blue")}
+				blue.book(twinAddress.String(), block.Workload, "shop.db-0", with(sandboxOwner("u1"), func(o *block.Owner) {
+					o.Pod, o.ContainerID, o.Network = "db-0", "", tt.network
+				}))
+				p := stickyPod("u1")
+				p.Status.PodIPs = []corev1.PodIP{{IP: twinAddress.String()}}
+				n.putPod(p)
+				n.start()
+				settle()
+				if got := blue.record(twinAddress); got.IsSticky() != tt.isSticky {
+					t.Errorf("the record is %+v", got)
+				}
+			})
+		})
+	}
 }
