@@ -240,7 +240,7 @@ func (w *world) expectSticky(p pod) {
 	for _, u := range w.ledger.uses {
 		s := w.ledger.records[u.at]
 		isRecordedInterface := func(i *iface) bool { return i.name == u.ifName && w.nameOf(i.network) == s.Active.Network }
-		if u.sandbox.pod.uid == p.uid && (!s.IsSticky() || !slices.ContainsFunc(u.sandbox.interfaces, isRecordedInterface)) {
+		if u.sandbox.pod.uid == p.uid && (!s.IsSticky() || s.Retained() || !slices.ContainsFunc(u.sandbox.interfaces, isRecordedInterface)) {
 			w.fail(takenSticky, u.at.addr.String(), "%s would lose %s, which is %s", u.sandbox, u.at, describe(s))
 		}
 	}

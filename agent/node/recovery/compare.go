@@ -191,6 +191,8 @@ type survey struct {
 	numLost    int            // the number of lost allocations that it has looked at
 	remembered []ipam.Holding // the lost allocations that it has not found in the store
 	byPool     map[netip.Prefix][]usage.Use
+	// furtherGuesses are the guesses at addresses that byPool has for another interface. A record may be kept for one of them.
+	furtherGuesses []usage.Use
 }
 
 // compareWithStore assigns the addresses that are in use and free in the store. It returns an error only if
@@ -280,7 +282,9 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 	a.setContested(confirmReports(contested, entries, elsewhere.own))
 	var unrecorded []netip.Addr
 	for cidr, uses := range s.byPool {
-		s.byPool[cidr] = usage.KeepMostCertain(confirmReports(uses, entries, elsewhere.own))
+		uses = confirmReports(uses, entries, elsewhere.own)
+		s.byPool[cidr] = usage.KeepMostCertain(uses)
+		s.furtherGuesses = append(s.furtherGuesses, slices.DeleteFunc(uses, func(u usage.Use) bool { return !u.IsGuess || slices.Contains(s.byPool[cidr], u) })...)
 		if sandboxes == nil {
 			markUnknownPods(s.byPool[cidr], pods, a.adds.mayBeStarting)
 		}

@@ -19,6 +19,7 @@ import (
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
@@ -46,6 +47,9 @@ func TestInUse(t *testing.T) {
 		want      []string // address, pod UID, container ID, interface
 	}{
 		{name: "a pod that runs", pods: []kube.PodState{running}, sandboxes: sandbox("c1", "u1"), want: []string{"10.0.0.1 u1 c1 eth0"}},
+		{name: "one address on two interfaces", pods: []kube.PodState{adoptPod("u1", "10.0.0.1", func(p *kube.PodState) {
+			p.Secondary = []kubefacts.ReportedAddress{{Addr: p.IPs[0], Interface: "net1"}}
+		})}, want: []string{"10.0.0.1 u1  eth0", "10.0.0.1 u1  net1"}},
 		{name: "its sandbox has ended", pods: []kube.PodState{running}, sandboxes: none},
 		{name: "a sandbox that is starting, unless a status has its address", pods: []kube.PodState{running}, sandboxes: sandbox("c1", "u1"), lost: []ipam.Holding{
 			heldBy("u2", "starting", "10.0.0.1"), heldBy("u2", "starting", "10.0.0.2"),

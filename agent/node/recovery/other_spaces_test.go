@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -59,6 +60,41 @@ func TestGuessLosesItsSandbox(t *testing.T) {
 		uses := []usage.Use{tt.u}
 		if tt.others.markGuesses(uses, tt.lost); uses[0].IsGuess != tt.isGuess || (uses[0].Booking().Owner.ContainerID == "") != tt.isGuess {
 			t.Errorf("%s: got %+v", name, uses[0])
+		}
+	}
+}
+
+// Two pods have one address in two spaces. If the record of one stayed retained, its successor would get the address
+// without waiting for it to end (INV-1).
+func TestRetainedRecordFindsItsPodAmongGuesses(t *testing.T) {
+	for _, uid := range []string{"u1", "u2"} {
+		earlier := with(sandboxOwner(uid), func(o *block.Owner) {
+			o.PodUID, o.ContainerID, o.Node, o.Keeper = "u0", "", "", "StatefulSet.apps/db"
+		})
+		l := &adoptLibrary{answers: map[string]error{"10.0.0.1": ipam.ErrAddressInUse}}
+		store := &oneRecord{adoptLibrary: l, slot: block.Slot{State: block.Allocated, Type: block.Sticky, Handle: earlier.StickyHandle(), Active: earlier}}
+		a := adopterOn(l, adoptPod("u1", "10.0.0.1", nil), adoptPod("u2", "10.0.0.1", nil))
+		a.ipam = store
+		a.answers.isGone = func(context.Context, block.Owner) (bool, error) { return false, nil }
+		a.readOtherSpaces = func(context.Context) (otherSpaces, error) { return otherSpaces{own: "blue"}, nil }
+		if err := a.compareWithStore(t.Context()); err != nil || store.slot.Retained() || store.slot.Active.PodUID != uid {
+			t.Errorf("kept for pod-%s: %v; the record is %+v", uid, err, store.slot)
+		}
+	}
+}
+
+// An annotation can be forged, so it must not get a free address that a status reports too (INV-2).
+func TestFurtherGuessComesLast(t *testing.T) {
+	forger := adoptPod("u1", "192.0.2.1", func(p *kube.PodState) {
+		p.Secondary = []kubefacts.ReportedAddress{{Addr: netip.MustParseAddr("10.0.0.1"), Interface: "net1"}}
+	})
+	for space, want := range map[string][]string{"": {"10.0.0.1 shop.pod-u2"}, "blue": {"10.0.0.1 shop.pod-u2", "10.0.0.1 shop.pod-u1"}} {
+		l := &adoptLibrary{}
+		a := adopterOn(l, forger, adoptPod("u2", "10.0.0.1", nil))
+		a.listPools = func(context.Context) ([]pool.Pool, error) { return []pool.Pool{activePool("a", "10.0.0.0/24")}, nil }
+		a.readOtherSpaces = func(context.Context) (otherSpaces, error) { return otherSpaces{own: space}, nil }
+		if err := a.compareWithStore(t.Context()); err != nil || !slices.Equal(l.assigned, want) {
+			t.Errorf("space %q: %v; the attempts were %q", space, err, l.assigned)
 		}
 	}
 }

@@ -43,25 +43,29 @@ func (a *adopter) recordAll(ctx context.Context, s survey) error {
 	defer leave()
 	var mu sync.Mutex
 	results := map[usage.Use]obs.Adoption{}
+	adoptAll := func(uses []usage.Use) error {
+		var g errgroup.Group
+		g.SetLimit(adoptAtOnce)
+		for _, u := range uses {
+			g.Go(func() error {
+				result, err := a.adoptAddress(ctx, u)
+				a.pools.setRecorded(u.Addr, err)
+				mu.Lock()
+				defer mu.Unlock()
+				results[u] = result
+				return err
+			})
+		}
+		return g.Wait()
+	}
 	var pools errgroup.Group
 	for _, uses := range s.byPool {
-		pools.Go(func() error {
-			var g errgroup.Group
-			g.SetLimit(adoptAtOnce)
-			for _, u := range uses {
-				g.Go(func() error {
-					result, err := a.adoptAddress(ctx, u)
-					a.pools.setRecorded(u.Addr, err)
-					mu.Lock()
-					defer mu.Unlock()
-					results[u] = result
-					return err
-				})
-			}
-			return g.Wait()
-		})
+		pools.Go(func() error { return adoptAll(uses) })
 	}
 	if err := errors.Join(pools.Wait(), a.space.repairAffinities(ctx)); err != nil {
+		return err
+	}
+	if err := adoptAll(s.furtherGuesses); err != nil { // last, so that a free address goes to the better evidence
 		return err
 	}
 	remembered := slices.DeleteFunc(s.remembered, func(h ipam.Holding) bool {

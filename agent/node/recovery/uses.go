@@ -54,8 +54,8 @@ func dropOutdatedReports(lost []ipam.Holding, pods []kube.PodState) []ipam.Holdi
 func listUses(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, lost []ipam.Holding, mayBeStarting func(containerID string) bool, network string) []usage.Use {
 	var out, unconfirmed, annotated []usage.Use
 	add := func(u usage.Use) {
-		isRepeat := func(o usage.Use) bool { // the journal may tell which of two pods has an address
-			return o.Addr == u.Addr && (o.Evidence == usage.Proven || u.Evidence == usage.Proven || o.Owner.PodUID == u.Owner.PodUID)
+		isRepeat := func(o usage.Use) bool { // the journal may tell which of two interfaces has an address in this space
+			return o.Addr == u.Addr && (o.Evidence == usage.Proven || u.Evidence == usage.Proven || u.IsInterface(o.Owner))
 		}
 		if !slices.ContainsFunc(out, isRepeat) {
 			out = append(out, u)
