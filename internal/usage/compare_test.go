@@ -79,6 +79,10 @@ func TestDisplace(t *testing.T) {
 	retained := with(other, retain)
 	keptForIt := with(with(other, func(s *block.Slot) { s.Active.Pod = "pod-u1" }), retain)
 	guessNetwork := func(u *Use) { u.Owner.Network = "the node's first network" }
+	onNet := func(ifName string) Use {
+		return with(annotated, func(u *Use) { u.Owner.IfName, u.Owner.Network = ifName, "a guess" })
+	}
+	onNet1 := func(s *block.Slot) { s.Active.IfName = "net1" }
 	ofClaim := with(retained, func(s *block.Slot) { s.Active.Keeper = block.ClaimKind + "/db"; s.Handle = s.Active.StickyHandle() })
 	for name, tt := range map[string]struct {
 		u      Use
@@ -110,6 +114,9 @@ func TestDisplace(t *testing.T) {
 		"the same, from a collector's net1":    {with(byAgent, func(u *Use) { u.IsGuess, u.Owner.Network, u.Owner.IfName = true, "a guess", "net1" }), keptForIt, Facts{}, stays},
 		"the same, with a proven network":      {with(proven, func(u *Use) { u.Owner.Network = "lan" }), keptForIt, Facts{}, replaced},
 		"the same, with the journal's network": {with(byAgent, func(u *Use) { u.IsInJournal, u.Owner.Network = true, "lan" }), keptForIt, Facts{}, replaced},
+		"the same, from an annotation":         {onNet("net1"), with(keptForIt, onNet1), Facts{}, resumed},
+		"the same, of another interface":       {onNet("net2"), with(keptForIt, onNet1), Facts{}, stays},
+		"its claim's, on another interface":    {with(onNet("net2"), func(u *Use) { u.Owner.Keeper = ofClaim.Active.Keeper }), with(ofClaim, onNet1), Facts{}, resumed},
 		"retained for a claim that it lacks":   {byAgent, ofClaim, Facts{}, replaced},
 		"the collector does not know of those": {byCollector, ofClaim, Facts{}, stays},
 	} {

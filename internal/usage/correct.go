@@ -106,8 +106,11 @@ func (u Use) resume(s block.Slot, f Facts) (o block.Owner, ok bool) {
 // guessesNetworkOf reports whether u only guesses the network of the interface in s. A report names no network. For a
 // status the agent guesses the node's default, which Multus can replace for a pod.
 func (u Use) guessesNetworkOf(s block.Slot) bool {
-	isOfFirstInterface := cmp.Or(u.Owner.IfName, firstInterface) == firstInterface && s.Active.IfName == firstInterface
-	return u.Evidence == Annotated || (u.Evidence == Reported && !u.IsInJournal && u.Owner.Network != "" && isOfFirstInterface)
+	isSameInterface := cmp.Or(u.Owner.IfName, firstInterface) == s.Active.IfName
+	if u.Evidence == Annotated {
+		return isSameInterface || s.Active.Keeper.IsClaim() // the next pod of a claim may name the interface differently
+	}
+	return u.Evidence == Reported && !u.IsInJournal && u.Owner.Network != "" && isSameInterface && s.Active.IfName == firstInterface
 }
 
 // mayBeKeptIn reports whether a sticky record may be kept for the pod of a use that names no network. Only the pod's
