@@ -117,6 +117,7 @@ func TestDisplace(t *testing.T) {
 		"the same, from an annotation":         {onNet("net1"), with(keptForIt, onNet1), Facts{}, resumed},
 		"the same, of another interface":       {onNet("net2"), with(keptForIt, onNet1), Facts{}, stays},
 		"its claim's, on another interface":    {with(onNet("net2"), func(u *Use) { u.Owner.Keeper = ofClaim.Active.Keeper }), with(ofClaim, onNet1), Facts{}, resumed},
+		"the same, from a rebuilt net1":        {with(onNet("net1"), func(u *Use) { u.Evidence = Reported }), with(keptForIt, onNet1), Facts{}, replaced},
 		"retained for a claim that it lacks":   {byAgent, ofClaim, Facts{}, replaced},
 		"the collector does not know of those": {byCollector, ofClaim, Facts{}, stays},
 	} {

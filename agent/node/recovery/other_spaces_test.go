@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/sweep"
+	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
@@ -96,6 +98,24 @@ func TestFurtherGuessComesLast(t *testing.T) {
 		if err := a.compareWithStore(t.Context()); err != nil || !slices.Equal(l.assigned, want) {
 			t.Errorf("space %q: %v; the attempts were %q", space, err, l.assigned)
 		}
+	}
+}
+
+// If the comparison were not repeated, the record would stay retained while its pod runs.
+func TestFailedFurtherGuessFailsTheComparison(t *testing.T) {
+	a := adopterOn(&adoptLibrary{}, adoptPod("u1", "10.0.0.1", nil), adoptPod("u2", "10.0.0.1", nil))
+	a.sandboxes = func(context.Context) (map[string]sweep.Sandbox, error) {
+		return map[string]sweep.Sandbox{"c1": {ID: "c1", PodUID: "u1"}, "c2": {ID: "c2", PodUID: "u2"}}, nil
+	}
+	a.readOtherSpaces = func(context.Context) (otherSpaces, error) { return otherSpaces{own: "blue"}, nil }
+	a.isDelQueued = func(of agentapi.Attachment) (bool, error) {
+		if of.ContainerID == "c2" {
+			return false, memstore.ErrUnreachable
+		}
+		return false, nil
+	}
+	if err := a.compareWithStore(t.Context()); err == nil {
+		t.Error("the comparison has succeeded")
 	}
 }
 
