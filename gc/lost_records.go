@@ -16,6 +16,7 @@ import (
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/vmipam"
 )
 
 // ReportFacts are Facts that know which addresses the pods report.
@@ -36,8 +37,8 @@ type losses struct {
 	// contested are reported addresses that are recorded for another owner, with the sequence of
 	// that record. They are compared again when the record changes, and instead of a release.
 	contested map[netip.Addr]uint64
-	// leaked has those of the contested records that a pass would have released, with their sequence.
-	leaked map[netip.Addr]uint64
+	// leaked has those of the contested records that a pass would have released.
+	leaked map[netip.Addr]Leak
 }
 
 func (l *losses) addRange(cidr netip.Prefix) {
@@ -132,11 +133,24 @@ func (s *State) heldAt(addr netip.Addr, pools []pool.Pool) *packedSlot {
 	return nil
 }
 
+// missingRecord is a record that the watches have found missing.
+type missingRecord struct {
+	ipam.Booking
+	// isSuperseding says that a pass has found a newer address for the pod whose record the booking replaces.
+	isSuperseding bool
+}
+
+// hasEnded reports whether a pod has ended, by its presence and that of its node.
+func hasEnded(node, pod Presence) bool {
+	fate := FateOf(node, pod)
+	return fate == vmipam.Ended || fate == vmipam.Ending
+}
+
 // findUnrecorded returns the bookings for the wanted addresses that are in use and not recorded for their users.
 //
 // A booking replaces a record if [usage.Use.Displace] says so. An address that is recorded for another owner is noted
 // as contested.
-func (s *State) findUnrecorded(reported iter.Seq[ipam.Booking], wanted func(netip.Addr) bool, pools []pool.Pool, f Facts) (missing []ipam.Booking) {
+func (s *State) findUnrecorded(reported iter.Seq[ipam.Booking], wanted func(netip.Addr) bool, pools []pool.Pool, f Facts) (missing []missingRecord) {
 	maps.DeleteFunc(s.losses.contested, func(addr netip.Addr, _ uint64) bool { return wanted(addr) })
 	for booking := range reported {
 		if !wanted(booking.Addr) {
@@ -150,25 +164,25 @@ func (s *State) findUnrecorded(reported iter.Seq[ipam.Booking], wanted func(neti
 		u := usage.OfBooking(booking)
 		relation := u.Compare(slot)
 		if relation == usage.Unrecorded {
-			missing = append(missing, booking)
+			missing = append(missing, missingRecord{Booking: booking})
 		}
 		if relation != usage.OfAnother || !u.IsOfPod() {
 			continue // Only its node's agent can complete a record.
 		}
-		holder := record.holder(booking.Addr)
+		holder, leak := record.holder(booking.Addr), s.losses.leaked[booking.Addr]
 		facts := usage.Facts{
-			HavePodsEnded: owner.EndsWithPod(holder.Type) && f.Owners(holder)[0] == Absent && f.Node(holder.Node) != Silent,
-			HasLeaked:     s.losses.leaked[booking.Addr] == record.seq,
+			HavePodsEnded: owner.EndsWithPod(holder.Type) && hasEnded(f.Node(holder.Node), f.Owners(holder)[0]),
+			HasLeaked:     leak.Slot.Seq == record.seq,
 		}
 		// The last report of a silent node may be older than the pod that the address is retained for.
 		u.IsGuess = u.IsGuess || (slot.Retained() && f.Node(u.Owner.Node) == Silent)
 		if _, displaces := u.Displace(slot, facts); displaces {
 			booking.Replaces = record.seq
-			missing = append(missing, booking)
+			missing = append(missing, missingRecord{booking, facts.HasLeaked && leak.Reason == OwnerHasAnother})
 		}
 		s.losses.contested[booking.Addr] = record.seq
 	}
-	maps.DeleteFunc(s.losses.leaked, func(addr netip.Addr, _ uint64) bool { return wanted(addr) })
+	maps.DeleteFunc(s.losses.leaked, func(addr netip.Addr, _ Leak) bool { return wanted(addr) })
 	return missing
 }
 

@@ -69,22 +69,37 @@ func TestReportReplacesAStranger(t *testing.T) {
 	pools := []pool.Pool{{Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/16"), BlockSize: 24}}}
 	s, report := NewState(), heirOf(addrAt(0), block.Workload)
 	putBlocks(t, s, "b1", allocated{Slot: block.Slot{State: block.Allocated, Type: block.Foreign, Handle: "foreign.10.0.0.0"}})
-	if got := s.findUnrecorded(slices.Values([]ipam.Booking{report}), netip.Addr.IsValid, pools, same{Present, Present}); !slices.Equal(got, []ipam.Booking{report}) {
+	if got := s.findUnrecorded(slices.Values([]ipam.Booking{report}), netip.Addr.IsValid, pools, same{Present, Present}); !slices.Equal(got, []missingRecord{{Booking: report}}) {
 		t.Errorf("got %+v", got)
 	}
 }
 
-// The keeper of a retained address exists, but no pod of it has the address (INV-1).
-func TestRetainedRecordIsReplacedDespiteItsKeeper(t *testing.T) {
-	g := &guest{cluster: newCluster(t)}
-	g.pool("v4", "10.0.0.0/24", 28)
-	client, retained := ipam.New(g.mem.Store(), ipam.Options{Clock: g.clock}), podSlot("c1", isRetained)
-	booking := heirOf(netip.MustParseAddr("10.0.0.5"), block.Workload)
-	err := client.Book(t.Context(), pool.Node{Name: "node-a"}, []ipam.Booking{{Addr: booking.Addr, Type: retained.Type, Handle: retained.Handle, Owner: retained.Active}})[0]
-	booking.Replaces = g.slot(booking.Addr).Seq
-	r := NewRunner(Options{Store: g.mem.Store(), Client: client, Live: script{node: Present, pod: Present}})
-	if err := errors.Join(append(r.recordMissing(t.Context(), []ipam.Booking{booking}), err)...); err != nil || g.slot(booking.Addr).Active.Pod != "heir" {
-		t.Errorf("got %v, and the record is %+v", err, g.slot(booking.Addr))
+// The keeper of a retained address exists, but no pod of it has the address (INV-1). A late watch may show a report
+// that is older than the sticky pod, so the reporter is read again.
+func TestRetainedRecordIsReplacedForALiveReporter(t *testing.T) {
+	for name, tt := range map[string]struct {
+		reporter script
+		want     error
+	}{
+		"it runs":                 {script{node: Present, pod: Present}, nil},
+		"it has ended":            {script{node: Present, pod: Absent}, ipam.ErrAddressInUse},
+		"it has another IP":       {script{node: Present, pod: Unreported}, ipam.ErrAddressInUse},
+		"its node is silent":      {script{node: Silent, pod: Present}, ipam.ErrAddressInUse},
+		"its node cannot be read": {script{pod: Present}, errNoAnswer},
+	} {
+		g := &guest{cluster: newCluster(t)}
+		g.pool("v4", "10.0.0.0/24", 28)
+		client, retained := ipam.New(g.mem.Store(), ipam.Options{Clock: g.clock}), podSlot("c1", isRetained)
+		booking := heirOf(netip.MustParseAddr("10.0.0.5"), block.Workload)
+		if err := client.Book(t.Context(), pool.Node{Name: "node-a"}, []ipam.Booking{{Addr: booking.Addr, Type: retained.Type, Handle: retained.Handle, Owner: retained.Active}})[0]; err != nil {
+			t.Fatal(err)
+		}
+		booking.Replaces = g.slot(booking.Addr).Seq
+		r := NewRunner(Options{Store: g.mem.Store(), Client: client, Live: tt.reporter})
+		err := errors.Join(r.recordMissing(t.Context(), []missingRecord{{Booking: booking}})...)
+		if got := g.slot(booking.Addr).Active.Pod; !errors.Is(err, tt.want) || (got == "heir") != (tt.want == nil) {
+			t.Errorf("%s: %v, and the IP is recorded for %s", name, err, got)
+		}
 	}
 }
 
@@ -104,21 +119,39 @@ func TestUncertainReportWaitsForTheLeak(t *testing.T) {
 	}
 }
 
+// Only a pass can tell that the other address of a pod is the newer one (INV-2).
+func TestOnlyASupersededRecordIsReplacedAsSuch(t *testing.T) {
+	pools := []pool.Pool{{Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/16"), BlockSize: 24}}}
+	for _, reason := range []Reason{OwnerGone, OwnerHasAnother} {
+		s := NewState()
+		putBlocks(t, s, "b1", allocated{Slot: podSlot("c1")})
+		s.losses.leaked[addrAt(0)] = Leak{Slot: s.heldAt(addrAt(0), pools).slot(), Reason: reason}
+		got := s.findUnrecorded(slices.Values([]ipam.Booking{heirOf(addrAt(0), block.Workload)}), netip.Addr.IsValid, pools, same{Present, Unreported})
+		if len(got) != 1 || got[0].isSuperseding != (reason == OwnerHasAnother) {
+			t.Errorf("%s: %+v", reason, got)
+		}
+	}
+}
+
 // The cache may lack a new pod, so its record is replaced only after live reads (INV-2). Every failure is returned,
 // because only then is the comparison repeated.
 func TestReplacementIsConfirmed(t *testing.T) {
 	for name, tt := range map[string]struct {
-		pod    Presence
-		broken string
-		want   error
+		live          script
+		isSuperseding bool
+		broken        string
+		want          error
 	}{
-		"the pod has ended":           {Absent, "", nil},
-		"the pod has another IP":      {Unreported, "", nil},
-		"the pod runs":                {Present, "", ipam.ErrAddressInUse},
-		"the pod is being deleted":    {Terminating, "", ipam.ErrAddressInUse},
-		"the pod cannot be read":      {Unknown, "", errNoAnswer},
-		"the block cannot be read":    {Present, "once", errNoAnswer},
-		"the block cannot be written": {Absent, "writes", errNoAnswer},
+		"the pod has ended":                {live: script{node: Present, pod: Absent}},
+		"the pod has a newer IP":           {live: script{node: Silent, pod: Unreported}, isSuperseding: true},
+		"the pod's other IP may be older":  {live: script{node: Present, pod: Unreported}, want: ipam.ErrAddressInUse},
+		"the pod may run on a silent node": {live: script{node: Silent, pod: Absent}, want: ipam.ErrAddressInUse},
+		"the pod runs":                     {live: script{node: Present, pod: Present}, isSuperseding: true, want: ipam.ErrAddressInUse},
+		"the pod is being deleted":         {live: script{node: Present, pod: Terminating}, want: ipam.ErrAddressInUse},
+		"the pod cannot be read":           {live: script{node: Present}, want: errNoAnswer},
+		"the node cannot be read":          {live: script{pod: Absent}, want: errNoAnswer},
+		"the block cannot be read":         {live: script{node: Present, pod: Present}, broken: "once", want: errNoAnswer},
+		"the block cannot be written":      {live: script{node: Present, pod: Absent}, broken: "writes", want: errNoAnswer},
 	} {
 		g := &guest{cluster: newCluster(t)}
 		g.pool("v4", "10.0.0.0/24", 28)
@@ -135,8 +168,8 @@ func TestReplacementIsConfirmed(t *testing.T) {
 			}
 			return nil
 		})
-		r := NewRunner(Options{Store: s, Client: ipam.New(s, ipam.Options{Clock: g.clock}), Live: script{node: Present, pod: tt.pod}})
-		err := errors.Join(r.recordMissing(t.Context(), []ipam.Booking{booking})...)
+		r := NewRunner(Options{Store: s, Client: ipam.New(s, ipam.Options{Clock: g.clock}), Live: tt.live})
+		err := errors.Join(r.recordMissing(t.Context(), []missingRecord{{booking, tt.isSuperseding}})...)
 		if got := g.slot(booking.Addr).Active.Pod; !errors.Is(err, tt.want) || (got == "heir") != (tt.want == nil) {
 			t.Errorf("%s: %v, and the IP is recorded for %s", name, err, got)
 		}

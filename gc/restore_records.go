@@ -13,6 +13,7 @@ import (
 
 	"go4.org/netipx"
 
+	"github.com/allod/allod/gc/internal/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/backoff"
 	"github.com/allod/allod/ipam/datastore"
@@ -98,7 +99,7 @@ func (r *Runner) compareLosses(ctx context.Context, due losses, pools []pool.Poo
 	if err != nil {
 		return err
 	}
-	var missing []ipam.Booking
+	var missing []missingRecord
 	var unrouted []string
 	var toTouch []datastore.AffinityKey
 	r.withState(ctx, func(s *State) {
@@ -120,17 +121,17 @@ func (r *Runner) compareLosses(ctx context.Context, due losses, pools []pool.Poo
 }
 
 // recordMissing records the bookings, and returns the errors after which another attempt can succeed. A booking that
-// replaces the record of another pod is made only if live reads confirm that this pod has ended.
-func (r *Runner) recordMissing(ctx context.Context, missing []ipam.Booking) (errs []error) {
+// replaces the record of another pod is made only if live reads confirm it.
+func (r *Runner) recordMissing(ctx context.Context, missing []missingRecord) (errs []error) {
 	var confirmed []ipam.Booking
-	for _, booking := range missing {
-		if replacesRecord := booking.Replaces != 0; replacesRecord {
-			if gone, err := r.isOwnerGone(ctx, booking); !gone {
+	for _, m := range missing {
+		if replacesRecord := m.Replaces != 0; replacesRecord {
+			if err := r.confirmReplacement(ctx, m); err != nil {
 				errs = append(errs, err)
 				continue
 			}
 		}
-		confirmed = append(confirmed, booking)
+		confirmed = append(confirmed, m.Booking)
 	}
 	if len(confirmed) == 0 {
 		return errs
@@ -149,25 +150,30 @@ func (r *Runner) recordMissing(ctx context.Context, missing []ipam.Booking) (err
 	return errs
 }
 
-// isOwnerGone confirms by live reads that the address of k has no record or a retained one, or that its recorded pod has
-// ended or reports another address instead. With false it always returns an error,
-// which wraps ipam.ErrAddressInUse if the pod may still exist.
-func (r *Runner) isOwnerGone(ctx context.Context, k ipam.Booking) (bool, error) {
-	found, err := r.Client.Locate(ctx, k.Addr)
-	if err != nil {
-		return false, err
+// confirmReplacement repeats the decision of findUnrecorded with live reads, because the watches may be late. Its
+// error wraps ipam.ErrAddressInUse if the record must stay.
+func (r *Runner) confirmReplacement(ctx context.Context, m missingRecord) error {
+	found, err := r.Client.Locate(ctx, m.Addr)
+	if err != nil || len(found) == 0 {
+		return err
 	}
-	if len(found) == 0 || found[0].Retained() {
-		return true, nil
+	isConfirmed := false
+	err = newLiveReads(r.Live).withLookup(ctx, func(live owner.Lookup) {
+		if found[0].Retained() { // no pod has it by its record, so only the report can be wrong
+			isConfirmed = live.Owner(Holder{Type: m.Type, Owner: m.Owner, Addr: m.Addr}) == Present && live.Node(m.Owner.Node) != Silent
+			return
+		}
+		recorded := HolderOf(m.Addr, found[0].Slot)
+		pod, node := live.Owner(recorded), Unknown
+		if recorded.Node != "" {
+			node = live.Node(recorded.Node)
+		}
+		isConfirmed = hasEnded(node, pod) || (pod == Unreported && m.isSuperseding)
+	})
+	if err == nil && !isConfirmed {
+		return fmt.Errorf("%s: %w", m.Addr, ipam.ErrAddressInUse)
 	}
-	presence, err := r.Live.Owner(ctx, HolderOf(k.Addr, found[0].Slot))
-	if err != nil {
-		return false, err
-	}
-	if presence != Absent && presence != Unreported {
-		return false, fmt.Errorf("%s: %w", k.Addr, ipam.ErrAddressInUse)
-	}
-	return true, nil
+	return err
 }
 
 // touchAffinity writes an affinity without a change, which makes the agents of its node and of the block's borrowers read their blocks.

@@ -38,7 +38,7 @@ func (p *pass) planReleases() {
 		if _, isContested := p.state.losses.contested[l.Addr]; isContested && l.Verdict == Leaked {
 			// Another pod reports the address. A comparison hands it to that pod, without a moment in which it is free.
 			p.state.losses.addAddr(l.Addr)
-			p.state.losses.leaked[l.Addr] = l.Slot.Seq
+			p.state.losses.leaked[l.Addr] = *l
 			l.Verdict = Candidate
 		}
 		switch {
