@@ -81,6 +81,7 @@ func TestSimulation(t *testing.T) {
 		w := run(t, s)
 		total.add(w.counts)
 		if v := w.ledger.violation; v != nil {
+			total.failed++
 			t.Errorf("seed %d, run %d: %s: %s", seed, total.runs, v.promise, v.detail)
 			if !isExplained[v.promise] {
 				isExplained[v.promise] = true
@@ -124,12 +125,12 @@ func TestSimulationScripts(t *testing.T) {
 }
 
 func (c *counts) add(o counts) {
-	*c = counts{c.runs + o.runs, c.steps + o.steps, c.faults + o.faults, c.adds + o.adds, c.excused + o.excused, c.simulated + o.simulated}
+	*c = counts{c.runs + o.runs, c.failed + o.failed, c.steps + o.steps, c.faults + o.faults, c.adds + o.adds, c.excused + o.excused, c.simulated + o.simulated}
 }
 
 func (c counts) String() string {
-	return fmt.Sprintf("%d runs, %d steps, %d faults, %d ADDs, %d IPs under an exception, %.0f simulated hours",
-		c.runs, c.steps, c.faults, c.adds, c.excused, c.simulated.Hours())
+	return fmt.Sprintf("%d runs, %d failed, %d steps, %d faults, %d ADDs, %d IPs under an exception, %.0f simulated hours",
+		c.runs, c.failed, c.steps, c.faults, c.adds, c.excused, c.simulated.Hours())
 }
 
 // run runs a script in virtual time, and returns the world at its end.

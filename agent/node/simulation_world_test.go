@@ -175,8 +175,8 @@ type world struct {
 
 // counts are the figures of some runs.
 type counts struct {
-	runs, steps, faults, adds, excused int
-	simulated                          time.Duration
+	runs, failed, steps, faults, adds, excused int
+	simulated                                  time.Duration
 }
 
 func (w *world) locked(do func()) {
