@@ -126,7 +126,7 @@ func (s *backend) Add(ctx context.Context, r agentapi.AddRequest) (reply agentap
 		return reply, err
 	}
 	defer unlock()
-	s.nodeRecovery.NoteAdd(r.ContainerID)
+	s.nodeRecovery.NoteAdd(r.ContainerID, r.Pod.UID)
 	reply, err = s.AddUnless(ctx, r, func() error {
 		if space.recovery.Ready.IsShut() {
 			return recovery.ErrRestored

@@ -40,7 +40,7 @@ func newBackend(s *direct.Service, dir string, changed func()) *backend {
 	}
 	out := &backend{
 		space:        &space{Service: s, node: s.Node.Name, log: log, recovery: &recovery.Space{Ready: gate.New(), Compared: gate.New()}},
-		nodeRecovery: recovery.New(recovery.Agent{}),
+		nodeRecovery: recovery.New(recovery.Agent{Host: recoveryHost{}}),
 		lock:         direct.HostLock{Path: filepath.Join(dir, "host.lock")}, invalidateCache: changed,
 		queue:   delqueue.New(direct.QueueDir(dir), s.Node.Name, log),
 		metrics: obs.NewMetrics(prometheus.NewRegistry(), "test"), log: log,

@@ -93,7 +93,7 @@ func TestUnassignedGoesByFamily(t *testing.T) {
 // What the agent learns about a lost allocation must not hide where the use came from, or the agent would go on remembering it.
 func TestUseIsFromItsAllocation(t *testing.T) {
 	h := heldBy("u1", "c1", "10.0.0.1")
-	u := with(OfHolding(h), func(u *Use) { u.MayHaveEnded, u.IsInJournal = true, true })
+	u := with(OfHolding(h), func(u *Use) { u.MayHaveEnded = true })
 	if !u.IsFrom(h) || u.IsFrom(heldBy("u1", "c2", "10.0.0.1")) {
 		t.Errorf("%+v is not told by its allocation", u)
 	}

@@ -60,7 +60,7 @@ func OfHolding(h ipam.Holding) Use {
 
 // IsFrom reports whether u is the use that the allocation h records.
 func (u Use) IsFrom(h ipam.Holding) bool {
-	u.MayHaveEnded, u.IsInJournal = false, false
+	u.MayHaveEnded = false
 	return u == OfHolding(h)
 }
 

@@ -50,6 +50,9 @@ type adopter struct {
 	compared  *gate.Gate  // shut until a comparison has tried every address
 	requested wake.Signal // pending if the next comparison is due
 
+	// lastRan has when the pod of each lost allocation last counted as running, by its UID. Only dropEnded uses it.
+	lastRan map[string]time.Time
+
 	mu   sync.Mutex     // held while a gate is opened or shut
 	lost []ipam.Holding // allocations that the store has lost
 	// remembered are lost allocations that the store has not taken back: their pool is missing, for example.
@@ -255,15 +258,12 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 		return s, err
 	}
 	if sandboxes == nil {
-		// The sandbox of a remembered allocation may have ended long ago. Without a runtime only its pod can tell.
-		remembered = slices.DeleteFunc(remembered, func(h ipam.Holding) bool {
-			return !isCurrent(usage.OfHolding(h), pods) && !a.adds.mayBeStarting(h.Active.ContainerID)
-		})
+		remembered = a.dropEnded(ctx, remembered, lost, pods)
 	}
 	allLost := dropOutdatedReports(slices.Concat(remembered, lost), pods)
 	pods = withoutRecorded(pods, elsewhere.held)
 	network := a.Host.PodNetwork()
-	uses, err := a.addOtherUses(ctx, listUses(pods, sandboxes, allLost, a.adds.mayBeStarting, network), pods, sandboxes)
+	uses, err := a.addOtherUses(ctx, listUses(pods, sandboxes, allLost, a.adds, network), pods, sandboxes)
 	if err != nil {
 		return s, err
 	}
@@ -322,16 +322,13 @@ func (a *adopter) groupByPool(ctx context.Context, uses []usage.Use) (map[netip.
 	return byPool, nil
 }
 
-// listConflicts returns the addresses that are in use on this node and belong to another
-// owner. A conflict ends when its pod ends or reports another address. The log names the pod.
+// listConflicts returns the addresses that are in use on this node and belong to another owner. The log names the
+// pod. Only a comparison ends a conflict, because a sandbox can outlast its pod, and be newer than its pod's report.
 func (a *adopter) listConflicts() (addrs []netip.Addr) {
-	pods := sync.OnceValue(a.Host.Pods) // there is hardly ever a conflict
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, u := range a.conflicting {
-		if isCurrent(u, pods()) {
-			addrs = append(addrs, u.Addr)
-		}
+		addrs = append(addrs, u.Addr)
 	}
 	return addrs
 }

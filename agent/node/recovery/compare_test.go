@@ -77,7 +77,7 @@ func TestInUse(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			var got []string
-			for _, u := range listUses(tt.pods, tt.sandboxes, tt.lost, func(id string) bool { return id == "starting" }, "net") {
+			for _, u := range listUses(tt.pods, tt.sandboxes, tt.lost, &recentAdds{began: map[string]time.Time{"starting": time.Now()}}, "net") {
 				got = append(got, u.Addr.String()+" "+u.Owner.PodUID+" "+u.Owner.ContainerID+" "+u.Owner.IfName)
 			}
 			if d := cmp.Diff(tt.want, got); d != "" {
@@ -149,14 +149,13 @@ func TestAdopt(t *testing.T) {
 		want int
 	}{
 		{adoptPod("u3", "10.0.0.3", nil), 1},
-		{adoptPod("u3", "10.0.0.3", func(p *kube.PodState) { p.IPs = nil }), 1}, // the pod's status may be late
 		{adoptPod("u3", "10.0.0.3", func(p *kube.PodState) { p.Terminal = true }), 0},
 		{adoptPod("u3", "10.0.0.9", nil), 0}, // the pod has a new sandbox
-		{adoptPod("u9", "10.0.0.3", nil), 0},
 	} {
 		a.pods = func() []kube.PodState { return []kube.PodState{tt.pod} }
-		if n := a.countConflicts(); n != tt.want {
-			t.Errorf("%d conflicts while the pods are %+v, want %d", n, tt.pod, tt.want)
+		err := a.compareWithStore(t.Context())
+		if n := a.countConflicts(); err != nil || n != tt.want {
+			t.Errorf("%d conflicts while the pods are %+v, want %d: %v", n, tt.pod, tt.want, err)
 		}
 	}
 }

@@ -64,6 +64,7 @@ type answers struct {
 	listOtherUses   func(context.Context, []kube.PodState) ([]usage.Use, error)
 	readOtherSpaces func(context.Context) (otherSpaces, error)
 	cachedBlocks    []netip.Addr
+	isSilent        bool // the node is not Ready
 }
 
 // fake gives the answers. A method that no adopter calls panics.
@@ -104,7 +105,10 @@ func (f fake) listOwnUses(ctx context.Context, pods []kube.PodState) ([]usage.Us
 
 func (f fake) Fate(ctx context.Context, o block.Owner) (vmipam.Fate, error) {
 	isGone, err := f.to.isGone(ctx, o)
-	if isGone {
+	switch {
+	case f.to.isSilent:
+		return vmipam.Silent, err
+	case isGone:
 		return vmipam.Ended, err
 	}
 	return vmipam.Alive, err
@@ -121,6 +125,7 @@ func adopterOn(l *adoptLibrary, pods ...kube.PodState) testAdopter {
 	to := &answers{
 		pods:            func() []kube.PodState { return pods },
 		sandboxes:       func(context.Context) (map[string]sweep.Sandbox, error) { return nil, sweep.ErrNoSocket },
+		isGone:          func(context.Context, block.Owner) (bool, error) { return false, nil },
 		lockHost:        func(context.Context) (func(), error) { return func() {}, nil },
 		takeTurn:        func(context.Context, agentapi.Attachment) (func(), error) { return func() {}, nil },
 		isDelQueued:     func(agentapi.Attachment) (bool, error) { return false, nil },

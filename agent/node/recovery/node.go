@@ -116,7 +116,9 @@ func (n *Node) listSpaces() []*Space {
 }
 
 // NoteAdd must be called before each ADD. Its sandbox then has addresses that nobody reports yet.
-func (n *Node) NoteAdd(containerID string) { n.adds.add(containerID) }
+func (n *Node) NoteAdd(containerID, podUID string) {
+	n.adds.add(containerID, podUID, n.agent.Host.Pods)
+}
 
 // NotePod starts a comparison if p reports an unrecorded address that the last comparison could not know of.
 func (n *Node) NotePod(p kube.PodState) {

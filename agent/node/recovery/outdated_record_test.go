@@ -157,9 +157,9 @@ func TestEarlierSandboxTakesNoRecordBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, earlier := adopterOn(nil), usage.Use{Owner: sandboxOwner("u1"), Evidence: usage.Proven}
 		later := with(earlier.Owner, func(o *block.Owner) { o.ContainerID = "later" })
-		a.adds.add(earlier.Owner.ContainerID)
+		a.adds.add(earlier.Owner.ContainerID, "u1", a.pods)
 		<-time.After(time.Second)
-		a.adds.add(later.ContainerID)
+		a.adds.add(later.ContainerID, "u1", a.pods)
 		store := &oneRecord{slot: block.Slot{State: block.Allocated, Type: block.Workload, Handle: "net.later", Active: later}}
 		a.ipam = store
 		if ok, err := a.correctRecord(t.Context(), earlier); !ok || err != nil || store.slot.Active != later {

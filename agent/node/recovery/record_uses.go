@@ -70,7 +70,7 @@ func (a *adopter) recordAll(ctx context.Context, s survey) error {
 	}
 	remembered := slices.DeleteFunc(s.remembered, func(h ipam.Holding) bool {
 		for u, result := range results {
-			if result == obs.Adopted && u.IsFrom(h) {
+			if result == obs.Adopted && u.Addr == h.Addr && u.Owner == h.Active {
 				return true
 			}
 		}

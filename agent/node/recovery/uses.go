@@ -17,11 +17,6 @@ import (
 	"github.com/allod/allod/vmipam"
 )
 
-// isCurrent reports whether the pod of u still exists, and reports no other address instead.
-func isCurrent(u usage.Use, pods []kube.PodState) bool {
-	return slices.ContainsFunc(pods, func(p kube.PodState) bool { return p.Is(u.Owner.PodUID) && !p.Terminal && !isReplacedIn(u, p) })
-}
-
 // isReplacedIn reports whether p is the pod of u, and reports other addresses for the interface, but not that of u.
 func isReplacedIn(u usage.Use, p kube.PodState) bool {
 	var shown []netip.Addr
@@ -47,11 +42,11 @@ func dropOutdatedReports(lost []ipam.Holding, pods []kube.PodState) []ipam.Holdi
 // addresses in the pods' status, the lost allocations of sandboxes that may be starting, and the addresses in annotations.
 //
 // If no runtime can tell which sandboxes are READY, sandboxes is nil. Then a lost allocation counts until its pod has
-// ended. If the pod reports another address, either may be the older one, so the reports of other pods come first. A pod
-// that a restored API server does not know counts as running, because it runs until the kubelet ends it; but see
-// markUnknownPods. The report of a pod that is being deleted does not count, because it outlasts the DEL; but see
-// listContested.
-func listUses(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, lost []ipam.Holding, mayBeStarting func(containerID string) bool, network string) []usage.Use {
+// ended. If the pod reports another address, and the agent has not served its last ADD for this sandbox, either may be
+// the older one, so the reports of other pods come first. A pod that a restored API server does not know counts as
+// running, because it runs until the kubelet ends it; but see markUnknownPods. The report of a pod that is being deleted
+// does not count, because it outlasts the DEL; but see listContested.
+func listUses(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, lost []ipam.Holding, adds *recentAdds, network string) []usage.Use {
 	var out, unconfirmed, annotated []usage.Use
 	add := func(u usage.Use) {
 		isRepeat := func(o usage.Use) bool { // the journal may tell which of two interfaces has an address in this space
@@ -67,7 +62,7 @@ func listUses(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, lost []i
 		if sandboxes == nil {
 			i := slices.IndexFunc(pods, func(p kube.PodState) bool { return p.Is(h.Active.PodUID) })
 			ready = (i >= 0 && !pods[i].Terminal) || (i < 0 && !rebuilt.Is(h.Slot))
-			mayHaveEnded = ready && i >= 0 && isReplacedIn(usage.OfHolding(h), pods[i]) && !mayBeStarting(h.Active.ContainerID)
+			mayHaveEnded = ready && i >= 0 && isReplacedIn(usage.OfHolding(h), pods[i]) && !adds.isAheadOfReport(h.Active)
 		}
 		switch {
 		case ipam.RulesOf(h.Type).AtDEL == ipam.NoSandbox:
@@ -77,7 +72,7 @@ func listUses(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, lost []i
 			unconfirmed = append(unconfirmed, u)
 		case ready:
 			add(usage.OfHolding(h))
-		case mayBeStarting(h.Active.ContainerID):
+		case adds.mayBeStarting(h.Active.ContainerID):
 			unconfirmed = append(unconfirmed, usage.OfHolding(h))
 		}
 		if u := usage.OfHolding(h); u.Type == block.DRA && mayUseDevices(u.Owner.PodUID, pods, sandboxes) {

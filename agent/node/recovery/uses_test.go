@@ -55,7 +55,7 @@ func TestOwnerOfAnAddressInUse(t *testing.T) {
 		},
 	} {
 		for range 10 { // the order of a map changes
-			if got := usage.KeepMostCertain(listUses(tt.pods, tt.sandboxes, dropOutdatedReports(tt.lost, tt.pods), new(recentAdds).mayBeStarting, "net")); !slices.Equal(got, []usage.Use{tt.want}) {
+			if got := usage.KeepMostCertain(listUses(tt.pods, tt.sandboxes, dropOutdatedReports(tt.lost, tt.pods), new(recentAdds), "net")); !slices.Equal(got, []usage.Use{tt.want}) {
 				t.Fatalf("%s: got %+v, want %+v", name, got, tt.want)
 			}
 		}
@@ -77,16 +77,17 @@ func TestLostRecordOfAPodThatReportsAnotherAddress(t *testing.T) {
 	moved, successor := adoptPod("u1", "10.0.0.2", nil), adoptPod("u2", addr, nil)
 	for name, tt := range map[string]struct {
 		pods             []kube.PodState
-		isStarting       bool
+		adds             *recentAdds
 		wantUID          string
 		wantMayHaveEnded bool
 	}{
-		"its pod reports it":       {[]kube.PodState{adoptPod("u1", addr, nil), successor}, false, "u1", false},
-		"its ADD was just served":  {[]kube.PodState{moved, successor}, true, "u1", false},
-		"its pod reports another":  {[]kube.PodState{moved}, false, "u1", true},
-		"another pod reports that": {[]kube.PodState{moved, successor}, false, "u2", false},
+		"its pod reports it":       {[]kube.PodState{adoptPod("u1", addr, nil), successor}, new(recentAdds), "u1", false},
+		"its ADD was just served":  {[]kube.PodState{moved, successor}, &recentAdds{began: map[string]time.Time{"c1": time.Now()}}, "u1", false},
+		"it is the newest sandbox": {[]kube.PodState{moved, successor}, &recentAdds{newest: map[string]string{"u1": "c1"}}, "u1", false},
+		"its pod reports another":  {[]kube.PodState{moved}, new(recentAdds), "u1", true},
+		"another pod reports that": {[]kube.PodState{moved, successor}, new(recentAdds), "u2", false},
 	} {
-		uses := usage.KeepMostCertain(listUses(tt.pods, nil, lost, func(string) bool { return tt.isStarting }, "net"))
+		uses := usage.KeepMostCertain(listUses(tt.pods, nil, lost, tt.adds, "net"))
 		i := slices.IndexFunc(uses, func(u usage.Use) bool { return u.Addr.String() == addr })
 		if i < 0 || uses[i].Owner.PodUID != tt.wantUID || uses[i].MayHaveEnded != tt.wantMayHaveEnded {
 			t.Errorf("%s: got %+v", name, uses)
@@ -98,12 +99,12 @@ func TestLostRecordOfAPodThatReportsAnotherAddress(t *testing.T) {
 func TestOtherStatusEndsOnlyTheUseOfTheFirstInterface(t *testing.T) {
 	first := usage.Use{Addr: netip.MustParseAddr("10.0.0.1"), Owner: sandboxOwner("u1")}
 	for u, want := range map[usage.Use]bool{
-		first: false,
-		with(first, func(u *usage.Use) { u.Owner.IfName = "net1" }):               true,
-		with(first, func(u *usage.Use) { u.Type, u.Handle = block.DRA, "dra.c" }): true,
+		first: true,
+		with(first, func(u *usage.Use) { u.Owner.IfName = "net1" }):               false,
+		with(first, func(u *usage.Use) { u.Type, u.Handle = block.DRA, "dra.c" }): false,
 	} {
-		if got := isCurrent(u, []kube.PodState{adoptPod("u1", "10.0.0.2", nil)}); got != want {
-			t.Errorf("%+v is current: %t", u, got)
+		if got := isReplacedIn(u, adoptPod("u1", "10.0.0.2", nil)); got != want {
+			t.Errorf("%+v is replaced: %t", u, got)
 		}
 	}
 }
