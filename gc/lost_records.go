@@ -136,8 +136,7 @@ func (s *State) heldAt(addr netip.Addr, pools []pool.Pool) *packedSlot {
 // missingRecord is a record that the watches have found missing.
 type missingRecord struct {
 	ipam.Booking
-	// isSuperseding says that a pass has found a newer address for the pod whose record the booking replaces.
-	isSuperseding bool
+	leakedFor Reason // why a pass would have released the record that the booking replaces, or ""
 }
 
 // hasEnded reports whether a pod has ended, by its presence and that of its node.
@@ -170,15 +169,17 @@ func (s *State) findUnrecorded(reported iter.Seq[ipam.Booking], wanted func(neti
 			continue // Only its node's agent can complete a record.
 		}
 		holder, leak := record.holder(booking.Addr), s.losses.leaked[booking.Addr]
+		if leak.Slot.Seq != record.seq {
+			leak = Leak{} // it was an earlier record
+		}
 		facts := usage.Facts{
 			HavePodsEnded: owner.EndsWithPod(holder.Type) && hasEnded(f.Node(holder.Node), f.Owners(holder)[0]),
-			HasLeaked:     leak.Slot.Seq == record.seq,
+			HasLeaked:     leak.Reason != "",
 		}
-		// The last report of a silent node may be older than the pod that the address is retained for.
-		u.IsGuess = u.IsGuess || (slot.Retained() && f.Node(u.Owner.Node) == Silent)
+		u.IsGuess = u.IsGuess || f.Node(u.Owner.Node) == Silent // its last report may be older than the record
 		if _, displaces := u.Displace(slot, facts); displaces {
 			booking.Replaces = record.seq
-			missing = append(missing, missingRecord{booking, facts.HasLeaked && leak.Reason == OwnerHasAnother})
+			missing = append(missing, missingRecord{booking, leak.Reason})
 		}
 		s.losses.contested[booking.Addr] = record.seq
 	}

@@ -119,17 +119,35 @@ func TestUncertainReportWaitsForTheLeak(t *testing.T) {
 	}
 }
 
-// Only a pass can tell that the other address of a pod is the newer one (INV-2).
-func TestOnlyASupersededRecordIsReplacedAsSuch(t *testing.T) {
+// silentNode has one silent node, and no pod.
+type silentNode string
+
+func (n silentNode) Node(name string) Presence {
+	if name == string(n) {
+		return Silent
+	}
+	return Present
+}
+
+func (silentNode) Owners(of ...Holder) []Presence { return slices.Repeat([]Presence{Absent}, len(of)) }
+
+// The last report of a silent node may be older than the record of a pod that was just deleted by force (INV-2). So it
+// gets the record only instead of a release, and only if it is this record that has leaked.
+func TestReportOfASilentNodeWaitsForTheLeak(t *testing.T) {
 	pools := []pool.Pool{{Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/16"), BlockSize: 24}}}
-	for _, reason := range []Reason{OwnerGone, OwnerHasAnother} {
-		s := NewState()
-		putBlocks(t, s, "b1", allocated{Slot: podSlot("c1")})
-		s.losses.leaked[addrAt(0)] = Leak{Slot: s.heldAt(addrAt(0), pools).slot(), Reason: reason}
-		got := s.findUnrecorded(slices.Values([]ipam.Booking{heirOf(addrAt(0), block.Workload)}), netip.Addr.IsValid, pools, same{Present, Unreported})
-		if len(got) != 1 || got[0].isSuperseding != (reason == OwnerHasAnother) {
-			t.Errorf("%s: %+v", reason, got)
+	s, facts, report := NewState(), silentNode("node-b"), heirOf(addrAt(0), block.Workload)
+	report.Owner.Node = string(facts)
+	putBlocks(t, s, "b1", allocated{Slot: podSlot("c1")})
+	record := s.heldAt(report.Addr, pools).slot()
+	for seq, want := range map[uint64]int{record.Seq: 1, record.Seq + 1: 0} {
+		s.losses.leaked[report.Addr] = Leak{Slot: block.Slot{Seq: seq}, Reason: OwnerGone}
+		got := s.findUnrecorded(slices.Values([]ipam.Booking{report}), netip.Addr.IsValid, pools, facts)
+		if len(got) != want || (want > 0 && got[0].leakedFor != OwnerGone) {
+			t.Errorf("after the leak of record %d: %+v", seq, got)
 		}
+	}
+	if (missingRecord{Booking: report}).mayReplace(record, cachedLookup(facts), record.Since.Add(time.Hour)) {
+		t.Error("the live reads confirm the report of a silent node")
 	}
 }
 
@@ -137,16 +155,20 @@ func TestOnlyASupersededRecordIsReplacedAsSuch(t *testing.T) {
 // because only then is the comparison repeated.
 func TestReplacementIsConfirmed(t *testing.T) {
 	for name, tt := range map[string]struct {
-		live          script
-		isSuperseding bool
-		broken        string
-		want          error
+		live      script
+		leakedFor Reason
+		isYoung   bool
+		broken    string
+		want      error
 	}{
 		"the pod has ended":                {live: script{node: Present, pod: Absent}},
-		"the pod has a newer IP":           {live: script{node: Silent, pod: Unreported}, isSuperseding: true},
+		"the report may be older":          {live: script{node: Present, pod: Absent}, isYoung: true, want: ipam.ErrAddressInUse},
+		"the same, but the IP has leaked":  {live: script{node: Present, pod: Absent}, isYoung: true, leakedFor: OwnerGone},
+		"the pod was taken for gone":       {live: script{node: Present, pod: Unreported}, leakedFor: OwnerGone, want: ipam.ErrAddressInUse},
+		"the pod has a newer IP":           {live: script{node: Silent, pod: Unreported}, leakedFor: OwnerHasAnother},
 		"the pod's other IP may be older":  {live: script{node: Present, pod: Unreported}, want: ipam.ErrAddressInUse},
 		"the pod may run on a silent node": {live: script{node: Silent, pod: Absent}, want: ipam.ErrAddressInUse},
-		"the pod runs":                     {live: script{node: Present, pod: Present}, isSuperseding: true, want: ipam.ErrAddressInUse},
+		"the pod runs":                     {live: script{node: Present, pod: Present}, leakedFor: OwnerHasAnother, want: ipam.ErrAddressInUse},
 		"the pod is being deleted":         {live: script{node: Present, pod: Terminating}, want: ipam.ErrAddressInUse},
 		"the pod cannot be read":           {live: script{node: Present}, want: errNoAnswer},
 		"the node cannot be read":          {live: script{pod: Absent}, want: errNoAnswer},
@@ -157,6 +179,9 @@ func TestReplacementIsConfirmed(t *testing.T) {
 		g.pool("v4", "10.0.0.0/24", 28)
 		booking := heirOf(g.ledger[g.run("node-a", "web").PodUID][0], block.Workload)
 		booking.Replaces = g.slot(booking.Addr).Seq
+		if !tt.isYoung {
+			g.clock.SetTime(g.clock.Now().Add(silentAfter))
+		}
 		s, faults := g.mem.Client("collector")
 		calls := 0
 		faults.Hook(func(_ context.Context, op memstore.Op) error {
@@ -168,8 +193,8 @@ func TestReplacementIsConfirmed(t *testing.T) {
 			}
 			return nil
 		})
-		r := NewRunner(Options{Store: s, Client: ipam.New(s, ipam.Options{Clock: g.clock}), Live: tt.live})
-		err := errors.Join(r.recordMissing(t.Context(), []missingRecord{{booking, tt.isSuperseding}})...)
+		r := NewRunner(Options{Store: s, Client: ipam.New(s, ipam.Options{Clock: g.clock}), Clock: g.clock, Live: tt.live})
+		err := errors.Join(r.recordMissing(t.Context(), []missingRecord{{booking, tt.leakedFor}})...)
 		if got := g.slot(booking.Addr).Active.Pod; !errors.Is(err, tt.want) || (got == "heir") != (tt.want == nil) {
 			t.Errorf("%s: %v, and the IP is recorded for %s", name, err, got)
 		}

@@ -16,11 +16,15 @@ import (
 	"github.com/allod/allod/gc/internal/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/backoff"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 )
 
 const opRestore = "record the addresses of running pods"
+
+// silentAfter is the time after which Kubernetes has noticed that a kubelet reports nothing.
+const silentAfter = time.Minute
 
 // restoreRecords compares the store with the pods after each sign of a loss, until ctx ends. It does not
 // wait for a pass, because another node can acquire a lost block at any moment.
@@ -158,22 +162,27 @@ func (r *Runner) confirmReplacement(ctx context.Context, m missingRecord) error 
 		return err
 	}
 	isConfirmed := false
-	err = newLiveReads(r.Live).withLookup(ctx, func(live owner.Lookup) {
-		if found[0].Retained() { // no pod has it by its record, so only the report can be wrong
-			isConfirmed = live.Owner(Holder{Type: m.Type, Owner: m.Owner, Addr: m.Addr}) == Present && live.Node(m.Owner.Node) != Silent
-			return
-		}
-		recorded := HolderOf(m.Addr, found[0].Slot)
-		pod, node := live.Owner(recorded), Unknown
-		if recorded.Node != "" {
-			node = live.Node(recorded.Node)
-		}
-		isConfirmed = hasEnded(node, pod) || (pod == Unreported && m.isSuperseding)
-	})
+	err = newLiveReads(r.Live).withLookup(ctx, func(live owner.Lookup) { isConfirmed = m.mayReplace(found[0].Slot, live, r.Clock.Now()) })
 	if err == nil && !isConfirmed {
 		return fmt.Errorf("%s: %w", m.Addr, ipam.ErrAddressInUse)
 	}
 	return err
+}
+
+// mayReplace reports whether m may replace the record s. live has the pods and nodes.
+func (m missingRecord) mayReplace(s block.Slot, live owner.Lookup, now time.Time) bool {
+	if s.Retained() { // no pod has the address by its record, so only the report can be wrong
+		return live.Owner(Holder{Type: m.Type, Owner: m.Owner, Addr: m.Addr}) == Present && live.Node(m.Owner.Node) != Silent
+	}
+	pod, node := live.Owner(HolderOf(m.Addr, s)), Unknown
+	if s.Active.Node != "" {
+		node = live.Node(s.Active.Node)
+	}
+	if m.leakedFor != "" {
+		return hasEnded(node, pod) || (pod == Unreported && m.leakedFor == OwnerHasAnother)
+	}
+	// A pod that was just deleted by force still runs. So the report must be newer than its record.
+	return hasEnded(node, pod) && now.Sub(s.Since) >= silentAfter && live.Node(m.Owner.Node) != Silent
 }
 
 // touchAffinity writes an affinity without a change, which makes the agents of its node and of the block's borrowers read their blocks.

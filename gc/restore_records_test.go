@@ -197,6 +197,7 @@ func TestLostRecordsAreRestored(t *testing.T) {
 					reused := c.run("node-a", "old")
 					c.run("node-a", "a1")
 					backup := c.mem.Snapshot()
+					after(silentAfter)
 					c.end("old")
 					c.run("node-a", "heir", reused)
 					c.run("node-a", "a2")
@@ -388,7 +389,7 @@ func TestOutdatedRecordOfADeviceIsReplaced(t *testing.T) {
 		c.must(client.RecordInUse(t.Context(), []ipam.Booking{{Addr: addr, Type: block.DRA, Handle: "dra.old", Owner: deviceOf("old")}})[0])
 		c.pods["heir"] = Holder{Type: block.DRA, Owner: deviceOf("heir"), Addr: addr}
 		c.startCollector()
-		after(time.Second)
+		after(silentAfter + 2*minPassInterval) // the record is new, so the comparison is repeated
 		if got, err := client.AssignmentAttributes(t.Context(), addr); err != nil || got.Active != deviceOf("heir") {
 			t.Errorf("the record is %+v, %v", got, err)
 		}
