@@ -50,8 +50,8 @@ type adopter struct {
 	compared  *gate.Gate  // shut until a comparison has tried every address
 	requested wake.Signal // pending if the next comparison is due
 
-	// lastRan has when the pod of each lost allocation last counted as running, by its UID. Only dropEnded uses it.
-	lastRan map[string]time.Time
+	// missingSince has, by UID, since when each comparison has missed the pod of a remembered allocation on a Ready node.
+	missingSince map[string]time.Time
 
 	mu   sync.Mutex     // held while a gate is opened or shut
 	lost []ipam.Holding // allocations that the store has lost
@@ -206,6 +206,7 @@ type survey struct {
 func (a *adopter) compareWithStore(ctx context.Context) error {
 	s, err := a.findUnrecorded(ctx)
 	if err != nil {
+		a.missingSince = nil // the kubelet may not reach the API server either
 		a.setGates(err, a.gate, a.compared)
 		return err
 	}
@@ -258,9 +259,11 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 		return s, err
 	}
 	if sandboxes == nil {
-		remembered = a.dropEnded(ctx, remembered, lost, pods)
+		remembered = a.dropEnded(ctx, remembered, pods)
+	} else {
+		a.missingSince = nil
 	}
-	allLost := dropOutdatedReports(slices.Concat(remembered, lost), pods)
+	allLost := dropEarlierSandboxes(dropOutdatedReports(slices.Concat(remembered, lost), pods), held, sandboxes, a.adds)
 	pods = withoutRecorded(pods, elsewhere.held)
 	network := a.Host.PodNetwork()
 	uses, err := a.addOtherUses(ctx, listUses(pods, sandboxes, allLost, a.adds, network), pods, sandboxes)

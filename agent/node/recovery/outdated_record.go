@@ -64,6 +64,9 @@ func (a *adopter) displaceOwner(ctx context.Context, u usage.Use, s block.Slot) 
 	if update, ok = u.Displace(s, facts); ok || s.Retained() {
 		return update, ok, nil
 	}
+	if u.Evidence != usage.Proven && !facts.HasSandboxEnded && a.adds.mayBeStarting(s.Active.ContainerID) {
+		return update, false, nil // the report may be older than that ADD, and a pod that was deleted by force still runs
+	}
 	for _, o := range []block.Owner{s.Active, s.Alternate} {
 		if !o.HasPod() {
 			continue

@@ -55,12 +55,11 @@ func (r *recentAdds) mayBeStarting(containerID string) bool {
 	return time.Since(r.findLast(containerID)) <= startTimeout
 }
 
-// isAheadOfReport reports whether the sandbox of o counts although its pod reports other addresses.
-func (r *recentAdds) isAheadOfReport(o block.Owner) bool {
+// isNewest reports whether the last ADD of the pod of o is known to be that of its sandbox.
+func (r *recentAdds) isNewest(o block.Owner) bool {
 	r.mu.Lock()
-	isNewest := o.ContainerID != "" && r.newest[o.PodUID] == o.ContainerID
-	r.mu.Unlock()
-	return isNewest || r.mayBeStarting(o.ContainerID)
+	defer r.mu.Unlock()
+	return o.ContainerID != "" && r.newest[o.PodUID] == o.ContainerID
 }
 
 // isLater reports whether the first sandbox is known to have had an ADD after the second one.

@@ -51,7 +51,7 @@ func TestNewestSandboxIsRememberedWhileItsPodExists(t *testing.T) {
 			{PodUID: "u2", ContainerID: "deleted"}:  false,
 			{PodUID: "u4"}:                          false,
 		} {
-			if got := adds.isAheadOfReport(o); got != want {
+			if got := adds.isNewest(o); got != want {
 				t.Errorf("%+v: got %t", o, got)
 			}
 		}

@@ -3,6 +3,7 @@
 package recovery
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -18,28 +19,23 @@ import (
 const stopTimeout = 4 * time.Minute
 
 // dropEnded is for an agent without a runtime. It returns the remembered allocations without those whose sandboxes have
-// ended by what their pods show. The others end with their DEL. lost are the allocations that no comparison has seen yet.
-func (a *adopter) dropEnded(ctx context.Context, remembered, lost []ipam.Holding, pods []kube.PodState) []ipam.Holding {
-	lastRan := map[string]time.Time{}
-	remembered = slices.DeleteFunc(remembered, func(h ipam.Holding) bool {
+// ended by what their pods show. The others end with their DEL.
+func (a *adopter) dropEnded(ctx context.Context, remembered []ipam.Holding, pods []kube.PodState) []ipam.Holding {
+	before := a.missingSince
+	a.missingSince = map[string]time.Time{}
+	return slices.DeleteFunc(remembered, func(h ipam.Holding) bool {
 		o := h.Active
-		lastRan[o.PodUID] = time.Now()
 		switch i := slices.IndexFunc(pods, func(p kube.PodState) bool { return p.Is(o.PodUID) }); {
 		case a.adds.mayBeStarting(o.ContainerID):
 			return false
 		case i >= 0:
-			return pods[i].Terminal || (isReplacedIn(usage.OfHolding(h), pods[i]) && !a.adds.isAheadOfReport(o))
+			return pods[i].Terminal || (isReplacedIn(usage.OfHolding(h), pods[i]) && !a.adds.isNewest(o))
 		case a.mayOutlastItsPod(ctx, o):
 			return false
 		}
-		lastRan[o.PodUID] = a.lastRan[o.PodUID]
-		return time.Since(lastRan[o.PodUID]) > stopTimeout
+		a.missingSince[o.PodUID] = cmp.Or(before[o.PodUID], time.Now())
+		return time.Since(a.missingSince[o.PodUID]) > stopTimeout
 	})
-	for _, h := range lost {
-		lastRan[h.Active.PodUID] = time.Now()
-	}
-	a.lastRan = lastRan
-	return remembered
 }
 
 // mayOutlastItsPod reports whether the kubelet may not know that the pod of o is gone.

@@ -39,6 +39,15 @@ func TestConflictLastsWhileItsSandboxMayRun(t *testing.T) {
 		"the same, and the node cannot be read": {func(a testAdopter) {
 			a.pods, a.answers.isGone = noPods, func(context.Context, block.Owner) (bool, error) { return false, memstore.ErrUnreachable }
 		}, long, 1},
+		"the same, just after an outage": {func(a testAdopter) {
+			began := time.Now()
+			a.pods, a.waitSynced = noPods, func(context.Context) error {
+				if passed := time.Since(began); passed > time.Minute && passed < long-time.Minute {
+					return memstore.ErrUnreachable
+				}
+				return nil
+			}
+		}, long, 1},
 		"the same, and the sandbox is READY": {func(a testAdopter) {
 			a.pods, a.sandboxes = noPods, runningAdopter(nil).sandboxes
 		}, long, 1},

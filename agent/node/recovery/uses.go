@@ -38,6 +38,22 @@ func dropOutdatedReports(lost []ipam.Holding, pods []kube.PodState) []ipam.Holdi
 	})
 }
 
+// dropEarlierSandboxes returns the lost allocations without those whose interface has a later record of another
+// sandbox. They have come from a backup. If one were written again, it would look like the later one, and the collector
+// would release the address of the running sandbox.
+func dropEarlierSandboxes(lost, held []ipam.Holding, ready map[string]sweep.Sandbox, adds *recentAdds) []ipam.Holding {
+	all := slices.Concat(lost, held)
+	return slices.DeleteFunc(lost, func(h ipam.Holding) bool {
+		o := h.Active
+		isLater := func(other ipam.Holding) bool {
+			isOtherSandbox := other.Active.ContainerID != "" && other.Active.ContainerID != o.ContainerID
+			return isOtherSandbox && other.Seq > h.Seq && other.Active.PodUID == o.PodUID && other.Active.IfName == o.IfName
+		}
+		_, isReady := ready[o.ContainerID]
+		return o.ContainerID != "" && o.PodUID != "" && !isReady && !adds.isNewest(o) && slices.ContainsFunc(all, isLater)
+	})
+}
+
 // listUses lists the addresses in use, in the order of their certainty: the lost allocations of READY sandboxes, the
 // addresses in the pods' status, the lost allocations of sandboxes that may be starting, and the addresses in annotations.
 //
@@ -62,7 +78,7 @@ func listUses(pods []kube.PodState, sandboxes map[string]sweep.Sandbox, lost []i
 		if sandboxes == nil {
 			i := slices.IndexFunc(pods, func(p kube.PodState) bool { return p.Is(h.Active.PodUID) })
 			ready = (i >= 0 && !pods[i].Terminal) || (i < 0 && !rebuilt.Is(h.Slot))
-			mayHaveEnded = ready && i >= 0 && isReplacedIn(usage.OfHolding(h), pods[i]) && !adds.isAheadOfReport(h.Active)
+			mayHaveEnded = ready && i >= 0 && isReplacedIn(usage.OfHolding(h), pods[i]) && !adds.isNewest(h.Active) && !adds.mayBeStarting(h.Active.ContainerID)
 		}
 		switch {
 		case ipam.RulesOf(h.Type).AtDEL == ipam.NoSandbox:

@@ -134,3 +134,31 @@ func TestClaimAddsItsAddressToOtherUses(t *testing.T) {
 		}
 	}
 }
+
+// The collector takes the later record of an interface for that of the running sandbox (INV-2).
+func TestLostRecordOfAnEarlierSandboxStaysLost(t *testing.T) {
+	earlier := with(heldBy("u1", "c1", "10.0.0.1"), func(h *ipam.Holding) { h.Seq = 1 })
+	later := with(heldBy("u1", "c2", "10.0.0.2"), func(h *ipam.Holding) { h.Seq = 2 })
+	for name, tt := range map[string]struct {
+		other  ipam.Holding
+		ready  map[string]sweep.Sandbox
+		newest map[string]string
+		want   bool
+	}{
+		"a later sandbox":         {other: later},
+		"an earlier sandbox":      {other: with(later, func(h *ipam.Holding) { h.Seq = 0 }), want: true},
+		"the same sandbox":        {other: with(later, func(h *ipam.Holding) { h.Active.ContainerID = "c1" }), want: true},
+		"no sandbox":              {other: with(later, func(h *ipam.Holding) { h.Active.ContainerID = "" }), want: true},
+		"another pod":             {other: with(later, func(h *ipam.Holding) { h.Active.PodUID = "u2" }), want: true},
+		"another interface":       {other: with(later, func(h *ipam.Holding) { h.Active.IfName = "net2" }), want: true},
+		"the runtime knows more":  {other: later, ready: map[string]sweep.Sandbox{"c1": {}}, want: true},
+		"the last ADD tells more": {other: later, newest: map[string]string{"u1": "c1"}, want: true},
+	} {
+		adds := &recentAdds{newest: tt.newest}
+		ifHeld := dropEarlierSandboxes([]ipam.Holding{earlier}, []ipam.Holding{tt.other}, tt.ready, adds)
+		ifLost := dropEarlierSandboxes([]ipam.Holding{earlier, tt.other}, nil, tt.ready, adds)
+		if slices.Contains(ifHeld, earlier) != tt.want || slices.Contains(ifLost, earlier) != tt.want {
+			t.Errorf("%s: kept %v and %v", name, ifHeld, ifLost)
+		}
+	}
+}
