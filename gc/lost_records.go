@@ -176,7 +176,8 @@ func (s *State) findUnrecorded(reported iter.Seq[ipam.Booking], wanted func(neti
 			HavePodsEnded: owner.EndsWithPod(holder.Type) && hasEnded(f.Node(holder.Node), f.Owners(holder)[0]),
 			HasLeaked:     leak.Reason != "",
 		}
-		u.IsGuess = u.IsGuess || f.Node(u.Owner.Node) == Silent // its last report may be older than the record
+		// The last report of a silent node may be older than the pod that the address is retained for.
+		u.IsGuess = u.IsGuess || (slot.Retained() && f.Node(u.Owner.Node) == Silent)
 		if _, displaces := u.Displace(slot, facts); displaces {
 			booking.Replaces = record.seq
 			missing = append(missing, missingRecord{booking, leak.Reason})

@@ -119,6 +119,34 @@ func TestUncertainReportWaitsForTheLeak(t *testing.T) {
 	}
 }
 
+// A leak counts only for the record that the pass has seen (INV-2).
+func TestLeakOfAnEarlierRecordReplacesNothing(t *testing.T) {
+	pools := []pool.Pool{{Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/16"), BlockSize: 24}}}
+	s, report := NewState(), heirOf(addrAt(0), block.Workload)
+	putBlocks(t, s, "b1", allocated{Slot: podSlot("c1")})
+	present := s.heldAt(report.Addr, pools).seq
+	for seq, want := range map[uint64]int{present: 1, present - 1: 0} {
+		s.losses.leaked[report.Addr] = Leak{Slot: block.Slot{Seq: seq}, Reason: OwnerHasAnother}
+		got := s.findUnrecorded(slices.Values([]ipam.Booking{report}), netip.Addr.IsValid, pools, same{Present, Unreported})
+		if len(got) != want || (want > 0 && got[0].leakedFor != OwnerHasAnother) {
+			t.Errorf("after the leak of record %d: %+v", seq, got)
+		}
+	}
+}
+
+// A pod on a silent node may run for long, and only its record protects its address once it is deleted by force (INV-1).
+func TestReportOfASilentNodeReplacesTheRecordOfAnEndedPod(t *testing.T) {
+	pools := []pool.Pool{{Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/16"), BlockSize: 24}}}
+	s, facts, report := NewState(), silentNode("node-b"), heirOf(addrAt(0), block.Workload)
+	report.Owner.Node = string(facts)
+	putBlocks(t, s, "b1", allocated{Slot: podSlot("c1")})
+	record := s.heldAt(report.Addr, pools).slot()
+	got := s.findUnrecorded(slices.Values([]ipam.Booking{report}), netip.Addr.IsValid, pools, facts)
+	if len(got) != 1 || !got[0].mayReplace(record, cachedLookup(facts), record.Since.Add(time.Hour)) {
+		t.Errorf("the record stays: %+v", got)
+	}
+}
+
 // silentNode has one silent node, and no pod.
 type silentNode string
 
@@ -130,26 +158,6 @@ func (n silentNode) Node(name string) Presence {
 }
 
 func (silentNode) Owners(of ...Holder) []Presence { return slices.Repeat([]Presence{Absent}, len(of)) }
-
-// The last report of a silent node may be older than the record of a pod that was just deleted by force (INV-2). So it
-// gets the record only instead of a release, and only if it is this record that has leaked.
-func TestReportOfASilentNodeWaitsForTheLeak(t *testing.T) {
-	pools := []pool.Pool{{Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/16"), BlockSize: 24}}}
-	s, facts, report := NewState(), silentNode("node-b"), heirOf(addrAt(0), block.Workload)
-	report.Owner.Node = string(facts)
-	putBlocks(t, s, "b1", allocated{Slot: podSlot("c1")})
-	record := s.heldAt(report.Addr, pools).slot()
-	for seq, want := range map[uint64]int{record.Seq: 1, record.Seq + 1: 0} {
-		s.losses.leaked[report.Addr] = Leak{Slot: block.Slot{Seq: seq}, Reason: OwnerGone}
-		got := s.findUnrecorded(slices.Values([]ipam.Booking{report}), netip.Addr.IsValid, pools, facts)
-		if len(got) != want || (want > 0 && got[0].leakedFor != OwnerGone) {
-			t.Errorf("after the leak of record %d: %+v", seq, got)
-		}
-	}
-	if (missingRecord{Booking: report}).mayReplace(record, cachedLookup(facts), record.Since.Add(time.Hour)) {
-		t.Error("the live reads confirm the report of a silent node")
-	}
-}
 
 // The cache may lack a new pod, so its record is replaced only after live reads (INV-2). Every failure is returned,
 // because only then is the comparison repeated.

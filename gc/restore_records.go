@@ -181,8 +181,8 @@ func (m missingRecord) mayReplace(s block.Slot, live owner.Lookup, now time.Time
 	if m.leakedFor != "" {
 		return hasEnded(node, pod) || (pod == Unreported && m.leakedFor == OwnerHasAnother)
 	}
-	// A pod that was just deleted by force still runs. So the report must be newer than its record.
-	return hasEnded(node, pod) && now.Sub(s.Since) >= silentAfter && live.Node(m.Owner.Node) != Silent
+	// A young record is from no backup. Its kubelet may have failed unnoticed, with an old report and a running pod.
+	return hasEnded(node, pod) && now.Sub(s.Since) >= silentAfter
 }
 
 // touchAffinity writes an affinity without a change, which makes the agents of its node and of the block's borrowers read their blocks.
