@@ -80,6 +80,7 @@ type spaceView interface {
 	listOwnUses(context.Context, []kube.PodState) ([]usage.Use, error)
 	readOtherSpaces(context.Context) (otherSpaces, error)
 	repairAffinities(context.Context) error
+	isDoubtful(context.Context, ipam.Holding) bool
 }
 
 func newAdopter(n *Node, l library, space spaceView, log *slog.Logger) *adopter {

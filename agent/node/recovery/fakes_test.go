@@ -65,6 +65,7 @@ type answers struct {
 	readOtherSpaces func(context.Context) (otherSpaces, error)
 	cachedBlocks    []netip.Addr
 	isSilent        bool // the node is not Ready
+	isInJournal     bool // each record is that of the last ADD of its address
 }
 
 // fake gives the answers. A method that no adopter calls panics.
@@ -97,7 +98,8 @@ func (f fake) listCachedBlocks(cidr netip.Prefix) []netip.Addr {
 func (f fake) readOtherSpaces(ctx context.Context) (otherSpaces, error) {
 	return f.to.readOtherSpaces(ctx)
 }
-func (fake) repairAffinities(context.Context) error { return nil }
+func (fake) repairAffinities(context.Context) error          { return nil }
+func (f fake) isDoubtful(context.Context, ipam.Holding) bool { return !f.to.isInJournal }
 
 func (f fake) listOwnUses(ctx context.Context, pods []kube.PodState) ([]usage.Use, error) {
 	return f.to.listOtherUses(ctx, pods)

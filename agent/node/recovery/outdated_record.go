@@ -6,6 +6,7 @@ import (
 	"context"
 
 	"github.com/allod/allod/internal/usage"
+	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
 )
@@ -64,9 +65,6 @@ func (a *adopter) displaceOwner(ctx context.Context, u usage.Use, s block.Slot) 
 	if update, ok = u.Displace(s, facts); ok || s.Retained() {
 		return update, ok, nil
 	}
-	if u.Evidence != usage.Proven && !facts.HasSandboxEnded && a.adds.mayBeStarting(s.Active.ContainerID) {
-		return update, false, nil // the report may be older than that ADD, and a pod that was deleted by force still runs
-	}
 	for _, o := range []block.Owner{s.Active, s.Alternate} {
 		if !o.HasPod() {
 			continue
@@ -74,6 +72,11 @@ func (a *adopter) displaceOwner(ctx context.Context, u usage.Use, s block.Slot) 
 		if gone, err := a.isGone(ctx, o); err != nil || !gone {
 			return update, false, err
 		}
+	}
+	record := ipam.Holding{Addr: u.Addr, Attributes: ipam.Attributes{Slot: s}}
+	mayRunHere := s.Active.Node == a.Node && !facts.HasSandboxEnded
+	if mayRunHere && u.Evidence != usage.Proven && !a.space.isDoubtful(ctx, record) {
+		return update, false, nil // the report is older than the record, and a pod that was deleted by force still runs
 	}
 	facts.HavePodsEnded = true
 	update, ok = u.Displace(s, facts)

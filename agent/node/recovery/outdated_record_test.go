@@ -169,28 +169,26 @@ func TestEarlierSandboxTakesNoRecordBack(t *testing.T) {
 }
 
 // A pod that was deleted by force still runs, and the report of another pod may be older than its ADD (INV-2).
-func TestReportTakesNoRecordFromARecentAdd(t *testing.T) {
+func TestReportTakesNoRecordFromTheLastAdd(t *testing.T) {
 	for name, tt := range map[string]struct {
-		evidence usage.Evidence
-		age      time.Duration
-		hadDel   bool
-		want     bool
+		evidence            usage.Evidence
+		node                string
+		isInJournal, hadDel bool
+		want                bool
 	}{
-		"the ADD is recent": {usage.Reported, time.Second, false, false},
-		"the ADD is old":    {usage.Reported, time.Hour, false, true},
-		"it had a DEL":      {usage.Reported, time.Second, true, true},
-		"the use is proven": {usage.Proven, time.Second, false, true},
+		"the record is of the last ADD": {usage.Reported, "node-a", true, false, false},
+		"it may be from a backup":       {usage.Reported, "node-a", false, false, true},
+		"it had a DEL":                  {usage.Reported, "node-a", true, true, true},
+		"the use is proven":             {usage.Proven, "node-a", true, false, true},
+		"it is of another node":         {usage.Reported, "node-b", true, false, true},
 	} {
-		synctest.Test(t, func(t *testing.T) {
-			a, deleted := adopterOn(nil), sandboxOwner("u2")
-			a.answers.isGone = func(context.Context, block.Owner) (bool, error) { return true, nil }
-			a.hadDel = func(block.Owner) bool { return tt.hadDel }
-			a.adds.add(deleted.ContainerID, deleted.PodUID, a.pods)
-			<-time.After(tt.age)
-			record := block.Slot{State: block.Allocated, Type: block.Workload, Handle: "net.u2", Active: deleted}
-			if _, ok, err := a.displaceOwner(t.Context(), usage.Use{Owner: sandboxOwner("u1"), Evidence: tt.evidence}, record); ok != tt.want || err != nil {
-				t.Errorf("%s: got %t, %v", name, ok, err)
-			}
-		})
+		a := adopterOn(nil)
+		a.answers.isGone = func(context.Context, block.Owner) (bool, error) { return true, nil }
+		a.hadDel, a.isInJournal = func(block.Owner) bool { return tt.hadDel }, tt.isInJournal
+		record := block.Slot{State: block.Allocated, Type: block.Sticky, Handle: "shop.pod-u2", Active: sandboxOwner("u2")}
+		record.Active.Node, record.Active.Keeper = tt.node, block.NewKeeper(block.StatefulSetKind, "db")
+		if _, ok, err := a.displaceOwner(t.Context(), usage.Use{Owner: sandboxOwner("u1"), Evidence: tt.evidence}, record); ok != tt.want || err != nil {
+			t.Errorf("%s: got %t, %v", name, ok, err)
+		}
 	}
 }

@@ -148,6 +148,10 @@ func (s *Space) listOwnUses(ctx context.Context, pods []kube.PodState) ([]usage.
 	return s.node.agent.Sources.ListOwn(ctx, s.name, pods)
 }
 
+func (s *Space) isDoubtful(ctx context.Context, h ipam.Holding) bool {
+	return s.disputes.doubts.Has(ctx, h)
+}
+
 // listSightings implements clusterView.
 func (s *Space) listSightings(ctx context.Context) (all []sighting, isSmall bool, err error) {
 	pods, isSmall, err := s.node.agent.Cluster.PodsOfSmallCluster(ctx, maxComparedPods)
