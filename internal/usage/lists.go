@@ -8,6 +8,7 @@ import (
 
 	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
 )
 
 // KeepMostCertain returns one use of each address: the first of those with the best evidence. So an
@@ -24,19 +25,19 @@ func KeepMostCertain(uses []Use) (kept []Use) {
 	return kept
 }
 
-// DropRecorded returns the uses that the store has yet to record. It drops a use if held has the address for that
-// user, and also if the use comes from an outdated pod status, because that address may have another owner by now.
+// DropRecorded returns the uses without those whose address held has for that user.
 func DropRecorded(uses []Use, held []ipam.Holding) []Use {
-	var unrecorded []Use
-	for _, u := range uses {
-		isRecorded := slices.ContainsFunc(held, func(h ipam.Holding) bool {
-			return h.Addr == u.Addr && u.Compare(h.Slot) == Recorded
-		})
-		if !isRecorded && !u.isOutdatedBy(held, uses) {
-			unrecorded = append(unrecorded, u)
-		}
-	}
-	return unrecorded
+	return slices.DeleteFunc(slices.Clone(uses), func(u Use) bool {
+		return slices.ContainsFunc(held, func(h ipam.Holding) bool { return h.Addr == u.Addr && u.Compare(h.Slot) == Recorded })
+	})
+}
+
+// DropOutdated returns the uses without those that rest on the report of an earlier sandbox. Such an address may have
+// another owner by now. reports are all that the pods report, and records may be lost ones.
+func DropOutdated(uses, reports []Use, records []ipam.Holding) []Use {
+	return slices.DeleteFunc(slices.Clone(uses), func(u Use) bool {
+		return u.Evidence != Proven && isOutdated(u.Owner.Attachment(), reports, records)
+	})
 }
 
 // AddUnreported adds the further addresses of each interface whose record names an earlier sandbox. A pod with several
@@ -58,25 +59,20 @@ func AddUnreported(uses []Use, held []ipam.Holding) []Use {
 	return uses
 }
 
-// isOutdatedBy reports whether an ADD has recorded an address for the interface of u, and the uses of that interface
-// show only other addresses of that family. A pod's report lags behind its sandbox, and is then outdated as a whole.
-// A lost allocation is outdated only by its own family.
-func (u Use) isOutdatedBy(held []ipam.Holding, uses []Use) bool {
-	a := u.Owner.Attachment()
-	for _, h := range held {
-		isOfInterface := a.ContainerID != "" && h.Active.ContainerID == a.ContainerID && h.Active.IfName == a.IfName
-		if !isOfInterface || rebuilt.Is(h.Slot) || (u.Evidence == Proven && h.Addr.Is4() != u.Addr.Is4()) {
-			continue
-		}
-		var shown []netip.Addr
-		for _, other := range uses {
-			if other.Owner.Attachment() == a && other.Addr.Is4() == h.Addr.Is4() {
-				shown = append(shown, other.Addr)
-			}
-		}
-		if len(shown) > 0 && !slices.Contains(shown, h.Addr) {
-			return true
+// isOutdated reports whether an ADD has recorded addresses for the interface a, and its reports show only other addresses
+// of that family. A pod's report lags behind its sandbox, and is then outdated as a whole.
+func isOutdated(a block.Attachment, reports []Use, records []ipam.Holding) bool {
+	var added, shown []netip.Addr
+	for _, h := range records {
+		if a.ContainerID != "" && h.Active.ContainerID == a.ContainerID && h.Active.IfName == a.IfName && !rebuilt.Is(h.Slot) {
+			added = append(added, h.Addr)
 		}
 	}
-	return false
+	for _, u := range reports {
+		hasItsFamily := func(addr netip.Addr) bool { return addr.Is4() == u.Addr.Is4() }
+		if u.Owner.Attachment() == a && slices.ContainsFunc(added, hasItsFamily) {
+			shown = append(shown, u.Addr)
+		}
+	}
+	return len(shown) > 0 && !slices.ContainsFunc(shown, func(addr netip.Addr) bool { return slices.Contains(added, addr) })
 }

@@ -49,14 +49,6 @@ func TestWhichRecordCoversAUse(t *testing.T) {
 			t.Errorf("%s: unrecorded: %v", name, got)
 		}
 	}
-	kept, lost, other := record("u1", "c1"), heldBy("u1", "c1", "10.0.0.2"), heldBy("u2", "c2", "10.0.0.3")
-	if got := DropRecorded([]Use{OfHolding(kept), OfHolding(lost)}, []ipam.Holding{kept}); !slices.Equal(got, []Use{OfHolding(lost)}) {
-		t.Errorf("one of two addresses of an interface is lost: got %v", got)
-	}
-	lost = heldBy("u1", "c1", "fd00::1")
-	if got := DropRecorded([]Use{OfHolding(lost), OfHolding(other)}, []ipam.Holding{kept}); len(got) != 2 {
-		t.Errorf("another pod's address has made a status outdated: got %v", got)
-	}
 }
 
 // A backup names an earlier sandbox for two static addresses. The one that no status shows must not be released (INV-2).
@@ -73,19 +65,32 @@ func TestUnreportedAddressFollowsItsSandbox(t *testing.T) {
 
 // The status is that of an earlier sandbox. That is no reason to forget what the cache knows of the present one (INV-1).
 func TestOutdatedStatusDropsNoLostAllocation(t *testing.T) {
-	reported, lost := OfHolding(heldBy("u1", "c1", "10.0.0.1")), OfHolding(heldBy("u1", "c1", "fd00::2"))
-	reported.Evidence = Reported
-	if got := DropRecorded([]Use{lost, reported}, []ipam.Holding{heldBy("u1", "c1", "10.0.0.2")}); !slices.Equal(got, []Use{lost}) {
-		t.Errorf("got %+v", got)
+	reported := with(OfHolding(heldBy("u1", "c1", "10.0.0.1")), func(u *Use) { u.Evidence = Reported })
+	for _, addr := range []string{"10.0.0.3", "fd00::2"} {
+		lost := OfHolding(heldBy("u1", "c1", addr))
+		if got := DropOutdated([]Use{lost, reported}, []Use{reported}, []ipam.Holding{heldBy("u1", "c1", "10.0.0.2")}); !slices.Equal(got, []Use{lost}) {
+			t.Errorf("got %+v", got)
+		}
 	}
 }
 
-// The store loses blocks one by one. An address of the other family does not make a lost one outdated.
-func TestUnassignedGoesByFamily(t *testing.T) {
-	lost := heldBy("u1", "c1", "fd00::1")
-	for stored, want := range map[string]int{"10.0.0.1": 1, "fd00::2": 0, "fd00::1": 0} {
-		if got := DropRecorded([]Use{OfHolding(lost)}, []ipam.Holding{heldBy("u1", "c1", stored)}); len(got) != want {
-			t.Errorf("the store has %s: %d addresses are assigned again, want %d", stored, len(got), want)
+// The store loses blocks one by one, and an interface can have several addresses (INV-1).
+func TestWhichRecordsOutdateAReport(t *testing.T) {
+	recordOf := func(addr string) ipam.Holding { return heldBy("u1", "c1", addr) }
+	reports := []Use{with(OfHolding(recordOf("10.0.0.1")), func(u *Use) { u.Evidence = Reported })}
+	for name, tt := range map[string]struct {
+		records    []ipam.Holding
+		isOutdated bool
+	}{
+		"another address":   {[]ipam.Holding{recordOf("10.0.0.2")}, true},
+		"both addresses":    {[]ipam.Holding{recordOf("10.0.0.2"), recordOf("10.0.0.1")}, false},
+		"the other family":  {[]ipam.Holding{recordOf("fd00::1")}, false},
+		"another sandbox":   {[]ipam.Holding{heldBy("u1", "c2", "10.0.0.2")}, false},
+		"another interface": {[]ipam.Holding{with(recordOf("10.0.0.2"), func(h *ipam.Holding) { h.Active.IfName = "net2" })}, false},
+		"a rebuilt record":  {[]ipam.Holding{with(recordOf("10.0.0.2"), func(h *ipam.Holding) { h.Handle = ipam.WorkloadHandle("", "") })}, false},
+	} {
+		if got := DropOutdated(reports, reports, tt.records); (len(got) == 0) != tt.isOutdated {
+			t.Errorf("%s: got %+v", name, got)
 		}
 	}
 }

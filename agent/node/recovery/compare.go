@@ -272,6 +272,7 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 		return s, err
 	}
 	elsewhere.markGuesses(uses, allLost)
+	uses = usage.DropOutdated(uses, listUses(pods, sandboxes, nil, nil, network), slices.Concat(held, allLost))
 	uses = usage.AddUnreported(usage.DropRecorded(uses, held), held)
 	s.numLost = len(lost)
 	// A lost allocation is remembered only while its address is in use and unrecorded.

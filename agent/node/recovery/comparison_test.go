@@ -258,3 +258,29 @@ func TestGatewayInAPodIsLeftAlone(t *testing.T) {
 		t.Errorf("assigned %v, %v", l.assigned, err)
 	}
 }
+
+// The report of an earlier sandbox would be recorded for the present one, and stay as long as that runs (INV-3). But an
+// interface with several addresses keeps all of them (INV-1).
+func TestLostRecordOutdatesTheReportOfItsInterface(t *testing.T) {
+	const first, second = "10.0.0.1", "10.0.0.2" // the pod reports the first
+	recordOf := func(addr string) ipam.Holding {
+		return with(heldBy("u1", "c1", addr), func(h *ipam.Holding) { h.Active.IfName = "eth0" })
+	}
+	for name, tt := range map[string]struct {
+		held, lost []ipam.Holding
+		want       []string
+	}{
+		"the report is older":      {nil, []ipam.Holding{recordOf(second)}, []string{second + " net.c1"}},
+		"it has both, one is lost": {[]ipam.Holding{recordOf(first)}, []ipam.Holding{recordOf(second)}, []string{second + " net.c1"}},
+		"the reported one is lost": {[]ipam.Holding{recordOf(second)}, []ipam.Holding{recordOf(first)}, []string{first + " net.c1"}},
+		"both are lost":            {nil, []ipam.Holding{recordOf(first), recordOf(second)}, []string{first + " net.c1", second + " net.c1"}},
+	} {
+		l := &adoptLibrary{held: tt.held}
+		a := runningAdopter(l)
+		a.noteLoss(tt.lost)
+		err := a.compareWithStore(t.Context())
+		if slices.Sort(l.assigned); err != nil || !slices.Equal(l.assigned, tt.want) {
+			t.Errorf("%s: assigned %v, %v", name, l.assigned, err)
+		}
+	}
+}

@@ -132,7 +132,7 @@ func (o otherSpaces) listContested(pods []kube.PodState, sandboxes map[string]sw
 		p.Deleting = false
 		uses := listUses([]kube.PodState{p}, sandboxes, nil, nil, network)
 		o.markGuesses(uses, nil)
-		for _, u := range usage.DropRecorded(uses, held) {
+		for _, u := range usage.DropRecorded(usage.DropOutdated(uses, uses, held), held) {
 			if u.IsGuess || (wasDeleted && sandboxes == nil) {
 				contested = append(contested, u)
 			}
