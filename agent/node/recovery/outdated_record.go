@@ -5,6 +5,7 @@ package recovery
 import (
 	"context"
 
+	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -75,7 +76,7 @@ func (a *adopter) displaceOwner(ctx context.Context, u usage.Use, s block.Slot) 
 	}
 	record := ipam.Holding{Addr: u.Addr, Attributes: ipam.Attributes{Slot: s}}
 	mayRunHere := s.Active.Node == a.Node && !facts.HasSandboxEnded
-	if mayRunHere && u.Evidence != usage.Proven && !a.space.isDoubtful(ctx, record) {
+	if mayRunHere && !rebuilt.Is(s) && u.Evidence != usage.Proven && !a.space.isDoubtful(ctx, record) {
 		return update, false, nil // the report is older than the record, and a pod that was deleted by force still runs
 	}
 	facts.HavePodsEnded = true

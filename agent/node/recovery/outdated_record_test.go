@@ -171,23 +171,23 @@ func TestEarlierSandboxTakesNoRecordBack(t *testing.T) {
 // A pod that was deleted by force still runs, and the report of another pod may be older than its ADD (INV-2).
 func TestReportTakesNoRecordFromTheLastAdd(t *testing.T) {
 	for name, tt := range map[string]struct {
-		evidence            usage.Evidence
-		node                string
-		isInJournal, hadDel bool
-		want                bool
+		change func(testAdopter, *usage.Use, *block.Slot)
+		want   bool
 	}{
-		"the record is of the last ADD": {usage.Reported, "node-a", true, false, false},
-		"it may be from a backup":       {usage.Reported, "node-a", false, false, true},
-		"it had a DEL":                  {usage.Reported, "node-a", true, true, true},
-		"the use is proven":             {usage.Proven, "node-a", true, false, true},
-		"it is of another node":         {usage.Reported, "node-b", true, false, true},
+		"the record is of the last ADD": {func(testAdopter, *usage.Use, *block.Slot) {}, false},
+		"it may be from a backup":       {func(a testAdopter, _ *usage.Use, _ *block.Slot) { a.isInJournal = false }, true},
+		"it had a DEL":                  {func(a testAdopter, _ *usage.Use, _ *block.Slot) { a.hadDel = func(block.Owner) bool { return true } }, true},
+		"it is a rebuilt one":           {func(_ testAdopter, _ *usage.Use, s *block.Slot) { s.Handle = "shop.pod-u2" }, true},
+		"it is a sticky one of another node": {func(_ testAdopter, _ *usage.Use, s *block.Slot) {
+			s.Type, s.Active.Node, s.Active.Keeper = block.Sticky, "node-b", block.NewKeeper(block.StatefulSetKind, "db")
+		}, true},
+		"the use is proven": {func(_ testAdopter, u *usage.Use, _ *block.Slot) { u.Evidence = usage.Proven }, true},
 	} {
-		a := adopterOn(nil)
-		a.answers.isGone = func(context.Context, block.Owner) (bool, error) { return true, nil }
-		a.hadDel, a.isInJournal = func(block.Owner) bool { return tt.hadDel }, tt.isInJournal
-		record := block.Slot{State: block.Allocated, Type: block.Sticky, Handle: "shop.pod-u2", Active: sandboxOwner("u2")}
-		record.Active.Node, record.Active.Keeper = tt.node, block.NewKeeper(block.StatefulSetKind, "db")
-		if _, ok, err := a.displaceOwner(t.Context(), usage.Use{Owner: sandboxOwner("u1"), Evidence: tt.evidence}, record); ok != tt.want || err != nil {
+		a, u := adopterOn(nil), usage.Use{Owner: with(sandboxOwner("u1"), func(o *block.Owner) { o.ContainerID = "" }), Evidence: usage.Reported}
+		a.isInJournal, a.answers.isGone = true, func(context.Context, block.Owner) (bool, error) { return true, nil }
+		record := block.Slot{State: block.Allocated, Type: block.Workload, Handle: "net.u2", Active: sandboxOwner("u2")}
+		tt.change(a, &u, &record)
+		if _, ok, err := a.displaceOwner(t.Context(), u, record); ok != tt.want || err != nil {
 			t.Errorf("%s: got %t, %v", name, ok, err)
 		}
 	}
