@@ -422,6 +422,13 @@ func (w *world) mayTakeRetained(at place, was block.Slot) bool {
 			return true
 		}
 	}
+	runsWithAnother := func(u *use) bool { // and the restore has taken that record
+		isSameInterface := u.sandbox.pod.name == was.Active.Pod && u.ifName == was.Active.IfName
+		return isSameInterface && u.isLost && u.at.space == at.space && u.at.addr.Is4() == at.addr.Is4()
+	}
+	if w.restores > 0 && slices.ContainsFunc(l.uses, runsWithAnother) {
+		return true
+	}
 	// A report of a sandbox that has just ended cannot be told from a current one.
 	now := l.records[at].Active
 	return (at.space == "" && now.IfName == "eth0") || (w.restores > 0 && now.PodUID == l.lastUser[at])
