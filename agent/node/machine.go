@@ -5,7 +5,6 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"net/netip"
 	"slices"
@@ -29,13 +28,14 @@ type machine struct {
 }
 
 // isUsedOutside is a podrequest.StillUsedFunc that looks for the address in the other network namespaces than that of the DEL.
+// The name of the interface does not matter, because the next sandbox can have the address on another one.
 // In doubt a record stays, unless it names the sandbox.
 func (m machine) isUsedOutside(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool {
 	own, _ := m.namespaceAt(r.Netns) // without one, every namespace is another
 	signs, err := m.look(ctx, nil)
 	isInDoubt := signs.Unread != nil || (err != nil && len(signs.Addresses) == 0)
 	return (isInDoubt && h.Active.ContainerID == "") || slices.ContainsFunc(signs.Interfaces, func(i containers.Interface) bool {
-		return i.Addr == h.Addr && i.Namespace != own && i.Name == cmp.Or(h.Active.IfName, i.Name)
+		return i.Addr == h.Addr && i.Namespace != own && !i.OnHost
 	})
 }
 

@@ -29,6 +29,9 @@ func TestDelKeepsWhatTheNextSandboxMayUse(t *testing.T) {
 			n.interfaces = []containers.Interface{{Addr: addr, Name: ifName, Namespace: namespace}}
 		}
 	}
+	isOnHost := func(n *wiredNode) {
+		n.interfaces = []containers.Interface{{Addr: addr, Name: "eth0", Namespace: 2, OnHost: true}}
+	}
 	isBlind := func(n *wiredNode) { n.machine.look = nil }
 	for name, tt := range map[string]struct {
 		sandbox, netns string // in the record, and in the DEL
@@ -40,11 +43,13 @@ func TestDelKeepsWhatTheNextSandboxMayUse(t *testing.T) {
 		"only its own sandbox is READY":     {netns: "1", node: runs("old")},
 		"the IP is in another namespace":    {netns: "1", node: isIn(2, "eth0"), isKept: true},
 		"the IP is in its own namespace":    {netns: "1", node: isIn(1, "eth0")},
-		"the IP is on another interface":    {netns: "1", node: isIn(2, "net1")},
+		"the IP is on another interface":    {netns: "1", node: isIn(2, "net1"), isKept: true},
+		"the IP is on the host":             {netns: "1", node: isOnHost},
 		"the DEL has no namespace":          {node: isIn(1, "eth0"), isKept: true},
 		"nobody can tell":                   {netns: "1", node: isBlind, isKept: true},
 		"restored, first DEL":               {sandbox: "old", netns: "1", node: runs("new")},
 		"restored, repeated DEL":            {sandbox: "old", node: runs("new"), isKept: true},
+		"restored, on another interface":    {sandbox: "old", node: isIn(2, "net1"), isKept: true},
 		"restored, nobody can tell":         {sandbox: "old", node: isBlind},
 		"restored, only the status tells":   {sandbox: "old", node: isBlind, isReported: true, isKept: true},
 		"restored, the IP is in no sandbox": {sandbox: "old", node: func(*wiredNode) {}, isReported: true},
