@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"time"
 
 	"go4.org/netipx"
 
@@ -34,11 +35,17 @@ type losses struct {
 	// nodes had addresses in deleted or replaced blocks. Their agents do not watch blocks. The value is
 	// an address in one such block.
 	nodes map[string]netip.Addr
-	// contested are reported addresses that are recorded for another owner, with the sequence of
-	// that record. They are compared again when the record changes, and instead of a release.
-	contested map[netip.Addr]uint64
+	// contested are reported addresses that are recorded for another owner. They are compared again
+	// when the record changes, and instead of a release.
+	contested map[netip.Addr]contest
 	// leaked has those of the contested records that a pass would have released.
 	leaked map[netip.Addr]Leak
+}
+
+// contest is about one record of an address that another pod reports.
+type contest struct {
+	seq   uint64    // of the record
+	since time.Time // by the clock of this process
 }
 
 func (l *losses) addRange(cidr netip.Prefix) {
@@ -72,11 +79,11 @@ func (s *State) watchBlock(c datastore.Change[netip.Prefix, block.Block]) {
 			}
 		}
 	}
-	for addr, seq := range s.losses.contested {
+	for addr, contest := range s.losses.contested {
 		if !cidr.Contains(addr) {
 			continue
 		}
-		if slot, _ := after.Slot(addr); slot.State != block.Allocated || slot.Seq != seq {
+		if slot, _ := after.Slot(addr); slot.State != block.Allocated || slot.Seq != contest.seq {
 			delete(s.losses.contested, addr)
 			s.losses.addAddr(addr)
 		}
@@ -136,7 +143,8 @@ func (s *State) heldAt(addr netip.Addr, pools []pool.Pool) *packedSlot {
 // missingRecord is a record that the watches have found missing.
 type missingRecord struct {
 	ipam.Booking
-	leakedFor Reason // why a pass would have released the record that the booking replaces, or ""
+	leakedFor    Reason        // why a pass would have released the record that the booking replaces, or ""
+	contestedFor time.Duration // since a comparison has first found that record
 }
 
 // hasEnded reports whether a pod has ended, by its presence and that of its node.
@@ -149,8 +157,9 @@ func hasEnded(node, pod Presence) bool {
 //
 // A booking replaces a record if [usage.Use.Displace] says so. An address that is recorded for another owner is noted
 // as contested.
-func (s *State) findUnrecorded(reported iter.Seq[ipam.Booking], wanted func(netip.Addr) bool, pools []pool.Pool, f Facts) (missing []missingRecord) {
-	maps.DeleteFunc(s.losses.contested, func(addr netip.Addr, _ uint64) bool { return wanted(addr) })
+func (s *State) findUnrecorded(reported iter.Seq[ipam.Booking], wanted func(netip.Addr) bool, pools []pool.Pool, f Facts, now time.Time) (missing []missingRecord) {
+	earlier := maps.Clone(s.losses.contested)
+	maps.DeleteFunc(s.losses.contested, func(addr netip.Addr, _ contest) bool { return wanted(addr) })
 	for booking := range reported {
 		if !wanted(booking.Addr) {
 			continue
@@ -178,11 +187,15 @@ func (s *State) findUnrecorded(reported iter.Seq[ipam.Booking], wanted func(neti
 		}
 		// The last report of a silent node may be older than the pod that the address is retained for.
 		u.IsGuess = u.IsGuess || (slot.Retained() && f.Node(u.Owner.Node) == Silent)
+		c, wasContested := earlier[booking.Addr]
+		if !wasContested || c.seq != record.seq {
+			c = contest{record.seq, now}
+		}
+		s.losses.contested[booking.Addr] = c
 		if _, displaces := u.Displace(slot, facts); displaces {
 			booking.Replaces = record.seq
-			missing = append(missing, missingRecord{booking, leak.Reason})
+			missing = append(missing, missingRecord{booking, leak.Reason, now.Sub(c.since)})
 		}
-		s.losses.contested[booking.Addr] = record.seq
 	}
 	maps.DeleteFunc(s.losses.leaked, func(addr netip.Addr, _ Leak) bool { return wanted(addr) })
 	return missing

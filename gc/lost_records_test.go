@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"maps"
 	"net/netip"
 	"slices"
 	"testing"
@@ -57,7 +58,7 @@ func TestWhichRecordAReportReplaces(t *testing.T) {
 		s := NewState()
 		putBlocks(t, s, "b1", allocated{Slot: tunnelSlot()}, allocated{Slot: tt.slot})
 		reported := slices.Values([]ipam.Booking{heirOf(addrAt(1), tt.reporter), heirOf(addrAt(2), tt.reporter)})
-		got := s.findUnrecorded(reported, func(a netip.Addr) bool { return a == addrAt(1) }, pools, tt.facts)
+		got := s.findUnrecorded(reported, func(a netip.Addr) bool { return a == addrAt(1) }, pools, tt.facts, epoch)
 		if tt.want != (len(got) > 0) || (tt.want && (len(got) != 1 || got[0].Replaces != 2)) {
 			t.Errorf("%s: %+v", name, got)
 		}
@@ -69,7 +70,7 @@ func TestReportReplacesAStranger(t *testing.T) {
 	pools := []pool.Pool{{Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/16"), BlockSize: 24}}}
 	s, report := NewState(), heirOf(addrAt(0), block.Workload)
 	putBlocks(t, s, "b1", allocated{Slot: block.Slot{State: block.Allocated, Type: block.Foreign, Handle: "foreign.10.0.0.0"}})
-	if got := s.findUnrecorded(slices.Values([]ipam.Booking{report}), netip.Addr.IsValid, pools, same{Present, Present}); !slices.Equal(got, []missingRecord{{Booking: report}}) {
+	if got := s.findUnrecorded(slices.Values([]ipam.Booking{report}), netip.Addr.IsValid, pools, same{Present, Present}, epoch); !slices.Equal(got, []missingRecord{{Booking: report}}) {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -112,7 +113,7 @@ func TestUncertainReportWaitsForTheLeak(t *testing.T) {
 	report.IsUncertain = true
 	for _, passed := range []time.Duration{0, time.Minute, time.Hour} {
 		plan, _ := s.Scan(facts, epoch.Add(passed))
-		got := s.findUnrecorded(slices.Values([]ipam.Booking{report}), netip.Addr.IsValid, pools, facts)
+		got := s.findUnrecorded(slices.Values([]ipam.Booking{report}), netip.Addr.IsValid, pools, facts, epoch)
 		if len(plan.Leaks) > 0 || (len(got) > 0) != (passed == time.Hour) {
 			t.Errorf("after %s: releases %v, bookings %v", passed, plan.Leaks, got)
 		}
@@ -127,7 +128,7 @@ func TestLeakOfAnEarlierRecordReplacesNothing(t *testing.T) {
 	present := s.heldAt(report.Addr, pools).seq
 	for seq, want := range map[uint64]int{present: 1, present - 1: 0} {
 		s.losses.leaked[report.Addr] = Leak{Slot: block.Slot{Seq: seq}, Reason: OwnerHasAnother}
-		got := s.findUnrecorded(slices.Values([]ipam.Booking{report}), netip.Addr.IsValid, pools, same{Present, Unreported})
+		got := s.findUnrecorded(slices.Values([]ipam.Booking{report}), netip.Addr.IsValid, pools, same{Present, Unreported}, epoch)
 		if len(got) != want || (want > 0 && got[0].leakedFor != OwnerHasAnother) {
 			t.Errorf("after the leak of record %d: %+v", seq, got)
 		}
@@ -141,7 +142,7 @@ func TestReportOfASilentNodeReplacesTheRecordOfAnEndedPod(t *testing.T) {
 	report.Owner.Node = string(facts)
 	putBlocks(t, s, "b1", allocated{Slot: podSlot("c1")})
 	record := s.heldAt(report.Addr, pools).slot()
-	got := s.findUnrecorded(slices.Values([]ipam.Booking{report}), netip.Addr.IsValid, pools, facts)
+	got := s.findUnrecorded(slices.Values([]ipam.Booking{report}), netip.Addr.IsValid, pools, facts, epoch)
 	if len(got) != 1 || !got[0].mayReplace(record, cachedLookup(facts), record.Since.Add(time.Hour)) {
 		t.Errorf("the record stays: %+v", got)
 	}
@@ -165,12 +166,14 @@ func TestReplacementIsConfirmed(t *testing.T) {
 	for name, tt := range map[string]struct {
 		live      script
 		leakedFor Reason
-		isYoung   bool
+		isYoung   bool // by its time stamp, if the clocks differ as much as they may
+		waited    time.Duration
 		broken    string
 		want      error
 	}{
 		"the pod has ended":                {live: script{node: Present, pod: Absent}},
 		"the report may be older":          {live: script{node: Present, pod: Absent}, isYoung: true, want: ipam.ErrAddressInUse},
+		"the same, a minute later":         {live: script{node: Present, pod: Absent}, isYoung: true, waited: silentAfter},
 		"the same, but the IP has leaked":  {live: script{node: Present, pod: Absent}, isYoung: true, leakedFor: OwnerGone},
 		"the pod was taken for gone":       {live: script{node: Present, pod: Unreported}, leakedFor: OwnerGone, want: ipam.ErrAddressInUse},
 		"the pod has a newer IP":           {live: script{node: Silent, pod: Unreported}, leakedFor: OwnerHasAnother},
@@ -187,6 +190,7 @@ func TestReplacementIsConfirmed(t *testing.T) {
 		g.pool("v4", "10.0.0.0/24", 28)
 		booking := heirOf(g.ledger[g.run("node-a", "web").PodUID][0], block.Workload)
 		booking.Replaces = g.slot(booking.Addr).Seq
+		g.clock.SetTime(g.clock.Now().Add(maxClockSkew))
 		if !tt.isYoung {
 			g.clock.SetTime(g.clock.Now().Add(silentAfter))
 		}
@@ -202,11 +206,32 @@ func TestReplacementIsConfirmed(t *testing.T) {
 			return nil
 		})
 		r := NewRunner(Options{Store: s, Client: ipam.New(s, ipam.Options{Clock: g.clock}), Clock: g.clock, Live: tt.live})
-		err := errors.Join(r.recordMissing(t.Context(), []missingRecord{{booking, tt.leakedFor}})...)
+		err := errors.Join(r.recordMissing(t.Context(), []missingRecord{{booking, tt.leakedFor, tt.waited}})...)
 		if got := g.slot(booking.Addr).Active.Pod; !errors.Is(err, tt.want) || (got == "heir") != (tt.want == nil) {
 			t.Errorf("%s: %v, and the IP is recorded for %s", name, err, got)
 		}
 	}
+}
+
+// The wait for a young record lasts from comparison to comparison, and starts again for another record (INV-2).
+func TestEachContestedRecordHasItsOwnWait(t *testing.T) {
+	c := &guest{cluster: newCluster(t)}
+	c.pool("v4", "10.0.0.0/24", 28)
+	addr := c.ledger[c.run("node-a", "web").PodUID][0]
+	reports := slices.Values([]ipam.Booking{heirOf(addr, block.Workload)})
+	wantWait := func(at, want time.Duration) {
+		t.Helper()
+		c.hear()
+		got := c.state.findUnrecorded(reports, netip.Addr.IsValid, slices.Collect(maps.Values(c.state.pools.items)), same{Present, Absent}, epoch.Add(at))
+		if len(got) != 1 || got[0].contestedFor != want {
+			t.Errorf("after %v the missing records are %+v, want one that has waited for %v", at, got, want)
+		}
+	}
+	wantWait(0, 0)
+	wantWait(time.Minute, time.Minute)
+	_, err := c.client().SetOwner(t.Context(), addr, block.OwnerUpdate{Active: &block.Owner{Namespace: "shop", Pod: "next", PodUID: "next", Node: "node-a"}}, block.OwnerPrecondition{Seq: c.slot(addr).Seq})
+	c.must(err)
+	wantWait(2*time.Minute, 0)
 }
 
 // Each sign of a loss leads to a comparison, or an IP in use could be allocated again (INV-1). Nothing else does,
@@ -237,8 +262,8 @@ func TestSignsOfALoss(t *testing.T) {
 	contested := func(seqDelta uint64) func(*State, block.Block) {
 		return func(s *State, b block.Block) {
 			slot, _ := b.Slot(addrAt(0))
-			s.losses.contested[addrAt(0)] = slot.Seq - seqDelta
-			s.losses.contested[addrAt(256)] = 1 // in another block
+			s.losses.contested[addrAt(0)] = contest{seq: slot.Seq - seqDelta}
+			s.losses.contested[addrAt(256)] = contest{seq: 1} // in another block
 			written("", 1)(s, b)
 		}
 	}
@@ -285,7 +310,7 @@ func TestSignsOfALoss(t *testing.T) {
 func TestContestedAddressIsNotPlanned(t *testing.T) {
 	s := NewState()
 	putBlocks(t, s, "b1", allocated{Slot: podSlot("c1")})
-	s.losses.contested[addrAt(0)] = 1
+	s.losses.contested[addrAt(0)] = contest{seq: 1}
 	if plan, _ := s.Scan(same{Absent, Absent}, epoch); len(plan.Leaks) > 0 || fmt.Sprint(s.losses.ranges) != "[10.0.0.0/32]" {
 		t.Errorf("releases %v, and compares %v", leakedOf(plan), s.losses.ranges)
 	}

@@ -23,8 +23,12 @@ import (
 
 const opRestore = "record the addresses of running pods"
 
-// silentAfter is the time after which Kubernetes has noticed that a kubelet reports nothing.
-const silentAfter = time.Minute
+const (
+	// silentAfter is the time after which Kubernetes has noticed that a kubelet reports nothing.
+	silentAfter = time.Minute
+	// maxClockSkew limits how much the clocks of the API servers differ. They stamp the records.
+	maxClockSkew = 10 * time.Minute
+)
 
 // restoreRecords compares the store with the pods after each sign of a loss, until ctx ends. It does not
 // wait for a pass, because another node can acquire a lost block at any moment.
@@ -107,7 +111,7 @@ func (r *Runner) compareLosses(ctx context.Context, due losses, pools []pool.Poo
 	var unrouted []string
 	var toTouch []datastore.AffinityKey
 	r.withState(ctx, func(s *State) {
-		missing = s.findUnrecorded(reported, ranges.Contains, pools, r.Facts)
+		missing = s.findUnrecorded(reported, ranges.Contains, pools, r.Facts, time.Now())
 		unrouted = s.findUnroutedNodes(ranges.OverlapsPrefix, r.Facts)
 		for _, k := range missing {
 			due.nodes[k.Owner.Node] = k.Addr
@@ -182,7 +186,8 @@ func (m missingRecord) mayReplace(s block.Slot, live owner.Lookup, now time.Time
 		return hasEnded(node, pod) || (pod == Unreported && m.leakedFor == OwnerHasAnother)
 	}
 	// A young record is from no backup. Its kubelet may have failed unnoticed, with an old report and a running pod.
-	return hasEnded(node, pod) && now.Sub(s.Since) >= silentAfter
+	leastAge := max(m.contestedFor, now.Sub(s.Since)-maxClockSkew)
+	return hasEnded(node, pod) && leastAge >= silentAfter
 }
 
 // touchAffinity writes an affinity without a change, which makes the agents of its node and of the block's borrowers read their blocks.

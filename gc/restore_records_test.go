@@ -197,7 +197,7 @@ func TestLostRecordsAreRestored(t *testing.T) {
 					reused := c.run("node-a", "old")
 					c.run("node-a", "a1")
 					backup := c.mem.Snapshot()
-					after(silentAfter)
+					after(maxClockSkew + silentAfter)
 					c.end("old")
 					c.run("node-a", "heir", reused)
 					c.run("node-a", "a2")
