@@ -182,11 +182,11 @@ func (s *State) findUnrecorded(reported iter.Seq[ipam.Booking], wanted func(neti
 			leak = Leak{} // it was an earlier record
 		}
 		facts := usage.Facts{
-			HavePodsEnded: owner.EndsWithPod(holder.Type) && hasEnded(f.Node(holder.Node), f.Owners(holder)[0]),
+			HavePodsEnded: owner.IsPod(holder.Type) && hasEnded(f.Node(holder.Node), f.Owners(holder)[0]),
 			HasLeaked:     leak.Reason != "",
 		}
-		// The last report of a silent node may be older than the pod that the address is retained for.
-		u.IsGuess = u.IsGuess || (slot.Retained() && f.Node(u.Owner.Node) == Silent)
+		// The last report of a silent node may be older than the sticky pod in the record.
+		u.IsGuess = u.IsGuess || (slot.IsSticky() && f.Node(u.Owner.Node) == Silent)
 		c, wasContested := earlier[booking.Addr]
 		if !wasContested || c.seq != record.seq {
 			c = contest{record.seq, now}

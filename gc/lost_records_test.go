@@ -33,7 +33,7 @@ func isRetained(s *block.Slot) {
 	s.Active.Node, s.Active.ContainerID = "", ""
 }
 
-// A report displaces only a retained record, or that of an ordinary pod that has certainly ended (INV-1, INV-2).
+// A report displaces only a retained record, or that of a pod that has certainly ended (INV-1, INV-2).
 func TestWhichRecordAReportReplaces(t *testing.T) {
 	pools := []pool.Pool{{Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/16"), BlockSize: 24}}}
 	for name, tt := range map[string]struct {
@@ -46,7 +46,8 @@ func TestWhichRecordAReportReplaces(t *testing.T) {
 		"the pod runs":                 {podSlot("c1"), same{Present, Present}, block.Workload, false},
 		"the pod is unknown":           {podSlot("c1"), same{Present, Unknown}, block.Workload, false},
 		"its node is silent":           {podSlot("c1"), same{Silent, Absent}, block.Workload, false},
-		"the IP is sticky":             {podSlot("c1", isSticky), same{Present, Absent}, block.Workload, false},
+		"the IP is sticky":             {podSlot("c1", isSticky), same{Present, Absent}, block.Workload, true},
+		"its sticky pod runs":          {podSlot("c1", isSticky), same{Present, Present}, block.Workload, false},
 		"the IP is retained":           {podSlot("c1", isRetained), same{Present, Present}, block.Workload, true},
 		"the same, for the pod's name": {podSlot("c1", isRetained, func(s *block.Slot) { s.Active.Namespace, s.Active.Pod = "shop", "heir" }), same{Present, Present}, block.Workload, false},
 		"the same, on a silent node":   {podSlot("c1", isRetained), same{Silent, Present}, block.Workload, false},
@@ -145,6 +146,37 @@ func TestReportOfASilentNodeReplacesTheRecordOfAnEndedPod(t *testing.T) {
 	got := s.findUnrecorded(slices.Values([]ipam.Booking{report}), netip.Addr.IsValid, pools, facts, epoch)
 	if len(got) != 1 || !got[0].mayReplace(record, cachedLookup(facts), record.Since.Add(time.Hour)) {
 		t.Errorf("the record stays: %+v", got)
+	}
+}
+
+// If the record of an ended sticky pod were retained first, the next pod could take the IP before the reporter (INV-1).
+func TestStickyRecordIsReplacedBeforeItIsRetained(t *testing.T) {
+	pools := []pool.Pool{{Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/16"), BlockSize: 24}}}
+	s, report := NewState(), heirOf(addrAt(0), block.Workload)
+	report.Owner.Node = "node-b"
+	putBlocks(t, s, "b1", allocated{Slot: podSlot("c1", isSticky)})
+	if got := s.findUnrecorded(slices.Values([]ipam.Booking{report}), netip.Addr.IsValid, pools, silentNode("node-b"), epoch); len(got) > 0 {
+		t.Errorf("the report of a silent node replaces the record: %+v", got)
+	}
+	record := s.heldAt(report.Addr, pools).slot()
+	for name, tt := range map[string]struct {
+		reporter, sticky Presence
+		want             bool
+	}{
+		"the sticky pod has ended":    {Present, Absent, true},
+		"the sticky pod runs":         {Present, Present, false},
+		"the reporter has another IP": {Unreported, Absent, false},
+	} {
+		live := cachedLookup(same{Present, tt.sticky})
+		live.Owner = func(h Holder) Presence {
+			if h.Pod == report.Owner.Pod {
+				return tt.reporter
+			}
+			return tt.sticky
+		}
+		if got := (missingRecord{Booking: report}).mayReplace(record, live, record.Since.Add(time.Hour)); got != tt.want {
+			t.Errorf("%s: may replace: %t", name, got)
+		}
 	}
 }
 

@@ -175,8 +175,11 @@ func (r *Runner) confirmReplacement(ctx context.Context, m missingRecord) error 
 
 // mayReplace reports whether m may replace the record s. live has the pods and nodes.
 func (m missingRecord) mayReplace(s block.Slot, live owner.Lookup, now time.Time) bool {
-	if s.Retained() { // no pod has the address by its record, so only the report can be wrong
-		return live.Owner(Holder{Type: m.Type, Owner: m.Owner, Addr: m.Addr}) == Present && live.Node(m.Owner.Node) != Silent
+	if s.IsSticky() { // a wrong report would take the address from the next pod
+		isReported := live.Owner(Holder{Type: m.Type, Owner: m.Owner, Addr: m.Addr}) == Present && live.Node(m.Owner.Node) != Silent
+		if !isReported || s.Retained() {
+			return isReported
+		}
 	}
 	pod, node := live.Owner(HolderOf(m.Addr, s)), Unknown
 	if s.Active.Node != "" {

@@ -246,6 +246,15 @@ func (w *world) expectSticky(p pod) {
 	}
 }
 
+// expectRecorded fails unless each address in use is recorded for its pod.
+func (w *world) expectRecorded() {
+	for _, u := range w.ledger.uses {
+		if s := w.ledger.records[u.at]; !u.isRecordedIn(s) {
+			w.fail(unrecorded, u.at.addr.String(), "%s has %s, which is %s", u.sandbox, u.at, describe(s))
+		}
+	}
+}
+
 // checkSubnet fails if a node has got an address outside the block of its first one, or in that of another node. A node
 // whose records were lost while it was idle cannot know its block.
 func (w *world) checkSubnet(node string, addr netip.Addr) {

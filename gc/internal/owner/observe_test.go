@@ -157,11 +157,11 @@ func TestUnitOf(t *testing.T) {
 
 // The collector chooses its rule by these answers. A record that names no owner is judged as its whole handle.
 func TestKindOfARecord(t *testing.T) {
-	type answers struct{ isPod, endsWithPod, outlives, canLackNode, isTunnel, isReserved, hasClaim bool }
+	type answers struct{ isPod, outlives, canLackNode, isTunnel, isReserved, hasClaim bool }
 	named := block.Owner{Namespace: "shop", IfName: "eth0", VMUID: "vm-1", Keeper: block.NewKeeper(block.ClaimKind, "c"), SharingKey: "k"}
 	for of, want := range map[block.Type]answers{
-		block.Workload:        {isPod: true, endsWithPod: true},
-		block.DRA:             {isPod: true, endsWithPod: true},
+		block.Workload:        {isPod: true},
+		block.DRA:             {isPod: true},
 		block.Sticky:          {isPod: true, outlives: true, canLackNode: true, hasClaim: true},
 		block.VM:              {outlives: true, canLackNode: true, hasClaim: true},
 		block.LoadBalancer:    {canLackNode: true},
@@ -171,7 +171,7 @@ func TestKindOfARecord(t *testing.T) {
 	} {
 		s := block.Slot{State: block.Allocated, Type: of, Handle: "h", Active: named}
 		_, hasClaim := IPAMClaimOf(addr, &s)
-		if got := (answers{IsPod(of), EndsWithPod(of), Outlives(s), CanLackNode(&s), IsTunnel(of), IsHostReservation(of), hasClaim}); got != want {
+		if got := (answers{IsPod(of), Outlives(s), CanLackNode(&s), IsTunnel(of), IsHostReservation(of), hasClaim}); got != want {
 			t.Errorf("%s: %+v, want %+v", of, got, want)
 		}
 		if s.Active = (block.Owner{IfName: "eth0"}); Outlives(s) || CanLackNode(&s) || UnitOf(s) != (Unit{Handle: "h"}) {

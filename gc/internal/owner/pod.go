@@ -12,6 +12,3 @@ var pod = Kind{Noun: ipam.OwnerPod}
 
 // IsPod reports whether the owner of this type of allocation is looked up among the pods.
 func IsPod(t block.Type) bool { return KindOf(t).Noun == ipam.OwnerPod }
-
-// EndsWithPod reports whether an address of this type has no owner any more once its pod has ended.
-func EndsWithPod(t block.Type) bool { return IsPod(t) && !KindOf(t).OutlivesPod() }
