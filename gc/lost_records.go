@@ -42,6 +42,9 @@ type losses struct {
 	leaked map[netip.Addr]Leak
 }
 
+// silentAfter is the time after which Kubernetes has noticed that a kubelet reports nothing.
+const silentAfter = time.Minute
+
 // contest is about one record of an address that another pod reports.
 type contest struct {
 	seq   uint64    // of the record
@@ -143,8 +146,10 @@ func (s *State) heldAt(addr netip.Addr, pools []pool.Pool) *packedSlot {
 // missingRecord is a record that the watches have found missing.
 type missingRecord struct {
 	ipam.Booking
-	leakedFor    Reason        // why a pass would have released the record that the booking replaces, or ""
-	contestedFor time.Duration // since a comparison has first found that record
+	leakedFor Reason // why a pass would have released the record that the booking replaces, or ""
+	// mustWait says that a kubelet may have failed unnoticed. Then the report may be old, and a pod that reports
+	// nothing or was deleted by force may have the address.
+	mustWait bool
 }
 
 // hasEnded reports whether a pod has ended, by its presence and that of its node.
@@ -194,11 +199,33 @@ func (s *State) findUnrecorded(reported iter.Seq[ipam.Booking], wanted func(neti
 		s.losses.contested[booking.Addr] = c
 		if _, displaces := u.Displace(slot, facts); displaces {
 			booking.Replaces = record.seq
-			missing = append(missing, missingRecord{booking, leak.Reason, now.Sub(c.since)})
+			isUrgent := facts.HasLeaked || slot.Retained() // the address could go to a further pod
+			missing = append(missing, missingRecord{booking, leak.Reason, !isUrgent && now.Sub(c.since) < silentAfter})
 		}
 	}
 	maps.DeleteFunc(s.losses.leaked, func(addr netip.Addr, _ Leak) bool { return wanted(addr) })
 	return missing
+}
+
+// noteReportedSuspects has the suspects compared that another pod reports. A report that was late for the last
+// comparison then still prevents the release.
+func (p *pass) noteReportedSuspects() {
+	reports, ok := p.facts.(ReportFacts)
+	if !ok || len(p.suspects) == 0 {
+		return
+	}
+	recordedPods := make(map[netip.Addr]string, len(p.suspects))
+	for _, l := range p.suspects {
+		if _, isContested := p.state.losses.contested[l.Addr]; !isContested && l.Verdict == Candidate {
+			recordedPods[l.Addr] = l.Slot.Active.PodUID
+		}
+	}
+	holders, _ := reports.Reported(func(addr netip.Addr) bool { _, isSuspect := recordedPods[addr]; return isSuspect })
+	for h := range holders {
+		if uid, isSuspect := recordedPods[h.Addr]; isSuspect && h.PodUID != uid {
+			p.state.losses.addAddr(h.Addr)
+		}
+	}
 }
 
 // findUnroutedNodes returns the nodes that have a wanted block in use, but no confirmed affinity for it. It leaves

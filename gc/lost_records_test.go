@@ -60,7 +60,7 @@ func TestWhichRecordAReportReplaces(t *testing.T) {
 		putBlocks(t, s, "b1", allocated{Slot: tunnelSlot()}, allocated{Slot: tt.slot})
 		reported := slices.Values([]ipam.Booking{heirOf(addrAt(1), tt.reporter), heirOf(addrAt(2), tt.reporter)})
 		got := s.findUnrecorded(reported, func(a netip.Addr) bool { return a == addrAt(1) }, pools, tt.facts, epoch)
-		if tt.want != (len(got) > 0) || (tt.want && (len(got) != 1 || got[0].Replaces != 2)) {
+		if tt.want != (len(got) > 0) || (tt.want && (len(got) != 1 || got[0].Replaces != 2 || got[0].mustWait == tt.slot.Retained())) {
 			t.Errorf("%s: %+v", name, got)
 		}
 	}
@@ -130,7 +130,7 @@ func TestLeakOfAnEarlierRecordReplacesNothing(t *testing.T) {
 	for seq, want := range map[uint64]int{present: 1, present - 1: 0} {
 		s.losses.leaked[report.Addr] = Leak{Slot: block.Slot{Seq: seq}, Reason: OwnerHasAnother}
 		got := s.findUnrecorded(slices.Values([]ipam.Booking{report}), netip.Addr.IsValid, pools, same{Present, Unreported}, epoch)
-		if len(got) != want || (want > 0 && got[0].leakedFor != OwnerHasAnother) {
+		if len(got) != want || (want > 0 && (got[0].leakedFor != OwnerHasAnother || got[0].mustWait)) {
 			t.Errorf("after the leak of record %d: %+v", seq, got)
 		}
 	}
@@ -144,7 +144,7 @@ func TestReportOfASilentNodeReplacesTheRecordOfAnEndedPod(t *testing.T) {
 	putBlocks(t, s, "b1", allocated{Slot: podSlot("c1")})
 	record := s.heldAt(report.Addr, pools).slot()
 	got := s.findUnrecorded(slices.Values([]ipam.Booking{report}), netip.Addr.IsValid, pools, facts, epoch)
-	if len(got) != 1 || !got[0].mayReplace(record, cachedLookup(facts), record.Since.Add(time.Hour)) {
+	if len(got) != 1 || !got[0].mayReplace(record, cachedLookup(facts)) {
 		t.Errorf("the record stays: %+v", got)
 	}
 }
@@ -174,7 +174,7 @@ func TestStickyRecordIsReplacedBeforeItIsRetained(t *testing.T) {
 			}
 			return tt.sticky
 		}
-		if got := (missingRecord{Booking: report}).mayReplace(record, live, record.Since.Add(time.Hour)); got != tt.want {
+		if got := (missingRecord{Booking: report}).mayReplace(record, live); got != tt.want {
 			t.Errorf("%s: may replace: %t", name, got)
 		}
 	}
@@ -198,15 +198,11 @@ func TestReplacementIsConfirmed(t *testing.T) {
 	for name, tt := range map[string]struct {
 		live      script
 		leakedFor Reason
-		isYoung   bool // by its time stamp, if the clocks differ as much as they may
-		waited    time.Duration
 		broken    string
 		want      error
 	}{
 		"the pod has ended":                {live: script{node: Present, pod: Absent}},
-		"the report may be older":          {live: script{node: Present, pod: Absent}, isYoung: true, want: ipam.ErrAddressInUse},
-		"the same, a minute later":         {live: script{node: Present, pod: Absent}, isYoung: true, waited: silentAfter},
-		"the same, but the IP has leaked":  {live: script{node: Present, pod: Absent}, isYoung: true, leakedFor: OwnerGone},
+		"the IP has leaked":                {live: script{node: Present, pod: Absent}, leakedFor: OwnerGone},
 		"the pod was taken for gone":       {live: script{node: Present, pod: Unreported}, leakedFor: OwnerGone, want: ipam.ErrAddressInUse},
 		"the pod has a newer IP":           {live: script{node: Silent, pod: Unreported}, leakedFor: OwnerHasAnother},
 		"the pod's other IP may be older":  {live: script{node: Present, pod: Unreported}, want: ipam.ErrAddressInUse},
@@ -222,10 +218,6 @@ func TestReplacementIsConfirmed(t *testing.T) {
 		g.pool("v4", "10.0.0.0/24", 28)
 		booking := heirOf(g.ledger[g.run("node-a", "web").PodUID][0], block.Workload)
 		booking.Replaces = g.slot(booking.Addr).Seq
-		g.clock.SetTime(g.clock.Now().Add(maxClockSkew))
-		if !tt.isYoung {
-			g.clock.SetTime(g.clock.Now().Add(silentAfter))
-		}
 		s, faults := g.mem.Client("collector")
 		calls := 0
 		faults.Hook(func(_ context.Context, op memstore.Op) error {
@@ -238,32 +230,33 @@ func TestReplacementIsConfirmed(t *testing.T) {
 			return nil
 		})
 		r := NewRunner(Options{Store: s, Client: ipam.New(s, ipam.Options{Clock: g.clock}), Clock: g.clock, Live: tt.live})
-		err := errors.Join(r.recordMissing(t.Context(), []missingRecord{{booking, tt.leakedFor, tt.waited}})...)
+		err := errors.Join(r.recordMissing(t.Context(), []missingRecord{{Booking: booking, leakedFor: tt.leakedFor}})...)
 		if got := g.slot(booking.Addr).Active.Pod; !errors.Is(err, tt.want) || (got == "heir") != (tt.want == nil) {
 			t.Errorf("%s: %v, and the IP is recorded for %s", name, err, got)
 		}
 	}
 }
 
-// The wait for a young record lasts from comparison to comparison, and starts again for another record (INV-2).
+// The wait for a record lasts from comparison to comparison, and starts again for another record (INV-2).
 func TestEachContestedRecordHasItsOwnWait(t *testing.T) {
 	c := &guest{cluster: newCluster(t)}
 	c.pool("v4", "10.0.0.0/24", 28)
 	addr := c.ledger[c.run("node-a", "web").PodUID][0]
 	reports := slices.Values([]ipam.Booking{heirOf(addr, block.Workload)})
-	wantWait := func(at, want time.Duration) {
+	wantWait := func(at time.Duration, want bool) {
 		t.Helper()
 		c.hear()
 		got := c.state.findUnrecorded(reports, netip.Addr.IsValid, slices.Collect(maps.Values(c.state.pools.items)), same{Present, Absent}, epoch.Add(at))
-		if len(got) != 1 || got[0].contestedFor != want {
-			t.Errorf("after %v the missing records are %+v, want one that has waited for %v", at, got, want)
+		if len(got) != 1 || got[0].mustWait != want {
+			t.Errorf("after %v the missing records are %+v, want one that must wait: %t", at, got, want)
 		}
 	}
-	wantWait(0, 0)
-	wantWait(time.Minute, time.Minute)
+	wantWait(0, true)
+	wantWait(time.Minute-1, true)
+	wantWait(time.Minute, false)
 	_, err := c.client().SetOwner(t.Context(), addr, block.OwnerUpdate{Active: &block.Owner{Namespace: "shop", Pod: "next", PodUID: "next", Node: "node-a"}}, block.OwnerPrecondition{Seq: c.slot(addr).Seq})
 	c.must(err)
-	wantWait(2*time.Minute, 0)
+	wantWait(2*time.Minute, true)
 }
 
 // Each sign of a loss leads to a comparison, or an IP in use could be allocated again (INV-1). Nothing else does,

@@ -23,13 +23,6 @@ import (
 
 const opRestore = "record the addresses of running pods"
 
-const (
-	// silentAfter is the time after which Kubernetes has noticed that a kubelet reports nothing.
-	silentAfter = time.Minute
-	// maxClockSkew limits how much the clocks of the API servers differ. They stamp the records.
-	maxClockSkew = 10 * time.Minute
-)
-
 // restoreRecords compares the store with the pods after each sign of a loss, until ctx ends. It does not
 // wait for a pass, because another node can acquire a lost block at any moment.
 func (r *Runner) restoreRecords(ctx context.Context) error {
@@ -118,7 +111,7 @@ func (r *Runner) compareLosses(ctx context.Context, due losses, pools []pool.Poo
 		}
 		toTouch = s.findAffinities(due.nodes)
 	})
-	errs := r.recordMissing(ctx, missing)
+	errs := r.recordMissing(ctx, r.postponeWaiting(ctx, missing))
 	for _, node := range unrouted {
 		errs = append(errs, r.Client.RepairHostAffinities(ctx, node))
 	}
@@ -126,6 +119,30 @@ func (r *Runner) compareLosses(ctx context.Context, due losses, pools []pool.Poo
 		errs = append(errs, r.touchAffinity(ctx, k))
 	}
 	return errors.Join(errs...)
+}
+
+// postponeWaiting returns the records that need not wait, and has the addresses of the others compared again later.
+func (r *Runner) postponeWaiting(ctx context.Context, missing []missingRecord) (ready []missingRecord) {
+	var waiting []netip.Addr
+	for _, m := range missing {
+		if m.mustWait {
+			waiting = append(waiting, m.Addr)
+		} else {
+			ready = append(ready, m)
+		}
+	}
+	if len(waiting) > 0 {
+		r.Log.InfoContext(ctx, "pods report addresses that are recorded for ended pods; the records are corrected after a wait",
+			"count", len(waiting), "addr", waiting[0], "wait", silentAfter)
+		time.AfterFunc(silentAfter, func() {
+			r.withState(ctx, func(s *State) {
+				for _, addr := range waiting {
+					s.losses.addAddr(addr)
+				}
+			})
+		})
+	}
+	return ready
 }
 
 // recordMissing records the bookings, and returns the errors after which another attempt can succeed. A booking that
@@ -166,7 +183,7 @@ func (r *Runner) confirmReplacement(ctx context.Context, m missingRecord) error 
 		return err
 	}
 	isConfirmed := false
-	err = newLiveReads(r.Live).withLookup(ctx, func(live owner.Lookup) { isConfirmed = m.mayReplace(found[0].Slot, live, r.Clock.Now()) })
+	err = newLiveReads(r.Live).withLookup(ctx, func(live owner.Lookup) { isConfirmed = m.mayReplace(found[0].Slot, live) })
 	if err == nil && !isConfirmed {
 		return fmt.Errorf("%s: %w", m.Addr, ipam.ErrAddressInUse)
 	}
@@ -174,7 +191,7 @@ func (r *Runner) confirmReplacement(ctx context.Context, m missingRecord) error 
 }
 
 // mayReplace reports whether m may replace the record s. live has the pods and nodes.
-func (m missingRecord) mayReplace(s block.Slot, live owner.Lookup, now time.Time) bool {
+func (m missingRecord) mayReplace(s block.Slot, live owner.Lookup) bool {
 	if s.IsSticky() { // a wrong report would take the address from the next pod
 		isReported := live.Owner(Holder{Type: m.Type, Owner: m.Owner, Addr: m.Addr}) == Present && live.Node(m.Owner.Node) != Silent
 		if !isReported || s.Retained() {
@@ -185,12 +202,7 @@ func (m missingRecord) mayReplace(s block.Slot, live owner.Lookup, now time.Time
 	if s.Active.Node != "" {
 		node = live.Node(s.Active.Node)
 	}
-	if m.leakedFor != "" {
-		return hasEnded(node, pod) || (pod == Unreported && m.leakedFor == OwnerHasAnother)
-	}
-	// A young record is from no backup. Its kubelet may have failed unnoticed, with an old report and a running pod.
-	leastAge := max(m.contestedFor, now.Sub(s.Since)-maxClockSkew)
-	return hasEnded(node, pod) && leastAge >= silentAfter
+	return hasEnded(node, pod) || (pod == Unreported && m.leakedFor == OwnerHasAnother)
 }
 
 // touchAffinity writes an affinity without a change, which makes the agents of its node and of the block's borrowers read their blocks.

@@ -188,7 +188,7 @@ func TestLostRecordsAreRestored(t *testing.T) {
 			deleteAll(c, c.store.Affinities)
 			deleteAll(c, c.store.Blocks)
 		},
-		"an older copy names a pod that has ended": func(c *reportingCluster, backup memstore.State) { c.mem.Restore(backup) },
+		"an older copy": func(c *reportingCluster, backup memstore.State) { c.mem.Restore(backup) },
 	} {
 		for _, restarts := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s, the collector restarts: %t", name, restarts), func(t *testing.T) {
@@ -196,9 +196,8 @@ func TestLostRecordsAreRestored(t *testing.T) {
 					c := newReportingCluster(t)
 					reused := c.run("node-a", "old")
 					c.run("node-a", "a1")
-					backup := c.mem.Snapshot()
-					after(maxClockSkew + silentAfter)
 					c.end("old")
+					backup := c.mem.Snapshot()
 					c.run("node-a", "heir", reused)
 					c.run("node-a", "a2")
 					c.run("node-b", "b1")
@@ -221,6 +220,31 @@ func TestLostRecordsAreRestored(t *testing.T) {
 			})
 		}
 	}
+}
+
+// However old a backup is, a kubelet may have failed just before the restore. The record of an ended pod therefore
+// stays for a minute (INV-2). The agents are told once, because each of them then lists its blocks.
+func TestRecordOfAnEndedPodIsReplacedAfterAWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newReportingCluster(t)
+		reused := c.run("node-a", "old")
+		backup := c.mem.Snapshot()
+		after(time.Hour)
+		c.end("old")
+		c.run("node-a", "heir", reused)
+		c.mem.Restore(backup)
+		after(5 * time.Second)
+		told := listAll(c, c.store.Affinities)[0].Rev
+		after(silentAfter - 10*time.Second)
+		if got, err := ipam.New(c.store, ipam.Options{}).AssignmentAttributes(t.Context(), reused); err != nil || got.Active.Pod != "old" {
+			t.Errorf("during the wait the record is %+v, %v", got, err)
+		}
+		if listAll(c, c.store.Affinities)[0].Rev != told {
+			t.Error("the agent was told again during the wait")
+		}
+		after(10 * time.Second)
+		c.wantRecorded()
+	})
 }
 
 // The pods have their addresses from another CNI plugin, whose DELs never reach Allod.
@@ -328,14 +352,23 @@ func TestContestedAddressPassesToItsOtherUser(t *testing.T) {
 
 // The recorded pod ends without a DEL, as after a wrong guess of its address space.
 func TestContestedAddressIsNeverFree(t *testing.T) {
-	for name, ended := range map[string][]string{"the other pod runs": {"first"}, "both have ended": {"first", "second"}} {
+	for name, tt := range map[string]struct {
+		ended      []string
+		isCompared bool // after the second pod has reported the address
+	}{
+		"the other pod runs":         {[]string{"first"}, true},
+		"the other pod reports late": {[]string{"first"}, false},
+		"both have ended":            {[]string{"first", "second"}, true},
+	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newReportingCluster(t)
 				addr := c.run("node-a", "first")
 				c.report("node-a", "second", addr)
-				c.stop()
-				c.startCollector()
+				if tt.isCompared {
+					c.stop()
+					c.startCollector()
+				}
 				var wasFree atomic.Bool
 				go func() {
 					for change, err := range c.store.Blocks.Watch(t.Context()) {
@@ -344,12 +377,12 @@ func TestContestedAddressIsNeverFree(t *testing.T) {
 						}
 					}
 				}()
-				for _, pod := range ended {
+				for _, pod := range tt.ended {
 					c.forget(pod)
 				}
 				after(time.Hour)
 				c.wantRecorded()
-				if want := len(ended) == 2; wasFree.Load() != want {
+				if want := len(tt.ended) == 2; wasFree.Load() != want {
 					t.Errorf("the address was free: %v, want %v", wasFree.Load(), want)
 				}
 			})
@@ -389,7 +422,7 @@ func TestOutdatedRecordOfADeviceIsReplaced(t *testing.T) {
 		c.must(client.RecordInUse(t.Context(), []ipam.Booking{{Addr: addr, Type: block.DRA, Handle: "dra.old", Owner: deviceOf("old")}})[0])
 		c.pods["heir"] = Holder{Type: block.DRA, Owner: deviceOf("heir"), Addr: addr}
 		c.startCollector()
-		after(silentAfter + 2*minPassInterval) // the record is new, so the comparison is repeated
+		after(silentAfter + time.Second)
 		if got, err := client.AssignmentAttributes(t.Context(), addr); err != nil || got.Active != deviceOf("heir") {
 			t.Errorf("the record is %+v, %v", got, err)
 		}

@@ -246,10 +246,13 @@ func (w *world) expectSticky(p pod) {
 	}
 }
 
-// expectRecorded fails unless each address in use is recorded for its pod.
-func (w *world) expectRecorded() {
+// expectRecorded fails unless a pod runs, and all its addresses are recorded for it.
+func (w *world) expectRecorded(p pod) {
+	if !w.isRunning(p) {
+		w.fail(setUp, p.name, "the script expects a pod that does not run")
+	}
 	for _, u := range w.ledger.uses {
-		if s := w.ledger.records[u.at]; !u.isRecordedIn(s) {
+		if s := w.ledger.records[u.at]; u.sandbox.pod.uid == p.uid && !u.isRecordedIn(s) {
 			w.fail(unrecorded, u.at.addr.String(), "%s has %s, which is %s", u.sandbox, u.at, describe(s))
 		}
 	}

@@ -221,7 +221,7 @@ var stepKinds = []stepKind{
 	}},
 	{"forge", 0, true, []argument{aPod, aPod}, func(w *world, a []string) { w.forge(w.objects.pods[a[0]], w.objects.pods[a[1]]) }},
 	{"expect-sticky", 0, false, []argument{aPod}, func(w *world, a []string) { w.expectSticky(w.objects.pods[a[0]]) }},
-	{"expect-recorded", 0, false, nil, func(w *world, _ []string) { w.expectRecorded() }},
+	{"expect-recorded", 0, false, []argument{aPod}, func(w *world, a []string) { w.expectRecorded(w.objects.pods[a[0]]) }},
 	{"split", 1, false, nil, func(w *world, _ []string) { w.split() }},
 }
 
