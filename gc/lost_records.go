@@ -12,6 +12,7 @@ import (
 	"go4.org/netipx"
 
 	"github.com/allod/allod/gc/internal/owner"
+	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -207,18 +208,18 @@ func (s *State) findUnrecorded(reported iter.Seq[ipam.Booking], wanted func(neti
 	return missing
 }
 
-// noteReportedSuspects has the suspects compared that another pod reports. A report that was late for the last
-// comparison then still prevents the release.
+// noteReportedSuspects has a rebuilt record compared before its release if another pod reports the address. That
+// report was late for the last comparison. Other records are no sign of a loss, so a forged report cannot get them.
 func (p *pass) noteReportedSuspects() {
-	reports, ok := p.facts.(ReportFacts)
-	if !ok || len(p.suspects) == 0 {
-		return
-	}
-	recordedPods := make(map[netip.Addr]string, len(p.suspects))
+	recordedPods := map[netip.Addr]string{}
 	for _, l := range p.suspects {
-		if _, isContested := p.state.losses.contested[l.Addr]; !isContested && l.Verdict == Candidate {
+		if _, isContested := p.state.losses.contested[l.Addr]; !isContested && l.Verdict == Candidate && rebuilt.Is(l.Slot) {
 			recordedPods[l.Addr] = l.Slot.Active.PodUID
 		}
+	}
+	reports, ok := p.facts.(ReportFacts)
+	if !ok || len(recordedPods) == 0 {
+		return
 	}
 	holders, _ := reports.Reported(func(addr netip.Addr) bool { _, isSuspect := recordedPods[addr]; return isSuspect })
 	for h := range holders {

@@ -352,23 +352,14 @@ func TestContestedAddressPassesToItsOtherUser(t *testing.T) {
 
 // The recorded pod ends without a DEL, as after a wrong guess of its address space.
 func TestContestedAddressIsNeverFree(t *testing.T) {
-	for name, tt := range map[string]struct {
-		ended      []string
-		isCompared bool // after the second pod has reported the address
-	}{
-		"the other pod runs":         {[]string{"first"}, true},
-		"the other pod reports late": {[]string{"first"}, false},
-		"both have ended":            {[]string{"first", "second"}, true},
-	} {
+	for name, ended := range map[string][]string{"the other pod runs": {"first"}, "both have ended": {"first", "second"}} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newReportingCluster(t)
 				addr := c.run("node-a", "first")
 				c.report("node-a", "second", addr)
-				if tt.isCompared {
-					c.stop()
-					c.startCollector()
-				}
+				c.stop()
+				c.startCollector()
 				var wasFree atomic.Bool
 				go func() {
 					for change, err := range c.store.Blocks.Watch(t.Context()) {
@@ -377,15 +368,37 @@ func TestContestedAddressIsNeverFree(t *testing.T) {
 						}
 					}
 				}()
-				for _, pod := range tt.ended {
+				for _, pod := range ended {
 					c.forget(pod)
 				}
 				after(time.Hour)
 				c.wantRecorded()
-				if want := len(tt.ended) == 2; wasFree.Load() != want {
+				if want := len(ended) == 2; wasFree.Load() != want {
 					t.Errorf("the address was free: %v, want %v", wasFree.Load(), want)
 				}
 			})
+		})
+	}
+}
+
+// A report that was late for the comparison gets a rebuilt record instead of its release (INV-2). Without a loss,
+// a report gets nothing, because it may be forged.
+func TestLateReportGetsOnlyARebuiltRecord(t *testing.T) {
+	for _, isLost := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newReportingCluster(t)
+			addr := c.run("node-a", "first")
+			if isLost {
+				deleteAll(c, c.store.Blocks)
+				after(time.Second)
+			}
+			c.report("node-a", "second", addr)
+			c.forget("first")
+			after(time.Hour)
+			if !isLost {
+				c.forget("second")
+			}
+			c.wantRecorded()
 		})
 	}
 }
