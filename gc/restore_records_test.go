@@ -181,6 +181,7 @@ func (c *reportingCluster) wantRecorded() {
 // No agent runs. Whatever is lost, the collector records the pods' addresses again without waiting for a
 // pass, and the pods' DELs release them.
 func TestLostRecordsAreRestored(t *testing.T) {
+	const olderCopy = "an older copy names a pod that has ended"
 	for name, lose := range map[string]func(*reportingCluster, memstore.State){
 		"blocks":     func(c *reportingCluster, _ memstore.State) { deleteAll(c, c.store.Blocks) },
 		"affinities": func(c *reportingCluster, _ memstore.State) { deleteAll(c, c.store.Affinities) },
@@ -188,7 +189,7 @@ func TestLostRecordsAreRestored(t *testing.T) {
 			deleteAll(c, c.store.Affinities)
 			deleteAll(c, c.store.Blocks)
 		},
-		"an older copy": func(c *reportingCluster, backup memstore.State) { c.mem.Restore(backup) },
+		olderCopy: func(c *reportingCluster, backup memstore.State) { c.mem.Restore(backup) },
 	} {
 		for _, restarts := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s, the collector restarts: %t", name, restarts), func(t *testing.T) {
@@ -196,8 +197,8 @@ func TestLostRecordsAreRestored(t *testing.T) {
 					c := newReportingCluster(t)
 					reused := c.run("node-a", "old")
 					c.run("node-a", "a1")
-					c.end("old")
 					backup := c.mem.Snapshot()
+					c.end("old")
 					c.run("node-a", "heir", reused)
 					c.run("node-a", "a2")
 					c.run("node-b", "b1")
@@ -209,6 +210,9 @@ func TestLostRecordsAreRestored(t *testing.T) {
 						c.startCollector()
 					}
 					after(time.Second)
+					if name == olderCopy {
+						after(silentAfter)
+					}
 					c.wantRecorded()
 					after(time.Hour)
 					c.wantRecorded()
