@@ -12,7 +12,6 @@ import (
 	"go4.org/netipx"
 
 	"github.com/allod/allod/gc/internal/owner"
-	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -32,7 +31,8 @@ type ReportFacts interface {
 // store with the pods. A pod's status is late, so a constant comparison would record addresses again
 // that a DEL or an operator has just released.
 type losses struct {
-	ranges []netip.Prefix // to compare
+	ranges  []netip.Prefix // to compare
+	hasSign bool           // some of the ranges come from a sign of a loss, and not from a single report or record
 	// nodes had addresses in deleted or replaced blocks. Their agents do not watch blocks. The value is
 	// an address in one such block.
 	nodes map[string]netip.Addr
@@ -41,6 +41,8 @@ type losses struct {
 	contested map[netip.Addr]contest
 	// leaked has those of the contested records that a pass would have released.
 	leaked map[netip.Addr]Leak
+	// released has the times at which pods have given up addresses since the last sign of a loss in their range.
+	released map[podAddress]time.Time
 }
 
 // silentAfter is the time after which Kubernetes has noticed that a kubelet reports nothing.
@@ -50,6 +52,13 @@ const silentAfter = time.Minute
 type contest struct {
 	seq   uint64    // of the record
 	since time.Time // by the clock of this process
+}
+
+// noteSign notes a sign that a range has lost records. The loss may have undone an allocation that followed a release.
+func (l *losses) noteSign(cidr netip.Prefix) {
+	l.addRange(cidr)
+	l.hasSign = true
+	maps.DeleteFunc(l.released, func(k podAddress, _ time.Time) bool { return cidr.Contains(k.addr) })
 }
 
 func (l *losses) addRange(cidr netip.Prefix) {
@@ -62,8 +71,8 @@ func (l *losses) addAddr(addr netip.Addr) { l.addRange(netip.PrefixFrom(addr, ad
 
 // addAllRanges is for a watch that has started again. Anything may have happened while it was broken.
 func (l *losses) addAllRanges() {
-	l.addRange(netip.PrefixFrom(netip.IPv4Unspecified(), 0))
-	l.addRange(netip.PrefixFrom(netip.IPv6Unspecified(), 0))
+	l.noteSign(netip.PrefixFrom(netip.IPv4Unspecified(), 0))
+	l.noteSign(netip.PrefixFrom(netip.IPv6Unspecified(), 0))
 }
 
 // watchBlock calls ApplyBlock, and first notes the ranges that must be compared with the pods: all ranges after the
@@ -77,10 +86,12 @@ func (s *State) watchBlock(c datastore.Change[netip.Prefix, block.Block]) {
 	if before != nil && !before.vacant {
 		isReplaced := before.uid != c.Entry.UID || after.Seq < before.seq // by a new block, or by an older copy
 		if c.Kind == datastore.Deleted || isReplaced {
-			s.losses.addRange(cidr)
+			s.losses.noteSign(cidr)
 			for i := range before.held {
 				s.losses.nodes[before.held[i].slot().Active.Node] = cidr.Addr()
 			}
+		} else {
+			s.losses.noteReleases(before, after, time.Now())
 		}
 	}
 	for addr, contest := range s.losses.contested {
@@ -101,7 +112,7 @@ func (s *State) watchAffinity(c datastore.Change[datastore.AffinityKey, datastor
 	case c.Kind == datastore.Synced:
 		s.losses.addAllRanges()
 	case c.Kind == datastore.Deleted && c.Entry.Value.State == datastore.Confirmed:
-		s.losses.addRange(c.Entry.Key.CIDR)
+		s.losses.noteSign(c.Entry.Key.CIDR)
 	}
 	s.ApplyAffinity(c)
 }
@@ -115,7 +126,7 @@ func (s *State) watchPool(c datastore.Change[string, pool.Pool]) {
 	isNew := before.UID != after.UID || before.Status.ObservedGeneration == 0
 	hasNewGateway := before.Spec.Gateway != after.Spec.Gateway
 	if c.Kind == datastore.Put && (isNew || hasNewGateway) && after.Status.ObservedGeneration != 0 {
-		s.losses.addRange(after.Spec.CIDR)
+		s.losses.noteSign(after.Spec.CIDR)
 	}
 	if c.Kind == datastore.Put && !isNew {
 		var added netipx.IPSetBuilder
@@ -123,7 +134,7 @@ func (s *State) watchPool(c datastore.Change[string, pool.Pool]) {
 		added.RemovePrefix(before.Spec.CIDR)
 		set, _ := added.IPSet() // an invalid CIDR adds nothing
 		for _, cidr := range set.Prefixes() {
-			s.losses.addRange(cidr)
+			s.losses.noteSign(cidr)
 		}
 	}
 	s.ApplyPool(c)
@@ -206,27 +217,6 @@ func (s *State) findUnrecorded(reported iter.Seq[ipam.Booking], wanted func(neti
 	}
 	maps.DeleteFunc(s.losses.leaked, func(addr netip.Addr, _ Leak) bool { return wanted(addr) })
 	return missing
-}
-
-// noteReportedSuspects has a rebuilt record compared before its release if another pod reports the address. That
-// report was late for the last comparison. Other records are no sign of a loss, so a forged report cannot get them.
-func (p *pass) noteReportedSuspects() {
-	recordedPods := map[netip.Addr]string{}
-	for _, l := range p.suspects {
-		if _, isContested := p.state.losses.contested[l.Addr]; !isContested && l.Verdict == Candidate && rebuilt.Is(l.Slot) {
-			recordedPods[l.Addr] = l.Slot.Active.PodUID
-		}
-	}
-	reports, ok := p.facts.(ReportFacts)
-	if !ok || len(recordedPods) == 0 {
-		return
-	}
-	holders, _ := reports.Reported(func(addr netip.Addr) bool { _, isSuspect := recordedPods[addr]; return isSuspect })
-	for h := range holders {
-		if uid, isSuspect := recordedPods[h.Addr]; isSuspect && h.PodUID != uid {
-			p.state.losses.addAddr(h.Addr)
-		}
-	}
 }
 
 // findUnroutedNodes returns the nodes that have a wanted block in use, but no confirmed affinity for it. It leaves

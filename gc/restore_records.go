@@ -27,9 +27,16 @@ const opRestore = "record the addresses of running pods"
 // wait for a pass, because another node can acquire a lost block at any moment.
 func (r *Runner) restoreRecords(ctx context.Context) error {
 	pauses := backoff.Exponential{First: 200 * time.Millisecond, Max: minPassInterval}
+	late := lateReports{searchedUntil: time.Now()}
+	search := time.NewTicker(lateReportInterval)
+	defer search.Stop()
 	for {
 		select {
 		case <-r.lost:
+		case <-search.C:
+			reports := late.take(r.Facts, time.Now())
+			r.withState(ctx, func(s *State) { s.noteLateReports(reports, time.Now()) })
+			continue
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
@@ -37,6 +44,9 @@ func (r *Runner) restoreRecords(ctx context.Context) error {
 		var pools []pool.Pool
 		r.withState(ctx, func(s *State) { due, pools = s.takeLosses() })
 		err := r.compareLosses(ctx, due, pools)
+		if due.hasSign {
+			late.comparedAt = r.Clock.Now()
+		}
 		if err == nil {
 			pauses.Reset()
 			continue
@@ -71,8 +81,8 @@ func (s *State) takeLosses() (due losses, pools []pool.Pool) {
 	if s.Synced() != nil {
 		return due, nil
 	}
-	due.ranges, due.nodes = s.losses.ranges, s.losses.nodes
-	s.losses.ranges, s.losses.nodes = nil, map[string]netip.Addr{}
+	due.ranges, due.hasSign, due.nodes = s.losses.ranges, s.losses.hasSign, s.losses.nodes
+	s.losses.ranges, s.losses.hasSign, s.losses.nodes = nil, false, map[string]netip.Addr{}
 	for _, p := range s.pools.items {
 		if !p.Deleting && p.Status.ObservedGeneration != 0 && slices.ContainsFunc(due.ranges, p.Spec.CIDR.Overlaps) {
 			pools = append(pools, p)

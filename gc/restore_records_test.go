@@ -30,14 +30,17 @@ type reportingCluster struct {
 	store datastore.Store
 	stop  func() // ends the collector
 
+	comparisons atomic.Int32
+
 	mu    sync.Mutex
-	pods  map[string]Holder // by name, which is also the UID
-	fault error             // of the watch of pods
+	pods  map[string]Holder   // by name, which is also the UID
+	times map[string]podTimes // of the pods that were scheduled before they reported
+	fault error               // of the watch of pods
 }
 
 func newReportingCluster(t *testing.T) *reportingCluster {
 	mem := memstore.New(memstore.Options{AdmitLater: true})
-	c := &reportingCluster{t: t, mem: mem, store: mem.Store(), pods: map[string]Holder{}}
+	c := &reportingCluster{t: t, mem: mem, store: mem.Store(), pods: map[string]Holder{}, times: map[string]podTimes{}}
 	c.startCollector()
 	t.Cleanup(func() { c.stop() })
 	c.createPool()
@@ -85,6 +88,7 @@ func (c *reportingCluster) Reported(func(netip.Addr) bool) (iter.Seq[Holder], bo
 func (c *reportingCluster) inUse(context.Context, []pool.Pool) (iter.Seq[ipam.Booking], error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.comparisons.Add(1)
 	var all []ipam.Booking
 	for _, h := range c.pods {
 		all = append(all, ipam.Booking{Addr: h.Addr, Handle: ipam.WorkloadHandle(h.Namespace, h.Pod), Type: h.Type, Owner: h.Owner})
@@ -109,6 +113,9 @@ func (c *reportingCluster) report(node, name string, addr netip.Addr) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.pods[name] = Holder{Type: block.Workload, Addr: addr, Owner: block.Owner{Namespace: "shop", Pod: name, PodUID: name, IfName: "eth0", Node: node}}
+	if times, isScheduled := c.times[name]; isScheduled {
+		c.times[name] = podTimes{times.created, time.Now()}
+	}
 }
 
 func (c *reportingCluster) forget(name string) {
@@ -381,28 +388,6 @@ func TestContestedAddressIsNeverFree(t *testing.T) {
 					t.Errorf("the address was free: %v, want %v", wasFree.Load(), want)
 				}
 			})
-		})
-	}
-}
-
-// A report that was late for the comparison gets a rebuilt record instead of its release (INV-2). Without a loss,
-// a report gets nothing, because it may be forged.
-func TestLateReportGetsOnlyARebuiltRecord(t *testing.T) {
-	for _, isLost := range []bool{true, false} {
-		synctest.Test(t, func(t *testing.T) {
-			c := newReportingCluster(t)
-			addr := c.run("node-a", "first")
-			if isLost {
-				deleteAll(c, c.store.Blocks)
-				after(time.Second)
-			}
-			c.report("node-a", "second", addr)
-			c.forget("first")
-			after(time.Hour)
-			if !isLost {
-				c.forget("second")
-			}
-			c.wantRecorded()
 		})
 	}
 }

@@ -32,7 +32,6 @@ func (s *State) Scan(f Facts, now time.Time) (Plan, Snapshot) {
 	}
 	p.judgeUnreported()
 	p.judgeStrandedTunnels()
-	p.noteReportedSuspects()
 	p.planReleases()
 	p.planOwnerChanges()
 	p.planIntents()

@@ -14,6 +14,7 @@ import (
 	"iter"
 	"net/netip"
 	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -163,6 +164,42 @@ func (f collectorFacts) Reported(wanted func(netip.Addr) bool) (iter.Seq[gc.Hold
 			}
 		}
 	}, isCurrent
+}
+
+// stampNewReports returns the times of the reports after a change of the objects.
+func stampNewReports(known map[string]time.Time, before, after objects) map[string]time.Time {
+	times := map[string]time.Time{}
+	for name, p := range after.pods {
+		times[p.uid] = known[p.uid]
+		old := before.pods[name]
+		if old.uid != p.uid {
+			old = pod{}
+		}
+		isFirst := len(p.listReports()) > 0 && len(old.listReports()) == 0 && known[p.uid].IsZero()
+		if isFirst || !slices.Equal(old.status, p.status) {
+			times[p.uid] = time.Now()
+		}
+	}
+	return times
+}
+
+// watchedFacts are the facts of a collector.
+type watchedFacts struct {
+	collectorFacts
+	p *process
+}
+
+func (f watchedFacts) NewlyReported(wanted func(created, reported time.Time) bool) (holders []gc.Holder, current bool) {
+	var times map[string]time.Time
+	f.p.w.locked(func() { times = f.p.reportedAt })
+	o, _ := f.read()
+	all, current := f.Reported(netip.Addr.IsValid)
+	for h := range all {
+		if wanted(o.pods[h.Pod].created.Add(f.p.skew), times[h.PodUID]) { // the store has the clock of the process
+			holders = append(holders, h)
+		}
+	}
+	return holders, current
 }
 
 func (f collectorFacts) Used() iter.Seq[kubefacts.Pod] {

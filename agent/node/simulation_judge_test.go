@@ -71,6 +71,7 @@ type use struct {
 	sandbox *sandbox
 	ifName  string
 	addedBy *process
+	addedAt time.Time
 	// isLost is set from the loss of its record until it is recorded again.
 	isLost bool
 	losses int
@@ -78,6 +79,8 @@ type use struct {
 	wasBorrowed bool
 	// wasReported says that every watch had its report when the record was lost.
 	wasReported bool
+	// mayBeUnseen says that a late watch may have missed its record. Unlike the API server, memstore skips states.
+	mayBeUnseen bool
 	reportedAt  time.Time
 	freedAt     time.Time // when the record of another owner was last released
 	// isForfeit says that an operator has declared its pod dead.
@@ -130,8 +133,8 @@ func (w *world) findException(victim *use, n *simNode, p *process) string {
 		return "the operator has deleted the Node"
 	case !victim.isLost:
 		return ""
-	case !victim.wasReported && p != victim.addedBy:
-		return "the record was lost before the pod reported the IP"
+	case !victim.wasReported && p != victim.addedBy && !w.couldRecordReport(victim):
+		return "the record was lost before the pod reported the IP, and the collector has not had the time to record it"
 	case victim.losses > 1 && w.options.has("no-runtime") && w.objects.pods[victim.sandbox.pod.name].uid != victim.sandbox.pod.uid:
 		return "the record of a force-deleted pod was lost again, and no runtime can tell that it still runs"
 	case p.view == nil && victim.sandbox.node != n:
@@ -145,11 +148,9 @@ func (w *world) findException(victim *use, n *simNode, p *process) string {
 }
 
 // couldRecord reports whether the agent of u has had the time to record its address again. A borrowed address needs the
-// collectors too. Either of them may lead.
+// collector too.
 func (w *world) couldRecord(u *use) bool {
-	collectors := slices.DeleteFunc(slices.Collect(maps.Values(w.collectors)), func(p *process) bool { return !p.isAlive() })
-	hasCollector := len(collectors) > 0 && !slices.ContainsFunc(collectors, func(p *process) bool { return !p.hasWorkedFor(compareLimit) })
-	if u.wasBorrowed && !hasCollector {
+	if u.wasBorrowed && !w.hasWorkingCollector() {
 		return false
 	}
 	freed := slices.MaxFunc([]time.Time{w.ledger.lastLoss, u.freedAt}, time.Time.Compare)
@@ -158,6 +159,18 @@ func (w *world) couldRecord(u *use) bool {
 		limit = compareLimit
 	}
 	return time.Since(freed) >= limit && u.sandbox.node.agent.hasWorkedFor(compareLimit)
+}
+
+// couldRecordReport reports whether the collector has had the time to record the address that the pod of u reports.
+func (w *world) couldRecordReport(u *use) bool {
+	since := slices.MaxFunc([]time.Time{w.ledger.lastLoss, u.reportedAt}, time.Time.Compare)
+	return !u.reportedAt.IsZero() && !u.mayBeUnseen && time.Since(since) >= compareLimit && w.hasWorkingCollector()
+}
+
+// hasWorkingCollector reports whether a collector runs, and all that run have worked for a while. Either of them may lead.
+func (w *world) hasWorkingCollector() bool {
+	collectors := slices.DeleteFunc(slices.Collect(maps.Values(w.collectors)), func(p *process) bool { return !p.isAlive() })
+	return len(collectors) > 0 && !slices.ContainsFunc(collectors, func(p *process) bool { return !p.hasWorkedFor(compareLimit) })
 }
 
 // canProve reports whether the agent of u knows its ADD, and has had the time to compare.
@@ -193,7 +206,7 @@ func (w *world) noteAdd(s *sandbox, i *iface, r agentapi.AddRequest, p *process,
 	}
 	for _, addr := range i.addrs {
 		at := place{i.network.space, addr}
-		u := &use{at: at, sandbox: s, ifName: i.name, addedBy: p}
+		u := &use{at: at, sandbox: s, ifName: i.name, addedBy: p, addedAt: time.Now()}
 		if !slices.ContainsFunc(i.network.cidrs, func(cidr netip.Prefix) bool { return cidr.Contains(addr) }) || addr == reservedAddr {
 			w.fail(wrongIP, addr.String(), "%s of %s has got %s", i.name, s, addr)
 		}
@@ -458,6 +471,7 @@ func (w *world) noteLoss() {
 			u.wasBorrowed = homes[at] != block.Host(u.sandbox.node.name)
 			u.isLost, u.losses = true, u.losses+1
 			u.wasReported = !u.reportedAt.IsZero() && time.Since(u.reportedAt) > maxLag
+			u.mayBeUnseen = w.options.has("lag") && time.Since(u.addedAt) <= maxLag
 		}
 	}
 }

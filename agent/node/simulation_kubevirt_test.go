@@ -31,7 +31,7 @@ type virtualMachine struct {
 // createLauncher creates a pod of the instance. The caller holds the mutex, as for all methods of the world here.
 func (w *world) createLauncher(onNode, migrationUID string) pod {
 	w.serial++
-	p := pod{name: fmt.Sprint("launcher-", w.serial), uid: fmt.Sprint("u", w.serial), node: onNode}
+	p := pod{name: fmt.Sprint("launcher-", w.serial), uid: fmt.Sprint("u", w.serial), node: onNode, created: time.Now()}
 	p.launcher = &vmipam.Launcher{VMI: vmName, VMIUID: w.objects.vm.instance.UID, MigrationUID: migrationUID, Interfaces: []string{"eth0"}}
 	w.editObjects(func(o *objects) {
 		o.pods[p.name] = p

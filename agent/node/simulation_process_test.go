@@ -53,7 +53,8 @@ type process struct {
 	started time.Time
 
 	pausedUntil time.Time
-	view        *objects // nil before its first list
+	view        *objects             // nil before its first list
+	reportedAt  map[string]time.Time // when the view got the report of each pod, by UID; zero for its first list
 	inbox       []delivery
 	arrived     wake.Signal
 }
@@ -121,6 +122,7 @@ func (p *process) watchObjects(changed func(before, after objects)) {
 			w.change(func() {
 				if p.view != nil {
 					before = *p.view
+					p.reportedAt = stampNewReports(p.reportedAt, before, d.objects)
 				}
 				p.view = &d.objects
 			})
@@ -248,7 +250,7 @@ func (w *world) startCollector(name string) {
 		p.link.slowUntil, p.link.backlog = time.Now().Add(time.Hour), time.Duration(w.random.Int64N(int64(2*gracePeriod)))
 	}
 	w.running.Go(func() {
-		facts, store, log := collectorFacts{p.readView}, p.store(), w.newLog(name)
+		facts, store, log := watchedFacts{collectorFacts{p.readView}, p}, p.store(), w.newLog(name)
 		awaitFacts := func(ctx context.Context) (inuse.Facts, error) { return facts, p.WaitSynced(ctx) }
 		inUse := inuse.Cluster{Facts: awaitFacts, Spaces: store.Spaces}.Find
 		options := ipam.Options{Clock: p, InUse: inUse, Log: log}

@@ -323,7 +323,7 @@ func (w *world) createPod(name, onNode string) {
 		return
 	}
 	w.serial++
-	p := pod{name: name, uid: fmt.Sprint("u", w.serial), node: onNode}
+	p := pod{name: name, uid: fmt.Sprint("u", w.serial), node: onNode, created: time.Now()}
 	w.editObjects(func(o *objects) { o.pods[name] = p })
 	w.running.Go(func() { w.nodes[onNode].runPod(p) })
 }

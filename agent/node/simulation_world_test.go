@@ -114,6 +114,7 @@ func (t template) annotations() map[string]string {
 // pod is a Pod object.
 type pod struct {
 	name, uid, node      string
+	created              time.Time
 	status               []netip.Addr
 	annotated            []kubefacts.ReportedAddress
 	isDeleting, hasEnded bool

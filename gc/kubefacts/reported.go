@@ -6,8 +6,11 @@ import (
 	"cmp"
 	"iter"
 	"net/netip"
+	"slices"
+	"time"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/internal/owner"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -15,16 +18,32 @@ import (
 const firstInterface = "eth0"
 
 var (
-	_ gc.ReportFacts    = (*Facts)(nil)
-	_ gc.InterfaceFacts = (*Facts)(nil)
+	_ gc.ReportFacts      = (*Facts)(nil)
+	_ gc.InterfaceFacts   = (*Facts)(nil)
+	_ owner.ReportChanges = (*Facts)(nil)
 )
 
 // Reported implements gc.ReportFacts.
 func (f *Facts) Reported(wanted func(netip.Addr) bool) (holders iter.Seq[gc.Holder], current bool) {
 	_, _, current = f.pods.Get(0) // only asks whether the watch works
+	return listReports(f.pods.All, wanted), current
+}
+
+// NewlyReported is like Reported, for the pods that have reported their addresses after the first list. wanted selects
+// among them by the pod's creation time, and by the time at which f has seen the report. It must neither block nor use f.
+func (f *Facts) NewlyReported(wanted func(created, reported time.Time) bool) (holders []gc.Holder, current bool) {
+	_, _, current = f.pods.Get(0)
+	isWanted := func(p *namedPod) bool {
+		return p.reported != 0 && wanted(time.Unix(int64(p.created), 0), f.made.Add(time.Duration(p.reported)*time.Second))
+	}
+	return slices.Collect(listReports(func() []*namedPod { return f.pods.Select(isWanted) }, netip.Addr.IsValid)), current
+}
+
+// listReports yields the wanted addresses of pods. It lists the pods anew for each iteration.
+func listReports(listPods func() []*namedPod, wanted func(netip.Addr) bool) iter.Seq[gc.Holder] {
 	return func(yield func(gc.Holder) bool) {
 		var annotated []gc.Holder // they come last, because a pod's author can forge them
-		for _, p := range f.pods.All() {
+		for _, p := range listPods() {
 			if p.finished || p.hostNetwork || p.node.Value() == "" {
 				continue
 			}
@@ -45,7 +64,7 @@ func (f *Facts) Reported(wanted func(netip.Addr) bool) (holders iter.Seq[gc.Hold
 				return
 			}
 		}
-	}, current
+	}
 }
 
 // ownerOf returns the owner of the pod's reported address with index i.
