@@ -151,3 +151,20 @@ func TestOtherReportsAreNotCompared(t *testing.T) {
 		})
 	}
 }
+
+// The other pods of the block keep their addresses. To note them too would take memory for every pod of the cluster.
+func TestOnlyTheReleasedAddressIsNoted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newReportingCluster(t)
+		c.run("node-a", "stays")
+		addr := c.run("node-a", "ends")
+		before := newBlockRecord(listAll(c, c.store.Blocks)[0])
+		c.end("ends")
+		l := NewState().losses
+		l.noteReleases(before, listAll(c, c.store.Blocks)[0].Value, time.Now())
+		want := map[podAddress]time.Time{{addr, "ends"}: time.Now()}
+		if !maps.Equal(l.released, want) {
+			t.Errorf("the releases are %v, want %v", l.released, want)
+		}
+	})
+}
