@@ -42,6 +42,7 @@ var intendedAdditions = map[string]string{
 	"ipam/pool.Evidence.ExplainSpread":                            "Decide refuses that field by it",
 	"gc/kubefacts.Node.Labels":                                    "the collector keeps a node's subnet only while the pool selects the node",
 	"gc/kubefacts.Facts.NodeLabels":                               "the collector's question about those labels",
+	"gc/kubefacts.Facts.NewlyReported":                            "the collector's question about reports that were late for a comparison",
 	"gc/audit.Bridge":                                             "it makes a finding of what a node reports",
 	"gc/audit.BridgeMismatch":                                     "a code of check",
 	"ipam/pool.Pool.FormerCIDRsWithoutPods":                       "a pool for Services that is widened for pods must not lose the ends of its former CIDR",
