@@ -108,6 +108,8 @@ func (p *Path) judgeService(s *side, service string) {
 	connection := fmt.Sprintf("connection from node %s to %s %s", s.Node, s.question.Service, probe.DescribeConnection(answer))
 	namespace, name, _ := strings.Cut(service, "/")
 	listEndpoints := advice.Kubectl("get endpointslices -n %s -l kubernetes.io/service-name=%s", namespace, name)
+	// Old rules keep old Services working, so the Service "kubernetes" does not prove that kube-proxy runs.
+	checkProxy := fmt.Sprintf("check that kube-proxy, or the program that replaces it, runs on node %s", s.Node)
 	switch {
 	case answer == "":
 		p.addStep(step, Unknown, "not tested")
@@ -120,11 +122,11 @@ func (p *Path) judgeService(s *side, service string) {
 		p.setResult(ServicesUnreachable, fmt.Sprintf(`No Service works on node %s: a connection to the Service "kubernetes" %s too.`, s.Node, probe.DescribeConnection(control)),
 			"Restart kube-proxy on that node, or the program that replaces it.")
 	case answer == probe.Refused:
-		p.setResult(ServiceUnreachable, fmt.Sprintf("A %s. Service %s has no ready pod, or its pods do not listen on its targetPort.", connection, service),
-			fmt.Sprintf(`Run "%s". It must list endpoints, and the port on which the pods listen.`, listEndpoints))
+		p.setResult(ServiceUnreachable, fmt.Sprintf("A %s. Service %s has no ready pod, or its pods do not listen on its targetPort, or kube-proxy has no current rule for it.", connection, service),
+			fmt.Sprintf(`Run "%s". It must list endpoints, and the port on which the pods listen. If it does, %s.`, listEndpoints, checkProxy))
 	default:
-		p.setResult(ServiceUnreachable, fmt.Sprintf("A %s. The node does not reach the pods of Service %s, or a NetworkPolicy drops the packets.", connection, service),
-			fmt.Sprintf(`Find the IP of one of the pods with "%s", and ping that IP.`, listEndpoints))
+		p.setResult(ServiceUnreachable, fmt.Sprintf("A %s. The node does not reach the pods of Service %s, a NetworkPolicy drops the packets, or kube-proxy has no current rule for it.", connection, service),
+			fmt.Sprintf(`Find the IP of one of the pods with "%s", and ping that IP instead of the Service. If that works, %s.`, listEndpoints, checkProxy))
 	}
 	p.addStep(step, Failed, "a %s", connection)
 }

@@ -65,6 +65,8 @@ func TestPingService(t *testing.T) {
 		{probe.Echoed, probe.Silent, v1alpha1.PathOK, ""},
 		{probe.Refused, probe.Echoed, ServiceUnreachable, "no ready pod"},
 		{probe.Silent, probe.Echoed, ServiceUnreachable, "NetworkPolicy"},
+		{probe.Refused, probe.Echoed, ServiceUnreachable, "kube-proxy"},
+		{probe.Silent, probe.Echoed, ServiceUnreachable, "kube-proxy"},
 		{probe.Silent, probe.Silent, ServicesUnreachable, "kube-proxy"},
 		{"", "", v1alpha1.PathUnknown, "too old"},
 	} {
