@@ -245,10 +245,18 @@ func (h *host) Check(ctx context.Context, s fixture.Sandbox, has []netip.Addr) e
 	err := h.with(ctx, "CHECK", s, func(b agentapi.Backend) error {
 		return b.Check(ctx, agentapi.CheckRequest{Attachment: a, Pod: p, Addrs: has})
 	})
-	if e := agentapi.AsError(err); e != nil && e.Code == agentapi.CodeMismatch {
+	if e := agentapi.AsError(err); e != nil && e.Code == agentapi.CodeMismatch && !h.hasLateAddress(a.ContainerID, has) {
 		h.t.Error(err)
 	}
 	return err
+}
+
+// hasLateAddress reports whether a late write may have given a container a further address, beside all that it has.
+// Its CHECK must fail then.
+func (h *host) hasLateAddress(containerID string, has []netip.Addr) bool {
+	stored := slices.DeleteFunc(h.holdings(), func(s fixture.Holding) bool { return s.ContainerID != containerID })
+	further := slices.DeleteFunc(slices.Clone(stored), func(s fixture.Holding) bool { return slices.Contains(has, s.Address) })
+	return h.late && len(further) > 0 && len(stored)-len(further) == len(has)
 }
 
 // Del repeats the DEL in direct mode if the agent was killed.
