@@ -9,6 +9,10 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/pool"
 )
 
 type podTimes struct{ created, reported time.Time }
@@ -152,12 +156,35 @@ func TestOtherReportsAreNotCompared(t *testing.T) {
 	}
 }
 
-// The other pods of the block keep their addresses. To note them too would take memory for every pod of the cluster.
+// The first comparison of a collector has seen the earlier reports.
+func TestReportBeforeTheStartIsNotLate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newReportingCluster(t)
+		c.stop()
+		c.schedule("other")
+		c.report("node-a", "other", c.run("node-a", "owner"))
+		after(time.Second)
+		c.startCollector()
+		after(lateReportInterval / 2)
+		before := c.comparisons.Load()
+		after(2 * lateReportInterval)
+		if n := c.comparisons.Load() - before; n != 0 {
+			t.Errorf("%d comparisons, want none", n)
+		}
+	})
+}
+
+// To note the other pods of the block too would take memory for every pod of the cluster. No report matches an owner without a UID.
 func TestOnlyTheReleasedAddressIsNoted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newReportingCluster(t)
 		c.run("node-a", "stays")
 		addr := c.run("node-a", "ends")
+		_, err := ipam.New(c.store, ipam.Options{}).AutoAssign(t.Context(), ipam.AutoAssignRequest{
+			Num4: 1, Host: pool.Node{Name: "node-a"}, Use: pool.UseWorkload, Type: block.Workload, Handle: "no-uid",
+			Owner: block.Owner{Namespace: "shop", Pod: "no-uid"},
+		})
+		c.must(err)
 		before := newBlockRecord(listAll(c, c.store.Blocks)[0])
 		c.end("ends")
 		l := NewState().losses

@@ -27,9 +27,9 @@ type ReportFacts interface {
 	Reported(wanted func(netip.Addr) bool) (holders iter.Seq[Holder], current bool)
 }
 
-// losses has the signs that the store may have lost records. Only these make the collector compare the
-// store with the pods. A pod's status is late, so a constant comparison would record addresses again
-// that a DEL or an operator has just released.
+// losses has the ranges that the collector must compare with the pods: those with a sign of lost records, and the
+// addresses of late reports and contested records. It compares no others. A pod's status is late, so a constant
+// comparison would record addresses again that a DEL or an operator has just released.
 type losses struct {
 	ranges  []netip.Prefix // to compare
 	hasSign bool           // some of the ranges come from a sign of a loss, and not from a single report or record

@@ -328,6 +328,10 @@ func TestSignsOfALoss(t *testing.T) {
 		if got := fmt.Sprint(due.ranges); got != tt.want {
 			t.Errorf("%s: compares %s, want %s", name, got, tt.want)
 		}
+		// Reports can be late for the loss of a range. The change of one record is no loss.
+		if len(due.ranges) > 0 && due.hasSign == due.ranges[0].IsSingleIP() {
+			t.Errorf("%s: hasSign is %t for %v", name, due.hasSign, due.ranges)
+		}
 	}
 }
 
