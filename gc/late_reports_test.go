@@ -79,6 +79,45 @@ func TestLateReportIsRecorded(t *testing.T) {
 	}
 }
 
+// The backup was made between two sandboxes of a pod that has the same address again, and no agent runs (INV-1).
+func TestRestoredReleaseDoesNotHideAReport(t *testing.T) {
+	for name, tt := range map[string]struct{ ageOfBackup, takes time.Duration }{
+		"the release is old":    {ageOfBackup: time.Hour, takes: time.Second},
+		"the release is recent": {ageOfBackup: time.Second, takes: silentAfter + time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c := newReportingCluster(t)
+				c.run("node-a", "stays")
+				addr := c.run("node-a", "web")
+				c.del("web")
+				backup := c.mem.Snapshot()
+				c.run("node-a", "web", addr)
+				after(tt.ageOfBackup)
+				c.mem.Restore(backup)
+				after(tt.takes)
+				c.wantRecorded()
+			})
+		})
+	}
+}
+
+// A rebuilt record is looked at once more. That must not undo its release, although the pod goes on reporting the address.
+func TestReleaseOfARebuiltRecordStays(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newReportingCluster(t)
+		c.run("node-a", "stays")
+		c.run("node-a", "web")
+		deleteAll(c, c.store.Blocks)
+		after(time.Second)
+		c.wantRecorded()
+		c.del("web")
+		after(3 * silentAfter)
+		c.forget("web")
+		c.wantRecorded()
+	})
+}
+
 // The comparison of a late report is no sign of a loss. Otherwise each pod of another CNI plugin would cause the next one.
 func TestLateReportMakesNoOtherLate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -101,7 +140,7 @@ func TestReleaseIsForgottenWhenOldOrAfterALossInItsRange(t *testing.T) {
 	s, now := NewState(), time.Now()
 	kept := podAddress{addrAt(1), "recent"}
 	s.losses.released = map[podAddress]time.Time{kept: now, {addrAt(1), "old"}: now.Add(-releaseKeptFor - time.Second), {addrAt(8), "recent"}: now}
-	s.losses.noteSign(netip.PrefixFrom(addrAt(8), 29))
+	s.losses.noteLoss(netip.PrefixFrom(addrAt(8), 29))
 	s.noteLateReports(nil, now)
 	want := map[podAddress]time.Time{kept: now}
 	if !maps.Equal(s.losses.released, want) {

@@ -41,7 +41,7 @@ type losses struct {
 	contested map[netip.Addr]contest
 	// leaked has those of the contested records that a pass would have released.
 	leaked map[netip.Addr]Leak
-	// released has the times at which pods have given up addresses since the last sign of a loss in their range.
+	// released has the times at which pods have given up addresses since the last loss in their range.
 	released map[podAddress]time.Time
 }
 
@@ -54,10 +54,15 @@ type contest struct {
 	since time.Time // by the clock of this process
 }
 
-// noteSign notes a sign that a range has lost records. The loss may have undone an allocation that followed a release.
+// noteSign notes a sign that a range lacks records.
 func (l *losses) noteSign(cidr netip.Prefix) {
 	l.addRange(cidr)
 	l.hasSign = true
+}
+
+// noteLoss is noteSign for a range whose blocks may have lost writes, such as an allocation that followed a release.
+func (l *losses) noteLoss(cidr netip.Prefix) {
+	l.noteSign(cidr)
 	maps.DeleteFunc(l.released, func(k podAddress, _ time.Time) bool { return cidr.Contains(k.addr) })
 }
 
@@ -71,8 +76,8 @@ func (l *losses) addAddr(addr netip.Addr) { l.addRange(netip.PrefixFrom(addr, ad
 
 // addAllRanges is for a watch that has started again. Anything may have happened while it was broken.
 func (l *losses) addAllRanges() {
-	l.noteSign(netip.PrefixFrom(netip.IPv4Unspecified(), 0))
-	l.noteSign(netip.PrefixFrom(netip.IPv6Unspecified(), 0))
+	l.noteLoss(netip.PrefixFrom(netip.IPv4Unspecified(), 0))
+	l.noteLoss(netip.PrefixFrom(netip.IPv6Unspecified(), 0))
 }
 
 // watchBlock calls ApplyBlock, and first notes the ranges that must be compared with the pods: all ranges after the
@@ -86,7 +91,7 @@ func (s *State) watchBlock(c datastore.Change[netip.Prefix, block.Block]) {
 	if before != nil && !before.vacant {
 		isReplaced := before.uid != c.Entry.UID || after.Seq < before.seq // by a new block, or by an older copy
 		if c.Kind == datastore.Deleted || isReplaced {
-			s.losses.noteSign(cidr)
+			s.losses.noteLoss(cidr)
 			for i := range before.held {
 				s.losses.nodes[before.held[i].slot().Active.Node] = cidr.Addr()
 			}
@@ -112,7 +117,7 @@ func (s *State) watchAffinity(c datastore.Change[datastore.AffinityKey, datastor
 	case c.Kind == datastore.Synced:
 		s.losses.addAllRanges()
 	case c.Kind == datastore.Deleted && c.Entry.Value.State == datastore.Confirmed:
-		s.losses.noteSign(c.Entry.Key.CIDR)
+		s.losses.noteLoss(c.Entry.Key.CIDR)
 	}
 	s.ApplyAffinity(c)
 }

@@ -11,6 +11,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -320,6 +321,7 @@ func TestSignsOfALoss(t *testing.T) {
 		c.pool("v4", "10.0.0.0/28", 28)
 		c.run("node-a", "web")
 		c.hear()
+		c.state.losses.released[podAddress{addrAt(1), "ended"}] = epoch
 		tt.event(c.state, c.blocks()[0])
 		due, pools := c.state.takeLosses()
 		if len(pools) == 0 { // nothing is compared without a pool
@@ -331,6 +333,10 @@ func TestSignsOfALoss(t *testing.T) {
 		// Reports can be late for the loss of a range. The change of one record is no loss.
 		if len(due.ranges) > 0 && due.hasSign == due.ranges[0].IsSingleIP() {
 			t.Errorf("%s: hasSign is %t for %v", name, due.hasSign, due.ranges)
+		}
+		// No change of a pool undoes an allocation, so the releases still show which reports are outdated.
+		if isKept := len(c.state.losses.released) > 0; due.hasSign && isKept != strings.Contains(name, "pool") {
+			t.Errorf("%s: the release is remembered: %t", name, isKept)
 		}
 	}
 }

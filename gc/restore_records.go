@@ -74,6 +74,11 @@ func (r *Runner) withState(ctx context.Context, use func(*State)) {
 	}
 }
 
+// withStateLater calls withState after silentAfter, and returns at once.
+func (r *Runner) withStateLater(ctx context.Context, use func(*State)) {
+	time.AfterFunc(silentAfter, func() { r.withState(ctx, use) })
+}
+
 // takeLosses removes the noted ranges and nodes from the State and returns them, with the pools that overlap the
 // ranges. It leaves out a pool that is being deleted, and one without a status, whose activation will record its
 // addresses. While a watch is starting it takes nothing: when that watch is in sync, all ranges are noted anyway.
@@ -144,19 +149,18 @@ func (r *Runner) postponeWaiting(ctx context.Context, missing []missingRecord) (
 	if len(waiting) > 0 {
 		r.Log.InfoContext(ctx, "pods report addresses that are recorded for ended pods; the records are corrected after a wait",
 			"count", len(waiting), "addr", waiting[0], "wait", silentAfter)
-		time.AfterFunc(silentAfter, func() {
-			r.withState(ctx, func(s *State) {
-				for _, addr := range waiting {
-					s.losses.addAddr(addr)
-				}
-			})
+		r.withStateLater(ctx, func(s *State) {
+			for _, addr := range waiting {
+				s.losses.addAddr(addr)
+			}
 		})
 	}
 	return ready
 }
 
 // recordMissing records the bookings, and returns the errors after which another attempt can succeed. A booking that
-// replaces the record of another pod is made only if live reads confirm it.
+// replaces the record of another pod is made only if live reads confirm it. RecordInUse skips an address that its user
+// has just released, but a restore may have brought that release back. So each booking is later treated as a late report.
 func (r *Runner) recordMissing(ctx context.Context, missing []missingRecord) (errs []error) {
 	var confirmed []ipam.Booking
 	for _, m := range missing {
@@ -171,10 +175,12 @@ func (r *Runner) recordMissing(ctx context.Context, missing []missingRecord) (er
 	if len(confirmed) == 0 {
 		return errs
 	}
+	var booked []Holder
 	for i, err := range r.Client.RecordInUse(ctx, confirmed) {
 		booking := confirmed[i]
 		switch {
 		case err == nil:
+			booked = append(booked, Holder{Type: booking.Type, Owner: booking.Owner, Addr: booking.Addr})
 			r.Log.InfoContext(ctx, "an address in use was not recorded for its user",
 				"addr", booking.Addr, "namespace", booking.Owner.Namespace, "pod", booking.Owner.Pod, "node", booking.Owner.Node)
 		case errors.Is(err, ipam.ErrNoPool), errors.Is(err, ipam.ErrNotInPool): // the pool allocates nothing until its next activation
@@ -182,6 +188,7 @@ func (r *Runner) recordMissing(ctx context.Context, missing []missingRecord) (er
 			errs = append(errs, err)
 		}
 	}
+	r.withStateLater(ctx, func(s *State) { s.noteLateReports(booked, time.Now()) })
 	return errs
 }
 

@@ -334,18 +334,23 @@ func TestLostAddressWithoutANodeTellsNobody(t *testing.T) {
 	}
 }
 
-func TestLateStatusRecordsNothing(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newReportingCluster(t)
-		c.run("node-a", "stays")
-		c.run("node-a", "ends")
-		c.del("ends")
-		c.stop()
-		c.startCollector()
-		after(time.Hour)
-		c.forget("ends")
-		c.wantRecorded()
-	})
+// A new collector cannot tell a release from a restored one, so it believes a status that is over a minute late.
+// That record ends with the pod (INV-3).
+func TestLateStatusLeavesNoRecord(t *testing.T) {
+	for _, tt := range []struct{ delay, takes time.Duration }{{silentAfter - time.Second, 0}, {time.Hour, time.Hour}} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newReportingCluster(t)
+			c.run("node-a", "stays")
+			c.run("node-a", "ends")
+			c.del("ends")
+			c.stop()
+			c.startCollector()
+			after(tt.delay)
+			c.forget("ends")
+			after(tt.takes)
+			c.wantRecorded()
+		})
+	}
 }
 
 // Of two pods with one address the second keeps it from a third.

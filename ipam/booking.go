@@ -40,7 +40,7 @@ func (c *Client) BookVirtual(ctx context.Context, home string, bookings []Bookin
 
 // RecordInUse is [Client.Book] for the reported addresses of many hosts. A missing block is created for
 // the host that has its affinity, or else for the host with the most bookings in it. A report can be
-// late, so an address stays free if it is cooling down after the same owner has released it.
+// late, so an address stays free if it is cooling down and the same owner has released it in the last minute.
 func (c *Client) RecordInUse(ctx context.Context, bookings []Booking) []error {
 	v, err := c.store.ReadView(ctx, datastore.Query{})
 	if err != nil {

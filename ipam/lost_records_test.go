@@ -226,6 +226,20 @@ func TestLateReportOfAReleasedAddress(t *testing.T) {
 	}
 }
 
+// A backup can have a release after which the same pod got the address again (INV-1).
+func TestReportLongAfterAReleaseIsRecorded(t *testing.T) {
+	w, o := smallWorld(t), pod("node-a", "u1", "c1")
+	addr := w.mustAttach(o, 1, 0)[0]
+	w.mustDetach(o)
+	for _, want := range []block.State{block.Cooling, block.Allocated} {
+		w.clock.SetTime(w.clock.Now().Add(40 * time.Second))
+		w.create(nil, w.c.RecordInUse(t.Context(), []Booking{inUse(addr.String(), o)})[0])
+		if got := w.slot(addr).State; got != want {
+			t.Errorf("the address is %s, want %s", got, want)
+		}
+	}
+}
+
 // A booking succeeds only if the record is its own in every respect (INV-1).
 func TestBookingDisplacesNobody(t *testing.T) {
 	for name, change := range map[string]func(*Booking){

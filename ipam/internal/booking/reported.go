@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -20,20 +21,27 @@ func BookReported(ctx context.Context, homes home.Homes, v *records.View, bookin
 	if err != nil {
 		return slices.Repeat([]error{fmt.Errorf("list affinities: %w", err)}, len(bookings))
 	}
-	return bookByBlock(ctx, homes.Store.NewBlockFinder(v), bookings, unlessReleased, func(b batch) (*home.Home, error) {
+	return bookByBlock(ctx, homes.Store.NewBlockFinder(v), bookings, unlessJustReleased(homes.Store.Clock.Now()), func(b batch) (*home.Home, error) {
 		h := homes.Open(b.chooseHome(affinities), home.Terms{}, v)
 		h.RememberAllAffinities(affinities)
 		return h, h.Reread(ctx, records.FromStore, records.FromStore)
 	})
 }
 
-// unlessReleased is the Rule for a report, which can be late. It skips an address that is cooling down after the
-// booking's owner has released it.
-func unlessReleased(b Booking, s block.Slot) Action {
-	if s.State == block.Cooling && s.Active.PodUID == b.Owner.PodUID && s.Active.Node == b.Owner.Node {
-		return Skip
+// reportDelay is the time for which an owner may go on reporting an address that it has released. An older release may
+// come from a backup, and the owner may have the address again.
+const reportDelay = time.Minute
+
+// unlessJustReleased returns the Rule for a report, which can be late. It skips an address that is cooling down because
+// the booking's owner has released it within reportDelay.
+func unlessJustReleased(now time.Time) Rule {
+	return func(b Booking, s block.Slot) Action {
+		isSameOwner := s.Active.PodUID == b.Owner.PodUID && s.Active.Node == b.Owner.Node
+		if s.State == block.Cooling && isSameOwner && now.Sub(s.Released) < reportDelay {
+			return Skip
+		}
+		return asBooked(b, s)
 	}
-	return asBooked(b, s)
 }
 
 // chooseHome returns the host that gets the block if it is missing: the host with the newest confirmed
