@@ -551,7 +551,7 @@ func (w *world) isNeeded(at place, s block.Slot) bool {
 	return w.namesDeadSandbox(at)
 }
 
-// mayBeUsedHere reports whether a pod has the address in the other space, and neither a record nor a journal proves that.
+// mayBeUsedHere reports whether a pod has the address in the other space, and no record proves that.
 // Its report may then mean this space, so a release could free an address in use. A handle is released whole (INV-9).
 func (w *world) mayBeUsedHere(of place) bool {
 	l := &w.ledger
@@ -559,7 +559,7 @@ func (w *world) mayBeUsedHere(of place) bool {
 		twin := place{map[string]string{"": blueNetwork.space}[at.space], at.addr}
 		isUnproven := len(l.listUses(twin)) > 0 && l.records[twin].State == block.Allocated && l.records[twin].Active.ContainerID == ""
 		if at.space == of.space && s.Handle == l.records[of].Handle && isUnproven {
-			return w.options.has("no-journal")
+			return w.options.has("no-journal") || w.options.has("no-runtime") // the agent needs both to add the sandbox
 		}
 	}
 	return false
