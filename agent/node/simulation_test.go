@@ -11,6 +11,7 @@ import (
 	"flag"
 	"fmt"
 	"iter"
+	"maps"
 	"math/rand/v2"
 	"net/netip"
 	"os"
@@ -269,11 +270,19 @@ func (w *world) awaitClaim() {
 			case w.isRunning(x) || w.isRunning(y):
 				isXRunning := w.isRunning(x)
 				w.evict(func(p pod) bool { return (p.uid == y.uid && isXRunning) || (p.uid == x.uid && !isXRunning) })
+			case time.Since(began) > settleLimit/3 && w.keepsAddressOfClaim(x) && w.keepsAddressOfClaim(y):
+				w.evict(func(p pod) bool { return p.uid == y.uid }) // as the error of the ADD says
 			case time.Since(began) > settleLimit:
 				w.fail(waitingPod, x.name, "neither pod of the claim has a sandbox")
 			}
 		})
 	}
+}
+
+// keepsAddressOfClaim reports whether the claim has a record of p after a loss, and no runtime can tell that p has stopped using it.
+func (w *world) keepsAddressOfClaim(p pod) bool {
+	isOfPod := func(s block.Slot) bool { return s.Active.Keeper.IsClaim() && s.Active.PodUID == p.uid && !s.Retained() }
+	return w.options.has("no-runtime") && !w.ledger.lastLoss.IsZero() && slices.ContainsFunc(slices.Collect(maps.Values(w.ledger.records)), isOfPod)
 }
 
 // evictRivals deletes the pods for which a waiting pod must stand back, as the manual tells the operator. Such a pod has
