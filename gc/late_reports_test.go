@@ -12,6 +12,7 @@ import (
 
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -145,6 +146,18 @@ func TestReleaseIsForgottenWhenOldOrAfterALossInItsRange(t *testing.T) {
 	want := map[podAddress]time.Time{kept: now}
 	if !maps.Equal(s.losses.released, want) {
 		t.Errorf("the releases are %v, want %v", s.losses.released, want)
+	}
+}
+
+// The store may have been restored while a watch was broken.
+func TestNewWatchForgetsTheReleasesOfBothFamilies(t *testing.T) {
+	s := NewState()
+	for _, addr := range []string{"10.0.0.1", "fd00::1"} {
+		s.losses.released[podAddress{netip.MustParseAddr(addr), "web"}] = time.Now()
+	}
+	s.watchBlock(datastore.Change[netip.Prefix, block.Block]{Kind: datastore.Synced})
+	if len(s.losses.released) != 0 {
+		t.Errorf("the releases are %v, want none", s.losses.released)
 	}
 }
 
