@@ -65,8 +65,6 @@ func TestPingService(t *testing.T) {
 		{probe.Echoed, probe.Silent, v1alpha1.PathOK, ""},
 		{probe.Refused, probe.Echoed, ServiceUnreachable, "no ready pod"},
 		{probe.Silent, probe.Echoed, ServiceUnreachable, "NetworkPolicy"},
-		{probe.Refused, probe.Echoed, ServiceUnreachable, "kube-proxy"},
-		{probe.Silent, probe.Echoed, ServiceUnreachable, "kube-proxy"},
 		{probe.Silent, probe.Silent, ServicesUnreachable, "kube-proxy"},
 		{"", "", v1alpha1.PathUnknown, "too old"},
 	} {
@@ -78,6 +76,10 @@ func TestPingService(t *testing.T) {
 		}
 		if p := report.Paths[0]; p.Result != tt.result || !strings.Contains(p.Cause+p.Remedy, tt.words) {
 			t.Errorf("%+v: got %+v", tt, p)
+		}
+		// A node without kube-proxy keeps its old rules, so each failure can have that cause.
+		if p := report.Paths[0]; (p.Result == ServiceUnreachable || p.Result == ServicesUnreachable) && !strings.Contains(p.Remedy, "kube-proxy") {
+			t.Errorf("%+v: the remedy is %q, want a step for kube-proxy", tt, p.Remedy)
 		}
 	}
 }
