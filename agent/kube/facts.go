@@ -97,7 +97,7 @@ func PodSource(cfg *rest.Config, node string, log *slog.Logger) (kubewatch.Sourc
 		return kubewatch.Source[string, PodState]{}, err
 	}
 	pods := cache.NewListWatchFromClient(whole, "pods", "", fields.OneTermEqualSelector("spec.nodeName", node))
-	return watchSource("pods", pods, podStateOf, log), nil
+	return watchSource("pods", pods, PodStateOf, log), nil
 }
 
 // Live returns the Reader for questions that no watch may answer.

@@ -78,7 +78,8 @@ type PodState struct {
 	Namespace, Name string
 	Meta
 	IPs []netip.Addr // from its status
-	// Secondary are the addresses of its other interfaces, from Multus. The pod's author can forge them.
+	// Secondary are its further addresses, from Multus. The pod's author can forge them. Their interface may be "",
+	// and is never the first one.
 	Secondary []kubefacts.ReportedAddress
 	// ResourceClaims are the names of its claims for devices, in its namespace.
 	ResourceClaims []string
@@ -91,11 +92,12 @@ type PodState struct {
 	LacksSandbox bool
 }
 
-func podStateOf(p *corev1.Pod) PodState {
+// PodStateOf copies the fields of a pod that Allod uses.
+func PodStateOf(p *corev1.Pod) PodState {
 	s := PodState{
 		Namespace: p.Namespace, Name: p.Name, Meta: metaOf(p),
 		HostNetwork: p.Spec.HostNetwork,
-		Terminal:    p.Status.Phase == corev1.PodSucceeded || p.Status.Phase == corev1.PodFailed,
+		Terminal:    podstatus.HasEnded(p),
 		Deleting:    p.DeletionTimestamp != nil,
 	}
 	s.Node = p.Spec.NodeName
@@ -108,19 +110,15 @@ func podStateOf(p *corev1.Pod) PodState {
 			}
 		}
 	}
-	for _, ip := range p.Status.PodIPs {
-		if a, err := netip.ParseAddr(ip.IP); err == nil { // an invalid address can only come from the runtime, and is left out
-			s.IPs = append(s.IPs, a)
+	report := podstatus.Read(p)
+	s.IPs = report.IPs
+	for _, a := range report.Annotated {
+		// Multus reports a new sandbox before the kubelet does, so the address counts. But a record of the first interface
+		// is trusted like the status, and an annotation can be forged.
+		if a.Interface == podstatus.FirstInterface {
+			a.Interface = ""
 		}
-	}
-	if s.ConfigHash() != "" && len(p.Status.PodIPs) == 0 {
-		return s // see kubefacts.podOf
-	}
-	reported, _ := kubefacts.NetworkStatus(p.Annotations) // the readable addresses count
-	for _, r := range reported {
-		if r.Interface != "" && r.Interface != vmipam.FirstInterface {
-			s.Secondary = append(s.Secondary, r)
-		}
+		s.Secondary = append(s.Secondary, kubefacts.ReportedAddress{Addr: a.Addr, Interface: a.Interface, Definition: a.Definition()})
 	}
 	return s
 }

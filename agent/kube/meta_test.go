@@ -3,6 +3,7 @@
 package kube
 
 import (
+	"fmt"
 	"net/netip"
 	"testing"
 
@@ -15,7 +16,7 @@ import (
 	"github.com/allod/allod/ipam/multus"
 )
 
-// podStateOf keeps a pod's identity, its requests for addresses, its addresses and whether it has
+// PodStateOf keeps a pod's identity, its requests for addresses, its addresses and whether it has
 // ended.
 func TestPodState(t *testing.T) {
 	full := corev1.Pod{
@@ -39,22 +40,22 @@ func TestPodState(t *testing.T) {
 		}},
 		IPs: []netip.Addr{netip.MustParseAddr("10.0.0.5"), netip.MustParseAddr("fd00::5")},
 	}
-	if d := cmp.Diff(want, podStateOf(&full), cmpopts.EquateComparable(netip.Addr{})); d != "" {
+	if d := cmp.Diff(want, PodStateOf(&full), cmpopts.EquateComparable(netip.Addr{})); d != "" {
 		t.Errorf("kept (-want +got):\n%s", d)
 	}
 	for phase, terminal := range map[corev1.PodPhase]bool{
 		corev1.PodPending: false, corev1.PodRunning: false, corev1.PodUnknown: false, "": false, corev1.PodSucceeded: true, corev1.PodFailed: true,
 	} {
-		if got := podStateOf(&corev1.Pod{Status: corev1.PodStatus{Phase: phase}}); got.Terminal != terminal || got.Deleting {
+		if got := PodStateOf(&corev1.Pod{Status: corev1.PodStatus{Phase: phase}}); got.Terminal != terminal || got.Deleting {
 			t.Errorf("phase %q: %+v", phase, got)
 		}
 	}
 	full.Annotations[multus.StatusKey] = `[{"interface":"net1","ips":["10.1.0.1"]}]`
-	running := podStateOf(&full)
-	if full.Status.PodIPs = nil; len(running.Secondary) != 1 || len(podStateOf(&full).Secondary) != 0 {
+	running := PodStateOf(&full)
+	if full.Status.PodIPs = nil; len(running.Secondary) != 1 || len(PodStateOf(&full).Secondary) != 0 {
 		t.Error("the annotation of a mirror pod must count only if a kubelet runs the pod")
 	}
-	if !podStateOf(&corev1.Pod{ObjectMeta: metav1.ObjectMeta{DeletionTimestamp: new(metav1.Now())}}).Deleting {
+	if !PodStateOf(&corev1.Pod{ObjectMeta: metav1.ObjectMeta{DeletionTimestamp: new(metav1.Now())}}).Deleting {
 		t.Error("a pod that is being deleted does not say so")
 	}
 }
@@ -78,8 +79,19 @@ func TestIs(t *testing.T) {
 func TestPodLacksItsSandbox(t *testing.T) {
 	for status, want := range map[corev1.ConditionStatus]bool{corev1.ConditionFalse: true, corev1.ConditionTrue: false, "": false} {
 		conditions := []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionFalse}, {Type: corev1.PodReadyToStartContainers, Status: status}}
-		if got := podStateOf(&corev1.Pod{Status: corev1.PodStatus{Conditions: conditions}}); got.LacksSandbox != want {
+		if got := PodStateOf(&corev1.Pod{Status: corev1.PodStatus{Conditions: conditions}}); got.LacksSandbox != want {
 			t.Errorf("%q: got %t", status, got.LacksSandbox)
 		}
+	}
+}
+
+// INV-1: an address is in use whatever interface the annotation names for it. Only the status speaks for eth0.
+func TestPodStateKeepsEveryAnnotatedAddress(t *testing.T) {
+	p := &corev1.Pod{Status: corev1.PodStatus{PodIPs: []corev1.PodIP{{IP: "10.0.0.5"}}}}
+	p.Annotations = map[string]string{
+		multus.StatusKey: `[{"name":"pods","interface":"eth0","ips":["10.0.0.5","10.0.0.6"]},{"name":"shop/lan","ips":["10.1.0.1"]}]`,
+	}
+	if got, want := fmt.Sprint(PodStateOf(p).Secondary), "[{10.0.0.6  pods} {10.1.0.1  lan}]"; got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }

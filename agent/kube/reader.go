@@ -128,7 +128,7 @@ func (r *Reader) readPage(ctx context.Context, size int, from string) (pods []Po
 		return nil, "", fmt.Errorf("list pods: %w", kubewatch.Advised(err, "the verb list on pods"))
 	}
 	for i := range list.Items {
-		pods = append(pods, podStateOf(&list.Items[i]))
+		pods = append(pods, PodStateOf(&list.Items[i]))
 	}
 	return pods, list.Continue, nil
 }

@@ -15,6 +15,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
+
+	"github.com/allod/allod/internal/podstatus"
 )
 
 // The labels of Allod's pods and workloads, and the components of the manifests.
@@ -70,11 +72,6 @@ func Enter(pod, agent *corev1.Pod) {
 	c.SecurityContext.Capabilities.Add = []corev1.Capability{"DAC_OVERRIDE", "SYS_CHROOT"}
 }
 
-// Ended reports whether the container of a pod has ended for good.
-func Ended(p *corev1.Pod) bool {
-	return p.Status.Phase == corev1.PodSucceeded || p.Status.Phase == corev1.PodFailed
-}
-
 // UnknownCommand reports whether a container has ended because its allod-agent does not know the
 // command line.
 func UnknownCommand(end *corev1.ContainerStateTerminated) bool {
@@ -93,7 +90,7 @@ func Run(ctx context.Context, core coreclient.CoreV1Interface, want *corev1.Pod)
 	name := "pod " + created.Namespace + "/" + created.Name
 	err = Await(ctx, func() (string, error) {
 		pod, err = pods.Get(ctx, created.Name, metav1.GetOptions{})
-		if err != nil || Ended(pod) {
+		if err != nil || podstatus.HasEnded(pod) {
 			return "", err
 		}
 		return name + " is still " + string(pod.Status.Phase), nil

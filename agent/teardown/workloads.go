@@ -20,6 +20,7 @@ import (
 	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/internal/trust"
 	"github.com/allod/allod/agent/nodepod"
+	"github.com/allod/allod/internal/podstatus"
 )
 
 // stopLabel is a label that no node has. A DaemonSet that selects it has no pods.
@@ -134,7 +135,7 @@ func (r *uninstaller) waitForPodsToEnd(ctx context.Context, component string, ig
 		}
 		var left []string
 		for _, p := range pods {
-			if !nodepod.Ended(&p) && !ignored(p.Spec.NodeName) {
+			if !podstatus.HasEnded(&p) && !ignored(p.Spec.NodeName) {
 				left = append(left, p.Namespace+"/"+p.Name+" on node "+p.Spec.NodeName)
 			}
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/allod/allod/internal/podstatus"
 	"github.com/allod/allod/ipam/multus"
 )
 
@@ -20,7 +21,7 @@ func addressesIn(text string) (addrs []string, ok bool) {
 }
 
 func TestNetworkStatus(t *testing.T) {
-	many := `[{"ips":["10.0.0.1"` + strings.Repeat(`,"10.0.0.1"`, maxReported) + `]}]`
+	many := `[{"ips":["10.0.0.1"` + strings.Repeat(`,"10.0.0.1"`, podstatus.MaxAnnotated) + `]}]`
 	for _, tt := range []struct {
 		name, text string
 		want       []string
@@ -37,7 +38,7 @@ func TestNetworkStatus(t *testing.T) {
 		{"cut short", `[{"ips":["10.0.0.5"]`, nil, false},
 		{"an object", `{"ips":["10.0.0.5"]}`, nil, false},
 		{"other types", `[{"ips":"10.0.0.5"}]`, nil, false},
-		{"too many", many, slices.Repeat([]string{"10.0.0.1"}, maxReported), false},
+		{"too many", many, slices.Repeat([]string{"10.0.0.1"}, podstatus.MaxAnnotated), false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			if got, ok := addressesIn(tt.text); !slices.Equal(got, tt.want) || ok != tt.ok {
@@ -59,7 +60,7 @@ func FuzzNetworkStatus(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		p := podOf(web(uidA, annotated(multus.StatusKey, text)))
 		addrs := p.addrs()
-		if len(addrs) > maxReported {
+		if len(addrs) > podstatus.MaxAnnotated {
 			t.Errorf("%d addresses", len(addrs))
 		}
 		for _, a := range addrs {

@@ -3,7 +3,6 @@
 package kubefacts
 
 import (
-	"cmp"
 	"encoding/hex"
 	"fmt"
 	"hash/maphash"
@@ -81,44 +80,23 @@ func podFromMetadata(o metav1.Object) pod {
 	return p
 }
 
-// podOf copies the needed fields of a pod. It keeps the addresses in the status, and then those in the annotation
-// network-status. An address is repeated only for another interface, whose network may be in another address space.
+// podOf copies the needed fields of a pod. It keeps the addresses in the status, and then those in the annotation.
 func podOf(o *corev1.Pod) pod {
 	p := podFromMetadata(o)
 	p.node = unique.Make(o.Spec.NodeName)
 	p.hostNetwork = o.Spec.HostNetwork
-	p.finished = o.Status.Phase == corev1.PodSucceeded || o.Status.Phase == corev1.PodFailed
+	p.finished = podstatus.HasEnded(o)
 	p.hasClaims = len(o.Spec.ResourceClaims) > 0 || o.Status.ExtendedResourceClaimStatus != nil
 	p.running = len(o.Status.PodIPs) > 0
 	p.lacksSandbox = p.running && podstatus.LacksSandbox(o)
-	var fromStatus []ReportedAddress
-	for _, ip := range o.Status.PodIPs {
-		a, err := netip.ParseAddr(ip.IP)
-		if err != nil {
-			p.hasUnreadable = true
-			continue
-		}
-		fromStatus = append(fromStatus, ReportedAddress{Addr: a.Unmap()})
-	}
-	fromAnnotation, ok := NetworkStatus(o.Annotations)
-	if p.static != "" && !p.running {
-		fromAnnotation = nil // Anybody can create a mirror pod, and the record of a static pod that does not exist would stay.
-	}
-	p.hasUnreadable = p.hasUnreadable || !ok
-	var addrs []netip.Addr
+	report := podstatus.Read(o)
+	p.hasUnreadable, p.inStatus = report.HasUnreadable, uint8(len(report.IPs))
+	addrs := report.IPs
 	var interfaces strings.Builder
-	reported := append(fromStatus, fromAnnotation...)
-	for i, r := range reported {
-		isRepeat := slices.ContainsFunc(reported[:i], func(earlier ReportedAddress) bool {
-			return earlier.Addr == r.Addr && (r.Interface == "" || r.Interface == cmp.Or(earlier.Interface, firstInterface))
-		})
-		if !isRepeat {
-			addrs = append(addrs, r.Addr)
-			interfaces.WriteString(r.Interface + " ")
-			if i < len(fromStatus) {
-				p.inStatus++
-			}
-		}
+	interfaces.WriteString(strings.Repeat(" ", len(addrs)))
+	for _, a := range report.Annotated {
+		addrs = append(addrs, a.Addr)
+		interfaces.WriteString(a.Interface + " ")
 	}
 	p.interfaces = unique.Make(interfaces.String())
 	if n := copy(p.first[:], addrs); n < len(addrs) {
@@ -234,7 +212,7 @@ func (p *pod) reportsOthers(a netip.Addr, ifName string) bool {
 // interfaceOf returns the interface of the reported address with index i, or "" if the annotation does not name it.
 func (p *pod) interfaceOf(i int) string {
 	if i < int(p.inStatus) {
-		return firstInterface
+		return podstatus.FirstInterface
 	}
 	return strings.Split(p.interfaces.Value(), " ")[i]
 }

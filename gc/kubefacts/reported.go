@@ -11,11 +11,9 @@ import (
 
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/internal/owner"
+	"github.com/allod/allod/internal/podstatus"
 	"github.com/allod/allod/ipam/block"
 )
-
-// firstInterface has the addresses in the status of a pod.
-const firstInterface = "eth0"
 
 var (
 	_ gc.ReportFacts      = (*Facts)(nil)
@@ -71,7 +69,7 @@ func listReports(listPods func() []*namedPod, wanted func(netip.Addr) bool) iter
 func (p *namedPod) ownerOf(i int) block.Owner {
 	return block.Owner{
 		Namespace: p.namespace.Value(), Pod: p.name, PodUID: cmp.Or(p.static, p.uid.String()), Node: p.node.Value(),
-		IfName: cmp.Or(p.interfaceOf(i), firstInterface),
+		IfName: cmp.Or(p.interfaceOf(i), podstatus.FirstInterface),
 	}
 }
 

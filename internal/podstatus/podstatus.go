@@ -1,9 +1,109 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package podstatus reads from the status of a pod whether it has a sandbox.
+// Package podstatus reads from a Pod object which addresses the pod reports, whether it has a sandbox, and whether it
+// has ended. It does no I/O, and leaves it to its callers how far they trust a report.
 package podstatus
 
-import corev1 "k8s.io/api/core/v1"
+import (
+	"cmp"
+	"net/netip"
+	"path"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	"github.com/allod/allod/internal/staticpod"
+	"github.com/allod/allod/ipam/multus"
+)
+
+const (
+	// FirstInterface has the addresses in the status of a pod.
+	FirstInterface = "eth0"
+	// MaxAnnotated limits the addresses that Read takes from the annotation, because each of them takes memory.
+	MaxAnnotated = 64
+	// maxInterfaceName is the longest name of an interface that Linux allows.
+	maxInterfaceName = 15
+)
+
+// Report has the addresses that a pod reports. They remain in the object after the sandbox or the pod has ended.
+type Report struct {
+	IPs []netip.Addr // from the status
+	// Annotated are the further addresses in the annotation network-status, which the pod's author can forge. An address
+	// is repeated only for another interface, whose network may be in another address space.
+	Annotated     []Address
+	HasUnreadable bool // the pod may have further addresses
+}
+
+// Address is an address in the annotation network-status.
+type Address struct {
+	Addr netip.Addr
+	// Interface is "" if the annotation has no valid name for it, so the address may be on any interface. Multus omits
+	// the name if the plugin's result has no interface in the sandbox.
+	Interface string
+	Network   string // namespace/name of a NetworkAttachmentDefinition, or a name alone; not validated
+}
+
+// Definition returns the name of the NetworkAttachmentDefinition without its namespace, or "" if it is not valid.
+func (a Address) Definition() string {
+	if name := path.Base(a.Network); len(validation.IsDNS1123Subdomain(name)) == 0 {
+		return name
+	}
+	return ""
+}
+
+// Read returns the addresses that a pod reports on all its networks.
+func Read(p *corev1.Pod) Report {
+	r := Report{IPs: ReadIPs(p)}
+	annotated, ok := ReadAnnotation(p.Annotations, MaxAnnotated)
+	r.HasUnreadable = !ok || len(r.IPs) < len(p.Status.PodIPs)
+	if staticpod.UID(p.Annotations) != "" && len(r.IPs) == 0 {
+		return r // Anybody can create a mirror pod, and the record of a static pod that does not exist would stay.
+	}
+	for _, a := range annotated {
+		isOn := func(ifName string) bool { return a.Interface == "" || a.Interface == cmp.Or(ifName, FirstInterface) }
+		isInStatus := slices.Contains(r.IPs, a.Addr) && isOn(FirstInterface)
+		isRepeat := slices.ContainsFunc(r.Annotated, func(earlier Address) bool { return earlier.Addr == a.Addr && isOn(earlier.Interface) })
+		if !isInStatus && !isRepeat {
+			r.Annotated = append(r.Annotated, a)
+		}
+	}
+	return r
+}
+
+// ReadIPs returns the valid addresses in the status of a pod.
+func ReadIPs(p *corev1.Pod) (addrs []netip.Addr) {
+	for _, ip := range p.Status.PodIPs {
+		if a, err := netip.ParseAddr(ip.IP); err == nil {
+			addrs = append(addrs, a.Unmap())
+		}
+	}
+	return addrs
+}
+
+// ReadAnnotation returns up to limit addresses of the annotation network-status, including those that the status has
+// too. ok is false if the annotation may have further ones.
+func ReadAnnotation(annotations map[string]string, limit int) (addrs []Address, ok bool) {
+	networks, err := multus.ParseStatus(annotations[multus.StatusKey])
+	for _, n := range networks {
+		if len(n.Interface) > maxInterfaceName || strings.Contains(n.Interface, " ") {
+			n.Interface = ""
+		}
+		for _, addr := range n.Addrs {
+			if len(addrs) == limit {
+				return addrs, false
+			}
+			addrs = append(addrs, Address{Addr: addr, Interface: n.Interface, Network: n.Name})
+		}
+	}
+	return addrs, err == nil
+}
+
+// HasEnded reports whether the pod's phase is Succeeded or Failed. Only a static pod starts again afterwards.
+func HasEnded(p *corev1.Pod) bool {
+	return p.Status.Phase == corev1.PodSucceeded || p.Status.Phase == corev1.PodFailed
+}
 
 // LacksSandbox reports whether the kubelet says that the pod has no sandbox. Its addresses are then those of an
 // earlier one.

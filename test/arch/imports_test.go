@@ -66,7 +66,7 @@ var layers = []layer{
 	{pkg: "ipam/internal/pooladmin", own: slices.Concat(core[:4], domain, []string{"internal/admission", "ipam/internal/booking"}), libs: []string{"go4.org/netipx"}},
 	{pkg: "ipam", own: slices.Concat(core, domain, []string{"internal/permit", "internal/rebuilt"}), libs: []string{"golang.org/x/sync/errgroup", "k8s.io/utils/clock"}},
 	{pkg: "internal/usage", own: []string{"internal/rebuilt", "ipam", "ipam/block", "ipam/pool"}},
-	{pkg: "internal/podstatus", libs: []string{"k8s.io/api/core/v1"}},
+	{pkg: "internal/podstatus", own: []string{"internal/staticpod", "ipam/multus"}, libs: []string{"k8s.io/api/core/v1", "k8s.io/apimachinery/pkg/util/validation"}},
 	{pkg: "vmipam", own: append([]string{"internal/permit", "ipam", "ipam/multus"}, domain...), libs: []string{"golang.org/x/sync/semaphore"}},
 
 	{pkg: "gc/kubewatch", own: []string{"ipam/wake"}, libs: []string{"k8s.io/apimachinery/...", "k8s.io/client-go/tools/cache", "k8s.io/utils/clock"}},

@@ -21,6 +21,7 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/podstatus"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
@@ -231,7 +232,7 @@ func whyNoAddressNeeded(p *corev1.Pod) Finding {
 	switch {
 	case p.Spec.HostNetwork:
 		return Finding{What: "uses the IP addresses of its node (hostNetwork), and needs none from a pool"}
-	case p.Status.Phase == corev1.PodSucceeded, p.Status.Phase == corev1.PodFailed:
+	case podstatus.HasEnded(p):
 		return Finding{What: "has terminated, and no longer needs an IP address"}
 	case p.DeletionTimestamp != nil && p.Status.PodIP == "":
 		return Finding{What: "is being deleted, and no longer needs an IP address"}

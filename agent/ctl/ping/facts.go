@@ -25,6 +25,7 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/internal/apiclient"
 	"github.com/allod/allod/agent/internal/probe"
+	"github.com/allod/allod/internal/podstatus"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
@@ -229,7 +230,7 @@ func findPodByIP(ctx context.Context, core typedcorev1.CoreV1Interface, ip netip
 		err := pages.EachListItem(ctx, metav1.ListOptions{FieldSelector: selector}, func(o runtime.Object) error {
 			pod, _ := o.(*corev1.Pod)
 			candidate, err := endOfPod(pod)
-			if err == nil && slices.Contains(podIPs(pod), ip) {
+			if err == nil && slices.Contains(podstatus.ReadIPs(pod), ip) {
 				end = candidate
 				return errFound
 			}
@@ -249,21 +250,12 @@ func findPodByIP(ctx context.Context, core typedcorev1.CoreV1Interface, ip netip
 func endOfPod(pod *corev1.Pod) (End, error) {
 	name := pod.Namespace + "/" + pod.Name
 	switch {
-	case pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed:
+	case podstatus.HasEnded(pod):
 		return End{}, fmt.Errorf("pod %s has ended, so it has no network; name a running pod", name)
-	case pod.Spec.NodeName == "" || len(podIPs(pod)) == 0:
+	case pod.Spec.NodeName == "" || len(podstatus.ReadIPs(pod)) == 0:
 		return End{}, fmt.Errorf("pod %s has no IP yet; see: allod-agent explain pod %[1]s", name)
 	case pod.Spec.HostNetwork:
 		return End{Node: pod.Spec.NodeName}, nil
 	}
-	return End{Node: pod.Spec.NodeName, Pod: name, IPs: podIPs(pod)}, nil
-}
-
-func podIPs(pod *corev1.Pod) (ips []netip.Addr) {
-	for _, ip := range pod.Status.PodIPs {
-		if a, err := cli.ParseIP(ip.IP); err == nil {
-			ips = append(ips, a)
-		}
-	}
-	return ips
+	return End{Node: pod.Spec.NodeName, Pod: name, IPs: podstatus.ReadIPs(pod)}, nil
 }

@@ -24,6 +24,7 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/internal/podstatus"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -172,7 +173,7 @@ func trimPod(o metav1.Object) (string, agentPod, bool) {
 		return "", agentPod{}, false
 	}
 	key := p.Namespace + "/" + p.Name
-	if nodepod.Ended(p) || !trust.IsOwnPod(p, nodepod.OfAgent) {
+	if podstatus.HasEnded(p) || !trust.IsOwnPod(p, nodepod.OfAgent) {
 		return key, agentPod{}, true
 	}
 	return key, agentPod{node: strings.Clone(p.Spec.NodeName), uid: strings.Clone(string(p.UID))}, true

@@ -20,6 +20,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/nodepod"
+	"github.com/allod/allod/internal/podstatus"
 )
 
 // moveComponent is the component of the pods that a move starts.
@@ -79,7 +80,7 @@ func (c *cluster) readInto(ctx context.Context, source string, s *survey) error 
 		isOfMove := p.Labels[nodepod.ComponentLabel] == moveComponent && p.Namespace == namespace
 		mayBeCopied := p.Namespace == namespace && (len(sets) == 0 || trust.IsControlledBy(&p, sets))
 		switch {
-		case isOfMove && nodepod.Ended(&p):
+		case isOfMove && podstatus.HasEnded(&p):
 			s.leftoverPods = append(s.leftoverPods, p)
 		case p.Status.Phase != corev1.PodRunning: // only running agents and collectors count
 		case trust.IsOwnPod(&p, nodepod.OfAgent) && mayBeCopied: // its image will run with the host's files

@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/allod/allod/agent/internal/migration"
+	"github.com/allod/allod/internal/podstatus"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
@@ -52,14 +53,9 @@ func AcquireBlocks(ctx context.Context, c *ipam.Client, node pool.Node, blocks .
 }
 
 // RunningAddrs returns the addresses of a pod that runs on the pod network, and is not being deleted.
-func RunningAddrs(p *corev1.Pod) (addrs []netip.Addr) {
+func RunningAddrs(p *corev1.Pod) []netip.Addr {
 	if p.Spec.HostNetwork || p.Status.Phase != corev1.PodRunning || p.DeletionTimestamp != nil {
 		return nil
 	}
-	for _, ip := range p.Status.PodIPs {
-		if a, err := netip.ParseAddr(ip.IP); err == nil {
-			addrs = append(addrs, a)
-		}
-	}
-	return addrs
+	return podstatus.ReadIPs(p)
 }

@@ -120,13 +120,13 @@ func (c *comparison) isCandidate(a netip.Addr, pod string) bool {
 func (c *comparison) ownerOf(p *pod, a netip.Addr, e entry, networks []*network) block.Owner {
 	shown, _ := p.reportOf(a)
 	for _, reported := range p.reports { // the pod may have the same address in another address space too
-		if reported.addr == a && c.r.hasNetwork(reported.network) {
+		if reported.Addr == a && c.r.hasNetwork(reported.Network) {
 			shown = reported
 		}
 	}
-	o := block.Owner{Namespace: p.namespace, Pod: p.name, PodUID: p.uid, Node: p.node, ContainerID: e.ID, IfName: cmp.Or(e.IfName, shown.ifName)}
+	o := block.Owner{Namespace: p.namespace, Pod: p.name, PodUID: p.uid, Node: p.node, ContainerID: e.ID, IfName: cmp.Or(e.IfName, shown.Interface)}
 	// An entry does not name its network, so the most likely one is recorded.
-	inPodStatus := filter(c.r.networks, func(n *network) bool { return n.hasName(shown.network) })
+	inPodStatus := filter(c.r.networks, func(n *network) bool { return n.hasName(shown.Network) })
 	inPodNamespace := filter(networks, func(n *network) bool { return n.namespace == p.namespace })
 	likely := slices.Concat(inPodStatus, inPodNamespace, networks, c.r.networks)
 	o.Network = ipam.DefaultNetwork
@@ -167,15 +167,15 @@ func (c *comparison) addReports(p *pod) {
 		return // Allod may have served its DEL
 	}
 	for _, reported := range p.reports {
-		if !c.r.cidr.Contains(reported.addr) || c.isCandidate(reported.addr, p.String()) {
+		if !c.r.cidr.Contains(reported.Addr) || c.isCandidate(reported.Addr, p.String()) {
 			continue
 		}
-		if !c.r.hasNetwork(reported.network) {
+		if !c.r.hasNetwork(reported.Network) {
 			continue
 		}
-		c.candidates[reported.addr] = append(c.candidates[reported.addr], candidate{owner: c.ownerOf(p, reported.addr, entry{}, nil), isWeak: p.terminating})
+		c.candidates[reported.Addr] = append(c.candidates[reported.Addr], candidate{owner: c.ownerOf(p, reported.Addr, entry{}, nil), isWeak: p.terminating})
 		if !c.mayHaveServed && !p.terminating {
-			c.addDifference(reported.addr, harmless, "pod %s shows the address and has no entry in an IPPool: the address counts as in use", p.ref)
+			c.addDifference(reported.Addr, harmless, "pod %s shows the address and has no entry in an IPPool: the address counts as in use", p.ref)
 		}
 	}
 }

@@ -34,7 +34,7 @@ func TestX18EntryOfALivePodIsMissing(t *testing.T) {
 	s.pod("a", "10.1.0.2")
 	s.pod("b", "10.1.0.3")
 	s.pod("starting")
-	s.pod("elsewhere", "10.1.0.5").reports[0].network = "shop/static"
+	s.pod("elsewhere", "10.1.0.5").reports[0].Network = "shop/static"
 	c := s.compare()
 	equal(t, "bookings", c.bookings(), "10.1.0.2 a lan.id-a", "10.1.0.3 b shop.b", "10.1.0.4 starting lan.id-starting")
 	equal(t, "differences", c.verdicts(), "10.1.0.3 conflict=false")

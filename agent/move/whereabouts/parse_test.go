@@ -10,6 +10,10 @@ import (
 	"testing"
 
 	"go4.org/netipx"
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/allod/allod/internal/podstatus"
+	"github.com/allod/allod/ipam/multus"
 )
 
 var usableCases = []struct{ name, text, want string }{
@@ -141,21 +145,30 @@ func FuzzGuard(f *testing.F) {
 	})
 }
 
+func readAnnotatedPod(text string) *pod {
+	o := &corev1.Pod{Spec: corev1.PodSpec{NodeName: "n1"}, Status: corev1.PodStatus{PodIPs: []corev1.PodIP{{IP: "10.1.0.2"}}}}
+	o.Annotations = map[string]string{multus.StatusKey: text}
+	return podOf(o)
+}
+
 func TestNetworkStatus(t *testing.T) {
-	got, err := parseNetworkStatus("\ufeff" + `[{"name": "a/b", "interface": "net1", "ips": ["x", "::ffff:10.1.0.2", "fd00::2/64"]}]` + "\r\n")
-	equal(t, "reports", texts(got, func(r report) string { return r.network + " " + r.ifName + " " + r.addr.String() }), "a/b net1 10.1.0.2", "a/b net1 fd00::2")
-	if err == nil {
+	got := readAnnotatedPod("\ufeff" + `[{"name": "a/b", "interface": "net1", "ips": ["x", "::ffff:10.1.0.2", "fd00::2/64"]}]` + "\r\n")
+	equal(t, "reports", texts(got.reports, func(r podstatus.Address) string { return r.Network + " " + r.Interface + " " + r.Addr.String() }), "a/b net1 10.1.0.2", "a/b net1 fd00::2")
+	if !got.unread {
 		t.Error("no error for the address x")
+	}
+	got = readAnnotatedPod(`[{"ips": ["10.1.0.2"` + strings.Repeat(`, "10.1.0.2"`, podstatus.MaxAnnotated) + `]}]`)
+	if len(got.reports) != podstatus.MaxAnnotated+1 || got.unread {
+		t.Errorf("the migration must read every address, and has read %d", len(got.reports))
 	}
 }
 
 func FuzzNetworkStatus(f *testing.F) {
 	f.Add(`[{"name": "a/b", "interface": "net1", "ips": ["10.1.0.2", "fe80::1%eth0"]}, {"ips": 1}]`)
 	f.Fuzz(func(t *testing.T, text string) {
-		reports, _ := parseNetworkStatus(text)
-		for _, r := range reports {
-			if !r.addr.IsValid() || r.addr.Is4In6() || r.addr.Zone() != "" {
-				t.Errorf("%q has the address %v", text, r.addr)
+		for _, r := range readAnnotatedPod(text).reports {
+			if !r.Addr.IsValid() || r.Addr.Is4In6() || r.Addr.Zone() != "" {
+				t.Errorf("%q has the address %v", text, r.Addr)
 			}
 		}
 	})

@@ -4,6 +4,7 @@ package whereabouts
 
 import (
 	"cmp"
+	"math"
 	"net/netip"
 	"slices"
 
@@ -11,9 +12,9 @@ import (
 
 	"github.com/allod/allod/agent/internal/trust"
 	"github.com/allod/allod/agent/nodepod"
+	"github.com/allod/allod/internal/podstatus"
 	"github.com/allod/allod/internal/staticpod"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/multus"
 )
 
 // pod is a pod that may have a sandbox: it has a node, and has not ended.
@@ -21,28 +22,21 @@ type pod struct {
 	ref
 	uid, node   string
 	terminating bool
-	reports     []report
+	reports     []podstatus.Address
 	unread      bool // its network-status does not parse
-}
-
-// report is an address in the network-status of a pod.
-type report struct {
-	network string // namespace/name of a NetworkAttachmentDefinition, or a name alone
-	ifName  string
-	addr    netip.Addr
 }
 
 // podOf returns nil for a pod without a sandbox. A static pod starts again after its end.
 func podOf(o *corev1.Pod) *pod {
 	static := staticpod.UID(o.Annotations)
-	hasEnded := o.Status.Phase == corev1.PodSucceeded || o.Status.Phase == corev1.PodFailed
-	if o.Spec.NodeName == "" || (hasEnded && static == "") {
+	if o.Spec.NodeName == "" || (podstatus.HasEnded(o) && static == "") {
 		return nil
 	}
-	reports, err := parseNetworkStatus(o.Annotations[multus.StatusKey])
+	// The migration needs the network of every address, also of those in the status.
+	reports, ok := podstatus.ReadAnnotation(o.Annotations, math.MaxInt)
 	return &pod{
 		ref: ref{o.Namespace, o.Name}, uid: cmp.Or(static, string(o.UID)), node: o.Spec.NodeName,
-		terminating: o.DeletionTimestamp != nil, reports: reports, unread: err != nil,
+		terminating: o.DeletionTimestamp != nil, reports: reports, unread: !ok,
 	}
 }
 
@@ -50,30 +44,21 @@ func isAgent(o *corev1.Pod) bool {
 	return trust.IsOwnPod(o, nodepod.OfAgent) && o.Status.Phase == corev1.PodRunning
 }
 
-// parseNetworkStatus returns the readable addresses, also with an error.
-func parseNetworkStatus(text string) (reports []report, err error) {
-	networks, err := multus.ParseStatus(text)
-	for _, n := range networks {
-		for _, addr := range n.Addrs {
-			reports = append(reports, report{n.Name, n.Interface, addr})
-		}
-	}
-	return reports, err
-}
-
 // reportOf returns the report of an address.
-func (p *pod) reportOf(a netip.Addr) (r report, ok bool) {
-	if i := slices.IndexFunc(p.reports, func(r report) bool { return r.addr == a }); i >= 0 {
+func (p *pod) reportOf(a netip.Addr) (r podstatus.Address, ok bool) {
+	if i := slices.IndexFunc(p.reports, func(r podstatus.Address) bool { return r.Addr == a }); i >= 0 {
 		return p.reports[i], true
 	}
-	return report{}, false
+	return podstatus.Address{}, false
 }
 
 // hasOtherAddress reports whether the pod's network-status lacks a, and has another address of cidr on the
 // interface ifName. An empty ifName matches any interface.
 func (p *pod) hasOtherAddress(a netip.Addr, ifName string, cidr netip.Prefix) bool {
 	_, shown := p.reportOf(a)
-	return !shown && slices.ContainsFunc(p.reports, func(r report) bool { return cidr.Contains(r.addr) && (ifName == "" || r.ifName == ifName) })
+	return !shown && slices.ContainsFunc(p.reports, func(r podstatus.Address) bool {
+		return cidr.Contains(r.Addr) && (ifName == "" || r.Interface == ifName)
+	})
 }
 
 // podOf returns the pod that o names, or nil. A pod with the same name and another UID is another pod.
@@ -87,7 +72,7 @@ func (w *world) podOf(o block.Owner) *pod {
 // isShownBy reports whether the network-status of the pod with this name has the address.
 func (w *world) isShownBy(name string, a netip.Addr) bool {
 	p := w.pods[name]
-	return p != nil && slices.ContainsFunc(p.reports, func(r report) bool { return r.addr == a })
+	return p != nil && slices.ContainsFunc(p.reports, func(r podstatus.Address) bool { return r.Addr == a })
 }
 
 // findNotReadyNode returns a node that is not Ready, or "". Such a node may run a pod that was deleted by force

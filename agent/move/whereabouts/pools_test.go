@@ -192,7 +192,7 @@ func twoSpaces(t *testing.T) *scene {
 	for scope, name := range map[string]string{"blue": "a", "red": "b"} {
 		s.define(scope, fmt.Sprintf(`"range": "10.1.0.0/24", "network_name": %q`, scope))
 		s.ipPool(scope+"-10.1.0.0-24", lanRange, "2="+name)
-		s.pod(name, "10.1.0.2").reports[0].network = "shop/" + scope
+		s.pod(name, "10.1.0.2").reports[0].Network = "shop/" + scope
 	}
 	return s
 }

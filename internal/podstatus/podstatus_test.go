@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package podstatus
+
+import (
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/allod/allod/internal/staticpod"
+	"github.com/allod/allod/ipam/multus"
+)
+
+func TestRead(t *testing.T) {
+	const onNet1 = `[{"interface":"net1","ips":["10.1.0.1"]}]`
+	repeat := func(n int) string { return `[{"ips":[` + strings.Repeat(`"10.1.0.1",`, n) + `"10.1.0.2"]}]` }
+	for _, tt := range []struct {
+		name, status, annotation string
+		want                     string // an annotated address has its interface after an @
+		isMirror, hasUnreadable  bool
+	}{
+		{name: "nothing"},
+		{name: "status", status: "::ffff:10.0.0.5 fd00::5", want: "10.0.0.5 fd00::5"},
+		{name: "invalid status", status: "soon fd00::5", want: "fd00::5", hasUnreadable: true},
+		{name: "no interface", annotation: `[{"ips":["10.1.0.1"]}]`, want: "10.1.0.1@"},
+		{name: "interface with a space", annotation: `[{"interface":"a b","ips":["10.1.0.1"]}]`, want: "10.1.0.1@"},
+		{name: "longest interface", annotation: `[{"interface":"fifteen-letters","ips":["10.1.0.1"]}]`, want: "10.1.0.1@fifteen-letters"},
+		{name: "interface too long", annotation: `[{"interface":"sixteen--letters","ips":["10.1.0.1"]}]`, want: "10.1.0.1@"},
+		{name: "ahead of the status", status: "10.0.0.5", annotation: `[{"interface":"eth0","ips":["10.0.0.6"]}]`, want: "10.0.0.5 10.0.0.6@eth0"},
+		{name: "repeats the status", status: "10.0.0.5", annotation: `[{"interface":"eth0","ips":["10.0.0.5"]},{"ips":["10.0.0.5"]}]`, want: "10.0.0.5"},
+		{name: "repeats itself", annotation: `[{"interface":"net1","ips":["10.1.0.1","10.1.0.1"]},{"ips":["10.1.0.1"]}]`, want: "10.1.0.1@net1"},
+		{name: "repeats an unnamed entry", annotation: `[{"ips":["10.0.0.5"]},{"interface":"eth0","ips":["10.0.0.5"]}]`, want: "10.0.0.5@"},
+		{
+			name: "one address on three interfaces", status: "10.1.0.1", want: "10.1.0.1 10.1.0.1@net1 10.1.0.1@net2",
+			annotation: `[{"interface":"net1","ips":["10.1.0.1"]},{"interface":"net2","ips":["10.1.0.1"]}]`,
+		},
+		{name: "invalid annotation", annotation: `[{"ips":["x","10.1.0.1"]}]`, want: "10.1.0.1@", hasUnreadable: true},
+		{name: "at the limit", annotation: repeat(MaxAnnotated - 1), want: "10.1.0.1@ 10.1.0.2@"},
+		{name: "over the limit", annotation: repeat(MaxAnnotated), want: "10.1.0.1@", hasUnreadable: true},
+		{name: "mirror pod that no kubelet runs", isMirror: true, annotation: onNet1},
+		{name: "running mirror pod", isMirror: true, status: "10.0.0.5", annotation: onNet1, want: "10.0.0.5 10.1.0.1@net1"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			p := &corev1.Pod{}
+			p.Annotations = map[string]string{multus.StatusKey: tt.annotation}
+			if tt.isMirror {
+				p.Annotations[staticpod.HashKey], p.Annotations[staticpod.MirrorKey] = "h", "h"
+			}
+			for ip := range strings.FieldsSeq(tt.status) {
+				p.Status.PodIPs = append(p.Status.PodIPs, corev1.PodIP{IP: ip})
+			}
+			r := Read(p)
+			var got []string
+			for _, a := range r.IPs {
+				got = append(got, a.String())
+			}
+			for _, a := range r.Annotated {
+				got = append(got, a.Addr.String()+"@"+a.Interface)
+			}
+			if strings.Join(got, " ") != tt.want || r.HasUnreadable != tt.hasUnreadable {
+				t.Errorf("got %q, %t; want %q, %t", got, r.HasUnreadable, tt.want, tt.hasUnreadable)
+			}
+		})
+	}
+}
+
+func TestDefinition(t *testing.T) {
+	for network, want := range map[string]string{"shop/lan": "lan", "lan": "lan", "shop/not a name": "", "": ""} {
+		if got := (Address{Network: network}).Definition(); got != want {
+			t.Errorf("%q: got %q, want %q", network, got, want)
+		}
+	}
+}
+
+func TestHasEnded(t *testing.T) {
+	for phase, want := range map[corev1.PodPhase]bool{
+		"": false, corev1.PodPending: false, corev1.PodRunning: false, corev1.PodUnknown: false, corev1.PodSucceeded: true, corev1.PodFailed: true,
+	} {
+		if got := HasEnded(&corev1.Pod{Status: corev1.PodStatus{Phase: phase}}); got != want {
+			t.Errorf("phase %q: got %t", phase, got)
+		}
+	}
+}
+
+// A pod without the condition neither has a sandbox nor lacks one.
+func TestSandbox(t *testing.T) {
+	for _, status := range []corev1.ConditionStatus{"", corev1.ConditionTrue, corev1.ConditionFalse, corev1.ConditionUnknown} {
+		p := &corev1.Pod{Status: corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionFalse}}}}
+		if status != "" {
+			p.Status.Conditions = append(p.Status.Conditions, corev1.PodCondition{Type: corev1.PodReadyToStartContainers, Status: status})
+		}
+		if HasSandbox(p) != (status == corev1.ConditionTrue) || LacksSandbox(p) != (status == corev1.ConditionFalse) {
+			t.Errorf("condition %q: has %t, lacks %t", status, HasSandbox(p), LacksSandbox(p))
+		}
+	}
+}
