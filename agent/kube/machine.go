@@ -10,9 +10,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/internal/nodestatus"
 )
 
 // Machine describes the machine behind a Node object.
@@ -26,13 +26,7 @@ type Machine struct {
 
 // Machine reads the machine of one node. A missing Node object is no error: the result is empty.
 func (r *Reader) Machine(ctx context.Context, node string) (Machine, error) {
-	var o struct {
-		Metadata metav1.ObjectMeta `json:"metadata"`
-		Status   struct {
-			Conditions []corev1.NodeCondition `json:"conditions"`
-			NodeInfo   corev1.NodeSystemInfo  `json:"nodeInfo"`
-		} `json:"status"`
-	}
+	var o corev1.Node
 	res := r.core.Get().Resource("nodes").Name(node).Do(ctx)
 	raw, _ := res.Raw()
 	err := res.Error() // Error also reads the Status in the body of a failed call
@@ -45,13 +39,9 @@ func (r *Reader) Machine(ctx context.Context, node string) (Machine, error) {
 	if err != nil {
 		return Machine{}, fmt.Errorf("read node %s: %w", node, kubewatch.Advised(err, "the verb get on nodes"))
 	}
-	m := Machine{UID: string(o.Metadata.UID), SystemUUID: o.Status.NodeInfo.SystemUUID}
-	for _, c := range o.Status.Conditions {
-		if c.Type == corev1.NodeReady {
-			m.Ready = c.Status == corev1.ConditionTrue
-			m.Since = c.LastTransitionTime.Time
-			m.Seen = c.LastHeartbeatTime.Time
-		}
-	}
-	return m, nil
+	c := nodestatus.FindReadyCondition(&o)
+	return Machine{
+		UID: string(o.UID), SystemUUID: o.Status.NodeInfo.SystemUUID,
+		Ready: nodestatus.Read(&o) == nodestatus.Ready, Since: c.LastTransitionTime.Time, Seen: c.LastHeartbeatTime.Time,
+	}, nil
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/allod/allod/agent/internal/apiclient"
 	"github.com/allod/allod/agent/ipamclaim"
 	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/internal/nodestatus"
 )
 
 // Reader reads single objects. It caches nothing. The methods are safe for concurrent use.
@@ -89,9 +90,7 @@ func (r *Reader) doubtSilentKubelets(ctx context.Context, pods []PodState) {
 		}
 		if _, isKnown := isReady[p.Node]; !isKnown {
 			node, err := r.WholeNode(ctx, p.Node)
-			isReady[p.Node] = err == nil && slices.ContainsFunc(node.Status.Conditions, func(c corev1.NodeCondition) bool {
-				return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
-			})
+			isReady[p.Node] = err == nil && nodestatus.Read(node) == nodestatus.Ready
 		}
 		pods[i].LacksSandbox = isReady[p.Node]
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/internal/trust"
 	"github.com/allod/allod/agent/nodepod"
+	"github.com/allod/allod/internal/nodestatus"
 )
 
 const (
@@ -63,7 +64,8 @@ func (o Options) chooseNodes(agents []appsv1.DaemonSet, nodes []corev1.Node) (in
 			continue
 		}
 		in.nodes = append(in.nodes, n.Name)
-		if !isKubeletReporting(n) {
+		// The node need not be Ready: without a network configuration it still runs pods on the host's network.
+		if !nodestatus.Read(&n).IsReporting() {
 			silent = append(silent, n.Name)
 		}
 	}
@@ -85,14 +87,6 @@ func (o Options) chooseNodes(agents []appsv1.DaemonSet, nodes []corev1.Node) (in
 
 func (o Options) isSkipped(node string) bool {
 	return o.SkipAllNodes || slices.Contains(o.SkipNodes, node)
-}
-
-// isKubeletReporting reports whether the kubelet of a node reports to the API server. The node need not be Ready:
-// a node without a network configuration still runs pods on the host's network.
-func isKubeletReporting(n corev1.Node) bool {
-	return slices.ContainsFunc(n.Status.Conditions, func(c corev1.NodeCondition) bool {
-		return c.Type == corev1.NodeReady && c.Status != corev1.ConditionUnknown
-	})
 }
 
 // cleanNodes tries every node, also after a node has failed.

@@ -20,6 +20,7 @@ import (
 	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/internal/trust"
 	"github.com/allod/allod/agent/nodepod"
+	"github.com/allod/allod/internal/nodestatus"
 	"github.com/allod/allod/internal/podstatus"
 )
 
@@ -118,7 +119,7 @@ func (r *uninstaller) stopCollectors(ctx context.Context) error {
 	}
 	silent := map[string]bool{}
 	for _, n := range nodes.Items {
-		silent[n.Name] = !isKubeletReporting(n)
+		silent[n.Name] = !nodestatus.Read(&n).IsReporting()
 	}
 	return r.waitForPodsToEnd(ctx, nodepod.OfCollector, func(node string) bool { return silent[node] })
 }

@@ -16,6 +16,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/internal/nodestatus"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
 )
@@ -138,25 +139,13 @@ func trimNode(o metav1.Object) (string, Node, bool) {
 	return n.Name, n, true
 }
 
-// nodePresence returns Present, Silent or OutOfService for an existing node. Only a node that is
-// Ready is certain to end its pods: while its container runtime is down, the kubelet reports
-// Ready=False, and the containers run on. Kubernetes sets the condition to Unknown when the kubelet
-// stops reporting. With the taint an operator says that the machine is off. The taint does not
-// count while the kubelet reports True or False, because operators forget to remove it.
+// nodePresence returns Present, Silent or OutOfService for an existing node.
 func nodePresence(n *corev1.Node) gc.Presence {
-	for _, c := range n.Status.Conditions {
-		switch {
-		case c.Type != corev1.NodeReady:
-		case c.Status == corev1.ConditionTrue:
-			return gc.Present
-		case c.Status == corev1.ConditionFalse:
-			return gc.Silent
-		}
+	switch state := nodestatus.Read(n); {
+	case state.CanRunDeletedPods():
+		return gc.Silent
+	case state == nodestatus.OutOfService:
+		return gc.OutOfService
 	}
-	for _, t := range n.Spec.Taints {
-		if t.Key == corev1.TaintNodeOutOfService {
-			return gc.OutOfService
-		}
-	}
-	return gc.Silent
+	return gc.Present
 }

@@ -67,6 +67,7 @@ var layers = []layer{
 	{pkg: "ipam", own: slices.Concat(core, domain, []string{"internal/permit", "internal/rebuilt"}), libs: []string{"golang.org/x/sync/errgroup", "k8s.io/utils/clock"}},
 	{pkg: "internal/usage", own: []string{"internal/rebuilt", "ipam", "ipam/block", "ipam/pool"}},
 	{pkg: "internal/podstatus", own: []string{"internal/staticpod", "ipam/multus"}, libs: []string{"k8s.io/api/core/v1", "k8s.io/apimachinery/pkg/util/validation"}},
+	{pkg: "internal/nodestatus", libs: []string{"k8s.io/api/core/v1"}},
 	{pkg: "vmipam", own: append([]string{"internal/permit", "ipam", "ipam/multus"}, domain...), libs: []string{"golang.org/x/sync/semaphore"}},
 
 	{pkg: "gc/kubewatch", own: []string{"ipam/wake"}, libs: []string{"k8s.io/apimachinery/...", "k8s.io/client-go/tools/cache", "k8s.io/utils/clock"}},
@@ -75,7 +76,7 @@ var layers = []layer{
 	{pkg: "gc/snapshot", own: append([]string{"internal/usage", "ipam", "ipam/plaintext", "ipam/datastore/codec", "ipam/datastore/kv", "ipam/datastore/memstore", "ipam/datastore/v1alpha1"}, domain...), libs: []string{"k8s.io/apimachinery/...", "k8s.io/utils/clock"}},
 	{pkg: "gc/snapshot/snapshottest", own: append([]string{"gc", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1", "vmipam"}, domain...)},
 	{pkg: "gc/audit", own: append([]string{"internal/permit", "internal/usage", "ipam", "ipam/plaintext", "gc", "gc/internal/owner", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1", "tunnel", "vmipam"}, domain...)},
-	{pkg: "gc/kubefacts", own: append([]string{"internal/podstatus", "gc", "gc/internal/owner", "gc/kubewatch", "internal/staticpod", "ipam", "ipam/multus", "ipam/wake", "tunnel"}, domain...), libs: []string{"k8s.io/api/...", "k8s.io/apimachinery/...", "k8s.io/client-go/...", "k8s.io/utils/..."}},
+	{pkg: "gc/kubefacts", own: append([]string{"internal/nodestatus", "internal/podstatus", "gc", "gc/internal/owner", "gc/kubewatch", "internal/staticpod", "ipam", "ipam/multus", "ipam/wake", "tunnel"}, domain...), libs: []string{"k8s.io/api/...", "k8s.io/apimachinery/...", "k8s.io/client-go/...", "k8s.io/utils/..."}},
 
 	{pkg: "cni/internal/agentapi"},
 	{pkg: "cni/agentapi", own: []string{"cni/internal/agentapi"}},

@@ -18,6 +18,7 @@ import (
 	"github.com/allod/allod/agent/internal/preflight"
 	"github.com/allod/allod/agent/internal/trust"
 	"github.com/allod/allod/agent/nodepod"
+	"github.com/allod/allod/internal/nodestatus"
 	"github.com/allod/allod/internal/podstatus"
 	"github.com/allod/allod/internal/staticpod"
 	"github.com/allod/allod/ipam/pool"
@@ -89,11 +90,9 @@ func describeNode(whole *corev1.Node) node {
 			}
 		}
 	}
-	for _, c := range whole.Status.Conditions {
-		if c.Type != corev1.NodeReady {
-			continue
-		}
-		n.isReady, n.isDown, n.readySince = c.Status == corev1.ConditionTrue, c.Status == corev1.ConditionUnknown, c.LastTransitionTime.Time
+	if c := nodestatus.FindReadyCondition(whole); c.Status != "" { // A node whose kubelet has yet to report is not down.
+		state := nodestatus.Read(whole)
+		n.isReady, n.isDown, n.readySince = state == nodestatus.Ready, !state.IsReporting(), c.LastTransitionTime.Time
 		if !n.isReady {
 			n.whyUnready = cmp.Or(c.Message, "its condition Ready is "+string(c.Status))
 		}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/nodepod"
+	"github.com/allod/allod/internal/nodestatus"
 )
 
 const flannelName = "Flannel"
@@ -87,7 +88,7 @@ func (f Facts) checkSignsOfOtherPlugin(suspects []string) []Finding {
 		}}
 	}
 	// A kubelet reports Ready only after its container runtime has found a CNI configuration.
-	ready := formatNodeNames(f.listLinuxNodes(), func(n corev1.Node) bool { return hasCondition(n, corev1.NodeReady) })
+	ready := formatNodeNames(f.listLinuxNodes(), func(n corev1.Node) bool { return nodestatus.Read(&n) == nodestatus.Ready })
 	if ready != "" {
 		return []Finding{{
 			Code: "LeftoverCNIConfiguration", Severity: Warning,

@@ -20,6 +20,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/nodepod"
+	"github.com/allod/allod/internal/nodestatus"
 	"github.com/allod/allod/internal/podstatus"
 )
 
@@ -123,13 +124,9 @@ func (c *cluster) findAgentDaemonSets(ctx context.Context) ([]appsv1.DaemonSet, 
 }
 
 func nodeOf(o *corev1.Node) *node {
-	n := &node{name: o.Name, OwnNode: kube.OwnNodeOf(o), podCIDRs: o.Spec.PodCIDRs}
+	n := &node{name: o.Name, OwnNode: kube.OwnNodeOf(o), podCIDRs: o.Spec.PodCIDRs, ready: nodestatus.Read(o) == nodestatus.Ready}
 	for _, c := range o.Status.Conditions {
-		switch {
-		case c.Status != corev1.ConditionTrue:
-		case c.Type == corev1.NodeReady:
-			n.ready = true
-		case c.Type == corev1.NodeNetworkUnavailable:
+		if c.Type == corev1.NodeNetworkUnavailable && c.Status == corev1.ConditionTrue {
 			n.unavailableReason = cmp.Or(c.Reason, "no reason")
 		}
 	}

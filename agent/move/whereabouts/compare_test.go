@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
+	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/internal/staticpod"
 	"github.com/allod/allod/ipam"
@@ -197,5 +198,21 @@ func TestStatusWithoutTheKindsNeedsNoPermission(t *testing.T) {
 	}
 	if status, err := s.Status(t.Context()); err != nil || len(status.Parts) > 0 {
 		t.Errorf("%+v, %v", status, err)
+	}
+}
+
+// INV-2: a node that has never reported may run a deleted pod, unless it is out of service. Neither needs an agent.
+func TestNodeWithoutReadyCondition(t *testing.T) {
+	for taint, want := range map[string][]string{corev1.TaintNodeUnreachable: {"deleted", "web"}, corev1.TaintNodeOutOfService: {"web"}} {
+		s := newScene(t)
+		s.lan("2=deleted", "3=web")
+		s.pod("web", "10.1.0.3")
+		clear(s.agents)
+		expectObstacle(t, s.plan(migration.Forward), "no running agent")
+		s.addNode(&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "n1"}, Spec: corev1.NodeSpec{Taints: []corev1.Taint{{Key: taint}}}})
+		equal(t, taint, texts(s.compare().book, func(b ipam.Booking) string { return b.Owner.Pod }), want...)
+		if obstacles := s.plan(migration.Forward).Obstacles; len(obstacles) > 0 {
+			t.Errorf("%s: %+v", taint, obstacles)
+		}
 	}
 }

@@ -32,6 +32,7 @@ import (
 	"github.com/allod/allod/agent/internal/apiclient"
 	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/internal/nodestatus"
 )
 
 var (
@@ -243,10 +244,11 @@ func (f *facts) addPod(o *corev1.Pod) {
 }
 
 func (f *facts) addNode(o *corev1.Node) {
-	for _, c := range o.Status.Conditions {
-		if c.Type == corev1.NodeReady && c.Status != corev1.ConditionTrue {
-			f.notReadyNodes = append(f.notReadyNodes, o.Name)
-		}
+	switch state := nodestatus.Read(o); {
+	case state.CanRunDeletedPods():
+		f.notReadyNodes = append(f.notReadyNodes, o.Name)
+	case state == nodestatus.OutOfService:
+		f.offNodes = append(f.offNodes, o.Name)
 	}
 }
 

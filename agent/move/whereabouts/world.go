@@ -34,7 +34,8 @@ type facts struct {
 	later         snapshot.Snapshot // read after the pods, if an address in use seemed to be missing
 	pods          map[string]*pod   // by namespace/name
 	agents        map[string]bool   // nodes with a running agent of Allod
-	notReadyNodes []string          // nodes that are not Ready
+	notReadyNodes []string          // nodes that are not Ready, and may still run deleted pods
+	offNodes      []string          // nodes that are out of service
 }
 
 // world has the networks, IPPools and ranges that the facts describe. Its methods do no I/O.

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package nodestatus reads from a Node object whether the node may still run pods that were deleted. It does no I/O.
+package nodestatus
+
+import corev1 "k8s.io/api/core/v1"
+
+// State is what the kubelet and the operator say about a node.
+type State int
+
+// The states of a node.
+const (
+	Silent       State = iota // the kubelet has stopped reporting, or has never reported
+	NotReady                  // the kubelet reports a fault; if the container runtime is down, the containers run on
+	Ready                     // the kubelet is certain to end a deleted pod
+	OutOfService              // the kubelet does not report, and an operator says that the machine is off
+)
+
+// Read returns the state of a node. The out-of-service taint does not count while the kubelet reports, because
+// operators forget to remove it.
+func Read(n *corev1.Node) State {
+	status := FindReadyCondition(n).Status
+	if status == corev1.ConditionTrue {
+		return Ready
+	}
+	if status == corev1.ConditionFalse {
+		return NotReady
+	}
+	for _, t := range n.Spec.Taints {
+		if t.Key == corev1.TaintNodeOutOfService {
+			return OutOfService
+		}
+	}
+	return Silent
+}
+
+// CanRunDeletedPods reports whether a pod may run on although its object was deleted (INV-2).
+func (s State) CanRunDeletedPods() bool { return s == Silent || s == NotReady }
+
+// IsReporting reports whether the kubelet reports to the API server.
+func (s State) IsReporting() bool { return s == Ready || s == NotReady }
+
+// FindReadyCondition returns the condition Ready, or the zero value if the node has none.
+func FindReadyCondition(n *corev1.Node) corev1.NodeCondition {
+	for _, c := range n.Status.Conditions {
+		if c.Type == corev1.NodeReady {
+			return c
+		}
+	}
+	return corev1.NodeCondition{}
+}
