@@ -14,6 +14,7 @@ import (
 	"iter"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -23,28 +24,45 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/internal/nodestatus"
+	"github.com/allod/allod/internal/podstatus"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/ipam/multus"
 	"github.com/allod/allod/vmipam"
 )
 
 func (o objects) presenceOfNode(name string) gc.Presence {
-	if is, exists := o.nodes[name]; exists {
-		return is
+	is, exists := o.nodes[name]
+	if !exists {
+		return gc.Absent
 	}
-	return gc.Absent
+	n := &corev1.Node{Status: corev1.NodeStatus{Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionUnknown}}}}
+	if is == gc.Present {
+		n.Status.Conditions[0].Status = corev1.ConditionTrue
+	}
+	if is == gc.OutOfService {
+		n.Spec.Taints = []corev1.Taint{{Key: corev1.TaintNodeOutOfService}}
+	}
+	switch state := nodestatus.Read(n); {
+	case state.CanRunDeletedPods():
+		return gc.Silent
+	case state == nodestatus.OutOfService:
+		return gc.OutOfService
+	}
+	return gc.Present
 }
 
 func (o objects) presenceOfPod(h gc.Holder) gc.Presence {
 	p, exists := o.pods[h.Pod]
-	reports := p.listReports()
-	isThis := func(r kubefacts.ReportedAddress) bool { return r.Addr == h.Addr }
-	isInItsPlace := func(r kubefacts.ReportedAddress) bool {
-		return r.Addr.Is4() == h.Addr.Is4() && r.Interface == cmp.Or(h.IfName, r.Interface)
+	reports := p.readReports()
+	isThis := func(r podstatus.Address) bool { return r.Addr == h.Addr }
+	isInItsPlace := func(r podstatus.Address) bool {
+		return r.Addr.Is4() == h.Addr.Is4() && (r.Interface == h.IfName || r.Interface == "" || h.IfName == "")
 	}
 	switch {
-	case !exists, p.uid != cmp.Or(h.PodUID, p.uid), p.hasEnded:
+	case !exists, p.uid != cmp.Or(h.PodUID, p.uid), podstatus.HasEnded(p.object()):
 		return gc.Absent
 	case p.isDeleting:
 		return gc.Terminating
@@ -60,9 +78,9 @@ func (o objects) keeping(h gc.Holder) gc.Keeping {
 		k.Keeper = gc.Present
 	}
 	p, exists := o.pods[h.Pod]
-	isReported := slices.ContainsFunc(p.listReports(), func(r kubefacts.ReportedAddress) bool { return r.Addr == h.Addr })
+	isReported := slices.ContainsFunc(p.readReports(), func(r podstatus.Address) bool { return r.Addr == h.Addr })
 	switch {
-	case !exists, p.hasEnded, h.Keeper.IsClaim():
+	case !exists, podstatus.HasEnded(p.object()), h.Keeper.IsClaim():
 		k.Successor = gc.Absent
 	case len(p.status) > 0 && !p.isDeleting && !isReported:
 		k.Successor = gc.Unplugged
@@ -70,13 +88,42 @@ func (o objects) keeping(h gc.Holder) gc.Keeping {
 	return k
 }
 
+// object returns a Pod with the fields that the kubelet and Multus write.
+func (p pod) object() *corev1.Pod {
+	o := &corev1.Pod{Status: corev1.PodStatus{Phase: corev1.PodRunning}}
+	if p.hasEnded {
+		o.Status.Phase = corev1.PodSucceeded
+	}
+	if p.lacksSandbox {
+		o.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReadyToStartContainers, Status: corev1.ConditionFalse}}
+	}
+	for _, addr := range p.status {
+		o.Status.PodIPs = append(o.Status.PodIPs, corev1.PodIP{IP: addr.String()})
+	}
+	var networks []string
+	for _, r := range p.annotated {
+		networks = append(networks, fmt.Sprintf(`{"name":"%s/%s","interface":%q,"ips":[%q]}`, namespace, r.Definition, r.Interface, r.Addr))
+	}
+	if len(networks) > 0 {
+		o.Annotations = map[string]string{multus.StatusKey: "[" + strings.Join(networks, ",") + "]"}
+	}
+	return o
+}
+
+// readReports returns the addresses that Allod reads from the pod, with those of the status first.
+func (p pod) readReports() (list []podstatus.Address) {
+	report := podstatus.Read(p.object())
+	for _, addr := range report.IPs {
+		list = append(list, podstatus.Address{Addr: addr, Interface: podstatus.FirstInterface})
+	}
+	return append(list, report.Annotated...)
+}
+
 func (p pod) state() kube.PodState {
 	t := templates[p.name]
-	s := kube.PodState{
-		Namespace: namespace, Name: p.name, IPs: p.status, Secondary: p.annotated, Terminal: p.hasEnded, Deleting: p.isDeleting,
-		LacksSandbox: p.lacksSandbox,
-		Meta:         kube.Meta{UID: p.uid, Node: p.node, Annotations: t.annotations(), Launcher: p.launcher},
-	}
+	s := kube.PodStateOf(p.object())
+	s.Namespace, s.Name, s.Deleting = namespace, p.name, p.isDeleting
+	s.Meta = kube.Meta{UID: p.uid, Node: p.node, Annotations: t.annotations(), Launcher: p.launcher}
 	if t.isSticky {
 		s.Controller = block.NewKeeper(block.StatefulSetKind, statefulSet)
 	}
@@ -144,8 +191,8 @@ func (f collectorFacts) Keeping(h gc.Holder) gc.Keeping {
 
 func (f collectorFacts) IsOnOtherInterface(h gc.Holder) bool {
 	o, _ := f.read()
-	p := o.pods[h.Pod]
-	return !p.reports(h.Addr, h.IfName) && slices.ContainsFunc(p.listReports(), func(r kubefacts.ReportedAddress) bool { return r.Addr == h.Addr })
+	reports := slices.DeleteFunc(o.pods[h.Pod].readReports(), func(r podstatus.Address) bool { return r.Addr != h.Addr })
+	return len(reports) > 0 && !slices.ContainsFunc(reports, func(r podstatus.Address) bool { return r.Interface == "" || r.Interface == h.IfName })
 }
 
 func (f collectorFacts) Reported(wanted func(netip.Addr) bool) (iter.Seq[gc.Holder], bool) {
@@ -154,9 +201,9 @@ func (f collectorFacts) Reported(wanted func(netip.Addr) bool) (iter.Seq[gc.Hold
 		o, _ := f.read()
 		for _, fromStatus := range []bool{true, false} {
 			for _, p := range o.pods {
-				for _, r := range p.listReports() {
-					owner := block.Owner{Namespace: namespace, Pod: p.name, PodUID: p.uid, Node: p.node, IfName: r.Interface}
-					isDue := !p.hasEnded && wanted(r.Addr) && (r.Interface == "eth0") == fromStatus
+				for i, r := range p.readReports() {
+					owner := block.Owner{Namespace: namespace, Pod: p.name, PodUID: p.uid, Node: p.node, IfName: cmp.Or(r.Interface, podstatus.FirstInterface)}
+					isDue := !podstatus.HasEnded(p.object()) && wanted(r.Addr) && (i < len(p.status)) == fromStatus
 					if isDue && !yield(gc.Holder{Type: block.Workload, Addr: r.Addr, Owner: owner}) {
 						return
 					}
@@ -175,7 +222,7 @@ func stampNewReports(known map[string]time.Time, before, after objects) map[stri
 		if old.uid != p.uid {
 			old = pod{}
 		}
-		isFirst := len(p.listReports()) > 0 && len(old.listReports()) == 0 && known[p.uid].IsZero()
+		isFirst := len(p.readReports()) > 0 && len(old.readReports()) == 0 && known[p.uid].IsZero()
 		if isFirst || !slices.Equal(old.status, p.status) {
 			times[p.uid] = time.Now()
 		}
@@ -206,14 +253,15 @@ func (f collectorFacts) Used() iter.Seq[kubefacts.Pod] {
 	o, _ := f.read()
 	var pods []kubefacts.Pod
 	for _, p := range o.pods {
-		used := kubefacts.Pod{Namespace: namespace, Name: p.name, UID: p.uid, Node: p.node, Addrs: slices.Clone(p.status)}
-		for _, r := range p.annotated {
+		report := podstatus.Read(p.object())
+		used := kubefacts.Pod{Namespace: namespace, Name: p.name, UID: p.uid, Node: p.node, Addrs: report.IPs}
+		for _, r := range report.Annotated {
 			if !slices.Contains(used.Addrs, r.Addr) {
 				used.Addrs = append(used.Addrs, r.Addr)
 				used.Annotated++
 			}
 		}
-		if !p.hasEnded {
+		if !podstatus.HasEnded(p.object()) {
 			pods = append(pods, used)
 		}
 	}
@@ -222,7 +270,7 @@ func (f collectorFacts) Used() iter.Seq[kubefacts.Pod] {
 
 func (f collectorFacts) MayLackSandbox(_, name string) bool {
 	o, _ := f.read()
-	return o.pods[name].isDeleting || o.pods[name].lacksSandbox
+	return o.pods[name].isDeleting || podstatus.LacksSandbox(o.pods[name].object())
 }
 
 func (collectorFacts) NodeUID(string) string                    { return "" }
@@ -320,7 +368,7 @@ func (f nodeFacts) PodsOfSmallCluster(ctx context.Context, _ int) ([]kube.PodSta
 func (f nodeFacts) FindPods(ctx context.Context, matches func(kube.PodState) bool) (pods []kube.PodState, _ error) {
 	o, err := f.readLive(ctx)
 	for _, p := range o.pods {
-		p.lacksSandbox = p.lacksSandbox && o.nodes[p.node] == gc.Present
+		p.lacksSandbox = p.lacksSandbox && o.presenceOfNode(p.node) == gc.Present
 		if matches(p.state()) {
 			pods = append(pods, p.state())
 		}
