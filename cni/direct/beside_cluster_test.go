@@ -11,12 +11,16 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+	"testing/synctest"
 
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/plugin"
 )
 
 // A DEL that misses its store leaks the address (INV-3). Both stores have an address of c, and the cluster one of c2.
+//
+// The first lookup in an embedded store reads all processes of the host. On a busy machine that takes longer than
+// lookupTimeout, so the tests of twoStores use the clock of synctest.
 func TestDelReachesTheStoreOfItsAttachment(t *testing.T) {
 	pod := agentapi.Pod{Namespace: "shop", Name: "web"}
 	for name, tt := range map[string]struct {
@@ -33,27 +37,33 @@ func TestDelReachesTheStoreOfItsAttachment(t *testing.T) {
 		"a pod, and a damaged store":        {r: agentapi.DelRequest{Attachment: attachment("c2"), Pod: pod}, isDamaged: true, wantCluster: []string{"c"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			cluster, mem, _ := service(t)
-			add(t, cluster, "c")
-			add(t, cluster, "c2")
-			s := twoStores{Backend: cluster, embedded: embeddedWith(t, "", "net", 1)}
-			if tt.isDamaged {
-				must(t, os.WriteFile(s.embedded.db.(*GuardedDB).path, []byte("damaged"), 0o600))
-			}
-			must(t, s.Del(t.Context(), tt.r))
-			isQueued, _ := s.embedded.Queue.Has(tt.r.Attachment)
-			if got := held(t, mem); !slices.Equal(got, tt.wantCluster) || isQueued != tt.isQueued {
-				t.Errorf("the cluster has %v; queued: %t", got, isQueued)
-			}
-			if !tt.isDamaged && len(listEmbedded(t, s.embedded, "")) != tt.wantEmbedded {
-				t.Errorf("the embedded store has %v", listEmbedded(t, s.embedded, ""))
-			}
+			synctest.Test(t, func(t *testing.T) {
+				cluster, mem, _ := service(t)
+				add(t, cluster, "c")
+				add(t, cluster, "c2")
+				s := twoStores{Backend: cluster, embedded: embeddedWith(t, "", "net", 1)}
+				if tt.isDamaged {
+					must(t, os.WriteFile(s.embedded.db.(*GuardedDB).path, []byte("damaged"), 0o600))
+				}
+				must(t, s.Del(t.Context(), tt.r))
+				isQueued, _ := s.embedded.Queue.Has(tt.r.Attachment)
+				if got := held(t, mem); !slices.Equal(got, tt.wantCluster) || isQueued != tt.isQueued {
+					t.Errorf("the cluster has %v; queued: %t", got, isQueued)
+				}
+				if !tt.isDamaged && len(listEmbedded(t, s.embedded, "")) != tt.wantEmbedded {
+					t.Errorf("the embedded store has %v", listEmbedded(t, s.embedded, ""))
+				}
+			})
 		})
 	}
 }
 
 // The runtime repeats only a request that has failed (INV-3).
 func TestFailureOfTheEmbeddedStoreIsReported(t *testing.T) {
+	synctest.Test(t, testFailureOfTheEmbeddedStoreIsReported)
+}
+
+func testFailureOfTheEmbeddedStoreIsReported(t *testing.T) {
 	cluster, _, _ := service(t)
 	s := twoStores{Backend: cluster, embedded: embeddedWith(t, "", "net", 1)}
 	must(t, os.WriteFile(s.embedded.Lock.Path, []byte("foreign"), 0o600))
@@ -66,6 +76,10 @@ func TestFailureOfTheEmbeddedStoreIsReported(t *testing.T) {
 
 // Other nodes would not know of a pod's address from the embedded store (INV-1).
 func TestOnlyPodsUseTheClustersStore(t *testing.T) {
+	synctest.Test(t, testOnlyPodsUseTheClustersStore)
+}
+
+func testOnlyPodsUseTheClustersStore(t *testing.T) {
 	cluster, mem, _ := service(t)
 	s := twoStores{Backend: cluster, embedded: embeddedWith(t, "", "net", 1)}
 	s.embedded.HostAddrs = nil

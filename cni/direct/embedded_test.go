@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+	"testing/synctest"
 
 	"github.com/allod/allod/cni/direct/containers"
 	"github.com/allod/allod/cni/internal/agentapi"
@@ -82,6 +83,10 @@ func listEmbedded(t *testing.T, b *embeddedBackend, space string) []ipam.Holding
 // A recovered address names only a network namespace and an interface. Their DEL releases it (INV-3), and no other
 // DEL does (INV-2). The test's own namespace stands for the container's.
 func TestRecoveredAddressEndsWithItsInterface(t *testing.T) {
+	synctest.Test(t, testRecoveredAddressEndsWithItsInterface)
+}
+
+func testRecoveredAddressEndsWithItsInterface(t *testing.T) {
 	const netns = "/proc/self/ns/net"
 	namespace, err := containers.NamespaceAt(netns)
 	must(t, err)
