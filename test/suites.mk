@@ -53,7 +53,7 @@ OPT_IN_TEST = go test -tags=integration -count=1 -v -timeout 0
 # $(call suite,name,flags of the tier)
 suite = $(OPT_IN_TIER) -name $(1) $(2) $(SELECT) $($(1).packages)
 
-# $(call run-all,targets): runs all targets, also after a failure. It ends with the flaky tests, and with the
+# $(call run-all,targets): runs all targets, also after a failure. It ends with the
 # minutes of each target. A target whose name begins with "test" writes its own row, which also counts its tests, unless
 # it fails before them. Packing a release takes a while, so the suites after ci-tools use the one that it has made.
 define run-all

@@ -2,8 +2,8 @@
 
 // Command tier runs one tier of the tests with `go test -json` and counts the tests that ran. A
 // tier fails if a test fails or is skipped, if a package does not build, or if no test ran. A
-// failed test may run again, alone, up to two times (see again.go). A Ginkgo spec counts as a
-// test (see specs.go).
+// failed test never runs again, because any failure may be a rare duplicate or lost IP. A Ginkgo
+// spec counts as a test (see specs.go).
 //
 //	go run ./test/tier -name unit -summary summary.json ./ipam/...
 //	go run ./test/tier -table summary.json
@@ -41,7 +41,7 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	flags := flag.NewFlagSet("tier", flag.ContinueOnError)
 	name := flags.String("name", "", "name of the tier; packages follow the flags, then flags for the test binaries")
 	summary := flags.String("summary", "", "file to which the result is appended")
-	table := flags.String("table", "", "print this summary file as a table, run nothing; fails if it has too many flaky tests")
+	table := flags.String("table", "", "print this summary file as a table, run nothing")
 	flags.StringVar(&s.run, "run", "", "as of go test; also selects Ginkgo specs by name")
 	flags.BoolVar(&s.list, "list", false, "print the name and result of each test")
 	flags.StringVar(&s.skip, "skip", "", "as of go test")
@@ -73,14 +73,12 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 		return err
 	}
 	tally, goErr := runAll(ctx, runs, out)
-	tally = secondChances(ctx, s, tally, max(time.Since(start)/2, leastForAgain), out)
 	took := time.Since(start)
 	if *summary != "" {
 		if err := appendStep(*summary, stepOf(*name, tally, took)); err != nil {
 			return errors.Join(goErr, err)
 		}
 	}
-	printFlaky(out, tally.Flaky)
 	fmt.Fprintf(out, "\n%s: %d tests and %d subtests in %d packages, %.1f min\n", *name, tally.Tests(), tally.Subtests, tally.Packages, took.Minutes())
 	fmt.Fprintf(out, "%s: %s\n", *name, tally)
 	if s.run != "" && goErr == nil && tally.Tests() == 0 && len(tally.SkippedTests) == 0 {

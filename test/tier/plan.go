@@ -31,7 +31,7 @@ func runAll(ctx context.Context, runs []invocation, out io.Writer) (total Tally,
 				t.Packages = 0 // counted in the first round
 			}
 			total = total.plus(t)
-			// A flaky test excuses the exit status of its own run only.
+			// The summary must show a run that failed without a failed test or package.
 			if err != nil && len(t.Failures)+len(t.Broken) == 0 {
 				total.Broken = append(total.Broken, fmt.Sprintf("%s (%v)", strings.Join(one.packages, " "), err))
 			}

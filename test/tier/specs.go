@@ -5,11 +5,14 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/allod/allod/test/fixture/suite/spec"
 )
+
+var dataRace = regexp.MustCompile(`WARNING: DATA RACE|race detected during execution of test`)
 
 // Spec is a Ginkgo spec with its result.
 type Spec struct {
@@ -92,15 +95,11 @@ func (r *reader) endSpec(p *packageRun) {
 		r.tally.Skipped++
 		r.tally.SkippedTests = append(r.tally.SkippedTests, s.Name)
 		fmt.Fprintf(r.out, "--- SKIP: %s\n%s", s.Name, output)
-	case spec.Blocked:
-		if p.suite.failed { // otherwise a Skip in BeforeAll blocked the spec
-			p.failures[len(p.failures)-1].Blocked++
-		}
+	case spec.Blocked: // The spec that blocked this one fails the tier.
 	case spec.Failed:
 		p.suite.failed = true
-		output = fmt.Sprintf("--- FAIL: %s (%s)\n%s", s.Name, p.suite.seed, output)
-		p.failures = append(p.failures, Failure{Package: s.Package, Test: s.Name, Suite: p.suite.test, Output: output})
-		fmt.Fprint(r.out, output)
+		p.failures = append(p.failures, Failure{Package: s.Package, Test: s.Name})
+		fmt.Fprintf(r.out, "--- FAIL: %s (%s)\n%s", s.Name, p.suite.seed, output)
 	}
 }
 

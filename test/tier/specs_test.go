@@ -13,28 +13,23 @@ import (
 // A real package with five specs and one Go test. The name of a case chooses the fault.
 func TestSpecs(t *testing.T) {
 	const (
-		pkg   = "github.com/allod/allod/test/tier/testdata/specs"
-		odd   = pkg + " pod a+b (c)/d"
-		again = "\nagain, alone "
+		pkg = "github.com/allod/allod/test/tier/testdata/specs"
+		odd = pkg + " pod a+b (c)/d"
 	)
 	tests := map[string]struct {
 		flag, verdict string
 		shown         map[string]int // parts of the output, with their number
 	}{
 		"count": {flag: "-count=2", shown: map[string]int{"tier: 12 passed, 0 failed\n": 1, " in 1 packages": 1, "pod a+b (c)/d too: 3 of 4\n": 2}},
-		"flaky": {shown: map[string]int{
-			"tier: 6 passed, 0 failed\n": 1, again: 1, "flaky: " + odd + " failed first": 1, "out of luck": 2, "-ginkgo.seed ": 2,
-			odd + " too\n": 1, "TestPlain\n": 1,
-		}},
-		"ordered": {shown: map[string]int{"tier: 6 passed, 0 failed\n": 1, again: 1, "life starts\n": 2, "life ends\n": 2, odd + "\n": 1}},
-		"always":  {verdict: "1 tests failed", shown: map[string]int{"tier: 5 passed, 1 failed\n": 1, again: 2}},
 
-		"invariant":         {verdict: "1 tests failed", shown: map[string]int{again: 0, odd + ": an address given twice": 1}},
-		"panic":             {verdict: "1 tests failed", shown: map[string]int{again: 0, odd + ": a panic": 1}},
-		"race":              {verdict: "1 tests failed", shown: map[string]int{again: 0, odd + ": a data race": 1, "5 passed, 1 failed\n": 1}},
-		"exit":              {verdict: "1 tests failed", shown: map[string]int{again: 0, odd + ": its process ended": 1}},
-		"BeforeSuite fails": {verdict: "outside their tests", shown: map[string]int{again: 0, "no cluster": 1}},
-		"AfterSuite fails":  {verdict: "outside their tests", shown: map[string]int{again: 0}},
+		"flaky":             {verdict: "1 tests failed", shown: map[string]int{"5 passed, 1 failed\n": 1, odd + "\n": 1, "out of luck": 1, "-ginkgo.seed ": 1}},
+		"ordered":           {verdict: "1 tests failed", shown: map[string]int{"4 passed, 1 failed\n": 1, "blocked " + pkg + " pod life ends\n": 1}},
+		"invariant":         {verdict: "1 tests failed", shown: map[string]int{"out of luck": 1, ": breaks INV-3": 1}},
+		"panic":             {verdict: "1 tests failed", shown: map[string]int{"fail  " + odd + "\n": 1}},
+		"race":              {verdict: "1 tests failed", shown: map[string]int{"fail  " + odd + "\n": 1, "5 passed, 1 failed\n": 1}},
+		"exit":              {verdict: "1 tests failed", shown: map[string]int{"fail  " + odd + "\n": 1}},
+		"BeforeSuite fails": {verdict: "outside their tests", shown: map[string]int{"no cluster": 1}},
+		"AfterSuite fails":  {verdict: "outside their tests"},
 
 		"skip":              {verdict: "proves nothing: pod a+b (c)/d", shown: map[string]int{"5 passed, 0 failed, 1 skipped\n": 1}},
 		"pending":           {verdict: "proves nothing: pod waits", shown: map[string]int{"6 passed, 0 failed, 1 skipped\n": 1}},

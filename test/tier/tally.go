@@ -4,13 +4,10 @@ package main
 
 import (
 	"bufio"
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"os/exec"
-	"regexp"
 	"slices"
 	"strings"
 )
@@ -32,7 +29,6 @@ type Event struct {
 type Tally struct {
 	Passed, Skipped int
 	Failures        []Failure
-	Flaky           []Failure // the first failure of each flaky test; a flaky test counts as passed
 	Subtests        int
 	Specs           []Spec   // the selected specs
 	SkippedTests    []string // with subtests
@@ -41,20 +37,12 @@ type Tally struct {
 }
 
 // Failure is a top-level test or a spec that failed.
-type Failure struct {
-	Package, Test string
-	Output        string // of the test and its failed subtests, with the seed of -shuffle
-	Final         string // the reason why the test does not run again; "" = it may
-	Suite         string // of a spec: the Go test that runs it
-	Blocked       int    // of a spec: the number of later specs of its Ordered container that did not run
-}
-
-func (f Failure) sameTest(o Failure) bool { return f.Package == o.Package && f.Test == o.Test }
+type Failure struct{ Package, Test string }
 
 // Tests returns the number of top-level tests that ran.
 func (t Tally) Tests() int { return t.Passed + len(t.Failures) + t.Skipped }
 
-// plus returns the sum of two first runs.
+// plus returns the sum of two runs.
 func (t Tally) plus(o Tally) Tally {
 	return Tally{
 		Passed:       t.Passed + o.Passed,
@@ -68,47 +56,6 @@ func (t Tally) plus(o Tally) Tally {
 	}
 }
 
-// failedTests returns the first failure of each test, because -count repeats tests.
-func (t Tally) failedTests() (tests []Failure) {
-	for _, f := range t.Failures {
-		if !slices.ContainsFunc(tests, f.sameTest) {
-			tests = append(tests, f)
-		}
-	}
-	return tests
-}
-
-// hopeless returns the reason why the tier fails even if its failed tests pass in a further
-// run; "" if there is none.
-func (t Tally) hopeless() string {
-	for _, f := range t.Failures {
-		if f.Final != "" {
-			return fmt.Sprintf("%s %s: %s", f.Package, f.Test, f.Final)
-		}
-	}
-	switch n := len(t.failedTests()); {
-	case len(t.Broken) > 0:
-		return "packages failed outside their tests: " + strings.Join(t.Broken, ", ")
-	case len(t.SkippedTests) > 0:
-		return "tests were skipped: " + strings.Join(t.SkippedTests, ", ")
-	case n > mostFlaky:
-		return fmt.Sprintf("%d tests failed, and at most %d may be flaky", n, mostFlaky)
-	}
-	return ""
-}
-
-// forgive returns the tally with the failed test as a flaky test.
-func (t Tally) forgive(f Failure) Tally {
-	left := slices.DeleteFunc(slices.Clone(t.Failures), f.sameTest)
-	for _, o := range t.Failures {
-		if f.sameTest(o) {
-			t.Passed += 1 + o.Blocked // the blocked specs passed in the further run
-		}
-	}
-	t.Failures, t.Flaky = left, append(slices.Clone(t.Flaky), f)
-	return t
-}
-
 // String returns the last line of a tier. A package that failed without a failed test counts as
 // one failure, so that the line never looks like success.
 func (t Tally) String() string {
@@ -119,8 +66,7 @@ func (t Tally) String() string {
 	return s
 }
 
-// Verdict returns the reason why the tier failed, nil if it passed. goErr is the error of go
-// test, which is status 1 also for a flaky test.
+// Verdict returns the reason why the tier failed, nil if it passed. goErr is the error of go test.
 func (t Tally) Verdict(goErr error) error {
 	var errs []error
 	if n := len(t.Failures); n > 0 {
@@ -135,8 +81,7 @@ func (t Tally) Verdict(goErr error) error {
 	if t.Tests() == 0 {
 		errs = append(errs, errors.New("no test ran"))
 	}
-	var exit *exec.ExitError
-	if len(errs) == 0 && (len(t.Flaky) == 0 || !errors.As(goErr, &exit) || exit.ExitCode() != 1) {
+	if len(errs) == 0 {
 		return goErr
 	}
 	return errors.Join(errs...)
@@ -252,7 +197,7 @@ func (r *reader) endTest(p *packageRun, e Event) {
 			break
 		}
 		fmt.Fprint(r.out, p.said(top))
-		p.failures = append(p.failures, Failure{Package: e.Package, Test: top, Output: p.said(top)})
+		p.failures = append(p.failures, Failure{Package: e.Package, Test: top})
 	case "skip":
 		r.tally.SkippedTests = append(r.tally.SkippedTests, e.Test)
 		fmt.Fprint(r.out, p.said(e.Test))
@@ -282,20 +227,9 @@ func (r *reader) endPackage(p *packageRun, e Event) {
 			fmt.Fprintf(r.out, "ok    %s  %.1fs\n", e.Package, e.Elapsed)
 		}
 	}
-	seed := shuffled.FindString(p.said(""))
-	for _, f := range p.failures {
-		f.Final = cmp.Or(final(f.Output), final(p.said("")))
-		if f.Final == "" && len(left) > 0 {
-			f.Final = "its process ended before its tests did"
-		}
-		f.Output = seed + f.Output
-		r.tally.Failures = append(r.tally.Failures, f)
-	}
+	r.tally.Failures = append(r.tally.Failures, p.failures...)
 	delete(r.packages, e.Package)
 }
-
-// shuffled finds the line of a test binary with the seed of its test order.
-var shuffled = regexp.MustCompile(`(?m)^-test\.shuffle \d+\n`)
 
 // close ends the packages without a verdict: go test was killed.
 func (r *reader) close() {

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/google/go-cmp/cmp/cmpopts"
 )
 
 // Each recording in testdata is the output of `go test -json` for one small package.
@@ -46,8 +45,8 @@ func TestRead(t *testing.T) {
 		},
 		{
 			name: "panics", want: Tally{Passed: 1, Packages: 1, Failures: []Failure{
-				{Package: pkg + "panics", Test: "TestPanics", Final: "a panic"},
-				{Package: pkg + "panics", Test: "TestWaits", Final: "its process ended before its tests did"}, // it was paused
+				{Package: pkg + "panics", Test: "TestPanics"},
+				{Package: pkg + "panics", Test: "TestWaits"}, // it was paused
 			}},
 			closing: "1 passed, 2 failed", verdict: []string{"2 tests failed"}, shown: []string{"panic: boom", "CONT  TestWaits"},
 		},
@@ -70,7 +69,7 @@ func TestRead(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if diff := cmp.Diff(tt.want, got, cmpopts.IgnoreFields(Failure{}, "Output")); diff != "" {
+			if diff := cmp.Diff(tt.want, got); diff != "" {
 				t.Errorf("tally (-want +got):\n%s", diff)
 			}
 			if got.String() != tt.closing {
@@ -107,6 +106,14 @@ func checkVerdict(t *testing.T, err error, parts []string) {
 	}
 }
 
+// A test that would pass in a second run fails its tier, whatever its message is.
+func TestFailedTestIsNotRetried(t *testing.T) {
+	t.Setenv("ALLOD_TIER_MARKS", t.TempDir())
+	args := []string{"-name=tier", "-count=1", "./testdata/once"}
+	checkVerdict(t, run(t.Context(), args, t.Output()), []string{"1 tests failed"})
+	checkVerdict(t, run(t.Context(), args, t.Output()), nil)
+}
+
 // go test can fail although every test in its output passed.
 func TestVerdictKeepsGoTestsFailure(t *testing.T) {
 	killed := errors.New("signal: killed")
@@ -127,8 +134,8 @@ func TestReadCut(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got.Passed != 1 || len(got.Failures) != 1 || got.hopeless() == "" {
-		t.Errorf("%+v, want TestA passed and TestB failed for good", got)
+	if got.Passed != 1 || len(got.Failures) != 1 {
+		t.Errorf("%+v, want TestA passed and TestB failed", got)
 	}
 }
 
@@ -147,11 +154,10 @@ func TestSummaryTable(t *testing.T) {
 	if err := os.WriteFile(file, []byte(`{"name":"verify","seconds":30}`+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	flaky := Failure{Package: "p", Test: "TestB", Output: "out of luck\n"}
 	add := func(name string, t Tally) error { return appendStep(file, stepOf(name, t, 90*time.Second)) }
 	err := errors.Join(
 		add("unit", Tally{Passed: 7, SkippedTests: []string{"TestA/b"}, Broken: []string{"p"}}),
-		add("kube", Tally{Passed: 1, Flaky: []Failure{flaky}}))
+		add("kube", Tally{Passed: 1}))
 	lines, errRead := os.ReadFile(file)
 	if err := errors.Join(err, errRead); err != nil {
 		t.Fatal(err)
@@ -161,12 +167,6 @@ func TestSummaryTable(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := `
-flaky: p TestB failed first with
-out of luck
-
-flaky tests, which failed and then passed alone: 1
-  p TestB
-
     tier  passed  failed  skipped  minutes
   verify       -       -        -      0.5
     unit       7       1        1      1.5
@@ -178,16 +178,6 @@ flaky tests, which failed and then passed alone: 1
 	}
 	if err := printTable(&strings.Builder{}, []byte("unit\t1\n")); err == nil {
 		t.Error("a line that is no JSON was accepted")
-	}
-
-	// The limit is for all tiers together.
-	for range 5 {
-		lines = append(lines, lines[bytes.LastIndexByte(lines[:len(lines)-1], '\n')+1:]...)
-	}
-	for n, ok := range map[int]bool{5: true, 6: false} {
-		if err := printTable(&strings.Builder{}, bytes.Join(bytes.SplitAfter(lines, []byte("\n"))[:n+2], nil)); (err == nil) != ok {
-			t.Errorf("%d flaky tests: %v", n, err)
-		}
 	}
 }
 

@@ -44,8 +44,6 @@ var _ = Describe("pod", func() {
 		switch fault {
 		case "flaky", "AfterSuite fails":
 			failOnce()
-		case "always":
-			Fail("never in luck")
 		case "invariant":
 			DeferCleanup(func() { Fail("breaks INV-3") })
 			failOnce()
