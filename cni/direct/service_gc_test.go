@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package direct
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"testing"
+
+	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/ipam/block"
+)
+
+// stillUsedCluster answers only the question of a GC.
+type stillUsedCluster struct {
+	Cluster
+	sandboxChecker
+	used []block.Attachment
+	err  error
+}
+
+func (c stillUsedCluster) ListStillUsed(context.Context, agentapi.GCRequest) ([]block.Attachment, error) {
+	return c.used, c.err
+}
+
+// A GC keeps the addresses that pods still use. If it cannot read which ones these are, it fails and keeps all (INV-2).
+func TestGCKeepsWhatMayStillBeUsed(t *testing.T) {
+	for name, tt := range map[string]struct {
+		cluster stillUsedCluster
+		want    []string
+	}{
+		"none is used":   {stillUsedCluster{}, []string{"c1"}},
+		"one is used":    {stillUsedCluster{used: []block.Attachment{toBlockAttachment(attachment("c2"))}}, []string{"c1", "c2"}},
+		"the read fails": {stillUsedCluster{err: errors.New("the store is unreachable")}, []string{"c1", "c2", "c3"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, mem, _ := service(t)
+			for _, id := range []string{"c1", "c2", "c3"} {
+				add(t, s, id)
+			}
+			s.Cluster = tt.cluster
+			err := s.GC(t.Context(), agentapi.GCRequest{Network: "net", Valid: []agentapi.Attachment{attachment("c1")}})
+			if !errors.Is(err, tt.cluster.err) {
+				t.Errorf("GC: %v, want %v", err, tt.cluster.err)
+			}
+			if got := held(t, mem); !slices.Equal(got, tt.want) {
+				t.Errorf("the store has %v, want %v", got, tt.want)
+			}
+		})
+	}
+}
