@@ -167,6 +167,21 @@ func TestWhatAnInterfaceKeepsAndReleases(t *testing.T) {
 	}
 }
 
+// A record without a sandbox may name the wrong network, so only its interface ties it to an ADD. Otherwise an
+// interface would take the address that the guest uses on another network (INV-1).
+func TestReportedAddressStaysWithItsInterface(t *testing.T) {
+	for ifName, want := range map[string]int{"eth0": 1, "net1": 0, "net2": 0} { // the target has no net2
+		source := launcherOn("node-a", "source", "vmi")
+		source.Network, source.ContainerID, source.IfName = "blue", "", ifName
+		var s ipam.Located
+		s.Slot = block.Slot{State: block.Allocated, Type: block.Workload, Handle: "h", Active: source}
+		own, spare := arrivalOnNodeB("m").findCandidates([]ipam.Located{s})
+		if len(own) != want || len(spare) > 0 {
+			t.Errorf("the source reports an address on %s: eth0 has %d own and %d spare addresses, want %d and 0", ifName, len(own), len(spare), want)
+		}
+	}
+}
+
 // Every pod with an address of the claim is a rival, unless it belongs to this run or has ended (INV-1).
 func TestWhichPodIsARival(t *testing.T) {
 	ended := launcherOn("node-c", "ended", "earlier")
