@@ -5,6 +5,7 @@ package ipam
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"net/netip"
 	"slices"
@@ -224,23 +225,35 @@ func (h *history) giveUpAffinity(r *rapid.T) {
 // TestConcurrentHosts lets many goroutines of several nodes fight for one small
 // pool on one store (INV-1, INV-7; cases D9, D12, R8). The ledger is kept by the
 // goroutines: between an ADD's success and its DEL nobody else may hold the address.
+// Each pod runs until after the next ADD of its goroutine, so that lifetimes overlap.
 func TestConcurrentHosts(t *testing.T) {
 	w := newWorld(t)
 	w.pool("v4", "10.0.0.0/27", size(29))
 	var mu sync.Mutex
 	holder := make(map[netip.Addr]string)
-	claim := func(id string, as []netip.Addr) {
+	claim := func(o block.Owner, as []netip.Addr) {
 		mu.Lock()
 		defer mu.Unlock()
 		for _, a := range as {
 			if other, taken := holder[a]; taken {
-				t.Errorf("%s was given to %s while %s holds it", a, id, other)
+				t.Errorf("%s was given to %s while %s holds it", a, o.ContainerID, other)
 			}
-			holder[a] = id
+			holder[a] = o.ContainerID
+		}
+		w.ledger[o.Attachment()] = as
+	}
+	release := func(c *Client, o block.Owner) {
+		mu.Lock()
+		maps.DeleteFunc(holder, func(_ netip.Addr, id string) bool { return id == o.ContainerID })
+		delete(w.ledger, o.Attachment())
+		mu.Unlock()
+		if _, err := c.Detach(t.Context(), DetachRequest{Attachment: o.Attachment(), Node: o.Node}); err != nil {
+			t.Errorf("%s: %v", o.ContainerID, err)
 		}
 	}
 	var wg sync.WaitGroup
 	var served, refused [8]int
+	var running [8][]block.Owner
 	for worker := range 8 {
 		wg.Go(func() {
 			c, _ := w.process(fmt.Sprint("w", worker))
@@ -248,29 +261,30 @@ func TestConcurrentHosts(t *testing.T) {
 			for i := range 20 {
 				id := fmt.Sprintf("%d-%d", worker, i)
 				o := pod(fmt.Sprint("node-", worker%4), id, id)
-				got, err := c.Attach(t.Context(), request(o, 1+rnd.IntN(12), 0))
+				got, err := c.Attach(t.Context(), request(o, 1+rnd.IntN(6), 0))
+				earlier := running[worker]
+				running[worker] = nil
 				switch {
 				case errors.Is(err, ErrExhausted), errors.Is(err, ErrContention):
 					refused[worker]++
-					continue
 				case err != nil:
 					t.Errorf("%s: %v", id, err)
-					continue
+				default:
+					served[worker]++
+					claim(o, addrs(got.All()))
+					running[worker] = []block.Owner{o}
 				}
-				served[worker]++
-				claim(id, addrs(got.All()))
-				mu.Lock()
-				for _, a := range got.All() {
-					delete(holder, a.Addr)
-				}
-				mu.Unlock()
-				if _, err := c.Detach(t.Context(), DetachRequest{Attachment: o.Attachment(), Node: o.Node}); err != nil {
-					t.Errorf("%s: %v", id, err)
+				for _, o := range earlier {
+					release(c, o)
 				}
 			}
 		})
 	}
 	wg.Wait()
+	w.verify() // the pods that still run have their records
+	for _, o := range slices.Concat(running[:]...) {
+		release(w.c, o)
+	}
 	w.verify() // an empty ledger: nothing leaked
 	n, no := 0, 0
 	for i := range served {
