@@ -17,38 +17,7 @@ import (
 
 // intendedAdditions has the exported names that the next release adds, each with the reason why users
 // of the library need it. A key has the form "ipam/pool.Spec.CIDR".
-var intendedAdditions = map[string]string{
-	"ipam.DetachRequest.Checker":                                  "a caller that knows the runtime keeps a repeated DEL from releasing the address of a running pod",
-	"ipam.DetachRequest.Checker.IsStillUsed":                      "the method of that field; a function would make the request incomparable",
-	"ipam.Guard.IsDisputed":                                       "a caller that knows the pods keeps a new sandbox from an address that another pod has by now",
-	"ipam.Booking.IsUncertain":                                    "an InUseFunc marks the reports that must not displace an owner",
-	"gc/kubefacts.Facts.MayLackSandbox":                           "an InUseFunc knows by it which reports to mark as uncertain",
-	"gc/kubefacts.ListAndVisit":                                   "a caller that needs other fields of the pods lists them only once",
-	"ipam/pool.Spec.HasTunnel":                                    "the modes have several values for on, and the empty one for off",
-	"ipam/pool.Pool.FindUsedGateway":                              "a store that admits pools in the write refuses a gateway by the same rule as Decide",
-	"ipam/datastore/v1alpha1.ReadManifest":                        "a program that applies manifests can show their warnings",
-	"install.Network.DisableCheck":                                "without it, a restart of CRI-O ends the VMs on a network that Render has made",
-	"tunnel/kernel.ListNATRanges":                                 "it shares the unexported readers of nftables and iptables-legacy",
-	"vmipam.Instance.BridgedLinks":                                "only the VMI says which links the guest takes over",
-	"vmipam.Instance.LacksPodIP":                                  "only the VMI says whether the guest has the address of the pod network",
-	"vmipam.Instance.MayLeaveBehind":                              "explain vm asks the rule of the ADD",
-	"vmipam.Launcher.AwaitsGuestOn":                               "a Cluster answers Informed.AwaitsGuest with it",
-	"cni/direct.Informed.AwaitsGuest":                             "a Cluster marks the target of a migration",
-	"cni/agentapi.AddReply.AwaitsGuest":                           "a Backend has the plugin silence the target of a migration",
-	"ipam/pool.Spec.NodeSubnets":                                  "a field of the IPPool",
-	"ipam/datastore/v1alpha1.IPPoolSpec.NodeSubnets":              "the same field",
-	"ipam/pool.FeatureNodeSubnets":                                "the feature of that field",
-	"ipam/pool.Placement.TieToBlockIn":                            "with that field, the answer of TieToBlock depends on the pool",
-	"ipam/pool.Evidence.ExplainSpread":                            "Decide refuses that field by it",
-	"gc/kubefacts.Node.Labels":                                    "the collector keeps a node's subnet only while the pool selects the node",
-	"gc/kubefacts.Facts.NodeLabels":                               "the collector's question about those labels",
-	"gc/kubefacts.Facts.NewlyReported":                            "the collector's question about reports that were late for a comparison",
-	"gc/audit.Bridge":                                             "it makes a finding of what a node reports",
-	"gc/audit.BridgeMismatch":                                     "a code of check",
-	"ipam/pool.Pool.FormerCIDRsWithoutPods":                       "a pool for Services that is widened for pods must not lose the ends of its former CIDR",
-	"ipam/datastore/v1alpha1.IPPoolStatus.FormerCIDRsWithoutPods": "the same field",
-	"cni/agentapi.DelRequest.Netns":                               "a Backend tells the sandbox of a DEL from the other sandboxes of its pod",
-}
+var intendedAdditions = map[string]string{}
 
 // The Go API does not grow by accident, because a released name can never be removed.
 func TestGoAPIDoesNotGrow(t *testing.T) {

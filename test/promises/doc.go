@@ -40,7 +40,8 @@
 //     test/kube/upgrade/owners_test.go. Never change a reader: add one if they cannot see the new records.
 //  3. Run `make record-release RELEASED=COMMIT` as root, and commit the new directory.
 //  4. Remove the names that it has released from intendedAdditions.
-//  5. Make it the default of RELEASED in test/tools/tools.mk.
+//  5. Make it the default of RELEASED in test/tools/tools.mk, and add the former default to
+//     nightly-cluster in test/suites.mk.
 //
 // The package has no code but tests and must not be imported.
 package promises

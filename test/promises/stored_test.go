@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"log/slog"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -246,6 +247,9 @@ func TestStoredQueue(t *testing.T) {
 			Attachment: agentapi.Attachment{Network: "pods", ContainerID: "aaaa01", IfName: "eth0"},
 			Pod:        agentapi.Pod{Namespace: "shop", Name: "web-0", UID: "11111111-2222-3333-4444-555555555501"},
 		}}
+		if r.Has(recorded.QueuedNetns) {
+			want[0].Netns = os.DevNull // The queue keeps only the fact that there was one.
+		}
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("DELs queued by %s that today's queue does (-want +got):\n%s", r.Commit, diff)
 		}

@@ -35,6 +35,9 @@ var fromFirstRelease = filepath.Base(os.Getenv("ALLOD_RELEASED")) == "allod-791a
 // strangers or devices, so the specs check that they do no harm to such records.
 var fromBeforeRanges = fromFirstRelease || filepath.Base(os.Getenv("ALLOD_RELEASED")) == "allod-186699b"
 
+// fromBeforeNodeSubnets says that the released version is 6287438 or older, and does not know nodeSubnets.
+var fromBeforeNodeSubnets = fromBeforeRanges || filepath.Base(os.Getenv("ALLOD_RELEASED")) == "allod-6287438"
+
 func (v *version) isFirstRelease() bool { return v == released && fromFirstRelease }
 
 // BeforeSuite finds the programs.

@@ -78,6 +78,20 @@ func (c *cluster) startSecondNetworks(ctx context.Context, kubevirt *virt.KubeVi
 	Eventually(ctx, c.run).WithArguments(`kubectl get ippools.ipam.allod.io refused -o jsonpath='{.status.conditions[?(@.type=="EditPending")].reason}'`).
 		Should(Equal("CIDROverlap"))
 
+	if !fromBeforeNodeSubnets {
+		By("using a subnet of the node, and widening a pool of Services for pods")
+		c.apply(ctx, lab.Pool("subnets", "10.78.0.0/24", "assignmentMode: Manual, nodeSubnets: true")+
+			lab.Pool("shared", "10.77.0.0/25", "assignmentMode: Manual, allowedUses: [LoadBalancer]"))
+		for _, pool := range []string{"subnets", "shared"} {
+			Eventually(ctx, c.reasonOf).WithArguments(pool).Should(Equal("OK"), "pool %s", pool)
+		}
+		c.run(ctx, `kubectl patch ippools.ipam.allod.io shared --type merge -p '{"spec":{"cidr":"10.77.0.0/24","allowedUses":["Workload"],
+			"ranges":[{"addresses":["10.77.0.128/25"]},{"name":"vips","addresses":["10.77.0.0/25"],"allowedUses":["LoadBalancer"]}]}}'`)
+		Eventually(ctx, c.run).WithArguments("kubectl get ippools.ipam.allod.io shared -o jsonpath={.status.activeCIDR}").Should(Equal("10.77.0.0/24"))
+		join(networkWith("subnets", fixture.Object{"ipv4Pools": []string{"subnets"}}))
+		join(networkWith("shared", fixture.Object{"ipv4Pools": []string{"shared"}}))
+	}
+
 	By("probing an address that a printer has")
 	printer := must(c.NewNetns("printer"))
 	must(c.Plug(ctx, printer, fixture.NIC{Name: "eth0", Subnet: fixture.SecondSubnet}))

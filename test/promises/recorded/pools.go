@@ -17,8 +17,8 @@ type poolName struct {
 	contains    func(netip.Addr) bool
 }
 
-// listPoolNames returns the names that work only if the store has kept the ranges, the former CIDRs or the
-// address space of a pool. It leaves out IPv6 pools, and ranges that not every pod may use.
+// listPoolNames returns a name for each feature of each pool, such as a range, a former CIDR or an address space.
+// It leaves out IPv6 pools, and ranges that not every pod may use.
 func listPoolNames(pools []pool.Pool) (names []poolName) {
 	for _, p := range pools {
 		if p.Family() != pool.V4 {
@@ -30,6 +30,9 @@ func listPoolNames(pools []pool.Pool) (names []poolName) {
 		}
 		for _, former := range p.FormerCIDRs {
 			names = append(names, poolName{WidenedPool, space, former.String(), p.Spec.CIDR.Contains})
+		}
+		if p.Spec.NodeSubnets {
+			names = append(names, poolName{NodeSubnets, space, p.Name, p.Spec.CIDR.Contains})
 		}
 		for _, r := range p.Spec.Ranges {
 			isForEveryPod := r.NamespaceSelector == "" && r.PodSelector == "" && slices.Contains(p.Spec.UsesOf(r), pool.UseWorkload)

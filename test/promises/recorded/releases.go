@@ -32,6 +32,8 @@ const (
 	Journal       Feature = "a journal"
 	DeviceQueue   Feature = "a queued release of a device"
 	NodeReports   Feature = "a NodeReport"
+	NodeSubnets   Feature = "a pool with a subnet for each node"
+	QueuedNetns   Feature = "a queued DEL with a network namespace"
 )
 
 // Has reports whether the recorded data of r has a feature.
@@ -46,6 +48,11 @@ func Releases() []Release {
 			Commit:   "6287438",
 			Owners:   []OwnerKind{Pod, StickyPod, Claim, VM, MigratingVM, Service, SharingGroup, Tunnel, Device, Stranger},
 			Features: []Feature{Ranges, WidenedPool, AddressSpaces, Journal, DeviceQueue, NodeReports},
+		},
+		{
+			Commit:   "2dff8c2",
+			Owners:   []OwnerKind{Pod, StickyPod, Claim, VM, MigratingVM, Service, SharingGroup, Tunnel, Device, Stranger},
+			Features: []Feature{Ranges, WidenedPool, AddressSpaces, Journal, DeviceQueue, NodeReports, NodeSubnets, QueuedNetns},
 		},
 	}
 }

@@ -67,6 +67,7 @@ func main() {
 	addStranger(lib)
 	addDevice(lib)
 	addWidenedPool(lib, store, history)
+	addNodeSubnets(lib, store)
 	for _, space := range []string{"blue", "red"} {
 		s := store.Spaces.Open(space)
 		addSpace(ipam.New(s, ipam.Options{Clock: yesterday{}, Changed: history.ChangedIn(space)}), s, space)
@@ -81,6 +82,7 @@ func main() {
 	check(delqueue.New(filepath.Join(os.Args[1], "del"), "node-a", slog.Default()).Put(agentapi.DelRequest{
 		Attachment: agentapi.Attachment{Network: web.Network, ContainerID: web.ContainerID, IfName: web.IfName},
 		Pod:        agentapi.Pod{Namespace: web.Namespace, Name: web.Pod, UID: web.PodUID},
+		Netns:      "/run/netns/web-0",
 	}, errors.New("the store is unreachable")))
 }
 
@@ -294,6 +296,14 @@ func addWidenedPool(lib *ipam.Client, store datastore.Store, history *journal.Re
 	detach(lib, former.Owner)
 	today := ipam.New(store, ipam.Options{Changed: history.Changed}) // For this client the cooldown is over.
 	attach(today, newLANRequest(newPod("late", 35), "widened", "widened", "10.69.0.130"))
+}
+
+// addNodeSubnets leaves a pod in the subnet of its node.
+func addNodeSubnets(lib *ipam.Client, store datastore.Store) {
+	createPool(store, "subnets", pool.Spec{CIDR: netip.MustParsePrefix("10.78.0.0/24"), AssignmentMode: pool.Manual, NodeSubnets: true})
+	r := newLANRequest(newPod("in-subnet", 37), "subnets", "subnets")
+	r.Segment = false
+	attach(lib, r)
 }
 
 // addSpace fills an address space. Every space gets the same addresses. A VM is the owner that has a handle record.
