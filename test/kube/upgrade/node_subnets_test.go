@@ -16,7 +16,7 @@ import (
 	"github.com/allod/allod/test/kube/lab"
 )
 
-var _ = !fromBeforeRanges && Describe("A pool with a subnet for each node, as an older migration from Flannel has left it,", Ordered, func() {
+var _ = fromBeforeNodeSubnets && !fromBeforeRanges && Describe("A pool with a subnet for each node, as an older migration from Flannel has left it,", Ordered, func() {
 	const bits = 29
 	var (
 		c       *cluster
